@@ -1,5 +1,6 @@
 # Every folder here with a main.c is a cell, one with only a cmd.c a command:
-#   main.c and the other files    $(O)/cells/NAME/NAME, beside its manifest
+#   main.c and the other files    $(O)/cells/NAME/NAME, beside its manifest; a large cell
+#                                 keeps them in folders, one level deep
 #   cmd.c, and any cmd_*.c        $(O)/bin/cell-NAME
 #   any other file with a main    $(O)/bin/FILE
 # A cell's own rules.mk may set, with its name in front:
@@ -17,7 +18,7 @@ CELL_LIBS := $(call pkg_libs,jansson) $(BASE_LIBS) $(STORE_LIBS)
 
 # One cell. Its logic is also an archive, for the tests.
 define cell
-$(1)_FILES := $(filter-out cells/$(1)/cmd.c cells/$(1)/cmd_%,$(filter-out $(MAIN_FILES),$(wildcard cells/$(1)/*.c)))
+$(1)_FILES := $(filter-out cells/$(1)/cmd.c cells/$(1)/cmd_%,$(filter-out $(MAIN_FILES),$(wildcard cells/$(1)/*.c cells/$(1)/*/*.c)))
 $(1)_OBJECTS := $$(call objects,$$($(1)_FILES))
 $(1)_LIB := $$(if $$($(1)_OBJECTS),$(O)/lib/cells/$(1).a)
 $(1)_ALL_LIBS := $$(call pkg_libs,$($(1)_PKGS)) $($(1)_LIBS) $(CELL_LIBS)
@@ -38,7 +39,7 @@ $(foreach c,$(CELLS),$(eval $(call cell,$(c))))
 # Logic without a cell around it: an archive, for the tests and the command.
 LOGIC_ONLY := $(filter-out $(CELLS),$(sort $(foreach f,$(wildcard cells/*/*.c),$(word 2,$(subst /, ,$(f))))))
 define logic
-$(1)_OBJECTS := $(call objects,$(filter-out cells/$(1)/cmd.c cells/$(1)/cmd_% $(MAIN_FILES),$(wildcard cells/$(1)/*.c)))
+$(1)_OBJECTS := $(call objects,$(filter-out cells/$(1)/cmd.c cells/$(1)/cmd_% $(MAIN_FILES),$(wildcard cells/$(1)/*.c cells/$(1)/*/*.c)))
 $(1)_LIB := $(O)/lib/cells/$(1).a
 $(1)_ALL_LIBS := $$(call pkg_libs,$($(1)_PKGS)) $($(1)_LIBS) $(CELL_LIBS)
 $$(eval $$(call archive,$(O)/lib/cells/$(1).a,$$($(1)_OBJECTS)))

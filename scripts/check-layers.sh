@@ -66,8 +66,12 @@ check_includes() {
 			core/libcellstore | cells/*) fault "$1: includes \"$header\", which is for core" ;;
 			esac
 			;;
-		*/*) fault "$1: includes \"$header\"; only its own folder's files are its business" ;;
-		*) [ -e "$2/$header" ] || fault "$1: includes \"$header\", which is not in $2" ;;
+		*)
+			case $(realpath -qe --relative-to=. "${1%/*}/$header") in
+			"$2"/*) ;;
+			*) fault "$1: includes \"$header\", which is not in $2" ;;
+			esac
+			;;
 		esac
 	done
 	grep -nE '^[ \t]*#[ \t]*include[ \t]+<cells?/\.\./|<(cells|core|libcell|cellcore)/' "$1" |
@@ -77,7 +81,8 @@ check_includes() {
 for folder in core/libcell core/libcell-main core/libcellstore core/libcelltable core/libcellgen core/sandbox core/cellcore core/cell core/cellc \
 	core/protoc-gen-cell cells/*/; do
 	folder=${folder%/}
-	for file in "$folder"/*.[ch]; do
+	[ "$folder" != cells/examples ] || continue
+	for file in "$folder"/*.[ch] "$folder"/*/*.[ch]; do
 		[ ! -e "$file" ] || check_includes "$file" "$folder"
 	done
 done
@@ -102,10 +107,12 @@ for file in $core_pure; do
 done
 for folder in cells/*/; do
 	name=$(basename "$folder")
-	impure=$(sed -nE 's/^[a-z0-9-]+_IMPURE *:?= *//p' "$folder/rules.mk" 2>/dev/null || true)
+	impure=$(sed -nE 's/^[a-z0-9-]+_IMPURE *[:+]?= *//p' "$folder/rules.mk" 2>/dev/null | tr '\n' ' ')
 	[ -e "$folder/main.c" ] || [ -e "$folder/cmd.c" ] || continue
-	for file in "$folder"*.c; do
-		stem=$(basename "$file" .c)
+	for file in "$folder"*.c "$folder"*/*.c; do
+		[ -e "$file" ] || continue
+		stem=${file#"$folder"}
+		stem=${stem%.c}
 		case $stem in cmd_*) continue ;; esac
 		case " main store rpc cmd macros $impure " in
 		*" $stem "*) continue ;;

@@ -48,9 +48,9 @@ TEST_ARCHIVES := $(TESTLIB) $(cellcore_LIB) $(sandbox_LIB) $(cellc_LIB) $(COMMAN
 TEST_LIBS = $(CHECK_LIBS) $(COMMAND_LIBS) $(SANDBOX_LIBS) $(CELL_LIBS)
 
 # "FILE:CELL" for every include of a cell's header, and every file in a folder of that name.
-TEST_INCLUDES := $(shell grep -HoE '^\#include "([^"]*/)?[a-z][a-z0-9-]*/[^"/]*"' \
+TEST_INCLUDES := $(shell grep -HoE '^\#include "(cells/)?[a-z][a-z0-9-]*/[^"]*"' \
 	$(TEST_SOURCES) $(FUZZ_SOURCES) /dev/null 2>/dev/null | \
-	sed -E 's,:.*[/"]([a-z][a-z0-9-]*)/[^"/]*"$$,:\1,' | sort -u)
+	sed -E 's,:[^"]*"(cells/)?([a-z][a-z0-9-]*)/.*,:\2,' | sort -u)
 # Two gateways of tests/lib are the cell's.
 TEST_INCLUDES += $(patsubst %,%:gateway,$(shell grep -lxE '\#include "gateways.h"' $(TEST_SOURCES) \
 	tests/lib/*.c))

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "group.h"
-#include "kv.h"
+#include "kv/kv.h"
 #include "members.h"
 
 #define CONSENSUS_STORE_GROUP 1 /* the number of the key-value store's group */

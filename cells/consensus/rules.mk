@@ -1,2 +1,2 @@
 # Of the log on disk: its files, and the thread that writes them.
-consensus_IMPURE := wal wal_files wal_tail
+consensus_IMPURE := wal/wal wal/files wal/tail

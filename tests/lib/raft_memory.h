@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "consensus/raft.h"
+#include "consensus/raft/raft.h"
 
 struct raft_memory;
 

@@ -8,7 +8,7 @@
 
 #include <cell/cell.h>
 
-#include "consensus/kv.h"
+#include "consensus/kv/kv.h"
 
 struct keys {
 	char dir[64];

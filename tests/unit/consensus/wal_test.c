@@ -1,7 +1,7 @@
 /*
  * The log on disk: what was written is there when it is opened again, and nothing else.
  */
-#include "consensus/wal.h"
+#include "consensus/wal/wal.h"
 #include "quick_check.h"
 #include "test.h"
 

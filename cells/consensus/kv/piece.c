@@ -1,10 +1,10 @@
-#include "kv_piece.h"
+#include "piece.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "kv_inside.h"
+#include "inside.h"
 
 #define MAGIC      UINT32_C(0x3150564b) /* "KVP1" */
 #define HEAD_BYTES 16

@@ -1,4 +1,4 @@
-#include "wal_members.h"
+#include "members.h"
 
 #include <errno.h>
 #include <stdlib.h>

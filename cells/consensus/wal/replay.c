@@ -1,4 +1,4 @@
-#include "wal_group.h"
+#include "group.h"
 
 #include <cell/internal/memory.h>
 #include <errno.h>

@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "wal_record.h"
+#include "record.h"
 
 #include <cell/error.h>
 #include <pthread.h>

@@ -1,4 +1,4 @@
-#include "wal_tail.h"
+#include "tail.h"
 
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>

@@ -8,7 +8,7 @@
 
 #include <cell/cell.h>
 
-#include "kv_inside.h"
+#include "inside.h"
 
 #define HEAD_BYTES 9
 

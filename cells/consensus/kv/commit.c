@@ -3,7 +3,7 @@
 
 #include <cell/cell.h>
 
-#include "kv_inside.h"
+#include "inside.h"
 
 /* What the operations of one transaction share. */
 struct commit {

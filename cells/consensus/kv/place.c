@@ -1,4 +1,4 @@
-#include "kv_place.h"
+#include "place.h"
 
 #include <cell/internal/fd.h>
 #include <cell/internal/memory.h>
@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "kv_inside.h"
+#include "inside.h"
 
 /* ---- Folders ----------------------------------------------------------------------------
  */

@@ -1,4 +1,4 @@
-#include "kv_log.h"
+#include "log.h"
 
 #include <cell/bytes.h>
 #include <cell/internal/memory.h>
@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "kv_inside.h"
+#include "inside.h"
 
 uint8_t *kv_log_add(struct kv_log *log, uint64_t number, size_t size)
 {

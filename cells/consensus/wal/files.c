@@ -1,4 +1,4 @@
-#include "wal_files.h"
+#include "files.h"
 
 #include <cell/internal/fd.h>
 #include <cell/internal/memory.h>

@@ -7,8 +7,8 @@
 
 #include <cell/cell.h>
 
-#include "kv_inside.h"
-#include "kv_piece.h"
+#include "inside.h"
+#include "piece.h"
 
 /* Of what restoring left: at a time. */
 #define CLEAR_RECORDS 500

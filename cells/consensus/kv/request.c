@@ -9,7 +9,7 @@
 
 #include <cell/cell.h>
 
-#include "kv_inside.h"
+#include "inside.h"
 
 #define KEEP_MS    UINT64_C(300000)
 #define HEAD_BYTES 12

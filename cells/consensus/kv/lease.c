@@ -3,7 +3,7 @@
 
 #include <cell/cell.h>
 
-#include "kv_inside.h"
+#include "inside.h"
 
 #define MS_NS UINT64_C(1000000)
 /* That a lease is over is proposed again if it did not come to pass. */

@@ -4,8 +4,8 @@
 
 #include <cell/cell.h>
 
-#include "kv_inside.h"
-#include "kv_piece.h"
+#include "inside.h"
+#include "piece.h"
 
 /* Of records, to a commit. */
 #define BATCH_BYTES ((size_t)1 << 20)

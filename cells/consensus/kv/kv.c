@@ -8,12 +8,12 @@
 
 #include <cell/cell.h>
 
-#include "kv_inside.h"
+#include "inside.h"
 
 /* A batch of entries ends once they have changed so much, or after so long. */
 #define BATCH_BYTES ((size_t)1 << 20)
 #define BATCH_NS    UINT64_C(500000000)
-/* Blocks of kv_log.h: of changes, and of ids. */
+/* Blocks of log.h: of changes, and of ids. */
 #define CHANGES_BYTES  ((size_t)32 << 10)
 #define REQUESTS_BYTES ((size_t)4 << 10)
 

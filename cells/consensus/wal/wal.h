@@ -12,7 +12,7 @@
  */
 #pragma once
 
-#include "raft.h"
+#include "../raft/raft.h"
 
 /* Of one entry's data. */
 #define WAL_ENTRY_MAX ((size_t)8 * 1024 * 1024)

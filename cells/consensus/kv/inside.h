@@ -7,7 +7,7 @@
  *	k generation key      a pair: struct kv_head, then the value
  *	l generation lease    struct kv_lease_record
  *	o generation lease key   the lease owns the key
- *	c revision            a block of changes, see kv_log.h; C is the one being filled
+ *	c revision            a block of changes, see log.h; C is the one being filled
  *	r id                  when a request was answered, and how
  *	q index               a block of such ids, oldest first; Q is the one being filled
  *
@@ -21,9 +21,9 @@
 
 #include <cell/store.h>
 
-#include "kv_log.h"
-#include "kv_place.h"
-#include "lease.h"
+#include "log.h"
+#include "place.h"
+#include "lease_clock.h"
 
 /* Limits of proto/kv.proto. */
 #define KV_KEY_MAX         400
@@ -97,7 +97,7 @@ struct kv_lease_record {
 	uint64_t keys;
 };
 
-/* --- records: kv_record.c ------------------------------------------------------------------
+/* --- records: record.c ------------------------------------------------------------------
  */
 
 struct kv_key {
@@ -143,7 +143,7 @@ int kv_look(struct kv *kv, struct cell_store_txn *mine, struct cell_store_txn **
 	    struct cell_error *err);
 void kv_look_end(struct cell_store_txn *mine);
 
-/* --- pairs and ranges: kv_range.c ----------------------------------------------------------
+/* --- pairs and ranges: range.c ----------------------------------------------------------
  */
 
 struct kv_span {
@@ -179,7 +179,7 @@ int kv_pairs_add(struct kv_pairs *pairs, const struct kv_pair *pair, bool keys_o
 int kv_pairs_read(struct kv *kv, const struct kv_span *span, uint32_t limit, bool keys_only,
 		  struct kv_pairs *pairs, struct cell_error *err);
 
-/* --- entries: kv_entry.c -------------------------------------------------------------------
+/* --- entries: entry.c -------------------------------------------------------------------
  */
 
 struct kv_entry {

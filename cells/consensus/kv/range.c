@@ -3,7 +3,7 @@
 
 #include <cell/cell.h>
 
-#include "kv_inside.h"
+#include "inside.h"
 
 /* What a pair takes beside its bytes. */
 #define PAIR_BYTES sizeof(struct kv_pair)

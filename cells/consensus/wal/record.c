@@ -1,4 +1,4 @@
-#include "wal_record.h"
+#include "record.h"
 
 #include <assert.h>
 #include <string.h>

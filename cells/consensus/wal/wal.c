@@ -9,7 +9,7 @@
 
 #include <cell/cell.h>
 
-#include "wal_group.h"
+#include "group.h"
 
 #define FILE_BYTES  ((size_t)16 * 1024 * 1024)
 #define CACHE_BYTES ((size_t)4 * 1024 * 1024)

@@ -1,7 +1,7 @@
 #include <cell/bytes.h>
 #include <string.h>
 
-#include "kv_inside.h"
+#include "inside.h"
 
 /* In here, not linked: short values are hashed in fewer instructions than a call takes. */
 #define XXH_INLINE_ALL

@@ -1,5 +1,5 @@
 /*
- * Changes, for watches: in blocks of kv_log.h. Each is whether it deleted, the bytes of its
+ * Changes, for watches: in blocks of log.h. Each is whether it deleted, the bytes of its
  * key and of its record, and both; the record is the pair's, with the revision. Those of one
  * revision are in one block.
  */
@@ -9,7 +9,7 @@
 
 #include <cell/cell.h>
 
-#include "kv_inside.h"
+#include "inside.h"
 
 #define HEAD_BYTES 7
 /* In whole blocks: older ones go. */

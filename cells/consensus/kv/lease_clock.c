@@ -1,4 +1,4 @@
-#include "lease.h"
+#include "lease_clock.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -4,8 +4,8 @@
 
 #include <cell/cell.h>
 
-#include "kv_inside.h"
-#include "kv_piece.h"
+#include "inside.h"
+#include "piece.h"
 
 struct kv_snapshot {
 	struct kv_place *place;

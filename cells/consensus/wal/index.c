@@ -1,4 +1,4 @@
-#include "wal_index.h"
+#include "index.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -7,7 +7,7 @@
  */
 #pragma once
 
-#include "wal_files.h"
+#include "files.h"
 
 #include <cell/internal/list.h>
 

@@ -4,9 +4,9 @@
 #pragma once
 
 #include "wal.h"
-#include "wal_index.h"
-#include "wal_members.h"
-#include "wal_tail.h"
+#include "index.h"
+#include "members.h"
+#include "tail.h"
 
 struct wal_group {
 	struct wal *wal;
