@@ -13,6 +13,7 @@
 
 #include <cell/arena.h>
 #include <cell/error.h>
+#include <cell/internal/units.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -214,20 +215,6 @@ bool cell_manifest_serves_remote(const struct cell_manifest *manifest, const cha
  * Asked again of the resolved path when it is mounted.
  */
 const char *cell_mount_refusal(const char *path);
-
-/* ---- numbers as manifests and options spell them ---------------------------------- */
-
-/*
- * "64M", "1G", "512", "1.5G": bytes, K M G being powers of 1024 ("64MiB" and "64MB" too).
- * Returns 0, -EINVAL if TEXT is no size, -ERANGE if it does not fit.
- */
-int cell_size_parse(const char *text, uint64_t *ret_bytes);
-
-/*
- * "250ms", "10s", "1.5s", "2m", "1h": a unit is required, except for "0".
- * Returns 0, -EINVAL or -ERANGE.
- */
-int cell_duration_parse(const char *text, uint64_t *ret_ns);
 
 #ifdef __cplusplus
 }
