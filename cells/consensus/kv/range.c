@@ -47,7 +47,7 @@ int kv_span_compare(const struct kv_span *span, struct cell_store_bytes key)
 		return 1;
 	if (span->end.len)
 		return kv_bytes_order(key, span->end) < 0 ? 0 : 1;
-	return key.len == span->key.len ? 0 : 1;
+	return has_prefix && key.len == span->key.len ? 0 : 1;
 }
 
 bool kv_pair_of(struct cell_store_bytes key, struct cell_store_bytes record,
