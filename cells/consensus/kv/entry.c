@@ -62,8 +62,8 @@ static int check_operations(const struct kv_operation *operations, size_t n, con
 	return 0;
 }
 
-static int check_transaction(const struct kv_transaction *in, size_t *ret_bytes,
-			     struct cell_error *err)
+int kv_transaction_check(const struct kv_transaction *in, size_t *ret_bytes,
+			 struct cell_error *err)
 {
 	size_t bytes = 0;
 	int r = 0;
@@ -97,7 +97,7 @@ static int check_transaction(const struct kv_transaction *in, size_t *ret_bytes,
 	return r;
 }
 
-static int check_grant(const struct kv_grant_request *in, struct cell_error *err)
+int kv_grant_check(const struct kv_grant_request *in, struct cell_error *err)
 {
 	if (!in->lease)
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "a lease is not 0");
@@ -177,7 +177,7 @@ static int encode_commit(struct kv *kv, const struct kv_command *command,
 {
 	const struct kv_transaction *in = command->commit;
 	size_t bytes;
-	int r = check_transaction(in, &bytes, err);
+	int r = kv_transaction_check(in, &bytes, err);
 
 	if (r == 0 && (has_put(in->then, in->n_then) || has_put(in->otherwise, in->n_otherwise)))
 		r = kv_room_check(kv, bytes, err);
@@ -189,7 +189,7 @@ static int encode_grant(struct kv *kv, const struct kv_command *command,
 			struct cell_arena *arena, struct cell_bytes *ret_data,
 			struct cell_error *err)
 {
-	int r = check_grant(command->grant, err);
+	int r = kv_grant_check(command->grant, err);
 
 	if (r == 0)
 		r = kv_room_check(kv, 0, err);
@@ -245,10 +245,10 @@ static int parse_body(struct cell_reader *reader, struct cell_arena *arena,
 	switch (entry->kind) {
 	case KV_COMMIT:
 		r = parse_message(&kv_transaction_type, &entry->commit, reader, arena, err);
-		return r < 0 ? r : check_transaction(&entry->commit, &bytes, err);
+		return r < 0 ? r : kv_transaction_check(&entry->commit, &bytes, err);
 	case KV_GRANT:
 		r = parse_message(&kv_grant_request_type, &entry->grant, reader, arena, err);
-		return r < 0 ? r : check_grant(&entry->grant, err);
+		return r < 0 ? r : kv_grant_check(&entry->grant, err);
 	case KV_REVOKE:
 		r = parse_message(&kv_lease_request_type, &revoke, reader, arena, err);
 		entry->end.lease = r < 0 ? 0 : revoke.lease;

@@ -199,6 +199,11 @@ struct kv_entry {
 	};
 };
 
+/* The limits of proto/kv.proto. *ret_bytes: of keys and values. CELL_INVALID_ARGUMENT. */
+int kv_transaction_check(const struct kv_transaction *in, size_t *ret_bytes,
+			 struct cell_error *err);
+int kv_grant_check(const struct kv_grant_request *in, struct cell_error *err);
+
 /* What points into DATA stays there. CELL_DATA_LOSS: kv_encode() did not write it. */
 int kv_entry_parse(const void *data, size_t len, struct cell_arena *arena,
 		   struct kv_entry *ret_entry, struct cell_error *err);
