@@ -1,9 +1,9 @@
 /* The running cell: what its methods share. */
 #pragma once
 
-#include "group.h"
+#include "group/group.h"
 #include "kv/kv.h"
-#include "members.h"
+#include "member/members.h"
 
 #define CONSENSUS_STORE_GROUP 1 /* the number of the key-value store's group */
 

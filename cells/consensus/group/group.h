@@ -6,8 +6,8 @@
 #pragma once
 
 #include "peers.h"
-#include "raft/raft.h"
-#include "wal/wal.h"
+#include "../raft/raft.h"
+#include "../wal/wal.h"
 
 #include <cell/cell.h>
 

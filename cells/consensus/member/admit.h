@@ -1,7 +1,7 @@
 /* The leader's part when a node becomes a member: invite it, let it learn, let it vote. */
 #pragma once
 
-#include "group.h"
+#include "../group/group.h"
 
 /*
  * Have the consensus cell of NODE join GROUP of CLUSTER, in the place of its node's old

@@ -4,8 +4,8 @@
  */
 #pragma once
 
-#include "group.h"
-#include "peers.h"
+#include "../group/group.h"
+#include "../group/peers.h"
 
 #include <cell/cell.h>
 
