@@ -26,7 +26,7 @@ PLUGIN := $(O)/bin/protoc-gen-cell
 PROTOS := $(if $(PLUGIN_SOURCES),$(patsubst proto/%.proto,%,$(wildcard proto/*.proto)))
 
 # libcell speaks these itself; the rest is for whoever talks to that cell.
-LIBCELL_PROTOS := $(filter common core macro nucleus ops table txn,$(PROTOS))
+LIBCELL_PROTOS := $(filter common coord core macro nucleus ops table txn,$(PROTOS))
 # What protobuf brings for everybody's schemas: in libcell too, so that a program has it once.
 WELL_KNOWN := $(if $(PLUGIN_SOURCES),$(addprefix google/protobuf/,any api duration empty \
 	field_mask source_context struct timestamp type wrappers))
@@ -58,7 +58,7 @@ endif
 
 # Objects and programs of the first libcell ask for the names without libcell_, so it has them as
 # well, weak: a program may define them. Only the assembler can say so for all of a file.
-RELEASED_OBJECTS := $(LIBCELL_PROTOS:%=$(O)/obj/gen/%.cell.o)
+RELEASED_OBJECTS := $(patsubst %,$(O)/obj/gen/%.cell.o,$(filter-out coord,$(LIBCELL_PROTOS)))
 # Loaders complain of a table that is longer than a program knows it.
 $(O)/obj/gen/core.cell.o: RELEASED_SIZES := .size core_methods, 17 * 48; .size core_instance_methods, 5 * 48
 $(RELEASED_OBJECTS): $(O)/obj/gen/%.o: $(O)/gen/%.c $(O)/flags
@@ -69,7 +69,7 @@ $(RELEASED_OBJECTS): $(O)/obj/gen/%.o: $(O)/gen/%.c $(O)/flags
 		$(@:.o=.s) >$(@:.o=.names.s) && \
 		echo '$(RELEASED_SIZES)' >>$(@:.o=.names.s) && cat $(@:.o=.names.s) >>$(@:.o=.s) && $(CC) -c -o $@ $(@:.o=.s)
 
-LIBCELL_GEN_OBJECTS := $(RELEASED_OBJECTS) $(WELL_KNOWN:%=$(O)/obj/gen/%.cell.o)
+LIBCELL_GEN_OBJECTS := $(patsubst %,$(O)/obj/gen/%.cell.o,$(LIBCELL_PROTOS) $(WELL_KNOWN))
 PROTO_OBJECTS := $(patsubst %,$(O)/obj/gen/%.cell.o,$(filter-out $(LIBCELL_PROTOS),$(PROTOS)))
 PROTO_LIB := $(if $(PROTO_OBJECTS),$(O)/lib/libcellproto.a)
 $(eval $(call archive,$(O)/lib/libcellproto.a,$(PROTO_OBJECTS)))
