@@ -43,7 +43,8 @@ endef
 # A user's own core.proto has the same names in C, so those of libcell are others for the linker.
 $(foreach p,$(LIBCELL_PROTOS),$(eval $(call generate,$(p),proto,symbols=libcell_)))
 $(foreach p,$(WELL_KNOWN),$(eval $(call generate,$(p),$(GOOGLE_INCLUDE),symbols=libcell_)))
-$(foreach p,$(filter-out $(LIBCELL_PROTOS),$(PROTOS)),$(eval $(call generate,$(p),proto)))
+kv_OPTIONS := cell=consensus
+$(foreach p,$(filter-out $(LIBCELL_PROTOS),$(PROTOS)),$(eval $(call generate,$(p),proto,$($(p)_OPTIONS))))
 -include $(wildcard $(O)/gen/*.d)
 
 PLUGIN_OBJECTS := $(call objects,$(PLUGIN_SOURCES))

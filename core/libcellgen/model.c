@@ -190,6 +190,8 @@ static void file_name(struct gen_file *file, const file_proto *proto,
 	for (char *at = cell; *at; at++)
 		*at = *at == '_' ? '-' : *at;
 	file->cell = options->cell ? options->cell : cell;
+	if (options->server && *cell)
+		file->cell = options->server;
 	file->is_client = options->cell != NULL;
 
 	for (size_t i = 0; i < proto->n_message_type; i++)

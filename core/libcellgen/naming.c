@@ -349,7 +349,7 @@ void gen_file_call(struct gen_model *model, struct gen_file *file,
 	const struct gen_file *rival;
 
 	if (chosen && !file->cell[0])
-		file->cell = chosen;
+		file->cell = options->server ? options->server : chosen;
 	file_call(file, chosen ? chosen : usual_prefix(file, options));
 	file_gather(NULL, file);
 	rival = rival_find(file);

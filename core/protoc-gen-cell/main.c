@@ -70,6 +70,13 @@ static bool is_name(const char *text)
 	return *text >= 'a' && *text <= 'z' && strspn(text, letters) == strlen(text);
 }
 
+static bool is_cell_name(const char *text)
+{
+	static const char letters[] = "abcdefghijklmnopqrstuvwxyz-0123456789";
+
+	return *text >= 'a' && *text <= 'z' && strspn(text, letters) == strlen(text);
+}
+
 /* "PACKAGE=NAME" */
 static const char *prefix_add(struct gen_options *options, struct gen_prefix *to, char *value)
 {
@@ -99,10 +106,12 @@ static const char *options_read(struct gen_options *options, char *text)
 			wrong = prefix_add(options, &prefixes[options->n_prefixes], word + 7);
 		else if (!strncmp(word, "symbols=", 8) && is_name(word + 8))
 			options->symbols = word + 8;
+		else if (!strncmp(word, "cell=", 5) && is_cell_name(word + 5))
+			options->server = word + 5;
 		else
 			wrong = gen_printf(
-				"no such option: '%s'; there are prefix=PACKAGE=NAME and "
-				"symbols=PREFIX",
+				"no such option: '%s'; there are prefix=PACKAGE=NAME, "
+				"symbols=PREFIX and cell=NAME",
 				word);
 	}
 	return wrong;

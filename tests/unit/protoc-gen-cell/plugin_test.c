@@ -125,6 +125,8 @@ START_TEST(a_package_may_be_called_otherwise)
 	ck_assert_str_eq(output, "struct both_both {\nstruct other_item {\n");
 	ck_assert_int_eq(protoc("called", "--cell_opt=prefix==lost",
 				"tests/unit/proto/refused/no_package.proto -I tests/unit/proto/refused"), 0);
+	ck_assert_int_eq(protoc("called", "-I proto --cell_opt=cell=my-store", "kv.proto"), 0);
+	ck_assert_int_eq(run("grep 'CELL_REF(.my-store.)' '%s'/called/kv.cell.h", folder), 0);
 	ck_assert_int_ne(protoc("called", "--cell_opt=prefixes=x", "kinds.proto"), 0);
 	ck_assert_msg(strstr(output, "no such option: 'prefixes=x'; there are prefix="), "%s", output);
 	ck_assert_int_ne(protoc("called", "--cell_opt=prefix=cell.kinds.v1=K", "kinds.proto"), 0);

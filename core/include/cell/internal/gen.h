@@ -265,6 +265,7 @@ struct gen_options {
 	size_t n_prefixes;
 	const char *symbols; /* what stands before each name that the linker sees; NULL:
 				nothing */
+	const char *server;  /* the cell that stubs call; NULL: the package names it */
 };
 
 /*
