@@ -38,7 +38,7 @@ static int change(const struct admission *admission, bool votes)
 {
 	struct cell_call *call = admission->call;
 	const struct consensus_member new = { admission->member, admission->node, votes,
-					      false };
+					      false, false };
 	struct consensus_member *members;
 	struct raft_status status;
 	size_t n = 0;

@@ -92,7 +92,8 @@ enum raft_event_kind {
 			    */
 	RAFT_UNREACHABLE,  /* what was sent to MEMBER may be lost */
 	RAFT_SENT,         /* MEMBER has the snapshot up to INDEX; 0 = it failed */
-	RAFT_INSTALLED     /* a snapshot replaced state and log here, durably */
+	RAFT_INSTALLED,    /* a snapshot replaced state and log here, durably */
+	RAFT_ANNOUNCE      /* tell MEMBER the commit index now, if it lacks it; 0 = all */
 };
 
 /* What is durable once everything is that was asked for: for RAFT_WRITTEN, nothing to read.
@@ -146,7 +147,7 @@ enum raft_role { RAFT_FOLLOWER, RAFT_PRECANDIDATE, RAFT_CANDIDATE, RAFT_LEADER }
 
 struct raft_progress {
 	uint64_t match;    /* its log is ours up to here */
-	uint64_t heard_ns; /* when it last said anything */
+	uint64_t heard_ns; /* when it last answered this leader; 0 = never */
 	bool is_snapshotting;
 };
 
@@ -159,14 +160,18 @@ struct raft_status {
 	/* The latest in its log; good until the next step. */
 	struct consensus_members members;
 	uint64_t members_index;
-	bool is_changing;     /* two configurations count */
+	bool is_changing;     /* the last change of members is not complete and committed */
+	bool is_removed;      /* a leader said that this is no member any more; not durable */
 	bool is_ready;        /* a leader that has committed an entry of its own term */
 	uint64_t transfer_to; /* 0 = it is not handing over */
 };
 
 struct raft;
 
-/* 0, -ENOMEM, or CELL_DATA_LOSS if CONFIG contradicts itself. */
+/*
+ * A sole voter leads at once, and appends to the log here. 0, -ENOMEM, CELL_INVALID_ARGUMENT,
+ * or CELL_DATA_LOSS if the log contradicts CONFIG.
+ */
 int raft_new(struct raft **ret_raft, const struct raft_config *config, uint64_t now_ns,
 	     struct cell_error *err);
 /* NULL is fine. */
@@ -176,7 +181,9 @@ void raft_free(struct raft *raft);
  * Have EVENT happen. What is to be done is added to OUT, whatever is returned: 0, or for what
  * the owner asked for: CELL_ABORTED if it does not lead or hands over (nothing was done),
  * CELL_RESOURCE_EXHAUSTED (too much is not committed yet), CELL_FAILED_PRECONDITION (a change
- * is under way), CELL_INVALID_ARGUMENT, or what the log's append() said.
+ * is under way, the leader is not ready for one, or no other voter can take over),
+ * CELL_INVALID_ARGUMENT (also for a malformed message, which is dropped), or what the log's
+ * append() said.
  */
 int raft_step(struct raft *raft, const struct raft_event *event, uint64_t now_ns,
 	      struct raft_output *out);
