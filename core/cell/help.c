@@ -20,7 +20,7 @@ static const struct {
 	{ "Several machines",
 	  { "join", "gateway", "topology", "discover", "deploy", "nucleus", "vivaldi" } },
 	{ "Write", { "new", "build", "test", "check", "fetch", "expand", "ide", "cflags" } },
-	{ "Keep and measure", { "db", "txn", "postgres", "telemetry" } },
+	{ "Keep and measure", { "db", "txn", "consensus", "postgres", "telemetry" } },
 };
 #define N_GROUPS (sizeof groups / sizeof groups[0])
 

@@ -1,0 +1,112 @@
+/* What the files of `cell consensus` share. See cell-consensus(1). */
+#pragma once
+
+#include <cell/cell.h>
+#include <cell/internal/command.h>
+
+#include "kv.cell.h"
+
+/* The limits that proto/kv.proto states. */
+#define KEY_MAX       400
+#define VALUE_MAX     ((size_t)1 << 20)
+#define STEPS_MAX     128
+#define REQUEST_BYTES 16
+
+#define NS_PER_MS UINT64_C(1000000)
+/* Between two tries: a small part of an election. */
+#define RETRY_PAUSE_MS 50
+
+struct options {
+	uint64_t timeout_ns;
+	uint64_t retry_ns;
+	uint64_t ttl_ns;
+	uint64_t wait_ns;
+	const char *file;
+	const char *request;
+	const char *replaces;
+	uint64_t lease;
+	uint64_t if_revision;
+	uint64_t after;
+	uint64_t limit;
+	bool if_absent;
+	bool stale;
+	bool prefix;
+	bool keys_only;
+	bool once;
+	bool force;
+	bool replace;
+};
+
+/* A command returns 0, or an error for command_end(). */
+typedef int cmd_fn(struct command *command, const struct options *options);
+
+cmd_fn cmd_put, cmd_get, cmd_delete, cmd_cas, cmd_compact;
+cmd_fn cmd_list, cmd_txn, cmd_watch, cmd_lock;
+cmd_fn cmd_grant, cmd_keep, cmd_revoke, cmd_leases;
+cmd_fn cmd_status, cmd_members, cmd_add, cmd_remove, cmd_transfer;
+cmd_fn cmd_backup, cmd_restore;
+
+opts_offer_fn offer_keys, offer_nodes;
+
+/* ---- cmd_try.c: calls, their retries, and what a failure means ---- */
+
+/*
+ * The tries of one request:
+ *
+ *	struct tries tries = tries_of_read(command, options);
+ *
+ *	while (tries_next(&tries))
+ *		tries.err = kv_key_value_range(tries.call, &request, &reply);
+ *	return tries_end(&tries);
+ */
+struct tries {
+	struct command *command;
+	struct cell_call *call; /* for this try */
+	int err;                /* of the last try */
+	uint64_t timeout_ms;    /* of one try */
+	uint64_t retry_ns;
+	uint64_t failed_ns; /* when the first try failed */
+	bool is_change;
+	bool may_repeat;  /* a second try does no harm if the first one was done */
+	bool is_in_doubt; /* a try may have been done */
+};
+
+struct tries tries_of_read(struct command *command, const struct options *options);
+struct tries tries_of_change(struct command *command, const struct options *options);
+/* Whether to make a try now. Pauses between two. */
+bool tries_next(struct tries *tries);
+/*
+ * 0, or the command's error. CELL_UNAVAILABLE: not done, and a retry may help.
+ * CELL_DEADLINE_EXCEEDED: the outcome is unknown.
+ */
+int tries_end(struct tries *tries);
+
+/* Whether ERR may pass by itself: a cell restarts, or members elect a leader. */
+bool error_is_transient(int err);
+
+/* Commit TRANSACTION once, under the id of --request or a new one. As tries_end(). */
+int commit(struct command *command, const struct options *options,
+	   struct kv_transaction transaction, struct kv_outcome *ret_outcome);
+
+/* ---- cmd_value.c: arguments, keys and values ---- */
+
+/* TEXT as a decimal number. WHAT names it in the error. */
+int number_parse(struct command *command, const char *text, const char *what,
+		 uint64_t *ret_number);
+
+/* ACTION on KEY, which it points to. */
+struct kv_operation operation_on(enum kv_action action, const char *key);
+
+/* Set PUT's value from TEXT, or if that is NULL from FILE, or else from stdin. */
+int value_read(struct command *command, const char *text, const char *file,
+	       struct kv_operation *put);
+
+/* The exact bytes; on a terminal they are escaped, and end with a newline. */
+void value_print(struct command *command, const struct kv_pair *pair);
+
+/* Print "KEY<tab>VALUE", or the key alone, as one line. */
+void pair_print(struct command *command, const struct kv_pair *pair, bool with_value);
+json_t *pair_json(const struct kv_pair *pair, bool with_value);
+
+/* A string, as many readers of JSON round 64-bit numbers; null for 0. */
+json_t *id_json(uint64_t id);

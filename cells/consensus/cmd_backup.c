@@ -1,0 +1,188 @@
+/* cell consensus backup and restore. The cell writes the format, and checks it. */
+#include "cmd.h"
+
+#include <cell/internal/fd.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define READ_BYTES (256 * 1024)
+
+struct file {
+	const char *name;
+	int fd;
+	uint64_t bytes; /* copied so far */
+	int err;        /* -errno of reading or writing it */
+};
+
+static int file_fail(struct command *command, int err, const char *name)
+{
+	return command_fail(command, err, "%s: %s", name, strerror(-err));
+}
+
+/* ---- backup ---- */
+
+static int pieces_receive(struct cell_call *call, struct file *file)
+{
+	const struct kv_backup_request request = { 0 };
+	struct kv_cluster_backup_cursor cursor = kv_cluster_backup(call, &request);
+	const struct kv_piece *piece;
+
+	while (!file->err && (piece = kv_cluster_backup_next(&cursor))) {
+		file->err = fd_write_all(file->fd, piece->data, piece->n_data);
+		file->bytes += piece->n_data;
+	}
+	return kv_cluster_backup_end(&cursor);
+}
+
+static int backup_write(struct command *command, const struct options *options,
+			struct file *file)
+{
+	struct tries tries = tries_of_read(command, options);
+
+	while (!file->bytes && tries_next(&tries))
+		tries.err = pieces_receive(tries.call, file);
+	return file->err ? file_fail(command, file->err, file->name) : tries_end(&tries);
+}
+
+/* Give TEMPORARY the name of FILE, durably. 0 or -errno. */
+static int file_publish(const struct file *file, const char *temporary)
+{
+	cell_cleanup(fd_close) int folder = -1;
+	char path[PATH_MAX];
+
+	if (fsync(file->fd) < 0 || rename(temporary, file->name) < 0)
+		return -errno;
+	(void)snprintf(path, sizeof path, "%s", file->name);
+	folder = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	return folder < 0 || fsync(folder) < 0 ? -errno : 0;
+}
+
+/* The file appears whole or not at all, and only its owner may read it. */
+static int backup_to_file(struct command *command, const struct options *options,
+			  struct file *file)
+{
+	char temporary[PATH_MAX];
+	struct stat old;
+	bool exists = lstat(file->name, &old) == 0;
+	int err;
+
+	if (exists && !S_ISREG(old.st_mode))
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "'%s' is not a regular file; '-' writes to stdout",
+				    file->name);
+	if (exists && !options->force)
+		return command_fail(command, CELL_ALREADY_EXISTS,
+				    "'%s' exists already: give another name, or --force",
+				    file->name);
+	if (snprintf(temporary, sizeof temporary, "%s.part-XXXXXX", file->name) >= PATH_MAX)
+		return file_fail(command, -ENAMETOOLONG, file->name);
+	file->fd = mkostemp(temporary, O_CLOEXEC);
+	if (file->fd < 0)
+		return file_fail(command, -errno, file->name);
+	err = backup_write(command, options, file);
+	if (!err) {
+		file->err = file_publish(file, temporary);
+		err = file->err ? file_fail(command, file->err, file->name) : 0;
+	}
+	if (err)
+		(void)unlink(temporary);
+	fd_close(&file->fd);
+	return err;
+}
+
+int cmd_backup(struct command *command, const struct options *options)
+{
+	struct file file = { .name = command_arg(command, 0) };
+	char size[OUT_NUMBER_SIZE];
+	int err;
+
+	if (strcmp(file.name, "-") == 0) {
+		if (command->out.is_terminal)
+			return command_fail(command, CELL_INVALID_ARGUMENT,
+					    "stdout is a terminal: name a file");
+		file = (struct file){ .name = "stdout", .fd = STDOUT_FILENO };
+		return backup_write(command, options, &file);
+	}
+	err = backup_to_file(command, options, &file);
+	if (err)
+		return err;
+	if (command->is_json)
+		return command_json(command,
+				    json_pack("{s:o?, s:I}", "file", json_string(file.name),
+					      "bytes", (json_int_t)file.bytes));
+	command_note(command, "%s in '%s'", out_bytes(size, file.bytes), file.name);
+	return 0;
+}
+
+/* ---- restore ---- */
+
+static int pieces_send(struct cell_call *call, struct file *file, bool replace,
+		       struct kv_restored *ret_restored)
+{
+	static uint8_t data[READ_BYTES];
+	struct kv_cluster_restore_stream stream = kv_cluster_restore_open(call);
+	struct kv_piece piece = { .data = data, .replace = replace };
+	ssize_t n;
+
+	while ((n = TEMP_FAILURE_RETRY(read(file->fd, data, sizeof data))) > 0) {
+		piece.n_data = (size_t)n;
+		if (kv_cluster_restore_send(&stream, &piece))
+			break;
+	}
+	/* The cell refuses what it has got then, as it does any backup that is cut short. */
+	if (n < 0)
+		file->err = -errno;
+	return kv_cluster_restore_close(&stream, ret_restored);
+}
+
+static int restore_from(struct command *command, const struct options *options,
+			struct file *file)
+{
+	struct tries tries = tries_of_change(command, options);
+	off_t start = lseek(file->fd, 0, SEEK_CUR);
+	struct kv_restored restored = { 0 };
+
+	tries.may_repeat = false;
+	while (tries_next(&tries)) {
+		tries.err = pieces_send(tries.call, file, options->replace, &restored);
+		/* A pipe cannot be read again. */
+		if (start < 0 || lseek(file->fd, start, SEEK_SET) < 0)
+			tries.retry_ns = 0;
+	}
+	if (tries.err && file->err)
+		return file_fail(command, file->err, file->name);
+	if (tries.err == CELL_FAILED_PRECONDITION && !options->replace)
+		command_note(command, "a store that has keys needs --replace");
+	if (tries.err)
+		return cell_wrap(&command->error, tries_end(&tries), "%s", file->name);
+	if (command->is_json)
+		return command_json(command, json_pack("{s:I, s:I}", "revision",
+						       (json_int_t)restored.revision, "keys",
+						       (json_int_t)restored.keys));
+	command_note(command, "%" PRIu64 " key%s, at revision %" PRIu64, restored.keys,
+		     restored.keys == 1 ? "" : "s", restored.revision);
+	return 0;
+}
+
+int cmd_restore(struct command *command, const struct options *options)
+{
+	struct file file = { .name = "stdin", .fd = STDIN_FILENO };
+	const char *path = command_arg(command, 0);
+	cell_cleanup(fd_close) int fd = -1;
+
+	if (strcmp(path, "-") != 0) {
+		fd = open(path, O_RDONLY | O_CLOEXEC);
+		if (fd < 0)
+			return file_fail(command, -errno, path);
+		file = (struct file){ .name = path, .fd = fd };
+	}
+	if (isatty(file.fd))
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "%s is a terminal: name a file", file.name);
+	return restore_from(command, options, &file);
+}
