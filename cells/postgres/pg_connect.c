@@ -1,9 +1,9 @@
 /* Connecting: step by step as libpq wants to read or write, by the settings of the file. */
-#include "lookup.h"
 #include "pg_internal.h"
 
 #include <cell/cell.h>
 #include <cell/internal/decoder.h>
+#include <cell/internal/lookup.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>

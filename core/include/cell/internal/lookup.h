@@ -1,4 +1,8 @@
-#include "lookup.h"
+/*
+ * The addresses of a host, without blocking the loop. All of it is in this header, because
+ * libcell must not link the resolver.
+ */
+#pragma once
 
 #include <arpa/inet.h>
 #include <cell/cell.h>
@@ -11,8 +15,16 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#define ADDRESS_MAX   64
+#define ADDRESSES_MAX 16
+
+struct addresses {
+	size_t n;                              /* at least 1 */
+	char text[ADDRESSES_MAX][ADDRESS_MAX]; /* as numbers, in the order to try them */
+};
+
 /* getaddrinfo() blocks, so a thread asks; it may outlive who waits for it. */
-struct question {
+struct lookup_question {
 	char host[256];
 	struct addresses found;
 	char why[128];
@@ -20,7 +32,7 @@ struct question {
 	int users; /* the thread and who waits for it */
 };
 
-static void question_drop(struct question *question)
+static inline void lookup_drop(struct lookup_question *question)
 {
 	if (__atomic_sub_fetch(&question->users, 1, __ATOMIC_ACQ_REL))
 		return;
@@ -29,11 +41,11 @@ static void question_drop(struct question *question)
 	free(question);
 }
 
-static void *question_run(void *userdata)
+static inline void *lookup_run(void *userdata)
 {
 	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM,
 					.ai_flags = AI_ADDRCONFIG };
-	struct question *question = userdata;
+	struct lookup_question *question = userdata;
 	struct addresses *found = &question->found;
 	struct addrinfo *all = NULL;
 	int r = getaddrinfo(question->host, NULL, &hints, &all);
@@ -47,11 +59,12 @@ static void *question_run(void *userdata)
 	if (all)
 		freeaddrinfo(all);
 	(void)eventfd_write(question->event, 1);
-	question_drop(question);
+	lookup_drop(question);
 	return NULL;
 }
 
-bool lookup_is_name(const char *host)
+/* Whether HOST is a name to be looked up: no socket's folder, no address. */
+static inline bool lookup_is_name(const char *host)
 {
 	uint8_t address[16];
 
@@ -60,9 +73,10 @@ bool lookup_is_name(const char *host)
 	       inet_pton(AF_INET6, host, address) != 1;
 }
 
-int lookup(struct cell_call *call, const char *host, struct addresses *ret)
+/* The first 16 of HOST. Waits. CELL_UNAVAILABLE: it has none, or they cannot be asked for. */
+static inline int lookup(struct cell_call *call, const char *host, struct addresses *ret)
 {
-	struct question *question = calloc(1, sizeof *question);
+	struct lookup_question *question = calloc(1, sizeof *question);
 	pthread_attr_t attributes;
 	pthread_t thread;
 	int r;
@@ -76,11 +90,11 @@ int lookup(struct cell_call *call, const char *host, struct addresses *ret)
 	(void)pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
 	r = question->event < 0
 		    ? errno
-		    : pthread_create(&thread, &attributes, question_run, question);
+		    : pthread_create(&thread, &attributes, lookup_run, question);
 	(void)pthread_attr_destroy(&attributes);
 	if (r) {
 		question->users = 1;
-		question_drop(question);
+		lookup_drop(question);
 		return cell_refuse(call, CELL_UNAVAILABLE, "looking up '%.150s': %s", host,
 				   strerror(r));
 	}
@@ -90,6 +104,6 @@ int lookup(struct cell_call *call, const char *host, struct addresses *ret)
 	else if (!r)
 		r = cell_refuse(call, CELL_UNAVAILABLE, "host '%.100s': %.100s", host,
 				*question->why ? question->why : "no address");
-	question_drop(question);
+	lookup_drop(question);
 	return r;
 }
