@@ -8,7 +8,7 @@
 /* The hint lets the leader skip a whole term with each probe. */
 static void refuse(struct raft *raft, const struct consensus_message *message)
 {
-	uint64_t hint = raft_last_up_to(raft, message->index, message->index_term);
+	uint64_t hint = raft_last_up_to(raft, message->index - 1, message->index_term);
 
 	raft_send(raft,
 		  &(struct consensus_message){ .kind = CONSENSUS_MESSAGE_KIND_APPEND_REPLY,
