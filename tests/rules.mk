@@ -34,7 +34,7 @@ GENERATED_HEADERS += $(UNIT_PROTOS:%=$(O)/gen/%.cell.h) $(COMPARED_PROTOS:%=$(O)
 # Helpers; test.c is one too: the linker takes its main for tests that have none.
 TESTLIB_MAINS := tests/lib/test.c tests/lib/replay.c
 TESTLIB_OBJECTS := $(call objects,$(filter-out $(MAIN_FILES) tests/lib/disk.c,$(wildcard tests/lib/*.c)) \
-	$(wildcard tests/lib/test.c) $(filter-out %/main.c,$(wildcard tests/linear/*.c))) \
+	$(wildcard tests/lib/test.c) $(filter-out %/main.c,$(wildcard tests/linear/*.c tests/raft/*.c))) \
 	$(TEST_PROTOS:%=$(O)/obj/gen/%.cell.o) \
 	$(UNIT_PROTOS:%=$(O)/obj/gen/%.cell.o) $(COMPARED_OBJECTS)
 TESTLIB := $(if $(strip $(TESTLIB_OBJECTS)),$(O)/lib/libtestlib.a)

@@ -372,6 +372,20 @@ void raft_memory_written(struct raft_memory *memory, uint64_t number)
 	memory_drop(memory, n);
 }
 
+struct raft_durable raft_memory_durable(const struct raft_memory *memory)
+{
+	const struct state *state = &memory->durable;
+	uint64_t said;
+
+	return (struct raft_durable){
+		.hard = state->hard,
+		.last = state->before + state->n,
+		.last_term = state->n ? state->entries[state->n - 1]->entry.term
+				      : state->before_term,
+		.members = state_members(state, state->n, &said)->members,
+	};
+}
+
 size_t raft_memory_n_torn(const struct raft_memory *memory)
 {
 	return memory->n_asked;

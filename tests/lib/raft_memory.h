@@ -31,6 +31,15 @@ uint64_t raft_memory_write(struct raft_memory *memory);
 /* The write NUMBER is durable, and all before it. */
 void raft_memory_written(struct raft_memory *memory, uint64_t number);
 
+/* What a power loss would leave now. */
+struct raft_durable {
+	struct raft_hard hard;
+	uint64_t last;
+	uint64_t last_term;
+	struct consensus_members members;
+};
+struct raft_durable raft_memory_durable(const struct raft_memory *memory);
+
 /* Changes that were to be written and are not durable. */
 size_t raft_memory_n_torn(const struct raft_memory *memory);
 /*
