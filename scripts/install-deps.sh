@@ -35,7 +35,7 @@ test='check bats shellcheck clang clang-tidy clang-format cppcheck valgrind
 	libclang-rt-dev clang-19 clangd-19 libclang1-19 ccache python3 python3-protobuf jq iproute2 strace tmux gdb postgresql'
 bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libnats-dev libgrpc++-dev
 	protobuf-compiler-grpc nats-server dbus-broker redis-server libhiredis-dev libsqlite3-dev
-	postgresql libpq-dev'
+	postgresql libpq-dev etcd-server etcd-client jq'
 
 case ${1:-run} in
 run) wanted=$run ;;

@@ -159,6 +159,13 @@ $(BENCH_CELLS): $(BENCH_OUT)/%: $(BENCH_OBJ)/%.o $(BENCH_HARNESS) $(BENCH_CELL)
 	@mkdir -p $(@D)
 	$(call say,LD,$@) $(CC) $(CELL_CFLAGS) $(CFLAGS) $(CELL_LDFLAGS) $(LDFLAGS) -o $@ $^ $(BASE_LIBS) $(LDLIBS)
 
+BENCH_KV := $(patsubst %,$(BENCH_OBJ)/%.o,kv_load kv_etcd)
+$(BENCH_KV): | $(GENERATED_HEADERS)
+$(BENCH_OUT)/kv_load: $(BENCH_KV) $(BENCH_HARNESS) $(PROTO_LIB) $(LIBCELL)
+	@mkdir -p $(@D)
+	$(call say,LD,$@) $(CC) $(CELL_CFLAGS) $(CFLAGS) $(CELL_LDFLAGS) $(LDFLAGS) -o $@ $^ \
+		$(call pkg_libs,libnghttp2) $(BASE_LIBS) $(LDLIBS)
+
 # cellc is measured with the cells of the same build.
 BENCH_CELLC := $(BENCH_NODE) $(patsubst %,$(O)/bin/%,cellc cell) \
 	$(foreach c,macro validate,$(O)/cells/$(c)/$(c) $(O)/cells/$(c)/$(c).cell)
@@ -175,7 +182,8 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC)
 	$(BENCH_OUT)/bench --check
 	O=$(O) tests/bench/cellc.sh -n 1 core/libcell/guess.c
 
-.PHONY: bench-cellc bench-check bench-programs
+.PHONY: bench-cellc bench-check bench-programs bench-kv-load
+bench-kv-load: $(BENCH_OUT)/kv_load
 bench-programs: $(BENCH_PROGRAMS)
 
 endif
