@@ -18,8 +18,8 @@ static const struct opts_option trust_options[] = {
 	{ 0 },
 };
 static const struct opts_argument trust_arguments[] = {
-	{ "ACTION", .help = "list (the default), add or remove", .choices = "list|add|remove",
-	  .is_optional = true },
+	{ "ACTION", .help = "list (the default), pending, add, remove, block or keep",
+	  .choices = "list|pending|add|remove|block|keep", .is_optional = true },
 	{ "NODE", .help = "its name", .words = OPTS_OWN, .is_optional = true },
 	{ "KEY", .help = "add: its key, as `cell gateway` shows it there",
 	  .is_optional = true },
@@ -80,7 +80,7 @@ static const struct opts_example examples[] = {
 	{ "cell gateway", "this node, and its links to others" },
 	{ "cell gateway listen 0.0.0.0:7411", "let other machines connect" },
 	{ "cell gateway invite | ssh node2 sh", "node2 joins" },
-	{ "cell gateway trust remove node2", "and is out again" },
+	{ "cell gateway trust remove node2", "sign its removal; a majority must" },
 	{ 0 },
 };
 
@@ -118,12 +118,12 @@ char *cmd_addresses(char *out, size_t size, const char *const *addresses, size_t
 	return out;
 }
 
-json_t *cmd_addresses_json(const char *const *addresses, size_t n)
+json_t *cmd_strings_json(const char *const *strings, size_t n)
 {
 	json_t *all = json_array();
 
 	for (size_t i = 0; i < n; i++)
-		(void)json_array_append_new(all, json_string(addresses[i]));
+		(void)json_array_append_new(all, json_string(strings[i]));
 	return all;
 }
 
@@ -196,7 +196,7 @@ static int status_json(struct command *command, const struct gateway_gateway_sta
 		json_pack("{s:s, s:s, s:o, s:s, s:b, s:I, s:I, s:I, s:I, s:o, s:o}", "node",
 			  status->node, "key", cmd_key(key, status->key, status->n_key),
 			  "addresses",
-			  cmd_addresses_json(status->addresses, status->n_addresses),
+			  cmd_strings_json(status->addresses, status->n_addresses),
 			  "not_listening", status->not_listening, "discoverable",
 			  status->discoverable, "members", (json_int_t)status->members,
 			  "invitations", (json_int_t)status->invitations, "refused",

@@ -23,7 +23,7 @@ int cmd_leave(struct command *command);
 
 /* "10.0.0.1:7411, [::1]:7411", cut to SIZE; "-" if there is none. */
 char *cmd_addresses(char *out, size_t size, const char *const *addresses, size_t n);
-json_t *cmd_addresses_json(const char *const *addresses, size_t n);
+json_t *cmd_strings_json(const char *const *strings, size_t n);
 /* "ed25519:…", or "" if it is no key. */
 char *cmd_key(char out[static 52], const uint8_t *key, size_t n_key);
 /* Tells people if nobody but this machine gets through to ADDRESSES. */

@@ -29,8 +29,8 @@ static int list_json(struct command *command, const struct gateway_neighbour_lis
 			rows,
 			json_pack("{s:s, s:s, s:o, s:s}", "node", neighbour->node, "mesh",
 				  mesh_text(mesh, neighbour), "addresses",
-				  cmd_addresses_json(neighbour->addresses,
-						     neighbour->n_addresses),
+				  cmd_strings_json(neighbour->addresses,
+						   neighbour->n_addresses),
 				  "key", cmd_key(key, neighbour->key, neighbour->n_key)));
 	}
 	return command_json(command, rows);

@@ -111,10 +111,9 @@ int cmd_listen(struct command *command, const struct options *options)
 	if (err)
 		return err;
 	if (command->is_json)
-		return command_json(command,
-				    json_pack("{s:o}", "addresses",
-					      cmd_addresses_json(status.addresses,
-								 status.n_addresses)));
+		return command_json(command, json_pack("{s:o}", "addresses",
+						       cmd_strings_json(status.addresses,
+									status.n_addresses)));
 	command_note(command, "%s listens at %s", status.node,
 		     cmd_addresses(all, sizeof all, status.addresses, status.n_addresses));
 	if (!wanted)
@@ -149,8 +148,8 @@ int cmd_invite(struct command *command, const struct options *options)
 		return command_json(command,
 				    json_pack("{s:s, s:o, s:I}", "token", invitation.token,
 					      "addresses",
-					      cmd_addresses_json(invitation.addresses,
-								 invitation.n_addresses),
+					      cmd_strings_json(invitation.addresses,
+							       invitation.n_addresses),
 					      "valid_ms", (json_int_t)invitation.valid_ms));
 	if (!invitation.n_addresses)
 		return command_fail(

@@ -4,6 +4,7 @@
 #include "identity.h"
 
 #include <cell/cell.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -12,6 +13,8 @@
 
 static const char *state_name(const struct gateway_member *member)
 {
+	if (member->blocked)
+		return "blocked";
 	return member->removed ? "removed" : member->linked ? "linked" : "member";
 }
 
@@ -19,11 +22,13 @@ static json_t *member_json(const struct gateway_member *member)
 {
 	char key[IDENTITY_TEXT_SIZE];
 
-	return json_pack("{s:s, s:s, s:s, s:o, s:s, s:I}", "node", member->node, "state",
-			 state_name(member), "key", cmd_key(key, member->key, member->n_key),
-			 "addresses",
-			 cmd_addresses_json(member->addresses, member->n_addresses), "by",
-			 member->added_by, "changed_ms", (json_int_t)member->changed_ms);
+	return json_pack("{s:s, s:s, s:s, s:o, s:s, s:I, s:o, s:I}", "node", member->node,
+			 "state", state_name(member), "key",
+			 cmd_key(key, member->key, member->n_key), "addresses",
+			 cmd_strings_json(member->addresses, member->n_addresses), "by",
+			 member->added_by, "changed_ms", (json_int_t)member->changed_ms,
+			 "signers", cmd_strings_json(member->signers, member->n_signers),
+			 "missing", (json_int_t)member->missing);
 }
 
 static char *day_text(char out[static 24], uint64_t at_ms)
@@ -88,6 +93,103 @@ static int list(struct command *command, bool is_all)
 	return 0;
 }
 
+/* ---- pending removals ----------------------------------------------------------- */
+
+#define NAMES_SIZE 512
+
+/* Append NAME to a list for people. A list that gets too long ends in "...". */
+static void names_add(char names[static NAMES_SIZE], const char *name)
+{
+	size_t len = strlen(names), room = NAMES_SIZE - len;
+
+	if ((size_t)snprintf(names + len, room, "%s%s", len ? ", " : "", name) >= room)
+		memcpy(names + NAMES_SIZE - sizeof "...", "...", sizeof "...");
+}
+
+static bool has_signed(const struct gateway_member *target, const char *node)
+{
+	for (size_t i = 0; i < target->n_signers; i++)
+		if (strcmp(target->signers[i], node) == 0)
+			return true;
+	return false;
+}
+
+/* The other members that have signed TARGET's removal, or those that have not. */
+static const char *voters(char names[static NAMES_SIZE],
+			  const struct gateway_member_list *list,
+			  const struct gateway_member *target, bool are_signers)
+{
+	names[0] = '\0';
+	for (size_t i = 0; i < list->n_members; i++) {
+		const struct gateway_member *member = &list->members[i];
+
+		if (!member->removed && strcmp(member->node, target->node) != 0 &&
+		    has_signed(target, member->node) == are_signers)
+			names_add(names, member->node);
+	}
+	return names;
+}
+
+static int pending_json(struct command *command, const struct gateway_member_list *list)
+{
+	json_t *rows = json_array();
+
+	for (size_t i = 0; i < list->n_members; i++)
+		if (list->members[i].missing)
+			(void)json_array_append_new(rows, member_json(&list->members[i]));
+	return command_json(command, rows);
+}
+
+static int pending(struct command *command)
+{
+	static const struct out_column columns[] = {
+		{ .title = "NODE" },
+		{ .title = "MISSING" },
+		{ "SIGNED", .may_shrink = true },
+		{ "NOT SIGNED", .may_shrink = true },
+		{ 0 },
+	};
+	struct gateway_member_list list;
+	int err = gateway_list_members(command_call(command), &list);
+	struct out_table *rows;
+	size_t n = 0;
+
+	if (err || command->is_json)
+		return err ? err : pending_json(command, &list);
+	rows = out_table_new(columns);
+	for (size_t i = 0; i < list.n_members; i++) {
+		const struct gateway_member *member = &list.members[i];
+		char names[NAMES_SIZE];
+
+		if (!member->missing)
+			continue;
+		out_cell(rows, OUT_PLAIN, "%s", member->node);
+		out_cell(rows, OUT_PLAIN, "%" PRIu32, member->missing);
+		out_cell(rows, OUT_PLAIN, "%s", voters(names, &list, member, true));
+		out_cell(rows, OUT_PLAIN, "%s", voters(names, &list, member, false));
+		n++;
+	}
+	out_table_print(rows, &command->out);
+	out_table_free(rows);
+	if (!n)
+		command_note(command, "no removal is pending");
+	return 0;
+}
+
+static void note_missing(struct command *command, const struct gateway_member_list *list,
+			 const struct gateway_member *target)
+{
+	char names[NAMES_SIZE];
+
+	command_note(command,
+		     "%s is cut off from this node only: its removal needs %" PRIu32
+		     " more %s",
+		     target->node, target->missing,
+		     target->missing == 1 ? "signature" : "signatures");
+	command_note(command, "run `cell gateway trust remove %s` on %" PRIu32 " of: %s",
+		     target->node, target->missing, voters(names, list, target, false));
+}
+
 /* ---- add, remove ---------------------------------------------------------------- */
 
 static int add(struct command *command)
@@ -128,8 +230,8 @@ static int add(struct command *command)
 static void note_guests(struct command *command, const struct gateway_member_list *list,
 			const struct gateway_member *host)
 {
-	char names[512];
-	size_t n = 0, len = 0;
+	char names[NAMES_SIZE] = "";
+	size_t n = 0;
 
 	for (size_t i = 0; i < list->n_members; i++) {
 		const struct gateway_member *member = &list->members[i];
@@ -139,9 +241,7 @@ static void note_guests(struct command *command, const struct gateway_member_lis
 		    strcmp(member->node, host->node) == 0 ||
 		    strcmp(member->node, host->added_by) == 0)
 			continue;
-		if (len + strlen(member->node) + 3 < sizeof names)
-			len += (size_t)snprintf(names + len, sizeof names - len, "%s%s",
-						n ? ", " : "", member->node);
+		names_add(names, member->node);
 		n++;
 	}
 	if (n)
@@ -149,27 +249,64 @@ static void note_guests(struct command *command, const struct gateway_member_lis
 			     n == 1 ? "stays" : "stay", names);
 }
 
-static int take_out(struct command *command)
+static int read_node(struct command *command, struct gateway_member_name *ret_name)
 {
-	struct gateway_member_name in = { .node = command_arg(command, 1) };
-	struct gateway_member_list before;
-	struct gateway_member out;
-	int err;
-
-	if (!in.node)
+	*ret_name = (struct gateway_member_name){ .node = command_arg(command, 1) };
+	if (!ret_name->node)
 		return command_fail(command, CELL_INVALID_ARGUMENT,
-				    "remove takes NODE: which one?");
+				    "%s takes NODE: which one?", command_arg(command, 0));
 	if (command_arg(command, 2))
 		return command_fail(command, CELL_INVALID_ARGUMENT, "one node at a time");
+	return 0;
+}
+
+static int take_out(struct command *command)
+{
+	struct gateway_member_name in;
+	struct gateway_member_list before;
+	struct gateway_member out;
+	int err = read_node(command, &in);
+
 	/* Afterwards they are members on this node's word. */
-	err = gateway_list_members(command_call(command), &before);
+	err = err ? err : gateway_list_members(command_call(command), &before);
 	err = err ? err : gateway_remove_member(command_call(command), &in, &out);
-	if (err)
-		return err;
-	if (command->is_json)
-		return command_json(command, member_json(&out));
-	command_note(command, "%s is cut off", out.node);
-	note_guests(command, &before, &out);
+	if (err || command->is_json)
+		return err ? err : command_json(command, member_json(&out));
+	if (out.removed) {
+		command_note(command, "%s is cut off, and removed from the mesh", out.node);
+		note_guests(command, &before, &out);
+	} else {
+		note_missing(command, &before, &out);
+	}
+	return 0;
+}
+
+static int block(struct command *command)
+{
+	struct gateway_member_name in;
+	struct gateway_member out;
+	int err = read_node(command, &in);
+
+	err = err ? err : gateway_block_member(command_call(command), &in, &out);
+	if (err || command->is_json)
+		return err ? err : command_json(command, member_json(&out));
+	command_note(
+		command,
+		"%s is cut off from this node only; `cell gateway trust keep %s` undoes that",
+		out.node, out.node);
+	return 0;
+}
+
+static int keep(struct command *command)
+{
+	struct gateway_member_name in;
+	struct gateway_member out;
+	int err = read_node(command, &in);
+
+	err = err ? err : gateway_keep_member(command_call(command), &in, &out);
+	if (err || command->is_json)
+		return err ? err : command_json(command, member_json(&out));
+	command_note(command, "this node trusts %s, and does not sign its removal", out.node);
 	return 0;
 }
 
@@ -194,7 +331,14 @@ int cmd_trust(struct command *command, const struct options *options)
 		return add(command);
 	if (action && strcmp(action, "remove") == 0)
 		return take_out(command);
+	if (action && strcmp(action, "block") == 0)
+		return block(command);
+	if (action && strcmp(action, "keep") == 0)
+		return keep(command);
 	if (command_arg(command, 1))
-		return command_fail(command, CELL_INVALID_ARGUMENT, "list takes no node");
+		return command_fail(command, CELL_INVALID_ARGUMENT, "%s takes no node",
+				    action);
+	if (action && strcmp(action, "pending") == 0)
+		return pending(command);
 	return list(command, options->shows_removed);
 }

@@ -16,6 +16,12 @@
 
 static_assert(SIGNATURE_TEXT_SIZE == sodium_base64_ENCODED_LEN(64, VARIANT));
 
+/* The second word of a line. The last two are votes. */
+enum state { STATE_MEMBER, STATE_BLOCKED, STATE_REMOVED, STATE_PENDING, STATE_PROOF, STATES };
+
+static const char *const state_names[STATES] = { "member", "blocked", "removed", "pending",
+						 "proof" };
+
 /* ---- writing -------------------------------------------------------------------- */
 
 #define KEPT_HEAD_MAX 512
@@ -55,7 +61,7 @@ static void put_signature(struct text *text, const uint8_t signature[64])
 	put(text, " %s", sodium_bin2base64(word, sizeof word, signature, 64, VARIANT));
 }
 
-static void put_member(struct text *text, const struct roster_member *member)
+static void put_line(struct text *text, const struct roster_member *member, enum state state)
 {
 	const struct roster_statement *statement = &member->statement;
 	const struct roster_addresses *addresses = &member->card.addresses;
@@ -63,8 +69,8 @@ static void put_member(struct text *text, const struct roster_member *member)
 
 	identity_print(key, member->key);
 	identity_print(by, statement->by);
-	put(text, "%s %s %s %s", member->name, statement->is_removed ? "removed" : "member",
-	    key, addresses->n ? addresses->at[0] : "-");
+	put(text, "%s %s %s %s", member->name, state_names[state], key,
+	    addresses->n ? addresses->at[0] : "-");
 	for (size_t i = 1; i < addresses->n; i++)
 		put(text, ",%s", addresses->at[i]);
 	put(text, " %" PRIu32 " %" PRIu64 " %s", statement->version, statement->changed_ms,
@@ -76,9 +82,21 @@ static void put_member(struct text *text, const struct roster_member *member)
 	put(text, "\n");
 }
 
+static void put_member(struct text *text, const struct roster_member *member)
+{
+	enum state state = member->is_blocked ? STATE_BLOCKED : STATE_MEMBER;
+
+	put_line(text, member, member->statement.is_removed ? STATE_REMOVED : state);
+	for (const struct roster_vote *vote = member->votes; vote; vote = vote->next) {
+		struct roster_member said = roster_vote_said(member, vote);
+
+		put_line(text, &said, vote->is_proof ? STATE_PROOF : STATE_PENDING);
+	}
+}
+
 char *kept_print_roster(const struct roster *roster)
 {
-	struct text text = text_new(roster_count(roster));
+	struct text text = text_new(roster_count(roster) + roster_count_votes(roster));
 
 	if (!text.begin)
 		return NULL;
@@ -161,13 +179,16 @@ static void word_signature(struct words *words, const char *what, uint8_t out[64
 		words->wrong = what;
 }
 
-static bool word_is_removed(struct words *words)
+static enum state word_state(struct words *words)
 {
 	const char *what = "the state, member or removed", *text = word(words, what);
 
-	if (strcmp(text, "member") != 0 && strcmp(text, "removed") != 0 && !words->wrong)
+	for (enum state state = 0; state < STATES; state++)
+		if (strcmp(text, state_names[state]) == 0)
+			return state;
+	if (!words->wrong)
 		words->wrong = what;
-	return strcmp(text, "removed") == 0;
+	return STATE_MEMBER;
 }
 
 static void word_addresses(struct words *words, struct roster_addresses *out)
@@ -222,6 +243,7 @@ static int member_line(void *into, char *line, struct cell_error *err)
 	struct roster_member member = { 0 };
 	struct roster_statement *statement = &member.statement;
 	struct words words = { .at = line };
+	enum state state;
 	char *name;
 
 	if (strcmp(line, "joining") == 0) {
@@ -232,7 +254,9 @@ static int member_line(void *into, char *line, struct cell_error *err)
 	if (strlen(name) >= sizeof member.name)
 		words.wrong = "the name";
 	(void)snprintf(member.name, sizeof member.name, "%.63s", name);
-	statement->is_removed = word_is_removed(&words);
+	state = word_state(&words);
+	statement->is_removed = state >= STATE_REMOVED;
+	member.is_blocked = state == STATE_BLOCKED;
 	word_key(&words, "the key", member.key);
 	word_addresses(&words, &member.card.addresses);
 	statement->version = (uint32_t)word_number(&words, "the version", INT32_MAX);
@@ -248,6 +272,8 @@ static int member_line(void *into, char *line, struct cell_error *err)
 	if (words.wrong)
 		return cell_fail(err, CELL_DATA_LOSS, "%s is missing or makes no sense",
 				 words.wrong);
+	if (state >= STATE_PENDING)
+		return roster_restore_vote(into, &member, state == STATE_PROOF, err);
 	return roster_restore(into, &member, err);
 }
 

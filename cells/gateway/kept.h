@@ -3,6 +3,7 @@
  *
  * `members` has a line for each node, as ssh's known_hosts has for hosts:
  *	node2 member ed25519:… 10.0.0.2:7411 1 1735689600000 ed25519:… SIGNATURE …
+ * Signatures for its removal follow it, in lines of the same form.
  * `gateway.conf` has lines `key = value`: listen, discoverable, transport.
  */
 #pragma once
@@ -14,7 +15,7 @@
 #include <stddef.h>
 
 /* Bytes of the longest file. */
-#define KEPT_TEXT_MAX ((ROSTER_MAX + 1) * 1024)
+#define KEPT_TEXT_MAX ((ROSTER_MAX + ROSTER_VOTES_MAX / 2 + 1) * 1024)
 
 /* The text, the caller's to free, or NULL: no memory. */
 char *kept_print_roster(const struct roster *roster);

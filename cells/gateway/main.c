@@ -33,8 +33,9 @@ static void on_change(void *userdata, enum roster_change change,
 	bool is_self = memcmp(member->key, gateway->identity.key, IDENTITY_KEY_SIZE) == 0;
 
 	if (is_self && change == ROSTER_REMOVED)
-		cell_log(CELL_LOG_ERR, "roster", "removed_from_mesh", "reason=\"%s\"",
-			 "another member's owner removed this node; `cell join` joins again");
+		cell_log(
+			CELL_LOG_ERR, "roster", "removed_from_mesh", "reason=\"%s\"",
+			"a majority of the members removed this node; `cell join` joins again");
 	if (is_self || change == ROSTER_MOVED)
 		return;
 	cell_log(CELL_LOG_INFO, "roster", change == ROSTER_ADDED ? "member" : "removed",

@@ -157,6 +157,13 @@ bool peer_reach(struct peer *peer)
 		return true;
 	if (clock_ns(CLOCK_MONOTONIC) < peer->retry_at_ns)
 		return false;
+	if (member && member->is_blocked) {
+		peer->retry_at_ns = clock_ns(CLOCK_MONOTONIC) + PEER_RETRY_MAX_NS;
+		why_set(peer, "it is blocked here; `cell gateway trust keep` undoes that");
+		fellow_news(peer->gateway, GATEWAY_NOTICE_KIND_DOWN, peer->name, 0,
+			    "blocked");
+		return false;
+	}
 	if (member && !member->statement.is_removed) {
 		(void)heard_addresses(nearby_heard(peer->gateway->nearby), member,
 				      &addresses);
@@ -173,6 +180,19 @@ bool peer_reach(struct peer *peer)
 		(void)cell_fail(&peer->why, CELL_UNAVAILABLE, "node %s: %s", peer->name,
 				member ? "no memory for a link" : "no member any more");
 	return peer->dial;
+}
+
+void peers_reach(struct gateway *gateway)
+{
+	for (size_t i = 0; i < roster_count(gateway->roster); i++) {
+		const struct roster_member *member = roster_at(gateway->roster, i);
+		struct peer *peer = NULL;
+
+		if (roster_trusts(gateway->roster, member->key))
+			peer = peer_of(gateway, member);
+		if (peer)
+			(void)peer_reach(peer);
+	}
 }
 
 void peer_look_again(struct peer *peer)

@@ -89,6 +89,8 @@ void peers_free(struct gateway *gateway);
 /* A link, unless there is one or one is being made. False: not now, and peer->why says why.
  */
 bool peer_reach(struct peer *peer);
+/* The same for all members: they are to hear of a signature. */
+void peers_reach(struct gateway *gateway);
 /* Whether a client may wait for the link that is being made. */
 bool peer_is_awaited(const struct peer *peer);
 

@@ -162,8 +162,10 @@ void roster_free(struct roster *roster)
 {
 	if (!roster)
 		return;
-	for (size_t i = 0; i < roster->n; i++)
+	for (size_t i = 0; i < roster->n; i++) {
+		votes_free(roster, roster->members[i]);
 		free(roster->members[i]);
+	}
 	free(roster->members);
 	free(roster);
 }
@@ -207,8 +209,10 @@ const struct roster_member *roster_find_name(const struct roster *roster, const 
 
 bool roster_trusts(const struct roster *roster, const uint8_t key[IDENTITY_KEY_SIZE])
 {
-	return member_is_active(roster_entry(roster, key)) &&
-	       memcmp(key, roster->identity->key, IDENTITY_KEY_SIZE) != 0;
+	const struct roster_member *member = roster_entry(roster, key);
+
+	return member_is_active(member) && !member->is_blocked &&
+	       !keys_are_equal(key, roster->identity->key);
 }
 
 size_t roster_others(const struct roster *roster)
@@ -216,8 +220,8 @@ size_t roster_others(const struct roster *roster)
 	size_t n = 0;
 
 	for (size_t i = 0; i < roster->n; i++)
-		n += roster_trusts(roster, roster->members[i]->key);
-	return n;
+		n += member_is_active(roster->members[i]);
+	return n - member_is_active(roster_self(roster));
 }
 
 uint64_t roster_revision(const struct roster *roster)
@@ -274,6 +278,9 @@ int roster_add(struct roster *roster, const uint8_t key[IDENTITY_KEY_SIZE], cons
 			"%s was let in and removed too often; `cell gateway leave` on one "
 			"node begins another mesh, which the others join",
 			name);
+	r = vote_withdraw(roster, member, err);
+	if (r < 0)
+		return r;
 	if (!member->card.version && addresses->n) {
 		member->card.addresses = *addresses;
 		roster->revision++;
@@ -282,38 +289,6 @@ int roster_add(struct roster *roster, const uint8_t key[IDENTITY_KEY_SIZE], cons
 		(void)snprintf(member->name, sizeof member->name, "%s", name);
 		roster_state(roster, member, version_next(member), false, now_ms);
 	}
-	if (ret_member)
-		*ret_member = member;
-	return 0;
-}
-
-/* Whom it has let in are members on our word from now on, as its own will not count. */
-static void vouch_instead(struct roster *roster, const struct roster_member *removed)
-{
-	for (size_t i = 0; i < roster->n; i++) {
-		struct roster_member *member = roster->members[i];
-
-		if (member_is_active(member) &&
-		    memcmp(member->statement.by, removed->key, sizeof removed->key) == 0 &&
-		    memcmp(member->key, roster->identity->key, sizeof member->key) != 0)
-			roster_state(roster, member, version_next(member), false,
-				     member->statement.changed_ms);
-	}
-}
-
-int roster_remove(struct roster *roster, const char *name, uint64_t now_ms,
-		  const struct roster_member **ret_member, struct cell_error *err)
-{
-	struct roster_member *member = roster_named(roster, name);
-
-	if (!member)
-		return cell_fail(err, CELL_NOT_FOUND, "no node '%.80s' belongs to the mesh",
-				 name);
-	if (memcmp(member->key, roster->identity->key, sizeof member->key) == 0)
-		return cell_fail(err, CELL_FAILED_PRECONDITION,
-				 "'%s' is this node: remove it on another one", name);
-	vouch_instead(roster, member);
-	roster_state(roster, member, version_next(member), true, now_ms);
 	if (ret_member)
 		*ret_member = member;
 	return 0;
@@ -359,9 +334,11 @@ void roster_forget_others(struct roster *roster)
 			roster->members[i]->statement.is_removed = true;
 			roster_changed(roster, ROSTER_REMOVED, roster->members[i]);
 		}
-	for (size_t i = 0; i < roster->n; i++)
+	for (size_t i = 0; i < roster->n; i++) {
+		votes_free(roster, roster->members[i]);
 		if (roster->members[i] != self)
 			free(roster->members[i]);
+	}
 	roster->members[0] = self;
 	roster->n = 1;
 }
@@ -455,8 +432,27 @@ int roster_restore(struct roster *roster, const struct roster_member *member,
 	entry = roster_get(roster, member->key, err);
 	if (!entry)
 		return roster->n == ROSTER_MAX ? CELL_RESOURCE_EXHAUSTED : -ENOMEM;
+	votes_free(roster, entry);
 	*entry = *member;
+	entry->votes = NULL;
 	roster->has_stored_self = roster->has_stored_self || entry == roster_self(roster);
 	roster->revision++;
 	return check_renamed(roster, err);
+}
+
+int roster_restore_vote(struct roster *roster, const struct roster_member *said,
+			bool is_proof, struct cell_error *err)
+{
+	struct roster_member *member = roster_entry(roster, said->key);
+	struct roster_vote *vote;
+	int r = check_stored(said, err);
+
+	/* Without MEMBER, the owner has taken its line out. */
+	if (r < 0 || !member)
+		return r;
+	vote = vote_put(roster, member, said);
+	if (!vote)
+		return no_memory(err, "a signature");
+	vote->is_proof = is_proof;
+	return 0;
 }

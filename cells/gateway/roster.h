@@ -5,9 +5,9 @@
  * That a node belongs, or was removed, is another member's signed word (a statement); where
  * it listens is its own (a card). A statement counts if who signed it is a member now, or
  * ourselves. Of two about one node the higher version counts, of the same version the
- * removal. What goes wrong goes wrong towards removal: a node that only a removed one has
- * vouched for, and that the remover had not heard of, is removed as well; of two nodes of
- * one name the younger is. So a removed node gets nobody in again, itself least of all.
+ * removal. One member can let a node in. Removing a member takes its own signature, or those
+ * of a majority (roster_vote.c). Until then it keeps its name, and no other key gets that
+ * name.
  *
  * Two members meet by digests: each tells what it has, and is sent what it lacks. All
  * messages may come in any order, and more than once.
@@ -27,6 +27,8 @@
 #define ROSTER_NAME_SIZE     64
 #define ROSTER_ADDRESS_SIZE  64
 #define ROSTER_ADDRESSES_MAX 4
+/* Signatures for removals, pending or done. */
+#define ROSTER_VOTES_MAX 4096
 /* Bytes of one message. */
 #define ROSTER_RECORD_MAX (32 * 1024)
 
@@ -56,11 +58,21 @@ struct roster_card {
 	uint8_t signature[64];
 };
 
+/* One member's signature for the removal of a node. */
+struct roster_vote {
+	struct roster_vote *next;
+	char name[ROSTER_NAME_SIZE]; /* of that node, as it was signed */
+	struct roster_statement statement;
+	bool is_proof; /* that removal is done; else it is pending */
+};
+
 struct roster_member {
 	uint8_t key[IDENTITY_KEY_SIZE];
 	char name[ROSTER_NAME_SIZE]; /* letters, digits and "-_." */
 	struct roster_statement statement;
 	struct roster_card card;
+	struct roster_vote *votes; /* the roster's; valid until it changes */
+	bool is_blocked;           /* a member that our owner has cut off from this node */
 };
 
 enum roster_change {
@@ -99,8 +111,17 @@ size_t roster_others(const struct roster *roster);
 const struct roster_member *roster_find(const struct roster *roster,
 					const uint8_t key[IDENTITY_KEY_SIZE]);
 const struct roster_member *roster_find_name(const struct roster *roster, const char *name);
-/* Whether a link with KEY is welcome: it is another node, and belongs to the mesh. */
+/* Whether a link with KEY is welcome: it is another member, and not blocked. */
 bool roster_trusts(const struct roster *roster, const uint8_t key[IDENTITY_KEY_SIZE]);
+
+/* How many signatures a removal needs, and how many are pending for MEMBER's. */
+size_t roster_majority(const struct roster *roster);
+size_t roster_signed(const struct roster_member *member);
+/* Votes on all nodes, proofs included. */
+size_t roster_count_votes(const struct roster *roster);
+/* What VOTE says of MEMBER: key, name and statement. */
+struct roster_member roster_vote_said(const struct roster_member *member,
+				      const struct roster_vote *vote);
 
 /* Grows with every change: what is stored is old if it was stored at another one. */
 uint64_t roster_revision(const struct roster *roster);
@@ -110,15 +131,27 @@ uint64_t roster_revision(const struct roster *roster);
 /*
  * KEY belongs to the mesh. ADDRESSES are used until it tells its own. *ret_member may be
  * NULL. CELL_ALREADY_EXISTS: another member has NAME, or this key another name (a member that
- * is added again as it is, is fine); CELL_INVALID_ARGUMENT; CELL_RESOURCE_EXHAUSTED.
+ * is added again is kept: roster_keep()); CELL_INVALID_ARGUMENT; CELL_RESOURCE_EXHAUSTED.
  */
 int roster_add(struct roster *roster, const uint8_t key[IDENTITY_KEY_SIZE], const char *name,
 	       const struct roster_addresses *addresses, uint64_t now_ms,
 	       const struct roster_member **ret_member, struct cell_error *err);
 
-/* Those it vouched for stay. CELL_NOT_FOUND; CELL_FAILED_PRECONDITION: it is this node. */
+/*
+ * Sign NAME's removal, and block it. It is removed when a majority has signed; the nodes that
+ * it let in stay. CELL_NOT_FOUND; CELL_FAILED_PRECONDITION: it is this node; -ENOMEM.
+ */
 int roster_remove(struct roster *roster, const char *name, uint64_t now_ms,
 		  const struct roster_member **ret_member, struct cell_error *err);
+
+/* Refuse NAME's links, and the nodes it lets in from now on. Nobody is told. Errors as above.
+ */
+int roster_block(struct roster *roster, const char *name,
+		 const struct roster_member **ret_member, struct cell_error *err);
+
+/* Undo both, while NAME is a member. Errors as above, and CELL_RESOURCE_EXHAUSTED. */
+int roster_keep(struct roster *roster, const char *name,
+		const struct roster_member **ret_member, struct cell_error *err);
 
 /* Where this node listens. Nothing happens if that is known. CELL_INVALID_ARGUMENT. */
 int roster_move(struct roster *roster, const struct roster_addresses *addresses,
@@ -182,3 +215,6 @@ void roster_set_joining(struct roster *roster, bool is_joining);
  */
 int roster_restore(struct roster *roster, const struct roster_member *member,
 		   struct cell_error *err);
+/* The same for a vote, as roster_vote_said() gave it, after the node that it is about. */
+int roster_restore_vote(struct roster *roster, const struct roster_member *said,
+			bool is_proof, struct cell_error *err);

@@ -11,6 +11,9 @@ enum record { RECORD_DIGEST = 1, RECORD_ANSWER = 2, RECORD_WELCOME = 3 };
  * for the last record of an answer even if there is nothing in it. */
 #define FLAG_IS_REPLY   1
 #define FLAG_IS_JOINING 2
+/* Its sender takes votes (older gateways do not); it has pending ones, and wants a digest. */
+#define FLAG_TAKES_VOTES 4
+#define FLAG_HAS_VOTES   8
 /* Of an answer: it ends with this record; all of it is in this record. */
 #define FLAG_IS_LAST  1
 #define FLAG_IS_WHOLE 2
@@ -58,6 +61,10 @@ static size_t digest_write(const struct roster *roster, uint8_t flags,
 {
 	struct cell_writer writer = cell_writer(out, ROSTER_RECORD_MAX);
 
+	flags |= FLAG_TAKES_VOTES;
+	for (size_t i = 0; i < roster->n; i++)
+		if (roster_signed(roster->members[i]))
+			flags |= FLAG_HAS_VOTES;
 	cell_write_u8(&writer, RECORD_DIGEST);
 	cell_write_u8(&writer, flags | (roster->is_joining ? FLAG_IS_JOINING : 0));
 	for (size_t i = 0; i < roster->n; i++) {
@@ -134,6 +141,7 @@ struct answer {
 	struct cell_writer writer;
 	uint8_t *bytes;
 	size_t n_sent;
+	uint64_t now_ms;
 	roster_send_fn *send;
 	void *userdata;
 };
@@ -171,18 +179,44 @@ static void answer_end(struct answer *answer, bool is_awaited)
 		answer_send(answer, FLAG_IS_LAST | (answer->n_sent ? 0 : FLAG_IS_WHOLE));
 }
 
-/* A removal holds though who said it was removed since: on our word, then. */
-static void back_removal(struct roster *roster, struct roster_member *member)
+/*
+ * Confirm a removal that is done here. The mesh may have changed so much since then that its
+ * signers are no majority for the other gateway. No node confirms its own: that is leaving.
+ */
+static void answer_confirm(struct answer *answer, const struct roster *roster, enum item item,
+			   struct roster_member said)
 {
-	const struct roster_member *by = roster_entry(roster, member->statement.by);
-
-	if (!member_is_active(by) &&
-	    memcmp(member->statement.by, roster->identity->key, IDENTITY_KEY_SIZE) != 0)
-		roster_state(roster, member, member->statement.version, true,
-			     member->statement.changed_ms);
+	if (keys_are_equal(said.key, roster->identity->key))
+		return;
+	if (item == ITEM_STATEMENT) /* it is still removed */
+		said.statement.changed_ms = time_next(&said, answer->now_ms);
+	statement_sign(&said, roster->identity);
+	answer_add(answer, item, &said);
 }
 
-static void answer(struct roster *roster, const struct lack *lack, bool is_awaited,
+/* A node that has joined again needs its proof, too: it may have another name now. */
+static void answer_votes(struct answer *answer, const struct roster *roster,
+			 const struct roster_member *member, bool lacks_proof)
+{
+	bool is_confirmed = !member_is_active(member);
+
+	for (const struct roster_vote *vote = member->votes; vote; vote = vote->next) {
+		struct roster_member said;
+
+		if (vote->is_proof && !lacks_proof)
+			continue;
+		said = roster_vote_said(member, vote);
+		answer_add(answer, ITEM_VOTE, &said);
+		if (vote->is_proof && !is_confirmed &&
+		    vote->statement.version < member->statement.version) {
+			answer_confirm(answer, roster, ITEM_VOTE, said);
+			is_confirmed = true;
+		}
+	}
+}
+
+/* FLAGS are those of the digest. */
+static void answer(const struct roster *roster, const struct lack *lack, uint8_t flags,
 		   struct answer *answer)
 {
 	answer_begin(answer);
@@ -190,26 +224,33 @@ static void answer(struct roster *roster, const struct lack *lack, bool is_await
 		for (size_t i = 0; i < roster->n; i++) {
 			if (!(lack->of[i] & bit))
 				continue;
-			if (bit == LACKS_REMOVAL)
-				back_removal(roster, roster->members[i]);
 			answer_add(answer, bit == LACKS_CARD ? ITEM_CARD : ITEM_STATEMENT,
 				   roster->members[i]);
+			if (bit == LACKS_REMOVAL)
+				answer_confirm(answer, roster, ITEM_STATEMENT,
+					       *roster->members[i]);
 		}
-	answer_end(answer, is_awaited);
+	for (size_t i = 0; flags & FLAG_TAKES_VOTES && i < roster->n; i++)
+		answer_votes(answer, roster, roster->members[i],
+			     lack->of[i] & ~LACKS_CARD && !(flags & FLAG_IS_JOINING));
+	answer_end(answer, flags & FLAG_IS_JOINING);
 }
 
 static int take_digest(struct roster *roster, uint8_t flags, struct cell_reader reader,
-		       roster_send_fn *send, void *userdata, struct cell_error *err)
+		       uint64_t now_ms, roster_send_fn *send, void *userdata,
+		       struct cell_error *err)
 {
 	struct lack lack;
 
 	if ((reader.end - reader.at) % SUMMARY_SIZE)
 		return cell_fail(err, -EPROTO, "a digest of the roster that makes no sense");
 	compare(roster, reader, &lack);
-	answer(roster, &lack, flags & FLAG_IS_JOINING,
-	       &(struct answer){
-		       .bytes = roster->record, .send = send, .userdata = userdata });
-	if (lack.is_ours && !(flags & FLAG_IS_REPLY))
+	answer(roster, &lack, flags,
+	       &(struct answer){ .bytes = roster->record,
+				 .now_ms = now_ms,
+				 .send = send,
+				 .userdata = userdata });
+	if ((lack.is_ours || flags & FLAG_HAS_VOTES) && !(flags & FLAG_IS_REPLY))
 		send(userdata, roster->record,
 		     digest_write(roster, FLAG_IS_REPLY, roster->record));
 	return 0;
@@ -238,12 +279,15 @@ static int take_statements(struct roster *roster, struct heap *heap, enum turn t
 		enum item item;
 
 		r = item_read(&reader, &item, &said, err);
-		if (r < 0 || heap->is_heard[i] || item != ITEM_STATEMENT)
+		if (r < 0 || heap->is_heard[i] || item == ITEM_CARD)
 			continue;
-		r = roster_hear(roster, &said, turn, heap->now_ms, err);
+		r = item == ITEM_VOTE ? roster_hear_vote(roster, &said, turn, err)
+				      : roster_hear(roster, &said, turn, heap->now_ms, err);
 		heap->is_heard[i] = r == HEARD;
 		*ret_has_news = *ret_has_news || r == HEARD;
 	}
+	if (turn != TURN_ADDED && votes_count(roster))
+		*ret_has_news = true;
 	return r < 0 ? r : 0;
 }
 
@@ -290,7 +334,7 @@ int roster_take(struct roster *roster, const uint8_t *bytes, size_t len, uint64_
 	uint8_t record = cell_read_u8(&reader), flags = cell_read_u8(&reader);
 
 	if (!reader.failed && len <= ROSTER_RECORD_MAX && record == RECORD_DIGEST)
-		return take_digest(roster, flags, reader, send, userdata, err);
+		return take_digest(roster, flags, reader, now_ms, send, userdata, err);
 	if (!reader.failed && len <= ROSTER_RECORD_MAX && record == RECORD_ANSWER)
 		return take_answer(roster, flags, reader, now_ms, err);
 	return cell_fail(err, -EPROTO, "no record of a roster: %zu bytes", len);
@@ -369,12 +413,8 @@ size_t roster_leave(struct roster *roster, uint64_t now_ms, uint8_t out[ROSTER_R
 {
 	struct cell_writer writer = cell_writer(out, ROSTER_RECORD_MAX);
 	struct roster_member *self = roster_entry(roster, roster->identity->key),
-			     said = *self;
+			     said = vote_sign(roster, self, now_ms);
 
-	said.statement.version = version_next(self);
-	said.statement.is_removed = true;
-	said.statement.changed_ms = now_ms;
-	statement_sign(&said, roster->identity);
 	cell_write_u8(&writer, RECORD_ANSWER);
 	cell_write_u8(&writer, 0);
 	item_write(&writer, ITEM_STATEMENT, &said);

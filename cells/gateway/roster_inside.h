@@ -4,6 +4,7 @@
 #include "roster.h"
 
 #include <cell/bytes.h>
+#include <string.h>
 
 /* To let a node in so much later than anybody here has heard of is no accident. */
 #define ROSTER_LEAP_MAX 1000
@@ -14,6 +15,7 @@ struct roster {
 	const struct identity *identity;
 	struct roster_member **members; /* by key */
 	size_t n, capacity;
+	size_t n_votes;
 	uint64_t revision;
 	bool is_joining;
 	bool has_stored_self; /* by roster_restore() */
@@ -24,6 +26,11 @@ struct roster {
 };
 
 /* ---- roster.c ------------------------------------------------------------------- */
+
+static inline bool keys_are_equal(const uint8_t *a, const uint8_t *b)
+{
+	return memcmp(a, b, IDENTITY_KEY_SIZE) == 0;
+}
 
 static inline bool member_is_active(const struct roster_member *member)
 {
@@ -36,6 +43,12 @@ static inline uint32_t version_next(const struct roster_member *member)
 	uint32_t version = member->statement.version;
 
 	return version < ROSTER_VERSION_MAX ? version + 1 : ROSTER_VERSION_MAX;
+}
+
+/* Its time: not before MEMBER joined, even if our clock is behind. */
+static inline uint64_t time_next(const struct roster_member *member, uint64_t now_ms)
+{
+	return now_ms > member->statement.changed_ms ? now_ms : member->statement.changed_ms;
 }
 
 /* As roster_find() and roster_find_name(), to change them. */
@@ -57,6 +70,25 @@ void roster_forget_others(struct roster *roster);
 int roster_begin_anew(struct roster *roster, const struct roster_member *inviter,
 		      const struct roster_member *self, struct cell_error *err);
 
+/* ---- roster_vote.c -------------------------------------------------------------- */
+
+/* This node's statement that MEMBER is removed. */
+struct roster_member vote_sign(const struct roster *roster,
+			       const struct roster_member *member, uint64_t now_ms);
+/* Whether SAID counts against MEMBER (may be NULL), and we do not have it yet. */
+bool vote_is_news(const struct roster_member *member, const struct roster_member *said);
+/* Keep SAID as pending, in place of its signer's last vote on MEMBER. NULL: no room. */
+struct roster_vote *vote_put(struct roster *roster, struct roster_member *member,
+			     const struct roster_member *said);
+/* MEMBER has a new version, but has not joined anew: our owner's vote on it still holds. */
+void vote_renew(struct roster *roster, struct roster_member *member);
+/* See roster_keep(). */
+int vote_withdraw(struct roster *roster, struct roster_member *member,
+		  struct cell_error *err);
+/* Remove the members that have enough votes. Returns whether there were any. */
+bool votes_count(struct roster *roster);
+void votes_free(struct roster *roster, struct roster_member *member);
+
 /* ---- roster_merge.c ------------------------------------------------------------- */
 
 /* In what order the statements of an answer are looked at; see roster_merge.c. */
@@ -66,14 +98,17 @@ enum heard { HEARD = 0, HEARD_LATER = 1 /* its turn has not come */ };
 /* What another says of a node. HEARD, HEARD_LATER, or -EPROTO. */
 int roster_hear(struct roster *roster, const struct roster_member *said, enum turn turn,
 		uint64_t now_ms, struct cell_error *err);
+/* The same for a signature under a pending removal. */
+int roster_hear_vote(struct roster *roster, const struct roster_member *said, enum turn turn,
+		     struct cell_error *err);
 /* What a node says of itself. 0 or -EPROTO. */
 int roster_hear_card(struct roster *roster, const struct roster_member *said,
 		     struct cell_error *err);
 
 /* ---- roster_record.c ------------------------------------------------------------ */
 
-/* Items of a record. A statement has key, name and statement, a card key and card. */
-enum item { ITEM_STATEMENT = 1, ITEM_CARD = 2 };
+/* Items of a record. A statement or vote has key, name and statement, a card key and card. */
+enum item { ITEM_STATEMENT = 1, ITEM_CARD = 2, ITEM_VOTE = 3 };
 /* Bytes of the longest item. */
 #define ITEM_SIZE_MAX                                                                        \
 	(2 + IDENTITY_KEY_SIZE + 8 + 64 + ROSTER_ADDRESSES_MAX * ROSTER_ADDRESS_SIZE)

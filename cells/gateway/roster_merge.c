@@ -7,13 +7,15 @@
  * (or no longer) a member is not believed. But it cannot simply be left out, as then two
  * members might differ for good: it is answered by a removal.
  *
+ * Nothing here removes or renames a node that is a member in our list: a statement that it is
+ * removed is one vote (roster_vote.c).
+ *
  * No node signs here that another belongs: only its owner's word does that. Otherwise a
  * removed node could have its friends vouched for by a member that has not heard yet.
  *
  * A member may fill the list with invented keys. It has no share of its own, and its guests
- * do not go with it: in most meshes one node has let in all others, and whoever wants to harm
- * can remove everybody anyway, which costs the owners the same, to join again
- * (roster_leave()).
+ * do not go with it: in most meshes one node has let in all others. The owners then begin a
+ * new mesh (roster_leave()).
  *
  * Of what comes together, nodes that are let in have the first turn, as one of them may be
  * who signed the rest, or have been let in by one that is removed next. Then come removals,
@@ -24,11 +26,6 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-
-static bool keys_are_equal(const uint8_t *a, const uint8_t *b)
-{
-	return memcmp(a, b, IDENTITY_KEY_SIZE) == 0;
-}
 
 static bool speaks_of_itself(const struct roster_member *member)
 {
@@ -73,9 +70,12 @@ static void accept(struct roster *roster, struct roster_member *held,
 		   const struct roster_member *said)
 {
 	bool was_active = member_is_active(held), is_active = member_is_active(said);
+	bool has_rejoined = held->statement.changed_ms != said->statement.changed_ms;
 
 	memcpy(held->name, said->name, sizeof held->name);
 	held->statement = said->statement;
+	if (!has_rejoined)
+		vote_renew(roster, held);
 	if (was_active == is_active)
 		roster->revision++;
 	else
@@ -90,7 +90,8 @@ static int refuse(struct roster *roster, const struct roster_member *said, uint6
 
 	if (held) {
 		memcpy(held->name, said->name, sizeof held->name);
-		roster_state(roster, held, said->statement.version, true, now_ms);
+		roster_state(roster, held, said->statement.version, true,
+			     time_next(said, now_ms));
 	}
 	return HEARD;
 }
@@ -102,11 +103,11 @@ static int take_in(struct roster *roster, const struct roster_member *said, enum
 
 	if (member_is_active(said) && same_name &&
 	    !keys_are_equal(same_name->key, said->key)) {
-		if (turn != TURN_DOUBTS)
+		/* It may get the name when a majority has removed the holder. */
+		if (turn != TURN_DOUBTS || roster_signed(same_name) ||
+		    !is_older(same_name, said))
 			return HEARD_LATER;
-		if (is_older(same_name, said))
-			return refuse(roster, said, now_ms, err);
-		roster_state(roster, same_name, same_name->statement.version, true, now_ms);
+		return refuse(roster, said, now_ms, err);
 	}
 	held = roster_get(roster, said->key, err);
 	if (held && renames_us(roster, said))
@@ -118,23 +119,25 @@ static int take_in(struct roster *roster, const struct roster_member *said, enum
 
 /* ---- heard ---------------------------------------------------------------------- */
 
-/* Who signed SAID does not belong to the mesh. */
+/* Then we may lack members: the guests of a blocked one, or the next holder of a name. */
+static bool has_dispute(const struct roster *roster)
+{
+	for (size_t i = 0; i < roster->n; i++)
+		if (roster->members[i]->is_blocked || roster_signed(roster->members[i]))
+			return true;
+	return false;
+}
+
+/* We do not believe who signed SAID. If that is no member, the node it lets in is out. */
 static int disown(struct roster *roster, const struct roster_member *said, uint64_t now_ms,
 		  struct cell_error *err)
 {
-	struct roster_member *by = roster_entry(roster, said->statement.by);
+	const struct roster_member *by = roster_entry(roster, said->statement.by);
 
-	if (!said->statement.is_removed)
-		return member_is_active(roster_entry(roster, said->key))
-			       ? HEARD
-			       : refuse(roster, said, now_ms, err);
-	/* Two have removed each other, perhaps, and some believe the one, some the other.
-	 * That we have removed the signer is our word from now on, so that all can believe
-	 * it. */
-	if (by && !keys_are_equal(by->statement.by, roster->identity->key))
-		roster_state(roster, by, by->statement.version, true,
-			     by->statement.changed_ms);
-	return HEARD;
+	if (said->statement.is_removed || member_is_active(roster_entry(roster, said->key)) ||
+	    member_is_active(by) || (!by && has_dispute(roster)))
+		return HEARD;
+	return refuse(roster, said, now_ms, err);
 }
 
 static bool is_believed(const struct roster *roster, const struct roster_member *said)
@@ -148,7 +151,7 @@ static bool is_believed(const struct roster *roster, const struct roster_member 
 		if (speaks_of_itself(said))
 			return false;
 	}
-	return keys_are_equal(by, self) || member_is_active(roster_entry(roster, by));
+	return keys_are_equal(by, self) || roster_trusts(roster, by);
 }
 
 /*
@@ -165,6 +168,27 @@ static bool is_leap(const struct roster *roster, const struct roster_member *sai
 	       said->statement.version > (uint64_t)version + ROSTER_LEAP_MAX;
 }
 
+static int wrong_signature(const struct roster_member *said, struct cell_error *err)
+{
+	return cell_fail(err, -EPROTO, "what it says of '%s' has a wrong signature",
+			 said->name);
+}
+
+int roster_hear_vote(struct roster *roster, const struct roster_member *said, enum turn turn,
+		     struct cell_error *err)
+{
+	struct roster_member *held = roster_entry(roster, said->key);
+
+	if (turn == TURN_ADDED || !member_is_active(roster_entry(roster, said->statement.by)))
+		return HEARD_LATER;
+	if (!vote_is_news(held, said))
+		return HEARD;
+	if (!statement_verify(said))
+		return wrong_signature(said, err);
+	(void)vote_put(roster, held, said);
+	return HEARD;
+}
+
 int roster_hear(struct roster *roster, const struct roster_member *said, enum turn turn,
 		uint64_t now_ms, struct cell_error *err)
 {
@@ -174,6 +198,11 @@ int roster_hear(struct roster *roster, const struct roster_member *said, enum tu
 	if ((held && !is_newer(said, held)) ||
 	    (!said->statement.is_removed && renames_us(roster, said)))
 		return HEARD;
+	if (member_is_active(held) && said->statement.is_removed)
+		return roster_hear_vote(roster, said, turn, err);
+	/* A key gets another name only after its removal, which may still come. */
+	if (member_is_active(held) && strcmp(held->name, said->name) != 0)
+		return HEARD_LATER;
 	is_welcome = is_believed(roster, said);
 	if (is_welcome && is_leap(roster, said, held))
 		return HEARD;
@@ -181,8 +210,7 @@ int roster_hear(struct roster *roster, const struct roster_member *said, enum tu
 	    (turn != TURN_DOUBTS && !is_welcome))
 		return HEARD_LATER;
 	if (!statement_verify(said))
-		return cell_fail(err, -EPROTO, "what it says of '%s' has a wrong signature",
-				 said->name);
+		return wrong_signature(said, err);
 	return is_welcome ? take_in(roster, said, turn, now_ms, err)
 			  : disown(roster, said, now_ms, err);
 }

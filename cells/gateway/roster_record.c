@@ -66,7 +66,7 @@ void item_write(struct cell_writer *writer, enum item item,
 		const struct roster_member *member)
 {
 	cell_write_u8(writer, (uint8_t)item);
-	if (item == ITEM_STATEMENT) {
+	if (item != ITEM_CARD) {
 		write_said(writer, member);
 		field_write_raw(writer, member->statement.signature,
 				sizeof member->statement.signature);
@@ -82,8 +82,10 @@ int item_read(struct cell_reader *reader, enum item *ret_item,
 {
 	uint8_t item = cell_read_u8(reader);
 
-	if (item == ITEM_STATEMENT) {
+	if (item == ITEM_STATEMENT || item == ITEM_VOTE) {
 		read_said(reader, ret_member);
+		if (item == ITEM_VOTE && !ret_member->statement.is_removed)
+			reader->failed = true;
 		field_read_raw(reader, ret_member->statement.signature,
 			       sizeof ret_member->statement.signature);
 	} else if (item == ITEM_CARD) {

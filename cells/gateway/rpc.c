@@ -266,11 +266,34 @@ static int join(struct cell_call *call, void *self, const struct gateway_join_re
 	return err ? err : join_mesh(call, self, in, out);
 }
 
+static int signers_of(struct cell_call *call, const struct roster *roster,
+		      const struct roster_member *member, struct gateway_member *out)
+{
+	size_t n = roster_signed(member), needed = roster_majority(roster);
+	const char **names = cell_arena_calloc(cell_arena(call), n + 1, sizeof *names);
+
+	if (!names)
+		return cell_refuse(call, -ENOMEM, "the signatures");
+	for (const struct roster_vote *vote = member->votes; vote; vote = vote->next) {
+		const struct roster_member *by = roster_find(roster, vote->statement.by);
+
+		if (vote->is_proof || !by)
+			continue;
+		names[out->n_signers] = cell_arena_strdup(cell_arena(call), by->name);
+		if (!names[out->n_signers++])
+			return cell_refuse(call, -ENOMEM, "the signatures");
+	}
+	out->signers = names;
+	out->missing = n && n < needed ? (uint32_t)(needed - n) : 0;
+	return 0;
+}
+
 static int member_of(struct cell_call *call, const struct gateway *gateway,
 		     const struct roster_member *from, struct gateway_member *out)
 {
 	const struct roster_member *by = roster_find(gateway->roster, from->statement.by);
 	struct roster_member *copy = cell_arena_alloc(cell_arena(call), sizeof *copy);
+	int err;
 
 	if (!copy)
 		return cell_refuse(call, -ENOMEM, "the members");
@@ -281,12 +304,16 @@ static int member_of(struct cell_call *call, const struct gateway *gateway,
 		.key = copy->key,
 		.added_by = by ? cell_arena_strdup(cell_arena(call), by->name) : "",
 		.removed = from->statement.is_removed,
+		.blocked = from->is_blocked,
 		.changed_ms = from->statement.changed_ms,
 	};
 	for (const struct peer *peer = gateway->peers; peer; peer = peer->next)
 		out->linked |=
 			peer->best && memcmp(peer->key, from->key, sizeof peer->key) == 0;
-	return addresses_of(call, &from->card.addresses, &out->addresses, &out->n_addresses);
+	err = signers_of(call, gateway->roster, from, out);
+	return err ? err
+		   : addresses_of(call, &from->card.addresses, &out->addresses,
+				  &out->n_addresses);
 }
 
 static int by_name(const void *a, const void *b)
@@ -314,6 +341,17 @@ static int list_members(struct cell_call *call, void *self, struct gateway_membe
 	return err;
 }
 
+/* Answer with MEMBER once the change is stored: it must hold after a crash. */
+static int member_changed(struct cell_call *call, struct gateway *gateway,
+			  const struct roster_member *member, struct gateway_member *out)
+{
+	int err;
+
+	gateway_roster_changed(gateway);
+	err = member_of(call, gateway, member, out);
+	return err ? err : keep_roster(call, gateway);
+}
+
 static int add_member(struct cell_call *call, void *self, const struct gateway_member *in,
 		      struct gateway_member *out)
 {
@@ -336,11 +374,7 @@ static int add_member(struct cell_call *call, void *self, const struct gateway_m
 	if (!err)
 		err = roster_add(gateway->roster, in->key, in->node, &addresses,
 				 clock_ms(CLOCK_REALTIME), &member, cell_error_slot(call));
-	if (err)
-		return err;
-	gateway_roster_changed(gateway);
-	err = member_of(call, gateway, member, out);
-	return err ? err : keep_roster(call, gateway);
+	return err ? err : member_changed(call, gateway, member, out);
 }
 
 static int remove_member(struct cell_call *call, void *self,
@@ -353,12 +387,40 @@ static int remove_member(struct cell_call *call, void *self,
 	if (!err)
 		err = roster_remove(gateway->roster, in->node, clock_ms(CLOCK_REALTIME),
 				    &member, cell_error_slot(call));
+	if (!err)
+		peers_reach(gateway);
+	return err ? err : member_changed(call, gateway, member, out);
+}
+
+static int block_member(struct cell_call *call, void *self,
+			const struct gateway_member_name *in, struct gateway_member *out)
+{
+	struct gateway *gateway = self;
+	const struct roster_member *member;
+	int err = owner_only(call, "blocking a node");
+
+	if (!err)
+		err = roster_block(gateway->roster, in->node, &member, cell_error_slot(call));
+	return err ? err : member_changed(call, gateway, member, out);
+}
+
+static int keep_member(struct cell_call *call, void *self,
+		       const struct gateway_member_name *in, struct gateway_member *out)
+{
+	struct gateway *gateway = self;
+	const struct roster_member *member;
+	struct peer *peer;
+	int err = owner_only(call, "keeping a node");
+
+	if (!err)
+		err = roster_keep(gateway->roster, in->node, &member, cell_error_slot(call));
 	if (err)
 		return err;
-	gateway_roster_changed(gateway);
-	err = member_of(call, gateway, member, out);
-	/* What is cut off here must stay so after a crash. */
-	return err ? err : keep_roster(call, gateway);
+	/* It was refused here, so it waits long before its next attempt. */
+	peer = peer_of(gateway, member);
+	if (peer)
+		peer_look_again(peer);
+	return member_changed(call, gateway, member, out);
 }
 
 static int leave(struct cell_call *call, void *self, struct gateway_member *out)
@@ -390,4 +452,6 @@ const struct gateway_handlers gateway_handlers = {
 	.list_members = list_members,
 	.add_member = add_member,
 	.remove_member = remove_member,
+	.block_member = block_member,
+	.keep_member = keep_member,
 };

@@ -411,9 +411,17 @@ void trunks_tell_roster(struct gateway *gateway)
 	trunks_tell(gateway, digest, roster_digest(gateway->roster, digest));
 }
 
+static const char *cut_reason(const struct trunk *trunk)
+{
+	const struct roster_member *member = roster_find(trunk->gateway->roster, trunk->key);
+
+	return member && member->is_blocked ? "blocked by the node's owner"
+					    : "removed from the mesh";
+}
+
 void trunks_cut(struct gateway *gateway)
 {
 	for (struct trunk *trunk = gateway->trunks; trunk; trunk = trunk->next)
 		if (trunk->peer && !roster_trusts(gateway->roster, trunk->key))
-			link_close(trunk->link, "removed from the mesh");
+			link_close(trunk->link, cut_reason(trunk));
 }

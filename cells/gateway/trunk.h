@@ -49,5 +49,5 @@ void trunks_tick(struct gateway *gateway);
 void trunks_tell_roster(struct gateway *gateway);
 /* Tell them this record of a roster. */
 void trunks_tell(struct gateway *gateway, const uint8_t *bytes, size_t len);
-/* End those whose other end is no member any more. */
+/* End those whose other end is no member any more, or is blocked. */
 void trunks_cut(struct gateway *gateway);

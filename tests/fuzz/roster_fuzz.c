@@ -70,7 +70,7 @@ static void take_signed(struct roster *roster, const uint8_t *data, size_t size)
 		said.statement.is_removed = data[3] & 1;
 		said.statement.changed_ms = data[3];
 		statement_sign(&said, &people[data[1] % PEOPLE]);
-		item_write(&writer, ITEM_STATEMENT, &said);
+		item_write(&writer, (data[3] & 3) == 3 ? ITEM_VOTE : ITEM_STATEMENT, &said);
 	}
 	take(roster, bytes, (size_t)(writer.at - bytes));
 }

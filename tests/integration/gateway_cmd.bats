@@ -149,16 +149,77 @@ greet() { on "$1" cell call "greeter@n$2-$$" greet '{"name": "Ada"}'; }
 	until_is "n1 member, n2 member" members 1
 }
 
-@test "when a node is removed, those that it had let in are named" {
+# three: a mesh in which n1 has let n2 in, and n2 n3
+three() {
+	node_begin 3
 	on 1 cell gateway invite -q | on 2 sh
-	on 2 cell gateway trust add friend "ed25519:$(printf '%043d' 0)"
-	until_is "fr member, n1 member, n2 member" members 1
-	run on 1 cell gateway trust remove "n2-$$"
+	on 2 cell gateway invite -q | on 3 sh
+	until_is "n1 member, n2 member, n3 member" members 1
+}
+
+# pending N: the removals that wait at node N, who has signed, and how many are missing
+pending() {
+	on "$1" cell gateway trust pending --json |
+		jq -r '.[] | "\(.node[0:2]) by \(.signers | map(.[0:2]) | join(" ")), \(.missing)"'
+}
+
+@test "a removal takes a majority, and the nodes that it had let in are named" {
+	three
+	run on 3 cell gateway trust remove "n2-$$"
 	[ "$status" -eq 0 ]
-	[[ "$output" = *"1 that it had let in stays: friend"* ]]
-	run on 1 cell gateway trust remove friend
-	[[ "$output" != *"let in"* ]]
-	[ "$(members 1)" = "fr removed, n1 member, n2 removed" ]
+	[[ "$output" = *"needs 1 more signature"*"remove n2-$$\` on 1 of: n1-$$" ]]
+	until_is "n2 by n3, 1" pending 1
+	on 1 cell gateway trust pending | grep -Eq "^n2-$$\s+1\s+n3-$$\s+n1-$$"
+	[ "$(members 3)" = "n1 member, n2 blocked, n3 member" ]
+	greet 2 1
+	run on 1 cell gateway trust remove "n2-$$"
+	[[ "$output" = *"removed from the mesh"*"1 that it had let in stays: n3-$$" ]]
+	until_is "n1 member, n2 removed, n3 member" members 3
+	[ -z "$(pending 3)" ]
+	run greet 2 1
+	[ "$status" -eq 4 ]
+}
+
+@test "a signature outlives a restart, and can be withdrawn" {
+	three
+	on 1 cell -q down
+	on 3 cell -q gateway trust remove "n2-$$"
+	on 3 cell -q down
+	node_up 1
+	node_up 3
+	greet 1 3
+	until_is "n2 by n3, 1" pending 1
+	on 3 cell -q gateway trust keep "n2-$$"
+	until_is "" pending 1
+	on 1 cell -q gateway trust remove "n2-$$"
+	until_is "n2 by n1, 1" pending 3
+	until_so 10 greet 2 3
+}
+
+@test "an owner cuts a node off from his own node only, and undoes it" {
+	three
+	on 1 cell -q gateway trust block "n2-$$"
+	run greet 1 2
+	[ "$status" -eq 4 ]
+	[[ "$output" = *"blocked"* ]]
+	run greet 2 1
+	[ "$status" -eq 4 ]
+	greet 2 3
+	greet 1 3
+	[ -z "$(pending 3)" ]
+	on 1 cell -q gateway trust keep "n2-$$"
+	until_so 10 greet 2 1
+}
+
+@test "a member list of format 1 opens whole, with its removals" {
+	node_begin 3 n3
+	on 3 cell -q down
+	printf '%032d' 0 >"$dir/3/state/gateway/key"
+	cat "$BATS_TEST_DIRNAME/members-1" >"$dir/3/state/gateway/members"
+	node_up 3
+	[ "$(members 3)" = "n3 member, n4 member, n5 removed, n6 member" ]
+	on 3 cell gateway invite -q | on 2 sh
+	[ "$(members 2)" = "n2 member, n3 member, n4 member, n5 removed, n6 member" ]
 }
 
 @test "a node that leaves is alone, the other hears of it and may join it" {

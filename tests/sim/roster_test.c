@@ -1,9 +1,10 @@
 /*
  * Owners let nodes in, remove them, or leave with theirs, wherever they happen to sit; links
  * come and go, and what is under way arrives in any order, or twice. When all is quiet, those
- * who trust each other have the same list. Then the same with a removed node that goes on
- * stating things wherever it is still believed: it is out, and whom it lets in is out with
- * it.
+ * who trust each other have the same list, but for removals that are pending. Then the same
+ * with a removed node that goes on stating things wherever it is still believed: it gets
+ * nobody in where its removal is known. Last, a minority says what it likes about the others:
+ * they all stay, under their names.
  *
  *	SIM_SEEDS=N    how many runs (default 150)
  *	SIM_SEED=N     only this one
@@ -184,9 +185,10 @@ static void owner_step(struct world *world)
 			let_in(world, a, b);
 		break;
 	case 1:
-		if (dice(world, 3) == 0)
-			(void)roster_remove(world->roster[a], name, world->now_ms, NULL,
-					    NULL);
+		for (int i = 0; i < NODES; i++)
+			if (dice(world, 3) == 0)
+				(void)roster_remove(world->roster[i], name, world->now_ms,
+						    NULL, NULL);
 		break;
 	case 2: (void)roster_move(world->roster[a], &addresses, world->now_ms, NULL); break;
 	case 3: world->is_cut[a][b] = world->is_cut[b][a] = dice(world, 2); break;
@@ -194,6 +196,7 @@ static void owner_step(struct world *world)
 		if (dice(world, 4) == 0)
 			leave(world, a);
 		break;
+	case 5: (void)roster_keep(world->roster[a], name, NULL, NULL); break;
 	default: greet(world, a, b);
 	}
 }
@@ -234,7 +237,7 @@ static void check_same(const struct world *world, int a, int b)
 		const struct roster_member *here = roster_at(world->roster[a], i);
 		const struct roster_member *there = roster_find(world->roster[b], here->key);
 
-		if (here->statement.is_removed)
+		if (here->statement.is_removed || roster_signed(here))
 			continue;
 		if (!there || there->statement.is_removed)
 			fail(world, "one knows a member that the other does not", a, b);
@@ -292,6 +295,18 @@ static void end(struct world *world)
 		roster_free(world->roster[i]);
 }
 
+/* A node that blocks another does not hear whom that one lets in. */
+static void unblock_all(struct world *world)
+{
+	char name[8];
+
+	for (int a = 0; a < NODES; a++)
+		for (int b = 0; b < NODES; b++) {
+			name_of(name, b);
+			(void)roster_keep(world->roster[a], name, NULL, NULL);
+		}
+}
+
 static void run_owners(struct world *world, uint64_t seed)
 {
 	begin(world, seed);
@@ -304,32 +319,41 @@ static void run_owners(struct world *world, uint64_t seed)
 			deliver(world, true);
 	}
 	settle(world);
+	unblock_all(world);
+	settle(world);
 	check_all(world);
 	end(world);
+}
+
+static void tell(struct world *world, int to, struct roster_member *said,
+		 const struct identity *by)
+{
+	static uint8_t bytes[ROSTER_RECORD_MAX];
+	struct cell_writer writer = cell_writer(bytes, sizeof bytes);
+	struct sender nobody = { world, 0, 0 };
+
+	statement_sign(said, by);
+	cell_write_u8(&writer, 2);
+	cell_write_u8(&writer, 3);
+	item_write(&writer, ITEM_STATEMENT, said);
+	if (roster_take(world->roster[to], bytes, (size_t)(writer.at - bytes), world->now_ms,
+			on_send, &nobody, NULL) < 0)
+		fail(world, "an honest signature is refused", 0, to);
 }
 
 /* Node 0 is removed, and has the keys of its friends. One of them says that one belongs. */
 static void intrigue(struct world *world, int victim)
 {
-	static uint8_t bytes[ROSTER_RECORD_MAX];
-	struct cell_writer writer = cell_writer(bytes, sizeof bytes);
 	int who = (int)dice(world, FRIENDS + 1), whom = (int)dice(world, FRIENDS + 1);
 	const struct identity *by = &world->identity[who ? NODES + who - 1 : 0];
 	struct roster_member said = { .statement = { .version = 1 + (uint32_t)dice(world, 6),
 						     .changed_ms = dice(world, 2000) } };
-	struct sender nobody = { world, 0, 0 };
 
 	if (!roster_trusts(world->roster[victim], by->key))
 		return;
 	memcpy(said.key, world->identity[whom ? NODES + whom - 1 : 0].key, sizeof said.key);
 	(void)snprintf(said.name, sizeof said.name, "evil%d", whom);
-	statement_sign(&said, by);
-	cell_write_u8(&writer, 2);
-	cell_write_u8(&writer, 3);
-	item_write(&writer, ITEM_STATEMENT, &said);
-	if (roster_take(world->roster[victim], bytes, (size_t)(writer.at - bytes),
-			world->now_ms, on_send, &nobody, NULL) < 0)
-		fail(world, "an honest signature is refused", 0, victim);
+	tell(world, victim, &said, by);
 }
 
 static void run_intrigue(struct world *world, uint64_t seed)
@@ -338,7 +362,8 @@ static void run_intrigue(struct world *world, uint64_t seed)
 	for (int i = 1; i < NODES; i++)
 		let_in(world, (int)dice(world, (uint64_t)i), i);
 	settle(world);
-	(void)roster_remove(world->roster[1], "node0", world->now_ms, NULL, NULL);
+	for (int i = 1; i < NODES - 1; i++)
+		(void)roster_remove(world->roster[i], "node0", world->now_ms, NULL, NULL);
 	for (world->step = 0; world->step < STEPS; world->step++) {
 		int a = 1 + (int)dice(world, NODES - 1), b = 1 + (int)dice(world, NODES - 1);
 
@@ -349,6 +374,11 @@ static void run_intrigue(struct world *world, uint64_t seed)
 			deliver(world, true);
 	}
 	settle(world);
+	/* The friends may have spoilt the majority at the last node: then it joins anew. */
+	if (roster_others(world->roster[NODES - 1]) > NODES - 1) {
+		let_in(world, 1, NODES - 1);
+		settle(world);
+	}
 	for (int i = 1; i < NODES; i++) {
 		for (int j = 1; j < NODES; j++)
 			if (i != j && !are_linked(world, i, j))
@@ -363,6 +393,42 @@ static void run_intrigue(struct world *world, uint64_t seed)
 	end(world);
 }
 
+/* Node 0 or 1 removes one of the others, renames it, or gives its name to a friend. */
+static void slander(struct world *world)
+{
+	struct roster_member said = { .statement = { .version =
+							     1 + (uint32_t)dice(world, 9) } };
+	int whom = 2 + (int)dice(world, NODES + FRIENDS - 2),
+	    to = 2 + (int)dice(world, NODES - 2);
+
+	said.statement.is_removed = dice(world, 2);
+	said.statement.changed_ms = dice(world, 2000);
+	memcpy(said.key, world->identity[whom].key, sizeof said.key);
+	name_of(said.name, (int)dice(world, NODES + 1));
+	tell(world, to, &said, &world->identity[dice(world, 2)]);
+}
+
+static void run_minority(struct world *world, uint64_t seed)
+{
+	begin(world, seed);
+	for (int i = 1; i < NODES; i++)
+		let_in(world, (int)dice(world, (uint64_t)i), i);
+	settle(world);
+	for (world->step = 0; world->step < STEPS / 4; world->step++)
+		slander(world);
+	settle(world);
+	for (int a = 2; a < NODES; a++)
+		for (int b = 2; b < NODES; b++) {
+			char name[8];
+
+			name_of(name, b);
+			if (roster_find_name(world->roster[a], name) !=
+			    roster_find(world->roster[a], world->identity[b].key))
+				fail(world, "a minority has removed or renamed a node", a, b);
+		}
+	end(world);
+}
+
 int main(void)
 {
 	const char *seeds = getenv("SIM_SEEDS"), *only = getenv("SIM_SEED");
@@ -373,6 +439,7 @@ int main(void)
 	for (uint64_t seed = first; seed < first + n; seed++) {
 		run_owners(&world, seed);
 		run_intrigue(&world, seed);
+		run_minority(&world, seed);
 	}
 	return 0;
 }

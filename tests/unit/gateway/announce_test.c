@@ -264,6 +264,8 @@ END_TEST
 
 START_TEST(tells_who_has_news_of_members)
 {
+	uint8_t farewell[ROSTER_RECORD_MAX];
+	size_t len;
 	struct announcement said;
 	const struct announcement *node;
 	uint8_t bytes[ANNOUNCE_SIZE_MAX];
@@ -273,7 +275,8 @@ START_TEST(tells_who_has_news_of_members)
 	ck_assert(announce_is_agreed(roster[0], &said));
 	add(0, 2);
 	ck_assert(!announce_is_agreed(roster[0], &said));
-	ck_assert_int_eq(roster_remove(roster[0], "node2", WALL, NULL, &err), 0);
+	len = roster_leave(roster[2], WALL, farewell);
+	ck_assert_int_eq(roster_take(roster[0], farewell, len, WALL, NULL, NULL, &err), 0);
 	ck_assert(announce_is_agreed(roster[0], &said));
 }
 END_TEST

@@ -90,6 +90,13 @@ static void join(int host, int guest)
 	ck_assert(!roster_is_joining(roster[guest]));
 }
 
+/* The owner of BY signs the removal of NAME, and TO hears of it. */
+static void sign(int by, const char *name, int to)
+{
+	ck_assert_int_eq(roster_remove(roster[by], name, 9000, NULL, &err), 0);
+	meet(by, to);
+}
+
 START_TEST(a_node_begins_alone)
 {
 	struct roster *none;
@@ -144,6 +151,7 @@ START_TEST(of_two_with_one_name_the_older_stays)
 			 0);
 	meet(0, 1);
 	meet(0, 1);
+	sign(0, "twin", 1);
 	for (int i = 0; i < 2; i++) {
 		ck_assert(roster_trusts(roster[i], identity[3].key));
 		ck_assert(!roster_trusts(roster[i], identity[2].key));
@@ -158,6 +166,9 @@ START_TEST(a_removed_node_is_out_everywhere)
 	join(2, 3);
 	for (int i = 1; i < NODES; i++)
 		meet(0, i);
+	meet(0, 1);
+	sign(1, "node2", 0);
+	sign(3, "node2", 0);
 	events[0] = '\0';
 	ck_assert_int_eq(roster_remove(roster[0], "node2", 9000, NULL, &err), 0);
 	ck_assert_str_eq(events, "-node2 ");
@@ -220,9 +231,9 @@ START_TEST(nobody_gives_us_another_name)
 	ck_assert_int_eq(tell(0, 2, &said, false), 0);
 	meet(0, 1);
 	ck_assert_str_eq(roster_self(roster[1])->name, "node1");
-	/* Whom the others call that can be let in anew. */
-	ck_assert_int_eq(roster_remove(roster[0], "admin", 9000, NULL, &err), 0);
-	meet(0, 1);
+	/* It can be removed, and let in anew. */
+	sign(2, "node1", 0);
+	sign(0, "node1", 1);
 	said = *roster_self(roster[1]);
 	ck_assert(said.statement.is_removed);
 	ck_assert_int_eq(roster_restore(roster[1], &said, &err), 0);
@@ -269,15 +280,13 @@ START_TEST(who_was_praised_in_one_place_is_removed_there_too)
 		join(0, i);
 	meet(0, 1);
 	raise_version(0, 3, 2);
-	raise_version(0, 2, 3);
-	ck_assert_int_eq(roster_remove(roster[1], "node2", 9000, NULL, &err), 0);
-	ck_assert_int_eq(roster_remove(roster[1], "node3", 9000, NULL, &err), 0);
+	sign(1, "node2", 0);
 	meet(1, 0);
-	meet(0, 1);
-	for (int i = 0; i < 2; i++) {
-		ck_assert(!roster_trusts(roster[i], identity[2].key));
-		ck_assert(!roster_trusts(roster[i], identity[3].key));
-	}
+	meet(3, 0);
+	sign(3, "node2", 0);
+	sign(0, "node2", 1);
+	for (int i = 0; i < 2; i++)
+		ck_assert(roster_find(roster[i], identity[2].key)->statement.is_removed);
 }
 END_TEST
 
@@ -301,6 +310,7 @@ START_TEST(whose_versions_are_used_up_can_be_removed)
 	meet(0, 1);
 	use_up_versions(0, 1, "node2");
 	use_up_versions(1, 1, "node2");
+	sign(1, "node2", 0);
 	ck_assert_int_eq(roster_remove(roster[0], "node2", 9000, NULL, &err), 0);
 	meet(0, 1);
 	ck_assert(!roster_trusts(roster[1], identity[2].key));
@@ -379,7 +389,7 @@ START_TEST(who_leaves_is_alone_and_out_until_it_joins_again)
 	join(0, 2);
 	meet(0, 1);
 	ck_assert_int_eq(roster_remove(roster[0], "node2", 9000, NULL, &err), 0);
-	meet(0, 1);
+	sign(1, "node2", 0);
 	events[0] = '\0';
 	len = roster_leave(roster[1], 9000, bytes);
 	ck_assert_str_eq(events, "-node0 ");
@@ -420,7 +430,7 @@ START_TEST(a_full_mesh_is_told_and_takes_no_more)
 	ck_assert_uint_eq(roster_count(roster[1]), ROSTER_MAX);
 	ck_assert_int_eq(roster_remove(roster[0], "n7", 3000, NULL, &err), 0);
 	meet(0, 1);
-	ck_assert_ptr_null(roster_find_name(roster[1], "n7"));
+	ck_assert_uint_eq(roster_signed(roster_find_name(roster[1], "n7")), 1);
 	/* One begins anew, and the others follow. */
 	(void)roster_leave(roster[1], 4000, bytes);
 	join(1, 0);
