@@ -1,7 +1,7 @@
 #include "catalog.h"
 
 #include "activate.h"
-#include "disabled.h"
+#include "marks.h"
 
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
@@ -127,6 +127,8 @@ static void known_take(struct daemon *daemon, struct kernel_cell *cell, struct k
 
 	cell->is_gone = false;
 	cell->is_disabled = disabled_has(daemon, cell->name);
+	cell->is_deployed =
+		manifest->start == CELL_START_DEPLOYED && deployed_has(daemon, cell->name);
 	cell->broken.code = 0;
 	cell->manifest = manifest;
 	cell_manifest_free(known->manifest);

@@ -3,10 +3,11 @@
 #include "activate.h"
 #include "catalog.h"
 #include "connect.h"
-#include "disabled.h"
+#include "marks.h"
 #include "link.h"
 #include "pulse.h"
 #include "resume.h"
+#include "rights.h"
 #include "spawn.h"
 #include "watch.h"
 
@@ -361,7 +362,6 @@ static void cell_info_of_manifest(struct cell_arena *arena, const struct cell_ma
 
 	info->summary = cell_arena_printf(arena, "%.*s", CELL_TEXT_SHOWN, manifest->summary);
 	info->macros = words_join(arena, manifest->namespaces, manifest->n_namespaces);
-	info->boot = manifest->start == CELL_START_BOOT;
 	info->singleton = manifest->is_singleton;
 	if (!uses)
 		return;
@@ -386,6 +386,7 @@ static void cell_info(struct daemon *daemon, const struct kernel_cell *cell,
 			  : best && best->reason[0] ? best->reason
 						    : cell->reason,
 	};
+	info->boot = kernel_cell_starts_with_node(cell);
 	info->disabled = cell->is_disabled;
 	info->passive = cell->is_disabled || conf_list_has(daemon->conf.passive, cell->name);
 	if (cell->manifest)
@@ -442,14 +443,45 @@ static int order_unwatch(struct order_call *call)
 
 /* ---- cells ------------------------------------------------------------------------------------------ */
 
+/* The cell NAME, if an order to spawn it is its deployment on this node; else NULL. */
+static struct kernel_cell *cell_to_deploy(struct order_call *call, const char *name)
+{
+	struct kernel *kernel = &call->daemon->kernel;
+	struct kernel_cell *cell;
+
+	if (!cell_name_is_valid(name) || !rights_spawn(kernel, &call->process->asker))
+		return NULL;
+	catalog_lookup(call->daemon, name);
+	cell = kernel_cell_find(kernel, name);
+	if (!cell || !cell->manifest || cell->manifest->start != CELL_START_DEPLOYED ||
+	    cell->is_disabled || deployed_has(call->daemon, name))
+		return NULL;
+	return cell;
+}
+
+/* An instance that a caller has started stays. It hears of this if it watches its cell. */
+static int deploy(struct order_call *call, struct kernel_cell *cell)
+{
+	struct kernel_instance *instance;
+
+	list_walk(instance, &cell->instances, struct kernel_instance, in_cell)
+		kernel_instance_touch(&call->daemon->kernel, instance);
+	return deployed_set(call->daemon, cell, call->err);
+}
+
 static int order_spawn(struct order_call *call)
 {
 	const struct core_spawn_request *spawn = call->in;
-	struct kernel_request *request = request_new(call, KERNEL_SPAWN, spawn->cell);
+	struct kernel_cell *deployed = cell_to_deploy(call, spawn->cell);
+	struct kernel_request *request;
+	int r = deployed ? deploy(call, deployed) : 0;
 
+	if (r < 0)
+		return r;
+	request = request_new(call, KERNEL_SPAWN, spawn->cell);
 	if (!request)
 		return -ENOMEM;
-	request->only_if_none = spawn->only_if_none;
+	request->only_if_none = spawn->only_if_none || deployed;
 	return submit(call, request);
 }
 
@@ -529,8 +561,8 @@ static int order_disable(struct order_call *call)
 		r = disabled_set(daemon, cell, !disable->enable, call->err);
 	if (r < 0)
 		return r;
-	if (disable->enable && !daemon->kernel.is_stopping && cell->manifest &&
-	    cell->manifest->start == CELL_START_BOOT)
+	if (disable->enable && !daemon->kernel.is_stopping &&
+	    kernel_cell_starts_with_node(cell))
 		kernel_cell_boot(&daemon->kernel, cell, clock_ns(CLOCK_MONOTONIC));
 	watch_reloaded(daemon);
 	cell_info(daemon, cell, call->out);

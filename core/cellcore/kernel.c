@@ -154,6 +154,12 @@ bool kernel_cell_is_known(const struct kernel_cell *cell)
 	return cell->manifest || cell->broken.code < 0 || kernel_cell_running(cell) > 0;
 }
 
+bool kernel_cell_starts_with_node(const struct kernel_cell *cell)
+{
+	return cell->manifest &&
+	       (cell->manifest->start == CELL_START_BOOT || cell->is_deployed);
+}
+
 unsigned kernel_cell_running(const struct kernel_cell *cell)
 {
 	const struct kernel_instance *instance;
@@ -647,8 +653,8 @@ static void boot_step(struct kernel *kernel, uint64_t now_ns)
 	for (size_t i = 0; i < kernel->n_cells; i++) {
 		struct kernel_cell *cell = kernel->cells[i];
 
-		if (!cell->manifest || cell->manifest->start != CELL_START_BOOT ||
-		    cell->was_booted || cell->is_disabled)
+		if (!kernel_cell_starts_with_node(cell) || cell->was_booted ||
+		    cell->is_disabled)
 			continue;
 		if (starting_count(kernel) >= KERNEL_BOOT_AT_ONCE)
 			return;

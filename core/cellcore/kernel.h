@@ -67,6 +67,7 @@ struct kernel_cell {
 	bool was_booted;
 	bool is_gone;     /* its file is; MANIFEST is for what still runs */
 	bool is_disabled; /* starts for nobody */
+	bool is_deployed; /* it has `start = deployed`, and was deployed here */
 	unsigned n_users;                     /* while stopping: running cells that use it */
 	void *userdata;                       /* the daemon's */
 };
@@ -251,6 +252,7 @@ const char *kernel_cell_part(const struct kernel *kernel, const struct kernel_ce
 void kernel_cell_boot(struct kernel *kernel, struct kernel_cell *cell, uint64_t now_ns);
 /* Known (or its manifest is wrong), or at least running. */
 bool kernel_cell_is_known(const struct kernel_cell *cell);
+bool kernel_cell_starts_with_node(const struct kernel_cell *cell);
 
 /* Instances that have a process. */
 unsigned kernel_cell_running(const struct kernel_cell *cell);

@@ -83,7 +83,7 @@ const char *cell_channel_name(uint8_t channel, char out[CELL_CHANNEL_NAME_MAX]);
 
 /* ---- the manifest ---------------------------------------------------------------- */
 
-enum cell_start { CELL_START_DEMAND, CELL_START_BOOT };
+enum cell_start { CELL_START_DEMAND, CELL_START_BOOT, CELL_START_DEPLOYED };
 
 enum cell_restart { CELL_RESTART_ON_FAILURE, CELL_RESTART_ALWAYS, CELL_RESTART_NEVER };
 

@@ -452,7 +452,7 @@ static int set_level(struct parser *parser, const struct key *key, char *value)
 
 /* ---- the table of keys ---- */
 
-static const char *const start_choices[] = { "demand", "boot", NULL };
+static const char *const start_choices[] = { "demand", "boot", "deployed", NULL };
 static const char *const restart_choices[] = { "on-failure", "always", "never", NULL };
 static const char *const network_choices[] = { "none", "host", NULL };
 

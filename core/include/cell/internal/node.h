@@ -17,6 +17,9 @@ extern "C" {
 void cell_idle_begin(struct cell_call *call);
 void cell_idle_end(struct cell_call *call);
 
+/* In the state folder of a cell with `start = deployed`: it starts with this node. */
+#define CELL_DEPLOYED_FILE "deployed"
+
 /* ---- the resolver ------------------------------------------------------------------- */
 
 struct cell_place {

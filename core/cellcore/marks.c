@@ -1,5 +1,6 @@
-#include "disabled.h"
+#include "marks.h"
 
+#include <cell/internal/node.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -31,9 +32,9 @@ static int mark(const char *folder, const char *path)
 
 	if (mkdir(folder, 0700) < 0 && errno != EEXIST)
 		return -errno;
-	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0)
-		return -errno;
+		return errno == EEXIST ? 0 : -errno;
 	(void)close(fd);
 	return 0;
 }
@@ -53,5 +54,32 @@ int disabled_set(struct daemon *daemon, struct kernel_cell *cell, bool is_disabl
 	if (r < 0)
 		return cell_fail(err, r, "%s: %s", path, strerror(-r));
 	cell->is_disabled = is_disabled;
+	return 0;
+}
+
+static const char *path_in_cell(const struct daemon *daemon, const char *name,
+				const char *file, char out[PATH_SIZE])
+{
+	(void)snprintf(out, PATH_SIZE, "%s/%s/%s", daemon->rundir.state, name, file);
+	return out;
+}
+
+bool deployed_has(const struct daemon *daemon, const char *name)
+{
+	char path[PATH_SIZE];
+	struct stat st;
+
+	return lstat(path_in_cell(daemon, name, CELL_DEPLOYED_FILE, path), &st) == 0;
+}
+
+int deployed_set(struct daemon *daemon, struct kernel_cell *cell, struct cell_error *err)
+{
+	char folder[PATH_SIZE], path[PATH_SIZE];
+	int r = mark(path_in_cell(daemon, cell->name, "", folder),
+		     path_in_cell(daemon, cell->name, CELL_DEPLOYED_FILE, path));
+
+	if (r < 0)
+		return cell_fail(err, r, "%s: %s", path, strerror(-r));
+	cell->is_deployed = true;
 	return 0;
 }

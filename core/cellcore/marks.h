@@ -1,0 +1,23 @@
+/*
+ * The owner's choices for a cell on this node. They are empty files in the state directory,
+ * which lasts longer than a run directory:
+ *
+ *	.disabled/NAME	the cell does not run here until it is enabled again
+ *	NAME/deployed	a cell with `start = deployed` starts with the node
+ *
+ * The second is in the cell's own folder, so the cell can read, make and remove it.
+ */
+#pragma once
+
+#include "daemon.h"
+
+bool disabled_has(const struct daemon *daemon, const char *name);
+
+/* Also for cells that have no file there. 0, or -errno with the path in ERR. */
+int disabled_set(struct daemon *daemon, struct kernel_cell *cell, bool is_disabled,
+		 struct cell_error *err);
+
+bool deployed_has(const struct daemon *daemon, const char *name);
+
+/* 0, or -errno with the path in ERR. */
+int deployed_set(struct daemon *daemon, struct kernel_cell *cell, struct cell_error *err);
