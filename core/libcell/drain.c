@@ -4,6 +4,7 @@
 
 #include <cell/cell.h>
 #include <cell/defaults.h>
+#include <cell/internal/node.h>
 
 /*
  * How a process that serves stops taking calls without losing one.
@@ -131,12 +132,37 @@ static void on_drain_due(struct wheel_timer *timer)
 	runtime_stop(rt, 0);
 }
 
+void cell_before_drain(struct cell_call *call, void (*fn)(struct cell_call *, void *),
+		       void *userdata)
+{
+	if (call->root->rt)
+		call->root->rt->before_drain =
+			(struct runtime_hook){ (void (*)(void))fn, userdata };
+}
+
+/* A second order to stop does not wait for the program's function. */
+static void before_drain_task(struct cell_call *call, void *userdata)
+{
+	struct runtime *rt = userdata;
+	struct runtime_hook hook = rt->before_drain;
+
+	rt->before_drain.fn = NULL;
+	if (hook.fn)
+		((void (*)(struct cell_call *, void *))hook.fn)(call, hook.userdata);
+	runtime_drain(rt, rt->drain_timeout_ns);
+}
+
 void runtime_drain(struct runtime *rt, uint64_t timeout_ns)
 {
 	uint64_t now_ns = clock_coarse_ns();
 
 	if (rt->is_draining)
 		return;
+	if (rt->before_drain.fn &&
+	    cell_spawn_task(&rt->root->call, before_drain_task, rt) == 0) {
+		rt->drain_timeout_ns = timeout_ns;
+		return;
+	}
 	rt->is_draining = true;
 	rt->refuses_at_ns = now_ns + CELL_GOAWAY_GRACE_MS * 1000000ull;
 	cell_log(CELL_LOG_INFO, "server", "drain", "handlers=%u", rt->n_serving);

@@ -5,6 +5,7 @@
 #include "tables.h"
 
 #include <cell/cell.h>
+#include <cell/internal/node.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -155,6 +156,25 @@ int cell_invoke_wait(struct cell_future *started, void *out)
 	started->err = r < 0 ? pending_explain(call, pending, r)
 			     : pending_decode(call, pending, out);
 	return started->err;
+}
+
+int cell_future_take(struct cell_future *started, void *out, bool *ret_was_sent)
+{
+	struct pending *pending = started->pending;
+	struct cell_call *call = started->call;
+
+	*ret_was_sent = pending && !(pending->done && pending->must_retry);
+	if (!pending)
+		return started->err;
+	started->pending = NULL;
+	list_unlink(&pending->in_root);
+	if (!pending->done) {
+		pending_drop(pending, true);
+		return cell_refuse(call, CELL_UNAVAILABLE, "%s: no answer",
+				   pending->method->full_name);
+	}
+	return pending->status < 0 ? pending_explain(call, pending, pending->status)
+				   : pending_decode(call, pending, out);
 }
 
 bool cell_future_is_ready(const struct cell_future *started)

@@ -126,6 +126,7 @@ struct runtime {
 	struct {
 		struct runtime_hook resolve, instance, carry;
 	} part; /* that it plays for the node: node.c */
+	struct runtime_hook before_drain;
 
 	/* who we are, from Welcome */
 	char node[64], cell[64];

@@ -17,6 +17,20 @@ extern "C" {
 void cell_idle_begin(struct cell_call *call);
 void cell_idle_end(struct cell_call *call);
 
+/*
+ * When the process is told to stop, FN runs as a task. The process serves as before until FN
+ * returns, and drains then. For a cell that must hand over a role first.
+ */
+void cell_before_drain(struct cell_call *call, void (*fn)(struct cell_call *, void *),
+		       void *userdata);
+
+/*
+ * As cell_invoke_wait(), but it never waits and never repeats the call: for a caller that
+ * chooses the next server itself. A call without an answer is cancelled: CELL_UNAVAILABLE.
+ * *ret_was_sent is always written; false = no handler has seen the request.
+ */
+int cell_future_take(struct cell_future *future, void *out, bool *ret_was_sent);
+
 /* In the state folder of a cell with `start = deployed`: it starts with this node. */
 #define CELL_DEPLOYED_FILE "deployed"
 
