@@ -2,6 +2,7 @@
 #include "cmd.h"
 
 #include <cell/internal/clock.h>
+#include <cell/internal/uuid.h>
 #include <sodium.h>
 #include <string.h>
 
@@ -85,18 +86,6 @@ int tries_end(struct tries *tries)
 			    "%s%s", tries->is_change ? "not done: " : "", why);
 }
 
-/* A UUID of version 7 (RFC 9562): 48 bits of time, then random bits. */
-static void request_make(uint8_t id[static REQUEST_BYTES])
-{
-	uint64_t now_ms = clock_ms(CLOCK_REALTIME);
-
-	randombytes_buf(id, REQUEST_BYTES);
-	for (unsigned i = 0; i < 6; i++)
-		id[i] = (uint8_t)(now_ms >> (40 - 8 * i));
-	id[6] = 0x70 | (id[6] & 0x0f);
-	id[8] = 0x80 | (id[8] & 0x3f);
-}
-
 static bool request_parse(const char *text, uint8_t id[static REQUEST_BYTES])
 {
 	size_t len;
@@ -114,7 +103,7 @@ int commit(struct command *command, const struct options *options,
 	int err;
 
 	if (!options->request)
-		request_make(id);
+		uuid_make(id);
 	else if (!request_parse(options->request, id))
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "--request: '%.60s' is not a UUID (32 hex digits)",

@@ -1,25 +1,31 @@
-/* The running cell: what its methods share. */
+/* The running cell with its own Raft: what its methods share. */
 #pragma once
 
-#include "group/group.h"
-#include "kv/kv.h"
+#include "audit.h"
+#include "conf.h"
 #include "member/members.h"
+#include "store.h"
 
-#define CONSENSUS_STORE_GROUP 1 /* the number of the key-value store's group */
+struct catalog;
 
 struct consensus {
 	struct cell_call *call; /* the root */
-	const char *dir;        /* of the state */
+	struct conf conf;
+	const char *node; /* this one's name */
+	struct trouble trouble;
 	struct members *members;
-	/* Of a member; NULL = this node is none: its clients' calls go to the leader's. */
+	struct condition news; /* the leader, or the members, may be other ones */
+
+	/* The rest is zero until this node becomes a member. */
+	const struct found_record *record;
 	struct wal *wal;
-	struct kv *kv;
-	struct peers *peers;
 	struct groups *groups;
-	struct group *store;
-	uint64_t member;
-	uint8_t cluster[16];
+	struct store store;
+	struct catalog *catalog;
+	struct audit audit;
 };
 
-extern const struct kv_key_value_handlers consensus_key_value_handlers;
-extern const struct kv_cluster_handlers consensus_cluster_handlers;
+/* Serve until the cell is told to stop. CALL and CONF are set, and the rest is zero. */
+int consensus_run(struct consensus *consensus);
+/* After the root call is closed. */
+void consensus_deinit(struct consensus *consensus);

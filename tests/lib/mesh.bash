@@ -60,6 +60,32 @@ mesh_up() {
 	NODE_NAME=${name[i]} NODE_IN=${wired[i]:-} node_start "log = log" "resolver = nucleus" "gateway = gateway" "spawn = nucleus" \
 		"$@" "${lines[@]}"
 	home[i]=$dir cores[i]=$core
+	addresses[i]=$(env | grep '^CELL_GATEWAY_')
+}
+
+# mesh_down I: end node I in order. mesh_kill I: kill -9 of all its processes. Its folders stay.
+mesh_down() {
+	kill "${cores[$1]}"
+	wait "${cores[$1]}" || true
+}
+mesh_kill() {
+	local pids
+	pids=$(mesh_pids "$1")
+	# shellcheck disable=SC2086 # several
+	kill -9 $pids 2>/dev/null || true
+	wait "${cores[$1]}" 2>/dev/null || true
+	until_so 10 mesh_are_gone "$pids"
+	find "${home[$1]}/run" -type s -delete
+}
+mesh_are_gone() { ! ps -L -o stat= -p "${1//$'\n'/,}" | grep -qv Z; }
+
+# mesh_again I: start it again, with all that it has kept
+mesh_again() {
+	dir=${home[$1]}
+	# shellcheck disable=SC2086 # assignments
+	export CELL_RUNDIR=$dir/run CELL_STATEDIR=$dir/state ${addresses[$1]?}
+	NODE_IN=${wired[$1]:-} node_run
+	cores[$1]=$core
 }
 
 # mesh_proxy I: cell chaos before the gateway of node I; what it sees is in $wires/I.pcap

@@ -16,8 +16,13 @@ node_start() {
 	# Two nodes of one name on a machine are in each other's way.
 	printf '[node]\nname = %s\n' "${NODE_NAME:-test$$-$BATS_TEST_NUMBER}" >"$CELL_RUNDIR/node.conf"
 	[ $# -eq 0 ] || printf '%s\n' "$@" >>"$CELL_RUNDIR/node.conf"
+	node_run
+}
+
+# node_run: start the node of $dir and $CELL_RUNDIR, also after it has ended
+node_run() {
 	# shellcheck disable=SC2086 # $NODE_IN is a command, such as nsenter, or nothing
-	${NODE_IN:-} cellcore --rundir "$CELL_RUNDIR" --statedir "$CELL_STATEDIR" >"$dir/log" 2>&1 3>&- &
+	${NODE_IN:-} cellcore --rundir "$CELL_RUNDIR" --statedir "$CELL_STATEDIR" >>"$dir/log" 2>&1 3>&- &
 	core=$!
 	until cell ps >/dev/null 2>&1; do
 		kill -0 "$core" || { cat "$dir/log"; return 1; }

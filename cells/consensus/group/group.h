@@ -1,82 +1,127 @@
 /*
- * Carries out what Raft says, for all groups of this member: what one turn of the loop
- * brought is written with one sync and sent together; entries are applied in order by their
- * owner, once they are on this member's disk, too.
+ * The Raft groups of this member. They carry out what raft.h says: all that one turn of the
+ * loop brought is written with one sync, and sent in one packet to each member. A group's
+ * owner applies entries in order, once they are committed and on this member's disk.
  */
 #pragma once
 
-#include "peers.h"
 #include "../raft/raft.h"
-#include "../wal/wal.h"
+#include "../trouble.h"
 
-#include <cell/cell.h>
+#include <cell/internal/condition.h>
+
+/* The members of the store's group are the cluster's. All other groups follow them. */
+enum { GROUP_STORE = 1, GROUP_CATALOG = 2 };
 
 struct groups;
 struct group;
+struct shipment;
+struct wal;
 
-/* The state machine of a group. */
+/* ---- all groups ---- */
+
+struct groups_config {
+	struct cell_call *call; /* the root call */
+	struct trouble *trouble;
+	struct wal *wal;
+	uint8_t cluster[16];
+	uint64_t member; /* this one's id */
+	uint64_t heartbeat_ms, election_ms;
+	/* Woken when the cluster's leader, its members or groups_are_cut_off() change. */
+	struct condition *news;
+};
+
+int groups_new(struct groups **ret_groups, const struct groups_config *config,
+	       struct cell_error *err);
+/* After the root call is closed. Frees each group, too. NULL is fine. */
+void groups_free(struct groups *groups);
+
+/* NULL if it is not open. */
+struct group *groups_find(const struct groups *groups, uint64_t number);
+
+/* This member has heard neither the leader nor a majority for an election time-out. */
+bool groups_are_cut_off(const struct groups *groups);
+/* This member has heard from MEMBER within an election time-out. */
+bool groups_hear(const struct groups *groups, uint64_t member);
+/* Every group has the cluster's members. */
+bool groups_are_aligned(const struct groups *groups);
+
+/* A dormant member answers others, but starts no election and sends no heartbeat. New
+ * groups are dormant. */
+void groups_set_dormant(struct groups *groups, bool is_dormant);
+/* Give every group another leader, for good. Waits at most an election time-out. */
+void groups_resign(struct groups *groups, struct cell_call *call);
+
+/* What the consensus cell of another node sent: 0, or the status for it. */
+int groups_receive(struct groups *groups, struct cell_call *call,
+		   const struct consensus_packet *packet);
+int groups_install(struct groups *groups, struct cell_call *call,
+		   const struct consensus_chunk *first, struct consensus_chunk_source *rest);
+
+/* ---- one group ---- */
+
+/* The state machine of a group. Each function may be NULL. */
 struct group_owner {
 	void *self;
+	/* It gets the entries after this one, or after a snapshot that is newer. */
+	uint64_t applied;
+	/* About so much of the log stays after it is released, for members that were away. */
+	size_t keep_bytes;
 	/*
-	 * ENTRY is committed. ASKER is what group_propose() was given for it, NULL if nobody
-	 * here waits. Anything but 0 stops this member, with the reason as its health.
+	 * ENTRY is committed. ASKER is what group_propose() was given for it, or NULL. An
+	 * error stops this member.
 	 */
 	int (*apply)(void *self, const struct consensus_entry *entry, void *asker,
 		     struct cell_error *err);
-	/* Up to where its state is on the disk, and the term of that entry. */
-	uint64_t (*durable)(void *self, uint64_t *ret_term);
-	/* The leader changed, 0 = none; LEADS: it is this member, and all that was committed
-	 * is applied. */
-	void (*on_leader)(void *self, uint64_t leader, bool leads);
-	/* A snapshot for another member. As kv.h has it. */
-	int (*snapshot)(void *self, struct peers_source *ret_source, uint64_t *ret_index,
-			uint64_t *ret_term, struct cell_error *err);
+	/* Entries were applied, or group_leads() has changed. */
+	void (*on_progress)(void *self);
+	/* Up to which entry its state is on the disk. */
+	uint64_t (*durable)(void *self);
+	/* Send a snapshot to another member: see shipment.h. */
+	int (*ship)(void *self, struct cell_call *call, struct shipment *shipment);
+	/* Take a snapshot from CHUNKS. Returns 0 once its state is durable up to INDEX. */
+	int (*install)(void *self, struct cell_call *call, uint64_t index,
+		       struct consensus_chunk_source *chunks);
 };
 
-int groups_new(struct groups **ret_groups, struct cell_call *call, struct wal *wal,
-	       struct cell_error *err);
-/* Before the first group; the callbacks below are for its configuration. */
-void groups_set_peers(struct groups *groups, struct peers *peers);
-/* Who waits hears CELL_UNAVAILABLE. NULL is fine. */
-void groups_free(struct groups *groups);
-
-/*
- * The group NUMBER, which the log has, or which begins with MEMBERS. MEMBER is this one's id.
- */
-int group_open(struct groups *groups, uint64_t number, uint64_t member,
+/* The group NUMBER. If the log does not have it yet, it begins with MEMBERS. */
+int group_open(struct groups *groups, uint64_t number,
 	       const struct consensus_members *members, const struct group_owner *owner,
 	       struct group **ret_group, struct cell_error *err);
+/* Forget its log. All waits end with an error. GROUP itself stays valid. */
+void group_drop(struct group *group);
 
-/*
- * For handlers: propose DATA, and wait until the owner has applied it. 0; CELL_ABORTED: not
- * done, this member does not lead; CELL_UNAVAILABLE: it may be done or not.
- */
-int group_propose(struct group *group, struct cell_call *call, const void *data, size_t len,
-		  void *asker);
-/* Nobody waits for it. 0 or the same statuses. */
-int group_post(struct group *group, const void *data, size_t len);
-/* Wait until a read of the owner's state is linearizable. 0, CELL_ABORTED or the call's end.
- */
-int group_read(struct group *group, struct cell_call *call);
-
-/* Wait for the change of members, or of the leader. */
-int group_change(struct group *group, struct cell_call *call,
-		 const struct consensus_members *members);
-int group_transfer(struct group *group, struct cell_call *call, uint64_t member);
-
-void group_get_status(const struct group *group, struct raft_status *ret_status);
+/* Its members are good until the next wait. */
+struct raft_status group_status(const struct group *group);
+/* The latest that the log says of this member; NULL if it is none. Good as long. */
+const struct consensus_member *group_find_member(const struct group *group, uint64_t id);
+/* "" = no leader is known. Good as long. */
+const char *group_leader_node(const struct group *group);
 bool group_get_progress(const struct group *group, uint64_t member,
 			struct raft_progress *ret_progress);
+/* On the leader: MEMBER has nearly all of the log. */
+bool group_has_caught_up(const struct group *group, uint64_t member);
+/* This member leads, and has applied all that earlier leaders committed. */
+bool group_leads(const struct group *group);
 uint64_t group_applied(const struct group *group);
-
-/* For peers_config; USERDATA is the groups. All of a packet is one turn. */
-void groups_on_packet(void *userdata, const struct consensus_packet *packet);
-void groups_on_unreachable(void *userdata, uint64_t member);
-void groups_on_sent(void *userdata, uint64_t group, uint64_t member, uint64_t index);
+const struct raft_log *group_log(const struct group *group);
+/* Woken when entries were applied, or the leader has changed. */
+struct condition *group_news(struct group *group);
 
 /*
- * A snapshot from elsewhere took the place of the owner's state, durably: the log goes on
- * behind INDEX. For members.c, once the owner has it.
+ * The functions below are for the leader. They return 0, CELL_ABORTED (not done: this member
+ * does not lead), CELL_UNAVAILABLE (it may be done or not), or the statuses of raft_step().
  */
-int group_installed(struct group *group, uint64_t index, uint64_t term,
-		    const struct consensus_members *members, struct cell_error *err);
+
+/* Propose DATA, and wait until the owner has applied it. */
+int group_propose(struct group *group, struct cell_call *call, const void *data, size_t len,
+		  void *asker);
+/* The same without a wait. */
+int group_post(struct group *group, const void *data, size_t len);
+/* Wait until a read of the owner's state is linearizable. */
+int group_read(struct group *group, struct cell_call *call);
+/* Wait until MEMBERS are the group's. */
+int group_change(struct group *group, struct cell_call *call,
+		 const struct consensus_members *members);
+/* Wait until MEMBER leads; 0 = any other. */
+int group_transfer(struct group *group, struct cell_call *call, uint64_t member);

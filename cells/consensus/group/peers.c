@@ -5,11 +5,10 @@
  */
 #include "peers.h"
 
-#include "shipment.h"
-
 #include <cell/internal/list.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +20,7 @@
 
 /* A member that cannot be reached is tried again after so long, then twice that. */
 #define AGAIN_MS     10
-#define AGAIN_MAX_MS 640
+#define AGAIN_MAX_MS 320
 #define ASK_MS       1000
 /* One that is not listed is forgotten when there was nothing to say to it for so long. */
 #define LOOK_AGAIN_MS 10000
@@ -43,9 +42,10 @@ enum peer_state {
 
 struct peer {
 	struct peers *peers;
-	struct list node;
+	struct list in_all;
 	uint64_t id;
-	char where[80]; /* consensus@NODE */
+	char node[64];
+	unsigned silent_beats;
 	enum peer_state state;
 	bool is_listed;
 	bool has_lost;         /* since on_unreachable() was called */
@@ -68,7 +68,7 @@ static void make_head(struct peer *peer)
 	uint8_t *out = peer->head;
 
 	*out++ = TAG_CLUSTER;
-	out = cell_encode_bytes(out, config->cluster, sizeof config->cluster);
+	out = cell_encode_bytes(out, config->cluster, 16);
 	*out++ = TAG_FROM;
 	out = cell_encode_uint64(out, config->member);
 	*out++ = TAG_TO;
@@ -103,19 +103,28 @@ static uint64_t least_size(const struct consensus_message *message)
 	return size;
 }
 
+/* Make room for N more bytes in the next packet, behind its head. */
+static bool packet_open(struct peer *peer, size_t n)
+{
+	struct packet *packet = &peer->next;
+
+	if (packet->len > WAITING_MAX || !packet_reserve(packet, HEAD_MAX + n))
+		return false;
+	if (!packet->len) {
+		memcpy(packet->bytes, peer->head, peer->head_len);
+		packet->len = peer->head_len;
+	}
+	return true;
+}
+
 static bool packet_add(struct peer *peer, const struct consensus_message *message)
 {
 	struct packet *packet = &peer->next;
 	size_t bound = consensus_message_type.bound(message);
 	uint8_t *start, *body, *end;
 
-	if (bound > CELL_MESSAGE_SIZE_MAX || packet->len > WAITING_MAX ||
-	    !packet_reserve(packet, HEAD_MAX + 1 + 10 + bound))
+	if (bound > CELL_MESSAGE_SIZE_MAX || !packet_open(peer, 1 + 10 + bound))
 		return false;
-	if (!packet->len) {
-		memcpy(packet->bytes, peer->head, peer->head_len);
-		packet->len = peer->head_len;
-	}
 	start = packet->bytes + packet->len;
 	*start++ = TAG_MESSAGES;
 	body = cell_encode_open(start, least_size(message));
@@ -135,9 +144,17 @@ static void packet_clear(struct packet *packet)
 
 /* --- a member ------------------------------------------------------------------------ */
 
+struct cell_call *peers_call(struct cell_call *call, const char *node)
+{
+	const char *where = cell_arena_printf(cell_arena(call), "consensus@%s", node);
+
+	/* Without memory: a name that no connection is made to. */
+	return cell_to(call, where ? where : "@", 0);
+}
+
 static void peer_free(struct peer *peer)
 {
-	list_unlink(&peer->node);
+	list_unlink(&peer->in_all);
 	free(peer->next.bytes);
 	free(peer);
 }
@@ -161,14 +178,14 @@ static int check_standing(struct cell_call *call, const struct peer *peer,
 	    standing->n_cluster == 16 && memcmp(standing->cluster, cluster, 16) == 0)
 		return 0;
 	return cell_refuse(call, CELL_FAILED_PRECONDITION, "%s is not the member it was",
-			   peer->where);
+			   peer->node);
 }
 
 /* A stream has no deadline, so whether it can be opened is asked first. */
 static int peer_connect(struct peer *peer, struct cell_call *call,
 			struct consensus_exchange_stream *ret_stream)
 {
-	struct cell_call *to = cell_to(call, peer->where, 0);
+	struct cell_call *to = peers_call(call, peer->node);
 	static const struct consensus_question question;
 	struct consensus_standing standing;
 	int err = consensus_ask(cell_within_ms(to, ASK_MS), &question, &standing);
@@ -224,8 +241,8 @@ static void log_trouble(const struct peer *peer, struct cell_call *call, const c
 {
 	char quoted[CELL_ERROR_TEXT_MAX * 2];
 
-	cell_log(CELL_LOG_INFO, "peers", event, "member=%016" PRIx64 " at=%s reason=\"%s\"",
-		 peer->id, peer->where,
+	cell_log(CELL_LOG_INFO, "peers", event, "member=%016" PRIx64 " node=%s reason=\"%s\"",
+		 peer->id, peer->node,
 		 cell_log_quote(quoted, sizeof quoted, cell_error(call)->text));
 }
 
@@ -289,7 +306,7 @@ static struct peer *peer_find(const struct peers *peers, uint64_t id)
 {
 	struct peer *peer;
 
-	list_walk(peer, &peers->all, struct peer, node)
+	list_walk(peer, &peers->all, struct peer, in_all)
 		if (peer->id == id)
 			return peer;
 	return NULL;
@@ -304,13 +321,13 @@ static struct peer *peer_add(struct peers *peers, uint64_t id, const char *node)
 		return NULL;
 	peer->peers = peers;
 	peer->id = id;
-	(void)snprintf(peer->where, sizeof peer->where, "consensus@%s", node);
+	(void)snprintf(peer->node, sizeof peer->node, "%s", node);
 	make_head(peer);
 	if (cell_spawn_task(peers->config.call, peer_task, peer)) {
 		free(peer);
 		return NULL;
 	}
-	list_append(&peers->all, &peer->node);
+	list_append(&peers->all, &peer->in_all);
 	return peer;
 }
 
@@ -335,28 +352,39 @@ void peers_free(struct peers *peers)
 
 	if (!peers)
 		return;
-	list_walk(peer, &peers->all, struct peer, node)
+	list_walk(peer, &peers->all, struct peer, in_all)
 		peer_free(peer);
 	free(peers);
 }
 
-void peers_set_members(struct peers *peers, const struct consensus_members *members)
+void peers_list(struct peers *peers, struct consensus_members members)
+{
+	for (size_t i = 0; i < members.n_members; i++) {
+		const struct consensus_member *member = &members.members[i];
+		struct peer *peer = peer_find(peers, member->id);
+
+		if (!peer && member->id != peers->config.member)
+			peer = peer_add(peers, member->id, member->node);
+		if (!peer || peer->is_listed)
+			continue;
+		peer->is_listed = true;
+		(void)snprintf(peer->node, sizeof peer->node, "%s", member->node);
+	}
+}
+
+void peers_unlist(struct peers *peers)
 {
 	struct peer *peer;
 
-	list_walk(peer, &peers->all, struct peer, node)
+	list_walk(peer, &peers->all, struct peer, in_all)
 		peer->is_listed = false;
-	for (size_t i = 0; i < members->n_members; i++) {
-		const struct consensus_member *member = &members->members[i];
+}
 
-		if (member->id == peers->config.member)
-			continue;
-		peer = peer_find(peers, member->id);
-		if (!peer)
-			peer = peer_add(peers, member->id, member->node);
-		if (peer)
-			peer->is_listed = true;
-	}
+const char *peers_node(const struct peers *peers, uint64_t member)
+{
+	const struct peer *peer = peer_find(peers, member);
+
+	return peer ? peer->node : "";
 }
 
 void peers_send(struct peers *peers, const struct consensus_message *message)
@@ -371,42 +399,48 @@ void peers_send(struct peers *peers, const struct consensus_message *message)
 		cell_event_set(&peer->due);
 }
 
-void peers_install(struct peers *peers, const struct consensus_chunk *first,
-		   const struct peers_source *source)
+int peers_hear(struct peers *peers, const char *node, const struct consensus_packet *packet,
+	       bool may_be_unlisted, struct cell_error *err)
 {
 	const struct peers_config *config = &peers->config;
-	const struct peer *peer = peer_find(peers, first->to);
-	struct consensus_chunk chunk = *first;
+	struct peer *peer = peer_find(peers, packet->from);
 
-	chunk.n_cluster = sizeof config->cluster;
-	chunk.cluster = config->cluster;
-	chunk.from = config->member;
-	if (peer) {
-		shipment_start(config, peer->where, &chunk, source);
-		return;
-	}
-	source->close(source->self);
-	config->on_sent(config->userdata, first->group, first->to, 0);
-}
-
-int peers_receive(struct peers *peers, const char *node,
-		  const struct consensus_packet *packet, struct cell_error *err)
-{
-	const struct peers_config *config = &peers->config;
-	struct peer *peer;
-
-	if (packet->n_cluster != sizeof config->cluster ||
-	    memcmp(packet->cluster, config->cluster, sizeof config->cluster) != 0)
+	if (packet->n_cluster != 16 || memcmp(packet->cluster, config->cluster, 16) != 0)
 		return cell_fail(err, CELL_FAILED_PRECONDITION,
 				 "the consensus cell of %s is in another cluster", node);
 	if (packet->to != config->member)
 		return cell_fail(err, CELL_FAILED_PRECONDITION,
 				 "member %016" PRIx64 " is not here any more", packet->to);
-	peer = peer_find(peers, packet->from);
-	if (!peer)
-		(void)peer_add(peers, packet->from, node);
-	else if (peer->state == PEER_DOWN)
+	if (!peer && may_be_unlisted && packet->from && packet->from != config->member)
+		peer = peer_add(peers, packet->from, node);
+	if (!peer || !(peer->is_listed || may_be_unlisted) || strcmp(peer->node, node) != 0)
+		return cell_fail(
+			err, CELL_PERMISSION_DENIED,
+			"%s is no member of the cluster (run: cell consensus add %s)", node,
+			node);
+	peer->silent_beats = 0;
+	if (peer->state == PEER_DOWN)
 		cell_event_set(&peer->due); /* it lives again */
-	config->on_packet(config->userdata, packet);
 	return 0;
+}
+
+void peers_beat(struct peers *peers, bool must_greet)
+{
+	struct peer *peer;
+
+	list_walk(peer, &peers->all, struct peer, in_all) {
+		peer->silent_beats += peer->silent_beats < UINT_MAX;
+		if (must_greet && peer->is_listed && peer->state != PEER_DOWN &&
+		    packet_open(peer, 0))
+			cell_event_set(&peer->due);
+	}
+}
+
+unsigned peers_silent_beats(const struct peers *peers, uint64_t member)
+{
+	const struct peer *peer = peer_find(peers, member);
+
+	if (member == peers->config.member)
+		return 0;
+	return peer ? peer->silent_beats : UINT_MAX;
 }

@@ -1,6 +1,6 @@
 /*
- * The other members: one stream of packets to each, for all groups, and snapshots beside it.
- * What is sent in one turn of the loop travels together.
+ * The other members: one stream of packets to each, for all groups. What is sent in one turn
+ * of the loop travels together.
  */
 #pragma once
 
@@ -12,50 +12,43 @@ struct peers;
 
 struct peers_config {
 	struct cell_call *call; /* the root call */
-	uint8_t cluster[16];
-	uint64_t member; /* this one */
+	const uint8_t *cluster; /* 16 bytes; not copied */
+	uint64_t member;        /* this one */
 	void *userdata;
-	/* PACKET came, from a member of this cluster; it is gone after. */
-	void (*on_packet)(void *userdata, const struct consensus_packet *packet);
-	/* What was sent to MEMBER since it was last reached may be lost. Once for each break.
-	 */
+	/* What was sent to MEMBER since it was last reached may be lost. */
 	void (*on_unreachable)(void *userdata, uint64_t member);
-	/* A snapshot was delivered, and is durable there; INDEX 0 = it failed. */
-	void (*on_sent)(void *userdata, uint64_t group, uint64_t member, uint64_t index);
 };
+
+/* CALL, but its stubs go to the consensus cell of NODE. */
+struct cell_call *peers_call(struct cell_call *call, const char *node);
 
 int peers_new(struct peers **ret_peers, const struct peers_config *config,
 	      struct cell_error *err);
 /* After the root call is closed. NULL is fine. */
 void peers_free(struct peers *peers);
 
-/*
- * Where members are. Those that are not listed any more are let go once all is sent; one that
- * is not listed, but sends to us, is answered: who joins knows no other way to the leader.
- */
-void peers_set_members(struct peers *peers, const struct consensus_members *members);
+/* Keep a stream to each of MEMBERS. One that is listed already keeps its node. */
+void peers_list(struct peers *peers, struct consensus_members members);
+/* Take all off the list. Those that are not listed again are let go once all is sent. */
+void peers_unlist(struct peers *peers);
+/* Where MEMBER is; "" = not known. Good until the next wait. */
+const char *peers_node(const struct peers *peers, uint64_t member);
 
 /*
- * To MESSAGE->to, soon; it is encoded at once. Dropped, and told by on_unreachable(), if
- * there is no way to it or 4 MiB wait already.
+ * Send MESSAGE soon; it is encoded at once. It is dropped, and on_unreachable() says so, if
+ * there is no way to its member or 4 MiB wait already.
  */
 void peers_send(struct peers *peers, const struct consensus_message *message);
 
-/* What a snapshot is read from: the next bytes, *ret_len 0 at the end; CLOSE in any case. */
-struct peers_source {
-	void *self;
-	int (*read)(void *self, size_t max, const void **ret_data, size_t *ret_len,
-		    struct cell_error *err);
-	void (*close)(void *self);
-};
-
 /*
- * FIRST has the group, the member TO, and what is in the snapshot; it is copied. SOURCE is
- * read as fast as the other side takes it; on_sent() says how it ended, perhaps at once.
+ * PACKET came from the consensus cell of NODE. Returns 0 if its sender is the member there.
+ * CELL_FAILED_PRECONDITION: it is of another cluster, or for another member.
+ * CELL_PERMISSION_DENIED: its sender is not listed, and that is not allowed.
  */
-void peers_install(struct peers *peers, const struct consensus_chunk *first,
-		   const struct peers_source *source);
+int peers_hear(struct peers *peers, const char *node, const struct consensus_packet *packet,
+	       bool may_be_unlisted, struct cell_error *err);
 
-/* A packet that came from the consensus cell of NODE (members.c). 0 or the status for it. */
-int peers_receive(struct peers *peers, const char *node,
-		  const struct consensus_packet *packet, struct cell_error *err);
+/* A heartbeat has passed. With MUST_GREET, each listed member gets a packet, even empty. */
+void peers_beat(struct peers *peers, bool must_greet);
+/* Heartbeats since MEMBER's last packet; 0 for this one, UINT_MAX for a stranger. */
+unsigned peers_silent_beats(const struct peers *peers, uint64_t member);

@@ -1,106 +1,202 @@
+/* Snapshots: from the leader to a member that its log cannot help any more. */
 #include "shipment.h"
 
+#include "inside.h"
+
+#include <cell/internal/memory.h>
 #include <cell/internal/node.h>
-#include <stdio.h>
 #include <stdlib.h>
 
-/* So much is read and sent at a time: the loop goes on in between. */
-#define PIECE_BYTES (64u * 1024)
+/* After a snapshot has failed, the next one waits at least so long. */
+#define AGAIN_MS 1000
 
 struct shipment {
-	const struct peers_config *config;
-	struct peers_source source;
-	char where[80];
-	uint64_t group, to, index;
-	size_t len;
-	uint8_t first[]; /* encoded */
+	struct group *group;
+	uint64_t to, term, index;
+	struct cell_call *call;
+	struct consensus_install_stream stream;
 };
 
-static int send_source(const struct shipment *shipment, struct cell_call *call,
-		       struct consensus_install_stream *stream)
+/* ---- sending ---- */
+
+/* A chunk must not point into the log: that may change while the stream waits. */
+static int send_first(struct shipment *shipment, const struct consensus_chunk *first)
 {
-	const struct peers_source *source = &shipment->source;
-	int err = cell_stream_send_bytes(stream->stream, shipment->first, shipment->len);
+	struct cell_call *call = shipment->call;
+	const char *node = peers_node(shipment->group->groups->peers, shipment->to);
+	uint8_t *bytes =
+		cell_arena_alloc(cell_arena(call), consensus_chunk_type.bound(first));
+	size_t len;
 
-	while (!err) {
-		struct consensus_chunk chunk = { 0 };
-		const void *data;
-
-		err = source->read(source->self, PIECE_BYTES, &data, &chunk.n_data,
-				   cell_error_slot(call));
-		if (err || !chunk.n_data)
-			break;
-		chunk.data = data;
-		err = consensus_install_send(stream, &chunk);
-		if (!err)
-			err = cell_sleep_ms(call, 0);
-	}
-	return err;
+	if (!bytes)
+		return no_memory(cell_error_slot(call), "a snapshot");
+	len = (size_t)(consensus_chunk_type.encode(first, bytes) - bytes);
+	shipment->stream = consensus_install_open(peers_call(call, node));
+	return cell_stream_send_bytes(shipment->stream.stream, bytes, len);
 }
 
-static int ship(const struct shipment *shipment, struct cell_call *call)
+int shipment_begin(struct shipment *shipment, uint64_t index)
 {
-	struct consensus_install_stream stream =
-		consensus_install_open(cell_to(call, shipment->where, 0));
-	struct consensus_installed installed;
-	int err = send_source(shipment, call, &stream);
+	const struct group *group = shipment->group;
+	const struct groups_config *config = &group->groups->config;
+	struct consensus_members members;
+	const struct consensus_chunk first = {
+		.n_cluster = sizeof config->cluster,
+		.cluster = config->cluster,
+		.group = group->number,
+		.from = config->member,
+		.to = shipment->to,
+		.term = shipment->term,
+		.index = index,
+		.index_term = group->log.term(group->log.self, index),
+		.members = &members,
+	};
 
-	/* One that is not closed is cancelled when its task ends. */
-	return err ? err : consensus_install_close(&stream, &installed);
+	if (!first.index_term)
+		return cell_refuse(shipment->call, CELL_ABORTED,
+				   "the log does not have entry %" PRIu64, index);
+	(void)group->log.members(group->log.self, index, &members);
+	shipment->index = index;
+	return send_first(shipment, &first);
+}
+
+int shipment_write(struct shipment *shipment, const void *data, size_t len)
+{
+	const struct consensus_chunk chunk = { .n_data = len, .data = data };
+	int err = consensus_install_send(&shipment->stream, &chunk);
+
+	return err ? err : cell_sleep_ms(shipment->call, 0);
+}
+
+static void log_end(const struct shipment *shipment, int err)
+{
+	const struct group *group = shipment->group;
+	char quoted[CELL_ERROR_TEXT_MAX * 2];
+
+	cell_log(err ? CELL_LOG_WARN : CELL_LOG_INFO, "raft",
+		 err ? "snapshot_failed" : "snapshot_sent",
+		 "to=%s group=%" PRIu64 " index=%" PRIu64 " reason=\"%s\"",
+		 peers_node(group->groups->peers, shipment->to), group->number,
+		 shipment->index,
+		 cell_log_quote(quoted, sizeof quoted,
+				err ? cell_error(shipment->call)->text : ""));
 }
 
 static void shipment_task(struct cell_call *call, void *userdata)
 {
 	struct shipment *shipment = userdata;
-	const struct peers_config *config = shipment->config;
-	char quoted[CELL_ERROR_TEXT_MAX * 2];
+	struct group *group = shipment->group;
+	struct consensus_installed installed;
 	int err;
 
 	cell_idle_begin(call);
-	err = ship(shipment, call);
+	shipment->call = call;
+	err = group->owner.ship(group->owner.self, call, shipment);
+	/* A stream that is not closed is cancelled when its task ends. */
+	if (!err)
+		err = consensus_install_close(&shipment->stream, &installed);
+	log_end(shipment, err);
+	if (err)
+		(void)cell_sleep_ms(call, AGAIN_MS);
+	if (group_status(group).hard.term == shipment->term)
+		(void)turn_step(group,
+				&(struct raft_event){ RAFT_SENT, .member = shipment->to,
+						      .index = err ? 0 : shipment->index });
 	cell_idle_end(call);
-	shipment->source.close(shipment->source.self);
-	if (!cell_call_is_cancelled(call)) {
-		cell_log(err ? CELL_LOG_WARN : CELL_LOG_INFO, "peers",
-			 err ? "snapshot_failed" : "snapshot_sent",
-			 "to=%s group=%" PRIu64 " index=%" PRIu64 " reason=\"%s\"",
-			 shipment->where, shipment->group, shipment->index,
-			 err ? cell_log_quote(quoted, sizeof quoted, cell_error(call)->text)
-			     : "");
-		config->on_sent(config->userdata, shipment->group, shipment->to,
-				err ? 0 : shipment->index);
-	}
 	free(shipment);
 }
 
-static struct shipment *shipment_new(const struct consensus_chunk *first)
+void shipment_start(struct group *group, uint64_t member)
 {
-	size_t bound = consensus_chunk_type.bound(first);
-	struct shipment *shipment = malloc(sizeof *shipment + bound);
+	const struct groups_config *config = &group->groups->config;
+	struct shipment *shipment = calloc(1, sizeof *shipment);
+	struct cell_error err;
 
-	if (!shipment)
-		return NULL;
-	*shipment = (struct shipment){ .group = first->group,
-				       .to = first->to,
-				       .index = first->index };
-	shipment->len = (size_t)(consensus_chunk_type.encode(first, shipment->first) -
-				 shipment->first);
-	return shipment;
-}
-
-void shipment_start(const struct peers_config *config, const char *where,
-		    const struct consensus_chunk *first, const struct peers_source *source)
-{
-	struct shipment *shipment = shipment_new(first);
-
+	cell_assert(group->owner.ship); /* else its log is never compacted */
 	if (shipment) {
-		shipment->config = config;
-		shipment->source = *source;
-		(void)snprintf(shipment->where, sizeof shipment->where, "%s", where);
+		*shipment = (struct shipment){ .group = group,
+					       .to = member,
+					       .term = group_status(group).hard.term };
 		if (cell_spawn_task(config->call, shipment_task, shipment) == 0)
 			return;
 	}
 	free(shipment);
-	source->close(source->self);
-	config->on_sent(config->userdata, first->group, first->to, 0);
+	(void)no_memory(&err, "a snapshot");
+	trouble_fail(config->trouble, &err);
+}
+
+/* ---- receiving ---- */
+
+/* FIRST in memory of CALL: a stream's item is gone when the next one comes. */
+static int keep_first(struct cell_call *call, const struct consensus_chunk *first,
+		      struct consensus_chunk *ret_first)
+{
+	const struct cell_message_type *type = &consensus_chunk_type;
+	uint8_t *bytes = cell_arena_alloc(cell_arena(call), type->bound(first));
+
+	if (!bytes)
+		return no_memory(cell_error_slot(call), "a snapshot");
+	return type->decode(ret_first, bytes, (size_t)(type->encode(first, bytes) - bytes), 0,
+			    cell_arena(call), cell_error_slot(call));
+}
+
+static bool is_needed(const struct group *group, const struct consensus_chunk *first)
+{
+	return !group->is_dropped &&
+	       raft_needs_snapshot(group->raft, first->index, first->index_term);
+}
+
+/* The log may have caught up while the owner took the snapshot: then it stays. */
+static int replace_log(struct group *group, struct cell_call *call,
+		       const struct consensus_chunk *first)
+{
+	if (!is_needed(group, first))
+		return 0;
+	if (wal_reset(group->wal, first->index, first->index_term, first->members) < 0)
+		return no_memory(cell_error_slot(call), "the members");
+	group->reset_write = wal_write(group->groups->config.wal);
+	group->applied = group->commit = first->index;
+	(void)turn_step(group, &(struct raft_event){ RAFT_INSTALLED, .index = first->index });
+	groups_list_peers(group->groups);
+	condition_wake(&group->news);
+	cell_log(CELL_LOG_INFO, "raft", "snapshot_installed",
+		 "group=%" PRIu64 " index=%" PRIu64, group->number, first->index);
+	return 0;
+}
+
+static int check_first(struct groups *groups, struct cell_call *call,
+		       const struct consensus_chunk *first)
+{
+	if (!first->members || first->members->n_members > RAFT_MEMBERS_MAX ||
+	    !first->index_term)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "a snapshot names its members and its term");
+	return groups_check_sender(groups, call,
+				   &(struct consensus_packet){ .n_cluster = first->n_cluster,
+							       .cluster = first->cluster,
+							       .from = first->from,
+							       .to = first->to },
+				   false);
+}
+
+int groups_install(struct groups *groups, struct cell_call *call,
+		   const struct consensus_chunk *first, struct consensus_chunk_source *rest)
+{
+	struct group *group = groups_find(groups, first->group);
+	struct consensus_chunk kept = { 0 };
+	int err = check_first(groups, call, first);
+
+	if (!err)
+		err = keep_first(call, first, &kept);
+	if (err)
+		return err;
+	if (!group || !group->owner.install || group->is_installing ||
+	    !is_needed(group, &kept))
+		return cell_refuse(call, CELL_ABORTED, "the snapshot is not needed now");
+	group->is_installing = true;
+	err = group->owner.install(group->owner.self, call, kept.index, rest);
+	group->is_installing = false;
+	if (!err)
+		err = replace_log(group, call, &kept);
+	return err ? err : turn_await_disk(groups, call);
 }

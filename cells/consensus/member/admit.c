@@ -1,134 +1,255 @@
-#include "admit.h"
+/* The leader's part when members come and go. A new one is invited, learns, and then votes.
+ */
+#include "../group/peers.h"
+#include "../group/roster.h"
+#include "inside.h"
 
-#include <cell/internal/memory.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/node.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-#define INVITE_MS 3000
-/* How far a learner has come is looked at so often. */
-#define LOOK_MS 10
-/* It votes once it is no further behind than this many entries. */
-#define BEHIND_MAX 64
+#define INVITE_MS 5000
+/* A learner that is silent for so long is not waited for. */
+#define SILENT_MS 10000
+/* The other groups get so long to follow a change, before the owner makes the next one. */
+#define ALIGN_MS 5000
+#define LOOK_MS  10
 
-struct admission {
-	struct cell_call *call;
-	struct group *group;
-	const char *node, *replaces;
-	uint64_t member;
-};
-
-static bool is_replaced(const struct admission *admission,
-			const struct consensus_member *member)
+static int check_leader(const struct members *members, struct cell_call *call)
 {
-	return member->id != admission->member &&
-	       (strcmp(member->node, admission->node) == 0 ||
-		strcmp(member->node, admission->replaces) == 0);
+	return members->store && group_leads(members->store)
+		       ? 0
+		       : cell_refuse(call, CELL_ABORTED, "%s does not lead",
+				     members->config.node);
 }
 
-static const struct consensus_member *find_member(const struct raft_status *status,
-						  uint64_t id)
+static struct roster roster_now(const struct members *members)
 {
-	for (size_t i = 0; i < status->members.n_members; i++)
-		if (status->members.members[i].id == id)
-			return &status->members.members[i];
-	return NULL;
+	return roster_of(group_status(members->store).members);
 }
 
-/* Those that there are, with the new one; if it VOTES, without those whose place it takes. */
-static int change(const struct admission *admission, bool votes)
+static int refuse_stranger(struct cell_call *call, const char *node)
 {
-	struct cell_call *call = admission->call;
-	const struct consensus_member new = { admission->member, admission->node, votes,
-					      false, false };
-	struct consensus_member *members;
-	struct raft_status status;
-	size_t n = 0;
-	bool is_in = false;
-
-	group_get_status(admission->group, &status);
-	members = cell_arena_calloc(cell_arena(call), status.members.n_members + 1,
-				    sizeof *members);
-	if (!members)
-		return no_memory(cell_error_slot(call), "%zu members",
-				 status.members.n_members);
-	for (size_t i = 0; i < status.members.n_members; i++) {
-		const struct consensus_member *member = &status.members.members[i];
-
-		if (!is_in && member->id >= new.id) {
-			members[n++] = new;
-			is_in = true;
-		}
-		if (member->id == new.id || (votes && is_replaced(admission, member)))
-			continue;
-		members[n] = *member;
-		members[n++].voted = false;
-	}
-	if (!is_in)
-		members[n++] = new;
-	return group_change(admission->group, call,
-			    &(struct consensus_members){ .n_members = n,
-							 .members = members });
+	return cell_refuse(call, CELL_NOT_FOUND,
+			   "'%.63s' is no member (cell consensus members lists them)", node);
 }
 
-static int await_learner(const struct admission *admission)
+/* NODE is to go. If that is this leader, another one must carry the change out. */
+static int check_leaver(struct members *members, struct cell_call *call, const char *node)
 {
-	struct cell_call *call = admission->call;
-	struct raft_progress progress;
-	struct raft_status status;
-	int err = 0;
-
-	while (!err) {
-		group_get_status(admission->group, &status);
-		if (!group_get_progress(admission->group, admission->member, &progress))
-			return cell_refuse(
-				call, CELL_ABORTED,
-				"the leader changed while %s was learning; it stays "
-				"a learner until it is added again",
-				admission->node);
-		if (progress.match && progress.match + BEHIND_MAX >= status.commit)
-			return 0;
-		err = cell_sleep_ms(call, LOOK_MS);
-	}
-	return err;
-}
-
-static int invite(struct admission *admission, const uint8_t cluster[16])
-{
-	struct cell_call *call = admission->call;
-	const char *where =
-		cell_arena_printf(cell_arena(call), "consensus@%s", admission->node);
-	struct consensus_invitation invitation = { .n_cluster = 16, .cluster = cluster };
-	struct consensus_standing standing;
+	struct roster roster = roster_now(members);
 	int err;
 
-	if (!where)
-		return no_memory(cell_error_slot(call), "a name");
-	err = consensus_invite(cell_within_ms(cell_to(call, where, 0), INVITE_MS),
-			       &invitation, &standing);
-	admission->member = standing.member;
-	return err;
+	if (!roster_remove(&roster, node, 0))
+		return refuse_stranger(call, node);
+	if (strcmp(node, members->config.node) != 0)
+		return 0;
+	err = group_transfer(members->store, call, 0);
+	return err ? err : cell_refuse(call, CELL_ABORTED, "%s has handed over", node);
 }
 
-int admit(struct cell_call *call, struct group *group, const uint8_t cluster[16],
-	  const char *node, const char *replaces)
+static int change(struct members *members, struct cell_call *call, struct roster *roster)
 {
-	struct admission admission = { call, group, node, replaces, 0 };
-	const struct consensus_member *member;
-	struct raft_status status;
-	int err;
+	size_t n_voters = 0, n_heard = 0;
 
-	group_get_status(group, &status);
-	if (status.role != RAFT_LEADER)
-		return cell_refuse(call, CELL_ABORTED, "this member does not lead");
-	err = invite(&admission, cluster);
+	for (size_t i = 0; i < roster->n; i++) {
+		n_voters += roster->members[i].votes;
+		n_heard += roster->members[i].votes &&
+			   groups_hear(members->groups, roster->members[i].id);
+	}
+	if (n_heard <= n_voters / 2)
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"only %zu of %zu members would answer: that is no majority", n_heard,
+			n_voters);
+	return group_change(members->store, call, roster_members(roster));
+}
+
+static void await_aligned(const struct members *members, struct cell_call *call)
+{
+	struct cell_call *limited = cell_within_ms(call, ALIGN_MS);
+
+	while (!groups_are_aligned(members->groups) && cell_sleep_ms(limited, LOOK_MS) == 0)
+		;
+}
+
+int members_remove(struct members *members, struct cell_call *call, const char *node)
+{
+	struct roster roster;
+	int err = check_leader(members, call);
+
+	if (!err)
+		err = check_leaver(members, call, node);
 	if (err)
 		return err;
-	group_get_status(group, &status);
-	member = find_member(&status, admission.member);
-	if (member && member->votes)
-		return 0;
-	if (!member)
-		err = change(&admission, false);
+	roster = roster_now(members);
+	(void)roster_remove(&roster, node, 0);
+	err = change(members, call, &roster);
 	if (!err)
-		err = await_learner(&admission);
-	return err ? err : change(&admission, true);
+		await_aligned(members, call);
+	return err;
+}
+
+/* ---- adding ---- */
+
+static int check_node(const struct members *members, struct cell_call *call, const char *node)
+{
+	struct nodes nodes;
+	int err = nodes_of_mesh(call, "", &nodes);
+
+	if (err || strcmp(node, members->config.node) == 0)
+		return err;
+	for (size_t i = 0; i < nodes.n; i++)
+		if (strcmp(nodes.names[i], node) == 0)
+			return 0;
+	return cell_refuse(call, CELL_NOT_FOUND,
+			   "the mesh has no node '%.63s' (cell topology lists them)", node);
+}
+
+static int invite(const struct members *members, struct cell_call *call,
+		  struct consensus_member *member)
+{
+	const struct consensus_invitation in = { .n_cluster = 16,
+						 .cluster = members->found.record.cluster };
+	struct consensus_standing standing = { 0 };
+	int err = check_node(members, call, member->node);
+
+	if (!err)
+		err = consensus_invite(cell_within_ms(peers_call(call, member->node),
+						      INVITE_MS),
+				       &in, &standing);
+	if (err == CELL_DEADLINE_EXCEEDED)
+		return cell_refuse(call, CELL_UNAVAILABLE, "%s does not answer",
+				   member->node);
+	member->id = standing.member;
+	return err;
+}
+
+/* A voter takes the place of its node's old member, and of the one on REPLACES. */
+static int put(struct members *members, struct cell_call *call,
+	       const struct consensus_member *member, const char *replaces)
+{
+	struct roster roster = roster_now(members);
+
+	if (member->votes) {
+		(void)roster_remove(&roster, member->node, member->id);
+		(void)roster_remove(&roster, replaces, member->id);
+	}
+	if (!roster_put(&roster, member))
+		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
+				   "a cluster has at most %d members", RAFT_MEMBERS_MAX);
+	return change(members, call, &roster);
+}
+
+static int await_learner(const struct members *members, struct cell_call *call,
+			 const struct consensus_member *learner)
+{
+	uint64_t heard_ms = clock_ms(CLOCK_MONOTONIC);
+	int err = 0;
+
+	while (!err && !group_has_caught_up(members->store, learner->id)) {
+		if (groups_hear(members->groups, learner->id))
+			heard_ms = clock_ms(CLOCK_MONOTONIC);
+		if (clock_ms(CLOCK_MONOTONIC) - heard_ms > SILENT_MS)
+			return cell_refuse(
+				call, CELL_UNAVAILABLE,
+				"%s does not answer; it stays a learner until it does",
+				learner->node);
+		err = cell_sleep_ms(call, LOOK_MS);
+		if (!err)
+			err = check_leader(members, call);
+		if (!err && !group_find_member(members->store, learner->id))
+			err = refuse_stranger(call, learner->node);
+	}
+	return err;
+}
+
+static int admit(struct members *members, struct cell_call *call, const char *node,
+		 const char *replaces)
+{
+	struct consensus_member member = { .node = node };
+	const struct consensus_member *known;
+	int err = invite(members, call, &member);
+
+	if (err)
+		return err;
+	known = group_find_member(members->store, member.id);
+	if (known && strcmp(known->node, node) != 0 &&
+	    groups_hear(members->groups, member.id))
+		return cell_refuse(call, CELL_ALREADY_EXISTS,
+				   "%s has a copy of the store of %s: empty it first", node,
+				   known->node);
+	member.votes = known && known->votes;
+	if (member.votes && strcmp(known->node, node) == 0 && !*replaces)
+		return cell_refuse(call, CELL_ALREADY_EXISTS, "%s is a member already", node);
+	err = put(members, call, &member, replaces);
+	if (err || member.votes)
+		return err;
+	member.votes = true;
+	err = await_learner(members, call, &member);
+	return err ? err : put(members, call, &member, replaces);
+}
+
+int members_add(struct members *members, struct cell_call *call, const char *node,
+		const char *replaces)
+{
+	int err = 0;
+
+	while (members->is_admitting && !err)
+		err = cell_sleep_ms(call, LOOK_MS);
+	if (!err)
+		err = check_leader(members, call);
+	if (!err && *replaces)
+		err = check_leaver(members, call, replaces);
+	if (err)
+		return err;
+	members->is_admitting = true;
+	err = admit(members, call, node, replaces);
+	members->is_admitting = false;
+	if (err)
+		return err;
+	cell_log(CELL_LOG_INFO, "member", "added", "node=%s", node);
+	await_aligned(members, call);
+	return 0;
+}
+
+/* ---- nodes that ask for it ---- */
+
+struct seeker {
+	struct members *members;
+	char node[FOUND_NODE_MAX];
+};
+
+static void seeker_task(struct cell_call *call, void *userdata)
+{
+	struct seeker *seeker = userdata;
+	char quoted[CELL_ERROR_TEXT_MAX * 2];
+	int err;
+
+	cell_idle_begin(call);
+	err = members_add(seeker->members, call, seeker->node, "");
+	cell_idle_end(call);
+	if (err && err != CELL_ALREADY_EXISTS)
+		cell_log(CELL_LOG_WARN, "member", "not_added", "node=%s reason=\"%s\"",
+			 seeker->node,
+			 cell_log_quote(quoted, sizeof quoted, cell_error(call)->text));
+	free(seeker);
+}
+
+/* A node that is not added now asks again soon. */
+void admit_seeker(struct members *members, const char *node)
+{
+	struct seeker *seeker;
+
+	if (!members->store || !group_leads(members->store) || members->is_admitting)
+		return;
+	seeker = calloc(1, sizeof *seeker);
+	if (!seeker)
+		return;
+	seeker->members = members;
+	(void)snprintf(seeker->node, sizeof seeker->node, "%s", node);
+	if (cell_spawn_task(members->config.call, seeker_task, seeker))
+		free(seeker);
 }

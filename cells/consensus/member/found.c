@@ -312,7 +312,7 @@ void found_trouble(const struct found *found, char *text, size_t size)
 		(void)snprintf(
 			text, size,
 			"%s began to found a cluster and does not answer: start it; if it "
-			"is lost for good, run: cell consensus found --without %s",
+			"is lost for good, run: cell consensus remove %s",
 			record->founder, record->founder);
 		return;
 	}

@@ -1,69 +1,70 @@
 /*
- * This node's place in the cluster: of which it is a member, or how it becomes one (found.h),
- * and the methods that members call, proto/consensus.proto.
+ * This node's place in the cluster: it founds one, joins one, or only knows where the leader
+ * is. found.h decides; this carries it out, and serves the service Consensus.
  */
 #pragma once
 
 #include "../group/group.h"
-#include "../group/peers.h"
-
-#include <cell/cell.h>
+#include "found.h"
 
 struct members;
 
-/* What a member is made of. All of it is good during the call. */
-struct membership {
-	uint8_t cluster[16];
-	uint64_t member; /* its id */
-	/* With these its first group begins, if the log does not have it: a founder alone, or
-	 * those who invited it, and who have a log for it. */
-	struct consensus_members members;
-};
-
 struct members_config {
 	struct cell_call *call; /* the root call */
-	const char *dir;        /* the state folder; copied */
-	bool is_wanted; /* the owner started the cell here (CELL_START): it wants to be a
-			   member */
+	struct trouble *trouble;
+	const char *dir;  /* the state folder */
+	const char *node; /* this one's name */
+	/* Woken when the leader may be another one. The groups wake it, too. */
+	struct condition *news;
 	void *userdata;
 	/*
-	 * This node is a member: at once in members_start(), or once at any time later. Open
-	 * what a member has, and give it back. 0, or why the cell must end.
+	 * This node is a member: called in members_start(), or once at any later time. It
+	 * opens the groups, GROUP_STORE among them. An error ends the cell.
 	 */
-	int (*on_member)(void *userdata, const struct membership *membership,
-			 struct peers **ret_peers, struct group **ret_first,
-			 struct cell_error *err);
-	/*
-	 * A snapshot comes: FIRST, without data, then the others from REST. 0 once it is
-	 * durable and in use, CELL_ABORTED if it is not needed. If CALL is cancelled when
-	 * REST ends, it was not all.
-	 */
-	int (*on_install)(void *userdata, struct cell_call *call,
-			  const struct consensus_chunk *first,
-			  struct consensus_chunk_source *rest);
+	int (*on_member)(void *userdata, const struct found_record *record,
+			 struct groups **ret_groups, struct cell_error *err);
 };
 
-/* Also serves the methods. CELL_DATA_LOSS: the state folder contradicts itself. */
+/* RECORD is what found_load() gave. Free *ret_members after a failure, too. */
 int members_start(struct members **ret_members, const struct members_config *config,
-		  struct cell_error *err);
+		  const struct found_record *record, struct cell_error *err);
 /* After the root call is closed. NULL is fine. */
 void members_free(struct members *members);
 
+const struct found_record *members_record(const struct members *members);
+/* This node has become a voter, and was not removed since. Else it only forwards. */
+bool members_is_active(const struct members *members);
+/* This node would found a cluster, but has promised itself to one that NODE began. */
+bool members_await_founder(const struct members *members, const char *node);
+/* The owner says that NODE, which began to found a cluster, is lost for good. */
+int members_forget_founder(struct members *members, struct cell_call *call, const char *node);
+
+/* Whether CALL comes from a consensus cell; the second one refuses all others. */
+bool members_is_fellow(const struct cell_call *call);
+int members_check_fellow(struct cell_call *call);
+
+/* ---- leader.c ---- */
+
+/* The leader's node as far as it is known now; "" = none, or it cannot be reached. */
+const char *leader_node(const struct members *members);
+
 /*
- * For handlers: on which node the leader is, in memory of CALL; this one's own name if it
- * leads itself. Others are asked if this one does not know, for at most an election's time.
- * CELL_FAILED_PRECONDITION: there is no cluster. CELL_ABORTED: it has no leader now.
+ * Wait until leader_node() names one, while an election may bring one. Returns 0,
+ * CELL_FAILED_PRECONDITION (there is no cluster), CELL_ABORTED (no majority is in reach), or
+ * why CALL ended.
  */
-int members_find_leader(struct members *members, struct cell_call *call,
-			const char **ret_node);
+int leader_await(struct members *members, struct cell_call *call);
 
-/* It was not there any more: next time, look anew. */
-void members_forget_leader(struct members *members);
+/* The leader refused a call, or is slow. A node that is no member asks the others again. */
+void leader_doubt(struct members *members);
+
+/* ---- admit.c: on the leader ---- */
 
 /*
- * On the leader: have NODE's cell join, and wait until it has caught up and votes. With
- * REPLACES (NULL or "" = nobody) that node's member goes in the same change. The statuses of
- * Cluster.Add in proto/kv.proto.
+ * Have NODE join, and wait until it votes. Its node's old member goes in the same change, as
+ * does the one on REPLACES ("" = nobody). The statuses of Cluster.Add in proto/kv.proto.
  */
 int members_add(struct members *members, struct cell_call *call, const char *node,
 		const char *replaces);
+/* The statuses of Cluster.Remove. A leader that is to go hands over, and says ABORTED. */
+int members_remove(struct members *members, struct cell_call *call, const char *node);

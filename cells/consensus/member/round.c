@@ -1,5 +1,7 @@
 #include "round.h"
 
+#include "../group/peers.h"
+
 #include <cell/internal/node.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -50,14 +52,13 @@ static void ask_task(struct cell_call *call, void *userdata)
 	struct asked *asked = userdata;
 	struct asking *asking = asked->asking;
 	const struct round *round = &asking->round;
-	const char *where = cell_arena_printf(cell_arena(call), "consensus@%s", asked->node);
 	struct consensus_standing standing;
 
 	cell_idle_begin(call);
-	if (where && !asking->is_over &&
-	    ask_one(cell_within_ms(cell_to(call, where, 0), ANSWER_MS), round, &standing) ==
-		    0 &&
-	    !asking->is_over)
+	if (!asking->is_over &&
+	    ask_one(cell_within_ms(peers_call(call, asked->node), ANSWER_MS), round,
+		    &standing) == 0 &&
+	    !asking->is_over && round->hear)
 		round->hear(round->userdata, asked->node, &standing);
 	cell_idle_end(call);
 	let_go(asking);
@@ -79,7 +80,7 @@ static void ask_node(struct asking *asking, struct cell_call *root, const char *
 	}
 }
 
-void round_ask(const struct round *round, const struct found *found, struct cell_call *call,
+void round_ask(const struct round *round, struct nodes nodes, struct cell_call *call,
 	       struct cell_call *root)
 {
 	struct asking *asking = calloc(1, sizeof *asking);
@@ -87,12 +88,12 @@ void round_ask(const struct round *round, const struct found *found, struct cell
 	if (!asking)
 		return;
 	asking->round = *round;
-	(void)snprintf(asking->without, sizeof asking->without, "%s", round->without);
+	(void)snprintf(asking->without, sizeof asking->without, "%s",
+		       round->without ? round->without : "");
 	asking->round.without = asking->without;
 	asking->n_holds = 1;
-	for (size_t i = 0; i < found->n_nodes; i++)
-		if (strcmp(found->nodes[i].name, found->name) != 0)
-			ask_node(asking, root, found->nodes[i].name);
+	for (size_t i = 0; i < nodes.n; i++)
+		ask_node(asking, root, nodes.names[i]);
 	if (asking->n_holds > 1)
 		(void)cell_event_wait(call, &asking->ended);
 	asking->is_over = true;

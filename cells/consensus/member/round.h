@@ -1,24 +1,25 @@
-/* One question to all other nodes of the mesh, at the same time. */
+/* One question to several nodes, at the same time. */
 #pragma once
 
 #include "found.h"
+#include "nodes.h"
 
 #include <cell/cell.h>
 
 struct round {
 	enum found_order order; /* PROMISE, RELEASE, or ASK */
 	uint8_t cluster[16];
-	const char *without; /* "" = nobody */
+	const char *without; /* NULL = nobody */
 	bool seeks;
-	/* NODE answered. */
+	/* NODE answered. May be NULL. */
 	void (*hear)(void *userdata, const char *node,
 		     const struct consensus_standing *standing);
 	void *userdata;
 };
 
 /*
- * Ask all nodes of FOUND but its own. Returns when all have answered or a second is over, or
+ * Ask NODES. Returns when all have answered or a second is over, or
  * CALL has ended; nothing is heard after that. ROOT is the root call.
  */
-void round_ask(const struct round *round, const struct found *found, struct cell_call *call,
+void round_ask(const struct round *round, struct nodes nodes, struct cell_call *call,
 	       struct cell_call *root);

@@ -1,0 +1,94 @@
+#include "audit.h"
+
+#include "consensus.h"
+#include "group/peers.h"
+
+#include <cell/internal/clock.h>
+#include <cell/internal/node.h>
+#include <stdio.h>
+
+#define EVERY_MS 2000
+/* A report counts for so long. */
+#define VALID_MS (3 * EVERY_MS)
+
+void audit_look(struct consensus *consensus)
+{
+	struct kv_stat stat;
+
+	kv_get_stat(consensus->store.kv, &stat);
+	if (stat.is_full)
+		trouble_set(&consensus->trouble, TROUBLE_FULL,
+			    "the store is full: delete keys, or give it more room");
+	else
+		trouble_clear(&consensus->trouble, TROUBLE_FULL);
+}
+
+static void report(struct consensus *consensus, struct cell_call *call)
+{
+	const struct kv *kv = consensus->store.kv;
+	const struct consensus_report in = { .member = consensus->record->member,
+					     .index = kv_applied(kv),
+					     .hash = kv_hash(kv),
+					     .trouble = trouble_text(&consensus->trouble) };
+	struct cell_call *to = peers_call(call, leader_node(consensus->members));
+	struct consensus_verdict verdict;
+
+	if (consensus_leader_audit(cell_within_ms(to, EVERY_MS), &in, &verdict) < 0 ||
+	    !verdict.compared)
+		return;
+	if (verdict.differs)
+		trouble_set(&consensus->trouble, TROUBLE_DIFFERS,
+			    "the store differs from the leader's; see cell-consensus(8)");
+	else
+		trouble_clear(&consensus->trouble, TROUBLE_DIFFERS);
+}
+
+static void audit_task(struct cell_call *call, void *userdata)
+{
+	struct consensus *consensus = userdata;
+
+	cell_idle_begin(call);
+	while (cell_sleep_ms(call, EVERY_MS) == 0) {
+		struct cell_arena_mark mark = cell_mark(call);
+
+		audit_look(consensus);
+		if (members_is_active(consensus->members) &&
+		    *leader_node(consensus->members) &&
+		    group_status(consensus->store.group).role != RAFT_LEADER)
+			report(consensus, call);
+		cell_rewind(call, mark);
+	}
+	cell_idle_end(call);
+}
+
+int audit_start(struct consensus *consensus)
+{
+	return cell_spawn_task(consensus->call, audit_task, consensus);
+}
+
+int audit_judge(struct consensus *consensus, struct cell_call *call,
+		const struct consensus_report *report, struct consensus_verdict *ret_verdict)
+{
+	const char *node = cell_call_peer(call)->node;
+	struct audit *audit = &consensus->audit;
+	uint64_t hash = 0;
+
+	if (!group_find_member(consensus->store.group, report->member))
+		return cell_refuse(call, CELL_PERMISSION_DENIED, "%s is no member", node);
+	ret_verdict->compared = store_get_hash(&consensus->store, report->index, &hash);
+	ret_verdict->differs = ret_verdict->compared && hash != report->hash;
+	if (*report->trouble) {
+		audit->member = report->member;
+		audit->heard_ms = clock_ms(CLOCK_MONOTONIC);
+		(void)snprintf(audit->trouble, sizeof audit->trouble, "%s: %s", node,
+			       report->trouble);
+	} else if (audit->member == report->member) {
+		audit->trouble[0] = '\0';
+	}
+	return 0;
+}
+
+const char *audit_trouble(const struct audit *audit)
+{
+	return clock_ms(CLOCK_MONOTONIC) - audit->heard_ms < VALID_MS ? audit->trouble : "";
+}

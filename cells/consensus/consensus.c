@@ -1,0 +1,135 @@
+/* Puts the parts of a member together, and takes them apart. */
+#include "consensus.h"
+
+#include "member/found_file.h"
+#include "rpc/rpc.h"
+#include "wal/wal.h"
+
+#include <cell/internal/node.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+static const char *path_of(const struct consensus *consensus, const char *name,
+			   char out[PATH_MAX])
+{
+	(void)snprintf(out, PATH_MAX, "%s/%s", consensus->conf.dir, name);
+	return out;
+}
+
+/* A member that has forgotten its log or its id could vote twice, or lose commits. */
+static int refuse_missing(const struct consensus *consensus, const char *name,
+			  struct cell_error *err)
+{
+	return cell_fail(err, CELL_DATA_LOSS,
+			 "'%s' is missing from the state folder: put it back, or empty the "
+			 "folder and run: cell consensus add %s",
+			 name, consensus->node);
+}
+
+static int open_groups(struct consensus *consensus, struct cell_error *err)
+{
+	struct groups_config config = { .call = consensus->call,
+					.trouble = &consensus->trouble,
+					.member = consensus->record->member,
+					.heartbeat_ms = consensus->conf.heartbeat_ms,
+					.election_ms = consensus->conf.election_ms,
+					.news = &consensus->news };
+	char path[PATH_MAX];
+	int r = wal_open(&consensus->wal, path_of(consensus, "log", path), NULL, err);
+
+	if (r < 0)
+		return r;
+	if (consensus->record->has_voted && wal_next_group(consensus->wal, 0) != GROUP_STORE)
+		return refuse_missing(consensus, "log", err);
+	config.wal = consensus->wal;
+	memcpy(config.cluster, consensus->record->cluster, sizeof config.cluster);
+	return groups_new(&consensus->groups, &config, err);
+}
+
+/* A member begins alone: the founder with a vote, all others as learners. */
+static int on_member(void *userdata, const struct found_record *record,
+		     struct groups **ret_groups, struct cell_error *err)
+{
+	struct consensus *consensus = userdata;
+	const struct consensus_member self = { .id = record->member,
+					       .node = consensus->node,
+					       .votes = record->has_founded };
+	const struct consensus_members alone = { .n_members = 1, .members = &self };
+	char path[PATH_MAX];
+	int r;
+
+	consensus->record = record;
+	r = open_groups(consensus, err);
+	if (r == 0)
+		r = store_open(&consensus->store,
+			       &(struct store_config){
+				       .call = consensus->call,
+				       .trouble = &consensus->trouble,
+				       .dir = path_of(consensus, "store", path),
+				       .max_bytes = consensus->conf.max_bytes,
+				       .wal = consensus->wal,
+				       .groups = consensus->groups,
+				       .members = &alone },
+			       err);
+	if (r == 0)
+		r = audit_start(consensus);
+	if (r == 0)
+		*ret_groups = consensus->groups;
+	return r;
+}
+
+static void resign(struct cell_call *call, void *userdata)
+{
+	struct consensus *consensus = userdata;
+
+	if (consensus->groups)
+		groups_resign(consensus->groups, call);
+}
+
+static int start(struct consensus *consensus, struct cell_error *err)
+{
+	const struct members_config config = { .call = consensus->call,
+					       .trouble = &consensus->trouble,
+					       .dir = consensus->conf.dir,
+					       .node = consensus->node,
+					       .news = &consensus->news,
+					       .userdata = consensus,
+					       .on_member = on_member };
+	struct found_record record;
+	char path[PATH_MAX];
+	int r = found_load(&record, config.dir, err);
+
+	if (r < 0)
+		return r;
+	if (record.state != FOUND_MEMBER &&
+	    (access(path_of(consensus, "log", path), F_OK) == 0 ||
+	     access(path_of(consensus, "store", path), F_OK) == 0))
+		return refuse_missing(consensus, "member", err);
+	return members_start(&consensus->members, &config, &record, err);
+}
+
+int consensus_run(struct consensus *consensus)
+{
+	struct cell_call *call = consensus->call;
+	const struct cell_error *fatal = &consensus->trouble.fatal;
+	int err = rpc_serve(consensus);
+
+	consensus->trouble.call = call;
+	if (!err)
+		err = start(consensus, cell_error_slot(call));
+	if (err)
+		return err;
+	cell_before_drain(call, resign, consensus);
+	err = cell_loop_run(call);
+	return fatal->code ? cell_refuse(call, fatal->code, "%s", fatal->text) : err;
+}
+
+void consensus_deinit(struct consensus *consensus)
+{
+	groups_free(consensus->groups);
+	wal_close(consensus->wal);
+	store_close(&consensus->store);
+	members_free(consensus->members);
+}

@@ -1,0 +1,79 @@
+/*
+ * Every group follows the cluster's members. Its leader adds new ones as learners. When all
+ * of them have caught up, one change gives them their votes and drops those that have left.
+ */
+#include "inside.h"
+#include "roster.h"
+
+#include <string.h>
+
+static bool is_aligned(const struct group *group)
+{
+	struct consensus_members wanted = group_status(group->groups->store).members;
+	struct raft_status status = group_status(group);
+
+	if (status.members.n_members != wanted.n_members || status.is_changing)
+		return false;
+	for (size_t i = 0; i < wanted.n_members; i++) {
+		const struct consensus_member *a = &wanted.members[i];
+		const struct consensus_member *b = &status.members.members[i];
+
+		if (a->id != b->id || a->votes != b->votes || strcmp(a->node, b->node) != 0)
+			return false;
+	}
+	return true;
+}
+
+bool groups_are_aligned(const struct groups *groups)
+{
+	const struct group *group;
+
+	list_walk(group, &groups->all, struct group, in_all)
+		if (!is_aligned(group))
+			return false;
+	return true;
+}
+
+static void change(struct group *group, const struct consensus_members *members)
+{
+	/* If this is refused, the next heartbeat tries again. */
+	(void)turn_step(group, &(struct raft_event){ RAFT_CHANGE, .members = members });
+}
+
+static void add_learner(struct group *group, struct consensus_member learner)
+{
+	struct roster roster = roster_of(group_status(group).members);
+
+	learner.votes = false;
+	if (roster_put(&roster, &learner))
+		change(group, roster_members(&roster));
+}
+
+void align_group(struct group *group)
+{
+	const struct groups *groups = group->groups;
+	struct raft_status cluster = group_status(groups->store);
+	bool must_wait = false;
+
+	if (is_aligned(group) || cluster.is_changing)
+		return;
+	if (!group_find_member(groups->store, groups->config.member)) {
+		(void)turn_step(group, &(struct raft_event){ .kind = RAFT_TRANSFER });
+		return;
+	}
+	if (!beat_hears_leader(groups))
+		return;
+	for (size_t i = 0; i < cluster.members.n_members; i++) {
+		const struct consensus_member *wanted = &cluster.members.members[i];
+		const struct consensus_member *member = group_find_member(group, wanted->id);
+
+		if (!member) {
+			add_learner(group, *wanted);
+			return;
+		}
+		must_wait |= wanted->votes && !member->votes &&
+			     !group_has_caught_up(group, member->id);
+	}
+	if (!must_wait)
+		change(group, &cluster.members);
+}

@@ -1,0 +1,150 @@
+/* The set of groups, and what comes to them from other members. */
+#include "inside.h"
+
+#include <cell/internal/memory.h>
+#include <stdlib.h>
+
+struct group *groups_find(const struct groups *groups, uint64_t number)
+{
+	struct hash_link *link = hash_first(&groups->by_number, number);
+
+	return link ? cell_container_of(link, struct group, link) : NULL;
+}
+
+void groups_list_peers(struct groups *groups)
+{
+	struct group *group;
+
+	peers_unlist(groups->peers);
+	/* The store's group is the first: it knows best on which node a member is. */
+	list_walk(group, &groups->all, struct group, in_all)
+		peers_list(groups->peers, group_status(group).members);
+	condition_wake(groups->config.news);
+}
+
+/* A member without a leader may have missed a change of members: it listens to strangers. */
+static bool listens_to(const struct groups *groups, uint64_t member)
+{
+	return member == groups->store->leader || groups->is_dormant ||
+	       !beat_hears_leader(groups);
+}
+
+/* A pre-vote changes nothing. Its answer tells a removed member that it is one. */
+static bool has_only_prevotes(const struct consensus_packet *packet)
+{
+	for (size_t i = 0; i < packet->n_messages; i++)
+		if (packet->messages[i].kind != CONSENSUS_MESSAGE_KIND_PREVOTE)
+			return false;
+	return true;
+}
+
+int groups_check_sender(struct groups *groups, struct cell_call *call,
+			const struct consensus_packet *packet, bool is_harmless)
+{
+	return peers_hear(groups->peers, cell_call_peer(call)->node, packet,
+			  is_harmless || listens_to(groups, packet->from),
+			  cell_error_slot(call));
+}
+
+int groups_receive(struct groups *groups, struct cell_call *call,
+		   const struct consensus_packet *packet)
+{
+	int err = groups_check_sender(groups, call, packet, has_only_prevotes(packet));
+
+	for (size_t i = 0; !err && i < packet->n_messages; i++) {
+		const struct consensus_message *message = &packet->messages[i];
+		struct group *group = groups_find(groups, message->group);
+
+		if (message->from != packet->from)
+			return cell_refuse(call, CELL_PERMISSION_DENIED,
+					   "a member speaks only for itself");
+		if (group)
+			(void)turn_step(group, &(struct raft_event){ RAFT_RECEIVE,
+								     .message = message });
+	}
+	if (!err && groups->is_cut_off)
+		beat_check_contact(groups);
+	return err;
+}
+
+static void on_unreachable(void *userdata, uint64_t member)
+{
+	struct groups *groups = userdata;
+	struct group *group;
+
+	list_walk(group, &groups->all, struct group, in_all)
+		(void)turn_step(group,
+				&(struct raft_event){ RAFT_UNREACHABLE, .member = member });
+}
+
+/* A successor needs this member's vote, so the wait is for its election. */
+static struct group *handing_over(const struct groups *groups)
+{
+	struct group *group;
+
+	list_walk(group, &groups->all, struct group, in_all) {
+		struct raft_status status = group_status(group);
+
+		if (group->is_resigning && (status.transfer_to || !status.leader))
+			return group;
+	}
+	return NULL;
+}
+
+void groups_resign(struct groups *groups, struct cell_call *call)
+{
+	struct cell_call *limited = cell_within_ms(call, groups->config.election_ms);
+	struct group *group;
+
+	groups->has_resigned = true;
+	list_walk(group, &groups->all, struct group, in_all)
+		group->is_resigning =
+			turn_step(group, &(struct raft_event){ .kind = RAFT_TRANSFER }) == 0;
+	while ((group = handing_over(groups)) && condition_wait(&group->news, limited) == 0)
+		;
+}
+
+int groups_new(struct groups **ret_groups, const struct groups_config *config,
+	       struct cell_error *err)
+{
+	struct groups *groups = calloc(1, sizeof *groups);
+	int r;
+
+	if (!groups)
+		return no_memory(err, "the groups");
+	groups->config = *config;
+	groups->ev = cell_loop_ev(config->call);
+	list_init(&groups->all);
+	list_init(&groups->dropped);
+	r = peers_new(&groups->peers,
+		      &(struct peers_config){ .call = config->call,
+					      .cluster = groups->config.cluster,
+					      .member = config->member,
+					      .userdata = groups,
+					      .on_unreachable = on_unreachable },
+		      err);
+	if (r < 0) {
+		free(groups);
+		return r;
+	}
+	beat_init(groups);
+	turn_start(groups);
+	*ret_groups = groups;
+	return 0;
+}
+
+void groups_free(struct groups *groups)
+{
+	struct group *group;
+
+	if (!groups)
+		return;
+	list_move_all(&groups->all, &groups->dropped);
+	list_walk(group, &groups->all, struct group, in_all)
+		group_free(group);
+	hash_deinit(&groups->by_number);
+	peers_free(groups->peers);
+	cell_arena_deinit(&groups->scratch);
+	free(groups->held);
+	free(groups);
+}

@@ -1,0 +1,130 @@
+/* What the files of this folder share. */
+#pragma once
+
+#include "../wal/wal.h"
+#include "group.h"
+#include "peers.h"
+
+#include <cell/internal/hash.h>
+#include <ev.h>
+
+#define NS_PER_MS UINT64_C(1000000)
+
+/* Something that waits until a write of the log is durable. */
+struct held {
+	uint64_t write;
+	struct group *group;
+	bool is_mark;
+	union {
+		struct raft_mark mark;
+		struct consensus_message message;
+	};
+};
+
+/* A handler that waits for its proposal or its read. */
+struct request {
+	struct list node;
+	uint64_t term;
+	uint64_t index;  /* it ends when this entry is applied */
+	uint64_t number; /* of a read */
+	void *asker;
+	struct cell_event ended;
+	int status;
+};
+
+struct groups {
+	struct groups_config config;
+	struct peers *peers;
+	struct list all, dropped;
+	struct hash by_number;
+	struct group *store;
+
+	struct list touched; /* groups with work for the end of this turn */
+	struct held *held;   /* in the order of their writes */
+	size_t n_held, held_room;
+	uint64_t written; /* the last durable write */
+	bool is_disk_full;
+	struct cell_arena scratch; /* entries that are being applied */
+
+	struct ev_loop *ev;
+	ev_idle turn;
+	ev_io disk;
+	ev_timer tick, announce;
+	uint64_t tick_ns, beat_ns; /* when the timer and the next heartbeat are due */
+	bool is_cut_off, is_dormant, has_resigned;
+};
+
+struct group {
+	struct groups *groups;
+	struct list in_all, in_touched;
+	struct hash_link link;
+	uint64_t number;
+	struct group_owner owner;
+	struct raft *raft;
+	struct raft_output out;
+	struct wal_group *wal;
+	struct raft_log log;
+
+	uint64_t commit; /* entries up to here may be applied */
+	uint64_t applied;
+	uint64_t reset_write; /* the write that puts a snapshot in the place of the log */
+	struct list proposals, reads; /* handlers that wait, the oldest first */
+	struct condition news;
+
+	/* As of the end of the last turn: */
+	uint64_t term, leader, members_index;
+	uint64_t ready_index; /* a new leader applies up to here before it serves */
+	bool leads, is_removed;
+
+	/* The log stays from KEEP[0] on. KEEP[1] takes its place after keep_bytes more. */
+	uint64_t keep[2];
+	size_t applied_bytes;
+	unsigned stalled_beats; /* others have made durable what this leader has not */
+	bool must_announce, is_installing, is_resigning, is_dropped;
+};
+
+/* turn.c */
+void turn_start(struct groups *groups);
+/* GROUP has work for the end of this turn. */
+void turn_touch(struct group *group);
+/* As raft_step(), now; what it asks for is done at the end of this turn. */
+int turn_step(struct group *group, const struct raft_event *event);
+/* Wait until all changes of the log are durable. */
+int turn_await_disk(struct groups *groups, struct cell_call *call);
+
+/* beat.c */
+void beat_init(struct groups *groups);
+/* The timer is due at AT_NS at the latest. */
+void beat_wake_at(struct groups *groups, uint64_t at_ns);
+void beat_check_contact(struct groups *groups);
+/* The cluster's leader, which may be this member, was heard just now. */
+bool beat_hears_leader(const struct groups *groups);
+
+/* group.c */
+/* At the end of a turn: apply entries, note a new leader, answer who waits. */
+void group_settle(struct group *group);
+void group_free(struct group *group);
+
+/* groups.c */
+/* Tell the peers the members of all groups. */
+void groups_list_peers(struct groups *groups);
+/* 0 if the caller is the member that PACKET's head names; else the status for it. A
+ * harmless packet may also come from a former member. */
+int groups_check_sender(struct groups *groups, struct cell_call *call,
+			const struct consensus_packet *packet, bool is_harmless);
+
+/* request.c */
+/* The proposal that became ENTRY, or NULL. */
+struct request *request_of(const struct group *group, const struct consensus_entry *entry);
+void request_end(struct request *request, int status);
+/* Give their index to the reads that a majority has confirmed in this turn. */
+void requests_confirm(struct group *group);
+/* Answer the reads that are ready, and end what a lost lead leaves open. */
+void requests_settle(struct group *group);
+
+/* align.c */
+/* On GROUP's leader: the next step towards the cluster's members. */
+void align_group(struct group *group);
+
+/* shipment.c */
+void shipment_start(struct group *group, uint64_t member);

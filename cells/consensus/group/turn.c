@@ -1,0 +1,214 @@
+/*
+ * The end of a turn of the loop: what Raft asked for in all groups is sent and written. An
+ * idle watcher marks that end, so handlers of one turn share a packet and a sync.
+ */
+#include "inside.h"
+
+#include <cell/internal/clock.h>
+#include <cell/internal/memory.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Messages that wait for a stalled disk. More are dropped: Raft asks again. */
+#define HELD_MAX 16384
+/* Followers hear of a commit with the next entries, or after so long. */
+#define ANNOUNCE_S 0.002
+
+void turn_touch(struct group *group)
+{
+	struct groups *groups = group->groups;
+
+	if (!list_is_empty(&group->in_touched))
+		return;
+	list_append(&groups->touched, &group->in_touched);
+	ev_idle_start(groups->ev, &groups->turn);
+}
+
+int turn_step(struct group *group, const struct raft_event *event)
+{
+	if (group->is_dropped)
+		return CELL_ABORTED;
+	turn_touch(group);
+	return raft_step(group->raft, event, clock_ns(CLOCK_MONOTONIC), &group->out);
+}
+
+/* ---- waiting for the disk ---- */
+
+static void hold(struct groups *groups, const struct held *held)
+{
+	if (groups->n_held == groups->held_room) {
+		size_t room = groups->held_room ? 2 * groups->held_room : 16;
+		struct held *grown = reallocarray(groups->held, room, sizeof *grown);
+		struct cell_error err;
+
+		if (!grown) {
+			(void)no_memory(&err, "%zu writes of the log", room);
+			trouble_fail(groups->config.trouble, &err);
+			return;
+		}
+		groups->held = grown;
+		groups->held_room = room;
+	}
+	groups->held[groups->n_held++] = *held;
+}
+
+static void release_held(struct groups *groups)
+{
+	size_t n = 0;
+
+	for (; n < groups->n_held && groups->held[n].write <= groups->written; n++) {
+		const struct held *held = &groups->held[n];
+
+		if (held->is_mark)
+			(void)turn_step(held->group,
+					&(struct raft_event){ RAFT_WRITTEN,
+							      .mark = held->mark });
+		else
+			peers_send(groups->peers, &held->message);
+	}
+	if (!n)
+		return;
+	groups->n_held -= n;
+	memmove(groups->held, groups->held + n, groups->n_held * sizeof *groups->held);
+}
+
+static void on_disk(struct ev_loop *ev, ev_io *io, int events)
+{
+	struct groups *groups = cell_container_of(io, struct groups, disk);
+	struct trouble *trouble = groups->config.trouble;
+	struct cell_error err;
+	struct group *group;
+	int failed;
+
+	(void)events;
+	groups->written =
+		wal_written(groups->config.wal, &failed, &groups->is_disk_full, &err);
+	release_held(groups);
+	if (groups->is_disk_full)
+		trouble_set(trouble, TROUBLE_DISK,
+			    "the disk is full: the log waits for room");
+	else
+		trouble_clear(trouble, TROUBLE_DISK);
+	if (!failed)
+		return;
+	ev_io_stop(ev, io);
+	list_walk(group, &groups->all, struct group, in_all)
+		(void)turn_step(group, &(struct raft_event){ .kind = RAFT_WRITE_FAILED });
+	trouble_fail(trouble, &err);
+}
+
+int turn_await_disk(struct groups *groups, struct cell_call *call)
+{
+	uint64_t write = wal_write(groups->config.wal);
+	int err = 0;
+
+	while (!err && groups->written < write)
+		err = cell_sleep_ms(call, 1);
+	return err;
+}
+
+/* ---- the end of a turn ---- */
+
+/* Raft takes an installed snapshot for durable: nobody may hear of it before it is. */
+static bool must_hold(const struct group *group, const struct raft_send *send)
+{
+	return send->after_write ||
+	       (group->groups->written < group->reset_write && !send->message.n_entries);
+}
+
+/* Entries leave before they are written here: the disks of all members work at once. */
+static void carry_out(struct group *group, uint64_t now_ns)
+{
+	struct groups *groups = group->groups;
+	const struct raft_output *out = &group->out;
+	uint64_t members_index;
+
+	raft_flush(group->raft, now_ns, &group->out);
+	members_index = group_status(group).members_index;
+	if (members_index != group->members_index) {
+		group->members_index = members_index;
+		groups_list_peers(groups);
+	}
+	if (out->has_hard)
+		wal_set_hard(group->wal, &out->hard);
+	if (out->has_hard || out->has_entries)
+		hold(groups,
+		     &(struct held){ .group = group, .is_mark = true, .mark = out->mark });
+	for (size_t i = 0; i < out->n_sends; i++) {
+		if (!must_hold(group, &out->sends[i]))
+			peers_send(groups->peers, &out->sends[i].message);
+		else if (groups->n_held < HELD_MAX)
+			hold(groups, &(struct held){ .message = out->sends[i].message });
+	}
+	for (size_t i = 0; i < out->n_lags; i++)
+		shipment_start(group, out->lags[i]);
+}
+
+/* Keep what OUT says of commits and reads: the owner may add to it while it applies. */
+static void take_output(struct group *group)
+{
+	struct groups *groups = group->groups;
+
+	if (group->out.commit > group->commit) {
+		group->commit = group->out.commit;
+		group->stalled_beats = 0;
+		group->must_announce = group_status(group).role == RAFT_LEADER;
+		if (group->must_announce)
+			ev_timer_again(groups->ev, &groups->announce);
+	}
+	requests_confirm(group);
+	raft_output_clear(&group->out);
+	beat_wake_at(groups, raft_next_ns(group->raft));
+}
+
+static void on_turn(struct ev_loop *ev, ev_idle *idle, int events)
+{
+	struct groups *groups = cell_container_of(idle, struct groups, turn);
+	uint64_t now_ns = clock_ns(CLOCK_MONOTONIC), write;
+	size_t n_held = groups->n_held;
+	struct group *group;
+	struct list batch;
+
+	(void)events;
+	ev_idle_stop(ev, idle);
+	list_init(&batch);
+	list_move_all(&batch, &groups->touched);
+	list_walk(group, &batch, struct group, in_touched) {
+		carry_out(group, now_ns);
+		take_output(group);
+	}
+	write = wal_write(groups->config.wal);
+	for (size_t i = n_held; i < groups->n_held; i++)
+		groups->held[i].write = write;
+	while ((group = list_first(&batch, struct group, in_touched))) {
+		list_unlink(&group->in_touched);
+		group_settle(group);
+	}
+	release_held(groups);
+}
+
+static void on_announce(struct ev_loop *ev, ev_timer *timer, int events)
+{
+	struct groups *groups = cell_container_of(timer, struct groups, announce);
+	struct group *group;
+
+	(void)events;
+	ev_timer_stop(ev, timer);
+	list_walk(group, &groups->all, struct group, in_all) {
+		if (group->must_announce)
+			(void)turn_step(group, &(struct raft_event){ .kind = RAFT_ANNOUNCE });
+		group->must_announce = false;
+	}
+}
+
+void turn_start(struct groups *groups)
+{
+	list_init(&groups->touched);
+	/* At this priority it runs in each round of the loop, whatever else is ready. */
+	ev_idle_init(&groups->turn, on_turn);
+	ev_set_priority(&groups->turn, EV_MAXPRI);
+	ev_timer_init(&groups->announce, on_announce, 0., ANNOUNCE_S);
+	ev_io_init(&groups->disk, on_disk, wal_fd(groups->config.wal), EV_READ);
+	ev_io_start(groups->ev, &groups->disk);
+	on_disk(groups->ev, &groups->disk, EV_READ);
+}

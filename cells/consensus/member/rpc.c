@@ -1,0 +1,145 @@
+/* The service Consensus: what the consensus cells of other nodes ask. */
+#include "inside.h"
+
+#include <cell/internal/node.h>
+#include <string.h>
+
+bool members_is_fellow(const struct cell_call *call)
+{
+	return strcmp(cell_call_peer(call)->cell, "consensus") == 0;
+}
+
+int members_check_fellow(struct cell_call *call)
+{
+	return members_is_fellow(call)
+		       ? 0
+		       : cell_refuse(call, CELL_PERMISSION_DENIED,
+				     "only consensus cells ask each other this");
+}
+
+static int check_member(const struct members *members, struct cell_call *call)
+{
+	int err = members_check_fellow(call);
+
+	if (!err && !members->groups)
+		err = cell_refuse(call, CELL_FAILED_PRECONDITION, "%s is no member",
+				  members->config.node);
+	return err;
+}
+
+static int exchange(struct cell_call *call, void *self, struct consensus_packet_source *in,
+		    struct consensus_exchanged *out)
+{
+	struct members *members = self;
+	const struct consensus_packet *packet;
+	int err = check_member(members, call);
+
+	(void)out;
+	cell_idle_begin(call);
+	while (!err && (packet = consensus_packet_recv(in)))
+		err = groups_receive(members->groups, call, packet);
+	cell_idle_end(call);
+	return err;
+}
+
+static int install(struct cell_call *call, void *self, struct consensus_chunk_source *in,
+		   struct consensus_installed *out)
+{
+	struct members *members = self;
+	const struct consensus_chunk *first;
+	int err = check_member(members, call);
+
+	(void)out;
+	if (err)
+		return err;
+	cell_idle_begin(call);
+	first = consensus_chunk_recv(in);
+	err = first ? groups_install(members->groups, call, first, in)
+		    : cell_refuse(call, CELL_INVALID_ARGUMENT, "a snapshot of nothing");
+	cell_idle_end(call);
+	return err;
+}
+
+/* Others hear only what is on the disk. */
+static int answer(struct members *members, struct cell_call *call,
+		  struct consensus_standing *out)
+{
+	int err = members->groups ? 0 : members_settle(members, cell_error_slot(call));
+
+	found_standing(&members->found, out);
+	if (err || !members_is_active(members))
+		return err;
+	out->leader_node = leader_node(members);
+	out->term = group_status(members->store).hard.term;
+	out->in_contact = !groups_are_cut_off(members->groups);
+	return 0;
+}
+
+/* The same, after what may have changed this node's next step. */
+static int answer_change(struct members *members, struct cell_call *call,
+			 struct consensus_standing *out)
+{
+	condition_wake(&members->asked);
+	condition_wake(members->config.news);
+	return answer(members, call, out);
+}
+
+static int ask(struct cell_call *call, void *self, const struct consensus_question *in,
+	       struct consensus_standing *out)
+{
+	int err = members_check_fellow(call);
+
+	if (err)
+		return err;
+	if (in->seeks)
+		admit_seeker(self, cell_call_peer(call)->node);
+	return answer(self, call, out);
+}
+
+static int promise(struct cell_call *call, void *self, const struct consensus_founding *in,
+		   struct consensus_standing *out)
+{
+	struct members *members = self;
+	int err = members_check_fellow(call);
+
+	if (err)
+		return err;
+	found_serve_promise(&members->found, cell_call_peer(call)->node, in);
+	return answer_change(members, call, out);
+}
+
+static int release(struct cell_call *call, void *self, const struct consensus_founding *in,
+		   struct consensus_standing *out)
+{
+	struct members *members = self;
+	int err = members_check_fellow(call);
+
+	if (err)
+		return err;
+	found_serve_release(&members->found, in);
+	return answer_change(members, call, out);
+}
+
+static int invite(struct cell_call *call, void *self, const struct consensus_invitation *in,
+		  struct consensus_standing *out)
+{
+	struct members *members = self;
+	int err = members_check_fellow(call);
+
+	if (!err && in->n_cluster != 16)
+		err = cell_refuse(call, CELL_INVALID_ARGUMENT, "a cluster without a name");
+	if (!err)
+		err = found_serve_invite(&members->found, in->cluster, cell_error_slot(call));
+	if (!err)
+		err = members_set_wanted(members, true, cell_error_slot(call));
+	return err ? err : answer_change(members, call, out);
+}
+
+const struct consensus_handlers members_handlers = {
+	.exchange = exchange,
+	.install = install,
+	.ask = ask,
+	.promise = promise,
+	.release = release,
+	.invite = invite,
+};

@@ -1,0 +1,182 @@
+#include "route.h"
+
+#include "../group/peers.h"
+
+#include <cell/internal/clock.h>
+#include <cell/internal/node.h>
+#include <stdio.h>
+#include <string.h>
+
+/* While a majority is in reach, a call waits for so many election time-outs. */
+#define PATIENCE 10
+/* Between two tries at the same leader: the first pause, and the longest. */
+#define AGAIN_MS     1
+#define AGAIN_MAX_MS 32
+
+struct attempt {
+	struct consensus *consensus;
+	struct cell_call *call;
+	const struct route *route;
+	const void *in;
+	void *out;
+	char node[FOUND_NODE_MAX]; /* the leader's, at the last try */
+	bool may_be_done;          /* by one of the tries so far */
+};
+
+static bool leads(const struct consensus *consensus)
+{
+	return consensus->store.group && group_leads(consensus->store.group);
+}
+
+int route_check_leader(const struct consensus *consensus, struct cell_call *call)
+{
+	return leads(consensus)
+		       ? 0
+		       : cell_refuse(call, CELL_ABORTED, "%s does not lead", consensus->node);
+}
+
+/* Until another node leads, or this member is ready to. */
+static int await_leader(struct consensus *consensus, struct cell_call *call)
+{
+	struct cell_call *limited =
+		cell_within_ms(call, PATIENCE * consensus->conf.election_ms);
+	int err;
+
+	while (!(err = leader_await(consensus->members, limited)) && !leads(consensus) &&
+	       strcmp(leader_node(consensus->members), consensus->node) == 0 &&
+	       !(err = condition_wait_ms(&consensus->news, limited, AGAIN_MAX_MS)))
+		leader_doubt(consensus->members);
+	if (err == CELL_DEADLINE_EXCEEDED && !cell_call_is_cancelled(call))
+		return cell_refuse(call, CELL_ABORTED,
+				   "the consensus cluster has no leader now");
+	return err;
+}
+
+int route_find(struct consensus *consensus, struct cell_call *call, struct cell_call **ret_to)
+{
+	int err;
+
+	*ret_to = NULL;
+	if (leads(consensus) || members_is_fellow(call))
+		return route_check_leader(consensus, call);
+	err = await_leader(consensus, call);
+	if (!err && !leads(consensus))
+		*ret_to = peers_call(call, leader_node(consensus->members));
+	return err;
+}
+
+/* ---- forwarding ---- */
+
+static const struct cell_method *method_of(const struct route *route)
+{
+	const struct cell_method *method = route->service->methods;
+
+	while (strcmp(method->name, route->method) != 0)
+		method++;
+	return method;
+}
+
+static bool has_same_leader(const struct attempt *attempt)
+{
+	return strcmp(leader_node(attempt->consensus->members), attempt->node) == 0;
+}
+
+static void on_answer(void *event)
+{
+	cell_event_set(event);
+}
+
+/* A silent leader never answers: the wait ends when it is the leader no more. */
+static int forward(struct attempt *attempt, struct cell_call *to, bool *ret_was_sent)
+{
+	struct consensus *consensus = attempt->consensus;
+	struct cell_future future =
+		cell_invoke_start(to, &consensus_ref, method_of(attempt->route), attempt->in);
+	struct condition_waiter waiter = { 0 };
+
+	cell_future_notify(&future, on_answer, &waiter.event);
+	while (!cell_future_is_ready(&future) &&
+	       (has_same_leader(attempt) || attempt->route->changes_leader)) {
+		int err =
+			condition_wait_as(&consensus->news,
+					  cell_within_ms(to, consensus->conf.election_ms / 2),
+					  &waiter);
+
+		if (err && (err != CELL_DEADLINE_EXCEEDED || cell_call_is_cancelled(to)))
+			break;
+		if (err)
+			leader_doubt(consensus->members);
+	}
+	return cell_future_take(&future, attempt->out, ret_was_sent);
+}
+
+/* ---- trying ---- */
+
+static int try_once(struct attempt *attempt, struct cell_call *to)
+{
+	struct consensus *consensus = attempt->consensus;
+	const char *node = to ? leader_node(consensus->members) : consensus->node;
+	bool was_sent = true;
+	int err;
+
+	memcpy(attempt->node, node, strnlen(node, sizeof attempt->node - 1) + 1);
+	attempt->node[sizeof attempt->node - 1] = '\0';
+	err = to ? forward(attempt, to, &was_sent)
+		 : attempt->route->run(consensus, attempt->call, attempt->in, attempt->out);
+	attempt->may_be_done |=
+		err == CELL_UNAVAILABLE && was_sent && attempt->route->is_change;
+	return err;
+}
+
+static int try_all(struct attempt *attempt)
+{
+	struct consensus *consensus = attempt->consensus;
+	struct cell_call *call = attempt->call, *to;
+	struct cell_arena_mark mark = cell_mark(call);
+	uint64_t until_ms = 0;
+
+	for (uint64_t pause_ms = AGAIN_MS;; pause_ms *= pause_ms < AGAIN_MAX_MS ? 2 : 1) {
+		int err = route_find(consensus, call, &to);
+
+		if (err)
+			return err;
+		err = try_once(attempt, to);
+		if ((err != CELL_ABORTED && err != CELL_UNAVAILABLE) ||
+		    members_is_fellow(call))
+			return err;
+		if (!until_ms)
+			until_ms = clock_ms(CLOCK_MONOTONIC) +
+				   PATIENCE * consensus->conf.election_ms;
+		if (clock_ms(CLOCK_MONOTONIC) >= until_ms || cell_call_is_cancelled(call))
+			return err;
+		cell_rewind(call, mark);
+		leader_doubt(consensus->members);
+		err = has_same_leader(attempt)
+			      ? condition_wait_ms(&consensus->news, call, pause_ms)
+			      : 0;
+		if (err)
+			return err;
+	}
+}
+
+static int restate(struct cell_call *call, int status)
+{
+	return cell_error_slot(call)->code = status;
+}
+
+int route_call(struct consensus *consensus, struct cell_call *call, const struct route *route,
+	       const void *in, void *out)
+{
+	struct attempt attempt = { consensus, call, route, in, out, "", false };
+	int err = try_all(&attempt);
+
+	if (!attempt.may_be_done)
+		return err == CELL_UNAVAILABLE ? restate(call, CELL_ABORTED) : err;
+	if (!err || err == route->done_status)
+		return 0;
+	/* These two are the answers of every try. Any other refusal speaks only of the last.
+	 */
+	return err == CELL_NOT_FOUND || err == CELL_INVALID_ARGUMENT
+		       ? err
+		       : restate(call, CELL_UNAVAILABLE);
+}

@@ -1,0 +1,37 @@
+/*
+ * Brings a client's call to the leader: it runs here, or is forwarded to the leader's node.
+ * When the leader changes, the call goes to the next one. A forwarded call is never
+ * forwarded again: the node that the client called decides.
+ */
+#pragma once
+
+#include "../consensus.h"
+
+struct route {
+	const struct cell_service *service;
+	const char *method;
+	/* On the leader. CELL_ABORTED: it leads no more, and has done nothing. */
+	int (*run)(struct consensus *consensus, struct cell_call *call, const void *in,
+		   void *out);
+	/* It changes something. A second try must do no harm: it has a request id, say. */
+	bool is_change;
+	/* After a try with an unknown outcome, this status means that it was done; 0 = none.
+	 */
+	int done_status;
+	/* A new leader is its result, and no reason to give up on the old one's answer. */
+	bool changes_leader;
+};
+
+/* Returns the statuses that the head of proto/kv.proto describes. */
+int route_call(struct consensus *consensus, struct cell_call *call, const struct route *route,
+	       const void *in, void *out);
+
+/*
+ * For streams, which cannot be repeated. *ret_to is NULL if this member leads; else it is
+ * CALL, with stubs that go to the leader's node.
+ */
+int route_find(struct consensus *consensus, struct cell_call *call,
+	       struct cell_call **ret_to);
+
+/* 0 if this member leads, else CELL_ABORTED. */
+int route_check_leader(const struct consensus *consensus, struct cell_call *call);

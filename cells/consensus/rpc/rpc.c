@@ -1,0 +1,42 @@
+/* The list of services, and the service Leader. */
+#include "rpc.h"
+
+#include "route.h"
+
+int rpc_check_owner(struct cell_call *call)
+{
+	if (cell_call_peer(call)->is_owner || members_is_fellow(call))
+		return 0;
+	return cell_refuse(call, CELL_PERMISSION_DENIED,
+			   "only the owner of a node may do this");
+}
+
+/* A client that has cancelled does not read this. Else the cell ends, and comes back. */
+int rpc_end_stream(struct cell_call *call, int err)
+{
+	return err == CELL_CANCELLED
+		       ? cell_refuse(call, CELL_UNAVAILABLE, "consensus is ending")
+		       : err;
+}
+
+static int audit(struct cell_call *call, void *self, const struct consensus_report *in,
+		 struct consensus_verdict *out)
+{
+	int err = members_check_fellow(call);
+
+	if (!err)
+		err = route_check_leader(self, call);
+	return err ? err : audit_judge(self, call, in, out);
+}
+
+int rpc_serve(struct consensus *consensus)
+{
+	static const struct consensus_leader_handlers leader_handlers = { .audit = audit };
+	struct cell_call *call = consensus->call;
+	int err = cell_serve(call, &kv_key_value_service, &rpc_key_value_handlers, consensus);
+
+	if (!err)
+		err = cell_serve(call, &kv_cluster_service, &rpc_cluster_handlers, consensus);
+	return err ? err
+		   : cell_serve(call, &consensus_leader_service, &leader_handlers, consensus);
+}

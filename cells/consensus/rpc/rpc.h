@@ -1,0 +1,27 @@
+/* The methods of clients, of the node's owner, and those that members ask a leader. */
+#pragma once
+
+#include "../consensus.h"
+
+/* Serve them all. Returns what cell_serve() does. */
+int rpc_serve(struct consensus *consensus);
+
+/* ---- for the files of this folder ---- */
+
+extern const struct kv_key_value_handlers rpc_key_value_handlers;
+extern const struct kv_cluster_handlers rpc_cluster_handlers;
+
+/* 0 for the node's owner, and for a consensus cell that forwards an owner's call. */
+int rpc_check_owner(struct cell_call *call);
+
+/* The status of a stream that has no end of its own, and that ERR has ended. */
+int rpc_end_stream(struct cell_call *call, int err);
+
+int rpc_range(struct cell_call *call, void *self, const struct kv_range_request *in,
+	      struct kv_range_reply *out);
+int rpc_watch(struct cell_call *call, void *self, const struct kv_watch_request *in,
+	      struct kv_changes_sink *out);
+int rpc_backup(struct cell_call *call, void *self, const struct kv_backup_request *in,
+	       struct kv_piece_sink *out);
+int rpc_restore(struct cell_call *call, void *self, struct kv_piece_source *in,
+		struct kv_restored *out);
