@@ -141,7 +141,8 @@ static bool has_majority(const struct found *found)
 	for (size_t i = 0; i < found->n_nodes; i++)
 		n += found->nodes[i].has_promised &&
 		     strcmp(found->nodes[i].name, found->name) != 0;
-	return n > found->n_nodes / 2;
+	/* After a restart, the mesh is unknown until the first round. */
+	return found->n_nodes && n > found->n_nodes / 2;
 }
 
 /* Of several founders the first by name goes on. */
