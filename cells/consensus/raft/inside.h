@@ -142,6 +142,10 @@ int raft_append_own(struct raft *raft, enum consensus_entry_kind kind, const voi
 void raft_truncate(struct raft *raft, uint64_t from);
 void raft_commit_to(struct raft *raft, uint64_t index);
 
+/* output.c; NULL without memory */
+struct raft_send *raft_output_send(struct raft_output *out);
+struct consensus_entry *raft_output_entries(struct raft_output *out, size_t n);
+
 /* message.c */
 /* Fills in group, sender and a missing term. Without memory the message is lost. */
 void raft_send(struct raft *raft, const struct consensus_message *message);

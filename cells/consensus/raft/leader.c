@@ -177,6 +177,8 @@ void raft_leader_flush(struct raft *raft)
 		return;
 	raft_leader_advance(raft);
 	raft_reads_start_round(raft);
+	if (raft->leading.transfer_to)
+		raft_announce(raft, 0); /* no later message may come to carry it */
 	raft_each_peer(peer, raft)
 		if (!raft_is_self(raft, peer))
 			raft_replica_flush(raft, peer);

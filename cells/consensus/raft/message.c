@@ -2,8 +2,6 @@
  */
 #include "inside.h"
 
-#include <stdlib.h>
-
 /* No group gets this far. Sums of terms and indices below it cannot overflow. */
 #define NUMBER_MAX (UINT64_C(1) << 62)
 
@@ -20,19 +18,10 @@ static bool must_wait_for_disk(const struct raft *raft,
 
 void raft_send(struct raft *raft, const struct consensus_message *message)
 {
-	struct raft_output *out = raft->out;
-	struct raft_send *send;
+	struct raft_send *send = raft_output_send(raft->out);
 
-	if (out->n_sends == out->sends_room) {
-		size_t room = 2 * out->sends_room + 8;
-		struct raft_send *sends = realloc(out->sends, room * sizeof *sends);
-
-		if (!sends)
-			return;
-		out->sends = sends;
-		out->sends_room = room;
-	}
-	send = &out->sends[out->n_sends++];
+	if (!send)
+		return;
 	send->after_write = must_wait_for_disk(raft, message);
 	send->message = *message;
 	send->message.group = raft->config.group;

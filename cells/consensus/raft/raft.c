@@ -219,18 +219,3 @@ bool raft_get_progress(const struct raft *raft, uint64_t member,
 	}
 	return false;
 }
-
-void raft_output_clear(struct raft_output *out)
-{
-	cell_arena_reset(&out->arena);
-	*out = (struct raft_output){ .sends = out->sends,
-				     .sends_room = out->sends_room,
-				     .arena = out->arena };
-}
-
-void raft_output_deinit(struct raft_output *out)
-{
-	cell_arena_deinit(&out->arena);
-	free(out->sends);
-	*out = (struct raft_output){ 0 };
-}

@@ -141,6 +141,9 @@ struct raft_output {
 	uint64_t reads_failed;
 	struct cell_arena arena; /* what the sends point to */
 	size_t sends_room;
+	struct consensus_entry *entries; /* for the sends; it grows between turns */
+	size_t entries_room;
+	size_t entries_wanted;
 };
 
 enum raft_role { RAFT_FOLLOWER, RAFT_PRECANDIDATE, RAFT_CANDIDATE, RAFT_LEADER };

@@ -153,7 +153,7 @@ static bool send_entries(struct raft *raft, struct raft_peer *peer)
 	size_t n = MIN(missing, BATCH_ENTRIES_MAX), bytes = 0;
 	struct consensus_entry *entries;
 
-	entries = n ? cell_arena_alloc(&raft->out->arena, n * sizeof *entries) : NULL;
+	entries = n ? raft_output_entries(raft->out, n) : NULL;
 	if (!entries)
 		return false;
 	n = config->log.read(config->log.self, replica->next, room, entries, n,
