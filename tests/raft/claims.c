@@ -30,6 +30,8 @@ struct watch {
 	uint64_t commit;
 	uint64_t reads_asked;
 	uint64_t reads_done;
+	uint64_t told_at[CLUSTER_MAX +
+			 1]; /* the step in which each other member last sent to it */
 };
 
 struct disk {
@@ -51,8 +53,11 @@ static struct {
 	uint64_t in_term; /* of the leader that committed it */
 } committed[ENTRIES_MAX];
 
-/* What was committed when each read began. */
-static uint64_t read_floors[CLUSTER_MAX + 1][READS_MAX];
+/* How things stood when each read began. */
+static struct read {
+	uint64_t step;
+	uint64_t commit;
+} reads[CLUSTER_MAX + 1][READS_MAX];
 
 void claims_fail(const char *text)
 {
@@ -194,6 +199,12 @@ static bool is_majority(unsigned some, unsigned all)
 	return 2 * __builtin_popcount(some & all) > __builtin_popcount(all);
 }
 
+static bool is_quorum(unsigned some, struct member_sets sets)
+{
+	return is_majority(some, sets.voters) &&
+	       (!sets.outgoing || is_majority(some, sets.outgoing));
+}
+
 static bool could_win(const struct disk *candidate)
 {
 	unsigned votes = 0;
@@ -206,8 +217,7 @@ static bool could_win(const struct disk *candidate)
 		     disk->last <= candidate->last))
 			votes |= ONLY(member->id);
 	}
-	return is_majority(votes, candidate->sets.voters) &&
-	       (!candidate->sets.outgoing || is_majority(votes, candidate->sets.outgoing));
+	return is_quorum(votes, candidate->sets);
 }
 
 /* Looks ahead, so that a run need not also have the power loss and the unlucky election. */
@@ -248,16 +258,40 @@ static void check_commit(const struct member *member)
 	}
 }
 
+static void check_read(const struct member *leader, const struct read *read)
+{
+	unsigned answered = ONLY(leader->id);
+
+	cluster_each(member)
+		if (seen.watches[leader->id].told_at[member->id] > read->step)
+			answered |= ONLY(member->id);
+	claim(leader->out.read_index >= read->commit,
+	      "a read sees all that was committed before it");
+	claim(is_quorum(answered, member_sets(&leader->status.members)),
+	      "a majority answers after a read begins");
+}
+
+static void check_members(const struct member *member)
+{
+	const struct raft_log *log = &member->log;
+	struct consensus_members members;
+	uint64_t index = member->status.members_index;
+
+	claim(log->members(log->self, member_last(member), &members) ==
+		      (index < log->first(log->self) ? 0 : index),
+	      "the latest configuration in the log counts");
+}
+
 static void check_reads(struct member *member, struct watch *watch)
 {
 	const struct raft_output *out = &member->out;
-	uint64_t *floors = read_floors[member->id];
+	struct read *own = reads[member->id];
 
 	while (watch->reads_asked < out->reads_asked)
-		floors[watch->reads_asked++ % READS_MAX] = seen.commit;
+		own[watch->reads_asked++ % READS_MAX] =
+			(struct read){ cluster.n_steps, seen.commit };
 	for (; watch->reads_done < out->reads_ready; member->reads_served++)
-		claim(out->read_index >= floors[watch->reads_done++ % READS_MAX],
-		      "a read sees all that was committed before it");
+		check_read(member, &own[watch->reads_done++ % READS_MAX]);
 	for (; watch->reads_done < out->reads_failed; member->reads_failed++)
 		watch->reads_done++;
 	claim(out->read_index <= seen.commit, "a read sees only what is committed");
@@ -276,6 +310,7 @@ void claims_on_step(struct member *member)
 	claim(watch->term >= member_term_at(member, member_last(member)),
 	      "no entry is newer than its member's term");
 	check_commit(member);
+	check_members(member);
 	check_reads(member, watch);
 	check_durability();
 	cluster_each(other)
@@ -303,6 +338,7 @@ void claims_on_send(const struct member *member, const struct consensus_message 
 		return;
 	claim(seen.disks[member->id].hard.term >= message->term,
 	      "a term is durable before it is used");
+	seen.watches[message->to].told_at[member->id] = cluster.n_steps;
 	term->has_spoken |= term->leader == member->id;
 	if (message->kind == CONSENSUS_MESSAGE_KIND_VOTE)
 		check_vote(member, message->term, member->id);
@@ -319,6 +355,12 @@ void claims_on_apply(const struct member *member)
 	      "state-machine safety");
 	claim(has_committed(disk->last, disk->last_term, index),
 	      "an entry is durable before it is applied");
+}
+
+void claims_on_snapshot(const struct member *member, uint64_t index)
+{
+	claim(index == seen.commit || !log_has_committed(member, index + 1),
+	      "a snapshot drops no committed entry");
 }
 
 void claims_on_disk(const struct member *member)

@@ -21,5 +21,7 @@ struct raft_log claims_watch_log(const struct member *member);
 void claims_on_step(struct member *member);
 void claims_on_send(const struct member *member, const struct consensus_message *message);
 void claims_on_apply(const struct member *member);
+/* Right before a snapshot up to INDEX replaces the log. */
+void claims_on_snapshot(const struct member *member, uint64_t index);
 void claims_on_disk(const struct member *member);
 void claims_on_crash(const struct member *member);

@@ -250,6 +250,7 @@ bool member_install(struct member *member, const struct packet *snapshot)
 
 	if (!raft_needs_snapshot(member->raft, head->index, head->index_term))
 		return false;
+	claims_on_snapshot(member, head->index);
 	raft_memory_reset(member->memory, head->index, head->index_term,
 			  &(struct consensus_members){ snapshot->n_members,
 						       snapshot->members });

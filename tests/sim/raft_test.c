@@ -145,10 +145,16 @@ static void change(struct member *member)
 	total.joint_changes += member_sets(&member->status.members).outgoing != 0;
 }
 
+static void change_unseen(struct member *member)
+{
+	isolate(member);
+	change(member);
+}
+
 static void (*const faults[])(struct member *member) = {
-	crash,          reboot,     lose_power,  isolate,    split,
-	deafen,         mute,       suspend,     stall_disk, member_fail_disk,
-	refuse_appends, jump_clock, lose_stream, compact,    transfer,
+	crash,       reboot,  lose_power, isolate,          split,          deafen,
+	mute,        suspend, stall_disk, member_fail_disk, refuse_appends, jump_clock,
+	lose_stream, compact, transfer,   change_unseen,
 };
 #define N_FAULTS (sizeof faults / sizeof *faults)
 
@@ -159,6 +165,7 @@ struct plan {
 	uint64_t fault_per_mille; /* of steps */
 	uint64_t ambush_percent;  /* of new leaders: a fault hits within a few steps */
 	uint64_t change_percent;  /* of requests */
+	uint64_t compact_percent; /* of requests */
 	uint64_t request_ns;      /* between requests, at most */
 	uint64_t repair_ns;
 };
@@ -178,6 +185,8 @@ static void request(const struct plan *plan, struct member *member)
 {
 	if (!is_running(member))
 		return;
+	if (cluster_draw(100) < plan->compact_percent)
+		compact(member);
 	if (cluster_draw(100) < plan->change_percent)
 		change(member);
 	else if (cluster_chance(55))
@@ -207,7 +216,8 @@ static void draw_plan(struct plan *plan)
 	plan->faults = 1 + cluster_draw((1u << N_FAULTS) - 1);
 	plan->fault_per_mille = one_of(3, 10, 30);
 	plan->ambush_percent = one_of(0, 40, 80);
-	plan->change_percent = one_of(0, 3, 30);
+	plan->change_percent = one_of(0, 5, 60);
+	plan->compact_percent = one_of(0, 3, 40);
 	plan->request_ns = one_of(10, 50, 200) * MS;
 	plan->repair_ns = one_of(200, 600, 1500) * MS;
 }
