@@ -1,5 +1,5 @@
-# Of the log on disk: its files, and the thread that writes them.
-consensus_IMPURE := wal/wal wal/files wal/tail
+# The log and the store on disk: their files, and the threads that write them.
+consensus_IMPURE := wal/wal wal/files wal/tail wal/replay kv/kv kv/map kv/folder worker
 # The settings file.
 consensus_IMPURE += conf
 # What carries out the decisions of raft/, kv/ and member/found.c.

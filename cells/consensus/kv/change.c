@@ -1,287 +1,243 @@
 /*
- * Changes, for watches: in blocks of log.h. Each is whether it deleted, the bytes of its
- * key and of its record, and both; the record is the pair's, with the revision. Those of one
- * revision are in one block.
+ * The history of changes, for watches. It is kept in blocks, so most changes cost only a copy
+ * in memory. A revision never spans two blocks. A change is
+ *
+ *	uint8 deleted, uint16 size of the key, uint32 size of the record, the key, the record
  */
 #include <cell/bytes.h>
 #include <cell/internal/memory.h>
-#include <string.h>
 
 #include <cell/cell.h>
 
 #include "inside.h"
 
-#define HEAD_BYTES 7
-/* In whole blocks: older ones go. */
+/* A block is closed at this size. With its last change it mostly fits into 8 pages. */
+#define BLOCK_BYTES ((size_t)31 << 10)
+/* Older blocks are dropped beyond these. After a compaction each entry drops TRIM_BLOCKS. */
 #define KEEP_CHANGES 10000
 #define KEEP_BYTES   (UINT64_C(64) << 20)
-/* Blocks that one entry forgets at most. */
-#define TRIM_BLOCKS 4
-/* One answer to a watch, about; and what is looked through for it. */
-#define TELL_BYTES ((size_t)256 << 10)
-#define LOOK_BYTES ((size_t)4 << 20)
+#define TRIM_BLOCKS  4
+/* One answer to a watch has about BATCH_BYTES, and comes from about SEARCH_BYTES of blocks.
+ */
+#define BATCH_BYTES  ((size_t)256 << 10)
+#define SEARCH_BYTES ((size_t)4 << 20)
 
-int kv_change_add(struct kv *kv, struct cell_store_bytes key, struct cell_store_bytes record,
+int kv_change_add(struct kv *kv, struct cell_store_bytes name, struct cell_store_bytes record,
 		  bool deleted, struct cell_error *err)
 {
-	uint8_t *at = kv_log_add(&kv->changes, kv->state.revision + 1,
-				 HEAD_BYTES + key.len + record.len);
+	uint8_t head[7] = { deleted };
 
-	if (!at)
+	cell_store_u16(head + 1, (uint16_t)name.len);
+	cell_store_u32(head + 3, (uint32_t)record.len);
+	if (!kv_buffer_add(&kv->changes, head, sizeof head) ||
+	    !kv_buffer_add(&kv->changes, name.at, name.len) ||
+	    !kv_buffer_add(&kv->changes, record.at, record.len))
 		return no_memory(err, "a change");
-	at[0] = deleted;
-	cell_store_u16(at + 1, (uint16_t)key.len);
-	cell_store_u32(at + 3, (uint32_t)record.len);
-	memcpy(at + HEAD_BYTES, key.at, key.len);
-	memcpy(at + HEAD_BYTES + key.len, record.at, record.len);
-	kv->waiting_bytes += HEAD_BYTES + key.len + record.len;
 	return 0;
 }
 
-/* The next one, pointing into the block. False: that was all, or READER has failed. */
+/* The next change, pointing into the block. False: that was all, or READER has failed. */
 static bool change_next(struct cell_reader *reader, struct kv_pair *ret_pair,
 			bool *ret_deleted)
 {
-	struct cell_store_bytes key, record;
+	struct cell_store_bytes name, record;
 
-	if (reader->failed || reader->at == reader->end)
+	if (reader->at == reader->end)
 		return false;
 	*ret_deleted = cell_read_u8(reader);
-	key.len = cell_read_u16(reader);
+	name.len = cell_read_u16(reader);
 	record.len = cell_read_u32(reader);
-	key.at = cell_read_bytes(reader, key.len);
+	name.at = cell_read_bytes(reader, name.len);
 	record.at = cell_read_bytes(reader, record.len);
-	if (reader->failed || !kv_pair_of(key, record, ret_pair)) {
-		reader->failed = true;
-		return false;
-	}
-	return true;
+	reader->failed |= record.len < sizeof(struct kv_head);
+	if (!reader->failed)
+		*ret_pair = kv_pair_of(name, record);
+	return !reader->failed;
 }
 
-/* How many a block has, and the revision of the last. */
-static uint64_t block_count(struct cell_store_bytes block, uint64_t *ret_last)
+static uint64_t block_count(struct cell_store_bytes block)
 {
 	struct cell_reader reader = cell_reader(block.at, block.len);
-	struct kv_pair pair = { 0 };
+	struct kv_pair pair;
 	bool deleted;
 	uint64_t n = 0;
 
 	while (change_next(&reader, &pair, &deleted))
 		n++;
-	*ret_last = pair.modified;
 	return n;
 }
 
-/* ---- Forgetting -------------------------------------------------------------------------
- */
-
-static bool is_over(struct kv *kv, uint64_t n, uint64_t last)
+/* A cursor over the blocks that have revisions after AFTER. */
+static int blocks_open(struct kv_cursor *cursor, struct kv *kv, uint64_t after,
+		       struct cell_error *err)
 {
-	uint64_t keep =
-		kv->options.keep_changes ? kv->options.keep_changes : KEEP_CHANGES;
+	struct kv_key from;
 
-	return last <= kv->state.compacted || kv->state.changes - n >= keep ||
-	       kv->state.change_bytes > KEEP_BYTES;
+	kv_key_set_id(&from, KV_TYPE_CHANGES, 0, after + 1, NULL, 0);
+	return kv_cursor_open(cursor, kv->view, &from, KV_PREFIX_BYTES, err);
 }
 
-/* The first block, if it has to go; *ret_more: there may be another. */
-static int block_trim(struct kv *kv, bool *ret_more, struct cell_error *err)
-{
-	struct cell_store_bytes block;
-	uint64_t n, last, number = 0;
-	int r = kv_log_first(kv, &kv->changes, &number, &block, err);
+/* ---- Keeping and dropping blocks ---- */
 
-	*ret_more = false;
-	if (r != 0)
-		return r < 0 ? r : 0;
-	n = block_count(block, &last);
-	kv->first_changes = n;
-	kv->first_last = last;
-	if (!is_over(kv, n, last))
-		return 0;
-	*ret_more = true;
-	kv->first_changes = 0;
-	kv->state.changes -= n;
-	kv->state.change_bytes -= block.len;
-	if (kv->state.compacted < last)
-		kv->state.compacted = last;
-	return kv_log_drop(kv, &kv->changes, number, block, err);
+static int block_close(struct kv *kv, struct cell_error *err)
+{
+	struct cell_store_bytes block = { kv->changes.bytes, kv->changes.used };
+	struct kv_key key;
+	int r;
+
+	kv->state.history.last = kv->state.revision;
+	kv->state.history.changes += block_count(block);
+	kv_key_set_id(&key, KV_TYPE_CHANGES, 0, kv->state.revision, NULL, 0);
+	r = kv_set(kv, kv_key_bytes(&key), NULL, &block, err);
+	kv->changes.used = 0;
+	if (kv->changes.room > 4 * BLOCK_BYTES)
+		kv_buffer_deinit(&kv->changes);
+	return r;
+}
+
+/* Also true while the oldest block is not known. */
+static bool oldest_may_go(const struct kv *kv)
+{
+	const struct kv_history *history = &kv->state.history;
+	uint64_t keep = kv->options.keep_changes ? kv->options.keep_changes : KEEP_CHANGES;
+
+	return history->changes && (kv->oldest.last <= history->compacted ||
+				    history->changes - kv->oldest.changes >= keep ||
+				    history->sum.bytes > KEEP_BYTES);
+}
+
+static int blocks_drop(struct kv *kv, struct cell_error *err)
+{
+	cell_cleanup(kv_cursor_close) struct kv_cursor cursor = { 0 };
+	struct kv_history *history = &kv->state.history;
+	struct cell_store_bytes key, block;
+	int r = blocks_open(&cursor, kv, history->dropped, err);
+
+	for (int i = 0; r == 0 && (r = kv_cursor_next(&cursor, &key, &block, err)) == 0;
+	     i++) {
+		kv->oldest = (struct kv_block){ block_count(block), kv_key_id(key) };
+		if (!oldest_may_go(kv) ||
+		    (i >= TRIM_BLOCKS && history->sum.bytes <= KEEP_BYTES))
+			break;
+		history->changes -= kv->oldest.changes;
+		history->dropped = kv->oldest.last;
+		if (history->compacted < history->dropped)
+			history->compacted = history->dropped;
+		r = kv_set(kv, key, &block, NULL, err);
+	}
+	return r < 0 ? r : 0;
 }
 
 int kv_changes_trim(struct kv *kv, struct cell_error *err)
 {
-	struct cell_store_bytes block = { kv->changes.tail, kv->changes.used };
-	bool more = true;
-	uint64_t last, n;
-	size_t bytes;
-	int r = 0;
+	int r = kv->changes.used >= BLOCK_BYTES ? block_close(kv, err) : 0;
 
-	if (block.len >= kv->changes.block_bytes) {
-		n = block_count(block, &last);
-		r = kv_log_cut(kv, &kv->changes, &bytes, err);
-		kv->state.changes += n;
-		kv->state.change_bytes += bytes;
-	}
-	if (kv->first_changes && !is_over(kv, kv->first_changes, kv->first_last))
-		return r;
-	for (int i = 0; r == 0 && more && kv->state.changes && i < TRIM_BLOCKS; i++)
-		r = block_trim(kv, &more, err);
-	return r;
+	return r == 0 && oldest_may_go(kv) ? blocks_drop(kv, err) : r;
 }
 
 void kv_compact(struct kv *kv, const struct kv_compact_request *in, struct kv_answer *answer)
 {
+	struct kv_history *history = &kv->state.history;
+
 	if (in->revision > kv->state.revision) {
 		answer->code = cell_fail(&answer->err, CELL_OUT_OF_RANGE,
-					 "revision %" PRIu64 " is yet to come: it is %" PRIu64,
+					 "revision %" PRIu64
+					 " is in the future: the store is at %" PRIu64,
 					 in->revision, kv->state.revision);
 		return;
 	}
-	if (kv->state.compacted < in->revision)
-		kv->state.compacted = in->revision;
-	answer->compacted.revision = kv->state.compacted;
+	if (history->compacted < in->revision)
+		history->compacted = in->revision;
+	answer->compacted.revision = history->compacted;
 }
 
-/* ---- Telling ----------------------------------------------------------------------------
- */
+/* ---- Reading ---- */
 
-struct tell {
-	const struct kv_span *span;
+struct batch {
+	struct kv_span span;
 	uint64_t after;
 	struct cell_arena *arena;
 	struct kv_event *events;
 	size_t n, room;
-	size_t bytes, looked;
-	uint64_t revision; /* told up to here */
-	bool is_full;
+	size_t bytes, searched_bytes;
+	uint64_t revision; /* it is complete up to here */
 };
 
-static int event_add(struct tell *tell, const struct kv_pair *from, bool deleted)
+static bool event_add(struct batch *batch, const struct kv_pair *from, bool deleted)
 {
-	uint8_t *bytes = cell_arena_alloc(tell->arena, from->n_key + from->n_value);
-	struct kv_pair *pair = cell_arena_alloc(tell->arena, sizeof *pair);
+	struct kv_pair *pair = cell_arena_alloc(batch->arena, sizeof *pair);
 
-	if (tell->n == tell->room) {
-		size_t room = tell->room ? 2 * tell->room : 8;
-		struct kv_event *events =
-			cell_arena_alloc(tell->arena, room * sizeof *events);
-
-		if (!events)
-			return -ENOMEM;
-		if (tell->n)
-			memcpy(events, tell->events, tell->n * sizeof *events);
-		tell->events = events;
-		tell->room = room;
-	}
-	if (!bytes || !pair)
-		return -ENOMEM;
+	batch->events = kv_array_grow(batch->arena, batch->events, batch->n, &batch->room,
+				      sizeof *batch->events);
+	if (!pair || !batch->events)
+		return false;
 	*pair = *from;
-	memcpy(bytes, from->key, from->n_key);
-	if (from->n_value)
-		memcpy(bytes + from->n_key, from->value, from->n_value);
-	pair->key = bytes;
-	pair->value = bytes + from->n_key;
-	tell->events[tell->n++] = (struct kv_event){ .pair = pair, .deleted = deleted };
-	tell->bytes += sizeof *pair + from->n_key + from->n_value;
-	return 0;
+	batch->events[batch->n++] = (struct kv_event){ .pair = pair, .deleted = deleted };
+	batch->bytes += sizeof *pair + pair->n_key + pair->n_value;
+	return kv_pair_keep(pair, batch->arena);
 }
 
-static int block_tell(struct tell *tell, struct cell_store_bytes block, struct cell_error *err)
+/* KV_STOP: the batch is full. */
+static int block_read(struct batch *batch, struct cell_store_bytes block,
+		      struct cell_error *err)
 {
 	struct cell_reader reader = cell_reader(block.at, block.len);
 	struct kv_pair pair;
 	bool deleted;
 
 	while (change_next(&reader, &pair, &deleted)) {
-		if (pair.modified <= tell->after)
+		struct cell_store_bytes name = { pair.key, pair.n_key };
+
+		if (pair.modified <= batch->after)
 			continue;
-		/* Only between revisions. */
-		if (tell->bytes >= TELL_BYTES && pair.modified != tell->revision) {
-			tell->is_full = true;
-			return 0;
-		}
-		tell->revision = pair.modified;
-		if (kv_span_compare(tell->span,
-				    (struct cell_store_bytes){ pair.key, pair.n_key }) != 0)
-			continue;
-		if (event_add(tell, &pair, deleted) < 0)
+		if (batch->bytes >= BATCH_BYTES && pair.modified != batch->revision)
+			return KV_STOP;
+		batch->revision = pair.modified;
+		if (kv_span_compare(&batch->span, name) == 0 &&
+		    !event_add(batch, &pair, deleted))
 			return no_memory(err, "changes");
 	}
 	if (reader.failed)
-		return cell_fail(err, CELL_DATA_LOSS, "a change of the store is damaged");
-	tell->looked += block.len;
-	tell->is_full = tell->looked >= LOOK_BYTES;
-	return 0;
+		return cell_fail(err, CELL_DATA_LOSS, "the store's history is damaged");
+	batch->searched_bytes += block.len;
+	return batch->searched_bytes >= SEARCH_BYTES ? KV_STOP : 0;
 }
 
-/* To the block that has the revision behind AFTER: the last that begins at or before it. */
-static int block_seek(struct cell_store_cursor *cursor, uint64_t after,
-		      struct cell_store_bytes *key, struct cell_store_bytes *block,
-		      struct cell_error *err)
+static int blocks_read(struct kv *kv, struct batch *batch, struct cell_error *err)
 {
-	struct kv_key from;
-	int r;
-
-	kv_key_number(&from, 'c', 0, after + 1, NULL, 0);
-	r = cell_store_seek(cursor, kv_key_bytes(&from), true, key, block, err);
-	if (r == 0 && *(const char *)key->at == 'c')
-		return 0;
-	return r < 0 ? r
-		     : cell_store_seek(cursor, kv_key_bytes(&from), false, key, block, err);
-}
-
-static int blocks_tell(struct kv *kv, struct tell *tell, struct cell_error *err)
-{
-	struct cell_store_txn mine, *txn;
-	struct cell_store_cursor cursor;
+	cell_cleanup(kv_cursor_close) struct kv_cursor cursor = { 0 };
 	struct cell_store_bytes key, block;
-	int r = kv_look(kv, &mine, &txn, err);
+	int r = blocks_open(&cursor, kv, batch->after, err);
 
-	if (r < 0)
-		return r;
-	r = cell_store_cursor_open(txn, &cursor, err);
-	if (r < 0) {
-		kv_look_end(&mine);
-		return r;
-	}
-	r = block_seek(&cursor, tell->after, &key, &block, err);
-	while (r == 0 && *(const char *)key.at == 'c') {
-		r = block_tell(tell, block, err);
-		if (r == 0 && tell->is_full)
-			break;
-		if (r == 0)
-			r = cell_store_next(&cursor, false, &key, &block, err);
-	}
-	cell_store_cursor_close(&cursor);
-	kv_look_end(&mine);
-	return r < 0 ? r : 0;
+	while (r == 0 && (r = kv_cursor_next(&cursor, &key, &block, err)) == 0)
+		r = block_read(batch, block, err);
+	return r == CELL_STORE_ABSENT ? 0 : r;
 }
 
 int kv_changes(struct kv *kv, const struct kv_watch_request *in, uint64_t after,
 	       struct cell_arena *arena, struct kv_changes *ret_changes,
 	       struct cell_error *err)
 {
-	struct cell_store_bytes tail = { kv->changes.tail, kv->changes.used };
-	struct tell tell = { .after = after, .arena = arena, .revision = after };
-	struct kv_span span;
-	int r = kv_span_check(in->key, in->n_key, in->end, in->n_end, in->prefix, &span, err);
+	struct cell_store_bytes open = { kv->changes.bytes, kv->changes.used };
+	struct batch batch = { .after = after, .arena = arena, .revision = after };
+	int r = kv_span_check(in->key, in->n_key, in->end, in->n_end, in->prefix, &batch.span,
+			      err);
 
-	tell.span = &span;
-	if (r == 0 && after < kv->state.compacted)
+	if (r == 0 && after < kv->state.history.compacted)
 		r = cell_fail(err, CELL_FAILED_PRECONDITION,
 			      "changes up to revision %" PRIu64
 			      " are forgotten: read the keys, and watch from there",
-			      kv->state.compacted);
-	if (r == 0 && after + 1 < (tail.len ? kv->changes.number : kv->state.revision + 1))
-		r = blocks_tell(kv, &tell, err);
-	if (r == 0 && !tell.is_full)
-		r = block_tell(&tell, tail, err);
+			      kv->state.history.compacted);
+	if (r == 0 && after < kv->state.history.last)
+		r = blocks_read(kv, &batch, err);
+	if (r == 0 && after < kv->state.revision && open.len)
+		r = block_read(&batch, open, err);
 	if (r < 0)
 		return r;
-	if (!tell.is_full && tell.revision < kv->state.revision)
-		tell.revision = kv->state.revision;
-	*ret_changes = (struct kv_changes){ .revision = tell.revision,
-					    .n_events = tell.n,
-					    .events = tell.events };
+	if (r != KV_STOP && batch.revision < kv->state.revision)
+		batch.revision = kv->state.revision;
+	*ret_changes = (struct kv_changes){ .revision = batch.revision,
+					    .n_events = batch.n,
+					    .events = batch.events };
 	return 0;
 }

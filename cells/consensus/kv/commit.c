@@ -1,3 +1,4 @@
+/* Applies a transaction. */
 #include <cell/internal/memory.h>
 #include <string.h>
 
@@ -9,7 +10,6 @@
 struct commit {
 	struct kv *kv;
 	struct cell_arena *arena;
-	uint64_t revision; /* of its changes */
 	uint64_t deletes;
 	size_t bytes; /* of its results */
 	bool has_changed;
@@ -24,20 +24,15 @@ static struct kv_head head_of(const struct cell_store_bytes *record)
 	return head;
 }
 
-/* ---- Comparisons ------------------------------------------------------------------------
- */
+/* ---- Comparisons ---- */
 
 static bool order_holds(int order, enum kv_relation relation)
 {
 	switch (relation) {
-	case KV_RELATION_EQUAL:
-		return order == 0;
-	case KV_RELATION_NOT_EQUAL:
-		return order != 0;
-	case KV_RELATION_LESS:
-		return order < 0;
-	case KV_RELATION_GREATER:
-		return order > 0;
+	case KV_RELATION_EQUAL: return order == 0;
+	case KV_RELATION_NOT_EQUAL: return order != 0;
+	case KV_RELATION_LESS: return order < 0;
+	case KV_RELATION_GREATER: return order > 0;
 	}
 	return false;
 }
@@ -46,15 +41,12 @@ static bool value_holds(const struct kv_comparison *comparison,
 			const struct cell_store_bytes *record)
 {
 	struct cell_store_bytes wanted = { comparison->value, comparison->n_value };
-	struct cell_store_bytes value;
 
 	if (!record)
 		return comparison->relation == KV_RELATION_NOT_EQUAL;
-	value = (struct cell_store_bytes){
-		(const uint8_t *)record->at + sizeof(struct kv_head),
-		record->len - sizeof(struct kv_head),
-	};
-	return order_holds(kv_bytes_order(value, wanted), comparison->relation);
+	return order_holds(kv_bytes_order(kv_bytes_after(*record, sizeof(struct kv_head)),
+					  wanted),
+			   comparison->relation);
 }
 
 static bool comparison_holds(const struct kv_comparison *comparison,
@@ -64,20 +56,11 @@ static bool comparison_holds(const struct kv_comparison *comparison,
 	uint64_t is, wanted = comparison->number;
 
 	switch (comparison->field) {
-	case KV_FIELD_CREATED:
-		is = head.created;
-		break;
-	case KV_FIELD_MODIFIED:
-		is = head.modified;
-		break;
-	case KV_FIELD_VERSION:
-		is = head.version;
-		break;
-	case KV_FIELD_LEASE:
-		is = head.lease;
-		break;
-	default:
-		return value_holds(comparison, record);
+	case KV_FIELD_CREATED: is = head.created; break;
+	case KV_FIELD_MODIFIED: is = head.modified; break;
+	case KV_FIELD_VERSION: is = head.version; break;
+	case KV_FIELD_LEASE: is = head.lease; break;
+	default: return value_holds(comparison, record);
 	}
 	return order_holds((is > wanted) - (is < wanted), comparison->relation);
 }
@@ -92,7 +75,7 @@ static int compare(struct kv *kv, const struct kv_transaction *in, bool *ret_hel
 		struct kv_key key;
 		int r;
 
-		kv_key_set(&key, 'k', kv->state.present.number, comparison->key,
+		kv_key_set(&key, KV_TYPE_PAIR, kv->state.present.number, comparison->key,
 			   comparison->n_key);
 		r = kv_get(kv, &key, &record, err);
 		if (r < 0)
@@ -102,25 +85,30 @@ static int compare(struct kv *kv, const struct kv_transaction *in, bool *ret_hel
 	return 0;
 }
 
-/* ---- Operations -------------------------------------------------------------------------
- */
+/* ---- Operations ---- */
 
-/* What was there before, if it was asked for. */
-static int previous_add(const struct kv_operation *operation, const struct kv_key *key,
-			struct cell_store_bytes record, struct kv_pairs *pairs)
+/* One operation under way. */
+struct step {
+	struct commit *commit;
+	const struct kv_operation *operation;
+	struct kv_pairs pairs;
+	uint64_t deleted;
+};
+
+static int previous_add(struct step *step, struct cell_store_bytes name,
+			struct cell_store_bytes record, struct cell_error *err)
 {
-	struct cell_store_bytes name = { key->at + 2, key->len - 2 };
 	struct kv_pair pair;
 
-	return operation->previous && kv_pair_of(name, record, &pair)
-		       ? kv_pairs_add(pairs, &pair, false)
-		       : 0;
+	if (!step->operation->previous)
+		return 0;
+	pair = kv_pair_of(name, record);
+	return kv_pairs_add(&step->pairs, &pair, false) < 0 ? no_memory(err, "an answer") : 0;
 }
 
-static int owner_change(struct kv *kv, const struct kv_key *key, uint64_t from, uint64_t to,
-			struct cell_error *err)
+static int owner_change(struct kv *kv, struct cell_store_bytes name, uint64_t from,
+			uint64_t to, struct cell_error *err)
 {
-	struct cell_store_bytes name = { key->at + 2, key->len - 2 };
 	int r = 0;
 
 	if (from == to)
@@ -129,184 +117,135 @@ static int owner_change(struct kv *kv, const struct kv_key *key, uint64_t from, 
 		r = kv_lease_own(kv, kv->state.present.number, from, name, false, err);
 	if (r == 0 && to)
 		r = kv_lease_own(kv, kv->state.present.number, to, name, true, err);
-	return r == CELL_STORE_ABSENT
-		       ? cell_fail(err, CELL_DATA_LOSS, "the lease of a key is not there")
-		       : r;
+	if (r == CELL_STORE_ABSENT)
+		return cell_fail(err, CELL_DATA_LOSS, "the store lacks the lease of a key");
+	return r;
 }
 
-static int put(struct commit *commit, const struct kv_operation *operation,
-	       struct kv_pairs *pairs, struct cell_error *err)
+/* Write OPERATION's value under KEY, in place of OLD (NULL: the key is new). */
+static int pair_write(struct kv *kv, const struct kv_operation *operation,
+		      struct cell_store_bytes key, const struct cell_store_bytes *old,
+		      struct cell_error *err)
 {
-	struct kv *kv = commit->kv;
-	struct cell_store_bytes old, record = { kv->pair,
-						sizeof(struct kv_head) + operation->n_value };
-	struct kv_head before, head;
-	struct kv_key key;
-	bool is_there;
-	int r;
-
-	kv_key_set(&key, 'k', kv->state.present.number, operation->key, operation->n_key);
-	r = kv_get(kv, &key, &old, err);
-	if (r < 0)
-		return r;
-	is_there = r == 0;
-	if (is_there && previous_add(operation, &key, old, pairs) < 0)
-		return no_memory(err, "an answer");
-	before = head_of(is_there ? &old : NULL);
-	head = (struct kv_head){
-		.created = is_there ? before.created : commit->revision,
-		.modified = commit->revision,
+	struct kv_head before = head_of(old);
+	struct kv_pair pair = {
+		.n_value = operation->n_value,
+		.value = operation->value,
+		.created = old ? before.created : kv->state.revision + 1,
+		.modified = kv->state.revision + 1,
 		.version = before.version + 1,
 		.lease = operation->lease,
 	};
-	memcpy(kv->pair, &head, sizeof head);
-	if (operation->n_value)
-		memcpy(kv->pair + sizeof head, operation->value, operation->n_value);
-	r = kv_set(kv, &key, is_there ? &old : NULL, &record, err);
+	struct cell_store_bytes name = kv_bytes_after(key, KV_PREFIX_BYTES);
+	struct cell_store_bytes record = kv_pair_record(&pair, &kv->scratch);
+	int r = record.at ? kv_set(kv, key, old, &record, err) : no_memory(err, "a value");
+
 	if (r == 0)
-		r = owner_change(kv, &key, before.lease, head.lease, err);
-	if (r < 0)
-		return r;
-	kv->state.present.keys += !is_there;
-	commit->has_changed = true;
-	return kv_change_add(
-		kv, (struct cell_store_bytes){ operation->key, operation->n_key }, record,
-		false, err);
+		r = owner_change(kv, name, before.lease, pair.lease, err);
+	kv->state.present.keys += !old;
+	return r < 0 ? r : kv_change_add(kv, name, record, false, err);
 }
 
-int kv_delete(struct kv *kv, const struct kv_key *key, struct cell_store_bytes old,
-	      uint64_t revision, uint64_t ending, struct cell_error *err)
+static int put(struct step *step, struct cell_store_bytes name, struct cell_error *err)
 {
-	struct kv_head gone = { .modified = revision }, before = head_of(&old);
-	int r = kv_set(kv, key, &old, NULL, err);
-
-	if (r == 0 && before.lease != ending)
-		r = owner_change(kv, key, before.lease, 0, err);
-	if (r < 0)
-		return r;
-	kv->state.present.keys--;
-	return kv_change_add(kv, (struct cell_store_bytes){ key->at + 2, key->len - 2 },
-			     (struct cell_store_bytes){ &gone, sizeof gone }, true, err);
-}
-
-/* Whether a transaction may delete one more, and PAIRS take it. */
-static bool may_delete(const struct commit *commit, const struct kv_operation *operation,
-		       uint64_t deleted, const struct kv_pairs *pairs)
-{
-	return !pairs->more && commit->deletes < KV_DELETES_MAX &&
-	       (!operation->limit || deleted < operation->limit);
-}
-
-static int delete_one(struct commit *commit, const struct kv_operation *operation,
-		      const struct kv_key *key, struct cell_store_bytes record,
-		      struct kv_pairs *pairs, struct kv_result *result, struct cell_error *err)
-{
-	if (may_delete(commit, operation, result->deleted, pairs) &&
-	    previous_add(operation, key, record, pairs) < 0)
-		return no_memory(err, "an answer");
-	pairs->more = !may_delete(commit, operation, result->deleted, pairs);
-	if (pairs->more)
-		return 0;
-	result->deleted++;
-	commit->deletes++;
-	commit->has_changed = true;
-	return kv_delete(commit->kv, key, record, commit->revision, 0, err);
-}
-
-static int delete_span(struct commit *commit, const struct kv_operation *operation,
-		       const struct kv_span *span, struct kv_pairs *pairs,
-		       struct kv_result *result, struct cell_error *err)
-{
-	struct kv *kv = commit->kv;
-	struct cell_store_bytes at, record;
-	struct cell_store_cursor cursor;
-	struct kv_key key;
-	int r = cell_store_cursor_open(&kv->txn, &cursor, err);
-
-	if (r < 0)
-		return r;
-	kv_key_set(&key, 'k', kv->state.present.number, span->key.at, span->key.len);
-	r = cell_store_seek(&cursor, kv_key_bytes(&key), false, &at, &record, err);
-	while (r == 0) {
-		const uint8_t *bytes = at.at;
-
-		if (at.len < 2 || bytes[0] != 'k' ||
-		    bytes[1] != (uint8_t)kv->state.present.number ||
-		    kv_span_compare(span,
-				    (struct cell_store_bytes){ bytes + 2, at.len - 2 }) > 0)
-			break;
-		kv_key_set(&key, 'k', kv->state.present.number, bytes + 2, at.len - 2);
-		r = delete_one(commit, operation, &key, record, pairs, result, err);
-		if (r < 0 || pairs->more)
-			break;
-		r = cell_store_next(&cursor, false, &at, &record, err);
-	}
-	cell_store_cursor_close(&cursor);
-	return r < 0 ? r : 0;
-}
-
-static int delete_key(struct commit *commit, const struct kv_operation *operation,
-		      struct kv_pairs *pairs, struct kv_result *result, struct cell_error *err)
-{
-	struct kv *kv = commit->kv;
-	struct cell_store_bytes record;
+	struct kv *kv = step->commit->kv;
+	struct cell_store_bytes old;
 	struct kv_key key;
 	int r;
 
-	kv_key_set(&key, 'k', kv->state.present.number, operation->key, operation->n_key);
-	r = kv_get(kv, &key, &record, err);
-	if (r != 0)
-		return r < 0 ? r : 0;
-	return delete_one(commit, operation, &key, record, pairs, result, err);
+	kv_key_set(&key, KV_TYPE_PAIR, kv->state.present.number, name.at, name.len);
+	r = kv_get(kv, &key, &old, err);
+	if (r == 0)
+		r = previous_add(step, name, old, err);
+	if (r < 0)
+		return r;
+	step->commit->has_changed = true;
+	return pair_write(kv, step->operation, kv_key_bytes(&key), r == 0 ? &old : NULL, err);
+}
+
+int kv_delete(struct kv *kv, struct cell_store_bytes key, struct cell_store_bytes record,
+	      struct cell_error *err)
+{
+	struct kv_head gone = { .modified = kv->state.revision + 1 };
+	struct cell_store_bytes name = kv_bytes_after(key, KV_PREFIX_BYTES);
+	int r = owner_change(kv, name, head_of(&record).lease, 0, err);
+
+	if (r == 0)
+		r = kv_set(kv, key, &record, NULL, err);
+	if (r < 0)
+		return r;
+	kv->state.present.keys--;
+	return kv_change_add(kv, name, (struct cell_store_bytes){ &gone, sizeof gone }, true,
+			     err);
+}
+
+static int on_delete(void *userdata, struct cell_store_bytes key,
+		     struct cell_store_bytes record, struct cell_error *err)
+{
+	struct step *step = userdata;
+	uint32_t limit = step->operation->limit;
+	int r = 0;
+
+	step->pairs.more =
+		step->commit->deletes == KV_DELETES_MAX || (limit && step->deleted == limit);
+	if (!step->pairs.more)
+		r = previous_add(step, kv_bytes_after(key, KV_PREFIX_BYTES), record, err);
+	if (r < 0 || step->pairs.more)
+		return r < 0 ? r : KV_STOP;
+	step->deleted++;
+	step->commit->deletes++;
+	step->commit->has_changed = true;
+	return kv_delete(step->commit->kv, key, record, err);
 }
 
 static int operation_run(struct commit *commit, const struct kv_operation *operation,
 			 struct kv_result *result, struct cell_error *err)
 {
-	struct kv_pairs pairs = { .arena = commit->arena,
-				  .bytes = commit->bytes,
-				  .max_bytes = KV_OUTCOME_MAX };
+	struct step step = {
+		.commit = commit,
+		.operation = operation,
+		.pairs = { .arena = commit->arena,
+			   .bytes = commit->bytes,
+			   .max_bytes = KV_OUTCOME_MAX },
+	};
 	struct kv_span span = { { operation->key, operation->n_key },
 				{ operation->end, operation->n_end },
 				operation->prefix };
 	int r;
 
 	if (operation->action == KV_ACTION_PUT)
-		r = put(commit, operation, &pairs, err);
+		r = put(&step, span.key, err);
 	else if (operation->action == KV_ACTION_GET)
-		r = kv_pairs_read(commit->kv, &span, operation->limit, false, &pairs, err);
-	else if (span.is_prefix || span.end.len)
-		r = delete_span(commit, operation, &span, &pairs, result, err);
+		r = kv_pairs_read(commit->kv, &span, operation->limit, false, &step.pairs,
+				  err);
 	else
-		r = delete_key(commit, operation, &pairs, result, err);
-	commit->bytes = pairs.bytes;
-	result->n_pairs = pairs.n;
-	result->pairs = pairs.items;
-	result->more = pairs.more;
+		r = kv_span_each(commit->kv, &span, on_delete, &step, err);
+	commit->bytes = step.pairs.bytes;
+	*result = (struct kv_result){ .n_pairs = step.pairs.n,
+				      .pairs = step.pairs.items,
+				      .deleted = step.deleted,
+				      .more = step.pairs.more };
 	return r;
 }
 
-/* ---- The whole --------------------------------------------------------------------------
- */
+/* ---- The transaction ---- */
 
-/* All leases must be there before anything is done. *ret_missing: the first that is not. */
+/* Refuse it in ANSWER, before anything is changed, if a put names a lease that has ended. */
 static int leases_check(struct kv *kv, const struct kv_operation *operations, size_t n,
-			uint64_t *ret_missing, struct cell_error *err)
+			struct kv_answer *answer, struct cell_error *err)
 {
-	struct kv_lease_record lease;
+	for (size_t i = 0; i < n && !answer->code; i++) {
+		struct kv_lease_record lease;
+		int r;
 
-	*ret_missing = 0;
-	for (size_t i = 0; i < n; i++) {
-		int r = 0;
-
-		if (operations[i].action == KV_ACTION_PUT && operations[i].lease)
-			r = kv_lease_get(kv, operations[i].lease, &lease, err);
+		if (operations[i].action != KV_ACTION_PUT || !operations[i].lease)
+			continue;
+		r = kv_lease_get(kv, kv->state.present.number, operations[i].lease, &lease,
+				 err);
 		if (r < 0)
 			return r;
-		if (r == CELL_STORE_ABSENT) {
-			*ret_missing = operations[i].lease;
-			return 0;
-		}
+		if (r == CELL_STORE_ABSENT || !lease.granted)
+			answer->code = kv_lease_missing(operations[i].lease, &answer->err);
 	}
 	return 0;
 }
@@ -322,49 +261,33 @@ static int operations_run(struct commit *commit, const struct kv_operation *oper
 	for (size_t i = 0; r == 0 && i < n; i++)
 		r = operation_run(commit, &operations[i], &results[i], err);
 	if (commit->has_changed)
-		commit->kv->state.revision = commit->revision;
+		commit->kv->state.revision++;
 	outcome->revision = commit->kv->state.revision;
 	outcome->n_results = n;
 	outcome->results = results;
 	return r;
 }
 
-static bool only_reads(const struct kv_operation *operations, size_t n)
-{
-	for (size_t i = 0; i < n; i++)
-		if (operations[i].action != KV_ACTION_GET)
-			return false;
-	return true;
-}
-
 int kv_commit(struct kv *kv, const struct kv_transaction *in, struct cell_arena *arena,
 	      struct kv_answer *answer, struct cell_error *err)
 {
-	struct commit commit = { .kv = kv,
-				 .arena = arena,
-				 .revision = kv->state.revision + 1 };
-	bool is_kept = in->n_request && !(only_reads(in->then, in->n_then) &&
-					  only_reads(in->otherwise, in->n_otherwise));
+	struct commit commit = { .kv = kv, .arena = arena };
+	/* A transaction that only reads can simply run again. */
+	bool is_kept = in->n_request && (kv_transaction_has(in, KV_ACTION_PUT) ||
+					 kv_transaction_has(in, KV_ACTION_DELETE));
 	const struct kv_operation *operations;
-	uint64_t missing = 0;
 	size_t n;
-	int r = CELL_STORE_ABSENT;
+	int r = is_kept ? kv_request_find(kv, in->request, arena, answer, err)
+			: CELL_STORE_ABSENT;
 
-	if (is_kept)
-		r = kv_request_find(kv, in->request, arena, answer, err);
 	if (r != CELL_STORE_ABSENT)
 		return r;
 	r = compare(kv, in, &answer->outcome.held, err);
 	operations = answer->outcome.held ? in->then : in->otherwise;
 	n = answer->outcome.held ? in->n_then : in->n_otherwise;
 	if (r == 0)
-		r = leases_check(kv, operations, n, &missing, err);
-	if (r < 0)
-		return r;
-	if (missing)
-		answer->code = cell_fail(&answer->err, CELL_NOT_FOUND,
-					 "there is no lease %" PRIu64, missing);
-	else
+		r = leases_check(kv, operations, n, answer, err);
+	if (r == 0 && !answer->code)
 		r = operations_run(&commit, operations, n, &answer->outcome, err);
 	return r == 0 && is_kept ? kv_request_keep(kv, in->request, answer, err) : r;
 }

@@ -1,6 +1,6 @@
 /*
- * An entry: its kind, 8 bytes of the leader's time, then the request as clients send it; for
- * EXPIRE and REPLACE what is said in struct kv_entry.
+ * An entry is one byte of kind, 8 bytes of the leader's clock, then the client's request in
+ * protobuf. KV_EXPIRE has two numbers instead: the lease, and the index of its grant.
  */
 #include <cell/bytes.h>
 #include <cell/internal/memory.h>
@@ -12,8 +12,7 @@
 
 #define HEAD_BYTES 9
 
-/* ---- Limits -----------------------------------------------------------------------------
- */
+/* ---- Limits ---- */
 
 static int check_comparison(const struct kv_comparison *comparison, struct cell_error *err)
 {
@@ -43,14 +42,14 @@ static int check_operation(const struct kv_operation *operation, struct cell_err
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "a put has one key, no range");
 	if (operation->n_value > KV_VALUE_MAX)
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
-				 "a value of %zu bytes; it has at most %zu", operation->n_value,
-				 KV_VALUE_MAX);
+				 "a value of %zu bytes; it has at most %zu",
+				 operation->n_value, KV_VALUE_MAX);
 	return kv_span_check(operation->key, operation->n_key, operation->end,
 			     operation->n_end, operation->prefix, &span, err);
 }
 
-static int check_operations(const struct kv_operation *operations, size_t n, const char *where,
-			    size_t *bytes, struct cell_error *err)
+static int check_operations(const struct kv_operation *operations, size_t n,
+			    const char *where, size_t *bytes, struct cell_error *err)
 {
 	for (size_t i = 0; i < n; i++) {
 		int r = check_operation(&operations[i], err);
@@ -70,16 +69,16 @@ int kv_transaction_check(const struct kv_transaction *in, size_t *ret_bytes,
 
 	if (in->n_request && in->n_request != KV_REQUEST_BYTES)
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
-				 "a request id of %zu bytes; it has %d, or none", in->n_request,
-				 KV_REQUEST_BYTES);
-	/* One by one: a sum of hostile numbers may be anything. */
+				 "a request id of %zu bytes; it has %d, or none",
+				 in->n_request, KV_REQUEST_BYTES);
+	/* Each count by itself first: their sum could overflow. */
 	if (in->n_comparisons > KV_STEPS_MAX || in->n_then > KV_STEPS_MAX ||
 	    in->n_otherwise > KV_STEPS_MAX ||
 	    in->n_comparisons + in->n_then + in->n_otherwise > KV_STEPS_MAX)
-		return cell_fail(err, CELL_INVALID_ARGUMENT,
-				 "%zu comparisons and operations; a transaction has at most %d",
-				 in->n_comparisons + in->n_then + in->n_otherwise,
-				 KV_STEPS_MAX);
+		return cell_fail(
+			err, CELL_INVALID_ARGUMENT,
+			"%zu comparisons and operations; a transaction has at most %d",
+			in->n_comparisons + in->n_then + in->n_otherwise, KV_STEPS_MAX);
 	for (size_t i = 0; r == 0 && i < in->n_comparisons; i++) {
 		r = check_comparison(&in->comparisons[i], err);
 		if (r < 0)
@@ -88,11 +87,13 @@ int kv_transaction_check(const struct kv_transaction *in, size_t *ret_bytes,
 	}
 	r = check_operations(in->then, in->n_then, "then", &bytes, err);
 	if (r == 0)
-		r = check_operations(in->otherwise, in->n_otherwise, "otherwise", &bytes, err);
+		r = check_operations(in->otherwise, in->n_otherwise, "otherwise", &bytes,
+				     err);
 	if (r == 0 && bytes > KV_TRANSACTION_MAX)
-		return cell_fail(err, CELL_INVALID_ARGUMENT,
-				 "keys and values of %zu bytes; a transaction has at most %zu",
-				 bytes, KV_TRANSACTION_MAX);
+		return cell_fail(
+			err, CELL_INVALID_ARGUMENT,
+			"keys and values of %zu bytes; a transaction has at most %zu", bytes,
+			KV_TRANSACTION_MAX);
 	*ret_bytes = bytes;
 	return r;
 }
@@ -100,20 +101,20 @@ int kv_transaction_check(const struct kv_transaction *in, size_t *ret_bytes,
 int kv_grant_check(const struct kv_grant_request *in, struct cell_error *err)
 {
 	if (!in->lease)
-		return cell_fail(err, CELL_INVALID_ARGUMENT, "a lease is not 0");
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "the id of a lease cannot be 0");
 	if (in->ttl_ms < KV_TTL_MIN_MS || in->ttl_ms > KV_TTL_MAX_MS)
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
-				 "a lease of %" PRIu64 " ms; it has %d to %" PRIu64, in->ttl_ms,
-				 KV_TTL_MIN_MS, KV_TTL_MAX_MS);
+				 "a lease of %" PRIu64 " ms; it has %d to %" PRIu64,
+				 in->ttl_ms, KV_TTL_MIN_MS, KV_TTL_MAX_MS);
 	return 0;
 }
 
-/* ---- Writing ----------------------------------------------------------------------------
- */
+/* ---- Writing ---- */
 
-static int write_message(const struct kv_command *command, const struct cell_message_type *type,
-			 const void *message, struct cell_arena *arena,
-			 struct cell_bytes *ret_data, struct cell_error *err)
+static int write_message(const struct kv_command *command,
+			 const struct cell_message_type *type, const void *message,
+			 struct cell_arena *arena, struct cell_bytes *ret_data,
+			 struct cell_error *err)
 {
 	size_t bound = type->bound(message);
 	uint8_t *data = bound < SIZE_MAX - HEAD_BYTES
@@ -146,27 +147,13 @@ static int write_expire(struct kv *kv, const struct kv_command *command,
 	return 0;
 }
 
-static int write_replace(const struct kv_command *command, struct cell_arena *arena,
-			 struct cell_bytes *ret_data, struct cell_error *err)
+bool kv_transaction_has(const struct kv_transaction *in, enum kv_action action)
 {
-	const struct kv_piece *piece = command->replace;
-	uint8_t *data = cell_arena_alloc(arena, HEAD_BYTES + 1 + piece->n_data);
-
-	if (!data)
-		return no_memory(err, "an entry");
-	data[0] = KV_REPLACE;
-	cell_store_u64(data + 1, command->wall_ms);
-	data[HEAD_BYTES] = piece->replace;
-	if (piece->n_data)
-		memcpy(data + HEAD_BYTES + 1, piece->data, piece->n_data);
-	*ret_data = (struct cell_bytes){ HEAD_BYTES + 1 + piece->n_data, data };
-	return 0;
-}
-
-static bool has_put(const struct kv_operation *operations, size_t n)
-{
-	for (size_t i = 0; i < n; i++)
-		if (operations[i].action == KV_ACTION_PUT)
+	for (size_t i = 0; i < in->n_then; i++)
+		if (in->then[i].action == action)
+			return true;
+	for (size_t i = 0; i < in->n_otherwise; i++)
+		if (in->otherwise[i].action == action)
 			return true;
 	return false;
 }
@@ -179,8 +166,8 @@ static int encode_commit(struct kv *kv, const struct kv_command *command,
 	size_t bytes;
 	int r = kv_transaction_check(in, &bytes, err);
 
-	if (r == 0 && (has_put(in->then, in->n_then) || has_put(in->otherwise, in->n_otherwise)))
-		r = kv_room_check(kv, bytes, err);
+	if (r == 0 && kv_transaction_has(in, KV_ACTION_PUT))
+		r = kv_room_check(kv, kv->state.present.sum.bytes, err);
 	return r < 0 ? r
 		     : write_message(command, &kv_transaction_type, in, arena, ret_data, err);
 }
@@ -192,7 +179,7 @@ static int encode_grant(struct kv *kv, const struct kv_command *command,
 	int r = kv_grant_check(command->grant, err);
 
 	if (r == 0)
-		r = kv_room_check(kv, 0, err);
+		r = kv_room_check(kv, kv->state.present.sum.bytes, err);
 	return r < 0 ? r
 		     : write_message(command, &kv_grant_request_type, command->grant, arena,
 				     ret_data, err);
@@ -204,28 +191,26 @@ int kv_encode(struct kv *kv, const struct kv_command *command, struct cell_arena
 	int r;
 
 	switch (command->kind) {
-	case KV_COMMIT:
-		return encode_commit(kv, command, arena, ret_data, err);
-	case KV_GRANT:
-		return encode_grant(kv, command, arena, ret_data, err);
+	case KV_COMMIT: return encode_commit(kv, command, arena, ret_data, err);
+	case KV_GRANT: return encode_grant(kv, command, arena, ret_data, err);
 	case KV_REVOKE:
 		return write_message(command, &kv_lease_request_type, command->revoke, arena,
 				     ret_data, err);
-	case KV_EXPIRE:
-		return write_expire(kv, command, arena, ret_data, err);
+	case KV_EXPIRE: return write_expire(kv, command, arena, ret_data, err);
 	case KV_COMPACT:
-		return write_message(command, &kv_compact_request_type, command->compact, arena,
-				     ret_data, err);
+		return write_message(command, &kv_compact_request_type, command->compact,
+				     arena, ret_data, err);
 	case KV_REPLACE:
-		r = kv_room_check(kv, command->replace->n_data, err);
-		return r < 0 ? r : write_replace(command, arena, ret_data, err);
+		r = kv_restore_check(kv, command->replace, err);
+		return r < 0 ? r
+			     : write_message(command, &kv_piece_type, command->replace, arena,
+					     ret_data, err);
 	}
 	return cell_fail(err, CELL_INVALID_ARGUMENT, "there is no command %d",
 			 (int)command->kind);
 }
 
-/* ---- Reading ----------------------------------------------------------------------------
- */
+/* ---- Reading ---- */
 
 static int parse_message(const struct cell_message_type *type, void *message,
 			 const struct cell_reader *reader, struct cell_arena *arena,
@@ -258,16 +243,12 @@ static int parse_body(struct cell_reader *reader, struct cell_arena *arena,
 		entry->end.granted = cell_read_u64(reader);
 		return cell_reader_is_done(reader)
 			       ? 0
-			       : cell_fail(err, CELL_DATA_LOSS, "it ends too early or late");
+			       : cell_fail(err, CELL_DATA_LOSS, "it has the wrong size");
 	case KV_COMPACT:
 		return parse_message(&kv_compact_request_type, &entry->compact, reader, arena,
 				     err);
 	case KV_REPLACE:
-		entry->replace.anyway = cell_read_u8(reader);
-		entry->replace.piece = (struct cell_store_bytes){
-			reader->at, (size_t)(reader->end - reader->at)
-		};
-		return reader->failed ? cell_fail(err, CELL_DATA_LOSS, "it ends too early") : 0;
+		return parse_message(&kv_piece_type, &entry->replace, reader, arena, err);
 	}
 	return cell_fail(err, CELL_DATA_LOSS, "there is no command %d", (int)entry->kind);
 }
@@ -280,7 +261,7 @@ int kv_entry_parse(const void *data, size_t len, struct cell_arena *arena,
 	int r;
 
 	ret_entry->kind = cell_read_u8(&reader);
-	ret_entry->wall_ms = cell_read_u64(&reader);
+	ret_entry->clock_ms = cell_read_u64(&reader);
 	if (reader.failed)
 		return cell_fail(err, CELL_DATA_LOSS, "an entry of %zu bytes", len);
 	r = parse_body(&reader, arena, ret_entry, &why);
@@ -288,5 +269,5 @@ int kv_entry_parse(const void *data, size_t len, struct cell_arena *arena,
 		*err = why;
 	return r == 0 || r == -ENOMEM
 		       ? r
-		       : cell_fail(err, CELL_DATA_LOSS, "an entry that is none: %s", why.text);
+		       : cell_fail(err, CELL_DATA_LOSS, "the entry is damaged: %s", why.text);
 }

@@ -1,6 +1,5 @@
 #include "kv.h"
 
-#include <cell/bytes.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 #include <stdlib.h>
@@ -8,83 +7,68 @@
 
 #include <cell/cell.h>
 
+#include "folder.h"
 #include "inside.h"
 
-/* A batch of entries ends once they have changed so much, or after so long. */
-#define BATCH_BYTES ((size_t)1 << 20)
-#define BATCH_NS    UINT64_C(500000000)
-/* Blocks of log.h: of changes, and of ids. */
-#define CHANGES_BYTES  ((size_t)32 << 10)
-#define REQUESTS_BYTES ((size_t)4 << 10)
+/* A table that is not full is written after this time. */
+#define FREEZE_NS UINT64_C(500000000)
+/* Puts are refused while this much waits for the disk. */
+#define BACKLOG_BYTES ((size_t)256 << 20)
 
-const struct cell_store_bytes kv_state_key = { "S", 1 };
-
-/* ---- Opening and closing ----------------------------------------------------------------
- */
+/* ---- Opening and closing ---- */
 
 int kv_load(struct kv *kv, struct cell_error *err)
 {
 	struct cell_store_bytes value;
-	struct cell_store_txn txn;
-	int r = cell_store_read(kv->store, &txn, err);
-
-	if (r < 0)
-		return r;
-	kv->state = (struct kv_state){ .version = KV_VERSION,
-				       .revision = 1,
-				       .present.number = 1 };
-	kv->has_old = true;
-	kv->first_changes = kv->answers_ms = 0;
-	r = cell_store_get(&txn, kv_state_key, &value, err);
-	if (r == 0 && !kv_record_is_good(kv_state_key, value))
-		r = cell_fail(err, CELL_DATA_LOSS,
-			      "the store in '%s' is of a version that is not known",
-			      kv->place->dir);
-	if (r == 0)
-		memcpy(&kv->state, value.at, sizeof kv->state);
-	if (r >= 0)
-		r = kv_log_load(&txn, &kv->changes, err);
-	if (r == 0)
-		r = kv_log_load(&txn, &kv->requests, err);
-	cell_store_abort(&txn);
-	kv->durable = kv->state.applied;
-	kv->durable_term = kv->state.term;
-	return r;
-}
-
-static int open_all(struct kv *kv, const char *dir, struct cell_error *err)
-{
 	int r;
 
-	if (!kv->pair)
-		return no_memory(err, "a store");
-	r = kv_place_open(&kv->place, dir, kv->options.max_bytes, err);
-	if (r < 0)
-		return r;
-	kv->store = kv->place->store;
-	return kv_load(kv, err);
+	kv->view = kv_map_view(kv->map);
+	kv->state = (struct kv_state){
+		.version = KV_VERSION, .revision = 1, .generations = 1, .present.number = 1
+	};
+	kv->oldest = (struct kv_block){ 0 };
+	kv->changes.used = 0;
+	r = kv_view_get(kv->view, kv_state_key, &value, err);
+	if (r == 0) {
+		memcpy(&kv->state, value.at, sizeof kv->state);
+		r = kv_view_get(kv->view, kv_open_changes_key, &value, err);
+	}
+	if (r == 0 && !kv_buffer_add(&kv->changes, value.at, value.len))
+		r = no_memory(err, "%zu bytes", value.len);
+	kv->loaded = (struct kv_mark){ kv->state.applied, kv->state.term };
+	kv->frozen = kv->state.applied;
+	return r < 0 ? cell_wrap(err, r, "opening '%s'", kv->dir) : 0;
+}
+
+static void kv_closep(struct kv **kv)
+{
+	kv_close(*kv);
 }
 
 int kv_open(struct kv **ret_kv, const char *dir, const struct kv_options *options,
 	    struct cell_error *err)
 {
-	struct kv *kv = calloc(1, sizeof *kv);
+	cell_cleanup(kv_closep) struct kv *kv = calloc(1, sizeof *kv);
 	int r;
 
 	if (!kv)
 		return no_memory(err, "a store");
 	cell_arena_init(&kv->scratch, 0);
+	list_init(&kv->snapshots);
 	if (options)
 		kv->options = *options;
-	kv->changes = (struct kv_log){ .type = 'c', .block_bytes = CHANGES_BYTES };
-	kv->requests = (struct kv_log){ .type = 'q', .block_bytes = REQUESTS_BYTES };
-	kv->pair = malloc(sizeof(struct kv_head) + KV_VALUE_MAX);
-	r = open_all(kv, dir, err);
-	if (r < 0) {
-		kv_close(kv);
+	kv->dir = strdup(dir);
+	r = kv->dir ? kv_folder_find(dir, &kv->folder, err) : no_memory(err, "a store");
+	if (r == 0)
+		r = kv_folder_open(&kv->map, dir, kv->folder, err);
+	if (r == 0)
+		r = kv_load(kv, err);
+	if (r < 0)
 		return r;
-	}
-	*ret_kv = kv;
+	/* A crash during an install leaves these. */
+	(void)kv_folder_remove(dir, 0, NULL);
+	(void)kv_folder_remove(dir, kv->folder + 1, NULL);
+	*ret_kv = cell_steal(&kv);
 	return 0;
 }
 
@@ -92,104 +76,134 @@ void kv_close(struct kv *kv)
 {
 	if (!kv)
 		return;
-	(void)kv_flush(kv, NULL);
-	kv_place_unref(kv->place);
+	if (kv->map)
+		(void)kv_settle(kv, NULL);
+	kv_snapshots_cancel(kv);
+	kv_map_close(kv->map);
 	lease_clock_deinit(&kv->leases);
-	kv_log_deinit(&kv->changes);
-	kv_log_deinit(&kv->requests);
+	kv_buffer_deinit(&kv->changes);
 	cell_arena_deinit(&kv->scratch);
-	free(kv->pair);
+	free(kv->dir);
 	free(kv);
 }
 
-/* ---- Batches ----------------------------------------------------------------------------
- */
+/* ---- Records ---- */
 
-static int batch_begin(struct kv *kv, struct cell_error *err)
+int kv_get(struct kv *kv, const struct kv_key *key, struct cell_store_bytes *ret_value,
+	   struct cell_error *err)
 {
-	if (kv->txn.handle)
-		return 0;
-	kv->waiting_bytes = 0;
-	kv->waiting_since_ns = clock_ns(CLOCK_MONOTONIC);
-	return cell_store_write(kv->store, &kv->txn, err);
+	return kv_view_get(kv->view, kv_key_bytes(key), ret_value, err);
 }
 
-int kv_flush(struct kv *kv, struct cell_error *err)
+int kv_set(struct kv *kv, struct cell_store_bytes key, const struct cell_store_bytes *old,
+	   const struct cell_store_bytes *value, struct cell_error *err)
+{
+	struct kv_sum *sum = kv_state_sum(&kv->state, kv_key_prefix(key));
+
+	if (old) {
+		sum->hash -= kv_record_hash(key, *old);
+		sum->bytes -= key.len + old->len;
+	}
+	if (value) {
+		sum->hash += kv_record_hash(key, *value);
+		sum->bytes += key.len + value->len;
+	}
+	return kv_map_set(kv->map, key, value, err);
+}
+
+/* ---- The way to the disk ---- */
+
+/* 0, or the error that has stopped the store. */
+static int health_check(struct kv *kv, struct cell_error *err)
+{
+	const struct cell_error *failed =
+		kv->failed.code ? &kv->failed : &kv_map_poll(kv->map)->failed;
+
+	if (failed->code && err)
+		*err = *failed;
+	return failed->code;
+}
+
+int kv_freeze(struct kv *kv, struct cell_error *err)
 {
 	struct cell_store_bytes state = { &kv->state, sizeof kv->state };
-	int r;
+	struct cell_store_bytes changes = { kv->changes.bytes, kv->changes.used };
+	struct kv_mark mark = { kv->state.applied, kv->state.term };
+	int r = health_check(kv, err);
 
-	if (!kv->txn.handle)
-		return 0;
-	r = cell_store_put(&kv->txn, kv_state_key, state, err);
+	if (r < 0 || kv->frozen == mark.index)
+		return r;
+	r = kv_map_set(kv->map, kv_state_key, &state, err);
 	if (r == 0)
-		r = kv_log_save(&kv->txn, &kv->changes, err);
+		r = kv_map_set(kv->map, kv_open_changes_key, &changes, err);
 	if (r == 0)
-		r = kv_log_save(&kv->txn, &kv->requests, err);
-	cell_store_make_room(&kv->txn);
-	if (r == 0)
-		r = cell_store_commit(&kv->txn, err);
-	cell_store_abort(&kv->txn);
+		r = kv_map_freeze(kv->map, mark, err);
 	if (r < 0)
 		return r;
-	kv->durable = kv->state.applied;
-	kv->durable_term = kv->state.term;
+	kv->frozen = mark.index;
+	kv->frozen_at_ns = clock_ns(CLOCK_MONOTONIC);
 	return 0;
 }
 
-/* ---- Entries ----------------------------------------------------------------------------
- */
-
-static void time_pass(struct kv_state *state, uint64_t wall_ms)
+uint64_t kv_durable(struct kv *kv, uint64_t *ret_term)
 {
-	if (wall_ms > state->wall_ms && state->wall_ms)
-		state->passed_ms += wall_ms - state->wall_ms < KV_STEP_MS
-					    ? wall_ms - state->wall_ms
-					    : KV_STEP_MS;
-	state->wall_ms = wall_ms;
+	struct kv_mark mark = kv_map_poll(kv->map)->durable;
+
+	if (!mark.index)
+		mark = kv->loaded;
+	if (!kv_map_frozen(kv->map) &&
+	    clock_ns(CLOCK_MONOTONIC) - kv->frozen_at_ns > FREEZE_NS)
+		(void)kv_freeze(kv, NULL);
+	*ret_term = mark.term;
+	return mark.index;
 }
+
+int kv_settle(struct kv *kv, struct cell_error *err)
+{
+	int r = kv_map_wait(kv->map, err);
+
+	if (r == 0)
+		r = kv_freeze(kv, err);
+	return r < 0 ? r : kv_map_wait(kv->map, err);
+}
+
+/* ---- Entries ---- */
 
 static int entry_run(struct kv *kv, const struct kv_entry *entry, struct cell_arena *arena,
 		     struct kv_answer *answer, struct cell_error *err)
 {
+	int r = 0;
+
+	kv_requests_age(&kv->state, entry->clock_ms);
 	switch (entry->kind) {
-	case KV_COMMIT:
-		return kv_commit(kv, &entry->commit, arena, answer, err);
-	case KV_GRANT:
-		return kv_lease_grant(kv, &entry->grant, answer, err);
+	case KV_COMMIT: r = kv_commit(kv, &entry->commit, arena, answer, err); break;
+	case KV_GRANT: r = kv_lease_grant(kv, &entry->grant, answer, err); break;
 	case KV_REVOKE:
-	case KV_EXPIRE:
-		return kv_lease_end(kv, entry, answer, err);
-	case KV_COMPACT:
-		kv_compact(kv, &entry->compact, answer);
-		return 0;
-	case KV_REPLACE: return kv_restore(kv, entry, answer, err);
+	case KV_EXPIRE: r = kv_lease_end(kv, entry, answer, err); break;
+	case KV_COMPACT: kv_compact(kv, &entry->compact, answer); break;
+	case KV_REPLACE: r = kv_restore(kv, &entry->replace, answer, err); break;
 	}
-	return cell_fail(err, CELL_DATA_LOSS, "there is no command %d", (int)entry->kind);
+	return r < 0 ? r : kv_changes_trim(kv, err);
 }
 
-static int entry_apply(struct kv *kv, uint64_t index, uint64_t term, const void *data,
-		       size_t len, struct cell_arena *arena, struct kv_answer *answer,
+static int entry_apply(struct kv *kv, struct kv_mark mark, const void *data, size_t len,
+		       struct cell_arena *arena, struct kv_answer *answer,
 		       struct cell_error *err)
 {
 	struct kv_entry entry;
-	int r = len ? kv_entry_parse(data, len, &kv->scratch, &entry, err) : 0;
+	int r = health_check(kv, err);
 
-	if (r == 0)
-		r = batch_begin(kv, err);
+	if (r == 0 && len)
+		r = kv_entry_parse(data, len, &kv->scratch, &entry, err);
 	if (r < 0)
 		return r;
-	kv->state.applied = index;
-	kv->state.term = term;
-	if (!len)
-		return 0;
-	time_pass(&kv->state, entry.wall_ms);
-	r = entry_run(kv, &entry, arena, answer, err);
-	if (r == 0)
-		r = kv_changes_trim(kv, err);
-	if (r == 0)
-		r = kv_requests_trim(kv, err);
-	return r < 0 ? r : kv_old_clear(kv, err);
+	kv->state.applied = mark.index;
+	kv->state.term = mark.term;
+	if (len && entry_run(kv, &entry, arena, answer, &kv->failed) < 0)
+		return health_check(kv, err);
+	if (kv_map_active_bytes(kv->map) >= KV_TABLE_BYTES && !kv_map_frozen(kv->map))
+		return kv_freeze(kv, err);
+	return 0;
 }
 
 int kv_apply(struct kv *kv, uint64_t index, uint64_t term, const void *data, size_t len,
@@ -202,22 +216,14 @@ int kv_apply(struct kv *kv, uint64_t index, uint64_t term, const void *data, siz
 		return cell_fail(err, CELL_INTERNAL,
 				 "entry %" PRIu64 " cannot follow entry %" PRIu64, index,
 				 kv->state.applied);
-	/* Its text need not be cleared. */
-	answer->code = answer->err.code = 0;
-	answer->err.text[0] = '\0';
-	answer->outcome = (struct kv_outcome){ 0 };
-	answer->lease = (struct kv_lease){ 0 };
-	answer->compacted = (struct kv_compacted){ 0 };
-	answer->restored = (struct kv_restored){ 0 };
-	r = entry_apply(kv, index, term, data, len, arena ? arena : &kv->scratch, answer, err);
+	*answer = (struct kv_answer){ 0 };
+	r = entry_apply(kv, (struct kv_mark){ index, term }, data, len,
+			arena ? arena : &kv->scratch, answer, err);
 	cell_arena_reset(&kv->scratch);
-	if (r == 0 && kv->waiting_bytes >= BATCH_BYTES)
-		r = kv_flush(kv, err);
 	return r < 0 ? cell_wrap(err, r, "applying entry %" PRIu64, index) : 0;
 }
 
-/* ---- How it stands ----------------------------------------------------------------------
- */
+/* ---- Status ---- */
 
 uint64_t kv_applied(const struct kv *kv)
 {
@@ -231,56 +237,40 @@ uint64_t kv_revision(const struct kv *kv)
 
 uint64_t kv_hash(const struct kv *kv)
 {
-	return kv_record_hash(kv_state_key,
-			      (struct cell_store_bytes){ &kv->state, sizeof kv->state });
+	struct cell_store_bytes agreed = { &kv->state, offsetof(struct kv_state, history) };
+	uint64_t hash = kv_record_hash(kv_state_key, agreed);
+
+	return kv_map_poll(kv->map)->damage.code ? ~hash : hash;
 }
 
-uint64_t kv_durable(struct kv *kv, uint64_t *ret_term)
+/* The limit is soft: the write that crosses it passes, and so do those in flight with it. */
+int kv_room_check(struct kv *kv, uint64_t used, struct cell_error *err)
 {
-	if (kv->txn.handle && clock_ns(CLOCK_MONOTONIC) - kv->waiting_since_ns > BATCH_NS)
-		(void)kv_flush(kv, NULL);
-	*ret_term = kv->durable_term;
-	return kv->durable;
-}
-
-int kv_settle(struct kv *kv, struct cell_error *err)
-{
-	return kv_flush(kv, err);
-}
-
-/*
- * What is on its way to this store is not known here: entries of the last batch may have to
- * be applied still, each with its record, a change, and pages that are copied.
- */
-#define ROOM_FACTOR 4
-#define ROOM_BYTES  ((uint64_t)256 << 10)
-#define ROOM_NS     UINT64_C(100000000)
-
-static bool has_room(struct kv *kv, size_t bytes)
-{
-	uint64_t now_ns = clock_ns(CLOCK_MONOTONIC);
-
-	if (now_ns - kv->room_at_ns > ROOM_NS) {
-		kv->room = cell_store_room(kv->store);
-		kv->room_at_ns = now_ns;
-		kv->promised_bytes = 0;
-	}
-	return kv->room > ROOM_BYTES + ROOM_FACTOR * (kv->waiting_bytes + kv->promised_bytes +
-						      (uint64_t)bytes);
-}
-
-int kv_room_check(struct kv *kv, size_t bytes, struct cell_error *err)
-{
-	if (!has_room(kv, bytes))
+	if (kv->options.max_bytes && used >= kv->options.max_bytes)
 		return cell_fail(err, CELL_RESOURCE_EXHAUSTED,
-				 "the store is full: delete keys, or give it more room");
-	kv->promised_bytes += bytes;
+				 "the store is full (limit: %" PRIu64
+				 " bytes): delete keys, or raise the limit",
+				 kv->options.max_bytes);
+	if (kv_map_poll(kv->map)->is_disk_full)
+		return cell_fail(
+			err, CELL_RESOURCE_EXHAUSTED,
+			"the leader's disk is full: delete keys, or make room on it");
+	if (kv_map_active_bytes(kv->map) > BACKLOG_BYTES)
+		return cell_fail(err, CELL_RESOURCE_EXHAUSTED,
+				 "the leader's disk cannot keep up: try again later");
 	return 0;
 }
 
 void kv_get_stat(struct kv *kv, struct kv_stat *ret_stat)
 {
+	bool is_full = kv_room_check(kv, kv->state.present.sum.bytes, NULL) < 0;
+	const struct kv_map_status *status = kv_map_poll(kv->map);
+	const struct cell_error *trouble =
+		status->failed.code ? &status->failed : &status->damage;
+
 	*ret_stat = (struct kv_stat){ .keys = kv->state.present.keys,
-				      .store_bytes = cell_store_size(kv->store),
-				      .is_full = !has_room(kv, 0) };
+				      .store_bytes = kv->state.present.sum.bytes,
+				      .is_full = is_full,
+				      .is_disk_full = status->is_disk_full,
+				      .trouble = trouble->code ? trouble->text : NULL };
 }

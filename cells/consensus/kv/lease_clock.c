@@ -23,7 +23,7 @@ static void place(struct lease_clock *clock, struct lease_timer *timer, size_t a
 	timer->place = at;
 }
 
-/* TIMER goes where its time belongs, from where it is. */
+/* Move TIMER up or down the heap to its place. */
 static void sift(struct lease_clock *clock, struct lease_timer *timer)
 {
 	size_t at = timer->place;

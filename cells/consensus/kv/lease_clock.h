@@ -1,7 +1,4 @@
-/*
- * When leases end, as the leader counts: ids with a time each, the earliest first. Time is an
- * argument.
- */
+/* The leader's timers of leases: a heap by their end, and a hash table by their id. */
 #pragma once
 
 #include <cell/internal/hash.h>
@@ -16,8 +13,8 @@ struct lease_timer {
 	uint64_t end_ns;
 	uint64_t granted;
 	size_t place;   /* in the heap */
-	bool is_new;    /* its time has yet to begin */
-	bool is_ending; /* that it is over was proposed: keeping it has to wait */
+	bool is_new;    /* its time has not started */
+	bool is_ending; /* its expiry was proposed */
 };
 
 /* A zeroed one is empty. */
@@ -29,14 +26,12 @@ struct lease_clock {
 
 void lease_clock_deinit(struct lease_clock *clock);
 
-/*
- * ID, made if it is not there, has this time, which begins when it is looked at next: until
- * then it comes first. 0 or -ENOMEM.
+/* Add or reset the timer of ID. It is new, and due at once, until lease_move(). 0 or -ENOMEM.
  */
 int lease_set(struct lease_clock *clock, uint64_t id, uint64_t ttl_ns, uint64_t granted);
 struct lease_timer *lease_find(const struct lease_clock *clock, uint64_t id);
-/* Its time has begun, and ends at END_NS. */
+/* Let TIMER end at END_NS. */
 void lease_move(struct lease_clock *clock, struct lease_timer *timer, uint64_t end_ns);
 void lease_remove(struct lease_clock *clock, uint64_t id);
-/* The one that ends first, or NULL. */
+/* The timer that ends first, or NULL. */
 struct lease_timer *lease_first(const struct lease_clock *clock);

@@ -1,10 +1,9 @@
 #include "piece.h"
 
 #include <errno.h>
-#include <stdlib.h>
-#include <string.h>
 
-#include "inside.h"
+#include "kv.h"
+#include "record.h"
 
 #define MAGIC      UINT32_C(0x3150564b) /* "KVP1" */
 #define HEAD_BYTES 16
@@ -13,47 +12,52 @@ static const struct cell_store_bytes no_key;
 
 void kv_piece_begin(struct kv_piece_out *piece)
 {
-	piece->used = 0;
+	piece->buffer.used = 0;
 }
 
 int kv_piece_add(struct kv_piece_out *piece, struct cell_store_bytes key,
 		 struct cell_store_bytes value)
 {
-	size_t at = piece->used ? piece->used : HEAD_BYTES, size = 6 + key.len + value.len;
+	static const uint8_t head[HEAD_BYTES];
+	struct kv_buffer *buffer = &piece->buffer;
+	uint8_t sizes[6];
 
-	if (piece->room < at + size) {
-		size_t room = at + size > 2 * piece->room ? at + size : 2 * piece->room;
-		uint8_t *bytes = realloc(piece->bytes, room);
-
-		if (!bytes)
-			return -ENOMEM;
-		piece->bytes = bytes;
-		piece->room = room;
-	}
-	cell_store_u16(piece->bytes + at, (uint16_t)key.len);
-	cell_store_u32(piece->bytes + at + 2, (uint32_t)value.len);
-	if (key.len)
-		memcpy(piece->bytes + at + 6, key.at, key.len);
-	if (value.len)
-		memcpy(piece->bytes + at + 6 + key.len, value.at, value.len);
-	piece->used = at + size;
+	cell_store_u16(sizes, (uint16_t)key.len);
+	cell_store_u32(sizes + 2, (uint32_t)value.len);
+	if ((!buffer->used && !kv_buffer_add(buffer, head, sizeof head)) ||
+	    !kv_buffer_add(buffer, sizes, sizeof sizes) ||
+	    !kv_buffer_add(buffer, key.at, key.len) ||
+	    !kv_buffer_add(buffer, value.at, value.len))
+		return -ENOMEM;
+	piece->sum += kv_record_hash(key, value);
 	return 0;
 }
 
-void kv_piece_end(struct kv_piece_out *piece)
+int kv_piece_add_last(struct kv_piece_out *piece)
 {
-	struct cell_store_bytes records = { piece->bytes + HEAD_BYTES,
-					    piece->used - HEAD_BYTES };
+	uint8_t sum[8];
 
-	cell_store_u32(piece->bytes, MAGIC);
-	cell_store_u32(piece->bytes + 4, (uint32_t)records.len);
-	cell_store_u64(piece->bytes + 8, kv_record_hash(no_key, records));
+	cell_store_u64(sum, piece->sum);
+	return kv_piece_add(piece, no_key, (struct cell_store_bytes){ sum, sizeof sum });
+}
+
+struct cell_store_bytes kv_piece_end(struct kv_piece_out *piece)
+{
+	uint8_t *head = piece->buffer.bytes;
+	struct cell_store_bytes all = { head, piece->buffer.used };
+
+	if (all.len) {
+		cell_store_u32(head, MAGIC);
+		cell_store_u32(head + 4, (uint32_t)(all.len - HEAD_BYTES));
+		cell_store_u64(head + 8,
+			       kv_record_hash(no_key, kv_bytes_after(all, HEAD_BYTES)));
+	}
+	return all;
 }
 
 void kv_piece_deinit(struct kv_piece_out *piece)
 {
-	free(piece->bytes);
-	*piece = (struct kv_piece_out){ 0 };
+	kv_buffer_deinit(&piece->buffer);
 }
 
 int kv_piece_size(const void *data, size_t len, size_t *ret_size, struct cell_error *err)
@@ -67,8 +71,9 @@ int kv_piece_size(const void *data, size_t len, size_t *ret_size, struct cell_er
 		return 0;
 	size = cell_load_u32((const uint8_t *)data + 4);
 	if (size > KV_PIECE_MAX)
-		return cell_fail(err, CELL_DATA_LOSS, "a piece of %zu bytes; it has at most %zu",
-				 size, KV_PIECE_MAX);
+		return cell_fail(err, CELL_DATA_LOSS,
+				 "a piece of %zu bytes; it has at most %zu", size,
+				 KV_PIECE_MAX);
 	if (len >= HEAD_BYTES + size)
 		*ret_size = HEAD_BYTES + size;
 	return 0;
@@ -77,8 +82,7 @@ int kv_piece_size(const void *data, size_t len, size_t *ret_size, struct cell_er
 int kv_piece_open(struct cell_store_bytes piece, struct cell_reader *ret_records,
 		  struct cell_error *err)
 {
-	struct cell_store_bytes records = { (const uint8_t *)piece.at + HEAD_BYTES,
-					    piece.len - HEAD_BYTES };
+	struct cell_store_bytes records;
 	size_t size;
 	int r = kv_piece_size(piece.at, piece.len, &size, err);
 
@@ -86,6 +90,7 @@ int kv_piece_open(struct cell_store_bytes piece, struct cell_reader *ret_records
 		return r;
 	if (!size || size != piece.len)
 		return cell_fail(err, CELL_DATA_LOSS, "a piece is cut short");
+	records = kv_bytes_after(piece, HEAD_BYTES);
 	if (cell_load_u64((const uint8_t *)piece.at + 8) != kv_record_hash(no_key, records))
 		return cell_fail(err, CELL_DATA_LOSS, "a piece is damaged");
 	*ret_records = cell_reader(records.at, records.len);

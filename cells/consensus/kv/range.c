@@ -1,3 +1,4 @@
+/* Spans of keys, and reading their pairs. */
 #include <cell/internal/memory.h>
 #include <string.h>
 
@@ -5,16 +6,8 @@
 
 #include "inside.h"
 
-/* What a pair takes beside its bytes. */
-#define PAIR_BYTES sizeof(struct kv_pair)
-
-int kv_bytes_order(struct cell_store_bytes a, struct cell_store_bytes b)
-{
-	size_t len = a.len < b.len ? a.len : b.len;
-	int order = len ? memcmp(a.at, b.at, len) : 0;
-
-	return order ? order : (a.len > b.len) - (a.len < b.len);
-}
+/* What a pair adds to an answer beside its key and value. The same on every member. */
+#define PAIR_BYTES 64
 
 int kv_span_check(const uint8_t *key, size_t n_key, const uint8_t *end, size_t n_end,
 		  bool prefix, struct kv_span *ret_span, struct cell_error *err)
@@ -50,17 +43,44 @@ int kv_span_compare(const struct kv_span *span, struct cell_store_bytes key)
 	return has_prefix && key.len == span->key.len ? 0 : 1;
 }
 
-bool kv_pair_of(struct cell_store_bytes key, struct cell_store_bytes record,
-		struct kv_pair *ret_pair)
+static int range_each(struct kv *kv, const struct kv_span *span, const struct kv_key *from,
+		      kv_visit_fn *visit, void *userdata, struct cell_error *err)
+{
+	cell_cleanup(kv_cursor_close) struct kv_cursor cursor = { 0 };
+	struct cell_store_bytes key, record;
+	int r = kv_cursor_open(&cursor, kv->view, from,
+			       span->is_prefix ? from->len : KV_PREFIX_BYTES, err);
+
+	while (r == 0 && (r = kv_cursor_next(&cursor, &key, &record, err)) == 0 &&
+	       kv_span_compare(span, kv_bytes_after(key, KV_PREFIX_BYTES)) == 0)
+		r = visit(userdata, key, record, err);
+	return r < 0 ? r : 0;
+}
+
+int kv_span_each(struct kv *kv, const struct kv_span *span, kv_visit_fn *visit,
+		 void *userdata, struct cell_error *err)
+{
+	struct cell_store_bytes record;
+	struct kv_key key;
+	int r;
+
+	kv_key_set(&key, KV_TYPE_PAIR, kv->state.present.number, span->key.at, span->key.len);
+	if (span->is_prefix || span->end.len)
+		return range_each(kv, span, &key, visit, userdata, err);
+	r = kv_get(kv, &key, &record, err);
+	if (r == 0)
+		r = visit(userdata, kv_key_bytes(&key), record, err);
+	return r < 0 ? r : 0;
+}
+
+struct kv_pair kv_pair_of(struct cell_store_bytes name, struct cell_store_bytes record)
 {
 	struct kv_head head;
 
-	if (record.len < sizeof head)
-		return false;
 	memcpy(&head, record.at, sizeof head);
-	*ret_pair = (struct kv_pair){
-		.n_key = key.len,
-		.key = key.at,
+	return (struct kv_pair){
+		.n_key = name.len,
+		.key = name.at,
 		.n_value = record.len - sizeof head,
 		.value = (const uint8_t *)record.at + sizeof head,
 		.created = head.created,
@@ -68,133 +88,78 @@ bool kv_pair_of(struct cell_store_bytes key, struct cell_store_bytes record,
 		.version = head.version,
 		.lease = head.lease,
 	};
-	return true;
 }
 
-static struct kv_pair *pairs_room(struct kv_pairs *pairs)
+struct cell_store_bytes kv_pair_record(const struct kv_pair *pair, struct cell_arena *arena)
 {
-	if (pairs->n == pairs->room) {
-		size_t room = pairs->room ? 2 * pairs->room : 4;
-		struct kv_pair *items =
-			cell_arena_alloc(pairs->arena, room * sizeof *pairs->items);
+	struct kv_head *head = cell_arena_alloc(arena, sizeof *head + pair->n_value);
 
-		if (!items)
-			return NULL;
-		if (pairs->n)
-			memcpy(items, pairs->items, pairs->n * sizeof *items);
-		pairs->items = items;
-		pairs->room = room;
-	}
-	return &pairs->items[pairs->n];
+	if (!head)
+		return (struct cell_store_bytes){ 0 };
+	*head = (struct kv_head){ pair->created, pair->modified, pair->version, pair->lease };
+	if (pair->n_value)
+		memcpy(head + 1, pair->value, pair->n_value);
+	return (struct cell_store_bytes){ head, sizeof *head + pair->n_value };
+}
+
+bool kv_pair_keep(struct kv_pair *pair, struct cell_arena *arena)
+{
+	uint8_t *bytes = cell_arena_alloc(arena, pair->n_key + pair->n_value);
+
+	if (!bytes)
+		return false;
+	pair->key = memcpy(bytes, pair->key, pair->n_key);
+	if (pair->n_value)
+		memcpy(bytes + pair->n_key, pair->value, pair->n_value);
+	pair->value = bytes + pair->n_key;
+	return true;
 }
 
 int kv_pairs_add(struct kv_pairs *pairs, const struct kv_pair *pair, bool keys_only)
 {
-	size_t n_value = keys_only ? 0 : pair->n_value;
-	size_t size = PAIR_BYTES + pair->n_key + n_value;
-	struct kv_pair *to;
-	uint8_t *bytes;
+	struct kv_pair copy = *pair, *items;
+	size_t size;
 
+	if (keys_only)
+		copy.n_value = 0;
+	size = PAIR_BYTES + copy.n_key + copy.n_value;
 	pairs->more = pairs->bytes && pairs->bytes + size > pairs->max_bytes;
 	if (pairs->more)
 		return 0;
-	to = pairs_room(pairs);
-	bytes = to ? cell_arena_alloc(pairs->arena, pair->n_key + n_value) : NULL;
-	if (!bytes)
+	items = kv_array_grow(pairs->arena, pairs->items, pairs->n, &pairs->room,
+			      sizeof copy);
+	if (!items || !kv_pair_keep(&copy, pairs->arena))
 		return -ENOMEM;
-	*to = *pair;
-	memcpy(bytes, pair->key, pair->n_key);
-	if (n_value)
-		memcpy(bytes + pair->n_key, pair->value, n_value);
-	to->key = bytes;
-	to->n_value = n_value;
-	to->value = bytes + pair->n_key;
-	pairs->n++;
+	items[pairs->n++] = copy;
+	pairs->items = items;
 	pairs->bytes += size;
 	return 0;
 }
 
-/* One pair of a range; *ret_ends: no more fit. */
-static int pair_take(struct kv_pairs *pairs, const struct kv_span *span, uint32_t limit,
-		     bool keys_only, struct cell_store_bytes key,
-		     struct cell_store_bytes record, bool *ret_ends, struct cell_error *err)
+struct reading {
+	struct kv_pairs *pairs;
+	uint32_t limit;
+	bool keys_only;
+};
+
+static int on_read(void *userdata, struct cell_store_bytes key,
+		   struct cell_store_bytes record, struct cell_error *err)
 {
-	struct kv_pair pair;
-	int r;
+	const struct reading *reading = userdata;
+	struct kv_pair pair = kv_pair_of(kv_bytes_after(key, KV_PREFIX_BYTES), record);
+	struct kv_pairs *pairs = reading->pairs;
 
-	*ret_ends = true;
-	if (key.len < 2 || *(const char *)key.at != 'k')
-		return 0;
-	key.at = (const uint8_t *)key.at + 2;
-	key.len -= 2;
-	if (kv_span_compare(span, key) > 0)
-		return 0;
-	if (!kv_pair_of(key, record, &pair))
-		return cell_fail(err, CELL_DATA_LOSS, "a pair of the store is damaged");
-	pairs->more = limit && pairs->n == limit;
-	r = pairs->more ? 0 : kv_pairs_add(pairs, &pair, keys_only);
-	*ret_ends = pairs->more;
-	return r < 0 ? no_memory(err, "an answer") : 0;
-}
-
-static int span_read(struct cell_store_txn *txn, uint64_t generation,
-		     const struct kv_span *span, uint32_t limit, bool keys_only,
-		     struct kv_pairs *pairs, struct cell_error *err)
-{
-	struct cell_store_cursor cursor;
-	struct cell_store_bytes at, record;
-	bool ends = false;
-	struct kv_key key;
-	int r = cell_store_cursor_open(txn, &cursor, err);
-
-	if (r < 0)
-		return r;
-	kv_key_set(&key, 'k', generation, span->key.at, span->key.len);
-	r = cell_store_seek(&cursor, kv_key_bytes(&key), false, &at, &record, err);
-	while (r == 0) {
-		if (((const uint8_t *)at.at)[1] != (uint8_t)generation)
-			break;
-		r = pair_take(pairs, span, limit, keys_only, at, record, &ends, err);
-		if (r < 0 || ends)
-			break;
-		r = cell_store_next(&cursor, false, &at, &record, err);
-	}
-	cell_store_cursor_close(&cursor);
-	return r < 0 ? r : 0;
-}
-
-/* A single key needs no cursor. */
-static int key_read(struct cell_store_txn *txn, uint64_t generation,
-		    const struct kv_span *span, bool keys_only, struct kv_pairs *pairs,
-		    struct cell_error *err)
-{
-	struct cell_store_bytes record;
-	struct kv_key key;
-	bool ends;
-	int r;
-
-	kv_key_set(&key, 'k', generation, span->key.at, span->key.len);
-	r = cell_store_get(txn, kv_key_bytes(&key), &record, err);
-	if (r != 0)
-		return r < 0 ? r : 0;
-	return pair_take(pairs, span, 0, keys_only, kv_key_bytes(&key), record, &ends, err);
+	pairs->more = reading->limit && pairs->n == reading->limit;
+	if (!pairs->more && kv_pairs_add(pairs, &pair, reading->keys_only) < 0)
+		return no_memory(err, "an answer");
+	return pairs->more ? KV_STOP : 0;
 }
 
 int kv_pairs_read(struct kv *kv, const struct kv_span *span, uint32_t limit, bool keys_only,
 		  struct kv_pairs *pairs, struct cell_error *err)
 {
-	struct cell_store_txn mine, *txn;
-	int r = kv_look(kv, &mine, &txn, err);
-
-	if (r < 0)
-		return r;
-	if (span->is_prefix || span->end.len)
-		r = span_read(txn, kv->state.present.number, span, limit, keys_only, pairs,
-			      err);
-	else
-		r = key_read(txn, kv->state.present.number, span, keys_only, pairs, err);
-	kv_look_end(&mine);
-	return r;
+	return kv_span_each(kv, span, on_read, &(struct reading){ pairs, limit, keys_only },
+			    err);
 }
 
 int kv_range(struct kv *kv, const struct kv_range_request *in, struct cell_arena *arena,

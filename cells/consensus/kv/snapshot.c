@@ -1,48 +1,43 @@
+/* A snapshot has the state, then all live records. A backup has the items of backup.h. */
 #include <cell/internal/memory.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <cell/cell.h>
 
+#include "backup.h"
 #include "inside.h"
-#include "piece.h"
+
+/* A piece ends at this size, whatever was asked for: that of a backup must fit an entry. */
+#define PIECE_BYTES ((size_t)1 << 20)
 
 struct kv_snapshot {
-	struct kv_place *place;
-	struct cell_store_txn txn;
-	struct cell_store_cursor cursor;
-	struct kv_piece_out piece;
+	struct list node;
 	struct kv_state state;
-	/*
-	 * Of a backup: first bytes of the keys that are still to be read. The state, and what
-	 * lasts of this generation, leases before their keys. NULL: all, for a member.
-	 */
-	const char *types;
-	bool is_under_way; /* CURSOR is among the first of them */
-	bool has_ended;
-	uint64_t sum;
+	struct kv_walk walk;
+	struct kv_piece_out piece;
+	bool is_backup, has_begun, has_ended, is_cancelled;
 };
 
-static int snapshot_begin(struct kv *kv, const char *types, struct kv_snapshot **ret_snapshot,
-			  struct cell_error *err)
+static int snapshot_begin(struct kv *kv, struct kv_prefixes prefixes, bool is_backup,
+			  struct kv_snapshot **ret_snapshot, struct cell_error *err)
 {
 	struct kv_snapshot *snapshot = calloc(1, sizeof *snapshot);
-	int r = snapshot ? kv_flush(kv, err) : no_memory(err, "a snapshot");
+	int r;
 
+	if (!snapshot)
+		return no_memory(err, "a snapshot");
+	r = kv_freeze(kv, err);
 	if (r == 0)
-		r = cell_store_read(kv->store, &snapshot->txn, err);
+		r = kv_map_snapshot(kv->map, &snapshot->walk.view, err);
 	if (r < 0) {
 		free(snapshot);
 		return r;
 	}
-	snapshot->place = kv_place_ref(kv->place);
-	snapshot->types = types;
 	snapshot->state = kv->state;
-	r = cell_store_cursor_open(&snapshot->txn, &snapshot->cursor, err);
-	if (r < 0) {
-		kv_snapshot_end(snapshot);
-		return r;
-	}
+	snapshot->walk.prefixes = prefixes;
+	snapshot->is_backup = is_backup;
+	list_append(&kv->snapshots, &snapshot->node);
 	*ret_snapshot = snapshot;
 	return 0;
 }
@@ -50,7 +45,7 @@ static int snapshot_begin(struct kv *kv, const char *types, struct kv_snapshot *
 int kv_snapshot_begin(struct kv *kv, struct kv_snapshot **ret_snapshot, uint64_t *ret_index,
 		      uint64_t *ret_term, struct cell_error *err)
 {
-	int r = snapshot_begin(kv, NULL, ret_snapshot, err);
+	int r = snapshot_begin(kv, kv_state_prefixes(&kv->state), false, ret_snapshot, err);
 
 	if (r == 0) {
 		*ret_index = kv->state.applied;
@@ -61,89 +56,92 @@ int kv_snapshot_begin(struct kv *kv, struct kv_snapshot **ret_snapshot, uint64_t
 
 int kv_backup_begin(struct kv *kv, struct kv_snapshot **ret_snapshot, struct cell_error *err)
 {
-	return snapshot_begin(kv, "Slk", ret_snapshot, err);
+	uint32_t number = (uint32_t)kv->state.present.number;
+	struct kv_prefixes prefixes = {
+		2, { { KV_TYPE_LEASE, number }, { KV_TYPE_PAIR, number } }
+	};
+
+	return snapshot_begin(kv, prefixes, true, ret_snapshot, err);
 }
 
-/* For a member: all but what restoring left. */
-static int record_next(struct kv_snapshot *snapshot, struct cell_store_bytes *key,
-		       struct cell_store_bytes *value, struct cell_error *err)
+static int item_add(struct kv_snapshot *snapshot, struct cell_store_bytes key,
+		    struct cell_store_bytes value)
 {
-	int r = cell_store_next(&snapshot->cursor, false, key, value, err);
+	struct kv_backup_item item = { .kind = KV_BACKUP_START,
+				       .revision = snapshot->state.revision };
+	enum kv_type type = kv_key_prefix(key).type;
+	struct kv_lease_record lease;
 
-	while (r == 0 && kv_record_part(&snapshot->state, *key) == KV_PART_OLD) {
-		const uint8_t *at = key->at;
-		uint8_t behind[2] = { at[0] + (at[1] == UINT8_MAX), at[1] + 1 };
-
-		r = cell_store_seek(&snapshot->cursor,
-				    (struct cell_store_bytes){ behind, sizeof behind }, false,
-				    key, value, err);
+	if (type == KV_TYPE_PAIR) {
+		item.kind = KV_BACKUP_PAIR;
+		item.pair = kv_pair_of(kv_bytes_after(key, KV_PREFIX_BYTES), value);
+	} else if (type == KV_TYPE_LEASE) {
+		memcpy(&lease, value.at, sizeof lease);
+		item.kind = KV_BACKUP_LEASE;
+		item.lease =
+			(struct kv_lease){ .lease = kv_key_id(key), .ttl_ms = lease.ttl_ms };
 	}
-	return r;
+	return kv_backup_write(&snapshot->piece, &item);
 }
 
-/* For a backup: TYPES, one after the other. */
-static int record_next_of(struct kv_snapshot *snapshot, struct cell_store_bytes *key,
-			  struct cell_store_bytes *value, struct cell_error *err)
+static int next_add(struct kv_snapshot *snapshot, struct cell_error *err)
 {
-	for (; *snapshot->types; snapshot->types++, snapshot->is_under_way = false) {
-		uint8_t from[2] = { (uint8_t)*snapshot->types,
-				    (uint8_t)snapshot->state.present.number };
-		struct cell_store_bytes at = { from, from[0] == 'S' ? 1 : 2 };
-		int r = snapshot->is_under_way
-				? cell_store_next(&snapshot->cursor, false, key, value, err)
-				: cell_store_seek(&snapshot->cursor, at, false, key, value,
-						  err);
+	struct cell_store_bytes key = kv_state_key;
+	struct cell_store_bytes value = { &snapshot->state, sizeof snapshot->state };
+	int r = snapshot->has_begun ? kv_walk_next(&snapshot->walk, &key, &value, err) : 0;
 
-		if (r < 0)
-			return r;
-		snapshot->is_under_way = true;
-		if (r == 0 && key->len >= at.len && memcmp(key->at, at.at, at.len) == 0)
-			return 0;
-	}
-	return CELL_STORE_ABSENT;
+	if (r < 0)
+		return r;
+	snapshot->has_begun = true;
+	snapshot->has_ended = r == CELL_STORE_ABSENT;
+	if (snapshot->has_ended)
+		r = kv_piece_add_last(&snapshot->piece);
+	else if (snapshot->is_backup)
+		r = item_add(snapshot, key, value);
+	else
+		r = kv_piece_add(&snapshot->piece, key, value);
+	return r < 0 ? no_memory(err, "a snapshot") : 0;
 }
 
 int kv_snapshot_read(struct kv_snapshot *snapshot, size_t max, const void **ret_data,
 		     size_t *ret_len, struct cell_error *err)
 {
-	struct cell_store_bytes key, value;
-	int r = 0;
+	struct cell_store_bytes piece;
 
+	if (snapshot->is_cancelled)
+		return cell_fail(err, CELL_ABORTED,
+				 "the store was closed or replaced: try again");
+	max = max < PIECE_BYTES ? max : PIECE_BYTES;
 	kv_piece_begin(&snapshot->piece);
-	while (r == 0 && !snapshot->has_ended && snapshot->piece.used < max) {
-		uint8_t sum[8];
+	while (!snapshot->has_ended && snapshot->piece.buffer.used <= max) {
+		int r = next_add(snapshot, err);
 
-		r = snapshot->types ? record_next_of(snapshot, &key, &value, err)
-				    : record_next(snapshot, &key, &value, err);
 		if (r < 0)
 			return r;
-		if (r == CELL_STORE_ABSENT) {
-			snapshot->has_ended = true;
-			cell_store_u64(sum, snapshot->sum);
-			key = (struct cell_store_bytes){ 0 };
-			value = (struct cell_store_bytes){ sum, sizeof sum };
-		} else {
-			snapshot->sum += kv_record_hash(key, value);
-		}
-		r = kv_piece_add(&snapshot->piece, key, value);
-		if (r < 0)
-			return no_memory(err, "a snapshot");
 	}
-	if (snapshot->piece.used)
-		kv_piece_end(&snapshot->piece);
-	*ret_data = snapshot->piece.bytes;
-	*ret_len = snapshot->piece.used;
+	piece = kv_piece_end(&snapshot->piece);
+	*ret_data = piece.at;
+	*ret_len = piece.len;
 	return 0;
+}
+
+void kv_snapshots_cancel(struct kv *kv)
+{
+	struct kv_snapshot *snapshot;
+
+	list_walk(snapshot, &kv->snapshots, struct kv_snapshot, node) {
+		kv_walk_deinit(&snapshot->walk);
+		list_unlink(&snapshot->node);
+		snapshot->is_cancelled = true;
+	}
 }
 
 void kv_snapshot_end(struct kv_snapshot *snapshot)
 {
 	if (!snapshot)
 		return;
-	if (snapshot->cursor.txn)
-		cell_store_cursor_close(&snapshot->cursor);
-	cell_store_abort(&snapshot->txn);
-	kv_place_unref(snapshot->place);
+	list_unlink(&snapshot->node);
+	kv_walk_deinit(&snapshot->walk);
 	kv_piece_deinit(&snapshot->piece);
 	free(snapshot);
 }
