@@ -71,7 +71,7 @@ static uint8_t *fifo_push(struct cell_stream *stream, size_t len)
 	size_t need = fifo_entry_size(len);
 	uint8_t *at;
 
-	if (stream->fifo_at > 0 && stream->fifo_at == stream->fifo_end)
+	if (stream->fifo_at == stream->fifo_end && !stream->item_is_lent)
 		stream->fifo_at = stream->fifo_end = 0;
 	if (stream->fifo_at > 0 && stream->fifo_size - stream->fifo_end < need &&
 	    !stream->item_is_lent) {

@@ -683,6 +683,30 @@ START_TEST(both_sides_stream)
 }
 END_TEST
 
+START_TEST(an_item_stays_while_the_next_one_arrives)
+{
+	struct trial_blob first = { .n_data = 3, .data = (const uint8_t *)"one" };
+	struct trial_blob second = { .n_data = 3, .data = (const uint8_t *)"two" };
+	struct trial_blob *held, echoed;
+	struct trial_chat_stream s;
+	struct duo duo;
+
+	duo_start(&duo, links[_i]);
+	s = trial_chat_open(duo.client);
+	ck_assert_int_eq(trial_chat_send(&s, &first), 0);
+	held = trial_chat_recv(&s);
+	ck_assert_int_eq(trial_chat_send(&s, &second), 0);
+	/* One reply may overtake the item. */
+	for (int i = 0; i < 3; i++)
+		ck_assert_int_eq(trial_echo(duo.client, &first, &echoed), 0);
+	ck_assert_mem_eq(held->data, "one", 3);
+	held = trial_chat_recv(&s);
+	ck_assert_mem_eq(held->data, "two", 3);
+	ck_assert_int_eq(trial_chat_close(&s), 0);
+	stop_well(&duo);
+}
+END_TEST
+
 START_TEST(unknown_methods_and_channels_get_typed_errors)
 {
 	static struct cell_ref ref = CELL_REF("trial");
@@ -979,6 +1003,7 @@ int main(void)
 	tcase_add_loop_test(tc, reader_that_stops_early_ends_the_stream, 0, N_LINKS);
 	tcase_add_loop_test(tc, client_stream_is_summed, 0, N_LINKS);
 	tcase_add_loop_test(tc, both_sides_stream, 0, N_LINKS);
+	tcase_add_loop_test(tc, an_item_stays_while_the_next_one_arrives, 0, N_LINKS);
 	tcase_add_loop_test(tc, unknown_methods_and_channels_get_typed_errors, 0, N_LINKS);
 	tcase_add_test(tc, payload_memfd_arrives_in_place);
 	tcase_add_loop_test(tc, calls_are_counted_and_timed_by_what_carries_them, 0, N_LINKS);
