@@ -7,7 +7,7 @@
  *	raft_flush(raft, now, &out);
  *	… write out.hard and the log; send what may go at once; apply up to out.commit …
  *	raft_output_clear(&out);
- *	… once that is durable: send the rest, and give out.mark back with RAFT_WRITTEN …
+ *	… once that is durable: send the rest, and give out.mark back with RAFT_WRITTEN, flush …
  *
  * So all that a turn brought shares a message to each member and one write. Writes become
  * durable in the order in which they were asked for.
@@ -70,7 +70,7 @@ struct raft_config {
 	uint64_t heartbeat_ns;
 	uint64_t election_ns; /* without a leader for so long, up to twice: elect one */
 	uint64_t seed;        /* of the time-outs */
-	/* On their way to a member at most; a message has at most a window's bytes. */
+	/* Limits of what is in flight to one member. The last entry may exceed the bytes. */
 	size_t window_bytes;
 	size_t window_messages;
 	size_t batch_bytes;       /* of entries in a message, about */
@@ -88,16 +88,14 @@ enum raft_event_kind {
 	RAFT_READ,    /* out.reads_asked numbers it. Only the leader */
 	RAFT_TRANSFER, /* MEMBER shall lead; 0 = the one that has the most. Only the leader */
 	RAFT_WRITTEN,  /* all that was asked for up to MARK is durable */
-	RAFT_WRITE_FAILED, /* nothing more can be written: no more leading, voting, answering
-			    */
+	RAFT_WRITE_FAILED, /* the disk has failed: stop leading, voting and answering */
 	RAFT_UNREACHABLE,  /* what was sent to MEMBER may be lost */
 	RAFT_SENT,         /* MEMBER has the snapshot up to INDEX; 0 = it failed */
 	RAFT_INSTALLED,    /* a snapshot replaced state and log here, durably */
 	RAFT_ANNOUNCE      /* tell MEMBER the commit index now, if it lacks it; 0 = all */
 };
 
-/* What is durable once everything is that was asked for: for RAFT_WRITTEN, nothing to read.
- */
+/* Names a write for RAFT_WRITTEN. Opaque to the owner. */
 struct raft_mark {
 	uint64_t index;
 	uint64_t cuts;
@@ -117,8 +115,7 @@ struct raft_event {
 
 struct raft_send {
 	struct consensus_message message;
-	/* Only once everything that was to be written up to now is durable. Has no entries.
-	 */
+	/* Send it once all writes so far are durable. It has no entries. */
 	bool after_write;
 };
 
@@ -129,10 +126,10 @@ struct raft_output {
 	struct raft_mark mark; /* of this write */
 	size_t n_sends;
 	struct raft_send *sends;
-	size_t n_lags; /* members that need a snapshot: the log does not go back so far */
+	size_t n_lags; /* members that need a snapshot: answer each with RAFT_SENT */
 	uint64_t lags[RAFT_MEMBERS_MAX];
 	uint64_t commit;      /* apply up to here: committed, and durable on this member */
-	uint64_t proposed;    /* by the last RAFT_PROPOSE or RAFT_CHANGE */
+	uint64_t proposed;    /* the entry of the last RAFT_PROPOSE or RAFT_CHANGE */
 	uint64_t reads_asked; /* the number of the last RAFT_READ */
 	/* RAFT_READs up to this number may be answered once READ_INDEX is applied. */
 	uint64_t reads_ready;
