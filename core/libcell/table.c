@@ -1,3 +1,4 @@
+#include "coord_guard.h"
 #include "tables.h"
 
 #include <cell/cell.h>
@@ -195,7 +196,10 @@ int table_fetch(struct cell_call *call, const struct cell_table *table, unsigned
 		const void *row, struct table_fetched *fetched)
 {
 	struct get_call get = { table, key, row };
+	int r = fence_before_read(call, table->ref);
 
+	if (r < 0)
+		return r;
 	fetched->table = table;
 	fetched->row = cell_arena_alloc(&call->root->arena, table->row_size);
 	if (!fetched->row)

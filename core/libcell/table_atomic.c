@@ -1,5 +1,6 @@
 #include "client.h"
 #include "clock.h"
+#include "coord_guard.h"
 #include "tables.h"
 
 #include <cell/cell.h>
@@ -164,6 +165,8 @@ static bool prepare_again(struct cell_atomic *atomic, int *err)
 		return false;
 	if (!tables->n_turns)
 		hot = hot_rows(call);
+	if (call_is_guarded(call))
+		guards_level_end(call, *err);
 	table_txn_clear(tables);
 	cell_rewind(call, atomic->mark);
 	if (atomic->runs >= 2 && pause_before(call, atomic->runs) < 0)
@@ -201,6 +204,8 @@ bool cell_atomic_again(struct cell_atomic *atomic, int *err)
 		return true;
 	table_txn_clear(call->root->tables);
 	table_turns_leave(call->root);
+	if (call_is_guarded(call))
+		*err = guards_txn_end(call, *err);
 	return false;
 }
 

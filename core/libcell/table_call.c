@@ -1,3 +1,5 @@
+#include "coord_guard.h"
+#include "coord_lock.h"
 #include "tables.h"
 
 #include <cell/cell.h>
@@ -65,6 +67,8 @@ void call_tables_end(struct call_root *root)
 		root->tables = NULL;
 		return;
 	}
+	if (CELL_UNLIKELY(tables->guards != NULL))
+		guards_drop(tables);
 	table_cursors_free(tables);
 	table_txn_clear(tables);
 	table_turns_leave(root);
@@ -98,6 +102,7 @@ void tables_free(struct runtime *rt)
 		all->serials = serial->next;
 		free(serial);
 	}
+	coord_lock_unref(all->leader);
 	free(all);
 	rt->tables = NULL;
 }

@@ -1,3 +1,4 @@
+#include "coord_guard.h"
 #include "tables.h"
 
 #include <cell/internal/memory.h>
@@ -351,7 +352,9 @@ struct cell_cursor cell_table_scan(struct cell_call *call, const struct cell_tab
 	scan->left = range->limit ? range->limit : UINT64_MAX;
 	cell_arena_init(&scan->arena, 0);
 	cell_arena_init(&scan->row_arena, 0);
-	r = scan_begin(scan, table, range);
+	r = fence_before_read(call, table->ref);
+	if (r == 0)
+		r = scan_begin(scan, table, range);
 	if (r < 0) {
 		cell_arena_deinit(&scan->arena);
 		return table_cursor_drop(cursor, r);
@@ -429,8 +432,10 @@ int cell_table_count(struct cell_call *call, const struct cell_table *table, uin
 					      .counts = call_has_txn(call) };
 	struct table_counted counted;
 	int64_t own = 0;
-	int r = 0;
+	int r = fence_before_read(call, table->ref);
 
+	if (r < 0)
+		return r;
 	if (request.counts && call->root->tables->is_broken)
 		return no_memory(cell_error_slot(call), "a transaction");
 	if (request.counts)

@@ -157,6 +157,7 @@ struct call_tables {
 	struct list cursors;
 	struct turn turns[TABLE_TURNS_HELD_MAX];
 	unsigned n_turns;
+	struct guard *guards; /* coord_guard.h: the locks it is under, innermost first */
 	bool is_broken; /* there was no memory for one: everything fails */
 };
 
@@ -174,6 +175,7 @@ struct tables {
 	struct call_tables *spare;
 	unsigned n_spare;
 	struct serial *serials;
+	struct cell_lock *leader; /* of coord::leader_only: held, lost or being taken */
 	struct list turns[TABLE_TURNS];
 };
 

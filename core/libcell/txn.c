@@ -1,3 +1,4 @@
+#include "coord_guard.h"
 #include "tables.h"
 
 #include <cell/cell.h>
@@ -384,6 +385,8 @@ int table_txn_leave(struct cell_call *call, int err)
 
 	if (err)
 		take_back(txn, level->last);
+	if (call_is_guarded(call))
+		guards_level_end(call, err);
 	txn->level = level->outer;
 	txn->frozen = txn->n_writes;
 	return err;
@@ -407,5 +410,5 @@ int cell_txn_end(struct cell_call *call, int err)
 	r = table_txn_commit(call, err);
 	table_txn_clear(tables);
 	table_turns_leave(call->root);
-	return r;
+	return call_is_guarded(call) ? guards_txn_end(call, r) : r;
 }

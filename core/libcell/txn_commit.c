@@ -1,3 +1,4 @@
+#include "coord_guard.h"
 #include "tables.h"
 
 #include <cell/cell.h>
@@ -28,6 +29,8 @@ int table_txn_send(struct cell_call *call, struct cell_ref *ref,
 		return cell_refuse(call, -errno, "a random number");
 	request->n_id = sizeof id;
 	request->id = id;
+	if (call_is_guarded(call))
+		return fence_commit(call, ref, request, ret);
 	return tables_invoke(call, ref, &table_tables_methods[TABLES_COMMIT], request, ret);
 }
 
@@ -143,6 +146,10 @@ static int prepare_start(struct cell_call *call, struct prepare *prepare,
 	if (getrandom(prepare->id, sizeof prepare->id, 0) != sizeof prepare->id)
 		return cell_refuse(call, -errno, "a random number");
 	prepare->call = call_to(call, party);
+	if (call_is_guarded(call))
+		r = fence_add(&prepare->call, party->ref, &prepare->commit);
+	if (r < 0)
+		return r;
 	prepare->party = party;
 	prepare->commit.n_id = sizeof prepare->id;
 	prepare->commit.id = prepare->id;
@@ -166,6 +173,8 @@ static int prepare_wait(struct prepare *prepare)
 
 	if (r == CELL_UNAVAILABLE || tables_provisioned(&prepare->call, ref, r))
 		r = cell_invoke(&prepare->call, ref, method, &prepare->request, &prepared);
+	if (r < 0 && call_is_guarded(&prepare->call))
+		r = fence_explain(&prepare->call, ref, r);
 	return r;
 }
 

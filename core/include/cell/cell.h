@@ -1,7 +1,7 @@
 /*
  * Cell: processes that call each other. The one header a program includes.
  * Read in this order: error.h, call.h, server.h, stream.h, pool.h, table.h, payload.h, message.h.
- * What generated code needs comes with it: attr.h, codec.h, linked.h.
+ * What generated code needs comes with it: attr.h, codec.h, coord.h, linked.h.
  */
 #pragma once
 
@@ -10,6 +10,7 @@
 #include <cell/bytes.h>
 #include <cell/call.h>
 #include <cell/codec.h>
+#include <cell/coord.h>
 #include <cell/error.h>
 #include <cell/linked.h>
 #include <cell/log.h>
