@@ -1,0 +1,1 @@
+coord_IMPURE := admit hold
