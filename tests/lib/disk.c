@@ -1,5 +1,6 @@
 #include "disk.h"
 
+#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -9,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -205,14 +207,44 @@ static ssize_t write_at(int fd, struct piece piece)
 	return n;
 }
 
+/* A write has ended with RESULT; volume_write() gave MARK for it. */
+static ssize_t written(int fd, off_t mark, ssize_t result)
+{
+	if (result > 0 && fcntl(fd, F_GETFL) & O_DSYNC)
+		volume_synced(fd, mark);
+	return result;
+}
+
 ssize_t pwrite(int fd, const void *bytes, size_t len, off_t at)
 {
+	off_t mark;
 	ssize_t n;
 
+	volume_wait(fd);
 	pthread_mutex_lock(&lock);
-	n = write_at(fd, (struct piece){ bytes, len, at });
+	mark = volume_write(fd, &(struct iovec){ (void *)(uintptr_t)bytes, len }, 1, at);
+	n = mark < 0 ? -1 : written(fd, mark, write_at(fd, (struct piece){ bytes, len, at }));
 	pthread_mutex_unlock(&lock);
 	return n;
+}
+
+/* As one pwrite(), aligned for O_DIRECT. */
+ssize_t pwritev(int fd, const struct iovec *parts, int n, off_t at)
+{
+	size_t len = 0;
+	void *all, *to;
+	ssize_t sum;
+
+	for (int i = 0; i < n; i++)
+		len += parts[i].iov_len;
+	if (posix_memalign(&all, PAGE, len + 1) != 0)
+		abort();
+	to = all;
+	for (int i = 0; i < n; i++)
+		to = mempcpy(to, parts[i].iov_base, parts[i].iov_len);
+	sum = pwrite(fd, all, len, at);
+	free(all);
+	return sum;
 }
 
 static ssize_t write_parts(int fd, const struct iovec *parts, int n)
@@ -237,9 +269,15 @@ static ssize_t write_parts(int fd, const struct iovec *parts, int n)
 ssize_t writev(int fd, const struct iovec *parts, int n)
 {
 	ssize_t sum;
+	off_t mark;
 
+	/* A socket does not wait for the disk. */
+	if (!is_file(fd))
+		return syscall(SYS_writev, fd, parts, n);
+	volume_wait(fd);
 	pthread_mutex_lock(&lock);
-	sum = write_parts(fd, parts, n);
+	mark = volume_write(fd, parts, n, lseek(fd, 0, SEEK_CUR));
+	sum = mark < 0 ? -1 : written(fd, mark, write_parts(fd, parts, n));
 	pthread_mutex_unlock(&lock);
 	return sum;
 }
@@ -261,11 +299,14 @@ static int sync_with(int fd, long number)
 {
 	int r = -1;
 
+	volume_wait(fd);
 	pthread_mutex_lock(&lock);
 	if (!is_time(fd, DISK_SYNCS, (struct piece){ 0 }) || disk.trouble > DISK_CUTS) {
 		r = (int)syscall(number, fd);
 		if (r == 0 && disk.trouble == DISK_LOSES_POWER && is_data(fd))
 			settle(true);
+		if (r == 0)
+			volume_synced(fd, 0);
 		is_over();
 	}
 	pthread_mutex_unlock(&lock);
@@ -280,4 +321,22 @@ int fsync(int fd)
 int fdatasync(int fd)
 {
 	return sync_with(fd, SYS_fdatasync);
+}
+
+int fallocate(int fd, int mode, off_t at, off_t len)
+{
+	if (!volume_is_full(fd))
+		return (int)syscall(SYS_fallocate, fd, mode, at, len);
+	errno = ENOSPC;
+	return -1;
+}
+
+int fstatvfs(int fd, struct statvfs *status)
+{
+	int (*real)(int, struct statvfs *) = dlsym(RTLD_NEXT, "fstatvfs");
+	int r = real(fd, status);
+
+	if (r == 0 && volume_is_full(fd))
+		status->f_bavail = status->f_bfree = 0;
+	return r;
 }

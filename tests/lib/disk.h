@@ -1,11 +1,13 @@
 /*
- * A disk that fails. A test that includes this has its own pwrite(), writev(), ftruncate(),
- * fsync() and fdatasync(), which LMDB calls, too: the AT-th of them on a regular file goes
- * wrong as TROUBLE says.
+ * A disk that fails. A test that includes this has its own pwrite(), pwritev(), writev(),
+ * ftruncate(), fsync() and fdatasync(), which LMDB calls, too: the AT-th of them on a regular
+ * file goes wrong as TROUBLE says. volume.h adds trouble for all files of one folder.
  */
 #pragma once
 
 #include <stdbool.h>
+
+#include "volume.h"
 
 enum disk_trouble {
 	DISK_FAILS,      /* returns -1 with ERROR, having done nothing */
