@@ -16,8 +16,11 @@
 #include <cell/cell.h>
 
 #define NAME_MAX_BYTES 24
-/* Of files that are free: more are removed. */
-#define FREE_MAX 2
+/* So many free files are kept. */
+#define FREE_MAX 3
+/* An old copy of the folder is no cure: it lacks votes and entries that others rely on. */
+#define ADVICE                                                                               \
+	"empty this cell's state folder and start it again: it then rejoins from the other members"
 
 static void freep(uint8_t **bytes)
 {
@@ -40,21 +43,11 @@ int wal_files_failed(struct wal_files *files, int error, struct cell_error *err)
 
 static int damaged(struct wal_files *files, unsigned name, size_t at, struct cell_error *err)
 {
-	return cell_fail(err, CELL_DATA_LOSS,
-			 "'%s/log.%u' is damaged at byte %zu: restore the folder, or remove "
-			 "this member from its cluster, then the folder, and add it again",
+	return cell_fail(err, CELL_DATA_LOSS, "'%s/log.%u' is damaged at byte %zu; " ADVICE,
 			 files->dir, name, at);
 }
 
-/* ---- Which there are ---------------------------------------------------------------- */
-
-static struct wal_slot *slot_of(struct wal_files *files, uint64_t file)
-{
-	for (size_t i = files->n_slots; i-- > 0;)
-		if (files->slots[i].head.file == file)
-			return &files->slots[i];
-	return NULL;
-}
+/* ---- The table of files ---- */
 
 static int by_use(const void *one, const void *other)
 {
@@ -76,22 +69,38 @@ static int slot_add(struct wal_files *files, const struct wal_slot *slot)
 	return 0;
 }
 
-/* It is free: no more than its place in the table is lost if removing it fails. */
+/* Remove a free file. If that fails, the next start finds it again. */
 static void slot_remove(struct wal_files *files, size_t i)
 {
+	struct wal_slot slot = files->slots[i];
 	char name[NAME_MAX_BYTES];
 
-	name_of(name, files->slots[i].name);
-	fd_close(&files->slots[i].fd);
-	(void)unlinkat(files->dir_fd, name, 0);
+	pthread_mutex_lock(&files->lock);
 	files->n_slots--;
-	memmove(files->slots + i, files->slots + i + 1,
-		(files->n_slots - i) * sizeof *files->slots);
+	memmove(files->slots + i, files->slots + i + 1, (files->n_slots - i) * sizeof slot);
+	pthread_mutex_unlock(&files->lock);
+	name_of(name, slot.name);
+	fd_close(&slot.fd);
+	(void)unlinkat(files->dir_fd, name, 0);
 }
 
-uint64_t wal_files_newest(const struct wal_files *files)
+/* A copy of FILE's slot; its descriptor is -1 if there is none. */
+static struct wal_slot slot_get(struct wal_files *files, uint64_t file)
 {
-	return files->n_slots ? files->slots[files->n_slots - 1].head.file : 0;
+	struct wal_slot slot = { .fd = -1 };
+
+	pthread_mutex_lock(&files->lock);
+	for (size_t i = files->n_slots; slot.fd < 0 && i-- > 0;)
+		if (files->slots[i].head.file == file)
+			slot = files->slots[i];
+	pthread_mutex_unlock(&files->lock);
+	return slot;
+}
+
+struct wal_head wal_files_newest(const struct wal_files *files)
+{
+	return files->n_slots ? files->slots[files->n_slots - 1].head
+			      : (struct wal_head){ 0 };
 }
 
 uint64_t wal_files_bytes(struct wal_files *files)
@@ -106,45 +115,42 @@ uint64_t wal_files_bytes(struct wal_files *files)
 
 struct wal_head wal_files_head(struct wal_files *files, uint64_t file)
 {
-	const struct wal_slot *slot = slot_of(files, file);
-
-	return slot ? slot->head : (struct wal_head){ 0 };
+	return slot_get(files, file).head;
 }
 
-int wal_files_damaged(struct wal_files *files, uint64_t file, size_t at,
-		      struct cell_error *err)
+int wal_files_damaged(struct wal_files *files, uint64_t place, struct cell_error *err)
 {
-	const struct wal_slot *slot;
-	unsigned name;
+	struct wal_slot slot = slot_get(files, wal_place_file(place));
 
-	pthread_mutex_lock(&files->lock);
-	slot = slot_of(files, file);
-	name = slot ? slot->name : 0;
-	pthread_mutex_unlock(&files->lock);
-	return damaged(files, name, at, err);
+	if (slot.fd < 0)
+		return cell_fail(err, CELL_DATA_LOSS, "a file is missing in '%s'; " ADVICE,
+				 files->dir);
+	return damaged(files, slot.name, wal_place_at(place), err);
 }
 
-/* ---- One file ----------------------------------------------------------------------- */
+/* ---- One file ---- */
 
+/* What lies beyond the end of the file reads as zeros. */
 static int read_all(int fd, uint8_t *bytes, size_t len, size_t at)
 {
-	while (len > 0) {
-		ssize_t n = pread(fd, bytes, len, (off_t)at);
+	size_t done = 0;
 
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n <= 0)
-			return n < 0 ? -errno : -EIO;
-		bytes += n;
-		len -= (size_t)n;
-		at += (size_t)n;
+	while (done < len && done % WAL_BLOCK == 0) {
+		ssize_t n = pread(fd, bytes + done, len - done, (off_t)(at + done));
+
+		if (n < 0 && errno != EINTR)
+			return -errno;
+		if (n == 0)
+			break;
+		done += n > 0 ? (size_t)n : 0;
 	}
+	memset(bytes + done, 0, len - done);
 	return 0;
 }
 
 /*
- * Past the page cache where the file system can: what is new is read from memory, what is old
- * seldom. Some that open a file so do not read it so: their blocks are larger than ours.
+ * Open NAME and read its first BLOCK. O_DIRECT makes a synced write cheaper. Some file
+ * systems refuse it at once, and some only at the first read.
  */
 static int file_open(struct wal_files *files, const char *name, uint8_t *block)
 {
@@ -172,12 +178,19 @@ static int file_fill(struct wal_files *files, const char *name, const uint8_t *z
 	cell_cleanup(fd_close) int fd = openat(files->dir_fd, name, flags, 0600);
 	int r = fd < 0 ? -errno : 0;
 
+	/* Fail early on a full disk. The zeros are needed all the same, to mark blocks as
+	 * used. */
+	if (r == 0 && fallocate(fd, 0, 0, (off_t)files->file_bytes) < 0 && errno == ENOSPC)
+		r = -ENOSPC;
 	for (size_t at = 0; r == 0 && at < files->file_bytes; at += len)
 		r = fd_write_all_at(fd, zeros,
-				    len < files->file_bytes - at ? len : files->file_bytes - at,
+				    len < files->file_bytes - at ? len
+								 : files->file_bytes - at,
 				    at);
 	if (r == 0 && (fsync(fd) < 0 || fsync(files->dir_fd) < 0))
 		r = -errno;
+	if (r == 0)
+		(void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 	return r;
 }
 
@@ -193,7 +206,6 @@ static unsigned name_free(const struct wal_files *files)
 	return name;
 }
 
-/* A file that was never used. */
 static int file_make(struct wal_files *files, struct wal_slot *ret_slot)
 {
 	size_t len = (size_t)256 * 1024;
@@ -217,7 +229,7 @@ static int file_make(struct wal_files *files, struct wal_slot *ret_slot)
 	return 0;
 }
 
-/* ---- Opening ------------------------------------------------------------------------ */
+/* ---- Opening ---- */
 
 static int folder_open(struct wal_files *files, const char *dir, struct cell_error *err)
 {
@@ -241,25 +253,22 @@ static int slot_open(struct wal_files *files, unsigned number, uint8_t *block,
 		     struct cell_error *err)
 {
 	struct wal_slot slot = { .name = number };
-	struct stat status = { 0 };
+	enum wal_head_state state;
 	char name[NAME_MAX_BYTES];
 	int r;
 
 	name_of(name, number);
-	if (fstatat(files->dir_fd, name, &status, 0) == 0 &&
-	    status.st_size < (off_t)WAL_FILE_BYTES_MIN)
-		/* Making it came to no end. */
-		return unlinkat(files->dir_fd, name, 0) < 0 ? -errno : 0;
 	slot.fd = file_open(files, name, block);
 	if (slot.fd < 0)
 		return cell_fail(err, slot.fd, "opening '%s/%s': %s", files->dir, name,
 				 strerror(-slot.fd));
 	memcpy(&slot.head, block, sizeof slot.head);
-	if (wal_head_check(&slot.head) == WAL_HEAD_BAD)
+	state = wal_head_check(&slot.head);
+	if (state == WAL_HEAD_BAD)
 		r = damaged(files, number, 0, err);
-	else if (slot.head.version > WAL_VERSION)
+	else if (state == WAL_HEAD_NEWER)
 		r = cell_fail(err, CELL_FAILED_PRECONDITION,
-			      "'%s/%s' is of version %u; this program knows those up to %d",
+			      "'%s/%s' has format %u; this program reads formats up to %d",
 			      files->dir, name, slot.head.version, WAL_VERSION);
 	else
 		r = slot_add(files, &slot);
@@ -281,51 +290,52 @@ static int slots_open(struct wal_files *files, struct cell_error *err)
 	int r = 0;
 
 	if (!dir || !block)
-		return cell_fail(err, -errno, "reading '%s': %s", files->dir, strerror(errno));
+		return cell_fail(err, -errno, "reading '%s': %s", files->dir,
+				 strerror(errno));
 	for (struct dirent *entry; r == 0 && (entry = readdir(dir));) {
-		unsigned number;
-		char rest;
+		const char *dot = strchr(entry->d_name, '.');
+		unsigned number = dot ? (unsigned)strtoul(dot + 1, NULL, 10) : 0;
+		char name[NAME_MAX_BYTES];
 
-		if (sscanf(entry->d_name, "log.%u%c", &number, &rest) == 1)
+		name_of(name, number);
+		if (strcmp(name, entry->d_name) == 0)
 			r = slot_open(files, number, block, err);
 	}
 	return r;
 }
 
-/* The newest says which others count. What has another size was never used to its end. */
+/* All files must be of the same log as the newest. */
 static int slots_judge(struct wal_files *files, struct cell_error *err)
 {
-	struct wal_head newest = wal_files_head(files, wal_files_newest(files));
+	struct wal_head newest = wal_files_newest(files);
 
 	if (!newest.file)
 		return 0;
 	files->file_bytes = newest.file_bytes;
 	files->store = newest.store;
 	files->needed = newest.needed;
-	for (uint64_t file = newest.needed; file <= newest.file; file++) {
-		struct wal_slot *slot = slot_of(files, file);
+	for (size_t i = 0; i + 1 < files->n_slots; i++) {
+		const struct wal_head *head = &files->slots[i].head;
 
-		if (!slot)
-			return cell_fail(err, CELL_DATA_LOSS,
-					 "a file of the log in '%s' is missing: restore the "
-					 "folder, or remove this member from its cluster, then "
-					 "the folder, and add it again",
-					 files->dir);
-		if (slot->head.store != newest.store)
-			return damaged(files, slot->name, 0, err);
+		if (head->file &&
+		    (head->store != newest.store || head->file_bytes != newest.file_bytes ||
+		     head->file == files->slots[i + 1].head.file))
+			return damaged(files, files->slots[i].name, 0, err);
 	}
 	return 0;
 }
 
-static void slots_tidy(struct wal_files *files)
+int wal_files_sync(struct wal_files *files)
 {
-	struct stat status;
+	cell_cleanup(fd_close) int parent =
+		openat(files->dir_fd, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	for (size_t i = files->n_slots; i-- > 0;)
-		if (files->slots[i].head.file == 0 &&
-		    (fstat(files->slots[i].fd, &status) < 0 ||
-		     status.st_size != (off_t)files->file_bytes))
-			slot_remove(files, i);
+	if (parent < 0 || fsync(parent) < 0)
+		return -errno;
+	while (files->n_slots && !files->slots[0].head.file)
+		slot_remove(files, 0);
+	return files->n_slots && fdatasync(files->slots[files->n_slots - 1].fd) < 0 ? -errno
+										    : 0;
 }
 
 int wal_files_open(struct wal_files *files, const char *dir, size_t file_bytes,
@@ -337,17 +347,16 @@ int wal_files_open(struct wal_files *files, const char *dir, size_t file_bytes,
 		     : file_bytes > WAL_FILE_BYTES_MAX ? WAL_FILE_BYTES_MAX
 						       : file_bytes;
 	*files = (struct wal_files){ .dir_fd = -1,
-				     .file_bytes = file_bytes / WAL_BLOCK * WAL_BLOCK };
+				     .needed = 1,
+				     .file_bytes = wal_block_of(file_bytes) };
 	pthread_mutex_init(&files->lock, NULL);
-	while (getrandom(&files->store, sizeof files->store, 0) != sizeof files->store)
-		continue;
+	if (getrandom(&files->store, sizeof files->store, 0) != sizeof files->store)
+		return cell_fail(err, -errno, "getrandom: %s", strerror(errno));
 	r = folder_open(files, dir, err);
 	if (r == 0)
 		r = slots_open(files, err);
 	if (r == 0)
 		r = slots_judge(files, err);
-	if (r == 0)
-		slots_tidy(files);
 	return r;
 }
 
@@ -364,25 +373,18 @@ void wal_files_close(struct wal_files *files)
 	*files = (struct wal_files){ .dir_fd = -1 };
 }
 
-/* ---- Reading and writing ------------------------------------------------------------ */
+/* ---- Reading and writing ---- */
 
-static int fd_of(struct wal_files *files, uint64_t file)
+int wal_files_read(struct wal_files *files, void *bytes, size_t len, uint64_t place,
+		   struct cell_error *err)
 {
-	const struct wal_slot *slot;
-	int fd;
+	struct wal_slot slot = slot_get(files, wal_place_file(place));
+	int r = read_all(slot.fd, bytes, len, wal_place_at(place));
 
-	pthread_mutex_lock(&files->lock);
-	slot = slot_of(files, file);
-	fd = slot ? slot->fd : -1;
-	pthread_mutex_unlock(&files->lock);
-	return fd;
-}
-
-int wal_files_read(struct wal_files *files, uint64_t file, void *bytes, size_t len, size_t at)
-{
-	int fd = fd_of(files, file);
-
-	return fd < 0 ? -ENOENT : read_all(fd, bytes, len, at);
+	if (r < 0)
+		return cell_fail(err, r, "reading '%s/log.%u': %s", files->dir, slot.name,
+				 strerror(-r));
+	return 0;
 }
 
 static int write_all(int fd, struct iovec *parts, int n, size_t at)
@@ -405,7 +407,7 @@ static int write_all(int fd, struct iovec *parts, int n, size_t at)
 	return 0;
 }
 
-/* One that is free becomes HEAD's, or a new one does. */
+/* Give HEAD a free file, or a new one. */
 static int begin(struct wal_files *files, const struct wal_head *head)
 {
 	struct wal_slot made = { 0 };
@@ -429,30 +431,20 @@ static int begin(struct wal_files *files, const struct wal_head *head)
 	return r;
 }
 
-/* HEAD is on the disk: now those count no more that it does not need. */
-static void begun(struct wal_files *files, const struct wal_head *head)
+void wal_files_release(struct wal_files *files, uint64_t needed)
 {
-	size_t n = 0;
-
-	pthread_mutex_lock(&files->lock);
-	files->needed = head->needed;
-	while (n < files->n_slots && files->slots[n].head.file < files->needed)
-		n++;
-	for (; n > FREE_MAX; n--)
+	files->needed = needed;
+	/* One at a time: the next write waits for this. */
+	if (files->n_slots > FREE_MAX && files->slots[FREE_MAX].head.file < needed)
 		slot_remove(files, 0);
-	pthread_mutex_unlock(&files->lock);
 }
 
-int wal_files_write(struct wal_files *files, const struct wal_head *head, uint64_t file,
-		    struct iovec *parts, int n, size_t at)
+int wal_files_write(struct wal_files *files, struct iovec *parts, int n, uint64_t place)
 {
-	int r = 0;
+	uint64_t file = wal_place_file(place);
+	int r = wal_files_newest(files).file < file ? begin(files, parts[0].iov_base) : 0;
 
-	if (head && fd_of(files, file) < 0)
-		r = begin(files, head);
 	if (r == 0)
-		r = write_all(fd_of(files, file), parts, n, at);
-	if (r == 0 && head)
-		begun(files, head);
+		r = write_all(slot_get(files, file).fd, parts, n, wal_place_at(place));
 	return r == -EDQUOT || r == -EFBIG ? -ENOSPC : r;
 }

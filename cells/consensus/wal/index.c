@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* So many bytes are looked through for an entry, unless it has more itself. */
+/* The limit of a run of several entries: a read searches it from its start. */
 #define RUN_BYTES 4096
 
 void wal_index_deinit(struct wal_index *index)
@@ -14,7 +14,7 @@ void wal_index_deinit(struct wal_index *index)
 	*index = (struct wal_index){ 0 };
 }
 
-/* Room for MORE behind N of SIZE bytes. */
+/* Make room for MORE items after the N that are there. */
 static int reserve(void **items, size_t *room, size_t n, size_t more, size_t size)
 {
 	size_t wanted = *room ? *room : 8;
@@ -75,36 +75,40 @@ static size_t terms_up_to(const struct wal_index *index, uint64_t entry)
 
 /* Whether the run BEFORE can take ENTRY, too. */
 static bool extends(const struct wal_index *index, const struct wal_run *before,
-		    uint64_t entry, uint64_t place, uint32_t bytes, uint64_t from)
+		    uint64_t entry, struct wal_spot spot)
 {
-	return before->index + before->n == entry && before->place >= from &&
-	       before->place >= index->closed && before->place < place &&
-	       before->place >> 32 == place >> 32 &&
-	       place + bytes - before->place <= RUN_BYTES;
+	return before->index + before->n == entry && before->place >= spot.page &&
+	       before->place >= index->closed &&
+	       spot.place + spot.bytes - before->place <= RUN_BYTES;
 }
 
-/* ENTRY, which no run has, becomes the last of the first K runs, or one of its own. */
-static void put(struct wal_index *index, size_t k, uint64_t entry, uint64_t place,
-		uint32_t bytes, uint64_t from)
+static void insert_run(struct wal_index *index, size_t at, struct wal_run run)
+{
+	memmove(index->runs + at + 1, index->runs + at, (index->n_runs - at) * sizeof run);
+	index->runs[at] = run;
+	index->n_runs++;
+	index->bytes += run.bytes;
+	if (index->needs > wal_place_file(run.place))
+		index->needs = wal_place_file(run.place);
+}
+
+/* ENTRY follows the first K runs: add it to the last of them, or start a new one. */
+static void put(struct wal_index *index, size_t k, uint64_t entry, struct wal_spot spot)
 {
 	struct wal_run *before = k ? &index->runs[k - 1] : NULL;
+	uint32_t span;
 
-	if (before && extends(index, before, entry, place, bytes, from)) {
-		uint32_t span = (uint32_t)(place - before->place) + bytes;
-
-		index->bytes += span - before->bytes;
-		before->bytes = span;
-		before->n++;
+	if (!before || !extends(index, before, entry, spot)) {
+		insert_run(index, k, (struct wal_run){ entry, spot.place, 1, spot.bytes });
 		return;
 	}
-	memmove(index->runs + k + 1, index->runs + k,
-		(index->n_runs - k) * sizeof *index->runs);
-	index->runs[k] = (struct wal_run){ entry, place, 1, bytes };
-	index->n_runs++;
-	index->bytes += bytes;
+	span = (uint32_t)(spot.place - before->place) + spot.bytes;
+	index->bytes += span - before->bytes;
+	before->bytes = span;
+	before->n++;
 }
 
-/* Terms never fall, so those on both sides of ENTRY say enough about all others. */
+/* Carried entries come in any order. Terms never fall, so each term needs only its start. */
 static void put_term(struct wal_index *index, uint64_t entry, uint64_t term)
 {
 	size_t k = terms_up_to(index, entry);
@@ -123,6 +127,9 @@ static void put_term(struct wal_index *index, uint64_t entry, uint64_t term)
 
 static void drop_runs(struct wal_index *index, size_t at, size_t n)
 {
+	if (!n)
+		return;
+	index->needs = 0;
 	for (size_t i = at; i < at + n; i++)
 		index->bytes -= index->runs[i].bytes;
 	index->n_runs -= n;
@@ -130,47 +137,44 @@ static void drop_runs(struct wal_index *index, size_t at, size_t n)
 		(index->n_runs - at) * sizeof *index->runs);
 }
 
-int wal_index_add(struct wal_index *index, uint64_t term, uint64_t place, uint32_t bytes,
-		  uint64_t from)
+int wal_index_add(struct wal_index *index, uint64_t term, struct wal_spot spot)
 {
-	uint64_t entry = index->last + 1;
-
 	if (reserve_more(index) < 0)
 		return -ENOMEM;
-	put_term(index, entry, term);
-	put(index, index->n_runs, entry, place, bytes, from);
-	index->last = entry;
+	index->last++;
+	put_term(index, index->last, term);
+	put(index, index->n_runs, index->last, spot);
 	return 0;
 }
 
-int wal_index_carry(struct wal_index *index, uint64_t entry, uint64_t term, uint64_t place,
-		    uint32_t bytes, uint64_t from)
+/* Take ENTRY out of its run, if it has one. */
+static void take_out(struct wal_index *index, uint64_t entry)
 {
 	size_t k = runs_up_to(index, entry);
-	struct wal_run *run;
+	struct wal_run rest, *run = k ? &index->runs[k - 1] : NULL;
 
-	if (entry < index->first || entry > index->last)
-		return 0;
+	if (!run || entry - run->index >= run->n)
+		return;
+	rest = *run;
+	run->n = (uint32_t)(entry - run->index);
+	rest.n -= run->n + 1;
+	rest.index = entry + 1;
+	if (rest.n && run->n)
+		insert_run(index, k, rest);
+	else if (rest.n)
+		*run = rest;
+	else if (!run->n)
+		drop_runs(index, k - 1, 1);
+}
+
+int wal_index_carry(struct wal_index *index, uint64_t entry, uint64_t term,
+		    struct wal_spot spot)
+{
 	if (reserve_more(index) < 0)
 		return -ENOMEM;
 	put_term(index, entry, term);
-	run = k ? &index->runs[k - 1] : NULL;
-	if (run && entry - run->index < run->n) {
-		struct wal_run rest = *run;
-
-		rest.n -= (uint32_t)(entry - run->index) + 1;
-		rest.index = entry + 1;
-		run->n = (uint32_t)(entry - run->index);
-		if (rest.n) {
-			memmove(run + 2, run + 1, (index->n_runs - k) * sizeof *run);
-			run[1] = rest;
-			index->n_runs++;
-			index->bytes += rest.bytes;
-		}
-		if (!run->n)
-			drop_runs(index, --k, 1);
-	}
-	put(index, k, entry, place, bytes, from);
+	take_out(index, entry);
+	put(index, runs_up_to(index, entry), entry, spot);
 	return 0;
 }
 
@@ -195,11 +199,13 @@ void wal_index_compact(struct wal_index *index, uint64_t first, uint64_t before_
 {
 	size_t k;
 
-	if (first < index->first)
-		return;
 	for (k = 0; k < index->n_runs && index->runs[k].index + index->runs[k].n <= first;)
 		k++;
 	drop_runs(index, 0, k);
+	if (index->n_runs && index->runs[0].index < first) {
+		index->runs[0].n -= (uint32_t)(first - index->runs[0].index);
+		index->runs[0].index = first;
+	}
 	k = terms_up_to(index, first);
 	if (k > 1) {
 		index->n_terms -= k - 1;
@@ -208,20 +214,17 @@ void wal_index_compact(struct wal_index *index, uint64_t first, uint64_t before_
 	}
 	index->first = first;
 	index->before_term = before_term;
-	if (index->last < first - 1)
-		index->last = first - 1;
 	if (index->last < first)
 		index->n_terms = 0;
 }
 
-void wal_index_reset(struct wal_index *index, uint64_t last, uint64_t term, uint64_t place)
+void wal_index_reset(struct wal_index *index, uint64_t last, uint64_t term)
 {
 	drop_runs(index, 0, index->n_runs);
 	index->n_terms = 0;
 	index->first = last + 1;
 	index->last = last;
 	index->before_term = term;
-	index->closed = place;
 }
 
 const struct wal_run *wal_index_find(const struct wal_index *index, uint64_t entry)
@@ -229,7 +232,7 @@ const struct wal_run *wal_index_find(const struct wal_index *index, uint64_t ent
 	size_t k = runs_up_to(index, entry);
 	const struct wal_run *run = k ? &index->runs[k - 1] : NULL;
 
-	if (!run || entry < index->first || entry - run->index >= run->n)
+	if (!run || entry - run->index >= run->n)
 		return NULL;
 	return run;
 }
@@ -246,14 +249,24 @@ uint64_t wal_index_term(const struct wal_index *index, uint64_t entry)
 	return k ? index->terms[k - 1].term : 0;
 }
 
-uint64_t wal_index_needs(const struct wal_index *index)
+const struct wal_run *wal_index_in_file(const struct wal_index *index, uint64_t file,
+					uint64_t after)
 {
-	uint64_t oldest = UINT64_MAX;
+	for (size_t i = runs_up_to(index, after); i < index->n_runs; i++)
+		if (wal_place_file(index->runs[i].place) == file)
+			return &index->runs[i];
+	return NULL;
+}
 
+uint64_t wal_index_needs(struct wal_index *index)
+{
+	if (index->needs)
+		return index->needs;
+	index->needs = UINT64_MAX;
 	for (size_t i = 0; i < index->n_runs; i++)
-		if (index->runs[i].place >> 32 < oldest)
-			oldest = index->runs[i].place >> 32;
-	return oldest;
+		if (wal_place_file(index->runs[i].place) < index->needs)
+			index->needs = wal_place_file(index->runs[i].place);
+	return index->needs;
 }
 
 bool wal_index_is_whole(const struct wal_index *index)
@@ -265,6 +278,5 @@ bool wal_index_is_whole(const struct wal_index *index)
 			return false;
 		next = index->runs[i].index + index->runs[i].n;
 	}
-	return next == index->last + 1 && (index->last < index->first || index->n_terms) &&
-	       (!index->n_terms || index->terms[0].from <= index->first);
+	return next == index->last + 1;
 }

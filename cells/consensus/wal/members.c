@@ -18,8 +18,8 @@ static int read_members(struct wal_members *members, const uint8_t *bytes, size_
 		memcpy(copy, bytes, len);
 	members->bytes = copy;
 	members->len = len;
-	r = consensus_members_type.decode(&members->members, copy, len, CELL_DECODE_BYTES_STAY,
-					  &members->arena, NULL);
+	r = consensus_members_type.decode(&members->members, copy, len,
+					  CELL_DECODE_BYTES_STAY, &members->arena, NULL);
 	if (r < 0)
 		cell_arena_deinit(&members->arena);
 	return r;
@@ -42,10 +42,11 @@ void wal_changes_deinit(struct wal_changes *changes)
 	*changes = (struct wal_changes){ 0 };
 }
 
-int wal_changes_add(struct wal_changes *changes, uint64_t index, const uint8_t *bytes,
+int wal_changes_set(struct wal_changes *changes, uint64_t index, const uint8_t *bytes,
 		    size_t len)
 {
 	struct wal_members added;
+	size_t at = changes->n;
 	int r;
 
 	if (changes->n == changes->room) {
@@ -61,18 +62,14 @@ int wal_changes_add(struct wal_changes *changes, uint64_t index, const uint8_t *
 	if (r < 0)
 		return r;
 	added.index = index;
-	changes->items[changes->n++] = added;
+	while (at > 0 && changes->items[at - 1].index >= index)
+		at--;
+	if (at < changes->n && changes->items[at].index == index)
+		drop(changes, at, 1);
+	memmove(changes->items + at + 1, changes->items + at,
+		(changes->n++ - at) * sizeof added);
+	changes->items[at] = added;
 	return 0;
-}
-
-int wal_changes_reset(struct wal_changes *changes, const uint8_t *bytes, size_t len)
-{
-	size_t before = changes->n;
-	int r = wal_changes_add(changes, 0, bytes, len);
-
-	if (r == 0)
-		drop(changes, 0, before);
-	return r;
 }
 
 void wal_changes_truncate(struct wal_changes *changes, uint64_t from)
@@ -81,29 +78,18 @@ void wal_changes_truncate(struct wal_changes *changes, uint64_t from)
 		drop(changes, changes->n - 1, 1);
 }
 
-int wal_changes_compact(struct wal_changes *changes, uint64_t first, const uint8_t *bytes,
-			size_t len)
+void wal_changes_compact(struct wal_changes *changes, uint64_t first)
 {
-	struct wal_members told;
-	int r = bytes ? read_members(&told, bytes, len) : 0;
-
-	if (r < 0)
-		return r;
 	while (changes->n > 1 && changes->items[1].index < first)
 		drop(changes, 0, 1);
-	if (bytes) {
-		cell_arena_deinit(&changes->items[0].arena);
-		changes->items[0] = told;
-	}
 	changes->items[0].index = 0;
-	return 0;
 }
 
 const struct wal_members *wal_changes_at(const struct wal_changes *changes, uint64_t index)
 {
 	size_t i = changes->n;
 
-	while (i > 0 && changes->items[i - 1].index > index)
+	while (i > 1 && changes->items[i - 1].index > index)
 		i--;
-	return i ? &changes->items[i - 1] : NULL;
+	return &changes->items[i - 1];
 }

@@ -3,12 +3,11 @@
 #include <assert.h>
 #include <string.h>
 
-/* In here, not linked: short records are hashed in fewer instructions than a call takes. */
+/* Inlined: hashing a short record takes fewer instructions than a call. */
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#define HEAD_MAGIC  UINT64_C(0x316c61776c6c6563) /* "cellwal1" */
-#define WRITE_MAGIC UINT64_C(0x9d5f7e0a6b31c284)
+#define HEAD_MAGIC UINT64_C(0x316c61776c6c6563) /* "cellwal1" */
 
 static_assert(sizeof(struct wal_head) == 64, "as it is in the files");
 static_assert(sizeof(struct wal_record) == 40, "as it is in the files");
@@ -27,10 +26,16 @@ enum wal_head_state wal_head_check(const struct wal_head *head)
 
 	if (memcmp(head, &blank, sizeof blank) == 0)
 		return WAL_HEAD_BLANK;
-	return head->magic == HEAD_MAGIC &&
-			       head->sum == XXH3_64bits(head, offsetof(struct wal_head, sum))
-		       ? WAL_HEAD_GOOD
-		       : WAL_HEAD_BAD;
+	if (head->magic != HEAD_MAGIC ||
+	    head->sum != XXH3_64bits(head, offsetof(struct wal_head, sum)))
+		return WAL_HEAD_BAD;
+	if (head->version > WAL_VERSION)
+		return WAL_HEAD_NEWER;
+	if (head->file_bytes < WAL_FILE_BYTES_MIN || head->file_bytes > WAL_FILE_BYTES_MAX ||
+	    head->file_bytes % WAL_BLOCK || head->previous > head->file_bytes ||
+	    !head->needed || head->needed > head->file || head->file >= UINT32_MAX)
+		return WAL_HEAD_BAD;
+	return WAL_HEAD_GOOD;
 }
 
 static uint64_t sum_of(const uint8_t *bytes, size_t len, uint64_t store, uint64_t place)
@@ -40,11 +45,12 @@ static uint64_t sum_of(const uint8_t *bytes, size_t len, uint64_t store, uint64_
 				    store ^ place);
 }
 
-void wal_record_seal(uint8_t *bytes, uint64_t store, uint64_t place)
+uint64_t wal_record_seal(uint8_t *bytes, uint64_t store, uint64_t place)
 {
 	struct wal_record *record = (struct wal_record *)(void *)bytes;
 
 	record->sum = sum_of(bytes, record->len, store, place);
+	return record->sum;
 }
 
 const struct wal_record *wal_record_at(const uint8_t *bytes, size_t room, uint64_t store,
@@ -59,48 +65,42 @@ const struct wal_record *wal_record_at(const uint8_t *bytes, size_t room, uint64
 	return record;
 }
 
-struct wal_record wal_write_record(uint64_t number, size_t bytes)
+static const struct wal_record *write_start(const uint8_t *bytes, size_t room, uint64_t store,
+					    uint64_t place)
 {
-	return (struct wal_record){
-		.kind = WAL_WRITE, .group = WRITE_MAGIC, .index = number, .term = bytes
-	};
-}
+	const struct wal_record *record = (const void *)bytes;
 
-static const struct wal_record *write_at(const uint8_t *bytes, size_t room, uint64_t store,
-					 uint64_t place)
-{
-	const struct wal_record *record = (const struct wal_record *)(const void *)bytes;
-
-	if (room < sizeof *record || record->group != WRITE_MAGIC ||
-	    record->kind != WAL_WRITE || record->len || record->term < sizeof *record)
+	if (room < sizeof *record || record->kind != WAL_WRITE || record->len ||
+	    record->write.bytes < sizeof *record || record->write.bytes > room)
 		return NULL;
 	return wal_record_at(bytes, room, store, place);
 }
 
-bool wal_write_check(const uint8_t *bytes, size_t room, uint64_t store, uint64_t place,
-		     size_t *ret_bytes, size_t *ret_bad)
+const struct wal_record *wal_write_at(const uint8_t *bytes, size_t room, uint64_t store,
+				      uint64_t place, size_t *ret_bad)
 {
-	const struct wal_record *record = write_at(bytes, room, store, place);
-	size_t len = record ? record->term : 0;
+	const struct wal_record *record, *first = write_start(bytes, room, store, place);
+	uint64_t sums = 0;
 
 	*ret_bad = 0;
-	if (!record || len > room)
-		return false;
-	for (size_t at = sizeof *record; at < len;
-	     at += wal_record_bytes(((const struct wal_record *)(const void *)(bytes + at))
-					    ->len)) {
+	if (!first)
+		return NULL;
+	for (size_t at = sizeof *first; at < first->write.bytes;
+	     at += wal_record_bytes(record->len)) {
 		*ret_bad = at;
-		if (!wal_record_at(bytes + at, len - at, store, place + at))
-			return false;
+		record =
+			wal_record_at(bytes + at, first->write.bytes - at, store, place + at);
+		if (!record)
+			return NULL;
+		sums += record->sum;
 	}
-	*ret_bytes = len;
-	return true;
+	return sums == first->write.sums ? first : NULL;
 }
 
-bool wal_write_find(const uint8_t *bytes, size_t len, uint64_t store, uint64_t place)
+bool wal_write_find(const uint8_t *bytes, size_t room, uint64_t store, uint64_t place)
 {
-	for (size_t at = 0; at + sizeof(struct wal_record) <= len; at += 8)
-		if (write_at(bytes + at, len - at, store, place + at))
+	for (size_t at = 0; at < room; at += 8)
+		if (write_start(bytes + at, room - at, store, place + at))
 			return true;
 	return false;
 }
