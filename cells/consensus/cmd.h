@@ -10,7 +10,6 @@
 #define KEY_MAX       400
 #define VALUE_MAX     ((size_t)1 << 20)
 #define STEPS_MAX     128
-#define REQUEST_BYTES 16
 
 #define NS_PER_MS UINT64_C(1000000)
 /* Between two tries: a small part of an election. */

@@ -86,20 +86,20 @@ int tries_end(struct tries *tries)
 			    "%s%s", tries->is_change ? "not done: " : "", why);
 }
 
-static bool request_parse(const char *text, uint8_t id[static REQUEST_BYTES])
+static bool request_parse(const char *text, uint8_t id[static UUID_BYTES])
 {
 	size_t len;
 
-	return sodium_hex2bin(id, REQUEST_BYTES, text, strlen(text), "-", &len, NULL) == 0 &&
-	       len == REQUEST_BYTES;
+	return sodium_hex2bin(id, UUID_BYTES, text, strlen(text), "-", &len, NULL) == 0 &&
+	       len == UUID_BYTES;
 }
 
 int commit(struct command *command, const struct options *options,
 	   struct kv_transaction transaction, struct kv_outcome *ret_outcome)
 {
 	struct tries tries = tries_of_change(command, options);
-	char text[2 * REQUEST_BYTES + 1];
-	uint8_t id[REQUEST_BYTES];
+	char text[2 * UUID_BYTES + 1];
+	uint8_t id[UUID_BYTES];
 	int err;
 
 	if (!options->request)
