@@ -260,6 +260,17 @@ static void load_prepare(struct load *load, struct cell_call *root)
 	(void)signal(SIGUSR1, on_signal);
 }
 
+/* Keep the time to connect out of the figures. The answer does not matter. */
+static void load_connect(struct load *load, struct cell_call *root)
+{
+	struct load_request request = load->request;
+	load_fn *get = load->options.etcd ? etcd_call : consensus_get;
+
+	request.op = LOAD_STALE;
+	request.key = "connect";
+	(void)get(cell_within_ms(root, 1000), &request);
+}
+
 int main(int argc, char **argv)
 {
 	static struct load load;
@@ -269,6 +280,7 @@ int main(int argc, char **argv)
 	load.options = options_read(argc, argv);
 	root = cell_open("kv-load");
 	load_prepare(&load, root);
+	load_connect(&load, root);
 	load.running = load.options.clients;
 	load.began_ns = bench_now_ns();
 	for (uint64_t i = 0; !err && i < load.options.clients; i++)

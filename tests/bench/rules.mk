@@ -1,5 +1,5 @@
 # The benchmarks: `make bench`, `make bench BENCH=--full`, `make bench-cellc`,
-# `make bench-check`. Nothing else builds them.
+# `make bench-consensus`, `make bench-check`. Nothing else builds them.
 #
 # A peer whose library is missing is not built; the driver then names the package.
 
@@ -171,19 +171,28 @@ BENCH_CELLC := $(BENCH_NODE) $(patsubst %,$(O)/bin/%,cellc cell) \
 	$(foreach c,macro validate,$(O)/cells/$(c)/$(c) $(O)/cells/$(c)/$(c).cell)
 BENCH_CELLC_ROUNDS := $(if $(filter --full,$(BENCH)),21,7)
 
-bench: $(BENCH_PROGRAMS) $(BENCH_CELLC)
+# Whole nodes, with their commands. ROWS chooses among what consensus.sh -h lists.
+BENCH_CONSENSUS := all $(BENCH_OUT)/kv_load
+BENCH_CONSENSUS_RUN := O=$(O) tests/bench/consensus.sh $(if $(filter --full,$(BENCH)),-f) $(ROWS)
+
+bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS)
 	$(BENCH_OUT)/bench $(BENCH)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS))
+	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CONSENSUS_RUN))
+
+bench-consensus: $(BENCH_CONSENSUS)
+	$(BENCH_CONSENSUS_RUN)
 
 bench-cellc: $(BENCH_CELLC)
 	O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS)
 
-bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC)
+bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS)
 	$(BENCH_OUT)/bench --check
 	O=$(O) tests/bench/cellc.sh -n 1 core/libcell/guess.c
+	O=$(O) tests/bench/consensus.sh -q
 
-.PHONY: bench-cellc bench-check bench-programs bench-kv-load
+.PHONY: bench-cellc bench-consensus bench-check bench-programs bench-kv-load
 bench-kv-load: $(BENCH_OUT)/kv_load
-bench-programs: $(BENCH_PROGRAMS)
+bench-programs: $(BENCH_PROGRAMS) $(BENCH_OUT)/kv_load
 
 endif
