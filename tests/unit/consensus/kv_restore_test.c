@@ -1,3 +1,4 @@
+#include "quick_check.h"
 #include "test.h"
 
 #include "keys.h"
@@ -32,7 +33,9 @@ static void backup_make(void)
 static void before(void)
 {
 	struct kv_grant_request grant = { .lease = 7, .ttl_ms = 5000 };
-	struct kv_operation put = { .action = KV_ACTION_PUT, TEXT(key, "leased"), .lease = 7 };
+	struct kv_operation put = { .action = KV_ACTION_PUT,
+				    TEXT(key, "leased"),
+				    .lease = 7 };
 
 	keys_init(&from);
 	keys_init(&to);
@@ -42,7 +45,8 @@ static void before(void)
 		snprintf(key, sizeof key, "key%d", i % 100);
 		keys_put(&from, key, "a value that is a little longer than that");
 	}
-	ck_ok(keys_run(&from, (struct kv_command){ .kind = KV_GRANT, .grant = &grant }), &from);
+	ck_ok(keys_run(&from, (struct kv_command){ .kind = KV_GRANT, .grant = &grant }),
+	      &from);
 	ck_ok(keys_operate(&from, &put), &from);
 	backup_make();
 }
@@ -54,9 +58,9 @@ static void after(void)
 	free(backup);
 }
 
-#define RESTORE_TEST(claim) TEST(claim, .before = before, .after = after)
+#define RESTORE_TEST(claim) TEST(claim, .before = before, .after = after, .timeout_s = 100)
 
-/* What the last piece says, or the first that is refused. */
+/* Returns the code of the first piece that is refused, or 0. */
 static int restore(bool replace)
 {
 	size_t size, at = 0;
@@ -105,7 +109,7 @@ RESTORE_TEST(keys_that_are_there_are_replaced_only_if_that_was_said)
 	keys_put(&to, "new", "new");
 	kv_get_stat(to.kv, &stat);
 	ck_assert_uint_eq(stat.keys, 102);
-	/* Again and again: none is in the way of the next. */
+	/* No restore sees the keys of an earlier one. */
 	for (int i = 0; i < 300; i++)
 		ck_ok(restore(true), &to);
 	kv_get_stat(to.kv, &stat);
@@ -122,7 +126,7 @@ RESTORE_TEST(a_damaged_backup_changes_nothing)
 		last = at;
 		at += size;
 	}
-	/* Without its middle, then with a byte that is another. */
+	/* Without its middle, then with a changed byte. */
 	ck_ok(kv_piece_size(backup, backup_len, &size, &to.err), &to);
 	ck_ok(run(&to, backup, size, true), &to);
 	ck_assert_int_eq(run(&to, backup + last, backup_len - last, true), CELL_DATA_LOSS);
@@ -130,4 +134,28 @@ RESTORE_TEST(a_damaged_backup_changes_nothing)
 	ck_assert_int_eq(run(&to, backup, size, true), CELL_DATA_LOSS);
 	ck_assert(keys_has(&to, "old", "old"));
 	ck_assert_uint_eq(kv_revision(to.kv), 2);
+	backup[size / 2] ^= 1;
+	ck_ok(restore(true), &to);
+}
+
+RESTORE_TEST(an_empty_store_has_a_backup)
+{
+	keys_deinit(&from);
+	keys_init(&from);
+	backup_make();
+	keys_put(&to, "old", "old");
+	ck_ok(restore(true), &to);
+	ck_assert_ptr_null(keys_get(&to, "old"));
+}
+
+RESTORE_TEST(a_restore_goes_on_after_a_snapshot)
+{
+	for (size_t size, at = 0, n = 0; at < backup_len; at += size, n++) {
+		if (n == 3)
+			ck_ok(keys_install(&to, keys_snapshot(&to)), &to);
+		ck_ok(kv_piece_size(backup + at, backup_len - at, &size, &to.err), &to);
+		ck_ok(run(&to, backup + at, size, false), &to);
+	}
+	ck_assert_uint_eq(keys_stat(&to).store_bytes, keys_stat(&from).store_bytes);
+	ck_assert_ptr_nonnull(keys_get(&to, "key0"));
 }

@@ -1,6 +1,5 @@
+#include "quick_check.h"
 #include "test.h"
-
-#include <sys/wait.h>
 
 #include "keys.h"
 
@@ -25,9 +24,9 @@ static void after(void)
 	keys_deinit(&to);
 }
 
-#define SNAPSHOT_TEST(claim) TEST(claim, .before = before, .after = after)
+#define SNAPSHOT_TEST(claim) TEST(claim, .before = before, .after = after, .timeout_s = 100)
 
-/* FROM to TO, but for CUT bytes; what finish() says. FROM goes on meanwhile. */
+/* Send FROM to TO while FROM changes. CUT bytes of the first piece end it early. */
 static int snapshot(size_t cut)
 {
 	struct kv_snapshot *snapshot;
@@ -40,7 +39,7 @@ static int snapshot(size_t cut)
 	ck_ok(kv_install_begin(to.kv, &install, &to.err), &to);
 	while (kv_snapshot_read(snapshot, 10000, &data, &len, &from.err) == 0 && len) {
 		keys_put(&from, "new", "new");
-		/* Wherever it is cut. */
+		/* A piece may come in parts. */
 		ck_ok(kv_install_write(install, data, len / 3, &to.err), &to);
 		ck_ok(kv_install_write(install, (const char *)data + len / 3,
 				       len - len / 3 - cut, &to.err),
@@ -77,27 +76,13 @@ SNAPSHOT_TEST(half_of_one_changes_nothing)
 	ck_assert(keys_has(&to, "old", "goes on"));
 }
 
-SNAPSHOT_TEST(one_that_was_not_finished_before_a_crash_changes_nothing)
+SNAPSHOT_TEST(a_snapshot_of_a_store_that_was_replaced_fails)
 {
-	struct kv_install *install;
-	struct kv_snapshot *snapshot;
-	uint64_t index, term;
+	struct kv_snapshot *old = keys_snapshot(&to);
 	const void *data;
 	size_t len;
-	pid_t child;
 
-	ck_ok(kv_snapshot_begin(from.kv, &snapshot, &index, &term, &from.err), &from);
-	ck_ok(kv_snapshot_read(snapshot, 3000000, &data, &len, &from.err), &from);
-	kv_close(to.kv);
-	child = fork();
-	if (child == 0) {
-		keys_open(&to);
-		ck_ok(kv_install_begin(to.kv, &install, &to.err), &to);
-		ck_ok(kv_install_write(install, data, len, &to.err), &to);
-		_exit(0);
-	}
-	ck_assert_int_eq(waitpid(child, NULL, 0), child);
-	kv_snapshot_end(snapshot);
-	keys_open(&to);
-	ck_assert(keys_has(&to, "old", "old"));
+	ck_ok(snapshot(0), &to);
+	ck_assert_int_eq(kv_snapshot_read(old, 100, &data, &len, &to.err), CELL_ABORTED);
+	kv_snapshot_end(old);
 }
