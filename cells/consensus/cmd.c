@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#define NS_PER_S (1000 * NS_PER_MS)
-
 #define AT(member) offsetof(struct options, member)
 
 /* clang-format off */
@@ -86,6 +84,12 @@ static const struct opts_option keep_options[] = {
 	{ 0, "once", OPTS_FLAG, AT(once), .help = "renew it once, and end" },
 	{ 0 },
 };
+static const struct opts_option lock_options[] = {
+	OPTION_TTL,
+	{ 'w', "wait", OPTS_DURATION, AT(wait_ns), "TIME",
+	  .help = "wait so long for the lock; 0: not at all (no limit)" },
+	{ 0 },
+};
 static const struct opts_option add_options[] = {
 	{ 0, "replaces", OPTS_TEXT, AT(replaces), "OLD",
 	  .help = "remove this node's member in the same change", .words = OPTS_OWN },
@@ -138,6 +142,11 @@ static const struct opts_argument lease_arguments[] = {
 	{ "LEASE", .help = "the number that grant printed" },
 	{ 0 },
 };
+static const struct opts_argument lock_arguments[] = {
+	{ "NAME", .help = "of the lock" },
+	{ "PROGRAM", .help = "and its arguments", .words = OPTS_FILE, .repeats = true },
+	{ 0 },
+};
 static const struct opts_argument node_arguments[] = {
 	{ "NODE", .help = "a node of the mesh", .words = OPTS_OWN },
 	{ 0 },
@@ -174,7 +183,7 @@ static const struct verb {
 	    .options = list_options, .arguments = list_arguments },
 	  .run = cmd_list },
 	{ { "txn", .summary = "compare, read and change several keys at once",
-	    .text = "The words are: [if FIELD KEY RELATION OPERAND]... [then] OPERATION... [else OPERATION...]. FIELD is value, created, modified, version or lease. RELATION is eq, ne, lt or gt. An OPERATION is get KEY, put KEY VALUE or delete KEY.",
+	    .text = "The words are: [if FIELD KEY RELATION OPERAND]... [then] OPERATION... [else OPERATION...]. FIELD is value, created, modified, version or lease. RELATION is eq, ne, lt or gt. An OPERATION is get KEY, put KEY VALUE or delete KEY. Under lock, 'if locked $CELL_LOCK_FENCE' checks that the lock is still held.",
 	    .options = txn_options, .arguments = txn_arguments },
 	  .run = cmd_txn },
 	{ { "watch", .summary = "print changes as they happen", .options = watch_options,
@@ -193,6 +202,10 @@ static const struct verb {
 	    .arguments = lease_arguments },
 	  .run = cmd_revoke },
 	{ { "leases", .summary = "list the leases" }, .run = cmd_leases },
+	{ { "lock", .summary = "run a program while holding a lock",
+	    .text = "The program gets the fencing token in $CELL_LOCK_TOKEN. It is ended if the lock is lost.",
+	    .options = lock_options, .arguments = lock_arguments, .in_order = true },
+	  .run = cmd_lock },
 	{ { "status", .summary = "show the cluster as this node knows it" },
 	  .run = cmd_status },
 	{ { "members", .summary = "list the members" }, .run = cmd_members },
@@ -222,6 +235,7 @@ static const struct opts_example examples[] = {
 	{ "cell consensus get app/mode", "the same answer on every node" },
 	{ "cell consensus cas app/mode fast safe", "only if it is still 'fast'" },
 	{ "cell consensus watch --prefix app/", "every change, in order" },
+	{ "cell consensus lock report ./report.sh", "on one node at a time" },
 	{ "cell consensus add d --replaces c", "node c is lost" },
 	{ 0 },
 };

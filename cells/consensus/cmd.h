@@ -7,11 +7,12 @@
 #include "kv.cell.h"
 
 /* The limits that proto/kv.proto states. */
-#define KEY_MAX       400
-#define VALUE_MAX     ((size_t)1 << 20)
-#define STEPS_MAX     128
+#define KEY_MAX   400
+#define VALUE_MAX ((size_t)1 << 20)
+#define STEPS_MAX 128
 
 #define NS_PER_MS UINT64_C(1000000)
+#define NS_PER_S  (1000 * NS_PER_MS)
 /* Between two tries: a small part of an election. */
 #define RETRY_PAUSE_MS 50
 
@@ -46,6 +47,10 @@ cmd_fn cmd_status, cmd_members, cmd_add, cmd_remove, cmd_transfer;
 cmd_fn cmd_backup, cmd_restore;
 
 opts_offer_fn offer_keys, offer_nodes;
+
+/* The comparison that holds while a lock is held, from the TEXT of its $CELL_LOCK_FENCE. */
+int fence_parse(struct command *command, const char *text,
+		struct kv_comparison *ret_comparison);
 
 /* ---- cmd_try.c: calls, their retries, and what a failure means ---- */
 

@@ -1,7 +1,8 @@
 /*
  * cell consensus txn: a transaction from the words of the command line.
  *
- *	[if FIELD KEY RELATION OPERAND]... [then] OPERATION... [else OPERATION...]
+ *	[if FIELD KEY RELATION OPERAND | if locked FENCE]...
+ *	[then] OPERATION... [else OPERATION...]
  *
  * A word's position decides what it is, so a key or a value may be "then" or "put".
  */
@@ -82,7 +83,12 @@ static void comparison_parse(struct parser *parser)
 	struct kv_comparison *it = &parser->comparisons[parser->n_comparisons++];
 	const char *number;
 
-	it->field = word_choose(parser, fields, "value, created, modified, version or lease");
+	if (word_skip(parser, "locked")) {
+		parser->err = fence_parse(parser->command, word_take(parser, "a fence"), it);
+		return;
+	}
+	it->field = word_choose(parser, fields,
+				"value, created, modified, version, lease or locked");
 	it->key = bytes_take(parser, "a key", &it->n_key);
 	it->relation = word_choose(parser, relations, "eq, ne, lt or gt");
 	if (it->field == KV_FIELD_VALUE) {

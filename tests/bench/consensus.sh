@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # The cell consensus on three nodes, beside three members of etcd.
+# shellcheck disable=SC2034 # consensus_peers.bash reads them
 set -e -o pipefail
 
 usage() {
@@ -65,7 +66,7 @@ O=$(cd "$CELL_TOP" && realpath "${O:-build}")
 PATH=$O/bin:$O/tests/bench:$PATH
 [ -x "$O/tests/bench/kv_load" ] || die "no $O/tests/bench/kv_load: run make bench-consensus"
 [ "${peers[*]}" = cell ] || hash etcd etcdctl || die "install etcd-server and etcd-client"
-# shellcheck source=tests/bench/consensus_peers.bash
+# shellcheck source=/dev/null
 . "$CELL_TOP/tests/bench/consensus_peers.bash"
 
 # The data is in the build folder. A link gives it a path that is short enough for sockets.
@@ -99,8 +100,8 @@ await_end() {
 # on I OPTION...: kv_load through member I
 on() { kv_load "$("${peer}_target" "$1")" "${@:2}"; }
 
-# keep [PREFIX]: the result lines of stdin
-keep() { sed -n "s/^result peer=\(.*\) metric=\(.*\) value=/$row $1\2 \1 /p" >>"$work/results"; }
+# Keep the result lines of stdin.
+keep() { sed -n "s/^result peer=\(.*\) metric=\(.*\) value=/$row \2 \1 /p" >>"$work/results"; }
 
 # note METRIC VALUE
 note() { echo "$row $1 $peer $2" >>"$work/results"; }

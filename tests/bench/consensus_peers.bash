@@ -11,7 +11,7 @@
 #	PEER_rejoin I J         have member J add it; returns when it has the data
 #	PEER_got_snapshot I     whether the data came as a snapshot
 #
-# shellcheck disable=SC2154 # variables of consensus.sh and tests/lib
+# shellcheck disable=SC2034,SC2154 # variables of consensus.sh and tests/lib
 
 # shellcheck disable=SC1090 # what bats has
 load() { . "$1.bash"; }
