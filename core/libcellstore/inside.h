@@ -22,6 +22,8 @@ struct cell_store {
 	bool is_read_only;
 	uint64_t max_bytes;
 	unsigned readers_max;
+	void *map; /* NULL until cell_store_trim() has found it */
+	size_t map_bytes;
 
 	/*
 	 * The first error after which the disk is not known to hold what we think; 0 = none.

@@ -201,6 +201,12 @@ int cell_store_stat(struct cell_store *store, struct cell_store_stat *ret_stat,
 uint64_t cell_store_size(struct cell_store *store);
 uint64_t cell_store_room(struct cell_store *store);
 
+/*
+ * Take the file's pages out of this process's resident memory. They stay in the kernel's cache,
+ * and all pointers into the store stay valid. One thread at a time may call it.
+ */
+void cell_store_trim(struct cell_store *store);
+
 #ifdef __cplusplus
 }
 #endif

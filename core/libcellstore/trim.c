@@ -1,0 +1,43 @@
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/mman.h>
+
+#include "inside.h"
+
+/* LMDB does not say where its map is: ask the kernel for the mapping that has a key. */
+static void map_find(struct cell_store *store)
+{
+	struct cell_store_txn txn;
+	MDB_cursor *cursor;
+	MDB_val key = { 0 }, value;
+	uintptr_t from, to;
+	FILE *maps;
+
+	if (cell_store_read(store, &txn, NULL) < 0)
+		return;
+	if (mdb_cursor_open(txn.handle, store->dbi, &cursor) == 0) {
+		(void)mdb_cursor_get(cursor, &key, &value, MDB_FIRST);
+		mdb_cursor_close(cursor);
+	}
+	cell_store_abort(&txn);
+	maps = fopen("/proc/self/maps", "re");
+	if (!maps)
+		return;
+	while (fscanf(maps, "%" SCNxPTR "-%" SCNxPTR "%*[^\n]", &from, &to) == 2) {
+		uintptr_t at = (uintptr_t)key.mv_data;
+
+		if (from <= at && at < to) {
+			store->map = (char *)key.mv_data - (at - from);
+			store->map_bytes = to - from;
+		}
+	}
+	(void)fclose(maps);
+}
+
+void cell_store_trim(struct cell_store *store)
+{
+	if (!store->map)
+		map_find(store);
+	if (store->map)
+		(void)madvise(store->map, store->map_bytes, MADV_DONTNEED);
+}
