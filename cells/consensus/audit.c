@@ -16,9 +16,17 @@ void audit_look(struct consensus *consensus)
 	struct kv_stat stat;
 
 	kv_get_stat(consensus->store.kv, &stat);
-	if (stat.is_full)
+	if (stat.trouble)
+		trouble_set(&consensus->trouble, TROUBLE_DAMAGED, "%s; see cell-consensus(8)",
+			    stat.trouble);
+	else
+		trouble_clear(&consensus->trouble, TROUBLE_DAMAGED);
+	if (stat.is_disk_full)
 		trouble_set(&consensus->trouble, TROUBLE_FULL,
-			    "the store is full: delete keys, or give it more room");
+			    "the disk is full, or nearly so: make room on it");
+	else if (stat.is_full)
+		trouble_set(&consensus->trouble, TROUBLE_FULL,
+			    "the store is full: delete keys, or raise max-size");
 	else
 		trouble_clear(&consensus->trouble, TROUBLE_FULL);
 }
@@ -72,10 +80,13 @@ int audit_judge(struct consensus *consensus, struct cell_call *call,
 	const char *node = cell_call_peer(call)->node;
 	struct audit *audit = &consensus->audit;
 	uint64_t hash = 0;
+	struct kv_stat own;
 
 	if (!group_find_member(consensus->store.group, report->member))
 		return cell_refuse(call, CELL_PERMISSION_DENIED, "%s is no member", node);
-	ret_verdict->compared = store_get_hash(&consensus->store, report->index, &hash);
+	kv_get_stat(consensus->store.kv, &own);
+	ret_verdict->compared =
+		!own.trouble && store_get_hash(&consensus->store, report->index, &hash);
 	ret_verdict->differs = ret_verdict->compared && hash != report->hash;
 	if (*report->trouble) {
 		audit->member = report->member;
@@ -85,6 +96,10 @@ int audit_judge(struct consensus *consensus, struct cell_call *call,
 	} else if (audit->member == report->member) {
 		audit->trouble[0] = '\0';
 	}
+	/* A sound member is the better leader. If this fails, its next report tries again. */
+	if ((own.trouble || own.is_disk_full) && !*report->trouble &&
+	    group_has_caught_up(consensus->store.group, report->member))
+		(void)group_transfer(consensus->store.group, call, report->member);
 	return 0;
 }
 

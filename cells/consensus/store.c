@@ -10,6 +10,7 @@
 #define KEEP_BYTES ((size_t)8 << 20)
 /* Leases that are ended in one turn of the loop. */
 #define EXPIRIES_AT_ONCE 256
+#define STALL_PAUSE_S    0.05
 
 struct asker {
 	struct cell_arena *arena;
@@ -21,7 +22,7 @@ struct asker {
 static int encode(struct store *store, struct kv_command *command, struct cell_arena *arena,
 		  struct cell_bytes *ret_data, struct cell_error *err)
 {
-	command->wall_ms = clock_ms(CLOCK_MONOTONIC);
+	command->clock_ms = clock_ms(CLOCK_MONOTONIC);
 	return kv_encode(store->kv, command, arena, ret_data, err);
 }
 
@@ -106,8 +107,13 @@ static void on_expiry(struct ev_loop *ev, ev_timer *timer, int events)
 	struct cell_arena arena;
 	struct cell_bytes data;
 
-	(void)ev;
 	(void)events;
+	/* Holders cannot renew while they wait for this leader's disk. */
+	if (group_leads(store->group) && group_was_stalled(store->group)) {
+		ev_timer_set(timer, STALL_PAUSE_S, 0.);
+		ev_timer_start(ev, timer);
+		return;
+	}
 	cell_arena_init(&arena, 0);
 	for (size_t i = 0; i < EXPIRIES_AT_ONCE; i++) {
 		request.lease = kv_lease_expired(store->kv, now_ns);
@@ -234,6 +240,13 @@ int store_open(struct store *store, const struct store_config *config, struct ce
 	store->trouble = config->trouble;
 	store->ev = cell_loop_ev(config->call);
 	ev_timer_init(&store->expiry, on_expiry, 0., 0.);
+	if (r == CELL_DATA_LOSS) {
+		trouble_set(store->trouble, TROUBLE_DAMAGED, "%s", err->text);
+		return cell_fail(
+			err, r,
+			"'%s' cannot be read; empty the state folder, then run: cell consensus add NODE",
+			config->dir);
+	}
 	if (r == 0)
 		r = fit_log(store, config->wal, &owner.applied, err);
 	return r < 0 ? r

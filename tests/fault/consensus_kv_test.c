@@ -48,7 +48,7 @@ static void follow(struct keys *keys, struct keys *encoder, uint64_t n)
 					     .n_then = 1,
 					     .then = &put };
 		struct kv_command command = { .kind = KV_COMMIT,
-					      .wall_ms = keys->index * 2000,
+					      .clock_ms = keys->index * 2000,
 					      .commit = &in };
 		struct cell_bytes data;
 

@@ -101,8 +101,17 @@ static bool must_hand_over(struct group *group)
 		return false;
 	if (status.commit > group->commit)
 		group->stalled_beats++;
+	if (group->stalled_beats >= DOUBT_BEATS)
+		group->recovery_beats = election_beats(group->groups);
+	else if (group->recovery_beats)
+		group->recovery_beats--;
 	return group->groups->has_resigned ||
 	       group->stalled_beats > election_beats(group->groups);
+}
+
+bool group_was_stalled(const struct group *group)
+{
+	return group->recovery_beats > 0;
 }
 
 static void beat(struct groups *groups)

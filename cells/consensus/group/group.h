@@ -103,6 +103,8 @@ bool group_get_progress(const struct group *group, uint64_t member,
 bool group_has_caught_up(const struct group *group, uint64_t member);
 /* This member leads, and has applied all that earlier leaders committed. */
 bool group_leads(const struct group *group);
+/* On the leader: its own disk held up answers within the last election time-out. */
+bool group_was_stalled(const struct group *group);
 uint64_t group_applied(const struct group *group);
 const struct raft_log *group_log(const struct group *group);
 /* Woken when entries were applied, or the leader has changed. */

@@ -79,7 +79,8 @@ struct group {
 	/* The log stays from KEEP[0] on. KEEP[1] takes its place after keep_bytes more. */
 	uint64_t keep[2];
 	size_t applied_bytes;
-	unsigned stalled_beats; /* others have made durable what this leader has not */
+	unsigned stalled_beats;  /* others have made durable what this leader has not */
+	unsigned recovery_beats; /* until group_was_stalled() is false */
 	bool must_announce, is_installing, is_resigning, is_dropped;
 };
 

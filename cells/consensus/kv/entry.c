@@ -124,7 +124,7 @@ static int write_message(const struct kv_command *command,
 	if (!data)
 		return no_memory(err, "an entry");
 	data[0] = (uint8_t)command->kind;
-	cell_store_u64(data + 1, command->wall_ms);
+	cell_store_u64(data + 1, command->clock_ms);
 	ret_data->at = data;
 	ret_data->len = (size_t)(type->encode(message, data + HEAD_BYTES) - data);
 	return 0;
@@ -140,7 +140,7 @@ static int write_expire(struct kv *kv, const struct kv_command *command,
 	if (!data)
 		return no_memory(err, "an entry");
 	data[0] = KV_EXPIRE;
-	cell_store_u64(data + 1, command->wall_ms);
+	cell_store_u64(data + 1, command->clock_ms);
 	cell_store_u64(data + HEAD_BYTES, command->revoke->lease);
 	cell_store_u64(data + HEAD_BYTES + 8, timer ? timer->granted : 0);
 	*ret_data = (struct cell_bytes){ HEAD_BYTES + 16, data };

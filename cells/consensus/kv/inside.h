@@ -33,6 +33,7 @@ struct kv {
 
 	struct kv_mark loaded;         /* what the file had when it was opened */
 	uint64_t frozen, frozen_at_ns; /* the last entry that was handed to the thread */
+	struct kv_epoch frozen_epochs[KV_EPOCHS]; /* as of that entry */
 
 	struct kv_buffer changes; /* the block that is being filled */
 	struct kv_block {

@@ -37,6 +37,7 @@ int kv_load(struct kv *kv, struct cell_error *err)
 		r = no_memory(err, "%zu bytes", value.len);
 	kv->loaded = (struct kv_mark){ kv->state.applied, kv->state.term };
 	kv->frozen = kv->state.applied;
+	memcpy(kv->frozen_epochs, kv->state.epochs, sizeof kv->frozen_epochs);
 	return r < 0 ? cell_wrap(err, r, "opening '%s'", kv->dir) : 0;
 }
 
@@ -141,6 +142,7 @@ int kv_freeze(struct kv *kv, struct cell_error *err)
 	if (r < 0)
 		return r;
 	kv->frozen = mark.index;
+	memcpy(kv->frozen_epochs, kv->state.epochs, sizeof kv->frozen_epochs);
 	kv->frozen_at_ns = clock_ns(CLOCK_MONOTONIC);
 	return 0;
 }
@@ -249,7 +251,7 @@ int kv_room_check(struct kv *kv, uint64_t used, struct cell_error *err)
 	if (kv->options.max_bytes && used >= kv->options.max_bytes)
 		return cell_fail(err, CELL_RESOURCE_EXHAUSTED,
 				 "the store is full (limit: %" PRIu64
-				 " bytes): delete keys, or raise the limit",
+				 " bytes): delete keys, or raise max-size",
 				 kv->options.max_bytes);
 	if (kv_map_poll(kv->map)->is_disk_full)
 		return cell_fail(

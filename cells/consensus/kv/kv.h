@@ -39,7 +39,7 @@ enum kv_command_kind { KV_COMMIT, KV_GRANT, KV_REVOKE, KV_EXPIRE, KV_COMPACT, KV
 /* KIND says which of the pointers is set. */
 struct kv_command {
 	enum kv_command_kind kind;
-	uint64_t wall_ms; /* the leader's monotonic clock; it ages the answers to requests */
+	uint64_t clock_ms; /* the leader's monotonic clock; it ages the answers to requests */
 	const struct kv_transaction *commit;
 	const struct kv_grant_request *grant;  /* its lease is not 0 */
 	const struct kv_lease_request *revoke; /* also for EXPIRE: see kv_lease_expired() */

@@ -19,6 +19,8 @@
 #define SCRUB_STEP_NS UINT64_C(1000000000)
 /* A disk with less room counts as full. The rest is for deletes and two files of the log. */
 #define RESERVE_BYTES (UINT64_C(48) << 20)
+/* Mapped pages are given up after so many bytes of writes, plus a quarter of the store. */
+#define TRIM_BYTES (UINT64_C(16) << 20)
 
 struct job {
 	const struct kv_memtable *table; /* NULL = only upkeep */
@@ -44,6 +46,7 @@ struct kv_map {
 	/* The thread's. */
 	struct kv_scrub scrub;
 	uint64_t scrub_at_ns, scrub_steps;
+	uint64_t untrimmed_bytes;
 	bool is_swept;
 };
 
@@ -64,6 +67,16 @@ static int table_write(struct cell_store *store, const struct kv_memtable *table
 		return r;
 	cell_store_make_room(&txn);
 	return cell_store_commit(&txn, err);
+}
+
+/* Old changes and answers are seldom read again, but their pages would stay mapped. */
+static void trim_after(struct kv_map *map, size_t bytes)
+{
+	map->untrimmed_bytes += bytes;
+	if (map->untrimmed_bytes < TRIM_BYTES + cell_store_size(map->store) / 4)
+		return;
+	map->untrimmed_bytes = 0;
+	cell_store_trim(map->store);
 }
 
 /* Returns whether the pass goes on. */
@@ -94,6 +107,8 @@ static bool sweep_step(struct kv_map *map, struct kv_map_status *status)
 	int r = map->is_swept || status->failed.code ? 0 : kv_sweep(map->store, &err);
 
 	map->is_swept = r == 0;
+	if (r == KV_UPKEEP_MORE)
+		trim_after(map, KV_TABLE_BYTES);
 	if (r < 0 && r != CELL_RESOURCE_EXHAUSTED)
 		status->failed = err;
 	return r == KV_UPKEEP_MORE;
@@ -107,6 +122,7 @@ static int job_run(struct kv_map *map, struct job job, struct kv_map_status *sta
 	if (r == 0 && job.table) {
 		status->durable = job.mark;
 		map->is_swept = false;
+		trim_after(map, job.table->bytes);
 	}
 	if (r < 0 && r != CELL_RESOURCE_EXHAUSTED)
 		status->failed = err;
@@ -240,6 +256,11 @@ int kv_map_set(struct kv_map *map, struct cell_store_bytes key,
 	if (kv_memtable_set(active(map), key, value) < 0)
 		return no_memory(err, "changes to the store");
 	return 0;
+}
+
+bool kv_map_has_changed(const struct kv_map *map, struct cell_store_bytes key)
+{
+	return kv_memtable_find(active(map), key);
 }
 
 size_t kv_map_active_bytes(const struct kv_map *map)

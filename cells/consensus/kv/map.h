@@ -39,6 +39,8 @@ int kv_map_snapshot(struct kv_map *map, struct kv_view *ret_view, struct cell_er
 int kv_map_set(struct kv_map *map, struct cell_store_bytes key,
 	       const struct cell_store_bytes *value, struct cell_error *err);
 
+/* Whether KEY was set since the last freeze. */
+bool kv_map_has_changed(const struct kv_map *map, struct cell_store_bytes key);
 /* The size of the table that takes changes, and the number of frozen tables in memory. */
 size_t kv_map_active_bytes(const struct kv_map *map);
 size_t kv_map_frozen(const struct kv_map *map);

@@ -41,6 +41,7 @@ static void value_free(struct kv_memtable *table, struct kv_node *node)
 	if (node->value_room <= SMALL_BYTES)
 		return;
 	table->bytes -= node->value_room;
+	table->n_large--;
 	free(node->value);
 	node->value = NULL;
 	node->value_room = 0;
@@ -50,7 +51,7 @@ void kv_memtable_unref(struct kv_memtable *table)
 {
 	if (!table || --table->refs > 0)
 		return;
-	for (struct kv_node *node = table->heads[0]; node; node = node->next[0])
+	for (struct kv_node *node = table->heads[0]; table->n_large; node = node->next[0])
 		value_free(table, node);
 	hash_deinit(&table->keys);
 	cell_arena_deinit(&table->arena);
@@ -141,6 +142,7 @@ static int value_set(struct kv_memtable *table, struct kv_node *node,
 		node->value = room;
 		node->value_room = (uint32_t)value.len;
 		table->bytes += value.len;
+		table->n_large += value.len > SMALL_BYTES;
 	}
 	if (value.len)
 		memcpy(node->value, value.at, value.len);

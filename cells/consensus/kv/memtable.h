@@ -23,7 +23,8 @@ struct kv_node {
 
 struct kv_memtable {
 	unsigned refs;
-	size_t bytes; /* of memory, about */
+	size_t bytes;   /* of memory, about */
+	size_t n_large; /* values from malloc() */
 	uint64_t random;
 	struct hash keys;
 	struct cell_arena arena;

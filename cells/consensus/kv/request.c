@@ -49,6 +49,17 @@ static int answer_read(struct cell_store_bytes record, struct cell_arena *arena,
 	return 0;
 }
 
+/* An id that starts with the time is mostly above all ids of older epochs, and of the file.
+ */
+static bool may_be_known(const struct kv *kv, uint64_t epoch, struct cell_store_bytes key)
+{
+	uint64_t top = kv_key_id(key);
+
+	return top <= kv->state.epochs[epoch % KV_EPOCHS].top &&
+	       (top <= kv->frozen_epochs[epoch % KV_EPOCHS].top ||
+		kv_map_has_changed(kv->map, key));
+}
+
 int kv_request_find(struct kv *kv, const uint8_t *id, struct cell_arena *arena,
 		    struct kv_answer *answer, struct cell_error *err)
 {
@@ -60,8 +71,7 @@ int kv_request_find(struct kv *kv, const uint8_t *id, struct cell_arena *arena,
 		struct kv_key key;
 
 		kv_key_set(&key, KV_TYPE_ANSWER, epoch, id, KV_REQUEST_BYTES);
-		/* An id that starts with the time is above all ids of older epochs. */
-		if (kv_key_id(kv_key_bytes(&key)) <= kv->state.epochs[epoch % KV_EPOCHS].top)
+		if (may_be_known(kv, epoch, kv_key_bytes(&key)))
 			r = kv_get(kv, &key, &record, err);
 	}
 	return r == 0 ? answer_read(record, arena, answer, err) : r;

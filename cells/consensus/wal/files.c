@@ -19,8 +19,7 @@
 /* So many free files are kept. */
 #define FREE_MAX 3
 /* An old copy of the folder is no cure: it lacks votes and entries that others rely on. */
-#define ADVICE                                                                               \
-	"empty this cell's state folder and start it again: it then rejoins from the other members"
+#define ADVICE "empty the state folder, then run: cell consensus add NODE"
 
 static void freep(uint8_t **bytes)
 {

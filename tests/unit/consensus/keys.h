@@ -69,7 +69,7 @@ static inline int keys_run(struct keys *keys, struct kv_command command)
 	int r;
 
 	cell_arena_reset(&keys->arena);
-	command.wall_ms = ++keys->clock_ms;
+	command.clock_ms = ++keys->clock_ms;
 	r = kv_encode(keys->kv, &command, &keys->arena, &data, &keys->err);
 	if (r < 0)
 		return r;
