@@ -54,6 +54,7 @@ TEST_INCLUDES := $(shell grep -HoE '^\#include "(cells/)?[a-z][a-z0-9-]*/[^"]*"'
 # Two gateways of tests/lib are the cell's.
 TEST_INCLUDES += $(patsubst %,%:gateway,$(shell grep -lxE '\#include "gateways.h"' $(TEST_SOURCES) \
 	tests/lib/*.c))
+TEST_INCLUDES += tests/lib/consensus_files.c:consensus
 test_cells = $(sort $(foreach c,$(CELLS) $(LOGIC_ONLY),$(if $(filter $(1):$(c),$(TEST_INCLUDES))$(findstring /$(c)/,$(1)),$(c))))
 test_archives = $(foreach c,$(call test_cells,$(1)),$($(c)_LIB))
 test_libs = $(foreach c,$(call test_cells,$(1)),$($(c)_ALL_LIBS))
@@ -66,6 +67,14 @@ $(foreach t,$(TEST_TOOLS),$(eval $(call program,$(t),$(O)/obj/tests/lib/$(notdir
 # linear FILE...: whether histories are linearizable.
 TEST_TOOLS += $(O)/tests/bin/linear
 $(eval $(call program,$(O)/tests/bin/linear,$(O)/obj/tests/linear/main.o,$(TESTLIB) $(CELL_ARCHIVES),$$(CELL_LIBS)))
+
+# The cell consensus on a disk that fails.
+FAULTY := $(O)/tests/faulty/consensus/consensus
+TEST_TOOLS += $(FAULTY) $(FAULTY).cell
+$(eval $(call program,$(FAULTY),$(call objects,cells/consensus/main.c tests/lib/faulty/cell.c tests/lib/disk.c tests/lib/volume.c),$(consensus_LIB) $(CELL_ARCHIVES),$$(consensus_ALL_LIBS)))
+$(FAULTY).cell: cells/consensus/consensus.cell
+	@mkdir -p $(@D)
+	@cp $< $@
 
 TEST_PROGRAMS := $(TEST_SOURCES:%.c=$(O)/%)
 $(foreach s,$(TEST_SOURCES),$(eval $(call program,$(O)/$(s:.c=),$(call objects,$(s)) $(call disk_object,$(s)),$(call test_archives,$(s)) $(TEST_ARCHIVES),$$(TEST_LIBS) $(call test_libs,$(s)))))
