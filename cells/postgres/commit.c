@@ -129,6 +129,18 @@ static int tables_enter(struct committing *c)
 /* ---- what was read is still so -------------------------------------------------------------- */
 
 /*
+ * Where a row that was read is looked up again. A fence is locked as well: SERIALIZABLE alone
+ * lets this commit end after the next holder has raised the token and read the data. A commit
+ * that has no other table raises the token itself, and two of those would deadlock.
+ */
+static const char *read_source(const struct committing *c, const struct view *view)
+{
+	if (c->n_tables > 1 && sql_is_fence_table(view->schema->told))
+		return "(SELECT xmin, name FROM cell.cell_fence WHERE name = $1 FOR SHARE) AS fence";
+	return view->relation;
+}
+
+/*
  * A statement that fails with a division by zero if the row is not the one that was read: so
  * the writes behind it need not wait for its answer.
  */
@@ -158,7 +170,7 @@ static int add_read(struct committing *c, struct trip *trip, size_t index)
 	values[key->n] = (struct pg_value){ .bytes = xmin, .len = 4, .oid = XID_OID };
 	if (read->version)
 		sql_put(&sql, "SELECT 1 / (count(*) FILTER (WHERE xmin = $%zu)) FROM %s WHERE ", key->n + 1,
-			view->relation);
+			read_source(c, view));
 	else
 		sql_put(&sql, "SELECT 1 / (1 - count(*)) FROM %s WHERE ", view->relation);
 	if (!key->n)

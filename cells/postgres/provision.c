@@ -7,6 +7,7 @@
 #include "macros.h"
 #include "postgres.h"
 #include "retype.h"
+#include "sql.h"
 
 #include <cell/cell.h>
 #include <cell/internal/table/migrate.h>
@@ -64,13 +65,6 @@ static bool is_compiling(const struct provisioning *p)
 	return strcmp(cell_call_peer(p->call)->cell, "macro") == 0;
 }
 
-/* libcell declares it for the fencing tokens of coord-macros(7). */
-static bool is_fence_table(const struct table_table *told)
-{
-	return told->shared && strcmp(told->store, "coord") == 0 &&
-	       strcmp(told->name, "cell_fence") == 0;
-}
-
 static int check_declaration(struct provisioning *p)
 {
 	const struct cell_peer *peer = cell_call_peer(p->call);
@@ -83,7 +77,7 @@ static int check_declaration(struct provisioning *p)
 	if (*told->schema && !schema_name_is_valid(told->schema))
 		return cell_refuse(p->call, CELL_INVALID_ARGUMENT, "'%s' is no name of a schema",
 				   told->schema);
-	if ((strcmp(told->schema, "cell") == 0 && !is_fence_table(told)) ||
+	if ((strcmp(told->schema, "cell") == 0 && !sql_is_fence_table(told)) ||
 	    strncmp(told->schema, "pg_", 3) == 0)
 		return cell_refuse(p->call, CELL_INVALID_ARGUMENT, "schema '%s' is not for tables",
 				   told->schema);

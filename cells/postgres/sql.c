@@ -452,3 +452,9 @@ const char *sql_delete_row(const struct view *view, const struct view *now, stru
 	sql_put(&sql, " FROM was");
 	return sql_text(&sql);
 }
+
+bool sql_is_fence_table(const struct table_table *told)
+{
+	return told->shared && strcmp(told->store, "coord") == 0 &&
+	       strcmp(told->name, "cell_fence") == 0;
+}

@@ -57,3 +57,6 @@ const char *sql_update_row(const struct view *view, const struct view *now, stru
 const char *sql_delete_row(const struct view *view, const struct view *now, struct cell_arena *arena);
 
 /* Rows that refer to the key of a row that is about to be written or deleted are PostgreSQL's. */
+
+/* Whether libcell declared it for the fencing tokens of coord-macros(7). */
+bool sql_is_fence_table(const struct table_table *told);

@@ -34,7 +34,7 @@ int fence_claim(struct cell_call *call, struct cell_ref *ref);
 /* The same, and make REQUEST fail there once a newer token has come. Uses CALL's memory. */
 int fence_add(struct cell_call *call, struct cell_ref *ref,
 	      struct table_commit_request *request);
-/* Such a request has failed with ERR. Returns ERR, unless a fence was the cause. */
+/* Such a request has ended with ERR. Returns ERR, unless a fence was the cause. */
 int fence_explain(struct cell_call *call, struct cell_ref *ref, int err);
 /* Commit REQUEST between the two. */
 int fence_commit(struct cell_call *call, struct cell_ref *ref,

@@ -14,6 +14,7 @@ enum coord_lock_state { COORD_LOCK_WAITING, COORD_LOCK_HELD, COORD_LOCK_ENDED };
 /* A database cell that has been told a lock's token. */
 struct fence_claim {
 	struct fence_claim *next;
+	uint64_t version; /* of the row that has the token there */
 	char cell[];
 };
 

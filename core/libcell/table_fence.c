@@ -1,12 +1,12 @@
 /*
- * Fencing tokens in the databases. Each database has one ordinary table with a row (lock,
- * token) for the newest holder of each lock, so its own transactions do all the checking:
+ * Fencing tokens in the databases. Each database has one ordinary table with the newest token
+ * of each lock, so its own transactions do all the checking:
  *
- * - Before its first read or write, a holder replaces an older row by its own.
- * - Each of its commits also updates that row, and so fails once the row is gone.
+ * - Before its first read or write, a holder raises the token in that row to its own.
+ * - Each of its commits says that it has read that row, and fails once the row has changed.
  *
- * Reading the row in the commit would not do. PostgreSQL would let a prepared reader commit
- * after the next holder has replaced the row and read the data. An update locks the row.
+ * Both databases keep the row from changing under a commit that is prepared or under way. So
+ * the next holder reads nothing before the last one's commits are decided.
  */
 #include "coord_guard.h"
 #include "coord_lock.h"
@@ -27,6 +27,7 @@
 struct fence_row {
 	const char *name;
 	uint64_t token;
+	uint64_t version; /* no column: that of the row; 0 = there is none */
 };
 
 static const struct cell_column columns[] = {
@@ -46,22 +47,17 @@ static const struct cell_column columns[] = {
 	  .count_offset = UINT32_MAX },
 };
 
-enum { BY_NAME = 1 };
-static const uint16_t key_columns[] = { 0, 1 };
-static const struct cell_table_key keys[] = {
-	{ "name, token", key_columns, 2, true },
-	[BY_NAME] = { "name", key_columns, 1, true },
-};
+static const struct cell_table_key key = { "name", (const uint16_t[]){ 0 }, 1, true };
 
 /* Databases keep this declaration: a change to it is a migration. */
 static const struct table_column declared_columns[] = {
 	{ .number = 1, .name = "name", .type = TABLE_COLUMN_TYPE_TEXT },
 	{ .number = 2, .name = "token", .type = TABLE_COLUMN_TYPE_INT64 },
 };
-static const uint32_t numbers[] = { 1, 2 };
-static const struct table_index declared_keys[] = {
-	{ .n_columns = 2, .columns = numbers, .unique = true },
-	[BY_NAME] = { .name = "name", .n_columns = 1, .columns = numbers, .unique = true },
+static const struct table_index declared_key = {
+	.n_columns = 1,
+	.columns = (const uint32_t[]){ 1 },
+	.unique = true,
 };
 static const struct table_table declaration = {
 	.store = "coord",
@@ -70,9 +66,7 @@ static const struct table_table declaration = {
 	.shared = true,
 	.n_columns = 2,
 	.columns = declared_columns,
-	.key = &declared_keys[0],
-	.n_indexes = 1,
-	.indexes = &declared_keys[BY_NAME],
+	.key = &declared_key,
 };
 
 /* Version 0: the table as the database has it. */
@@ -85,8 +79,8 @@ static struct cell_table table_at(struct cell_ref *ref)
 		.row_size = sizeof(struct fence_row),
 		.columns = columns,
 		.n_columns = 2,
-		.keys = keys,
-		.n_keys = 2,
+		.keys = &key,
+		.n_keys = 1,
 	};
 }
 
@@ -104,16 +98,43 @@ static struct fence_row row_of(const struct cell_lock *lock, char name[static RO
 	};
 
 	(void)snprintf(name, ROW_NAME_SIZE, "%s/%s", kinds[lock->request.kind], lock->name);
-	return (struct fence_row){ name, lock->fence.token };
+	return (struct fence_row){ .name = name, .token = lock->fence.token };
 }
 
-static int write_of(struct cell_call *call, enum table_write_kind kind,
-		    const struct fence_row *row, struct table_write *ret)
+static int read_of(struct cell_call *call, const struct fence_row *row,
+		   struct table_row_read *ret)
 {
 	const struct cell_table table = table_at(NULL);
 
-	*ret = (struct table_write){ .kind = kind };
-	return table_row_bytes(call, &table, row, cell_arena(call), &ret->row, &ret->n_row);
+	*ret = (struct table_row_read){ .version = row->version };
+	return table_key_bytes(call, &table, 0, 1, row, cell_arena(call), &ret->key,
+			       &ret->n_key);
+}
+
+static struct fence_claim *claim_find(const struct cell_lock *lock, const char *cell)
+{
+	struct fence_claim *claim = lock->claims;
+
+	while (claim && strcmp(claim->cell, cell) != 0)
+		claim = claim->next;
+	return claim;
+}
+
+static int claim_note(struct cell_call *call, struct cell_lock *lock, const char *cell,
+		      uint64_t version)
+{
+	struct fence_claim *claim = claim_find(lock, cell);
+
+	if (!claim) {
+		claim = malloc(sizeof *claim + strlen(cell) + 1);
+		if (!claim)
+			return no_memory(cell_error_slot(call), "a fence");
+		memcpy(claim->cell, cell, strlen(cell) + 1);
+		claim->next = lock->claims;
+		lock->claims = claim;
+	}
+	claim->version = version;
+	return 0;
 }
 
 /* Running the transaction again under the same lock would not help. */
@@ -162,58 +183,71 @@ static int create(struct cell_call *call, const struct cell_ref *ref)
 	return 0;
 }
 
-/* Set ROW's token to the one that the database has for its name; 0 = none. */
-static int read_token(struct cell_call *call, struct cell_ref *ref, struct fence_row *row)
+/* Fill ROW by its name; with zeros if there is none. */
+static int row_read(struct cell_call *call, struct cell_ref *ref, struct fence_row *row)
 {
 	const struct cell_table table = table_at(ref);
 	struct table_fetched fetched;
-	int r = table_fetch(call, &table, BY_NAME, row, &fetched);
+	int r = table_fetch(call, &table, 0, row, &fetched);
 
 	if (r == CELL_NOT_FOUND) {
 		r = create(call, ref);
-		r = r ? r : table_fetch(call, &table, BY_NAME, row, &fetched);
+		r = r ? r : table_fetch(call, &table, 0, row, &fetched);
 	}
+	if (r < 0)
+		return r;
+	row->token = fetched.found ? ((struct fence_row *)fetched.row)->token : 0;
+	row->version = fetched.version;
+	return 0;
+}
+
+/* Put ROW if the stored one has its version, and give it the new version. */
+static int row_swap(struct cell_call *call, struct cell_ref *ref, struct fence_row *row)
+{
+	const struct cell_table table = table_at(ref);
+	const struct table_table_ref table_ref = table_ref_of(&table);
+	struct table_write write = { .kind = TABLE_WRITE_KIND_PUT };
+	struct table_row_read read;
+	struct table_commit_request request = {
+		.n_tables = 1,
+		.tables = &table_ref,
+		.n_reads = 1,
+		.reads = &read,
+		.n_writes = 1,
+		.writes = &write,
+	};
+	struct table_committed committed;
+	int r = read_of(call, row, &read);
+
+	r = r ? r
+	      : table_row_bytes(call, &table, row, cell_arena(call), &write.row,
+				&write.n_row);
+	r = r ? r : table_txn_send(call, ref, &request, &committed);
 	if (r == 0)
-		row->token = fetched.found ? ((struct fence_row *)fetched.row)->token : 0;
+		row->version = committed.version;
 	return r;
 }
 
-/* The unique name makes it fail if another has replaced OLD first. */
-static int replace(struct cell_call *call, struct cell_ref *ref, const struct fence_row *old,
-		   const struct fence_row *ours)
+/* Make the database's token LOCK's, unless it is newer, and note the row's version. */
+static int claim_anew(struct cell_call *caller, struct cell_ref *ref, struct cell_lock *lock)
 {
-	const struct table_table_ref table = { declaration.store, declaration.name, 0 };
-	struct table_write writes[2];
-	struct table_commit_request request = {
-		.n_tables = 1,
-		.tables = &table,
-		.n_writes = 2,
-		.writes = writes,
-	};
-	struct table_committed committed;
-	int r = write_of(call, TABLE_WRITE_KIND_DELETE, old, &writes[0]);
-
-	r = r ? r : write_of(call, TABLE_WRITE_KIND_INSERT, ours, &writes[1]);
-	return r ? r : table_txn_send(call, ref, &request, &committed);
-}
-
-static int raise_token(struct cell_call *call, struct cell_ref *ref,
-		       const struct cell_lock *lock)
-{
+	struct cell_call *call = cell_within_ms(caller, CLAIM_TIMEOUT_MS);
 	char name[ROW_NAME_SIZE];
 	struct fence_row ours = row_of(lock, name), theirs = ours;
 	int r;
 
 	do {
-		r = read_token(call, ref, &theirs);
-		if (r < 0 || theirs.token == ours.token)
+		r = row_read(call, ref, &theirs);
+		if (r < 0)
 			return r;
 		/* Without a row, that of a newer holder may have been deleted. */
 		if (theirs.token > ours.token || (!theirs.token && !cell_lock_is_held(lock)))
 			return refuse(call, ref, &ours, theirs.token);
-		r = replace(call, ref, &theirs, &ours);
-		if (r != CELL_ABORTED && r != CELL_ALREADY_EXISTS)
-			return r;
+		ours.version = theirs.version;
+		r = theirs.token < ours.token ? row_swap(call, ref, &ours) : 0;
+		if (r != CELL_ABORTED)
+			return r ? r
+				 : claim_note(call, lock, cell_of(call, ref), ours.version);
 		r = cell_sleep_ms(call, CLAIM_RETRY_MS);
 	} while (r == 0);
 	return cell_refuse(call, r,
@@ -221,40 +255,9 @@ static int raise_token(struct cell_call *call, struct cell_ref *ref,
 			   cell_of(call, ref), name);
 }
 
-static int claim_one(struct cell_call *call, struct cell_ref *ref, struct cell_lock *lock)
+static int claim_once(struct cell_call *call, struct cell_ref *ref, struct cell_lock *lock)
 {
-	const char *cell = cell_of(call, ref);
-	struct fence_claim *claim;
-	int r;
-
-	for (claim = lock->claims; claim; claim = claim->next)
-		if (strcmp(claim->cell, cell) == 0)
-			return 0;
-	r = raise_token(cell_within_ms(call, CLAIM_TIMEOUT_MS), ref, lock);
-	if (r < 0)
-		return r;
-	claim = malloc(sizeof *claim + strlen(cell) + 1);
-	if (!claim)
-		return no_memory(cell_error_slot(call), "a fence");
-	memcpy(claim->cell, cell, strlen(cell) + 1);
-	claim->next = lock->claims;
-	lock->claims = claim;
-	return 0;
-}
-
-static int check_one(struct cell_call *call, struct cell_ref *ref, struct cell_lock *lock)
-{
-	char name[ROW_NAME_SIZE];
-	struct fence_row ours = row_of(lock, name), theirs = ours;
-	int r = read_token(call, ref, &theirs);
-
-	if (r < 0 || theirs.token == ours.token)
-		return r;
-	/* The row was deleted, or a backup restored. A leader must not be refused for ever.
-	 */
-	if (theirs.token < ours.token && cell_lock_is_held(lock))
-		(void)raise_token(cell_within_ms(call, CLAIM_TIMEOUT_MS), ref, lock);
-	return refuse(call, ref, &ours, theirs.token);
+	return claim_find(lock, cell_of(call, ref)) ? 0 : claim_anew(call, ref, lock);
 }
 
 /* Keeps CALL's error if all succeed. */
@@ -279,7 +282,7 @@ static int each_lock(struct cell_call *call, struct cell_ref *ref,
 
 int fence_claim(struct cell_call *call, struct cell_ref *ref)
 {
-	return each_lock(call, ref, claim_one);
+	return each_lock(call, ref, claim_once);
 }
 
 /* A copy of N ITEMS with room for MORE, or NULL. */
@@ -296,7 +299,7 @@ int fence_add(struct cell_call *call, struct cell_ref *ref,
 {
 	const struct guard *guards = call->root->tables->guards;
 	struct table_table_ref *tables;
-	struct table_write *writes;
+	struct table_row_read *reads;
 	size_t n = 0;
 	int r = fence_claim(call, ref);
 
@@ -305,31 +308,29 @@ int fence_add(struct cell_call *call, struct cell_ref *ref,
 	for (const struct guard *guard = guards; guard; guard = guard->next)
 		n++;
 	tables = grown(call, request->tables, request->n_tables, 1, sizeof *tables);
-	writes = grown(call, request->writes, request->n_writes, n, sizeof *writes);
-	if (!tables || !writes)
+	reads = grown(call, request->reads, request->n_reads, n, sizeof *reads);
+	if (!tables || !reads)
 		return no_memory(cell_error_slot(call), "a fenced commit");
 	for (const struct guard *guard = guards; guard && r == 0; guard = guard->next) {
 		char name[ROW_NAME_SIZE];
 		struct fence_row row = row_of(guard->lock, name);
 
-		r = write_of(call, TABLE_WRITE_KIND_UPDATE, &row, &writes[request->n_writes]);
-		writes[request->n_writes++].table = (uint32_t)request->n_tables;
+		row.version = claim_find(guard->lock, cell_of(call, ref))->version;
+		r = read_of(call, &row, &reads[request->n_reads]);
+		reads[request->n_reads++].table = (uint32_t)request->n_tables;
 	}
 	tables[request->n_tables++] =
 		(struct table_table_ref){ declaration.store, declaration.name, 0 };
 	request->tables = tables;
-	request->writes = writes;
+	request->reads = reads;
 	return r;
 }
 
-/* A newer holder's writes can cause any of these. After other errors the outcome is open. */
+/* If only the row's version has changed, as after a restore, the next commit will pass. */
 int fence_explain(struct cell_call *call, struct cell_ref *ref, int err)
 {
-	int r = 0;
+	int r = err == CELL_ABORTED ? each_lock(call, ref, claim_anew) : 0;
 
-	if (err == CELL_NOT_FOUND || err == CELL_ABORTED || err == CELL_ALREADY_EXISTS ||
-	    err == CELL_FAILED_PRECONDITION)
-		r = each_lock(call, ref, check_one);
 	return r ? r : err;
 }
 
@@ -342,11 +343,7 @@ int fence_commit(struct cell_call *call, struct cell_ref *ref,
 	if (r < 0)
 		return r;
 	r = tables_invoke(call, ref, &table_tables_methods[TABLES_COMMIT], &fenced, ret);
-	if (r < 0)
-		return fence_explain(call, ref, r);
-	if (ret->n_rows > request->n_writes)
-		ret->n_rows = request->n_writes;
-	return 0;
+	return fence_explain(call, ref, r);
 }
 
 int fence_before_query(struct cell_call *call, struct cell_ref *ref)

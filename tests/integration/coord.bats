@@ -96,6 +96,39 @@ together() { seq "$1" | xargs -P "$1" -I@ cell call jobs "$2" "$3"; }
 	[ "$(worker count d) $(worker count p)" = "4 4" ]
 }
 
+has_begun() { cell txn list --json | jq -e '.transactions != []'; }
+has_prepared() { [ "$(sql 'SELECT count(*) FROM pg_prepared_xacts')" -eq 1 ]; }
+has_lost() { ! cell coord locks --json | jq -e "any(.locks[]; .pid == $1)"; }
+
+@test "a newer holder does not read past a prepared transaction of the older one" {
+	cell -q run txn
+	for reads in d p; do
+		worker_begin old-$reads append dpa 1 1
+		old=$worker
+		until_so 20 is_stopped "$old"
+		# Step by step to where both have prepared, and txn has not decided.
+		kill -STOP "$(node_pids postgres)"
+		kill -CONT "$old"
+		until_so 20 has_begun
+		kill -STOP "$(node_pids txn)"
+		kill -CONT "$(node_pids postgres)"
+		until_so 20 has_prepared
+		kill -STOP "$old"
+		worker_begin new-$reads count $reads
+		until_so 20 has_lost "$old"
+		until_so 20 waiting ledger- 0
+		[ ! -s new-$reads ]
+		kill -CONT "$(node_pids txn)" "$old"
+		wait "$old" "$worker"
+		[ "$(cat new-$reads)" -eq "$(worker count $reads)" ]
+	done
+}
+
+@test "transactions of one leader do not block each other at the fence" {
+	run worker crowd 12
+	[ "$(grep -cx OK <<<"$output")" -eq 12 ]
+}
+
 @test "once runs once, repeats its reply, does not count a failed commit, and can be reset" {
 	refused FAILED_PRECONDITION welcome '{"id": "ada", "fails": true}'
 	together 8 welcome '{"id": "ada"}' >replies

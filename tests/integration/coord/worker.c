@@ -6,6 +6,7 @@
  *	worker count HOW		the entries, read under the mutex
  *	worker hold NAME		prints its token, and holds NAME until stdin is readable
  *	worker leader			calls the leader of jobs
+ *	worker crowd N			N transactions at once as the leader, on rows of their own
  *	worker flood N			how many of N calls pass a limit of 10,000
  *
  * HOW has the letters: d, in celldb; p, in PostgreSQL; a, db::atomic inside the mutex;
@@ -142,6 +143,42 @@ static int ask_leader(struct cell_call *call)
 				       NULL, 0, &reply, &len);
 }
 
+[[coord::leader_only, db::atomic]]
+static int touch_both(struct cell_call *call, int64_t number)
+{
+	int err = line_put(call, &(struct line){ .number = number });
+
+	err = err ? err : entry_put(call, &(struct entry){ .number = number });
+	err = err ? err : line_delete(call, number);
+	return err ? err : entry_delete(call, number);
+}
+
+struct crowd {
+	int begun, ended;
+	struct cell_event changed;
+};
+
+static void crowd_task(struct cell_call *call, void *userdata)
+{
+	struct crowd *crowd = userdata;
+
+	puts(touch_both(call, -++crowd->begun) ? cell_error(call)->text : "OK");
+	crowd->ended++;
+	cell_event_set(&crowd->changed);
+}
+
+static int crowd(struct cell_call *call, int n)
+{
+	static struct crowd crowd;
+	int err = 0;
+
+	for (int i = 0; !err && i < n; i++)
+		err = cell_spawn_task(call, crowd_task, &crowd);
+	while (!err && crowd.ended < n)
+		err = cell_event_wait(call, &crowd.changed);
+	return err;
+}
+
 [[coord::rate_limit(10000, per = "1h")]]
 static int limited(struct cell_call *call, int *admitted)
 {
@@ -177,5 +214,7 @@ int main(int argc, char **argv)
 		return cell_exit(call, hold(call, argv[2]));
 	if (strcmp(argv[1], "flood") == 0)
 		return cell_exit(call, flood(call, atoi(argv[2])));
+	if (strcmp(argv[1], "crowd") == 0)
+		return cell_exit(call, crowd(call, atoi(argv[2])));
 	return cell_exit(call, ask_leader(call));
 }
