@@ -30,9 +30,11 @@ shift $((OPTIND - 1))
 run='build-essential pkg-config libev-dev libprotobuf-c-dev protobuf-c-compiler
 	protobuf-compiler libprotoc-dev libsodium-dev libinih-dev libjansson-dev libxxhash-dev
 	libseccomp-dev liblmdb-dev libncurses-dev libmicrohttpd-dev libpq-dev libclang-dev libclang1
-	libgnutls28-dev libngtcp2-dev libngtcp2-crypto-gnutls-dev bubblewrap mandoc man-db procps'
+	libgnutls28-dev libngtcp2-dev libngtcp2-crypto-gnutls-dev bubblewrap mandoc man-db procps
+	libnghttp2-dev'
 test='check bats shellcheck clang clang-tidy clang-format cppcheck valgrind
-	libclang-rt-dev clang-19 clangd-19 libclang1-19 ccache python3 python3-protobuf jq iproute2 strace tmux gdb postgresql'
+	libclang-rt-dev clang-19 clangd-19 libclang1-19 ccache python3 python3-protobuf jq iproute2 strace tmux gdb postgresql
+	etcd-server etcd-client openssl'
 bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libnats-dev libgrpc++-dev
 	protobuf-compiler-grpc nats-server dbus-broker redis-server libhiredis-dev libsqlite3-dev
 	postgresql libpq-dev etcd-server etcd-client jq'
@@ -90,3 +92,15 @@ echo "install-deps: installing$missing (a minute or two)"
 run apt-get update -q
 # shellcheck disable=SC2086 # the list is words
 run apt-get install -q -y --no-install-recommends $missing
+
+# Debian starts an etcd without a password. The tests start their own, so stop this new one.
+case "$missing " in
+*' etcd-server '*)
+	if [ -d /run/systemd/system ]; then
+		run systemctl disable --now etcd
+	else
+		run invoke-rc.d etcd stop
+		run update-rc.d etcd disable
+	fi
+	;;
+esac

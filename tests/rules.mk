@@ -49,7 +49,7 @@ TEST_LIBS = $(CHECK_LIBS) $(COMMAND_LIBS) $(SANDBOX_LIBS) $(CELL_LIBS)
 
 # "FILE:CELL" for every include of a cell's header, and every file in a folder of that name.
 TEST_INCLUDES := $(shell grep -HoE '^\#include "(cells/)?[a-z][a-z0-9-]*/[^"]*"' \
-	$(TEST_SOURCES) $(FUZZ_SOURCES) /dev/null 2>/dev/null | \
+	$(TEST_SOURCES) $(FUZZ_SOURCES) $(filter tests/lib/%,$(MAIN_FILES)) 2>/dev/null | \
 	sed -E 's,:[^"]*"(cells/)?([a-z][a-z0-9-]*)/.*,:\2,' | sort -u)
 # Two gateways of tests/lib are the cell's.
 TEST_INCLUDES += $(patsubst %,%:gateway,$(shell grep -lxE '\#include "gateways.h"' $(TEST_SOURCES) \

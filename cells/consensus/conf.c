@@ -237,6 +237,15 @@ static char *trim(char *text)
 	return text + strspn(text, " \t");
 }
 
+/* A comment that became part of a prefix would silently select another store. */
+static bool has_comment(const char *value)
+{
+	for (const char *at = value; *at; at++)
+		if (isblank((unsigned char)at[0]) && (at[1] == '#' || at[1] == ';'))
+			return true;
+	return false;
+}
+
 static int line_parse(struct parser *parser, char *line, struct cell_error *err)
 {
 	char *value;
@@ -258,6 +267,8 @@ static int line_parse(struct parser *parser, char *line, struct cell_error *err)
 			return invalid(err, "the closing quote is missing");
 		*last = '\0';
 		value++;
+	} else if (has_comment(value)) {
+		return invalid(err, "a comment needs a line of its own; or quote the value");
 	}
 	return setting_parse(parser, trim(line), value, err);
 }

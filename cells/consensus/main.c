@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "etcd/etcd.h"
+
 int main(void)
 {
 	static struct consensus consensus;
@@ -16,7 +18,9 @@ int main(void)
 	else
 		err = cell_refuse(call, CELL_FAILED_PRECONDITION,
 				  "consensus is started by cellcore (cell run consensus)");
-	if (!err)
+	if (!err && consensus.conf.backend == CONF_ETCD)
+		err = etcd_run(call, &consensus.conf);
+	else if (!err)
 		err = consensus_run(&consensus);
 	code = cell_exit(call, err);
 	consensus_deinit(&consensus);

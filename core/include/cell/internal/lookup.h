@@ -88,9 +88,8 @@ static inline int lookup(struct cell_call *call, const char *host, struct addres
 	(void)snprintf(question->host, sizeof question->host, "%s", host);
 	(void)pthread_attr_init(&attributes);
 	(void)pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
-	r = question->event < 0
-		    ? errno
-		    : pthread_create(&thread, &attributes, lookup_run, question);
+	r = question->event < 0 ? errno
+				: pthread_create(&thread, &attributes, lookup_run, question);
 	(void)pthread_attr_destroy(&attributes);
 	if (r) {
 		question->users = 1;

@@ -1,0 +1,265 @@
+# What only the etcd back end can meet.
+# MIRROR_SEED and MIRROR_COUNT make the comparison with our own store another, or longer.
+
+bats_require_minimum_version 1.5.0
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/json"
+load "$CELL_TOP/tests/lib/etcd"
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	node_start
+	started=()
+}
+
+teardown() {
+	[ ${#started[@]} -eq 0 ] || kill "${started[@]}" 2>/dev/null || true
+	etcd_stop
+	node_stop
+}
+
+kv() { cell consensus --retry 30s --timeout 30s "$@"; }
+once() { cell consensus --retry 0 --timeout 30s "$@"; }
+revision() { kv --json "$@" | jq .revision; }
+status_says() { kv status --json | jq -e "$1" >/dev/null; }
+
+# begin ARGUMENT...: beside the test. It does not retry: the cell has to.
+begin() {
+	cell consensus --retry 0 "$@" 3>&- &
+	started+=($!)
+}
+
+# reconf [LINE...]: the next call starts the cell with these settings
+reconf() {
+	etcd_conf "$@"
+	cell -q retire consensus
+}
+
+leader() {
+	until_so 30 status_says '[.members[] | select(.answers)] | length == 3 and any(.leads)'
+	kv status --json | jq -r '.leader[4:]'
+}
+
+# certificate NAME [OPTION...]: NAME.pem and NAME.key
+certificate() {
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$1" \
+		-keyout "$1.key" -out "$1.pem" "${@:2}" 2>/dev/null
+	etcd_give "$1.pem" <"$1.pem"
+	etcd_give "$1.key" <"$1.key"
+}
+
+@test "random transactions and their repeats get the answers of our own store" {
+	etcd_start 1
+	etcd_conf
+	kv list
+	kv_mirror . "${MIRROR_SEED:-1}" "${MIRROR_COUNT:-200}"
+}
+
+@test "answers and changes that exceed one message of etcd come whole" {
+	etcd_start 1
+	etcd_conf
+	head -c 1000000 /dev/zero | tr '\0' v >large
+	from=$(revision put first 1)
+	for i in {1..9}; do kv put "k$i" <large; done
+	[ "$(kv list k | wc -c)" -eq 9000036 ]
+	[ "$(once watch -p k --after "$from" -n 9 | cut -f3 | tr -d '\n')" = k1k2k3k4k5k6k7k8k9 ]
+	cell call consensus commit --json '{"then": [{"action": "PUT", "key": "aw"}, {"key": "aw", "prefix": true}]}' |
+		jq -e '.results[1] | .more and (.pairs | length == 5)'
+	kv get k --json | json_says '.version == 1'
+}
+
+@test "without etcd a change is not done, and one that etcd may have is unknown" {
+	etcd_plan 1
+	etcd_conf 'timeout = 250ms'
+	run -4 once put a 1
+	[[ $output == *"not done"*"$(etcd_ip 1):7379"* ]]
+	run -8 once status
+	[[ $output == *"$(etcd_ip 1):7379"* ]]
+	etcd_up 1
+	reconf 'timeout = 1s'
+	kv put --if-absent a 1
+
+	id=$(cat /proc/sys/kernel/random/uuid)
+	kill -STOP "${etcd_pids[1]}"
+	run once cas --request "$id" a 1 2
+	kill -CONT "${etcd_pids[1]}"
+	# On a slow machine the cell may notice the silence before it sends the change.
+	[[ $status -eq 6 || ($status -eq 4 && $(kv get a) == 1) ]]
+	kv cas --request "$id" a 1 2
+	kv get a --json | json_says '.value == "2" and .version == 2'
+}
+
+@test "a killed leader and a silent one cost no call, change or lease" {
+	etcd_start 3
+	etcd_conf
+	lease=$(kv grant --ttl 1m)
+	begin watch n --after "$(revision put n 0)" -n 30 >seen
+	count() { for i in $(seq "$1" "$2"); do once cas n $((i - 1)) "$i"; done; }
+	count 1 10
+	lost=$(leader)
+	count 11 20 3>&- &
+	etcd_kill "$lost"
+	wait $!
+	until_so 20 status_says "[.members[] | select(.answers | not) | .node] == [\"etcd$lost\"]"
+	etcd_up "$lost"
+	kill -STOP "${etcd_pids[$(leader)]}"
+	count 21 30
+	wait "${started[0]}"
+	[ "$(cut -f4 seen)" = "$(seq 30)" ]
+	once keep --once "$lease"
+}
+
+@test "without a majority changes are not done, and stale reads work" {
+	etcd_start 2
+	unset 'etcd_urls[2]'
+	etcd_conf 'timeout = 250ms'
+	kv put a 1
+	etcd_kill 2
+	is_refused() { run once put b 1 && [ "$status" -eq 4 ]; }
+	until_so 30 is_refused
+	run -4 once get a
+	[ "$(kv get --stale a)" = 1 ]
+}
+
+@test "TLS checks the certificates of both sides" {
+	certificate ca
+	certificate other
+	certificate client -CA ca.pem -CAkey ca.key
+	certificate server -CA ca.pem -CAkey ca.key -addext "subjectAltName=IP:$(etcd_ip 1)"
+	etcd_scheme=https etcd_start 2 --cert-file server.pem --key-file server.key \
+		--trusted-ca-file ca.pem --client-cert-auth
+	identity=('cert-file = client.pem' 'key-file = client.key')
+	etcd_conf 'ca-file = ca.pem' "${identity[@]}"
+	head -c 1000000 /dev/urandom >large
+	kv put a <large
+	kv get a | cmp - large
+
+	reconf 'ca-file = other.pem' "${identity[@]}"
+	run -5 kv get a
+	[[ $output == *ca-file* ]]
+	reconf 'ca-file = ca.pem'
+	run -5 kv get a
+	[[ $output == *cert-file* ]]
+	# The certificate does not name the second member.
+	unset 'etcd_urls[1]'
+	reconf 'ca-file = ca.pem' "${identity[@]}"
+	run -5 kv get a
+}
+
+@test "a user needs the password and the prefix, and logs in again by itself" {
+	etcd_start 1
+	etcd_ctl user add root:root
+	etcd_ctl user add cell:s3cret
+	etcd_ctl role add cell
+	etcd_ctl role grant-permission cell --prefix readwrite /cell/
+	etcd_ctl user grant-role cell cell
+	etcd_ctl auth enable
+	etcd_conf 'user = cell' 'password = s3cret'
+	from=$(revision put --lease "$(kv grant --ttl 1m)" a 1)
+	# This ends all of the user's tokens.
+	etcd_ctl --user root:root user passwd cell --interactive=false <<<s3cret
+	once put a 2
+	once watch a --after "$from" -n 1
+	kv backup file
+	kv restore --replace file
+
+	reconf 'user = cell' 'password = s3cret' 'prefix = /other/'
+	run -5 kv put a 3
+	[[ $output == */other/* ]]
+	reconf
+	run -5 kv put a 3
+	[[ $output == *"set user and password"* ]]
+	reconf 'user = cell' 'password = s3cret!'
+	run -5 kv put a 3
+	[[ $output == *"not done"*"wrong user or password"* ]]
+	run ! grep s3cret "$dir/log"
+}
+
+@test "a full etcd refuses puts, takes deletes, and goes on when it has room" {
+	etcd_start 1 --quota-backend-bytes 2000000
+	etcd_conf
+	head -c 500000 /dev/zero >large
+	id=$(cat /proc/sys/kernel/random/uuid)
+	first=$(revision put --request "$id" a 1)
+	for ((i = 0; i < 1000; i++)); do
+		kv put "k$i" <large || break
+	done
+	run -3 kv get "k$i"
+	run ! kv txn if value a eq 0 get a 'else' put b 1
+	[[ $output == *"not done"*"etcdctl alarm"* ]]
+	status_says '.trouble | test("NOSPACE")'
+	[ "$(revision put --request "$id" a 1)" -eq "$first" ]
+	etcd_ctl compact --physical "$(revision delete --prefix k)"
+	etcd_ctl defrag
+	etcd_ctl alarm disarm
+	kv put b 1
+}
+
+@test "the cell leaves other programs' keys and leases, and etcd's members, alone" {
+	etcd_start 1
+	etcd_conf
+	theirs=$(etcd_ctl lease grant 600 | cut -d' ' -f2)
+	etcd_ctl put --lease "$theirs" /cell0 theirs
+	kv put a 1
+	kv leases --json | json_says '.leases == []'
+	run -3 cell call consensus revoke "{\"lease\": \"$((16#$theirs))\"}"
+	run -7 cell call consensus grant "{\"lease\": \"$((16#$theirs))\", \"ttl_ms\": 1000}"
+	kv delete --prefix --force ''
+	[ "$(etcd_ctl get /cell0 --print-value-only)" = theirs ]
+	run ! kv transfer
+	[[ $output == *etcdctl* ]]
+
+	# It also copes if they end the lease of its receipts.
+	for lease in $(etcd_ctl lease list | sed 1d); do etcd_ctl lease revoke "$lease"; done
+	once put a 2
+}
+
+@test "addresses of two clusters are refused" {
+	etcd_plan 2
+	for i in 1 2; do etcd_peers=etcd$i=http://$(etcd_ip $i):7380 etcd_up $i; done
+	etcd_conf
+	until_so 30 status_says '.trouble // "" | test("is of cluster")'
+	run -5 once put a 1
+}
+
+@test "a backup moves our own store to etcd, and fencing tokens keep growing" {
+	cell -q run consensus
+	until_so 30 kv status
+	lease=$(kv grant --ttl 10m)
+	for key in q/b q/c q/a; do kv put --lease "$lease" $key 1; done
+	for i in {1..20}; do kv put plain "$i"; done
+	token=$(revision put plain last)
+	kv backup file
+
+	etcd_start 1
+	reconf
+	kv restore file
+	kv list q/ --json | json_says ".pairs | all(.created > $token) and
+		(sort_by(.created) | map(.key)) == [\"q/b\", \"q/c\", \"q/a\"]"
+	kv keep --once "$lease"
+	reconf
+	run -7 kv put --if-revision "$token" plain stale
+	kv put --if-revision "$(kv get plain --json | jq .modified)" plain fresh
+	run -1 kv watch plain --after "$token"
+
+	begin watch plain >seen 2>note
+	until_so 20 grep -q 'after revision' note
+	kv restore --replace file
+	wait "${started[0]}" || code=$?
+	[[ $code -eq 1 && ! -s seen ]]
+	[ "$(etcd_ctl get --prefix --keys-only /cell/ | grep -c plain)" -eq 1 ]
+}
+
+@test "a mistake in the settings stops the cell, and is named" {
+	etcd_scheme=https etcd_plan 1
+	etcd_conf 'prefx = /a/'
+	run ! cell run consensus
+	[[ $output == *"consensus.conf:3: "*"did you mean 'prefix'"* ]]
+	etcd_conf 'ca-file = missing.pem'
+	run ! cell run consensus
+	[[ $output == *"ca-file 'missing.pem'"* ]]
+	etcd_conf 'user = a' 'password = b'
+	chmod 644 "$CELL_STATEDIR/consensus/consensus.conf"
+	run ! cell run consensus
+	[[ $output == *"chmod 600"* ]]
+}
