@@ -32,7 +32,7 @@ core_pure='core/libcellgen/check.c core/libcellgen/decode.c core/libcellgen/enco
 	core/libcellgen/service.c core/libcellgen/stubs.c core/libcell/fileset.c core/libcell/ctext.c
 	core/libcell/macro_check.c core/libcell/macro_text.c
 	core/libcell/frame.c core/libcell/wheel.c core/libcell/codec.c
-	core/cellcore/kernel.c core/cellcore/broker.c core/cellcore/link.c
+	core/cellcore/kernel.c core/cellcore/broker.c core/cellcore/link.c core/cellcore/permit.c
 	core/cellcore/rights.c core/cellcore/supervise.c core/cellcore/quota.c
 	core/cellc/lex.c core/cellc/lines.c core/cellc/arguments.c core/cellc/scan.c
 	core/cellc/scan_directive.c core/cellc/scan_list.c

@@ -438,10 +438,29 @@ void directory_refill_end(struct directory *directory)
 	own->is_whole = true;
 }
 
+int directory_set_cluster(struct directory *directory, bool has_cluster)
+{
+	const struct item *self = item_find(directory, directory->own, 0);
+
+	directory->own_flags = has_cluster ? DIRECTORY_CLUSTER : 0;
+	return self ? directory_describe(directory, self->reason ?: "", self->tags) : 0;
+}
+
+bool directory_has_cluster(const struct directory *directory)
+{
+	const struct kind *nodes = kind_find(directory, "");
+
+	for (uint32_t i = 0; nodes && i < nodes->n_groups; i++)
+		if (nodes->groups[i]->first->flags & DIRECTORY_CLUSTER)
+			return true;
+	return false;
+}
+
 int directory_describe(struct directory *directory, const char *version,
 		       const struct tags *tags)
 {
 	return put(directory, &(struct directory_instance){ .cell = "",
+							    .flags = directory->own_flags,
 							    .health = NUCLEUS_HEALTH_PASSING,
 							    .reason = version,
 							    .tags = tags });

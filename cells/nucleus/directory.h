@@ -73,7 +73,8 @@ void directory_partial(struct directory *directory, bool is_partial);
 enum directory_flag {
 	DIRECTORY_SINGLETON = 1, /* the mesh runs one of it */
 	DIRECTORY_OFFER = 2,     /* no instance: the node knows the cell, and can start it */
-	DIRECTORY_PASSIVE = 4    /* of an offer: but not for a caller */
+	DIRECTORY_PASSIVE = 4,   /* of an offer: but not for a caller */
+	DIRECTORY_CLUSTER = 8    /* of a node: its consensus cell knows a cluster */
 };
 
 struct directory_instance {
@@ -108,6 +109,11 @@ void directory_refill_end(struct directory *directory);
 /* What this node is, besides its name. */
 int directory_describe(struct directory *directory, const char *version,
 		       const struct tags *tags);
+
+/* Whether this node's consensus cell knows a cluster. 0 or -ENOMEM. */
+int directory_set_cluster(struct directory *directory, bool has_cluster);
+/* Whether that of any node does. */
+bool directory_has_cluster(const struct directory *directory);
 
 /* Rises with each change of this node's table. */
 uint64_t directory_version(const struct directory *directory);
@@ -161,6 +167,8 @@ int directory_resolve(const struct directory *directory, const char *cell,
  * reach.
  */
 const char *directory_unheard(const struct directory *directory, bool is_linked);
+/* Whether every node of the mesh is alive, and has told what it has. */
+bool directory_is_complete(const struct directory *directory);
 /* 0, or CELL_UNAVAILABLE: what is not known here may be there. */
 int directory_check_heard(const struct directory *directory, struct cell_error *err);
 
@@ -194,6 +202,9 @@ enum directory_next {
 int directory_next(const struct directory *directory, const struct nucleus_query *query,
 		   uint64_t *index, struct cell_arena *arena,
 		   struct nucleus_entry *ret_entry);
+
+/* Another node that answers and runs CELL, good until the next change; or NULL. */
+const char *directory_elsewhere(const struct directory *directory, const char *cell);
 
 /*
  * An instance of this node that has to end: it is one of a singleton, and an older one runs

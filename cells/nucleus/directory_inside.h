@@ -102,6 +102,7 @@ struct directory {
 	uint64_t marks[2], marked_ms;
 	uint64_t first, next_index;
 	uint64_t first_incarnation, started_ms, now_ms;
+	unsigned own_flags; /* of the item that describes this node */
 	bool is_preserving;
 	bool is_partial; /* who else belongs to the mesh is not known yet */
 	struct item *log[DIRECTORY_LOG];

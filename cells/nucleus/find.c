@@ -61,6 +61,16 @@ const char *directory_unheard(const struct directory *directory, bool is_linked)
 	return NULL;
 }
 
+bool directory_is_complete(const struct directory *directory)
+{
+	for (const struct node *node = directory->all_nodes; node; node = node->next)
+		if (!node->is_own && !node->is_dropped &&
+		    (!node->is_whole || node->is_unlinked ||
+		     node->state != NUCLEUS_NODE_STATE_ALIVE))
+			return false;
+	return !directory->is_partial;
+}
+
 /* No other node has answered since this one was started, though there are some. */
 static bool is_alone(const struct directory *directory)
 {
@@ -412,6 +422,19 @@ int directory_next(const struct directory *directory, const struct nucleus_query
 }
 
 /* ---- singletons ------------------------------------------------------------ */
+
+const char *directory_elsewhere(const struct directory *directory, const char *cell)
+{
+	const struct kind *kind = kind_find(directory, cell);
+
+	for (uint32_t i = 0; kind && i < kind->n_groups; i++) {
+		const struct group *group = kind->groups[i];
+
+		if (!group->node->is_own && group->n_passing && !doubt_of(group->node))
+			return group->node->name;
+	}
+	return NULL;
+}
 
 static const struct item *oldest_of(const struct group *group)
 {

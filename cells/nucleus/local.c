@@ -51,7 +51,7 @@ static struct local *local_find(const struct nucleus *nucleus, uint64_t id)
 	return NULL;
 }
 
-bool local_serves(const struct nucleus *nucleus, const char *cell)
+uint64_t local_ready(const struct nucleus *nucleus, const char *cell)
 {
 	for (struct hash_link *link = hash_each(&nucleus->locals, NULL); link;
 	     link = hash_each(&nucleus->locals, link)) {
@@ -59,9 +59,9 @@ bool local_serves(const struct nucleus *nucleus, const char *cell)
 
 		if (local->state == CORE_INSTANCE_STATE_READY &&
 		    strcmp(local->cell, cell) == 0)
-			return true;
+			return local->id;
 	}
-	return false;
+	return 0;
 }
 
 static void local_free(struct nucleus *nucleus, struct local *local)
@@ -151,7 +151,9 @@ static void take_info(struct nucleus *nucleus, const struct core_instance_info *
 	struct local *local = local_find(nucleus, info->instance);
 	struct cell_error err = { 0 };
 
-	if (info->state == CORE_INSTANCE_STATE_GONE) {
+	singletons_take(nucleus, info);
+	/* One that may never start must not attract callers. */
+	if (info->state == CORE_INSTANCE_STATE_GONE || info->awaits_permit) {
 		if (local)
 			local_free(nucleus, local);
 		directory_remove(nucleus->directory, info->instance);
@@ -177,6 +179,8 @@ static void take_info(struct nucleus *nucleus, const struct core_instance_info *
 		log_failure("put_failed", &err);
 	if (local->state == CORE_INSTANCE_STATE_READY)
 		peers_ready(nucleus, local->cell);
+	if (info->state == CORE_INSTANCE_STATE_READY && strcmp(info->cell, CLUSTER_CELL) == 0)
+		cluster_ready(nucleus);
 }
 
 /* ---- from cellcore --------------------------------------------------------- */
@@ -303,6 +307,8 @@ static void on_instance(void *userdata, const struct core_instance_info *info,
 	if (info) {
 		take_info(nucleus, info);
 		nucleus_changed(nucleus);
+	} else {
+		(void)singletons_wake(nucleus, 0);
 	}
 	if (!info || !directory_has(nucleus->directory, directory_offer_id(info->cell)))
 		(void)cell_spawn_task(nucleus->call, refill_task, nucleus);

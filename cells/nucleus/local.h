@@ -21,8 +21,8 @@ int local_register(struct nucleus *nucleus, uint64_t instance, struct tags *tags
 /* Forget registrations whose lease is over; `lease_due_ms` says when to call again. */
 void local_tick(struct nucleus *nucleus, uint64_t now_ms);
 
-/* Whether an instance of CELL is ready here. */
-bool local_serves(const struct nucleus *nucleus, const char *cell);
+/* An instance of CELL that is ready here; 0: none. */
+uint64_t local_ready(const struct nucleus *nucleus, const char *cell);
 
 /* A caller of INSTANCE had no answer in time: ask it whether it lives. */
 void local_doubt(struct nucleus *nucleus, uint64_t instance);

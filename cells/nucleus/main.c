@@ -55,8 +55,11 @@ void nucleus_changed(struct nucleus *nucleus)
 	if (directory_index(nucleus->directory) == nucleus->seen)
 		return;
 	nucleus->seen = directory_index(nucleus->directory);
+	cluster_changed(nucleus);
 	nucleus_wake(nucleus);
-	deploy_check_singletons(nucleus);
+	/* With a cluster the lock decides, not the age. */
+	if (!nucleus->cluster.is_known || !nucleus->singletons.has_permits)
+		deploy_check_singletons(nucleus);
 	peers_changed(nucleus);
 }
 
@@ -103,7 +106,9 @@ static int start(struct nucleus *nucleus, struct cell_call *call)
 	if (!nucleus->directory)
 		return no_memory(cell_error_slot(call), "the directory");
 	directory_partial(nucleus->directory, *status.gateway);
-	err = cell_serve(call, &nucleus_service, &nucleus_handlers, nucleus);
+	err = singletons_start(nucleus, call);
+	if (!err)
+		err = cell_serve(call, &nucleus_service, &nucleus_handlers, nucleus);
 	cell_on_resolve(call, resolve, nucleus);
 	if (!err)
 		err = peers_start(nucleus, call);

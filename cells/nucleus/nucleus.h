@@ -4,7 +4,9 @@
  */
 #pragma once
 
+#include "cluster.h"
 #include "directory.h"
+#include "singleton.h"
 
 #include <cell/cell.h>
 #include <cell/internal/hash.h>
@@ -45,6 +47,8 @@ struct nucleus {
 	unsigned n_watchers;
 	uint64_t seen; /* index of the last change that watchers were woken for */
 
+	struct cluster cluster;
+	struct singletons singletons;
 	struct peers *peers;
 	bool is_retiring;       /* an instance of a singleton that is one too many */
 	uint64_t forget_due_ms; /* what ran on dead nodes; UINT64_MAX: nothing */

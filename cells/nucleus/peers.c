@@ -405,7 +405,7 @@ static void follow_task(struct cell_call *call, void *userdata)
 	struct follow *follow = userdata;
 
 	cell_idle_begin(call);
-	while (!cell_call_is_cancelled(call) && local_serves(follow->nucleus, follow->needs)) {
+	while (!cell_call_is_cancelled(call) && local_ready(follow->nucleus, follow->needs)) {
 		struct cell_arena_mark mark = cell_mark(call);
 		int err = follow->listen(call, follow->nucleus);
 

@@ -238,6 +238,8 @@ static struct kernel_instance *cell_start(struct kernel *kernel, struct kernel_c
 	unsigned running = kernel_cell_running(cell);
 	struct kernel_instance *first = kernel_instance_start(kernel, cell, supervise, now_ns);
 
+	if (first)
+		first->permit.is_for_caller = true;
 	while (first && ++running < cell->manifest->instances)
 		if (!kernel_instance_start(kernel, cell, supervise, now_ns))
 			break;
@@ -801,6 +803,22 @@ void broker_cell_ended(struct kernel *kernel, struct kernel_instance *instance, 
 			}
 			break;
 		}
+	}
+}
+
+void broker_cell_denied(struct kernel *kernel, struct kernel_cell *cell,
+			const struct cell_error *why)
+{
+	struct kernel_request *request;
+
+	list_walk(request, &cell->waiting, struct kernel_request, in_wait) {
+		request->was_resolved = false;
+		if (request->order == KERNEL_SPAWN)
+			refuse(kernel, request, why->code, "%s", why->text);
+		else if (request->order == KERNEL_CONNECT &&
+			 (why->code != CELL_ALREADY_EXISTS ||
+			  !may_ask_resolver(kernel, request)))
+			refuse(kernel, request, CELL_UNAVAILABLE, "%s", why->text);
 	}
 }
 

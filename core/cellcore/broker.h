@@ -59,3 +59,6 @@ void broker_tick(struct kernel *kernel, uint64_t now_ns);
 void broker_due(struct kernel *kernel);
 /* The node stops: what waits for a start is refused. */
 void broker_stop(struct kernel *kernel);
+/* A singleton has no permit. Its callers are refused, or sent to the node where it runs. */
+void broker_cell_denied(struct kernel *kernel, struct kernel_cell *cell,
+			const struct cell_error *why);

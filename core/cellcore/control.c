@@ -5,6 +5,7 @@
 #include "connect.h"
 #include "marks.h"
 #include "link.h"
+#include "permit.h"
 #include "pulse.h"
 #include "resume.h"
 #include "rights.h"
@@ -15,6 +16,7 @@
 #include <cell/log.h>
 #include <core.cell.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -35,7 +37,13 @@ static_assert((int)KERNEL_STARTING == (int)CORE_INSTANCE_STATE_STARTING &&
 enum order_outcome { ORDER_LATER = 1 };
 
 /* Who may give an order. */
-enum order_right { ORDER_STRANGER, ORDER_WELCOME, ORDER_SPAWNED, ORDER_OWNER };
+enum order_right {
+	ORDER_STRANGER,
+	ORDER_WELCOME,
+	ORDER_SPAWNED,
+	ORDER_RESOLVER,
+	ORDER_OWNER
+};
 
 /* An order that was given, and where its answer goes. */
 struct order_call {
@@ -268,7 +276,8 @@ void control_instance_info(struct daemon *daemon, const struct kernel_instance *
 		.pid = (uint32_t)instance->pid,
 		.uid = instance->uid,
 		.started_ms_ago = now_ns > instance->started_ns
-					  ? (now_ns - instance->started_ns) / MS : 0,
+					  ? (now_ns - instance->started_ns) / MS
+					  : 0,
 		.connections = instance->n_links,
 		.restarts = instance->cell->restarts,
 		.reason = instance->reason[0] ? instance->reason : instance->cell->reason,
@@ -277,6 +286,7 @@ void control_instance_info(struct daemon *daemon, const struct kernel_instance *
 		.cpu_us = used.cpu_ns / 1000,
 		.tasks = used.tasks,
 		.unanswered = instance->unanswered,
+		.awaits_permit = instance->permit.is_awaited,
 	};
 	if (!instance->cell->manifest)
 		return;
@@ -569,6 +579,80 @@ static int order_disable(struct order_call *call)
 	return 0;
 }
 
+/* ---- permits --------------------------------------------------------------- */
+
+static bool is_resolver(const struct process *process)
+{
+	const struct kernel_instance *instance = process->asker.instance;
+
+	return instance && strcmp(instance->cell->name, process->daemon->conf.resolver) == 0;
+}
+
+static int order_require_permits(struct order_call *call)
+{
+	call->process->asker.instance->gives_permits = true;
+	return 0;
+}
+
+/* NULL: CALL has the error. */
+static struct kernel_instance *permit_holder(struct order_call *call, uint64_t id)
+{
+	const struct kernel *kernel = &call->daemon->kernel;
+	struct kernel_instance *instance;
+
+	list_walk(instance, &kernel->instances, struct kernel_instance, in_all)
+		if (instance->id == id && instance->has_process &&
+		    !kernel_cell_part(kernel, instance->cell))
+			return instance;
+	(void)cell_fail(call->err, CELL_NOT_FOUND, "no instance %" PRIu64 " takes a permit",
+			id);
+	return NULL;
+}
+
+static int order_get_permit(struct order_call *call)
+{
+	const struct core_permit_request *request = call->in;
+	const struct kernel_instance *instance = permit_holder(call, request->instance);
+
+	if (!instance)
+		return call->err->code;
+	*(struct core_permit *)call->out = (struct core_permit){
+		.instance = instance->id,
+		.until_ns = instance->permit.until_ns,
+		.ticket = instance->permit.ticket,
+		.awaited = instance->permit.is_awaited,
+		.ending = instance->state == KERNEL_DRAINING ||
+			  call->daemon->kernel.is_stopping,
+	};
+	return 0;
+}
+
+static int order_grant_permit(struct order_call *call)
+{
+	const struct core_permit *permit = call->in;
+	struct kernel_instance *instance = permit_holder(call, permit->instance);
+
+	if (!instance)
+		return call->err->code;
+	permit_grant(&call->daemon->kernel, instance, permit->ticket, permit->until_ns,
+		     clock_ns(CLOCK_MONOTONIC));
+	return 0;
+}
+
+static int order_deny_permit(struct order_call *call)
+{
+	const struct core_permit_denial *denial = call->in;
+	struct kernel_instance *instance = permit_holder(call, denial->instance);
+	struct cell_error why;
+
+	if (!instance)
+		return call->err->code;
+	(void)cell_fail(&why, denial->elsewhere ? CELL_ALREADY_EXISTS : CELL_UNAVAILABLE,
+			"%s", denial->reason);
+	permit_deny(&call->daemon->kernel, instance, &why, clock_ns(CLOCK_MONOTONIC));
+	return 0;
+}
+
 /* ---- the node ----------------------------------------------------------------------------------------- */
 
 static void status_fill(const struct daemon *daemon, struct core_node_status *status)
@@ -654,6 +738,10 @@ static struct order {
 	{ "Load", order_load, ORDER_OWNER, NULL },
 	{ "Forget", order_forget, ORDER_OWNER, NULL },
 	{ "Disable", order_disable, ORDER_OWNER, NULL },
+	{ "RequirePermits", order_require_permits, ORDER_RESOLVER, NULL },
+	{ "GetPermit", order_get_permit, ORDER_RESOLVER, NULL },
+	{ "GrantPermit", order_grant_permit, ORDER_RESOLVER, NULL },
+	{ "DenyPermit", order_deny_permit, ORDER_RESOLVER, NULL },
 	{ "Status", order_status, ORDER_WELCOME, NULL },
 	{ "Shutdown", order_shutdown, ORDER_OWNER, NULL },
 	{ "Upgrade", order_upgrade, ORDER_OWNER, NULL },
@@ -691,6 +779,9 @@ static int order_check(const struct process *process, const struct order *order,
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s has an answer", method->name);
 	if (order->right == ORDER_SPAWNED && !process->asker.instance)
 		return cell_fail(err, CELL_PERMISSION_DENIED, "%s is for cells of this node",
+				 method->name);
+	if (order->right == ORDER_RESOLVER && !is_resolver(process))
+		return cell_fail(err, CELL_PERMISSION_DENIED, "%s is for the node's resolver",
 				 method->name);
 	if (order->right == ORDER_OWNER && !process->asker.is_owner)
 		return cell_fail(err, CELL_PERMISSION_DENIED, "%s is for the node's owner",
@@ -749,14 +840,6 @@ static bool remote_take(struct kernel_remote *remote, const struct core_resolve_
 	(void)snprintf(remote->node, sizeof remote->node, "%s", answer->node);
 	remote->instance = answer->instance;
 	return true;
-}
-
-/* Only the resolver is ever asked something. */
-static bool is_resolver(const struct process *process)
-{
-	const struct kernel_instance *instance = process->asker.instance;
-
-	return instance && strcmp(instance->cell->name, process->daemon->conf.resolver) == 0;
 }
 
 /* A program that cannot start may say why, before it exits: the best reason there is. */

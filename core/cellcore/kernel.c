@@ -2,6 +2,7 @@
 
 #include "broker.h"
 #include "link.h"
+#include "permit.h"
 #include "pulse.h"
 
 #include <cell/defaults.h>
@@ -75,8 +76,10 @@ static void deadline_renew(struct kernel *kernel)
 	kernel->deadline_ns = 0;
 	kernel->is_deadline_stale = false;
 	kernel_due(kernel, kernel->stop_by_ns);
-	list_walk(instance, &kernel->instances, struct kernel_instance, in_all)
+	list_walk(instance, &kernel->instances, struct kernel_instance, in_all) {
 		kernel_due(kernel, instance->deadline_ns);
+		kernel_due(kernel, instance->permit.due_ns);
+	}
 	broker_due(kernel);
 }
 
@@ -320,7 +323,8 @@ struct kernel_instance *kernel_instance_start(struct kernel *kernel, struct kern
 	if (supervise)
 		instance->supervise = *supervise;
 	kernel_instance_touch(kernel, instance);
-	kernel_instance_work(kernel, instance, KERNEL_WORK_SPAWN);
+	if (!permit_await(kernel, instance, now_ns))
+		kernel_instance_work(kernel, instance, KERNEL_WORK_SPAWN);
 	return instance;
 }
 
@@ -338,6 +342,7 @@ void kernel_instance_restore(struct kernel *kernel, struct kernel_instance *inst
 	if (instance->work)
 		list_move(&kernel->work, &instance->in_work);
 	kernel_due(kernel, instance->deadline_ns);
+	kernel_due(kernel, instance->permit.due_ns);
 }
 
 void kernel_instance_spawned(struct kernel *kernel, struct kernel_instance *instance,
@@ -367,6 +372,8 @@ void kernel_instance_ready(struct kernel *kernel, struct kernel_instance *instan
 	instance->ready_ns = now_ns;
 	kernel_instance_deadline(kernel, instance, 0);
 	instance_set(kernel, instance, KERNEL_READY);
+	if (strcmp(instance->cell->name, kernel->conf->resolver) == 0)
+		permit_resolver_ready(kernel, instance, now_ns);
 	broker_cell_ready(kernel, instance, now_ns);
 	boot_step(kernel, now_ns);
 }
@@ -431,6 +438,7 @@ void kernel_instance_retire(struct kernel *kernel, struct kernel_instance *insta
 	bool was_ready = instance->state == KERNEL_READY;
 
 	instance->was_asked_to_end = true;
+	instance->permit.retries = false;
 	if (!instance->has_process) {
 		if (instance->state == KERNEL_BACKOFF &&
 		    cell_has_part(kernel, instance->cell))
@@ -515,6 +523,10 @@ static void instance_verdict(struct kernel *kernel, struct kernel_instance *inst
 	cell->supervise = instance->supervise;
 	if (has_part)
 		verdict = part_verdict(cell, verdict, now_ns, &restart_ns);
+	if (instance->permit.retries && !kernel->is_stopping) {
+		verdict = SUPERVISE_RESTART;
+		restart_ns = now_ns + PERMIT_RETRY_NS;
+	}
 	is_replaced = instance->is_replaced && (kernel_cell_running(cell) > 0 ||
 						kernel_cell_in_state(cell, KERNEL_BACKOFF));
 	if (verdict == SUPERVISE_RESTART && !is_replaced) {
@@ -554,6 +566,7 @@ void kernel_instance_ended(struct kernel *kernel, struct kernel_instance *instan
 	if (!instance->has_process)
 		return;
 	instance->has_process = false;
+	instance->permit.due_ns = 0;
 	instance->ending = KERNEL_NOT_ENDING;
 	kernel_instance_deadline(kernel, instance, 0);
 	instance->work = 0;
@@ -832,9 +845,11 @@ void kernel_tick(struct kernel *kernel, uint64_t now_ns)
 		return;
 	if (kernel->stop_by_ns && now_ns >= kernel->stop_by_ns)
 		stop_timeout(kernel, now_ns);
-	list_walk(instance, &kernel->instances, struct kernel_instance, in_all)
+	list_walk(instance, &kernel->instances, struct kernel_instance, in_all) {
+		permit_tick(kernel, instance, now_ns);
 		if (instance->deadline_ns && now_ns >= instance->deadline_ns)
 			instance_timeout(kernel, instance, now_ns);
+	}
 	broker_tick(kernel, now_ns);
 	deadline_renew(kernel);
 }
@@ -849,7 +864,8 @@ struct kernel_instance *kernel_next_work(struct kernel *kernel, uint64_t now_ns,
 		list_unlink(&instance->in_work);
 		*ret_work = instance->work;
 		instance->work = 0;
-		if (!(*ret_work & KERNEL_WORK_SPAWN) || instance->ending == KERNEL_NOT_ENDING)
+		if (!(*ret_work & KERNEL_WORK_SPAWN || instance->permit.is_awaited) ||
+		    instance->ending == KERNEL_NOT_ENDING)
 			return instance;
 		kernel_instance_ended(kernel, instance, &unspawned, now_ns);
 	}

@@ -72,6 +72,17 @@ struct kernel_cell {
 	void *userdata;                       /* the daemon's */
 };
 
+/* Of a singleton: permit.h. All zero: the instance may run without an end. */
+struct kernel_permit {
+	bool is_awaited;    /* the process is not spawned before it comes */
+	bool is_for_caller; /* if it does not come, the caller is told, and nobody tries again
+			     */
+	bool retries;       /* the instance ends for want of one, and is started again */
+	uint64_t until_ns;
+	uint64_t due_ns; /* of permit_tick(); 0: never */
+	uint64_t ticket;
+};
+
 struct kernel_instance {
 	uint64_t id; /* from 1, never reused */
 	struct kernel_cell *cell;
@@ -100,6 +111,8 @@ struct kernel_instance {
 	bool has_pulse;       /* it answers when it is asked for a sign of life */
 	enum kernel_pulse pulse;
 	uint64_t silent_ns;   /* since when one is expected */
+	struct kernel_permit permit;
+	bool gives_permits;         /* it is the resolver, and has said so */
 	struct kernel_asker *asker; /* its control connection; NULL: none */
 	void *userdata;             /* the daemon's */
 };
@@ -341,7 +354,7 @@ struct kernel_instance *kernel_instance_add(struct kernel *kernel, struct kernel
 /* All is set: it takes its place among what changed, has work, or is due. */
 void kernel_instance_restore(struct kernel *kernel, struct kernel_instance *instance);
 
-/* ---- for kernel.c, broker.c and pulse.c ------------------------------------------------ */
+/* ---- for kernel.c, broker.c, permit.c and pulse.c -------------------------------------- */
 
 /* AT_NS 0: never. */
 void kernel_instance_deadline(struct kernel *kernel, struct kernel_instance *instance,

@@ -24,7 +24,9 @@
 
 /* Counts every change of what is written below: another version's table is not guessed at. */
 #define TABLE_MAGIC 0x6c6c6543u
-#define TABLE_VERSION 4
+#define TABLE_VERSION 5
+/* The oldest that is read. It has no permits. */
+#define TABLE_VERSION_MIN 4
 /* What looks at one number and has not ended by then is no cellcore. */
 #define TRIAL_S 5
 /* A table of 1,000 cells has about a megabyte. */
@@ -36,6 +38,7 @@
  */
 struct table {
 	struct daemon *daemon;
+	uint32_t version;
 	bool is_writing;
 	bool failed;
 	struct cell_reader in;
@@ -172,7 +175,8 @@ static void table_head(struct table *table)
 	uint32_t magic = TABLE_MAGIC, version = TABLE_VERSION;
 
 	FIELDS(table, F(magic), F(version));
-	if (magic != TABLE_MAGIC || version != TABLE_VERSION)
+	table->version = version;
+	if (magic != TABLE_MAGIC || version < TABLE_VERSION_MIN || version > TABLE_VERSION)
 		table->failed = true;
 	FIELDS(table, TEXT(daemon->conf.node), F(daemon->started_ns), F(daemon->generation),
 	       FD(daemon->listener), F(daemon->listener_is_systemd), FD(daemon->rundir.lock),
@@ -259,6 +263,8 @@ static void table_instance(struct table *table, struct kernel_instance *instance
 	       F(instance->ready_ns), F(instance->granted), F(instance->supervise),
 	       TEXT(instance->reason), F(instance->pid), F(instance->uid),
 	       F(instance->takes_streams), F(has_spawn));
+	if (table->version > TABLE_VERSION_MIN)
+		FIELDS(table, F(instance->permit), F(instance->gives_permits));
 	if (has_spawn)
 		table_spawn(table, table->is_writing ? instance->userdata : NULL, instance);
 	instance->has_pulse = work & KERNEL_WORK_ASK;
@@ -545,7 +551,7 @@ int resume_check(int fd, struct cell_error *err)
 
 	if (pread(fd, head, sizeof head, 0) != (ssize_t)sizeof head || head[0] != TABLE_MAGIC)
 		return cell_fail(err, -EPROTO, "descriptor %d has no table", fd);
-	if (head[1] != TABLE_VERSION)
+	if (head[1] < TABLE_VERSION_MIN || head[1] > TABLE_VERSION)
 		return cell_fail(err, -EPROTO, "the table has version %u, this cellcore reads %d",
 				 (unsigned)head[1], TABLE_VERSION);
 	return 0;
