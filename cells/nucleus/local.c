@@ -151,6 +151,12 @@ static void take_info(struct nucleus *nucleus, const struct core_instance_info *
 	struct local *local = local_find(nucleus, info->instance);
 	struct cell_error err = { 0 };
 
+	/* An event can overtake a page of the list. No instance goes back to starting. */
+	if (local && info->state == CORE_INSTANCE_STATE_STARTING) {
+		if (local_tell(nucleus, local, &err))
+			log_failure("put_failed", &err);
+		return;
+	}
 	singletons_take(nucleus, info);
 	/* One that may never start must not attract callers. */
 	if (info->state == CORE_INSTANCE_STATE_GONE || info->awaits_permit) {
