@@ -455,7 +455,8 @@ static void connect_later(struct kernel *kernel, struct kernel_request *request,
 		       kernel->conf->node, cell->name);
 	else if (kernel_cell_running(cell) < cell->manifest->max_instances)
 		connect_start(kernel, request, cell, now_ns);
-	else if (kernel_cell_in_state(cell, KERNEL_DRAINING))
+	else if (kernel_cell_in_state(cell, KERNEL_DRAINING) ||
+		 (ready && request_excludes(request, ready->id))) /* it drains on a signal */
 		connect_wait(kernel, request, cell, now_ns);
 	else
 		refuse(kernel, request, CELL_RESOURCE_EXHAUSTED,

@@ -330,13 +330,17 @@ START_TEST(what_said_goaway_is_left_out)
 	second = spawned();
 	ready(second);
 	ck_assert_uint_eq(expect_granted(request), second->id);
-	/* With both left out there is nobody, and no room for a third. */
+	/* With both left out there is no room for a third, until one has ended. */
 	request = order(&owner, KERNEL_CONNECT, "greeter");
 	request->excluded[0] = first->id;
 	request->excluded[1] = second->id;
 	request->n_excluded = 2;
 	broker_submit(&kernel, request, now);
-	expect_refused(request, CELL_RESOURCE_EXHAUSTED, "max-instances");
+	ck_assert_ptr_null(broker_next_outcome(&kernel));
+	kernel_instance_ended(&kernel, first, &(struct kernel_end){ .is_clean = true }, now);
+	first = spawned();
+	ready(first);
+	ck_assert_uint_eq(expect_granted(request), first->id);
 	all_end();
 }
 END_TEST
