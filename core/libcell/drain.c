@@ -140,6 +140,12 @@ void cell_before_drain(struct cell_call *call, void (*fn)(struct cell_call *, vo
 			(struct runtime_hook){ (void (*)(void))fn, userdata };
 }
 
+void cell_drain_without_grace(struct cell_call *call)
+{
+	if (call->root->rt)
+		call->root->rt->has_no_grace = true;
+}
+
 /* A second order to stop does not wait for the program's function. */
 static void before_drain_task(struct cell_call *call, void *userdata)
 {
@@ -164,6 +170,7 @@ void runtime_drain(struct runtime *rt, uint64_t timeout_ns)
 		return;
 	}
 	rt->is_draining = true;
+	rt->refuses_calls = rt->has_no_grace;
 	rt->refuses_at_ns = now_ns + CELL_GOAWAY_GRACE_MS * 1000000ull;
 	cell_log(CELL_LOG_INFO, "server", "drain", "handlers=%u", rt->n_serving);
 	runtime_say_goaway(rt);

@@ -138,6 +138,7 @@ struct runtime {
 	bool is_draining;
 	bool clients_have_heard; /* at the last look */
 	bool refuses_calls;      /* drain.c */
+	bool has_no_grace;
 	uint64_t refuses_at_ns;
 	struct wheel_timer look_timer;
 	bool must_stop;         /* drained, or forced */

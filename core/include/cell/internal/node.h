@@ -25,6 +25,12 @@ void cell_before_drain(struct cell_call *call, void (*fn)(struct cell_call *, vo
 		       void *userdata);
 
 /*
+ * When it drains, refuse new calls at once: clients repeat them at the next instance. A stream
+ * that is opened just then fails. For a cell whose successor must wait for its end.
+ */
+void cell_drain_without_grace(struct cell_call *call);
+
+/*
  * As cell_invoke_wait(), but it never waits and never repeats the call: for a caller that
  * chooses the next server itself. A call without an answer is cancelled: CELL_UNAVAILABLE.
  * *ret_was_sent is always written; false = no handler has seen the request.
