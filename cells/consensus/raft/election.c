@@ -118,12 +118,25 @@ static bool is_up_to_date(const struct raft *raft, const struct consensus_messag
 					   : message->index_term > term;
 }
 
+/* A follower can tell, too: the sender may not know the leader. A new member's log is ahead.
+ */
+static bool was_removed(struct raft *raft, const struct consensus_message *message)
+{
+	if (raft_find_peer(raft, message->from))
+		return false;
+	if (raft->role == RAFT_LEADER)
+		return raft_is_ready(raft);
+	return raft_has_live_leader(raft) && !raft_is_changing(raft) &&
+	       raft_term_at(raft, raft->commit) == raft->hard.term &&
+	       !is_up_to_date(raft, message);
+}
+
 void raft_on_prevote(struct raft *raft, const struct consensus_message *message)
 {
 	bool grants = message->term > raft->hard.term && !raft_has_live_leader(raft) &&
 		      is_up_to_date(raft, message);
 
-	if (raft_is_ready(raft) && !raft_find_peer(raft, message->from)) {
+	if (was_removed(raft, message)) {
 		raft_tell_removed(raft, message->from);
 		return;
 	}
