@@ -44,6 +44,7 @@ endef
 $(foreach p,$(LIBCELL_PROTOS),$(eval $(call generate,$(p),proto,symbols=libcell_)))
 $(foreach p,$(WELL_KNOWN),$(eval $(call generate,$(p),$(GOOGLE_INCLUDE),symbols=libcell_)))
 kv_OPTIONS := cell=consensus
+logs_OPTIONS := cell=consensus
 $(foreach p,$(filter-out $(LIBCELL_PROTOS),$(PROTOS)),$(eval $(call generate,$(p),proto,$($(p)_OPTIONS))))
 -include $(wildcard $(O)/gen/*.d)
 

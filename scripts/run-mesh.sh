@@ -9,7 +9,8 @@ usage: O=BUILD NODES=N run-mesh.sh [-h | down]
 Starts N nodes (default 3) in rundir/node1 and so on, from what is built in BUILD
 (default: build), joins them, shows them, and says what to try. Nodes that run
 already are left alone, those that are down are started again. The greeter is on
-the last node only. Installs and builds nothing: `make run-mesh` does.
+the last node only, and the first three are a consensus cluster.
+Installs and builds nothing: `make run-mesh` does.
 
 `down` ends all nodes in rundir/, as does `make stop-mesh`.
 TXT
@@ -78,6 +79,11 @@ mesh_is_whole() {
 		echo "$topology" | grep -q '"greeter":'
 }
 
+# has_consensus: all members of the cluster vote
+has_consensus() {
+	[ "$(on 1 consensus status --json | grep -o '"votes":true' | wc -l)" -ge "$members" ]
+}
+
 case ${1:-} in
 -h | --help) usage; exit 0 ;;
 '' | down) ;;
@@ -87,6 +93,7 @@ esac
 cd "$(dirname "$0")/.."
 O=${O:-build}
 NODES=${NODES:-3}
+members=$((NODES < 3 ? NODES : 3))
 case $O in
 /*) bin=$O/bin ;;
 *) bin=$PWD/$O/bin ;;
@@ -122,6 +129,15 @@ until mesh_is_whole || [ $((tries += 1)) -ge 50 ]; do
 	sleep 0.1
 done
 
+i=0
+while [ $((i += 1)) -le "$members" ]; do
+	on "$i" -q run consensus
+done
+tries=0
+until has_consensus || [ $((tries += 1)) -ge 50 ]; do
+	sleep 0.1
+done
+
 echo
 on 1 topology
 cat <<TXT
@@ -130,6 +146,7 @@ You are on node1; the greeter is on node$NODES. Try, after: export PATH=$bin:\$P
   cell greeter Ada                  the nearest greeter answers, wherever it is
   cell discover greeter             which that would be
   cell deploy greeter --node node2  one more, there
+  cell consensus put mode fast      a key that all nodes agree on
   cell ps --mesh                    what runs on all nodes
   cell logs -f greeter@node$NODES        what it says there; cell spy, cell top take the same
   cell help                         what else there is; and at last: make stop-mesh

@@ -60,6 +60,8 @@ static void audit_task(struct cell_call *call, void *userdata)
 		struct cell_arena_mark mark = cell_mark(call);
 
 		audit_look(consensus);
+		if (members_is_active(consensus->members))
+			catalog_look(&consensus->catalog);
 		if (members_is_active(consensus->members) &&
 		    *leader_node(consensus->members) &&
 		    group_status(consensus->store.group).role != RAFT_LEADER)

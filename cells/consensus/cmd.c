@@ -156,6 +156,10 @@ static const struct opts_argument transfer_arguments[] = {
 	  .is_optional = true },
 	{ 0 },
 };
+static const struct opts_argument log_arguments[] = {
+	{ "LOG", .help = "the number that logs printed" },
+	{ 0 },
+};
 static const struct opts_argument file_arguments[] = {
 	{ "FILE", .help = "the backup; '-' is stdout or stdin", .words = OPTS_FILE },
 	{ 0 },
@@ -227,6 +231,10 @@ static const struct verb {
 	    .arguments = file_arguments },
 	  .run = cmd_restore,
 	  .copies_store = true },
+	{ { "logs", .summary = "list the named logs" }, .run = cmd_logs },
+	{ { "drop", .summary = "delete a named log on all members",
+	    .arguments = log_arguments },
+	  .run = cmd_drop },
 };
 #define N_VERBS (sizeof verbs / sizeof verbs[0])
 

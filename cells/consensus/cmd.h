@@ -44,7 +44,7 @@ cmd_fn cmd_put, cmd_get, cmd_delete, cmd_cas, cmd_compact;
 cmd_fn cmd_list, cmd_txn, cmd_watch, cmd_lock;
 cmd_fn cmd_grant, cmd_keep, cmd_revoke, cmd_leases;
 cmd_fn cmd_status, cmd_members, cmd_add, cmd_remove, cmd_transfer;
-cmd_fn cmd_backup, cmd_restore;
+cmd_fn cmd_backup, cmd_restore, cmd_logs, cmd_drop;
 
 opts_offer_fn offer_keys, offer_nodes;
 

@@ -74,6 +74,9 @@ static int on_member(void *userdata, const struct found_record *record,
 				       .members = &alone },
 			       err);
 	if (r == 0)
+		r = catalog_open(&consensus->catalog, consensus->groups, &consensus->trouble,
+				 &alone, err);
+	if (r == 0)
 		r = audit_start(consensus);
 	if (r == 0)
 		*ret_groups = consensus->groups;
@@ -107,6 +110,8 @@ static int start(struct consensus *consensus, struct cell_error *err)
 	    (access(path_of(consensus, "log", path), F_OK) == 0 ||
 	     access(path_of(consensus, "store", path), F_OK) == 0))
 		return refuse_missing(consensus, "member", err);
+	if (record.has_voted && access(path_of(consensus, "log", path), F_OK) < 0)
+		return refuse_missing(consensus, "log", err);
 	return members_start(&consensus->members, &config, &record, err);
 }
 
@@ -121,6 +126,7 @@ int consensus_run(struct consensus *consensus)
 		err = start(consensus, cell_error_slot(call));
 	if (err)
 		return err;
+	cell_drain_without_grace(call);
 	cell_before_drain(call, resign, consensus);
 	err = cell_loop_run(call);
 	return fatal->code ? cell_refuse(call, fatal->code, "%s", fatal->text) : err;
@@ -131,5 +137,6 @@ void consensus_deinit(struct consensus *consensus)
 	groups_free(consensus->groups);
 	wal_close(consensus->wal);
 	store_close(&consensus->store);
+	catalog_close(&consensus->catalog);
 	members_free(consensus->members);
 }

@@ -2,11 +2,10 @@
 #pragma once
 
 #include "audit.h"
+#include "catalog.h"
 #include "conf.h"
 #include "member/members.h"
 #include "store.h"
-
-struct catalog;
 
 struct consensus {
 	struct cell_call *call; /* the root */
@@ -21,7 +20,7 @@ struct consensus {
 	struct wal *wal;
 	struct groups *groups;
 	struct store store;
-	struct catalog *catalog;
+	struct catalog catalog;
 	struct audit audit;
 };
 

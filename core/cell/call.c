@@ -77,9 +77,13 @@ struct job {
 	int bad_request; /* why the input could not be sent, if that was its own fault */
 };
 
-/* What every cell answers is on a channel of its own. */
+/* What every cell answers has a channel of its own, and so has Raft. */
 static uint8_t channel(const struct job *job)
 {
+	static const char raft[] = "cell.consensus.v1.";
+
+	if (strncmp(job->method->full_name, raft, sizeof raft - 1) == 0)
+		return CELL_CHANNEL_CONSENSUS;
 	return job->method->service->is_common ? CELL_CHANNEL_OPS : CELL_CHANNEL_APP;
 }
 

@@ -47,3 +47,31 @@ consensus_name_leader() {
 	mesh_on "$1" cell consensus status --json 2>/dev/null | jq -r .leader |
 		sed -nE 's/^node([0-9]+)-.*/\1/p' | grep .
 }
+
+# consensus_on I WORD...: `cell consensus WORD...` on node I
+consensus_on() { mesh_on "$1" cell consensus "${@:2}"; }
+
+# consensus_count_begin I: a client on node I counts up by compare-and-set, and never retries
+consensus_count_begin() {
+	consensus_on "$1" -q put count 0
+	mesh_begin "$1" sh -c 'n=0
+		until [ -e "$0.end" ]; do
+			cell -q consensus cas --retry 0 count $n $((n += 1)) || exit
+			echo $n >"$0"
+		done' "$BATS_TEST_TMPDIR/count"
+	counter=$begun
+	until_so 20 test -s "$BATS_TEST_TMPDIR/count"
+}
+
+# consensus_count_end I...: none of its calls has failed, and these nodes get its last number
+consensus_count_end() {
+	local i
+	touch "$BATS_TEST_TMPDIR/count.end"
+	wait "$counter"
+	for i; do
+		until_so 10 consensus_holds "$i" count "$(<"$BATS_TEST_TMPDIR/count")"
+	done
+}
+
+# consensus_holds I KEY VALUE: the store of node I itself has it
+consensus_holds() { [ "$(consensus_on "$1" get --stale "$2" 2>/dev/null)" = "$3" ]; }

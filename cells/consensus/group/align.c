@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-static bool is_aligned(const struct group *group)
+bool group_is_aligned(const struct group *group)
 {
 	struct consensus_members wanted = group_status(group->groups->store).members;
 	struct raft_status status = group_status(group);
@@ -29,7 +29,7 @@ bool groups_are_aligned(const struct groups *groups)
 	const struct group *group;
 
 	list_walk(group, &groups->all, struct group, in_all)
-		if (!is_aligned(group))
+		if (!group_is_aligned(group))
 			return false;
 	return true;
 }
@@ -55,7 +55,7 @@ void align_group(struct group *group)
 	struct raft_status cluster = group_status(groups->store);
 	bool must_wait = false;
 
-	if (is_aligned(group) || cluster.is_changing)
+	if (group_is_aligned(group) || cluster.is_changing)
 		return;
 	if (!group_find_member(groups->store, groups->config.member)) {
 		(void)turn_step(group, &(struct raft_event){ .kind = RAFT_TRANSFER });

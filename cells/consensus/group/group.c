@@ -154,6 +154,9 @@ void group_settle(struct group *group)
 	uint64_t applied = group->applied;
 	bool is_news;
 
+	/* Entries are read only if an owner or a proposer waits for them. */
+	if (!group->owner.apply && list_is_empty(&group->proposals))
+		group->applied = group->commit;
 	if (group->applied < group->commit && !groups->config.trouble->fatal.code)
 		apply_some(group);
 	is_news = note_leader(group);
@@ -239,7 +242,7 @@ int group_open(struct groups *groups, uint64_t number,
 	return 0;
 }
 
-void group_drop(struct group *group)
+void group_close(struct group *group)
 {
 	struct groups *groups = group->groups;
 
@@ -253,7 +256,6 @@ void group_drop(struct group *group)
 	raft_free(cell_steal(&group->raft));
 	raft_output_deinit(&group->out);
 	group->out = (struct raft_output){ 0 };
-	wal_drop_group(group->wal);
 }
 
 void group_free(struct group *group)

@@ -39,6 +39,9 @@ void groups_free(struct groups *groups);
 /* NULL if it is not open. */
 struct group *groups_find(const struct groups *groups, uint64_t number);
 
+/* Forget a group's log. If it is open, its waits end with an error, and it stays valid. */
+void groups_drop(struct groups *groups, uint64_t number);
+
 /* This member has heard neither the leader nor a majority for an election time-out. */
 bool groups_are_cut_off(const struct groups *groups);
 /* This member has heard from MEMBER within an election time-out. */
@@ -88,8 +91,6 @@ struct group_owner {
 int group_open(struct groups *groups, uint64_t number,
 	       const struct consensus_members *members, const struct group_owner *owner,
 	       struct group **ret_group, struct cell_error *err);
-/* Forget its log. All waits end with an error. GROUP itself stays valid. */
-void group_drop(struct group *group);
 
 /* Its members are good until the next wait. */
 struct raft_status group_status(const struct group *group);
@@ -105,6 +106,8 @@ bool group_has_caught_up(const struct group *group, uint64_t member);
 bool group_leads(const struct group *group);
 /* On the leader: its own disk held up answers within the last election time-out. */
 bool group_was_stalled(const struct group *group);
+/* It has the cluster's members. */
+bool group_is_aligned(const struct group *group);
 uint64_t group_applied(const struct group *group);
 const struct raft_log *group_log(const struct group *group);
 /* Woken when entries were applied, or the leader has changed. */

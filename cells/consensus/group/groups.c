@@ -11,6 +11,19 @@ struct group *groups_find(const struct groups *groups, uint64_t number)
 	return link ? cell_container_of(link, struct group, link) : NULL;
 }
 
+void groups_drop(struct groups *groups, uint64_t number)
+{
+	struct group *group = groups_find(groups, number);
+	struct wal *wal = groups->config.wal;
+	struct wal_group *kept;
+
+	if (group)
+		group_close(group);
+	if (wal_next_group(wal, number - 1) == number &&
+	    wal_get_group(wal, number, &kept, NULL) == 0)
+		wal_drop_group(kept);
+}
+
 void groups_list_peers(struct groups *groups)
 {
 	struct group *group;

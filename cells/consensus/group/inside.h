@@ -104,6 +104,8 @@ bool beat_hears_leader(const struct groups *groups);
 /* group.c */
 /* At the end of a turn: apply entries, note a new leader, answer who waits. */
 void group_settle(struct group *group);
+/* It takes part in nothing any more. Handlers may still point to it. */
+void group_close(struct group *group);
 void group_free(struct group *group);
 
 /* groups.c */

@@ -174,6 +174,12 @@ static struct found_step go_on_founding(struct found *found)
 	return order(found, FOUND_PROMISE);
 }
 
+/* Another node founds a cluster, or has: this one will join it soon. */
+static bool has_rival(const struct found *found)
+{
+	return found->is_there || must_yield(found);
+}
+
 struct found_step found_next(struct found *found)
 {
 	const struct found_record *record = &found->record;
@@ -185,7 +191,8 @@ struct found_step found_next(struct found *found)
 	if (!found->is_wanted && !found->is_doubted)
 		return wait_ms(found, UINT64_MAX);
 	if (found->last == FOUND_RELEASE)
-		return wait_ms(found, AGAIN_MS + chance(found, REST_MS));
+		return wait_ms(found,
+			       AGAIN_MS + (has_rival(found) ? 0 : chance(found, REST_MS)));
 	if (found->last != FOUND_ASK) {
 		found->is_there = false;
 		return order(found, FOUND_ASK);

@@ -23,46 +23,83 @@ struct attempt {
 	bool may_be_done;          /* by one of the tries so far */
 };
 
-static bool leads(const struct consensus *consensus)
+/* ---- the leader of GROUP; NULL = the store's, which a node finds without being a member
+ * ---- */
+
+static bool leads(const struct consensus *consensus, const struct group *group)
 {
-	return consensus->store.group && group_leads(consensus->store.group);
+	group = group ? group : consensus->store.group;
+	return group && group_leads(group);
+}
+
+static const char *leader_of(const struct consensus *consensus, const struct group *group)
+{
+	const char *node = leader_node(consensus->members);
+
+	return group && *node ? group_leader_node(group) : node;
+}
+
+static struct condition *news_of(struct consensus *consensus, struct group *group)
+{
+	return group ? group_news(group) : &consensus->news;
+}
+
+static int refuse_follower(const struct consensus *consensus, struct cell_call *call)
+{
+	return cell_refuse(call, CELL_ABORTED, "%s does not lead", consensus->node);
 }
 
 int route_check_leader(const struct consensus *consensus, struct cell_call *call)
 {
-	return leads(consensus)
-		       ? 0
-		       : cell_refuse(call, CELL_ABORTED, "%s does not lead", consensus->node);
+	return leads(consensus, NULL) ? 0 : refuse_follower(consensus, call);
 }
 
-/* Until another node leads, or this member is ready to. */
-static int await_leader(struct consensus *consensus, struct cell_call *call)
+/* Another node leads, or this member is ready to. */
+static bool has_leader(const struct consensus *consensus, const struct group *group)
+{
+	const char *node = leader_of(consensus, group);
+
+	return leads(consensus, group) || (*node && strcmp(node, consensus->node) != 0);
+}
+
+static int await_leader(struct consensus *consensus, struct group *group,
+			struct cell_call *call)
 {
 	struct cell_call *limited =
 		cell_within_ms(call, PATIENCE * consensus->conf.election_ms);
-	int err;
+	int err = leader_await(consensus->members, limited);
 
-	while (!(err = leader_await(consensus->members, limited)) && !leads(consensus) &&
-	       strcmp(leader_node(consensus->members), consensus->node) == 0 &&
-	       !(err = condition_wait_ms(&consensus->news, limited, AGAIN_MAX_MS)))
+	while (!err && !has_leader(consensus, group)) {
 		leader_doubt(consensus->members);
+		err = condition_wait_ms(news_of(consensus, group), limited, AGAIN_MAX_MS);
+		if (!err)
+			err = leader_await(consensus->members, limited);
+	}
 	if (err == CELL_DEADLINE_EXCEEDED && !cell_call_is_cancelled(call))
 		return cell_refuse(call, CELL_ABORTED,
 				   "the consensus cluster has no leader now");
 	return err;
 }
 
-int route_find(struct consensus *consensus, struct cell_call *call, struct cell_call **ret_to)
+static int find(struct consensus *consensus, struct group *group, struct cell_call *call,
+		struct cell_call **ret_to)
 {
 	int err;
 
 	*ret_to = NULL;
-	if (leads(consensus) || members_is_fellow(call))
-		return route_check_leader(consensus, call);
-	err = await_leader(consensus, call);
-	if (!err && !leads(consensus))
-		*ret_to = peers_call(call, leader_node(consensus->members));
+	if (leads(consensus, group))
+		return 0;
+	if (members_is_fellow(call))
+		return refuse_follower(consensus, call);
+	err = await_leader(consensus, group, call);
+	if (!err && !leads(consensus, group))
+		*ret_to = peers_call(call, leader_of(consensus, group));
 	return err;
+}
+
+int route_find(struct consensus *consensus, struct cell_call *call, struct cell_call **ret_to)
+{
+	return find(consensus, NULL, call, ret_to);
 }
 
 /* ---- forwarding ---- */
@@ -78,7 +115,8 @@ static const struct cell_method *method_of(const struct route *route)
 
 static bool has_same_leader(const struct attempt *attempt)
 {
-	return strcmp(leader_node(attempt->consensus->members), attempt->node) == 0;
+	return strcmp(leader_of(attempt->consensus, attempt->route->group), attempt->node) ==
+	       0;
 }
 
 static void on_answer(void *event)
@@ -98,7 +136,7 @@ static int forward(struct attempt *attempt, struct cell_call *to, bool *ret_was_
 	while (!cell_future_is_ready(&future) &&
 	       (has_same_leader(attempt) || attempt->route->changes_leader)) {
 		int err =
-			condition_wait_as(&consensus->news,
+			condition_wait_as(news_of(consensus, attempt->route->group),
 					  cell_within_ms(to, consensus->conf.election_ms / 2),
 					  &waiter);
 
@@ -115,7 +153,7 @@ static int forward(struct attempt *attempt, struct cell_call *to, bool *ret_was_
 static int try_once(struct attempt *attempt, struct cell_call *to)
 {
 	struct consensus *consensus = attempt->consensus;
-	const char *node = to ? leader_node(consensus->members) : consensus->node;
+	const char *node = to ? leader_of(consensus, attempt->route->group) : consensus->node;
 	bool was_sent = true;
 	int err;
 
@@ -136,7 +174,7 @@ static int try_all(struct attempt *attempt)
 	uint64_t until_ms = 0;
 
 	for (uint64_t pause_ms = AGAIN_MS;; pause_ms *= pause_ms < AGAIN_MAX_MS ? 2 : 1) {
-		int err = route_find(consensus, call, &to);
+		int err = find(consensus, attempt->route->group, call, &to);
 
 		if (err)
 			return err;
@@ -152,7 +190,8 @@ static int try_all(struct attempt *attempt)
 		cell_rewind(call, mark);
 		leader_doubt(consensus->members);
 		err = has_same_leader(attempt)
-			      ? condition_wait_ms(&consensus->news, call, pause_ms)
+			      ? condition_wait_ms(news_of(consensus, attempt->route->group),
+						  call, pause_ms)
 			      : 0;
 		if (err)
 			return err;

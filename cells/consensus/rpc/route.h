@@ -13,6 +13,7 @@ struct route {
 	/* On the leader. CELL_ABORTED: it leads no more, and has done nothing. */
 	int (*run)(struct consensus *consensus, struct cell_call *call, const void *in,
 		   void *out);
+	struct group *group; /* whose leader; NULL = the store's */
 	/* It changes something. A second try must do no harm: it has a request id, say. */
 	bool is_change;
 	/* After a try with an unknown outcome, this status means that it was done; 0 = none.

@@ -31,10 +31,14 @@ static int audit(struct cell_call *call, void *self, const struct consensus_repo
 
 int rpc_serve(struct consensus *consensus)
 {
-	static const struct consensus_leader_handlers leader_handlers = { .audit = audit };
+	static const struct consensus_leader_handlers leader_handlers = {
+		.audit = audit, .register_ = rpc_register, .yield = rpc_yield
+	};
 	struct cell_call *call = consensus->call;
 	int err = cell_serve(call, &kv_key_value_service, &rpc_key_value_handlers, consensus);
 
+	if (!err)
+		err = cell_serve(call, &logs_service, &rpc_logs_handlers, consensus);
 	if (!err)
 		err = cell_serve(call, &kv_cluster_service, &rpc_cluster_handlers, consensus);
 	return err ? err

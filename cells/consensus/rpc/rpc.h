@@ -3,6 +3,8 @@
 
 #include "../consensus.h"
 
+#include "logs.cell.h"
+
 /* Serve them all. Returns what cell_serve() does. */
 int rpc_serve(struct consensus *consensus);
 
@@ -10,6 +12,7 @@ int rpc_serve(struct consensus *consensus);
 
 extern const struct kv_key_value_handlers rpc_key_value_handlers;
 extern const struct kv_cluster_handlers rpc_cluster_handlers;
+extern const struct logs_handlers rpc_logs_handlers;
 
 /* 0 for the node's owner, and for a consensus cell that forwards an owner's call. */
 int rpc_check_owner(struct cell_call *call);
@@ -17,6 +20,17 @@ int rpc_check_owner(struct cell_call *call);
 /* The status of a stream that has no end of its own, and that ERR has ended. */
 int rpc_end_stream(struct cell_call *call, int err);
 
+/* The named log NUMBER, if it is the caller's or MAY_BE_FOREIGN. As proto/logs.proto says. */
+int rpc_find_log(struct consensus *consensus, struct cell_call *call, uint64_t number,
+		 bool may_be_foreign, struct named_log **ret_log);
+
+/* Handlers whose table is in another file. */
+int rpc_register(struct cell_call *call, void *self, const struct consensus_listing *in,
+		 struct consensus_listed *out);
+int rpc_yield(struct cell_call *call, void *self, const struct consensus_claim *in,
+	      struct consensus_yielded *out);
+int rpc_follow(struct cell_call *call, void *self, const struct logs_position *in,
+	       struct logs_batch_sink *out);
 int rpc_range(struct cell_call *call, void *self, const struct kv_range_request *in,
 	      struct kv_range_reply *out);
 int rpc_watch(struct cell_call *call, void *self, const struct kv_watch_request *in,

@@ -1,0 +1,257 @@
+#include "catalog.h"
+
+#include "group/shipment.h"
+
+#include <cell/internal/memory.h>
+#include <string.h>
+
+#define NAME_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/"
+/* A log that has so many entries, and that nobody follows here, is a trouble. */
+#define UNFOLLOWED_MAX 10000
+/* So is one that has other members than the cluster in so many looks in a row. */
+#define UNALIGNED_MAX 3
+
+/* ---- a named log as the owner of a group: its state is in another process ---- */
+
+static uint64_t log_durable(void *self)
+{
+	return ((struct named_log *)self)->released;
+}
+
+/* The snapshot has no data: it only says how far the owner there must get. */
+static int log_ship(void *self, struct cell_call *call, struct shipment *shipment)
+{
+	const struct raft_log *log = group_log(((struct named_log *)self)->group);
+
+	(void)call;
+	return shipment_begin(shipment, log->first(log->self) - 1);
+}
+
+static int log_install(void *self, struct cell_call *call, uint64_t index,
+		       struct consensus_chunk_source *chunks)
+{
+	struct named_log *log = self;
+	int err = 0;
+
+	(void)chunks;
+	log->needed = index;
+	condition_wake(group_news(log->group));
+	while (!err && log->released < index && !log->is_dropped)
+		err = condition_wait(group_news(log->group), call);
+	log->needed = 0;
+	return err;
+}
+
+static int log_open(struct catalog *catalog, struct named_log *log, struct cell_error *err)
+{
+	const struct group_owner owner = {
+		.self = log, .durable = log_durable, .ship = log_ship, .install = log_install
+	};
+
+	return group_open(catalog->groups, log->number, log->listing.members, &owner,
+			  &log->group, err);
+}
+
+/* ---- the catalog's entries ---- */
+
+uint64_t catalog_index_of(uint64_t number)
+{
+	return number > GROUP_CATALOG ? number - GROUP_CATALOG : 0;
+}
+
+struct named_log *catalog_find(const struct catalog *catalog, uint64_t number)
+{
+	struct hash_link *link = hash_first(&catalog->by_number, number);
+
+	return link ? cell_container_of(link, struct named_log, link) : NULL;
+}
+
+struct named_log *catalog_find_name(const struct catalog *catalog, const char *owner,
+				    const char *name)
+{
+	struct named_log *log;
+
+	list_walk(log, &catalog->logs, struct named_log, node)
+		if (!log->is_dropped && strcmp(log->listing.name, name) == 0 &&
+		    strcmp(log->listing.owner, owner) == 0)
+			return log;
+	return NULL;
+}
+
+static int list_log(struct catalog *catalog, uint64_t index,
+		    const struct consensus_listing *listing, struct cell_error *err)
+{
+	struct named_log *log = cell_arena_calloc(&catalog->arena, 1, sizeof *log);
+
+	if (!log || hash_add(&catalog->by_number, &log->link, GROUP_CATALOG + index) < 0)
+		return no_memory(err, "a named log");
+	log->number = GROUP_CATALOG + index;
+	log->listing = *listing;
+	list_append(&catalog->logs, &log->node);
+	return 0;
+}
+
+static int apply(void *self, const struct consensus_entry *entry, void *asker,
+		 struct cell_error *err)
+{
+	struct catalog *catalog = self;
+	struct consensus_listing listing;
+	struct named_log *dropped;
+	int r;
+
+	(void)asker;
+	if (entry->kind != CONSENSUS_ENTRY_KIND_DATA)
+		return 0;
+	r = consensus_listing_type.decode(&listing, entry->data, entry->n_data, 0,
+					  &catalog->arena, err);
+	if (r < 0)
+		return cell_wrap(err, r, "entry %" PRIu64 " of the catalog", entry->index);
+	dropped = catalog_find(catalog, listing.drop);
+	if (dropped) {
+		dropped->is_dropped = true;
+		hash_remove(&catalog->by_number, &dropped->link);
+	}
+	if (!listing.members || catalog_find_name(catalog, listing.owner, listing.name))
+		return 0;
+	return list_log(catalog, entry->index, &listing, err);
+}
+
+/* A start replays the whole catalog: logs that it drops later must not come to life. */
+static void on_progress(void *self)
+{
+	struct catalog *catalog = self;
+	struct named_log *log;
+	struct cell_error err;
+
+	if (group_applied(catalog->group) < group_status(catalog->group).commit)
+		return;
+	list_walk(log, &catalog->logs, struct named_log, node) {
+		if (log->is_dropped) {
+			groups_drop(catalog->groups, log->number);
+			list_unlink(&log->node);
+		} else if (!log->group && log_open(catalog, log, &err) < 0) {
+			trouble_fail(catalog->trouble, &err);
+			return;
+		}
+	}
+	catalog->settled = group_applied(catalog->group);
+}
+
+int catalog_await(struct catalog *catalog, struct cell_call *call, uint64_t index)
+{
+	int err = 0;
+
+	while (!err && catalog->settled < index)
+		err = condition_wait(group_news(catalog->group), call);
+	return err;
+}
+
+/* ---- on its leader ---- */
+
+int catalog_check_name(const char *name, struct cell_error *err)
+{
+	size_t len = strspn(name, NAME_BYTES);
+
+	if (name[len])
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "name: byte %zu is none of letters, digits and . _ - /",
+				 len + 1);
+	if (!len || len > CATALOG_NAME_MAX)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "name: %zu bytes; a log's name has 1 to %d", len,
+				 CATALOG_NAME_MAX);
+	return 0;
+}
+
+static int propose(struct catalog *catalog, struct cell_call *call,
+		   const struct consensus_listing *listing)
+{
+	uint8_t *data =
+		cell_arena_alloc(cell_arena(call), consensus_listing_type.bound(listing));
+
+	if (!data)
+		return no_memory(cell_error_slot(call), "an entry");
+	return group_propose(catalog->group, call, data,
+			     (size_t)(consensus_listing_type.encode(listing, data) - data),
+			     NULL);
+}
+
+static int create(struct catalog *catalog, struct cell_call *call,
+		  struct consensus_listing listing)
+{
+	struct raft_status status = group_status(catalog->group);
+
+	if (catalog->by_number.n >= CATALOG_LOGS_MAX)
+		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
+				   "a cluster has at most %d named logs", CATALOG_LOGS_MAX);
+	if (!group_is_aligned(catalog->group))
+		return cell_refuse(call, CELL_ABORTED, "a change of members is under way");
+	listing.members = &status.members;
+	return propose(catalog, call, &listing);
+}
+
+int catalog_register(struct catalog *catalog, struct cell_call *call,
+		     const struct consensus_listing *listing, uint64_t *ret_index)
+{
+	int err = group_read(catalog->group, call);
+
+	if (err)
+		return err;
+	if (catalog_find(catalog, listing->drop))
+		err = propose(catalog, call,
+			      &(struct consensus_listing){ .drop = listing->drop });
+	else if (*listing->name && !catalog_find_name(catalog, listing->owner, listing->name))
+		err = create(catalog, call, *listing);
+	if (!err)
+		*ret_index = group_applied(catalog->group);
+	return err;
+}
+
+/* ---- life ---- */
+
+static bool piles_up(const struct named_log *log)
+{
+	const struct raft_log *entries = group_log(log->group);
+
+	return !log->n_followers &&
+	       entries->last(entries->self) > entries->first(entries->self) + UNFOLLOWED_MAX;
+}
+
+void catalog_look(struct catalog *catalog)
+{
+	const struct named_log *log, *neglected = NULL;
+
+	catalog->n_unaligned =
+		groups_are_aligned(catalog->groups) ? 0 : catalog->n_unaligned + 1;
+	list_walk(log, &catalog->logs, struct named_log, node)
+		if (log->group && (piles_up(log) || (catalog->n_unaligned >= UNALIGNED_MAX &&
+						     !group_is_aligned(log->group))))
+			neglected = log;
+	if (neglected)
+		trouble_set(
+			catalog->trouble, TROUBLE_LOGS,
+			"the log '%s' waits for its owner '%s': run it on every member's node",
+			neglected->listing.name, neglected->listing.owner);
+	else
+		trouble_clear(catalog->trouble, TROUBLE_LOGS);
+}
+
+int catalog_open(struct catalog *catalog, struct groups *groups, struct trouble *trouble,
+		 const struct consensus_members *members, struct cell_error *err)
+{
+	const struct group_owner owner = { .self = catalog,
+					   .apply = apply,
+					   .on_progress = on_progress };
+
+	catalog->groups = groups;
+	catalog->trouble = trouble;
+	list_init(&catalog->logs);
+	cell_arena_init(&catalog->arena, 0);
+	return group_open(groups, GROUP_CATALOG, members, &owner, &catalog->group, err);
+}
+
+void catalog_close(struct catalog *catalog)
+{
+	hash_deinit(&catalog->by_number);
+	cell_arena_deinit(&catalog->arena);
+}

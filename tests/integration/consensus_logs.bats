@@ -1,0 +1,125 @@
+#!/usr/bin/env bats
+# Named logs, with the owner of tests/lib/journal_cell.c and by hand.
+bats_require_minimum_version 1.5.0
+
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/mesh"
+load "$CELL_TOP/tests/lib/consensus"
+
+teardown() { mesh_stop; }
+
+# journal_run I...: the owner runs on these nodes
+journal_run() {
+	local i
+	for i; do
+		printf '%s\n' '[cell]' "exec = $(command -v journal_cell)" '[uses]' 'consensus = app' \
+			'journal = app' '[serves]' 'remote = */journal' >"${home[i]}/journal.cell"
+		mesh_on "$i" cell -q run "${home[i]}/journal.cell"
+	done
+}
+add() { mesh_on "$1" cell call journal add "{\"count\": $2}"; }
+state_of() { mesh_on "$1" cell call journal read '{}' | jq -r "${2:-.count + \" \" + .hash}"; }
+log_says() { [ "$(consensus_on "$1" logs --json | jq ".logs | $2")" = true ]; }
+# ask I METHOD FIELDS: a method of Logs
+ask() { mesh_on "$1" cell call consensus "$2" "{$3}"; }
+
+@test "owners on all nodes apply the same entries, and a new one gets a snapshot" {
+	mesh_start 4
+	consensus_start 3
+	journal_run 1 2 3
+	for i in 1 2 3; do
+		add $i 300
+	done
+	[[ $(state_of 1) == "900 "* && $(state_of 2) == "$(state_of 1)" ]]
+
+	leader=$(consensus_on 1 logs --json | jq -r '.logs[0].leader[4:5]')
+	other=$((leader % 3 + 1))
+	mesh_kill "$leader"
+	add $other 100
+	for i in $other $((other % 3 + 1)); do
+		until_so 10 log_says $i '.[0].first > 1000'
+	done
+
+	# The new member gets its vote only when its owner has the state.
+	mesh_begin $other cell consensus add "${name[4]}" --replaces "${name[leader]}"
+	consensus_wait 3 4
+	journal_run 4
+	wait "$begun"
+	[[ $(state_of 4) == "1000 "* && $(state_of 4) == "$(state_of $other)" ]]
+	[ "$(state_of 4 .snapshots)" = 1 ]
+	until_so 10 log_says 4 '.[0] | .voters == 3 and .committed > .first - 2'
+
+	# An owner that has lost its state gets it from the others.
+	mesh_on $other cell retire journal
+	rm "${home[other]}/state/journal/state"
+	[ "$(state_of $other)" = "$(state_of 4)" ]
+
+	# It counts for the majority.
+	mesh_down $other
+	add 4 1
+	[[ $(state_of 4) == "1001 "* ]]
+}
+
+@test "an append is refused outside its term and its place" {
+	mesh_start 3
+	consensus_start 3
+	log="\"log\": $(ask 1 open '"name": "orders"' | jq -r .log)"
+	[ "\"log\": $(ask 2 open '"name": "orders"' | jq -r .log)" = "$log" ]
+	# Nobody follows it, so the lead comes to who asks.
+	read -r term last < <(ask 2 lead "$log" | jq -r '.term + " " + .last')
+	append() { ask "$1" append "$log, \"term\": $term, \"previous\": $2, \"data\": \"aGk=\""; }
+
+	[ "$(append 2 "$last" | jq -r .index)" = $((last + 1)) ]
+	[ "$(ask 3 barrier "$log" | jq -r .index)" = $((last + 1)) ]
+	run -7 append 1 $((last + 1))
+	run -7 append 2 "$last"
+	[[ $output == *"previous: $last, but the last entry is $((last + 1))"* ]]
+	run -7 append 2 $((last + 1))
+	[[ $output == *"call Lead"* ]]
+	ask 2 lead "$log"
+	append 2 $((last + 1))
+	ask 3 lead "$log"
+	run -7 append 2 $((last + 2))
+	[[ $output == *"term $term is over"* ]]
+}
+
+@test "logs have owners, last over a restart, and can be dropped" {
+	mesh_start 2
+	consensus_start 1
+	journal_run 1
+	add 1 5
+	theirs=$(consensus_on 1 logs --json | jq '.logs[0].log')
+	mine=$(ask 1 open '"name": "numbers"' | jq -r .log)
+	[ "$mine" != "$theirs" ]
+	run -5 ask 1 lead "\"log\": $theirs"
+	run -2 ask 1 open '"name": "a b"'
+	[[ $output == *"name: byte 2 is none of"* ]]
+	run -1 ask 2 open '"name": "numbers"'
+	[[ $output == *"named logs need a member on this node"* ]]
+
+	consensus_on 1 drop "$mine"
+	mesh_on 1 node_kill consensus
+	add 1 5
+	[[ $(state_of 1) == "10 "* ]]
+	run -3 ask 1 lead "\"log\": $mine"
+	run -3 ask 1 lead '"log": 1'
+	log_says 1 'map(.owner) == ["journal"]'
+	consensus_on 1 drop "$theirs"
+	run -3 add 1 1
+}
+
+# One packet has the heartbeats of all groups that node 1 leads, or node 2: at least half.
+beats_together() {
+	[ "$(mesh_on 1 cell spy --json --method exchange --count 10 consensus |
+		jq -s 'map(.item.messages | length) | max')" -gt 50 ]
+}
+
+@test "a hundred logs share their heartbeats" {
+	mesh_start 2
+	consensus_start 2
+	for i in $(seq 100); do
+		ask 1 open "\"name\": \"log$i\"" >/dev/null
+	done
+	until_so 20 log_says 2 'length == 100 and all(.leader != "")'
+	until_so 20 beats_together
+}
