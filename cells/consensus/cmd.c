@@ -97,6 +97,7 @@ static const struct opts_option add_options[] = {
 };
 static const struct opts_option backup_options[] = {
 	{ 0, "force", OPTS_FLAG, AT(force), .help = "replace FILE if it exists" },
+	OPTION_STALE,
 	{ 0 },
 };
 static const struct opts_option restore_options[] = {

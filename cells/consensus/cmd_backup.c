@@ -26,9 +26,9 @@ static int file_fail(struct command *command, int err, const char *name)
 
 /* ---- backup ---- */
 
-static int pieces_receive(struct cell_call *call, struct file *file)
+static int pieces_receive(struct cell_call *call, bool stale, struct file *file)
 {
-	const struct kv_backup_request request = { 0 };
+	const struct kv_backup_request request = { .stale = stale };
 	struct kv_cluster_backup_cursor cursor = kv_cluster_backup(call, &request);
 	const struct kv_piece *piece;
 
@@ -45,7 +45,7 @@ static int backup_write(struct command *command, const struct options *options,
 	struct tries tries = tries_of_read(command, options);
 
 	while (!file->bytes && tries_next(&tries))
-		tries.err = pieces_receive(tries.call, file);
+		tries.err = pieces_receive(tries.call, options->stale, file);
 	return file->err ? file_fail(command, file->err, file->name) : tries_end(&tries);
 }
 

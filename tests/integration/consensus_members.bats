@@ -184,3 +184,21 @@ has_logged() { mesh_on "$1" cell logs consensus | grep -q "event=$2"; }
 		[ "$(cell consensus get a)" = 1 ]
 	done
 }
+
+@test "a survivor's keys go into a new cluster when the majority has lost its files" {
+	mesh_start 3
+	consensus_start 3
+	consensus_on 1 put a 1
+	until_so 10 consensus_holds 3 a 1
+	for i in 1 2 3; do
+		[ $i -ne 3 ] || consensus_on 3 backup --stale "$BATS_TEST_TMPDIR/keys"
+		mesh_on $i cell disable consensus
+		(cd "${home[i]}/state/consensus" && rm -r deployed member log store)
+	done
+	for i in 1 2 3; do
+		mesh_on $i cell enable consensus
+	done
+	consensus_start 3
+	consensus_on 2 restore "$BATS_TEST_TMPDIR/keys"
+	[ "$(consensus_on 1 get a)" = 1 ]
+}

@@ -25,7 +25,7 @@ static int find_leader(struct consensus *consensus, struct cell_call *call,
 
 /* ---- backup ---- */
 
-static int lead_backup(struct store *store, struct cell_call *call, struct kv_piece_sink *out)
+static int send_backup(struct store *store, struct cell_call *call, struct kv_piece_sink *out)
 {
 	struct kv_snapshot *snapshot = NULL;
 	int err = kv_backup_begin(store->kv, &snapshot, cell_error_slot(call));
@@ -50,11 +50,12 @@ int rpc_backup(struct cell_call *call, void *self, const struct kv_backup_reques
 	struct consensus *consensus = self;
 	struct kv_cluster_backup_cursor cursor;
 	const struct kv_piece *piece;
-	struct cell_call *to;
-	int err = find_leader(consensus, call, &to);
+	struct cell_call *to = NULL;
+	int err = in->stale && consensus->groups ? rpc_check_owner(call)
+						 : find_leader(consensus, call, &to);
 
 	if (err || !to)
-		return err ? err : lead_backup(&consensus->store, call, out);
+		return err ? err : send_backup(&consensus->store, call, out);
 	cursor = kv_cluster_backup(to, in);
 	while (!err && (piece = kv_cluster_backup_next(&cursor)))
 		err = kv_piece_send(out, piece);
