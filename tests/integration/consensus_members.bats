@@ -100,7 +100,8 @@ has_logged() { mesh_on "$1" cell logs consensus | grep -q "event=$2"; }
 	# The first two are not needed any more, and a removed member may come back.
 	mesh_kill 2
 	consensus_on 3 put a 1
-	consensus_on 3 add "${name[1]}"
+	mesh_on 1 cell retire consensus
+	mesh_on 3 cell deploy consensus --node "${name[1]}"
 	consensus_wait 4 1 3
 	consensus_holds 1 a 1
 }

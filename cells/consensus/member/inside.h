@@ -22,7 +22,8 @@ struct members {
 	struct group *store;
 	struct hint hint;
 	struct condition asked; /* others may have changed what found.h says */
-	bool is_admitting, was_removed;
+	bool is_admitting;
+	bool has_followed; /* a leader, since it was last told that it is removed */
 };
 
 extern const struct consensus_handlers members_handlers;

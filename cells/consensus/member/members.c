@@ -187,10 +187,12 @@ static bool has_vote(const struct members *members)
 /* A removed member keeps its store and its id: it may be added again. */
 static int follow_cluster(struct members *members, struct cell_error *err)
 {
-	bool was_removed = members->was_removed;
+	struct raft_status status = group_status(members->store);
+	bool was_in = members->has_followed || members_is_active(members);
 
-	members->was_removed = group_status(members->store).is_removed;
-	if (members->was_removed && !was_removed)
+	/* One that asks to come back hears of its old removal again: that is no news. */
+	members->has_followed = !status.is_removed && (was_in || status.leader);
+	if (status.is_removed && was_in)
 		return set_active(members, false, err);
 	if (!members_is_active(members) && has_vote(members))
 		return set_active(members, true, err);
