@@ -88,7 +88,9 @@ $(foreach s,$(FUZZ_SOURCES),$(eval $(call program,$(O)/$(s:.c=),$(call objects,$
 chosen = $(if $(T),$(foreach t,$(1),$(if $(findstring $(T),$(t)),$(t))),$(1))
 TEST_RUN := $(call chosen,$(TEST_PROGRAMS))
 FUZZ_RUN := $(call chosen,$(FUZZ_PROGRAMS))
-BATS_RUN := $(call chosen,$(BATS_FILES))
+# Stories that read CONSENSUS_BACKEND run once more, on etcd.
+ETCD_STORIES := $(addsuffix @etcd,$(shell grep -l CONSENSUS_BACKEND $(BATS_FILES) /dev/null))
+BATS_RUN := $(call chosen,$(BATS_FILES) $(ETCD_STORIES))
 
 .PHONY: tests test fuzzers
 fuzzers: $(FUZZ_RUN)

@@ -10,6 +10,7 @@ Runs each test and shows its output if it fails (VERBOSE=1: always), in the orde
 Ends with "N passed, N failed" alone on a line; exits 1 if anything failed or nothing ran.
 
   *.bats             run with bats; each test in it counts
+  *.bats@etcd        the same with CONSENSUS_BACKEND=etcd
   */tests/fuzz/NAME  replays tests/fuzz/corpus/NAME/; each input counts as part of one test
   anything else      counts the checks of its "Checks: N, Failures: N, Errors: N"
                      line, or as one test by its exit status
@@ -106,7 +107,7 @@ result() {
 }
 
 run_bats() {
-	limited $((limit * 10)) bats --tap "$1"
+	limited $((limit * 10)) bats --tap "${1%@etcd}"
 	n_skip=$(grep -cE '^ok [0-9]+ .*# skip' "$this.output" || true)
 	n_ok=$(($(grep -cE '^ok [0-9]+ ' "$this.output" || true) - n_skip))
 	n_bad=$(grep -cE '^not ok [0-9]+ ' "$this.output" || true)
@@ -142,6 +143,7 @@ run() {
 	watched
 	case $2 in
 	*.bats) run_bats "$2" ;;
+	*.bats@etcd) export CONSENSUS_BACKEND=etcd && run_bats "$2" ;;
 	*/tests/fuzz/*) run_program "$2" "tests/fuzz/corpus/${2##*/}" ;;
 	*) run_program "$2" ;;
 	esac

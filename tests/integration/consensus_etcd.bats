@@ -1,10 +1,12 @@
 # What only the etcd back end can meet.
-# MIRROR_SEED and MIRROR_COUNT make the comparison with our own store another, or longer.
+# MIRROR_SEED and MIRROR_COUNT vary the comparison with our own store. HISTORIES=20 records so many.
 
 bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/etcd"
+
+BATS_TEST_TIMEOUT=$((${BATS_TEST_TIMEOUT:-60} * ${HISTORIES:-1}))
 
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
@@ -35,9 +37,12 @@ reconf() {
 	cell -q retire consensus
 }
 
+name_leader() { kv status --json | jq -r .leader | grep -o '[0-9]'; }
+
+# leader: its number, once all three members answer
 leader() {
 	until_so 30 status_says '[.members[] | select(.answers)] | length == 3 and any(.leads)'
-	kv status --json | jq -r '.leader[4:]'
+	until_so 30 name_leader
 }
 
 # certificate NAME [OPTION...]: NAME.pem and NAME.key
@@ -107,6 +112,36 @@ certificate() {
 	wait "${started[0]}"
 	[ "$(cut -f4 seen)" = "$(seq 30)" ]
 	once keep --once "$lease"
+}
+
+answers() { cat client-* | grep -cE ' -> (ok|no)'; }
+has_answers() { [ "$(answers)" -ge "$1" ]; }
+await_answers() { until_so 30 has_answers $(($(answers) + $1)); }
+
+@test "histories are linearizable while leaders are killed and stopped" {
+	etcd_start 3
+	etcd_conf
+	for number in $(seq "${HISTORIES:-1}"); do
+		for i in {1..10}; do
+			history_client "$i" "$number/" >"client-$i" 3>&- &
+			started+=($!)
+		done
+		await_answers 100
+		lost=$(leader)
+		etcd_kill "$lost"
+		await_answers 100
+		etcd_up "$lost"
+		lost=$(leader)
+		kill -STOP "${etcd_pids[lost]}"
+		await_answers 100
+		kill -CONT "${etcd_pids[lost]}"
+		await_answers 100
+		kill "${started[@]}"
+		wait "${started[@]}"
+		started=()
+		cat client-* >history
+		linear history
+	done
 }
 
 @test "without a majority changes are not done, and stale reads work" {

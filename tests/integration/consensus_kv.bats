@@ -17,6 +17,12 @@ store_start() {
 }
 store_stop() { mesh_stop; }
 
+if [ "${CONSENSUS_BACKEND:-}" = etcd ]; then
+	load "$CELL_TOP/tests/lib/etcd"
+	store_start() { node_start && etcd_start 1 && etcd_conf; }
+	store_stop() { etcd_stop && node_stop; }
+fi
+
 setup_file() { store_start; }
 teardown_file() { store_stop; }
 
