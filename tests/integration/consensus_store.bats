@@ -58,3 +58,31 @@ restart() {
 	mv "$dir/long" "$state/log"
 	restart "the store has all of it"
 }
+
+# has_keys_of_format_1: as in the files of consensus-1/
+has_keys_of_format_1() {
+	[ "$(kv list --json | jq -c '.pairs | map([.key, .value, .created, .modified, .version])')" = \
+		'[["a","2",2,3,2],["late","3",7,7,1],["leased","ü",6,6,1]]' ]
+	[ "$(kv leases --json | jq -c '[.. | objects | select(.ttl_ms) | [.ttl_ms, .keys]]')" = '[[86400000,1]]' ]
+	kv revoke "$(kv get leased --json | jq -r .lease)"
+	run -3 kv get leased
+}
+
+# Only the log has the key "late" and the compaction.
+@test "a member file, a log and a store of format 1 open whole" {
+	rm -r "${state:?}"/*
+	tar -xzf "$CELL_TOP/tests/integration/consensus-1/state.tar.gz" -C "$state"
+	cluster=$(sed -n 's/^cluster //p' "$state/member")
+	start
+	[ "$(kv put --json --request 0190a1b2-c3d4-7e5f-8a6b-7c8d9e0f1a2b a 2 | jq .revision)" -eq 3 ]
+	consensus_says ".cluster == \"$cluster\""
+	[ "$(kv watch --after 2 -n 5 --json | jq -r .key | xargs)" = "a gone gone leased late" ]
+	run ! kv watch --after 1 -n 1
+	has_keys_of_format_1
+}
+
+@test "a backup of format 1 is restored whole" {
+	start
+	kv restore "$CELL_TOP/tests/integration/consensus-1/backup"
+	has_keys_of_format_1
+}

@@ -17,6 +17,22 @@
 
 /* ---- Opening and closing ---- */
 
+/* Every format starts its state with the version. */
+static int version_check(struct kv *kv, struct cell_error *err)
+{
+	struct cell_store_bytes value;
+	uint64_t version = 0;
+
+	if (cell_store_get(&kv->view->txn, kv_state_key, &value, NULL) == 0 &&
+	    value.len >= sizeof version)
+		memcpy(&version, value.at, sizeof version);
+	if (version <= KV_VERSION)
+		return 0;
+	return cell_fail(err, CELL_FAILED_PRECONDITION,
+			 "it has format %" PRIu64 "; this program reads formats up to %d",
+			 version, KV_VERSION);
+}
+
 int kv_load(struct kv *kv, struct cell_error *err)
 {
 	struct cell_store_bytes value;
@@ -28,7 +44,9 @@ int kv_load(struct kv *kv, struct cell_error *err)
 	};
 	kv->oldest = (struct kv_block){ 0 };
 	kv->changes.used = 0;
-	r = kv_view_get(kv->view, kv_state_key, &value, err);
+	r = version_check(kv, err);
+	if (r == 0)
+		r = kv_view_get(kv->view, kv_state_key, &value, err);
 	if (r == 0) {
 		memcpy(&kv->state, value.at, sizeof kv->state);
 		r = kv_view_get(kv->view, kv_open_changes_key, &value, err);

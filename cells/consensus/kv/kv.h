@@ -25,7 +25,10 @@ struct kv_options {
 	uint64_t keep_changes; /* so many changes stay for watches; 0 = 10,000 */
 };
 
-/* Open or create the store in DIR. Waits for the disk. Errors as cell_store_open(). */
+/*
+ * Open or create the store in DIR. Waits for the disk. Errors as cell_store_open(), and
+ * CELL_FAILED_PRECONDITION if it has a later format.
+ */
 int kv_open(struct kv **ret_kv, const char *dir, const struct kv_options *options,
 	    struct cell_error *err);
 /* Writes what was applied, and waits for the disk. Accepts NULL. */

@@ -10,6 +10,8 @@
 
 #define PATH_SIZE 4096
 #define TEXT_SIZE 512
+/* The first line of the file. */
+#define FORMAT "format 1\n"
 
 static const char *const states[] = {
 	[FOUND_FREE] = "free",
@@ -81,6 +83,7 @@ static bool parse(struct found_record *record, char *text)
 	bool is_whole = false;
 
 	while ((line = strsep(&rest, "\n")) && *line) {
+		value[0] = '\0';
 		if (is_whole || sscanf(line, "%15s %63s", key, value) < 1)
 			return false;
 		if (strcmp(key, "end") == 0)
@@ -107,6 +110,7 @@ int found_load(struct found_record *ret_record, const char *dir, struct cell_err
 {
 	struct found_record record = { 0 };
 	char path[PATH_SIZE], text[TEXT_SIZE];
+	bool is_known;
 	ssize_t n;
 
 	(void)snprintf(path, sizeof path, "%s/member", dir);
@@ -115,7 +119,11 @@ int found_load(struct found_record *ret_record, const char *dir, struct cell_err
 		return make(ret_record, err);
 	if (n < 0)
 		return cell_fail(err, (int)n, "reading %s: %s", path, strerror((int)-n));
-	if (!parse(&record, text))
+	is_known = strncmp(text, FORMAT, strlen(FORMAT)) == 0;
+	if (!is_known && strncmp(text, "format ", strlen("format ")) == 0)
+		return cell_fail(err, CELL_FAILED_PRECONDITION,
+				 "%s has a later format than this program reads", path);
+	if (!is_known || !parse(&record, text + strlen(FORMAT)))
 		return cell_fail(
 			err, CELL_DATA_LOSS,
 			"%s is damaged; if other members are well, empty the folder %s: "
@@ -157,7 +165,8 @@ int found_save(const struct found_record *record, const char *dir, struct cell_e
 	put_hex(cluster, record->cluster);
 	put_hex(tried, record->tried);
 	len = snprintf(text, sizeof text,
-		       "id %016" PRIx64 "\nstate %s\ncluster %s\ntried %s\n%s%s%s%s%send\n",
+		       FORMAT "id %016" PRIx64
+			      "\nstate %s\ncluster %s\ntried %s\n%s%s%s%s%send\n",
 		       record->member, states[record->state], cluster, tried,
 		       *record->founder ? "founder " : "", record->founder,
 		       *record->founder ? "\n" : "",

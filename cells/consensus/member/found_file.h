@@ -6,7 +6,7 @@
 
 /*
  * The record of DIR; if there is none, a new one, with random names, that is not written yet.
- * CELL_DATA_LOSS: the file is none that found_save() wrote.
+ * CELL_DATA_LOSS: the file is damaged. CELL_FAILED_PRECONDITION: it has a later format.
  */
 int found_load(struct found_record *ret_record, const char *dir, struct cell_error *err);
 

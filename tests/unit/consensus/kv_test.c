@@ -343,3 +343,11 @@ KV_TEST(a_key_that_changed_in_the_file_is_found_and_not_passed_on)
 	ck_assert_uint_ne(kv_hash(k.kv), hash);
 	ck_assert_int_eq(keys_install(&k, keys_snapshot(&k)), CELL_DATA_LOSS);
 }
+
+KV_TEST(a_later_format_is_refused_and_not_called_damage)
+{
+	keys_put(&k, "a", "1");
+	k.kv->state.version++;
+	kv_close(cell_steal(&k.kv));
+	ck_assert_int_eq(kv_open(&k.kv, k.dir, NULL, &k.err), CELL_FAILED_PRECONDITION);
+}
