@@ -3,6 +3,8 @@
 
 #include <inttypes.h>
 #include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
 
 #define CLUSTER_BYTES     16
 #define CLUSTER_TEXT_SIZE (2 * CLUSTER_BYTES + 1)
@@ -49,6 +51,13 @@ static json_t *status_json(const struct kv_cluster_status *status)
 			 status->trouble, "members", members_json(status));
 }
 
+static int member_order(const void *a, const void *b)
+{
+	const struct kv_member_status *first = a, *second = b;
+
+	return strverscmp(first->node, second->node);
+}
+
 static void members_print(struct command *command, const struct kv_cluster_status *status)
 {
 	static const struct out_column columns[] = {
@@ -57,6 +66,10 @@ static void members_print(struct command *command, const struct kv_cluster_statu
 	};
 	struct out_table *rows = out_table_new(columns);
 
+	/* The reply is in our own arena. */
+	if (status->n_members)
+		qsort((void *)status->members, status->n_members, sizeof *status->members,
+		      member_order);
 	for (size_t i = 0; i < status->n_members; i++) {
 		const struct kv_member_status *it = &status->members[i];
 
