@@ -7,11 +7,12 @@ load "$CELL_TOP/tests/lib/faulty"
 setup() { faulty_start; }
 teardown() { faulty_stop; }
 
-# rejoin I: what the messages advise
+# rejoin I: start over, as the messages and cell-consensus(8) advise
 rejoin() {
-	mesh_on "$1" cell -q retire consensus || true
-	rm -r "$(state "$1")"/*
-	kv "$third" add "${name[$1]}"
+	mesh_on "$1" cell -q disable consensus
+	rm -r "$(state "$1")"/{deployed,member,log,store}
+	mesh_on "$1" cell -q enable consensus
+	kv "$1" add "${name[$1]}"
 	consensus_wait 3
 	all_agree
 }
@@ -38,6 +39,21 @@ has_logged() { mesh_on "$1" cell logs consensus | grep -q "$2"; }
 	all_agree
 	[ "$(kv 1 list -k alive/ | wc -l)" -eq 3 ]
 	kill -0 "${all_begun[@]}"
+}
+
+@test "a leader that is slow to hand over ends no lease while its disk stalls" {
+	mesh_down "$follower"
+	echo 'election-timeout = 60s' >"$(state "$follower")/consensus.conf"
+	mesh_again "$follower"
+	consensus_wait 3
+	until_so 20 kv "$third" transfer "${name[follower]}"
+	lease=$(kv "$third" grant --ttl 3s)
+	mesh_begin "$third" cell consensus keep "$lease"
+	kv "$third" put --lease "$lease" alive yes
+	touch "$(state "$follower")/disk.stalls"
+	# This waits for the disk, and so does every renewal after it.
+	run kv "$follower" -t 4s --retry 0 put during stall
+	[ "$(kv "$third" get --stale alive)" = yes ]
 }
 
 # More than a file of the log.

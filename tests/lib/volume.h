@@ -28,8 +28,7 @@ unsigned volume_lose_power(unsigned seed);
 /* For disk.c. Files outside the volume are left alone. */
 void volume_wait(int fd);
 bool volume_is_full(int fd);
-/* Before a write. Returns a mark for volume_synced(), or -1 with errno if there is no room.
- */
+/* Before a write. Returns a mark for volume_synced(), or -1 with ENOSPC. */
 off_t volume_write(int fd, const struct iovec *parts, int n, off_t at);
 /* The writes since MARK are durable; 0 = all. */
 void volume_synced(int fd, off_t mark);

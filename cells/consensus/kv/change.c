@@ -17,8 +17,7 @@
 #define KEEP_CHANGES 10000
 #define KEEP_BYTES   (UINT64_C(64) << 20)
 #define TRIM_BLOCKS  4
-/* One answer to a watch has about BATCH_BYTES, and comes from about SEARCH_BYTES of blocks.
- */
+/* One answer to a watch: its size, and how much of the history it searches. */
 #define BATCH_BYTES  ((size_t)256 << 10)
 #define SEARCH_BYTES ((size_t)4 << 20)
 

@@ -174,8 +174,7 @@ int kv_install_finish(struct kv_install *install, struct cell_error *err)
 		kv_install_abort(install);
 		return r;
 	}
-	/* From here on an error stops the store: the next start finds out which folder
-	 * counts. */
+	/* Now an error stops the store: the next start finds out which folder counts. */
 	r = kv_folder_retire(kv->dir, kv->folder, &kv->failed);
 	if (r == 0) {
 		kv_snapshots_cancel(kv);

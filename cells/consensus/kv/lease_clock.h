@@ -26,8 +26,7 @@ struct lease_clock {
 
 void lease_clock_deinit(struct lease_clock *clock);
 
-/* Add or reset the timer of ID. It is new, and due at once, until lease_move(). 0 or -ENOMEM.
- */
+/* Add or reset the timer of ID. It is new and due until lease_move(). 0 or -ENOMEM. */
 int lease_set(struct lease_clock *clock, uint64_t id, uint64_t ttl_ns, uint64_t granted);
 struct lease_timer *lease_find(const struct lease_clock *clock, uint64_t id);
 /* Let TIMER end at END_NS. */

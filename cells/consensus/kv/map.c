@@ -131,8 +131,7 @@ static int job_run(struct kv_map *map, struct job job, struct kv_map_status *sta
 	return r;
 }
 
-/* Write a table and do a step of upkeep. Holds the lock before and after. Returns the pause.
- */
+/* One table and one step of upkeep. Holds the lock before and after. Returns the pause. */
 static uint64_t turn(struct kv_map *map)
 {
 	struct kv_map_status status = map->news;

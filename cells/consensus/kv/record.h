@@ -77,8 +77,7 @@ struct kv_state {
 	struct kv_generation restored; /* a backup that is partly there */
 	uint64_t restored_revision, restored_sum;
 	struct kv_epoch epochs[KV_EPOCHS]; /* by their number, modulo KV_EPOCHS */
-	/* Members agree on all of the above. How much history each keeps is its own choice.
-	 */
+	/* Members agree on all of the above, but may keep more or less history. */
 	struct kv_history history;
 };
 

@@ -49,8 +49,7 @@ static int answer_read(struct cell_store_bytes record, struct cell_arena *arena,
 	return 0;
 }
 
-/* An id that starts with the time is mostly above all ids of older epochs, and of the file.
- */
+/* An id that starts with the time is mostly above all ids that are in the file. */
 static bool may_be_known(const struct kv *kv, uint64_t epoch, struct cell_store_bytes key)
 {
 	uint64_t top = kv_key_id(key);

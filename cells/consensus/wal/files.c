@@ -177,8 +177,7 @@ static int file_fill(struct wal_files *files, const char *name, const uint8_t *z
 	cell_cleanup(fd_close) int fd = openat(files->dir_fd, name, flags, 0600);
 	int r = fd < 0 ? -errno : 0;
 
-	/* Fail early on a full disk. The zeros are needed all the same, to mark blocks as
-	 * used. */
+	/* Only to fail early: the first write to such a block would change metadata. */
 	if (r == 0 && fallocate(fd, 0, 0, (off_t)files->file_bytes) < 0 && errno == ENOSPC)
 		r = -ENOSPC;
 	for (size_t at = 0; r == 0 && at < files->file_bytes; at += len)

@@ -1,5 +1,4 @@
-/* The members of a group: before its first entry, and after each entry of the kind MEMBERS.
- */
+/* The members of a group: before its first entry, and after each change. */
 #pragma once
 
 #include "consensus.cell.h"

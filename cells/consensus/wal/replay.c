@@ -226,8 +226,7 @@ int wal_replay(struct wal *wal, struct wal_end *ret_end, struct cell_error *err)
 	*ret_end = (struct wal_end){ 0 };
 	if (!wal->files.n_slots)
 		return 0;
-	/* Not from malloc(): after freeing so much, glibc would keep twice as much for good.
-	 */
+	/* Not malloc(): after freeing so much, glibc would keep twice as much for good. */
 	replay.bytes = mmap(NULL, wal->files.file_bytes, PROT_READ | PROT_WRITE,
 			    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	if (replay.bytes == MAP_FAILED)

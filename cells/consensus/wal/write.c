@@ -154,8 +154,7 @@ static uint64_t oldest_file(struct wal *wal)
 	return oldest;
 }
 
-/* Whether the full files from OLDEST on, less one, take over twice the room of all entries.
- */
+/* Whether the files from OLDEST on are less than half filled with live entries. */
 static bool is_sparse(const struct wal *wal, uint64_t oldest)
 {
 	uint64_t bytes = wal->files.file_bytes;

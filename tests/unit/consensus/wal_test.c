@@ -154,8 +154,7 @@ WAL_TEST(damage_that_a_read_finds_stops_the_log)
 	ck_assert_int_eq(settle(), CELL_DATA_LOSS);
 }
 
-/* Two writes at one place, both torn: the sectors of the first must not complete the second.
- */
+/* Two torn writes at one place: sectors of the first must not complete the second. */
 WAL_TEST(does_not_mix_two_torn_writes)
 {
 	unsigned len = 512 - sizeof(struct wal_head) - 4 * sizeof(struct wal_record) -
