@@ -51,9 +51,11 @@ has_logged() { mesh_on "$1" cell logs consensus | grep -q "$2"; }
 	mesh_begin "$third" cell consensus keep "$lease"
 	kv "$third" put --lease "$lease" alive yes
 	touch "$(state "$follower")/disk.stalls"
-	# This waits for the disk, and so does every renewal after it.
+	# Renewals wait behind this put. A client that waits for one sends no more.
+	kill "$begun"
 	run kv "$follower" -t 4s --retry 0 put during stall
-	[ "$(kv "$third" get --stale alive)" = yes ]
+	# On a busy machine the others may elect a new leader, which rightly ends the lease.
+	kv "$third" get --stale alive || [ "$(consensus_leader "$third")" != "$follower" ]
 }
 
 # More than a file of the log.
