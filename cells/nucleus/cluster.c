@@ -78,8 +78,10 @@ void cluster_changed(struct nucleus *nucleus)
 
 /* ---- asking ---------------------------------------------------------------- */
 
-/* True if a consensus cell runs here, and has not told of a cluster. */
-static bool ask(struct nucleus *nucleus, struct cell_call *call)
+enum answer { ANSWER_NO_CELL, ANSWER_NO, ANSWER_YES, ANSWER_NONE };
+
+/* Does this node's consensus cell know a cluster? */
+static enum answer ask(struct nucleus *nucleus, struct cell_call *call)
 {
 	uint64_t instance = local_ready(nucleus, CLUSTER_CELL);
 	struct cell_arena_mark arena = cell_mark(call);
@@ -87,14 +89,16 @@ static bool ask(struct nucleus *nucleus, struct cell_call *call)
 	int err;
 
 	if (!instance)
-		return false;
+		return ANSWER_NO_CELL;
 	/* A call to a certain instance never starts another one. */
 	err = kv_cluster_status(cell_within_ms(cell_to(call, CLUSTER_CELL, instance), ASK_MS),
 				&(struct kv_status_request){ 0 }, &status);
 	err = err ? err : directory_set_cluster(nucleus->directory, status.n_cluster > 0);
 	cell_rewind(call, arena);
 	nucleus_changed(nucleus);
-	return err || !status.n_cluster;
+	if (err)
+		return ANSWER_NONE;
+	return status.n_cluster ? ANSWER_YES : ANSWER_NO;
 }
 
 static void ask_task(struct cell_call *call, void *userdata)
@@ -103,9 +107,15 @@ static void ask_task(struct cell_call *call, void *userdata)
 	uint64_t pause_ms = PAUSE_MIN_MS;
 
 	cell_idle_begin(call);
-	while (ask(nucleus, call) && cell_sleep_ms(call, pause_ms) == 0)
+	for (;;) {
+		enum answer answer = ask(nucleus, call);
+
+		if (answer == ANSWER_NO_CELL || answer == ANSWER_YES ||
+		    cell_sleep_ms(call, pause_ms))
+			break;
 		if (pause_ms < PAUSE_MAX_MS)
 			pause_ms += PAUSE_MIN_MS;
+	}
 	cell_idle_end(call);
 	nucleus->cluster.is_asking = false;
 }
@@ -126,8 +136,9 @@ bool cluster_exists(struct nucleus *nucleus, struct cell_call *call)
 	while (!nucleus->cluster.is_known && directory_unheard(nucleus->directory, true) &&
 	       nucleus_wait(nucleus, within))
 		;
-	if (!nucleus->cluster.is_known)
-		(void)ask(nucleus, call);
+	/* A cell that gives no answer may be waiting for its etcd. */
+	if (!nucleus->cluster.is_known && ask(nucleus, call) == ANSWER_NONE)
+		return true;
 	return nucleus->cluster.is_known;
 }
 

@@ -27,7 +27,7 @@ void cluster_ready(struct nucleus *nucleus);
 /* The directory has changed. */
 void cluster_changed(struct nucleus *nucleus);
 
-/* Whether there is one. Waits briefly for nodes that were not heard yet. */
+/* Whether there is one, or may be. Waits briefly for nodes that were not heard yet. */
 bool cluster_exists(struct nucleus *nucleus, struct cell_call *call);
 
 /* coord says that there is none. Forgets the cluster if all nodes agree; true if so. Waits.

@@ -4,6 +4,7 @@
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/consensus"
+load "$CELL_TOP/tests/lib/etcd"
 
 # The cell `one` is a greeter that holds a file lock. It notes each start, and each overlap.
 setup() {
@@ -28,7 +29,9 @@ setup() {
 teardown() {
 	cat "$cells/starts"
 	rm -r "$cells"
-	mesh_stop
+	mesh_stop || left=yes
+	etcd_stop
+	[ -z "${left:-}" ]
 }
 
 greet() { mesh_on "$1" cell call one greet '{"name": "Ada"}'; }
@@ -135,4 +138,20 @@ is_refused() {
 	mesh_again 1
 	until_so 10 greet 1
 	not knows_cluster 1
+}
+
+@test "on etcd, two nodes that do not reach each other run one" {
+	etcd_start 1
+	mesh_start_apart 2 "${with_one[@]}"
+	for i in 1 2; do
+		mesh_on "$i" etcd_conf
+		mesh_on "$i" cell -q run consensus
+		until_so 10 knows_cluster "$i"
+	done
+	mesh_around 2 cut
+	mesh_on 2 cell -q run one
+	is_refused 1
+	mesh_on 2 cell -q retire one
+	mesh_on 1 cell -q run one
+	started node2 node1
 }
