@@ -250,11 +250,11 @@ static int line_parse(struct parser *parser, char *line, struct cell_error *err)
 {
 	char *value;
 
-	if (!*line || *line == '#' || *line == ';')
-		return 0;
 	for (const char *at = line; *at; at++)
 		if (iscntrl((unsigned char)*at) && *at != '\t')
-			return invalid(err, "the line has a control character");
+			return invalid(err, "the line has a control character, 0x%02x", *at);
+	if (!*line || *line == '#' || *line == ';')
+		return 0;
 	value = strchr(line, '=');
 	if (!value)
 		return invalid(err, "expected KEY = VALUE");

@@ -50,6 +50,7 @@ TEST(names_the_line_of_a_mistake_and_no_value)
 {
 	static const char *const cases[][2] = {
 		{ "\nbackend = etcd", ":2: backend needs endpoints" },
+		{ "# old Mac\rbackend = etcd\r", ":1: the line has a control" },
 		{ "backend = s3cret", ":1: backend: must be" },
 		{ "endpoints = http://a:1", ":1: endpoints needs backend = etcd" },
 		{ "endpoints = a:1", "address 1" },
