@@ -81,17 +81,17 @@ certificate() {
 	run -8 once status
 	[[ $output == *"$(etcd_ip 1):7379"* ]]
 	etcd_up 1
-	reconf 'timeout = 1s'
-	kv put --if-absent a 1
+	reconf 'timeout = 60s'
+	kv put a 1
 
-	id=$(cat /proc/sys/kernel/random/uuid)
+	head -c 30000 /dev/zero >large
+	has_arrived() { ss -Htn src "$(etcd_ip 1):7379" | awk '$2 >= 30000' | grep -q .; }
 	kill -STOP "${etcd_pids[1]}"
-	run once cas --request "$id" a 1 2
-	kill -CONT "${etcd_pids[1]}"
-	# On a slow machine the cell may notice the silence before it sends the change.
-	[[ $status -eq 6 || ($status -eq 4 && $(kv get a) == 1) ]]
-	kv cas --request "$id" a 1 2
-	kv get a --json | json_says '.value == "2" and .version == 2'
+	begin --timeout 3s put a --file large
+	until_so 20 has_arrived
+	etcd_kill 1
+	wait "${started[0]}" || code=$?
+	[ "$code" -eq 6 ]
 }
 
 @test "a killed leader and a silent one cost no call, change or lease" {
@@ -230,7 +230,7 @@ await_answers() { until_so 30 has_answers $(($(answers) + $1)); }
 	kv put b 1
 }
 
-@test "the cell leaves other programs' keys and leases, and etcd's members, alone" {
+@test "the cell leaves other programs' keys and leases alone" {
 	etcd_start 1
 	etcd_conf
 	theirs=$(etcd_ctl lease grant 600 | cut -d' ' -f2)
@@ -241,12 +241,19 @@ await_answers() { until_so 30 has_answers $(($(answers) + $1)); }
 	run -7 cell call consensus grant "{\"lease\": \"$((16#$theirs))\", \"ttl_ms\": 1000}"
 	kv delete --prefix --force ''
 	[ "$(etcd_ctl get /cell0 --print-value-only)" = theirs ]
-	run ! kv transfer
-	[[ $output == *etcdctl* ]]
 
 	# It also copes if they end the lease of its receipts.
 	for lease in $(etcd_ctl lease list | sed 1d); do etcd_ctl lease revoke "$lease"; done
 	once put a 2
+}
+
+@test "named logs and changes of members are refused, with the reason" {
+	etcd_plan 1
+	etcd_conf
+	run ! cell call consensus open '{"name": "a"}'
+	[[ $output == *"backend = raft"* ]]
+	run ! kv transfer
+	[[ $output == *etcdctl* ]]
 }
 
 @test "addresses of two clusters are refused" {

@@ -2,6 +2,7 @@
 
 #include <sodium.h>
 
+#include "logs.cell.h"
 #include "methods.h"
 
 /* Restores that may overtake one call. */
@@ -148,6 +149,37 @@ static const struct kv_cluster_handlers cluster = {
 	.transfer = on_member_change,
 };
 
+#define REFUSE_LOGS(method, in_type, out_type)                                               \
+	static int on_logs_##method(struct cell_call *call, void *self,                      \
+				    const struct in_type *in, struct out_type *out)          \
+	{                                                                                    \
+		(void)self;                                                                  \
+		(void)in;                                                                    \
+		(void)out;                                                                   \
+		return cell_refuse(call, CELL_UNIMPLEMENTED,                                 \
+				   "etcd has no named logs: they need backend = raft");      \
+	}
+
+REFUSE_LOGS(open, logs_name, logs_log)
+REFUSE_LOGS(follow, logs_position, logs_batch_sink)
+REFUSE_LOGS(lead, logs_log, logs_leadership)
+REFUSE_LOGS(append, logs_proposal, logs_position)
+REFUSE_LOGS(barrier, logs_log, logs_position)
+REFUSE_LOGS(release, logs_position, logs_done)
+REFUSE_LOGS(list, logs_list_request, logs_log_list)
+REFUSE_LOGS(drop, logs_log, logs_done)
+
+static const struct logs_handlers logs = {
+	.open = on_logs_open,
+	.follow = on_logs_follow,
+	.lead = on_logs_lead,
+	.append = on_logs_append,
+	.barrier = on_logs_barrier,
+	.release = on_logs_release,
+	.list = on_logs_list,
+	.drop = on_logs_drop,
+};
+
 int etcd_run(struct cell_call *root, const struct conf *conf)
 {
 	/* Handlers and tasks use it until the caller closes ROOT. */
@@ -159,5 +191,6 @@ int etcd_run(struct cell_call *root, const struct conf *conf)
 	r = etcd_client_start(root, &etcd.client, conf);
 	r = r ? r : cell_serve(root, &kv_key_value_service, &key_value, &etcd);
 	r = r ? r : cell_serve(root, &kv_cluster_service, &cluster, &etcd);
+	r = r ? r : cell_serve(root, &logs_service, &logs, NULL);
 	return r ? r : cell_loop_run(root);
 }

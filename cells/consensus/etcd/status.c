@@ -103,6 +103,10 @@ static int raft_read(struct job *job, struct kv_cluster_status *out)
 	if (r < 0)
 		return r;
 	r = endpoint_status(job->call, endpoint, &status);
+	if (r == CELL_PERMISSION_DENIED) {
+		out->trouble = "this etcd names its leader and its size only to root";
+		return members_read(job, 0, out);
+	}
 	if (r < 0)
 		return cell_wrap(err, r, "etcd at %s does not tell its status",
 				 endpoint->name);
