@@ -9,6 +9,11 @@ setup_file() {
 	postgres_start
 	coord_build
 	worker hold early </dev/null 2>"$project/early" || echo "exit $?" >>"$project/early"
+	if [ "${CONSENSUS_BACKEND:-}" = etcd ]; then
+		etcd_start 1
+		etcd_conf
+		node_kill consensus
+	fi
 	consensus_start_alone
 	cell -q run ./jobs.cell
 	export PG_BIN
@@ -16,6 +21,7 @@ setup_file() {
 
 teardown_file() {
 	postgres_stop
+	etcd_stop
 	node_stop
 	rm -rf "${project:-}"
 }

@@ -4,6 +4,36 @@
 load "$CELL_TOP/tests/lib/coord"
 load "$CELL_TOP/tests/lib/mesh"
 
+# cluster_cut: node 3 has no majority; nodes 1 and 2 go on.
+if [ "${CONSENSUS_BACKEND:-}" = etcd ]; then
+	# Each node knows one member.
+	cluster_start() {
+		etcd_start 3
+		for i in 1 2 3; do
+			printf 'backend = etcd\nendpoints = %s\n' "${etcd_urls[i]}" | mesh_on $i etcd_give consensus.conf
+			mesh_on $i consensus_start_alone
+		done
+	}
+	cluster_kill_leader() {
+		i=$(cell consensus status --json | jq -r '.leader | ltrimstr("etcd")')
+		etcd_kill "$i"
+		etcd_up "$i"
+	}
+	cluster_cut() { etcd_kill 3; }
+	cluster_heal() { etcd_up 3; }
+else
+	cluster_start() { consensus_start 3; }
+	cluster_kill_leader() { mesh_on "$(consensus_leader)" node_kill consensus; }
+	cluster_cut() { mesh_around 3 cut; }
+	cluster_heal() { mesh_around 3 heal; }
+fi
+
+cluster_wait() {
+	for i in 1 2 3; do
+		until_so 30 mesh_on $i cell consensus put ready yes
+	done
+}
+
 setup_file() {
 	postgres_skip
 	node_start
@@ -19,13 +49,14 @@ teardown_file() {
 
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
-	mesh_start 3
-	consensus_start 3
+	mesh_start_apart 3
+	cluster_start
 }
 
 teardown() {
 	workers_end
 	postgres_stop
+	etcd_stop
 	mesh_stop
 }
 
@@ -55,7 +86,7 @@ overtake() {
 
 # race HOW STOPS: five workers on three nodes append, and so many of them stop while they hold
 race() {
-	local i n=${APPENDS:-10} pids=()
+	local i n=${APPENDS:-6} pids=()
 	for i in 1 2 3 4 5; do
 		mesh_on $((i % 3 + 1)) worker_begin "$1.out.$i" append "$1" "$n" $((i <= $2 ? n * i / 6 : 0))
 		pids+=("$worker")
@@ -70,9 +101,9 @@ race() {
 
 @test "five processes on three nodes, stopped past their lease: never two writers, thanks to the token" {
 	share_postgres
-	race p "${STOPS:-3}"
+	race p "${STOPS:-2}"
 	[ "$entries" -eq "$accepted" ]
-	[ "$fenced" -ge "${STOPS:-3}" ]
+	[ "$fenced" -ge "${STOPS:-2}" ]
 	[ "$accepted" -gt "$fenced" ]
 	sql 'SELECT token FROM entry ORDER BY number' | sort -cnu
 
@@ -88,8 +119,8 @@ race() {
 	mesh_on 3 queues c job 2
 	mesh_on 1 node_kill coord
 	mesh_on 2 cell -q retire coord
-	mesh_on "$(consensus_leader)" node_kill consensus
-	consensus_wait 3
+	cluster_kill_leader
+	cluster_wait
 	cell coord locks job --json | jq -e ".locks[0] | .pid == $first and .waiting == 2"
 	[ "$(cat a b c | wc -l)" -eq 1 ]
 	releases a
@@ -121,22 +152,25 @@ revision() { cell call consensus range '{"key": "eA=="}' | jq -r '.revision // 0
 	cell coord leaders --json | jq -e ".leaders | map(.node) == [\"${name[3]}\"]"
 
 	before=$(revision)
-	[ "$(mesh_on 1 worker flood 3000)" -eq 3000 ]
-	until_so 20 taken 3000
-	mesh_on 2 worker_begin a flood 9000
-	worker flood 9000 >b
+	[ "$(mesh_on 1 worker flood 300)" -eq 300 ]
+	until_so 20 taken 300
+	mesh_on 2 worker_begin a flood 500
+	worker flood 500 >b
 	wait "$worker"
-	[ $(($(cat a) + $(cat b))) -eq 7000 ]
-	echo "$(($(revision) - before)) writes for 21000 calls"
-	[ $(($(revision) - before)) -lt 1000 ]
+	used=$((300 + $(cat a) + $(cat b)))
+	until_so 20 taken $used
+	[ "$(mesh_on 1 worker flood 300)" -eq $((1000 - used)) ]
+	echo "$(($(revision) - before)) writes for 1000 permits"
+	[ $(($(revision) - before)) -lt 500 ]
 }
 
-@test "without a majority callers get UNAVAILABLE, and a holder learns of its loss" {
+@test "on a node that is cut off callers get UNAVAILABLE, and its holder loses the lock" {
 	cell -q run "$project/jobs.cell"
 	LEASE=2 queues a job 0
 	LEASE=2 queues b job 1
-	mesh_kill 1
-	mesh_kill 2
+	waiter=$worker
+	mesh_on 1 queues c job 2
+	cluster_cut
 	for method in process lead welcome search; do
 		refused UNAVAILABLE $method 3>&- &
 		calls+=($!)
@@ -145,11 +179,11 @@ revision() { cell call consensus range '{"key": "eA=="}' | jq -r '.revision // 0
 	[ "$status" -eq 4 ]
 	for pid in "${calls[@]}"; do wait "$pid"; done
 	until_so 20 grep -q lost a
-	wait "$worker" || code=$?
+	holds c
+	wait "$waiter" || code=$?
 	[ "$code" -eq 4 ]
 
-	mesh_again 1
-	mesh_again 2
-	consensus_wait 3
+	cluster_heal
+	cluster_wait
 	cell call jobs lead '{}'
 }

@@ -3,6 +3,7 @@
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/postgres"
 load "$CELL_TOP/tests/lib/consensus"
+load "$CELL_TOP/tests/lib/etcd"
 
 # coord_build: build them against this node and its PostgreSQL, into $project
 coord_build() {

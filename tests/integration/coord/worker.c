@@ -7,7 +7,7 @@
  *	worker hold NAME		prints its token, and holds NAME until stdin is readable
  *	worker leader			calls the leader of jobs
  *	worker crowd N			N transactions at once as the leader, on rows of their own
- *	worker flood N			how many of N calls pass a limit of 10,000
+ *	worker flood N			how many of N calls pass a limit of 1,000
  *
  * HOW has the letters: d, in celldb; p, in PostgreSQL; a, db::atomic inside the mutex;
  * t, a transaction around the mutex; u, a lock without a fence.
@@ -179,7 +179,7 @@ static int crowd(struct cell_call *call, int n)
 	return err;
 }
 
-[[coord::rate_limit(10000, per = "1h")]]
+[[coord::rate_limit(1000, per = "1h")]]
 static int limited(struct cell_call *call, int *admitted)
 {
 	(void)call;
