@@ -154,6 +154,7 @@ await_answers() { until_so 30 has_answers $(($(answers) + $1)); }
 	until_so 30 is_refused
 	run -4 once get a
 	[ "$(kv get --stale a)" = 1 ]
+	kv backup --stale file
 }
 
 @test "TLS checks the certificates of both sides" {

@@ -11,6 +11,7 @@ struct backup {
 	struct kv_piece_sink *sink;
 	struct kv_piece_out piece;
 	uint64_t revision;
+	bool stale;
 };
 
 static int item_send(struct backup *backup, const struct kv_backup_item *item)
@@ -32,7 +33,8 @@ static int item_send(struct backup *backup, const struct kv_backup_item *item)
 static int area_send(struct backup *backup, enum etcd_area area)
 {
 	cell_cleanup(scan_deinit) struct scan scan = { .job = backup->job,
-						       .revision = backup->revision };
+						       .revision = backup->revision,
+						       .stale = backup->stale };
 	bool is_lease = area == ETCD_LEASES;
 	struct kv_backup_item item = { .kind = is_lease ? KV_BACKUP_LEASE : KV_BACKUP_PAIR };
 	int r = 0;
@@ -47,12 +49,11 @@ static int area_send(struct backup *backup, enum etcd_area area)
 int etcd_backup(struct job *job, const struct kv_backup_request *in,
 		struct kv_piece_sink *out)
 {
-	struct backup backup = { .job = job, .sink = out };
+	struct backup backup = { .job = job, .sink = out, .stale = in->stale };
 	struct kv_backup_item start = { .kind = KV_BACKUP_START },
 			      end = { .kind = KV_BACKUP_END };
-	int r = job_revision(job, &backup.revision);
+	int r = job_revision(job, in->stale, &backup.revision);
 
-	(void)in;
 	if (r < 0)
 		return r;
 	start.revision = backup.revision + job->base.offset;

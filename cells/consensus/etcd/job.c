@@ -227,13 +227,14 @@ int job_put(struct job *job, const struct etcd_put *put, uint64_t *ret_revision)
 	return r;
 }
 
-int job_revision(struct job *job, uint64_t *ret_revision)
+int job_revision(struct job *job, bool stale, uint64_t *ret_revision)
 {
 	struct base_guard guard;
 	struct etcd_range_reply reply;
 	int r;
 
 	job_guard(job, &guard);
+	guard.read.stale = stale;
 	r = job_read(job, &guard.read, NULL, &reply);
 	if (r == 0)
 		*ret_revision = reply.header->revision;

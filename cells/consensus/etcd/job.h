@@ -98,4 +98,5 @@ int job_read(struct job *job, const struct etcd_range *range, struct cell_arena 
 	     struct etcd_range_reply *ret_reply);
 int job_put(struct job *job, const struct etcd_put *put, uint64_t *ret_revision);
 
-int job_revision(struct job *job, uint64_t *ret_revision);
+/* The latest revision; STALE = as one member knows it. Also checks the base. */
+int job_revision(struct job *job, bool stale, uint64_t *ret_revision);

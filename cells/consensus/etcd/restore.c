@@ -350,7 +350,7 @@ int etcd_restore(struct job *job, struct kv_piece_source *in, struct kv_restored
 		.leased = { .arena = &restore.leased_arena, .max_bytes = SIZE_MAX },
 	};
 	uint64_t now;
-	int r = job_revision(job, &now);
+	int r = job_revision(job, false, &now);
 
 	r = r ? r : restore_run(&restore, in, out);
 	kv_buffer_deinit(&restore.input);

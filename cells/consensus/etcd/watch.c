@@ -78,7 +78,7 @@ static int batch_tell(struct watch *watch)
 	}
 	/* A restore deletes the old generation, and that may overtake the event of the base.
 	 */
-	r = has_delete ? job_revision(watch->job, &now) : 0;
+	r = has_delete ? job_revision(watch->job, false, &now) : 0;
 	if (r < 0)
 		return r;
 	watch->told = watch->batch_revision;
@@ -129,8 +129,9 @@ static int reply_take(struct watch *watch, const struct etcd_watch_reply *reply)
 	if (reply->cancelled)
 		return on_cancelled(watch);
 	if (reply->id == WATCH_BASE)
-		return reply->created || reply->n_events ? job_revision(watch->job, &revision)
-							 : 0;
+		return reply->created || reply->n_events
+			       ? job_revision(watch->job, false, &revision)
+			       : 0;
 	if (reply->created)
 		return !watch->overlaps && revision > watch->told ? -EAGAIN : 0;
 	if (!reply->n_events && !watch->batch.n)
@@ -231,7 +232,7 @@ int etcd_watch(struct job *job, const struct kv_watch_request *in,
 	int r = kv_span_check(in->key, in->n_key, in->end, in->n_end, in->prefix, &span,
 			      cell_error_slot(job->call));
 
-	r = r ? r : job_revision(job, &now);
+	r = r ? r : job_revision(job, false, &now);
 	if (r < 0)
 		return r;
 	if (in->after && in->after < job->base.modified + job->base.offset)
@@ -254,7 +255,7 @@ int etcd_compact(struct job *job, const struct kv_compact_request *in,
 		.is_change = true,
 	};
 	uint64_t now = 0;
-	int r = job_revision(job, &now);
+	int r = job_revision(job, false, &now);
 
 	if (r < 0)
 		return r;
