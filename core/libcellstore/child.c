@@ -199,8 +199,9 @@ static void settle(struct work *work, pid_t parent)
 	if (getppid() != parent)
 		_exit(1);
 	/* Out of the way of the two that they become. */
+	work->dir_fd = fcntl(work->dir_fd, F_DUPFD, 5);
 	work->pipe = dup2(fcntl(work->pipe, F_DUPFD, 5), 3);
-	work->dir_fd = dup2(fcntl(work->dir_fd, F_DUPFD, 5), 4);
+	work->dir_fd = dup2(work->dir_fd, 4);
 	if (work->pipe < 0 || work->dir_fd < 0)
 		_exit(1);
 	(void)close_range(5, ~0U, 0);

@@ -49,7 +49,8 @@ restart() {
 
 @test "a member starts with a long log" {
 	entries=${LOG_ENTRIES:-60000}
-	consensus_files "$state" append "$entries"
+	# A store must also open when its folder gets descriptor 3.
+	consensus_files "$state" append "$entries" 3>&-
 	cp -r "$state/log" "$dir/long"
 	sync "$dir"/long/*
 	restart "the store has none of the log"
