@@ -35,7 +35,8 @@ consensus_has() {
 consensus_wait() {
 	local i n=$1
 	shift
-	for i in ${*:-$(seq "$n")}; do
+	[ $# -gt 0 ] || set -- $(seq "$n")
+	for i; do
 		until_so 30 mesh_on "$i" consensus_has "$n" ||
 			{ mesh_on "$i" cell consensus status; return 1; }
 	done
