@@ -9,8 +9,10 @@ teardown() { faulty_stop; }
 
 # rejoin I: start over, as the messages and cell-consensus(8) advise
 rejoin() {
+	local folder
+	folder=$(state "$1")
 	mesh_on "$1" cell -q disable consensus
-	rm -r "$(state "$1")"/{deployed,member,log,store}
+	rm -r "${folder:?}"/{deployed,member,log,store}
 	mesh_on "$1" cell -q enable consensus
 	kv "$1" add "${name[$1]}"
 	consensus_wait 3
