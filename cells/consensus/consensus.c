@@ -126,6 +126,7 @@ int consensus_run(struct consensus *consensus)
 		err = start(consensus, cell_error_slot(call));
 	if (err)
 		return err;
+	cell_batch_sends(call);
 	cell_drain_without_grace(call);
 	cell_before_drain(call, resign, consensus);
 	err = cell_loop_run(call);

@@ -23,6 +23,12 @@ void cell_idle_end(struct cell_call *call)
 	call->root->rt->n_idle--;
 }
 
+void cell_batch_sends(struct cell_call *call)
+{
+	if (call->root->rt)
+		call->root->rt->batches_sends = true;
+}
+
 void cell_on_resolve(struct cell_call *call, cell_resolve_fn *fn, void *userdata)
 {
 	if (call->root->rt)

@@ -74,8 +74,10 @@ int runtime_wait(struct runtime *rt, struct call_root *root, struct waiter **slo
 	*slot = &waiter;
 	root->waiter = &waiter;
 	rt->epoch++;
-	runtime_flush(rt);
-	loop_here(rt, &waiter, deadline_ns);
+	if (!rt->batches_sends) {
+		runtime_flush(rt);
+		loop_here(rt, &waiter, deadline_ns);
+	}
 	waiter_arm(&waiter, deadline_ns);
 	r = task_wait(rt->tasks, &waiter.wait);
 	rt->epoch++;
@@ -422,6 +424,12 @@ static void sleep_until_event(struct runtime *rt)
 	rt->slept_at_ns = 0;
 }
 
+static bool has_batch(const struct runtime *rt, bool worked)
+{
+	return !task_has_ready(rt->tasks) &&
+	       (!worked || rt->frames_since_ev >= RUNTIME_FRAMES_PER_TURN);
+}
+
 static void loop_main(void *userdata)
 {
 	struct runtime *rt = userdata;
@@ -429,7 +437,8 @@ static void loop_main(void *userdata)
 	for (;;) {
 		bool worked = turn(rt);
 
-		runtime_flush(rt);
+		if (!rt->batches_sends || has_batch(rt, worked))
+			runtime_flush(rt);
 		if (task_switch_ready(rt->tasks))
 			continue;
 		if (rt->frames_since_ev >= RUNTIME_FRAMES_PER_TURN) {

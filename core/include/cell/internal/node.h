@@ -31,6 +31,12 @@ void cell_before_drain(struct cell_call *call, void (*fn)(struct cell_call *, vo
 void cell_drain_without_grace(struct cell_call *call);
 
 /*
+ * While it serves, publish what handlers send only when none is ready to run, or after 64
+ * frames. That saves a system call for each. For a cell whose handlers are all short.
+ */
+void cell_batch_sends(struct cell_call *call);
+
+/*
  * As cell_invoke_wait(), but it never waits and never repeats the call: for a caller that
  * chooses the next server itself. A call without an answer is cancelled: CELL_UNAVAILABLE.
  * *ret_was_sent is always written; false = no handler has seen the request.
