@@ -118,7 +118,9 @@ static bool is_up_to_date(const struct raft *raft, const struct consensus_messag
 					   : message->index_term > term;
 }
 
-/* A follower can tell, too: the sender may not know the leader. A new member's log is ahead.
+/*
+ * A follower can tell, too: the sender may not know the leader. A follower that lags can be
+ * wrong about a new member that still catches up. The leader's next message corrects that.
  */
 static bool was_removed(struct raft *raft, const struct consensus_message *message)
 {

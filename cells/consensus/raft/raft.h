@@ -7,7 +7,7 @@
  *	raft_flush(raft, now, &out);
  *	… write out.hard and the log; send what may go at once; apply up to out.commit …
  *	raft_output_clear(&out);
- *	… once that is durable: send the rest, and give out.mark back with RAFT_WRITTEN, flush …
+ *	… once that is durable: send the rest, return out.mark with RAFT_WRITTEN, flush …
  *
  * So all that a turn brought shares a message to each member and one write. Writes become
  * durable in the order in which they were asked for.
@@ -161,7 +161,7 @@ struct raft_status {
 	struct consensus_members members;
 	uint64_t members_index;
 	bool is_changing;     /* the last change of members is not complete and committed */
-	bool is_removed;      /* a leader said that this is no member any more; not durable */
+	bool is_removed;      /* it was told so; the next append or a restart clears it */
 	bool is_ready;        /* a leader that has committed an entry of its own term */
 	uint64_t transfer_to; /* 0 = it is not handing over */
 };
