@@ -31,13 +31,22 @@ void audit_look(struct consensus *consensus)
 		trouble_clear(&consensus->trouble, TROUBLE_FULL);
 }
 
+static bool is_sound(struct consensus *consensus)
+{
+	struct kv_stat stat;
+
+	kv_get_stat(consensus->store.kv, &stat);
+	return !stat.trouble && !stat.is_disk_full;
+}
+
 static void report(struct consensus *consensus, struct cell_call *call)
 {
 	const struct kv *kv = consensus->store.kv;
 	const struct consensus_report in = { .member = consensus->record->member,
 					     .index = kv_applied(kv),
 					     .hash = kv_hash(kv),
-					     .trouble = trouble_text(&consensus->trouble) };
+					     .trouble = trouble_text(&consensus->trouble),
+					     .sound = is_sound(consensus) };
 	struct cell_call *to = peers_call(call, leader_node(consensus->members));
 	struct consensus_verdict verdict;
 
@@ -99,7 +108,7 @@ int audit_judge(struct consensus *consensus, struct cell_call *call,
 		audit->trouble[0] = '\0';
 	}
 	/* A sound member is the better leader. If this fails, its next report tries again. */
-	if ((own.trouble || own.is_disk_full) && !*report->trouble &&
+	if (!is_sound(consensus) && report->sound && !ret_verdict->differs &&
 	    group_has_caught_up(consensus->store.group, report->member))
 		(void)group_transfer(consensus->store.group, call, report->member);
 	return 0;

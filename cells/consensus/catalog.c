@@ -34,11 +34,13 @@ static int log_install(void *self, struct cell_call *call, uint64_t index,
 	int err = 0;
 
 	(void)chunks;
+	log->n_installs++;
 	log->needed = index;
 	condition_wake(group_news(log->group));
 	while (!err && log->released < index && !log->is_dropped)
 		err = condition_wait(group_news(log->group), call);
-	log->needed = 0;
+	if (--log->n_installs == 0)
+		log->needed = 0;
 	return err;
 }
 

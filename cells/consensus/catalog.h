@@ -21,7 +21,7 @@ struct named_log {
 	bool is_dropped;
 
 	/* Of its owner on this node: */
-	unsigned n_followers;
+	unsigned n_followers, n_installs;
 	uint64_t released;
 	uint64_t needed;                   /* it must get a snapshot up to here; 0 = no */
 	uint64_t lead_term, lead_instance; /* who may append; term 0 = nobody */

@@ -174,23 +174,26 @@ static int ship(void *self, struct cell_call *call, struct shipment *shipment)
 	return err;
 }
 
+/* The sender of a snapshot may fall silent. So a newer one takes its place. */
 static int install(void *self, struct cell_call *call, uint64_t index,
 		   struct consensus_chunk_source *chunks)
 {
 	struct store *store = self;
+	struct cell_error *why = cell_error_slot(call);
 	const struct consensus_chunk *chunk;
-	struct kv_install *install;
-	int err = kv_install_begin(store->kv, &install, cell_error_slot(call));
+	uint64_t number = ++store->n_installs;
+	int err;
 
-	if (err)
-		return err;
-	while (!err && (chunk = consensus_chunk_recv(chunks)))
-		err = kv_install_write(install, chunk->data, chunk->n_data,
-				       cell_error_slot(call));
+	kv_install_abort(cell_steal(&store->install));
+	err = kv_install_begin(store->kv, &store->install, why);
+	while (!err && (chunk = consensus_chunk_recv(chunks)) && number == store->n_installs)
+		err = kv_install_write(store->install, chunk->data, chunk->n_data, why);
+	if (number != store->n_installs)
+		return cell_fail(why, CELL_ABORTED, "a newer snapshot has come");
 	if (!err && kv_applied(store->kv) < index)
-		return kv_install_finish(install, cell_error_slot(call));
-	kv_install_abort(install);
-	return err ? err : kv_settle(store->kv, cell_error_slot(call));
+		return kv_install_finish(cell_steal(&store->install), why);
+	kv_install_abort(cell_steal(&store->install));
+	return err ? err : kv_settle(store->kv, why);
 }
 
 /* ---- life ---- */

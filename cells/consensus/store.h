@@ -27,6 +27,8 @@ struct store {
 	ev_timer expiry;
 	uint64_t expiry_ns;  /* when that timer is due */
 	uint64_t lease_term; /* in which this member counts the time of leases; 0 = none */
+	struct kv_install *install; /* of the newest snapshot, or NULL */
+	uint64_t n_installs;
 	size_t n_watches;
 	struct store_hash {
 		uint64_t index, hash;

@@ -90,7 +90,9 @@ has_logged() { mesh_on "$1" cell logs consensus | grep -q "event=$2"; }
 	consensus_on 2 add "${name[4]}"
 	consensus_on 5 add "${name[5]}"
 	consensus_wait 5
-	consensus_on 3 transfer "${name[1]}"
+	for i in 2 3 4 5 2 3 4 5 1; do
+		consensus_on 3 -q transfer "${name[i]}" >/dev/null
+	done
 	consensus_on 3 remove "${name[1]}"
 	consensus_on 2 remove "${name[2]}"
 	consensus_wait 3 3 4 5

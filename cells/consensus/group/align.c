@@ -34,6 +34,38 @@ bool groups_are_aligned(const struct groups *groups)
 	return true;
 }
 
+static bool has_majority_without(const struct group *group, const char *node)
+{
+	struct consensus_members members = group_status(group).members;
+	const struct groups *groups = group->groups;
+	size_t n_voters = 0, n_staying = 0;
+
+	for (size_t i = 0; i < members.n_members; i++) {
+		const struct consensus_member *member = &members.members[i];
+
+		n_voters += member->votes;
+		n_staying += member->votes && strcmp(member->node, node) != 0 &&
+			     group_find_member(groups->store, member->id) &&
+			     groups_hear(groups, member->id);
+	}
+	return n_staying > n_voters / 2;
+}
+
+/* A named log keeps its old members until the owners on all new ones have caught up. */
+uint64_t groups_needing(const struct groups *groups, const char *node, bool is_replaced)
+{
+	const struct group *group;
+
+	list_walk(group, &groups->all, struct group, in_all) {
+		bool may_lag = !group_is_aligned(group) ||
+			       (is_replaced && group->number > GROUP_CATALOG);
+
+		if (may_lag && !has_majority_without(group, node))
+			return group->number;
+	}
+	return 0;
+}
+
 static void change(struct group *group, const struct consensus_members *members)
 {
 	/* If this is refused, the next heartbeat tries again. */
@@ -55,13 +87,14 @@ void align_group(struct group *group)
 	struct raft_status cluster = group_status(groups->store);
 	bool must_wait = false;
 
-	if (group_is_aligned(group) || cluster.is_changing)
-		return;
-	if (!group_find_member(groups->store, groups->config.member)) {
+	if (cluster.is_removed) {
 		(void)turn_step(group, &(struct raft_event){ .kind = RAFT_TRANSFER });
 		return;
 	}
-	if (!beat_hears_leader(groups))
+	if (group_is_aligned(group) || cluster.is_changing)
+		return;
+	/* A member that lags in the store's group may know old members. */
+	if (!beat_hears_leader(groups) || cluster.commit < groups->told_commit)
 		return;
 	for (size_t i = 0; i < cluster.members.n_members; i++) {
 		const struct consensus_member *wanted = &cluster.members.members[i];

@@ -2,6 +2,7 @@
 #include "inside.h"
 
 #include <cell/internal/clock.h>
+#include <limits.h>
 
 /* A leader that was silent for so many heartbeats may be gone. */
 #define DOUBT_BEATS 3
@@ -23,7 +24,8 @@ bool groups_hear(const struct groups *groups, uint64_t member)
 
 bool beat_hears_leader(const struct groups *groups)
 {
-	return peers_silent_beats(groups->peers, groups->store->leader) < DOUBT_BEATS;
+	return groups->store->leader == groups->config.member ||
+	       (groups->store->leader && groups->leaderless_beats < DOUBT_BEATS);
 }
 
 static bool has_contact(const struct groups *groups)
@@ -31,7 +33,7 @@ static bool has_contact(const struct groups *groups)
 	struct raft_status status = group_status(groups->store);
 	size_t n_voters = 0, n_heard = 0;
 
-	if (status.role != RAFT_LEADER && groups_hear(groups, status.leader))
+	if (groups->leaderless_beats < election_beats(groups))
 		return true;
 	for (size_t i = 0; i < status.members.n_members; i++) {
 		const struct consensus_member *member = &status.members.members[i];
@@ -40,6 +42,16 @@ static bool has_contact(const struct groups *groups)
 		n_heard += member->votes && groups_hear(groups, member->id);
 	}
 	return n_heard > n_voters / 2;
+}
+
+void beat_hear(struct groups *groups, const struct consensus_message *message)
+{
+	if ((message->kind != CONSENSUS_MESSAGE_KIND_HEARTBEAT &&
+	     message->kind != CONSENSUS_MESSAGE_KIND_APPEND) ||
+	    message->term < groups->store->term)
+		return;
+	groups->leaderless_beats = 0;
+	groups->told_commit = message->commit;
 }
 
 void beat_check_contact(struct groups *groups)
@@ -118,6 +130,7 @@ static void beat(struct groups *groups)
 {
 	struct group *group;
 
+	groups->leaderless_beats += groups->leaderless_beats < UINT_MAX;
 	/* Followers hear only their leader. Without one, they tell each other they live. */
 	peers_beat(groups->peers, !beat_hears_leader(groups));
 	beat_check_contact(groups);
@@ -136,7 +149,7 @@ void beat_wake_at(struct groups *groups, uint64_t at_ns)
 {
 	uint64_t now_ns;
 
-	if (groups->is_dormant || (ev_is_active(&groups->tick) && groups->tick_ns <= at_ns) ||
+	if ((ev_is_active(&groups->tick) && groups->tick_ns <= at_ns) ||
 	    ev_is_pending(&groups->tick))
 		return;
 	now_ns = clock_ns(CLOCK_MONOTONIC);
@@ -145,6 +158,18 @@ void beat_wake_at(struct groups *groups, uint64_t at_ns)
 	ev_now_update(groups->ev);
 	ev_timer_set(&groups->tick, at_ns > now_ns ? (double)(at_ns - now_ns) / 1e9 : 0., 0.);
 	ev_timer_start(groups->ev, &groups->tick);
+}
+
+/* A removed member stays awake until the other groups have let it go, too. */
+static bool has_duty(const struct groups *groups)
+{
+	const struct group *group;
+
+	list_walk(group, &groups->all, struct group, in_all)
+		if (group != groups->store && !group->is_removed &&
+		    (group->leads || group_find_member(group, groups->config.member)))
+			return true;
+	return false;
 }
 
 static void on_tick(struct ev_loop *ev, ev_timer *timer, int events)
@@ -156,6 +181,8 @@ static void on_tick(struct ev_loop *ev, ev_timer *timer, int events)
 
 	(void)ev;
 	(void)events;
+	if (groups->is_dormant && !has_duty(groups))
+		return;
 	if (now_ns >= groups->beat_ns) {
 		groups->beat_ns = (now_ns / heartbeat_ns + 1) * heartbeat_ns;
 		beat(groups);
@@ -175,12 +202,10 @@ void groups_set_dormant(struct groups *groups, bool is_dormant)
 	if (groups->is_dormant == is_dormant)
 		return;
 	groups->is_dormant = is_dormant;
-	ev_timer_stop(groups->ev, &groups->tick);
 	beat_wake_at(groups, 0);
 }
 
 void beat_init(struct groups *groups)
 {
 	ev_timer_init(&groups->tick, on_tick, 0., 0.);
-	groups->is_dormant = true;
 }

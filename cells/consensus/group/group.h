@@ -49,8 +49,10 @@ bool groups_hear(const struct groups *groups, uint64_t member);
 /* Every group has the cluster's members. */
 bool groups_are_aligned(const struct groups *groups);
 
-/* A dormant member answers others, but starts no election and sends no heartbeat. New
- * groups are dormant. */
+/* A group that would lose its majority if the member on NODE left now; 0 = none. */
+uint64_t groups_needing(const struct groups *groups, const char *node, bool is_replaced);
+
+/* A dormant member only answers others, once no group counts on it any more. */
 void groups_set_dormant(struct groups *groups, bool is_dormant);
 /* Give every group another leader, for good. Waits at most an election time-out. */
 void groups_resign(struct groups *groups, struct cell_call *call);
@@ -82,7 +84,10 @@ struct group_owner {
 	uint64_t (*durable)(void *self);
 	/* Send a snapshot to another member: see shipment.h. */
 	int (*ship)(void *self, struct cell_call *call, struct shipment *shipment);
-	/* Take a snapshot from CHUNKS. Returns 0 once its state is durable up to INDEX. */
+	/*
+	 * Take a snapshot from CHUNKS. Returns 0 once its state is durable up to INDEX. A new
+	 * leader's may come while an old leader's still waits.
+	 */
 	int (*install)(void *self, struct cell_call *call, uint64_t index,
 		       struct consensus_chunk_source *chunks);
 };
@@ -128,5 +133,5 @@ int group_read(struct group *group, struct cell_call *call);
 /* Wait until MEMBERS are the group's. */
 int group_change(struct group *group, struct cell_call *call,
 		 const struct consensus_members *members);
-/* Wait until MEMBER leads; 0 = any other. */
+/* Wait until MEMBER leads; 0 = any other. CELL_DEADLINE_EXCEEDED: it did not. */
 int group_transfer(struct group *group, struct cell_call *call, uint64_t member);

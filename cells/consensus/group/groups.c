@@ -71,6 +71,8 @@ int groups_receive(struct groups *groups, struct cell_call *call,
 		if (message->from != packet->from)
 			return cell_refuse(call, CELL_PERMISSION_DENIED,
 					   "a member speaks only for itself");
+		if (group == groups->store)
+			beat_hear(groups, message);
 		if (group)
 			(void)turn_step(group, &(struct raft_event){ RAFT_RECEIVE,
 								     .message = message });

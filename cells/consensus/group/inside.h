@@ -38,6 +38,9 @@ struct groups {
 	struct list all, dropped;
 	struct hash by_number;
 	struct group *store;
+	/* Of the last message from the leader of the store's group: */
+	uint64_t told_commit;
+	unsigned leaderless_beats;
 
 	struct list touched; /* groups with work for the end of this turn */
 	struct held *held;   /* in the order of their writes */
@@ -81,7 +84,7 @@ struct group {
 	size_t applied_bytes;
 	unsigned stalled_beats;  /* others have made durable what this leader has not */
 	unsigned recovery_beats; /* until group_was_stalled() is false */
-	bool must_announce, is_installing, is_resigning, is_dropped;
+	bool must_announce, is_resigning, is_dropped;
 };
 
 /* turn.c */
@@ -97,6 +100,8 @@ int turn_await_disk(struct groups *groups, struct cell_call *call);
 void beat_init(struct groups *groups);
 /* The timer is due at AT_NS at the latest. */
 void beat_wake_at(struct groups *groups, uint64_t at_ns);
+/* MESSAGE came for the store's group. */
+void beat_hear(struct groups *groups, const struct consensus_message *message);
 void beat_check_contact(struct groups *groups);
 /* The cluster's leader, which may be this member, was heard just now. */
 bool beat_hears_leader(const struct groups *groups);

@@ -157,7 +157,7 @@ int group_transfer(struct group *group, struct cell_call *call, uint64_t member)
 	while (!err && (!group->leader || group->leader == config->member))
 		err = condition_wait(&group->news, limited);
 	if (err || (member && group->leader != member))
-		return cell_refuse(call, CELL_UNAVAILABLE,
+		return cell_refuse(call, CELL_DEADLINE_EXCEEDED,
 				   "the other member did not take the lead in time");
 	return 0;
 }

@@ -190,12 +190,10 @@ int groups_install(struct groups *groups, struct cell_call *call,
 		err = keep_first(call, first, &kept);
 	if (err)
 		return err;
-	if (!group || !group->owner.install || group->is_installing ||
+	if (!group || !group->owner.install || kept.term < group->term ||
 	    !is_needed(group, &kept))
 		return cell_refuse(call, CELL_ABORTED, "the snapshot is not needed now");
-	group->is_installing = true;
 	err = group->owner.install(group->owner.self, call, kept.index, rest);
-	group->is_installing = false;
 	if (!err)
 		err = replace_log(group, call, &kept);
 	return err ? err : turn_await_disk(groups, call);

@@ -36,14 +36,34 @@ static int refuse_stranger(struct cell_call *call, const char *node)
 			   "'%.63s' is no member (cell consensus members lists them)", node);
 }
 
-/* NODE is to go. If that is this leader, another one must carry the change out. */
-static int check_leaver(struct members *members, struct cell_call *call, const char *node)
+static bool has_voter_on(const struct members *members, const char *node)
 {
+	struct roster roster = roster_now(members);
+
+	for (size_t i = 0; i < roster.n; i++)
+		if (roster.members[i].votes && strcmp(roster.members[i].node, node) == 0)
+			return true;
+	return false;
+}
+
+/* NODE is to go. If that is this leader, another one must carry the change out. */
+static int check_leaver(struct members *members, struct cell_call *call, const char *node,
+			bool is_replaced)
+{
+	uint64_t group = groups_needing(members->groups, node, is_replaced);
 	struct roster roster = roster_now(members);
 	int err;
 
 	if (!roster_remove(&roster, node, 0))
 		return refuse_stranger(call, node);
+	if (group > GROUP_CATALOG)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "named log %" PRIu64
+				   " would have no majority without %s: first add a "
+				   "member, and run the log's owner there",
+				   group, node);
+	if (group)
+		return cell_refuse(call, CELL_ABORTED, "a change of members is under way");
 	if (strcmp(node, members->config.node) != 0)
 		return 0;
 	err = group_transfer(members->store, call, 0);
@@ -81,7 +101,7 @@ int members_remove(struct members *members, struct cell_call *call, const char *
 	int err = check_leader(members, call);
 
 	if (!err)
-		err = check_leaver(members, call, node);
+		err = check_leaver(members, call, node, false);
 	if (err)
 		return err;
 	roster = roster_now(members);
@@ -93,6 +113,17 @@ int members_remove(struct members *members, struct cell_call *call, const char *
 }
 
 /* ---- adding ---- */
+
+struct admission {
+	struct list in_all;
+	const char *node;
+};
+
+static int refuse_full(struct cell_call *call)
+{
+	return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "a cluster has at most %d members",
+			   RAFT_MEMBERS_MAX);
+}
 
 static int check_node(const struct members *members, struct cell_call *call, const char *node)
 {
@@ -131,16 +162,23 @@ static int invite(const struct members *members, struct cell_call *call,
 static int put(struct members *members, struct cell_call *call,
 	       const struct consensus_member *member, const char *replaces)
 {
-	struct roster roster = roster_now(members);
+	const struct consensus_member *known;
+	struct roster roster;
+	int err = 0;
 
+	while (!err && group_leads(members->store) &&
+	       group_status(members->store).is_changing)
+		err = condition_wait(group_news(members->store), call);
+	known = group_find_member(members->store, member->id);
+	if (err || (known && known->votes && !member->votes))
+		return err;
+	roster = roster_now(members);
 	if (member->votes) {
 		(void)roster_remove(&roster, member->node, member->id);
 		(void)roster_remove(&roster, replaces, member->id);
 	}
-	if (!roster_put(&roster, member))
-		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
-				   "a cluster has at most %d members", RAFT_MEMBERS_MAX);
-	return change(members, call, &roster);
+	return roster_put(&roster, member) ? change(members, call, &roster)
+					   : refuse_full(call);
 }
 
 static int await_learner(const struct members *members, struct cell_call *call,
@@ -195,19 +233,25 @@ static int admit(struct members *members, struct cell_call *call, const char *no
 int members_add(struct members *members, struct cell_call *call, const char *node,
 		const char *replaces)
 {
-	int err = 0;
+	struct admission admission = { .node = node };
+	int err = check_leader(members, call);
 
-	while (members->is_admitting && !err)
-		err = cell_sleep_ms(call, LOOK_MS);
-	if (!err)
-		err = check_leader(members, call);
 	if (!err && *replaces)
-		err = check_leaver(members, call, replaces);
+		err = check_leaver(members, call, replaces, true);
+	if (err == CELL_NOT_FOUND && has_voter_on(members, node))
+		return cell_refuse(call, CELL_ALREADY_EXISTS,
+				   "%s is a member already, and '%.63s' is none", node,
+				   replaces);
+	if (!err && roster_now(members).n == RAFT_MEMBERS_MAX)
+		err = refuse_full(call);
 	if (err)
 		return err;
-	members->is_admitting = true;
+	list_append(&members->admissions, &admission.in_all);
 	err = admit(members, call, node, replaces);
-	members->is_admitting = false;
+	list_unlink(&admission.in_all);
+	/* The node is invited, and asks the next leader by itself. */
+	if (err == CELL_ABORTED)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "adding %s", node);
 	if (err)
 		return err;
 	cell_log(CELL_LOG_INFO, "member", "added", "node=%s", node);
@@ -238,12 +282,22 @@ static void seeker_task(struct cell_call *call, void *userdata)
 	free(seeker);
 }
 
+static bool is_being_added(const struct members *members, const char *node)
+{
+	const struct admission *admission;
+
+	list_walk(admission, &members->admissions, struct admission, in_all)
+		if (strcmp(admission->node, node) == 0)
+			return true;
+	return false;
+}
+
 /* A node that is not added now asks again soon. */
 void admit_seeker(struct members *members, const char *node)
 {
 	struct seeker *seeker;
 
-	if (!members->store || !group_leads(members->store) || members->is_admitting)
+	if (!members->store || !group_leads(members->store) || is_being_added(members, node))
 		return;
 	seeker = calloc(1, sizeof *seeker);
 	if (!seeker)

@@ -8,6 +8,8 @@
 #include <string.h>
 
 #define EVERY_MS 5000
+/* After so many rounds all are asked again: a node may have lost its state. */
+#define ROUNDS_AGAIN 12
 
 struct announcement {
 	struct members *members;
@@ -32,7 +34,7 @@ static void hear(void *userdata, const char *node, const struct consensus_standi
 	}
 }
 
-static void announce(struct members *members, struct cell_call *call)
+static void announce(struct members *members, struct cell_call *call, bool to_all)
 {
 	struct announcement announcement = { .members = members };
 	struct round round = { .order = FOUND_PROMISE,
@@ -43,9 +45,11 @@ static void announce(struct members *members, struct cell_call *call)
 
 	if (members_learn_nodes(members, call, &nodes) < 0)
 		return;
-	for (size_t i = 0; i < nodes.n; i++)
+	for (size_t i = 0; i < nodes.n; i++) {
+		members->found.nodes[i].has_promised &= !to_all;
 		if (!members->found.nodes[i].has_promised)
 			nodes.names[n++] = nodes.names[i];
+	}
 	nodes.n = n;
 	memcpy(round.cluster, members->found.record.cluster, sizeof round.cluster);
 	round_ask(&round, nodes, call, members->config.call);
@@ -56,13 +60,14 @@ static void announce(struct members *members, struct cell_call *call)
 void announce_task(struct cell_call *call, void *userdata)
 {
 	struct members *members = userdata;
+	unsigned n_rounds = 0;
 
 	cell_idle_begin(call);
 	for (int err = 0; !err;) {
 		struct cell_arena_mark mark = cell_mark(call);
 
 		if (members->store && group_leads(members->store)) {
-			announce(members, call);
+			announce(members, call, n_rounds++ % ROUNDS_AGAIN == 0);
 			err = cell_sleep_ms(call, EVERY_MS);
 		} else {
 			trouble_clear(members->config.trouble, TROUBLE_FOREIGN);

@@ -160,7 +160,7 @@ static bool must_yield(const struct found *found)
 
 static struct found_step go_on_founding(struct found *found)
 {
-	if (has_majority(found)) {
+	if (!found->is_there && has_majority(found)) {
 		set_state(found, FOUND_MEMBER, found->record.tried);
 		found->record.has_founded = true;
 		return order(found, FOUND_JOINED);

@@ -36,7 +36,7 @@ struct found_record {
 	uint8_t cluster[16];
 	uint8_t tried[16];            /* its newest try: a random part, and a number */
 	char founder[FOUND_NODE_MAX]; /* PROMISED: the node */
-	bool has_founded;             /* MEMBER: the first one */
+	bool has_founded;             /* MEMBER: the first one, until its log has begun */
 	bool has_voted; /* MEMBER: it does not ask to be added any more, also if it was
 			   removed */
 };

@@ -13,6 +13,7 @@ struct hint {
 	uint64_t heard;    /* the last one in which a member was in contact */
 	uint64_t failed;   /* the last one in which none was */
 	bool has_cluster;  /* a node has told of one in that search */
+	bool has_member;   /* one of them is a member */
 };
 
 struct members {
@@ -22,8 +23,8 @@ struct members {
 	struct group *store;
 	struct hint hint;
 	struct condition asked; /* others may have changed what found.h says */
-	bool is_admitting;
-	bool has_followed; /* a leader, since it was last told that it is removed */
+	struct list admissions; /* nodes that are being added */
+	bool has_followed;      /* a leader, since it was last told that it is removed */
 };
 
 extern const struct consensus_handlers members_handlers;
@@ -41,5 +42,5 @@ int members_learn_nodes(struct members *members, struct cell_call *call,
 /* announce.c, on the leader: tell all nodes of the mesh that there is a cluster. */
 void announce_task(struct cell_call *call, void *userdata);
 
-/* admit.c: add NODE in the background, if this member leads and adds no other. */
+/* admit.c: add NODE in the background, if this member leads. */
 void admit_seeker(struct members *members, const char *node);

@@ -15,7 +15,7 @@
 struct search {
 	struct members *members;
 	uint64_t number;
-	bool has_cluster;
+	bool has_cluster, has_member;
 };
 
 const char *leader_node(const struct members *members)
@@ -32,6 +32,7 @@ static void hear(void *userdata, const char *node, const struct consensus_standi
 
 	(void)node;
 	search->has_cluster |= standing->role != CONSENSUS_ROLE_NO_MEMBER;
+	search->has_member |= standing->role == CONSENSUS_ROLE_MEMBER;
 	if (standing->in_contact && hint->heard < search->number)
 		hint->heard = search->number;
 	if (!*standing->leader_node || (*hint->node && standing->term <= hint->term))
@@ -58,6 +59,7 @@ static void search_task(struct cell_call *call, void *userdata)
 	if (hint->heard < search.number && hint->failed < search.number) {
 		hint->failed = search.number;
 		hint->has_cluster = search.has_cluster;
+		hint->has_member = search.has_member;
 		hint->node[0] = '\0';
 		condition_wake(config->news);
 	}

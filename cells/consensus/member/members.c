@@ -167,6 +167,8 @@ static int set_active(struct members *members, bool is_active, struct cell_error
 
 	cell_log(CELL_LOG_INFO, "member", is_active ? "votes" : "removed", NULL);
 	members->found.record.has_voted = is_active;
+	/* The log has the members now. Without it, this node must not begin alone again. */
+	members->found.record.has_founded = false;
 	members->found.must_write = true;
 	members->hint.node[0] = '\0';
 	condition_wake(members->config.news);
@@ -251,7 +253,8 @@ bool members_await_founder(const struct members *members, const char *node)
 	const struct found_record *record = &members->found.record;
 
 	return record->state == FOUND_PROMISED && strcmp(record->founder, node) == 0 &&
-	       members->found.is_wanted && !members->found.is_there;
+	       members->found.is_wanted && members->hint.failed > members->hint.heard &&
+	       !members->hint.has_member;
 }
 
 /* ---- life ---- */
@@ -266,6 +269,7 @@ int members_start(struct members **ret_members, const struct members_config *con
 		return no_memory(err, "the members");
 	*ret_members = members;
 	members->config = *config;
+	list_init(&members->admissions);
 	found_init(&members->found, record, config->node, false, record->member);
 	cell_on_instance(config->call, on_instance, members);
 	r = core_watch(config->call, &(struct core_watch_request){ .cell = "consensus" });

@@ -191,14 +191,15 @@ static int remove_member(struct cell_call *call, void *self,
 			 const struct kv_member_request *in, struct kv_cluster_status *out)
 {
 	struct consensus *consensus = self;
+	int err = change(self, call,
+			 ROUTE("Remove", lead_remove, .is_change = true,
+			       .done_status = CELL_NOT_FOUND),
+			 in, out);
 
-	if (cell_call_peer(call)->is_owner &&
+	if (err == CELL_ABORTED && cell_call_peer(call)->is_owner &&
 	    members_await_founder(consensus->members, in->node))
 		return members_forget_founder(consensus->members, call, in->node);
-	return change(self, call,
-		      ROUTE("Remove", lead_remove, .is_change = true,
-			    .done_status = CELL_NOT_FOUND),
-		      in, out);
+	return err;
 }
 
 static int transfer(struct cell_call *call, void *self, const struct kv_member_request *in,
