@@ -380,7 +380,7 @@ static const struct {
 	{ "[cell]\nexec = bin/\n", "2:8: exec: 'bin/' is no program" },
 	{ "[cell]\nexec = x \"y\n", "2:10: the quote is never closed" },
 	{ "[cell]\nstart = boto\n",
-	  "2:9: start: 'boto' is not demand or boot; did you mean 'boot'?" },
+	  "2:9: start: 'boto' is not demand, boot or deployed; did you mean 'boot'?" },
 	{ "[cell]\nrestart = sometimes\n",
 	  "2:11: restart: 'sometimes' is not on-failure, always or never" },
 	{ "[cell]\ninstances = 0\n", "2:13: instances: 0 is not between 1 and 1024" },
