@@ -233,6 +233,7 @@ static void draw_world(void)
 	cluster.weather.delay_ns = one_of(1, 10, 60) * MS;
 	cluster.weather.disk_ns = one_of(1, 10, 100) * MS;
 	cluster.config.batch_bytes = one_of(1, 24, 1024);
+	cluster.config.batch_ns = one_of(0, 4, 40) * MS;
 	cluster.config.window_bytes = one_of(16, 128, 4096);
 	cluster.config.window_messages = one_of(1, 4, 64);
 	cluster.config.uncommitted_bytes = one_of(64, 512, 65536);

@@ -9,6 +9,8 @@
 #define WINDOW_BYTES    ((size_t)2 << 20)
 #define WINDOW_MESSAGES 64
 #define BATCH_BYTES     ((size_t)256 << 10)
+/* A member that commits do not need lags by so much: several writes of a fast disk. */
+#define BATCH_MS 4
 /* Proposals that no majority has yet. More are refused. */
 #define UNCOMMITTED_BYTES ((size_t)64 << 20)
 /* Applied in one turn. */
@@ -199,6 +201,7 @@ static int open_raft(struct group *group, struct cell_error *err)
 		.id = all->member,
 		.heartbeat_ns = all->heartbeat_ms * NS_PER_MS,
 		.election_ns = all->election_ms * NS_PER_MS,
+		.batch_ns = BATCH_MS * NS_PER_MS,
 		.seed = all->member ^ now_ns,
 		.window_bytes = WINDOW_BYTES,
 		.window_messages = WINDOW_MESSAGES,

@@ -29,7 +29,9 @@ struct raft_replica {
 	uint64_t heard_ns;
 	uint64_t snapshot_after_ns;
 	bool is_probe_sent;
-	bool is_quick; /* it was in the majority that confirmed the last read round */
+	uint64_t sent_ns; /* when it last got entries */
+	bool is_spare;    /* the last commit did without it */
+	bool is_quick;    /* it was in the majority that confirmed the last read round */
 	bool needs_heartbeat;
 	bool needs_commit;
 	struct raft_window window;
@@ -57,6 +59,7 @@ struct raft_following {
 
 struct raft_leading {
 	uint64_t first_index; /* of this term */
+	uint64_t batch_at_ns; /* when entries for a spare member are due; 0 = none wait */
 	uint64_t heartbeat_at_ns;
 	uint64_t quorum_until_ns;
 	uint64_t transfer_to;

@@ -120,6 +120,9 @@ void raft_leader_advance(struct raft *raft)
 {
 	uint64_t index = raft_quorum(raft, measure_match);
 
+	if (index > raft->commit)
+		raft_each_peer(peer, raft)
+			peer->replica.is_spare = peer->replica.match < index;
 	/* A majority does not commit an entry of an earlier term (3.6.2). */
 	if (index >= raft->leading.first_index)
 		raft_commit_to(raft, index);
@@ -156,6 +159,7 @@ void raft_leader_tick(struct raft *raft)
 	bool has_transfer_failed =
 		leading->transfer_to && raft->now_ns >= leading->transfer_until_ns;
 
+	leading->batch_at_ns = 0; /* the flush after this tick sends them */
 	leading->quorum_until_ns =
 		raft_quorum(raft, measure_heard) + raft->config.election_ns;
 	if (raft->now_ns >= leading->quorum_until_ns ||
@@ -177,6 +181,7 @@ void raft_leader_flush(struct raft *raft)
 		return;
 	raft_leader_advance(raft);
 	raft_reads_start_round(raft);
+	raft->leading.batch_at_ns = 0;
 	if (raft->leading.transfer_to)
 		raft_announce(raft, 0); /* no later message may come to carry it */
 	raft_each_peer(peer, raft)

@@ -179,6 +179,8 @@ uint64_t raft_next_ns(const struct raft *raft)
 	if (raft->role != RAFT_LEADER)
 		return raft->election_at_ns;
 	next_ns = MIN(leading->heartbeat_at_ns, leading->quorum_until_ns);
+	if (leading->batch_at_ns)
+		next_ns = MIN(next_ns, leading->batch_at_ns);
 	return leading->transfer_to ? MIN(next_ns, leading->transfer_until_ns) : next_ns;
 }
 

@@ -69,7 +69,13 @@ struct raft_config {
 	uint64_t id; /* this member; random, never 0 */
 	uint64_t heartbeat_ns;
 	uint64_t election_ns; /* without a leader for so long, up to twice: elect one */
-	uint64_t seed;        /* of the time-outs */
+	/*
+	 * Under load, new entries go at once only to the majority that committed the last
+	 * ones. The others get a batch so often. That saves them most of their writes. It
+	 * delays a commit by so long if one of that majority stalls. 0 = all get all at once.
+	 */
+	uint64_t batch_ns;
+	uint64_t seed; /* of the time-outs */
 	/* Limits of what is in flight to one member. The last entry may exceed the bytes. */
 	size_t window_bytes;
 	size_t window_messages;

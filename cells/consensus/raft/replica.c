@@ -190,6 +190,20 @@ static void skip_compacted(const struct raft *raft, struct raft_replica *replica
 		replica->next = first;
 }
 
+/* Whether its new entries wait for more. If so, a tick is due when they must go. */
+static bool put_off(struct raft *raft, const struct raft_replica *replica)
+{
+	struct raft_leading *leading = &raft->leading;
+	uint64_t at_ns = replica->sent_ns + raft->config.batch_ns;
+
+	if (!replica->is_spare || leading->transfer_to || raft->now_ns >= at_ns ||
+	    replica->next > raft_last(raft))
+		return false;
+	if (!leading->batch_at_ns || at_ns < leading->batch_at_ns)
+		leading->batch_at_ns = at_ns;
+	return true;
+}
+
 void raft_replica_flush(struct raft *raft, struct raft_peer *peer)
 {
 	struct raft_replica *replica = &peer->replica;
@@ -200,8 +214,9 @@ void raft_replica_flush(struct raft *raft, struct raft_peer *peer)
 		if (!send_entries(raft, peer))
 			replica->needs_heartbeat = true;
 	}
-	while (has_room(raft, replica) && send_entries(raft, peer))
-		continue;
+	if (!put_off(raft, replica))
+		while (has_room(raft, replica) && send_entries(raft, peer))
+			replica->sent_ns = raft->now_ns;
 	if (replica->needs_heartbeat)
 		send_next(raft, peer, CONSENSUS_MESSAGE_KIND_HEARTBEAT, NULL, 0);
 	else if (replica->needs_commit &&

@@ -32,6 +32,30 @@ SCENE(the_proposals_of_a_turn_share_a_message)
 	ck_assert_uint_eq(N_SENT(2, APPEND), 1);
 }
 
+SCENE(a_spare_member_gets_batches_and_steps_in_when_it_is_needed)
+{
+	unsigned spare, needed;
+
+	cluster_init(1, 3, UP_TO(3));
+	cluster.config.batch_ns = 20 * MS;
+	start();
+	for (int i = 0; i < 5; i++)
+		propose(1, 1);
+	spare = N_SENT(2, APPEND) == 1 ? 2 : 3;
+	needed = 5 - spare;
+	ck_assert_uint_eq(M(1)->applied, 6);
+	ck_assert_uint_eq(N_SENT(spare, APPEND), 1);
+	ck_assert_uint_eq(N_SENT(needed, APPEND), 5);
+
+	member_crash(M(needed), 0);
+	propose(1, 1);
+	ck_assert_uint_eq(M(1)->applied, 6);
+	cluster_run(10 * MS);
+	ck_assert_uint_eq(M(1)->applied, 7);
+	propose(1, 1);
+	ck_assert_uint_eq(M(1)->applied, 8);
+}
+
 /* etcd: lagging_commit */
 SCENE(one_heartbeat_tells_the_commit_although_replies_were_lost)
 {
