@@ -83,6 +83,13 @@ static int on_member(void *userdata, const struct found_record *record,
 	return r;
 }
 
+static bool end_turn(void *userdata)
+{
+	struct consensus *consensus = userdata;
+
+	return consensus->groups && groups_end_turn(consensus->groups);
+}
+
 static void resign(struct cell_call *call, void *userdata)
 {
 	struct consensus *consensus = userdata;
@@ -126,7 +133,7 @@ int consensus_run(struct consensus *consensus)
 		err = start(consensus, cell_error_slot(call));
 	if (err)
 		return err;
-	cell_batch_sends(call);
+	cell_on_batch(call, end_turn, consensus);
 	cell_drain_without_grace(call);
 	cell_before_drain(call, resign, consensus);
 	err = cell_loop_run(call);

@@ -23,10 +23,10 @@ void cell_idle_end(struct cell_call *call)
 	call->root->rt->n_idle--;
 }
 
-void cell_batch_sends(struct cell_call *call)
+void cell_on_batch(struct cell_call *call, cell_batch_fn *fn, void *userdata)
 {
 	if (call->root->rt)
-		call->root->rt->batches_sends = true;
+		call->root->rt->batch = (struct runtime_hook){ (void (*)(void))fn, userdata };
 }
 
 void cell_on_resolve(struct cell_call *call, cell_resolve_fn *fn, void *userdata)

@@ -11,6 +11,7 @@
 
 #include <cell/cell.h>
 #include <cell/defaults.h>
+#include <cell/internal/node.h>
 #include <malloc.h>
 #include <sched.h>
 #include <stdio.h>
@@ -74,7 +75,7 @@ int runtime_wait(struct runtime *rt, struct call_root *root, struct waiter **slo
 	*slot = &waiter;
 	root->waiter = &waiter;
 	rt->epoch++;
-	if (!rt->batches_sends) {
+	if (!rt->batch.fn) {
 		runtime_flush(rt);
 		loop_here(rt, &waiter, deadline_ns);
 	}
@@ -424,10 +425,15 @@ static void sleep_until_event(struct runtime *rt)
 	rt->slept_at_ns = 0;
 }
 
-static bool has_batch(const struct runtime *rt, bool worked)
+static void end_batch(struct runtime *rt)
 {
-	return !task_has_ready(rt->tasks) &&
-	       (!worked || rt->frames_since_ev >= RUNTIME_FRAMES_PER_TURN);
+	if (task_has_ready(rt->tasks))
+		return;
+	task_forbid(rt->tasks);
+	if (((cell_batch_fn *)rt->batch.fn)(rt->batch.userdata))
+		rt->frames_since_ev = RUNTIME_FRAMES_PER_TURN; /* look for events; no sleep */
+	task_allow(rt->tasks);
+	runtime_flush(rt);
 }
 
 static void loop_main(void *userdata)
@@ -437,8 +443,10 @@ static void loop_main(void *userdata)
 	for (;;) {
 		bool worked = turn(rt);
 
-		if (!rt->batches_sends || has_batch(rt, worked))
+		if (!rt->batch.fn)
 			runtime_flush(rt);
+		else if (!worked || rt->frames_since_ev >= RUNTIME_FRAMES_PER_TURN)
+			end_batch(rt);
 		if (task_switch_ready(rt->tasks))
 			continue;
 		if (rt->frames_since_ev >= RUNTIME_FRAMES_PER_TURN) {

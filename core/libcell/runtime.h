@@ -82,7 +82,7 @@ struct runtime {
 	unsigned n_hot;
 	struct list dirty;       /* have frames to publish */
 	struct list dead;        /* to be freed at a clean point */
-	bool batches_sends;      /* see cell_batch_sends() */
+	struct runtime_hook batch; /* see cell_on_batch() */
 	uint64_t slept_at_ns;
 	unsigned poll_ns;        /* what a poll of the hot rings took of late */
 

@@ -36,6 +36,9 @@ int groups_new(struct groups **ret_groups, const struct groups_config *config,
 /* After the root call is closed. Frees each group, too. NULL is fine. */
 void groups_free(struct groups *groups);
 
+/* Send, write and apply what this turn of the loop has brought. True: there is more to do. */
+bool groups_end_turn(struct groups *groups);
+
 /* NULL if it is not open. */
 struct group *groups_find(const struct groups *groups, uint64_t number);
 

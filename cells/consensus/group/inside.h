@@ -50,7 +50,6 @@ struct groups {
 	struct cell_arena scratch; /* entries that are being applied */
 
 	struct ev_loop *ev;
-	ev_idle turn;
 	ev_io disk;
 	ev_timer tick, announce;
 	uint64_t tick_ns, beat_ns; /* when the timer and the next heartbeat are due */

@@ -9,10 +9,14 @@
 
 /* After a snapshot has failed, the next one waits at least so long. */
 #define AGAIN_MS 1000
+/* While clients write, a pause follows each piece. Else it follows so many. */
+#define BURST 8
 
 struct shipment {
 	struct group *group;
 	uint64_t to, term, index;
+	uint64_t commit; /* of the group, before the last pause */
+	unsigned n_pieces;
 	struct cell_call *call;
 	struct consensus_install_stream stream;
 };
@@ -65,7 +69,11 @@ int shipment_write(struct shipment *shipment, const void *data, size_t len)
 	const struct consensus_chunk chunk = { .n_data = len, .data = data };
 	int err = consensus_install_send(&shipment->stream, &chunk);
 
-	return err ? err : cell_sleep_ms(shipment->call, 0);
+	if (err ||
+	    (shipment->commit == shipment->group->commit && ++shipment->n_pieces % BURST))
+		return err;
+	shipment->commit = shipment->group->commit;
+	return cell_sleep_ms(shipment->call, 0);
 }
 
 static void log_end(const struct shipment *shipment, int err)

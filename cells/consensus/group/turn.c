@@ -1,7 +1,4 @@
-/*
- * The end of a turn of the loop: what Raft asked for in all groups is sent and written. An
- * idle watcher marks that end, so handlers of one turn share a packet and a sync.
- */
+/* The end of a turn of the loop: all groups share a packet to each member, and a sync. */
 #include "inside.h"
 
 #include <cell/internal/clock.h>
@@ -16,12 +13,8 @@
 
 void turn_touch(struct group *group)
 {
-	struct groups *groups = group->groups;
-
-	if (!list_is_empty(&group->in_touched))
-		return;
-	list_append(&groups->touched, &group->in_touched);
-	ev_idle_start(groups->ev, &groups->turn);
+	if (list_is_empty(&group->in_touched))
+		list_append(&group->groups->touched, &group->in_touched);
 }
 
 int turn_step(struct group *group, const struct raft_event *event)
@@ -161,16 +154,16 @@ static void take_output(struct group *group)
 	beat_wake_at(groups, raft_next_ns(group->raft));
 }
 
-static void on_turn(struct ev_loop *ev, ev_idle *idle, int events)
+bool groups_end_turn(struct groups *groups)
 {
-	struct groups *groups = cell_container_of(idle, struct groups, turn);
-	uint64_t now_ns = clock_ns(CLOCK_MONOTONIC), write;
 	size_t n_held = groups->n_held;
+	uint64_t now_ns, write;
 	struct group *group;
 	struct list batch;
 
-	(void)events;
-	ev_idle_stop(ev, idle);
+	if (list_is_empty(&groups->touched))
+		return false;
+	now_ns = clock_ns(CLOCK_MONOTONIC);
 	list_init(&batch);
 	list_move_all(&batch, &groups->touched);
 	list_walk(group, &batch, struct group, in_touched) {
@@ -185,6 +178,7 @@ static void on_turn(struct ev_loop *ev, ev_idle *idle, int events)
 		group_settle(group);
 	}
 	release_held(groups);
+	return !list_is_empty(&groups->touched);
 }
 
 static void on_announce(struct ev_loop *ev, ev_timer *timer, int events)
@@ -204,9 +198,6 @@ static void on_announce(struct ev_loop *ev, ev_timer *timer, int events)
 void turn_start(struct groups *groups)
 {
 	list_init(&groups->touched);
-	/* At this priority it runs in each round of the loop, whatever else is ready. */
-	ev_idle_init(&groups->turn, on_turn);
-	ev_set_priority(&groups->turn, EV_MAXPRI);
 	ev_timer_init(&groups->announce, on_announce, 0., ANNOUNCE_S);
 	ev_io_init(&groups->disk, on_disk, wal_fd(groups->config.wal), EV_READ);
 	ev_io_start(groups->ev, &groups->disk);

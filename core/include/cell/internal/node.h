@@ -31,10 +31,12 @@ void cell_before_drain(struct cell_call *call, void (*fn)(struct cell_call *, vo
 void cell_drain_without_grace(struct cell_call *call);
 
 /*
- * While it serves, publish what handlers send only when none is ready to run, or after 64
- * frames. That saves a system call for each. For a cell whose handlers are all short.
+ * Work in batches. A batch ends when no handler is ready to run, or after 64 frames. Then FN
+ * runs, and what the handlers have sent is published with one system call for each peer. FN
+ * must not wait; it returns whether it has more to do. For cells whose handlers are short.
  */
-void cell_batch_sends(struct cell_call *call);
+typedef bool cell_batch_fn(void *userdata);
+void cell_on_batch(struct cell_call *call, cell_batch_fn *fn, void *userdata);
 
 /*
  * As cell_invoke_wait(), but it never waits and never repeats the call: for a caller that
