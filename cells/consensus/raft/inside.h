@@ -29,7 +29,7 @@ struct raft_replica {
 	uint64_t heard_ns;
 	uint64_t snapshot_after_ns;
 	bool is_probe_sent;
-	uint64_t sent_ns; /* when it last got entries */
+	uint64_t sent_ns; /* when it was last sent the end of the log */
 	bool is_spare;    /* the last commit did without it */
 	bool is_quick;    /* it was in the majority that confirmed the last read round */
 	bool needs_heartbeat;

@@ -214,8 +214,8 @@ void raft_replica_flush(struct raft *raft, struct raft_peer *peer)
 		if (!send_entries(raft, peer))
 			replica->needs_heartbeat = true;
 	}
-	if (!put_off(raft, replica))
-		while (has_room(raft, replica) && send_entries(raft, peer))
+	while (has_room(raft, replica) && !put_off(raft, replica) && send_entries(raft, peer))
+		if (replica->next > raft_last(raft))
 			replica->sent_ns = raft->now_ns;
 	if (replica->needs_heartbeat)
 		send_next(raft, peer, CONSENSUS_MESSAGE_KIND_HEARTBEAT, NULL, 0);
