@@ -82,10 +82,12 @@ END {
 	title = "Faults while 16 clients put; a gap is the longest time without a write"
 	failover("leader's node killed: gap ms", "failover-kill")
 	failover("leader's node silent: gap ms", "failover-stop")
-	line("leader gets SIGTERM: gap ms", "handover", "gap_ms", "median")
-	line("  max", "handover", "gap_ms", "max", "<=50")
-	line("  slowest good call, ms", "handover", "max_ms", "max")
-	line("  failed calls", "handover", "failed", "sum", "<=0")
+	line("leader gets SIGTERM: gap ms", "handover-far", "gap_ms", "median")
+	line("  max", "handover-far", "gap_ms", "max", "<=50")
+	line("  slowest good call, ms", "handover-far", "max_ms", "max")
+	line("  failed calls", "handover-far", "failed", "sum", "<=0")
+	line("  on its own node: gap ms", "handover-near", "gap_ms", "median", "<=50")
+	line("  failed calls", "handover-near", "failed", "sum", "<=0")
 	line("minority refuses after ms", "minority", "until_ms", "median", "", "<=300")
 	line("  max", "minority", "until_ms", "max", "<=600")
 

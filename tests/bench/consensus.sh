@@ -14,7 +14,7 @@ rounds beside the targets. A ROW is a name below, or its first words: "put", "pu
   get-1-leader    get-256-leader                       linearizable reads
   get-1-follower  get-256-follower
   failover-kill   failover-stop    the leader's whole node gets SIGKILL or SIGSTOP
-  handover        the leader's process gets SIGTERM
+  handover-far    handover-near    the leader's process gets SIGTERM; near: clients on its node
   minority        the other two nodes get SIGSTOP
   memory restart  after a million puts
   rejoin          an empty node gets a snapshot of 64 MiB
@@ -28,7 +28,7 @@ TXT
 }
 
 calls=({put-{1,64,256},get-{1,256}}-{leader,follower})
-faults=(failover-kill failover-stop handover minority)
+faults=(failover-kill failover-stop handover-far handover-near minority)
 peers=(cell etcd)
 rounds=3 fault_rounds=5 time=1s puts=1000000 etcd_fill_time=15s snapshot_mib=64
 while getopts hfqn:t:p: option; do
@@ -90,11 +90,9 @@ cleanup() {
 
 # ---- Steps: each works on $peer, and keeps figures for $row ----
 
-has_ended() { [[ $(ps -o state= -p "$1") != [!Z]* ]]; }
-
 await_end() {
 	local pid
-	for pid; do until_so 60 has_ended "$pid"; done
+	for pid; do until_so 60 mesh_are_gone "$pid"; done
 }
 
 # on I OPTION...: kv_load through member I
@@ -169,9 +167,13 @@ row_failover() {
 }
 
 row_handover() {
-	local pid
+	local pid at=$follower
+	if [ "$row" = handover-near ]; then
+		[ "$peer" = cell ] || return 0 # a client of etcd must go to another member itself
+		at=$leader
+	fi
 	pid=$("${peer}_pid" "$leader")
-	load_begin "$follower" --timeout 1s
+	load_begin "$at" --timeout 1s
 	kill -TERM "$pid"
 	await_end "$pid"
 	load_end
