@@ -87,3 +87,14 @@ has_keys_of_format_1() {
 	kv restore "$CELL_TOP/tests/integration/consensus-1/backup"
 	has_keys_of_format_1
 }
+
+@test "named logs and coord's marks of format 1 open whole" {
+	rm -r "${state:?}"/*
+	tar -xzf "$CELL_TOP/tests/integration/consensus-1/logs.tar.gz" -C "$state"
+	start
+	[ "$(kv logs --json | jq -c '.logs | map([.log, .name])')" = '[[6,"orders"]]' ]
+	[ "$(cell call coord GetMark '{"name": "welcome"}' | jq -r .reply)" = aGk= ]
+	cell call consensus follow '{"log": 6}' >"$dir/batches" 3>&- &
+	until_so 20 grep -q '"index":"2","term":"1","data":"aGk="' "$dir/batches"
+	kill $!
+}

@@ -211,12 +211,23 @@ pending() {
 	until_so 10 greet 2 1
 }
 
-@test "a member list of format 1 opens whole, with its removals" {
+# node_of_format N: node 3, with the member list members-N
+node_of_format() {
 	node_begin 3 n3
 	on 3 cell -q down
 	printf '%032d' 0 >"$dir/3/state/gateway/key"
-	cat "$BATS_TEST_DIRNAME/members-1" >"$dir/3/state/gateway/members"
+	cat "$BATS_TEST_DIRNAME/members-$1" >"$dir/3/state/gateway/members"
 	node_up 3
+}
+
+@test "a member list of format 2 opens whole, with its signatures" {
+	node_of_format 2
+	[ "$(members 3)" = "n3 member, n4 blocked, n5 removed, n6 blocked, n7 member" ]
+	[ "$(pending 3)" = "n4 by n3, 2" ]
+}
+
+@test "a member list of format 1 opens whole, with its removals" {
+	node_of_format 1
 	[ "$(members 3)" = "n3 member, n4 member, n5 removed, n6 member" ]
 	on 3 cell gateway invite -q | on 2 sh
 	[ "$(members 2)" = "n2 member, n3 member, n4 member, n5 removed, n6 member" ]
