@@ -173,6 +173,8 @@ int cell_future_take(struct cell_future *started, void *out, bool *ret_was_sent)
 		return cell_refuse(call, CELL_UNAVAILABLE, "%s: no answer",
 				   pending->method->full_name);
 	}
+	if (pending->status < 0 && pending->was_lost)
+		pending->status = CELL_UNAVAILABLE;
 	return pending->status < 0 ? pending_explain(call, pending, pending->status)
 				   : pending_decode(call, pending, out);
 }

@@ -13,6 +13,7 @@ follows_another() { mesh_on "$1" consensus_says ".leader != \"\" and .leader != 
 
 @test "calls go on when the leader's node is killed or silent" {
 	mesh_start 4
+	consensus_set 'election-timeout = 1s'
 	consensus_start 3
 	lead 1
 	mesh_begin 4 cell consensus watch --after 1 --limit 2 step >"$BATS_TEST_TMPDIR/steps"
@@ -37,10 +38,7 @@ follows_another() { mesh_on "$1" consensus_says ".leader != \"\" and .leader != 
 @test "a leader that gets TERM hands over, and no call fails" {
 	mesh_start 3
 	# No time-out can bring the next leader.
-	for i in 1 2 3; do
-		mkdir "${home[i]}/state/consensus"
-		echo 'election-timeout = 30s' >"${home[i]}/state/consensus/consensus.conf"
-	done
+	consensus_set 'election-timeout = 30s'
 	consensus_start 3
 	consensus_count_begin 1
 	for i in 1 2; do

@@ -25,6 +25,7 @@ ask() { mesh_on "$1" cell call consensus "$2" "{$3}"; }
 
 @test "owners on all nodes apply the same entries, and a new one gets a snapshot" {
 	mesh_start 4
+	consensus_set 'election-timeout = 1s'
 	consensus_start 3
 	journal_run 1 2 3
 	for i in 1 2 3; do
@@ -62,6 +63,7 @@ ask() { mesh_on "$1" cell call consensus "$2" "{$3}"; }
 
 @test "an append is refused outside its term and its place" {
 	mesh_start 3
+	consensus_set 'election-timeout = 1s'
 	consensus_start 3
 	log="\"log\": $(ask 1 open '"name": "orders"' | jq -r .log)"
 	[ "\"log\": $(ask 2 open '"name": "orders"' | jq -r .log)" = "$log" ]

@@ -85,6 +85,7 @@ has_logged() { mesh_on "$1" cell logs consensus | grep -q "event=$2"; }
 
 @test "three members become five and then three, and no call fails" {
 	mesh_start 5
+	consensus_set 'election-timeout = 1s'
 	consensus_start 3
 	consensus_count_begin 1
 	consensus_on 2 add "${name[4]}"
@@ -110,6 +111,7 @@ has_logged() { mesh_on "$1" cell logs consensus | grep -q "event=$2"; }
 
 @test "one command replaces a lost member, or one that has lost its state" {
 	mesh_start 4
+	consensus_set 'election-timeout = 1s'
 	consensus_start 3
 	head -c 1000000 /dev/urandom >"$BATS_TEST_TMPDIR/value"
 	for i in $(seq 30); do
@@ -121,7 +123,7 @@ has_logged() { mesh_on "$1" cell logs consensus | grep -q "event=$2"; }
 	consensus_wait 3 1 2 4
 
 	mesh_down 2
-	rm -r "${home[2]}/state/consensus"
+	(cd "${home[2]}/state/consensus" && rm -r deployed member log store)
 	mesh_again 2
 	until_so 20 forwards 2
 	consensus_on 2 add "${name[2]}"
@@ -204,4 +206,29 @@ has_logged() { mesh_on "$1" cell logs consensus | grep -q "event=$2"; }
 	consensus_start 3
 	consensus_on 2 restore "$BATS_TEST_TMPDIR/keys"
 	[ "$(consensus_on 1 get a)" = 1 ]
+}
+
+@test "members keep their place when their nodes get other names" {
+	mesh_start 1
+	consensus_start 1
+	consensus_on 1 put a 1
+	mesh_down 1
+	name[1]=node1-new$$
+	mesh_on 1 cell init --name "${name[1]}"
+	mesh_again 1
+	for i in 2 3; do
+		mesh_up $i
+		mesh_join $i
+	done
+	consensus_start 3
+
+	mesh_on 3 cell gateway leave
+	mesh_down 3
+	name[3]=node3-new$$
+	mesh_on 3 cell init --name "${name[3]}"
+	mesh_again 3
+	mesh_join 3
+	until_so 20 consensus_on 2 add "${name[3]}"
+	consensus_wait 3
+	consensus_on 3 cas a 1 2
 }

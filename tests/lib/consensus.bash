@@ -5,6 +5,15 @@
 
 load "$CELL_TOP/tests/lib/until"
 
+# consensus_set LINE: a setting for all nodes of the mesh, before their cells start
+consensus_set() {
+	local folder
+	for folder in "${home[@]/%//state/consensus}"; do
+		mkdir -p "$folder"
+		echo "$1" >>"$folder/consensus.conf"
+	done
+}
+
 # consensus_start N: the first N nodes of the mesh are the members
 consensus_start() {
 	local i
@@ -52,7 +61,8 @@ consensus_name_leader() {
 # consensus_on I WORD...: `cell consensus WORD...` on node I
 consensus_on() { mesh_on "$1" cell consensus "${@:2}"; }
 
-# consensus_count_begin I: a client on node I counts up by compare-and-set, and never retries
+# consensus_count_begin I: a client on node I counts up by compare-and-set, and never retries.
+# A busy machine may pause for longer than the default election time-out: set a longer one.
 consensus_count_begin() {
 	consensus_on "$1" -q put count 0
 	mesh_begin "$1" sh -c 'n=0

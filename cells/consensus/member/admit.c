@@ -259,6 +259,17 @@ int members_add(struct members *members, struct cell_call *call, const char *nod
 	return 0;
 }
 
+int admit_own_name(struct members *members, struct cell_call *call)
+{
+	const struct consensus_member self = { .id = members->found.record.member,
+					       .node = members->config.node,
+					       .votes = true };
+	const struct consensus_member *known = group_find_member(members->store, self.id);
+
+	return known && strcmp(known->node, self.node) != 0 ? put(members, call, &self, "")
+							    : 0;
+}
+
 /* ---- nodes that ask for it ---- */
 
 struct seeker {

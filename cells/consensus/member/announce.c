@@ -67,6 +67,7 @@ void announce_task(struct cell_call *call, void *userdata)
 		struct cell_arena_mark mark = cell_mark(call);
 
 		if (members->store && group_leads(members->store)) {
+			(void)admit_own_name(members, call);
 			announce(members, call, n_rounds++ % ROUNDS_AGAIN == 0);
 			err = cell_sleep_ms(call, EVERY_MS);
 		} else {

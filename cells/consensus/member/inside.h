@@ -44,3 +44,5 @@ void announce_task(struct cell_call *call, void *userdata);
 
 /* admit.c: add NODE in the background, if this member leads. */
 void admit_seeker(struct members *members, const char *node);
+/* On the leader: tell the cluster if its node was renamed. */
+int admit_own_name(struct members *members, struct cell_call *call);

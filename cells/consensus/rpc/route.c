@@ -150,6 +150,11 @@ static int forward(struct attempt *attempt, struct cell_call *to, bool *ret_was_
 
 /* ---- trying ---- */
 
+static int restate(struct cell_call *call, int status)
+{
+	return cell_error_slot(call)->code = status;
+}
+
 static int try_once(struct attempt *attempt, struct cell_call *to)
 {
 	struct consensus *consensus = attempt->consensus;
@@ -161,8 +166,10 @@ static int try_once(struct attempt *attempt, struct cell_call *to)
 	attempt->node[sizeof attempt->node - 1] = '\0';
 	err = to ? forward(attempt, to, &was_sent)
 		 : attempt->route->run(consensus, attempt->call, attempt->in, attempt->out);
-	attempt->may_be_done |=
-		err == CELL_UNAVAILABLE && was_sent && attempt->route->is_change;
+	/* A node that is not found must not read as a lease that is not. */
+	if (!was_sent && err != CELL_RESOURCE_EXHAUSTED)
+		return restate(attempt->call, CELL_ABORTED);
+	attempt->may_be_done |= err == CELL_UNAVAILABLE && attempt->route->is_change;
 	return err;
 }
 
@@ -196,11 +203,6 @@ static int try_all(struct attempt *attempt)
 		if (err)
 			return err;
 	}
-}
-
-static int restate(struct cell_call *call, int status)
-{
-	return cell_error_slot(call)->code = status;
 }
 
 int route_call(struct consensus *consensus, struct cell_call *call, const struct route *route,

@@ -41,6 +41,7 @@ void cell_on_batch(struct cell_call *call, cell_batch_fn *fn, void *userdata);
 /*
  * As cell_invoke_wait(), but it never waits and never repeats the call: for a caller that
  * chooses the next server itself. A call without an answer is cancelled: CELL_UNAVAILABLE.
+ * So is one whose connection broke, whatever status a gateway gave for that.
  * *ret_was_sent is always written; false = no handler has seen the request.
  */
 int cell_future_take(struct cell_future *future, void *out, bool *ret_was_sent);
