@@ -20,7 +20,8 @@ static const struct {
 	{ "Several machines",
 	  { "join", "gateway", "topology", "discover", "deploy", "nucleus", "vivaldi" } },
 	{ "Write", { "new", "build", "test", "check", "fetch", "expand", "ide", "cflags" } },
-	{ "Keep and measure", { "db", "txn", "consensus", "postgres", "telemetry" } },
+	{ "Keep and measure",
+	  { "db", "txn", "consensus", "coord", "postgres", "telemetry" } },
 };
 #define N_GROUPS (sizeof groups / sizeof groups[0])
 
