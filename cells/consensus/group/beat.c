@@ -6,8 +6,6 @@
 
 /* A leader that was silent for so many heartbeats may be gone. */
 #define DOUBT_BEATS 3
-/* The log waits for a member that catches up, until its files are so large. */
-#define WAITING_LOG_BYTES (UINT64_C(1) << 30)
 
 static unsigned election_beats(const struct groups *groups)
 {

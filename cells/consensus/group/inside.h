@@ -9,6 +9,8 @@
 #include <ev.h>
 
 #define NS_PER_MS UINT64_C(1000000)
+/* The log waits for a member that catches up, until its files are so large. */
+#define WAITING_LOG_BYTES (UINT64_C(1) << 30)
 
 /* Something that waits until a write of the log is durable. */
 struct held {

@@ -9,8 +9,8 @@
 
 /* After a snapshot has failed, the next one waits at least so long. */
 #define AGAIN_MS 1000
-/* While clients write, a pause follows each piece. Else it follows so many. */
-#define BURST 8
+/* A pause follows so many pieces at the latest. */
+#define BURST 16
 
 struct shipment {
 	struct group *group;
@@ -64,13 +64,22 @@ int shipment_begin(struct shipment *shipment, uint64_t index)
 	return send_first(shipment, &first);
 }
 
+/* Clients that write go first, until the log that waits for this member grows too large. */
+static bool gives_way(const struct shipment *shipment)
+{
+	struct wal_stat stat;
+
+	wal_get_stat(shipment->group->groups->config.wal, &stat);
+	return shipment->commit != shipment->group->commit &&
+	       stat.file_bytes < WAITING_LOG_BYTES / 2;
+}
+
 int shipment_write(struct shipment *shipment, const void *data, size_t len)
 {
 	const struct consensus_chunk chunk = { .n_data = len, .data = data };
 	int err = consensus_install_send(&shipment->stream, &chunk);
 
-	if (err ||
-	    (shipment->commit == shipment->group->commit && ++shipment->n_pieces % BURST))
+	if (err || (!gives_way(shipment) && ++shipment->n_pieces % BURST))
 		return err;
 	shipment->commit = shipment->group->commit;
 	return cell_sleep_ms(shipment->call, 0);

@@ -5,7 +5,7 @@
 #include <stdint.h>
 
 /* An owner sends about so much at a time. */
-#define SHIPMENT_PIECE_BYTES ((size_t)32 << 10)
+#define SHIPMENT_PIECE_BYTES ((size_t)16 << 10)
 
 struct shipment;
 
