@@ -48,7 +48,7 @@ endif
 QUIET_GOALS := help clean uninstall size stop-mesh
 ifneq ($(if $(MAKECMDGOALS),$(filter-out $(QUIET_GOALS),$(MAKECMDGOALS)),all),)
 include $(O)/deps-run.mk
-ifneq ($(filter test tests fuzz fuzzers lint check-docs coverage soak bench-consensus,$(MAKECMDGOALS)),)
+ifneq ($(filter test tests fuzz fuzzers lint lint-% clients-% check-packages check-docs coverage soak bench-consensus,$(MAKECMDGOALS)),)
 include $(O)/deps-test.mk
 endif
 ifneq ($(filter-out bench-consensus bench-kv-load,$(filter bench bench-%,$(MAKECMDGOALS))),)
@@ -303,6 +303,7 @@ help:
 #: make lint          compiler warnings, clang-tidy, shellcheck, headers alone
 #: make check-docs    manual pages: correct, and one for every command
 #: make check-layers  who includes what, what cellcore links
+#: make check-packages  install each language's runtime and run its examples; T=word
 #: make fuzz          drive every harness with libFuzzer for a while; T=word
 #: make coverage      which lines the tests reach
 #: make size          bytes of every program, lines of every part

@@ -86,15 +86,18 @@ $(foreach s,$(FUZZ_SOURCES),$(eval $(call program,$(O)/$(s:.c=),$(call objects,$
 
 # T=word keeps what has the word in its path.
 chosen = $(if $(T),$(foreach t,$(1),$(if $(findstring $(T),$(t)),$(t))),$(1))
+
+include tests/clients/rules.mk
+
 TEST_RUN := $(call chosen,$(TEST_PROGRAMS))
 FUZZ_RUN := $(call chosen,$(FUZZ_PROGRAMS))
 # Stories that read CONSENSUS_BACKEND run once more, on etcd.
 ETCD_STORIES := $(addsuffix @etcd,$(shell grep -l CONSENSUS_BACKEND $(BATS_FILES) /dev/null))
-BATS_RUN := $(call chosen,$(BATS_FILES) $(ETCD_STORIES))
+BATS_RUN := $(call chosen,$(BATS_FILES) $(ETCD_STORIES) $(CLIENT_TESTS))
 
 .PHONY: tests test fuzzers
 fuzzers: $(FUZZ_RUN)
 tests: $(TEST_PROGRAMS) $(FUZZ_PROGRAMS) $(TEST_TOOLS)
 # Stories take longest: they come first, so that all CPUs have work until the end.
-test: all $(TEST_RUN) $(FUZZ_RUN) $(TEST_TOOLS)
+test: all $(TEST_RUN) $(FUZZ_RUN) $(TEST_TOOLS) $(call client_builds,$(BATS_RUN))
 	@O=$(O) sh tests/run.sh $(BATS_RUN) $(TEST_RUN) $(FUZZ_RUN)

@@ -106,16 +106,22 @@ result() {
 	mv "$this.new" "$this.sums"
 }
 
-run_bats() {
-	limited $((limit * 10)) bats --tap "${1%@etcd}"
-	n_skip=$(grep -cE '^ok [0-9]+ .*# skip' "$this.output" || true)
-	n_ok=$(($(grep -cE '^ok [0-9]+ ' "$this.output" || true) - n_skip))
-	n_bad=$(grep -cE '^not ok [0-9]+ ' "$this.output" || true)
-	# bats that ends badly without a failed test did not run them all.
+# run_tap NAME COMMAND...: the command prints "ok" or "not ok" for each of its tests
+run_tap() {
+	name=$1
+	shift
+	limited $((limit * 10)) "$@"
+	n_skip=$(grep -ci '^ok .*# skip' "$this.output" || true)
+	n_ok=$(($(grep -c '^ok ' "$this.output" || true) - n_skip))
+	n_bad=$(grep -c '^not ok ' "$this.output" || true)
+	# A command that ends badly without a failed test did not run them all.
 	if [ "$status" -ne 0 ] && [ "$n_bad" -eq 0 ]; then
 		n_bad=1
+	elif [ $((n_ok + n_bad + n_skip)) -eq 0 ]; then
+		echo "$name: no test in it" >>"$this.output"
+		n_bad=1
 	fi
-	result "$1" "$n_ok" "$n_bad" "$n_skip"
+	result "$name" "$n_ok" "$n_bad" "$n_skip"
 }
 
 run_program() {
@@ -142,8 +148,9 @@ run() {
 	trap 'echo >&9' EXIT
 	watched
 	case $2 in
-	*.bats) run_bats "$2" ;;
-	*.bats@etcd) export CONSENSUS_BACKEND=etcd && run_bats "$2" ;;
+	*.bats) run_tap "$2" bats --tap "$2" ;;
+	*.sh) run_tap "$2" "$2" ;;
+	*.bats@etcd) export CONSENSUS_BACKEND=etcd && run_tap "$2" bats --tap "${2%@*}" ;;
 	*/tests/fuzz/*) run_program "$2" "tests/fuzz/corpus/${2##*/}" ;;
 	*) run_program "$2" ;;
 	esac

@@ -175,6 +175,8 @@ BENCH_CELLC_ROUNDS := $(if $(filter --full,$(BENCH)),21,7)
 BENCH_CONSENSUS := all $(BENCH_OUT)/kv_load
 BENCH_CONSENSUS_RUN := O=$(O) tests/bench/consensus.sh $(if $(filter --full,$(BENCH)),-f) $(ROWS)
 
+include tests/bench/clients/rules.mk
+
 bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS)
 	$(BENCH_OUT)/bench $(BENCH)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS))

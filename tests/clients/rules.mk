@@ -1,0 +1,28 @@
+# The tests of each language. README.md says what LANGUAGE/rules.mk provides.
+
+CLIENTS_OUT := $(O)/tests/clients
+LANGUAGES := $(patsubst tests/clients/%/rules.mk,%,$(wildcard tests/clients/*/rules.mk))
+HOSTED_LANGUAGES := $(filter-out c,$(LANGUAGES))
+
+CONFORMANCE_PROTO := tests/clients/proto/conformance.proto
+AWKWARD_PROTO := tests/clients/proto/awkward/awkward.proto
+LINT_PROTOS := $(CONFORMANCE_PROTO) $(AWKWARD_PROTO) $(wildcard proto/*.proto)
+
+GENERATOR := $(O)/bin/cell-generate
+GENERATE := $(GENERATOR) -I proto
+
+.PHONY: check-packages $(LANGUAGES:%=clients-%) $(LANGUAGES:%=lint-%)
+include $(LANGUAGES:%=tests/clients/%/rules.mk)
+
+lint: $(LANGUAGES:%=lint-%)
+
+PACKAGE_TESTS := $(wildcard tests/clients/*/package.bats)
+CLIENT_TESTS := $(filter-out $(PACKAGE_TESTS),$(wildcard tests/clients/*/unit.sh tests/clients/*/*.bats))
+
+# client_builds,TESTS: the targets that these tests need
+client_builds = $(foreach l,$(LANGUAGES),$(if $(filter tests/clients/$(l)/% %@$(l) %@pairs,$(1)),clients-$(l)))
+
+check-packages: all
+	@prefix=$$(mktemp -d) && trap 'rm -rf "$$prefix"' EXIT && chmod 755 "$$prefix" && \
+		$(MAKE) -s -o all install PREFIX="$$prefix" && \
+		CELL_PREFIX=$$prefix BATS_TEST_TIMEOUT=600 O=$(O) sh tests/run.sh $(call chosen,$(PACKAGE_TESTS))
