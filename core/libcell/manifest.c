@@ -24,6 +24,8 @@
 #define PATH_SHOWN_MAX 80
 /* What a manifest may hold in memory: all words of the largest text, some times over. */
 #define ARENA_MAX (1024 * 1024)
+/* Other languages wait with threads where C sets a handler aside. */
+#define HOSTED_TASKS 256
 
 static const char *const sections[MANIFEST_SECTIONS_MAX] = { "cell",   "uses",    "serves",
 							     "limits", "sandbox", "macros",
@@ -467,6 +469,23 @@ static int finish_exec(struct parser *parser)
 	return manifest->program ? 0 : manifest_no_memory(parser);
 }
 
+static int finish_hosted(struct parser *parser)
+{
+	struct cell_manifest *manifest = parser->manifest;
+	unsigned report_line = manifest_line_of(parser, "sandbox", "report-denied");
+
+	if (manifest_path_leaves(manifest->exec[0]))
+		return manifest_fail_at(parser, manifest_line_of(parser, "cell", "exec"), 1,
+					"exec: '%s' is not below the manifest's folder",
+					manifest_show(manifest->exec[0]).text);
+	if (report_line && manifest->report_denied)
+		return manifest_fail_at(parser, report_line, 1,
+					"report-denied kills a program that is not C; say no");
+	if (!manifest_line_of(parser, "limits", "tasks"))
+		manifest->tasks = HOSTED_TASKS;
+	return 0;
+}
+
 static int finish_instances(struct parser *parser)
 {
 	struct cell_manifest *manifest = parser->manifest;
@@ -518,6 +537,8 @@ static int finish(struct parser *parser)
 	r = finish_name(parser);
 	if (r == 0)
 		r = finish_exec(parser);
+	if (r == 0 && cell_manifest_is_hosted(manifest))
+		r = finish_hosted(parser);
 	if (r == 0)
 		r = finish_instances(parser);
 	if (r == 0)
@@ -526,10 +547,11 @@ static int finish(struct parser *parser)
 		return r;
 	/* A program that is not libcell has nothing that would handle SIGSYS. */
 	if (!manifest_line_of(parser, "sandbox", "report-denied"))
-		manifest->report_denied = !manifest->init;
+		manifest->report_denied = !manifest->init && !cell_manifest_is_hosted(manifest);
 	manifest->serves_uids = parser->serves_uids;
 	manifest->serves_remotes = parser->serves_remotes;
 	manifest->read_only = parser->read_only;
+	manifest->own_files = parser->own_files;
 	manifest->env = parser->env;
 	manifest->namespaces = parser->namespaces;
 	manifest->labels = parser->labels;

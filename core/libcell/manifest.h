@@ -89,6 +89,15 @@ enum cell_restart { CELL_RESTART_ON_FAILURE, CELL_RESTART_ALWAYS, CELL_RESTART_N
 
 enum cell_network { CELL_NETWORK_NONE, CELL_NETWORK_HOST };
 
+enum cell_language {
+	CELL_LANGUAGE_C,
+	CELL_LANGUAGE_PYTHON,
+	CELL_LANGUAGE_GO,
+	CELL_LANGUAGE_TYPESCRIPT,
+	CELL_LANGUAGE_RUST,
+	CELL_LANGUAGE_JAVA
+};
+
 /* One line of [uses]: CELL may be called on CHANNELS. */
 struct cell_manifest_use {
 	const char *cell;
@@ -118,6 +127,7 @@ struct cell_manifest {
 				given */
 	const char **exec;   /* argument vector; exec[0] as written */
 	size_t n_exec;
+	enum cell_language language;
 	enum cell_start start;
 	enum cell_restart restart;
 	uint32_t instances;     /* kept running: from boot, or once started on demand */
@@ -165,6 +175,8 @@ struct cell_manifest {
 	bool report_denied;           /* refused system calls are logged by libcell */
 	const char *const *read_only; /* absolute paths, mounted at the same place */
 	size_t n_read_only;
+	const char *const *own_files; /* `files`: below the manifest's folder, or "." */
+	size_t n_own_files;
 	const char *const *env; /* "NAME": passed on if set; "NAME=VALUE": set */
 	size_t n_env;
 
@@ -191,6 +203,12 @@ int cell_manifest_read(struct cell_manifest **ret, const char *path, struct cell
 int cell_manifest_parse(struct cell_manifest **ret, const char *text, size_t len,
 			const char *path_for_messages, struct cell_error *err);
 
+/* Whether its program runs under cell-host. */
+static inline bool cell_manifest_is_hosted(const struct cell_manifest *manifest)
+{
+	return manifest->language != CELL_LANGUAGE_C;
+}
+
 /* Accepts NULL. */
 void cell_manifest_free(struct cell_manifest *manifest);
 void cell_manifest_freep(struct cell_manifest **manifest);
@@ -215,6 +233,9 @@ bool cell_manifest_serves_remote(const struct cell_manifest *manifest, const cha
  * Asked again of the resolved path when it is mounted.
  */
 const char *cell_mount_refusal(const char *path);
+
+/* Whether PATH is FOLDER or below it, by their text. */
+bool cell_path_is_below(const char *path, const char *folder);
 
 #ifdef __cplusplus
 }

@@ -310,6 +310,32 @@ static int set_read_only(struct parser *parser, const struct key *key, char *val
 	return words_each(parser, value, false, add_read_only);
 }
 
+static int add_own_file(struct parser *parser, char *word, size_t column)
+{
+	const char **slot;
+
+	if (!*word || *word == '/' || manifest_path_leaves(word))
+		return manifest_fail_at(parser, parser->line_number, column,
+					"files: '%s' is not below the manifest's folder; "
+					"'read-only' shows other places",
+					manifest_show(word).text);
+	for (size_t len = strlen(word); word[len - 1] == '/'; len--)
+		word[len - 1] = '\0';
+	while (strncmp(word, "./", 2) == 0)
+		word += 1 + strspn(word + 1, "/");
+	slot = manifest_list_push(parser, &parser->own_files, &parser->manifest->n_own_files,
+				  sizeof *slot);
+	if (slot)
+		*slot = manifest_keep(parser, word);
+	return parser->failed;
+}
+
+static int set_own_files(struct parser *parser, const struct key *key, char *value)
+{
+	(void)key;
+	return words_each(parser, value, false, add_own_file);
+}
+
 static int add_env(struct parser *parser, char *word, size_t column)
 {
 	static const char *const ours[] = { "CELL_NAME",      "CELL_NODE",   "CELL_INSTANCE",
@@ -452,6 +478,8 @@ static int set_level(struct parser *parser, const struct key *key, char *value)
 
 /* ---- the table of keys ---- */
 
+static const char *const language_choices[] = { "c", "python", "go", "typescript",
+						"rust", "java", NULL };
 static const char *const start_choices[] = { "demand", "boot", "deployed", NULL };
 static const char *const restart_choices[] = { "on-failure", "always", "never", NULL };
 static const char *const network_choices[] = { "none", "host", NULL };
@@ -474,6 +502,7 @@ static const struct key keys[] = {
 	{ "cell", "summary", set_text, AT(summary) },
 	{ "cell", "version", set_version, AT(version) },
 	{ "cell", "exec", set_exec, .is_list = true },
+	{ "cell", "language", set_choice, AT(language), .choices = language_choices },
 	{ "cell", "start", set_choice, AT(start), .choices = start_choices },
 	{ "cell", "restart", set_choice, AT(restart), .choices = restart_choices },
 	{ "cell", "instances", set_number, AT(instances), 1, 1024 },
@@ -508,6 +537,7 @@ static const struct key keys[] = {
 	{ "sandbox", "state", set_bool, AT(state) },
 	{ "sandbox", "report-denied", set_bool, AT(report_denied) },
 	{ "sandbox", "read-only", set_read_only, .is_list = true },
+	{ "sandbox", "files", set_own_files, .is_list = true },
 	{ "sandbox", "env", set_env, .is_list = true },
 
 	{ "macros", "namespace", set_namespace, .is_list = true },
@@ -531,6 +561,10 @@ static int key_unknown(struct parser *parser, const char *name, size_t column)
 {
 	struct guess guess = { .word = name };
 
+	if (strcmp(name, "files") == 0)
+		return manifest_fail_at(parser, parser->line_number, column,
+					"'files' belongs to section [sandbox] (paths to show) "
+					"or [limits] (open descriptors)");
 	for (size_t i = 0; i < N_KEYS; i++) {
 		if (strcmp(keys[i].section, parser->section) == 0)
 			guess_try(&guess, keys[i].name);

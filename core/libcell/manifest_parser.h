@@ -56,6 +56,7 @@ struct parser {
 	uint32_t *serves_uids;
 	struct cell_manifest_remote *serves_remotes;
 	const char **read_only;
+	const char **own_files;
 	const char **env;
 	const char **namespaces;
 	const char **labels;
@@ -111,3 +112,6 @@ int manifest_uses_add(struct parser *parser, char *value);
  * first byte also those of REST.
  */
 bool manifest_is_word(const char *word, const char *first, const char *rest, size_t max);
+
+/* Whether a part of PATH is "..". */
+bool manifest_path_leaves(const char *path);

@@ -118,12 +118,19 @@ bool cell_name_is_valid(const char *name)
 	return manifest_is_word(name, "", "0123456789-", CELL_NAME_MAX);
 }
 
-/* Whether PATH is FOLDER or below it. */
-static bool path_is_below(const char *path, const char *folder)
+bool cell_path_is_below(const char *path, const char *folder)
 {
 	size_t len = strlen(folder);
 
 	return strncmp(path, folder, len) == 0 && (path[len] == '/' || path[len] == '\0');
+}
+
+bool manifest_path_leaves(const char *path)
+{
+	for (const char *at = path; (at = strstr(at, "..")); at++)
+		if ((at == path || at[-1] == '/') && (at[2] == '/' || at[2] == '\0'))
+			return true;
+	return false;
 }
 
 const char *cell_mount_refusal(const char *path)
@@ -150,10 +157,10 @@ const char *cell_mount_refusal(const char *path)
 	    (strlen(path) >= 3 && strcmp(path + strlen(path) - 3, "/..") == 0))
 		return "is not in its shortest form";
 	for (size_t i = 0; i < sizeof closed / sizeof closed[0]; i++)
-		if (path_is_below(path, closed[i]))
+		if (cell_path_is_below(path, closed[i]))
 			return "is closed to cells";
 	for (size_t i = 0; i < sizeof secrets / sizeof secrets[0]; i++)
-		if (path_is_below(path, secrets[i]))
+		if (cell_path_is_below(path, secrets[i]))
 			return "holds secrets";
 	for (size_t i = 0; i < sizeof private / sizeof private[0]; i++) {
 		const char *at = strstr(path, private[i]);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "../libcell/manifest.h"
+#include "language.h"
 
 /* Words of one vector: options are bounded by the manifest's lists, arguments by ARG_MAX. */
 #define WORDS_FIRST 128
@@ -138,8 +139,19 @@ static const char *program_inside(const struct sandbox_plan *plan, struct cell_a
 	return cell_arena_printf(arena, SANDBOX_PROGRAM_FOLDER "%s", plan->manifest->name);
 }
 
+bool sandbox_has_app(const struct cell_manifest *manifest)
+{
+	return cell_manifest_is_hosted(manifest) || manifest->n_own_files > 0;
+}
+
 static void add_own(struct words *words, const struct sandbox_plan *plan, const char *inside)
 {
+	const char *start = plan->state ? SANDBOX_STATE : "/";
+
+	if (sandbox_has_app(plan->manifest)) {
+		start = SANDBOX_APP;
+		words_add(words, "--dir", start, NULL);
+	}
 	for (size_t i = 0; i < plan->n_mounts; i++)
 		words_add(words, "--ro-bind", plan->mounts[i].source, plan->mounts[i].path);
 	if (plan->program)
@@ -152,12 +164,17 @@ static void add_own(struct words *words, const struct sandbox_plan *plan, const 
 		words_add(words, "--bind", plan->reports, plan->reports);
 	/* Last: bwrap's root is a tmpfs, and nobody would count what is written there. */
 	words_add(words, "--remount-ro", "/", NULL);
-	words_add(words, "--chdir", plan->state ? SANDBOX_STATE : "/", NULL);
+	words_add(words, "--chdir", start, NULL);
 }
 
 static void add_args(struct words *words, const struct sandbox_plan *plan)
 {
-	for (size_t i = 1; i < plan->manifest->n_exec; i++)
+	/* --program replaces all of `python3 main.py`. */
+	bool has_exec = plan->command || !cell_manifest_is_hosted(plan->manifest);
+
+	if (plan->command)
+		word_add(words, plan->command);
+	for (size_t i = 1; has_exec && i < plan->manifest->n_exec; i++)
 		word_add(words, plan->manifest->exec[i]);
 	for (size_t i = 0; plan->args && plan->args[i]; i++)
 		word_add(words, plan->args[i]);
@@ -248,13 +265,31 @@ static void env_add_manifest(struct words *words, const struct cell_manifest *ma
 	}
 }
 
+/* The manifest's variables are set already, and win. */
+static void env_add_language(struct words *words, const struct sandbox_plan *plan)
+{
+	struct language_variable all[LANGUAGE_VARIABLES_MAX];
+	size_t n = language_variables(all, plan->manifest, plan->cpus);
+
+	for (size_t i = 0; i < n && !words->failed; i++) {
+		const char *own = env_get(words->at, all[i].name, strlen(all[i].name));
+		const char *value = own ? own : all[i].value;
+
+		if (own && all[i].is_options)
+			value = cell_arena_printf(words->arena, "%s %s", all[i].value, own);
+		words->failed = !value;
+		if (value)
+			env_set(words, all[i].name, value);
+	}
+}
+
 int sandbox_environ(char ***ret, const struct sandbox_plan *plan, char *const *from,
 		    const char *state, struct cell_arena *arena, struct cell_error *err)
 {
 	struct words words = { .arena = arena };
 	const struct cell_manifest *manifest = plan->manifest;
 
-	env_set(&words, "PATH", "/usr/local/bin:/usr/bin:/bin");
+	env_set(&words, "PATH", SANDBOX_PATH);
 	env_set(&words, "HOME", state ? state : "/tmp");
 	env_pass(&words, from, "LANG", "C.UTF-8");
 	env_pass(&words, from, "TZ", NULL);
@@ -269,6 +304,7 @@ int sandbox_environ(char ***ret, const struct sandbox_plan *plan, char *const *f
 	env_pass(&words, from, "UBSAN_OPTIONS", NULL);
 #endif
 	env_add_manifest(&words, manifest, from);
+	env_add_language(&words, plan);
 	env_pass(&words, from, "CELL_LOG", manifest->log_level);
 	/* Which descriptor is the control socket: said by who opened it. */
 	env_pass(&words, from, "CELL_CONTROL_FD", NULL);

@@ -17,6 +17,9 @@ struct cell_manifest;
 /* Where the program and its state are inside. */
 #define SANDBOX_PROGRAM_FOLDER "/cell/"
 #define SANDBOX_STATE          "/state"
+/* The cell's own `files` are here. */
+#define SANDBOX_APP  "/app"
+#define SANDBOX_PATH "/usr/local/bin:/usr/bin:/bin"
 
 /* /lib and its like: links into /usr, or folders on machines that have not merged them. */
 struct sandbox_link {
@@ -37,9 +40,11 @@ struct sandbox_plan {
 	const char *user; /* for the passwd stub */
 	uid_t uid;
 	gid_t gid;
+	unsigned cpus; /* of the machine */
 
 	const char *program; /* a path that bwrap can reach, or NULL: copy PROGRAM_FD */
 	int program_fd;
+	const char *command; /* if the program is cell-host, it starts this; else NULL */
 	const char *state; /* such a path; NULL: no state directory */
 	const struct sandbox_link *links;
 	size_t n_links;
@@ -60,6 +65,9 @@ struct sandbox_plan {
 
 	char *const *args; /* behind those of `exec =`; NULL-terminated */
 };
+
+/* Whether the cell has SANDBOX_APP, and starts there. */
+bool sandbox_has_app(const struct cell_manifest *manifest);
 
 /*
  * *RET is bwrap's argument vector, from its name to the NULL, in ARENA; it points into PLAN.

@@ -1,6 +1,7 @@
 #include "files.h"
 
 #include <cell/internal/fd.h>
+#include <cell/internal/program.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -53,50 +54,12 @@ static int state_open(struct files *files, const char *state, struct cell_error 
 	return 0;
 }
 
-/* Whether one of A and B is the other or lies below it. */
-static bool paths_overlap(const char *a, const char *b)
+static int host_open(struct files *files, struct cell_arena *arena, struct cell_error *err)
 {
-	size_t n = strlen(a), m = strlen(b), least = n < m ? n : m;
-	const char *longer = n < m ? b : a;
+	const char *host = cell_arena_printf(arena, "%s/cell-host", program_folder());
 
-	return strncmp(a, b, least) == 0 && (longer[least] == '/' || longer[least] == '\0');
-}
-
-static int mount_find(struct sandbox_mount *ret, const char *path, struct cell_arena *arena,
-		      struct cell_error *err)
-{
-	const char *rundir = getenv("CELL_RUNDIR");
-	char resolved[PATH_MAX], run[PATH_MAX];
-	const char *why;
-
-	if (!realpath(path, resolved))
-		return cell_fail(err, -errno, "read-only '%s': %s", path, strerror(errno));
-	/* What the manifest's text could not tell: where links lead. */
-	why = cell_mount_refusal(resolved);
-	if (!why && rundir && realpath(rundir, run) && paths_overlap(resolved, run))
-		why = "is the node's run directory";
-	if (why)
-		return cell_fail(err, CELL_PERMISSION_DENIED, "read-only '%s': '%s' %s", path,
-				 resolved, why);
-	ret->path = path;
-	ret->source = cell_arena_strdup(arena, resolved);
-	return ret->source ? 0 : cell_fail(err, -ENOMEM, "read-only '%s'", path);
-}
-
-static int mounts_find(struct files *files, const struct cell_manifest *manifest,
-		       struct cell_arena *arena, struct cell_error *err)
-{
-	int r = 0;
-
-	files->mounts =
-		cell_arena_calloc(arena, manifest->n_read_only, sizeof *files->mounts);
-	if (!files->mounts)
-		return cell_fail(err, -ENOMEM, "looking for mounts");
-	for (size_t i = 0; i < manifest->n_read_only && r == 0; i++) {
-		r = mount_find(&files->mounts[i], manifest->read_only[i], arena, err);
-		files->n_mounts = i + 1;
-	}
-	return r;
+	return host ? program_open(files, host, err)
+		    : cell_fail(err, -ENOMEM, "looking for cell-host");
 }
 
 static int links_find(struct files *files, struct cell_arena *arena, struct cell_error *err)
@@ -131,14 +94,38 @@ int files_open(struct files *files, const struct cell_manifest *manifest, const 
 	int r;
 
 	*files = (struct files){ .program_fd = -1, .state_fd = -1 };
-	r = program_open(files, program, err);
+	if (!program && cell_manifest_is_hosted(manifest))
+		r = host_open(files, arena, err);
+	else
+		r = program_open(files, program ? program : manifest->program, err);
 	if (r == 0)
 		r = state_open(files, state, err);
 	if (r == 0)
-		r = mounts_find(files, manifest, arena, err);
+		r = mounts_find(&files->mounts, manifest, state, arena, err);
+	if (program)
+		files->mounts.command = NULL;
 	if (r == 0)
 		r = links_find(files, arena, err);
 	return r;
+}
+
+static bool make_absolute(const char **path, struct cell_arena *arena)
+{
+	char resolved[PATH_MAX];
+
+	if (!*path || **path == '/')
+		return true;
+	return realpath(*path, resolved) && (*path = cell_arena_strdup(arena, resolved));
+}
+
+int files_enter(struct files *files, struct cell_arena *arena, struct cell_error *err)
+{
+	const char *folder = files->mounts.folder;
+
+	if (folder && (!make_absolute(&files->program, arena) ||
+		       !make_absolute(&files->state, arena) || chdir(folder) < 0))
+		return cell_fail(err, -errno, "entering '%s': %s", folder, strerror(errno));
+	return 0;
 }
 
 void files_close(struct files *files)
@@ -175,21 +162,15 @@ static int stage_bind(int fd, const char *source, const char *path)
 	return r;
 }
 
-static int stage_program(int fd, const char *source)
+/* The same, at a new file or folder PATH. */
+static int stage(int fd, const char *source, const char *path)
 {
-	int file = open(STAGE_PROGRAM, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+	struct stat st;
 
-	if (file < 0)
+	if (fstat(fd, &st) < 0 ||
+	    (S_ISDIR(st.st_mode) ? mkdir(path, 0755) : mknod(path, S_IFREG | 0644, 0)) < 0)
 		return -errno;
-	(void)close(file);
-	return stage_bind(fd, source, STAGE_PROGRAM);
-}
-
-static int stage_state(int fd, const char *source)
-{
-	if (mkdir(STAGE_STATE, 0755) < 0)
-		return -errno;
-	return stage_bind(fd, source, STAGE_STATE);
+	return stage_bind(fd, source, path);
 }
 
 /*
@@ -204,9 +185,45 @@ static int stage_open(void)
 	return 0;
 }
 
-int files_stage(struct files *files, const struct user *user, struct cell_error *err)
+static bool needs_stage(const struct files *files, size_t i, const struct user *user)
 {
-	bool has_program, has_state;
+	const struct sandbox_mount *mount = &files->mounts.at[i];
+
+	return files->mounts.folder &&
+	       cell_path_is_below(mount->source, files->mounts.folder) &&
+	       !user_reaches(user, mount->source, R_OK);
+}
+
+/* OPENED is the result of stage_open(). The mode of each file itself still counts. */
+static int stage_own(struct files *files, int opened, const struct user *user,
+		     struct cell_arena *arena, struct cell_error *err)
+{
+	for (size_t i = 0; i < files->mounts.n; i++) {
+		const char *source = files->mounts.at[i].source, *path;
+		int fd, r = opened;
+
+		if (!needs_stage(files, i, user))
+			continue;
+		path = cell_arena_printf(arena, STAGE "/%zu", i);
+		fd = open(source, O_PATH | O_CLOEXEC);
+		if (r == 0)
+			r = !path ? -ENOMEM : fd < 0 ? -errno : stage(fd, source, path);
+		fd_close(&fd);
+		if (r == 0 && !user_reaches(user, path, R_OK))
+			r = -EACCES;
+		if (r < 0)
+			return cell_fail(err, CELL_PERMISSION_DENIED,
+					 "user '%s' cannot read '%s': %s", user->name, source,
+					 strerror(-r));
+		files->mounts.at[i].source = path;
+	}
+	return 0;
+}
+
+int files_stage(struct files *files, const struct user *user, struct cell_arena *arena,
+		struct cell_error *err)
+{
+	bool has_program, has_state, has_own = true;
 	struct stat st;
 	int r;
 
@@ -214,7 +231,9 @@ int files_stage(struct files *files, const struct user *user, struct cell_error 
 		return 0;
 	has_program = user_reaches(user, files->program, R_OK | X_OK);
 	has_state = !files->state || user_reaches(user, files->state, W_OK | X_OK);
-	if (has_program && has_state)
+	for (size_t i = 0; i < files->mounts.n; i++)
+		has_own &= !needs_stage(files, i, user);
+	if (has_program && has_state && has_own)
 		return 0;
 	r = stage_open();
 	if (!has_program) {
@@ -224,19 +243,19 @@ int files_stage(struct files *files, const struct user *user, struct cell_error 
 		files->program = NULL;
 		if (r == 0 && fstat(files->program_fd, &st) == 0 &&
 		    (st.st_mode & 0005) == 0005 &&
-		    stage_program(files->program_fd, source) == 0)
+		    stage(files->program_fd, source, STAGE_PROGRAM) == 0)
 			files->program = STAGE_PROGRAM;
 	}
 	if (!has_state) {
 		if (r == 0)
-			r = stage_state(files->state_fd, files->state);
+			r = stage(files->state_fd, files->state, STAGE_STATE);
 		if (r < 0)
 			return cell_fail(err, CELL_PERMISSION_DENIED,
 					 "user '%s' cannot reach state directory '%s': %s",
 					 user->name, files->state, strerror(-r));
 		files->state = STAGE_STATE;
 	}
-	return 0;
+	return stage_own(files, r, user, arena, err);
 }
 
 int files_memfd(const char *name, const char *text)

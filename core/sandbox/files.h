@@ -7,6 +7,7 @@
 #include <cell/error.h>
 
 #include "argv.h"
+#include "mounts.h"
 
 struct user;
 
@@ -15,15 +16,15 @@ struct files {
 	int program_fd;
 	const char *state; /* NULL: none */
 	int state_fd;
-	struct sandbox_mount *mounts;
-	size_t n_mounts;
+	struct mounts mounts;
 	struct sandbox_link *links;
 	size_t n_links;
 };
 
 /*
- * Find and open everything: PROGRAM, the state directory STATE (made if it is missing; NULL:
- * none), the manifest's `read-only =` and the links at the root of the system.
+ * Find and open everything: PROGRAM (NULL: the manifest's, or cell-host for it), the state
+ * directory STATE (made if it is missing; NULL: none), the mounts, and the links at the root
+ * of the system.
  *
  * Returns 0; -ENOENT, naming what is missing; CELL_PERMISSION_DENIED for a mount that is not
  * allowed; -errno. files_close() ends it in any case.
@@ -32,13 +33,17 @@ int files_open(struct files *files, const struct cell_manifest *manifest, const 
 	       const char *state, struct cell_arena *arena, struct cell_error *err);
 
 /*
- * Make program and state reachable for USER where the folders above them are closed to it:
+ * Make program, state and `files` reachable for USER where folders above are closed to it:
  * in a mount namespace of our own they get a second place, below /sys. A program that USER
  * may not read, or that cannot be moved, is left to be copied: FILES->program is NULL then.
  *
  * Returns 0 or CELL_PERMISSION_DENIED.
  */
-int files_stage(struct files *files, const struct user *user, struct cell_error *err);
+int files_stage(struct files *files, const struct user *user, struct cell_arena *arena,
+		struct cell_error *err);
+
+/* Without a sandbox there is no /app: change to the manifest's folder instead. */
+int files_enter(struct files *files, struct cell_arena *arena, struct cell_error *err);
 
 void files_close(struct files *files);
 

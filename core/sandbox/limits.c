@@ -13,6 +13,7 @@
 /* bwrap waits outside, with `init = yes` inside as well; that is not for the cell to pay. */
 #define BWRAP_TASKS 1
 #define INIT_TASKS  1
+#define HOST_TASKS  1
 /*
  * RLIMIT_NPROC counts all processes of a user on the machine, so it is no limit of one cell;
  * it only has to stop a fork bomb before the machine does.
@@ -78,6 +79,12 @@ static int find(struct cell_cgroup *cgroup, const struct cell_manifest *manifest
 	return cell_cgroup_init(cgroup, &found, node, manifest->name, instance, err);
 }
 
+static uint32_t our_tasks(const struct cell_manifest *manifest)
+{
+	return BWRAP_TASKS + (manifest->init ? INIT_TASKS : 0) +
+	       (cell_manifest_is_hosted(manifest) ? HOST_TASKS : 0);
+}
+
 int limits_join(unsigned *ret_controllers, const struct cell_manifest *manifest,
 		const char *root, const char *node, uint32_t instance, struct cell_error *err)
 {
@@ -85,9 +92,7 @@ int limits_join(unsigned *ret_controllers, const struct cell_manifest *manifest,
 		/* A cgroup cannot tell pages that a file can give back from others. */
 		.memory_bytes = manifest->count_page_cache ? manifest->memory_bytes : 0,
 		.cpu_percent = manifest->cpu_percent,
-		.tasks = manifest->tasks ? manifest->tasks + BWRAP_TASKS +
-						   (manifest->init ? INIT_TASKS : 0)
-					 : 0,
+		.tasks = manifest->tasks ? manifest->tasks + our_tasks(manifest) : 0,
 	};
 	struct cell_error why = { .code = 0 };
 	struct cell_cgroup cgroup;

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <getopt.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -263,9 +264,10 @@ static int open_all(struct sandbox *sandbox, struct cell_error *err)
 	if (r == 0 && !options->no_sandbox)
 		r = bwrap_find(&sandbox->bwrap, err);
 	if (r == 0)
-		r = files_open(&sandbox->files, manifest,
-			       options->program ? options->program : manifest->program,
+		r = files_open(&sandbox->files, manifest, options->program,
 			       manifest->state ? options->state : NULL, &sandbox->arena, err);
+	if (r == 0 && !options->no_sandbox)
+		r = mounts_check_command(&sandbox->files.mounts, manifest, err);
 	return r;
 }
 
@@ -296,7 +298,9 @@ static int give_up_rights(struct sandbox *sandbox, struct cell_error *err)
 	if (r == 0 && sandbox->files.state)
 		r = user_gets_folder(&sandbox->user, sandbox->files.state_fd, err);
 	if (r == 0 && !options->no_sandbox)
-		r = files_stage(&sandbox->files, &sandbox->user, err);
+		r = files_stage(&sandbox->files, &sandbox->user, &sandbox->arena, err);
+	if (r == 0 && options->no_sandbox)
+		r = files_enter(&sandbox->files, &sandbox->arena, err);
 	if (r < 0)
 		return r;
 	n = limits_plan(limits, sandbox->manifest, controllers);
@@ -323,6 +327,7 @@ static int plan_filter(struct sandbox *sandbox, int *ret_fd, struct cell_error *
 {
 	const struct seccomp_options options = {
 		.network = sandbox->manifest->network == CELL_NETWORK_HOST,
+		.unix_sockets = cell_manifest_is_hosted(sandbox->manifest),
 		.report = sandbox->manifest->report_denied && cell_sigsys_is_supported(),
 		.leaks = reports_folder() != NULL,
 	};
@@ -332,6 +337,14 @@ static int plan_filter(struct sandbox *sandbox, int *ret_fd, struct cell_error *
 		return r;
 	*ret_fd = fds_keep_moved(&sandbox->fds, *ret_fd);
 	return *ret_fd < 0 ? cell_fail(err, *ret_fd, "keeping the seccomp filter") : 0;
+}
+
+static unsigned cpus_count(void)
+{
+	cpu_set_t set;
+
+	return sched_getaffinity(0, sizeof set, &set) == 0 ? (unsigned)CPU_COUNT(&set)
+							   : CPU_SETSIZE;
 }
 
 static int plan_make(struct sandbox *sandbox, struct sandbox_plan *plan,
@@ -353,8 +366,10 @@ static int plan_make(struct sandbox *sandbox, struct sandbox_plan *plan,
 		.state = files->state,
 		.links = files->links,
 		.n_links = files->n_links,
-		.mounts = files->mounts,
-		.n_mounts = files->n_mounts,
+		.mounts = files->mounts.at,
+		.n_mounts = files->mounts.n,
+		.command = files->mounts.command,
+		.cpus = cpus_count(),
 		.reports = reports_folder(),
 		.seccomp_fd = -1,
 		.status_fd = options->status_fd,

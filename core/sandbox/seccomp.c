@@ -119,6 +119,16 @@ static int refuse_families(scmp_filter_ctx ctx, uint32_t action)
 	return r;
 }
 
+static int refuse_sockets(scmp_filter_ctx ctx, uint32_t action,
+			  const struct seccomp_options *options)
+{
+	if (options->network)
+		return refuse_families(ctx, action);
+	if (options->unix_sockets)
+		return refuse_if(ctx, action, "socket", SCMP_A0_64(SCMP_CMP_NE, AF_UNIX, 0));
+	return refuse(ctx, action, "socket");
+}
+
 static int rules_add(scmp_filter_ctx ctx, const struct seccomp_options *options)
 {
 	uint32_t action = options->report ? SCMP_ACT_TRAP : SCMP_ACT_ERRNO(EPERM);
@@ -136,8 +146,7 @@ static int rules_add(scmp_filter_ctx ctx, const struct seccomp_options *options)
 	if (r == 0)
 		r = refuse_personalities(ctx, action);
 	if (r == 0)
-		r = options->network ? refuse_families(ctx, action)
-				     : refuse(ctx, action, "socket");
+		r = refuse_sockets(ctx, action, options);
 	return r;
 }
 

@@ -10,13 +10,14 @@
 
 struct seccomp_options {
 	bool network; /* socket() for local, IPv4, IPv6 and netlink sockets */
+	bool unix_sockets; /* socket() for local ones alone */
 	bool report;  /* answer with SIGSYS, for libcell to log, instead of EPERM */
 	bool leaks;   /* a sanitizer may stop its own threads, with ptrace, to look for leaks */
 };
 
 /*
  * The calls refused whatever their arguments, NULL-terminated. Some do not exist on every
- * processor. `socket` is among them unless OPTIONS allow the network; clone, ioctl and
+ * processor. `socket` is among them unless OPTIONS allow some sockets; clone, ioctl and
  * personality are refused by argument and not listed.
  */
 const char *const *seccomp_refused(void);

@@ -1,0 +1,237 @@
+#include "mounts.h"
+
+#include <errno.h>
+#include <glob.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "../libcell/manifest.h"
+#include "language.h"
+
+struct search {
+	struct mounts *mounts;
+	const struct cell_manifest *manifest;
+	struct cell_arena *arena;
+	struct cell_error *err;
+	char rundir[PATH_MAX]; /* resolved; "": not known */
+	char state[PATH_MAX];
+};
+
+static int add(struct search *search, const char *source, const char *path)
+{
+	struct sandbox_mount *mount = &search->mounts->at[search->mounts->n++];
+
+	mount->source = cell_arena_strdup(search->arena, source);
+	mount->path = cell_arena_strdup(search->arena, path);
+	return mount->source && mount->path
+		       ? 0
+		       : cell_fail(search->err, -ENOMEM, "no memory to show '%s'", path);
+}
+
+static const char *foreign_refusal(const struct search *search, const char *resolved)
+{
+	const char *why = cell_mount_refusal(resolved);
+
+	if (!why && search->rundir[0] &&
+	    (cell_path_is_below(resolved, search->rundir) ||
+	     cell_path_is_below(search->rundir, resolved)))
+		return "is the node's run directory";
+	return why;
+}
+
+static const char *own_refusal(const struct search *search, const char *resolved)
+{
+	char as_home[PATH_MAX + sizeof "/home"];
+
+	if (cell_path_is_below(search->rundir, resolved))
+		return "holds the node's run directory";
+	if (cell_path_is_below(search->state, resolved))
+		return "holds the node's state directory";
+	if (!cell_path_is_below(resolved, search->mounts->folder))
+		return foreign_refusal(search, resolved);
+	if (!cell_path_is_below(resolved, "/tmp") && !cell_path_is_below(resolved, "/root"))
+		return cell_mount_refusal(resolved);
+	/* People keep projects in these two, so the rules for a home apply. */
+	(void)snprintf(as_home, sizeof as_home, "/home%s", resolved);
+	return cell_mount_refusal(as_home);
+}
+
+static int add_read_only(struct search *search, const char *path)
+{
+	char resolved[PATH_MAX];
+	const char *why;
+
+	if (!realpath(path, resolved))
+		return cell_fail(search->err, -errno, "read-only '%s': %s", path,
+				 strerror(errno));
+	why = foreign_refusal(search, resolved);
+	if (why)
+		return cell_fail(search->err, CELL_PERMISSION_DENIED,
+				 "read-only '%s': '%s' %s", path, resolved, why);
+	return add(search, resolved, path);
+}
+
+/* Whether NAME is one of the first N words of `files`, or lies below any of its words. */
+static bool is_covered(const struct cell_manifest *manifest, const char *name, size_t n)
+{
+	for (size_t i = 0; i < manifest->n_own_files; i++) {
+		const char *other = manifest->own_files[i];
+
+		if (strcmp(other, name) == 0
+			    ? i < n
+			    : strcmp(other, ".") == 0 || cell_path_is_below(name, other))
+			return true;
+	}
+	return false;
+}
+
+/* NAME is relative to the manifest, and is a word of its KEY. */
+static int add_own(struct search *search, const char *key, const char *name)
+{
+	char path[2 * PATH_MAX], resolved[PATH_MAX];
+	const char *why;
+
+	(void)snprintf(path, sizeof path, "%s/%s", search->mounts->folder, name);
+	if (!realpath(path, resolved))
+		return cell_fail(search->err, -errno, "%s '%s': %s", key, path,
+				 strerror(errno));
+	why = own_refusal(search, resolved);
+	if (why)
+		return cell_fail(search->err, CELL_PERMISSION_DENIED, "%s '%s': '%s' %s", key,
+				 name, resolved, why);
+	(void)snprintf(path, sizeof path, SANDBOX_APP "/%s", name);
+	return add(search, resolved, strcmp(name, ".") == 0 ? SANDBOX_APP : path);
+}
+
+static bool is_executable(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 && S_ISREG(st.st_mode) && (st.st_mode & 0111);
+}
+
+static int command_set(struct search *search, const char *folder, const char *name)
+{
+	search->mounts->command = cell_arena_printf(search->arena, "%s/%s", folder, name);
+	return search->mounts->command
+		       ? 0
+		       : cell_fail(search->err, -ENOMEM, "no memory for program '%s'", name);
+}
+
+static int command_find_installed(struct search *search, const char *name)
+{
+	char folders[] = SANDBOX_PATH, *rest = folders;
+	const char *folder;
+
+	while ((folder = strsep(&rest, ":"))) {
+		int r = command_set(search, folder, name);
+
+		if (r < 0 || is_executable(search->mounts->command))
+			return r;
+	}
+	return cell_fail(search->err, -ENOENT,
+			 "program '%s' is no executable file in %s, nor in " SANDBOX_PATH,
+			 name, search->mounts->folder);
+}
+
+static int command_find(struct search *search)
+{
+	const struct cell_manifest *manifest = search->manifest;
+	const char *name = manifest->exec[0];
+	int r;
+
+	if (!is_executable(manifest->program))
+		return strchr(name, '/') ? cell_fail(search->err, -ENOENT,
+						     "program '%s' is no executable file",
+						     manifest->program)
+					 : command_find_installed(search, name);
+	if (name[0] == '/')
+		return command_set(search, "", name + 1);
+	if (strncmp(name, "./", 2) == 0)
+		name += 2;
+	r = command_set(search, ".", name);
+	if (r == 0 && !is_covered(manifest, name, manifest->n_own_files))
+		r = add_own(search, "program", name);
+	return r;
+}
+
+static int add_app(struct search *search)
+{
+	const struct cell_manifest *manifest = search->manifest;
+	char *path = cell_arena_strdup(search->arena, manifest->path);
+	char *folder = cell_arena_alloc(search->arena, PATH_MAX);
+	int r = 0;
+
+	if (!path || !folder)
+		return cell_fail(search->err, -ENOMEM, "no memory for the cell's files");
+	search->mounts->folder = realpath(dirname(path), folder);
+	if (!search->mounts->folder)
+		return cell_fail(search->err, -errno, "folder of '%s': %s", manifest->path,
+				 strerror(errno));
+	for (size_t i = 0; i < manifest->n_own_files && r == 0; i++)
+		if (!is_covered(manifest, manifest->own_files[i], i))
+			r = add_own(search, "files", manifest->own_files[i]);
+	return r == 0 && cell_manifest_is_hosted(manifest) ? command_find(search) : r;
+}
+
+static int add_all(struct search *search, const glob_t *config)
+{
+	const struct cell_manifest *manifest = search->manifest;
+	size_t most = manifest->n_read_only + config->gl_pathc + manifest->n_own_files + 1;
+	int r = 0;
+
+	search->mounts->at =
+		cell_arena_calloc(search->arena, most, sizeof *search->mounts->at);
+	if (!search->mounts->at)
+		return cell_fail(search->err, -ENOMEM, "looking for mounts");
+	for (size_t i = 0; i < manifest->n_read_only && r == 0; i++)
+		r = add_read_only(search, manifest->read_only[i]);
+	for (size_t i = 0; i < config->gl_pathc && r == 0; i++)
+		r = add_read_only(search, config->gl_pathv[i]);
+	return r == 0 && sandbox_has_app(manifest) ? add_app(search) : r;
+}
+
+int mounts_find(struct mounts *ret, const struct cell_manifest *manifest, const char *state,
+		struct cell_arena *arena, struct cell_error *err)
+{
+	struct search search = { ret, manifest, arena, .err = err };
+	const char *rundir = getenv("CELL_RUNDIR"), *pattern = language_config(manifest);
+	glob_t config = { 0 };
+	int r;
+
+	*ret = (struct mounts){ 0 };
+	if (manifest->n_read_only == 0 && !sandbox_has_app(manifest))
+		return 0;
+	if (rundir && !realpath(rundir, search.rundir))
+		search.rundir[0] = '\0';
+	if (state && !realpath(state, search.state))
+		search.state[0] = '\0';
+	if (pattern)
+		(void)glob(pattern, GLOB_ONLYDIR, NULL, &config);
+	r = add_all(&search, &config);
+	globfree(&config);
+	return r;
+}
+
+int mounts_check_command(const struct mounts *mounts, const struct cell_manifest *manifest,
+			 struct cell_error *err)
+{
+	char resolved[PATH_MAX];
+
+	if (!mounts->command ||
+	    !realpath(mounts->command[0] == '/' ? mounts->command : manifest->program,
+		      resolved) ||
+	    cell_path_is_below(resolved, "/usr") || cell_path_is_below(resolved, "/bin"))
+		return 0;
+	for (size_t i = 0; i < mounts->n; i++)
+		if (cell_path_is_below(resolved, mounts->at[i].source))
+			return 0;
+	return cell_fail(err, -ENOENT,
+			 "program '%s' is %s, which the sandbox does not show; use one below "
+			 "/usr, or name its installation in `read-only =`",
+			 manifest->exec[0], resolved);
+}
