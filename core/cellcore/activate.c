@@ -2,6 +2,7 @@
 
 #include "broker.h"
 #include "connect.h"
+#include "dialer.h"
 #include "process.h"
 
 #include <cell/internal/clock.h>
@@ -23,7 +24,7 @@
 struct activation {
 	struct list in_daemon;
 	struct daemon *daemon;
-	struct kernel_cell *cell;
+	struct kernel_cell *cell; /* NULL: the client names it */
 	int listener;
 	ev_io on_client;
 	ev_timer again;
@@ -43,8 +44,7 @@ static void stream_free(struct stream *stream)
 	free(stream);
 }
 
-/* Why it is refused, as far as a stream can carry that: hello, and goaway with a text. */
-static void stream_refuse(int fd, const struct cell_error *err)
+void activate_refuse(int fd, const struct cell_error *err)
 {
 	struct frame_hello hello = { .version = FRAME_VERSION };
 	struct frame heads[2] = {
@@ -101,8 +101,12 @@ static void activate_client(struct activation *activation, int fd)
 	    creds.uid != daemon->uid)
 		(void)cell_fail(&err, CELL_PERMISSION_DENIED, "a user this node cannot name");
 	if (err.code) {
-		stream_refuse(fd, &err);
+		activate_refuse(fd, &err);
 		(void)close(fd);
+		return;
+	}
+	if (!activation->cell) {
+		(void)dialer_new(daemon, fd, creds.uid);
 		return;
 	}
 	request = activate_request(daemon, activation->cell->name, fd, creds.uid);
@@ -113,16 +117,13 @@ static void activate_client(struct activation *activation, int fd)
 void activate_outcome(struct daemon *daemon, struct kernel_request *request)
 {
 	struct stream *stream = list_entry(request, struct stream, request);
-	struct cell_error err = request->err;
 
-	if (request->outcome == KERNEL_GRANTED) {
-		err.code = 0;
-		(void)connect_stream(daemon, request, request->stream, &err);
-	}
-	if (err.code) {
+	if (request->outcome == KERNEL_GRANTED && !connect_grant(daemon, request))
+		return;
+	if (request->err.code) {
 		cell_log(CELL_LOG_DEBUG, "activate", "stream_refused", "cell_name=%s reason=\"%s\"",
-			 request->cell_name, err.text);
-		stream_refuse(request->stream, &err);
+			 request->cell_name, request->err.text);
+		activate_refuse(request->stream, &request->err);
 	}
 	broker_request_deinit(request);
 	stream_free(stream);
@@ -160,6 +161,8 @@ static void on_again(struct ev_loop *loop, ev_timer *timer, int)
 /* Whoever may open it is still asked for his uid; for most cells none but ours counts. */
 static mode_t activation_mode(const struct kernel_cell *cell)
 {
+	if (!cell)
+		return 0600;
 	return cell->manifest->serves_any_uid || cell->manifest->n_serves_uids > 0 ? 0666 : 0600;
 }
 
@@ -174,7 +177,10 @@ static struct activation *activation_new(struct daemon *daemon, struct kernel_ce
 		return NULL;
 	}
 	activation->listener = listener;
-	(void)rundir_path(&daemon->rundir, activation->path, "cells/%s.sock", cell->name);
+	if (cell)
+		(void)rundir_path(&daemon->rundir, activation->path, "cells/%s.sock", cell->name);
+	else
+		(void)rundir_path(&daemon->rundir, activation->path, "connect.sock");
 	if (listener < 0)
 		r = sock_listen(&activation->listener, activation->path, SOCK_STREAM,
 				activation_mode(cell), LISTEN_BACKLOG, err);
@@ -192,7 +198,7 @@ struct activation *activate_open(struct daemon *daemon, struct kernel_cell *cell
 
 	if (!activation) {
 		cell_log(CELL_LOG_WARN, "activate", "listen_failed", "cell_name=%s reason=\"%s\"",
-			 cell->name, cell_log_quote((char[512]){ 0 }, 512, err.text));
+			 cell ? cell->name : "*", cell_log_quote((char[512]){ 0 }, 512, err.text));
 		return NULL;
 	}
 	activation->daemon = daemon;

@@ -12,7 +12,7 @@ struct activation;
 
 /*
  * Listen for CELL; at LISTENER, if that is not negative. NULL, and logged, if that does not
- * work: the cell works without.
+ * work: the cell works without. A CELL of NULL stands for connect.sock: see dialer.h.
  */
 struct activation *activate_open(struct daemon *daemon, struct kernel_cell *cell, int listener);
 /* The manifest has changed: so may have those whom it serves. */
@@ -27,5 +27,8 @@ int activate_listener(const struct daemon *daemon, const struct kernel_cell *cel
 struct kernel_request *activate_request(struct daemon *daemon, const char *cell, int fd,
 					uint32_t uid);
 
-/* An accepted socket's connect has its outcome; REQUEST is freed. */
+/* Tell the client at FD why it is refused: hello, and goaway with a text. */
+void activate_refuse(int fd, const struct cell_error *err);
+
+/* An accepted socket's connect has its outcome; REQUEST is freed, or submitted again. */
 void activate_outcome(struct daemon *daemon, struct kernel_request *request);

@@ -138,7 +138,7 @@ static bool instance_has_room(const struct kernel_instance *instance)
 
 static bool request_wants_stream(const struct kernel_request *request)
 {
-	return request->stream >= 0 || kernel_request_crosses(request);
+	return request->stream >= 0 || request->no_rings || kernel_request_crosses(request);
 }
 
 /*
@@ -172,7 +172,7 @@ static struct kernel_instance *choose(const struct kernel_cell *cell,
 static void grant(struct kernel *kernel, struct kernel_request *request,
 		  struct kernel_instance *server, uint64_t now_ns)
 {
-	bool is_stream = request_wants_stream(request);
+	bool is_stream = request_wants_stream(request) || server->no_rings;
 	struct kernel_asker *client = request->asker->is_stream ? NULL : request->asker;
 
 	if (quota_check(request->quota, QUOTA_CONNECTIONS, 1, &request->err) < 0 ||
@@ -289,7 +289,7 @@ static bool may_ask_resolver(const struct kernel *kernel, const struct kernel_re
 	const struct conf *conf = kernel->conf;
 
 	if (!conf->resolver[0] || request->as_node[0] || request->node[0] || request->instance_id ||
-	    request->was_resolved || request->stream >= 0)
+	    request->was_resolved)
 		return false;
 	return !asker || (strcmp(asker->cell->name, conf->resolver) != 0 &&
 			  strcmp(asker->cell->name, conf->gateway) != 0);

@@ -96,7 +96,7 @@ static int introduce(struct daemon *daemon, struct kernel_request *request, cons
 		.connection = request->link->id,
 		.n_channels = 4,
 		.channels = request->channels.bits,
-		.stream = request->stream >= 0 || kernel_request_crosses(request),
+		.stream = request->link->is_stream,
 		.cell = request->remote.is_set ? request->cell_name : "",
 		.remote = request->remote.is_set ? &remote : NULL,
 	};
@@ -130,10 +130,10 @@ static void tell_client(struct daemon *daemon, struct kernel_request *request,
 		      &connection, is_stream ? &ends->life[0] : ring, is_stream ? 1 : 4);
 }
 
-static int connect_make(struct daemon *daemon, struct kernel_request *request,
+static int connect_pair(struct daemon *daemon, struct kernel_request *request,
 			struct cell_error *err)
 {
-	bool is_stream = kernel_request_crosses(request);
+	bool is_stream = request->link->is_stream;
 	struct ends ends;
 	int r = ends_make(&ends, is_stream, err);
 
@@ -147,6 +147,13 @@ static int connect_make(struct daemon *daemon, struct kernel_request *request,
 		tell_client(daemon, request, &ends);
 	ends_close(&ends);
 	return r;
+}
+
+static int connect_make(struct daemon *daemon, struct kernel_request *request,
+			struct cell_error *err)
+{
+	return request->stream >= 0 ? introduce(daemon, request, &request->stream, 1, err)
+				    : connect_pair(daemon, request, err);
 }
 
 /*
@@ -173,21 +180,9 @@ bool connect_grant(struct daemon *daemon, struct kernel_request *request)
 		broker_submit(&daemon->kernel, request, clock_ns(CLOCK_MONOTONIC));
 		return false;
 	}
-	if (request->asker)
+	if (request->stream >= 0)
+		request->err = err;
+	else if (request->asker)
 		process_refuse(process_of(request->asker), request->call_id, &err);
 	return true;
-}
-
-int connect_stream(struct daemon *daemon, struct kernel_request *request, int fd,
-		   struct cell_error *err)
-{
-	int r;
-
-	request->link = link_find(&daemon->kernel, request->link_id);
-	if (!request->link)
-		return cell_fail(err, CELL_UNAVAILABLE, "%s has just ended", request->cell_name);
-	r = introduce(daemon, request, &fd, 1, err);
-	if (r < 0 && link_find(&daemon->kernel, request->link_id))
-		link_drop(&daemon->kernel, request->link);
-	return r;
 }

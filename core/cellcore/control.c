@@ -145,7 +145,8 @@ static int order_ready(struct order_call *call)
 	r = spawn_ready(call->daemon, instance, &call->process->packet->creds, call->err);
 	if (r < 0)
 		return r;
-	instance->takes_streams = note->streams;
+	instance->takes_streams = note->streams || note->no_rings;
+	instance->no_rings = note->no_rings;
 	instance->has_pulse = note->pulse;
 	cell_log(CELL_LOG_INFO, "control", "ready", "instance=%s pid=%ld after_ms=%llu",
 		 call->process->name, (long)instance->pid,
@@ -204,6 +205,7 @@ static int connect_submit(struct order_call *call, const struct core_connect_req
 	(void)snprintf(request->node, sizeof request->node, "%s", in->node);
 	request->instance_id = in->instance;
 	request->no_spawn = in->no_spawn;
+	request->no_rings = in->no_rings;
 	request->n_excluded = in->n_not_instances;
 	if (in->n_not_instances)
 		memcpy(request->excluded, in->not_instances,

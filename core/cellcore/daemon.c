@@ -1,7 +1,9 @@
 #include "daemon.h"
 
+#include "activate.h"
 #include "catalog.h"
 #include "control.h"
+#include "dialer.h"
 #include "notify.h"
 #include "orphans.h"
 #include "process.h"
@@ -304,6 +306,7 @@ void daemon_init(struct daemon *daemon)
 	list_init(&daemon->dropped);
 	list_init(&daemon->spawns);
 	list_init(&daemon->activations);
+	list_init(&daemon->dialers);
 	daemon->listener = -1;
 	daemon->uid = geteuid();
 	daemon->uid_unmapped = unmapped_uid();
@@ -356,6 +359,7 @@ static int daemon_start(struct daemon *daemon, const char *rundir, const char *s
 	cell_cgroup_group(daemon->group, daemon->conf.node, daemon->rundir.path);
 	if (daemon->cgroups.version != CELL_CGROUP_NONE)
 		(void)cell_cgroup_clear(&daemon->cgroups, daemon->group);
+	daemon->by_name = activate_open(daemon, NULL, -1);
 	r = listener_open(daemon, err);
 	if (r < 0)
 		return r;
@@ -383,6 +387,9 @@ static void daemon_end(struct daemon *daemon)
 		catalog_close(daemon);
 	kernel_deinit(&daemon->kernel);
 	ev_io_stop(daemon->loop, &daemon->on_client);
+	dialer_free_all(daemon);
+	if (daemon->by_name)
+		activate_close(daemon->by_name);
 	fd_close(&daemon->listener);
 	auth_key_wipe(daemon->key);
 	cell_arena_deinit(&daemon->arena);

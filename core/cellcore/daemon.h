@@ -44,6 +44,8 @@ struct daemon {
 	unsigned n_clients, n_unproven;
 	struct list spawns;         /* of struct spawn, ended ones that are not cleaned up too */
 	struct list activations;
+	struct activation *by_name; /* connect.sock */
+	struct list dialers;        /* its clients that have not named a cell yet */
 
 	ev_timer timer;             /* the kernel's next deadline */
 	ev_timer again;             /* there is work left for another turn */

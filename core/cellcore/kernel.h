@@ -108,6 +108,7 @@ struct kernel_instance {
 	pid_t pid;            /* the cell's own; 0: not known */
 	uint32_t uid;
 	bool takes_streams;
+	bool no_rings; /* it takes nothing else */
 	bool has_pulse;       /* it answers when it is asked for a sign of life */
 	enum kernel_pulse pulse;
 	uint64_t silent_ns;   /* since when one is expected */
@@ -174,6 +175,7 @@ struct kernel_request {
 	/* connect */
 	uint64_t instance_id;       /* retire, too */
 	bool no_spawn;
+	bool no_rings;
 	bool was_resolved;          /* the resolver has said that it runs nowhere else */
 	uint64_t excluded[KERNEL_EXCLUDED_MAX];
 	size_t n_excluded;

@@ -3,6 +3,7 @@
 #include "activate.h"
 #include "catalog.h"
 #include "control.h"
+#include "dialer.h"
 #include "link.h"
 #include "spawn.h"
 #include "watch.h"
@@ -24,7 +25,9 @@
 
 /* Counts every change of what is written below: another version's table is not guessed at. */
 #define TABLE_MAGIC 0x6c6c6543u
-#define TABLE_VERSION 5
+#define TABLE_VERSION 6
+/* The first with `no_rings` and connect.sock. */
+#define TABLE_VERSION_STREAMS 6
 /* The oldest that is read. It has no permits. */
 #define TABLE_VERSION_MIN 4
 /* What looks at one number and has not ended by then is no cellcore. */
@@ -265,6 +268,8 @@ static void table_instance(struct table *table, struct kernel_instance *instance
 	       F(instance->takes_streams), F(has_spawn));
 	if (table->version > TABLE_VERSION_MIN)
 		FIELDS(table, F(instance->permit), F(instance->gives_permits));
+	if (table->version >= TABLE_VERSION_STREAMS)
+		FIELDS(table, F(instance->no_rings));
 	if (has_spawn)
 		table_spawn(table, table->is_writing ? instance->userdata : NULL, instance);
 	instance->has_pulse = work & KERNEL_WORK_ASK;
@@ -451,6 +456,8 @@ static void table_request(struct table *table, struct kernel_request *request, b
 	       TEXT(request->node), TEXT(request->as_node),
 	       TEXT(request->as_cell), F(request->is_observer), F(request->only_if_none), F(request->drain_ns),
 	       F(request->kill), F(request->channels));
+	if (table->version >= TABLE_VERSION_STREAMS)
+		FIELDS(table, F(request->no_rings));
 	instance = field_instance(table, request->order == KERNEL_CONNECT || request->instance_id
 						 ? NULL : request->instance);
 	FIELDS(table, F(is_resolving));
@@ -458,6 +465,34 @@ static void table_request(struct table *table, struct kernel_request *request, b
 		return;
 	request->instance = instance;
 	broker_restore(kernel, request, is_resolving ? NULL : kernel_cell_add(kernel, cell));
+}
+
+static void table_dialer(struct table *table, struct dialer *dialer)
+{
+	int fd = dialer ? dialer->fd : -1;
+	uint32_t uid = dialer ? dialer->uid : 0;
+
+	FIELDS(table, FD(fd), F(uid));
+	if (!table->is_writing && !table->failed && fd >= 0)
+		dialer = dialer_new(table->daemon, fd, uid);
+	table->failed |= !dialer;
+	if (dialer)
+		FIELDS(table, TEXT(dialer->line));
+}
+
+static void table_dialers(struct table *table)
+{
+	struct daemon *daemon = table->daemon;
+	int listener = activate_listener(daemon, NULL);
+	struct dialer *dialer;
+
+	if (table->version >= TABLE_VERSION_STREAMS) {
+		FIELDS(table, FD(listener));
+		RECORDS(table, dialer, &daemon->dialers, struct dialer, in_daemon, true,
+			table_dialer(table, dialer));
+	}
+	if (!table->is_writing && !table->failed)
+		daemon->by_name = activate_open(daemon, NULL, listener);
 }
 
 /* ---- the whole ------------------------------------------------------------------------------------ */
@@ -511,6 +546,7 @@ static void table_pass(struct table *table, uint64_t *call_id, struct process **
 		table_process(table, process));
 	table_links(table);
 	table_requests(table);
+	table_dialers(table);
 	FIELDS(table, F(*call_id));
 	*asker = field_process(table, *asker ? &(*asker)->asker : NULL);
 }
