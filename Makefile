@@ -186,12 +186,13 @@ $(sort $(filter-out $(BOOT_OBJECTS),$(ALL_OBJECTS))): | $(GENERATED_HEADERS)
 
 .PHONY: all clean help bench run-mesh stop-mesh fuzz lint check-docs check-layers coverage size soak \
 	install uninstall FORCE
-all: $(LIBRARIES) $(PROGRAMS) $(O)/include/cell $(O)/share/cell/proto
+all: $(LIBRARIES) $(PROGRAMS) $(O)/include/cell $(O)/share/cell/proto $(O)/share/cell/clients
 
 # A cell elsewhere is built against this folder as against what `make install` makes.
 $(O)/include/cell: | core/include/cell
 $(O)/share/cell/proto: | proto
-$(O)/include/cell $(O)/share/cell/proto:
+$(O)/share/cell/clients: | clients/
+$(O)/include/cell $(O)/share/cell/proto $(O)/share/cell/clients:
 	@mkdir -p $(@D)
 	@ln -sfn $(CURDIR)/$(firstword $|) $@
 
@@ -234,6 +235,9 @@ clean:
 
 LIBDIR := $(PREFIX)/lib
 INCLUDES := $(wildcard core/include/cell/*.h)
+# Package managers leave their products in a folder that they install from.
+CLIENT_PRODUCTS := node_modules target build dist __pycache__ '*.egg-info' '.*_cache'
+CLIENT_FILES := $(sort $(shell find clients $(CLIENT_PRODUCTS:%=-name % -prune -o) -type f -print))
 CONFIGURED := cell.pc $(if $(STORE_LIB),cellstore.pc) cellcore.service cellcore.socket
 
 $(O)/%: core/%.in $(O)/prefix
@@ -253,7 +257,7 @@ INSTALLED := \
 	$(foreach f,$(LIBRARIES:%.so=%.so.$(ABI)),$(if $(filter %.$(ABI),$(f)),755:$(f):lib/$(notdir $(f)))) \
 	$(foreach f,$(INCLUDES),644:$(f):$(f:core/%=%)) \
 	$(foreach p,$(LIBCELL_PROTOS) $(WELL_KNOWN),644:$(O)/gen/$(p).cell.h:include/cell/proto/$(p).cell.h) \
-	$(foreach f,$(wildcard proto/*.proto clients/*/*.c clients/*/*.py),644:$(f):share/cell/$(f)) \
+	$(foreach f,$(wildcard proto/*.proto) $(CLIENT_FILES),644:$(f):share/cell/$(f)) \
 	$(foreach f,$(MAN_PAGES) $(MAN_LINKS),644:$(f):share/man/man$(subst .,,$(suffix $(f)))/$(notdir $(f))) \
 	644:core/cell/completion.bash:share/bash-completion/completions/cell \
 	644:core/cell/completion.zsh:share/zsh/site-functions/_cell \

@@ -10,6 +10,7 @@ Installs the missing Debian packages, and says which:
   run     to build Cell and run a mesh (the default)
   test    run, and what `make test` and `make lint` use
   bench   run, and what `make bench` compares with
+Both add the toolchains of Go, Node, Java and Rust where their commands are missing.
 Does nothing, quickly, when all are there. Uses sudo when not root.
 
   -n      only print what is missing, one a line; exits 1 if something is
@@ -33,16 +34,39 @@ run='build-essential pkg-config libev-dev libprotobuf-c-dev protobuf-c-compiler
 	libgnutls28-dev libngtcp2-dev libngtcp2-crypto-gnutls-dev bubblewrap mandoc man-db procps
 	libnghttp2-dev'
 test='check bats shellcheck clang clang-tidy clang-format cppcheck valgrind
-	libclang-rt-dev clang-19 clangd-19 libclang1-19 ccache python3 python3-protobuf jq iproute2 strace tmux gdb postgresql
+	libclang-rt-dev clang-19 clangd-19 libclang1-19 ccache python3 jq iproute2 strace tmux gdb postgresql
 	etcd-server etcd-client openssl'
 bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libnats-dev libgrpc++-dev
 	protobuf-compiler-grpc nats-server dbus-broker redis-server libhiredis-dev libsqlite3-dev
 	postgresql libpq-dev etcd-server etcd-client jq'
 
+# toolchain COMMAND PACKAGE...: Debian's packages, unless the machine has the command already
+toolchain() {
+	! command -v "$1" >/dev/null || return 0
+	shift
+	printf ' %s' "$@"
+}
+
+# languages: the packages for clients/
+languages() {
+	printf 'git python3-venv python3-protobuf protoc-gen-go libprotobuf-java junit4'
+	toolchain go golang-go
+	toolchain node nodejs
+	toolchain npm npm
+	toolchain javac default-jdk-headless
+	toolchain mvn maven
+	# Debian 12's plain rustc is too old for prost and tokio.
+	if grep -qs '^12\.' /etc/debian_version; then
+		toolchain cargo cargo-web rustc-web rustfmt-web rust-web-clippy
+	else
+		toolchain cargo cargo rustc rustfmt rust-clippy
+	fi
+}
+
 case ${1:-run} in
 run) wanted=$run ;;
-test) wanted="$run $test" ;;
-bench) wanted="$run $bench" ;;
+test) wanted="$run $test $(languages)" ;;
+bench) wanted="$run $bench $(languages)" ;;
 *) usage >&2; exit 2 ;;
 esac
 

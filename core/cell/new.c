@@ -1,6 +1,7 @@
 /* cell new: the files of a new cell. */
 #include "probe.h"
 #include "scaffold.h"
+#include "template.h"
 
 #include "../libcell/file.h"
 #include "../libcell/manifest.h"
@@ -24,9 +25,13 @@ struct options {
 	bool is_app;
 	bool is_provider;
 	bool is_in_tree;
+	const char *language;
 };
 
 static const struct opts_option options[] = {
+	{ 'l', "language", OPTS_TEXT, offsetof(struct options, language), "LANGUAGE",
+	  .choices = "c|python|go|typescript|rust|java",
+	  .help = "the language of its handlers (c)" },
 	{ 'a', "app", OPTS_FLAG, offsetof(struct options, is_app),
 	  .help = "a project of C with attributes, with a client: for cell build" },
 	{ 'p', "provider", OPTS_FLAG, offsetof(struct options, is_provider),
@@ -47,6 +52,7 @@ static const struct opts_argument arguments[] = {
 static const struct opts_example examples[] = {
 	{ "cell new hello && cd hello && make", "make a cell and build it" },
 	{ "cell run .", "then run it" },
+	{ "cell new --language python hello", "a cell in Python" },
 	{ "cell new --app shop && cd shop && cell build", "attributes instead of a schema" },
 	{ "cell new --provider shapes", "a cell that provides macros, [[shapes::hello]]" },
 	{ "cell new --in-tree hello && make && cell hello", "a further cell of Cell" },
@@ -64,15 +70,17 @@ static const struct opts_command table = {
 	.has_json = true,
 };
 
-/* The one folder that a file may be in. */
+/* The folders above the file PATH. */
 static int folder_make(struct command *command, const char *path)
 {
 	char folder[PATH_MAX];
-	const char *slash = strrchr(path, '/');
 
-	(void)snprintf(folder, sizeof folder, "%.*s", (int)(slash - path), path);
-	if (mkdir(folder, 0755) < 0 && errno != EEXIST)
-		return command_fail(command, -errno, "%s: %s", folder, strerror(errno));
+	for (const char *slash = path; (slash = strchr(slash + 1, '/'));) {
+		(void)snprintf(folder, sizeof folder, "%.*s", (int)(slash - path), path);
+		if (mkdir(folder, 0755) < 0 && errno != EEXIST)
+			return command_fail(command, -errno, "%s: %s", folder,
+					    strerror(errno));
+	}
 	return 0;
 }
 
@@ -250,20 +258,43 @@ static int make(struct command *command, const struct scaffold *scaffold, const 
 	return err;
 }
 
+static int make_hosted(struct command *command, const char *language, const char *name,
+		       const char *dir)
+{
+	struct cell_error why = { 0 };
+	struct scaffold scaffold;
+	struct cell_arena arena;
+	int err;
+
+	cell_arena_init(&arena, 0);
+	err = template_read(&scaffold, language, &arena, &why);
+	err = err ? command_fail(command, err, "%s", why.text)
+		  : make(command, &scaffold, name, dir);
+	cell_arena_deinit(&arena);
+	return err;
+}
+
 int main(int argc, char **argv)
 {
 	struct options o = { 0 };
 	struct command command;
 	char in_tree[CELL_NAME_MAX + 16];
 	const char *name, *dir;
+	bool is_hosted;
 
 	if (!command_begin(&command, &table, argc, argv, &o))
 		return command.exit_code;
 	name = command_arg(&command, 0);
 	dir = command_arg(&command, 1);
+	is_hosted = o.language && strcmp(o.language, "c") != 0;
 	if (o.is_app + o.is_provider + o.is_in_tree > 1)
 		return command_usage(&command,
 				     "--app, --provider and --in-tree are different things");
+	if (is_hosted && (o.is_app || o.is_provider || o.is_in_tree))
+		return command_usage(&command, "--app, --provider and --in-tree are for C");
+	if (is_hosted)
+		return command_end(&command,
+				   make_hosted(&command, o.language, name, dir ? dir : name));
 	if (o.is_in_tree && dir)
 		return command_usage(&command, "--in-tree knows the folder");
 	(void)snprintf(in_tree, sizeof in_tree, "cells/%s", name);

@@ -1,0 +1,96 @@
+#include "template.h"
+
+#include "../libcell/file.h"
+
+#include <cell/internal/program.h>
+#include <errno.h>
+#include <fts.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define FILES_MAX 64
+
+struct reader {
+	struct scaffold_file *files;
+	size_t n_files;
+	struct cell_arena *arena;
+};
+
+static const char *target_path(const char *path, struct cell_arena *arena)
+{
+	const char *suffix = strrchr(path, '.');
+
+	if (strcmp(path, "gitignore") == 0)
+		return ".gitignore";
+	if (suffix && strcmp(suffix, ".in") == 0)
+		return cell_arena_strndup(arena, path, (size_t)(suffix - path));
+	return cell_arena_strdup(arena, path);
+}
+
+/* BELOW is the path of ENTRY within its template. */
+static int file_add(struct reader *reader, const FTSENT *entry, const char *below)
+{
+	size_t size = (size_t)entry->fts_statp->st_size + 2;
+	char *text = cell_arena_alloc(reader->arena, size);
+	const char *path = target_path(below, reader->arena);
+	ssize_t n = text && path ? file_read(entry->fts_path, text, size) : -ENOMEM;
+
+	if (n < 0)
+		return (int)n;
+	if (reader->n_files == FILES_MAX)
+		return -E2BIG;
+	reader->files[reader->n_files++] =
+		(struct scaffold_file){ path, text, strncmp(text, "#!/", 3) ? 0644 : 0755 };
+	return 0;
+}
+
+static int by_name(const FTSENT **a, const FTSENT **b)
+{
+	return strcmp((*a)->fts_name, (*b)->fts_name);
+}
+
+static int folder_add(struct reader *reader, const char *name, struct cell_error *err)
+{
+	char top[PATH_MAX];
+	const FTSENT *entry;
+	FTS *walk;
+	int r;
+
+	(void)snprintf(top, sizeof top, "%s/../share/cell/clients/templates/%s",
+		       program_folder(), name);
+	walk = fts_open((char *[]){ top, NULL }, FTS_LOGICAL | FTS_NOCHDIR, by_name);
+	if (!walk)
+		return cell_fail(err, -errno, "template %s: %s", top, strerror(errno));
+	for (r = 0; r == 0 && (entry = fts_read(walk));) {
+		if (entry->fts_info == FTS_F && entry->fts_level > 0)
+			r = file_add(reader, entry, entry->fts_path + strlen(top) + 1);
+		else
+			r = -entry->fts_errno;
+		if (r < 0)
+			(void)cell_fail(err, r, "template %s: %s", entry->fts_path,
+					strerror(-r));
+	}
+	(void)fts_close(walk);
+	return r;
+}
+
+int template_read(struct scaffold *ret, const char *language, struct cell_arena *arena,
+		  struct cell_error *err)
+{
+	struct reader reader = { .arena = arena };
+	int r;
+
+	reader.files = cell_arena_calloc(arena, FILES_MAX, sizeof *reader.files);
+	if (!reader.files)
+		return cell_fail(err, -ENOMEM, "no memory for a template");
+	reader.files[reader.n_files++] =
+		(struct scaffold_file){ "@ID@.proto", scaffold_proto, 0644 };
+	r = folder_add(&reader, "common", err);
+	if (r == 0)
+		r = folder_add(&reader, language, err);
+	if (r == 0)
+		*ret = (struct scaffold){ reader.files, reader.n_files };
+	return r;
+}

@@ -1,0 +1,16 @@
+/* The scaffold of a cell in another language, read from share/cell/clients/templates. */
+#pragma once
+
+#include "scaffold.h"
+
+#include <cell/arena.h>
+#include <cell/error.h>
+
+/*
+ * The schema, the common files and those of LANGUAGE. A file `gitignore` becomes `.gitignore`,
+ * and a suffix `.in` is dropped. The result lives in ARENA.
+ *
+ * Returns 0, -ENOENT if the templates are not installed, or -errno.
+ */
+int template_read(struct scaffold *ret, const char *language, struct cell_arena *arena,
+		  struct cell_error *err);
