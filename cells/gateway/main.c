@@ -31,11 +31,15 @@ static void on_change(void *userdata, enum roster_change change,
 {
 	struct gateway *gateway = userdata;
 	bool is_self = memcmp(member->key, gateway->identity.key, IDENTITY_KEY_SIZE) == 0;
+	struct peer *peer = peer_find(gateway, member->key);
 
 	if (is_self && change == ROSTER_REMOVED)
 		cell_log(
 			CELL_LOG_ERR, "roster", "removed_from_mesh", "reason=\"%s\"",
 			"a majority of the members removed this node; `cell join` joins again");
+	/* Failures at its last address say nothing about this one. */
+	if (peer && change == ROSTER_MOVED)
+		peer->retry_ns = peer->retry_at_ns = 0;
 	if (is_self || change == ROSTER_MOVED)
 		return;
 	cell_log(CELL_LOG_INFO, "roster", change == ROSTER_ADDED ? "member" : "removed",

@@ -155,6 +155,8 @@ three() {
 	on 1 cell gateway invite -q | on 2 sh
 	on 2 cell gateway invite -q | on 3 sh
 	until_is "n1 member, n2 member, n3 member" members 1
+	# A new member's address follows its name by one round of the member list.
+	until_so 10 grep -q "^n3-$$ member [^ ]* 127" "$dir/1/state/gateway/members"
 }
 
 # pending N: the removals that wait at node N, who has signed, and how many are missing
