@@ -147,10 +147,16 @@ run() {
 	this=$work/$1
 	trap 'echo >&9' EXIT
 	watched
+	case ${2##*/} in
+	*@*) export TEST_VARIANT="${2##*@}" ;;
+	*) unset TEST_VARIANT ;;
+	esac
 	case $2 in
 	*.bats) run_tap "$2" bats --tap "$2" ;;
+	*.bats@etcd) run_tap "$2" bats --tap --filter-tags etcd "${2%@*}" ;;
+	*.bats@*) run_tap "$2" bats --tap --filter-tags languages "${2%@*}" ;;
+	*/conformance@*) run_tap "$2" /usr/bin/python3 -B "${2%@*}" ;;
 	*.sh) run_tap "$2" "$2" ;;
-	*.bats@etcd) export CONSENSUS_BACKEND=etcd && run_tap "$2" bats --tap "${2%@*}" ;;
 	*/tests/fuzz/*) run_program "$2" "tests/fuzz/corpus/${2##*/}" ;;
 	*) run_program "$2" ;;
 	esac

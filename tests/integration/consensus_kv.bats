@@ -1,6 +1,8 @@
 # The key-value interface, as `cell consensus` and `cell call` use it. Every back end must pass
 # these stories. They share one store, and compare revisions only by their order.
 
+# bats file_tags=etcd
+
 bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
@@ -17,7 +19,7 @@ store_start() {
 }
 store_stop() { mesh_stop; }
 
-if [ "${CONSENSUS_BACKEND:-}" = etcd ]; then
+if [ "${TEST_VARIANT:-}" = etcd ]; then
 	load "$CELL_TOP/tests/lib/etcd"
 	store_start() { node_start && etcd_start 1 && etcd_conf; }
 	store_stop() { etcd_stop && node_stop; }

@@ -1,6 +1,8 @@
 #!/usr/bin/env bats
 # The coord:: attributes and `cell coord` on one node, which all stories share.
 
+# bats file_tags=etcd
+
 load "$CELL_TOP/tests/lib/coord"
 
 setup_file() {
@@ -9,7 +11,7 @@ setup_file() {
 	postgres_start
 	coord_build
 	worker hold early </dev/null 2>"$project/early" || echo "exit $?" >>"$project/early"
-	if [ "${CONSENSUS_BACKEND:-}" = etcd ]; then
+	if [ "${TEST_VARIANT:-}" = etcd ]; then
 		etcd_start 1
 		etcd_conf
 		node_kill consensus

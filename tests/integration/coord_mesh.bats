@@ -1,11 +1,13 @@
 #!/usr/bin/env bats
 # coord on three nodes. $APPENDS and $STOPS (up to 5) make the first story longer.
 
+# bats file_tags=etcd
+
 load "$CELL_TOP/tests/lib/coord"
 load "$CELL_TOP/tests/lib/mesh"
 
 # cluster_cut: node 3 has no majority; nodes 1 and 2 go on.
-if [ "${CONSENSUS_BACKEND:-}" = etcd ]; then
+if [ "${TEST_VARIANT:-}" = etcd ]; then
 	# Each node knows one member.
 	cluster_start() {
 		etcd_start 3
