@@ -12,7 +12,7 @@ static size_t trimmed_len(const char *at, size_t len)
 	return len;
 }
 
-/* One line, with what would end or nest a C comment taken apart. */
+/* One line, with what would end or nest a C comment, or be a trigraph, taken apart. */
 static void put_line(struct gen_text *out, const char *at, size_t len)
 {
 	char *line = gen_take(2 * len + 1);
@@ -20,8 +20,9 @@ static void put_line(struct gen_text *out, const char *at, size_t len)
 
 	for (size_t i = 0; i < len; i++) {
 		const char before = i ? at[i - 1] : ' ';
+		const bool is_trigraph = i >= 2 && at[i - 2] == '?' && before == '?' && at[i] == '/';
 
-		if ((before == '*' && at[i] == '/') || (before == '/' && at[i] == '*'))
+		if (is_trigraph || (before == '*' && at[i] == '/') || (before == '/' && at[i] == '*'))
 			*to++ = ' ';
 		*to++ = at[i];
 	}
