@@ -91,13 +91,14 @@ include tests/clients/rules.mk
 
 TEST_RUN := $(call chosen,$(TEST_PROGRAMS))
 FUZZ_RUN := $(call chosen,$(FUZZ_PROGRAMS))
-# Stories that read CONSENSUS_BACKEND run once more, on etcd.
-ETCD_STORIES := $(addsuffix @etcd,$(shell grep -l CONSENSUS_BACKEND $(BATS_FILES) /dev/null))
-BATS_RUN := $(call chosen,$(BATS_FILES) $(ETCD_STORIES) $(CLIENT_TESTS))
+# variants,TAG,VARIANTS: FILE@VARIANT for each file that has stories with the tag
+variants = $(foreach f,$(shell grep -lE 'bats (file|test)_tags=.*$(1)' $(BATS_FILES) /dev/null),$(2:%=$(f)@%))
+STORY_RUN := $(call chosen,$(BATS_FILES) $(call variants,etcd,etcd) \
+	$(call variants,languages,$(HOSTED_LANGUAGES)) $(CLIENT_TESTS))
 
 .PHONY: tests test fuzzers
 fuzzers: $(FUZZ_RUN)
 tests: $(TEST_PROGRAMS) $(FUZZ_PROGRAMS) $(TEST_TOOLS)
 # Stories take longest: they come first, so that all CPUs have work until the end.
-test: all $(TEST_RUN) $(FUZZ_RUN) $(TEST_TOOLS) $(call client_builds,$(BATS_RUN))
-	@O=$(O) sh tests/run.sh $(BATS_RUN) $(TEST_RUN) $(FUZZ_RUN)
+test: all $(TEST_RUN) $(FUZZ_RUN) $(TEST_TOOLS) $(call client_builds,$(STORY_RUN))
+	@O=$(O) sh tests/run.sh $(STORY_RUN) $(TEST_RUN) $(FUZZ_RUN)

@@ -10,11 +10,15 @@ Runs each test and shows its output if it fails (VERBOSE=1: always), in the orde
 Ends with "N passed, N failed" alone on a line; exits 1 if anything failed or nothing ran.
 
   *.bats             run with bats; each test in it counts
-  *.bats@etcd        the same with CONSENSUS_BACKEND=etcd
+  *.bats@etcd        its tests with the tag "etcd"
+  *.bats@LANGUAGE    its tests with the tag "languages"
+  */conformance@NAME the conformance cases of a language, or "pairs"; each case counts
+  *.sh               each line that starts with "ok" or "not ok" counts
   */tests/fuzz/NAME  replays tests/fuzz/corpus/NAME/; each input counts as part of one test
   anything else      counts the checks of its "Checks: N, Failures: N, Errors: N"
                      line, or as one test by its exit status
 
+A test gets the word after "@" in TEST_VARIANT.
 JOBS=N runs N at a time (default: three for two CPUs). A test whose source has a comment
 "runs alone: REASON" runs after the others, and nothing beside it.
 A program that dies or takes longer than TEST_TIMEOUT seconds (default 120, a

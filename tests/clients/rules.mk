@@ -17,10 +17,12 @@ include $(LANGUAGES:%=tests/clients/%/rules.mk)
 lint: $(LANGUAGES:%=lint-%)
 
 PACKAGE_TESTS := $(wildcard tests/clients/*/package.bats)
-CLIENT_TESTS := $(filter-out $(PACKAGE_TESTS),$(wildcard tests/clients/*/unit.sh tests/clients/*/*.bats))
+CLIENT_TESTS := $(addprefix tests/clients/conformance@,$(LANGUAGES) pairs) \
+	$(filter-out $(PACKAGE_TESTS),$(wildcard tests/clients/*/unit.sh tests/clients/*/*.bats))
 
 # client_builds,TESTS: the targets that these tests need
-client_builds = $(foreach l,$(LANGUAGES),$(if $(filter tests/clients/$(l)/% %@$(l) %@pairs,$(1)),clients-$(l)))
+client_builds = $(if $(findstring conformance@,$(1)),clients-c) \
+	$(foreach l,$(LANGUAGES),$(if $(filter tests/clients/$(l)/% %@$(l) %@pairs,$(1)),clients-$(l)))
 
 check-packages: all
 	@prefix=$$(mktemp -d) && trap 'rm -rf "$$prefix"' EXIT && chmod 755 "$$prefix" && \

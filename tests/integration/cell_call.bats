@@ -1,12 +1,14 @@
 #!/usr/bin/env bats
 # Calling, describing and watching a cell that one knows only by its live schema.
 
+load "$CELL_TOP/tests/lib/greeter"
 load "$CELL_TOP/tests/lib/json"
 
 setup_file() {
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-call.XXXXXX")
 	chmod 755 "$dir"
 	export dir CELL_RUNDIR=$dir/run CELL_STATEDIR=$dir/state
+	greeter_choose
 	cell -q up
 }
 
@@ -26,6 +28,7 @@ teardown() {
 
 number_of() { jq -r .number; }
 
+# bats test_tags=languages
 @test "calls a cell that does not run yet" {
 	run cell call greeter greet '{"name": "Ada"}'
 	[ "$status" -eq 0 ]
@@ -79,6 +82,7 @@ number_of() { jq -r .number; }
 	[ "${#lines[@]}" -ge 2 ]
 }
 
+# bats test_tags=languages
 @test "reads the requests of streams a line at a time" {
 	run bash -c 'printf "{\"name\":\"%s\"}\n\n" A B | cell call greeter greet_all'
 	[ "$output" = '{"text":"Hello, A, B!","number":"1"}' ]
@@ -89,6 +93,7 @@ number_of() { jq -r .number; }
 	[ "$(cell call greeter greet_all '{"name": "one"}' | jq -r .text)" = "Hello, one!" ]
 }
 
+# bats test_tags=languages
 @test "answers of two-way streams come while requests are still read" {
 	mkfifo "$dir/fifo"
 	cell call greeter greet_each <"$dir/fifo" >"$dir/replies" 2>"$dir/error" &
@@ -124,6 +129,7 @@ number_of() { jq -r .number; }
 	[ "$(cell call -d greeter ping)" = '{"data":""}' ]
 }
 
+# bats test_tags=languages
 @test "describe shows services, methods and messages with their comments" {
 	run cell describe greeter
 	[ "$status" -eq 0 ]
@@ -163,6 +169,7 @@ spied() {
 	done
 }
 
+# bats test_tags=languages
 @test "spy decodes calls as they pass" {
 	spied 7
 	cell call greeter greet '{"name": "Ada"}' >/dev/null
@@ -212,6 +219,7 @@ spied() {
 	grep -q 'greet {"name":"1,2.*… => {"text":.*… [0-9.]*[num]s$' "$dir/lines"
 }
 
+# bats test_tags=languages
 @test "top counts what passes" {
 	cell -q run greeter
 	cell call greeter greet_many '{"name": "A", "count": 5}' >/dev/null

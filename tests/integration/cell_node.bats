@@ -1,11 +1,14 @@
 #!/usr/bin/env bats
 # A node's life by the commands: made, started, looked at, killed, ended.
 
+load "$CELL_TOP/tests/lib/greeter"
+
 setup() {
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-node.XXXXXX")
 	chmod 755 "$dir"
 	export CELL_RUNDIR=$dir/run CELL_STATEDIR=$dir/state
 	unset XDG_RUNTIME_DIR
+	greeter_choose
 }
 
 teardown() {
@@ -355,6 +358,7 @@ without_cgroups() {
 	done
 }
 
+# bats test_tags=languages
 @test "run succeeds when the cell can be called, and is not run twice" {
 	cell -q up
 	run cell run greeter

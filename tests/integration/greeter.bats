@@ -1,21 +1,10 @@
 #!/usr/bin/env bats
 # The smallest cell, and load on it: started on demand, retired, killed.
 
-setup() {
-	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-greeter.XXXXXX")
-	export CELL_RUNDIR=$dir/run CELL_STATEDIR=$dir/state
-	cellcore --rundir "$CELL_RUNDIR" --statedir "$CELL_STATEDIR" >"$dir/log" 2>&1 3>&- &
-	core=$!
-	until cell ps >/dev/null 2>&1; do
-		kill -0 "$core" || { cat "$dir/log"; return 1; }
-		sleep 0.02
-	done
-}
+load "$CELL_TOP/tests/lib/node"
 
-teardown() {
-	kill "$core" 2>/dev/null && wait "$core" || true
-	rm -rf "$dir"
-}
+setup() { node_start; }
+teardown() { node_stop; }
 
 pids_of() { cell ps --json | jq -r ".. | objects | select(.cell? == \"$1\" and .pid > 0) | .pid"; }
 
@@ -37,11 +26,18 @@ adds_up() {
 	[ "$(pids_of greeter | wc -l)" -eq 1 ]
 }
 
+# bats test_tags=languages
+@test "the node has the greeter of the language under test" {
+	manifest=$(cell ps -a --json | jq -r '.. | .manifest? // empty | select(endswith("/greeter.cell"))')
+	[ "$(sed -n 's/^language *= *//p' "$manifest")" = "${TEST_VARIANT:-}" ]
+}
+
 @test "greets all who are named, in one greeting" {
 	run cell greeter Ada Grace Barbara
 	[ "$output" = "Hello, Ada, Grace, Barbara!" ]
 }
 
+# bats test_tags=languages
 @test "streams many greetings, counted by the instance" {
 	run cell greeter --json -n 3 Ada
 	[ "$status" -eq 0 ]
@@ -49,6 +45,7 @@ adds_up() {
 	[ "$(cell greeter -n 20000 Ada | sort | uniq -c | awk '{ print $1 }')" -eq 20000 ]
 }
 
+# bats test_tags=languages
 @test "refuses no name and too long a name, and says why" {
 	run cell greeter ""
 	[ "$status" -eq 2 ]
@@ -76,6 +73,7 @@ adds_up() {
 	[ "$(field latency_ns.p99)" -le "$(field latency_ns.max)" ]
 }
 
+# bats test_tags=languages
 @test "retiring instances loses no call" {
 	cell greeter Ada
 	cell pinger --rate 1000 --duration 3s --once --json greeter >"$dir/report" &
@@ -88,6 +86,7 @@ adds_up() {
 	[ "$(field ok)" -eq 3000 ]
 }
 
+# bats test_tags=languages
 @test "killing an instance loses no idempotent call" {
 	cell greeter Ada
 	cell pinger --rate 1000 --duration 2s --json greeter >"$dir/report" &

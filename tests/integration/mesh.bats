@@ -26,6 +26,7 @@ goes_on() {
 	until [ "$(answered "$@")" -ge "$until_n" ]; do kill -0 "$load"; done
 }
 
+# bats test_tags=languages
 @test "a call finds the greeter on another node, which is found by name, too" {
 	[ "$(mesh_on 1 cell greeter Ada)" = "Hello, Ada!" ]
 	[ "$(mesh_on 2 cell call "greeter@${name[3]}" greet "$greet" | jq -r .text)" = "Hello, Ada!" ]

@@ -7,6 +7,8 @@
 # $dir is a fresh folder, removed at the end; $core the pid of cellcore. What cells keep is in
 # it, or in $NODE_STATE.
 
+load "$CELL_TOP/tests/lib/greeter"
+
 # node_start [CONF-LINE ...]: a node in a fresh run directory, with the lines below [node]
 node_start() {
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-node.XXXXXX")
@@ -16,6 +18,7 @@ node_start() {
 	# Two nodes of one name on a machine are in each other's way.
 	printf '[node]\nname = %s\n' "${NODE_NAME:-test$$-$BATS_TEST_NUMBER}" >"$CELL_RUNDIR/node.conf"
 	[ $# -eq 0 ] || printf '%s\n' "$@" >>"$CELL_RUNDIR/node.conf"
+	greeter_choose
 	node_run
 }
 
