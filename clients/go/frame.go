@@ -72,7 +72,7 @@ type frame struct {
 	body    []byte
 }
 
-func (f *frame) hasMore() bool { return f.flags&flagMore != 0 }
+func (f frame) hasMore() bool { return f.flags&flagMore != 0 }
 
 // status returns the failure that an error, end or goaway frame reports.
 func (f *frame) status() *Error {
