@@ -40,7 +40,7 @@ static inline void table_put(struct connection *conn, struct pending *pending)
 	conn->pendings[pending->id & (conn->pendings_size - 1)] = pending;
 }
 
-static int pending_insert(struct connection *conn, struct pending *pending)
+static inline int pending_insert(struct connection *conn, struct pending *pending)
 {
 	if (conn->n_pending * 2 >= conn->pendings_size && table_grow(conn) < 0)
 		return -ENOMEM;
@@ -188,8 +188,10 @@ static inline int send_request(struct connection *conn, struct frame *frame,
 	return connection_send(conn, frame, type, message, &metadata, lends, &root->error);
 }
 
-int pending_start(struct pending *pending, struct cell_call *call, struct connection *conn,
-		  const void *in, struct deadline deadline)
+/* Inlined, so that ordinary calls pay nothing for METADATA. */
+__attribute__((always_inline)) static inline int
+start(struct pending *pending, struct cell_call *call, struct connection *conn, const void *in,
+      struct deadline deadline, const struct frame_metadata *metadata)
 {
 	const struct cell_method *method = pending->method;
 	struct cell_error *err = &call->root->error;
@@ -216,6 +218,8 @@ int pending_start(struct pending *pending, struct cell_call *call, struct connec
 	request_frame(&frame, FRAME_REQUEST, pending->id, method, pending->timeout_ns);
 	if (__builtin_expect(pending->payload != NULL, 0))
 		r = payload_send(conn, pending->payload, &frame, err);
+	else if (metadata)
+		r = connection_send(conn, &frame, pending->in, in, metadata, pending->lends, err);
 	else
 		r = send_request(conn, &frame, pending->in, in, call->root, pending->lends);
 	if (r < 0) {
@@ -226,6 +230,19 @@ int pending_start(struct pending *pending, struct cell_call *call, struct connec
 	if (pending->conn && connection_has_sent(conn, pending->id))
 		pending->sent_end = sent_end(conn);
 	return 0;
+}
+
+int pending_start(struct pending *pending, struct cell_call *call, struct connection *conn,
+		  const void *in, struct deadline deadline)
+{
+	return start(pending, call, conn, in, deadline, NULL);
+}
+
+int pending_start_with(struct pending *pending, struct cell_call *call, struct connection *conn,
+		       const void *in, struct deadline deadline,
+		       const struct frame_metadata *metadata)
+{
+	return start(pending, call, conn, in, deadline, metadata);
 }
 
 int client_post(struct connection *conn, struct cell_call *call, const struct cell_method *method,
@@ -278,7 +295,7 @@ static int take_reply(struct pending *pending, const struct frame *frame, const 
 		payload = connection_take_payload(conn, frame, conn->rt->payload_max, err);
 		r = payload ? 0 : err->code;
 	} else {
-		r = connection_take_body(conn, &pending->assembly, frame, body, conn->rt->message_max,
+		r = connection_take_body(conn, &pending->assembly, frame, body, conn->message_max,
 					 &pending->root->arena, err);
 	}
 	if (r == 1)

@@ -63,6 +63,10 @@ static inline void pending_init(struct pending *pending, const struct cell_metho
  */
 int pending_start(struct pending *pending, struct cell_call *call, struct connection *conn,
 		  const void *in, struct deadline deadline);
+/* The same with METADATA in place of the call's own, unless it is NULL. */
+int pending_start_with(struct pending *pending, struct cell_call *call, struct connection *conn,
+		       const void *in, struct deadline deadline,
+		       const struct frame_metadata *metadata);
 /* Wait for its end. 0 when done (see its status), or why waiting stopped: then it is cancelled. */
 int pending_wait(struct pending *pending);
 /* Stop caring: the late reply will be dropped. SAY: tell the server. */

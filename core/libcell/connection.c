@@ -13,6 +13,11 @@
 #include <string.h>
 #include <unistd.h>
 
+static bool is_held(const struct connection *conn)
+{
+	return conn->pauses & CONNECTION_HELD;
+}
+
 static void on_writable(struct ev_loop *ev, ev_io *io, int events)
 {
 	struct connection *conn = io->data;
@@ -43,7 +48,8 @@ static void lifeline_read(struct connection *conn, bool in_frame)
 			/* What it sent before it ended still counts. */
 			while (!conn->is_broken && connection_drain(conn, RUNTIME_FRAMES_PER_TURN))
 				;
-			connection_break(conn, CELL_UNAVAILABLE, "the peer is gone");
+			if (!is_held(conn))
+				connection_break(conn, CELL_UNAVAILABLE, "the peer is gone");
 			return;
 		}
 		if (r < 0 || packet.len != sizeof bytes || packet.n_fds != 1 ||
@@ -90,7 +96,7 @@ static int send_hello(struct connection *conn, struct cell_error *err)
 
 	frame_hello_encode(&(struct frame_hello){
 		.version = FRAME_VERSION,
-		.message_max = conn->rt->message_max,
+		.message_max = conn->message_max,
 		.calls_max = conn->rt->calls_max,
 		.window = CONNECTION_STREAM_WINDOW,
 		.payload_max = conn->rt->payload_max, /* a control connection says no hello */
@@ -144,6 +150,7 @@ int connection_new(struct connection **ret_conn, struct runtime *rt, struct carr
 	conn->transport = transport;
 	conn->refs = 1;
 	conn->next_id = 1;
+	conn->message_max = rt->message_max;
 	conn->theirs = (struct frame_hello){
 		.message_max = CELL_MESSAGE_MAX_BYTES, .calls_max = CELL_CALLS_MAX,
 		.window = CONNECTION_STREAM_WINDOW, .payload_max = CELL_PAYLOAD_MAX_BYTES,
@@ -229,6 +236,8 @@ void connection_break(struct connection *conn, int code, const char *text)
 		(void)close(conn->payloads[i].fd);
 	conn->n_payloads = 0;
 	connection_ref(conn);
+	if (conn->on_broken)
+		conn->on_broken(conn->userdata, text);
 	client_broken(conn, code, text);
 	server_broken(conn);
 	carrier_close(&conn->carrier);
@@ -357,7 +366,7 @@ static void break_for(struct connection *conn, int r, const struct cell_error *e
 static bool is_choked(const struct connection *conn)
 {
 	return conn->role != CONNECTION_CLIENT &&
-	       (conn->starved_bytes || conn->n_outgoing >= CONNECTION_OUTGOING_MAX ||
+	       (conn->pauses || conn->n_outgoing >= CONNECTION_OUTGOING_MAX ||
 		conn->outgoing_bytes >= CONNECTION_OUTGOING_BYTES_MAX);
 }
 
@@ -383,6 +392,20 @@ void connection_resume(struct connection *conn)
 		return;
 	choke(conn, is_choked(conn));
 	runtime_make_hot(conn->rt, conn);
+}
+
+void connection_hold(struct connection *conn)
+{
+	conn->pauses |= CONNECTION_HELD;
+}
+
+void connection_release(struct connection *conn)
+{
+	conn->pauses &= (uint8_t)~CONNECTION_HELD;
+	if (!conn->is_broken && conn->carrier.kind == CARRIER_RING &&
+	    !ev_is_active(&conn->lifeline_io))
+		conn->lifeline_is_ready = true;
+	connection_resume(conn);
 }
 
 unsigned connection_drain(struct connection *conn, unsigned budget)
@@ -426,15 +449,16 @@ unsigned connection_drain(struct connection *conn, unsigned budget)
 		carrier_release(&conn->carrier);
 		if (!list_is_empty(&conn->outgoing))
 			connection_pump(conn);
-		if (conn->tx_has_failed && is_choked(conn))
+		if (conn->tx_has_failed && is_choked(conn) && !is_held(conn))
 			connection_break(conn, CELL_UNAVAILABLE, "the peer is gone");
 	}
 	if (!conn->is_broken) {
 		choke(conn, is_choked(conn));
 		if (conn->lifeline_is_ready && n == 0) {
 			conn->lifeline_is_ready = false;
-			lifeline_read(conn, false);
-			if (!conn->is_broken)
+			if (!is_held(conn))
+				lifeline_read(conn, false);
+			if (!conn->is_broken && !is_held(conn))
 				runtime_io_start(rt, &conn->lifeline_io);
 		}
 	}

@@ -20,6 +20,12 @@
 
 enum connection_role { CONNECTION_CLIENT, CONNECTION_SERVER, CONNECTION_CONTROL };
 
+/* Reasons for not reading from a client. */
+enum connection_pause {
+	CONNECTION_STARVED = 1, /* its next request waits for memory: large.h */
+	CONNECTION_HELD = 2     /* see connection_hold() */
+};
+
 /* Bodies in fragments that may be under way in one direction at a time, and their bytes. */
 #define CONNECTION_ASSEMBLIES_MAX 8
 #define CONNECTION_ASSEMBLY_BYTES_MAX (32u * 1024 * 1024)
@@ -86,6 +92,7 @@ struct connection {
 	uint64_t channels[4];
 	bool speaks_for;
 	bool is_stand_in;       /* a client's, to a service of this program */
+	uint32_t message_max;   /* as our hello said */
 
 	struct list all, hot, dirty;
 	ev_io lifeline_io, write_io;
@@ -123,6 +130,7 @@ struct connection {
 	uint64_t started_payload_bytes;
 	size_t room_needed;      /* for the next fragment of what waits */
 	bool is_choked;          /* too much waits: nothing is read */
+	uint8_t pauses;          /* enum connection_pause */
 	struct list starved;     /* in the runtime's, if its next request waits for memory: large.h */
 	size_t starved_bytes;    /* that one's; 0 = it does not */
 	size_t granted_bytes;    /* taken for it */
@@ -138,6 +146,10 @@ struct connection {
 	unsigned n_payloads;
 	unsigned n_arriving_payloads; /* on a stream */
 	uint64_t arriving_payload_bytes;
+
+	/* If set, it runs when the connection breaks, before its calls fail. It must not wait. */
+	void (*on_broken)(void *userdata, const char *text);
+	void *userdata;
 };
 
 /* Nobody refers to CONN any more: it ends when its calls in flight have. */
@@ -174,6 +186,13 @@ void connection_break(struct connection *conn, int code, const char *text);
 
 /* What kept it from being read may be over: look again. */
 void connection_resume(struct connection *conn);
+
+/*
+ * Read nothing from this client until connection_release(). Its frames wait in the carrier,
+ * even if the client ends meanwhile.
+ */
+void connection_hold(struct connection *conn);
+void connection_release(struct connection *conn);
 
 /*
  * Handle up to BUDGET frames. Handlers run on this stack; if one waited, the runtime's

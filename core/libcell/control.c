@@ -543,6 +543,25 @@ static int target_connect(struct runtime *rt, struct cell_call *call, struct tar
 	return 0;
 }
 
+static int refuse_name(struct cell_call *call, const char *cell)
+{
+	return cell_refuse(call, CELL_INVALID_ARGUMENT,
+			   "'%.40s' is no name of a cell ([a-z][a-z0-9-]*, at most 63), "
+			   "nor that with @NODE behind it",
+			   cell);
+}
+
+int runtime_connect_stream(struct cell_call *call, const char *cell, int *ret_fd,
+			   uint64_t *ret_connection)
+{
+	char name[TARGET_NAME_MAX];
+	struct core_connect_request request = { .cell = name, .no_rings = true };
+
+	if (!split_name(cell, name, &request.node))
+		return refuse_name(call, cell);
+	return node_ask_stream(call, core_method("Connect"), &request, ret_fd, ret_connection);
+}
+
 int runtime_connect(struct runtime *rt, struct cell_call *call, const char *cell,
 		    uint64_t instance, uint64_t deadline_ns, struct connection **ret_conn)
 {
@@ -553,10 +572,7 @@ int runtime_connect(struct runtime *rt, struct cell_call *call, const char *cell
 	if (strcmp(cell, "core") == 0)
 		return runtime_control(rt, call, deadline_ns, ret_conn);
 	if (!split_name(cell, name, &node))
-		return cell_refuse(call, CELL_INVALID_ARGUMENT,
-				   "'%.40s' is no name of a cell ([a-z][a-z0-9-]*, at most 63), "
-				   "nor that with @NODE behind it",
-				   cell);
+		return refuse_name(call, cell);
 	target = target_get(rt, cell, instance);
 	if (!target)
 		return cell_refuse(call, -ENOMEM, "connecting to %s", cell);

@@ -132,6 +132,24 @@ int frame_hello_decode(struct frame_hello *ret_hello, const uint8_t *bytes, size
 	return 0;
 }
 
+size_t frame_refusal_encode(const struct cell_error *why, uint8_t out[static FRAME_REFUSAL_MAX])
+{
+	const struct frame hello = { .kind = FRAME_HELLO, .length = FRAME_HELLO_SIZE };
+	const struct frame goaway = {
+		.kind = FRAME_GOAWAY,
+		.code = cell_status_to_wire(why->code),
+		.length = (uint32_t)strlen(why->text),
+	};
+	size_t at = FRAME_HEADER_SIZE + FRAME_HELLO_SIZE;
+
+	frame_encode(&hello, out);
+	frame_hello_encode(&(struct frame_hello){ .version = FRAME_VERSION },
+			   out + FRAME_HEADER_SIZE);
+	frame_encode(&goaway, out + at);
+	memcpy(out + at + FRAME_HEADER_SIZE, why->text, goaway.length);
+	return at + FRAME_HEADER_SIZE + goaway.length;
+}
+
 /* A known tag stands once: else two readers could believe two different principals. */
 static int metadata_take(struct frame_metadata *metadata, uint8_t tag, const uint8_t *value,
 			 size_t len, struct cell_error *err)
@@ -216,6 +234,8 @@ size_t frame_metadata_size(const struct frame_metadata *metadata)
 		size += record_size(metadata->principal_len);
 	if (metadata->idempotency_key)
 		size += record_size(metadata->idempotency_key_len);
+	if (metadata->caller)
+		size += record_size(metadata->caller_len);
 	return size ? sizeof(uint16_t) + size : 0;
 }
 
@@ -248,6 +268,7 @@ uint8_t *frame_metadata_encode(const struct frame_metadata *metadata, uint8_t *o
 		     metadata->principal_len);
 	record_write(&writer, FRAME_TAG_IDEMPOTENCY_KEY, metadata->idempotency_key,
 		     metadata->idempotency_key_len);
+	record_write(&writer, FRAME_TAG_CALLER, metadata->caller, metadata->caller_len);
 	assert(!writer.failed && writer.at == writer.end);
 	return writer.at;
 }

@@ -36,6 +36,15 @@ static bool fits(const struct runtime *rt, size_t bytes)
 
 /* --- requests -------------------------------------------------------------------------- */
 
+static void starved_set(struct connection *conn, size_t bytes)
+{
+	conn->starved_bytes = bytes;
+	if (bytes)
+		conn->pauses |= CONNECTION_STARVED;
+	else
+		conn->pauses &= (uint8_t)~CONNECTION_STARVED;
+}
+
 bool large_starve(struct connection *conn, const struct frame *frame)
 {
 	struct runtime *rt = conn->rt;
@@ -47,7 +56,7 @@ bool large_starve(struct connection *conn, const struct frame *frame)
 		return false;
 	if (list_is_empty(&rt->large.starved) && fits(rt, frame->total))
 		return false;
-	conn->starved_bytes = frame->total;
+	starved_set(conn, frame->total);
 	list_append(&rt->large.starved, &conn->starved);
 	return true;
 }
@@ -76,7 +85,7 @@ void large_hand_on(struct runtime *rt, size_t bytes)
 			return;
 		conn->granted_bytes = conn->starved_bytes;
 		rt->large.in += conn->granted_bytes;
-		conn->starved_bytes = 0;
+		starved_set(conn, 0);
 		list_unlink(&conn->starved);
 		connection_resume(conn);
 	}
@@ -89,7 +98,7 @@ void large_leave(struct connection *conn)
 	conn->granted_bytes = 0;
 	if (conn->starved_bytes)
 		list_unlink(&conn->starved);
-	conn->starved_bytes = 0;
+	starved_set(conn, 0);
 	large_give(conn->rt, bytes);
 }
 

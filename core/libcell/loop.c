@@ -90,11 +90,12 @@ static void on_fatal(int number)
 	_exit(128 + number);
 }
 
-static void pid_1_duties(void)
+static void pid_1_duties(const struct runtime *rt)
 {
 	if (getpid() != 1)
 		return;
-	(void)signal(SIGCHLD, SIG_IGN); /* orphans are reaped by the kernel */
+	if (!rt->reaps_children)
+		(void)signal(SIGCHLD, SIG_IGN); /* orphans are reaped by the kernel */
 	(void)signal(SIGABRT, on_fatal);
 }
 
@@ -145,7 +146,7 @@ int cell_loop_run(struct cell_call *call)
 		return root->error.code;
 	cell_sigsys_install(rt->program);
 	task_overflow_handler_install();
-	pid_1_duties();
+	pid_1_duties(rt);
 	/* Before others hear of us: process 1 of a sandbox loses signals that it does not watch. */
 	r = signals_watch(rt, &root->error);
 	r = r < 0 ? r : say_ready(rt, call);

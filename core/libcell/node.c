@@ -91,12 +91,9 @@ bool node_carry(struct runtime *rt, const struct core_introduction *in,
 	return true;
 }
 
-int cell_connect_as(struct cell_call *call, const char *cell, uint64_t instance,
-		    const struct cell_principal *as, int *ret_fd, uint64_t *ret_connection)
+int node_ask_stream(struct cell_call *call, const struct cell_method *method, const void *request,
+		    int *ret_fd, uint64_t *ret_connection)
 {
-	struct core_connect_request target = { .cell = cell, .instance = instance, .node = "" };
-	struct core_connect_as_request request = { .target = &target, .node = as->node,
-						   .cell = as->cell, .owner = as->is_owner };
 	uint64_t deadline_ns = deadline_min(call->deadline_ns, clock_coarse_ns() +
 						CELL_CONNECT_TIMEOUT_MS * UINT64_C(1000000));
 	struct core_connection answer;
@@ -107,8 +104,8 @@ int cell_connect_as(struct cell_call *call, const char *cell, uint64_t instance,
 
 	r = runtime_control(call->root->rt, call, deadline_ns, &control);
 	if (r == 0)
-		r = connection_invoke(control, call, core_method("ConnectAs"), &request, &answer,
-				      deadline_ns, fds, &n_fds);
+		r = connection_invoke(control, call, method, request, &answer, deadline_ns, fds,
+				      &n_fds);
 	if (r < 0)
 		return r;
 	if (n_fds != 1) {
@@ -119,6 +116,16 @@ int cell_connect_as(struct cell_call *call, const char *cell, uint64_t instance,
 	*ret_fd = fds[0];
 	*ret_connection = answer.connection;
 	return 0;
+}
+
+int cell_connect_as(struct cell_call *call, const char *cell, uint64_t instance,
+		    const struct cell_principal *as, int *ret_fd, uint64_t *ret_connection)
+{
+	struct core_connect_request target = { .cell = cell, .instance = instance, .node = "" };
+	struct core_connect_as_request request = { .target = &target, .node = as->node,
+						   .cell = as->cell, .owner = as->is_owner };
+
+	return node_ask_stream(call, core_method("ConnectAs"), &request, ret_fd, ret_connection);
 }
 
 void cell_carried_closed(struct cell_call *call, uint64_t connection)

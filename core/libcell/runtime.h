@@ -135,6 +135,7 @@ struct runtime {
 	char resolver[64]; /* "" = the node has none */
 	uint64_t instance;
 	bool is_spawned;
+	bool reaps_children; /* the program does, also as process 1 */
 	bool is_serving;    /* said ready */
 	bool is_draining;
 	bool clients_have_heard; /* at the last look */

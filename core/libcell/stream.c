@@ -26,6 +26,7 @@ struct cell_stream {
 	struct connection *conn; /* referenced; NULL if it never opened */
 	const struct cell_method *method;
 	bool is_client;
+	bool is_polled;          /* see stream_poll() */
 	uint64_t id;             /* server: of the call */
 	uint8_t channel;
 
@@ -56,6 +57,11 @@ struct cell_stream {
 static uint64_t id_of(const struct cell_stream *stream)
 {
 	return stream->pending ? stream->pending->id : stream->id;
+}
+
+static void wake(struct cell_stream *stream, struct waiter *waiter)
+{
+	runtime_wake(stream->root->rt, stream->is_polled ? stream->root->waiter : waiter);
 }
 
 /* --- the queue of received items ----------------------------------------------------- */
@@ -200,47 +206,68 @@ static int stream_connect(struct cell_call *call, struct cell_ref *ref,
 	return call_connect(call, ref, deadline_ns, ret_conn);
 }
 
-struct cell_stream *cell_stream_open(struct cell_call *call, struct cell_ref *ref,
-				     const struct cell_method *method, const void *in)
+/* A client's stream, which is closed until stream_start() succeeds. */
+static struct cell_stream *stream_for_client(struct call_root *root,
+					     const struct cell_method *method)
 {
-	static struct cell_stream no_memory; /* never opened, never written: every use says so */
-	struct call_root *root = call->root;
-	struct cell_stream *stream = root->rt ? stream_new(root) : NULL;
-	static const struct cell_raw nothing;
-	struct connection *conn;
-	int r;
+	struct cell_stream *stream = stream_new(root);
 
 	if (!stream)
-		return &no_memory;
+		return NULL;
 	call_tables_note(root, method);
 	stream->is_client = true;
 	stream->method = method;
 	stream->channel = method->channel;
-	stream->recv_ended = true; /* until it is open */
+	stream->recv_ended = true;
 	stream->send_closed = true;
-	r = stream_connect(call, ref, &conn);
-	if (r < 0) {
-		stream->status = r;
-		return stream;
-	}
+	return stream;
+}
+
+static void stream_start(struct cell_stream *stream, struct cell_call *call,
+			 struct connection *conn, const void *in,
+			 const struct frame_metadata *metadata)
+{
+	static const struct cell_raw nothing;
+
 	stream->conn = conn;
 	connection_ref(conn);
 	stream->own_pending.stream = stream;
-	stream->own_pending.method = method;
+	stream->own_pending.method = stream->method;
 	/* When the client streams, its request frame has no body. */
-	stream->own_pending.in = in ? method->in : &cell_raw_type;
-	if (!in)
-		in = &nothing;
-	r = pending_start(&stream->own_pending, call, conn, in,
-			  deadline_at(call->deadline_ns));
-	if (r < 0) {
-		stream->status = r;
-		return stream;
-	}
+	stream->own_pending.in = in ? stream->method->in : &cell_raw_type;
+	stream->status = pending_start_with(&stream->own_pending, call, conn, in ? in : &nothing,
+					    deadline_at(call->deadline_ns), metadata);
+	if (stream->status < 0)
+		return;
 	stream->pending = &stream->own_pending;
 	stream->send_credit = conn->theirs.window;
 	stream->send_closed = !(stream->method->flags & CELL_METHOD_CLIENT_STREAM);
 	stream->recv_ended = !(stream->method->flags & CELL_METHOD_SERVER_STREAM);
+}
+
+struct cell_stream *stream_open_on(struct connection *conn, struct cell_call *call,
+				   const struct cell_method *method, const void *in,
+				   const struct frame_metadata *metadata)
+{
+	struct cell_stream *stream = stream_for_client(call->root, method);
+
+	if (stream)
+		stream_start(stream, call, conn, in, metadata);
+	return stream;
+}
+
+struct cell_stream *cell_stream_open(struct cell_call *call, struct cell_ref *ref,
+				     const struct cell_method *method, const void *in)
+{
+	static struct cell_stream no_memory; /* never opened, never written: every use says so */
+	struct cell_stream *stream = call->root->rt ? stream_for_client(call->root, method) : NULL;
+	struct connection *conn;
+
+	if (!stream)
+		return &no_memory;
+	stream->status = stream_connect(call, ref, &conn);
+	if (stream->status == 0)
+		stream_start(stream, call, conn, in, NULL);
 	return stream;
 }
 
@@ -269,6 +296,22 @@ struct cell_call *cell_stream_call(struct cell_stream *stream)
 	return &stream->root->call;
 }
 
+unsigned stream_poll(struct cell_stream *stream)
+{
+	unsigned state = 0;
+
+	stream->is_polled = true;
+	if (!fifo_is_empty(stream))
+		state |= STREAM_READABLE;
+	else if (stream->recv_ended)
+		state |= STREAM_AT_END;
+	if (!stream->send_closed && stream->send_credit > 0)
+		state |= STREAM_WRITABLE;
+	if (stream->is_client && (!stream->pending || stream->pending->done))
+		state |= STREAM_DONE;
+	return state;
+}
+
 /* --- frames -------------------------------------------------------------------------- */
 
 int stream_item(struct cell_stream *stream, const struct frame *frame, const uint8_t *body,
@@ -288,7 +331,7 @@ int stream_item(struct cell_stream *stream, const struct frame *frame, const uin
 		if (frame->length)
 			memcpy(at, body, frame->length);
 	} else {
-		r = connection_assemble(conn, &stream->assembly, frame, body, conn->rt->message_max,
+		r = connection_assemble(conn, &stream->assembly, frame, body, conn->message_max,
 					NULL, err);
 		if (r == CELL_RESOURCE_EXHAUSTED)
 			r = cell_fail(err, -EPROTO, "an item over the limit");
@@ -304,9 +347,9 @@ int stream_item(struct cell_stream *stream, const struct frame *frame, const uin
 			return cell_fail(err, -ENOMEM, "an item");
 	}
 	/* One item may pass the window by its own length, no more. */
-	if (stream->received > (uint64_t)stream->granted + stream->window + conn->rt->message_max)
+	if (stream->received > (uint64_t)stream->granted + stream->window + conn->message_max)
 		return cell_fail(err, -EPROTO, "items beyond the credit that was granted");
-	runtime_wake(conn->rt, stream->recv_waiter);
+	wake(stream, stream->recv_waiter);
 	return 0;
 }
 
@@ -316,16 +359,16 @@ void stream_credit(struct cell_stream *stream, uint32_t bytes)
 		return;
 	stream->send_credit += bytes;
 	if (stream->send_credit > 0)
-		runtime_wake(stream->root->rt, stream->send_waiter);
+		wake(stream, stream->send_waiter);
 }
 
 void stream_recv_end(struct cell_stream *stream)
 {
 	stream->recv_ended = true;
-	runtime_wake(stream->root->rt, stream->recv_waiter);
+	wake(stream, stream->recv_waiter);
 	if (stream->is_client) {
 		stream->send_closed = true; /* the call has ended: nothing more to say */
-		runtime_wake(stream->root->rt, stream->send_waiter);
+		wake(stream, stream->send_waiter);
 	}
 }
 
@@ -334,8 +377,8 @@ void stream_broken(struct cell_stream *stream)
 	stream->is_broken = true;
 	stream->recv_ended = true;
 	stream->send_closed = true;
-	runtime_wake(stream->root->rt, stream->recv_waiter);
-	runtime_wake(stream->root->rt, stream->send_waiter);
+	wake(stream, stream->recv_waiter);
+	wake(stream, stream->send_waiter);
 }
 
 /* --- sending ------------------------------------------------------------------------- */

@@ -232,6 +232,11 @@ void frame_hello_encode(const struct frame_hello *hello,
 int frame_hello_decode(struct frame_hello *ret_hello, const uint8_t *bytes, size_t len,
 		       struct cell_error *err);
 
+#define FRAME_REFUSAL_MAX (2 * FRAME_HEADER_SIZE + FRAME_HELLO_SIZE + CELL_ERROR_TEXT_MAX)
+
+/* Write the frames that refuse a client: hello, and a goaway with WHY. Returns their size. */
+size_t frame_refusal_encode(const struct cell_error *why, uint8_t out[static FRAME_REFUSAL_MAX]);
+
 /*
  * Metadata: a u16 size (of what follows it), then records of u8 tag, u16 length, value,
  * in front of the body. Unknown tags are skipped; a known one stands at most once.
@@ -244,7 +249,8 @@ int frame_hello_decode(struct frame_hello *ret_hello, const uint8_t *bytes, size
 enum frame_tag {
 	FRAME_TAG_TRACE = 1,     /* trace id (16), span id (8), flags (1), as W3C has it */
 	FRAME_TAG_PRINCIPAL = 2, /* text; only from who may speak for others */
-	FRAME_TAG_IDEMPOTENCY_KEY = 3 /* bytes, 1 to 64 */
+	FRAME_TAG_IDEMPOTENCY_KEY = 3, /* bytes, 1 to 64 */
+	FRAME_TAG_CALLER = 4           /* only from cell-host to its program */
 };
 
 struct frame_metadata {
@@ -253,6 +259,8 @@ struct frame_metadata {
 	size_t principal_len;
 	const uint8_t *idempotency_key; /* or NULL */
 	size_t idempotency_key_len;
+	const uint8_t *caller; /* or NULL; never decoded, because anybody could send it */
+	size_t caller_len;
 };
 
 /*
