@@ -67,6 +67,15 @@ $(O)/obj/core/sandbox/%.o: EXTRA = $(if $(SAN),-DCELL_SANITIZED)
 $(eval $(call core_program,sandbox,cell-sandbox,$(LIBCELL),$(BASE_LIBS) $(SANDBOX_LIBS)))
 $(eval $(call core_program,cellcore,cellcore,$(LIBCELL),$(BASE_LIBS)))
 
+# ---- cell-host: process 1 of cells that are not written in C ----
+$(eval $(call generate,outline,core/cell-host))
+GENERATED_HEADERS += $(O)/gen/outline.cell.h
+HOST_OBJECTS := $(call objects,$(filter-out $(MAIN_FILES),$(wildcard core/cell-host/*.c))) $(O)/obj/gen/outline.cell.o
+HOST_LIB := $(O)/lib/libcellhost.a
+$(eval $(call archive,$(HOST_LIB),$(HOST_OBJECTS)))
+$(eval $(call program,$(O)/bin/cell-host,$(O)/obj/core/cell-host/main.o,$(HOST_LIB) $(LIBCELL),$(BASE_LIBS)))
+PROGRAMS += $(O)/bin/cell-host
+
 # ---- the `cell` command: main.c is `cell`, every other file with a main is one verb ----
 COMMAND_LIBS := $(call pkg_libs,jansson ncursesw) $(BASE_LIBS)
 $(eval $(call generate,known,core/cell))

@@ -79,7 +79,7 @@ check_includes() {
 }
 
 for folder in core/libcell core/libcell-main core/libcellstore core/libcelltable core/libcellgen core/sandbox core/cellcore core/cell core/cellc \
-	core/protoc-gen-cell cells/*/; do
+	core/cell-host core/protoc-gen-cell cells/*/; do
 	folder=${folder%/}
 	[ "$folder" != cells/examples ] || continue
 	for file in "$folder"/*.[ch] "$folder"/*/*.[ch]; do
@@ -148,6 +148,7 @@ check_links() {
 	done
 }
 check_links "$O/bin/cellcore"
+check_links "$O/bin/cell-host"
 check_links "$O/bin/cell-sandbox" libseccomp
 check_links "$O/lib/libcell.so"
 check_links "$O/lib/libcellstore.so" 'libcell|liblmdb'

@@ -15,7 +15,7 @@
 #define SUMMARY_MAX 160
 
 /* Programs of that name that are no verbs. */
-static const char *const others[] = { "sandbox", NULL };
+static const char *const others[] = { "host", "sandbox", NULL };
 
 /* Calls ON_FOLDER for each place until it says true. */
 static bool places_each(bool (*on_folder)(void *, const char *), void *userdata)

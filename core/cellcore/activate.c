@@ -46,21 +46,9 @@ static void stream_free(struct stream *stream)
 
 void activate_refuse(int fd, const struct cell_error *err)
 {
-	struct frame_hello hello = { .version = FRAME_VERSION };
-	struct frame heads[2] = {
-		{ .kind = FRAME_HELLO, .length = FRAME_HELLO_SIZE },
-		{ .kind = FRAME_GOAWAY, .code = cell_status_to_wire(err->code),
-		  .length = (uint32_t)strlen(err->text) },
-	};
-	uint8_t bytes[2 * FRAME_HEADER_SIZE + FRAME_HELLO_SIZE + CELL_ERROR_TEXT_MAX], *at = bytes;
+	uint8_t bytes[FRAME_REFUSAL_MAX];
 
-	frame_encode(&heads[0], at);
-	frame_hello_encode(&hello, at + FRAME_HEADER_SIZE);
-	at += FRAME_HEADER_SIZE + FRAME_HELLO_SIZE;
-	frame_encode(&heads[1], at);
-	memcpy(at + FRAME_HEADER_SIZE, err->text, heads[1].length);
-	at += FRAME_HEADER_SIZE + heads[1].length;
-	(void)send(fd, bytes, (size_t)(at - bytes), MSG_NOSIGNAL | MSG_DONTWAIT);
+	(void)send(fd, bytes, frame_refusal_encode(err, bytes), MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
 struct kernel_request *activate_request(struct daemon *daemon, const char *cell, int fd,

@@ -252,6 +252,9 @@ static int order_unanswered(struct order_call *call)
 	for (size_t i = 0; i < note->n_connections; i++) {
 		const struct kernel_link *link = link_find(kernel, note->connections[i]);
 
+		/* cell-host asks for its own pulse when its program does not answer. */
+		if (link && link->server == call->process->asker.instance)
+			pulse_expect(kernel, link->server, clock_ns(CLOCK_MONOTONIC));
 		if (!link || link->client != &call->process->asker)
 			continue;
 		link->server->unanswered++;
@@ -844,12 +847,19 @@ static bool remote_take(struct kernel_remote *remote, const struct core_resolve_
 	return true;
 }
 
-/* A program that cannot start may say why, before it exits: the best reason there is. */
-static void starting_fails(struct kernel_instance *instance, const uint8_t *body, size_t len)
+/*
+ * A program that cannot start may say why, before it exits: the best reason there is. cell-host
+ * may also do so later, in a frame that answers no question.
+ */
+static void take_reason(struct kernel_instance *instance, const struct frame *frame,
+			const uint8_t *body, size_t len)
 {
+	const struct cell_manifest *manifest = instance->cell->manifest;
+	bool is_of_host = frame->call_id == UINT64_MAX && manifest &&
+			  cell_manifest_is_hosted(manifest);
 	char text[sizeof instance->reason];
 
-	if (instance->state != KERNEL_STARTING || instance->reason[0])
+	if ((instance->state != KERNEL_STARTING && !is_of_host) || instance->reason[0])
 		return;
 	(void)snprintf(text, sizeof text, "%.*s", (int)len, (const char *)body);
 	(void)cell_log_quote(instance->reason, sizeof instance->reason, text);
@@ -864,7 +874,7 @@ static int control_answer(struct process *process, const struct frame *frame, co
 	struct cell_error why = { 0 };
 
 	if (process->asker.instance && frame->kind == FRAME_ERROR)
-		starting_fails(process->asker.instance, body, len);
+		take_reason(process->asker.instance, frame, body, len);
 	if (process->asker.instance)
 		pulse_heard(&daemon->kernel, process->asker.instance);
 	if (!is_resolver(process))

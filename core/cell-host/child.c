@@ -1,0 +1,85 @@
+#include "child.h"
+
+#include <cell/internal/fd.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+
+/* Runs in the child. Returns only if it fails, with errno. */
+static int execute(char *const *argv, int output, pid_t parent)
+{
+	sigset_t none;
+
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || dup2(output, STDOUT_FILENO) < 0 ||
+	    dup2(output, STDERR_FILENO) < 0)
+		return errno;
+	if (getppid() != parent)
+		return ESRCH;
+	(void)sigemptyset(&none);
+	(void)sigprocmask(SIG_SETMASK, &none, NULL);
+	(void)execvp(argv[0], argv);
+	return errno;
+}
+
+/* Returns the pid, or -errno. A pipe that is closed on exec brings the child's errno. */
+static pid_t spawn(char *const *argv, int output)
+{
+	pid_t parent = getpid(), pid;
+	int report[2], error;
+
+	if (pipe2(report, O_CLOEXEC) < 0)
+		return -errno;
+	pid = fork();
+	if (pid == 0) {
+		error = execute(argv, output, parent);
+		(void)fd_write_all(report[1], &error, sizeof error);
+		_exit(127);
+	}
+	if (pid < 0)
+		pid = -errno;
+	fd_close(&report[1]);
+	if (read(report[0], &error, sizeof error) == sizeof error)
+		pid = -error;
+	fd_close(&report[0]);
+	return pid;
+}
+
+int child_start(struct child *child, char *const *argv, int output, struct cell_error *err)
+{
+	pid_t pid = spawn(argv, output);
+
+	if (pid == -ENOENT && access(argv[0], F_OK) == 0)
+		return cell_fail(err, pid, "cannot execute '%s': its interpreter is missing",
+				 argv[0]);
+	if (pid == -EAGAIN)
+		return cell_fail(err, pid, "cannot start '%s': [limits] tasks is too low",
+				 argv[0]);
+	if (pid < 0)
+		return cell_fail(err, pid, "cannot execute '%s': %s", argv[0],
+				 strerror(-pid));
+	*child = (struct child){ .pid = pid };
+	return 0;
+}
+
+void child_signal(const struct child *child, int number)
+{
+	if (child_is_running(child))
+		(void)kill(child->pid, number);
+}
+
+bool child_reap(struct child *child)
+{
+	bool was_running = child_is_running(child);
+	int status;
+	pid_t pid;
+
+	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
+		if (pid == child->pid && !child->has_ended) {
+			child->has_ended = true;
+			child->status = status;
+		}
+	}
+	return was_running && child->has_ended;
+}

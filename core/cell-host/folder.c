@@ -1,0 +1,30 @@
+#include "folder.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+int folder_open(struct folder *folder, struct cell_error *err)
+{
+	char path[] = FOLDER_TEMPLATE;
+
+	if (!mkdtemp(path))
+		return cell_fail(err, -errno, "creating %s: %s", path, strerror(errno));
+	memcpy(folder->path, path, sizeof path);
+	(void)snprintf(folder->host_socket, sizeof folder->host_socket, "%s/host.sock", path);
+	(void)snprintf(folder->connect_socket, sizeof folder->connect_socket,
+		       "%s/connect.sock", path);
+	return 0;
+}
+
+void folder_close(struct folder *folder)
+{
+	if (!folder->path[0])
+		return;
+	(void)unlink(folder->host_socket);
+	(void)unlink(folder->connect_socket);
+	(void)rmdir(folder->path);
+	folder->path[0] = '\0';
+}

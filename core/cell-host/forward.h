@@ -1,0 +1,17 @@
+/*
+ * Passes calls to the program, and its answers back. Messages are never decoded.
+ */
+#pragma once
+
+#include <cell/message.h>
+
+struct host;
+
+/* The handler of all the program's methods. SELF is the host. */
+cell_invoke_fn forward_call;
+
+/*
+ * What a handler returns after its call to the program gave STATUS. If the program is lost,
+ * this waits for the host's end. Callers repeat a call only if it had no answer.
+ */
+int forward_result(struct host *host, struct cell_call *call, int status);

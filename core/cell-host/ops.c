@@ -1,0 +1,114 @@
+#include "ops.h"
+
+#include "../libcell/client.h"
+#include "../libcell/server.h"
+#include "forward.h"
+#include "host.h"
+
+#include <cell/internal/node.h>
+
+#include <core.cell.h>
+#include <ops.cell.h>
+
+#define OPS "cell.ops.v1.Ops/"
+
+static const struct common_empty nothing;
+
+static struct method_entry *entry_of(struct host *host, uint8_t channel, const char *name)
+{
+	struct method_entry *entry = server_find(host->rt, channel, cell_method_hash(name));
+
+	cell_assert(entry);
+	return entry;
+}
+
+static int ask(struct host *host, struct cell_call *call, const char *name, const void *in,
+	       void *out)
+{
+	const struct cell_method *method = entry_of(host, CELL_CHANNEL_OPS, name)->method;
+
+	return connection_invoke(host->program, call, method, in, out, call->deadline_ns,
+				 NULL, NULL);
+}
+
+int ops_ask_schema(struct host *host, struct ops_schema_report *ret_report)
+{
+	return ask(host, host->call, OPS "Schema", &nothing, ret_report);
+}
+
+/* Any answer, also an error, tells cellcore that the cell is alive. So there is no deadline.
+ */
+static int pulse(struct cell_call *call, void *self)
+{
+	struct ops_ping_message message = { 0 };
+	int r;
+
+	call->deadline_ns = UINT64_MAX;
+	cell_idle_begin(call);
+	r = ask(self, call, OPS "Ping", &message, &message);
+	cell_idle_end(call);
+	return r;
+}
+
+static int ping(struct cell_call *call, void *self, const struct ops_ping_message *in,
+		struct ops_ping_message *out)
+{
+	struct host *host = self;
+	int r = ops_handlers.ping(call, host->rt, in, out);
+
+	return r < 0 ? r : forward_result(host, call, ask(host, call, OPS "Ping", in, out));
+}
+
+static int health(struct cell_call *call, void *self, struct ops_health_report *out)
+{
+	struct ops_health_report theirs;
+	struct host *host = self;
+	const char *reason;
+	int r = ask(host, call, OPS "Health", &nothing, &theirs);
+
+	if (r < 0)
+		return forward_result(host, call, r);
+	reason = *theirs.reason ? theirs.reason : "the program gives no reason";
+	cell_set_health(call, theirs.healthy ? NULL : reason);
+	r = ops_handlers.health(call, host->rt, out);
+	/* libcell's copy may be cut, even within a character. */
+	if (!theirs.healthy)
+		out->reason = reason;
+	return r;
+}
+
+/* libcell comes first: it checks the caller's rights and the levels. */
+static int set_log_level(struct cell_call *call, void *self, const struct ops_log_level *in)
+{
+	struct common_empty reply;
+	struct host *host = self;
+	int r = ops_handlers.set_log_level(call, host->rt, in);
+
+	if (r < 0)
+		return r;
+	return forward_result(host, call, ask(host, call, OPS "SetLogLevel", in, &reply));
+}
+
+static void replace(struct host *host, uint8_t channel, const char *name,
+		    const void *handlers)
+{
+	struct method_entry *entry = entry_of(host, channel, name);
+
+	entry->handlers = handlers;
+	entry->self = host;
+}
+
+void ops_take_over(struct host *host)
+{
+	static const struct core_instance_handlers control = { .pulse = pulse };
+	static const struct ops_handlers ops = {
+		.ping = ping,
+		.health = health,
+		.set_log_level = set_log_level,
+	};
+
+	replace(host, CELL_CHANNEL_OPS, OPS "Ping", &ops);
+	replace(host, CELL_CHANNEL_OPS, OPS "Health", &ops);
+	replace(host, CELL_CHANNEL_OPS, OPS "SetLogLevel", &ops);
+	replace(host, CELL_CHANNEL_APP, "cell.core.v1.Instance/Pulse", &control);
+}
