@@ -35,7 +35,7 @@ run='build-essential pkg-config libev-dev libprotobuf-c-dev protobuf-c-compiler
 	libnghttp2-dev'
 test='check bats shellcheck clang clang-tidy clang-format cppcheck valgrind
 	libclang-rt-dev clang-19 clangd-19 libclang1-19 ccache python3 jq iproute2 strace tmux gdb postgresql
-	etcd-server etcd-client openssl'
+	etcd-server etcd-client openssl pgbouncer'
 bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libnats-dev libgrpc++-dev
 	protobuf-compiler-grpc nats-server dbus-broker redis-server libhiredis-dev libsqlite3-dev
 	postgresql libpq-dev etcd-server etcd-client jq'
@@ -117,14 +117,16 @@ run apt-get update -q
 # shellcheck disable=SC2086 # the list is words
 run apt-get install -q -y --no-install-recommends $missing
 
-# Debian starts an etcd without a password. The tests start their own, so stop this new one.
-case "$missing " in
-*' etcd-server '*)
+# Debian starts these services, etcd without a password. The tests start their own, so stop new ones.
+for package in $missing; do
+	case $package in
+	etcd-server | pgbouncer) service=${package%-server} ;;
+	*) continue ;;
+	esac
 	if [ -d /run/systemd/system ]; then
-		run systemctl disable --now etcd
+		run systemctl disable --now "$service"
 	else
-		run invoke-rc.d etcd stop
-		run update-rc.d etcd disable
+		run invoke-rc.d "$service" stop
+		run update-rc.d "$service" disable
 	fi
-	;;
-esac
+done
