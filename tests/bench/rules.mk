@@ -1,5 +1,5 @@
 # The benchmarks: `make bench`, `make bench BENCH=--full`, `make bench-cellc`,
-# `make bench-consensus`, `make bench-check`. Nothing else builds them.
+# `make bench-consensus`, `make bench-clients`, `make bench-check`. Nothing else builds them.
 #
 # A peer whose library is missing is not built; the driver then names the package.
 
@@ -177,10 +177,11 @@ BENCH_CONSENSUS_RUN := O=$(O) tests/bench/consensus.sh $(if $(filter --full,$(BE
 
 include tests/bench/clients/rules.mk
 
-bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS)
+bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS)
 	$(BENCH_OUT)/bench $(BENCH)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CONSENSUS_RUN))
+	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CLIENTS_RUN))
 
 bench-consensus: $(BENCH_CONSENSUS)
 	$(BENCH_CONSENSUS_RUN)
@@ -188,10 +189,11 @@ bench-consensus: $(BENCH_CONSENSUS)
 bench-cellc: $(BENCH_CELLC)
 	O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS)
 
-bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS)
+bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS)
 	$(BENCH_OUT)/bench --check
 	O=$(O) tests/bench/cellc.sh -n 1 core/libcell/guess.c
 	O=$(O) tests/bench/consensus.sh -q
+	$(BENCH_CLIENTS_RUN) --check
 
 .PHONY: bench-cellc bench-consensus bench-check bench-programs bench-kv-load
 bench-kv-load: $(BENCH_OUT)/kv_load
