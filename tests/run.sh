@@ -23,7 +23,8 @@ JOBS=N runs N at a time (default: three for two CPUs). A test whose source has a
 "runs alone: REASON" runs after the others, and nothing beside it.
 A program that dies or takes longer than TEST_TIMEOUT seconds (default 120, a
 bats test 60) counts as failed. So does a test during which a sanitizer reports anything,
-in whichever process: commands, daemons and sandboxed cells.
+in whichever process: commands, daemons and sandboxed cells. So does a skipped test
+of a language.
 TXT
 }
 
@@ -105,6 +106,7 @@ result() {
 	else
 		[ -z "${VERBOSE:-}" ] || cat "$this.output"
 		printf '  ok    %s (%d)\n' "$1" "$2"
+		sed -n 's/^ok [0-9]* \(.*\) # skip/  skip  \1:/p' "$this.output"
 	fi >"$this.said"
 	echo "$2 $3 $4" >"$this.new"
 	mv "$this.new" "$this.sums"
@@ -118,6 +120,11 @@ run_tap() {
 	n_skip=$(grep -ci '^ok .*# skip' "$this.output" || true)
 	n_ok=$(($(grep -c '^ok ' "$this.output" || true) - n_skip))
 	n_bad=$(grep -c '^not ok ' "$this.output" || true)
+	# The tests of the languages need only what scripts/install-deps.sh installs.
+	case $name in
+	*.bats@etcd) ;;
+	*tests/clients/* | *.bats@*) n_bad=$((n_bad + n_skip)) n_skip=0 ;;
+	esac
 	# A command that ends badly without a failed test did not run them all.
 	if [ "$status" -ne 0 ] && [ "$n_bad" -eq 0 ]; then
 		n_bad=1

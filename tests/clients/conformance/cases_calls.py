@@ -56,7 +56,12 @@ def a_method_may_return_nothing(pair: Pair) -> None:
 @case()
 def one_way_calls_arrive_and_are_not_awaited(pair: Pair) -> None:
     calls, gate = counters(2)
-    requests = [{"wait_for": gate}, {"fail": {"code": Code.ABORTED}}, {"padding": bytes(100 * KIB)}, {}]
+    requests: list[Fields] = [
+        {"wait_for": gate},
+        {"fail": {"code": Code.ABORTED}},
+        {"padding": bytes(100 * KIB)},
+        {},
+    ]
     pair.call("notify_one_way", *(each | {"increment": calls} for each in requests))
     until(lambda: pair.count(calls) == len(requests))
     report = pair.call("unary", {"increment": gate, "read": f"{gate}.cancelled"})
@@ -124,7 +129,9 @@ def an_error_ends_a_stream_after_its_items(pair: Pair, rpc: str) -> None:
 @case()
 def an_error_of_the_handler_is_not_retried(pair: Pair) -> None:
     (calls,) = counters(1)
-    pair.call("unary", {"increment": calls, "fail": {"code": Code.UNAVAILABLE}}, expect=Code.UNAVAILABLE)
+    pair.call(
+        "unary", {"increment": calls, "fail": {"code": Code.UNAVAILABLE}}, expect=Code.UNAVAILABLE
+    )
     equal(pair.count(calls), 1)
 
 
@@ -142,12 +149,24 @@ def an_unknown_cell_is_not_found(pair: Pair) -> None:
     assert "nobody" in report.status.text, report
 
 
+@case(side="client")
+def a_name_may_include_the_node(pair: Pair) -> None:
+    (calls,) = counters(1)
+    pair.call("unary", {"increment": calls}, cell=f"{pair.server}@{node_name()}")
+    equal(pair.count(calls), 1)
+
+
 @case(*RPCS)
 def a_deadline_of_50_ms_stops_a_slow_handler(pair: Pair, rpc: str) -> None:
     started, gate = counters(2)
     # On a busy machine the time may be up before the handler starts.
     while not pair.count(started):
-        pair.call(rpc, {"increment": started, "wait_for": gate}, timeout_ms=50, expect=Code.DEADLINE_EXCEEDED)
+        pair.call(
+            rpc,
+            {"increment": started, "wait_for": gate},
+            timeout_ms=50,
+            expect=Code.DEADLINE_EXCEEDED,
+        )
     pair.wait_for(f"{gate}.cancelled")
 
 
@@ -182,7 +201,9 @@ def the_handler_sees_cancellation(pair: Pair, rpc: str) -> None:
 def the_handler_sees_the_idempotency_key(pair: Pair) -> None:
     key = bytes(range(64))
     for server in pair.server, BACKEND:
-        report = pair.call("unary", {"padding": bytes(100 * KIB)}, cell=server, idempotency_key=key, trace=TRACE)
+        report = pair.call(
+            "unary", {"padding": bytes(100 * KIB)}, cell=server, idempotency_key=key, trace=TRACE
+        )
         info = report.responses[0].info
         equal((info.idempotency_key, info.trace), (key, TRACE))
 
@@ -214,7 +235,9 @@ def a_nested_call_has_identity_deadline_and_trace(pair: Pair) -> None:
 def a_nested_call_is_cancelled_with_its_handler(pair: Pair) -> None:
     started, gate = counters(2)
     slow = forward({"increment": started, "wait_for": gate})
-    pair.start("unary", slow, timeout_ms=HOUR_MS, meanwhile=forward({"wait_for": started}), cancel=True)
+    pair.start(
+        "unary", slow, timeout_ms=HOUR_MS, meanwhile=forward({"wait_for": started}), cancel=True
+    )
     pair.finish(Code.CANCELLED)
     pair.wait_for(f"{gate}.cancelled", BACKEND)
 

@@ -26,7 +26,9 @@ def nested(depth: int) -> Fields:
 
 VALUES: dict[str, Fields] = {
     "nothing set": {},
-    "another number in each field": {f.name: f.number for f in current.Values.DESCRIPTOR.fields[:10]},
+    "another number in each field": {
+        f.name: f.number for f in current.Values.DESCRIPTOR.fields[:10]
+    },
     "highest integers": signed(2**31 - 1, 2**63 - 1) | unsigned(2**32 - 1, 2**64 - 1),
     "lowest integers": signed(-(2**31), -(2**63)),
     "minus one": signed(-1, -1),
@@ -138,7 +140,9 @@ def a_newer_server_is_understood(pair: Pair) -> None:
 def a_newer_client_is_understood(pair: Pair) -> None:
     kept: Fields = {"f_int32": -7, "numbers": [1, -2, 3], "f_string": b"text", "color": 7}
     added = {"added_varint": 2**64 - 1, "added_fixed32": 1, "added_fixed64": 1, "added_child": kept}
-    response = checked(pair.evolved.execute(cell=pair.server, request={"values": kept | added})).response
+    response = checked(
+        pair.evolved.execute(cell=pair.server, request={"values": kept | added})
+    ).response
     describes(response.description, kept, "the server's view")
     equal({name: getattr(response.values, name) for name in kept}, kept, "the echo")
 

@@ -33,9 +33,7 @@ def equal(got: object, expected: object, what: str = "the result") -> None:
         return
     a, b = repr(got), repr(expected)
     start = max(0, len(os.path.commonprefix([a, b])) - 100)
-    raise AssertionError(
-        f"{what} differs\n     got {a[start:][:200]}\nexpected {b[start:][:200]}"
-    )
+    raise AssertionError(f"{what} differs\n     got {a[start:][:200]}\nexpected {b[start:][:200]}")
 
 
 def checked(report: Message, expect: Code = Code.OK) -> Message:
@@ -67,7 +65,9 @@ class Pair:
         return self.finish(expect)
 
     def _observe(self, request: Fields, cell: str | None) -> int:
-        report = self.observer.execute(cell=cell or self.server, rpc="RPC_IDEMPOTENT", requests=[request])
+        report = self.observer.execute(
+            cell=cell or self.server, rpc="RPC_IDEMPOTENT", requests=[request]
+        )
         return int(checked(report).responses[0].count)
 
     def count(self, counter: str, cell: str | None = None) -> int:
@@ -97,7 +97,8 @@ def case(*variants: str, side: str = "both") -> Callable[[Callable[..., None]], 
 
     def register(function: Callable[..., None]) -> None:
         claim = function.__name__.replace("_", " ")
-        for arguments in [(each,) for each in variants] or [()]:
+        each_variant: list[tuple[str, ...]] = [(each,) for each in variants]
+        for arguments in each_variant or [()]:
             CASES.append(Case(": ".join([claim, *arguments]), side, function, arguments))
 
     return register

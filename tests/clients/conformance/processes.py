@@ -37,7 +37,9 @@ def instances(name: str) -> list[Fields]:
 def kill(name: str) -> None:
     """Kill a cell's program, but not its cell-host. Wait until the instance has ended."""
     (pid,) = (each["pid"] for each in instances(name))
-    children = subprocess.run(["pgrep", "-P", str(pid)], stdout=subprocess.PIPE, check=False).stdout.split()
+    children = subprocess.run(
+        ["pgrep", "-P", str(pid)], stdout=subprocess.PIPE, check=False
+    ).stdout.split()
     ended = os.pidfd_open(pid)
     os.kill(int(children[0]) if children else pid, signal.SIGKILL)
     select.select([ended], [], [])
@@ -89,7 +91,9 @@ class Client:
 
     def send(self, **command: Any) -> None:
         if not self._process:
-            self._process = subprocess.Popen([self._program], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+            self._process = subprocess.Popen(
+                [self._program], stdin=subprocess.PIPE, stdout=subprocess.PIPE
+            )
         assert self._process.stdin
         encoded = self._schema.Command(**command).SerializeToString()
         self._process.stdin.write(struct.pack("<I", len(encoded)) + encoded)

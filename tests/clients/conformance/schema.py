@@ -1,4 +1,7 @@
-"""The messages of both versions of the schema, and the expected description of a Values."""
+"""The messages of both versions of the schema, and the expected description of a Values.
+
+The driver runs with Debian's python3-protobuf.
+"""
 
 import enum
 import math
