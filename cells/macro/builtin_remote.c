@@ -179,27 +179,15 @@ static int emit(struct client *c, const struct gen_model *model)
 	return 0;
 }
 
-static void *on_alloc(void *userdata, size_t size)
-{
-	(void)userdata;
-	return gen_take(size);
-}
-
-static void on_free(void *userdata, void *pointer)
-{
-	(void)userdata;
-	(void)pointer;
-}
-
 static int make(void *userdata)
 {
 	struct client *c = userdata;
-	ProtobufCAllocator memory = { .alloc = on_alloc, .free = on_free };
 	const struct gen_options options = { .cell = c->cell, .alias = c->alias };
 	Google__Protobuf__FileDescriptorSet *set;
 	struct gen_model model;
 
-	set = google__protobuf__file_descriptor_set__unpack(&memory, c->schema_len, c->schema);
+	set = google__protobuf__file_descriptor_set__unpack(&gen_allocator, c->schema_len,
+							    c->schema);
 	if (!set)
 		return cell_macro_refuse(c->work, c->mine, c->value,
 					 "cell '%s' gave no schema that makes sense", c->cell);

@@ -24,10 +24,3 @@ void gen_file_call(struct gen_model *model, struct gen_file *file,
 
 /* Mark the messages that may contain themselves. */
 void gen_model_find_cycles(struct gen_model *model);
-
-/*
- * Whether everything in PROTO that the model needs is there and makes sense alone; what is
- * not is complained of. Asked before anything is built of it.
- */
-bool gen_file_is_whole(struct gen_model *model,
-		       const Google__Protobuf__FileDescriptorProto *proto);

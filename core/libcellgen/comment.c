@@ -24,6 +24,9 @@ static void put_line(struct gen_text *out, const char *at, size_t len)
 
 		if (is_trigraph || (before == '*' && at[i] == '/') || (before == '/' && at[i] == '*'))
 			*to++ = ' ';
+		/* The trigraph for a backslash would join two lines. */
+		if (i >= 2 && i + 1 == len && at[i - 2] == '?' && before == '?' && at[i] == '/')
+			*to++ = ' ';
 		*to++ = at[i];
 	}
 	gen_add(out, line);

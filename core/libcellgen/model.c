@@ -1,5 +1,6 @@
 #include <cell/internal/gen.h>
 
+#include <cell/message.h>
 #include <string.h>
 
 #include "check.h"
@@ -158,15 +159,22 @@ static void messages_count(const message_proto *proto, size_t *messages, size_t 
 		messages_count(proto->nested_type[i], messages, enums);
 }
 
-static const char *package_channel(const char *package)
+static const char *const channel_names[] = {
+	[CELL_CHANNEL_APP] = "CELL_CHANNEL_APP",
+	[CELL_CHANNEL_CONSENSUS] = "CELL_CHANNEL_CONSENSUS",
+	[CELL_CHANNEL_OPS] = "CELL_CHANNEL_OPS",
+	[CELL_CHANNEL_MACRO] = "CELL_CHANNEL_MACRO",
+};
+
+uint8_t gen_package_channel(const char *package)
 {
 	if (!strcmp(package, "cell.ops.v1"))
-		return "CELL_CHANNEL_OPS";
+		return CELL_CHANNEL_OPS;
 	if (!strcmp(package, "cell.macro.v1"))
-		return "CELL_CHANNEL_MACRO";
+		return CELL_CHANNEL_MACRO;
 	if (!strcmp(package, "cell.consensus.v1"))
-		return "CELL_CHANNEL_CONSENSUS";
-	return "CELL_CHANNEL_APP";
+		return CELL_CHANNEL_CONSENSUS;
+	return CELL_CHANNEL_APP;
 }
 
 static void file_name(struct gen_file *file, const file_proto *proto,
@@ -184,7 +192,7 @@ static void file_name(struct gen_file *file, const file_proto *proto,
 		len -= 6;
 	file->stem = gen_printf("%.*s", (int)len, proto->name);
 	file->noun = gen_name_snake(noun ? noun : "nameless");
-	file->channel = package_channel(package);
+	file->channel = channel_names[gen_package_channel(package)];
 	file->origin = gen_origin_find(proto, &syntax);
 	cell = gen_printf("%s", noun ? noun : "");
 	for (char *at = cell; *at; at++)
@@ -230,7 +238,7 @@ static struct gen_enumeration *enum_find(const struct gen_model *model, const ch
 
 /* --- then what refers to them ------------------------------------------- */
 
-static bool kind_of(const field_proto *proto, enum gen_kind *ret_kind)
+bool gen_kind_of(const field_proto *proto, enum gen_kind *ret_kind)
 {
 	static const struct {
 		Google__Protobuf__FieldDescriptorProto__Type type;
@@ -271,7 +279,7 @@ static void field_build(struct gen_model *model, struct gen_message *m,
 
 	field->member = gen_name_member(proto->name);
 	field->number = (uint32_t)proto->number;
-	(void)kind_of(proto, &field->kind); /* groups are complained of where they matter */
+	(void)gen_kind_of(proto, &field->kind); /* gen_file_check() refuses groups */
 	field->is_repeated = proto->label == PROTO_LABEL(REPEATED);
 	if (field->kind == GEN_MESSAGE)
 		field->message = message_find(model, proto->type_name);

@@ -1,6 +1,5 @@
 #include <cell/internal/gen.h>
 
-#include <ctype.h>
 #include <stddef.h>
 #include <string.h>
 
@@ -19,6 +18,17 @@ static bool is_digit(char c)
 	return c >= '0' && c <= '9';
 }
 
+/* Not tolower(): in a Turkish locale, 'I' does not become 'i'. */
+static char to_lower(char c)
+{
+	return (char)(is_upper(c) ? c - 'A' + 'a' : c);
+}
+
+static char to_upper(char c)
+{
+	return (char)(is_lower(c) ? c - 'a' + 'A' : c);
+}
+
 /* Whether a new word begins at NAME[I]: fooBar, HTTPRequest, v2Thing. */
 static bool begins_word(const char *name, size_t i)
 {
@@ -35,7 +45,7 @@ char *gen_name_snake(const char *name)
 	for (size_t i = 0; name[i]; i++) {
 		if (begins_word(name, i))
 			*out++ = '_';
-		*out++ = name[i] == '-' ? '_' : (char)tolower((unsigned char)name[i]);
+		*out++ = name[i] == '-' ? '_' : to_lower(name[i]);
 	}
 	return snake;
 }
@@ -45,7 +55,7 @@ char *gen_name_upper(const char *name)
 	char *upper = gen_name_snake(name);
 
 	for (char *at = upper; *at; at++)
-		*at = (char)toupper((unsigned char)*at);
+		*at = to_upper(*at);
 	return upper;
 }
 
@@ -60,7 +70,7 @@ char *gen_name_camel(const char *name)
 			begins = true;
 			continue;
 		}
-		*out++ = begins ? (char)toupper((unsigned char)*name) : *name;
+		*out++ = begins ? to_upper(*name) : *name;
 		begins = false;
 	}
 	return camel;

@@ -19,13 +19,20 @@ struct block {
 static struct {
 	jmp_buf out_of_memory;
 	struct block *blocks;
+	size_t left_bytes;
 	bool is_on;
 } run;
 
 int gen_run(int (*fn)(void *userdata), void *userdata)
 {
+	return gen_run_within(SIZE_MAX, fn, userdata);
+}
+
+int gen_run_within(size_t limit_bytes, int (*fn)(void *userdata), void *userdata)
+{
 	int r = -ENOMEM;
 
+	run.left_bytes = limit_bytes;
 	run.is_on = true;
 	if (!setjmp(run.out_of_memory))
 		r = fn(userdata);
@@ -41,11 +48,13 @@ int gen_run(int (*fn)(void *userdata), void *userdata)
 
 void *gen_take(size_t size)
 {
-	struct block *block = size < SIZE_MAX - sizeof *block
+	const size_t left = run.is_on ? run.left_bytes : SIZE_MAX;
+	struct block *block = left > sizeof *block && size < left - sizeof *block
 				      ? calloc(1, sizeof *block + (size ? size : 1))
 				      : NULL;
 
 	if (block && run.is_on) {
+		run.left_bytes -= sizeof *block + size;
 		block->next = run.blocks;
 		run.blocks = block;
 	}
@@ -57,8 +66,21 @@ void *gen_take(size_t size)
 	exit(1);
 }
 
-__attribute__((format(printf, 1, 0))) static char *take_vprintf(const char *format,
-								va_list args)
+static void *on_alloc(void *userdata, size_t size)
+{
+	(void)userdata;
+	return gen_take(size);
+}
+
+static void on_free(void *userdata, void *pointer)
+{
+	(void)userdata;
+	(void)pointer;
+}
+
+ProtobufCAllocator gen_allocator = { .alloc = on_alloc, .free = on_free };
+
+char *gen_vprintf(const char *format, va_list args)
 {
 	va_list again;
 	char *text;
@@ -79,7 +101,7 @@ char *gen_printf(const char *format, ...)
 	char *text;
 
 	va_start(args, format);
-	text = take_vprintf(format, args);
+	text = gen_vprintf(format, args);
 	va_end(args);
 	return text;
 }
@@ -107,7 +129,7 @@ void gen_put(struct gen_text *text, const char *format, ...)
 	char *formatted;
 
 	va_start(args, format);
-	formatted = take_vprintf(format, args);
+	formatted = gen_vprintf(format, args);
 	va_end(args);
 	gen_add(text, formatted);
 }

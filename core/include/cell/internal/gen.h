@@ -8,6 +8,7 @@
  */
 #pragma once
 
+#include <stdarg.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -25,11 +26,18 @@
  */
 int gen_run(int (*fn)(void *userdata), void *userdata);
 
+/* The same, but FN may take at most LIMIT_BYTES. */
+int gen_run_within(size_t limit_bytes, int (*fn)(void *userdata), void *userdata);
+
 /* SIZE zeroed bytes. Never NULL. */
 void *gen_take(size_t size);
 
 /* printf into taken memory. */
 char *gen_printf(const char *format, ...) __attribute__((format(printf, 1, 2)));
+char *gen_vprintf(const char *format, va_list args) __attribute__((format(printf, 1, 0)));
+
+/* Makes protobuf-c decode into taken memory. */
+extern ProtobufCAllocator gen_allocator;
 
 struct gen_text {
 	char *bytes; /* terminated, once something was put */
@@ -79,6 +87,25 @@ const char *gen_name_member(const char *name);
  */
 char *gen_name_constant(const char *prefix, const char *tag, const char *name,
 			const char *value);
+
+/* --- cycles -------------------------------------------------------------- */
+
+/* A node of a directed graph. Start with zeros and set the edges. */
+struct gen_node {
+	struct gen_node **edges;
+	size_t n_edges;
+	size_t component; /* the result: equal for nodes that reach each other */
+
+	/* Private to the search. */
+	size_t next;            /* the edge to follow next */
+	size_t order;           /* of discovery, from 1; 0 = not found yet */
+	size_t low;             /* the earliest node that it reaches */
+	struct gen_node *from;  /* its parent in the search */
+	struct gen_node *below; /* on the stack of nodes without a component */
+};
+
+/* Find the strongly connected components of the N NODES. */
+void gen_components_find(struct gen_node *nodes, size_t n);
 
 /* --- the model ---------------------------------------------------------- */
 
@@ -275,6 +302,19 @@ struct gen_options {
 void gen_model_build(struct gen_model *ret_model,
 		     Google__Protobuf__FileDescriptorProto *const *files, size_t n,
 		     const struct gen_options *options);
+
+/*
+ * Whether PROTO has valid names, numbers and indices, and a bounded depth. If not, the reason
+ * is added to model->errors. gen_model_build() checks this first.
+ */
+bool gen_file_is_whole(struct gen_model *model,
+		       const Google__Protobuf__FileDescriptorProto *proto);
+
+/* The kind of a field. False for a group or an unknown type. */
+bool gen_kind_of(const Google__Protobuf__FieldDescriptorProto *proto, enum gen_kind *ret_kind);
+
+/* The channel on which the services of PACKAGE are called. */
+uint8_t gen_package_channel(const char *package);
 
 /* Sort FIELDS into by_number; for messages that were filled by hand. */
 void gen_message_sort(struct gen_message *m);
