@@ -112,6 +112,16 @@ static int number_parse(const struct opts_option *option, const char *text, uint
 	return 0;
 }
 
+static int list_add(const struct opts_option *option, const char *text, struct opts_list *list,
+		    struct cell_error *err)
+{
+	if (list->n == OPTS_LIST_MAX)
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "--%s: given more than %d times",
+				 option->name, OPTS_LIST_MAX);
+	list->items[list->n++] = text;
+	return 0;
+}
+
 /* TEXT is NULL for flags and counts. */
 static int value_set(const struct opts_option *option, void *into, const char *text,
 		     struct cell_error *err)
@@ -130,6 +140,7 @@ static int value_set(const struct opts_option *option, void *into, const char *t
 			*(const char **)member = text;
 		break;
 	case OPTS_NUMBER: return number_parse(option, text, member, err);
+	case OPTS_LIST: return list_add(option, text, member, err);
 	case OPTS_DURATION:
 		if (cell_duration_parse(text, member) < 0)
 			r = cell_fail(

@@ -35,7 +35,15 @@ enum opts_type {
 	OPTS_TEXT,     /* const char * */
 	OPTS_NUMBER,   /* uint64_t */
 	OPTS_DURATION, /* uint64_t, ns; spelled "250ms", "2m" */
-	OPTS_SIZE      /* uint64_t, bytes; spelled "64M" */
+	OPTS_SIZE,     /* uint64_t, bytes; spelled "64M" */
+	OPTS_LIST      /* struct opts_list: the option may be repeated */
+};
+
+#define OPTS_LIST_MAX 64
+
+struct opts_list {
+	const char *items[OPTS_LIST_MAX];
+	size_t n;
 };
 
 /* What a value or an argument names; completion offers those that there are. */
