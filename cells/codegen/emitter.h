@@ -39,7 +39,7 @@ struct stock {
 };
 
 /* Runs STOCK and adds its files to JOB with job_file(). */
-typedef int job_stock_fn(struct job *job, const struct stock *stock);
+typedef int job_stock_fn(struct job *job, const struct stock *stock, struct cell_error *err);
 
 struct job {
 	const struct emitter *emitter;
@@ -49,7 +49,7 @@ struct job {
 	const char *package;
 	struct job_file *files; /* newest first; you may change paths and text */
 	job_stock_fn *run_stock;
-	struct cell_error *err;
+	struct cell_error error; /* the first failure */
 };
 
 /*

@@ -170,5 +170,8 @@ struct model {
  */
 int model_build(struct model *ret_model, const struct bundle *bundle, struct cell_error *err);
 
+/* For each file of MODEL, whether it is FILE or a direct or indirect import of it. */
+const bool *model_closure(const struct model *model, const struct model_file *file);
+
 /* KIND as a .proto file spells it: "sint32", "bytes"; or "enum", "message". */
 const char *model_kind_name(enum gen_kind kind);

@@ -25,6 +25,15 @@ bool name_is_identifier(const char *name);
 /* Whether NAME is one identifier, or several joined by '.'. */
 bool name_is_dotted(const char *name);
 
+/* Whether NAME can name a cell. */
+bool name_is_cell(const char *name);
+
+/*
+ * Whether PATH stays below its folder and needs no escaping in a string or a comment. No part
+ * of it starts with '.' or '-'.
+ */
+bool name_is_path(const char *path);
+
 /* Whether NAME is one of WORDS, which blanks separate: "and as assert". */
 bool name_is_in(const char *name, const char *words);
 

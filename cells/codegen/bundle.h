@@ -1,0 +1,35 @@
+/* The canonical files of one package, merged from several schemas. */
+#pragma once
+
+#include "descriptor.h"
+#include "dictionary.h"
+
+#include <cell/error.h>
+
+struct codegen_schema;
+
+/* Of one descriptor set. The largest public APIs have about 4 MiB. */
+#define BUNDLE_SCHEMA_MAX_BYTES (8u << 20)
+/* Of one set, and of the bundle. It also bounds the recursion over imports. */
+#define BUNDLE_FILES_MAX 1024
+
+struct bundle_file {
+	file_proto *proto;
+	const char *origin; /* the schema that brought it, for messages */
+	const char *cell;   /* the cell that serves it; NULL if no schema says so */
+	bool is_source;
+	enum { BUNDLE_NEW, BUNDLE_OPEN, BUNDLE_PLACED } state; /* while sorting */
+};
+
+struct bundle {
+	struct bundle_file **files; /* sorted by name, but each after its imports */
+	size_t n_files;
+	struct dictionary by_name;
+};
+
+/*
+ * Merge the selected files of the N untrusted SCHEMAS, and their imports. Returns 0,
+ * CELL_INVALID_ARGUMENT, CELL_RESOURCE_EXHAUSTED, or CELL_ALREADY_EXISTS for a conflict.
+ */
+int bundle_build(struct bundle *ret_bundle, const struct codegen_schema *schemas, size_t n,
+		 struct cell_error *err);

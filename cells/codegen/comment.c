@@ -1,0 +1,171 @@
+#include "comment.h"
+
+#include "array.h"
+#include "code.h"
+
+#include <cell/codec.h>
+#include <stdlib.h>
+
+#define TAB "    "
+/* Two steps for each level of nesting, and some for the elements inside. */
+#define PATH_STEPS_MAX 80
+
+typedef Google__Protobuf__SourceCodeInfo__Location location_proto;
+
+/* The length of the UTF-8 character at AT, or 0 if there is none. */
+static size_t character_read(const char *at, uint32_t *ret_code)
+{
+	const uint8_t *bytes = (const uint8_t *)at;
+	size_t len = *bytes < 0x80 ? 1 : *bytes < 0xe0 ? 2 : *bytes < 0xf0 ? 3 : 4;
+
+	if (strnlen(at, len) < len || !cell_text_is_valid(bytes, len))
+		return 0;
+	*ret_code = len == 1 ? *bytes : *bytes & (0x7fu >> len);
+	for (size_t i = 1; i < len; i++)
+		*ret_code = *ret_code << 6 | (bytes[i] & 0x3f);
+	return len;
+}
+
+/* Controls, unusual spaces and line ends, and marks that reorder the text on the screen. */
+static bool is_invisible(uint32_t code)
+{
+	return (code < ' ' && code != '\n') || (code >= 0x7f && code <= 0xa0) ||
+	       (code >= 0x2000 && code <= 0x200b) || (code >= 0x2028 && code <= 0x202f) ||
+	       (code >= 0x205f && code <= 0x2069) || code == 0x3000 || code == 0xfeff;
+}
+
+/* Bytes that are not UTF-8 are read as Latin-1. */
+static char *characters_clean(const char *text)
+{
+	char *clean = gen_take(strlen(TAB) * strlen(text) + 1), *to = clean;
+
+	while (*text) {
+		uint32_t code = (uint8_t)*text;
+		size_t len = character_read(text, &code);
+
+		if (is_invisible(code)) {
+			to = stpcpy(to, code == '\t' ? TAB : " ");
+		} else if (len) {
+			to = mempcpy(to, text, len);
+		} else {
+			*to++ = (char)(0xc0 | code >> 6);
+			*to++ = (char)(0x80 | (code & 0x3f));
+		}
+		text += len ? len : 1;
+	}
+	return clean;
+}
+
+/* protoc leaves the third character of a Javadoc or Doxygen mark in the comment. */
+static const char *line_trim(char *line, bool is_first)
+{
+	size_t len = strlen(line);
+
+	while (len && line[len - 1] == ' ')
+		line[--len] = '\0';
+	return line +
+	       ((*line == '/' || (*line == '*' && is_first)) && (len == 1 || line[1] == ' '));
+}
+
+const char *comment_clean(const char *comment)
+{
+	struct code doc = { 0 };
+	const char **lines = NULL;
+	size_t n = 0, indent = SIZE_MAX;
+
+	for (char *rest = comment ? characters_clean(comment) : NULL; rest;) {
+		const char *line = line_trim(strsep(&rest, "\n"), n == 0);
+
+		if (*line && strspn(line, " ") < indent)
+			indent = strspn(line, " ");
+		array_add(lines, n, line);
+	}
+	for (size_t i = 0; i < n; i++) {
+		if (*lines[i])
+			code_line(&doc, "%s", lines[i] + indent);
+		else
+			code_blank(&doc, 1);
+	}
+	if (doc.text.len)
+		doc.text.bytes[--doc.text.len] = '\0';
+	return code_text(&doc);
+}
+
+/*
+ * Every line starts with a blank. So a stock generator cannot turn it into a directive such
+ * as //go:generate.
+ */
+static char *comment_normalize(const char *comment)
+{
+	struct code text = { 0 };
+
+	code_comment(&text, "", comment_clean(comment));
+	return text.text.bytes;
+}
+
+const char *comment_path(const char *path, size_t step)
+{
+	return gen_printf("%s/%zu", path, step);
+}
+
+static const char *path_of(const location_proto *location)
+{
+	const char *path = "";
+
+	for (size_t i = 0; i < location->n_path; i++)
+		path = comment_path(path, (uint32_t)location->path[i]);
+	return path;
+}
+
+static int location_compare(const void *left, const void *right)
+{
+	const location_proto *a = *(location_proto *const *)left;
+	const location_proto *b = *(location_proto *const *)right;
+
+	for (size_t i = 0; i < a->n_path && i < b->n_path; i++)
+		if (a->path[i] != b->path[i])
+			return a->path[i] < b->path[i] ? -1 : 1;
+	return (int)a->n_path - (int)b->n_path;
+}
+
+void comments_normalize(file_proto *file)
+{
+	static int32_t nowhere[3];
+	Google__Protobuf__SourceCodeInfo *info = file->source_code_info;
+	struct dictionary seen = { 0 };
+	size_t n = 0;
+
+	for (size_t i = 0; info && i < info->n_location; i++) {
+		location_proto *at = info->location[i];
+
+		at->leading_comments = comment_normalize(at->leading_comments);
+		at->trailing_comments = comment_normalize(at->trailing_comments);
+		at->n_leading_detached_comments = 0;
+		at->span = nowhere;
+		at->n_span = 3;
+		if ((at->leading_comments || at->trailing_comments) &&
+		    at->n_path <= PATH_STEPS_MAX && !dictionary_put(&seen, path_of(at), at))
+			info->location[n++] = at;
+	}
+	if (n == 0) {
+		file->source_code_info = NULL;
+		return;
+	}
+	info->n_location = n;
+	qsort(info->location, n, sizeof(location_proto *), location_compare);
+}
+
+struct dictionary comments_index(const file_proto *file)
+{
+	const Google__Protobuf__SourceCodeInfo *info = file->source_code_info;
+	struct dictionary docs = { 0 };
+
+	for (size_t i = 0; info && i < info->n_location; i++) {
+		const location_proto *at = info->location[i];
+
+		(void)dictionary_put(&docs, path_of(at),
+				     code_paragraphs(comment_clean(at->leading_comments),
+						     comment_clean(at->trailing_comments)));
+	}
+	return docs;
+}
