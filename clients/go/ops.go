@@ -2,6 +2,7 @@ package cell
 
 import (
 	"context"
+	"strings"
 	"sync/atomic"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -61,9 +62,13 @@ func schemaReport(services []Service) (report []byte) {
 
 func setLogLevel(request []byte) error {
 	// A cell.ops.v1.LogLevel has the same encoding as a StringValue.
-	level, err := decode[*wrapperspb.StringValue](request, InvalidArgument)
-	if hook, _ := logLevelHook.Load().(func(string)); hook != nil && err == nil {
-		hook(level.Value)
+	spec, err := decode[*wrapperspb.StringValue](request, InvalidArgument)
+	hook, _ := logLevelHook.Load().(func(string))
+	for _, level := range strings.Split(spec.GetValue(), ",") {
+		// SUBSYSTEM=LEVEL is only for the host's own log.
+		if hook != nil && level != "" && !strings.Contains(level, "=") {
+			hook(level)
+		}
 	}
 	return err
 }

@@ -62,9 +62,9 @@ func TestAnswersOps(t *testing.T) {
 
 	before, _ := logLevelHook.Load().(func(string))
 	defer OnLogLevel(before)
-	levels := make(chan string, 1)
+	levels := make(chan string, 2)
 	OnLogLevel(func(level string) { levels <- level })
-	p.ops(5, "SetLogLevel", encoded("warn"))
+	p.ops(5, "SetLogLevel", encoded("db=debug,warn"))
 	wantEqual(t, <-levels, "warn")
 }
 
