@@ -9,7 +9,7 @@
 #define LANGUAGES(X) \
 	X(c) \
 	\
-	/* X(go) */ \
+	X(go) \
 	\
 	/* X(java) */ \
 	\

@@ -1,0 +1,30 @@
+#!/bin/sh
+# lint.sh MODULE PROTO...: generate each schema into MODULE, a copy of this folder. Then run
+# gofmt, go vet and staticcheck on that module and on the runtime. `make lint-go` calls it.
+set -eu
+
+case ${1:--h} in -h) sed -n '2,3s/^# //p' "$0"; exit ;; esac
+module=$(realpath "$1")
+shift
+export CGO_ENABLED=0 GOWORK=off GOFLAGS=-buildvcs=false
+
+# Each release of staticcheck supports only a few releases of Go.
+case $(go env GOVERSION) in
+go1.19* | go1.2[0-2]*) version=v0.4.7 ;;
+go1.2[34]*) version=v0.6.1 ;;
+*) version=v0.7.0 ;;
+esac
+tools=$(dirname "$module")/staticcheck-$version
+[ -x "$tools/staticcheck" ] || GOBIN=$tools go install "honnef.co/go/tools/cmd/staticcheck@$version"
+
+for proto; do
+	$GENERATE -q "$proto" --language go --output "$module/gen/$(basename "$proto" .proto)"
+done
+# staticcheck leaves out some checks in a file that says it is generated. Ours must pass all.
+sed -i 1,2d "$module"/gen/*/*.cell.go
+
+unformatted=$(gofmt -s -d "$module" clients/go tests/bench/clients/go 2>&1) || true
+[ -z "$unformatted" ] || { printf '%s\n' "$unformatted" >&2; exit 1; }
+cd "$module"
+go vet ./... cell.internal/cell
+"$tools/staticcheck" ./... cell.internal/cell

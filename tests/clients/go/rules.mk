@@ -1,0 +1,24 @@
+# Go. The programs are built in a copy of this folder, beside their generated packages.
+
+GO := CGO_ENABLED=0 GOWORK=off go
+GO_OUT := $(CLIENTS_OUT)/go
+GO_RUNTIME := $(wildcard clients/go/*.go clients/go/go.*)
+GO_TEST_SOURCES := $(shell find tests/clients/go -name '*.go' -o -name 'go.*' -o -name '*.cell')
+
+# go_module,FROM,TO: copy a module, and link the runtime into it
+go_module = rm -rf $(2) && mkdir -p $(2) && cp -R $(1)/. $(2) && ln -s $(CURDIR)/clients/go $(2)/runtime
+
+clients-go: $(GO_OUT)/built
+
+$(GO_OUT)/built: $(GO_TEST_SOURCES) $(GO_RUNTIME) $(GENERATOR) $(CONFORMANCE_PROTO) proto/greeter.proto
+	$(call say,GO,$(@D))$(call go_module,tests/clients/go,$(@D)/src)
+	@$(GENERATE) -q proto/greeter.proto --language go --output $(@D)/src/gen/greeter
+	@$(GENERATE) -q $(CONFORMANCE_PROTO) --language go --output $(@D)/src/gen/conformance
+	@cd $(@D)/src && $(GO) build -buildvcs=false -o .. ./cmd/... && cp *.cell ..
+	@cd $(@D)/src && $(GO) test -c -vet=off -o ../unit cell.internal/cell
+	@touch $@
+
+lint-go: $(GENERATOR)
+	@$(call go_module,tests/clients/go,$(GO_OUT)/lint)
+	@GENERATE='$(GENERATE)' sh tests/clients/go/lint.sh $(GO_OUT)/lint $(LINT_PROTOS) \
+		$(wildcard tests/clients/go/*.proto)
