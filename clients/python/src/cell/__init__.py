@@ -1,0 +1,78 @@
+"""Call and serve cells. See cell-python(7).
+
+`cell generate --language python` writes the clients and servicers that use this package.
+Method, Schema and Service are for that generated code.
+"""
+
+from ._async_client import AsyncClient, AsyncDuplexStream, AsyncStream
+from ._blocking_client import Client, DuplexStream, Stream
+from ._context import Context
+from ._errors import (
+    AbortedError,
+    AlreadyExistsError,
+    CancelledError,
+    DataLossError,
+    DeadlineExceededError,
+    Error,
+    FailedPreconditionError,
+    InternalError,
+    InvalidArgumentError,
+    NotFoundError,
+    OutOfRangeError,
+    PermissionDeniedError,
+    ResourceExhaustedError,
+    Status,
+    UnauthenticatedError,
+    UnavailableError,
+    UnimplementedError,
+    UnknownError,
+)
+from ._metadata import Caller, Metadata, Trace
+from ._method import Method, Service, Servicer
+from ._ops import set_health
+from ._schema import Schema
+from ._scope import CancelScope
+from ._server import serve, serve_async
+
+__all__ = [
+    "AbortedError",
+    "AlreadyExistsError",
+    "AsyncClient",
+    "AsyncDuplexStream",
+    "AsyncStream",
+    "Caller",
+    "CancelScope",
+    "CancelledError",
+    "Client",
+    "Context",
+    "DataLossError",
+    "DeadlineExceededError",
+    "DuplexStream",
+    "Error",
+    "FailedPreconditionError",
+    "InternalError",
+    "InvalidArgumentError",
+    "Metadata",
+    "Method",
+    "NotFoundError",
+    "OutOfRangeError",
+    "PermissionDeniedError",
+    "ResourceExhaustedError",
+    "Schema",
+    "Service",
+    "Servicer",
+    "Status",
+    "Stream",
+    "Trace",
+    "UnauthenticatedError",
+    "UnavailableError",
+    "UnimplementedError",
+    "UnknownError",
+    "serve",
+    "serve_async",
+    "set_health",
+]
+
+# Tracebacks and pickles use the public names.
+for _class in (Error, *Error.__subclasses__()):
+    _class.__module__ = __name__

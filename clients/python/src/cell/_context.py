@@ -1,0 +1,75 @@
+"""What a handler knows about its call."""
+
+import copy
+import math
+import threading
+from time import monotonic
+
+from . import _metadata as metadata
+from ._metadata import Caller, Trace, find_record
+from ._scope import CancelScope
+
+
+class HandlerScope(CancelScope):
+    """The scope of the calls that a handler makes."""
+
+    def __init__(self, deadline: float, records: bytes) -> None:
+        super().__init__()
+        self._deadline = deadline
+        self.records = records
+
+    def _trace(self) -> Trace | None:
+        value = find_record(self.records, metadata.TRACE)
+        return Trace.from_bytes(value) if value else None
+
+
+class Context:
+    """The second argument of every handler. A unit test may pass `cell.Context()`."""
+
+    def __init__(self, _deadline: float = math.inf, _records: bytes = b"", /) -> None:
+        self._scope = HandlerScope(_deadline, _records)
+
+    @property
+    def caller(self) -> Caller:
+        """Who made the call."""
+        return metadata.decode_caller(find_record(self._scope.records, metadata.CALLER))
+
+    @property
+    def principal(self) -> str | None:
+        """On whose behalf the call is made."""
+        return find_record(self._scope.records, metadata.PRINCIPAL).decode(errors="replace") or None
+
+    @property
+    def trace(self) -> Trace | None:
+        """The trace that the call belongs to."""
+        return self._scope._trace()
+
+    @property
+    def idempotency_key(self) -> bytes | None:
+        """The key that marks repeats of one call."""
+        return find_record(self._scope.records, metadata.IDEMPOTENCY_KEY) or None
+
+    @property
+    def cancelled(self) -> bool:
+        """Whether the call was cancelled or timed out."""
+        return self._scope.cancelled
+
+    def time_remaining(self) -> float | None:
+        """Return the seconds until the deadline, or None if there is none."""
+        deadline = self._scope._deadline
+        return None if deadline == math.inf else max(0.0, deadline - monotonic())
+
+    def check(self) -> None:
+        """Raise CancelledError or DeadlineExceededError if nobody waits for the answer."""
+        if reason := self._scope._reason:
+            raise copy.copy(reason)
+
+    def sleep(self, seconds: float) -> None:
+        """Sleep in a plain handler. Raises like check() as soon as the call is cancelled."""
+        cancelled = threading.Event()
+        try:
+            if not self._scope._subscribe(cancelled, lambda _: cancelled.set()):
+                cancelled.wait(min(seconds, threading.TIMEOUT_MAX))
+        finally:
+            self._scope._unsubscribe(cancelled)
+        self.check()

@@ -1,0 +1,154 @@
+"""Serving: from a request to its handler, and the handler's cancellation."""
+
+import asyncio
+import contextvars
+import functools
+import math
+import os
+import socket
+from collections.abc import Sequence
+from time import monotonic
+
+from ._context import Context
+from ._dial import connect
+from ._errors import (
+    CancelledError,
+    DeadlineExceededError,
+    Error,
+    FailedPreconditionError,
+    ResourceExhaustedError,
+    UnavailableError,
+    UnimplementedError,
+)
+from ._handler import Handler, Invocation
+from ._host import Host
+from ._loop import Timer
+from ._method import Servicer, services_of
+from ._ops import configure_logging, ops_handlers
+from ._server_connection import ServerCall, ServerConnection
+from ._wire import OPS_CHANNEL, Header
+from ._workers import Workers, default_max_threads
+
+# How long cancelled handlers get to clean up at the end.
+_GRACE_S = 1.0
+
+
+def serve(*servicers: Servicer, max_threads: int | None = None) -> None:
+    """Serve calls until the node stops this cell.
+
+    Async handlers run on one event loop. Plain handlers run in up to `max_threads` threads, so
+    they must lock what they share.
+    """
+    asyncio.run(serve_async(*servicers, max_threads=max_threads))
+
+
+async def serve_async(*servicers: Servicer, max_threads: int | None = None) -> None:
+    """Like serve(), on the running event loop."""
+    if not servicers:
+        raise TypeError("serve() needs at least one servicer")
+    if max_threads is not None and max_threads < 1:
+        raise ValueError(f"max_threads: expected 1 or more, got {max_threads}")
+    await _Server(servicers, max_threads or default_max_threads()).run()
+
+
+def _connect_to_host() -> socket.socket:
+    path = os.environ.get("CELL_HOST_SOCKET")
+    if not path:
+        raise FailedPreconditionError(
+            "this program is a cell, and $CELL_HOST_SOCKET is not set: "
+            "give it a manifest with `language = python`, and start it with `cell run`"
+        )
+    try:
+        return connect(path)
+    except OSError as error:
+        raise UnavailableError(f"cannot reach cell-host at {path}: {error.strerror}") from None
+
+
+def _handlers_of(servicers: Sequence[Servicer]) -> dict[tuple[int, int], Handler]:
+    """Return all handlers by their channel and hash."""
+    handlers: dict[tuple[int, int], Handler] = {}
+    for servicer in servicers:
+        for service in services_of(servicer):
+            for name, method in service.methods.items():
+                if other := handlers.get((method.channel, method.code)):
+                    raise ValueError(f"cannot serve both {other.method.name} and {method.name}")
+                handlers[method.channel, method.code] = Handler(method, getattr(servicer, name))
+    return handlers
+
+
+class _Server:
+    def __init__(self, servicers: Sequence[Servicer], max_threads: int) -> None:
+        self._handlers = _handlers_of(servicers)
+        self._ops = ops_handlers([service for each in servicers for service in services_of(each)])
+        self._workers = Workers(max_threads)
+        self._tasks: dict[ServerCall, asyncio.Task[None]] = {}
+        self._connection = ServerConnection(self._on_request, self._cancel)
+        self._host = Host(_connect_to_host(), self._connection)
+        self._timer = Timer(self._host.loop, self._on_timer)
+        self._timer_at = math.inf
+
+    async def run(self) -> None:
+        configure_logging()
+        try:
+            await self._host.ended
+        finally:
+            self._host.close()
+            self._timer.set(math.inf)
+            with self._host.lock:
+                for call in list(self._connection.calls.values()):
+                    self._cancel(call, CancelledError("the cell is stopping"))
+            if self._tasks:
+                await asyncio.wait(self._tasks.values(), timeout=_GRACE_S)
+            self._workers.stop(_GRACE_S)
+
+    def _on_request(self, header: Header, records: bytes, request: bytes) -> None:
+        if header.channel == OPS_CHANNEL and header.code in self._ops:
+            self._connection.answer(header, self._ops[header.code](request))
+        elif handler := self._handlers.get((header.channel, header.code)):
+            deadline = monotonic() + header.timeout_ns / 1e9 if header.timeout_ns else math.inf
+            context = Context(deadline, records)
+            self._start(handler, ServerCall(handler.method, header, request, context))
+        else:
+            text = f"no method {header.code:#010x} on channel {header.channel}"
+            self._connection.answer(header, UnimplementedError(text))
+
+    def _start(self, handler: Handler, call: ServerCall) -> None:
+        self._connection.accept(call)
+        if call.deadline < self._timer_at:
+            self._set_timer(call.deadline)
+        invocation = Invocation(self._host, handler, call)
+        if handler.is_async:
+            # The loop's task factory may be eager, and we hold the lock.
+            self._tasks[call] = asyncio.Task(self._run(invocation, call), loop=self._host.loop)
+            return
+        try:
+            self._workers.submit(functools.partial(contextvars.copy_context().run, invocation.run))
+        except RuntimeError:
+            text = "cannot start a thread; raise [limits] tasks in the cell's manifest"
+            self._connection.finish(call, ResourceExhaustedError(text))
+
+    async def _run(self, invocation: Invocation, call: ServerCall) -> None:
+        try:
+            await invocation.run_async()
+        finally:
+            del self._tasks[call]
+
+    def _cancel(self, call: ServerCall, reason: Error) -> None:
+        if task := self._tasks.get(call):
+            # A task that is cancelled before its first step would skip the cleanup of _run().
+            self._host.loop.call_soon(task.cancel)
+        call.context._scope._cancel(reason)
+        self._connection.finish(call, reason)
+
+    def _set_timer(self, when: float) -> None:
+        self._timer_at = when
+        self._timer.set(when)
+
+    def _on_timer(self) -> None:
+        now = monotonic()
+        with self._host.lock:
+            calls = self._connection.calls.values()
+            for call in [call for call in calls if call.deadline <= now]:
+                self._cancel(call, DeadlineExceededError(f"{call.method.name} took too long"))
+            self._set_timer(min((call.deadline for call in calls), default=math.inf))
+            self._host.flush()
