@@ -318,6 +318,8 @@ static void run_handler(struct served *served)
 			send_end(served, status);
 		else
 			send_reply(served, out);
+	} else if (rt->closer) {
+		runtime_wake(rt, rt->closer);
 	}
 	served_free(served);
 	rt->n_serving--;
