@@ -66,6 +66,19 @@ int admission_enter(struct admission *admission, struct ticket *ticket,
 	return 0;
 }
 
+static void linger(struct cell_call *call, void *)
+{
+	(void)cell_sleep_ms(call, 1);
+}
+
+/* A drain ends when nothing runs. So a task runs until the loop has read from CONN again. */
+static void release(struct connection *conn)
+{
+	connection_release(conn);
+	if (conn->rt->is_draining)
+		(void)cell_spawn_task(&conn->rt->root->call, linger, NULL);
+}
+
 void admission_leave(struct admission *admission, struct ticket *ticket)
 {
 	struct ticket *holder;
@@ -76,6 +89,6 @@ void admission_leave(struct admission *admission, struct ticket *ticket)
 		if (holder != ticket && must_hold(admission, holder, ticket->served))
 			continue;
 		list_unlink(&holder->node);
-		connection_release(holder->served->conn);
+		release(holder->served->conn);
 	}
 }

@@ -36,7 +36,6 @@ static void take_stop(struct host *host)
 		return;
 	}
 	host->is_stopped = true;
-	child_signal(&host->child, SIGTERM);
 	host_hang_up(host);
 	cell_event_set(&host->news);
 }

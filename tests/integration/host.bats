@@ -1,0 +1,261 @@
+#!/usr/bin/env bats
+# cell-host, between scripted callers and a scripted program: see the folder host.
+
+bats_require_minimum_version 1.5.0
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/until"
+
+# The schema has every file twice, with and without comments.
+setup_file() {
+	local flag
+	for flag in --include_source_info --fatal_warnings; do
+		protoc -I "$CELL_TOP/proto" -I "$BATS_TEST_DIRNAME/host" --include_imports "$flag" \
+			-o /dev/stdout script.proto
+	done | cat >"$BATS_FILE_TMPDIR/schema"
+}
+
+setup() {
+	export NODE_NAME=host$$-$BATS_TEST_NUMBER
+	if [[ $BATS_TEST_DESCRIPTION == "without a sandbox"* ]]; then
+		node_start "sandbox = none"
+	else
+		node_start "log = log"
+	fi
+	mkdir "$dir/script"
+	cp "$BATS_TEST_DIRNAME"/host/{frames,program}.py "$BATS_FILE_TMPDIR/schema" "$dir/script"
+}
+
+teardown() { node_stop; }
+
+# start [LINE...]: run $EXEC, or program.py, with more lines after those of [cell]
+start() {
+	printf '%s\n' "[sandbox]" "files = frames.py program.py schema" "[cell]" "name = script" \
+		"language = python" "exec = ${EXEC:-/usr/bin/python3 -S program.py}" "restart = never" \
+		"ready-timeout = 50s" "$@" >"$dir/script/script.cell"
+	chmod -R a+rX "$dir/script"
+	cell run "$dir/script"
+}
+
+host() { node_pids script; }
+program() { pgrep -P "$(host)"; }
+story() { /usr/bin/python3 -BS "$BATS_TEST_DIRNAME/host/caller.py" "$1" "$(host)" "$(program)"; }
+open_gate() { kill -USR1 "$(host)"; }
+
+# ask COMMAND...: the program's answer
+ask() {
+	local reply
+	reply=$(cell call script Do "{\"text\": \"$*\"}") || return
+	reply=${reply%\"*}
+	echo "${reply##*\"}"
+}
+
+has() { [ "$(ask count "$2")" -eq "$1" ]; }
+ps_says() { [[ $(cell ps -a --json script) == *"$1"* ]]; }
+log_has() { [[ $(cell logs -n 0 script) == *"$1"* ]]; }
+is_gone() { [ ! -e "$1" ]; }
+has_one_child() { [ "$(program | wc -l)" -eq 1 ]; }
+
+@test "forwards all four kinds of call, and errors" {
+	start
+	[[ $(cell call script Echo '{"text": "Ada"}') == *'"Ada"'* ]]
+	[ "$(cell call script Many '{"text": "3 1"}' | jq -j .text)" = 012 ]
+	open_gate
+	[[ $(printf '{}\n{}\n' | cell call script Sum) == *'"2"'* ]]
+	story duplex
+	run -3 ask dance
+	[[ $output == *"no command 'dance'"* ]]
+}
+
+@test "passes metadata on, and nobody can forge the caller or the principal" {
+	start
+	story metadata
+}
+
+@test "answers OPS together with the program" {
+	start
+	ask set ill no database
+	run -8 cell health -t 30s script
+	[[ $output == *"no database"* ]]
+	ask set ill
+	cell health -t 30s script
+	cell logs script --set warn,db=debug
+	run -2 cell logs script --set loud
+	[ "$(ask get level)" = warn,db=debug ]
+	[[ $(cell describe script) == *"Every item comes back."* ]]
+	files=$(cell call script Ops.Schema | jq -r '.file_descriptor_set // .fileDescriptorSet' |
+		base64 -d | protoc -I /usr/include --decode google.protobuf.FileDescriptorSet \
+		google/protobuf/descriptor.proto | sed -n 's/^  name: //p' | xargs)
+	[ "$files" = "common.proto ops.proto script.proto" ]
+}
+
+@test "a stream goes as fast as its reader, in both directions" {
+	start
+	story slow_reader
+	story slow_program
+}
+
+@test "a cancel, or the caller's end, reaches the program" {
+	start
+	story cancel
+}
+
+@test "passes deadlines on, and keeps them for the program" {
+	start
+	story deadline
+}
+
+@test "takes messages and payloads of 16 MiB, and no more" {
+	start
+	story largest
+}
+
+@test "holds a bounded amount of requests, and of unread replies" {
+	start
+	story many_large
+	story unread
+}
+
+@test "refuses calls beyond its limit, and recovers" {
+	start
+	story too_many
+}
+
+@test "loses no one-way call of callers that are far ahead and exit" {
+	start
+	story posts
+	ring_caller script cell.script.v1.Script/Note 1500
+	until_so 30 has 1793 arrived
+	open_gate
+	until_so 30 has 2600 notes
+}
+
+@test "a drain waits for one-way calls, and the program's last words are logged" {
+	start
+	pid=$(host)
+	ring_caller script cell.script.v1.Script/Note 1500
+	until_so 30 has 1024 arrived
+	kill -TERM "$pid"
+	until_so 30 log_has "event=drain handlers="
+	sleep 0.3 # the grace after the first goaway must not be what saves them
+	kill -USR1 "$pid"
+	until_so 30 ps_says "exited with status 0"
+	until_so 30 log_has "leaving after 1500 notes"
+}
+
+@test "the program calls the cells that it uses, and no others" {
+	start "[uses]" "greeter = app" "script = app"
+	# More connections than its quota allows at a time.
+	[ "$(ask greet greeter 300)" = "Hello, Ada!" ]
+	[ "$(ask echo script 3000000)" = True ]
+	run ! ask greet log 1
+	[[ $output == *" 7 "*"[uses]"* ]]
+	run ! ask greet ../x 1
+	[[ $output == *" 3 '../x' is no name"* ]]
+	run ! ask greet é 1
+	[[ $output == *" 3 connect.sock expects"* ]]
+}
+
+@test "reaps orphans, and a flood of output does not fail the program" {
+	start
+	[ "$(ask shell 'sleep 0.05 & sleep 0.05 &')" = 0 ]
+	until_so 30 has_one_child
+	log=$(node_pids log)
+	kill -STOP "$log"
+	run ask shell seq 500000
+	kill -CONT "$log"
+	[ "$output" = 0 ]
+}
+
+@test "the program gets neither the control socket nor blocked signals" {
+	EXEC="/usr/bin/grep -h SigBlk /proc/self/status" run ! start
+	until_so 30 log_has 0000000000000000
+	start
+	[ "$(ask shell 'printenv CELL_CONTROL_FD')" != 0 ]
+	control=$(readlink "/proc/$(host)/fd/3")
+	[[ $(ls -l "/proc/$(program)/fd") != *"$control"* ]]
+}
+
+@test "TERM ends a program that is still starting" {
+	printf '#!/bin/sh\ntrap "echo got TERM; exit" TERM\nkill $PPID\nsleep 50 &\nwait\n' >"$dir/script/slow"
+	chmod +x "$dir/script/slow"
+	EXEC=slow run ! start
+	until_so 30 log_has "got TERM"
+}
+
+@test "says why a program does not start" {
+	printf '#!/no/such/python\n' >"$dir/script/lost"
+	chmod +x "$dir/script/lost"
+	EXEC=lost run ! start
+	[[ $output == *"cannot execute "*"lost': its interpreter is missing"* ]]
+	EXEC=/usr/bin/true run ! start
+	[[ $output == *"the program exited with status 0 before it served"* ]]
+	EXEC="/usr/bin/python3 program.py a.B" run ! start
+	[[ $output == *"the program's schema: no file defines the service 'a.B'"* ]]
+	echo broken >"$dir/script/schema"
+	run ! start
+	[[ $output == *"the program's schema: "* && $output != *a.B* ]]
+}
+
+@test "callers and cell ps learn that the program exited or broke the protocol" {
+	start
+	run -4 ask exit 3
+	[[ $output == *"the program exited with status 3"* ]]
+	until_so 30 ps_says "exited with status 3"
+	start
+	run -4 ask garbage
+	[[ $output == *"the program broke the protocol: frame of unknown kind 99"* ]]
+	until_so 30 ps_says "broke the protocol: frame of unknown kind 99"
+}
+
+@test "when the program is killed, only idempotent calls are repeated" {
+	start
+	ring_caller script cell.script.v1.Script/Note 3>&- &
+	again=$!
+	ask wait 2>"$dir/once" 3>&- &
+	once=$!
+	until_so 30 has 2 arrived
+	kill -KILL "$(program)"
+	wait $once || true
+	grep "the program was killed by SIGKILL" "$dir/once"
+	until_so 30 has 1 arrived
+	until_so 30 eval '[ "$(host | wc -l)" -eq 1 ]'
+	open_gate
+	wait $again
+	has 1 notes
+}
+
+@test "a program that runs out of memory is reported so" {
+	start "[limits]" "memory = 128M"
+	# Without cgroups its allocation fails, and it exits.
+	if ps_says "rlimits only"; then reason="exited with status 12"; else reason="out of memory"; fi
+	run -4 ask hog
+	until_so 30 ps_says "$reason"
+}
+
+@test "kills a program that does not exit" {
+	start
+	ask set stay
+	run -4 ask close
+	[[ $output == *"the program did not exit within 3 s after it stopped serving"* ]]
+	until_so 30 ps_says "did not exit"
+}
+
+@test "the watchdog ends a frozen program, also without new callers" {
+	start "watchdog = 3s"
+	story frozen
+	until_so 30 ps_says "hung: gave no sign of life"
+}
+
+@test "without a sandbox, the host ends as the program did and removes its folder" {
+	start
+	folder=$(tr '\0' '\n' <"/proc/$(program)/environ" | sed -n 's/^CELL_RUNDIR=//p')
+	[ "$(stat -c %a "$folder")" = 700 ]
+	kill -HUP "$(host)"
+	until_so 30 ps_says "killed by SIGHUP"
+	is_gone "$folder"
+}
+
+@test "run by hand, it says how to start a cell" {
+	run -2 cell-host true
+	[[ $output == *"cell run"* ]]
+}
