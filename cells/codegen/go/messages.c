@@ -89,6 +89,26 @@ static const char *descriptor_restore(const char *text, const char *original)
 	return from && to ? code_replace(text, from, to) : NULL;
 }
 
+/* An enum's value "name" or "value" clashes with a map beside the enum. The map gets a '_'.
+ */
+static const char *enum_maps_rename(const struct go_package *package,
+				    const struct model_enum *type, const char *text)
+{
+	const char *renamed = dictionary_get(&package->renamed, type->full_name);
+
+	for (size_t i = 0; i < type->n_values; i++) {
+		const char *map;
+
+		if (!name_is_in(type->values[i].name, "name value"))
+			continue;
+		map = gen_printf("\n\t%s_%s", go_name(renamed ? renamed : type->name),
+				 type->values[i].name);
+		text = code_replace(text, gen_printf("%s = map[", map),
+				    gen_printf("%s_ = map[", map));
+	}
+	return text;
+}
+
 /* The name that LINE declares at package level, or NULL. IN_GROUP: within "const (…)". */
 static const char *declared_name(const char *line, bool in_group)
 {
@@ -166,6 +186,8 @@ static int texts_make(struct go_package *package, const char **texts)
 			return job_refuse(
 				job, file,
 				"protoc-gen-go wrote code in an unknown form; use a version from 1.28 to 1.36");
+		for (size_t j = 0; j < file->types.n_enums; j++)
+			texts[i] = enum_maps_rename(package, file->types.enums[j], texts[i]);
 		r = names_reserve(package, file, texts[i]);
 	}
 	return r;
