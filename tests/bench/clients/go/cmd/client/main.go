@@ -1,0 +1,83 @@
+// Client measures Echo over Cell or gRPC. tests/clients/README.md has the contract.
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log"
+	"os"
+	"sort"
+	"time"
+
+	"cell.internal/cell"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
+
+	"cellbench/bench"
+	"cellbench/echo"
+)
+
+type echoFunc func(context.Context, *bench.Request) (*bench.Reply, error)
+
+func connect(system, target string) echoFunc {
+	if system == "cell" {
+		return bench.NewBenchClient(cell.Open(target)).Echo
+	}
+	conn, err := grpc.NewClient("unix:"+target, grpc.WithTransportCredentials(insecure.NewCredentials()))
+	if err != nil {
+		log.Fatal(err)
+	}
+	return func(ctx context.Context, in *bench.Request) (*bench.Reply, error) {
+		out := new(bench.Reply)
+		return out, conn.Invoke(ctx, "/cell.bench.v1.Bench/Echo", in, out)
+	}
+}
+
+// loop makes calls until end, and returns their latencies.
+func loop(call echoFunc, number uint64, end time.Time) (latencies []time.Duration) {
+	for before := time.Now(); len(latencies) == 0 || before.Before(end); number++ {
+		in := &bench.Request{Text: "0123456789abcdef", Number: number}
+		ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+		out, err := call(ctx, in)
+		cancel()
+		if err != nil || out.Text != echo.Text(in) {
+			log.Fatalf("call %d: got %v, %v", number, out, err)
+		}
+		after := time.Now()
+		latencies, before = append(latencies, after.Sub(before)), after
+	}
+	return latencies
+}
+
+func measure(call echoFunc, inFlight int, duration time.Duration) {
+	start := time.Now()
+	results := make(chan []time.Duration)
+	for i := 0; i < inFlight; i++ {
+		first := uint64(i) << 24
+		go func() { results <- loop(call, first, start.Add(duration)) }()
+	}
+	var all []time.Duration
+	for i := 0; i < inFlight; i++ {
+		all = append(all, <-results...)
+	}
+	elapsed := time.Since(start)
+	sort.Slice(all, func(i, j int) bool { return all[i] < all[j] })
+	fmt.Println(len(all), elapsed.Nanoseconds(), all[len(all)/2].Nanoseconds())
+}
+
+func main() {
+	if len(os.Args) != 3 || os.Args[1] != "cell" && os.Args[1] != "grpc" {
+		log.Fatal("usage: client cell NAME | client grpc PATH")
+	}
+	call := connect(os.Args[1], os.Args[2])
+	for {
+		var inFlight, milliseconds int
+		if _, err := fmt.Scanln(&inFlight, &milliseconds); err == io.EOF {
+			return
+		} else if err != nil {
+			log.Fatal(err)
+		}
+		measure(call, inFlight, time.Duration(milliseconds)*time.Millisecond)
+	}
+}

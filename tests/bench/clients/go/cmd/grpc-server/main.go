@@ -1,0 +1,40 @@
+// Grpc-server serves Echo with gRPC on a Unix socket.
+package main
+
+import (
+	"context"
+	"log"
+	"net"
+	"os"
+
+	"google.golang.org/grpc"
+
+	"cellbench/bench"
+	"cellbench/echo"
+)
+
+// handleEcho does what a generated gRPC handler does without an interceptor.
+func handleEcho(server any, ctx context.Context, decode func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
+	in := new(bench.Request)
+	if err := decode(in); err != nil {
+		return nil, err
+	}
+	return server.(bench.BenchServer).Echo(ctx, in)
+}
+
+func main() {
+	if len(os.Args) != 2 {
+		log.Fatal("usage: grpc-server PATH")
+	}
+	listener, err := net.Listen("unix", os.Args[1])
+	if err != nil {
+		log.Fatal(err)
+	}
+	server := grpc.NewServer()
+	server.RegisterService(&grpc.ServiceDesc{
+		ServiceName: "cell.bench.v1.Bench",
+		HandlerType: (*bench.BenchServer)(nil),
+		Methods:     []grpc.MethodDesc{{MethodName: "Echo", Handler: handleEcho}},
+	}, echo.Server{})
+	log.Fatal(server.Serve(listener))
+}
