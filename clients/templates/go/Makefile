@@ -7,12 +7,18 @@ include cell.mk
 export CGO_ENABLED ?= 0
 
 .PHONY: all test clean
-all: build/runtime build/api.stamp
+all: go.mod build/runtime build/api.stamp
 	go build -o build/bin/@NAME@ .
 
 build/api.stamp: $(wildcard *.proto) build/runtime
 	cell generate $(wildcard *.proto) --language go --package api --output api
 	@touch $@
+
+# The first make writes go.mod for your version of Go. Keep it with your sources.
+go.mod: | build/api.stamp
+	go mod init example.com/@NAME@
+	go mod edit -require cell.internal/cell@v0.0.0 -replace cell.internal/cell=./build/runtime
+	go mod tidy
 
 test: all
 	$(WITH_NODE) go test -count=1 ./...

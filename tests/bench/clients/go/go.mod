@@ -1,6 +1,6 @@
 module cellbench
 
-go 1.19
+go 1.20
 
 require (
 	cell.internal/cell v0.0.0
