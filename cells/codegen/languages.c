@@ -13,7 +13,7 @@
 	\
 	/* X(java) */ \
 	\
-	/* X(python) */ \
+	X(python) \
 	\
 	/* X(rust) */ \
 	\
