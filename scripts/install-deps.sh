@@ -49,7 +49,7 @@ toolchain() {
 
 # languages: the packages for clients/
 languages() {
-	printf 'git python3-venv python3-protobuf protoc-gen-go libprotobuf-java junit4'
+	printf 'git python3-pip python3-venv python3-protobuf protoc-gen-go libprotobuf-java junit4'
 	toolchain go golang-go
 	toolchain node nodejs
 	toolchain npm npm

@@ -1,9 +1,10 @@
 """Call and serve cells. See cell-python(7).
 
 `cell generate --language python` writes the clients and servicers that use this package.
-Method, Schema and Service are for that generated code.
+Method, Schema, Service and the annotations of fields are for that generated code.
 """
 
+from ._annotations import MessageMap, RepeatedMessage, RepeatedScalar, ScalarMap, Submessage
 from ._async_client import AsyncClient, AsyncDuplexStream, AsyncStream
 from ._blocking_client import Client, DuplexStream, Stream
 from ._context import Context
@@ -52,17 +53,22 @@ __all__ = [
     "FailedPreconditionError",
     "InternalError",
     "InvalidArgumentError",
+    "MessageMap",
     "Metadata",
     "Method",
     "NotFoundError",
     "OutOfRangeError",
     "PermissionDeniedError",
+    "RepeatedMessage",
+    "RepeatedScalar",
     "ResourceExhaustedError",
+    "ScalarMap",
     "Schema",
     "Service",
     "Servicer",
     "Status",
     "Stream",
+    "Submessage",
     "Trace",
     "UnauthenticatedError",
     "UnavailableError",

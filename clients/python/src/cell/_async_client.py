@@ -93,7 +93,7 @@ class AsyncClient(BaseClient[AsyncChannel]):
 
     def _add_channel(self, loop: asyncio.AbstractEventLoop) -> AsyncChannel:
         for old in list(self._channels.values()):
-            if old.loop.is_closed() and self._channels.pop(old.loop, None):
+            if old.loop.is_closed() and self._channels.pop(old.loop, None) is old:
                 old.close()
         channel = self._channels[loop] = AsyncChannel(self._target, loop)
         return channel

@@ -60,7 +60,7 @@ class BlockingChannel(Channel):
 
     def run(self, action: Callable[..., T], *args: object) -> T:
         """Run an action under the lock, and flush."""
-        return self._locked(self._run_and_flush, action, *args)
+        return self._locked(lambda: self._run_and_flush(action, *args))
 
     def post(self, action: Callable[[], None]) -> None:
         self._posted.append(action)

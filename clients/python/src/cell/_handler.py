@@ -17,7 +17,6 @@ from ._loop import changed
 from ._method import AnyMethod
 from ._scope import current_scope
 from ._server_connection import ServerCall
-from ._wire import ONE_WAY
 
 # A stream that never waits lets other tasks run after so many items.
 _ITEMS_PER_TURN = 64
@@ -86,8 +85,6 @@ class Invocation:
         if not isinstance(error, Error):
             _log.error("%s failed", self._method.name, exc_info=error)
             error = InternalError(f"the handler raised {type(error).__name__}; see the cell's log")
-        elif self._call.header.kind == ONE_WAY:
-            _log.warning("a one-way call of %s failed: %r", self._method.name, error)
         self._finish(error)
 
     def _finish(self, result: bytes | Error | None) -> None:

@@ -6,6 +6,7 @@ with such fields goes there, unless another version of it is there already.
 """
 
 import base64
+import contextlib
 import copyreg
 import importlib
 from collections.abc import Callable, Iterable, Iterator
@@ -31,11 +32,6 @@ class Schema:
     def __init__(self, encoded: str) -> None:
         self.descriptor_set = base64.b64decode(encoded)
         self._pool = _load(FileDescriptorSet.FromString(self.descriptor_set).file)
-        factory: Any = message_factory
-        if hasattr(factory, "GetMessageClass"):
-            self._class_of = factory.GetMessageClass
-        else:  # protobuf 4.21
-            self._class_of = factory.MessageFactory(self._pool).GetPrototype
 
     def message(self, full_name: str, /, **renamed: str) -> Callable[[ClassT], ClassT]:
         """Return a decorator that replaces a typed declaration with protobuf's class.
@@ -45,17 +41,33 @@ class Schema:
 
         def replace(declared: ClassT) -> ClassT:
             descriptor = self._pool.FindMessageTypeByName(full_name)
-            cls: ClassT = self._class_of(descriptor)
+            cls: ClassT = _class_of(descriptor)
             for name in ("__module__", "__qualname__", "__doc__"):
                 setattr(cls, name, getattr(declared, name))
             for name, nested in vars(declared).items():
                 if isinstance(nested, type):
                     setattr(cls, name, nested)
-            add_checks(cls, renamed, self._class_of)
+            add_checks(cls, renamed, _class_of)
             copyreg.pickle(cls, _reduce)
             return cls
 
         return replace
+
+
+def _class_of(descriptor: Any) -> Any:
+    """Return the one class of a message."""
+    if hasattr(message_factory, "GetMessageClass"):
+        return message_factory.GetMessageClass(descriptor)
+    # The factory of protobuf 4.21 would replace existing classes, even the stock Timestamp.
+    with contextlib.suppress(AttributeError, TypeError):
+        if descriptor._concrete_class:
+            return descriptor._concrete_class
+    metaclass: Any = type(FileDescriptorSet)
+    cls = metaclass(descriptor.name, (Message,), {"DESCRIPTOR": descriptor})
+    for field in descriptor.fields:
+        if field.message_type:
+            _class_of(field.message_type)
+    return cls
 
 
 def _load(files: Iterable[FileDescriptorProto]) -> Any:

@@ -1,0 +1,149 @@
+"""The server against a mock cell-host."""
+
+import asyncio
+import logging
+import math
+import os
+import queue
+import sys
+from collections.abc import Callable, Iterator
+from typing import Any
+from unittest import mock
+
+import cell
+from peer import METADATA, MORE, PATIENCE_S, Frame, Kind, PeerTest, note, spawn
+from sample import Note, SampleClient, SamplerServicer
+
+
+def request(call: int, method: str, body: bytes = b"", **fields: int) -> Frame:
+    service = "cell.ops.v1.Ops" if fields.get("channel") else "sample.v1.Sampler"
+    return Frame(
+        Kind.REQUEST, call, body, cell.Method(f"{service}/{method}", Note, Note).code, **fields
+    )
+
+
+class Server(PeerTest):
+    def serve(self, **handlers: Callable[[Any, cell.Context], object]) -> None:
+        echoes = dict.fromkeys(SamplerServicer.__abstractmethods__, lambda request, _: request)
+        methods = {name: staticmethod(handler) for name, handler in {**echoes, **handlers}.items()}
+        self.servicer = type("Sampler", (SamplerServicer,), methods)()
+        self.events: queue.SimpleQueue[str] = queue.SimpleQueue()
+        listener = self.listen("host.sock")
+        with mock.patch.dict(os.environ, CELL_HOST_SOCKET=listener.getsockname()):
+            self.served = spawn(cell.serve, self.servicer)
+            self.addCleanup(self.served.exception, PATIENCE_S)
+            self.host = self.accept(listener, window=1)
+
+    def expect_events(self, *events: str) -> None:
+        self.assertCountEqual([self.events.get(timeout=PATIENCE_S) for _ in events], events)
+
+    def expect_error(self, status: cell.Status) -> bytes:
+        frame = self.host.expect(Kind.ERROR)
+        self.assertEqual(frame.code, status)
+        return frame.body
+
+    def assert_serves(self) -> None:
+        self.host.send(request(99, "Get", note("a")))
+        self.assertEqual(self.host.read()[:3], (Kind.REPLY, 99, note("a")))
+
+    def hang(self, request: Note, context: cell.Context) -> None:
+        self.events.put("started")
+        try:
+            context.sleep(math.inf)
+        finally:
+            self.events.put("stopped")
+
+    async def hang_async(self, request: Note, context: cell.Context) -> None:
+        self.events.put("started")
+        try:
+            await asyncio.Event().wait()
+        finally:
+            self.events.put("stopped")
+
+    def test_the_end_of_the_stream_cancels_handlers(self) -> None:
+        self.serve(put=self.hang, tell=self.hang_async)
+        self.host.send(request(1, "Put"), request(2, "Put"), request(3, "Tell"))
+        self.expect_events(*["started"] * 3)
+        self.assert_serves()
+        self.host.close()
+        self.assertIsNone(self.served.result(PATIENCE_S))
+        self.expect_events(*["stopped"] * 3)
+
+    def test_a_deadline_ends_a_call_once(self) -> None:
+        self.serve(put=self.hang)
+        self.host.send(request(1, "Put", timeout=5_000_000))
+        self.expect_error(cell.Status.DEADLINE_EXCEEDED)
+        self.assert_serves()
+
+    def test_a_request_may_be_cancelled_before_it_starts(self) -> None:
+        self.serve(put=self.hang_async)
+        for frame in request(1, "Put", b"x", flags=MORE, total=9), request(2, "Put"):
+            self.host.send(frame, Frame(Kind.CANCEL, frame.call))
+            self.expect_error(cell.Status.CANCELLED)
+        self.assert_serves()
+        self.assertTrue(self.events.empty())
+
+    def test_a_broken_handler_is_logged_and_fails_only_its_call(self) -> None:
+        async def leak_cancellation(request: Note, context: cell.Context) -> None:
+            raise asyncio.CancelledError
+
+        self.serve(put=lambda *_: None, tell=lambda *_: sys.exit(), upload=leak_cancellation)
+        cases = {"Put": "expected Note, got NoneType", "Tell": "SystemExit", "Upload": "Cancelled"}
+        for call, (method, text) in enumerate(cases.items(), 1):
+            with self.assertLogs("cell") as logs:
+                self.host.send(request(call, method))
+                self.expect_error(cell.Status.INTERNAL)
+            self.assertIn(text, logs.output[0])
+        self.assert_serves()
+
+    def test_an_error_text_is_cut_between_characters(self) -> None:
+        self.serve(put=mock.Mock(side_effect=cell.AbortedError("\n\ud800" + "ü" * 200)))
+        self.host.send(request(1, "Put"))
+        self.assertEqual(self.expect_error(cell.Status.ABORTED).decode(), " ?" + "ü" * 118)
+
+    def test_a_stream_waits_for_credit_and_is_closed_by_a_cancel(self) -> None:
+        def download(request: Note, context: cell.Context) -> Iterator[Note]:
+            try:
+                while True:
+                    yield request
+            finally:
+                self.events.put("closed")
+
+        self.serve(download=download)
+        for frame in request(1, "Download"), Frame(Kind.CREDIT, 1, code=32):
+            self.host.send(frame)
+            self.host.expect(Kind.ITEM)
+        self.assert_serves()
+        self.host.send(Frame(Kind.CANCEL, 1))
+        self.expect_error(cell.Status.CANCELLED)
+        self.expect_events("closed")
+
+    def test_calls_of_a_handler_inherit_deadline_trace_and_cancellation(self) -> None:
+        client = SampleClient(rundir=self.rundir, timeout=math.inf)
+        block = b"\x1c\x00\x01\x19\x00" + bytes(range(25))
+        self.serve(put=lambda request, _: client.put(request))
+        self.host.send(request(1, "Put", block, flags=METADATA, timeout=10**12))
+        peer = self.accept()
+        inner = peer.expect(Kind.REQUEST)
+        self.assertEqual(inner.body, block)
+        self.assertIn(inner.timeout, range(1, 10**12))
+        self.host.send(Frame(Kind.CANCEL, 1))
+        peer.expect(Kind.CANCEL)
+
+    def test_the_log_level_reaches_logging(self) -> None:
+        self.serve()
+        self.host.send(request(1, "SetLogLevel", note("err,db=debug"), channel=2))
+        self.host.expect(Kind.REPLY)
+        self.assertEqual(logging.root.level, logging.ERROR)
+
+    def test_items_beyond_the_credit_end_serving(self) -> None:
+        self.serve(upload=self.hang)
+        self.host.send(request(1, "Upload"), *[Frame(Kind.ITEM, 1, bytes(30000))] * 10)
+        self.assert_fails(self.served, cell.InternalError, "without credit")
+
+    def test_wrong_uses_are_explained(self) -> None:
+        self.serve()
+        self.assertRaisesRegex(cell.FailedPreconditionError, "cell run", cell.serve, self.servicer)
+        self.assertRaisesRegex(ValueError, "both", cell.serve, self.servicer, self.servicer)
+        self.assertRaisesRegex(TypeError, "an instance", cell.serve, SamplerServicer)
+        self.assertRaisesRegex(TypeError, "chat", SamplerServicer)

@@ -1,0 +1,49 @@
+# Python's test programs. The blocking ones run with Debian's protobuf, and those for asyncio
+# with the newest from PyPI.
+
+PY_DIR := tests/clients/python
+PY_OUT := $(CLIENTS_OUT)/python
+PY_RUNTIME := $(wildcard clients/python/src/cell/*.py)
+PY_PROGRAMS := $(wildcard $(PY_DIR)/*.py)
+PY_COPIES := $(patsubst $(PY_DIR)/%,$(PY_OUT)/%,$(wildcard $(PY_DIR)/*.cell) $(PY_DIR)/client $(PY_DIR)/client-async)
+PY_PROTOS := proto/greeter.proto $(CONFORMANCE_PROTO) $(AWKWARD_PROTO) $(wildcard clients/python/tests/*.proto)
+
+# py_generate,PROTOS,FOLDER: write one module for each schema
+py_generate = for proto in $(1); do \
+	$(GENERATE) -q $$proto -l python -o $(2)/$$(basename $$proto .proto).py || exit; done
+
+# py_install,REQUIREMENTS,FOLDER
+py_install = rm -rf $(2) && /usr/bin/python3 -m pip install -q --disable-pip-version-check \
+	--root-user-action=ignore --no-warn-conflicts --target $(2) -r $(1)
+
+clients-python: $(PY_OUT)/app.stamp $(PY_OUT)/newest.stamp $(PY_COPIES)
+
+$(PY_COPIES): $(PY_OUT)/%: $(PY_DIR)/%
+	@mkdir -p $(@D)
+	@cp $< $@
+
+$(PY_OUT)/app.stamp: $(PY_RUNTIME) $(PY_PROGRAMS) $(PY_PROTOS) $(GENERATOR)
+	$(call say,GEN,$(@D)/app)rm -rf $(@D)/app && mkdir -p $(@D)/app/cell
+	@cp $(PY_RUNTIME) $(@D)/app/cell && cp $(PY_PROGRAMS) $(@D)/app
+	@$(call py_generate,$(PY_PROTOS),$(@D)/app)
+	@/usr/bin/python3 -m compileall -q $(@D)/app
+	@touch $@
+
+$(PY_OUT)/newest.stamp $(PY_OUT)/linters.stamp: $(PY_OUT)/%.stamp: $(PY_DIR)/requirements-%.txt
+	$(call say,PIP,$(@D)/$*)$(call py_install,$<,$(@D)/$*)
+	@touch $@
+
+PY_RUFF := RUFF_NO_CACHE=true $(PY_OUT)/linters/bin/ruff -q
+PY_TYPED := clients/python/src clients/python/tests $(PY_DIR)
+PY_WRITTEN := $(PY_TYPED) tests/clients/conformance $(wildcard tests/bench/clients/*.py tests/bench/clients/python)
+PY_LINT_PROTOS := $(sort $(LINT_PROTOS) $(PY_PROTOS) $(wildcard tests/unit/proto/*.proto))
+
+lint-python: $(PY_OUT)/linters.stamp $(GENERATOR)
+	@rm -rf $(PY_OUT)/generated && mkdir $(PY_OUT)/generated
+	@$(call py_generate,$(PY_LINT_PROTOS),$(PY_OUT)/generated)
+	@$(PY_RUFF) format --config clients/python/pyproject.toml --diff $(PY_WRITTEN)
+	@$(PY_RUFF) check --config clients/python/pyproject.toml $(PY_WRITTEN)
+	@$(PY_RUFF) format --isolated --diff $(PY_OUT)/generated/*.py
+	@$(PY_RUFF) check --isolated $(PY_OUT)/generated/*.py
+	@PYTHONPATH=$(PY_OUT)/linters /usr/bin/python3 -m mypy --strict --no-error-summary \
+		--python-version 3.10 --cache-dir $(PY_OUT)/mypy-cache $(PY_TYPED) $(PY_OUT)/generated
