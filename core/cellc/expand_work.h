@@ -140,6 +140,14 @@ void outcome_keep(struct work *w, const struct assembly *a);
 /* Fill the basis of E. After outcome_collect() and outcome_keep(). */
 void outcome_note_basis(const struct work *w, const struct assembly *a, struct expansion *e);
 
+/* ---- remote.c: the schemas of other cells ---- */
+
+struct keep_file;
+
+/* Add to the *N FILES one for each schema that the new ITEM was expanded with. */
+void remote_keep(const struct work *w, const struct item *item, struct keep_file **files,
+		 size_t *n);
+
 /* ---- remark.c: what is said about it ---- */
 
 /* Say the errors of LIST (N), which is about ITEM. Returns whether there was one. Warnings

@@ -343,6 +343,7 @@ void outcome_keep(struct work *w, const struct assembly *a)
 		record(w, item, key_hash(text, strlen(text), w->arena));
 		if (!item->is_new)
 			continue;
+		remote_keep(w, item, &files, &n);
 		*must_add(w->arena, files, n) =
 			(struct keep_file){ path, text, old_path(item, path, w->arena) };
 		for (size_t k = 0; k < item->cached.code.n_pieces; k++) {

@@ -2,6 +2,8 @@
 
 #include "writer.h"
 
+#include "ops.cell.h"
+
 #include <cell/cell.h>
 #include <stdlib.h>
 #include <string.h>
@@ -189,6 +191,12 @@ int session_provision(struct session *session, const struct macro_provision_requ
 	if (r < 0)
 		*err = *cell_error(session->file);
 	return r;
+}
+
+int session_schema(struct session *session, const char *cell, struct ops_schema_report *ret)
+{
+	open_call(session);
+	return ops_schema(cell_to(session->file, cell, 0), ret);
 }
 
 const char *session_program(const struct session *session)

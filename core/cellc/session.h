@@ -7,6 +7,8 @@
 
 #include "expand.h"
 
+struct ops_schema_report;
+
 /* A provider has 2 s for each answer; the macro cell asks them side by side. */
 #define SESSION_HELLO_MS 6000
 /* All that one file takes. */
@@ -48,6 +50,9 @@ void session_expand(struct session *session, const struct macro_plan_request *co
 
 int session_provision(struct session *session, const struct macro_provision_request *request,
 		      struct macro_provisioned *ret, struct cell_error *err);
+
+/* Ask CELL for its schema, which lives as long as SESSION. Returns 0 or the call's status. */
+int session_schema(struct session *session, const char *cell, struct ops_schema_report *ret);
 
 /* The program of the project, "" if it has none. */
 const char *session_program(const struct session *session);
