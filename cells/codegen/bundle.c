@@ -153,9 +153,7 @@ static int sources_add(struct intake *in)
 		r = source_add(in, index);
 	}
 	for (size_t i = 0; i < schema->n_services; i++)
-		(void)dictionary_put(&served,
-				     schema->services[i] + (*schema->services[i] == '.'),
-				     schema);
+		(void)dictionary_put(&served, schema->services[i], schema);
 	for (size_t i = 0; r == 0 && i < in->set->n_file; i++) {
 		if (is_served(in, in->set->file[i], &served)) {
 			has_source = true;

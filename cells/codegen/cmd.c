@@ -33,7 +33,7 @@ static struct opts_option options[] = {
 
 static const struct opts_argument arguments[] = {
 	{ "SOURCE", .help = "CELL, CELL@NODE, a .proto file or a lock", .words = OPTS_CELL,
-	  .repeats = true, .may_be_path = true },
+	  .repeats = true, .may_be_path = true, .offers_files = true },
 	{ 0 },
 };
 
@@ -53,12 +53,26 @@ static const struct opts_command table = {
 	.has_json = true,
 };
 
+void source_add_report(struct round *round, const struct ops_schema_report *report,
+		       const char *cell, const char *origin)
+{
+	const struct codegen_schema schema = {
+		.file_descriptor_set = report->file_descriptor_set,
+		.n_file_descriptor_set = report->n_file_descriptor_set,
+		.services = report->services,
+		.n_services = report->n_services,
+		.cell = cell,
+		.origin = origin,
+	};
+
+	array_add(round->schemas, round->n_schemas, schema);
+}
+
 static int source_add_cell(struct round *round, const char *name)
 {
 	struct cell_call *call = command_call(round->command);
 	const struct place place = place_of(name);
 	struct ops_schema_report report;
-	struct codegen_schema schema;
 	int r;
 
 	watch_cell(round, name);
@@ -70,15 +84,8 @@ static int source_add_cell(struct round *round, const char *name)
 			round->error = *cell_error(call);
 		return r;
 	}
-	schema = (struct codegen_schema){
-		.file_descriptor_set = report.file_descriptor_set,
-		.n_file_descriptor_set = report.n_file_descriptor_set,
-		.services = report.services,
-		.n_services = report.n_services,
-		.cell = gen_printf("%s", place.cell),
-		.origin = gen_printf("cell '%s'", name),
-	};
-	array_add(round->schemas, round->n_schemas, schema);
+	source_add_report(round, &report, gen_printf("%s", place.cell),
+			  gen_printf("cell '%s'", name));
 	return 0;
 }
 
@@ -88,6 +95,8 @@ static int source_add(struct round *round, const char *source)
 
 	if (strcmp(suffix, ".proto") == 0)
 		return source_add_proto(round, source);
+	if (strcmp(suffix, ".lock") == 0)
+		return source_add_lock(round, source);
 	if (name_is_cell(gen_printf("%.*s", (int)strcspn(source, "@"), source)))
 		return source_add_cell(round, source);
 	return cell_fail(&round->error, CELL_INVALID_ARGUMENT,

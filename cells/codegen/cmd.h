@@ -9,6 +9,8 @@
 
 #include <cell/internal/command.h>
 
+struct ops_schema_report;
+
 struct options {
 	const char *language;
 	const char *output;
@@ -36,6 +38,10 @@ struct round {
 	const char *diagnostics; /* protoc's lines that explain the error; or "" */
 	struct cell_error error;
 };
+
+/* Add the schema that CELL has reported. ORIGIN names it in messages. */
+void source_add_report(struct round *round, const struct ops_schema_report *report,
+		       const char *cell, const char *origin);
 
 /* Add the schema of the .proto file at PATH. */
 int source_add_proto(struct round *round, const char *path);

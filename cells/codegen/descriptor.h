@@ -19,7 +19,6 @@ typedef Google__Protobuf__MethodDescriptorProto method_proto;
 
 /* Field numbers of descriptor.proto. */
 enum {
-	DESCRIPTOR_SET_FILE = 1,
 	DESCRIPTOR_FILE_PACKAGE = 2,
 	DESCRIPTOR_FILE_MESSAGE = 4,
 	DESCRIPTOR_FILE_ENUM = 5,

@@ -62,6 +62,7 @@ int disk_read_text(const char *path, char **ret_text, struct cell_error *err)
 	text = gen_take(DECODER_ROOM(content.len) + DECODER_ROOM(0) + 1);
 	len = decoder_take(&decoder, content.bytes, content.len, text);
 	len += decoder_end(&decoder, text + len);
+	text[len] = '\0';
 	if (strlen(text) < len)
 		return cell_fail(err, -EINVAL, "%s is not a text file: it has a zero byte",
 				 path);

@@ -186,8 +186,7 @@ static int make(void *userdata)
 	Google__Protobuf__FileDescriptorSet *set;
 	struct gen_model model;
 
-	set = google__protobuf__file_descriptor_set__unpack(&gen_allocator, c->schema_len,
-							    c->schema);
+	set = gen_set_unpack(c->schema, c->schema_len);
 	if (!set)
 		return cell_macro_refuse(c->work, c->mine, c->value,
 					 "cell '%s' gave no schema that makes sense", c->cell);

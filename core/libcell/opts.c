@@ -585,4 +585,6 @@ void opts_complete(FILE *file, const struct opts_command *command, char **words,
 		offer_choices(file, argument->choices);
 	else if (argument)
 		offer(userdata, argument->words, args, n_args, file);
+	if (argument && argument->offers_files)
+		offer(userdata, OPTS_FILE, args, n_args, file);
 }

@@ -13,6 +13,7 @@
 
 /* Field numbers of descriptor.proto: the steps of a path. */
 enum {
+	GEN_SET_FILE = 1,
 	GEN_FILE_MESSAGE = 4,
 	GEN_FILE_ENUM = 5,
 	GEN_FILE_SERVICE = 6,

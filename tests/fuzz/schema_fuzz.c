@@ -13,27 +13,14 @@ struct input {
 	size_t size;
 };
 
-static void *on_alloc(void *userdata, size_t size)
-{
-	(void)userdata;
-	return gen_take(size);
-}
-
-static void on_free(void *userdata, void *pointer)
-{
-	(void)userdata;
-	(void)pointer;
-}
-
 static int make(void *userdata)
 {
 	const struct input *input = userdata;
-	ProtobufCAllocator memory = { .alloc = on_alloc, .free = on_free };
 	const struct gen_options options = { .cell = "bank", .alias = "b" };
 	Google__Protobuf__FileDescriptorSet *set;
 	struct gen_model model;
 
-	set = google__protobuf__file_descriptor_set__unpack(&memory, input->size, input->data);
+	set = gen_set_unpack(input->data, input->size);
 	if (!set)
 		return 0;
 	for (size_t i = 0; i < set->n_file; i++)

@@ -38,6 +38,22 @@ static void file_add(struct job *job, const char *path, const struct gen_text *t
 	gen_add(&job_file(job, path)->text, strchr(text->bytes, '\n') + 1);
 }
 
+/* Use the cell and the names of all languages. Without a package, libcellgen's differ. */
+static void services_address(struct gen_file *file, const struct model_file *neutral)
+{
+	for (size_t i = 0; i < neutral->n_services; i++) {
+		const struct model_service *from = &neutral->services[i];
+		struct gen_service *service = &file->services[i];
+
+		file->cell = from->cell;
+		service->full_name = from->full_name;
+		for (size_t k = 0; k < from->n_methods; k++) {
+			service->methods[k].full_name = from->methods[k].full_name;
+			service->methods[k].hash = from->methods[k].hash;
+		}
+	}
+}
+
 static int emit(struct job *job)
 {
 	const struct gen_options options = options_of(job->model);
@@ -48,14 +64,12 @@ static int emit(struct job *job)
 	if (c.errors.len)
 		return job_refuse(job, NULL, "%s", strsep(&c.errors.bytes, "\n"));
 	for (size_t i = 0; i < c.n_files; i++) {
-		const struct model_file *neutral = &job->model->files[i];
 		struct gen_text header = { 0 }, source = { 0 };
 		struct gen_file *file = &c.files[i];
 
 		if (!file->is_wanted)
 			continue;
-		if (neutral->n_services)
-			file->cell = neutral->services[0].cell;
+		services_address(file, &job->model->files[i]);
 		gen_emit_header(&header, file);
 		gen_emit_source(&source, &c, file);
 		file_add(job, gen_printf("%s.cell.h", file->stem), &header);

@@ -39,6 +39,9 @@ char *gen_vprintf(const char *format, va_list args) __attribute__((format(printf
 /* Makes protobuf-c decode into taken memory. */
 extern ProtobufCAllocator gen_allocator;
 
+/* Decode an untrusted set. NULL if it is malformed or nests too deeply. Needs libcell. */
+Google__Protobuf__FileDescriptorSet *gen_set_unpack(const uint8_t *bytes, size_t len);
+
 struct gen_text {
 	char *bytes; /* terminated, once something was put */
 	size_t len;

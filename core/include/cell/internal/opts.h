@@ -87,6 +87,7 @@ struct opts_argument {
 	bool repeats;     /* the last one only */
 	bool may_be_path; /* OPTS_CELL: not only a name */
 	bool may_have_node; /* OPTS_CELL: CELL@NODE, too */
+	bool offers_files;  /* completion offers files beside its words */
 };
 
 struct opts_example {
