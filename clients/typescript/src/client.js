@@ -1,0 +1,123 @@
+// The client of one cell. It gives each call a connection.
+/** @import { CallOptions, ClientOptions, Method, Source } from "./api.js" */
+import { ClientCall } from "./client-call.js";
+import { Connection } from "./connection.js";
+import { CellError, Status } from "./error.js";
+import { Kind } from "./frame.js";
+import { findAddress, findRundir } from "./rundir.js";
+
+const DEFAULT_TIMEOUT_MS = 30_000;
+const TARGET = /^[a-z][a-z0-9-]*(@[!-~]+)?$/;
+
+/** The open calls of a client, and the connection that takes new ones. */
+export class Channel {
+  /** @type {Set<ClientCall<unknown>>} */
+  calls = new Set();
+  /** @type {Connection | undefined} */
+  #connection;
+  #closed = false;
+  #target;
+  #rundir;
+
+  /**
+   * @param {string} target
+   * @param {ClientOptions} options
+   */
+  constructor(target, options) {
+    this.#target = target;
+    this.#rundir = options.rundir;
+    this.timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
+  }
+
+  connect() {
+    if (this.#closed) throw this.#closedError();
+    if (!this.#connection?.takesCalls) {
+      const address = findAddress(this.#target, this.#rundir ?? findRundir());
+      this.#connection = new Connection(this.#target, address);
+    }
+    return this.#connection;
+  }
+
+  close() {
+    this.#closed = true;
+    for (const call of this.calls) call.abort(this.#closedError());
+    // A draining connection has closed with its last call.
+    this.#connection?.close();
+  }
+
+  #closedError() {
+    return new CellError(Status.CANCELLED, `${this.#target}: the client is closed`);
+  }
+}
+
+export class Client {
+  #channel;
+
+  /**
+   * @param {string} target
+   * @param {ClientOptions} [options]
+   */
+  constructor(target, options = {}) {
+    if (typeof target !== "string" || !TARGET.test(target)) {
+      throw new CellError(
+        Status.INVALID_ARGUMENT,
+        `${JSON.stringify(target)} is not a cell's name: expected "cell" or "cell@node"`,
+      );
+    }
+    this.#channel = new Channel(target, options);
+  }
+
+  /**
+   * @template In, Out
+   * @param {Method<In, Out>} method
+   * @param {In | Source<In>} input
+   * @param {CallOptions} [options]
+   */
+  async call(method, input, options) {
+    const call = new ClientCall(this.#channel, Kind.REQUEST, method, input, options);
+    return call.decode(await call.reply().catch(rethrow));
+  }
+
+  /**
+   * @template In, Out
+   * @param {Method<In, Out>} method
+   * @param {In | Source<In>} input
+   * @param {CallOptions} [options]
+   */
+  async *stream(method, input, options) {
+    const call = new ClientCall(this.#channel, Kind.REQUEST, method, input, options);
+    try {
+      yield* call.items();
+    } catch (error) {
+      rethrow(error);
+    } finally {
+      call.release();
+    }
+  }
+
+  /**
+   * @template In
+   * @param {Method<In>} method
+   * @param {In} request
+   * @param {CallOptions} [options]
+   */
+  async send(method, request, options) {
+    await new ClientCall(this.#channel, Kind.ONE_WAY, method, request, options)
+      .reply()
+      .catch(rethrow);
+  }
+
+  close() {
+    this.#channel.close();
+  }
+}
+
+/**
+ * Throws an error with the stack of the awaiting caller, in place of a socket's or a timer's.
+ * @param {unknown} error
+ * @returns {never}
+ */
+function rethrow(error) {
+  if (error instanceof CellError) Error.captureStackTrace(error, rethrow);
+  throw error;
+}

@@ -1,0 +1,45 @@
+// A handler's view of its call. Each part costs nothing until the handler asks for it.
+/** @import { Context } from "./api.js" */
+/** @import { ServerCall } from "./server-call.js" */
+import { decodeCaller, decodeTrace, findRecord, Tag } from "./metadata.js";
+
+/** @implements {Context} */
+export class CallContext {
+  #call;
+  #records;
+
+  /**
+   * @param {ServerCall} call
+   * @param {Uint8Array} records
+   */
+  constructor(call, records) {
+    this.#call = call;
+    this.#records = records;
+  }
+
+  get signal() {
+    return this.#call.signal;
+  }
+
+  get remainingMs() {
+    return this.#call.deadline.remainingMs;
+  }
+
+  get caller() {
+    const value = findRecord(this.#records, Tag.CALLER);
+    return value && decodeCaller(value);
+  }
+
+  get principal() {
+    return findRecord(this.#records, Tag.PRINCIPAL)?.toString();
+  }
+
+  get trace() {
+    const value = findRecord(this.#records, Tag.TRACE);
+    return value && decodeTrace(value);
+  }
+
+  get idempotencyKey() {
+    return findRecord(this.#records, Tag.IDEMPOTENCY_KEY);
+  }
+}

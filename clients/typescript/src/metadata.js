@@ -1,0 +1,139 @@
+// The metadata block that may come before a message.
+/** @import { Caller, Trace } from "./api.js" */
+/** @import { Frame } from "./frame.js" */
+import { CellError, ProtocolError, Status } from "./error.js";
+import { EMPTY, Flag } from "./frame.js";
+
+export const Tag = Object.freeze({ TRACE: 1, PRINCIPAL: 2, IDEMPOTENCY_KEY: 3, CALLER: 4 });
+
+const BLOCK_MAX_BYTES = 512;
+const RECORD_HEADER_BYTES = 3;
+const TRACE_BYTES = 25;
+const KEY_MAX_BYTES = 64;
+const CALLER_FIXED_BYTES = 14;
+
+/**
+ * Returns the block of a request, or undefined if it needs none.
+ * @param {Trace | undefined} trace
+ * @param {string | Uint8Array | undefined} key
+ */
+export function encodeMetadata(trace, key) {
+  if (trace === undefined && key === undefined) return undefined;
+  const records = [];
+  if (trace !== undefined) records.push(Tag.TRACE, ...withLength(encodeTrace(trace)));
+  if (key !== undefined) records.push(Tag.IDEMPOTENCY_KEY, ...withLength(encodeKey(key)));
+  return Uint8Array.from(withLength(records));
+}
+
+/** @param {Uint8Array | number[]} bytes */
+function withLength(bytes) {
+  return [bytes.length & 0xff, bytes.length >> 8, ...bytes];
+}
+
+/** @param {Trace} trace */
+function encodeTrace({ traceId, spanId, traceFlags }) {
+  const validIds = /^[0-9a-f]{32}$/i.test(traceId) && /^[0-9a-f]{16}$/i.test(spanId);
+  if (validIds && (traceFlags & 0xff) === traceFlags) {
+    return [...Buffer.from(traceId + spanId, "hex"), traceFlags];
+  }
+  throw new CellError(
+    Status.INVALID_ARGUMENT,
+    "trace: expected a traceId of 32 hex digits, a spanId of 16, and traceFlags from 0 to 255",
+  );
+}
+
+/** @param {unknown} key */
+function encodeKey(key) {
+  const bytes = typeof key === "string" ? Buffer.from(key) : key;
+  if (bytes instanceof Uint8Array && bytes.length > 0 && bytes.length <= KEY_MAX_BYTES)
+    return bytes;
+  throw new CellError(
+    Status.INVALID_ARGUMENT,
+    `idempotencyKey: expected 1 to ${KEY_MAX_BYTES} bytes`,
+  );
+}
+
+/**
+ * @param {Uint8Array} bytes
+ * @param {number} at
+ */
+function readU16(bytes, at) {
+  return (bytes[at] ?? 0) | ((bytes[at + 1] ?? 0) << 8);
+}
+
+/**
+ * Removes the block from a message's body. Returns its records, checked but not decoded.
+ * @param {Frame} message
+ */
+export function takeMetadata(message) {
+  if (!(message.flags & Flag.METADATA)) return EMPTY;
+  const length = readU16(message.body, 0);
+  const records = message.body.subarray(2, 2 + length);
+  if (length > BLOCK_MAX_BYTES || 2 + length > message.body.length || !areValid(records)) {
+    throw new ProtocolError(`call ${message.id} has invalid metadata`);
+  }
+  message.body = message.body.subarray(2 + length);
+  return records;
+}
+
+/** @param {Uint8Array} records */
+function areValid(records) {
+  let seen = 0;
+  let at = 0;
+  while (at < records.length) {
+    const tag = records[at] ?? 0;
+    const length = readU16(records, at + 1);
+    const bit = tag >= Tag.TRACE && tag <= Tag.CALLER ? 1 << tag : 0;
+    if (seen & bit) return false;
+    if (tag === Tag.TRACE && length !== TRACE_BYTES) return false;
+    if (tag === Tag.CALLER && length < CALLER_FIXED_BYTES) return false;
+    seen |= bit;
+    at += RECORD_HEADER_BYTES + length;
+  }
+  return at === records.length;
+}
+
+/**
+ * Returns a copy of a record's value, if the record is there.
+ * @param {Uint8Array} records
+ * @param {number} tag
+ */
+export function findRecord(records, tag) {
+  for (let at = 0; at < records.length;) {
+    const start = at + RECORD_HEADER_BYTES;
+    const end = start + readU16(records, at + 1);
+    if (records[at] === tag) return Buffer.from(records.subarray(start, end));
+    at = end;
+  }
+  return undefined;
+}
+
+/**
+ * @param {Buffer} value
+ * @returns {Trace}
+ */
+export function decodeTrace(value) {
+  return {
+    traceId: value.toString("hex", 0, 16),
+    spanId: value.toString("hex", 16, 24),
+    traceFlags: value.readUInt8(24),
+  };
+}
+
+/**
+ * @param {Buffer} value
+ * @returns {Caller}
+ */
+export function decodeCaller(value) {
+  const flags = value.readUInt8(12);
+  const nameEnd = CALLER_FIXED_BYTES + value.readUInt8(13);
+  return {
+    cell: value.toString("utf8", CALLER_FIXED_BYTES, nameEnd),
+    node: value.toString("utf8", nameEnd),
+    instance: value.readBigUInt64LE(0),
+    uid: value.readUInt32LE(8),
+    outside: (flags & 1) !== 0,
+    owner: (flags & 2) !== 0,
+    observer: (flags & 4) !== 0,
+  };
+}

@@ -1,0 +1,179 @@
+// One call of a server. It runs the handler and sends exactly one terminal frame.
+/** @import { Method, Source } from "./api.js" */
+/** @import { Frame } from "./frame.js" */
+/** @import { Handler, Server } from "./server.js" */
+import { CallContext } from "./context.js";
+import { CellError, encodeText, Status, tooLarge, wrapError } from "./error.js";
+import { Kind } from "./frame.js";
+import { Inbox } from "./inbox.js";
+import { takeMetadata } from "./metadata.js";
+import { Outbox } from "./outbox.js";
+import { Deadline } from "./wait.js";
+
+export class ServerCall {
+  #server;
+  #method;
+  #request;
+  /** @type {Inbox | undefined} */
+  #inbox;
+  /** @type {Outbox | undefined} */
+  #outbox;
+  /** @type {AbortController | undefined} */
+  #controller;
+  #ended = false;
+
+  /**
+   * @param {Server} server
+   * @param {Method} method
+   * @param {Frame} request
+   */
+  constructor(server, method, request) {
+    this.#server = server;
+    this.#method = method;
+    this.#request = request;
+    this.deadline = new Deadline(request.timeoutNs / 1e6 || Infinity);
+  }
+
+  get signal() {
+    return (this.#controller ??= new AbortController()).signal;
+  }
+
+  /** @param {Handler} handler */
+  run(handler) {
+    const context = new CallContext(this, takeMetadata(this.#request));
+    try {
+      const result = handler(this.#input(), context);
+      // A handler that answers at once needs no promise and no timer.
+      if (this.#method.serverStreams || isThenable(result)) void this.#answerLater(result);
+      else this.#reply(result);
+    } catch (error) {
+      this.#onThrow(error);
+    }
+  }
+
+  /** @param {Frame} item */
+  onItem(item) {
+    // The host's stream carries every caller's calls, so one caller's mistake must not end it.
+    if (this.#inbox) this.#inbox.push(item);
+    else this.abort(new CellError(Status.INVALID_ARGUMENT, `${this.#method.name} takes no stream`));
+  }
+
+  onEnd() {
+    this.#inbox?.end();
+  }
+
+  /** @param {number} bytes */
+  onCredit(bytes) {
+    this.#outbox?.grant(bytes);
+  }
+
+  /**
+   * Fails the call and tells its handler.
+   * @param {CellError} error
+   */
+  abort(error) {
+    if (this.#ended) return;
+    this.#inbox?.abort(error);
+    this.#end(Kind.ERROR, error.status, encodeText(error.message));
+    (this.#controller ??= new AbortController()).abort(error);
+  }
+
+  #input() {
+    const { name, clientStreams, serverStreams } = this.#method;
+    if (this.#request.kind === Kind.ONE_WAY && (clientStreams || serverStreams)) {
+      throw new CellError(Status.INVALID_ARGUMENT, `${name} cannot be called one-way`);
+    }
+    if (!clientStreams) return this.#decode(this.#request.body);
+    this.#inbox = new Inbox((bytes) => {
+      this.#server.answer(this.#request, Kind.CREDIT, bytes);
+    });
+    return this.#inbox.read((body) => this.#decode(body));
+  }
+
+  /** @param {unknown} result */
+  async #answerLater(result) {
+    this.deadline.watch(() => {
+      this.abort(
+        new CellError(Status.DEADLINE_EXCEEDED, `${this.#method.name}: no answer in time`),
+      );
+    });
+    try {
+      const outbox = this.#method.serverStreams ? this.#openOutbox() : undefined;
+      const output = await result;
+      if (outbox)
+        await outbox.write(/** @type {Source<unknown>} */ (output), (item) => this.#encode(item));
+      else this.#reply(output);
+    } catch (error) {
+      this.#onThrow(error);
+    }
+  }
+
+  #openOutbox() {
+    this.#outbox = new Outbox();
+    this.#outbox.confirm();
+    this.#outbox.open(this.#server.hostLimits.window, (kind, body) => {
+      if (kind === Kind.END) this.#end(kind, Status.OK, body);
+      else this.#server.answer(this.#request, kind, 0, body);
+    });
+    return this.#outbox;
+  }
+
+  /** @param {unknown} message */
+  #reply(message) {
+    if (!this.#ended) this.#end(Kind.REPLY, Status.OK, this.#encode(message));
+  }
+
+  /** @param {Uint8Array} body */
+  #decode(body) {
+    try {
+      return this.#method.input.decode(body);
+    } catch (error) {
+      throw wrapError(Status.INVALID_ARGUMENT, `request of ${this.#method.name}`, error);
+    }
+  }
+
+  /** @param {unknown} message */
+  #encode(message) {
+    const body = this.#method.output.encode(message);
+    const { messageMax } = this.#server.hostLimits;
+    if (body.length > messageMax) throw tooLarge(body.length, messageMax);
+    return body;
+  }
+
+  /** @param {unknown} error */
+  #onThrow(error) {
+    if (error instanceof CellError) {
+      this.abort(error);
+      return;
+    }
+    // Node's own functions throw an AbortError when the call's signal stops them.
+    if (this.#ended && error instanceof Error && error.name === "AbortError") return;
+    const text = `the handler of ${this.#method.name} failed`;
+    console.error("%s:", text, error);
+    this.abort(new CellError(Status.INTERNAL, `${text}; see the cell's log`));
+  }
+
+  /**
+   * @param {number} kind
+   * @param {number} status
+   * @param {Uint8Array} body
+   */
+  #end(kind, status, body) {
+    this.#ended = true;
+    this.deadline.unwatch();
+    this.#inbox?.end();
+    this.#outbox?.close();
+    this.#server.forget(this.#request.id);
+    this.#server.answer(this.#request, kind, status, body);
+  }
+}
+
+/** @param {unknown} value */
+function isThenable(value) {
+  return (
+    typeof value === "object" &&
+    value !== null &&
+    "then" in value &&
+    typeof value.then === "function"
+  );
+}
