@@ -17,7 +17,7 @@
 	\
 	/* X(rust) */ \
 	\
-	/* X(typescript) */
+	X(typescript)
 /* clang-format on */
 
 #define DECLARATION(name) extern const struct emitter name##_emitter;
