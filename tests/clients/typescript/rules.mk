@@ -1,0 +1,58 @@
+# The TypeScript programs. Node looks for modules above a file, so sources are copied to the build.
+
+TS_DIR := tests/clients/typescript
+TS_OUT := $(CLIENTS_OUT)/typescript
+TS_LINT := $(CLIENTS_OUT)/typescript-lint
+TS_RUNTIME := $(wildcard $(addprefix clients/typescript/,package.json src/* test/*))
+TS_PROTOS := proto/greeter.proto $(CONFORMANCE_PROTO) $(AWKWARD_PROTO) $(TS_DIR)/legacy.proto
+
+# The recipe of FOLDER/package.json, which is only there once its packages are installed.
+define ts_install
+	@rm -rf $(@D)/node_modules && mkdir -p $(@D) && cp $< $@
+	$(call say,NPM,$(@D)) npm install --prefix $(@D) --prefer-offline --ignore-scripts \
+		--no-package-lock --no-audit --no-fund --loglevel=error >/dev/null || { rm $@; exit 1; }
+endef
+
+# ts_stage,FOLDER: copy the runtime and the rule's sources there, and generate its schemas
+define ts_stage
+	@rm -rf $(addprefix $(1)/,runtime src dist) && mkdir -p $(1)/runtime $(1)/src/gen
+	@cp -R $(addprefix clients/typescript/,package.json src test) $(1)/runtime
+	@ln -sfn ../runtime $(1)/node_modules/cell-runtime
+	@cp $(filter tests/%.ts,$^) $(1)/src && cp $(filter %/tsconfig.json %.config.js,$^) $(1)
+	@for proto in $(filter %.proto,$^); do \
+		$(GENERATE) -q $$proto --language typescript \
+			--output $(1)/src/gen/$$(basename $$proto .proto).ts || exit 1; \
+	done
+endef
+
+# The recipe of FOLDER/compiled.
+define ts_compile
+	$(call ts_stage,$(@D))
+	$(call say,TSC,$(@D)) $(@D)/node_modules/.bin/tsc -p $(@D)
+	@touch $@
+endef
+
+$(TS_OUT)/package.json: $(TS_DIR)/package.json
+	$(ts_install)
+
+$(TS_OUT)/compiled: $(TS_OUT)/package.json $(TS_DIR)/tsconfig.json $(wildcard $(TS_DIR)/*.ts) \
+		$(TS_RUNTIME) $(TS_PROTOS) $(GENERATOR)
+	$(ts_compile)
+
+$(TS_OUT)/client: $(TS_DIR)/launch.sh
+	@install -D $< $@
+
+$(TS_OUT)/%.cell: $(TS_DIR)/%.cell
+	@install -D -m 644 $< $@
+
+clients-typescript: $(addprefix $(TS_OUT)/,compiled client greeter.cell conformance-typescript.cell)
+
+$(TS_LINT)/package.json: $(TS_DIR)/lint/package.json
+	$(ts_install)
+
+lint-typescript: $(TS_LINT)/package.json $(wildcard $(TS_DIR)/*.ts $(TS_DIR)/lint/*) \
+		$(TS_PROTOS) $(LINT_PROTOS) $(GENERATOR)
+	$(call ts_stage,$(TS_LINT))
+	$(call say,LINT,TypeScript) $(TS_LINT)/node_modules/.bin/prettier --check --log-level warn \
+		--print-width 100 '{clients,tests/clients,tests/bench/clients}/typescript/**/*.{js,ts,json}'
+	@cd $(TS_LINT) && node_modules/.bin/tsc && node_modules/.bin/eslint --max-warnings 0 runtime src

@@ -1,0 +1,79 @@
+// The conformance server. See conformance.proto.
+import { EventEmitter, once } from "node:events";
+import { create } from "@bufbuild/protobuf";
+import { CellError, serve, setHealth, type Context, type Status } from "cell-runtime";
+import { CallInfoSchema, createConformanceService, ResponseSchema } from "./gen/conformance.js";
+import type { CallInfo, ConformanceHandlers, Request, Response } from "./gen/conformance.js";
+import { clientOf, describe } from "./shared.js";
+
+const counters = new Map<string, bigint>();
+const changes = new EventEmitter().setMaxListeners(0);
+
+function increment(name: string): void {
+  counters.set(name, (counters.get(name) ?? 0n) + 1n);
+  changes.emit("change");
+}
+
+async function waitFor(name: string, signal: AbortSignal): Promise<void> {
+  try {
+    while (!counters.has(name)) await once(changes, "change", { signal });
+  } catch (error) {
+    increment(`${name}.cancelled`);
+    throw error;
+  }
+}
+
+function callInfo({ remainingMs, trace, idempotencyKey, principal, caller }: Context): CallInfo {
+  return create(CallInfoSchema, {
+    ...caller,
+    timeoutMs: remainingMs === Infinity ? undefined : BigInt(Math.floor(remainingMs)),
+    trace: Uint8Array.from(
+      trace ? [...Buffer.from(trace.traceId + trace.spanId, "hex"), trace.traceFlags] : [],
+    ),
+    idempotencyKey: idempotencyKey ?? new Uint8Array(),
+    principal: principal ?? "",
+  });
+}
+
+async function perform(request: Request, context: Context): Promise<Response> {
+  const { fail, forward, values } = request;
+  if (request.increment) increment(request.increment);
+  if (request.waitFor) await waitFor(request.waitFor, context.signal);
+  if (request.health !== undefined) setHealth(request.health);
+  if (fail) throw new CellError(fail.code as Status, fail.text);
+  if (request.crash) throw new Error(request.crash);
+  if (forward) return clientOf(forward.cell).unary(forward.request ?? {}, { parent: context });
+  return create(ResponseSchema, {
+    count: counters.get(request.read) ?? 0n,
+    values,
+    description: values ? describe(values) : "",
+    padding: new Uint8Array(request.paddingBytes),
+    info: callInfo(context),
+  });
+}
+
+const handlers: ConformanceHandlers = {
+  unary: perform,
+  idempotent: perform,
+
+  async notify(request, context) {
+    await perform(request, context);
+    return {};
+  },
+
+  async *download({ requests }, context) {
+    for (const request of requests) yield await perform(request, context);
+  },
+
+  async upload(requests, context) {
+    const responses = [];
+    for await (const request of requests) responses.push(await perform(request, context));
+    return { responses };
+  },
+
+  async *converse(requests, context) {
+    for await (const request of requests) yield await perform(request, context);
+  },
+};
+
+await serve(createConformanceService(handlers));
