@@ -1,0 +1,46 @@
+package cell;
+
+import com.google.protobuf.MessageLite;
+
+/**
+ * A client's call with a stream in each direction. One thread may send while another receives.
+ *
+ * @param <Q> the request
+ * @param <R> the reply
+ */
+public final class BidiStream<Q extends MessageLite, R extends MessageLite>
+    implements Receiver<R>, AutoCloseable {
+  private final Method<Q, R> method;
+  private final ClientCall call;
+
+  BidiStream(Method<Q, R> method, ClientCall call) {
+    this.method = method;
+    this.call = call;
+  }
+
+  /**
+   * Sends a request. Waits while the server is behind.
+   *
+   * @return false if the server has already ended its stream and reads no more
+   * @throws CellException if the call has failed
+   */
+  public boolean send(Q request) {
+    return call.sendItem(Client.encode(request));
+  }
+
+  /** Ends the stream of requests. Replies still arrive. */
+  public void closeSend() {
+    call.closeSend();
+  }
+
+  @Override
+  public R receive() {
+    return call.receive(method::parseReply);
+  }
+
+  /** Cancels the call unless it has ended. Any thread may do so. */
+  @Override
+  public void close() {
+    call.cancel();
+  }
+}

@@ -1,0 +1,43 @@
+package cell;
+
+import com.google.protobuf.ByteString;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * The call that a handler serves. Any thread may use it.
+ *
+ * <p>A call is cancelled when its caller gives up, its deadline passes or the cell stops. Its
+ * streams, {@link #sleep} and the calls that the handler makes then throw {@link CellException}.
+ * The thread is not interrupted, because that would close any file or socket channel that it is
+ * using.
+ */
+public interface Call {
+  /** Returns the process that made the call. */
+  Caller caller();
+
+  /** Returns on whose behalf the call is made, if the gateway says so. */
+  Optional<String> principal();
+
+  /** Returns the caller's trace context. */
+  Optional<Trace> trace();
+
+  /** Returns the key that marks repetitions of one call. */
+  Optional<ByteString> idempotencyKey();
+
+  /** Returns the time until the deadline, if there is one. */
+  Optional<Duration> timeLeft();
+
+  /** Returns whether the answer is no longer wanted. */
+  boolean isCancelled();
+
+  /** Runs the action on another thread if the call is or becomes cancelled. */
+  void onCancel(Runnable action);
+
+  /**
+   * Waits for the duration.
+   *
+   * @throws CellException as soon as the call is cancelled
+   */
+  void sleep(Duration duration);
+}

@@ -1,0 +1,29 @@
+package cell;
+
+import com.google.protobuf.MessageLite;
+
+/**
+ * A client's call in which the server sends a stream.
+ *
+ * @param <R> the reply
+ */
+public final class ServerStream<R extends MessageLite> implements Receiver<R>, AutoCloseable {
+  private final Method<?, R> method;
+  private final ClientCall call;
+
+  ServerStream(Method<?, R> method, ClientCall call) {
+    this.method = method;
+    this.call = call;
+  }
+
+  @Override
+  public R receive() {
+    return call.receive(method::parseReply);
+  }
+
+  /** Cancels the call unless it has ended. Any thread may do so. */
+  @Override
+  public void close() {
+    call.cancel();
+  }
+}
