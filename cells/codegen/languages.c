@@ -11,7 +11,7 @@
 	\
 	X(go) \
 	\
-	/* X(java) */ \
+	X(java) \
 	\
 	X(python) \
 	\
