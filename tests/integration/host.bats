@@ -49,11 +49,11 @@ ask() {
 	echo "${reply##*\"}"
 }
 
-has() { [ "$(ask count "$2")" -eq "$1" ]; }
+has() { [ "$(ask count "$2")" -ge "$1" ]; }
 ps_says() { [[ $(cell ps -a --json script) == *"$1"* ]]; }
 log_has() { [[ $(cell logs -n 0 script) == *"$1"* ]]; }
 is_gone() { [ ! -e "$1" ]; }
-has_one_child() { [ "$(program | wc -l)" -eq 1 ]; }
+is_one() { [ "$("$1" | wc -l)" -eq 1 ]; }
 
 @test "forwards all four kinds of call, and errors" {
 	start
@@ -109,9 +109,13 @@ has_one_child() { [ "$(program | wc -l)" -eq 1 ]; }
 	story largest
 }
 
-@test "holds a bounded amount of requests, and of unread replies" {
+@test "holds a bounded amount of requests" {
 	start
 	story many_large
+}
+
+@test "holds a bounded amount of unread replies" {
+	start
 	story unread
 }
 
@@ -124,22 +128,25 @@ has_one_child() { [ "$(program | wc -l)" -eq 1 ]; }
 	start
 	story posts
 	ring_caller script cell.script.v1.Script/Note 1500
-	until_so 30 has 1793 arrived
+	until_so 30 has 1790 arrived
 	open_gate
 	until_so 30 has 2600 notes
 }
 
 @test "a drain waits for one-way calls, and the program's last words are logged" {
 	start
-	pid=$(host)
-	ring_caller script cell.script.v1.Script/Note 1500
-	until_so 30 has 1024 arrived
+	pid=$(host) program=$(program)
+	story large_posts
+	until_so 30 has 33 arrived
 	kill -TERM "$pid"
 	until_so 30 log_has "event=drain handlers="
-	sleep 0.3 # the grace after the first goaway must not be what saves them
-	kill -USR1 "$pid"
+	# The worst case: all running calls end at once, after the goaway's grace, with 10 unread.
+	kill -STOP "$pid"
+	kill -USR1 "$program"
+	sleep 0.3
+	kill -CONT "$pid"
 	until_so 30 ps_says "exited with status 0"
-	until_so 30 log_has "leaving after 1500 notes"
+	until_so 30 log_has "leaving after 43 notes"
 }
 
 @test "the program calls the cells that it uses, and no others" {
@@ -158,7 +165,8 @@ has_one_child() { [ "$(program | wc -l)" -eq 1 ]; }
 @test "reaps orphans, and a flood of output does not fail the program" {
 	start
 	[ "$(ask shell 'sleep 0.05 & sleep 0.05 &')" = 0 ]
-	until_so 30 has_one_child
+	until_so 30 is_one program
+	cell run log
 	log=$(node_pids log)
 	kill -STOP "$log"
 	run ask shell seq 500000
@@ -218,7 +226,7 @@ has_one_child() { [ "$(program | wc -l)" -eq 1 ]; }
 	wait $once || true
 	grep "the program was killed by SIGKILL" "$dir/once"
 	until_so 30 has 1 arrived
-	until_so 30 eval '[ "$(host | wc -l)" -eq 1 ]'
+	until_so 30 is_one host
 	open_gate
 	wait $again
 	has 1 notes

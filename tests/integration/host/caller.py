@@ -143,6 +143,8 @@ async def many_large(caller: Caller) -> None:
 async def unread(caller: Caller) -> None:
     other = await connect()
     calls = [other.start("Do", text("fill 8000000")) for _ in range(20)]
+    await caller.until("arrived", 20)
+    open_gate()
     await caller.until("filled", 20)
     assert {(await other.next(call)).code for call in calls} == {0, RESOURCE_EXHAUSTED}
 
@@ -157,18 +159,25 @@ async def too_many(caller: Caller) -> None:
     assert [(await other.next(call)).kind for other, call in calls].count(REPLY) >= 3584
 
 
-async def posts(caller: Caller) -> None:
-    for _ in range(1100):
+async def posts(caller: Caller, count: int = 1100) -> None:
+    for _ in range(count):
         caller.start("Note", kind=ONE_WAY)
     caller.peer.writer.close()
     await caller.peer.writer.wait_closed()
 
 
+async def large_posts(caller: Caller) -> None:
+    for _ in range(33):
+        caller.start("Note", bytes(1 << 20), ONE_WAY)
+        await caller.peer.writer.drain()
+    await posts(caller, 10)
+
+
 async def frozen(caller: Caller) -> None:
     """The program freezes after the pulse that follows a new connection."""
-    await caller.until("pings", 1)
-    os.kill(PROGRAM, signal.SIGSTOP)
     try:
+        await caller.until("pings", 1)
+        os.kill(PROGRAM, signal.SIGSTOP)
         while True:
             await caller.next(caller.start("Do", text("wait"), timeout_ns=50_000_000))
     except (EOFError, ConnectionError):

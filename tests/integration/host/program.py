@@ -93,6 +93,7 @@ async def obey(call: Call, command: str) -> object:
         case ["wait"]:
             await pass_gate()
         case ["fill", size]:
+            await pass_gate()
             counts["filled"] += 1
             return "x" * int(size)
         case ["timeout"]:
