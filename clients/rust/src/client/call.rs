@@ -1,0 +1,178 @@
+//! A client's call, from the first attempt to the last.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::{Duration, Instant};
+
+use prost::Message;
+use prost::bytes::Bytes;
+
+use super::connection::NotSent;
+use super::target::Target;
+use crate::exchange::Exchange;
+use crate::method::Shape;
+use crate::stream::Handle;
+use crate::sync::{BoxFuture, expiry, or_never, race};
+use crate::wire::frame::{Header, IDEMPOTENT, Kind, METADATA};
+use crate::{CancelToken, Client, Context, Error, Method, Result, Status};
+
+const UNARY_TIMEOUT: Duration = Duration::from_secs(30);
+/// The pauses between this many repeats add up to two seconds.
+const REPEATS_MAX: u32 = 11;
+/// Repeats after a server was lost with the call. Few, because the call may be what kills it.
+const LOSSES_MAX: u32 = 2;
+
+pub struct Call {
+    target: Arc<Target>,
+    pub method: Method,
+    pub shape: Shape,
+    flags: u16,
+    pub body: Vec<u8>,
+    deadline: Option<Instant>,
+    parent: Option<Context>,
+    token: Option<CancelToken>,
+    pub exchange: Arc<Exchange>,
+    repeats: AtomicU32,
+    losses: AtomicU32,
+}
+
+impl Call {
+    pub fn new(
+        client: &Client,
+        method: Method,
+        shape: Shape,
+        request: impl Message,
+    ) -> Result<Arc<Self>> {
+        let parent = client.options.find_parent();
+        let mut body = client.options.metadata(parent.as_ref())?;
+        let mut flags = if body.is_empty() { 0 } else { METADATA };
+        if method.idempotent {
+            flags |= IDEMPOTENT;
+        }
+        body.reserve_exact(request.encoded_len());
+        request.encode_raw(&mut body);
+        let default_timeout = (shape == Shape::Unary).then_some(UNARY_TIMEOUT);
+        Ok(Arc::new(Self {
+            target: client.target.clone(),
+            method,
+            shape,
+            flags,
+            body,
+            deadline: client.options.deadline(parent.as_ref(), default_timeout),
+            parent,
+            token: client.options.token.clone(),
+            exchange: Arc::new(Exchange::repeatable()),
+            repeats: AtomicU32::new(0),
+            losses: AtomicU32::new(0),
+        }))
+    }
+
+    pub async fn unary(self: Arc<Self>) -> Result<Bytes> {
+        let handle = Handle::client(&self.exchange);
+        self.limit(async {
+            self.start(Kind::Request).await?;
+            handle.reply().await
+        })
+        .await
+    }
+
+    pub async fn one_way(self: Arc<Self>) -> Result<()> {
+        self.limit(self.start(Kind::OneWay)).await
+    }
+
+    pub async fn stream(self: Arc<Self>) -> Result<Handle> {
+        let mut handle = Handle::client(&self.exchange);
+        self.limit(self.start(Kind::Request)).await?;
+        if self.deadline.is_some() || self.parent.is_some() || self.token.is_some() {
+            let watcher = tokio::spawn(async move {
+                let why = self.interruption().await;
+                self.exchange.cancel(|| why);
+            });
+            handle.watcher = Some(watcher.abort_handle());
+        }
+        Ok(handle)
+    }
+
+    fn limit<T>(&self, work: impl Future<Output = Result<T>>) -> impl Future<Output = Result<T>> {
+        race(work, async { Err(self.interruption().await) })
+    }
+
+    /// Waits until the deadline passes, or the parent or the token is cancelled.
+    async fn interruption(&self) -> Error {
+        let orphaned = or_never(self.parent.as_ref(), Context::cancelled);
+        let cancelled = or_never(self.token.as_ref(), |token| token.0.wait());
+        let why = race(expiry(self.deadline), race(orphaned, cancelled)).await;
+        Error::new(
+            why.status(),
+            format!("{}: {}", self.method.name, why.message()),
+        )
+    }
+
+    /// The header for a request that is sent now. Fails if nobody wants the call any more.
+    pub fn header(&self, kind: Kind, id: u64) -> Result<Header> {
+        let mut header = Header::new(kind, self.method.channel, id, self.method.hash);
+        header.flags = self.flags;
+        if let Some(deadline) = self.deadline {
+            let left = deadline.saturating_duration_since(Instant::now());
+            if left.is_zero() {
+                return Err(Error::expired());
+            }
+            if kind == Kind::Request {
+                header.timeout_ns = left.as_nanos().try_into().unwrap_or(0);
+            }
+        }
+        if self.exchange.has_ended()
+            || self.parent.as_ref().is_some_and(Context::is_cancelled)
+            || self.token.as_ref().is_some_and(|token| token.0.is_raised())
+        {
+            return Err(Error::cancelled());
+        }
+        Ok(header)
+    }
+
+    /// Finds a connection that takes the request.
+    async fn start(self: &Arc<Self>, kind: Kind) -> Result<()> {
+        loop {
+            match self.target.connection().await?.start(self, kind).await {
+                Ok(()) => return Ok(()),
+                Err(NotSent::Failed(error)) => return Err(error),
+                Err(NotSent::Retry(error)) => self.back_off(error).await?,
+            }
+        }
+    }
+
+    async fn back_off(&self, error: Error) -> Result<()> {
+        match self.repeats.fetch_add(1, Ordering::Relaxed) {
+            0 => {}
+            count @ 1..REPEATS_MAX => tokio::time::sleep(Duration::from_millis(1 << count)).await,
+            _ => return Err(error),
+        }
+        Ok(())
+    }
+
+    /// The connection will not answer. Repeats the call if that is safe, or else fails it.
+    pub fn on_lost(self: Arc<Self>, error: Error, may_have_run: bool) {
+        let is_safe = !may_have_run
+            || (self.method.idempotent
+                && error.status() == Status::Unavailable
+                && self.losses.fetch_add(1, Ordering::Relaxed) < LOSSES_MAX);
+        if is_safe && self.exchange.detach() {
+            tokio::spawn(self.repeat(error));
+        } else {
+            self.exchange.end(Err(error));
+        }
+    }
+
+    /// The box breaks a cycle of types: a repeat may open a connection, which may repeat.
+    fn repeat(self: Arc<Self>, error: Error) -> BoxFuture<()> {
+        Box::pin(async move {
+            let attempt = async {
+                self.back_off(error).await?;
+                self.start(Kind::Request).await
+            };
+            if let Err(error) = self.limit(attempt).await {
+                self.exchange.end(Err(error));
+            }
+        })
+    }
+}

@@ -1,0 +1,148 @@
+//! Why a call failed.
+
+use std::fmt;
+
+const TEXT_MAX: usize = 239;
+
+/// The result of a call.
+pub type Result<T, E = Error> = std::result::Result<T, E>;
+
+/// The kind of a failure. The numbers and meanings are those of gRPC.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Status {
+    /// The caller no longer wants the answer.
+    Cancelled = 1,
+    /// No other status fits, or this version does not know the number.
+    Unknown = 2,
+    /// The request is wrong, whatever the server's state.
+    InvalidArgument = 3,
+    /// The time ran out. The server may have carried out the call.
+    DeadlineExceeded = 4,
+    /// The cell or the requested thing does not exist.
+    NotFound = 5,
+    /// The thing to create exists.
+    AlreadyExists = 6,
+    /// The caller may not do this.
+    PermissionDenied = 7,
+    /// A limit was reached.
+    ResourceExhausted = 8,
+    /// The current state does not allow this.
+    FailedPrecondition = 9,
+    /// The call lost a conflict with another one.
+    Aborted = 10,
+    /// A value is outside the valid range.
+    OutOfRange = 11,
+    /// The server does not have this method.
+    Unimplemented = 12,
+    /// The server has a bug, such as a handler that panicked.
+    Internal = 13,
+    /// The cell cannot be reached now. A retry may help.
+    Unavailable = 14,
+    /// Data is lost or damaged.
+    DataLoss = 15,
+    /// The caller has not proved who it is.
+    Unauthenticated = 16,
+}
+
+const STATUSES: [(Status, &str); 16] = [
+    (Status::Cancelled, "CANCELLED"),
+    (Status::Unknown, "UNKNOWN"),
+    (Status::InvalidArgument, "INVALID_ARGUMENT"),
+    (Status::DeadlineExceeded, "DEADLINE_EXCEEDED"),
+    (Status::NotFound, "NOT_FOUND"),
+    (Status::AlreadyExists, "ALREADY_EXISTS"),
+    (Status::PermissionDenied, "PERMISSION_DENIED"),
+    (Status::ResourceExhausted, "RESOURCE_EXHAUSTED"),
+    (Status::FailedPrecondition, "FAILED_PRECONDITION"),
+    (Status::Aborted, "ABORTED"),
+    (Status::OutOfRange, "OUT_OF_RANGE"),
+    (Status::Unimplemented, "UNIMPLEMENTED"),
+    (Status::Internal, "INTERNAL"),
+    (Status::Unavailable, "UNAVAILABLE"),
+    (Status::DataLoss, "DATA_LOSS"),
+    (Status::Unauthenticated, "UNAUTHENTICATED"),
+];
+
+impl Status {
+    /// The status with this number, or [`Status::Unknown`] if there is none.
+    pub fn from_code(code: u32) -> Self {
+        STATUSES
+            .get((code as usize).wrapping_sub(1))
+            .map_or(Self::Unknown, |row| row.0)
+    }
+}
+
+impl fmt::Display for Status {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(STATUSES[*self as usize - 1].1)
+    }
+}
+
+/// A failed call: a status for programs and a message for people.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Error {
+    status: Status,
+    message: String,
+}
+
+impl Error {
+    /// Makes an error. A caller receives the first 239 bytes of the message.
+    pub fn new(status: Status, message: impl Into<String>) -> Self {
+        Self {
+            status,
+            message: message.into(),
+        }
+    }
+
+    /// The kind of the failure.
+    pub fn status(&self) -> Status {
+        self.status
+    }
+
+    /// The text for people.
+    pub fn message(&self) -> &str {
+        &self.message
+    }
+
+    pub(crate) fn cancelled() -> Self {
+        Self::new(Status::Cancelled, "the call was cancelled")
+    }
+
+    pub(crate) fn expired() -> Self {
+        Self::new(Status::DeadlineExceeded, "the deadline has passed")
+    }
+
+    /// The peer broke a rule of the protocol, which ends the connection.
+    pub(crate) fn breach(what: impl fmt::Display) -> Self {
+        Self::new(
+            Status::Unavailable,
+            format!("the peer broke the protocol: {what}"),
+        )
+    }
+
+    pub(crate) fn from_wire(code: u32, text: &[u8]) -> Self {
+        Self::new(
+            Status::from_code(code),
+            printable(&String::from_utf8_lossy(text)),
+        )
+    }
+
+    pub(crate) fn wire_text(&self) -> String {
+        printable(&self.message)
+    }
+}
+
+fn printable(text: &str) -> String {
+    text.char_indices()
+        .take_while(|(at, c)| at + c.len_utf8() <= TEXT_MAX)
+        .map(|(_, c)| if c.is_control() { ' ' } else { c })
+        .collect()
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.status, self.message)
+    }
+}
+
+impl std::error::Error for Error {}

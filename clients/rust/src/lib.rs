@@ -1,0 +1,27 @@
+//! Call and serve cells from Rust.
+//!
+//! `cell generate NAME --language rust --output src/NAME.rs` writes the messages, the
+//! clients and the server trait of a cell. That code uses this crate. See cell-rust(7).
+
+pub mod blocking;
+mod cancel;
+mod client;
+mod error;
+mod exchange;
+mod metadata;
+mod method;
+pub mod prost;
+mod server;
+mod stream;
+mod sync;
+pub mod types;
+mod wire;
+
+pub use cancel::CancelToken;
+pub use client::{Client, Options};
+pub use error::{Error, Result, Status};
+pub use metadata::{Caller, Trace};
+pub use method::Method;
+pub use server::{Context, Server, Service, set_health};
+pub use stream::{Receiver, Sender, Upload};
+pub use {log, tokio};

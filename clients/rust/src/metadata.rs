@@ -1,0 +1,152 @@
+//! The metadata block in front of a request.
+
+use std::str;
+
+use prost::bytes::{Buf, BufMut, Bytes};
+
+use crate::{Error, Result, Status};
+
+const BLOCK_MAX: usize = 512;
+const KEY_MAX: usize = 64;
+
+const TRACE: u8 = 1;
+const PRINCIPAL: u8 = 2;
+const IDEMPOTENCY_KEY: u8 = 3;
+const CALLER: u8 = 4;
+
+/// A position in a distributed trace, as in W3C Trace Context.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Trace {
+    /// Identifies the whole trace.
+    pub trace_id: [u8; 16],
+    /// Identifies the span that makes the call.
+    pub span_id: [u8; 8],
+    /// The lowest bit says that the trace is sampled.
+    pub flags: u8,
+}
+
+/// The process that made a call. The node vouches for these facts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Caller<'a> {
+    /// The name of the calling cell.
+    pub cell: &'a str,
+    /// The name of its node.
+    pub node: &'a str,
+    /// The number of its instance.
+    pub instance: u64,
+    /// Its user.
+    pub uid: u32,
+    /// The node did not start the caller.
+    pub is_outside: bool,
+    /// The caller acts for the node's owner.
+    pub is_owner: bool,
+    /// The caller may observe the node.
+    pub is_observer: bool,
+}
+
+/// The records of a block. A value is parsed when somebody asks for it.
+#[derive(Debug, Default)]
+pub(crate) struct Metadata(Bytes);
+
+impl Metadata {
+    /// Takes the block off the front of `body` and checks its structure.
+    pub fn split(body: &mut Bytes) -> Result<Self> {
+        let broken = || Error::breach("a malformed metadata block");
+        let len = usize::from(body.try_get_u16_le().map_err(|_| broken())?);
+        if len > BLOCK_MAX.min(body.len()) {
+            return Err(broken());
+        }
+        let records = body.split_to(len);
+        let (mut rest, mut seen) = (&records[..], 0);
+        while !rest.is_empty() {
+            let (tag, _) = next_record(&mut rest).ok_or_else(broken)?;
+            let bit = if (TRACE..=CALLER).contains(&tag) {
+                1 << tag
+            } else {
+                0
+            };
+            if seen & bit != 0 {
+                return Err(broken());
+            }
+            seen |= bit;
+        }
+        Ok(Self(records))
+    }
+
+    fn find(&self, wanted: u8) -> Option<&[u8]> {
+        let mut rest = &self.0[..];
+        std::iter::from_fn(|| next_record(&mut rest))
+            .find_map(|(tag, value)| (tag == wanted).then_some(value))
+    }
+
+    pub fn trace(&self) -> Option<Trace> {
+        let (&trace_id, rest) = self.find(TRACE)?.split_first_chunk()?;
+        let (&span_id, rest) = rest.split_first_chunk()?;
+        Some(Trace {
+            trace_id,
+            span_id,
+            flags: *rest.first()?,
+        })
+    }
+
+    pub fn principal(&self) -> Option<&str> {
+        str::from_utf8(self.find(PRINCIPAL)?).ok()
+    }
+
+    pub fn idempotency_key(&self) -> Option<&[u8]> {
+        self.find(IDEMPOTENCY_KEY)
+    }
+
+    pub fn caller(&self) -> Option<Caller<'_>> {
+        let (mut fixed, names) = self.find(CALLER)?.split_at_checked(14)?;
+        let (instance, uid, flags) = (fixed.get_u64_le(), fixed.get_u32_le(), fixed.get_u8());
+        let (cell, node) = names.split_at_checked(fixed.get_u8().into())?;
+        Some(Caller {
+            cell: str::from_utf8(cell).ok()?,
+            node: str::from_utf8(node).ok()?,
+            instance,
+            uid,
+            is_outside: flags & 1 != 0,
+            is_owner: flags & 2 != 0,
+            is_observer: flags & 4 != 0,
+        })
+    }
+}
+
+fn next_record<'a>(rest: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
+    let tag = rest.try_get_u8().ok()?;
+    let len = usize::from(rest.try_get_u16_le().ok()?);
+    let value = rest.get(..len)?;
+    rest.advance(len);
+    Some((tag, value))
+}
+
+/// The block for a request. It is empty if there is nothing to say.
+pub(crate) fn encode(trace: Option<Trace>, key: Option<&[u8]>) -> Result<Vec<u8>> {
+    let mut block = Vec::new();
+    if let Some(trace) = trace {
+        let value = [&trace.trace_id[..], &trace.span_id, &[trace.flags]].concat();
+        put_record(&mut block, TRACE, &value);
+    }
+    if let Some(key) = key {
+        if !(1..=KEY_MAX).contains(&key.len()) {
+            let text = format!(
+                "an idempotency key has 1 to {KEY_MAX} bytes, not {}",
+                key.len()
+            );
+            return Err(Error::new(Status::InvalidArgument, text));
+        }
+        put_record(&mut block, IDEMPOTENCY_KEY, key);
+    }
+    if !block.is_empty() {
+        block.splice(..0, (block.len() as u16).to_le_bytes());
+    }
+    Ok(block)
+}
+
+fn put_record(block: &mut Vec<u8>, tag: u8, value: &[u8]) {
+    block.put_u8(tag);
+    block.put_u16_le(value.len() as u16);
+    block.put_slice(value);
+}

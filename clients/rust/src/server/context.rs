@@ -1,0 +1,87 @@
+//! What a handler knows about its call.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use crate::cancel::Signal;
+use crate::metadata::Metadata;
+use crate::{Caller, Error, Trace};
+
+tokio::task_local! {
+    static CURRENT: Context;
+}
+
+/// The deadline, cancellation and metadata of a call. A clone refers to the same call.
+///
+/// When a call is cancelled, the server polls its handler once more and then drops it.
+#[derive(Clone, Debug)]
+pub struct Context(Arc<Inner>);
+
+#[derive(Debug)]
+struct Inner {
+    deadline: Option<Instant>,
+    metadata: Metadata,
+    cancellation: Signal,
+}
+
+impl Context {
+    pub(super) fn new(timeout_ns: u64, metadata: Metadata) -> Self {
+        let deadline = match timeout_ns {
+            0 => None,
+            _ => Instant::now().checked_add(Duration::from_nanos(timeout_ns)),
+        };
+        Self(Arc::new(Inner {
+            deadline,
+            metadata,
+            cancellation: Signal::default(),
+        }))
+    }
+
+    pub(crate) fn current() -> Option<Self> {
+        CURRENT.try_with(Self::clone).ok()
+    }
+
+    /// Makes this the current context while `future` runs.
+    pub(super) fn scope<F: Future>(&self, future: F) -> impl Future<Output = F::Output> {
+        CURRENT.scope(self.clone(), future)
+    }
+
+    pub(super) fn cancel(&self, reason: Error) {
+        self.0.cancellation.raise(reason);
+    }
+
+    /// The time at which the caller stops waiting.
+    pub fn deadline(&self) -> Option<Instant> {
+        self.0.deadline
+    }
+
+    /// Whether the caller has cancelled, the deadline has passed or the handler has returned.
+    pub fn is_cancelled(&self) -> bool {
+        self.0.cancellation.is_raised()
+    }
+
+    /// Waits until [`is_cancelled`](Self::is_cancelled) is true, and returns the reason.
+    pub async fn cancelled(&self) -> Error {
+        self.0.cancellation.wait().await
+    }
+
+    /// The process that made the call. cell-host(8) always names it.
+    pub fn caller(&self) -> Option<Caller<'_>> {
+        self.0.metadata.caller()
+    }
+
+    /// On whose behalf the gateway made the call.
+    pub fn principal(&self) -> Option<&str> {
+        self.0.metadata.principal()
+    }
+
+    /// The trace that the call belongs to.
+    pub fn trace(&self) -> Option<Trace> {
+        self.0.metadata.trace()
+    }
+
+    /// Calls with the same key are the same call.
+    pub fn idempotency_key(&self) -> Option<&[u8]> {
+        self.0.metadata.idempotency_key()
+    }
+}

@@ -1,0 +1,97 @@
+//! The serving side.
+
+mod context;
+mod logger;
+mod ops;
+mod service;
+mod session;
+
+use std::collections::HashMap;
+use std::env;
+
+use tokio::net::UnixStream;
+
+use crate::sync::new_runtime;
+use crate::{Error, Result, Status};
+pub use context::Context;
+pub use ops::set_health;
+use service::Handler;
+pub use service::Service;
+
+/// Handlers by channel and method hash.
+type Handlers = HashMap<(u8, u32), Handler>;
+
+/// Serves the calls that cell-host(8) passes to this program. Each call is a tokio task.
+#[derive(Default)]
+#[must_use = "a server does nothing until `run` or `serve`"]
+pub struct Server {
+    schema: ops::SchemaReport,
+    handlers: Vec<Handler>,
+}
+
+impl Server {
+    /// A server without services.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Adds a service.
+    pub fn service<S>(mut self, service: Service<S>) -> Self {
+        self.schema
+            .file_descriptor_set
+            .extend_from_slice(service.schema);
+        self.schema.services.push(service.name.to_owned());
+        self.handlers.extend(service.handlers);
+        self
+    }
+
+    /// Serves on this thread, in a new tokio runtime, until the cell stops.
+    pub fn run(self) -> Result<()> {
+        let runtime = new_runtime()?;
+        let result = runtime.block_on(self.serve());
+        // Work that a cancelled handler left in `spawn_blocking` must not delay the exit.
+        runtime.shutdown_background();
+        result
+    }
+
+    /// Serves in the current tokio runtime until the cell stops.
+    ///
+    /// If the program has set no logger, the `log` macros write to the cell's log.
+    pub async fn serve(self) -> Result<()> {
+        let Some(path) = env::var_os("CELL_HOST_SOCKET").filter(|path| !path.is_empty()) else {
+            return Err(Error::new(
+                Status::FailedPrecondition,
+                "this program is a cell, and CELL_HOST_SOCKET is not set: \
+                 put `language = rust` in its manifest and start it with `cell run`",
+            ));
+        };
+        let socket = UnixStream::connect(&path).await.map_err(|e| {
+            let text = format!("cannot connect to cell-host at {path:?}: {e}");
+            Error::new(Status::Unavailable, text)
+        })?;
+        logger::install();
+        self.serve_on(socket).await
+    }
+
+    /// Serves one connection until the peer closes it. This is useful in tests.
+    ///
+    /// The server believes what the peer says about callers.
+    pub async fn serve_on(self, socket: UnixStream) -> Result<()> {
+        let mut handlers = Handlers::new();
+        for handler in self
+            .handlers
+            .into_iter()
+            .chain(ops::service(self.schema).handlers)
+        {
+            let method = handler.method;
+            if let Some(other) = handlers.insert((method.channel, method.hash), handler) {
+                let text = format!(
+                    "{} and {} have the same hash",
+                    other.method.name, method.name
+                );
+                return Err(Error::new(Status::AlreadyExists, text));
+            }
+        }
+        session::serve(socket, handlers).await
+    }
+}

@@ -1,0 +1,6 @@
+//! The runtime against a mock peer that writes frames by hand.
+
+mod client;
+mod mock;
+mod repeat;
+mod server;
