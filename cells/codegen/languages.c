@@ -15,7 +15,7 @@
 	\
 	X(python) \
 	\
-	/* X(rust) */ \
+	X(rust) \
 	\
 	X(typescript)
 /* clang-format on */

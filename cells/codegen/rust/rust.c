@@ -1,0 +1,97 @@
+/* The outline of the generated module. */
+#include "rust.h"
+
+static const char attributes[] =
+	"// `cargo fmt` must leave this file as `cell generate --check` expects it.\n"
+	"#![cfg_attr(rustfmt, rustfmt::skip)]\n"
+	"// A program may use any part of this file.\n"
+	"#![allow(dead_code, deprecated, unused_imports)]\n"
+	"// The schema decides names, sizes and comments.\n"
+	"#![allow(\n"
+	"    missing_docs,\n"
+	"    rustdoc::bare_urls,\n"
+	"    clippy::enum_variant_names,\n"
+	"    clippy::large_enum_variant,\n"
+	"    clippy::len_without_is_empty,\n"
+	"    clippy::should_implement_trait,\n"
+	"    clippy::upper_case_acronyms,\n"
+	"    clippy::wrong_self_convention\n"
+	")]";
+
+static void module_doc(struct rust *rust)
+{
+	const char *doc = "";
+
+	for (size_t i = 0; i < rust->model->n_files; i++)
+		if (rust->model->files[i].is_source)
+			doc = code_paragraphs(doc, rust->model->files[i].doc);
+	rust_comment(rust->code, "//!", doc);
+}
+
+/* Import the names that no type of the schema has. rust_path() spells out the others. */
+static void imports(struct rust *rust)
+{
+	static const char *const names[] = { "Client",  "Context",  "Method",
+					     "Options", "Receiver", "Result",
+					     "Sender",  "Service",  "Upload" };
+	struct code *code = rust->code;
+
+	code_blank(code, 1);
+	if (rust->model->n_services == 0) {
+		code_line(code, "use cell_runtime::prost;");
+		return;
+	}
+	if (!scope_has(&rust->types, "Future"))
+		code_line(code, "use std::future::Future;");
+	code_blank(code, 1);
+	code_open(code, "use cell_runtime::{");
+	for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+		if (!scope_has(&rust->types, names[i]))
+			code_put(code, "%s, ", names[i]);
+	code_line(code, "blocking, prost,");
+	code_close(code, "};");
+}
+
+static void schemas(struct rust *rust)
+{
+	for (size_t i = 0; i < rust->model->n_files; i++) {
+		const struct model_file *file = &rust->model->files[i];
+
+		if (!rust->schemas[i])
+			continue;
+		code_blank(rust->code, 1);
+		code_line(rust->code, "/// The `FileDescriptorSet` of `%s`.", file->name);
+		rust_blob(rust->code, rust->schemas[i], descriptor_set(rust->model, file));
+	}
+}
+
+static int emit(struct job *job)
+{
+	const struct model *model = job->model;
+	struct rust rust = { .model = model,
+			     .code = job_file(job, gen_printf("%s.rs", model->name)) };
+
+	rust_names_init(&rust);
+	module_doc(&rust);
+	code_blank(rust.code, 1);
+	code_line(rust.code, "%s", attributes);
+	imports(&rust);
+	for (size_t i = 0; i < model->n_messages; i++)
+		if (rust_defines(model->messages[i]->file) && !model->messages[i]->is_empty)
+			rust_message(&rust, model->messages[i]);
+	for (size_t i = 0; i < model->n_enums; i++)
+		if (rust_defines(model->enums[i]->file))
+			rust_enum(&rust, model->enums[i]);
+	for (size_t i = 0; i < model->n_services; i++)
+		rust_service(&rust, model->services[i], rust.traits[i]);
+	schemas(&rust);
+	return 0;
+}
+
+const struct emitter rust_emitter = {
+	.language = "rust",
+	.comment = "//",
+	.indent = "    ",
+	.has_groups = true,
+	.emit = emit,
+};
