@@ -1,0 +1,7 @@
+//! What the test programs share.
+
+// Declares the generated modules `conformance` and `greeter`.
+include!(concat!(env!("CELL_GENERATED"), "/modules.rs"));
+
+pub mod commands;
+pub mod describe;
