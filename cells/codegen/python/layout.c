@@ -47,17 +47,20 @@ const char *python_inner_list(const struct code *code, const char *head,
 
 void python_put_doc(struct code *code, const char *doc, bool is_deprecated)
 {
-	const char *end;
+	const char *start, *end;
 
 	doc = code_paragraphs(doc, is_deprecated ? "Deprecated." : "");
 	if (!*doc)
 		return;
 	doc = code_replace(code_replace(doc, "\\", "\\\\"), "\"\"\"", "\\\"\\\"\\\"");
+	start = *doc == '"' ? " " : "";
+	end = doc[strlen(doc) - 1] == '"' ? " " : "";
 	if (strchr(doc, '\n'))
 		end = "\n";
-	else
-		end = doc[strlen(doc) - 1] == '"' ? " " : "";
-	code_line(code, "\"\"\"%s%s%s\"\"\"", *doc == '"' ? " " : "", doc, end);
+	/* Python ignores the line of the quotes when it removes common indentation. */
+	if (*doc == ' ' || strstr(doc, "\n "))
+		start = "\n";
+	code_line(code, "\"\"\"%s%s%s\"\"\"", start, doc, end);
 }
 
 /* An import is "MODULE NAME", or "MODULE " for the module itself. */

@@ -5,6 +5,7 @@ import pickle
 import unittest
 from typing import Any
 
+import awkward
 import cell
 from google.protobuf.timestamp_pb2 import Timestamp
 from sample import Letter, Note
@@ -53,6 +54,16 @@ class Messages(unittest.TestCase):
         letter = Letter(from_="A")
         letter.from_ += "da"
         self.assertEqual(letter.SerializeToString(), b"\x0a\x03Ada")
+
+    def test_a_nested_enum_keeps_the_stock_interface(self) -> None:
+        stock: Any = Letter.Speed
+        self.assertEqual(stock.Name(Letter(speed=Letter.Speed.FAST).speed), "SPEED_FAST")
+        self.assertEqual([speed.name for speed in Letter.Speed], ["SLOW", "FAST"])
+
+    def test_awkward_names_work(self) -> None:
+        item = awkward.Item(large=awkward.Keywords(self_="a", None_="b", str="c"), _leading=1)
+        self.assertEqual((item.large.self_, item.large.None_, item.large.str), ("a", "b", "c"))
+        self.assertIs(awkward.Kind.KIND_ALIAS, awkward.Kind.KIND_FIRST)
 
     def test_a_comment_stays_text(self) -> None:
         self.assertEqual(Note.__doc__, 'A "note": """ \\u \\')

@@ -114,6 +114,8 @@ class Process(PeerTest):
         self.assert_text(other, "other")
 
     def test_a_client_works_after_an_interrupt_at_any_point(self) -> None:
+        countdown = 0
+
         def interrupt(frame: Any, event: str, argument: Any) -> None:
             """Raise where Python runs signal handlers: on entering Python, and on leaving C."""
             nonlocal countdown

@@ -28,7 +28,7 @@ def run_case(case: Case, pair: Pair, client: Path) -> bool:
     signal.alarm(LIMIT_SECONDS)
     try:
         case.function(pair, *case.arguments)
-    except Exception:  # noqa: BLE001
+    except Exception:
         signal.alarm(0)
         log = cell("logs", "-n", "8", pair.server, check=False)
         print(f"not ok - {name}")

@@ -32,6 +32,9 @@ examples_work() {
 	pip_install -c "$BATS_TEST_DIRNAME/requirements-newest.txt" "$runtimes/python"
 	[ "$(find "$runtimes/python")" = "$before" ]
 	examples_work
+
+	awk '/^```/ { on = $0 == "```python"; next } on' "$CELL_TOP/README.md" >readme.py
+	[ "$(venv/bin/python readme.py)" = "Hello, Python!" ]
 }
 
 @test "pip installs the runtime from git beside Debian's protobuf, and a module works in any package" {

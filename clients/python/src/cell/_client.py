@@ -138,6 +138,7 @@ def _check_timeout(timeout: object) -> float:
 
 
 def _after_fork() -> None:
+    current_scope.set(None)  # a pool's worker outlives the handler that forked it
     for client in list(_clients):
         for channel in client._channels.values():
             channel.after_fork()

@@ -19,6 +19,7 @@ from google.protobuf.descriptor_pb2 import (
     FileDescriptorProto,
     FileDescriptorSet,
 )
+from google.protobuf.internal.enum_type_wrapper import EnumTypeWrapper
 from google.protobuf.message import Message
 
 from ._fields import add_checks
@@ -46,12 +47,22 @@ class Schema:
                 setattr(cls, name, getattr(declared, name))
             for name, nested in vars(declared).items():
                 if isinstance(nested, type):
+                    if name in descriptor.enum_types_by_name:
+                        _add_stock_interface(nested, descriptor.enum_types_by_name[name])
                     setattr(cls, name, nested)
             add_checks(cls, renamed, _class_of)
             copyreg.pickle(cls, _reduce)
             return cls
 
         return replace
+
+
+def _add_stock_interface(enum: type, descriptor: Any) -> None:
+    """Let a nested enum stand in for protobuf's, as a _pb2 module may share its message."""
+    stock = EnumTypeWrapper(descriptor)
+    for name in ("DESCRIPTOR", "Name", "Value", "keys", "values", "items", *stock.keys()):
+        if not hasattr(enum, name) and name not in ("name", "value"):
+            setattr(enum, name, getattr(stock, name))
 
 
 def _class_of(descriptor: Any) -> Any:
