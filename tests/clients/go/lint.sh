@@ -27,4 +27,5 @@ unformatted=$(gofmt -s -d "$module" clients/go tests/bench/clients/go 2>&1) || t
 [ -z "$unformatted" ] || { printf '%s\n' "$unformatted" >&2; exit 1; }
 cd "$module"
 go vet ./... cell.internal/cell
-"$tools/staticcheck" ./... cell.internal/cell
+"$tools/staticcheck" ./...
+"$tools/staticcheck" cell.internal/cell
