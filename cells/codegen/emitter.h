@@ -1,6 +1,6 @@
 /*
  * The interface between the generator and the emitter of one language. An emitter includes
- * this header, defines one struct emitter, and has one line in languages.c.
+ * this header, defines one struct emitter, and is listed in languages.c.
  *
  * Emitters are pure and run inside gen_run(): gen_take() and gen_printf() never fail, and
  * nobody frees. Their output depends on the model and the package alone.

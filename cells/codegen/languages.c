@@ -4,21 +4,8 @@
 
 #include <string.h>
 
-/* One line for each language. X(name) refers to name_emitter. */
-/* clang-format off */
-#define LANGUAGES(X) \
-	X(c) \
-	\
-	X(go) \
-	\
-	X(java) \
-	\
-	X(python) \
-	\
-	X(rust) \
-	\
-	X(typescript)
-/* clang-format on */
+/* X(name) refers to name_emitter. */
+#define LANGUAGES(X) X(c) X(go) X(java) X(python) X(rust) X(typescript)
 
 #define DECLARATION(name) extern const struct emitter name##_emitter;
 #define ADDRESS(name)     &name##_emitter,

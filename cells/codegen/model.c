@@ -293,6 +293,9 @@ static void file_build(struct model_builder *b, const struct bundle_file *from)
 		model_fail(
 			b,
 			"every protobuf library has this file; there is nothing to generate");
+	if (!b->n_messages && !proto->n_enum_type && !proto->n_service &&
+	    !proto->n_dependency)
+		model_fail(b, "the file defines nothing");
 	b->file->is_source = true;
 	b->file->n_services = proto->n_service;
 	b->file->services = gen_take(proto->n_service * sizeof *b->file->services);

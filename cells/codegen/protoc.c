@@ -102,14 +102,17 @@ static int files_collect(struct job *job, char *folder, struct cell_error *err)
 		return disk_fail(folder, err);
 	for (const FTSENT *entry; r == 0 && (entry = fts_read(tree));) {
 		const char *path;
-		char *text;
+		struct blob text;
 
 		if (entry->fts_info == FTS_D || entry->fts_info == FTS_DP)
 			continue;
 		path = gen_printf("%s", entry->fts_path);
-		r = disk_read_text(path, &text, err);
+		r = disk_read(path, &text, err);
 		if (r == 0)
-			gen_add(&job_file(job, path + strlen(folder) + 1)->text, text);
+			job_file(job, path + strlen(folder) + 1)->text =
+				(struct gen_text){ .bytes = (char *)text.bytes,
+						   .len = text.len,
+						   .room = text.len + 1 };
 	}
 	(void)fts_close(tree);
 	return r;

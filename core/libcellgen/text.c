@@ -111,7 +111,7 @@ void gen_add(struct gen_text *text, const char *bytes)
 	size_t len = strlen(bytes);
 
 	if (text->room - text->len <= len) {
-		size_t room = 2 * (text->len + len) + 1024;
+		size_t room = 2 * text->len + len + 64;
 		char *more = gen_take(room);
 
 		if (text->len)
@@ -125,13 +125,16 @@ void gen_add(struct gen_text *text, const char *bytes)
 
 void gen_put(struct gen_text *text, const char *format, ...)
 {
-	va_list args;
-	char *formatted;
+	char small[256]; /* most texts fit, and then take no memory of their own */
+	va_list args, again;
+	int len;
 
 	va_start(args, format);
-	formatted = gen_vprintf(format, args);
+	va_copy(again, args);
+	len = vsnprintf(small, sizeof small, format, args);
+	gen_add(text, (size_t)len < sizeof small ? small : gen_vprintf(format, again));
+	va_end(again);
 	va_end(args);
-	gen_add(text, formatted);
 }
 
 void gen_put_literal(struct gen_text *out, const char *text)

@@ -134,6 +134,10 @@ teardown() {
 	refused 2 "'api/' is not a cell name" api/ -l c -o out
 	refused 3 'none.proto: ' none.proto -l c -o out
 	refused 4 'cell up' greeter -l c -o out
+	touch empty.proto
+	refused 2 'empty.proto: the file defines nothing' empty.proto -l c -o out
+	refused 2 'must name a file' bare.proto -l python -o out/
+	refused 2 'api is a folder' bare.proto -l python -o api
 	mkfifo pipe.proto
 	refused 2 'not a regular file' pipe.proto -l c -o out
 	echo 'import "../bare.proto";' >api/up.proto
