@@ -56,6 +56,8 @@ export interface CallOptions {
   readonly trace?: Trace | undefined;
   /** 1 to 64 bytes. A server may treat two calls with the same key as one. */
   readonly idempotencyKey?: string | Uint8Array | undefined;
+  /** A context does not compile as options. Write `{ parent: context }`. */
+  readonly remainingMs?: never;
 }
 
 /** The process that made a call, as the node identified it. */

@@ -1,5 +1,6 @@
 // The client of one cell. It gives each call a connection.
 /** @import { CallOptions, ClientOptions, Method, Source } from "./api.js" */
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { ClientCall } from "./client-call.js";
 import { Connection } from "./connection.js";
 import { CellError, Status } from "./error.js";
@@ -105,6 +106,8 @@ export class Client {
     await new ClientCall(this.#channel, Kind.ONE_WAY, method, request, options)
       .reply()
       .catch(rethrow);
+    // A write may finish at once. A loop of sends must still let Node read a goaway.
+    await nextTurn();
   }
 
   close() {

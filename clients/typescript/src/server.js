@@ -21,7 +21,7 @@ export async function serve(services, options = {}) {
   if (!path) {
     throw new CellError(
       Status.FAILED_PRECONDITION,
-      'CELL_HOST_SOCKET is not set: put "language = typescript" in the manifest, and run: cell run',
+      'CELL_HOST_SOCKET is not set: put "language = typescript" in the manifest, and run: cell run .',
     );
   }
   /** @type {NodeJS.ErrnoException | undefined} */

@@ -69,6 +69,15 @@ test("after the first goaway, sent calls finish and waiting calls move", async (
   await old.closed;
 });
 
+test("a loop of one-way calls follows a goaway", async (t) => {
+  const { client, accept } = await setUp(t);
+  const [old] = await Promise.all([accept(), client.send(plain, "")]);
+  old.write(frame(Kind.GOAWAY, 2n ** 64n - 1n));
+  const next = accept();
+  for (let i = 0; i < 10; i++) await client.send(plain, "");
+  await (await next).expect(Kind.ONE_WAY);
+});
+
 test("a stream that the server did not accept is sent again in full", async (t) => {
   const { client, accept } = await setUp(t);
   const reply = client.call(upload, ["a", "b", "c"]);
