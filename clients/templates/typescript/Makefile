@@ -1,0 +1,26 @@
+# make, make test, make run, make clean
+
+LANGUAGE := typescript
+include cell.mk
+
+.PHONY: all test clean
+all: dist/main.js
+
+node_modules/.installed: package.json build/runtime
+	npm install --include=dev --no-audit --no-fund
+	@touch $@
+
+src/gen/@ID@.ts: $(wildcard *.proto) build/runtime
+	@mkdir -p $(@D)
+	cell generate @ID@.proto --cell @NAME@ --language typescript --output $@
+	@touch $@
+
+dist/main.js: $(shell find src -name '*.ts') src/gen/@ID@.ts tsconfig.json node_modules/.installed
+	@rm -rf dist
+	node_modules/.bin/tsc
+
+test: all
+	$(WITH_NODE) node --test dist/*.test.js
+
+clean:
+	rm -rf build dist node_modules src/gen
