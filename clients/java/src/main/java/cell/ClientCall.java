@@ -93,6 +93,9 @@ final class ClientCall extends Exchange {
   Body awaitReply() {
     lock.lock();
     try {
+      if (connection != null && isBlocking()) {
+        connection.readFor(this);
+      }
       while (!done) {
         await();
       }
@@ -165,6 +168,10 @@ final class ClientCall extends Exchange {
 
   boolean isOneWay() {
     return kind == Frame.ONE_WAY;
+  }
+
+  boolean isBlocking() {
+    return onDone == null && !isStream() && !isOneWay();
   }
 
   void followParent() {

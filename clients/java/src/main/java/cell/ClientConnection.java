@@ -41,7 +41,20 @@ final class ClientConnection extends Connection {
     if (call.isOneWay()) {
       unwrittenOneWays.add(call);
     }
+    if (!call.isBlocking()) {
+      reader.giveBack();
+    }
     call.sendOn(this, lastId);
+  }
+
+  /** Lets the thread of a blocking call read its reply, if no other call is open. */
+  void readFor(ClientCall call) {
+    if (calls.size() == 1) {
+      reader.readWhile(() -> call.connection() == this);
+    }
+    if (!calls.isEmpty()) {
+      reader.giveBack();
+    }
   }
 
   /** Tells the server that a call is not wanted, if it has seen any of the request. */
@@ -56,6 +69,7 @@ final class ClientConnection extends Connection {
   void remove(ClientCall call) {
     calls.remove(call.id);
     assembler.drop(call.id);
+    reader.wake();
     if (call.isOneWay()) {
       unwrittenOneWays.remove(call);
     }

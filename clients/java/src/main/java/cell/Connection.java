@@ -30,11 +30,14 @@ abstract class Connection {
   /** Null until the peer's hello arrives. */
   Limits theirs;
 
+  DirectReader reader;
+
   private final ByteBuffer input = newBuffer();
   private EventLoop loop;
   private SocketChannel socket;
   private SelectionKey key;
   private boolean flushRequested;
+  private boolean socketFull;
 
   Connection(Lock lock, Limits ours) {
     this.lock = lock;
@@ -48,7 +51,7 @@ abstract class Connection {
   /** Reports that the socket ended or failed, or that the peer broke a rule. It is closed. */
   abstract void onLost(Throwable cause);
 
-  /** Runs after the event loop has read and written. */
+  /** Runs at the end of {@link #onReady}. */
   void afterTurn() {}
 
   /** Runs when messages may have left. */
@@ -61,6 +64,7 @@ abstract class Connection {
   final void open(Path path) throws IOException {
     loop = EventLoop.shared();
     socket = SocketChannel.open(StandardProtocolFamily.UNIX);
+    reader = new DirectReader(this, socket);
     try {
       socket.configureBlocking(false);
       socket.connect(UnixDomainSocketAddress.of(path)); // Linux connects or fails at once.
@@ -76,6 +80,7 @@ abstract class Connection {
   final void close() {
     try {
       socket.close();
+      reader.close();
     } catch (IOException ignored) {
       // Linux releases the descriptor in any case.
     }
@@ -98,7 +103,7 @@ abstract class Connection {
     }
   }
 
-  /** Does the event loop's work on this connection. */
+  /** Reads and writes if a selector has chosen the socket. Otherwise does the requested flush. */
   final void onReady(boolean selected) {
     lock.lock();
     try {
@@ -117,22 +122,27 @@ abstract class Connection {
     }
   }
 
+  /** Tells the event loop what to wait for. */
+  final void updateInterest() {
+    int interest =
+        (reader.isLent() ? 0 : SelectionKey.OP_READ) | (socketFull ? SelectionKey.OP_WRITE : 0);
+    if (key.isValid() && key.interestOps() != interest) {
+      key.interestOps(interest);
+      loop.wake();
+    }
+  }
+
   private void write() {
     if (!socket.isOpen()) {
       return;
     }
-    int interest = SelectionKey.OP_READ;
     try {
-      if (!outbox.writeTo(socket)) {
-        interest |= SelectionKey.OP_WRITE;
-      }
+      socketFull = !outbox.writeTo(socket);
     } catch (IOException closedByPeer) {
       // Read on until the end: the peer may have sent replies or a refusal before it closed.
+      socketFull = false;
     }
-    if (key.interestOps() != interest) {
-      key.interestOps(interest);
-      loop.wake();
-    }
+    updateInterest();
     afterWrite();
   }
 

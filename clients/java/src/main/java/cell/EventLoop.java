@@ -8,7 +8,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 
-/** The one thread that reads all sockets of the process. It never runs the program's code. */
+/** The one thread that watches all sockets of the process. It never runs the program's code. */
 final class EventLoop {
   private static EventLoop shared;
 

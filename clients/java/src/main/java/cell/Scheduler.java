@@ -24,17 +24,27 @@ final class Scheduler {
   }
 
   /** Queues a call's handler, or throws RESOURCE_EXHAUSTED. */
-  void submit(ServerCall call) {
+  void submit(ServerCall call, Runnable task) {
     if (call.method.channel == Ops.CHANNEL) {
-      ops.execute(call::run);
+      ops.execute(task);
     } else {
       admit(call);
       try {
-        handlers.execute(call::run);
+        handlers.execute(task);
       } catch (RejectedExecutionException e) {
         throw exhausted("the cell's executor takes no more calls");
       }
     }
+    count(call, 1);
+  }
+
+  /** Returns whether the call may share a thread with a {@link DirectReader}. Needs no lock. */
+  boolean mayRunDirectly(ServerCall call) {
+    return handlers instanceof Workers && call.method.channel != Ops.CHANNEL && !call.isStream();
+  }
+
+  /** Counts a call that already has a thread. */
+  void reserve(ServerCall call) {
     count(call, 1);
   }
 

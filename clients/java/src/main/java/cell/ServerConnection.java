@@ -14,6 +14,7 @@ import java.util.concurrent.locks.ReentrantLock;
 /** The stream on which cell-host brings all calls. */
 final class ServerConnection extends Connection {
   private static final long STOP_GRACE_NANOS = 1_000_000_000;
+  private static final long QUICK_NANOS = 200_000;
 
   private final Map<Long, Service.Route> routes;
   private final Scheduler scheduler;
@@ -22,6 +23,9 @@ final class ServerConnection extends Connection {
   private final Condition stopping = lock.newCondition();
   private long lastId;
   private Throwable endCause;
+
+  /** The call that the reading handler thread runs next. */
+  private ServerCall kept;
 
   ServerConnection(Map<Long, Service.Route> routes, Scheduler scheduler) {
     super(new ReentrantLock(), Limits.SERVER);
@@ -81,7 +85,7 @@ final class ServerConnection extends Connection {
       if (!request) {
         call.onFrame(frame, body);
       } else if (call.onRequest(frame, body)) {
-        scheduler.submit(call);
+        start(call);
       }
     } catch (CellException overLimit) {
       call.abort(overLimit);
@@ -115,6 +119,44 @@ final class ServerConnection extends Connection {
     calls.put(frame.id(), call);
     alarm.ringBy(call.deadline);
     return call;
+  }
+
+  private void start(ServerCall call) {
+    if (reader.isCurrentThread() && scheduler.isIdle() && scheduler.mayRunDirectly(call)) {
+      scheduler.reserve(call);
+      kept = call;
+    } else {
+      scheduler.submit(call, () -> runFrom(call));
+      reader.wake();
+    }
+  }
+
+  /** Runs a call, and then the following ones for as long as they are quick and come one by one. */
+  private void runFrom(ServerCall first) {
+    ServerCall call = first;
+    while (call != null) {
+      long start = Clock.now();
+      call.run();
+      boolean quick = Clock.now() - start < QUICK_NANOS;
+      call = scheduler.mayRunDirectly(call) ? readNext(quick) : null;
+    }
+  }
+
+  private ServerCall readNext(boolean quick) {
+    lock.lock();
+    try {
+      if (quick && scheduler.isIdle()) {
+        reader.readWhile(scheduler::isIdle);
+      }
+      ServerCall next = kept;
+      kept = null;
+      if (next == null || calls.size() > 1) {
+        reader.giveBack();
+      }
+      return next;
+    } finally {
+      lock.unlock();
+    }
   }
 
   private void onAlarm() {

@@ -230,6 +230,19 @@ public class ClientTest {
   }
 
   @Test
+  public void aBlockingCallMeetsItsDeadlineAndLeavesTheSocketWatched() throws IOException {
+    var first = call("a");
+    Peer peer = acceptRequests(1);
+    peer.reply(1, "");
+    first.join();
+    CallOptions brief = CallOptions.DEFAULT.withTimeout(Duration.ofMillis(20));
+    var e = assertThrows(CellException.class, () -> client.call(Peer.UNARY, HI, brief));
+    assertEquals(Status.DEADLINE_EXCEEDED, e.status());
+    peer.send(Frame.GOAWAY, ALL_CALLS, 0);
+    assertThrows(IOException.class, () -> peer.read(1000));
+  }
+
+  @Test
   public void aDependentStageMayBlock() throws IOException {
     var chained = call("a").thenApply(reply -> call("b").join());
     Peer peer = acceptRequests(1);

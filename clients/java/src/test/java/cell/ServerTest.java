@@ -65,6 +65,22 @@ public class ServerTest {
   }
 
   @Test
+  public void aSlowHandlerAfterQuickOnesBlocksNobody() throws Exception {
+    long id = 0;
+    for (int round = 0; round < 20; round++) {
+      for (int quick = 0; quick < 20; quick++) {
+        assertServes(++id);
+      }
+      long slow = ++id;
+      request(slow, "wait");
+      started.acquire();
+      assertServes(++id);
+      host.send(Frame.CANCEL, slow, 0);
+      host.expectError(slow, Status.CANCELLED);
+    }
+  }
+
+  @Test
   public void keepsAThreadForUnaryCalls() throws IOException {
     for (int id = 1; id <= THREADS; id++) {
       host.send(Frame.REQUEST, id, Peer.BIDI.hash);
