@@ -62,6 +62,30 @@ static const char *without_deprecation_warnings(const char *text)
 	return text;
 }
 
+/*
+ * protoc 3.21 overrides clearExtension() with a signature that protobuf-java 3.25 rejects.
+ * The override only calls the inherited method.
+ */
+static const char *without_clear_extension(const char *text)
+{
+	const char *start = text;
+
+	while ((start = strstr(start, "@java.lang.Override\n"))) {
+		static const char head[] = "public <Type> Builder clearExtension(";
+		const char *next = strchr(start, '\n'), *end = strchr(start, '}');
+		int kept = (int)(start - text);
+
+		next += strspn(next, " \n");
+		if (end && strncmp(next, head, strlen(head)) == 0) {
+			text = gen_printf("%.*s%s", kept, text,
+					  end + 1 + strspn(end + 1, " \n"));
+			next = text + kept;
+		}
+		start = next;
+	}
+	return text;
+}
+
 static int emit(struct job *job)
 {
 	const struct model *model = job->model;
@@ -82,7 +106,7 @@ static int emit(struct job *job)
 	for (size_t i = 0; i < model->n_services; i++)
 		java_emit_service(&package, model->services[i]);
 	for (struct job_file *file = job->files; file; file = file->next) {
-		const char *text = code_text(&file->code);
+		const char *text = without_clear_extension(code_text(&file->code));
 
 		file->code.text = to_ascii(without_deprecation_warnings(text));
 	}
