@@ -1,0 +1,49 @@
+#!/usr/bin/env bats
+# The Java runtime, its manual page and its project template, as they are installed.
+
+load "$CELL_TOP/tests/clients/package"
+
+setup() {
+	package_setup
+	# Downloads are kept between runs, but never in the user's own repository.
+	repository=$CELL_BUILD/tests/clients/java/repository
+	rm -rf "$repository/cell"
+	export MAVEN_OPTS="${MAVEN_OPTS:-} -Dmaven.repo.local=$repository -XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
+}
+
+teardown() {
+	package_teardown
+}
+
+# greet VERSION: run the first example of cell-java(7) with this version of protobuf-java
+greet() {
+	local jars=("$repository"/cell/cell-runtime/*/*.jar "$repository"/com/google/protobuf/protobuf-java/"$1"/*.jar)
+	CLASSPATH=classes$(printf ':%s' "${jars[@]}")
+	export CLASSPATH
+	package_example cell-java.7 1 >Greet.java
+	cell generate greeter --language java --output generated
+	javac -J-XX:TieredStopAtLevel=1 -d classes -sourcepath generated Greet.java
+	[ "$(java Greet)" = "Hello, Java!" ]
+}
+
+@test "the runtime installs from its folder, and the manual's example runs" {
+	mvn -B -q -f "$runtimes/java" -Dtarget="$PWD/target" install
+	[ ! -e "$runtimes/java/target" ]
+	greet 3.25.8
+}
+
+@test "the runtime installs from a git URL, and works with protobuf-java 4" {
+	git clone -q "$(package_repository "$CELL_PREFIX/share/cell")" cell
+	mvn -B -q -f cell/clients/java -Dprotobuf.version=4.36.2 install
+	greet 4.36.2
+}
+
+@test "a new project builds, passes its test and runs" {
+	cell new --language java my-shop
+	cd my-shop
+	make
+	make -q
+	make test
+	cell run .
+	[ "$(cell call my-shop echo '{"text": "hi", "count": 2}' | jq -r .text)" = hihi ]
+}
