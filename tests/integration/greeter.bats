@@ -2,6 +2,7 @@
 # The smallest cell, and load on it: started on demand, retired, killed.
 
 load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/until"
 
 setup() { node_start; }
 teardown() { node_stop; }
@@ -74,6 +75,26 @@ adds_up() {
 }
 
 # bats test_tags=languages
+@test "a retired instance finishes its stream, while a new one takes new calls" {
+	mkfifo "$dir/names"
+	cell call greeter greet_each <"$dir/names" >"$dir/greetings" 3>&- &
+	call=$!
+	exec 9>"$dir/names"
+	echo '{"name": "Ada"}' >&9
+	until_so 50 grep -qs Ada "$dir/greetings"
+	cell retire greeter 3>&- 9>&- &
+	retire=$!
+	is_draining() { cell ps greeter | grep -q draining; }
+	until_so 50 is_draining
+	[ "$(cell greeter --json Barbara | jq .number)" -eq 1 ]
+	echo '{"name": "Grace"}' >&9
+	exec 9>&-
+	wait "$call"
+	wait "$retire"
+	[ "$(jq -r .number "$dir/greetings" | paste -sd' ')" = "1 2" ]
+}
+
+# This story and the next need a greeter that starts within a second, so they have no tag.
 @test "retiring instances loses no call" {
 	cell greeter Ada
 	cell pinger --rate 1000 --duration 3s --once --json greeter >"$dir/report" &
@@ -86,7 +107,6 @@ adds_up() {
 	[ "$(field ok)" -eq 3000 ]
 }
 
-# bats test_tags=languages
 @test "killing an instance loses no idempotent call" {
 	cell greeter Ada
 	cell pinger --rate 1000 --duration 2s --json greeter >"$dir/report" &
@@ -97,6 +117,7 @@ adds_up() {
 	[ "$(field ok)" -eq 2000 ]
 }
 
+# bats test_tags=languages
 @test "killing an instance fails at most what it had taken" {
 	cell greeter Ada
 	cell pinger -c 16 --duration 2s --once --json greeter >"$dir/report" &
