@@ -131,17 +131,22 @@ static bool env_is_ours(const char *entry)
 static int launch_env(struct daemon *daemon, struct launch *launch, struct cell_error *err)
 {
 	size_t n = 0, kept = 0;
+	char **own;
 
 	while (environ[n])
 		n++;
-	launch->env = cell_arena_calloc(&daemon->arena, n + 2, sizeof *launch->env);
+	launch->env = cell_arena_calloc(&daemon->arena, n + 4, sizeof *launch->env);
 	if (!launch->env)
 		return cell_fail(err, -ENOMEM, "copying the environment");
 	for (size_t i = 0; i < n; i++)
 		if (!env_is_ours(environ[i]))
 			launch->env[kept++] = environ[i];
-	launch->env[kept] = cell_arena_printf(&daemon->arena, "CELL_CONTROL_FD=%d", CHILD_CONTROL_FD);
-	return 0;
+	own = launch->env + kept;
+	own[0] = cell_arena_printf(&daemon->arena, "CELL_CONTROL_FD=%d", CHILD_CONTROL_FD);
+	/* cell-sandbox refuses to show these two folders, and does not pass their names on. */
+	own[1] = cell_arena_printf(&daemon->arena, "CELL_RUNDIR=%s", daemon->rundir.path);
+	own[2] = cell_arena_printf(&daemon->arena, "CELL_STATEDIR=%s", daemon->rundir.state);
+	return own[0] && own[1] && own[2] ? 0 : cell_fail(err, -ENOMEM, "copying the environment");
 }
 
 static int launch_prepare(struct daemon *daemon, const struct kernel_instance *instance,

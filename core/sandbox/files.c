@@ -101,7 +101,7 @@ int files_open(struct files *files, const struct cell_manifest *manifest, const 
 	if (r == 0)
 		r = state_open(files, state, err);
 	if (r == 0)
-		r = mounts_find(&files->mounts, manifest, state, arena, err);
+		r = mounts_find(&files->mounts, manifest, arena, err);
 	if (program)
 		files->mounts.command = NULL;
 	if (r == 0)

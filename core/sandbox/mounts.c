@@ -32,27 +32,31 @@ static int add(struct search *search, const char *source, const char *path)
 		       : cell_fail(search->err, -ENOMEM, "no memory to show '%s'", path);
 }
 
+/* Whether PATH holds the node's FOLDER, or lies in it. */
+static bool overlaps(const char *path, const char *folder)
+{
+	return *folder &&
+	       (cell_path_is_below(path, folder) || cell_path_is_below(folder, path));
+}
+
 static const char *foreign_refusal(const struct search *search, const char *resolved)
 {
 	const char *why = cell_mount_refusal(resolved);
 
-	if (!why && search->rundir[0] &&
-	    (cell_path_is_below(resolved, search->rundir) ||
-	     cell_path_is_below(search->rundir, resolved)))
-		return "is the node's run directory";
-	return why;
+	return !why && overlaps(resolved, search->rundir) ? "is the node's run directory"
+							  : why;
 }
 
 static const char *own_refusal(const struct search *search, const char *resolved)
 {
 	char as_home[PATH_MAX + sizeof "/home"];
 
-	if (cell_path_is_below(search->rundir, resolved))
-		return "holds the node's run directory";
-	if (cell_path_is_below(search->state, resolved))
-		return "holds the node's state directory";
+	if (overlaps(resolved, search->rundir))
+		return "overlaps the node's run directory";
+	if (overlaps(resolved, search->state))
+		return "overlaps the node's state directory";
 	if (!cell_path_is_below(resolved, search->mounts->folder))
-		return foreign_refusal(search, resolved);
+		return cell_mount_refusal(resolved);
 	if (!cell_path_is_below(resolved, "/tmp") && !cell_path_is_below(resolved, "/root"))
 		return cell_mount_refusal(resolved);
 	/* People keep projects in these two, so the rules for a home apply. */
@@ -195,11 +199,12 @@ static int add_all(struct search *search, const glob_t *config)
 	return r == 0 && sandbox_has_app(manifest) ? add_app(search) : r;
 }
 
-int mounts_find(struct mounts *ret, const struct cell_manifest *manifest, const char *state,
+int mounts_find(struct mounts *ret, const struct cell_manifest *manifest,
 		struct cell_arena *arena, struct cell_error *err)
 {
 	struct search search = { ret, manifest, arena, .err = err };
-	const char *rundir = getenv("CELL_RUNDIR"), *pattern = language_config(manifest);
+	const char *rundir = getenv("CELL_RUNDIR"), *state = getenv("CELL_STATEDIR");
+	const char *pattern = language_config(manifest);
 	glob_t config = { 0 };
 	int r;
 

@@ -17,12 +17,12 @@ struct mounts {
 };
 
 /*
- * STATE is the cell's state directory, or NULL. The result lives in ARENA.
+ * $CELL_RUNDIR and $CELL_STATEDIR name the node's folders. The result lives in ARENA.
  *
  * Returns 0; -ENOENT, naming what is missing; CELL_PERMISSION_DENIED for a mount that is not
  * allowed; -errno.
  */
-int mounts_find(struct mounts *ret, const struct cell_manifest *manifest, const char *state,
+int mounts_find(struct mounts *ret, const struct cell_manifest *manifest,
 		struct cell_arena *arena, struct cell_error *err);
 
 /* Returns 0, or -ENOENT if the command is a link to a file that the sandbox does not show. */

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# A sandbox with `files` and `language`. Nothing here speaks to a node.
+# A sandbox with `files` and `language`.
 
 setup() {
 	# Mode 0700: a cell that root starts cannot walk this path.
@@ -12,6 +12,7 @@ setup() {
 }
 
 teardown() {
+	[ ! -d run ] || cell -q down
 	cell-sandbox --node "$node" --cleanup
 	rm -rf "$dir"
 }
@@ -26,7 +27,7 @@ inside() {
 
 # refused STATUS TEXT: the manifest does not start
 refused() {
-	run cell-sandbox --print --state "$dir/app/lib/state" x.cell
+	run cell-sandbox --print x.cell
 	echo "$output"
 	[ "$status" -eq "$1" ] && [[ $output == *"$2"* ]]
 }
@@ -52,13 +53,24 @@ refused() {
 	files 'c typo' && refused 3 "app/typo'"
 	files 'c lib/../..' && refused 2 "x.cell:4:11: files: 'lib/../..' is not below"
 	files /etc && refused 2 "'read-only' shows other places"
-	mkdir .ssh run
+	mkdir .ssh
 	ln -s /etc config
 	files config && refused 5 "files 'config': '/etc' is too much"
 	files .ssh && refused 5 "holds secrets"
-	files lib && refused 5 "holds the node's state directory"
-	files run && CELL_RUNDIR=$PWD/run refused 5 "holds the node's run directory"
 	manifest '[cell]' 'files = c' && refused 2 "belongs to section [sandbox]"
+}
+
+@test "a node shows no cell its run or state directory" {
+	export CELL_RUNDIR=$PWD/run CELL_STATEDIR=$PWD/lib/state
+	cell -q up
+	mkdir lib/state/other
+	n=0
+	for shown in . run/key lib lib/state/other; do
+		printf '%s\n' '[cell]' 'exec = /bin/true' 'restart = never' '[sandbox]' 'state = no' \
+			"files = $shown" >"x$((++n)).cell"
+		run cell run "./x$n.cell"
+		[[ $output == *"files '$shown': "*"overlaps the node's"* ]]
+	done
 }
 
 @test "cell-host starts a file of the cell, or an installed command" {
