@@ -69,7 +69,9 @@ class Invocation:
             if not self._call.is_done:  # it came from something that the handler awaited
                 self._fail(error)
             raise
-        except (Exception, SystemExit) as error:
+        except (GeneratorExit, KeyboardInterrupt):
+            raise
+        except BaseException as error:
             self._fail(error)
 
     def _begin(self, requests: Callable[[], object]) -> Any:

@@ -121,8 +121,9 @@ class _Server:
             # The loop's task factory may be eager, and we hold the lock.
             self._tasks[call] = asyncio.Task(self._run(invocation, call), loop=self._host.loop)
             return
+        job = functools.partial(contextvars.copy_context().run, invocation.run)
         try:
-            self._workers.submit(functools.partial(contextvars.copy_context().run, invocation.run))
+            self._workers.submit(call, job)
         except RuntimeError:
             text = "cannot start a thread; raise [limits] tasks in the cell's manifest"
             self._connection.finish(call, ResourceExhaustedError(text))
@@ -134,6 +135,7 @@ class _Server:
             del self._tasks[call]
 
     def _cancel(self, call: ServerCall, reason: Error) -> None:
+        self._workers.discard(call)
         if task := self._tasks.get(call):
             # A task that is cancelled before its first step would skip the cleanup of _run().
             self._host.loop.call_soon(task.cancel)

@@ -5,9 +5,9 @@ threads, and lets a stuck handler keep the process alive.
 """
 
 import os
-import queue
 import threading
-from collections.abc import Callable
+from collections import OrderedDict
+from collections.abc import Callable, Hashable
 
 _IDLE_S = 60.0
 _THREADS_MAX = 1024
@@ -27,22 +27,32 @@ class Workers:
 
     def __init__(self, max_threads: int) -> None:
         self._max_threads = max_threads
-        self._jobs: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
+        self._jobs: OrderedDict[Hashable, Callable[[], None]] = OrderedDict()
         self._lock = threading.Lock()
+        self._has_news = threading.Condition(self._lock)
+        self._is_stopping = False
         self._threads = 0
         self._idle = 0
         self._stopped = threading.Condition(self._lock)
 
-    def submit(self, job: Callable[[], None]) -> None:
+    def submit(self, key: Hashable, job: Callable[[], None]) -> None:
         """Queue a job, which must not raise. Raises RuntimeError if no thread can run it."""
         with self._lock:
             self._grow()
-            self._jobs.put(job)
+            self._jobs[key] = job
+            if len(self._jobs) == 1:
+                self._has_news.notify()
+
+    def discard(self, key: Hashable) -> None:
+        """Forget a job, unless it has begun."""
+        with self._lock:
+            self._jobs.pop(key, None)
 
     def stop(self, timeout_s: float) -> None:
         """Wait a while for the jobs to end."""
-        self._jobs.put(None)
-        with self._stopped:
+        with self._lock:
+            self._is_stopping = True
+            self._has_news.notify_all()
             self._stopped.wait_for(lambda: not self._threads, timeout_s)
 
     def _grow(self) -> None:
@@ -66,19 +76,15 @@ class Workers:
 
     def _next_job(self) -> Callable[[], None] | None:
         """Return a job, or None if this thread must end."""
-        is_stopping = False
-        try:
-            job = self._jobs.get(timeout=_IDLE_S)
-            is_stopping = job is None
-        except queue.Empty:
-            job = None
         with self._lock:
+            self._has_news.wait_for(lambda: self._jobs or self._is_stopping, _IDLE_S)
             self._idle -= 1
-            if job is None:
+            if not self._jobs:
                 self._threads -= 1
                 self._stopped.notify()
-            if is_stopping:
-                self._jobs.put(None)  # for the next thread
-            elif not self._jobs.empty():
+                return None
+            _, job = self._jobs.popitem(last=False)
+            if self._jobs:
                 self._grow()
-        return job
+                self._has_news.notify()
+            return job
