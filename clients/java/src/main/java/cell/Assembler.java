@@ -8,7 +8,10 @@ import java.util.Map;
 /** Joins the fragments that arrive on one connection. */
 final class Assembler {
   private static final int UNFINISHED_MAX = 8;
-  private static final long UNFINISHED_BYTES_MAX = 32 << 20;
+
+  /** The protocol's limit, or less in a small heap: a cell ends when its heap is full. */
+  private static final long UNFINISHED_BYTES_MAX =
+      Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 4);
 
   private record Partial(Frame first, ByteBuffer bytes) {}
 
@@ -54,26 +57,19 @@ final class Assembler {
 
   private Partial begin(Frame frame) {
     if (!frame.has(Frame.MORE)) {
-      return allocate(frame, frame.length());
+      return new Partial(frame, ByteBuffer.allocate(frame.length()));
     }
     limits.checkSize(frame.total());
     if (unfinished.size() == UNFINISHED_MAX
         || unfinishedBytes + frame.total() > UNFINISHED_BYTES_MAX) {
       throw new CellException(
           Status.RESOURCE_EXHAUSTED,
-          unfinished.size() + " bodies of " + unfinishedBytes + " bytes are already arriving");
+          "no room for a body of %d bytes; %d others are arriving, limit %d bytes in all"
+              .formatted(frame.total(), unfinished.size(), UNFINISHED_BYTES_MAX));
     }
-    Partial partial = allocate(frame, (int) frame.total());
+    Partial partial = new Partial(frame, ByteBuffer.allocate((int) frame.total()));
     unfinished.put(frame.id(), partial);
     unfinishedBytes += frame.total();
     return partial;
-  }
-
-  private static Partial allocate(Frame first, int size) {
-    try {
-      return new Partial(first, ByteBuffer.allocate(size));
-    } catch (OutOfMemoryError e) {
-      throw new CellException(Status.RESOURCE_EXHAUSTED, "no memory for " + size + " bytes", e);
-    }
   }
 }

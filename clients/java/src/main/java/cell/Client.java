@@ -37,7 +37,8 @@ public final class Client implements AutoCloseable {
 
   /**
    * Makes a unary call without waiting. Cancelling the future cancels the call. Dependent stages
-   * run on a pool of the runtime, and may block.
+   * run on a bounded pool. They may make blocking calls, but must not wait for another of these
+   * futures, which needs the same pool.
    */
   public <Q extends MessageLite, R extends MessageLite> CompletableFuture<R> callAsync(
       Method<Q, R> method, Q request, CallOptions options) {

@@ -25,7 +25,6 @@ final class ClientCall extends Exchange {
   private final int kind;
   private final int flags;
   private final byte[] body;
-  private final boolean sendsTimeout;
   private final Replay items;
   private ClientConnection connection;
   private boolean sendClosed;
@@ -48,7 +47,6 @@ final class ClientCall extends Exchange {
     this.kind = kind;
     this.flags = (hasMetadata ? Frame.METADATA : 0) | (method.idempotent ? Frame.IDEMPOTENT : 0);
     this.body = hasMetadata ? Metadata.prepend(trace, options.idempotencyKey, message) : message;
-    this.sendsTimeout = deadline != Clock.NEVER && (!isOneWay() || options.timeout != null);
     this.items = method.kind.clientStreams() ? new Replay() : null;
   }
 
@@ -189,7 +187,7 @@ final class ClientCall extends Exchange {
       finish(tooLarge);
       return;
     }
-    long timeout = sendsTimeout ? Math.max(deadline - Clock.now(), 1) : 0;
+    long timeout = deadline == Clock.NEVER || isOneWay() ? 0 : Math.max(deadline - Clock.now(), 1);
     request =
         connection.outbox.add(
             new Frame(0, method.channel, kind, flags, id, method.hash, 0, timeout), body);

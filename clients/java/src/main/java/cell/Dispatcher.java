@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.net.BindException;
+import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,6 +23,7 @@ import java.util.concurrent.locks.ReentrantLock;
 final class Dispatcher {
   private static final int WAITING_MAX = 65536;
   private static final int RETRIES_MAX = 8;
+  private static final int SOCKET_PATH_MAX = 106;
   private static final long PAUSE_MIN_NANOS = 100_000_000L;
   private static final long PAUSE_MAX_NANOS = 5_000_000_000L;
 
@@ -142,17 +144,14 @@ final class Dispatcher {
 
   private void connect() {
     try {
-      current = connectIn(runDirectory == null ? RunDirectory.find() : runDirectory);
-      connections.add(current);
+      connectIn(runDirectory == null ? RunDirectory.find() : runDirectory);
     } catch (IOException e) {
-      // The JDK reports EACCES as a BindException.
-      Status status =
-          e.getCause() instanceof BindException ? Status.PERMISSION_DENIED : Status.UNAVAILABLE;
-      List.copyOf(waiting).forEach(call -> call.finish(failure(status, e.getMessage(), e)));
+      CellException reason = failure(Status.UNAVAILABLE, e.getMessage(), e);
+      List.copyOf(waiting).forEach(call -> call.finish(reason));
     }
   }
 
-  private ClientConnection connectIn(Path folder) throws IOException {
+  private void connectIn(Path folder) {
     ClientConnection connection = new ClientConnection(this);
     Path socket = folder.resolve("cells").resolve(name + ".sock");
     if (name.contains("@") || !Files.exists(socket)) {
@@ -161,10 +160,32 @@ final class Dispatcher {
     }
     try {
       connection.open(socket);
+      connections.add(connection);
+      current = connection;
     } catch (IOException e) {
-      throw new IOException("cannot connect to " + socket + ": " + e.getMessage(), e);
+      onConnectFailed(socket, e);
     }
-    return connection;
+  }
+
+  /**
+   * The JDK hides errno. EACCES is a BindException. A full listen queue is a plain SocketException,
+   * as are a missing socket and a path that is too long.
+   */
+  private void onConnectFailed(Path socket, IOException e) {
+    Status status = e instanceof BindException ? Status.PERMISSION_DENIED : Status.UNAVAILABLE;
+    CellException reason =
+        failure(status, "cannot connect to " + socket + ": " + e.getMessage(), e);
+    boolean busy =
+        e.getClass() == SocketException.class
+            && Files.exists(socket)
+            && socket.toString().getBytes(UTF_8).length <= SOCKET_PATH_MAX;
+    for (ClientCall call : List.copyOf(waiting)) {
+      if (busy) {
+        retry(call, reason);
+      } else {
+        call.finish(reason);
+      }
+    }
   }
 
   private void onAlarm() {

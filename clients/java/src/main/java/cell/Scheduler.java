@@ -5,7 +5,7 @@ import java.util.concurrent.RejectedExecutionException;
 
 /** Gives calls to handler threads, within limits. The connection's lock guards it. */
 final class Scheduler {
-  /** Requests may fill a quarter of the heap, or more if there is only one. */
+  /** Requests may fill a quarter of the heap. */
   private static final long BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
 
   private final Executor handlers;
@@ -58,7 +58,7 @@ final class Scheduler {
   }
 
   private void admit(ServerCall call) {
-    if (calls >= Limits.SERVER.callsMax() || (bytes > 0 && bytes + call.requestSize > BYTES_MAX)) {
+    if (calls >= Limits.SERVER.callsMax() || bytes + call.requestSize > BYTES_MAX) {
       throw exhausted("the cell already holds " + calls + " requests of " + bytes + " bytes");
     }
     if (call.isStream() && streams >= streamsMax) {

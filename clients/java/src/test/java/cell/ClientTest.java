@@ -9,7 +9,9 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.StringValue;
 import java.io.IOException;
 import java.net.ProtocolException;
+import java.net.StandardProtocolFamily;
 import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -244,7 +246,7 @@ public class ClientTest {
 
   @Test
   public void aDependentStageMayBlock() throws IOException {
-    var chained = call("a").thenApply(reply -> call("b").join());
+    var chained = call("a").thenApply(reply -> client.call(Peer.UNARY, HI, CallOptions.DEFAULT));
     Peer peer = acceptRequests(1);
     peer.reply(1, "");
     peer.expect(Frame.REQUEST, 2);
@@ -269,6 +271,21 @@ public class ClientTest {
     assertFails(Status.CANCELLED, open);
     assertFails(Status.CANCELLED, call("b"));
     peer.expectClosed();
+  }
+
+  @Test
+  public void connectsAgainWhenTheListenQueueWasFull() throws IOException {
+    var address = listener.getLocalAddress();
+    listener.close();
+    Files.delete(root.resolve("cells/mock.sock"));
+    listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(address, 1);
+    // Linux queues one connection more than the backlog.
+    SocketChannel.open(address).close();
+    SocketChannel.open(address).close();
+    call("patient");
+    listener.accept().close();
+    listener.accept().close();
+    assertEquals("patient", accept(Limits.SERVER).expectText(Frame.REQUEST, 1));
   }
 
   @Test
