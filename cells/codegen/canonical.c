@@ -24,41 +24,20 @@ bool canonical_is_well_known(const file_proto *file)
 			  "timestamp.proto type.proto wrappers.proto");
 }
 
-/* protoc's rule: drop each '_', and make the next letter a capital. */
-static char *json_name_of(const char *name)
+/* False if an extension is malformed: gen_file_is_whole() does not look at those. */
+static bool fields_normalize(const file_proto *file)
 {
-	char *json = gen_name_camel(name);
+	const struct descriptor_fields fields = descriptor_fields(file);
 
-	if (name[0] != '_')
-		json[0] = name[0];
-	return json;
-}
+	for (size_t i = 0; i < fields.n; i++) {
+		field_proto *field = fields.items[i];
+		const char *extendee = field->extendee;
 
-static bool are_extensions(field_proto *const *fields, size_t n)
-{
-	for (size_t i = 0; i < n; i++) {
-		const field_proto *field = fields[i];
-
-		if (!field->name || !name_is_identifier(field->name) || !field->extendee ||
-		    field->extendee[0] != '.' || !name_is_dotted(field->extendee + 1))
+		if (!field->name || !name_is_identifier(field->name) ||
+		    (extendee && (extendee[0] != '.' || !name_is_dotted(extendee + 1))))
 			return false;
-	}
-	return true;
-}
-
-/* False if an extension is malformed. */
-static bool messages_normalize(message_proto **messages, size_t n)
-{
-	for (size_t i = 0; i < n; i++) {
-		message_proto *message = messages[i];
-
-		for (size_t k = 0; k < message->n_field; k++)
-			if (!message->field[k]->json_name)
-				message->field[k]->json_name =
-					json_name_of(message->field[k]->name);
-		if (!are_extensions(message->extension, message->n_extension) ||
-		    !messages_normalize(message->nested_type, message->n_nested_type))
-			return false;
+		if (!field->json_name)
+			field->json_name = name_json(field->name);
 	}
 	return true;
 }
@@ -119,8 +98,7 @@ int canonical_make(file_proto *file, struct cell_error *err)
 	r = file_check(file, err);
 	if (r < 0)
 		return r;
-	if (!are_extensions(file->extension, file->n_extension) ||
-	    !messages_normalize(file->message_type, file->n_message_type))
+	if (!fields_normalize(file))
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s: an extension is malformed",
 				 file->name);
 	for (size_t i = 0; i < file->n_service; i++)

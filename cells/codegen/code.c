@@ -113,14 +113,18 @@ const char *code_text(const struct code *code)
 
 const char *code_replace(const char *text, const char *from, const char *to)
 {
-	struct gen_text result = { 0 };
+	char *result, *end;
+	size_t n = 0;
 
-	if (!strstr(text, from))
+	for (const char *at = text; (at = strstr(at, from)); at += strlen(from))
+		n++;
+	if (n == 0)
 		return text;
+	result = end = gen_take(strlen(text) + n * strlen(to) + 1);
 	for (const char *at; (at = strstr(text, from)); text = at + strlen(from))
-		gen_put(&result, "%.*s%s", (int)(at - text), text, to);
-	gen_add(&result, text);
-	return result.bytes;
+		end = stpcpy(mempcpy(end, text, (size_t)(at - text)), to);
+	(void)stpcpy(end, text);
+	return result;
 }
 
 const char *code_paragraphs(const char *first, const char *second)

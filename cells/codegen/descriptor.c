@@ -1,5 +1,6 @@
 #include "descriptor.h"
 
+#include "array.h"
 #include "model.h"
 
 #include <sodium.h>
@@ -28,15 +29,6 @@ struct blob descriptor_set(const struct model *model, const struct model_file *f
 	return descriptor_pack(&set.base);
 }
 
-struct blob descriptor_file(const struct model_file *file, bool with_comments)
-{
-	file_proto proto = *file->proto;
-
-	if (!with_comments)
-		proto.source_code_info = NULL;
-	return descriptor_pack(&proto.base);
-}
-
 set_proto *descriptor_copy(const struct model *model)
 {
 	set_proto *set = descriptor_unpack(descriptor_set(model, NULL));
@@ -50,6 +42,30 @@ set_proto *descriptor_copy(const struct model *model)
 		google__protobuf__file_options__init(file->options);
 	}
 	return set;
+}
+
+static void fields_add(struct descriptor_fields *all, field_proto **fields, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		array_add(all->items, all->n, fields[i]);
+}
+
+static void messages_add(struct descriptor_fields *all, message_proto **messages, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		fields_add(all, messages[i]->field, messages[i]->n_field);
+		fields_add(all, messages[i]->extension, messages[i]->n_extension);
+		messages_add(all, messages[i]->nested_type, messages[i]->n_nested_type);
+	}
+}
+
+struct descriptor_fields descriptor_fields(const file_proto *file)
+{
+	struct descriptor_fields all = { 0 };
+
+	messages_add(&all, file->message_type, file->n_message_type);
+	fields_add(&all, file->extension, file->n_extension);
+	return all;
 }
 
 char *blob_base64(struct blob blob)

@@ -43,11 +43,16 @@ struct blob {
  */
 struct blob descriptor_set(const struct model *model, const struct model_file *file);
 
-/* The FileDescriptorProto of FILE alone. */
-struct blob descriptor_file(const struct model_file *file, bool with_comments);
-
 /* A deep copy of all files, which you may change. Each file has `options`. */
 set_proto *descriptor_copy(const struct model *model);
+
+struct descriptor_fields {
+	field_proto **items;
+	size_t n;
+};
+
+/* All fields and extensions of FILE, at any depth. */
+struct descriptor_fields descriptor_fields(const file_proto *file);
 
 /* Encode any protobuf-c message: descriptor_pack(&set->base). */
 struct blob descriptor_pack(const ProtobufCMessage *message);

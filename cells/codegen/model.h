@@ -46,6 +46,7 @@ struct model_field {
 	const char *name;
 	const char *json_name; /* any text */
 	const char *doc;
+	const field_proto *proto; /* for its options */
 	uint32_t number;
 	enum gen_kind kind;
 	const struct model_message *message;  /* for GEN_MESSAGE, unless it is a map */

@@ -153,6 +153,7 @@ static const char *field_build(const struct model_builder *b, const struct model
 {
 	const char *problem = type_set(b, m, field, proto);
 
+	field->proto = proto;
 	field->name = proto->name;
 	field->json_name = proto->json_name;
 	field->number = (uint32_t)proto->number;

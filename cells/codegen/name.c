@@ -54,6 +54,15 @@ char *name_title(const char *name)
 	return gen_name_camel(words_of(name));
 }
 
+char *name_json(const char *name)
+{
+	char *json = gen_name_camel(name);
+
+	if (name[0] != '_')
+		json[0] = name[0];
+	return json;
+}
+
 char *name_lower(const char *name)
 {
 	char *lower = gen_printf("%s", name);

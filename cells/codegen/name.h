@@ -17,6 +17,9 @@ char *name_camel(const char *name);  /* → "httpRequest" */
 char *name_pascal(const char *name); /* → "HttpRequest" */
 char *name_title(const char *name); /* like name_pascal(), but capitals stay: "HTTPRequest" */
 
+/* protoc's JSON name of the field NAME: each '_' goes, and the next letter is a capital. */
+char *name_json(const char *name);
+
 /* NAME with small letters in place of capitals. */
 char *name_lower(const char *name);
 

@@ -33,9 +33,7 @@ static const char *integer(const char *text)
 				    : gen_printf("%" PRId64, value);
 }
 
-/* One byte of TEXT, in which protoc escapes as C does (\n, \\, \303); returns what follows.
- */
-static const char *byte_read(const char *text, unsigned *ret)
+const char *gen_byte_read(const char *text, unsigned *ret)
 {
 	static const char letters[] = "abfnrtv", values[] = "\a\b\f\n\r\t\v";
 	const char *letter;
@@ -62,7 +60,7 @@ static const char *bytes(const char *text, size_t *ret_len)
 	size_t n = 0;
 
 	for (; *text; n++) {
-		text = byte_read(text, &value);
+		text = gen_byte_read(text, &value);
 		gen_put(&literal, "\\%03o", value & 0xff);
 	}
 	*ret_len = n;

@@ -333,6 +333,9 @@ const char *gen_field_type(const struct gen_field *field);
  */
 const char *gen_field_start(const struct gen_field *field, size_t *ret_len);
 
+/* Read one byte of a default value, which has the escapes of C. Returns the rest of TEXT. */
+const char *gen_byte_read(const char *text, unsigned *ret);
+
 /* "enum greeter_color" */
 const char *gen_enum_type(const struct gen_enumeration *enumeration);
 
