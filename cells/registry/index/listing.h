@@ -1,0 +1,35 @@
+/* A listing: all that an index knows about one package. Its text is the package's file. Pure. */
+#pragma once
+
+#include "../release/release.h"
+
+struct listing_key {
+	const char *key;
+	int64_t expires_at_s; /* 0: never */
+	bool is_retired;      /* it signs nothing new; its releases stay good */
+};
+
+struct listing {
+	const char *name;
+	const char *address;
+	const char *summary; /* these three may be "" */
+	const char *license;
+	const char *keywords; /* with spaces between them */
+	const char *head;     /* the hash of the package's last entry in the log */
+	struct listing_key *keys;
+	size_t n_keys;
+	struct release *releases; /* the lowest version first */
+	size_t n_releases;
+};
+
+/* These three return NULL if there is none. */
+struct listing_key *listing_key(const struct listing *listing, const char *key);
+struct release *listing_release(const struct listing *listing, const char *version);
+/* The highest release that is not yanked. A pre-release counts only if there is no other. */
+const struct release *listing_latest(const struct listing *listing);
+
+const char *listing_format(const struct listing *listing);
+
+/* Returns 0 or CELL_DATA_LOSS. */
+int listing_parse(const char *text, size_t len, struct listing *ret_listing,
+		  struct cell_error *err);
