@@ -1,0 +1,95 @@
+#include "memory.h"
+
+#include <cell/arena.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static struct cell_arena arena;
+
+void *memory_alloc(size_t size)
+{
+	void *bytes = cell_arena_calloc(&arena, 1, size ? size : 1);
+
+	if (!bytes) {
+		fprintf(stderr, "cell registry: no memory for %zu bytes\n", size);
+		exit(1);
+	}
+	return bytes;
+}
+
+void memory_release(void)
+{
+	cell_arena_deinit(&arena);
+}
+
+void *memory_grow(void *items, size_t n, size_t size)
+{
+	if (n == 0)
+		return memory_alloc(size);
+	return n & (n - 1) ? items : memcpy(memory_alloc(2 * n * size), items, n * size);
+}
+
+char *string_copy(const char *text)
+{
+	return string_copy_n(text, strlen(text));
+}
+
+char *string_copy_n(const char *bytes, size_t len)
+{
+	return memcpy(memory_alloc(len + 1), bytes, len);
+}
+
+char *string_format(const char *format, ...)
+{
+	va_list args;
+	size_t size;
+	char *text;
+
+	va_start(args, format);
+	size = (size_t)vsnprintf(NULL, 0, format, args) + 1;
+	va_end(args);
+	text = memory_alloc(size);
+	va_start(args, format);
+	(void)vsnprintf(text, size, format, args);
+	va_end(args);
+	return text;
+}
+
+void strings_add(struct strings *strings, const char *text)
+{
+	array_add(strings->items, strings->n, text);
+}
+
+bool strings_has(const struct strings *strings, const char *text)
+{
+	for (size_t i = 0; i < strings->n; i++)
+		if (strcmp(strings->items[i], text) == 0)
+			return true;
+	return false;
+}
+
+static int compare(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+void strings_sort(struct strings *strings)
+{
+	if (strings->n)
+		qsort(strings->items, strings->n, sizeof *strings->items, compare);
+}
+
+char *strings_join(const struct strings *strings, const char *separator)
+{
+	size_t size = 1;
+	char *text, *at;
+
+	for (size_t i = 0; i < strings->n; i++)
+		size += strlen(separator) + strlen(strings->items[i]);
+	at = text = memory_alloc(size);
+	for (size_t i = 0; i < strings->n; i++)
+		at = stpcpy(stpcpy(at, i ? separator : ""), strings->items[i]);
+	return text;
+}

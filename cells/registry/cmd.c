@@ -1,0 +1,40 @@
+/* cell registry: the table of verbs. */
+#include "cmd.h"
+
+static const struct opts_command *const verbs[] = {
+	/* Find */
+
+	/* Use */
+
+	/* Publish */
+
+	/* Configure */
+
+	NULL,
+};
+
+static const struct opts_command table = {
+	.name = "cell registry",
+	.summary = "find, install and publish signed packages",
+	.examples =
+		(const struct opts_example[]){
+			{ "cell registry search weather", "find packages" },
+			{ "cell registry install weather", "make its cells callable" },
+			{ "cell registry update", "move to the newest compatible versions" },
+			{ 0 },
+		},
+	.commands = verbs,
+};
+
+int main(int argc, char **argv)
+{
+	struct options options = { 0 };
+	const struct registry_verb *verb;
+	struct command command;
+
+	if (!command_begin(&command, &table, argc, argv, &options))
+		return command.exit_code;
+	/* The table is a verb's first member. */
+	verb = (const struct registry_verb *)command.opts.command;
+	return command_end(&command, verb->run(&command, &options));
+}

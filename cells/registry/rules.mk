@@ -1,0 +1,2 @@
+# These files touch the disk or start processes.
+registry_IMPURE := base/disk base/home
