@@ -5,7 +5,6 @@ use std::sync::{Arc, Mutex};
 
 use prost::bytes::Bytes;
 use tokio::net::UnixStream;
-use tokio::net::unix::OwnedReadHalf;
 use tokio::sync::{Notify, Semaphore};
 
 use super::call::Call;
@@ -53,8 +52,8 @@ struct InFlight {
 }
 
 impl Connection {
-    pub fn spawn(socket: UnixStream, preamble: &str, cell: &str) -> Arc<Self> {
-        let (reader, writer) = socket.into_split();
+    pub fn spawn(socket: UnixStream, preamble: &str, cell: &str) -> Result<Arc<Self>> {
+        let (reader, writer) = wire::split(socket)?;
         let connection = Arc::new(Self {
             cell: cell.to_owned(),
             outbox: Arc::new(Outbox::new(writer, preamble.as_bytes(), Driver::HELLO)),
@@ -67,7 +66,7 @@ impl Connection {
             new_permits: 0,
         };
         tokio::spawn(driver.run(reader));
-        connection
+        Ok(connection)
     }
 
     pub fn takes_calls(&self) -> bool {
@@ -231,7 +230,7 @@ struct Driver {
 }
 
 impl Driver {
-    async fn run(mut self, socket: OwnedReadHalf) {
+    async fn run(mut self, socket: wire::Reader) {
         let connection = self.connection.clone();
         let drive = wire::drive(socket, &connection.outbox, &mut self);
         match race(drive, connection.finished()).await {

@@ -53,7 +53,7 @@ impl Target {
             return Ok(connection);
         }
         let (socket, preamble) = self.dial().await?;
-        let connection = Connection::spawn(socket, &preamble, &self.name);
+        let connection = Connection::spawn(socket, &preamble, &self.name)?;
         *lock(&self.current) = Some(connection.clone());
         Ok(connection)
     }

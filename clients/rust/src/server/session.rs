@@ -22,7 +22,7 @@ use crate::{Context, Error, Result, Status};
 
 /// Serves until the connection ends. Returns when all handlers are gone.
 pub async fn serve(socket: UnixStream, handlers: Handlers) -> Result<()> {
-    let (reader, writer) = socket.into_split();
+    let (reader, writer) = wire::split(socket)?;
     let outbox = Arc::new(Outbox::new(writer, &[], Session::HELLO));
     let shared = Arc::new(Shared {
         outbox,

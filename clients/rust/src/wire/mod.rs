@@ -6,20 +6,19 @@
 mod assembler;
 pub mod frame;
 mod outbox;
+mod socket;
 
 use std::future::poll_fn;
 use std::io::ErrorKind;
-use std::pin::Pin;
 
 use prost::bytes::Bytes;
-use tokio::io::{AsyncRead, ReadBuf};
-use tokio::net::unix::OwnedReadHalf;
 
 use crate::metadata::Metadata;
 use crate::{Error, Result, Status};
 use assembler::Assembler;
 use frame::{HEADER_SIZE, Header, Hello};
 pub use outbox::{Flush, Outbox};
+pub use socket::{Reader, split};
 
 const READ_SIZE: usize = 128 << 10;
 
@@ -43,23 +42,18 @@ pub trait Endpoint {
 }
 
 /// Drives a connection until the peer closes it (`Ok`) or it breaks.
-pub async fn drive(
-    mut socket: OwnedReadHalf,
-    outbox: &Outbox,
-    endpoint: &mut impl Endpoint,
-) -> Result<()> {
+pub async fn drive(socket: Reader, outbox: &Outbox, endpoint: &mut impl Endpoint) -> Result<()> {
     let mut assembler = Assembler::default();
     let mut buffer = vec![0; READ_SIZE];
     let mut filled = 0;
     loop {
-        let mut space = ReadBuf::new(&mut buffer[filled..]);
         let read = poll_fn(|cx| {
             outbox.drive(cx);
-            Pin::new(&mut socket).poll_read(cx, &mut space)
+            socket.poll_read(cx, &mut buffer[filled..])
         });
         match read.await {
-            Ok(()) if space.filled().is_empty() => return Ok(()),
-            Ok(()) => filled += space.filled().len(),
+            Ok(0) => return Ok(()),
+            Ok(count) => filled += count,
             // A reset is the end of file from a peer that left some of our bytes unread.
             Err(e) if e.kind() == ErrorKind::ConnectionReset => return Ok(()),
             Err(e) => return Err(Error::new(Status::Unavailable, format!("cannot read: {e}"))),

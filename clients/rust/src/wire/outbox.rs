@@ -1,14 +1,14 @@
 //! The bytes that wait for the socket.
 
-use std::io::ErrorKind;
+use std::io;
 use std::sync::Mutex;
 use std::task::{Context, Poll, Waker};
 
 use prost::bytes::{Buf, BytesMut};
-use tokio::net::unix::OwnedWriteHalf;
 use tokio::sync::Notify;
 
 use super::frame::{Header, Hello, Kind};
+use super::socket::Writer;
 use crate::sync::{lock, wake};
 
 /// New calls wait while more bytes than this are queued. Credit limits the streams.
@@ -29,7 +29,7 @@ pub struct Outbox {
 }
 
 struct State {
-    socket: Option<OwnedWriteHalf>,
+    socket: Option<Writer>,
     queue: BytesMut,
     /// The queue has outgrown the limit, so its memory is freed once it is empty.
     oversized: bool,
@@ -40,7 +40,7 @@ struct State {
 
 impl Outbox {
     /// Queues `preamble` and our hello.
-    pub fn new(socket: OwnedWriteHalf, preamble: &[u8], hello: Hello) -> Self {
+    pub fn new(socket: Writer, preamble: &[u8], hello: Hello) -> Self {
         let mut queue = BytesMut::from(preamble);
         Header::new(Kind::Hello, 0, 0, 0).encode(&hello.encode(), &mut queue);
         let state = State {
@@ -59,16 +59,17 @@ impl Outbox {
 
     /// Queues a body. Returns the position of its end in the stream.
     pub fn send(&self, header: Header, body: &[u8], flush: Flush) -> u64 {
-        let mut state = lock(&self.state);
-        if state.socket.is_none() {
+        let state = &mut *lock(&self.state);
+        let Some(socket) = &mut state.socket else {
             return u64::MAX;
-        }
+        };
         let before = state.queue.len();
         header.encode(body, &mut state.queue);
         state.queued += (state.queue.len() - before) as u64;
         state.oversized |= state.queue.len() > BACKLOG_MAX;
         if flush == Flush::Now {
-            self.write(&mut state);
+            let result = socket.write(&state.queue);
+            self.on_written(state, result);
         }
         if !state.queue.is_empty() {
             wake(&mut state.driver);
@@ -78,28 +79,22 @@ impl Outbox {
 
     /// Writes as much as the socket takes. Wakes the task when there is more to do.
     pub fn drive(&self, cx: &mut Context<'_>) {
-        let mut state = lock(&self.state);
+        let state = &mut *lock(&self.state);
         state.driver = Some(cx.waker().clone());
-        while !state.queue.is_empty() {
-            match state
-                .socket
-                .as_ref()
-                .map(|socket| socket.as_ref().poll_write_ready(cx))
-            {
-                Some(Poll::Ready(Ok(()))) => self.write(&mut state),
-                _ => break,
+        while let Some(socket) = state.socket.as_mut().filter(|_| !state.queue.is_empty()) {
+            match socket.poll_write(cx, &state.queue) {
+                Poll::Ready(result) => self.on_written(state, result),
+                Poll::Pending => break,
             }
         }
     }
 
-    fn write(&self, state: &mut State) {
-        let Some(socket) = &state.socket else { return };
-        match socket.try_write(&state.queue) {
+    fn on_written(&self, state: &mut State, result: io::Result<usize>) {
+        match result {
             Ok(count) => {
                 state.queue.advance(count);
                 state.written += count as u64;
             }
-            Err(e) if matches!(e.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => return,
             // The driver reads on, because the peer may have said why it left.
             Err(_) => state.close(),
         }
