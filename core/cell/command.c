@@ -1,10 +1,10 @@
 #include <cell/internal/command.h>
 
 #include "../libcell/file.h"
-#include "../libcell/manifest.h"
 #include "offer.h"
 
 #include <cell/cell.h>
+#include <cell/internal/manifest.h>
 #include <cell/internal/place.h>
 #include <errno.h>
 #include <locale.h>

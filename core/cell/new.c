@@ -4,10 +4,10 @@
 #include "template.h"
 
 #include "../libcell/file.h"
-#include "../libcell/manifest.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
+#include <cell/internal/manifest.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>

@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "../libcell/manifest.h"
+#include <cell/internal/manifest.h>
 #include "request.h"
 
 struct conflict_context {

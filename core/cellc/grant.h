@@ -4,10 +4,9 @@
  */
 #pragma once
 
-#include "../libcell/manifest.h"
-
 #include <cell/arena.h>
 #include <cell/error.h>
+#include <cell/internal/manifest.h>
 
 /*
  * TEXT, a manifest that is right, with CHANNELS ("app macro") granted for CELL: behind what

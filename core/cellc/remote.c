@@ -8,9 +8,9 @@
 #include "key.h"
 #include "session.h"
 
-#include "../libcell/manifest.h"
 #include "ops.cell.h"
 
+#include <cell/internal/manifest.h>
 #include <sodium.h>
 #include <string.h>
 

@@ -4,10 +4,10 @@
  */
 #pragma once
 
-#include "../libcell/manifest.h"
 #include "quota.h"
 
 #include <cell/error.h>
+#include <cell/internal/manifest.h>
 #include <stdbool.h>
 #include <stddef.h>
 

@@ -11,7 +11,6 @@
  */
 #pragma once
 
-#include "../libcell/manifest.h"
 #include "conf.h"
 #include "quota.h"
 #include "supervise.h"
@@ -19,6 +18,7 @@
 #include <cell/error.h>
 #include <cell/internal/hash.h>
 #include <cell/internal/list.h>
+#include <cell/internal/manifest.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -6,9 +6,8 @@
  */
 #pragma once
 
-#include "../libcell/manifest.h"
-
 #include <cell/defaults.h>
+#include <cell/internal/manifest.h>
 #include <stdbool.h>
 #include <stdint.h>
 

@@ -7,6 +7,7 @@
 
 #include "file.h"
 
+#include <cell/internal/manifest.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -19,8 +20,6 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#include "manifest.h"
 
 #define MOUNT "/sys/fs/cgroup"
 /* Root, controller, path and a file's name. */

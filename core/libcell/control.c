@@ -3,13 +3,13 @@
 #include "client.h"
 #include "clock.h"
 #include "loop.h"
-#include "manifest.h"
 #include "rundir.h"
 #include "server.h"
 #include "sock.h"
 
 #include <cell/cell.h>
 #include <cell/defaults.h>
+#include <cell/internal/manifest.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <stdatomic.h>

@@ -1,11 +1,5 @@
-/*
- * inih splits lines; it knows neither columns nor why a line is wrong. So its lines come
- * through our own reader, which counts them, keeps the raw text for columns, and refuses
- * what inih would swallow (long lines, lines without a `=`, text behind a section).
- * Everything else is one table: section, key, what its value must look like, and where in
- * struct cell_manifest it goes.
- */
-#include "manifest.h"
+/* A manifest's sections, defaults and final checks. manifest_keys.c has the table of keys. */
+#include <cell/internal/manifest.h>
 
 #include "file.h"
 
@@ -13,15 +7,11 @@
 #include <cell/internal/guess.h>
 #include <cell/internal/memory.h>
 #include <errno.h>
-#include <ini.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "manifest_parser.h"
 
-/* A path longer than this loses its front in messages, so that the message fits. */
-#define PATH_SHOWN_MAX 80
 /* What a manifest may hold in memory: all words of the largest text, some times over. */
 #define ARENA_MAX (1024 * 1024)
 /* Other languages wait with threads where C sets a handler aside. */
@@ -33,53 +23,12 @@ static const char *const sections[MANIFEST_SECTIONS_MAX] = { "cell",   "uses",  
 
 /* ---- failing ---- */
 
-int manifest_fail_at(struct parser *parser, unsigned line, size_t column, const char *format,
-		     ...)
-{
-	char text[CELL_ERROR_TEXT_MAX];
-	size_t len = strlen(parser->path);
-	bool is_cut = len > PATH_SHOWN_MAX;
-	va_list args;
-
-	if (parser->failed)
-		return parser->failed;
-	va_start(args, format);
-	(void)vsnprintf(text, sizeof text, format, args);
-	va_end(args);
-	parser->failed =
-		cell_fail(parser->err, CELL_INVALID_ARGUMENT, "%s%s:%u:%zu: %s",
-			  is_cut ? "..." : "",
-			  is_cut ? parser->path + len - PATH_SHOWN_MAX : parser->path, line,
-			  column, text);
-	return parser->failed;
-}
-
-struct manifest_shown manifest_show(const char *word)
-{
-	struct manifest_shown shown;
-	size_t n = 0;
-
-	for (; *word && n < sizeof shown.text - 4; word++)
-		shown.text[n++] = (unsigned char)*word < 0x20 || *word == 0x7f ? '?' : *word;
-	if (*word) {
-		/* Do not end within a UTF-8 sequence. */
-		while (n > 0 && ((unsigned char)shown.text[n - 1] & 0xc0) == 0x80)
-			n--;
-		if (n > 0 && (unsigned char)shown.text[n - 1] >= 0xc0)
-			n--;
-		memcpy(shown.text + n, "...", 3);
-		n += 3;
-	}
-	shown.text[n] = '\0';
-	return shown;
-}
-
 int manifest_no_memory(struct parser *parser)
 {
-	if (!parser->failed)
-		parser->failed = no_memory(parser->err, "manifest '%s'",
-					   manifest_show(parser->path).text);
-	return parser->failed;
+	if (!parser->file.failed)
+		parser->file.failed = no_memory(parser->file.err, "manifest '%s'",
+						inifile_show(parser->file.path).text);
+	return parser->file.failed;
 }
 
 /* ---- words and lists ---- */
@@ -94,8 +43,8 @@ void *manifest_list_push(struct parser *parser, void *array, size_t *n, size_t s
 
 	memcpy(&old, array, sizeof old);
 	if (*n >= CELL_MANIFEST_LIST_MAX) {
-		(void)manifest_fail_at(parser, parser->line_number, parser->value_column,
-				       "more than %d entries", CELL_MANIFEST_LIST_MAX);
+		(void)inifile_fail(&parser->file, parser->file.value_column,
+				   "more than %d entries", CELL_MANIFEST_LIST_MAX);
 		return NULL;
 	}
 	if ((*n & (*n - 1)) == 0) {
@@ -113,38 +62,6 @@ void *manifest_list_push(struct parser *parser, void *array, size_t *n, size_t s
 	return (char *)old + size * (*n)++;
 }
 
-/*
- * The next word at *AT, which is moved behind it; NULL at the end or on failure. Spaces,
- * and with COMMAS also commas, separate words; "double quotes" keep them together.
- */
-char *manifest_word_next(struct parser *parser, char *value, char **at, bool commas,
-			 size_t *ret_column)
-{
-	const char *separators = commas ? " \t," : " \t";
-	char *from = *at + strspn(*at, separators), *to = from;
-	bool quoted = false;
-	char *word;
-
-	*ret_column = parser->value_column + (size_t)(from - value);
-	if (!*from)
-		return NULL;
-	word = from;
-	for (; *from && (quoted || !strchr(separators, *from)); from++) {
-		if (*from == '"')
-			quoted = !quoted;
-		else
-			*to++ = *from;
-	}
-	if (quoted) {
-		(void)manifest_fail_at(parser, parser->line_number, *ret_column,
-				       "the quote is never closed");
-		return NULL;
-	}
-	*at = *from ? from + 1 : from;
-	*to = '\0';
-	return word;
-}
-
 char *manifest_keep(struct parser *parser, const char *text)
 {
 	char *copy = cell_arena_strdup(&parser->manifest->arena, text);
@@ -156,18 +73,6 @@ char *manifest_keep(struct parser *parser, const char *text)
 
 /* ---- lines ---- */
 
-static bool is_blank(char c)
-{
-	return c == ' ' || c == '\t' || c == '\r';
-}
-
-static size_t skip_blank(const char *line, size_t len, size_t at)
-{
-	while (at < len && is_blank(line[at]))
-		at++;
-	return at;
-}
-
 static int section_unknown(struct parser *parser, const char *name, size_t column)
 {
 	struct guess guess = { .word = name };
@@ -175,216 +80,53 @@ static int section_unknown(struct parser *parser, const char *name, size_t colum
 	for (size_t i = 0; sections[i]; i++)
 		guess_try(&guess, sections[i]);
 	if (guess.best)
-		return manifest_fail_at(parser, parser->line_number, column,
-					"unknown section [%s]; did you mean [%s]?",
-					manifest_show(name).text, guess.best);
-	return manifest_fail_at(parser, parser->line_number, column,
-				"unknown section [%s]: there are cell, uses, serves, limits, "
-				"sandbox, macros and log",
-				manifest_show(name).text);
+		return inifile_fail(&parser->file, column,
+				    "unknown section [%s]; did you mean [%s]?",
+				    inifile_show(name).text, guess.best);
+	return inifile_fail(&parser->file, column,
+			    "unknown section [%s]: there are cell, uses, serves, limits, "
+			    "sandbox, macros and log",
+			    inifile_show(name).text);
 }
 
-/* A line that starts with '[' at FROM. */
-static int section_line(struct parser *parser, size_t from)
+static int on_section(void *userdata, const char *name, size_t column)
 {
-	const char *line = parser->line;
-	const char *close = memchr(line + from, ']', parser->line_len - from);
-	size_t rest;
-	char *name;
+	struct parser *parser = userdata;
 
-	if (!close)
-		return manifest_fail_at(parser, parser->line_number, from + 1,
-					"the section has no ']'");
-	rest = skip_blank(line, parser->line_len, (size_t)(close - line) + 1);
-	if (rest < parser->line_len && line[rest] != ';' && line[rest] != '#')
-		return manifest_fail_at(parser, parser->line_number, rest + 1,
-					"text behind the section");
-	name = cell_arena_strndup(&parser->manifest->arena, line + from + 1,
-				  (size_t)(close - line) - from - 1);
-	if (!name)
-		return manifest_no_memory(parser);
 	for (size_t i = 0; sections[i]; i++) {
 		if (strcmp(name, sections[i]) != 0)
 			continue;
 		if (parser->section_line[i])
-			return manifest_fail_at(parser, parser->line_number, from + 1,
-						"section [%s] is on line %u already", name,
-						parser->section_line[i]);
-		parser->section_line[i] = parser->line_number;
+			return inifile_fail(&parser->file, column,
+					    "section [%s] is on line %u already", name,
+					    parser->section_line[i]);
+		parser->section_line[i] = parser->file.line_number;
 		parser->section = sections[i];
 		parser->key = NULL;
 		parser->uses = NULL;
 		return 0;
 	}
-	return section_unknown(parser, name, from + 2);
+	return section_unknown(parser, name, column + 1);
 }
 
-/* A line that is neither blank, comment nor section: find where its value starts. */
-static int value_line(struct parser *parser, size_t from)
+static int on_value(void *userdata, const char *key, size_t column, char *value)
 {
-	const char *line = parser->line;
-	size_t at = from;
+	struct parser *parser = userdata;
 
-	if (parser->indented && (parser->key || parser->uses)) {
-		parser->value_column = from + 1;
-		return 0;
-	}
-	if (!parser->section)
-		return manifest_fail_at(parser, parser->line_number, from + 1,
-					"this stands before the first section");
-	while (at < parser->line_len && line[at] != '=' && line[at] != ':' &&
-	       !(line[at] == ';' && at > from && is_blank(line[at - 1])))
-		at++;
-	if (at == parser->line_len || line[at] == ';')
-		return manifest_fail_at(parser, parser->line_number, from + 1,
-					"a line is 'key = value', and this one has no '='");
-	parser->value_column = skip_blank(line, parser->line_len, at + 1) + 1;
-	return 0;
-}
-
-/* inih asks for lines as of fgets(). NULL ends it: at the end, or after a failure. */
-static char *on_read(char *str, int num, void *stream)
-{
-	struct parser *parser = stream;
-	const char *newline;
-	size_t from;
-
-	if (parser->failed || parser->at == parser->end)
-		return NULL;
-	parser->line = parser->at;
-	parser->line_number++;
-	newline = memchr(parser->at, '\n', (size_t)(parser->end - parser->at));
-	parser->line_len = (size_t)((newline ? newline : parser->end) - parser->at);
-	parser->at = newline ? newline + 1 : parser->end;
-
-	/* Room for a newline and the NUL. inih would cut the line and go on. */
-	if (parser->line_len + 2 > (size_t)num) {
-		(void)manifest_fail_at(
-			parser, parser->line_number, (size_t)num - 1,
-			"the line is longer than %d bytes; go on in an indented one",
-			num - 2);
-		return NULL;
-	}
-	from = skip_blank(parser->line, parser->line_len, 0);
-	parser->indented = from > 0;
-	if (from < parser->line_len && parser->line[from] != ';' &&
-	    parser->line[from] != '#') {
-		int r;
-
-		if (parser->line[from] == '[' &&
-		    !(parser->indented && (parser->key || parser->uses)))
-			r = section_line(parser, from);
-		else
-			r = value_line(parser, from);
-		if (r < 0)
-			return NULL;
-	}
-	memcpy(str, parser->line, parser->line_len);
-	str[parser->line_len] = '\n';
-	str[parser->line_len + 1] = '\0';
-	return str;
-}
-
-/* As inih does it for first lines; for those that go on, older versions do not. */
-static void cut_comment(char *value)
-{
-	for (char *at = value; *at; at++) {
-		if (*at == ';' && at > value && is_blank(at[-1])) {
-			while (at > value && is_blank(at[-1]))
-				at--;
-			*at = '\0';
-			return;
-		}
-	}
-}
-
-/* inih has a value, of a key or of a line that goes on. Returns 0 to report a failure. */
-static int on_value(void *user, const char *section, const char *name, const char *text)
-{
-	struct parser *parser = user;
-	size_t column = skip_blank(parser->line, parser->line_len, 0) + 1;
-	char value[512];
-
-	(void)section; /* cut to 50 bytes by inih; ours is whole */
-	if (parser->failed)
-		return 0;
-	(void)snprintf(value, sizeof value, "%s", text);
-	if (parser->indented && (parser->key || parser->uses)) {
-		cut_comment(value);
-		if (parser->uses)
-			return manifest_uses_add(parser, value) == 0;
-		if (!parser->key->is_list) {
-			(void)manifest_fail_at(parser, parser->line_number, column,
-					       "'%s' takes one value; this line is indented",
-					       parser->key->name);
-			return 0;
-		}
-		return parser->key->set(parser, parser->key, value) == 0;
-	}
-	if (!*name) {
-		(void)manifest_fail_at(parser, parser->line_number, column,
-				       "no key before the '='");
-		return 0;
-	}
-	if (!*value) {
-		(void)manifest_fail_at(parser, parser->line_number, parser->value_column,
-				       "'%s' has no value", manifest_show(name).text);
-		return 0;
-	}
-	if (strcmp(parser->section, "uses") == 0)
-		return manifest_uses_line(parser, name, column, value) == 0;
-	return manifest_key_line(parser, name, column, value) == 0;
+	if (key && strcmp(parser->section, "uses") == 0)
+		return manifest_uses_line(parser, key, column, value);
+	if (key)
+		return manifest_key_line(parser, key, column, value);
+	if (parser->uses)
+		return manifest_uses_add(parser, value);
+	if (!parser->key->is_list)
+		return inifile_fail(&parser->file, column,
+				    "'%s' takes one value; this line is indented",
+				    parser->key->name);
+	return parser->key->set(parser, parser->key, value);
 }
 
 /* ---- the whole ---- */
-
-/* Offset of the first byte that is no UTF-8 text, or LEN. */
-static size_t text_check(const char *text, size_t len)
-{
-	const uint8_t *s = (const uint8_t *)text;
-	size_t i = 0;
-
-	while (i < len) {
-		size_t more = 0;
-		uint32_t c = s[i], least = 0;
-
-		if (c < 0x80) {
-			if ((c < 0x20 && c != '\t' && c != '\n' && c != '\r') || c == 0x7f)
-				return i;
-		} else if (c >= 0xc2 && c < 0xe0) {
-			more = 1, c &= 0x1f, least = 0x80;
-		} else if (c >= 0xe0 && c < 0xf0) {
-			more = 2, c &= 0x0f, least = 0x800;
-		} else if (c >= 0xf0 && c < 0xf5) {
-			more = 3, c &= 0x07, least = 0x10000;
-		} else {
-			return i;
-		}
-		if (more >= len - i && more)
-			return i;
-		for (size_t k = 1; k <= more; k++) {
-			if ((s[i + k] & 0xc0) != 0x80)
-				return i;
-			c = c << 6 | (s[i + k] & 0x3f);
-		}
-		if (more && (c < least || c > 0x10ffff || (c >= 0xd800 && c < 0xe000)))
-			return i;
-		i += more + 1;
-	}
-	return len;
-}
-
-static int text_fail(struct parser *parser, const char *text, size_t bad)
-{
-	unsigned line = 1;
-	size_t start = 0;
-
-	for (size_t i = 0; i < bad; i++)
-		if (text[i] == '\n')
-			line++, start = i + 1;
-	return manifest_fail_at(parser, line, bad - start + 1, "byte 0x%02x is no text",
-				(unsigned char)text[bad]);
-}
 
 static void manifest_defaults(struct cell_manifest *manifest)
 {
@@ -414,8 +156,8 @@ static void manifest_defaults(struct cell_manifest *manifest)
 /* The name in "folder/NAME.cell"; NULL if PATH does not end in ".cell". */
 static const char *name_from_path(struct parser *parser)
 {
-	const char *slash = strrchr(parser->path, '/');
-	const char *base = slash ? slash + 1 : parser->path;
+	const char *slash = strrchr(parser->file.path, '/');
+	const char *base = slash ? slash + 1 : parser->file.path;
 	size_t len = strlen(base);
 
 	if (len <= 5 || strcmp(base + len - 5, ".cell") != 0)
@@ -430,17 +172,17 @@ static int finish_name(struct parser *parser)
 	unsigned line = manifest_line_of(parser, "cell", "name");
 
 	if (!manifest->name && !from_path)
-		return manifest_fail_at(parser, 1, 1, "[cell] has no name");
+		return inifile_fail_at(&parser->file, 1, 1, "[cell] has no name");
 	if (!manifest->name) {
 		if (!cell_name_is_valid(from_path))
-			return manifest_fail_at(parser, 1, 1, "'%s' is no cell name",
-						manifest_show(from_path).text);
+			return inifile_fail_at(&parser->file, 1, 1, "'%s' is no cell name",
+					       inifile_show(from_path).text);
 		manifest->name = from_path;
 	} else if (from_path && strcmp(manifest->name, from_path) != 0) {
-		return manifest_fail_at(
-			parser, line, 1,
+		return inifile_fail_at(
+			&parser->file, line, 1,
 			"the file is named for '%s', the cell '%s'; give both one name",
-			manifest_show(from_path).text, manifest_show(manifest->name).text);
+			inifile_show(from_path).text, inifile_show(manifest->name).text);
 	}
 	return 0;
 }
@@ -456,7 +198,7 @@ static int finish_exec(struct parser *parser)
 						       &manifest->n_exec, sizeof *slot);
 
 		if (!slot)
-			return parser->failed;
+			return parser->file.failed;
 		*slot = manifest->name;
 	}
 	program = manifest->exec[0];
@@ -475,12 +217,13 @@ static int finish_hosted(struct parser *parser)
 	unsigned report_line = manifest_line_of(parser, "sandbox", "report-denied");
 
 	if (manifest_path_leaves(manifest->exec[0]))
-		return manifest_fail_at(parser, manifest_line_of(parser, "cell", "exec"), 1,
-					"exec: '%s' is not below the manifest's folder",
-					manifest_show(manifest->exec[0]).text);
+		return inifile_fail_at(&parser->file,
+				       manifest_line_of(parser, "cell", "exec"), 1,
+				       "exec: '%s' is not below the manifest's folder",
+				       inifile_show(manifest->exec[0]).text);
 	if (report_line && manifest->report_denied)
-		return manifest_fail_at(parser, report_line, 1,
-					"report-denied kills a program that is not C; say no");
+		return inifile_fail_at(&parser->file, report_line, 1,
+				       "report-denied kills a program that is not C; say no");
 	if (!manifest_line_of(parser, "limits", "tasks"))
 		manifest->tasks = HOSTED_TASKS;
 	return 0;
@@ -494,14 +237,15 @@ static int finish_instances(struct parser *parser)
 	if (!line)
 		manifest->max_instances = manifest->instances > 16 ? manifest->instances : 16;
 	if (manifest->is_singleton && manifest->instances > 1)
-		return manifest_fail_at(parser, manifest_line_of(parser, "cell", "instances"), 1,
-					"a singleton with %u instances", manifest->instances);
+		return inifile_fail_at(&parser->file,
+				       manifest_line_of(parser, "cell", "instances"), 1,
+				       "a singleton with %u instances", manifest->instances);
 	if (manifest->is_singleton)
 		manifest->max_instances = 1;
 	if (manifest->instances > manifest->max_instances)
-		return manifest_fail_at(parser, line, 1,
-					"max-instances %u is less than instances %u",
-					manifest->max_instances, manifest->instances);
+		return inifile_fail_at(&parser->file, line, 1,
+				       "max-instances %u is less than instances %u",
+				       manifest->max_instances, manifest->instances);
 	return 0;
 }
 
@@ -521,7 +265,7 @@ static int finish_macros(struct parser *parser)
 				  sizeof *slot);
 	name = slot ? manifest_keep(parser, manifest->name) : NULL;
 	if (!name)
-		return parser->failed;
+		return parser->file.failed;
 	*slot = name;
 	for (; *name; name++)
 		if (*name == '-')
@@ -547,7 +291,8 @@ static int finish(struct parser *parser)
 		return r;
 	/* A program that is not libcell has nothing that would handle SIGSYS. */
 	if (!manifest_line_of(parser, "sandbox", "report-denied"))
-		manifest->report_denied = !manifest->init && !cell_manifest_is_hosted(manifest);
+		manifest->report_denied =
+			!manifest->init && !cell_manifest_is_hosted(manifest);
 	manifest->serves_uids = parser->serves_uids;
 	manifest->serves_remotes = parser->serves_remotes;
 	manifest->read_only = parser->read_only;
@@ -561,25 +306,14 @@ static int finish(struct parser *parser)
 
 static int parse(struct parser *parser, const char *text, size_t len)
 {
-	size_t bad;
 	int r;
 
 	if (len > CELL_MANIFEST_MAX)
-		return manifest_fail_at(parser, 1, 1, "the manifest has %zu bytes, limit %d",
-					len, CELL_MANIFEST_MAX);
-	bad = text_check(text, len);
-	if (bad < len)
-		return text_fail(parser, text, bad);
-	parser->at = text;
-	parser->end = text + len;
-	r = ini_parse_stream(on_read, parser, on_value, parser);
-	if (parser->failed)
-		return parser->failed;
-	if (r < 0)
-		return manifest_no_memory(parser);
-	if (r > 0)
-		return manifest_fail_at(parser, (unsigned)r, 1, "this is not 'key = value'");
-	return finish(parser);
+		return inifile_fail_at(&parser->file, 1, 1,
+				       "the manifest has %zu bytes, limit %d", len,
+				       CELL_MANIFEST_MAX);
+	r = inifile_parse(&parser->file, text, len);
+	return r < 0 ? r : finish(parser);
 }
 
 int cell_manifest_parse(struct cell_manifest **ret, const char *text, size_t len,
@@ -587,9 +321,14 @@ int cell_manifest_parse(struct cell_manifest **ret, const char *text, size_t len
 {
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest =
 		calloc(1, sizeof *manifest);
-	struct parser parser = { .manifest = manifest,
-				 .err = err,
-				 .path = path_for_messages };
+	struct parser parser = {
+		.manifest = manifest,
+		.file = { .path = path_for_messages,
+			  .err = err,
+			  .userdata = &parser,
+			  .on_section = on_section,
+			  .on_value = on_value },
+	};
 	int r;
 
 	if (!manifest)
@@ -598,7 +337,7 @@ int cell_manifest_parse(struct cell_manifest **ret, const char *text, size_t len
 	manifest_defaults(manifest);
 	manifest->path = manifest_keep(&parser, path_for_messages);
 	if (!manifest->path)
-		return parser.failed;
+		return parser.file.failed;
 	r = parse(&parser, text, len);
 	if (r < 0)
 		return r;
@@ -613,7 +352,8 @@ int cell_manifest_read(struct cell_manifest **ret, const char *path, struct cell
 	int r;
 
 	if (n < 0)
-		r = cell_fail(err, (int)n, "reading manifest '%s': %s", path, strerror((int)-n));
+		r = cell_fail(err, (int)n, "reading manifest '%s': %s", path,
+			      strerror((int)-n));
 	else
 		r = cell_manifest_parse(ret, text, (size_t)n, path, err);
 	free(text);

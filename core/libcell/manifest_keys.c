@@ -17,10 +17,10 @@ static int words_each(struct parser *parser, char *value, bool commas,
 	size_t column;
 	char *word;
 
-	while ((word = manifest_word_next(parser, value, &at, commas, &column)))
+	while ((word = inifile_word(&parser->file, value, &at, commas, &column)))
 		if (add(parser, word, column) < 0)
 			break;
-	return parser->failed;
+	return parser->file.failed;
 }
 
 /* ---- general setters ---- */
@@ -34,8 +34,8 @@ __attribute__((format(printf, 2, 3))) static int value_fail(struct parser *parse
 	va_start(args, format);
 	(void)vsnprintf(text, sizeof text, format, args);
 	va_end(args);
-	return manifest_fail_at(parser, parser->line_number, parser->value_column, "%s: %s",
-				parser->key->name, text);
+	return inifile_fail(&parser->file, parser->file.value_column, "%s: %s",
+			    parser->key->name, text);
 }
 
 static void *member(struct parser *parser, const struct key *key)
@@ -49,7 +49,7 @@ static int set_text(struct parser *parser, const struct key *key, char *value)
 
 	if (copy)
 		memcpy(member(parser, key), &copy, sizeof copy);
-	return parser->failed;
+	return parser->file.failed;
 }
 
 static int set_choice(struct parser *parser, const struct key *key, char *value)
@@ -73,8 +73,8 @@ static int set_choice(struct parser *parser, const struct key *key, char *value)
 	}
 	if (guess.best)
 		return value_fail(parser, "'%s' is not %s; did you mean '%s'?",
-				  manifest_show(value).text, list, guess.best);
-	return value_fail(parser, "'%s' is not %s", manifest_show(value).text, list);
+				  inifile_show(value).text, list, guess.best);
+	return value_fail(parser, "'%s' is not %s", inifile_show(value).text, list);
 }
 
 static int set_bool(struct parser *parser, const struct key *key, char *value)
@@ -90,7 +90,7 @@ static int set_bool(struct parser *parser, const struct key *key, char *value)
 			return 0;
 		}
 	}
-	return value_fail(parser, "'%s' is neither yes nor no", manifest_show(value).text);
+	return value_fail(parser, "'%s' is neither yes nor no", inifile_show(value).text);
 }
 
 /* "none" where it is allowed; else false. */
@@ -113,10 +113,10 @@ static int set_number(struct parser *parser, const struct key *key, char *value)
 			end++;
 		if (end == value || *end || errno)
 			return value_fail(parser, "'%s' is not a whole number",
-					  manifest_show(value).text);
+					  inifile_show(value).text);
 		if (number < key->min || number > key->max)
 			return value_fail(parser, "%s is not between %llu and %llu",
-					  manifest_show(value).text,
+					  inifile_show(value).text,
 					  (unsigned long long)key->min,
 					  (unsigned long long)key->max);
 	}
@@ -134,10 +134,10 @@ static int set_size(struct parser *parser, const struct key *key, char *value)
 
 		if (r == -EINVAL)
 			return value_fail(parser, "'%s' is not a size such as 64M",
-					  manifest_show(value).text);
+					  inifile_show(value).text);
 		if (r < 0 || bytes < key->min || bytes > key->max)
 			return value_fail(parser, "%s is not between %llu and %llu bytes",
-					  manifest_show(value).text,
+					  inifile_show(value).text,
 					  (unsigned long long)key->min,
 					  (unsigned long long)key->max);
 	}
@@ -152,13 +152,13 @@ static int set_duration(struct parser *parser, const struct key *key, char *valu
 
 	if (r == -EINVAL && *value && strspn(value, "0123456789.") == strlen(value))
 		return value_fail(parser, "'%s' has no unit; did you mean '%ss'?",
-				  manifest_show(value).text, manifest_show(value).text);
+				  inifile_show(value).text, inifile_show(value).text);
 	if (r == -EINVAL)
 		return value_fail(parser, "'%s' is not a time such as 10s or 250ms",
-				  manifest_show(value).text);
+				  inifile_show(value).text);
 	if (r < 0 || (!is_none(key, value) && (ns < key->min || ns > key->max)))
 		return value_fail(parser, "%s is not between %llu ms and %llu s",
-				  manifest_show(value).text,
+				  inifile_show(value).text,
 				  (unsigned long long)(key->min / NS_PER_MS),
 				  (unsigned long long)(key->max / NS_PER_S));
 	memcpy(member(parser, key), &ns, sizeof ns);
@@ -174,7 +174,7 @@ static int set_name(struct parser *parser, const struct key *key, char *value)
 			parser,
 			"'%s' is no cell name: a letter, then letters, digits and '-', "
 			"lower case, at most %d",
-			manifest_show(value).text, CELL_NAME_MAX);
+			inifile_show(value).text, CELL_NAME_MAX);
 	return set_text(parser, key, value);
 }
 
@@ -182,7 +182,7 @@ static int set_version(struct parser *parser, const struct key *key, char *value
 {
 	if (!manifest_is_word(value, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789", ".+~-", 63))
 		return value_fail(parser, "'%s' is no version such as 1.2.0",
-				  manifest_show(value).text);
+				  inifile_show(value).text);
 	return set_text(parser, key, value);
 }
 
@@ -193,7 +193,7 @@ static int set_user(struct parser *parser, const struct key *key, char *value)
 	if (strcmp(value, "root") == 0 || (is_number && strtoull(value, NULL, 10) == 0))
 		return value_fail(parser, "no cell runs as root");
 	if (!manifest_is_word(value, "_0123456789", "-", 32))
-		return value_fail(parser, "'%s' is no user name", manifest_show(value).text);
+		return value_fail(parser, "'%s' is no user name", inifile_show(value).text);
 	return set_text(parser, key, value);
 }
 
@@ -204,13 +204,13 @@ static int add_exec(struct parser *parser, char *word, size_t column)
 
 	if (manifest->n_exec == 0 &&
 	    (!*word || *word == '-' || word[strlen(word) - 1] == '/'))
-		return manifest_fail_at(parser, parser->line_number, column,
-					"exec: '%s' is no program", manifest_show(word).text);
+		return inifile_fail(&parser->file, column, "exec: '%s' is no program",
+				    inifile_show(word).text);
 	slot = manifest_list_push(parser, &manifest->exec, &manifest->n_exec, sizeof *slot);
 	if (!slot)
-		return parser->failed;
+		return parser->file.failed;
 	*slot = manifest_keep(parser, word);
-	return parser->failed;
+	return parser->file.failed;
 }
 
 static int set_exec(struct parser *parser, const struct key *key, char *value)
@@ -233,14 +233,14 @@ static int add_uid(struct parser *parser, char *word, size_t column)
 	uid = isdigit((unsigned char)*word) ? strtoull(word, &end, 10) : 0;
 	/* The last uid is (uid_t)-1: nobody at all. */
 	if (!isdigit((unsigned char)*word) || *end || errno || uid >= UINT32_MAX)
-		return manifest_fail_at(parser, parser->line_number, column,
-					"uid: '%s' is neither a number nor any",
-					manifest_show(word).text);
+		return inifile_fail(&parser->file, column,
+				    "uid: '%s' is neither a number nor any",
+				    inifile_show(word).text);
 	slot = manifest_list_push(parser, &parser->serves_uids,
 				  &parser->manifest->n_serves_uids, sizeof *slot);
 	if (slot)
 		*slot = (uint32_t)uid;
-	return parser->failed;
+	return parser->file.failed;
 }
 
 static int set_uid(struct parser *parser, const struct key *key, char *value)
@@ -262,25 +262,23 @@ static int add_remote(struct parser *parser, char *word, size_t column)
 	char *slash = strrchr(word, '/');
 
 	if (!slash)
-		return manifest_fail_at(parser, parser->line_number, column,
-					"remote: '%s' is not node/cell",
-					manifest_show(word).text);
+		return inifile_fail(&parser->file, column, "remote: '%s' is not node/cell",
+				    inifile_show(word).text);
 	*slash = '\0';
 	if (strcmp(word, "*") != 0 && !node_is_valid(word))
-		return manifest_fail_at(parser, parser->line_number, column,
-					"remote: '%s' is no node", manifest_show(word).text);
+		return inifile_fail(&parser->file, column, "remote: '%s' is no node",
+				    inifile_show(word).text);
 	if (strcmp(slash + 1, "*") != 0 && !cell_name_is_valid(slash + 1))
-		return manifest_fail_at(parser, parser->line_number,
-					column + (size_t)(slash + 1 - word),
-					"remote: '%s' is no cell name",
-					manifest_show(slash + 1).text);
+		return inifile_fail(&parser->file, column + (size_t)(slash + 1 - word),
+				    "remote: '%s' is no cell name",
+				    inifile_show(slash + 1).text);
 	slot = manifest_list_push(parser, &parser->serves_remotes,
 				  &manifest->n_serves_remotes, sizeof *slot);
 	if (!slot)
-		return parser->failed;
+		return parser->file.failed;
 	slot->node = manifest_keep(parser, word);
 	slot->cell = manifest_keep(parser, slash + 1);
-	return parser->failed;
+	return parser->file.failed;
 }
 
 static int set_remote(struct parser *parser, const struct key *key, char *value)
@@ -295,13 +293,13 @@ static int add_read_only(struct parser *parser, char *word, size_t column)
 	const char **slot;
 
 	if (why)
-		return manifest_fail_at(parser, parser->line_number, column,
-					"read-only: '%s' %s", manifest_show(word).text, why);
+		return inifile_fail(&parser->file, column, "read-only: '%s' %s",
+				    inifile_show(word).text, why);
 	slot = manifest_list_push(parser, &parser->read_only, &parser->manifest->n_read_only,
 				  sizeof *slot);
 	if (slot)
 		*slot = manifest_keep(parser, word);
-	return parser->failed;
+	return parser->file.failed;
 }
 
 static int set_read_only(struct parser *parser, const struct key *key, char *value)
@@ -315,10 +313,10 @@ static int add_own_file(struct parser *parser, char *word, size_t column)
 	const char **slot;
 
 	if (!*word || *word == '/' || manifest_path_leaves(word))
-		return manifest_fail_at(parser, parser->line_number, column,
-					"files: '%s' is not below the manifest's folder; "
-					"'read-only' shows other places",
-					manifest_show(word).text);
+		return inifile_fail(&parser->file, column,
+				    "files: '%s' is not below the manifest's folder; "
+				    "'read-only' shows other places",
+				    inifile_show(word).text);
 	for (size_t len = strlen(word); word[len - 1] == '/'; len--)
 		word[len - 1] = '\0';
 	while (strncmp(word, "./", 2) == 0)
@@ -327,7 +325,7 @@ static int add_own_file(struct parser *parser, char *word, size_t column)
 				  sizeof *slot);
 	if (slot)
 		*slot = manifest_keep(parser, word);
-	return parser->failed;
+	return parser->file.failed;
 }
 
 static int set_own_files(struct parser *parser, const struct key *key, char *value)
@@ -349,22 +347,21 @@ static int add_env(struct parser *parser, char *word, size_t column)
 		    (i == 0 || !isdigit((unsigned char)word[i])))
 			len = 0;
 	if (len == 0)
-		return manifest_fail_at(parser, parser->line_number, column,
-					"env: '%s' is neither NAME nor NAME=VALUE",
-					manifest_show(word).text);
+		return inifile_fail(&parser->file, column,
+				    "env: '%s' is neither NAME nor NAME=VALUE",
+				    inifile_show(word).text);
 	for (size_t i = 0; i < sizeof ours / sizeof ours[0]; i++)
 		if (strlen(ours[i]) == len && strncmp(word, ours[i], len) == 0)
-			return manifest_fail_at(parser, parser->line_number, column,
-						"env: %s is set by the runtime", ours[i]);
+			return inifile_fail(&parser->file, column,
+					    "env: %s is set by the runtime", ours[i]);
 	if (strncmp(word, "LD_", 3) == 0)
-		return manifest_fail_at(parser, parser->line_number, column,
-					"env: %s would load foreign code",
-					manifest_show(word).text);
+		return inifile_fail(&parser->file, column, "env: %s would load foreign code",
+				    inifile_show(word).text);
 	slot = manifest_list_push(parser, &parser->env, &parser->manifest->n_env,
 				  sizeof *slot);
 	if (slot)
 		*slot = manifest_keep(parser, word);
-	return parser->failed;
+	return parser->file.failed;
 }
 
 static int set_env(struct parser *parser, const struct key *key, char *value)
@@ -379,20 +376,19 @@ static int add_namespace(struct parser *parser, char *word, size_t column)
 	const char **slot;
 
 	if (!manifest_is_word(word, "_", "0123456789_", CELL_NAME_MAX))
-		return manifest_fail_at(
-			parser, parser->line_number, column,
+		return inifile_fail(
+			&parser->file, column,
 			"namespace: '%s' is no name: letters, digits and '_', lower case",
-			manifest_show(word).text);
+			inifile_show(word).text);
 	for (size_t i = 0; i < sizeof compilers / sizeof compilers[0]; i++)
 		if (strcmp(word, compilers[i]) == 0)
-			return manifest_fail_at(parser, parser->line_number, column,
-						"namespace: '%s' belongs to a compiler",
-						word);
+			return inifile_fail(&parser->file, column,
+					    "namespace: '%s' belongs to a compiler", word);
 	slot = manifest_list_push(parser, &parser->namespaces,
 				  &parser->manifest->n_namespaces, sizeof *slot);
 	if (slot)
 		*slot = manifest_keep(parser, word);
-	return parser->failed;
+	return parser->file.failed;
 }
 
 static int set_namespace(struct parser *parser, const struct key *key, char *value)
@@ -401,18 +397,19 @@ static int set_namespace(struct parser *parser, const struct key *key, char *val
 	return words_each(parser, value, true, add_namespace);
 }
 
-static int add_tag(struct parser *parser, char *word, size_t column, const char ***list, size_t *n)
+static int add_tag(struct parser *parser, char *word, size_t column, const char ***list,
+		   size_t *n)
 {
 	const char **slot;
 
 	if (strlen(word) >= CELL_TAG_SIZE || *n >= CELL_TAGS_MAX)
-		return manifest_fail_at(parser, parser->line_number, column,
-					"%s: at most %d, each of at most %d bytes",
-					parser->key->name, CELL_TAGS_MAX, CELL_TAG_SIZE - 1);
+		return inifile_fail(&parser->file, column,
+				    "%s: at most %d, each of at most %d bytes",
+				    parser->key->name, CELL_TAGS_MAX, CELL_TAG_SIZE - 1);
 	slot = manifest_list_push(parser, list, n, sizeof *slot);
 	if (slot)
 		*slot = manifest_keep(parser, word);
-	return parser->failed;
+	return parser->file.failed;
 }
 
 static int add_label(struct parser *parser, char *word, size_t column)
@@ -420,8 +417,8 @@ static int add_label(struct parser *parser, char *word, size_t column)
 	const char *equals = strchr(word, '=');
 
 	if (!equals || equals == word)
-		return manifest_fail_at(parser, parser->line_number, column,
-					"labels: '%s' is not KEY=VALUE", manifest_show(word).text);
+		return inifile_fail(&parser->file, column, "labels: '%s' is not KEY=VALUE",
+				    inifile_show(word).text);
 	return add_tag(parser, word, column, &parser->labels, &parser->manifest->n_labels);
 }
 
@@ -436,9 +433,9 @@ static int add_capability(struct parser *parser, char *word, size_t column)
 	/* "nearby" is what a seeker says; a cell cannot be it. */
 	if (!manifest_is_word(word, "", "0123456789-:", CELL_TAG_SIZE) ||
 	    strcmp(word, "nearby") == 0)
-		return manifest_fail_at(parser, parser->line_number, column,
-					"capabilities: '%s' is no tag such as gpu:fast",
-					manifest_show(word).text);
+		return inifile_fail(&parser->file, column,
+				    "capabilities: '%s' is no tag such as gpu:fast",
+				    inifile_show(word).text);
 	return add_tag(parser, word, column, &parser->capabilities,
 		       &parser->manifest->n_capabilities);
 }
@@ -466,11 +463,11 @@ static int set_level(struct parser *parser, const struct key *key, char *value)
 			is_known |= strlen(levels[i]) == level_len &&
 				    strncmp(level, levels[i], level_len) == 0;
 		if (!is_known || equals == at)
-			return manifest_fail_at(parser, parser->line_number,
-						parser->value_column +
-							(size_t)(level - value),
-						"level: '%s' is not err, warn, info or debug",
-						manifest_show(level).text);
+			return inifile_fail(&parser->file,
+					    parser->file.value_column +
+						    (size_t)(level - value),
+					    "level: '%s' is not err, warn, info or debug",
+					    inifile_show(level).text);
 		at += len;
 	} while (*at++ == ',');
 	return set_text(parser, key, value);
@@ -478,8 +475,8 @@ static int set_level(struct parser *parser, const struct key *key, char *value)
 
 /* ---- the table of keys ---- */
 
-static const char *const language_choices[] = { "c", "python", "go", "typescript",
-						"rust", "java", NULL };
+static const char *const language_choices[] = { "c",    "python", "go", "typescript",
+						"rust", "java",   NULL };
 static const char *const start_choices[] = { "demand", "boot", "deployed", NULL };
 static const char *const restart_choices[] = { "on-failure", "always", "never", NULL };
 static const char *const network_choices[] = { "none", "host", NULL };
@@ -491,7 +488,7 @@ static int set_speaks_for(struct parser *parser, const struct key *key, char *va
 	parser->manifest->speaks_for_remote = strcmp(value, "remote") == 0;
 	if (!parser->manifest->speaks_for_remote && strcmp(value, "none") != 0)
 		return value_fail(parser, "'%s' is not none or remote",
-				  manifest_show(value).text);
+				  inifile_show(value).text);
 	return 0;
 }
 
@@ -562,25 +559,23 @@ static int key_unknown(struct parser *parser, const char *name, size_t column)
 	struct guess guess = { .word = name };
 
 	if (strcmp(name, "files") == 0)
-		return manifest_fail_at(parser, parser->line_number, column,
-					"'files' belongs to section [sandbox] (paths to show) "
-					"or [limits] (open descriptors)");
+		return inifile_fail(&parser->file, column,
+				    "'files' belongs to section [sandbox] (paths to show) "
+				    "or [limits] (open descriptors)");
 	for (size_t i = 0; i < N_KEYS; i++) {
 		if (strcmp(keys[i].section, parser->section) == 0)
 			guess_try(&guess, keys[i].name);
 		else if (strcmp(keys[i].name, name) == 0)
-			return manifest_fail_at(parser, parser->line_number, column,
-						"'%s' belongs to section [%s]", name,
-						keys[i].section);
+			return inifile_fail(&parser->file, column,
+					    "'%s' belongs to section [%s]", name,
+					    keys[i].section);
 	}
 	if (guess.best)
-		return manifest_fail_at(parser, parser->line_number, column,
-					"unknown key '%s' in [%s]; did you mean '%s'?",
-					manifest_show(name).text, parser->section,
-					guess.best);
-	return manifest_fail_at(parser, parser->line_number, column,
-				"unknown key '%s' in [%s]", manifest_show(name).text,
-				parser->section);
+		return inifile_fail(&parser->file, column,
+				    "unknown key '%s' in [%s]; did you mean '%s'?",
+				    inifile_show(name).text, parser->section, guess.best);
+	return inifile_fail(&parser->file, column, "unknown key '%s' in [%s]",
+			    inifile_show(name).text, parser->section);
 }
 
 int manifest_key_line(struct parser *parser, const char *name, size_t column, char *value)
@@ -591,11 +586,11 @@ int manifest_key_line(struct parser *parser, const char *name, size_t column, ch
 			continue;
 		/* `exec` is one command, however many lines it takes. */
 		if (parser->key_line[i] && (!keys[i].is_list || keys[i].set == set_exec))
-			return manifest_fail_at(parser, parser->line_number, column,
-						"'%s' is on line %u already", name,
-						parser->key_line[i]);
+			return inifile_fail(&parser->file, column,
+					    "'%s' is on line %u already", name,
+					    parser->key_line[i]);
 		if (!parser->key_line[i])
-			parser->key_line[i] = parser->line_number;
+			parser->key_line[i] = parser->file.line_number;
 		parser->key = &keys[i];
 		return keys[i].set(parser, &keys[i], value);
 	}
@@ -613,13 +608,13 @@ static int channels_fail(struct parser *parser, const char *word, size_t column)
 	for (uint8_t i = 0; i < 4; i++)
 		guess_try(&guess, cell_channel_name(i, names[i]));
 	if (guess.best)
-		return manifest_fail_at(parser, parser->line_number, column,
-					"'%s' is no channel; did you mean '%s'?",
-					manifest_show(word).text, guess.best);
-	return manifest_fail_at(
-		parser, parser->line_number, column,
+		return inifile_fail(&parser->file, column,
+				    "'%s' is no channel; did you mean '%s'?",
+				    inifile_show(word).text, guess.best);
+	return inifile_fail(
+		&parser->file, column,
 		"'%s' is no channel: app, consensus, ops, macro, 0x80 to 0xff or all",
-		manifest_show(word).text);
+		inifile_show(word).text);
 }
 
 static int channels_add(struct parser *parser, struct cell_channels *set, const char *word,
@@ -645,8 +640,8 @@ static int channels_add(struct parser *parser, struct cell_channels *set, const 
 	if (*end || number > 0xff)
 		return channels_fail(parser, word, column);
 	if (number >= 4 && number < 0x80)
-		return manifest_fail_at(parser, parser->line_number, column,
-					"channel %s is reserved", manifest_show(word).text);
+		return inifile_fail(&parser->file, column, "channel %s is reserved",
+				    inifile_show(word).text);
 	cell_channels_set(set, (uint8_t)number);
 	return 0;
 }
@@ -666,7 +661,7 @@ static struct cell_channels *uses_find(struct parser *parser, const char *cell)
 	if (!use)
 		return NULL;
 	use->cell = manifest_keep(parser, cell);
-	use->line = parser->line_number;
+	use->line = parser->file.line_number;
 	return use->cell ? &use->channels : NULL;
 }
 
@@ -678,11 +673,11 @@ int manifest_uses_add(struct parser *parser, char *value)
 	char *word;
 
 	if (!set)
-		return parser->failed;
-	while ((word = manifest_word_next(parser, value, &at, true, &column)))
+		return parser->file.failed;
+	while ((word = inifile_word(&parser->file, value, &at, true, &column)))
 		if (channels_add(parser, set, word, column) < 0)
 			break;
-	return parser->failed;
+	return parser->file.failed;
 }
 
 int manifest_uses_line(struct parser *parser, const char *cell, size_t column, char *value)
@@ -690,18 +685,16 @@ int manifest_uses_line(struct parser *parser, const char *cell, size_t column, c
 	bool is_any = strcmp(cell, "*") == 0;
 
 	if (!is_any && !cell_name_is_valid(cell))
-		return manifest_fail_at(parser, parser->line_number, column,
-					"[uses] '%s' is no cell name",
-					manifest_show(cell).text);
+		return inifile_fail(&parser->file, column, "[uses] '%s' is no cell name",
+				    inifile_show(cell).text);
 	for (size_t i = 0; i < parser->manifest->n_uses; i++)
 		if (strcmp(parser->manifest->uses[i].cell, cell) == 0)
-			return manifest_fail_at(parser, parser->line_number, column,
-						"[uses] '%s' is on line %u already",
-						manifest_show(cell).text,
-						parser->manifest->uses[i].line);
+			return inifile_fail(&parser->file, column,
+					    "[uses] '%s' is on line %u already",
+					    inifile_show(cell).text,
+					    parser->manifest->uses[i].line);
 	if (is_any && !cell_channels_is_empty(&parser->manifest->uses_any))
-		return manifest_fail_at(parser, parser->line_number, column,
-					"[uses] '*' is there already");
+		return inifile_fail(&parser->file, column, "[uses] '*' is there already");
 	parser->uses = manifest_keep(parser, cell);
-	return parser->uses ? manifest_uses_add(parser, value) : parser->failed;
+	return parser->uses ? manifest_uses_add(parser, value) : parser->file.failed;
 }

@@ -4,7 +4,8 @@
  */
 #pragma once
 
-#include "manifest.h"
+#include <cell/internal/inifile.h>
+#include <cell/internal/manifest.h>
 
 #define NS_PER_MS UINT64_C(1000000)
 #define NS_PER_S  UINT64_C(1000000000)
@@ -17,7 +18,7 @@
 struct parser;
 struct key;
 
-/* Takes VALUE, in which every word may be changed; fails through manifest_fail_at(). */
+/* Takes VALUE, in which every word may be changed; fails through inifile_fail_at(). */
 typedef int key_set_fn(struct parser *parser, const struct key *key, char *value);
 
 struct key {
@@ -34,18 +35,7 @@ struct key {
 
 struct parser {
 	struct cell_manifest *manifest;
-	struct cell_error *err;
-	const char *path;
-	int failed; /* the first failure */
-
-	/* The text and the line that inih has now. */
-	const char *at;
-	const char *end;
-	const char *line; /* raw, not terminated */
-	size_t line_len;
-	unsigned line_number;
-	bool indented;
-	size_t value_column; /* of the value's first byte, from 1 */
+	struct inifile file;
 
 	const char *section;   /* in the arena or static; NULL before the first */
 	const struct key *key; /* the last one read, for lines that go on */
@@ -65,30 +55,13 @@ struct parser {
 
 /* ---- manifest.c ---- */
 
-/* Fail at LINE and COLUMN, from 1. Only the first failure counts; it is returned again. */
-int manifest_fail_at(struct parser *parser, unsigned line, size_t column, const char *format,
-		     ...) __attribute__((format(printf, 4, 5)));
 int manifest_no_memory(struct parser *parser);
-
-/* Printable, and short enough for a message: manifests come from others, too. */
-struct manifest_shown {
-	char text[48];
-};
-struct manifest_shown manifest_show(const char *word);
 
 /*
  * One more zeroed element of SIZE bytes at the end of the list whose pointer is at ARRAY
  * and whose length is *N; there is always another zeroed one behind it. NULL on failure.
  */
 void *manifest_list_push(struct parser *parser, void *array, size_t *n, size_t size);
-
-/*
- * The next word at *AT, within VALUE, which is moved behind it; NULL at the end or on
- * failure. Spaces, and with COMMAS also commas, separate words; "double quotes" keep
- * them together. *RET_COLUMN is where it stands in the line.
- */
-char *manifest_word_next(struct parser *parser, char *value, char **at, bool commas,
-			 size_t *ret_column);
 
 /* A copy of TEXT that lives as long as the manifest. NULL on failure. */
 char *manifest_keep(struct parser *parser, const char *text);

@@ -1,6 +1,5 @@
+#include <cell/internal/manifest.h>
 #include <cell/internal/opts.h>
-
-#include "manifest.h"
 
 #include <cell/internal/guess.h>
 #include <errno.h>

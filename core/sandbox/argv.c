@@ -1,11 +1,11 @@
 #include "argv.h"
 
+#include <cell/internal/manifest.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "../libcell/manifest.h"
 #include "language.h"
 
 /* Words of one vector: options are bounded by the manifest's lists, arguments by ARG_MAX. */

@@ -1,6 +1,7 @@
 #include "files.h"
 
 #include <cell/internal/fd.h>
+#include <cell/internal/manifest.h>
 #include <cell/internal/program.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -14,7 +15,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "../libcell/manifest.h"
 #include "user.h"
 
 /*

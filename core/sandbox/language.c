@@ -1,12 +1,11 @@
 #include "language.h"
 
+#include <cell/internal/manifest.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
-
-#include "../libcell/manifest.h"
 
 /* A runtime starts several threads for each CPU that it believes to have. */
 #define TASKS_PER_CPU 8

@@ -1,5 +1,6 @@
 #include "limits.h"
 
+#include <cell/internal/manifest.h>
 #include <errno.h>
 #include <stdbool.h>
 #include <string.h>
@@ -8,7 +9,6 @@
 #include <cell/log.h>
 
 #include "../libcell/cgroup.h"
-#include "../libcell/manifest.h"
 
 /* bwrap waits outside, with `init = yes` inside as well; that is not for the cell to pay. */
 #define BWRAP_TASKS 1

@@ -5,6 +5,7 @@
  * needs rights, join the cgroup, give the state directory away, become the user, build the
  * filter, close descriptors, execute bwrap. Nothing of us remains in the running cell.
  */
+#include <cell/internal/manifest.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <getopt.h>
@@ -18,7 +19,6 @@
 
 #include <cell/cell.h>
 
-#include "../libcell/manifest.h"
 #include "../libcell/sigsys.h"
 
 #include "argv.h"

@@ -1,5 +1,6 @@
 #include "mounts.h"
 
+#include <cell/internal/manifest.h>
 #include <errno.h>
 #include <glob.h>
 #include <libgen.h>
@@ -9,7 +10,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "../libcell/manifest.h"
 #include "language.h"
 
 struct search {

@@ -2,10 +2,9 @@
  * Manifests come with packages, and by `cell deploy` from other machines. Whatever the text,
  * parsing ends in a manifest whose promises hold, or in an error that says where.
  */
+#include <cell/internal/manifest.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "libcell/manifest.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,5 +1,5 @@
-#include "libcell/manifest.h"
 
+#include <cell/internal/manifest.h>
 #include <check.h>
 #include <errno.h>
 #include <stdio.h>

@@ -1,11 +1,10 @@
 #include "sandbox/argv.h"
 
+#include <cell/internal/manifest.h>
 #include <check.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-
-#include "libcell/manifest.h"
 
 static struct cell_manifest *manifest;
 static struct cell_arena arena;

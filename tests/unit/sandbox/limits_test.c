@@ -1,5 +1,6 @@
 #include "sandbox/limits.h"
 
+#include <cell/internal/manifest.h>
 #include <check.h>
 #include <errno.h>
 #include <ftw.h>
@@ -12,7 +13,6 @@
 #include <unistd.h>
 
 #include "libcell/cgroup.h"
-#include "libcell/manifest.h"
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 #define DATA_LIMIT -1 /* it would keep sanitized programs from starting */
