@@ -1,7 +1,6 @@
 #include "disk.h"
 
 #include <cell/cell.h>
-#include <cell/internal/decoder.h>
 #include <cell/internal/fd.h>
 #include <dirent.h>
 #include <fcntl.h>
@@ -20,8 +19,8 @@ static int fail(struct cell_error *err, int code, const char *verb, const char *
 {
 	size_t len = strlen(path), cut = len > PATH_SHOWN_MAX ? len - PATH_SHOWN_MAX : 0;
 
-	return cell_fail(err, code, "cannot %s '%s%s': %s", verb, cut ? "..." : "", path + cut,
-			 strerror(-code));
+	return cell_fail(err, code, "cannot %s '%s%s': %s", verb, cut ? "..." : "",
+			 path + cut, strerror(-code));
 }
 
 bool path_exists(const char *path)
@@ -54,7 +53,8 @@ int path_read(const char *path, size_t max_bytes, char **ret_bytes, size_t *ret_
 	if (!S_ISREG(status.st_mode))
 		return cell_fail(err, -EINVAL, "'%s' is not a regular file", path);
 	if ((uint64_t)status.st_size > max_bytes)
-		return cell_fail(err, -EFBIG, "'%s' has more than %zu bytes", path, max_bytes);
+		return cell_fail(err, -EFBIG, "'%s' has more than %zu bytes", path,
+				 max_bytes);
 	size = (size_t)status.st_size;
 	bytes = memory_alloc(size + 1);
 	while (len < size) {
@@ -74,17 +74,13 @@ int path_read(const char *path, size_t max_bytes, char **ret_bytes, size_t *ret_
 int path_read_text(const char *path, size_t max_bytes, char **ret_text, size_t *ret_len,
 		   struct cell_error *err)
 {
-	struct decoder decoder = { 0 };
-	char *bytes = NULL, *text;
+	char *bytes = NULL;
 	size_t len = 0;
 	int r = path_read(path, max_bytes, &bytes, &len, err);
 
 	if (r < 0)
 		return r;
-	text = memory_alloc(DECODER_ROOM(len) + DECODER_ROOM(0));
-	len = decoder_take(&decoder, bytes, len, text);
-	*ret_len = len + decoder_end(&decoder, text + len);
-	*ret_text = text;
+	*ret_text = string_decode(bytes, len, ret_len);
 	return 0;
 }
 
@@ -108,7 +104,8 @@ int path_rename(const char *from, const char *to, struct cell_error *err)
 /* A free name beside PATH. */
 static const char *temporary_beside(const char *path)
 {
-	return string_format("%s/.tmp-%08x%08x", path_parent(path), arc4random(), arc4random());
+	return string_format("%s/.tmp-%08x%08x", path_parent(path), arc4random(),
+			     arc4random());
 }
 
 int path_write(const char *path, const void *bytes, size_t len, struct cell_error *err)

@@ -1,6 +1,7 @@
 #include "memory.h"
 
 #include <cell/arena.h>
+#include <cell/internal/decoder.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -54,6 +55,16 @@ char *string_format(const char *format, ...)
 	va_start(args, format);
 	(void)vsnprintf(text, size, format, args);
 	va_end(args);
+	return text;
+}
+
+char *string_decode(const char *bytes, size_t len, size_t *ret_len)
+{
+	struct decoder decoder = { 0 };
+	char *text = memory_alloc(DECODER_ROOM(len) + DECODER_ROOM(0));
+
+	len = decoder_take(&decoder, bytes, len, text);
+	*ret_len = len + decoder_end(&decoder, text + len);
 	return text;
 }
 

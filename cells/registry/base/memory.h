@@ -27,6 +27,8 @@ char *string_copy(const char *text) __attribute__((returns_nonnull));
 char *string_copy_n(const char *bytes, size_t len) __attribute__((returns_nonnull));
 char *string_format(const char *format, ...)
 	__attribute__((format(printf, 1, 2), returns_nonnull));
+/* The LEN BYTES of a text file as UTF-8, with '\n' after each line. */
+char *string_decode(const char *bytes, size_t len, size_t *ret_len);
 
 /* A list of strings. A zeroed one is empty. */
 struct strings {

@@ -13,10 +13,13 @@ struct dependency {
 	const char *name;
 	const char *version; /* the minimum */
 	const char *index;   /* NULL: the only one that has the name */
+	unsigned line;       /* in the file; 0 if it comes from elsewhere */
 };
 
 /* Absent values are NULL. Paths are relative, and stay inside the package. */
 struct package {
+	const char *text; /* the whole file, in UTF-8 */
+
 	/* [package]; a project may leave it out */
 	const char *name;
 	const char *version;
@@ -33,6 +36,7 @@ struct package {
 	/* [dependencies], in the file's order */
 	struct dependency *dependencies;
 	size_t n_dependencies;
+	unsigned dependencies_line; /* of the heading; 0: there is none */
 
 	/* [build] */
 	struct strings inputs;
@@ -50,6 +54,9 @@ int package_parse(const char *bytes, size_t len, const char *path, struct packag
 
 /* The same for FOLDER/cell.package; -errno if it cannot be read. */
 int package_read(const char *folder, struct package *ret, struct cell_error *err);
+
+/* The dependency on NAME, or NULL. */
+const struct dependency *package_dependency(const struct package *package, const char *name);
 
 /* The name of the cell whose manifest is PATH, one of `cells`. */
 const char *package_cell_name(const char *path);
