@@ -6,52 +6,22 @@
 
 #include <string.h>
 
-/* Unlike name_camel(), this keeps every capital: "_a_b" → "AB". */
-static const char *library_camel(const char *name)
-{
-	char *camel = gen_take(strlen(name) + 1);
-	size_t n = 0;
-
-	for (const char *at = name; *at; at++) {
-		if (at > name && at[-1] == '_' && *at >= 'a' && *at <= 'z')
-			camel[n++] = (char)(*at - 'a' + 'A');
-		else if (*at != '_')
-			camel[n++] = *at;
-	}
-	camel[n] = '\0';
-	return camel;
-}
-
 /* The property of the field or oneof NAME, as it stands in a type. */
 static const char *property_name(const char *name)
 {
-	const char *camel = library_camel(name);
+	const char *camel = name_json(name);
 
 	if (name_is_in(camel, "constructor toJSON toString valueOf"))
 		return gen_printf("%s$", camel);
 	return name_is_identifier(camel) ? camel : code_quote(camel);
 }
 
-static const message_proto *find_proto(const struct model_message *message)
-{
-	const file_proto *file = message->file->proto;
-	message_proto **at =
-		message->outer ? find_proto(message->outer)->nested_type : file->message_type;
-
-	while (strcmp((*at)->name, message->name) != 0)
-		at++;
-	return *at;
-}
-
 /* Whether FIELD has the option jstype = JS_STRING. */
-static bool is_js_string(const struct model_message *message, const struct model_field *field)
+static bool is_js_string(const struct model_field *field)
 {
-	field_proto **at = find_proto(message)->field;
-
-	while (strcmp((*at)->name, field->name) != 0)
-		at++;
-	return (*at)->options &&
-	       (*at)->options->jstype == GOOGLE__PROTOBUF__FIELD_OPTIONS__JSTYPE__JS_STRING;
+	return field->proto->options &&
+	       field->proto->options->jstype ==
+		       GOOGLE__PROTOBUF__FIELD_OPTIONS__JSTYPE__JS_STRING;
 }
 
 /* The type of one value of FIELD. */
@@ -83,9 +53,7 @@ static bool is_unwrapped(const struct model_field *field)
 	       strcmp(field->message->file->stem, "google/protobuf/wrappers") == 0;
 }
 
-static const char *field_type(const struct typescript *ts,
-			      const struct model_message *message,
-			      const struct model_field *field)
+static const char *field_type(const struct typescript *ts, const struct model_field *field)
 {
 	const char *type;
 
@@ -98,7 +66,7 @@ static const char *field_type(const struct typescript *ts,
 	if (is_unwrapped(field))
 		return value_type(ts, &field->message->fields[0]);
 	type = value_type(ts, field);
-	if (strcmp(type, "bigint") == 0 && is_js_string(message, field))
+	if (strcmp(type, "bigint") == 0 && is_js_string(field))
 		type = "string";
 	return field->is_repeated ? gen_printf("%s[]", type) : type;
 }
@@ -112,11 +80,10 @@ static void write_field(struct typescript *ts, const struct model_message *messa
 
 	typescript_doc(ts->code, field->doc, field->is_deprecated ? "@deprecated" : "");
 	code_line(ts->code, is_optional ? "%s?: %s | undefined;" : "%s: %s;",
-		  property_name(field->name), field_type(ts, message, field));
+		  property_name(field->name), field_type(ts, field));
 }
 
-static void write_oneof(struct typescript *ts, const struct model_message *message,
-			const struct model_oneof *oneof)
+static void write_oneof(struct typescript *ts, const struct model_oneof *oneof)
 {
 	struct code *code = ts->code;
 
@@ -126,8 +93,8 @@ static void write_oneof(struct typescript *ts, const struct model_message *messa
 		const struct model_field *field = oneof->fields[i];
 
 		typescript_doc(code, field->doc, field->is_deprecated ? "Deprecated." : "");
-		code_line(code, "| { case: \"%s\"; value: %s }", library_camel(field->name),
-			  field_type(ts, message, field));
+		code_line(code, "| { case: \"%s\"; value: %s }", name_json(field->name),
+			  field_type(ts, field));
 	}
 	code_line(code, "| { case: undefined; value?: undefined };");
 	code->depth--;
@@ -159,7 +126,7 @@ static void write_members(struct typescript *ts, const struct model_message *mes
 			write_field(ts, message, field);
 		} else if (field == field->oneof->fields[0]) {
 			claim_member(ts, message, &properties, field->oneof->name);
-			write_oneof(ts, message, field->oneof);
+			write_oneof(ts, field->oneof);
 		}
 	}
 }
