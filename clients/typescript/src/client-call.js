@@ -143,7 +143,8 @@ export class ClientCall {
     }
     const frame = new Frame(this.kind, this.method.channel, id, this.method.hash, this.#body);
     frame.flags = this.#flags;
-    frame.timeoutNs = timeoutNs < TIMEOUT_MAX_NS ? timeoutNs : 0;
+    // The deadline of a one-way call limits its sending, not its handler.
+    if (this.kind === Kind.REQUEST && timeoutNs < TIMEOUT_MAX_NS) frame.timeoutNs = timeoutNs;
     this.id = id;
     this.#connection?.send(frame);
     return true;

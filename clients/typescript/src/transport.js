@@ -69,10 +69,9 @@ export class Transport {
     socket.on("error", (error) => {
       this.#end(error);
     });
+    // A peer may die within a frame. That is a loss like any other.
     socket.on("end", () => {
-      this.#end(
-        this.#unread.length > 0 ? new ProtocolError("the stream ends within a frame") : undefined,
-      );
+      this.#end();
     });
     socket.connect({ path }, () => {
       socket.write(Buffer.concat([Buffer.from(preamble), encodeHello(limits)]), this.#onWritten);

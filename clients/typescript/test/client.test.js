@@ -75,7 +75,7 @@ test("a loop of one-way calls follows a goaway", async (t) => {
   old.write(frame(Kind.GOAWAY, 2n ** 64n - 1n));
   const next = accept();
   for (let i = 0; i < 10; i++) await client.send(plain, "");
-  await (await next).expect(Kind.ONE_WAY);
+  assert.equal((await (await next).expect(Kind.ONE_WAY)).timeoutNs, 0);
 });
 
 test("a stream that the server did not accept is sent again in full", async (t) => {
@@ -95,6 +95,7 @@ test("a stream that the server did not accept is sent again in full", async (t) 
 
 for (const [loss, lastWords] of Object.entries({
   "a close": "",
+  "a close within a frame": frame(Kind.REPLY, 1).subarray(0, 9),
   "a goaway with a code": frame(Kind.GOAWAY, 2, "lost", { code: Status.UNAVAILABLE }),
 })) {
   test(`only an idempotent call is repeated after ${loss}`, async (t) => {
@@ -199,7 +200,6 @@ for (const [breach, frames] of Object.entries({
   "a missing fragment": [fragment, frame(Kind.ITEM, 1, "b")],
   "an end within an item": [fragment, frame(Kind.END, 1)],
   "broken metadata": [frame(Kind.ITEM, 1, "\x09\0", { flags: Flag.METADATA })],
-  "half a frame": [fragment.subarray(0, 9)],
 })) {
   test(`${breach} ends the connection`, async (t) => {
     const { client, accept } = await setUp(t);
