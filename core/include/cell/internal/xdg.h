@@ -1,0 +1,9 @@
+/* The user's folders, by the XDG base directory specification. */
+#pragma once
+
+#include <limits.h>
+
+enum xdg_folder { XDG_CONFIG, XDG_CACHE, XDG_DATA };
+
+/* Write FOLDER/cell/NAME to OUT, and return OUT. Nothing is created. */
+char *xdg_path(char out[static PATH_MAX], enum xdg_folder folder, const char *name);
