@@ -114,29 +114,16 @@ static char *put_byte(char *out, uint8_t byte)
 	return out;
 }
 
-/* Read one byte of *TEXT, with the escapes that protoc writes. */
-static uint8_t take_byte(const char **text)
-{
-	char c = *(*text)++;
-	unsigned octal = 0;
-	int digits = 0;
-
-	if (c != '\\' || !**text)
-		return (uint8_t)c;
-	for (; digits < 3 && **text >= '0' && **text <= '7'; digits++)
-		octal = octal * 8 + (unsigned)(*(*text)++ - '0');
-	if (digits > 0)
-		return (uint8_t)octal;
-	c = *(*text)++;
-	return (uint8_t)(c == 'n' ? '\n' : c == 'r' ? '\r' : c == 't' ? '\t' : c);
-}
-
 const char *rust_quote_bytes(const char *escaped)
 {
 	char *text = gen_take(4 * strlen(escaped) + 1), *out = text;
 
-	while (*escaped)
-		out = put_byte(out, take_byte(&escaped));
+	while (*escaped) {
+		unsigned byte;
+
+		escaped = gen_byte_read(escaped, &byte);
+		out = put_byte(out, (uint8_t)byte);
+	}
 	return gen_printf("b\"%s\"", text);
 }
 
