@@ -1,5 +1,6 @@
 //! A client's call, from the first attempt to the last.
 
+use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
@@ -17,10 +18,9 @@ use crate::wire::frame::{Header, IDEMPOTENT, Kind, METADATA};
 use crate::{CancelToken, Client, Context, Error, Method, Result, Status};
 
 const UNARY_TIMEOUT: Duration = Duration::from_secs(30);
-/// The pauses between this many repeats add up to two seconds.
-const REPEATS_MAX: u32 = 11;
-/// Repeats after a server was lost with the call. Few, because the call may be what kills it.
-const LOSSES_MAX: u32 = 2;
+const REPEATS_MAX: u32 = 8;
+const PAUSE_MIN_MS: u64 = 100;
+const PAUSE_MAX_MS: u64 = 5000;
 
 pub struct Call {
     target: Arc<Target>,
@@ -33,7 +33,6 @@ pub struct Call {
     token: Option<CancelToken>,
     pub exchange: Arc<Exchange>,
     repeats: AtomicU32,
-    losses: AtomicU32,
 }
 
 impl Call {
@@ -63,7 +62,6 @@ impl Call {
             token: client.options.token.clone(),
             exchange: Arc::new(Exchange::repeatable()),
             repeats: AtomicU32::new(0),
-            losses: AtomicU32::new(0),
         }))
     }
 
@@ -77,6 +75,10 @@ impl Call {
     }
 
     pub async fn one_way(self: Arc<Self>) -> Result<()> {
+        // A one-way call cannot be repeated, so a waiting goaway must be read first. The
+        // runtime polls the socket in the first turn, and the driver reads it by the second.
+        tokio::task::yield_now().await;
+        tokio::task::yield_now().await;
         self.limit(self.start(Kind::OneWay)).await
     }
 
@@ -141,21 +143,24 @@ impl Call {
         }
     }
 
+    /// Waits before a repeat. Returns `error` if no repeat or no time is left.
     async fn back_off(&self, error: Error) -> Result<()> {
-        match self.repeats.fetch_add(1, Ordering::Relaxed) {
-            0 => {}
-            count @ 1..REPEATS_MAX => tokio::time::sleep(Duration::from_millis(1 << count)).await,
+        let until = match self.repeats.fetch_add(1, Ordering::Relaxed) {
+            0 => return Ok(()),
+            count @ 1..REPEATS_MAX => Instant::now() + pause(count - 1),
             _ => return Err(error),
+        };
+        if self.deadline.is_some_and(|deadline| deadline <= until) {
+            return Err(error);
         }
+        tokio::time::sleep_until(until.into()).await;
         Ok(())
     }
 
     /// The connection will not answer. Repeats the call if that is safe, or else fails it.
     pub fn on_lost(self: Arc<Self>, error: Error, may_have_run: bool) {
-        let is_safe = !may_have_run
-            || (self.method.idempotent
-                && error.status() == Status::Unavailable
-                && self.losses.fetch_add(1, Ordering::Relaxed) < LOSSES_MAX);
+        let is_safe =
+            !may_have_run || (self.method.idempotent && error.status() == Status::Unavailable);
         if is_safe && self.exchange.detach() {
             tokio::spawn(self.repeat(error));
         } else {
@@ -175,4 +180,10 @@ impl Call {
             }
         })
     }
+}
+
+/// A part of each pause is random, so that clients do not all come back at once.
+fn pause(earlier_pauses: u32) -> Duration {
+    let ms = PAUSE_MAX_MS.min(PAUSE_MIN_MS << earlier_pauses);
+    Duration::from_millis(ms - RandomState::new().hash_one(ms) % (ms / 2))
 }

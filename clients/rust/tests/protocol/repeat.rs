@@ -94,13 +94,34 @@ fn a_request_that_was_not_written_is_repeated() {
 }
 
 #[test]
-fn a_call_that_kills_its_servers_gives_up() {
+fn an_idempotent_call_survives_several_losses() {
     let node = Node::new();
-    let pending = call(&node.client, GREET.idempotent(), "");
+    let pending = call(&node.client, GREET.idempotent(), "again");
     for _ in 0..3 {
         node.accept().expect(REQUEST, 1);
     }
-    assert_eq!(pending.status(), Status::Unavailable);
+    node.accept().echo(1);
+    assert_eq!(pending.value(), "again");
+}
+
+#[test]
+fn a_one_way_call_sees_a_goaway_that_came_while_its_thread_was_busy() {
+    let node = Node::new();
+    let client = cell_runtime::Client::at(&node.rundir, "mock");
+    let (resume, busy) = std::sync::mpsc::channel();
+    let calls = async move {
+        client.one_way(GREET, ()).await?;
+        busy.recv().unwrap();
+        client.one_way(GREET, ()).await
+    };
+    let pending = Pending(std::thread::spawn(|| block_on(calls)));
+    let mut old = node.accept();
+    old.expect(ONE_WAY, 1);
+    old.send(frame(GOAWAY, 1));
+    resume.send(()).unwrap();
+    old.expect_close();
+    node.accept().expect(ONE_WAY, 1);
+    pending.value();
 }
 
 #[test]
