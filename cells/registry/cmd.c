@@ -9,6 +9,7 @@ static const struct opts_command *const verbs[] = {
 	/* Publish */
 
 	/* Configure */
+	&trust_verb.table,
 
 	NULL,
 };

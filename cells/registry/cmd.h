@@ -17,6 +17,8 @@ struct registry_verb {
 	int (*run)(struct command *command, const struct options *options);
 };
 
+extern const struct registry_verb trust_verb;
+
 #define OPTION_OFFLINE                                                                       \
 	{                                                                                    \
 		0, "offline", OPTS_FLAG, offsetof(struct options, is_offline),               \

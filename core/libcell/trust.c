@@ -12,7 +12,6 @@
 
 #define PREFIX_LEN (sizeof TRUST_KEY_PREFIX - 1)
 #define KEY_DIGITS 64
-#define LIST_MAX   (1024 * 1024)
 #define BLANKS     " \t"
 
 bool trust_key_is_valid(const char *key)
@@ -83,17 +82,17 @@ int trust_parse(struct trust_list *ret, const char *path, const char *text,
 
 int trust_read(struct trust_list *ret, struct cell_arena *arena, struct cell_error *err)
 {
-	char path[PATH_MAX], *bytes = malloc(LIST_MAX);
+	char path[PATH_MAX], *bytes = malloc(TRUST_LIST_MAX + 2);
 	const char *text;
 	ssize_t n;
 
 	(void)xdg_path(path, XDG_CONFIG, "trust");
-	n = bytes ? file_read_text(path, bytes, LIST_MAX) : -ENOMEM;
+	n = bytes ? file_read_text(path, bytes, TRUST_LIST_MAX + 2) : -ENOMEM;
 	text = n > 0 ? cell_arena_strdup(arena, bytes) : "";
 	free(bytes);
 	if (!text)
 		n = -ENOMEM;
-	else if (n == LIST_MAX - 1)
+	else if (n > TRUST_LIST_MAX)
 		n = -EFBIG;
 	else if (n > 0 && strlen(text) != (size_t)n)
 		n = -EILSEQ;

@@ -20,6 +20,11 @@ void *memory_alloc(size_t size)
 	return bytes;
 }
 
+struct cell_arena *memory_arena(void)
+{
+	return &arena;
+}
+
 void memory_release(void)
 {
 	cell_arena_deinit(&arena);

@@ -11,6 +11,9 @@
 /* SIZE bytes, zeroed. */
 void *memory_alloc(size_t size) __attribute__((returns_nonnull));
 
+/* For functions that take an arena. They report a lack of memory themselves. */
+struct cell_arena *memory_arena(void);
+
 /* Free everything. For fuzzers, after each input. */
 void memory_release(void);
 

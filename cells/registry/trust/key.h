@@ -6,7 +6,8 @@
 
 #include <cell/internal/trust.h>
 
-/* TEXT is a key in either letter case, or a line of a .pub file. 0 or CELL_INVALID_ARGUMENT. */
+/* TEXT is a key in either letter case, or a line of a .pub file. 0 or CELL_INVALID_ARGUMENT.
+ */
 int public_key_parse(const char *text, const char **ret_key, struct cell_error *err);
 
 /* "SHA256:…", as ssh-keygen -l shows it. KEY is valid by trust_key_is_valid(). */

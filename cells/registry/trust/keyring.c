@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <termios.h>
@@ -29,10 +30,7 @@ int keyring_read_key(const char *argument, const char **ret_key, struct cell_err
 
 int keyring_read(struct trust_list *ret, struct cell_error *err)
 {
-	struct cell_arena *arena = memory_alloc(sizeof *arena);
-
-	cell_arena_init(arena, 0);
-	return trust_read(ret, arena, err);
+	return trust_read(ret, memory_arena(), err);
 }
 
 static bool entry_matches(const struct trust_entry *entry, const char *which)
@@ -42,27 +40,31 @@ static bool entry_matches(const struct trust_entry *entry, const char *which)
 	       strcmp(public_key_fingerprint(entry->key), which) == 0;
 }
 
-/* The lines of LIST, but for those that match WHICH. Returns how many matched. */
-static size_t lines_without(const struct trust_list *list, const char *which,
-			    struct strings *lines)
+/* Add the keys of LIST that match WHICH to KEYS, and all other lines to LINES. */
+static void split(const struct trust_list *list, const char *which, struct strings *keys,
+		  struct strings *lines)
 {
-	char *rest = string_copy(list->text);
-	size_t next = 0, n_matches = 0;
+	char *rest = string_copy(*list->text ? list->text : TRUST_HEADER);
+	size_t next = 0;
 
+	/* A key goes even from the lines that list it under another name. */
+	for (size_t i = 0; i < list->n_entries; i++)
+		if (entry_matches(&list->entries[i], which) &&
+		    !strings_has(keys, list->entries[i].key))
+			strings_add(keys, list->entries[i].key);
 	for (unsigned number = 1; rest && *rest; number++) {
 		const char *line = strsep(&rest, "\n");
+		bool is_entry = next < list->n_entries && list->entries[next].line == number;
 
-		if (next < list->n_entries && list->entries[next].line == number &&
-		    entry_matches(&list->entries[next++], which))
-			n_matches++;
-		else
+		if (!is_entry || !strings_has(keys, list->entries[next].key))
 			strings_add(lines, line);
+		next += is_entry;
 	}
-	return n_matches;
 }
 
-/* Drop the keys that match WHICH and add LINE, which may be NULL. Comments stay. */
-static int rewrite(const char *which, const char *line, struct cell_error *err)
+/* Move the keys that match WHICH to KEYS, and add LINE, which may be NULL. Comments stay. */
+static int rewrite(const char *which, const char *line, struct strings *keys,
+		   struct cell_error *err)
 {
 	cell_cleanup(fd_close) int lock = -1;
 	struct strings lines = { 0 };
@@ -74,16 +76,18 @@ static int rewrite(const char *which, const char *line, struct cell_error *err)
 		r = keyring_read(&list, err);
 	if (r < 0)
 		return r;
-	if (!*list.text)
-		strings_add(&lines, TRUST_HEADER);
-	if (lines_without(&list, which, &lines) == 0 && !line)
+	split(&list, which, keys, &lines);
+	if (line)
+		strings_add(&lines, line);
+	else if (keys->n == 0)
 		return cell_fail(
 			err, CELL_NOT_FOUND,
 			"no trusted key matches '%s'; see `cell registry trust list`", which);
-	if (line)
-		strings_add(&lines, line);
 	strings_add(&lines, "");
 	text = strings_join(&lines, "\n");
+	if (strlen(text) > TRUST_LIST_MAX)
+		return cell_fail(err, -EFBIG, "%s would pass its limit of %d bytes",
+				 list.path, TRUST_LIST_MAX);
 	return path_write(list.path, text, strlen(text), err);
 }
 
@@ -93,12 +97,17 @@ int keyring_add(const char *name, const char *key, struct cell_error *err)
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "a key's name is one line of UTF-8, of 1 to %d bytes",
 				 TRUST_NAME_MAX);
-	return rewrite(key, string_format("%s %s", key, name), err);
+	return rewrite(key, string_format("%s %s", key, name), &(struct strings){ 0 }, err);
 }
 
-int keyring_remove(const char *which, struct cell_error *err)
+int keyring_remove(const char *which, struct strings *ret_keys, struct cell_error *err)
 {
-	return rewrite(which, NULL, err);
+	struct cell_error ignored;
+
+	/* A key may come in any spelling. */
+	(void)public_key_parse(which, &which, &ignored);
+	*ret_keys = (struct strings){ 0 };
+	return rewrite(which, NULL, ret_keys, err);
 }
 
 static bool user_agrees(const char *key, const char *what)

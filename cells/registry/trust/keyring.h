@@ -1,6 +1,7 @@
 /* Changes to the user's trust list, and the question at a key's first use. These block. */
 #pragma once
 
+#include "../base/memory.h"
 #include "key.h"
 
 /* ARGUMENT is what public_key_parse() takes, or a file that holds it. */
@@ -13,7 +14,7 @@ int keyring_read(struct trust_list *ret, struct cell_error *err);
 int keyring_add(const char *name, const char *key, struct cell_error *err);
 
 /* Remove all keys whose name, spelling or fingerprint is WHICH. CELL_NOT_FOUND: none is. */
-int keyring_remove(const char *which, struct cell_error *err);
+int keyring_remove(const char *which, struct strings *ret_keys, struct cell_error *err);
 
 /*
  * Returns 0 if the user trusts KEY, which signed WHAT ("json 1.2.0"). On a terminal it asks

@@ -11,6 +11,7 @@
 #define TRUST_KEY_PREFIX "ed25519:"
 #define TRUST_HEADER     "cell-trust 1"
 #define TRUST_NAME_MAX   128
+#define TRUST_LIST_MAX   (1024 * 1024)
 /* Beside an installed manifest, a file with this suffix holds the key of its release. */
 #define TRUST_SIGNER_SUFFIX ".signer"
 

@@ -1,0 +1,123 @@
+/* cell registry trust: show and change the list of trusted keys. */
+#include "cmd.h"
+
+#include "base/memory.h"
+#include "trust/keyring.h"
+
+#include <string.h>
+
+static int add(struct command *command, const char *name, const char *argument)
+{
+	const char *key;
+	int r = keyring_read_key(argument, &key, &command->error);
+
+	if (r == 0)
+		r = keyring_add(name, key, &command->error);
+	if (r == 0)
+		command_note(command, "trusting %s (%s)", public_key_fingerprint(key), name);
+	return r;
+}
+
+static json_t *list_json(const struct trust_list *list)
+{
+	json_t *array = json_array();
+
+	for (size_t i = 0; i < list->n_entries; i++) {
+		const struct trust_entry *entry = &list->entries[i];
+
+		(void)json_array_append_new(array,
+					    json_pack("{s:s, s:s, s:s}", "name", entry->name,
+						      "fingerprint",
+						      public_key_fingerprint(entry->key),
+						      "key", entry->key));
+	}
+	return array;
+}
+
+static void list_print(const struct trust_list *list, const struct out *out)
+{
+	static const struct out_column columns[] = {
+		{ "NAME", .may_shrink = true },
+		{ .title = "FINGERPRINT" },
+		{ "KEY", .leaves = 1 },
+		{ 0 },
+	};
+	struct out_table *table = out_table_new(columns);
+
+	for (size_t i = 0; i < list->n_entries; i++) {
+		out_cell(table, OUT_PLAIN, "%s", list->entries[i].name);
+		out_cell(table, OUT_PLAIN, "%s",
+			 public_key_fingerprint(list->entries[i].key));
+		out_cell(table, OUT_DIM, "%s", list->entries[i].key);
+	}
+	out_table_print(table, out);
+	out_table_free(table);
+}
+
+static int show(struct command *command)
+{
+	struct trust_list list;
+	int r = keyring_read(&list, &command->error);
+
+	if (r < 0)
+		return r;
+	if (command->is_json)
+		return command_json(command, list_json(&list));
+	if (list.n_entries == 0)
+		command_note(command, "you trust no key yet");
+	list_print(&list, &command->out);
+	return 0;
+}
+
+static int drop(struct command *command, const char *which)
+{
+	struct strings keys;
+	int r = keyring_remove(which, &keys, &command->error);
+
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < keys.n; i++)
+		command_note(command, "no longer trusting %s",
+			     public_key_fingerprint(keys.items[i]));
+	return 0;
+}
+
+static int run(struct command *command, const struct options *options)
+{
+	const char *action = command_arg(command, 0);
+	const char *name = command_arg(command, 1), *key = command_arg(command, 2);
+
+	(void)options;
+	if (strcmp(action, "add") == 0 && key)
+		return add(command, name, key);
+	if (strcmp(action, "list") == 0 && !name)
+		return show(command);
+	if (strcmp(action, "remove") == 0 && name && !key)
+		return drop(command, name);
+	return command_fail(command, CELL_INVALID_ARGUMENT,
+			    "expected `add NAME KEY`, `list` or `remove NAME`");
+}
+
+static const struct opts_argument arguments[] = {
+	{ "ACTION", "add, list or remove", .choices = "add|list|remove" },
+	{ "NAME", "your name for the key; remove also takes the key or its fingerprint",
+	  .is_optional = true },
+	{ "KEY", "ed25519:HEX, a .pub file, or its line", OPTS_FILE, .is_optional = true },
+	{ 0 },
+};
+
+static const struct opts_example examples[] = {
+	{ "cell registry trust add alice alice.pub", "let her packages run" },
+	{ "cell registry trust list", "show names and fingerprints" },
+	{ "cell registry trust remove alice", "drop all keys of that name" },
+	{ 0 },
+};
+
+const struct registry_verb trust_verb = {
+	.table = { .name = "trust",
+		   .summary = "choose the keys whose packages may run",
+		   .examples = examples,
+		   .arguments = arguments,
+		   .has_json = true },
+	.run = run,
+};
