@@ -3,6 +3,7 @@ package cell
 import (
 	"context"
 	"io"
+	"sync/atomic"
 )
 
 // A shape says which sides of a method stream.
@@ -39,8 +40,8 @@ type call struct {
 	sending  bool // an item may be partly queued
 
 	// Clients only.
-	offset    uint64 // where the request begins in the bytes sent
-	endOffset uint64 // where it ends; 0 until all of it is queued
+	endOffset uint64      // where the request ends in the bytes sent; 0 until it is all queued
+	answered  atomic.Bool // the server has sent a frame for the call; needs no lock
 
 	// Servers only.
 	handler *Handler // set until the request is complete

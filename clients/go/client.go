@@ -81,7 +81,7 @@ func (cl *client) registerLocked(c *call, f frame) (frame, error) {
 		}
 	}
 	cl.lastID++
-	c.id, f.id, c.offset = cl.lastID, cl.lastID, cl.queued
+	c.id, f.id = cl.lastID, cl.lastID
 	cl.calls[c.id] = c
 	return f, nil
 }
@@ -149,7 +149,7 @@ func (cl *client) failLocked(err *Error) {
 	}
 	cl.stopLocked(unsent)
 	for _, c := range cl.calls {
-		if c.offset >= cl.written+uint64(cl.writing) {
+		if c.endOffset == 0 || c.endOffset > cl.written+uint64(cl.writing) {
 			cl.endLocked(c, unsent)
 		} else {
 			cl.endLocked(c, err)
@@ -185,6 +185,7 @@ func (cl *client) onFrameLocked(f frame) error {
 	if c == nil {
 		return nil
 	}
+	c.answered.Store(true)
 	if err := c.onAnswerLocked(f); CodeOf(err) == ResourceExhausted {
 		c.abortLocked(err)
 	} else if err != nil {

@@ -256,3 +256,13 @@ func TestRefusesABadHello(t *testing.T) {
 		wantError(t, <-result, Unavailable)
 	}
 }
+
+func TestPartlyWrittenRequestIsRepeated(t *testing.T) {
+	m, conn := mockCell(t)
+	result := startEcho(background, plain, conn, strings.Repeat(longText, 16))
+	p := m.accept()
+	p.expect(kindRequest, 1)
+	p.Close()
+	m.accept().echo(1)
+	wantError(t, <-result, nil)
+}

@@ -42,11 +42,16 @@ func Serve(ctx context.Context, services ...Service) error {
 	if err == nil {
 		err = (&server{transport: t, ctx: ctx, handlers: handlers}).readLoop()
 	}
-	// The kernel reports a reset if the host closes before it has read everything.
-	if ctx.Err() != nil || err == io.EOF || errors.Is(err, syscall.ECONNRESET) {
+	if ctx.Err() != nil || isHangUp(err) {
 		return ctx.Err()
 	}
 	return errorf(Unavailable, "reading from cell-host: %s", toError(err).Message)
+}
+
+// isHangUp reports whether the host closed the socket. After a drain that took too
+// long, it does so within a frame or with bytes unread.
+func isHangUp(err error) bool {
+	return err == io.EOF || err == io.ErrUnexpectedEOF || errors.Is(err, syscall.ECONNRESET)
 }
 
 func handlerTable(services []Service) (map[methodKey]*Handler, error) {

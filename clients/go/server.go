@@ -96,11 +96,11 @@ func (s *server) callContext(f frame) (context.Context, context.CancelFunc) {
 func (s *server) onCallFrameLocked(c *call, f frame) error {
 	started := c.handler == nil
 	switch {
-	case f.kind == kindCancel && started:
+	case f.kind == kindCancel && started && c.arriving.body == nil:
 		c.cancel()
 		return nil
 	case f.kind == kindCancel:
-		s.failLocked(c, errorf(Canceled, "cancelled before the request was complete"))
+		s.failLocked(c, errorf(Canceled, "cancelled in the middle of a message"))
 		return nil
 	case f.kind != kindRequest && f.kind != kindOneWay:
 		return c.onStreamFrameLocked(f)

@@ -136,6 +136,7 @@ func TestHandlerSeesCancelDeadlineAndTheEnd(t *testing.T) {
 	p.expectError(3, DeadlineExceeded)
 	p.send(frame{kind: kindCancel, id: 2})
 	p.expectError(2, Canceled)
+	must(p.Write([]byte{1})) // the host hangs up within a frame
 	p.Close()
 	wantError(t, <-result, nil)
 	for _, want := range []error{context.DeadlineExceeded, context.Canceled, context.Canceled} {
@@ -223,4 +224,14 @@ func TestManyCallsShareAConnection(t *testing.T) {
 		wantError(t, <-calls[i], nil)
 		wantError(t, <-streams[i], io.EOF)
 	}
+}
+
+func TestCancelWithinAnItemDoesNotWaitForTheHandler(t *testing.T) {
+	release := make(chan error)
+	defer close(release)
+	p, _ := mockHost(t, plain.HandleClientStream(func(context.Context, Receiver[text]) (text, error) {
+		return nil, <-release
+	}))
+	p.send(plainRequest(1, nil), fragments(item(longText))[0], frame{kind: kindCancel, id: 1})
+	p.expectError(1, Canceled)
 }

@@ -1,9 +1,7 @@
 package cell
 
 import (
-	"context"
 	"io"
-	"sync"
 
 	"google.golang.org/protobuf/proto"
 )
@@ -65,113 +63,6 @@ func (s *BidiStream[In, Out]) Send(in In) error { return s.s.send(in) }
 
 // CloseSend ends the client's messages. The server may go on sending.
 func (s *BidiStream[In, Out]) CloseSend() { s.s.closeSend() }
-
-// A stream is the untyped part of a client's streams.
-type stream struct {
-	ctx    context.Context
-	cancel context.CancelFunc
-	conn   *Conn
-	req    request
-	call   *call // a retry replaces it, but only if the client sends no items
-
-	sendMu     sync.Mutex
-	sendClosed bool
-
-	recvMu     sync.Mutex
-	recvErr    error
-	repeatable bool // no item has passed, so the request alone can repeat the call
-	retries    backoff
-}
-
-func (m *methodInfo) openStream(ctx context.Context, conn *Conn, shape shape, in proto.Message) (*stream, error) {
-	s := &stream{
-		conn:       conn,
-		req:        request{methodInfo: m, kind: kindRequest, shape: shape},
-		repeatable: shape == serverStreams,
-	}
-	if err := s.req.encode(ctx, in); err != nil {
-		return nil, err
-	}
-	s.ctx, s.cancel = context.WithCancel(ctx)
-	if err := s.begin(); err != nil {
-		s.cancel()
-		return nil, err
-	}
-	return s, nil
-}
-
-func (s *stream) begin() error {
-	_, c, err := s.conn.begin(s.ctx, &s.req, &s.retries)
-	if err != nil {
-		return err
-	}
-	s.call = c
-	go func() {
-		select {
-		case <-s.ctx.Done():
-			c.abort(s.ctx.Err())
-		case <-c.done:
-		}
-	}()
-	return nil
-}
-
-func (s *stream) send(in proto.Message) error {
-	s.sendMu.Lock()
-	defer s.sendMu.Unlock()
-	if s.sendClosed {
-		return s.req.describe(errorf(FailedPrecondition, "the stream is closed for sending"))
-	}
-	body, err := encode(nil, in, InvalidArgument)
-	if err == nil {
-		err = s.call.sendItem(body)
-	}
-	return s.req.describe(err)
-}
-
-func (s *stream) closeSend() {
-	s.sendMu.Lock()
-	defer s.sendMu.Unlock()
-	if !s.sendClosed {
-		s.sendClosed = true
-		s.call.sendEnd()
-	}
-}
-
-// next returns the next body, and repeats the call as the protocol allows.
-func (s *stream) next() ([]byte, error) {
-	for {
-		body, err := s.call.receive()
-		if err == nil || !s.repeatable {
-			s.repeatable = false
-			return body, err
-		}
-		if err = s.retries.wait(s.ctx, s.conn, &s.req, err); err == nil {
-			err = s.begin()
-		}
-		if err != nil {
-			return nil, err
-		}
-	}
-}
-
-// receive returns the next message. The first error ends the stream and stays.
-func receive[T proto.Message](s *stream) (m T, err error) {
-	s.recvMu.Lock()
-	defer s.recvMu.Unlock()
-	if s.recvErr != nil {
-		return m, s.recvErr
-	}
-	body, err := s.next()
-	if err == nil {
-		m, err = decode[T](body, Internal)
-	}
-	if err != nil {
-		s.recvErr = s.req.describe(err)
-		s.cancel()
-	}
-	return m, s.recvErr
-}
 
 // each yields the results of recv up to the first error. It leaves out io.EOF.
 func each[T any](recv func() (T, error), yield func(T, error) bool) {

@@ -96,3 +96,31 @@ func TestBadItemCancelsTheCall(t *testing.T) {
 	wantError(t, errorOf(s.Recv()), Internal)
 	p.expect(kindCancel, 1)
 }
+
+func TestStreamThatWasNotTakenIsReplayed(t *testing.T) {
+	m, conn := mockCell(t)
+	m.limits.window = 1
+	s, p := startStream(m, func() (*BidiStream[text, text], error) {
+		return plain.CallBidiStream(background, conn)
+	})
+	received := start(func() error { return errorOf(s.Recv()) })
+	sent := start(func() error {
+		defer s.CloseSend()
+		_ = s.Send(newText("a"))
+		return s.Send(newText("b"))
+	})
+	p.expect(kindItem, 1)
+	m.limits.window = window
+	// The first goaway finds a sender that waits, the second one a closed stream.
+	for i := 0; i < 2; i++ {
+		p.send(frame{kind: kindGoaway})
+		p = m.accept()
+		p.expect(kindRequest, 1)
+		wantEqual(t, p.expect(kindItem, 1).body, encoded("a"))
+		wantEqual(t, p.expect(kindItem, 1).body, encoded("b"))
+		p.expect(kindEnd, 1)
+	}
+	p.send(item("c"))
+	wantError(t, <-sent, nil)
+	wantError(t, <-received, nil)
+}
