@@ -80,22 +80,6 @@ static void reference_rename(const struct go_package *package, char **reference)
 		*reference = gen_printf(".%s", go_renamed(package, *reference + 1));
 }
 
-static void fields_rename(const struct go_package *package, field_proto **fields, size_t n)
-{
-	for (size_t i = 0; i < n; i++) {
-		reference_rename(package, &fields[i]->type_name);
-		reference_rename(package, &fields[i]->extendee);
-	}
-}
-
-static void message_rename(const struct go_package *package, message_proto *message)
-{
-	fields_rename(package, message->field, message->n_field);
-	fields_rename(package, message->extension, message->n_extension);
-	for (size_t i = 0; i < message->n_nested_type; i++)
-		message_rename(package, message->nested_type[i]);
-}
-
 static void service_rename(const struct go_package *package, service_proto *service)
 {
 	for (size_t i = 0; i < service->n_method; i++) {
@@ -118,15 +102,18 @@ static void declaration_rename(const struct go_package *package, const file_prot
 
 static void file_rename(const struct go_package *package, file_proto *file)
 {
-	for (size_t i = 0; i < file->n_message_type; i++) {
+	struct descriptor_fields fields = descriptor_fields(file);
+
+	for (size_t i = 0; i < file->n_message_type; i++)
 		declaration_rename(package, file, &file->message_type[i]->name);
-		message_rename(package, file->message_type[i]);
-	}
 	for (size_t i = 0; i < file->n_enum_type; i++)
 		declaration_rename(package, file, &file->enum_type[i]->name);
 	for (size_t i = 0; i < file->n_service; i++)
 		service_rename(package, file->service[i]);
-	fields_rename(package, file->extension, file->n_extension);
+	for (size_t i = 0; i < fields.n; i++) {
+		reference_rename(package, &fields.items[i]->type_name);
+		reference_rename(package, &fields.items[i]->extendee);
+	}
 }
 
 void go_rename_apply(const struct go_package *package, set_proto *set)
