@@ -100,5 +100,5 @@ STORY_RUN := $(call chosen,$(BATS_FILES) $(call variants,etcd,etcd) \
 fuzzers: $(FUZZ_RUN)
 tests: $(TEST_PROGRAMS) $(FUZZ_PROGRAMS) $(TEST_TOOLS)
 # Stories take longest: they come first, so that all CPUs have work until the end.
-test: all $(TEST_RUN) $(FUZZ_RUN) $(TEST_TOOLS) $(call client_builds,$(STORY_RUN))
+test: all $(call client_builds,$(STORY_RUN)) $(TEST_RUN) $(FUZZ_RUN) $(TEST_TOOLS)
 	@O=$(O) sh tests/run.sh $(STORY_RUN) $(TEST_RUN) $(FUZZ_RUN)

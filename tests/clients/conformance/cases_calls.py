@@ -225,10 +225,10 @@ def the_handler_sees_a_calling_cell(pair: Pair) -> None:
 
 @case(side="server")
 def a_nested_call_has_identity_deadline_and_trace(pair: Pair) -> None:
-    info = pair.call("unary", forward({}), timeout_ms=25_000, trace=TRACE).responses[0].info
+    info = pair.call("unary", forward({}), timeout_ms=HOUR_MS, trace=TRACE).responses[0].info
     equal((info.cell, info.outside, info.owner), (pair.server, False, False))
     equal(info.trace, TRACE)
-    assert 0 < info.timeout_ms < 26_000, info
+    assert 0.9 * HOUR_MS < info.timeout_ms < 1.01 * HOUR_MS, info
 
 
 @case(side="server")
