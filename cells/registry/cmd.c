@@ -3,12 +3,19 @@
 
 static const struct opts_command *const verbs[] = {
 	/* Find */
+	&search_verb.table,
+	&show_verb.table,
 
 	/* Use */
 
 	/* Publish */
+	&init_verb.table,
+	&publish_verb.table,
+	&yank_verb.table,
+	&key_verb.table,
 
 	/* Configure */
+	&index_verb.table,
 	&trust_verb.table,
 
 	NULL,

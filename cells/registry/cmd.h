@@ -9,6 +9,17 @@ struct options {
 	bool is_locked;
 	bool is_global;
 	const char *index;
+	const char *name;
+	const char *key;
+	const char *address;
+	const char *push_address;
+	const char *reason;
+	const char *expires;
+	bool is_dry_run;
+	bool refreshes;
+	bool undoes;
+	bool creates;
+	bool forgets;
 };
 
 struct registry_verb {
@@ -17,6 +28,8 @@ struct registry_verb {
 	int (*run)(struct command *command, const struct options *options);
 };
 
+extern const struct registry_verb search_verb, show_verb, index_verb;
+extern const struct registry_verb init_verb, publish_verb, yank_verb, key_verb;
 extern const struct registry_verb trust_verb;
 
 #define OPTION_OFFLINE                                                                       \
@@ -24,3 +37,28 @@ extern const struct registry_verb trust_verb;
 		0, "offline", OPTS_FLAG, offsetof(struct options, is_offline),               \
 			.help = "use only what has been fetched before"                      \
 	}
+
+#define OPTION_REFRESH                                                                       \
+	{                                                                                    \
+		0, "refresh", OPTS_FLAG, offsetof(struct options, refreshes),                \
+			.help = "fetch the indexes, however recent your copies are"          \
+	}
+
+#define OPTION_ONLY_INDEX                                                                    \
+	{                                                                                    \
+		0, "index", OPTS_TEXT, offsetof(struct options, index), "NAME",              \
+			.help = "use only this index"                                        \
+	}
+
+#define OPTION_KEY                                                                           \
+	{                                                                                    \
+		0, "key", OPTS_TEXT, offsetof(struct options, key), "FILE",                  \
+			"sign with this ssh key (git's; else ~/.ssh/id_ed25519)",            \
+			.words = OPTS_FILE                                                   \
+	}
+
+struct indexes;
+
+/* Open the indexes as --index, --offline and --refresh say, and print their warnings. */
+int verb_open_indexes(struct command *command, const struct options *options,
+		      struct indexes *ret_indexes);

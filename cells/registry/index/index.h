@@ -27,13 +27,17 @@ struct indexes {
 /*
  * Read the user's list of indexes and open each one. Blocks.
  *
- * Returns 0, CELL_FAILED_PRECONDITION if the list is empty, CELL_UNAVAILABLE, CELL_DATA_LOSS or
- * CELL_PERMISSION_DENIED for an index that fails its check, or -errno.
+ * Returns 0, CELL_FAILED_PRECONDITION if the list is empty, CELL_UNAVAILABLE, CELL_DATA_LOSS
+ * or CELL_PERMISSION_DENIED for an index that fails its check, or -errno.
  */
 int indexes_open(struct indexes *ret_indexes, enum index_freshness freshness,
 		 struct cell_error *err);
 
-/* The same for one index. */
+/* The same for only the index NAME, unless that is NULL; CELL_NOT_FOUND if there is none. */
+int indexes_open_named(struct indexes *ret_indexes, const char *name,
+		       enum index_freshness freshness, struct cell_error *err);
+
+/* The same for an index that need not be in the list. */
 int index_open(struct index *index, enum index_freshness freshness, struct cell_error *err);
 
 /*
@@ -45,3 +49,6 @@ int index_open(struct index *index, enum index_freshness freshness, struct cell_
 int indexes_find(const struct indexes *indexes, const char *index_name, const char *name,
 		 const struct index **ret_index, struct listing *ret_listing,
 		 struct cell_error *err);
+
+/* Check the NAME of an index or a package. Returns 0 or CELL_INVALID_ARGUMENT. */
+int index_check_name(const char *name, struct cell_error *err);

@@ -1,7 +1,9 @@
-/* A listing: all that an index knows about one package. Its text is the package's file. Pure. */
+/* A listing: all that an index knows about one package. Its text is the package's file. Pure.
+ */
 #pragma once
 
 #include "../release/release.h"
+#include "../release/text.h"
 
 struct listing_key {
 	const char *key;
@@ -33,3 +35,9 @@ const char *listing_format(const struct listing *listing);
 /* Returns 0 or CELL_DATA_LOSS. */
 int listing_parse(const char *text, size_t len, struct listing *ret_listing,
 		  struct cell_error *err);
+
+/* Log entries have these two groups of fields, too: summary to keywords, version to needs. */
+void listing_add_description(struct strings *parts, const struct listing *listing);
+void listing_take_description(struct fields *fields, struct listing *listing);
+void listing_add_release(struct strings *parts, const struct release *release);
+void listing_take_release(struct fields *fields, struct release *release);

@@ -1,7 +1,8 @@
 /*
  * A release: a signed tag, and the tree that it names. cell-index(5) has the format.
  *
- * Keys are spelled "ed25519:HEX" and hashes "sha256:HEX". Results live until the command ends.
+ * Keys are spelled "ed25519:HEX" and hashes "sha256:HEX". Results live until the command
+ * ends.
  */
 #pragma once
 
@@ -20,10 +21,10 @@ struct release_need {
 struct release {
 	const char *name;
 	const char *version;
-	const char *address;   /* of the package's repository */
+	const char *address; /* of the package's repository */
 	const char *signer;
 	const char *tree_hash;
-	const char *tag_hash;  /* of the whole tag object */
+	const char *tag_hash; /* of the whole tag object */
 
 	struct release_need *needs;
 	size_t n_needs;
@@ -55,8 +56,8 @@ int release_verify(const struct release *release, const char *text, struct tag *
 		   struct cell_error *err);
 
 /*
- * Fetch RELEASE, verify its tag and its tree, and write the tree into FOLDER, which is missing
- * or empty. After a failure the caller removes FOLDER. Blocks.
+ * Fetch RELEASE, verify its tag and its tree, and write the tree into FOLDER, which is
+ * missing or empty. After a failure the caller removes FOLDER. Blocks.
  *
  * Returns as release_verify(), or CELL_NOT_FOUND if the tag is gone, CELL_UNAVAILABLE if the
  * repository does not answer, or -errno.

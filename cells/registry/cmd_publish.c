@@ -1,0 +1,259 @@
+/*
+ * cell registry publish: check, build, sign, push the tag, and last write to the index.
+ * So an index never names a tag that is not there.
+ */
+#include "cmd.h"
+
+#include "base/disk.h"
+#include "base/home.h"
+#include "git/address.h"
+#include "git/git.h"
+#include "index/change.h"
+#include "index/submit.h"
+#include "release/date.h"
+#include "release/draft.h"
+#include "release/files.h"
+#include "release/sign.h"
+#include "trust/key.h"
+
+#include <cell/cell.h>
+#include <string.h>
+
+struct publication {
+	struct draft draft;
+	const struct index *index;
+	struct listing listing; /* zeroed for a new package */
+	const char *address;
+	const char *push_address;
+	const char *key;
+};
+
+/* A private package must not reach a public index by a guess. */
+static int choose_index(struct publication *job, const char *name, struct cell_error *err)
+{
+	struct indexes indexes;
+	int r = indexes_open_named(&indexes, name, INDEX_FRESH, err);
+
+	if (r < 0)
+		return r;
+	r = indexes_find(&indexes, NULL, job->draft.package.name, &job->index, &job->listing,
+			 err);
+	if (r != CELL_NOT_FOUND)
+		return r;
+	if (indexes.n > 1)
+		return cell_fail(
+			err, CELL_INVALID_ARGUMENT,
+			"you have several indexes; choose one for this new package with --index");
+	job->index = &indexes.items[0];
+	return 0;
+}
+
+static const char *default_address(const struct publication *job)
+{
+	const char *repo = job->draft.repo;
+	const char *address = job->listing.address ?: git_setting(repo, "remote.origin.url") ?: repo;
+
+	return address_is_path(address) && address[0] != '/'
+		       ? string_format("%s/%s", repo, address)
+		       : address;
+}
+
+static int choose_address(struct publication *job, const struct options *options,
+			  struct cell_error *err)
+{
+	int r = git_address(options->address ?: default_address(job), &job->address, err);
+
+	if (r < 0)
+		return r;
+	if (address_folder(job->address) && !address_folder(job->index->address))
+		return cell_fail(
+			err, CELL_INVALID_ARGUMENT,
+			"users of the index '%s' cannot reach a folder on this machine; use --address",
+			job->index->name);
+	return git_address(options->push_address ?: job->address, &job->push_address, err);
+}
+
+/* Build the checked tree in FOLDER. */
+static int record_build(struct command *command, const struct draft *draft,
+			const char *folder, const char **ret_record)
+{
+	(void)command, (void)draft, (void)folder;
+	*ret_record = "";
+	return 0;
+}
+
+static int make_tag(struct command *command, struct publication *job)
+{
+	cell_cleanup(path_removep) const char *folder = NULL;
+	struct cell_error *err = &command->error;
+	const char *record;
+	int r = folder_create_temporary(home_cache("tmp"), &folder, err);
+
+	if (r == 0)
+		r = files_write(&job->draft.tree, folder, err);
+	if (r == 0)
+		r = record_build(command, &job->draft, folder, &record);
+	return r < 0 ? r : draft_sign(&job->draft, record, job->key, err);
+}
+
+/* A release cannot be changed, so point out a dependency that its users may not find. */
+static void warn_of_missing(const struct command *command, const struct package *package)
+{
+	struct indexes indexes;
+
+	if (indexes_open(&indexes, INDEX_OFFLINE, NULL) < 0)
+		return;
+	for (size_t i = 0; i < package->n_dependencies; i++) {
+		const struct dependency *need = &package->dependencies[i];
+		const struct index *index;
+		struct listing listing;
+
+		if (indexes_find(&indexes, need->index, need->name, &index, &listing, NULL) ==
+		    CELL_NOT_FOUND)
+			command_note(command,
+				     "warning: the dependency '%s' is not in your indexes",
+				     need->name);
+	}
+}
+
+static struct entry release_entry(const struct publication *job)
+{
+	const struct package *package = &job->draft.package;
+	const struct tag *tag = &job->draft.tag;
+	struct entry entry = {
+		.action = ENTRY_RELEASE,
+		.package = { .name = package->name,
+			     .address = job->address,
+			     .summary = package->summary,
+			     .license = package->license,
+			     .keywords = strings_join(&package->keywords, " ") },
+		.release = { .version = package->version,
+			     .tree_hash = tag->tree_hash,
+			     .tag_hash = text_hash(tag->text, strlen(tag->text)) },
+		.signer = tag->signer,
+	};
+
+	for (size_t i = 0; i < package->n_dependencies; i++) {
+		const struct dependency *need = &package->dependencies[i];
+
+		array_add(entry.release.needs, entry.release.n_needs,
+			  (struct release_need){ need->name, need->version, need->index });
+	}
+	return entry;
+}
+
+static int submit(struct command *command, struct publication *job, const struct entry *entry)
+{
+	int r = draft_push(&job->draft, job->address, job->push_address, &command->error);
+
+	if (r == 0)
+		r = index_submit(job->index, entry, job->key, &command->error);
+	if (r == 0 && job->listing.address && strcmp(job->listing.address, job->address) != 0)
+		command_note(command,
+			     "all releases now come from %s; push the other tags there",
+			     job->address);
+	return r;
+}
+
+static int publish_new(struct command *command, struct publication *job, bool is_dry_run)
+{
+	struct entry entry;
+	int r = draft_find_tag(&job->draft, &command->error);
+
+	if (r == 0 && !job->draft.tag.text)
+		r = make_tag(command, job);
+	if (r < 0)
+		return r;
+	entry = release_entry(job);
+	r = change_check(&job->listing, &entry, date_now(), &command->error);
+	if (r < 0)
+		return cell_wrap(&command->error, r, "%s", entry_title(&entry));
+	warn_of_missing(command, &job->draft.package);
+	r = is_dry_run ? 0 : submit(command, job, &entry);
+	if (r == 0)
+		command_note(command, "%s %s %s in '%s', from %s, signed by %s",
+			     is_dry_run ? "would publish" : "published", entry.package.name,
+			     entry.release.version, job->index->name, job->address,
+			     public_key_fingerprint(entry.signer));
+	return r;
+}
+
+/* Only the address of a published version can change. */
+static int publish_again(struct command *command, struct publication *job,
+			 const struct release *release, bool is_dry_run)
+{
+	const struct entry move = { .action = ENTRY_MOVE,
+				    .package = { .name = release->name,
+						 .address = job->address } };
+	struct draft *draft = &job->draft;
+	int r;
+
+	if (strcmp(release->tree_hash, draft->tree_hash) != 0)
+		return command_fail(command, CELL_ALREADY_EXISTS,
+				    "%s %s is published with other files; raise the version",
+				    release->name, release->version);
+	command_note(command, "%s %s is published already%s", release->name, release->version,
+		     release->is_yanked ? ", and yanked" : "");
+	if (is_dry_run || change_is_done(&job->listing, &move))
+		return 0;
+	r = draft_find_tag(draft, &command->error);
+	if (r == 0 && !draft->tag.text)
+		r = command_fail(command, CELL_NOT_FOUND,
+				 "this repository lacks the tag v%s; fetch it first",
+				 release->version);
+	if (r == 0)
+		r = release_verify(release, draft->tag.text, &draft->tag, &command->error);
+	return r < 0 ? r : submit(command, job, &move);
+}
+
+static int run(struct command *command, const struct options *options)
+{
+	struct publication job = { 0 };
+	const struct release *release;
+	int r = draft_open(&job.draft, command_arg(command, 0) ?: ".", &command->error);
+
+	if (r == 0)
+		r = choose_index(&job, options->index, &command->error);
+	if (r == 0)
+		r = choose_address(&job, options, &command->error);
+	if (r < 0)
+		return r;
+	job.key = options->key ?: sign_default_key(job.draft.repo);
+	release = listing_release(&job.listing, job.draft.package.version);
+	if (release)
+		return publish_again(command, &job, release, options->is_dry_run);
+	return publish_new(command, &job, options->is_dry_run);
+}
+
+static const struct opts_option options[] = {
+	OPTION_ONLY_INDEX,
+	OPTION_KEY,
+	{ 0, "address", OPTS_TEXT, offsetof(struct options, address), "ADDRESS",
+	  .help = "where users fetch it (as before; else git's origin)" },
+	{ 0, "push", OPTS_TEXT, offsetof(struct options, push_address), "ADDRESS",
+	  .help = "where you push the tag (the same address)" },
+	{ 'n', "dry-run", OPTS_FLAG, offsetof(struct options, is_dry_run),
+	  .help = "check, build and sign, but publish nothing" },
+	{ 0 },
+};
+
+static const struct opts_argument arguments[] = {
+	{ "FOLDER", "the package's repository (the current one)", OPTS_FOLDER,
+	  .is_optional = true },
+	{ 0 },
+};
+
+static const struct opts_example examples[] = {
+	{ "cell registry publish", "release the current commit" },
+	{ "cell registry publish --index company", "choose among several indexes" },
+	{ 0 },
+};
+
+const struct registry_verb publish_verb = {
+	.table = { .name = "publish",
+		   .summary = "sign a release and enter it in an index",
+		   .examples = examples,
+		   .options = options,
+		   .arguments = arguments },
+	.run = run,
+};

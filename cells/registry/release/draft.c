@@ -1,0 +1,153 @@
+#include "draft.h"
+
+#include "../git/git.h"
+#include "files.h"
+#include "sign.h"
+#include "tag.h"
+#include "text.h"
+
+#include <string.h>
+
+static int find_commit(struct draft *draft, const char *folder, struct cell_error *err)
+{
+	const char *changed;
+	int r = git_top(folder, &draft->repo, err);
+
+	if (r == 0)
+		r = git_resolve(draft->repo, "HEAD^{commit}", &draft->commit, err);
+	if (r == 0)
+		r = git_changed_file(draft->repo, &changed, err);
+	if (r < 0)
+		return r;
+	if (!draft->commit)
+		return cell_fail(err, CELL_FAILED_PRECONDITION,
+				 "the repository has no commit; commit the package first");
+	if (changed)
+		return cell_fail(err, CELL_FAILED_PRECONDITION,
+				 "'%s' has changed; commit it first", changed);
+	return 0;
+}
+
+static int parse_package(struct draft *draft, struct cell_error *err)
+{
+	for (size_t i = 0; i < draft->tree.n; i++) {
+		const struct tree_entry *file = &draft->tree.entries[i];
+
+		if (!strcmp(file->path, PACKAGE_FILE) &&
+		    (file->kind == TREE_FILE || file->kind == TREE_PROGRAM))
+			return package_parse(file->content, file->size_bytes, PACKAGE_FILE,
+					     &draft->package, err);
+	}
+	return cell_fail(err, CELL_NOT_FOUND,
+			 "no " PACKAGE_FILE " is committed at the top of %s", draft->repo);
+}
+
+static bool fits_index(const char *text)
+{
+	return !text || (text_is_printable(text) && strlen(text) <= FIELD_VALUE_MAX);
+}
+
+static int check_package(const struct package *package, struct cell_error *err)
+{
+	if (!package->name || !package->version)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 PACKAGE_FILE
+				 ": a release needs a name and a version in [package]");
+	if (!fits_index(package->summary) || !fits_index(package->license) ||
+	    !fits_index(strings_join(&package->keywords, " ")))
+		return cell_fail(
+			err, CELL_INVALID_ARGUMENT,
+			PACKAGE_FILE
+			": summary, license and keywords take up to %d bytes of UTF-8 without tabs or control characters",
+			FIELD_VALUE_MAX);
+	return 0;
+}
+
+int draft_open(struct draft *draft, const char *folder, struct cell_error *err)
+{
+	int r = find_commit(draft, folder, err);
+
+	if (r == 0)
+		r = files_read(draft->repo, draft->commit, &draft->tree, err);
+	if (r == 0)
+		r = parse_package(draft, err);
+	if (r < 0)
+		return r;
+	draft->tree_hash = tree_hash(&draft->tree);
+	return check_package(&draft->package, err);
+}
+
+int draft_find_tag(struct draft *draft, struct cell_error *err)
+{
+	const struct package *package = &draft->package;
+	const char *text;
+	int r = git_resolve(draft->repo, tag_ref(package->version), &draft->tag_id, err);
+
+	if (r < 0 || !draft->tag_id)
+		return r;
+	r = git_read_tag(draft->repo, draft->tag_id, &text, err);
+	if (r == 0)
+		r = tag_parse(text, &draft->tag, err);
+	if (r == 0)
+		r = tag_check_names(&draft->tag, package->name, package->version, err);
+	if (r == 0 && strcmp(draft->tag.tree_hash, draft->tree_hash) != 0)
+		r = cell_fail(err, CELL_ALREADY_EXISTS, "the tag is for other files");
+	return r < 0 ? cell_wrap(
+			       err, r,
+			       "cannot use the existing tag v%s (delete it, or raise the version)",
+			       package->version)
+		     : 0;
+}
+
+int draft_sign(struct draft *draft, const char *build_record, const char *key,
+	       struct cell_error *err)
+{
+	struct tag tag = {
+		.commit = draft->commit,
+		.package = draft->package.name,
+		.version = draft->package.version,
+		.tree_hash = draft->tree_hash,
+		.build_record = build_record,
+	};
+	const char *tagger, *text, *signature;
+	int r = git_identity(draft->repo, &tagger, err);
+
+	if (r < 0)
+		return r;
+	text = tag_format(&tag, tagger);
+	if (strlen(text) > TAG_MAX_BYTES / 2)
+		return cell_fail(err, CELL_RESOURCE_EXHAUSTED,
+				 "the build record is too large for a tag");
+	r = sign_text(key, TAG_NAMESPACE, text, &signature, &tag.signer, err);
+	return r < 0 ? r
+		     : tag_parse(string_format("%s%s", text, signature), &draft->tag, err);
+}
+
+int draft_push(struct draft *draft, const char *address, const char *push_address,
+	       struct cell_error *err)
+{
+	const char *version = draft->package.version, *ref = tag_ref(version);
+	const char *served;
+	int r = git_remote_id(address, ref, &served, err);
+
+	if (r < 0)
+		return r;
+	if (served && strcmp(served, draft->tag_id ?: "") != 0)
+		return cell_fail(
+			err, CELL_ALREADY_EXISTS,
+			"another tag v%s exists (fetch it, or raise the version) at %s",
+			version, address);
+	if (!draft->tag_id)
+		r = git_write_tag(draft->repo, ref, draft->tag.text, &draft->tag_id, err);
+	if (r < 0 || served || !strcmp(address, draft->repo))
+		return r;
+
+	r = git_push(draft->repo, push_address, draft->tag_id, ref, err);
+	if (r == 0)
+		r = git_remote_id(address, ref, &served, err);
+	if (r == 0 && strcmp(served ?: "", draft->tag_id) != 0)
+		return cell_fail(err, CELL_UNAVAILABLE,
+				 "the tag v%s was pushed, but does not appear at %s", version,
+				 address);
+	return r;
+}

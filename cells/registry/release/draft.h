@@ -1,0 +1,33 @@
+/*
+ * A release in the making, in the publisher's repository. Each step accepts what an earlier,
+ * interrupted run has done. Each blocks, and returns 0 or an error that names its cause.
+ */
+#pragma once
+
+#include "../package/package.h"
+#include "release.h"
+#include "tree.h"
+
+struct draft {
+	const char *repo;
+	const char *commit;
+	struct tree tree;
+	const char *tree_hash;
+	struct package package;
+	struct tag tag;     /* its text is NULL until it is signed */
+	const char *tag_id; /* NULL until the tag is in the repository */
+};
+
+/* Read and check HEAD of the repository that holds FOLDER. DRAFT is zeroed. */
+int draft_open(struct draft *draft, const char *folder, struct cell_error *err);
+
+/* Take the version's tag if the repository has one. It must be a release of these files. */
+int draft_find_tag(struct draft *draft, struct cell_error *err);
+
+/* Sign a new tag, in memory only. */
+int draft_sign(struct draft *draft, const char *build_record, const char *key,
+	       struct cell_error *err);
+
+/* Store the tag, and make ADDRESS serve it by a push to PUSH_ADDRESS. */
+int draft_push(struct draft *draft, const char *address, const char *push_address,
+	       struct cell_error *err);

@@ -1,0 +1,24 @@
+/* The text of a release's tag object. Pure. */
+#pragma once
+
+#include "release.h"
+
+#define TAG_MAX_BYTES ((size_t)1 << 20)
+/* The SSHSIG namespace that git uses. */
+#define TAG_NAMESPACE "git"
+
+/* "refs/tags/vVERSION". */
+const char *tag_ref(const char *version);
+
+/* The text to sign. The tag object is this text followed by the signature. */
+const char *tag_format(const struct tag *tag, const char *tagger);
+
+/*
+ * Verify the signature of the tag object TEXT, and parse it.
+ * Returns 0, CELL_UNAUTHENTICATED, or CELL_PERMISSION_DENIED if it is not a release.
+ */
+int tag_parse(const char *text, struct tag *ret_tag, struct cell_error *err);
+
+/* Check that TAG was made for this release. Returns 0 or CELL_PERMISSION_DENIED. */
+int tag_check_names(const struct tag *tag, const char *package, const char *version,
+		    struct cell_error *err);
