@@ -19,6 +19,7 @@
 struct known {
 	struct activation *activation;
 	char *path;     /* of the file itself, links resolved; NULL: not found */
+	bool is_installed; /* from a package */
 	struct timespec mtime;
 	ino_t inode;
 	off_t size;
@@ -73,6 +74,13 @@ static char *find_in_folder(const char *folder, const char *name)
 	return file_at(path);
 }
 
+static const char *installed_path(const struct daemon *daemon, const char *name,
+				  char out[static 2 * PATH_MAX])
+{
+	(void)snprintf(out, 2 * PATH_MAX, "%s/%s/%s.cell", daemon->installed_cells, name, name);
+	return out;
+}
+
 static char *find_manifest(const struct daemon *daemon, const char *name)
 {
 	const char *folders = daemon->conf.cells;
@@ -94,11 +102,18 @@ static struct known *known_ensure(struct kernel_cell *cell)
 	return cell->userdata;
 }
 
-static bool known_is_current(const struct known *known)
+static bool known_is_current(const struct daemon *daemon, const struct kernel_cell *cell)
 {
+	const struct known *known = cell->userdata;
+	char link[2 * PATH_MAX];
+	const char *path;
 	struct stat st;
 
-	return known && known->path && stat(known->path, &st) == 0 && st.st_ino == known->inode &&
+	if (!known || !known->path)
+		return false;
+	/* An update moves a link, and leaves the old file where it is. */
+	path = known->is_installed ? installed_path(daemon, cell->name, link) : known->path;
+	return stat(path, &st) == 0 && st.st_ino == known->inode &&
 	       st.st_size == known->size && st.st_mtim.tv_sec == known->mtime.tv_sec &&
 	       st.st_mtim.tv_nsec == known->mtime.tv_nsec;
 }
@@ -178,14 +193,19 @@ void catalog_lookup(void *userdata, const char *name)
 	struct daemon *daemon = userdata;
 	struct kernel_cell *cell;
 	struct known *known;
+	char link[2 * PATH_MAX];
+	bool is_installed;
 	char *path;
 
 	if (!cell_name_is_valid(name))
 		return;
 	cell = kernel_cell_find(&daemon->kernel, name);
-	if (cell && known_is_current(cell->userdata))
+	if (cell && known_is_current(daemon, cell))
 		return;
 	path = find_manifest(daemon, name);
+	is_installed = !path;
+	if (is_installed)
+		path = file_at(installed_path(daemon, name, link));
 	if (!path) {
 		if (cell && cell->userdata)
 			known_forget(cell, cell->userdata);
@@ -194,10 +214,12 @@ void catalog_lookup(void *userdata, const char *name)
 	/* Only what exists gets a place: names that are asked for cost nothing. */
 	cell = kernel_cell_add(&daemon->kernel, name);
 	known = cell ? known_ensure(cell) : NULL;
-	if (known)
-		known_read(daemon, cell, known, path);
-	else
+	if (!known) {
 		free(path);
+		return;
+	}
+	known->is_installed = is_installed;
+	known_read(daemon, cell, known, path);
 }
 
 /* ---- looking through folders ------------------------------------------------------------ */
@@ -244,6 +266,7 @@ void catalog_scan(struct daemon *daemon)
 	while (folder_next(&folders, path))
 		scan_folder(daemon, path);
 	scan_folder(daemon, rundir_path(&daemon->rundir, path, "manifests"));
+	scan_folder(daemon, daemon->installed_cells);
 	for (size_t i = 0; i < daemon->kernel.n_cells; i++)
 		catalog_lookup(daemon, daemon->kernel.cells[i]->name);
 	daemon->scanned_ns = clock_ns(CLOCK_MONOTONIC);
@@ -284,6 +307,15 @@ static int name_of_path(const char *path, char ret_name[CELL_NAME_MAX + 1], stru
 	return 0;
 }
 
+/* A loaded manifest goes before an installed one, unless instances of that one run. */
+static bool known_gives_way(const struct kernel_cell *cell, const char *real)
+{
+	const struct known *known = cell->userdata;
+
+	return known && known->path && known->is_installed && strcmp(known->path, real) != 0 &&
+	       kernel_cell_running(cell) == 0;
+}
+
 static int load_real(struct daemon *daemon, const char *real, const char *name,
 		     struct kernel_cell **ret_cell, struct cell_error *err)
 {
@@ -293,6 +325,8 @@ static int load_real(struct daemon *daemon, const char *real, const char *name,
 
 	catalog_lookup(daemon, name);
 	cell = kernel_cell_find(&daemon->kernel, name);
+	if (cell && known_gives_way(cell, real))
+		known_forget(cell, cell->userdata);
 	if (cell && catalog_path(cell)[0] && strcmp(catalog_path(cell), real) != 0)
 		return cell_fail(err, CELL_ALREADY_EXISTS,
 				 "%s is known already, from %s: move that away, or take another "

@@ -4,7 +4,7 @@
  *
  * NAME is looked for as DIR/NAME.cell and DIR/NAME/NAME.cell in each folder of node.conf's
  * `cells`, then as RUNDIR/manifests/NAME.cell: a link that Load made, so that what was
- * loaded is known after a restart.
+ * loaded is known after a restart. The cells of installed packages come last.
  */
 #pragma once
 

@@ -13,6 +13,7 @@
 
 #include <cell/arena.h>
 #include <ev.h>
+#include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -26,6 +27,7 @@ struct daemon {
 	const char *sandbox_program; /* cell-sandbox */
 	const char *self_program;    /* what runs now, by its path */
 	const char *default_cells;   /* where manifests are if node.conf does not say */
+	char installed_cells[PATH_MAX]; /* where `cell registry install` puts them */
 	char **argv;                 /* ours, for executing again */
 	bool no_sandbox;            /* said on the command line; wins over node.conf */
 	struct kernel kernel;

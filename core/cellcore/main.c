@@ -11,6 +11,7 @@
 #include <cell/defaults.h>
 #include <cell/internal/opts.h>
 #include <cell/internal/program.h>
+#include <cell/internal/xdg.h>
 #include <cell/log.h>
 #include <errno.h>
 #include <limits.h>
@@ -93,14 +94,6 @@ static const char *find_sandbox(void)
 					      "../lib/cell/cell-sandbox", NULL };
 
 	return find_beside(places, "cell-sandbox");
-}
-
-static const char *find_cells(void)
-{
-	static const char *const places[] = { "../cells", "../lib/cell/cells",
-					      "../libexec/cell/cells", NULL };
-
-	return find_beside(places, "");
 }
 
 /* ---- the parent that watches ------------------------------------------------------------------ */
@@ -229,7 +222,8 @@ int main(int argc, char **argv)
 	daemon.conf_path = options.config;
 	daemon.sandbox_program = options.sandbox_program ? options.sandbox_program : find_sandbox();
 	daemon.self_program = find_self();
-	daemon.default_cells = find_cells();
+	daemon.default_cells = program_cells();
+	(void)xdg_path(daemon.installed_cells, XDG_DATA, "installed/current/cells");
 	daemon.argv = argv;
 	daemon.no_sandbox = options.no_sandbox;
 	if (options.check_table)

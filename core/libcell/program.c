@@ -27,3 +27,14 @@ char *program_beside(const char *place)
 
 	return *program_folder() && n < (int)sizeof path ? realpath(path, NULL) : NULL;
 }
+
+const char *program_cells(void)
+{
+	static const char *const places[] = { "../cells", "../lib/cell/cells",
+					      "../libexec/cell/cells" };
+	static const char *folder;
+
+	for (size_t i = 0; !folder && i < sizeof places / sizeof places[0]; i++)
+		folder = program_beside(places[i]);
+	return folder ? folder : "";
+}

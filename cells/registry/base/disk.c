@@ -84,7 +84,7 @@ int path_read_text(const char *path, size_t max_bytes, char **ret_text, size_t *
 	return 0;
 }
 
-static int sync_folder(const char *path, struct cell_error *err)
+int folder_sync(const char *path, struct cell_error *err)
 {
 	cell_cleanup(fd_close) int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
@@ -98,7 +98,7 @@ int path_rename(const char *from, const char *to, struct cell_error *err)
 {
 	if (rename(from, to) < 0)
 		return fail(err, -errno, "replace", to);
-	return sync_folder(path_parent(to), err);
+	return folder_sync(path_parent(to), err);
 }
 
 /* A free name beside PATH. */
@@ -199,7 +199,7 @@ static int copy_folder(const char *from, const char *to, struct cell_error *err)
 	for (size_t i = 0; r == 0 && i < names.n; i++)
 		r = path_copy(string_format("%s/%s", from, names.items[i]),
 			      string_format("%s/%s", to, names.items[i]), err);
-	return r < 0 ? r : sync_folder(to, err);
+	return r < 0 ? r : folder_sync(to, err);
 }
 
 int path_copy(const char *from, const char *to, struct cell_error *err)

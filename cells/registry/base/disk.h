@@ -55,5 +55,8 @@ int folder_create(const char *path, struct cell_error *err);
 /* Create a new folder PARENT/.tmp-XXXXXX, and PARENT if it is missing. */
 int folder_create_temporary(const char *parent, const char **ret_path, struct cell_error *err);
 
+/* Make the names in the folder PATH durable. */
+int folder_sync(const char *path, struct cell_error *err);
+
 /* The names in the folder PATH, sorted. A missing folder is empty. */
 int folder_list(const char *path, struct strings *ret_names, struct cell_error *err);

@@ -1,5 +1,7 @@
 #include "version.h"
 
+#include "../base/memory.h"
+
 #include <string.h>
 
 #define DIGITS     "0123456789"
@@ -63,11 +65,22 @@ int version_compare(const char *a, const char *b)
 	}
 }
 
+/* The length of the prefix that compatible versions share: "1." or "0.3.". */
+static size_t series_len(const char *version)
+{
+	size_t skipped = version[0] == '0' ? strlen("0.") : 0;
+
+	return skipped + strcspn(version + skipped, ".") + 1;
+}
+
 bool version_is_compatible(const char *a, const char *b)
 {
-	size_t skipped = a[0] == '0' ? strlen("0.") : 0;
+	return strncmp(a, b, series_len(a)) == 0;
+}
 
-	return strncmp(a, b, skipped + strcspn(a + skipped, ".") + 1) == 0;
+const char *version_series(const char *name, const char *version)
+{
+	return string_format("%s %.*sx", name, (int)series_len(version), version);
 }
 
 bool version_is_prerelease(const char *version)

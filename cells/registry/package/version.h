@@ -16,4 +16,7 @@ int version_compare(const char *a, const char *b);
 /* Whether the newer can replace the older: the same MAJOR, and below 1.0.0 the same MINOR. */
 bool version_is_compatible(const char *a, const char *b);
 
+/* A name for all versions of NAME that are compatible with VERSION: "json 1.x". */
+const char *version_series(const char *name, const char *version);
+
 bool version_is_prerelease(const char *version);

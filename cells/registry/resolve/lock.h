@@ -29,12 +29,18 @@ struct lock {
 
 /* "NAME VERSION". */
 const char *pin_label(const struct pin *pin);
+/* "NAME@VERSION". */
+const char *pin_file_name(const struct pin *pin);
 
 /* All that PIN needs, directly or not, in the order of a lock. PIN itself is the last. */
 struct lock pin_closure(struct pin *pin);
 
-/* The pin of NAME that is compatible with VERSION, or any of NAME if that is NULL; or NULL. */
+/* The pin of NAME that is compatible with VERSION, or any of NAME if that is NULL; or NULL.
+ */
 struct pin *lock_find(const struct lock *lock, const char *name, const char *version);
+
+/* The pin with the name, version and index of LIKE, or NULL. */
+struct pin *lock_find_same(const struct lock *lock, const struct pin *like);
 
 /* A copy, sorted by name and version. */
 struct lock lock_sorted(const struct lock *lock);

@@ -21,14 +21,16 @@ struct goal {
 struct resolution {
 	const struct package *root;
 	const char *root_label; /* begins each chain */
-	/* Each dependency of the root is a program of its own, with its own major versions. */
+	/* Each dependency of the root is a program of its own, with its own major versions.
+	 */
 	bool has_many_programs;
 	struct lock before;
 	struct goal goal;
 
 	/* As indexes_find(). */
 	int (*lookup)(void *userdata, const char *index, const char *name,
-		      const char **ret_index, struct listing *ret_listing, struct cell_error *err);
+		      const char **ret_index, struct listing *ret_listing,
+		      struct cell_error *err);
 	void *userdata;
 
 	/* After a failure: the chains of dependencies that led to it. */

@@ -1,10 +1,11 @@
 /*
  * A cell.package with its cell.lock: those of a project, or those of what the user has
- * installed. The steps are open, resolve, fetch and save. Each may block, prints warnings, and
- * returns 0 or an error whose text is in command->error.
+ * installed. The steps are open, resolve, fetch and save. Each may block, prints warnings,
+ * and returns 0 or an error whose text is in command->error.
  */
 #pragma once
 
+#include "../base/map.h"
 #include "../index/index.h"
 #include "../resolve/resolve.h"
 
@@ -21,6 +22,7 @@ struct workspace {
 	bool is_edited;     /* `package` differs from its file */
 	struct lock before; /* as in the file */
 	struct lock lock;   /* as resolved */
+	bool is_relocked;   /* the two differ */
 	struct indexes indexes;
 	bool is_open;
 	int lock_fd;
@@ -43,7 +45,12 @@ int workspace_resolve(struct workspace *workspace, const struct goal *goal);
 /* Compare `lock` with the indexes that are at hand, and warn of yanked releases. */
 int workspace_audit(struct workspace *workspace, enum index_freshness freshness);
 
-/* Check that the user trusts each pin's signer, and give each pin its verified source. */
+/*
+ * Check that the user trusts the signer of each pin of PROGRAM, and give each its verified
+ * source. CELL_ALREADY_EXISTS if two of them provide the same library or cell.
+ */
+int workspace_fetch_program(struct workspace *workspace, const struct lock *program);
+/* The same for all pins of a project. */
 int workspace_fetch(struct workspace *workspace);
 
 /* Open, resolve, audit and fetch. It writes nothing into the project. */
@@ -52,5 +59,13 @@ int workspace_load(struct workspace *workspace);
 /* Write those of a project's two files that have changed. */
 int workspace_save(struct workspace *workspace);
 
-/* A shortest chain of dependencies that leads to PIN, as text. */
-const char *workspace_chain(const struct workspace *workspace, const struct pin *pin);
+/* The first word of its chains of dependencies. */
+const char *workspace_label(const struct workspace *workspace);
+
+/* Print the chains that lead to PIN on stderr, ahead of an error. */
+void workspace_explain(const struct workspace *workspace, const struct pin *pin);
+
+/* Note in OWNERS that PIN provides WHAT ("cell shop"). CELL_ALREADY_EXISTS if another does.
+ */
+int workspace_claim(struct workspace *workspace, struct map *owners, const char *what,
+		    const struct pin *pin);

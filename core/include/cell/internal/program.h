@@ -16,6 +16,9 @@ const char *program_folder(void);
  */
 char *program_beside(const char *place);
 
+/* The folder of the cells that came with Cell; "" if there is none. Static text. */
+const char *program_cells(void);
+
 #ifdef __cplusplus
 }
 #endif
