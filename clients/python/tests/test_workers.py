@@ -2,8 +2,9 @@
 
 import threading
 import unittest
+from unittest import mock
 
-from cell._workers import Workers
+from cell._workers import Workers, default_max_threads
 
 
 class WorkersTest(unittest.TestCase):
@@ -21,3 +22,7 @@ class WorkersTest(unittest.TestCase):
         gate.set()
         workers.stop(60)
         self.assertEqual(ran, ["kept"])
+
+    def test_stacks_leave_half_of_a_memory_rlimit(self) -> None:
+        with mock.patch("resource.getrlimit", return_value=(512 << 20, 512 << 20)):
+            self.assertEqual(default_max_threads(), 32)

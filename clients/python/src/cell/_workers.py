@@ -5,18 +5,25 @@ threads, and lets a stuck handler keep the process alive.
 """
 
 import os
+import resource
 import threading
 from collections import OrderedDict
 from collections.abc import Callable, Hashable
 
 _IDLE_S = 60.0
 _THREADS_MAX = 1024
+_STACK_BYTES = 8 << 20  # the usual default
 
 
 def default_max_threads() -> int:
     """Return three quarters of the manifest's tasks. The rest is left to the program."""
     tasks = os.environ.get("CELL_TASKS_MAX", "")
-    return max(1, int(tasks) * 3 // 4 - 2) if tasks.isdecimal() else _THREADS_MAX
+    threads = int(tasks) * 3 // 4 - 2 if tasks.isdecimal() else _THREADS_MAX
+    # Without a cgroup, each whole stack counts as used memory. Stacks get half of the limit.
+    memory, _ = resource.getrlimit(resource.RLIMIT_DATA)
+    if memory != resource.RLIM_INFINITY:
+        threads = min(threads, memory // 2 // _STACK_BYTES)
+    return max(1, threads)
 
 
 class Workers:
