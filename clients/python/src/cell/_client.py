@@ -31,17 +31,18 @@ class BaseClient(Generic[ChannelT]):
         self,
         cell: str | None = None,
         *,
-        timeout: float = 30.0,
+        timeout: float | None = None,
         rundir: str | os.PathLike[str] | None = None,
     ) -> None:
         """Make a client. It connects at its first call, and again after a loss.
 
         `cell` is "NAME" or "NAME@NODE". `timeout` is the default for unary calls, in seconds.
+        Without it they get the deadline of the handler that makes them, or else 30 seconds.
         `rundir` chooses another node than the one that the command `cell` would use.
         """
         name = self._default_cell if cell is None else cell
         self._target = Target(name, None if rundir is None else os.fspath(rundir))
-        self._timeout = _check_timeout(timeout)
+        self._timeout = None if timeout is None else _check_timeout(timeout)
         self._init_channels()
 
     def __repr__(self) -> str:
@@ -59,13 +60,18 @@ class BaseClient(Generic[ChannelT]):
         weakref.finalize(self, close_channels, self._channels).atexit = False
         _clients.add(self)
 
+    def _default_timeout(self, method: AnyMethod) -> float:
+        if method.client_streams or method.server_streams:
+            return math.inf
+        if self._timeout is not None:
+            return self._timeout
+        scope = current_scope.get()
+        return math.inf if scope and scope._deadline < math.inf else 30.0
+
     def _new_call(
         self, method: AnyMethod, request: bytes, timeout: float | None, metadata: Metadata | None
     ) -> ClientCall:
-        if timeout is None:
-            timeout = math.inf if method.client_streams or method.server_streams else self._timeout
-        else:
-            _check_timeout(timeout)
+        timeout = self._default_timeout(method) if timeout is None else _check_timeout(timeout)
         call = ClientCall(method, request, monotonic() + timeout)
         trace = None
         if scope := current_scope.get():
