@@ -105,7 +105,7 @@ result() {
 		printf '  FAIL  %s (%d passed, %d failed, exit %d)\n' "$1" "$2" "$3" "$status"
 	else
 		[ -z "${VERBOSE:-}" ] || cat "$this.output"
-		printf '  ok    %s (%d)\n' "$1" "$2"
+		printf '  ok    %s (%d, %d s)\n' "$1" "$2" $(($(date +%s) - began))
 		sed -n 's/^ok [0-9]* \(.*\) # skip/  skip  \1:/p' "$this.output"
 	fi >"$this.said"
 	echo "$2 $3 $4" >"$this.new"
@@ -155,7 +155,7 @@ run_program() {
 
 # run N TEST: all of it, in a process of its own
 run() {
-	this=$work/$1
+	this=$work/$1 began=$(date +%s)
 	trap 'echo >&9' EXIT
 	watched
 	case ${2##*/} in
