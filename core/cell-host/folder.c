@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-int folder_open(struct folder *folder, struct cell_error *err)
+int socket_folder_open(struct socket_folder *folder, struct cell_error *err)
 {
 	char path[] = FOLDER_TEMPLATE;
 
@@ -19,7 +19,7 @@ int folder_open(struct folder *folder, struct cell_error *err)
 	return 0;
 }
 
-void folder_close(struct folder *folder)
+void socket_folder_close(struct socket_folder *folder)
 {
 	if (!folder->path[0])
 		return;

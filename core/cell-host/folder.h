@@ -8,14 +8,14 @@
 /* Not in $TMPDIR: the path of a socket must be short. */
 #define FOLDER_TEMPLATE "/tmp/cell-host.XXXXXX"
 
-struct folder {
+struct socket_folder {
 	char path[sizeof FOLDER_TEMPLATE]; /* "" if there is none */
 	char host_socket[sizeof FOLDER_TEMPLATE "/host.sock"];
 	char connect_socket[sizeof FOLDER_TEMPLATE "/connect.sock"];
 };
 
 /* Create the folder, and name the sockets. Returns 0 or -errno. */
-int folder_open(struct folder *folder, struct cell_error *err);
+int socket_folder_open(struct socket_folder *folder, struct cell_error *err);
 
 /* Remove the sockets and the folder. Accepts a zeroed one. */
-void folder_close(struct folder *folder);
+void socket_folder_close(struct socket_folder *folder);

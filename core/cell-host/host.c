@@ -83,8 +83,8 @@ static void on_connect(struct ev_loop *, ev_io *io, int)
 
 static int open_sockets(struct host *host, struct cell_error *err)
 {
-	const struct folder *folder = &host->folder;
-	int fd, r = folder_open(&host->folder, err);
+	const struct socket_folder *folder = &host->folder;
+	int fd, r = socket_folder_open(&host->folder, err);
 
 	if (r == 0)
 		r = sock_listen(&fd, folder->host_socket, SOCK_STREAM, 0600, 1, err);
@@ -222,5 +222,5 @@ void host_deinit(struct host *host)
 	output_close(&host->output);
 	watcher_close(host->rt, &host->listener);
 	watcher_close(host->rt, &host->signals);
-	folder_close(&host->folder);
+	socket_folder_close(&host->folder);
 }

@@ -14,7 +14,7 @@
 struct host {
 	struct cell_call *call; /* main()'s */
 	struct runtime *rt;
-	struct folder folder;
+	struct socket_folder folder;
 	struct child child;
 	struct output output;
 	struct relays relays;
