@@ -4,6 +4,7 @@
 #include <cell/cell.h>
 #include <cell/internal/command.h>
 #include <cell/internal/program.h>
+#include <cell/internal/trust.h>
 #include <cell/macro.h>
 #include <errno.h>
 #include <limits.h>
@@ -302,6 +303,14 @@ static int trust(struct command *command, const char *ns, const char *wanted)
 		return command_fail(command, CELL_FAILED_PRECONDITION,
 				    "%s:: is provided by cell '%s' with key %s, not %s", ns,
 				    found->cell, found->key, wanted);
+	err = trust_check(found->key, &command->error);
+	if (err == CELL_PERMISSION_DENIED)
+		return command_fail(command, err,
+				    "you do not trust the key of cell '%s'; if you do: "
+				    "cell registry trust add NAME %s",
+				    found->cell, found->key);
+	if (err)
+		return err;
 	command_note(command, "trusting cell '%s' with key %s for %s::", found->cell, found->key,
 		     ns);
 	return trust_write(command, ns, found->cell, found->key);

@@ -3,6 +3,7 @@
 #include "core.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/trust.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -196,4 +197,20 @@ int providers_discover(struct cell_call *call, struct cell_arena *arena,
 	providers_sort(&discovery.providers);
 	*ret_providers = discovery.providers;
 	return 0;
+}
+
+int provider_signer(struct cell_call *call, const struct provider *provider, const char **ret_key)
+{
+	const struct core_signer_request request = { .cell = provider->cell };
+	struct core_signer signer;
+	int r;
+
+	*ret_key = TRUST_LOCAL;
+	if (provider->builtin)
+		return 0;
+	r = core_get_signer(call, &request, &signer);
+	if (r == 0)
+		*ret_key = signer.key;
+	/* A cellcore without the method knows no packages. */
+	return r == CELL_UNIMPLEMENTED ? 0 : r;
 }

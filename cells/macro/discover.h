@@ -1,6 +1,6 @@
 /*
  * Who provides macros on this node: what manifests announce, and who of them runs. Pure but
- * for providers_discover() and cells_each(), which ask cellcore.
+ * for the functions that take a call, which ask cellcore.
  */
 #pragma once
 
@@ -39,6 +39,9 @@ int cells_each(struct cell_call *call, cells_each_fn *on_cell, void *userdata);
 int providers_discover(struct cell_call *call, struct cell_arena *arena,
 		       const struct cell_macro_provider *builtin, void *self,
 		       struct providers *ret_providers);
+
+/* The key of PROVIDER's package, or "local"; lives in CALL. Waits. 0, or an error in CALL. */
+int provider_signer(struct cell_call *call, const struct provider *provider, const char **ret_key);
 
 /* Add what cellcore says of a cell, if its manifest has [macros]. 0 or -ENOMEM. */
 int providers_add(struct cell_arena *arena, struct providers *providers,

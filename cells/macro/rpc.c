@@ -60,6 +60,10 @@ static const char *why_not(struct cell_arena *arena, const struct providers *pro
 static void take_catalog(struct cell_call *call, const struct provider *provider, int status,
 			 const struct macro_macros *answer, struct macro_catalog *catalog)
 {
+	const char *key = "";
+
+	if (status == 0)
+		status = provider_signer(call, provider, &key);
 	if (status < 0) {
 		catalog_trouble(catalog, provider,
 				coordinate_failure(cell_arena(call), provider->cell,
@@ -77,6 +81,7 @@ static void take_catalog(struct cell_call *call, const struct provider *provider
 	*catalog = answer->catalogs[0];
 	/* Who it is says cellcore, what it announces its manifest. */
 	catalog->cell = provider->cell;
+	catalog->key = key;
 	catalog->namespaces = provider->namespaces;
 	catalog->n_namespaces = provider->n_namespaces;
 	catalog->trouble = "";
@@ -199,12 +204,13 @@ static int info_of_all(struct cell_call *call, const struct providers *providers
 	macros = cell_arena_calloc(cell_arena(call), n + 1, sizeof *macros);
 	if (!macros)
 		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no memory for descriptions");
-	for (size_t i = 0; i < providers->n; i++) {
-		if (infos[i].n_macros)
-			memcpy(macros + at, infos[i].macros, infos[i].n_macros * sizeof *macros);
-		at += infos[i].n_macros;
-	}
-	*out = (struct macro_macro_info){ .n_macros = n, .macros = macros };
+	/* A provider describes only its own namespaces: trust is given for each. */
+	for (size_t i = 0; i < providers->n; i++)
+		for (size_t k = 0; k < infos[i].n_macros; k++)
+			if (plan_list_has(providers->items[i].namespaces,
+					  providers->items[i].n_namespaces, infos[i].macros[k].ns))
+				macros[at++] = infos[i].macros[k];
+	*out = (struct macro_macro_info){ .n_macros = at, .macros = macros };
 	return 0;
 }
 

@@ -29,7 +29,7 @@ struct known_namespace {
 	const char *state_path;  /* ROOT/.cell/state/programs/NS */
 	struct program answered; /* who gave the answers that .cell has */
 	bool is_used;    /* an attribute of it stands in this unit */
-	bool is_suspect; /* its provider's key is not the one in the lock; that was said */
+	bool is_suspect; /* the lock or the user does not trust its provider; that was said */
 	/* Changes of this unit. */
 	struct lock_use *uses;
 	size_t n_uses;

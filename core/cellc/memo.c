@@ -219,8 +219,7 @@ bool memo_states_hold(const struct expansion_basis *basis, const struct macro_ma
 	return true;
 }
 
-static bool provides_any(const struct expansion_basis *basis,
-			 const struct macro_catalog *catalog)
+bool memo_uses(const struct expansion_basis *basis, const struct macro_catalog *catalog)
 {
 	for (size_t i = 0; i < catalog->n_namespaces; i++)
 		if (is_used(basis, catalog->namespaces[i]))
@@ -243,7 +242,7 @@ static void add_catalogs(hasher *state, const struct expansion_basis *basis,
 		add(state, one->digest, one->n_digest);
 		add_text(state, one->trouble);
 		/* Another program may give other text with the same signatures. */
-		if (provides_any(basis, one))
+		if (memo_uses(basis, one))
 			add(state, one->program, one->n_program);
 	}
 }

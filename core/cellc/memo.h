@@ -87,6 +87,9 @@ void memo_circumstances(uint8_t hash[MEMO_HASH_SIZE], const struct expansion_bas
 bool memo_states_hold(const struct expansion_basis *basis, const struct macro_macros *catalogs,
 		      struct cell_arena *arena);
 
+/* Whether BASIS uses a namespace of CATALOG. */
+bool memo_uses(const struct expansion_basis *basis, const struct macro_catalog *catalog);
+
 /* MEMO as bytes, in ARENA, given the LEN bytes of preprocessed TEXT. */
 void memo_encode(const struct memo *memo, const char *text, size_t len,
 		 struct cell_arena *arena, const uint8_t **ret_bytes, size_t *ret_len);

@@ -4,6 +4,7 @@
 
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/xdg.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -20,11 +21,9 @@
 
 const char *pool_home(struct cell_arena *arena)
 {
-	const char *cache = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
+	char path[PATH_MAX];
 
-	if (cache && *cache == '/')
-		return cache;
-	return home && *home == '/' ? must_printf(arena, "%s/.cache", home) : NULL;
+	return xdg_base(path, XDG_CACHE) ? must(cell_arena_strdup(arena, path)) : NULL;
 }
 
 void pool_locate(struct pool_entry *ret, const char *home, const char *kind,

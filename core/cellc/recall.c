@@ -10,6 +10,7 @@
 #include "writer.h"
 
 #include <cell/internal/clock.h>
+#include <cell/internal/trust.h>
 #include <elf.h>
 #include <link.h>
 #include <sodium/core.h>
@@ -218,6 +219,20 @@ static struct lock_about about_of(const struct expansion_basis *basis,
 			  arena);
 }
 
+/* The user may have withdrawn a key since the memo was made. */
+static bool trust_holds(const struct memo *memo, const struct macro_macros *catalogs)
+{
+	struct cell_error err;
+
+	for (size_t i = 0; catalogs && i < catalogs->n_catalogs; i++) {
+		const struct macro_catalog *one = &catalogs->catalogs[i];
+
+		if (*one->key && memo_uses(&memo->basis, one) && trust_check(one->key, &err) < 0)
+			return false;
+	}
+	return true;
+}
+
 /* Files first: looking at them is cheaper than asking. */
 static bool memo_holds(struct recall *recall, const struct memo *memo)
 {
@@ -248,7 +263,7 @@ static bool memo_holds(struct recall *recall, const struct memo *memo)
 	memo_circumstances(now, &memo->basis, locks, known.n, catalogs,
 			   session_trouble(recall->session), recall->project.root,
 			   recall->arena);
-	if (memcmp(now, memo->circumstances, sizeof now) == 0 &&
+	if (memcmp(now, memo->circumstances, sizeof now) == 0 && trust_holds(memo, catalogs) &&
 	    memo_states_hold(&memo->basis, catalogs, recall->arena))
 		return true;
 	/* What is looked at instead may want other states. */

@@ -3,6 +3,7 @@
 #include "writer.h"
 
 #include <cell/cell.h>
+#include <cell/internal/trust.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -146,27 +147,48 @@ static void say_missing(struct preparing *p, const struct attribute *a,
 			 "or leave it out: cellc --features %s=off", a->ns);
 }
 
-/* The key that signed the provider is pinned at its first use. */
-static void check_trust(struct preparing *p, struct known_namespace *known,
+static bool user_trusts(struct preparing *p, const struct known_namespace *known,
 			const struct attribute *a)
+{
+	struct cell_error err;
+	int r = trust_check(known->key, &err);
+
+	if (r < 0)
+		diag_say(p->diag, SEVERITY_ERROR, &a->at, a->ns,
+			 "%s:: is provided by cell '%s': %s", a->ns, known->cell, err.text);
+	if (r == CELL_PERMISSION_DENIED)
+		diag_say(p->diag, SEVERITY_NOTE, NULL, a->ns,
+			 "if you do: cell registry trust add NAME %s", known->key);
+	return r == 0;
+}
+
+/* The key that signed the provider is pinned at its first use. */
+static bool project_trusts(struct preparing *p, const struct known_namespace *known,
+			   const struct attribute *a)
 {
 	const struct lock *lock = &known->lock;
 
-	if (known->is_suspect) {
-		p->err = -EINVAL;
-		return;
-	}
-	if (!known->catalog || !lock->cell ||
+	if (!lock->cell ||
 	    (strcmp(lock->key, known->key) == 0 && strcmp(lock->cell, known->cell) == 0))
-		return;
-	known->is_suspect = true;
-	p->err = -EINVAL;
+		return true;
 	diag_say(
 		p->diag, SEVERITY_ERROR, &a->at, a->ns,
 		"%s:: is provided by cell '%s' with key %s, but this project trusts '%s' with key %s",
 		a->ns, known->cell, known->key, lock->cell, lock->key);
 	diag_say(p->diag, SEVERITY_NOTE, NULL, a->ns,
 		 "if that is right: cell macro trust %s %s", a->ns, known->key);
+	return false;
+}
+
+/* The first attribute of a namespace decides for all. */
+static void use_namespace(struct preparing *p, struct known_namespace *known,
+			  const struct attribute *a)
+{
+	if (!known->is_used && known->catalog)
+		known->is_suspect = !project_trusts(p, known, a) || !user_trusts(p, known, a);
+	known->is_used = true;
+	if (known->is_suspect)
+		p->err = -EINVAL;
 }
 
 static void check_one(struct preparing *p, const struct macro_attribute *attribute,
@@ -190,8 +212,7 @@ static void check_one(struct preparing *p, const struct macro_attribute *attribu
 				 "if there is such a cell, run it: cell run %s", a->ns);
 		return;
 	}
-	known->is_used = true;
-	check_trust(p, known, a);
+	use_namespace(p, known, a);
 	values = must_new(p->arena, struct macro_value, attribute->n_values);
 	if (attribute->n_values)
 		memcpy(values, attribute->values, attribute->n_values * sizeof *values);

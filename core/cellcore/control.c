@@ -441,6 +441,20 @@ static int order_list_cells(struct order_call *call)
 	return 0;
 }
 
+static int order_get_signer(struct order_call *call)
+{
+	const struct core_signer_request *request = call->in;
+	struct core_signer *signer = call->out;
+	const struct kernel_cell *cell;
+
+	catalog_lookup(call->daemon, request->cell);
+	cell = kernel_cell_find(&call->daemon->kernel, request->cell);
+	if (!cell || !cell->manifest)
+		return cell_fail(call->err, CELL_NOT_FOUND, "no cell '%.63s'", request->cell);
+	signer->key = cell->manifest->signer;
+	return 0;
+}
+
 static int order_watch(struct order_call *call)
 {
 	const struct core_watch_request *watch = call->in;
@@ -736,6 +750,7 @@ static struct order {
 	{ "ConnectAs", order_connect_as, ORDER_SPAWNED, NULL },
 	{ "ListInstances", order_list_instances, ORDER_WELCOME, NULL },
 	{ "ListCells", order_list_cells, ORDER_WELCOME, NULL },
+	{ "GetSigner", order_get_signer, ORDER_WELCOME, NULL },
 	{ "Watch", order_watch, ORDER_WELCOME, NULL },
 	{ "Unwatch", order_unwatch, ORDER_WELCOME, NULL },
 	{ "Spawn", order_spawn, ORDER_WELCOME, NULL },

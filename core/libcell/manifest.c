@@ -6,6 +6,7 @@
 #include <cell/cell.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/trust.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -347,6 +348,7 @@ int cell_manifest_parse(struct cell_manifest **ret, const char *text, size_t len
 
 int cell_manifest_read(struct cell_manifest **ret, const char *path, struct cell_error *err)
 {
+	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
 	char *text = malloc(CELL_MANIFEST_MAX + 2);
 	ssize_t n = text ? file_read_text(path, text, CELL_MANIFEST_MAX + 2) : -ENOMEM;
 	int r;
@@ -355,8 +357,12 @@ int cell_manifest_read(struct cell_manifest **ret, const char *path, struct cell
 		r = cell_fail(err, (int)n, "reading manifest '%s': %s", path,
 			      strerror((int)-n));
 	else
-		r = cell_manifest_parse(ret, text, (size_t)n, path, err);
+		r = cell_manifest_parse(&manifest, text, (size_t)n, path, err);
 	free(text);
+	if (manifest)
+		r = trust_signer_of(path, &manifest->arena, &manifest->signer, err);
+	if (r == 0)
+		*ret = cell_steal(&manifest);
 	return r;
 }
 

@@ -2,9 +2,9 @@
 
 #include "file.h"
 
+#include <cell/codec.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/xdg.h>
-#include <core.cell.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -23,10 +23,14 @@ bool trust_key_is_valid(const char *key)
 
 bool trust_name_is_valid(const char *name)
 {
-	for (const char *at = name; *at; at++)
-		if (iscntrl((unsigned char)*at))
+	size_t len = strlen(name);
+
+	if (len > TRUST_NAME_MAX || (len > 0 && (name[0] == ' ' || name[len - 1] == ' ')))
+		return false;
+	for (size_t i = 0; i < len; i++)
+		if ((unsigned char)name[i] < ' ' || name[i] == 0x7f)
 			return false;
-	return strlen(name) <= TRUST_NAME_MAX;
+	return cell_text_is_valid((const uint8_t *)name, len);
 }
 
 static char *trim(char *text)
@@ -42,22 +46,26 @@ static int line_parse(struct trust_list *list, char *line, unsigned number,
 	const char *name;
 	char *key;
 
-	if (!*line || *line == '#' || strcasecmp(line, TRUST_HEADER) == 0)
+	if (!*line || *line == '#')
 		return 0;
 	key = strsep(&line, BLANKS);
 	name = line ? trim(line) : "";
 	for (char *at = key; *at; at++)
 		*at = (char)tolower((unsigned char)*at);
-	if (strcmp(key, "cell-trust") == 0)
+	if (strcmp(key, TRUST_FORMAT) == 0 && strcmp(name, TRUST_VERSION) == 0)
+		return 0;
+	if (strcmp(key, TRUST_FORMAT) == 0)
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "%s:%u: this Cell reads only \"" TRUST_HEADER "\"",
 				 list->path, number);
-	if (!trust_key_is_valid(key) || !trust_name_is_valid(name))
+	if (!trust_key_is_valid(key))
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
-				 "%s:%u: expected \"" TRUST_KEY_PREFIX
-				 "\", %d hex digits and a "
-				 "name of at most %d bytes",
-				 list->path, number, KEY_DIGITS, TRUST_NAME_MAX);
+				 "%s:%u: expected \"%s\" and %d hex digits", list->path,
+				 number, TRUST_KEY_PREFIX, KEY_DIGITS);
+	if (!trust_name_is_valid(name))
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "%s:%u: a name is printable UTF-8 of at most %d bytes",
+				 list->path, number, TRUST_NAME_MAX);
 	list->entries[list->n_entries++] = (struct trust_entry){ key, name, number };
 	return 0;
 }
@@ -109,37 +117,39 @@ const struct trust_entry *trust_find(const struct trust_list *list, const char *
 	return NULL;
 }
 
-static int signer_read(struct cell_call *call, const char *manifest, const char **ret_key)
+int trust_check(const char *key, struct cell_error *err)
 {
-	char path[PATH_MAX + sizeof TRUST_SIGNER_SUFFIX], key[2 * KEY_DIGITS];
-	ssize_t n;
+	struct cell_arena arena = { 0 };
+	struct trust_list list = { 0 };
+	int r;
 
-	if (realpath(manifest, path)) {
-		memcpy(path + strlen(path), TRUST_SIGNER_SUFFIX, sizeof TRUST_SIGNER_SUFFIX);
-		n = file_read(path, key, sizeof key);
-	} else {
-		n = -errno;
-	}
-	if (n == -ENOENT)
+	if (strcmp(key, TRUST_LOCAL) == 0)
 		return 0;
-	if (n < 0)
-		return cell_refuse(call, (int)n, "the signer of %s: %s", manifest,
-				   strerror((int)-n));
-	key[strcspn(key, "\n")] = '\0';
-	if (!trust_key_is_valid(key))
-		return cell_refuse(call, CELL_DATA_LOSS, "%s holds no key", path);
-	*ret_key = cell_arena_strdup(cell_arena(call), key);
-	return *ret_key ? 0 : no_memory(cell_error_slot(call), "a key");
+	r = trust_read(&list, &arena, err);
+	if (r == 0 && !trust_find(&list, key))
+		r = cell_fail(err, CELL_PERMISSION_DENIED, "you do not trust its key %s",
+			      key);
+	cell_arena_deinit(&arena);
+	return r;
 }
 
-int trust_signer_of(struct cell_call *call, const char *cell, const char **ret_key)
+int trust_signer_of(const char *path, struct cell_arena *arena, const char **ret_key,
+		    struct cell_error *err)
 {
-	const struct core_list_request request = { .cell = cell, .after_name = "" };
-	struct core_cell_page page;
-	int r = core_list_cells(call, &request, &page);
+	const char *record = cell_arena_printf(arena, "%s" TRUST_SIGNER_SUFFIX, path);
+	char key[2 * KEY_DIGITS];
+	ssize_t n = record ? file_read(record, key, sizeof key) : -ENOMEM;
 
-	*ret_key = NULL;
-	return r < 0 || page.n_cells == 0
-		       ? r
-		       : signer_read(call, page.cells[0].manifest, ret_key);
+	if (n == -ENOENT || n == -ENAMETOOLONG) {
+		*ret_key = TRUST_LOCAL;
+		return 0;
+	}
+	if (n < 0)
+		return cell_fail(err, (int)n, "reading %s" TRUST_SIGNER_SUFFIX ": %s", path,
+				 strerror((int)-n));
+	key[strcspn(key, "\n")] = '\0';
+	if (!trust_key_is_valid(key))
+		return cell_fail(err, CELL_DATA_LOSS, "%s holds no key", record);
+	*ret_key = cell_arena_strdup(arena, key);
+	return *ret_key ? 0 : no_memory(err, "a key");
 }

@@ -89,12 +89,19 @@ int public_key_parse(const char *text, const char **ret_key, struct cell_error *
 	const char *first = text + strspn(text, blanks);
 	size_t len = strcspn(first, blanks);
 	const char *second = first + len + strspn(first + len, blanks);
+	const char *rest = first + strcspn(first, "\n");
 	const uint8_t *key = NULL;
 	uint8_t bytes[BLOB_MAX];
 
 	if (strncmp(first, "-----BEGIN", 10) == 0)
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "this looks like a private key; give its .pub file");
+	if (strncmp(first, "SHA256:", 7) == 0)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "this is a fingerprint; give the key or its .pub file");
+	if (rest[strspn(rest, blanks)])
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "expected one line with one key");
 	if (len == strlen(TYPE) && strncmp(first, TYPE, len) == 0)
 		key = blob_open(base64_decode(bytes, second, strcspn(second, blanks)),
 				KEY_SIZE);

@@ -19,8 +19,11 @@ int keyring_read_key(const char *argument, const char **ret_key, struct cell_err
 	char *text;
 	int r;
 
-	if (!path_exists(argument) && strpbrk(argument, ": "))
-		return public_key_parse(argument, ret_key, err);
+	/* A key comes first: no file of that name may stand in for it. */
+	r = public_key_parse(argument, ret_key, err);
+	if (r == 0 || (!path_exists(argument) && strpbrk(argument, ": ")))
+		return r;
+	*err = (struct cell_error){ 0 };
 	r = path_read_text(argument, KEY_FILE_MAX, &text, &len, err);
 	if (r < 0)
 		return r;
@@ -95,7 +98,8 @@ int keyring_add(const char *name, const char *key, struct cell_error *err)
 {
 	if (!*name || !trust_name_is_valid(name))
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
-				 "a key's name is one line of UTF-8, of 1 to %d bytes",
+				 "a key's name is one line of UTF-8, of 1 to %d bytes, "
+				 "with no space at either end",
 				 TRUST_NAME_MAX);
 	return rewrite(key, string_format("%s %s", key, name), &(struct strings){ 0 }, err);
 }

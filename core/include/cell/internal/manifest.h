@@ -118,6 +118,7 @@ struct cell_manifest_remote {
 struct cell_manifest {
 	struct cell_arena arena;
 	const char *path; /* as given to read or parse */
+	const char *signer; /* see trust_signer_of(); NULL after cell_manifest_parse() */
 
 	/* [cell] */
 	const char *name;    /* valid by cell_name_is_valid() */

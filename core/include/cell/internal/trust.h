@@ -5,13 +5,16 @@
 #pragma once
 
 #include <cell/arena.h>
-#include <cell/call.h>
 #include <cell/error.h>
 
 #define TRUST_KEY_PREFIX "ed25519:"
-#define TRUST_HEADER     "cell-trust 1"
+#define TRUST_FORMAT     "cell-trust"
+#define TRUST_VERSION    "1"
+#define TRUST_HEADER     TRUST_FORMAT " " TRUST_VERSION
 #define TRUST_NAME_MAX   128
 #define TRUST_LIST_MAX   (1024 * 1024)
+/* Stands for the key of a cell that came in no package. */
+#define TRUST_LOCAL "local"
 /* Beside an installed manifest, a file with this suffix holds the key of its release. */
 #define TRUST_SIGNER_SUFFIX ".signer"
 
@@ -29,6 +32,7 @@ struct trust_list {
 };
 
 bool trust_key_is_valid(const char *key);
+/* One line of UTF-8, of at most TRUST_NAME_MAX bytes, with no space at either end. */
 bool trust_name_is_valid(const char *name);
 
 /*
@@ -45,8 +49,14 @@ int trust_read(struct trust_list *ret, struct cell_arena *arena, struct cell_err
 const struct trust_entry *trust_find(const struct trust_list *list, const char *key);
 
 /*
- * The key that signed the package of CELL on CALL's node, or NULL for a cell of no package.
- * The installer has recorded it; the cell is not asked. The key lives in CALL, as does the
- * text of an error.
+ * Returns 0 if KEY is TRUST_LOCAL or on the user's list, CELL_PERMISSION_DENIED if it is not,
+ * or an error of trust_read(). It reads no file for TRUST_LOCAL.
  */
-int trust_signer_of(struct cell_call *call, const char *cell, const char **ret_key);
+int trust_check(const char *key, struct cell_error *err);
+
+/*
+ * The key that signed the package of the manifest at PATH, as the installer has recorded it,
+ * or TRUST_LOCAL. It lives in ARENA. Returns 0, CELL_DATA_LOSS or -errno.
+ */
+int trust_signer_of(const char *path, struct cell_arena *arena, const char **ret_key,
+		    struct cell_error *err);
