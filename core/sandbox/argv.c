@@ -86,7 +86,13 @@ static void add_namespaces(struct words *words, const struct sandbox_plan *plan)
 		word_add(words, "--disable-userns");
 	if (!plan->manifest->init)
 		word_add(words, "--as-pid-1");
-	words_add(words, "--die-with-parent", "--new-session", NULL);
+	word_add(words, "--die-with-parent");
+	if (plan->is_build) {
+		word_add_number(words, "--uid", plan->uid);
+		word_add_number(words, "--gid", plan->gid);
+	} else {
+		word_add(words, "--new-session"); /* a build has one already */
+	}
 	words_add(words, "--cap-drop", "ALL", NULL);
 	words_add(words, "--hostname", plan->manifest->name, NULL);
 }
@@ -146,7 +152,8 @@ bool sandbox_has_app(const struct cell_manifest *manifest)
 
 static void add_own(struct words *words, const struct sandbox_plan *plan, const char *inside)
 {
-	const char *start = plan->state ? SANDBOX_STATE : "/";
+	const char *state = plan->is_build ? SANDBOX_BUILD : SANDBOX_STATE;
+	const char *start = plan->state ? state : "/";
 
 	if (sandbox_has_app(plan->manifest)) {
 		start = SANDBOX_APP;
@@ -159,7 +166,7 @@ static void add_own(struct words *words, const struct sandbox_plan *plan, const 
 	else
 		file_add(words, plan->program_fd, "0755", inside);
 	if (plan->state)
-		words_add(words, "--bind", plan->state, SANDBOX_STATE);
+		words_add(words, "--bind", plan->state, state);
 	if (plan->reports)
 		words_add(words, "--bind", plan->reports, plan->reports);
 	/* Last: bwrap's root is a tmpfs, and nobody would count what is written there. */
@@ -323,7 +330,8 @@ const char *sandbox_passwd(const struct sandbox_plan *plan, struct cell_arena *a
 {
 	return cell_arena_printf(arena, "%s:x:%u:%u:%s:%s:/usr/sbin/nologin\n", plan->user,
 				 (unsigned)plan->uid, (unsigned)plan->gid,
-				 plan->manifest->name, plan->state ? SANDBOX_STATE : "/tmp");
+				 plan->manifest->name,
+				 plan->state && !plan->is_build ? SANDBOX_STATE : "/tmp");
 }
 
 const char *sandbox_group(const struct sandbox_plan *plan, struct cell_arena *arena)
@@ -333,7 +341,8 @@ const char *sandbox_group(const struct sandbox_plan *plan, struct cell_arena *ar
 
 const char *sandbox_nsswitch(const struct sandbox_plan *plan)
 {
-	if (plan->manifest->network == CELL_NETWORK_HOST)
+	/* A build's lookup must reach for DNS, so that the guard can name it. */
+	if (plan->manifest->network == CELL_NETWORK_HOST || plan->is_build)
 		return "passwd: files\ngroup: files\nhosts: files dns\nservices: files\n"
 		       "protocols: files\n";
 	return "passwd: files\ngroup: files\nhosts: files\n";

@@ -21,6 +21,10 @@ struct cell_manifest;
 #define SANDBOX_APP  "/app"
 #define SANDBOX_PATH "/usr/local/bin:/usr/bin:/bin"
 
+/* A build's folder, and its user and group inside. */
+#define SANDBOX_BUILD    "/build"
+#define SANDBOX_BUILD_ID 1000
+
 /* /lib and its like: links into /usr, or folders on machines that have not merged them. */
 struct sandbox_link {
 	const char *path;
@@ -41,6 +45,7 @@ struct sandbox_plan {
 	uid_t uid;
 	gid_t gid;
 	unsigned cpus; /* of the machine */
+	bool is_build; /* see build.h; `state` is the build's folder */
 
 	const char *program; /* a path that bwrap can reach, or NULL: copy PROGRAM_FD */
 	int program_fd;

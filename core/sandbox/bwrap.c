@@ -16,7 +16,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define WAY_OUT        "or start the node with --no-sandbox, which protects nothing"
 #define MAX_NAMESPACES "/proc/sys/user/max_user_namespaces"
 
 /*
@@ -76,7 +75,7 @@ int bwrap_find(struct bwrap *ret, struct cell_error *err)
 	}
 	return cell_fail(
 		err, -ENOENT,
-		"bwrap (bubblewrap) is not installed: install the package 'bubblewrap', " WAY_OUT);
+		"bwrap (bubblewrap) is not installed: install the package 'bubblewrap'");
 }
 
 /* Whether a file of /proc/sys starts with WORD. */
@@ -116,17 +115,17 @@ static int probe_fail(int error, struct cell_error *err)
 		    setting_is(reasons[i].setting, reasons[i].value))
 			return cell_fail(
 				err, CELL_PERMISSION_DENIED,
-				"user namespaces are switched off, and bwrap needs them: run '%s', " WAY_OUT,
+				"user namespaces are switched off, and bwrap needs them: run '%s'",
 				reasons[i].command);
 	if (error == ENOSPC)
 		return cell_fail(
 			err, CELL_PERMISSION_DENIED,
 			"user.max_user_namespaces is reached, here or outside of this "
-			"container, and bwrap needs one more: raise it, " WAY_OUT);
+			"container, and bwrap needs one more: raise it");
 	return cell_fail(
 		err, CELL_PERMISSION_DENIED,
 		"user namespaces do not work here (%s): start the container with "
-		"--security-opt for seccomp, apparmor and systempaths=unconfined, " WAY_OUT,
+		"--security-opt for seccomp, apparmor and systempaths=unconfined",
 		strerror(error));
 }
 
@@ -135,7 +134,7 @@ static int proc_fail(int error, struct cell_error *err)
 	return cell_fail(
 		err, CELL_PERMISSION_DENIED,
 		"a sandbox needs a new /proc, which is refused where parts of /proc are hidden "
-		"(%s): start the container with --security-opt systempaths=unconfined, " WAY_OUT,
+		"(%s): start the container with --security-opt systempaths=unconfined",
 		strerror(error));
 }
 
@@ -245,6 +244,6 @@ int bwrap_try(const struct bwrap *bwrap, struct cell_error *err)
 
 	if (r == 0 || (!bwrap->is_setuid && (r = probe_namespaces(err)) < 0))
 		return r;
-	return cell_fail(err, CELL_PERMISSION_DENIED, "%s: mend that, " WAY_OUT,
+	return cell_fail(err, CELL_PERMISSION_DENIED, "%s: mend that",
 			 why[0] ? why : "bwrap fails here");
 }

@@ -22,9 +22,11 @@
 #include "../libcell/sigsys.h"
 
 #include "argv.h"
+#include "build.h"
 #include "bwrap.h"
 #include "fds.h"
 #include "files.h"
+#include "guard.h"
 #include "landlock.h"
 #include "limits.h"
 #include "seccomp.h"
@@ -38,6 +40,7 @@ enum action {
 	ACTION_PRINT,
 	ACTION_CHECK,
 	ACTION_CLEANUP,
+	ACTION_GUARD,
 	ACTION_HELP,
 	ACTION_VERSION
 };
@@ -55,6 +58,8 @@ struct options {
 	uint32_t instance;
 	int status_fd;
 	bool no_sandbox;
+	struct build_options build;
+	char build_cgroup[24];
 	struct fds fds;
 };
 
@@ -70,7 +75,7 @@ static const char *reports_folder(void)
 
 /* All that lives until exec. */
 struct sandbox {
-	const struct options *options;
+	struct options *options;
 	struct cell_manifest *manifest;
 	struct cell_arena arena;
 	struct user user;
@@ -85,6 +90,7 @@ static void help(FILE *out)
 	fputs("usage: cell-sandbox [OPTION ...] MANIFEST [-- ARGUMENT ...]\n"
 	      "       cell-sandbox --check [--user NAME]\n"
 	      "       cell-sandbox --cleanup {--node | --cgroup} NAME\n"
+	      "       cell-sandbox --build DIR [OPTION ...] -- COMMAND ...\n"
 	      "\n"
 	      "Run the program of a cell's manifest in its sandbox.\n"
 	      "\n"
@@ -107,6 +113,10 @@ static void help(FILE *out)
 	      "  --check            say whether sandboxes work here\n"
 	      "  --cleanup          remove the cgroup of an instance that has ended; without a\n"
 	      "                     manifest, kill and remove all instances of the node\n"
+	      "  --build DIR        run COMMAND as a reproducible build in DIR\n"
+	      "  --show PATH=FILE   let the build read FILE at PATH; may be repeated\n"
+	      "  --memory SIZE      the build's limit of memory (4G)\n"
+	      "  --timeout DURATION the build's limit of time (10m)\n"
 	      "  -h, --help         show this\n"
 	      "  --version          show the version\n"
 	      "\n"
@@ -158,6 +168,11 @@ enum {
 	OPTION_PRINT,
 	OPTION_CHECK,
 	OPTION_CLEANUP,
+	OPTION_BUILD,
+	OPTION_SHOW,
+	OPTION_MEMORY,
+	OPTION_TIMEOUT,
+	OPTION_GUARD,
 	OPTION_VERSION
 };
 
@@ -175,12 +190,17 @@ static const struct option long_options[] = {
 	{ "print", no_argument, NULL, OPTION_PRINT },
 	{ "check", no_argument, NULL, OPTION_CHECK },
 	{ "cleanup", no_argument, NULL, OPTION_CLEANUP },
+	{ "build", required_argument, NULL, OPTION_BUILD },
+	{ "show", required_argument, NULL, OPTION_SHOW },
+	{ "memory", required_argument, NULL, OPTION_MEMORY },
+	{ "timeout", required_argument, NULL, OPTION_TIMEOUT },
+	{ "guard", no_argument, NULL, OPTION_GUARD },
 	{ "help", no_argument, NULL, 'h' },
 	{ "version", no_argument, NULL, OPTION_VERSION },
 	{ NULL, 0, NULL, 0 }
 };
 
-static int option_take(struct options *options, int option, const char *value,
+static int option_take(struct options *options, int option, char *value,
 		       struct cell_error *err)
 {
 	unsigned long number;
@@ -197,6 +217,19 @@ static int option_take(struct options *options, int option, const char *value,
 	case OPTION_PRINT: options->action = ACTION_PRINT; break;
 	case OPTION_CHECK: options->action = ACTION_CHECK; break;
 	case OPTION_CLEANUP: options->action = ACTION_CLEANUP; break;
+	case OPTION_GUARD: options->action = ACTION_GUARD; break;
+	case OPTION_BUILD: options->build.folder = value; break;
+	case OPTION_SHOW: r = build_show(&options->build, value, err); break;
+	case OPTION_MEMORY:
+		if (cell_size_parse(value, &options->build.memory_bytes) < 0)
+			r = cell_fail(err, CELL_INVALID_ARGUMENT,
+				      "--memory: '%s' is not a size", value);
+		break;
+	case OPTION_TIMEOUT:
+		if (cell_duration_parse(value, &options->build.timeout_ns) < 0)
+			r = cell_fail(err, CELL_INVALID_ARGUMENT,
+				      "--timeout: '%s' is not a duration", value);
+		break;
 	case OPTION_STATUS_FD:
 		r = fd_parse("status-fd", value, &options->status_fd, err);
 		break;
@@ -212,6 +245,25 @@ static int option_take(struct options *options, int option, const char *value,
 	default: r = cell_fail(err, CELL_INVALID_ARGUMENT, "see cell-sandbox --help");
 	}
 	return r;
+}
+
+static int options_finish_build(struct options *options, char **command,
+				struct cell_error *err)
+{
+	if (!*command)
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "--build needs a command");
+	if (options->no_sandbox || options->program)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "--build excludes --no-sandbox and --program");
+	(void)snprintf(options->build_cgroup, sizeof options->build_cgroup, "build-%08x",
+		       arc4random());
+	options->node = options->cgroup = options->build_cgroup;
+	options->instance = 0;
+	options->state = options->build.folder;
+	options->args = command;
+	options->build.memory_bytes = options->build.memory_bytes ?: BUILD_MEMORY_BYTES;
+	options->build.timeout_ns = options->build.timeout_ns ?: BUILD_TIMEOUT_NS;
+	return 0;
 }
 
 static int options_parse(struct options *options, int argc, char **argv,
@@ -231,6 +283,11 @@ static int options_parse(struct options *options, int argc, char **argv,
 		if (r < 0)
 			return r;
 	}
+	if (options->build.folder || options->action == ACTION_GUARD)
+		return options_finish_build(options, argv + optind, err);
+	if (options->build.n_shown || options->build.memory_bytes || options->build.timeout_ns)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "--show, --memory and --timeout need --build");
 	if (!options->cgroup)
 		options->cgroup = options->node;
 	if (options->action == ACTION_CHECK && optind == argc)
@@ -254,6 +311,18 @@ static int options_parse(struct options *options, int argc, char **argv,
 
 /* ---- steps ---- */
 
+/* Returns R, a result of bwrap.h. A cell can run without a sandbox; a build cannot. */
+static int offer_way_out(const struct sandbox *sandbox, int r, struct cell_error *err)
+{
+	const struct cell_error cause = *err;
+
+	if (r == 0 || sandbox->options->build.folder)
+		return r;
+	return cell_fail(err, r,
+			 "%s, or start the node with --no-sandbox, which protects nothing",
+			 cause.text);
+}
+
 static int open_all(struct sandbox *sandbox, struct cell_error *err)
 {
 	const struct options *options = sandbox->options;
@@ -262,12 +331,17 @@ static int open_all(struct sandbox *sandbox, struct cell_error *err)
 
 	r = user_find(&sandbox->user, options->user ? options->user : manifest->user, err);
 	if (r == 0 && !options->no_sandbox)
-		r = bwrap_find(&sandbox->bwrap, err);
+		r = offer_way_out(sandbox, bwrap_find(&sandbox->bwrap, err), err);
 	if (r == 0)
 		r = files_open(&sandbox->files, manifest, options->program,
 			       manifest->state ? options->state : NULL, &sandbox->arena, err);
 	if (r == 0 && !options->no_sandbox)
 		r = mounts_check_command(&sandbox->files.mounts, manifest, err);
+	/* Every path is below "", so files_stage() makes them all reachable. */
+	if (options->build.folder)
+		sandbox->files.mounts = (struct mounts){ .at = sandbox->options->build.shown,
+							 .n = options->build.n_shown,
+							 .folder = "" };
 	return r;
 }
 
@@ -347,6 +421,15 @@ static unsigned cpus_count(void)
 							   : CPU_SETSIZE;
 }
 
+/* Hide the real user. The guard takes the status descriptor, and installs the filter. */
+static void plan_build(struct sandbox_plan *plan)
+{
+	plan->is_build = true;
+	plan->user = plan->manifest->name;
+	plan->uid = plan->gid = SANDBOX_BUILD_ID;
+	plan->status_fd = -1;
+}
+
 static int plan_make(struct sandbox *sandbox, struct sandbox_plan *plan,
 		     struct cell_error *err)
 {
@@ -379,6 +462,8 @@ static int plan_make(struct sandbox *sandbox, struct sandbox_plan *plan,
 	};
 	if (options->no_sandbox)
 		return 0;
+	if (options->build.folder)
+		plan_build(plan);
 	r = plan_text(sandbox, &plan->passwd_fd, "passwd",
 		      sandbox_passwd(plan, &sandbox->arena), err);
 	if (r == 0)
@@ -387,7 +472,7 @@ static int plan_make(struct sandbox *sandbox, struct sandbox_plan *plan,
 	if (r == 0)
 		r = plan_text(sandbox, &plan->nsswitch_fd, "nsswitch", sandbox_nsswitch(plan),
 			      err);
-	if (r == 0)
+	if (r == 0 && !plan->is_build)
 		r = plan_filter(sandbox, &plan->seccomp_fd, err);
 	if (r == 0 && !plan->program) {
 		plan->program_fd = fds_keep_moved(&sandbox->fds, sandbox->files.program_fd);
@@ -395,8 +480,8 @@ static int plan_make(struct sandbox *sandbox, struct sandbox_plan *plan,
 		if (plan->program_fd < 0)
 			r = cell_fail(err, plan->program_fd, "keeping the program");
 	}
-	if (r == 0 && plan->status_fd >= 0 &&
-	    (r = fds_keep(&sandbox->fds, plan->status_fd)) < 0)
+	if (r == 0 && options->status_fd >= 0 &&
+	    (r = fds_keep(&sandbox->fds, options->status_fd)) < 0)
 		r = cell_fail(err, r, "keeping the status descriptor");
 	return r;
 }
@@ -409,7 +494,7 @@ static int run_inside(struct sandbox *sandbox, struct cell_error *err)
 	struct sandbox_plan plan;
 	int r;
 
-	r = bwrap_probe(&sandbox->bwrap, err);
+	r = offer_way_out(sandbox, bwrap_probe(&sandbox->bwrap, err), err);
 	if (r == 0)
 		r = plan_make(sandbox, &plan, err);
 	if (r == 0)
@@ -426,7 +511,7 @@ static int run_inside(struct sandbox *sandbox, struct cell_error *err)
 	r = fds_seal(&sandbox->fds);
 	if (r < 0)
 		return cell_fail(err, r, "closing descriptors: %s", strerror(-r));
-	(void)execve(sandbox->bwrap.path, vector, environment);
+	(void)execve(sandbox->bwrap.path, vector, plan.is_build ? build_environ() : environment);
 	return cell_fail(err, -errno, "executing '%s': %s", sandbox->bwrap.path,
 			 strerror(errno));
 }
@@ -451,7 +536,8 @@ static int print(struct sandbox *sandbox, struct cell_error *err)
 				    &sandbox->arena, err);
 	if (r < 0)
 		return r;
-	text = sandbox_show(environment, vector, &sandbox->arena);
+	text = sandbox_show(plan.is_build ? build_environ() : environment, vector,
+			    &sandbox->arena);
 	if (!text || fputs(text, stdout) == EOF || fflush(stdout) == EOF)
 		return cell_fail(err, -EIO, "printing the command");
 	return 0;
@@ -536,11 +622,11 @@ static int check(struct sandbox *sandbox, struct cell_error *err)
 
 	r = user_find(&sandbox->user, sandbox->options->user, err);
 	if (r == 0)
-		r = bwrap_find(&sandbox->bwrap, err);
+		r = offer_way_out(sandbox, bwrap_find(&sandbox->bwrap, err), err);
 	if (r == 0)
 		r = user_become(&sandbox->user, err);
 	if (r == 0)
-		r = bwrap_try(&sandbox->bwrap, err);
+		r = offer_way_out(sandbox, bwrap_try(&sandbox->bwrap, err), err);
 	if (r == 0)
 		printf("sandboxes work here: %s, as user %s\n", sandbox->bwrap.path,
 		       sandbox->user.name);
@@ -557,7 +643,12 @@ static int run(struct sandbox *sandbox, struct cell_error *err)
 		return check(sandbox, err);
 	if (options->action == ACTION_CLEANUP && !options->manifest)
 		return limits_clear(options->cgroup_root, options->cgroup, err);
-	r = cell_manifest_read(&sandbox->manifest, options->manifest, err);
+	if (options->action == ACTION_GUARD)
+		return guard_run(options->args, err);
+	if (options->build.folder)
+		r = build_manifest(&sandbox->manifest, &options->build, options->status_fd, err);
+	else
+		r = cell_manifest_read(&sandbox->manifest, options->manifest, err);
 	if (r < 0)
 		return r;
 	cell_log_init(sandbox->manifest->name);
@@ -569,7 +660,13 @@ static int run(struct sandbox *sandbox, struct cell_error *err)
 		return r;
 	if (options->action == ACTION_PRINT)
 		return print(sandbox, err);
-	r = give_up_rights(sandbox, err);
+	if (options->build.folder) {
+		sandbox->parent = getpid();
+		r = build_supervise(&options->build, sandbox->manifest, options->cgroup_root,
+				    options->cgroup, err);
+	}
+	if (r == 0)
+		r = give_up_rights(sandbox, err);
 	if (r < 0)
 		return r;
 	return options->no_sandbox ? run_outside(sandbox, err) : run_inside(sandbox, err);
@@ -578,8 +675,11 @@ static int run(struct sandbox *sandbox, struct cell_error *err)
 /* For who watches us: why there is no cell. Its stderr may have no reader yet. */
 static void say_failure(const struct options *options, const struct cell_error *err)
 {
+	bool is_build = options->build.folder || options->action == ACTION_GUARD;
 	char text[CELL_ERROR_TEXT_MAX];
 
+	if (!is_build || options->status_fd < 0)
+		fprintf(stderr, "cell-sandbox: %s\n", err->text);
 	if (options->status_fd >= 0)
 		(void)dprintf(options->status_fd, "{ \"failure\": \"%s\" }\n",
 			      cell_log_quote(text, sizeof text, err->text));
@@ -607,10 +707,8 @@ int main(int argc, char **argv)
 	sandbox.fds = options.fds;
 	if (r == 0)
 		r = run(&sandbox, &err);
-	if (r < 0) {
-		fprintf(stderr, "cell-sandbox: %s\n", err.text);
+	if (r < 0)
 		say_failure(&options, &err);
-	}
 	files_close(&sandbox.files);
 	cell_manifest_free(sandbox.manifest);
 	cell_arena_deinit(&sandbox.arena);

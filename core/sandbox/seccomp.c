@@ -150,10 +150,9 @@ static int rules_add(scmp_filter_ctx ctx, const struct seccomp_options *options)
 	return r;
 }
 
-static int filter_export(int *ret_fd, const struct seccomp_options *options)
+static int filter_fill(scmp_filter_ctx ctx, const struct seccomp_options *options)
 {
-	scmp_filter_ctx ctx = seccomp_init(SCMP_ACT_ALLOW);
-	int r, fd = -1;
+	int r;
 
 	if (!ctx)
 		return -ENOMEM;
@@ -162,8 +161,25 @@ static int filter_export(int *ret_fd, const struct seccomp_options *options)
 	/* A tree, not a list: the price of a call must not grow with what we refuse. */
 	if (r == 0)
 		(void)seccomp_attr_set(ctx, SCMP_FLTATR_CTL_OPTIMIZE, 2);
+	return r < 0 ? r : rules_add(ctx, options);
+}
+
+int seccomp_install(const struct seccomp_options *options)
+{
+	scmp_filter_ctx ctx = seccomp_init(SCMP_ACT_ALLOW);
+	int r = filter_fill(ctx, options);
+
 	if (r == 0)
-		r = rules_add(ctx, options);
+		r = seccomp_load(ctx);
+	seccomp_release(ctx);
+	return r;
+}
+
+static int filter_export(int *ret_fd, const struct seccomp_options *options)
+{
+	scmp_filter_ctx ctx = seccomp_init(SCMP_ACT_ALLOW);
+	int r = filter_fill(ctx, options), fd = -1;
+
 	if (r == 0) {
 		fd = memfd_create("seccomp", 0);
 		r = fd < 0 ? -errno : seccomp_export_bpf(ctx, fd);

@@ -1,6 +1,6 @@
 /*
  * Which system calls a cell may not make. The filter is built with libseccomp and handed
- * to bwrap as a file of BPF; nothing here changes the calling process.
+ * to bwrap as a file of BPF.
  */
 #pragma once
 
@@ -30,3 +30,6 @@ const char *const *seccomp_refused(void);
  */
 int seccomp_filter(int *ret_fd, const struct seccomp_options *options,
 		   struct cell_error *err);
+
+/* Apply the filter to this process instead. Returns 0 or -errno. */
+int seccomp_install(const struct seccomp_options *options);
