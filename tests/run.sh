@@ -49,6 +49,8 @@ PATH=$out/bin:$out/tests/bin:$PATH
 CELL_TOP=$top
 CELL_BUILD=$out
 export PATH CELL_TOP CELL_BUILD
+# The nodes of tests must not see the packages that this user has installed.
+export XDG_DATA_HOME="$CELL_BUILD/tests/data"
 # A test that calls make starts one of its own, not a part of the one that runs us.
 unset MAKEFLAGS MFLAGS MAKELEVEL
 

@@ -16,7 +16,7 @@ static const struct {
 	  { "init", "up", "down", "upgrade", "run", "retire", "disable", "enable",
 	    "forget" } },
 	{ "Look", { "ps", "top", "health", "logs", "describe", "spy", "trace", "doctor" } },
-	{ "Use", { "call", "generate" } },
+	{ "Use", { "call", "generate", "registry" } },
 	{ "Several machines",
 	  { "join", "gateway", "topology", "discover", "deploy", "nucleus", "vivaldi" } },
 	{ "Write", { "new", "build", "test", "check", "fetch", "expand", "ide", "cflags" } },
