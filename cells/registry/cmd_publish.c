@@ -6,6 +6,7 @@
 
 #include "base/disk.h"
 #include "base/home.h"
+#include "build/build.h"
 #include "git/address.h"
 #include "git/git.h"
 #include "index/change.h"
@@ -73,15 +74,6 @@ static int choose_address(struct publication *job, const struct options *options
 	return git_address(options->push_address ?: job->address, &job->push_address, err);
 }
 
-/* Build the checked tree in FOLDER. */
-static int record_build(struct command *command, const struct draft *draft,
-			const char *folder, const char **ret_record)
-{
-	(void)command, (void)draft, (void)folder;
-	*ret_record = "";
-	return 0;
-}
-
 static int make_tag(struct command *command, struct publication *job)
 {
 	cell_cleanup(path_removep) const char *folder = NULL;
@@ -92,7 +84,7 @@ static int make_tag(struct command *command, struct publication *job)
 	if (r == 0)
 		r = files_write(&job->draft.tree, folder, err);
 	if (r == 0)
-		r = record_build(command, &job->draft, folder, &record);
+		r = build_record(command, &job->draft.package, folder, &record);
 	return r < 0 ? r : draft_sign(&job->draft, record, job->key, err);
 }
 

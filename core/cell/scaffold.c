@@ -163,9 +163,11 @@ static const char makefile[] =
 	"CELL_PROTO := $(CELL)/share/cell/proto\n"
 	"CELL_PLUGIN := $(CELL_BIN)/protoc-gen-cell\n"
 	"# The archive, as a cell sees nothing but its program and what is below /usr.\n"
-	"CELL_LIBS := $(CELL)/lib/libcell.a -lev \\\n"
+	"CELL_LIBS := $(LDLIBS) $(CELL)/lib/libcell.a -lev \\\n"
 	"\t$(shell pkg-config --libs libprotobuf-c libsodium inih) -lm -lpthread\n"
 	"\n"
+	"# `cell build` finds the protos of packages: add their file names here.\n"
+	"vpath %.proto $(CELL_PROTO_PATH)\n"
 	"PROTOS := $(wildcard *.proto)\n"
 	"GENERATED := $(PROTOS:%.proto=$(O)/%.cell.h)\n"
 	"OBJECTS := $(patsubst %.c,$(O)/%.o,$(wildcard *.c)) $(GENERATED:.h=.o)\n"
@@ -175,11 +177,12 @@ static const char makefile[] =
 	"\n"
 	"$(O)/%.cell.h $(O)/%.cell.c: %.proto\n"
 	"\t@mkdir -p $(O)\n"
-	"\tprotoc --plugin=protoc-gen-cell=$(CELL_PLUGIN) --cell_out=$(O) -I . -I $(CELL_PROTO) $<\n"
+	"\tprotoc --plugin=protoc-gen-cell=$(CELL_PLUGIN) --cell_out=$(O) -I . \\\n"
+	"\t\t$(CELL_PROTO_PATH:%=-I %) -I $(CELL_PROTO) $<\n"
 	"\n"
 	"# Headers of this cell before those of Cell, which has a core.proto, too.\n"
 	"$(O)/%.o: %.c $(GENERATED)\n"
-	"\t$(CC) -std=gnu2x -D_GNU_SOURCE $(WARNINGS) $(CFLAGS) -I$(O) -I. $(CELL_CFLAGS) -MMD -c -o $@ $<\n"
+	"\t$(CC) -std=gnu2x -D_GNU_SOURCE $(WARNINGS) $(CFLAGS) -I$(O) -I. $(CELL_CFLAGS) -MMD -MP -c -o $@ $<\n"
 	"\n"
 	"$(O)/%.o: $(O)/%.c $(GENERATED)\n"
 	"\t$(CC) -std=gnu2x -D_GNU_SOURCE $(CFLAGS) -I$(O) $(CELL_CFLAGS) -MMD -c -o $@ $<\n"
@@ -246,7 +249,7 @@ static const char readme[] =
 	"| `@NAME@.cell` | the manifest: whom it may call, what it may use |\n"
 	"| `test.sh` | runs it in a node of its own |\n";
 
-static const char gitignore[] = "/build/\n/@NAME@\n";
+static const char gitignore[] = "/build/\n/.cell/state/\n/@NAME@\n";
 
 static const struct scaffold_file files[] = {
 	{ "@NAME@.proto", scaffold_proto, 0644 },

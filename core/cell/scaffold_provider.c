@@ -159,7 +159,7 @@ static const char makefile[] =
 	"CELL := $(abspath $(CELL_BIN)/..)\n"
 	"CELL_CFLAGS := $(addprefix -I,$(wildcard $(CELL)/include $(CELL)/include/cell/proto $(CELL)/gen))\n"
 	"# The archive, as a cell sees nothing but its program and what is below /usr.\n"
-	"CELL_LIBS := $(CELL)/lib/libcell.a -lev \\\n"
+	"CELL_LIBS := $(LDLIBS) $(CELL)/lib/libcell.a -lev \\\n"
 	"\t$(shell pkg-config --libs libprotobuf-c libsodium inih) -lm -lpthread\n"
 	"COMPILE = $(CC) -std=gnu2x -D_GNU_SOURCE $(WARNINGS) $(CFLAGS) $(CELL_CFLAGS) -MMD\n"
 	"\n"
@@ -222,7 +222,7 @@ static const char readme[] =
 	"| `test/check.c` | what the macros make, without a node |\n"
 	"| `test/test.sh` | runs it in a node of its own |\n";
 
-static const char gitignore[] = "/build/\n/@NAME@\n";
+static const char gitignore[] = "/build/\n/.cell/state/\n/@NAME@\n";
 
 static const struct scaffold_file files[] = {
 	{ "macros.h", macros_h, 0644 },    { "macros.c", macros_c, 0644 },

@@ -10,8 +10,10 @@
 #include <cell/defaults.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/command.h>
+#include <cell/internal/packages.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <spawn.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -76,6 +78,8 @@ struct start {
 	char log[PATH_MAX + 32];
 	off_t log_from;
 	pid_t pid;
+	bool has_packages;
+	char project[PATH_MAX]; /* its root, if it has packages */
 };
 
 /* What starting may say besides 0 and an error: another one is up. */
@@ -135,6 +139,8 @@ static int report(struct start *start, bool started)
 	int err = status_get(command, &status);
 	bool is_sandboxed;
 
+	if (err == 0 && start->has_packages)
+		err = packages_load(command, start->project);
 	if (err)
 		return err;
 	if (command->is_json)
@@ -325,6 +331,58 @@ static int start_node(struct start *start)
 	return wait_ready(start);
 }
 
+/* ---- a project's packages ------------------------------------------------------------ */
+
+static int prepare(struct command *command)
+{
+	char *program = verb_path("registry");
+	const char *argv[] = { "cell-registry", "prepare",
+			       command->opts.common.quiet ? "-q" : NULL, NULL };
+	int status = 0, r = ENOENT;
+	pid_t pid = 0;
+
+	if (program)
+		r = posix_spawn(&pid, program, NULL, NULL, (char *const *)argv, environ);
+	free(program);
+	if (r == 0 && waitpid(pid, &status, 0) < 0)
+		r = errno;
+	if (r)
+		return command_fail(command, -r, "cell-registry: %s", strerror(r));
+	if (status == 0)
+		return 0;
+	command->exit_on_error = WIFEXITED(status) ? WEXITSTATUS(status) : 1;
+	return command_fail(command, CELL_FAILED_PRECONDITION,
+			    "the project's packages are not ready");
+}
+
+/* NOTIFY_SOCKET may be a service manager's, so ask until the process NODE answers. */
+static int load_when_up(struct start *start, pid_t node)
+{
+	uint64_t until_ns = clock_ns(CLOCK_MONOTONIC) + start->options->timeout_ns;
+	struct core_node_status status;
+
+	while (status_get(start->command, &status) != 0 && kill(node, 0) == 0 &&
+	       clock_ns(CLOCK_MONOTONIC) < until_ns)
+		(void)poll(NULL, 0, TURN_MS);
+	return packages_load(start->command, start->project);
+}
+
+/* We become the node. A grandchild loads the cells, so the node inherits no child. */
+static int load_later(struct start *start)
+{
+	pid_t node = getpid(), pid = fork();
+	int status;
+
+	if (pid == 0) {
+		pid = fork();
+		_exit(pid == 0 ? command_end(start->command, load_when_up(start, node))
+			       : pid < 0);
+	}
+	if (pid < 0 || waitpid(pid, &status, 0) < 0 || status != 0)
+		return command_fail(start->command, -EAGAIN, "cannot start a process");
+	return 0;
+}
+
 static int up(struct start *start)
 {
 	struct command *command = start->command;
@@ -332,6 +390,9 @@ static int up(struct start *start)
 	char statedir[PATH_MAX];
 	int err = setup_find(&start->setup, start->options->statedir, &command->error);
 
+	start->has_packages = packages_find(start->project);
+	if (err == 0 && start->has_packages)
+		err = prepare(command);
 	if (err)
 		return err;
 	/* Whoever we ask must be the one we would start. */
@@ -349,6 +410,8 @@ static int up(struct start *start)
 		command_note(command, "moved %s to %s, where it lasts", statedir,
 			     start->setup.statedir);
 	err = setup_make(&start->setup, NULL, &command->error);
+	if (err == 0 && start->has_packages && start->options->foreground)
+		err = load_later(start);
 	if (err)
 		return err;
 	if (start->options->foreground) {

@@ -4,7 +4,7 @@
  */
 #include "compdb.h"
 #include "project.h"
-#include "steps.h"
+#include "verb_steps.h"
 #include "tree.h"
 
 #include <cell/cell.h>
@@ -105,7 +105,7 @@ static int make(struct command *command, int *ret_status)
 	words[1] = "CC=cellc";
 	for (size_t i = 0; i < n; i++)
 		words[i + 2] = command->opts.args[i];
-	r = step_run(words, ret_status, &command->error);
+	r = step_make(words, ret_status, &command->error);
 	free(words);
 	return r;
 }
@@ -129,9 +129,9 @@ static int ide(struct command *command, const struct project *project, int build
 /* Once; *RET_STATUS is that of the step which failed. */
 static int build(struct command *command, const struct project *project, int *ret_status)
 {
-	int r = *ret_status = 0;
+	int r = steps_packages(project->locked, project->offline, ret_status, &command->error);
 
-	if (!project->offline)
+	if (r == 0 && *ret_status == 0 && !project->offline)
 		r = steps_cells(project, ret_status, &command->error);
 
 	if (r == 0 && *ret_status == 0)
@@ -176,6 +176,7 @@ int main(int argc, char **argv)
 	if (r == 0)
 		record(&project);
 	if (r == 0) {
+		project.locked |= o.locked || o.frozen;
 		project.offline |= o.offline || o.frozen;
 		flags_set(&o, &project);
 	}

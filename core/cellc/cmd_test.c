@@ -1,6 +1,6 @@
 /* cell test: a project's tests, with real cells, on a node of their own that goes again. */
 #include "project.h"
-#include "steps.h"
+#include "verb_steps.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
@@ -119,7 +119,7 @@ static int make_test(struct command *command, int *ret_status)
 		words[k++] = "test";
 	for (size_t i = 0; i < n; i++)
 		words[k++] = command->opts.args[i];
-	r = step_run(words, ret_status, &command->error);
+	r = step_make(words, ret_status, &command->error);
 	free(words);
 	return r;
 }

@@ -47,6 +47,19 @@ static void put_words(struct writer *out, const struct command_line *line,
 	}
 }
 
+/* An editor does not have the build's environment, where `cell build` names the packages. */
+static void put_cpath(struct writer *out, struct cell_arena *arena)
+{
+	char *rest = must(cell_arena_strdup(arena, getenv("CPATH") ?: ""));
+
+	while (rest && *rest) {
+		const char *folder = strsep(&rest, ":");
+
+		writer_put(out, ", ");
+		put_string(out, must_printf(arena, "-I%s", *folder ? folder : "."));
+	}
+}
+
 void compdb_record(const struct command_line *line, const struct compiler *compiler,
 		   const struct command_input *input, const char *folder,
 		   struct cell_arena *arena)
@@ -70,6 +83,7 @@ void compdb_record(const struct command_line *line, const struct compiler *compi
 		}
 		writer_put(&out, ", \"arguments\": [");
 		put_words(&out, line, compiler, input);
+		put_cpath(&out, arena);
 		writer_put(&out, "] },\n");
 		(void)folder_write(must_printf(arena, "%s/%.32s.json", folder,
 					       key_hash(name, strlen(name), arena)),

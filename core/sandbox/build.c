@@ -133,7 +133,8 @@ static bool ran_out_of_memory(const struct cell_cgroup_root *root, const char *g
 
 static void signals_block(sigset_t *ret)
 {
-	const struct sigaction ends_only = { .sa_handler = SIG_DFL, .sa_flags = SA_NOCLDSTOP };
+	const struct sigaction ends_only = { .sa_handler = SIG_DFL,
+					     .sa_flags = SA_NOCLDSTOP };
 
 	(void)sigaction(SIGCHLD, &ends_only, NULL);
 	(void)sigemptyset(ret);

@@ -1,6 +1,6 @@
 /*
- * Process 1 of a build's sandbox. It runs the command, and ends the build at its first attempt
- * to use the network or to write outside its folders.
+ * Process 1 of a build's sandbox. It runs the command, and ends the build at its first
+ * attempt to use the network or to write outside its folders.
  *
  * The namespaces and mounts make such calls fail. The guard only names the cause, so a build
  * that deceives it gains nothing. Where ptrace(2) is forbidden, the calls just fail.

@@ -12,7 +12,7 @@
 
 /* Of a path, so that the message fits. */
 #define PATH_SHOWN_MAX 100
-#define DNS_PORT 53
+#define DNS_PORT       53
 
 enum kind {
 	OPENS, /* the flags follow the path */
@@ -50,9 +50,9 @@ static int rule_add(scmp_filter_ctx ctx, size_t index)
 		return seccomp_rule_add(ctx, SCMP_ACT_TRACE(index), number, 0);
 	/* Compilers read many files; that costs them nothing. */
 	for (size_t i = 0; r == 0 && i < sizeof flags / sizeof flags[0]; i++)
-		r = seccomp_rule_add(
-			ctx, SCMP_ACT_TRACE(index), number, 1,
-			SCMP_CMP64(rule->arg + 1, SCMP_CMP_MASKED_EQ, flags[i], flags[i]));
+		r = seccomp_rule_add(ctx, SCMP_ACT_TRACE(index), number, 1,
+				     SCMP_CMP64(rule->arg + 1, SCMP_CMP_MASKED_EQ, flags[i],
+						flags[i]));
 	return r;
 }
 
@@ -136,8 +136,8 @@ static bool path_is_outside(const char *path)
 	return *path == '/';
 }
 
-static int check_path(const struct watched_call *call, const struct rule *rule, int64_t result,
-		      struct cell_error *err)
+static int check_path(const struct watched_call *call, const struct rule *rule,
+		      int64_t result, struct cell_error *err)
 {
 	bool creates = rule->kind == CREATES ||
 		       (rule->kind == OPENS && (call->args[rule->arg + 1] & O_CREAT));

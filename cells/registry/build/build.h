@@ -1,5 +1,6 @@
 /*
- * Builds of packages: sandboxed, reproducible and cached. cell-package-build(7) has the rules.
+ * Builds of packages: sandboxed, reproducible and cached. cell-package-build(7) has the
+ * rules.
  *
  * The functions block, and take pins that workspace_fetch() has filled. They return 0,
  * CELL_PERMISSION_DENIED if the build or a product breaks a rule, CELL_FAILED_PRECONDITION if
@@ -19,11 +20,12 @@
  */
 int build_pin(struct command *command, struct pin *pin, const char **ret_products);
 
-/* Build the pins of LOCK, and describe them for the project in ROOT: <cell/internal/packages.h>. */
+/* Build the pins of LOCK, and fill PACKAGES_FOLDER of the project in ROOT. */
 int build_project(struct command *command, const struct lock *lock, const char *root);
 
-/* Build PIN anew, and describe its products and the tools. "" if it provides nothing. */
-int build_record(struct command *command, struct pin *pin, const char **ret_record);
+/* Build a new release from its tree in FOLDER. The record is "" if it provides nothing. */
+int build_record(struct command *command, const struct package *package, const char *folder,
+		 const char **ret_record);
 
 /* Build PIN anew, and compare with the record in its tag. */
 int build_compare(struct command *command, struct pin *pin, struct comparison *ret);

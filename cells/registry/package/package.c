@@ -6,6 +6,7 @@
 #include <cell/internal/guess.h>
 #include <cell/internal/inifile.h>
 #include <cell/internal/manifest.h>
+#include <fnmatch.h>
 #include <string.h>
 
 #define MANIFEST_SUFFIX ".cell"
@@ -54,6 +55,55 @@ static const char *check_manifest(const char *word)
 	return check_path(word);
 }
 
+static const char *check_plain(const char *word)
+{
+	size_t len = strspn(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+				  "0123456789+-._");
+
+	if (len == 0 || len > CELL_NAME_MAX || word[len] || *word == '-')
+		return "is not a name: up to 63 letters, digits, '+', '-', '.' and '_'";
+	return NULL;
+}
+
+/* NAME of [FOLDER/]libNAME.a, or "". */
+static const char *library_name(const char *path)
+{
+	const char *file = basename(path);
+
+	if (fnmatch("lib*.a", file, 0) != 0)
+		return "";
+	return string_copy_n(file + strlen("lib"), strlen(file) - strlen("lib.a"));
+}
+
+static const char *check_archive(const char *word)
+{
+	return check_plain(library_name(word)) ? "is not an archive: libNAME.a"
+					       : check_path(word);
+}
+
+static const char *check_command(const char *word)
+{
+	return *word && *word != '-' ? NULL : "is not a command";
+}
+
+static const char *check_memory(const char *word)
+{
+	uint64_t bytes;
+
+	if (cell_size_parse(word, &bytes) < 0 || bytes < 16 << 20 || bytes > UINT64_C(64) << 30)
+		return "is not a size from 16M to 64G";
+	return NULL;
+}
+
+static const char *check_timeout(const char *word)
+{
+	uint64_t ns;
+
+	if (cell_duration_parse(word, &ns) < 0 || ns == 0 || ns > UINT64_C(1000000000) * 3600 * 6)
+		return "is not a time such as 90s or 20m, up to 6h";
+	return NULL;
+}
+
 enum section { PACKAGE, PROVIDES, DEPENDENCIES, BUILD, N_SECTIONS };
 
 static const char *const sections[] = { "package", "provides", "dependencies", "build" };
@@ -77,10 +127,15 @@ static const struct key {
 	{ PACKAGE, TEXT, "license", offsetof(struct package, license), NULL },
 	{ PACKAGE, TAGS, "keywords", offsetof(struct package, keywords), check_name },
 	{ PROVIDES, WORDS, "cells", offsetof(struct package, cells), check_manifest },
-	{ PROVIDES, TEXT, "library", offsetof(struct package, library), check_name },
+	{ PROVIDES, TEXT, "library", offsetof(struct package, archive), check_archive },
 	{ PROVIDES, WORDS, "headers", offsetof(struct package, headers), check_path },
 	{ PROVIDES, WORDS, "protos", offsetof(struct package, protos), check_path },
 	{ BUILD, WORDS, "inputs", offsetof(struct package, inputs), check_path },
+	{ BUILD, TEXT, "command", offsetof(struct package, command), check_command },
+	{ BUILD, TAGS, "tools", offsetof(struct package, tools), check_plain },
+	{ BUILD, TAGS, "libraries", offsetof(struct package, libraries), check_plain },
+	{ BUILD, TEXT, "memory", offsetof(struct package, memory), check_memory },
+	{ BUILD, TEXT, "timeout", offsetof(struct package, timeout), check_timeout },
 };
 #define N_KEYS (sizeof keys / sizeof keys[0])
 
@@ -235,6 +290,7 @@ static int finish(struct parser *parser)
 					       1, "two cells have the name '%s'", name);
 		strings_add(&cells, name);
 	}
+	package->library = package->archive ? library_name(package->archive) : NULL;
 	package->dependencies_line = parser->section_line[DEPENDENCIES];
 	return 0;
 }

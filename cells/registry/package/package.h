@@ -29,7 +29,8 @@ struct package {
 
 	/* [provides] */
 	struct strings cells;   /* manifests: [FOLDER/]NAME.cell */
-	const char *library;    /* NAME of the C library libNAME.a */
+	const char *archive;    /* the key `library`: [FOLDER/]libNAME.a */
+	const char *library;    /* that NAME */
 	struct strings headers;
 	struct strings protos;
 
@@ -39,7 +40,12 @@ struct package {
 	unsigned dependencies_line; /* of the heading; 0: there is none */
 
 	/* [build] */
+	const char *command;
 	struct strings inputs;
+	struct strings tools;     /* plain words, safe in a shell */
+	struct strings libraries; /* the same */
+	const char *memory;
+	const char *timeout;
 };
 
 /* Whether NAME can name a package or an index: [a-z][a-z0-9-]{0,62}. */

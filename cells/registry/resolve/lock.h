@@ -19,6 +19,9 @@ struct pin {
 	const char *folder; /* its verified tree; do not write there */
 	struct tag tag;
 	struct package package;
+
+	/* Set by build_pin(). */
+	const char *products;
 };
 
 /* After resolve(), each pin comes behind those that it needs. */

@@ -8,25 +8,14 @@
 #include "source.h"
 
 #include <cell/internal/fd.h>
-#include <limits.h>
+#include <cell/internal/packages.h>
 #include <string.h>
-#include <sys/stat.h>
 
 const char *workspace_find_project(void)
 {
-	char current[PATH_MAX];
-	struct stat status;
+	char root[PATH_MAX];
 
-	if (path_exists(PACKAGE_FILE))
-		return getcwd(current, sizeof current) ? string_copy(current) : ".";
-	for (const char *folder = getcwd(current, sizeof current); folder && folder[1];) {
-		folder = path_parent(folder);
-		/* Anybody can put a file into /tmp. */
-		if (lstat(string_format("%s/" PACKAGE_FILE, folder), &status) == 0 &&
-		    (status.st_uid == getuid() || status.st_uid == 0))
-			return folder;
-	}
-	return NULL;
+	return packages_find(root) ? string_copy(root) : NULL;
 }
 
 /* ---- files ---- */

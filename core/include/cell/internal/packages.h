@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include <cell/arena.h>
 #include <cell/error.h>
 #include <limits.h>
 #include <stdbool.h>
@@ -12,7 +13,7 @@
 #define PACKAGES_FOLDER ".cell/state/packages"
 /* The linker's options, on one line. */
 #define PACKAGES_LIBS "libs"
-/* The manifests, each followed by a NUL. */
+/* The manifests, one a line. */
 #define PACKAGES_CELLS "cells"
 
 /* The date of every sandboxed build: 1980-01-02, since zip files know no year before. */
@@ -29,8 +30,10 @@ extern const struct packages_variable {
 /* Whether the current folder is in a project with a cell.package, and the project's root. */
 bool packages_find(char ret_root[PATH_MAX]);
 
-/* Add the packages of the project in ROOT to our environment. Returns 0 or -errno. */
-int packages_export(const char *root, struct cell_error *err);
+/* Those variables and LDLIBS, as NAME=VALUE in ARENA. Returns 0 or an error. */
+#define PACKAGES_ENVIRON_SIZE 4
+int packages_environ(const char *root, struct cell_arena *arena,
+		     const char *ret[PACKAGES_ENVIRON_SIZE], struct cell_error *err);
 
 /* Make their cells known to the node, in place of other versions. Blocks. 0 or an error. */
 int packages_load(struct command *command, const char *root);

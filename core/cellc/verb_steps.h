@@ -10,7 +10,8 @@
 
 /*
  * The project that FOLDER is in, whose root becomes the current folder. Returns 0,
- * CELL_NOT_FOUND if there is no .cell/project, or what project_find() says.
+ * CELL_NOT_FOUND if there is no .cell/project or cell.package, or what
+ * project_find() says.
  */
 int project_open(struct project *ret, const char *folder, struct cell_arena *arena,
 		 struct cell_error *err);
@@ -40,3 +41,9 @@ int step_finally(const char *const *words, int *ret_status, struct cell_error *e
  * *RET_STATUS is that of the first which failed, having said why; else 0.
  */
 int steps_cells(const struct project *project, int *ret_status, struct cell_error *err);
+
+/* Fetch and build the project's packages, if it has a cell.package. Returns as step_run(). */
+int steps_packages(bool is_locked, bool is_offline, int *ret_status, struct cell_error *err);
+
+/* As step_run(), with those packages in the environment. */
+int step_make(const char *const *words, int *ret_status, struct cell_error *err);

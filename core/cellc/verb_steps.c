@@ -1,6 +1,8 @@
-#include "steps.h"
+#include "verb_steps.h"
 
+#include <cell/cell.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/packages.h>
 #include <cell/internal/program.h>
 #include <errno.h>
 #include <limits.h>
@@ -11,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/signalfd.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -129,14 +132,63 @@ int steps_cells(const struct project *project, int *ret_status, struct cell_erro
 	return r;
 }
 
+int steps_packages(bool is_locked, bool is_offline, int *ret_status, struct cell_error *err)
+{
+	const char *words[5] = { "cell-registry", "prepare" };
+	char root[PATH_MAX];
+	size_t n = 2;
+
+	if (is_locked)
+		words[n++] = "--locked";
+	if (is_offline)
+		words[n] = "--offline";
+	*ret_status = 0;
+	return packages_find(root) ? step_run(words, ret_status, err) : 0;
+}
+
+/* Through env(1): our own environment must not grow with each round of --watch. */
+int step_make(const char *const *words, int *ret_status, struct cell_error *err)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena;
+	char root[PATH_MAX];
+	const char **all;
+	size_t n = 0;
+	int r;
+
+	cell_arena_init(&arena, 0);
+	if (!packages_find(root))
+		return step_run(words, ret_status, err);
+	while (words[n])
+		n++;
+	all = cell_arena_calloc(&arena, 1 + PACKAGES_ENVIRON_SIZE + n + 1, sizeof *all);
+	if (!all)
+		return no_memory(err, "make's arguments");
+	all[0] = "env";
+	memcpy(all + 1 + PACKAGES_ENVIRON_SIZE, words, n * sizeof *all);
+	r = packages_environ(root, &arena, all + 1, err);
+	return r < 0 ? r : step_run(all, ret_status, err);
+}
+
+/* A cell.package alone makes ROOT a project. The folder .cell tells cellc so. */
+static int project_adopt(struct project *ret, const char *root, struct cell_arena *arena,
+			 struct cell_error *err)
+{
+	if (chdir(root) < 0 || (mkdir(".cell", 0777) < 0 && errno != EEXIST))
+		return cell_fail(err, -errno, "%s/.cell: %s", root, strerror(errno));
+	return project_find(ret, "./source.c", NULL, arena, err);
+}
+
 int project_open(struct project *ret, const char *folder, struct cell_arena *arena,
 		 struct cell_error *err)
 {
+	char root[PATH_MAX];
 	int r;
 
 	if (chdir(folder) < 0)
 		return cell_fail(err, -errno, "%s: %s", folder, strerror(errno));
 	r = project_find(ret, "./source.c", NULL, arena, err);
+	if (r == 0 && !ret->settings && packages_find(root))
+		return project_adopt(ret, root, arena, err);
 	if (r == 0 && !ret->settings)
 		return cell_fail(err, CELL_NOT_FOUND,
 				 "no .cell/project in %s or above it; cell new --app NAME makes a project",

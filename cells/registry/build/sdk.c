@@ -1,0 +1,67 @@
+#include "sdk.h"
+
+#include "../base/disk.h"
+
+#include <cell/internal/program.h>
+#include <fnmatch.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+/* Single files, because the prefix may be the user's ~/.local. */
+static const char *const files[] = {
+	"bin/cell",      "bin/cellc",          "bin/protoc-gen-cell",
+	"lib/libcell.a", "lib/libcell-main.a", "lib/libcellstore.a",
+};
+#define N_FILES (sizeof files / sizeof files[0])
+
+static const char *installed(const char *path)
+{
+	return string_format("%s/../%s", program_folder(), path);
+}
+
+static void show(struct strings *argv, const char *path, const char *source)
+{
+	char real[PATH_MAX];
+
+	if (realpath(installed(source), real))
+		strings_add(argv, string_format("--show=/cell/%s=%s", path, real));
+}
+
+void sdk_show(struct strings *argv)
+{
+	const char *generated = "include/cell/proto";
+	struct strings headers = { 0 };
+
+	for (size_t i = 0; i < N_FILES; i++)
+		show(argv, files[i], files[i]);
+	(void)folder_list(installed("include/cell"), &headers, NULL);
+	for (size_t i = 0; i < headers.n; i++) {
+		const char *path = string_format("include/cell/%s", headers.items[i]);
+
+		if (fnmatch("*.h", path, 0) == 0)
+			show(argv, path, path);
+	}
+	show(argv, generated, path_exists(installed(generated)) ? generated : "gen");
+	show(argv, "share/cell/proto", "share/cell/proto");
+}
+
+static const char *file_stamp(const char *path)
+{
+	struct stat status;
+
+	if (stat(path, &status) < 0)
+		return "none";
+	return string_format("%jd@%jd.%ld", (intmax_t)status.st_size,
+			     (intmax_t)status.st_mtim.tv_sec, status.st_mtim.tv_nsec);
+}
+
+const char *sdk_stamp(void)
+{
+	struct strings stamps = { 0 };
+
+	strings_add(&stamps, file_stamp("/usr/bin/cc"));
+	for (size_t i = 0; i < N_FILES; i++)
+		strings_add(&stamps, file_stamp(installed(files[i])));
+	return strings_join(&stamps, " ");
+}
