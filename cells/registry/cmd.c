@@ -7,6 +7,13 @@ static const struct opts_command *const verbs[] = {
 	&show_verb.table,
 
 	/* Use */
+	&install_verb.table,
+	&update_verb.table,
+	&remove_verb.table,
+	&list_verb.table,
+	&why_verb.table,
+	&vendor_verb.table,
+	&verify_verb.table,
 
 	/* Publish */
 	&init_verb.table,

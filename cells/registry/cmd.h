@@ -7,6 +7,7 @@
 struct options {
 	bool is_offline;
 	bool is_locked;
+	bool is_lock_only;
 	bool is_global;
 	const char *index;
 	const char *name;
@@ -29,6 +30,8 @@ struct registry_verb {
 };
 
 extern const struct registry_verb search_verb, show_verb, index_verb;
+extern const struct registry_verb install_verb, update_verb, remove_verb, list_verb;
+extern const struct registry_verb why_verb, vendor_verb, verify_verb;
 extern const struct registry_verb init_verb, publish_verb, yank_verb, key_verb;
 extern const struct registry_verb trust_verb;
 

@@ -2,7 +2,7 @@
 
 #include "../base/disk.h"
 #include "../base/home.h"
-#include "../trust/keyring.h"
+#include "../build/digest.h"
 
 #include <cell/cell.h>
 #include <limits.h>
@@ -136,11 +136,11 @@ static int entry_name(const struct pin *pin, const char *folder, const char **re
 		      struct cell_error *err)
 {
 	const char *hash;
-	int r = release_hash_folder(folder, &hash, err);
+	int r = digest_path(folder, &hash, err);
 
 	if (r == 0)
 		*ret_entry = string_format("%s-%.32s", pin_file_name(pin),
-					   hash + strlen("sha256:"));
+					   hash + strlen(DIGEST_PREFIX));
 	return r;
 }
 
@@ -153,33 +153,17 @@ static bool entry_is_intact(const struct pin *pin, const char *entry)
 	       strcmp(actual, entry) == 0;
 }
 
-/* Copy only the cells that the package declares. */
-static int copy_cells(const struct pin *pin, const char *from, const char *to,
-		      struct cell_error *err)
-{
-	int r = path_remove(to, err);
-
-	if (r == 0)
-		r = folder_create(to, err);
-	for (size_t i = 0; r == 0 && i < pin->package.cells.n; i++) {
-		const char *cell = package_cell_name(pin->package.cells.items[i]);
-		const char *folder = string_format("%s/%s", to, cell);
-
-		r = path_copy(string_format("%s/%s", from, cell), folder, err);
-		if (r == 0)
-			r = keyring_mark(string_format("%s/%s.cell", folder, cell),
-					 pin->release.signer, err);
-	}
-	return r < 0 ? r : folder_sync(to, err);
-}
-
 int generation_add(const char *generation, const struct pin *pin, const char *cells,
 		   struct cell_error *err)
 {
 	cell_cleanup(path_removep) const char *staged = installed_path("store/.new");
 	const char *entry = NULL;
-	int r = copy_cells(pin, cells, staged, err);
+	int r = path_remove(staged, err);
 
+	if (r == 0)
+		r = folder_create(path_parent(staged), err);
+	if (r == 0)
+		r = path_copy(cells, staged, err);
 	if (r == 0)
 		r = entry_name(pin, staged, &entry, err);
 	if (r == 0 && !entry_is_intact(pin, entry)) {

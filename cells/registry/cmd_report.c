@@ -1,0 +1,173 @@
+/* What a change adds and removes, and the rights that its cells ask for. */
+#include "cmd_workspace.h"
+
+#include "base/disk.h"
+#include "store/installed.h"
+
+#include <cell/internal/manifest.h>
+
+static void append(json_t *array, const char *text)
+{
+	(void)json_array_append_new(array, json_string(text));
+}
+
+static json_t *words_of(const char *const *words, size_t n)
+{
+	return strings_to_json(&(struct strings){ (const char **)words, n });
+}
+
+static json_t *uses_of(const struct cell_manifest *manifest)
+{
+	json_t *uses = json_array();
+
+	for (size_t i = 0; i < manifest->n_uses; i++)
+		append(uses, manifest->uses[i].cell);
+	if (!cell_channels_is_empty(&manifest->uses_any))
+		append(uses, "*");
+	return uses;
+}
+
+static json_t *callers_of(const struct cell_manifest *manifest)
+{
+	json_t *callers = json_array();
+
+	if (manifest->serves_any_uid)
+		append(callers, "uid any");
+	for (size_t i = 0; i < manifest->n_serves_uids; i++)
+		append(callers, string_format("uid %u", manifest->serves_uids[i]));
+	for (size_t i = 0; i < manifest->n_serves_remotes; i++)
+		append(callers, string_format("%s/%s", manifest->serves_remotes[i].node,
+					      manifest->serves_remotes[i].cell));
+	return callers;
+}
+
+/* Each member is a text or a list of them, under the manifest's key. */
+static json_t *rights_of(const struct cell_manifest *manifest)
+{
+	return json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:s*, s:s*, s:s*}", "network",
+			 manifest->network == CELL_NETWORK_HOST ? "host" : "none",
+			 "read-only", words_of(manifest->read_only, manifest->n_read_only),
+			 "uses", uses_of(manifest), "serves", callers_of(manifest), "env",
+			 words_of(manifest->env, manifest->n_env), "macros",
+			 words_of(manifest->namespaces, manifest->n_namespaces), "user",
+			 manifest->user, "speaks-for",
+			 manifest->speaks_for_remote ? "remote" : NULL, "start",
+			 manifest->start == CELL_START_BOOT ? "boot" : NULL);
+}
+
+static void print_rights(const struct out *out, const char *cell, json_t *rights)
+{
+	struct strings parts = { 0 };
+	const char *key;
+	json_t *value;
+
+	json_object_foreach(rights, key, value)
+	{
+		struct strings words = { 0 };
+
+		if (json_is_string(value))
+			strings_add(&words, json_string_value(value));
+		for (size_t i = 0; i < json_array_size(value); i++)
+			strings_add(&words, json_string_value(json_array_get(value, i)));
+		if (words.n)
+			strings_add(&parts,
+				    string_format("%s %s", key, strings_join(&words, ", ")));
+	}
+	out_print(out, OUT_PLAIN, "    cell %s: %s\n", cell, strings_join(&parts, "; "));
+}
+
+static int report_cell(struct command *command, const char *path, json_t *cells)
+{
+	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
+	json_t *rights;
+	int r = cell_manifest_read(&manifest, path, &command->error);
+
+	if (r < 0)
+		return r;
+	rights = rights_of(manifest);
+	if (!command->is_json && !command->opts.common.quiet)
+		print_rights(&command->out, manifest->name, rights);
+	(void)json_object_set_new(cells, manifest->name, rights);
+	return 0;
+}
+
+static int report_cells(struct command *command, const char *generation,
+			const struct pin *pin, json_t *cells)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < pin->package.cells.n; i++) {
+		const char *path = pin->package.cells.items[i];
+
+		path = generation ? generation_manifest(generation, package_cell_name(path))
+				  : string_format("%s/%s", pin->folder, path);
+		/* The sources lack a manifest that the build writes. */
+		if (path && path_exists(path))
+			r = report_cell(command, path, cells);
+	}
+	return r;
+}
+
+/* PIN goes from the version FROM to TO; one of them may be NULL. Returns its "cells". */
+static json_t *report_package(struct command *command, const struct pin *pin,
+			      const char *from, const char *to, json_t *changes)
+{
+	const struct out *out = &command->out;
+	const char *name = pin->release.name;
+	json_t *cells = json_object();
+
+	(void)json_array_append_new(changes, json_pack("{s:s, s:s?, s:s?, s:s, s:s, s:o}",
+						       "name", name, "from", from, "to", to,
+						       "index", pin->index, "signer",
+						       pin->release.signer, "cells", cells));
+	if (command->is_json || command->opts.common.quiet)
+		return cells;
+	if (!from)
+		out_print(out, OUT_GOOD, "+ %s %s (%s)\n", name, to, pin->index);
+	else if (!to)
+		out_print(out, OUT_WARN, "- %s %s\n", name, from);
+	else if (strcmp(from, to) == 0)
+		out_print(out, OUT_PLAIN, "~ %s %s rebuilt\n", name, to);
+	else
+		out_print(out, OUT_BOLD, "~ %s %s -> %s (%s)\n", name, from, to, pin->index);
+	return cells;
+}
+
+/* The pin of LOCK in the same series and index as PIN, or NULL. */
+static const struct pin *counterpart(const struct lock *lock, const struct pin *pin)
+{
+	const struct pin *other = lock_find(lock, pin->release.name, pin->release.version);
+
+	return other && strcmp(other->index, pin->index) == 0 ? other : NULL;
+}
+
+static bool is_rebuilt(const char *generation, const struct pin *pin)
+{
+	return generation && pin->package.cells.n &&
+	       generation_changes(INSTALLED_CURRENT, generation,
+				  package_cell_name(pin->package.cells.items[0]));
+}
+
+int target_report(const struct workspace *workspace, const char *generation, json_t *changes)
+{
+	const struct lock *before = &workspace->before, after = lock_sorted(&workspace->lock);
+	struct command *command = workspace->command;
+	int r = 0;
+
+	for (size_t i = 0; i < before->n; i++)
+		if (!counterpart(&after, before->pins[i]))
+			(void)report_package(command, before->pins[i],
+					     before->pins[i]->release.version, NULL, changes);
+	for (size_t i = 0; r == 0 && i < after.n; i++) {
+		const struct pin *pin = after.pins[i], *old = counterpart(before, pin);
+		json_t *cells;
+
+		if (lock_find_same(before, pin) && !is_rebuilt(generation, pin))
+			continue;
+		cells = report_package(command, pin, old ? old->release.version : NULL,
+				       pin->release.version, changes);
+		r = report_cells(command, generation, pin, cells);
+	}
+	(void)fflush(command->out.file);
+	return r;
+}
