@@ -4,6 +4,7 @@
 #include <cell/internal/fd.h>
 #include <dirent.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,9 +12,11 @@
 #include <sys/file.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
+#include <time.h>
 
 /* A longer path loses its front in messages, so that the reason fits. */
 #define PATH_SHOWN_MAX 140
+#define ABANDONED_S    86400
 
 static int fail(struct cell_error *err, int code, const char *verb, const char *path)
 {
@@ -248,6 +251,22 @@ int folder_create(const char *path, struct cell_error *err)
 	return r < 0 && errno != EEXIST ? fail(err, -errno, "create", path) : 0;
 }
 
+/* Killed commands leave their temporary folders behind. */
+static void remove_abandoned(const char *parent)
+{
+	struct strings names = { 0 };
+	struct stat status;
+
+	(void)folder_list(parent, &names, NULL);
+	for (size_t i = 0; i < names.n; i++) {
+		const char *path = string_format("%s/%s", parent, names.items[i]);
+
+		if (fnmatch(".tmp-??????", names.items[i], 0) == 0 &&
+		    lstat(path, &status) == 0 && time(NULL) - status.st_mtime > ABANDONED_S)
+			(void)path_remove(path, NULL);
+	}
+}
+
 int folder_create_temporary(const char *parent, const char **ret_path, struct cell_error *err)
 {
 	char *path = string_format("%s/.tmp-XXXXXX", parent);
@@ -255,6 +274,7 @@ int folder_create_temporary(const char *parent, const char **ret_path, struct ce
 
 	if (r < 0)
 		return r;
+	remove_abandoned(parent);
 	if (!mkdtemp(path))
 		return fail(err, -errno, "create a folder in", parent);
 	*ret_path = path;

@@ -52,7 +52,7 @@ int path_lock(const char *path, int *ret_fd, struct cell_error *err);
 /* Create the folder PATH and those above it. It may exist. */
 int folder_create(const char *path, struct cell_error *err);
 
-/* Create a new folder PARENT/.tmp-XXXXXX, and PARENT if it is missing. */
+/* Create a folder PARENT/.tmp-XXXXXX, and remove those older than a day. PARENT is ours. */
 int folder_create_temporary(const char *parent, const char **ret_path, struct cell_error *err);
 
 /* Make the names in the folder PATH durable. */

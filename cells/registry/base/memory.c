@@ -70,6 +70,7 @@ char *string_decode(const char *bytes, size_t len, size_t *ret_len)
 
 	len = decoder_take(&decoder, bytes, len, text);
 	*ret_len = len + decoder_end(&decoder, text + len);
+	text[*ret_len] = '\0';
 	return text;
 }
 

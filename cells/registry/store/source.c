@@ -131,10 +131,10 @@ int source_open(struct pin *pin, const char *project, bool is_offline, struct ce
 	if (!entry || !path_exists(entry))
 		return open_cached(pin, is_offline, err);
 	r = open_entry(pin, entry, err);
-	return r < 0 ? cell_wrap(err, r,
-				 VENDOR_FOLDER
-				 " was changed (to restore it: cell registry vendor)")
-		     : 0;
+	if (r == CELL_DATA_LOSS || r == -ENOENT)
+		return cell_wrap(err, r,
+				 "to restore " VENDOR_FOLDER ", run `cell registry vendor`");
+	return r < 0 ? cell_wrap(err, r, VENDOR_FOLDER) : 0;
 }
 
 int source_check_remote(const struct pin *pin, struct cell_error *err)

@@ -223,10 +223,16 @@ static int audit_pin(struct workspace *workspace, struct pin *pin)
 	if (indexes_find(&workspace->indexes, pin->index, pin->release.name, &index, &listing,
 			 &(struct cell_error){ 0 }) == 0)
 		listed = listing_release(&listing, pin->release.version);
+	if (!listed)
+		command_note(workspace->command,
+			     "warning: you have no index %s that lists %s", pin->index,
+			     pin_label(pin));
 	r = check_unchanged(workspace, pin, listed);
 	if (r < 0 || !listed)
 		return r;
-	/* The repository may have moved. */
+	/* The repository may have moved, and the signer's key may have been revoked. */
+	pin->release.entered_at_s = listed->entered_at_s;
+	pin->release.signer_expires_at_s = listed->signer_expires_at_s;
 	pin->release.address = listed->address;
 	pin->release.is_yanked = listed->is_yanked;
 	if (listed->is_yanked)
