@@ -12,6 +12,7 @@ static const struct opts_command *const verbs[] = {
 	&remove_verb.table,
 	&list_verb.table,
 	&why_verb.table,
+	&prepare_verb.table,
 	&vendor_verb.table,
 	&verify_verb.table,
 

@@ -17,6 +17,7 @@ struct options {
 	const char *reason;
 	const char *expires;
 	bool is_dry_run;
+	bool rebuilds;
 	bool refreshes;
 	bool undoes;
 	bool creates;
@@ -31,7 +32,7 @@ struct registry_verb {
 
 extern const struct registry_verb search_verb, show_verb, index_verb;
 extern const struct registry_verb install_verb, update_verb, remove_verb, list_verb;
-extern const struct registry_verb why_verb, vendor_verb, verify_verb;
+extern const struct registry_verb why_verb, prepare_verb, vendor_verb, verify_verb;
 extern const struct registry_verb init_verb, publish_verb, yank_verb, key_verb;
 extern const struct registry_verb trust_verb;
 

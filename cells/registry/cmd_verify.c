@@ -1,6 +1,7 @@
 /* cell registry verify: check the selected releases again. */
 #include "cmd_workspace.h"
 
+#include "build/build.h"
 #include "store/installed.h"
 #include "store/source.h"
 #include "trust/keyring.h"
@@ -19,27 +20,73 @@ static int verify_pin(struct workspace *workspace, struct pin *pin)
 	return r;
 }
 
-static int report_pin(struct workspace *workspace, struct pin *pin, json_t *items)
+static int rebuild_pin(struct workspace *workspace, struct pin *pin, struct comparison *ret)
+{
+	const struct lock program = pin_closure(pin);
+	int r = workspace_fetch_program(workspace, &program);
+
+	return r < 0 ? r : build_compare(workspace->command, pin, ret);
+}
+
+/* ERROR and REBUILT may be NULL, here and below. */
+static json_t *result_json(const struct pin *pin, const char *error,
+			   const struct comparison *rebuilt)
+{
+	json_t *differences = rebuilt ? json_array() : NULL;
+
+	for (size_t i = 0; rebuilt && i < rebuilt->n_differences; i++) {
+		const struct difference *at = &rebuilt->differences[i];
+
+		(void)json_array_append_new(differences,
+					    json_pack("{s:s, s:s?, s:s?}", "what", at->key,
+						      "published", at->published, "here",
+						      at->local));
+	}
+	return json_pack("{s:s, s:s, s:b, s:s*, s:s*, s:o*}", "name", pin->release.name,
+			 "version", pin->release.version, "ok", !error, "error", error,
+			 "rebuild", rebuilt ? verdict_name(rebuilt->verdict) : NULL,
+			 "differences", differences);
+}
+
+static void result_print(const struct out *out, const struct pin *pin, const char *error,
+			 const struct comparison *rebuilt)
+{
+	const char *verdict = rebuilt ? verdict_name(rebuilt->verdict) : "ok";
+
+	out_print(out, error ? OUT_BAD : OUT_PLAIN, "%s: %s\n", pin_label(pin),
+		  error ?: verdict);
+	for (size_t i = 0; rebuilt && i < rebuilt->n_differences; i++) {
+		const struct difference *at = &rebuilt->differences[i];
+
+		out_print(out, OUT_PLAIN, "  %s\n    published: %s\n    here:      %s\n",
+			  at->key, at->published ?: "none", at->local ?: "none");
+	}
+}
+
+static int report_pin(struct workspace *workspace, struct pin *pin, bool rebuilds,
+		      json_t *items)
 {
 	struct command *command = workspace->command;
 	char why[OUT_PLAIN_SIZE(CELL_ERROR_TEXT_MAX)];
+	struct comparison comparison = { 0 }, *rebuilt = NULL;
+	const char *error;
 	int r = verify_pin(workspace, pin);
 
-	(void)out_plain(why, sizeof why, r < 0 ? command->error.text : "ok");
+	if (r == 0 && rebuilds && (r = rebuild_pin(workspace, pin, &comparison)) == 0)
+		rebuilt = &comparison;
+	if (rebuilt && rebuilt->verdict == VERDICT_DIFFERS)
+		r = command_fail(command, CELL_DATA_LOSS,
+				 "differs from the publisher's build, with the same tools");
+	error = r < 0 ? out_plain(why, sizeof why, command->error.text) : NULL;
 	if (command->is_json)
-		(void)json_array_append_new(items,
-					    json_pack("{s:s, s:s, s:b, s:s*}", "name",
-						      pin->release.name, "version",
-						      pin->release.version, "ok", r == 0,
-						      "error", r < 0 ? why : NULL));
-	else if (r < 0 || !command->opts.common.quiet)
-		out_print(&command->out, r < 0 ? OUT_BAD : OUT_PLAIN, "%s: %s\n",
-			  pin_label(pin), why);
+		(void)json_array_append_new(items, result_json(pin, error, rebuilt));
+	else if (error || comparison.verdict != VERDICT_EQUAL || !command->opts.common.quiet)
+		result_print(&command->out, pin, error, rebuilt);
 	return r;
 }
 
 /* It goes on after a failure, and returns the first one. */
-static int report_all(struct workspace *workspace)
+static int report_all(struct workspace *workspace, bool rebuilds)
 {
 	struct command *command = workspace->command;
 	const struct strings named = { (const char **)command->opts.args,
@@ -53,7 +100,7 @@ static int report_all(struct workspace *workspace)
 
 		if (named.n && !strings_has(&named, pin->release.name))
 			continue;
-		r = report_pin(workspace, pin, items);
+		r = report_pin(workspace, pin, rebuilds, items);
 		if (r < 0)
 			strings_add(&failed, pin_label(pin));
 		first = first ? first : r;
@@ -72,12 +119,14 @@ static int run(struct command *command, const struct options *options)
 		r = target_check_arguments(&workspace);
 	if (r == 0)
 		r = workspace_audit(&workspace, INDEX_FRESH);
-	return r < 0 ? r : report_all(&workspace);
+	return r < 0 ? r : report_all(&workspace, options->rebuilds);
 }
 
 static const struct opts_option options[] = {
 	OPTION_GLOBAL,
 	OPTION_OFFLINE,
+	{ 0, "rebuild", OPTS_FLAG, offsetof(struct options, rebuilds),
+	  .help = "build again, and compare with the publisher's build" },
 	{ 0 },
 };
 
@@ -89,6 +138,7 @@ static const struct opts_argument arguments[] = {
 
 static const struct opts_example examples[] = {
 	{ "cell registry verify", "signatures, hashes and tags" },
+	{ "cell registry verify --rebuild json", "also the bytes that it builds" },
 	{ 0 },
 };
 

@@ -151,7 +151,7 @@ static int record_make(struct command *command, struct pin *pin, struct record *
 		r = products_record(&pin->package, products, record, &command->error);
 	if (r == 0 && has_command)
 		r = record_tools(command, pin, scratch_path(&scratch, "tools"), record);
-	return name_pin(command, pin, r);
+	return r;
 }
 
 /* Give a new release the dependencies that its users get. They ignore its cell.lock. */
@@ -181,7 +181,7 @@ int build_record(struct command *command, const struct package *package, const c
 	int r = recipe_command(&pin) ? needs_fetch(command, &pin) : 0;
 
 	if (r == 0)
-		r = record_make(command, &pin, &record);
+		r = name_pin(command, &pin, record_make(command, &pin, &record));
 	if (r == 0 && record.n > RECORD_ENTRIES_MAX)
 		return command_fail(command, CELL_OUT_OF_RANGE,
 				    "the build record has %zu entries, limit %d", record.n,
@@ -196,9 +196,8 @@ int build_compare(struct command *command, struct pin *pin, struct comparison *r
 	struct record published, local = { 0 };
 	int r = record_parse(pin->tag.build_record, &published, &command->error);
 
-	if (r < 0)
-		return name_pin(command, pin, r);
-	r = record_make(command, pin, &local);
+	if (r == 0)
+		r = record_make(command, pin, &local);
 	if (r == 0)
 		*ret = record_compare(&published, &local);
 	return r;
