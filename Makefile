@@ -48,10 +48,10 @@ endif
 QUIET_GOALS := help clean uninstall size stop-mesh
 ifneq ($(if $(MAKECMDGOALS),$(filter-out $(QUIET_GOALS),$(MAKECMDGOALS)),all),)
 include $(O)/deps-run.mk
-ifneq ($(filter test tests fuzz fuzzers lint lint-% clients-% check-packages check-docs coverage soak bench-consensus,$(MAKECMDGOALS)),)
+ifneq ($(filter test tests fuzz fuzzers lint lint-% clients-% check-packages check-docs coverage soak bench-consensus bench-registry,$(MAKECMDGOALS)),)
 include $(O)/deps-test.mk
 endif
-ifneq ($(filter-out bench-consensus bench-kv-load,$(filter bench bench-%,$(MAKECMDGOALS))),)
+ifneq ($(filter-out bench-consensus bench-kv-load bench-registry,$(filter bench bench-%,$(MAKECMDGOALS))),)
 include $(O)/deps-bench.mk
 endif
 endif

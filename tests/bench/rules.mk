@@ -1,5 +1,6 @@
 # The benchmarks: `make bench`, `make bench BENCH=--full`, `make bench-cellc`,
-# `make bench-consensus`, `make bench-clients`, `make bench-check`. Nothing else builds them.
+# `make bench-consensus`, `make bench-clients`, `make bench-registry`, `make bench-check`.
+# Nothing else builds them.
 #
 # A peer whose library is missing is not built; the driver then names the package.
 
@@ -175,13 +176,20 @@ BENCH_CELLC_ROUNDS := $(if $(filter --full,$(BENCH)),21,7)
 BENCH_CONSENSUS := all $(BENCH_OUT)/kv_load
 BENCH_CONSENSUS_RUN := O=$(O) tests/bench/consensus.sh $(if $(filter --full,$(BENCH)),-f) $(ROWS)
 
+BENCH_REGISTRY := $(O)/bin/cell $(O)/bin/cell-registry $(O)/tests/bin/index_maker
+BENCH_REGISTRY_RUN := O=$(O) /usr/bin/python3 tests/bench/registry.py $(filter --full --check,$(BENCH))
+
 include tests/bench/clients/rules.mk
 
-bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS)
+bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BENCH_REGISTRY)
 	$(BENCH_OUT)/bench $(BENCH)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CONSENSUS_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CLIENTS_RUN))
+	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_REGISTRY_RUN))
+
+bench-registry: $(BENCH_REGISTRY)
+	$(BENCH_REGISTRY_RUN)
 
 bench-consensus: $(BENCH_CONSENSUS)
 	$(BENCH_CONSENSUS_RUN)
@@ -189,13 +197,14 @@ bench-consensus: $(BENCH_CONSENSUS)
 bench-cellc: $(BENCH_CELLC)
 	O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS)
 
-bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS)
+bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BENCH_REGISTRY)
 	$(BENCH_OUT)/bench --check
 	O=$(O) tests/bench/cellc.sh -n 1 core/libcell/guess.c
 	O=$(O) tests/bench/consensus.sh -q
 	$(BENCH_CLIENTS_RUN) --check
+	$(BENCH_REGISTRY_RUN) --check
 
-.PHONY: bench-cellc bench-consensus bench-check bench-programs bench-kv-load
+.PHONY: bench-registry bench-cellc bench-consensus bench-check bench-programs bench-kv-load
 bench-kv-load: $(BENCH_OUT)/kv_load
 bench-programs: $(BENCH_PROGRAMS) $(BENCH_OUT)/kv_load
 
