@@ -43,7 +43,8 @@ blocks() {
 # What differs from run to run: numbers, times, paths, the node's name; of commands in the
 # background, the order; and where /tmp is in memory, a warning that the state is.
 normalise() {
-	sed -E -e '/^late /d' -e '/ is lost when this machine stops/d' -e 's,(^|[ (])/[^ ,)]*,\1PATH,g' -e 's/node [^ ]+ is/node NAME is/' \
+	sed -E -e 's,SHA256:[^ ]*,FINGERPRINT,' \
+		-e '/^late /d' -e '/ is lost when this machine stops/d' -e 's,(^|[ (])/[^ ,)]*,\1PATH,g' -e 's/node [^ ]+ is/node NAME is/' \
 		-e 's/bwrap, rlimits only/bwrap/' -e 's/^[A-Z][a-z][a-z] +[0-9]+ /DATE /' -e 's/"(number|left)":("?)[0-9]+/"\1":\2N/g' \
 		-e 's/[0-9]+([.:][0-9]+)*[a-zA-Z]*/N/g' -e 's/ +- / N /g' -e 's/ +/ /g' -e 's/ $//' | sort
 }
@@ -108,4 +109,13 @@ follow() {
 	export CELL_TELEMETRY_HTTP=off
 	follow cell-macros.7 EXAMPLES
 	[ "$(ls "$dir"/steps/*.printed | wc -l)" -ge 15 ]
+}
+
+@test "every command of the tutorial on publishing prints what it says" {
+	load "$CELL_TOP/tests/lib/registry"
+	registry_start "$dir"
+	become ada
+	cd "$HOME"
+	follow cell-publish.7
+	[ "$(ls "$dir"/steps/*.printed | wc -l)" -ge 20 ]
 }
