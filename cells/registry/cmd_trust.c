@@ -2,6 +2,7 @@
 #include "cmd.h"
 
 #include "base/memory.h"
+#include "store/workspace.h"
 #include "trust/keyring.h"
 
 #include <string.h>
@@ -69,6 +70,25 @@ static int show(struct command *command)
 	return 0;
 }
 
+static void warn_of_installed(struct command *command, const struct strings *keys)
+{
+	struct workspace installed = { .command = command };
+
+	if (workspace_open(&installed) < 0)
+		command_note(command, "warning: cannot list the installed packages: %s",
+			     command->error.text);
+	for (size_t i = 0; i < installed.before.n; i++) {
+		const struct pin *pin = installed.before.pins[i];
+
+		if (strings_has(keys, pin->release.signer))
+			command_note(command,
+				     "warning: %s has this signer and is still installed "
+				     "(see: cell registry why --global %s)",
+				     pin_label(pin), pin->release.name);
+	}
+	workspace_close(&installed);
+}
+
 static int drop(struct command *command, const char *which)
 {
 	struct strings keys;
@@ -79,6 +99,7 @@ static int drop(struct command *command, const char *which)
 	for (size_t i = 0; i < keys.n; i++)
 		command_note(command, "no longer trusting %s",
 			     public_key_fingerprint(keys.items[i]));
+	warn_of_installed(command, &keys);
 	return 0;
 }
 

@@ -103,7 +103,7 @@ int trust_read(struct trust_list *ret, struct cell_arena *arena, struct cell_err
 	else if (n > TRUST_LIST_MAX)
 		n = -EFBIG;
 	else if (n > 0 && strlen(text) != (size_t)n)
-		n = -EILSEQ;
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s has a NUL byte", path);
 	if (n < 0 && n != -ENOENT)
 		return cell_fail(err, (int)n, "reading %s: %s", path, strerror((int)-n));
 	return trust_parse(ret, path, text, arena, err);

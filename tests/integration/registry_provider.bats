@@ -70,3 +70,34 @@ key_shown() { cell macro list --json | jq -r --arg cell "$1" '.[] | select(.cell
 	run ! provider alpha local
 	[[ $output == *"alpha.cell.signer holds no key"* ]]
 }
+
+@test "a project moves from a local provider to its published release" {
+	! grep -q -e -fsanitize= "$CELL_BUILD/flags" || skip "what users build has no sanitizer"
+	index_new public
+	become alice public
+	source=$REGISTRY/packages/shout
+	cell -q new --provider shout "$source"
+	cell registry init "$source"
+	package_publish shout
+
+	become carol public
+	make -s -C "$source"
+	cell run "$source"
+	echo 'struct [[shout::hello]] account { int id; };' >x.c
+	cellc -c x.c
+	grep -q '^cell shout local ' .cell/shout.schema.lock
+
+	cell registry trust add alice "$key"
+	cell forget shout
+	cell registry install --global shout
+	cell run shout
+	run -1 cellc -c x.c
+	[[ $output == *"with key $key, but this project trusts 'shout' with key local"* ]]
+	cell macro trust shout
+	cellc -c x.c
+	grep -q "^cell shout $key " .cell/shout.schema.lock
+
+	cell registry trust remove alice
+	run -1 cellc -c x.c
+	[[ $output == *"you do not trust its key $key"* ]]
+}

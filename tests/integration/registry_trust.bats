@@ -65,3 +65,51 @@ names() { trust list --json | jq -r 'map(.name) | join(",")'; }
 	trust remove many
 	[ "$(trust list --json)" = '[]' ]
 }
+
+# answer TEXT [EARLY]: install json on a terminal. Type EARLY at once, and TEXT at the question.
+answer() {
+	python3 - "$1" "${2:-}" <<-'PY'
+		import os, subprocess, sys
+		keyboard, terminal = os.openpty()
+		os.write(keyboard, sys.argv[2].encode())
+		command = ["cell", "registry", "install", "json"]
+		child = subprocess.Popen(command, stdin=terminal, stderr=terminal)
+		os.close(terminal)
+		shown = b""
+		while not shown.endswith(b"? "):
+		    shown += os.read(keyboard, 4096)
+		print(shown.decode())
+		os.write(keyboard, sys.argv[1].encode())
+		sys.exit(child.wait())
+	PY
+}
+
+@test "a key's first use shows its fingerprint, and asks only on a terminal" {
+	export CELL_RUNDIR=$REGISTRY/no-node
+	index_new public
+	become alice public
+	package_new json 1.0.0
+	package_publish json
+	become carol public
+
+	run ! cell registry install json <<<yes
+	[[ $output == *"$(fingerprint_of alice)"*"cell registry trust add NAME $(key_of alice)" ]]
+	denied=$status
+	for text in $'no\n' $'\n' $'\4' "$(fingerprint_of carol)"$'\n'; do
+		run "-$denied" answer "$text" $'yes\n'
+		[[ $output == *"json 1.0.0"*"$(fingerprint_of alice)"* ]]
+	done
+	[ ! -e "$list" ]
+	[ "$(cell registry list --json | jq -c .packages)" = '[]' ]
+
+	for text in yes "$(fingerprint_of alice)"; do
+		answer "$text"$'\n'
+		[ "$(names)" = "signer of json 1.0.0" ]
+		trust add me "$(key_file carol)"
+		run -0 trust remove me
+		[[ $output != *json* ]]
+		run -0 trust remove "$(key_of alice)"
+		[[ $output == *"json 1.0.0 has this signer and is still installed"* ]]
+		cell registry remove json
+	done
+}
