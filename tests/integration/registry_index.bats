@@ -98,14 +98,16 @@ index_of() {
 	index_of p{1..256}' 1.0.0' && become alice public
 	package_new json 1.0.0 && package_publish json
 	git -C indexes/public cat-file -e main:log/000001
-	truncate -s 1000 ~/.cache/cell/indexes/*/snapshot
+	truncate -s -20 ~/.cache/cell/indexes/*/{snapshot,git/HEAD}
+	git init -q --template= ~
 	cell registry search --json | json_says 'length == 257'
+	[ -z "$(git -C ~ for-each-ref)" ]
 	PATH=$CELL_BUILD/bin cell registry show p200
 
 	rm -rf indexes/public
 	sed -i 's/^seen .*/seen 1/' ~/.local/share/cell/checkpoints/*
 	cell registry show json 2>&1 | grep 'warning: using an old copy'
-	refuses 4 'fetch failed' show --refresh json
+	refuses 4 'transfer failed' show --refresh json
 }
 
 @test "files of format 1 are read" {

@@ -89,7 +89,8 @@ static int run_remote(const char *repo, const char *address, const char *const *
 
 	if (r == 0)
 		r = run(repo, args, process, err);
-	return r == CELL_UNKNOWN ? cell_wrap(err, CELL_UNAVAILABLE, "%s failed", args[0]) : r;
+	return r == CELL_UNKNOWN ? cell_wrap(err, CELL_UNAVAILABLE, "the transfer failed")
+				 : r;
 }
 
 int git_address(const char *text, const char **ret_address, struct cell_error *err)
@@ -134,7 +135,7 @@ static int write_file(const char *repo, const char *name, const char *text,
 	return path_write(string_format("%s/%s", repo, name), text, strlen(text), err);
 }
 
-/* `git init` would take the user's choice of hash and ref format. HEAD marks REPO as whole.
+/* `git init` would take the user's choice of hash and ref format.
  */
 static int create_bare(const char *repo, bool is_sha256, struct cell_error *err)
 {
@@ -171,8 +172,10 @@ static int fetch_once(const char *repo, const char *address, const char *ref, bo
 {
 	struct process process = { .file_max_bytes = GIT_FETCH_MAX_BYTES };
 	const char *refspec = string_format("+%s:refs/fetched", ref);
+	/* Without --bare, git would look above a damaged REPO for another repository. */
 	int r = run_remote(repo, address,
-			   ARGS("fetch", "--quiet", "--no-tags", "--no-recurse-submodules",
+			   ARGS("--bare", "fetch", "--quiet", "--no-tags",
+				"--no-recurse-submodules",
 				is_shallow ? "--depth=1" : "--update-shallow", "--", address,
 				refspec),
 			   &process, err);
@@ -204,18 +207,10 @@ static int fetch_anew(const char *repo, const char *address, const char *ref, bo
 	return r < 0 ? r : fetch_once(repo, address, ref, is_shallow, err);
 }
 
-/* Without these parts, git would look for a repository in the folders above REPO. */
-static bool is_repository(const char *repo)
-{
-	return path_exists(string_format("%s/HEAD", repo)) &&
-	       path_exists(string_format("%s/objects", repo)) &&
-	       path_exists(string_format("%s/refs", repo));
-}
-
 int git_fetch(const char *repo, const char *address, const char *ref, bool is_shallow,
 	      const char **ret_id, struct cell_error *err)
 {
-	int r = is_repository(repo) ? 0 : create_bare(repo, false, err);
+	int r = path_exists(repo) ? 0 : create_bare(repo, false, err);
 
 	if (r == 0)
 		r = fetch_once(repo, address, ref, is_shallow, err);
