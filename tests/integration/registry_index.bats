@@ -23,8 +23,9 @@ index_of() {
 	refuses 1 'index add NAME ADDRESS' search
 	index_of 'json 1.0.0'
 	cell registry index add public "file://$PWD/indexes/public"
+	sed -i '$s/$/  # checked/' ~/.config/cell/indexes
 	printf '# my own\r\n' >>~/.config/cell/indexes
-	cell registry index add --create work 'at work'
+	cell registry index add --create work 'work #1'
 	refuses 7 "already have the index 'work'" index add work indexes/public
 	cell registry index list --json | json_says 'map([.name, .head != null]) == [["public", true], ["work", false]]'
 

@@ -21,6 +21,21 @@ static char *trim(char *text)
 	return text + strspn(text, " \t");
 }
 
+/* An address ends before a comment, unless it is in quotes. */
+static char *parse_address(char *text)
+{
+	char *quote = text[0] == '"' ? strrchr(text + 1, '"') : NULL;
+
+	if (quote) {
+		*quote = '\0';
+		return text + 1;
+	}
+	for (char *at = text; (at = strpbrk(at, " \t")); at++)
+		if (at[1] == '#' || at[1] == ';')
+			at[1] = '\0';
+	return trim(text);
+}
+
 static int parse_line(char *line, struct indexes *indexes, struct cell_error *err)
 {
 	struct index index = { 0 };
@@ -34,7 +49,7 @@ static int parse_line(char *line, struct indexes *indexes, struct cell_error *er
 	index.name = trim(strsep(&line, "="));
 	if (!line)
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "expected NAME = ADDRESS");
-	index.address = trim(line);
+	index.address = parse_address(trim(line));
 	for (size_t i = 0; i < indexes->n; i++)
 		if (!strcmp(indexes->items[i].name, index.name))
 			return cell_fail(err, CELL_INVALID_ARGUMENT,
@@ -108,7 +123,8 @@ static int rewrite(char *text, const char *name, const char *address, struct cel
 			text_add(&parts, "%s\n", line);
 	}
 	if (address)
-		text_add(&parts, "%s = %s\n", name, address);
+		text_add(&parts, strchr(address, ' ') ? "%s = \"%s\"\n" : "%s = %s\n", name,
+			 address);
 	text = strings_join(&parts, "");
 	return path_write(home_config("indexes"), text, strlen(text), err);
 }

@@ -17,7 +17,7 @@
 /* Each lost race has a winner, so this many publishers can start at the same moment. */
 #define ATTEMPTS_MAX 32
 /* Failed pushes while the index stood still. The winner may not have finished at first. */
-#define STALLS_MAX            5
+#define STALLS_MAX            7
 #define BACKOFF_MIN_MS        10u
 #define BACKOFF_DOUBLINGS_MAX 7u
 
