@@ -135,8 +135,7 @@ static int write_file(const char *repo, const char *name, const char *text,
 	return path_write(string_format("%s/%s", repo, name), text, strlen(text), err);
 }
 
-/* `git init` would take the user's choice of hash and ref format.
- */
+/* `git init` would take the user's choice of hash and ref format. */
 static int create_bare(const char *repo, bool is_sha256, struct cell_error *err)
 {
 	int r = path_remove(repo, err);

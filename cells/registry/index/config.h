@@ -1,4 +1,5 @@
-/* The user's list of indexes: a file with lines of "NAME = ADDRESS". Edits keep its comments.
+/*
+ * The user's list of indexes: a file with lines of "NAME = ADDRESS". Edits keep its comments.
  */
 #pragma once
 
@@ -14,7 +15,8 @@ int indexes_read(struct indexes *ret_indexes, struct cell_error *err);
 /* Narrow INDEXES to the one called NAME; NULL keeps all. Returns 0 or CELL_NOT_FOUND. */
 int indexes_select(struct indexes *indexes, const char *name, struct cell_error *err);
 
-/* Returns 0, CELL_ALREADY_EXISTS if another index has the name or the address, or as above.
+/*
+ * Returns 0, CELL_ALREADY_EXISTS if another index has the name or the address, or as above.
  */
 int indexes_add(const struct index *index, struct cell_error *err);
 

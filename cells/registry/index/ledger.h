@@ -49,7 +49,8 @@ const struct listing *ledger_listing(const struct ledger *ledger, const char *na
 /* Append the signed ENTRY. It passes the same checks as when it is read. */
 int ledger_append(struct ledger *ledger, const struct entry *entry, struct cell_error *err);
 
-/* Add to FILES the format file and the last file of the log; or the file of the package NAME.
+/*
+ * Add to FILES the format file and the last file of the log; or the file of the package NAME.
  */
 void ledger_export_log(const struct ledger *ledger, struct tree *files);
 void ledger_export_package(const struct ledger *ledger, const char *name, struct tree *files);

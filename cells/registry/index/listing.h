@@ -1,4 +1,5 @@
-/* A listing: all that an index knows about one package. Its text is the package's file. Pure.
+/*
+ * A listing: all that an index knows about one package. Its text is the package's file. Pure.
  */
 #pragma once
 

@@ -25,7 +25,8 @@ struct snapshot_row {
 /* COMMIT may be NULL. Sorts the ledger's names. */
 const char *snapshot_format(struct ledger *ledger, const char *commit);
 
-/* Read the header. BYTES must outlive the snapshot. NULL if it is cut, or of another format.
+/*
+ * Read the header. BYTES must outlive the snapshot. NULL if it is cut, or of another format.
  */
 const struct snapshot *snapshot_parse(const char *bytes, size_t len);
 

@@ -3,7 +3,8 @@
 
 #include "tree.h"
 
-/* Read and check the tree of COMMIT. Returns 0, CELL_PERMISSION_DENIED or an error of git.h.
+/*
+ * Read and check the tree of COMMIT. Returns 0, CELL_PERMISSION_DENIED or an error of git.h.
  */
 int files_read(const char *repo, const char *commit, struct tree *ret_tree,
 	       struct cell_error *err);

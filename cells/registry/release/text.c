@@ -46,7 +46,7 @@ uint32_t text_next_character(const char **text)
 bool text_is_printable(const char *text)
 {
 	while (*text) {
-		uint32_t c = text_next_character(&text);
+		uint32_t c = *text & 0x80 ? text_next_character(&text) : (uint8_t)*text++;
 
 		if (c < ' ' || (c >= 0x7f && c < 0xa0))
 			return false;

@@ -45,7 +45,8 @@ int tree_parse(const char *bytes, size_t len, struct tree *ret_tree, struct cell
 /* Check paths, kinds and sizes, before any content is read. 0 or CELL_PERMISSION_DENIED. */
 int tree_check(const struct tree *tree, struct cell_error *err);
 
-/* Check that no link leads out of TREE, which has its content. 0 or CELL_PERMISSION_DENIED.
+/*
+ * Check that no link leads out of TREE, which has its content. 0 or CELL_PERMISSION_DENIED.
  */
 int tree_check_links(const struct tree *tree, struct cell_error *err);
 
