@@ -67,7 +67,7 @@ static int run(const char *repo, const char *const *args, struct process *proces
 	strings_add(&argv, NULL);
 	process->argv = argv.items;
 	process->environment = environment;
-	return process_run(process, err);
+	return process_call(process, err);
 }
 
 /* Run git for the first line of its output. */

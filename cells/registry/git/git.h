@@ -2,7 +2,7 @@
  * The only module that runs git. It allows the protocols file, ssh and https, runs no hooks
  * and never checks files out.
  *
- * REPO is a folder. Each function blocks, and returns 0 or an error of process_run(). Those
+ * REPO is a folder. Each function blocks, and returns 0 or an error of process_call(). Those
  * with an ADDRESS check it, and return CELL_UNAVAILABLE if git fails.
  */
 #pragma once

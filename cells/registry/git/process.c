@@ -96,7 +96,7 @@ static int collect(struct process *process, int fd, struct cell_error *err)
 	return cell_fail(err, -EIO, "cannot read the output of %s", process->argv[0]);
 }
 
-int process_run(struct process *process, struct cell_error *err)
+int process_call(struct process *process, struct cell_error *err)
 {
 	cell_cleanup(fd_close) int in = memfd_create("stdin", MFD_CLOEXEC);
 	cell_cleanup(fd_close) int out = memfd_create("stdout", MFD_CLOEXEC);

@@ -24,4 +24,4 @@ struct process {
  * Returns 0, CELL_UNKNOWN with the text of its stderr if it failed, -EFBIG,
  * CELL_DEADLINE_EXCEEDED, CELL_FAILED_PRECONDITION if it is not installed, or -errno.
  */
-int process_run(struct process *process, struct cell_error *err);
+int process_call(struct process *process, struct cell_error *err);

@@ -48,7 +48,7 @@ static int run_ssh_keygen(const char *key_file, const char *space, const char *t
 	int r = path_write(path, text, strlen(text), err);
 
 	if (r == 0)
-		r = process_run(&(struct process){ .argv = argv }, err);
+		r = process_call(&(struct process){ .argv = argv }, err);
 	return r < 0 ? r
 		     : path_read(string_format("%s.sig", path), SIGNATURE_MAX_BYTES,
 				 ret_signature, &len, err);

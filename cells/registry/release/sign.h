@@ -11,7 +11,7 @@ const char *sign_default_key(const char *folder);
 
 /*
  * Sign TEXT for the namespace SPACE. May wait for the user.
- * Returns 0, CELL_UNAUTHENTICATED if KEY is not Ed25519, or an error of process_run().
+ * Returns 0, CELL_UNAUTHENTICATED if KEY is not Ed25519, or an error of process_call().
  */
 int sign_text(const char *key, const char *space, const char *text,
 	      const char **ret_signature, const char **ret_signer, struct cell_error *err);
