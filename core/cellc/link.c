@@ -196,12 +196,15 @@ static int unit_compile(const struct link *link, const struct link_note *unit,
 	struct cell_arena *arena = link->arena;
 	const char *source = cell_arena_printf(arena, "%s/unit%zu.c", folder, n);
 	const char *object = cell_arena_printf(arena, "%s/unit%zu.o", folder, n);
-	const char *own[] = { "-w", "-D_GNU_SOURCE", "-c", "-x", "c", source, "-o", object, NULL };
+	/* The folder's random name must not reach the program. */
+	const char *map = cell_arena_printf(arena, "-ffile-prefix-map=%s=.cellc", folder);
+	const char *own[] = { "-w", "-D_GNU_SOURCE", map, "-c", "-x", "c", source,
+			      "-o", object, NULL };
 	const char **words = words_of(&unit->note, arena), **argv = NULL;
 	struct process process;
 	int r;
 
-	if (words && source && object)
+	if (words && source && object && map)
 		argv = compiler_argv(compiler, arena, words, own, NULL);
 	if (!argv)
 		return cell_fail(link->err, -ENOMEM, "compiling unit %s", unit->note.name);
