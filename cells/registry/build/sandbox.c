@@ -64,16 +64,19 @@ static int spawn(const struct sandbox_job *job, bool is_verbose, int output_fd, 
 	return -r;
 }
 
-static void line_print(struct command *command, const char *line)
+static void line_print(struct command *command, char *line)
 {
-	out_print(&command->err, OUT_PLAIN, "  | %.*s\n", (int)strcspn(line, "\n"), line);
+	char plain[OUT_PLAIN_SIZE(LINE_SIZE)];
+
+	line[strcspn(line, "\n")] = '\0';
+	out_print(&command->err, OUT_PLAIN, "  | %s\n", out_plain(plain, sizeof plain, line));
 }
 
 /* Read FD to its end, and close it. */
 static void output_read(struct command *command, int fd, struct tail *tail)
 {
 	FILE *file = fdopen(fd, "r");
-	const char *line;
+	char *line;
 
 	if (!file) {
 		fd_close(&fd);
