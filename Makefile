@@ -48,7 +48,7 @@ endif
 QUIET_GOALS := help clean uninstall size stop-mesh
 ifneq ($(if $(MAKECMDGOALS),$(filter-out $(QUIET_GOALS),$(MAKECMDGOALS)),all),)
 include $(O)/deps-run.mk
-ifneq ($(filter test tests fuzz fuzzers lint lint-% clients-% check-packages check-docs coverage soak bench-consensus bench-registry,$(MAKECMDGOALS)),)
+ifneq ($(filter test tests fuzz fuzzers lint lint-% clients-% check-packages check-reproducible check-docs coverage soak bench-consensus bench-registry,$(MAKECMDGOALS)),)
 include $(O)/deps-test.mk
 endif
 ifneq ($(filter-out bench-consensus bench-kv-load bench-registry,$(filter bench bench-%,$(MAKECMDGOALS))),)
@@ -123,6 +123,10 @@ $(O)/flags: FORCE
 	@printf '%s\n' '$(subst ','\'',$(FLAGS))' | cmp -s - $@ || printf '%s\n' '$(subst ','\'',$(FLAGS))' >$@
 FORCE:
 
+# The same bytes in any folder, or no two users could compare packages that link libcell.
+# Elsewhere, gdb needs `directory THIS-FOLDER` to show our sources.
+CELL_CFLAGS += -fdebug-prefix-map="$$PWD"=.
+
 # objects,SOURCES
 objects = $(addsuffix .o,$(addprefix $(O)/obj/,$(basename $(1))))
 
@@ -185,7 +189,7 @@ $(sort $(filter-out $(BOOT_OBJECTS),$(ALL_OBJECTS))): | $(GENERATED_HEADERS)
 -include $(wildcard $(sort $(ALL_OBJECTS:.o=.d)))
 
 .PHONY: all clean help bench run-mesh stop-mesh fuzz lint check-docs check-layers coverage size soak \
-	install uninstall FORCE
+	check-reproducible install uninstall FORCE
 all: $(LIBRARIES) $(PROGRAMS) $(O)/include/cell $(O)/share/cell/proto $(O)/share/cell/clients
 
 # A cell elsewhere is built against this folder as against what `make install` makes.
@@ -213,6 +217,9 @@ check-docs: all
 
 check-layers: all
 	@O=$(O) sh scripts/check-layers.sh
+
+check-reproducible: $(O)/bin/cell-sandbox
+	@O=$(O) sh scripts/check-reproducible.sh $(T)
 
 coverage:
 	@sh scripts/coverage.sh
@@ -308,6 +315,7 @@ help:
 #: make check-docs    manual pages: correct, and one for every command
 #: make check-layers  who includes what, what cellcore links
 #: make check-packages  install each language's runtime and run its examples; T=word
+#: make check-reproducible  build every cell twice in the sandbox and compare; T='a b'
 #: make fuzz          drive every harness with libFuzzer for a while; T=word
 #: make coverage      which lines the tests reach
 #: make size          bytes of every program, lines of every part
