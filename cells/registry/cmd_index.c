@@ -18,7 +18,7 @@ static int create(const char *folder, struct cell_error *err)
 		return cell_fail(
 			err, CELL_INVALID_ARGUMENT,
 			"--create takes a folder; on a server, create an empty git repository");
-	r = folder_list(folder, &names, err);
+	r = folder_names(folder, &names, err);
 	if (r == 0 && names.n && !strings_has(&names, "HEAD"))
 		r = cell_fail(err, CELL_ALREADY_EXISTS, "%s is not empty", folder);
 	return r < 0 ? r : git_init(folder, true, err);

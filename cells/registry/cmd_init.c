@@ -32,7 +32,7 @@ static int write_package(const char *folder, const char *name, struct cell_error
 
 	if (path_exists(path))
 		return cell_fail(err, CELL_ALREADY_EXISTS, "%s exists already", path);
-	r = folder_list(folder, &names, err);
+	r = folder_names(folder, &names, err);
 	if (r < 0)
 		return r;
 	text = string_format("# See cell-package(5).\n"

@@ -22,11 +22,11 @@ static void use(struct lock lock)
 	struct resolution resolution = {
 		.root = &root, .root_label = "", .before = lock, .lookup = lookup
 	};
-	const char *text = lock_format(&lock);
+	const char *text = lock_encode(&lock);
 	struct cell_error err;
 
-	cell_assert(lock_parse(text, strlen(text), "l", &lock, &err) == 0);
-	cell_assert(strcmp(lock_format(&lock), text) == 0);
+	cell_assert(lock_decode(text, strlen(text), "l", &lock, &err) == 0);
+	cell_assert(strcmp(lock_encode(&lock), text) == 0);
 	if (resolve(&resolution, &lock, &err) == 0)
 		cell_assert(chains_find(&root, &lock, lock.pins[0]).n > 0);
 }
@@ -35,7 +35,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct lock lock;
 
-	if (lock_parse((const char *)data, size, "l", &lock, NULL) == 0 && lock.n)
+	if (lock_decode((const char *)data, size, "l", &lock, NULL) == 0 && lock.n)
 		use(lock);
 	memory_release();
 	return 0;

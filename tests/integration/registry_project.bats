@@ -143,7 +143,7 @@ setup() {
 	[[ $output == *'web 1.0.0: ok'*'failed: json 1.0.0' ]]
 
 	# Version 1 of the format.
-	cp "$CELL_TOP/tests/fuzz/corpus/package_lock/version-1" cell.lock
+	cp "$CELL_TOP/tests/fuzz/corpus/package_lock_fuzz/version-1" cell.lock
 	printf '[dependencies]\nweather = 1.0.0\n' >cell.package
 	cell registry list --json | json_says '[.packages[] | .version, .direct] == ["1.2.0", false, "1.0.0", true]'
 }

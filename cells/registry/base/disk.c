@@ -151,7 +151,7 @@ int path_remove(const char *path, struct cell_error *err)
 		return fail(err, -errno, "remove", path);
 	/* A build may leave read-only folders. */
 	(void)chmod(path, 0700);
-	r = folder_list(path, &names, err);
+	r = folder_names(path, &names, err);
 	for (size_t i = 0; r == 0 && i < names.n; i++)
 		r = path_remove(string_format("%s/%s", path, names.items[i]), err);
 	if (r == 0 && rmdir(path) < 0 && errno != ENOENT)
@@ -198,7 +198,7 @@ static int copy_folder(const char *from, const char *to, struct cell_error *err)
 
 	if (mkdir(to, 0755) < 0)
 		return fail(err, -errno, "create", to);
-	r = folder_list(from, &names, err);
+	r = folder_names(from, &names, err);
 	for (size_t i = 0; r == 0 && i < names.n; i++)
 		r = path_copy(string_format("%s/%s", from, names.items[i]),
 			      string_format("%s/%s", to, names.items[i]), err);
@@ -257,7 +257,7 @@ static void remove_abandoned(const char *parent)
 	struct strings names = { 0 };
 	struct stat status;
 
-	(void)folder_list(parent, &names, NULL);
+	(void)folder_names(parent, &names, NULL);
 	for (size_t i = 0; i < names.n; i++) {
 		const char *path = string_format("%s/%s", parent, names.items[i]);
 
@@ -281,7 +281,7 @@ int folder_create_temporary(const char *parent, const char **ret_path, struct ce
 	return 0;
 }
 
-int folder_list(const char *path, struct strings *ret_names, struct cell_error *err)
+int folder_names(const char *path, struct strings *ret_names, struct cell_error *err)
 {
 	struct strings names = { 0 };
 	struct dirent **entries = NULL;

@@ -59,4 +59,4 @@ int folder_create_temporary(const char *parent, const char **ret_path, struct ce
 int folder_sync(const char *path, struct cell_error *err);
 
 /* The names in the folder PATH, sorted. A missing folder is empty. */
-int folder_list(const char *path, struct strings *ret_names, struct cell_error *err);
+int folder_names(const char *path, struct strings *ret_names, struct cell_error *err);

@@ -110,3 +110,16 @@ char *strings_join(const struct strings *strings, const char *separator)
 		at = stpcpy(stpcpy(at, i ? separator : ""), strings->items[i]);
 	return text;
 }
+
+char *string_concat_all(const char **parts)
+{
+	size_t size = 1;
+	char *text;
+
+	for (const char **part = parts; *part; part++)
+		size += strlen(*part);
+	text = memory_alloc(size);
+	for (char *at = text; *parts; parts++)
+		at = stpcpy(at, *parts);
+	return text;
+}

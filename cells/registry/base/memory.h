@@ -45,3 +45,7 @@ bool strings_has(const struct strings *strings, const char *text);
 /* Sort by bytes, whatever the locale. */
 void strings_sort(struct strings *strings);
 char *strings_join(const struct strings *strings, const char *separator);
+
+/* The arguments, one after the other. Several times faster than string_format(). */
+#define string_concat(...) string_concat_all((const char *[]){ __VA_ARGS__, NULL })
+char *string_concat_all(const char **parts) __attribute__((returns_nonnull));

@@ -92,7 +92,7 @@ static int copy_folder(struct copy *copy, const struct entry *entry)
 	int r = folder_make(copy, entry);
 
 	if (r == 0)
-		r = folder_list(entry->from, &names, copy->err);
+		r = folder_names(entry->from, &names, copy->err);
 	for (size_t i = 0; r == 0 && i < names.n; i++) {
 		const struct entry child = {
 			.name = string_format("%s/%s", entry->name, names.items[i]),

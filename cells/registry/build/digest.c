@@ -78,6 +78,6 @@ int digest_path(const char *path, const char **ret_hash, struct cell_error *err)
 	}
 	if (!path_exists(string_format("%s/.", path)))
 		return digest_file(path, ret_hash, err);
-	r = folder_list(path, &names, err);
+	r = folder_names(path, &names, err);
 	return r < 0 ? r : digest_entries(path, &names, ret_hash, err);
 }

@@ -35,7 +35,7 @@ void sdk_show(struct strings *argv)
 
 	for (size_t i = 0; i < N_FILES; i++)
 		show(argv, files[i], files[i]);
-	(void)folder_list(installed("include/cell"), &headers, NULL);
+	(void)folder_names(installed("include/cell"), &headers, NULL);
 	for (size_t i = 0; i < headers.n; i++) {
 		const char *path = string_format("include/cell/%s", headers.items[i]);
 

@@ -158,7 +158,7 @@ static bool has_full_pack(const char *repo)
 	struct strings names = { 0 };
 	struct stat file;
 
-	(void)folder_list(folder, &names, NULL);
+	(void)folder_names(folder, &names, NULL);
 	for (size_t i = 0; i < names.n; i++)
 		if (stat(string_format("%s/%s", folder, names.items[i]), &file) == 0 &&
 		    (size_t)file.st_size >= GIT_FETCH_MAX_BYTES)

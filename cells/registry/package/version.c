@@ -80,7 +80,7 @@ bool version_is_compatible(const char *a, const char *b)
 
 const char *version_series(const char *name, const char *version)
 {
-	return string_format("%s %.*sx", name, (int)series_len(version), version);
+	return string_concat(name, " ", string_copy_n(version, series_len(version)), "x");
 }
 
 bool version_is_prerelease(const char *version)

@@ -70,7 +70,7 @@ static int list_folder(struct tree *tree, const char *top, const char *prefix,
 		       struct cell_error *err)
 {
 	struct strings names = { 0 };
-	int r = folder_list(string_format("%s/%s", top, prefix), &names, err);
+	int r = folder_names(string_format("%s/%s", top, prefix), &names, err);
 
 	for (size_t i = 0; r == 0 && i < names.n; i++) {
 		struct tree_entry entry = { .path = string_format("%s%s", prefix,

@@ -11,12 +11,12 @@
 
 const char *pin_label(const struct pin *pin)
 {
-	return string_format("%s %s", pin->release.name, pin->release.version);
+	return string_concat(pin->release.name, " ", pin->release.version);
 }
 
 const char *pin_file_name(const struct pin *pin)
 {
-	return string_format("%s@%s", pin->release.name, pin->release.version);
+	return string_concat(pin->release.name, "@", pin->release.version);
 }
 
 static void collect(struct pin *pin, struct map *seen, struct lock *closure)
@@ -128,20 +128,20 @@ static const char **member(struct pin *pin, const struct field *field)
 
 static void format_pin(struct strings *lines, struct pin *pin)
 {
-	strings_add(lines, string_format("\npackage %s\n", pin->release.name));
+	strings_add(lines, string_concat("\npackage ", pin->release.name, "\n"));
 	for (size_t i = 0; i < N_FIELDS; i++)
-		strings_add(lines, string_format("%s %s\n", fields[i].name,
-						 *member(pin, &fields[i])));
+		strings_add(lines, string_concat(fields[i].name, " ",
+						 *member(pin, &fields[i]), "\n"));
 	for (size_t i = 0; i < pin->release.n_needs; i++) {
 		const struct release_need *need = &pin->release.needs[i];
 
-		strings_add(lines, string_format("needs %s %s%s%s\n", need->name,
-						 need->version, need->index ? " " : "",
-						 need->index ? need->index : ""));
+		strings_add(lines, string_concat("needs ", need->name, " ", need->version,
+						 need->index ? " " : "",
+						 need->index ? need->index : "", "\n"));
 	}
 }
 
-const char *lock_format(const struct lock *lock)
+const char *lock_encode(const struct lock *lock)
 {
 	const struct lock sorted = lock_sorted(lock);
 	struct strings lines = { 0 };
@@ -261,8 +261,8 @@ static char *trim(char *line)
 	return line + strspn(line, " \t");
 }
 
-int lock_parse(const char *text, size_t len, const char *path, struct lock *ret,
-	       struct cell_error *err)
+int lock_decode(const char *text, size_t len, const char *path, struct lock *ret,
+		struct cell_error *err)
 {
 	struct parser parser = { .path = path, .err = err };
 	int r = 0;

@@ -48,11 +48,11 @@ struct pin *lock_find_same(const struct lock *lock, const struct pin *like);
 /* A copy, sorted by name and version. */
 struct lock lock_sorted(const struct lock *lock);
 
-const char *lock_format(const struct lock *lock);
+const char *lock_encode(const struct lock *lock);
 
 /*
  * PATH is for messages. Returns 0, CELL_INVALID_ARGUMENT with "path:line: what", or
  * CELL_FAILED_PRECONDITION for another version of the format.
  */
-int lock_parse(const char *text, size_t len, const char *path, struct lock *ret,
-	       struct cell_error *err);
+int lock_decode(const char *text, size_t len, const char *path, struct lock *ret,
+		struct cell_error *err);

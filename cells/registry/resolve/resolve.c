@@ -52,7 +52,7 @@ static void explain(struct resolver *resolver, const struct vertex *by, const ch
 {
 	struct strings up = { 0 }, down = { 0 };
 
-	strings_add(&up, string_format("%s %s", name, version));
+	strings_add(&up, string_concat(name, " ", version));
 	for (; by->parent; by = by->parent)
 		strings_add(&up, pin_label(&by->pin));
 	strings_add(&down, resolver->in->root_label);
@@ -90,6 +90,10 @@ const struct release *resolve_newest(const struct listing *listing, const char *
 
 static const struct release *oldest(const struct listing *listing, const char *minimum)
 {
+	const struct release *exact = listing_release(listing, minimum);
+
+	if (exact && !exact->is_yanked)
+		return exact;
 	for (size_t i = 0; i < listing->n_releases; i++)
 		if (fits(&listing->releases[i], minimum))
 			return &listing->releases[i];
@@ -111,7 +115,7 @@ static int fail_no_release(struct resolver *resolver, const struct listing *list
 static int find_source(struct resolver *resolver, const char *index, const char *name,
 		       struct source **ret)
 {
-	const char *key = index ? string_format("%s/%s", index, name) : name;
+	const char *key = index ? string_concat(index, "/", name) : name;
 	struct source *source = map_get(&resolver->sources, key);
 
 	if (!source) {
@@ -132,7 +136,7 @@ static int find_source(struct resolver *resolver, const char *index, const char 
 static struct vertex *visit(struct resolver *resolver, const char *index,
 			    const struct release *release)
 {
-	const char *key = string_format("%s/%s %s", index, release->name, release->version);
+	const char *key = string_concat(index, "/", release->name, " ", release->version);
 	struct vertex *vertex = map_get(&resolver->vertices, key);
 	struct series *series;
 
@@ -140,7 +144,7 @@ static struct vertex *visit(struct resolver *resolver, const char *index,
 		return vertex;
 	vertex = memory_alloc(sizeof *vertex);
 	map_put(&resolver->vertices, key, vertex);
-	key = version_series(string_format("%s/%s", index, release->name), release->version);
+	key = version_series(string_concat(index, "/", release->name), release->version);
 	series = map_get(&resolver->series, key);
 	if (!series) {
 		series = memory_alloc(sizeof *series);

@@ -49,7 +49,7 @@ static const char *entry_of(const char *generation, const char *package)
 static int mark(const char *generation, struct strings *live, struct cell_error *err)
 {
 	struct strings packages = { 0 };
-	int r = folder_list(path_of("%s/packages", generation), &packages, err);
+	int r = folder_names(path_of("%s/packages", generation), &packages, err);
 
 	strings_add(live, basename(generation));
 	for (size_t i = 0; i < packages.n; i++) {
@@ -64,7 +64,7 @@ static int mark(const char *generation, struct strings *live, struct cell_error 
 static int sweep(const char *folder, const struct strings *live, struct cell_error *err)
 {
 	struct strings names = { 0 };
-	int r = folder_list(installed_path(folder), &names, err);
+	int r = folder_names(installed_path(folder), &names, err);
 
 	for (size_t i = 0; r == 0 && i < names.n; i++)
 		if (!strings_has(live, names.items[i]))
@@ -92,7 +92,7 @@ int generation_create(const struct package *package, const struct lock *lock,
 		      const char **ret_generation, struct cell_error *err)
 {
 	const char *current = installed_generation(INSTALLED_CURRENT), *generation;
-	const char *text = lock_format(lock);
+	const char *text = lock_encode(lock);
 	unsigned long number = current ? strtoul(basename(current), NULL, 10) : 0;
 	int r;
 
@@ -184,7 +184,7 @@ int generation_keep(const char *generation, const struct pin *pin, struct cell_e
 int generation_cells(const char *generation, const struct pin *pin, struct strings *ret_cells,
 		     struct cell_error *err)
 {
-	return folder_list(pin ? path_of("%s/packages/%s", generation, pin_file_name(pin))
+	return folder_names(pin ? path_of("%s/packages/%s", generation, pin_file_name(pin))
 			       : path_of("%s/cells", generation),
 			   ret_cells, err);
 }

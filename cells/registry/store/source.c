@@ -172,7 +172,7 @@ static int vendor_prune(const char *project, const struct strings *wanted,
 			struct cell_error *err)
 {
 	struct strings names = { 0 };
-	int r = folder_list(vendor_path(project, "."), &names, err);
+	int r = folder_names(vendor_path(project, "."), &names, err);
 
 	for (size_t i = 0; r == 0 && i < names.n; i++) {
 		const char *entry = vendor_path(project, names.items[i]);

@@ -31,8 +31,8 @@ static int read_files(struct workspace *workspace, const char *folder, struct ce
 		return r;
 	r = path_read_text(path, LOCK_FILE_MAX, &text, &len, err);
 	return r < 0 ? r
-		     : lock_parse(text, len, workspace->project ? LOCK_FILE : path,
-				  &workspace->before, err);
+		     : lock_decode(text, len, workspace->project ? LOCK_FILE : path,
+				   &workspace->before, err);
 }
 
 int workspace_open(struct workspace *workspace)
@@ -84,7 +84,7 @@ int workspace_save(struct workspace *workspace)
 			: 0;
 
 	if (r == 0 && workspace->is_relocked)
-		r = save_text(workspace, LOCK_FILE, lock_format(&workspace->lock));
+		r = save_text(workspace, LOCK_FILE, lock_encode(&workspace->lock));
 	return r;
 }
 
@@ -209,7 +209,7 @@ int workspace_resolve(struct workspace *workspace, const struct goal *goal)
 		return r;
 	workspace->is_relocked =
 		workspace->lock.n != workspace->before.n ||
-		strcmp(lock_format(&workspace->lock), lock_format(&workspace->before)) != 0;
+		strcmp(lock_encode(&workspace->lock), lock_encode(&workspace->before)) != 0;
 	return check_lock(workspace);
 }
 
