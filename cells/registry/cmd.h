@@ -9,6 +9,7 @@ struct options {
 	bool is_locked;
 	bool is_lock_only;
 	bool is_global;
+	bool grants;
 	const char *index;
 	const char *name;
 	const char *key;

@@ -126,6 +126,34 @@ static int plan_make(struct plan *plan, bool rebuilds_all)
 	return r;
 }
 
+/* Installing a cell grants its rights. More rights later need --grant. */
+static int plan_check_rights(const struct plan *plan, const struct options *options)
+{
+	struct command *command = plan->workspace->command;
+	bool is_install = command->opts.command == &install_verb.table, widens = false;
+
+	for (size_t i = 0; i < plan->cells.n; i++) {
+		const char *cell = plan->cells.items[i];
+		struct strings gained = { 0 };
+		int r;
+
+		if (!generation_changes(INSTALLED_CURRENT, plan->generation, cell) ||
+		    (is_install && !generation_manifest(INSTALLED_CURRENT, cell)))
+			continue;
+		r = rights_gained(plan->generation, cell, &gained, &command->error);
+		if (r < 0)
+			return r;
+		if (gained.n)
+			out_print(&command->err, OUT_WARN, "  %s asks for more: %s\n", cell,
+				  strings_join(&gained, "; "));
+		widens |= gained.n > 0;
+	}
+	if (!widens || options->grants || options->is_dry_run)
+		return 0;
+	return command_fail(command, CELL_PERMISSION_DENIED,
+			    "nothing was changed; to allow the new rights, add --grant");
+}
+
 static bool was_interrupted(void)
 {
 	const char *current = installed_generation(INSTALLED_CURRENT);
@@ -148,6 +176,8 @@ static int apply_to_node(struct workspace *workspace, const struct options *opti
 	r = plan_make(&plan, rebuilds_all);
 	if (r == 0)
 		r = target_report(workspace, plan.generation, changes);
+	if (r == 0)
+		r = plan_check_rights(&plan, options);
 	if (r < 0 || options->is_dry_run)
 		return r;
 	r = rollout(workspace->command, plan.generation, &plan.cells);

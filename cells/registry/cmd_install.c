@@ -34,12 +34,18 @@ static int find_version(struct workspace *workspace, const char *index,
 		return r;
 	release = wanted->version ? listing_release(&listing, wanted->version)
 				  : listing_latest(&listing);
+	/* If none is offered, the last one says why. */
+	if (!release && !wanted->version && listing.n_releases)
+		release = &listing.releases[listing.n_releases - 1];
 	if (!release)
 		return command_fail(workspace->command, CELL_NOT_FOUND,
 				    "%s has no release %s (see: cell registry show %s)",
-				    wanted->name,
-				    wanted->version ? wanted->version : "that is not yanked",
+				    wanted->name, wanted->version ? wanted->version : "yet",
 				    wanted->name);
+	if (release_is_revoked(release))
+		return command_fail(workspace->command, CELL_PERMISSION_DENIED,
+				    "%s %s is revoked: its key had expired", release->name,
+				    release->version);
 	if (release->is_yanked)
 		return command_fail(workspace->command, CELL_NOT_FOUND, "%s %s is yanked%s%s",
 				    release->name, release->version,
@@ -137,6 +143,7 @@ static int run(struct command *command, const struct options *options)
 static const struct opts_option options[] = {
 	OPTION_GLOBAL,
 	OPTION_DRY_RUN,
+	OPTION_GRANT,
 	{ 0, "index", OPTS_TEXT, offsetof(struct options, index), .value = "NAME",
 	  .help = "take the named packages from this index" },
 	OPTION_OFFLINE,

@@ -55,6 +55,55 @@ static json_t *rights_of(const struct cell_manifest *manifest)
 			 manifest->start == CELL_START_BOOT ? "boot" : NULL);
 }
 
+static struct strings words_in(const json_t *value)
+{
+	struct strings words = { 0 };
+
+	if (json_is_string(value))
+		strings_add(&words, json_string_value(value));
+	for (size_t i = 0; i < json_array_size(value); i++)
+		strings_add(&words, json_string_value(json_array_get(value, i)));
+	return words;
+}
+
+/* Add each right of CELL to LIST, if GENERATION has the cell. */
+static int list_rights(const char *generation, const char *cell, struct strings *list,
+		       struct cell_error *err)
+{
+	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
+	const char *path = generation_manifest(generation, cell), *key;
+	int r = path ? cell_manifest_read(&manifest, path, err) : 0;
+	json_auto_t *rights = manifest ? rights_of(manifest) : json_object();
+	json_t *value;
+
+	json_object_foreach(rights, key, value)
+	{
+		const struct strings words = words_in(value);
+
+		/* "env NAME=VALUE" takes nothing from the node. */
+		for (size_t i = 0; i < words.n; i++)
+			if (strcmp(key, "env") != 0 || !strchr(words.items[i], '='))
+				strings_add(list, string_concat(key, " ", words.items[i]));
+	}
+	return r;
+}
+
+int rights_gained(const char *generation, const char *cell, struct strings *gained,
+		  struct cell_error *err)
+{
+	struct strings held = { 0 }, wanted = { 0 };
+	int r = list_rights(generation, cell, &wanted, err);
+
+	strings_add(&held, "network none");
+	strings_add(&held, "start boot");
+	/* A damaged manifest holds no rights. */
+	(void)list_rights(INSTALLED_CURRENT, cell, &held, &(struct cell_error){ 0 });
+	for (size_t i = 0; i < wanted.n; i++)
+		if (!strings_has(&held, wanted.items[i]))
+			strings_add(gained, wanted.items[i]);
+	return r;
+}
+
 static void print_rights(const struct out *out, const char *cell, json_t *rights)
 {
 	struct strings parts = { 0 };
@@ -63,12 +112,8 @@ static void print_rights(const struct out *out, const char *cell, json_t *rights
 
 	json_object_foreach(rights, key, value)
 	{
-		struct strings words = { 0 };
+		const struct strings words = words_in(value);
 
-		if (json_is_string(value))
-			strings_add(&words, json_string_value(value));
-		for (size_t i = 0; i < json_array_size(value); i++)
-			strings_add(&words, json_string_value(json_array_get(value, i)));
 		if (words.n)
 			strings_add(&parts,
 				    string_format("%s %s", key, strings_join(&words, ", ")));

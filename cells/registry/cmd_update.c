@@ -62,10 +62,7 @@ static int run(struct command *command, const struct options *options)
 }
 
 static const struct opts_option options[] = {
-	OPTION_GLOBAL,
-	OPTION_DRY_RUN,
-	OPTION_OFFLINE,
-	{ 0 },
+	OPTION_GLOBAL, OPTION_DRY_RUN, OPTION_GRANT, OPTION_OFFLINE, { 0 },
 };
 
 static const struct opts_argument arguments[] = {

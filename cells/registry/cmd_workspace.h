@@ -16,6 +16,11 @@
 		'n', "dry-run", OPTS_FLAG, offsetof(struct options, is_dry_run),             \
 			.help = "show the changes, and make none"                            \
 	}
+#define OPTION_GRANT                                                                         \
+	{                                                                                    \
+		0, "grant", OPTS_FLAG, offsetof(struct options, grants),                     \
+			.help = "let installed cells have more rights than before"           \
+	}
 #define OPTION_LOCKED                                                                        \
 	{                                                                                    \
 		0, "locked", OPTS_FLAG, offsetof(struct options, is_locked),                 \
@@ -57,3 +62,7 @@ int target_apply(struct workspace *workspace, const struct options *options,
  * the list, or with --json appends it to CHANGES.
  */
 int target_report(const struct workspace *workspace, const char *generation, json_t *changes);
+
+/* The rights that CELL has in GENERATION and lacks in the current one: "network host". */
+int rights_gained(const char *generation, const char *cell, struct strings *gained,
+		  struct cell_error *err);

@@ -1,6 +1,6 @@
 # These files touch the disk or start processes.
 registry_IMPURE := base/disk base/home
-registry_IMPURE += store/installed store/rollout store/source store/workspace
+registry_IMPURE += store/audit store/installed store/rollout store/source store/workspace
 registry_IMPURE += trust/keyring
 registry_IMPURE += git/git git/process index/config index/index index/mirror index/submit
 registry_IMPURE += release/date release/draft release/fetch release/files release/sign

@@ -35,7 +35,7 @@ installed() { cell registry list -q --json | jq -r '[.packages[] | .name + "@" +
 
 # manifest LABEL [LINE...]: of a tally that is built already
 manifest() {
-	printf '%s\n' '[sandbox]' "env = ${1:+LABEL=}${1:-NONE}" '[cell]' "exec = $(command -v tally_cell)" "${@:2}"
+	printf '%s\n' '[sandbox]' "env = ${1:+LABEL=}${1:-NONE=1}" '[cell]' "exec = $(command -v tally_cell)" "${@:2}"
 }
 
 # tally NAME VERSION [DEPENDENCY [MANIFEST-LINE...]]: publish a cell whose label is its version
@@ -142,7 +142,11 @@ publish_shop() {
 	answers stock 1.1.0 3
 	[ "$(node_pids audit)" = "$audit" ]
 	cell registry verify
-	release_agrees shop 1.0.0 acme
+	for owned in alice/{bytes,utf,json,csv} bob/{clock,audit,stock,mail} acme/{money,shop}; do
+		for tag in $(git -C "packages/${owned#*/}" tag); do
+			release_agrees "${owned#*/}" "${tag#v}" "${owned%/*}"
+		done
+	done
 
 	run -7 cell registry remove stock
 	[[ $output == *'installed -> shop 1.0.0 -> stock 1.0.0'*'other packages need stock'* ]]
@@ -222,6 +226,26 @@ publish_shop() {
 	answers stock 1.1.0
 	answers till 1.1.0
 	[ "$(node_pids till)" = "$till" ]
+}
+
+@test "more rights need --grant, and a revoked release is named and passed over" {
+	tally till 1.0.0
+	cell registry install till
+	(become bob public)
+	trust bob
+	cell registry key add till "$(key_file bob)"
+	(become bob; tally till 1.1.0 '' '[uses]' 'celldb = app')
+	run -5 cell registry update -q
+	[[ $output == *'till asks for more: uses celldb'* ]]
+	[ "$(installed)" = till@1.0.0 ]
+	cell registry update --grant
+
+	cell registry key add till "$(key_file bob)" --expires 2021-01-01
+	run -0 cell registry update -q
+	[[ $output == *'till 1.1.0 is revoked'* ]]
+	cell registry install till@1.0.0
+	cell registry update
+	[ "$(installed)" = till@1.0.0 ]
 }
 
 @test "a package never replaces a cell of another origin" {

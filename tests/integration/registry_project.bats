@@ -105,6 +105,9 @@ setup() {
 	touch cell.vendor/json@1.1.0/tree/extra.c
 	run -1 cell registry install
 	[[ $output == *'json 1.1.0 differ from the signed tree'* ]]
+	mkdir cell.vendor/json@1.1.0/tree/all
+	run -5 cell registry install
+	[[ $output == *'empty folder'* ]]
 	cell registry vendor
 
 	git init -q . && git add -A && git commit -qm app
@@ -117,6 +120,25 @@ setup() {
 	cell registry install --locked
 	cell registry verify --offline
 	[ -z "$(git status --porcelain)" ]
+}
+
+@test "the index must list a locked release, whatever other indexes do" {
+	index_new other
+	(become bob other; INDEX=other publish json 1.0.7; cell registry install --lock-only json)
+	cell registry trust add -q bob "$(key_file bob)"
+	run -5 cell registry install --locked
+	sed -i 's/^index other/index public/' cell.lock
+	run -5 cell registry install --locked --offline
+	become alice other
+	rm -rf ../indexes/other ~/.cache
+	run -5 cell registry install --locked
+	[[ $output == *'public does not list the json 1.0.7'* ]]
+
+	# An index that fails its check is not passed over.
+	git -C ../indexes/public update-ref refs/heads/main main~
+	rm -rf ~/.cache
+	run ! cell registry install --locked
+	[[ ${lines[-1]} == *"install: index 'public': "* ]]
 }
 
 @test "a changed lock, cache or tag is noticed" {
@@ -142,7 +164,8 @@ setup() {
 	run -5 cell registry verify
 	[[ $output == *'web 1.0.0: ok'*'failed: json 1.0.0' ]]
 
-	# Version 1 of the format.
+	# Version 1 of the format. No index lists this sample.
+	become bob
 	cp "$CELL_TOP/tests/fuzz/corpus/package_lock_fuzz/version-1" cell.lock
 	printf '[dependencies]\nweather = 1.0.0\n' >cell.package
 	cell registry list --json | json_says '[.packages[] | .version, .direct] == ["1.2.0", false, "1.0.0", true]'

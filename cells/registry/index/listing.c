@@ -29,7 +29,7 @@ const struct release *listing_latest(const struct listing *listing)
 	for (size_t i = listing->n_releases; i-- > 0;) {
 		const struct release *release = &listing->releases[i];
 
-		if (release->is_yanked)
+		if (!release_is_offered(release))
 			continue;
 		if (!version_is_prerelease(release->version))
 			return release;

@@ -28,7 +28,7 @@ struct listing {
 /* These three return NULL if there is none. */
 struct listing_key *listing_key(const struct listing *listing, const char *key);
 struct release *listing_release(const struct listing *listing, const char *version);
-/* The highest release that is not yanked. A pre-release counts only if there is no other. */
+/* The highest release that is offered. A pre-release counts only if there is no other. */
 const struct release *listing_latest(const struct listing *listing);
 
 const char *listing_format(const struct listing *listing);

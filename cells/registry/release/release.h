@@ -34,6 +34,19 @@ struct release {
 	const char *yank_reason; /* "" if there is none */
 };
 
+/* Whether its key had expired when it entered the index. */
+static inline bool release_is_revoked(const struct release *release)
+{
+	return release->signer_expires_at_s &&
+	       release->entered_at_s >= release->signer_expires_at_s;
+}
+
+/* Whether a new resolution may choose it. */
+static inline bool release_is_offered(const struct release *release)
+{
+	return !release->is_yanked && !release_is_revoked(release);
+}
+
 /* A tag whose signature is good. */
 struct tag {
 	const char *text;   /* the whole object, for release_verify() */

@@ -110,8 +110,7 @@ static int compare(const struct release *release, const struct tag *tag,
 		return refuse(err, "the tag is signed by the wrong key: %s, not %s",
 			      public_key_fingerprint(tag->signer),
 			      public_key_fingerprint(release->signer));
-	if (release->signer_expires_at_s &&
-	    release->entered_at_s >= release->signer_expires_at_s)
+	if (release_is_revoked(release))
 		return refuse(err, "its key expired at %s, and it entered the index at %s",
 			      date_format(release->signer_expires_at_s),
 			      date_format(release->entered_at_s));

@@ -146,6 +146,26 @@ static int check_place(struct map *seen, const struct tree_entry *entry,
 	return 0;
 }
 
+/* The hash covers only files, but a build would see an empty folder. */
+static int check_folders(const struct tree *tree, struct cell_error *err)
+{
+	struct map parents = { 0 };
+
+	for (size_t i = 0; i < tree->n; i++) {
+		const char *path = tree->entries[i].path, *slash = strrchr(path, '/');
+
+		if (slash)
+			map_put(&parents, string_copy_n(path, (size_t)(slash - path)), path);
+	}
+	for (size_t i = 0; i < tree->n; i++) {
+		const struct tree_entry *entry = &tree->entries[i];
+
+		if (entry->kind == TREE_FOLDER && !map_get(&parents, entry->path))
+			return refuse(err, "'%.100s' is an empty folder", entry->path);
+	}
+	return 0;
+}
+
 int tree_check(const struct tree *tree, struct cell_error *err)
 {
 	struct map seen = { 0 };
@@ -166,7 +186,7 @@ int tree_check(const struct tree *tree, struct cell_error *err)
 			return refuse(err, "the tree is too large; the limit is %zu MiB",
 				      TREE_MAX_BYTES >> 20);
 	}
-	return 0;
+	return check_folders(tree, err);
 }
 
 /*

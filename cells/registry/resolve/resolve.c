@@ -66,7 +66,8 @@ static void explain(struct resolver *resolver, const struct vertex *by, const ch
 /* A prerelease fits only if the minimum is one. */
 static bool fits(const struct release *release, const char *minimum)
 {
-	return !release->is_yanked && version_is_compatible(release->version, minimum) &&
+	return release_is_offered(release) &&
+	       version_is_compatible(release->version, minimum) &&
 	       version_compare(release->version, minimum) >= 0 &&
 	       (!version_is_prerelease(release->version) || version_is_prerelease(minimum));
 }
@@ -92,7 +93,7 @@ static const struct release *oldest(const struct listing *listing, const char *m
 {
 	const struct release *exact = listing_release(listing, minimum);
 
-	if (exact && !exact->is_yanked)
+	if (exact && release_is_offered(exact))
 		return exact;
 	for (size_t i = 0; i < listing->n_releases; i++)
 		if (fits(&listing->releases[i], minimum))
@@ -108,7 +109,10 @@ static int fail_no_release(struct resolver *resolver, const struct listing *list
 
 	return cell_fail(resolver->err, CELL_NOT_FOUND,
 			 "%s %s %s, and no later release is compatible%s", listing->name,
-			 minimum, exact ? "is yanked" : "does not exist",
+			 minimum,
+			 !exact             ? "does not exist"
+			 : exact->is_yanked ? "is yanked"
+					    : "is revoked",
 			 latest ? string_format(" (the latest is %s)", latest->version) : "");
 }
 

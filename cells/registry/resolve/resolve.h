@@ -43,5 +43,5 @@ struct resolution {
  */
 int resolve(struct resolution *resolution, struct lock *ret_lock, struct cell_error *err);
 
-/* The highest release that can replace MINIMUM and is not yanked, or NULL. */
+/* The highest release that can replace MINIMUM and is offered, or NULL. */
 const struct release *resolve_newest(const struct listing *listing, const char *minimum);

@@ -185,8 +185,8 @@ int generation_cells(const char *generation, const struct pin *pin, struct strin
 		     struct cell_error *err)
 {
 	return folder_names(pin ? path_of("%s/packages/%s", generation, pin_file_name(pin))
-			       : path_of("%s/cells", generation),
-			   ret_cells, err);
+				: path_of("%s/cells", generation),
+			    ret_cells, err);
 }
 
 const char *generation_manifest(const char *generation, const char *cell)

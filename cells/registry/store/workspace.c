@@ -90,39 +90,22 @@ int workspace_save(struct workspace *workspace)
 
 /* ---- resolution ---- */
 
-static int open_indexes(struct workspace *workspace, enum index_freshness freshness,
-			struct cell_error *err)
-{
-	struct indexes indexes;
-	int r;
-
-	if (workspace->indexes.n)
-		return 0;
-	r = indexes_open(&indexes, workspace->is_offline ? INDEX_OFFLINE : freshness, err);
-	if (r < 0)
-		return r;
-	for (size_t i = 0; i < indexes.n; i++)
-		if (indexes.items[i].warning)
-			command_note(workspace->command, "warning: %s",
-				     indexes.items[i].warning);
-	workspace->indexes = indexes;
-	return 0;
-}
-
 static int on_lookup(void *userdata, const char *index, const char *name,
 		     const char **ret_index, struct listing *ret_listing,
 		     struct cell_error *err)
 {
 	struct workspace *workspace = userdata;
 	const struct index *found;
-	int r;
+	int r = 0;
 
 	if (workspace->is_locked)
 		return cell_fail(err, CELL_ABORTED,
 				 LOCK_FILE
 				 " has no fitting release of %s (run: cell registry install)",
 				 name);
-	r = open_indexes(workspace, INDEX_FRESH, err);
+	if (!workspace->indexes.n)
+		r = indexes_open(&workspace->indexes,
+				 workspace->is_offline ? INDEX_OFFLINE : INDEX_FRESH, err);
 	if (r == 0)
 		r = indexes_find(&workspace->indexes, index, name, &found, ret_listing, err);
 	if (r == 0)
@@ -158,9 +141,8 @@ void workspace_explain(const struct workspace *workspace, const struct pin *pin)
 			    chain_format(&chains.items[i], workspace_label(workspace)));
 }
 
-/* A release never changes. LISTED is what the index has in the place of LOCKED, or NULL. */
-static int check_unchanged(struct workspace *workspace, const struct pin *locked,
-			   const struct release *listed)
+int workspace_check_tag(struct workspace *workspace, const struct pin *locked,
+			const struct release *listed)
 {
 	if (!listed || strcmp(listed->tag_hash, locked->release.tag_hash) == 0)
 		return 0;
@@ -182,7 +164,7 @@ static int check_lock(struct workspace *workspace)
 	for (size_t i = 0; i < workspace->before.n; i++) {
 		const struct pin *old = workspace->before.pins[i];
 		const struct pin *pin = lock_find_same(&workspace->lock, old);
-		int r = check_unchanged(workspace, old, pin ? &pin->release : NULL);
+		int r = workspace_check_tag(workspace, old, pin ? &pin->release : NULL);
 
 		if (r < 0)
 			return r;
@@ -211,62 +193,6 @@ int workspace_resolve(struct workspace *workspace, const struct goal *goal)
 		workspace->lock.n != workspace->before.n ||
 		strcmp(lock_encode(&workspace->lock), lock_encode(&workspace->before)) != 0;
 	return check_lock(workspace);
-}
-
-static int audit_pin(struct workspace *workspace, struct pin *pin)
-{
-	const struct release *listed = NULL;
-	const struct index *index;
-	struct listing listing;
-	int r;
-
-	if (indexes_find(&workspace->indexes, pin->index, pin->release.name, &index, &listing,
-			 &(struct cell_error){ 0 }) == 0)
-		listed = listing_release(&listing, pin->release.version);
-	if (!listed)
-		command_note(workspace->command,
-			     "warning: you have no index %s that lists %s", pin->index,
-			     pin_label(pin));
-	r = check_unchanged(workspace, pin, listed);
-	if (r < 0 || !listed)
-		return r;
-	/* The repository may have moved, and the signer's key may have been revoked. */
-	pin->release.entered_at_s = listed->entered_at_s;
-	pin->release.signer_expires_at_s = listed->signer_expires_at_s;
-	pin->release.address = listed->address;
-	pin->release.is_yanked = listed->is_yanked;
-	if (listed->is_yanked)
-		command_note(workspace->command,
-			     "warning: %s is yanked%s%s (try: cell registry update %s)",
-			     pin_label(pin), *listed->yank_reason ? ": " : "",
-			     listed->yank_reason, listed->name);
-	return 0;
-}
-
-int workspace_audit(struct workspace *workspace, enum index_freshness freshness)
-{
-	struct cell_error error = { 0 };
-	int r;
-
-	/* Releases that are new in the lock have just come from their index. */
-	if (!workspace->before.n)
-		return 0;
-	if (freshness == INDEX_RECENT && workspace->project &&
-	    vendor_exists(workspace->project))
-		freshness = INDEX_OFFLINE;
-	r = open_indexes(workspace, freshness, &error);
-	if (r == CELL_FAILED_PRECONDITION)
-		return 0;
-	if (r < 0 && freshness == INDEX_FRESH && !workspace->is_offline)
-		return command_fail(workspace->command, r, "%s", error.text);
-	if (r < 0) {
-		command_note(workspace->command,
-			     "warning: cannot check for yanked releases: %s", error.text);
-		return 0;
-	}
-	for (size_t i = 0; r == 0 && i < workspace->lock.n; i++)
-		r = audit_pin(workspace, workspace->lock.pins[i]);
-	return r;
 }
 
 /* ---- sources ---- */

@@ -42,7 +42,11 @@ int workspace_lookup(struct workspace *workspace, const char *index, const char 
 /* Set `lock`. GOAL may be NULL. It needs an index only for what `before` does not settle. */
 int workspace_resolve(struct workspace *workspace, const struct goal *goal);
 
-/* Compare `lock` with the indexes that are at hand, and warn of yanked releases. */
+/* CELL_PERMISSION_DENIED if LISTED, which may be NULL, has another tag than LOCKED. */
+int workspace_check_tag(struct workspace *workspace, const struct pin *locked,
+			const struct release *listed);
+
+/* Refuse a `lock` that the indexes contradict, and warn of yanked and revoked releases. */
 int workspace_audit(struct workspace *workspace, enum index_freshness freshness);
 
 /*
