@@ -17,9 +17,11 @@ static int run(struct command *command, const struct options *options)
 		return command_fail(command, CELL_NOT_FOUND,
 				    "no " PACKAGE_FILE " in this folder or above it");
 	r = workspace_load(&workspace);
-	if (r == 0)
-		r = build_project(command, &workspace.lock, workspace.project);
-	return r < 0 ? r : workspace_save(&workspace);
+	/* Standard output belongs to the command that runs us: cell up --json. */
+	command->out = command->err;
+	if (r == 0 && workspace.is_relocked)
+		r = target_apply(&workspace, options, false);
+	return r < 0 ? r : build_project(command, &workspace.lock, workspace.project);
 }
 
 static const struct opts_option options[] = { OPTION_OFFLINE, OPTION_LOCKED, { 0 } };

@@ -98,21 +98,32 @@ int packages_environ(const char *root, struct cell_arena *arena,
 	return 0;
 }
 
-/* The node knows another cell of this name. Only the cell of a package gives way. */
-static int make_room(struct command *command, const char *manifest)
+/* A cell inherits the state and the callers of its name, so the signer must stay the same. */
+static int check_signer(struct command *command, const char *manifest, const char *name)
 {
 	struct cell_call *call = command_call(command);
-	const char *file = basename(manifest);
-	struct core_signer signer;
-	char name[CELL_NAME_MAX + 1];
-	struct core_cell_info old;
-	int r;
+	struct core_signer known;
+	const char *key = "";
+	int r = core_get_signer(call, &(struct core_signer_request){ .cell = name }, &known);
 
-	(void)snprintf(name, sizeof name, "%.*s", (int)strcspn(file, "."), file);
-	r = core_get_signer(call, &(struct core_signer_request){ .cell = name }, &signer);
-	if (r < 0 || !trust_key_is_valid(signer.key))
+	if (r < 0)
+		return r == CELL_NOT_FOUND ? 0 : r;
+	r = trust_signer_of(manifest, cell_arena(call), &key, &command->error);
+	if (r < 0 || strcmp(key, known.key) == 0)
 		return r;
-	r = core_forget(call, &(struct core_forget_request){ .cell = name }, &old);
+	return command_fail(
+		command, CELL_ALREADY_EXISTS,
+		"the node has a cell '%s' from someone else; forget or remove it, "
+		"or use another node (--rundir)",
+		name);
+}
+
+static int make_room(struct command *command, const char *name)
+{
+	const struct core_forget_request in = { .cell = name };
+	struct core_cell_info old;
+	int r = core_forget(command_call(command), &in, &old);
+
 	if (r == CELL_FAILED_PRECONDITION)
 		return command_fail(
 			command, CELL_ALREADY_EXISTS,
@@ -126,11 +137,18 @@ static int manifest_load(struct command *command, const char *manifest)
 {
 	const struct core_load_request in = { .path = manifest };
 	struct core_cell_info info;
-	int r = core_load(command_call(command), &in, &info);
+	const char *file = basename(manifest);
+	char name[CELL_NAME_MAX + 1];
+	int r;
 
+	(void)snprintf(name, sizeof name, "%.*s", (int)strcspn(file, "."), file);
+	r = check_signer(command, manifest, name);
+	if (r < 0)
+		return r;
+	r = core_load(command_call(command), &in, &info);
 	if (r != CELL_ALREADY_EXISTS)
 		return r;
-	r = make_room(command, manifest);
+	r = make_room(command, name);
 	return r < 0 ? r : core_load(command_call(command), &in, &info);
 }
 

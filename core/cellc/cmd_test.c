@@ -154,8 +154,10 @@ int main(int argc, char **argv)
 	if (r == 0)
 		r = steps_begin(&command.error);
 	if (r == 0)
+		r = steps_packages(project.locked, project.offline, &status, &command.error);
+	if (r == 0 && status == 0)
 		r = folder_make(folder, &command.error);
-	if (r == 0) {
+	if (r == 0 && status == 0) {
 		r = steps_cells(&project, &status, &command.error);
 		if (r == 0 && status == 0)
 			r = make_test(&command, &status);

@@ -4,6 +4,10 @@
 bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/registry"
+load "$CELL_TOP/tests/lib/until"
+
+# One story compiles a cell twice and an app three times.
+BATS_TEST_TIMEOUT=$((2 * ${BATS_TEST_TIMEOUT:-60}))
 
 setup() {
 	registry_start
@@ -50,6 +54,7 @@ library() {
 }
 
 @test "a project of cell new is published, and one of --app calls it and is reproducible" {
+	! grep -q -e -fsanitize= "$CELL_BUILD/flags" || skip "what users build has no sanitizer"
 	(cd packages && cell new parrot && cell new --app shop)
 	cell registry init packages/parrot
 	package_publish parrot
@@ -79,7 +84,7 @@ library() {
 }
 
 @test "cell up loads a project's cells, also in the foreground, and replaces old versions" {
-	manifest_of() { readlink "$CELL_RUNDIR/manifests/idle.cell"; }
+	is_loaded() { [[ $(readlink "$CELL_RUNDIR/manifests/idle.cell") == */"$1"-* ]]; }
 	for version in 1.0.0 1.1.0; do
 		package_new idle $version '[provides]' 'cells = idle.cell'
 		printf '[cell]\nexec = /bin/true\n' >packages/idle/idle.cell
@@ -88,12 +93,24 @@ library() {
 	mkdir -p project/src && cd project/src
 	printf '[dependencies]\nidle = 1.0.0\n' >../cell.package
 	kill "$core" && wait "$core"
-	cell up --foreground 3>&- &
+	cell up --foreground --timeout 60s 3>&- &
 	core=$!
-	until [[ $(manifest_of) == */idle-1.0.0-* ]]; do sleep 0.02; done
-	cell registry update
-	cell up
-	[[ $(manifest_of) == */idle-1.1.0-* ]]
+	until_so 60 is_loaded idle-1.0.0
+	sed -i s/1.0.0/1.1.0/ ../cell.package
+	cell up --json 2>said | jq -e .node
+	grep 'cell idle: network none' said
+	is_loaded idle-1.1.0
+
+	become bob public
+	package_new other 1.0.0 '[provides]' 'cells = idle.cell'
+	cp "$REGISTRY"/packages/{idle,other}/idle.cell
+	package_publish other
+	become alice
+	cell registry trust add -q bob "$(key_file bob)"
+	printf '[dependencies]\nother = 1.0.0\n' >../cell.package
+	run -7 cell up
+	[[ $output == *"'idle' from someone else"* ]]
+	is_loaded idle-1.1.0
 
 	# A cell of the user's own is never replaced.
 	cell forget idle
@@ -111,4 +128,12 @@ library() {
 	printf '[dependencies]\none = 1.0.0\ntwo = 1.0.0\n' >cell.package
 	run -7 cell registry prepare
 	[[ $output == *"two 1.0.0: product 'include/util.h' collides with another"* ]]
+}
+
+@test "a link in a project cannot lead to other folders" {
+	mkdir -p project/.cell && cd project
+	touch cell.package ../packages/mine
+	ln -s ../.. .cell/state
+	run -5 cell up
+	[[ $output == *".cell/state is a link"* && -e ../packages/mine ]]
 }

@@ -7,6 +7,7 @@
 
 #include <cell/internal/packages.h>
 #include <string.h>
+#include <sys/stat.h>
 
 /* It names the merged products, and is written last. */
 #define STAMP "stamp"
@@ -61,11 +62,26 @@ static int folder_update(const struct lock *lock, const char *folder, const char
 	return r;
 }
 
+/* A cloned project must not make us replace a folder elsewhere. */
+static int refuse_links(const char *root, struct cell_error *err)
+{
+	struct stat status;
+
+	for (const char *path = PACKAGES_FOLDER; strcmp(path, ".") != 0;
+	     path = path_parent(path))
+		if (lstat(string_format("%s/%s", root, path), &status) == 0 &&
+		    S_ISLNK(status.st_mode))
+			return cell_fail(err, CELL_PERMISSION_DENIED,
+					 "the project's %s is a link; make it a folder",
+					 path);
+	return 0;
+}
+
 int build_project(struct command *command, const struct lock *lock, const char *root)
 {
 	struct strings stamp = { 0 };
 	const char *products = NULL;
-	int r = 0;
+	int r = refuse_links(root, &command->error);
 
 	for (size_t i = 0; r == 0 && i < lock->n; i++) {
 		r = build_pin(command, lock->pins[i], &products);
