@@ -245,12 +245,12 @@ delete city="Oslo" number=1' ]
 
 @test "a backup while others write is whole, and is restored where there is none" {
 	for i in $(seq 2000); do echo "{\"city\": \"b\", \"number\": $i, \"who\": \"w\"}"; done | cell -q db put place
-	( i=0; while :; do i=$((i + 1)); cell -q db put other/both id=$i >/dev/null || exit; done ) 3>&- &
+	( i=0; until [ -e enough ]; do i=$((i + 1)); cell -q db put other/both id=$i >/dev/null || exit; done ) 3>&- &
 	writer=$!
 	cell -q db backup copy.mdb
 	cell db backup - >stream.mdb
-	kill "$writer"
-	wait "$writer" || true
+	touch enough
+	wait "$writer"
 	[ "$(stat -c %a copy.mdb)" = 600 ]
 	said 7 "'copy.mdb' is there already: another name, or --force" backup copy.mdb
 	cell -q db backup --force copy.mdb
@@ -342,11 +342,11 @@ delete city="Oslo" number=1' ]
 	local reads=0 writer
 	empty place
 	cell -q db put place city=Oslo number=1 who=a
-	node_slow celldb 1
+	node_slow celldb 3
 	cell -q db put place city=Oslo number=2 who=b 3>&- &
 	writer=$!
 	while kill -0 "$writer" 2>/dev/null; do
-		[ "$(cell db get place Oslo 1 --json | jq -r .who)" = a ]
+		[[ $(cell db get place Oslo 1 --json) == *'"a"'* ]]
 		reads=$((reads + 1))
 	done
 	wait "$writer"

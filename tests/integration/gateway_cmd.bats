@@ -47,6 +47,14 @@ node_up() {
 	return 1
 }
 
+# own_address N...: other tests take the default port of a node while it is down, but not these
+own_address() {
+	local i
+	for i; do
+		on "$i" cell -q gateway listen "127.$((1 + $$ / 250 % 250)).$((1 + $$ % 250)).$i:7411"
+	done
+}
+
 # until_is TEXT COMMAND...: what the command prints becomes TEXT
 until_is() {
 	local wanted=$1 tries=200
@@ -152,6 +160,7 @@ greet() { on "$1" cell call "greeter@n$2-$$" greet '{"name": "Ada"}'; }
 # three: a mesh in which n1 has let n2 in, and n2 n3
 three() {
 	node_begin 3
+	own_address 1 2 3
 	on 1 cell gateway invite -q | on 2 sh
 	on 2 cell gateway invite -q | on 3 sh
 	until_is "n1 member, n2 member, n3 member" members 1
@@ -268,6 +277,7 @@ node_of_format() {
 }
 
 @test "a node that was removed joins again by another name, and is called by that" {
+	own_address 1 2
 	on 1 cell gateway invite -q | on 2 sh
 	greet 2 1
 	on 1 cell -q gateway trust remove "n2-$$"
@@ -324,6 +334,7 @@ node_of_format() {
 }
 
 @test "the first call after a node has started is answered by another one" {
+	own_address 1 2
 	for i in 1 2; do
 		on "$i" cell -q down
 		printf 'resolver = nucleus\nspawn = nucleus\n' >>"$dir/$i/run/node.conf"
@@ -342,6 +353,7 @@ node_of_format() {
 }
 
 @test "a member that has moved while this node was down is found by its announcement" {
+	own_address 1 2
 	on 1 cell gateway invite -q | on 2 sh
 	greet 2 1
 	on 2 cell -q down
