@@ -3,14 +3,14 @@
 #                                 keeps them in folders, one level deep
 #   cmd.c, and any cmd_*.c        $(O)/bin/cell-NAME
 #   any other file with a main    $(O)/bin/FILE
-# A cell's own rules.mk may set, with its name in front:
+# A rules.mk in a cell's folder, or in a folder of that, may set, with its name in front:
 #   NAME_PKGS    pkg-config packages of its daemon    NAME_LIBS    libraries without one
 #   NAME_VERBS   further names of its command: `logs` makes cell-logs the same program
 #   NAME_CMD_PKGS, NAME_CMD_LIBS, NAME_CMD_SOURCES    of its command: packages, libraries
 #                without one, and files of the cell's own that it shares
 
 CELLS := $(sort $(patsubst cells/%/main.c,%,$(wildcard cells/*/main.c)))
--include $(wildcard cells/*/rules.mk)
+-include $(wildcard cells/*/rules.mk cells/*/*/rules.mk)
 
 CELL_ARCHIVES := $(PROTO_LIB) $(TABLE_LIB) $(STORE_LIB) $(LIBCELL) $(GEN_LIB) $(DESCRIPTOR_LIB)
 CELL_CMD_ARCHIVES := $(COMMAND_LIB) $(PROTO_LIB) $(TABLE_LIB) $(STORE_LIB) $(LIBCELL) $(DESCRIPTOR_LIB)

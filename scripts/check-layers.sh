@@ -108,7 +108,7 @@ for file in $core_pure; do
 done
 for folder in cells/*/; do
 	name=$(basename "$folder")
-	impure=$(sed -nE 's/^[a-z0-9-]+_IMPURE *[:+]?= *//p' "$folder/rules.mk" 2>/dev/null | tr '\n' ' ')
+	impure=$(sed -nE 's/^[a-z0-9-]+_IMPURE *[:+]?= *//p' "$folder"rules.mk "$folder"*/rules.mk 2>/dev/null | tr '\n' ' ')
 	[ -e "$folder/main.c" ] || [ -e "$folder/cmd.c" ] || continue
 	for file in "$folder"*.c "$folder"*/*.c; do
 		[ -e "$file" ] || continue
