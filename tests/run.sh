@@ -7,7 +7,8 @@ usage() {
 usage: O=BUILD tests/run.sh [-h] PROGRAM|FILE.bats ...
 
 Runs each test and shows its output if it fails (VERBOSE=1: always), in the order given.
-Ends with "N passed, N failed" alone on a line; exits 1 if anything failed or nothing ran.
+Then lists again what failed, for a log that is cut in the middle. Ends with
+"N passed, N failed" alone on a line; exits 1 if anything failed or nothing ran.
 
   *.bats             run with bats; each test in it counts
   *.bats@etcd        its tests with the tag "etcd"
@@ -55,7 +56,7 @@ export XDG_DATA_HOME="$CELL_BUILD/tests/data"
 unset MAKEFLAGS MFLAGS MAKELEVEL
 
 # In it, of the Nth test: N.output, N.reports/ of sanitizers, N.pid while it runs, and at the
-# end N.said and N.sums.
+# end N.said, N.sums and, if it failed, N.failures.
 work=$(mktemp -d)
 # Cells are other users, and reach their folder for reports.
 chmod 711 "$work"
@@ -96,6 +97,13 @@ watched() {
 	export CELL_REPORTS ASAN_OPTIONS TSAN_OPTIONS UBSAN_OPTIONS
 }
 
+# failures: the lines of $this.output that name a failure: TAP's, Check's, a sanitizer's.
+# Without any, its last lines.
+failures() {
+	grep -aE '^not ok |^[^ ]+:[0-9]+:[FE]:|^SUMMARY: |: stopped after [0-9]+ seconds$' "$this.output" ||
+		tail -n 3 "$this.output"
+}
+
 # result NAME PASSED FAILED SKIPPED: one line for the eye, and the sums
 result() {
 	if [ -n "$(ls "$this.reports")" ]; then
@@ -104,7 +112,10 @@ result() {
 	fi
 	if [ "$3" -gt 0 ]; then
 		cat "$this.output"
-		printf '  FAIL  %s (%d passed, %d failed, exit %d)\n' "$1" "$2" "$3" "$status"
+		printf '  FAIL  %s (%d passed, %d failed, exit %d)\n' "$1" "$2" "$3" "$status" |
+			tee "$this.failures"
+		failures | awk 'NR <= 10 { print "        " substr($0, 1, 300) }
+			END { if (NR > 10) print "        and " NR - 10 " more" }' >>"$this.failures"
 	else
 		[ -z "${VERBOSE:-}" ] || cat "$this.output"
 		printf '  ok    %s (%d, %d s)\n' "$1" "$2" $(($(date +%s) - began))
@@ -222,6 +233,13 @@ while [ "$running" -gt 0 ]; do
 done
 
 echo
+if [ "$failed" -gt 0 ]; then
+	echo "What failed:"
+	for n in $(seq "$started"); do
+		[ ! -e "$work/$n.failures" ] || cat "$work/$n.failures"
+	done
+	echo
+fi
 if [ "$shown" -ne "$started" ]; then
 	echo "$((started - shown)) tests did not say how they ended"
 	failed=$((failed + started - shown))
