@@ -176,17 +176,31 @@ static void on_watchdog(struct ev_loop *, ev_timer *, int)
 	notify_send("WATCHDOG=1");
 }
 
+static const int signal_numbers[] = { SIGTERM, SIGINT, SIGHUP };
+#define N_SIGNALS (sizeof signal_numbers / sizeof signal_numbers[0])
+
+void daemon_signals_hold(bool hold)
+{
+	sigset_t set;
+
+	(void)sigemptyset(&set);
+	for (size_t i = 0; i < N_SIGNALS; i++)
+		(void)sigaddset(&set, signal_numbers[i]);
+	(void)sigprocmask(hold ? SIG_BLOCK : SIG_UNBLOCK, &set, NULL);
+}
+
 static void signals_start(struct daemon *daemon)
 {
-	const int numbers[] = { SIGTERM, SIGINT, SIGHUP };
-
 	(void)signal(SIGPIPE, SIG_IGN);
-	for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
-		ev_signal_init(&daemon->signals[i], numbers[i] == SIGHUP ? on_reload : on_stop,
-			       numbers[i]);
+	for (size_t i = 0; i < N_SIGNALS; i++) {
+		int number = signal_numbers[i];
+
+		ev_signal_init(&daemon->signals[i], number == SIGHUP ? on_reload : on_stop,
+			       number);
 		daemon->signals[i].data = daemon;
 		ev_signal_start(daemon->loop, &daemon->signals[i]);
 	}
+	daemon_signals_hold(false);
 }
 
 /* ---- start ----------------------------------------------------------------------------------- */

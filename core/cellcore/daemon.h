@@ -80,6 +80,12 @@ void daemon_settle(struct daemon *daemon);
 int daemon_run(struct daemon *daemon, const char *rundir, const char *statedir, int resume_fd,
 	       struct cell_error *err);
 
+/*
+ * Block TERM, INT and HUP, or unblock them. daemon_run() unblocks them once it handles them,
+ * so a signal that comes during the start is neither lost nor fatal.
+ */
+void daemon_signals_hold(bool hold);
+
 /* Make an empty daemon of one whose loop is set; part of daemon_run(), and for tests. */
 void daemon_init(struct daemon *daemon);
 

@@ -120,15 +120,19 @@ static void watch_signals(const struct sigaction *action)
 		(void)sigaction(numbers[i], action, NULL);
 }
 
-/* In the child: returns, to become cellcore. In the parent: its pid. */
+/* In the child: returns with its signals held, to become cellcore. In the parent: its pid. */
 static pid_t watch_fork(void)
 {
 	pid_t parent = getpid(), pid;
 
-	watched_pid = 0;
+	daemon_signals_hold(true);
 	pid = fork();
 	if (pid != 0) {
 		watched_pid = pid;
+		daemon_signals_hold(false);
+		/* The signal may have come when there was no child to hear it. */
+		if (pid > 0 && watch_ends)
+			(void)kill(pid, SIGTERM);
 		return pid;
 	}
 	watch_signals(&(struct sigaction){ .sa_handler = SIG_DFL });
@@ -167,6 +171,7 @@ static void watch(void)
 			return;
 		while (pid > 0 && waitpid(-1, &status, 0) != pid)
 			;
+		watched_pid = 0;
 		orphans_end_all();
 		if (pid > 0 && WIFEXITED(status))
 			exit(WEXITSTATUS(status));
@@ -198,6 +203,7 @@ int main(int argc, char **argv)
 	struct opts opts;
 	int r;
 
+	daemon_signals_hold(true);
 	cell_log_init("cellcore");
 	r = opts_parse(&opts, &command, argc, argv, &options, &err);
 	if (r < 0)

@@ -2,6 +2,7 @@
 # A node's life by the commands: made, started, looked at, killed, ended.
 
 load "$CELL_TOP/tests/lib/greeter"
+load "$CELL_TOP/tests/lib/until"
 
 setup() {
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-node.XXXXXX")
@@ -18,6 +19,8 @@ teardown() {
 
 # processes_of DIR: how many have the run directory in their arguments
 processes_of() { pgrep -fc -- "--rundir $1" || true; }
+
+is_gone() { [ "$(processes_of "$dir/run")" -eq 0 ]; }
 
 field() { jq -r "$1"; }
 
@@ -210,6 +213,32 @@ field() { jq -r "$1"; }
 	done
 	cell -q down
 	[ "$(processes_of "$dir/run")" -eq 0 ]
+}
+
+@test "TERM ends a cellcore in order, also while it starts" {
+	strace -o /dev/null true || skip "no strace: not permitted here"
+	mkdir -m 700 "$CELL_RUNDIR"
+	printf '[node]\nlog =\nresolver =\ngateway =\n' >"$CELL_RUNDIR/node.conf"
+	# The signal comes when it locks its pid file. A traced process cannot look for leaks.
+	for watch in "" --watch; do
+		ASAN_OPTIONS=${ASAN_OPTIONS:-}:detect_leaks=0 strace -f -o /dev/null -e trace=flock \
+			-e inject=flock:signal=TERM:when=1 timeout 20 cellcore $watch --rundir "$CELL_RUNDIR" 3>&-
+		[ ! -e "$CELL_RUNDIR/cellcore.pid" ]
+	done
+}
+
+@test "TERM ends a node whose parent waits to start a cellcore again" {
+	cell -q up
+	pid=$(cell up --json | field .pid)
+	parent=$(($(ps -o ppid= -p "$pid")))
+	# Each crash doubles the pause.
+	for pause_ms in 100 200 400 800; do
+		until_so 10 pgrep -P "$parent" -x cellcore >"$dir/child"
+		kill -KILL "$(cat "$dir/child")"
+		until_so 10 grep -q "again_in_ms=$pause_ms" "$CELL_RUNDIR/log/cellcore.log"
+	done
+	kill "$parent"
+	until_so 10 is_gone
 }
 
 @test "down kills what does not answer, if forced" {
