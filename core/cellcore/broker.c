@@ -597,12 +597,19 @@ static void connect_submit(struct kernel *kernel, struct kernel_request *request
 
 /* ---- spawn and retire ------------------------------------------------------------------------ */
 
-static void spawn_submit(struct kernel *kernel, struct kernel_request *request, uint64_t now_ns)
+/* Whether REQUEST wants any instance, and one that ends has the only place for it. */
+static bool spawn_awaits_room(const struct kernel_request *request,
+			      const struct kernel_cell *cell)
 {
-	struct kernel_cell *cell;
+	return request->only_if_none &&
+	       kernel_cell_running(cell) >= cell->manifest->max_instances &&
+	       kernel_cell_in_state(cell, KERNEL_DRAINING);
+}
 
-	kernel_look_up(kernel, request->cell_name);
-	cell = kernel_cell_find(kernel, request->cell_name);
+/* A request that waits without an instance comes here again when one has ended. */
+static void spawn_try(struct kernel *kernel, struct kernel_request *request,
+		      struct kernel_cell *cell, uint64_t now_ns)
+{
 	if (!cell || ((!cell->manifest || cell->is_gone) && cell->broken.code == 0)) {
 		refuse_unknown(kernel, request);
 		return;
@@ -627,7 +634,7 @@ static void spawn_submit(struct kernel *kernel, struct kernel_request *request, 
 		}
 		request->instance = kernel_cell_in_state(cell, KERNEL_STARTING);
 	}
-	if (!request->instance) {
+	if (!request->instance && !spawn_awaits_room(request, cell)) {
 		kernel_cell_reset(kernel, cell);
 		if (kernel_cell_running(cell) >= cell->manifest->max_instances) {
 			refuse(kernel, request, CELL_RESOURCE_EXHAUSTED,
@@ -641,7 +648,14 @@ static void spawn_submit(struct kernel *kernel, struct kernel_request *request, 
 			return;
 		}
 	}
-	request_wait(kernel, request, &cell->waiting, 0);
+	if (!request->is_pending)
+		request_wait(kernel, request, &cell->waiting, 0);
+}
+
+static void spawn_submit(struct kernel *kernel, struct kernel_request *request, uint64_t now_ns)
+{
+	kernel_look_up(kernel, request->cell_name);
+	spawn_try(kernel, request, kernel_cell_find(kernel, request->cell_name), now_ns);
 }
 
 static void retire_one(struct kernel *kernel, struct kernel_request *request,
@@ -795,6 +809,8 @@ void broker_cell_ended(struct kernel *kernel, struct kernel_instance *instance, 
 		case KERNEL_SPAWN:
 			if (request->instance == instance)
 				refuse_ended(kernel, request, instance);
+			else if (!request->instance)
+				spawn_try(kernel, request, cell, now_ns);
 			break;
 		case KERNEL_RETIRE:
 			if (!instance->has_process && retire_is_done(request, cell)) {

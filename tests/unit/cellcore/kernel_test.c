@@ -861,6 +861,35 @@ START_TEST(who_waits_for_a_start_that_fails_is_told_why)
 }
 END_TEST
 
+START_TEST(a_spawn_waits_for_the_place_of_an_instance_that_ends)
+{
+	struct kernel_request *spawns[2];
+	struct kernel_instance *old, *next;
+
+	cell("bank", "max-instances = 1\n");
+	old = running("bank");
+	kernel_instance_lost(&kernel, old, NULL, now);
+	for (size_t i = 0; i < 2; i++) {
+		spawns[i] = order(&owner, KERNEL_SPAWN, "bank");
+		spawns[i]->only_if_none = true;
+		broker_submit(&kernel, spawns[i], now);
+	}
+	ck_assert_ptr_null(broker_next_outcome(&kernel));
+	no_work();
+	ended(old, false);
+	next = spawned();
+	ready(next);
+	for (size_t i = 0; i < 2; i++) {
+		expect(spawns[i], KERNEL_DONE);
+		ck_assert_ptr_eq(spawns[i]->instance, next);
+		done(spawns[i]);
+	}
+	/* The restart of the old one is off. */
+	ck_assert_ptr_null(kernel_cell_in_state(next->cell, KERNEL_BACKOFF));
+	all_end();
+}
+END_TEST
+
 START_TEST(who_is_told_to_end_while_it_starts_hears_it_when_it_is_ready)
 {
 	struct kernel_instance *bank;
@@ -1846,6 +1875,7 @@ int main(void)
 	tcase_add_test(tc, a_crash_is_restarted_after_a_while);
 	tcase_add_test(tc, connects_wait_for_a_restart);
 	tcase_add_test(tc, who_waits_for_a_start_that_fails_is_told_why);
+	tcase_add_test(tc, a_spawn_waits_for_the_place_of_an_instance_that_ends);
 	tcase_add_test(tc, who_is_told_to_end_while_it_starts_hears_it_when_it_is_ready);
 	tcase_add_test(tc, not_ready_in_time_is_an_end);
 	tcase_add_test(tc, a_failed_cell_stays_down_until_it_is_spawned);
