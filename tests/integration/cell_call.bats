@@ -19,6 +19,8 @@ teardown_file() {
 
 setup() {
 	cell -q retire greeter 2>/dev/null || true
+	# A spy in the background empties it too late: a test could read the last test's lines.
+	rm -f "$dir/spied"
 }
 
 teardown() {
