@@ -578,7 +578,8 @@ without_cgroups() {
 }
 
 @test "nothing wakes a node that has nothing to do" {
-	cell -q up
+	# Without -q it waits for the log, the resolver and the gateway.
+	cell up
 	cell greeter Ada
 	processes=$(pgrep -f -- "--rundir $dir/run"; cell ps --json | field '.instances[] | select(.pid > 0).pid')
 	[ "$(wc -l <<<"$processes")" -ge 5 ]
