@@ -276,7 +276,8 @@ field() { jq -r "$1"; }
 	run $elsewhere cell down
 	[ "$status" -eq 0 ]
 	[[ $output == *"the node at $dir/run is down" ]]
-	[ "$(processes_of "$dir/run")" -eq 0 ]
+	# From there it sees only the lock, which cellcore gives up just before it exits.
+	until_so 10 is_gone
 	cell -q up
 	pid=$(cell up --json | field .pid)
 	kill -STOP "$pid"
