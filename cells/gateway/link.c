@@ -184,22 +184,32 @@ int link_connect_from(struct link **ret_link, struct ev_loop *loop,
 		      const struct identity *identity, const struct link_events *events,
 		      void *userdata, struct cell_error *err)
 {
+	const struct link_route route = { transport, address, .from = from };
+
+	return link_connect_by(ret_link, loop, &route, identity, events, userdata, err);
+}
+
+int link_connect_by(struct link **ret_link, struct ev_loop *loop,
+		    const struct link_route *route, const struct identity *identity,
+		    const struct link_events *events, void *userdata, struct cell_error *err)
+{
 	struct credential *credential = NULL;
 	struct link *link = NULL;
-	union address to, source = { 0 };
-	int r = address_parse(&to, address, err);
+	struct quic_path path = { .circuit = route->circuit };
+	int r = address_parse(&path.remote, route->address, err);
 
-	if (r == 0 && from)
-		r = address_parse(&source, from, err);
+	if (r == 0 && route->from)
+		r = address_parse(&path.local, route->from, err);
 	r = r < 0 ? r : credential_new(&credential, identity, err);
-	if (r == 0)
-		r = (transport == LINK_QUIC ? quic_connect : tls_connect)(&link, loop, &to,
-									  &source, credential,
-									  err);
+	if (r == 0 && route->transport == LINK_QUIC)
+		r = quic_connect(&link, loop, &path, route->port, credential, err);
+	else if (r == 0)
+		r = tls_connect(&link, loop, &path.remote, &path.local, credential, err);
 	credential_unref(credential);
 	if (r < 0)
 		return r;
 	link->is_outgoing = true;
+	link->path = route->path;
 	link->events = events;
 	link->userdata = userdata;
 	*ret_link = link;
@@ -264,6 +274,11 @@ size_t link_room(const struct link *link)
 enum link_transport link_transport(const struct link *link)
 {
 	return link->carrier->transport;
+}
+
+enum link_path link_path(const struct link *link)
+{
+	return link->path;
 }
 
 const char *link_address(const struct link *link)

@@ -35,7 +35,11 @@
 
 enum link_transport { LINK_QUIC = 1, LINK_TLS = 2 }; /* the numbers of gateway.proto */
 
+/* How a link reaches the other end (cell-nat(7)). The numbers are those of gateway.proto. */
+enum link_path { LINK_DIRECT, LINK_PUNCHED, LINK_RELAYED };
+
 struct link;
+struct quic_port;
 
 struct link_events {
 	/* The other end has proved to have KEY. False ends the handshake: it is not welcome.
@@ -82,6 +86,21 @@ int link_connect_from(struct link **ret_link, struct ev_loop *loop,
 		      const struct identity *identity, const struct link_events *events,
 		      void *userdata, struct cell_error *err);
 
+struct link_route {
+	enum link_transport transport;
+	const char *address;
+	const char *from; /* as above */
+	/* QUIC leaves from this socket if it can reach ADDRESS. NULL: from a new one. */
+	struct quic_port *port;
+	enum link_path path;
+	uint64_t circuit; /* LINK_RELAYED: at the relay, which ADDRESS is then */
+};
+
+/* The same by ROUTE, which is read during the call only. */
+int link_connect_by(struct link **ret_link, struct ev_loop *loop,
+		    const struct link_route *route, const struct identity *identity,
+		    const struct link_events *events, void *userdata, struct cell_error *err);
+
 struct link_listener;
 /* Another node has begun a handshake: say whose callbacks it gets. False: it is dropped. */
 typedef bool link_accept_fn(void *userdata, struct link *link,
@@ -97,7 +116,9 @@ int link_listen(struct link_listener **ret_listener, struct ev_loop *loop,
 		void *userdata, struct cell_error *err);
 /* The address it listens at, with the port it got. */
 const char *link_listener_address(const struct link_listener *listener);
-/* Links that it accepted live on. Accepts NULL. */
+/* Its UDP socket; NULL for NULL. */
+struct quic_port *link_listener_port(const struct link_listener *listener);
+/* Links on its sockets live on. Accepts NULL. */
 void link_listener_close(struct link_listener *listener);
 
 /* ---- using one --------------------------------------------------------------------- */
@@ -138,7 +159,8 @@ void link_close(struct link *link, const char *why);
 unsigned link_count(void);
 
 enum link_transport link_transport(const struct link *link);
-const char *link_address(const struct link *link); /* of the other end */
+enum link_path link_path(const struct link *link);
+const char *link_address(const struct link *link); /* of the other end, or of its relay */
 bool link_is_outgoing(const struct link *link);
 /* The transport's own smoothed round trip, us; 0 = not known yet. */
 uint32_t link_rtt_us(const struct link *link);

@@ -11,6 +11,7 @@
 #include "address.h"
 #include "lane.h"
 #include "link.h"
+#include "quic_port.h"
 
 /* After its end a link has this long to tell the other one. */
 #define LINK_PARTING_MS 1000
@@ -49,6 +50,7 @@ struct link {
 	struct credential *credential;
 
 	enum link_state state;
+	enum link_path path;
 	bool is_outgoing;
 	bool is_full; /* link_room() was 0; on_room is due */
 	bool by_us;   /* link_close(): CLOSE_TEXT goes to the other end */
@@ -138,13 +140,14 @@ int tls_connect(struct link **ret_link, struct ev_loop *loop, const union addres
 void tls_accept(struct link_listener *listener, struct ev_loop *loop, int fd,
 		const union address *address, struct credential *credential);
 
-/* ---- QUIC (quic.c, quic_new.c, quic_port.c) ---- */
+/* ---- QUIC (quic*.c) ---- */
 
-int quic_connect(struct link **ret_link, struct ev_loop *loop, const union address *address,
-		 const union address *from, struct credential *credential, struct cell_error *err);
+/* From the socket SHARED, unless that is NULL or cannot go that way; else from a new one. */
+int quic_connect(struct link **ret_link, struct ev_loop *loop, const struct quic_path *wanted,
+		 struct quic_port *shared, struct credential *credential,
+		 struct cell_error *err);
 /* Take connections for LISTENER on the bound socket FD, which is the port's, on failure too.
  */
-struct quic_port;
 int quic_listen(struct quic_port **ret_port, struct link_listener *listener,
 		struct ev_loop *loop, int fd, int family, struct credential *credential,
 		struct cell_error *err);

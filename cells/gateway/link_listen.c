@@ -227,6 +227,11 @@ const char *link_listener_address(const struct link_listener *listener)
 	return listener->address;
 }
 
+struct quic_port *link_listener_port(const struct link_listener *listener)
+{
+	return listener ? listener->port : NULL;
+}
+
 void link_listener_close(struct link_listener *listener)
 {
 	if (!listener)

@@ -27,6 +27,23 @@ static struct quic *quic_of(struct link *link)
 	return cell_container_of(link, struct quic, link);
 }
 
+/* Where ngtcp2 wants a packet to go. */
+static struct quic_path path_of(const struct quic *quic, const ngtcp2_path *from)
+{
+	struct quic_path path = { .circuit = quic->circuit };
+
+	memcpy(&path.local, from->local.addr, from->local.addrlen);
+	memcpy(&path.remote, from->remote.addr, from->remote.addrlen);
+	return path;
+}
+
+bool quic_is_sending_to(const struct quic *quic, const union address *remote)
+{
+	struct quic_path path = path_of(quic, ngtcp2_conn_get_path(quic->conn));
+
+	return address_is_equal(&path.remote, remote);
+}
+
 /* ---- errors ------------------------------------------------------------------------ */
 
 /* The other end has closed it. */
@@ -167,6 +184,7 @@ static bool packets_write(struct quic *quic, uint64_t now)
 	size_t size = quic->is_agreed ? ngtcp2_conn_get_max_tx_udp_payload_size(quic->conn)
 				      : NGTCP2_MAX_UDP_PAYLOAD_SIZE;
 	ngtcp2_path_storage path;
+	struct quic_path to;
 	ngtcp2_ssize n;
 
 	ngtcp2_path_storage_zero(&path);
@@ -181,7 +199,8 @@ static bool packets_write(struct quic *quic, uint64_t now)
 		n = packet_write(quic, &path.path, out, size, now);
 		if (n <= 0)
 			break;
-		quic_port_add(quic->port, &path.path, (size_t)n);
+		to = path_of(quic, &path.path);
+		quic_port_add(quic->port, &to, (size_t)n);
 		quic->link.bytes_out += (size_t)n;
 		/* It had room for all there was to say. */
 		if (quic->link.state == LINK_UP && (size_t)n < size / 2 &&
@@ -221,7 +240,7 @@ static void quic_flush(struct link *link)
 /* ---- receiving --------------------------------------------------------------------- */
 
 /* To who has not heard the good-bye it is said again, but ever more rarely. */
-static void say_again(struct quic *quic, const ngtcp2_path *path)
+static void say_again(struct quic *quic, const struct quic_path *path)
 {
 	uint8_t *out = quic_port_room(quic->port, quic->closing_len);
 
@@ -240,9 +259,10 @@ static void received(struct quic *quic, uint64_t now)
 		quic->answer_at = now + QUIC_ANSWER_NS;
 }
 
-void quic_receive(struct quic *quic, const ngtcp2_path *path, const uint8_t *bytes,
+void quic_receive(struct quic *quic, const struct quic_path *path, const uint8_t *bytes,
 		  size_t len, uint64_t now)
 {
+	const ngtcp2_path view = quic_path_view(path);
 	int r;
 
 	quic->link.bytes_in += len;
@@ -253,7 +273,7 @@ void quic_receive(struct quic *quic, const ngtcp2_path *path, const uint8_t *byt
 	}
 	if (quic->link.state == LINK_ENDED || quic->is_lost)
 		return;
-	r = ngtcp2_conn_read_pkt(quic->conn, path, NULL, bytes, len, now);
+	r = ngtcp2_conn_read_pkt(quic->conn, &view, NULL, bytes, len, now);
 	if (r == 0)
 		received(quic, now);
 	else
@@ -270,6 +290,12 @@ void quic_refused(struct quic *quic)
 	link_wake(&quic->link);
 }
 
+void quic_was_reset(struct quic *quic)
+{
+	quic->is_lost = true;
+	link_end(&quic->link, CELL_UNAVAILABLE, "it was started anew");
+}
+
 /* ---- the end ----------------------------------------------------------------------- */
 
 static void closing_write(struct quic *quic, uint64_t now)
@@ -277,6 +303,7 @@ static void closing_write(struct quic *quic, uint64_t now)
 	const struct link *link = &quic->link;
 	ngtcp2_ccerr error;
 	ngtcp2_path_storage path;
+	struct quic_path to;
 	ngtcp2_ssize n;
 
 	ngtcp2_path_storage_zero(&path);
@@ -293,7 +320,8 @@ static void closing_write(struct quic *quic, uint64_t now)
 		return;
 	}
 	quic->closing_len = (size_t)n;
-	say_again(quic, &path.path);
+	to = path_of(quic, &path.path);
+	say_again(quic, &to);
 	(void)quic_port_flush(quic->port);
 }
 

@@ -1,6 +1,7 @@
 /*
- * QUIC in three files, which alone see libngtcp2: quic.c, a link; quic_new.c, how one is
- * made; and quic_port.c, the UDP socket it shares with others, and packets that are nobody's.
+ * QUIC in five files, which alone see libngtcp2: quic.c, a link; quic_new.c, how one is
+ * made; quic_port.c, the UDP socket it shares with others; quic_stranger.c, packets of no
+ * link; and quic_reset.c, how links end whose other end has restarted.
  */
 #pragma once
 
@@ -10,6 +11,7 @@
 #include "route.h"
 #include "udp.h"
 
+#include <cell/internal/list.h>
 #include <ngtcp2/ngtcp2_crypto.h>
 
 #define BURSTS_MAX 16
@@ -36,6 +38,9 @@ struct quic_port {
 	ev_io readable, writable;
 	struct credential *credential;
 	struct link_listener *listener; /* NULL: takes no strangers */
+	struct list bound;              /* among the ports that listen, or once did */
+	const struct quic_port_events *events; /* NULL: nobody watches */
+	void *userdata;
 	struct routes routes;
 	struct quic *first; /* its links */
 	unsigned n_bad_tokens;       /* not logged yet */
@@ -53,6 +58,7 @@ struct quic {
 	struct quic_port *port;
 	struct quic *next, *previous; /* of the port */
 	struct route *routes;
+	uint64_t circuit; /* that all its packets take; 0: it is not relayed */
 
 	ngtcp2_conn *conn;
 	gnutls_session_t session;
@@ -82,34 +88,65 @@ struct quic {
 /* FD is the port's own, on failure too. One reference is the caller's. */
 int quic_port_new(struct quic_port **ret_port, struct ev_loop *loop, int fd, int family,
 		  struct credential *credential, struct cell_error *err);
-void quic_port_unref(struct quic_port *port);
 void quic_port_join(struct quic_port *port, struct quic *quic);
 void quic_port_leave(struct quic_port *port, struct quic *quic);
 
-/* A new id for QUIC, and the token that resets it. 0 or -ENOMEM. */
-int quic_port_id(struct quic_port *port, struct quic *quic, ngtcp2_cid *ret_id,
-		 uint8_t ret_token[NGTCP2_STATELESS_RESET_TOKENLEN]);
-
 /* Room for the next packet; NULL if there is none before quic_port_flush(). */
 uint8_t *quic_port_room(struct quic_port *port, size_t size);
-/* There is a packet of LEN bytes now. */
-void quic_port_add(struct quic_port *port, const ngtcp2_path *path, size_t len);
+/* There is a packet of LEN bytes now. PATH has the socket's family. */
+void quic_port_add(struct quic_port *port, const struct quic_path *path, size_t len);
 /* False if the socket takes no more; its links are woken when it does. */
 bool quic_port_flush(struct quic_port *port);
+
+/* PATH for ngtcp2; it points into PATH. */
+static inline ngtcp2_path quic_path_view(const struct quic_path *path)
+{
+	return (ngtcp2_path){
+		.local = { (struct sockaddr *)&path->local.any, address_size(&path->local) },
+		.remote = { (struct sockaddr *)&path->remote.any,
+			    address_size(&path->remote) },
+	};
+}
+
+/* ---- quic_stranger.c ---- */
+
+/* A packet with a long header, and for no link. IS_V1: else its version is unknown. */
+void quic_stranger_take(struct quic_port *port, const struct quic_path *path,
+			const ngtcp2_version_cid *ids, bool is_v1, const uint8_t *bytes,
+			size_t len, uint64_t now);
+
+/* ---- quic_reset.c ---- */
+
+/* A new id for QUIC, and the token that resets it. 0 or -ENOMEM. */
+int quic_id_new(struct quic *quic, ngtcp2_cid *ret_id,
+		uint8_t ret_token[NGTCP2_STATELESS_RESET_TOKENLEN]);
+/* The first id of a client. 0 or -ENOMEM. */
+int quic_id_first(struct quic *quic, ngtcp2_cid *ret_id);
+/* A packet with a short header, and for no link: it may be a reset. True if it ended a link.
+ */
+bool quic_reset_take(struct quic_port *port, const struct quic_path *path,
+		     const uint8_t *bytes, size_t len, uint64_t now);
+/* Answer such a packet of LEN bytes with a reset. */
+void quic_reset_send(struct quic_port *port, const struct quic_path *path,
+		     const ngtcp2_version_cid *ids, size_t len);
 
 /* ---- quic_new.c ---- */
 
 /* A stranger has proved to be at PATH. */
 void quic_accept(struct quic_port *port, const ngtcp2_pkt_hd *header,
-		 const ngtcp2_cid *original_id, const ngtcp2_path *path, const uint8_t *bytes,
-		 size_t len, uint64_t now);
+		 const ngtcp2_cid *original_id, const struct quic_path *path,
+		 const uint8_t *bytes, size_t len, uint64_t now);
 
 /* ---- quic.c ---- */
 
 extern const struct link_carrier quic_carrier;
 void quic_on_expiry(struct ev_loop *loop, ev_timer *timer, int events);
 
-void quic_receive(struct quic *quic, const ngtcp2_path *path, const uint8_t *bytes,
+/* Whether its packets go to REMOTE, which may be its relay. */
+bool quic_is_sending_to(const struct quic *quic, const union address *remote);
+void quic_receive(struct quic *quic, const struct quic_path *path, const uint8_t *bytes,
 		  size_t len, uint64_t now);
 /* Nobody listens at the address of the other end. */
 void quic_refused(struct quic *quic);
+/* The other end has restarted, and has forgotten the link. */
+void quic_was_reset(struct quic *quic);

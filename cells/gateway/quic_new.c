@@ -82,11 +82,8 @@ static int on_acked(ngtcp2_conn *conn, int64_t stream, uint64_t offset, uint64_t
 static int on_reset(ngtcp2_conn *conn, const ngtcp2_pkt_stateless_reset *reset,
 		    void *userdata)
 {
-	struct quic *quic = userdata;
-
 	(void)conn, (void)reset;
-	quic->is_lost = true;
-	link_end(&quic->link, CELL_UNAVAILABLE, "it was started anew");
+	quic_was_reset(userdata);
 	return 0;
 }
 
@@ -97,8 +94,7 @@ static int on_new_id(ngtcp2_conn *conn, ngtcp2_cid *id, uint8_t *token, size_t l
 
 	(void)conn;
 	cell_assert(len == ROUTE_ID_SIZE);
-	return quic_port_id(quic->port, quic, id, token) < 0 ? NGTCP2_ERR_CALLBACK_FAILURE
-							     : 0;
+	return quic_id_new(quic, id, token) < 0 ? NGTCP2_ERR_CALLBACK_FAILURE : 0;
 }
 
 static int on_old_id(ngtcp2_conn *conn, const ngtcp2_cid *id, void *userdata)
@@ -171,12 +167,16 @@ static int session_make(struct quic *quic, bool is_server)
 			  : ngtcp2_crypto_gnutls_configure_client_session)(quic->session);
 }
 
-static void settings_make(ngtcp2_settings *ret_settings, const union address *to,
+static void settings_make(ngtcp2_settings *ret_settings, const struct quic_path *path,
 			  uint64_t now)
 {
 	ngtcp2_settings_default(ret_settings);
 	ret_settings->initial_ts = now;
-	if (address_is_loopback(to)) {
+	if (path->circuit) {
+		/* With the relay's header, the smallest size still fits every IPv6 path. */
+		ret_settings->max_tx_udp_payload_size = NGTCP2_MAX_UDP_PAYLOAD_SIZE;
+		ret_settings->no_pmtud = 1;
+	} else if (address_is_loopback(&path->remote)) {
 		ret_settings->max_tx_udp_payload_size = PAYLOAD_LOOPBACK;
 		ret_settings->no_tx_udp_payload_size_shaping = 1;
 		ret_settings->no_pmtud = 1;
@@ -195,7 +195,7 @@ static void params_make(ngtcp2_transport_params *ret_params)
 
 /* A link of PORT, which has all but its connection. */
 static int quic_new(struct quic **ret_quic, struct quic_port *port, bool is_server,
-		    const union address *to, struct cell_error *err)
+		    const struct quic_path *path, struct cell_error *err)
 {
 	struct quic *quic = calloc(1, sizeof *quic);
 	int r;
@@ -203,10 +203,11 @@ static int quic_new(struct quic **ret_quic, struct quic_port *port, bool is_serv
 	if (!quic)
 		return no_memory(err, "a link");
 	quic->link.carrier = &quic_carrier;
+	quic->circuit = path->circuit;
 	quic->is_idle = true; /* and will not be, as soon as it is looked at */
 	quic->active_at = clock_ns(CLOCK_MONOTONIC);
 	ev_timer_init(&quic->expiry, quic_on_expiry, 0, 0);
-	link_init(&quic->link, port->loop, port->credential, to);
+	link_init(&quic->link, port->loop, port->credential, &path->remote);
 	quic_port_join(port, quic);
 	r = session_make(quic, is_server);
 	if (r < 0) {
@@ -217,26 +218,22 @@ static int quic_new(struct quic **ret_quic, struct quic_port *port, bool is_serv
 	return 0;
 }
 
-static int client_make(struct quic *quic, const union address *from, const union address *to,
+static int client_make(struct quic *quic, const struct quic_path *path,
 		       struct cell_error *err)
 {
-	ngtcp2_path path = {
-		.local = { (struct sockaddr *)&from->any, address_size(from) },
-		.remote = { (struct sockaddr *)&to->any, address_size(to) },
-	};
-	uint8_t token[NGTCP2_STATELESS_RESET_TOKENLEN];
+	const ngtcp2_path view = quic_path_view(path);
 	ngtcp2_cid id, server_id;
 	ngtcp2_transport_params params;
 	ngtcp2_settings settings;
 	uint64_t now = clock_ns(CLOCK_MONOTONIC);
-	int r = quic_port_id(quic->port, quic, &id, token);
+	int r = quic_id_first(quic, &id);
 
 	server_id.datalen = ROUTE_ID_SIZE;
 	randombytes_buf(server_id.data, ROUTE_ID_SIZE);
-	settings_make(&settings, to, now);
+	settings_make(&settings, path, now);
 	params_make(&params);
 	if (r == 0)
-		r = ngtcp2_conn_client_new(&quic->conn, &server_id, &id, &path,
+		r = ngtcp2_conn_client_new(&quic->conn, &server_id, &id, &view,
 					   NGTCP2_PROTO_VER_V1, &callbacks, &settings,
 					   &params, NULL, quic);
 	if (r != 0)
@@ -267,25 +264,63 @@ static int socket_connect(int *ret_fd, union address *ret_from, const union addr
 	return 0;
 }
 
-int quic_connect(struct link **ret_link, struct ev_loop *loop, const union address *address,
-		 const union address *source, struct credential *credential,
-		 struct cell_error *err)
+/*
+ * A socket that is bound to one address is used only where the system would choose that
+ * address itself: answers may find no way back to another one. On loopback they always do.
+ */
+static bool port_takes(const struct quic_port *port, const struct quic_path *path,
+		       bool is_source_given)
 {
-	struct quic_port *port;
-	struct quic *quic;
-	union address from;
-	int fd = -1, r = socket_connect(&fd, &from, source, address);
+	const union address *bound = &port->udp.bound;
+
+	return udp_can_send(&port->udp, &path->remote) &&
+	       (address_is_any(bound) || address_is_same_ip(bound, &path->local) ||
+		(address_is_loopback(bound) && !is_source_given));
+}
+
+/*
+ * A reference to the port for a new link. Completes PATH with the source address: ngtcp2
+ * drops packets that arrive at another one. A connected socket finds that address.
+ */
+static int port_choose(struct quic_port **ret_port, struct quic_path *path,
+		       struct quic_port *shared, struct ev_loop *loop,
+		       struct credential *credential, struct cell_error *err)
+{
+	const union address source = path->local;
+	int fd = -1, r = socket_connect(&fd, &path->local, &source, &path->remote);
 
 	if (r < 0)
 		return cell_fail(err, r, "a UDP socket: %s", strerror(-r));
-	r = quic_port_new(&port, loop, fd, address->any.sa_family, credential, err);
+	if (!shared || !port_takes(shared, path, !address_is_any(&source)))
+		return quic_port_new(ret_port, loop, fd, path->remote.any.sa_family,
+				     credential, err);
+	(void)close(fd);
+	if (!address_is_any(&shared->udp.bound))
+		path->local = shared->udp.bound;
+	/* As udp_receive() reports it. */
+	address_set_port(&path->local, 0);
+	(void)address_convert(&path->local, shared->udp.family);
+	(void)address_convert(&path->remote, shared->udp.family);
+	*ret_port = quic_port_ref(shared);
+	return 0;
+}
+
+int quic_connect(struct link **ret_link, struct ev_loop *loop, const struct quic_path *wanted,
+		 struct quic_port *shared, struct credential *credential,
+		 struct cell_error *err)
+{
+	struct quic_path path = *wanted;
+	struct quic_port *port;
+	struct quic *quic;
+	int r = port_choose(&port, &path, shared, loop, credential, err);
+
 	if (r < 0)
 		return r;
-	r = quic_new(&quic, port, false, address, err);
+	r = quic_new(&quic, port, false, &path, err);
 	quic_port_unref(port); /* the link has its own */
 	if (r < 0)
 		return r;
-	r = client_make(quic, &from, address, err);
+	r = client_make(quic, &path, err);
 	if (r < 0) {
 		link_free(&quic->link);
 		return r;
@@ -296,16 +331,16 @@ int quic_connect(struct link **ret_link, struct ev_loop *loop, const union addre
 }
 
 static int server_make(struct quic *quic, const ngtcp2_pkt_hd *header,
-		       const ngtcp2_cid *original_id, const ngtcp2_path *path, uint64_t now)
+		       const ngtcp2_cid *original_id, const struct quic_path *path,
+		       uint64_t now)
 {
 	ngtcp2_cid id;
 	ngtcp2_transport_params params;
 	ngtcp2_settings settings;
-	union address to = { 0 };
+	const ngtcp2_path view = quic_path_view(path);
 	int r;
 
-	memcpy(&to, path->remote.addr, path->remote.addrlen);
-	settings_make(&settings, &to, now);
+	settings_make(&settings, path, now);
 	params_make(&params);
 	quic_set_token(&settings, &params, header);
 	params.original_dcid = *original_id;
@@ -314,9 +349,9 @@ static int server_make(struct quic *quic, const ngtcp2_pkt_hd *header,
 	/* The client goes on with the id of the Retry packet until it knows this one. */
 	r = route_add(&quic->port->routes, &quic->routes, quic, header->dcid.data);
 	if (r == 0)
-		r = quic_port_id(quic->port, quic, &id, params.stateless_reset_token);
+		r = quic_id_new(quic, &id, params.stateless_reset_token);
 	if (r == 0)
-		r = ngtcp2_conn_server_new(&quic->conn, &header->scid, &id, path,
+		r = ngtcp2_conn_server_new(&quic->conn, &header->scid, &id, &view,
 					   header->version, &callbacks, &settings, &params,
 					   NULL, quic);
 	if (r == 0)
@@ -325,15 +360,17 @@ static int server_make(struct quic *quic, const ngtcp2_pkt_hd *header,
 }
 
 void quic_accept(struct quic_port *port, const ngtcp2_pkt_hd *header,
-		 const ngtcp2_cid *original_id, const ngtcp2_path *path, const uint8_t *bytes,
-		 size_t len, uint64_t now)
+		 const ngtcp2_cid *original_id, const struct quic_path *path,
+		 const uint8_t *bytes, size_t len, uint64_t now)
 {
-	union address to = { 0 };
 	struct quic *quic;
 
-	memcpy(&to, path->remote.addr, path->remote.addrlen);
-	if (quic_new(&quic, port, true, &to, NULL) < 0)
+	if (quic_new(&quic, port, true, path, NULL) < 0)
 		return;
+	if (path->circuit)
+		quic->link.path = LINK_RELAYED;
+	else if (port->events && port->events->is_punched(port->userdata, &path->remote))
+		quic->link.path = LINK_PUNCHED;
 	if (server_make(quic, header, original_id, path, now) == 0 &&
 	    link_stranger_join(port->listener, &quic->link))
 		quic_receive(quic, path, bytes, len, now);

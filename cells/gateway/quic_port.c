@@ -1,56 +1,59 @@
 #include "quic_inside.h"
 
+#include "nat/datagram.h"
+
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #define REFUSALS_MAX 64
 #define BURST_LARGE  16000
-/* A client has so long to come back with the token that proves its address. */
-#define TOKEN_TIMEOUT_NS (10 * (uint64_t)NGTCP2_SECONDS)
-/* Between two lines about tokens that are refused. */
-#define BAD_TOKENS_NS (1 * (uint64_t)NGTCP2_SECONDS)
-/* A reset that looks like any other packet. */
-#define RESET_SIZE_MAX 43
+
+/*
+ * The ports of this process that listen, or once did. Links keep a port open after its
+ * listener has moved, perhaps from 10.0.0.5:7411 to 0.0.0.0:7411. The kernel then gives the
+ * packets for both sockets to one of them.
+ */
+static struct list bound_ports = { &bound_ports, &bound_ports };
 
 /* ---- sending ----------------------------------------------------------------------- */
 
 uint8_t *quic_port_room(struct quic_port *port, size_t size)
 {
-	return port->n_bursts < BURSTS_MAX && size <= sizeof port->out - port->out_len
+	return port->n_bursts < BURSTS_MAX &&
+			       size + DATAGRAM_HEADER_SIZE <= sizeof port->out - port->out_len
 		       ? port->out + port->out_len
 		       : NULL;
 }
 
-static void address_take(union address *ret_address, const ngtcp2_addr *from)
-{
-	memset(ret_address, 0, sizeof *ret_address);
-	memcpy(ret_address, from->addr, from->addrlen);
-}
-
 /* May a packet of LEN bytes follow those of BURST, as if all were one? */
-static bool burst_takes(const struct udp_burst *burst, const union address *to, size_t len)
+static bool burst_takes(const struct udp_burst *burst, const struct quic_path *path,
+			size_t len)
 {
 	return len <= burst->segment && burst->len % burst->segment == 0 &&
 	       burst->len / burst->segment < UDP_BURST_SEGMENTS &&
-	       memcmp(&burst->to, to, sizeof *to) == 0;
+	       address_is_equal(&burst->to, &path->remote) &&
+	       address_is_same_ip(&burst->from, &path->local);
 }
 
-void quic_port_add(struct quic_port *port, const ngtcp2_path *path, size_t len)
+void quic_port_add(struct quic_port *port, const struct quic_path *path, size_t len)
 {
 	struct udp_burst *last =
 		port->n_bursts > 0 ? &port->bursts[port->n_bursts - 1] : NULL;
-	union address to;
+	uint8_t *packet = port->out + port->out_len;
 
-	address_take(&to, &path->remote);
-	if (!last || !burst_takes(last, &to, len)) {
+	if (path->circuit) {
+		memmove(packet + DATAGRAM_HEADER_SIZE, packet, len);
+		datagram_wrap(packet, path->circuit);
+		len += DATAGRAM_HEADER_SIZE;
+	}
+	if (!last || !burst_takes(last, path, len)) {
 		last = &port->bursts[port->n_bursts++];
-		*last = (struct udp_burst){ .to = to, .segment = len };
-		address_take(&last->from, &path->local);
+		*last = (struct udp_burst){ path->local, path->remote, .segment = len };
 	}
 	last->len += len;
 	port->out_len += len;
@@ -84,189 +87,142 @@ static void on_writable(struct ev_loop *loop, ev_io *io, int events)
 		link_wake(&quic->link);
 }
 
-/* An answer to who has no link. LEN <= 0: there is none. */
-static void answer(struct quic_port *port, const ngtcp2_path *path, ngtcp2_ssize len)
+bool quic_port_can_send(const struct quic_port *port, const union address *to)
 {
-	if (len > 0)
-		quic_port_add(port, path, (size_t)len);
+	return udp_can_send(&port->udp, to);
 }
 
-/* ---- packets that are nobody's ----------------------------------------------------- */
-
-static void id_random(ngtcp2_cid *ret_id)
+/* PATH in the family of PORT. False if it has no such form. */
+static bool path_convert(struct quic_path *path, const struct quic_port *port)
 {
-	uint8_t bytes[ROUTE_ID_SIZE];
-
-	randombytes_buf(bytes, sizeof bytes);
-	ngtcp2_cid_init(ret_id, bytes, sizeof bytes);
+	if (!address_convert(&path->local, port->udp.family))
+		path->local =
+			(union address){ .v6.sin6_family = (sa_family_t)port->udp.family };
+	return address_convert(&path->remote, port->udp.family);
 }
 
-static void reset_token(const struct quic_port *port, const ngtcp2_cid *id,
-			uint8_t ret_token[NGTCP2_STATELESS_RESET_TOKENLEN])
+void quic_port_send(struct quic_port *port, const struct quic_path *path,
+		    const uint8_t *bytes, size_t len)
 {
-	(void)ngtcp2_crypto_generate_stateless_reset_token(
-		ret_token, credential_secret(port->credential), CREDENTIAL_SECRET_SIZE, id);
-}
+	struct quic_path own = *path;
 
-/*
- * Who sends this believes in a link that we know nothing of: this program has been started
- * anew since. The answer is shorter than the question, so that two such never go on for ever.
- */
-static void send_reset(struct quic_port *port, const ngtcp2_path *path,
-		       const ngtcp2_version_cid *ids, size_t len)
-{
-	uint8_t token[NGTCP2_STATELESS_RESET_TOKENLEN], noise[RESET_SIZE_MAX];
-	size_t size = len - 1 < RESET_SIZE_MAX ? len - 1 : RESET_SIZE_MAX;
-	uint8_t *out = quic_port_room(port, RESET_SIZE_MAX);
-	ngtcp2_cid id;
-
-	if (!out || size < sizeof token + NGTCP2_MIN_STATELESS_RESET_RANDLEN)
-		return;
-	ngtcp2_cid_init(&id, ids->dcid, ids->dcidlen);
-	reset_token(port, &id, token);
-	randombytes_buf(noise, sizeof noise);
-	answer(port, path,
-	       ngtcp2_pkt_write_stateless_reset(out, size, token, noise,
-						size - sizeof token));
-}
-
-static void send_versions(struct quic_port *port, const ngtcp2_path *path,
-			  const ngtcp2_version_cid *ids, size_t len)
-{
-	static const uint32_t versions[] = { NGTCP2_PROTO_VER_V1 };
-	uint8_t *out = quic_port_room(port, NGTCP2_MAX_UDP_PAYLOAD_SIZE);
-	uint8_t noise;
-
-	if (!out || len < NGTCP2_MAX_UDP_PAYLOAD_SIZE)
-		return;
-	randombytes_buf(&noise, sizeof noise);
-	answer(port, path,
-	       ngtcp2_pkt_write_version_negotiation(out, NGTCP2_MAX_UDP_PAYLOAD_SIZE, noise,
-						    ids->scid, ids->scidlen, ids->dcid,
-						    ids->dcidlen, versions, 1));
-}
-
-/* "Come again with this token": then it is where it says to be. Nothing is kept of it. */
-static void send_retry(struct quic_port *port, const ngtcp2_path *path,
-		       const ngtcp2_pkt_hd *header, uint64_t now)
-{
-	uint8_t token[NGTCP2_CRYPTO_MAX_RETRY_TOKENLEN];
-	uint8_t *out = quic_port_room(port, NGTCP2_MAX_UDP_PAYLOAD_SIZE);
-	ngtcp2_ssize n;
-	ngtcp2_cid id;
-
-	if (!out)
-		return;
-	id_random(&id);
-	n = ngtcp2_crypto_generate_retry_token(token, credential_secret(port->credential),
-					       CREDENTIAL_SECRET_SIZE, header->version,
-					       path->remote.addr, path->remote.addrlen, &id,
-					       &header->dcid, now);
-	if (n > 0)
-		answer(port, path,
-		       ngtcp2_crypto_write_retry(out, NGTCP2_MAX_UDP_PAYLOAD_SIZE,
-						 header->version, &header->scid, &id,
-						 &header->dcid, token, (size_t)n));
-}
-
-/* Somebody's old handshake, sent again, looks like this. Who sends many gets one line. */
-static void bad_token_log(struct quic_port *port, const ngtcp2_path *path, uint64_t now)
-{
-	char address[ADDRESS_TEXT_SIZE];
-	union address from;
-
-	port->n_bad_tokens++;
-	if (now < port->bad_tokens_told_at + BAD_TOKENS_NS && port->bad_tokens_told_at)
-		return;
-	address_take(&from, &path->remote);
-	address_print(address, &from);
-	cell_log(CELL_LOG_WARN, "quic", "handshake_refused",
-		 "address=%s reason=\"its token is old, or another's: replayed?\" times=%u",
-		 address, port->n_bad_tokens);
-	port->bad_tokens_told_at = now;
-	port->n_bad_tokens = 0;
-}
-
-static void send_bad_token(struct quic_port *port, const ngtcp2_path *path,
-			   const ngtcp2_pkt_hd *header, uint64_t now)
-{
-	uint8_t *out = quic_port_room(port, NGTCP2_MAX_UDP_PAYLOAD_SIZE);
-
-	bad_token_log(port, path, now);
-	if (out)
-		answer(port, path,
-		       ngtcp2_crypto_write_connection_close(out, NGTCP2_MAX_UDP_PAYLOAD_SIZE,
-							    header->version, &header->scid,
-							    &header->dcid,
-							    NGTCP2_INVALID_TOKEN, NULL, 0));
-}
-
-static void stranger_take(struct quic_port *port, const ngtcp2_path *path,
-			  const uint8_t *bytes, size_t len, uint64_t now)
-{
-	ngtcp2_pkt_hd header;
-	ngtcp2_cid original_id;
-	ngtcp2_vec token;
-	int r = ngtcp2_accept(&header, bytes, len);
-
-	if ((r != 0 && r != NGTCP2_ERR_RETRY) || header.type != NGTCP2_PKT_INITIAL)
-		return;
-	token = quic_token(&header);
-	if (token.len == 0) {
-		send_retry(port, path, &header, now);
-		return;
-	}
-	if (header.dcid.datalen == ROUTE_ID_SIZE &&
-	    ngtcp2_crypto_verify_retry_token(&original_id, token.base, token.len,
-					     credential_secret(port->credential),
-					     CREDENTIAL_SECRET_SIZE, header.version,
-					     path->remote.addr, path->remote.addrlen,
-					     &header.dcid, TOKEN_TIMEOUT_NS, now) == 0)
-		quic_accept(port, &header, &original_id, path, bytes, len, now);
-	else
-		send_bad_token(port, path, &header, now);
+	if (!address_is_any(&port->udp.bound))
+		own.local = (union address){ 0 };
+	if (path_convert(&own, port))
+		(void)udp_send(&port->udp, bytes,
+			       &(struct udp_burst){ own.local, own.remote, len, len });
 }
 
 /* ---- receiving --------------------------------------------------------------------- */
 
-static void packet_take(struct quic_port *port, const ngtcp2_path *path, const uint8_t *bytes,
-			size_t len, uint64_t now)
+/* Whether the kernel could have given OTHER what came to PORT by PATH. */
+static bool is_twin(const struct quic_port *other, const struct quic_port *port,
+		    const struct quic_path *path)
+{
+	const union address *bound = &other->udp.bound;
+
+	return other != port && address_port(bound) == address_port(&port->udp.bound) &&
+	       (address_is_any(bound) ? udp_can_send(&other->udp, &path->remote)
+				      : address_is_same_ip(bound, &path->local));
+}
+
+/* The twin of PORT that has the link with ID, if that is given; else the one that listens. */
+static struct quic_port *twin_find(struct quic_port *port, const struct quic_path *path,
+				   const ngtcp2_version_cid *id)
+{
+	struct quic_port *other;
+
+	if (list_is_empty(&port->bound))
+		return NULL;
+	list_walk(other, &bound_ports, struct quic_port, bound) {
+		if (is_twin(other, port, path) &&
+		    (id ? route_find(&other->routes, id->dcid, id->dcidlen) != NULL
+			: other->listener != NULL))
+			return other;
+	}
+	return NULL;
+}
+
+static struct quic *link_find(struct quic_port *port, const struct quic_path *path,
+			      const ngtcp2_version_cid *ids)
+{
+	struct quic *quic = route_find(&port->routes, ids->dcid, ids->dcidlen);
+	struct quic_port *twin = quic ? NULL : twin_find(port, path, ids);
+
+	return twin ? route_find(&twin->routes, ids->dcid, ids->dcidlen) : quic;
+}
+
+static void link_deliver(struct quic *quic, struct quic_path path, const uint8_t *bytes,
+			 size_t len, uint64_t now)
+{
+	if (quic->circuit == path.circuit && path_convert(&path, quic->port))
+		quic_receive(quic, &path, bytes, len, now);
+}
+
+static bool takes_strangers(const struct quic_port *port, const struct quic_path *path)
+{
+	return port->listener &&
+	       (!path->circuit ||
+		(port->events && port->events->is_relay(port->userdata, &path->remote)));
+}
+
+static void packet_take(struct quic_port *port, const struct quic_path *path,
+			const uint8_t *bytes, size_t len, uint64_t now)
 {
 	ngtcp2_version_cid ids;
 	int r = ngtcp2_pkt_decode_version_cid(&ids, bytes, len, ROUTE_ID_SIZE);
+	bool is_short = r == 0 && ids.version == 0;
 	struct quic *quic;
 
 	if (r != 0 && r != NGTCP2_ERR_VERSION_NEGOTIATION)
 		return;
-	quic = route_find(&port->routes, ids.dcid, ids.dcidlen);
-	/* To a client all is for its one link: a reset bears no id. */
-	if (!quic && !port->listener)
-		quic = port->first;
+	quic = link_find(port, path, &ids);
 	if (quic)
-		quic_receive(quic, path, bytes, len, now);
-	else if (!port->listener)
+		link_deliver(quic, *path, bytes, len, now);
+	else if ((is_short && quic_reset_take(port, path, bytes, len, now)) ||
+		 !takes_strangers(port, path))
 		return;
-	else if (r != 0)
-		send_versions(port, path, &ids, len);
-	else if (ids.version != 0)
-		stranger_take(port, path, bytes, len, now);
+	else if (is_short)
+		quic_reset_send(port, path, &ids, len);
 	else
-		send_reset(port, path, &ids, len);
+		quic_stranger_take(port, path, &ids, r == 0, bytes, len, now);
 }
 
-static void burst_take(struct quic_port *port, struct udp_burst *burst, uint64_t now)
+static void datagram_take(struct quic_port *port, const struct quic_path *path,
+			  const uint8_t *bytes, size_t len, uint64_t now)
 {
-	ngtcp2_path path = {
-		.local = { &burst->from.any, address_size(&burst->from) },
-		.remote = { &burst->to.any, address_size(&burst->to) },
-	};
+	struct quic_path relayed = *path;
+	struct datagram datagram;
 
+	if (!datagram_decode(&datagram, bytes, len))
+		return;
+	if (port->events && port->events->on_datagram(port->userdata, path, &datagram))
+		return;
+	relayed.circuit = datagram.id;
+	if (datagram.type == DATAGRAM_RELAYED)
+		packet_take(port, &relayed, bytes + DATAGRAM_HEADER_SIZE,
+			    len - DATAGRAM_HEADER_SIZE, now);
+}
+
+static void burst_take(struct quic_port *port, const struct udp_burst *burst, uint64_t now)
+{
+	struct quic_path path = { .local = burst->from, .remote = burst->to };
+	struct quic_port *twin = port->listener ? NULL : twin_find(port, &path, NULL);
+	struct quic_port *taker = quic_port_ref(twin ? twin : port);
+
+	(void)path_convert(&path, taker);
 	for (size_t at = 0; at < burst->len; at += burst->segment) {
 		size_t left = burst->len - at;
+		size_t len = left < burst->segment ? left : burst->segment;
 
-		packet_take(port, &path, port->in + at,
-			    left < burst->segment ? left : burst->segment, now);
+		if (datagram_is_ours(port->in + at, len))
+			datagram_take(taker, &path, port->in + at, len, now);
+		else
+			packet_take(taker, &path, port->in + at, len, now);
 	}
+	if (twin)
+		(void)quic_port_flush(twin);
+	quic_port_unref(taker);
 }
 
 static void refusals_take(struct quic_port *port)
@@ -275,8 +231,7 @@ static void refusals_take(struct quic_port *port)
 
 	for (int i = 0; i < REFUSALS_MAX && udp_refused(&port->udp, &to); i++)
 		for (struct quic *quic = port->first; quic; quic = quic->next)
-			if (memcmp(ngtcp2_conn_get_path(quic->conn)->remote.addr, &to,
-				   address_size(&to)) == 0)
+			if (quic_is_sending_to(quic, &to))
 				quic_refused(quic);
 }
 
@@ -328,12 +283,42 @@ int quic_port_new(struct quic_port **ret_port, struct ev_loop *loop, int fd, int
 	return 0;
 }
 
+int quic_port_open(struct quic_port **ret_port, struct ev_loop *loop, int family,
+		   const struct identity *identity, struct cell_error *err)
+{
+	struct credential *credential;
+	int fd, r = credential_new(&credential, identity, err);
+
+	if (r < 0)
+		return r;
+	/* The first datagram binds it. */
+	fd = socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	r = fd < 0 ? cell_fail(err, -errno, "a UDP socket: %s", strerror(errno))
+		   : quic_port_new(ret_port, loop, fd, family, credential, err);
+	credential_unref(credential);
+	return r;
+}
+
+void quic_port_watch(struct quic_port *port, const struct quic_port_events *events,
+		     void *userdata)
+{
+	port->events = events;
+	port->userdata = userdata;
+}
+
+struct quic_port *quic_port_ref(struct quic_port *port)
+{
+	port->n_refs++;
+	return port;
+}
+
 void quic_port_unref(struct quic_port *port)
 {
 	if (!port || --port->n_refs > 0)
 		return;
 	ev_io_stop(port->loop, &port->readable);
 	ev_io_stop(port->loop, &port->writable);
+	list_unlink(&port->bound);
 	(void)close(port->udp.fd);
 	credential_unref(port->credential);
 	free(port);
@@ -341,8 +326,7 @@ void quic_port_unref(struct quic_port *port)
 
 void quic_port_join(struct quic_port *port, struct quic *quic)
 {
-	port->n_refs++;
-	quic->port = port;
+	quic->port = quic_port_ref(port);
 	quic->next = port->first;
 	if (port->first)
 		port->first->previous = quic;
@@ -358,28 +342,24 @@ void quic_port_leave(struct quic_port *port, struct quic *quic)
 	quic_port_unref(port);
 }
 
-int quic_port_id(struct quic_port *port, struct quic *quic, ngtcp2_cid *ret_id,
-		 uint8_t ret_token[NGTCP2_STATELESS_RESET_TOKENLEN])
-{
-	id_random(ret_id);
-	reset_token(port, ret_id, ret_token);
-	return route_add(&port->routes, &quic->routes, quic, ret_id->data);
-}
-
 int quic_listen(struct quic_port **ret_port, struct link_listener *listener,
 		struct ev_loop *loop, int fd, int family, struct credential *credential,
 		struct cell_error *err)
 {
 	int r = quic_port_new(ret_port, loop, fd, family, credential, err);
 
-	if (r == 0)
-		(*ret_port)->listener = listener;
-	return r;
+	if (r < 0)
+		return r;
+	(*ret_port)->listener = listener;
+	list_append(&bound_ports, &(*ret_port)->bound);
+	return 0;
 }
 
 void quic_unlisten(struct quic_port *port)
 {
-	if (port)
-		port->listener = NULL;
+	if (!port)
+		return;
+	port->listener = NULL;
+	port->events = NULL;
 	quic_port_unref(port);
 }

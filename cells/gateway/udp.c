@@ -20,9 +20,23 @@ static void option_set(int fd, int level, int option, int value)
 	(void)setsockopt(fd, level, option, &value, sizeof value);
 }
 
+static bool is_dual_stack(int fd, int family)
+{
+	int is_v6_only = 1;
+	socklen_t size = sizeof is_v6_only;
+
+	if (family == AF_INET6)
+		(void)getsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &is_v6_only, &size);
+	return !is_v6_only;
+}
+
 void udp_init(struct udp *udp, int fd, int family)
 {
+	socklen_t size = sizeof udp->bound;
+
 	*udp = (struct udp){ .fd = fd, .family = family };
+	udp->is_dual_stack = is_dual_stack(fd, family);
+	(void)getsockname(fd, &udp->bound.any, &size);
 	option_set(fd, SOL_SOCKET, SO_RCVBUF, BUFFER_SIZE);
 	option_set(fd, SOL_SOCKET, SO_SNDBUF, BUFFER_SIZE);
 	option_set(fd, SOL_UDP, UDP_GRO, 1);
@@ -36,6 +50,17 @@ void udp_init(struct udp *udp, int fd, int family)
 	}
 	option_set(fd, IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_PROBE);
 	option_set(fd, IPPROTO_IP, IP_RECVERR, 1);
+}
+
+bool udp_can_send(const struct udp *udp, const union address *to)
+{
+	union address plain = *to;
+	int family = address_convert(&plain, AF_INET) ? AF_INET : AF_INET6;
+
+	if (address_is_any(&udp->bound))
+		return family == udp->family || udp->is_dual_stack;
+	return family == udp->family &&
+	       address_is_loopback(&udp->bound) == address_is_loopback(to);
 }
 
 /* ---- receiving --------------------------------------------------------------------- */
@@ -141,6 +166,9 @@ static int send_once(struct udp *udp, const uint8_t *bytes, size_t len, uint16_t
 	do
 		n = sendmsg(udp->fd, &message, MSG_NOSIGNAL);
 	while (n < 0 && errno == EINTR);
+	/* An ICMP error for any earlier datagram fails the next call, which sends nothing. */
+	if (n < 0 && errno != EAGAIN)
+		n = sendmsg(udp->fd, &message, MSG_NOSIGNAL);
 	return n < 0 ? -errno : 0;
 }
 

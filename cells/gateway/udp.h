@@ -18,6 +18,8 @@
 struct udp {
 	int fd;
 	int family;
+	union address bound;
+	bool is_dual_stack; /* an IPv6 socket that carries IPv4, too */
 	bool sends_singly; /* this kernel or device has no GSO */
 };
 
@@ -29,6 +31,9 @@ struct udp_burst {
 
 /* Prepare FD, a non-blocking UDP socket, which stays the caller's. */
 void udp_init(struct udp *udp, int fd, int family);
+
+/* Whether the socket's family and address allow it to send to TO, of either family. */
+bool udp_can_send(const struct udp *udp, const union address *to);
 
 /* 0 if nothing is there, or what there was is of no use. SIZE is at least UDP_BURST_SIZE. */
 size_t udp_receive(struct udp *udp, uint8_t *bytes, size_t size, struct udp_burst *ret_burst);
