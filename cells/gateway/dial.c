@@ -49,6 +49,19 @@ static void finish(struct dial *dial)
 	arm(dial, 0.0);
 }
 
+static int connect_plain(struct dial *dial, unsigned i)
+{
+	const struct link_route route = {
+		.transport = dial->order[i],
+		.address = dial->addresses.at[dial->at],
+		.from = dial->gateway->from,
+		.port = link_listener_port(dial->gateway->listener),
+	};
+
+	return trunk_connect(&dial->trunks[i], dial->gateway, &route, dial->key, dial,
+			     &dial->why);
+}
+
 /* The next transport, or both at the next address; at the end of the last one nothing is
  * left. */
 static void dial_go_on(struct dial *dial)
@@ -58,9 +71,7 @@ static void dial_go_on(struct dial *dial)
 
 		if (i < dial->n_order) {
 			dial->n_begun++;
-			if (trunk_connect(&dial->trunks[i], dial->gateway, dial->order[i],
-					  dial->addresses.at[dial->at], dial->key, dial,
-					  &dial->why) < 0)
+			if (connect_plain(dial, i) < 0)
 				continue;
 			arm(dial, i + 1 < dial->n_order ? DIAL_HEAD_START_S : DIAL_ADDRESS_S);
 			return;

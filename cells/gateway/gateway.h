@@ -48,6 +48,7 @@ struct gateway {
 	struct store_settings settings;
 	struct tokens tokens;
 	struct link_listener *listener;
+	struct nat *nat;                   /* NAT traversal; listen.c owns it */
 	char awaited[ROSTER_ADDRESS_SIZE]; /* where it will listen: that is not there yet */
 	struct cell_error deaf;            /* why it does not listen; code 0: it does */
 	ev_timer listen_again;

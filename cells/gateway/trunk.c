@@ -317,19 +317,18 @@ static struct trunk *trunk_new(struct gateway *gateway)
 }
 
 int trunk_connect(struct trunk **ret_trunk, struct gateway *gateway,
-		  enum link_transport transport, const char *address,
-		  const uint8_t key[IDENTITY_KEY_SIZE], struct dial *dial,
-		  struct cell_error *err)
+		  const struct link_route *route, const uint8_t key[IDENTITY_KEY_SIZE],
+		  struct dial *dial, struct cell_error *err)
 {
 	struct trunk *trunk = trunk_new(gateway);
 	int r;
 
 	if (!trunk)
-		return cell_fail(err, -ENOMEM, "a link to %s", address);
+		return cell_fail(err, -ENOMEM, "a link to %s", route->address);
 	memcpy(trunk->key, key, IDENTITY_KEY_SIZE);
 	trunk->dial = dial;
-	r = link_connect_from(&trunk->link, gateway->loop, transport, address, gateway->from,
-			      &gateway->identity, &link_events, trunk, err);
+	r = link_connect_by(&trunk->link, gateway->loop, route, &gateway->identity,
+			    &link_events, trunk, err);
 	if (r < 0)
 		trunk_free(trunk);
 	else

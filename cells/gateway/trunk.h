@@ -31,9 +31,8 @@ struct trunk {
 
 /* Begin to connect. DIAL hears of the outcome. */
 int trunk_connect(struct trunk **ret_trunk, struct gateway *gateway,
-		  enum link_transport transport, const char *address,
-		  const uint8_t key[IDENTITY_KEY_SIZE], struct dial *dial,
-		  struct cell_error *err);
+		  const struct link_route *route, const uint8_t key[IDENTITY_KEY_SIZE],
+		  struct dial *dial, struct cell_error *err);
 /* For link_listen(). */
 link_accept_fn trunk_accept;
 

@@ -316,8 +316,9 @@ START_TEST(who_is_removed_while_it_is_dialled_gets_no_link)
 	ck_assert_int_eq(roster_add(gateway.roster, far.key, "far",
 				    &(struct roster_addresses){ 0 }, 2, NULL, &err),
 			 0);
-	ck_assert_int_eq(trunk_connect(&trunk, &gateway, LINK_TLS, address, far.key, NULL,
-				       &err),
+	ck_assert_int_eq(trunk_connect(&trunk, &gateway,
+				       &(struct link_route){ LINK_TLS, .address = address },
+				       far.key, NULL, &err),
 			 0);
 	ck_assert_int_eq(roster_remove(gateway.roster, "far", 3, NULL, &err), 0);
 	trunks_cut(&gateway);
