@@ -2,6 +2,7 @@
 #include "cmd.h"
 
 #include "identity.h"
+#include "nat/settings.h"
 #include "token.h"
 
 #include <cell/cell.h>
@@ -72,15 +73,54 @@ static const struct opts_command leave_table = {
 	.summary = "be a member of no mesh any more",
 };
 
-static const struct opts_command *const commands[] = { &trust_table,    &listen_table,
-						       &invite_table,   &leave_table,
-						       &discover_table, NULL };
+static const struct opts_argument rendezvous_arguments[] = {
+	{ "ACTION", .help = "list (the default), add or remove", .choices = "list|add|remove",
+	  .is_optional = true },
+	{ "NODE", .help = "a member's name, or any gateway's key", .words = OPTS_OWN,
+	  .is_optional = true },
+	{ "ADDRESS", .help = "add: where all nodes reach it (the member's address)",
+	  .is_optional = true },
+	{ 0 },
+};
+static const struct opts_command rendezvous_table = {
+	.name = "rendezvous",
+	.summary = "choose the gateways that lead others to this node behind NAT",
+	.arguments = rendezvous_arguments,
+};
+
+#define AUDIENCES "nobody|members|anyone"
+
+static const struct opts_option nat_options[] = {
+	{ 0, "keep-alive", OPTS_DURATION, offsetof(struct options, keep_alive_ns),
+	  .value = "TIME", .help = "time between requests to a rendezvous (15s)" },
+	{ 0, "introduce", OPTS_TEXT, offsetof(struct options, introduce), .value = "WHO",
+	  .help = "who may use this node as a rendezvous (members)", .choices = AUDIENCES },
+	{ 0, "relay", OPTS_TEXT, offsetof(struct options, relay), .value = "WHO",
+	  .help = "whose links this node relays (nobody)", .choices = AUDIENCES },
+	{ 0, "relay-rate", OPTS_SIZE, offsetof(struct options, relay_rate), .value = "SIZE",
+	  .help = "bytes a second of each relayed link (1M)" },
+	{ 0, "relay-circuits", OPTS_NUMBER, offsetof(struct options, relay_circuits),
+	  .value = "N", .help = "relayed links at a time (64)", .min = 1,
+	  .max = NAT_RELAY_CIRCUITS_MAX },
+	{ 0 },
+};
+static const struct opts_command nat_table = {
+	.name = "nat",
+	.summary = "show and set the options of NAT traversal",
+	.options = nat_options,
+};
+
+static const struct opts_command *const commands[] = {
+	&trust_table,    &listen_table,     &invite_table, &leave_table,
+	&discover_table, &rendezvous_table, &nat_table,    NULL,
+};
 
 static const struct opts_example examples[] = {
 	{ "cell gateway", "this node, and its links to others" },
 	{ "cell gateway listen 0.0.0.0:7411", "let other machines connect" },
 	{ "cell gateway invite | ssh node2 sh", "node2 joins" },
 	{ "cell gateway trust remove node2", "sign its removal; a majority must" },
+	{ "cell gateway rendezvous add node1", "be reached behind NAT, with node1's help" },
 	{ 0 },
 };
 
@@ -167,16 +207,26 @@ static const char *transport_name(enum gateway_transport transport)
 	}
 }
 
+static const char *path_name(enum gateway_path path)
+{
+	switch (path) {
+	case GATEWAY_PATH_DIRECT: return "direct";
+	case GATEWAY_PATH_PUNCHED: return "punched";
+	case GATEWAY_PATH_RELAYED: return "relayed";
+	default: return "-";
+	}
+}
+
 static json_t *link_json(const struct gateway_link_status *link)
 {
-	return json_pack("{s:s, s:s, s:s, s:b, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "node",
-			 link->node, "transport", transport_name(link->transport), "address",
-			 link->address, "outgoing", link->outgoing, "since_ms",
+	return json_pack("{s:s, s:s, s:s, s:b, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s}",
+			 "node", link->node, "transport", transport_name(link->transport),
+			 "address", link->address, "outgoing", link->outgoing, "since_ms",
 			 (json_int_t)link->since_ms, "rtt_us", (json_int_t)link->rtt_us,
 			 "sessions", (json_int_t)link->sessions, "bytes_in",
 			 (json_int_t)link->bytes_in, "bytes_out", (json_int_t)link->bytes_out,
 			 "frames_in", (json_int_t)link->frames_in, "frames_out",
-			 (json_int_t)link->frames_out);
+			 (json_int_t)link->frames_out, "path", path_name(link->path));
 }
 
 static int status_json(struct command *command, const struct gateway_gateway_status *status)
@@ -193,15 +243,16 @@ static int status_json(struct command *command, const struct gateway_gateway_sta
 						      status->unreached[i].reason));
 	return command_json(
 		command,
-		json_pack("{s:s, s:s, s:o, s:s, s:b, s:I, s:I, s:I, s:I, s:o, s:o}", "node",
-			  status->node, "key", cmd_key(key, status->key, status->n_key),
-			  "addresses",
+		json_pack("{s:s, s:s, s:o, s:s, s:b, s:I, s:I, s:I, s:I, s:o, s:o, s:o, s:o}",
+			  "node", status->node, "key",
+			  cmd_key(key, status->key, status->n_key), "addresses",
 			  cmd_strings_json(status->addresses, status->n_addresses),
 			  "not_listening", status->not_listening, "discoverable",
 			  status->discoverable, "members", (json_int_t)status->members,
 			  "invitations", (json_int_t)status->invitations, "refused",
 			  (json_int_t)status->refused, "ignored", (json_int_t)status->ignored,
-			  "links", links, "unreached", unreached));
+			  "links", links, "unreached", unreached, "observed",
+			  cmd_observed_json(status->nat), "nat", cmd_nat_json(status->nat)));
 }
 
 static void print_links(struct command *command, const struct gateway_gateway_status *status)
@@ -215,6 +266,7 @@ static void print_links(struct command *command, const struct gateway_gateway_st
 		{ "SESSIONS", .is_right = true },
 		{ "IN", .is_right = true },
 		{ "OUT", .is_right = true },
+		{ .title = "PATH" },
 		{ 0 },
 	};
 	struct out_table *rows = out_table_new(columns);
@@ -234,6 +286,7 @@ static void print_links(struct command *command, const struct gateway_gateway_st
 		out_cell(rows, OUT_PLAIN, "%" PRIu32, link->sessions);
 		out_cell(rows, OUT_PLAIN, "%s", out_bytes(in, link->bytes_in));
 		out_cell(rows, OUT_PLAIN, "%s", out_bytes(out, link->bytes_out));
+		out_cell(rows, OUT_PLAIN, "%s", path_name(link->path));
 	}
 	if (status->n_links)
 		(void)fputc('\n', command->out.file);
@@ -279,6 +332,7 @@ static int show_status(struct command *command)
 		  status.discoverable ? ", and announces it nearby" : "", status.members,
 		  status.members == 1 ? "node" : "nodes", status.invitations,
 		  status.invitations == 1 ? "invitation" : "invitations");
+	cmd_nat_summary(command, status.nat);
 	if (status.refused)
 		out_print(&command->out, OUT_WARN, "refused    %" PRIu64 "\n",
 			  status.refused);
@@ -328,7 +382,9 @@ int main(int argc, char **argv)
 {
 	const struct opts_command *table =
 		is_called_join(argv[0]) ? &join_table : &gateway_table;
-	struct options options = { .valid_ns = TOKEN_VALID_DEFAULT_MS * UINT64_C(1000000) };
+	struct options options = { .valid_ns = TOKEN_VALID_DEFAULT_MS * UINT64_C(1000000),
+				   .keep_alive_ns = CMD_NOT_GIVEN,
+				   .relay_rate = CMD_NOT_GIVEN };
 	struct command command;
 
 	if (!command_begin(&command, table, argc, argv, &options))
@@ -343,6 +399,10 @@ int main(int argc, char **argv)
 		return command_end(&command, cmd_discover(&command));
 	if (command.opts.command == &leave_table)
 		return command_end(&command, cmd_leave(&command));
+	if (command.opts.command == &rendezvous_table)
+		return command_end(&command, cmd_rendezvous(&command));
+	if (command.opts.command == &nat_table)
+		return command_end(&command, cmd_nat(&command, &options));
 	if (command.opts.command == &invite_table)
 		return command_end(&command, cmd_invite(&command, &options));
 	return command_end(&command, show_status(&command));

@@ -8,10 +8,16 @@
 /* Who does not say a port means this one. */
 #define CMD_PORT "7411"
 
+/* In place of a time or a size, for which people may type 0. */
+#define CMD_NOT_GIVEN UINT64_MAX
+
 struct options {
 	uint64_t valid_ns;
 	bool is_discoverable;
 	bool shows_removed;
+	uint64_t keep_alive_ns;
+	const char *introduce, *relay;
+	uint64_t relay_rate, relay_circuits;
 };
 
 int cmd_trust(struct command *command, const struct options *options);
@@ -20,6 +26,18 @@ int cmd_discover(struct command *command);
 int cmd_invite(struct command *command, const struct options *options);
 int cmd_join(struct command *command);
 int cmd_leave(struct command *command);
+int cmd_nat(struct command *command, const struct options *options);
+int cmd_rendezvous(struct command *command);
+
+/* Parts of `cell gateway`. NAT is NULL if the gateway has no NAT traversal. */
+void cmd_nat_summary(struct command *command, const struct gateway_nat_status *nat);
+json_t *cmd_nat_json(const struct gateway_nat_status *nat);
+json_t *cmd_observed_json(const struct gateway_nat_status *nat);
+
+#define CMD_ADDRESS_SIZE 128
+/* The first address that HOST[:PORT] stands for, in numbers. May block. */
+int cmd_resolve(struct command *command, const char *text,
+		char ret_address[CMD_ADDRESS_SIZE]);
 
 /* "10.0.0.1:7411, [::1]:7411", cut to SIZE; "-" if there is none. */
 char *cmd_addresses(char *out, size_t size, const char *const *addresses, size_t n);

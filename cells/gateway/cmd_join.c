@@ -1,6 +1,8 @@
 /* cell gateway listen, cell gateway invite, cell join: how two nodes come together. */
 #include "cmd.h"
 
+#include "address.h"
+
 #include <cell/cell.h>
 #include <inttypes.h>
 #include <netdb.h>
@@ -47,19 +49,21 @@ static bool address_split(const char *text, char host[static 256], char port[sta
 /* As a gateway takes them: numbers only, as looking up a name can take long. */
 struct addresses {
 	size_t n;
-	char at[ADDRESSES_MAX][NI_MAXHOST + 16];
+	char at[ADDRESSES_MAX][CMD_ADDRESS_SIZE];
 };
 
-static int address_add(struct addresses *addresses, const struct addrinfo *found)
+static int address_add(struct addresses *addresses, const char *prefix,
+		       const struct addrinfo *found)
 {
-	char number[NI_MAXHOST], service[NI_MAXSERV], text[sizeof addresses->at[0]];
+	char number[ADDRESS_TEXT_SIZE], service[NI_MAXSERV], text[sizeof addresses->at[0]];
 	int r = getnameinfo(found->ai_addr, found->ai_addrlen, number, sizeof number, service,
 			    sizeof service, NI_NUMERICHOST | NI_NUMERICSERV);
 
 	if (r != 0)
 		return r;
-	(void)snprintf(text, sizeof text, found->ai_family == AF_INET6 ? "[%s]:%s" : "%s:%s",
-		       number, service);
+	(void)snprintf(text, sizeof text,
+		       found->ai_family == AF_INET6 ? "%s[%s]:%s" : "%s%s:%s", prefix, number,
+		       service);
 	for (size_t i = 0; i < addresses->n; i++)
 		if (strcmp(addresses->at[i], text) == 0)
 			return 0;
@@ -68,8 +72,8 @@ static int address_add(struct addresses *addresses, const struct addrinfo *found
 	return 0;
 }
 
-/* Add all that TEXT stands for, as long as there is room. */
-static int addresses_find(struct command *command, const char *text,
+/* Add all that TEXT stands for, each after PREFIX, as long as there is room. */
+static int addresses_find(struct command *command, const char *prefix, const char *text,
 			  struct addresses *addresses)
 {
 	struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_ADDRCONFIG },
@@ -88,11 +92,21 @@ static int addresses_find(struct command *command, const char *text,
 				    r == EAI_AGAIN ? CELL_UNAVAILABLE : CELL_INVALID_ARGUMENT,
 				    "'%.80s': %s", text, gai_strerror(r));
 	for (const struct addrinfo *at = found; r == 0 && at; at = at->ai_next)
-		r = address_add(addresses, at);
+		r = address_add(addresses, prefix, at);
 	freeaddrinfo(found);
 	return r == 0 ? 0
 		      : command_fail(command, CELL_INVALID_ARGUMENT, "'%.80s': %s", text,
 				     gai_strerror(r));
+}
+
+int cmd_resolve(struct command *command, const char *text, char ret_address[CMD_ADDRESS_SIZE])
+{
+	struct addresses addresses = { 0 };
+	int err = addresses_find(command, "", text, &addresses);
+
+	if (!err)
+		memcpy(ret_address, addresses.at[0], CMD_ADDRESS_SIZE);
+	return err;
 }
 
 /* ---- listen --------------------------------------------------------------------- */
@@ -100,12 +114,11 @@ static int addresses_find(struct command *command, const char *text,
 int cmd_listen(struct command *command, const struct options *options)
 {
 	const char *wanted = command_arg(command, 0);
-	struct addresses addresses = { 0 };
-	char all[512];
-	struct gateway_listen_request in = { .address = addresses.at[0],
+	char address[CMD_ADDRESS_SIZE] = "", all[512];
+	struct gateway_listen_request in = { .address = address,
 					     .discoverable = options->is_discoverable };
 	struct gateway_gateway_status status;
-	int err = wanted ? addresses_find(command, wanted, &addresses) : 0;
+	int err = wanted ? cmd_resolve(command, wanted, address) : 0;
 
 	err = err ? err : gateway_listen(command_call(command), &in, &status);
 	if (err)
@@ -126,7 +139,7 @@ int cmd_listen(struct command *command, const struct options *options)
 /* To a shell [::1] may be a pattern. */
 static void print_address(const char *address)
 {
-	const char *quote = *address == '[' ? "'" : "";
+	const char *quote = strchr(address, '[') ? "'" : "";
 
 	printf(" %s%s%s", quote, address, quote);
 }
@@ -185,13 +198,24 @@ static int read_token(struct command *command, char token[static TOKEN_LINE])
 	return 0;
 }
 
+/* "via:7411" is a host called via. */
+static int join_address(struct command *command, const char *text,
+			struct addresses *addresses)
+{
+	const char *via = address_via(text);
+
+	return via && via[strspn(via, "0123456789")]
+		       ? addresses_find(command, ADDRESS_VIA, via, addresses)
+		       : addresses_find(command, "", text, addresses);
+}
+
 /* One that means nothing here, of IPv6 say, is no obstacle as long as there is another. */
 static int join_addresses(struct command *command, struct addresses *ret_addresses)
 {
-	int err = addresses_find(command, command_arg(command, 0), ret_addresses);
+	int err = join_address(command, command_arg(command, 0), ret_addresses);
 
 	for (size_t i = 2; command_arg(command, i); i++) {
-		int r = addresses_find(command, command_arg(command, i), ret_addresses);
+		int r = join_address(command, command_arg(command, i), ret_addresses);
 
 		err = err ? err : r;
 	}

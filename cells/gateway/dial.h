@@ -2,6 +2,9 @@
  * Finding a way to a node: QUIC first, TLS over TCP when that does not answer soon (RFC
  * 8305's way with two protocols), and its next address when neither does. The owner may have
  * set that it is one of them alone.
+ *
+ * If the node's addresses name a rendezvous ("via:…"), a hole is punched beside that. A relay
+ * is asked only after all else has failed.
  */
 #pragma once
 

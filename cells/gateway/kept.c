@@ -117,6 +117,7 @@ static const char *const transport_names[] = {
 char *kept_print_settings(const struct store_settings *settings)
 {
 	struct text text = text_new(1);
+	char nat[NAT_SETTINGS_TEXT_SIZE];
 
 	if (!text.begin)
 		return NULL;
@@ -126,6 +127,8 @@ char *kept_print_settings(const struct store_settings *settings)
 	put(&text, "discoverable = %s\n", settings->is_discoverable ? "yes" : "no");
 	if (settings->transport)
 		put(&text, "transport = %s\n", transport_names[settings->transport]);
+	nat_settings_print(nat, &settings->nat);
+	put(&text, "%s", nat);
 	return text.begin;
 }
 
@@ -292,7 +295,9 @@ static int setting_line(void *into, char *line, struct cell_error *err)
 {
 	struct store_settings *settings = into;
 	char *value = strchr(line, '=');
+	struct cell_error why = { 0 };
 	size_t len;
+	int r;
 
 	if (!value)
 		return cell_fail(err, CELL_DATA_LOSS, "no '=' in it");
@@ -301,6 +306,9 @@ static int setting_line(void *into, char *line, struct cell_error *err)
 		len--;
 	line[len] = '\0';
 	value += strspn(value, " \t");
+	r = nat_settings_parse(&settings->nat, line, value, &why);
+	if (r != NAT_SETTINGS_OTHER)
+		return r < 0 ? cell_fail(err, CELL_DATA_LOSS, "%s", why.text) : 0;
 	if (strcmp(line, "listen") == 0 && strlen(value) < sizeof settings->listen) {
 		(void)snprintf(settings->listen, sizeof settings->listen, "%s", value);
 		return 0;
@@ -313,10 +321,11 @@ static int setting_line(void *into, char *line, struct cell_error *err)
 	if (strcmp(line, "transport") == 0 &&
 	    kept_parse_transport(&settings->transport, value))
 		return 0;
-	return cell_fail(err, CELL_DATA_LOSS,
-			 "'%.40s = %.80s' is neither 'listen = ADDRESS' nor 'discoverable = "
-			 "yes|no' nor 'transport = auto|quic|tls'",
-			 line, value);
+	return cell_fail(
+		err, CELL_DATA_LOSS,
+		"'%.40s = %.80s' is neither 'listen = ADDRESS' nor 'discoverable = "
+		"yes|no' nor 'transport = auto|quic|tls' nor a setting of cell-nat(7)",
+		line, value);
 }
 
 int kept_parse_roster(struct roster *roster, const char *text, struct cell_error *err)

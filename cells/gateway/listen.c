@@ -1,5 +1,6 @@
 #include "listen.h"
 
+#include "nat/nat.h"
 #include "nearby.h"
 #include "trunk.h"
 
@@ -49,15 +50,18 @@ static bool is_listening_at(const struct gateway *gateway, const char *address)
 	return *address ? strcmp(now, address) == 0 : is_default(now);
 }
 
-/* Tell all others where this node is. */
-static int tell_addresses(struct gateway *gateway, struct cell_error *err)
+int listen_advertise(struct gateway *gateway, struct cell_error *err)
 {
 	struct roster_addresses reached;
-	int r;
+	int r = 0;
 
 	reach_addresses(&reached,
 			gateway->reached ? gateway->reached : gateway->settings.listen);
-	r = roster_move(gateway->roster, &reached, clock_ms(CLOCK_REALTIME), err);
+	nat_settings_advertise(&gateway->settings.nat, &reached);
+	/* A node that does not listen yet tells them when it does. */
+	if (gateway->listener)
+		r = roster_move(gateway->roster, &reached, clock_ms(CLOCK_REALTIME), err);
+	nat_update(gateway->nat);
 	gateway_roster_changed(gateway);
 	nearby_changed(gateway->nearby);
 	return r;
@@ -85,9 +89,11 @@ static int listen_instead(struct gateway *gateway, const char *address,
 	link_listener_close(gateway->listener);
 	gateway->listener = NULL;
 	r = listen_at(gateway, address, ret_listener, err);
-	if (r < 0)
+	if (r < 0) {
 		(void)listen_at(gateway, gateway->settings.listen, &gateway->listener,
 				&ignored);
+		nat_update(gateway->nat);
+	}
 	return r;
 }
 
@@ -114,7 +120,7 @@ int listen_bind(struct gateway *gateway, const char *address, struct cell_error 
 		ev_timer_stop(gateway->loop, &gateway->listen_again);
 		gateway_tell_health(gateway);
 	}
-	return tell_addresses(gateway, err);
+	return listen_advertise(gateway, err);
 }
 
 /* ---- an address that is not there yet ------------------------------------------------- */
@@ -152,7 +158,7 @@ static void on_addresses_change(void *userdata)
 	struct gateway *gateway = userdata;
 
 	if (gateway->listener)
-		(void)tell_addresses(gateway, NULL);
+		(void)listen_advertise(gateway, NULL);
 }
 
 /* ---- from start to end ------------------------------------------------------------------
@@ -183,6 +189,10 @@ int listen_start(struct gateway *gateway, struct cell_error *err)
 {
 	gateway->from = getenv("CELL_GATEWAY_FROM");
 	gateway->reached = getenv("CELL_GATEWAY_REACHED");
+	gateway->nat = nat_new(gateway);
+	if (!gateway->nat)
+		return cell_fail(err, -ENOMEM, "NAT traversal");
+	nat_update(gateway->nat);
 	ev_timer_init(&gateway->listen_again, on_again, 0., AGAIN_S);
 	gateway->listen_again.data = gateway;
 	/* Without it they are looked up when this node is told to listen elsewhere. */
@@ -193,6 +203,7 @@ int listen_start(struct gateway *gateway, struct cell_error *err)
 void listen_stop(struct gateway *gateway)
 {
 	reach_watch_stop(&gateway->watch);
+	nat_free(cell_steal(&gateway->nat));
 	if (gateway->loop)
 		ev_timer_stop(gateway->loop, &gateway->listen_again);
 	link_listener_close(gateway->listener);

@@ -18,3 +18,6 @@ void listen_stop(struct gateway *gateway);
  * before goes on if this fails. 0 or an error that names it.
  */
 int listen_bind(struct gateway *gateway, const char *address, struct cell_error *err);
+
+/* Tell the members and each rendezvous where this node is now. 0 or CELL_INVALID_ARGUMENT. */
+int listen_advertise(struct gateway *gateway, struct cell_error *err);

@@ -2,6 +2,7 @@
 #include "fellow.h"
 #include "join.h"
 #include "listen.h"
+#include "nat/rpc.h"
 #include "nearby.h"
 #include "peer.h"
 #include "trunk.h"
@@ -28,6 +29,12 @@ static int keep_roster(struct cell_call *call, const struct gateway *gateway)
 {
 	return kept(call, store_write_roster(gateway->store, call, gateway->roster,
 					     cell_error_slot(call)));
+}
+
+static int keep_settings(struct cell_call *call, const struct gateway *gateway)
+{
+	return kept(call, store_write_settings(gateway->store, call, &gateway->settings,
+					       cell_error_slot(call)));
 }
 
 /* ---- fellows --------------------------------------------------------------- */
@@ -82,6 +89,7 @@ static void link_status(const struct trunk *trunk, uint64_t now_ns,
 		.sessions = stats->sessions,
 		.frames_in = stats->records_in,
 		.frames_out = stats->records_out,
+		.path = (enum gateway_path)link_path(trunk->link),
 	};
 	link_traffic(trunk->link, &out->bytes_in, &out->bytes_out);
 }
@@ -133,6 +141,7 @@ static int status(struct cell_call *call, void *self, struct gateway_gateway_sta
 {
 	struct gateway *gateway = self;
 	uint64_t now_ns = clock_ns(CLOCK_MONOTONIC);
+	struct gateway_nat_status *nat = cell_arena_alloc(cell_arena(call), sizeof *nat);
 	struct gateway_link_status *links;
 	size_t n = 0;
 	int err = 0;
@@ -140,7 +149,7 @@ static int status(struct cell_call *call, void *self, struct gateway_gateway_sta
 	for (const struct trunk *trunk = gateway->trunks; trunk; trunk = trunk->next)
 		n += trunk->peer != NULL;
 	links = cell_arena_calloc(cell_arena(call), n + 1, sizeof *links);
-	if (!links)
+	if (!links || !nat)
 		return cell_refuse(call, -ENOMEM, "%zu links", n);
 	*out = (struct gateway_gateway_status){
 		.node = gateway->node,
@@ -153,6 +162,7 @@ static int status(struct cell_call *call, void *self, struct gateway_gateway_sta
 		.discoverable = gateway->settings.is_discoverable,
 		.ignored = nearby_ignored(gateway->nearby),
 		.not_listening = gateway->deaf.text,
+		.nat = nat,
 	};
 	for (const struct trunk *trunk = gateway->trunks; trunk && !err;
 	     trunk = trunk->next) {
@@ -162,6 +172,7 @@ static int status(struct cell_call *call, void *self, struct gateway_gateway_sta
 		err = link_keep(call, &links[out->n_links++]);
 	}
 	err = err ? err : unreached_of(call, gateway, out);
+	err = err ? err : nat_rpc_status(call, gateway, nat);
 	return err ? err
 		   : addresses_of(call, &roster_self(gateway->roster)->card.addresses,
 				  &out->addresses, &out->n_addresses);
@@ -182,8 +193,7 @@ static int listen_at(struct cell_call *call, void *self,
 		return err;
 	gateway->settings.is_discoverable = in->discoverable;
 	nearby_changed(gateway->nearby);
-	err = kept(call, store_write_settings(gateway->store, call, &gateway->settings,
-					      cell_error_slot(call)));
+	err = keep_settings(call, gateway);
 	return err ? err : status(call, self, out);
 }
 
@@ -440,6 +450,42 @@ static int leave(struct cell_call *call, void *self, struct gateway_member *out)
 	return err ? err : keep_roster(call, gateway);
 }
 
+/* ---- NAT traversal --------------------------------------------------------- */
+
+static int add_rendezvous(struct cell_call *call, void *self,
+			  const struct gateway_rendezvous_request *in,
+			  struct gateway_nat_status *out)
+{
+	int err = owner_only(call, "choosing a rendezvous");
+
+	err = err ? err : nat_rpc_add_rendezvous(call, self, in);
+	err = err ? err : keep_settings(call, self);
+	err = err ? err : nat_rpc_await_answers(call, self);
+	return err ? err : nat_rpc_status(call, self, out);
+}
+
+static int remove_rendezvous(struct cell_call *call, void *self,
+			     const struct gateway_rendezvous_request *in,
+			     struct gateway_nat_status *out)
+{
+	int err = owner_only(call, "choosing a rendezvous");
+
+	err = err ? err : nat_rpc_remove_rendezvous(call, self, in);
+	err = err ? err : keep_settings(call, self);
+	return err ? err : nat_rpc_status(call, self, out);
+}
+
+static int set_nat_options(struct cell_call *call, void *self,
+			   const struct gateway_nat_options *in,
+			   struct gateway_nat_status *out)
+{
+	int err = owner_only(call, "setting up NAT traversal");
+
+	err = err ? err : nat_rpc_set_options(call, self, in);
+	err = err ? err : keep_settings(call, self);
+	return err ? err : nat_rpc_status(call, self, out);
+}
+
 const struct gateway_handlers gateway_handlers = {
 	.attend = attend,
 	.send = send_parcel,
@@ -454,4 +500,7 @@ const struct gateway_handlers gateway_handlers = {
 	.remove_member = remove_member,
 	.block_member = block_member,
 	.keep_member = keep_member,
+	.add_rendezvous = add_rendezvous,
+	.remove_rendezvous = remove_rendezvous,
+	.set_nat_options = set_nat_options,
 };

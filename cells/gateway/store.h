@@ -8,6 +8,7 @@
 #pragma once
 
 #include "link.h"
+#include "nat/settings.h"
 #include "roster.h"
 
 #include <cell/error.h>
@@ -20,6 +21,7 @@ struct store_settings {
 	char listen[ROSTER_ADDRESS_SIZE]; /* "" = the default */
 	bool is_discoverable;
 	enum link_transport transport; /* that links are made over; 0 = what gets through */
+	struct nat_settings nat;
 };
 
 /* FOLDER must exist. Blocks: for the start. 0 or -errno. */

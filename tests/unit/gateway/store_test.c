@@ -90,7 +90,7 @@ static void add_them(void)
 
 START_TEST(a_new_folder_has_defaults)
 {
-	struct store_settings settings = { "1.2.3.4:5", true, LINK_TLS };
+	struct store_settings settings = { "1.2.3.4:5", true, .transport = LINK_TLS };
 
 	ck_assert_int_eq(store_read_roster(store, roster, &err), 0);
 	ck_assert_uint_eq(roster_count(roster), 1);
@@ -103,7 +103,8 @@ END_TEST
 
 START_TEST(what_was_written_is_read)
 {
-	struct store_settings settings = { "0.0.0.0:7411", true, LINK_QUIC }, again;
+	struct store_settings settings = { "0.0.0.0:7411", true, .transport = LINK_QUIC },
+			      again;
 	struct roster *other = new_roster();
 	const struct roster_member *member;
 	struct stat st;

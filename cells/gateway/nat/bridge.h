@@ -1,0 +1,28 @@
+/*
+ * Between the logic's endpoints and the link layer's sockets.
+ */
+#pragma once
+
+#include "../quic_port.h"
+#include "datagram.h"
+
+/* Sends the logic's datagrams from a socket. */
+struct bridge {
+	struct quic_port *port; /* NULL: they are dropped */
+	union address from;     /* the source address that the owner has set, or all zeros */
+};
+
+/* FROM is that address as text, or NULL. PORT stays the caller's. */
+void bridge_init(struct bridge *bridge, struct quic_port *port, const char *from);
+/* BRIDGE must outlive the result. */
+struct datagram_sender bridge_sender(struct bridge *bridge);
+
+struct endpoint bridge_endpoint(const union address *address);
+struct endpoint_pair bridge_pair(const struct quic_path *path);
+/* As "10.0.0.5:7411". */
+void bridge_print(char out[ADDRESS_TEXT_SIZE], const struct endpoint *endpoint);
+
+/* For a registration or a call: random, and not 0. */
+uint64_t bridge_new_id(void);
+/* Let TIMER run out at DUE_NS of the monotonic clock; never, for UINT64_MAX. */
+void bridge_arm(struct ev_loop *loop, ev_timer *timer, uint64_t due_ns);
