@@ -6,6 +6,7 @@
 #include "nucleus.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/foreign.h>
 #include <cell/internal/guess.h>
 #include <string.h>
 
@@ -42,6 +43,11 @@ int place_list_instances(struct cell_call *call, const struct place *place,
 
 	if (!place->node)
 		return core_list_instances(call, in, ret_page);
+	if (foreign_has_prefix(place->node))
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "another mesh does not list its processes; `cell discover "
+				   "%s@%.60s` shows the instances that serve this one",
+				   place->cell, place->node);
 	err = nucleus_list_instances(cell_within_ms(call, THERE_MS),
 				     &(struct nucleus_list_request){ .node = place->node,
 								     .list = in },
@@ -90,7 +96,8 @@ int place_check_node(struct cell_call *call, const char *node)
 	struct guess guess = { .word = node };
 	struct nucleus_node_list list;
 
-	if (!has_nucleus(call) || nucleus_nodes(cell_within_ms(call, ELSEWHERE_MS), &list))
+	if (foreign_has_prefix(node) || !has_nucleus(call) ||
+	    nucleus_nodes(cell_within_ms(call, ELSEWHERE_MS), &list))
 		return 0;
 	for (size_t i = 0; i < list.n_nodes; i++) {
 		if (strcmp(list.nodes[i].name, node) == 0)

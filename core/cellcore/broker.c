@@ -5,6 +5,7 @@
 #include "rights.h"
 
 #include <cell/defaults.h>
+#include <cell/internal/foreign.h>
 #include <cell/internal/guess.h>
 #include <cell/message.h>
 #include <errno.h>
@@ -283,16 +284,21 @@ static bool is_this_node(const struct kernel *kernel, const char *node)
 }
 
 /* Those who answer such questions never ask them: that would be the deadlock. */
-static bool may_ask_resolver(const struct kernel *kernel, const struct kernel_request *request)
+static bool has_resolver(const struct kernel *kernel, const struct kernel_request *request)
 {
 	const struct kernel_instance *asker = request->asker->instance;
 	const struct conf *conf = kernel->conf;
 
-	if (!conf->resolver[0] || request->as_node[0] || request->node[0] || request->instance_id ||
-	    request->was_resolved)
-		return false;
-	return !asker || (strcmp(asker->cell->name, conf->resolver) != 0 &&
-			  strcmp(asker->cell->name, conf->gateway) != 0);
+	return conf->resolver[0] &&
+	       (!asker || (strcmp(asker->cell->name, conf->resolver) != 0 &&
+			   strcmp(asker->cell->name, conf->gateway) != 0));
+}
+
+static bool may_ask_resolver(const struct kernel *kernel,
+			     const struct kernel_request *request)
+{
+	return has_resolver(kernel, request) && !request->as_node[0] && !request->node[0] &&
+	       !request->instance_id && !request->was_resolved;
 }
 
 static bool request_is_due(const struct kernel_request *request, uint64_t now_ns)
@@ -389,7 +395,7 @@ static struct kernel_remote pinned_place(const struct kernel_request *request)
 /* It waited for a part of the node when the table was written, which does not say for which. */
 static void part_restore(struct kernel *kernel, struct kernel_request *request)
 {
-	if (request->node[0]) {
+	if (request->node[0] && !foreign_is_mesh(request->node)) {
 		request->remote = pinned_place(request);
 	} else if (kernel_ready(kernel, kernel->conf->resolver)) {
 		request->outcome = KERNEL_ASK;
@@ -518,6 +524,26 @@ static struct kernel_request *resolving_find(struct kernel *kernel, uint64_t id)
 	return NULL;
 }
 
+/* A cell of another mesh is there or nowhere: one of this mesh never stands in for it. */
+static void mesh_resolved(struct kernel *kernel, struct kernel_request *request,
+			  const struct kernel_remote *remote, const struct cell_error *why,
+			  uint64_t now_ns)
+{
+	if (remote && foreign_is_node_of(remote->node, request->node))
+		connect_remote(kernel, request, remote, now_ns);
+	else if (remote)
+		refuse(kernel, request, CELL_INTERNAL, "%s named %s, which is no node of %s",
+		       kernel->conf->resolver, remote->node, request->node);
+	else if (why->code == CELL_DEADLINE_EXCEEDED && !request_is_due(request, now_ns))
+		ask_resolver(kernel, request, now_ns);
+	else
+		refuse(kernel, request,
+		       why->code == CELL_DEADLINE_EXCEEDED || why->code >= 0
+			       ? CELL_UNAVAILABLE
+			       : why->code,
+		       "%s", why->text);
+}
+
 void broker_resolved(struct kernel *kernel, uint64_t id, const struct kernel_remote *remote,
 		     const struct cell_error *why, uint64_t now_ns)
 {
@@ -526,7 +552,9 @@ void broker_resolved(struct kernel *kernel, uint64_t id, const struct kernel_rem
 	if (!request)
 		return;
 	resolving_end(kernel, request);
-	if (remote && !is_this_node(kernel, remote->node))
+	if (foreign_is_mesh(request->node))
+		mesh_resolved(kernel, request, remote, why, now_ns);
+	else if (remote && !is_this_node(kernel, remote->node))
 		connect_remote(kernel, request, remote, now_ns);
 	else if (remote || why->code == CELL_NOT_FOUND)
 		connect_nowhere(kernel, request, now_ns);
@@ -575,6 +603,25 @@ static void part_ready(struct kernel *kernel, const char *part, uint64_t now_ns)
 	}
 }
 
+/* The resolver says which node of that mesh has the cell. */
+static void connect_mesh(struct kernel *kernel, struct kernel_request *request,
+			 uint64_t now_ns)
+{
+	/* A stream's client gives no deadline, and the resolver may ask for more time. */
+	if (!request->deadline_ns)
+		request->deadline_ns = now_ns + CELL_CONNECT_TIMEOUT_MS * MS;
+	if (request->instance_id)
+		refuse(kernel, request, CELL_INVALID_ARGUMENT,
+		       "an instance needs its node; `cell discover %s@%s` shows both",
+		       request->cell_name, request->node);
+	else if (!has_resolver(kernel, request))
+		refuse(kernel, request, CELL_FAILED_PRECONDITION,
+		       "%s cannot be found without a resolver: `resolver = nucleus` in node.conf",
+		       request->node);
+	else
+		ask_resolver(kernel, request, now_ns);
+}
+
 static void connect_submit(struct kernel *kernel, struct kernel_request *request, uint64_t now_ns)
 {
 	const struct kernel_remote pinned = pinned_place(request);
@@ -586,7 +633,9 @@ static void connect_submit(struct kernel *kernel, struct kernel_request *request
 		return;
 	}
 	cell = kernel_cell_find(kernel, request->cell_name);
-	if (request->node[0] && !is_this_node(kernel, request->node))
+	if (foreign_is_mesh(request->node))
+		connect_mesh(kernel, request, now_ns);
+	else if (request->node[0] && !is_this_node(kernel, request->node))
 		connect_remote(kernel, request, &pinned, now_ns);
 	else if (!cell || !kernel_cell_is_known(cell))
 		may_ask_resolver(kernel, request) ? ask_resolver(kernel, request, now_ns)

@@ -3,6 +3,7 @@
 #include "../libcell/file.h"
 
 #include <cell/defaults.h>
+#include <cell/internal/foreign.h>
 #include <cell/internal/guess.h>
 #include <ctype.h>
 #include <errno.h>
@@ -22,6 +23,13 @@ bool conf_node_is_valid(const char *name)
 	return len > 0 && len <= CONF_NODE_MAX && name[0] != '.' &&
 	       strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 			    "0123456789._-") == len;
+}
+
+bool conf_place_is_valid(const char *name)
+{
+	struct foreign_place place;
+
+	return conf_node_is_valid(name) || foreign_parse(&place, name);
 }
 
 void conf_init(struct conf *conf)
@@ -218,11 +226,12 @@ static int key_set(struct parse *parse, const struct key *keys, size_t n_keys, v
 static bool is_owner_name(const char *owner)
 {
 	return cell_name_is_valid(owner) || strncmp(owner, "uid:", 4) == 0 ||
-	       (strncmp(owner, "node:", 5) == 0 && conf_node_is_valid(owner + 5));
+	       (strncmp(owner, "node:", 5) == 0 &&
+		(conf_node_is_valid(owner + 5) || foreign_is_mesh(owner + 5)));
 }
 
 /* [quota], [quota owner], [quota boot], [quota node], [quota greeter], [quota uid:1000],
- * [quota node:node2] */
+ * [quota node:node2], [quota node:mesh:acme] */
 static struct quota_limits *quota_section(struct parse *parse, const char *section)
 {
 	struct conf *conf = parse->conf;

@@ -60,6 +60,8 @@ bool conf_list_has(const char *list, const char *word);
 
 /* Whether NAME can be a node's name. */
 bool conf_node_is_valid(const char *name);
+/* The same, or a place in another mesh: cell/internal/foreign.h. */
+bool conf_place_is_valid(const char *name);
 
 /* The limits of an owner: its own line, else those of its kind. */
 const struct quota_limits *conf_limits(const struct conf *conf, const char *owner,

@@ -6,8 +6,10 @@
 
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/foreign.h>
 #include <core.cell.h>
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/eventfd.h>
 
@@ -44,9 +46,27 @@ static int ends_make(struct ends *ends, bool is_stream, struct cell_error *err)
 	return sock_pair(ends->life, SOCK_SEQPACKET, err);
 }
 
-/* Who the server will see. The strings live as long as the request. */
+/*
+ * Cells grant rights by their caller's name. So a caller from another mesh has a name that no
+ * cell here can have: "mesh:acme/billing", or "mesh:acme" for a program.
+ */
+static const char *remote_name(const struct kernel_request *request,
+			       char out[static CELL_NAME_MAX + 1])
+{
+	if (!foreign_has_prefix(request->as_node))
+		return request->as_cell;
+	if (!request->as_cell[0])
+		return request->as_node;
+	return snprintf(out, CELL_NAME_MAX + 1, "%s/%s", request->as_node, request->as_cell) >
+			       0
+		       ? out
+		       : request->as_node;
+}
+
+/* Who the server will see. The strings live as long as the request and NAME. */
 static struct core_peer client_peer(const struct daemon *daemon,
-				    const struct kernel_request *request)
+				    const struct kernel_request *request,
+				    char name[static CELL_NAME_MAX + 1])
 {
 	const struct kernel_asker *asker = request->asker;
 	const struct kernel_instance *instance = asker->instance;
@@ -54,8 +74,10 @@ static struct core_peer client_peer(const struct daemon *daemon,
 
 	/* A remote cell is nobody here: no instance, and a uid that nobody has. */
 	if (request->as_node[0])
-		return (struct core_peer){ .cell = request->as_cell, .node = request->as_node,
-					   .uid = UINT32_MAX, .outside = true,
+		return (struct core_peer){ .cell = remote_name(request, name),
+					   .node = request->as_node,
+					   .uid = UINT32_MAX,
+					   .outside = true,
 					   .observer = request->is_observer };
 	if (!instance)
 		return (struct core_peer){ .cell = "", .node = daemon->conf.node,
@@ -90,7 +112,8 @@ static int introduce(struct daemon *daemon, struct kernel_request *request, cons
 {
 	struct kernel_asker *server = request->link->server->asker;
 	struct core_resolve_answer remote = remote_answer(&request->remote);
-	struct core_peer peer = client_peer(daemon, request);
+	char name[CELL_NAME_MAX + 1];
+	struct core_peer peer = client_peer(daemon, request, name);
 	struct core_introduction introduction = {
 		.peer = &peer,
 		.connection = request->link->id,

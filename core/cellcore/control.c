@@ -13,6 +13,7 @@
 #include "watch.h"
 
 #include <cell/internal/clock.h>
+#include <cell/internal/foreign.h>
 #include <cell/log.h>
 #include <core.cell.h>
 #include <errno.h>
@@ -196,7 +197,12 @@ static int connect_submit(struct order_call *call, const struct core_connect_req
 		return cell_fail(call->err, CELL_INVALID_ARGUMENT,
 				 "%zu instances to leave out, limit %d", in->n_not_instances,
 				 KERNEL_EXCLUDED_MAX);
-	if (in->node[0] && !conf_node_is_valid(in->node))
+	if (foreign_has_prefix(in->node) && !conf_place_is_valid(in->node))
+		return cell_fail(call->err, CELL_INVALID_ARGUMENT,
+				 "'%.60s' is not mesh:NAME (" FOREIGN_NAME_RULE "), "
+				 "nor a node as `cell discover` shows it",
+				 in->node);
+	if (in->node[0] && !conf_place_is_valid(in->node))
 		return cell_fail(call->err, CELL_INVALID_ARGUMENT, "'%.40s' is no name of a node",
 				 in->node);
 	request = request_new(call, KERNEL_CONNECT, in->cell);
@@ -227,7 +233,7 @@ static int order_connect_as(struct order_call *call)
 {
 	const struct core_connect_as_request *as = call->in;
 
-	if (!as->target || !conf_node_is_valid(as->node) ||
+	if (!as->target || !conf_place_is_valid(as->node) ||
 	    (as->cell[0] && !cell_name_is_valid(as->cell)))
 		return cell_fail(call->err, CELL_INVALID_ARGUMENT,
 				 "connecting as needs a target, a node and a cell");
@@ -452,6 +458,19 @@ static int order_get_signer(struct order_call *call)
 	if (!cell || !cell->manifest)
 		return cell_fail(call->err, CELL_NOT_FOUND, "no cell '%.63s'", request->cell);
 	signer->key = cell->manifest->signer;
+	return 0;
+}
+
+static int order_get_export(struct order_call *call)
+{
+	const struct core_export_request *request = call->in;
+	struct kernel *kernel = &call->daemon->kernel;
+
+	catalog_lookup(call->daemon, request->cell);
+	if (!rights_exports(kernel, request->cell, request->mesh, NULL))
+		return cell_fail(call->err, CELL_NOT_FOUND, "no cell '%.63s' serves %.63s",
+				 request->cell, request->mesh);
+	cell_info(call->daemon, kernel_cell_find(kernel, request->cell), call->out);
 	return 0;
 }
 
@@ -751,6 +770,7 @@ static struct order {
 	{ "ListInstances", order_list_instances, ORDER_WELCOME, NULL },
 	{ "ListCells", order_list_cells, ORDER_WELCOME, NULL },
 	{ "GetSigner", order_get_signer, ORDER_WELCOME, NULL },
+	{ "GetExport", order_get_export, ORDER_WELCOME, NULL },
 	{ "Watch", order_watch, ORDER_WELCOME, NULL },
 	{ "Unwatch", order_unwatch, ORDER_WELCOME, NULL },
 	{ "Spawn", order_spawn, ORDER_WELCOME, NULL },
@@ -854,7 +874,7 @@ static int control_order(struct process *process, const struct frame *frame, con
 
 static bool remote_take(struct kernel_remote *remote, const struct core_resolve_answer *answer)
 {
-	if (!conf_node_is_valid(answer->node))
+	if (!conf_place_is_valid(answer->node))
 		return false;
 	remote->is_set = true;
 	(void)snprintf(remote->node, sizeof remote->node, "%s", answer->node);
@@ -939,9 +959,12 @@ static void ask_resolver(struct daemon *daemon, struct kernel_request *request)
 {
 	const struct kernel_instance *resolver =
 		kernel_ready(&daemon->kernel, daemon->conf.resolver);
-	struct core_resolve_request question = { .cell = request->cell_name };
+	char name[sizeof request->cell_name + sizeof request->node];
+	struct core_resolve_request question = { .cell = name };
 	struct cell_error err = { .code = CELL_UNAVAILABLE };
 
+	(void)snprintf(name, sizeof name, "%s%s%s", request->cell_name,
+		       request->node[0] ? "@" : "", request->node);
 	if (resolver && resolver->asker &&
 	    process_order(process_of(resolver->asker), FRAME_REQUEST, "Resolve", &question, NULL, 0,
 			  &request->resolve_id, &err) == 0)

@@ -57,7 +57,7 @@ static void dialer_submit(struct dialer *dialer)
 	const char *cell = strsep(&node, "@");
 	struct kernel_request *request;
 
-	if (!cell_name_is_valid(cell) || (node && !conf_node_is_valid(node))) {
+	if (!cell_name_is_valid(cell) || (node && !conf_place_is_valid(node))) {
 		dialer_refuse(dialer, CELL_INVALID_ARGUMENT);
 		return;
 	}

@@ -1,5 +1,6 @@
 #include "rights.h"
 
+#include <cell/internal/foreign.h>
 #include <cell/message.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -24,6 +25,11 @@ static const struct cell_manifest *manifest_of(const struct kernel *kernel, cons
  * alone has all of them.
  */
 #define CHANNELS_FOREIGN ((struct cell_channels){ { 0xf, 0, UINT64_MAX, UINT64_MAX } })
+
+/* Another mesh gets neither consensus nor macros. */
+#define CHANNELS_OTHER_MESH                                                                  \
+	((struct cell_channels){ { 1u << CELL_CHANNEL_APP | 1u << CELL_CHANNEL_OPS, 0,       \
+				   UINT64_MAX, UINT64_MAX } })
 
 /*
  * May REQUEST's asker, the owner of another node, look at what cells do here? Then he gets what
@@ -55,6 +61,32 @@ static int refuse_as(const struct kernel *kernel, struct kernel_request *request
 			 request->as_node, *as ? as : "*");
 }
 
+bool rights_exports(const struct kernel *kernel, const char *name, const char *mesh,
+		    const char *as_cell)
+{
+	const struct kernel_cell *cell = kernel_cell_find(kernel, name);
+
+	return cell && cell->manifest && !kernel_cell_part(kernel, cell) &&
+	       foreign_is_mesh(mesh) &&
+	       cell_manifest_serves_remote(cell->manifest, mesh, as_cell);
+}
+
+/* Another mesh is never an observer, and is never passed on to another node. */
+static int may_connect_as_mesh(const struct kernel *kernel, struct kernel_request *request)
+{
+	const char *as = request->as_cell;
+
+	if (request->node[0] ||
+	    !rights_exports(kernel, request->cell_name, request->as_node, as))
+		return cell_fail(
+			&request->err, CELL_PERMISSION_DENIED,
+			"no cell '%s' serves %s of %s; add \"remote = %s/%s\" under [serves]",
+			request->cell_name, *as ? as : "programs", request->as_node,
+			request->as_node, *as ? as : "*");
+	request->channels = CHANNELS_OTHER_MESH;
+	return 0;
+}
+
 /* Only the gateway, for a cell of another node, and only if the target serves that. */
 static int may_connect_as(struct kernel *kernel, struct kernel_request *request)
 {
@@ -65,10 +97,12 @@ static int may_connect_as(struct kernel *kernel, struct kernel_request *request)
 	if (!asker->instance || strcmp(asker->instance->cell->name, kernel->conf->gateway) != 0)
 		return cell_fail(&request->err, CELL_PERMISSION_DENIED,
 				 "only the node's gateway connects in another's name");
-	if (!conf_node_is_valid(request->as_node) ||
+	if (!conf_place_is_valid(request->as_node) ||
 	    (request->as_cell[0] && !cell_name_is_valid(request->as_cell)))
 		return cell_fail(&request->err, CELL_INVALID_ARGUMENT,
 				 "connecting as: no names of a node and a cell");
+	if (foreign_has_prefix(request->as_node))
+		return may_connect_as_mesh(kernel, request);
 	may_look = may_observe(kernel, request);
 	if (!target || cell_manifest_serves_remote(target, request->as_node, request->as_cell))
 		request->channels = CHANNELS_FOREIGN;

@@ -11,5 +11,13 @@
  */
 int rights_connect(struct kernel *kernel, struct kernel_request *request);
 
+/*
+ * Whether the cell NAME serves AS_CELL of another MESH ("mesh:acme"). AS_CELL NULL: any
+ * caller there. A cell that plays a part for the node serves no other mesh, whatever its
+ * manifest says.
+ */
+bool rights_exports(const struct kernel *kernel, const char *name, const char *mesh,
+		    const char *as_cell);
+
 /* May ASKER spawn and retire? The node's owner may, and cells that node.conf names. */
 bool rights_spawn(const struct kernel *kernel, const struct kernel_asker *asker);

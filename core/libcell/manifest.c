@@ -4,6 +4,7 @@
 #include "file.h"
 
 #include <cell/cell.h>
+#include <cell/internal/foreign.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/trust.h>
@@ -401,14 +402,22 @@ bool cell_manifest_serves_uid(const struct cell_manifest *manifest, uint32_t uid
 	return manifest->serves_any_uid;
 }
 
+/* "*" stands for members only, and "mesh:*" for other meshes only. */
+static bool node_matches(const char *pattern, const char *node)
+{
+	return strcmp(pattern, foreign_has_prefix(node) ? FOREIGN_PREFIX "*" : "*") == 0 ||
+	       strcmp(pattern, node) == 0;
+}
+
 bool cell_manifest_serves_remote(const struct cell_manifest *manifest, const char *node,
 				 const char *cell)
 {
 	for (size_t i = 0; i < manifest->n_serves_remotes; i++) {
 		const struct cell_manifest_remote *remote = &manifest->serves_remotes[i];
 
-		if ((strcmp(remote->node, "*") == 0 || strcmp(remote->node, node) == 0) &&
-		    (strcmp(remote->cell, "*") == 0 || strcmp(remote->cell, cell) == 0))
+		if (node_matches(remote->node, node) &&
+		    (!cell || strcmp(remote->cell, "*") == 0 ||
+		     strcmp(remote->cell, cell) == 0))
 			return true;
 	}
 	return false;

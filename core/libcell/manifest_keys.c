@@ -2,6 +2,7 @@
 #include "manifest_parser.h"
 
 #include <assert.h>
+#include <cell/internal/foreign.h>
 #include <cell/internal/guess.h>
 #include <ctype.h>
 #include <errno.h>
@@ -265,7 +266,12 @@ static int add_remote(struct parser *parser, char *word, size_t column)
 		return inifile_fail(&parser->file, column, "remote: '%s' is not node/cell",
 				    inifile_show(word).text);
 	*slash = '\0';
-	if (strcmp(word, "*") != 0 && !node_is_valid(word))
+	if (foreign_has_prefix(word) && strcmp(word, FOREIGN_PREFIX "*") != 0 &&
+	    !foreign_is_mesh(word))
+		return inifile_fail(&parser->file, column,
+				    "remote: '%s' is not mesh:NAME (" FOREIGN_NAME_RULE ")",
+				    inifile_show(word).text);
+	if (strcmp(word, "*") != 0 && !foreign_has_prefix(word) && !node_is_valid(word))
 		return inifile_fail(&parser->file, column, "remote: '%s' is no node",
 				    inifile_show(word).text);
 	if (strcmp(slash + 1, "*") != 0 && !cell_name_is_valid(slash + 1))

@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/foreign.h>
 #include <cell/stream.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -106,6 +107,10 @@ static int stats(struct cell_call *call, void *self, struct ops_stats_report *ou
 	struct ops_histogram *histograms;
 	size_t n = 0;
 
+	/* They name members, and count the calls of other clients. */
+	if (foreign_has_prefix(cell_call_peer(call)->node))
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "another mesh may not read a cell's statistics");
 	methods = cell_arena_calloc(cell_arena(call), rt->n_methods, sizeof *methods);
 	histograms = cell_arena_calloc(cell_arena(call), rt->n_methods, sizeof *histograms);
 	if (!methods || !histograms)

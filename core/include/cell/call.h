@@ -27,6 +27,8 @@ struct cell_stream;
 
 /* Who is at the other end, as cellcore (never the peer itself) said. */
 struct cell_peer {
+	/* A caller from another mesh has the node "mesh:NAME", and its cell begins with that.
+	 */
 	const char *cell;   /* "" for a process that cellcore did not spawn */
 	const char *node;
 	uint64_t instance;

@@ -1272,6 +1272,81 @@ START_TEST(unknown_names_go_up_and_lead_to_the_gateway)
 }
 END_TEST
 
+static struct kernel_request *connect_at(const char *name, const char *place)
+{
+	struct kernel_request *request = order(&owner, KERNEL_CONNECT, name);
+
+	snprintf(request->node, sizeof request->node, "%s", place);
+	broker_submit(&kernel, request, now);
+	return request;
+}
+
+/* The resolver answers for bank@mesh:acme with NODE, or (NULL) with CODE. */
+static struct kernel_request *resolved_in_acme(const char *node, int code)
+{
+	struct kernel_request *request = connect_at("bank", "mesh:acme");
+	struct kernel_remote remote = { .is_set = true };
+
+	expect(request, KERNEL_ASK);
+	request->resolve_id = 42;
+	snprintf(remote.node, sizeof remote.node, "%s", node ? node : "");
+	broker_resolved(&kernel, 42, node ? &remote : NULL,
+			&(struct cell_error){ code, "so says the resolver" }, now);
+	return request;
+}
+
+START_TEST(a_cell_of_another_mesh_is_there_or_nowhere)
+{
+	struct kernel_request *request;
+
+	resolver_node();
+	running("bank");
+	request = resolved_in_acme("mesh:acme:0123abcd", 0);
+	expect(request, KERNEL_GRANTED);
+	ck_assert_str_eq(request->link->server->cell->name, "gateway");
+	ck_assert_str_eq(request->remote.node, "mesh:acme:0123abcd");
+	done(request);
+	expect_refused(resolved_in_acme(NULL, CELL_NOT_FOUND), CELL_NOT_FOUND, "so says");
+	expect_refused(resolved_in_acme(NULL, CELL_PERMISSION_DENIED), CELL_PERMISSION_DENIED,
+		       "so says");
+	expect_refused(resolved_in_acme("n1", 0), CELL_INTERNAL, "no node of mesh:acme");
+	expect_refused(resolved_in_acme("mesh:acme2:0123abcd", 0), CELL_INTERNAL,
+		       "no node of");
+	all_end();
+}
+END_TEST
+
+START_TEST(only_a_line_for_other_meshes_serves_them)
+{
+	static const char *const closed[] = { "open", "nucleus", "teller", "missing" };
+	struct kernel_asker *gateway;
+
+	strcpy(conf.gateway, "gateway");
+	strcpy(conf.resolver, "nucleus");
+	strcpy(conf.observers, "*");
+	cell("gateway", "");
+	cell("nucleus", "[serves]\nremote = */nucleus mesh:*/*\n");
+	cell("open", "[serves]\nremote = */* acme/* */nucleus\n");
+	cell("teller", "[serves]\nremote = mesh:acme/billing mesh:other/*\n");
+	cell("tax", "[serves]\nremote = mesh:*/*\n");
+	gateway = running("gateway")->asker;
+	running("teller");
+	running("tax");
+	for (size_t i = 0; i < sizeof closed / sizeof *closed; i++) {
+		expect_refused(look_from(gateway, "mesh:acme", "nucleus", false, closed[i]),
+			       CELL_PERMISSION_DENIED, "remote = mesh:acme/nucleus");
+		expect_refused(look_from(gateway, "mesh:acme", "", true, closed[i]),
+			       CELL_PERMISSION_DENIED, "remote = mesh:acme/*");
+	}
+	expect_channels(look_from(gateway, "mesh:acme", "billing", false, "teller"), 1 | 4,
+			false);
+	expect_channels(look_from(gateway, "mesh:acme", "", true, "tax"), 1 | 4, false);
+	expect_refused(look_from(gateway, "node2", "billing", false, "tax"),
+		       CELL_PERMISSION_DENIED, "does not serve");
+	all_end();
+}
+END_TEST
+
 START_TEST(nobody_knows_is_not_found)
 {
 	struct cell_error why = { .code = CELL_NOT_FOUND };
@@ -1894,6 +1969,8 @@ int main(void)
 	tcase_add_test(tc, retiring_what_was_not_spawned_yet_spawns_nothing);
 	tcase_add_test(tc, a_connect_while_the_only_one_drains_gets_its_successor);
 	tcase_add_test(tc, unknown_names_go_up_and_lead_to_the_gateway);
+	tcase_add_test(tc, a_cell_of_another_mesh_is_there_or_nowhere);
+	tcase_add_test(tc, only_a_line_for_other_meshes_serves_them);
 	tcase_add_test(tc, nobody_knows_is_not_found);
 	tcase_add_test(tc, a_named_node_needs_no_resolver);
 	tcase_add_test(tc, a_singleton_starts_where_it_runs_nowhere_else);

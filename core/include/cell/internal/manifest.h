@@ -225,7 +225,8 @@ struct cell_channels cell_manifest_uses(const struct cell_manifest *manifest,
  * knows). */
 bool cell_manifest_serves_uid(const struct cell_manifest *manifest, uint32_t uid);
 
-/* Whether `[serves] remote =` lets in CELL of node NODE. */
+/* Whether `[serves] remote =` lets in CELL (NULL: any cell) of NODE, which may be
+ * "mesh:NAME". */
 bool cell_manifest_serves_remote(const struct cell_manifest *manifest, const char *node,
 				 const char *cell);
 

@@ -57,9 +57,10 @@ struct cell_place {
 };
 
 /*
- * Where is CELL, which does not run here? Runs as a handler, and may wait; cellcore gives up
- * after 2 s. Returns 0 and *ret_place, CELL_NOT_FOUND, CELL_DEADLINE_EXCEEDED to be asked again, or
- * another status that says why not.
+ * Where is CELL, which does not run here? "tax@mesh:acme" asks for a node of another mesh.
+ * Runs as a handler, and may wait; cellcore gives up after 2 s. Returns 0 and *ret_place,
+ * CELL_NOT_FOUND, CELL_DEADLINE_EXCEEDED to be asked again, or another status that says why
+ * not.
  */
 typedef int cell_resolve_fn(struct cell_call *call, void *userdata, const char *cell,
 			    struct cell_place *ret_place);
