@@ -45,6 +45,7 @@ $(foreach p,$(LIBCELL_PROTOS),$(eval $(call generate,$(p),proto,symbols=libcell_
 $(foreach p,$(WELL_KNOWN),$(eval $(call generate,$(p),$(GOOGLE_INCLUDE),symbols=libcell_)))
 kv_OPTIONS := cell=consensus
 logs_OPTIONS := cell=consensus
+mesh_OPTIONS := cell=gateway
 $(foreach p,$(filter-out $(LIBCELL_PROTOS),$(PROTOS)),$(eval $(call generate,$(p),proto,$($(p)_OPTIONS))))
 -include $(wildcard $(O)/gen/*.d)
 

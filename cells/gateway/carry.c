@@ -1,10 +1,12 @@
 #include "carry.h"
 
+#include "federation/search.h"
 #include "passage.h"
 #include "peer.h"
 #include "trunk.h"
 
 #include <cell/internal/clock.h>
+#include <cell/internal/foreign.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -368,6 +370,32 @@ static void carry_take_out(struct carried **list, const struct carried *carried)
 	*list = carried->next;
 }
 
+static void foreign_task(struct cell_call *call, void *userdata)
+{
+	struct carried *carried = userdata;
+	struct trunk *trunk = NULL;
+
+	if (search_link(call, carried->gateway->federation, carried->node, &trunk) ==
+	    CELL_DEADLINE_EXCEEDED)
+		cell_error_slot(call)->code = CELL_UNAVAILABLE;
+	if (cell_call_is_cancelled(call))
+		carried_free(carried);
+	else
+		carry_go(carried, trunk, cell_error(call));
+}
+
+/* Mostly the resolver has just asked that node, so there is a link. */
+static void carry_foreign(struct carried *carried)
+{
+	const struct cell_error why = { CELL_RESOURCE_EXHAUSTED,
+					"the gateway has no place for one more task" };
+	struct gateway *gateway = carried->gateway;
+	struct trunk *trunk = search_linked(gateway->federation, carried->node);
+
+	if (trunk || cell_spawn_task(gateway->call, foreign_task, carried) < 0)
+		carry_go(carried, trunk, &why);
+}
+
 void carry_client(void *userdata, const struct cell_carried *wish, int fd)
 {
 	struct gateway *gateway = userdata;
@@ -385,6 +413,10 @@ void carry_client(void *userdata, const struct cell_carried *wish, int fd)
 	carried->since_ns = clock_ns(CLOCK_MONOTONIC);
 	carried->passage.channels = carried->channels;
 	stream_set(carried, fd, wish->connection);
+	if (gateway->federation && foreign_has_prefix(carried->node)) {
+		carry_foreign(carried);
+		return;
+	}
 	peer = peer_named(gateway, carried->node, &err);
 	if (!peer || peer->best || !peer_reach(peer) || !peer_is_awaited(peer)) {
 		carry_go(carried, peer ? peer->best : NULL, peer ? &peer->why : &err);
@@ -433,6 +465,12 @@ static void refuse_session(struct carried *carried, int code, const char *reason
 	cell_log(CELL_LOG_WARN, "carry", "not_served",
 		 "node=%s client=%s cell=%s reason=\"%s\"", carried->node, carried->as_cell,
 		 carried->cell, cell_log_quote(text, sizeof text, reason));
+	/* cellcore's other reasons name this node, its files and its limits. */
+	if (foreign_has_prefix(carried->node) && code != CELL_PERMISSION_DENIED) {
+		(void)snprintf(text, sizeof text, "the other mesh cannot connect to %s: %s",
+			       carried->cell, cell_status_name(code));
+		reason = text;
+	}
 	finish(carried, code, reason);
 }
 
@@ -449,6 +487,7 @@ static void connect_task(struct cell_call *call, void *userdata)
 	struct carried *carried = userdata;
 	const struct cell_principal as = { carried->node, carried->as_cell,
 					   !carried->as_cell[0] &&
+						   !foreign_has_prefix(carried->node) &&
 						   is_owner(carried->channels) };
 	struct gateway *gateway = carried->gateway;
 	struct peer *peer = carried->peer;
@@ -488,20 +527,26 @@ static void connect_begin(struct peer *peer, struct carried *carried)
 	peer->gateway->n_connecting++;
 }
 
-static void connect_next(struct gateway *gateway)
+static void connect_next_of(struct peer *peers)
 {
-	for (struct peer *peer = gateway->peers; peer; peer = peer->next)
+	for (struct peer *peer = peers; peer; peer = peer->next)
 		while (peer->asked && peer_may_connect(peer))
 			connect_begin(peer, carry_pop(&peer->asked));
 }
 
-void carry_open(struct trunk *trunk, struct mux_session *session,
+static void connect_next(struct gateway *gateway)
+{
+	connect_next_of(gateway->peers);
+	connect_next_of(gateway->foreign_peers);
+}
+
+void carry_open(struct trunk *trunk, struct peer *peer, struct mux_session *session,
 		const struct mux_request *request)
 {
 	/* Who asks is whose key the link has, and what that node says of its own cells. */
 	struct carried *carried =
-		carried_new(trunk->gateway, trunk->peer->name, request->cell,
-			    request->instance, request->as_cell, request->channels);
+		carried_new(trunk->gateway, peer->name, request->cell, request->instance,
+			    request->as_cell, request->channels);
 
 	if (!carried) {
 		mux_close(trunk->mux, session, CELL_RESOURCE_EXHAUSTED,
@@ -510,10 +555,10 @@ void carry_open(struct trunk *trunk, struct mux_session *session,
 	}
 	carried->trunk = trunk;
 	carried->session = session;
-	carried->peer = trunk->peer;
+	carried->peer = peer;
 	session->owner = carried;
 	carried->state = CARRY_ASKED;
-	carry_push(&trunk->peer->asked, carried);
+	carry_push(&peer->asked, carried);
 	connect_next(trunk->gateway);
 }
 

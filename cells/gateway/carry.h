@@ -24,7 +24,8 @@ void carry_go(struct carried *carried, struct trunk *trunk, const struct cell_er
 /* ---- what trunk.c hands on from its mux -------------------------------------------------
  */
 
-void carry_open(struct trunk *trunk, struct mux_session *session,
+/* The client is PEER's: that of a member, or of another mesh. */
+void carry_open(struct trunk *trunk, struct peer *peer, struct mux_session *session,
 		const struct mux_request *request);
 void carry_accepted(struct carried *carried);
 void carry_data(struct carried *carried, const uint8_t *bytes, size_t len);

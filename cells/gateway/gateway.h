@@ -10,6 +10,7 @@
  *	listen.c   where this node listens
  *	nearby.c   what nodes on the local network say of themselves
  *	rpc.c      what it answers
+ *	federation/   other meshes
  */
 #pragma once
 
@@ -29,6 +30,7 @@
 #define GATEWAY_PORT    7411
 #define GATEWAY_PORTS   64
 
+struct federation;
 struct fellow;
 struct nearby;
 struct peer;
@@ -57,6 +59,8 @@ struct gateway {
 	const char
 		*reached; /* what others are told instead of where it listens; NULL: that */
 	struct peer *peers;
+	struct federation *federation; /* NULL in tests that have none */
+	struct peer *foreign_peers;    /* one for each accepted mesh; the federation's */
 	unsigned n_connecting; /* of all peers: clients of theirs */
 	struct trunk *trunks;
 	struct fellow *fellows;

@@ -188,6 +188,12 @@ static int admit(struct trunk *trunk, const struct token_join *join, struct cell
 	const struct roster_member *other;
 	int r;
 
+	/* Any stranger gets this far while another mesh is accepted: it is told no name. */
+	if (trunk->is_guest && !trunk->may_join)
+		return cell_fail(
+			err, CELL_UNAUTHENTICATED,
+			"that node has no open invitation; `cell gateway invite` there "
+			"makes one");
 	if (!tokens_has(&gateway->tokens, join->secret, now_ms))
 		return cell_fail(
 			err, CELL_UNAUTHENTICATED,

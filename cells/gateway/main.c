@@ -3,6 +3,7 @@
  * (cell-gateway(8)). gateway.h says which file does what.
  */
 #include "carry.h"
+#include "federation/federation.h"
 #include "fellow.h"
 #include "gateway.cell.h"
 #include "join.h"
@@ -100,6 +101,7 @@ void gateway_roster_changed(struct gateway *gateway)
 		return;
 	gateway->seen_revision = revision;
 	trunks_cut(gateway);
+	federation_roster_changed(gateway->federation);
 	if (!gateway->is_settling)
 		roster_settle(gateway);
 }
@@ -184,6 +186,8 @@ static int start(struct gateway *gateway)
 	r = choose_transport(gateway, err);
 	if (r == 0)
 		r = listen_start(gateway, err);
+	if (r == 0)
+		r = federation_start(gateway, getenv("CELL_STATEDIR"), err);
 	if (r == 0 && !getenv("CELL_GATEWAY_LISTEN"))
 		r = cell_spawn_task(call, settings_task, gateway);
 	return r;
@@ -197,6 +201,7 @@ int main(void)
 
 	if (!err)
 		err = cell_loop_run(gateway.call);
+	federation_stop(gateway.federation);
 	listen_stop(&gateway);
 	/* Last words leave in the loop, also those of the cells here. */
 	while (link_count() > 0) {
@@ -209,5 +214,7 @@ int main(void)
 	store_close(gateway.store);
 	roster_free(gateway.roster);
 	identity_wipe(&gateway.identity);
-	return cell_exit(gateway.call, err);
+	err = cell_exit(gateway.call, err);
+	federation_free(gateway.federation);
+	return err;
 }

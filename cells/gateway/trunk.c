@@ -2,6 +2,8 @@
 
 #include "carry.h"
 #include "dial.h"
+#include "federation/envelope.h"
+#include "federation/grant.h"
 #include "fellow.h"
 #include "join.h"
 #include "peer.h"
@@ -12,6 +14,8 @@
 
 /* A guest has so long to say how it wants to join. */
 #define GUEST_NS UINT64_C(5000000000)
+/* Only members learn this node's name from its hello. */
+#define NO_NAME "-"
 
 /* ---- the mux's events ---------------------------------------------------------------------
  */
@@ -27,12 +31,18 @@ static size_t mux_room(void *userdata)
 	return link_room(((struct trunk *)userdata)->link);
 }
 
+/* Who is charged for what comes over TRUNK: a member, another mesh, or (NULL) nobody. */
+static struct peer *payer(const struct trunk *trunk)
+{
+	return trunk->peer ? trunk->peer : foreign_link_peer(trunk);
+}
+
 static void on_hello(void *userdata, const char *node, uint64_t capabilities)
 {
 	struct trunk *trunk = userdata;
 
 	(void)capabilities;
-	if (trunk->peer && strcmp(trunk->peer->name, node) != 0)
+	if (trunk->peer && strcmp(trunk->peer->name, node) != 0 && strcmp(node, NO_NAME) != 0)
 		cell_log(CELL_LOG_WARN, "trunk", "other_name", "node=%s says=%s",
 			 trunk->peer->name, node);
 }
@@ -42,9 +52,9 @@ static void on_open(void *userdata, struct mux_session *session,
 {
 	struct trunk *trunk = userdata;
 
-	if (trunk->peer) {
-		(void)peer_worked(trunk->peer, PEER_CLIENT_NS, clock_ns(CLOCK_MONOTONIC));
-		carry_open(trunk, session, request);
+	if (trunk->peer || foreign_link_may_call(trunk)) {
+		(void)peer_worked(payer(trunk), PEER_CLIENT_NS, clock_ns(CLOCK_MONOTONIC));
+		carry_open(trunk, payer(trunk), session, request);
 	} else {
 		mux_close(trunk->mux, session, CELL_PERMISSION_DENIED,
 			  "not a member of this mesh");
@@ -78,7 +88,9 @@ static void on_parcel(void *userdata, const char *topic, const uint8_t *bytes, s
 	if (!trunk->peer)
 		return;
 	trunk->used_ns = clock_ns(CLOCK_MONOTONIC);
-	if (peer_is_heard(trunk->peer, len, trunk->used_ns))
+	if (strcmp(topic, ENVELOPE_TOPIC) == 0)
+		grant_take(trunk, bytes, len);
+	else if (peer_is_heard(trunk->peer, len, trunk->used_ns))
 		fellow_parcel(trunk->gateway, topic, trunk->peer->name, bytes, len);
 }
 
@@ -101,11 +113,25 @@ static void take_roster(struct trunk *trunk, const uint8_t *bytes, size_t len)
 	gateway_roster_changed(gateway);
 }
 
+static bool is_foreign(const struct trunk *trunk)
+{
+	return trunk->foreign.partner || trunk->foreign.is_closed;
+}
+
+/* A guest that has begun to join cannot turn into another mesh's node, nor the reverse. */
+static bool shows_certificate(const struct trunk *trunk, const uint8_t *bytes, size_t len)
+{
+	return len && bytes[0] == ENVELOPE_RECORD && trunk->is_guest && !trunk->is_admitted &&
+	       trunk->gateway->federation;
+}
+
 static void on_mesh(void *userdata, const uint8_t *bytes, size_t len)
 {
 	struct trunk *trunk = userdata;
 
-	if (len && bytes[0] == TOKEN_JOIN && !link_is_outgoing(trunk->link))
+	if (is_foreign(trunk) || shows_certificate(trunk, bytes, len))
+		foreign_link_take(trunk, bytes, len);
+	else if (len && bytes[0] == TOKEN_JOIN && !link_is_outgoing(trunk->link))
 		join_guest(trunk, bytes, len);
 	else if (len && bytes[0] == TOKEN_ANSWER && trunk->join)
 		join_answer(trunk, bytes, len);
@@ -150,8 +176,9 @@ static bool on_key(void *userdata, struct link *link, const uint8_t key[IDENTITY
 	memcpy(trunk->key, key, IDENTITY_KEY_SIZE);
 	if (roster_trusts(gateway->roster, key))
 		return true;
-	/* Whoever holds a token has to be let in to show it. */
-	trunk->is_guest = tokens_count(&gateway->tokens, clock_ms(CLOCK_MONOTONIC)) > 0;
+	/* Whoever holds a token or a certificate has to be let in to show it. */
+	trunk->may_join = tokens_count(&gateway->tokens, clock_ms(CLOCK_MONOTONIC)) > 0;
+	trunk->is_guest = trunk->may_join || foreign_link_admits(gateway, key);
 	if (trunk->is_guest) {
 		link_set_guest(link, true);
 		return true;
@@ -193,6 +220,7 @@ void trunk_belongs(struct trunk *trunk)
 		return;
 	}
 	send_mesh(trunk, digest, roster_digest(trunk->gateway->roster, digest));
+	grant_linked(trunk);
 	peer_up(trunk->peer, trunk);
 }
 
@@ -203,8 +231,9 @@ static void on_up(void *userdata, struct link *link)
 	struct dial *dial = trunk->dial;
 
 	trunk->up_ns = trunk->used_ns = clock_ns(CLOCK_MONOTONIC);
-	trunk->mux = mux_new(gateway->node, 0, link_is_outgoing(link), &mux_events, trunk,
-			     trunk->up_ns);
+	trunk->mux =
+		mux_new(roster_trusts(gateway->roster, trunk->key) ? gateway->node : NO_NAME,
+			0, link_is_outgoing(link), &mux_events, trunk, trunk->up_ns);
 	if (!trunk->mux) {
 		link_close(link, "no memory for one more link");
 		return;
@@ -215,7 +244,7 @@ static void on_up(void *userdata, struct link *link)
 	/* Who joins says so before anything else: the other end may not know it any more. */
 	if (dial)
 		dial_won(dial, trunk);
-	if (!trunk->is_guest && !trunk->join)
+	if (!trunk->is_guest && !trunk->join && !is_foreign(trunk))
 		trunk_belongs(trunk);
 }
 
@@ -224,7 +253,7 @@ static void charge(struct trunk *trunk, uint64_t began_ns)
 {
 	uint64_t now_ns = clock_ns(CLOCK_MONOTONIC);
 	uint64_t pause_ns =
-		peer_worked(trunk->peer, now_ns - began_ns + PEER_RECORD_NS, now_ns);
+		peer_worked(payer(trunk), now_ns - began_ns + PEER_RECORD_NS, now_ns);
 
 	if (pause_ns)
 		link_pause(trunk->link, pause_ns);
@@ -246,7 +275,7 @@ static size_t on_bytes(void *userdata, struct link *link, unsigned lane, const u
 		link_close(link, err.text);
 		return len;
 	}
-	if (r == MUX_WORK && trunk->peer)
+	if (r == MUX_WORK && payer(trunk))
 		charge(trunk, now_ns);
 	trunk_pump(trunk, now_ns);
 	return used;
@@ -278,6 +307,11 @@ static void on_down(void *userdata, struct link *link, const struct cell_error *
 	if (trunk->peer)
 		(void)cell_fail(&lost, CELL_UNAVAILABLE, "the link to node %s is lost: %s",
 				trunk->peer->name, why->text);
+	if (trunk->foreign.partner) {
+		(void)cell_fail(&lost, CELL_UNAVAILABLE, "the link to %s is lost: %s",
+				payer(trunk)->name, why->text);
+		foreign_link_down(trunk, why);
+	}
 	if (trunk->mux)
 		mux_break(trunk->mux, &lost);
 	if (trunk->dial)
@@ -375,6 +409,8 @@ static void trunk_tick(struct trunk *trunk, uint64_t now_ns)
 
 	if (!trunk->mux)
 		return;
+	if (trunk->foreign.partner)
+		foreign_link_tick(trunk, now_ns);
 	if (mux_tick(trunk->mux, now_ns, &err) < 0) {
 		if (trunk->peer && trunk->peer->best == trunk)
 			trunk->peer->is_silent = true;

@@ -1,9 +1,11 @@
 /*
  * A trunk: a link to another node with its mux. It carries sessions only once the other end
  * is a member of the mesh; before that it is a guest's, who may say how it wants to join.
+ * A guest may also prove that it speaks for an accepted mesh: federation/foreign_link.h.
  */
 #pragma once
 
+#include "federation/foreign_link.h"
 #include "gateway.h"
 #include "mux.h"
 
@@ -24,9 +26,11 @@ struct trunk {
 	uint8_t key[IDENTITY_KEY_SIZE]; /* of the other end; before that is known, who it must
 					   be */
 	bool is_guest;                  /* incoming, and no member */
+	bool may_join;                  /* a guest that came while an invitation was open */
 	bool is_surplus;                /* its node made more: it is being closed */
 	bool is_admitted; /* its token was good: it is welcome when that is stored */
 	uint64_t up_ns, used_ns;
+	struct foreign_link foreign; /* to or from another mesh */
 };
 
 /* Begin to connect. DIAL hears of the outcome. */
