@@ -1,6 +1,7 @@
 /* cell discover: which instances there are, wherever they run. */
 #include "cmd.h"
 
+#include <cell/internal/foreign.h>
 #include <cell/internal/place.h>
 #include <string.h>
 
@@ -30,7 +31,7 @@ static const struct opts_option options[] = {
 };
 
 static const struct opts_argument arguments[] = {
-	{ "QUERY", .help = "a cell, CELL@NODE, or a capability as TAG:TAG",
+	{ "QUERY", .help = "a cell, CELL@NODE, CELL@mesh:NAME, or a capability as TAG:TAG",
 	  .words = OPTS_CELL, .is_optional = true, .may_be_path = true },
 	{ 0 },
 };
@@ -39,6 +40,7 @@ static const struct opts_example examples[] = {
 	{ "cell discover", "everything that runs in the mesh" },
 	{ "cell discover greeter", "where greeter runs, the best first" },
 	{ "cell discover gpu:fast:nearby", "who can do that, and is near" },
+	{ "cell discover @mesh:acme", "what another mesh serves to this one" },
 	{ "cell discover greeter --watch", "and what becomes of them" },
 	{ 0 },
 };
@@ -114,7 +116,7 @@ static int query_make(struct command *command, const struct options *o,
 	if (err || !text)
 		return err;
 	at = strchr(text, '@');
-	if (strchr(text, ':')) {
+	if (!at && strchr(text, ':')) {
 		capabilities[ret->n_capabilities++] = text;
 	} else if (at && o->node) {
 		return command_fail(command, CELL_INVALID_ARGUMENT,
@@ -138,6 +140,10 @@ static int none(struct command *command, const struct nucleus_query *query)
 		err = place_check_cell(command_call(command), query->cell);
 	if (err)
 		return err;
+	if (foreign_has_prefix(query->node))
+		return command_fail(command, CELL_NOT_FOUND,
+				    "%s runs no such instance that serves this mesh",
+				    query->node);
 	if (!is_only_named)
 		return command_fail(command, CELL_NOT_FOUND,
 				    "no instance in the mesh is like that");

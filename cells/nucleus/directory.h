@@ -174,6 +174,8 @@ int directory_check_heard(const struct directory *directory, struct cell_error *
 
 /* Whether any of what is set in QUERY makes no sense, and which. */
 int directory_query_check(const struct nucleus_query *query, struct cell_error *err);
+/* Whether one of its capabilities has the part TAGS_NEARBY. */
+bool directory_query_wants_nearby(const struct nucleus_query *query);
 
 /*
  * Instances that match, the best first: of this node, then by round trip, the emptiest first;

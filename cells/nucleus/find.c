@@ -1,6 +1,7 @@
 /* Looking things up in the directory, and reading its changes. */
 #include "directory_inside.h"
 
+#include <cell/internal/foreign.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -202,15 +203,18 @@ static int entry_make(const struct item *item, struct cell_arena *arena,
 
 int directory_query_check(const struct nucleus_query *query, struct cell_error *err)
 {
+	struct foreign_place place;
 	struct tags *tags;
 	int r;
 
 	if (query->cell[0] && !directory_name_is_valid(query->cell))
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "'%.63s' is no name of a cell",
 				 query->cell);
-	if (query->node[0] && !directory_name_is_valid(query->node))
-		return cell_fail(err, CELL_INVALID_ARGUMENT, "'%.63s' is no name of a node",
-				 query->node);
+	if (query->node[0] && !directory_name_is_valid(query->node) &&
+	    !foreign_parse(&place, query->node))
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "'%.63s' is no name of a %s",
+				 query->node,
+				 foreign_has_prefix(query->node) ? "mesh" : "node");
 	r = tags_new(&tags, query->labels, query->n_labels, query->capabilities,
 		     query->n_capabilities, err);
 	if (!r)
@@ -218,7 +222,7 @@ int directory_query_check(const struct nucleus_query *query, struct cell_error *
 	return r;
 }
 
-static bool wants_nearby(const struct nucleus_query *query)
+bool directory_query_wants_nearby(const struct nucleus_query *query)
 {
 	for (size_t i = 0; i < query->n_capabilities; i++)
 		if (tags_want_nearby(query->capabilities[i]))
@@ -365,7 +369,7 @@ int directory_find(const struct directory *directory, const struct nucleus_query
 		return -ENOMEM;
 	if (found.n > 1)
 		qsort(found.items, found.n, sizeof found.items[0], best_first);
-	if (wants_nearby(query))
+	if (directory_query_wants_nearby(query))
 		keep_nearby(&found);
 	if (query->limit && found.n > query->limit)
 		found.n = query->limit;

@@ -4,6 +4,7 @@
  * What runs here comes from cellcore, what runs elsewhere from the nuclei there.
  */
 #include "deploy.h"
+#include "foreign.h"
 #include "local.h"
 #include "nucleus.h"
 #include "peers.h"
@@ -15,6 +16,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
 #include <stdio.h>
+#include <string.h>
 
 void watcher_add(struct nucleus *nucleus, struct watcher *watcher)
 {
@@ -76,6 +78,8 @@ static int resolve(struct cell_call *call, void *userdata, const char *cell,
 	bool is_late = false;
 	int err;
 
+	if (strchr(cell, '@'))
+		return foreign_resolve(call, cell, ret_place);
 	for (;;) {
 		err = directory_resolve(nucleus->directory, cell, &node,
 					cell_error_slot(call));

@@ -1,13 +1,16 @@
 /* The methods of proto/nucleus.proto, in its order. */
 #include "deploy.h"
 #include "distances.h"
+#include "foreign.h"
 #include "local.h"
+#include "merge.h"
 #include "peers.h"
 
 #include "core.cell.h"
 #include "nucleus.cell.h"
 
 #include <cell/internal/clock.h>
+#include <cell/internal/foreign.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
 #include <errno.h>
@@ -38,7 +41,7 @@ static int check(struct cell_call *call, const struct nucleus *nucleus,
 }
 
 static int send_all(struct cell_call *call, const struct nucleus *nucleus,
-		    const struct nucleus_query *in, bool by_index,
+		    const struct nucleus_query *in, const struct mesh_offers *offers,
 		    struct nucleus_entry_sink *out);
 
 /* Nothing is like IN: that is so when all nodes were heard. */
@@ -72,13 +75,18 @@ static int discover(struct cell_call *call, void *self, const struct nucleus_que
 		    struct nucleus_entry_sink *out)
 {
 	struct nucleus *nucleus = self;
+	struct mesh_offers offers;
 	int err = check(call, nucleus, in);
 
 	if (!err)
-		err = local_refill(nucleus, call, FRESH_MS);
+		err = foreign_discover(call, nucleus, in, &offers);
 	if (!err)
+		err = local_refill(nucleus, call, FRESH_MS);
+	/* Other members have no say in what runs here, or in another mesh. */
+	if (!err && !offers.n_offers && !foreign_has_prefix(in->node) &&
+	    strcmp(in->node, nucleus->node) != 0)
 		err = await_some(call, nucleus, in);
-	return err ? err : send_all(call, nucleus, in, false, out);
+	return err ? err : send_all(call, nucleus, in, &offers, out);
 }
 
 /* ---- watching -------------------------------------------------------------- */
@@ -91,20 +99,22 @@ static int by_index_first(const void *a, const void *b)
 }
 
 /*
- * Ordered by index for a watcher: whichever is the last that he gets, all that he has not got
- * come after it.
+ * A watcher has no OFFERS, and gets the entries ordered by index: whichever is the last that
+ * he gets, all that he has not got come after it.
  */
 static int send_all(struct cell_call *call, const struct nucleus *nucleus,
-		    const struct nucleus_query *in, bool by_index,
+		    const struct nucleus_query *in, const struct mesh_offers *offers,
 		    struct nucleus_entry_sink *out)
 {
 	struct nucleus_entry *entries;
 	size_t n;
 	int err = directory_find(nucleus->directory, in, cell_arena(call), &entries, &n);
 
+	if (!err && offers && offers->n_offers)
+		err = merge_offers(&entries, &n, offers, in, nucleus->node, cell_arena(call));
 	if (err)
 		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no memory for the answer");
-	if (by_index && n > 1)
+	if (!offers && n > 1)
 		qsort(entries, n, sizeof entries[0], by_index_first);
 	for (size_t i = 0; !err && i < n; i++)
 		err = nucleus_entry_send(out, &entries[i]);
@@ -122,7 +132,7 @@ static int start_over(struct cell_call *call, const struct nucleus *nucleus,
 
 	*index = directory_index(nucleus->directory);
 	if (!err)
-		err = send_all(call, nucleus, in, true, out);
+		err = send_all(call, nucleus, in, NULL, out);
 	mark.kind = NUCLEUS_ENTRY_KIND_CURRENT;
 	mark.index = *index;
 	return err ? err : nucleus_entry_send(out, &mark);
@@ -164,6 +174,9 @@ static int watch(struct cell_call *call, void *self, const struct nucleus_query 
 	uint64_t index = in->after;
 	int err = check(call, nucleus, in);
 
+	if (!err && foreign_has_prefix(in->node))
+		err = cell_refuse(call, CELL_INVALID_ARGUMENT,
+				  "another mesh cannot be watched");
 	if (!err && nucleus->n_watchers == NUCLEUS_WATCHERS_MAX)
 		err = cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "%u watch already, limit %d",
 				  nucleus->n_watchers, NUCLEUS_WATCHERS_MAX);
