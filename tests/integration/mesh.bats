@@ -48,8 +48,11 @@ goes_on() {
 }
 
 @test "a gateway that is killed ends calls in flight within 1 s, and the same client goes on" {
+	# Else node 2 takes over if the new gateway needs half a second, and keeps the client.
+	mesh_on 2 cell -q disable greeter
 	mesh_begin 1 cell pinger --from-here --once --json -m greet -r 100 -d 0 greeter >"$dir/report"
 	load=$begun
+	goes_on 3 Greet
 	mesh_begin 1 cell greeter -n 1000 -i 10ms Ada >"$dir/greetings" 2>"$dir/why"
 	call=$begun
 	until_so 5 grep -q Ada "$dir/greetings"
