@@ -1,9 +1,9 @@
 #include <cell/internal/command.h>
 
-#include "../libcell/file.h"
 #include "offer.h"
 
 #include <cell/cell.h>
+#include <cell/internal/file.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/place.h>
 #include <errno.h>

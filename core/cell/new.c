@@ -3,10 +3,9 @@
 #include "scaffold.h"
 #include "template.h"
 
-#include "../libcell/file.h"
-
 #include <cell/cell.h>
 #include <cell/internal/command.h>
+#include <cell/internal/file.h>
 #include <cell/internal/manifest.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -1,8 +1,8 @@
 #include "setup.h"
 
-#include "../libcell/file.h"
 #include "../libcell/rundir.h"
 
+#include <cell/internal/file.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>

@@ -1,7 +1,6 @@
 #include "template.h"
 
-#include "../libcell/file.h"
-
+#include <cell/internal/file.h>
 #include <cell/internal/program.h>
 #include <errno.h>
 #include <fts.h>

@@ -4,8 +4,7 @@
  */
 #include "project.h"
 
-#include "../libcell/file.h"
-
+#include <cell/internal/file.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/memory.h>
 #include <dirent.h>

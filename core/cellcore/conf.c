@@ -1,8 +1,7 @@
 #include "conf.h"
 
-#include "../libcell/file.h"
-
 #include <cell/defaults.h>
+#include <cell/internal/file.h>
 #include <cell/internal/foreign.h>
 #include <cell/internal/guess.h>
 #include <ctype.h>

@@ -11,12 +11,12 @@
 #include "spawn.h"
 #include "watch.h"
 
-#include "../libcell/file.h"
 #include "../libcell/sock.h"
 
 #include <cell/defaults.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/file.h>
 #include <cell/log.h>
 #include <errno.h>
 #include <fcntl.h>

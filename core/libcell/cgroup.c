@@ -5,8 +5,7 @@
  */
 #include "cgroup.h"
 
-#include "file.h"
-
+#include <cell/internal/file.h>
 #include <cell/internal/manifest.h>
 #include <dirent.h>
 #include <errno.h>

@@ -1,8 +1,9 @@
-#include "file.h"
-
 #include <cell/internal/decoder.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/file.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -116,4 +117,36 @@ FILE *file_text(int fd, bool keeps_ends)
 	if (!file)
 		free(stream);
 	return file;
+}
+
+static int file_write(int dir, const char *name, const char *text)
+{
+	int fd = openat(dir, name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+	int r = fd < 0 ? -errno : fd_write_all(fd, text, strlen(text));
+
+	if (r == 0 && fsync(fd) < 0)
+		r = -errno;
+	if (fd >= 0 && close(fd) < 0 && r == 0)
+		r = -errno;
+	return r;
+}
+
+int file_replace(const char *dir, const char *name, const char *text, struct cell_error *err)
+{
+	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	char temporary[NAME_MAX + 1];
+	int r;
+
+	if (fd < 0)
+		return cell_fail(err, -errno, "the folder of %s: %s", name, strerror(errno));
+	(void)snprintf(temporary, sizeof temporary, "%s.new", name);
+	r = file_write(fd, temporary, text);
+	if (r == 0 && renameat(fd, temporary, fd, name) < 0)
+		r = -errno;
+	if (r < 0)
+		(void)unlinkat(fd, temporary, 0);
+	else if (fsync(fd) < 0)
+		r = -errno;
+	fd_close(&fd);
+	return r < 0 ? cell_fail(err, r, "%s: %s", name, strerror(-r)) : 0;
 }

@@ -1,7 +1,6 @@
 /* A manifest's sections, defaults and final checks. manifest_keys.c has the table of keys. */
+#include <cell/internal/file.h>
 #include <cell/internal/manifest.h>
-
-#include "file.h"
 
 #include <cell/cell.h>
 #include <cell/internal/foreign.h>

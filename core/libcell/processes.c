@@ -1,8 +1,7 @@
 #include "processes.h"
 
-#include "file.h"
-
 #include <cell/internal/clock.h>
+#include <cell/internal/file.h>
 #include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>

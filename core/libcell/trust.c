@@ -1,6 +1,5 @@
+#include <cell/internal/file.h>
 #include <cell/internal/trust.h>
-
-#include "file.h"
 
 #include <cell/codec.h>
 #include <cell/internal/memory.h>

@@ -1,6 +1,5 @@
-#include "libcell/file.h"
-
 #include <cell/internal/decoder.h>
+#include <cell/internal/file.h>
 #include <check.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,9 +1,10 @@
 /*
- * Small files that are read whole: configuration, manifests, what the kernel tells in files.
+ * Small files that are read or written whole: configuration, manifests, what the kernel tells in files.
  * What people write is read as text, however it was saved (cell/internal/decoder.h).
  */
 #pragma once
 
+#include <cell/error.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -24,3 +25,9 @@ ssize_t file_read_text(const char *path, char *text, size_t size);
  * as they do there. NULL without memory.
  */
 FILE *file_text(int fd, bool keeps_ends);
+
+/*
+ * Make TEXT the file NAME in the folder DIR, with mode 0600. Readers find the old file or the
+ * new one, also after a power failure. Waits for the disk. 0, or -errno with NAME in the text.
+ */
+int file_replace(const char *dir, const char *name, const char *text, struct cell_error *err);
