@@ -2,7 +2,7 @@
 #pragma once
 
 #include <cell/cell.h>
-#include <cell/internal/command.h>
+#include <cell/internal/blob.h>
 
 #include "kv.cell.h"
 
@@ -100,13 +100,6 @@ int number_parse(struct command *command, const char *text, const char *what,
 
 /* ACTION on KEY, which it points to. */
 struct kv_operation operation_on(enum kv_action action, const char *key);
-
-/* Set PUT's value from TEXT, or if that is NULL from FILE, or else from stdin. */
-int value_read(struct command *command, const char *text, const char *file,
-	       struct kv_operation *put);
-
-/* The exact bytes; on a terminal they are escaped, and end with a newline. */
-void value_print(struct command *command, const struct kv_pair *pair);
 
 /* Print "KEY<tab>VALUE", or the key alone, as one line. */
 void pair_print(struct command *command, const struct kv_pair *pair, bool with_value);

@@ -36,7 +36,7 @@ int cmd_get(struct command *command, const struct options *options)
 	if (!reply.n_pairs)
 		return no_such_key(command);
 	if (!command->is_json) {
-		value_print(command, &reply.pairs[0]);
+		blob_print(command, reply.pairs[0].value, reply.pairs[0].n_value);
 		return 0;
 	}
 	json = pair_json(&reply.pairs[0], true);
@@ -79,7 +79,8 @@ static int put(struct command *command, const struct options *options, const cha
 {
 	struct kv_operation operation = operation_on(KV_ACTION_PUT, command_arg(command, 0));
 	struct kv_outcome outcome;
-	int err = value_read(command, value, options->file, &operation);
+	int err = blob_read(command, value, options->file, VALUE_MAX, &operation.value,
+			    &operation.n_value);
 
 	operation.lease = options->lease;
 	if (!err)
