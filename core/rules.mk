@@ -51,6 +51,10 @@ TABLE_OBJECTS := $(call objects,$(wildcard core/libcelltable/*.c))
 TABLE_LIB := $(if $(TABLE_OBJECTS),$(O)/lib/libcelltable.a)
 $(eval $(call archive,$(O)/lib/libcelltable.a,$(TABLE_OBJECTS)))
 
+# ---- libcellnet: keys and addresses, for the cells that use the network; not installed ----
+NET_LIB := $(O)/lib/libcellnet.a
+$(eval $(call archive,$(NET_LIB),$(call objects,$(wildcard core/libcellnet/*.c))))
+
 # folder,name: an archive of all but main.c for the tests, and the program
 # $(1) folder under core, $(2) program, $(3) archives, $(4) libraries
 define core_program
