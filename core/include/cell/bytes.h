@@ -72,6 +72,14 @@ static inline uint8_t *cell_write_room(struct cell_writer *writer, size_t len)
 	return at;
 }
 
+static inline void cell_write_bytes(struct cell_writer *writer, const void *bytes, size_t len)
+{
+	uint8_t *at = cell_write_room(writer, len);
+
+	if (at && len)
+		memcpy(at, bytes, len);
+}
+
 #define CELL_BYTES_FIXED(suffix, type)                                              \
 	static inline type cell_load_##suffix(const uint8_t *at)                    \
 	{                                                                           \

@@ -1,0 +1,46 @@
+#include "limiter.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+int kad_limiter_init(struct kad_limiter *limiter, size_t n_buckets)
+{
+	*limiter = (struct kad_limiter){ calloc(n_buckets, sizeof(uint64_t)), n_buckets };
+	return limiter->full_ns ? 0 : -ENOMEM;
+}
+
+void kad_limiter_deinit(struct kad_limiter *limiter)
+{
+	free(limiter->full_ns);
+	limiter->full_ns = NULL;
+}
+
+static uint64_t *bucket_of(const struct kad_limiter *limiter, uint64_t source, unsigned which)
+{
+	return &limiter->full_ns[(uint32_t)(source >> (32 * which)) % limiter->n];
+}
+
+static uint64_t full_at_ns(const struct kad_limiter *limiter, uint64_t source,
+			   uint64_t now_ns)
+{
+	uint64_t a = *bucket_of(limiter, source, 0), b = *bucket_of(limiter, source, 1);
+	uint64_t sooner = a < b ? a : b;
+
+	return sooner > now_ns ? sooner : now_ns;
+}
+
+bool kad_limiter_allows(const struct kad_limiter *limiter, uint64_t source, uint64_t burst_ns,
+			uint64_t now_ns)
+{
+	return full_at_ns(limiter, source, now_ns) - now_ns < burst_ns;
+}
+
+void kad_limiter_charge(struct kad_limiter *limiter, uint64_t source, uint64_t cost_ns,
+			uint64_t now_ns)
+{
+	uint64_t full_ns = full_at_ns(limiter, source, now_ns) + cost_ns;
+
+	for (unsigned i = 0; i < 2; i++)
+		if (*bucket_of(limiter, source, i) < full_ns)
+			*bucket_of(limiter, source, i) = full_ns;
+}
