@@ -19,7 +19,7 @@ static const struct {
 	{ "Use", { "call", "generate", "registry" } },
 	{ "Several machines",
 	  { "join", "gateway", "topology", "discover", "deploy", "mesh", "nucleus",
-	    "vivaldi" } },
+	    "vivaldi", "dht" } },
 	{ "Write", { "new", "build", "test", "check", "fetch", "expand", "ide", "cflags" } },
 	{ "Keep and measure",
 	  { "db", "txn", "consensus", "coord", "postgres", "telemetry" } },

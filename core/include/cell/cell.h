@@ -1,10 +1,11 @@
 /*
  * Cell: processes that call each other. The one header a program includes.
  * Read in this order: error.h, call.h, server.h, stream.h, pool.h, table.h, payload.h, message.h.
- * What generated code needs comes with it: attr.h, codec.h, coord.h, linked.h.
+ * What generated code needs comes with it: announce.h, attr.h, codec.h, coord.h, linked.h.
  */
 #pragma once
 
+#include <cell/announce.h>
 #include <cell/arena.h>
 #include <cell/attr.h>
 #include <cell/bytes.h>

@@ -1,0 +1,262 @@
+/* cell dht stats, peers, bootstrap, leave and ping. */
+#include "cmd.h"
+
+#include <cell/internal/address.h>
+#include <cell/internal/memory.h>
+#include <netdb.h>
+#include <string.h>
+
+#define PORT_DEFAULT  "7511"
+#define ADDRESSES_MAX 16
+
+/* ---- addresses ---- */
+
+struct addresses {
+	const char *texts[ADDRESSES_MAX];
+	size_t n;
+};
+
+/* Cut "HOST", "HOST:PORT", "[IPV6]" or "[IPV6]:PORT" into its parts. */
+static void address_split(char *text, const char **ret_host, const char **ret_port)
+{
+	char *colon = strrchr(text, ':'), *bracket = strchr(text, ']');
+
+	*ret_host = text;
+	*ret_port = PORT_DEFAULT;
+	if (*text == '[' && bracket && (!bracket[1] || colon == bracket + 1)) {
+		*ret_host = text + 1;
+		*ret_port = bracket[1] ? colon + 1 : PORT_DEFAULT;
+		*bracket = '\0';
+	} else if (colon && colon == strchr(text, ':')) {
+		*ret_port = colon + 1;
+		*colon = '\0';
+	}
+}
+
+static bool is_port(const char *text)
+{
+	size_t len = strspn(text, "0123456789");
+
+	return len > 0 && !text[len] && (len < 5 || (len == 5 && strcmp(text, "65535") <= 0));
+}
+
+/* Add the addresses of TEXT. The cell has no resolver, so names are looked up here. */
+static int addresses_add(struct command *command, struct addresses *addresses,
+			 const char *text)
+{
+	struct cell_arena *arena = cell_arena(command_call(command));
+	char *copy = cell_arena_strdup(arena, text), printed[ADDRESS_TEXT_SIZE];
+	const struct addrinfo hints = { .ai_socktype = SOCK_DGRAM,
+					.ai_flags = AI_NUMERICSERV };
+	const char *host, *port;
+	struct addrinfo *found;
+	int r;
+
+	if (!copy)
+		return no_memory(&command->error, "an address");
+	address_split(copy, &host, &port);
+	if (!*host || !is_port(port) || strpbrk(host, "[]/ "))
+		return command_fail(
+			command, CELL_INVALID_ARGUMENT,
+			"'%.80s' is no address (like 192.0.2.1:7511 or [::1]:7511)", text);
+	r = getaddrinfo(host, port, &hints, &found);
+	if (r != 0)
+		return command_fail(command,
+				    r == EAI_NONAME ? CELL_NOT_FOUND : CELL_UNAVAILABLE,
+				    "%.80s: %s", host, gai_strerror(r));
+	for (struct addrinfo *one = found; one && addresses->n < ADDRESSES_MAX;
+	     one = one->ai_next) {
+		union address address = { 0 };
+
+		memcpy(&address, one->ai_addr, one->ai_addrlen);
+		address_print(printed, &address);
+		addresses->texts[addresses->n] = cell_arena_strdup(arena, printed);
+		addresses->n += addresses->texts[addresses->n] != NULL;
+	}
+	freeaddrinfo(found);
+	return 0;
+}
+
+/* ---- stats ---- */
+
+static json_t *stats_json(const struct dht_dht_stats *stats)
+{
+	const struct {
+		const char *name;
+		uint64_t value;
+	} numbers[] = {
+		{ "peers", stats->peers },
+		{ "lost_peers", stats->lost_peers },
+		{ "nodes", stats->nodes },
+		{ "values", stats->values },
+		{ "store_bytes", stats->store_bytes },
+		{ "lookups", stats->lookups },
+		{ "requests_sent", stats->requests_sent },
+		{ "requests_served", stats->requests_served },
+		{ "timeouts", stats->timeouts },
+		{ "limited", stats->limited },
+		{ "rejected", stats->rejected },
+		{ "cache_hits", stats->cache_hits },
+		{ "bytes_in", stats->bytes_in },
+		{ "bytes_out", stats->bytes_out },
+	};
+	char id[2 * HASH_SIZE + 1], key[IDENTITY_TEXT_SIZE];
+	json_t *object =
+		json_pack("{s:s, s:s, s:s}", "id", id_text(id, stats->id, stats->n_id), "key",
+			  key_text(key, stats->key, stats->n_key), "address", stats->address);
+
+	for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
+		(void)json_object_set_new(object, numbers[i].name,
+					  json_integer((json_int_t)numbers[i].value));
+	return object;
+}
+
+int cmd_stats(struct command *command, const struct options *options)
+{
+	char id[2 * HASH_SIZE + 1], key[IDENTITY_TEXT_SIZE], a[OUT_NUMBER_SIZE],
+		b[OUT_NUMBER_SIZE];
+	struct dht_dht_stats stats;
+	int err = dht_stats(command_call(command), &stats);
+
+	(void)options;
+	if (err || command->is_json)
+		return err ? err : command_json(command, stats_json(&stats));
+	printf("id        %s\n", id_text(id, stats.id, stats.n_id));
+	printf("key       %s\n", key_text(key, stats.key, stats.n_key));
+	out_print(&command->out, OUT_PLAIN, "address   %s\n",
+		  *stats.address ? stats.address
+				 : "none (to join a DHT: cell dht bootstrap ADDRESS)");
+	printf("peers     %u, and %u lost\n", stats.peers, stats.lost_peers);
+	printf("nodes     %s%" PRIu64 "\n", stats.nodes > stats.peers + 1 ? "about " : "",
+	       stats.nodes);
+	printf("values    %" PRIu64 " here, in %s\n", stats.values,
+	       out_bytes(a, stats.store_bytes));
+	printf("lookups   %" PRIu64 "; %" PRIu64 " cache hits\n", stats.lookups,
+	       stats.cache_hits);
+	printf("sent      %" PRIu64 " requests, %" PRIu64 " without an answer\n",
+	       stats.requests_sent, stats.timeouts);
+	printf("served    %" PRIu64 " requests; %" PRIu64 " over the rate, %" PRIu64
+	       " rejected\n",
+	       stats.requests_served, stats.limited, stats.rejected);
+	printf("traffic   %s in, %s out\n", out_bytes(a, stats.bytes_in),
+	       out_bytes(b, stats.bytes_out));
+	return 0;
+}
+
+/* ---- peers ---- */
+
+static json_t *peer_json(const struct dht_peer *peer)
+{
+	char id[2 * HASH_SIZE + 1];
+
+	return json_pack("{s:s, s:s, s:I, s:I, s:b}", "id", id_text(id, peer->id, peer->n_id),
+			 "address", peer->address, "rtt_us", (json_int_t)peer->rtt_us,
+			 "silent_ms", (json_int_t)peer->silent_ms, "lost", peer->lost);
+}
+
+static void peers_print(struct command *command, const struct dht_peer_list *list)
+{
+	static const struct out_column columns[] = {
+		{ "ID", .may_shrink = true }, { .title = "ADDRESS" },
+		{ "RTT", .is_right = true },  { "SILENT", .is_right = true },
+		{ .title = "STATE" },         { 0 },
+	};
+	struct out_table *rows = out_table_new(columns);
+	char id[2 * HASH_SIZE + 1], number[OUT_NUMBER_SIZE];
+
+	for (size_t i = 0; i < list->n_peers; i++) {
+		const struct dht_peer *peer = &list->peers[i];
+
+		out_cell(rows, OUT_PLAIN, "%s", id_text(id, peer->id, peer->n_id));
+		out_cell(rows, OUT_PLAIN, "%s", peer->address);
+		out_cell(rows, OUT_PLAIN, "%s",
+			 out_duration(number, peer->rtt_us * UINT64_C(1000)));
+		out_cell(rows, OUT_PLAIN, "%s",
+			 out_duration(number, peer->silent_ms * 1000000));
+		out_cell(rows, peer->lost ? OUT_BAD : OUT_GOOD, peer->lost ? "lost" : "good");
+	}
+	out_table_print(rows, &command->out);
+	out_table_free(rows);
+}
+
+int cmd_peers(struct command *command, const struct options *options)
+{
+	struct dht_peer_list list;
+	int err = dht_peers(command_call(command), &list);
+	json_t *rows;
+
+	(void)options;
+	if (err)
+		return err;
+	if (command->is_json) {
+		rows = json_array();
+		for (size_t i = 0; i < list.n_peers; i++)
+			(void)json_array_append_new(rows, peer_json(&list.peers[i]));
+		return command_json(command, json_pack("{s:o}", "peers", rows));
+	}
+	if (list.n_peers == 0)
+		command_note(command, "no peers (to join a DHT: cell dht bootstrap ADDRESS)");
+	peers_print(command, &list);
+	return 0;
+}
+
+int cmd_ping(struct command *command, const struct options *options)
+{
+	char id[2 * HASH_SIZE + 1], rtt[OUT_NUMBER_SIZE];
+	struct addresses addresses = { 0 };
+	struct dht_peer peer = { 0 };
+	int err = addresses_add(command, &addresses, command_arg(command, 0));
+
+	(void)options;
+	if (err)
+		return err;
+	err = CELL_UNAVAILABLE;
+	for (size_t i = 0; err == CELL_UNAVAILABLE && i < addresses.n; i++)
+		err = dht_ping(command_call(command),
+			       &(struct dht_ping_request){ addresses.texts[i] }, &peer);
+	if (err || command->is_json)
+		return err ? err : command_json(command, peer_json(&peer));
+	out_print(&command->out, OUT_PLAIN, "%s at %s answers in %s\n",
+		  id_text(id, peer.id, peer.n_id), peer.address,
+		  out_duration(rtt, peer.rtt_us * UINT64_C(1000)));
+	return 0;
+}
+
+/* ---- joining and leaving ---- */
+
+int cmd_bootstrap(struct command *command, const struct options *options)
+{
+	struct addresses addresses = { 0 }, listen = { 0 };
+	struct dht_bootstrap_request request;
+	struct dht_dht_stats stats;
+	int err = options->listen ? addresses_add(command, &listen, options->listen) : 0;
+
+	if (command->opts.n_args > ADDRESSES_MAX)
+		return command_fail(command, CELL_INVALID_ARGUMENT, "%zu addresses, limit %d",
+				    command->opts.n_args, ADDRESSES_MAX);
+	for (size_t i = 0; !err && i < command->opts.n_args; i++)
+		err = addresses_add(command, &addresses, command_arg(command, i));
+	request = (struct dht_bootstrap_request){ .n_addresses = addresses.n,
+						  .addresses = addresses.texts,
+						  .listen = listen.texts[0] };
+	err = err ? err : dht_bootstrap(command_call(command), &request, &stats);
+	if (err || command->is_json)
+		return err ? err : command_json(command, stats_json(&stats));
+	command_note(command, "listening at %s, with %u peer%s", stats.address, stats.peers,
+		     stats.peers == 1 ? "" : "s");
+	if (!addresses.n && !options->listen && strncmp(stats.address, "127.", 4) == 0)
+		command_note(command, "to let other machines join, add: --listen 0.0.0.0");
+	return 0;
+}
+
+int cmd_leave(struct command *command, const struct options *options)
+{
+	struct dht_dht_stats stats;
+	int err = dht_leave(command_call(command), &stats);
+
+	(void)options;
+	if (err || command->is_json)
+		return err ? err : command_json(command, stats_json(&stats));
+	command_note(command, "this node is in no DHT now");
+	return 0;
+}

@@ -1,0 +1,373 @@
+#include "membership.h"
+
+#include "endpoint_text.h"
+#include "udp.h"
+#include "worker.h"
+
+#include <cell/internal/file.h>
+#include <cell/internal/node.h>
+#include <limits.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#define CONF_FILE   "dht.conf"
+#define JOINED_FILE "joined"
+/* Without a setting it takes the first of so many ports that is free. */
+#define PORT_FIRST 7511
+#define PORTS      64
+
+/* ---- the files ---- */
+
+static const char *path_of(char out[PATH_MAX], const struct dht *dht, const char *name)
+{
+	(void)snprintf(out, PATH_MAX, "%s/%s", dht->dir, name);
+	return out;
+}
+
+static int conf_load(struct conf *ret_conf, const struct dht *dht, const char *name,
+		     struct cell_error *err)
+{
+	char path[PATH_MAX], text[CONF_TEXT_MAX];
+	ssize_t len = file_read_text(path_of(path, dht, name), text, sizeof text);
+
+	/* A link that leads out of the sandbox must not count as "no settings". */
+	if (len == -ENOENT && readlink(path, text, sizeof text) < 0)
+		len = 0;
+	if (len < 0)
+		return cell_fail(err, (int)len, "%s: %s", name, strerror((int)-len));
+	if (len == sizeof text - 1)
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s is longer than %d bytes",
+				 name, CONF_TEXT_MAX - 2);
+	return conf_parse(ret_conf, name, text, (size_t)len, err);
+}
+
+int membership_load(struct dht *dht, struct cell_error *err)
+{
+	int r = conf_load(&dht->conf, dht, CONF_FILE, err);
+
+	return r < 0 ? r : conf_load(&dht->joined, dht, JOINED_FILE, err);
+}
+
+struct saving {
+	const char *dir;
+	bool deploys;
+	char text[CONF_TEXT_MAX];
+	struct cell_error err;
+};
+
+static int saving_write(void *userdata)
+{
+	struct saving *saving = userdata;
+	int r = saving->deploys
+			? file_replace(saving->dir, CELL_DEPLOYED_FILE, "", &saving->err)
+			: 0;
+
+	return r < 0 ? r : file_replace(saving->dir, JOINED_FILE, saving->text, &saving->err);
+}
+
+/* The closest peers: they are the quickest way back to our place. */
+static void peers_note(struct dht *dht)
+{
+	struct kad_contact peers[CONF_PEERS_MAX];
+	unsigned n =
+		kad_node_closest(&dht->kad, &dht->kad.routing.self, peers, CONF_PEERS_MAX);
+
+	if (n)
+		dht->joined.peers.n = n;
+	for (unsigned i = 0; i < n; i++)
+		dht->joined.peers.items[i] = peers[i].at;
+}
+
+/* With DEPLOYS, the cell starts with the node from now on. CALL may be NULL: then it blocks.
+ */
+static int save(struct dht *dht, struct cell_call *call, bool deploys, struct cell_error *err)
+{
+	struct saving saving = { .dir = dht->dir, .deploys = deploys };
+	int r;
+
+	peers_note(dht);
+	conf_print(saving.text, &dht->joined);
+	dht->save_us = dht->kad.now_us + dht->kad.config.refresh_us;
+	r = call ? worker_run(call, saving_write, &saving) : saving_write(&saving);
+	if (r < 0 && err)
+		*err = saving.err;
+	else if (r < 0)
+		cell_log(CELL_LOG_WARN, "peers", "not_saved", "status=%s",
+			 cell_status_name(r));
+	return r;
+}
+
+/* ---- the socket ---- */
+
+static void on_datagram(void *userdata, const struct kad_endpoint *from, const uint8_t *bytes,
+			size_t len)
+{
+	kad_node_receive(dht_enter(userdata), from, bytes, len);
+}
+
+/* Loopback, unless a bootstrap address needs more. */
+static struct kad_endpoint listen_default(const struct conf_endpoints *bootstrap)
+{
+	struct kad_endpoint at = { .port = PORT_FIRST };
+	bool is_local = true, has_v6 = false;
+
+	for (unsigned i = 0; i < bootstrap->n; i++) {
+		is_local &= kad_endpoint_scope(&bootstrap->items[i]) == KAD_LOOPBACK;
+		has_v6 |= kad_endpoint_family(&bootstrap->items[i]) == KAD_IPV6;
+	}
+	if (!has_v6)
+		return kad_endpoint_v4(is_local ? (const uint8_t[]){ 127, 0, 0, 1 } : at.ip,
+				       at.port);
+	at.ip[15] = is_local;
+	return at;
+}
+
+/* At AT, or if that is NULL at the default for BOOTSTRAP. */
+static int listen_at(struct dht *dht, const struct kad_endpoint *at,
+		     const struct conf_endpoints *bootstrap, struct cell_error *err)
+{
+	struct kad_endpoint tried = at ? *at : listen_default(bootstrap);
+	char text[ADDRESS_TEXT_SIZE];
+	int r;
+
+	while ((r = udp_open(&dht->udp, dht->loop, &tried, on_datagram, dht)) ==
+		       -EADDRINUSE &&
+	       !at && tried.port + 1 < PORT_FIRST + PORTS)
+		tried.port++;
+	if (r < 0)
+		return cell_fail(err, CELL_UNAVAILABLE, "cannot listen at %s: %s",
+				 endpoint_print(text, &tried), strerror(-r));
+	dht->kad.config.families = udp_families(dht->udp);
+	cell_log(CELL_LOG_INFO, "udp", "listening", "address=%s",
+		 endpoint_print(text, udp_address(dht->udp)));
+	return 0;
+}
+
+static void listen_end(struct dht *dht)
+{
+	udp_close(dht->udp);
+	dht->udp = NULL;
+}
+
+static void seeds_give(struct dht *dht)
+{
+	const struct conf_endpoints *lists[] = { &dht->conf.bootstrap, &dht->joined.bootstrap,
+						 &dht->joined.peers };
+	struct kad_endpoint seeds[KAD_SEEDS_MAX];
+	unsigned n = 0;
+
+	for (unsigned i = 0; i < 3; i++)
+		for (unsigned j = 0; j < lists[i]->n; j++)
+			seeds[n++] = lists[i]->items[j];
+	kad_refresh_seed(dht_enter(dht), seeds, n, n - dht->joined.peers.n);
+}
+
+static bool is_configured(const struct dht *dht)
+{
+	return dht->conf.listen.n || dht->conf.bootstrap.n;
+}
+
+int membership_resume(struct dht *dht, struct cell_error *err)
+{
+	const struct conf_endpoints *listen =
+		dht->conf.listen.n ? &dht->conf.listen : &dht->joined.listen;
+	int r;
+
+	if (!listen->n && !is_configured(dht)) {
+		dht->joined = conf_default();
+		return 0;
+	}
+	r = listen_at(dht, listen->n ? listen->items : NULL, &dht->conf.bootstrap, err);
+	if (r < 0)
+		return cell_wrap(err, r, "%s",
+				 listen == &dht->joined.listen && listen->n ? JOINED_FILE
+									    : CONF_FILE);
+	seeds_give(dht);
+	return 0;
+}
+
+void membership_stop(struct dht *dht)
+{
+	if (dht->udp && dht->kad.routing.n_good && !dht->is_changing)
+		(void)save(dht, NULL, false, NULL);
+	listen_end(dht);
+}
+
+/* ---- waiting ---- */
+
+static bool is_joining(const struct dht *dht)
+{
+	const struct kad_node *kad = &dht->kad;
+
+	if (!dht->udp || kad->refresh.has_joined)
+		return false;
+	if (kad->routing.n_good)
+		return true;
+	return kad->refresh.n_seeds && !*dht->trouble && !kad->routing.n_lost;
+}
+
+int membership_await(struct dht *dht, struct cell_call *call)
+{
+	int err = 0;
+
+	while (!err && is_joining(dht))
+		err = condition_wait(&dht->settled, call);
+	return err;
+}
+
+static void change_end(struct dht *dht)
+{
+	dht->is_changing = false;
+	condition_wake(&dht->changed);
+}
+
+static int change_begin(struct dht *dht, struct cell_call *call)
+{
+	int err = 0;
+
+	while (!err && dht->is_changing)
+		err = condition_wait(&dht->changed, call);
+	dht->is_changing |= !err;
+	return err;
+}
+
+static void peers_save(struct cell_call *call, void *userdata)
+{
+	struct dht *dht = userdata;
+
+	if (change_begin(dht, call) < 0)
+		return;
+	if (dht->udp)
+		(void)save(dht, call, false, NULL);
+	change_end(dht);
+}
+
+void membership_tend(struct dht *dht)
+{
+	if (!is_joining(dht))
+		condition_wake(&dht->settled);
+	if (!dht->kad.refresh.has_joined || dht->kad.now_us < dht->save_us)
+		return;
+	dht->save_us = dht->kad.now_us + dht->kad.config.refresh_us;
+	(void)cell_spawn_task(dht->call, peers_save, dht);
+}
+
+/* ---- joining and leaving ---- */
+
+static int bootstrap_check(struct dht *dht, struct cell_call *call,
+			   const struct conf_endpoints *bootstrap)
+{
+	char here[ADDRESS_TEXT_SIZE], there[ADDRESS_TEXT_SIZE];
+	struct kad_contact contacts[CONF_BOOTSTRAP_MAX] = { 0 };
+	bool is_self = false;
+	int err;
+
+	for (unsigned i = 0; i < bootstrap->n; i++)
+		contacts[i].at = bootstrap->items[i];
+	err = dht_ping_all(dht, call, contacts, bootstrap->n);
+	for (unsigned i = 0; i < bootstrap->n; i++) {
+		if (kad_id_equals(&contacts[i].id, &dht->kad.routing.self))
+			is_self = true;
+		else if (kad_id_prefix(&contacts[i].id))
+			return err;
+	}
+	if (err || bootstrap->n == 0)
+		return err;
+	(void)endpoint_print(there, bootstrap->items);
+	if (is_self && bootstrap->n == 1)
+		return cell_refuse(
+			call, CELL_INVALID_ARGUMENT,
+			"%s is this node, or a copy with its key; name another one", there);
+	return cell_refuse(call, CELL_UNAVAILABLE,
+			   "no DHT node answers at %s%s (asked from %s)", there,
+			   bootstrap->n > 1 ? " or at the other addresses" : "",
+			   endpoint_print(here, udp_address(dht->udp)));
+}
+
+/* A socket on loopback cannot reach other machines. */
+static bool must_move(const struct dht *dht, const struct kad_endpoint *listen,
+		      const struct conf_endpoints *bootstrap)
+{
+	struct kad_endpoint wanted = listen_default(bootstrap);
+
+	if (!dht->udp)
+		return true;
+	if (listen)
+		return !kad_endpoint_equals(listen, udp_address(dht->udp));
+	return !dht->conf.listen.n &&
+	       kad_endpoint_scope(udp_address(dht->udp)) == KAD_LOOPBACK &&
+	       kad_endpoint_scope(&wanted) != KAD_LOOPBACK;
+}
+
+static int join(struct dht *dht, struct cell_call *call, const struct kad_endpoint *listen,
+		const struct conf_endpoints *bootstrap)
+{
+	int err = 0;
+
+	if (must_move(dht, listen, bootstrap)) {
+		listen_end(dht);
+		err = listen_at(dht, listen, bootstrap, cell_error_slot(call));
+	}
+	err = err ? err : bootstrap_check(dht, call, bootstrap);
+	if (err)
+		return err;
+	dht->joined.listen = (struct conf_endpoints){ { *udp_address(dht->udp) }, 1 };
+	if (bootstrap->n)
+		dht->joined.bootstrap = *bootstrap;
+	err = save(dht, call, true, cell_error_slot(call));
+	if (!err)
+		seeds_give(dht);
+	return err;
+}
+
+int membership_join(struct dht *dht, struct cell_call *call,
+		    const struct kad_endpoint *listen, const struct conf_endpoints *bootstrap)
+{
+	struct kad_endpoint before = { 0 };
+	struct conf joined;
+	int err;
+
+	if (listen && dht->conf.listen.n)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   CONF_FILE " says where to listen; change it there");
+	err = change_begin(dht, call);
+	if (err)
+		return err;
+	joined = dht->joined;
+	if (dht->udp)
+		before = *udp_address(dht->udp);
+	err = join(dht, call, listen, bootstrap);
+	if (err) {
+		dht->joined = joined;
+		listen_end(dht);
+		if (!before.port || listen_at(dht, &before, NULL, NULL) < 0)
+			kad_node_leave(dht_enter(dht));
+	}
+	change_end(dht);
+	return err ? err : membership_await(dht, call);
+}
+
+int membership_leave(struct dht *dht, struct cell_call *call)
+{
+	char path[PATH_MAX];
+	int err;
+
+	if (is_configured(dht))
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   CONF_FILE
+				   " makes this node join; remove `listen` and `bootstrap` "
+				   "there, then run: cell retire dht");
+	err = change_begin(dht, call);
+	if (err)
+		return err;
+	if (unlink(path_of(path, dht, JOINED_FILE)) < 0 && errno != ENOENT) {
+		err = cell_refuse(call, -errno, JOINED_FILE ": %s", strerror(errno));
+	} else {
+		(void)unlink(path_of(path, dht, CELL_DEPLOYED_FILE));
+		listen_end(dht);
+		kad_node_leave(dht_enter(dht));
+		dht->joined = conf_default();
+	}
+	change_end(dht);
+	return err;
+}

@@ -1,0 +1,24 @@
+/* Whether this node is in a DHT: its socket, its seeds, and the files that remember them. */
+#pragma once
+
+#include "dht.h"
+
+/* Read dht.conf and `joined`. */
+int membership_load(struct dht *dht, struct cell_error *err);
+/* Listen and join, if they say so. */
+int membership_resume(struct dht *dht, struct cell_error *err);
+/* Write the peers down, and close the socket. */
+void membership_stop(struct dht *dht);
+
+/* As Bootstrap and Leave of proto/dht.proto. LISTEN may be NULL. */
+int membership_join(struct dht *dht, struct cell_call *call,
+		    const struct kad_endpoint *listen,
+		    const struct conf_endpoints *bootstrap);
+int membership_leave(struct dht *dht, struct cell_call *call);
+
+/* Wait while the node is joining. Until then it would answer as if it were alone. */
+int membership_await(struct dht *dht, struct cell_call *call);
+
+/* After each turn of the node: wakes those who wait, and writes the peers down now and then.
+ */
+void membership_tend(struct dht *dht);

@@ -1,0 +1,34 @@
+/*
+ * The value of an announcement: where its node is.
+ *
+ *	length of the node's name (1), the name, number of addresses (1),
+ *	each as IPv6 or mapped IPv4 address (16) and port (2, little-endian), data to the end
+ */
+#pragma once
+
+#include "kad/record.h"
+
+#include <cell/announce.h>
+
+#define PROVIDER_NAME_MAX      63
+#define PROVIDER_ADDRESSES_MAX 8
+#define PROVIDER_DATA_MAX      CELL_ANNOUNCE_DATA_MAX
+
+struct provider {
+	char node[PROVIDER_NAME_MAX + 1];
+	struct kad_endpoint addresses[PROVIDER_ADDRESSES_MAX];
+	unsigned n_addresses;
+	const uint8_t *data;
+	size_t data_len;
+};
+
+/* Add AT if there is room, and if the nodes of a DHT of SCOPE can use it. */
+void provider_add(struct provider *provider, const struct kad_endpoint *at,
+		  enum kad_scope scope);
+/* The narrowest scope of its addresses. */
+enum kad_scope provider_scope(const struct provider *provider);
+
+/* Returns the length. */
+size_t provider_encode(uint8_t out[KAD_ANNOUNCEMENT_MAX], const struct provider *provider);
+/* Leaves out addresses that are narrower than RECORD's scope. The data stays in RECORD. */
+bool provider_decode(struct provider *ret_provider, const struct kad_record *record);

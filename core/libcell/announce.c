@@ -1,0 +1,84 @@
+/* The announcer's side: one task keeps an Announce stream open. The cell dht does the rest.
+ */
+#include "dht.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/node.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define RETRY_FIRST_MS 100
+#define RETRY_MAX_MS   5000
+
+struct announcer {
+	struct dht_announce_request request;
+	char name[CELL_ANNOUNCE_NAME_MAX + 1];
+	uint8_t data[CELL_ANNOUNCE_DATA_MAX];
+};
+
+/* Until the stream ends. Returns whether the cell dht has answered. */
+static bool stream_hold(struct cell_call *call, const struct announcer *announcer,
+			bool is_quiet)
+{
+	struct dht_announce_cursor reports = dht_announce(call, &announcer->request);
+	char name[2 * sizeof announcer->name], reason[2 * CELL_ERROR_TEXT_MAX];
+	bool has_answered = false;
+
+	while (dht_announce_next(&reports))
+		has_answered = true;
+	if (dht_announce_end(&reports) < 0 && !has_answered && !is_quiet &&
+	    !cell_call_is_cancelled(call))
+		cell_log(CELL_LOG_WARN, "dht", "not_announced", "name=\"%s\" reason=\"%s\"",
+			 cell_log_quote(name, sizeof name, announcer->name),
+			 cell_log_quote(reason, sizeof reason, cell_error(call)->text));
+	return has_answered;
+}
+
+static void keep(struct cell_call *call, void *userdata)
+{
+	struct cell_arena_mark mark = cell_mark(call);
+	uint64_t pause_ms = 0;
+
+	cell_idle_begin(call);
+	do {
+		if (stream_hold(call, userdata, pause_ms > RETRY_FIRST_MS) || pause_ms == 0)
+			pause_ms = RETRY_FIRST_MS;
+		pause_ms = 2 * pause_ms < RETRY_MAX_MS ? 2 * pause_ms : RETRY_MAX_MS;
+		cell_rewind(call, mark);
+	} while (cell_sleep_ms(call, pause_ms) == 0);
+	cell_idle_end(call);
+	free(userdata);
+}
+
+int cell_announce(struct cell_call *call, const char *name, const void *data, size_t len,
+		  uint32_t ttl_s)
+{
+	struct announcer *announcer;
+	int r;
+
+	if (!*name || strlen(name) > CELL_ANNOUNCE_NAME_MAX || len > CELL_ANNOUNCE_DATA_MAX)
+		return cell_refuse(
+			call, CELL_INVALID_ARGUMENT,
+			"an announcement has a name of 1 to %d bytes, and at most %d of data",
+			CELL_ANNOUNCE_NAME_MAX, CELL_ANNOUNCE_DATA_MAX);
+	if (ttl_s && (ttl_s < CELL_ANNOUNCE_TTL_MIN_S || ttl_s > CELL_ANNOUNCE_TTL_MAX_S))
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "the TTL of an announcement is %d s to 7 days, not %u s",
+				   CELL_ANNOUNCE_TTL_MIN_S, ttl_s);
+	announcer = calloc(1, sizeof *announcer);
+	if (!announcer)
+		return no_memory(cell_error_slot(call), "an announcement");
+	memcpy(announcer->name, name, strlen(name));
+	if (len)
+		memcpy(announcer->data, data, len);
+	announcer->request = (struct dht_announce_request){ .name = announcer->name,
+							    .n_data = len,
+							    .data = announcer->data,
+							    .ttl_s = ttl_s };
+	r = cell_spawn_task(call, keep, announcer);
+	if (r == 0)
+		return 0;
+	free(announcer);
+	return cell_refuse(call, r, "no task to announce '%s'", name);
+}
