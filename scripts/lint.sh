@@ -93,7 +93,7 @@ run_each() {
 	TOOL=$1 xargs -P "$(nproc)" -n 1 sh "$temp/one.sh" || failed=1
 }
 
-git ls-files 'core/include/cell/internal/*.h' 'core/*/*.h' 'cells/*/*.h' 'tests/lib/*.h' 'tests/linear/*.h' 'tests/raft/*.h' ':(exclude,glob)core/include/cell/*.h' >"$temp/headers"
+git ls-files 'core/include/cell/internal/*.h' 'core/*/*.h' 'cells/*/*.h' 'tests/lib/*.h' 'tests/linear/*.h' 'tests/raft/*.h' 'tests/dht/*.h' ':(exclude,glob)core/include/cell/*.h' >"$temp/headers"
 sources "$@" >"$temp/sources"
 printf '%s\n' core/include/cell/*.h >"$temp/public"
 run_each public 'public headers as C11, C23, C++' <"$temp/public"

@@ -34,7 +34,7 @@ GENERATED_HEADERS += $(UNIT_PROTOS:%=$(O)/gen/%.cell.h) $(COMPARED_PROTOS:%=$(O)
 # Helpers; test.c is one too: the linker takes its main for tests that have none.
 TESTLIB_MAINS := tests/lib/test.c tests/lib/replay.c
 TESTLIB_OBJECTS := $(call objects,$(filter-out $(MAIN_FILES) tests/lib/disk.c,$(wildcard tests/lib/*.c)) \
-	$(wildcard tests/lib/test.c) $(filter-out %/main.c,$(wildcard tests/linear/*.c tests/raft/*.c))) \
+	$(wildcard tests/lib/test.c) $(filter-out %/main.c,$(wildcard tests/linear/*.c tests/raft/*.c tests/dht/*.c))) \
 	$(TEST_PROTOS:%=$(O)/obj/gen/%.cell.o) \
 	$(UNIT_PROTOS:%=$(O)/obj/gen/%.cell.o) $(COMPARED_OBJECTS)
 TESTLIB := $(if $(strip $(TESTLIB_OBJECTS)),$(O)/lib/libtestlib.a)
@@ -67,6 +67,10 @@ $(foreach t,$(TEST_TOOLS),$(eval $(call program,$(t),$(O)/obj/tests/lib/$(notdir
 # linear FILE...: whether histories are linearizable.
 TEST_TOOLS += $(O)/tests/bin/linear
 $(eval $(call program,$(O)/tests/bin/linear,$(O)/obj/tests/linear/main.o,$(TESTLIB) $(CELL_ARCHIVES),$$(CELL_LIBS)))
+
+# dht-sim: the figures of a simulated DHT.
+TEST_TOOLS += $(O)/tests/bin/dht-sim
+$(eval $(call program,$(O)/tests/bin/dht-sim,$(O)/obj/tests/dht/main.o,$(TESTLIB) $(dht_LIB) $(CELL_ARCHIVES),$$(dht_ALL_LIBS)))
 
 # The cell consensus on a disk that fails.
 FAULTY := $(O)/tests/faulty/consensus/consensus

@@ -1,0 +1,411 @@
+#include "net.h"
+
+#include "dht/kad/storage.h"
+
+#include <cell/cell.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define WALL_AT_START_MS UINT64_C(1800000000000)
+#define FIRST_OCTET      20
+
+struct datagram {
+	struct kad_endpoint from;
+	size_t len;
+	uint8_t bytes[];
+};
+
+struct net_event {
+	uint64_t at_us;
+	unsigned node;
+	struct datagram *datagram; /* NULL: the node's timer */
+};
+
+static void *must(void *memory)
+{
+	cell_assert(memory);
+	return memory;
+}
+
+uint64_t net_below(struct net *net, uint64_t n)
+{
+	return (uint64_t)(chance(&net->random) * (double)n);
+}
+
+void net_fill(struct net *net, void *bytes, size_t len)
+{
+	for (size_t i = 0; i < len; i++)
+		((uint8_t *)bytes)[i] = (uint8_t)net_below(net, 256);
+}
+
+uint64_t net_wall_ms(const struct net *net)
+{
+	return WALL_AT_START_MS + net->now_us / 1000;
+}
+
+/* ---- events: a heap ---- */
+
+static void push(struct net *net, struct net_event event)
+{
+	size_t i = net->n_events++;
+
+	if (i == net->events_max) {
+		net->events_max = 2 * i + 64;
+		net->events = must(reallocarray(net->events, net->events_max, sizeof event));
+	}
+	for (; i > 0 && net->events[(i - 1) / 2].at_us > event.at_us; i = (i - 1) / 2)
+		net->events[i] = net->events[(i - 1) / 2];
+	net->events[i] = event;
+}
+
+static struct net_event pop(struct net *net)
+{
+	struct net_event *events = net->events, first = events[0],
+			 last = events[--net->n_events];
+	size_t i = 0;
+
+	for (size_t child; (child = 2 * i + 1) < net->n_events; i = child) {
+		child += child + 1 < net->n_events &&
+			 events[child + 1].at_us < events[child].at_us;
+		if (events[child].at_us >= last.at_us)
+			break;
+		events[i] = events[child];
+	}
+	events[i] = last;
+	return first;
+}
+
+/* ---- packets ---- */
+
+static struct net_node *node_at(const struct net *net, const struct kad_endpoint *at)
+{
+	const uint8_t *ip = at->ip + 12;
+	unsigned number =
+		(unsigned)(ip[0] - FIRST_OCTET) << 16 | (unsigned)ip[1] << 8 | ip[2];
+
+	return number < net->n_all && ip[3] == 1 ? net->all[number] : NULL;
+}
+
+void net_send(struct net *net, const struct kad_endpoint *from, const struct kad_endpoint *to,
+	      const uint8_t *bytes, size_t len)
+{
+	const struct net_node *a = node_at(net, from), *b = node_at(net, to);
+	struct datagram *datagram;
+	double ms;
+
+	if (!b || (a && a->side != b->side) ||
+	    (net->loss > 0 && chance(&net->random) < net->loss))
+		return;
+	ms = a ? latency_ms(net->latency, a->site, b->site) / 2 : 0;
+	datagram = must(malloc(sizeof *datagram + len));
+	*datagram = (struct datagram){ *from, len };
+	memcpy(datagram->bytes, bytes, len);
+	push(net, (struct net_event){ net->now_us + 100 + (uint64_t)(ms * 1000), b->number,
+				      datagram });
+}
+
+static void on_send(struct kad_io *io, const struct kad_endpoint *to, const uint8_t *bytes,
+		    size_t len)
+{
+	struct net_node *node = cell_container_of(io, struct net_node, io);
+
+	net_send(node->net, &node->at, to, bytes, len);
+}
+
+static enum kad_agreement on_agree(struct kad_io *io, const uint8_t peer[KAD_KEY_SIZE],
+				   uint8_t ret_secret[KAD_SESSION_SIZE])
+{
+	const struct net_node *node = cell_container_of(io, struct net_node, io);
+
+	for (unsigned i = 0; i < KAD_SESSION_SIZE; i++)
+		ret_secret[i] = node->kad.config.key[i] ^ peer[i];
+	return KAD_KNOWN_KEY;
+}
+
+/* ---- running ---- */
+
+static struct kad_node *enter(struct net_node *node)
+{
+	kad_node_set_time(&node->kad, node->net->now_us, net_wall_ms(node->net));
+	return &node->kad;
+}
+
+static void leave(struct net_node *node)
+{
+	uint64_t due_us = kad_node_run(&node->kad);
+
+	if (due_us >= node->due_us)
+		return;
+	node->due_us = due_us;
+	push(node->net, (struct net_event){ due_us, node->number, NULL });
+}
+
+static void deliver(struct net_node *node, const struct datagram *datagram)
+{
+	struct kad_packet packet;
+
+	if (node->net->on_packet)
+		node->net->on_packet(node, &datagram->from, datagram->bytes, datagram->len);
+	if (node->role != HONEST &&
+	    kad_packet_decode(&packet, datagram->bytes, datagram->len) &&
+	    (packet.type == KAD_FIND || packet.type == KAD_STORE))
+		liar_answer(node, &datagram->from, &packet);
+	else
+		kad_node_receive(enter(node), &datagram->from, datagram->bytes,
+				 datagram->len);
+}
+
+static void step(struct net *net)
+{
+	struct net_event event = pop(net);
+	struct net_node *node = net->all[event.node];
+
+	net->now_us = event.at_us;
+	if (node && (event.datagram || event.at_us == node->due_us)) {
+		(void)enter(node);
+		if (event.datagram)
+			deliver(node, event.datagram);
+		else
+			node->due_us = KAD_NEVER;
+		leave(node);
+	}
+	free(event.datagram);
+}
+
+void net_run(struct net *net, uint64_t for_us)
+{
+	uint64_t until_us = net->now_us + for_us;
+
+	while (net->n_events && net->events[0].at_us <= until_us)
+		step(net);
+	net->now_us = until_us;
+}
+
+void net_finish(struct net *net)
+{
+	uint64_t until_us = net->now_us + 2 * MINUTE_US;
+
+	while (net->n_busy) {
+		cell_assert(net->n_events && net->now_us < until_us);
+		step(net);
+	}
+}
+
+/* ---- nodes ---- */
+
+struct net *net_new(uint64_t seed, const struct latency *latency)
+{
+	struct net *net = must(calloc(1, sizeof *net));
+
+	cell_assert(sodium_init() >= 0);
+	*net = (struct net){ .random = seed,
+			     .config = kad_config_default(),
+			     .latency = latency };
+	net->config.limiter_buckets = 64;
+	return net;
+}
+
+void net_free(struct net *net)
+{
+	while (net->n_live)
+		net_kill(net->live[0]);
+	while (net->n_events)
+		free(pop(net).datagram);
+	free(net->events);
+	free(net->all);
+	free(net->live);
+	free(net);
+}
+
+struct net_node *net_add(struct net *net, const uint8_t *key)
+{
+	struct net_node *node = must(calloc(1, sizeof *node));
+	struct kad_config config = net->config;
+	unsigned n = net->n_all++;
+	const uint8_t ip[4] = { (uint8_t)(FIRST_OCTET + (n >> 16)), (uint8_t)(n >> 8),
+				(uint8_t)n, 1 };
+
+	if ((n & (n - 1)) == 0) {
+		net->all = must(reallocarray(net->all, 2 * n + 1, sizeof *net->all));
+		net->live = must(reallocarray(net->live, 2 * n + 1, sizeof *net->live));
+	}
+	*node = (struct net_node){ .io = { on_send, on_agree },
+				   .net = net,
+				   .at = kad_endpoint_v4(ip, 7511),
+				   .number = n,
+				   .place = net->n_live++,
+				   .site = (unsigned)net_below(net, net->latency->n),
+				   .due_us = KAD_NEVER };
+	net->all[n] = net->live[node->place] = node;
+	net_fill(net, config.key, sizeof config.key);
+	net_fill(net, config.seed, sizeof config.seed);
+	if (key)
+		memcpy(config.key, key, sizeof config.key);
+	kad_memtable_init(&node->table);
+	cell_assert(kad_node_init(&node->kad, &config, &node->io, &node->table.map) == 0);
+	(void)enter(node);
+	if (n > 0 && net->all[0])
+		kad_refresh_seed(&node->kad, &net->all[0]->at, 1, 1);
+	leave(node);
+	return node;
+}
+
+void net_grow(struct net *net, unsigned n)
+{
+	for (unsigned i = 0; i < n; i++) {
+		(void)net_add(net, NULL);
+		net_run(net, KAD_SECOND_US / 20);
+	}
+	net_run(net, MINUTE_US);
+}
+
+void net_kill(struct net_node *node)
+{
+	struct net *net = node->net;
+
+	cell_assert(node->n_busy == 0);
+	net->live[node->place] = net->live[--net->n_live];
+	net->live[node->place]->place = node->place;
+	net->all[node->number] = NULL;
+	kad_node_deinit(&node->kad);
+	kad_memtable_clear(&node->table);
+	free(node);
+}
+
+struct net_node *net_pick(struct net *net)
+{
+	for (;;) {
+		struct net_node *node = net->live[net_below(net, net->n_live)];
+
+		if (node->role == HONEST)
+			return node;
+	}
+}
+
+unsigned net_closest(const struct net *net, const struct kad_id *key, enum role role,
+		     struct net_node *out[KAD_K])
+{
+	uint64_t distances[KAD_K];
+	unsigned n = 0;
+
+	for (unsigned i = 0; i < net->n_live; i++) {
+		struct net_node *node = net->live[i];
+		uint64_t distance = kad_distance(&node->kad.routing.self, key);
+		unsigned at;
+
+		if ((n == KAD_K && distance >= distances[n - 1]) ||
+		    (role != ROLES && node->role != role))
+			continue;
+		n += n < KAD_K;
+		for (at = n - 1; at > 0 && distances[at - 1] > distance; at--) {
+			distances[at] = distances[at - 1];
+			out[at] = out[at - 1];
+		}
+		distances[at] = distance;
+		out[at] = node;
+	}
+	return n;
+}
+
+uint64_t net_holds(struct net_node *node, const struct kad_id *key)
+{
+	struct kad_record record;
+
+	return kad_storage_get(&node->table.map, &(struct kad_slot){ .key = *key },
+			       net_wall_ms(node->net), &record)
+		       ? record.sequence
+		       : 0;
+}
+
+/* ---- gets and puts ---- */
+
+static void busy_add(struct net_node *node, int n)
+{
+	node->n_busy += (unsigned)n;
+	node->net->n_busy += (unsigned)n;
+}
+
+static unsigned closest_found(const struct net *net, const struct kad_search *search)
+{
+	struct net_node *truth[KAD_K];
+	unsigned n = net_closest(net, &search->key, ROLES, truth), found = 0;
+
+	for (unsigned i = 0; i < n; i++)
+		for (unsigned j = 0; j < search->n_holders; j++)
+			found += kad_id_equals(&truth[i]->kad.routing.self,
+					       &search->holders[j].contact.id);
+	return found;
+}
+
+static void on_got(struct kad_search *search, void *userdata)
+{
+	struct net_get *get = userdata;
+	struct net *net = get->node->net;
+	struct kad_record record;
+
+	for (size_t i = 0; kad_search_record(search, i, &record); i++) {
+		get->sequence = record.sequence;
+		get->n_visible += kad_record_is_visible(&record, net_wall_ms(net));
+	}
+	get->took_us = net->now_us - get->began_us;
+	get->hops = search->hops;
+	get->n_requests = search->n_requests;
+	if (search->mode == KAD_SEARCH_NODES)
+		get->n_closest = closest_found(net, search);
+	busy_add(get->node, -1);
+	kad_search_free(search);
+}
+
+void net_get(struct net_get *get, struct net_node *node, const struct kad_id *key,
+	     enum kad_search_mode mode)
+{
+	*get = (struct net_get){ .node = node, .began_us = node->net->now_us };
+	busy_add(node, 1);
+	(void)must(kad_search_start(enter(node), key, mode, on_got, get));
+	leave(node);
+}
+
+static void on_put(struct kad_put *done, void *userdata)
+{
+	struct net_put *put = userdata;
+
+	put->result = done->result;
+	put->copies = done->copies;
+	put->record = kad_record_make(put->bytes, &done->record, NULL);
+	busy_add(put->node, -1);
+	kad_put_free(done);
+}
+
+void net_put(struct net_put *put, struct net_node *node,
+	     const struct kad_put_options *options)
+{
+	put->node = node;
+	busy_add(node, 1);
+	(void)must(kad_put_start(enter(node), options, on_put, put));
+	leave(node);
+}
+
+void net_value_init(struct net_value *value, unsigned number)
+{
+	char name[32];
+
+	(void)snprintf(name, sizeof name, "value-%u", number);
+	kad_shared_keys(name, value->owner, value->secret);
+	value->salt = kad_hash(name, strlen(name));
+	value->key = kad_key_of_mutable(value->owner, value->salt.bytes);
+}
+
+struct kad_put_options net_value_next(struct net_value *value, const struct net *net,
+				      uint64_t ttl_ms)
+{
+	value->fields = (struct kad_record){
+		.kind = KAD_MUTABLE,
+		.expires_ms = ttl_ms ? net_wall_ms(net) + ttl_ms : 0,
+		.owner = value->owner,
+		.salt = value->salt.bytes,
+		.value = value->key.bytes,
+		.value_len = ttl_ms ? KAD_ID_SIZE : 0,
+	};
+	return (struct kad_put_options){ .record = &value->fields, .secret = value->secret };
+}
