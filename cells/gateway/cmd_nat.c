@@ -214,9 +214,11 @@ static int rendezvous_change(struct command *command, bool is_add,
 	int err;
 
 	if (!in.node)
-		return command_usage(command, "%s needs a NODE", command_arg(command, 0));
+		return command_fail(command, CELL_INVALID_ARGUMENT, "%s needs a NODE",
+				    command_arg(command, 0));
 	if (!is_add)
-		return host ? command_usage(command, "remove takes no ADDRESS")
+		return host ? command_fail(command, CELL_INVALID_ARGUMENT,
+					   "remove takes no ADDRESS")
 			    : gateway_remove_rendezvous(command_call(command), &in, ret_nat);
 	err = host ? cmd_resolve(command, host, address) : 0;
 	return err ? err : gateway_add_rendezvous(command_call(command), &in, ret_nat);
@@ -231,7 +233,7 @@ int cmd_rendezvous(struct command *command)
 	if (action && strcmp(action, "list") != 0)
 		err = rendezvous_change(command, strcmp(action, "add") == 0, &nat);
 	else if (command_arg(command, 1))
-		err = command_usage(command, "list takes no NODE");
+		err = command_fail(command, CELL_INVALID_ARGUMENT, "list takes no NODE");
 	else
 		err = status_get(command, &nat);
 	if (err || command->is_json)

@@ -116,14 +116,16 @@ static const char *const transport_names[] = {
 
 char *kept_print_settings(const struct store_settings *settings)
 {
+	const char *listen =
+		settings->is_listen_overridden ? settings->kept_listen : settings->listen;
 	struct text text = text_new(1);
 	char nat[NAT_SETTINGS_TEXT_SIZE];
 
 	if (!text.begin)
 		return NULL;
 	put(&text, "# Settings of the gateway; `cell gateway listen` changes them.\n");
-	if (*settings->listen)
-		put(&text, "listen = %s\n", settings->listen);
+	if (*listen)
+		put(&text, "listen = %s\n", listen);
 	put(&text, "discoverable = %s\n", settings->is_discoverable ? "yes" : "no");
 	if (settings->transport)
 		put(&text, "transport = %s\n", transport_names[settings->transport]);

@@ -172,6 +172,8 @@ static int listen_first(struct gateway *gateway, struct cell_error *err)
 	char address[ROSTER_ADDRESS_SIZE];
 	int r;
 
+	gateway->settings.is_listen_overridden = set && *set;
+	memcpy(gateway->settings.kept_listen, gateway->settings.listen, ROSTER_ADDRESS_SIZE);
 	(void)snprintf(address, sizeof address, "%s",
 		       set && *set ? set : gateway->settings.listen);
 	r = listen_bind(gateway, address, err);

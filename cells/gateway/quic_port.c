@@ -36,7 +36,7 @@ static bool burst_takes(const struct udp_burst *burst, const struct quic_path *p
 {
 	return len <= burst->segment && burst->len % burst->segment == 0 &&
 	       burst->len / burst->segment < UDP_BURST_SEGMENTS &&
-	       address_is_equal(&burst->to, &path->remote) &&
+	       memcmp(&burst->to, &path->remote, address_size(&burst->to)) == 0 &&
 	       address_is_same_ip(&burst->from, &path->local);
 }
 

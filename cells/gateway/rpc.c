@@ -191,6 +191,7 @@ static int listen_at(struct cell_call *call, void *self,
 		err = cell_error_slot(call)->code = CELL_UNAVAILABLE;
 	if (err)
 		return err;
+	gateway->settings.is_listen_overridden = false;
 	gateway->settings.is_discoverable = in->discoverable;
 	nearby_changed(gateway->nearby);
 	err = keep_settings(call, gateway);

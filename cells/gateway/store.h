@@ -22,6 +22,9 @@ struct store_settings {
 	bool is_discoverable;
 	enum link_transport transport; /* that links are made over; 0 = what gets through */
 	struct nat_settings nat;
+	/* LISTEN is the environment's, which is not kept: the file keeps KEPT_LISTEN. */
+	bool is_listen_overridden;
+	char kept_listen[ROSTER_ADDRESS_SIZE];
 };
 
 /* FOLDER must exist. Blocks: for the start. 0 or -errno. */

@@ -233,6 +233,7 @@ static void registration_update(struct nat *nat, size_t i)
 	}
 	registration->keep_alive_ns = nat->options.keep_alive_ms * NAT_MS;
 	registration->locals = locals_of(nat->gateway);
+	registration->n_unanswered = 0;
 	registration->due_ns = can_reach(nat, i) ? 0 : UINT64_MAX;
 }
 
