@@ -1,0 +1,47 @@
+/*
+ * gateway.conf as people edit it. Settings that are accepted survive being written and read
+ * again, and give a valid address list.
+ */
+#include "gateway/kept.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+#define MUST(condition)                                                                      \
+	do {                                                                                 \
+		if (!(condition))                                                            \
+			abort();                                                             \
+	} while (0)
+
+static void check(const struct store_settings *settings)
+{
+	struct roster_addresses addresses = { 0 };
+	struct store_settings again;
+	char *first = kept_print_settings(settings), *second;
+
+	MUST(first && kept_parse_settings(&again, first, NULL) == 0);
+	second = kept_print_settings(&again);
+	MUST(second && strcmp(first, second) == 0);
+	nat_settings_advertise(&settings->nat, &addresses);
+	MUST(roster_addresses_are_valid(&addresses));
+	free(first);
+	free(second);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	char *text = strndup(size ? (const char *)data : "", size);
+	struct store_settings settings;
+	struct cell_error err;
+	int r;
+
+	MUST(text);
+	r = kept_parse_settings(&settings, text, &err);
+	MUST(r == 0 || r == CELL_DATA_LOSS);
+	if (r == 0)
+		check(&settings);
+	free(text);
+	return 0;
+}
