@@ -84,11 +84,14 @@ goes() {
 			grep -q "no hole opens to 10.77.0.102:[0-9]*, and rendezvous 10.77.0.1:7411 does not relay" "$dir/why"
 	}
 	until_so 20 refused
-	mesh_on 1 cell gateway nat --relay members
+	mesh_on 1 cell gateway nat --relay members --relay-rate 64K
 	until_so 20 hail 2 3
 	goes 2 3 "relayed 10.77.0.1:7411"
 	goes 3 2 "relayed 10.77.0.1:7411"
-	nat_says 1 '.nat.circuits > 0 and .nat.relayed_bytes > 2400' true
+	# More than the relay passes at once: the stream slows down, and arrives whole.
+	mesh_on 2 cell call "greeter@${name[3]}" greet-many "{\"name\": \"$(printf %0250d 0)\", \"count\": 250}" >"$dir/many"
+	[ "$(wc -l <"$dir/many")" -eq 250 ]
+	nat_says 1 '.nat.circuits > 0 and .nat.relayed_bytes > 62500' true
 
 	mesh_on 1 cell gateway nat --relay nobody
 	nat_says 1 .nat.circuits 0

@@ -56,7 +56,7 @@ fails() {
 	key=ed25519:$(printf 'A%.0s' {1..43})
 	before=$(mesh_on 1 cell gateway --json)
 	fails 2 "keep-alive must be a time from 100ms to 25s" nat --keep-alive 0s --relay anyone
-	fails 2 "relay-rate must be a size from 16K to 1G" nat --relay-rate 0
+	fails 2 "relay-rate must be a size from 64K to 1G" nat --relay-rate 0
 	fails 2 "--relay-circuits: 5000 is not between 1 and 1024" nat --relay-circuits 5000
 	fails 2 "--relay" nat --relay yes
 	fails 2 "add needs a NODE" rendezvous add

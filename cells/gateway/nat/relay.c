@@ -2,10 +2,13 @@
 
 #include "bucket.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 /* A small packet costs the relay as much work as one of this size. */
 #define CHARGE_MIN 256
+
+static_assert(RELAY_RESUME_BYTES * NAT_S / NAT_RELAY_RATE_MIN < RELAY_BURST_NS);
 
 void relay_deinit(struct relay *relay)
 {
@@ -98,11 +101,21 @@ enum datagram_refusal relay_open(struct relay *relay, uint64_t id,
 	return REFUSAL_NONE;
 }
 
+static bool policer_admits(struct policer *policer, uint64_t rate, size_t len,
+			   uint64_t now_ns)
+{
+	uint64_t cost_ns = (len > CHARGE_MIN ? len : CHARGE_MIN) * NAT_S / rate;
+	uint64_t reserve_ns = policer->is_dropping ? RELAY_RESUME_BYTES * NAT_S / rate : 0;
+
+	policer->is_dropping = !bucket_take(&policer->bucket_ns, cost_ns,
+					    RELAY_BURST_NS - reserve_ns, now_ns);
+	return !policer->is_dropping;
+}
+
 bool relay_take(struct relay *relay, const struct endpoint *from,
 		const struct datagram *datagram, uint64_t now_ns)
 {
 	struct circuit *circuit = circuit_find(relay, datagram->id);
-	uint64_t charge = datagram->len > CHARGE_MIN ? datagram->len : CHARGE_MIN;
 	const struct relay_end *to;
 
 	if (!circuit || !is_open(relay, circuit, now_ns))
@@ -116,8 +129,8 @@ bool relay_take(struct relay *relay, const struct endpoint *from,
 	/* Only the node keeps it open: a caller cannot go on sending to a silent address. */
 	if (to == &circuit->caller)
 		circuit->used_ns = now_ns;
-	if (!bucket_take(&circuit->bucket_ns, charge * NAT_S / relay->options->relay_rate,
-			 RELAY_BURST_NS, now_ns)) {
+	if (!policer_admits(&circuit->policers[to == &circuit->caller],
+			    relay->options->relay_rate, datagram->len, now_ns)) {
 		relay->dropped_bytes += datagram->len;
 		return true;
 	}

@@ -10,7 +10,12 @@
 /* An unused circuit lasts so long. A link gives up after 15 s of silence. */
 #define RELAY_IDLE_NS (20 * NAT_S)
 /* A circuit may send the bytes of so long at once. */
-#define RELAY_BURST_NS (250 * NAT_MS)
+#define RELAY_BURST_NS (500 * NAT_MS)
+/*
+ * After a drop nothing passes until there is room for so many bytes. If single packets
+ * passed, they would be QUIC's probes, and the retransmissions after them would never pass.
+ */
+#define RELAY_RESUME_BYTES 16384
 /* Circuits that strangers of one site may open. All strangers get half of the circuits. */
 #define RELAY_SITE_MAX 8
 
@@ -25,11 +30,17 @@ struct relay_end {
 	struct endpoint_pair pair;
 };
 
+struct policer {
+	uint64_t bucket_ns;
+	bool is_dropping;
+};
+
 struct circuit {
 	uint64_t id;
 	struct relay_end caller, node;
 	uint64_t used_ns;
-	uint64_t bucket_ns;
+	/* One for each direction: else a busy sender starves its own acknowledgements. */
+	struct policer policers[2];
 };
 
 /* Its owner sets the first three members, and zeroes the rest. */

@@ -57,7 +57,7 @@ static const char *options_fault(const struct nat_options *options)
 	if (all.relay > NAT_ANYONE)
 		return "relay must be nobody, members or anyone";
 	if (all.relay_rate < NAT_RELAY_RATE_MIN || all.relay_rate > NAT_RELAY_RATE_MAX)
-		return "relay-rate must be a size from 16K to 1G";
+		return "relay-rate must be a size from 64K to 1G";
 	if (all.relay_circuits > NAT_RELAY_CIRCUITS_MAX)
 		return "relay-circuits must be a number from 1 to 1024";
 	return NULL;

@@ -17,9 +17,9 @@
 /* A registration lasts for 60 s, and so outlives one lost keep-alive. */
 #define NAT_KEEP_ALIVE_MAX_MS 25000
 
-/* Bytes a second of one circuit, both directions together. */
+/* Bytes a second of one circuit, in each direction. */
 #define NAT_RELAY_RATE     (UINT64_C(1) << 20)
-#define NAT_RELAY_RATE_MIN (UINT64_C(16) << 10)
+#define NAT_RELAY_RATE_MIN (UINT64_C(64) << 10)
 #define NAT_RELAY_RATE_MAX (UINT64_C(1) << 30)
 
 #define NAT_RELAY_CIRCUITS     64

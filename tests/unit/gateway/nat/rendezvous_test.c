@@ -278,7 +278,7 @@ CASE(a_circuit_serves_only_its_two_ends)
 	assert_sent(0, DATAGRAM_RELAYED, OFFICE);
 }
 
-CASE(a_circuit_passes_its_rate_and_no_more)
+CASE(a_circuit_passes_its_rate_each_way_and_no_more)
 {
 	unsigned n_passed = 0;
 
@@ -287,11 +287,28 @@ CASE(a_circuit_passes_its_rate_and_no_more)
 	(void)enrol(&node, HOME);
 	(void)circuit_ask(&caller, OFFICE, 5);
 	for (unsigned i = 0; i < 2000; i++, now_ns += NAT_MS)
-		n_passed += passes(i % 2 ? HOME : OFFICE, 5);
-	/* Two seconds, and the burst of a quarter. */
-	ck_assert_uint_eq(n_passed, 224);
+		n_passed += passes(HOME, 5);
+	/* Two seconds and the burst, less what a pause holds back. */
+	ck_assert_uint_le(n_passed, 250);
+	ck_assert_uint_ge(n_passed, 250 - 18);
 	ck_assert_uint_eq(rendezvous_sweep(rendezvous, now_ns).dropped_bytes,
-			  1000 * (2000 - 224));
+			  (2000 - n_passed) * UINT64_C(1000));
+	for (unsigned i = 0; i < 50; i++)
+		ck_assert(passes(OFFICE, 5));
+}
+
+CASE(the_first_packet_after_a_drop_leaves_room_for_retransmissions)
+{
+	options.relay = NAT_ANYONE;
+	options.relay_rate = NAT_RELAY_RATE_MIN;
+	(void)enrol(&node, HOME);
+	(void)circuit_ask(&caller, OFFICE, 5);
+	while (passes(HOME, 5))
+		;
+	while (!passes(HOME, 5))
+		now_ns += NAT_MS;
+	for (unsigned i = 0; i < 16; i++)
+		ck_assert(passes(HOME, 5));
 }
 
 CASE(a_circuit_ends_when_the_node_is_silent)
