@@ -30,10 +30,11 @@ static enum dht_scope scope_of_v6(const struct in6_addr *address)
 
 enum dht_scope scope_of(const char *text)
 {
+	const char *via = address_via(text);
 	union address address;
 	struct cell_error err;
 
-	if (address_parse(&address, text, &err) < 0)
+	if (address_parse(&address, via ? via : text, &err) < 0)
 		return DHT_SCOPE_LOOPBACK;
 	return address.any.sa_family == AF_INET
 		       ? scope_of_v4((const uint8_t *)&address.v4.sin_addr)

@@ -7,7 +7,10 @@
 
 #include "dht.cell.h"
 
-/* Text that is no IP address with a port counts as DHT_SCOPE_LOOPBACK. */
+/*
+ * A "via:" address has the scope of its rendezvous. Any other text that is no IP address with
+ * a port counts as DHT_SCOPE_LOOPBACK.
+ */
 enum dht_scope scope_of(const char *address);
 
 /*

@@ -163,6 +163,12 @@ TEST(addresses_have_the_scope_of_their_network)
 		ck_assert_msg(scope_of(local[i]) == DHT_SCOPE_LOOPBACK, "%s", local[i]);
 }
 
+TEST(a_node_behind_nat_has_the_scope_of_its_rendezvous)
+{
+	ck_assert_int_eq(scope_of("via:203.0.113.9:7411"), DHT_SCOPE_PUBLIC);
+	ck_assert_int_eq(scope_of("via:10.0.0.1:7411"), DHT_SCOPE_PRIVATE);
+}
+
 TEST(no_address_is_offered_to_a_wider_network)
 {
 	const struct roster_addresses all = {
