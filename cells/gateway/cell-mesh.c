@@ -72,6 +72,17 @@ static const struct opts_command revoke_table = {
 	.arguments = revoke_arguments,
 };
 
+static const struct opts_argument publish_arguments[] = {
+	{ "NODE", .help = "a member; without any, as many as fit", .is_optional = true,
+	  .repeats = true },
+	{ 0 },
+};
+static const struct opts_command publish_table = {
+	.name = "publish",
+	.summary = "choose the nodes that other meshes call",
+	.arguments = publish_arguments,
+};
+
 static const struct opts_option delete_options[] = {
 	{ 'f', "force", OPTS_FLAG, offsetof(struct options, is_forced),
 	  .help = "also if meshes are still accepted" },
@@ -84,8 +95,8 @@ static const struct opts_command delete_table = {
 };
 
 static const struct opts_command *const commands[] = {
-	&create_table, &key_table,    &accept_table, &list_table,
-	&rename_table, &revoke_table, &delete_table, NULL,
+	&create_table, &key_table,     &accept_table, &list_table, &rename_table,
+	&revoke_table, &publish_table, &delete_table, NULL,
 };
 
 static const struct opts_example examples[] = {
@@ -117,11 +128,16 @@ static json_t *partners_json(const struct mesh_state *state)
 
 static json_t *listing_json(const struct mesh_publication *listing)
 {
+	json_t *nodes;
+
 	if (!listing)
 		return json_null();
-	return json_pack("{s:I, s:I, s:I, s:s}", "nodes", (json_int_t)listing->nodes,
-			 "members", (json_int_t)listing->members, "copies",
-			 (json_int_t)listing->copies, "problem", listing->problem);
+	nodes = json_array();
+	for (size_t i = 0; i < listing->n_nodes; i++)
+		(void)json_array_append_new(nodes, json_string(listing->nodes[i]));
+	return json_pack("{s:o, s:I, s:I, s:s}", "nodes", nodes, "members",
+			 (json_int_t)listing->members, "copies", (json_int_t)listing->copies,
+			 "problem", listing->problem);
 }
 
 static int print_json(struct command *command, const struct mesh_state *state)
@@ -183,16 +199,17 @@ static void print_certificate(struct command *command, uint64_t expires_ms)
 
 static void print_listing(struct command *command, const struct mesh_publication *listing)
 {
-	if (*listing->problem)
+	if (*listing->problem) {
 		out_print(&command->out, OUT_WARN, "listing      %s\n", listing->problem);
-	else
-		out_print(&command->out,
-			  listing->nodes < listing->members ? OUT_WARN : OUT_PLAIN,
-			  "listing      %" PRIu32 " of %" PRIu32 " %s, %" PRIu32
-			  " %s in the DHT\n",
-			  listing->nodes, listing->members,
-			  listing->members == 1 ? "node" : "nodes", listing->copies,
-			  listing->copies == 1 ? "copy" : "copies");
+		return;
+	}
+	out_print(&command->out, OUT_PLAIN, "listing     ");
+	for (size_t i = 0; i < listing->n_nodes; i++)
+		out_print(&command->out, OUT_PLAIN, " %s", listing->nodes[i]);
+	out_print(&command->out, OUT_PLAIN,
+		  " (%zu of %" PRIu32 "), %" PRIu32 " %s in the DHT\n", listing->n_nodes,
+		  listing->members, listing->copies,
+		  listing->copies == 1 ? "copy" : "copies");
 }
 
 /* ---- the commands ---------------------------------------------------------- */
@@ -305,6 +322,22 @@ static int revoke_mesh(struct command *command)
 	return 0;
 }
 
+static int publish(struct command *command)
+{
+	const struct mesh_publish_request request = {
+		.n_nodes = command->opts.n_args,
+		.nodes = (const char *const *)command->opts.args
+	};
+	struct mesh_state state;
+	int err = mesh_publish(command_call(command), &request, &state);
+
+	if (err || command->is_json)
+		return err ? err : print_json(command, &state);
+	command_note(command, "the listing will have %s; `cell mesh` shows it",
+		     request.n_nodes ? "only these nodes" : "as many members as fit");
+	return 0;
+}
+
 static int delete_key(struct command *command, const struct options *options)
 {
 	struct mesh_state state;
@@ -367,6 +400,8 @@ static int run(struct command *command, const struct options *options)
 		return rename_mesh(command);
 	if (chosen == &revoke_table)
 		return revoke_mesh(command);
+	if (chosen == &publish_table)
+		return publish(command);
 	return chosen == &delete_table ? delete_key(command, options) : show(command);
 }
 

@@ -38,6 +38,26 @@ void policy_renew(struct policy *policy, const uint8_t node[IDENTITY_KEY_SIZE],
 			  now_ms + policy->valid_ms);
 }
 
+bool policy_publishes(const struct policy *policy, const uint8_t node[IDENTITY_KEY_SIZE])
+{
+	for (size_t i = 0; i < policy->n_published; i++)
+		if (keys_are_equal(policy->published[i], node))
+			return true;
+	return !policy->n_published;
+}
+
+int policy_publish(struct policy *policy, const uint8_t node[IDENTITY_KEY_SIZE],
+		   struct cell_error *err)
+{
+	if (policy->n_published && policy_publishes(policy, node))
+		return 0;
+	if (policy->n_published == LISTING_NODES_MAX)
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "a listing has at most %d nodes",
+				 LISTING_NODES_MAX);
+	memcpy(policy->published[policy->n_published++], node, IDENTITY_KEY_SIZE);
+	return 0;
+}
+
 /* ---- accepted meshes ------------------------------------------------------- */
 
 const struct policy_mesh *policy_find_name(const struct policy *policy, const char *name)

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "certificate.h"
+#include "listing.h"
 
 #include <cell/internal/foreign.h>
 
@@ -30,6 +31,8 @@ struct policy {
 	struct identity secret;            /* a holder's */
 	uint64_t valid_ms;                 /* a holder's: of what it signs */
 	uint8_t holder[IDENTITY_KEY_SIZE]; /* a member's: the node whose grants count */
+	size_t n_published; /* a holder's: the nodes for the listing; 0 = as many as fit */
+	uint8_t published[LISTING_NODES_MAX][IDENTITY_KEY_SIZE];
 	size_t n_accepted;
 	struct policy_mesh accepted[POLICY_ACCEPTED_MAX]; /* ordered by name */
 };
@@ -46,6 +49,12 @@ int policy_hold(struct policy *policy, const uint8_t seed[IDENTITY_KEY_SIZE],
 /* A holder signs a new certificate for its own NODE. */
 void policy_renew(struct policy *policy, const uint8_t node[IDENTITY_KEY_SIZE],
 		  uint64_t now_ms);
+
+/* One more NODE for the listing. 0, or CELL_INVALID_ARGUMENT: too many. */
+int policy_publish(struct policy *policy, const uint8_t node[IDENTITY_KEY_SIZE],
+		   struct cell_error *err);
+/* Whether the listing may have NODE. */
+bool policy_publishes(const struct policy *policy, const uint8_t node[IDENTITY_KEY_SIZE]);
 
 /* NULL: not accepted. */
 const struct policy_mesh *policy_find_name(const struct policy *policy, const char *name);

@@ -1,10 +1,11 @@
 /*
  * The file `federation`, version 1. Lines are words with spaces between them; '#' begins a
- * comment. After `version` comes `secret` or `granted`, then any number of `accept`:
+ * comment. After `version` comes `secret` or `granted`, then the others:
  *
  *	version 1
  *	secret SEED VALID_MS             on the key's holder
  *	granted HOLDER_KEY CERTIFICATE   on every other member
+ *	publish NODE_KEY                 on the holder, if its owner has chosen the nodes
  *	accept NAME KEY
  *
  * SEED and CERTIFICATE are in base64url.
@@ -39,6 +40,10 @@ size_t policy_print(const struct policy *policy, char out[POLICY_TEXT_MAX])
 		sodium_bin2base64(base64, sizeof base64, certificate, sizeof certificate,
 				  BASE64);
 		len += (size_t)snprintf(out + len, LINE_SIZE, "granted %s %s\n", key, base64);
+	}
+	for (size_t i = 0; i < policy->n_published; i++) {
+		identity_print(key, policy->published[i]);
+		len += (size_t)snprintf(out + len, LINE_SIZE, "publish %s\n", key);
 	}
 	for (size_t i = 0; i < policy->n_accepted; i++) {
 		identity_print(key, policy->accepted[i].key);
@@ -100,6 +105,14 @@ static int take_granted(struct parser *parser, const char *holder, const char *c
 				  parser->node, &parser->err);
 }
 
+static int take_publish(struct parser *parser, const char *text)
+{
+	uint8_t key[IDENTITY_KEY_SIZE];
+	int r = identity_parse(key, text, &parser->err);
+
+	return r < 0 ? r : policy_publish(&parser->policy, key, &parser->err);
+}
+
 static int take_words(struct parser *parser, char **words, size_t n)
 {
 	if (!parser->has_version) {
@@ -109,6 +122,9 @@ static int take_words(struct parser *parser, char **words, size_t n)
 			       ? 0
 			       : malformed(parser, "expected 'version 1'");
 	}
+	if (parser->policy.role == POLICY_HOLDER && n == 2 &&
+	    strcmp(words[0], "publish") == 0)
+		return take_publish(parser, words[1]);
 	if (parser->policy.role != POLICY_NO_KEY)
 		return n == 3 && strcmp(words[0], "accept") == 0
 			       ? policy_accept(&parser->policy, words[1], words[2],

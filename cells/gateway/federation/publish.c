@@ -12,34 +12,38 @@
 #define STORE_AGAIN_MS (UINT64_C(10) * 60 * 1000)
 #define PUT_MS         20000
 
-/* Returns the narrowest scope of the addresses that were listed. */
-static enum dht_scope add_member(struct listing *listing, const struct roster_member *member,
-				 enum dht_scope network)
+/* A listing that is being made. */
+struct draft {
+	struct listing *listing;
+	const struct policy *policy;
+	enum dht_scope network;
+	enum dht_scope narrowest; /* of its addresses */
+};
+
+static void add_member(struct draft *draft, const struct roster_member *member)
 {
 	struct roster_addresses addresses;
-	enum dht_scope scope = scope_filter(&addresses, &member->card.addresses, network);
+	enum dht_scope scope =
+		scope_filter(&addresses, &member->card.addresses, draft->network);
 
-	return addresses.n && listing_add(listing, member->key, &addresses)
-		       ? scope
-		       : DHT_SCOPE_PUBLIC;
+	if (addresses.n && policy_publishes(draft->policy, member->key) &&
+	    listing_add(draft->listing, member->key, &addresses) && scope > draft->narrowest)
+		draft->narrowest = scope;
 }
 
 /* This node first, then as many members as fit. Returns the listing's scope. */
-static enum dht_scope list_members(struct listing *listing, const struct roster *roster,
+static enum dht_scope list_members(struct listing *listing,
+				   const struct federation *federation,
 				   enum dht_scope network)
 {
-	enum dht_scope narrowest = add_member(listing, roster_self(roster), network);
+	const struct roster *roster = federation->gateway->roster;
+	struct draft draft = { listing, &federation->policy, network, DHT_SCOPE_PUBLIC };
 
-	for (size_t i = 0; i < roster_count(roster); i++) {
-		const struct roster_member *member = roster_at(roster, i);
-		enum dht_scope scope = roster_trusts(roster, member->key)
-					       ? add_member(listing, member, network)
-					       : DHT_SCOPE_PUBLIC;
-
-		if (scope > narrowest)
-			narrowest = scope;
-	}
-	return narrowest;
+	add_member(&draft, roster_self(roster));
+	for (size_t i = 0; i < roster_count(roster); i++)
+		if (roster_trusts(roster, roster_at(roster, i)->key))
+			add_member(&draft, roster_at(roster, i));
+	return draft.narrowest;
 }
 
 /* The wall clock may have been set back since the last version was signed. */
@@ -118,7 +122,7 @@ static int publish(struct federation *federation, struct cell_call *call)
 		return r;
 	listing.expires_ms = federation->policy.certificate.expires_ms;
 	/* A scope of a later release counts as the widest. */
-	scope = list_members(&listing, federation->gateway->roster,
+	scope = list_members(&listing, federation,
 			     stats.scope <= DHT_SCOPE_LOOPBACK ? stats.scope
 							       : DHT_SCOPE_PUBLIC);
 	if (is_current(publisher, &listing, &stats))

@@ -69,16 +69,28 @@ static const struct mesh_publication *describe_publication(
 	const struct federation *federation, struct cell_arena *arena)
 {
 	const struct publisher *publisher = &federation->publisher;
+	const struct roster *roster = federation->gateway->roster;
 	struct mesh_publication *out = cell_arena_alloc(arena, sizeof *out);
+	const char **nodes = cell_arena_calloc(arena, LISTING_NODES_MAX, sizeof *nodes);
 
-	if (!out)
+	if (!out || !nodes)
 		return NULL;
 	*out = (struct mesh_publication){
-		.nodes = (uint32_t)publisher->listing.n_nodes,
-		.members = (uint32_t)roster_others(federation->gateway->roster) + 1,
+		.nodes = nodes,
+		.members = (uint32_t)roster_others(roster) + 1,
 		.copies = publisher->copies,
 		.problem = cell_arena_strdup(arena, publication_problem(publisher)),
 	};
+	for (size_t i = 0; i < publisher->listing.n_nodes; i++) {
+		const struct roster_member *member =
+			roster_find(roster, publisher->listing.nodes[i].key);
+
+		if (!member)
+			continue;
+		nodes[out->n_nodes] = cell_arena_strdup(arena, member->name);
+		if (!nodes[out->n_nodes++])
+			return NULL;
+	}
 	return out->problem ? out : NULL;
 }
 
@@ -215,6 +227,30 @@ static int rename_mesh(struct cell_call *call, void *self,
 	return commit(call, federation, r, out);
 }
 
+static int publish(struct cell_call *call, void *self, const struct mesh_publish_request *in,
+		   struct mesh_state *out)
+{
+	struct federation *federation = self;
+	struct policy next = federation->policy;
+	int r = holder_only(call, federation);
+
+	next.n_published = 0;
+	for (size_t i = 0; r == 0 && i < in->n_nodes; i++) {
+		const struct roster_member *member =
+			roster_find_name(federation->gateway->roster, in->nodes[i]);
+
+		r = member ? policy_publish(&next, member->key, cell_error_slot(call))
+			   : cell_refuse(
+				     call, CELL_NOT_FOUND,
+				     "the mesh has no node '%.63s' (cell topology lists them)",
+				     in->nodes[i]);
+	}
+	if (r == 0)
+		federation->policy = next;
+	policy_wipe(&next);
+	return commit(call, federation, r, out);
+}
+
 static int find(struct cell_call *call, void *self, const struct mesh_find_request *in,
 		struct mesh_offers *out)
 {
@@ -228,5 +264,6 @@ const struct mesh_handlers federation_handlers = {
 	.accept = accept_mesh,
 	.revoke = revoke_mesh,
 	.rename = rename_mesh,
+	.publish = publish,
 	.find = find,
 };

@@ -244,6 +244,22 @@ TEST(the_fullest_policy_comes_back_from_its_text, .before = hold)
 	ck_assert_mem_eq(got.accepted, policy.accepted, sizeof got.accepted);
 }
 
+TEST(a_listing_has_any_node_until_some_are_chosen, .before = hold)
+{
+	static char text[POLICY_TEXT_MAX];
+	uint8_t key[IDENTITY_KEY_SIZE] = { 0 };
+
+	ck_assert(policy_publishes(&policy, of(HOLDER)->key));
+	for (; key[0] < LISTING_NODES_MAX; key[0]++)
+		ck_assert_int_eq(policy_publish(&policy, key, &err), 0);
+	fails(policy_publish(&policy, key, &err), CELL_INVALID_ARGUMENT, "at most 16");
+	(void)policy_print(&policy, text);
+	ck_assert_int_eq(policy_parse(&policy, text, of(HOLDER)->key, &err), 0);
+	ck_assert(!policy_publishes(&policy, of(HOLDER)->key));
+	key[0]--;
+	ck_assert(policy_publishes(&policy, key));
+}
+
 TEST(a_damaged_file_is_refused_with_its_line)
 {
 	static const char *const texts[][2] = {
