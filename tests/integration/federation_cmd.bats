@@ -14,6 +14,7 @@ acme=ed25519:2tvRhKLVJvHr3VwG_a2TWbIodZtNf3nWZon6JUqthUY
 
 # shows I FILTER VALUE: jq finds VALUE in the `cell mesh` of node I
 shows() { [ "$(mesh_on "$1" cell mesh --json 2>/dev/null | jq -r "$2")" = "$3" ]; }
+is_private() { shows "$1" '.key == ""' true; }
 
 @test "an owner creates a key, and accepts, renames and revokes a mesh" {
 	mesh_up 1
@@ -57,7 +58,7 @@ shows() { [ "$(mesh_on "$1" cell mesh --json 2>/dev/null | jq -r "$2")" = "$3" ]
 
 @test "a file of version 1 is read, and members follow its holder" {
 	mesh_up 1
-	until_so 20 shows 1 .key ""
+	until_so 20 is_private 1
 	mesh_down 1
 	install -m 600 "$BATS_TEST_DIRNAME/federation-1/federation" "${home[1]}/state/gateway"
 	chown --reference="${home[1]}/state/gateway" "${home[1]}/state/gateway/federation"
@@ -74,10 +75,10 @@ shows() { [ "$(mesh_on "$1" cell mesh --json 2>/dev/null | jq -r "$2")" = "$3" ]
 	mesh_down 2
 	mesh_on 1 cell mesh delete --force
 	mesh_again 2
-	until_so 20 shows 2 .key ""
+	until_so 20 is_private 2
 
 	key=$(mesh_on 1 cell mesh create)
 	until_so 20 shows 2 .key "$key"
 	mesh_on 2 cell gateway leave
-	shows 2 .key ""
+	is_private 2
 }

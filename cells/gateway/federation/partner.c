@@ -27,6 +27,7 @@ void partner_node_failed(struct partner_node *node, const struct cell_error *why
 	node->trunk = NULL;
 	node->failed_ns = clock_ns(CLOCK_MONOTONIC);
 	node->is_silent =
+		why->code != CELL_PERMISSION_DENIED &&
 		node->failed_ns - node->dialled_ns > (uint64_t)(DIAL_ADDRESS_S * 1e9);
 	if (why->code == CELL_PERMISSION_DENIED)
 		(void)cell_fail(

@@ -1,8 +1,7 @@
 /*
  * A search takes steps until nothing is pending. A step looks at each partner and node, and
- * starts what is missing: a lookup, a dial, a query. A failure counts only if it happened
- * during the search, so a caller never gets the error of an attempt from before the owners'
- * last change.
+ * starts what is missing: a lookup, a dial, a query. A refusal counts only if it came during
+ * the search, so a call succeeds as soon as both owners have accepted.
  */
 #include "search.h"
 
@@ -21,6 +20,10 @@
 #define LINK_WAIT_MS (CELL_CONNECT_TIMEOUT_MS - 2000)
 /* A node that can take the call has answered. A better one has so much longer. */
 #define GRACE_NS (100 * MS)
+
+/* A lookup or a time-out takes seconds. Its outcome counts for searches that begin so soon.
+ */
+#define RECENT_NS (2000 * MS)
 
 /* A query on one link. */
 struct ask {
@@ -197,7 +200,7 @@ static void step_node(struct search *search, struct partner_node *node)
 		step_linked(search, trunk);
 	} else if (trunk) {
 		search->is_reached = true;
-	} else if (node->failed_ns >= search->began_ns) {
+	} else if (node->failed_ns + (node->is_silent ? RECENT_NS : 0) >= search->began_ns) {
 		/* A refusal says more than a node that is down. */
 		if (search->why.code != CELL_PERMISSION_DENIED)
 			search->why = node->why;
@@ -224,6 +227,14 @@ static bool has_result(const struct search *search)
 	return search->filter ? search->n_offers > 0 : search->is_reached;
 }
 
+/* The mesh may have a new node, or a node another address. */
+static bool doubts_listing(const struct search *search, const struct partner *partner)
+{
+	return is_named(search) && !has_result(search) && !search->is_asking &&
+	       search->why.code != CELL_PERMISSION_DENIED &&
+	       partner->looked_ns + RECENT_NS < search->began_ns;
+}
+
 static void step_partner(struct search *search, struct partner *partner)
 {
 	if (!has_listing(partner)) {
@@ -238,9 +249,7 @@ static void step_partner(struct search *search, struct partner *partner)
 	for (size_t i = 0; i < LISTING_NODES_MAX; i++)
 		if (has_id(&partner->nodes[i], search->place.id))
 			step_node(search, &partner->nodes[i]);
-	/* The mesh may have a new node, or a node another address. */
-	if (is_named(search) && !has_result(search) && !search->is_asking &&
-	    !has_looked(search, partner))
+	if (doubts_listing(search, partner) && !has_looked(search, partner))
 		search->is_pending = true;
 }
 
