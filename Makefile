@@ -307,7 +307,7 @@ help:
 #: make test          all tests; T=word runs those whose path has the word
 #: make run-mesh      start three nodes on this machine, joined, and show them; NODES=n
 #: make stop-mesh     end them
-#: make bench         print the benchmark tables
+#: make bench         print the benchmark tables; tests/bench/README.md lists the parts
 #: make install       PREFIX=/usr/local, DESTDIR=; uninstall takes the same away
 #: make clean         remove the build folder
 #:

@@ -38,7 +38,7 @@ test='check bats shellcheck clang clang-tidy clang-format cppcheck valgrind
 	etcd-server etcd-client openssl faketime pgbouncer nftables'
 bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libnats-dev libgrpc++-dev
 	protobuf-compiler-grpc nats-server dbus-broker redis-server libhiredis-dev libsqlite3-dev
-	postgresql libpq-dev etcd-server etcd-client jq'
+	postgresql libpq-dev etcd-server etcd-client jq libopendht-dev'
 
 # toolchain COMMAND PACKAGE...: Debian's packages, unless the machine has the command already
 toolchain() {

@@ -1,6 +1,6 @@
 # The benchmarks: `make bench`, `make bench BENCH=--full`, `make bench-cellc`,
-# `make bench-consensus`, `make bench-clients`, `make bench-registry`, `make bench-check`.
-# Nothing else builds them.
+# `make bench-consensus`, `make bench-clients`, `make bench-registry`, `make bench-dht`,
+# `make bench-check`. Nothing else builds them.
 #
 # A peer whose library is missing is not built; the driver then names the package.
 
@@ -179,14 +179,38 @@ BENCH_CONSENSUS_RUN := O=$(O) tests/bench/consensus.sh $(if $(filter --full,$(BE
 BENCH_REGISTRY := $(O)/bin/cell $(O)/bin/cell-registry $(O)/tests/bin/index_maker
 BENCH_REGISTRY_RUN := O=$(O) /usr/bin/python3 tests/bench/registry.py $(filter --full --check,$(BENCH))
 
+$(BENCH_OBJ)/dht_cell.o: | $(GENERATED_HEADERS)
+BENCH_CFLAGS_dht_cell := -Icells
+BENCH_DHT_LOAD := $(BENCH_OBJ)/dht_load.o $(BENCH_HARNESS)
+$(BENCH_OUT)/dht_cell: $(BENCH_OBJ)/dht_cell.o $(BENCH_DHT_LOAD) $(dht_LIB) $(PROTO_LIB) $(LIBCELL)
+	@mkdir -p $(@D)
+	$(call say,LD,$@) $(CC) $(CELL_CFLAGS) $(CFLAGS) $(CELL_LDFLAGS) $(LDFLAGS) -o $@ $^ \
+		$(dht_ALL_LIBS) $(LDLIBS)
+
+$(BENCH_OUT)/dht_opendht: $(BENCH_OBJ)/dht_opendht.o $(BENCH_DHT_LOAD)
+	@mkdir -p $(@D)
+	$(call say,LD,$@) $(CXX) $(CELL_LDFLAGS) $(LDFLAGS) -o $@ $^ \
+		$(call pkg_libs,opendht gnutls) -pthread $(LDLIBS)
+
+# RTT names a matrix of round trips. PARTS chooses among what dht.py -h lists.
+BENCH_DHT := all $(O)/tests/bin/dht-sim $(BENCH_OUT)/dht_cell \
+	$(call bench_if,$(BENCH_OUT)/dht_opendht,opendht)
+BENCH_DHT_RUN := O=$(O) /usr/bin/python3 tests/bench/dht.py $(PARTS) $(if $(RTT),--rtt='$(RTT)') \
+	$(filter --full --check,$(BENCH))
+
 include tests/bench/clients/rules.mk
 
-bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BENCH_REGISTRY)
+bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BENCH_REGISTRY) \
+		$(BENCH_DHT)
 	$(BENCH_OUT)/bench $(BENCH)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CONSENSUS_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CLIENTS_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_REGISTRY_RUN))
+	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_DHT_RUN))
+
+bench-dht: $(BENCH_DHT)
+	$(BENCH_DHT_RUN)
 
 bench-registry: $(BENCH_REGISTRY)
 	$(BENCH_REGISTRY_RUN)
@@ -197,14 +221,16 @@ bench-consensus: $(BENCH_CONSENSUS)
 bench-cellc: $(BENCH_CELLC)
 	O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS)
 
-bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BENCH_REGISTRY)
+bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BENCH_REGISTRY) \
+		$(BENCH_DHT)
 	$(BENCH_OUT)/bench --check
 	O=$(O) tests/bench/cellc.sh -n 1 core/libcell/guess.c
 	O=$(O) tests/bench/consensus.sh -q
 	$(BENCH_CLIENTS_RUN) --check
 	$(BENCH_REGISTRY_RUN) --check
+	$(BENCH_DHT_RUN) --check
 
-.PHONY: bench-registry bench-cellc bench-consensus bench-check bench-programs bench-kv-load
+.PHONY: bench-dht bench-registry bench-cellc bench-consensus bench-check bench-programs bench-kv-load
 bench-kv-load: $(BENCH_OUT)/kv_load
 bench-programs: $(BENCH_PROGRAMS) $(BENCH_OUT)/kv_load
 
