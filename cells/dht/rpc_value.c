@@ -158,6 +158,7 @@ static int signature_take(struct dht *dht, struct cell_call *call,
 			       "a signature has %d bytes, and a sequence number from 1 on",
 			       KAD_SIGNATURE_SIZE);
 	record->sequence = in->sequence;
+	record->nonce = in->nonce;
 	record->expires_ms = record->forget_ms = in->expires_ms;
 	record->signature = in->signature;
 	whole = kad_record_make(bytes, record, NULL);

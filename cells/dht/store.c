@@ -35,7 +35,10 @@ struct store {
 	struct condition changed, wanted, committed;
 	uint64_t n_begun, n_ended; /* commits */
 	unsigned n_syncing;
-	struct cell_error trouble;
+	uint64_t n_failed;
+	struct cell_error trouble; /* of the last commit */
+	struct cell_error failure; /* of the last one that has failed */
+	struct cell_error damage;  /* of a read; it lasts */
 	struct cell_error outcome; /* the thread's */
 };
 
@@ -60,7 +63,7 @@ static bool disk_seek(struct store *store, const struct kad_slot *from,
 {
 	struct cell_store_bytes key, value;
 	int r = store->cursor.handle ? cell_store_seek(&store->cursor, key_of(from), false,
-						       &key, &value, &store->trouble)
+						       &key, &value, &store->damage)
 				     : CELL_STORE_ABSENT;
 
 	if (r != 0 || key.len > sizeof ret_entry->slot || value.len <= 8)
@@ -206,9 +209,13 @@ static void batch_end(struct store *store)
 			 cell_status_name(store->outcome.code), store->committing.n);
 	store->trouble = store->outcome;
 	store->is_refusing = store->outcome.code != 0;
+	if (store->outcome.code) {
+		store->failure = store->outcome;
+		store->n_failed++;
+	}
 	kad_memtable_clear(&store->committing);
 	reader_end(store);
-	(void)reader_begin(store, &store->trouble);
+	(void)reader_begin(store, &store->damage);
 	store->n_ended++;
 	condition_wake(&store->committed);
 }
@@ -236,7 +243,12 @@ static void commits_run(struct cell_call *call, void *userdata)
 	cell_idle_end(call);
 }
 
-int store_sync(struct store *store, struct cell_call *call)
+uint64_t store_mark(const struct store *store)
+{
+	return store->n_failed;
+}
+
+int store_sync(struct store *store, struct cell_call *call, uint64_t mark)
 {
 	uint64_t wanted = store->n_begun + (store->pending.n > 0);
 	int err = 0;
@@ -246,8 +258,8 @@ int store_sync(struct store *store, struct cell_call *call)
 	while (!err && store->n_ended < wanted)
 		err = condition_wait(&store->committed, call);
 	store->n_syncing--;
-	if (!err && store->trouble.code)
-		return cell_refuse(call, store->trouble.code, "%s", store->trouble.text);
+	if (!err && store->n_failed != mark)
+		return cell_refuse(call, store->failure.code, "%s", store->failure.text);
 	return err;
 }
 
@@ -336,7 +348,7 @@ struct kad_map *store_map(struct store *store)
 
 const struct cell_error *store_trouble(const struct store *store)
 {
-	return &store->trouble;
+	return store->damage.code ? &store->damage : &store->trouble;
 }
 
 int store_count(struct store *store, uint64_t *ret_records, uint64_t *ret_bytes,

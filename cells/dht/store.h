@@ -22,10 +22,11 @@ void store_close(struct store *store);
 
 struct kad_map *store_map(struct store *store);
 
-/* Wait until all changes so far are on the disk. */
-int store_sync(struct store *store, struct cell_call *call);
+/* Wait until all changes are on the disk. Fails if any since store_mark() has been lost. */
+uint64_t store_mark(const struct store *store);
+int store_sync(struct store *store, struct cell_call *call, uint64_t mark);
 
-/* Why the last commit or read has failed; code 0 and no text if it has not. */
+/* Why the last commit has failed, or any read; else code 0 and no text. */
 const struct cell_error *store_trouble(const struct store *store);
 
 /* Of what has been committed. */

@@ -66,6 +66,7 @@ void liar_answer(struct net_node *node, const struct kad_endpoint *from,
 		reply.flags = KAD_HOT | KAD_CACHED;
 	}
 	(void)node->io.agree(&node->io, request->sender, session);
+	kad_packet_bind(session, request->bytes, request->len);
 	net_send(node->net, &node->at, from, bytes,
 		 kad_packet_encode(bytes, &reply, session));
 }

@@ -326,8 +326,7 @@ static void cas(struct stage *stage)
 			struct kad_put_options options =
 				net_value_next(value, stage->net, HOUR_MS);
 
-			value->fields.value = (const uint8_t *)&i;
-			value->fields.value_len = sizeof i;
+			/* All write the same bytes in the same millisecond. */
 			options.compares = true;
 			options.expected = round;
 			net_put(&puts[i], net_pick(stage->net), &options);

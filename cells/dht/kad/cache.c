@@ -45,13 +45,13 @@ bool kad_cache_count(struct kad_node *node, const struct kad_id *key)
 	return node->now_us < entry->hot_until_us;
 }
 
-bool kad_cache_get(struct kad_node *node, const struct kad_id *key,
+bool kad_cache_get(struct kad_node *node, const struct kad_id *key, bool is_for_others,
 		   struct kad_record *ret_record)
 {
 	const struct kad_cached *entry = entry_for(node, key);
 
 	if (!entry->bytes || !kad_id_equals(&entry->key, key) ||
-	    node->now_us >= entry->good_until_us)
+	    node->now_us >= entry->good_until_us || (is_for_others && !entry->is_first_hand))
 		return false;
 	node->counters.cache_hits++;
 	return kad_record_parse(ret_record, entry->bytes, entry->len) &&
@@ -75,6 +75,7 @@ void kad_cache_put(struct kad_node *node, const struct kad_id *key,
 	if (entry->bytes)
 		memcpy(entry->bytes, record->bytes, record->len);
 	entry->len = record->len;
+	entry->is_first_hand = false;
 	entry->good_until_us = node->now_us + KAD_CACHE_US;
 	if (entry->hot_until_us < entry->good_until_us)
 		entry->hot_until_us = entry->good_until_us;
@@ -94,8 +95,10 @@ static void on_fetched(struct kad_search *search, void *userdata)
 	struct kad_record record;
 
 	entry->search = NULL;
-	if (kad_search_record(search, 0, &record))
+	if (kad_search_record(search, 0, &record)) {
 		kad_cache_put(search->node, &entry->key, &record);
+		entry->is_first_hand = true;
+	}
 	kad_search_free(search);
 }
 
@@ -103,11 +106,9 @@ void kad_cache_fill(struct kad_node *node, const struct kad_id *key)
 {
 	struct kad_cached *entry = entry_for(node, key);
 
-	if (entry->search || node->now_us < entry->good_until_us)
+	if (entry->search || node->now_us < entry->fetch_us)
 		return;
-	free(entry->bytes);
-	entry->bytes = NULL;
-	entry->good_until_us = node->now_us + KAD_CACHE_US;
+	entry->fetch_us = node->now_us + KAD_CACHE_US;
 	entry->search =
 		kad_search_start(node, key, KAD_SEARCH_QUICK_UNCACHED, on_fetched, entry);
 }

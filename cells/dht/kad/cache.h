@@ -21,8 +21,9 @@ struct kad_cached {
 	struct kad_id key;
 	unsigned asks;
 	uint64_t counted_us; /* when counting began */
-	uint64_t hot_until_us, good_until_us;
-	uint8_t *bytes; /* of the record, or NULL */
+	uint64_t hot_until_us, good_until_us, fetch_us;
+	bool is_first_hand; /* from the holders, not from other caches */
+	uint8_t *bytes;     /* of the record, or NULL */
 	size_t len;
 	struct kad_search *search; /* that fetches it */
 };
@@ -36,8 +37,11 @@ void kad_cache_clear(struct kad_cache *cache);
 /* Somebody asks for KEY. Returns whether it is hot. */
 bool kad_cache_count(struct kad_node *node, const struct kad_id *key);
 
-/* The record is good until the next call of kad_cache_put() or kad_cache_count(). */
-bool kad_cache_get(struct kad_node *node, const struct kad_id *key,
+/*
+ * Others get only first-hand copies: else caches could renew each other for ever.
+ * The record is good until the next call of kad_cache_put() or kad_cache_count().
+ */
+bool kad_cache_get(struct kad_node *node, const struct kad_id *key, bool is_for_others,
 		   struct kad_record *ret_record);
 void kad_cache_put(struct kad_node *node, const struct kad_id *key,
 		   const struct kad_record *record);

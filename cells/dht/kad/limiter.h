@@ -1,6 +1,6 @@
 /*
- * Rate limits for any number of sources in fixed memory. Each source has two token buckets,
- * which it shares with others by a secret hash, and the fuller one counts.
+ * Rate limits for any number of sources in fixed memory. A secret hash gives each source
+ * two token buckets, which it may share with others. It passes while either has tokens.
  */
 #pragma once
 

@@ -63,8 +63,7 @@ static struct kad_candidate *candidate_of(struct kad_lookup *lookup,
 		struct kad_candidate *known = at_rank(lookup, r);
 
 		if (kad_id_equals(&known->contact.id, &contact->id) &&
-		    (known->state == KAD_ANSWERED ||
-		     kad_endpoint_equals(&known->contact.at, &contact->at)))
+		    kad_endpoint_equals(&known->contact.at, &contact->at))
 			return known;
 	}
 	if (lookup->n < KAD_CANDIDATES) {
@@ -106,8 +105,7 @@ void kad_lookup_learn(struct kad_lookup *lookup, const struct kad_candidate *fro
 	struct kad_contact guess = *contact;
 	struct kad_candidate *candidate;
 
-	/* By the triangle inequality it lies between the difference and the sum of the two.
-	 */
+	/* Of our way to FROM and its way to CONTACT, the longer is a fair guess at ours. */
 	if (guess.rtt_us < from->contact.rtt_us)
 		guess.rtt_us = from->contact.rtt_us;
 	candidate = candidate_of(lookup, &guess, from->hops + 1u);
@@ -144,21 +142,28 @@ void kad_lookup_failed(struct kad_lookup *lookup, struct kad_candidate *candidat
 
 void kad_lookup_answered(struct kad_lookup *lookup, struct kad_candidate *candidate)
 {
-	uint64_t distance = kad_distance(&candidate->contact.id, &lookup->target);
-
-	/* A node with two addresses counts once. */
-	for (unsigned r = rank_of(lookup, distance);
-	     r < lookup->n && lookup->distances[r] == distance; r++)
-		if (kad_id_equals(&at_rank(lookup, r)->contact.id, &candidate->contact.id) &&
-		    at_rank(lookup, r) != candidate)
-			kad_lookup_failed(lookup, at_rank(lookup, r));
 	settle(lookup, candidate, KAD_ANSWERED);
 }
 
-void kad_lookup_end_path(struct kad_lookup *lookup, const struct kad_candidate *candidate)
+bool kad_lookup_has_record_of(const struct kad_lookup *lookup, const struct kad_id *id)
 {
-	if (candidate->path != NO_PATH)
-		lookup->paths[candidate->path].has_ended = true;
+	uint64_t distance = kad_distance(id, &lookup->target);
+
+	for (unsigned r = rank_of(lookup, distance);
+	     r < lookup->n && lookup->distances[r] == distance; r++)
+		if (lookup->candidates[lookup->order[r]].has_record)
+			return true;
+	return false;
+}
+
+bool kad_lookup_end_path(struct kad_lookup *lookup, const struct kad_candidate *candidate)
+{
+	if (candidate->path == NO_PATH)
+		return true;
+	if (lookup->paths[candidate->path].has_ended)
+		return false;
+	lookup->paths[candidate->path].has_ended = true;
+	return true;
 }
 
 /* ---- whom to ask ---- */
@@ -221,13 +226,19 @@ static bool paths_are_busy(const struct kad_lookup *lookup)
 	return false;
 }
 
-/* The first rank in STATE among the KAD_K closest that may answer, or KAD_CANDIDATES. */
+/* The first rank in STATE among the KAD_K closest ids that may answer, or KAD_CANDIDATES. */
 static unsigned closest_in(const struct kad_lookup *lookup, enum kad_state state)
 {
-	for (unsigned r = 0, n = 0; r < lookup->n && n < KAD_K; r++) {
+	uint64_t last = 0;
+
+	for (unsigned r = 0, n = 0;
+	     r < lookup->n && (n < KAD_K || lookup->distances[r] == last); r++) {
 		if (state_at(lookup, r) == state)
 			return r;
-		n += state_at(lookup, r) != KAD_SLOW && state_at(lookup, r) != KAD_FAILED;
+		if (state_at(lookup, r) == KAD_SLOW || state_at(lookup, r) == KAD_FAILED)
+			continue;
+		n += n == 0 || lookup->distances[r] != last;
+		last = lookup->distances[r];
 	}
 	return KAD_CANDIDATES;
 }
@@ -241,22 +252,23 @@ static unsigned count_asked(const struct kad_lookup *lookup)
 	return n;
 }
 
-/* The distance of the KAD_K-th node that has answered; UINT64_MAX if there are fewer. */
-static uint64_t reach(const struct kad_lookup *lookup)
+/* The distance of the KAD_K-th id that has answered; UINT64_MAX if there are fewer. */
+static uint64_t reach(struct kad_lookup *lookup)
 {
-	for (unsigned r = 0, n = 0; r < lookup->n; r++)
-		if (state_at(lookup, r) == KAD_ANSWERED && ++n == KAD_K)
-			return lookup->distances[r];
-	return UINT64_MAX;
+	struct kad_candidate *closest[KAD_K];
+
+	return kad_lookup_closest(lookup, closest) == KAD_K
+		       ? kad_distance(&closest[KAD_K - 1]->contact.id, &lookup->target)
+		       : UINT64_MAX;
 }
 
 /* By chance alone, about one result in a hundred is so sparse. */
-static bool is_sparse(const struct kad_lookup *lookup)
+static bool is_sparse(struct kad_lookup *lookup)
 {
 	return reach(lookup) / 2 > lookup->options.radius;
 }
 
-bool kad_lookup_is_crowded(const struct kad_lookup *lookup)
+bool kad_lookup_is_crowded(struct kad_lookup *lookup)
 {
 	return reach(lookup) < lookup->options.radius / 3 &&
 	       lookup->options.radius != UINT64_MAX;
@@ -301,12 +313,25 @@ bool kad_lookup_is_done(const struct kad_lookup *lookup, bool waits_for_slow)
 	       (!waits_for_slow || closest_in(lookup, KAD_SLOW) == KAD_CANDIDATES);
 }
 
+/* Of two addresses of one id, the quicker counts: the other may be somebody who passes it on.
+ */
 unsigned kad_lookup_closest(struct kad_lookup *lookup, struct kad_candidate *out[KAD_K])
 {
 	unsigned n = 0;
 
-	for (unsigned r = 0; r < lookup->n && n < KAD_K; r++)
-		if (state_at(lookup, r) == KAD_ANSWERED)
-			out[n++] = at_rank(lookup, r);
+	for (unsigned r = 0; r < lookup->n; r++) {
+		struct kad_candidate *candidate = at_rank(lookup, r);
+
+		if (candidate->state != KAD_ANSWERED)
+			continue;
+		if (n == 0 ||
+		    !kad_id_equals(&out[n - 1]->contact.id, &candidate->contact.id)) {
+			if (n == KAD_K)
+				break;
+			out[n++] = candidate;
+		} else if (candidate->contact.rtt_us < out[n - 1]->contact.rtt_us) {
+			out[n - 1] = candidate;
+		}
+	}
 	return n;
 }

@@ -34,6 +34,7 @@ struct kad_candidate {
 	uint32_t known_to; /* a bit for each path */
 	/* The lookup's user fills these. */
 	uint8_t pages;
+	uint64_t last_owner; /* the start of that of its last announcement */
 	bool has_record;
 	uint64_t token;
 	uint64_t sequence; /* of the record that it has; 0: none */
@@ -84,8 +85,10 @@ void kad_lookup_answered(struct kad_lookup *lookup, struct kad_candidate *candid
 /* The node FROM has named CONTACT. */
 void kad_lookup_learn(struct kad_lookup *lookup, const struct kad_candidate *from,
 		      const struct kad_contact *contact);
-/* The path of CANDIDATE has found what it was looking for. */
-void kad_lookup_end_path(struct kad_lookup *lookup, const struct kad_candidate *candidate);
+/* Whether a candidate with ID, at any address, has `has_record` set. */
+bool kad_lookup_has_record_of(const struct kad_lookup *lookup, const struct kad_id *id);
+/* The path of CANDIDATE has reached its goal. False if it had done so before. */
+bool kad_lookup_end_path(struct kad_lookup *lookup, const struct kad_candidate *candidate);
 
 /* After kad_lookup_next() gave NULL: whether no answer that matters is still due. */
 bool kad_lookup_is_done(const struct kad_lookup *lookup, bool waits_for_slow);
@@ -95,4 +98,4 @@ unsigned kad_lookup_closest(struct kad_lookup *lookup, struct kad_candidate *out
 
 /* Whether the KAD_K closest nodes crowd the target so much that somebody must have put them
  * there. */
-bool kad_lookup_is_crowded(const struct kad_lookup *lookup);
+bool kad_lookup_is_crowded(struct kad_lookup *lookup);

@@ -61,7 +61,7 @@ void kad_node_receive(struct kad_node *node, const struct kad_endpoint *from,
 	if (!kad_endpoint_is_usable(from) || !kad_packet_decode(&packet, bytes, len))
 		node->counters.rejected++;
 	else if (packet.type == KAD_REPLY)
-		kad_request_answer(node, &packet, bytes, len);
+		kad_request_answer(node, &packet);
 	else if (!node->config.is_client)
 		kad_serve(node, from, &packet);
 }

@@ -166,6 +166,8 @@ bool kad_packet_decode(struct kad_packet *packet, const uint8_t *bytes, size_t l
 	if (len < HEADER_SIZE || len > KAD_PACKET_MAX || cell_read_u8(&reader) != MAGIC)
 		return false;
 	kad_packet_init(packet, cell_read_u8(&reader), 0);
+	packet->bytes = bytes;
+	packet->len = len;
 	packet->flags = cell_read_u8(&reader);
 	packet->nonce = cell_read_u64(&reader);
 	packet->sender = cell_read_bytes(&reader, KAD_KEY_SIZE);
@@ -190,4 +192,12 @@ bool kad_packet_is_authentic(const uint8_t *bytes, size_t len,
 
 	(void)crypto_shorthash_siphashx24(tag, bytes, len - TAG_SIZE, session);
 	return crypto_verify_16(tag, bytes + len - TAG_SIZE) == 0;
+}
+
+void kad_packet_bind(uint8_t session[KAD_SESSION_SIZE], const uint8_t *request, size_t len)
+{
+	uint8_t bound[KAD_SESSION_SIZE];
+
+	(void)crypto_shorthash_siphashx24(bound, request, len, session);
+	memcpy(session, bound, sizeof bound);
 }

@@ -48,6 +48,8 @@ struct kad_contact {
 };
 
 struct kad_packet {
+	const uint8_t *bytes; /* that it was decoded from */
+	size_t len;
 	enum kad_type type;
 	uint8_t flags;
 	uint64_t nonce;
@@ -79,6 +81,12 @@ void kad_packet_set_nonce(uint8_t *bytes, uint64_t nonce);
 
 /* False if BYTES are malformed. PACKET points into them. */
 bool kad_packet_decode(struct kad_packet *packet, const uint8_t *bytes, size_t len);
+
+/*
+ * Make SESSION the secret for the reply to one REQUEST. A node that passes a request on to
+ * another then cannot change it.
+ */
+void kad_packet_bind(uint8_t session[KAD_SESSION_SIZE], const uint8_t *request, size_t len);
 
 /* Checks the tag of a reply that was decoded. */
 bool kad_packet_is_authentic(const uint8_t *bytes, size_t len,

@@ -72,9 +72,8 @@ static void store_at(struct kad_put *put, const struct kad_holder *holder)
 static enum kad_put_result result_of(const struct kad_put *put)
 {
 	if (put->options.compares && (put->copies || put->is_in_doubt))
-		return 2 * put->copies > put->search->n_holders - put->n_full
-			       ? KAD_PUT_DONE
-			       : KAD_PUT_UNKNOWN;
+		return 2 * put->copies > put->search->n_holders ? KAD_PUT_DONE
+								: KAD_PUT_UNKNOWN;
 	if (put->copies)
 		return KAD_PUT_DONE;
 	if (put->n_conflicts)
@@ -142,6 +141,7 @@ static enum kad_put_result sign(struct kad_put *put, const struct kad_record *ol
 	if (old && old->sequence == UINT64_MAX)
 		return KAD_PUT_CONFLICT;
 	fields.sequence = old ? old->sequence + 1 : 1;
+	fields.nonce = (uint32_t)kad_node_random(put->node);
 	if (old && old->forget_ms > fields.forget_ms)
 		fields.forget_ms = old->forget_ms;
 	record_set(put, &fields, put->secret);

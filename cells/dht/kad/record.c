@@ -81,6 +81,7 @@ bool kad_record_read(struct kad_record *ret_record, struct cell_reader *reader)
 	if (record.kind != KAD_IMMUTABLE) {
 		record.forget_ms = cell_read_u64(reader);
 		record.sequence = cell_read_u64(reader);
+		record.nonce = cell_read_u32(reader);
 		record.owner = cell_read_bytes(reader, KAD_KEY_SIZE);
 		record.salt = cell_read_bytes(reader, KAD_ID_SIZE);
 	}
@@ -124,6 +125,7 @@ struct kad_record kad_record_make(uint8_t out[static KAD_RECORD_MAX],
 	if (fields->kind != KAD_IMMUTABLE) {
 		cell_write_u64(&writer, fields->forget_ms);
 		cell_write_u64(&writer, fields->sequence);
+		cell_write_u32(&writer, fields->nonce);
 		cell_write_bytes(&writer, fields->owner, KAD_KEY_SIZE);
 		cell_write_bytes(&writer, fields->salt, KAD_ID_SIZE);
 	}

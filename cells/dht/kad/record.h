@@ -2,8 +2,8 @@
  * A record: a value as it travels and is stored. Numbers are little-endian.
  *
  *	immutable   kind, scope, expires_ms (8), length (2), value
- *	the others  kind, scope, expires_ms (8), forget_ms (8), sequence (8), owner (32),
- *	            salt (20), length (2), value, signature (64)
+ *	the others  kind, scope, expires_ms (8), forget_ms (8), sequence (8), nonce (4),
+ *	            owner (32), salt (20), length (2), value, signature (64)
  *
  * Both times are signed and absolute, so nobody can give an old version a new life. A value
  * is visible until expires_ms. Its record stays until forget_ms, when all earlier versions
@@ -22,7 +22,7 @@
 #define KAD_ANNOUNCEMENT_MAX 400
 #define KAD_SIGNATURE_SIZE   64
 #define KAD_SECRET_SIZE      64
-#define KAD_RECORD_MAX       (80 + KAD_VALUE_MAX + KAD_SIGNATURE_SIZE)
+#define KAD_RECORD_MAX       (84 + KAD_VALUE_MAX + KAD_SIGNATURE_SIZE)
 
 #define KAD_TTL_MAX_MS (UINT64_C(7) * 24 * 3600 * 1000)
 
@@ -38,6 +38,7 @@ struct kad_record {
 	enum kad_scope scope;
 	uint64_t expires_ms, forget_ms; /* since 1970 */
 	uint64_t sequence;
+	uint32_t nonce;              /* tells racing writers of the same value apart */
 	const uint8_t *owner, *salt; /* NULL if it is immutable */
 	const uint8_t *value;
 	size_t value_len;

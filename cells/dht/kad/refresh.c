@@ -9,6 +9,7 @@
 /* After so long without any answer, it pings a peer; a little later, all. */
 #define SILENCE_US   (30 * KAD_SECOND_US)
 #define WORRY_US     (2 * KAD_SECOND_US)
+#define RESIZE_US    (2 * KAD_SECOND_US)
 #define LOST_KEPT_US (24 * 3600 * KAD_SECOND_US)
 /* Lost peers that a refresh pings. One that answers brings back all. */
 #define LOST_PROBES 4
@@ -84,12 +85,23 @@ static void retry(struct kad_node *node)
 	refresh->backoff_us = kad_sooner(2 * refresh->backoff_us, most_us);
 }
 
+/* When the DHT has doubled or halved, the samples and the buckets are out of date. */
+static void size_check(struct kad_node *node)
+{
+	uint64_t now = kad_routing_own_radius(&node->routing), then = node->refresh.radius;
+
+	if (node->refresh.has_joined && (now < then / 2 || then < now / 2))
+		node->refresh.due_us =
+			kad_sooner(node->refresh.due_us, node->now_us + RESIZE_US);
+}
+
 void kad_refresh_gained(struct kad_node *node, enum kad_change change)
 {
 	struct kad_refresh *refresh = &node->refresh;
 
-	if (!refresh->has_joined && !refresh->search)
+	if (!refresh->has_joined && (!refresh->search || node->routing.n_good == 1))
 		refresh->due_us = node->now_us;
+	size_check(node);
 	/* A partition may have ended. */
 	if (change == KAD_REVIVED && node->routing.n_lost)
 		retry_soon(node, BACKOFF_FIRST_US);
@@ -101,6 +113,7 @@ void kad_refresh_lost(struct kad_node *node)
 		retry_soon(node, BACKOFF_FIRST_US);
 	if (node->routing.n_good == 0)
 		node->refresh.has_joined = false;
+	size_check(node);
 }
 
 /* ---- noticing that nobody answers ---- */
@@ -161,17 +174,53 @@ static void on_scouted(struct kad_search *search, void *userdata)
 	kad_search_free(search);
 	scout->search = NULL;
 	scout_send(node, scout);
-	if (!scout->search)
-		kad_routing_scouted(&node->routing, (unsigned)(scout - node->refresh.scouts));
 }
 
 /* ---- the refresh ---- */
+
+static void on_sampled(struct kad_search *search, void *userdata);
+
+static void sample_take(struct kad_node *node)
+{
+	struct kad_id point = kad_id_at(&node->routing.self, kad_node_random(node));
+
+	node->refresh.search =
+		kad_search_start(node, &point, KAD_SEARCH_NODES, on_sampled, node);
+}
+
+/* The search for our own id has met all nodes of the buckets that lie within the radius. */
+static void scouts_send(struct kad_node *node)
+{
+	uint64_t radius = kad_routing_radius(&node->routing);
+
+	for (unsigned i = 0; radius != UINT64_MAX && i <= (unsigned)__builtin_clzll(radius);
+	     i++) {
+		node->refresh.scouts[i].trips = SCOUTED_PEERS + 2;
+		scout_send(node, &node->refresh.scouts[i]);
+	}
+}
+
+static void on_sampled(struct kad_search *search, void *userdata)
+{
+	struct kad_node *node = userdata;
+	struct kad_refresh *refresh = &node->refresh;
+
+	node->routing.samples[refresh->n_sampled++] =
+		search->n_holders < KAD_K
+			? UINT64_MAX
+			: kad_distance(&search->holders[KAD_K - 1].contact.id, &search->key);
+	kad_search_free(search);
+	refresh->search = NULL;
+	if (refresh->n_sampled < KAD_SAMPLES)
+		sample_take(node);
+	else
+		scouts_send(node);
+}
 
 static void on_neighbours(struct kad_search *search, void *userdata)
 {
 	struct kad_node *node = userdata;
 	struct kad_refresh *refresh = &node->refresh;
-	uint64_t radius = kad_routing_radius(&node->routing);
 
 	kad_search_free(search);
 	refresh->search = NULL;
@@ -182,12 +231,12 @@ static void on_neighbours(struct kad_search *search, void *userdata)
 		refresh->n_seeds = refresh->n_lasting;
 		kad_sweep_begin(node);
 	}
-	/* The search has met all nodes of the buckets that lie within the radius. */
-	for (unsigned i = 0; radius != UINT64_MAX && i <= (unsigned)__builtin_clzll(radius);
-	     i++) {
-		refresh->scouts[i].trips = SCOUTED_PEERS + 2;
-		scout_send(node, &refresh->scouts[i]);
-	}
+	refresh->radius = kad_routing_own_radius(&node->routing);
+	refresh->n_sampled = 0;
+	if (refresh->radius != UINT64_MAX)
+		sample_take(node);
+	else
+		memset(node->routing.samples, 0, sizeof node->routing.samples);
 }
 
 static void refresh_begin(struct kad_node *node)
@@ -205,15 +254,17 @@ static void refresh_begin(struct kad_node *node)
 			kad_request_probe(node, &peer->id, &peer->at);
 	if (refresh->has_joined)
 		probe_lost(node, LOST_PROBES);
-	if (!refresh->search)
-		refresh->search = kad_search_start(node, &node->routing.self,
-						   KAD_SEARCH_NODES, on_neighbours, node);
+	refresh->search = kad_search_start(node, &node->routing.self, KAD_SEARCH_NODES,
+					   on_neighbours, node);
 }
 
 void kad_refresh_run(struct kad_node *node)
 {
 	if (node->now_us >= node->refresh.retry_us)
 		retry(node);
+	/* The last one goes on to its end first. */
+	if (node->now_us >= node->refresh.due_us && node->refresh.search)
+		node->refresh.due_us = node->now_us + RESIZE_US;
 	if (node->now_us >= node->refresh.due_us)
 		refresh_begin(node);
 	if (node->now_us >= node->refresh.silence_us)

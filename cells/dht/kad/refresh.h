@@ -1,8 +1,9 @@
 /*
  * Joins the DHT, and keeps the routing table fresh.
  *
- * A refresh pings the silent peers, searches for our own id to meet our neighbours, and sends
- * scouts to random points of far buckets that have room.
+ * A refresh pings the silent peers, searches for our own id to meet our neighbours, samples
+ * how dense the DHT is elsewhere, and sends scouts to random points of far buckets that have
+ * room.
  */
 #pragma once
 
@@ -28,7 +29,9 @@ struct kad_refresh {
 	uint64_t silence_us;           /* when to check that anybody still answers */
 	bool is_worried;               /* the first check has had no answer */
 	uint64_t retry_us, backoff_us; /* of pings to seeds and lost peers */
-	struct kad_search *search;     /* for our own id */
+	struct kad_search *search;     /* for our own id, then for each sample */
+	unsigned n_sampled;
+	uint64_t radius; /* our own, at the last refresh */
 	struct kad_scout scouts[KAD_BUCKETS];
 };
 

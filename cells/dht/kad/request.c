@@ -15,7 +15,8 @@ struct request {
 	struct kad_asker *asker;
 	unsigned tag;
 	struct kad_contact to;
-	bool has_id, is_ping, is_probe;
+	bool has_id, is_ping;
+	unsigned *counter; /* n_probes, n_greetings or NULL */
 	unsigned n_sent;
 	uint64_t sent_us[2], due_us;
 	size_t len;
@@ -34,7 +35,8 @@ static void request_unlink(struct kad_requests *requests, struct request *reques
 	hash_remove(&requests->by_nonce, &request->link);
 	list_unlink(&request->in_all);
 	list_unlink(&request->in_asker);
-	requests->n_probes -= request->is_probe;
+	if (request->counter)
+		--*request->counter;
 	if (list_is_empty(&requests->all))
 		requests->due_us = KAD_NEVER;
 }
@@ -128,29 +130,38 @@ bool kad_request_send(struct kad_node *node, struct kad_asker *asker, unsigned t
 	return request;
 }
 
+static void probe(struct kad_node *node, const struct kad_contact *to, unsigned *counter)
+{
+	struct request *request;
+	struct kad_packet ping;
+
+	list_walk(request, &node->requests.probes, struct request, in_asker)
+		if (kad_endpoint_equals(&request->to.at, &to->at) &&
+		    kad_id_equals(&request->to.id, &to->id))
+			return;
+	kad_packet_init(&ping, KAD_PING, 0);
+	request = request_start(node, to, &ping);
+	if (!request)
+		return;
+	request->counter = counter;
+	++*counter;
+	list_append(&node->requests.probes, &request->in_asker);
+}
+
 void kad_request_probe(struct kad_node *node, const struct kad_id *id,
 		       const struct kad_endpoint *at)
 {
-	struct kad_requests *requests = &node->requests;
-	struct request *request;
 	struct kad_contact to = { .at = *at };
-	struct kad_packet ping;
 
 	if (id)
 		to.id = *id;
-	if (requests->n_probes == KAD_PROBES_MAX)
-		return;
-	list_walk(request, &requests->probes, struct request, in_asker)
-		if (kad_endpoint_equals(&request->to.at, at) &&
-		    kad_id_equals(&request->to.id, &to.id))
-			return;
-	kad_packet_init(&ping, KAD_PING, 0);
-	request = request_start(node, &to, &ping);
-	if (!request)
-		return;
-	request->is_probe = true;
-	list_append(&requests->probes, &request->in_asker);
-	requests->n_probes++;
+	probe(node, &to, &node->requests.n_probes);
+}
+
+void kad_request_greet(struct kad_node *node, const struct kad_contact *stranger)
+{
+	if (node->requests.n_greetings < KAD_GREETINGS_MAX)
+		probe(node, stranger, &node->requests.n_greetings);
 }
 
 /* FROM is NULL if it has failed. */
@@ -169,13 +180,23 @@ static void request_end(struct kad_node *node, struct request *request,
 	free(request);
 }
 
+static bool is_authentic(struct kad_node *node, struct request *request,
+			 const struct kad_packet *reply)
+{
+	uint8_t session[KAD_SESSION_SIZE];
+
+	if (node->io->agree(node->io, reply->sender, session) == KAD_NO_KEY)
+		return false;
+	kad_packet_set_nonce(request->bytes, reply->nonce);
+	kad_packet_bind(session, request->bytes, request->len);
+	return kad_packet_is_authentic(reply->bytes, reply->len, session);
+}
+
 /* The nonce ties a reply to its request. Its source may be another address of the same host.
  */
-void kad_request_answer(struct kad_node *node, const struct kad_packet *reply,
-			const uint8_t *bytes, size_t len)
+void kad_request_answer(struct kad_node *node, const struct kad_packet *reply)
 {
 	struct hash_link *link = hash_first(&node->requests.by_nonce, reply->nonce >> 1);
-	uint8_t session[KAD_SESSION_SIZE];
 	struct request *request;
 	struct kad_contact from;
 
@@ -189,8 +210,7 @@ void kad_request_answer(struct kad_node *node, const struct kad_packet *reply,
 				     request->sent_us[reply->nonce & (request->n_sent - 1)]),
 	};
 	if ((request->has_id && !kad_id_equals(&from.id, &request->to.id)) ||
-	    node->io->agree(node->io, reply->sender, session) == KAD_NO_KEY ||
-	    !kad_packet_is_authentic(bytes, len, session)) {
+	    !is_authentic(node, request, reply)) {
 		node->counters.rejected++;
 		request_end(node, request, NULL, NULL);
 		return;

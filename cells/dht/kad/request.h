@@ -6,8 +6,8 @@
 #include <cell/internal/hash.h>
 #include <cell/internal/list.h>
 
-/* Pings that nobody waits for. Strangers cause them, so they have a limit. */
-#define KAD_PROBES_MAX 512
+/* Pings at once to strangers who have asked us something. */
+#define KAD_GREETINGS_MAX 256
 
 struct kad_node;
 
@@ -24,10 +24,10 @@ struct kad_asker {
 struct kad_requests {
 	struct hash by_nonce;
 	struct list all;
-	struct list probes;
-	unsigned n_probes;
-	uint64_t due_us;    /* no time-out is earlier */
-	struct kad_rtt rtt; /* to all nodes together */
+	struct list probes;             /* pings that nobody waits for */
+	unsigned n_probes, n_greetings; /* of those: our own, and those to strangers */
+	uint64_t due_us;                /* no time-out is earlier */
+	struct kad_rtt rtt;             /* to all nodes together */
 };
 
 void kad_requests_init(struct kad_requests *requests);
@@ -50,8 +50,9 @@ bool kad_request_send(struct kad_node *node, struct kad_asker *asker, unsigned t
 void kad_request_probe(struct kad_node *node, const struct kad_id *id,
 		       const struct kad_endpoint *at);
 
-/* REPLY was decoded from BYTES. */
-void kad_request_answer(struct kad_node *node, const struct kad_packet *reply,
-			const uint8_t *bytes, size_t len);
+/* The same for a node that has asked us something, within KAD_GREETINGS_MAX. */
+void kad_request_greet(struct kad_node *node, const struct kad_contact *stranger);
+
+void kad_request_answer(struct kad_node *node, const struct kad_packet *reply);
 
 void kad_requests_expire(struct kad_node *node);

@@ -254,40 +254,28 @@ unsigned kad_routing_closest(const struct kad_routing *routing, const struct kad
 	return n;
 }
 
-void kad_routing_scouted(struct kad_routing *routing, unsigned number)
+uint64_t kad_routing_own_radius(struct kad_routing *routing)
 {
-	routing->scouted |= UINT64_C(1) << number;
-	routing->radius = 0;
-}
+	static const struct kad_filter all = { KAD_FAMILIES, KAD_LOOPBACK, NULL };
+	struct kad_contact near[KAD_K];
 
-/*
- * A crowd of ids next to ours makes the DHT look denser than it is. But a far bucket that is
- * nearly empty shows that the radius is several times its size.
- */
-static uint64_t radius_floor(const struct kad_routing *routing)
-{
-	for (unsigned i = 2; i < routing->depth; i++)
-		if ((routing->scouted >> i & 1) &&
-		    (!routing->buckets[i] || routing->buckets[i]->n <= KAD_K / 4))
-			return UINT64_C(3) << (63 - i);
-	return 0;
+	if (!routing->radius)
+		routing->radius = kad_routing_closest(routing, &routing->self, &all, near,
+						      KAD_K) == KAD_K
+					  ? kad_distance(&routing->self, &near[KAD_K - 1].id)
+					  : UINT64_MAX;
+	return routing->radius;
 }
 
 uint64_t kad_routing_radius(struct kad_routing *routing)
 {
-	static const struct kad_filter all = { KAD_FAMILIES, KAD_LOOPBACK, NULL };
-	struct kad_contact near[KAD_K];
-	unsigned n;
+	uint64_t own = kad_routing_own_radius(routing), a = routing->samples[0],
+		 b = routing->samples[1];
+	uint64_t low = a < b ? a : b, high = a < b ? b : a;
 
-	if (routing->radius)
-		return routing->radius;
-	n = kad_routing_closest(routing, &routing->self, &all, near, KAD_K);
-	if (n < KAD_K)
-		return routing->radius = UINT64_MAX;
-	routing->radius = kad_distance(&routing->self, &near[n - 1].id);
-	if (routing->radius < radius_floor(routing))
-		routing->radius = radius_floor(routing);
-	return routing->radius;
+	if (own == UINT64_MAX || low == 0)
+		return own;
+	return own < low ? low : own < high ? own : high;
 }
 
 struct kad_peer *kad_routing_each(const struct kad_routing *routing, struct kad_peer *peer)

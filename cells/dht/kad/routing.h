@@ -10,6 +10,7 @@
 #include "packet.h"
 
 #define KAD_BUCKETS 64
+#define KAD_SAMPLES 2
 /* Ids of one network (kad_endpoint_network()) in a bucket, and in an answer. */
 #define KAD_PER_NETWORK 2
 
@@ -34,9 +35,9 @@ struct kad_bucket {
 struct kad_routing {
 	struct kad_id self;
 	unsigned n_good, n_lost;
-	unsigned depth;   /* no bucket from this one on exists */
-	uint64_t radius;  /* 0: to be computed */
-	uint64_t scouted; /* bit N: bucket N has all that a search for its nodes could find */
+	unsigned depth;                /* no bucket from this one on exists */
+	uint64_t radius;               /* around our own id; 0: to be computed */
+	uint64_t samples[KAD_SAMPLES]; /* of the radius at random points; 0: none yet */
 	/* Number N has the ids that share exactly N leading bits with ours; NULL: none yet.
 	 */
 	struct kad_bucket *buckets[KAD_BUCKETS];
@@ -79,14 +80,13 @@ unsigned kad_routing_closest(const struct kad_routing *routing, const struct kad
 			     const struct kad_filter *filter, struct kad_contact *out,
 			     unsigned max);
 
+/* The distance of our KAD_K-th closest good peer; UINT64_MAX if there are fewer. */
+uint64_t kad_routing_own_radius(struct kad_routing *routing);
 /*
- * The distance within which any key is expected to have KAD_K nodes, judged by our own
- * neighbours. UINT64_MAX in a DHT that is no larger than that.
+ * The distance within which any key is expected to have KAD_K nodes: the median of our own
+ * and the samples. So a crowd of ids next to ours does not mislead us.
  */
 uint64_t kad_routing_radius(struct kad_routing *routing);
-
-/* The bucket NUMBER has been filled as far as possible. */
-void kad_routing_scouted(struct kad_routing *routing, unsigned number);
 
 /* The peer after PEER, or the first for NULL, the deepest bucket first. */
 struct kad_peer *kad_routing_each(const struct kad_routing *routing, struct kad_peer *peer);

@@ -6,13 +6,16 @@
 #include <cell/cell.h>
 #include <stdlib.h>
 
-/* In a request's tag, beside the candidate's number: it has answered, and is asked for more.
+/* A request's tag is its candidate's number. These mark what an earlier reply has left out.
  */
-#define TAG_PAGE KAD_CANDIDATES
+#define TAG_CONTACTS KAD_CANDIDATES
+#define TAG_RECORDS  (2 * KAD_CANDIDATES)
 /* A page has two announcements at least. */
 #define PAGES_MAX (KAD_SLOTS_MAX / 2)
-/* A liar can keep naming closer nodes, but only real ones answer. */
-#define REQUESTS_MAX 1024
+/* Liars can keep a search busy. After so long it asks for no further page, and no further
+ * node. */
+#define PAGING_US (5 * KAD_SECOND_US)
+#define ASKING_US (15 * KAD_SECOND_US)
 
 static bool is_quick(const struct kad_search *search)
 {
@@ -29,6 +32,13 @@ static bool is_self(const struct kad_search *search, const struct kad_contact *c
 	return kad_id_equals(&contact->id, &search->node->routing.self);
 }
 
+/* The lookups around a crowded key leave the crowd out. */
+static bool is_in_crowd(const struct kad_search *search, const struct kad_contact *contact)
+{
+	return search->n_lookups > 1 &&
+	       kad_distance(&contact->id, &search->key) < search->lookup.options.radius / 4;
+}
+
 /* ---- records ---- */
 
 bool kad_search_record(const struct kad_search *search, size_t i,
@@ -42,65 +52,106 @@ bool kad_search_record(const struct kad_search *search, size_t i,
 	return kad_record_parse(ret_record, entry->bytes, entry->len);
 }
 
-/* Keep RECORD if it is the best so far. False if it is forged, or of another key. */
+/*
+ * Keep RECORD if it is the best of its slot so far. The entry's stored_ms counts the nodes
+ * that have shown the slot. False if it is forged, or of another key.
+ */
 static bool record_take(struct kad_search *search, const struct kad_record *record,
 			bool is_verified)
 {
-	struct kad_slot slot = kad_record_slot(record);
-	struct kad_offer offer = { .record = record,
-				   .slot = &slot,
-				   .is_verified = is_verified };
-	struct kad_record winner;
+	struct kad_entry entry = { kad_record_slot(record), 1, record->bytes, record->len },
+			 old;
+	struct kad_map *map = &search->records.map;
+	struct kad_record best;
 
-	return kad_id_equals(&slot.key, &search->key) &&
-	       kad_storage_offer(&search->records.map, &offer, search->node->wall_ms,
-				 &winner) != KAD_REFUSED;
+	if (!kad_id_equals(&entry.slot.key, &search->key))
+		return false;
+	if (map->seek(map, &entry.slot, &old) &&
+	    memcmp(&old.slot, &entry.slot, sizeof old.slot) == 0 &&
+	    kad_record_parse(&best, old.bytes, old.len)) {
+		entry.stored_ms += old.stored_ms;
+		if (kad_record_compare(record, &best) <= 0) {
+			entry.bytes = old.bytes;
+			entry.len = old.len;
+			is_verified = true;
+		}
+	}
+	if (!is_verified && !kad_record_is_authentic(record))
+		return false;
+	(void)map->put(map, &entry);
+	return true;
+}
+
+unsigned kad_search_witnesses(const struct kad_search *search, size_t i)
+{
+	return (unsigned)kad_memtable_at(&search->records, i)->stored_ms;
 }
 
 /*
- * A node far from the key has no vote: anybody can leave an old version there, where no
- * writer will ever replace it.
+ * A path has one vote, and so has an id. A node far from the key has none: anybody can leave
+ * an old version there, where no writer will ever replace it.
  */
 static void vote(struct kad_search *search, struct kad_candidate *candidate,
 		 const struct kad_record *record, unsigned flags)
 {
-	uint64_t distance = kad_distance(&candidate->contact.id, &search->key);
+	struct kad_lookup *lookup = &search->lookup;
+	bool may_vote = is_quick(search) && record->kind != KAD_ANNOUNCEMENT &&
+			!kad_lookup_has_record_of(lookup, &candidate->contact.id);
+	bool is_near =
+		kad_distance(&candidate->contact.id, &search->key) <= lookup->options.radius;
 
 	if (!search->hops)
 		search->hops = candidate->hops;
 	candidate->has_record = true;
 	candidate->sequence = record->sequence;
-	if (!is_quick(search) || record->kind == KAD_ANNOUNCEMENT)
-		return;
-	search->is_hot |= flags & KAD_HOT;
-	if (record->kind == KAD_IMMUTABLE) {
+	if (may_vote && record->kind == KAD_IMMUTABLE)
 		search->n_votes = KAD_QUORUM;
-	} else if (distance <= search->lookup.options.radius || (flags & KAD_CACHED)) {
+	else if (may_vote && (is_near || (flags & KAD_CACHED)) &&
+		 kad_lookup_end_path(lookup, candidate))
 		search->n_votes++;
-		search->lookup.width =
-			search->n_votes < KAD_QUORUM ? KAD_QUORUM - search->n_votes : 1;
-		kad_lookup_end_path(&search->lookup, candidate);
-	}
+	else
+		return;
+	search->n_hot += (flags & KAD_HOT) != 0;
+	lookup->width = search->n_votes < KAD_QUORUM ? KAD_QUORUM - search->n_votes : 1;
 }
 
-/* False if one of them is forged. */
-static bool records_take(struct kad_search *search, struct kad_candidate *candidate,
-			 const struct kad_packet *reply)
+/* Announcements come in the order of their owners, so a node shows each only once. */
+static bool is_in_order(struct kad_candidate *candidate, const struct kad_record *record)
 {
+	struct kad_id start;
+
+	if (record->kind != KAD_ANNOUNCEMENT)
+		return !candidate->has_record;
+	memcpy(start.bytes, record->owner, sizeof start.bytes);
+	if (candidate->has_record && kad_id_prefix(&start) <= candidate->last_owner)
+		return false;
+	candidate->last_owner = kad_id_prefix(&start);
+	return true;
+}
+
+/* Returns how many were taken, or -1 if one is forged. */
+static int records_take(struct kad_search *search, struct kad_candidate *candidate,
+			const struct kad_packet *reply)
+{
+	int n = 0;
+
 	for (unsigned i = 0; wants_records(search) && i < reply->n_records; i++) {
 		const struct kad_record *record = &reply->records[i];
 
-		/* The clocks of honest nodes may disagree on this. */
-		if (!kad_record_is_current(record, search->node->wall_ms))
+		/* The clocks of honest nodes may disagree on what is current. */
+		if (!kad_record_is_current(record, search->node->wall_ms) ||
+		    !kad_endpoint_shares(&candidate->contact.at, record->scope) ||
+		    !is_in_order(candidate, record))
 			continue;
 		if (!record_take(search, record, false)) {
 			search->node->counters.rejected++;
-			return false;
+			return -1;
 		}
 		if (!candidate->has_record)
 			vote(search, candidate, record, reply->flags);
+		n++;
 	}
-	return true;
+	return n;
 }
 
 /* ---- requests ---- */
@@ -126,29 +177,31 @@ static void ask_first(struct kad_search *search, struct kad_candidate *candidate
 	unsigned flags = (search->is_direct ? 0 : search->node->config.families) |
 			 (wants_records(search) ? KAD_WANTS_RECORDS : 0);
 
-	if (search->n_requests >= REQUESTS_MAX || !ask(search, candidate, 0, flags, NULL))
+	if (search->node->now_us - search->began_us > ASKING_US ||
+	    !ask(search, candidate, 0, flags, NULL))
 		kad_lookup_failed(&search->lookup, candidate);
 }
 
-/* Ask again for what has not fitted into REPLY. */
-static void ask_more(struct kad_search *search, struct kad_candidate *candidate,
-		     const struct kad_packet *reply)
+static void ask_contacts(struct kad_search *search, struct kad_candidate *candidate)
 {
-	struct kad_slot from;
-
-	if (candidate->pages++ == 0 && (reply->flags & KAD_MORE_CONTACTS) &&
-	    search->n_votes < KAD_QUORUM && !search->is_direct)
-		search->n_pages +=
-			ask(search, candidate, TAG_PAGE, search->node->config.families, NULL);
-	if (!(reply->flags & KAD_MORE_RECORDS) || !wants_records(search) ||
-	    !reply->n_records || candidate->pages > PAGES_MAX)
-		return;
-	from = kad_record_slot(&reply->records[reply->n_records - 1]);
-	(void)kad_slot_next(&from);
-	search->n_pages += ask(search, candidate, TAG_PAGE, KAD_WANTS_RECORDS, &from);
+	if (search->n_votes < KAD_QUORUM && !search->is_direct)
+		search->n_pages += ask(search, candidate, TAG_CONTACTS,
+				       search->node->config.families, NULL);
 }
 
-/* Whether REPLY names too many nodes at the place of its contact number I before that. */
+static void ask_records(struct kad_search *search, struct kad_candidate *candidate,
+			const struct kad_record *last)
+{
+	struct kad_slot from = kad_record_slot(last);
+
+	if (last->kind != KAD_ANNOUNCEMENT || ++candidate->pages > PAGES_MAX ||
+	    search->node->now_us - search->began_us > PAGING_US)
+		return;
+	(void)kad_slot_next(&from);
+	search->n_pages += ask(search, candidate, TAG_RECORDS, KAD_WANTS_RECORDS, &from);
+}
+
+/* Whether contact number I repeats an address of REPLY, or is one too many of its network. */
 static bool is_surplus(const struct kad_packet *reply, const uint64_t *networks, unsigned i)
 {
 	unsigned n_alike = 0;
@@ -177,7 +230,8 @@ static void contacts_take(struct kad_search *search, const struct kad_candidate 
 		if (kad_endpoint_is_usable(&contact->at) &&
 		    kad_endpoint_scope(&contact->at) <= scope &&
 		    (kad_endpoint_family(&contact->at) & search->node->config.families) &&
-		    !is_self(search, contact) && !is_surplus(reply, networks, i))
+		    kad_id_prefix(&contact->id) && !is_self(search, contact) &&
+		    !is_in_crowd(search, contact) && !is_surplus(reply, networks, i))
 			kad_lookup_learn(&search->lookup, from, contact);
 	}
 }
@@ -186,10 +240,11 @@ static void on_outcome(struct kad_asker *asker, unsigned tag, enum kad_outcome o
 		       const struct kad_contact *from, const struct kad_packet *reply)
 {
 	struct kad_search *search = cell_container_of(asker, struct kad_search, asker);
-	struct kad_candidate *candidate = &search->lookup.candidates[tag % TAG_PAGE];
-	bool is_good = reply && records_take(search, candidate, reply);
+	struct kad_candidate *candidate = &search->lookup.candidates[tag % KAD_CANDIDATES];
+	int n_records = reply ? records_take(search, candidate, reply) : -1;
+	bool is_good = n_records >= 0;
 
-	if (tag & TAG_PAGE) {
+	if (tag >= KAD_CANDIDATES) {
 		search->n_pages -= outcome != KAD_IS_SLOW;
 	} else if (outcome == KAD_IS_SLOW) {
 		kad_lookup_slow(&search->lookup, candidate);
@@ -200,10 +255,12 @@ static void on_outcome(struct kad_asker *asker, unsigned tag, enum kad_outcome o
 	} else {
 		kad_lookup_failed(&search->lookup, candidate);
 	}
-	if (is_good) {
+	if (is_good && !(tag & TAG_RECORDS))
 		contacts_take(search, candidate, reply);
-		ask_more(search, candidate, reply);
-	}
+	if (is_good && tag < KAD_CANDIDATES && (reply->flags & KAD_MORE_CONTACTS))
+		ask_contacts(search, candidate);
+	if (n_records > 0 && !(tag & TAG_CONTACTS) && (reply->flags & KAD_MORE_RECORDS))
+		ask_records(search, candidate, &reply->records[reply->n_records - 1]);
 	list_move(&search->node->ready, &search->in_ready);
 }
 
@@ -251,7 +308,8 @@ static void lookup_begin(struct kad_search *search, const struct kad_id *target)
 
 	lookup_init(search, target);
 	for (unsigned i = 0; i < n; i++)
-		(void)kad_lookup_start_at(&search->lookup, &starts[i]);
+		if (!is_in_crowd(search, &starts[i]))
+			(void)kad_lookup_start_at(&search->lookup, &starts[i]);
 	if (!node->config.is_client || n == 0)
 		self_add(search);
 }
@@ -282,7 +340,7 @@ static void lookup_end(struct kad_search *search)
 }
 
 /*
- * A random point whose distance from the key is near the radius, then one at half of that.
+ * A random point of the key's region: first in its outer half, then in the quarter within.
  * The nodes around it are the key's honest neighbours, and no crowd can wait for it there.
  */
 static struct kad_id region_point(struct kad_search *search)
@@ -293,7 +351,7 @@ static struct kad_id region_point(struct kad_search *search)
 	return kad_id_at(&search->key, bit | (kad_node_random(search->node) & (bit - 1)));
 }
 
-static bool needs_region(const struct kad_search *search)
+static bool needs_region(struct kad_search *search)
 {
 	if (search->n_votes >= KAD_QUORUM || !wants_records(search))
 		return false;
@@ -335,7 +393,8 @@ static void finish(struct kad_search *search)
 	if (is_quick(search) && kad_search_record(search, 0, &best)) {
 		if (best.kind == KAD_MUTABLE)
 			repair(search, &best);
-		if (search->is_hot)
+		/* One liar must not make us keep a value that may change. */
+		if (search->n_hot > (best.kind == KAD_MUTABLE))
 			kad_cache_put(search->node, &search->key, &best);
 	}
 	search->on_done(search, search->userdata);
@@ -397,6 +456,7 @@ static struct kad_search *search_new(struct kad_node *node, const struct kad_id 
 	search->node = node;
 	search->key = *key;
 	search->mode = mode;
+	search->began_us = node->now_us;
 	search->on_done = on_done;
 	search->userdata = userdata;
 	kad_memtable_init(&search->records);
@@ -414,7 +474,7 @@ struct kad_search *kad_search_start(struct kad_node *node, const struct kad_id *
 
 	if (!search)
 		return NULL;
-	if (mode == KAD_SEARCH_QUICK && kad_cache_get(node, key, &cached))
+	if (mode == KAD_SEARCH_QUICK && kad_cache_get(node, key, false, &cached))
 		(void)record_take(search, &cached, true);
 	else
 		lookup_begin(search, key);

@@ -47,13 +47,14 @@ struct kad_search {
 	unsigned n_requests;
 
 	enum kad_search_mode mode;
+	uint64_t began_us;
 	kad_search_fn *on_done;
 	void *userdata;
 	struct list in_ready;
 	struct kad_asker asker;
-	unsigned n_lookups, n_votes;
+	unsigned n_lookups, n_votes, n_hot;
 	unsigned n_pages; /* requests in flight for further records */
-	bool is_direct, is_hot;
+	bool is_direct;
 	struct kad_lookup lookup;
 };
 
@@ -71,6 +72,9 @@ void kad_search_free(struct kad_search *search);
 /* Record number I of those found; it may have expired. It lives in SEARCH. */
 bool kad_search_record(const struct kad_search *search, size_t i,
 		       struct kad_record *ret_record);
+
+/* How many nodes have shown a version of that record. */
+unsigned kad_search_witnesses(const struct kad_search *search, size_t i);
 
 /* Go on with the searches that are ready. */
 void kad_searches_run(struct kad_node *node);

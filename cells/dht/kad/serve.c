@@ -7,10 +7,14 @@
 #define DAY_NS    (24 * 3600 * SECOND_NS)
 /* A token is good for one or two of these. */
 #define TOKEN_PERIOD_US (5 * 60 * KAD_SECOND_US)
-/* A new key or a signature takes as long as so many plain requests. */
-#define COST_OF_CRYPTO 5
+/* A request that needs a new session key or a signature check counts for so many. */
+#define COST_OF_CRYPTO 3
 /* Nodes on the owner's own network may ask so many times as often. */
 #define LOCAL_RATE 50
+/* While the map is less than half full, a network may add so many times its quota. */
+#define ROOMY_QUOTAS 32
+/* A key that is so many radii away is not ours to keep. */
+#define FOREIGN_RADII 8
 
 /* ---- limits ---- */
 
@@ -85,7 +89,7 @@ static void records_add(struct kad_node *node, const struct kad_endpoint *from,
 		return;
 	if (reply->n_records) {
 		reply->flags |= KAD_HOT;
-	} else if (!kad_cache_get(node, key, &reply->records[0])) {
+	} else if (!kad_cache_get(node, key, true, &reply->records[0])) {
 		kad_cache_fill(node, key);
 	} else if (kad_endpoint_shares(from, reply->records[0].scope)) {
 		reply->n_records = 1;
@@ -127,19 +131,20 @@ static void find(struct kad_node *node, const struct kad_endpoint *from,
 
 /* ---- STORE ---- */
 
-/* While the map is half full, each network may add only its quota. So no flood fills it. */
+/* Each network may add only its quota, and far less once the map is half full. */
 static enum kad_verdict offer_within_quota(struct kad_node *node,
 					   const struct kad_endpoint *from,
 					   struct kad_offer *offer,
 					   struct kad_record *ret_winner)
 {
 	uint64_t network = kad_endpoint_network(from), now_ns = node->now_us * 1000, hash;
+	uint64_t quota_bytes =
+		node->config.quota_bytes * (node->map->is_half_full ? 1 : ROOMY_QUOTAS);
 	struct kad_record ours;
 	enum kad_verdict verdict;
 
-	if (!network || !node->map->is_half_full ||
-	    (kad_storage_get(node->map, offer->slot, node->wall_ms, &ours) &&
-	     offer->record->len <= ours.len))
+	if (!network || (kad_storage_get(node->map, offer->slot, node->wall_ms, &ours) &&
+			 offer->record->len <= ours.len))
 		return kad_storage_offer(node->map, offer, node->wall_ms, ret_winner);
 	hash = kad_node_hash(node, &network, sizeof network);
 	if (!kad_limiter_allows(&node->quotas, hash, DAY_NS, now_ns))
@@ -147,8 +152,7 @@ static enum kad_verdict offer_within_quota(struct kad_node *node,
 	verdict = kad_storage_offer(node->map, offer, node->wall_ms, ret_winner);
 	if (verdict == KAD_STORED)
 		kad_limiter_charge(&node->quotas, hash,
-				   DAY_NS / node->config.quota_bytes * offer->record->len,
-				   now_ns);
+				   DAY_NS / quota_bytes * offer->record->len, now_ns);
 	return verdict;
 }
 
@@ -160,9 +164,13 @@ static void store(struct kad_node *node, const struct kad_endpoint *from,
 				   .slot = &slot,
 				   .is_exclusive = request->flags & KAD_EXCLUSIVE };
 
-	if (request->token != token_of(node, from, &slot.key, 0) &&
-	    request->token != token_of(node, from, &slot.key, 1))
+	if ((request->token != token_of(node, from, &slot.key, 0) &&
+	     request->token != token_of(node, from, &slot.key, 1)) ||
+	    !kad_endpoint_shares(from, offer.record->scope))
 		reply->verdict = KAD_REFUSED;
+	else if (kad_distance(&slot.key, &node->routing.self) / FOREIGN_RADII >
+		 kad_routing_radius(&node->routing))
+		reply->verdict = KAD_FULL;
 	else
 		reply->verdict = offer_within_quota(node, from, &offer, &reply->records[0]);
 	if (reply->verdict == KAD_STALE && kad_endpoint_shares(from, reply->records[0].scope))
@@ -178,7 +186,7 @@ static void sender_consider(struct kad_node *node, const struct kad_contact *sen
 	const struct kad_peer *peer;
 
 	if (kad_routing_wants(&node->routing, sender)) {
-		kad_request_probe(node, &sender->id, &sender->at);
+		kad_request_greet(node, sender);
 		return;
 	}
 	/* It may have moved. Then its old address stays silent, and the new one is wanted. */
@@ -202,11 +210,13 @@ void kad_serve(struct kad_node *node, const struct kad_endpoint *from,
 		return;
 	}
 	agreement = node->io->agree(node->io, request->sender, session);
-	charge(node, &source, agreement == KAD_KNOWN_KEY ? 1 : COST_OF_CRYPTO);
+	charge(node, &source,
+	       agreement == KAD_KNOWN_KEY && request->type != KAD_STORE ? 1 : COST_OF_CRYPTO);
 	if (agreement == KAD_NO_KEY) {
 		node->counters.rejected++;
 		return;
 	}
+	kad_packet_bind(session, request->bytes, request->len);
 	sender.id = kad_id_of_node(request->sender);
 	kad_packet_init(&reply, KAD_REPLY, 0);
 	reply.nonce = request->nonce;
@@ -215,8 +225,7 @@ void kad_serve(struct kad_node *node, const struct kad_endpoint *from,
 		find(node, from, &sender.id, request, &reply);
 	else if (request->type == KAD_STORE)
 		store(node, from, request, &reply);
-	if (request->type == KAD_STORE && reply.verdict == KAD_REFUSED)
-		charge(node, &source, COST_OF_CRYPTO);
+
 	node->counters.requests_served++;
 	kad_node_send(node, from, bytes, kad_packet_encode(bytes, &reply, session));
 	if (!(request->flags & KAD_IS_CLIENT))

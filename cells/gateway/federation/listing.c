@@ -13,7 +13,7 @@
 #define DHT_CONTEXT   "cell.dht.v1"
 #define DHT_SIGNED    2
 #define DHT_HASH_SIZE 20
-#define DHT_HEAD_SIZE (11 + 1 + 1 + 3 * 8 + IDENTITY_KEY_SIZE + DHT_HASH_SIZE + 2)
+#define DHT_HEAD_SIZE (11 + 1 + 1 + 3 * 8 + 4 + IDENTITY_KEY_SIZE + DHT_HASH_SIZE + 2)
 
 static size_t node_size(const struct roster_addresses *addresses)
 {
@@ -152,6 +152,7 @@ void listing_sign_for_dht(uint8_t ret_signature[64], const struct listing *listi
 	cell_write_u64(&writer, listing->expires_ms);
 	cell_write_u64(&writer, listing->expires_ms);
 	cell_write_u64(&writer, listing->sequence);
+	cell_write_u32(&writer, 0); /* the nonce */
 	field_write_raw(&writer, mesh->key, IDENTITY_KEY_SIZE);
 	field_write_raw(&writer, name_hash, sizeof name_hash);
 	cell_write_u16(&writer, (uint16_t)len);
