@@ -46,13 +46,16 @@ static bool is_cut_off(const struct dht *dht)
 
 	return dht->udp && kad->routing.n_good == 0 &&
 	       (kad->routing.n_lost ||
-		(kad->refresh.n_seeds && (*dht->trouble || !kad->requests.n_probes)));
+		(kad->refresh.n_seeds && kad->refresh.retry_us > kad->now_us &&
+		 (*dht->trouble || !kad->requests.n_probes)));
 }
 
 static void health_tell(struct dht *dht)
 {
 	const char *trouble = store_trouble(dht->store)->text;
 
+	if (!*trouble)
+		trouble = dht->deaf.text;
 	if (!*trouble && is_cut_off(dht))
 		trouble = "no peer of the DHT answers (see: cell dht peers)";
 	if (strcmp(trouble, dht->trouble) == 0)
@@ -146,6 +149,7 @@ int dht_put_run(struct dht *dht, struct cell_call *call,
 		const struct kad_put_options *options, struct kad_put **ret_put)
 {
 	cell_cleanup(kad_put_freep) struct kad_put *put = NULL;
+	uint64_t mark = store_mark(dht->store);
 	struct cell_event done = { 0 };
 	int err = membership_await(dht, call);
 
@@ -158,7 +162,7 @@ int dht_put_run(struct dht *dht, struct cell_call *call,
 	/* Copies on other nodes outlive a crash of this one. A single copy must be on the
 	 * disk. */
 	if (!err && put->copies == 1 && put->is_kept_here)
-		err = store_sync(dht->store, call);
+		err = store_sync(dht->store, call, mark);
 	if (!err)
 		*ret_put = cell_steal(&put);
 	return err;
@@ -243,10 +247,13 @@ int dht_open(struct dht *dht, struct cell_call *call)
 	ev_init(&dht->timer, on_timer);
 	r = membership_load(dht, cell_error_slot(call));
 	r = r ? r : node_start(dht, cell_error_slot(call));
-	r = r ? r : membership_resume(dht, cell_error_slot(call));
-	dht->is_running = r == 0;
+	if (r < 0)
+		return r;
+	membership_resume(dht);
+	health_tell(dht);
+	dht->is_running = true;
 	cell_on_batch(call, on_batch, dht);
-	return r;
+	return 0;
 }
 
 void dht_stop(struct dht *dht)

@@ -27,7 +27,9 @@ struct dht {
 	struct conf joined; /* by `cell dht bootstrap`, and the peers of the last run */
 	uint8_t secret[KAD_SECRET_SIZE];
 	struct store *store;
-	struct udp *udp; /* NULL: it has joined no DHT */
+	struct udp *udp;        /* NULL: it has joined no DHT */
+	struct cell_error deaf; /* why it cannot listen; code 0: it does, or need not */
+	ev_timer listen_again;
 	struct kad_sessions sessions;
 	struct kad_io io;
 	struct kad_node kad;
@@ -36,7 +38,8 @@ struct dht {
 	uint64_t due_us;                   /* of the timer */
 	char trouble[CELL_ERROR_TEXT_MAX]; /* as last told; "" = healthy */
 	bool is_changing;                  /* the membership, or its file */
-	struct condition changed, settled; /* that has ended; the node is not joining */
+	struct condition changed;          /* that change has ended */
+	struct condition settled;          /* the node has joined, or has given up */
 	uint64_t save_us;                  /* when to write the peers down */
 	struct list announcements;
 	uint64_t announced; /* the last sequence number of one */

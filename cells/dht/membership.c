@@ -16,6 +16,8 @@
 #define PORT_FIRST 7511
 #define PORTS      64
 
+#define LISTEN_AGAIN_S 1.0
+
 /* ---- the files ---- */
 
 static const char *path_of(char out[PATH_MAX], const struct dht *dht, const char *name)
@@ -45,6 +47,10 @@ int membership_load(struct dht *dht, struct cell_error *err)
 {
 	int r = conf_load(&dht->conf, dht, CONF_FILE, err);
 
+	if (r == 0 && dht->conf.peers.n)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 CONF_FILE
+				 ": list other nodes under `bootstrap`, not `peers`");
 	return r < 0 ? r : conf_load(&dht->joined, dht, JOINED_FILE, err);
 }
 
@@ -167,29 +173,42 @@ static bool is_configured(const struct dht *dht)
 	return dht->conf.listen.n || dht->conf.bootstrap.n;
 }
 
-int membership_resume(struct dht *dht, struct cell_error *err)
+static void retry_stop(struct dht *dht)
 {
+	ev_timer_stop(dht->loop, &dht->listen_again);
+	dht->deaf = (struct cell_error){ 0 };
+}
+
+/* The address may come later than the node starts, and another program may free the port. */
+static void on_listen_again(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct dht *dht = cell_container_of(timer, struct dht, listen_again);
 	const struct conf_endpoints *listen =
 		dht->conf.listen.n ? &dht->conf.listen : &dht->joined.listen;
-	int r;
 
-	if (!listen->n && !is_configured(dht)) {
-		dht->joined = conf_default();
-		return 0;
-	}
-	r = listen_at(dht, listen->n ? listen->items : NULL, &dht->conf.bootstrap, err);
-	if (r < 0)
-		return cell_wrap(err, r, "%s",
-				 listen == &dht->joined.listen && listen->n ? JOINED_FILE
-									    : CONF_FILE);
+	(void)events;
+	ev_timer_again(loop, timer);
+	if (dht->is_changing || listen_at(dht, listen->n ? listen->items : NULL,
+					  &dht->conf.bootstrap, &dht->deaf) < 0)
+		return;
+	retry_stop(dht);
 	seeds_give(dht);
-	return 0;
+}
+
+void membership_resume(struct dht *dht)
+{
+	ev_timer_init(&dht->listen_again, on_listen_again, 0, LISTEN_AGAIN_S);
+	if (dht->joined.listen.n || is_configured(dht))
+		on_listen_again(dht->loop, &dht->listen_again, 0);
+	else
+		dht->joined = conf_default();
 }
 
 void membership_stop(struct dht *dht)
 {
 	if (dht->udp && dht->kad.routing.n_good && !dht->is_changing)
 		(void)save(dht, NULL, false, NULL);
+	retry_stop(dht);
 	listen_end(dht);
 }
 
@@ -306,7 +325,8 @@ static int join(struct dht *dht, struct cell_call *call, const struct kad_endpoi
 
 	if (must_move(dht, listen, bootstrap)) {
 		listen_end(dht);
-		err = listen_at(dht, listen, bootstrap, cell_error_slot(call));
+		err = listen_at(dht, dht->conf.listen.n ? dht->conf.listen.items : listen,
+				bootstrap, cell_error_slot(call));
 	}
 	err = err ? err : bootstrap_check(dht, call, bootstrap);
 	if (err)
@@ -315,9 +335,11 @@ static int join(struct dht *dht, struct cell_call *call, const struct kad_endpoi
 	if (bootstrap->n)
 		dht->joined.bootstrap = *bootstrap;
 	err = save(dht, call, true, cell_error_slot(call));
-	if (!err)
-		seeds_give(dht);
-	return err;
+	if (err)
+		return err;
+	retry_stop(dht);
+	seeds_give(dht);
+	return 0;
 }
 
 int membership_join(struct dht *dht, struct cell_call *call,
@@ -364,6 +386,7 @@ int membership_leave(struct dht *dht, struct cell_call *call)
 		err = cell_refuse(call, -errno, JOINED_FILE ": %s", strerror(errno));
 	} else {
 		(void)unlink(path_of(path, dht, CELL_DEPLOYED_FILE));
+		retry_stop(dht);
 		listen_end(dht);
 		kad_node_leave(dht_enter(dht));
 		dht->joined = conf_default();

@@ -5,8 +5,8 @@
 
 /* Read dht.conf and `joined`. */
 int membership_load(struct dht *dht, struct cell_error *err);
-/* Listen and join, if they say so. */
-int membership_resume(struct dht *dht, struct cell_error *err);
+/* Listen and join, if they say so. It keeps trying an address that it cannot have yet. */
+void membership_resume(struct dht *dht);
 /* Write the peers down, and close the socket. */
 void membership_stop(struct dht *dht);
 

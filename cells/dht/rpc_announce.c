@@ -6,27 +6,21 @@
 #include "provider.h"
 
 #include "gateway.cell.h"
-#include "ops.cell.h"
 
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Between two looks at the caller's health. The first ones come sooner: it may be starting.
- */
-#define CHECK_MS       2000
-#define CHECK_FIRST_MS 50
-/* Checks without an answer after which a cell counts as unhealthy. */
-#define SILENCES_MAX 2
+/* Between two looks at whether it must be published again. */
+#define CHECK_MS 2000
 
 struct announcement {
 	struct list in_dht;
 	struct dht *dht;
 	struct kad_id salt;
 	uint64_t ttl_ms;
-	bool is_listed; /* it may be: a put has begun */
-	unsigned n_silences;
+	bool is_listed; /* set when its first put begins */
 	/* Of the last publication. */
 	struct kad_id value_hash;
 	uint64_t renew_us, expires_ms;
@@ -64,51 +58,30 @@ static struct announcement *heir_of(const struct announcement *announcement)
 	struct announcement *other;
 
 	list_walk(other, &announcement->dht->announcements, struct announcement, in_dht)
-		if (other != announcement && other->is_listed &&
-		    kad_id_equals(&other->salt, &announcement->salt))
+		if (other->is_listed && kad_id_equals(&other->salt, &announcement->salt))
 			return other;
 	return NULL;
 }
 
-static void withdraw(struct announcement *announcement, struct cell_call *call)
+/* A task, as the caller's own call has been cancelled. It frees the announcement. */
+static void withdraw(struct cell_call *call, void *userdata)
 {
-	struct announcement *heir = heir_of(announcement);
+	struct announcement *announcement = userdata, *heir = heir_of(announcement);
 	struct kad_record record = record_of(announcement);
 	struct dht_stored stored;
 
-	announcement->is_listed = false;
-	if (!heir) {
+	if (heir) {
+		heir->renew_us = 0;
+		if (heir->expires_ms < announcement->expires_ms)
+			heir->expires_ms = announcement->expires_ms;
+	} else {
 		/* If this fails, it stays listed until its TTL is over. */
 		(void)record_store(announcement->dht, call, &record, &stored);
-		return;
 	}
-	heir->renew_us = 0;
-	if (heir->expires_ms < announcement->expires_ms)
-		heir->expires_ms = announcement->expires_ms;
-}
-
-/* A task, as the caller's own call has been cancelled. */
-static void withdraw_and_free(struct cell_call *call, void *userdata)
-{
-	withdraw(userdata, call);
-	free(userdata);
+	free(announcement);
 }
 
 /* ---- publishing ---- */
-
-static bool is_healthy(struct announcement *announcement, struct cell_call *call)
-{
-	const struct cell_peer *peer = cell_call_peer(call);
-	struct ops_health_report report;
-
-	if (peer->is_outside)
-		return true;
-	if (ops_health(cell_within_ms(cell_to(call, peer->cell, peer->instance), CHECK_MS),
-		       &report) < 0)
-		return ++announcement->n_silences < SILENCES_MAX && announcement->is_listed;
-	announcement->n_silences = 0;
-	return report.healthy && !report.draining;
-}
 
 /* False if the gateway does not answer. */
 static bool addresses_add(struct dht *dht, struct cell_call *call, struct provider *provider)
@@ -164,23 +137,14 @@ static int publish(struct announcement *announcement, struct cell_call *call,
 static int keep(struct announcement *announcement, struct cell_call *call,
 		const struct dht_announce_request *in, struct dht_stored_sink *out)
 {
-	uint64_t most_ms =
+	uint64_t pause_ms =
 		announcement->ttl_ms / 4 < CHECK_MS ? announcement->ttl_ms / 4 : CHECK_MS;
 	struct cell_arena_mark mark = cell_mark(call);
 	int err = 0;
 
-	for (uint64_t pause_ms = CHECK_FIRST_MS; !err;) {
-		if (is_healthy(announcement, call)) {
-			err = publish(announcement, call, in, out);
-		} else if (announcement->is_listed && !cell_call_is_cancelled(call)) {
-			withdraw(announcement, call);
-			/* If the caller has left meanwhile, the withdrawal may be half done.
-			 */
-			announcement->is_listed = cell_call_is_cancelled(call);
-			err = dht_stored_send(out, &(struct dht_stored){ 0 });
-		}
+	while (!err) {
+		err = publish(announcement, call, in, out);
 		cell_rewind(call, mark);
-		pause_ms = 2 * pause_ms < most_ms ? 2 * pause_ms : most_ms;
 		err = err ? err : cell_sleep_ms(call, pause_ms);
 	}
 	return err;
@@ -222,7 +186,7 @@ int rpc_announce(struct cell_call *call, void *self, const struct dht_announce_r
 		list_unlink(&announcement->in_dht);
 	}
 	if (!announcement->is_listed ||
-	    cell_spawn_task(dht->call, withdraw_and_free, announcement) < 0)
+	    cell_spawn_task(dht->call, withdraw, announcement) < 0)
 		free(announcement);
 	return err;
 }
@@ -256,29 +220,44 @@ static bool provider_copy(struct cell_call *call, const struct kad_record *recor
 	return has_memory && out->owner && out->node && out->data;
 }
 
+/* Add the providers that WITNESSES nodes have shown; for KAD_K, also those that more have. */
+static int providers_add(struct cell_call *call, const struct kad_search *search,
+			 unsigned witnesses, struct dht_provider *providers, size_t *n)
+{
+	struct kad_record record;
+	struct provider provider;
+
+	for (size_t i = 0; *n < KAD_PROVIDERS_MAX && kad_search_record(search, i, &record);
+	     i++) {
+		unsigned shown = kad_search_witnesses(search, i);
+
+		if ((shown < KAD_K ? shown : KAD_K) == witnesses &&
+		    kad_record_is_visible(&record, search->node->wall_ms) &&
+		    provider_decode(&provider, &record) &&
+		    !provider_copy(call, &record, &provider, &providers[(*n)++]))
+			return no_memory(cell_error_slot(call), "the providers");
+	}
+	return 0;
+}
+
 int rpc_find(struct cell_call *call, void *self, const struct dht_find_request *in,
 	     struct dht_providers *out)
 {
 	struct dht_provider *providers =
 		cell_arena_calloc(cell_arena(call), KAD_PROVIDERS_MAX, sizeof *providers);
 	cell_cleanup(kad_search_freep) struct kad_search *search = NULL;
-	struct kad_record record;
-	struct provider provider;
-	struct kad_id key;
-	int err = providers ? rpc_salt(call, in->name, &key)
+	struct kad_id salt, key;
+	int err = providers ? rpc_salt(call, in->name, &salt)
 			    : no_memory(cell_error_slot(call), "the providers");
 
 	if (err)
 		return err;
-	key = kad_key_of_announcement(key.bytes);
+	key = kad_key_of_announcement(salt.bytes);
 	err = dht_search_run(self, call, &key, KAD_SEARCH_FULL, &search);
 	out->providers = providers;
-	for (size_t i = 0; !err && out->n_providers < KAD_PROVIDERS_MAX &&
-			   kad_search_record(search, i, &record);
-	     i++)
-		if (kad_record_is_visible(&record, dht_enter(self)->wall_ms) &&
-		    provider_decode(&provider, &record) &&
-		    !provider_copy(call, &record, &provider, &providers[out->n_providers++]))
-			err = no_memory(cell_error_slot(call), "the providers");
+	/* One holder can make up any number of them. So those that most holders show come
+	 * first. */
+	for (unsigned witnesses = KAD_K; !err && witnesses > 0; witnesses--)
+		err = providers_add(call, search, witnesses, providers, &out->n_providers);
 	return err;
 }

@@ -1,5 +1,10 @@
-/* The announcer's side: one task keeps an Announce stream open. The cell dht does the rest.
+/*
+ * The announcer's side. One task follows the program's health. While that is good, a second
+ * one keeps an Announce stream open. The cell dht does the rest.
  */
+#include "callstate.h"
+#include "runtime.h"
+
 #include "dht.cell.h"
 
 #include <cell/cell.h>
@@ -13,6 +18,8 @@
 
 struct announcer {
 	struct dht_announce_request request;
+	unsigned n_tasks;
+	struct call_root *holder; /* the second task, once it runs */
 	char name[CELL_ANNOUNCE_NAME_MAX + 1];
 	uint8_t data[CELL_ANNOUNCE_DATA_MAX];
 };
@@ -35,20 +42,54 @@ static bool stream_hold(struct cell_call *call, const struct announcer *announce
 	return has_answered;
 }
 
-static void keep(struct cell_call *call, void *userdata)
+static bool is_healthy(const struct runtime *rt)
+{
+	return rt->health[0] == '\0' && !rt->is_draining;
+}
+
+static void task_end(struct cell_call *call, struct announcer *announcer)
+{
+	cell_idle_end(call);
+	if (--announcer->n_tasks == 0)
+		free(announcer);
+}
+
+static void hold(struct cell_call *call, void *userdata)
 {
 	struct cell_arena_mark mark = cell_mark(call);
-	uint64_t pause_ms = 0;
+	struct announcer *announcer = userdata;
+	struct runtime *rt = call->root->rt;
+	uint64_t pause_ms = RETRY_FIRST_MS;
+
+	cell_idle_begin(call);
+	announcer->holder = call->root;
+	while (is_healthy(rt)) {
+		if (stream_hold(call, announcer, pause_ms > RETRY_FIRST_MS))
+			pause_ms = RETRY_FIRST_MS;
+		cell_rewind(call, mark);
+		if (cell_sleep_ms(call, pause_ms) < 0)
+			break;
+		pause_ms = 2 * pause_ms < RETRY_MAX_MS ? 2 * pause_ms : RETRY_MAX_MS;
+	}
+	announcer->holder = NULL;
+	/* The program may be healthy again by now. */
+	condition_wake(&rt->health_changed);
+	task_end(call, announcer);
+}
+
+static void follow(struct cell_call *call, void *userdata)
+{
+	struct announcer *announcer = userdata;
+	struct runtime *rt = call->root->rt;
 
 	cell_idle_begin(call);
 	do {
-		if (stream_hold(call, userdata, pause_ms > RETRY_FIRST_MS) || pause_ms == 0)
-			pause_ms = RETRY_FIRST_MS;
-		pause_ms = 2 * pause_ms < RETRY_MAX_MS ? 2 * pause_ms : RETRY_MAX_MS;
-		cell_rewind(call, mark);
-	} while (cell_sleep_ms(call, pause_ms) == 0);
-	cell_idle_end(call);
-	free(userdata);
+		if (is_healthy(rt) && announcer->n_tasks == 1)
+			announcer->n_tasks += cell_spawn_task(call, hold, announcer) == 0;
+		else if (!is_healthy(rt) && announcer->holder)
+			call_root_cancel(announcer->holder, CELL_CANCELLED);
+	} while (condition_wait(&rt->health_changed, call) == 0);
+	task_end(call, announcer);
 }
 
 int cell_announce(struct cell_call *call, const char *name, const void *data, size_t len,
@@ -76,7 +117,8 @@ int cell_announce(struct cell_call *call, const char *name, const void *data, si
 							    .n_data = len,
 							    .data = announcer->data,
 							    .ttl_s = ttl_s };
-	r = cell_spawn_task(call, keep, announcer);
+	announcer->n_tasks = 1;
+	r = cell_spawn_task(call, follow, announcer);
 	if (r == 0)
 		return 0;
 	free(announcer);

@@ -170,6 +170,7 @@ void runtime_drain(struct runtime *rt, uint64_t timeout_ns)
 		return;
 	}
 	rt->is_draining = true;
+	condition_wake(&rt->health_changed);
 	rt->refuses_calls = rt->has_no_grace;
 	rt->refuses_at_ns = now_ns + CELL_GOAWAY_GRACE_MS * 1000000ull;
 	cell_log(CELL_LOG_INFO, "server", "drain", "handlers=%u", rt->n_serving);

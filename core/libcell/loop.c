@@ -211,6 +211,7 @@ void cell_set_health(struct cell_call *call, const char *reason)
 	if ((rt->health[0] == '\0') != (*reason == '\0'))
 		rt->health_since_ns = clock_now_ns();
 	(void)snprintf(rt->health, sizeof rt->health, "%s", reason);
+	condition_wake(&rt->health_changed);
 }
 
 void cell_on_log_source(struct cell_call *call, cell_log_source_fn *fn, void *userdata)

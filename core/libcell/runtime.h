@@ -13,6 +13,7 @@
 
 #include <cell/call.h>
 #include <cell/error.h>
+#include <cell/internal/condition.h>
 #include <cell/internal/list.h>
 #include <cell/server.h>
 #include <ev.h>
@@ -154,6 +155,7 @@ struct runtime {
 	uint64_t payload_max, call_timeout_ns;
 	uint64_t schema; /* fingerprint of what is served */
 	char health[160];
+	struct condition health_changed; /* or the drain has begun */
 	struct runtime_stats stats;
 	enum wake_mode wake_mode;
 	int stop_fd;             /* TERM and INT ring it, while runtime_run() runs */

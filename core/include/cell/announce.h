@@ -16,12 +16,12 @@ extern "C" {
 #define CELL_ANNOUNCE_TTL_MAX_S (7 * 24 * 3600)
 
 /*
- * Keep this node listed under NAME, with LEN bytes of DATA, until the root call is closed. A
- * cell is listed only while it is healthy. If the node vanishes, the entry stays for TTL_S
+ * Keep this node listed under NAME, with LEN bytes of DATA, until the root call is closed,
+ * and while the program is healthy. If the node vanishes, the entry stays for TTL_S
  * seconds at most; 0 = an hour. NAME and DATA are copied.
  *
  * It does not wait: a task does the work, also after the cell dht has restarted, so the loop
- * must run. Returns 0, CELL_INVALID_ARGUMENT (over a limit) or -ENOMEM.
+ * must run. Returns 0, CELL_INVALID_ARGUMENT (over a limit), -ENOMEM, or as cell_spawn_task().
  */
 int cell_announce(struct cell_call *call, const char *name, const void *data, size_t len,
 		  uint32_t ttl_s);
