@@ -9,7 +9,8 @@ usage: O=BUILD NODES=N run-mesh.sh [-h | down]
 Starts N nodes (default 3) in rundir/node1 and so on, from what is built in BUILD
 (default: build), joins them, shows them, and says what to try. Nodes that run
 already are left alone, those that are down are started again. The greeter is on
-the last node only, and the first three are a consensus cluster.
+the last node only, and the first three are a consensus cluster. All form a DHT
+on loopback.
 Installs and builds nothing: `make run-mesh` does.
 
 `down` ends all nodes in rundir/, as does `make stop-mesh`.
@@ -84,6 +85,21 @@ has_consensus() {
 	[ "$(on 1 consensus status --json | grep -o '"votes":true' | wc -l)" -ge "$members" ]
 }
 
+# dht_address N: where its dht listens; nothing if it is in no DHT
+dht_address() {
+	on "$1" dht --json | sed -n 's/.*"address":"\([^"]*\)".*/\1/p'
+}
+
+# dht_join: all nodes join the first one's DHT, also after their ports were taken
+dht_join() {
+	on 1 -q dht bootstrap
+	first=$(dht_address 1)
+	i=1
+	while [ $((i += 1)) -le "$NODES" ]; do
+		on "$i" -q dht bootstrap "$first"
+	done
+}
+
 case ${1:-} in
 -h | --help) usage; exit 0 ;;
 '' | down) ;;
@@ -137,6 +153,7 @@ tries=0
 until has_consensus || [ $((tries += 1)) -ge 50 ]; do
 	sleep 0.1
 done
+dht_join
 
 echo
 on 1 topology
@@ -147,6 +164,7 @@ You are on node1; the greeter is on node$NODES. Try, after: export PATH=$bin:\$P
   cell discover greeter             which that would be
   cell deploy greeter --node node2  one more, there
   cell consensus put mode fast      a key that all nodes agree on
+  cell dht put my-key my-value      a value that any node of the DHT can get
   cell ps --mesh                    what runs on all nodes
   cell logs -f greeter@node$NODES        what it says there; cell spy, cell top take the same
   cell help                         what else there is; and at last: make stop-mesh
