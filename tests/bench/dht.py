@@ -35,8 +35,8 @@ Figures = dict[str, float]
 class Sizes:
     rounds: int = 3
     plain: int = 100_000
-    signed: int = 20_000
-    operations: int = 1500
+    signed: int = 10_000
+    operations: int = 750
     stored: int = MILLION
     stored_kinds: Sequence[str] = ("plain",)
     simulated: int = 1000
@@ -330,7 +330,9 @@ def fill(network: Network, kind: str, count: int) -> Figures:
         figures[DISK] = sum(file.stat().st_blocks for file in files) * 512 / MIB
         figures["of that in use, MiB"] = int(network.stat("store_bytes")) / MIB
         figures[RESTART] = network.restart_ms(Load("wire", "get", kind, count - 1, 1))
-    figures["gets a second, of all values"] = network.measure(replace(put, op="get"))["per_s"]
+    # The keys are hashes, so this tenth is spread over the whole store.
+    reading = network.measure(replace(put, op="get", count=count // 10))
+    figures["gets a second, of a tenth of them"] = reading["per_s"]
     return figures
 
 
