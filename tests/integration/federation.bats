@@ -115,7 +115,7 @@ is_past() { [ "$((${EPOCHREALTIME/./} / 1000))" -gt "$1" ]; }
 	up 2
 	mesh_join 2 1
 	mesh_up 3
-	mesh_on 1 cell mesh create --valid 4s
+	mesh_on 1 cell mesh create --valid 3s
 	mesh_on 3 cell mesh create
 	accept 1 3 beta
 	accept 3 1 acme
