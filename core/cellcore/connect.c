@@ -46,27 +46,27 @@ static int ends_make(struct ends *ends, bool is_stream, struct cell_error *err)
 	return sock_pair(ends->life, SOCK_SEQPACKET, err);
 }
 
+#define NAME_SIZE (CONF_NODE_MAX + 1 + CELL_NAME_MAX + 1)
+
 /*
  * Cells grant rights by their caller's name. So a caller from another mesh has a name that no
  * cell here can have: "mesh:acme/billing", or "mesh:acme" for a program.
  */
 static const char *remote_name(const struct kernel_request *request,
-			       char out[static CELL_NAME_MAX + 1])
+			       char out[static NAME_SIZE])
 {
 	if (!foreign_has_prefix(request->as_node))
 		return request->as_cell;
 	if (!request->as_cell[0])
 		return request->as_node;
-	return snprintf(out, CELL_NAME_MAX + 1, "%s/%s", request->as_node, request->as_cell) >
-			       0
-		       ? out
-		       : request->as_node;
+	(void)snprintf(out, NAME_SIZE, "%s/%s", request->as_node, request->as_cell);
+	return out;
 }
 
 /* Who the server will see. The strings live as long as the request and NAME. */
 static struct core_peer client_peer(const struct daemon *daemon,
 				    const struct kernel_request *request,
-				    char name[static CELL_NAME_MAX + 1])
+				    char name[static NAME_SIZE])
 {
 	const struct kernel_asker *asker = request->asker;
 	const struct kernel_instance *instance = asker->instance;
@@ -112,7 +112,7 @@ static int introduce(struct daemon *daemon, struct kernel_request *request, cons
 {
 	struct kernel_asker *server = request->link->server->asker;
 	struct core_resolve_answer remote = remote_answer(&request->remote);
-	char name[CELL_NAME_MAX + 1];
+	char name[NAME_SIZE];
 	struct core_peer peer = client_peer(daemon, request, name);
 	struct core_introduction introduction = {
 		.peer = &peer,
