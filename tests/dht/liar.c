@@ -34,7 +34,7 @@ static void contacts_name(struct net_node *node, const struct kad_id *target,
 	if (node->role == NAMES_ITSELF || node->role == NAMES_GHOSTS) {
 		contacts_make_up(node, target, reply);
 	} else if (node->role == MISLEADS) {
-		reply->n_contacts = net_closest(node->net, target, MISLEADS, friends);
+		reply->n_contacts = net_closest_misleaders(node->net, target, friends);
 		for (unsigned i = 0; i < reply->n_contacts; i++)
 			reply->contacts[i] =
 				(struct kad_contact){ friends[i]->kad.routing.self,

@@ -213,6 +213,7 @@ void net_free(struct net *net)
 	while (net->n_events)
 		free(pop(net).datagram);
 	free(net->events);
+	free(net->misleaders);
 	free(net->all);
 	free(net->live);
 	free(net);
@@ -283,29 +284,60 @@ struct net_node *net_pick(struct net *net)
 	}
 }
 
-unsigned net_closest(const struct net *net, const struct kad_id *key, enum role role,
+void net_corrupt(struct net_node *node, enum role role)
+{
+	struct net *net = node->net;
+
+	node->role = role;
+	if (role != MISLEADS)
+		return;
+	net->misleaders = must(reallocarray(net->misleaders, net->n_misleaders + 1,
+					    sizeof *net->misleaders));
+	net->misleaders[net->n_misleaders++] =
+		(struct net_id){ kad_id_prefix(&node->kad.routing.self), node };
+}
+
+struct ranking {
+	uint64_t distances[KAD_K];
+	struct net_node **nodes;
+	unsigned n;
+};
+
+static inline void rank(struct ranking *ranking, struct net_node *node, uint64_t distance)
+{
+	unsigned at;
+
+	if (ranking->n == KAD_K && distance >= ranking->distances[KAD_K - 1])
+		return;
+	ranking->n += ranking->n < KAD_K;
+	for (at = ranking->n - 1; at > 0 && ranking->distances[at - 1] > distance; at--) {
+		ranking->distances[at] = ranking->distances[at - 1];
+		ranking->nodes[at] = ranking->nodes[at - 1];
+	}
+	ranking->distances[at] = distance;
+	ranking->nodes[at] = node;
+}
+
+unsigned net_closest(const struct net *net, const struct kad_id *key,
 		     struct net_node *out[KAD_K])
 {
-	uint64_t distances[KAD_K];
-	unsigned n = 0;
+	struct ranking ranking = { .nodes = out };
 
-	for (unsigned i = 0; i < net->n_live; i++) {
-		struct net_node *node = net->live[i];
-		uint64_t distance = kad_distance(&node->kad.routing.self, key);
-		unsigned at;
+	for (unsigned i = 0; i < net->n_live; i++)
+		rank(&ranking, net->live[i],
+		     kad_distance(&net->live[i]->kad.routing.self, key));
+	return ranking.n;
+}
 
-		if ((n == KAD_K && distance >= distances[n - 1]) ||
-		    (role != ROLES && node->role != role))
-			continue;
-		n += n < KAD_K;
-		for (at = n - 1; at > 0 && distances[at - 1] > distance; at--) {
-			distances[at] = distances[at - 1];
-			out[at] = out[at - 1];
-		}
-		distances[at] = distance;
-		out[at] = node;
-	}
-	return n;
+unsigned net_closest_misleaders(const struct net *net, const struct kad_id *key,
+				struct net_node *out[KAD_K])
+{
+	struct ranking ranking = { .nodes = out };
+	uint64_t prefix = kad_id_prefix(key);
+
+	for (unsigned i = 0; i < net->n_misleaders; i++)
+		rank(&ranking, net->misleaders[i].node, net->misleaders[i].prefix ^ prefix);
+	return ranking.n;
 }
 
 uint64_t net_holds(struct net_node *node, const struct kad_id *key)
@@ -329,7 +361,7 @@ static void busy_add(struct net_node *node, int n)
 static unsigned closest_found(const struct net *net, const struct kad_search *search)
 {
 	struct net_node *truth[KAD_K];
-	unsigned n = net_closest(net, &search->key, ROLES, truth), found = 0;
+	unsigned n = net_closest(net, &search->key, truth), found = 0;
 
 	for (unsigned i = 0; i < n; i++)
 		for (unsigned j = 0; j < search->n_holders; j++)

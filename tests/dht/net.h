@@ -31,6 +31,12 @@ struct net_node {
 
 struct net_event;
 
+/* Kept side by side, as liars search them all for each answer. */
+struct net_id {
+	uint64_t prefix;
+	struct net_node *node;
+};
+
 struct net {
 	uint64_t random, now_us;
 	struct kad_config config; /* of new nodes */
@@ -38,6 +44,8 @@ struct net {
 	double loss;
 	struct net_node **all, **live; /* a dead node is NULL in `all` */
 	unsigned n_all, n_live;
+	struct net_id *misleaders;
+	unsigned n_misleaders;
 	struct net_event *events;
 	size_t n_events, events_max;
 	unsigned n_busy;
@@ -61,6 +69,8 @@ struct net_node *net_add(struct net *net, const uint8_t *key);
 void net_grow(struct net *net, unsigned n);
 /* It vanishes without a word. */
 void net_kill(struct net_node *node);
+/* From now on NODE lies. It must not be killed. */
+void net_corrupt(struct net_node *node, enum role role);
 /* A live node that is honest. */
 struct net_node *net_pick(struct net *net);
 
@@ -70,9 +80,11 @@ void net_run(struct net *net, uint64_t for_us);
 /* Until all gets and puts have ended. */
 void net_finish(struct net *net);
 
-/* The live nodes closest to KEY, in order, of ROLE or (ROLES) of any. Returns how many. */
-unsigned net_closest(const struct net *net, const struct kad_id *key, enum role role,
+/* The live nodes closest to KEY, in order; returns how many. Or those that mislead. */
+unsigned net_closest(const struct net *net, const struct kad_id *key,
 		     struct net_node *out[KAD_K]);
+unsigned net_closest_misleaders(const struct net *net, const struct kad_id *key,
+				struct net_node *out[KAD_K]);
 /* The sequence number that NODE holds under KEY; 0: none. */
 uint64_t net_holds(struct net_node *node, const struct kad_id *key);
 

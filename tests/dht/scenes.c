@@ -151,7 +151,7 @@ static double copies(struct stage *stage, unsigned n, double part)
 
 	for (unsigned i = 0; i < n; i++) {
 		struct net_node *closest[KAD_K];
-		unsigned k = net_closest(stage->net, &stage->values[i].key, ROLES, closest);
+		unsigned k = net_closest(stage->net, &stage->values[i].key, closest);
 
 		while (k-- > 0)
 			counts[i] += net_holds(closest[k], &stage->values[i].key) > 0;
@@ -491,7 +491,7 @@ static void partition(struct stage *stage)
 static void corrupt(struct net *net, unsigned percent, enum role role)
 {
 	for (unsigned n = net->n_live * percent / 100; n > 0; n--)
-		net_pick(net)->role = role;
+		net_corrupt(net_pick(net), role);
 }
 
 /* Their second versions are put and got among the adversaries, who have had an hour. */
@@ -512,7 +512,7 @@ static void sybils_add(struct net *net, const struct kad_id *key)
 	struct net_node *closest[KAD_K];
 	uint64_t within;
 
-	(void)net_closest(net, key, HONEST, closest);
+	(void)net_closest(net, key, closest);
 	within = kad_distance(&closest[0]->kad.routing.self, key);
 	for (unsigned n = 0; n < SYBILS;) {
 		uint8_t candidate[KAD_KEY_SIZE] = { 0 };
@@ -522,7 +522,7 @@ static void sybils_add(struct net *net, const struct kad_id *key)
 		id = kad_id_of_node(candidate);
 		if (kad_distance(&id, key) >= within)
 			continue;
-		net_add(net, candidate)->role = MISLEADS;
+		net_corrupt(net_add(net, candidate), MISLEADS);
 		net_run(net, KAD_SECOND_US / 10);
 		n++;
 	}

@@ -168,9 +168,13 @@ static void on_scouted(struct kad_search *search, void *userdata)
 {
 	struct kad_node *node = search->node;
 	struct kad_scout *scout = userdata;
+	unsigned n_before = node->routing.n_good;
 
 	if (search->n_holders && !search->holders[0].is_self)
 		kad_node_heard(node, &search->holders[0].contact, true);
+	/* A small bucket never fills, so a trip that brings nobody counts for more. */
+	if (node->routing.n_good == n_before)
+		scout->trips /= 2;
 	kad_search_free(search);
 	scout->search = NULL;
 	scout_send(node, scout);

@@ -64,7 +64,7 @@ NODE_TEST(a_lone_node_keeps_values_and_spreads_them_when_others_come)
 	ck_assert_uint_eq(put_next(lone)->copies, 1);
 	ck_assert_uint_eq(sequence_at(lone), 1);
 	net_grow(net, 9);
-	for (unsigned n = net_closest(net, &value.key, ROLES, closest); n-- > 0;)
+	for (unsigned n = net_closest(net, &value.key, closest); n-- > 0;)
 		ck_assert_uint_eq(net_holds(closest[n], &value.key), 1);
 }
 
@@ -80,7 +80,7 @@ NODE_TEST(the_largest_value_leaves_no_room_for_contacts_and_is_still_replaced)
 		value.fields.value = large;
 		value.fields.value_len = sizeof large;
 		ck_assert_uint_eq(put_now(net_pick(net), options)->record.sequence, i);
-		for (unsigned n = net_closest(net, &value.key, ROLES, closest); n-- > 0;)
+		for (unsigned n = net_closest(net, &value.key, closest); n-- > 0;)
 			ck_assert_uint_eq(net_holds(closest[n], &value.key), i);
 	}
 }
@@ -118,7 +118,7 @@ NODE_TEST(a_holder_with_announcers_of_its_own_hides_no_other)
 	net_grow(net, 40);
 	make(&made, "honest", (struct kad_record){ .kind = KAD_ANNOUNCEMENT });
 	(void)put_now(net_pick(net), (struct kad_put_options){ .record = &made.record });
-	(void)net_closest(net, &made.slot.key, ROLES, closest);
+	(void)net_closest(net, &made.slot.key, closest);
 	kad_memtable_clear(&closest[0]->table);
 	for (unsigned i = 0; i < KAD_PROVIDERS_MAX; i++) {
 		make(&made, (char[]){ (char)(1 + i), 0 },
@@ -200,9 +200,9 @@ NODE_TEST(a_liar_costs_only_itself, .times = ROLES - 1)
 	net->old = &(struct kad_record){ 0 };
 	ck_assert(kad_record_parse((struct kad_record *)net->old, first.bytes,
 				   first.record.len));
-	(void)net_closest(net, &value.key, ROLES, closest);
+	(void)net_closest(net, &value.key, closest);
 	for (unsigned i = 0; i < (_i + 1 == REPLAYS ? 2 : 3); i++)
-		closest[5 * i]->role = (enum role)(_i + 1);
+		net_corrupt(closest[5 * i], (enum role)(_i + 1));
 	for (uint64_t sequence = 1; sequence < 4; sequence++) {
 		struct kad_put_options options = net_value_next(&value, net, HOUR_MS);
 
@@ -390,8 +390,8 @@ NODE_TEST(refuses_a_key_that_is_far_away_and_a_private_record_from_a_public_node
 	make(&made, "a", (struct kad_record){ 0 });
 	make(&private, "a", (struct kad_record){ .scope = KAD_PRIVATE });
 	opposite = kad_id_at(&made.slot.key, UINT64_MAX);
-	(void)net_closest(net, &made.slot.key, ROLES, closest);
-	(void)net_closest(net, &opposite, ROLES, farthest);
+	(void)net_closest(net, &made.slot.key, closest);
+	(void)net_closest(net, &opposite, farthest);
 	ck_assert_int_eq(stranger_store(closest[0], &private, &made.slot.key), KAD_REFUSED);
 	ck_assert_int_eq(stranger_store(closest[0], &made, &made.slot.key), KAD_STORED);
 	ck_assert_int_eq(stranger_store(farthest[0], &made, &made.slot.key), KAD_FULL);
