@@ -27,7 +27,9 @@ typedef int cmd_fn(struct command *command, const struct options *options);
 cmd_fn cmd_put, cmd_get, cmd_delete, cmd_watch, cmd_announce, cmd_find;
 cmd_fn cmd_stats, cmd_peers, cmd_bootstrap, cmd_leave, cmd_ping;
 
-/* An id or a hash in hex, a key as "ed25519:…". Both return OUT: "" if the length is wrong.
+/*
+ * An id or a hash in hex, a key as "ed25519:…". Both return OUT: "" if the length is
+ * wrong.
  */
 char *id_text(char out[2 * HASH_SIZE + 1], const uint8_t *id, size_t len);
 char *key_text(char out[IDENTITY_TEXT_SIZE], const uint8_t *key, size_t len);

@@ -1,5 +1,7 @@
-/* The cell's settings: the section [dht] of dht.conf, and of the file `joined`. See
- * cell-dht(8). */
+/*
+ * The cell's settings: the section [dht] of dht.conf, and of the file `joined`.
+ * See cell-dht(8).
+ */
 #pragma once
 
 #include "kad/node.h"

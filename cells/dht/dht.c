@@ -159,8 +159,10 @@ int dht_put_run(struct dht *dht, struct cell_call *call,
 	if (!put)
 		return no_memory(cell_error_slot(call), "a put");
 	err = cell_event_wait(call, &done);
-	/* Copies on other nodes outlive a crash of this one. A single copy must be on the
-	 * disk. */
+	/*
+	 * Copies on other nodes outlive a crash of this one. A single copy must be on the
+	 * disk.
+	 */
 	if (!err && put->copies == 1 && put->is_kept_here)
 		err = store_sync(dht->store, call, mark);
 	if (!err)

@@ -84,7 +84,9 @@ static void peers_note(struct dht *dht)
 		dht->joined.peers.items[i] = peers[i].at;
 }
 
-/* With DEPLOYS, the cell starts with the node from now on. CALL may be NULL: then it blocks.
+/*
+ * With DEPLOYS, the cell starts with the node from now on. CALL may be NULL: then it
+ * blocks.
  */
 static int save(struct dht *dht, struct cell_call *call, bool deploys, struct cell_error *err)
 {

@@ -19,6 +19,8 @@ int membership_leave(struct dht *dht, struct cell_call *call);
 /* Wait while the node is joining. Until then it would answer as if it were alone. */
 int membership_await(struct dht *dht, struct cell_call *call);
 
-/* After each turn of the node: wakes those who wait, and writes the peers down now and then.
+/*
+ * After each turn of the node: wakes those who wait, and writes the peers down now and
+ * then.
  */
 void membership_tend(struct dht *dht);

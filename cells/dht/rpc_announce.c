@@ -255,8 +255,10 @@ int rpc_find(struct cell_call *call, void *self, const struct dht_find_request *
 	key = kad_key_of_announcement(salt.bytes);
 	err = dht_search_run(self, call, &key, KAD_SEARCH_FULL, &search);
 	out->providers = providers;
-	/* One holder can make up any number of them. So those that most holders show come
-	 * first. */
+	/*
+	 * One holder can make up any number of them. So those that most holders show come
+	 * first.
+	 */
 	for (unsigned witnesses = KAD_K; !err && witnesses > 0; witnesses--)
 		err = providers_add(call, search, witnesses, providers, &out->n_providers);
 	return err;

@@ -58,7 +58,9 @@ static bool is_large(const struct stage *stage)
 
 /* ---- steps of several scenes ---- */
 
-/* The next version of N values from FIRST on, each by a random node of SIDE or (-1) of any.
+/*
+ * The next version of N values from FIRST on, each by a random node of SIDE or (-1) of
+ * any.
  */
 static void values_put(struct stage *stage, unsigned first, unsigned n, uint64_t ttl_ms,
 		       int side)
@@ -85,7 +87,9 @@ struct reading {
 	double hops, mean_ms, max_ms, requests_p50, requests_p99;
 };
 
-/* N gets by random nodes, of N_KEYS values from FIRST on. One below SEQUENCE does not count.
+/*
+ * N gets by random nodes, of N_KEYS values from FIRST on. One below SEQUENCE does not
+ * count.
  */
 static struct reading values_get(struct stage *stage, unsigned n, unsigned first,
 				 unsigned n_keys, uint64_t sequence,
@@ -424,7 +428,9 @@ static void churn_for(struct net *net, uint64_t for_us)
 	}
 }
 
-/* After an hour, a tenth of the values is deleted, and a tenth gets a version of ten minutes.
+/*
+ * After an hour, a tenth of the values is deleted, and a tenth gets a version of ten
+ * minutes.
  */
 static void churn(struct stage *stage)
 {

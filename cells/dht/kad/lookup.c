@@ -313,7 +313,9 @@ bool kad_lookup_is_done(const struct kad_lookup *lookup, bool waits_for_slow)
 	       (!waits_for_slow || closest_in(lookup, KAD_SLOW) == KAD_CANDIDATES);
 }
 
-/* Of two addresses of one id, the quicker counts: the other may be somebody who passes it on.
+/*
+ * Of two addresses of one id, the quicker counts: the other may be somebody who passes it
+ * on.
  */
 unsigned kad_lookup_closest(struct kad_lookup *lookup, struct kad_candidate *out[KAD_K])
 {

@@ -96,6 +96,8 @@ bool kad_lookup_is_done(const struct kad_lookup *lookup, bool waits_for_slow);
 /* The closest nodes that have answered, in order; returns how many. */
 unsigned kad_lookup_closest(struct kad_lookup *lookup, struct kad_candidate *out[KAD_K]);
 
-/* Whether the KAD_K closest nodes crowd the target so much that somebody must have put them
- * there. */
+/*
+ * Whether the KAD_K closest nodes crowd the target so much that somebody must have put
+ * them there.
+ */
 bool kad_lookup_is_crowded(struct kad_lookup *lookup);

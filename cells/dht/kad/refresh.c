@@ -162,7 +162,9 @@ static void scout_send(struct kad_node *node, struct kad_scout *scout)
 	scout->search = kad_search_start(node, &point, KAD_SEARCH_SCOUT, on_scouted, scout);
 }
 
-/* Only the closest node joins the table. A liar is seldom that, but often on the way there.
+/*
+ * Only the closest node joins the table. A liar is seldom that, but often on the way
+ * there.
  */
 static void on_scouted(struct kad_search *search, void *userdata)
 {

@@ -192,7 +192,9 @@ static bool is_authentic(struct kad_node *node, struct request *request,
 	return kad_packet_is_authentic(reply->bytes, reply->len, session);
 }
 
-/* The nonce ties a reply to its request. Its source may be another address of the same host.
+/*
+ * The nonce ties a reply to its request. Its source may be another address of the same
+ * host.
  */
 void kad_request_answer(struct kad_node *node, const struct kad_packet *reply)
 {

@@ -45,8 +45,10 @@ void kad_asker_stop(struct kad_asker *asker);
 bool kad_request_send(struct kad_node *node, struct kad_asker *asker, unsigned tag,
 		      const struct kad_contact *to, struct kad_packet *packet);
 
-/* Ping AT for the routing table, unless that is under way. For a NULL ID, any node may
- * answer. */
+/*
+ * Ping AT for the routing table, unless that is under way. For a NULL ID, any node may
+ * answer.
+ */
 void kad_request_probe(struct kad_node *node, const struct kad_id *id,
 		       const struct kad_endpoint *at);
 

@@ -169,7 +169,9 @@ bool kad_routing_missed(struct kad_routing *routing, const struct kad_contact *c
 {
 	struct kad_peer *peer = kad_routing_find(routing, &contact->id);
 
-	/* Anybody can name a wrong address for an id. That must not cost the peer its place.
+	/*
+	 * Anybody can name a wrong address for an id. That must not cost the peer its
+	 * place.
 	 */
 	if (!peer || peer->is_lost || !kad_endpoint_equals(&peer->at, &contact->at))
 		return false;

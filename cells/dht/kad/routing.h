@@ -38,7 +38,9 @@ struct kad_routing {
 	unsigned depth;                /* no bucket from this one on exists */
 	uint64_t radius;               /* around our own id; 0: to be computed */
 	uint64_t samples[KAD_SAMPLES]; /* of the radius at random points; 0: none yet */
-	/* Number N has the ids that share exactly N leading bits with ours; NULL: none yet.
+	/*
+	 * Number N has the ids that share exactly N leading bits with ours; NULL: none
+	 * yet.
 	 */
 	struct kad_bucket *buckets[KAD_BUCKETS];
 };

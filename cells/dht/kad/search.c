@@ -6,14 +6,18 @@
 #include <cell/cell.h>
 #include <stdlib.h>
 
-/* A request's tag is its candidate's number. These mark what an earlier reply has left out.
+/*
+ * A request's tag is its candidate's number. These mark what an earlier reply has left
+ * out.
  */
 #define TAG_CONTACTS KAD_CANDIDATES
 #define TAG_RECORDS  (2 * KAD_CANDIDATES)
 /* A page has two announcements at least. */
 #define PAGES_MAX (KAD_SLOTS_MAX / 2)
-/* Liars can keep a search busy. After so long it asks for no further page, and no further
- * node. */
+/*
+ * Liars can keep a search busy. After so long it asks for no further page, and no further
+ * node.
+ */
 #define PAGING_US (5 * KAD_SECOND_US)
 #define ASKING_US (15 * KAD_SECOND_US)
 

@@ -31,8 +31,10 @@ bool kad_storage_get(struct kad_map *map, const struct kad_slot *slot, uint64_t 
 	       is_current(&entry, now_ms, ret_record);
 }
 
-/* Whether KEY can take one more announcement. Those that are over go now: they slow every
- * scan. */
+/*
+ * Whether KEY can take one more announcement. Those that are over go now: they slow every
+ * scan.
+ */
 static bool has_room(struct kad_map *map, const struct kad_id *key, bool is_new,
 		     uint64_t now_ms)
 {
@@ -80,7 +82,9 @@ enum kad_verdict kad_storage_offer(struct kad_map *map, const struct kad_offer *
 		return KAD_FULL;
 	if (order > 0 && !offer->is_verified && !kad_record_is_authentic(record))
 		return KAD_REFUSED;
-	/* A record that we have already counts as stored, even if its time cannot be renewed.
+	/*
+	 * A record that we have already counts as stored, even if its time cannot be
+	 * renewed.
 	 */
 	return map->put(map, &entry) || order == 0 ? KAD_STORED : KAD_FULL;
 }

@@ -4,7 +4,9 @@
 #include "map.h"
 #include "packet.h"
 
-/* Visible announcements under one key. The earlier ones stay, so newcomers displace nobody.
+/*
+ * Visible announcements under one key. The earlier ones stay, so newcomers displace
+ * nobody.
  */
 #define KAD_PROVIDERS_MAX 32
 /* With the withdrawn ones. */

@@ -4,7 +4,9 @@
 #include "put.h"
 #include "storage.h"
 
-/* One step of a walk: at most 400 jobs a second, which is within the rate that peers allow.
+/*
+ * One step of a walk: at most 400 jobs a second, which is within the rate that peers
+ * allow.
  */
 #define STEP_US      10000
 #define STEP_RECORDS 256
