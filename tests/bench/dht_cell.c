@@ -97,16 +97,28 @@ static size_t store_encode(uint8_t *out, uint32_t i)
 	return kad_packet_encode(out, &packet, NULL);
 }
 
+/* The tag of a reply depends on the request. The nonce says which one that was. */
+static bool reply_is_authentic(const struct kad_packet *reply)
+{
+	uint8_t session[KAD_SESSION_SIZE], request[KAD_PACKET_MAX];
+	uint32_t i = (uint32_t)reply->nonce;
+
+	if (i >= load.count ||
+	    kad_sessions_get(&sessions, reply->sender, session) == KAD_NO_KEY)
+		return false;
+	kad_packet_bind(session, request,
+			reply->nonce >> 32 == KAD_STORE ? store_encode(request, i)
+							: find_encode(request, i));
+	return kad_packet_is_authentic(reply->bytes, reply->len, session);
+}
+
 static enum dht_answer reply_decode(const uint8_t *bytes, size_t len, uint32_t *ret_i)
 {
-	uint8_t session[KAD_SESSION_SIZE];
 	struct kad_packet reply;
 	uint32_t i;
 
 	if (!kad_packet_decode(&reply, bytes, len) || reply.type != KAD_REPLY ||
-	    kad_sessions_get(&sessions, reply.sender, session) == KAD_NO_KEY ||
-	    !kad_packet_is_authentic(bytes, len, session) ||
-	    (uint32_t)reply.nonce >= load.count)
+	    !reply_is_authentic(&reply))
 		bench_die("the node sent a bad reply");
 	*ret_i = i = (uint32_t)reply.nonce;
 	if (reply.nonce >> 32 == KAD_STORE) {
