@@ -1,4 +1,5 @@
 /* The methods of proto/gateway.proto, in its order. */
+#include "federation/partner.h"
 #include "fellow.h"
 #include "join.h"
 #include "listen.h"
@@ -8,7 +9,9 @@
 #include "trunk.h"
 
 #include <cell/internal/clock.h>
+#include <cell/internal/foreign.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <string.h>
 
 static int owner_only(struct cell_call *call, const char *what)
@@ -74,13 +77,18 @@ static int send_parcel(struct cell_call *call, void *self, const struct gateway_
 
 /* ---- this node ------------------------------------------------------------- */
 
+/* The links to members and to accepted meshes, but not those of guests. */
+static bool link_is_shown(const struct trunk *trunk)
+{
+	return trunk->peer || trunk->foreign.is_verified;
+}
+
 static void link_status(const struct trunk *trunk, uint64_t now_ns,
 			struct gateway_link_status *out)
 {
 	const struct mux_stats *stats = mux_stats(trunk->mux);
 
 	*out = (struct gateway_link_status){
-		.node = trunk->peer->name,
 		.transport = (enum gateway_transport)link_transport(trunk->link),
 		.address = link_address(trunk->link),
 		.outgoing = link_is_outgoing(trunk->link),
@@ -95,9 +103,14 @@ static void link_status(const struct trunk *trunk, uint64_t now_ns,
 }
 
 /* The text goes away with the link, and the reply may wait. */
-static int link_keep(struct cell_call *call, struct gateway_link_status *status)
+static int link_keep(struct cell_call *call, const struct trunk *trunk,
+		     struct gateway_link_status *status)
 {
-	status->node = cell_arena_strdup(cell_arena(call), status->node);
+	char node[sizeof FOREIGN_PREFIX + ROSTER_NAME_SIZE];
+
+	(void)snprintf(node, sizeof node, "%s%s", trunk->peer ? "" : FOREIGN_PREFIX,
+		       trunk->peer ? trunk->peer->name : trunk->foreign.partner->mesh.name);
+	status->node = cell_arena_strdup(cell_arena(call), node);
 	status->address = cell_arena_strdup(cell_arena(call), status->address);
 	return status->node && status->address ? 0 : cell_refuse(call, -ENOMEM, "the links");
 }
@@ -147,7 +160,7 @@ static int status(struct cell_call *call, void *self, struct gateway_gateway_sta
 	int err = 0;
 
 	for (const struct trunk *trunk = gateway->trunks; trunk; trunk = trunk->next)
-		n += trunk->peer != NULL;
+		n += link_is_shown(trunk);
 	links = cell_arena_calloc(cell_arena(call), n + 1, sizeof *links);
 	if (!links || !nat)
 		return cell_refuse(call, -ENOMEM, "%zu links", n);
@@ -166,10 +179,10 @@ static int status(struct cell_call *call, void *self, struct gateway_gateway_sta
 	};
 	for (const struct trunk *trunk = gateway->trunks; trunk && !err;
 	     trunk = trunk->next) {
-		if (!trunk->peer)
+		if (!link_is_shown(trunk))
 			continue;
 		link_status(trunk, now_ns, &links[out->n_links]);
-		err = link_keep(call, &links[out->n_links++]);
+		err = link_keep(call, trunk, &links[out->n_links++]);
 	}
 	err = err ? err : unreached_of(call, gateway, out);
 	err = err ? err : nat_rpc_status(call, gateway, nat);

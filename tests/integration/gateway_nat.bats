@@ -137,3 +137,24 @@ goes() {
 	until_so 20 hail 1 2
 	goes 1 2 "punched 10.77.0.101:7411"
 }
+
+@test "two meshes behind NAT meet at a rendezvous that belongs to neither" {
+	cells=$BATS_TEST_TMPDIR/cells
+	install -D -t "$cells" "$CELL_BUILD/cells/greeter/greeter"
+	printf '%s\n' '[cell]' 'name = tax' 'exec = greeter' '[serves]' 'remote = mesh:beta/*' >"$cells/tax.cell"
+	mesh_on 1 cell gateway nat --introduce anyone
+	mesh_on 1 cell -q dht bootstrap --listen 10.77.0.1:7500
+	for i in 2 3; do
+		nat_router "$i" kept
+		nat_node "$i" "$i" "resolver = nucleus" "spawn = nucleus" "cells = $cells:$CELL_BUILD/cells"
+		until_so 20 mesh_on "$i" cell -q dht bootstrap 10.77.0.1:7500 --listen 0.0.0.0:7500
+	done
+	mesh_on 2 cell gateway rendezvous add "$(mesh_on 1 cell gateway --json | jq -r .key)" 10.77.0.1
+	mesh_on 2 cell mesh create
+	mesh_on 3 cell mesh create
+	mesh_on 2 cell -q mesh accept "$(mesh_on 3 cell mesh key)" as beta
+	mesh_on 3 cell -q mesh accept "$(mesh_on 2 cell mesh key)" as acme
+	until_so 30 mesh_on 3 cell call tax@mesh:acme greet '{"name": "Ada"}'
+	nat_says 3 '[.links[] | .node + " " + .path] | unique[]' "mesh:acme punched"
+	nat_says 2 '[.links[] | .node + " " + .path] | unique[]' "mesh:beta punched"
+}

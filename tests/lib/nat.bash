@@ -39,7 +39,7 @@ nat_router() {
 	EOF
 }
 
-# nat_node I [R]: start node I with only a gateway: on the internet, or behind router R
+# nat_node I [R [CONF-LINE...]]: start node I with a gateway: on the internet, or behind router R
 nat_node() {
 	local i=$1 space=$switch-$1
 	mesh_wire "$i"
@@ -55,7 +55,7 @@ nat_node() {
 	fi
 	[ -z "${NAT_DEFAULT_LISTEN:-}" ] || unset CELL_GATEWAY_LISTEN
 	name[i]=node$i-$$
-	NODE_NAME=${name[i]} NODE_IN=${wired[i]} node_start "gateway = gateway"
+	NODE_NAME=${name[i]} NODE_IN=${wired[i]} node_start "gateway = gateway" "${@:3}"
 	home[i]=$dir cores[i]=$core
 	addresses[i]=${CELL_GATEWAY_LISTEN:+CELL_GATEWAY_LISTEN=$CELL_GATEWAY_LISTEN}
 	until_so 20 nat_says "$i" '.addresses != []' true
