@@ -35,14 +35,23 @@ bool kad_cache_count(struct kad_node *node, const struct kad_id *key)
 		/* Other keys wear the count down, so only a frequent one keeps the entry. */
 		if (entry->asks > 0)
 			entry->asks--;
-		if (entry->asks > 0 || node->now_us < entry->hot_until_us)
+		if (entry->asks > 0 || node->now_us < entry->warm_until_us)
 			return false;
 		entry_reset(entry, key);
 		entry->counted_us = node->now_us;
 	}
 	if (++entry->asks >= KAD_HOT_ASKS)
 		entry->hot_until_us = node->now_us + KAD_CACHE_US;
-	return node->now_us < entry->hot_until_us;
+	if (entry->asks >= KAD_WARM_ASKS)
+		entry->warm_until_us = node->now_us + KAD_CACHE_US;
+	return node->now_us < entry->warm_until_us;
+}
+
+bool kad_cache_is_hot(struct kad_node *node, const struct kad_id *key)
+{
+	const struct kad_cached *entry = entry_for(node, key);
+
+	return node->now_us < entry->hot_until_us && kad_id_equals(&entry->key, key);
 }
 
 bool kad_cache_get(struct kad_node *node, const struct kad_id *key, bool is_for_others,
@@ -66,7 +75,7 @@ void kad_cache_put(struct kad_node *node, const struct kad_id *key,
 	if (record->kind == KAD_ANNOUNCEMENT)
 		return;
 	if (!kad_id_equals(&entry->key, key)) {
-		if (node->now_us < entry->hot_until_us || entry->search)
+		if (node->now_us < entry->warm_until_us || entry->search)
 			return;
 		entry_reset(entry, key);
 	}
@@ -77,8 +86,8 @@ void kad_cache_put(struct kad_node *node, const struct kad_id *key,
 	entry->len = record->len;
 	entry->is_first_hand = false;
 	entry->good_until_us = node->now_us + KAD_CACHE_US;
-	if (entry->hot_until_us < entry->good_until_us)
-		entry->hot_until_us = entry->good_until_us;
+	if (entry->warm_until_us < entry->good_until_us)
+		entry->warm_until_us = entry->good_until_us;
 }
 
 void kad_cache_drop(struct kad_node *node, const struct kad_id *key)
@@ -92,13 +101,9 @@ void kad_cache_drop(struct kad_node *node, const struct kad_id *key)
 static void on_fetched(struct kad_search *search, void *userdata)
 {
 	struct kad_cached *entry = userdata;
-	struct kad_record record;
 
 	entry->search = NULL;
-	if (kad_search_record(search, 0, &record)) {
-		kad_cache_put(search->node, &entry->key, &record);
-		entry->is_first_hand = true;
-	}
+	entry->is_first_hand = search->was_cached;
 	kad_search_free(search);
 }
 

@@ -10,8 +10,12 @@
 #include "record.h"
 
 #define KAD_CACHE_ENTRIES 32
-/* How long a copy is used, and how often in that time a key must be asked for to be hot. */
+/*
+ * How long a copy is used. A key that is asked for so often in that time is warm, and worth
+ * fetching; or hot. Copies are kept only of keys that their holders call hot.
+ */
 #define KAD_CACHE_US UINT64_C(5000000)
+#define KAD_WARM_ASKS 8
 #define KAD_HOT_ASKS 50
 
 struct kad_node;
@@ -21,7 +25,7 @@ struct kad_cached {
 	struct kad_id key;
 	unsigned asks;
 	uint64_t counted_us; /* when counting began */
-	uint64_t hot_until_us, good_until_us, fetch_us;
+	uint64_t warm_until_us, hot_until_us, good_until_us, fetch_us;
 	bool is_first_hand; /* from the holders, not from other caches */
 	uint8_t *bytes;     /* of the record, or NULL */
 	size_t len;
@@ -34,8 +38,9 @@ struct kad_cache {
 
 void kad_cache_clear(struct kad_cache *cache);
 
-/* Somebody asks for KEY. Returns whether it is hot. */
+/* Somebody asks for KEY. Returns whether it is warm. */
 bool kad_cache_count(struct kad_node *node, const struct kad_id *key);
+bool kad_cache_is_hot(struct kad_node *node, const struct kad_id *key);
 
 /*
  * Others get only first-hand copies: else caches could renew each other for ever.
@@ -47,5 +52,5 @@ void kad_cache_put(struct kad_node *node, const struct kad_id *key,
 		   const struct kad_record *record);
 void kad_cache_drop(struct kad_node *node, const struct kad_id *key);
 
-/* Fetch KEY, which is hot, unless that was tried lately. */
+/* Fetch KEY, which is warm, unless that was tried lately. */
 void kad_cache_fill(struct kad_node *node, const struct kad_id *key);

@@ -398,7 +398,8 @@ static void finish(struct kad_search *search)
 		if (best.kind == KAD_MUTABLE)
 			repair(search, &best);
 		/* One liar must not make us keep a value that may change. */
-		if (search->n_hot > (best.kind == KAD_MUTABLE))
+		search->was_cached = search->n_hot > (best.kind == KAD_MUTABLE);
+		if (search->was_cached)
 			kad_cache_put(search->node, &search->key, &best);
 	}
 	search->on_done(search, search->userdata);

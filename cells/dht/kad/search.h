@@ -55,6 +55,7 @@ struct kad_search {
 	unsigned n_lookups, n_votes, n_hot;
 	unsigned n_pages; /* requests in flight for further records */
 	bool is_direct;
+	bool was_cached; /* its result, as the key is hot */
 	struct kad_lookup lookup;
 };
 

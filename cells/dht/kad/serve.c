@@ -85,11 +85,11 @@ static void records_add(struct kad_node *node, const struct kad_endpoint *from,
 	const struct kad_id *key = &request->from.key;
 
 	stored_add(node, from, request->from, reply);
-	if ((request->flags & KAD_NO_CACHE) || !kad_cache_count(node, key))
-		return;
-	if (reply->n_records) {
+	if (reply->n_records && kad_cache_is_hot(node, key))
 		reply->flags |= KAD_HOT;
-	} else if (!kad_cache_get(node, key, true, &reply->records[0])) {
+	if ((request->flags & KAD_NO_CACHE) || !kad_cache_count(node, key) || reply->n_records)
+		return;
+	if (!kad_cache_get(node, key, true, &reply->records[0])) {
 		kad_cache_fill(node, key);
 	} else if (kad_endpoint_shares(from, reply->records[0].scope)) {
 		reply->n_records = 1;
