@@ -34,7 +34,7 @@ core_pure='core/libcellgen/check.c core/libcellgen/decode.c core/libcellgen/enco
 	core/libcell/frame.c core/libcell/wheel.c core/libcell/codec.c
 	core/cellcore/kernel.c core/cellcore/broker.c core/cellcore/link.c core/cellcore/permit.c
 	core/cellcore/rights.c core/cellcore/supervise.c core/cellcore/quota.c
-	core/cell-host/services.c
+	core/cell-host/services.c core/libcellnet/endpoint.c
 	core/cellc/lex.c core/cellc/lines.c core/cellc/arguments.c core/cellc/scan.c
 	core/cellc/scan_directive.c core/cellc/scan_list.c
 	core/cellc/doc.c core/cellc/declare.c core/cellc/splice.c

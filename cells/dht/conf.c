@@ -1,7 +1,6 @@
 #include "conf.h"
 
-#include "endpoint_text.h"
-
+#include <cell/internal/address.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/inifile.h>
 #include <cell/internal/units.h>

@@ -13,7 +13,7 @@
 #define CONF_PEERS_MAX     (KAD_SEEDS_MAX - 2 * CONF_BOOTSTRAP_MAX)
 
 struct conf_endpoints {
-	struct kad_endpoint items[CONF_PEERS_MAX];
+	struct endpoint items[CONF_PEERS_MAX];
 	unsigned n;
 };
 

@@ -23,7 +23,7 @@ struct kad_node *dht_enter(struct dht *dht)
 	return &dht->kad;
 }
 
-static void on_send(struct kad_io *io, const struct kad_endpoint *to, const uint8_t *bytes,
+static void on_send(struct kad_io *io, const struct endpoint *to, const uint8_t *bytes,
 		    size_t len)
 {
 	struct dht *dht = cell_container_of(io, struct dht, io);
@@ -102,14 +102,14 @@ static bool on_batch(void *userdata)
 	return false;
 }
 
-enum kad_scope dht_scope(const struct dht *dht)
+enum endpoint_scope dht_scope(const struct dht *dht)
 {
-	enum kad_scope widest = KAD_LOOPBACK;
+	enum endpoint_scope widest = ENDPOINT_LOOPBACK;
 
 	for (struct kad_peer *peer = NULL;
 	     (peer = kad_routing_each(&dht->kad.routing, peer));)
-		if (!peer->is_lost && kad_endpoint_scope(&peer->at) < widest)
-			widest = kad_endpoint_scope(&peer->at);
+		if (!peer->is_lost && endpoint_scope(&peer->at) < widest)
+			widest = endpoint_scope(&peer->at);
 	return widest;
 }
 

@@ -56,7 +56,7 @@ void dht_stop(struct dht *dht);
 struct kad_node *dht_enter(struct dht *dht);
 
 /* The widest scope of its good peers. */
-enum kad_scope dht_scope(const struct dht *dht);
+enum endpoint_scope dht_scope(const struct dht *dht);
 
 /* Run a search or a put to its end. The result is the caller's to free. */
 int dht_search_run(struct dht *dht, struct cell_call *call, const struct kad_id *key,

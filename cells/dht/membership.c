@@ -1,9 +1,9 @@
 #include "membership.h"
 
-#include "endpoint_text.h"
 #include "udp.h"
 #include "worker.h"
 
+#include <cell/internal/address.h>
 #include <cell/internal/file.h>
 #include <cell/internal/node.h>
 #include <limits.h>
@@ -107,34 +107,34 @@ static int save(struct dht *dht, struct cell_call *call, bool deploys, struct ce
 
 /* ---- the socket ---- */
 
-static void on_datagram(void *userdata, const struct kad_endpoint *from, const uint8_t *bytes,
+static void on_datagram(void *userdata, const struct endpoint *from, const uint8_t *bytes,
 			size_t len)
 {
 	kad_node_receive(dht_enter(userdata), from, bytes, len);
 }
 
 /* Loopback, unless a bootstrap address needs more. */
-static struct kad_endpoint listen_default(const struct conf_endpoints *bootstrap)
+static struct endpoint listen_default(const struct conf_endpoints *bootstrap)
 {
-	struct kad_endpoint at = { .port = PORT_FIRST };
+	struct endpoint at = { .port = PORT_FIRST };
 	bool is_local = true, has_v6 = false;
 
 	for (unsigned i = 0; i < bootstrap->n; i++) {
-		is_local &= kad_endpoint_scope(&bootstrap->items[i]) == KAD_LOOPBACK;
-		has_v6 |= kad_endpoint_family(&bootstrap->items[i]) == KAD_IPV6;
+		is_local &= endpoint_scope(&bootstrap->items[i]) == ENDPOINT_LOOPBACK;
+		has_v6 |= endpoint_family(&bootstrap->items[i]) == ENDPOINT_IPV6;
 	}
 	if (!has_v6)
-		return kad_endpoint_v4(is_local ? (const uint8_t[]){ 127, 0, 0, 1 } : at.ip,
-				       at.port);
+		return endpoint_v4(is_local ? (const uint8_t[]){ 127, 0, 0, 1 } : at.ip,
+				   at.port);
 	at.ip[15] = is_local;
 	return at;
 }
 
 /* At AT, or if that is NULL at the default for BOOTSTRAP. */
-static int listen_at(struct dht *dht, const struct kad_endpoint *at,
+static int listen_at(struct dht *dht, const struct endpoint *at,
 		     const struct conf_endpoints *bootstrap, struct cell_error *err)
 {
-	struct kad_endpoint tried = at ? *at : listen_default(bootstrap);
+	struct endpoint tried = at ? *at : listen_default(bootstrap);
 	char text[ADDRESS_TEXT_SIZE];
 	int r;
 
@@ -161,7 +161,7 @@ static void seeds_give(struct dht *dht)
 {
 	const struct conf_endpoints *lists[] = { &dht->conf.bootstrap, &dht->joined.bootstrap,
 						 &dht->joined.peers };
-	struct kad_endpoint seeds[KAD_SEEDS_MAX];
+	struct endpoint seeds[KAD_SEEDS_MAX];
 	unsigned n = 0;
 
 	for (unsigned i = 0; i < 3; i++)
@@ -306,21 +306,21 @@ static int bootstrap_check(struct dht *dht, struct cell_call *call,
 }
 
 /* A socket on loopback cannot reach other machines. */
-static bool must_move(const struct dht *dht, const struct kad_endpoint *listen,
+static bool must_move(const struct dht *dht, const struct endpoint *listen,
 		      const struct conf_endpoints *bootstrap)
 {
-	struct kad_endpoint wanted = listen_default(bootstrap);
+	struct endpoint wanted = listen_default(bootstrap);
 
 	if (!dht->udp)
 		return true;
 	if (listen)
-		return !kad_endpoint_equals(listen, udp_address(dht->udp));
+		return !endpoint_is_equal(listen, udp_address(dht->udp));
 	return !dht->conf.listen.n &&
-	       kad_endpoint_scope(udp_address(dht->udp)) == KAD_LOOPBACK &&
-	       kad_endpoint_scope(&wanted) != KAD_LOOPBACK;
+	       endpoint_scope(udp_address(dht->udp)) == ENDPOINT_LOOPBACK &&
+	       endpoint_scope(&wanted) != ENDPOINT_LOOPBACK;
 }
 
-static int join(struct dht *dht, struct cell_call *call, const struct kad_endpoint *listen,
+static int join(struct dht *dht, struct cell_call *call, const struct endpoint *listen,
 		const struct conf_endpoints *bootstrap)
 {
 	int err = 0;
@@ -344,10 +344,10 @@ static int join(struct dht *dht, struct cell_call *call, const struct kad_endpoi
 	return 0;
 }
 
-int membership_join(struct dht *dht, struct cell_call *call,
-		    const struct kad_endpoint *listen, const struct conf_endpoints *bootstrap)
+int membership_join(struct dht *dht, struct cell_call *call, const struct endpoint *listen,
+		    const struct conf_endpoints *bootstrap)
 {
-	struct kad_endpoint before = { 0 };
+	struct endpoint before = { 0 };
 	struct conf joined;
 	int err;
 

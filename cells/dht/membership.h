@@ -11,8 +11,7 @@ void membership_resume(struct dht *dht);
 void membership_stop(struct dht *dht);
 
 /* As Bootstrap and Leave of proto/dht.proto. LISTEN may be NULL. */
-int membership_join(struct dht *dht, struct cell_call *call,
-		    const struct kad_endpoint *listen,
+int membership_join(struct dht *dht, struct cell_call *call, const struct endpoint *listen,
 		    const struct conf_endpoints *bootstrap);
 int membership_leave(struct dht *dht, struct cell_call *call);
 

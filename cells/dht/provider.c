@@ -6,21 +6,21 @@ static_assert(2 + PROVIDER_NAME_MAX + 18 * PROVIDER_ADDRESSES_MAX + PROVIDER_DAT
 		      KAD_ANNOUNCEMENT_MAX,
 	      "a provider does not fit");
 
-void provider_add(struct provider *provider, const struct kad_endpoint *at,
-		  enum kad_scope scope)
+void provider_add(struct provider *provider, const struct endpoint *at,
+		  enum endpoint_scope scope)
 {
-	if (provider->n_addresses < PROVIDER_ADDRESSES_MAX && kad_endpoint_is_usable(at) &&
-	    kad_endpoint_scope(at) <= scope)
+	if (provider->n_addresses < PROVIDER_ADDRESSES_MAX && endpoint_is_usable(at) &&
+	    endpoint_scope(at) <= scope)
 		provider->addresses[provider->n_addresses++] = *at;
 }
 
-enum kad_scope provider_scope(const struct provider *provider)
+enum endpoint_scope provider_scope(const struct provider *provider)
 {
-	enum kad_scope narrowest = KAD_PUBLIC;
+	enum endpoint_scope narrowest = ENDPOINT_PUBLIC;
 
 	for (unsigned i = 0; i < provider->n_addresses; i++)
-		if (kad_endpoint_scope(&provider->addresses[i]) > narrowest)
-			narrowest = kad_endpoint_scope(&provider->addresses[i]);
+		if (endpoint_scope(&provider->addresses[i]) > narrowest)
+			narrowest = endpoint_scope(&provider->addresses[i]);
 	return narrowest;
 }
 
@@ -48,7 +48,7 @@ bool provider_decode(struct provider *ret_provider, const struct kad_record *rec
 
 	for (unsigned n = cell_read_u8(&reader); n > 0; n--) {
 		const uint8_t *ip = cell_read_bytes(&reader, 16);
-		struct kad_endpoint at = { .port = cell_read_u16(&reader) };
+		struct endpoint at = { .port = cell_read_u16(&reader) };
 
 		if (reader.failed)
 			return false;

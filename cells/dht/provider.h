@@ -16,17 +16,17 @@
 
 struct provider {
 	char node[PROVIDER_NAME_MAX + 1];
-	struct kad_endpoint addresses[PROVIDER_ADDRESSES_MAX];
+	struct endpoint addresses[PROVIDER_ADDRESSES_MAX];
 	unsigned n_addresses;
 	const uint8_t *data;
 	size_t data_len;
 };
 
 /* Add AT if there is room, and if the nodes of a DHT of SCOPE can use it. */
-void provider_add(struct provider *provider, const struct kad_endpoint *at,
-		  enum kad_scope scope);
+void provider_add(struct provider *provider, const struct endpoint *at,
+		  enum endpoint_scope scope);
 /* The narrowest scope of its addresses. */
-enum kad_scope provider_scope(const struct provider *provider);
+enum endpoint_scope provider_scope(const struct provider *provider);
 
 /* Returns the length. */
 size_t provider_encode(uint8_t out[KAD_ANNOUNCEMENT_MAX], const struct provider *provider);

@@ -1,11 +1,11 @@
 /* The methods of proto/dht.proto that are about this node, and the table of all. */
 #include "rpc.h"
 
-#include "endpoint_text.h"
 #include "membership.h"
 #include "store.h"
 #include "udp.h"
 
+#include <cell/internal/address.h>
 #include <cell/internal/memory.h>
 
 static int owner_only(struct cell_call *call)
@@ -16,7 +16,7 @@ static int owner_only(struct cell_call *call)
 				     "only the node's owner may do that");
 }
 
-static const char *address_copy(struct cell_call *call, const struct kad_endpoint *at)
+static const char *address_copy(struct cell_call *call, const struct endpoint *at)
 {
 	char text[ADDRESS_TEXT_SIZE];
 
@@ -67,7 +67,7 @@ static int bootstrap(struct cell_call *call, void *self,
 		     const struct dht_bootstrap_request *in, struct dht_dht_stats *out)
 {
 	struct conf_endpoints addresses = { 0 };
-	struct kad_endpoint listen;
+	struct endpoint listen;
 	int err = owner_only(call);
 
 	if (!err && in->n_addresses > CONF_BOOTSTRAP_MAX)

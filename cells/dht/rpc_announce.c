@@ -1,12 +1,12 @@
 /* Announce and Find. A node has one record for a name, however many callers announce it. */
 #include "rpc.h"
 
-#include "endpoint_text.h"
 #include "kad/storage.h"
 #include "provider.h"
 
 #include "gateway.cell.h"
 
+#include <cell/internal/address.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
 #include <stdio.h>
@@ -87,7 +87,7 @@ static void withdraw(struct cell_call *call, void *userdata)
 static bool addresses_add(struct dht *dht, struct cell_call *call, struct provider *provider)
 {
 	struct gateway_gateway_status status;
-	struct kad_endpoint at;
+	struct endpoint at;
 
 	if (!dht->has_gateway)
 		return true;

@@ -172,7 +172,7 @@ int rpc_put(struct cell_call *call, void *self, const struct dht_put_request *in
 {
 	cell_cleanup(target_wipe) struct target target = { 0 };
 	struct kad_record record = { .kind = in->key ? KAD_MUTABLE : KAD_IMMUTABLE,
-				     .scope = (enum kad_scope)in->scope,
+				     .scope = (enum endpoint_scope)in->scope,
 				     .owner = target.owner,
 				     .salt = target.salt.bytes,
 				     .value = in->value,

@@ -1,9 +1,9 @@
 #include "udp.h"
 
-#include "endpoint_text.h"
 #include "kad/packet.h"
 
 #include <cell/cell.h>
+#include <cell/internal/address.h>
 #include <cell/internal/fd.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -29,14 +29,14 @@ struct batch {
 struct udp {
 	int fd;
 	bool is_v6;
-	struct kad_endpoint at;
+	struct endpoint at;
 	struct ev_loop *loop;
 	ev_io readable;
 	udp_receive_fn *on_receive;
 	void *userdata;
 	/* The datagram that is being handled, and its source. */
 	const struct msghdr *current;
-	struct kad_endpoint source;
+	struct endpoint source;
 	unsigned n_out;
 	struct batch in, out;
 };
@@ -84,8 +84,7 @@ static void source_copy(struct msghdr *to, const struct msghdr *from)
 		((struct in6_pktinfo *)(void *)CMSG_DATA(info))->ipi6_ifindex = 0;
 }
 
-void udp_send(struct udp *udp, const struct kad_endpoint *to, const uint8_t *bytes,
-	      size_t len)
+void udp_send(struct udp *udp, const struct endpoint *to, const uint8_t *bytes, size_t len)
 {
 	struct datagram *datagram = &udp->out.datagrams[udp->n_out];
 	struct msghdr *header = header_init(&udp->out, udp->n_out, len);
@@ -94,7 +93,7 @@ void udp_send(struct udp *udp, const struct kad_endpoint *to, const uint8_t *byt
 	datagram->peer = endpoint_address(to, udp->is_v6);
 	header->msg_namelen = address_size(&datagram->peer);
 	header->msg_controllen = 0;
-	if (udp->current && kad_endpoint_equals(to, &udp->source))
+	if (udp->current && endpoint_is_equal(to, &udp->source))
 		source_copy(header, udp->current);
 	if (++udp->n_out == BATCH)
 		udp_flush(udp);
@@ -162,7 +161,7 @@ static int socket_bind(union address *address)
 	return r;
 }
 
-int udp_open(struct udp **ret_udp, struct ev_loop *loop, const struct kad_endpoint *at,
+int udp_open(struct udp **ret_udp, struct ev_loop *loop, const struct endpoint *at,
 	     udp_receive_fn *on_receive, void *userdata)
 {
 	union address address = endpoint_address(at, false);
@@ -200,7 +199,7 @@ void udp_close(struct udp *udp)
 	free(udp);
 }
 
-const struct kad_endpoint *udp_address(const struct udp *udp)
+const struct endpoint *udp_address(const struct udp *udp)
 {
 	return &udp->at;
 }
@@ -210,5 +209,5 @@ unsigned udp_families(const struct udp *udp)
 	union address address = endpoint_address(&udp->at, false);
 
 	return udp->is_v6 && address_is_any(&address) ? KAD_FAMILIES
-						      : kad_endpoint_family(&udp->at);
+						      : endpoint_family(&udp->at);
 }

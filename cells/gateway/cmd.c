@@ -1,11 +1,11 @@
 /* cell gateway, cell join: this node and the others. See cell-gateway(1), cell-join(1). */
 #include "cmd.h"
 
-#include "identity.h"
 #include "nat/settings.h"
 #include "token.h"
 
 #include <cell/cell.h>
+#include <cell/internal/identity.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

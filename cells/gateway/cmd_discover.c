@@ -1,9 +1,8 @@
 /* cell gateway discover: nodes of other meshes nearby, to join one. */
 #include "cmd.h"
 
-#include "identity.h"
-
 #include <cell/cell.h>
+#include <cell/internal/identity.h>
 
 /* Enough of it to tell meshes apart. */
 #define MESH_SHOWN 4

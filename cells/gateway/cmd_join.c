@@ -1,9 +1,8 @@
 /* cell gateway listen, cell gateway invite, cell join: how two nodes come together. */
 #include "cmd.h"
 
-#include "address.h"
-
 #include <cell/cell.h>
+#include <cell/internal/address.h>
 #include <inttypes.h>
 #include <netdb.h>
 #include <stdio.h>

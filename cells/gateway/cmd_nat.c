@@ -1,9 +1,8 @@
 /* cell gateway nat, cell gateway rendezvous: how nodes behind NAT are reached. */
 #include "cmd.h"
 
-#include "identity.h"
-
 #include <cell/cell.h>
+#include <cell/internal/identity.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

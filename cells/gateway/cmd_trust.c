@@ -1,9 +1,8 @@
 /* cell gateway trust, cell gateway leave: who belongs to the mesh. */
 #include "cmd.h"
 
-#include "identity.h"
-
 #include <cell/cell.h>
+#include <cell/internal/identity.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

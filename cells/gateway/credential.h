@@ -5,8 +5,7 @@
  */
 #pragma once
 
-#include "identity.h"
-
+#include <cell/internal/identity.h>
 #include <gnutls/gnutls.h>
 
 struct link;

@@ -1,9 +1,9 @@
 #include "dial.h"
 
-#include "address.h"
 #include "nat/traversal.h"
 #include "trunk.h"
 
+#include <cell/internal/address.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -14,7 +14,6 @@
  */
 #pragma once
 
-#include "identity.h"
 #include "link.h"
 #include "reach.h"
 #include "roster.h"
@@ -22,6 +21,7 @@
 #include "token.h"
 
 #include <cell/cell.h>
+#include <cell/internal/identity.h>
 #include <cell/internal/node.h>
 #include <ev.h>
 

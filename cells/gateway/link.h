@@ -9,9 +9,8 @@
  */
 #pragma once
 
-#include "identity.h"
-
 #include <cell/error.h>
+#include <cell/internal/identity.h>
 #include <ev.h>
 #include <stdbool.h>
 #include <stddef.h>

@@ -8,10 +8,11 @@
  */
 #pragma once
 
-#include "address.h"
 #include "lane.h"
 #include "link.h"
 #include "quic_port.h"
+
+#include <cell/internal/address.h>
 
 /* After its end a link has this long to tell the other one. */
 #define LINK_PARTING_MS 1000

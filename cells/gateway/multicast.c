@@ -1,8 +1,7 @@
 #include "multicast.h"
 
-#include "address.h"
-
 #include <arpa/inet.h>
+#include <cell/internal/address.h>
 #include <errno.h>
 #include <ev.h>
 #include <ifaddrs.h>

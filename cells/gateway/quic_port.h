@@ -6,9 +6,8 @@
  */
 #pragma once
 
-#include "address.h"
-#include "identity.h"
-
+#include <cell/internal/address.h>
+#include <cell/internal/identity.h>
 #include <ev.h>
 #include <stdint.h>
 

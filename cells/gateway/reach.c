@@ -1,7 +1,6 @@
 #include "reach.h"
 
-#include "address.h"
-
+#include <cell/internal/address.h>
 #include <errno.h>
 #include <ifaddrs.h>
 #include <linux/netlink.h>

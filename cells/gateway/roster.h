@@ -14,9 +14,8 @@
  */
 #pragma once
 
-#include "identity.h"
-
 #include <cell/error.h>
+#include <cell/internal/identity.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>

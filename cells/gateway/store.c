@@ -6,7 +6,7 @@
 
 #include "kept.h"
 
-#include <cell/internal/fd.h>
+#include <cell/internal/file.h>
 #include <cell/internal/list.h>
 #include <cell/internal/memory.h>
 #include <errno.h>
@@ -41,7 +41,7 @@ struct file {
 };
 
 struct store {
-	char *folder; /* as it was given, for messages */
+	char *folder;
 	int dir;
 	struct file members, settings;
 	struct list waiters;
@@ -58,31 +58,6 @@ struct store {
 };
 
 /* ---- files ---------------------------------------------------------------------- */
-
-/* Whoever looks finds the old file or the new one, also after a power failure. */
-static int file_replace(int dir, const char *name, const char *text, struct cell_error *err)
-{
-	char temporary[64];
-	int fd, r;
-
-	(void)snprintf(temporary, sizeof temporary, "%s.new", name);
-	fd = openat(dir, temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW,
-		    0600);
-	if (fd < 0)
-		return cell_fail(err, -errno, "%s: %s", temporary, strerror(errno));
-	r = fd_write_all_at(fd, text, strlen(text), 0);
-	if (r == 0 && fsync(fd) < 0)
-		r = -errno;
-	if (close(fd) < 0 && r == 0)
-		r = -errno;
-	if (r == 0 && renameat(dir, temporary, dir, name) < 0)
-		r = -errno;
-	if (r < 0)
-		(void)unlinkat(dir, temporary, 0);
-	if (r == 0 && fsync(dir) < 0)
-		r = -errno;
-	return r < 0 ? cell_fail(err, r, "%s: %s", name, strerror(-r)) : 0;
-}
 
 /* People edit these files, too. What is too long is read a little too far. */
 static ssize_t read_all(int fd, char text[static TEXT_SIZE])
@@ -104,7 +79,7 @@ static ssize_t read_all(int fd, char text[static TEXT_SIZE])
 }
 
 /* *ret_text is the caller's; NULL: there is no such file. */
-static int file_read(int dir, const char *name, char **ret_text, struct cell_error *err)
+static int text_read(int dir, const char *name, char **ret_text, struct cell_error *err)
 {
 	int fd = openat(dir, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
 	char *text;
@@ -169,7 +144,7 @@ static int say_where(const struct store *store, const struct file *file, int r,
 int store_read_roster(struct store *store, struct roster *roster, struct cell_error *err)
 {
 	char *text;
-	int r = file_read(store->dir, store->members.name, &text, err);
+	int r = text_read(store->dir, store->members.name, &text, err);
 
 	if (text)
 		r = say_where(store, &store->members, kept_parse_roster(roster, text, err),
@@ -182,7 +157,7 @@ int store_read_settings(struct store *store, struct store_settings *ret_settings
 			struct cell_error *err)
 {
 	char *text;
-	int r = file_read(store->dir, store->settings.name, &text, err);
+	int r = text_read(store->dir, store->settings.name, &text, err);
 
 	*ret_settings = (struct store_settings){ 0 };
 	if (text)
@@ -199,7 +174,7 @@ static void *run(void *userdata)
 	struct store *store = userdata;
 
 	store->err.code = 0;
-	(void)file_replace(store->dir, store->writing->name, store->text, &store->err);
+	(void)file_replace(store->folder, store->writing->name, store->text, &store->err);
 	(void)eventfd_write(store->done.fd, 1);
 	return NULL;
 }
@@ -323,7 +298,7 @@ static void write_rest(struct store *store, struct file *file)
 {
 	struct cell_error err = { 0 };
 
-	if (file->next && file_replace(store->dir, file->name, file->next, &err) < 0)
+	if (file->next && file_replace(store->folder, file->name, file->next, &err) < 0)
 		cell_log(CELL_LOG_ERR, "store", "write_failed", "reason=\"%s\"", err.text);
 	free(file->next);
 }

@@ -10,10 +10,10 @@
  */
 #pragma once
 
-#include "identity.h"
 #include "roster.h"
 
 #include <cell/error.h>
+#include <cell/internal/identity.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>

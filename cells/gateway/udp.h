@@ -5,8 +5,7 @@
  */
 #pragma once
 
-#include "address.h"
-
+#include <cell/internal/address.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -1,6 +1,5 @@
-#include <cell/internal/address.h>
-
 #include <arpa/inet.h>
+#include <cell/internal/address.h>
 #include <ctype.h>
 #include <errno.h>
 #include <net/if.h>
@@ -116,6 +115,54 @@ socklen_t address_size(const union address *address)
 	return address->any.sa_family == AF_INET ? sizeof address->v4 : sizeof address->v6;
 }
 
+const char *address_via(const char *text)
+{
+	size_t len = strlen(ADDRESS_VIA);
+
+	return strncmp(text, ADDRESS_VIA, len) == 0 ? text + len : NULL;
+}
+
+unsigned address_port(const union address *address)
+{
+	return ntohs(address->any.sa_family == AF_INET ? address->v4.sin_port
+						       : address->v6.sin6_port);
+}
+
+bool address_convert(union address *address, int family)
+{
+	union address other = { .v6.sin6_family = (sa_family_t)family };
+
+	if (address->any.sa_family == family)
+		return true;
+	if (address->any.sa_family == AF_INET) {
+		memset(other.v6.sin6_addr.s6_addr + 10, 0xff, 2);
+		memcpy(other.v6.sin6_addr.s6_addr + 12, &address->v4.sin_addr, 4);
+	} else if (IN6_IS_ADDR_V4MAPPED(&address->v6.sin6_addr)) {
+		memcpy(&other.v4.sin_addr, address->v6.sin6_addr.s6_addr + 12, 4);
+	} else {
+		return false;
+	}
+	address_set_port(&other, address_port(address));
+	*address = other;
+	return true;
+}
+
+bool address_is_same_ip(const union address *a, const union address *b)
+{
+	union address other = *b;
+
+	if (!address_convert(&other, a->any.sa_family))
+		return false;
+	return a->any.sa_family == AF_INET
+		       ? a->v4.sin_addr.s_addr == other.v4.sin_addr.s_addr
+		       : IN6_ARE_ADDR_EQUAL(&a->v6.sin6_addr, &other.v6.sin6_addr);
+}
+
+bool address_is_equal(const union address *a, const union address *b)
+{
+	return address_port(a) == address_port(b) && address_is_same_ip(a, b);
+}
+
 void address_set_port(union address *address, unsigned port)
 {
 	if (address->any.sa_family == AF_INET)
@@ -140,13 +187,18 @@ bool address_is_any(const union address *address)
 		       : IN6_IS_ADDR_UNSPECIFIED(&address->v6.sin6_addr);
 }
 
+bool address_is_same_kind(const union address *a, const union address *b)
+{
+	return a->any.sa_family == b->any.sa_family &&
+	       address_is_loopback(a) == address_is_loopback(b);
+}
+
 int address_leave(int fd, const union address *from, const union address *to)
 {
 	union address source = *from;
 	const int yes = 1;
 
-	if (from->any.sa_family != to->any.sa_family ||
-	    address_is_loopback(from) != address_is_loopback(to))
+	if (!address_is_same_kind(from, to))
 		return 0;
 	address_set_port(&source, 0);
 	/* Else a port is taken from all connections, not only those to TO. */

@@ -1,7 +1,6 @@
-#include <cell/internal/identity.h>
-
 #include <assert.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/identity.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sodium.h>

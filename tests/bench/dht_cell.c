@@ -81,7 +81,7 @@ static size_t find_encode(uint8_t *out, uint32_t i)
 {
 	struct kad_packet packet;
 
-	request_init(&packet, KAD_FIND, KAD_IPV4 | KAD_WANTS_RECORDS, i);
+	request_init(&packet, KAD_FIND, ENDPOINT_IPV4 | KAD_WANTS_RECORDS, i);
 	packet.target = packet.from.key = items[i].key;
 	return kad_packet_encode(out, &packet, NULL);
 }

@@ -20,8 +20,7 @@ static void contacts_make_up(struct net_node *node, const struct kad_id *target,
 		net_fill(node->net, ip + 1, 2);
 		reply->contacts[reply->n_contacts++] = (struct kad_contact){
 			.id = kad_id_at(target, 1 + net_below(node->net, 1 << 20)),
-			.at = node->role == NAMES_ITSELF ? node->at
-							 : kad_endpoint_v4(ip, 7511),
+			.at = node->role == NAMES_ITSELF ? node->at : endpoint_v4(ip, 7511),
 		};
 	}
 }
@@ -45,7 +44,7 @@ static void contacts_name(struct net_node *node, const struct kad_id *target,
 	}
 }
 
-void liar_answer(struct net_node *node, const struct kad_endpoint *from,
+void liar_answer(struct net_node *node, const struct endpoint *from,
 		 const struct kad_packet *request)
 {
 	uint8_t session[KAD_SESSION_SIZE], bytes[KAD_PACKET_MAX], forged[KAD_RECORD_MAX];

@@ -11,7 +11,7 @@
 #define FIRST_OCTET      20
 
 struct datagram {
-	struct kad_endpoint from;
+	struct endpoint from;
 	size_t len;
 	uint8_t bytes[];
 };
@@ -78,7 +78,7 @@ static struct net_event pop(struct net *net)
 
 /* ---- packets ---- */
 
-static struct net_node *node_at(const struct net *net, const struct kad_endpoint *at)
+static struct net_node *node_at(const struct net *net, const struct endpoint *at)
 {
 	const uint8_t *ip = at->ip + 12;
 	unsigned number =
@@ -87,7 +87,7 @@ static struct net_node *node_at(const struct net *net, const struct kad_endpoint
 	return number < net->n_all && ip[3] == 1 ? net->all[number] : NULL;
 }
 
-void net_send(struct net *net, const struct kad_endpoint *from, const struct kad_endpoint *to,
+void net_send(struct net *net, const struct endpoint *from, const struct endpoint *to,
 	      const uint8_t *bytes, size_t len)
 {
 	const struct net_node *a = node_at(net, from), *b = node_at(net, to);
@@ -105,7 +105,7 @@ void net_send(struct net *net, const struct kad_endpoint *from, const struct kad
 				      datagram });
 }
 
-static void on_send(struct kad_io *io, const struct kad_endpoint *to, const uint8_t *bytes,
+static void on_send(struct kad_io *io, const struct endpoint *to, const uint8_t *bytes,
 		    size_t len)
 {
 	struct net_node *node = cell_container_of(io, struct net_node, io);
@@ -233,7 +233,7 @@ struct net_node *net_add(struct net *net, const uint8_t *key)
 	}
 	*node = (struct net_node){ .io = { on_send, on_agree },
 				   .net = net,
-				   .at = kad_endpoint_v4(ip, 7511),
+				   .at = endpoint_v4(ip, 7511),
 				   .number = n,
 				   .place = net->n_live++,
 				   .site = (unsigned)net_below(net, net->latency->n),

@@ -20,7 +20,7 @@ struct net_node {
 	struct kad_io io;
 	struct kad_memtable table;
 	struct net *net;
-	struct kad_endpoint at;
+	struct endpoint at;
 	unsigned number, place; /* among all that ever were, and in `live` */
 	unsigned site;          /* its row of the latencies */
 	unsigned side;          /* of a partition */
@@ -51,7 +51,7 @@ struct net {
 	unsigned n_busy;
 	const struct kad_record *old; /* the version that liars replay */
 	/* Sees each packet that arrives, or NULL. */
-	void (*on_packet)(struct net_node *to, const struct kad_endpoint *from,
+	void (*on_packet)(struct net_node *to, const struct endpoint *from,
 			  const uint8_t *bytes, size_t len);
 };
 
@@ -74,7 +74,7 @@ void net_corrupt(struct net_node *node, enum role role);
 /* A live node that is honest. */
 struct net_node *net_pick(struct net *net);
 
-void net_send(struct net *net, const struct kad_endpoint *from, const struct kad_endpoint *to,
+void net_send(struct net *net, const struct endpoint *from, const struct endpoint *to,
 	      const uint8_t *bytes, size_t len);
 void net_run(struct net *net, uint64_t for_us);
 /* Until all gets and puts have ended. */
@@ -124,5 +124,5 @@ struct kad_put_options net_value_next(struct net_value *value, const struct net 
 				      uint64_t ttl_ms);
 
 /* In liar.c: NODE, which is not honest, answers a request. */
-void liar_answer(struct net_node *node, const struct kad_endpoint *from,
+void liar_answer(struct net_node *node, const struct endpoint *from,
 		 const struct kad_packet *request);

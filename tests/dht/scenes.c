@@ -239,7 +239,7 @@ static struct {
 	uint64_t n_asks;
 } watched;
 
-static void holder_asks_count(struct net_node *to, const struct kad_endpoint *from,
+static void holder_asks_count(struct net_node *to, const struct endpoint *from,
 			      const uint8_t *bytes, size_t len)
 {
 	struct kad_packet packet;
@@ -350,7 +350,7 @@ static void cas(struct stage *stage)
 static void table(struct stage *stage)
 {
 	enum { CONTACTS = 10000, ASKS = 200000 };
-	const struct kad_filter filter = { KAD_FAMILIES, KAD_PUBLIC, NULL };
+	const struct kad_filter filter = { KAD_FAMILIES, ENDPOINT_PUBLIC, NULL };
 	struct kad_contact *contacts = array(CONTACTS, sizeof *contacts), closest[KAD_K];
 	struct kad_routing routing;
 	uint64_t began_ns;
@@ -359,8 +359,7 @@ static void table(struct stage *stage)
 	for (unsigned i = 0; i < CONTACTS; i++) {
 		net_fill(stage->net, &contacts[i].id, sizeof contacts[i].id);
 		contacts[i].at =
-			kad_endpoint_v4((uint8_t[]){ 20, (uint8_t)(i >> 8), (uint8_t)i, 1 },
-					1);
+			endpoint_v4((uint8_t[]){ 20, (uint8_t)(i >> 8), (uint8_t)i, 1 }, 1);
 		(void)kad_routing_heard(&routing, &contacts[i], true, 0);
 	}
 	began_ns = clock_ns(CLOCK_PROCESS_CPUTIME_ID);

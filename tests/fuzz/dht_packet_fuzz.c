@@ -13,8 +13,8 @@ static uint8_t input[KAD_PACKET_MAX];
 static size_t input_len;
 
 /* The input answers each request before the node itself does. */
-static void on_packet(struct net_node *to, const struct kad_endpoint *from,
-		      const uint8_t *bytes, size_t len)
+static void on_packet(struct net_node *to, const struct endpoint *from, const uint8_t *bytes,
+		      size_t len)
 {
 	uint8_t session[KAD_SESSION_SIZE], out[KAD_PACKET_MAX];
 	struct kad_packet request, reply;

@@ -9,10 +9,10 @@
  * The last three print "ready" once they are in NODE's table, and go on until they are
  *killed. Those with a version also try to store it at every node that asks them.
  */
-#include "dht/endpoint_text.h"
 #include "dht/kad/session.h"
 
 #include <cell/cell.h>
+#include <cell/internal/address.h>
 #include <cell/internal/clock.h>
 #include <poll.h>
 #include <sodium.h>
@@ -27,7 +27,7 @@
 static struct {
 	const char *role;
 	int fd;
-	struct kad_endpoint at, node, from;
+	struct endpoint at, node, from;
 	uint8_t key[KAD_KEY_SIZE];
 	struct kad_sessions sessions;
 	struct kad_slot slot;
@@ -36,7 +36,7 @@ static struct {
 	size_t bytes_in;
 } self;
 
-static size_t packet_send(const struct kad_endpoint *to, struct kad_packet *packet,
+static size_t packet_send(const struct endpoint *to, struct kad_packet *packet,
 			  const uint8_t *session)
 {
 	union address address = endpoint_address(to, false);
@@ -64,7 +64,7 @@ static bool packet_receive(struct kad_packet *packet, int timeout_ms)
 	return true;
 }
 
-static size_t find_send(const struct kad_endpoint *to, unsigned flags)
+static size_t find_send(const struct endpoint *to, unsigned flags)
 {
 	struct kad_packet find;
 
@@ -73,7 +73,7 @@ static size_t find_send(const struct kad_endpoint *to, unsigned flags)
 	return packet_send(to, &find, NULL);
 }
 
-static size_t store_send(const struct kad_endpoint *to, uint64_t token)
+static size_t store_send(const struct endpoint *to, uint64_t token)
 {
 	struct kad_packet store;
 

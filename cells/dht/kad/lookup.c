@@ -63,7 +63,7 @@ static struct kad_candidate *candidate_of(struct kad_lookup *lookup,
 		struct kad_candidate *known = at_rank(lookup, r);
 
 		if (kad_id_equals(&known->contact.id, &contact->id) &&
-		    kad_endpoint_equals(&known->contact.at, &contact->at))
+		    endpoint_is_equal(&known->contact.at, &contact->at))
 			return known;
 	}
 	if (lookup->n < KAD_CANDIDATES) {

@@ -52,13 +52,13 @@ void kad_node_leave(struct kad_node *node)
 	kad_routing_deinit(&node->routing);
 }
 
-void kad_node_receive(struct kad_node *node, const struct kad_endpoint *from,
+void kad_node_receive(struct kad_node *node, const struct endpoint *from,
 		      const uint8_t *bytes, size_t len)
 {
 	struct kad_packet packet;
 
 	node->counters.bytes_in += len;
-	if (!kad_endpoint_is_usable(from) || !kad_packet_decode(&packet, bytes, len))
+	if (!endpoint_is_usable(from) || !kad_packet_decode(&packet, bytes, len))
 		node->counters.rejected++;
 	else if (packet.type == KAD_REPLY)
 		kad_request_answer(node, &packet);
@@ -80,7 +80,7 @@ uint64_t kad_node_run(struct kad_node *node)
 				     kad_refresh_due_us(&node->refresh)));
 }
 
-void kad_node_send(struct kad_node *node, const struct kad_endpoint *to, const uint8_t *bytes,
+void kad_node_send(struct kad_node *node, const struct endpoint *to, const uint8_t *bytes,
 		   size_t len)
 {
 	node->counters.bytes_out += len;
@@ -131,7 +131,7 @@ void kad_node_missed(struct kad_node *node, const struct kad_contact *contact)
 unsigned kad_node_closest(const struct kad_node *node, const struct kad_id *target,
 			  struct kad_contact *out, unsigned max)
 {
-	const struct kad_filter filter = { node->config.families, KAD_LOOPBACK, NULL };
+	const struct kad_filter filter = { node->config.families, ENDPOINT_LOOPBACK, NULL };
 
 	return kad_routing_closest(&node->routing, target, &filter, out, max);
 }

@@ -34,7 +34,7 @@ struct kad_config {
 
 struct kad_io {
 	/* Must not call back. A packet that cannot be sent is lost. */
-	void (*send)(struct kad_io *io, const struct kad_endpoint *to, const uint8_t *bytes,
+	void (*send)(struct kad_io *io, const struct endpoint *to, const uint8_t *bytes,
 		     size_t len);
 	/* As kad_sessions_get(). */
 	enum kad_agreement (*agree)(struct kad_io *io, const uint8_t peer[KAD_KEY_SIZE],
@@ -80,7 +80,7 @@ static inline void kad_node_set_time(struct kad_node *node, uint64_t now_us, uin
 }
 
 /* A datagram has come. Its bytes may be anything. */
-void kad_node_receive(struct kad_node *node, const struct kad_endpoint *from,
+void kad_node_receive(struct kad_node *node, const struct endpoint *from,
 		      const uint8_t *bytes, size_t len);
 
 /* Do what is due. Returns when to call it again, at the latest. */
@@ -96,7 +96,7 @@ static inline uint64_t kad_sooner(uint64_t a_us, uint64_t b_us)
 	return a_us < b_us ? a_us : b_us;
 }
 
-void kad_node_send(struct kad_node *node, const struct kad_endpoint *to, const uint8_t *bytes,
+void kad_node_send(struct kad_node *node, const struct endpoint *to, const uint8_t *bytes,
 		   size_t len);
 /* A keyed hash, and a number, that nobody else can predict. */
 uint64_t kad_node_hash(const struct kad_node *node, const void *bytes, size_t len);

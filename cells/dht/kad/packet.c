@@ -23,9 +23,9 @@ void kad_packet_init(struct kad_packet *packet, enum kad_type type, unsigned fla
 	packet->flags = (uint8_t)flags;
 }
 
-static size_t ip_size(const struct kad_endpoint *at)
+static size_t ip_size(const struct endpoint *at)
 {
-	return kad_endpoint_family(at) == KAD_IPV4 ? 4 : 16;
+	return endpoint_family(at) == ENDPOINT_IPV4 ? 4 : 16;
 }
 
 size_t kad_contact_size(const struct kad_contact *contact)
@@ -123,7 +123,7 @@ static bool contact_read(struct cell_reader *reader, struct kad_contact *contact
 	if (reader->failed || (size != 4 && size != 16))
 		return false;
 	memcpy(contact->id.bytes, id, KAD_ID_SIZE);
-	contact->at = kad_endpoint_v4(ip, port);
+	contact->at = endpoint_v4(ip, port);
 	if (size == 16)
 		memcpy(contact->at.ip, ip, 16);
 	return true;

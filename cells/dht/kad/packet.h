@@ -19,7 +19,7 @@ enum kad_type { KAD_PING = 1, KAD_FIND = 2, KAD_STORE = 3, KAD_REPLY = 4 };
 
 enum kad_request_flag {
 	/* The two lowest bits are the families of the contacts that FIND asks for. */
-	KAD_FAMILIES = KAD_IPV4 | KAD_IPV6,
+	KAD_FAMILIES = ENDPOINT_IPV4 | ENDPOINT_IPV6,
 	KAD_WANTS_RECORDS = 4,
 	KAD_NO_CACHE = 8,
 	KAD_EXCLUSIVE = 16, /* STORE: lose every tie of sequence numbers */
@@ -43,7 +43,7 @@ enum kad_verdict {
 
 struct kad_contact {
 	struct kad_id id;
-	struct kad_endpoint at;
+	struct endpoint at;
 	uint32_t rtt_us; /* from the node that knows it */
 };
 

@@ -60,7 +60,7 @@ static void store_at(struct kad_put *put, const struct kad_holder *holder)
 		store_here(put, &put->record);
 		return;
 	}
-	if (!kad_endpoint_shares(&holder->contact.at, put->record.scope))
+	if (!endpoint_shares(&holder->contact.at, put->record.scope))
 		return;
 	kad_packet_init(&request, KAD_STORE, put->options.compares ? KAD_EXCLUSIVE : 0);
 	request.token = holder->token;

@@ -59,11 +59,11 @@ void kad_shared_keys(const char *name, uint8_t ret_owner[KAD_KEY_SIZE],
 
 static bool is_well_formed(const struct kad_record *record)
 {
-	if (record->scope > KAD_LOOPBACK || record->forget_ms < record->expires_ms)
+	if (record->scope > ENDPOINT_LOOPBACK || record->forget_ms < record->expires_ms)
 		return false;
 	switch (record->kind) {
 	case KAD_IMMUTABLE:
-		return record->scope == KAD_PUBLIC && record->value_len <= KAD_VALUE_MAX;
+		return record->scope == ENDPOINT_PUBLIC && record->value_len <= KAD_VALUE_MAX;
 	case KAD_MUTABLE: return record->sequence && record->value_len <= KAD_VALUE_MAX;
 	case KAD_ANNOUNCEMENT:
 		return record->sequence && record->value_len <= KAD_ANNOUNCEMENT_MAX;

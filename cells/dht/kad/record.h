@@ -12,10 +12,10 @@
  */
 #pragma once
 
-#include "endpoint.h"
 #include "id.h"
 
 #include <cell/bytes.h>
+#include <cell/internal/endpoint.h>
 
 /* The largest record fits into one packet. */
 #define KAD_VALUE_MAX        1000
@@ -35,7 +35,7 @@ enum kad_kind {
 /* The pointers lead into BYTES, which the record does not own. */
 struct kad_record {
 	enum kad_kind kind;
-	enum kad_scope scope;
+	enum endpoint_scope scope;
 	uint64_t expires_ms, forget_ms; /* since 1970 */
 	uint64_t sequence;
 	uint32_t nonce;              /* tells racing writers of the same value apart */

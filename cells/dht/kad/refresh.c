@@ -42,7 +42,7 @@ static void retry_soon(struct kad_node *node, uint64_t after_us)
 		refresh->retry_us = node->now_us + after_us;
 }
 
-void kad_refresh_seed(struct kad_node *node, const struct kad_endpoint *seeds, unsigned n,
+void kad_refresh_seed(struct kad_node *node, const struct endpoint *seeds, unsigned n,
 		      unsigned n_lasting)
 {
 	struct kad_refresh *refresh = &node->refresh;

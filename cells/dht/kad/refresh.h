@@ -21,7 +21,7 @@ struct kad_scout {
 };
 
 struct kad_refresh {
-	struct kad_endpoint seeds[KAD_SEEDS_MAX];
+	struct endpoint seeds[KAD_SEEDS_MAX];
 	unsigned n_seeds;
 	unsigned n_lasting; /* the first seeds; the others go once we have joined */
 	bool has_joined;    /* it has met its neighbours, and still has a peer */
@@ -40,7 +40,7 @@ void kad_refresh_init(struct kad_node *node);
 void kad_refresh_stop(struct kad_node *node);
 
 /* Join through these N addresses. The first N_LASTING are also pinged at each refresh. */
-void kad_refresh_seed(struct kad_node *node, const struct kad_endpoint *seeds, unsigned n,
+void kad_refresh_seed(struct kad_node *node, const struct endpoint *seeds, unsigned n,
 		      unsigned n_lasting);
 
 /* The routing table has gained a good peer, or has lost one. */

@@ -136,7 +136,7 @@ static void probe(struct kad_node *node, const struct kad_contact *to, unsigned 
 	struct kad_packet ping;
 
 	list_walk(request, &node->requests.probes, struct request, in_asker)
-		if (kad_endpoint_equals(&request->to.at, &to->at) &&
+		if (endpoint_is_equal(&request->to.at, &to->at) &&
 		    kad_id_equals(&request->to.id, &to->id))
 			return;
 	kad_packet_init(&ping, KAD_PING, 0);
@@ -149,7 +149,7 @@ static void probe(struct kad_node *node, const struct kad_contact *to, unsigned 
 }
 
 void kad_request_probe(struct kad_node *node, const struct kad_id *id,
-		       const struct kad_endpoint *at)
+		       const struct endpoint *at)
 {
 	struct kad_contact to = { .at = *at };
 

@@ -50,7 +50,7 @@ bool kad_request_send(struct kad_node *node, struct kad_asker *asker, unsigned t
  * answer.
  */
 void kad_request_probe(struct kad_node *node, const struct kad_id *id,
-		       const struct kad_endpoint *at);
+		       const struct endpoint *at);
 
 /* The same for a node that has asked us something, within KAD_GREETINGS_MAX. */
 void kad_request_greet(struct kad_node *node, const struct kad_contact *stranger);

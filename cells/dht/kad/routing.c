@@ -73,9 +73,9 @@ struct kad_peer *kad_routing_find(const struct kad_routing *routing, const struc
 }
 
 /* Whether BUCKET can take one more good peer at AT. */
-static bool has_room(const struct kad_bucket *bucket, const struct kad_endpoint *at)
+static bool has_room(const struct kad_bucket *bucket, const struct endpoint *at)
 {
-	uint64_t network = kad_endpoint_network(at);
+	uint64_t network = endpoint_network(at);
 	unsigned n_alike = 0;
 
 	if (bucket->n_good == KAD_K)
@@ -85,9 +85,9 @@ static bool has_room(const struct kad_bucket *bucket, const struct kad_endpoint 
 
 		if (peer->is_lost)
 			continue;
-		if (kad_endpoint_equals(&peer->at, at))
+		if (endpoint_is_equal(&peer->at, at))
 			return false;
-		n_alike += network && kad_endpoint_network(&peer->at) == network;
+		n_alike += network && endpoint_network(&peer->at) == network;
 	}
 	return n_alike < KAD_PER_NETWORK;
 }
@@ -142,7 +142,7 @@ enum kad_change kad_routing_heard(struct kad_routing *routing,
 	struct kad_bucket *bucket;
 
 	if (peer && !peer->is_lost) {
-		if (kad_endpoint_equals(&peer->at, &contact->at)) {
+		if (endpoint_is_equal(&peer->at, &contact->at)) {
 			kad_rtt_add(&peer->rtt, contact->rtt_us);
 			peer->heard_us = now_us;
 		}
@@ -173,7 +173,7 @@ bool kad_routing_missed(struct kad_routing *routing, const struct kad_contact *c
 	 * Anybody can name a wrong address for an id. That must not cost the peer its
 	 * place.
 	 */
-	if (!peer || peer->is_lost || !kad_endpoint_equals(&peer->at, &contact->at))
+	if (!peer || peer->is_lost || !endpoint_is_equal(&peer->at, &contact->at))
 		return false;
 	peer->is_lost = true;
 	bucket_of(routing, &contact->id)->n_good--;
@@ -200,9 +200,9 @@ void kad_routing_forget(struct kad_routing *routing, uint64_t before_us)
 
 static bool passes(const struct kad_peer *peer, const struct kad_filter *filter)
 {
-	return !peer->is_lost && (kad_endpoint_family(&peer->at) & filter->families) &&
-	       (filter->scope == KAD_LOOPBACK ||
-		kad_endpoint_scope(&peer->at) <= filter->scope) &&
+	return !peer->is_lost && (endpoint_family(&peer->at) & filter->families) &&
+	       (filter->scope == ENDPOINT_LOOPBACK ||
+		endpoint_scope(&peer->at) <= filter->scope) &&
 	       !(filter->except && kad_id_equals(&peer->id, filter->except));
 }
 
@@ -258,7 +258,7 @@ unsigned kad_routing_closest(const struct kad_routing *routing, const struct kad
 
 uint64_t kad_routing_own_radius(struct kad_routing *routing)
 {
-	static const struct kad_filter all = { KAD_FAMILIES, KAD_LOOPBACK, NULL };
+	static const struct kad_filter all = { KAD_FAMILIES, ENDPOINT_LOOPBACK, NULL };
 	struct kad_contact near[KAD_K];
 
 	if (!routing->radius)

@@ -11,7 +11,7 @@
 
 #define KAD_BUCKETS 64
 #define KAD_SAMPLES 2
-/* Ids of one network (kad_endpoint_network()) in a bucket, and in an answer. */
+/* Ids of one network (endpoint_network()) in a bucket, and in an answer. */
 #define KAD_PER_NETWORK 2
 
 /* A smoothed round trip, as in RFC 6298. Zeroed, it has no sample. */
@@ -21,7 +21,7 @@ struct kad_rtt {
 
 struct kad_peer {
 	struct kad_id id;
-	struct kad_endpoint at;
+	struct endpoint at;
 	bool is_lost;
 	struct kad_rtt rtt;
 	uint64_t heard_us;
@@ -73,7 +73,7 @@ void kad_routing_forget(struct kad_routing *routing, uint64_t before_us);
 
 struct kad_filter {
 	unsigned families;
-	enum kad_scope scope;        /* the narrowest that is wanted */
+	enum endpoint_scope scope;   /* the narrowest that is wanted */
 	const struct kad_id *except; /* or NULL */
 };
 

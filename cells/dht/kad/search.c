@@ -144,7 +144,7 @@ static int records_take(struct kad_search *search, struct kad_candidate *candida
 
 		/* The clocks of honest nodes may disagree on what is current. */
 		if (!kad_record_is_current(record, search->node->wall_ms) ||
-		    !kad_endpoint_shares(&candidate->contact.at, record->scope) ||
+		    !endpoint_shares(&candidate->contact.at, record->scope) ||
 		    !is_in_order(candidate, record))
 			continue;
 		if (!record_take(search, record, false)) {
@@ -213,7 +213,7 @@ static bool is_surplus(const struct kad_packet *reply, const uint64_t *networks,
 	for (unsigned j = 0; j < i; j++) {
 		if (networks[j] != networks[i])
 			continue;
-		if (kad_endpoint_equals(&reply->contacts[j].at, &reply->contacts[i].at))
+		if (endpoint_is_equal(&reply->contacts[j].at, &reply->contacts[i].at))
 			return true;
 		n_alike++;
 	}
@@ -224,16 +224,16 @@ static bool is_surplus(const struct kad_packet *reply, const uint64_t *networks,
 static void contacts_take(struct kad_search *search, const struct kad_candidate *from,
 			  const struct kad_packet *reply)
 {
-	enum kad_scope scope = kad_endpoint_scope(&from->contact.at);
+	enum endpoint_scope scope = endpoint_scope(&from->contact.at);
 	uint64_t networks[KAD_K];
 
 	for (unsigned i = 0; i < reply->n_contacts && !search->is_direct; i++) {
 		const struct kad_contact *contact = &reply->contacts[i];
 
-		networks[i] = kad_endpoint_network(&contact->at);
-		if (kad_endpoint_is_usable(&contact->at) &&
-		    kad_endpoint_scope(&contact->at) <= scope &&
-		    (kad_endpoint_family(&contact->at) & search->node->config.families) &&
+		networks[i] = endpoint_network(&contact->at);
+		if (endpoint_is_usable(&contact->at) &&
+		    endpoint_scope(&contact->at) <= scope &&
+		    (endpoint_family(&contact->at) & search->node->config.families) &&
 		    kad_id_prefix(&contact->id) && !is_self(search, contact) &&
 		    !is_in_crowd(search, contact) && !is_surplus(reply, networks, i))
 			kad_lookup_learn(&search->lookup, from, contact);
@@ -381,7 +381,7 @@ static void repair(struct kad_search *search, const struct kad_record *best)
 			continue;
 		if (holder->is_self) {
 			(void)kad_storage_offer(node->map, &offer, node->wall_ms, &winner);
-		} else if (kad_endpoint_shares(&holder->contact.at, best->scope)) {
+		} else if (endpoint_shares(&holder->contact.at, best->scope)) {
 			kad_packet_init(&request, KAD_STORE, 0);
 			request.token = holder->token;
 			request.records[0] = *best;

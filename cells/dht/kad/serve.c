@@ -24,18 +24,15 @@ struct source {
 };
 
 /* An address, or a /64. On the owner's own network many nodes may share an address. */
-static struct source source_of(const struct kad_node *node, const struct kad_endpoint *from)
+static struct source source_of(const struct kad_node *node, const struct endpoint *from)
 {
 	uint64_t request_ns = SECOND_NS / node->config.rate;
-	struct kad_endpoint host = *from;
+	struct endpoint host = *from;
 
-	if (!kad_endpoint_network(from)) {
+	if (endpoint_network(from))
+		host = endpoint_site(from);
+	else
 		request_ns /= LOCAL_RATE;
-	} else {
-		host.port = 0;
-		if (kad_endpoint_family(from) == KAD_IPV6)
-			memset(host.ip + 8, 0, 8);
-	}
 	return (struct source){ kad_node_hash(node, &host, sizeof host), request_ns };
 }
 
@@ -46,7 +43,7 @@ static void charge(struct kad_node *node, const struct source *source, unsigned 
 }
 
 /* Proves that its bearer receives at the address. It is good for one key. */
-static uint64_t token_of(const struct kad_node *node, const struct kad_endpoint *at,
+static uint64_t token_of(const struct kad_node *node, const struct endpoint *at,
 			 const struct kad_id *key, unsigned periods_ago)
 {
 	uint8_t text[sizeof at->ip + KAD_ID_SIZE + 8];
@@ -60,13 +57,13 @@ static uint64_t token_of(const struct kad_node *node, const struct kad_endpoint 
 
 /* ---- FIND ---- */
 
-static void stored_add(struct kad_node *node, const struct kad_endpoint *from,
+static void stored_add(struct kad_node *node, const struct endpoint *from,
 		       struct kad_slot slot, struct kad_packet *reply)
 {
 	struct kad_record record;
 
 	while (kad_storage_next(node->map, &slot, node->wall_ms, &record)) {
-		if (!kad_endpoint_shares(from, record.scope))
+		if (!endpoint_shares(from, record.scope))
 			continue;
 		if (reply->n_records == KAD_PACKET_RECORDS ||
 		    record.len > kad_packet_room(reply)) {
@@ -79,7 +76,7 @@ static void stored_add(struct kad_node *node, const struct kad_endpoint *from,
 	}
 }
 
-static void records_add(struct kad_node *node, const struct kad_endpoint *from,
+static void records_add(struct kad_node *node, const struct endpoint *from,
 			const struct kad_packet *request, struct kad_packet *reply)
 {
 	const struct kad_id *key = &request->from.key;
@@ -87,22 +84,23 @@ static void records_add(struct kad_node *node, const struct kad_endpoint *from,
 	stored_add(node, from, request->from, reply);
 	if (reply->n_records && kad_cache_is_hot(node, key))
 		reply->flags |= KAD_HOT;
-	if ((request->flags & KAD_NO_CACHE) || !kad_cache_count(node, key) || reply->n_records)
+	if ((request->flags & KAD_NO_CACHE) || !kad_cache_count(node, key) ||
+	    reply->n_records)
 		return;
 	if (!kad_cache_get(node, key, true, &reply->records[0])) {
 		kad_cache_fill(node, key);
-	} else if (kad_endpoint_shares(from, reply->records[0].scope)) {
+	} else if (endpoint_shares(from, reply->records[0].scope)) {
 		reply->n_records = 1;
 		reply->flags |= KAD_HOT | KAD_CACHED;
 	}
 }
 
-static void contacts_add(struct kad_node *node, const struct kad_endpoint *from,
+static void contacts_add(struct kad_node *node, const struct endpoint *from,
 			 const struct kad_id *sender, const struct kad_packet *request,
 			 struct kad_packet *reply)
 {
 	const struct kad_filter filter = { request->flags & KAD_FAMILIES,
-					   kad_endpoint_scope(from), sender };
+					   endpoint_scope(from), sender };
 	unsigned n = kad_routing_closest(&node->routing, &request->target, &filter,
 					 reply->contacts, KAD_K);
 	size_t room = kad_packet_room(reply);
@@ -118,7 +116,7 @@ static void contacts_add(struct kad_node *node, const struct kad_endpoint *from,
 	}
 }
 
-static void find(struct kad_node *node, const struct kad_endpoint *from,
+static void find(struct kad_node *node, const struct endpoint *from,
 		 const struct kad_id *sender, const struct kad_packet *request,
 		 struct kad_packet *reply)
 {
@@ -132,12 +130,11 @@ static void find(struct kad_node *node, const struct kad_endpoint *from,
 /* ---- STORE ---- */
 
 /* Each network may add only its quota, and far less once the map is half full. */
-static enum kad_verdict offer_within_quota(struct kad_node *node,
-					   const struct kad_endpoint *from,
+static enum kad_verdict offer_within_quota(struct kad_node *node, const struct endpoint *from,
 					   struct kad_offer *offer,
 					   struct kad_record *ret_winner)
 {
-	uint64_t network = kad_endpoint_network(from), now_ns = node->now_us * 1000, hash;
+	uint64_t network = endpoint_network(from), now_ns = node->now_us * 1000, hash;
 	uint64_t quota_bytes =
 		node->config.quota_bytes * (node->map->is_half_full ? 1 : ROOMY_QUOTAS);
 	struct kad_record ours;
@@ -156,7 +153,7 @@ static enum kad_verdict offer_within_quota(struct kad_node *node,
 	return verdict;
 }
 
-static void store(struct kad_node *node, const struct kad_endpoint *from,
+static void store(struct kad_node *node, const struct endpoint *from,
 		  const struct kad_packet *request, struct kad_packet *reply)
 {
 	struct kad_slot slot = kad_record_slot(&request->records[0]);
@@ -166,14 +163,14 @@ static void store(struct kad_node *node, const struct kad_endpoint *from,
 
 	if ((request->token != token_of(node, from, &slot.key, 0) &&
 	     request->token != token_of(node, from, &slot.key, 1)) ||
-	    !kad_endpoint_shares(from, offer.record->scope))
+	    !endpoint_shares(from, offer.record->scope))
 		reply->verdict = KAD_REFUSED;
 	else if (kad_distance(&slot.key, &node->routing.self) / FOREIGN_RADII >
 		 kad_routing_radius(&node->routing))
 		reply->verdict = KAD_FULL;
 	else
 		reply->verdict = offer_within_quota(node, from, &offer, &reply->records[0]);
-	if (reply->verdict == KAD_STALE && kad_endpoint_shares(from, reply->records[0].scope))
+	if (reply->verdict == KAD_STALE && endpoint_shares(from, reply->records[0].scope))
 		reply->n_records = 1;
 	node->counters.rejected += reply->verdict == KAD_REFUSED;
 }
@@ -191,12 +188,12 @@ static void sender_consider(struct kad_node *node, const struct kad_contact *sen
 	}
 	/* It may have moved. Then its old address stays silent, and the new one is wanted. */
 	peer = kad_routing_find(&node->routing, &sender->id);
-	if (peer && !peer->is_lost && !kad_endpoint_equals(&peer->at, &sender->at) &&
+	if (peer && !peer->is_lost && !endpoint_is_equal(&peer->at, &sender->at) &&
 	    node->now_us - peer->heard_us > KAD_SECOND_US)
 		kad_request_probe(node, &peer->id, &peer->at);
 }
 
-void kad_serve(struct kad_node *node, const struct kad_endpoint *from,
+void kad_serve(struct kad_node *node, const struct endpoint *from,
 	       const struct kad_packet *request)
 {
 	uint8_t session[KAD_SESSION_SIZE], bytes[KAD_PACKET_MAX];

@@ -7,7 +7,7 @@
  */
 #pragma once
 
-#include "../identity.h"
+#include <cell/internal/identity.h>
 
 #define CERTIFICATE_SIZE (2 * IDENTITY_KEY_SIZE + 8 + 64)
 /* A node that was removed from its mesh can speak for it at most so long. */

@@ -6,7 +6,7 @@
  */
 #pragma once
 
-#include "../identity.h"
+#include <cell/internal/identity.h>
 
 /* From the nodes of one mesh to this node. Each link holds 300 KB. */
 #define FOREIGN_LINKS_MAX 64

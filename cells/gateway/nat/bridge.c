@@ -2,39 +2,11 @@
 
 #include <cell/internal/clock.h>
 #include <sodium.h>
-#include <string.h>
-
-struct endpoint bridge_endpoint(const union address *address)
-{
-	struct endpoint endpoint = { .port = (uint16_t)address_port(address) };
-	union address mapped = *address;
-
-	if (address_convert(&mapped, AF_INET6))
-		memcpy(endpoint.ip, &mapped.v6.sin6_addr, sizeof endpoint.ip);
-	return endpoint;
-}
 
 struct endpoint_pair bridge_pair(const struct quic_path *path)
 {
-	return (struct endpoint_pair){ bridge_endpoint(&path->local),
-				       bridge_endpoint(&path->remote) };
-}
-
-static union address address_of(const struct endpoint *endpoint)
-{
-	union address address = { .v6.sin6_family = AF_INET6 };
-
-	memcpy(&address.v6.sin6_addr, endpoint->ip, sizeof endpoint->ip);
-	address_set_port(&address, endpoint->port);
-	(void)address_convert(&address, AF_INET);
-	return address;
-}
-
-void bridge_print(char out[ADDRESS_TEXT_SIZE], const struct endpoint *endpoint)
-{
-	union address address = address_of(endpoint);
-
-	address_print(out, &address);
+	return (struct endpoint_pair){ endpoint_of_address(&path->local),
+				       endpoint_of_address(&path->remote) };
 }
 
 void bridge_init(struct bridge *bridge, struct quic_port *port, const char *from)
@@ -49,8 +21,8 @@ static void on_send(void *userdata, const struct endpoint_pair *pair, const uint
 		    size_t len)
 {
 	const struct bridge *bridge = userdata;
-	struct quic_path path = { .local = address_of(&pair->local),
-				  .remote = address_of(&pair->remote) };
+	struct quic_path path = { .local = endpoint_address(&pair->local, false),
+				  .remote = endpoint_address(&pair->remote, false) };
 
 	if (address_is_any(&path.local) && address_is_same_kind(&bridge->from, &path.remote))
 		path.local = bridge->from;

@@ -17,10 +17,7 @@ void bridge_init(struct bridge *bridge, struct quic_port *port, const char *from
 /* BRIDGE must outlive the result. */
 struct datagram_sender bridge_sender(struct bridge *bridge);
 
-struct endpoint bridge_endpoint(const union address *address);
 struct endpoint_pair bridge_pair(const struct quic_path *path);
-/* As "10.0.0.5:7411". */
-void bridge_print(char out[ADDRESS_TEXT_SIZE], const struct endpoint *endpoint);
 
 /* For a registration or a call: random, and not 0. */
 uint64_t bridge_new_id(void);

@@ -6,8 +6,9 @@
  */
 #pragma once
 
-#include "../identity.h"
-#include "endpoint.h"
+#include "pair.h"
+
+#include <cell/internal/identity.h>
 
 /* Of every type but DATAGRAM_RELAYED. */
 #define DATAGRAM_SIZE_MAX 256

@@ -52,7 +52,7 @@ static void change_log(const struct nat *nat, size_t i, struct standing before)
 
 	if (now->state == before.state && endpoint_is_equal(&now->observed, &before.observed))
 		return;
-	bridge_print(observed, &now->observed);
+	endpoint_print(observed, &now->observed);
 	if (now->state == REGISTRATION_DONE)
 		cell_log(CELL_LOG_INFO, "nat", "registered", "rendezvous=%s observed=%s",
 			 address, observed);
@@ -118,7 +118,7 @@ static bool on_datagram(void *userdata, const struct quic_path *path,
 static bool is_relay(void *userdata, const union address *remote)
 {
 	const struct nat *nat = userdata;
-	const struct endpoint endpoint = bridge_endpoint(remote);
+	const struct endpoint endpoint = endpoint_of_address(remote);
 
 	for (size_t i = 0; i < nat->n_registrations; i++)
 		if (endpoint_is_equal(&nat->registrations[i].rendezvous, &endpoint))
@@ -129,7 +129,7 @@ static bool is_relay(void *userdata, const union address *remote)
 static bool is_punched(void *userdata, const union address *remote)
 {
 	const struct nat *nat = userdata;
-	const struct endpoint endpoint = bridge_endpoint(remote);
+	const struct endpoint endpoint = endpoint_of_address(remote);
 
 	for (size_t i = 0; i < nat->n_registrations; i++)
 		if (registration_is_punched(&nat->registrations[i], &endpoint,
@@ -205,7 +205,7 @@ static struct endpoint_list locals_of(const struct gateway *gateway)
 
 	for (size_t i = 0; i < own->n && locals.n < ENDPOINT_LIST_MAX; i++)
 		if (address_parse(&address, own->at[i], NULL) == 0)
-			locals.at[locals.n++] = bridge_endpoint(&address);
+			locals.at[locals.n++] = endpoint_of_address(&address);
 	return locals;
 }
 
@@ -219,7 +219,7 @@ static void registration_update(struct nat *nat, size_t i)
 
 	(void)address_parse(&address, wanted->address,
 			    NULL); /* nat_settings_add() has checked it */
-	endpoint = bridge_endpoint(&address);
+	endpoint = endpoint_of_address(&address);
 	if (i >= nat->n_registrations ||
 	    !endpoint_is_equal(&registration->rendezvous, &endpoint) ||
 	    memcmp(registration->key, wanted->key, sizeof wanted->key) != 0) {

@@ -28,7 +28,7 @@ static int rendezvous_of(struct cell_call *call, const struct gateway *gateway, 
 	*copy = gateway->settings.nat.rendezvous[i];
 	member = roster_find(gateway->roster, copy->key);
 	if (!*problem)
-		bridge_print(observed, &gateway->nat->registrations[i].observed);
+		endpoint_print(observed, &gateway->nat->registrations[i].observed);
 	*out = (struct gateway_rendezvous_status){
 		.node = member ? cell_arena_strdup(arena, member->name) : "",
 		.n_key = sizeof copy->key,

@@ -1,6 +1,4 @@
 # These have the timers and sockets; the other files of this folder are pure.
 gateway_IMPURE += nat/nat nat/traversal nat/bridge nat/rpc
-# `cell join` reads "via:" addresses.
-gateway_CMD_SOURCES += cells/gateway/address.c
 # Parts of the link layer.
 gateway_IMPURE += quic_reset quic_stranger

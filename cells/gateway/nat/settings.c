@@ -1,7 +1,6 @@
 #include "settings.h"
 
-#include "../address.h"
-
+#include <cell/internal/address.h>
 #include <cell/internal/units.h>
 #include <inttypes.h>
 #include <stdio.h>

@@ -65,8 +65,8 @@ static void succeed(struct traversal *traversal, const struct attempt *attempt,
 		.circuit = path == LINK_RELAYED ? attempt->punch.id : 0,
 	};
 
-	bridge_print(address, &attempt->punch.pair.remote);
-	bridge_print(from, &attempt->punch.pair.local);
+	endpoint_print(address, &attempt->punch.pair.remote);
+	endpoint_print(from, &attempt->punch.pair.local);
 	traversal->done(traversal->userdata, &route, NULL);
 	traversal_stop(traversal);
 }
@@ -78,8 +78,8 @@ static void why_tell(struct cell_error *why, const struct punch *punch)
 				   : "does not answer";
 	char rendezvous[ADDRESS_TEXT_SIZE], observed[ADDRESS_TEXT_SIZE];
 
-	bridge_print(rendezvous, &punch->rendezvous);
-	bridge_print(observed, &punch->observed);
+	endpoint_print(rendezvous, &punch->rendezvous);
+	endpoint_print(observed, &punch->observed);
 	if (punch->observed.port)
 		(void)cell_fail(why, CELL_UNAVAILABLE,
 				"no hole opens to %s, and rendezvous %s %s", observed,
@@ -243,7 +243,7 @@ static void attempt_add(struct traversal *traversal, const char *rendezvous,
 	attempt->punch = (struct punch){
 		.identity = &traversal->gateway->identity,
 		.sender = bridge_sender(&attempt->bridge),
-		.rendezvous = bridge_endpoint(&to),
+		.rendezvous = endpoint_of_address(&to),
 		.id = bridge_new_id(),
 	};
 	memcpy(attempt->punch.key, key, IDENTITY_KEY_SIZE);

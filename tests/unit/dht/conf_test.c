@@ -47,7 +47,7 @@ TEST(names_the_place_of_a_mistake, .times = sizeof mistakes / sizeof *mistakes)
 
 TEST(reads_the_longest_text_that_it_prints)
 {
-	struct kad_endpoint at = endpoint("[2001:db8:ffff:ffff:ffff:ffff:ffff:ffff]:65535");
+	struct endpoint at = endpoint("[2001:db8:ffff:ffff:ffff:ffff:ffff:ffff]:65535");
 	struct conf full = { .listen = { { at }, 1 } };
 	char text[CONF_TEXT_MAX];
 

@@ -1,17 +1,17 @@
 /* For the tests of the DHT: endpoints from text, and records of one owner. */
 #pragma once
 
-#include "dht/endpoint_text.h"
 #include "dht/kad/record.h"
 #include "test.h"
 
+#include <cell/internal/address.h>
 #include <sodium.h>
 
 #define NOW_MS UINT64_C(1800000000000)
 
-static inline struct kad_endpoint endpoint(const char *text)
+static inline struct endpoint endpoint(const char *text)
 {
-	struct kad_endpoint at;
+	struct endpoint at;
 
 	ck_assert_int_eq(endpoint_parse(&at, text, NULL), 0);
 	return at;

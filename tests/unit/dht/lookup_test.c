@@ -9,10 +9,9 @@ static struct kad_lookup lookup;
 /* At so many 20ths of the radius from the target. */
 static struct kad_contact at(unsigned twentieths, uint16_t port, uint32_t rtt_us)
 {
-	return (struct kad_contact){
-		kad_id_at(&(struct kad_id){ 0 }, RADIUS / 20 * twentieths),
-		kad_endpoint_v4((uint8_t[]){ 20, 0, 0, 1 }, port), rtt_us
-	};
+	return (struct kad_contact){ kad_id_at(&(struct kad_id){ 0 },
+					       RADIUS / 20 * twentieths),
+				     endpoint_v4((uint8_t[]){ 20, 0, 0, 1 }, port), rtt_us };
 }
 
 /* Three paths have asked their first nodes; further starts are farther away. */

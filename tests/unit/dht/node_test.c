@@ -178,7 +178,7 @@ NODE_TEST(a_private_value_reaches_no_public_node)
 
 	net_grow(net, 10);
 	options = net_value_next(&value, net, 2 * HOUR_MS);
-	value.fields.scope = KAD_PRIVATE;
+	value.fields.scope = ENDPOINT_PRIVATE;
 	ck_assert_uint_eq(put_now(net->live[0], options)->copies, 1);
 	net_grow(net, 5);
 	net_run(net, HOUR_US);
@@ -227,8 +227,8 @@ static struct {
 	uint8_t last[KAD_PACKET_MAX];
 } heard;
 
-static void on_packet(struct net_node *to, const struct kad_endpoint *from,
-		      const uint8_t *bytes, size_t len)
+static void on_packet(struct net_node *to, const struct endpoint *from, const uint8_t *bytes,
+		      size_t len)
 {
 	(void)from;
 	if (to != stranger)
@@ -388,7 +388,7 @@ NODE_TEST(refuses_a_key_that_is_far_away_and_a_private_record_from_a_public_node
 	net_grow(net, 400);
 	stranger_add();
 	make(&made, "a", (struct kad_record){ 0 });
-	make(&private, "a", (struct kad_record){ .scope = KAD_PRIVATE });
+	make(&private, "a", (struct kad_record){ .scope = ENDPOINT_PRIVATE });
 	opposite = kad_id_at(&made.slot.key, UINT64_MAX);
 	(void)net_closest(net, &made.slot.key, closest);
 	(void)net_closest(net, &opposite, farthest);

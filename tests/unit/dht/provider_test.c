@@ -2,7 +2,7 @@
 
 #include "dht/provider.h"
 
-static struct provider provider_for(enum kad_scope scope)
+static struct provider provider_for(enum endpoint_scope scope)
 {
 	const char *const texts[] = { "192.0.2.1:1", "10.0.0.1:1", "127.0.0.1:1" };
 	struct provider provider = { .node = "node1",
@@ -10,7 +10,7 @@ static struct provider provider_for(enum kad_scope scope)
 				     .data_len = 2 };
 
 	for (unsigned i = 0; i < 3; i++) {
-		struct kad_endpoint at = endpoint(texts[i]);
+		struct endpoint at = endpoint(texts[i]);
 
 		provider_add(&provider, &at, scope);
 	}
@@ -19,7 +19,7 @@ static struct provider provider_for(enum kad_scope scope)
 
 TEST(offers_only_addresses_that_the_other_nodes_can_use, .times = 3)
 {
-	struct provider provider = provider_for((enum kad_scope)_i);
+	struct provider provider = provider_for((enum endpoint_scope)_i);
 
 	ck_assert_uint_eq(provider.n_addresses, _i + 1);
 	ck_assert_int_eq(provider_scope(&provider), _i);
@@ -27,7 +27,7 @@ TEST(offers_only_addresses_that_the_other_nodes_can_use, .times = 3)
 
 TEST(a_public_record_cannot_send_its_reader_to_loopback)
 {
-	struct provider provider = provider_for(KAD_LOOPBACK), read;
+	struct provider provider = provider_for(ENDPOINT_LOOPBACK), read;
 	uint8_t value[KAD_ANNOUNCEMENT_MAX];
 	struct kad_record record = { .value = value,
 				     .value_len = provider_encode(value, &provider) };

@@ -44,7 +44,7 @@ TEST(the_signed_bytes_are_those_of_the_contract)
 	struct made made;
 
 	make(&made, "a",
-	     (struct kad_record){ VALUE("hi"), .sequence = 7, .scope = KAD_PRIVATE });
+	     (struct kad_record){ VALUE("hi"), .sequence = 7, .scope = ENDPOINT_PRIVATE });
 	cell_write_bytes(&writer, "cell.dht.v1\2\1", 13);
 	cell_write_u64(&writer, made.record.expires_ms);
 	cell_write_u64(&writer, made.record.expires_ms);

@@ -2,7 +2,7 @@
 
 #include "dht/kad/routing.h"
 
-static const struct kad_filter all = { KAD_FAMILIES, KAD_LOOPBACK, NULL };
+static const struct kad_filter all = { KAD_FAMILIES, ENDPOINT_LOOPBACK, NULL };
 static struct kad_routing routing;
 
 static void before(void)
@@ -21,7 +21,7 @@ static void after(void)
 static struct kad_contact far(uint8_t n)
 {
 	return (struct kad_contact){ { { 0x80, n } },
-				     kad_endpoint_v4((uint8_t[]){ 20, 0, n, 1 }, 1),
+				     endpoint_v4((uint8_t[]){ 20, 0, n, 1 }, 1),
 				     1000 };
 }
 
@@ -53,7 +53,7 @@ ROUTING_TEST(a_bucket_takes_two_ids_of_a_public_network_and_all_of_a_private_one
 	for (uint8_t i = 0; i < 10; i++) {
 		struct kad_contact contact = far(i);
 
-		contact.at = kad_endpoint_v4((uint8_t[]){ i < 5 ? 20 : 10, 0, 0, i }, 1);
+		contact.at = endpoint_v4((uint8_t[]){ i < 5 ? 20 : 10, 0, 0, i }, 1);
 		ck_assert_int_eq(heard(contact), i < 2 || i >= 5 ? KAD_ADDED : KAD_UNCHANGED);
 	}
 }
@@ -75,9 +75,7 @@ ROUTING_TEST(closest_agrees_with_looking_at_every_peer)
 	for (unsigned i = 0; i < 3000; i++) {
 		struct kad_contact contact = {
 			kad_hash(&i, sizeof i),
-			kad_endpoint_v4((uint8_t[]){ 20, (uint8_t)(i >> 8), (uint8_t)i, 1 },
-					1),
-			1
+			endpoint_v4((uint8_t[]){ 20, (uint8_t)(i >> 8), (uint8_t)i, 1 }, 1), 1
 		};
 
 		(void)heard(contact);

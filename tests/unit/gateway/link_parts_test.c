@@ -1,10 +1,10 @@
 /*
  * What links are made of: the bytes of a lane, the ids of QUIC, addresses.
  */
-#include "gateway/address.h"
 #include "gateway/lane.h"
 #include "gateway/route.h"
 
+#include <cell/internal/address.h>
 #include <check.h>
 #include <errno.h>
 #include <stdlib.h>

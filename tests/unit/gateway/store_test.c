@@ -1,8 +1,7 @@
 #include "gateway/store.h"
 
-#include "gateway/identity.h"
-
 #include <cell/cell.h>
+#include <cell/internal/identity.h>
 #include <check.h>
 #include <fcntl.h>
 #include <pthread.h>

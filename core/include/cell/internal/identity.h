@@ -1,5 +1,5 @@
 /*
- * A node's identity: an Ed25519 key. The gateway alone has the secret half.
+ * An identity: an Ed25519 key in a file. The gateway has the node's; the cell dht has its own.
  */
 #pragma once
 

@@ -1,23 +1,22 @@
-#include "endpoint_text.h"
-
+#include <cell/internal/address.h>
 #include <endian.h>
 
-struct kad_endpoint endpoint_of_address(const union address *address)
+struct endpoint endpoint_of_address(const union address *address)
 {
-	struct kad_endpoint at = { .port = be16toh(address->v6.sin6_port) };
+	struct endpoint at = { .port = be16toh(address->v6.sin6_port) };
 
 	if (address->any.sa_family == AF_INET)
-		return kad_endpoint_v4((const uint8_t *)&address->v4.sin_addr,
-				       be16toh(address->v4.sin_port));
+		return endpoint_v4((const uint8_t *)&address->v4.sin_addr,
+				   be16toh(address->v4.sin_port));
 	memcpy(at.ip, &address->v6.sin6_addr, sizeof at.ip);
 	return at;
 }
 
-union address endpoint_address(const struct kad_endpoint *at, bool as_v6)
+union address endpoint_address(const struct endpoint *at, bool as_v6)
 {
 	union address address = { .v6.sin6_family = AF_INET6 };
 
-	if (as_v6 || kad_endpoint_family(at) == KAD_IPV6) {
+	if (as_v6 || endpoint_family(at) == ENDPOINT_IPV6) {
 		memcpy(&address.v6.sin6_addr, at->ip, sizeof at->ip);
 	} else {
 		address.v4.sin_family = AF_INET;
@@ -27,7 +26,7 @@ union address endpoint_address(const struct kad_endpoint *at, bool as_v6)
 	return address;
 }
 
-int endpoint_parse(struct kad_endpoint *ret_at, const char *text, struct cell_error *err)
+int endpoint_parse(struct endpoint *ret_at, const char *text, struct cell_error *err)
 {
 	union address address;
 
@@ -39,11 +38,11 @@ int endpoint_parse(struct kad_endpoint *ret_at, const char *text, struct cell_er
 	return 0;
 }
 
-int endpoint_parse_peer(struct kad_endpoint *ret_at, const char *text, struct cell_error *err)
+int endpoint_parse_peer(struct endpoint *ret_at, const char *text, struct cell_error *err)
 {
 	int r = endpoint_parse(ret_at, text, err);
 
-	if (r == 0 && !kad_endpoint_is_usable(ret_at))
+	if (r == 0 && !endpoint_is_usable(ret_at))
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "%s cannot be a node: it has port 0, or an unspecified, "
 				 "link-local or multicast address",
@@ -51,7 +50,7 @@ int endpoint_parse_peer(struct kad_endpoint *ret_at, const char *text, struct ce
 	return r;
 }
 
-char *endpoint_print(char out[ADDRESS_TEXT_SIZE], const struct kad_endpoint *at)
+char *endpoint_print(char out[ADDRESS_TEXT_SIZE], const struct endpoint *at)
 {
 	union address address = endpoint_address(at, false);
 

@@ -1,5 +1,4 @@
-#include "gateway/identity.h"
-
+#include <cell/internal/identity.h>
 #include <check.h>
 #include <dirent.h>
 #include <errno.h>
