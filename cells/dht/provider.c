@@ -2,16 +2,18 @@
 
 #include <assert.h>
 
-static_assert(2 + PROVIDER_NAME_MAX + 18 * PROVIDER_ADDRESSES_MAX + PROVIDER_DATA_MAX <=
+static_assert(2 + PROVIDER_NAME_MAX + 19 * PROVIDER_ADDRESSES_MAX + PROVIDER_DATA_MAX <=
 		      KAD_ANNOUNCEMENT_MAX,
 	      "a provider does not fit");
 
-void provider_add(struct provider *provider, const struct endpoint *at,
+void provider_add(struct provider *provider, const struct endpoint *at, bool is_via,
 		  enum endpoint_scope scope)
 {
 	if (provider->n_addresses < PROVIDER_ADDRESSES_MAX && endpoint_is_usable(at) &&
-	    endpoint_scope(at) <= scope)
+	    endpoint_scope(at) <= scope) {
+		provider->is_via[provider->n_addresses] = is_via;
 		provider->addresses[provider->n_addresses++] = *at;
+	}
 }
 
 enum endpoint_scope provider_scope(const struct provider *provider)
@@ -34,6 +36,7 @@ size_t provider_encode(uint8_t out[KAD_ANNOUNCEMENT_MAX], const struct provider 
 	for (unsigned i = 0; i < provider->n_addresses; i++) {
 		cell_write_bytes(&writer, provider->addresses[i].ip, 16);
 		cell_write_u16(&writer, provider->addresses[i].port);
+		cell_write_u8(&writer, provider->is_via[i]);
 	}
 	cell_write_bytes(&writer, provider->data, provider->data_len);
 	return (size_t)(writer.at - out);
@@ -49,11 +52,12 @@ bool provider_decode(struct provider *ret_provider, const struct kad_record *rec
 	for (unsigned n = cell_read_u8(&reader); n > 0; n--) {
 		const uint8_t *ip = cell_read_bytes(&reader, 16);
 		struct endpoint at = { .port = cell_read_u16(&reader) };
+		bool is_via = cell_read_u8(&reader);
 
 		if (reader.failed)
 			return false;
 		memcpy(at.ip, ip, sizeof at.ip);
-		provider_add(&provider, &at, record->scope);
+		provider_add(&provider, &at, is_via, record->scope);
 	}
 	if (reader.failed || len > PROVIDER_NAME_MAX)
 		return false;

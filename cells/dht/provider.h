@@ -2,7 +2,10 @@
  * The value of an announcement: where its node is.
  *
  *	length of the node's name (1), the name, number of addresses (1),
- *	each as IPv6 or mapped IPv4 address (16) and port (2, little-endian), data to the end
+ *	the addresses, data to the end
+ *
+ * An address is its IPv6 or mapped IPv4 form (16), its port (2, little-endian), and 1 if it
+ *is that of a rendezvous, else 0.
  */
 #pragma once
 
@@ -17,13 +20,14 @@
 struct provider {
 	char node[PROVIDER_NAME_MAX + 1];
 	struct endpoint addresses[PROVIDER_ADDRESSES_MAX];
+	bool is_via[PROVIDER_ADDRESSES_MAX];
 	unsigned n_addresses;
 	const uint8_t *data;
 	size_t data_len;
 };
 
 /* Add AT if there is room, and if the nodes of a DHT of SCOPE can use it. */
-void provider_add(struct provider *provider, const struct endpoint *at,
+void provider_add(struct provider *provider, const struct endpoint *at, bool is_via,
 		  enum endpoint_scope scope);
 /* The narrowest scope of its addresses. */
 enum endpoint_scope provider_scope(const struct provider *provider);

@@ -93,9 +93,12 @@ static bool addresses_add(struct dht *dht, struct cell_call *call, struct provid
 		return true;
 	if (gateway_status(cell_within_ms(call, CHECK_MS), &status) < 0)
 		return false;
-	for (size_t i = 0; i < status.n_addresses; i++)
-		if (endpoint_parse(&at, status.addresses[i], NULL) == 0)
-			provider_add(provider, &at, dht_scope(dht));
+	for (size_t i = 0; i < status.n_addresses; i++) {
+		const char *via = address_via(status.addresses[i]);
+
+		if (endpoint_parse(&at, via ? via : status.addresses[i], NULL) == 0)
+			provider_add(provider, &at, via, dht_scope(dht));
+	}
 	return true;
 }
 
@@ -199,13 +202,14 @@ static bool provider_copy(struct cell_call *call, const struct kad_record *recor
 	struct cell_arena *arena = cell_arena(call);
 	const char **addresses =
 		cell_arena_calloc(arena, PROVIDER_ADDRESSES_MAX, sizeof *addresses);
-	char text[ADDRESS_TEXT_SIZE];
+	char text[sizeof ADDRESS_VIA + ADDRESS_TEXT_SIZE] = ADDRESS_VIA;
 	bool has_memory = addresses;
 
 	for (unsigned i = 0; has_memory && i < provider->n_addresses; i++) {
-		addresses[i] =
-			cell_arena_strdup(arena,
-					  endpoint_print(text, &provider->addresses[i]));
+		(void)endpoint_print(text + strlen(ADDRESS_VIA), &provider->addresses[i]);
+		addresses[i] = cell_arena_strdup(arena, provider->is_via[i]
+								? text
+								: text + strlen(ADDRESS_VIA));
 		has_memory = addresses[i];
 	}
 	*out = (struct dht_provider){ .n_owner = KAD_KEY_SIZE,

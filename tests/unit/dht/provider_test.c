@@ -12,7 +12,7 @@ static struct provider provider_for(enum endpoint_scope scope)
 	for (unsigned i = 0; i < 3; i++) {
 		struct endpoint at = endpoint(texts[i]);
 
-		provider_add(&provider, &at, scope);
+		provider_add(&provider, &at, i == 0, scope);
 	}
 	return provider;
 }
@@ -34,6 +34,7 @@ TEST(a_public_record_cannot_send_its_reader_to_loopback)
 
 	ck_assert(provider_decode(&read, &record));
 	ck_assert_uint_eq(read.n_addresses, 1);
+	ck_assert(read.is_via[0]);
 	ck_assert_str_eq(read.node, "node1");
 	ck_assert_mem_eq(read.data, "hi", read.data_len);
 	value[1] = '\033';

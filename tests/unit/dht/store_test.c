@@ -18,7 +18,7 @@
 
 #define SAMPLE "tests/unit/dht/format-1"
 /* Just after the sample was written. */
-#define SAMPLE_MS UINT64_C(1798226923000)
+#define SAMPLE_MS UINT64_C(1798228163000)
 
 static const char *const files[] = { "store/data.mdb", "store/state", "store/lock.mdb",
 				     "store" };
