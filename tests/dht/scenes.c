@@ -251,10 +251,10 @@ static void holder_asks_count(struct net_node *to, const struct endpoint *from,
 				  kad_id_equals(&packet.from.key, watched.key);
 }
 
-/* 10,000 gets a second. The first five seconds warm the caches. */
+/* 10,000 gets a second. The first 7.5 s warm the caches. */
 static void hot(struct stage *stage)
 {
-	enum { WARMING = 50000, COUNTED = 150000 };
+	enum { WARMING = 75000, COUNTED = 150000 };
 	struct net_get *gets = array(WARMING + COUNTED, sizeof *gets);
 	unsigned found = 0;
 

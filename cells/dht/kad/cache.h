@@ -14,9 +14,9 @@
  * How long a copy is used. A key that is asked for so often in that time is warm, and worth
  * fetching; or hot. Copies are kept only of keys that their holders call hot.
  */
-#define KAD_CACHE_US  UINT64_C(5000000)
-#define KAD_WARM_ASKS 8
-#define KAD_HOT_ASKS  50
+#define KAD_CACHE_US  UINT64_C(7500000)
+#define KAD_WARM_ASKS 12
+#define KAD_HOT_ASKS  75
 
 struct kad_node;
 struct kad_search;
