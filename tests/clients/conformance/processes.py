@@ -36,6 +36,8 @@ def instances(name: str) -> list[Fields]:
 
 def kill(name: str) -> None:
     """Kill a cell's program, but not its cell-host. Wait until the instance has ended."""
+    # The node may still list an instance that an earlier case has ended.
+    until(lambda: len(instances(name)) == 1)
     (pid,) = (each["pid"] for each in instances(name))
     children = subprocess.run(
         ["pgrep", "-P", str(pid)], stdout=subprocess.PIPE, check=False
