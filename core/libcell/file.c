@@ -122,7 +122,7 @@ FILE *file_text(int fd, bool keeps_ends)
 static int file_write(int dir, const char *name, const char *text)
 {
 	int fd = openat(dir, name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-	int r = fd < 0 ? -errno : fd_write_all(fd, text, strlen(text));
+	int r = fd < 0 ? -errno : fd_write_all_at(fd, text, strlen(text), 0);
 
 	if (r == 0 && fsync(fd) < 0)
 		r = -errno;
