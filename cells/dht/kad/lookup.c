@@ -268,6 +268,13 @@ static bool is_sparse(struct kad_lookup *lookup)
 	return reach(lookup) / 2 > lookup->options.radius;
 }
 
+bool kad_lookup_may_be_crowded(const struct kad_lookup *lookup)
+{
+	return lookup->n >= KAD_K &&
+	       lookup->distances[KAD_K - 1] < lookup->options.radius / 3 &&
+	       lookup->options.radius != UINT64_MAX;
+}
+
 bool kad_lookup_is_crowded(struct kad_lookup *lookup)
 {
 	return reach(lookup) < lookup->options.radius / 3 &&

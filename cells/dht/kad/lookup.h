@@ -101,3 +101,5 @@ unsigned kad_lookup_closest(struct kad_lookup *lookup, struct kad_candidate *out
  * them there.
  */
 bool kad_lookup_is_crowded(struct kad_lookup *lookup);
+/* The same for the nodes that it has heard of, whether they exist or not. */
+bool kad_lookup_may_be_crowded(const struct kad_lookup *lookup);

@@ -40,7 +40,16 @@ static bool is_self(const struct kad_search *search, const struct kad_contact *c
 static bool is_in_crowd(const struct kad_search *search, const struct kad_contact *contact)
 {
 	return search->n_lookups > 1 &&
-	       kad_distance(&contact->id, &search->key) < search->lookup.options.radius / 4;
+	       kad_distance(&contact->id, &search->key) <
+		       kad_distance(&search->lookup.target, &search->key) / 4;
+}
+
+/* Next to a crowd, the last writer may have missed the nodes that have voted. */
+static bool has_quorum(const struct kad_search *search)
+{
+	return search->has_immutable ||
+	       (search->n_votes >= KAD_QUORUM && search->n_lookups == 1 &&
+		!kad_lookup_may_be_crowded(&search->lookup));
 }
 
 /* ---- records ---- */
@@ -109,14 +118,15 @@ static void vote(struct kad_search *search, struct kad_candidate *candidate,
 	candidate->has_record = true;
 	candidate->sequence = record->sequence;
 	if (may_vote && record->kind == KAD_IMMUTABLE)
-		search->n_votes = KAD_QUORUM;
+		search->has_immutable = true;
 	else if (may_vote && (is_near || (flags & KAD_CACHED)) &&
 		 kad_lookup_end_path(lookup, candidate))
 		search->n_votes++;
 	else
 		return;
 	search->n_hot += (flags & KAD_HOT) != 0;
-	lookup->width = search->n_votes < KAD_QUORUM ? KAD_QUORUM - search->n_votes : 1;
+	lookup->width =
+		search->n_votes < KAD_QUORUM ? KAD_QUORUM - search->n_votes : KAD_CANDIDATES;
 }
 
 /* Announcements come in the order of their owners, so a node shows each only once. */
@@ -188,7 +198,7 @@ static void ask_first(struct kad_search *search, struct kad_candidate *candidate
 
 static void ask_contacts(struct kad_search *search, struct kad_candidate *candidate)
 {
-	if (search->n_votes < KAD_QUORUM && !search->is_direct)
+	if (!has_quorum(search) && !search->is_direct)
 		search->n_pages += ask(search, candidate, TAG_CONTACTS,
 				       search->node->config.families, NULL);
 }
@@ -344,7 +354,7 @@ static void lookup_end(struct kad_search *search)
 }
 
 /*
- * A random point of the key's region: first in its outer half, then in the quarter within.
+ * A random point of the key's region: first in its outer half, then ever nearer.
  * The nodes around it are the key's honest neighbours, and no crowd can wait for it there.
  */
 static struct kad_id region_point(struct kad_search *search)
@@ -357,7 +367,7 @@ static struct kad_id region_point(struct kad_search *search)
 
 static bool needs_region(struct kad_search *search)
 {
-	if (search->n_votes >= KAD_QUORUM || !wants_records(search))
+	if (has_quorum(search) || !wants_records(search))
 		return false;
 	return search->n_lookups == 1 ? kad_lookup_is_crowded(&search->lookup)
 				      : search->n_lookups <= KAD_REGION_LOOKUPS;
@@ -414,7 +424,7 @@ static bool lookup_go_on(struct kad_search *search)
 		(!search->records.n && kad_lookup_closest(&search->lookup, closest) < KAD_K);
 	struct kad_candidate *candidate;
 
-	if (search->n_votes >= KAD_QUORUM)
+	if (has_quorum(search))
 		return false;
 	while ((candidate = kad_lookup_next(&search->lookup)))
 		ask_first(search, candidate);

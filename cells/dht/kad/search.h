@@ -2,7 +2,7 @@
  * A search runs lookups over the network, and collects the records of a key and the nodes
  * that should hold them.
  *
- * If somebody has crowded the key with ids of his own, two more lookups go to random points
+ * If somebody has crowded the key with ids of his own, three more lookups go to random points
  * around it. Readers and writers then meet at the honest nodes of that region.
  */
 #pragma once
@@ -13,7 +13,7 @@
 
 /* A quick search ends when so many nodes on different paths have shown a record. */
 #define KAD_QUORUM         3
-#define KAD_REGION_LOOKUPS 2
+#define KAD_REGION_LOOKUPS 3
 #define KAD_HOLDERS_MAX    (KAD_K * (1 + KAD_REGION_LOOKUPS))
 
 enum kad_search_mode {
@@ -55,7 +55,8 @@ struct kad_search {
 	unsigned n_lookups, n_votes, n_hot;
 	unsigned n_pages; /* requests in flight for further records */
 	bool is_direct;
-	bool was_cached; /* its result, as the key is hot */
+	bool has_immutable; /* so there is no other version */
+	bool was_cached;    /* its result, as the key is hot */
 	struct kad_lookup lookup;
 };
 
