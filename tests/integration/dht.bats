@@ -256,7 +256,8 @@ python_on() {
 	on 1 dht put k old
 	i=10
 	for role in "replays k" "forges k" selfish; do
-		: >"$((i += 1))"
+		i=$((i + 1))
+		: >"$i"
 		read -r role name <<<"$role"
 		dht_stranger "$role" "127.$((1 + $$ % 250)).$i.1:$((20000 + $$ % 10000))" "${address[1]}" $name >>$i 3>&- &
 		helpers+=($!)

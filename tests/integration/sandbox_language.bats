@@ -66,8 +66,9 @@ refused() {
 	mkdir lib/state/other
 	n=0
 	for shown in . run/key lib lib/state/other; do
+		n=$((n + 1))
 		printf '%s\n' '[cell]' 'exec = /bin/true' 'restart = never' '[sandbox]' 'state = no' \
-			"files = $shown" >"x$((++n)).cell"
+			"files = $shown" >"x$n.cell"
 		run cell run "./x$n.cell"
 		[[ $output == *"files '$shown': "*"overlaps the node's"* ]]
 	done
