@@ -182,7 +182,7 @@ BENCH_REGISTRY_RUN := O=$(O) /usr/bin/python3 tests/bench/registry.py $(filter -
 $(BENCH_OBJ)/dht_cell.o: | $(GENERATED_HEADERS)
 BENCH_CFLAGS_dht_cell := -Icells
 BENCH_DHT_LOAD := $(BENCH_OBJ)/dht_load.o $(BENCH_HARNESS)
-$(BENCH_OUT)/dht_cell: $(BENCH_OBJ)/dht_cell.o $(BENCH_DHT_LOAD) $(dht_LIB) $(PROTO_LIB) $(LIBCELL)
+$(BENCH_OUT)/dht_cell: $(BENCH_OBJ)/dht_cell.o $(BENCH_DHT_LOAD) $(dht_LIB) $(NET_LIB) $(PROTO_LIB) $(LIBCELL)
 	@mkdir -p $(@D)
 	$(call say,LD,$@) $(CC) $(CELL_CFLAGS) $(CFLAGS) $(CELL_LDFLAGS) $(LDFLAGS) -o $@ $^ \
 		$(dht_ALL_LIBS) $(LDLIBS)
