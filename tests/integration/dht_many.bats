@@ -20,7 +20,7 @@ holders() {
 		stat_is "$i" values 0 || echo "$i"
 	done
 }
-has_holders() { [ "$(holders | wc -l)" -eq "$1" ]; }
+has_holders() { [ "$(holders | wc -l)" -ge "$1" ]; }
 
 # all_give NAME VALUE [FIRST LAST]: every live node of that range gets it
 all_give() {
@@ -41,6 +41,7 @@ one_of() { printf '%s\n' "${!cores[@]}" | awk -v a="$1" -v b="$2" '$1 >= a && $1
 
 	until_so 10 has_holders 20
 	mapfile -t first < <(holders)
+	[ "${#first[@]}" -eq 20 ]
 	for i in "${first[@]:1}"; do
 		dht_kill "$i"
 	done
@@ -48,7 +49,8 @@ one_of() { printf '%s\n' "${!cores[@]}" | awk -v a="$1" -v b="$2" '$1 >= a && $1
 	sleep $((REPUBLISH_S + 2))
 	dht_kill "${first[0]}"
 	[ "$(on "$(one_of 1 $NODES)" dht get k)" = first ]
-	[ "$(holders | wc -l)" -ge 19 ]
+	# Peers that still name the dead hide some live nodes from the first republication.
+	until_so 40 has_holders 20
 
 	half=127.$((1 + $$ % 250)).1.1-127.$((1 + $$ % 250)).50.1
 	$NODE_IN nft -f - <<-NFT
