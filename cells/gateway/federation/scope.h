@@ -14,7 +14,7 @@
 enum dht_scope scope_of(const char *address);
 
 /*
- * Those of ADDRESSES that every node of a DHT with the scope NETWORK may see. Returns the
+ * Keep the ADDRESSES that every node of a DHT with the scope NETWORK may see. Returns the
  * narrowest scope among them.
  */
 enum dht_scope scope_filter(struct roster_addresses *ret_addresses,

@@ -33,7 +33,7 @@ const char *nat_problem(const struct nat *nat, size_t i)
 	}
 }
 
-/* What the log tells of a registration. */
+/* A registration, as the log shows it. */
 struct standing {
 	enum registration_state state;
 	struct endpoint observed;

@@ -43,7 +43,7 @@ struct nat_options nat_options_effective(const struct nat_options *options)
 	return effective;
 }
 
-/* What is wrong with the first wrong one of OPTIONS; NULL if none is. */
+/* The first mistake in OPTIONS, or NULL. */
 static const char *options_fault(const struct nat_options *options)
 {
 	struct nat_options all = nat_options_effective(options);

@@ -1,5 +1,5 @@
 /*
- * What the owner has set for NAT traversal, and its lines in gateway.conf. Pure.
+ * The owner's settings for NAT traversal, and their lines in gateway.conf. Pure.
  */
 #pragma once
 
@@ -25,7 +25,7 @@
 #define NAT_RELAY_CIRCUITS     64
 #define NAT_RELAY_CIRCUITS_MAX 1024
 
-/* Who is served. The numbers are those of gateway.proto. */
+/* The nodes that are served. The numbers are those of gateway.proto. */
 enum nat_audience { NAT_UNSET, NAT_NOBODY, NAT_MEMBERS, NAT_ANYONE };
 
 struct nat_rendezvous {
@@ -71,7 +71,7 @@ void nat_settings_advertise(const struct nat_settings *settings,
 /* ---- gateway.conf ---- */
 
 #define NAT_SETTINGS_TEXT_SIZE 512
-/* What nat_settings_parse() returns for the name of another setting. */
+/* nat_settings_parse() returns this for the name of another setting. */
 #define NAT_SETTINGS_OTHER 1
 
 /* One line for each thing that is set. */
