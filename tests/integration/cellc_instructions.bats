@@ -13,14 +13,11 @@
 #
 # Bounds are 15 % above. Who makes it cheaper lowers them, and the table.
 
+load "$CELL_TOP/tests/lib/counted"
 load "$CELL_TOP/tests/lib/node"
 
 setup() {
-	command -v valgrind >/dev/null || skip "NOTHING IS COUNTED: valgrind is not installed"
-	[ "$(uname -m)" = x86_64 ] || skip "NOTHING IS COUNTED: the bounds are those of x86-64"
-	# The first word is the compiler; the rest are the flags of this build.
-	! grep -qE '^clang|-fsanitize=|--coverage|-O0' "$CELL_BUILD/flags" ||
-		skip "NOTHING IS COUNTED: this build is not the one that is installed"
+	skip_unless_countable
 	grep -qw avx2 /proc/cpuinfo ||
 		skip "NOTHING IS COUNTED: the bounds are those of the hash with AVX2"
 	export CELL_WAKE=sleep

@@ -11,11 +11,7 @@ READS_FEW=256
 READS_MANY=2304
 
 setup() {
-	command -v valgrind >/dev/null || skip "NOTHING IS COUNTED: valgrind is not installed"
-	[ "$(uname -m)" = x86_64 ] || skip "NOTHING IS COUNTED: the bounds are those of x86-64"
-	# The first word is the compiler; the rest are the flags of this build.
-	! grep -qE '^clang|-fsanitize=|--coverage|-O0' "$CELL_BUILD/flags" ||
-		skip "NOTHING IS COUNTED: this build is not the one that is installed"
+	skip_unless_countable
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-reads.XXXXXX")
 	export CELL_WAKE=sleep CELL_RUNDIR=$dir/run
 	# celldb runs as another user, if we are root, who may not get to the tree.

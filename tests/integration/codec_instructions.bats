@@ -10,10 +10,8 @@
 # Ours must stay below a third of the other.
 
 setup() {
-	command -v valgrind >/dev/null || skip "NOTHING IS COUNTED: valgrind is not installed"
+	skip_unless_release_build
 	command -v protoc-c >/dev/null || skip "NOTHING IS COUNTED: protoc-c is not installed"
-	! grep -qE '^clang|-fsanitize=|--coverage|-O0' "$CELL_BUILD/flags" ||
-		skip "NOTHING IS COUNTED: this build is not the one that is installed"
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-codec.XXXXXX")
 }
 

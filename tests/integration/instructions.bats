@@ -22,11 +22,7 @@
 CALLS=1280
 
 setup() {
-	command -v valgrind >/dev/null || skip "NOTHING IS COUNTED: valgrind is not installed"
-	[ "$(uname -m)" = x86_64 ] || skip "NOTHING IS COUNTED: the bounds are those of x86-64"
-	# The first word is the compiler; the rest are the flags of this build.
-	! grep -qE '^clang|-fsanitize=|--coverage|-O0' "$CELL_BUILD/flags" ||
-		skip "NOTHING IS COUNTED: this build is not the one that is installed"
+	skip_unless_countable
 	[ "$(gcc -dumpversion)" = 12 ] || skip "NOTHING IS COUNTED: the bounds are those of gcc 12"
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-instructions.XXXXXX")
 	export CELL_WAKE=sleep

@@ -10,14 +10,11 @@
 #
 # Bounds are 15 % above. Lower them, and the table, when you make one cheaper.
 
+load "$CELL_TOP/tests/lib/counted"
 load "$CELL_TOP/tests/lib/untraced"
 
 setup() {
-	command -v valgrind >/dev/null || skip "NOTHING IS COUNTED: valgrind is not installed"
-	[ "$(uname -m)" = x86_64 ] || skip "NOTHING IS COUNTED: the bounds are those of x86-64"
-	# The first word is the compiler; the rest are the flags of this build.
-	! grep -qE '^clang|-fsanitize=|--coverage|-O0' "$CELL_BUILD/flags" ||
-		skip "NOTHING IS COUNTED: this build is not the one that is installed"
+	skip_unless_countable
 }
 
 # takes PART MOST: each of the 5,000 rounds in that part takes at most MOST instructions

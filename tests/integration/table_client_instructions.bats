@@ -10,11 +10,7 @@
 # Bounds are 15 % above. Who makes one cheaper lowers them, and the table.
 
 setup() {
-	command -v valgrind >/dev/null || skip "NOTHING IS COUNTED: valgrind is not installed"
-	[ "$(uname -m)" = x86_64 ] || skip "NOTHING IS COUNTED: the bounds are those of x86-64"
-	# The first word is the compiler; the rest are the flags of this build.
-	! grep -qE '^clang|-fsanitize=|--coverage|-O0' "$CELL_BUILD/flags" ||
-		skip "NOTHING IS COUNTED: this build is not the one that is installed"
+	skip_unless_countable
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-table-instructions.XXXXXX")
 	export CELL_WAKE=sleep CELL_LOG=err
 }
