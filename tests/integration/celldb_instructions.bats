@@ -10,6 +10,8 @@
 READS_FEW=256
 READS_MANY=2304
 
+load "$CELL_TOP/tests/lib/counted"
+
 setup() {
 	skip_unless_countable
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-reads.XXXXXX")

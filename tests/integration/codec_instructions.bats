@@ -9,6 +9,8 @@
 #
 # Ours must stay below a third of the other.
 
+load "$CELL_TOP/tests/lib/counted"
+
 setup() {
 	skip_unless_release_build
 	command -v protoc-c >/dev/null || skip "NOTHING IS COUNTED: protoc-c is not installed"

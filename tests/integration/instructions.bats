@@ -21,6 +21,8 @@
 
 CALLS=1280
 
+load "$CELL_TOP/tests/lib/counted"
+
 setup() {
 	skip_unless_countable
 	[ "$(gcc -dumpversion)" = 12 ] || skip "NOTHING IS COUNTED: the bounds are those of gcc 12"

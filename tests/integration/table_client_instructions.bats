@@ -9,6 +9,8 @@
 #
 # Bounds are 15 % above. Who makes one cheaper lowers them, and the table.
 
+load "$CELL_TOP/tests/lib/counted"
+
 setup() {
 	skip_unless_countable
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-table-instructions.XXXXXX")
