@@ -1,12 +1,13 @@
 /*
  * What a running node costs: connecting, the first call to a cell that must be spawned in
- * its sandbox, and cells that do nothing. Prints result lines, as the peers do.
+ * its sandbox, a command, and cells that do nothing. Prints result lines, as the peers do.
  *
  * It makes a node of its own, and looks at its processes from outside. The calls are those
  * of node_calls, which runs as a process of its own and is gone while cells idle.
  */
 #include "node.h"
 #include "bench.h"
+#include "node_programs.h"
 #include "proc.h"
 #include "tree.h"
 
@@ -97,6 +98,10 @@ static void node_make(struct node *node)
 		(void)snprintf(cell, sizeof cell, "spawn-%u", i);
 		manifest_write(node, cell);
 	}
+	bench_write_file(node->dir, "greeter.cell",
+			 "[cell]\nname = greeter\nsummary = answers the command\n"
+			 "exec = %s/cells/greeter/greeter\n",
+			 bench_build_dir());
 	(void)setenv("CELL_RUNDIR", node->dir, 1);
 	(void)setenv("CELL_LOG", "err", 1);
 	(void)unsetenv("CELL_WAKE");

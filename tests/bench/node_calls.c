@@ -2,13 +2,15 @@
  * The clients of a node that is measured: what a connection and a start on demand cost, and
  * many instances of one cell, started and reached.
  *
- *   node_calls calls      connect_us and spawn_call_ms, over the cells spawn-0 to spawn-19
+ *   node_calls calls      connect_us and spawn_call_ms, over the cells spawn-0 to spawn-19;
+ *                         command_ms; and their floors
  *   node_calls start N    N instances of the cell idle
  *   node_calls reach      call each of them once
  */
 #include "bench.h"
 #include "hist.h"
 #include "node.h"
+#include "node_programs.h"
 
 #include <bench.cell.h>
 #include <cell/cell.h>
@@ -69,14 +71,19 @@ static void cells_call(struct hist *hist)
 	}
 }
 
-static void cells_retire(void)
+static void cell_retire(const char *name)
 {
 	struct core_instance_info gone;
 
+	must(core_retire(call, &(struct core_retire_request){ .cell = name }, &gone),
+	     "retiring");
+}
+
+static void cells_retire(void)
+{
 	for (unsigned i = 0; i < NODE_CALL_CELLS; i++)
-		must(core_retire(call, &(struct core_retire_request){ .cell = cell_name(i) },
-				 &gone),
-		     "retiring");
+		cell_retire(cell_name(i));
+	cell_retire("greeter");
 }
 
 static void run_calls(void)
@@ -92,6 +99,8 @@ static void run_calls(void)
 		cells_call(&connect);
 		cell_close(call);
 	}
+	programs_measure_command();
+	programs_measure_bwrap();
 	client_open();
 	cells_retire();
 	cell_close(call);

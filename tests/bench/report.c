@@ -66,6 +66,10 @@ struct line {
 static const struct line node_lines[] = {
 	{ "connecting to a running cell, with the first call, us", METRIC_CONNECT_US },
 	{ "first call to a cell that it starts in its sandbox, ms", METRIC_SPAWN_CALL_MS },
+	{ "... floor: bwrap alone, with the same namespaces and /usr, ms", METRIC_BWRAP_MS },
+	{ "... and with /proc and /dev, ms", METRIC_BWRAP_DEV_MS },
+	{ "the command `cell greeter Ada`, from its start to its end, ms", METRIC_COMMAND_MS },
+	{ "... floor: an empty program, ms", METRIC_EMPTY_PROGRAM_MS },
 	{ "cells started, to do nothing", METRIC_CELLS_STARTED },
 	{ "... within, s", METRIC_CELLS_START_S },
 	{ "wake-ups of one while they were watched", METRIC_IDLE_WAKEUPS },

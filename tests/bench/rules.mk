@@ -52,8 +52,9 @@ BENCH_NODE := $(O)/bin/cellcore $(O)/bin/cell-sandbox
 BENCH_CELLDB := $(O)/cells/celldb/celldb $(O)/cells/celldb/celldb.cell
 BENCH_GATEWAY := $(O)/cells/gateway/gateway $(O)/cells/gateway/gateway.cell \
 	$(patsubst %,$(O)/bin/%,cell cell-gateway cell-join cell-chaos)
+BENCH_COMMAND := $(O)/bin/cell $(O)/bin/cell-greeter $(O)/cells/greeter/greeter
 BENCH_PROGRAMS := $(BENCH_PEERS) $(BENCH_CELLS) $(BENCH_OUT)/bench $(BENCH_OUT)/node $(BENCH_NODE) \
-	$(BENCH_CELLDB) $(BENCH_GATEWAY)
+	$(BENCH_CELLDB) $(BENCH_GATEWAY) $(BENCH_COMMAND)
 
 # ---- Generated ------------------------------------------------------------------------
 
@@ -156,6 +157,7 @@ $(BENCH_OUT)/node: $(BENCH_OBJ)/node.o $(BENCH_OBJ)/proc.o $(BENCH_HARNESS)
 	@mkdir -p $(@D)
 	$(call say,LD,$@) $(CC) $(CELL_CFLAGS) $(CFLAGS) $(CELL_LDFLAGS) $(LDFLAGS) -o $@ $^ $(LDLIBS)
 
+$(BENCH_OUT)/node_calls: $(BENCH_OBJ)/node_programs.o
 $(BENCH_CELLS): $(BENCH_OUT)/%: $(BENCH_OBJ)/%.o $(BENCH_HARNESS) $(BENCH_CELL)
 	@mkdir -p $(@D)
 	$(call say,LD,$@) $(CC) $(CELL_CFLAGS) $(CFLAGS) $(CELL_LDFLAGS) $(LDFLAGS) -o $@ $^ $(BASE_LIBS) $(LDLIBS)
