@@ -385,6 +385,8 @@ static size_t provision_next(struct cell_macro_work *work,
 	const struct macro_declared *all = request->declared;
 	size_t n = request->n_declared, first = n;
 
+	if (!work->provider->comes_before)
+		return work->n_together;
 	for (size_t i = 0; i < n; i++) {
 		bool waits = false;
 
@@ -392,7 +394,7 @@ static size_t provision_next(struct cell_macro_work *work,
 			continue;
 		if (first == n)
 			first = i;
-		for (size_t k = 0; k < n && !waits && work->provider->comes_before; k++)
+		for (size_t k = 0; k < n && !waits; k++)
 			waits = k != i && !is_done[k] &&
 				work->provider->comes_before(work, &all[k], &all[i]);
 		if (!waits)
@@ -442,7 +444,9 @@ int cell_macro_provision(struct cell_call *call, const struct cell_macro_provide
 	if (work.is_out_of_memory || !work.together)
 		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no memory to provision");
 	r = 0;
-	if (provider->states)
+	done.states = work.states.items;
+	done.n_states = work.states.n;
+	if (provider->states && done.n_states == 0)
 		r = provider->states(call, self, &done.states, &done.n_states);
 	done.status = cell_status_to_wire(work.status);
 	done.diagnostics = work.diagnostics.items;

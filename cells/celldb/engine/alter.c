@@ -312,8 +312,8 @@ static int carry_out(struct alter *alter, struct cell_error *err)
 		r = report_changes(alter, err);
 	if (r < 0 || alter->only_check)
 		return r;
-	engine->is_dirty = engine->grows = engine->has_altered = true;
-	engine->meta.generation++;
+	engine->grows = true;
+	engine_alter(engine, alter->after.id);
 	r = indexes_drop(alter, err);
 	if (r == 0)
 		r = version_write(alter, err);

@@ -65,7 +65,6 @@ int drop_table(struct engine *engine, const struct celldb_drop_request *in, uint
 			      table->name, *ret_rows, *ret_rows == 1 ? "" : "s");
 	if (r < 0)
 		return r;
-	engine->is_dirty = engine->has_altered = true;
-	engine->meta.generation++;
+	engine_alter(engine, table->id);
 	return drop_all(engine, table->id, err);
 }

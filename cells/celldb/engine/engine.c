@@ -157,8 +157,10 @@ int engine_open(struct engine **ret, struct cell_store *store, struct seal *seal
 		engine->options.log_age_us = LOG_AGE_US;
 	engine->participants = participants_new();
 	engine->answers = answers_new();
-	r = engine->participants && engine->answers ? memory_read(engine, err)
-						    : no_memory(err, "the database");
+	engine->view.catalog = catalog_new();
+	r = engine->participants && engine->answers && engine->view.catalog
+		    ? memory_read(engine, err)
+		    : no_memory(err, "the database");
 	if (r < 0) {
 		engine_close(engine);
 		return r;
@@ -182,17 +184,14 @@ void engine_close(struct engine *engine)
 
 int engine_look(struct engine *engine, struct cell_error *err)
 {
-	struct catalog *catalog = engine->view.catalog, *fresh;
-	int r;
+	return catalog_follow(engine->view.catalog, &engine->txn, engine->meta.generation,
+			      engine->pulse, err);
+}
 
-	if (catalog && catalog_generation(catalog) == engine->meta.generation)
-		return 0;
-	r = catalog_load(&fresh, &engine->txn, catalog, err);
-	if (r < 0)
-		return r;
-	catalog_unref(catalog);
-	engine->view.catalog = fresh;
-	return 0;
+void engine_alter(struct engine *engine, uint32_t table)
+{
+	engine->is_dirty = engine->has_altered = true;
+	pulse_alter(engine->pulse, ++engine->meta.generation, table);
 }
 
 int engine_begin(struct engine *engine, int64_t now_us, struct cell_error *err)
@@ -218,7 +217,7 @@ bool engine_is_broken(const struct engine *engine)
 	return engine->txn.failed != 0;
 }
 
-/* As the store has it. */
+/* As the store has it. The catalog follows when the next transaction begins. */
 static void undo(struct engine *engine)
 {
 	struct cell_error err;
@@ -226,10 +225,6 @@ static void undo(struct engine *engine)
 	engine->meta = engine->durable;
 	engine->log_begin.len = 0;
 	answers_undo(engine->answers, engine->durable.version);
-	if (engine->has_altered) {
-		catalog_unref(engine->view.catalog);
-		engine->view.catalog = NULL;
-	}
 	if (!engine->has_prepared)
 		return;
 	if (cell_store_read(engine->store, &engine->txn, &err) < 0 || prepared_read(engine, &err) < 0)

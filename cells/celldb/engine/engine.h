@@ -54,6 +54,8 @@ void engine_close(struct engine *engine);
 int engine_begin(struct engine *engine, int64_t now_us, struct cell_error *err);
 /* Have the catalog as the transaction has made it. */
 int engine_look(struct engine *engine, struct cell_error *err);
+/* The transaction makes, changes or drops the table with this id. */
+void engine_alter(struct engine *engine, uint32_t table);
 /* Waits for the disk, unless nothing was written. After an error nothing has happened. */
 int engine_end(struct engine *engine, struct cell_error *err);
 void engine_abort(struct engine *engine);

@@ -114,14 +114,13 @@ int engine_reseal(struct engine *engine, uint64_t *ret_rows, struct cell_error *
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		if (!tables[i]->has_sealed)
 			continue;
-		engine->is_dirty = engine->grows = engine->has_altered = true;
+		engine->grows = true;
+		engine_alter(engine, tables[i]->id);
 		r = table_reseal(engine, tables[i], ret_rows, &arena, err);
 		if (r == 0)
 			r = log_forget(engine, tables[i], &arena, err);
 		cell_arena_reset(&arena);
 	}
-	if (engine->has_altered)
-		engine->meta.generation++;
 	cell_arena_deinit(&arena);
 	return r;
 }

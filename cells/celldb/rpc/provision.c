@@ -1,5 +1,6 @@
 /* What cellc, and programs that start, declare. */
 #include "../engine/alter.h"
+#include "provision_order.h"
 #include "serve.h"
 
 #include <cell/cell.h>
@@ -55,16 +56,40 @@ static void refuse(struct cell_macro_work *work, const struct macro_declared *de
 	}
 }
 
-static int answer(struct cell_macro_work *work, const struct macro_declared *const *declared,
+static int answer(struct cell_macro_work *work, const struct provision_item *items,
 		  const struct alter_report *reports, size_t n, int status)
 {
 	for (size_t i = 0; i < n; i++)
-		refuse(work, declared[i], &reports[i], status);
+		refuse(work, items[i].declared, &reports[i], status);
 	for (size_t i = 0; status == 0 && i < n; i++)
 		for (size_t k = 0; k < reports[i].n_changes; k++)
 			if (cell_provision_changed(work, "%s", reports[i].changes[k]) < 0)
 				return -ENOMEM;
 	return status;
+}
+
+/* The answer names the states of these tables alone, not of all that the database has. */
+static int states_tell(struct cell_macro_work *work, const struct provision_item *items, size_t n)
+{
+	struct cell_call *call = cell_macro_call(work);
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		const struct table_table *told = items[i].told, *live = NULL;
+		uint8_t digest[TABLE_DIGEST_SIZE];
+		const char *id;
+
+		if (!told)
+			continue;
+		r = celldb_live(call, cell_macro_self(work), told->store, told->name, &live);
+		if (r < 0)
+			return r;
+		id = table_state_id(cell_arena(call), told->store, told->name);
+		if (!id || table_state_digest(cell_arena(call), live, digest) < 0)
+			return -ENOMEM;
+		r = cell_macro_depends(work, id, digest, sizeof digest);
+	}
+	return r;
 }
 
 int celldb_provision(struct cell_macro_work *work, const struct macro_declared *declared,
@@ -75,17 +100,18 @@ int celldb_provision(struct cell_macro_work *work, const struct macro_declared *
 	cell_cleanup(job_freep) struct job *job = NULL;
 	struct macro_provision_request request = { 0 };
 	const struct macro_declared *const *together;
+	const struct provision_item *items;
 	struct macro_declared *all;
-	int r;
+	int r, told;
 
 	together = cell_provision_together(work, &request.n_declared);
 	if (declared != together[0])
 		return 0;
 	all = cell_arena_calloc(cell_arena(call), request.n_declared, sizeof *all);
-	if (!all)
+	if (!all || provision_sort(together, request.n_declared, cell_arena(call), &items) < 0)
 		return -ENOMEM;
 	for (size_t i = 0; i < request.n_declared; i++)
-		all[i] = *together[i];
+		all[i] = *items[i].declared;
 	request.declared = all;
 	r = job_new(&job, call, only_check ? run_check : run_alter,
 		    &macro_provision_request_type, &request,
@@ -98,7 +124,9 @@ int celldb_provision(struct cell_macro_work *work, const struct macro_declared *
 		return r;
 	if (only_check && r == CELL_CANCELLED)
 		r = 0;
-	return answer(work, together, job->out, request.n_declared, r);
+	r = answer(work, items, job->out, request.n_declared, r);
+	told = states_tell(work, items, request.n_declared);
+	return r < 0 ? r : told;
 }
 
 int celldb_live(struct cell_call *call, void *self, const char *store, const char *name,

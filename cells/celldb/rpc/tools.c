@@ -83,9 +83,12 @@ static bool is_similar(const char *a, const char *b)
 	return shorter > 2 && a_len - same - tail <= 2 && b_len - same - tail <= 2;
 }
 
-static int absent(struct cell_call *call, const struct catalog_table *const *tables, size_t n,
+static int absent(struct cell_call *call, struct catalog *catalog,
 		  const struct catalog_peer *peer, const char *store, const char *name)
 {
+	size_t n;
+	const struct catalog_table *const *tables = catalog_tables(catalog, &n);
+
 	for (size_t i = 0; i < n; i++)
 		if (catalog_may_use(peer, tables[i]->store, tables[i]->is_shared) &&
 		    is_similar(tables[i]->name, name))
@@ -97,39 +100,41 @@ static int absent(struct cell_call *call, const struct catalog_table *const *tab
 			   *store ? " in store " : "", store);
 }
 
+static int ambiguous(struct cell_call *call, const struct catalog_table *a,
+		     const struct catalog_table *b)
+{
+	bool is_in_order = strcmp(a->store, b->store) < 0;
+
+	return cell_refuse(call, CELL_INVALID_ARGUMENT,
+			   "stores '%s' and '%s' both have a table '%s': name the store",
+			   (is_in_order ? a : b)->store, (is_in_order ? b : a)->store, a->name);
+}
+
 int celldb_table(struct celldb *db, struct cell_call *call, const char *store, const char *name,
 		 struct celldb_table *ret)
 {
 	struct catalog_peer peer = serve_peer(call);
-	const struct catalog_table *const *tables, *found = NULL;
+	const struct catalog_table *table = NULL, *found = NULL;
 	bool is_forbidden = false;
 	const struct view *view;
-	size_t n;
 	int r = reader_view(db->reader, &view, cell_error_slot(call));
 
 	if (r < 0)
 		return r;
-	tables = catalog_tables(view->catalog, &n);
-	for (size_t i = 0; i < n; i++) {
-		if (strcmp(tables[i]->name, name) != 0 ||
-		    (*store && strcmp(tables[i]->store, store) != 0))
-			continue;
-		if (!catalog_may_use(&peer, tables[i]->store, tables[i]->is_shared))
+	while ((table = catalog_next_named(view->catalog, store, name, table))) {
+		if (!catalog_may_use(&peer, table->store, table->is_shared))
 			is_forbidden = true;
 		else if (found)
-			return cell_refuse(
-				call, CELL_INVALID_ARGUMENT,
-				"stores '%s' and '%s' both have a table '%s': name the store",
-				found->store, tables[i]->store, name);
+			return ambiguous(call, found, table);
 		else
-			found = tables[i];
+			found = table;
 	}
 	if (found)
 		return table_tell(call, view, found, ret);
 	if (is_forbidden)
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
 				   "table '%s' may not be used by '%s'", name, peer.cell);
-	return absent(call, tables, n, &peer, store, name);
+	return absent(call, view->catalog, &peer, store, name);
 }
 
 static int run_drop(struct engine *engine, struct job *job)

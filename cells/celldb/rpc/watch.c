@@ -122,10 +122,8 @@ static int round_of(struct watch *watch)
 {
 	struct cell_error *err = cell_error_slot(watch->call);
 	struct record_meta head;
-	int r = snapshot_renew(&watch->snapshot, err);
+	int r = serve_head(&watch->snapshot.view, &head, err);
 
-	if (r == 0)
-		r = serve_head(&watch->snapshot.view, &head, err);
 	if (r < 0)
 		return r;
 	watch->table = catalog_by_id(watch->snapshot.view.catalog, watch->table_id);
@@ -136,8 +134,6 @@ static int round_of(struct watch *watch)
 		r = walk(watch);
 	if (r == 0)
 		watch->after = head.version;
-	/* Kept over a wait it would keep the store from reusing what is old. */
-	cell_store_abort(&watch->snapshot.txn);
 	return r;
 }
 
@@ -186,12 +182,16 @@ int serve_watch(struct cell_call *call, void *self, const struct table_watch_req
 	r = snapshot_open(db->reader, &watch.snapshot, cell_error_slot(call));
 	if (r == 0)
 		r = begin(&watch, in);
+	snapshot_close(&watch.snapshot);
 	while (r == 0) {
-		r = round_of(&watch);
+		r = snapshot_open(db->reader, &watch.snapshot, cell_error_slot(call));
+		if (r == 0)
+			r = round_of(&watch);
+		/* Kept over a wait it would keep the store from reusing what is old. */
+		snapshot_close(&watch.snapshot);
 		if (r == 0)
 			r = cell_event_wait(call, &watch.watcher.event);
 	}
-	snapshot_close(&watch.snapshot);
 	watchers_remove(&db->watchers, &watch.watcher);
 	cell_arena_deinit(&watch.arena);
 	return r;

@@ -1,21 +1,21 @@
 /*
  * Which tables there are, in which versions: as the store says, parsed.
  *
- * Each of the two threads has a catalog of its own, and loads it anew when the store's has
- * another generation; declarations that are the same are taken over. A catalog does not
- * change but for versions that are looked at for the first time; who keeps one beyond a view
- * holds a reference.
+ * The reader and the engine each have a catalog. It follows the store in place, and reads only
+ * the tables that changed. So look a table up before the handler waits. The table stays valid
+ * over a wait if the handler holds a reference to the catalog, but its references and referrers
+ * do not.
  */
 #pragma once
 
 #include "layout.h"
+#include "pulse.h"
 
 #include <cell/internal/table/schema.h>
 #include <cell/store.h>
 #include <table.cell.h>
 
 struct catalog;
-struct catalog_parsed;
 struct catalog_table;
 
 /* Something rows can be found by. */
@@ -26,6 +26,7 @@ struct catalog_index {
 
 /* That values of a column are those of a row elsewhere. */
 struct catalog_reference {
+	const struct table_reference *told;
 	struct catalog_table *child, *parent;
 	uint16_t column;        /* of the child */
 	uint16_t parent_column;
@@ -50,7 +51,6 @@ struct catalog_table {
 	size_t n_references, n_referrers;
 	struct catalog_reference *references;
 	struct catalog_reference **referrers;
-	struct catalog_parsed *parsed, *parsed_stored;
 };
 
 /* A declaration that somebody was built with. */
@@ -72,12 +72,15 @@ struct catalog_peer {
 	bool is_owner; /* a program of the node's user: it may do anything */
 };
 
+/* An empty one, for catalog_unref(); NULL without memory. */
+struct catalog *catalog_new(void);
 /*
- * The catalog that TXN sees; OLD (or NULL) gives what is the same. *ret is for
- * catalog_unref(). Returns 0, -ENOMEM, or CELL_DATA_LOSS.
+ * Make CATALOG the one that TXN sees, whose generation is GENERATION. PULSE names the tables
+ * that changed; if it no longer knows them, all are read. Returns 0, -ENOMEM or CELL_DATA_LOSS.
+ * After an error the catalog is empty, and may follow again.
  */
-int catalog_load(struct catalog **ret, struct cell_store_txn *txn, const struct catalog *old,
-		 struct cell_error *err);
+int catalog_follow(struct catalog *catalog, struct cell_store_txn *txn, uint64_t generation,
+		   const struct pulse *pulse, struct cell_error *err);
 struct catalog *catalog_ref(struct catalog *catalog);
 void catalog_unref(struct catalog *catalog);
 uint64_t catalog_generation(const struct catalog *catalog);
@@ -95,15 +98,21 @@ int catalog_find(struct catalog *catalog, struct cell_store_txn *txn,
 /* Whether PEER may use a table of STORE. */
 bool catalog_may_use(const struct catalog_peer *peer, const char *store, bool is_shared);
 
-const struct catalog_table *catalog_by_id(const struct catalog *catalog, uint32_t id);
+struct catalog_table *catalog_by_id(const struct catalog *catalog, uint32_t id);
 /* NULL if there is none. */
 struct catalog_table *catalog_by_name(const struct catalog *catalog, bool is_shared,
 				      const char *store, const char *name);
+/*
+ * The tables called NAME in STORE ("" = in any), in no order: the one that follows AFTER, or the
+ * first if AFTER is NULL. NULL at the end.
+ */
+const struct catalog_table *catalog_next_named(const struct catalog *catalog, const char *store,
+					       const char *name, const struct catalog_table *after);
 /* The version with this digest, or NULL. */
 const struct catalog_version *catalog_by_digest(const struct catalog *catalog, uint32_t table,
 						const uint8_t digest[static LAYOUT_DIGEST]);
-/* All tables, by store and name. */
-const struct catalog_table *const *catalog_tables(const struct catalog *catalog, size_t *ret_n);
+/* All tables, by store and name. The array is valid until the handler waits. */
+const struct catalog_table *const *catalog_tables(struct catalog *catalog, size_t *ret_n);
 
 /*
  * The indexes that SCHEMA wants: those it declares, and one for each reference that none of

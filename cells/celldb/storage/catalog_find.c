@@ -4,6 +4,7 @@
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/migrate.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* ---- versions that clients name --------------------------------------------------------------- */
@@ -25,12 +26,12 @@ static uint16_t index_now(const struct catalog_table *table, const struct schema
 	return UINT16_MAX;
 }
 
-static int version_maps(struct catalog *catalog, struct catalog_version *version,
-			const struct schema *then, struct cell_error *err)
+static int version_maps(struct catalog_version *version, const struct schema *then,
+			struct cell_arena *arena, struct cell_error *err)
 {
 	const struct schema *now = version->table->schema;
-	uint16_t *indexes = cell_arena_calloc(&catalog->arena, then->n_keys, sizeof *indexes);
-	bool *knows = cell_arena_calloc(&catalog->arena, now->n_columns, sizeof *knows);
+	uint16_t *indexes = cell_arena_calloc(arena, then->n_keys, sizeof *indexes);
+	bool *knows = cell_arena_calloc(arena, now->n_columns, sizeof *knows);
 	bool knows_all = true;
 
 	if (!indexes || !knows)
@@ -48,33 +49,25 @@ static int version_maps(struct catalog *catalog, struct catalog_version *version
 }
 
 /* Look at the declaration for the first time. */
-static int version_read(struct catalog *catalog, struct catalog_version *version,
-			struct cell_store_txn *txn, struct cell_error *err)
+static int version_read(struct catalog_version *version, struct cell_store_txn *txn,
+			struct cell_error *err)
 {
+	struct schema *now = catalog_entry_of(version->table)->schema;
+	cell_cleanup(schema_freep) struct schema *then = NULL;
 	struct cell_error trouble = { .code = 0 };
-	struct catalog_parsed *parsed = version->table->parsed;
-	struct schema *schema;
 	const char *member;
-	int r = 0;
+	int r;
 
-	if (memcmp(parsed->schema->digest, version->digest, LAYOUT_DIGEST) == 0) {
-		parsed->refs++;
-	} else {
-		r = catalog_declaration(&schema, txn, version->table->id, version->digest, err);
-		parsed = r == 0 ? catalog_parsed_new(schema) : NULL;
-		if (r == 0 && !parsed)
-			r = no_memory(err, "the catalog");
+	if (memcmp(now->digest, version->digest, LAYOUT_DIGEST) != 0) {
+		r = catalog_declaration(&then, txn, version->table->id, version->digest, err);
+		if (r < 0)
+			return r;
+		version->status = migration_coexists(then, now, &member, &trouble);
 	}
-	if (r < 0)
-		return r;
-	catalog->held[catalog->n_held++] = parsed;
-	if (parsed != version->table->parsed)
-		version->status = migration_coexists(parsed->schema, version->table->schema, &member,
-						     &trouble);
-	version->why = cell_arena_strdup(&catalog->arena, trouble.text);
+	version->why = cell_arena_strdup(&now->arena, trouble.text);
 	if (!version->why)
 		return no_memory(err, "the catalog");
-	r = version_maps(catalog, version, parsed->schema, err);
+	r = version_maps(version, then ? then : now, &now->arena, err);
 	version->is_known = r == 0;
 	return r;
 }
@@ -86,11 +79,9 @@ bool catalog_may_use(const struct catalog_peer *peer, const char *store, bool is
 
 static struct catalog_version *version_find(const struct catalog *catalog, uint64_t version)
 {
-	for (size_t i = version & (catalog->n_slots - 1); catalog->slots[i];
-	     i = (i + 1) & (catalog->n_slots - 1))
-		if (catalog->slots[i]->version == version)
-			return catalog->slots[i];
-	return NULL;
+	struct hash_link *link = hash_first(&catalog->by_version, version);
+
+	return link ? &cell_container_of(link, struct catalog_declared, by_version)->version : NULL;
 }
 
 /* For tools: the table as it is. */
@@ -138,7 +129,7 @@ int catalog_find(struct catalog *catalog, struct cell_store_txn *txn,
 				 "table '%s' belongs to store '%s', and '%s' may not use it",
 				 ref->name, ref->store, peer->cell);
 	if (!version->is_known)
-		r = version_read(catalog, version, txn, err);
+		r = version_read(version, txn, err);
 	if (r == 0 && version->status)
 		r = cell_fail(err, version->status, "table '%s': %s", version->table->name,
 			      version->why);
@@ -149,31 +140,49 @@ int catalog_find(struct catalog *catalog, struct cell_store_txn *txn,
 
 /* ---- looking up --------------------------------------------------------------------------- */
 
-const struct catalog_table *catalog_by_id(const struct catalog *catalog, uint32_t id)
+struct catalog_table *catalog_by_id(const struct catalog *catalog, uint32_t id)
 {
-	size_t low = 0, high = catalog->n_tables;
+	struct hash_link *link = hash_first(&catalog->by_id, id);
 
-	while (low < high) {
-		size_t middle = (low + high) / 2;
-
-		if (catalog->tables[middle]->id == id)
-			return catalog->tables[middle];
-		if (catalog->tables[middle]->id < id)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return NULL;
+	return link ? &cell_container_of(link, struct catalog_entry, by_id)->table : NULL;
 }
 
 struct catalog_table *catalog_by_name(const struct catalog *catalog, bool is_shared,
 				      const char *store, const char *name)
 {
-	for (size_t i = 0; i < catalog->n_tables; i++) {
-		struct catalog_table *table = catalog->tables[i];
+	struct hash_link *link = hash_first(&catalog->by_path, catalog_path_hash(store, name));
+
+	for (; link; link = hash_next(link)) {
+		struct catalog_table *table =
+			&cell_container_of(link, struct catalog_entry, by_path)->table;
 
 		if (table->is_shared == is_shared && strcmp(table->name, name) == 0 &&
 		    strcmp(table->store, store) == 0)
+			return table;
+	}
+	return NULL;
+}
+
+const struct catalog_table *catalog_next_named(const struct catalog *catalog, const char *store,
+					       const char *name, const struct catalog_table *after)
+{
+	struct hash_link *link;
+
+	if (*store) {
+		const struct catalog_table *own =
+			after ? NULL : catalog_by_name(catalog, false, store, name);
+
+		if (own || (after && after->is_shared))
+			return own;
+		return catalog_by_name(catalog, true, store, name);
+	}
+	link = after ? hash_next(&catalog_entry_of(after)->by_name)
+		     : hash_first(&catalog->by_name, hash_text(0, name));
+	for (; link; link = hash_next(link)) {
+		const struct catalog_table *table =
+			&cell_container_of(link, struct catalog_entry, by_name)->table;
+
+		if (strcmp(table->name, name) == 0)
 			return table;
 	}
 	return NULL;
@@ -188,8 +197,27 @@ const struct catalog_version *catalog_by_digest(const struct catalog *catalog, u
 	       memcmp(version->digest, digest, LAYOUT_DIGEST) == 0 ? version : NULL;
 }
 
-const struct catalog_table *const *catalog_tables(const struct catalog *catalog, size_t *ret_n)
+static int by_store_and_name(const void *a, const void *b)
 {
-	*ret_n = catalog->n_tables;
+	const struct catalog_table *const *left = a, *const *right = b;
+	int order = strcmp((*left)->store, (*right)->store);
+
+	if (order == 0)
+		order = strcmp((*left)->name, (*right)->name);
+	return order ? order : (*left)->is_shared - (*right)->is_shared;
+}
+
+const struct catalog_table *const *catalog_tables(struct catalog *catalog, size_t *ret_n)
+{
+	size_t n = 0;
+
+	if (!catalog->is_sorted && catalog->by_id.n) {
+		for (struct hash_link *at = NULL; (at = hash_each(&catalog->by_id, at));)
+			catalog->sorted[n++] =
+				&cell_container_of(at, struct catalog_entry, by_id)->table;
+		qsort(catalog->sorted, n, sizeof(void *), by_store_and_name);
+		catalog->is_sorted = true;
+	}
+	*ret_n = catalog->by_id.n;
 	return (const struct catalog_table *const *)catalog->sorted;
 }

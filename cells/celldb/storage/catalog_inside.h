@@ -5,28 +5,68 @@
 
 #include "catalog.h"
 
-/* A declaration, parsed once and shared by the catalogs of one thread. */
-struct catalog_parsed {
-	unsigned refs;
+#include <cell/cell.h>
+#include <cell/internal/hash.h>
+
+/* A declaration that a table has, or had once. */
+struct catalog_declared {
+	struct hash_link by_version;
+	struct catalog_version version;
+	struct catalog_declared *next; /* of the same table */
+	uint8_t digest[LAYOUT_DIGEST];
+};
+
+/* A table with all that it owns. It lives in the arena of its schema. */
+struct catalog_entry {
+	struct catalog_table table;
 	struct schema *schema;
+	struct schema *stored; /* NULL: the same */
+	struct catalog_declared *declared;
+	size_t referrers_max;
+	struct hash_link by_id, by_path, by_name;
+	struct catalog_entry *next_retired;
 };
 
 struct catalog {
 	unsigned refs;
-	struct cell_arena arena;
-	uint64_t generation;
-	size_t n_tables, n_versions, n_slots;
-	struct catalog_table **tables;  /* by id */
-	struct catalog_table **sorted;  /* by store and name */
-	struct catalog_version *versions;
-	struct catalog_version **slots; /* by version: open addressing */
-	struct catalog_parsed **held;   /* of versions that were looked at: dropped with it */
-	size_t n_held;
+	uint64_t generation; /* 0 = not loaded */
+	struct hash by_id;
+	struct hash by_path; /* store and name */
+	struct hash by_name;
+	struct hash by_version;
+	struct catalog_table **sorted; /* has room for all tables */
+	size_t sorted_max;
+	bool is_sorted;
+	bool has_unresolved; /* a reference has no parent */
+	struct catalog_entry
+		*retired; /* replaced or dropped, but a snapshot may still use them */
 };
 
-/* Takes SCHEMA, also when it returns NULL for want of memory. */
-struct catalog_parsed *catalog_parsed_new(struct schema *schema);
+static inline struct catalog_entry *catalog_entry_of(const struct catalog_table *table)
+{
+	return cell_container_of(table, struct catalog_entry, table);
+}
+
+static inline uint64_t catalog_path_hash(const char *store, const char *name)
+{
+	return hash_text(hash_text(0, store), name);
+}
+
+/* ---- catalog_table.c ---- */
+
+/* Table ID, whose struct record_table is BYTES. *ret is for catalog_entry_free(). */
+int catalog_entry_new(struct catalog_entry **ret, struct cell_store_txn *txn, uint32_t id,
+		      struct cell_store_bytes bytes, struct cell_error *err);
+void catalog_entry_free(struct catalog_entry *entry);
 
 /* The declaration of TABLE with this digest, parsed, for schema_free(). */
 int catalog_declaration(struct schema **ret, struct cell_store_txn *txn, uint32_t table,
 			const uint8_t digest[static LAYOUT_DIGEST], struct cell_error *err);
+
+/* ---- catalog_reference.c: each returns 0 or -ENOMEM, and may set has_unresolved ---- */
+
+/* Find the parents of TABLE, and add its references to their referrers. */
+int catalog_references_link(struct catalog *catalog, struct catalog_table *table);
+void catalog_references_unlink(struct catalog_table *table);
+/* Point the referrers of OLD, which has left the catalog, to the table that replaces it. */
+int catalog_referrers_move(struct catalog *catalog, const struct catalog_table *old);

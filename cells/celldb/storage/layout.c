@@ -41,7 +41,7 @@ void layout_table(struct layout_key *key, uint32_t table)
 	put(key, table, 4);
 }
 
-void layout_versions(struct layout_key *key)
+static void layout_versions(struct layout_key *key)
 {
 	begin(key, 'C');
 	put(key, 'V', 1);

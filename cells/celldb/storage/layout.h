@@ -37,7 +37,6 @@ void layout_meta(struct layout_key *key);
 /* Without ID: the beginning of all of them. */
 void layout_tables(struct layout_key *key);
 void layout_table(struct layout_key *key, uint32_t table);
-void layout_versions(struct layout_key *key);
 void layout_versions_of(struct layout_key *key, uint32_t table);
 void layout_version(struct layout_key *key, uint32_t table, const uint8_t digest[static LAYOUT_DIGEST]);
 /* The beginnings of rows and of index entries; row_key() goes behind. */

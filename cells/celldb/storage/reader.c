@@ -19,7 +19,10 @@ int reader_open(struct reader **ret, struct cell_store *store, struct pulse *pul
 	reader->pulse = pulse;
 	reader->seal_path = seal_path;
 	reader->view.txn = &reader->txn;
-	r = seal_open(&reader->view.seal, seal_path, err);
+	reader->catalog = UINT64_MAX;
+	reader->view.catalog = catalog_new();
+	r = reader->view.catalog ? seal_open(&reader->view.seal, seal_path, err)
+				 : cell_fail(err, -ENOMEM, "no memory to read with");
 	if (r == 0)
 		r = reader_view(reader, &view, err);
 	if (r < 0) {
@@ -58,22 +61,14 @@ static int generation_of(struct cell_store_txn *txn, uint64_t *ret, struct cell_
 	return r;
 }
 
-/* The catalog that TXN sees: CATALOG, or a newer one in its place. */
-static int catalog_follow(struct cell_store_txn *txn, struct catalog **catalog,
-			  struct cell_error *err)
+static int tables_follow(struct reader *reader, struct cell_error *err)
 {
-	struct catalog *fresh;
-	uint64_t generation;
-	int r = generation_of(txn, &generation, err);
+	uint64_t generation = 0;
+	int r = generation_of(&reader->txn, &generation, err);
 
-	if (r < 0 || (*catalog && catalog_generation(*catalog) == generation))
-		return r;
-	r = catalog_load(&fresh, txn, *catalog, err);
-	if (r < 0)
-		return r;
-	catalog_unref(*catalog);
-	*catalog = fresh;
-	return 0;
+	return r < 0 ? r
+		     : catalog_follow(reader->view.catalog, &reader->txn, generation,
+				      reader->pulse, err);
 }
 
 static void seal_follow(struct reader *reader)
@@ -106,8 +101,8 @@ static int renew(struct reader *reader, uint64_t commits, struct cell_error *err
 	 * moved already. While that commit is under way the tick is odd, and we look each time.
 	 */
 	tick = atomic_load(&reader->pulse->catalog);
-	if (!reader->view.catalog || tick != reader->catalog || tick % 2)
-		r = catalog_follow(&reader->txn, &reader->view.catalog, err);
+	if (tick != reader->catalog || tick % 2)
+		r = tables_follow(reader, err);
 	if (r < 0) {
 		cell_store_abort(&reader->txn);
 		return r;
@@ -142,6 +137,25 @@ void reader_refresh(struct reader *reader)
 		cell_log(CELL_LOG_ERR, "reader", "no_snapshot", "reason=\"%s\"", err.text);
 }
 
+/* A table may change between the reader's view and the snapshot. Then both begin again. */
+static int snapshot_match(struct snapshot *snapshot, struct cell_error *err)
+{
+	struct reader *reader = snapshot->reader;
+
+	for (;;) {
+		uint64_t generation = 0;
+		int r = generation_of(&snapshot->txn, &generation, err);
+
+		if (r < 0 || generation == catalog_generation(reader->view.catalog))
+			return r;
+		r = renew(reader, atomic_load(&reader->pulse->commits), err);
+		if (r == 0)
+			r = cell_store_renew(&snapshot->txn, err);
+		if (r < 0)
+			return r;
+	}
+}
+
 int snapshot_open(struct reader *reader, struct snapshot *ret, struct cell_error *err)
 {
 	const struct view *view;
@@ -155,7 +169,7 @@ int snapshot_open(struct reader *reader, struct snapshot *ret, struct cell_error
 	ret->view = *view;
 	ret->view.txn = &ret->txn;
 	ret->view.catalog = catalog_ref(view->catalog);
-	r = catalog_follow(&ret->txn, &ret->view.catalog, err);
+	r = snapshot_match(ret, err);
 	if (r < 0)
 		snapshot_close(ret);
 	return r;
@@ -166,15 +180,6 @@ void snapshot_close(struct snapshot *snapshot)
 	cell_store_abort(&snapshot->txn);
 	catalog_unref(snapshot->view.catalog);
 	snapshot->view.catalog = NULL;
-}
-
-int snapshot_renew(struct snapshot *snapshot, struct cell_error *err)
-{
-	int r = snapshot->txn.handle
-			? cell_store_renew(&snapshot->txn, err)
-			: cell_store_read(snapshot->reader->store, &snapshot->txn, err);
-
-	return r < 0 ? r : catalog_follow(&snapshot->txn, &snapshot->view.catalog, err);
 }
 
 const struct view *snapshot_view(struct snapshot *snapshot)

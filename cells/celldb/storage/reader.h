@@ -17,7 +17,7 @@ struct reader {
 	uint64_t gets, scans;
 };
 
-/* A moment that is kept while a handler waits. */
+/* A moment that is kept while a handler waits. Look its tables up before the first wait. */
 struct snapshot {
 	struct reader *reader;
 	struct cell_store_txn txn;
@@ -40,7 +40,5 @@ void reader_refresh(struct reader *reader);
 
 int snapshot_open(struct reader *reader, struct snapshot *ret, struct cell_error *err);
 void snapshot_close(struct snapshot *snapshot);
-/* Begin anew, with what is there now. */
-int snapshot_renew(struct snapshot *snapshot, struct cell_error *err);
 /* To be called after a wait: keys may be others. */
 const struct view *snapshot_view(struct snapshot *snapshot);

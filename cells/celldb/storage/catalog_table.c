@@ -1,0 +1,269 @@
+/* One table of the catalog, read from the store. */
+#include "catalog_inside.h"
+
+#include "record.h"
+
+#include <cell/cell.h>
+#include <cell/internal/memory.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- declarations -------------------------------------------------------------------------
+ */
+
+int catalog_declaration(struct schema **ret, struct cell_store_txn *txn, uint32_t table,
+			const uint8_t digest[static LAYOUT_DIGEST], struct cell_error *err)
+{
+	struct cell_store_bytes body;
+	struct layout_key key;
+	int r;
+
+	layout_version(&key, table, digest);
+	r = cell_store_get(txn, layout_bytes(&key), &body, err);
+	if (r == CELL_STORE_ABSENT)
+		return cell_fail(err, CELL_DATA_LOSS, "table %u has lost its declaration",
+				 table);
+	if (r < 0)
+		return r;
+	r = schema_new(ret, body.at, body.len, err);
+	return r < 0 ? cell_wrap(err, r, "declaration of table %u", table) : 0;
+}
+
+int catalog_stored_schema(struct schema **ret, const struct schema *schema,
+			  struct cell_error *err)
+{
+	struct table_table told = *schema->told;
+	struct cell_arena arena;
+	struct table_column *columns;
+	uint8_t *bytes, *end;
+	bool has_sealed = false;
+	int r;
+
+	for (size_t i = 0; i < schema->n_columns; i++)
+		has_sealed = has_sealed || told.columns[i].encrypted;
+	*ret = NULL;
+	if (!has_sealed)
+		return 0;
+	cell_arena_init(&arena, 0);
+	columns = cell_arena_calloc(&arena, told.n_columns, sizeof *columns);
+	if (!columns) {
+		cell_arena_deinit(&arena);
+		return no_memory(err, "the catalog");
+	}
+	for (size_t i = 0; i < told.n_columns; i++) {
+		columns[i] = told.columns[i];
+		columns[i].computed = columns[i].fallback = "";
+		if (columns[i].encrypted)
+			columns[i] = (struct table_column){
+				.number = columns[i].number,
+				.name = columns[i].name,
+				.type = TABLE_COLUMN_TYPE_BYTES,
+				.nullable = columns[i].nullable,
+				.fallback = "",
+				.computed = "",
+				.native = "",
+				.renamed_from = "",
+			};
+	}
+	told.columns = columns;
+	told.n_checks = told.n_references = 0;
+	bytes = cell_arena_alloc(&arena, table_table_type.bound(&told));
+	end = bytes ? table_table_type.encode(&told, bytes) : NULL;
+	r = bytes ? schema_new(ret, bytes, (size_t)(end - bytes), err)
+		  : no_memory(err, "the catalog");
+	cell_arena_deinit(&arena);
+	return r;
+}
+
+/* ---- indexes ------------------------------------------------------------------------------
+ */
+
+int catalog_wants(const struct schema *schema, struct cell_arena *arena,
+		  struct catalog_index **ret, size_t *ret_n)
+{
+	size_t n = schema->n_keys;
+	struct catalog_index *indexes =
+		cell_arena_calloc(arena, n + schema->told->n_references, sizeof *indexes);
+
+	if (!indexes)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++)
+		indexes[i].key = schema->keys[i];
+	for (size_t i = 0; i < schema->told->n_references; i++) {
+		int column =
+			schema_column_by_number(schema, schema->told->references[i].column);
+		uint16_t *columns;
+		bool is_served = column < 0;
+
+		for (size_t j = 0; j < n && !is_served; j++)
+			is_served = indexes[j].key.n && indexes[j].key.columns[0] == column;
+		if (is_served)
+			continue;
+		columns = cell_arena_alloc(arena, sizeof *columns);
+		if (!columns)
+			return -ENOMEM;
+		columns[0] = (uint16_t)column;
+		indexes[n++].key =
+			(struct schema_key){ .name = "", .n = 1, .columns = columns };
+	}
+	*ret = indexes;
+	*ret_n = n;
+	return 0;
+}
+
+static bool is_same_index(const struct schema *schema, const struct schema_key *key,
+			  const struct record_index *record)
+{
+	if (key->n != record->n || key->is_unique != record->is_unique)
+		return false;
+	for (size_t i = 0; i < key->n; i++)
+		if (schema->columns[key->columns[i]].told->number != record->columns[i])
+			return false;
+	return true;
+}
+
+static int table_indexes(struct catalog_table *table, const struct record_table *record,
+			 struct cell_arena *arena, struct cell_error *err)
+{
+	struct catalog_index *indexes;
+	size_t n;
+
+	if (catalog_wants(table->schema, arena, &indexes, &n) < 0)
+		return no_memory(err, "the catalog");
+	for (size_t i = 1; i < n; i++) {
+		for (size_t j = 0; j < record->n_indexes; j++)
+			if (is_same_index(table->schema, &indexes[i].key,
+					  &record->indexes[j]))
+				indexes[i].id = record->indexes[j].id;
+		if (!indexes[i].id)
+			return cell_fail(err, CELL_DATA_LOSS,
+					 "table %s has lost its index '%s'", table->name,
+					 indexes[i].key.name);
+	}
+	table->indexes = indexes;
+	table->n_indexes = n;
+	return 0;
+}
+
+/* ---- the whole table ----------------------------------------------------------------------
+ */
+
+static int version_add(struct catalog_entry *entry, struct cell_store_bytes key,
+		       struct cell_error *err)
+{
+	struct catalog_declared *declared =
+		cell_arena_calloc(&entry->schema->arena, 1, sizeof *declared);
+	const uint8_t *digest;
+	uint32_t id;
+
+	if (!layout_read_version(key, &id, &digest))
+		return cell_fail(err, CELL_DATA_LOSS,
+				 "the store has a declaration without a number");
+	if (!declared)
+		return no_memory(err, "the catalog");
+	memcpy(declared->digest, digest, LAYOUT_DIGEST);
+	declared->version = (struct catalog_version){ .version = cell_load_u64(digest),
+						      .digest = declared->digest,
+						      .table = &entry->table };
+	declared->next = entry->declared;
+	entry->declared = declared;
+	entry->table.n_versions++;
+	return 0;
+}
+
+static int versions_read(struct catalog_entry *entry, struct cell_store_txn *txn,
+			 struct cell_error *err)
+{
+	struct cell_store_bytes key, value;
+	struct cell_store_cursor cursor;
+	struct layout_key begin;
+	int r = cell_store_cursor_open(txn, &cursor, err);
+
+	if (r < 0)
+		return r;
+	layout_versions_of(&begin, entry->table.id);
+	for (r = cell_store_seek(&cursor, layout_bytes(&begin), false, &key, &value, err);
+	     r == 0 && layout_begins(key, &begin);
+	     r = cell_store_next(&cursor, false, &key, &value, err)) {
+		r = version_add(entry, key, err);
+		if (r < 0)
+			break;
+	}
+	cell_store_cursor_close(&cursor);
+	return r < 0 ? r : 0;
+}
+
+static int entry_fill(struct catalog_entry *entry, struct cell_store_txn *txn,
+		      const struct record_table *record, struct cell_error *err)
+{
+	struct catalog_table *table = &entry->table;
+	int r = catalog_stored_schema(&entry->stored, entry->schema, err);
+
+	if (r < 0)
+		return r;
+	table->schema = entry->schema;
+	table->stored = entry->stored ? entry->stored : entry->schema;
+	table->has_sealed = entry->stored != NULL;
+	for (size_t i = 0; i < table->schema->n_columns; i++)
+		if (table->schema->columns[i].fallback == SCHEMA_FALLBACK_UUID)
+			table->has_uuid = true;
+	table->is_shared = record->is_shared;
+	table->log_from = record->log_from;
+	table->next_index = record->next_index;
+	table->store = table->schema->told->store;
+	table->name = table->schema->told->name;
+	table->references =
+		cell_arena_calloc(&entry->schema->arena, table->schema->told->n_references,
+				  sizeof *table->references);
+	if (!table->references)
+		return no_memory(err, "the catalog");
+	r = table_indexes(table, record, &entry->schema->arena, err);
+	return r < 0 ? r : versions_read(entry, txn, err);
+}
+
+static int entry_new(struct catalog_entry **ret, struct cell_store_txn *txn, uint32_t id,
+		     const struct record_table *record, struct cell_error *err)
+{
+	struct catalog_entry *entry;
+	struct schema *schema = NULL;
+	int r = catalog_declaration(&schema, txn, id, record->digest, err);
+
+	if (r < 0)
+		return r;
+	entry = cell_arena_calloc(&schema->arena, 1, sizeof *entry);
+	if (!entry) {
+		schema_free(schema);
+		return no_memory(err, "the catalog");
+	}
+	entry->schema = schema;
+	entry->table.id = id;
+	r = entry_fill(entry, txn, record, err);
+	if (r < 0) {
+		catalog_entry_free(entry);
+		return r;
+	}
+	*ret = entry;
+	return 0;
+}
+
+int catalog_entry_new(struct catalog_entry **ret, struct cell_store_txn *txn, uint32_t id,
+		      struct cell_store_bytes bytes, struct cell_error *err)
+{
+	struct record_table record;
+	struct cell_arena arena;
+	int r;
+
+	cell_arena_init(&arena, 0);
+	r = record_table_decode(&record, bytes, &arena, err);
+	if (r == 0)
+		r = entry_new(ret, txn, id, &record, err);
+	cell_arena_deinit(&arena);
+	return r;
+}
+
+void catalog_entry_free(struct catalog_entry *entry)
+{
+	free(entry->table.referrers);
+	schema_free(entry->stored);
+	schema_free(entry->schema);
+}
