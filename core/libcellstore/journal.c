@@ -206,7 +206,7 @@ bool journal_make(struct journal *journal, uint64_t commit, const struct change 
 {
 	journal->used = sizeof(struct header);
 	for (const struct change *change = last; change; change = change->earlier) {
-		struct change_header told = { change->key_len, change->stored_len };
+		struct change_header told = { change->node->key_len, change->stored_len };
 		size_t len = (size_t)told.key_len + told.stored_len;
 		uint8_t *out = journal->record + journal->used;
 
@@ -216,8 +216,8 @@ bool journal_make(struct journal *journal, uint64_t commit, const struct change 
 		    sizeof told > room_bytes(journal) - journal->used - len)
 			return false;
 		memcpy(out, &told, sizeof told);
-		/* What is stored follows the key, as in the record. */
-		memcpy(out + sizeof told, change_key(change).at, len);
+		memcpy(out + sizeof told, change_key(change).at, told.key_len);
+		memcpy(out + sizeof told + told.key_len, change->stored, told.stored_len);
 		journal->used += sizeof told + len;
 	}
 	record_finish(journal, journal->record, journal->used - sizeof(struct header),

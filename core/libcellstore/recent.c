@@ -5,19 +5,24 @@
 #include <string.h>
 
 #include "checksum.h"
-#include "newest.h"
+#include "key_index.h"
 #include "order.h"
 
 #define LEVELS_MAX 12
 #define CHUNK_MIN  ((size_t)16 * 1024)
 #define CHUNK_MAX  ((size_t)256 * 1024)
 
-/* Where what was added last under keys of one first byte stands: logs grow at their end. */
+/*
+ * A finger remembers the key that was added last, among those of one first byte. Puts and
+ * deletions have their own: a log grows at one end, and is trimmed at the other.
+ */
 #define FINGERS 16
 
+typedef _Atomic(struct key_node *) node_link;
+
 struct finger {
-	const struct change *at;                     /* NULL = nothing yet */
-	_Atomic(struct change *) *links[LEVELS_MAX]; /* that would lead to what follows it */
+	const struct key_node *at;    /* NULL = nothing yet */
+	node_link *links[LEVELS_MAX]; /* of AT, or of nodes before it */
 };
 
 struct chunk {
@@ -32,9 +37,9 @@ struct recent {
 	size_t bytes, n;
 	uint64_t random;
 	struct chunk *chunks; /* the first has room, if any has */
-	_Atomic(struct change *) heads[LEVELS_MAX];
-	struct newest newest;
-	struct finger fingers[FINGERS]; /* of the one that adds */
+	node_link heads[LEVELS_MAX];
+	struct key_index index;
+	struct finger fingers[2][FINGERS]; /* of the one that adds */
 };
 
 struct recent *recent_new(atomic_size_t *memory)
@@ -62,12 +67,12 @@ void recent_unref(struct recent *recent)
 		next = chunk->next;
 		free(chunk);
 	}
-	newest_deinit(&recent->newest);
+	key_index_deinit(&recent->index);
 	(void)atomic_fetch_sub_explicit(recent->memory, recent->bytes, memory_order_relaxed);
 	free(recent);
 }
 
-static struct change *load(const _Atomic(struct change *) *link)
+static struct key_node *load(const node_link *link)
 {
 	return atomic_load_explicit(link, memory_order_acquire);
 }
@@ -132,179 +137,192 @@ static unsigned levels_draw(struct recent *recent)
 	return levels;
 }
 
-/*
- * The first change of the first key at or behind KEY (STRICTLY behind it), visible or not.
- */
-static struct change *position(const struct recent *recent, struct cell_store_bytes key,
-			       bool strictly)
+static bool is_before(const struct key_node *node, struct cell_store_bytes key)
 {
-	const _Atomic(struct change *) *links = recent->heads;
-	struct change *at = NULL;
-
-	for (int level = LEVELS_MAX - 1; level >= 0; level--)
-		while ((at = load(&links[level])) &&
-		       bytes_compare(change_key(at), key) < (strictly ? 1 : 0))
-			links = at->next;
-	return at;
+	return node && bytes_compare(node_key(node), key) < 0;
 }
 
-/* The same, for adding: RET_BEFORE has for each level the link that leads to it. */
-static struct change *position_to_add(struct recent *recent, struct cell_store_bytes key,
-				      const struct finger *finger,
-				      _Atomic(struct change *) **ret_before)
+/* Move FINGER to where KEY belongs: its links are then exact on the first LEVELS levels. */
+static void finger_move(struct recent *recent, struct finger *finger,
+			struct cell_store_bytes key, unsigned levels)
 {
-	_Atomic(struct change *) *links = recent->heads;
-	bool is_behind = finger->at && bytes_compare(change_key(finger->at), key) < 0;
-	bool has_moved = false;
-	struct change *at = NULL;
+	node_link *links = recent->heads;
+	struct key_node *at, *behind = NULL;
 
+	if (is_before(finger->at, key) && !is_before(load(finger->links[0]), key)) {
+		for (unsigned level = 1; level < levels; level++)
+			while (is_before(at = load(finger->links[level]), key))
+				finger->links[level] = &at->next[level];
+		return;
+	}
 	for (int level = LEVELS_MAX - 1; level >= 0; level--) {
-		_Atomic(struct change *) *link =
-			is_behind && !has_moved ? finger->links[level] : &links[level];
-
-		while ((at = load(link)) && bytes_compare(change_key(at), key) < 0) {
-			has_moved = true;
+		while ((at = load(&links[level])) != behind && is_before(at, key))
 			links = at->next;
-			link = &links[level];
-		}
-		ret_before[level] = link;
+		behind = at;
+		finger->links[level] = &links[level];
 	}
-	return at;
 }
 
-/* Of the changes of one key, the first of which is AT, the newest up to COMMIT. */
-static const struct change *visible(const struct change *at, uint64_t commit)
+/* A node for KEY that nothing points to yet. NULL: out of memory. */
+static struct key_node *node_new(struct recent *recent, struct cell_store_bytes key)
 {
-	struct cell_store_bytes key = change_key(at);
+	unsigned levels = levels_draw(recent);
+	struct key_node *node =
+		take(recent, sizeof *node + levels * sizeof *node->next + key.len);
 
-	while (at && atomic_load_explicit(&at->commit, memory_order_relaxed) > commit) {
-		at = load(&at->next[0]);
-		if (at && bytes_compare(change_key(at), key) != 0)
-			return NULL;
-	}
-	return at;
+	if (!node)
+		return NULL;
+	atomic_init(&node->newest, NULL);
+	node->key_len = (uint16_t)key.len;
+	node->levels = (uint8_t)levels;
+	memcpy(node->next + levels, key.at, key.len);
+	return node;
 }
 
-static bool has_key(const struct change *change, struct cell_store_bytes key)
+static void node_link_in(struct recent *recent, struct key_node *node, bool is_gone)
 {
-	return change && bytes_compare(change_key(change), key) == 0;
+	struct cell_store_bytes key = node_key(node);
+	struct finger *finger = &recent->fingers[is_gone][*(const uint8_t *)key.at % FINGERS];
+
+	finger_move(recent, finger, key, node->levels);
+	for (unsigned level = 0; level < node->levels; level++)
+		atomic_init(&node->next[level], load(finger->links[level]));
+	for (unsigned level = 0; level < node->levels; level++) {
+		atomic_store_explicit(finger->links[level], node, memory_order_release);
+		finger->links[level] = &node->next[level];
+	}
+	finger->at = node;
+}
+
+static uint64_t commit_of(const struct change *change)
+{
+	return atomic_load_explicit(&change->commit, memory_order_relaxed);
+}
+
+/* CHANGE becomes the newest of NODE, and replaces one of the same commit. */
+static void node_push(struct key_node *node, struct change *change)
+{
+	struct change *older = atomic_load_explicit(&node->newest, memory_order_relaxed);
+
+	if (older && commit_of(older) >= commit_of(change)) {
+		atomic_store_explicit(&older->commit, RECENT_NO_COMMIT, memory_order_relaxed);
+		older = older->older;
+	}
+	change->node = node;
+	change->older = older;
+	atomic_store_explicit(&node->newest, change, memory_order_release);
 }
 
 struct change *recent_add(struct recent *recent, uint64_t commit, struct cell_store_bytes key,
 			  struct cell_store_bytes value, bool is_gone, struct change *earlier)
 {
 	size_t stored_len = is_gone ? 0 : CHECKSUM_BYTES + value.len;
-	unsigned levels = levels_draw(recent);
-	struct finger *finger = &recent->fingers[*(const uint8_t *)key.at % FINGERS];
-	_Atomic(struct change *) *before[LEVELS_MAX];
-	struct change *change, *next;
+	struct key_node *known, *node;
+	struct key_place place;
+	struct change *change;
 	size_t grown = 0;
-	char *bytes;
 
-	if (!newest_reserve(&recent->newest, &grown))
+	if (!key_index_reserve(&recent->index, &grown))
 		return NULL;
 	if (grown)
 		charge(recent, grown);
-	change = take(recent,
-		      sizeof *change + levels * sizeof *change->next + key.len + stored_len);
+	known = key_index_probe(&recent->index, key, &place);
+	node = known ? known : node_new(recent, key);
+	change = node ? take(recent, offsetof(struct change, stored) + stored_len) : NULL;
 	if (!change)
 		return NULL;
 	atomic_init(&change->commit, commit);
 	change->earlier = earlier;
 	change->stored_len = (uint32_t)stored_len;
-	change->key_len = (uint16_t)key.len;
-	change->levels = (uint8_t)levels;
-	bytes = (char *)(change->next + levels);
-	memcpy(bytes, key.at, key.len);
 	if (!is_gone) {
 		uint64_t sum = checksum_of(key, value);
 
-		memcpy(bytes + key.len, &sum, sizeof sum);
+		memcpy(change->stored, &sum, sizeof sum);
 		if (value.len)
-			memcpy(bytes + key.len + sizeof sum, value.at, value.len);
+			memcpy(change->stored + sizeof sum, value.at, value.len);
 	}
-	next = position_to_add(recent, key, finger, before);
-	if (has_key(next, key) &&
-	    atomic_load_explicit(&next->commit, memory_order_relaxed) == commit)
-		atomic_store_explicit(&next->commit, RECENT_NO_COMMIT, memory_order_relaxed);
-	for (unsigned level = 0; level < levels; level++) {
-		atomic_init(&change->next[level],
-			    atomic_load_explicit(before[level], memory_order_relaxed));
-		atomic_store_explicit(before[level], change, memory_order_release);
-		before[level] = &change->next[level];
+	node_push(node, change);
+	if (!known) {
+		node_link_in(recent, node, is_gone);
+		key_index_add(&recent->index, place, node);
 	}
-	newest_set(&recent->newest, change);
 	recent->n++;
-	finger->at = change;
-	memcpy(finger->links, before, sizeof before);
 	return change;
+}
+
+/* The newest change of NODE up to COMMIT. */
+static const struct change *visible(const struct key_node *node, uint64_t commit)
+{
+	const struct change *at = atomic_load_explicit(&node->newest, memory_order_acquire);
+
+	while (at && commit_of(at) > commit)
+		at = at->older;
+	return at;
+}
+
+/* The same of NODE, or of the first one behind it that has such a change. */
+static const struct change *visible_from(const struct key_node *node, uint64_t commit)
+{
+	const struct change *found = NULL;
+
+	while (node && !(found = visible(node, commit)))
+		node = load(&node->next[0]);
+	return found;
 }
 
 const struct change *recent_find(const struct recent *recent, struct cell_store_bytes key,
 				 uint64_t commit)
 {
-	const struct change *at = newest_find(&recent->newest, key);
+	const struct key_node *node = key_index_find(&recent->index, key);
 
-	return at ? visible(at, commit) : NULL;
+	return node ? visible(node, commit) : NULL;
 }
 
 const struct change *recent_next(const struct change *change, uint64_t commit)
 {
-	struct cell_store_bytes key = change_key(change);
-	const struct change *at = change, *found;
+	return visible_from(load(&change->node->next[0]), commit);
+}
 
-	do {
-		do
-			at = load(&at->next[0]);
-		while (at && bytes_compare(change_key(at), key) == 0);
-		if (!at)
-			return NULL;
-		key = change_key(at);
-		found = visible(at, commit);
-	} while (!found);
-	return found;
+/*
+ * The last node before KEY, or at KEY if OR_AT; KEY NULL: the last of all. *ret_next is the
+ * node behind it.
+ */
+static const struct key_node *last_before(const struct recent *recent,
+					  const struct cell_store_bytes *key, bool or_at,
+					  const struct key_node **ret_next)
+{
+	const node_link *links = recent->heads;
+	const struct key_node *at = NULL, *last = NULL;
+
+	for (int level = LEVELS_MAX - 1; level >= 0; level--)
+		for (; (at = load(&links[level])) &&
+		       (!key || bytes_compare(node_key(at), *key) < (or_at ? 1 : 0));
+		     links = at->next)
+			last = at;
+	*ret_next = at;
+	return last;
 }
 
 const struct change *recent_after(const struct recent *recent, struct cell_store_bytes key,
 				  bool strictly, uint64_t commit)
 {
-	const struct change *at = position(recent, key, strictly);
-	const struct change *found;
+	const struct key_node *next;
 
-	while (at && !(found = visible(at, commit)))
-		at = position(recent, change_key(at), true);
-	return at ? found : NULL;
-}
-
-/* The last change before KEY (STRICTLY), or at or before it; KEY NULL: the last of all. */
-static const struct change *last_before(const struct recent *recent,
-					const struct cell_store_bytes *key, bool strictly)
-{
-	const _Atomic(struct change *) *links = recent->heads;
-	const struct change *last = NULL;
-
-	for (int level = LEVELS_MAX - 1; level >= 0; level--)
-		for (struct change *at;
-		     (at = load(&links[level])) &&
-		     (!key || bytes_compare(change_key(at), *key) < (strictly ? 0 : 1));
-		     links = at->next)
-			last = at;
-	return last;
+	(void)last_before(recent, &key, strictly, &next);
+	return visible_from(next, commit);
 }
 
 const struct change *recent_before(const struct recent *recent,
 				   const struct cell_store_bytes *key, bool strictly,
 				   uint64_t commit)
 {
-	const struct change *last = last_before(recent, key, strictly);
+	const struct key_node *next, *last = last_before(recent, key, !strictly, &next);
+	const struct change *found = NULL;
 
-	while (last) {
-		struct cell_store_bytes at = change_key(last);
-		const struct change *found = recent_find(recent, at, commit);
+	while (last && !(found = visible(last, commit))) {
+		struct cell_store_bytes at = node_key(last);
 
-		if (found)
-			return found;
-		last = last_before(recent, &at, true);
+		last = last_before(recent, &at, false, &next);
 	}
-	return NULL;
+	return found;
 }

@@ -1,8 +1,8 @@
 /*
  * What was committed lately: an ordered table in memory, in front of the map in the file.
  *
- * Each change of a key is an entry of its own, with the number of its commit, so that readers
- * see the table as it was when they began. One thread at a time adds; any number read beside
+ * A key has a list of its changes, each with the number of its commit, so that readers see
+ * the table as it was when they began. One thread at a time adds; any number read beside
  * it without a lock: entries are linked in when they are complete, and stay until the table
  * goes (the skip list of Pugh, "Skip lists: a probabilistic alternative to balanced trees",
  * CACM 33(6), 1990, as LevelDB's memtable uses it).

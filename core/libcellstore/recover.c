@@ -21,6 +21,7 @@
 struct replay {
 	struct cell_store *store;
 	MDB_txn *txn;        /* NULL = none yet */
+	MDB_cursor *cursor;
 	struct recent *held; /* goes there instead; NULL: to the map */
 };
 
@@ -43,8 +44,10 @@ static int to_map(void *userdata, struct cell_store_bytes key, struct cell_store
 		return refuse_to_read(store, err);
 	if (!replay->txn)
 		rc = mdb_txn_begin(store->env, NULL, 0, &replay->txn);
+	if (rc == 0 && !replay->cursor)
+		rc = mdb_cursor_open(replay->txn, store->dbi, &replay->cursor);
 	if (rc == 0)
-		rc = settle_to_map(replay->txn, store->dbi, key, stored);
+		rc = settle_to_map(replay->cursor, key, stored);
 	return rc ? store_fail(err, store, rc, "writing to") : 0;
 }
 

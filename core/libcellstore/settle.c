@@ -40,7 +40,7 @@
 /* ---- To the map -------------------------------------------------------------------------
  */
 
-int settle_to_map(MDB_txn *txn, MDB_dbi dbi, struct cell_store_bytes key,
+int settle_to_map(MDB_cursor *cursor, struct cell_store_bytes key,
 		  struct cell_store_bytes stored)
 {
 	MDB_val k = { key.len, (void *)(uintptr_t)key.at };
@@ -48,8 +48,10 @@ int settle_to_map(MDB_txn *txn, MDB_dbi dbi, struct cell_store_bytes key,
 	int rc;
 
 	if (stored.len > 0)
-		return mdb_put(txn, dbi, &k, &v, 0);
-	rc = mdb_del(txn, dbi, &k, NULL);
+		return mdb_cursor_put(cursor, &k, &v, 0);
+	rc = mdb_cursor_get(cursor, &k, &v, MDB_SET);
+	if (rc == 0)
+		return mdb_cursor_del(cursor, 0);
 	return rc == MDB_NOTFOUND ? 0 : rc;
 }
 
@@ -63,6 +65,7 @@ static int table_settle(struct cell_store *store, const struct recent *recent, u
 {
 	const struct change *change =
 		recent_after(recent, (struct cell_store_bytes){ 0 }, false, last);
+	MDB_cursor *cursor;
 	MDB_txn *txn;
 	int rc;
 
@@ -71,10 +74,10 @@ static int table_settle(struct cell_store *store, const struct recent *recent, u
 	rc = mdb_txn_begin(store->env, NULL, 0, &txn);
 	if (rc)
 		return rc;
+	rc = mdb_cursor_open(txn, store->dbi, &cursor);
 	for (; rc == 0 && change; change = recent_next(change, last))
 		if (atomic_load_explicit(&change->commit, memory_order_relaxed) >= first)
-			rc = settle_to_map(txn, store->dbi, change_key(change),
-					   change_stored(change));
+			rc = settle_to_map(cursor, change_key(change), change_stored(change));
 	if (rc == 0 && owner)
 		rc = room_check(store, txn, owner->makes_room);
 	if (rc == 0)

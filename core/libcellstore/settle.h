@@ -52,6 +52,9 @@ const struct change *settle_find(const struct cell_store_txn *txn,
 int settle_change(struct cell_store_txn *txn, struct cell_store_bytes key,
 		  struct cell_store_bytes value, bool is_gone);
 
-/* Put KEY into the map, or delete it if STORED is empty. LMDB's result. */
-int settle_to_map(MDB_txn *txn, MDB_dbi dbi, struct cell_store_bytes key,
+/*
+ * Put KEY into the map, or delete it if STORED is empty. LMDB's result. A cursor finds a key
+ * on the page where it stands without going down the tree; it ends with its transaction.
+ */
+int settle_to_map(MDB_cursor *cursor, struct cell_store_bytes key,
 		  struct cell_store_bytes stored);

@@ -3,7 +3,8 @@
 # instructions.bats says why they are counted.
 #
 #                                   measured (gcc 12, x86-64)
-#   put                               1530
+#   put of a new key                  1610
+#   put of a key that is in memory     510
 #   get of a key that is in memory     390
 #   get of a key that is in the map   1420
 #   step of a cursor                   645
@@ -33,4 +34,5 @@ takes() {
 	takes 2 450
 	takes 3 1630
 	takes 4 745
+	takes 6 585
 }

@@ -79,6 +79,10 @@ int main(int argc, char **argv)
 	run(step);
 	cell_store_cursor_close(&cursor);
 	cell_store_abort(&txn);
+	check(cell_store_write(store, &txn, &err));
+	run(put);
+	run(put);
+	cell_store_abort(&txn);
 	cell_store_close(store);
 	return 0;
 }
