@@ -10,16 +10,22 @@
 /* Spare ones that a process keeps: as many as calls whose memory it keeps. */
 #define SPARE_MAX RUNTIME_SERVED_KEPT
 
-static int tables_new(struct runtime *rt)
+struct tables *tables_get(struct cell_call *call)
 {
-	struct tables *all = calloc(1, sizeof *all);
+	struct runtime *rt = call->root->rt;
+	struct tables *all;
 
-	if (!all)
-		return -ENOMEM;
+	if (rt && rt->tables)
+		return rt->tables;
+	all = rt ? calloc(1, sizeof *all) : NULL;
+	if (!all) {
+		(void)no_memory(cell_error_slot(call), "the table state of a process");
+		return NULL;
+	}
 	for (unsigned i = 0; i < TABLE_TURNS; i++)
 		list_init(&all->turns[i]);
 	rt->tables = all;
-	return 0;
+	return all;
 }
 
 struct call_tables *call_tables_get(struct cell_call *call)
@@ -29,7 +35,7 @@ struct call_tables *call_tables_get(struct cell_call *call)
 
 	if (tables && !tables->is_broken)
 		return tables;
-	if (tables || !root->rt || (!root->rt->tables && tables_new(root->rt) < 0)) {
+	if (tables || !tables_get(call)) {
 		(void)no_memory(cell_error_slot(call), "the table state of a call");
 		return NULL;
 	}

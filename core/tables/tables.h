@@ -166,6 +166,9 @@ struct serial {
 	uint32_t left, batch;
 };
 
+/* Of a commit's id. */
+#define TABLE_ID_BYTES 16
+
 /* The process's. */
 struct tables {
 	struct call_tables *spare;
@@ -173,8 +176,12 @@ struct tables {
 	struct serial *serials;
 	struct cell_lock *leader; /* of coord::leader_only: held, lost or being taken */
 	struct list turns[TABLE_TURNS];
+	uint8_t ids[16][TABLE_ID_BYTES]; /* random, drawn with one system call */
+	unsigned n_ids;
 };
 
+/* The process's; NULL, and the error is kept, if there is no memory. */
+struct tables *tables_get(struct cell_call *call);
 /* CALL's; NULL, and the error is kept, if there is no memory. */
 struct call_tables *call_tables_get(struct cell_call *call);
 

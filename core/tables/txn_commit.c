@@ -1,7 +1,9 @@
 #include "coord_guard.h"
 #include "tables.h"
 
+#include <cell/bytes.h>
 #include <cell/cell.h>
+#include <cell/internal/clock.h>
 #include <errno.h>
 #include <string.h>
 #include <sys/random.h>
@@ -21,6 +23,26 @@
 static struct cell_ref coordinator_ref = CELL_REF(COORDINATOR);
 
 /*
+ * An id that no other commit has. The time is mixed in, because a copy of this process, as in
+ * a restored snapshot of its machine, has the same random bytes left.
+ */
+static int id_make(struct cell_call *call, uint8_t id[static TABLE_ID_BYTES])
+{
+	struct tables *all = tables_get(call);
+
+	if (!all)
+		return -ENOMEM;
+	if (all->n_ids == 0) {
+		if (getrandom(all->ids, sizeof all->ids, 0) != sizeof all->ids)
+			return cell_refuse(call, -errno, "a random number");
+		all->n_ids = sizeof all->ids / sizeof *all->ids;
+	}
+	memcpy(id, all->ids[--all->n_ids], TABLE_ID_BYTES);
+	cell_store_u64(id, cell_load_u64(id) ^ clock_ns(CLOCK_REALTIME));
+	return 0;
+}
+
+/*
  * Whether to send REQUEST once more, after it ended with STATUS. CELL_FAILED_PRECONDITION
  * means a broken rule, or a table that needs provisioning. An empty commit of the same tables
  * tells which, because it breaks no rule. REQUEST is also repeated if that passes: another
@@ -29,7 +51,7 @@ static struct cell_ref coordinator_ref = CELL_REF(COORDINATOR);
 static bool should_repeat(struct cell_call *call, struct cell_ref *ref,
 			  const struct table_commit_request *request, int status)
 {
-	uint8_t id[16];
+	uint8_t id[TABLE_ID_BYTES];
 	const struct table_commit_request empty = { .n_id = sizeof id,
 						    .id = id,
 						    .n_tables = request->n_tables,
@@ -39,7 +61,7 @@ static bool should_repeat(struct cell_call *call, struct cell_ref *ref,
 	int r;
 
 	if (status != CELL_FAILED_PRECONDITION || !provision_is_possible(call, ref) ||
-	    getrandom(id, sizeof id, 0) != sizeof id)
+	    id_make(call, id) < 0)
 		return false;
 	refusal = call->root->error;
 	r = cell_invoke(call, ref, &table_tables_methods[TABLES_COMMIT], &empty, &committed);
@@ -61,10 +83,11 @@ int table_txn_invoke(struct cell_call *call, struct cell_ref *ref,
 int table_txn_send(struct cell_call *call, struct cell_ref *ref,
 		   struct table_commit_request *request, struct table_committed *ret)
 {
-	uint8_t id[16];
+	uint8_t id[TABLE_ID_BYTES];
+	int r = id_make(call, id);
 
-	if (getrandom(id, sizeof id, 0) != sizeof id)
-		return cell_refuse(call, -errno, "a random number");
+	if (r < 0)
+		return r;
 	request->n_id = sizeof id;
 	request->id = id;
 	if (call_is_guarded(call))
@@ -171,7 +194,7 @@ struct prepare {
 	struct table_commit_request commit;
 	struct table_prepare_request request;
 	struct cell_future future;
-	uint8_t id[16];
+	uint8_t id[TABLE_ID_BYTES];
 };
 
 static int prepare_start(struct cell_call *call, struct prepare *prepare,
@@ -179,10 +202,10 @@ static int prepare_start(struct cell_call *call, struct prepare *prepare,
 {
 	int r = request_make(call, party, &prepare->commit);
 
+	if (r == 0)
+		r = id_make(call, prepare->id);
 	if (r < 0)
 		return r;
-	if (getrandom(prepare->id, sizeof prepare->id, 0) != sizeof prepare->id)
-		return cell_refuse(call, -errno, "a random number");
 	prepare->call = call_to(call, party);
 	if (call_is_guarded(call))
 		r = fence_add(&prepare->call, party->ref, &prepare->commit);
