@@ -114,7 +114,7 @@ static int parts_open(struct celldb *db, struct cell_call *call)
 	if (r == 0)
 		r = reader_open(&db->reader, db->store, db->pulse, db->keys, err);
 	if (r == 0)
-		r = group_start(&db->group, db->engine, db->pulse, on_batch, db, err);
+		r = group_start(&db->group, call, db->engine, on_batch, db);
 	return r;
 }
 

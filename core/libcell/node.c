@@ -3,10 +3,12 @@
 #include "callstate.h"
 #include "client.h"
 #include "clock.h"
+#include "connection.h"
 
 #include <cell/cell.h>
 #include <cell/defaults.h>
 #include <core.cell.h>
+#include <poll.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -27,6 +29,26 @@ void cell_on_batch(struct cell_call *call, cell_batch_fn *fn, void *userdata)
 {
 	if (call->root->rt)
 		call->root->rt->batch = (struct runtime_hook){ (void (*)(void))fn, userdata };
+}
+
+uint64_t cell_frames_read(const struct cell_call *call)
+{
+	return call->root->rt->stats.frames_in;
+}
+
+bool cell_frames_wait(const struct cell_call *call)
+{
+	const struct runtime *rt = call->root->rt;
+	struct pollfd cold = { .fd = rt->waits, .events = POLLIN };
+
+	for (struct list *at = rt->hot.next; at != &rt->hot; at = at->next) {
+		const struct carrier *carrier = &list_entry(at, struct connection, hot)->carrier;
+
+		if (carrier_is_ready(carrier) ||
+		    (carrier->kind == CARRIER_STREAM && carrier->rx_at < carrier->rx_end))
+			return true;
+	}
+	return poll(&cold, 1, 0) != 0;
 }
 
 void cell_on_resolve(struct cell_call *call, cell_resolve_fn *fn, void *userdata)

@@ -1,11 +1,13 @@
 #include "group_commit.h"
 
+#include "lone_writer.h"
+
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/node.h>
 #include <cell/internal/thread.h>
 #include <errno.h>
-#include <ev.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,10 +21,12 @@
  * rows, their log and the map with them.
  */
 #define BATCH_BYTES (16u * 1024 * 1024)
+/* The loop never writes a larger request itself. */
+#define LONE_BYTES 4096
 
 struct group {
 	struct engine *engine;
-	struct pulse *pulse;
+	struct cell_arena scratch; /* for the job that runs */
 	void (*on_batch)(void *userdata);
 	void *userdata;
 	struct worker writer;
@@ -31,23 +35,21 @@ struct group {
 	unsigned n_queued;
 	size_t queued_bytes;
 	struct job *finished, **finished_last;
-	unsigned n_last; /* jobs of the last batch */
 	struct group_stats stats;
 	struct group_doubt *doubts;
 	size_t n_doubts;
 	char trouble[160];
 	/* the loop's */
+	struct cell_call *call;
 	int done_fd;
 	unsigned n_outstanding;
 	bool is_watched;
-	ev_prepare before_sleep;
-	struct ev_loop *loop; /* before_sleep is in it; NULL = not yet */
-	bool must_wake; /* the thread, then */
+	struct lone_writer lone;
 };
 
 /* ---- the writing thread ----------------------------------------------------------------------- */
 
-static void job_run(struct engine *engine, struct job *job)
+static void job_run(struct group *group, struct job *job)
 {
 	if (atomic_load(&job->is_cancelled)) {
 		job->status =
@@ -56,7 +58,10 @@ static void job_run(struct engine *engine, struct job *job)
 	}
 	job->err.code = 0;
 	memset(job->out, 0, job->out_size);
-	job->status = job->run(engine, job);
+	job->scratch = &group->scratch;
+	job->status = job->run(group->engine, job);
+	cell_arena_reset(&group->scratch);
+	cell_arena_trim(&group->scratch);
 }
 
 static void fail_all(struct job *jobs, int status, const struct cell_error *err)
@@ -78,7 +83,7 @@ static int try_batch(struct group *group, struct job *jobs, struct cell_error *e
 	if (r < 0)
 		return r;
 	for (struct job *job = jobs; job; job = job->next) {
-		job_run(engine, job);
+		job_run(group, job);
 		if (engine_is_broken(engine) || (job->is_solo && job->status < 0)) {
 			*err = job->err;
 			engine_abort(engine);
@@ -170,9 +175,7 @@ static void publish(struct group *group, struct job *jobs)
 	group->stats.version = engine->durable.version;
 	group->stats.log_entries = engine->durable.log_entries;
 	group->stats.log_from = engine->durable.log_from;
-	group->n_last = 0;
 	for (struct job *job = jobs; job; job = job->next) {
-		group->n_last++;
 		group->stats.commits += job->status == 0;
 		group->stats.refused += job->status < 0;
 	}
@@ -242,16 +245,18 @@ static void *write_loop(void *argument)
 	return NULL;
 }
 
-int group_start(struct group **ret, struct engine *engine, struct pulse *pulse,
-		void (*on_batch)(void *userdata), void *userdata, struct cell_error *err)
+int group_start(struct group **ret, struct cell_call *call, struct engine *engine,
+		void (*on_batch)(void *userdata), void *userdata)
 {
+	struct cell_error *err = cell_error_slot(call);
 	struct group *group = calloc(1, sizeof *group);
 	int r;
 
 	if (!group)
 		return no_memory(err, "the writing thread");
 	group->engine = engine;
-	group->pulse = pulse;
+	cell_arena_init(&group->scratch, 0);
+	group->call = call;
 	group->on_batch = on_batch;
 	group->userdata = userdata;
 	group->queue_last = &group->queue;
@@ -281,10 +286,8 @@ void group_stop(struct group *group)
 	worker_stop(&group->writer);
 	group->on_batch = NULL;
 	collect(group);
-	if (group->loop) {
-		ev_ref(group->loop);
-		ev_prepare_stop(group->loop, &group->before_sleep);
-	}
+	cell_on_batch(group->call, NULL, NULL);
+	cell_arena_deinit(&group->scratch);
 	(void)close(group->done_fd);
 	worker_deinit(&group->writer);
 	free(group->doubts);
@@ -364,42 +367,24 @@ int job_new(struct job **ret, struct cell_call *call, job_fn *run,
 	job->out_size = out_size;
 	job->size_bytes = size;
 	job->run = run;
-	(void)snprintf(job->peer_cell, sizeof job->peer_cell, "%s", peer->cell);
+	memcpy(job->peer_cell, peer->cell, strnlen(peer->cell, sizeof job->peer_cell - 1));
 	job->peer.cell = job->peer_cell;
 	job->peer.is_owner = peer->is_owner;
 	*ret = job;
 	return 0;
 }
 
-static void on_before_sleep(struct ev_loop *loop, ev_prepare *prepare, int events)
-{
-	struct group *group = prepare->data;
-
-	(void)loop;
-	(void)events;
-	if (!group->must_wake)
-		return;
-	group->must_wake = false;
-	(void)pthread_mutex_lock(&group->writer.lock);
-	(void)pthread_cond_signal(&group->writer.wake);
-	(void)pthread_mutex_unlock(&group->writer.lock);
-}
-
 /*
- * Where several commit at once their requests come together, as they were answered together:
- * the thread takes them all if it is woken when the loop has read what there is. Woken by the
- * first it would wait for the disk with that one alone, and all others for the next time.
+ * Clients that were answered together commit together again. So the thread is woken when the
+ * loop has read all requests. Woken by the first, it would wait for the disk with that one alone.
  */
-static void wake_later(struct group *group, struct cell_call *call)
+static bool wake_writer(void *userdata)
 {
-	group->must_wake = true;
-	if (group->loop)
-		return;
-	group->loop = cell_loop_ev(call);
-	ev_prepare_init(&group->before_sleep, on_before_sleep);
-	group->before_sleep.data = group;
-	ev_prepare_start(group->loop, &group->before_sleep);
-	ev_unref(group->loop);
+	struct group *group = userdata;
+
+	cell_on_batch(group->call, NULL, NULL);
+	(void)pthread_cond_signal(&group->writer.wake);
+	return false;
 }
 
 static int submit(struct group *group, struct job *job, struct cell_call *call)
@@ -416,17 +401,15 @@ static int submit(struct group *group, struct job *job, struct cell_call *call)
 		*group->queue_last = job;
 		group->queue_last = &job->next;
 		group->queued_bytes += job->size_bytes;
-		/* Who was alone is not kept waiting for others. */
-		if (group->n_queued++ == 0 && group->n_last > 1)
-			wake_later(group, call);
-		else if (group->n_queued == 1)
-			(void)pthread_cond_signal(&group->writer.wake);
+		if (group->n_queued++ == 0)
+			cell_on_batch(call, wake_writer, group);
 	}
 	(void)pthread_mutex_unlock(&group->writer.lock);
 	return r;
 }
 
-int job_wait(struct job **in, struct group *group, struct cell_call *call)
+/* As job_wait(), but 0 means only that the job is done. */
+static int write_on_thread(struct job **in, struct group *group, struct cell_call *call)
 {
 	struct job *job = *in;
 	int r = 0;
@@ -441,16 +424,43 @@ int job_wait(struct job **in, struct group *group, struct cell_call *call)
 		return r;
 	group->n_outstanding++;
 	r = cell_event_wait(call, &job->done);
-	if (!job->is_done) {
-		atomic_store(&job->is_cancelled, true);
-		job->is_abandoned = true;
-		*in = NULL;
-		return r;
-	}
-	if (job->status < 0)
-		return cell_refuse(call, job->status, "%s",
-				   job->err.code ? job->err.text : cell_status_name(job->status));
-	return 0;
+	if (job->is_done)
+		return 0;
+	atomic_store(&job->is_cancelled, true);
+	job->is_abandoned = true;
+	*in = NULL;
+	return r;
+}
+
+/* The thread has no job, so the engine is free. */
+static void write_on_loop(struct job *job, struct group *group)
+{
+	run_batch(group, job);
+	publish(group, job);
+	if (group->on_batch)
+		group->on_batch(group->userdata);
+}
+
+int job_wait(struct job **in, struct group *group, struct cell_call *call)
+{
+	struct job *job = *in;
+	bool is_alone = !group->n_outstanding && !job->is_solo && job->size_bytes <= LONE_BYTES;
+	uint64_t began_ns = is_alone ? clock_ns(CLOCK_MONOTONIC) : 0;
+	uint64_t frames = cell_frames_read(call);
+	int r = 0;
+
+	if (is_alone && lone_writer_is_proven(&group->lone, began_ns))
+		write_on_loop(job, group);
+	else
+		r = write_on_thread(in, group, call);
+	if (is_alone && frames == cell_frames_read(call) && !cell_frames_wait(call))
+		lone_writer_note(&group->lone, began_ns, clock_ns(CLOCK_MONOTONIC));
+	else
+		group->lone = (struct lone_writer){ 0 };
+	if (r == 0 && job->status < 0)
+		r = cell_refuse(call, job->status, "%s",
+				job->err.code ? job->err.text : cell_status_name(job->status));
+	return r;
 }
 
 void job_free(struct job *job)

@@ -3,6 +3,7 @@
  * all that wait into one transaction of the store, and one fsync serves them all.
  *
  * If that fails each is tried alone, so that nobody pays for what another one asked.
+ * For a lone writer (lone_writer.h) the loop does the thread's work.
  */
 #pragma once
 
@@ -19,7 +20,7 @@
 struct group;
 struct job;
 
-/* What a job does, on the writing thread, within a transaction. 0 or why not, with JOB's error. */
+/* What a job does, on either thread, within a transaction. 0 or why not, with JOB's error. */
 typedef int job_fn(struct engine *engine, struct job *job);
 
 struct job {
@@ -29,6 +30,7 @@ struct job {
 	const void *in;          /* of the type it was made with */
 	void *out;               /* the same; zeroed */
 	struct cell_arena arena;
+	struct cell_arena *scratch; /* only while the function runs; it stays in the cache */
 	struct cell_error err;
 	/* group_commit.c's */
 	job_fn *run;
@@ -56,11 +58,11 @@ struct group_doubt {
 };
 
 /*
- * Begin to write with ENGINE, which belongs to the thread until group_stop(). ON_BATCH is
- * called on the loop after each one.
+ * Begin to write with ENGINE, which belongs to the group until group_stop(). CALL is the
+ * program's own. ON_BATCH is called on the loop after each transaction.
  */
-int group_start(struct group **ret, struct engine *engine, struct pulse *pulse,
-		void (*on_batch)(void *userdata), void *userdata, struct cell_error *err);
+int group_start(struct group **ret, struct cell_call *call, struct engine *engine,
+		void (*on_batch)(void *userdata), void *userdata);
 /* Finish what waits, and end the thread. */
 void group_stop(struct group *group);
 

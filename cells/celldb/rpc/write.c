@@ -11,30 +11,34 @@
 #define NUMBERS_PER_BLOCK 100
 #define NUMBERS_MAX       10000
 
-/* The job's memory goes before the reply is sent. */
-static int rows_keep(struct cell_call *call, const struct cell_bytes *rows, size_t n,
-		     const struct cell_bytes **ret)
+/* Replace the N ROWS by copies in ARENA, before the memory that holds them goes. */
+static int rows_keep(struct cell_arena *arena, const struct cell_bytes **rows, size_t n,
+		     struct cell_error *err)
 {
-	struct cell_bytes *copy = cell_arena_calloc(cell_arena(call), n, sizeof *copy);
+	struct cell_bytes *copy = cell_arena_calloc(arena, n, sizeof *copy);
 
 	for (size_t i = 0; copy && i < n; i++) {
-		uint8_t *at = cell_arena_alloc(cell_arena(call), rows[i].len);
+		const struct cell_bytes *row = &(*rows)[i];
+		uint8_t *at = cell_arena_alloc(arena, row->len);
 
 		if (!at)
-			return no_memory(cell_error_slot(call), "an answer");
-		if (rows[i].len)
-			memcpy(at, rows[i].at, rows[i].len);
-		copy[i] = (struct cell_bytes){ .len = rows[i].len, .at = at };
+			return no_memory(err, "an answer");
+		if (row->len)
+			memcpy(at, row->at, row->len);
+		copy[i] = (struct cell_bytes){ .len = row->len, .at = at };
 	}
 	if (!copy)
-		return no_memory(cell_error_slot(call), "an answer");
-	*ret = copy;
+		return no_memory(err, "an answer");
+	*rows = copy;
 	return 0;
 }
 
 static int run_commit(struct engine *engine, struct job *job)
 {
-	return engine_commit(engine, &job->peer, job->in, job->out, &job->arena, &job->err);
+	struct table_committed *out = job->out;
+	int r = engine_commit(engine, &job->peer, job->in, out, job->scratch, &job->err);
+
+	return r < 0 ? r : rows_keep(&job->arena, &out->rows, out->n_rows, &job->err);
 }
 
 int serve_commit(struct cell_call *call, void *self, const struct table_commit_request *in,
@@ -52,7 +56,8 @@ int serve_commit(struct cell_call *call, void *self, const struct table_commit_r
 	done = job->out;
 	out->version = done->version;
 	out->n_rows = done->n_rows;
-	return done->n_rows ? rows_keep(call, done->rows, done->n_rows, &out->rows) : 0;
+	out->rows = done->rows;
+	return rows_keep(cell_arena(call), &out->rows, out->n_rows, cell_error_slot(call));
 }
 
 static int run_prepare(struct engine *engine, struct job *job)
@@ -74,7 +79,8 @@ int serve_prepare(struct cell_call *call, void *self, const struct table_prepare
 		return r;
 	done = job->out;
 	out->n_rows = done->n_rows;
-	return done->n_rows ? rows_keep(call, done->rows, done->n_rows, &out->rows) : 0;
+	out->rows = done->rows;
+	return rows_keep(cell_arena(call), &out->rows, out->n_rows, cell_error_slot(call));
 }
 
 static int run_decide(struct engine *engine, struct job *job)

@@ -38,6 +38,11 @@ void cell_drain_without_grace(struct cell_call *call);
 typedef bool cell_batch_fn(void *userdata);
 void cell_on_batch(struct cell_call *call, cell_batch_fn *fn, void *userdata);
 
+/* Frames that this process has read so far, from all peers. */
+uint64_t cell_frames_read(const struct cell_call *call);
+/* Whether a frame waits to be read, from any peer. Takes one system call at most. */
+bool cell_frames_wait(const struct cell_call *call);
+
 /*
  * As cell_invoke_wait(), but it never waits and never repeats the call: for a caller that
  * chooses the next server itself. A call without an answer is cancelled: CELL_UNAVAILABLE.
