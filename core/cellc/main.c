@@ -24,13 +24,12 @@ struct driver {
 	struct cell_arena arena;
 	struct command_line line;
 	struct compiler compiler;
-	struct plain_cache plain_cache;
 	const char *home; /* of the caches; NULL = they are off */
 	struct diag *diag;
 	struct compile_source *sources;
 	size_t n_sources;
 	const char *ide; /* LIST of `cellc --ide LIST`, or NULL */
-	int in; /* a copy of standard input, if a source is read from it; else -1 */
+	int in;          /* a copy of standard input, if a source is read from it; else -1 */
 	struct cell_error err;
 };
 
@@ -188,11 +187,8 @@ static int source_look(struct driver *driver, const struct command_input *input,
 				      driver->in, &driver->arena, &driver->err);
 	if (r != 0)
 		return r;
-	if (!scan_may_find(source->text.text, source->text.len)) {
-		plain_cache_add_files(&driver->plain_cache, source->text.text,
-				      source->text.len);
+	if (!scan_may_find(source->text.text, source->text.len))
 		return 0;
-	}
 	if (!driver->diag)
 		diag_open(driver);
 	cache = cell_arena_calloc(&driver->arena, 1, sizeof *cache);
@@ -212,9 +208,6 @@ static int source_look(struct driver *driver, const struct command_input *input,
 		      is_stdin ? "<stdin>" : input->path, &driver->arena, driver->diag);
 	unit_cache_capture(cache, false);
 	source->has_attributes = source->scan.n_attributes > 0;
-	if (!source->has_attributes)
-		plain_cache_add_files(&driver->plain_cache, source->text.text,
-				      source->text.len);
 	return r;
 }
 
@@ -274,25 +267,40 @@ static int ide(struct driver *driver, bool is_readable)
 	return r < 0;
 }
 
+/* Returns the reason if the sources need no preprocessing to be passed on, else NULL. */
+static const char *plain_prove(struct driver *driver)
+{
+	const struct survey_path *paths;
+	struct plain_cache cache;
+
+	plain_cache_init(&cache, driver->home, &driver->line, &driver->compiler,
+			 &driver->arena);
+	if (plain_cache_lookup(&cache))
+		return "no cell attributes (cached)";
+	if (!survey_is_plain(&driver->line, &driver->compiler, driver->home, &driver->arena,
+			     &paths))
+		return NULL;
+	plain_cache_store(&cache, paths);
+	return "no cell attributes";
+}
+
 static int look(struct driver *driver)
 {
+	const char *why;
 	bool any;
 	int r, status;
 
 	driver->home = cache_home(&driver->arena);
-	plain_cache_init(&driver->plain_cache, driver->home, &driver->line, &driver->compiler,
-			 &driver->arena);
-	if (!driver->ide && plain_cache_lookup(&driver->plain_cache))
-		return pass(driver, "no cell attributes (cached)");
+	why = driver->ide ? NULL : plain_prove(driver);
+	if (why)
+		return pass(driver, why);
 	r = sources_look(driver, &any);
 	if (driver->ide)
 		return ide(driver, r == 0);
 	if (r == PREPROCESS_REFUSED)
 		return pass(driver, "preprocessing failed");
-	if (r == 0 && !any) {
-		plain_cache_store(&driver->plain_cache);
-		return pass(driver, "no cell attributes");
-	}
+	if (r == 0 && !any)
+		return pass(driver, "no cell attributes after preprocessing");
 	if (r < 0 && (!driver->diag || !diag_errors(driver->diag)))
 		return fail(&driver->err);
 	status = r < 0 ? 1

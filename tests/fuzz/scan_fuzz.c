@@ -3,6 +3,7 @@
  * within the text, and what is overwritten leaves its length and its lines.
  */
 #include "cellc/source/scan.h"
+#include "cellc/plain/glance.h"
 #include "cellc/output/splice.h"
 
 #include <cell/cell.h>
@@ -59,6 +60,13 @@ static void check_attribute(const struct attribute *attribute, size_t len)
 	}
 }
 
+static bool on_name(void *end, enum glance_kind kind, const char *name, size_t len)
+{
+	(void)kind;
+	cell_assert(name + len <= (const char *)end);
+	return true;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct diag_options options = { .as_json = true };
@@ -76,6 +84,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	cell_arena_init(&arena, 0);
 	r = scan_text(&unit.scan, text, size, "main.c", &arena, diag);
 	cell_assert((r < 0) == (diag_errors(diag) > 0));
+	/* The quick look misses nothing that the scanner finds. */
+	cell_assert(glance_has_scope(text, size) || unit.scan.n_attributes == 0);
+	(void)glance_directives(text, size, true, on_name, text + size);
 	for (size_t i = 0; i < unit.scan.n_attributes; i++) {
 		const struct attribute *attribute = &unit.scan.attributes[i];
 

@@ -1,9 +1,10 @@
 #!/usr/bin/env bats
-# How many instructions cellc itself takes, in user space, for what it does most: a file that it
-# knows to have no attributes, and one whose expansion it remembers. The compiler is not counted.
+# How many instructions cellc itself takes, in user space, for what it does most: a file without
+# attributes, and one whose expansion it remembers. The compiler is not counted.
 #
 #                                  measured (gcc 12, x86-64 with AVX2)
 #   no attributes, known            356,000
+#   no attributes, new              871,000
 #   remembered, nobody asked      1,530,000
 #   remembered, macro cell asked  1,670,000
 #   1,000 files more in the lock  9,900,000
@@ -69,6 +70,24 @@ takes() {
 	touch -d '1 minute ago' plain.c
 	until cellc --cellc-verbose -c plain.c 2>&1 | grep -q 'no cell attributes (cached)'; do :; done
 	takes 410000 -c plain.c
+}
+
+# traced CALLS WORDS...: the file trace gets these system calls of cellc and its children
+traced() {
+	strace -o /dev/null true || skip "NOTHING IS COUNTED: strace is not permitted here"
+	strace -f -qq -z -e trace="$1" -o trace cellc "${@:2}"
+}
+
+@test "a new file without attributes is compiled without preprocessing it first" {
+	printf '#include <stdio.h>\nint main(void) { return puts("hi") < 0; }\n' >plain.c
+	# This asks the compiler for its folders.
+	cellc -c plain.c
+	traced execve -DNEW -c plain.c
+	[ "$(grep -c 'execve("[^"]*/cc1"' trace)" -eq 1 ]
+	# Another macro makes it a new command.
+	count -DOTHER -c plain.c
+	echo "instructions: $count"
+	[ "$count" -lt 1000000 ]
 }
 
 # alpha: run a provider of that namespace

@@ -476,6 +476,76 @@ text() {
 	[ -z "$(CELLC_FLAGS='--features t=off' verbose)" ]
 }
 
+# route COMPILER_WORD...: how cellc treats x.c: "survey", "preprocessor" or "expanded"
+route() {
+	local said
+	said=$(cellc --cellc-verbose --features t=off -std=gnu2x -fsyntax-only "$@" x.c 2>&1) || true
+	case $said in
+	*"passed to the compiler: no cell attributes after preprocessing"*) echo preprocessor ;;
+	*"passed to the compiler: no cell attributes"*) echo survey ;;
+	"") echo expanded ;;
+	*) echo "$said" ;;
+	esac
+}
+
+# routes <LINES: each has the route, the text of x.c for printf, and options, between bars
+routes() {
+	local wanted text options got
+	while IFS='|' read -r wanted text options; do
+		printf "$text" >x.c
+		got=$(route $options)
+		[ "$got" = "$wanted" ] || { echo "$CELLC_CC $options: $text: $got"; return 1; }
+	done
+}
+
+@test "an attribute is found, by whichever way it reaches the compiler" {
+	cd "$dir/plain"
+	mkdir one two real
+	echo '[[t::x]] extern int x;' | tee t.h two/next.h real/beside.h >two/deep.h
+	echo '#include_next "next.h"' >one/next.h
+	echo '#include "beside.h"' >real/target.h
+	ln -s "$PWD/real/target.h" one/link-with-a-name-longer-than-its-target.h
+	for CELLC_CC in gcc clang; do
+		export CELLC_CC
+		routes <<-'L'
+			expanded|<:<:t::x:>:> int x;\n
+			expanded|#define KEY [[t::x]]\n#define JOIN(a, b) a##b\nJOIN(K, EY) int x;\n
+			expanded|int y;\n|-include t.h
+			expanded|#define NAME "t.h"\n#include NAME\n
+			expanded|#include NAME\n|-DNAME="t.h"
+			expanded|#include <next.h>\n|-Ione -isystem two
+			expanded|#include <deep.h>\n|-Wp,-Itwo
+		L
+		C_INCLUDE_PATH=two routes <<<'expanded|#include <deep.h>\n'
+		CELLC_CC="$CELLC_CC -Itwo" routes <<<'expanded|#include <deep.h>\n'
+	done
+	CELLC_CC=gcc routes <<<'expanded|KEY int x;\n|-DKEY=[[t::x]]'
+	CELLC_CC="gcc -include t.h" routes <<<'expanded|int y;\n'
+	# gcc looks beside the target of a system header that is a link, if that path is shorter.
+	CELLC_CC=gcc routes <<<"expanded|#include <link-with-a-name-longer-than-its-target.h>\n|-isystem $PWD/one"
+	# A script may add other folders each time.
+	printf '#!/bin/sh\nexec gcc $MORE "$@"\n' >script
+	chmod +x script
+	CELLC_CC=$PWD/script routes <<<'preprocessor|int y;\n'
+	MORE=-Itwo CELLC_CC=$PWD/script routes <<<'expanded|#include <deep.h>\n'
+}
+
+@test "ordinary sources need no preprocessing" {
+	cd "$dir/plain"
+	printf '#pragma once\n#include "../sub/loop.h"\n' >sub/loop.h
+	for CELLC_CC in gcc clang; do
+		export CELLC_CC
+		routes <<-L
+			survey|#include <limits.h>\\n#include <math.h>\\n#include <cell/attr.h>\\n|-I$CELL_TOP/core/include -O2 -g -Wall
+			survey|#include "sub/loop.h"\\n|-MMD -Wp,-DNDEBUG
+			survey|#ifdef _WIN32\\n#include <windows.h>\\n#endif\\n
+			survey|#ifdef USER_H\\n#include USER_H\\n#endif\\n
+			survey|#ifdef __cplusplus\\nstd::size_t n;\\n#endif\\n
+			preprocessor|#if 0\\n[[t::x]];\\n#endif\\n
+		L
+	done
+}
+
 @test "objects that disagree on a layout are not linked" {
 	cd "$dir/plain"
 	note() {

@@ -9,86 +9,16 @@
 #include "../expand/session.h"
 #include "../util/writer.h"
 
-#include <cell/internal/clock.h>
 #include <cell/internal/trust.h>
-#include <elf.h>
-#include <link.h>
 #include <sodium/core.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 /* The largest manifest that is hashed. */
 #define MANIFEST_MAX (1024 * 1024)
 
 /* ---- the key ---- */
-
-static struct file_stamp file_stamp_of(const char *path)
-{
-	struct file_stamp program = { .path = path };
-	struct stat st;
-
-	if (stat(path, &st) == 0) {
-		program.size = (uint64_t)st.st_size;
-		program.mtime_ns = time_ns(st.st_mtim);
-		program.inode = (uint64_t)st.st_ino;
-	}
-	return program;
-}
-
-struct build {
-	const void *id;
-	size_t len;
-};
-
-/* Find the build id in the ELF notes at NOTES. */
-static void notes_search(const char *notes, size_t len, size_t align, struct build *build)
-{
-	for (size_t at = 0; len - at >= sizeof(ElfW(Nhdr));) {
-		ElfW(Nhdr) note;
-		size_t name = at + sizeof note, body, end;
-
-		memcpy(&note, notes + at, sizeof note);
-		body = (name + note.n_namesz + align - 1) & ~(align - 1);
-		end = (body + note.n_descsz + align - 1) & ~(align - 1);
-		if (end > len || end < body)
-			return;
-		if (note.n_type == NT_GNU_BUILD_ID && note.n_namesz == 4 &&
-		    memcmp(notes + name, "GNU", 4) == 0)
-			*build = (struct build){ notes + body, note.n_descsz };
-		at = end;
-	}
-}
-
-/* The first is the program itself. */
-static int on_object(struct dl_phdr_info *info, size_t size, void *userdata)
-{
-	(void)size;
-	for (size_t i = 0; i < info->dlpi_phnum; i++)
-		if (info->dlpi_phdr[i].p_type == PT_NOTE)
-			notes_search((const char *)info->dlpi_addr +
-					     info->dlpi_phdr[i].p_vaddr,
-				     info->dlpi_phdr[i].p_memsz,
-				     info->dlpi_phdr[i].p_align == 8 ? 8 : 4, userdata);
-	return 1;
-}
-
-/* Identify this build of cellc: by its build id, else by its file. */
-static struct build build_find(struct cell_arena *arena)
-{
-	struct build build = { .id = NULL };
-	struct file_stamp *program;
-
-	(void)dl_iterate_phdr(on_object, &build);
-	if (!build.id) {
-		program = must_new(arena, struct file_stamp, 1);
-		*program = file_stamp_of("/proc/self/exe");
-		build = (struct build){ &program->size,
-					sizeof *program - sizeof program->path };
-	}
-	return build;
-}
 
 int project_for_command(struct project *ret, const struct command_line *line,
 			const char *path, struct cell_arena *arena, struct cell_error *err)
@@ -113,7 +43,7 @@ void unit_cache_init(struct unit_cache *ret, const struct command_line *line,
 	static const struct cache_limits limits = { .entries = UNIT_CACHE_ENTRIES_MAX,
 						    .bytes = UNIT_CACHE_BYTES_MAX,
 						    .entry = UNIT_CACHE_ENTRY_MAX };
-	struct build build = build_find(arena);
+	struct build_stamp build = build_stamp_find(arena);
 	struct unit_key of = {
 		.build = build.id,
 		.build_len = build.len,
@@ -173,14 +103,6 @@ static bool files_hold(const struct unit_cache *cache, const struct unit_entry *
 			return false;
 	}
 	return true;
-}
-
-static bool file_is_unchanged(const struct file_stamp *then)
-{
-	struct file_stamp now = file_stamp_of(then->path);
-
-	return !*then->path || (now.size == then->size && now.mtime_ns == then->mtime_ns &&
-				now.inode == then->inode);
 }
 
 /*
@@ -243,7 +165,7 @@ static bool entry_is_valid(struct unit_cache *cache, const struct unit_entry *en
 	struct lock *locks;
 	struct providers providers;
 
-	if (!file_is_unchanged(&entry->libclang))
+	if (!file_stamp_is_current(&entry->libclang))
 		return false;
 	for (size_t i = 0; i < entry->n_files; i++)
 		if (!accept_path(entry->files[i].path))

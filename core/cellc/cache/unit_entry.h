@@ -12,6 +12,7 @@
 #include "../expand/expand.h"
 #include "../lock/lock.h"
 #include "cache_file.h"
+#include "stamp.h"
 
 #define UNIT_HASH_SIZE CACHE_HASH_SIZE
 
@@ -37,12 +38,6 @@ struct unit_message {
 	struct place place;
 	const char *ns; /* NULL = none */
 	const char *text;
-};
-
-/* Identifies a version of a file. */
-struct file_stamp {
-	const char *path; /* "" = none */
-	uint64_t size, mtime_ns, inode;
 };
 
 /* The caller owns strings and lists. After unit_entry_decode() they are in its arena. */

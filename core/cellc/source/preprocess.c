@@ -8,26 +8,6 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Variables by which the first step would write what the second one writes again. */
-static char **environment(struct cell_arena *arena)
-{
-	static const char *const dropped[] = { "DEPENDENCIES_OUTPUT=",
-					       "SUNPRO_DEPENDENCIES=" };
-	size_t n = 0, kept = 0;
-	char **copy;
-
-	if (!getenv("DEPENDENCIES_OUTPUT") && !getenv("SUNPRO_DEPENDENCIES"))
-		return environ;
-	while (environ[n])
-		n++;
-	copy = cell_arena_calloc(arena, n + 1, sizeof *copy);
-	for (size_t i = 0; copy && i < n; i++)
-		if (strncmp(environ[i], dropped[0], strlen(dropped[0])) != 0 &&
-		    strncmp(environ[i], dropped[1], strlen(dropped[1])) != 0)
-			copy[kept++] = environ[i];
-	return copy;
-}
-
 /* -MD with every name spelled out, as nothing is derived from -o here. */
 static const char *const *dependency_words(const struct command_line *line,
 					   const char *source, int fd,
@@ -184,7 +164,7 @@ int preprocess_source(struct preprocessed *ret, const struct command_line *line,
 	struct attempt attempt = { .compiler = compiler,
 				   .preprocess = line->preprocess,
 				   .input = input,
-				   .environment = environment(arena),
+				   .environment = process_environment(arena),
 				   .in = stdin_fd,
 				   .out = process_memory("text", err),
 				   .messages = process_memory("messages", err),
@@ -196,7 +176,7 @@ int preprocess_source(struct preprocessed *ret, const struct command_line *line,
 	if (r >= 0) {
 		attempt.dependencies =
 			dependency_words(line, source->path, attempt.rules, arena);
-		r = attempt.dependencies && attempt.environment
+		r = attempt.dependencies
 			    ? preprocess_into(&made, &attempt, arena, err)
 			    : cell_fail(err, -ENOMEM, "preprocessing '%s'", source->path);
 	}

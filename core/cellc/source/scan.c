@@ -43,14 +43,17 @@ static bool has_continued_word(const char *text, size_t len)
 	return false;
 }
 
+bool scan_may_open(const char *text, size_t len)
+{
+	return has_continued_word(text, len) || has_brackets(text, len) ||
+	       has_pair(text, len, '<', ':') || memmem(text, len, "CELL", 4) != NULL;
+}
+
 bool scan_may_find(const char *text, size_t len)
 {
 	/* No spelling goes without "::", and hardly any C has it. */
-	if (has_continued_word(text, len))
-		return true;
-	return has_pair(text, len, ':', ':') &&
-	       (has_brackets(text, len) || has_pair(text, len, '<', ':') ||
-		memmem(text, len, "CELL", 4) != NULL);
+	return has_continued_word(text, len) ||
+	       (has_pair(text, len, ':', ':') && scan_may_open(text, len));
 }
 
 void scan_refresh_lines(struct scanner *scanner)

@@ -56,8 +56,14 @@ struct scan {
 	bool has_directives;          /* #define lines: macros are not expanded yet */
 };
 
+/* Whether the token NS names a compiler's namespace, such as gnu. */
+bool scan_is_foreign(const struct lexer *lexer, const struct token *ns);
+
 /* Whether the text can hold an attribute at all: a quick look for "[[" and "CELL(". */
 bool scan_may_find(const char *text, size_t len);
+
+/* Half of that look: whether a list of attributes may begin in the text. */
+bool scan_may_open(const char *text, size_t len);
 
 /*
  * Scan LEN bytes at TEXT, the preprocessed form of MAIN_FILE. Results live in ARENA and

@@ -36,7 +36,7 @@ struct list {
 	bool is_call;
 };
 
-static bool is_foreign(const struct lexer *lexer, const struct token *ns)
+bool scan_is_foreign(const struct lexer *lexer, const struct token *ns)
 {
 	static const char *const known[] = { "gnu", "__gnu__", "clang", "_Clang",
 					     "gcc", "msvc",    "omp",   "gsl" };
@@ -109,7 +109,7 @@ static const char *read_item(struct scanner *scanner, struct token *token, struc
 	scan_next(scanner, token);
 	if (token->kind == TOKEN_PUNCTUATOR && token->punctuator == PUNCTUATOR_SCOPE) {
 		item->ns = item->name;
-		item->is_ours = !is_foreign(lexer, &item->ns);
+		item->is_ours = !scan_is_foreign(lexer, &item->ns);
 		if (scan_next(scanner, token) != TOKEN_IDENTIFIER)
 			return "a name must follow '::'";
 		item->name = *token;

@@ -4,6 +4,8 @@
  */
 #include "process.h"
 
+#include "writer.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -120,6 +122,25 @@ int process_folder(const char *folder, char *path, size_t size, struct cell_erro
 }
 
 /* ---- running ---- */
+
+char **process_environment(struct cell_arena *arena)
+{
+	static const char *const dropped[] = { "DEPENDENCIES_OUTPUT=",
+					       "SUNPRO_DEPENDENCIES=" };
+	size_t n = 0, kept = 0;
+	char **copy;
+
+	if (!getenv("DEPENDENCIES_OUTPUT") && !getenv("SUNPRO_DEPENDENCIES"))
+		return environ;
+	while (environ[n])
+		n++;
+	copy = must_new(arena, char *, n);
+	for (size_t i = 0; i < n; i++)
+		if (strncmp(environ[i], dropped[0], strlen(dropped[0])) != 0 &&
+		    strncmp(environ[i], dropped[1], strlen(dropped[1])) != 0)
+			copy[kept++] = environ[i];
+	return copy;
+}
 
 static int actions_fill(posix_spawn_file_actions_t *actions, const struct process *process)
 {

@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include <cell/arena.h>
 #include <cell/error.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -22,6 +23,9 @@ struct process {
 		.path = (program), .argv = (words), .in = -1, .out = -1, .err = -1,          \
 		.kept = -1                                                                   \
 	}
+
+/* Our environment without the variables that make a compiler write dependency files. */
+char **process_environment(struct cell_arena *arena);
 
 /*
  * Run it to its end. *RET_STATUS is its exit status, or 128 + N if signal N ended it. A

@@ -76,11 +76,13 @@ static void setup(void)
 	ck_assert_int_eq(mkdir("first", 0700), 0);
 	ck_assert_int_eq(mkdir("inc/sub", 0700), 0);
 	put("b.c", "#include \"b.h\"\n");
-	put("inc/b.h", "int b;\n");
+	put("inc/b.h", "#include <sub/s.h>\n");
 	put("inc/sub/s.h", "int s;\n");
 	home = cell_arena_printf(&arena, "%s/cache", folder);
-	compiler = (struct compiler){ .path = "/usr/bin/gcc", .words = words, .n_words = 1 };
-	parse("-Ifirst -Iinc -c b.c -o out.o");
+	compiler = (struct compiler){
+		.path = "/usr/bin/gcc", .inner = "/usr/bin/gcc", .words = words, .n_words = 1
+	};
+	parse("-Ifirst -Ilater -Iinc -c b.c -o out.o");
 	begin();
 }
 
@@ -94,15 +96,18 @@ static void teardown(void)
 	cell_arena_deinit(&arena);
 }
 
-static const char text[] = "# 1 \"b.c\"\n# 1 \"<built-in>\"\n# 1 \"/nowhere//\"\n"
-			   "# 1 \"inc/b.h\" 1\nint b;\n# 1 \"inc/sub/s.h\" 1 3\n"
-			   "# 2 \"b.c\" 2\n#line 7 \"from.y\"\n";
+static void survey_and_store(void)
+{
+	const struct survey_path *paths;
+
+	ck_assert(survey_is_plain(&line, &compiler, home, &arena, &paths));
+	plain_cache_store(&cache, paths);
+}
 
 static void store(void)
 {
 	begin();
-	plain_cache_add_files(&cache, text, strlen(text));
-	plain_cache_store(&cache);
+	survey_and_store();
 }
 
 static bool is_clean(void)
@@ -123,13 +128,16 @@ END_TEST
 START_TEST(knows_only_the_same_command)
 {
 	store();
-	parse("-Ifirst -Iinc -DX -c b.c -o out.o");
+	parse("-Ifirst -Ilater -Iinc -DX -c b.c -o out.o");
 	ck_assert(!is_clean());
-	parse("-Ifirst -Iinc -c b.c -o out.o");
+	parse("-Ifirst -Ilater -Iinc -c b.c -o out.o");
 	ck_assert(is_clean());
 	compiler.mtime_ns++;
 	ck_assert(!is_clean());
 	compiler.mtime_ns--;
+	setenv("CPATH", "inc", 1);
+	ck_assert(!is_clean());
+	unsetenv("CPATH");
 	ck_assert_int_eq(chdir("inc"), 0);
 	ck_assert(!is_clean());
 }
@@ -145,21 +153,12 @@ START_TEST(forgets_when_a_header_changes)
 	ck_assert(!is_clean());
 	put("inc/b.h", "int b;\n");
 	store();
-	/* The same size and mtime: ctime and the hash tell. */
+	/* The same size and mtime: ctime tells. */
 	ck_assert_int_eq(stat("inc/b.h", &before), 0);
 	put("inc/b.h", "int c;\n");
 	times[0] = times[1] = before.st_mtim;
 	ck_assert_int_eq(utimensat(AT_FDCWD, "inc/b.h", times, 0), 0);
 	ck_assert(!is_clean());
-}
-END_TEST
-
-START_TEST(minds_no_touch)
-{
-	store();
-	put_aged("inc/b.h", "int b;\n", 5);
-	put_aged("b.c", "#include \"b.h\"\n", 5);
-	ck_assert(is_clean());
 }
 END_TEST
 
@@ -208,10 +207,25 @@ START_TEST(minds_no_objects_that_come_and_go)
 }
 END_TEST
 
-START_TEST(forgets_when_the_file_of_a_line_directive_appears)
+START_TEST(forgets_when_a_search_folder_appears)
 {
 	store();
-	put("from.y", "");
+	ck_assert_int_eq(mkdir("later", 0700), 0);
+	ck_assert(!is_clean());
+}
+END_TEST
+
+START_TEST(forgets_when_a_link_leads_elsewhere)
+{
+	run("mkdir far far/one far/two && ln -s ../far/now first/sub");
+	store();
+	ck_assert(is_clean());
+	/* The folder of the first link does not change. */
+	run("ln -s one far/now");
+	ck_assert(!is_clean());
+	store();
+	ck_assert(is_clean());
+	run("ln -sfn two far/now");
 	ck_assert(!is_clean());
 }
 END_TEST
@@ -222,37 +236,8 @@ START_TEST(relies_on_nothing_that_has_just_changed)
 	ck_assert(is_clean());
 	put_aged("inc/b.h", "int d;\n", 0);
 	plain_cache_init(&cache, home, &line, &compiler, &arena);
-	plain_cache_add_files(&cache, text, strlen(text));
-	plain_cache_store(&cache);
+	survey_and_store();
 	ck_assert(!is_clean());
-}
-END_TEST
-
-START_TEST(keeps_nothing_of_a_source_that_asks_for_headers)
-{
-	put("b.c", "#if __has_include(\"x.h\")\n#include \"x.h\"\n#endif\n");
-	store();
-	ck_assert(!is_clean());
-}
-END_TEST
-
-START_TEST(keeps_nothing_of_what_it_cannot_follow)
-{
-	static const char *const words[] = { "-I=inc -c b.c", "-imacros x -c b.c",
-					     "-x c -c -", "-Xpreprocessor -Iinc -c b.c" };
-
-	for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-		parse(words[i]);
-		store();
-		ck_assert_msg(!is_clean(), "%s", words[i]);
-	}
-	parse("-c b.c");
-	setenv("CPATH", "inc", 1);
-	store();
-	ck_assert(!is_clean());
-	unsetenv("CPATH");
-	store();
-	ck_assert(is_clean());
 }
 END_TEST
 
@@ -342,15 +327,13 @@ static Suite *suite(void)
 	tcase_add_test(t, knows_what_it_has_kept);
 	tcase_add_test(t, knows_only_the_same_command);
 	tcase_add_test(t, forgets_when_a_header_changes);
-	tcase_add_test(t, minds_no_touch);
 	tcase_add_test(t, forgets_when_a_header_goes);
 	tcase_add_test(t, forgets_when_another_header_would_be_found_first);
 	tcase_add_test(t, forgets_when_a_header_appears_in_a_folder_that_was_there);
 	tcase_add_test(t, minds_no_objects_that_come_and_go);
-	tcase_add_test(t, forgets_when_the_file_of_a_line_directive_appears);
+	tcase_add_test(t, forgets_when_a_search_folder_appears);
+	tcase_add_test(t, forgets_when_a_link_leads_elsewhere);
 	tcase_add_test(t, relies_on_nothing_that_has_just_changed);
-	tcase_add_test(t, keeps_nothing_of_a_source_that_asks_for_headers);
-	tcase_add_test(t, keeps_nothing_of_what_it_cannot_follow);
 	tcase_add_test(t, does_without_a_cache);
 	tcase_add_test(t, takes_a_damaged_entry_for_none);
 	tcase_add_test(t, bears_many_writers);
