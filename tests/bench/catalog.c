@@ -83,6 +83,8 @@ static const struct peer peers[PEER_COUNT] = {
 		"redis", "redis-server libhiredis-dev", WAITING_TABLE, false },
 	[PEER_POSTGRES] = { "postgres", "PostgreSQL",
 		"postgres", "postgresql libpq-dev", WAITING_TABLE, false },
+	[PEER_DISK] = { "disk", "write and fdatasync alone",
+		"disk", "", WAITING_TABLE, false },
 	[PEER_NODE] = { "node", "a Cell node",
 		"node", "", WAITING_FLOOR, false },
 };
@@ -122,6 +124,7 @@ static const char *const metric_names[METRIC_COUNT] = {
 	[METRIC_WRITES_16_PER_S] = "writes_16_per_s",
 	[METRIC_WRITES_64_PER_S] = "writes_64_per_s",
 	[METRIC_WRITES_64_P99_US] = "writes_64_p99_us",
+	[METRIC_WRITES_64_CPU_US] = "writes_64_cpu_us",
 	[METRIC_READ_P50_US] = "read_p50_us",
 	[METRIC_READ_P99_US] = "read_p99_us",
 	[METRIC_SCAN_ROWS_PER_S] = "scan_rows_per_s",

@@ -51,6 +51,7 @@ static const struct column table_columns[] = {
 	{ "16 w/s", STAGE_TABLE, METRIC_WRITES_16_PER_S },
 	{ "64 w/s", STAGE_TABLE, METRIC_WRITES_64_PER_S },
 	{ "p99 us", STAGE_TABLE, METRIC_WRITES_64_P99_US },
+	{ "CPU us/w", STAGE_TABLE, METRIC_WRITES_64_CPU_US },
 	{ "read p50 us", STAGE_TABLE, METRIC_READ_P50_US },
 	{ "p99 us", STAGE_TABLE, METRIC_READ_P99_US },
 	{ "scan rows/s", STAGE_TABLE, METRIC_SCAN_ROWS_PER_S },

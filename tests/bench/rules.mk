@@ -20,7 +20,7 @@ bench_if_header = $(shell printf '\043include <%s>\n' $(2) | \
 	$(CC) -E - >/dev/null 2>&1 && echo $(1))
 
 # With a table: they share table.c as well.
-BENCH_TABLES := celldb $(call bench_if,sqlite,sqlite3) $(call bench_if,redis,hiredis) \
+BENCH_TABLES := celldb disk $(call bench_if,sqlite,sqlite3) $(call bench_if,redis,hiredis) \
 	$(call bench_if,postgres,libpq)
 BENCH_C := cell floor link mesh ring tls unix $(call bench_if,zmq,libzmq) $(call bench_if,sdbus,libsystemd) \
 	$(call bench_if,nats,libnats) $(call bench_if_header,nng,nng/nng.h) $(BENCH_TABLES)

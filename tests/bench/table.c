@@ -47,8 +47,28 @@ static void result(const struct table_run *run, const char *metric, double value
 	bench_result(run->pair->variant->name, metric, value);
 }
 
+/* Seconds that all CPUs have worked: a database's processes and kernel threads are many. */
+static double busy_seconds(void)
+{
+	FILE *file = fopen("/proc/stat", "re");
+	char line[256], *at = line + strlen("cpu");
+	double ticks = 0;
+
+	if (!file || !fgets(line, sizeof line, file))
+		bench_die("reading /proc/stat: %s", strerror(errno));
+	(void)fclose(file);
+	/* user, nice, system, idle, iowait, irq, softirq */
+	for (int i = 0; i < 7; i++) {
+		double field = strtod(at, &at);
+
+		ticks += i == 3 || i == 4 ? 0 : field;
+	}
+	return ticks / (double)sysconf(_SC_CLK_TCK);
+}
+
 static void writes_measure(struct table_run *run, unsigned ms, const struct table_ops *ops)
 {
+	double busy = 0;
 	char metric[32];
 
 	(void)phase_begin(run, ms / 8);
@@ -57,12 +77,15 @@ static void writes_measure(struct table_run *run, unsigned ms, const struct tabl
 		uint64_t began = phase_begin(run, ms);
 		double seconds;
 
+		busy = busy_seconds();
 		ops->writes(run, clients[i]);
+		busy = busy_seconds() - busy;
 		seconds = (double)(bench_now_ns() - began) / 1e9;
 		(void)snprintf(metric, sizeof metric, "writes_%u_per_s", clients[i]);
 		result(run, metric, (double)run->hist.count / seconds);
 	}
 	result(run, "writes_64_p99_us", hist_percentile(&run->hist, 0.99) / 1e3);
+	result(run, "writes_64_cpu_us", busy * 1e6 / (double)run->hist.count);
 }
 
 /* The first eighth warms up. */
