@@ -52,6 +52,7 @@ struct daemon {
 	struct list dropped;   /* of struct process: freed when the turn is over */
 	unsigned n_clients, n_unproven;
 	struct list spawns;      /* of struct spawn; ended ones until they are cleaned up */
+	char checked_user[33];   /* cell-sandbox has worked for this default user; or "" */
 	ev_timer timer;          /* the kernel's next deadline */
 	ev_timer again;          /* there is work left for another turn */
 	ev_timer accept_again;   /* accepting failed; try again */

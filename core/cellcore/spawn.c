@@ -114,7 +114,8 @@ static int child_argv(struct daemon *daemon, const struct kernel_instance *insta
 static bool env_is_ours(const char *entry)
 {
 	static const char *const names[] = { "CELL_RUNDIR=", "CELL_STATEDIR=", "CELL_CONTROL_FD=",
-					     "NOTIFY_SOCKET=", "WATCHDOG_", "LISTEN_" };
+					     "CELL_CHECKED_USER=", "NOTIFY_SOCKET=", "WATCHDOG_",
+					     "LISTEN_" };
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
 		if (strncmp(entry, names[i], strlen(names[i])) == 0)
@@ -129,7 +130,7 @@ static int child_env(struct daemon *daemon, struct child *child, struct cell_err
 
 	while (environ[n])
 		n++;
-	child->env = cell_arena_calloc(&daemon->arena, n + 4, sizeof *child->env);
+	child->env = cell_arena_calloc(&daemon->arena, n + 5, sizeof *child->env);
 	if (!child->env)
 		return cell_fail(err, -ENOMEM, "copying the environment");
 	for (size_t i = 0; i < n; i++)
@@ -140,7 +141,11 @@ static int child_env(struct daemon *daemon, struct child *child, struct cell_err
 	/* cell-sandbox refuses to show these two folders, and does not pass their names on. */
 	own[1] = cell_arena_printf(&daemon->arena, "CELL_RUNDIR=%s", daemon->rundir);
 	own[2] = cell_arena_printf(&daemon->arena, "CELL_STATEDIR=%s", daemon->statedir);
-	return own[0] && own[1] && own[2] ? 0 : cell_fail(err, -ENOMEM, "copying the environment");
+	/* Not an option, which an older cell-sandbox would refuse. */
+	own[3] = cell_arena_printf(&daemon->arena, "CELL_CHECKED_USER=%s", daemon->checked_user);
+	if (!own[0] || !own[1] || !own[2] || !own[3])
+		return cell_fail(err, -ENOMEM, "copying the environment");
+	return 0;
 }
 
 static int child_prepare(struct daemon *daemon, const struct kernel_instance *instance,
@@ -383,14 +388,26 @@ void spawn_work(struct daemon *daemon, struct kernel_instance *instance, unsigne
 		spawn_tell(instance, FRAME_REQUEST, "Pulse", &(struct common_empty){ 0 });
 }
 
+/* If TEXT has KEY, copy what follows it, up to the next quote, to OUT. */
+static void status_take(const char *text, const char *key, char *out, size_t size)
+{
+	const char *at = strstr(text, key);
+
+	if (!at)
+		return;
+	at += strlen(key);
+	(void)snprintf(out, size, "%.*s", (int)strcspn(at, "\""), at);
+}
+
 /*
  * bwrap reports its child's pid here, so that TERM reaches a cell that is not ready yet.
- * cell-sandbox reports why it failed. False at the end of the pipe.
+ * cell-sandbox reports what it has checked, and why it failed. False at the end of the pipe.
  */
 static bool status_read(struct spawn *spawn)
 {
-	static const char pid_key[] = "\"child-pid\": ", failure_key[] = "\"failure\": \"";
-	char text[CELL_ERROR_TEXT_MAX + 32];
+	static const char pid_key[] = "\"child-pid\": ";
+	struct daemon *daemon = spawn->daemon;
+	char text[CELL_ERROR_TEXT_MAX + 128];
 	ssize_t n = read(spawn->status, text, sizeof text - 1);
 	char *at;
 
@@ -401,12 +418,9 @@ static bool status_read(struct spawn *spawn)
 	if (at && spawn->cell_pidfd < 0)
 		spawn->cell_pidfd =
 			pidfd_open((pid_t)strtol(at + strlen(pid_key), NULL, 10), 0);
-	at = strstr(text, failure_key);
-	if (at) {
-		at += strlen(failure_key);
-		at[strcspn(at, "\"")] = 0;
-		(void)snprintf(spawn->failure, sizeof spawn->failure, "%s", at);
-	}
+	status_take(text, "\"checked-user\": \"", daemon->checked_user,
+		    sizeof daemon->checked_user);
+	status_take(text, "\"failure\": \"", spawn->failure, sizeof spawn->failure);
 	return true;
 }
 
@@ -511,6 +525,9 @@ static void spawn_ended(struct spawn *spawn, const siginfo_t *info)
 
 	if (spawn->status >= 0)
 		(void)status_read(spawn);
+	/* The sandbox may be the cause. The next start checks it again, and can explain. */
+	if (!instance->ready_ns)
+		daemon->checked_user[0] = 0;
 	end_reason(spawn, info, reason, sizeof reason);
 	cell_log(end.is_clean ? CELL_LOG_INFO : CELL_LOG_WARN, "spawn", "ended",
 		 "instance=%s reason=\"%s\"", spawn->name,

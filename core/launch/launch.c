@@ -58,6 +58,7 @@ static int configure(struct launch *launch, struct cell_error *err)
 	if (launch->daemon.conf.node[0])
 		(void)snprintf(conf.node, sizeof conf.node, "%s", launch->daemon.conf.node);
 	launch->daemon.conf = conf;
+	launch->daemon.checked_user[0] = 0; /* the machine's users may have changed, too */
 	return 0;
 }
 

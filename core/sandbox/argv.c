@@ -58,11 +58,14 @@ static void word_add_number(struct words *words, const char *option, uint64_t nu
 	word_add(words, cell_arena_printf(words->arena, "%" PRIu64, number));
 }
 
-/* FD's bytes as a read-only file. */
+/*
+ * FD's bytes as a file in the root, which becomes read-only at the end. A mount of its own
+ * would make bwrap read and parse the whole mount table once more.
+ */
 static void file_add(struct words *words, int fd, const char *perms, const char *path)
 {
 	words_add(words, "--perms", perms, NULL);
-	word_add_number(words, "--ro-bind-data", (uint64_t)fd);
+	word_add_number(words, "--file", (uint64_t)fd);
 	word_add(words, path);
 }
 

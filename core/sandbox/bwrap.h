@@ -17,8 +17,8 @@ struct bwrap {
 int bwrap_find(struct bwrap *ret, struct cell_error *err);
 
 /*
- * Whether bwrap can make its namespaces for this process, as the user it now is. Takes a
- * quarter of a millisecond if it can.
+ * Whether bwrap can make its namespaces for this process, as the user it now is. It makes
+ * some of them in a child, which takes about a tenth of a cell's start.
  *
  * Returns 0, or CELL_PERMISSION_DENIED with the setting that forbids it, and the way out.
  */

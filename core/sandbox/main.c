@@ -57,6 +57,8 @@ struct options {
 	const char *user;
 	uint32_t instance;
 	int status_fd;
+	const char *checked_user; /* sandboxes have worked for this default user; or NULL */
+	bool reports_check;       /* on status_fd */
 	bool no_sandbox;
 	struct build_options build;
 	char build_cgroup[24];
@@ -266,6 +268,17 @@ static int options_finish_build(struct options *options, char **command,
 	return 0;
 }
 
+/* cellcore passes on what an earlier start has found out; "" asks for it. */
+static void options_take_checked(struct options *options)
+{
+	const char *checked = getenv("CELL_CHECKED_USER");
+
+	if (checked && *checked)
+		options->checked_user = checked;
+	else if (checked)
+		options->reports_check = options->status_fd >= 0;
+}
+
 static int options_parse(struct options *options, int argc, char **argv,
 			 struct cell_error *err)
 {
@@ -298,6 +311,7 @@ static int options_parse(struct options *options, int argc, char **argv,
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "no manifest given; see cell-sandbox --help");
 	options->manifest = argv[optind++];
+	options_take_checked(options);
 	if (!options->node)
 		options->node = DEFAULT_NODE;
 	if (!options->cgroup)
@@ -323,13 +337,19 @@ static int offer_way_out(const struct sandbox *sandbox, int r, struct cell_error
 			 cause.text);
 }
 
+/* NULL: the default user. */
+static const char *user_named(const struct sandbox *sandbox)
+{
+	return sandbox->options->user ? sandbox->options->user : sandbox->manifest->user;
+}
+
 static int open_all(struct sandbox *sandbox, struct cell_error *err)
 {
 	const struct options *options = sandbox->options;
 	struct cell_manifest *manifest = sandbox->manifest;
 	int r;
 
-	r = user_find(&sandbox->user, options->user ? options->user : manifest->user, err);
+	r = user_find(&sandbox->user, user_named(sandbox), options->checked_user, err);
 	if (r == 0 && !options->no_sandbox)
 		r = offer_way_out(sandbox, bwrap_find(&sandbox->bwrap, err), err);
 	if (r == 0)
@@ -514,13 +534,28 @@ static int plan_make(struct sandbox *sandbox, struct sandbox_plan *plan,
 
 /* ---- with a sandbox ---- */
 
+/* The probe only explains a failure better than bwrap would, so a node needs it once. */
+static int probe(const struct sandbox *sandbox, struct cell_error *err)
+{
+	const struct options *options = sandbox->options;
+	int r;
+
+	if (options->checked_user)
+		return 0;
+	r = offer_way_out(sandbox, bwrap_probe(&sandbox->bwrap, err), err);
+	if (r == 0 && options->reports_check && !user_named(sandbox))
+		(void)dprintf(options->status_fd, "{ \"checked-user\": \"%s\" }\n",
+			      sandbox->user.name);
+	return r;
+}
+
 static int run_inside(struct sandbox *sandbox, struct cell_error *err)
 {
 	char **vector, **environment;
 	struct sandbox_plan plan;
 	int r;
 
-	r = offer_way_out(sandbox, bwrap_probe(&sandbox->bwrap, err), err);
+	r = probe(sandbox, err);
 	if (r == 0)
 		r = plan_make(sandbox, &plan, err);
 	if (r == 0)
@@ -653,7 +688,7 @@ static int check(struct sandbox *sandbox, struct cell_error *err)
 {
 	int r;
 
-	r = user_find(&sandbox->user, sandbox->options->user, err);
+	r = user_find(&sandbox->user, sandbox->options->user, NULL, err);
 	if (r == 0)
 		r = offer_way_out(sandbox, bwrap_find(&sandbox->bwrap, err), err);
 	if (r == 0)

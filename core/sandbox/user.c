@@ -59,7 +59,7 @@ static int find_named(struct user *user, const char *name, struct cell_error *er
 	return 0;
 }
 
-static void find_default(struct user *user)
+static void default_search(struct user *user)
 {
 	bool has_plain = user_look_up(user, PLAIN_USER);
 
@@ -69,11 +69,19 @@ static void find_default(struct user *user)
 		return;
 	if (!user_look_up(user, FALLBACK_USER))
 		user_set(user, FALLBACK_USER, FALLBACK_ID, FALLBACK_ID);
-	cell_log(CELL_LOG_WARN, "sandbox", "no_user",
-		 "user=%s reason=\"there is no user '" DEFAULT_USER "'\"", user->name);
 }
 
-int user_find(struct user *ret, const char *name, struct cell_error *err)
+/* The search is slow: for a name that /etc/passwd lacks, libc loads and asks other services. */
+static void find_default(struct user *user, const char *known)
+{
+	if (!known || !user_look_up(user, known))
+		default_search(user);
+	if (strcmp(user->name, FALLBACK_USER) == 0)
+		cell_log(CELL_LOG_WARN, "sandbox", "no_user",
+			 "user=%s reason=\"there is no user '" DEFAULT_USER "'\"", user->name);
+}
+
+int user_find(struct user *ret, const char *name, const char *known, struct cell_error *err)
 {
 	struct user user = { .is_change = geteuid() == 0 };
 	int r = 0;
@@ -85,7 +93,7 @@ int user_find(struct user *ret, const char *name, struct cell_error *err)
 	} else if (name) {
 		r = find_named(&user, name, err);
 	} else {
-		find_default(&user);
+		find_default(&user, known);
 	}
 	if (r < 0)
 		return r;

@@ -16,12 +16,13 @@ struct user {
 /*
  * Started by root: the user NAME (or number); never uid 0. Without NAME, the first that
  * exists of: a system user "cell", "_cell", any user "cell", and, with a log line, "nobody".
+ * KNOWN, unless NULL, is the result of an earlier search, and is tried first.
  * Started by anyone else: who we are.
  *
  * Returns 0; -ENOENT if there is no user NAME; CELL_PERMISSION_DENIED if it is root by
  * another name.
  */
-int user_find(struct user *ret, const char *name, struct cell_error *err);
+int user_find(struct user *ret, const char *name, const char *known, struct cell_error *err);
 
 /* Whether USER may use PATH in the ways of MODE (R_OK | W_OK | X_OK). */
 bool user_reaches(const struct user *user, const char *path, int mode);

@@ -145,8 +145,8 @@ START_TEST(a_program_out_of_reach_is_copied)
 	plan.program = NULL;
 	plan.program_fd = 12;
 	build();
-	ck_assert(has("--ro-bind-data", "12", "/cell/greeter"));
-	ck_assert(has("--perms", "0755", "--ro-bind-data"));
+	ck_assert(has("--file", "12", "/cell/greeter"));
+	ck_assert(has("--perms", "0755", "--file"));
 }
 END_TEST
 
@@ -232,9 +232,9 @@ START_TEST(descriptors_are_passed_by_number)
 	plan.status_fd = 14;
 	build();
 	ck_assert(has("--seccomp", "10", NULL));
-	ck_assert(has("--ro-bind-data", "11", "/etc/passwd"));
-	ck_assert(has("--ro-bind-data", "12", "/etc/group"));
-	ck_assert(has("--ro-bind-data", "13", "/etc/nsswitch.conf"));
+	ck_assert(has("--file", "11", "/etc/passwd"));
+	ck_assert(has("--file", "12", "/etc/group"));
+	ck_assert(has("--file", "13", "/etc/nsswitch.conf"));
 	ck_assert(has("--json-status-fd", "14", NULL));
 }
 END_TEST
