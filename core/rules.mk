@@ -49,7 +49,7 @@ endif
 endef
 SANDBOX_LIBS := $(call pkg_libs,libseccomp)
 $(O)/obj/core/sandbox/%.o: EXTRA = $(if $(SAN),-DCELL_SANITIZED)
-$(eval $(call core_program,sandbox,cell-sandbox,$(LIBCELL),$(BASE_LIBS) $(SANDBOX_LIBS)))
+$(eval $(call core_program,sandbox,cell-sandbox,$(LIBCELL),$(BASE_LINKED_IN) $(SANDBOX_LIBS)))
 # cellcore is the kernel and the program around it.
 $(eval $(call core_program,cellcore))
 $(eval $(call core_program,launch,cellcore,$(cellcore_LIB) $(LIBCELL_TWIN),$(BASE_LIBS)))
@@ -64,7 +64,8 @@ $(eval $(call program,$(O)/bin/cell-host,$(O)/obj/core/cell-host/main.o,$(HOST_L
 PROGRAMS += $(O)/bin/cell-host
 
 # ---- the `cell` command: main.c is `cell`, every other file with a main is one verb ----
-COMMAND_LIBS := $(call pkg_libs,jansson ncursesw) $(BASE_LIBS)
+# libcell.so uses neither jansson nor protobuf-c, so each command may have its own copy.
+COMMAND_LIBS := $(foreach l,jansson protobuf-c,$(call linked_in,$(l))) $(call pkg_libs,ncursesw) $(BASE_LIBS)
 $(eval $(call generate,known,core/cell/schema))
 GENERATED_HEADERS += $(O)/gen/known.cell.h
 COMMAND_OBJECTS := $(call objects,$(wildcard core/cell/*/*.c)) $(O)/obj/gen/known.cell.o
@@ -76,7 +77,7 @@ VERBS := $(patsubst core/cell/%.c,%,$(filter-out core/cell/main.c,$(filter core/
 COMMANDS := $(if $(filter core/cell/main.c,$(MAIN_FILES)),$(O)/bin/cell) $(VERBS:%=$(O)/bin/cell-%)
 $(foreach v,$(VERBS),$(eval $(call program,$(O)/bin/cell-$(v),$(O)/obj/core/cell/$(v).o,$(COMMAND_ARCHIVES),$(COMMAND_LIBS))))
 # `cell` starts before each verb, so it loads no library but libc.
-$(if $(filter core/cell/main.c,$(MAIN_FILES)),$(eval $(call program,$(O)/bin/cell,$(O)/obj/core/cell/main.o,$(COMMAND_ARCHIVES:$(LIBCELL_TWIN)=$(LIBCELL)),$(call linked_in,jansson) $(BASE_LINKED_IN))))
+$(if $(filter core/cell/main.c,$(MAIN_FILES)),$(eval $(call program,$(O)/bin/cell,$(O)/obj/core/cell/main.o,$(COMMAND_LIB) $(LIBCELL))))
 PROGRAMS += $(COMMANDS)
 
 # ---- cellc: the compiler driver; libclang is opened when it is needed ----

@@ -33,7 +33,7 @@ int main(int argc, char **argv)
 		help_overview(stdout);
 		return 0;
 	}
-	if (!command_begin(&command, &table, argc, argv, NULL))
+	if (!command_read_args(&command, &table, argc, argv, NULL))
 		return command.exit_code;
 	verb = command_arg(&command, 0);
 	if (strcmp(verb, "help") == 0)

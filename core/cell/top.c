@@ -601,6 +601,7 @@ static int signal_read(int fd)
 
 static void screen_open(struct top *top)
 {
+	out_locale_load();
 	(void)initscr();
 	(void)cbreak();
 	(void)noecho();

@@ -7,7 +7,6 @@
 #include <cell/internal/manifest.h>
 #include <cell/internal/place.h>
 #include <errno.h>
-#include <locale.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,31 +14,6 @@
 
 /* `--complete WORD...`, asked by the completion scripts, is in no table. */
 #define COMPLETE "--complete"
-
-static void name_make(struct command *command)
-{
-	const struct opts *opts = &command->opts;
-
-	(void)snprintf(command->name, sizeof command->name, "%s%s%s",
-		       opts->parent ? opts->parent->name : "", opts->parent ? " " : "",
-		       opts->command->name);
-}
-
-static int usage_fail(struct command *command, const char *text)
-{
-	FILE *file = command->err.file;
-
-	out_print(&command->err, OUT_PLAIN, "%s: %s\nusage: ", command->name, text);
-	opts_synopsis(file, command->opts.parent, command->opts.command);
-	fprintf(file, "%s --help says more\n", command->name);
-	return 2;
-}
-
-static bool done(struct command *command, int exit_code)
-{
-	command->exit_code = exit_code;
-	return false;
-}
 
 /* Whether WORD can name a cell for ARGUMENT: all of a node where it may be left out. */
 static bool is_cell(const struct opts_argument *argument, const char *word)
@@ -68,41 +42,22 @@ static const char *misnamed(const struct opts *opts)
 bool command_begin(struct command *command, const struct opts_command *table, int argc,
 		   char **argv, void *options)
 {
-	const struct opts_common *common = &command->opts.common;
-	struct cell_error err;
-	int r;
+	const char *name;
 
-	*command = (struct command){ .opts.command = table };
-	/* Only how wide characters are; numbers stay as programs write them. */
-	(void)setlocale(LC_CTYPE, "");
 	if (argc >= 2 && strcmp(argv[1], COMPLETE) == 0) {
+		*command = (struct command){ .opts.command = table };
 		opts_complete(stdout, table, argv + 2, (size_t)argc - 2, offer_words,
 			      (void *)table);
-		return done(command, 0);
+		return false;
 	}
-	r = opts_parse(&command->opts, table, argc, argv, options, &err);
-	command->out = out_open(stdout, common->color);
-	command->err = out_open(stderr, common->color);
-	command->is_json = common->json;
-	name_make(command);
-	if (r < 0)
-		return done(command, usage_fail(command, err.text));
-	if (common->help) {
-		opts_help(stdout, command->opts.parent, command->opts.command);
-		return done(command, 0);
-	}
-	if (common->version) {
-		printf("%s %s\n", command->name, cell_version());
-		return done(command, 0);
-	}
-	if (misnamed(&command->opts))
-		return done(command, command_usage(command,
-						   "'%.40s' is not a valid cell name "
-						   "([a-z][a-z0-9-]*, at most %d)",
-						   misnamed(&command->opts), CELL_NAME_MAX));
-	if (common->rundir && setenv("CELL_RUNDIR", common->rundir, 1) < 0)
-		return done(command, usage_fail(command, strerror(errno)));
-	return true;
+	if (!command_read_args(command, table, argc, argv, options))
+		return false;
+	name = misnamed(&command->opts);
+	if (name)
+		command->exit_code = command_usage(
+			command, "'%.40s' is not a valid cell name ([a-z][a-z0-9-]*, at most %d)",
+			name, CELL_NAME_MAX);
+	return !name;
 }
 
 struct cell_call *command_call(struct command *command)
@@ -131,17 +86,6 @@ int command_fail(struct command *command, int code, const char *format, ...)
 	(void)cell_failv(&command->error, code, format, args);
 	va_end(args);
 	return code;
-}
-
-int command_usage(struct command *command, const char *format, ...)
-{
-	char text[CELL_ERROR_TEXT_MAX];
-	va_list args;
-
-	va_start(args, format);
-	(void)vsnprintf(text, sizeof text, format, args);
-	va_end(args);
-	return usage_fail(command, text);
 }
 
 void command_note(const struct command *command, const char *format, ...)
@@ -239,9 +183,4 @@ FILE *command_input(bool keeps_ends)
 	if (!input)
 		input = file_text(STDIN_FILENO, keeps_ends);
 	return input;
-}
-
-const char *command_arg(const struct command *command, size_t i)
-{
-	return i < command->opts.n_args ? command->opts.args[i] : NULL;
 }

@@ -1,6 +1,5 @@
 #include "dispatch.h"
 
-#include "offer.h"
 #include "verbs.h"
 
 #include <cell/internal/guess.h>
@@ -106,7 +105,7 @@ int dispatch_complete(char **words, size_t n)
 			fputs("--json\n--rundir\n--color\n--quiet\n--verbose\n--help\n--version\n",
 			      stdout);
 		else
-			offer_words(NULL, OPTS_VERB, NULL, 0, stdout);
+			verbs_offer(stdout);
 		return 0;
 	}
 	path = verb_path(words[i]);

@@ -75,17 +75,6 @@ static void offer_schema(struct cell_call *call, const char *cell, bool with_typ
 	schema_release(schema);
 }
 
-static void offer_verbs(FILE *file)
-{
-	struct verbs verbs;
-
-	verbs_find(&verbs, true);
-	for (size_t i = 0; i < verbs.n; i++)
-		fprintf(file, "%s\t%s\n", verbs.list[i].name, verbs.list[i].summary);
-	fputs("help\tshow what a verb does\n", file);
-	verbs_free(&verbs);
-}
-
 void offer_words(void *userdata, enum opts_words words, char **args, size_t n_args,
 		 FILE *file)
 {
@@ -98,7 +87,7 @@ void offer_words(void *userdata, enum opts_words words, char **args, size_t n_ar
 	if (words == OPTS_FILE || words == OPTS_FOLDER)
 		fprintf(file, ":%s\n", words == OPTS_FILE ? "files" : "folders");
 	if (words == OPTS_VERB)
-		offer_verbs(file);
+		verbs_offer(file);
 	if (words != OPTS_CELL && words != OPTS_METHOD && words != OPTS_TYPE)
 		return;
 	root = cell_open("cell-complete");

@@ -219,6 +219,17 @@ void verbs_find(struct verbs *verbs, bool with_summaries)
 		summaries_read(verbs);
 }
 
+void verbs_offer(FILE *file)
+{
+	struct verbs verbs;
+
+	verbs_find(&verbs, true);
+	for (size_t i = 0; i < verbs.n; i++)
+		fprintf(file, "%s\t%s\n", verbs.list[i].name, verbs.list[i].summary);
+	fputs("help\tshow what a verb does\n", file);
+	verbs_free(&verbs);
+}
+
 void verbs_free(struct verbs *verbs)
 {
 	for (size_t i = 0; i < verbs->n; i++) {

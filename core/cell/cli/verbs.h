@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdio.h>
 
 struct verb {
 	char *name;    /* "ps" */
@@ -26,6 +27,9 @@ void verbs_find(struct verbs *verbs, bool with_summaries);
 void verbs_free(struct verbs *verbs);
 
 const struct verb *verbs_get(const struct verbs *verbs, const char *name);
+
+/* For completion: write each verb and its summary to FILE, one a line. */
+void verbs_offer(FILE *file);
 
 /* The path of one verb's program, looked for in the same places; the caller's, or NULL. */
 char *verb_path(const char *name);

@@ -3,7 +3,6 @@
 #include "cell/schema/text.h"
 
 #include <check.h>
-#include <locale.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -344,7 +343,7 @@ int main(void)
 	SRunner *runner;
 	int failed;
 
-	if (!setlocale(LC_CTYPE, "C.UTF-8"))
+	if (setenv("LC_ALL", "C.UTF-8", 1) < 0)
 		return 1;
 	tcase_add_test(tc, tables_line_up);
 	tcase_add_test(tc, tables_fit_the_terminal);

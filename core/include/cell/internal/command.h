@@ -47,6 +47,10 @@ struct command {
 bool command_begin(struct command *command, const struct opts_command *table, int argc,
 		   char **argv, void *options);
 
+/* The same without completion, and without the check of cells' names. */
+bool command_read_args(struct command *command, const struct opts_command *table, int argc,
+		       char **argv, void *options);
+
 /* The root call, opened when first asked for. */
 struct cell_call *command_call(struct command *command);
 

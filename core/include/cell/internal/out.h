@@ -49,10 +49,19 @@ void out_printv(const struct out *out, enum out_style style, const char *format,
 
 /*
  * Columns that TEXT takes on a terminal, and TEXT as it is shown there, cut to SIZE bytes
- * with the NUL. Needs setlocale(), as command_begin() does.
+ * with the NUL.
  */
 size_t out_width(const char *text);
 char *out_plain(char *out, size_t size, const char *text);
+
+/* Whether a terminal obeys C instead of showing it: controls, and changes of direction. */
+bool out_is_obeyed(uint32_t c);
+
+/*
+ * Load the user's character set, which takes 20 system calls. The functions here do that when
+ * they meet text that is not ASCII. Call it before another library needs it.
+ */
+void out_locale_load(void);
 
 /* ---- tables ---------------------------------------------------------------------- */
 

@@ -1,0 +1,79 @@
+/*
+ * The part of command.h that reads a command line. `cell` starts before every verb and links
+ * only this part, so nothing here may call a node or use another library.
+ */
+#include <cell/internal/command.h>
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+static void name_make(struct command *command)
+{
+	const struct opts *opts = &command->opts;
+
+	(void)snprintf(command->name, sizeof command->name, "%s%s%s",
+		       opts->parent ? opts->parent->name : "", opts->parent ? " " : "",
+		       opts->command->name);
+}
+
+static int usage_fail(struct command *command, const char *text)
+{
+	FILE *file = command->err.file;
+
+	out_print(&command->err, OUT_PLAIN, "%s: %s\nusage: ", command->name, text);
+	opts_synopsis(file, command->opts.parent, command->opts.command);
+	fprintf(file, "%s --help says more\n", command->name);
+	return 2;
+}
+
+static bool done(struct command *command, int exit_code)
+{
+	command->exit_code = exit_code;
+	return false;
+}
+
+bool command_read_args(struct command *command, const struct opts_command *table, int argc,
+		       char **argv, void *options)
+{
+	const struct opts_common *common = &command->opts.common;
+	struct cell_error err;
+	int r;
+
+	*command = (struct command){ .opts.command = table };
+	r = opts_parse(&command->opts, table, argc, argv, options, &err);
+	command->out = out_open(stdout, common->color);
+	command->err = out_open(stderr, common->color);
+	command->is_json = common->json;
+	name_make(command);
+	if (r < 0)
+		return done(command, usage_fail(command, err.text));
+	if (common->help) {
+		opts_help(stdout, command->opts.parent, command->opts.command);
+		return done(command, 0);
+	}
+	if (common->version) {
+		printf("%s %s\n", command->name, CELL_VERSION);
+		return done(command, 0);
+	}
+	if (common->rundir && setenv("CELL_RUNDIR", common->rundir, 1) < 0)
+		return done(command, usage_fail(command, strerror(errno)));
+	return true;
+}
+
+int command_usage(struct command *command, const char *format, ...)
+{
+	char text[CELL_ERROR_TEXT_MAX];
+	va_list args;
+
+	va_start(args, format);
+	(void)vsnprintf(text, sizeof text, format, args);
+	va_end(args);
+	return usage_fail(command, text);
+}
+
+const char *command_arg(const struct command *command, size_t i)
+{
+	return i < command->opts.n_args ? command->opts.args[i] : NULL;
+}
