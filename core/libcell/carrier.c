@@ -165,6 +165,7 @@ void carrier_ring_bell(struct carrier *carrier)
 {
 	static const uint64_t one = 1;
 
+	carrier->has_rung = true;
 	(void)!write(carrier->peer_bell, &one, sizeof one);
 }
 

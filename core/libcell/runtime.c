@@ -338,7 +338,9 @@ static bool spin(struct runtime *rt)
 			continue;
 		wake = connection_wake(conn);
 		ring_set_cpu(&conn->carrier.ring, cpu);
-		ns = wake_spin_ns(wake, cpu, ring_peer_cpu(&conn->carrier.ring));
+		ns = wake_spin_ns(wake, cpu, ring_peer_cpu(&conn->carrier.ring),
+				  conn->carrier.has_rung);
+		conn->carrier.has_rung = false;
 		longest = ns > longest ? ns : longest;
 		if (conn->role == CONNECTION_CLIENT && wake_should_nudge(wake))
 			wake_nudge();

@@ -19,9 +19,9 @@
 #define SKIP_MIN        16u
 #define SKIP_MAX        4096u
 #define PROBE_EVERY     256u
-#define NUDGE_AFTER     1024u
+#define NUDGE_AFTER     256u
 #define NUDGE_AFTER_MAX (1024u << 10)
-#define JUDGE_AFTER     2048u
+#define JUDGE_AFTER     256u
 /* The peer copies a ring's worth in 5 to 20 us; who has had the CPU for longer is another. */
 #define YIELD_QUICK_NS  200000u
 #define YIELD_SKIP_MIN  256u
@@ -43,23 +43,30 @@ void wake_init_bulk(struct wake *wake, enum wake_mode mode)
 	wake->is_bulk = true;
 }
 
-/* An eighth of each new wait; and the verdict on the last nudge, when it is due. */
+/* The verdict on the last nudge counts waits, so that one long wait cannot decide it. */
+static __attribute__((noinline)) void judge_nudge(struct wake *wake, uint32_t waited_ns)
+{
+	wake->shorter += waited_ns < wake->before_ns - wake->before_ns / 5;
+	if (--wake->judge_in > 0)
+		return;
+	if (wake->shorter >= JUDGE_AFTER / 2)
+		wake->nudge_after = NUDGE_AFTER;
+	else if (wake->nudge_after < NUDGE_AFTER_MAX)
+		wake->nudge_after *= 4;
+}
+
+/* An eighth of each new wait. */
 static void average_in(struct wake *wake, uint64_t waited_ns)
 {
 	uint32_t ns = waited_ns < WAITED_MAX_NS ? (uint32_t)waited_ns : WAITED_MAX_NS;
 
 	wake->average_ns = wake->average_ns - wake->average_ns / 8 + ns / 8;
-	if (wake->judge_in && --wake->judge_in == 0) {
-		bool helped = wake->average_ns < wake->before_ns - wake->before_ns / 5;
-
-		wake->nudge_after = helped ? NUDGE_AFTER
-				    : wake->nudge_after < NUDGE_AFTER_MAX
-					    ? wake->nudge_after * 4
-					    : NUDGE_AFTER_MAX;
-	}
+	if (wake->judge_in)
+		judge_nudge(wake, ns);
 }
 
-uint64_t wake_spin_ns(struct wake *wake, uint32_t own_cpu, uint32_t peer_cpu)
+uint64_t wake_spin_ns(struct wake *wake, uint32_t own_cpu, uint32_t peer_cpu,
+		      bool has_woken_peer)
 {
 	uint32_t ns;
 
@@ -68,17 +75,20 @@ uint64_t wake_spin_ns(struct wake *wake, uint32_t own_cpu, uint32_t peer_cpu)
 	if (wake->mode == WAKE_MODE_SPIN)
 		return SPIN_ALWAYS_NS;
 	wake->is_on_one_cpu = peer_cpu == own_cpu;
-	if (wake->is_on_one_cpu)
-		return 0;
-	wake->quick = 0;
+	if (!wake->is_on_one_cpu)
+		wake->quick = 0;
 	if (wake->skip_left) {
 		wake->skip_left--;
 		return 0;
 	}
+	if (wake->is_on_one_cpu)
+		return 0;
 	if (wake->is_bulk)
 		return SPIN_MAX_NS;
 	if (wake->average_ns > SPIN_MAX_NS)
 		return ++wake->probes % PROBE_EVERY == 0 ? SPIN_MAX_NS : 0;
+	if (has_woken_peer)
+		return SPIN_MAX_NS;
 	ns = wake->average_ns * 2;
 	return ns < SPIN_MIN_NS ? SPIN_MIN_NS : ns > SPIN_MAX_NS ? SPIN_MAX_NS : ns;
 }
@@ -104,8 +114,6 @@ void wake_slept(struct wake *wake, uint64_t waited_ns)
 	average_in(wake, waited_ns);
 	if (wake->is_on_one_cpu && waited_ns < SPIN_MAX_NS)
 		wake->quick++;
-	else
-		wake->quick = 0;
 }
 
 bool wake_should_yield(struct wake *wake)
@@ -144,6 +152,7 @@ bool wake_should_nudge(struct wake *wake)
 		return false;
 	wake->quick = 0;
 	wake->judge_in = JUDGE_AFTER;
+	wake->shorter = 0;
 	wake->before_ns = wake->average_ns;
 	return true;
 }

@@ -28,10 +28,11 @@ struct wake {
 	uint32_t skip_left;
 	uint32_t probes;
 	bool is_on_one_cpu; /* as of the last decision */
-	uint32_t quick;     /* short waits in a row on one CPU */
+	uint32_t quick;     /* short waits since both are on one CPU */
 	uint32_t nudge_after;
 	uint32_t judge_in;  /* waits until the last nudge is judged; 0 = judged */
 	uint32_t before_ns; /* average before the last nudge */
+	uint32_t shorter;   /* waits since then that were a fifth shorter */
 	bool is_bulk;
 	uint32_t yield_skip, yield_skip_left, yields_quick;
 };
@@ -45,8 +46,13 @@ void wake_init(struct wake *wake, enum wake_mode mode);
  */
 void wake_init_bulk(struct wake *wake, enum wake_mode mode);
 
-/* Nanoseconds to poll now, on OWN_CPU with the peer seen on PEER_CPU; 0: sleep at once. */
-uint64_t wake_spin_ns(struct wake *wake, uint32_t own_cpu, uint32_t peer_cpu);
+/*
+ * Nanoseconds to poll now, on OWN_CPU with the peer seen on PEER_CPU; 0: sleep at once.
+ * HAS_WOKEN_PEER: we have just rung its bell, so this wait includes its wake-up. A short poll
+ * would miss the answer, and then each side would find the other asleep again and again.
+ */
+uint64_t wake_spin_ns(struct wake *wake, uint32_t own_cpu, uint32_t peer_cpu,
+		      bool has_woken_peer);
 
 /* Something came after WAITED_NS of polling; polling was in vain; it came after a sleep. */
 void wake_hit(struct wake *wake, uint64_t waited_ns);
@@ -64,8 +70,8 @@ bool wake_should_yield(struct wake *wake);
 void wake_yielded(struct wake *wake, bool is_ready, uint64_t took_ns);
 
 /*
- * Whether to try to get away from the peer's CPU: after 1,024 short waits in a row on one
- * CPU. A nudge that did not make waits a fifth shorter makes the next come four times later.
+ * Whether to try to get away from the peer's CPU: after 256 short waits on one CPU. Unless
+ * half of the next 256 waits are a fifth shorter, the next nudge comes four times later.
  */
 bool wake_should_nudge(struct wake *wake);
 

@@ -17,6 +17,11 @@ static void setup(void)
 	wake_init(&wake, WAKE_MODE_ADAPTIVE);
 }
 
+static uint64_t spin_ns(uint32_t peer_cpu)
+{
+	return wake_spin_ns(&wake, HERE, peer_cpu, false);
+}
+
 static void slept(unsigned n, uint64_t waited_ns)
 {
 	while (n--)
@@ -29,7 +34,7 @@ static unsigned wait_for(unsigned n, uint32_t peer_cpu, uint64_t answer_ns, uint
 	unsigned n_slept = 0;
 
 	while (n--) {
-		uint64_t spin = wake_spin_ns(&wake, HERE, peer_cpu);
+		uint64_t spin = spin_ns(peer_cpu);
 
 		if (spin >= answer_ns) {
 			wake_hit(&wake, answer_ns);
@@ -46,21 +51,21 @@ static unsigned wait_for(unsigned n, uint32_t peer_cpu, uint64_t answer_ns, uint
 START_TEST(sleeps_at_once_when_both_share_a_cpu)
 {
 	slept(100, 3 * US);
-	ck_assert_uint_eq(wake_spin_ns(&wake, HERE, HERE), 0);
-	ck_assert_uint_gt(wake_spin_ns(&wake, HERE, THERE), 0);
-	ck_assert_uint_gt(wake_spin_ns(&wake, HERE, WAKE_CPU_UNKNOWN), 0);
+	ck_assert_uint_eq(spin_ns(HERE), 0);
+	ck_assert_uint_gt(spin_ns(THERE), 0);
+	ck_assert_uint_gt(spin_ns(WAKE_CPU_UNKNOWN), 0);
 }
 END_TEST
 
 START_TEST(spins_for_twice_the_average_within_limits)
 {
 	slept(200, 6 * US);
-	ck_assert_uint_ge(wake_spin_ns(&wake, HERE, THERE), 11 * US);
-	ck_assert_uint_le(wake_spin_ns(&wake, HERE, THERE), 12 * US);
+	ck_assert_uint_ge(spin_ns(THERE), 11 * US);
+	ck_assert_uint_le(spin_ns(THERE), 12 * US);
 	slept(200, 100);
-	ck_assert_uint_eq(wake_spin_ns(&wake, HERE, THERE), 2 * US);
+	ck_assert_uint_eq(spin_ns(THERE), 2 * US);
 	slept(200, 50 * US);
-	ck_assert_uint_eq(wake_spin_ns(&wake, HERE, THERE), 60 * US);
+	ck_assert_uint_eq(spin_ns(THERE), 60 * US);
 }
 END_TEST
 
@@ -71,7 +76,23 @@ START_TEST(two_sleepers_come_to_spin)
 	setup();
 	slept(1000, 14 * US);
 	ck_assert_uint_le(wait_for(100, THERE, 3 * US, 14 * US), 1);
-	ck_assert_uint_le(wake_spin_ns(&wake, HERE, THERE), 8 * US);
+	ck_assert_uint_le(spin_ns(THERE), 8 * US);
+}
+END_TEST
+
+/* One interrupt makes a side sleep. Its wake-up takes far longer than the usual wait. */
+START_TEST(polls_through_the_wake_up_of_a_quick_peer)
+{
+	wait_for(200, THERE, 1 * US, 14 * US);
+	ck_assert_uint_lt(spin_ns(THERE), 3 * US);
+	ck_assert_uint_eq(wake_spin_ns(&wake, HERE, THERE, true), 60 * US);
+	ck_assert_uint_eq(wake_spin_ns(&wake, HERE, HERE, true), 0);
+	for (unsigned i = 0; i < 3; i++)
+		wake_miss(&wake);
+	ck_assert_uint_eq(wake_spin_ns(&wake, HERE, THERE, true), 0);
+	setup();
+	slept(100, 1000 * US);
+	ck_assert_uint_eq(wake_spin_ns(&wake, HERE, THERE, true), 0);
 }
 END_TEST
 
@@ -81,7 +102,7 @@ START_TEST(rare_calls_are_waited_for_asleep_but_for_a_probe)
 
 	slept(100, 1000 * US);
 	for (unsigned i = 0; i < 10 * 256; i++) {
-		probes += wake_spin_ns(&wake, HERE, THERE) > 0;
+		probes += spin_ns(THERE) > 0;
 		wake_slept(&wake, 1000 * US);
 	}
 	ck_assert_uint_eq(probes, 10);
@@ -94,7 +115,7 @@ START_TEST(a_burst_after_a_pause_is_noticed_soon)
 	unsigned n = 0;
 
 	slept(100, 1000000 * US);
-	while (!wake_spin_ns(&wake, HERE, THERE)) {
+	while (!spin_ns(THERE)) {
 		wake_slept(&wake, 13 * US);
 		ck_assert_uint_lt(++n, 20);
 	}
@@ -105,7 +126,7 @@ START_TEST(one_long_wait_does_not_end_spinning)
 {
 	wait_for(200, THERE, 2 * US, 14 * US);
 	slept(1, 5000000 * US);
-	ck_assert_uint_gt(wake_spin_ns(&wake, HERE, THERE), 0);
+	ck_assert_uint_gt(spin_ns(THERE), 0);
 }
 END_TEST
 
@@ -114,7 +135,7 @@ static unsigned skipped(void)
 {
 	unsigned n = 0;
 
-	while (!wake_spin_ns(&wake, HERE, THERE))
+	while (!spin_ns(THERE))
 		n++;
 	return n;
 }
@@ -155,7 +176,7 @@ START_TEST(a_slow_peer_costs_few_spins)
 	unsigned spins = 0;
 
 	for (unsigned i = 0; i < 100000; i++) {
-		uint64_t spin = wake_spin_ns(&wake, HERE, THERE);
+		uint64_t spin = spin_ns(THERE);
 
 		if (spin) {
 			spins++;
@@ -172,11 +193,11 @@ START_TEST(bulk_waits_are_polled_however_long_the_last_ones_were)
 {
 	wake_init_bulk(&wake, WAKE_MODE_ADAPTIVE);
 	slept(1000, 200 * US);
-	ck_assert_uint_eq(wake_spin_ns(&wake, HERE, THERE), 60 * US);
-	ck_assert_uint_eq(wake_spin_ns(&wake, HERE, HERE), 0);
+	ck_assert_uint_eq(spin_ns(THERE), 60 * US);
+	ck_assert_uint_eq(spin_ns(HERE), 0);
 	ck_assert_uint_eq(wait_for(100, THERE, 40 * US, 200 * US), 0);
 	wake_init_bulk(&wake, WAKE_MODE_SLEEP);
-	ck_assert_uint_eq(wake_spin_ns(&wake, HERE, THERE), 0);
+	ck_assert_uint_eq(spin_ns(THERE), 0);
 }
 END_TEST
 
@@ -197,7 +218,7 @@ static unsigned yields(unsigned n, uint64_t took_ns)
 	unsigned n_yields = 0;
 
 	while (n--) {
-		ck_assert_uint_eq(wake_spin_ns(&wake, HERE, HERE), 0);
+		ck_assert_uint_eq(spin_ns(HERE), 0);
 		if (!wake_should_yield(&wake))
 			continue;
 		n_yields++;
@@ -210,7 +231,7 @@ START_TEST(bulk_waits_on_one_cpu_yield)
 {
 	wake_init_bulk(&wake, WAKE_MODE_ADAPTIVE);
 	ck_assert_uint_eq(yields(1000, 10 * US), 1000);
-	ck_assert_uint_gt(wake_spin_ns(&wake, HERE, THERE), 0);
+	ck_assert_uint_gt(spin_ns(THERE), 0);
 	ck_assert(!wake_should_yield(&wake));
 	wake_init_bulk(&wake, WAKE_MODE_SLEEP);
 	ck_assert_uint_eq(yields(100, 10 * US), 0);
@@ -232,7 +253,7 @@ END_TEST
 START_TEST(quick_yields_lead_to_a_nudge)
 {
 	wake_init_bulk(&wake, WAKE_MODE_ADAPTIVE);
-	(void)yields(1023, 10 * US);
+	(void)yields(255, 10 * US);
 	ck_assert(!wake_should_nudge(&wake));
 	(void)yields(1, 10 * US);
 	ck_assert(wake_should_nudge(&wake));
@@ -242,11 +263,11 @@ END_TEST
 START_TEST(the_modes_for_measuring_do_not_adapt)
 {
 	wake_init(&wake, WAKE_MODE_SLEEP);
-	ck_assert_uint_eq(wake_spin_ns(&wake, HERE, THERE), 0);
+	ck_assert_uint_eq(spin_ns(THERE), 0);
 	wake_init(&wake, WAKE_MODE_SPIN);
 	slept(100, 1000 * US);
-	ck_assert_uint_gt(wake_spin_ns(&wake, HERE, THERE), 1000 * US);
-	ck_assert_uint_gt(wake_spin_ns(&wake, HERE, HERE), 1000 * US);
+	ck_assert_uint_gt(spin_ns(THERE), 1000 * US);
+	ck_assert_uint_gt(spin_ns(HERE), 1000 * US);
 }
 END_TEST
 
@@ -254,7 +275,7 @@ END_TEST
 static unsigned nudge_after(unsigned max, uint64_t waited_ns)
 {
 	for (unsigned i = 1; i <= max; i++) {
-		ck_assert_uint_eq(wake_spin_ns(&wake, HERE, HERE), 0);
+		ck_assert_uint_eq(spin_ns(HERE), 0);
 		wake_slept(&wake, waited_ns);
 		if (wake_should_nudge(&wake))
 			return i;
@@ -264,25 +285,31 @@ static unsigned nudge_after(unsigned max, uint64_t waited_ns)
 
 START_TEST(nudges_after_many_quick_waits_on_one_cpu)
 {
-	ck_assert_uint_eq(nudge_after(100000, 4 * US), 1024);
+	ck_assert_uint_eq(nudge_after(100000, 4 * US), 256);
 }
 END_TEST
 
-START_TEST(a_slow_wait_or_another_cpu_begins_the_count_again)
+/* Some machines interrupt one wait in a few hundred. */
+START_TEST(a_slow_wait_does_not_put_the_nudge_off)
 {
-	ck_assert_uint_eq(nudge_after(1000, 4 * US), 0);
+	ck_assert_uint_eq(nudge_after(250, 4 * US), 0);
 	slept(1, 100 * US);
-	ck_assert_uint_eq(nudge_after(1023, 4 * US), 0);
-	ck_assert_uint_gt(wake_spin_ns(&wake, HERE, THERE), 0);
+	ck_assert_uint_eq(nudge_after(1000, 4 * US), 6);
+}
+END_TEST
+
+START_TEST(another_cpu_begins_the_count_again)
+{
+	ck_assert_uint_eq(nudge_after(250, 4 * US), 0);
+	ck_assert_uint_gt(spin_ns(THERE), 0);
 	wake_hit(&wake, 4 * US);
-	ck_assert_uint_eq(nudge_after(1023, 4 * US), 0);
-	ck_assert_uint_eq(nudge_after(1, 4 * US), 1);
+	ck_assert_uint_eq(nudge_after(1000, 4 * US), 256);
 }
 END_TEST
 
 START_TEST(nudges_in_vain_become_rare)
 {
-	for (unsigned expected = 1024; expected <= 1024 * 1024; expected *= 4)
+	for (unsigned expected = 256; expected <= 1024 * 1024; expected *= 4)
 		ck_assert_uint_eq(nudge_after(10000000, 4 * US), expected);
 	ck_assert_uint_eq(nudge_after(10000000, 4 * US), 1024 * 1024);
 }
@@ -290,9 +317,10 @@ END_TEST
 
 START_TEST(a_nudge_that_helped_may_come_again_soon)
 {
-	ck_assert_uint_eq(nudge_after(100000, 4 * US), 1024);
-	wait_for(2048, THERE, 1 * US, 14 * US);
-	ck_assert_uint_eq(nudge_after(100000, 4 * US), 1024);
+	ck_assert_uint_eq(nudge_after(100000, 4 * US), 256);
+	wait_for(255, THERE, 1 * US, 14 * US);
+	slept(1, 1000 * US); /* one long wait does not spoil the verdict */
+	ck_assert_uint_eq(nudge_after(100000, 4 * US), 256);
 }
 END_TEST
 
@@ -331,6 +359,7 @@ int main(void)
 	tcase_add_test(tc, sleeps_at_once_when_both_share_a_cpu);
 	tcase_add_test(tc, spins_for_twice_the_average_within_limits);
 	tcase_add_test(tc, two_sleepers_come_to_spin);
+	tcase_add_test(tc, polls_through_the_wake_up_of_a_quick_peer);
 	tcase_add_test(tc, rare_calls_are_waited_for_asleep_but_for_a_probe);
 	tcase_add_test(tc, a_burst_after_a_pause_is_noticed_soon);
 	tcase_add_test(tc, one_long_wait_does_not_end_spinning);
@@ -344,7 +373,8 @@ int main(void)
 	tcase_add_test(tc, quick_yields_lead_to_a_nudge);
 	tcase_add_test(tc, the_modes_for_measuring_do_not_adapt);
 	tcase_add_test(tc, nudges_after_many_quick_waits_on_one_cpu);
-	tcase_add_test(tc, a_slow_wait_or_another_cpu_begins_the_count_again);
+	tcase_add_test(tc, a_slow_wait_does_not_put_the_nudge_off);
+	tcase_add_test(tc, another_cpu_begins_the_count_again);
 	tcase_add_test(tc, nudges_in_vain_become_rare);
 	tcase_add_test(tc, a_nudge_that_helped_may_come_again_soon);
 	tcase_add_test(tc, knows_its_cpu);
