@@ -150,6 +150,16 @@ static inline void begin_call(struct connection *conn, struct frame *frame)
 		begin_call_late(conn, frame);
 }
 
+/* Whether FRAME is a request or reply that no other is likely to follow in this turn. */
+static inline bool is_lone(const struct connection *conn, const struct frame *frame)
+{
+	if (conn->rt->batch.fn)
+		return false;
+	if (frame->kind == FRAME_REPLY)
+		return ring_is_caught_up(&conn->carrier.ring);
+	return frame->kind == FRAME_REQUEST && conn->n_pending == 1;
+}
+
 /* The message of LENGTH bytes at AT + FRAME_HEADER_SIZE is complete, and so leaves. */
 static inline void send_whole(struct connection *conn, struct frame *frame, size_t length,
 			      uint8_t *at)
@@ -157,9 +167,13 @@ static inline void send_whole(struct connection *conn, struct frame *frame, size
 	if (begins_call(frame))
 		begin_call(conn, frame);
 	carrier_commit_whole(&conn->carrier, frame, (uint32_t)length, at);
-	count_out(conn, frame, at + FRAME_HEADER_SIZE);
-	if (!conn->is_dirty)
+	/* A peer that polls for it need not wait while we clean up and end the turn. */
+	if (conn->carrier.kind == CARRIER_RING && is_lone(conn, frame) &&
+	    ring_peer_is_awake(&conn->carrier.ring))
+		(void)carrier_flush(&conn->carrier);
+	else if (!conn->is_dirty)
 		runtime_make_dirty(conn->rt, conn);
+	count_out(conn, frame, at + FRAME_HEADER_SIZE);
 }
 
 static struct outgoing *outgoing_new(struct connection *conn, const struct frame *frame,

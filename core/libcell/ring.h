@@ -36,6 +36,9 @@
 /* Caches fetch lines in pairs. */
 #define RING_LINE 128
 
+/* Bytes of a small frame, header included: they lie on at most two cache lines. */
+#define RING_PREFETCH_BYTES 64
+
 enum ring_outcome { RING_EMPTY = 1 };
 
 /* What one side writes and the other reads; each group on cache lines of its own. */
@@ -146,6 +149,12 @@ static inline bool ring_publish(struct ring *ring)
 	return atomic_exchange_explicit(&ring->peer->sleeping, 0, memory_order_seq_cst) != 0;
 }
 
+/* Whether we have read every frame that we know of. Touches no shared memory. */
+static inline bool ring_is_caught_up(const struct ring *ring)
+{
+	return ring->rx_head == ring->rx_tail_seen;
+}
+
 /* Whether the peer polls now, so that publishing to it costs no system call. A hint. */
 static inline bool ring_peer_is_awake(const struct ring *ring)
 {
@@ -235,9 +244,17 @@ static inline bool ring_release(struct ring *ring)
 	return waits != 0;
 }
 
-/* Whether a frame (or nonsense) is waiting: one acquire load, for spinning. */
+/*
+ * Whether a frame (or nonsense) is waiting, for spinning. It also prefetches the first bytes
+ * of the next frame. They then cross from the peer's cache together with the tail, and not
+ * after it.
+ */
 static inline bool ring_is_ready(const struct ring *ring)
 {
+	const uint8_t *next = ring->rx + (ring->rx_head & RING_MASK);
+
+	__builtin_prefetch(next);
+	__builtin_prefetch(next + RING_PREFETCH_BYTES - 1);
 	return atomic_load_explicit(&ring->peer->tail, memory_order_acquire) != ring->rx_head;
 }
 

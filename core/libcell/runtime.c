@@ -491,9 +491,12 @@ static bool is_alone(const struct runtime *rt)
  */
 static void loop_here(struct runtime *rt, struct waiter *waiter, uint64_t deadline_ns)
 {
-	while (!waiter->wait.is_ready && is_alone(rt)) {
-		bool worked = is_worth_a_turn(rt) && turn(rt);
+	bool has_news = false; /* from spin(), which changes nothing else */
 
+	while (has_news || (!waiter->wait.is_ready && is_alone(rt))) {
+		bool worked = (has_news || is_worth_a_turn(rt)) && turn(rt);
+
+		has_news = false;
 		runtime_flush(rt);
 		if (waiter->wait.is_ready)
 			return;
@@ -502,7 +505,10 @@ static void loop_here(struct runtime *rt, struct waiter *waiter, uint64_t deadli
 			runtime_take_events(rt, false);
 			continue; /* it may have ended the wait, or brought work */
 		}
-		if (!worked && !spin(rt)) {
+		if (worked)
+			continue;
+		has_news = spin(rt);
+		if (!has_news) {
 			waiter_arm(waiter, deadline_ns);
 			sleep_until_event(rt);
 		}

@@ -1,0 +1,166 @@
+/*
+ * When the peer of a ring sees a frame. The test is that peer, and no loop runs: so a frame
+ * that the test sees was published before the end of a turn.
+ */
+#include "libcell/callstate.h"
+#include "libcell/ring.h"
+#include "libcell/sock.h"
+#include "quick_check.h"
+#include "trial.h"
+
+#include <cell/internal/node.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+static const struct trial_blob empty;
+static struct cell_call *call;
+static struct connection *conn;
+static struct ring peer;
+static int peer_lifeline;
+
+/* How many frames were published since the last look. */
+static unsigned peer_take(void)
+{
+	struct frame frame;
+	const uint8_t *body;
+	unsigned n = 0;
+
+	for (; ring_peek(&peer, &frame, &body, NULL) == 0; n++)
+		ring_consume(&peer, &frame);
+	return n;
+}
+
+/* A request of Echo, without a body. */
+static void peer_ask(uint64_t id)
+{
+	struct frame frame = { .kind = FRAME_REQUEST,
+			       .channel = trial_service.methods[0].channel,
+			       .call_id = id,
+			       .code = trial_service.methods[0].hash };
+	bool is_broken;
+
+	frame_encode(&frame, ring_reserve(&peer, 0, &is_broken));
+	ring_commit(&peer, 0);
+	(void)ring_publish(&peer);
+}
+
+static void connect_as(enum connection_role role)
+{
+	const struct cell_peer who = { .cell = "trial", .node = "", .principal = "" };
+	struct carrier carrier;
+	int memfd, lifeline[2];
+
+	call = cell_open("trial");
+	ck_assert_int_eq(ring_create(&memfd, NULL), 0);
+	ck_assert_int_eq(ring_map(&peer, memfd, 1, NULL), 0);
+	ck_assert_int_eq(sock_pair(lifeline, SOCK_SEQPACKET, NULL), 0);
+	ck_assert_int_eq(carrier_open_ring(&carrier, memfd, 0, eventfd(0, EFD_CLOEXEC),
+					   eventfd(0, EFD_CLOEXEC), lifeline[0], NULL),
+			 0);
+	(void)close(memfd);
+	peer_lifeline = lifeline[1];
+	ck_assert_int_eq(connection_new(&conn, call->root->rt, &carrier, role, &who, NULL),
+			 0);
+	memset(conn->channels, 0xff, sizeof conn->channels);
+	conn->has_hello = true;
+	runtime_flush(conn->rt);
+	ck_assert_uint_eq(peer_take(), 1); /* its hello */
+}
+
+static void setup_client(void)
+{
+	connect_as(CONNECTION_CLIENT);
+	ck_assert_int_eq(runtime_set_target(conn->rt, "trial", conn), 0);
+}
+
+static void setup_server(void)
+{
+	static struct trial trial;
+
+	connect_as(CONNECTION_SERVER);
+	ck_assert_int_eq(cell_serve(call, &trial_service, &trial_handlers, &trial), 0);
+}
+
+static void teardown(void)
+{
+	cell_close(call);
+	ring_unmap(&peer);
+	(void)close(peer_lifeline);
+}
+
+START_TEST(a_lone_request_leaves_at_once_and_later_ones_together)
+{
+	(void)trial_echo_start(call, &empty);
+	ck_assert_uint_eq(peer_take(), 1);
+	(void)trial_echo_start(call, &empty);
+	(void)trial_echo_start(call, &empty);
+	ck_assert_uint_eq(peer_take(), 0);
+	runtime_flush(conn->rt);
+	ck_assert_uint_eq(peer_take(), 2);
+	ck_assert(!conn->carrier.has_rung);
+}
+END_TEST
+
+START_TEST(a_sleeper_is_woken_only_at_the_end_of_the_turn)
+{
+	ck_assert(ring_sleep(&peer, false));
+	(void)trial_echo_start(call, &empty);
+	ck_assert_uint_eq(peer_take(), 0);
+	ck_assert(!conn->carrier.has_rung);
+	runtime_flush(conn->rt);
+	ck_assert_uint_eq(peer_take(), 1);
+	ck_assert(conn->carrier.has_rung);
+}
+END_TEST
+
+START_TEST(replies_leave_at_once_when_no_request_is_left)
+{
+	peer_ask(1);
+	peer_ask(2);
+	ck_assert_uint_eq(connection_drain(conn, 1), 1);
+	ck_assert_uint_eq(peer_take(), 0);
+	ck_assert_uint_eq(connection_drain(conn, 1), 1);
+	ck_assert_uint_eq(peer_take(), 2);
+}
+END_TEST
+
+static bool on_batch(void *userdata)
+{
+	(void)userdata;
+	return false;
+}
+
+START_TEST(a_cell_that_works_in_batches_keeps_a_lone_reply_back)
+{
+	cell_on_batch(call, on_batch, NULL);
+	peer_ask(1);
+	ck_assert_uint_eq(connection_drain(conn, 1), 1);
+	ck_assert_uint_eq(peer_take(), 0);
+	runtime_flush(conn->rt);
+	ck_assert_uint_eq(peer_take(), 1);
+}
+END_TEST
+
+int main(void)
+{
+	Suite *suite = suite_create("publish");
+	TCase *client = tcase_create("client"), *server = tcase_create("server");
+	SRunner *runner;
+	int failed;
+
+	tcase_set_timeout(client, 60);
+	tcase_add_checked_fixture(client, setup_client, teardown);
+	tcase_add_test(client, a_lone_request_leaves_at_once_and_later_ones_together);
+	tcase_add_test(client, a_sleeper_is_woken_only_at_the_end_of_the_turn);
+	suite_add_tcase(suite, client);
+	tcase_set_timeout(server, 60);
+	tcase_add_checked_fixture(server, setup_server, teardown);
+	tcase_add_test(server, replies_leave_at_once_when_no_request_is_left);
+	tcase_add_test(server, a_cell_that_works_in_batches_keeps_a_lone_reply_back);
+	suite_add_tcase(suite, server);
+	runner = srunner_create(suite);
+	srunner_run_all(runner, CK_ENV);
+	failed = srunner_ntests_failed(runner);
+	srunner_free(runner);
+	return failed > 0;
+}
