@@ -3,6 +3,7 @@
  */
 #include "database.h"
 
+#include <cell/server.h>
 #include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -407,6 +408,79 @@ START_TEST(full_store_refuses_writes_and_serves_reads)
 }
 END_TEST
 
+/* ---- many at once ------------------------------------------------------------------------- */
+
+#define CROWD 1000
+
+static struct {
+	unsigned started, left;
+	struct cell_event is_done;
+	struct cell_error failure;
+} crowd;
+
+static void crowd_end(struct cell_call *call, int r)
+{
+	if (r < 0)
+		crowd.failure = *cell_error(call);
+	if (--crowd.left == 0)
+		cell_event_set(&crowd.is_done);
+}
+
+static void crowd_run(void (*fn)(struct cell_call *call, void *userdata))
+{
+	crowd.started = 0;
+	crowd.left = CROWD;
+	for (unsigned i = 0; i < CROWD; i++)
+		OK(cell_spawn_task(scene.call, fn, NULL));
+	OK(cell_event_wait(scene.call, &crowd.is_done));
+	ck_assert_msg(crowd.failure.code == 0, "%s", crowd.failure.text);
+}
+
+/* The first commit is large, so that the others wait behind it. */
+static void crowd_put(struct cell_call *call, void *userdata)
+{
+	static struct account rows[5000];
+	static char owners[5000][16];
+	size_t first = crowd.started++, n = first == 0 ? 5000 : 1;
+
+	(void)userdata;
+	for (size_t i = first; i < first + n; i++) {
+		snprintf(owners[i], sizeof owners[i], "owner %u", (unsigned)i % 5000);
+		rows[i] = (struct account){ .id = i + 1, .owner = owners[i], .balance = 1 };
+	}
+	crowd_end(call, cell_table_put_all(call, &account_table, &rows[first], n));
+}
+
+START_TEST(thousand_commits_wait_at_once)
+{
+	int64_t total;
+
+	crowd_run(crowd_put);
+	ck_assert_uint_eq(sum(&(struct cell_scan){ 0 }, &total), 5000);
+}
+END_TEST
+
+/* The last one to begin writes the change that all wait for. */
+static void crowd_watch(struct cell_call *call, void *userdata)
+{
+	struct cell_cursor changes = cell_table_watch(call, &account_table, UINT64_MAX);
+	struct account account = account_of(1, 10);
+	int r = ++crowd.started == CROWD ? account_put(call, &account) : 0;
+	bool has_change = cell_cursor_next(&changes) != NULL;
+	int ended = cell_cursor_end(&changes);
+
+	(void)userdata;
+	if (r == 0 && ended == 0 && !has_change)
+		r = cell_refuse(call, CELL_INTERNAL, "a watch ended without a change");
+	crowd_end(call, r < 0 ? r : ended);
+}
+
+START_TEST(thousand_watches_see_a_change)
+{
+	crowd_run(crowd_watch);
+}
+END_TEST
+
 int main(void)
 {
 	Suite *suite = suite_create("celldb service");
@@ -426,6 +500,8 @@ int main(void)
 	tcase_add_test(tc, watch_tells_what_was_and_what_comes);
 	tcase_add_test(tc, watch_from_before_the_log_is_out_of_range);
 	tcase_add_test(tc, full_store_refuses_writes_and_serves_reads);
+	tcase_add_test(tc, thousand_commits_wait_at_once);
+	tcase_add_test(tc, thousand_watches_see_a_change);
 	suite_add_tcase(suite, tc);
 	runner = srunner_create(suite);
 	srunner_run_all(runner, CK_NORMAL);

@@ -10,10 +10,11 @@
 #include "engine.h"
 
 #include <cell/call.h>
+#include <cell/defaults.h>
 #include <cell/server.h>
 
 /* Jobs that may wait: as many as handlers may. */
-#define GROUP_QUEUE_MAX 256
+#define GROUP_QUEUE_MAX CELL_WAITING_HANDLERS_MAX
 /* Bytes of their requests. */
 #define GROUP_QUEUE_BYTES (128u * 1024 * 1024)
 

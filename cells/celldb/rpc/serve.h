@@ -9,8 +9,8 @@
 
 /* Items of streams are about so large. */
 #define SERVE_ITEM_BYTES (32u * 1024)
-/* Watches at once: each is a handler that waits, of which there may be 256. */
-#define SERVE_WATCHES_MAX 128
+/* Watches at once. Each is a handler that waits; half of those are left for other calls. */
+#define SERVE_WATCHES_MAX (CELL_WAITING_HANDLERS_MAX / 2)
 
 /* Who calls. */
 struct catalog_peer serve_peer(const struct cell_call *call);

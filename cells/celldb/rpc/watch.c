@@ -172,8 +172,8 @@ int serve_watch(struct cell_call *call, void *self, const struct table_watch_req
 	if (!in->table)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "of which table?");
 	if (db->watchers.n >= SERVE_WATCHES_MAX)
-		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "%d watch already",
-				   SERVE_WATCHES_MAX);
+		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "%u watches are open, limit %d",
+				   db->watchers.n, SERVE_WATCHES_MAX);
 	watch.changes = cell_arena_calloc(cell_arena(call), CHANGES_PER_ITEM, sizeof *watch.changes);
 	if (!watch.changes)
 		return cell_refuse(call, -ENOMEM, "no memory to watch with");
