@@ -488,6 +488,10 @@ static void on_client(struct ev_loop *loop, ev_io *io, int)
 	} else if (wait_s > 0) {
 		accept_later(daemon, wait_s);
 	}
+	if (daemon->n_clients >= CELL_CONTROL_CLIENTS_MAX)
+		cell_log(CELL_LOG_WARN, "process", "clients_full",
+			 "limit=%d reason=\"more programs wait until one has left\"",
+			 CELL_CONTROL_CLIENTS_MAX);
 	if (r < 0 || wait_s > 0 || daemon->n_clients >= CELL_CONTROL_CLIENTS_MAX)
 		ev_io_stop(loop, &daemon->on_client);
 	daemon_settle(daemon);
