@@ -334,7 +334,7 @@ struct meter {
 	uint64_t cpu_ns;
 };
 
-static uint64_t cpu_ns(pid_t pid)
+uint64_t bench_cpu_ns(pid_t pid)
 {
 	struct timespec used;
 	clockid_t clock;
@@ -348,11 +348,11 @@ static struct meter meter_read(const struct bench_pair *pair)
 {
 	struct meter meter = { .wall_ns = bench_now_ns() };
 
-	meter.cpu_ns = cpu_ns(0);
+	meter.cpu_ns = bench_cpu_ns(0);
 	if (pair->server > 0)
-		meter.cpu_ns += cpu_ns(pair->server);
+		meter.cpu_ns += bench_cpu_ns(pair->server);
 	for (size_t i = 0; i < pair->n_helpers; i++)
-		meter.cpu_ns += cpu_ns(pair->helpers[i].pid);
+		meter.cpu_ns += bench_cpu_ns(pair->helpers[i].pid);
 	return meter;
 }
 

@@ -115,6 +115,9 @@ void bench_result(const char *peer, const char *metric, double value);
 
 uint64_t bench_now_ns(void);
 
+/* The CPU time that PID has used, in all its threads; 0 is this process. */
+uint64_t bench_cpu_ns(pid_t pid);
+
 __attribute__((noreturn, format(printf, 1, 2))) void bench_die(const char *format, ...);
 
 /* What the server does with a request: 16 bytes of text, and the number as 8 letters. */

@@ -119,13 +119,36 @@ uint64_t proc_wakeups(pid_t pid)
 	return wakeups;
 }
 
-uint64_t proc_memory_bytes(pid_t pid)
+static uint64_t rollup_bytes(pid_t pid, const char *key)
 {
-	static const char *const keys[] = { "Pss:" };
 	char path[64];
 
 	(void)snprintf(path, sizeof path, "/proc/%d/smaps_rollup", (int)pid);
-	return 1024 * numbers_sum(path, keys, 1);
+	return 1024 * numbers_sum(path, &key, 1);
+}
+
+uint64_t proc_memory_bytes(pid_t pid)
+{
+	return rollup_bytes(pid, "Pss:");
+}
+
+uint64_t proc_anonymous_bytes(pid_t pid)
+{
+	return rollup_bytes(pid, "Pss_Anon:");
+}
+
+uint64_t proc_shared_bytes(pid_t pid)
+{
+	return rollup_bytes(pid, "Pss_Shmem:");
+}
+
+uint64_t proc_written_bytes(pid_t pid)
+{
+	static const char *const keys[] = { "write_bytes:" };
+	char path[64];
+
+	(void)snprintf(path, sizeof path, "/proc/%d/io", (int)pid);
+	return numbers_sum(path, keys, 1);
 }
 
 uint64_t proc_kernel_bytes(void)

@@ -16,6 +16,13 @@ uint64_t proc_wakeups(pid_t pid);
 /* Memory of PID, what it shares counted in proportion (PSS). 0 if it is gone. */
 uint64_t proc_memory_bytes(pid_t pid);
 
+/* Two parts of that: anonymous memory, and shared memory such as rings. */
+uint64_t proc_anonymous_bytes(pid_t pid);
+uint64_t proc_shared_bytes(pid_t pid);
+
+/* Bytes that PID has sent to the disk. */
+uint64_t proc_written_bytes(pid_t pid);
+
 /*
  * What the kernel itself holds, on the whole machine: unreclaimable slabs, stacks, page
  * tables, per-CPU areas. Only differences mean something, and only on a quiet machine.

@@ -1,6 +1,6 @@
 # The benchmarks: `make bench`, `make bench BENCH=--full`, `make bench-cellc`,
 # `make bench-consensus`, `make bench-clients`, `make bench-registry`, `make bench-dht`,
-# `make bench-check`. Nothing else builds them.
+# `make bench-scale`, `make bench-check`. Nothing else builds them.
 #
 # A peer whose library is missing is not built; the driver then names the package.
 
@@ -104,7 +104,7 @@ $(BENCH_OBJ)/gen/%.o: $(BENCH_GEN)/%.c++
 	$(call say,CXX,$<) $(CXX) $(BENCH_CPPFLAGS) $(BENCH_CXXFLAGS) -c -o $@ $<
 
 BENCH_CELL := $(BENCH_OBJ)/gen/bench.cell.o $(LIBCELL)
-$(patsubst %,$(BENCH_OBJ)/%.o,peer_cell peer_celldb peer_mesh bench_cell node_calls): | $(BENCH_GEN)/bench.cell.h \
+$(patsubst %,$(BENCH_OBJ)/%.o,account peer_cell peer_celldb peer_mesh bench_cell node_calls): | $(BENCH_GEN)/bench.cell.h \
 	$(GENERATED_HEADERS)
 BENCH_CODEC := $(BENCH_OBJ)/codec.o $(BENCH_OBJ)/gen/bench.pb-c.o
 $(BENCH_OBJ)/codec.o: | $(BENCH_GEN)/bench.pb-c.h
@@ -114,7 +114,7 @@ $(BENCH_OBJ)/gen/bench_stream.pb.o $(BENCH_OBJ)/gen/bench_stream.grpc.pb.o: | $(
 
 .SECONDARY: $(patsubst %,$(BENCH_GEN)/%,bench.pb-c.c bench.capnp.c++ bench.pb.cc bench.grpc.pb.cc \
 	bench_stream.pb.cc bench_stream.grpc.pb.cc)
--include $(wildcard $(BENCH_OBJ)/*.d)
+-include $(wildcard $(BENCH_OBJ)/*.d $(BENCH_OBJ)/scale/*.d)
 
 # ---- Programs -------------------------------------------------------------------------
 
@@ -126,7 +126,7 @@ BENCH_LIBS_mesh := $(BASE_LIBS)
 BENCH_OBJECTS_link := $(gateway_LIB) $(NET_LIB) $(LIBCELL)
 BENCH_OBJECTS_floor := $(BENCH_OBJ)/link.o
 $(foreach peer,$(BENCH_TABLES),$(eval BENCH_OBJECTS_$(peer) := $(BENCH_OBJ)/table.o))
-BENCH_OBJECTS_celldb += $(LIBCELL)
+BENCH_OBJECTS_celldb += $(BENCH_OBJ)/account.o $(LIBCELL)
 BENCH_LIBS_celldb := $(BASE_LIBS)
 BENCH_OBJECTS_ring := $(BENCH_OBJ)/link.o
 BENCH_OBJECTS_capnp := $(BENCH_OBJ)/gen/bench.capnp.o
@@ -200,6 +200,19 @@ BENCH_DHT := all $(O)/tests/bin/dht-sim $(BENCH_OUT)/dht_cell \
 BENCH_DHT_RUN := O=$(O) /usr/bin/python3 tests/bench/dht.py $(PARTS) $(if $(RTT),--rtt='$(RTT)') \
 	$(filter --full --check,$(BENCH))
 
+# SQLite is measured beside celldb if its library is there.
+BENCH_SCALE_SQLITE := $(filter sqlite,$(BENCH_TABLES))
+BENCH_SCALE_OBJECTS := $(patsubst %,$(BENCH_OBJ)/scale/%.o,main report node timing rows rows_celldb \
+	tables clients crowd socket $(BENCH_SCALE_SQLITE:%=rows_%))
+$(BENCH_SCALE_OBJECTS): | $(BENCH_GEN)/bench.cell.h $(GENERATED_HEADERS)
+$(BENCH_OUT)/scale: $(BENCH_SCALE_OBJECTS) $(patsubst %,$(BENCH_OBJ)/%.o,account machine proc) \
+		$(BENCH_HARNESS) $(PROTO_LIB) $(BENCH_CELL)
+	@mkdir -p $(@D)
+	$(call say,LD,$@) $(CC) $(CELL_CFLAGS) $(CFLAGS) $(CELL_LDFLAGS) $(LDFLAGS) -o $@ $^ \
+		$(if $(BENCH_SCALE_SQLITE),$(BENCH_LIBS_sqlite)) $(BASE_LIBS) $(LDLIBS)
+BENCH_SCALE := $(BENCH_OUT)/scale $(BENCH_OUT)/bench_cell $(BENCH_NODE) $(BENCH_CELLDB) \
+	$(O)/bin/cell $(O)/bin/cell-db
+
 include tests/bench/clients/rules.mk
 
 bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BENCH_REGISTRY) \
@@ -210,6 +223,9 @@ bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BE
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CLIENTS_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_REGISTRY_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_DHT_RUN))
+
+bench-scale: $(BENCH_SCALE)
+	$(BENCH_OUT)/scale $(BENCH) $(PARTS)
 
 bench-dht: $(BENCH_DHT)
 	$(BENCH_DHT_RUN)
@@ -224,16 +240,17 @@ bench-cellc: $(BENCH_CELLC)
 	O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS)
 
 bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BENCH_REGISTRY) \
-		$(BENCH_DHT)
+		$(BENCH_DHT) $(BENCH_SCALE)
 	$(BENCH_OUT)/bench --check
+	$(BENCH_OUT)/scale --check
 	O=$(O) tests/bench/cellc.sh -n 1 core/host/guess.c
 	O=$(O) tests/bench/consensus.sh -q
 	$(BENCH_CLIENTS_RUN) --check
 	$(BENCH_REGISTRY_RUN) --check
 	$(BENCH_DHT_RUN) --check
 
-.PHONY: bench-dht bench-registry bench-cellc bench-consensus bench-check bench-programs bench-kv-load
+.PHONY: bench-scale bench-dht bench-registry bench-cellc bench-consensus bench-check bench-programs bench-kv-load
 bench-kv-load: $(BENCH_OUT)/kv_load
-bench-programs: $(BENCH_PROGRAMS) $(BENCH_OUT)/kv_load
+bench-programs: $(BENCH_PROGRAMS) $(BENCH_OUT)/kv_load $(BENCH_OUT)/scale
 
 endif
