@@ -39,7 +39,7 @@ core_pure='core/libcellgen/check.c core/libcellgen/decode.c core/libcellgen/enco
 	core/cell-host/services.c core/libcellnet/endpoint.c
 	core/cellc/source/lex.c core/cellc/source/lines.c core/cellc/source/arguments.c core/cellc/source/scan.c
 	core/cellc/source/scan_directive.c core/cellc/source/scan_list.c core/cellc/plain/glance.c
-	core/cellc/source/declare_doc.c core/cellc/source/declare.c core/cellc/output/splice.c
+	core/cellc/source/outline.c core/cellc/source/declare_doc.c core/cellc/source/declare.c core/cellc/output/splice.c
 	core/cellc/cmdline/command.c core/cellc/cmdline/command_names.c core/cellc/cmdline/option.c
 	core/cellc/cmdline/own_option.c core/cellc/cmdline/command_words.c
 	core/libcelltable/value.c core/libcelltable/value_parse.c core/libcelltable/literal.c

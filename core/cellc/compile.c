@@ -227,6 +227,7 @@ static int unit_expand(struct job *job, const struct project *project, struct un
 		.standard = job->line->standard,
 		.target_flags = flags,
 		.libclang = getenv("CELLC_LIBCLANG"),
+		.cache_home = project->fresh ? NULL : cache_home(job->arena),
 	};
 	int r;
 
@@ -257,7 +258,8 @@ static int unit_expand(struct job *job, const struct project *project, struct un
 
 static int text_expand(struct job *job)
 {
-	const char *notes, *spliced, *whole;
+	const char *notes, *spliced;
+	char *whole;
 	struct unit *unit = &job->unit;
 	int r = unit_expand(job, &job->project, unit);
 
@@ -271,11 +273,11 @@ static int text_expand(struct job *job)
 		return r;
 	notes = link_info_source(unit, &job->expansion, job->line, main_file(job),
 				 job->arena);
-	whole = notes ? cell_arena_printf(job->arena, "%.*s%s", (int)job->text_len, spliced,
-					  notes)
+	whole = notes ? cell_arena_alloc(job->arena, job->text_len + strlen(notes) + 1)
 		      : NULL;
 	if (!whole)
 		return say(job, no_memory(&job->err, "'%s'", job->source->input->path));
+	memcpy(mempcpy(whole, spliced, job->text_len), notes, strlen(notes) + 1);
 	job->text = whole;
 	job->text_len += strlen(notes);
 	return 0;
@@ -580,8 +582,9 @@ static int job_steps(struct job *job)
 	if (r == 0)
 		r = output_move(job);
 	if (r == 0 && !job->is_from_cache && !job->has_changed)
-		unit_cache_store(job->source->cache, &job->expansion, job->session, job->text,
-				 job->text_len, job->copies, job->n_copies);
+		unit_cache_store(job->source->cache, &job->expansion, job->session,
+				 job->unit.library, job->text, job->text_len, job->copies,
+				 job->n_copies);
 	return r < 0 ? 1 : 0;
 }
 

@@ -7,9 +7,10 @@
 #   no attributes, new              871,000
 #   remembered, nobody asked      1,530,000
 #   remembered, macro cell asked  1,670,000
+#   a function was edited        10,460,000
 #   1,000 files more in the lock  9,900,000
 #
-# Of the first, 260,000 are the dynamic linker's; of the others half is the hash of 100 kB of
+# Of the first, 260,000 are the dynamic linker's; of the remembered half is the hash of 100 kB of
 # preprocessed text.
 #
 # Bounds are 15 % above. Who makes it cheaper lowers them, and the table.
@@ -112,6 +113,28 @@ alpha() {
 	cellc --cellc-verbose -c x.c 2>&1 | grep -q 'found in the cache$'
 	takes 1760000 --offline -c x.c
 	takes 1920000 -c x.c
+}
+
+@test "after an edit of a function, libclang is not loaded" {
+	alpha
+	# edit LINES: a source whose function has that many lines
+	edit() {
+		printf '#include <stdio.h>\nint f(int n)\n{\n'
+		seq -f 'n += %g;' "$1"
+		printf 'return n;\n}\nstruct [[alpha::add]] account { int id; };\n'
+	}
+	edit 1 >x.c
+	traced openat -g -c x.c
+	grep -q libclang trace
+	edit 20 >x.c
+	traced openat -g -c x.c
+	[ "$(grep -c libclang trace)" -eq 0 ]
+	cellc --fresh -g -c x.c -o parsed.o
+	cmp x.o parsed.o
+	edit 30 >x.c
+	count -g -c x.c
+	echo "instructions: $count"
+	[ "$count" -lt 12000000 ]
 }
 
 @test "a new file takes hardly more in a project of a thousand" {

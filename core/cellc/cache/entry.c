@@ -110,6 +110,14 @@ void entry_put_text(struct writer *out, const char *text)
 	entry_put_bytes(out, text ? text : "", text ? strlen(text) + 1 : 0);
 }
 
+void entry_put_stamp(struct writer *out, const struct file_stamp *stamp)
+{
+	entry_put_text(out, stamp->path);
+	entry_put_number(out, stamp->size);
+	entry_put_number(out, stamp->mtime_ns);
+	entry_put_number(out, stamp->inode);
+}
+
 void entry_end(struct writer *out)
 {
 	uint64_t sum =
@@ -170,6 +178,16 @@ const char *entry_take_string(struct entry_input *in)
 
 	in->reader.failed |= !text;
 	return text ? text : "";
+}
+
+struct file_stamp entry_take_stamp(struct entry_input *in)
+{
+	struct file_stamp stamp = { .path = entry_take_string(in) };
+
+	stamp.size = entry_take_number(in);
+	stamp.mtime_ns = entry_take_number(in);
+	stamp.inode = entry_take_number(in);
+	return stamp;
 }
 
 size_t entry_take_count(struct entry_input *in)

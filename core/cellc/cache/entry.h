@@ -7,6 +7,7 @@
 #include "../cmdline/compiler.h"
 #include "../util/writer.h"
 #include "cache_file.h"
+#include "stamp.h"
 
 #include <cell/bytes.h>
 #include <sodium/crypto_generichash.h>
@@ -33,6 +34,7 @@ void entry_put_number(struct writer *out, uint64_t number);
 void entry_put_bytes(struct writer *out, const void *bytes, size_t len);
 /* TEXT may be NULL. */
 void entry_put_text(struct writer *out, const char *text);
+void entry_put_stamp(struct writer *out, const struct file_stamp *stamp);
 /* Fill in the checksum. */
 void entry_end(struct writer *out);
 
@@ -53,6 +55,7 @@ const uint8_t *entry_take_bytes(struct entry_input *in, size_t *ret_len);
 const char *entry_take_text(struct entry_input *in);
 /* A text that must not be NULL. */
 const char *entry_take_string(struct entry_input *in);
+struct file_stamp entry_take_stamp(struct entry_input *in);
 /* A count of items that take at least 8 bytes each. */
 size_t entry_take_count(struct entry_input *in);
 /* A count and that many strings. The list ends with NULL and lives in the arena. */

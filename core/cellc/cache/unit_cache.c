@@ -2,7 +2,6 @@
 
 #include "../expand/accept.h"
 #include "../lock/answer.h"
-#include "../source/clang.h"
 #include "../util/fs.h"
 #include "../lock/key.h"
 #include "../expand/providers.h"
@@ -237,10 +236,9 @@ void unit_cache_capture(struct unit_cache *cache, bool yes)
 }
 
 void unit_cache_store(const struct unit_cache *cache, const struct expansion *expansion,
-		      struct session *session, const char *text, size_t text_len,
-		      const struct splice_copy *copies, size_t n_copies)
+		      struct session *session, const char *library, const char *text,
+		      size_t text_len, const struct splice_copy *copies, size_t n_copies)
 {
-	const char *library = clang_library();
 	struct unit_entry entry = {
 		.basis = expansion->basis,
 		.messages = cache->messages,

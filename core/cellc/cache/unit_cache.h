@@ -53,9 +53,9 @@ bool unit_cache_lookup(struct unit_cache *cache);
 void unit_cache_capture(struct unit_cache *cache, bool yes);
 
 /*
- * Store EXPANSION, made with SESSION, and the resulting TEXT. COPIES lists the ranges of
- * TEXT that come from the preprocessed source.
+ * Store EXPANSION, made with SESSION and the libclang at LIBRARY, and the resulting TEXT.
+ * COPIES lists the ranges of TEXT that come from the preprocessed source.
  */
 void unit_cache_store(const struct unit_cache *cache, const struct expansion *expansion,
-		      struct session *session, const char *text, size_t text_len,
-		      const struct splice_copy *copies, size_t n_copies);
+		      struct session *session, const char *library, const char *text,
+		      size_t text_len, const struct splice_copy *copies, size_t n_copies);

@@ -8,6 +8,8 @@
 
 /* Shorter matches with the source are stored, not referenced. */
 #define COPY_MIN 32
+/* Bytes that are compared at once. */
+#define BLOCK 256
 /* The longest expanded text. */
 #define TEXT_MAX (1u << 30)
 
@@ -235,6 +237,10 @@ static void put_result(struct writer *out, const struct unit_entry *entry, const
 		for (size_t at = 0; at < copy->n;) {
 			size_t start = at;
 
+			while (copy->n - at >= BLOCK &&
+			       memcmp(entry->text + copy->to + at, text + copy->from + at,
+				      BLOCK) == 0)
+				at += BLOCK;
 			while (at < copy->n &&
 			       entry->text[copy->to + at] == text[copy->from + at])
 				at++;
@@ -326,10 +332,7 @@ void unit_entry_encode(const struct unit_entry *entry, const char *text, size_t 
 
 	entry_put_number(&out, len);
 	writer_add(&out, (const char *)entry->context, UNIT_HASH_SIZE);
-	entry_put_text(&out, entry->libclang.path);
-	entry_put_number(&out, entry->libclang.size);
-	entry_put_number(&out, entry->libclang.mtime_ns);
-	entry_put_number(&out, entry->libclang.inode);
+	entry_put_stamp(&out, &entry->libclang);
 	put_basis(&out, &entry->basis);
 	put_rest(&out, entry);
 	put_result(&out, entry, text);
@@ -490,10 +493,7 @@ bool unit_entry_decode(struct unit_entry *ret, const uint8_t *bytes, size_t n_by
 	if (!context)
 		return false;
 	memcpy(entry.context, context, UNIT_HASH_SIZE);
-	entry.libclang.path = entry_take_string(&in);
-	entry.libclang.size = entry_take_number(&in);
-	entry.libclang.mtime_ns = entry_take_number(&in);
-	entry.libclang.inode = entry_take_number(&in);
+	entry.libclang = entry_take_stamp(&in);
 	take_basis(&in, &entry.basis);
 	take_messages(&in, &entry);
 	entry.depends = entry_take_list(&in, &entry.n_depends);

@@ -714,7 +714,7 @@ static const struct macro_target *target_read(struct reader *reader, CXTranslati
 	return target;
 }
 
-const char *clang_library(void)
+static const char *library_file(void)
 {
 	struct link_map *map;
 
@@ -757,6 +757,7 @@ int clang_parse(struct clang_tree *ret, const char *text, size_t len,
 		errors_read(reader, unit, ret);
 		if (options->wants_skipped)
 			skipped_read(reader, unit, ret);
+		ret->library = library_file();
 		ret->target = target_read(reader, unit);
 		ret->declarations = reader->declarations.items;
 		ret->n_declarations = reader->declarations.n;

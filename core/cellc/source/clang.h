@@ -67,6 +67,7 @@ struct clang_tree {
 	const struct clang_stretch *skipped;
 	size_t n_skipped;
 	const struct macro_target *target;
+	const char *library; /* the file of the libclang that parsed it; NULL = not known */
 };
 
 struct clang_options {
@@ -74,9 +75,6 @@ struct clang_options {
 	const char *libclang;         /* path; NULL = search for it */
 	bool wants_skipped;
 };
-
-/* The file of the libclang that was opened; NULL = none yet, or it is not known. */
-const char *clang_library(void);
 
 /*
  * Parse LEN bytes at TEXT. Everything lives in ARENA.

@@ -3,6 +3,7 @@
 #include "clang.h"
 #include "declare.h"
 #include "clang_input.h"
+#include "../cache/tree_cache.h"
 #include "../util/vector.h"
 
 #include <errno.h>
@@ -405,13 +406,15 @@ static void declarations_take(struct filler *filler)
 	filler->unit->n_declarations = filler->declarations.n;
 }
 
-static int parse(struct clang_tree *ret, const char *text, size_t len,
-		 const struct unit_options *options, struct clang_options *clang,
+static int parse(struct clang_tree *ret, struct tree_cache *cache, const char *text,
+		 size_t len, const struct unit_options *options, struct clang_options *clang,
 		 struct cell_arena *arena, struct diag *diag, struct cell_error *err)
 {
 	int r;
 
 	clang->libclang = options->libclang;
+	if (tree_cache_lookup(cache, ret, text, len, clang, options->cache_home, arena))
+		return 0;
 	r = clang_parse(ret, text, len, clang, arena, err);
 	if (r == -EINVAL)
 		diag_say(diag, SEVERITY_ERROR, NULL, NULL, "%s: %s", options->main_file,
@@ -426,6 +429,7 @@ int unit_find_clients(struct unit *unit, const struct unit_options *options,
 	struct clang_options clang = { .arguments =
 					       clang_input_arguments(unit, options, arena) };
 	struct clang_tree tree;
+	struct tree_cache cache;
 	bool any = false;
 	int r;
 
@@ -434,9 +438,10 @@ int unit_find_clients(struct unit *unit, const struct unit_options *options,
 	if (!any)
 		return 0;
 	/* Only the target is of interest. */
-	r = parse(&tree, "", 0, options, &clang, arena, diag, err);
+	r = parse(&tree, &cache, "", 0, options, &clang, arena, diag, err);
 	if (r < 0)
 		return r;
+	tree_cache_store(&cache, &tree);
 	filler.context = (struct declare_context){ .unit = unit,
 						   .target = tree.target,
 						   .arena = arena };
@@ -452,6 +457,7 @@ int unit_parse(struct unit *unit, const struct unit_options *options,
 	struct clang_input input = { 0 };
 	struct clang_options clang = { 0 };
 	struct clang_tree tree;
+	struct tree_cache cache;
 	struct filler filler = { .unit = unit, .arena = arena, .diag = diag, .tree = &tree };
 	size_t errors = diag_errors(diag);
 	int r;
@@ -466,7 +472,7 @@ int unit_parse(struct unit *unit, const struct unit_options *options,
 	clang.arguments = clang_input_arguments(unit, options, arena);
 	for (size_t i = 0; i < unit->scan.n_attributes; i++)
 		clang.wants_skipped |= unit->scan.attributes[i].is_conditional;
-	r = parse(&tree, input.text, input.len, options, &clang, arena, diag, err);
+	r = parse(&tree, &cache, input.text, input.len, options, &clang, arena, diag, err);
 	if (r < 0)
 		return r;
 
@@ -484,5 +490,10 @@ int unit_parse(struct unit *unit, const struct unit_options *options,
 				      diag);
 	names_fill(&filler);
 	declarations_take(&filler);
-	return diag_errors(diag) > errors ? -EINVAL : 0;
+	unit->library = tree.library;
+	/* libclang's messages may name lines, which an entry would not keep current. */
+	if (diag_errors(diag) > errors)
+		return -EINVAL;
+	tree_cache_store(&cache, &tree);
+	return 0;
 }

@@ -39,6 +39,7 @@ struct unit {
 		struct place at;
 	} *names;
 	size_t n_names;
+	const char *library; /* the file of the libclang that parsed it; NULL = not known */
 };
 
 struct unit_options {
@@ -48,6 +49,7 @@ struct unit_options {
 	 * #ifdef lines ask for them, -D and -U; NULL-terminated, or NULL */
 	const char *const *target_flags;
 	const char *libclang;            /* path, NULL = search */
+	const char *cache_home;          /* of the tree cache; NULL = it is off */
 };
 
 /*
@@ -58,9 +60,9 @@ int unit_find_clients(struct unit *unit, const struct unit_options *options,
 		      struct cell_arena *arena, struct diag *diag, struct cell_error *err);
 
 /*
- * Parse the unit whose scan found attributes: load libclang if that has not happened, and
- * fill the declarations. An attribute that stands where nothing can be made of it is an
- * error (the message shows where to put it). Everything lives in ARENA.
+ * Parse the unit whose scan found attributes: load libclang unless the tree cache has its
+ * result, and fill the declarations. A misplaced attribute is an error, whose message shows
+ * where to put it. Everything lives in ARENA.
  *
  * Returns 0, -EINVAL after an error was said, -ENOENT if there is no libclang (ERR says what
  * to install).

@@ -133,13 +133,35 @@ struct parsed {
 	int r;
 };
 
-static void parse_as(struct parsed *parsed, const char *source, const char *standard,
-		     const char *library)
+/* The folder of the tree cache, in the tests that run a second time with it. */
+static char *cache_home;
+
+static void cache_make(void)
+{
+	static char folder[32];
+
+	(void)snprintf(folder, sizeof folder, "/tmp/cell-unit.XXXXXX");
+	cache_home = mkdtemp(folder);
+	ck_assert_ptr_nonnull(cache_home);
+}
+
+static void cache_remove(void)
+{
+	char command[64];
+
+	(void)snprintf(command, sizeof command, "rm -r %s", cache_home);
+	ck_assert_int_eq(system(command), 0);
+	cache_home = NULL;
+}
+
+static void parse_once(struct parsed *parsed, const char *source, const char *standard,
+		       const char *library)
 {
 	static const struct diag_options options = { 0 };
 	struct unit_options how = { .main_file = "/none.c",
 				    .standard = standard,
-				    .libclang = library };
+				    .libclang = library,
+				    .cache_home = cache_home };
 	struct cell_error err = { 0 };
 
 	memset(parsed, 0, sizeof *parsed);
@@ -154,6 +176,26 @@ static void parse_as(struct parsed *parsed, const char *source, const char *stan
 	parsed->r =
 		unit_parse(&parsed->unit, &how, &parsed->arena, parsed->caught.diag, &err);
 	ck_assert_str_eq(err.text, "");
+}
+
+/* With the cache, the result comes from the entry of a text with other offsets. */
+static void parse_as(struct parsed *parsed, const char *source, const char *standard,
+		     const char *library)
+{
+	const char *loaded = NULL;
+	char *longer;
+
+	if (cache_home) {
+		ck_assert_int_gt(asprintf(&longer, "/* moved */\n%s", source), 0);
+		parse_once(parsed, longer, standard, library);
+		loaded = parsed->unit.library;
+		(void)caught_close(&parsed->caught);
+		cell_arena_deinit(&parsed->arena);
+		free(longer);
+	}
+	parse_once(parsed, source, standard, library);
+	/* After a hit, the library's name is the entry's copy. */
+	ck_assert(!cache_home || parsed->unit.library != loaded);
 }
 
 static void parse(struct parsed *parsed, const char *source, const char *library)
@@ -686,7 +728,7 @@ END_TEST
 int main(void)
 {
 	Suite *suite = suite_create("cellc/unit");
-	TCase *tc = tcase_create("unit");
+	TCase *tc = tcase_create("unit"), *cached = tcase_create("cached");
 	SRunner *runner;
 	int failed;
 
@@ -705,6 +747,12 @@ int main(void)
 	tcase_add_test(tc, knows_the_names_of_the_file);
 	tcase_add_test(tc, says_what_to_install);
 	suite_add_tcase(suite, tc);
+	tcase_set_timeout(cached, 60);
+	tcase_add_checked_fixture(cached, cache_make, cache_remove);
+	tcase_add_test(cached, tells_every_type);
+	tcase_add_test(cached, tells_a_function_with_all_around_it);
+	tcase_add_test(cached, knows_the_names_of_the_file);
+	suite_add_tcase(suite, cached);
 	runner = srunner_create(suite);
 	srunner_run_all(runner, CK_NORMAL);
 	failed = srunner_ntests_failed(runner);
