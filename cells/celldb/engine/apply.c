@@ -41,34 +41,53 @@ static bool is_effective(const struct draft_row *row)
 	return row->is_changed && (row->before || row->after);
 }
 
+/* How many rows a table gains. */
+struct gain {
+	const struct catalog_table *table;
+	int64_t rows;
+	struct gain *next;
+};
+
+static int gains_find(struct draft *draft, struct gain **ret, struct cell_error *err)
+{
+	struct gain *gains = NULL;
+
+	for (struct draft_row *row = draft->first; row; row = row->next) {
+		struct gain *gain = gains;
+
+		if (!is_effective(row) || (row->before && row->after))
+			continue;
+		while (gain && gain->table != row->table)
+			gain = gain->next;
+		if (!gain) {
+			gain = cell_arena_alloc(draft->arena, sizeof *gain);
+			if (!gain)
+				return no_memory(err, "a commit");
+			*gain = (struct gain){ .table = row->table, .next = gains };
+			gains = gain;
+		}
+		gain->rows += row->after ? 1 : -1;
+	}
+	*ret = gains;
+	return 0;
+}
+
 /* Once for each table that rows came to or went from. */
 static int counts_write(struct draft *draft, struct cell_error *err)
 {
-	for (struct draft_row *row = draft->first; row; row = row->next) {
-		int64_t more = 0;
-		bool is_first = true;
-		uint64_t n;
-		int r;
+	struct gain *gain = NULL;
+	int r = gains_find(draft, &gain, err);
 
-		for (struct draft_row *other = draft->first; other != row; other = other->next)
-			if (other->table == row->table) {
-				is_first = false;
-				break;
-			}
-		if (!is_first)
+	for (; r == 0 && gain; gain = gain->next) {
+		uint64_t n = 0;
+
+		if (gain->rows == 0)
 			continue;
-		for (struct draft_row *other = row; other; other = other->next)
-			if (other->table == row->table && is_effective(other))
-				more += (other->after != NULL) - (other->before != NULL);
-		if (more == 0)
-			continue;
-		r = apply_count(draft->view, row->table, &n, err);
+		r = apply_count(draft->view, gain->table, &n, err);
 		if (r == 0)
-			r = apply_set_count(draft->view, row->table, n + (uint64_t)more, err);
-		if (r < 0)
-			return r;
+			r = apply_set_count(draft->view, gain->table, n + (uint64_t)gain->rows, err);
 	}
-	return 0;
+	return r;
 }
 
 /* ---- rows and their index entries ----------------------------------------------------------- */
