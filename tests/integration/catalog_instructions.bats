@@ -5,6 +5,7 @@
 FEW=40
 MANY=400
 EACH=20
+ROWS=400
 
 load "$CELL_TOP/tests/lib/counted"
 
@@ -49,7 +50,13 @@ crowd() {
 	parts=$((${parts:-0} + 1))
 	a_table=$(($(sed -n 's/^totals: //p' "$dir/out/part.$parts") / $2))
 	echo "$3, $2 tables from $1: $a_table instructions a table"
-	[ "$a_table" -gt 10000 ]
+	[ "$a_table" -gt 100 ]
+}
+
+# own_instructions PATTERN: of the last part, those in the functions or files that match
+own_instructions() {
+	callgrind_annotate --auto=no --threshold=100 "$dir/out/part.$parts" |
+		awk -v pattern="$1" '$0 ~ pattern { gsub(",", "", $1); sum += $1 } END { print sum + 0 }'
 }
 
 # The store writes its map at any time, so some work may be counted in the next part. Hence the
@@ -65,4 +72,19 @@ crowd() {
 	[ "$a_table" -le $((2 * together_few)) ]
 	crowd 2000 $EACH each
 	[ "$a_table" -le $((2 * each_few)) ]
+
+	# A declaration is hashed for its state only once.
+	crowd 0 $((1 + FEW + MANY)) states
+	first=$(own_instructions 'libsodium')
+	crowd 0 $((1 + FEW + MANY)) states
+	again=$(own_instructions 'libsodium')
+	echo "hashing for the states: $first instructions, then $again"
+	[ "$again" -lt $((first / 2)) ]
+
+	# Counting the rows of each table in a commit takes one pass over them.
+	crowd 1 $ROWS rows
+	a_row=$(($(own_instructions 'engine/apply.c:') / (2 * ROWS)))
+	echo "apply.c: $a_row instructions a row"
+	[ "$a_row" -gt 50 ]
+	[ "$a_row" -le 600 ]
 }

@@ -5,6 +5,8 @@
  *   together  make them in one request, each before the table that it refers to
  *   each      for one after the other: make it, declare it again, check a change of it and
  * its child, change it, describe it and drop it
+ *   states    ask for the states of all tables, as cellc does; there must be N
+ *   rows      put N rows into table FIRST and then N into the next one, in one commit
  */
 #include <cell/cell.h>
 #include <celldb.cell.h>
@@ -101,21 +103,73 @@ static void run_one(unsigned long number)
 	must(celldb_admin_drop_table(cell_to(call, "celldb", 0), &drop, &dropped));
 }
 
+static void run_each(unsigned long first, unsigned long n)
+{
+	for (unsigned long i = 0; i < n; i++)
+		run_one(first + i);
+}
+
+static void run_states(unsigned long, unsigned long n)
+{
+	const struct macro_hello hello = { .protocol = 1 };
+	struct macro_macros macros;
+
+	must(macro_provider_what_macros_do_you_provide(cell_to(call, "celldb", 0), &hello,
+						       &macros));
+	if (macros.n_catalogs != 1 || macros.catalogs[0].n_states != n)
+		must(cell_refuse(call, CELL_INTERNAL, "not %lu states", n));
+}
+
+static void run_rows(unsigned long first, unsigned long n)
+{
+	static const uint8_t id[16] = { 1 };
+	const struct table_table_ref tables[] = {
+		{ .store = "crowd", .name = name_of(first) },
+		{ .store = "crowd", .name = name_of(first + 1) }
+	};
+	struct table_write *writes =
+		cell_arena_calloc(cell_arena(call), 2 * n, sizeof *writes);
+	const struct table_commit_request request = { .n_id = sizeof id,
+						      .id = id,
+						      .n_tables = 2,
+						      .tables = tables,
+						      .n_writes = 2 * n,
+						      .writes = writes };
+	struct table_committed committed;
+
+	for (unsigned long i = 0; i < 2 * n; i++) {
+		uint8_t *row = cell_arena_alloc(cell_arena(call), 3);
+
+		/* Column 1, as a varint of two bytes. */
+		row[0] = 8;
+		row[1] = (uint8_t)(i | 128);
+		row[2] = (uint8_t)(1 + i / 128);
+		writes[i] = (struct table_write){
+			.table = i >= n, .kind = TABLE_WRITE_KIND_PUT, .n_row = 3, .row = row
+		};
+	}
+	must(table_tables_commit(cell_to(call, "celldb", 0), &request, &committed));
+}
+
 int main(int argc, char **argv)
 {
-	unsigned long first, n;
+	static const struct {
+		const char *name;
+		void (*run)(unsigned long first, unsigned long n);
+	} ways[] = {
+		{ "together", run_together },
+		{ "each", run_each },
+		{ "states", run_states },
+		{ "rows", run_rows },
+	};
 
-	if (argc != 4 || (strcmp(argv[3], "together") != 0 && strcmp(argv[3], "each") != 0)) {
-		fprintf(stderr, "usage: table_crowd FIRST N together|each\n");
-		return 2;
+	for (size_t i = 0; argc == 4 && i < sizeof ways / sizeof *ways; i++) {
+		if (strcmp(argv[3], ways[i].name) != 0)
+			continue;
+		call = cell_open("crowd");
+		ways[i].run(strtoul(argv[1], NULL, 10), strtoul(argv[2], NULL, 10));
+		return cell_exit(call, 0);
 	}
-	first = strtoul(argv[1], NULL, 10);
-	n = strtoul(argv[2], NULL, 10);
-	call = cell_open("crowd");
-	if (strcmp(argv[3], "together") == 0)
-		run_together(first, n);
-	else
-		for (unsigned long i = 0; i < n; i++)
-			run_one(first + i);
-	return cell_exit(call, 0);
+	fprintf(stderr, "usage: table_crowd FIRST N together|each|states|rows\n");
+	return 2;
 }

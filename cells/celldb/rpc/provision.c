@@ -169,14 +169,18 @@ int celldb_states(struct cell_call *call, void *self, const struct macro_state *
 	tables = catalog_tables(view->catalog, &n);
 	states = cell_arena_calloc(arena, n + 1, sizeof *states);
 	for (size_t i = 0; states && i < n; i++) {
-		uint8_t *digest = cell_arena_alloc(arena, TABLE_DIGEST_SIZE);
+		const struct catalog_state *kept = catalog_state(tables[i], arena);
+		/* A copy: the table may be gone before all of the answer has left. */
+		struct catalog_state *state = kept ? cell_arena_alloc(arena, kept->size_bytes) : NULL;
 
-		states[i].id = table_state_id(arena, tables[i]->store, tables[i]->name);
-		states[i].digest = digest;
-		states[i].n_digest = TABLE_DIGEST_SIZE;
-		if (!digest || !states[i].id ||
-		    table_state_digest(arena, tables[i]->schema->told, digest) < 0)
+		if (state) {
+			memcpy(state, kept, kept->size_bytes);
+			states[i] = (struct macro_state){ .id = state->id,
+							  .n_digest = sizeof state->digest,
+							  .digest = state->digest };
+		} else {
 			states = NULL;
+		}
 	}
 	if (!states)
 		return no_memory(cell_error_slot(call), "the states of %zu tables", n);

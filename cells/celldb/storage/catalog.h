@@ -11,6 +11,7 @@
 #include "layout.h"
 #include "pulse.h"
 
+#include <cell/internal/table/macros.h>
 #include <cell/internal/table/schema.h>
 #include <cell/store.h>
 #include <table.cell.h>
@@ -66,6 +67,13 @@ struct catalog_version {
 	const bool *knows;           /* for each column of the table; NULL = all */
 };
 
+/* A table's macro.v1.State. */
+struct catalog_state {
+	size_t size_bytes; /* with the id */
+	uint8_t digest[TABLE_DIGEST_SIZE];
+	char id[];
+};
+
 /* Who asks. */
 struct catalog_peer {
 	const char *cell; /* "" for a program that is none */
@@ -113,6 +121,10 @@ const struct catalog_version *catalog_by_digest(const struct catalog *catalog, u
 						const uint8_t digest[static LAYOUT_DIGEST]);
 /* All tables, by store and name. The array is valid until the handler waits. */
 const struct catalog_table *const *catalog_tables(struct catalog *catalog, size_t *ret_n);
+
+/* The state of TABLE, which keeps it. SCRATCH is left as it was. NULL without memory. */
+const struct catalog_state *catalog_state(const struct catalog_table *table,
+					  struct cell_arena *scratch);
 
 /*
  * The indexes that SCHEMA wants: those it declares, and one for each reference that none of

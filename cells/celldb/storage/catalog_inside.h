@@ -22,6 +22,7 @@ struct catalog_entry {
 	struct schema *schema;
 	struct schema *stored; /* NULL: the same */
 	struct catalog_declared *declared;
+	struct catalog_state *state; /* NULL until it is asked for */
 	size_t referrers_max;
 	struct hash_link by_id, by_path, by_name;
 	struct catalog_entry *next_retired;

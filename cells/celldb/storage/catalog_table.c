@@ -267,3 +267,27 @@ void catalog_entry_free(struct catalog_entry *entry)
 	schema_free(entry->stored);
 	schema_free(entry->schema);
 }
+
+const struct catalog_state *catalog_state(const struct catalog_table *table,
+					  struct cell_arena *scratch)
+{
+	struct catalog_entry *entry = catalog_entry_of(table);
+	struct cell_arena_mark mark;
+	struct catalog_state *state;
+	const char *id;
+	size_t size;
+
+	if (entry->state)
+		return entry->state;
+	mark = cell_arena_mark(scratch);
+	id = table_state_id(scratch, table->store, table->name);
+	size = id ? sizeof *state + strlen(id) + 1 : 0;
+	state = id ? cell_arena_alloc(&entry->schema->arena, size) : NULL;
+	if (state && table_state_digest(scratch, table->schema->told, state->digest) == 0) {
+		state->size_bytes = size;
+		memcpy(state->id, id, size - sizeof *state);
+		entry->state = state;
+	}
+	cell_arena_rewind(scratch, mark);
+	return entry->state;
+}
