@@ -4,32 +4,43 @@ set -eu
 
 usage() {
 	cat <<'TXT'
-usage: O=BUILD tests/bench/cellc.sh [-h] [-C] [-n ROUNDS] [-c COMPILER] [FILE.c...]
+usage: O=BUILD tests/bench/cellc.sh [-h] [-C] [-s FILES] [-n ROUNDS] [-c COMPILER] [FILE.c...]
 
 Compiles with the compiler alone and with cellc, in interleaved rounds. Prints the medians of
 user+sys and of wall time in ms, and the targets.
 
-The first table has each FILE.c (default: two from this tree) at -O0 and -O2, with an empty
-cache ("cold") and a full one ("warm").
+The first table has each FILE.c (default: two from this tree) at -O0 and -O2.
+  env          near the floor: env(1) only starts the compiler
+  first        the cache is empty, so cellc asks the compiler for its header folders
+  cold         cellc knows the compiler, but not this file
+  warm         nothing has changed since the last run
+Whole runs vary by more than 1 %. So the row "added" times only what precedes the compiler,
+in ten times as many rounds: an invalid -std makes the compiler exit at once.
 
 The second has a copy of the first file with two attributes of the cell validate, on a node of
 its own. The compiler alone compiles the same copy and ignores the attributes.
   cached       nothing has changed since the last run
   offline      the same, without asking the node
-  edited       a comment has changed; .cell has the answers
+  edited       a function has one more line; .cell has the answers
   live         .cell is empty, so the macro cell is asked for everything
+  declared     the file has a new declaration, so libclang parses it; .cell has the answers
+  new          a new declaration, and .cell is empty
 The cells' own time shows in wall time, not in user+sys.
 
 -C prints another table instead: user+sys with cellc's caches on and off, with and without
 ccache, for the first file and its copy at -O0.
+
+-s prints another table instead: the cost of a file in a project of FILES small files, and in
+one of a tenth as many. -s 1000 takes about a minute.
 TXT
 }
 
-rounds=11 compiler=gcc caches=
-while getopts hCn:c: option; do
+rounds=11 compiler=gcc caches='' scale=''
+while getopts hCs:n:c: option; do
 	case $option in
 	h) usage; exit 0 ;;
 	C) caches=yes ;;
+	s) scale=$OPTARG ;;
 	n) rounds=$OPTARG ;;
 	c) compiler=$OPTARG ;;
 	*) usage >&2; exit 2 ;;
@@ -74,40 +85,69 @@ sample() {
 # figure NAME COLUMN: the median of user+sys (1) or wall time (2)
 figure() {
 	sort -n -k"$2,$2" "$dir/$1.ms" | awk -v c="$2" '{ v[NR] = $c }
-		END { printf "%.1f", (v[int((NR + 1) / 2)] + v[int(NR / 2) + 1]) / 2 }'
+		END { printf "%.3f", (v[int((NR + 1) / 2)] + v[int(NR / 2) + 1]) / 2 }'
 }
 
-cold() { rm -rf "$dir/cold"; XDG_CACHE_HOME=$dir/cold cellc "$@"; }
+# refusal NAME COMMAND...: like sample, in steps of 1 us, for a command that the compiler refuses
+refusal() {
+	local into=$dir/$1.ms start end
+	shift
+	start=${EPOCHREALTIME//[!0-9]/}
+	"$@" -std=none 2>/dev/null || true
+	end=${EPOCHREALTIME//[!0-9]/}
+	printf '0 %d.%03d\n' $(((end - start) / 1000)) $(((end - start) % 1000)) >>"$into"
+}
 
 printf 'machine: %s CPUs, load %s; %s rounds, medians\n\n' "$(nproc)" \
 	"$(cut -d' ' -f1-3 /proc/loadavg)" "$rounds"
 
 # ---- without attributes ----
 
+# plain_round MEASURE PREFIX ARGUMENT...: one sample of each way, named PREFIX and the way
+plain_round() {
+	local measure=$1 prefix=$2
+	shift 2
+	rm -rf "$dir/first"
+	rm -f "$XDG_CACHE_HOME"/cell/cellc/seen/*/*
+	"$measure" "${prefix}alone" "$compiler" "$@"
+	"$measure" "${prefix}cold" cellc "$@"
+	"$measure" "${prefix}warm" cellc "$@"
+	"$measure" "${prefix}env" env "$compiler" "$@"
+	XDG_CACHE_HOME=$dir/first "$measure" "${prefix}first" cellc "$@"
+}
+
+# plain_row LABEL PREFIX COLUMN: what each way adds, in ms and in % of a whole run
+plain_row() {
+	local way whole
+	whole=$(figure alone "$3")
+	printf '%-24s %7.1f' "$1" "$whole"
+	for way in env first cold warm; do
+		awk -v whole="$whole" -v a="$(figure "$2alone" "$3")" -v b="$(figure "$2$way" "$3")" \
+			'BEGIN { printf " %+7.1f %+6.1f %%", b - a, 100 * (b - a) / whole }'
+	done
+	printf '\n'
+}
+
 plain_table() {
-	printf '%-34s %8s %8s %8s   %8s %8s\n' "$compiler, ms" alone cold warm cold warm
+	printf '%-24s %7s %16s %16s %16s %16s\n' "$compiler, ms" alone env first cold warm
 	for file; do
 		for level in -O0 -O2; do
 			rm -f "$dir"/*.ms
 			cellc "${flags[@]}" "$level" "$file"
-			cellc "${flags[@]}" "$level" "$file"
 			for ((i = 0; i < rounds; i++)); do
-				sample alone "$compiler" "${flags[@]}" "$level" "$file"
-				sample cold cold "${flags[@]}" "$level" "$file"
-				sample warm cellc "${flags[@]}" "$level" "$file"
+				plain_round sample '' "${flags[@]}" "$level" "$file"
 			done
-			for column in 1 2; do
-				awk -v n="${file##*/} $level $([ $column = 1 ] && echo user+sys || echo wall)" \
-					-v a="$(figure alone $column)" -v b="$(figure cold $column)" \
-					-v c="$(figure warm $column)" 'BEGIN {
-					printf "%-34s %8.1f %8.1f %8.1f   %+6.1f %% %+6.1f %%\n", n, a, b, c,
-						100 * (b / a - 1), 100 * (c / a - 1) }'
+			for ((i = 0; i < 10 * rounds; i++)); do
+				plain_round refusal short- "${flags[@]}" "$level" "$file"
 			done
+			plain_row "${file##*/} $level user+sys" '' 1
+			plain_row "${file##*/} $level wall" '' 2
+			plain_row "${file##*/} $level added" short- 2
 		done
 	done
-	printf '%-34s %26s   %8s %8s\n' target '' '<= 5 %' '<= 1 %'
+	printf '%-66s %16s %16s\n' target '<= 5 %' '<= 1 %'
 }
-[ -n "$caches" ] || plain_table "$@"
+[ -n "$caches$scale" ] || plain_table "$@"
 
 # ---- with attributes ----
 
@@ -124,11 +164,15 @@ for name in macro validate; do
 	cell -q run "$O/cells/$name/$name.cell"
 done
 
+if [ -n "$scale" ]; then
+	"$top/tests/bench/cellc_scale.py" "$scale" "$dir"
+	exit 0
+fi
+
 mkdir -p "$dir/project/.cell"
 cd "$dir/project"
-# ours EXTRA: the file with two attributes in front, and EXTRA in a comment
+# ours LINES NAME: the file behind two attributes, a function of LINES lines and the variable NAME
 ours() {
-	printf '/* %s */\n' "$1"
 	cat <<-'C'
 		#include <cell/cell.h>
 		struct bench_order {
@@ -136,13 +180,15 @@ ours() {
 			[[validate::email]] const char *receipt_to;
 		};
 	C
-	printf '# 1 "%s"\n' "$source"
+	printf 'long %s;\nvoid bench_edit(void)\n{\n' "$2"
+	seq -f "	$2 += %g;" "$1"
+	printf '}\n# 1 "%s"\n' "$source"
 	cat "$source"
 }
 source=$top/$1
 [ -e "$source" ] || source=$1
 flags+=(-Wno-attributes -iquote "$(dirname "$source")")
-ours 0 >ours.c
+ours 1 bench_sum >ours.c
 
 # cache_sample STATE WAY FILE: one sample. cellc has no cache without a home folder.
 cache_sample() {
@@ -180,11 +226,11 @@ cache_table() {
 		done
 	done
 	printf '%-24s %10s %10s %10s %10s\n' '' plain '' attributes '' 'user+sys, ms' on off on off
-	printf '%-24s %10s %21s\n' "$compiler alone" "$(figure alone-plain.c 1)" "$(figure alone-ours.c 1)"
+	printf '%-24s %10.1f %21.1f\n' "$compiler alone" "$(figure alone-plain.c 1)" "$(figure alone-ours.c 1)"
 	for way in "${ways[@]}"; do
 		printf '%-24s' "$way"
 		for file in "${files[@]}"; do
-			printf ' %10s %10s' "$(figure "on-$way-$file" 1)" "$(figure "off-$way-$file" 1)"
+			printf ' %10.1f %10.1f' "$(figure "on-$way-$file" 1)" "$(figure "off-$way-$file" 1)"
 		done
 		printf '\n'
 	done
@@ -194,13 +240,12 @@ if [ -n "$caches" ]; then
 	exit 0
 fi
 
-ways=(cached offline edited live)
+ways=(cached offline edited live declared new)
 rm -f "$dir"/*.ms
 offline() { cellc --offline "$@"; }
-live() { rm -rf .cell/*; cellc "$@"; }
 for ((i = 0; i < rounds; i++)); do
 	# The first one may provision or lock; the second one finds that done.
-	live "${flags[@]}" ours.c
+	cellc "${flags[@]}" ours.c
 	cellc "${flags[@]}" ours.c
 	# Make sure that a cache hit is measured.
 	cellc --cellc-verbose "${flags[@]}" ours.c 2>&1 | grep -q 'found in the cache$'
@@ -208,14 +253,19 @@ for ((i = 0; i < rounds; i++)); do
 	sample cached cellc "${flags[@]}" ours.c
 	offline "${flags[@]}" ours.c
 	sample offline offline "${flags[@]}" ours.c
-	ours "$((i + 1))" >new.c
-	mv new.c ours.c
+	ours 1 "bench_sum_$i" >ours.c
+	sample declared cellc "${flags[@]}" ours.c
+	ours 2 "bench_sum_$i" >ours.c
 	sample edited cellc "${flags[@]}" ours.c
-	sample live live "${flags[@]}" ours.c
+	rm -rf .cell/*
+	sample live cellc "${flags[@]}" ours.c
+	ours 1 "bench_total_$i" >ours.c
+	rm -rf .cell/*
+	sample new cellc "${flags[@]}" ours.c
 	grep -q '^use ours.c ' .cell/validate.schema.lock
 done
 
-printf '\n%-34s %10s %10s %10s %10s %10s\n' "$compiler, two attributes, ms" alone "${ways[@]}"
+printf '\n%-34s %10s %10s %10s %10s %10s %10s %10s\n' "$compiler, two attributes, ms" alone "${ways[@]}"
 for column in 1 2; do
 	printf '%-34s %10.1f' "${source##*/} $([ $column = 1 ] && echo user+sys || echo wall)" \
 		"$(figure alone $column)"
@@ -224,4 +274,6 @@ for column in 1 2; do
 	done
 	printf '\n'
 done
-printf '%-34s %10s %10s %10s %10s %10s\n' target '' '<= 40' '<= 40' '<= 40' '<= 80'
+printf '%-45s' target
+printf ' %10s' '<= 40' '<= 40' '<= 40' '<= 60' '<= 40' '<= 60'
+printf '\n'
