@@ -216,6 +216,7 @@ start(struct pending *pending, struct cell_call *call, struct connection *conn, 
 	pending->timed_at_ns = 0;
 	if (__builtin_expect(transport_begin(conn->transport), 0) && !pending->stream)
 		pending->timed_at_ns = clock_fast_ns();
+	conn->wake = &conn->wakes[(uintptr_t)method / sizeof *method % CONNECTION_WAKES];
 	request_frame(&frame, FRAME_REQUEST, pending->id, method, pending->timeout_ns);
 	if (__builtin_expect(pending->payload != NULL, 0))
 		r = payload_send(conn, pending->payload, &frame, err);

@@ -163,9 +163,10 @@ int connection_new(struct connection **ret_conn, struct runtime *rt, struct carr
 	conn->peer.node = conn->peer_node;
 	conn->peer.principal = "";
 	list_init(&conn->outgoing);
-	wake_init(&conn->wake, rt->wake_mode);
+	for (unsigned i = 0; i < CONNECTION_WAKES; i++)
+		wake_init(&conn->wakes[i], rt->wake_mode);
 	wake_init_bulk(&conn->bulk_wake, rt->wake_mode);
-	conn->waits_with = &conn->wake;
+	conn->waits_with = conn->wake = conn->wakes;
 	list_append(&rt->connections, &conn->all);
 	r = watch(conn, err);
 	if (role == CONNECTION_CONTROL)

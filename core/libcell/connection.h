@@ -36,6 +36,11 @@ enum connection_pause {
 /* A fragment makes its connection's next waits bulk waits: for room, the rest, the answer. */
 #define CONNECTION_BULK_WAITS 4
 /*
+ * A get is answered at once, and a commit waits for the disk. So a client remembers its waits
+ * for each method apart. Methods of a service that are so many places apart share a memory.
+ */
+#define CONNECTION_WAKES 4
+/*
  * Payload descriptors that may wait for their frame; on a stream, payloads that may arrive, and
  * those that may leave, at a time.
  */
@@ -97,7 +102,8 @@ struct connection {
 	struct list all, hot, dirty;
 	ev_io lifeline_io, write_io;
 	struct wheel_timer hello_timer; /* a client's hello is due */
-	struct wake wake;
+	struct wake wakes[CONNECTION_WAKES]; /* a client has one for each method */
+	struct wake *wake;                   /* that of the last request */
 	struct wake bulk_wake;   /* for the waits around bodies in fragments */
 	struct wake *waits_with; /* the one of the last decision */
 	unsigned bulk_waits;     /* so many more waits are of that kind */
@@ -203,7 +209,7 @@ unsigned connection_drain(struct connection *conn, unsigned budget);
 /* The policy for the wait that begins now. */
 static inline struct wake *connection_wake(struct connection *conn)
 {
-	conn->waits_with = &conn->wake;
+	conn->waits_with = conn->wake;
 	if (__builtin_expect(conn->bulk_waits > 0, 0)) {
 		conn->bulk_waits--;
 		conn->waits_with = &conn->bulk_wake;
