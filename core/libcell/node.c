@@ -41,6 +41,8 @@ bool cell_frames_wait(const struct cell_call *call)
 	const struct runtime *rt = call->root->rt;
 	struct pollfd cold = { .fd = rt->waits, .events = POLLIN };
 
+	if (!list_is_empty(&rt->dirty))
+		return true;
 	for (struct list *at = rt->hot.next; at != &rt->hot; at = at->next) {
 		const struct carrier *carrier = &list_entry(at, struct connection, hot)->carrier;
 

@@ -40,7 +40,7 @@ void cell_on_batch(struct cell_call *call, cell_batch_fn *fn, void *userdata);
 
 /* Frames that this process has read so far, from all peers. */
 uint64_t cell_frames_read(const struct cell_call *call);
-/* Whether a frame waits to be read, from any peer. Takes one system call at most. */
+/* Whether a frame of any peer waits to be read, or to be sent. Takes one system call at most. */
 bool cell_frames_wait(const struct cell_call *call);
 
 /*

@@ -1,0 +1,136 @@
+/*
+ * Which of celldb's threads writes the journal, and how often. The state is in memory, so
+ * that a commit is quick whatever the disk does.
+ */
+#include "database.h"
+#include "test.h"
+
+#include <cell/internal/clock.h>
+#include <cell/server.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define COMMITS 200
+#define BLOCK   4096 /* bytes of a small commit in the journal */
+#define BELL    8
+
+#define OK(call, r) ck_assert_msg((r) == 0, "%s", cell_error(call)->text)
+
+static struct scene scene;
+static char state[] = "/dev/shm/celldb_lone.XXXXXX";
+static pid_t celldb;
+static int64_t balance; /* of the last commit */
+
+static void start(void)
+{
+	ck_assert_ptr_nonnull(mkdtemp(state));
+	(void)setenv("CELL_STATEDIR", state, 1);
+	scene_init(&scene);
+	database_cell(&scene, "");
+	scene_start(&scene);
+	scene_join(&scene);
+	database_provision_accounts(scene.call);
+	celldb = (pid_t)scene_instance(&scene, "celldb").pid;
+}
+
+static void stop(void)
+{
+	char command[64];
+
+	scene_deinit(&scene);
+	(void)snprintf(command, sizeof command, "rm -r %s", state);
+	ck_assert_int_eq(system(command), 0);
+}
+
+/* Blocks that the thread of celldb's event loop has written. Its other writes are bells. */
+static unsigned loop_blocks(void)
+{
+	unsigned long long bytes = 0, writes = 0;
+	char path[64], line[64];
+	FILE *file;
+
+	(void)snprintf(path, sizeof path, "/proc/%d/task/%d/io", celldb, celldb);
+	file = fopen(path, "re");
+	ck_assert_msg(file != NULL, "%s is missing", path);
+	while (fgets(line, sizeof line, file)) {
+		if (strncmp(line, "wchar:", 6) == 0)
+			bytes = strtoull(line + 6, NULL, 10);
+		if (strncmp(line, "syscw:", 6) == 0)
+			writes = strtoull(line + 6, NULL, 10);
+	}
+	(void)fclose(file);
+	return (unsigned)((bytes + BLOCK / 2 - writes * BELL) / (BLOCK - BELL));
+}
+
+static void commit_all(struct cell_call *call)
+{
+	for (int i = 0; i < COMMITS; i++) {
+		const struct account row = { .id = 1, .owner = "Ada", .balance = ++balance };
+
+		OK(call, account_put(call, &row));
+	}
+}
+
+/* Commit until the loop has written a whole round. A busy machine makes pauses in others. */
+static void commit_until_the_loop_writes(void)
+{
+	uint64_t until_ns = clock_ns(CLOCK_MONOTONIC) + SCENE_PATIENCE_MS * UINT64_C(1000000);
+	unsigned blocks;
+
+	do {
+		blocks = loop_blocks();
+		commit_all(scene.call);
+		blocks = loop_blocks() - blocks;
+	} while (blocks < COMMITS / 2 && clock_ns(CLOCK_MONOTONIC) < until_ns);
+	ck_assert_uint_ge(blocks, COMMITS / 2);
+	/* One more is the mark at the end of a journal file. */
+	ck_assert_uint_le(blocks, COMMITS + 1);
+}
+
+TEST(the_loop_writes_each_commit_of_a_lone_writer_once, .before = start, .after = stop,
+     .timeout_s = 60)
+{
+	struct account row;
+
+	commit_until_the_loop_writes();
+	database_kill(&scene, "celldb");
+	OK(scene.call, account_get(scene.call, 1, &row));
+	ck_assert_int_eq(row.balance, balance);
+}
+
+static bool is_written;
+static struct cell_event has_ended[2];
+
+static void write_all(struct cell_call *call, void *userdata)
+{
+	commit_all(call);
+	is_written = true;
+	cell_event_set(userdata);
+}
+
+static void read_meanwhile(struct cell_call *call, void *userdata)
+{
+	struct account row;
+
+	while (!is_written)
+		OK(call, account_get(call, 1, &row));
+	cell_event_set(userdata);
+}
+
+/* The read comes before the commit in the ring, and then behind it. */
+TEST(the_loop_stops_writing_when_somebody_reads, .times = 2, .before = start, .after = stop,
+     .timeout_s = 60)
+{
+	unsigned blocks;
+
+	commit_until_the_loop_writes();
+	blocks = loop_blocks();
+	for (int i = 0; i < 2; i++)
+		OK(scene.call,
+		   cell_spawn_task(scene.call, i == _i ? read_meanwhile : write_all,
+				   &has_ended[i]));
+	for (int i = 0; i < 2; i++)
+		OK(scene.call, cell_event_wait(scene.call, &has_ended[i]));
+	ck_assert_uint_lt(loop_blocks() - blocks, COMMITS / 4);
+}
