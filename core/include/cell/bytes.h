@@ -80,16 +80,19 @@ static inline void cell_write_bytes(struct cell_writer *writer, const void *byte
 		memcpy(at, bytes, len);
 }
 
+/* Unrolled, each loop becomes one load or store. */
 #define CELL_BYTES_FIXED(suffix, type)                                              \
 	static inline type cell_load_##suffix(const uint8_t *at)                    \
 	{                                                                           \
 		type value = 0;                                                     \
+		_Pragma("GCC unroll 8")                                             \
 		for (size_t i = 0; i < sizeof(type); i++)                           \
 			value = (type)(value | (type)((type)at[i] << (8 * i)));     \
 		return value;                                                       \
 	}                                                                           \
 	static inline void cell_store_##suffix(uint8_t *at, type value)             \
 	{                                                                           \
+		_Pragma("GCC unroll 8")                                             \
 		for (size_t i = 0; i < sizeof(type); i++)                           \
 			at[i] = (uint8_t)(value >> (8 * i));                        \
 	}                                                                           \
