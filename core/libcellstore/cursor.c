@@ -15,10 +15,11 @@ struct place {
 	bool stands; /* it has given an entry */
 	bool at_end; /* it has said that there is no more, in the direction below */
 	bool backwards;
-	uint64_t steps; /* of the transaction when it last moved */
-	struct merge merge; /* of a store with a journal, where all cursors know their key */
-	size_t key_len;
-	unsigned char key[CELL_STORE_KEY_MAX];
+	uint64_t steps;     /* of the transaction when it last moved */
+	struct merge merge; /* of a store with a journal */
+	struct cell_store_bytes key;
+	unsigned char
+		copy[CELL_STORE_KEY_MAX]; /* of the key, where a write may move its page */
 };
 
 int cell_store_cursor_open(struct cell_store_txn *txn, struct cell_store_cursor *ret_cursor,
@@ -55,13 +56,13 @@ void cell_store_cursor_close(struct cell_store_cursor *cursor)
 }
 
 /* RC of a move that found KEY and STORED: give them. */
-static int give(struct cell_store_cursor *cursor, int rc, const MDB_val *key,
-		const MDB_val *stored, bool backwards, struct cell_store_bytes *ret_key,
-		struct cell_store_bytes *ret_value, struct cell_error *err)
+static inline int give(struct cell_store_cursor *cursor, int rc, const MDB_val *key,
+		       const MDB_val *stored, bool backwards,
+		       struct cell_store_bytes *ret_key, struct cell_store_bytes *ret_value,
+		       struct cell_error *err)
 {
 	struct place *place = cursor->handle;
 	struct cell_store_txn *txn = cursor->txn;
-	int r;
 
 	place->backwards = backwards;
 	place->at_end = rc == MDB_NOTFOUND;
@@ -70,16 +71,15 @@ static int give(struct cell_store_cursor *cursor, int rc, const MDB_val *key,
 	if (rc)
 		return txn_fail_rc(txn, rc, "reading", err);
 	place->stands = true;
-	if (txn->is_write || txn->store->has_journal) {
-		place->steps = txn->is_write ? txn->store->write_steps : 0;
-		place->key_len = key->mv_size;
-		memcpy(place->key, key->mv_data, key->mv_size);
+	place->key = *ret_key = (struct cell_store_bytes){ key->mv_data, key->mv_size };
+	if (txn->is_write) {
+		place->steps = txn->store->write_steps;
+		if (!txn->store->has_journal)
+			place->key.at = memcpy(place->copy, key->mv_data, key->mv_size);
 	}
-	*ret_key = (struct cell_store_bytes){ key->mv_data, key->mv_size };
-	r = txn_take(txn, *ret_key,
-		     (struct cell_store_bytes){ stored->mv_data, stored->mv_size }, ret_value,
-		     err);
-	return r;
+	return txn_take(txn, *ret_key,
+			(struct cell_store_bytes){ stored->mv_data, stored->mv_size },
+			ret_value, err);
 }
 
 /* To the last entry at or before KEY, or strictly before it. */
@@ -108,37 +108,42 @@ static int seek_on(MDB_cursor *cursor, MDB_val *key, MDB_val *stored, bool stric
 	return rc;
 }
 
+/* Pass on RC of a move of MERGE, and its entry if it found one. */
+static int merged(const struct merge *merge, int rc, MDB_val *key, MDB_val *stored)
+{
+	const struct merge_entry *entry;
+
+	if (rc)
+		return rc;
+	entry = merge_entry(merge);
+	*key = (MDB_val){ entry->key.len, (void *)(uintptr_t)entry->key.at };
+	*stored = (MDB_val){ entry->stored.len, (void *)(uintptr_t)entry->stored.at };
+	return 0;
+}
+
 /* The same as below in a store with a journal. */
 static int seek_merged(struct cell_store_cursor *cursor, const struct cell_store_bytes *from,
 		       bool strictly, bool backwards, MDB_val *key, MDB_val *stored)
 {
 	struct place *place = cursor->handle;
-	struct cell_store_bytes found = { 0 }, value = { 0 };
-	int rc = merge_seek(&place->merge, cursor->txn, place->cursor, from, strictly, backwards,
-			    &found, &value);
+	int rc = merge_seek(&place->merge, cursor->txn, place->cursor, from, strictly,
+			    backwards);
 
-	*key = (MDB_val){ found.len, (void *)(uintptr_t)found.at };
-	*stored = (MDB_val){ value.len, (void *)(uintptr_t)value.at };
-	return rc;
+	return merged(&place->merge, rc, key, stored);
 }
 
 static int move_merged(struct cell_store_cursor *cursor, bool backwards, MDB_val *key,
 		       MDB_val *stored)
 {
 	struct place *place = cursor->handle;
-	struct cell_store_bytes at = { place->key, place->key_len };
-	struct cell_store_bytes found = { 0 }, value = { 0 };
-	int rc;
 
 	if (!place->stands || place->at_end)
 		return seek_merged(cursor, NULL, false, backwards, key, stored);
 	if (!place->merge.is_set || place->merge.backwards != backwards ||
 	    (cursor->txn->is_write && place->steps != cursor->txn->store->write_steps))
-		return seek_merged(cursor, &at, true, backwards, key, stored);
-	rc = merge_next(&place->merge, cursor->txn, place->cursor, at, &found, &value);
-	*key = (MDB_val){ found.len, (void *)(uintptr_t)found.at };
-	*stored = (MDB_val){ value.len, (void *)(uintptr_t)value.at };
-	return rc;
+		return seek_merged(cursor, &place->key, true, backwards, key, stored);
+	return merged(&place->merge, merge_next(&place->merge, cursor->txn, place->cursor),
+		      key, stored);
 }
 
 int cell_store_seek(struct cell_store_cursor *cursor, struct cell_store_bytes key,
@@ -180,7 +185,7 @@ static int move(struct cell_store_cursor *cursor, bool backwards, MDB_val *key,
 		return mdb_cursor_get(place->cursor, key, stored,
 				      backwards ? MDB_LAST : MDB_FIRST);
 	if (cursor->txn->is_write && place->steps != cursor->txn->store->write_steps) {
-		*key = (MDB_val){ place->key_len, place->key };
+		*key = (MDB_val){ place->key.len, place->copy };
 		return backwards ? seek_back(place->cursor, key, stored, true)
 				 : seek_on(place->cursor, key, stored, true);
 	}

@@ -15,8 +15,9 @@ static void table_set(struct merge_entry *entry, const struct change *change)
 	entry->stored = change_stored(change);
 }
 
-static void table_seek(struct merge_entry *entry, const struct recent *recent, uint64_t commit,
-		       const struct cell_store_bytes *key, bool strictly, bool backwards)
+static void table_seek(struct merge_entry *entry, const struct recent *recent,
+		       uint64_t commit, const struct cell_store_bytes *key, bool strictly,
+		       bool backwards)
 {
 	static const struct cell_store_bytes start;
 
@@ -28,7 +29,8 @@ static void table_seek(struct merge_entry *entry, const struct recent *recent, u
 						  commit));
 }
 
-static int map_set(struct merge_entry *entry, int rc, const MDB_val *key, const MDB_val *stored)
+static int map_set(struct merge_entry *entry, int rc, const MDB_val *key,
+		   const MDB_val *stored)
 {
 	entry->is_there = rc == 0;
 	if (rc)
@@ -50,7 +52,8 @@ static int map_seek(struct merge_entry *entry, MDB_cursor *cursor,
 	int rc;
 
 	if (!key || key->len == 0) {
-		rc = mdb_cursor_get(cursor, &found, &stored, backwards ? MDB_LAST : MDB_FIRST);
+		rc = mdb_cursor_get(cursor, &found, &stored,
+				    backwards ? MDB_LAST : MDB_FIRST);
 		return map_set(entry, rc, &found, &stored);
 	}
 	found = (MDB_val){ key->len, (void *)(uintptr_t)key->at };
@@ -64,8 +67,8 @@ static int map_seek(struct merge_entry *entry, MDB_cursor *cursor,
 	return map_set(entry, rc, &found, &stored);
 }
 
-static void table_step(struct merge_entry *entry, const struct recent *recent, uint64_t commit,
-		       bool backwards)
+static void table_step(struct merge_entry *entry, const struct recent *recent,
+		       uint64_t commit, bool backwards)
 {
 	struct cell_store_bytes key = change_key(entry->change);
 
@@ -73,83 +76,69 @@ static void table_step(struct merge_entry *entry, const struct recent *recent, u
 				   : recent_next(entry->change, commit));
 }
 
-/* Those that stand at KEY go on. */
-static int step(struct merge *merge, const struct cell_store_txn *txn, MDB_cursor *cursor,
-		struct cell_store_bytes key)
+/* Move each entry that has the current key. */
+static inline int step(struct merge *merge, const struct cell_store_txn *txn,
+		       MDB_cursor *cursor)
 {
 	MDB_val found, stored;
 	int rc;
 
 	for (int i = 0; i < MERGE_TABLES; i++)
-		if (merge->entries[i].is_there &&
-		    bytes_compare(merge->entries[i].key, key) == 0)
+		if (merge->at_key & 1u << i)
 			table_step(&merge->entries[i], txn->recent[i], txn->commit,
 				   merge->backwards);
-	if (!merge->entries[MERGE_MAP].is_there ||
-	    bytes_compare(merge->entries[MERGE_MAP].key, key) != 0)
+	if (!(merge->at_key & 1u << MERGE_MAP))
 		return 0;
 	rc = mdb_cursor_get(cursor, &found, &stored, merge->backwards ? MDB_PREV : MDB_NEXT);
 	return map_set(&merge->entries[MERGE_MAP], rc, &found, &stored);
 }
 
-/* The entry that comes first, the newest of its key; NULL: there is none. */
-static const struct merge_entry *first(const struct merge *merge)
+/* A bit for each entry whose key comes first; 0 at the end. */
+static inline unsigned first(const struct merge *merge)
 {
-	const struct merge_entry *best = NULL;
+	struct cell_store_bytes best = merge->entries[MERGE_MAP].key;
+	unsigned bits = merge->entries[MERGE_MAP].is_there ? 1u << MERGE_MAP : 0;
 
-	for (int i = 0; i <= MERGE_MAP; i++) {
+	for (int i = 0; i < MERGE_TABLES; i++) {
 		const struct merge_entry *entry = &merge->entries[i];
 		int order;
 
 		if (!entry->is_there)
 			continue;
-		order = best ? bytes_compare(entry->key, best->key) : -1;
-		if (best && merge->backwards)
-			order = -order;
-		if (order < 0)
-			best = entry;
+		order = bits ? bytes_compare(entry->key, best) : 0;
+		if (order && (order < 0) == merge->backwards)
+			continue;
+		bits = (order ? 0 : bits) | 1u << i;
+		best = entry->key;
 	}
-	return best;
+	return bits;
 }
 
-static int give(struct merge *merge, const struct cell_store_txn *txn, MDB_cursor *cursor,
-		struct cell_store_bytes *ret_key, struct cell_store_bytes *ret_stored)
+int merge_next(struct merge *merge, const struct cell_store_txn *txn, MDB_cursor *cursor)
 {
-	const struct merge_entry *best;
-	int rc = 0;
+	do {
+		int rc = step(merge, txn, cursor);
 
-	while (rc == 0 && (best = first(merge)) && best->stored.len == 0)
-		rc = step(merge, txn, cursor, best->key);
-	if (rc)
-		return rc;
-	if (!best)
-		return MDB_NOTFOUND;
-	*ret_key = best->key;
-	*ret_stored = best->stored;
-	return 0;
+		merge->is_set = rc == 0;
+		if (rc)
+			return rc;
+		merge->at_key = first(merge);
+	} while (merge->at_key && merge_entry(merge)->stored.len == 0);
+	return merge->at_key ? 0 : MDB_NOTFOUND;
 }
 
 int merge_seek(struct merge *merge, const struct cell_store_txn *txn, MDB_cursor *cursor,
-	       const struct cell_store_bytes *key, bool strictly, bool backwards,
-	       struct cell_store_bytes *ret_key, struct cell_store_bytes *ret_stored)
+	       const struct cell_store_bytes *key, bool strictly, bool backwards)
 {
 	int rc;
 
 	merge->backwards = backwards;
+	merge->is_set = false;
+	/* No entry has been given yet, so merge_next() skips none. */
+	merge->at_key = 0;
 	for (int i = 0; i < MERGE_TABLES; i++)
 		table_seek(&merge->entries[i], txn->recent[i], txn->commit, key, strictly,
 			   backwards);
 	rc = map_seek(&merge->entries[MERGE_MAP], cursor, key, strictly, backwards);
-	merge->is_set = rc == 0;
-	return rc ? rc : give(merge, txn, cursor, ret_key, ret_stored);
-}
-
-int merge_next(struct merge *merge, const struct cell_store_txn *txn, MDB_cursor *cursor,
-	       struct cell_store_bytes key, struct cell_store_bytes *ret_key,
-	       struct cell_store_bytes *ret_stored)
-{
-	int rc = step(merge, txn, cursor, key);
-
-	merge->is_set = rc == 0;
-	return rc ? rc : give(merge, txn, cursor, ret_key, ret_stored);
+	return rc ? rc : merge_next(merge, txn, cursor);
 }

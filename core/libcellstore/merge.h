@@ -20,18 +20,22 @@ struct merge_entry {
 struct merge {
 	bool is_set; /* the entries are those next to where it stands */
 	bool backwards;
+	unsigned at_key; /* a bit for each entry that has the key where it stands */
 	struct merge_entry entries[MERGE_TABLES + 1]; /* the newest first */
 };
 
 /*
- * The next entry from KEY on (STRICTLY: behind it); backwards: before. NULL: from the start, or
- * the end. LMDB's result; MDB_NOTFOUND: there is none.
+ * Go to the next entry from KEY on (STRICTLY: behind it); backwards: before. NULL: from the
+ * start, or the end. LMDB's result; MDB_NOTFOUND: there is none.
  */
 int merge_seek(struct merge *merge, const struct cell_store_txn *txn, MDB_cursor *cursor,
-	       const struct cell_store_bytes *key, bool strictly, bool backwards,
-	       struct cell_store_bytes *ret_key, struct cell_store_bytes *ret_stored);
+	       const struct cell_store_bytes *key, bool strictly, bool backwards);
 
-/* The next entry behind KEY, where it was left, in the same direction. */
-int merge_next(struct merge *merge, const struct cell_store_txn *txn, MDB_cursor *cursor,
-	       struct cell_store_bytes key, struct cell_store_bytes *ret_key,
-	       struct cell_store_bytes *ret_stored);
+/* The same for the entry behind the one where it stands, in the same direction. */
+int merge_next(struct merge *merge, const struct cell_store_txn *txn, MDB_cursor *cursor);
+
+/* Where it stands, after a move that returned 0. Its bytes are good until TXN ends. */
+static inline const struct merge_entry *merge_entry(const struct merge *merge)
+{
+	return &merge->entries[__builtin_ctz(merge->at_key)];
+}

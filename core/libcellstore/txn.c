@@ -14,7 +14,7 @@
 /* Write transactions between two looks for readers that died without letting go. */
 #define READERS_CHECK_EVERY 256
 
-int txn_begin_failed(const struct cell_store_txn *txn, struct cell_error *err)
+int txn_why_over(const struct cell_store_txn *txn, struct cell_error *err)
 {
 	if (!txn->handle)
 		return cell_fail(err, CELL_FAILED_PRECONDITION, "the transaction has ended");
@@ -48,14 +48,11 @@ int txn_fail_rc(struct cell_store_txn *txn, int rc, const char *doing, struct ce
 	return txn_fail(txn, code, err, &text);
 }
 
-int txn_take(struct cell_store_txn *txn, struct cell_store_bytes key,
-	     struct cell_store_bytes stored, struct cell_store_bytes *ret_value,
-	     struct cell_error *err)
+int txn_fail_damaged(struct cell_store_txn *txn, struct cell_store_bytes key,
+		     struct cell_error *err)
 {
 	struct cell_error text;
 
-	if (checksum_take(key, stored, ret_value))
-		return 0;
 	cell_fail(
 		&text, CELL_DATA_LOSS,
 		"reading '%s': the value of a key of %zu bytes is damaged; restore it from a "
@@ -64,13 +61,11 @@ int txn_take(struct cell_store_txn *txn, struct cell_store_bytes key,
 	return txn_fail(txn, text.code, err, &text);
 }
 
-static int check_key(struct cell_store_txn *txn, struct cell_store_bytes key,
-		     struct cell_error *err)
+int txn_fail_key(struct cell_store_txn *txn, struct cell_store_bytes key,
+		 struct cell_error *err)
 {
 	struct cell_error text;
 
-	if (key.len > 0 && key.len <= CELL_STORE_KEY_MAX)
-		return 0;
 	cell_fail(&text, CELL_INVALID_ARGUMENT, "a key of %zu bytes; it has 1 to %d", key.len,
 		  CELL_STORE_KEY_MAX);
 	return txn_fail(txn, text.code, err, &text);
@@ -245,31 +240,6 @@ int cell_store_renew(struct cell_store_txn *txn, struct cell_error *err)
 	return store_fail(err, txn->store, rc, "reading");
 }
 
-int cell_store_get(struct cell_store_txn *txn, struct cell_store_bytes key,
-		   struct cell_store_bytes *ret_value, struct cell_error *err)
-{
-	MDB_val k = { key.len, (void *)key.at }, v;
-	int rc, r = txn_begin_failed(txn, err);
-	const struct change *change;
-
-	if (r == 0)
-		r = check_key(txn, key, err);
-	if (r < 0)
-		return r;
-	change = txn->store->has_journal ? settle_find(txn, key) : NULL;
-	if (change)
-		return change_is_gone(change) ? CELL_STORE_ABSENT
-					      : txn_take(txn, key, change_stored(change),
-							 ret_value, err);
-	rc = mdb_get(txn->handle, txn->store->dbi, &k, &v);
-	if (rc == MDB_NOTFOUND)
-		return CELL_STORE_ABSENT;
-	if (rc)
-		return txn_fail_rc(txn, rc, "reading", err);
-	return txn_take(txn, key, (struct cell_store_bytes){ v.mv_data, v.mv_size },
-			ret_value, err);
-}
-
 /* Whether TXN may change KEY. */
 static int check_change(struct cell_store_txn *txn, struct cell_store_bytes key,
 			struct cell_error *err)
@@ -282,7 +252,7 @@ static int check_change(struct cell_store_txn *txn, struct cell_store_bytes key,
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "a read transaction cannot write");
 	txn->store->write_steps++;
-	return check_key(txn, key, err);
+	return txn_check_key(txn, key, err);
 }
 
 int cell_store_put(struct cell_store_txn *txn, struct cell_store_bytes key,

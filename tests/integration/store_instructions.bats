@@ -7,7 +7,8 @@
 #   put of a key that is in memory     510
 #   get of a key that is in memory     390
 #   get of a key that is in the map   1420
-#   step of a cursor                   645
+#   the same, known to a cache         400
+#   step of a cursor                   465
 #
 # Bounds are 15 % above. Lower them, and the table, when you make one cheaper.
 
@@ -33,6 +34,7 @@ takes() {
 	takes 1 1760
 	takes 2 450
 	takes 3 1630
-	takes 4 745
-	takes 6 585
+	takes 4 535
+	takes 6 460
+	takes 8 585
 }

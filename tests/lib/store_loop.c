@@ -10,6 +10,7 @@
 
 static struct cell_store_txn txn;
 static struct cell_store_cursor cursor;
+static struct cell_store_cache *cache;
 static struct cell_error err;
 /* As long as celldb's key of a row with a number; the last two bytes differ. */
 static uint8_t key_bytes[13] = "R";
@@ -35,6 +36,14 @@ static void get(void)
 	struct cell_store_bytes value;
 
 	check(cell_store_get(&txn, key, &value, &err));
+}
+
+static void get_cached(void)
+{
+	struct cell_store_bytes value;
+
+	check(cell_store_get_many(&txn, cache, &key, 1, &value, &err));
+	check(value.at ? 0 : CELL_STORE_ABSENT);
 }
 
 static void step(void)
@@ -78,6 +87,10 @@ int main(int argc, char **argv)
 	check(cell_store_cursor_open(&txn, &cursor, &err));
 	run(step);
 	cell_store_cursor_close(&cursor);
+	check(cell_store_cache_new(&cache, 1 << 20, &err));
+	run(get_cached);
+	run(get_cached);
+	cell_store_cache_free(cache);
 	cell_store_abort(&txn);
 	check(cell_store_write(store, &txn, &err));
 	run(put);

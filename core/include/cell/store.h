@@ -32,6 +32,7 @@ enum cell_store_outcome {
 #define CELL_STORE_JOURNAL_BYTES ((size_t)8 * 1024 * 1024)
 
 struct cell_store;
+struct cell_store_cache;
 
 struct cell_store_options {
 	/*
@@ -149,6 +150,24 @@ int cell_store_put(struct cell_store_txn *txn, struct cell_store_bytes key,
 /* 0 or CELL_STORE_ABSENT. */
 int cell_store_delete(struct cell_store_txn *txn, struct cell_store_bytes key,
 		      struct cell_error *err);
+
+/*
+ * A cache makes repeated lookups faster. It remembers where the file has the values of up to
+ * BYTES / 16 keys, and forgets them when the file changes. It holds no values, and takes its
+ * memory as it fills. Use it with one open store, and from one thread at a time. 0 or -ENOMEM.
+ */
+int cell_store_cache_new(struct cell_store_cache **ret_cache, size_t bytes,
+			 struct cell_error *err);
+/* NULL is fine. */
+void cell_store_cache_free(struct cell_store_cache *cache);
+/*
+ * cell_store_get() for each of N KEYS, with the same checks. The value of a key that is absent
+ * has NULL in `at`. Several keys at once are faster than one by one. CACHE may be NULL.
+ * Returns 0 or the first error; then RET_VALUES may be partly written.
+ */
+int cell_store_get_many(struct cell_store_txn *txn, struct cell_store_cache *cache,
+			const struct cell_store_bytes *keys, size_t n,
+			struct cell_store_bytes *ret_values, struct cell_error *err);
 
 /*
  * A cursor; it stands nowhere at first, and the first step is to the first entry, or
