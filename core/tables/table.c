@@ -213,46 +213,17 @@ int table_not_found(struct cell_call *call, const struct cell_table *table, unsi
 			   table_key_print(table, key, row, text, sizeof text));
 }
 
-/* The hash of ROW's primary key. */
-static int row_hash(struct cell_call *call, const struct cell_table *table, const void *row,
-		    uint64_t *ret_hash)
-{
-	struct cell_arena_mark mark;
-	uint8_t short_key[128];
-	const uint8_t *key;
-	size_t len;
-	int r;
-
-	if (table_key_bound(table, 0, table->keys[0].n, row) <= sizeof short_key) {
-		len = (size_t)(table_key_encode(table, 0, table->keys[0].n, row, short_key) -
-			       short_key);
-		*ret_hash = table_key_hash(call, table, short_key, len);
-		return 0;
-	}
-	mark = cell_arena_mark(&call->root->arena);
-	r = table_key_bytes(call, table, 0, table->keys[0].n, row, &call->root->arena, &key,
-			    &len);
-	if (r < 0)
-		return r;
-	*ret_hash = table_key_hash(call, table, key, len);
-	cell_arena_rewind(&call->root->arena, mark);
-	return 0;
-}
-
 int table_version_note(struct cell_call *call, const struct cell_table *table,
 		       const void *row, uint64_t version)
 {
 	struct call_tables *tables = call_tables_get(call);
-	uint64_t hash = 0;
-	int r;
 
 	if (!tables)
 		return -ENOMEM;
-	r = row_hash(call, table, row, &hash);
-	if (r == 0 && table_seen_note(&tables->seen, hash, version) < 0)
-		r = cell_refuse(call, -ENOMEM,
-				"no memory to track the rows that this call has read");
-	return r;
+	if (table_seen_note(&tables->seen, table_row_hash(call, table, row), version) < 0)
+		return cell_refuse(call, -ENOMEM,
+				   "no memory to track the rows that this call has read");
+	return 0;
 }
 
 int cell_table_get(struct cell_call *call, const struct cell_table *table, unsigned key,
@@ -324,7 +295,7 @@ static int batch_add(struct cell_call *call, struct batch *batch,
 	}
 	if (r < 0)
 		return r;
-	batch->hashes[batch->n++] = table_key_hash(call, table, key, len);
+	batch->hashes[batch->n++] = table_row_hash(call, table, row);
 	if (kind != TABLE_WRITE_KIND_INSERT && tables && !tables->is_broken &&
 	    table_seen_find(&tables->seen, batch->hashes[batch->n - 1], &version))
 		batch->reads[batch->n_reads++] = (struct table_row_read){

@@ -28,13 +28,11 @@ struct tables *tables_get(struct cell_call *call)
 	return all;
 }
 
-struct call_tables *call_tables_get(struct cell_call *call)
+struct call_tables *call_tables_make(struct cell_call *call)
 {
 	struct call_root *root = call->root;
 	struct call_tables *tables = root->tables;
 
-	if (tables && !tables->is_broken)
-		return tables;
 	if (tables || !tables_get(call)) {
 		(void)no_memory(cell_error_slot(call), "the table state of a call");
 		return NULL;

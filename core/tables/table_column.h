@@ -60,6 +60,25 @@ static inline size_t column_chars_len(const struct cell_column *column, const vo
 	return strnlen(column_member(column, row), column->size);
 }
 
+/* The bytes of a column that has some. */
+static inline const void *column_bytes(const struct cell_column *column, const void *row,
+				       size_t *ret_len)
+{
+	const void *at = column_member(column, row);
+
+	switch ((enum cell_column_kind)column->kind) {
+	case CELL_COLUMN_TEXT:
+		at = column_pointer(column, row);
+		*ret_len = at ? strlen(at) : 0;
+		return at;
+	case CELL_COLUMN_BYTES:
+		*ret_len = column_count(column, row);
+		return column_pointer(column, row);
+	case CELL_COLUMN_CHARS: *ret_len = column_chars_len(column, row); return at;
+	default: *ret_len = column->size; return at;
+	}
+}
+
 /* Bytes of the value, but for what COLUMN_HEAD_MAX allows. */
 uint64_t table_column_bound(const struct cell_column *column, const void *row);
 /* With its tag; nothing if it is NULL. */

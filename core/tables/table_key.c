@@ -81,25 +81,6 @@ static int real_compare(double a, double b)
 	((*(const type *)(a) > *(const type *)(b)) -                                         \
 	 (*(const type *)(a) < *(const type *)(b)))
 
-/* The bytes of a column that has some. */
-static const void *bytes_of(const struct cell_column *column, const void *row,
-			    size_t *ret_len)
-{
-	const void *at = column_member(column, row);
-
-	switch ((enum cell_column_kind)column->kind) {
-	case CELL_COLUMN_TEXT:
-		at = column_pointer(column, row);
-		*ret_len = at ? strlen(at) : 0;
-		return at;
-	case CELL_COLUMN_BYTES:
-		*ret_len = column_count(column, row);
-		return column_pointer(column, row);
-	case CELL_COLUMN_CHARS: *ret_len = column_chars_len(column, row); return at;
-	default: *ret_len = column->size; return at;
-	}
-}
-
 static int column_compare(const struct cell_column *column, const void *a, const void *b)
 {
 	const void *x = column_member(column, a), *y = column_member(column, b);
@@ -118,8 +99,8 @@ static int column_compare(const struct cell_column *column, const void *a, const
 	case CELL_COLUMN_FLOAT: return real_compare(*(const float *)x, *(const float *)y);
 	case CELL_COLUMN_DOUBLE: return real_compare(*(const double *)x, *(const double *)y);
 	default:
-		x = bytes_of(column, a, &x_len);
-		y = bytes_of(column, b, &y_len);
+		x = column_bytes(column, a, &x_len);
+		y = column_bytes(column, b, &y_len);
 		return bytes_compare(x, x_len, y, y_len);
 	}
 }
@@ -147,8 +128,8 @@ bool table_key_has_prefix(const struct cell_table *table, unsigned key, unsigned
 	if (table_key_compare(table, key, n - 1, begin, row) != 0 ||
 	    column_is_null(column, row) || column_is_null(column, begin))
 		return false;
-	part = bytes_of(column, begin, &part_len);
-	whole = bytes_of(column, row, &whole_len);
+	part = column_bytes(column, begin, &part_len);
+	whole = column_bytes(column, row, &whole_len);
 	return part_len <= whole_len && (!part_len || memcmp(part, whole, part_len) == 0);
 }
 
@@ -159,7 +140,7 @@ static int bytes_print(const struct cell_column *column, const void *row, char *
 		       size_t size)
 {
 	size_t len;
-	const uint8_t *bytes = bytes_of(column, row, &len);
+	const uint8_t *bytes = column_bytes(column, row, &len);
 	bool is_long = len > PRINTED_MAX;
 	int n = 0;
 

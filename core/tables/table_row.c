@@ -5,6 +5,9 @@
 #include <errno.h>
 #include <string.h>
 
+/* For the steps of decoding a column: a call would cost as much as the step. */
+#define INLINED inline __attribute__((always_inline))
+
 static size_t item_size(enum cell_column_kind kind)
 {
 	switch (kind) {
@@ -169,8 +172,9 @@ static const uint8_t *packed_decode(struct cell_decoder *d, const struct cell_co
 }
 
 /* A number in its member's width; NULL, and why, if it does not fit. */
-static const uint8_t *number_decode(struct cell_decoder *d, enum cell_column_kind kind,
-				    const uint8_t *at, const uint8_t *end, void *to)
+static INLINED const uint8_t *number_decode(struct cell_decoder *d,
+					    enum cell_column_kind kind, const uint8_t *at,
+					    const uint8_t *end, void *to)
 {
 	struct cell_varint v = cell_decode_varint(at, end);
 	bool fits = true;
@@ -243,9 +247,9 @@ static const uint8_t *message_decode(struct cell_decoder *d, const struct cell_c
 	return d->code < 0 ? NULL : stop;
 }
 
-static inline const uint8_t *column_decode(struct cell_decoder *d,
-					   const struct cell_column *column,
-					   const uint8_t *at, const uint8_t *end, void *row)
+static INLINED const uint8_t *column_decode(struct cell_decoder *d,
+					    const struct cell_column *column,
+					    const uint8_t *at, const uint8_t *end, void *row)
 {
 	void *to = column_member_of(column, row);
 
@@ -256,29 +260,32 @@ static inline const uint8_t *column_decode(struct cell_decoder *d,
 		return cell_decode_bytes(d, at, end, column_count_in(column, row), to);
 	case CELL_COLUMN_BLOCK: return cell_decode_block(d, at, end, to, column->size);
 	case CELL_COLUMN_MESSAGE: return message_decode(d, column, at, end, row);
+	case CELL_COLUMN_INT64:
+	case CELL_COLUMN_UINT64: return number_decode(d, CELL_COLUMN_UINT64, at, end, to);
+	case CELL_COLUMN_UINT32: return number_decode(d, CELL_COLUMN_UINT32, at, end, to);
+	case CELL_COLUMN_INT32:
+	case CELL_COLUMN_ENUM: return number_decode(d, CELL_COLUMN_INT32, at, end, to);
 	default: return scalar_decode(d, column->kind, at, end, to);
 	}
 }
 
-/* Members of columns that did not come: NULL is all bits zero, but texts and messages. */
-static int fill_absent(const struct table_row_type *type, void *row, struct cell_arena *arena,
-		       struct cell_error *err)
+/* The member of a column that did not come: NULL is all bits zero, but texts and messages. */
+static inline int fill_absent(const struct cell_column *column, void *row,
+			      struct cell_arena *arena, struct cell_error *err)
 {
-	for (size_t i = 0; i < type->n_columns; i++) {
-		const struct cell_column *column = &type->columns[i];
-		void *to = column_member_of(column, row);
+	void *to = column_member_of(column, row);
 
-		if (column->kind == CELL_COLUMN_TEXT &&
-		    !(column->flags & CELL_COLUMN_REPEATED))
-			memcpy(to, &(const char *){ "" }, sizeof(const char *));
-		if (column->kind == CELL_COLUMN_MESSAGE) {
-			int r = column->message->decode(to, NULL, 0, 0, arena, err);
-
-			if (r < 0)
-				return r;
-		}
-	}
+	if (column->kind == CELL_COLUMN_MESSAGE)
+		return column->message->decode(to, NULL, 0, 0, arena, err);
+	if (column->kind == CELL_COLUMN_TEXT && !(column->flags & CELL_COLUMN_REPEATED))
+		memcpy(to, &(const char *){ "" }, sizeof(const char *));
 	return 0;
+}
+
+static inline void mark_present(const struct cell_column *column, void *row)
+{
+	if (column->has_offset != UINT32_MAX)
+		*(bool *)((uint8_t *)row + column->has_offset) = true;
 }
 
 static int decode_failed(const struct table_row_type *type, const struct cell_column *column,
@@ -295,48 +302,79 @@ static int decode_failed(const struct table_row_type *type, const struct cell_co
 			 d->why ? d->why : "cut short, or not a number");
 }
 
-int table_row_decode(const struct table_row_type *type, void *row, const uint8_t *bytes,
-		     size_t len, unsigned flags, struct cell_arena *arena,
-		     struct cell_error *err)
+/* The fields from AT on, in any order. */
+static int rest_decode(struct cell_decoder *d, const struct table_row_type *type,
+		       const uint8_t *at, const uint8_t *end, void *row)
 {
 	const struct cell_column *column = NULL;
-	const uint8_t *at = bytes, *end = bytes + len;
-	struct cell_decoder d;
 	size_t next = 0;
-	int r;
 
-	memset(row, 0, type->size);
-	r = fill_absent(type, row, arena, err);
-	if (r < 0 || !len)
-		return r;
-	cell_decode_begin(&d, flags, arena, err);
 	while (at < end) {
 		uint32_t tag = *at++;
 
-		*d.late = 0;
+		*d->late = 0;
 		column = NULL;
 		if (CELL_UNLIKELY(tag >= 0x80))
-			at = cell_decode_tag(&d, at, end, &tag);
+			at = cell_decode_tag(d, at, end, &tag);
 		if (CELL_UNLIKELY(!at))
 			break;
 		column = column_find(type, tag >> 3, &next);
 		if (CELL_UNLIKELY(!column)) {
-			at = cell_decode_skip(&d, at, end, tag);
+			at = cell_decode_skip(d, at, end, tag);
 		} else if (CELL_UNLIKELY(column->flags & CELL_COLUMN_REPEATED) &&
 			   ((tag & 7) == WIRE_BYTES ||
 			    (tag & 7) == column_wire_types[column->kind])) {
-			at = list_decode(&d, column, tag, at, end, row);
+			at = list_decode(d, column, tag, at, end, row);
 		} else if (CELL_UNLIKELY((tag & 7) != column_wire_types[column->kind])) {
-			d.why = "its type differs from the struct's member";
+			d->why = "its type differs from the struct's member";
 			at = NULL;
 		} else {
-			at = column_decode(&d, column, at, end, row);
+			at = column_decode(d, column, at, end, row);
 		}
 		if (CELL_UNLIKELY(!at))
 			break;
-		if (column && column->has_offset != UINT32_MAX)
-			*(bool *)((uint8_t *)row + column->has_offset) = true;
+		if (column)
+			mark_present(column, row);
 	}
+	*d->late = 0;
+	return CELL_LIKELY(at != NULL) ? 0 : decode_failed(type, column, d);
+}
+
+/* Whether BYTE is the whole tag of COLUMN, and COLUMN is no list. */
+static inline bool is_tag_of(const struct cell_column *column, uint8_t byte)
+{
+	return byte < 0x80 &&
+	       byte == (column->number << 3 | column_wire_types[column->kind]) &&
+	       !(column->flags & CELL_COLUMN_REPEATED);
+}
+
+/* Most rows have their fields in the order of the struct, and one pass reads them all. */
+int table_row_decode(const struct table_row_type *type, void *row, const uint8_t *bytes,
+		     size_t len, unsigned flags, struct cell_arena *arena,
+		     struct cell_error *err)
+{
+	const struct cell_column *column = type->columns, *last = column + type->n_columns;
+	const uint8_t *at = bytes, *end = len ? bytes + len : bytes;
+	struct cell_decoder d;
+
+	memset(row, 0, type->size);
+	cell_decode_begin(&d, flags, arena, err);
+	for (; column < last; column++) {
+		if (at == end || !is_tag_of(column, *at)) {
+			int r = fill_absent(column, row, arena, err);
+
+			if (r < 0)
+				return r;
+			continue;
+		}
+		*d.late = 0;
+		at = column_decode(&d, column, at + 1, end, row);
+		if (CELL_UNLIKELY(!at))
+			return decode_failed(type, column, &d);
+		mark_present(column, row);
+	}
+	if (CELL_UNLIKELY(at != end))
+		return rest_decode(&d, type, at, end, row);
 	*d.late = 0;
-	return CELL_LIKELY(at != NULL) ? 0 : decode_failed(type, column, &d);
+	return 0;
 }

@@ -217,7 +217,9 @@ static int row_receive(struct scan *scan)
 		if (r <= 0)
 			return r;
 	}
-	cell_arena_reset(&scan->row_arena);
+	/* Most rows point into their item, and take no memory. */
+	if (scan->row_arena.chunk)
+		cell_arena_reset(&scan->row_arena);
 	bytes = &scan->item->rows[scan->at];
 	r = table_row_decode(&type, scan->buffer, bytes->at, bytes->len, CELL_DECODE_IN_PLACE,
 			     &scan->row_arena, &call->root->error);

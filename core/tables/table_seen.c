@@ -9,34 +9,6 @@
 /* What is kept for the next call. */
 #define SEEN_KEPT 256u
 
-static uint64_t mix(uint64_t a, uint64_t b)
-{
-	unsigned __int128 product = (unsigned __int128)a * b;
-
-	return (uint64_t)product ^ (uint64_t)(product >> 64);
-}
-
-/* Multiply and fold, eight bytes at a time (Wang Yi, wyhash). */
-uint64_t table_key_hash(const struct cell_call *call, const struct cell_table *table,
-			const uint8_t *key, size_t len)
-{
-	const uint64_t k0 = 0xa0761d6478bd642full, k1 = 0xe7037ed1a0b428dbull;
-	uint64_t hash = mix((uintptr_t)table ^ k0, len ^ k1), word;
-
-	if (call->to_cell && strcmp(call->to_cell, table->ref->cell) != 0)
-		hash = mix(hash ^ cell_method_hash(call->to_cell), k1);
-
-	for (; len >= 8; key += 8, len -= 8) {
-		memcpy(&word, key, 8);
-		hash = mix(hash ^ word, k1);
-	}
-	word = 0;
-	for (size_t i = 0; i < len; i++)
-		word |= (uint64_t)key[i] << (8 * i);
-	hash = mix(hash ^ word, k0);
-	return hash ? hash : 1;
-}
-
 /* Where HASH is, or would be. */
 static struct seen_set *set_of(const struct seen *seen, uint64_t hash)
 {
@@ -58,7 +30,7 @@ static struct seen_row *find(const struct seen *seen, uint64_t hash)
 
 bool table_seen_find(const struct seen *seen, uint64_t hash, uint64_t *ret_version)
 {
-	const struct seen_row *row = find(seen, hash);
+	const struct seen_row *row = hash == seen->last.hash ? &seen->last : find(seen, hash);
 
 	if (row)
 		*ret_version = row->version;
@@ -67,26 +39,33 @@ bool table_seen_find(const struct seen *seen, uint64_t hash, uint64_t *ret_versi
 
 void table_seen_update(struct seen *seen, uint64_t hash, uint64_t version)
 {
-	struct seen_row *row = find(seen, hash);
+	struct seen_row *row = hash == seen->last.hash ? &seen->last : find(seen, hash);
 
 	if (row)
 		row->version = version;
 }
 
-/* First in its set, where AT was or the oldest. */
-static void set_first(struct seen_set *set, struct seen_row *at, uint64_t hash,
-		      uint64_t version)
+/* Put ROW first in SET. It replaces its older self, or else the oldest row. */
+static inline void set_add(struct seen_set *set, struct seen_row row)
 {
-	for (; at > set->rows; at--)
-		*at = at[-1];
-	*at = (struct seen_row){ .hash = hash, .version = version };
+	uint64_t hash = row.hash;
+
+#pragma GCC unroll 4
+	for (unsigned i = 0; i < SEEN_WAYS; i++) {
+		struct seen_row older = set->rows[i];
+
+		set->rows[i] = row;
+		if (older.hash == hash)
+			return;
+		row = older;
+	}
 }
 
 /* A set becomes two, neither of which has more than it had. */
 static int grow(struct seen *seen)
 {
 	uint32_t n = seen->n_sets ? seen->n_sets * 2 : SEEN_FIRST;
-	struct seen more = { .n_sets = n };
+	struct seen more = { .n_sets = n, .last = seen->last };
 
 	more.sets = aligned_alloc(sizeof *more.sets, n * sizeof *more.sets);
 	if (!more.sets)
@@ -95,31 +74,37 @@ static int grow(struct seen *seen)
 	for (uint32_t i = 0; i < seen->n_sets; i++)
 		for (unsigned way = SEEN_WAYS; way-- > 0;) {
 			const struct seen_row *row = &seen->sets[i].rows[way];
-			struct seen_set *set = set_of(&more, row->hash);
 
 			if (row->hash)
-				set_first(set, &set->rows[SEEN_WAYS - 1], row->hash,
-					  row->version);
+				set_add(set_of(&more, row->hash), *row);
 		}
 	free(seen->sets);
 	*seen = more;
 	return 0;
 }
 
+/* Whether adding HASH would push out another row. */
+static bool is_full(const struct seen *seen, uint64_t hash)
+{
+	return !seen->n_sets ||
+	       (set_of(seen, hash)->rows[SEEN_WAYS - 1].hash && !find(seen, hash));
+}
+
+/* A row enters its set one call later, when the processor has fetched that set from memory.
+ */
 int table_seen_note(struct seen *seen, uint64_t hash, uint64_t version)
 {
-	struct seen_row *row = find(seen, hash);
-	struct seen_set *set;
+	struct seen_row before = seen->last;
 
-	if (!row) {
-		while ((!seen->n_sets || set_of(seen, hash)->rows[SEEN_WAYS - 1].hash) &&
-		       seen->n_sets < TABLE_SEEN_MAX / SEEN_WAYS)
+	if (before.hash) {
+		while (seen->n_sets < TABLE_SEEN_MAX / SEEN_WAYS &&
+		       is_full(seen, before.hash))
 			if (grow(seen) < 0)
 				return -ENOMEM;
-		row = &set_of(seen, hash)->rows[SEEN_WAYS - 1];
+		set_add(set_of(seen, before.hash), before);
+		__builtin_prefetch(set_of(seen, hash), 1);
 	}
-	set = set_of(seen, hash);
-	set_first(set, row, hash, version);
+	seen->last = (struct seen_row){ .hash = hash, .version = version };
 	return 0;
 }
 
@@ -135,4 +120,5 @@ void table_seen_clear(struct seen *seen)
 		table_seen_free(seen);
 	else if (seen->n_sets)
 		memset(seen->sets, 0, seen->n_sets * sizeof *seen->sets);
+	seen->last.hash = 0;
 }

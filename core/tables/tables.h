@@ -59,6 +59,7 @@ struct seen_set {
 struct seen {
 	struct seen_set *sets;
 	uint32_t n_sets; /* a power of two; more when one is full, up to TABLE_SEEN_MAX rows */
+	struct seen_row last; /* noted last, and not yet in its set */
 };
 
 /* --- transactions --- */
@@ -182,8 +183,16 @@ struct tables {
 
 /* The process's; NULL, and the error is kept, if there is no memory. */
 struct tables *tables_get(struct cell_call *call);
+/* The slow path of call_tables_get(). */
+struct call_tables *call_tables_make(struct cell_call *call);
+
 /* CALL's; NULL, and the error is kept, if there is no memory. */
-struct call_tables *call_tables_get(struct cell_call *call);
+static inline struct call_tables *call_tables_get(struct cell_call *call)
+{
+	struct call_tables *tables = call->root->tables;
+
+	return tables && !tables->is_broken ? tables : call_tables_make(call);
+}
 
 /* Whether CALL is in a transaction. */
 static inline bool call_has_txn(const struct cell_call *call)
@@ -193,11 +202,17 @@ static inline bool call_has_txn(const struct cell_call *call)
 	return tables && tables->txn.level;
 }
 
-/* --- versions seen: table_seen.c --- */
+/* --- table_hash.c --- */
 
 /* What names a row of a table in a process, and at the cell that CALL goes to; not 0. */
 uint64_t table_key_hash(const struct cell_call *call, const struct cell_table *table,
 			const uint8_t *key, size_t len);
+/* The same from the primary key in the struct ROW. The two hashes differ from each other. */
+uint64_t table_row_hash(const struct cell_call *call, const struct cell_table *table,
+			const void *row);
+
+/* --- versions seen, by table_row_hash(): table_seen.c --- */
+
 /* -ENOMEM leaves it as it was: then it is not known. */
 int table_seen_note(struct seen *seen, uint64_t hash, uint64_t version);
 bool table_seen_find(const struct seen *seen, uint64_t hash, uint64_t *ret_version);

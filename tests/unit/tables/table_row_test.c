@@ -1,7 +1,7 @@
 /* Rows as structs and as bytes: every kind of column, NULL and zero, and bytes that lie. */
 #include "accounts.h"
 #include "bank.cell.h"
-#include "tables/table_row.h"
+#include "tables/tables.h"
 
 #include <cell/codec.h>
 #include <check.h>
@@ -479,6 +479,39 @@ START_TEST(equal_keys_have_equal_bytes)
 }
 END_TEST
 
+/* Whether A and B have one hash, if KEY is the primary key. */
+static bool hash_alike(unsigned key, const struct all *a, const struct all *b)
+{
+	const struct cell_call call = { 0 };
+	struct cell_table keyed = table;
+
+	keyed.keys = &keys[key];
+	return table_row_hash(&call, &keyed, a) == table_row_hash(&call, &keyed, b);
+}
+
+START_TEST(only_equal_keys_have_equal_hashes)
+{
+	char copy[] = "a long text";
+	const struct all rows[] = {
+		{ .text = "" },
+		{ .text = NULL, .real64 = -0.0, .real32 = -0.0f },
+		{ .text = "a long text", .code = "a", .block = { 1 }, .int32 = -1 },
+		{ .text = copy, .code = "a\0c", .boolean = true, .uint32 = 1 },
+		{ .text = "a long test", .real64 = 1, .int64 = (int64_t)1 << 40 },
+		{ .has_age = true, .code = "b", .uint64 = (uint64_t)1 << 40 },
+		{ .has_age = true, .age = 1, .real32 = 1 },
+		{ .age = 1, .int32 = 1 },
+	};
+	const size_t n = sizeof rows / sizeof *rows;
+
+	for (unsigned key = 0; key < table.n_keys; key++)
+		for (size_t i = 0; i < n * n; i++)
+			ck_assert_msg(hash_alike(key, &rows[i / n], &rows[i % n]) ==
+					      (order(key, &rows[i / n], &rows[i % n]) == 0),
+				      "key %u, rows %zu and %zu", key, i / n, i % n);
+}
+END_TEST
+
 START_TEST(keys_are_printed_for_people)
 {
 	char text[CELL_ERROR_TEXT_MAX], small[8];
@@ -551,6 +584,7 @@ static Suite *suite(void)
 	tcase_add_test(tc, memory_that_is_short_is_told);
 	tcase_add_test(tc, keys_are_ordered_as_databases_have_it);
 	tcase_add_test(tc, equal_keys_have_equal_bytes);
+	tcase_add_test(tc, only_equal_keys_have_equal_hashes);
 	tcase_add_test(tc, keys_are_printed_for_people);
 	tcase_add_test(tc, prefix_is_the_beginning_of_the_last_column);
 	tcase_add_test(tc, method_of_its_own_is_the_services);
