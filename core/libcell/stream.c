@@ -18,6 +18,8 @@
  * then goes below zero and must be paid back first.
  */
 #define ITEM_COST 32
+/* An item of this size is enough work for the peer to be worth a wake-up. */
+#define ITEM_EAGER_BYTES 2048
 #define FIFO_FIRST_SIZE 4096u
 
 struct cell_stream {
@@ -411,6 +413,19 @@ static int why_closed(struct cell_stream *stream)
 			 stream->method->full_name);
 }
 
+/*
+ * Let the peer work on an item while we make the next one. A peer that sleeps on our own CPU
+ * would only take turns with us, so it waits for the end of our turn.
+ */
+static void publish_now(struct connection *conn)
+{
+	const struct ring *ring = &conn->carrier.ring;
+
+	if (conn->carrier.kind == CARRIER_RING && !conn->is_broken &&
+	    (ring_peer_is_awake(ring) || ring_peer_cpu(ring) != wake_own_cpu()))
+		(void)carrier_flush(&conn->carrier);
+}
+
 static int send_typed(struct cell_stream *stream, const struct cell_message_type *type,
 		      const void *item)
 {
@@ -455,6 +470,8 @@ static int send_typed(struct cell_stream *stream, const struct cell_message_type
 	if (r < 0)
 		return r;
 	stream->send_credit -= (int64_t)frame.total + ITEM_COST;
+	if (frame.total >= ITEM_EAGER_BYTES)
+		publish_now(stream->conn);
 	return 0;
 }
 
