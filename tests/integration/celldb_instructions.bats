@@ -1,14 +1,16 @@
 #!/usr/bin/env bats
-# How many instructions it takes to read a row by its key, in user space: in the client and in
-# celldb. As instructions.bats does it for calls, which says why, and what a read is made of.
+# How many instructions it takes to read a row, in user space: in the client and in celldb. As
+# instructions.bats does it for calls, which says why, and what a read is made of. The rows are
+# in the store's file, and celldb has read each of them before.
 #
-#                        client  celldb    measured (gcc 12, x86-64)
-#   a row by its key       3550    4160
+#                             client  celldb    measured (gcc 12, x86-64)
+#   a row by its key            3440    3530
+#   a row of an index scan      1030     890
 #
 # Bounds are 15 % above. Who makes a read cheaper lowers them, and the table.
 
-READS_FEW=256
-READS_MANY=2304
+# Rows that table_reads reads in each part.
+ROWS=2000
 
 load "$CELL_TOP/tests/lib/counted"
 
@@ -26,13 +28,11 @@ setup() {
 		cd "\$CELL_STATEDIR" || exit 1
 		# Valgrind has no terabyte of addresses to give.
 		export CELL_WAKE=sleep CELL_CELLDB_MAX=256M
-		exec valgrind --tool=callgrind --callgrind-out-file=$dir/out/counted \\
-			"$dir/celldb" 2>log
+		exec valgrind --tool=callgrind --callgrind-out-file=$dir/out/celldb \\
+			--dump-before=serve_count "$dir/celldb" 2>log
 	TXT
 	chmod +x "$dir/celldb.sh"
 	printf '[node]\nname = reads%d\ncells = %s\n' "$$" "$dir" >"$dir/run/node.conf"
-	printf '[cell]\nname = celldb\nexec = %s\n[macros]\nnamespace = db\n' "$dir/celldb.sh" \
-		>"$dir/celldb.cell"
 }
 
 teardown() {
@@ -40,47 +40,43 @@ teardown() {
 	[ -z "${dir:-}" ] || rm -rf "$dir"
 }
 
-# node_end: the node, and with it celldb, whose count is written then
-node_end() {
-	kill "$core"
-	wait "$core" || true
-	core=
-}
-
-# run_reads READS: sets $client and $server to what they executed, in a node of its own
-run_reads() {
-	rm -rf "$dir/state" "$dir/out/counted"
+# with_node CELLDB COMMAND...: run COMMAND beside a node whose celldb is that program
+with_node() {
+	printf '[cell]\nname = celldb\nexec = %s\n[macros]\nnamespace = db\n' "$1" \
+		>"$dir/celldb.cell"
+	shift
 	cellcore --no-sandbox --rundir "$CELL_RUNDIR" --statedir "$dir/state" >"$dir/log" 2>&1 3>&- &
 	core=$!
 	until cell ps >/dev/null 2>&1; do
 		kill -0 "$core" || { cat "$dir/log"; return 1; }
 		sleep 0.02
 	done
-	valgrind --tool=callgrind --callgrind-out-file="$dir/client" table_reads "$1" \
-		>"$dir/pid" 2>"$dir/client.log" || { cat "$dir/client.log" "$dir/state/celldb/log"; return 1; }
-	node_end
-	client=$(sed -n 's/^totals: //p' "$dir/client")
-	server=$(sed -n 's/^totals: //p' "$dir/out/counted")
-	[ "$client" -gt 0 ] && [ "$server" -gt 0 ]
+	"$@" || { cat "$dir/log" "$dir/state/celldb/log"; return 1; }
+	kill "$core"
+	wait "$core" || true
+	core=
 }
 
-# a_read_takes CLIENT SERVER: at most so many instructions, one side and the other. The best of
-# three: on a busy machine a side now and then waits once more for the other.
-a_read_takes() {
+# takes PART MOST: whether a row of that part took at most MOST instructions
+takes() {
+	local each
+	each=$(($(sed -n 's/^totals: //p' "$dir/out/$1") / ROWS))
+	echo "$1: $each instructions a row (at most $2)"
+	# A count that small would mean that the loop did not run.
+	[ "$each" -gt 200 ] && [ "$each" -le "$2" ]
+}
+
+@test "a row by its key and a row of a scan take no more instructions than they did" {
+	# celldb moves all rows to the file when it stops.
+	with_node "$dir/celldb" table_reads load
+	# The best of three: on a busy machine a side now and then waits once more for the other.
 	for _ in 1 2 3; do
-		run_reads $READS_FEW
-		client_few=$client server_few=$server
-		run_reads $READS_MANY
-		client=$(((client - client_few) / (READS_MANY - READS_FEW)))
-		server=$(((server - server_few) / (READS_MANY - READS_FEW)))
-		echo "instructions of a read: client $client (at most $1), celldb $server (at most $2)"
-		# A count that small would mean that the loop did not run.
-		[ "$client" -gt 300 ] && [ "$server" -gt 300 ]
-		[ "$client" -gt "$1" ] || [ "$server" -gt "$2" ] || return 0
+		rm -f "$dir"/out/*
+		with_node "$dir/celldb.sh" valgrind -q --tool=callgrind --zero-before=counted \
+			--dump-after=counted --callgrind-out-file="$dir/out/client" table_reads read
+		if takes client.1 3960 && takes celldb.2 4060; then get=good; fi
+		if takes client.2 1190 && takes celldb.3 1030; then scan=good; fi
+		[ "${get:-} ${scan:-}" != "good good" ] || return 0
 	done
-	return 1
-}
-
-@test "a row by its key takes no more instructions than it did" {
-	a_read_takes 4080 4790
+	false
 }

@@ -1,6 +1,7 @@
 /*
- * table_reads READS: one row of a table of the celldb that runs in the node, read so often.
- * For counting what a read costs: it prints its own pid.
+ * table_reads load | read: fill a table of the node's celldb, or read it by keys and by an
+ * index. For counting what that costs: each kind of read runs in one call of counted(), and
+ * between two calls of Tables.Count, at which celldb's count can be split.
  */
 #include "accounts.h"
 
@@ -10,7 +11,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
+
+#define ROWS 1000
 
 static void must(struct cell_call *call, int err)
 {
@@ -25,9 +27,11 @@ static int declare(struct cell_call *call)
 {
 	static uint8_t body[4096];
 	uint8_t digest[32];
-	struct macro_declared declared = { .ns = "db", .name = "account", .n_digest = 32,
-					   .digest = digest, .body = body };
-	const struct macro_provision_request request = { .n_declared = 1, .declared = &declared,
+	struct macro_declared declared = {
+		.ns = "db", .name = "account", .n_digest = 32, .digest = digest, .body = body
+	};
+	const struct macro_provision_request request = { .n_declared = 1,
+							 .declared = &declared,
 							 .program = "bank" };
 	struct macro_provisioned answer = { 0 };
 	int r;
@@ -40,38 +44,99 @@ static int declare(struct cell_call *call)
 	for (int i = 7; i >= 0; i--)
 		account_table.version = account_table.version << 8 | digest[i];
 	r = macro_provider_provision(cell_to(call, "celldb", 0), &request, &answer);
-	return r || answer.status == 0 ? r : cell_refuse(call, CELL_INTERNAL, "not provisioned");
+	return r || answer.status == 0 ? r
+				       : cell_refuse(call, CELL_INTERNAL, "not provisioned");
 }
 
-static void read_once(struct cell_call *call)
+/* The rows of one city are not neighbours. */
+static void load(struct cell_call *call)
 {
+	static const char *const cities[] = { "Bern", "Lima", "Oslo", "Rome" };
+	static struct account rows[ROWS];
+
+	for (unsigned i = 0; i < ROWS; i++)
+		rows[i] = (struct account){ .id = i,
+					    .owner = cell_arena_printf(cell_arena(call),
+								       "Ada Lovelace %u", i),
+					    .balance = i,
+					    .has_city = true,
+					    .city = cities[i % 4] };
+	must(call, cell_table_put_all(call, &account_table, rows, ROWS));
+}
+
+static void expect(bool is_true, const char *otherwise)
+{
+	if (is_true)
+		return;
+	fprintf(stderr, "table_reads: %s\n", otherwise);
+	exit(1);
+}
+
+static void get_all(struct cell_call *call)
+{
+	struct cell_arena_mark mark = cell_mark(call);
 	struct account account;
 
-	must(call, account_get(call, 7, &account));
-	if (strcmp(account.owner, "Ada Lovelace") == 0 && account.balance == 70)
-		return;
-	fprintf(stderr, "table_reads: another row\n");
-	exit(1);
+	for (unsigned i = 0; i < ROWS; i++) {
+		must(call, account_get(call, i, &account));
+		expect(account.balance == i, "a get returned another row");
+		cell_rewind(call, mark);
+	}
+}
+
+static void scan_all(struct cell_call *call)
+{
+	struct cell_cursor cursor =
+		cell_table_scan(call, &account_table,
+				&(struct cell_scan){ .key = ACCOUNT_BY_CITY });
+	unsigned n = 0;
+
+	while (cell_cursor_next(&cursor))
+		n++;
+	must(call, cell_cursor_end(&cursor));
+	expect(n == ROWS, "a scan returned another number of rows");
+}
+
+static void counted(struct cell_call *call, void (*read)(struct cell_call *call))
+{
+	read(call);
+	read(call);
+}
+
+static void split(struct cell_call *call)
+{
+	uint64_t n;
+
+	must(call, cell_table_count(call, &account_table, &n));
+}
+
+static void read_all(struct cell_call *call)
+{
+	/* Through this pointer it is not inlined, and callgrind finds it by its name. */
+	typeof(counted) *volatile run = counted;
+
+	/* To warm up. */
+	scan_all(call);
+	split(call);
+	run(call, get_all);
+	split(call);
+	run(call, scan_all);
+	split(call);
 }
 
 int main(int argc, char **argv)
 {
-	const struct account account = { .id = 7, .owner = "Ada Lovelace", .balance = 70 };
-	unsigned long reads = argc == 2 ? strtoul(argv[1], NULL, 10) : 0;
-	struct cell_call *call = cell_open("bank");
-	struct cell_arena_mark mark;
+	struct cell_call *call;
 
-	if (reads == 0) {
-		fprintf(stderr, "usage: table_reads READS\n");
+	if (argc != 2 || (strcmp(argv[1], "load") != 0 && strcmp(argv[1], "read") != 0)) {
+		fprintf(stderr, "usage: table_reads load | read\n");
 		return 2;
 	}
+	call = cell_open("bank");
 	must(call, declare(call));
-	must(call, account_put(call, &account));
-	mark = cell_mark(call);
-	for (unsigned long i = 0; i < reads; i++) {
-		read_once(call);
-		cell_rewind(call, mark);
-	}
-	printf("%ld\n", (long)getpid());
+	if (strcmp(argv[1], "load") == 0)
+		load(call);
+	else
+		read_all(call);
 	return cell_exit(call, 0);
 }

@@ -37,7 +37,7 @@ static int largest(struct engine *engine, const struct catalog_table *table, siz
 	     r = cell_store_next(&cursor, false, &key, &value, err)) {
 		struct cell_arena_mark mark = cell_arena_mark(arena);
 		struct value *values = rows_values(table, arena);
-		struct rows_row row;
+		struct rows_row row = { 0 };
 
 		r = values ? rows_split(value, &row, err) : no_memory(err, "a row");
 		if (r == 0)

@@ -7,9 +7,6 @@
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 
-/* Rows between two looks at the rest of the world. */
-#define ROWS_PER_TURN 4096
-
 struct catalog_peer serve_peer(const struct cell_call *call)
 {
 	const struct cell_peer *peer = cell_call_peer(call);
@@ -36,7 +33,7 @@ static int find(const struct view *view, const struct catalog_table *table, size
 	if (r < 0)
 		return r;
 	place->len += len;
-	r = cell_store_get(view->txn, layout_bytes(place), &value, err);
+	r = view_get(view, layout_bytes(place), &value, err);
 	if (r)
 		return r;
 	if (index) {
@@ -126,22 +123,27 @@ static int count_rows(struct cell_call *call, struct snapshot *snapshot, const s
 		      uint64_t limit, uint64_t *ret_n)
 {
 	struct cell_error *err = cell_error_slot(call);
-	struct walk_row row;
+	struct walk_row rows[WALK_ROWS_MAX];
 	struct walk walk;
 	uint64_t n = 0;
 	int r = walk_open(&walk, &snapshot->txn, range, false, err);
 
 	if (r < 0)
 		return r;
-	for (uint64_t i = 1; r == 0 && (!limit || n < limit); i++) {
-		bool is_one = true;
+	for (uint64_t step = 1; r == 0 && (!limit || n < limit); step++) {
+		const struct view *view = snapshot_view(snapshot);
+		size_t n_rows = 0;
 
-		r = walk_next(&walk, snapshot_view(snapshot), range->where ? &row : NULL, err);
-		if (r == 0 && range->where)
-			r = matches(snapshot_view(snapshot), range, &row, cell_arena(call), &is_one,
-				    err);
-		n += r == 0 && is_one;
-		if (r == 0 && i % ROWS_PER_TURN == 0)
+		r = walk_next(&walk, view, walk_most(n, limit), range->where ? rows : NULL, &n_rows,
+			      err);
+		for (size_t i = 0; r == 0 && i < n_rows; i++) {
+			bool is_one = true;
+
+			if (range->where)
+				r = matches(view, range, &rows[i], cell_arena(call), &is_one, err);
+			n += r == 0 && is_one;
+		}
+		if (r == 0 && step % SERVE_STEPS_PER_TURN == 0)
 			r = cell_sleep_ms(call, 0);
 	}
 	walk_close(&walk);

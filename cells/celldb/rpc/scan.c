@@ -1,4 +1,4 @@
-/* Tables.Scan: a snapshot of its own, sent in items of some 32 KiB. */
+/* Tables.Scan: a snapshot of its own, sent in items of some 4 KiB. */
 #include "serve.h"
 #include "../storage/walk.h"
 
@@ -6,9 +6,9 @@
 #include <cell/internal/memory.h>
 #include <string.h>
 
-/* Rows of one item, and rows looked at (with a condition) before others get a turn. */
-#define ROWS_PER_ITEM 1024
-#define ROWS_PER_TURN 4096
+/* Items are small, so that the client decodes one while we fill the next. */
+#define ITEM_BYTES    4096
+#define ROWS_PER_ITEM 128
 
 struct scan {
 	struct cell_call *call;
@@ -16,7 +16,7 @@ struct scan {
 	const struct catalog_table *table;
 	struct range range;
 	struct walk walk;
-	uint64_t limit, left;
+	uint64_t limit, taken;
 	struct table_rows_sink *out;
 	const uint8_t *mark;
 	size_t n_mark;
@@ -71,38 +71,45 @@ static int row_wire(struct scan *scan, const struct walk_row *row, bool *ret_is_
 }
 
 /* Add it, and send the item if that is large enough. The snapshot keeps the bytes. */
-static int add(struct scan *scan, struct cell_store_bytes wire, uint64_t version)
+static inline int add(struct scan *scan, struct cell_store_bytes wire, uint64_t version)
 {
 	scan->rows[scan->n] = (struct cell_bytes){ .len = wire.len, .at = wire.at };
 	scan->versions[scan->n++] = version;
 	scan->bytes += wire.len;
-	scan->left -= scan->limit != 0;
-	if (scan->n == ROWS_PER_ITEM || scan->bytes >= SERVE_ITEM_BYTES)
+	scan->taken++;
+	if (scan->n == ROWS_PER_ITEM || scan->bytes >= ITEM_BYTES)
 		return send(scan, false);
 	return 0;
 }
 
-static int one(struct scan *scan, uint64_t i)
+/* For a scan with a condition, or a table with encrypted columns. */
+static int add_decoded(struct scan *scan, const struct walk_row *row)
 {
+	struct cell_arena_mark mark = cell_arena_mark(&scan->arena);
 	struct cell_store_bytes wire;
-	struct cell_arena_mark mark;
-	struct walk_row row;
 	bool is_wanted;
-	int r = walk_next(&scan->walk, snapshot_view(&scan->snapshot), &row,
-			  cell_error_slot(scan->call));
+	int r = row_wire(scan, row, &is_wanted, &wire);
 
-	if (r)
-		return r;
-	mark = cell_arena_mark(&scan->arena);
-	r = row_wire(scan, &row, &is_wanted, &wire);
 	if (r < 0)
 		return r;
 	if (is_wanted)
-		r = add(scan, wire, row.row.version);
-	else
-		cell_arena_rewind(&scan->arena, mark);
-	if (r == 0 && i % ROWS_PER_TURN == 0)
-		r = cell_sleep_ms(scan->call, 0);
+		return add(scan, wire, row->row.version);
+	cell_arena_rewind(&scan->arena, mark);
+	return 0;
+}
+
+static int step(struct scan *scan)
+{
+	bool is_plain = !scan->range.where && !scan->table->has_sealed;
+	struct walk_row rows[WALK_ROWS_MAX];
+	size_t n = 0;
+	int r = walk_next(&scan->walk, snapshot_view(&scan->snapshot),
+			  walk_most(scan->taken, scan->limit), rows, &n,
+			  cell_error_slot(scan->call));
+
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = is_plain ? add(scan, rows[i].row.bytes, rows[i].row.version)
+			     : add_decoded(scan, &rows[i]);
 	return r;
 }
 
@@ -121,12 +128,15 @@ static int run(struct scan *scan, const struct table_scan_request *in)
 	if (r < 0)
 		return r;
 	scan->table = version->table;
-	scan->limit = scan->left = in->limit;
+	scan->limit = in->limit;
 	r = walk_open(&scan->walk, &scan->snapshot.txn, &scan->range, in->backwards, err);
 	if (r < 0)
 		return r;
-	for (uint64_t i = 1; r == 0 && (!scan->limit || scan->left); i++)
-		r = one(scan, i);
+	for (uint64_t i = 1; r == 0 && (!scan->limit || scan->taken < scan->limit); i++) {
+		r = step(scan);
+		if (r == 0 && i % SERVE_STEPS_PER_TURN == 0)
+			r = cell_sleep_ms(scan->call, 0);
+	}
 	walk_close(&scan->walk);
 	return r < 0 ? r : send(scan, true);
 }

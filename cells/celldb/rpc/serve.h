@@ -9,6 +9,8 @@
 
 /* Items of streams are about so large. */
 #define SERVE_ITEM_BYTES (32u * 1024)
+/* Steps of a walk over rows, before other calls get a turn. */
+#define SERVE_STEPS_PER_TURN 256
 /* Watches at once. Each is a handler that waits; half of those are left for other calls. */
 #define SERVE_WATCHES_MAX (CELL_WAITING_HANDLERS_MAX / 2)
 

@@ -61,6 +61,7 @@ int numbers_taken(const struct view *view, const struct catalog_table *table, si
 	struct range range = { .table = table, .index = index_of(table, column) };
 	struct value *values = rows_values(table, arena);
 	struct walk_row row;
+	size_t n;
 	struct walk walk;
 	int r;
 
@@ -72,7 +73,7 @@ int numbers_taken(const struct view *view, const struct catalog_table *table, si
 		r = walk_open(&walk, view->txn, &range, is_last, err);
 	if (r < 0)
 		return r;
-	r = walk_next(&walk, view, &row, err);
+	r = walk_next(&walk, view, 1, &row, &n, err);
 	if (r == 0)
 		r = row_decode(table->stored, row.row.bytes.at, row.row.bytes.len, values,
 			       arena, err);

@@ -6,6 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* For the places of 65,536 rows. */
+#define CACHE_BYTES ((size_t)1 << 20)
+
 int reader_open(struct reader **ret, struct cell_store *store, struct pulse *pulse,
 		const char *seal_path, struct cell_error *err)
 {
@@ -24,6 +27,8 @@ int reader_open(struct reader **ret, struct cell_store *store, struct pulse *pul
 	r = reader->view.catalog ? seal_open(&reader->view.seal, seal_path, err)
 				 : cell_fail(err, -ENOMEM, "no memory to read with");
 	if (r == 0)
+		r = cell_store_cache_new(&reader->view.cache, CACHE_BYTES, err);
+	if (r == 0)
 		r = reader_view(reader, &view, err);
 	if (r < 0) {
 		reader_close(reader);
@@ -40,6 +45,7 @@ void reader_close(struct reader *reader)
 	cell_store_abort(&reader->txn);
 	catalog_unref(reader->view.catalog);
 	seal_close(reader->view.seal);
+	cell_store_cache_free(reader->view.cache);
 	free(reader);
 }
 

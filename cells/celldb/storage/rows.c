@@ -1,7 +1,5 @@
 #include "rows.h"
 
-#include "record.h"
-
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <string.h>
@@ -66,16 +64,6 @@ int rows_index_key(const struct catalog_table *table, size_t i, const struct val
 	return 0;
 }
 
-int rows_split(struct cell_store_bytes value, struct rows_row *ret, struct cell_error *err)
-{
-	if (value.len < RECORD_ROW_HEAD)
-		return cell_fail(err, CELL_DATA_LOSS, "a row of %zu bytes in the store", value.len);
-	ret->version = cell_load_u64(value.at);
-	ret->bytes = (struct cell_store_bytes){ (const uint8_t *)value.at + RECORD_ROW_HEAD,
-						value.len - RECORD_ROW_HEAD };
-	return 0;
-}
-
 int rows_get(const struct view *view, const struct catalog_table *table,
 	     struct cell_store_bytes key, struct rows_row *ret, struct cell_error *err)
 {
@@ -84,7 +72,7 @@ int rows_get(const struct view *view, const struct catalog_table *table,
 	int r;
 
 	rows_place(table, key, &place);
-	r = cell_store_get(view->txn, layout_bytes(&place), &value, err);
+	r = view_get(view, layout_bytes(&place), &value, err);
 	return r ? r : rows_split(value, ret, err);
 }
 

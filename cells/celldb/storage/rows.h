@@ -7,8 +7,10 @@
 #pragma once
 
 #include "layout.h"
+#include "record.h"
 #include "view.h"
 
+#include <cell/bytes.h>
 #include <cell/internal/table/row.h>
 
 struct rows_row {
@@ -41,7 +43,18 @@ int rows_get(const struct view *view, const struct catalog_table *table,
 	     struct cell_store_bytes key, struct rows_row *ret, struct cell_error *err);
 
 /* What a value of the store says; CELL_DATA_LOSS if it is too short. */
-int rows_split(struct cell_store_bytes value, struct rows_row *ret, struct cell_error *err);
+static inline int rows_split(struct cell_store_bytes value, struct rows_row *ret,
+			     struct cell_error *err)
+{
+	if (value.len < RECORD_ROW_HEAD) {
+		(void)cell_fail(err, CELL_DATA_LOSS, "a row of %zu bytes in the store", value.len);
+		return CELL_DATA_LOSS;
+	}
+	ret->version = cell_load_u64(value.at);
+	ret->bytes = (struct cell_store_bytes){ (const uint8_t *)value.at + RECORD_ROW_HEAD,
+						value.len - RECORD_ROW_HEAD };
+	return 0;
+}
 
 /* BYTES as stored → VALUES by the table's schema. Damage is CELL_DATA_LOSS. */
 int rows_decode(const struct view *view, const struct catalog_table *table,

@@ -1,6 +1,7 @@
 #include "walk.h"
 
 #include <cell/cell.h>
+#include <string.h>
 
 int walk_open(struct walk *walk, struct cell_store_txn *txn, const struct range *range,
 	      bool backwards, struct cell_error *err)
@@ -14,8 +15,8 @@ void walk_close(struct walk *walk)
 	cell_store_cursor_close(&walk->cursor);
 }
 
-static int step(struct walk *walk, struct cell_store_bytes *key, struct cell_store_bytes *value,
-		struct cell_error *err)
+static int move(struct walk *walk, struct cell_store_bytes *key,
+		struct cell_store_bytes *value, struct cell_error *err)
 {
 	struct layout_key from;
 
@@ -25,30 +26,83 @@ static int step(struct walk *walk, struct cell_store_bytes *key, struct cell_sto
 	from = walk->backwards ? walk->range->high : walk->range->low;
 	if (walk->backwards)
 		layout_fill(&from);
-	return cell_store_seek(&walk->cursor, layout_bytes(&from), walk->backwards, key, value, err);
+	return cell_store_seek(&walk->cursor, layout_bytes(&from), walk->backwards, key,
+			       value, err);
 }
 
-int walk_next(struct walk *walk, const struct view *view, struct walk_row *ret,
-	      struct cell_error *err)
+/* Up to MOST entries of the range. *ret_n is 0 at its end. */
+static int entries_next(struct walk *walk, size_t most, struct cell_store_bytes *ret_keys,
+			struct cell_store_bytes *ret_values, size_t *ret_n,
+			struct cell_error *err)
 {
-	struct cell_store_bytes key, value;
-	int r = step(walk, &key, &value, err);
+	size_t n = 0;
 
-	if (r)
-		return r;
-	if (range_is_past(walk->range, walk->backwards, key))
-		return CELL_STORE_ABSENT;
-	if (!ret)
-		return 0;
-	if (walk->range->index == 0) {
-		ret->key = (struct cell_store_bytes){ (const uint8_t *)key.at + LAYOUT_ROWS_SIZE,
-						      key.len - LAYOUT_ROWS_SIZE };
-		return rows_split(value, &ret->row, err);
+	while (n < most && !walk->has_ended) {
+		int r = move(walk, &ret_keys[n], &ret_values[n], err);
+
+		if (r < 0)
+			return r;
+		walk->has_ended =
+			r || range_is_past(walk->range, walk->backwards, ret_keys[n]);
+		n += !walk->has_ended;
 	}
-	ret->key = value;
-	r = rows_get(view, walk->range->table, value, &ret->row, err);
-	if (r == CELL_STORE_ABSENT)
-		return cell_fail(err, CELL_DATA_LOSS, "%s: an index points to a missing row",
-				 walk->range->table->name);
+	*ret_n = n;
+	return 0;
+}
+
+static int missing(const struct catalog_table *table, struct cell_error *err)
+{
+	return cell_fail(err, CELL_DATA_LOSS, "%s: an index points to a missing row",
+			 table->name);
+}
+
+/* The rows to which N entries of an index point; OWN are the keys of these rows. */
+static int rows_look_up(const struct view *view, const struct catalog_table *table,
+			const struct cell_store_bytes *own, size_t n,
+			struct walk_row *ret_rows, struct cell_error *err)
+{
+	struct cell_store_bytes keys[WALK_ROWS_MAX], values[WALK_ROWS_MAX];
+	uint8_t bytes[WALK_ROWS_MAX * CELL_STORE_KEY_MAX], *at = bytes;
+	struct layout_key head;
+	int r;
+
+	layout_rows(&head, table->id);
+	for (size_t i = 0; i < n; i++) {
+		if (own[i].len > CELL_STORE_KEY_MAX - LAYOUT_ROWS_SIZE)
+			return missing(table, err);
+		keys[i] = (struct cell_store_bytes){ at, LAYOUT_ROWS_SIZE + own[i].len };
+		memcpy(at, head.bytes, LAYOUT_ROWS_SIZE);
+		memcpy(at + LAYOUT_ROWS_SIZE, own[i].at, own[i].len);
+		at += keys[i].len;
+	}
+	r = cell_store_get_many(view->txn, view->cache, keys, n, values, err);
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		ret_rows[i].key = own[i];
+		r = values[i].at ? rows_split(values[i], &ret_rows[i].row, err)
+				 : missing(table, err);
+	}
+	return r;
+}
+
+int walk_next(struct walk *walk, const struct view *view, size_t most,
+	      struct walk_row *ret_rows, size_t *ret_n, struct cell_error *err)
+{
+	struct cell_store_bytes keys[WALK_ROWS_MAX], values[WALK_ROWS_MAX];
+	size_t n = 0;
+	int r = entries_next(walk, most, keys, values, &n, err);
+
+	if (r < 0 || n == 0)
+		return r < 0 ? r : CELL_STORE_ABSENT;
+	*ret_n = n;
+	if (!ret_rows)
+		return 0;
+	if (walk->range->index)
+		return rows_look_up(view, walk->range->table, values, n, ret_rows, err);
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		ret_rows[i].key = (struct cell_store_bytes){ (const uint8_t *)keys[i].at +
+								     LAYOUT_ROWS_SIZE,
+							     keys[i].len - LAYOUT_ROWS_SIZE };
+		r = rows_split(values[i], &ret_rows[i].row, err);
+	}
 	return r;
 }
