@@ -48,8 +48,8 @@ void cell_store_cursor_close(struct cell_store_cursor *cursor)
 
 	if (!place)
 		return;
-	/* The end of a write transaction has freed LMDB's part. */
-	if (!cursor->txn->is_write || cursor->txn->store->has_journal || cursor->txn->handle)
+	/* The end of a direct transaction has freed LMDB's part. */
+	if (!txn_is_direct(cursor->txn) || cursor->txn->handle)
 		mdb_cursor_close(place->cursor);
 	free(place);
 	cursor->handle = NULL;
@@ -74,7 +74,7 @@ static inline int give(struct cell_store_cursor *cursor, int rc, const MDB_val *
 	place->key = *ret_key = (struct cell_store_bytes){ key->mv_data, key->mv_size };
 	if (txn->is_write) {
 		place->steps = txn->store->write_steps;
-		if (!txn->store->has_journal)
+		if (txn_is_direct(txn))
 			place->key.at = memcpy(place->copy, key->mv_data, key->mv_size);
 	}
 	return txn_take(txn, *ret_key,

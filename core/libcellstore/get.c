@@ -125,8 +125,7 @@ int cell_store_get_many(struct cell_store_txn *txn, struct cell_store_cache *cac
 
 	if (r < 0)
 		return r;
-	/* Without a journal, a write transaction changes the pages that it reads. */
-	if (!cache || (txn->is_write && !txn->store->has_journal))
+	if (!cache || txn_is_direct(txn))
 		return uncached_get(txn, keys, n, ret_values, err);
 	view = cache_view_of(cache, mdb_txn_id(txn->handle));
 	for (size_t i = 0; r == 0 && i < n; i += BATCH)

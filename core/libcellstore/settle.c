@@ -56,30 +56,38 @@ int settle_to_map(MDB_cursor *cursor, struct cell_store_bytes key,
 }
 
 /*
- * What RECENT has of the commits from FIRST to LAST, in one transaction of the map's, in the
- * order of its keys, which fills pages best. OWNER, if they were not answered yet: NULL =
- * there is no refusing them. LMDB's result.
+ * Begin a transaction of the map's with what RECENT has of the commits from FIRST to LAST, in the
+ * order of its keys, which fills pages best. LMDB's result.
  */
-static int table_settle(struct cell_store *store, const struct recent *recent, uint64_t first,
-			uint64_t last, const struct cell_store_txn *owner)
+static int map_begin(struct cell_store *store, const struct recent *recent, uint64_t first,
+		     uint64_t last, MDB_txn **ret_txn)
 {
 	const struct change *change =
 		recent_after(recent, (struct cell_store_bytes){ 0 }, false, last);
 	MDB_cursor *cursor;
 	MDB_txn *txn;
-	int rc;
+	int rc = mdb_txn_begin(store->env, NULL, 0, &txn);
 
-	if (!change)
-		return 0;
-	rc = mdb_txn_begin(store->env, NULL, 0, &txn);
 	if (rc)
 		return rc;
 	rc = mdb_cursor_open(txn, store->dbi, &cursor);
 	for (; rc == 0 && change; change = recent_next(change, last))
 		if (atomic_load_explicit(&change->commit, memory_order_relaxed) >= first)
 			rc = settle_to_map(cursor, change_key(change), change_stored(change));
-	if (rc == 0 && owner)
-		rc = room_check(store, txn, owner->makes_room);
+	if (rc) {
+		mdb_txn_abort(txn);
+		return rc;
+	}
+	mdb_cursor_close(cursor);
+	*ret_txn = txn;
+	return 0;
+}
+
+/* Ends TXN. OWNER, if its changes were not answered yet: NULL = there is no refusing them. */
+static int map_commit(struct cell_store *store, MDB_txn *txn, const struct cell_store_txn *owner)
+{
+	int rc = owner ? room_check(store, txn, owner->makes_room) : 0;
+
 	if (rc == 0)
 		rc = mdb_txn_commit(txn);
 	else
@@ -87,6 +95,18 @@ static int table_settle(struct cell_store *store, const struct recent *recent, u
 	if (rc == 0)
 		room_keep(store);
 	return rc;
+}
+
+/* What RECENT has of the commits up to LAST, which were answered. LMDB's result. */
+static int table_settle(struct cell_store *store, const struct recent *recent, uint64_t last)
+{
+	MDB_txn *txn;
+	int rc;
+
+	if (!recent_after(recent, (struct cell_store_bytes){ 0 }, false, last))
+		return 0;
+	rc = map_begin(store, recent, 0, last, &txn);
+	return rc ? rc : map_commit(store, txn, NULL);
 }
 
 /*
@@ -105,7 +125,7 @@ static int frozen_settle(struct cell_store *store, struct cell_error *err)
 		return 0;
 	r = store_broken(err, store);
 	(void)mdb_reader_check(store->env, &dead);
-	rc = r < 0 ? EIO : table_settle(store, frozen, 0, ALL_COMMITS, NULL);
+	rc = r < 0 ? EIO : table_settle(store, frozen, ALL_COMMITS);
 	if (rc && r == 0)
 		r = store_commit_fail(err, store, rc);
 	pthread_mutex_lock(&store->lock);
@@ -460,8 +480,20 @@ static void write_end(struct cell_store_txn *txn)
 	pthread_mutex_unlock(&store->writer);
 }
 
+static void direct_end(struct cell_store_txn *txn)
+{
+	txn->handle = NULL;
+	pthread_mutex_unlock(&txn->store->settling);
+	pthread_mutex_unlock(&txn->store->writer);
+}
+
 void settle_abort(struct cell_store_txn *txn)
 {
+	if (txn_is_direct(txn)) {
+		mdb_txn_abort(txn->handle);
+		direct_end(txn);
+		return;
+	}
 	if (!txn->is_write) {
 		view_drop(txn);
 		return;
@@ -496,7 +528,7 @@ static int memory_settle(struct cell_store *store, uint64_t commit, struct cell_
 
 	if (r < 0)
 		return r;
-	rc = table_settle(store, store->active, 0, commit, NULL);
+	rc = table_settle(store, store->active, commit);
 	if (rc)
 		return store_commit_fail(err, store, rc);
 	/* What was settled must not be again, after newer commits went to the map. */
@@ -512,25 +544,41 @@ static int memory_settle(struct cell_store *store, uint64_t commit, struct cell_
 	return settle_end_journal(store, err);
 }
 
-/* TXN to the map, as a store without a journal does it. */
-static int commit_to_map(struct cell_store_txn *txn, struct cell_error *err)
+int settle_make_direct(struct cell_store_txn *txn, struct cell_error *err)
 {
 	struct cell_store *store = txn->store;
+	MDB_txn *map = NULL;
 	int rc, r;
 
 	pthread_mutex_lock(&store->settling);
 	r = memory_settle(store, txn->commit - 1, err);
 	if (r == 0) {
-		rc = table_settle(store, txn->recent[0], txn->commit, txn->commit, txn);
+		rc = map_begin(store, txn->recent[0], txn->commit, txn->commit, &map);
 		r = rc ? store_commit_fail(err, store, rc) : 0;
 	}
-	pthread_mutex_unlock(&store->settling);
-	if (r < 0)
+	if (r < 0) {
+		pthread_mutex_unlock(&store->settling);
 		return r;
-	pthread_mutex_lock(&store->lock);
-	store->commit = txn->commit;
-	pthread_mutex_unlock(&store->lock);
+	}
+	view_drop(txn);
+	txn->handle = map;
+	txn->recent[0] = txn->recent[1] = txn->last = NULL;
 	return 0;
+}
+
+static int direct_commit(struct cell_store_txn *txn, struct cell_error *err)
+{
+	struct cell_store *store = txn->store;
+	int rc = map_commit(store, txn->handle, txn);
+	int r = rc ? store_commit_fail(err, store, rc) : 0;
+
+	if (r == 0) {
+		pthread_mutex_lock(&store->lock);
+		store->commit = txn->commit;
+		pthread_mutex_unlock(&store->lock);
+	}
+	direct_end(txn);
+	return r;
 }
 
 /*
@@ -615,12 +663,16 @@ int settle_commit(struct cell_store_txn *txn, struct cell_error *err)
 	struct recent *next = NULL;
 	int r = 0;
 
+	if (txn_is_direct(txn))
+		return direct_commit(txn, err);
 	if (!txn->last) {
 		write_end(txn);
 		return 0;
 	}
 	if (!goes_to_journal(txn)) {
-		r = commit_to_map(txn, err);
+		r = settle_make_direct(txn, err);
+		if (r == 0)
+			return direct_commit(txn, err);
 	} else {
 		r = commit_write(txn, &next, err);
 		if (r == 0)

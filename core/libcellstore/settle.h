@@ -42,6 +42,8 @@ int settle_all(struct cell_store *store, struct cell_error *err);
 int settle_read(struct cell_store *store, struct cell_store_txn *ret_txn);
 int settle_write(struct cell_store *store, struct cell_store_txn *ret_txn,
 		 struct cell_error *err);
+/* TXN, which is not direct, holds `settling` from here to its end. After an error it is as before. */
+int settle_make_direct(struct cell_store_txn *txn, struct cell_error *err);
 int settle_commit(struct cell_store_txn *txn, struct cell_error *err);
 void settle_abort(struct cell_store_txn *txn);
 

@@ -199,6 +199,19 @@ void cell_store_make_room(struct cell_store_txn *txn)
 	txn->makes_room = true;
 }
 
+int cell_store_make_direct(struct cell_store_txn *txn, struct cell_error *err)
+{
+	struct cell_error text;
+	int r = txn_begin_failed(txn, err);
+
+	if (r < 0 || txn_is_direct(txn))
+		return r;
+	if (!txn->is_write)
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "a read transaction cannot write");
+	r = settle_make_direct(txn, &text);
+	return r < 0 ? txn_fail(txn, r, err, &text) : 0;
+}
+
 void cell_store_abort(struct cell_store_txn *txn)
 {
 	if (!txn->handle)
@@ -264,7 +277,7 @@ int cell_store_put(struct cell_store_txn *txn, struct cell_store_bytes key,
 
 	if (r < 0)
 		return r;
-	if (txn->store->has_journal) {
+	if (!txn_is_direct(txn)) {
 		rc = settle_change(txn, key, value, false);
 		return rc ? txn_fail_rc(txn, rc, "writing to", err) : 0;
 	}
@@ -305,7 +318,7 @@ int cell_store_delete(struct cell_store_txn *txn, struct cell_store_bytes key,
 
 	if (r < 0)
 		return r;
-	if (txn->store->has_journal)
+	if (!txn_is_direct(txn))
 		return delete_later(txn, key, err);
 	rc = mdb_del(txn->handle, txn->store->dbi, &k, NULL);
 	if (rc == MDB_NOTFOUND)

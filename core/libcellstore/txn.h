@@ -41,3 +41,9 @@ static inline int txn_take(struct cell_store_txn *txn, struct cell_store_bytes k
 {
 	return checksum_take(key, stored, ret_value) ? 0 : txn_fail_damaged(txn, key, err);
 }
+
+/* Whether TXN writes to the map itself, and so changes the pages that it reads. */
+static inline bool txn_is_direct(const struct cell_store_txn *txn)
+{
+	return txn->is_write && !txn->recent[0];
+}

@@ -210,7 +210,10 @@ static int indexes_drop(struct alter *alter, struct cell_error *err)
 		for (size_t j = 1; j < alter->after.n_indexes; j++)
 			is_kept = is_kept || alter->after.indexes[j].id == alter->before->indexes[i].id;
 		layout_index(&begin, alter->before->id, alter->before->indexes[i].id);
-		if (!is_kept)
+		if (is_kept)
+			continue;
+		r = alter_rows_expect(alter->engine, alter->before, err);
+		if (r == 0)
 			r = alter_drop(alter->engine, &begin, err);
 	}
 	return r;

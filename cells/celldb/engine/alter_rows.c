@@ -5,6 +5,9 @@
 #include <cell/internal/table/expression.h>
 #include <string.h>
 
+/* From so many rows on, their changes take megabytes, and seldom fit the journal. */
+#define MANY_ROWS 20000
+
 struct work {
 	struct alter *alter;
 	struct view view;
@@ -267,6 +270,15 @@ static int entry_alter(struct work *work, struct cell_store_bytes key, struct ce
 	return r < 0 ? r : row_alter(work, err);
 }
 
+int alter_rows_expect(struct engine *engine, const struct catalog_table *table,
+		      struct cell_error *err)
+{
+	uint64_t rows = 0;
+	int r = apply_count(&engine->view, table, &rows, err);
+
+	return r == 0 && rows >= MANY_ROWS ? cell_store_make_direct(&engine->txn, err) : r;
+}
+
 int alter_rows(struct alter *alter, struct cell_error *err)
 {
 	struct work work = { .alter = alter, .view = alter->engine->view };
@@ -285,7 +297,10 @@ int alter_rows(struct alter *alter, struct cell_error *err)
 	if (work.rewrites)
 		alter->after.log_from = alter->engine->meta.version;
 	layout_rows(&begin, alter->before->id);
-	r = cell_store_cursor_open(&alter->engine->txn, &cursor, err);
+	r = work.rewrites || alter->has_new ? alter_rows_expect(alter->engine, alter->before, err)
+					    : 0;
+	if (r == 0)
+		r = cell_store_cursor_open(&alter->engine->txn, &cursor, err);
 	if (r < 0)
 		return r;
 	for (r = cell_store_seek(&cursor, layout_bytes(&begin), false, &key, &value, err);

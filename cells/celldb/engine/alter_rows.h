@@ -29,5 +29,12 @@ struct alter {
  */
 int alter_rows(struct alter *alter, struct cell_error *err);
 
+/*
+ * Call this before all rows of TABLE are changed, while no cursor is open. If there are many, the
+ * store does not keep their changes in memory.
+ */
+int alter_rows_expect(struct engine *engine, const struct catalog_table *table,
+		      struct cell_error *err);
+
 /* Delete all that begins so. */
 int alter_drop(struct engine *engine, const struct layout_key *begin, struct cell_error *err);

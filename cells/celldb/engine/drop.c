@@ -63,6 +63,8 @@ int drop_table(struct engine *engine, const struct celldb_drop_request *in, uint
 	if (r == 0 && in->empty && *ret_rows)
 		r = cell_fail(err, CELL_FAILED_PRECONDITION, "table '%s' has %" PRIu64 " row%s",
 			      table->name, *ret_rows, *ret_rows == 1 ? "" : "s");
+	if (r == 0)
+		r = alter_rows_expect(engine, table, err);
 	if (r < 0)
 		return r;
 	engine_alter(engine, table->id);

@@ -1,4 +1,5 @@
 /* Encrypted columns, sealed anew with the newest key. */
+#include "alter_rows.h"
 #include "engine.h"
 
 #include <cell/cell.h>
@@ -116,7 +117,9 @@ int engine_reseal(struct engine *engine, uint64_t *ret_rows, struct cell_error *
 			continue;
 		engine->grows = true;
 		engine_alter(engine, tables[i]->id);
-		r = table_reseal(engine, tables[i], ret_rows, &arena, err);
+		r = alter_rows_expect(engine, tables[i], err);
+		if (r == 0)
+			r = table_reseal(engine, tables[i], ret_rows, &arena, err);
 		if (r == 0)
 			r = log_forget(engine, tables[i], &arena, err);
 		cell_arena_reset(&arena);

@@ -128,6 +128,13 @@ int cell_store_commit(struct cell_store_txn *txn, struct cell_error *err);
  * committed where others are refused because the store or its disk is full.
  */
 void cell_store_make_room(struct cell_store_txn *txn);
+/*
+ * TXN, a write transaction without open cursors, is going to change very many keys. With a
+ * journal, each change would stay in memory until the commit. From here on they go straight to
+ * the map, which keeps at most 131,072 changed pages in memory. Bytes that TXN gave before become
+ * invalid. Waits for the disk. Fails as a commit does, and then TXN is inert.
+ */
+int cell_store_make_direct(struct cell_store_txn *txn, struct cell_error *err);
 /* Forget it. Harmless after a commit and for a zeroed one. */
 void cell_store_abort(struct cell_store_txn *txn);
 /* A read transaction let go, keeping its slot, and begun anew: cheaper than both. */

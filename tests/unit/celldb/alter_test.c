@@ -391,6 +391,95 @@ START_TEST(of_a_dropped_table_nothing_is_left)
 }
 END_TEST
 
+/* ---- many rows ------------------------------------------------------------------------------ */
+
+#define MANY  20000
+#define BATCH 1000
+
+static void many_rows(void)
+{
+	static struct base_write writes[BATCH];
+
+	for (unsigned i = 0; i < MANY; i++) {
+		/* The id as a varint of three bytes, the owner "a", and the balance 0. */
+		const uint8_t row[] = { 8, (uint8_t)(i | 128), (uint8_t)(i >> 7 | 128),
+					(uint8_t)(1 + (i >> 14)), 18, 1, 'a', 24, 0 };
+		uint8_t *copy = cell_arena_alloc(&base.arena, sizeof row);
+
+		writes[i % BATCH] = (struct base_write){
+			&now.table, TABLE_WRITE_KIND_PUT,
+			{ .at = memcpy(copy, row, sizeof row), .len = sizeof row }
+		};
+		if (i % BATCH == BATCH - 1)
+			BASE_OK(&base, base_commit(&base, writes, BATCH));
+	}
+}
+
+/* End the transaction. Its changes, of 20,000 rows, must not be in memory one by one. */
+static void end_in_little_memory(void)
+{
+	struct cell_store_stat stat;
+
+	BASE_OK(&base, cell_store_stat(base.stored.store, &stat, &base.err));
+	ck_assert_uint_lt(stat.memory_bytes, 512 * 1024);
+	base_end(&base);
+}
+
+static void alter_in_little_memory(void)
+{
+	uint8_t body[1024];
+	size_t len = (size_t)(table_table_type.encode(&now.table, body) - body);
+	struct alter_report report;
+
+	base_begin(&base);
+	BASE_OK(&base, alter_table(base.engine, &base_owner, body, len, false, &report, &base.arena,
+				   &base.err));
+	end_in_little_memory();
+}
+
+START_TEST(many_rows_are_migrated_and_dropped_in_little_memory)
+{
+	const struct celldb_drop_request request = { .store = "bank", .name = "account" };
+	uint64_t rows;
+
+	base.stored.journal_bytes = 1024 * 1024;
+	base_reopen(&base);
+	many_rows();
+	now.indexes[0] = (struct table_index){ .name = "owner", .n_columns = 1, .columns = owner_alone,
+					       .unique = true };
+	now.table.n_indexes = 1;
+	ck_assert_int_lt(base_alter(&base, &now.table, false, NULL), 0);
+	ck_assert_uint_eq(base_entries(&base, 'I'), 0);
+
+	now.indexes[0].unique = false;
+	alter_in_little_memory();
+	ck_assert_uint_eq(base_entries(&base, 'I'), MANY);
+
+	now.columns[3] = (struct table_column){ .number = 4, .name = "level", .fallback = "3",
+						.type = TABLE_COLUMN_TYPE_INT32 };
+	now.table.n_columns = 4;
+	alter_in_little_memory();
+	ck_assert_str_eq(get(&now.table, "36383"), "36383 \"a\" 0 3");
+
+	now.table.n_indexes = 0;
+	alter_in_little_memory();
+	ck_assert_uint_eq(base_entries(&base, 'I'), 0);
+
+	now.columns[1].encrypted = true;
+	alter_in_little_memory();
+	base_begin(&base);
+	BASE_OK(&base, engine_reseal(base.engine, &rows, &base.err));
+	end_in_little_memory();
+	ck_assert_uint_eq(rows, MANY);
+
+	base_begin(&base);
+	BASE_OK(&base, drop_table(base.engine, &request, &rows, &base.err));
+	end_in_little_memory();
+	base_reopen(&base);
+	ck_assert_uint_eq(base_entries(&base, 'R'), 0);
+}
+END_TEST
+
 /* ---- encrypted columns ---------------------------------------------------------------------- */
 
 /* Whether TEXT stands anywhere in the store's file. */
@@ -509,6 +598,7 @@ int main(void)
 	tcase_add_test(tc, reference_needs_its_table_and_rows);
 	tcase_add_test(tc, table_with_a_prepared_transaction_waits);
 	tcase_add_test(tc, of_a_dropped_table_nothing_is_left);
+	tcase_add_test(tc, many_rows_are_migrated_and_dropped_in_little_memory);
 	tcase_add_test(tc, encrypted_columns_are_never_in_the_file);
 	tcase_add_test(tc, answers_with_encrypted_columns_are_kept_sealed);
 	tcase_add_test(tc, columns_become_encrypted_and_plain_again);

@@ -87,6 +87,8 @@ START_TEST(old_and_new_transactions_share_a_cache)
 	for (unsigned round = 0; round < 8; round++) {
 		ck_ok(cell_store_read(s.store, &old, &s.err));
 		ck_ok(cell_store_write(s.store, &txn, &s.err));
+		if (round % 4 == 3)
+			ck_ok(cell_store_make_direct(&txn, &s.err));
 		compare(&txn);
 		change(&txn, round);
 		compare(&txn);

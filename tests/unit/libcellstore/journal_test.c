@@ -152,6 +152,11 @@ START_TEST(all_is_as_in_a_model)
 		ck_ok(cell_store_write(s.store, &txn, &s.err));
 		for (uint64_t n = draw(&model, 40); n > 0; n--)
 			model_change(&model, &txn);
+		if (round % 7 == 0) {
+			ck_ok(cell_store_make_direct(&txn, &s.err));
+			for (uint64_t n = draw(&model, 40); n > 0; n--)
+				model_change(&model, &txn);
+		}
 		if (round % 10 == 0)
 			model_check(&model, &txn);
 		if (draw(&model, 4) == 0) {
@@ -402,6 +407,8 @@ static void child_commits(int fd, unsigned padding, unsigned last)
 		if (cell_store_write(s.store, &txn, &s.err) < 0)
 			_exit(1);
 		(void)cell_store_put(&txn, stored_text("n"), stored_text(text), &s.err);
+		if (i % 293 == 0)
+			(void)cell_store_make_direct(&txn, &s.err);
 		(void)cell_store_put(&txn, stored_text(text),
 				     (struct cell_store_bytes){ more, padding }, &s.err);
 		if (cell_store_commit(&txn, &s.err) < 0 ||
