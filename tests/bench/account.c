@@ -62,9 +62,9 @@ static void *take(struct cell_call *call, size_t n, size_t size)
 }
 
 static struct macro_declared declared_make(struct cell_call *call, const char *name,
-					   bool has_note)
+					   enum account_shape shape)
 {
-	static const struct table_column told[] = {
+	const struct table_column told[] = {
 		{ .number = 1, .name = "id", .type = TABLE_COLUMN_TYPE_UINT64 },
 		{ .number = 2, .name = "owner", .type = TABLE_COLUMN_TYPE_TEXT },
 		{ .number = 3, .name = "city", .type = TABLE_COLUMN_TYPE_UINT32 },
@@ -72,7 +72,8 @@ static struct macro_declared declared_make(struct cell_call *call, const char *n
 		{ .number = 5,
 		  .name = "note",
 		  .type = TABLE_COLUMN_TYPE_TEXT,
-		  .nullable = true },
+		  .nullable = true,
+		  .fallback = shape == ACCOUNT_NOTE_FILLED ? "\"new\"" : "" },
 	};
 	static const uint32_t key_numbers[] = { 1 };
 	static const uint32_t city_numbers[] = { 3 };
@@ -85,7 +86,7 @@ static struct macro_declared declared_make(struct cell_call *call, const char *n
 	const struct table_table table = {
 		.store = ACCOUNT_STORE,
 		.name = name,
-		.n_columns = has_note ? 5 : 4,
+		.n_columns = shape == ACCOUNT_PLAIN ? 4 : 5,
 		.columns = told,
 		.key = &key,
 		.n_indexes = 1,
@@ -105,7 +106,7 @@ static struct macro_declared declared_make(struct cell_call *call, const char *n
 }
 
 void account_provision(struct cell_call *call, struct cell_table *tables, size_t n,
-		       bool has_note)
+		       enum account_shape shape)
 {
 	struct cell_arena_mark mark = cell_mark(call);
 	struct macro_declared *declared = take(call, n, sizeof *declared);
@@ -115,7 +116,7 @@ void account_provision(struct cell_call *call, struct cell_table *tables, size_t
 	struct macro_provisioned answer;
 
 	for (size_t i = 0; i < n; i++) {
-		declared[i] = declared_make(call, tables[i].name, has_note);
+		declared[i] = declared_make(call, tables[i].name, shape);
 		tables[i].version = cell_load_u64(declared[i].digest);
 	}
 	account_must(call,

@@ -21,12 +21,15 @@ struct account {
 /* A table of accounts. It keeps NAME, and can be used once it is provisioned. */
 struct cell_table account_table_make(const char *name);
 
-/*
- * Provision N tables in one request, and set their versions. HAS_NOTE: with one more column,
- * which may be NULL. Dies if celldb refuses.
- */
+enum account_shape {
+	ACCOUNT_PLAIN,
+	ACCOUNT_NOTE,       /* one more column, which is NULL */
+	ACCOUNT_NOTE_FILLED /* the same with a default, so each row is written again */
+};
+
+/* Provision N tables in one request, and set their versions. Dies if celldb refuses. */
 void account_provision(struct cell_call *call, struct cell_table *tables, size_t n,
-		       bool has_note);
+		       enum account_shape shape);
 
 /* Dies if ERR is an error. CALL has its text. */
 void account_must(struct cell_call *call, int err, const char *what);

@@ -67,7 +67,7 @@ static void celldb_connect(struct bench_pair *pair)
 	static_assert(TABLE_ROWS % LOAD_BATCH == 0, "the last batch is not shorter");
 	call = cell_open(ACCOUNT_STORE);
 	account_table = account_table_make("account");
-	account_provision(call, &account_table, 1, false);
+	account_provision(call, &account_table, 1, ACCOUNT_PLAIN);
 	rows_load();
 }
 

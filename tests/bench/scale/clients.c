@@ -141,7 +141,7 @@ static void begin_celldb(const struct scale_side *side)
 	core = node_start(side);
 	server_start();
 	table = account_table_make("account");
-	account_provision(call, &table, 1, false);
+	account_provision(call, &table, 1, ACCOUNT_PLAIN);
 	for (uint64_t id = 0; id < side->size; id++)
 		row_write(id);
 	cell_close(call);

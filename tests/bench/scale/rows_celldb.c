@@ -6,6 +6,9 @@
 #include "timing.h"
 
 #include <cell/cell.h>
+#include <celldb.cell.h>
+
+#define ALTER_MS 600000
 
 static struct cell_call *call;
 static struct cell_table table;
@@ -80,7 +83,7 @@ static void begin(const struct scale_side *side)
 	call = cell_open(ACCOUNT_STORE);
 	celldb = node_pid(call, "celldb");
 	table = account_table_make("account");
-	account_provision(call, &table, 1, false);
+	account_provision(call, &table, 1, ACCOUNT_PLAIN);
 	rows_begin(&ops, celldb);
 }
 
@@ -111,6 +114,31 @@ static void restart(const struct scale_side *side)
 		   timing_us_since(began) * 1e3 / (double)side->size);
 }
 
+static void migrate(const struct scale_side *side)
+{
+	uint64_t began = bench_now_ns();
+
+	account_provision(cell_within_ms(call, ALTER_MS), &table, 1, ACCOUNT_NOTE_FILLED);
+	report_add(side, "add a column with a default, us a row",
+		   timing_us_since(began) / (double)side->size);
+	account_read(side->size - 1);
+}
+
+static void drop(const struct scale_side *side)
+{
+	const struct celldb_drop_request request = { .store = table.store,
+						     .name = table.name };
+	struct cell_call *to = cell_to(cell_within_ms(call, ALTER_MS), "celldb", 0);
+	uint64_t began = bench_now_ns();
+	struct celldb_dropped dropped;
+
+	account_must(call, celldb_admin_drop_table(to, &request, &dropped), "dropping");
+	if (dropped.rows != side->size)
+		bench_die("the table had %llu rows", (unsigned long long)dropped.rows);
+	report_add(side, "drop the table, us a row",
+		   timing_us_since(began) / (double)side->size);
+}
+
 const struct scale_part scale_rows = {
 	"Rows in celldb",
 	(const struct scale_step[]){ { begin, 1 },
@@ -123,5 +151,7 @@ const struct scale_part scale_rows = {
 				     { rows_write, 3 },
 				     { rows_scatter, 3 },
 				     { restart, 1 },
+				     { migrate, 1 },
+				     { drop, 1 },
 				     { 0 } },
 };

@@ -70,7 +70,7 @@ static double slice_us(const struct scale_side *side, void (*fn)(struct cell_tab
 
 static void provision_one(struct cell_table *table)
 {
-	account_provision(call, table, 1, false);
+	account_provision(call, table, 1, ACCOUNT_PLAIN);
 }
 
 static void provision(const struct scale_side *side)
@@ -167,7 +167,7 @@ static void writes(const struct scale_side *side)
 
 static void migrate_one(struct cell_table *table)
 {
-	account_provision(call, table, 1, true);
+	account_provision(call, table, 1, ACCOUNT_NOTE);
 }
 
 static void migrate(const struct scale_side *side)
@@ -191,7 +191,7 @@ static void provision_together(const struct scale_side *side)
 	size_t n = side->size / SCALE_SLICES;
 	uint64_t began = bench_now_ns();
 
-	account_provision(call, &tables[side->size], n, false);
+	account_provision(call, &tables[side->size], n, ACCOUNT_PLAIN);
 	report_add(side, "provision a tenth more in one request, us a table",
 		   timing_us_since(began) / (double)n);
 }
