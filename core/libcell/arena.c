@@ -102,6 +102,10 @@ struct cell_arena_mark cell_arena_mark(const struct cell_arena *arena)
 
 void cell_arena_rewind(struct cell_arena *arena, struct cell_arena_mark mark)
 {
+	if (mark.chunk && mark.chunk == arena->chunk) {
+		arena->at = mark.at;
+		return;
+	}
 	/* Marked before the first allocation: the first chunk is kept, as on a reset. */
 	if (!mark.chunk) {
 		cell_arena_reset(arena);

@@ -51,7 +51,7 @@ static inline int pending_insert(struct connection *conn, struct pending *pendin
 	return 0;
 }
 
-static void pending_remove(struct pending *pending)
+static inline void pending_remove(struct pending *pending)
 {
 	struct connection *conn = pending->conn;
 
@@ -110,7 +110,8 @@ static void count_end(const struct pending *pending, int status)
 			      pending->timed_at_ns ? clock_fast_ns() - pending->timed_at_ns : 0);
 }
 
-static void pending_finish(struct pending *pending, int status, const char *text)
+static inline __attribute__((always_inline)) void pending_finish(struct pending *pending,
+								 int status, const char *text)
 {
 	if (pending->done)
 		return;

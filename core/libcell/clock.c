@@ -25,14 +25,12 @@ uint64_t clock_now_ns(void)
 	return read_clock(CLOCK_MONOTONIC);
 }
 
-uint64_t clock_tick_ns(void)
+static inline uint64_t real_tick_ns(void)
 {
 	static _Atomic uint64_t tick_ns; /* the same whoever writes it */
 	uint64_t tick = atomic_load_explicit(&tick_ns, memory_order_relaxed);
 
-	if (atomic_load_explicit(&fake_ns, memory_order_relaxed))
-		return 0;
-	if (!tick) {
+	if (__builtin_expect(!tick, 0)) {
 		struct timespec resolution;
 
 		(void)clock_getres(CLOCK_MONOTONIC_COARSE, &resolution);
@@ -42,11 +40,18 @@ uint64_t clock_tick_ns(void)
 	return tick;
 }
 
+uint64_t clock_tick_ns(void)
+{
+	return atomic_load_explicit(&fake_ns, memory_order_relaxed) ? 0 : real_tick_ns();
+}
+
 uint64_t clock_coarse_ns(void)
 {
-	if (atomic_load_explicit(&fake_ns, memory_order_relaxed))
-		return read_clock(CLOCK_MONOTONIC);
-	return read_clock(CLOCK_MONOTONIC_COARSE) + clock_tick_ns();
+	uint64_t fake = atomic_load_explicit(&fake_ns, memory_order_relaxed);
+
+	if (__builtin_expect(fake != 0, 0))
+		return fake;
+	return clock_ns(CLOCK_MONOTONIC_COARSE) + real_tick_ns();
 }
 
 #ifndef __x86_64__

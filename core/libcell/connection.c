@@ -367,6 +367,8 @@ static void break_for(struct connection *conn, int r, const struct cell_error *e
 /* A peer that does not take its answers asks nothing more of us. */
 static bool is_choked(const struct connection *conn)
 {
+	if (CELL_LIKELY(!conn->pauses && !conn->n_outgoing))
+		return false;
 	return conn->role != CONNECTION_CLIENT &&
 	       (conn->pauses || conn->n_outgoing >= CONNECTION_OUTGOING_MAX ||
 		conn->outgoing_bytes >= CONNECTION_OUTGOING_BYTES_MAX);
@@ -410,6 +412,25 @@ void connection_release(struct connection *conn)
 	connection_resume(conn);
 }
 
+/* The rare work after N frames were taken: queued messages, choking, the lifeline. */
+static __attribute__((noinline)) void end_drain(struct connection *conn, unsigned n)
+{
+	if (!list_is_empty(&conn->outgoing))
+		connection_pump(conn);
+	if (conn->tx_has_failed && is_choked(conn) && !is_held(conn))
+		connection_break(conn, CELL_UNAVAILABLE, "the peer is gone");
+	if (conn->is_broken)
+		return;
+	choke(conn, is_choked(conn));
+	if (!conn->lifeline_is_ready || n > 0)
+		return;
+	conn->lifeline_is_ready = false;
+	if (!is_held(conn))
+		lifeline_read(conn, false);
+	if (!conn->is_broken && !is_held(conn))
+		runtime_io_start(conn->rt, &conn->lifeline_io);
+}
+
 unsigned connection_drain(struct connection *conn, unsigned budget)
 {
 	struct runtime *rt = conn->rt;
@@ -449,20 +470,9 @@ unsigned connection_drain(struct connection *conn, unsigned budget)
 	if (!conn->is_broken) {
 		/* The last look at whether the peer waits for room: none was sure till now. */
 		carrier_release(&conn->carrier);
-		if (!list_is_empty(&conn->outgoing))
-			connection_pump(conn);
-		if (conn->tx_has_failed && is_choked(conn) && !is_held(conn))
-			connection_break(conn, CELL_UNAVAILABLE, "the peer is gone");
-	}
-	if (!conn->is_broken) {
-		choke(conn, is_choked(conn));
-		if (conn->lifeline_is_ready && n == 0) {
-			conn->lifeline_is_ready = false;
-			if (!is_held(conn))
-				lifeline_read(conn, false);
-			if (!conn->is_broken && !is_held(conn))
-				runtime_io_start(rt, &conn->lifeline_io);
-		}
+		if (CELL_UNLIKELY(conn->n_outgoing || conn->pauses || conn->is_choked ||
+				  conn->lifeline_is_ready))
+			end_drain(conn, n);
 	}
 	connection_unref(conn);
 	return n;

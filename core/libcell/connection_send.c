@@ -161,8 +161,8 @@ static inline bool is_lone(const struct connection *conn, const struct frame *fr
 }
 
 /* The message of LENGTH bytes at AT + FRAME_HEADER_SIZE is complete, and so leaves. */
-static inline void send_whole(struct connection *conn, struct frame *frame, size_t length,
-			      uint8_t *at)
+static inline __attribute__((always_inline)) void
+send_whole(struct connection *conn, struct frame *frame, size_t length, uint8_t *at)
 {
 	if (begins_call(frame))
 		begin_call(conn, frame);

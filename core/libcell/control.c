@@ -629,8 +629,9 @@ static struct target *target_of_ref(struct runtime *rt, struct cell_ref *ref)
 	return rt->by_slot[slot];
 }
 
-int call_connect(struct cell_call *call, struct cell_ref *ref, uint64_t deadline_ns,
-		 struct connection **ret_conn)
+static __attribute__((noinline)) int find_connection(struct cell_call *call,
+						     struct cell_ref *ref, uint64_t deadline_ns,
+						     struct connection **ret_conn)
 {
 	struct runtime *rt = call->root->rt;
 	struct target *target;
@@ -652,6 +653,20 @@ int call_connect(struct cell_call *call, struct cell_ref *ref, uint64_t deadline
 		return 0;
 	}
 	return target_connect(rt, call, target, deadline_ns, ret_conn);
+}
+
+/* Nearly every call goes where the last one with its reference went. */
+int call_connect(struct cell_call *call, struct cell_ref *ref, uint64_t deadline_ns,
+		 struct connection **ret_conn)
+{
+	const struct runtime *rt = call->root->rt;
+	unsigned slot = __atomic_load_n(&ref->slot, __ATOMIC_RELAXED);
+	const struct target *target = slot < rt->n_slots ? rt->by_slot[slot] : NULL;
+
+	if (!target || !target->conn || call->pool || call->to_cell)
+		return find_connection(call, ref, deadline_ns, ret_conn);
+	*ret_conn = target->conn;
+	return 0;
 }
 
 /* --- what cellcore tells us ---------------------------------------------------------- */

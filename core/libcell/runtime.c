@@ -139,7 +139,7 @@ static void make_cold(struct runtime *rt, struct connection *conn)
 	rt->n_hot--;
 }
 
-static void flush_one(struct runtime *rt, struct connection *conn)
+static __attribute__((noinline)) void flush_one(struct runtime *rt, struct connection *conn)
 {
 	bool was_blocked = conn->carrier.tx_blocked;
 	int r;
@@ -188,20 +188,16 @@ static void spawned_free(struct spawned *spawned)
 	free(spawned);
 }
 
-static bool spawned_run(struct runtime *rt)
+static __attribute__((noinline)) void spawned_run(struct runtime *rt)
 {
-	struct spawned *spawned;
+	struct spawned *spawned = list_entry(rt->spawned.next, struct spawned, node);
 
-	if (list_is_empty(&rt->spawned))
-		return false;
-	spawned = list_entry(rt->spawned.next, struct spawned, node);
 	list_unlink(&spawned->node);
 	list_append(&rt->tasks_running, &spawned->node);
 	spawned->fn(&spawned->root.call, spawned->userdata);
 	spawned_free(spawned);
 	rt->n_serving--;
 	runtime_check_drained(rt);
-	return true;
 }
 
 /* A socket has nothing to poll; a ring sleeps when there are too many to poll. */
@@ -232,11 +228,14 @@ static unsigned share_of(const struct connection *conn)
 static bool turn(struct runtime *rt)
 {
 	uint64_t before = rt->epoch;
-	bool worked = spawned_run(rt);
-	unsigned left = rt->n_hot;
+	bool worked = !list_is_empty(&rt->spawned);
+	unsigned left;
 
+	if (worked)
+		spawned_run(rt);
 	if (rt->epoch != before)
 		return true;
+	left = rt->n_hot;
 	while (left-- > 0 && !list_is_empty(&rt->hot)) {
 		struct connection *conn = hot_entry(rt->hot.next);
 		uint64_t epoch = rt->epoch;
@@ -261,15 +260,22 @@ static bool turn(struct runtime *rt)
 	return worked;
 }
 
-static bool hot_is_ready(struct runtime *rt, struct connection **ret_conn)
+/* Whether the ring has the room that CONN waits for, or is broken. */
+static __attribute__((noinline)) bool has_room(struct connection *conn)
+{
+	bool broken;
+
+	return conn->carrier.kind == CARRIER_RING &&
+	       (carrier_room(&conn->carrier, &broken) >= conn->room_needed || broken);
+}
+
+static inline bool hot_is_ready(struct runtime *rt, struct connection **ret_conn)
 {
 	for (struct list *at = rt->hot.next; at != &rt->hot; at = at->next) {
 		struct connection *conn = hot_entry(at);
-		bool broken;
 
 		if ((!conn->is_choked && carrier_is_ready(&conn->carrier)) ||
-		    (conn->wants_room && conn->carrier.kind == CARRIER_RING &&
-		     (carrier_room(&conn->carrier, &broken) >= conn->room_needed || broken))) {
+		    (CELL_UNLIKELY(conn->wants_room) && has_room(conn))) {
 			*ret_conn = conn;
 			return true;
 		}

@@ -7,15 +7,15 @@
 #
 # Measured (gcc 12, x86-64, Debian 12's GnuTLS):
 #                                      client  server    gateways, near and far
-#   one after the other, over a ring     2240    1780
-#   128 outstanding                      1010     990
+#   one after the other, over a ring     2080    1760
+#   128 outstanding                      1080    1000
 #   one after the other, to a cell of
-#   another node, over TLS               2320    2060       10630   10140
-#   128 outstanding                      1080    1060         490     345
+#   another node, over TLS               2220    2010       11170   10900
+#   128 outstanding                      1090    1030         470     325
 #
-# One after the other that is when every call sleeps; 1760 and 1670 when every other one finds
+# One after the other that is when every call sleeps; 1660 and 1630 when every other one finds
 # its answer while it is still on its way there. Most of what a gateway takes alone with a call
-# is GnuTLS. Bounds are 15 % above. Who makes a call cheaper lowers them, and the table.
+# is GnuTLS. Bounds are 7 to 25 % above. If you make a call cheaper, lower them and the table.
 
 # runs alone: gateways that valgrind slows down, and others beside them, give each other up.
 
@@ -72,11 +72,11 @@ a_call_takes() {
 }
 
 @test "a call takes no more instructions than it did, one after the other and among 128" {
-	a_call_takes 1 ring 2580 2050
+	a_call_takes 1 ring 2280 1950
 	a_call_takes 128 ring 1160 1140
 }
 
 @test "a call to another node takes no more instructions than it did, of the gateways, too" {
-	a_call_takes 1 tls 2670 2370 12200 11700
+	a_call_takes 1 tls 2550 2310 12200 11700
 	a_call_takes 128 tls 1240 1220 565 400
 }
