@@ -1,6 +1,6 @@
 /*
- * Which of celldb's threads writes the journal, and how often. The state is in memory, so
- * that a commit is quick whatever the disk does.
+ * The system calls of commits, and the thread of celldb that makes them. The state is in
+ * memory, so that a commit is quick whatever the disk does.
  */
 #include "database.h"
 #include "test.h"
@@ -10,6 +10,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #define COMMITS 200
 #define BLOCK   4096 /* bytes of a small commit in the journal */
@@ -97,6 +100,23 @@ TEST(the_loop_writes_each_commit_of_a_lone_writer_once, .before = start, .after 
 	database_kill(&scene, "celldb");
 	OK(scene.call, account_get(scene.call, 1, &row));
 	ck_assert_int_eq(row.balance, balance);
+}
+
+static unsigned n_draws;
+
+ssize_t getrandom(void *bytes, size_t len, unsigned flags)
+{
+	n_draws++;
+	return syscall(SYS_getrandom, bytes, len, flags);
+}
+
+TEST(a_client_draws_the_ids_of_many_commits_at_once, .before = start, .after = stop,
+     .timeout_s = 60)
+{
+	n_draws = 0;
+	commit_all(scene.call);
+	ck_assert_uint_gt(n_draws, 0);
+	ck_assert_uint_le(n_draws, COMMITS / 16 + 1);
 }
 
 static bool is_written;
