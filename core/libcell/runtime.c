@@ -214,14 +214,15 @@ static bool may_go_cold(struct runtime *rt, struct connection *conn)
  */
 static bool may_have_more(const struct connection *conn, unsigned n)
 {
-	return n == RUNTIME_FRAMES_PER_TURN || conn->lifeline_is_ready ||
+	return n >= RUNTIME_FRAMES_PER_TURN || conn->lifeline_is_ready ||
 	       (n > 0 && conn->carrier.kind != CARRIER_RING);
 }
 
 static unsigned share_of(const struct connection *conn)
 {
-	return conn->carrier.kind == CARRIER_RING ? RUNTIME_FRAMES_PER_TURN
-						  : RUNTIME_SOCKET_FRAMES_PER_TURN;
+	return conn->carrier.kind == CARRIER_RING && !conn->wake->is_on_one_cpu
+		       ? RUNTIME_FRAMES_PER_TURN
+		       : RUNTIME_FRAMES_PER_LONG_TURN;
 }
 
 /* One round over the hot connections. False if there is nothing more to do. */

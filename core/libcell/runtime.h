@@ -33,9 +33,11 @@ struct transport;
 
 /* Frames a connection may have handled before it is another one's turn. */
 #define RUNTIME_FRAMES_PER_TURN 64
-/* What a turn has to say leaves at its end: over a socket that is a system call, and wakes
- * somebody. */
-#define RUNTIME_SOCKET_FRAMES_PER_TURN 128
+/*
+ * The same where the end of a turn is dear. Over a socket it is a system call. With a peer on
+ * our CPU it is a switch to that peer and back.
+ */
+#define RUNTIME_FRAMES_PER_LONG_TURN 128
 /* Connections that may be polled while spinning; others sleep between their frames. */
 #define RUNTIME_HOT_MAX 8
 /* Ended calls whose memory is kept for the next ones. */

@@ -70,11 +70,11 @@ uint64_t wake_spin_ns(struct wake *wake, uint32_t own_cpu, uint32_t peer_cpu,
 {
 	uint32_t ns;
 
+	wake->is_on_one_cpu = peer_cpu == own_cpu;
 	if (wake->mode == WAKE_MODE_SLEEP)
 		return 0;
 	if (wake->mode == WAKE_MODE_SPIN)
 		return SPIN_ALWAYS_NS;
-	wake->is_on_one_cpu = peer_cpu == own_cpu;
 	if (!wake->is_on_one_cpu)
 		wake->quick = 0;
 	if (wake->skip_left) {

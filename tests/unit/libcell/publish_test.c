@@ -1,6 +1,6 @@
 /*
- * When the peer of a ring sees a frame. The test is that peer, and no loop runs: so a frame
- * that the test sees was published before the end of a turn.
+ * When the peer of a ring sees a frame. The test is that peer. Unless the test waits, no loop
+ * runs: so a frame that it sees was published before the end of a turn.
  */
 #include "libcell/callstate.h"
 #include "libcell/ring.h"
@@ -73,12 +73,24 @@ static void setup_client(void)
 	ck_assert_int_eq(runtime_set_target(conn->rt, "trial", conn), 0);
 }
 
+static unsigned n_served, n_served_before_bell;
+
+static int count_echo(struct cell_call *served, void *self, const struct trial_blob *in,
+		      struct trial_blob *out)
+{
+	n_served++;
+	n_served_before_bell += !ring_peer_is_awake(&conn->carrier.ring);
+	return trial_handlers.echo(served, self, in, out);
+}
+
 static void setup_server(void)
 {
+	static const struct trial_handlers handlers = { .echo = count_echo };
 	static struct trial trial;
 
 	connect_as(CONNECTION_SERVER);
-	ck_assert_int_eq(cell_serve(call, &trial_service, &trial_handlers, &trial), 0);
+	ck_assert_int_eq(cell_serve(call, &trial_service, &handlers, &trial), 0);
+	n_served = n_served_before_bell = 0;
 }
 
 static void teardown(void)
@@ -124,6 +136,20 @@ START_TEST(replies_leave_at_once_when_no_request_is_left)
 }
 END_TEST
 
+START_TEST(a_sleeper_on_our_cpu_is_woken_after_a_longer_turn)
+{
+	bool is_on_our_cpu = _i;
+
+	conn->wake->is_on_one_cpu = is_on_our_cpu;
+	for (unsigned id = 1; id <= 200; id++)
+		peer_ask(id);
+	ck_assert(ring_sleep(&peer, false));
+	while (n_served < 200)
+		ck_assert_int_eq(cell_sleep_ms(call, 1), 0);
+	ck_assert_uint_eq(n_served_before_bell, is_on_our_cpu ? 128 : 64);
+}
+END_TEST
+
 static bool on_batch(void *userdata)
 {
 	(void)userdata;
@@ -156,6 +182,7 @@ int main(void)
 	tcase_set_timeout(server, 60);
 	tcase_add_checked_fixture(server, setup_server, teardown);
 	tcase_add_test(server, replies_leave_at_once_when_no_request_is_left);
+	tcase_add_loop_test(server, a_sleeper_on_our_cpu_is_woken_after_a_longer_turn, 0, 2);
 	tcase_add_test(server, a_cell_that_works_in_batches_keeps_a_lone_reply_back);
 	suite_add_tcase(suite, server);
 	runner = srunner_create(suite);

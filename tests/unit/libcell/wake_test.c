@@ -264,6 +264,8 @@ START_TEST(the_modes_for_measuring_do_not_adapt)
 {
 	wake_init(&wake, WAKE_MODE_SLEEP);
 	ck_assert_uint_eq(spin_ns(THERE), 0);
+	ck_assert_uint_eq(spin_ns(HERE), 0);
+	ck_assert(wake.is_on_one_cpu); /* for the length of a turn */
 	wake_init(&wake, WAKE_MODE_SPIN);
 	slept(100, 1000 * US);
 	ck_assert_uint_gt(spin_ns(THERE), 1000 * US);
