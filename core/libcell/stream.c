@@ -19,7 +19,7 @@
  */
 #define ITEM_COST 32
 /* An item of this size is enough work for the peer to be worth a wake-up. */
-#define ITEM_EAGER_BYTES 2048
+#define ITEM_EAGER_BYTES 1024
 #define FIFO_FIRST_SIZE 4096u
 
 struct cell_stream {

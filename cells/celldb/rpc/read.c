@@ -50,7 +50,8 @@ static int get_row(struct cell_call *call, const struct view *view, const struct
 	const struct schema_key *key = &table->indexes[index].key;
 	struct cell_arena *arena = cell_arena(call);
 	struct cell_error *err = cell_error_slot(call);
-	struct value *values = rows_values(table, arena);
+	/* row_decode() clears them. */
+	struct value *values = cell_arena_alloc(arena, table->schema->n_columns * sizeof *values);
 	struct cell_store_bytes own, wire;
 	struct layout_key place;
 	struct rows_row row;

@@ -9,6 +9,8 @@
 /* Items are small, so that the client decodes one while we fill the next. */
 #define ITEM_BYTES    4096
 #define ROWS_PER_ITEM 128
+/* The client has nothing to do until the first one comes. */
+#define FIRST_ITEM_BYTES 1024
 
 struct scan {
 	struct cell_call *call;
@@ -24,7 +26,7 @@ struct scan {
 	struct cell_arena arena; /* of its rows */
 	struct cell_bytes *rows;
 	uint64_t *versions;
-	size_t n, bytes;
+	size_t n, bytes, full_bytes;
 };
 
 static int send(struct scan *scan, bool is_last)
@@ -42,6 +44,7 @@ static int send(struct scan *scan, bool is_last)
 	r = table_rows_send(scan->out, &item);
 	cell_arena_reset(&scan->arena);
 	scan->n = scan->bytes = 0;
+	scan->full_bytes = ITEM_BYTES;
 	return r;
 }
 
@@ -77,7 +80,7 @@ static inline int add(struct scan *scan, struct cell_store_bytes wire, uint64_t 
 	scan->versions[scan->n++] = version;
 	scan->bytes += wire.len;
 	scan->taken++;
-	if (scan->n == ROWS_PER_ITEM || scan->bytes >= ITEM_BYTES)
+	if (scan->n == ROWS_PER_ITEM || scan->bytes >= scan->full_bytes)
 		return send(scan, false);
 	return 0;
 }
@@ -145,7 +148,7 @@ int serve_scan(struct cell_call *call, void *self, const struct table_scan_reque
 	       struct table_rows_sink *out)
 {
 	struct celldb *db = self;
-	struct scan scan = { .call = call, .out = out };
+	struct scan scan = { .call = call, .out = out, .full_bytes = FIRST_ITEM_BYTES };
 	int r;
 
 	if (!in->table)
