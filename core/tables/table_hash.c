@@ -57,7 +57,8 @@ static uint64_t real_bits(double real)
 	return real == 0 ? 0 : cell_double_bits(real);
 }
 
-static uint64_t hash_column(uint64_t hash, const struct cell_column *column, const void *row)
+static inline __attribute__((always_inline)) uint64_t hash_column(
+	uint64_t hash, const struct cell_column *column, const void *row)
 {
 	const void *at = column_member(column, row);
 	size_t len;
@@ -77,8 +78,9 @@ static uint64_t hash_column(uint64_t hash, const struct cell_column *column, con
 	}
 }
 
-uint64_t table_row_hash(const struct cell_call *call, const struct cell_table *table,
-			const void *row)
+static __attribute__((noinline)) uint64_t hash_any(const struct cell_call *call,
+						   const struct cell_table *table,
+						   const void *row)
 {
 	const struct cell_table_key *key = &table->keys[0];
 	uint64_t hash = hash_begin(call, table);
@@ -86,4 +88,18 @@ uint64_t table_row_hash(const struct cell_call *call, const struct cell_table *t
 	for (unsigned i = 0; i < key->n; i++)
 		hash = hash_column(hash, &table->columns[key->columns[i]], row);
 	return hash_end(hash);
+}
+
+uint64_t table_row_hash(const struct cell_call *call, const struct cell_table *table,
+			const void *row)
+{
+	const struct cell_table_key *key = &table->keys[0];
+	const struct cell_column *id = key->n == 1 ? &table->columns[key->columns[0]] : NULL;
+
+	/* The usual key is one number. With this known, the same steps need no call and no
+	 * loop. */
+	if (id && !call->to_cell &&
+	    (id->kind == CELL_COLUMN_INT64 || id->kind == CELL_COLUMN_UINT64))
+		return hash_end(hash_column(hash_begin(call, table), id, row));
+	return hash_any(call, table, row);
 }

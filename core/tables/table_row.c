@@ -5,8 +5,8 @@
 #include <errno.h>
 #include <string.h>
 
-/* For the steps of decoding a column: a call would cost as much as the step. */
-#define INLINED inline __attribute__((always_inline))
+/* For rare cases: they stay out of table_row_decode(), which inlines all other steps. */
+#define RARE __attribute__((noinline))
 
 static size_t item_size(enum cell_column_kind kind)
 {
@@ -171,12 +171,28 @@ static const uint8_t *packed_decode(struct cell_decoder *d, const struct cell_co
 	}
 }
 
-/* A number in its member's width; NULL, and why, if it does not fit. */
-static INLINED const uint8_t *number_decode(struct cell_decoder *d,
-					    enum cell_column_kind kind, const uint8_t *at,
-					    const uint8_t *end, void *to)
+/* As cell_decode_varint(), but without a call for up to three bytes: most ids and amounts. */
+static inline struct cell_varint varint_decode(const uint8_t *at, const uint8_t *end)
 {
-	struct cell_varint v = cell_decode_varint(at, end);
+	uint64_t value = 0;
+
+#pragma GCC unroll 3
+	for (int i = 0; i < 3; i++) {
+		if (CELL_UNLIKELY(at + i == end))
+			break;
+		value += (uint64_t)at[i] << 7 * i;
+		if (at[i] < 0x80)
+			return (struct cell_varint){ at + i + 1, value };
+		value -= (uint64_t)0x80 << 7 * i;
+	}
+	return cell_decode_varint_long(at, end);
+}
+
+/* A number in its member's width; NULL, and why, if it does not fit. */
+static const uint8_t *number_decode(struct cell_decoder *d, enum cell_column_kind kind,
+				    const uint8_t *at, const uint8_t *end, void *to)
+{
+	struct cell_varint v = varint_decode(at, end);
 	bool fits = true;
 
 	switch (kind) {
@@ -199,8 +215,8 @@ static INLINED const uint8_t *number_decode(struct cell_decoder *d,
 	return v.at;
 }
 
-static const uint8_t *scalar_decode(struct cell_decoder *d, enum cell_column_kind kind,
-				    const uint8_t *at, const uint8_t *end, void *to)
+static RARE const uint8_t *scalar_decode(struct cell_decoder *d, enum cell_column_kind kind,
+					 const uint8_t *at, const uint8_t *end, void *to)
 {
 	if (kind == CELL_COLUMN_FLOAT)
 		return cell_decode_float(at, end, to);
@@ -233,8 +249,9 @@ static const uint8_t *list_decode(struct cell_decoder *d, const struct cell_colu
 }
 
 /* Behind a message comes a tag that is not read yet: its texts cannot stay in place. */
-static const uint8_t *message_decode(struct cell_decoder *d, const struct cell_column *column,
-				     const uint8_t *at, const uint8_t *end, void *row)
+static RARE const uint8_t *message_decode(struct cell_decoder *d,
+					  const struct cell_column *column, const uint8_t *at,
+					  const uint8_t *end, void *row)
 {
 	unsigned flags = d->flags & CELL_DECODE_IN_PLACE ? CELL_DECODE_BYTES_STAY : d->flags;
 	const uint8_t *stop = NULL;
@@ -247,9 +264,9 @@ static const uint8_t *message_decode(struct cell_decoder *d, const struct cell_c
 	return d->code < 0 ? NULL : stop;
 }
 
-static INLINED const uint8_t *column_decode(struct cell_decoder *d,
-					    const struct cell_column *column,
-					    const uint8_t *at, const uint8_t *end, void *row)
+static inline const uint8_t *column_decode(struct cell_decoder *d,
+					   const struct cell_column *column,
+					   const uint8_t *at, const uint8_t *end, void *row)
 {
 	void *to = column_member_of(column, row);
 
@@ -288,8 +305,8 @@ static inline void mark_present(const struct cell_column *column, void *row)
 		*(bool *)((uint8_t *)row + column->has_offset) = true;
 }
 
-static int decode_failed(const struct table_row_type *type, const struct cell_column *column,
-			 const struct cell_decoder *d)
+static RARE int decode_failed(const struct table_row_type *type,
+			      const struct cell_column *column, const struct cell_decoder *d)
 {
 	int code = d->code == -ENOMEM ? -ENOMEM : CELL_INTERNAL;
 	const char *name = column ? column->name : "a column that is not known";
@@ -303,8 +320,8 @@ static int decode_failed(const struct table_row_type *type, const struct cell_co
 }
 
 /* The fields from AT on, in any order. */
-static int rest_decode(struct cell_decoder *d, const struct table_row_type *type,
-		       const uint8_t *at, const uint8_t *end, void *row)
+static RARE int rest_decode(struct cell_decoder *d, const struct table_row_type *type,
+			    const uint8_t *at, const uint8_t *end, void *row)
 {
 	const struct cell_column *column = NULL;
 	size_t next = 0;
@@ -349,9 +366,10 @@ static inline bool is_tag_of(const struct cell_column *column, uint8_t byte)
 }
 
 /* Most rows have their fields in the order of the struct, and one pass reads them all. */
-int table_row_decode(const struct table_row_type *type, void *row, const uint8_t *bytes,
-		     size_t len, unsigned flags, struct cell_arena *arena,
-		     struct cell_error *err)
+__attribute__((flatten)) int table_row_decode(const struct table_row_type *type, void *row,
+					      const uint8_t *bytes, size_t len,
+					      unsigned flags, struct cell_arena *arena,
+					      struct cell_error *err)
 {
 	const struct cell_column *column = type->columns, *last = column + type->n_columns;
 	const uint8_t *at = bytes, *end = len ? bytes + len : bytes;
@@ -360,7 +378,7 @@ int table_row_decode(const struct table_row_type *type, void *row, const uint8_t
 	memset(row, 0, type->size);
 	cell_decode_begin(&d, flags, arena, err);
 	for (; column < last; column++) {
-		if (at == end || !is_tag_of(column, *at)) {
+		if (CELL_UNLIKELY(at == end || !is_tag_of(column, *at))) {
 			int r = fill_absent(column, row, arena, err);
 
 			if (r < 0)

@@ -16,6 +16,7 @@
 struct scan {
 	struct cursor cursor;
 	const struct cell_table *table;
+	struct table_row_type type;
 	unsigned key;
 	bool is_backwards;
 	uint64_t left; /* rows that may be given; UINT64_MAX = all */
@@ -36,7 +37,7 @@ struct scan {
 	void **own; /* structs, in the order of the scan */
 	size_t n_own, own_at;
 	uint64_t number; /* the transaction's writes up to this one count */
-	bool hides;      /* some of the cell's rows are the transaction's */
+	bool hides;      /* the transaction has written rows of the table */
 
 	struct cell_arena arena;     /* the cursor's */
 	struct cell_arena row_arena; /* the row's */
@@ -133,8 +134,6 @@ static int is_hidden(struct scan *scan, const void *row)
 	size_t len;
 	int r;
 
-	if (!scan->hides)
-		return 0;
 	r = table_key_bytes(call, table, 0, table->keys[0].n, row, &scan->arena, &key, &len);
 	if (r < 0)
 		return r;
@@ -205,14 +204,13 @@ static int item_receive(struct scan *scan)
 }
 
 /* The cell's next row into `row`. 1, or 0 at the end. */
-static int row_receive(struct scan *scan)
+static inline int row_receive(struct scan *scan)
 {
-	struct table_row_type type = table_row_type_of(scan->table);
 	struct cell_call *call = &scan->cursor.call;
 	const struct cell_bytes *bytes;
 	int r;
 
-	while (!scan->item || scan->at == scan->item->n_rows) {
+	while (CELL_UNLIKELY(!scan->item || scan->at == scan->item->n_rows)) {
 		r = item_receive(scan);
 		if (r <= 0)
 			return r;
@@ -221,7 +219,7 @@ static int row_receive(struct scan *scan)
 	if (scan->row_arena.chunk)
 		cell_arena_reset(&scan->row_arena);
 	bytes = &scan->item->rows[scan->at];
-	r = table_row_decode(&type, scan->buffer, bytes->at, bytes->len, CELL_DECODE_IN_PLACE,
+	r = table_row_decode(&scan->type, scan->buffer, bytes->at, bytes->len, CELL_DECODE_IN_PLACE,
 			     &scan->row_arena, &call->root->error);
 	if (r == 0 && !scan->cursor.is_of_txn)
 		r = table_version_note(call, scan->table, scan->buffer,
@@ -248,7 +246,21 @@ static int row_ready(struct scan *scan)
 /* --- the cursor
  * ------------------------------------------------------------------------------------ */
 
-static void *scan_next(struct cursor *cursor, int *err)
+static void *plain_next(struct cursor *cursor, int *err)
+{
+	struct scan *scan = cell_container_of(cursor, struct scan, cursor);
+	int r = scan->left ? row_receive(scan) : 0;
+
+	if (r < 0)
+		*err = r;
+	if (r <= 0)
+		return NULL;
+	scan->left--;
+	return scan->buffer;
+}
+
+/* For a transaction that has written to the table: merges its rows with the cell's. */
+static void *merged_next(struct cursor *cursor, int *err)
 {
 	struct scan *scan = cell_container_of(cursor, struct scan, cursor);
 	struct order order = { scan->table, scan->key, scan->is_backwards };
@@ -262,8 +274,7 @@ static void *scan_next(struct cursor *cursor, int *err)
 		*err = r;
 	if (r < 0 || (!scan->has_row && !has_own))
 		return NULL;
-	if (scan->left != UINT64_MAX)
-		scan->left--;
+	scan->left--;
 	if (has_own && (!scan->has_row ||
 			rows_compare(&order, scan->own[scan->own_at], scan->buffer) < 0))
 		return scan->own[scan->own_at++];
@@ -351,6 +362,7 @@ struct cell_cursor cell_table_scan(struct cell_call *call, const struct cell_tab
 		return table_cursor_failed(call, -ENOMEM);
 	scan = cell_container_of(cursor, struct scan, cursor);
 	scan->table = table;
+	scan->type = table_row_type_of(table);
 	scan->key = range->key;
 	scan->is_backwards = range->is_backwards;
 	scan->left = range->limit ? range->limit : UINT64_MAX;
@@ -363,7 +375,7 @@ struct cell_cursor cell_table_scan(struct cell_call *call, const struct cell_tab
 		cell_arena_deinit(&scan->arena);
 		return table_cursor_drop(cursor, r);
 	}
-	cursor->next = scan_next;
+	cursor->next = scan->hides ? merged_next : plain_next;
 	cursor->stop = scan_stop;
 	open_stream(scan);
 	return table_cursor_begun(cursor);

@@ -62,7 +62,7 @@ static inline void set_add(struct seen_set *set, struct seen_row row)
 }
 
 /* A set becomes two, neither of which has more than it had. */
-static int grow(struct seen *seen)
+static __attribute__((noinline)) int grow(struct seen *seen)
 {
 	uint32_t n = seen->n_sets ? seen->n_sets * 2 : SEEN_FIRST;
 	struct seen more = { .n_sets = n, .last = seen->last };

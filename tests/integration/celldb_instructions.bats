@@ -4,8 +4,8 @@
 # in the store's file, and celldb has read each of them before.
 #
 #                             client  celldb    measured (gcc 12, x86-64)
-#   a row by its key            3440    3530
-#   a row of an index scan      1030     890
+#   a row by its key            3290    3530
+#   a row of an index scan       880     890
 #
 # Bounds are 15 % above. Who makes a read cheaper lowers them, and the table.
 
@@ -74,8 +74,8 @@ takes() {
 		rm -f "$dir"/out/*
 		with_node "$dir/celldb.sh" valgrind -q --tool=callgrind --zero-before=counted \
 			--dump-after=counted --callgrind-out-file="$dir/out/client" table_reads read
-		if takes client.1 3960 && takes celldb.2 4060; then get=good; fi
-		if takes client.2 1190 && takes celldb.3 1030; then scan=good; fi
+		if takes client.1 3790 && takes celldb.2 4060; then get=good; fi
+		if takes client.2 1020 && takes celldb.3 1030; then scan=good; fi
 		[ "${get:-} ${scan:-}" != "good good" ] || return 0
 	done
 	false

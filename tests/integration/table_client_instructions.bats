@@ -3,9 +3,9 @@
 # as instructions.bats does for calls.
 #
 #                                    measured (gcc 12, x86-64)
-#   get of a row of five columns       3400   of which 2300 are the call's
-#   get and put in a transaction       8910   two calls
-#   a row of a scan                    1000   in items of 100; half of it decodes the row
+#   get of a row of five columns       3130   of which 2300 are the call's
+#   get and put in a transaction       8420   two calls
+#   a row of a scan                     880   in items of 100; half of it decodes the row
 #
 # Bounds are 15 % above. Who makes one cheaper lowers them, and the table.
 
@@ -35,9 +35,9 @@ takes() {
 	for _ in 1 2 3; do
 		valgrind --tool=callgrind --callgrind-out-file="$dir/%p" --zero-before=counted \
 			--dump-after=counted table_loop >"$dir/pid" 2>"$dir/log" || { cat "$dir/log"; false; }
-		! takes 1 get 500 3910 || get=good
-		! takes 2 transaction 500 10250 || transaction=good
-		! takes 3 "row of a scan" 5000 1160 || scan=good
+		! takes 1 get 500 3600 || get=good
+		! takes 2 transaction 500 9690 || transaction=good
+		! takes 3 "row of a scan" 5000 1010 || scan=good
 		[ "${get:-} ${transaction:-} ${scan:-}" != "good good good" ] || return 0
 	done
 	false
