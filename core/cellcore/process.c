@@ -63,9 +63,10 @@ bool process_requeue(struct process *process, const void *bytes, size_t len, con
 static int packet_queue(struct process *process, const struct iovec parts[2], const int *fds,
 			size_t n_fds, struct cell_error *err)
 {
+	unsigned introductions = process->asker.instance ? PROCESS_INTRODUCTIONS_MAX : 0;
 	struct packet *packet;
 
-	if (process->n_outgoing >= CELL_CONTROL_QUEUE_MAX)
+	if (process->n_outgoing >= CELL_CONTROL_QUEUE_MAX + introductions)
 		return cell_fail(err, CELL_RESOURCE_EXHAUSTED, "%s does not read its control socket",
 				 process->name);
 	packet = packet_new(process, parts[0].iov_len + parts[1].iov_len);

@@ -18,8 +18,11 @@ enum process_standing {
 	PROCESS_WELCOME
 };
 
-/* Introductions that may wait for a server which does not read. */
-#define PROCESS_INTRODUCTIONS_MAX 64
+/*
+ * Introductions that may wait for a server which does not read. After its restart, all of a
+ * node's programs may connect at once. Each introduction counts against its client's quota.
+ */
+#define PROCESS_INTRODUCTIONS_MAX CELL_CONTROL_CLIENTS_MAX
 
 struct process {
 	struct daemon *daemon;

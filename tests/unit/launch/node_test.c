@@ -130,6 +130,27 @@ START_TEST(a_quota_holds_until_something_is_given_back)
 }
 END_TEST
 
+/* They are more than its control socket holds. */
+START_TEST(many_connections_wait_for_a_cell_that_is_busy)
+{
+	struct core_instance_info info;
+	int life;
+
+	test_node_conf(&node, "[quota owner]\nconnections = 1024\nring-bytes = 1G\n");
+	test_node_cell(&node, "greeter", "", "");
+	test_node_start(&node);
+	ck_assert_msg(spawn("greeter", &info) == 0, "%s", err.text);
+	ck_assert_uint_gt(info.pid, 0);
+	ck_assert_int_eq(kill((pid_t)info.pid, SIGSTOP), 0);
+	for (int i = 0; i < 600; i++)
+		close(connect_to("greeter"));
+	life = connect_to("greeter");
+	ck_assert_int_eq(kill((pid_t)info.pid, SIGCONT), 0);
+	ck_assert_str_eq(test_tell(life, "hello"), "hello");
+	close(life);
+}
+END_TEST
+
 START_TEST(a_cell_reaches_only_what_it_uses)
 {
 	int life;
@@ -915,6 +936,7 @@ int main(void)
 	tcase_add_test(tc, a_connection_reaches_a_cell_that_was_not_running);
 	tcase_add_test(tc, connections_are_forgotten_when_they_close);
 	tcase_add_test(tc, a_quota_holds_until_something_is_given_back);
+	tcase_add_test(tc, many_connections_wait_for_a_cell_that_is_busy);
 	tcase_add_test(tc, a_cell_reaches_only_what_it_uses);
 	tcase_add_test(tc, a_lifeline_ends_with_its_server);
 	tcase_add_test(tc, the_reason_of_a_failed_start_is_told);
