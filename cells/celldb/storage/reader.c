@@ -96,7 +96,7 @@ static void seal_follow(struct reader *reader)
 
 static int renew(struct reader *reader, uint64_t commits, struct cell_error *err)
 {
-	uint64_t tick;
+	uint64_t tick, tick_before = atomic_load(&reader->pulse->catalog);
 	int r = reader->txn.handle ? cell_store_renew(&reader->txn, err)
 				   : cell_store_read(reader->store, &reader->txn, err);
 
@@ -113,7 +113,8 @@ static int renew(struct reader *reader, uint64_t commits, struct cell_error *err
 		cell_store_abort(&reader->txn);
 		return r;
 	}
-	reader->catalog = tick;
+	/* Not TICK: it may count a commit that the snapshot does not show yet. */
+	reader->catalog = tick_before;
 	reader->commits = commits;
 	seal_follow(reader);
 	return 0;

@@ -3,7 +3,9 @@
 
 #include "celldb/engine/drop.h"
 #include "celldb/rpc/provision_order.h"
+#include "celldb/storage/reader.h"
 
+#include <dlfcn.h>
 #include <stdio.h>
 
 #define NAMES     12
@@ -235,6 +237,50 @@ START_TEST(table_outlives_its_drop_while_the_catalog_is_held)
 }
 END_TEST
 
+static bool makes_table_after_renewal;
+
+/* In place of LMDB's: the writer commits just when a reader has taken its snapshot. */
+struct MDB_txn;
+int mdb_txn_renew(struct MDB_txn *txn);
+int mdb_txn_renew(struct MDB_txn *txn)
+{
+	int (*renew)(struct MDB_txn *txn);
+	int rc;
+
+	*(void **)&renew = dlsym(RTLD_NEXT, "mdb_txn_renew");
+	rc = renew(txn);
+	if (makes_table_after_renewal) {
+		makes_table_after_renewal = false;
+		base_begin(&base);
+		tables_make(1, 1);
+		base_end(&base);
+	}
+	return rc;
+}
+
+START_TEST(reader_finds_a_table_that_was_made_right_after_its_snapshot)
+{
+	struct snapshot snapshot;
+	const struct view *view;
+	struct reader *reader;
+
+	BASE_OK(&base, reader_open(&reader, base.stored.store, &base.pulse,
+				   stored_path(&base.stored, "keys"), &base.err));
+	base_begin(&base);
+	tables_make(0, 1);
+	base_end(&base);
+	makes_table_after_renewal = true;
+	BASE_OK(&base, reader_view(reader, &view, &base.err));
+	ck_assert(!makes_table_after_renewal);
+	ck_assert_ptr_null(catalog_by_name(view->catalog, false, "bank", "t1"));
+	BASE_OK(&base, reader_view(reader, &view, &base.err));
+	ck_assert_ptr_nonnull(catalog_by_name(view->catalog, false, "bank", "t1"));
+	BASE_OK(&base, snapshot_open(reader, &snapshot, &base.err));
+	snapshot_close(&snapshot);
+	reader_close(reader);
+}
+END_TEST
+
 START_TEST(parents_are_made_before_their_children)
 {
 	/* A chain, a table that refers to itself, a circle, a missing parent, and no table.
@@ -267,6 +313,7 @@ int main(void)
 	tcase_add_test(tc, follows_changes_drops_and_undone_transactions);
 	tcase_add_test(tc, catches_up_with_more_changes_than_are_remembered);
 	tcase_add_test(tc, table_outlives_its_drop_while_the_catalog_is_held);
+	tcase_add_test(tc, reader_finds_a_table_that_was_made_right_after_its_snapshot);
 	tcase_add_test(tc, parents_are_made_before_their_children);
 	return base_run(suite, tc);
 }
