@@ -12,8 +12,9 @@
  */
 struct place {
 	MDB_cursor *cursor;
-	bool stands; /* it has given an entry */
-	bool at_end; /* it has said that there is no more, in the direction below */
+	bool is_direct; /* its transaction was direct when it was opened */
+	bool stands;    /* it has given an entry */
+	bool at_end;    /* it has said that there is no more, in the direction below */
 	bool backwards;
 	uint64_t steps;     /* of the transaction when it last moved */
 	struct merge merge; /* of a store with a journal */
@@ -38,6 +39,7 @@ int cell_store_cursor_open(struct cell_store_txn *txn, struct cell_store_cursor 
 		free(place);
 		return txn_fail_rc(txn, rc, "reading", err);
 	}
+	place->is_direct = txn_is_direct(txn);
 	*ret_cursor = (struct cell_store_cursor){ .txn = txn, .handle = place };
 	return 0;
 }
@@ -49,7 +51,7 @@ void cell_store_cursor_close(struct cell_store_cursor *cursor)
 	if (!place)
 		return;
 	/* The end of a direct transaction has freed LMDB's part. */
-	if (!txn_is_direct(cursor->txn) || cursor->txn->handle)
+	if (!place->is_direct || cursor->txn->handle)
 		mdb_cursor_close(place->cursor);
 	free(place);
 	cursor->handle = NULL;

@@ -2,6 +2,7 @@
 #include "quick_check.h"
 #include "stored.h"
 
+#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -367,6 +368,37 @@ START_TEST(what_no_file_has_room_for_is_committed_all_the_same)
 }
 END_TEST
 
+static _Thread_local unsigned n_closed;
+
+/* In place of LMDB's, to count. */
+struct MDB_cursor;
+void mdb_cursor_close(struct MDB_cursor *cursor);
+void mdb_cursor_close(struct MDB_cursor *cursor)
+{
+	void (*close_cursor)(struct MDB_cursor *cursor);
+
+	*(void **)&close_cursor = dlsym(RTLD_NEXT, "mdb_cursor_close");
+	close_cursor(cursor);
+	n_closed++;
+}
+
+START_TEST(a_cursor_is_freed_after_a_commit_that_went_to_the_map)
+{
+	static const char large[2 * JOURNAL];
+	struct cell_store_cursor cursor;
+	struct cell_store_txn txn;
+
+	ck_ok(cell_store_write(s.store, &txn, &s.err));
+	ck_ok(cell_store_cursor_open(&txn, &cursor, &s.err));
+	ck_ok(cell_store_put(&txn, stored_text("large"),
+			     (struct cell_store_bytes){ large, sizeof large }, &s.err));
+	ck_ok(cell_store_commit(&txn, &s.err));
+	n_closed = 0;
+	cell_store_cursor_close(&cursor);
+	ck_assert_uint_eq(n_closed, 1);
+}
+END_TEST
+
 START_TEST(a_full_map_is_told_before_the_answer)
 {
 	unsigned n = 0;
@@ -552,6 +584,7 @@ int main(void)
 	tcase_add_test(tc, closing_leaves_no_journal);
 	tcase_add_test(tc, the_files_are_written_in_turn);
 	tcase_add_test(tc, what_no_file_has_room_for_is_committed_all_the_same);
+	tcase_add_test(tc, a_cursor_is_freed_after_a_commit_that_went_to_the_map);
 	tcase_add_test(tc, a_full_map_is_told_before_the_answer);
 	tcase_add_loop_test(tc, nothing_acknowledged_is_lost_by_a_kill, 0, 4);
 	tcase_add_test(tc, a_journal_is_for_those_who_may_write);
