@@ -7,6 +7,7 @@
 
 #include <cell/internal/clock.h>
 #include <cell/server.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -100,6 +101,15 @@ TEST(the_loop_writes_each_commit_of_a_lone_writer_once, .before = start, .after 
 	database_kill(&scene, "celldb");
 	OK(scene.call, account_get(scene.call, 1, &row));
 	ck_assert_int_eq(row.balance, balance);
+}
+
+/* The loop gets this signal when it writes beyond RLIMIT_FSIZE. */
+TEST(the_signal_of_a_file_that_is_too_large_does_not_end_celldb, .before = start, .after = stop,
+     .timeout_s = 60)
+{
+	ck_assert_int_eq(kill(celldb, SIGXFSZ), 0);
+	commit_all(scene.call);
+	ck_assert_int_eq((pid_t)scene_instance(&scene, "celldb").pid, celldb);
 }
 
 static unsigned n_draws;

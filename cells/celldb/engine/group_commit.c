@@ -8,6 +8,7 @@
 #include <cell/internal/node.h>
 #include <cell/internal/thread.h>
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -254,6 +255,8 @@ int group_start(struct group **ret, struct cell_call *call, struct engine *engin
 
 	if (!group)
 		return no_memory(err, "the writing thread");
+	/* The loop writes too. Beyond RLIMIT_FSIZE it must get an error, as the thread does. */
+	(void)signal(SIGXFSZ, SIG_IGN);
 	group->engine = engine;
 	cell_arena_init(&group->scratch, 0);
 	group->call = call;
