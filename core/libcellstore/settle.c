@@ -56,8 +56,8 @@ int settle_to_map(MDB_cursor *cursor, struct cell_store_bytes key,
 }
 
 /*
- * Begin a transaction of the map's with what RECENT has of the commits from FIRST to LAST, in the
- * order of its keys, which fills pages best. LMDB's result.
+ * Begin an LMDB transaction, and copy RECENT's commits from FIRST to LAST into it. The keys go
+ * in order, which fills pages best. LMDB's result.
  */
 static int map_begin(struct cell_store *store, const struct recent *recent, uint64_t first,
 		     uint64_t last, MDB_txn **ret_txn)
@@ -83,7 +83,10 @@ static int map_begin(struct cell_store *store, const struct recent *recent, uint
 	return 0;
 }
 
-/* Ends TXN. OWNER, if its changes were not answered yet: NULL = there is no refusing them. */
+/*
+ * Ends TXN. OWNER is the transaction whose changes it has, and may be refused for lack of room.
+ * OWNER is NULL for commits that were answered already.
+ */
 static int map_commit(struct cell_store *store, MDB_txn *txn, const struct cell_store_txn *owner)
 {
 	int rc = owner ? room_check(store, txn, owner->makes_room) : 0;

@@ -55,8 +55,8 @@ int settle_change(struct cell_store_txn *txn, struct cell_store_bytes key,
 		  struct cell_store_bytes value, bool is_gone);
 
 /*
- * Put KEY into the map, or delete it if STORED is empty. LMDB's result. A cursor finds a key
- * on the page where it stands without going down the tree; it ends with its transaction.
+ * Put KEY into the map, or delete it if STORED is empty. LMDB's result. Use one CURSOR for many
+ * keys: it finds a key on its current page without a search of the tree.
  */
 int settle_to_map(MDB_cursor *cursor, struct cell_store_bytes key,
 		  struct cell_store_bytes stored);

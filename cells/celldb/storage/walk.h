@@ -31,9 +31,9 @@ static inline size_t walk_most(uint64_t taken, uint64_t limit)
 }
 
 /*
- * The next rows: at least one, and at most MOST, which is 1 to WALK_ROWS_MAX. They are good as
- * long as the transaction; the range's condition is not looked at. VIEW is the cursor's. Without
- * RET_ROWS the rows are only counted, and not read. 0 or CELL_STORE_ABSENT at the end.
+ * The next rows: at least one, and at most MOST, which is 1 to WALK_ROWS_MAX. They are valid
+ * until the transaction ends or writes. The range's condition is not checked. VIEW is the
+ * cursor's. Without RET_ROWS the rows are only counted. 0 or CELL_STORE_ABSENT at the end.
  */
 int walk_next(struct walk *walk, const struct view *view, size_t most, struct walk_row *ret_rows,
 	      size_t *ret_n, struct cell_error *err);
