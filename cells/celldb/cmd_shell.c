@@ -28,6 +28,8 @@ static struct editor editor_find(void)
 	struct editor editor = { 0 };
 
 	if (library) {
+		/* Without it, libedit drops every character that is not ASCII. */
+		out_locale_load();
 		*(void **)&editor.read = dlsym(library, "readline");
 		*(void **)&editor.remember = dlsym(library, "add_history");
 	}

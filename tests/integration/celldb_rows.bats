@@ -197,10 +197,10 @@ said() {
 }
 
 @test "on a terminal cell db asks for one command after the other" {
-	printf '%s\n' "put owner id=1 name='Ada L'" 'scan owner --json' 'scan nobody' 'get owner "1' 'help scan' exit |
+	printf '%s\n' "put owner id=1 name='Zoë L'" 'scan owner --json' 'scan nobody' 'get owner "1' 'help scan' exit |
 		script -qec 'cell db' /dev/null >typed 3>&-
 	tr -d '\r' <typed >plain
-	grep -q '"name": *"Ada L"' plain
+	grep -q '"name": *"Zoë L"' plain
 	grep -q "no table 'nobody'" plain
 	grep -q 'a quote is not closed' plain
 	grep -q -- '--order' plain
