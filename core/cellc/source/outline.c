@@ -205,7 +205,8 @@ static bool depends_on_place(const struct maker *maker)
 	struct word words[PLACED_MAX] = { WORD("__LINE__"),          WORD("__COUNTER__"),
 					  WORD("__FILE__"),          WORD("__FILE_NAME__"),
 					  WORD("__INCLUDE_LEVEL__"), WORD("__builtin_LINE"),
-					  WORD("__builtin_COLUMN"),  WORD("__builtin_FILE") };
+					  WORD("__builtin_COLUMN"),  WORD("__builtin_FILE"),
+					  WORD("__BASE_FILE__") };
 	const char *text = maker->outline->text, *end = text + maker->outline->len;
 	size_t n = 0;
 

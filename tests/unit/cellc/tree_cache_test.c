@@ -117,6 +117,8 @@ static const struct edit harmful[] = {
 	{ "int f(void) {} enum { A = __COUNTER__ };",
 	  "int f(void) { __COUNTER__; } enum { A = __COUNTER__ };" },
 	{ "# 1 \"a.c\"\nchar a[sizeof __FILE__];", "# 1 \"ab.c\"\nchar a[sizeof __FILE__];" },
+	{ "# 1 \"a.c\"\nchar a[sizeof __BASE_FILE__];",
+	  "# 1 \"ab.c\"\nchar a[sizeof __BASE_FILE__];" },
 };
 
 START_TEST(misses_after_an_edit_that_changes_a_declaration)
