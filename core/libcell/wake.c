@@ -15,6 +15,11 @@
 #define FIRST_AVERAGE_NS 5000u
 /* One long pause says nothing about the next wait; so a burst is noticed within a dozen. */
 #define WAITED_MAX_NS   (4 * SPIN_MAX_NS)
+/*
+ * A longer wait may mean that somebody else had the peer's CPU. For so many waits after it, we
+ * do not poll through wake-ups: a pair that never stops polling keeps both CPUs from others.
+ */
+#define WARY_WAITS      4096u
 #define MISSES_MAX      3
 #define SKIP_MIN        16u
 #define SKIP_MAX        4096u
@@ -61,6 +66,7 @@ static void average_in(struct wake *wake, uint64_t waited_ns)
 	uint32_t ns = waited_ns < WAITED_MAX_NS ? (uint32_t)waited_ns : WAITED_MAX_NS;
 
 	wake->average_ns = wake->average_ns - wake->average_ns / 8 + ns / 8;
+	wake->wary_left -= wake->wary_left > 0;
 	if (wake->judge_in)
 		judge_nudge(wake, ns);
 }
@@ -87,7 +93,7 @@ uint64_t wake_spin_ns(struct wake *wake, uint32_t own_cpu, uint32_t peer_cpu,
 		return SPIN_MAX_NS;
 	if (wake->average_ns > SPIN_MAX_NS)
 		return ++wake->probes % PROBE_EVERY == 0 ? SPIN_MAX_NS : 0;
-	if (has_woken_peer)
+	if (has_woken_peer && !wake->wary_left)
 		return SPIN_MAX_NS;
 	ns = wake->average_ns * 2;
 	return ns < SPIN_MIN_NS ? SPIN_MIN_NS : ns > SPIN_MAX_NS ? SPIN_MAX_NS : ns;
@@ -112,6 +118,8 @@ void wake_miss(struct wake *wake)
 void wake_slept(struct wake *wake, uint64_t waited_ns)
 {
 	average_in(wake, waited_ns);
+	if (waited_ns > WAITED_MAX_NS)
+		wake->wary_left = WARY_WAITS;
 	if (wake->is_on_one_cpu && waited_ns < SPIN_MAX_NS)
 		wake->quick++;
 }

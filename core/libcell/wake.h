@@ -27,6 +27,7 @@ struct wake {
 	uint32_t skip;       /* waits to sleep through at once after a miss */
 	uint32_t skip_left;
 	uint32_t probes;
+	uint32_t wary_left; /* waits until we poll through wake-ups again */
 	bool is_on_one_cpu; /* as of the last decision */
 	uint32_t quick;     /* short waits since both are on one CPU */
 	uint32_t nudge_after;
@@ -50,6 +51,7 @@ void wake_init_bulk(struct wake *wake, enum wake_mode mode);
  * Nanoseconds to poll now, on OWN_CPU with the peer seen on PEER_CPU; 0: sleep at once.
  * HAS_WOKEN_PEER: we have just rung its bell, so this wait includes its wake-up. A short poll
  * would miss the answer, and then each side would find the other asleep again and again.
+ * That does not hold soon after a long wait, which is a sign of a crowded machine.
  */
 uint64_t wake_spin_ns(struct wake *wake, uint32_t own_cpu, uint32_t peer_cpu,
 		      bool has_woken_peer);

@@ -96,6 +96,16 @@ START_TEST(polls_through_the_wake_up_of_a_quick_peer)
 }
 END_TEST
 
+START_TEST(does_not_poll_through_wake_ups_soon_after_a_long_wait)
+{
+	slept(1, 1000 * US);
+	wait_for(4000, THERE, 1 * US, 14 * US);
+	ck_assert_uint_lt(wake_spin_ns(&wake, HERE, THERE, true), 3 * US);
+	wait_for(100, THERE, 1 * US, 14 * US);
+	ck_assert_uint_eq(wake_spin_ns(&wake, HERE, THERE, true), 60 * US);
+}
+END_TEST
+
 START_TEST(rare_calls_are_waited_for_asleep_but_for_a_probe)
 {
 	unsigned probes = 0;
@@ -362,6 +372,7 @@ int main(void)
 	tcase_add_test(tc, spins_for_twice_the_average_within_limits);
 	tcase_add_test(tc, two_sleepers_come_to_spin);
 	tcase_add_test(tc, polls_through_the_wake_up_of_a_quick_peer);
+	tcase_add_test(tc, does_not_poll_through_wake_ups_soon_after_a_long_wait);
 	tcase_add_test(tc, rare_calls_are_waited_for_asleep_but_for_a_probe);
 	tcase_add_test(tc, a_burst_after_a_pause_is_noticed_soon);
 	tcase_add_test(tc, one_long_wait_does_not_end_spinning);
