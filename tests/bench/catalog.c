@@ -19,6 +19,8 @@ static const struct peer peers[PEER_COUNT] = {
 		"ring", "", WAITING_SPINNING, true },
 	[PEER_RING_SPIN_IN_PLACE] = { "ring-spin-in-place", "bare ring, in place",
 		"ring", "", WAITING_SPINNING, false },
+	[PEER_ICEORYX2] = { "iceoryx2", "iceoryx2, request-response",
+		"iceoryx2", CATALOG_CARGO, WAITING_SPINNING, false },
 	[PEER_CELL] = { "cell", "Cell",
 		"cell", "", WAITING_ADAPTIVE, true },
 	[PEER_RING_SPIN20] = { "ring-spin20", "bare ring, 20 us spin",

@@ -7,6 +7,8 @@
 #include <stddef.h>
 
 #define CATALOG_PAIRS 4 /* how many pairs run at once in STAGE_PAIRS */
+/* In place of a package, for a peer in Rust. */
+#define CATALOG_CARGO "cargo"
 
 /* The order is that of the tables: what waits differently is not compared line by line. */
 enum waiting {
@@ -82,6 +84,7 @@ enum peer_id {
 	PEER_EVENTFD,
 	PEER_RING_SPIN,
 	PEER_RING_SPIN_IN_PLACE,
+	PEER_ICEORYX2,
 	PEER_CELL,
 	PEER_RING_SPIN20,
 	PEER_CELL_SLEEP,
@@ -123,7 +126,7 @@ struct peer {
 	const char *name;    /* on the command line and in results */
 	const char *label;   /* in the table */
 	const char *program; /* peer_<this> */
-	const char *package; /* Debian's, to build it */
+	const char *package; /* to build it: Debian's, or CATALOG_CARGO */
 	enum waiting waiting;
 	bool is_loaded; /* takes part in STAGE_LOADED and STAGE_PAIRS */
 };

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <jansson.h>
 #include <math.h>
+#include <string.h>
 
 #define LABEL_WIDTH  28
 #define COLUMN_WIDTH 13
@@ -168,6 +169,10 @@ static void absence_print(FILE *out, const struct results *results, enum peer_id
 	fprintf(out, "%-*s   ", LABEL_WIDTH, catalog_peer(peer)->label);
 	if (results->status[peer] == STATUS_FAILED)
 		fprintf(out, "FAILED: see its message on stderr\n");
+	else if (strcmp(package, CATALOG_CARGO) == 0)
+		fprintf(out,
+			"NOT BUILT: needs a cargo as new as tests/bench/%s/Cargo.toml says\n",
+			catalog_peer(peer)->program);
 	else if (*package)
 		fprintf(out, "NOT INSTALLED: apt package %s\n", package);
 	else

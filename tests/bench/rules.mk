@@ -19,11 +19,16 @@ bench_if = $(shell pkg-config --exists $(2) && echo $(1))
 bench_if_header = $(shell printf '\043include <%s>\n' $(2) | \
 	$(CC) -E - >/dev/null 2>&1 && echo $(1))
 
+# name,Cargo.toml: the name, if cargo is there and not older than its rust-version
+bench_if_cargo = $(shell have=$$(cargo --version 2>/dev/null) && \
+	{ sed -n 's/^rust-version = "\(.*\)"/cargo \1/p' $(2); echo "$$have"; } | sort -CV && echo $(1))
+
 # With a table: they share table.c as well.
 BENCH_TABLES := celldb disk $(call bench_if,sqlite,sqlite3) $(call bench_if,redis,hiredis) \
 	$(call bench_if,postgres,libpq)
 BENCH_C := cell floor link mesh ring tls unix $(call bench_if,zmq,libzmq) $(call bench_if,sdbus,libsystemd) \
 	$(call bench_if,nats,libnats) $(call bench_if_header,nng,nng/nng.h) $(BENCH_TABLES)
+BENCH_RUST := $(call bench_if_cargo,iceoryx2,tests/bench/iceoryx2/Cargo.toml)
 BENCH_CC := $(call bench_if,capnp,capnp-rpc) $(call bench_if,grpc,grpc++ protobuf)
 
 BENCH_CFLAGS_zmq := $(call pkg_cflags,libzmq)
@@ -40,6 +45,7 @@ BENCH_CFLAGS_redis := $(call pkg_cflags,hiredis)
 BENCH_LIBS_redis := $(call pkg_libs,hiredis)
 BENCH_CFLAGS_postgres := $(call pkg_cflags,libpq)
 BENCH_LIBS_postgres := $(call pkg_libs,libpq)
+BENCH_LIBS_iceoryx2 := -pthread -lm -ldl
 BENCH_LIBS_nng := -lnng -pthread
 BENCH_LIBS_capnp := $(call pkg_libs,capnp-rpc)
 BENCH_LIBS_grpc := $(call pkg_libs,grpc++ protobuf gnutls)
@@ -103,6 +109,12 @@ $(BENCH_OBJ)/gen/%.o: $(BENCH_GEN)/%.c++
 	@mkdir -p $(@D)
 	$(call say,CXX,$<) $(CXX) $(BENCH_CPPFLAGS) $(BENCH_CXXFLAGS) -c -o $@ $<
 
+BENCH_ICEORYX2 := $(BENCH_OUT)/iceoryx2/release/libbench_iceoryx2.a
+$(BENCH_ICEORYX2): $(addprefix tests/bench/iceoryx2/,Cargo.toml Cargo.lock src/lib.rs)
+	$(call say,CARGO,$(<D)) env -u MAKEFLAGS -u MFLAGS cargo build -q --locked --release \
+		--target-dir $(BENCH_OUT)/iceoryx2 --manifest-path $<
+	@touch $@
+
 BENCH_CELL := $(BENCH_OBJ)/gen/bench.cell.o $(LIBCELL)
 $(patsubst %,$(BENCH_OBJ)/%.o,account peer_cell peer_celldb peer_mesh bench_cell node_calls): | $(BENCH_GEN)/bench.cell.h \
 	$(GENERATED_HEADERS)
@@ -129,6 +141,7 @@ $(foreach peer,$(BENCH_TABLES),$(eval BENCH_OBJECTS_$(peer) := $(BENCH_OBJ)/tabl
 BENCH_OBJECTS_celldb += $(BENCH_OBJ)/account.o $(LIBCELL)
 BENCH_LIBS_celldb := $(BASE_LIBS)
 BENCH_OBJECTS_ring := $(BENCH_OBJ)/link.o
+BENCH_OBJECTS_iceoryx2 := $(BENCH_ICEORYX2)
 BENCH_OBJECTS_capnp := $(BENCH_OBJ)/gen/bench.capnp.o
 BENCH_OBJECTS_grpc := $(patsubst %,$(BENCH_OBJ)/gen/%.o,bench.pb bench.grpc.pb \
 	bench_stream.pb bench_stream.grpc.pb)
@@ -143,6 +156,7 @@ endef
 
 $(foreach peer,$(BENCH_C),$(eval $(call bench_peer,$(peer),$(CC),\
 	$(BENCH_CODEC) $(BENCH_OBJECTS_$(peer)))))
+$(foreach peer,$(BENCH_RUST),$(eval $(call bench_peer,$(peer),$(CC),$(BENCH_OBJECTS_$(peer)))))
 $(foreach peer,$(BENCH_CC),$(eval $(call bench_peer,$(peer),$(CXX),$(BENCH_OBJECTS_$(peer)))))
 BENCH_PROTOBUF_C := $(call pkg_libs,libprotobuf-c)
 $(patsubst %,$(BENCH_OUT)/peer_%,$(BENCH_C)): LDLIBS += $(BENCH_PROTOBUF_C)
@@ -214,6 +228,11 @@ BENCH_SCALE := $(BENCH_OUT)/scale $(BENCH_OUT)/bench_cell $(BENCH_NODE) $(BENCH_
 	$(O)/bin/cell $(O)/bin/cell-db
 
 include tests/bench/clients/rules.mk
+
+# Not among bench-programs: cargo fetches its crates, and compiles for minutes.
+.PHONY: bench-rust-peers
+bench-rust-peers: $(BENCH_RUST:%=$(BENCH_OUT)/peer_%)
+bench bench-check: bench-rust-peers
 
 bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BENCH_REGISTRY) \
 		$(BENCH_DHT)

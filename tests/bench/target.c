@@ -18,6 +18,8 @@ static const struct target targets[] = {
 	  RATIO(AT(CELL, UNPINNED, P50_US), AT(RING_SPIN, UNPINNED, P50_US)), AT_MOST = 0.9 },
 	{ 1, "the same, on two CPUs",
 	  RATIO(AT(CELL, TWO_CPUS, P50_US), AT(RING_SPIN, TWO_CPUS, P50_US)), AT_MOST = 1.3 },
+	{ 1, "p50, Cell / iceoryx2, on two CPUs",
+	  RATIO(AT(CELL, TWO_CPUS, P50_US), AT(ICEORYX2, TWO_CPUS, P50_US)), AT_MOST = 0.5 },
 	{ 1, "p50, Unix socket / Cell", SLOWER(UNIX), AT_LEAST = 8 },
 	{ 2, "p99, Cell / Unix socket",
 	  RATIO(AT(CELL, UNPINNED, P99_US), AT(UNIX, UNPINNED, P99_US)), AT_MOST = 0.1 },
