@@ -6,6 +6,7 @@
 #include "test.h"
 
 #include <cell/internal/clock.h>
+#include <cell/internal/node.h>
 #include <cell/server.h>
 #include <signal.h>
 #include <stdio.h>
@@ -67,13 +68,17 @@ static unsigned loop_blocks(void)
 	return (unsigned)((bytes + BLOCK / 2 - writes * BELL) / (BLOCK - BELL));
 }
 
+static void commit_one(struct cell_call *call)
+{
+	const struct account row = { .id = 1, .owner = "Ada", .balance = ++balance };
+
+	OK(call, account_put(call, &row));
+}
+
 static void commit_all(struct cell_call *call)
 {
-	for (int i = 0; i < COMMITS; i++) {
-		const struct account row = { .id = 1, .owner = "Ada", .balance = ++balance };
-
-		OK(call, account_put(call, &row));
-	}
+	for (int i = 0; i < COMMITS; i++)
+		commit_one(call);
 }
 
 /* Commit until the loop has written a whole round. A busy machine makes pauses in others. */
@@ -104,8 +109,8 @@ TEST(the_loop_writes_each_commit_of_a_lone_writer_once, .before = start, .after 
 }
 
 /* The loop gets this signal when it writes beyond RLIMIT_FSIZE. */
-TEST(the_signal_of_a_file_that_is_too_large_does_not_end_celldb, .before = start, .after = stop,
-     .timeout_s = 60)
+TEST(the_signal_of_a_file_that_is_too_large_does_not_end_celldb, .before = start,
+     .after = stop, .timeout_s = 60)
 {
 	ck_assert_int_eq(kill(celldb, SIGXFSZ), 0);
 	commit_all(scene.call);
@@ -129,38 +134,48 @@ TEST(a_client_draws_the_ids_of_many_commits_at_once, .before = start, .after = s
 	ck_assert_uint_le(n_draws, COMMITS / 16 + 1);
 }
 
-static bool is_written;
-static struct cell_event has_ended[2];
-
-static void write_all(struct cell_call *call, void *userdata)
+static void write_one(struct cell_call *call, void *userdata)
 {
-	commit_all(call);
-	is_written = true;
+	commit_one(call);
 	cell_event_set(userdata);
 }
 
-static void read_meanwhile(struct cell_call *call, void *userdata)
+static void read_one(struct cell_call *call, void *userdata)
 {
 	struct account row;
 
-	while (!is_written)
-		OK(call, account_get(call, 1, &row));
+	OK(call, account_get(call, 1, &row));
 	cell_event_set(userdata);
 }
 
-/* The read comes before the commit in the ring, and then behind it. */
+static bool on_batch(void *userdata)
+{
+	(void)userdata;
+	return false;
+}
+
+/*
+ * The read comes before the commit in the ring, and then behind it. A client that works in
+ * batches publishes both at once, so the order in which the processes run does not matter.
+ */
 TEST(the_loop_stops_writing_when_somebody_reads, .times = 2, .before = start, .after = stop,
      .timeout_s = 60)
 {
 	unsigned blocks;
 
 	commit_until_the_loop_writes();
+	cell_on_batch(scene.call, on_batch, NULL);
 	blocks = loop_blocks();
-	for (int i = 0; i < 2; i++)
-		OK(scene.call,
-		   cell_spawn_task(scene.call, i == _i ? read_meanwhile : write_all,
-				   &has_ended[i]));
-	for (int i = 0; i < 2; i++)
-		OK(scene.call, cell_event_wait(scene.call, &has_ended[i]));
+	for (int round = 0; round < COMMITS; round++) {
+		struct cell_event has_ended[2] = { 0 };
+
+		for (int i = 0; i < 2; i++)
+			OK(scene.call,
+			   cell_spawn_task(scene.call, i == _i ? read_one : write_one,
+					   &has_ended[i]));
+		for (int i = 0; i < 2; i++)
+			OK(scene.call, cell_event_wait(scene.call, &has_ended[i]));
+	}
+	/* After each 16 commits on the thread, the loop may try one. */
 	ck_assert_uint_lt(loop_blocks() - blocks, COMMITS / 4);
 }
