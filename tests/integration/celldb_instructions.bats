@@ -13,48 +13,23 @@
 ROWS=2000
 
 load "$CELL_TOP/tests/lib/counted"
+load "$CELL_TOP/tests/lib/counted_celldb"
 
 setup() {
 	skip_unless_countable
-	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-reads.XXXXXX")
-	export CELL_WAKE=sleep CELL_RUNDIR=$dir/run
-	# celldb runs as another user, if we are root, who may not get to the tree.
-	chmod 755 "$dir"
-	cp "$CELL_BUILD/cells/celldb/celldb" "$dir"
-	mkdir -m 700 "$dir/run"
-	mkdir -m 777 "$dir/out"
-	cat >"$dir/celldb.sh" <<-TXT
-		#!/bin/sh
-		cd "\$CELL_STATEDIR" || exit 1
-		# Valgrind has no terabyte of addresses to give.
-		export CELL_WAKE=sleep CELL_CELLDB_MAX=256M
-		exec valgrind --tool=callgrind --callgrind-out-file=$dir/out/celldb \\
-			--dump-before=serve_count "$dir/celldb" 2>log
-	TXT
-	chmod +x "$dir/celldb.sh"
-	printf '[node]\nname = reads%d\ncells = %s\n' "$$" "$dir" >"$dir/run/node.conf"
+	counted_setup
 }
 
 teardown() {
-	[ -z "${core:-}" ] || kill "$core" 2>/dev/null || true
-	[ -z "${dir:-}" ] || rm -rf "$dir"
+	counted_teardown
 }
 
 # with_node CELLDB COMMAND...: run COMMAND beside a node whose celldb is that program
 with_node() {
-	printf '[cell]\nname = celldb\nexec = %s\n[macros]\nnamespace = db\n' "$1" \
-		>"$dir/celldb.cell"
+	counted_start "$1"
 	shift
-	cellcore --no-sandbox --rundir "$CELL_RUNDIR" --statedir "$dir/state" >"$dir/log" 2>&1 3>&- &
-	core=$!
-	until cell ps >/dev/null 2>&1; do
-		kill -0 "$core" || { cat "$dir/log"; return 1; }
-		sleep 0.02
-	done
 	"$@" || { cat "$dir/log" "$dir/state/celldb/log"; return 1; }
-	kill "$core"
-	wait "$core" || true
-	core=
+	counted_stop
 }
 
 # takes PART MOST: whether a row of that part took at most MOST instructions
