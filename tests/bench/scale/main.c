@@ -172,13 +172,19 @@ static _Noreturn void usage(void)
 	exit(2);
 }
 
+static _Noreturn void refuse(const char *text, const char *why)
+{
+	fprintf(stderr, "scale: '%s' is %s\n", text, why);
+	usage();
+}
+
 static uint64_t parse_number(const char *text, uint64_t unit, uint64_t max)
 {
 	char *end;
 	unsigned long long number = strtoull(text, &end, 10);
 
 	if (*text < '1' || *text > '9' || *end || number % unit || number > max)
-		usage();
+		refuse(text, "not an allowed size");
 	return number;
 }
 
@@ -231,7 +237,7 @@ int main(int argc, char **argv)
 
 		while (strcmp(choices[i].name, argv[arg]) != 0)
 			if (++i == N_CHOICES)
-				usage();
+				refuse(argv[arg], "not a part");
 		is_chosen[i] = true;
 	}
 	(void)prctl(PR_SET_CHILD_SUBREAPER, 1);
