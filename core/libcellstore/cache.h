@@ -47,7 +47,7 @@ static inline uint32_t cache_tag(struct cell_store_bytes key, uint64_t hash)
 	return (uint32_t)(hash >> 48 << 16 | key.len);
 }
 
-/* What is probably stored for KEY; it is prefetched. `at` is NULL if nothing is known. */
+/* Guess KEY's stored bytes, and prefetch them. `at` is NULL if the cache has no guess. */
 static inline struct cell_store_bytes cache_guess(const struct cache_view *view,
 						  struct cell_store_bytes key, uint64_t hash)
 {

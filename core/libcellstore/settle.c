@@ -100,7 +100,7 @@ static int map_commit(struct cell_store *store, MDB_txn *txn, const struct cell_
 	return rc;
 }
 
-/* What RECENT has of the commits up to LAST, which were answered. LMDB's result. */
+/* Write RECENT's commits up to LAST to the map. They were answered. Returns LMDB's result. */
 static int table_settle(struct cell_store *store, const struct recent *recent, uint64_t last)
 {
 	MDB_txn *txn;

@@ -21,7 +21,7 @@
 struct group;
 struct job;
 
-/* What a job does, on either thread, within a transaction. 0 or why not, with JOB's error. */
+/* A job's work. It runs within a transaction, on either thread. Returns 0, or an error in JOB. */
 typedef int job_fn(struct engine *engine, struct job *job);
 
 struct job {

@@ -14,7 +14,7 @@
 #define SURVEY_FILES_MAX 4096
 #define SURVEY_FILE_MAX  (64 * 1024 * 1024)
 
-/* What stat() says about a path. All 0: it does not exist. */
+/* The result of stat() for a path. All fields are 0 if the path does not exist. */
 struct survey_stamp {
 	uint64_t device, inode, size, mtime_ns, ctime_ns;
 };

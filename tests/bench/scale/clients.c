@@ -16,7 +16,7 @@
 #define FILL_CALLS  2048 /* their frames go once around each ring */
 #define BUSY_ROUNDS 5    /* of round_ms: it takes a while until all clients run */
 
-/* What all clients do at once, and the labels of its figures. */
+/* An operation that all clients run at once, and the labels of its figures. */
 struct load {
 	crowd_job *job;
 	const char *rate, *server_cpu, *client_cpu;
