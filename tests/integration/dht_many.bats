@@ -10,6 +10,9 @@ BATS_TEST_TIMEOUT=$((${BATS_TEST_TIMEOUT:-60} * 3))
 
 NODES=100
 REPUBLISH_S=4
+# Random ids may lie so close to the key that a writer suspects an attack, and stores on up to 80
+# nodes. Of these ids, the 20 closest are spread over a quarter of all distances.
+DHT_SEED=19
 
 teardown() { dht_stop; }
 
@@ -37,7 +40,9 @@ one_of() { printf '%s\n' "${!cores[@]}" | awk -v a="$1" -v b="$2" '$1 >= a && $1
 @test "a value reaches all, outlives its 20 holders, and a partition" {
 	dht_namespace
 	DHT_CONF=$'refresh = 30s\nrepublish = '$REPUBLISH_S's' dht_start $NODES
-	[ "$(on 50 dht put k first)" = "stored on 20 nodes, sequence 1" ]
+	run on 50 dht put k first
+	echo "$output"
+	[ "$output" = "stored on 20 nodes, sequence 1" ]
 	all_give k first
 
 	# There may be more: a node that a closer one has replaced keeps its copy for an interval.

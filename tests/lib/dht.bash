@@ -5,6 +5,7 @@
 #	teardown() { dht_stop; }
 #
 # Node I listens at ${address[I]}, in a /24 of its own. $DHT_CONF has lines for every dht.conf.
+# Ids are random. With the number $DHT_SEED, node I has the same id in every run.
 
 load "$CELL_TOP/tests/lib/until"
 
@@ -25,6 +26,7 @@ dht_up() {
 		mkdir -m 700 "$dir/$1"
 		printf '[node]\nname = dht%s-%s\n' "$1" $$ >"$dir/$1/node.conf"
 		[ -z "${DHT_CONF:-}" ] || dht_conf "$1" "$DHT_CONF"
+		[ -z "${DHT_SEED:-}" ] || dht_key "$1" $((DHT_SEED * 1000 + $1))
 	fi
 	# shellcheck disable=SC2086 # a command, such as nsenter, or nothing
 	${NODE_IN:-} cellcore --rundir "$dir/$1" --statedir "$dir/$1/state" >>"$dir/$1.log" 2>&1 3>&- &
@@ -36,6 +38,13 @@ dht_up() {
 dht_conf() {
 	mkdir -p "$dir/$1/state/dht"
 	printf '%s\n' '[dht]' "${@:2}" >"$dir/$1/state/dht/dht.conf"
+}
+
+# dht_key I NUMBER: the secret key of node I
+dht_key() {
+	mkdir -p "$dir/$1/state/dht"
+	printf '%032d' "$2" >"$dir/$1/state/dht/key"
+	chmod 600 "$dir/$1/state/dht/key"
 }
 
 # dht_join I [ADDRESS]: node I listens, and joins through ADDRESS
