@@ -9,6 +9,7 @@
 #include "trial.h"
 
 #include <cell/internal/node.h>
+#include <sched.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -125,6 +126,56 @@ START_TEST(a_sleeper_is_woken_only_at_the_end_of_the_turn)
 }
 END_TEST
 
+#define LARGE_ITEM 2048 /* bytes */
+
+static struct trial_sum_stream stream_open(void)
+{
+	struct trial_sum_stream stream = trial_sum_open(call);
+
+	runtime_flush(conn->rt);
+	ck_assert_uint_eq(peer_take(), 1);
+	return stream;
+}
+
+static void item_send(struct trial_sum_stream *stream, size_t len)
+{
+	static const uint8_t data[LARGE_ITEM];
+
+	ck_assert_int_eq(trial_sum_send(stream,
+					&(struct trial_blob){ .data = data, .n_data = len }),
+			 0);
+}
+
+START_TEST(a_large_item_leaves_at_once_and_small_ones_wait)
+{
+	struct trial_sum_stream stream = stream_open();
+
+	item_send(&stream, 100);
+	ck_assert_uint_eq(peer_take(), 0);
+	item_send(&stream, LARGE_ITEM);
+	ck_assert_uint_eq(peer_take(), 2);
+}
+END_TEST
+
+START_TEST(a_large_item_wakes_only_a_peer_on_another_cpu)
+{
+	struct trial_sum_stream stream = stream_open();
+	uint32_t own = wake_own_cpu();
+	cpu_set_t cpus = { 0 };
+
+	CPU_SET(own, &cpus);
+	ck_assert_int_eq(sched_setaffinity(0, sizeof cpus, &cpus), 0);
+	ck_assert(ring_sleep(&peer, false));
+	ring_set_cpu(&peer, own);
+	item_send(&stream, LARGE_ITEM);
+	ck_assert_uint_eq(peer_take(), 0);
+	ring_set_cpu(&peer, own + 1);
+	item_send(&stream, LARGE_ITEM);
+	ck_assert_uint_eq(peer_take(), 2);
+	ck_assert(conn->carrier.has_rung);
+}
+END_TEST
+
 START_TEST(replies_leave_at_once_when_no_request_is_left)
 {
 	peer_ask(1);
@@ -178,6 +229,8 @@ int main(void)
 	tcase_add_checked_fixture(client, setup_client, teardown);
 	tcase_add_test(client, a_lone_request_leaves_at_once_and_later_ones_together);
 	tcase_add_test(client, a_sleeper_is_woken_only_at_the_end_of_the_turn);
+	tcase_add_test(client, a_large_item_leaves_at_once_and_small_ones_wait);
+	tcase_add_test(client, a_large_item_wakes_only_a_peer_on_another_cpu);
 	suite_add_tcase(suite, client);
 	tcase_set_timeout(server, 60);
 	tcase_add_checked_fixture(server, setup_server, teardown);
