@@ -8,11 +8,12 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/node.h>
 #include <cell/server.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -108,13 +109,51 @@ TEST(the_loop_writes_each_commit_of_a_lone_writer_once, .before = start, .after 
 	ck_assert_int_eq(row.balance, balance);
 }
 
-/* The loop gets this signal when it writes beyond RLIMIT_FSIZE. */
-TEST(the_signal_of_a_file_that_is_too_large_does_not_end_celldb, .before = start,
+static void assert_last_commit_is_there(void)
+{
+	struct account row;
+
+	OK(scene.call, account_get(scene.call, 1, &row));
+	ck_assert_int_eq(row.balance, balance);
+}
+
+/* Root in a container may set the limits only of processes that have its real ids. */
+static void file_size_limit(const struct stat *owner, rlim_t bytes)
+{
+	uid_t uid = getuid();
+	gid_t gid = getgid();
+	struct rlimit limit;
+
+	ck_assert_int_eq(setresgid(owner->st_gid, (gid_t)-1, (gid_t)-1), 0);
+	ck_assert_int_eq(setresuid(owner->st_uid, (uid_t)-1, (uid_t)-1), 0);
+	ck_assert_int_eq(prlimit(celldb, RLIMIT_FSIZE, NULL, &limit), 0);
+	limit.rlim_cur = bytes < limit.rlim_max ? bytes : limit.rlim_max;
+	ck_assert_int_eq(prlimit(celldb, RLIMIT_FSIZE, &limit, NULL), 0);
+	ck_assert_int_eq(setresuid(uid, (uid_t)-1, (uid_t)-1), 0);
+	ck_assert_int_eq(setresgid(gid, (gid_t)-1, (gid_t)-1), 0);
+}
+
+/* Beyond RLIMIT_FSIZE a write fails as on a full disk, and its thread gets SIGXFSZ. */
+TEST(a_write_that_fails_on_the_loop_is_refused_and_loses_nothing, .before = start,
      .after = stop, .timeout_s = 60)
 {
-	ck_assert_int_eq(kill(celldb, SIGXFSZ), 0);
+	const struct account refused = { .id = 1, .owner = "Ada", .balance = 0 };
+	struct stat owner;
+	char path[64];
+
+	(void)snprintf(path, sizeof path, "/proc/%d", celldb);
+	ck_assert_int_eq(stat(path, &owner), 0);
+	commit_until_the_loop_writes();
+	/* Measuring was a pause. */
+	commit_all(scene.call);
+	file_size_limit(&owner, 0);
+	ck_assert_int_eq(account_put(scene.call, &refused), CELL_RESOURCE_EXHAUSTED);
+	assert_last_commit_is_there();
+	file_size_limit(&owner, RLIM_INFINITY);
 	commit_all(scene.call);
 	ck_assert_int_eq((pid_t)scene_instance(&scene, "celldb").pid, celldb);
+	database_kill(&scene, "celldb");
+	assert_last_commit_is_there();
 }
 
 static unsigned n_draws;
