@@ -3,6 +3,10 @@
 #include <endian.h>
 #include <string.h>
 
+/* Inlined, so that cellc has no further library to load. */
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 /* ---- keys ---- */
 
 void entry_key_begin(struct entry_key *key)
@@ -59,29 +63,6 @@ void entry_key_end(struct entry_key *key, uint8_t hash[CACHE_HASH_SIZE])
 	(void)crypto_generichash_final(&key->state, hash, CACHE_HASH_SIZE);
 }
 
-/* ---- the checksum ---- */
-
-/* Each step is reversible, so a change within one word always changes the sum. */
-static uint64_t checksum_add(uint64_t sum, uint64_t word)
-{
-	sum = (sum ^ word) * UINT64_C(0x9e3779b97f4a7c15);
-	return sum ^ sum >> 32;
-}
-
-static uint64_t checksum(const uint8_t *bytes, size_t len)
-{
-	uint64_t sum = checksum_add(1, len), word;
-	size_t at = 0;
-
-	for (; len - at >= sizeof word; at += sizeof word) {
-		memcpy(&word, bytes + at, sizeof word);
-		sum = checksum_add(sum, word);
-	}
-	for (; at < len; at++)
-		sum = checksum_add(sum, bytes[at]);
-	return sum;
-}
-
 /* ---- writing ---- */
 
 struct writer entry_begin(struct cell_arena *arena)
@@ -120,8 +101,7 @@ void entry_put_stamp(struct writer *out, const struct file_stamp *stamp)
 
 void entry_end(struct writer *out)
 {
-	uint64_t sum =
-		checksum((const uint8_t *)out->text + sizeof sum, out->len - sizeof sum);
+	uint64_t sum = XXH3_64bits(out->text + sizeof sum, out->len - sizeof sum);
 
 	sum = htole64(sum);
 	memcpy(out->text, &sum, sizeof sum);
@@ -136,7 +116,7 @@ bool entry_open(struct entry_input *ret, const uint8_t *bytes, size_t len,
 
 	*ret = (struct entry_input){ cell_reader(bytes, len), arena };
 	sum = entry_take_number(ret);
-	return !ret->reader.failed && sum == checksum(ret->reader.at, len - sizeof sum);
+	return !ret->reader.failed && sum == XXH3_64bits(ret->reader.at, len - sizeof sum);
 }
 
 uint64_t entry_take_number(struct entry_input *in)
