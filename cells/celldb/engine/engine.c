@@ -174,7 +174,7 @@ void engine_close(struct engine *engine)
 	if (!engine)
 		return;
 	cell_store_abort(&engine->txn);
-	catalog_unref(engine->view.catalog);
+	catalog_free(engine->view.catalog);
 	participants_free(engine->participants);
 	answers_free(engine->answers);
 	free(engine);

@@ -54,8 +54,8 @@ static int entry_add(struct catalog *catalog, struct catalog_entry *entry)
 
 static void entry_retire(struct catalog *catalog, struct catalog_entry *entry)
 {
-	entry->next_retired = catalog->retired;
-	catalog->retired = entry;
+	list_append(&catalog->retired, &entry->in_retired);
+	catalog->n_retired++;
 	catalog->is_sorted = false;
 }
 
@@ -70,13 +70,20 @@ static void entry_remove(struct catalog *catalog, struct catalog_entry *entry)
 	entry_retire(catalog, entry);
 }
 
+/* Free the entries that were retired before the oldest pin was made. */
 static void retired_free(struct catalog *catalog)
 {
-	while (catalog->refs <= 1 && catalog->retired) {
-		struct catalog_entry *entry = catalog->retired;
+	const struct catalog_pin *oldest =
+		list_first(&catalog->pins, struct catalog_pin, link);
+	uint64_t n_unused = oldest ? oldest->n_retired : catalog->n_retired;
+	struct catalog_entry *entry;
 
-		catalog->retired = entry->next_retired;
+	list_walk(entry, &catalog->retired, struct catalog_entry, in_retired) {
+		if (catalog->n_freed == n_unused)
+			break;
+		list_unlink(&entry->in_retired);
 		catalog_entry_free(entry);
+		catalog->n_freed++;
 	}
 }
 
@@ -213,26 +220,32 @@ struct catalog *catalog_new(void)
 {
 	struct catalog *catalog = calloc(1, sizeof *catalog);
 
-	return catalog ? catalog_ref(catalog) : NULL;
-}
-
-struct catalog *catalog_ref(struct catalog *catalog)
-{
-	catalog->refs++;
+	if (catalog) {
+		list_init(&catalog->pins);
+		list_init(&catalog->retired);
+	}
 	return catalog;
 }
 
-void catalog_unref(struct catalog *catalog)
+void catalog_free(struct catalog *catalog)
 {
 	if (!catalog)
 		return;
-	if (--catalog->refs) {
-		retired_free(catalog);
-		return;
-	}
 	clear(catalog);
 	free(catalog->sorted);
 	free(catalog);
+}
+
+void catalog_pin(struct catalog *catalog, struct catalog_pin *pin)
+{
+	pin->n_retired = catalog->n_retired;
+	list_append(&catalog->pins, &pin->link);
+}
+
+void catalog_unpin(struct catalog *catalog, struct catalog_pin *pin)
+{
+	list_unlink(&pin->link);
+	retired_free(catalog);
 }
 
 uint64_t catalog_generation(const struct catalog *catalog)

@@ -1,9 +1,9 @@
 /*
  * Which tables there are, in which versions: as the store says, parsed.
  *
- * The reader and the engine each have a catalog. It follows the store in place, and reads only
- * the tables that changed. So look a table up before the handler waits. The table stays valid
- * over a wait if the handler holds a reference to the catalog, but its references and referrers
+ * The reader and the engine each have a catalog. It follows the store in place, and reads
+ * only the tables that changed. So look a table up before the handler waits. The table stays
+ * valid over a wait if the handler has pinned the catalog, but its references and referrers
  * do not.
  */
 #pragma once
@@ -11,6 +11,7 @@
 #include "layout.h"
 #include "pulse.h"
 
+#include <cell/internal/list.h>
 #include <cell/internal/table/macros.h>
 #include <cell/internal/table/schema.h>
 #include <cell/store.h>
@@ -80,8 +81,16 @@ struct catalog_peer {
 	bool is_owner; /* a program of the node's user: it may do anything */
 };
 
-/* An empty one, for catalog_unref(); NULL without memory. */
+/* A pin keeps the tables that the catalog has now or gets later. It must not move. */
+struct catalog_pin {
+	struct list link;
+	uint64_t n_retired; /* tables that had left the catalog before */
+};
+
+/* An empty one, for catalog_free(); NULL without memory. */
 struct catalog *catalog_new(void);
+/* CATALOG may be NULL. It must have no pins. */
+void catalog_free(struct catalog *catalog);
 /*
  * Make CATALOG the one that TXN sees, whose generation is GENERATION. PULSE names the tables
  * that changed; if it no longer knows them, all are read. Returns 0, -ENOMEM or CELL_DATA_LOSS.
@@ -89,8 +98,8 @@ struct catalog *catalog_new(void);
  */
 int catalog_follow(struct catalog *catalog, struct cell_store_txn *txn, uint64_t generation,
 		   const struct pulse *pulse, struct cell_error *err);
-struct catalog *catalog_ref(struct catalog *catalog);
-void catalog_unref(struct catalog *catalog);
+void catalog_pin(struct catalog *catalog, struct catalog_pin *pin);
+void catalog_unpin(struct catalog *catalog, struct catalog_pin *pin);
 uint64_t catalog_generation(const struct catalog *catalog);
 
 /*

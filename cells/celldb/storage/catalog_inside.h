@@ -25,11 +25,10 @@ struct catalog_entry {
 	struct catalog_state *state; /* NULL until it is asked for */
 	size_t referrers_max;
 	struct hash_link by_id, by_path, by_name;
-	struct catalog_entry *next_retired;
+	struct list in_retired;
 };
 
 struct catalog {
-	unsigned refs;
 	uint64_t generation; /* 0 = not loaded */
 	struct hash by_id;
 	struct hash by_path; /* store and name */
@@ -39,8 +38,9 @@ struct catalog {
 	size_t sorted_max;
 	bool is_sorted;
 	bool has_unresolved; /* a reference has no parent */
-	struct catalog_entry
-		*retired; /* replaced or dropped, but a snapshot may still use them */
+	struct list pins;    /* the oldest first */
+	struct list retired; /* entries that were replaced or dropped, the oldest first */
+	uint64_t n_retired, n_freed; /* of those, since the start */
 };
 
 static inline struct catalog_entry *catalog_entry_of(const struct catalog_table *table)

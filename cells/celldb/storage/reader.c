@@ -43,7 +43,7 @@ void reader_close(struct reader *reader)
 	if (!reader)
 		return;
 	cell_store_abort(&reader->txn);
-	catalog_unref(reader->view.catalog);
+	catalog_free(reader->view.catalog);
 	seal_close(reader->view.seal);
 	cell_store_cache_free(reader->view.cache);
 	free(reader);
@@ -175,7 +175,7 @@ int snapshot_open(struct reader *reader, struct snapshot *ret, struct cell_error
 		return r;
 	ret->view = *view;
 	ret->view.txn = &ret->txn;
-	ret->view.catalog = catalog_ref(view->catalog);
+	catalog_pin(view->catalog, &ret->pin);
 	r = snapshot_match(ret, err);
 	if (r < 0)
 		snapshot_close(ret);
@@ -185,7 +185,8 @@ int snapshot_open(struct reader *reader, struct snapshot *ret, struct cell_error
 void snapshot_close(struct snapshot *snapshot)
 {
 	cell_store_abort(&snapshot->txn);
-	catalog_unref(snapshot->view.catalog);
+	if (snapshot->view.catalog)
+		catalog_unpin(snapshot->view.catalog, &snapshot->pin);
 	snapshot->view.catalog = NULL;
 }
 

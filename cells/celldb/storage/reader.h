@@ -22,6 +22,7 @@ struct snapshot {
 	struct reader *reader;
 	struct cell_store_txn txn;
 	struct view view;
+	struct catalog_pin pin;
 };
 
 /* SEAL_PATH is the file of keys; it must outlive the reader. */

@@ -3,10 +3,12 @@
 
 #include "celldb/engine/drop.h"
 #include "celldb/rpc/provision_order.h"
+#include "celldb/storage/catalog_inside.h"
 #include "celldb/storage/reader.h"
 
 #include <dlfcn.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #define NAMES     12
 #define NO_PARENT UINT32_MAX
@@ -22,7 +24,7 @@ static void setup(void)
 
 static void teardown(void)
 {
-	catalog_unref(follower);
+	catalog_free(follower);
 	base_deinit(&base);
 }
 
@@ -141,7 +143,7 @@ static void assert_as_loaded(struct catalog *catalog)
 	ck_assert_msg(strcmp(is, wanted) == 0, "%.900s\nnot\n%.900s", is, wanted);
 	free(is);
 	free(wanted);
-	catalog_unref(loaded);
+	catalog_free(loaded);
 }
 
 static uint32_t random_below(uint32_t n)
@@ -215,12 +217,14 @@ END_TEST
 START_TEST(table_outlives_its_drop_while_the_catalog_is_held)
 {
 	const struct catalog_table *table;
+	struct catalog_pin pin;
 
 	base_begin(&base);
 	tables_make(0, 2);
 	base_end(&base);
 	follow(follower);
-	table = catalog_by_name(catalog_ref(follower), false, "bank", "t1");
+	catalog_pin(follower, &pin);
+	table = catalog_by_name(follower, false, "bank", "t1");
 	base_begin(&base);
 	BASE_OK(&base, drop(1));
 	tables_make(2, 8);
@@ -233,7 +237,34 @@ START_TEST(table_outlives_its_drop_while_the_catalog_is_held)
 	base_end(&base);
 	follow(follower);
 	ck_assert_str_eq(table->schema->told->name, "t1");
-	catalog_unref(follower);
+	catalog_unpin(follower, &pin);
+}
+END_TEST
+
+/* The catalog is never without a pin, as under scans that overlap. */
+START_TEST(replaced_tables_are_freed_while_pins_overlap)
+{
+	const struct catalog_table *tables[2];
+	struct catalog_pin pins[2];
+
+	for (unsigned revision = 0; revision < 20; revision++) {
+		unsigned now = revision % 2, before = 1 - now;
+
+		base_begin(&base);
+		BASE_OK(&base, declare(0, NO_PARENT, revision));
+		base_end(&base);
+		follow(follower);
+		catalog_pin(follower, &pins[now]);
+		tables[now] = catalog_by_name(follower, false, "bank", "t0");
+		if (revision == 0)
+			continue;
+		ck_assert_uint_eq(follower->n_retired - follower->n_freed, 1);
+		ck_assert_uint_eq(strtoul(tables[before]->schema->told->doc, NULL, 10),
+				  revision - 1);
+		catalog_unpin(follower, &pins[before]);
+		ck_assert(list_is_empty(&follower->retired));
+	}
+	catalog_unpin(follower, &pins[1]);
 }
 END_TEST
 
@@ -313,6 +344,7 @@ int main(void)
 	tcase_add_test(tc, follows_changes_drops_and_undone_transactions);
 	tcase_add_test(tc, catches_up_with_more_changes_than_are_remembered);
 	tcase_add_test(tc, table_outlives_its_drop_while_the_catalog_is_held);
+	tcase_add_test(tc, replaced_tables_are_freed_while_pins_overlap);
 	tcase_add_test(tc, reader_finds_a_table_that_was_made_right_after_its_snapshot);
 	tcase_add_test(tc, parents_are_made_before_their_children);
 	return base_run(suite, tc);
