@@ -92,11 +92,6 @@ static int counts_write(struct draft *draft, struct cell_error *err)
 
 /* ---- rows and their index entries ----------------------------------------------------------- */
 
-static bool is_same(const struct layout_key *a, const struct layout_key *b)
-{
-	return a->len == b->len && memcmp(a->bytes, b->bytes, a->len) == 0;
-}
-
 /*
  * The entries of one side of ROW: those of `before` are taken out, those of `after` put in,
  * unless both sides have the same. All go before any come: rows may swap unique values.
@@ -105,18 +100,16 @@ static int entries(struct draft *draft, const struct draft_row *row, bool is_aft
 		   struct cell_error *err)
 {
 	const struct value *mine = is_after ? row->after : row->before;
-	const struct value *other = is_after ? row->before : row->after;
 
 	for (size_t i = 1; mine && i < row->table->n_indexes; i++) {
-		struct layout_key place, also;
-		int r = rows_index_key(row->table, i, mine, row->key, &place, err);
+		struct layout_key place;
+		int r;
 
-		if (r == 0 && other)
-			r = rows_index_key(row->table, i, other, row->key, &also, err);
+		if (draft_keeps_entry(row, i))
+			continue;
+		r = rows_index_key(row->table, i, mine, row->key, &place, err);
 		if (r < 0)
 			return r;
-		if (other && is_same(&place, &also))
-			continue;
 		r = is_after ? cell_store_put(draft->view->txn, layout_bytes(&place), row->key, err)
 			     : cell_store_delete(draft->view->txn, layout_bytes(&place), err);
 		if (r < 0)

@@ -171,6 +171,18 @@ void draft_change(struct draft *draft, struct draft_row *row, struct value *afte
 	draft->queue_last = &row->queue_next;
 }
 
+bool draft_keeps_entry(const struct draft_row *row, size_t index)
+{
+	const struct schema_key *key = &row->table->indexes[index].key;
+
+	if (!row->before || !row->after)
+		return false;
+	for (size_t i = 0; i < key->n; i++)
+		if (!value_equal(&row->before[key->columns[i]], &row->after[key->columns[i]]))
+			return false;
+	return true;
+}
+
 bool draft_puts(const struct draft *draft)
 {
 	for (const struct draft_row *row = draft->first; row; row = row->next)

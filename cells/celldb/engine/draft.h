@@ -75,6 +75,8 @@ void draft_fall_back(const struct schema_column *column, const struct draft_mome
 
 /* ROW will be AFTER (in the arena; NULL: it will not be). */
 void draft_change(struct draft *draft, struct draft_row *row, struct value *after);
+/* Whether ROW has the same entry in INDEX before and after the commit. */
+bool draft_keeps_entry(const struct draft_row *row, size_t index);
 /* Whether it stores any row, and does not only delete. */
 bool draft_puts(const struct draft *draft);
 /* The next changed row whose referrers have not been looked after; NULL at the end. */

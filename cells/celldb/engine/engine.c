@@ -224,6 +224,7 @@ static void undo(struct engine *engine)
 
 	engine->meta = engine->durable;
 	engine->log_begin.len = 0;
+	engine->log_oldest_us = 0;
 	answers_undo(engine->answers, engine->durable.version);
 	if (!engine->has_prepared)
 		return;
@@ -246,6 +247,12 @@ bool engine_give_way(struct engine *engine)
 	return is_new;
 }
 
+/* Whether the log keeps its first change, of AT_US. Those up to UNTIL_US are too old. */
+static bool log_keeps(const struct engine *engine, uint64_t at_us, uint64_t until_us)
+{
+	return engine->meta.log_entries <= engine->options.log_max && at_us > until_us;
+}
+
 /* Changes that are too many or too old. */
 static int log_trim(struct engine *engine, struct cell_error *err)
 {
@@ -259,7 +266,10 @@ static int log_trim(struct engine *engine, struct cell_error *err)
 	struct cell_store_cursor cursor;
 	int r;
 
-	engine->has_old = true;
+	engine->has_old = !log_keeps(engine, engine->log_oldest_us, until);
+	if (!engine->has_old)
+		return 0;
+	engine->log_oldest_us = 0;
 	/* What was deleted a moment ago is still passed, one by one, by who looks from before. */
 	if (!engine->log_begin.len)
 		layout_change(&engine->log_begin, 0, 0);
@@ -276,9 +286,10 @@ static int log_trim(struct engine *engine, struct cell_error *err)
 		if (!layout_read_change(key, &version, &n))
 			break;
 		r = record_change_decode(&change, value, err);
-		if (r == 0 && engine->meta.log_entries <= engine->options.log_max &&
-		    change.at_us > until)
+		if (r == 0 && log_keeps(engine, change.at_us, until)) {
 			engine->has_old = false;
+			engine->log_oldest_us = change.at_us;
+		}
 		if (r < 0 || !engine->has_old)
 			break;
 		(void)layout_append(&place, key.at, key.len);

@@ -41,6 +41,7 @@ struct engine {
 	bool has_prepared;          /* participants have changed */
 	bool has_altered;           /* the catalog has */
 	struct layout_key log_begin; /* it has none before; no length: not known */
+	uint64_t log_oldest_us;      /* when its first change was made; 0: not known */
 };
 
 /*

@@ -114,8 +114,9 @@ static void note_trouble(struct group *group, int status, const struct cell_erro
 
 	(void)pthread_mutex_lock(&group->writer.lock);
 	is_new = status < 0 && !group->trouble[0];
-	(void)snprintf(group->trouble, sizeof group->trouble, "%.159s",
-		       status < 0 ? err->text : "");
+	group->trouble[0] = '\0';
+	if (status < 0)
+		(void)snprintf(group->trouble, sizeof group->trouble, "%.159s", err->text);
 	(void)pthread_mutex_unlock(&group->writer.lock);
 	if (is_new)
 		cell_log(CELL_LOG_ERR, "group", "write_failed", "reason=\"%s\"",

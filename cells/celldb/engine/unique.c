@@ -83,7 +83,10 @@ static int uniques_check(struct draft *draft, struct claims *claims, const struc
 		struct layout_key place;
 		int r;
 
-		if (!rows_is_unique(row->table, i, values))
+		/* A kept entry is held already, and the store names its row to other claims.
+		 */
+		if (!rows_is_unique(row->table, i, values) ||
+		    (is_after && draft_keeps_entry(row, i)))
 			continue;
 		r = rows_index_key(row->table, i, values, row->key, &place, err);
 		if (r == 0)

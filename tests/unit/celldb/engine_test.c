@@ -107,6 +107,12 @@ START_TEST(unique_values_clash_but_may_be_swapped)
 	BASE_OK(&base, BASE_COMMIT(&base, PUT("1", "\"Bo\"", "5"), PUT("2", "\"Ada\"", "6")));
 	ck_assert_str_eq(get("1"), "1 \"Bo\" 5 NULL 10");
 	ck_assert_int_eq(BASE_COMMIT(&base, PUT("3", "\"Ada\"", "1")), CELL_ALREADY_EXISTS);
+	/* A row that changes and keeps its value still has it, in either order. */
+	ck_assert_int_eq(BASE_COMMIT(&base, PUT("1", "\"Bo\"", "7"), PUT("3", "\"Bo\"", "1")),
+			 CELL_ALREADY_EXISTS);
+	ck_assert_int_eq(BASE_COMMIT(&base, PUT("3", "\"Bo\"", "1"), PUT("1", "\"Bo\"", "7")),
+			 CELL_ALREADY_EXISTS);
+	ck_assert_str_eq(base.err.text, "account with id 3: another account has owner Bo");
 	/* A value that is given up is free in the same commit. */
 	BASE_OK(&base, BASE_COMMIT(&base, REMOVE("2"), PUT("3", "\"Ada\"", "1")));
 	ck_assert_uint_eq(base_entries(&base, 'R'), 2);

@@ -1,7 +1,8 @@
 /*
- * table_reads load | read: fill a table of the node's celldb, or read it by keys and by an
- * index. For counting what that costs: each kind of read runs in one call of counted(), and
- * between two calls of Tables.Count, at which celldb's count can be split.
+ * table_work load | use: fill a table of the node's celldb; or read it by keys, scan it by an
+ * index, and change it in transactions. For counting what that costs: each kind of work runs
+ * in one call of counted(), and between two calls of Tables.Count, which split celldb's
+ * count.
  */
 #include "accounts.h"
 
@@ -12,13 +13,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ROWS 1000
+#define ROWS      1000
+#define TRANSFERS 100
 
 static void must(struct cell_call *call, int err)
 {
 	if (!err)
 		return;
-	fprintf(stderr, "table_reads: %s\n", cell_error(call)->text);
+	fprintf(stderr, "table_work: %s\n", cell_error(call)->text);
 	exit(1);
 }
 
@@ -68,7 +70,7 @@ static void expect(bool is_true, const char *otherwise)
 {
 	if (is_true)
 		return;
-	fprintf(stderr, "table_reads: %s\n", otherwise);
+	fprintf(stderr, "table_work: %s\n", otherwise);
 	exit(1);
 }
 
@@ -97,10 +99,27 @@ static void scan_all(struct cell_call *call)
 	expect(n == ROWS, "a scan returned another number of rows");
 }
 
-static void counted(struct cell_call *call, void (*read)(struct cell_call *call))
+static void transfer_all(struct cell_call *call)
 {
-	read(call);
-	read(call);
+	struct cell_arena_mark mark = cell_mark(call);
+	struct account from, to;
+
+	for (unsigned i = 0; i < TRANSFERS; i++) {
+		must(call, cell_txn_begin(call));
+		must(call, account_get(call, ROWS - 1 - i, &from));
+		must(call, account_get(call, i, &to));
+		from.balance--;
+		to.balance++;
+		must(call, account_put(call, &from));
+		must(call, cell_txn_end(call, account_put(call, &to)));
+		cell_rewind(call, mark);
+	}
+}
+
+static void counted(struct cell_call *call, void (*work)(struct cell_call *call))
+{
+	work(call);
+	work(call);
 }
 
 static void split(struct cell_call *call)
@@ -110,7 +129,7 @@ static void split(struct cell_call *call)
 	must(call, cell_table_count(call, &account_table, &n));
 }
 
-static void read_all(struct cell_call *call)
+static void use(struct cell_call *call)
 {
 	/* Through this pointer it is not inlined, and callgrind finds it by its name. */
 	typeof(counted) *volatile run = counted;
@@ -122,14 +141,16 @@ static void read_all(struct cell_call *call)
 	split(call);
 	run(call, scan_all);
 	split(call);
+	run(call, transfer_all);
+	split(call);
 }
 
 int main(int argc, char **argv)
 {
 	struct cell_call *call;
 
-	if (argc != 2 || (strcmp(argv[1], "load") != 0 && strcmp(argv[1], "read") != 0)) {
-		fprintf(stderr, "usage: table_reads load | read\n");
+	if (argc != 2 || (strcmp(argv[1], "load") != 0 && strcmp(argv[1], "use") != 0)) {
+		fprintf(stderr, "usage: table_work load | use\n");
 		return 2;
 	}
 	call = cell_open("bank");
@@ -137,6 +158,6 @@ int main(int argc, char **argv)
 	if (strcmp(argv[1], "load") == 0)
 		load(call);
 	else
-		read_all(call);
+		use(call);
 	return cell_exit(call, 0);
 }
