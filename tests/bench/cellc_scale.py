@@ -109,14 +109,22 @@ def row(label: str, pairs: list[tuple[float, float]]) -> None:
 
 
 def report(small: Project, large: Project) -> None:
-    figures = {"wall ms": "wall_ms", "user+sys ms": "cpu_ms", "peak MiB": "peak_mib",
-               "page faults": "faults"}
+    figures = {
+        "wall ms": "wall_ms",
+        "user+sys ms": "cpu_ms",
+        "peak MiB": "peak_mib",
+        "page faults": "faults",
+    }
     print(f"a file among {small.n_files}, among {large.n_files}, and their ratio (target: 1.00)")
     print(" " * 34 + "".join(f"{title:>22}" for title in figures))
     for build, kind in small.samples:
-        row(f"{build}, {kind}",
-            [(small.median(build, kind, figure), large.median(build, kind, figure))
-             for figure in figures.values()])
+        row(
+            f"{build}, {kind}",
+            [
+                (small.median(build, kind, figure), large.median(build, kind, figure))
+                for figure in figures.values()
+            ],
+        )
     if not shutil.which("strace"):
         print("system calls are not counted: strace is not installed")
         return
