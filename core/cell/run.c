@@ -20,6 +20,9 @@
 /* The answer to "are you well?" of a cell that has just said that it is ready. */
 #define HEALTH_TIMEOUT_MS 2000
 #define EXIT_UNHEALTHY    8
+/* While the node still names an instance that has ended. */
+#define TRIES_MAX    50
+#define TRY_PAUSE_MS 20
 /* What is looked at of a log's end: a program's last words are a line. */
 #define LAST_BYTES 2048
 #define SAID       "; it said: "
@@ -272,23 +275,47 @@ static int spawn_fail(struct command *command, const char *cell, uint64_t since_
 	return command_fail(command, err, "%s", error.text);
 }
 
-static int spawn(struct command *command, const struct options *o, const char *cell,
-		 bool *ret_is_healthy)
+/*
+ * Find or start an instance, and check its health. The node may name one that was killed a
+ * moment ago. Then we ask again. An instance that we have started gets no second try.
+ */
+static int instance_await(struct command *command, const struct options *o, const char *cell,
+			  struct core_instance_info *instance, bool *ret_is_healthy)
 {
 	struct cell_call *call = command_call(command);
 	const struct core_spawn_request in = { .cell = cell, .only_if_none = !o->more };
-	struct out_progress progress = { .out = &command->err };
+	uint64_t began_ms = clock_ms(CLOCK_MONOTONIC);
+
+	for (unsigned tries = 1;; tries++) {
+		struct out_progress progress = { .out = &command->err };
+		bool is_older;
+		int err;
+
+		if (!command->opts.common.quiet)
+			out_progress(&progress, "starting %s", cell);
+		err = core_spawn(cell_within_ms(call, o->timeout_ns / 1000000), &in,
+				 instance);
+		out_progress_end(&progress);
+		if (err)
+			return err;
+		is_older =
+			instance->started_ms_ago > clock_ms(CLOCK_MONOTONIC) - began_ms + 1;
+		err = health_check(command, instance, ret_is_healthy);
+		if (!is_older || tries == TRIES_MAX ||
+		    (err != CELL_UNAVAILABLE && err != CELL_NOT_FOUND))
+			return err;
+		(void)cell_sleep_ms(call, TRY_PAUSE_MS);
+	}
+}
+
+static int spawn(struct command *command, const struct options *o, const char *cell,
+		 bool *ret_is_healthy)
+{
 	struct core_instance_info instance;
 	char age[OUT_NUMBER_SIZE];
 	uint64_t began_ns = clock_ns(CLOCK_REALTIME);
-	int err;
+	int err = instance_await(command, o, cell, &instance, ret_is_healthy);
 
-	if (!command->opts.common.quiet)
-		out_progress(&progress, "starting %s", cell);
-	err = core_spawn(cell_within_ms(call, o->timeout_ns / 1000000), &in, &instance);
-	out_progress_end(&progress);
-	if (err == 0)
-		err = health_check(command, &instance, ret_is_healthy);
 	if (err)
 		return spawn_fail(command, cell, began_ns, err);
 	if (!*ret_is_healthy) {

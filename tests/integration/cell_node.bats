@@ -387,6 +387,20 @@ without_cgroups() {
 	done
 }
 
+is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" -gt 0 ]; }
+
+@test "run starts another instance if the one that it finds is killed" {
+	cell -q up
+	old=$(cell run greeter --json | field .pid)
+	until_so 10 eval '! is_connected greeter'
+	kill -STOP "$old"
+	cell run greeter --json >"$dir/new" 3>&- &
+	until_so 10 is_connected greeter
+	kill -9 "$old"
+	wait $!
+	[ "$(field .pid <"$dir/new")" -ne "$old" ]
+}
+
 @test "run succeeds when the cell can be called, and is not run twice" {
 	cell -q up
 	run cell run greeter
