@@ -82,13 +82,21 @@ static void connect_certain(struct kernel *kernel, struct kernel_request *reques
 			       cell->name, request->instance_id, instance->n_held);
 }
 
+/* A caller may get an instance's goaway before we notice anything. */
+static bool is_dying(const struct kernel_instance *instance,
+		     const struct kernel_request *request)
+{
+	return instance->state == KERNEL_DRAINING ||
+	       (instance->state == KERNEL_READY && request_excludes(request, instance->id));
+}
+
 /* The new instance replaces a dying one, whose end must then start no other. */
-static void replace_dying(struct kernel_cell *cell)
+static void replace_dying(struct kernel_cell *cell, const struct kernel_request *request)
 {
 	struct kernel_instance *instance;
 
 	list_walk(instance, &cell->instances, struct kernel_instance, in_cell) {
-		if (instance->state != KERNEL_DRAINING || instance->was_asked_to_end ||
+		if (!is_dying(instance, request) || instance->was_asked_to_end ||
 		    instance->is_replaced)
 			continue;
 		instance->is_replaced = true;
@@ -103,7 +111,7 @@ static void connect_start(struct kernel *kernel, struct kernel_request *request,
 		request_fail(kernel, request);
 		return;
 	}
-	replace_dying(cell);
+	replace_dying(cell, request);
 	if (!kernel_cell_start(kernel, cell, &cell->supervise, now_ns)) {
 		request_refuse(kernel, request, -ENOMEM, "no memory to start %s", cell->name);
 		return;

@@ -1100,14 +1100,18 @@ START_TEST(who_has_no_pulse_or_may_hang_is_asked_nothing)
 }
 END_TEST
 
+/* The kernel notices the death first; and then a caller does. */
 START_TEST(one_death_has_one_successor)
 {
 	struct kernel_cell *bank = cell("bank", "");
 	struct kernel_instance *dying = running("bank");
-	struct kernel_request *request;
+	struct kernel_request *request = order(&owner, KERNEL_CONNECT, "bank");
 
-	kernel_instance_lost(&kernel, dying, now);
-	request = connect_to(&owner, "bank");
+	if (_i == 0)
+		kernel_instance_lost(&kernel, dying, now);
+	else
+		request->excluded[request->n_excluded++] = dying->id;
+	broker_submit(&kernel, request, now);
 	ready(spawned());
 	expect_granted(request);
 	ended(dying, false);
@@ -1983,7 +1987,7 @@ int main(void)
 	tcase_add_test(tc, a_part_of_the_node_always_comes_back);
 	tcase_add_test(tc, who_gives_no_sign_of_life_is_killed_and_started_again);
 	tcase_add_test(tc, who_has_no_pulse_or_may_hang_is_asked_nothing);
-	tcase_add_test(tc, one_death_has_one_successor);
+	tcase_add_loop_test(tc, one_death_has_one_successor, 0, 2);
 	tcase_add_test(tc, demand_starts_of_what_always_fails_end_too);
 	tcase_add_test(tc,
 		       a_lost_control_connection_takes_no_more_clients_and_ends_the_process);
