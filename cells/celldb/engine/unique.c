@@ -83,8 +83,7 @@ static int uniques_check(struct draft *draft, struct claims *claims, const struc
 		struct layout_key place;
 		int r;
 
-		/* A kept entry is held already, and the store names its row to other claims.
-		 */
+		/* A kept entry is held already. Other claims find it in the store. */
 		if (!rows_is_unique(row->table, i, values) ||
 		    (is_after && draft_keeps_entry(row, i)))
 			continue;
