@@ -31,11 +31,19 @@ static void manifest(struct scene *scene, const char *name, const char *program_
 	free(program);
 }
 
+/* A sanitizer's own memory counts against the limit. */
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+#define LIMITS "[limits]\nmemory = 8G\n"
+#else
+#define LIMITS ""
+#endif
+
 void database_cell_as(struct scene *scene, const char *name, const char *env)
 {
 	char rest[512];
 
-	snprintf(rest, sizeof rest, "[macros]\nnamespace = %s\n[uses]\ntxn = app\n[sandbox]\n%s",
+	snprintf(rest, sizeof rest,
+		 LIMITS "[macros]\nnamespace = %s\n[uses]\ntxn = app\n[sandbox]\n%s",
 		 strcmp(name, "celldb") == 0 ? "db" : name, env);
 	manifest(scene, name, "celldb", rest);
 }
