@@ -10,7 +10,7 @@
 #
 # Bounds are 15 % above. If you make one cheaper, lower its bound and its figure.
 
-# What table_work does in each part.
+# table_work reads so many rows in a part, and makes so many commits.
 ROWS=2000
 COMMITS=200
 

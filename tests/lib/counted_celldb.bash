@@ -1,6 +1,8 @@
 # A node whose celldb runs under callgrind. Each call of Tables.Count ends a part of the count,
 # which goes to $dir/out/celldb.N.
 
+load "$CELL_TOP/tests/lib/until"
+
 # counted_setup: makes $dir, with the programs celldb and celldb.sh; the second one counts
 counted_setup() {
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-counted.XXXXXX")
@@ -28,10 +30,7 @@ counted_start() {
 		"$1" >"$dir/celldb.cell"
 	cellcore --no-sandbox --rundir "$CELL_RUNDIR" --statedir "$dir/state" >"$dir/log" 2>&1 3>&- &
 	core=$!
-	until cell ps >/dev/null 2>&1; do
-		kill -0 "$core" || { cat "$dir/log"; return 1; }
-		sleep 0.02
-	done
+	until_so 30 cell ps >/dev/null 2>&1 || { cat "$dir/log"; return 1; }
 }
 
 counted_stop() {
