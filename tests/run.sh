@@ -170,6 +170,13 @@ run_tap() {
 	result "$name" "$n_ok" "$n_bad" "$n_skip"
 }
 
+# run_bats FILE[@VARIANT] [OPTION...]: a story that fails shows what its last `run` printed
+run_bats() {
+	story=$1
+	shift
+	run_tap "$story" bats --tap --print-output-on-failure "$@" "${story%.bats*}.bats"
+}
+
 run_program() {
 	limited "$limit" "$@"
 	counts=$(sed -nE 's/^.*: Checks: ([0-9]+), Failures: ([0-9]+), Errors: ([0-9]+).*$/\1 \2 \3/p' "$this.output" |
@@ -198,9 +205,9 @@ run() {
 	*) unset TEST_VARIANT ;;
 	esac
 	case $2 in
-	*.bats) run_tap "$2" bats --tap "$2" ;;
-	*.bats@etcd) run_tap "$2" bats --tap --filter-tags etcd "${2%@*}" ;;
-	*.bats@*) run_tap "$2" bats --tap --filter-tags languages "${2%@*}" ;;
+	*.bats) run_bats "$2" ;;
+	*.bats@etcd) run_bats "$2" --filter-tags etcd ;;
+	*.bats@*) run_bats "$2" --filter-tags languages ;;
 	*/conformance@*) run_tap "$2" /usr/bin/python3 -B "${2%@*}" ;;
 	*.sh) run_tap "$2" "$2" ;;
 	*/tests/fuzz/*) run_program "$2" "tests/fuzz/corpus/${2##*/}" ;;
