@@ -233,21 +233,41 @@ static enum supervise_verdict part_verdict(const struct kernel_cell *cell,
 	return SUPERVISE_RESTART;
 }
 
+static bool instance_was_asked(const struct kernel *kernel,
+			       const struct kernel_instance *instance)
+{
+	return instance->was_asked_to_end || kernel->is_stopping || !instance->cell->manifest;
+}
+
+static enum cell_restart cell_policy(const struct kernel *kernel,
+				     const struct kernel_cell *cell)
+{
+	if (kernel_cell_part(kernel, cell) && !kernel->is_stopping)
+		return CELL_RESTART_ALWAYS;
+	return cell->manifest ? cell->manifest->restart : CELL_RESTART_NEVER;
+}
+
+enum kernel_state kernel_instance_outlook(const struct kernel *kernel,
+					  const struct kernel_instance *instance)
+{
+	if (instance->state == KERNEL_DRAINING && !instance_was_asked(kernel, instance) &&
+	    cell_policy(kernel, instance->cell) != CELL_RESTART_NEVER)
+		return KERNEL_BACKOFF;
+	return instance->state;
+}
+
 /* Decide whether an ended instance is restarted, has failed, or is gone. */
 static void instance_verdict(struct kernel *kernel, struct kernel_instance *instance,
 			     const struct kernel_end *end, uint64_t now_ns)
 {
 	struct kernel_cell *cell = instance->cell;
 	struct supervise_end fate = {
-		.was_asked =
-			instance->was_asked_to_end || kernel->is_stopping || !cell->manifest,
+		.was_asked = instance_was_asked(kernel, instance),
 		.is_clean = end->is_clean,
 		.ready_ns = instance->ready_ns ? now_ns - instance->ready_ns : 0,
 	};
 	bool has_part = kernel_cell_part(kernel, cell) && !kernel->is_stopping;
-	enum cell_restart policy = has_part         ? CELL_RESTART_ALWAYS
-				   : cell->manifest ? cell->manifest->restart
-						    : CELL_RESTART_NEVER;
+	enum cell_restart policy = cell_policy(kernel, cell);
 	enum supervise_verdict verdict;
 	uint64_t restart_ns = 0;
 	bool is_replaced;

@@ -41,6 +41,9 @@ void kernel_instance_stop(struct kernel *kernel, struct kernel_instance *instanc
 /* KILL at once. The manifest says whether it is started again. */
 void kernel_instance_kill(struct kernel *kernel, struct kernel_instance *instance,
 			  const char *reason, uint64_t now_ns);
+/* Its state; but BACKOFF already while it dies and a restart may follow. */
+enum kernel_state kernel_instance_outlook(const struct kernel *kernel,
+					  const struct kernel_instance *instance);
 
 /* For step.c. It says that it is ready. False: it was not starting. */
 bool kernel_instance_ready(struct kernel *kernel, struct kernel_instance *instance,

@@ -68,14 +68,15 @@ static void cell_info(struct daemon *daemon, const struct kernel_cell *cell,
 		      struct core_cell_info *info)
 {
 	const struct kernel_instance *best = cell_best(cell);
+	enum kernel_state state =
+		best ? kernel_instance_outlook(&daemon->kernel, best) : KERNEL_GONE;
 
 	*info = (struct core_cell_info){
 		.name = cell->name,
 		.manifest = strlen(kernel_cell_path(cell)) <= CELL_PATH_SHOWN
 				    ? kernel_cell_path(cell)
 				    : "",
-		.state = best ? (enum core_instance_state)best->state
-			      : CORE_INSTANCE_STATE_GONE,
+		.state = (enum core_instance_state)state,
 		.instances = kernel_cell_running(cell),
 		.restarts = cell->restarts,
 		.reason = cell->broken.code < 0     ? cell->broken.text

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Macros, coordinated: real providers of all manners, asked by a client that stands for cellc.
 
+load "$CELL_TOP/tests/lib/until"
 load "$CELL_TOP/tests/lib/untraced"
 
 setup() {
@@ -214,6 +215,20 @@ asked() {
 static inline int s_beta(void) { return 1; }" ]
 	run macro_client plan "struct s" 'alpha::bad("die-plan")'
 	[ "$output" = "error: 1: alpha: cell 'alpha' ended before it had answered" ]
+}
+
+@test "a provider that is still dying is not taken for a stopped one" {
+	provider alpha
+	pid=$(cell ps alpha --json | jq '.instances[0].pid')
+	# With its sandbox stopped, the node sees the exit only a second after the death.
+	sandbox=$(($(ps -o ppid= "$pid")))
+	[ "$sandbox" -ne "$core" ]
+	kill -STOP "$sandbox"
+	kill -9 "$pid"
+	until_so 10 eval "! cell ps alpha | grep -q 'ready *$pid '"
+	run macro_client expand "struct s" 'alpha::add'
+	# A busy machine may not restart it within the macro cell's 2 s.
+	[[ $output == *"int s_alpha(void)"* || $output == *"did not answer within"* ]]
 }
 
 @test "garbage and nonsense are named and harm nobody" {

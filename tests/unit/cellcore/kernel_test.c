@@ -1122,6 +1122,30 @@ START_TEST(one_death_has_one_successor)
 }
 END_TEST
 
+START_TEST(a_dying_instance_counts_as_waiting_if_it_may_come_back)
+{
+	static const struct {
+		const char *manifest;
+		bool is_retired;
+		enum kernel_state outlook;
+	} cases[] = {
+		{ "", false, KERNEL_BACKOFF },
+		{ "restart = always\n", true, KERNEL_DRAINING },
+		{ "restart = never\n", false, KERNEL_DRAINING },
+	};
+	struct kernel_instance *dying;
+
+	(void)cell("bank", cases[_i].manifest);
+	dying = running("bank");
+	ck_assert_int_eq(kernel_instance_outlook(&kernel, dying), KERNEL_READY);
+	if (cases[_i].is_retired)
+		kernel_instance_retire(&kernel, dying, 0, false, "retired", now);
+	kernel_instance_lost(&kernel, dying, now);
+	ck_assert_int_eq(kernel_instance_outlook(&kernel, dying), cases[_i].outlook);
+	all_end();
+}
+END_TEST
+
 START_TEST(demand_starts_of_what_always_fails_end_too)
 {
 	cell("bank", "restart = never\n");
@@ -1988,6 +2012,7 @@ int main(void)
 	tcase_add_test(tc, who_gives_no_sign_of_life_is_killed_and_started_again);
 	tcase_add_test(tc, who_has_no_pulse_or_may_hang_is_asked_nothing);
 	tcase_add_loop_test(tc, one_death_has_one_successor, 0, 2);
+	tcase_add_loop_test(tc, a_dying_instance_counts_as_waiting_if_it_may_come_back, 0, 3);
 	tcase_add_test(tc, demand_starts_of_what_always_fails_end_too);
 	tcase_add_test(tc,
 		       a_lost_control_connection_takes_no_more_clients_and_ends_the_process);
