@@ -284,6 +284,22 @@ START_TEST(the_log_keeps_to_its_limit)
 }
 END_TEST
 
+/* The commit that fills the store trims the log first, and is then undone. */
+START_TEST(an_undone_trim_is_done_again)
+{
+	uint64_t before;
+
+	base.max_bytes = 4u << 20;
+	base_reopen(&base);
+	for (unsigned n = 1; write_many(TABLE_WRITE_KIND_PUT, n, 100) == 0; n += 100)
+		base.now_us += 2 * 3600 * 1000000ll;
+	ck_assert_int_eq(base.err.code, CELL_RESOURCE_EXHAUSTED);
+	before = base.engine->durable.log_entries;
+	BASE_OK(&base, write_many(TABLE_WRITE_KIND_DELETE, 1, 1));
+	ck_assert_uint_lt(base.engine->durable.log_entries, before);
+}
+END_TEST
+
 /* Deleting goes on, and what was deleted makes room: the log gives way. */
 START_TEST(a_full_store_can_be_emptied)
 {
@@ -680,6 +696,7 @@ int main(void)
 	tcase_add_test(tc, range_that_was_read_has_no_phantoms);
 	tcase_add_test(tc, mark_from_before_the_log_is_not_believed);
 	tcase_add_test(tc, the_log_keeps_to_its_limit);
+	tcase_add_test(tc, an_undone_trim_is_done_again);
 	tcase_add_test(tc, a_full_store_can_be_emptied);
 	tcase_add_test(tc, repeated_commit_is_answered_as_before);
 	tcase_add_test(tc, answers_of_ten_minutes_ago_are_given_up);
