@@ -24,7 +24,7 @@ teardown_file() {
 }
 
 setup() {
-	[ -n "${original:-}" ] || skip "what users build has no sanitizer"
+	skip_if_sanitized
 	providers
 	project "$dir/bank"
 }

@@ -2,12 +2,12 @@
 # cell db, over tables of every type: what people type, what programs read, and what is said of
 # mistakes.
 
+load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/node"
 
 setup_file() {
-	! grep -q -e -fsanitize= "$CELL_BUILD/flags" ||
-		skip "what users build has no sanitizer"
+	! has_sanitizer || return 0
 	node_start
 	export dir core
 	cell -q run celldb
@@ -47,6 +47,7 @@ teardown_file() {
 }
 
 setup() {
+	skip_if_sanitized
 	cd "$dir" || return
 }
 

@@ -2,12 +2,12 @@
 # A store that the first release wrote, killed while its journal had what the map had not: this
 # one opens it whole. store-1/library.c is what its tables were declared by.
 
+load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/node"
 
 setup() {
-	! grep -q -e -fsanitize= "$CELL_BUILD/flags" ||
-		skip "what users build has no sanitizer"
+	skip_if_sanitized
 	node_start
 	# The folder is another user's if the node is root's.
 	cell -q run celldb

@@ -1,12 +1,12 @@
 #!/usr/bin/env bats
 # cell db by hand: many rows at once, in any order, to and from spreadsheets; tables that go.
 
+load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/node"
 
 setup_file() {
-	! grep -q -e -fsanitize= "$CELL_BUILD/flags" ||
-		skip "what users build has no sanitizer"
+	! has_sanitizer || return 0
 	node_start
 	export dir core
 	cell -q run celldb
@@ -39,6 +39,7 @@ teardown_file() {
 }
 
 setup() {
+	skip_if_sanitized
 	cd "$dir" || return
 	cell -q db delete pet --where true
 	cell -q db delete owner --where true

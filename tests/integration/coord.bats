@@ -4,7 +4,7 @@
 load "$CELL_TOP/tests/lib/coord"
 
 setup_file() {
-	postgres_skip
+	has_postgres || return 0
 	coord_build
 	coord_node_start
 	worker hold early </dev/null 2>"$project/early" || echo "exit $?" >>"$project/early"
@@ -25,7 +25,11 @@ teardown_file() {
 	rm -rf "${project:-}"
 }
 
-setup() { cd "$BATS_TEST_TMPDIR" || return; }
+setup() {
+	postgres_skip
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
 teardown() { workers_end; }
 
 # together N METHOD JSON: so many calls of jobs at once; prints their replies

@@ -35,13 +35,14 @@ cluster_wait() {
 }
 
 setup_file() {
-	postgres_skip
+	has_postgres || return 0
 	coord_build
 }
 
 teardown_file() { rm -rf "${project:-}"; }
 
 setup() {
+	postgres_skip
 	cd "$BATS_TEST_TMPDIR" || return
 	mesh_start_apart 3
 	cluster_start

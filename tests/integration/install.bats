@@ -3,12 +3,11 @@
 
 bats_require_minimum_version 1.5.0
 
+load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/untraced"
 
 setup_file() {
-	case $CELL_BUILD in
-	*-address | *-undefined | *-thread) skip "a sanitized library wants a sanitized program" ;;
-	esac
+	! has_sanitizer || return 0
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-install.XXXXXX")
 	prefix=$dir/prefix
 	libdir=$prefix/lib/multiarch
@@ -16,8 +15,10 @@ setup_file() {
 	tree install PREFIX="$prefix" LIBDIR="$libdir" 3>&-
 }
 
+setup() { skip_if_sanitized; }
+
 teardown() {
-	"$prefix/bin/cell" -q down 2>/dev/null || true
+	[ -z "${prefix:-}" ] || "$prefix/bin/cell" -q down 2>/dev/null || true
 }
 
 teardown_file() {

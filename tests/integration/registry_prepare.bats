@@ -2,6 +2,7 @@
 # cell build and cell up in a project that names packages.
 
 bats_require_minimum_version 1.5.0
+load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/registry"
 load "$CELL_TOP/tests/lib/until"
@@ -54,7 +55,7 @@ library() {
 }
 
 @test "a project of cell new is published, and one of --app calls it and is reproducible" {
-	! grep -q -e -fsanitize= "$CELL_BUILD/flags" || skip "what users build has no sanitizer"
+	skip_if_sanitized
 	(cd packages && cell new parrot && cell new --app shop)
 	cell registry init packages/parrot
 	package_publish parrot

@@ -2,6 +2,7 @@
 # cellc takes answers from a provider of a package only if the user trusts its key.
 
 bats_require_minimum_version 1.5.0
+load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/registry"
 
@@ -72,7 +73,7 @@ key_shown() { cell macro list --json | jq -r --arg cell "$1" '.[] | select(.cell
 }
 
 @test "a project moves from a local provider to its published release" {
-	! grep -q -e -fsanitize= "$CELL_BUILD/flags" || skip "what users build has no sanitizer"
+	skip_if_sanitized
 	index_new public
 	become alice public
 	source=$REGISTRY/packages/shout

@@ -10,11 +10,14 @@
 # has_sanitizer: whether this build has one
 has_sanitizer() { [[ $(<"$CELL_BUILD/flags") == *-fsanitize=* ]]; }
 
+# skip_if_sanitized: for setup or a test. In setup_file, bats 1.8 takes a skip for a failure.
+skip_if_sanitized() { ! has_sanitizer || skip "what users build has no sanitizer"; }
+
 # compile_setup: set $flags, $libs, and $main for a program without a main of its own. Skips the
 # test under a sanitizer. In setup_file, say `local flags` first: bats has a variable of that name.
 # shellcheck disable=SC2034 # the tests use them
 compile_setup() {
-	! has_sanitizer || skip "what users build has no sanitizer"
+	skip_if_sanitized
 	flags="-std=gnu2x -Wall -Wextra -Werror -I$CELL_BUILD/include -I$CELL_BUILD/gen"
 	main=$CELL_BUILD/lib/libcell-main.a
 	libs="-Wl,--strip-debug $CELL_BUILD/lib/libcell.a -lev"
