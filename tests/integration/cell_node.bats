@@ -357,7 +357,7 @@ without_cgroups() {
 		trap 'cell -q down --force' EXIT
 		printf '[node]\nlog =\nresolver =\ngateway =\n' >"$CELL_RUNDIR/node.conf"
 		cell -q up --no-sandbox
-		! cell -q run "$dir/leaver.cell"
+		if cell -q run "$dir/leaver.cell"; then exit 1; fi
 		read -r with apart <"$dir/leaver.pids"
 		while kill -0 "$with"; do sleep 0.01; done
 		kill -0 "$apart"
