@@ -293,16 +293,23 @@ await_answers() { until_so 30 has_answers $(($(answers) + $1)); }
 	[ "$(etcd_ctl get --prefix --keys-only /cell/ | grep -c plain)" -eq 1 ]
 }
 
+# refused: consensus does not start. The node tries no restart while we change the settings.
+refused() {
+	cell -q enable consensus
+	run ! cell run consensus
+	cell -q disable consensus
+}
+
 @test "a mistake in the settings stops the cell, and is named" {
 	etcd_scheme=https etcd_plan 1
 	etcd_conf 'prefx = /a/'
-	run ! cell run consensus
+	refused
 	[[ $output == *"consensus.conf:3: "*"did you mean 'prefix'"* ]]
 	etcd_conf 'ca-file = missing.pem'
-	run ! cell run consensus
+	refused
 	[[ $output == *"ca-file 'missing.pem'"* ]]
 	etcd_conf 'user = a' 'password = b'
 	chmod 644 "$CELL_STATEDIR/consensus/consensus.conf"
-	run ! cell run consensus
+	refused
 	[[ $output == *"chmod 600"* ]]
 }
