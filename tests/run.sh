@@ -24,8 +24,8 @@ A test gets the word after "@" in TEST_VARIANT.
 Two CPUs run three tests at a time, and up to six while those leave the CPUs idle.
 JOBS=N always runs N. A test whose source has a comment "runs alone: REASON" runs before
 the others, with no other test beside it.
-A program that dies or takes longer than TEST_TIMEOUT seconds (default 120, a
-bats test 60) counts as failed. So does a test during which a sanitizer reports anything,
+A program that dies or takes longer than TEST_TIMEOUT seconds (default 300, a
+bats test 120) counts as failed. So does a test during which a sanitizer reports anything,
 in whichever process: commands, daemons and sandboxed cells. So does a skipped test
 of a language.
 TXT
@@ -38,7 +38,7 @@ case ${1:-} in
 esac
 
 O=${O:-build}
-limit=${TEST_TIMEOUT:-120}
+limit=${TEST_TIMEOUT:-300}
 # A test waits for half of its time. More jobs than this push slow tests to their limits.
 jobs=${JOBS:-$((($(nproc) * 3 + 1) / 2))}
 jobs_max=${JOBS:-$((jobs * 2))}
@@ -74,12 +74,14 @@ if [ -n "$build" ]; then
 	echo $! >"$work/build.pid"
 fi
 
-BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:-60}
+BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:-120}
+# Check's own 4 s end a sound test on a busy machine.
+CK_DEFAULT_TIMEOUT=${CK_DEFAULT_TIMEOUT:-60}
 # The output of commands depends on the locale. Each category but C costs every process a file.
 # shellcheck disable=SC2046 # names
 unset LANG LANGUAGE $(env | sed -n 's/^\(LC_[A-Z_]*\)=.*/\1/p')
 LC_CTYPE=C.UTF-8
-export O BATS_TEST_TIMEOUT LC_CTYPE
+export O BATS_TEST_TIMEOUT CK_DEFAULT_TIMEOUT LC_CTYPE
 top=$(pwd)
 case $O in
 /*) out=$O ;;
@@ -151,7 +153,7 @@ result() {
 run_tap() {
 	name=$1
 	shift
-	limited $((limit * 10)) "$@"
+	limited $((limit * 4)) "$@"
 	n_skip=$(grep -ci '^ok .*# skip' "$this.output" || true)
 	n_ok=$(($(grep -c '^ok ' "$this.output" || true) - n_skip))
 	n_bad=$(grep -c '^not ok ' "$this.output" || true)

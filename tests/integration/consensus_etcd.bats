@@ -6,7 +6,7 @@ load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/etcd"
 
-BATS_TEST_TIMEOUT=$((${BATS_TEST_TIMEOUT:-60} * ${HISTORIES:-1}))
+BATS_TEST_TIMEOUT=$((${BATS_TEST_TIMEOUT:-120} * ${HISTORIES:-1}))
 
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return

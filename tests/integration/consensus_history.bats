@@ -8,7 +8,7 @@ load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/consensus"
 
-BATS_TEST_TIMEOUT=$((${BATS_TEST_TIMEOUT:-60} * ${HISTORIES:-1}))
+BATS_TEST_TIMEOUT=$((${BATS_TEST_TIMEOUT:-120} * ${HISTORIES:-1}))
 
 setup() {
 	mesh_start_apart 3

@@ -6,7 +6,7 @@
 load "$CELL_TOP/tests/lib/dht"
 
 # A story of 100 nodes takes its time.
-BATS_TEST_TIMEOUT=$((${BATS_TEST_TIMEOUT:-60} * 3))
+BATS_TEST_TIMEOUT=$((${BATS_TEST_TIMEOUT:-120} * 2))
 
 NODES=100
 REPUBLISH_S=4

@@ -7,9 +7,6 @@ load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/registry"
 load "$CELL_TOP/tests/lib/until"
 
-# The first story publishes thirteen releases and compiles a cell three times.
-BATS_TEST_TIMEOUT=$((2 * ${BATS_TEST_TIMEOUT:-60}))
-
 # The node is carol's. Nobody else can enter her home.
 setup() {
 	registry_start

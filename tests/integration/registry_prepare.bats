@@ -7,9 +7,6 @@ load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/registry"
 load "$CELL_TOP/tests/lib/until"
 
-# One story compiles a cell twice and an app three times.
-BATS_TEST_TIMEOUT=$((2 * ${BATS_TEST_TIMEOUT:-60}))
-
 setup() {
 	registry_start
 	index_new public

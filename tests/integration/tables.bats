@@ -6,9 +6,7 @@ load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/postgres"
 
-# Calls one after the other, each through three processes, take their time on a busy machine.
-# DEPOSITS=2500 INCREMENTS=10000 is the whole of it.
-BATS_TEST_TIMEOUT=${TABLES_TIMEOUT:-120}
+# DEPOSITS=2500 INCREMENTS=10000 runs the full size. Raise BATS_TEST_TIMEOUT for that.
 
 setup() {
 	compile_setup

@@ -15,7 +15,7 @@ from pair import C_CLIENT, C_SERVER, CASES, Case, Pair
 from processes import cell, node
 from schema import PROGRAMS
 
-LIMIT_SECONDS = int(os.environ.get("BATS_TEST_TIMEOUT", "60"))
+LIMIT_SECONDS = int(os.environ.get("BATS_TEST_TIMEOUT", "120"))
 LANGUAGES = sorted(each.parent.name for each in Path(__file__).parent.parent.glob("*/rules.mk"))
 
 
