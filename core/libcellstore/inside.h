@@ -38,7 +38,7 @@ struct cell_store {
 			       */
 	unsigned n_writes;
 
-	pthread_mutex_t lock; /* of the two below */
+	pthread_mutex_t lock; /* of the two below; see snapshot.h */
 	MDB_txn *spare[STORE_SPARE_MAX];
 	unsigned n_spare;
 	atomic_uint readers;

@@ -12,6 +12,7 @@
 #include "journal.h"
 #include "recent.h"
 #include "room.h"
+#include "snapshot.h"
 #include "txn.h"
 
 /* How long a commit is in memory alone, so that later readers find little there. */
@@ -92,7 +93,7 @@ static int map_commit(struct cell_store *store, MDB_txn *txn, const struct cell_
 	int rc = owner ? room_check(store, txn, owner->makes_room) : 0;
 
 	if (rc == 0)
-		rc = mdb_txn_commit(txn);
+		rc = snapshot_commit(store, txn);
 	else
 		mdb_txn_abort(txn);
 	if (rc == 0)
@@ -351,14 +352,7 @@ static int view_take(struct cell_store *store, bool is_write, struct cell_store_
 	int rc;
 
 	pthread_mutex_lock(&store->lock);
-	if (store->n_spare) {
-		map = store->spare[--store->n_spare];
-		rc = mdb_txn_renew(map);
-		if (rc)
-			mdb_txn_abort(map);
-	} else {
-		rc = mdb_txn_begin(store->env, NULL, MDB_RDONLY, &map);
-	}
+	rc = snapshot_begin(store, &map);
 	active = is_write || store->active_since_ns ? store->active : NULL;
 	if (rc == 0) {
 		*txn = (struct cell_store_txn){ .store = store,
@@ -378,19 +372,12 @@ static int view_take(struct cell_store *store, bool is_write, struct cell_store_
 static void view_drop(struct cell_store_txn *txn)
 {
 	struct cell_store *store = txn->store;
-	MDB_txn *map = txn->handle;
 
-	mdb_txn_reset(map);
 	pthread_mutex_lock(&store->lock);
 	recent_unref(txn->recent[0]);
 	recent_unref(txn->recent[1]);
-	if (store->n_spare < STORE_SPARE_MAX) {
-		store->spare[store->n_spare++] = map;
-		map = NULL;
-	}
+	snapshot_end(store, txn->handle);
 	pthread_mutex_unlock(&store->lock);
-	if (map)
-		mdb_txn_abort(map);
 	txn->handle = NULL;
 }
 

@@ -9,6 +9,7 @@
 #include "recent.h"
 #include "room.h"
 #include "settle.h"
+#include "snapshot.h"
 #include "txn.h"
 
 /* Write transactions between two looks for readers that died without letting go. */
@@ -71,31 +72,6 @@ int txn_fail_key(struct cell_store_txn *txn, struct cell_store_bytes key,
 	return txn_fail(txn, text.code, err, &text);
 }
 
-/* One that was let go and kept, or NULL. */
-static MDB_txn *spare_take(struct cell_store *store)
-{
-	MDB_txn *spare = NULL;
-
-	pthread_mutex_lock(&store->lock);
-	if (store->n_spare)
-		spare = store->spare[--store->n_spare];
-	pthread_mutex_unlock(&store->lock);
-	return spare;
-}
-
-static void spare_give(struct cell_store *store, MDB_txn *txn)
-{
-	mdb_txn_reset(txn);
-	pthread_mutex_lock(&store->lock);
-	if (store->n_spare < STORE_SPARE_MAX) {
-		store->spare[store->n_spare++] = txn;
-		txn = NULL;
-	}
-	pthread_mutex_unlock(&store->lock);
-	if (txn)
-		mdb_txn_abort(txn);
-}
-
 /* LMDB's own table may be larger: a file of it that is there already stays as it is. */
 static bool reader_count(struct cell_store *store)
 {
@@ -106,26 +82,32 @@ static bool reader_count(struct cell_store *store)
 	return false;
 }
 
-static int read_begin(struct cell_store *store, MDB_txn **ret_txn)
+/* In a store without a journal. Ends OLD first, unless it is NULL. Returns LMDB's result. */
+static int read_begin(struct cell_store *store, MDB_txn *old, struct cell_store_txn *ret_txn)
 {
-	MDB_txn *txn = spare_take(store);
+	MDB_txn *txn;
 	int rc;
 
-	if (txn) {
-		rc = mdb_txn_renew(txn);
-		if (rc)
-			mdb_txn_abort(txn);
-	} else {
-		rc = mdb_txn_begin(store->env, NULL, MDB_RDONLY, &txn);
-	}
-	*ret_txn = txn;
+	pthread_mutex_lock(&store->lock);
+	if (old)
+		snapshot_end(store, old);
+	rc = snapshot_begin(store, &txn);
+	pthread_mutex_unlock(&store->lock);
+	if (rc == 0)
+		*ret_txn = (struct cell_store_txn){ .store = store, .handle = txn };
 	return rc;
+}
+
+static void read_end(struct cell_store_txn *txn)
+{
+	pthread_mutex_lock(&txn->store->lock);
+	snapshot_end(txn->store, txn->handle);
+	pthread_mutex_unlock(&txn->store->lock);
 }
 
 int cell_store_read(struct cell_store *store, struct cell_store_txn *ret_txn,
 		    struct cell_error *err)
 {
-	MDB_txn *txn = NULL;
 	int rc;
 
 	if (!reader_count(store))
@@ -133,15 +115,13 @@ int cell_store_read(struct cell_store *store, struct cell_store_txn *ret_txn,
 	if (store->has_journal)
 		rc = settle_read(store, ret_txn);
 	else
-		rc = read_begin(store, &txn);
+		rc = read_begin(store, NULL, ret_txn);
 	if (rc) {
 		atomic_fetch_sub_explicit(&store->readers, 1, memory_order_relaxed);
 		if (rc == MDB_PANIC && store_broken(err, store))
 			return store_broken(err, store);
 		return store_fail(err, store, rc, "reading");
 	}
-	if (!store->has_journal)
-		*ret_txn = (struct cell_store_txn){ .store = store, .handle = txn };
 	return 0;
 }
 
@@ -187,7 +167,7 @@ int cell_store_commit(struct cell_store_txn *txn, struct cell_error *err)
 		return settle_commit(txn, err);
 	rc = room_check(txn->store, txn->handle, txn->makes_room);
 	if (rc == 0)
-		rc = mdb_txn_commit(txn->handle);
+		rc = snapshot_commit(txn->store, txn->handle);
 	else
 		mdb_txn_abort(txn->handle);
 	txn->handle = NULL;
@@ -223,7 +203,7 @@ void cell_store_abort(struct cell_store_txn *txn)
 	else if (txn->is_write)
 		mdb_txn_abort(txn->handle);
 	else
-		spare_give(txn->store, txn->handle);
+		read_end(txn);
 	txn->handle = NULL;
 }
 
@@ -242,12 +222,9 @@ int cell_store_renew(struct cell_store_txn *txn, struct cell_error *err)
 		cell_store_abort(txn);
 		return cell_store_read(store, txn, err);
 	}
-	txn->failed = 0;
-	mdb_txn_reset(txn->handle);
-	rc = mdb_txn_renew(txn->handle);
+	rc = read_begin(txn->store, txn->handle, txn);
 	if (rc == 0)
 		return 0;
-	mdb_txn_abort(txn->handle);
 	txn->handle = NULL;
 	atomic_fetch_sub_explicit(&txn->store->readers, 1, memory_order_relaxed);
 	return store_fail(err, txn->store, rc, "reading");

@@ -12,8 +12,11 @@ void stored_init(struct stored *stored)
 {
 	/* In memory, where that is possible: what is synced is the tests' business, not the
 	 * disk's. */
-	const char *base = access("/dev/shm", W_OK | X_OK) == 0 ? "/dev/shm" : "/tmp";
+	stored_init_in(stored, access("/dev/shm", W_OK | X_OK) == 0 ? "/dev/shm" : "/tmp");
+}
 
+void stored_init_in(struct stored *stored, const char *base)
+{
 	*stored = (struct stored){ .store = NULL };
 	snprintf(stored->root, sizeof stored->root, "%s/cell-store-XXXXXX", base);
 	ck_assert_ptr_nonnull(mkdtemp(stored->root));

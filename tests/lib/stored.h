@@ -12,6 +12,8 @@ struct stored {
 };
 
 void stored_init(struct stored *stored);
+/* The same, in the folder BASE. */
+void stored_init_in(struct stored *stored, const char *base);
 /* Closes, and removes the folder. */
 void stored_deinit(struct stored *stored);
 

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -450,16 +451,30 @@ START_TEST(a_backup_is_a_store_without_holes)
 }
 END_TEST
 
+#define PAIRS   400
+#define READERS 16
+
 static atomic_bool is_written;
+
+/* A busy machine stops a reader anywhere, and for some commits. */
+static void preempt(int signal)
+{
+	int saved = errno;
+
+	(void)signal;
+	(void)nanosleep(&(struct timespec){ .tv_nsec = 3000000 }, NULL);
+	errno = saved;
+}
 
 /* Both values are of one commit, and no commit is older than one that was seen before. */
 static void *read_pairs(void *unused)
 {
-	unsigned last = 0, bad = 0;
+	unsigned last = 0;
+	const char *bad = NULL;
 	struct cell_store_txn txn;
 
 	(void)unused;
-	while (!atomic_load(&is_written) || last < 300) {
+	while (!atomic_load(&is_written) || last < PAIRS) {
 		struct cell_store_bytes a, b;
 		unsigned x, y;
 
@@ -469,23 +484,30 @@ static void *read_pairs(void *unused)
 		    cell_store_get(&txn, stored_text("b"), &b, NULL) == 0) {
 			memcpy(&x, a.at, sizeof x);
 			memcpy(&y, b.at, sizeof y);
-			bad += x != y || x < last;
+			if (x != y || x < last)
+				bad = x != y ? "a half commit"
+					     : "an older commit than before";
 			last = x;
 		}
 		cell_store_abort(&txn);
 	}
-	return bad ? (void *)"a half commit" : NULL;
+	return (void *)bad;
 }
 
 START_TEST(readers_in_other_threads_see_whole_commits)
 {
-	pthread_t threads[4];
+	pthread_t threads[READERS];
 	void *what;
 
+	/* On a disk, a commit is half done for long enough to be met. */
+	stored_deinit(&s);
+	stored_init_in(&s, "/tmp");
+	stored_open(&s, 0);
 	atomic_store(&is_written, false);
-	for (size_t i = 0; i < 4; i++)
+	(void)signal(SIGUSR1, preempt);
+	for (size_t i = 0; i < READERS; i++)
 		ck_assert_int_eq(pthread_create(&threads[i], NULL, read_pairs, NULL), 0);
-	for (unsigned i = 1; i <= 300; i++) {
+	for (unsigned i = 1; i <= PAIRS; i++) {
 		struct cell_store_bytes value = { &i, sizeof i };
 		struct cell_store_txn txn;
 
@@ -493,9 +515,10 @@ START_TEST(readers_in_other_threads_see_whole_commits)
 		ck_ok(cell_store_put(&txn, stored_text("a"), value, &s.err));
 		ck_ok(cell_store_put(&txn, stored_text("b"), value, &s.err));
 		ck_ok(cell_store_commit(&txn, &s.err));
+		(void)pthread_kill(threads[i % READERS], SIGUSR1);
 	}
 	atomic_store(&is_written, true);
-	for (size_t i = 0; i < 4; i++) {
+	for (size_t i = 0; i < READERS; i++) {
 		ck_assert_int_eq(pthread_join(threads[i], &what), 0);
 		ck_assert_msg(what == NULL, "%s", (const char *)what);
 	}

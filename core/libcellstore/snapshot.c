@@ -1,0 +1,31 @@
+#include "snapshot.h"
+
+int snapshot_begin(struct cell_store *store, MDB_txn **ret_txn)
+{
+	int rc;
+
+	if (!store->n_spare)
+		return mdb_txn_begin(store->env, NULL, MDB_RDONLY, ret_txn);
+	*ret_txn = store->spare[--store->n_spare];
+	rc = mdb_txn_renew(*ret_txn);
+	if (rc)
+		mdb_txn_abort(*ret_txn);
+	return rc;
+}
+
+void snapshot_end(struct cell_store *store, MDB_txn *txn)
+{
+	if (store->n_spare == STORE_SPARE_MAX) {
+		mdb_txn_abort(txn);
+		return;
+	}
+	mdb_txn_reset(txn);
+	store->spare[store->n_spare++] = txn;
+}
+
+int snapshot_commit(struct cell_store *store, MDB_txn *txn)
+{
+	pthread_mutex_lock(&store->lock);
+	pthread_mutex_unlock(&store->lock);
+	return mdb_txn_commit(txn);
+}
