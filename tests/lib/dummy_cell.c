@@ -228,6 +228,12 @@ static void serve(size_t i)
 		link_close(i);
 }
 
+/* cellcore reads nothing while it has a queue for us. So we must never wait to write. */
+static bool control_has_room(void)
+{
+	return poll(&(struct pollfd){ .fd = control.fd, .events = POLLOUT }, 1, 0) == 1;
+}
+
 static void run(void)
 {
 	static struct pollfd at[LINKS_MAX + 1];
@@ -246,7 +252,7 @@ static void run(void)
 		if (at[0].revents & POLLHUP)
 			exit(1);
 		for (size_t i = n; i-- > 0;)
-			if (at[i + 1].revents)
+			if (at[i + 1].revents && control_has_room())
 				serve(i);
 	}
 }
