@@ -364,12 +364,15 @@ static void break_for(struct connection *conn, int r, const struct cell_error *e
 	connection_break(conn, CELL_UNAVAILABLE, err->text);
 }
 
-/* A peer that does not take its answers asks nothing more of us. */
+/*
+ * A client that does not take its answers asks nothing more of us. cellcore treats us in the
+ * same way, so we must always read what it sends.
+ */
 static bool is_choked(const struct connection *conn)
 {
 	if (CELL_LIKELY(!conn->pauses && !conn->n_outgoing))
 		return false;
-	return conn->role != CONNECTION_CLIENT &&
+	return conn->role == CONNECTION_SERVER &&
 	       (conn->pauses || conn->n_outgoing >= CONNECTION_OUTGOING_MAX ||
 		conn->outgoing_bytes >= CONNECTION_OUTGOING_BYTES_MAX);
 }

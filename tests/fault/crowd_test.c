@@ -1,0 +1,85 @@
+/* Many clients leave a cell while many others come. The cell and cellcore tell each other. */
+#include "scene.h"
+
+#include <check.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+/* Both fill the control socket, and make long queues behind it. */
+#define LEAVING 2800
+#define COMING  1200
+
+static struct scene scene;
+
+static void setup(void)
+{
+	struct rlimit files;
+
+	ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &files), 0);
+	files.rlim_cur = files.rlim_max;
+	ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &files), 0);
+	scene_init(&scene);
+	test_node_conf(&scene.node, "[quota owner]\nconnections = 4096\nring-bytes = 4G\n");
+	scene_cell(&scene, "trial", "trial", "watchdog = none\n");
+	scene_start(&scene);
+	scene_join(&scene);
+}
+
+static void teardown(void)
+{
+	scene_deinit(&scene);
+}
+
+static int connect_one(void)
+{
+	struct cell_error err = { 0 };
+	int life;
+
+	ck_assert_msg(test_node_connect(&scene.node, "trial", &life, &err) == 0, "%s",
+		      err.text);
+	return life;
+}
+
+START_TEST(neither_waits_for_the_other_to_read)
+{
+	static int lives[LEAVING];
+	pid_t pid;
+
+	for (int i = 0; i < LEAVING; i++) {
+		lives[i] = connect_one();
+		if (i % 100 == 99) /* The cell keeps up. */
+			(void)scene_stats(&scene, "trial");
+	}
+	pid = (pid_t)scene_instance(&scene, "trial").pid;
+	ck_assert_int_eq(kill(pid, SIGSTOP), 0);
+	for (int i = 0; i < LEAVING; i++)
+		close(lives[i]);
+	for (int i = 0; i < COMING; i++)
+		close(connect_one());
+	ck_assert_int_eq(kill(pid, SIGCONT), 0);
+	for (int i = 0; i < 3000 && scene_instance(&scene, "trial").connections > 1; i++)
+		usleep(10000);
+	ck_assert_uint_eq(scene_instance(&scene, "trial").connections, 1);
+	ck_assert_uint_eq(scene_instance(&scene, "trial").pid, pid);
+}
+END_TEST
+
+int main(void)
+{
+	Suite *suite = suite_create("crowd");
+	TCase *tc = tcase_create("crowd");
+	SRunner *runner;
+	int failed;
+
+	tcase_set_timeout(tc, 100);
+	tcase_add_checked_fixture(tc, setup, teardown);
+	tcase_add_test(tc, neither_waits_for_the_other_to_read);
+	suite_add_tcase(suite, tc);
+	runner = srunner_create(suite);
+	srunner_run_all(runner, CK_NORMAL);
+	failed = srunner_ntests_failed(runner);
+	srunner_free(runner);
+	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
+}
