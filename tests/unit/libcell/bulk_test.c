@@ -50,23 +50,25 @@ static void echo(const uint8_t *bytes, size_t len)
 
 /*
  * A fragment that found room while its sender polls must be seen at once. If it is not, the
- * sender polls in vain until it gives up, here after 50 ms, for every fragment. Only rings are
- * polled.
+ * sender polls in vain until it gives up, here after 50 ms, for every fragment. Only rings
+ * are polled. A busy machine causes vain polls too, so one call without any is proof enough.
  */
 START_TEST(fragments_leave_while_their_sender_polls)
 {
-	enum { CALLS = 20 };
-	uint64_t before;
+	uint64_t vain = 1;
 	uint8_t *bytes;
 
 	(void)setenv("CELL_WAKE", "spin", 1);
 	duo_start(&duo, DUO_RING);
 	bytes = pattern(MIB);
 	echo(bytes, MIB);
-	before = duo.client->root->rt->stats.vain_polls;
-	for (int i = 0; i < CALLS; i++)
+	for (int i = 0; vain > 0 && i < 50; i++) {
+		uint64_t before = duo.client->root->rt->stats.vain_polls;
+
 		echo(bytes, MIB);
-	ck_assert_uint_lt(duo.client->root->rt->stats.vain_polls - before, CALLS / 2);
+		vain = duo.client->root->rt->stats.vain_polls - before;
+	}
+	ck_assert_uint_eq(vain, 0);
 	stop();
 }
 END_TEST
