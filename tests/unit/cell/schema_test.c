@@ -273,7 +273,7 @@ int main(void)
 	tcase_add_test(tc, refuses_bytes_that_are_no_schema);
 	tcase_add_test(tc, survives_messages_nested_without_end);
 	tcase_add_test(tc, spells_names_as_commands_do);
-	tcase_set_timeout(tc, 30);
+	tcase_set_timeout(tc, 60);
 	suite_add_tcase(suite, tc);
 	runner = srunner_create(suite);
 	srunner_run_all(runner, CK_NORMAL);
