@@ -97,6 +97,7 @@ $(FAULTY).cell: cells/consensus/consensus.cell
 	@cp $< $@
 
 TEST_PROGRAMS := $(TEST_SOURCES:%.c=$(O)/%)
+$(O)/tests/unit/celldb/catalog_test: private TEST_LIBS += -Wl,--wrap=cell_store_renew
 $(foreach s,$(TEST_SOURCES),$(eval $(call program,$(O)/$(s:.c=),$(call objects,$(s)) $(call disk_object,$(s)),$(call test_archives,$(s)) $(TEST_ARCHIVES),$$(TEST_LIBS) $(call test_libs,$(s)))))
 
 FUZZ_PROGRAMS := $(FUZZ_SOURCES:%.c=$(O)/%)

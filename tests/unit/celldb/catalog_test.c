@@ -6,7 +6,6 @@
 #include "celldb/storage/catalog_inside.h"
 #include "celldb/storage/reader.h"
 
-#include <dlfcn.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -270,23 +269,20 @@ END_TEST
 
 static bool makes_table_after_renewal;
 
-/* In place of LMDB's: the writer commits just when a reader has taken its snapshot. */
-struct MDB_txn;
-int mdb_txn_renew(struct MDB_txn *txn);
-int mdb_txn_renew(struct MDB_txn *txn)
+/* The linker wraps it: the writer commits just when a reader has taken its snapshot. */
+int __real_cell_store_renew(struct cell_store_txn *txn, struct cell_error *err);
+int __wrap_cell_store_renew(struct cell_store_txn *txn, struct cell_error *err);
+int __wrap_cell_store_renew(struct cell_store_txn *txn, struct cell_error *err)
 {
-	int (*renew)(struct MDB_txn *txn);
-	int rc;
+	int r = __real_cell_store_renew(txn, err);
 
-	*(void **)&renew = dlsym(RTLD_NEXT, "mdb_txn_renew");
-	rc = renew(txn);
 	if (makes_table_after_renewal) {
 		makes_table_after_renewal = false;
 		base_begin(&base);
 		tables_make(1, 1);
 		base_end(&base);
 	}
-	return rc;
+	return r;
 }
 
 START_TEST(reader_finds_a_table_that_was_made_right_after_its_snapshot)
