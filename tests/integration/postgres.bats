@@ -453,6 +453,23 @@ version() { printf '#include <cell/cell.h>\n\nstruct [[postgres::table]] pay {\n
 	[[ "$(sql "SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'paint'::regclass")" == *UTC* ]]
 }
 
+@test "tables are declared anew while queries are checked against them" {
+	for round in 1 2 3; do
+		{
+			printf '#include <cell/cell.h>\nenum color { RED, GREEN };\n'
+			for i in 1 2 3 4; do
+				printf 'struct [[postgres::table]] t%s {\n' $i
+				printf '[[postgres::key]] int32_t id; [[postgres::enum("color")]] enum color color;\n'
+				printf 'int32_t n%s;\n' $(seq $round)
+				printf '};\n[[postgres::query("SELECT count(n%s) FROM t%s")]]\n' $round $i
+				printf 'int count%s(struct cell_call *call, uint64_t *ret);\n' $i
+			done
+		} | sed 's/^int32_t n/[[postgres::default(0)]] &/' >many.c
+		cellc $flags -c many.c
+	done
+	[ "$(cell ps postgres --json | jq '.instances[0].restarts // 0')" -eq 0 ]
+}
+
 @test "what the command says of the server" {
 	version 'int32_t n;'
 	cellc $flags -c pay.c

@@ -169,23 +169,50 @@ static int try_table(struct cell_call *call, struct pg_session *session,
 	return r;
 }
 
-static bool is_of(const struct planned_table *table, const char *store)
+/*
+ * Copy the tables that STORE sees into CALL's arena, the newest first. While we wait for the
+ * server, another request may declare one anew, and that frees the original.
+ */
+static int tables_copy(struct cell_call *call, const struct planned *planned,
+		       const char *store, struct planned_table **ret_tables, size_t *ret_n)
 {
-	return table->is_shared || strcmp(table->store, store) == 0;
+	struct cell_arena *arena = cell_arena(call);
+	struct planned_table *all = cell_arena_calloc(arena, planned->n + 1, sizeof *all);
+	bool has_memory = all != NULL;
+	size_t n = 0;
+
+	for (const struct planned_table *table = planned->tables; has_memory && table;
+	     table = table->next) {
+		struct planned_table *copy;
+
+		if (!table->is_shared && strcmp(table->store, store) != 0)
+			continue;
+		copy = &all[n++];
+		copy->store = cell_arena_strdup(arena, table->store);
+		copy->name = cell_arena_strdup(arena, table->name);
+		copy->body = cell_arena_alloc(arena, table->len);
+		copy->len = table->len;
+		has_memory = copy->store && copy->name && copy->body;
+		if (has_memory)
+			memcpy(copy->body, table->body, table->len);
+	}
+	*ret_tables = all;
+	*ret_n = n;
+	return has_memory ? 0 : cell_refuse(call, -ENOMEM, "the tables of '%s'", store);
 }
 
 int planned_labels(struct cell_call *call, const struct planned *planned,
 		   struct pg_session *session, const char *store)
 {
-	int r = 0;
+	struct planned_table *all;
+	size_t n;
+	int r = tables_copy(call, planned, store, &all, &n);
 
-	for (const struct planned_table *table = planned->tables; !r && table;
-	     table = table->next) {
+	for (size_t i = 0; !r && i < n; i++) {
+		const struct planned_table *table = &all[i];
 		struct ddl_place place = { .name = table->name };
 		struct schema *schema;
 
-		if (!is_of(table, store))
-			continue;
 		r = schema_new(&schema, table->body, table->len, cell_error_slot(call));
 		if (r)
 			break;
@@ -202,23 +229,20 @@ int planned_make(struct cell_call *call, const struct planned *planned, struct p
 		 const char *store)
 {
 	bool *done = cell_arena_calloc(cell_arena(call), planned->n + 1, sizeof *done);
-	const struct planned_table **all =
-		cell_arena_calloc(cell_arena(call), planned->n + 1, sizeof(struct planned_table *));
-	size_t n = 0;
-	int r = 0;
+	struct planned_table *all;
+	size_t n;
+	int r;
 
-	if (!done || !all)
+	if (!done)
 		return cell_refuse(call, -ENOMEM, "the tables of '%s'", store);
-	for (const struct planned_table *table = planned->tables; table; table = table->next)
-		if (is_of(table, store))
-			all[n++] = table;
+	r = tables_copy(call, planned, store, &all, &n);
 	for (size_t i = 0; !r && i < 2 * n; i++) {
 		size_t at = n - 1 - i % n;
 
 		if (done[at])
 			continue;
 		r = pg_do(call, session, "SAVEPOINT cell_planned", NULL, 0, NULL);
-		if (!r && try_table(call, session, all[at]) == 0)
+		if (!r && try_table(call, session, &all[at]) == 0)
 			done[at] = true;
 		else if (!r)
 			r = pg_do(call, session, "ROLLBACK TO SAVEPOINT cell_planned", NULL, 0, NULL);
