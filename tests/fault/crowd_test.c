@@ -1,9 +1,8 @@
 /* Many clients leave a cell while many others come. The cell and cellcore tell each other. */
 #include "scene.h"
+#include "test.h"
 
-#include <check.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -42,7 +41,8 @@ static int connect_one(void)
 	return life;
 }
 
-START_TEST(neither_waits_for_the_other_to_read)
+TEST(neither_waits_for_the_other_to_read, .before = setup, .after = teardown,
+     .timeout_s = 100)
 {
 	static int lives[LEAVING];
 	pid_t pid;
@@ -63,23 +63,4 @@ START_TEST(neither_waits_for_the_other_to_read)
 		usleep(10000);
 	ck_assert_uint_eq(scene_instance(&scene, "trial").connections, 1);
 	ck_assert_uint_eq(scene_instance(&scene, "trial").pid, pid);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("crowd");
-	TCase *tc = tcase_create("crowd");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 100);
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, neither_waits_for_the_other_to_read);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

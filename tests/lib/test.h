@@ -19,7 +19,7 @@
 struct test {
 	TTest check;
 	int times;        /* so many processes, which _i counts from 0; 0 = one */
-	double timeout_s; /* 0 = Check's, 4 seconds */
+	double timeout_s; /* 0 = CK_DEFAULT_TIMEOUT, which tests/run.sh sets */
 	void (*before)(void);
 	void (*after)(void); /* both in the test's process */
 };
