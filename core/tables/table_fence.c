@@ -23,6 +23,8 @@
 #define CLAIM_TIMEOUT_MS 30000
 #define CLAIM_RETRY_MS   20
 #define ROW_NAME_SIZE    (sizeof "leader/" + CELL_COORD_NAME_MAX)
+/* Tokens count microseconds. Only a restore of the cluster lets them leap by decades. */
+#define TOKEN_LEAP (UINT64_C(1) << 50)
 
 struct fence_row {
 	const char *name;
@@ -144,8 +146,11 @@ static int refuse(struct cell_call *call, const struct cell_ref *ref,
 	tables_hook.spoil(call->root);
 	return cell_refuse(call, CELL_ABORTED,
 			   "fenced off: the lock '%s' is lost; %s has token %" PRIu64
-			   ", this call has %" PRIu64,
-			   ours->name, cell_of(call, ref), newest, ours->token);
+			   ", this call has %" PRIu64 "%s",
+			   ours->name, cell_of(call, ref), newest, ours->token,
+			   newest > ours->token + TOKEN_LEAP
+				   ? "; a restore let tokens leap: see cell-coord(8)"
+				   : "");
 }
 
 /* --- the table itself: these run with the call's guards set aside ---------------------- */

@@ -88,6 +88,37 @@ has_keys_of_format_1() {
 	has_keys_of_format_1
 }
 
+# replace_cluster: a new one, with nothing of the old one
+replace_cluster() {
+	cell -q disable consensus
+	rm -r "${state:?}"/*
+	cell -q enable consensus
+	start
+}
+
+# shellcheck disable=SC2016 # scripts for sh -c
+@test "a restore into a new cluster uses no revision again, and brings back no lock" {
+	start
+	kv lock --ttl 1h job sh -c 'echo $CELL_LOCK_FENCE >"$0.fence"; cell consensus backup "$0"' "$dir/backup"
+	for round in first second; do
+		lost=$(kv put --json a "$round" | jq .revision)
+		token=$(kv lock job sh -c 'echo $CELL_LOCK_TOKEN')
+		replace_cluster
+		kv restore "$dir/backup"
+		[ "$(kv put --json a new | jq .revision)" -gt "$lost" ]
+		run -1 kv watch --after "$lost" -n 1
+		[[ $output == *"are forgotten"* ]]
+		run -7 kv txn if locked "$(<"$dir/backup.fence")" put b 1
+		[ "$(kv leases --json | jq '.leases | length')" -eq 0 ]
+		[ "$(kv lock --wait 0 job sh -c 'echo $CELL_LOCK_TOKEN')" -gt "$token" ]
+	done
+
+	# The advice of cell-coord(8).
+	replace_cluster
+	cell consensus backup - | cell consensus restore --replace -
+	[ "$(kv lock job sh -c 'echo $CELL_LOCK_TOKEN')" -gt "$token" ]
+}
+
 @test "named logs and coord's marks of format 1 open whole" {
 	rm -r "${state:?}"/*
 	tar -xzf "$CELL_TOP/tests/integration/consensus-1/logs.tar.gz" -C "$state"

@@ -1,9 +1,10 @@
 /* Backup and restore. Both run on the leader; any other node relays the stream. */
+#include "../kv/rebase.h"
 #include "route.h"
 #include "rpc.h"
 
+#include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define PIECE_BYTES ((size_t)128 << 10)
@@ -64,27 +65,23 @@ int rpc_backup(struct cell_call *call, void *self, const struct kv_backup_reques
 
 /* ---- restore ---- */
 
-/* A client cuts the backup anywhere. The log takes its pieces whole. */
+/* A client cuts the backup anywhere. The log takes whole pieces of the rebased one. */
 struct restoring {
 	struct store *store;
 	struct cell_call *call;
-	uint8_t *bytes;
-	size_t len;
+	struct kv_buffer input; /* the start of a piece */
+	uint64_t sum;           /* for kv_backup_read() */
+	struct kv_rebase rebase;
+	struct kv_piece_out output;
 	bool replace;
 	struct kv_restored restored;
 };
 
-/* Whether a whole piece begins at byte AT: *ret_size is its length, or 0. */
-static int piece_at(const struct restoring *restoring, size_t at, size_t *ret_size)
+static int output_propose(struct restoring *restoring)
 {
-	return kv_piece_size(restoring->bytes + at, restoring->len - at, ret_size,
-			     cell_error_slot(restoring->call));
-}
-
-static int restore_first(struct restoring *restoring, size_t size)
-{
-	const struct kv_piece piece = { .n_data = size,
-					.data = restoring->bytes,
+	struct cell_store_bytes bytes = kv_piece_end(&restoring->output);
+	const struct kv_piece piece = { .n_data = bytes.len,
+					.data = bytes.at,
 					.replace = restoring->replace };
 	struct cell_arena_mark mark = cell_mark(restoring->call);
 	struct kv_answer answer;
@@ -94,63 +91,77 @@ static int restore_first(struct restoring *restoring, size_t size)
 	if (!err)
 		restoring->restored = answer.restored;
 	cell_rewind(restoring->call, mark);
-	restoring->len -= size;
-	memmove(restoring->bytes, restoring->bytes + size, restoring->len);
+	kv_piece_begin(&restoring->output);
 	return err;
 }
 
-/* The last piece puts the backup in force. So each one waits until the next one is there. */
-static int restore_more(struct restoring *restoring, const struct kv_piece *more)
+/* The last item puts the backup in force. So it waits here until the input has ended. */
+static int output_add(void *userdata, const struct kv_backup_item *item)
 {
-	uint8_t *bytes = realloc(restoring->bytes, restoring->len + more->n_data + 1);
-	int err = 0;
+	struct restoring *restoring = userdata;
+	int err = restoring->output.buffer.used > PIECE_BYTES ? output_propose(restoring) : 0;
 
-	if (!bytes)
+	if (!err && kv_backup_write(&restoring->output, item) < 0)
 		return no_memory(cell_error_slot(restoring->call), "a piece of the backup");
-	if (more->n_data)
-		memcpy(bytes + restoring->len, more->data, more->n_data);
-	restoring->bytes = bytes;
-	restoring->len += more->n_data;
-	restoring->replace = more->replace;
-	while (!err && !restoring->restored.revision) {
-		size_t size = 0, next = 0;
-
-		err = piece_at(restoring, 0, &size);
-		if (!err && size)
-			err = piece_at(restoring, size, &next);
-		if (err || !next)
-			break;
-		err = restore_first(restoring, size);
-	}
 	return err;
 }
 
-static int restore_last(struct restoring *restoring)
+static int piece_take(struct restoring *restoring, struct cell_store_bytes piece)
 {
-	size_t size = 0;
-	int err = restoring->len ? piece_at(restoring, 0, &size) : 0;
+	struct cell_error *why = cell_error_slot(restoring->call);
+	struct kv_backup_item item;
+	struct cell_reader records;
+	int r = kv_piece_open(piece, &records, why);
 
-	if (!err && size && size == restoring->len &&
-	    !cell_call_is_cancelled(restoring->call))
-		err = restore_first(restoring, size);
-	if (!err && !restoring->restored.revision)
-		return cell_refuse(restoring->call, CELL_DATA_LOSS,
-				   "the backup is cut short, or has bytes after its end");
+	while (!r && !(r = kv_backup_read(&records, &restoring->sum, &item, why)))
+		r = kv_rebase_take(&restoring->rebase, &item, why);
+	return r == CELL_STORE_ABSENT ? 0 : r;
+}
+
+static int input_take(struct restoring *restoring, const struct kv_piece *more)
+{
+	struct cell_error *why = cell_error_slot(restoring->call);
+	struct kv_buffer *input = &restoring->input;
+	size_t size;
+	int err;
+
+	if (more->n_data && !kv_buffer_add(input, more->data, more->n_data))
+		return no_memory(why, "a piece of the backup");
+	restoring->replace = more->replace;
+	while (!(err = kv_piece_size(input->bytes, input->used, &size, why)) && size) {
+		err = piece_take(restoring, (struct cell_store_bytes){ input->bytes, size });
+		if (err)
+			break;
+		input->used -= size;
+		memmove(input->bytes, input->bytes + size, input->used);
+	}
 	return err;
 }
 
 static int lead_restore(struct store *store, struct cell_call *call,
 			struct kv_piece_source *in, struct kv_restored *out)
 {
-	struct restoring restoring = { .store = store, .call = call };
+	struct restoring restoring = {
+		.store = store,
+		.call = call,
+		.rebase = { .now_us = clock_us(CLOCK_REALTIME),
+			    .emit = output_add,
+			    .userdata = &restoring },
+	};
 	const struct kv_piece *piece;
 	int err = 0;
 
-	while (!err && !restoring.restored.revision && (piece = kv_piece_recv(in)))
-		err = restore_more(&restoring, piece);
-	if (!err && !restoring.restored.revision)
-		err = restore_last(&restoring);
-	free(restoring.bytes);
+	while (!err && (piece = kv_piece_recv(in)))
+		err = input_take(&restoring, piece);
+	if (!err && (!restoring.rebase.has_ended || restoring.input.used ||
+		     cell_call_is_cancelled(call)))
+		err = cell_refuse(call, CELL_DATA_LOSS,
+				  "the backup is cut short, or has bytes after its end");
+	if (!err)
+		err = output_propose(&restoring);
+	kv_buffer_deinit(&restoring.input);
+	kv_rebase_deinit(&restoring.rebase);
+	kv_piece_deinit(&restoring.output);
 	*out = restoring.restored;
 	return err;
 }
