@@ -5,14 +5,18 @@
 #include <cell/cell.h>
 #include <cell/internal/command.h>
 #include <stdlib.h>
+#include <string.h>
 
 struct options {
 	const char *name;
+	const char *id;
 };
 
 static const struct opts_option options[] = {
 	{ 'n', "name", OPTS_TEXT, offsetof(struct options, name), .value = "NAME",
 	  .help = "the node's name (the host's name)" },
+	{ 0, "node-id", OPTS_TEXT, offsetof(struct options, id), .value = "N",
+	  .help = "short for --name nodeN" },
 	{ 0 },
 };
 
@@ -94,9 +98,16 @@ static int init(struct command *command, const struct options *o, const char *di
 int main(int argc, char **argv)
 {
 	struct options o = { 0 };
+	char name[SETUP_NAME_SIZE];
 	struct command command;
 
 	if (!command_begin(&command, &table, argc, argv, &o))
 		return command.exit_code;
+	if (o.id && o.name)
+		return command_usage(&command, "--node-id and --name both name the node; give one");
+	if (o.id && (!*o.id || o.id[strspn(o.id, "0123456789")] ||
+		     snprintf(name, sizeof name, "node%s", o.id) >= (int)sizeof name))
+		return command_usage(&command, "--node-id takes a number; for a name use --name");
+	o.name = o.id ? name : o.name;
 	return command_end(&command, init(&command, &o, command_arg(&command, 0)));
 }
