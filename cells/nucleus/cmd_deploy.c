@@ -72,6 +72,9 @@ static int deploy(struct command *command, const struct options *o, const char *
 		if (!command->is_json)
 			command_note(command, "%s %" PRIu64 " is ready on %s", entry->cell,
 				     entry->instance, entry->node);
+		if (entry->reason[0] && !command->is_json)
+			command_note(command, "warning: %s on %s: %s", entry->cell,
+				     entry->node, entry->reason);
 	}
 	err = explain(command, nucleus_deploy_end(&started));
 	/* Those that are there stay: whoever reads the result knows them. */

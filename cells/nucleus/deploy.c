@@ -15,6 +15,8 @@
 #define STOPS_AT_ONCE 16
 /* News take less than that. */
 #define NEWS_MS 1000
+/* Each node has its own. */
+#define DATABASE "celldb"
 
 /* ---- here ------------------------------------------------------------------ */
 
@@ -34,6 +36,38 @@ static int entry_of(struct cell_call *call, const struct nucleus *nucleus,
 	return ret->node ? 0 : no_memory(cell_error_slot(call), "an answer");
 }
 
+/* What this node knows of CELL; NULL if nothing. */
+static const struct core_cell_info *cell_known(struct cell_call *call, const char *cell)
+{
+	struct core_cell_page page;
+	int err = core_list_cells(call, &(struct core_list_request){ .cell = cell }, &page);
+
+	return !err && page.n_cells ? page.cells : NULL;
+}
+
+/* Whether CELL's tables are in a database that only this node has. */
+static bool has_local_tables(struct cell_call *call, const char *cell)
+{
+	const struct core_cell_info *info = cell_known(call, cell);
+	bool uses = false;
+
+	for (size_t i = 0; info && i < info->n_uses; i++)
+		uses |= strcmp(info->uses[i], DATABASE) == 0;
+	info = uses ? cell_known(call, DATABASE) : NULL;
+	return info && !info->passive;
+}
+
+/* An instance is ready. Its entry says so if its rows differ from those of other nodes. */
+static int entry_of_new(struct cell_call *call, const struct nucleus *nucleus,
+			struct core_instance_info *info, struct nucleus_entry *ret)
+{
+	info->reason = "";
+	if (directory_count_nodes(nucleus->directory) > 1 && has_local_tables(call, info->cell))
+		info->reason = "its tables are in that node's own " DATABASE
+			       ", and share no rows with other nodes; see db-macros(7)";
+	return entry_of(call, nucleus, info, ret);
+}
+
 int deploy_start(struct cell_call *call, struct nucleus *nucleus, const char *cell,
 		 struct nucleus_entry *ret_entry)
 {
@@ -41,7 +75,7 @@ int deploy_start(struct cell_call *call, struct nucleus *nucleus, const char *ce
 	struct core_instance_info info;
 	int err = core_spawn(call, &in, &info);
 
-	return err ? err : entry_of(call, nucleus, &info, ret_entry);
+	return err ? err : entry_of_new(call, nucleus, &info, ret_entry);
 }
 
 int deploy_stop(struct cell_call *call, struct nucleus *nucleus, const char *cell,
@@ -118,7 +152,7 @@ static int start_wait(struct cell_call *call, struct nucleus *nucleus, struct st
 	if (!start->node->is_own)
 		return nucleus_start_wait(&start->there, ret_entry);
 	err = core_spawn_wait(&start->here, &info);
-	return err ? err : entry_of(call, nucleus, &info, ret_entry);
+	return err ? err : entry_of_new(call, nucleus, &info, ret_entry);
 }
 
 /* This node takes no more; why, is in CALL. */
