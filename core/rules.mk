@@ -1,11 +1,11 @@
 # The kernel: libcell, libcellstore, cell-sandbox, cellcore, the `cell` command.
 # An archive whose folder is still empty is left out of every link line.
 
-BASE_LIBS := -lev $(call pkg_libs,libprotobuf-c libsodium inih) -lpthread
+BASE_LIBS := -lev $(call pkg_libs,libprotobuf-c libsodium) -lpthread
 STORE_LIBS := -llmdb
 # For programs that must start fast: a library's archive, if there is one.
 linked_in = $(if $(filter /%,$(shell $(CC) -print-file-name=lib$(1).a 2>/dev/null)),-l:lib$(1).a,-l$(1))
-BASE_LINKED_IN := $(foreach l,ev protobuf-c sodium inih,$(call linked_in,$(l))) -lm -lpthread
+BASE_LINKED_IN := $(foreach l,ev protobuf-c sodium,$(call linked_in,$(l))) -lm -lpthread
 
 # ---- libcell: one library of several folders ----
 LIBCELL_FOLDERS := libcell host leases linked provider tables

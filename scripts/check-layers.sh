@@ -57,7 +57,7 @@ reading_headers='dirent|ftw|fts|glob|ini|sys/inotify|cell/internal/file'
 reading_calls='(fd)?opendir|readdir.*|scandir.*|getdents.*|n?ftw.*|fts_.*|glob.*|inotify_.*|ini_.*|fopen.*|file_read.*|file_text|cell_manifest_(read|parse)'
 io_headers='sys/socket|sys/un|sys/epoll|sys/eventfd|sys/signalfd|sys/timerfd|sys/mman|sys/stat|sys/wait|sys/random|sys/time|netinet/.*|arpa/.*|netdb|net/.*|poll|unistd|fcntl|dirent|signal|time|spawn|pthread|threads|ev|lmdb|curl/.*|gnutls/.*|ngtcp2/.*'
 io_calls='socket|connect|accept4?|bind|listen|send|sendto|sendmsg|recv|recvfrom|recvmsg|read|write|pread|pwrite|open|openat|fopen|fread|fwrite|close|stat|unlink|rename|fork|execv.*|posix_spawn.*|clock_gettime|gettimeofday|time|nanosleep|usleep|sleep|rand|random|getrandom|randombytes_.*|getenv|ev_.*|mdb_.*|kill|mmap|poll|epoll_.*'
-core_libraries='libev|libprotobuf-c|libsodium|libinih|libc|libm|libgcc_s|ld-linux.*'
+core_libraries='libev|libprotobuf-c|libsodium|libc|libm|libgcc_s|ld-linux.*'
 
 fault() {
 	printf '%s\n' "$*" >>"$faults"

@@ -30,6 +30,7 @@ while getopts hn option; do
 done
 shift $((OPTIND - 1))
 
+# Cell does not link inih. The Makefiles of released projects and packages name it.
 run='build-essential pkg-config libev-dev libprotobuf-c-dev protobuf-c-compiler
 	protobuf-compiler libprotoc-dev libsodium-dev libinih-dev libjansson-dev libxxhash-dev
 	libseccomp-dev liblmdb-dev libncurses-dev libmicrohttpd-dev libpq-dev libclang-dev libclang1

@@ -2,6 +2,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/file.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/units.h>
 #include <ctype.h>
@@ -154,10 +155,10 @@ static const struct {
 };
 
 struct parser {
+	struct inifile file;
 	struct conf conf;
-	unsigned line;                /* the one that an error is about */
-	unsigned lines[N_KEYS];       /* where each key is set; 0 = nowhere */
-	char text[CONF_FILE_MAX + 1]; /* a copy, to cut into words */
+	unsigned line;          /* the one that an error of keys_check() is about */
+	unsigned lines[N_KEYS]; /* where each key is set; 0 = nowhere */
 };
 
 static int key_set(struct parser *parser, enum key key, char *value, struct cell_error *err)
@@ -167,9 +168,7 @@ static int key_set(struct parser *parser, enum key key, char *value, struct cell
 	if (parser->lines[key])
 		return invalid(err, "%s is already set on line %u", keys[key].name,
 			       parser->lines[key]);
-	if (!*value)
-		return invalid(err, "%s has no value", keys[key].name);
-	parser->lines[key] = parser->line;
+	parser->lines[key] = parser->file.line_number;
 	r = keys[key].parse((char *)&parser->conf + keys[key].offset, value, err);
 	return r < 0 ? cell_wrap(err, r, "%s", keys[key].name) : 0;
 }
@@ -179,8 +178,6 @@ static int setting_parse(struct parser *parser, const char *name, char *value,
 {
 	struct guess guess = { .word = name };
 
-	if (!*name || name[strspn(name, DIGITS LETTERS ".-_")])
-		return invalid(err, "expected KEY = VALUE");
 	for (enum key key = 0; key < N_KEYS; key++) {
 		if (strcmp(name, keys[key].name) == 0)
 			return key_set(parser, key, value, err);
@@ -228,87 +225,44 @@ static int keys_check(struct parser *parser, struct cell_error *err)
 
 /* ---- Lines ---- */
 
-static char *trim(char *text)
+static int on_value(void *userdata, const char *name, size_t column, char *value)
 {
-	char *end = text + strlen(text);
+	struct parser *parser = userdata;
+	struct cell_error why;
 
-	while (end > text && isspace((unsigned char)end[-1]))
-		*--end = '\0';
-	return text + strspn(text, " \t");
+	return setting_parse(parser, name, value, &why) < 0
+		       ? inifile_fail(&parser->file, column, "%s", why.text)
+		       : 0;
 }
 
-/* A comment that became part of a prefix would silently select another store. */
-static bool has_comment(const char *value)
+static bool is_text(void *, const char *name)
 {
-	for (const char *at = value; *at; at++)
-		if (isblank((unsigned char)at[0]) && (at[1] == '#' || at[1] == ';'))
-			return true;
-	return false;
-}
-
-static int line_parse(struct parser *parser, char *line, struct cell_error *err)
-{
-	char *value;
-
-	for (const char *at = line; *at; at++)
-		if (iscntrl((unsigned char)*at) && *at != '\t')
-			return invalid(err, "the line has a control character, 0x%02x", *at);
-	if (!*line || *line == '#' || *line == ';')
-		return 0;
-	value = strchr(line, '=');
-	if (!value)
-		return invalid(err, "expected KEY = VALUE");
-	*value = '\0';
-	value = trim(value + 1);
-	if (*value == '\'' || *value == '"') {
-		char *last = value + strlen(value) - 1;
-
-		if (last == value || *last != *value)
-			return invalid(err, "the closing quote is missing");
-		*last = '\0';
-		value++;
-	} else if (has_comment(value)) {
-		return invalid(err, "a comment needs a line of its own; or quote the value");
-	}
-	return setting_parse(parser, trim(line), value, err);
-}
-
-static int lines_parse(struct parser *parser, size_t len, struct cell_error *err)
-{
-	char *at = parser->text, *end = at + len;
-	int r = 0;
-
-	(void)skip(&at, "\xef\xbb\xbf"); /* a byte order mark */
-	while (!r && at < end) {
-		char *stop = at + strcspn(at, "\n");
-
-		parser->line++;
-		if (stop < end && !*stop)
-			return invalid(err,
-				       "the line has a NUL byte; the file must be UTF-8");
-		*stop = '\0';
-		r = line_parse(parser, trim(at), err);
-		at = stop + 1;
-	}
-	return r ? r : keys_check(parser, err);
+	return strcmp(name, keys[PASSWORD].name) == 0;
 }
 
 int conf_parse(struct conf *ret_conf, const char *text, size_t len, struct cell_error *err)
 {
 	struct parser parser = {
+		.file = { .path = CONF_FILE,
+			  .err = err,
+			  .userdata = &parser,
+			  .on_value = on_value,
+			  .is_text = is_text,
+			  .quotes = "'\"" },
 		.conf = { .heartbeat_ms = 50,
 			  .election_ms = 300,
 			  .etcd = { .prefix = "/cell/", .timeout_ms = 2000 } },
 	};
+	struct cell_error why;
 	int r;
 
 	if (len > CONF_FILE_MAX)
 		return invalid(err, CONF_FILE " is longer than %d bytes", CONF_FILE_MAX);
-	memcpy(parser.text, text, len);
-	r = lines_parse(&parser, len, err);
-	if (r < 0)
-		(void)cell_wrap(err, r, CONF_FILE ":%u", parser.line);
-	else
+	r = inifile_parse(&parser.file, text, len);
+	if (r == 0 && keys_check(&parser, &why) < 0)
+		r = inifile_fail_at(&parser.file, parser.line, 1, "%s", why.text);
+	parser.conf.warning = parser.file.warning;
+	if (r == 0)
 		*ret_conf = parser.conf;
 	explicit_bzero(&parser, sizeof parser);
 	return r;
@@ -317,23 +271,22 @@ int conf_parse(struct conf *ret_conf, const char *text, size_t len, struct cell_
 /* ---- The file ---- */
 
 /* Returns how many bytes were read, or -errno. */
-static ssize_t file_read(const char *path, char *text, size_t size, struct stat *ret_stat)
+static ssize_t text_read(const char *path, char *text, size_t size, struct stat *ret_stat)
 {
 	cell_cleanup(fd_close) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	ssize_t n = fd < 0 || fstat(fd, ret_stat) < 0 ? -1 : read(fd, text, size);
 
-	return n < 0 ? -errno : n;
+	return fd < 0 || fstat(fd, ret_stat) < 0 ? -errno : file_read_text_fd(fd, text, size);
 }
 
 int conf_load(struct conf *ret_conf, const char *dir, struct cell_error *err)
 {
-	char path[PATH_MAX], text[CONF_FILE_MAX + 1] = "";
+	char path[PATH_MAX], text[CONF_FILE_MAX + 2] = "";
 	struct stat st = { .st_mode = S_IFREG };
 	ssize_t n;
 	int r;
 
 	(void)snprintf(path, sizeof path, "%s/" CONF_FILE, dir);
-	n = file_read(path, text, sizeof text, &st);
+	n = text_read(path, text, sizeof text, &st);
 	/* A link that leads out of the sandbox must not count as "no settings". */
 	if (n == -ENOENT && lstat(path, &st) < 0)
 		n = 0;

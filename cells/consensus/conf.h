@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cell/error.h>
+#include <cell/internal/inifile.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -39,6 +40,7 @@ struct conf {
 	uint64_t heartbeat_ms, election_ms;
 	uint64_t max_bytes; /* of the store; 0 = the default */
 	struct conf_etcd etcd;
+	struct inifile_warning warning;
 };
 
 /*
@@ -50,6 +52,6 @@ int conf_load(struct conf *ret_conf, const char *dir, struct cell_error *err);
 
 /*
  * The same from LEN bytes of TEXT. Returns 0, or CELL_INVALID_ARGUMENT with file and line:
- * "consensus.conf:3: …". No message quotes a value, as that may be a secret.
+ * "consensus.conf:3:1: …". No message quotes a value, as that may be a secret.
  */
 int conf_parse(struct conf *ret_conf, const char *text, size_t len, struct cell_error *err);

@@ -18,6 +18,7 @@ int main(void)
 	else
 		err = cell_refuse(call, CELL_FAILED_PRECONDITION,
 				  "consensus is started by cellcore (cell run consensus)");
+	inifile_log(&consensus.conf.warning);
 	if (!err && consensus.conf.backend == CONF_ETCD)
 		err = etcd_run(call, &consensus.conf);
 	else if (!err)

@@ -22,10 +22,10 @@
 #include <unistd.h>
 
 #include <cell/cell.h>
-#include <cell/internal/decoder.h>
+#include <limits.h>
 
-#define PIECE_SIZE 4096
-#define TEXT_SIZE  (STORE_TEXT_MAX + DECODER_ROOM(PIECE_SIZE))
+/* What is too long is read a little too far. */
+#define TEXT_SIZE (STORE_TEXT_MAX + 2)
 
 struct waiter {
 	struct list link;
@@ -59,25 +59,6 @@ struct store {
 
 /* ---- files ---------------------------------------------------------------------- */
 
-/* People edit these files, too. What is too long is read a little too far. */
-static ssize_t read_all(int fd, char text[static TEXT_SIZE])
-{
-	struct decoder decoder = { 0 };
-	char piece[PIECE_SIZE];
-	size_t len = 0;
-	ssize_t n = 1;
-
-	while (n != 0 && len <= STORE_TEXT_MAX) {
-		n = read(fd, piece, sizeof piece);
-		if (n < 0 && errno != EINTR)
-			return -errno;
-		if (n >= 0)
-			len += n ? decoder_take(&decoder, piece, (size_t)n, text + len)
-				 : decoder_end(&decoder, text + len);
-	}
-	return (ssize_t)len;
-}
-
 /* *ret_text is the caller's; NULL: there is no such file. */
 static int text_read(int dir, const char *name, char **ret_text, struct cell_error *err)
 {
@@ -91,7 +72,7 @@ static int text_read(int dir, const char *name, char **ret_text, struct cell_err
 			       ? 0
 			       : cell_fail(err, -errno, "%s: %s", name, strerror(errno));
 	text = malloc(TEXT_SIZE);
-	n = text ? read_all(fd, text) : -ENOMEM;
+	n = text ? file_read_text_fd(fd, text, TEXT_SIZE) : -ENOMEM;
 	(void)close(fd);
 	if (n >= 0 && n <= STORE_TEXT_MAX && !memchr(text, '\0', (size_t)n)) {
 		text[n] = '\0';
@@ -129,7 +110,7 @@ int store_open(struct store **ret_store, const char *folder, struct cell_error *
 	return 0;
 }
 
-/* "3: no '='" becomes "/var/lib/…/gateway.conf:3: no '='", as compilers say it. */
+/* "3: why" becomes "/var/lib/…/members:3: why", as compilers say it. */
 static int say_where(const struct store *store, const struct file *file, int r,
 		     struct cell_error *err)
 {
@@ -160,9 +141,13 @@ int store_read_settings(struct store *store, struct store_settings *ret_settings
 	int r = text_read(store->dir, store->settings.name, &text, err);
 
 	*ret_settings = (struct store_settings){ 0 };
-	if (text)
-		r = say_where(store, &store->settings,
-			      store_parse_settings(ret_settings, text, err), err);
+	if (text) {
+		char path[PATH_MAX];
+
+		(void)snprintf(path, sizeof path, "%s/%s", store->folder,
+			       store->settings.name);
+		r = store_parse_settings(ret_settings, path, text, err);
+	}
 	free(text);
 	return r;
 }

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <cell/cell.h>
+#include <cell/internal/inifile.h>
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -293,41 +294,45 @@ bool store_parse_transport(enum link_transport *ret_transport, const char *text)
 	return false;
 }
 
-static int setting_line(void *into, char *line, struct cell_error *err)
+static int setting_set(struct store_settings *settings, const char *key, char *value,
+		       struct cell_error *err)
 {
-	struct store_settings *settings = into;
-	char *value = strchr(line, '=');
-	struct cell_error why = { 0 };
-	size_t len;
-	int r;
+	int r = nat_settings_parse(&settings->nat, key, value, err);
 
-	if (!value)
-		return cell_fail(err, CELL_DATA_LOSS, "no '=' in it");
-	len = (size_t)(value++ - line);
-	while (len && isspace((unsigned char)line[len - 1]))
-		len--;
-	line[len] = '\0';
-	value += strspn(value, " \t");
-	r = nat_settings_parse(&settings->nat, line, value, &why);
 	if (r != NAT_SETTINGS_OTHER)
-		return r < 0 ? cell_fail(err, CELL_DATA_LOSS, "%s", why.text) : 0;
-	if (strcmp(line, "listen") == 0 && strlen(value) < sizeof settings->listen) {
+		return r;
+	if (strcmp(key, "listen") == 0 && strlen(value) < sizeof settings->listen) {
 		(void)snprintf(settings->listen, sizeof settings->listen, "%s", value);
 		return 0;
 	}
-	if (strcmp(line, "discoverable") == 0 &&
+	if (strcmp(key, "discoverable") == 0 &&
 	    (strcmp(value, "yes") == 0 || strcmp(value, "no") == 0)) {
 		settings->is_discoverable = *value == 'y';
 		return 0;
 	}
-	if (strcmp(line, "transport") == 0 &&
+	if (strcmp(key, "transport") == 0 &&
 	    store_parse_transport(&settings->transport, value))
 		return 0;
 	return cell_fail(
-		err, CELL_DATA_LOSS,
+		err, CELL_INVALID_ARGUMENT,
 		"'%.40s = %.80s' is neither 'listen = ADDRESS' nor 'discoverable = "
 		"yes|no' nor 'transport = auto|quic|tls' nor a setting of cell-nat(7)",
-		line, value);
+		key, value);
+}
+
+struct settings_parser {
+	struct inifile file;
+	struct store_settings settings;
+};
+
+static int on_setting(void *userdata, const char *key, size_t column, char *value)
+{
+	struct settings_parser *parser = userdata;
+	struct cell_error why;
+
+	return setting_set(&parser->settings, key, value, &why) < 0
+		       ? inifile_fail(&parser->file, column, "%s", why.text)
+		       : 0;
 }
 
 int store_parse_roster(struct roster *roster, const char *text, struct cell_error *err)
@@ -335,13 +340,19 @@ int store_parse_roster(struct roster *roster, const char *text, struct cell_erro
 	return each_line(text, member_line, roster, err);
 }
 
-int store_parse_settings(struct store_settings *ret_settings, const char *text,
-			 struct cell_error *err)
+int store_parse_settings(struct store_settings *ret_settings, const char *path,
+			 const char *text, struct cell_error *err)
 {
-	struct store_settings settings = { 0 };
-	int r = each_line(text, setting_line, &settings, err);
+	struct settings_parser parser = {
+		.file = { .path = path,
+			  .err = err,
+			  .userdata = &parser,
+			  .on_value = on_setting,
+			  .allows_empty = true },
+	};
+	int r = inifile_parse(&parser.file, text, strlen(text));
 
 	if (r == 0)
-		*ret_settings = settings;
+		*ret_settings = parser.settings;
 	return r;
 }

@@ -29,5 +29,6 @@ char *store_print_settings(const struct store_settings *settings);
 int store_parse_roster(struct roster *roster, const char *text, struct cell_error *err);
 /* The value of `transport`: auto, quic, tls. False if it is none of them. */
 bool store_parse_transport(enum link_transport *ret_transport, const char *text);
-int store_parse_settings(struct store_settings *ret_settings, const char *text,
-			 struct cell_error *err);
+/* Returns 0, or CELL_INVALID_ARGUMENT with "PATH:line:column: …". */
+int store_parse_settings(struct store_settings *ret_settings, const char *path,
+			 const char *text, struct cell_error *err);

@@ -62,7 +62,8 @@ static int entry_of_new(struct cell_call *call, const struct nucleus *nucleus,
 			struct core_instance_info *info, struct nucleus_entry *ret)
 {
 	info->reason = "";
-	if (directory_count_nodes(nucleus->directory) > 1 && has_local_tables(call, info->cell))
+	if (directory_count_nodes(nucleus->directory) > 1 &&
+	    has_local_tables(call, info->cell))
 		info->reason = "its tables are in that node's own " DATABASE
 			       ", and share no rows with other nodes; see db-macros(7)";
 	return entry_of(call, nucleus, info, ret);

@@ -37,6 +37,7 @@ struct local {
 };
 
 static void probe_start(struct nucleus *nucleus, uint64_t instance);
+static void refill_task(struct cell_call *call, void *userdata);
 
 static struct local *local_find(const struct nucleus *nucleus, uint64_t id)
 {
@@ -292,12 +293,18 @@ int local_refill(struct nucleus *nucleus, struct cell_call *call, uint64_t age_m
 	nucleus->is_refilling = false;
 	nucleus_changed(nucleus);
 	cell_rewind(call, mark);
+	if (nucleus->wants_refill && !err)
+		(void)cell_spawn_task(nucleus->call, refill_task, nucleus);
 	return err;
 }
 
 static void refill_task(struct cell_call *call, void *userdata)
 {
-	if (local_refill(userdata, call, 0))
+	struct nucleus *nucleus = userdata;
+
+	/* A refill that is under way may have passed the change already. */
+	nucleus->wants_refill = nucleus->is_refilling;
+	if (local_refill(nucleus, call, 0))
 		log_failure("refill_failed", cell_error(call));
 }
 

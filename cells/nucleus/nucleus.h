@@ -47,6 +47,7 @@ struct nucleus {
 
 	struct hash locals; /* what runs here: local.c */
 	bool is_refilling;
+	bool wants_refill; /* another one, after this */
 	uint64_t refilled_ms;
 
 	struct watchers watchers;

@@ -204,6 +204,7 @@ static int run(struct command *command, const struct options *options)
 	const struct release *release;
 	int r = draft_open(&job.draft, command_arg(command, 0) ?: ".", &command->error);
 
+	command_warn(command, &job.draft.package.warning);
 	if (r == 0)
 		r = choose_index(&job, options->index, &command->error);
 	if (r == 0)

@@ -160,7 +160,6 @@ static void check_libraries(struct doctor *doctor)
 		{ NULL, "/usr/include/ev.h", "libev-dev" },
 		{ "libprotobuf-c", NULL, "libprotobuf-c-dev" },
 		{ "libsodium", NULL, "libsodium-dev" },
-		{ "inih", NULL, "libinih-dev" },
 	};
 	char missing[256] = "apt-get install", out[PROBE_MAX_BYTES];
 	unsigned n = 0;
@@ -179,8 +178,7 @@ static void check_libraries(struct doctor *doctor)
 		finding(doctor, WARN, "libraries", missing,
 			"%u of the libraries that cells link are missing", n);
 	else
-		finding(doctor, GOOD, "libraries", NULL,
-			"libev, protobuf-c, libsodium, inih");
+		finding(doctor, GOOD, "libraries", NULL, "libev, protobuf-c, libsodium");
 }
 
 static void check_own(struct doctor *doctor)

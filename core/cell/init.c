@@ -104,10 +104,12 @@ int main(int argc, char **argv)
 	if (!command_begin(&command, &table, argc, argv, &o))
 		return command.exit_code;
 	if (o.id && o.name)
-		return command_usage(&command, "--node-id and --name both name the node; give one");
+		return command_usage(&command,
+				     "--node-id and --name both name the node; give one");
 	if (o.id && (!*o.id || o.id[strspn(o.id, "0123456789")] ||
 		     snprintf(name, sizeof name, "node%s", o.id) >= (int)sizeof name))
-		return command_usage(&command, "--node-id takes a number; for a name use --name");
+		return command_usage(&command,
+				     "--node-id takes a number; for a name use --name");
 	o.name = o.id ? name : o.name;
 	return command_end(&command, init(&command, &o, command_arg(&command, 0)));
 }

@@ -1,6 +1,8 @@
 /* cell run: one instance, ready and healthy, or the reason why not. */
 #include "../libcell/rundir.h"
+#include "node/changed.h"
 #include "node/node.h"
+#include "node/setup.h"
 
 #include "log.cell.h"
 #include "ops.cell.h"
@@ -8,6 +10,7 @@
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/command.h>
+#include <cell/internal/replace.h>
 #include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -60,7 +63,7 @@ static const struct opts_command table = {
 	.name = "cell run",
 	.summary = "start an instance of a cell",
 	.text = "Succeeds when an instance is ready and healthy, also if it was running "
-		"already.",
+		"already. Given a path, it replaces instances that are older than the cell's files.",
 	.examples = examples,
 	.options = options,
 	.arguments = arguments,
@@ -331,6 +334,66 @@ static int spawn(struct command *command, const struct options *o, const char *c
 	return 0;
 }
 
+/* ---- old instances ------------------------------------------------------------------------
+ */
+
+/*
+ * Show the warnings of CELL's manifest, and set *RET_MS to the last change of its files.
+ * Returns the manifest's path, or NULL if we cannot read it. The node reports such errors.
+ */
+static const char *files_check(struct command *command, const char *cell, uint64_t *ret_ms)
+{
+	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
+	const struct core_list_request in = { .cell = cell, .after_name = "" };
+	struct core_cell_page page;
+	struct setup setup;
+
+	*ret_ms = 0;
+	if (core_list_cells(command_call(command), &in, &page) < 0 || !page.n_cells ||
+	    setup_find(&setup, NULL, NULL) < 0)
+		return NULL;
+	*strrchr(setup.conf, '/') = '\0';
+	if (cell_manifest_read_overridden(&manifest, page.cells->manifest, setup.conf, NULL) <
+	    0)
+		return NULL;
+	command_warn(command, &manifest->warning);
+	*ret_ms = changed_last_ms(manifest, setup.conf);
+	return page.cells->manifest;
+}
+
+/* Replace the instances that started before the last change. Without MAY_REPLACE, name them.
+ */
+static int instances_renew(struct command *command, const struct options *o, const char *cell,
+			   bool may_replace)
+{
+	struct cell_call *call = command_call(command);
+	const struct core_instance_info *instances;
+	uint64_t changed_ms, now_ms;
+	const char *path = files_check(command, cell, &changed_ms);
+	size_t n = 0;
+	int err = path && !o->only_load ? node_instances(call, cell, &instances, &n) : 0;
+
+	now_ms = clock_ms(CLOCK_REALTIME);
+	for (size_t i = 0; !err && i < n; i++) {
+		const struct core_instance_info *old = &instances[i];
+
+		if (old->state != CORE_INSTANCE_STATE_READY ||
+		    now_ms - old->started_ms_ago + 1 >= changed_ms || changed_ms > now_ms)
+			continue;
+		if (!may_replace) {
+			command_note(command,
+				     "warning: %s has changed since instance %" PRIu64
+				     " started; to replace it: cell run %s",
+				     cell, old->instance, path);
+			break;
+		}
+		command_note(command, "%s has changed: replacing instance %" PRIu64, cell,
+			     old->instance);
+		err = instance_replace(call, cell, old->instance, o->timeout_ns / 1000000);
+	}
+	return err;
+}
+
 static int load(struct command *command, const char *path, const char **ret_cell)
 {
 	const struct core_load_request in = { .path = path };
@@ -346,9 +409,11 @@ static int run(struct command *command, const struct options *o, const char *wha
 	       bool *ret_is_healthy)
 {
 	char path[PATH_MAX];
+	uint64_t began_ns = clock_ns(CLOCK_REALTIME);
+	bool by_path = is_path(what);
 	int err = 0;
 
-	if (is_path(what)) {
+	if (by_path) {
 		err = manifest_find(command, what, path);
 		if (err == 0)
 			err = load(command, path, &what);
@@ -363,6 +428,9 @@ static int run(struct command *command, const struct options *o, const char *wha
 	}
 	if (err)
 		return err;
+	err = instances_renew(command, o, what, by_path && !o->more);
+	if (err)
+		return spawn_fail(command, what, began_ns, err);
 	if (!o->only_load)
 		return spawn(command, o, what, ret_is_healthy);
 	*ret_is_healthy = true;

@@ -51,10 +51,12 @@ static int refuse_as(const struct kernel *kernel, struct kernel_request *request
 		return cell_fail(&request->err, CELL_PERMISSION_DENIED,
 				 "%s does not show %s what its cells log; add \"observers = %s\" to its node.conf",
 				 kernel->conf->node, request->as_node, request->as_node);
-	return cell_fail(&request->err, CELL_PERMISSION_DENIED,
-			 "%s.cell does not serve %s of node %s; add \"remote = %s/%s\" under [serves]",
-			 request->cell_name, *as ? as : "programs", request->as_node,
-			 request->as_node, *as ? as : "*");
+	return cell_fail(
+		&request->err, CELL_PERMISSION_DENIED,
+		"%s.cell does not serve %s of node %s; add \"remote = %s/%s\" under [serves]"
+		" there, or in %s/%s.cell.d/serves.conf",
+		request->cell_name, *as ? as : "programs", request->as_node, request->as_node,
+		*as ? as : "*", kernel->conf->overrides, request->cell_name);
 }
 
 bool rights_exports(const struct kernel *kernel, const char *name, const char *mesh,

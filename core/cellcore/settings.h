@@ -34,6 +34,7 @@ struct settings {
 	char observers[SETTINGS_LIST_MAX]; /* nodes that may read logs and watch calls */
 	char labels[SETTINGS_LIST_MAX];    /* KEY=VALUE words, for placing cells */
 	char cells[8 * SETTINGS_LIST_MAX]; /* folders of manifests, colon-separated */
+	char overrides[SETTINGS_LIST_MAX]; /* the folder of node.conf, with NAME.cell.d */
 	bool is_sandboxed;
 	struct quota_limits limits;       /* of cells and foreign users */
 	struct quota_limits limits_owner; /* of the node's own user and root */

@@ -113,9 +113,10 @@ static int child_argv(struct daemon *daemon, const struct kernel_instance *insta
 /* Variables that a cell must not inherit: ours, and the node's secrets. */
 static bool env_is_ours(const char *entry)
 {
-	static const char *const names[] = { "CELL_RUNDIR=", "CELL_STATEDIR=", "CELL_CONTROL_FD=",
-					     "CELL_CHECKED_USER=", "NOTIFY_SOCKET=", "WATCHDOG_",
-					     "LISTEN_" };
+	static const char *const names[] = {
+		"CELL_RUNDIR=",    "CELL_STATEDIR=", "CELL_CONTROL_FD=", "CELL_CHECKED_USER=",
+		"CELL_OVERRIDES=", "NOTIFY_SOCKET=", "WATCHDOG_",        "LISTEN_"
+	};
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
 		if (strncmp(entry, names[i], strlen(names[i])) == 0)
@@ -130,7 +131,7 @@ static int child_env(struct daemon *daemon, struct child *child, struct cell_err
 
 	while (environ[n])
 		n++;
-	child->env = cell_arena_calloc(&daemon->arena, n + 5, sizeof *child->env);
+	child->env = cell_arena_calloc(&daemon->arena, n + 6, sizeof *child->env);
 	if (!child->env)
 		return cell_fail(err, -ENOMEM, "copying the environment");
 	for (size_t i = 0; i < n; i++)
@@ -141,9 +142,11 @@ static int child_env(struct daemon *daemon, struct child *child, struct cell_err
 	/* cell-sandbox refuses to show these two folders, and does not pass their names on. */
 	own[1] = cell_arena_printf(&daemon->arena, "CELL_RUNDIR=%s", daemon->rundir);
 	own[2] = cell_arena_printf(&daemon->arena, "CELL_STATEDIR=%s", daemon->statedir);
-	/* Not an option, which an older cell-sandbox would refuse. */
+	/* Not options, which an older cell-sandbox would refuse. */
 	own[3] = cell_arena_printf(&daemon->arena, "CELL_CHECKED_USER=%s", daemon->checked_user);
-	if (!own[0] || !own[1] || !own[2] || !own[3])
+	own[4] = cell_arena_printf(&daemon->arena, "CELL_OVERRIDES=%s",
+				   daemon->conf.overrides);
+	if (!own[0] || !own[1] || !own[2] || !own[3] || !own[4])
 		return cell_fail(err, -ENOMEM, "copying the environment");
 	return 0;
 }

@@ -1,3 +1,4 @@
+#include <cell/cell.h>
 #include <cell/internal/decoder.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/file.h>
@@ -21,11 +22,10 @@ static ssize_t piece_read(int fd, void *bytes, size_t size)
 }
 
 /* DECODER NULL: the bytes as they are. */
-static ssize_t read_start(const char *path, char *text, size_t size, struct decoder *decoder)
+static ssize_t read_start(int fd, char *text, size_t size, struct decoder *decoder)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
 	char piece[PIECE_SIZE], decoded[DECODER_ROOM(PIECE_SIZE)];
-	ssize_t n = fd < 0 ? -errno : 1;
+	ssize_t n = 1;
 	size_t len = 0;
 
 	while (n > 0 && len < size - 1) {
@@ -44,21 +44,35 @@ static ssize_t read_start(const char *path, char *text, size_t size, struct deco
 		len += comes;
 	}
 	text[len] = '\0';
-	if (fd >= 0)
-		(void)close(fd);
+	if (decoder) {
+		explicit_bzero(piece, sizeof piece);
+		explicit_bzero(decoded, sizeof decoded);
+	}
 	return n < 0 ? n : (ssize_t)len;
+}
+
+static ssize_t read_path(const char *path, char *text, size_t size, struct decoder *decoder)
+{
+	cell_cleanup(fd_close) int fd =
+		open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+
+	*text = '\0';
+	return fd < 0 ? -errno : read_start(fd, text, size, decoder);
 }
 
 ssize_t file_read(const char *path, char *text, size_t size)
 {
-	return read_start(path, text, size, NULL);
+	return read_path(path, text, size, NULL);
 }
 
 ssize_t file_read_text(const char *path, char *text, size_t size)
 {
-	struct decoder decoder = { 0 };
+	return read_path(path, text, size, &(struct decoder){ 0 });
+}
 
-	return read_start(path, text, size, &decoder);
+ssize_t file_read_text_fd(int fd, char *text, size_t size)
+{
+	return read_start(fd, text, size, &(struct decoder){ 0 });
 }
 
 /* ---- as a stream ------------------------------------------------------------------ */

@@ -1,48 +1,88 @@
-/*
- * inih splits lines; it knows neither columns nor why a line is wrong. So its lines come
- * through our own reader, which counts them, keeps the raw text for columns, and refuses
- * what inih would swallow (long lines, lines without a `=`, text behind a section).
- */
 #include <cell/internal/inifile.h>
 
+#include <cell/internal/decoder.h>
 #include <cell/internal/memory.h>
-#include <ini.h>
+#include <cell/log.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* A path longer than this loses its front in messages, so that the message fits. */
 #define PATH_SHOWN_MAX 80
-/* More than the longest line that inih takes. */
-#define LINE_SIZE 512
+#define BLANKS         " \t"
+#define KEY_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 
-int inifile_fail_at(struct inifile *file, unsigned line, size_t column, const char *format,
-		    ...)
+/* ---- text ---- */
+
+static bool is_blank(char c)
 {
-	char text[CELL_ERROR_TEXT_MAX];
-	size_t len = strlen(file->path);
-	bool is_cut = len > PATH_SHOWN_MAX;
-	va_list args;
+	return c == ' ' || c == '\t';
+}
 
-	if (file->failed)
-		return file->failed;
-	va_start(args, format);
-	(void)vsnprintf(text, sizeof text, format, args);
-	va_end(args);
-	file->failed = cell_fail(file->err, CELL_INVALID_ARGUMENT, "%s%s:%u:%zu: %s",
-				 is_cut ? "..." : "",
-				 is_cut ? file->path + len - PATH_SHOWN_MAX : file->path,
-				 line, column, text);
-	return file->failed;
+static bool is_control(char c)
+{
+	return (unsigned char)c < 0x20 || c == 0x7f;
+}
+
+static char *skip_blanks(char *text)
+{
+	return text + strspn(text, BLANKS);
+}
+
+/* End TEXT before END and the blanks that lead up to it. */
+static void cut_at(const char *text, char *end)
+{
+	while (end > text && is_blank(end[-1]))
+		end--;
+	*end = '\0';
+}
+
+/* Offset of the first byte that is no UTF-8 text, or LEN. */
+static size_t text_check(const char *text, size_t len)
+{
+	const uint8_t *s = (const uint8_t *)text;
+	size_t i = 0;
+
+	while (i < len) {
+		size_t more = 0;
+		uint32_t c = s[i], least = 0;
+
+		if (c < 0x80) {
+			if ((c < 0x20 && c != '\t') || c == 0x7f)
+				return i;
+		} else if (c >= 0xc2 && c < 0xe0) {
+			more = 1, c &= 0x1f, least = 0x80;
+		} else if (c >= 0xe0 && c < 0xf0) {
+			more = 2, c &= 0x0f, least = 0x800;
+		} else if (c >= 0xf0 && c < 0xf5) {
+			more = 3, c &= 0x07, least = 0x10000;
+		} else {
+			return i;
+		}
+		if (more >= len - i && more)
+			return i;
+		for (size_t k = 1; k <= more; k++) {
+			if ((s[i + k] & 0xc0) != 0x80)
+				return i;
+			c = c << 6 | (s[i + k] & 0x3f);
+		}
+		if (more && (c < least || c > 0x10ffff || (c >= 0xd800 && c < 0xe000)))
+			return i;
+		i += more + 1;
+	}
+	return len;
 }
 
 struct inifile_shown inifile_show(const char *word)
 {
 	struct inifile_shown shown;
-	size_t n = 0;
+	size_t n = 0, len = strlen(word);
+	bool is_text = text_check(word, len) == len;
 
 	for (; *word && n < sizeof shown.text - 4; word++)
-		shown.text[n++] = (unsigned char)*word < 0x20 || *word == 0x7f ? '?' : *word;
+		shown.text[n++] =
+			is_control(*word) || (!is_text && *word & 0x80) ? '?' : *word;
 	if (*word) {
 		/* Do not end within a UTF-8 sequence. */
 		while (n > 0 && ((unsigned char)shown.text[n - 1] & 0xc0) == 0x80)
@@ -83,199 +123,245 @@ char *inifile_word(struct inifile *file, char *value, char **at, bool commas,
 	return word;
 }
 
-static bool is_blank(char c)
+/* ---- messages ---- */
+
+__attribute__((format(printf, 5, 0))) static void message_make(
+	char out[static CELL_ERROR_TEXT_MAX], const char *path, unsigned line, size_t column,
+	const char *format, va_list args)
 {
-	return c == ' ' || c == '\t' || c == '\r';
+	size_t len = strlen(path);
+	bool is_cut = len > PATH_SHOWN_MAX;
+	int n = snprintf(out, CELL_ERROR_TEXT_MAX, "%s%s:%u:%zu: ", is_cut ? "..." : "",
+			 is_cut ? path + len - PATH_SHOWN_MAX : path, line, column);
+
+	(void)vsnprintf(out + n, CELL_ERROR_TEXT_MAX - (size_t)n, format, args);
 }
 
-static size_t skip_blank(const char *line, size_t len, size_t at)
+int inifile_fail_at(struct inifile *file, unsigned line, size_t column, const char *format,
+		    ...)
 {
-	while (at < len && is_blank(line[at]))
-		at++;
-	return at;
-}
+	char text[CELL_ERROR_TEXT_MAX];
+	va_list args;
 
-/* A line that starts with '[' at FROM. */
-static int section_line(struct inifile *file, size_t from)
-{
-	const char *line = file->line;
-	const char *close = memchr(line + from, ']', file->line_len - from);
-	size_t rest;
-	char name[LINE_SIZE];
-
-	if (!close)
-		return inifile_fail(file, from + 1, "the section has no ']'");
-	rest = skip_blank(line, file->line_len, (size_t)(close - line) + 1);
-	if (rest < file->line_len && line[rest] != ';' && line[rest] != '#')
-		return inifile_fail(file, rest + 1, "text after the section header");
-	(void)snprintf(name, sizeof name, "%.*s", (int)(close - line - from - 1),
-		       line + from + 1);
-	file->has_section = true;
-	file->has_key = false;
-	return file->on_section(file->userdata, name, from + 1);
-}
-
-/* A line that is neither blank, comment nor section: find where its value starts. */
-static int value_line(struct inifile *file, size_t from)
-{
-	const char *line = file->line;
-	size_t at = from;
-
-	if (file->continues) {
-		file->value_column = from + 1;
-		return 0;
-	}
-	if (!file->has_section)
-		return inifile_fail(file, from + 1,
-				    "this line comes before the first section");
-	while (at < file->line_len && line[at] != '=' && line[at] != ':' &&
-	       !(line[at] == ';' && at > from && is_blank(line[at - 1])))
-		at++;
-	if (at == file->line_len || line[at] == ';')
-		return inifile_fail(file, from + 1,
-				    "expected 'key = value', but the line has no '='");
-	file->value_column = skip_blank(line, file->line_len, at + 1) + 1;
-	return 0;
-}
-
-/* inih asks for lines as of fgets(). NULL ends it: at the end, or after a failure. */
-static char *on_read(char *str, int num, void *stream)
-{
-	struct inifile *file = stream;
-	const char *newline;
-	size_t from;
-
-	if (file->failed || file->at == file->end)
-		return NULL;
-	file->line = file->at;
-	file->line_number++;
-	newline = memchr(file->at, '\n', (size_t)(file->end - file->at));
-	file->line_len = (size_t)((newline ? newline : file->end) - file->at);
-	file->at = newline ? newline + 1 : file->end;
-
-	/* Room for a newline and the NUL. inih would cut the line and go on. */
-	if (file->line_len + 2 > (size_t)num) {
-		(void)inifile_fail(
-			file, (size_t)num - 1,
-			"the line is longer than %d bytes; continue on an indented line",
-			num - 2);
-		return NULL;
-	}
-	from = skip_blank(file->line, file->line_len, 0);
-	file->continues = from > 0 && file->has_key;
-	if (from < file->line_len && file->line[from] != ';' && file->line[from] != '#') {
-		int r;
-
-		if (file->line[from] == '[' && !file->continues)
-			r = section_line(file, from);
-		else
-			r = value_line(file, from);
-		if (r < 0)
-			return NULL;
-	}
-	memcpy(str, file->line, file->line_len);
-	str[file->line_len] = '\n';
-	str[file->line_len + 1] = '\0';
-	return str;
-}
-
-/* As inih does it for first lines; for those that go on, older versions do not. */
-static void cut_comment(char *value)
-{
-	for (char *at = value; *at; at++) {
-		if (*at == ';' && at > value && is_blank(at[-1])) {
-			while (at > value && is_blank(at[-1]))
-				at--;
-			*at = '\0';
-			return;
-		}
-	}
-}
-
-/* inih has a value, of a key or of a line that goes on. Returns 0 to report a failure. */
-static int on_value(void *user, const char *section, const char *key, const char *text)
-{
-	struct inifile *file = user;
-	size_t column = skip_blank(file->line, file->line_len, 0) + 1;
-	char value[LINE_SIZE];
-
-	(void)section; /* cut to 50 bytes by inih; ours is whole */
-	(void)snprintf(value, sizeof value, "%s", text);
-	if (file->continues)
-		cut_comment(value);
-	else if (!*key)
-		(void)inifile_fail(file, column, "no key before the '='");
-	else if (!*value)
-		(void)inifile_fail(file, file->value_column, "'%s' has no value",
-				   inifile_show(key).text);
-	file->has_key = true;
-	return !file->failed && file->on_value(file->userdata, file->continues ? NULL : key,
-					       column, value) == 0;
-}
-
-/* Offset of the first byte that is no UTF-8 text, or LEN. */
-static size_t text_check(const char *text, size_t len)
-{
-	const uint8_t *s = (const uint8_t *)text;
-	size_t i = 0;
-
-	while (i < len) {
-		size_t more = 0;
-		uint32_t c = s[i], least = 0;
-
-		if (c < 0x80) {
-			if ((c < 0x20 && c != '\t' && c != '\n' && c != '\r') || c == 0x7f)
-				return i;
-		} else if (c >= 0xc2 && c < 0xe0) {
-			more = 1, c &= 0x1f, least = 0x80;
-		} else if (c >= 0xe0 && c < 0xf0) {
-			more = 2, c &= 0x0f, least = 0x800;
-		} else if (c >= 0xf0 && c < 0xf5) {
-			more = 3, c &= 0x07, least = 0x10000;
-		} else {
-			return i;
-		}
-		if (more >= len - i && more)
-			return i;
-		for (size_t k = 1; k <= more; k++) {
-			if ((s[i + k] & 0xc0) != 0x80)
-				return i;
-			c = c << 6 | (s[i + k] & 0x3f);
-		}
-		if (more && (c < least || c > 0x10ffff || (c >= 0xd800 && c < 0xe000)))
-			return i;
-		i += more + 1;
-	}
-	return len;
-}
-
-static int text_fail(struct inifile *file, const char *text, size_t bad)
-{
-	unsigned line = 1;
-	size_t start = 0;
-
-	for (size_t i = 0; i < bad; i++)
-		if (text[i] == '\n')
-			line++, start = i + 1;
-	return inifile_fail_at(file, line, bad - start + 1, "byte 0x%02x is not text",
-			       (unsigned char)text[bad]);
-}
-
-int inifile_parse(struct inifile *file, const char *text, size_t len)
-{
-	size_t bad = text_check(text, len);
-	int r;
-
-	if (bad < len)
-		return text_fail(file, text, bad);
-	file->at = text;
-	file->end = text + len;
-	r = ini_parse_stream(on_read, file, on_value, file);
 	if (file->failed)
 		return file->failed;
-	if (r < 0)
-		return no_memory(file->err, "'%s'", file->path);
-	if (r > 0)
-		return inifile_fail_at(file, (unsigned)r, 1, "this is not 'key = value'");
+	va_start(args, format);
+	message_make(text, file->path, line, column, format, args);
+	va_end(args);
+	file->failed = cell_fail(file->err, CELL_INVALID_ARGUMENT, "%s", text);
+	return file->failed;
+}
+
+void inifile_warn(struct inifile *file, size_t column, const char *format, ...)
+{
+	char *text = file->warning.text;
+	va_list args;
+
+	if (++file->n_warnings == 1) {
+		va_start(args, format);
+		message_make(text, file->path, file->line_number, column, format, args);
+		va_end(args);
+	} else {
+		size_t len = strlen(text);
+
+		(void)snprintf(text + len, sizeof file->warning.text - len, "%s%u",
+			       file->n_warnings == 2 ? "; see also line " : ", ",
+			       file->line_number);
+	}
+}
+
+void inifile_log(const struct inifile_warning *warning)
+{
+	char quoted[2 * sizeof warning->text];
+
+	if (warning->text[0])
+		cell_log(CELL_LOG_WARN, "settings", "settings_doubtful", "reason=\"%s\"",
+			 cell_log_quote(quoted, sizeof quoted, warning->text));
+}
+
+/* ---- comments ---- */
+
+static bool starts_comment(const char *at)
+{
+	return *at == '#' || *at == ';';
+}
+
+/* The first of MARKS at or after AT that follows a blank. "Quotes" hide a '#'. NULL: none. */
+static char *comment_find(const char *line, char *at, const char *marks)
+{
+	const char *quote_end = at;
+
+	for (; *at; at++) {
+		if (*at == '"' && at >= quote_end && strchr(at + 1, '"'))
+			quote_end = strchr(at + 1, '"') + 1;
+		if (at > line && is_blank(at[-1]) && strchr(marks, *at) &&
+		    (*at == ';' || at >= quote_end))
+			return at;
+	}
+	return NULL;
+}
+
+static void data_warn(struct inifile *file, const char *line, const char *mark)
+{
+	inifile_warn(file, (size_t)(mark - line) + 1,
+		     "this '%c' is part of '%s'; a comment needs a line of its own here",
+		     *mark, inifile_show(file->key).text);
+}
+
+/* Flat files hold passwords, so there a ';' in free text is data, too. */
+static void comment_cut(struct inifile *file, const char *line, char *value)
+{
+	bool is_text = file->is_text && file->is_text(file->userdata, file->key);
+	char *mark = comment_find(line, value, !is_text ? "#;" : file->on_section ? ";" : "");
+
+	if (mark)
+		cut_at(value, mark);
+	mark = comment_find(line, value, "#;");
+	if (mark)
+		data_warn(file, line, mark);
+}
+
+/* Take the quotes off *VALUE, which starts with one. A comment may follow the last. */
+static int unquote(struct inifile *file, const char *line, char **value)
+{
+	char quote = *(*value)++, *last = *value + strlen(*value) - 1, *end = *value;
+
+	while ((end = strchr(end, quote)) &&
+	       !(is_blank(end[1]) && starts_comment(skip_blanks(end + 1))))
+		end++;
+	if (last >= *value && *last == quote) {
+		if (end)
+			data_warn(file, line, skip_blanks(end + 1));
+		end = last;
+	}
+	if (!end)
+		return inifile_fail(file, file->value_column, "the quote is never closed");
+	*end = '\0';
 	return 0;
+}
+
+/* ---- lines ---- */
+
+static int section_read(struct inifile *file, const char *line, char *open)
+{
+	size_t column = (size_t)(open - line) + 1;
+	char *close = strchr(open, ']'), *rest;
+
+	if (!close)
+		return inifile_fail(file, column, "the section has no ']'");
+	rest = skip_blanks(close + 1);
+	if (*rest && !starts_comment(rest)) {
+		if (!file->allows_rest)
+			return inifile_fail(file, (size_t)(rest - line) + 1,
+					    "text after the section header");
+		inifile_warn(file, (size_t)(rest - line) + 1,
+			     "text after the section header is ignored");
+	}
+	*close = '\0';
+	file->has_section = true;
+	file->key = NULL;
+	return file->on_section(file->userdata, open + 1, column);
+}
+
+static int continuation_read(struct inifile *file, const char *line, char *value)
+{
+	file->value_column = (size_t)(value - line) + 1;
+	comment_cut(file, line, value);
+	return file->on_value(file->userdata, NULL, file->value_column, value);
+}
+
+static int setting_read(struct inifile *file, const char *line, char *key)
+{
+	size_t column = (size_t)(key - line) + 1;
+	char *equals = strpbrk(key, file->on_section ? "=:" : "="), *value;
+	const char *comment = comment_find(line, key, "#;");
+
+	if (file->on_section && !file->has_section)
+		return inifile_fail(file, column, "this line comes before the first section");
+	if (!equals || (comment && comment < equals))
+		return inifile_fail(file, column,
+				    "expected 'key = value', but the line has no '='");
+	if (equals == key)
+		return inifile_fail(file, column, "no key before the '='");
+	value = skip_blanks(equals + 1);
+	cut_at(key, equals);
+	/* What looks like a key here may be half of a password. */
+	if (!file->on_section && key[strspn(key, KEY_CHARACTERS)])
+		return inifile_fail(file, column, "expected 'key = value'");
+	file->key = key;
+	file->value_column = (size_t)(value - line) + 1;
+	if (!*value || !file->quotes || !strchr(file->quotes, *value))
+		comment_cut(file, line, value);
+	else if (unquote(file, line, &value) < 0)
+		return file->failed;
+	if (!*value && !file->allows_empty)
+		return inifile_fail(file, file->value_column, "'%s' has no value",
+				    inifile_show(key).text);
+	return file->on_value(file->userdata, key, column, value);
+}
+
+/* Paths and passwords are bytes, in any encoding. Comments may hold anything but a NUL. */
+static int line_check(struct inifile *file, char *line, size_t len)
+{
+	bool is_comment = starts_comment(skip_blanks(line));
+	size_t bad = 0;
+
+	if (file->is_portable)
+		bad = text_check(line, len);
+	else
+		while (line[bad] &&
+		       (is_comment || line[bad] == '\t' || !is_control(line[bad])))
+			bad++;
+	if (bad < len)
+		return inifile_fail(file, bad + 1, "byte 0x%02x is not text",
+				    (unsigned char)line[bad]);
+	if (file->is_portable && len > INIFILE_LINE_MAX)
+		return inifile_fail(
+			file, INIFILE_LINE_MAX + 1,
+			"the line is longer than %d bytes; continue on an indented line",
+			INIFILE_LINE_MAX);
+	return 0;
+}
+
+static int line_read(struct inifile *file, char *line, size_t len)
+{
+	char *start = skip_blanks(line);
+	int r = line_check(file, line, len);
+
+	if (r < 0 || !*start || starts_comment(start))
+		return r;
+	cut_at(start, line + len);
+	if (file->on_line)
+		return file->on_line(file->userdata, (size_t)(start - line) + 1, start);
+	if (file->on_section && file->key && start > line)
+		return continuation_read(file, line, start);
+	if (file->on_section && *start == '[')
+		return section_read(file, line, start);
+	return setting_read(file, line, start);
+}
+
+int inifile_parse(struct inifile *file, const char *bytes, size_t len)
+{
+	size_t size = DECODER_ROOM(len) + DECODER_ROOM(0) + 1;
+	struct decoder decoder = { 0 };
+	char *text = malloc(size), *end = text;
+	int r = 0;
+
+	if (!text)
+		return file->failed = no_memory(file->err, "'%s'", file->path);
+	end += decoder_take(&decoder, bytes, len, end);
+	end += decoder_end(&decoder, end);
+	*end = '\n';
+	file->line_number = 0;
+	file->has_section = false;
+	for (char *line = text, *stop; r == 0 && line < end; line = stop + 1) {
+		stop = memchr(line, '\n', (size_t)(end - line) + 1);
+		*stop = '\0';
+		file->line_number++;
+		r = line_read(file, line, (size_t)(stop - line));
+	}
+	file->key = NULL;
+	explicit_bzero(text, size);
+	free(text);
+	return file->failed ? file->failed : r;
 }

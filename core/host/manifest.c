@@ -103,6 +103,7 @@ static int on_section(void *userdata, const char *name, size_t column)
 					    parser->section_line[i]);
 		parser->section_line[i] = parser->file.line_number;
 		parser->section = sections[i];
+		parser->manifest->provides_macros |= strcmp(name, "macros") == 0;
 		parser->key = NULL;
 		parser->uses = NULL;
 		return 0;
@@ -154,6 +155,21 @@ static void manifest_defaults(struct cell_manifest *manifest)
 	manifest->log_size_bytes = UINT64_C(10) << 20;
 }
 
+static bool is_given(const struct parser *parser, const char *section, const char *name)
+{
+	return manifest_origin(parser, section, name).path != NULL;
+}
+
+/* Make the next failure name the file that has this key. Returns its line. */
+static unsigned blame(struct parser *parser, const char *section, const char *name)
+{
+	struct origin origin = manifest_origin(parser, section, name);
+
+	if (origin.path)
+		parser->file.path = origin.path;
+	return origin.line;
+}
+
 /* The name in "folder/NAME.cell"; NULL if PATH does not end in ".cell". */
 static const char *name_from_path(struct parser *parser)
 {
@@ -170,7 +186,7 @@ static int finish_name(struct parser *parser)
 {
 	struct cell_manifest *manifest = parser->manifest;
 	const char *from_path = name_from_path(parser);
-	unsigned line = manifest_line_of(parser, "cell", "name");
+	unsigned line = manifest_origin(parser, "cell", "name").line;
 
 	if (!manifest->name && !from_path)
 		return inifile_fail_at(&parser->file, 1, 1, "[cell] has no name");
@@ -216,18 +232,16 @@ static int finish_exec(struct parser *parser)
 static int finish_hosted(struct parser *parser)
 {
 	struct cell_manifest *manifest = parser->manifest;
-	unsigned report_line = manifest_line_of(parser, "sandbox", "report-denied");
 
 	if (manifest_path_leaves(manifest->exec[0]))
-		return inifile_fail_at(&parser->file,
-				       manifest_line_of(parser, "cell", "exec"), 1,
+		return inifile_fail_at(&parser->file, blame(parser, "cell", "exec"), 1,
 				       "exec: '%s' is not below the manifest's folder",
 				       inifile_show(manifest->exec[0]).text);
-	if (report_line && manifest->report_denied)
+	if (is_given(parser, "sandbox", "report-denied") && manifest->report_denied)
 		return inifile_fail_at(
-			&parser->file, report_line, 1,
+			&parser->file, blame(parser, "sandbox", "report-denied"), 1,
 			"report-denied would kill a program that is not C; set it to no");
-	if (!manifest_line_of(parser, "limits", "tasks"))
+	if (!is_given(parser, "limits", "tasks"))
 		manifest->tasks = HOSTED_TASKS;
 	return 0;
 }
@@ -235,19 +249,17 @@ static int finish_hosted(struct parser *parser)
 static int finish_instances(struct parser *parser)
 {
 	struct cell_manifest *manifest = parser->manifest;
-	unsigned line = manifest_line_of(parser, "cell", "max-instances");
 
-	if (!line)
+	if (!is_given(parser, "cell", "max-instances"))
 		manifest->max_instances = manifest->instances > 16 ? manifest->instances : 16;
 	if (manifest->is_singleton && manifest->instances > 1)
-		return inifile_fail_at(&parser->file,
-				       manifest_line_of(parser, "cell", "instances"), 1,
+		return inifile_fail_at(&parser->file, blame(parser, "cell", "instances"), 1,
 				       "a singleton with %u instances", manifest->instances);
 	if (manifest->is_singleton)
 		manifest->max_instances = 1;
 	if (manifest->instances > manifest->max_instances)
-		return inifile_fail_at(&parser->file, line, 1,
-				       "max-instances %u is less than instances %u",
+		return inifile_fail_at(&parser->file, blame(parser, "cell", "max-instances"),
+				       1, "max-instances %u is less than instances %u",
 				       manifest->max_instances, manifest->instances);
 	return 0;
 }
@@ -258,9 +270,6 @@ static int finish_macros(struct parser *parser)
 	const char **slot;
 	char *name;
 
-	for (size_t i = 0; sections[i]; i++)
-		if (strcmp(sections[i], "macros") == 0)
-			manifest->provides_macros = parser->section_line[i] != 0;
 	if (!manifest->provides_macros || manifest->n_namespaces)
 		return 0;
 	/* The cell's own name, as an identifier. */
@@ -281,9 +290,7 @@ static int finish(struct parser *parser)
 	struct cell_manifest *manifest = parser->manifest;
 	int r;
 
-	r = finish_name(parser);
-	if (r == 0)
-		r = finish_exec(parser);
+	r = finish_exec(parser);
 	if (r == 0 && cell_manifest_is_hosted(manifest))
 		r = finish_hosted(parser);
 	if (r == 0)
@@ -293,44 +300,72 @@ static int finish(struct parser *parser)
 	if (r < 0)
 		return r;
 	/* A program that is not libcell has nothing that would handle SIGSYS. */
-	if (!manifest_line_of(parser, "sandbox", "report-denied"))
+	if (!is_given(parser, "sandbox", "report-denied"))
 		manifest->report_denied =
 			!manifest->init && !cell_manifest_is_hosted(manifest);
-	manifest->serves_uids = parser->serves_uids;
-	manifest->serves_remotes = parser->serves_remotes;
-	manifest->read_only = parser->read_only;
-	manifest->own_files = parser->own_files;
-	manifest->env = parser->env;
-	manifest->namespaces = parser->namespaces;
-	manifest->labels = parser->labels;
-	manifest->capabilities = parser->capabilities;
+	/* An override may have cleared a list. */
+	manifest->serves_uids = manifest->n_serves_uids ? parser->serves_uids : NULL;
+	manifest->serves_remotes = manifest->n_serves_remotes ? parser->serves_remotes : NULL;
+	manifest->read_only = manifest->n_read_only ? parser->read_only : NULL;
+	manifest->own_files = manifest->n_own_files ? parser->own_files : NULL;
+	manifest->env = manifest->n_env ? parser->env : NULL;
+	manifest->namespaces = manifest->n_namespaces ? parser->namespaces : NULL;
+	manifest->labels = manifest->n_labels ? parser->labels : NULL;
+	manifest->capabilities = manifest->n_capabilities ? parser->capabilities : NULL;
+	manifest->warning = parser->file.warning;
 	return 0;
 }
 
-static int parse(struct parser *parser, const char *text, size_t len)
+static int text_parse(struct parser *parser, const char *text, size_t len)
 {
-	int r;
-
 	if (len > CELL_MANIFEST_MAX)
 		return inifile_fail_at(&parser->file, 1, 1,
 				       "the manifest has %zu bytes, limit %d", len,
 				       CELL_MANIFEST_MAX);
-	r = inifile_parse(&parser->file, text, len);
-	return r < 0 ? r : finish(parser);
+	return inifile_parse(&parser->file, text, len);
 }
 
-int cell_manifest_parse(struct cell_manifest **ret, const char *text, size_t len,
-			const char *path_for_messages, struct cell_error *err)
+static int file_parse(struct parser *parser)
+{
+	char *text = malloc(CELL_MANIFEST_MAX + 2);
+	ssize_t n = text ? file_read_text(parser->file.path, text, CELL_MANIFEST_MAX + 2)
+			 : -ENOMEM;
+	int r = n < 0 ? cell_fail(parser->file.err, (int)n, "reading manifest '%s': %s",
+				  parser->file.path, strerror((int)-n))
+		      : text_parse(parser, text, (size_t)n);
+
+	free(text);
+	return r;
+}
+
+static int override_apply(void *userdata, const char *path)
+{
+	struct parser *parser = userdata;
+	const char *kept = manifest_keep(parser, path);
+
+	if (!kept)
+		return parser->file.failed;
+	parser->file.path = kept;
+	parser->file.allows_empty = parser->is_override = true;
+	memset(parser->section_line, 0, sizeof parser->section_line);
+	return file_parse(parser);
+}
+
+/* TEXT NULL: read the file at PATH. */
+static int manifest_new(struct cell_manifest **ret, const char *path, const char *text,
+			size_t len, const char *overrides, struct cell_error *err)
 {
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest =
 		calloc(1, sizeof *manifest);
 	struct parser parser = {
 		.manifest = manifest,
-		.file = { .path = path_for_messages,
+		.file = { .path = path,
 			  .err = err,
 			  .userdata = &parser,
 			  .on_section = on_section,
-			  .on_value = on_value },
+			  .on_value = on_value,
+			  .is_text = manifest_key_is_text,
+			  .is_portable = true },
 	};
 	int r;
 
@@ -338,34 +373,40 @@ int cell_manifest_parse(struct cell_manifest **ret, const char *text, size_t len
 		return manifest_no_memory(&parser);
 	cell_arena_init(&manifest->arena, ARENA_MAX);
 	manifest_defaults(manifest);
-	manifest->path = manifest_keep(&parser, path_for_messages);
+	manifest->path = manifest_keep(&parser, path);
 	if (!manifest->path)
 		return parser.file.failed;
-	r = parse(&parser, text, len);
-	if (r < 0)
-		return r;
-	*ret = cell_steal(&manifest);
-	return 0;
-}
-
-int cell_manifest_read(struct cell_manifest **ret, const char *path, struct cell_error *err)
-{
-	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
-	char *text = malloc(CELL_MANIFEST_MAX + 2);
-	ssize_t n = text ? file_read_text(path, text, CELL_MANIFEST_MAX + 2) : -ENOMEM;
-	int r;
-
-	if (n < 0)
-		r = cell_fail(err, (int)n, "reading manifest '%s': %s", path,
-			      strerror((int)-n));
-	else
-		r = cell_manifest_parse(&manifest, text, (size_t)n, path, err);
-	free(text);
-	if (manifest)
+	r = text ? text_parse(&parser, text, len) : file_parse(&parser);
+	if (r == 0)
+		r = finish_name(&parser);
+	if (r == 0)
+		r = manifest_overrides_each(overrides, manifest->name, override_apply,
+					    &parser, err);
+	parser.file.path = path;
+	if (r == 0)
+		r = finish(&parser);
+	if (r == 0 && !text)
 		r = trust_signer_of(path, &manifest->arena, &manifest->signer, err);
 	if (r == 0)
 		*ret = cell_steal(&manifest);
 	return r;
+}
+
+int cell_manifest_parse(struct cell_manifest **ret, const char *text, size_t len,
+			const char *path_for_messages, struct cell_error *err)
+{
+	return manifest_new(ret, path_for_messages, len ? text : "", len, NULL, err);
+}
+
+int cell_manifest_read(struct cell_manifest **ret, const char *path, struct cell_error *err)
+{
+	return manifest_new(ret, path, NULL, 0, NULL, err);
+}
+
+int cell_manifest_read_overridden(struct cell_manifest **ret, const char *path,
+				  const char *overrides, struct cell_error *err)
+{
+	return manifest_new(ret, path, NULL, 0, overrides, err);
 }
 
 void cell_manifest_free(struct cell_manifest *manifest)

@@ -504,17 +504,17 @@ static int set_speaks_for(struct parser *parser, const struct key *key, char *va
 #define HOUR            (3600 * NS_PER_S)
 static const struct key keys[] = {
 	{ "cell", "name", set_name, AT(name) },
-	{ "cell", "summary", set_text, AT(summary) },
+	{ "cell", "summary", set_text, AT(summary), .is_text = true },
 	{ "cell", "version", set_version, AT(version) },
-	{ "cell", "exec", set_exec, .is_list = true },
+	{ "cell", "exec", set_exec, AT(n_exec), .is_list = true, .is_text = true },
 	{ "cell", "language", set_choice, AT(language), .choices = language_choices },
 	{ "cell", "start", set_choice, AT(start), .choices = start_choices },
 	{ "cell", "restart", set_choice, AT(restart), .choices = restart_choices },
 	{ "cell", "instances", set_number, AT(instances), 1, 1024 },
 	{ "cell", "max-instances", set_number, AT(max_instances), 1, 1024 },
 	{ "cell", "singleton", set_bool, AT(is_singleton) },
-	{ "cell", "labels", set_labels, .is_list = true },
-	{ "cell", "capabilities", set_capabilities, .is_list = true },
+	{ "cell", "labels", set_labels, AT(n_labels), .is_list = true },
+	{ "cell", "capabilities", set_capabilities, AT(n_capabilities), .is_list = true },
 	{ "cell", "user", set_user, AT(user) },
 	{ "cell", "init", set_bool, AT(init) },
 	{ "cell", "ready-timeout", set_duration, AT(ready_timeout_ns), 10 * NS_PER_MS, HOUR },
@@ -523,8 +523,8 @@ static const struct key keys[] = {
 	{ "cell", "watchdog", set_duration, AT(watchdog_ns), 3 * NS_PER_S, 24 * HOUR,
 	  .allows_none = true },
 
-	{ "serves", "uid", set_uid, .is_list = true },
-	{ "serves", "remote", set_remote, .is_list = true },
+	{ "serves", "uid", set_uid, AT(n_serves_uids), .is_list = true },
+	{ "serves", "remote", set_remote, AT(n_serves_remotes), .is_list = true },
 	{ "serves", "speaks-for", set_speaks_for, .is_list = false },
 
 	/* 4 MiB is what bwrap and the dynamic linker need; a ring pair is charged 103 KiB. */
@@ -541,11 +541,12 @@ static const struct key keys[] = {
 	{ "sandbox", "network", set_choice, AT(network), .choices = network_choices },
 	{ "sandbox", "state", set_bool, AT(state) },
 	{ "sandbox", "report-denied", set_bool, AT(report_denied) },
-	{ "sandbox", "read-only", set_read_only, .is_list = true },
-	{ "sandbox", "files", set_own_files, .is_list = true },
-	{ "sandbox", "env", set_env, .is_list = true },
+	{ "sandbox", "read-only", set_read_only, AT(n_read_only), .is_list = true },
+	{ "sandbox", "files", set_own_files, AT(n_own_files), .is_list = true,
+	  .is_text = true },
+	{ "sandbox", "env", set_env, AT(n_env), .is_list = true },
 
-	{ "macros", "namespace", set_namespace, .is_list = true },
+	{ "macros", "namespace", set_namespace, AT(n_namespaces), .is_list = true },
 
 	{ "log", "level", set_level, AT(log_level) },
 	{ "log", "rate", set_number, AT(log_rate), 1, 1000000, .allows_none = true },
@@ -554,12 +555,26 @@ static const struct key keys[] = {
 #define N_KEYS (sizeof keys / sizeof keys[0])
 static_assert(N_KEYS <= MANIFEST_KEYS_MAX, "raise MANIFEST_KEYS_MAX");
 
-unsigned manifest_line_of(const struct parser *parser, const char *section, const char *name)
+static const struct key *key_find(const char *section, const char *name)
 {
-	for (size_t i = 0; i < N_KEYS; i++)
-		if (strcmp(keys[i].section, section) == 0 && strcmp(keys[i].name, name) == 0)
-			return parser->key_line[i];
-	return 0;
+	for (const struct key *key = keys; key < keys + N_KEYS; key++)
+		if (strcmp(key->name, name) == 0 && strcmp(key->section, section) == 0)
+			return key;
+	return NULL;
+}
+
+bool manifest_key_is_text(void *userdata, const char *name)
+{
+	const struct parser *parser = userdata;
+	const struct key *key = key_find(parser->section, name);
+
+	return key && key->is_text;
+}
+
+struct origin manifest_origin(const struct parser *parser, const char *section,
+			      const char *name)
+{
+	return parser->origins[key_find(section, name) - keys];
 }
 
 static int key_unknown(struct parser *parser, const char *name, size_t column)
@@ -586,23 +601,39 @@ static int key_unknown(struct parser *parser, const char *name, size_t column)
 			    inifile_show(name).text, parser->section);
 }
 
+/* The list's old items are not reused: the next push starts a new array. */
+static void list_clear(struct parser *parser, const struct key *key)
+{
+	*(size_t *)member(parser, key) = 0;
+	if (key->set == set_uid)
+		parser->manifest->serves_any_uid = false;
+}
+
 int manifest_key_line(struct parser *parser, const char *name, size_t column, char *value)
 {
-	for (size_t i = 0; i < N_KEYS; i++) {
-		if (strcmp(keys[i].section, parser->section) != 0 ||
-		    strcmp(keys[i].name, name) != 0)
-			continue;
-		/* `exec` is one command, however many lines it takes. */
-		if (parser->key_line[i] && (!keys[i].is_list || keys[i].set == set_exec))
-			return inifile_fail(&parser->file, column,
-					    "'%s' is on line %u already", name,
-					    parser->key_line[i]);
-		if (!parser->key_line[i])
-			parser->key_line[i] = parser->file.line_number;
-		parser->key = &keys[i];
-		return keys[i].set(parser, &keys[i], value);
-	}
-	return key_unknown(parser, name, column);
+	const struct key *key = key_find(parser->section, name);
+	struct inifile *file = &parser->file;
+	struct origin *origin;
+
+	if (!key)
+		return key_unknown(parser, name, column);
+	origin = &parser->origins[key - keys];
+	/* `exec` is one command, however many lines it takes. */
+	if (origin->path == file->path &&
+	    (!key->is_list || (key->set == set_exec && parser->manifest->n_exec)))
+		return inifile_fail(file, column, "'%s' is on line %u already", name,
+				    origin->line);
+	if (!*value && !key->is_list)
+		return inifile_fail(file, file->value_column, "'%s' has no value", name);
+	if (parser->is_override && key->set == set_name)
+		return inifile_fail(file, column,
+				    "an override cannot change the cell's name");
+	if (!*value || key->set == set_exec)
+		list_clear(parser, key);
+	if (origin->path != file->path)
+		*origin = (struct origin){ file->path, file->line_number };
+	parser->key = key;
+	return key->set(parser, key, value);
 }
 
 /* ---- [uses] ---- */
@@ -682,6 +713,8 @@ int manifest_uses_add(struct parser *parser, char *value)
 
 	if (!set)
 		return parser->file.failed;
+	if (!*value)
+		*set = CELL_CHANNELS_NONE;
 	while ((word = inifile_word(&parser->file, value, &at, true, &column)))
 		if (channels_add(parser, set, word, column) < 0)
 			break;
@@ -696,13 +729,14 @@ int manifest_uses_line(struct parser *parser, const char *cell, size_t column, c
 		return inifile_fail(&parser->file, column,
 				    "[uses] '%s' is not a valid cell name",
 				    inifile_show(cell).text);
-	for (size_t i = 0; i < parser->manifest->n_uses; i++)
+	for (size_t i = 0; !parser->is_override && i < parser->manifest->n_uses; i++)
 		if (strcmp(parser->manifest->uses[i].cell, cell) == 0)
 			return inifile_fail(&parser->file, column,
 					    "[uses] '%s' is on line %u already",
 					    inifile_show(cell).text,
 					    parser->manifest->uses[i].line);
-	if (is_any && !cell_channels_is_empty(&parser->manifest->uses_any))
+	if (!parser->is_override && is_any &&
+	    !cell_channels_is_empty(&parser->manifest->uses_any))
 		return inifile_fail(&parser->file, column, "[uses] '*' is listed twice");
 	parser->uses = manifest_keep(parser, cell);
 	return parser->uses ? manifest_uses_add(parser, value) : parser->file.failed;

@@ -2,6 +2,7 @@
 #include <cell/internal/trust.h>
 
 #include <cell/codec.h>
+#include <cell/internal/inifile.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/xdg.h>
 #include <ctype.h>
@@ -32,58 +33,59 @@ bool trust_name_is_valid(const char *name)
 	return cell_text_is_valid((const uint8_t *)name, len);
 }
 
-static char *trim(char *text)
-{
-	for (size_t len = strlen(text); len > 0 && strchr(BLANKS, text[len - 1]); len--)
-		text[len - 1] = '\0';
-	return text + strspn(text, BLANKS);
-}
+struct parser {
+	struct inifile file;
+	struct trust_list list;
+	struct cell_arena *arena;
+};
 
-static int line_parse(struct trust_list *list, char *line, unsigned number,
-		      struct cell_error *err)
+static int on_line(void *userdata, size_t column, char *line)
 {
-	const char *name;
-	char *key;
+	struct parser *parser = userdata;
+	struct inifile *file = &parser->file;
+	char *rest = cell_arena_strdup(parser->arena, line), *key = strsep(&rest, BLANKS);
+	const char *name = rest ? rest + strspn(rest, BLANKS) : "";
 
-	if (!*line || *line == '#')
-		return 0;
-	key = strsep(&line, BLANKS);
-	name = line ? trim(line) : "";
+	if (!key)
+		return no_memory(file->err, "the trust list");
 	for (char *at = key; *at; at++)
 		*at = (char)tolower((unsigned char)*at);
 	if (strcmp(key, TRUST_FORMAT) == 0 && strcmp(name, TRUST_VERSION) == 0)
 		return 0;
 	if (strcmp(key, TRUST_FORMAT) == 0)
-		return cell_fail(err, CELL_INVALID_ARGUMENT,
-				 "%s:%u: this Cell reads only \"" TRUST_HEADER "\"",
-				 list->path, number);
+		return inifile_fail(file, column,
+				    "this Cell reads only \"" TRUST_HEADER "\"");
 	if (!trust_key_is_valid(key))
-		return cell_fail(err, CELL_INVALID_ARGUMENT,
-				 "%s:%u: expected \"%s\" and %d hex digits", list->path,
-				 number, TRUST_KEY_PREFIX, KEY_DIGITS);
+		return inifile_fail(file, column, "expected \"%s\" and %d hex digits",
+				    TRUST_KEY_PREFIX, KEY_DIGITS);
 	if (!trust_name_is_valid(name))
-		return cell_fail(err, CELL_INVALID_ARGUMENT,
-				 "%s:%u: a name is printable UTF-8 of at most %d bytes",
-				 list->path, number, TRUST_NAME_MAX);
-	list->entries[list->n_entries++] = (struct trust_entry){ key, name, number };
+		return inifile_fail(file, column + (size_t)(name - key),
+				    "a name is printable UTF-8 of at most %d bytes",
+				    TRUST_NAME_MAX);
+	parser->list.entries[parser->list.n_entries++] =
+		(struct trust_entry){ key, name, file->line_number };
 	return 0;
 }
 
 int trust_parse(struct trust_list *ret, const char *path, const char *text,
 		struct cell_arena *arena, struct cell_error *err)
 {
-	struct trust_list list = { .path = cell_arena_strdup(arena, path), .text = text };
-	char *rest = cell_arena_strdup(arena, text);
-	int r = 0;
+	size_t len = strlen(text);
+	struct parser parser = {
+		.file = { .path = path, .err = err, .userdata = &parser, .on_line = on_line },
+		.list = { .path = cell_arena_strdup(arena, path),
+			  .text = text,
+			  .entries = cell_arena_calloc(arena, len / KEY_DIGITS + 1,
+						       sizeof(struct trust_entry)) },
+		.arena = arena,
+	};
+	int r;
 
-	list.entries =
-		cell_arena_calloc(arena, strlen(text) / KEY_DIGITS + 1, sizeof *list.entries);
-	if (!list.path || !rest || !list.entries)
+	if (!parser.list.path || !parser.list.entries)
 		return no_memory(err, "the trust list");
-	for (unsigned number = 1; r == 0 && rest; number++)
-		r = line_parse(&list, trim(strsep(&rest, "\n")), number, err);
+	r = inifile_parse(&parser.file, text, len);
 	if (r == 0)
-		*ret = list;
+		*ret = parser.list;
 	return r;
 }
 

@@ -1,6 +1,7 @@
 #include "catalog.h"
 
 #include "../cellcore/instance.h"
+#include "../cellcore/watch.h"
 #include "activate.h"
 #include "marks.h"
 
@@ -23,6 +24,7 @@ struct known {
 	struct timespec mtime;
 	ino_t inode;
 	off_t size;
+	uint64_t overrides;             /* their stamp */
 	struct cell_manifest *manifest; /* kernel_cell's, ours to free */
 };
 
@@ -108,12 +110,16 @@ static bool known_is_current(const struct launch *launch, const struct kernel_ce
 	path = known->is_installed ? installed_path(launch, cell->name, link) : cell->path;
 	return stat(path, &st) == 0 && st.st_ino == known->inode &&
 	       st.st_size == known->size && st.st_mtim.tv_sec == known->mtime.tv_sec &&
-	       st.st_mtim.tv_nsec == known->mtime.tv_nsec;
+	       st.st_mtim.tv_nsec == known->mtime.tv_nsec &&
+	       cell_manifest_overrides_stamp(launch->daemon.conf.overrides, cell->name) ==
+		       known->overrides;
 }
 
 /* The file is gone. Running instances keep the manifest, for their rights and limits. */
-static void known_forget(struct kernel_cell *cell, struct known *known)
+static void known_forget(struct launch *launch, struct kernel_cell *cell, struct known *known)
 {
+	if (cell->path)
+		watch_reloaded(&launch->daemon);
 	free(cell->path);
 	cell->path = NULL;
 	cell->is_gone = true;
@@ -145,6 +151,9 @@ static void known_take(struct launch *launch, struct kernel_cell *cell, struct k
 	/* The change may have fixed what made the cell fail. */
 	if (!is_new && kernel_cell_in_state(cell, KERNEL_FAILED))
 		kernel_cell_reset(&launch->daemon.kernel, cell);
+	/* The resolver offers the cell to other nodes. */
+	watch_reloaded(&launch->daemon);
+	inifile_log(&manifest->warning);
 	if (known->activation)
 		activate_update(known->activation);
 	else if (!launch->is_resuming)
@@ -155,13 +164,15 @@ static void known_take(struct launch *launch, struct kernel_cell *cell, struct k
 static void known_read(struct launch *launch, struct kernel_cell *cell, struct known *known,
 		       char *path)
 {
+	const char *overrides = launch->daemon.conf.overrides;
 	struct cell_manifest *manifest = NULL;
 	struct cell_error err = { 0 };
 	struct stat st = { 0 };
 	int r;
 
 	(void)stat(path, &st);
-	r = cell_manifest_read(&manifest, path, &err);
+	known->overrides = cell_manifest_overrides_stamp(overrides, cell->name);
+	r = cell_manifest_read_overridden(&manifest, path, overrides, &err);
 	if (r == 0 && strcmp(manifest->name, cell->name) != 0) {
 		r = cell_fail(&err, CELL_INVALID_ARGUMENT, "%s: the manifest names another cell, '%s'", path,
 			      manifest->name);
@@ -201,7 +212,7 @@ void catalog_lookup(void *userdata, const char *name)
 		path = file_at(installed_path(launch, name, link));
 	if (!path) {
 		if (cell && cell->userdata)
-			known_forget(cell, cell->userdata);
+			known_forget(launch, cell, cell->userdata);
 		return;
 	}
 	/* Only a cell that exists gets a record, so unknown names cost no memory. */
@@ -336,13 +347,14 @@ static int load_real(struct launch *launch, const char *real, const char *name,
 	catalog_lookup(&launch->daemon, name);
 	cell = kernel_cell_find(&launch->daemon.kernel, name);
 	if (cell && known_gives_way(cell, real))
-		known_forget(cell, cell->userdata);
+		known_forget(launch, cell, cell->userdata);
 	if (cell && cell->path && strcmp(cell->path, real) != 0)
 		return cell_fail(err, CELL_ALREADY_EXISTS,
 				 "%s is already known from %s: move that file away, or use another "
 				 "node (--rundir)", name, cell->path);
 	/* Check the manifest before linking to it. */
-	r = cell_manifest_read(&manifest, real, err);
+	r = cell_manifest_read_overridden(&manifest, real, launch->daemon.conf.overrides,
+					  err);
 	if (r < 0)
 		return r;
 	cell_manifest_free(manifest);
@@ -394,7 +406,7 @@ int catalog_unload(struct launch *launch, struct kernel_cell *cell, const char *
 					 cell->name, real, cell->name)
 			       : cell_fail(err, -errno, "%s: %s", path, strerror(errno));
 	if (cell->userdata)
-		known_forget(cell, cell->userdata);
+		known_forget(launch, cell, cell->userdata);
 	catalog_lookup(&launch->daemon, cell->name);
 	*ret_path = real;
 	return 0;

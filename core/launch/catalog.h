@@ -1,5 +1,6 @@
 /*
- * The cells that this node knows. A manifest is read once, and again when it changes.
+ * The cells that this node knows. A manifest is read once, and again when it or an override
+ * changes.
  *
  * NAME is looked for as DIR/NAME.cell and DIR/NAME/NAME.cell in each folder of node.conf's
  * `cells`, then as RUNDIR/manifests/NAME.cell. Load makes that link, so a loaded cell is
@@ -9,7 +10,7 @@
 
 #include "launch.h"
 
-/* The kernel's lookup; USERDATA is the daemon. One stat() if nothing has changed. */
+/* The kernel's lookup; USERDATA is the daemon. Reads no file if nothing has changed. */
 void catalog_lookup(void *userdata, const char *name);
 
 /* Scan all folders for new cells, and check the known ones again. */

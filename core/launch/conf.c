@@ -5,7 +5,6 @@
 #include <cell/internal/guess.h>
 #include <ctype.h>
 #include <errno.h>
-#include <ini.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,11 +25,13 @@ void conf_init(struct settings *conf)
 		memcpy(conf->node, host, sizeof host);
 }
 
-/* The state of a parse. inih calls back with one key at a time. */
 struct parse {
+	struct inifile file;
 	struct settings *conf;
-	struct cell_error *err;
-	int code;
+	struct cell_error *err; /* why a value is refused */
+	const char *section;
+	const char *key;                   /* the last one */
+	char value[SETTINGS_LIST_MAX + 1]; /* its list so far */
 };
 
 typedef int set_fn(struct parse *parse, void *member, const char *value);
@@ -222,8 +223,8 @@ static int parse_key(struct parse *parse, const char *section, const char *name,
 			       parse->conf, name, value);
 	if (strncmp(section, "quota", 5) != 0 || !strchr(" \t", section[5]))
 		return cell_fail(parse->err, CELL_INVALID_ARGUMENT,
-				 section[0] ? "unknown section [%s]; there are [node] and [quota …]"
-					    : "a key before the first section%s", section);
+				 "unknown section [%s]; there are [node] and [quota …]",
+				 section);
 	limits = quota_section(parse, section);
 	if (!limits)
 		return CELL_INVALID_ARGUMENT;
@@ -231,32 +232,72 @@ static int parse_key(struct parse *parse, const char *section, const char *name,
 		       value);
 }
 
-/* inih's handler. On 0, inih returns the number of this line. */
-static int on_key(void *userdata, const char *section, const char *name, const char *value)
+static int on_section(void *userdata, const char *name, size_t)
 {
 	struct parse *parse = userdata;
 
-	if (parse->code == 0)
-		parse->code = parse_key(parse, section, name, value ? value : "");
-	return parse->code == 0;
+	parse->section = name;
+	return 0;
+}
+
+static bool is_list(const char *name)
+{
+	for (size_t i = 0; i < sizeof node_keys / sizeof node_keys[0]; i++)
+		if (strcmp(node_keys[i].name, name) == 0)
+			return node_keys[i].set == set_list || node_keys[i].set == set_labels;
+	return false;
+}
+
+static int on_value(void *userdata, const char *key, size_t column, char *value)
+{
+	struct parse *parse = userdata;
+	size_t len = key ? 0 : strlen(parse->value);
+
+	if (key)
+		parse->key = key;
+	else if (strchr(value, '=') && strcmp(parse->key, "labels") != 0)
+		inifile_warn(&parse->file, column,
+			     "this line is indented, so it continues '%s'", parse->key);
+	if (is_list(parse->key)) {
+		(void)snprintf(parse->value + len, sizeof parse->value - len, "%s%s",
+			       len ? " " : "", value);
+		value = parse->value;
+	}
+	return parse_key(parse, parse->section, parse->key, value) < 0
+		       ? inifile_fail(&parse->file, column, "%s", parse->err->text)
+		       : 0;
+}
+
+static bool is_text(void *, const char *key)
+{
+	return strcmp(key, "cells") == 0;
 }
 
 int conf_parse(struct settings *conf, const char *text, const char *path_for_messages,
-	       struct cell_error *err)
+	       struct inifile_warning *ret_warning, struct cell_error *err)
 {
 	struct cell_error why = { 0 };
-	struct parse parse = { .conf = conf, .err = &why };
-	int line = ini_parse_string(text, on_key, &parse);
+	struct parse parse = {
+		.file = { .path = path_for_messages,
+			  .err = err,
+			  .userdata = &parse,
+			  .on_section = on_section,
+			  .on_value = on_value,
+			  .is_text = is_text,
+			  .allows_empty = true,
+			  .allows_rest = true },
+		.conf = conf,
+		.err = &why,
+	};
+	int r = inifile_parse(&parse.file, text, strlen(text));
 
-	if (line < 0)
-		return cell_fail(err, -ENOMEM, "%s: no memory", path_for_messages);
-	if (line == 0)
-		return 0;
-	return cell_fail(err, CELL_INVALID_ARGUMENT, "%s:%d: %s", path_for_messages, line,
-			 why.text[0] ? why.text : "neither [section] nor key = value");
+	if (r == 0 && ret_warning)
+		*ret_warning = parse.file.warning;
+	return r;
 }
 
-int conf_read(struct settings *conf, const char *path, struct cell_error *err)
+int conf_read(struct settings *conf, const char *path, struct inifile_warning *ret_warning,
+	      struct cell_error *err)
 {
 	char *text = malloc(CONF_FILE_MAX + 2);
 	ssize_t n = text ? file_read_text(path, text, CONF_FILE_MAX + 2) : -ENOMEM;
@@ -268,7 +309,7 @@ int conf_read(struct settings *conf, const char *path, struct cell_error *err)
 	else if (n < 0)
 		r = cell_fail(err, (int)n, "%s: %s", path, strerror((int)-n));
 	else
-		r = conf_parse(conf, text, path, err);
+		r = conf_parse(conf, text, path, ret_warning, err);
 	free(text);
 	return r;
 }

@@ -32,23 +32,45 @@
 #define SYSTEM_RUNDIR "/run/cell"
 #define SYSTEM_CELLS  "/etc/cell"
 
+/* Overrides lie beside node.conf. The run directory may have only a link to that file. */
+static void overrides_find(struct settings *conf, const char *path)
+{
+	char real[PATH_MAX] = "";
+	const char *slash;
+
+	/* The link may lead to a file that nobody has written yet. */
+	if (!realpath(path, real)) {
+		ssize_t n = readlink(path, real, sizeof real - 1);
+
+		real[n > 0 ? n : 0] = '\0';
+	}
+	path = real[0] == '/' ? real : path;
+	slash = strrchr(path, '/');
+	if (slash)
+		(void)snprintf(conf->overrides, sizeof conf->overrides, "%.*s",
+			       (int)(slash - path), path);
+}
+
 /* Read node.conf. On failure the settings stay as they were. */
 static int configure(struct launch *launch, struct cell_error *err)
 {
 	bool is_system = strcmp(launch->rundir.path, SYSTEM_RUNDIR) == 0;
+	struct inifile_warning warning = { "" };
 	struct settings conf;
-	char path[RUNDIR_PATH_MAX];
+	char usual[RUNDIR_PATH_MAX];
+	const char *path = launch->conf_path
+				   ? launch->conf_path
+				   : rundir_path(&launch->rundir, usual, "node.conf");
 	int r;
 
 	conf_init(&conf);
-	r = conf_read(&conf,
-		      launch->conf_path ? launch->conf_path
-					: rundir_path(&launch->rundir, path, "node.conf"),
-		      err);
+	r = conf_read(&conf, path, &warning, err);
 	if (r == -ENOENT && !launch->conf_path)
 		r = 0;
 	if (r < 0)
 		return r;
+	inifile_log(&warning);
+	overrides_find(&conf, path);
 	if (!conf.cells[0])
 		(void)snprintf(conf.cells, sizeof conf.cells, "%s%s",
 			       is_system ? SYSTEM_CELLS ":" : "", launch->default_cells);

@@ -234,7 +234,6 @@ static int order_forget(struct order_call *call)
 	if (r < 0)
 		return r;
 	info->name = cell->name;
-	watch_reloaded(call->daemon);
 	return 0;
 }
 

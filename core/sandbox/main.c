@@ -716,7 +716,8 @@ static int run(struct sandbox *sandbox, struct cell_error *err)
 	if (options->build.folder)
 		r = build_manifest(&sandbox->manifest, &options->build, options->status_fd, err);
 	else
-		r = cell_manifest_read(&sandbox->manifest, options->manifest, err);
+		r = cell_manifest_read_overridden(&sandbox->manifest, options->manifest,
+						  getenv("CELL_OVERRIDES"), err);
 	if (r < 0)
 		return r;
 	cell_log_init(sandbox->manifest->name);

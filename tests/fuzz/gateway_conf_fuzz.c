@@ -21,7 +21,7 @@ static void check(const struct store_settings *settings)
 	struct store_settings again;
 	char *first = store_print_settings(settings), *second;
 
-	MUST(first && store_parse_settings(&again, first, NULL) == 0);
+	MUST(first && store_parse_settings(&again, "gateway.conf", first, NULL) == 0);
 	second = store_print_settings(&again);
 	MUST(second && strcmp(first, second) == 0);
 	nat_settings_advertise(&settings->nat, &addresses);
@@ -38,8 +38,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	int r;
 
 	MUST(text);
-	r = store_parse_settings(&settings, text, &err);
-	MUST(r == 0 || r == CELL_DATA_LOSS);
+	r = store_parse_settings(&settings, "gateway.conf", text, &err);
+	MUST(r == 0 || r == CELL_INVALID_ARGUMENT);
 	if (r == 0)
 		check(&settings);
 	free(text);

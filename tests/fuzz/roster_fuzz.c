@@ -126,7 +126,7 @@ static void take_text(struct roster *roster, const uint8_t *data, size_t size)
 	int r = store_parse_roster(roster, text, &err);
 
 	MUST(r <= 0 && (r == 0 || *err.text));
-	if (store_parse_settings(&settings, text, &err) == 0)
+	if (store_parse_settings(&settings, "gateway.conf", text, &err) == 0)
 		MUST(strlen(settings.listen) < sizeof settings.listen);
 	free(text);
 }

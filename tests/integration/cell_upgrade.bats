@@ -71,7 +71,7 @@ more() {
 	echo 'lgo = log' >>"$CELL_RUNDIR/node.conf"
 	run cell upgrade
 	[ "$status" -eq 1 ]
-	[[ $output == *"cannot take over: "*"node.conf:3: unknown key 'lgo'"* ]]
+	[[ $output == *"cannot take over: "*"node.conf:3:1: unknown key 'lgo'"* ]]
 	[ "$(node_pids greeter)" = "$greeter" ]
 }
 

@@ -304,7 +304,7 @@ refused() {
 	etcd_scheme=https etcd_plan 1
 	etcd_conf 'prefx = /a/'
 	refused
-	[[ $output == *"consensus.conf:3: "*"did you mean 'prefix'"* ]]
+	[[ $output == *"consensus.conf:3:1: "*"did you mean 'prefix'"* ]]
 	etcd_conf 'ca-file = missing.pem'
 	refused
 	[[ $output == *"ca-file 'missing.pem'"* ]]

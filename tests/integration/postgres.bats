@@ -490,7 +490,7 @@ version() { printf '#include <cell/cell.h>\n\nstruct [[postgres::table]] pay {\n
 	printf 'hots = x\n' >"$PG_STATE/postgres.conf"
 	run env CELL_STATEDIR="$PG_STATE" "$CELL_BUILD/cells/postgres/postgres"
 	[ "$status" -eq 2 ]
-	[[ $output == *"postgres.conf: line 1: no setting 'hots'"* ]]
+	[[ $output == *"postgres.conf:1:1: no setting 'hots'"* ]]
 }
 
 @test "a password, over TCP and TLS, from a file that only the cell reads" {

@@ -55,7 +55,7 @@ names() { trust list --json | jq -r 'map(.name) | join(",")'; }
 @test "a list of a later version is left alone" {
 	echo 'cell-trust 2' >"$list"
 	run -2 trust add alice "$(key_file alice)"
-	[[ $output == *"$list:1: "* ]]
+	[[ $output == *"$list:1:1: "* ]]
 	[ "$(<"$list")" = 'cell-trust 2' ]
 }
 

@@ -70,7 +70,7 @@ user_namespaces() { count 'clone.*CLONE_NEWUSER' "$trace.start"; }
 	node_start
 	LC_ALL=C.UTF-8 strace -z -o "$trace" -e trace=execve,openat cell greeter Ada
 	[ "$(count '^execve' "$trace")" -eq 2 ]
-	# libc for `cell`; then libcell, libc, libev, libsodium and libinih
+	# libc for `cell`; then libcell, libc, libev and libsodium
 	[ "$(count '\.so\.[0-9]' "$trace")" -le 6 ]
 	[ "$(count 'locale|gconv' "$trace")" -eq 0 ]
 }

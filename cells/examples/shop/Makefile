@@ -11,7 +11,7 @@ endif
 CELL := $(abspath $(CELL_BIN)/..)
 CELL_CFLAGS := $(addprefix -I,$(wildcard $(CELL)/include $(CELL)/include/cell/proto $(CELL)/gen))
 CELL_LIBS := $(CELL)/lib/libcell.a -lev \
-	$(shell pkg-config --libs libprotobuf-c libsodium inih) -lm -lpthread
+	$(shell pkg-config --libs libprotobuf-c libsodium) -lm -lpthread
 COMPILE = $(CC) -std=gnu2x $(WARNINGS) $(CFLAGS) $(CELL_CFLAGS)
 
 .PHONY: all test clean

@@ -5,96 +5,106 @@
 #include <stdlib.h>
 #include <string.h>
 
-static char *trimmed(char *from, char *to)
-{
-	while (from < to && isspace((unsigned char)*from))
-		from++;
-	while (to > from && isspace((unsigned char)to[-1]))
-		to--;
-	*to = '\0';
-	return from;
-}
+struct parser {
+	struct inifile file;
+	struct conf *conf;
+	char *unused; /* of conf->text */
+};
 
-static int number(unsigned *ret, const struct conf_word *word, unsigned max, struct cell_error *err)
+static int number(struct inifile *file, unsigned *ret, const char *key, const char *value,
+		  unsigned max)
 {
 	char *end;
-	unsigned long n = strtoul(word->value, &end, 10);
+	unsigned long n = strtoul(value, &end, 10);
 
-	if (*end || !isdigit((unsigned char)*word->value) || n < 1 || n > max)
-		return cell_fail(err, CELL_INVALID_ARGUMENT, "line %u: %s is a number from 1 to %u",
-				 word->line, word->key, max);
+	if (*end || !isdigit((unsigned char)*value) || n < 1 || n > max)
+		return inifile_fail(file, file->value_column, "%s is a number from 1 to %u",
+				    key, max);
 	*ret = (unsigned)n;
 	return 0;
 }
 
-static int take(struct conf *conf, const struct conf_word *word, struct cell_error *err)
+static const char *keep(struct parser *parser, const char *word)
 {
-	if (strcmp(word->key, "pool") == 0)
-		return number(&conf->pool, word, CONF_POOL_MAX, err);
-	if (strcmp(word->key, "wait") == 0)
-		return number(&conf->wait_ms, word, CONF_WAIT_MAX, err);
-	if (strcmp(word->key, "pause") == 0)
-		return number(&conf->pause_s, word, CONF_PAUSE_MAX, err);
+	const char *copy = parser->unused;
+
+	parser->unused = stpcpy(parser->unused, word) + 1;
+	return copy;
+}
+
+static int on_value(void *userdata, const char *key, size_t column, char *value)
+{
+	struct parser *parser = userdata;
+	struct inifile *file = &parser->file;
+	struct conf *conf = parser->conf;
+
+	if (strcmp(key, "pool") == 0)
+		return number(file, &conf->pool, key, value, CONF_POOL_MAX);
+	if (strcmp(key, "wait") == 0)
+		return number(file, &conf->wait_ms, key, value, CONF_WAIT_MAX);
+	if (strcmp(key, "pause") == 0)
+		return number(file, &conf->pause_s, key, value, CONF_PAUSE_MAX);
 	for (size_t i = 0; i < conf->n_words; i++)
-		if (strcmp(conf->words[i].key, word->key) == 0)
-			return cell_fail(err, CELL_INVALID_ARGUMENT,
-					 "line %u: %.40s is on line %u already", word->line, word->key,
-					 conf->words[i].line);
+		if (strcmp(conf->words[i].key, key) == 0)
+			return inifile_fail(file, column, "%.40s is on line %u already", key,
+					    conf->words[i].line);
 	if (conf->n_words == CONF_WORDS_MAX)
-		return cell_fail(err, CELL_INVALID_ARGUMENT, "line %u: more than %d settings",
-				 word->line, CONF_WORDS_MAX);
-	if (strcmp(word->key, "password") == 0 || strcmp(word->key, "sslpassword") == 0)
+		return inifile_fail(file, column, "more than %d settings", CONF_WORDS_MAX);
+	if (strlen(key) + strlen(value) + 2 >
+	    (size_t)(conf->text + sizeof conf->text - parser->unused))
+		return inifile_fail(file, column, "the settings are too long");
+	if (strcmp(key, "password") == 0 || strcmp(key, "sslpassword") == 0)
 		conf->has_password = true;
-	conf->words[conf->n_words++] = *word;
+	conf->words[conf->n_words++] =
+		(struct conf_word){ keep(parser, key), keep(parser, value),
+				    file->line_number };
 	return 0;
 }
 
-static int line_parse(struct conf *conf, char *from, char *to, unsigned line, struct cell_error *err)
+/* Most of libpq's values may have any character. These cannot. */
+static bool is_text(void *, const char *key)
 {
-	struct conf_word word = { .line = line };
-	char *value, *equals, *end;
+	static const char *const plain[] = { "pool",
+					     "wait",
+					     "pause",
+					     "host",
+					     "hostaddr",
+					     "port",
+					     "sslmode",
+					     "connect_timeout",
+					     "target_session_attrs" };
 
-	from = trimmed(from, to);
-	if (!*from || *from == '#')
-		return 0;
-	equals = strchr(from, '=');
-	if (!equals)
-		return cell_fail(err, CELL_INVALID_ARGUMENT, "line %u: no '=' in it", line);
-	value = trimmed(equals + 1, equals + 1 + strlen(equals + 1));
-	word.key = trimmed(from, equals);
-	end = value + strlen(value);
-	if (*value == '\'') {
-		if (end - value < 2 || end[-1] != '\'')
-			return cell_fail(err, CELL_INVALID_ARGUMENT, "line %u: no closing quote", line);
-		end[-1] = '\0';
-		value++;
-	}
-	word.value = value;
-	return take(conf, &word, err);
+	for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
+		if (strcmp(key, plain[i]) == 0)
+			return false;
+	return true;
 }
 
-int conf_parse(struct conf *ret, const char *text, size_t len, struct cell_error *err)
+int conf_parse(struct conf *ret, const char *path, const char *text, size_t len,
+	       struct cell_error *err)
 {
-	unsigned line = 1;
-	int r = 0;
+	struct parser parser = {
+		.file = { .path = path,
+			  .err = err,
+			  .userdata = &parser,
+			  .on_value = on_value,
+			  .is_text = is_text,
+			  .quotes = "'",
+			  .allows_empty = true },
+		.conf = ret,
+		.unused = ret->text,
+	};
+	int r;
 
 	memset(ret, 0, sizeof *ret);
 	ret->pool = CONF_POOL_DEFAULT;
 	ret->wait_ms = CONF_WAIT_DEFAULT;
 	ret->pause_s = CONF_PAUSE_DEFAULT;
 	if (len >= sizeof ret->text)
-		return cell_fail(err, CELL_INVALID_ARGUMENT, "%zu bytes, at most %zu", len,
-				 sizeof ret->text - 1);
-	if (memchr(text, '\0', len))
-		return cell_fail(err, CELL_INVALID_ARGUMENT, "the file has a NUL byte");
-	memcpy(ret->text, text, len);
-	for (char *at = ret->text, *end = ret->text + len; !r && at < end; line++) {
-		char *newline = memchr(at, '\n', (size_t)(end - at));
-		char *next = newline ? newline + 1 : end;
-
-		r = line_parse(ret, at, newline ? newline : end, line, err);
-		at = next;
-	}
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s is longer than %zu bytes",
+				 path, sizeof ret->text - 1);
+	r = inifile_parse(&parser.file, text, len);
+	ret->warning = parser.file.warning;
 	return r;
 }
 

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cell/error.h>
+#include <cell/internal/inifile.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -36,15 +37,16 @@ struct conf {
 	size_t n_words;
 	struct conf_word words[CONF_WORDS_MAX]; /* libpq's, in order */
 	bool has_password;
+	struct inifile_warning warning;
 	char text[CONF_TEXT_MAX]; /* what the words point into */
 };
 
 /*
- * Read LEN bytes of TEXT. Lines that are empty or begin with # are left out; a value may stand
- * in single quotes. Returns 0, or CELL_INVALID_ARGUMENT with the line: "line 3: …". No message
- * has a value in it.
+ * Read LEN bytes of TEXT; a value may stand in single quotes. Returns 0, or
+ * CELL_INVALID_ARGUMENT with "PATH:line:column: …". No message has a value in it.
  */
-int conf_parse(struct conf *ret, const char *text, size_t len, struct cell_error *err);
+int conf_parse(struct conf *ret, const char *path, const char *text, size_t len,
+	       struct cell_error *err);
 
 /* Forget it, secrets first. */
 void conf_wipe(struct conf *conf);

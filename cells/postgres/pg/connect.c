@@ -2,7 +2,8 @@
 #include "inside.h"
 
 #include <cell/cell.h>
-#include <cell/internal/decoder.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/file.h>
 #include <cell/internal/lookup.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -12,36 +13,20 @@
 
 /* ---- settings ----------------------------------------------------------------------------- */
 
-#define PIECE_SIZE 1024
 /* What is longer than settings may be is read that far. */
-#define TEXT_SIZE (CONF_TEXT_MAX + DECODER_ROOM(PIECE_SIZE))
+#define TEXT_SIZE (CONF_TEXT_MAX + 1)
 
 static int text_read(char text[static TEXT_SIZE], size_t *ret_len, struct stat *ret_st,
 		     const char *path, struct cell_error *err)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	struct decoder decoder = { 0 };
-	char piece[PIECE_SIZE];
-	ssize_t n = 1;
-	size_t len = 0;
-	int r = 0;
+	cell_cleanup(fd_close) int fd = open(path, O_RDONLY | O_CLOEXEC);
+	ssize_t n = fd < 0 || fstat(fd, ret_st) < 0 ? -errno
+						    : file_read_text_fd(fd, text, TEXT_SIZE);
 
-	if (fd < 0)
-		return cell_fail(err, -errno, "%s: %s", path, strerror(errno));
-	if (fstat(fd, ret_st) < 0)
-		r = -errno;
-	while (!r && n && len < CONF_TEXT_MAX) {
-		n = read(fd, piece, sizeof piece);
-		if (n < 0)
-			r = -errno;
-		else
-			len += n ? decoder_take(&decoder, piece, (size_t)n, text + len)
-				 : decoder_end(&decoder, text + len);
-	}
-	explicit_bzero(piece, sizeof piece);
-	(void)close(fd);
-	*ret_len = len;
-	return r ? cell_fail(err, r, "%s: %s", path, strerror(-r)) : 0;
+	if (n < 0)
+		return cell_fail(err, (int)n, "%s: %s", path, strerror((int)-n));
+	*ret_len = (size_t)n;
+	return 0;
 }
 
 /* Whether KEY is one of libpq's. */
@@ -62,8 +47,9 @@ static int keys_check(const struct conf *conf, const char *path, struct cell_err
 		return cell_fail(err, -ENOMEM, "%s", path);
 	for (size_t i = 0; !r && i < conf->n_words; i++)
 		if (!is_known(options, conf->words[i].key))
-			r = cell_fail(err, CELL_INVALID_ARGUMENT, "%s: line %u: no setting '%.40s'",
-				      path, conf->words[i].line, conf->words[i].key);
+			r = cell_fail(err, CELL_INVALID_ARGUMENT,
+				      "%s:%u:1: no setting '%.40s'", path,
+				      conf->words[i].line, conf->words[i].key);
 	PQconninfoFree(options);
 	return r;
 }
@@ -77,11 +63,8 @@ int pg_settings(const char *path, struct conf *ret, struct cell_error *err)
 
 	if (r == -ENOENT)
 		r = 0;
-	if (!r) {
-		r = conf_parse(ret, text, len, err);
-		if (r)
-			r = cell_wrap(err, r, "%s", path);
-	}
+	if (!r)
+		r = conf_parse(ret, path, text, len, err);
 	explicit_bzero(text, sizeof text);
 	if (!r && ret->has_password && (st.st_mode & 077))
 		r = cell_fail(err, CELL_PERMISSION_DENIED,
@@ -288,6 +271,9 @@ static int connect_by(struct cell_call *call, struct pg *pg, const struct conf *
 
 void pg_apply(struct pg *pg, const struct conf *conf)
 {
+	if (strcmp(pg->warning.text, conf->warning.text) != 0)
+		inifile_log(&conf->warning);
+	pg->warning = conf->warning;
 	pg->limit = conf->pool;
 	pg->wait_ms = conf->wait_ms;
 	pg->pause_s = conf->pause_s;

@@ -15,6 +15,7 @@ struct pg_waiter {
 
 struct pg {
 	char path[256]; /* of the settings */
+	struct inifile_warning warning; /* about that file; logged once */
 	unsigned limit, wait_ms, pause_s;
 	unsigned open;   /* connections, and attempts at one */
 	unsigned n_long; /* of those taken */

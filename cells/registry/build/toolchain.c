@@ -18,7 +18,7 @@ static const char prelude[] =
 	"library() { linked \"lib$1.so\" || linked \"lib$1.a\"; }";
 
 static const char *const tools[] = { "cc", "as", "ld", "make", "protoc", NULL };
-/* libcell needs these. */
+/* libcell needs these. Only the Makefiles of older packages name inih. */
 static const char *const libraries[] = { "ev", "inih", "protobuf-c", "sodium", NULL };
 
 struct probe {

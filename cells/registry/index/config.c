@@ -6,67 +6,54 @@
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/inifile.h>
 #include <string.h>
 
 #define FORMAT_PREFIX  "# cell-indexes "
 #define FORMAT_LINE    FORMAT_PREFIX "1"
 #define FILE_MAX_BYTES 65536
 
-/* An address ends before a comment, unless it is in quotes. */
-static char *parse_address(char *text)
+struct parser {
+	struct inifile file;
+	struct indexes indexes;
+};
+
+static int on_value(void *userdata, const char *name, size_t column, char *address)
 {
-	char *quote = text[0] == '"' ? strrchr(text + 1, '"') : NULL;
+	struct parser *parser = userdata;
+	struct indexes *indexes = &parser->indexes;
+	struct index index = { .name = string_copy(name), .address = string_copy(address) };
+	struct cell_error why;
 
-	if (quote) {
-		*quote = '\0';
-		return text + 1;
-	}
-	for (char *at = text; (at = strpbrk(at, " \t")); at++)
-		if (at[1] == '#' || at[1] == ';')
-			at[1] = '\0';
-	return string_trim(text);
-}
-
-static int parse_line(char *line, struct indexes *indexes, struct cell_error *err)
-{
-	struct index index = { 0 };
-	int r;
-
-	if (text_after(line, FORMAT_PREFIX) && strcmp(line, FORMAT_LINE) != 0)
-		return cell_fail(err, CELL_INVALID_ARGUMENT,
-				 "this format needs a newer Cell");
-	if (!line[0] || line[0] == '#' || line[0] == ';')
-		return 0;
-	index.name = string_trim(strsep(&line, "="));
-	if (!line)
-		return cell_fail(err, CELL_INVALID_ARGUMENT, "expected NAME = ADDRESS");
-	index.address = parse_address(string_trim(line));
 	for (size_t i = 0; i < indexes->n; i++)
-		if (!strcmp(indexes->items[i].name, index.name))
-			return cell_fail(err, CELL_INVALID_ARGUMENT,
-					 "the index '%s' is listed twice", index.name);
-	r = index_check_name(index.name, err);
-	if (r == 0)
-		r = address_check(index.address, err);
-	if (r == 0)
-		array_add(indexes->items, indexes->n, index);
-	return r;
+		if (!strcmp(indexes->items[i].name, name))
+			return inifile_fail(&parser->file, column,
+					    "the index '%s' is listed twice", name);
+	if (index_check_name(name, &why) < 0 || address_check(address, &why) < 0)
+		return inifile_fail(&parser->file, column, "%s", why.text);
+	array_add(indexes->items, indexes->n, index);
+	return 0;
 }
 
 int indexes_parse(const char *text, const char *path, struct indexes *ret_indexes,
 		  struct cell_error *err)
 {
-	struct indexes indexes = { 0 };
-	char *rest = string_copy(text);
+	struct parser parser = {
+		.file = { .path = path,
+			  .err = err,
+			  .userdata = &parser,
+			  .on_value = on_value,
+			  .quotes = "\"" },
+	};
+	const char *first = string_trim(string_copy_n(text, strcspn(text, "\n")));
+	int r;
 
-	for (unsigned line = 1; rest; line++) {
-		int r = parse_line(string_trim(strsep(&rest, "\n")), &indexes, err);
-
-		if (r < 0)
-			return cell_wrap(err, r, "%s:%u", path, line);
-	}
-	*ret_indexes = indexes;
-	return 0;
+	if (text_after(first, FORMAT_PREFIX) && strcmp(first, FORMAT_LINE) != 0)
+		return inifile_fail_at(&parser.file, 1, 1, "this format needs a newer Cell");
+	r = inifile_parse(&parser.file, text, strlen(text));
+	if (r == 0)
+		*ret_indexes = parser.indexes;
+	return r;
 }
 
 static int load(char **ret_text, struct indexes *ret_indexes, struct cell_error *err)

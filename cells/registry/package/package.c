@@ -272,6 +272,18 @@ static int on_value(void *userdata, const char *key, size_t column, char *value)
 	return set_value(parser, parser->key, value);
 }
 
+/* Sentences, commands and paths. */
+static bool is_text(void *userdata, const char *name)
+{
+	const struct parser *parser = userdata;
+
+	for (const struct key *key = keys; key < keys + N_KEYS; key++)
+		if (key->section == parser->section && strcmp(key->name, name) == 0)
+			return !key->check || key->check == check_command ||
+			       key->check == check_path;
+	return false;
+}
+
 static int finish(struct parser *parser)
 {
 	struct package *package = &parser->package;
@@ -291,6 +303,7 @@ static int finish(struct parser *parser)
 		strings_add(&cells, name);
 	}
 	package->library = package->archive ? library_name(package->archive) : NULL;
+	package->warning = parser->file.warning;
 	package->dependencies_line = parser->section_line[DEPENDENCIES];
 	return 0;
 }
@@ -303,7 +316,9 @@ int package_parse(const char *bytes, size_t len, const char *path, struct packag
 			  .err = err,
 			  .userdata = &parser,
 			  .on_section = on_section,
-			  .on_value = on_value },
+			  .on_value = on_value,
+			  .is_text = is_text,
+			  .is_portable = true },
 	};
 	int r;
 

@@ -4,6 +4,7 @@
 #include "../base/memory.h"
 
 #include <cell/error.h>
+#include <cell/internal/inifile.h>
 
 #define PACKAGE_FILE     "cell.package"
 #define PACKAGE_FILE_MAX 65536
@@ -46,6 +47,8 @@ struct package {
 	struct strings libraries; /* the same */
 	const char *memory;
 	const char *timeout;
+
+	struct inifile_warning warning;
 };
 
 /* Whether NAME can name a package or an index: [a-z][a-z0-9-]{0,62}. */

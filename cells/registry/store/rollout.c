@@ -7,6 +7,7 @@
 #include <cell/cell.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/program.h>
+#include <cell/internal/replace.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -113,20 +114,6 @@ static int retire(struct cell_call *call, const char *cell, uint64_t instance)
 	return r == CELL_NOT_FOUND ? 0 : r;
 }
 
-/* The successor starts first, if max-instances leaves room for it. */
-static int replace(struct cell_call *call, const char *cell, uint64_t instance)
-{
-	int r = spawn(call, cell, false);
-
-	if (r != CELL_RESOURCE_EXHAUSTED)
-		return r < 0 ? r : retire(call, cell, instance);
-	r = retire(call, cell, instance);
-	if (r == 0)
-		r = spawn(call, cell, false);
-	/* A caller was quicker, and the node has started the successor for it. */
-	return r == CELL_RESOURCE_EXHAUSTED ? spawn(call, cell, true) : r;
-}
-
 static int note_instances(struct cell_call *call, struct swap *swap)
 {
 	struct instances instances = { 0 };
@@ -161,7 +148,7 @@ static int roll_forward(struct command *command, const char *cell)
 	r = list_instances(call, cell, &old);
 	for (size_t i = 0; r == 0 && i < old.n; i++)
 		if (is_alive(&old.items[i]))
-			r = replace(call, cell, old.items[i].instance);
+			r = instance_replace(call, cell, old.items[i].instance, WAIT_MS);
 	if (r == 0 && info->boot && !info->passive)
 		r = spawn(call, cell, true);
 	/* A singleton that runs on another node. */

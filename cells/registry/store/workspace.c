@@ -27,6 +27,8 @@ static int read_files(struct workspace *workspace, const char *folder, struct ce
 	size_t len;
 	int r = package_read(folder, &workspace->package, err);
 
+	if (r == 0)
+		command_warn(workspace->command, &workspace->package.warning);
 	if (r < 0 || !path_exists(path))
 		return r;
 	r = path_read_text(path, LOCK_FILE_MAX, &text, &len, err);

@@ -4,6 +4,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/file.h>
+#include <cell/internal/inifile.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/place.h>
 #include <errno.h>
@@ -99,6 +100,12 @@ void command_note(const struct command *command, const char *format, ...)
 	out_printv(&command->err, OUT_PLAIN, format, args);
 	va_end(args);
 	fputc('\n', command->err.file);
+}
+
+void command_warn(const struct command *command, const struct inifile_warning *warning)
+{
+	if (warning->text[0])
+		command_note(command, "warning: %s", warning->text);
 }
 
 /* The text for ERR: who set the same code last knows it. */

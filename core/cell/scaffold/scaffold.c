@@ -164,7 +164,7 @@ static const char makefile[] =
 	"CELL_PLUGIN := $(CELL_BIN)/protoc-gen-cell\n"
 	"# The archive, so that the program does not depend on the libcell of a node.\n"
 	"CELL_LIBS := $(LDLIBS) $(CELL)/lib/libcell.a -lev \\\n"
-	"\t$(shell pkg-config --libs libprotobuf-c libsodium inih) -lm -lpthread\n"
+	"\t$(shell pkg-config --libs libprotobuf-c libsodium) -lm -lpthread\n"
 	"\n"
 	"# `cell build` finds the protos of packages: add their file names here.\n"
 	"vpath %.proto $(CELL_PROTO_PATH)\n"

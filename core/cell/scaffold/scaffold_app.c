@@ -170,7 +170,7 @@ static const char makefile[] =
 	"CELL := $(abspath $(CELL_BIN)/..)\n"
 	"CELL_CFLAGS := $(addprefix -I,$(wildcard $(CELL)/include $(CELL)/include/cell/proto $(CELL)/gen))\n"
 	"CELL_LIBS := $(LDLIBS) $(CELL)/lib/libcell.a -lev \\\n"
-	"\t$(shell pkg-config --libs libprotobuf-c libsodium inih) -lm -lpthread\n"
+	"\t$(shell pkg-config --libs libprotobuf-c libsodium) -lm -lpthread\n"
 	"\n"
 	"# Only cellc knows what the attributes mean.\n"
 	"ifeq ($(origin CC),default)\n"

@@ -160,7 +160,7 @@ static const char makefile[] =
 	"CELL_CFLAGS := $(addprefix -I,$(wildcard $(CELL)/include $(CELL)/include/cell/proto $(CELL)/gen))\n"
 	"# The archive, so that the program does not depend on the libcell of a node.\n"
 	"CELL_LIBS := $(LDLIBS) $(CELL)/lib/libcell.a -lev \\\n"
-	"\t$(shell pkg-config --libs libprotobuf-c libsodium inih) -lm -lpthread\n"
+	"\t$(shell pkg-config --libs libprotobuf-c libsodium) -lm -lpthread\n"
 	"COMPILE = $(CC) -std=gnu2x -D_GNU_SOURCE $(WARNINGS) $(CFLAGS) $(CELL_CFLAGS) -MMD\n"
 	"\n"
 	"$(NAME): $(O)/main.o $(O)/macros.o\n"

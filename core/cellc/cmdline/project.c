@@ -1,7 +1,4 @@
-/*
- * inih splits the lines; which column is wrong, and what was meant, it does not know, so the
- * raw line is kept beside. Sections and keys are one table.
- */
+/* The sections and keys of .cell/project are one table. */
 #include "project.h"
 
 #include <cell/internal/file.h>
@@ -9,8 +6,6 @@
 #include <cell/internal/memory.h>
 #include <dirent.h>
 #include <errno.h>
-#include <ini.h>
-#include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -43,16 +38,7 @@ struct list {
 struct parser {
 	struct project *project;
 	struct cell_arena *arena;
-	struct cell_error *err;
-	const char *path;
-	int failed;
-	const char *at, *end;
-	/* The line that inih has now. */
-	const char *line;
-	size_t line_len;
-	unsigned line_number;
-	bool is_indented;
-	size_t value_column;
+	struct inifile file;
 	const char *section;   /* of the table; NULL before the first */
 	const struct key *key; /* the last one, for lines that go on */
 	const char *name;
@@ -75,29 +61,13 @@ static const struct key keys[] = {
 
 /* ---- failing ---- */
 
-static int fail_at(struct parser *parser, size_t column, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
-
-static int fail_at(struct parser *parser, size_t column, const char *format, ...)
-{
-	char text[CELL_ERROR_TEXT_MAX];
-	va_list args;
-
-	if (parser->failed)
-		return parser->failed;
-	va_start(args, format);
-	(void)vsnprintf(text, sizeof text, format, args);
-	va_end(args);
-	parser->failed = cell_fail(parser->err, CELL_INVALID_ARGUMENT, "%s:%u:%zu: %s",
-				   parser->path, parser->line_number, column, text);
-	return parser->failed;
-}
+#define fail_at(parser, ...) inifile_fail(&(parser)->file, __VA_ARGS__)
 
 static int parser_no_memory(struct parser *parser)
 {
-	if (!parser->failed)
-		parser->failed = no_memory(parser->err, "'%s'", parser->path);
-	return parser->failed;
+	if (!parser->file.failed)
+		parser->file.failed = no_memory(parser->file.err, "'%s'", parser->file.path);
+	return parser->file.failed;
 }
 
 static bool is_name(const char *word)
@@ -125,7 +95,7 @@ static int set_bool(struct parser *parser, const struct key *key, char *value)
 	bool yes = strcmp(value, "yes") == 0;
 
 	if (!yes && strcmp(value, "no") != 0)
-		return fail_at(parser, parser->value_column,
+		return fail_at(parser, parser->file.value_column,
 			       "'%s' must be yes or no, not '%s'", key->name, value);
 	memcpy((char *)parser->project + key->offset, &yes, sizeof yes);
 	return 0;
@@ -139,7 +109,8 @@ static int list_add(struct parser *parser, struct list *list, const char *word)
 	if (!list->words)
 		return parser_no_memory(parser);
 	if (list->n == LIST_MAX)
-		return fail_at(parser, parser->value_column, "more than %d words", LIST_MAX);
+		return fail_at(parser, parser->file.value_column, "more than %d words",
+			       LIST_MAX);
 	word = cell_arena_strdup(parser->arena, word);
 	if (!word)
 		return parser_no_memory(parser);
@@ -152,12 +123,12 @@ static int set_word(struct parser *parser, const struct key *key, char *value)
 	struct list *list = (struct list *)((char *)parser + key->offset);
 
 	if (!is_name(value))
-		return fail_at(parser, parser->value_column, "'%s' is not a valid name",
+		return fail_at(parser, parser->file.value_column, "'%s' is not a valid name",
 			       value);
 	for (size_t i = 0; i < list->n; i++)
 		if (strcmp(list->words[i], value) == 0)
-			return fail_at(parser, parser->value_column, "'%s' is listed twice",
-				       value);
+			return fail_at(parser, parser->file.value_column,
+				       "'%s' is listed twice", value);
 	return list_add(parser, list, value);
 }
 
@@ -181,7 +152,7 @@ static int set_feature(struct parser *parser, const struct key *key, char *value
 
 	(void)key;
 	if (!is_off && strcmp(value, "on") != 0)
-		return fail_at(parser, parser->value_column,
+		return fail_at(parser, parser->file.value_column,
 			       "'%s' must be on or off, not '%s'", parser->name, value);
 	if (!is_name(parser->name))
 		return fail_at(parser, 1, "'%s' is not a valid namespace", parser->name);
@@ -191,7 +162,7 @@ static int set_feature(struct parser *parser, const struct key *key, char *value
 /* Each word of VALUE, or all of it. */
 static int value_set(struct parser *parser, const struct key *key, char *value)
 {
-	size_t first = parser->value_column;
+	size_t first = parser->file.value_column;
 	int r = 0;
 
 	if (!key->is_list)
@@ -202,7 +173,7 @@ static int value_set(struct parser *parser, const struct key *key, char *value)
 
 		if (word == end)
 			break;
-		parser->value_column = first + (size_t)(word - value);
+		parser->file.value_column = first + (size_t)(word - value);
 		*end = '\0';
 		r = key->set(parser, key, word);
 		at = last ? end + 1 : end;
@@ -212,32 +183,11 @@ static int value_set(struct parser *parser, const struct key *key, char *value)
 
 /* ---- lines ---- */
 
-static size_t skip_blank(const struct parser *parser, size_t at)
+static int on_section(void *userdata, const char *name, size_t column)
 {
-	while (at < parser->line_len && strchr(" \t\r", parser->line[at]))
-		at++;
-	return at;
-}
+	struct parser *parser = userdata;
+	struct guess guess = { .word = name };
 
-static int section_line(struct parser *parser, size_t from)
-{
-	const char *line = parser->line;
-	const char *close = memchr(line + from, ']', parser->line_len - from);
-	struct guess guess = { 0 };
-	size_t rest;
-	char *name;
-
-	if (!close)
-		return fail_at(parser, from + 1, "the section has no ']'");
-	rest = skip_blank(parser, (size_t)(close - line) + 1);
-	if (rest < parser->line_len && line[rest] != ';' && line[rest] != '#')
-		return fail_at(parser, rest + 1, "unexpected text after the section name");
-	name = cell_arena_strndup(parser->arena, line + from + 1,
-				  (size_t)(close - line) - from - 1);
-	if (!name)
-		return parser_no_memory(parser);
-	guess.word = name;
-	parser->key = NULL;
 	for (size_t i = 0; i < N_KEYS; i++) {
 		if (strcmp(name, keys[i].section) == 0) {
 			parser->section = keys[i].section;
@@ -246,83 +196,17 @@ static int section_line(struct parser *parser, size_t from)
 		guess_try(&guess, keys[i].section);
 	}
 	if (guess.best)
-		return fail_at(parser, from + 2,
+		return fail_at(parser, column + 1,
 			       "unknown section [%.40s]; did you mean [%s]?", name,
 			       guess.best);
-	return fail_at(parser, from + 2,
+	return fail_at(parser, column + 1,
 		       "unknown section [%.40s]: expected project, build, features or order",
 		       name);
 }
 
-static int value_line(struct parser *parser, size_t from)
-{
-	size_t at = from;
-
-	if (parser->is_indented && parser->key) {
-		parser->value_column = from + 1;
-		if (!parser->key->is_list)
-			return fail_at(parser, from + 1,
-				       "'%s' takes one value; this line is indented",
-				       parser->name);
-		return 0;
-	}
-	if (!parser->section)
-		return fail_at(parser, from + 1, "this line comes before the first section");
-	while (at < parser->line_len && parser->line[at] != '=' && parser->line[at] != ':')
-		at++;
-	if (at == parser->line_len)
-		return fail_at(parser, from + 1,
-			       "expected 'key = value', but the line has no '='");
-	if (at == from)
-		return fail_at(parser, from + 1, "no key before the '='");
-	parser->value_column = skip_blank(parser, at + 1) + 1;
-	return 0;
-}
-
-/* inih asks for lines as of fgets(). NULL ends it: at the end, or after a failure. */
-static char *on_read(char *str, int num, void *stream)
-{
-	struct parser *parser = stream;
-	const char *newline;
-	size_t from;
-
-	if (parser->failed || parser->at == parser->end)
-		return NULL;
-	parser->line = parser->at;
-	parser->line_number++;
-	newline = memchr(parser->at, '\n', (size_t)(parser->end - parser->at));
-	parser->line_len = (size_t)((newline ? newline : parser->end) - parser->at);
-	parser->at = newline ? newline + 1 : parser->end;
-	if (memchr(parser->line, '\0', parser->line_len)) {
-		(void)fail_at(parser, 1, "there is a NUL in the line");
-		return NULL;
-	}
-	/* Room for a newline and the NUL. inih would cut the line and go on. */
-	if (parser->line_len + 2 > (size_t)num) {
-		(void)fail_at(parser, (size_t)num - 1, "the line is longer than %d bytes",
-			      num - 2);
-		return NULL;
-	}
-	from = skip_blank(parser, 0);
-	parser->is_indented = from > 0;
-	if (from < parser->line_len && parser->line[from] != ';' &&
-	    parser->line[from] != '#') {
-		bool is_section =
-			parser->line[from] == '[' && !(parser->is_indented && parser->key);
-
-		if ((is_section ? section_line(parser, from) : value_line(parser, from)) < 0)
-			return NULL;
-	}
-	memcpy(str, parser->line, parser->line_len);
-	str[parser->line_len] = '\n';
-	str[parser->line_len + 1] = '\0';
-	return str;
-}
-
-static const struct key *key_find(struct parser *parser, const char *name)
+static const struct key *key_find(struct parser *parser, const char *name, size_t column)
 {
 	struct guess guess = { .word = name };
-	size_t column = skip_blank(parser, 0) + 1;
 
 	for (size_t i = 0; i < N_KEYS; i++) {
 		if (strcmp(keys[i].section, parser->section) != 0)
@@ -340,32 +224,23 @@ static const struct key *key_find(struct parser *parser, const char *name)
 	return NULL;
 }
 
-/* inih has a value, of a key or of a line that goes on. Returns 0 to report a failure. */
-static int on_value(void *user, const char *section, const char *name, const char *text)
+static int on_value(void *userdata, const char *name, size_t column, char *value)
 {
-	struct parser *parser = user;
-	char value[512];
+	struct parser *parser = userdata;
 
-	(void)section; /* cut to 50 bytes by inih; ours is whole */
-	if (parser->failed)
-		return 0;
-	(void)snprintf(value, sizeof value, "%s", text);
-	/* Older versions of inih leave comments in lines that go on. */
-	for (char *at = value; *at; at++)
-		if (*at == ';' && at > value && strchr(" \t", at[-1]))
-			*at = '\0';
-	if (!(parser->is_indented && parser->key)) {
-		parser->key = key_find(parser, name);
-		parser->name = cell_arena_strdup(parser->arena, name);
-		if (!parser->key)
-			return 0;
-		if (!parser->name)
-			return parser_no_memory(parser) == 0;
-		if (!*value)
-			return fail_at(parser, parser->value_column, "'%s' has no value",
-				       parser->name) == 0;
+	if (name) {
+		parser->key = key_find(parser, name, column);
+		parser->name = name;
+	} else if (!parser->key->is_list) {
+		return fail_at(parser, column, "'%s' takes one value; this line is indented",
+			       parser->name);
 	}
-	return value_set(parser, parser->key, value) == 0;
+	return parser->key ? value_set(parser, parser->key, value) : parser->file.failed;
+}
+
+static bool is_text(void *, const char *name)
+{
+	return strcmp(name, "compiler") == 0;
 }
 
 /* ---- main ---- */
@@ -386,7 +261,7 @@ static int features_parse(struct parser *parser, const char *features)
 			*value++ = '\0';
 		if (!value || !is_name(name) ||
 		    (strcmp(value, "on") != 0 && strcmp(value, "off") != 0))
-			return cell_fail(parser->err, CELL_INVALID_ARGUMENT,
+			return cell_fail(parser->file.err, CELL_INVALID_ARGUMENT,
 					 "--features: '%.80s' is not NAME=on or NAME=off",
 					 name);
 		r = feature_set(parser, name, strcmp(value, "off") == 0);
@@ -415,32 +290,34 @@ static const char **list_end(struct parser *parser, struct list *list)
 int project_parse(struct project *ret, const char *text, size_t len, const char *path,
 		  const char *features, struct cell_arena *arena, struct cell_error *err)
 {
-	struct parser parser = { .project = ret,
-				 .arena = arena,
-				 .err = err,
-				 .path = path,
-				 .at = text,
-				 .end = text + len };
+	struct parser parser = {
+		.project = ret,
+		.arena = arena,
+		.file = { .path = path,
+			  .err = err,
+			  .userdata = &parser,
+			  .on_section = on_section,
+			  .on_value = on_value,
+			  .is_text = is_text },
+	};
 	int r = 0;
 
 	if (len > PROJECT_TEXT_MAX)
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s: %zu bytes, limit %d", path,
 				 len, PROJECT_TEXT_MAX);
 	if (len)
-		r = ini_parse_stream(on_read, &parser, on_value, &parser);
-	if (parser.failed)
-		return parser.failed;
-	if (r != 0)
-		return parser_no_memory(&parser);
-	r = features ? features_parse(&parser, features) : 0;
+		r = inifile_parse(&parser.file, text, len);
+	if (r == 0 && features)
+		r = features_parse(&parser, features);
 	if (r < 0)
 		return r;
 	if (parser.off.n)
 		qsort(parser.off.words, parser.off.n, sizeof *parser.off.words, word_compare);
+	ret->warning = parser.file.warning;
 	ret->cells = list_end(&parser, &parser.cells);
 	ret->features_off = list_end(&parser, &parser.off);
 	ret->order = list_end(&parser, &parser.order);
-	return parser.failed;
+	return parser.file.failed;
 }
 
 /* ---- folders ---- */

@@ -6,6 +6,7 @@
 
 #include <cell/arena.h>
 #include <cell/error.h>
+#include <cell/internal/inifile.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -20,6 +21,7 @@ struct project {
 	const char **cells;   /* [build] cells: to be started; NULL-terminated */
 	const char **features_off; /* sorted; NULL-terminated */
 	const char **order;        /* namespaces, outermost first; NULL-terminated */
+	struct inifile_warning warning; /* about the settings */
 	bool locked, offline, strict;
 	bool fresh; /* ask again what .cell has an answer to */
 	bool looks_only; /* write nothing, and do not say what would be written */

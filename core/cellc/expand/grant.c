@@ -56,7 +56,7 @@ static const char *value_end(const char *line)
 	const char *end = line + line_len(line);
 
 	for (const char *at = line; at < end; at++)
-		if (*at == ';' && at > line && strchr(" \t", at[-1])) {
+		if ((*at == ';' || *at == '#') && at > line && strchr(" \t", at[-1])) {
 			end = at;
 			break;
 		}

@@ -144,6 +144,8 @@ int main(int argc, char **argv)
 	cell_arena_init(&arena, 0);
 	r = project_open(&project, o.folder, &arena, &command.error);
 	if (r == 0)
+		command_warn(&command, &project.warning);
+	if (r == 0)
 		r = steps_begin(&command.error);
 	if (r == 0)
 		r = steps_packages(project.locked, project.offline, &status, &command.error);

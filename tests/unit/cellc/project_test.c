@@ -119,7 +119,7 @@ START_TEST(says_where_and_what_was_meant)
 	refuses("[project]\nprogram = a\n  b\n",
 		"project:3:3: 'program' takes one value; this line is indented");
 	refuses("[project\n", "project:1:1: the section has no ']'");
-	refuses("[project] x\n", "project:1:11: unexpected text after the section name");
+	refuses("[project] x\n", "project:1:11: text after the section header");
 }
 END_TEST
 

@@ -46,29 +46,39 @@ TEST(reads_addresses_and_quoted_values)
 	ck_assert_str_eq(conf.etcd.password, " a=#b ");
 }
 
+TEST(a_comment_ends_every_value_but_the_password)
+{
+	struct conf conf =
+		parsed(ETCD "prefix = /a/ # ours\nuser = u ; me\npassword = a #b\n");
+
+	ck_assert_str_eq(conf.etcd.prefix, "/a/");
+	ck_assert_str_eq(conf.etcd.user, "u");
+	ck_assert_str_eq(conf.etcd.password, "a #b");
+	ck_assert_ptr_nonnull(strstr(conf.warning.text, "consensus.conf:5:14: "));
+}
+
 TEST(names_the_line_of_a_mistake_and_no_value)
 {
 	static const char *const cases[][2] = {
-		{ "\nbackend = etcd", ":2: backend needs endpoints" },
-		{ "# old Mac\rbackend = etcd\r", ":1: the line has a control" },
-		{ "backend = s3cret", ":1: backend: must be" },
-		{ "endpoints = http://a:1", ":1: endpoints needs backend = etcd" },
+		{ "\nbackend = etcd", ":2:1: backend needs endpoints" },
+		{ "# old Mac\rbackend = etcd\r", ":2:1: backend needs endpoints" },
+		{ "backend = s3cret", ":1:1: backend: must be" },
+		{ "endpoints = http://a:1", ":1:1: endpoints needs backend = etcd" },
 		{ "endpoints = a:1", "address 1" },
 		{ "endpoints = http://a:1 http://a:65536", "address 2" },
 		{ "endpoints = http://u:s3cret@a:1", "address 1" },
 		{ "endpoints = http://a:1 https://b:1", "all http or all https" },
-		{ "heartbeat = 50", ":1: heartbeat: must be a time" },
-		{ "heartbeat = 200ms", ":1: election-timeout must be at least" },
-		{ "max-size = 100", ":1: max-size: must be" },
-		{ ETCD "backend = raft", ":3: backend is already set on line 1" },
-		{ ETCD "max-size = 1G", ":3: max-size needs backend = raft" },
-		{ ETCD "ca-file = a", ":3: ca-file needs https" },
-		{ ETCD "password = s3cret", ":3: password needs user" },
-		{ ETCD "password = 's3cret", ":3: the closing quote" },
-		{ ETCD "password s3cret==", ":3: expected KEY = VALUE" },
-		{ ETCD "prefix =", ":3: prefix has no value" },
-		{ ETCD "prefix = /a/ # ours", ":3: a comment needs a line" },
-		{ ETCD "prefix = \033[2J", ":3: the line has a control" },
+		{ "heartbeat = 50", ":1:1: heartbeat: must be a time" },
+		{ "heartbeat = 200ms", ":1:1: election-timeout must be at least" },
+		{ "max-size = 100", ":1:1: max-size: must be" },
+		{ ETCD "backend = raft", ":3:1: backend is already set on line 1" },
+		{ ETCD "max-size = 1G", ":3:1: max-size needs backend = raft" },
+		{ ETCD "ca-file = a", ":3:1: ca-file needs https" },
+		{ ETCD "password = s3cret", ":3:1: password needs user" },
+		{ ETCD "password = 's3cret", ":3:12: the quote is never closed" },
+		{ ETCD "password s3cret==", ":3:1: expected 'key = value'" },
+		{ ETCD "prefix =", ":3:9: 'prefix' has no value" },
+		{ ETCD "prefix = \033[2J", ":3:10: byte 0x1b is not text" },
 	};
 	struct cell_error err;
 	struct conf conf;

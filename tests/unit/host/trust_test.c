@@ -41,7 +41,7 @@ TEST(names_the_line_of_a_mistake)
 	for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
 		ck_assert_int_eq(parse(cell_arena_printf(&arena, B "\n%s\n", lines[i])),
 				 CELL_INVALID_ARGUMENT);
-		ck_assert_mem_eq(err.text, "trust:2: ", 9);
+		ck_assert_mem_eq(err.text, "trust:2:", 8);
 	}
 }
 

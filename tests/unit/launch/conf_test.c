@@ -7,6 +7,7 @@
 
 static struct settings conf;
 static struct cell_error err;
+static struct inifile_warning warning;
 
 static void setup(void)
 {
@@ -16,7 +17,7 @@ static void setup(void)
 
 static int parse(const char *text)
 {
-	return conf_parse(&conf, text, "node.conf", &err);
+	return conf_parse(&conf, text, "node.conf", &warning, &err);
 }
 
 START_TEST(the_defaults_make_a_node)
@@ -70,7 +71,19 @@ END_TEST
 START_TEST(names_the_line_and_what_was_meant)
 {
 	ck_assert_int_eq(parse("[node]\nname = n1\nresolvr = nucleus\n"), CELL_INVALID_ARGUMENT);
-	ck_assert_str_eq(err.text, "node.conf:3: unknown key 'resolvr'; did you mean 'resolver'?");
+	ck_assert_str_eq(err.text,
+			 "node.conf:3:1: unknown key 'resolvr'; did you mean 'resolver'?");
+}
+END_TEST
+
+START_TEST(a_name_in_a_comment_is_no_observer)
+{
+	ck_assert_int_eq(
+		parse("[node]\nobservers = ops  # b1\n  audit ; b2\ncells = /a #b\n"), 0);
+	ck_assert_str_eq(conf.observers, "ops audit");
+	ck_assert_str_eq(conf.cells, "/a #b");
+	ck_assert_ptr_nonnull(
+		strstr(warning.text, "node.conf:4:12: this '#' is part of 'cells'"));
 }
 END_TEST
 
@@ -103,8 +116,8 @@ END_TEST
 
 START_TEST(a_missing_file_is_told_apart)
 {
-	ck_assert_int_eq(conf_read(&conf, "/nonexistent/node.conf", &err), -ENOENT);
-	ck_assert_int_eq(conf_read(&conf, "/tmp", &err), CELL_INVALID_ARGUMENT);
+	ck_assert_int_eq(conf_read(&conf, "/nonexistent/node.conf", NULL, &err), -ENOENT);
+	ck_assert_int_eq(conf_read(&conf, "/tmp", NULL, &err), CELL_INVALID_ARGUMENT);
 }
 END_TEST
 
@@ -120,6 +133,7 @@ int main(void)
 	tcase_add_test(tc, reads_what_a_node_is);
 	tcase_add_test(tc, reads_quotas_of_kinds_and_of_owners);
 	tcase_add_test(tc, names_the_line_and_what_was_meant);
+	tcase_add_test(tc, a_name_in_a_comment_is_no_observer);
 	tcase_add_loop_test(tc, refuses_what_makes_no_sense, 0, sizeof wrong / sizeof wrong[0]);
 	tcase_add_test(tc, a_missing_file_is_told_apart);
 	suite_add_tcase(suite, tc);

@@ -10,7 +10,7 @@ static struct cell_error err;
 static int parse(const char *text)
 {
 	err.text[0] = '\0';
-	return conf_parse(&conf, text, strlen(text), &err);
+	return conf_parse(&conf, "pg", text, strlen(text), &err);
 }
 
 START_TEST(reads_words_and_our_own_settings)
@@ -27,6 +27,12 @@ START_TEST(reads_words_and_our_own_settings)
 	ck_assert(conf.has_password);
 	ck_assert_uint_eq(conf.pool, 3);
 	ck_assert_uint_eq(conf.wait_ms, 500);
+
+	ck_assert_int_eq(parse("port = 1 # new\npassword = \"a ;b #c\n"), 0);
+	ck_assert_str_eq(conf.words[0].value, "1");
+	ck_assert_str_eq(conf.words[1].value, "\"a ;b #c");
+	ck_assert_ptr_nonnull(
+		strstr(conf.warning.text, "pg:2:15: this ';' is part of 'password'"));
 }
 END_TEST
 
@@ -44,13 +50,13 @@ START_TEST(refuses_by_line_and_tells_no_value)
 	static const struct {
 		const char *text, *says;
 	} wrong[] = {
-		{ "host", "line 1: no '='" },
-		{ "\npool = 0", "line 2: pool is a number from 1 to 200" },
-		{ "pool = 9x", "line 1: pool" },
-		{ "wait = -5", "line 1: wait" },
-		{ "pause = 0", "line 1: pause is a number from 1 to 604800" },
-		{ "password = 'open", "line 1: no closing quote" },
-		{ "host = a\nhost = b", "line 2: host is on line 1 already" },
+		{ "host", "pg:1:1: expected 'key = value'" },
+		{ "\npool = 0", "pg:2:8: pool is a number from 1 to 200" },
+		{ "pool = 9x", "pg:1:8: pool" },
+		{ "wait = -5", "pg:1:8: wait" },
+		{ "pause = 0", "pg:1:9: pause is a number from 1 to 604800" },
+		{ "password = 'open", "pg:1:12: the quote is never closed" },
+		{ "host = a\nhost = b", "pg:2:1: host is on line 1 already" },
 	};
 
 	for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
@@ -58,7 +64,7 @@ START_TEST(refuses_by_line_and_tells_no_value)
 		ck_assert_msg(strstr(err.text, wrong[i].says) != NULL, "%s", err.text);
 		ck_assert_ptr_null(strstr(err.text, "open"));
 	}
-	ck_assert_int_eq(conf_parse(&conf, "a=\0b", 4, &err), CELL_INVALID_ARGUMENT);
+	ck_assert_int_eq(conf_parse(&conf, "pg", "a=\0b", 4, &err), CELL_INVALID_ARGUMENT);
 }
 END_TEST
 
@@ -68,10 +74,11 @@ START_TEST(has_limits)
 	size_t len = 0;
 
 	memset(text, '#', sizeof text);
-	ck_assert_int_eq(conf_parse(&conf, text, sizeof text, &err), CELL_INVALID_ARGUMENT);
+	ck_assert_int_eq(conf_parse(&conf, "pg", text, sizeof text, &err),
+			 CELL_INVALID_ARGUMENT);
 	for (int i = 0; i <= CONF_WORDS_MAX; i++)
 		len += (size_t)sprintf(text + len, "k%d = v\n", i);
-	ck_assert_int_eq(conf_parse(&conf, text, len, &err), CELL_INVALID_ARGUMENT);
+	ck_assert_int_eq(conf_parse(&conf, "pg", text, len, &err), CELL_INVALID_ARGUMENT);
 }
 END_TEST
 

@@ -66,6 +66,10 @@ int command_usage(struct command *command, const char *format, ...)
 void command_note(const struct command *command, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
+/* The same for a warning about a settings file, unless it is empty. */
+struct inifile_warning;
+void command_warn(const struct command *command, const struct inifile_warning *warning);
+
 /*
  * Print ERR (0: nothing) with its text: the command's own, else the call's. Closes the
  * call. Returns the exit code, which is 1 also if stdout could not be written; with

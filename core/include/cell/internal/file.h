@@ -19,6 +19,8 @@ ssize_t file_read(const char *path, char *text, size_t size);
 
 /* The same for what people write: UTF-8, with '\n' after each line. */
 ssize_t file_read_text(const char *path, char *text, size_t size);
+/* The same from an open file, for a caller that checks its mode. It leaves no copy behind. */
+ssize_t file_read_text_fd(int fd, char *text, size_t size);
 
 /*
  * What FD has as such text, to be closed by the caller, as FD is; with KEEPS_ENDS lines end

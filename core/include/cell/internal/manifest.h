@@ -1,8 +1,8 @@
 /*
  * Manifests: `<name>.cell`, an INI file in the manner of a systemd unit, parsed into a
- * checked struct. cell-manifest(5) documents every key. Parsing touches no file but the
- * manifest itself, and decides nothing: whether the program, the user or another cell
- * exists is for those who start the cell.
+ * checked struct. cell-manifest(5) documents every key. Reading touches no file but the
+ * manifest and its overrides, and decides nothing: whether the program, the user or another
+ * cell exists is for those who start the cell.
  */
 #pragma once
 
@@ -13,6 +13,7 @@
 
 #include <cell/arena.h>
 #include <cell/error.h>
+#include <cell/internal/inifile.h>
 #include <cell/internal/units.h>
 
 #ifdef __cplusplus
@@ -119,6 +120,7 @@ struct cell_manifest {
 	struct cell_arena arena;
 	const char *path; /* as given to read or parse */
 	const char *signer; /* see trust_signer_of(); NULL after cell_manifest_parse() */
+	struct inifile_warning warning;
 
 	/* [cell] */
 	const char *name;    /* valid by cell_name_is_valid() */
@@ -203,6 +205,16 @@ struct cell_manifest {
 int cell_manifest_read(struct cell_manifest **ret, const char *path, struct cell_error *err);
 int cell_manifest_parse(struct cell_manifest **ret, const char *text, size_t len,
 			const char *path_for_messages, struct cell_error *err);
+
+/*
+ * As cell_manifest_read(), and then apply each .conf file of OVERRIDES/NAME.cell.d, in the
+ * order of their names. OVERRIDES is the folder of node.conf; NULL or "" means none.
+ */
+int cell_manifest_read_overridden(struct cell_manifest **ret, const char *path,
+				  const char *overrides, struct cell_error *err);
+
+/* A number that changes whenever those files of the cell NAME do; 0 if there are none. */
+uint64_t cell_manifest_overrides_stamp(const char *overrides, const char *name);
 
 /* Whether its program runs under cell-host. */
 static inline bool cell_manifest_is_hosted(const struct cell_manifest *manifest)

@@ -24,7 +24,8 @@ static void sample_read(int version)
 	ck_assert_msg(file, "%s cannot be read", path);
 	ck_assert_uint_gt(fread(text, 1, sizeof text - 1, file), 0);
 	(void)fclose(file);
-	ck_assert_msg(store_parse_settings(&settings, text, &err) == 0, "%s", err.text);
+	ck_assert_msg(store_parse_settings(&settings, "gateway.conf", text, &err) == 0, "%s",
+		      err.text);
 	again = store_print_settings(&settings);
 	ck_assert_str_eq(again, text);
 	free(again);
@@ -50,7 +51,8 @@ TEST(a_file_of_version_2_is_read)
 }
 
 static const char *const wrong[][2] = {
-	{ "\nrelay = yes", "2: 'relay = yes': relay must be nobody, members or anyone" },
+	{ "\nrelay = yes",
+	  "gateway.conf:2:1: 'relay = yes': relay must be nobody, members or anyone" },
 	{ "introduce =", "introduce must be" },
 	{ "keep-alive = 0s", "keep-alive must be" },
 	{ "keep-alive = 1m", "keep-alive must be" },
@@ -60,12 +62,14 @@ static const char *const wrong[][2] = {
 	{ "rendezvous = " KEY "x 10.0.0.1:1", "is not a key" },
 	{ "rendezvous = " KEY, "rendezvous = KEY ADDRESS: '' is not an address" },
 	{ "rendezvous = " KEY " 0.0.0.0:7411", "not an address that other nodes can use" },
-	{ "rendezvous = " KEY " [fe80::1%lo]:7411", "not an address that other nodes can use" },
+	{ "rendezvous = " KEY " [fe80::1%lo]:7411",
+	  "not an address that other nodes can use" },
 };
 
 TEST(a_wrong_line_is_named, .times = sizeof wrong / sizeof *wrong)
 {
-	ck_assert_int_eq(store_parse_settings(&settings, wrong[_i][0], &err), CELL_DATA_LOSS);
+	ck_assert_int_eq(store_parse_settings(&settings, "gateway.conf", wrong[_i][0], &err),
+			 CELL_INVALID_ARGUMENT);
 	ck_assert_msg(strstr(err.text, wrong[_i][1]), "%s", err.text);
 }
 
