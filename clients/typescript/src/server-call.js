@@ -2,6 +2,7 @@
 /** @import { Method, Source } from "./api.js" */
 /** @import { Frame } from "./frame.js" */
 /** @import { Handler, Server } from "./server.js" */
+import { AsyncResource } from "node:async_hooks";
 import { CallContext } from "./context.js";
 import { CellError, encodeText, Status, tooLarge, wrapError } from "./error.js";
 import { Kind } from "./frame.js";
@@ -21,6 +22,8 @@ export class ServerCall {
   /** @type {AbortController | undefined} */
   #controller;
   #ended = false;
+  /** All calls arrive on one socket. In its scope, they would share each AsyncLocalStorage. */
+  #scope = new AsyncResource("cell.call");
 
   /**
    * @param {Server} server
@@ -40,6 +43,11 @@ export class ServerCall {
 
   /** @param {Handler} handler */
   run(handler) {
+    this.#scope.runInAsyncScope(this.#run, this, handler);
+  }
+
+  /** @param {Handler} handler */
+  #run(handler) {
     const context = new CallContext(this, takeMetadata(this.#request));
     try {
       const result = handler(this.#input(), context);
@@ -75,7 +83,9 @@ export class ServerCall {
     if (this.#ended) return;
     this.#inbox?.abort(error);
     this.#end(Kind.ERROR, error.status, encodeText(error.message));
-    (this.#controller ??= new AbortController()).abort(error);
+    this.#scope.runInAsyncScope(() => {
+      (this.#controller ??= new AbortController()).abort(error);
+    });
   }
 
   #input() {

@@ -1,6 +1,7 @@
 /** @import { TestContext } from "node:test" */
 /** @import { Context, ServeOptions } from "../src/api.js" */
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { once } from "node:events";
 import { test } from "node:test";
 import { EMPTY, Flag, Kind } from "../src/frame.js";
@@ -53,6 +54,28 @@ test("a deadline cancels one handler, and the end of the stream cancels the rest
   host.socket.end();
   await served;
   assert.ok(signals[0]?.aborted);
+});
+
+test("each call has an AsyncLocalStorage of its own, also when it is cancelled", async (t) => {
+  /** @type {AsyncLocalStorage<string>} */
+  const user = new AsyncLocalStorage();
+  /** @type {unknown} */
+  let cancelled;
+  const { host } = await setUp(t, (text, { signal }) => {
+    if (!text) return user.getStore() ?? "nobody";
+    user.enterWith(text);
+    signal.addEventListener("abort", () => (cancelled = user.getStore()));
+    return once(signal, "abort");
+  });
+  host.write(
+    frame(Kind.REQUEST, 1, "Ada", { code }),
+    frame(Kind.REQUEST, 2, "Alan", { code }),
+    frame(Kind.REQUEST, 3, "", { code }),
+  );
+  await host.expect(Kind.REPLY, "nobody");
+  host.write(frame(Kind.CANCEL, 1));
+  await host.expect(Kind.ERROR);
+  assert.equal(cancelled, "Ada");
 });
 
 test("logs an exception and hides it from the caller", async (t) => {
