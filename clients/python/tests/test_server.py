@@ -1,11 +1,13 @@
 """The server against a mock cell-host."""
 
 import asyncio
+import contextvars
 import logging
 import math
 import os
 import queue
 import sys
+import time
 from collections.abc import Callable, Iterator
 from typing import Any
 from unittest import mock
@@ -23,6 +25,8 @@ def request(call: int, method: str, body: bytes = b"", **fields: int) -> Frame:
 
 
 class Server(PeerTest):
+    max_threads: int | None = None
+
     def serve(self, **handlers: Callable[[Any, cell.Context], object]) -> None:
         echoes = dict.fromkeys(SamplerServicer.__abstractmethods__, lambda request, _: request)
         methods = {name: staticmethod(handler) for name, handler in {**echoes, **handlers}.items()}
@@ -30,7 +34,7 @@ class Server(PeerTest):
         self.events: queue.SimpleQueue[str] = queue.SimpleQueue()
         listener = self.listen("host.sock")
         with mock.patch.dict(os.environ, CELL_HOST_SOCKET=listener.getsockname()):
-            self.served = spawn(cell.serve, self.servicer)
+            self.served = spawn(lambda: cell.serve(self.servicer, max_threads=self.max_threads))
             self.addCleanup(self.served.exception, PATIENCE_S)
             self.host = self.accept(listener, window=1)
 
@@ -68,6 +72,58 @@ class Server(PeerTest):
         self.host.close()
         self.assertIsNone(self.served.result(PATIENCE_S))
         self.expect_events(*["stopped"] * 3)
+
+    @mock.patch("cell._server._STREAM_PATIENCE_S", 0.01)
+    def test_idle_streams_leave_threads_to_other_calls(self) -> None:
+        self.max_threads = 4
+        self.serve(download=self.hang)
+        with self.assertLogs("cell", "WARNING"):
+            self.host.send(*[request(call, "Download") for call in range(1, 5)])
+            self.assertIn(b"3 streams hold", self.expect_error(cell.Status.RESOURCE_EXHAUSTED))
+        self.expect_events(*["started"] * 3)
+        self.assert_serves()
+
+    @mock.patch("cell._server._STREAM_PATIENCE_S", 10 * PATIENCE_S)
+    def test_a_stream_gets_the_thread_of_one_that_ends(self) -> None:
+        self.max_threads = 2
+        self.serve(download=self.hang)
+        self.host.send(request(1, "Download"), request(2, "Download"))
+        self.expect_events("started")
+        self.assert_serves()
+        self.host.send(Frame(Kind.CANCEL, 1))
+        self.expect_events("stopped", "started")
+
+    @mock.patch("cell._server._THREAD_PATIENCE_S", 0.01)
+    def test_it_is_unhealthy_while_calls_wait_for_a_thread(self) -> None:
+        def health(call: int) -> bytes:
+            self.host.send(request(call, "Health", channel=2))
+            return self.host.expect(Kind.REPLY).body
+
+        self.max_threads = 1
+        self.serve(put=self.hang)
+        self.host.send(request(1, "Put"), request(2, "Put"))
+        self.expect_events("started")
+        health(3)  # it has read both requests
+        time.sleep(0.02)
+        self.assertIn(b"for a thread", health(4))
+        self.host.send(Frame(Kind.CANCEL, 2))
+        self.expect_error(cell.Status.CANCELLED)
+        self.assertEqual(health(5), b"\x08\x01")
+
+    def test_each_call_has_its_own_context_variables(self) -> None:
+        user = contextvars.ContextVar("user", default="nobody")
+
+        def enter(request: Note, context: cell.Context) -> Note:
+            return Note(text=str(user.set(request.text).old_value is contextvars.Token.MISSING))
+
+        async def enter_async(request: Note, context: cell.Context) -> Note:
+            return enter(request, context)
+
+        self.max_threads = 1
+        self.serve(put=enter, get=enter_async)
+        for call, method in enumerate(["Put", "Put", "Get", "Get", "Put"], 1):
+            self.host.send(request(call, method, note("Ada")))
+            self.assertEqual(self.host.expect(Kind.REPLY).body, note("True"))
 
     def test_a_deadline_ends_a_call_once(self) -> None:
         self.serve(put=self.hang)

@@ -17,22 +17,27 @@ _LEVELS = {
 }
 _HEALTHY = b"\x08\x01"  # HealthReport.healthy = true
 
-_health_report = _HEALTHY
+_health_reason = b""
 
 
 def set_health(reason: str | None) -> None:
     """Report why this cell cannot work now. None or "" means that it is healthy."""
-    global _health_report
-    _health_report = _field(2, encode_error_text(reason)) if reason else _HEALTHY
+    global _health_reason
+    _health_reason = encode_error_text(reason or "")
 
 
-def ops_handlers(services: Sequence[Service]) -> dict[int, Callable[[bytes], bytes]]:
-    """Return functions from an encoded request to its encoded reply, by the method's hash."""
+def ops_handlers(
+    services: Sequence[Service], trouble: Callable[[], str | None]
+) -> dict[int, Callable[[bytes], bytes]]:
+    """Return functions from an encoded request to its encoded reply, by the method's hash.
+
+    `trouble` returns the runtime's own reason to be unhealthy.
+    """
     descriptors = dict.fromkeys(service.schema.descriptor_set for service in services)
     names = b"".join(_field(3, service.name.encode()) for service in services)
     handlers: dict[str, Callable[[bytes], bytes]] = {
         "Ping": lambda request: request,
-        "Health": lambda _: _health_report,
+        "Health": lambda _: _health_report(_health_reason or encode_error_text(trouble() or "")),
         "Schema": lambda _: _field(1, b"".join(descriptors)) + names,
         "SetLogLevel": _on_set_log_level,
     }
@@ -53,6 +58,10 @@ class _Formatter(logging.Formatter):
         level = next((name for name, least in _LEVELS.items() if record.levelno >= least), "debug")
         lines = super().format(record).splitlines()
         return "\n".join(f"level={level} sub={record.name} {line}" for line in lines)
+
+
+def _health_report(reason: bytes) -> bytes:
+    return _field(2, reason) if reason else _HEALTHY
 
 
 def _set_log_level(spec: str) -> None:

@@ -3,6 +3,7 @@
 import asyncio
 import contextvars
 import functools
+import logging
 import math
 import os
 import socket
@@ -31,6 +32,13 @@ from ._workers import Workers, default_max_threads
 
 # How long cancelled handlers get to clean up at the end.
 _GRACE_S = 1.0
+# A stream that has no thread is refused if no other stream ends for so long.
+_STREAM_PATIENCE_S = 2.0
+# The cell is unhealthy while a call has waited so long for a thread.
+_THREAD_PATIENCE_S = 2.0
+_MORE_THREADS = "use async handlers, or raise max_threads of serve() and [limits] of the manifest"
+
+_log = logging.getLogger("cell")
 
 
 def serve(*servicers: Servicer, max_threads: int | None = None) -> None:
@@ -79,8 +87,10 @@ def _handlers_of(servicers: Sequence[Servicer]) -> dict[tuple[int, int], Handler
 class _Server:
     def __init__(self, servicers: Sequence[Servicer], max_threads: int) -> None:
         self._handlers = _handlers_of(servicers)
-        self._ops = ops_handlers([service for each in servicers for service in services_of(each)])
+        services = [service for each in servicers for service in services_of(each)]
+        self._ops = ops_handlers(services, self._trouble)
         self._workers = Workers(max_threads)
+        self._has_warned_of_streams = False
         self._tasks: dict[ServerCall, asyncio.Task[None]] = {}
         self._connection = ServerConnection(self._on_request, self._cancel)
         self._host = Host(_connect_to_host(), self._connection)
@@ -122,11 +132,39 @@ class _Server:
             self._tasks[call] = asyncio.Task(self._run(invocation, call), loop=self._host.loop)
             return
         job = functools.partial(contextvars.copy_context().run, invocation.run)
+        is_stream = call.method.client_streams or call.method.server_streams
         try:
-            self._workers.submit(call, job)
+            self._workers.submit(call, job, is_stream=is_stream)
         except RuntimeError:
             text = "cannot start a thread; raise [limits] tasks in the cell's manifest"
             self._connection.finish(call, ResourceExhaustedError(text))
+        if is_stream:
+            self._watch_stream(call)
+
+    def _watch_stream(self, call: ServerCall) -> None:
+        """Refuse a stream that waits behind streams that do not end. Hold the lock."""
+        stuck_s = self._workers.stream_stuck_s(call)
+        if stuck_s is None:
+            return
+        if stuck_s < _STREAM_PATIENCE_S:
+            self._host.loop.call_later(_STREAM_PATIENCE_S - stuck_s, self._on_stream_due, call)
+            return
+        text = f"{self._workers.max_streams} streams hold all threads for streams; {_MORE_THREADS}"
+        if not self._has_warned_of_streams:
+            self._has_warned_of_streams = True
+            _log.warning("%s was refused: %s", call.method.name, text)
+        self._cancel(call, ResourceExhaustedError(text))
+
+    def _on_stream_due(self, call: ServerCall) -> None:
+        with self._host.lock:
+            self._watch_stream(call)
+            self._host.flush()
+
+    def _trouble(self) -> str | None:
+        wait_s = self._workers.longest_wait_s()
+        if wait_s < _THREAD_PATIENCE_S:
+            return None
+        return f"a call has waited {wait_s:.0f} s for a thread; {_MORE_THREADS}"
 
     async def _run(self, invocation: Invocation, call: ServerCall) -> None:
         try:
