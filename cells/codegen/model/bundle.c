@@ -18,17 +18,44 @@ struct intake {
 	struct cell_error *err;
 };
 
-static int proto_compare(file_proto a, file_proto b, bool with_comments)
+static int proto_compare(const file_proto *a, const file_proto *b)
 {
-	struct blob left, right;
+	struct blob left = descriptor_pack(&a->base), right = descriptor_pack(&b->base);
 
-	if (!with_comments)
-		a.source_code_info = b.source_code_info = NULL;
-	left = descriptor_pack(&a.base);
-	right = descriptor_pack(&b.base);
 	if (left.len != right.len)
 		return left.len < right.len ? -1 : 1;
 	return memcmp(left.bytes, right.bytes, left.len);
+}
+
+/* `rpc A(B) returns (C) {}` has empty options. With ';' it has none. */
+static service_proto *without_empty_options(const service_proto *service)
+{
+	service_proto *copy = gen_take(sizeof *copy);
+
+	*copy = *service;
+	copy->method = gen_take(copy->n_method * sizeof(method_proto *));
+	for (size_t i = 0; i < copy->n_method; i++) {
+		method_proto *method = copy->method[i] = gen_take(sizeof *method);
+
+		*method = *service->method[i];
+		if (method->options &&
+		    !protobuf_c_message_get_packed_size(&method->options->base))
+			method->options = NULL;
+	}
+	return copy;
+}
+
+/* FILE without what may differ between two copies of one schema. */
+static const file_proto *meaning_of(const file_proto *file)
+{
+	file_proto *copy = gen_take(sizeof *copy);
+
+	*copy = *file;
+	copy->source_code_info = NULL;
+	copy->service = gen_take(copy->n_service * sizeof(service_proto *));
+	for (size_t i = 0; i < copy->n_service; i++)
+		copy->service[i] = without_empty_options(file->service[i]);
+	return copy;
 }
 
 static int file_merge(struct intake *in, size_t index)
@@ -42,14 +69,14 @@ static int file_merge(struct intake *in, size_t index)
 		*file = (struct bundle_file){ .proto = proto, .origin = in->origin };
 		array_add(bundle->files, bundle->n_files, file);
 		(void)map_put(&bundle->by_name, proto->name, file);
-	} else if (proto_compare(*proto, *file->proto, false) != 0 &&
+	} else if (proto_compare(meaning_of(proto), meaning_of(file->proto)) != 0 &&
 		   !(canonical_is_well_known(proto) &&
 		     canonical_is_well_known(file->proto))) {
 		return cell_fail(in->err, CELL_ALREADY_EXISTS,
 				 "%s and %s have different files named %s; "
 				 "generate a package for each",
 				 file->origin, in->origin, proto->name);
-	} else if (proto_compare(*proto, *file->proto, true) > 0) {
+	} else if (proto_compare(proto, file->proto) > 0) {
 		/* Comments and protobuf's version may differ. The order must not decide. */
 		file->proto = proto;
 	}

@@ -42,18 +42,6 @@ static bool fields_normalize(const file_proto *file)
 	return true;
 }
 
-/* `rpc A(B) returns (C) {}` has empty options. With ';' it has none. */
-static void service_normalize(service_proto *service)
-{
-	for (size_t i = 0; i < service->n_method; i++) {
-		method_proto *method = service->method[i];
-
-		if (method->options &&
-		    !protobuf_c_message_get_packed_size(&method->options->base))
-			method->options = NULL;
-	}
-}
-
 /* Stock generators copy these options into code and paths unchecked. */
 static const char *bad_option(const Google__Protobuf__FileOptions *options)
 {
@@ -101,8 +89,6 @@ int canonical_make(file_proto *file, struct cell_error *err)
 	if (!fields_normalize(file))
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s: an extension is malformed",
 				 file->name);
-	for (size_t i = 0; i < file->n_service; i++)
-		service_normalize(file->service[i]);
 	/* Running cells do not report the comments of these files. */
 	if (strncmp(file->name, WELL_KNOWN_FOLDER, strlen(WELL_KNOWN_FOLDER)) == 0)
 		file->source_code_info = NULL;

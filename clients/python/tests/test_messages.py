@@ -79,6 +79,7 @@ class Messages(unittest.TestCase):
         old = Letter.FromString(new.SerializeToString())
         self.assertEqual((old.from_, old.sent_at.ToSeconds()), ("Ada", 5))
         self.assertEqual(NextLetter.FromString(old.SerializeToString()), new)
+        self.assertEqual(new.sent_at, Timestamp(seconds=5))
 
     def test_messages_can_be_pickled_and_copied(self) -> None:
         letter = Letter(lines=["a"], stamps={"red": Letter.Stamp(cents=3)})

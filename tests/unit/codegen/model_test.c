@@ -101,6 +101,24 @@ GEN_TEST(describes_services)
 	ck_assert(!model.files[1].is_used && model.files[1].is_well_known);
 }
 
+GEN_TEST(merges_copies_of_a_file_that_end_a_method_differently)
+{
+	const struct blob sets[] = {
+		compile(PROTO3 "message M {} service S { rpc A(M) returns (M); }", ""),
+		compile(PROTO3 "message M {} service S { rpc A(M) returns (M) {} }", ""),
+	};
+	struct codegen_schema schemas[2];
+	struct bundle bundle;
+
+	for (size_t i = 0; i < 2; i++)
+		schemas[i] = (struct codegen_schema){ .file_descriptor_set = sets[i].bytes,
+						      .n_file_descriptor_set = sets[i].len,
+						      .cell = "",
+						      .origin = "" };
+	ck_assert_int_eq(bundle_build(&bundle, schemas, 2, &err), 0);
+	ck_assert_uint_eq(bundle.n_files, 1);
+}
+
 GEN_TEST(gives_unique_flat_names)
 {
 	const char *names = "";

@@ -23,8 +23,6 @@ _SCALARS = {
 
 def add_checks(cls: Any, renamed: Mapping[str, str], class_of: Callable[[Any], Any]) -> None:
     """Make a message class name wrong values, and know the Python names of its fields."""
-    if "_cell_fields" in vars(cls):
-        return  # modules share the classes of the default pool
     fields = cls._cell_fields = _Fields(cls, class_of)
     stock_init, stock_setattr = cls.__init__, cls.__setattr__
     lists = [field.name for field in cls.DESCRIPTOR.fields if _is_repeated(field)]

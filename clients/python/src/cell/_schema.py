@@ -1,28 +1,18 @@
-"""Builds protobuf's message classes for a generated module.
-
-A module normally has a descriptor pool of its own, so that it conflicts with no other. But a
-field can hold a stock Timestamp only if its message is in protobuf's default pool. So a schema
-with such fields goes there, unless another version of it is there already.
-"""
+"""Builds protobuf's message classes for a generated module."""
 
 import base64
 import contextlib
 import copyreg
-import importlib
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable
 from typing import Any, TypeVar
 
-from google.protobuf import descriptor_database, descriptor_pool, message_factory
-from google.protobuf.descriptor_pb2 import (
-    DescriptorProto,
-    FieldDescriptorProto,
-    FileDescriptorProto,
-    FileDescriptorSet,
-)
+from google.protobuf import descriptor_pool, message_factory
+from google.protobuf.descriptor_pb2 import FileDescriptorSet
 from google.protobuf.internal.enum_type_wrapper import EnumTypeWrapper
 from google.protobuf.message import Message
 
 from ._fields import add_checks
+from ._pools import pool_with, well_known_fields
 
 ClassT = TypeVar("ClassT", bound=type[Message])
 
@@ -32,7 +22,15 @@ class Schema:
 
     def __init__(self, encoded: str) -> None:
         self.descriptor_set = base64.b64decode(encoded)
-        self._pool = _load(FileDescriptorSet.FromString(self.descriptor_set).file)
+        files = FileDescriptorSet.FromString(self.descriptor_set).file
+        self._pool = pool_with(files)
+        self._copies = set()  # of well-known classes; protobuf forgets a class that nobody holds
+        if self._pool is not descriptor_pool.Default():
+            for field in well_known_fields(files):
+                if field.type == field.TYPE_MESSAGE:
+                    cls = _class_of(self._pool.FindMessageTypeByName(field.type_name[1:]))
+                    _accept_twins(cls)
+                    self._copies.add(cls)
 
     def message(self, full_name: str, /, **renamed: str) -> Callable[[ClassT], ClassT]:
         """Return a decorator that replaces a typed declaration with protobuf's class.
@@ -43,6 +41,8 @@ class Schema:
         def replace(declared: ClassT) -> ClassT:
             descriptor = self._pool.FindMessageTypeByName(full_name)
             cls: ClassT = _class_of(descriptor)
+            if "_cell_fields" in vars(cls):
+                return cls  # another module has declared it
             for name in ("__module__", "__qualname__", "__doc__"):
                 setattr(cls, name, getattr(declared, name))
             for name, nested in vars(declared).items():
@@ -51,6 +51,7 @@ class Schema:
                         _add_stock_interface(nested, descriptor.enum_types_by_name[name])
                     setattr(cls, name, nested)
             add_checks(cls, renamed, _class_of)
+            _accept_twins(cls)
             copyreg.pickle(cls, _reduce)
             return cls
 
@@ -81,51 +82,28 @@ def _class_of(descriptor: Any) -> Any:
     return cls
 
 
-def _load(files: Iterable[FileDescriptorProto]) -> Any:
-    """Return a pool that has the files."""
-    serialized = [_stock_file(file.name) or _as_protoc_embeds(file) for file in files]
-    fields = (
-        field
-        for file in files
-        if not _stock_file(file.name)
-        for field in _fields(file.message_type)
-    )
-    if any(field.type_name.startswith(".google.protobuf.") for field in fields):
-        try:
-            return _fill(descriptor_pool.Default(), serialized)
-        except (TypeError, descriptor_database.Error):
-            pass  # a file or a name is taken
-    return _fill(descriptor_pool.DescriptorPool(), serialized)
+def _accept_twins(cls: Any) -> None:
+    """Let a class compare with, and copy from, its message in other descriptor pools."""
+    if "_cell_accepts_twins" in vars(cls):
+        return
+    cls._cell_accepts_twins = True
+    full_name = cls.DESCRIPTOR.full_name
 
+    def adopt(other: object) -> object:
+        if (
+            type(other) is not cls
+            and isinstance(other, Message)
+            and other.DESCRIPTOR.full_name == full_name
+        ):
+            return cls.FromString(other.SerializePartialToString())
+        return other
 
-def _fill(pool: Any, files: Iterable[bytes]) -> Any:
-    for file in files:
-        pool.AddSerializedFile(file)
-    return pool
+    def wrap(stock: Any) -> Callable[[Message, object], object]:
+        return lambda self, other_msg: stock(self, adopt(other_msg))
 
-
-def _stock_file(name: str) -> bytes | None:
-    """Return the library's own version of a well-known file."""
-    if not name.startswith("google/protobuf/"):
-        return None
-    module = importlib.import_module(name.removesuffix(".proto").replace("/", ".") + "_pb2")
-    return bytes(module.DESCRIPTOR.serialized_pb)
-
-
-def _as_protoc_embeds(file: FileDescriptorProto) -> bytes:
-    """Encode a file like its _pb2 module does. A pool accepts an equal file twice."""
-    file.ClearField("source_code_info")
-    for field in _fields(file.message_type):
-        first, *others = field.name.split("_")
-        if field.json_name == first + "".join(word[:1].upper() + word[1:] for word in others):
-            field.ClearField("json_name")
-    return file.SerializeToString()
-
-
-def _fields(messages: Iterable[DescriptorProto]) -> Iterator[FieldDescriptorProto]:
-    for message in messages:
-        yield from message.field
-        yield from _fields(message.nested_type)
+    for name in "__eq__", "__ne__", "CopyFrom", "MergeFrom":
+        if name not in cls.DESCRIPTOR.fields_by_name:
+            setattr(cls, name, wrap(getattr(cls, name)))
 
 
 def _reduce(message: Any) -> tuple[Any, ...]:
