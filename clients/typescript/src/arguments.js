@@ -1,12 +1,13 @@
 // Checks the arguments of a call, which may come from plain JavaScript.
+"use strict";
 /** @import { CallOptions, Method, Source } from "./api.js" */
-import { CellError, Status } from "./error.js";
+const { CellError, Status } = require("./error.js");
 
 /**
  * @param {CallOptions} options
  * @param {number} defaultMs Applies if neither the call nor its parent has a limit.
  */
-export function timeoutOf(options, defaultMs) {
+function timeoutOf(options, defaultMs) {
   const inheritedMs = options.parent?.remainingMs ?? Infinity;
   const ownMs = options.timeoutMs ?? (inheritedMs === Infinity ? defaultMs : Infinity);
   if (typeof ownMs !== "number" || Number.isNaN(ownMs)) {
@@ -16,7 +17,7 @@ export function timeoutOf(options, defaultMs) {
 }
 
 /** @param {CallOptions} options */
-export function signalsOf({ signal, parent }) {
+function signalsOf({ signal, parent }) {
   const signals = signal ? [signal] : [];
   if (parent) signals.push(parent.signal);
   if (!signals.every((each) => each instanceof AbortSignal)) {
@@ -29,7 +30,7 @@ export function signalsOf({ signal, parent }) {
  * @param {Method} method
  * @param {unknown} value
  */
-export function checkSource(method, value) {
+function checkSource(method, value) {
   if (
     typeof value === "object" &&
     value &&
@@ -39,3 +40,5 @@ export function checkSource(method, value) {
   }
   throw new CellError(Status.INVALID_ARGUMENT, `${method.name}: expected an iterable of messages`);
 }
+
+module.exports = { checkSource, signalsOf, timeoutOf };

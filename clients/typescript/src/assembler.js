@@ -1,12 +1,13 @@
 // Joins fragments into messages, within the limits on unfinished bodies.
+"use strict";
 /** @import { Frame } from "./frame.js" */
-import { CellError, ProtocolError, Status, tooLarge } from "./error.js";
-import { Flag } from "./frame.js";
+const { CellError, ProtocolError, Status, tooLarge } = require("./error.js");
+const { Flag } = require("./frame.js");
 
 const UNFINISHED_MAX = 8;
 const UNFINISHED_MAX_BYTES = 32 * 1024 * 1024;
 
-export class Assembler {
+class Assembler {
   /**
    * Unfinished messages by call id.
    * @type {Map<number, { message: Frame, received: number }>}
@@ -96,3 +97,5 @@ export class Assembler {
 function mismatch(frame) {
   return new ProtocolError(`the fragments of call ${frame.id} do not add up`);
 }
+
+module.exports = { Assembler };

@@ -2,10 +2,11 @@
 //
 // The library trusts the compiler. From plain JavaScript it would drop a misspelt field, or
 // convert a value of the wrong type.
+"use strict";
 /** @import { DescField, DescMessage, DescOneof, Message } from "@bufbuild/protobuf" */
 /** @import { Scalar } from "./scalar.js" */
-import { checkDepth, expected, FieldError, within } from "./field-error.js";
-import { scalarOf, SCALARS, STRING } from "./scalar.js";
+const { checkDepth, expected, FieldError, within } = require("./field-error.js");
+const { scalarOf, SCALARS, STRING } = require("./scalar.js");
 
 /** @typedef {(desc: DescMessage) => Message & Record<string, unknown>} Create */
 
@@ -18,7 +19,7 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
  * @param {number} depth
  * @returns {Message}
  */
-export function buildMessage(create, desc, value, depth) {
+function buildMessage(create, desc, value, depth) {
   checkDepth(depth);
   const init = checkObject(value);
   checkKeys(desc, init);
@@ -221,3 +222,5 @@ function checkText(type, text) {
   if (typeof text !== "string") throw expected("a string", text);
   checkScalar(type, type.parse ? type.parse(text) : text);
 }
+
+module.exports = { buildMessage };

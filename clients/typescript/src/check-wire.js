@@ -2,12 +2,13 @@
 //
 // The library ignores the wire type of a known field, and lets a value run past the end of its
 // message. Both would give wrong values without an error. It also accepts bad UTF-8 in proto2.
+"use strict";
 /** @import { DescField, DescMessage } from "@bufbuild/protobuf" */
 /** @import { Scalar } from "./scalar.js" */
-import { isUtf8 } from "node:buffer";
-import { checkDepth, FieldError, within } from "./field-error.js";
-import { scalarOf, SCALARS, STRING } from "./scalar.js";
-import { Cursor, WireType } from "./wire.js";
+const { isUtf8 } = require("#node");
+const { checkDepth, FieldError, within } = require("./field-error.js");
+const { scalarOf, SCALARS, STRING } = require("./scalar.js");
+const { Cursor, WireType } = require("./wire.js");
 
 /** @typedef {(cursor: Cursor, wireType: number, depth: number) => void} Check */
 /** @typedef {Map<number, { step: string, check: Check }>} Fields By their numbers. */
@@ -19,7 +20,7 @@ const fieldsCache = new WeakMap();
  * @param {DescMessage} desc
  * @param {Uint8Array} bytes
  */
-export function checkEncoding(desc, bytes) {
+function checkEncoding(desc, bytes) {
   checkFields(fieldsOf(desc), new Cursor(bytes), 1, false);
 }
 
@@ -117,3 +118,5 @@ function scalarCheck(type, repeated) {
 function checkWireType(found, wanted) {
   if (found !== wanted) throw new FieldError(`expected wire type ${wanted}, got ${found}`);
 }
+
+module.exports = { checkEncoding };

@@ -1,15 +1,24 @@
 // One call of a client, through all its attempts.
+"use strict";
 /** @import { CallOptions, Method } from "./api.js" */
 /** @import { Channel } from "./client.js" */
 /** @import { Connection } from "./connection.js" */
 /** @import { Limits } from "./frame.js" */
-import { checkSource, signalsOf, timeoutOf } from "./arguments.js";
-import { CellError, decodeText, ProtocolError, Status, tooLarge, wrapError } from "./error.js";
-import { EMPTY, Flag, Frame, Kind } from "./frame.js";
-import { Inbox } from "./inbox.js";
-import { encodeMetadata, takeMetadata } from "./metadata.js";
-import { Outbox } from "./outbox.js";
-import { Deadline, unwatchSignal, watchSignal } from "./wait.js";
+const { checkSource, signalsOf, timeoutOf } = require("./arguments.js");
+const {
+  CellError,
+  decodeText,
+  isError,
+  ProtocolError,
+  Status,
+  tooLarge,
+  wrapError,
+} = require("./error.js");
+const { EMPTY, Flag, Frame, Kind } = require("./frame.js");
+const { Inbox } = require("./inbox.js");
+const { encodeMetadata, takeMetadata } = require("./metadata.js");
+const { Outbox } = require("./outbox.js");
+const { Deadline, unwatchSignal, watchSignal } = require("./wait.js");
 
 // The same retry policy as libcell's.
 const RETRIES_MAX = 8;
@@ -19,7 +28,7 @@ const RETRY_MAX_MS = 5000;
 const TIMEOUT_MAX_NS = 2 ** 62;
 
 /** @template Out */
-export class ClientCall {
+class ClientCall {
   /** The id on the current connection, or 0 while the call waits for one. */
   id = 0;
 
@@ -232,7 +241,7 @@ export class ClientCall {
     const timedOut =
       reason instanceof CellError
         ? reason.status === Status.DEADLINE_EXCEEDED
-        : reason instanceof Error && reason.name === "TimeoutError";
+        : isError(reason) && reason.name === "TimeoutError";
     const status = timedOut ? Status.DEADLINE_EXCEEDED : Status.CANCELLED;
     this.abort(wrapError(status, `${this.method.name}: cancelled`, reason));
   }
@@ -286,5 +295,7 @@ function backoffMs(retries) {
 
 /** @param {unknown} thrown */
 function toError(thrown) {
-  return thrown instanceof Error ? thrown : wrapError(Status.UNKNOWN, "the call failed", thrown);
+  return isError(thrown) ? thrown : wrapError(Status.UNKNOWN, "the call failed", thrown);
 }
+
+module.exports = { ClientCall };

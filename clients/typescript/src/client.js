@@ -1,17 +1,18 @@
 // The client of one cell. It gives each call a connection.
+"use strict";
 /** @import { CallOptions, ClientOptions, Method, Source } from "./api.js" */
-import { setImmediate as nextTurn } from "node:timers/promises";
-import { ClientCall } from "./client-call.js";
-import { Connection } from "./connection.js";
-import { CellError, Status } from "./error.js";
-import { Kind } from "./frame.js";
-import { findAddress, findRundir } from "./rundir.js";
+const { nextTurn } = require("#node");
+const { ClientCall } = require("./client-call.js");
+const { Connection } = require("./connection.js");
+const { CellError, Status } = require("./error.js");
+const { Kind } = require("./frame.js");
+const { findAddress, findRundir } = require("./rundir.js");
 
 const DEFAULT_TIMEOUT_MS = 30_000;
 const TARGET = /^[a-z][a-z0-9-]*(@[!-~]+)?$/;
 
 /** The open calls of a client, and the connection that takes new ones. */
-export class Channel {
+class Channel {
   /** @type {Set<ClientCall<unknown>>} */
   calls = new Set();
   /** @type {Connection | undefined} */
@@ -51,7 +52,7 @@ export class Channel {
   }
 }
 
-export class Client {
+class Client {
   #channel;
 
   /**
@@ -124,3 +125,5 @@ function rethrow(error) {
   if (error instanceof CellError) Error.captureStackTrace(error, rethrow);
   throw error;
 }
+
+module.exports = { Channel, Client };

@@ -2,11 +2,12 @@
 //
 // Generated code passes the library in. npm installs a folder as a symbolic link, and an import
 // from behind that link would not find the application's node_modules.
+"use strict";
 /** @import * as Protobuf from "@bufbuild/protobuf" */
 /** @import { Codec } from "./api.js" */
-import { buildMessage } from "./check-value.js";
-import { checkEncoding } from "./check-wire.js";
-import { FieldError } from "./field-error.js";
+const { buildMessage } = require("./check-value.js");
+const { checkEncoding } = require("./check-wire.js");
+const { FieldError } = require("./field-error.js");
 
 /** A longer path loses its beginning, so that the reason fits into an error frame. */
 const PATH_MAX = 100;
@@ -17,7 +18,7 @@ const PATH_MAX = 100;
  * @param {object} schema
  * @returns {Codec<Init, Shape>}
  */
-export function messageCodec(protobuf, schema) {
+function messageCodec(protobuf, schema) {
   const { create, fromBinary, toBinary } = /** @type {typeof Protobuf} */ (protobuf);
   const desc = /** @type {Protobuf.DescMessage} */ (schema);
   return {
@@ -48,3 +49,5 @@ function withPath(desc, error) {
   const path = error.path.length > PATH_MAX ? `...${error.path.slice(-PATH_MAX)}` : error.path;
   return new TypeError(`${desc.name}${path}: ${error.message}`);
 }
+
+module.exports = { messageCodec };

@@ -1,8 +1,9 @@
 // A client's connection to one instance of a cell.
-import { Assembler } from "./assembler.js";
-import { CellError, decodeText, ProtocolError, Status, wrapError } from "./error.js";
-import { EMPTY, Frame, Kind, MESSAGE_MAX_BYTES, WINDOW_BYTES } from "./frame.js";
-import { Transport } from "./transport.js";
+"use strict";
+const { Assembler } = require("./assembler.js");
+const { CellError, decodeText, ProtocolError, Status, wrapError } = require("./error.js");
+const { EMPTY, Frame, Kind, MESSAGE_MAX_BYTES, WINDOW_BYTES } = require("./frame.js");
+const { Transport } = require("./transport.js");
 
 /** @typedef {import("./client-call.js").ClientCall<unknown>} Call */
 
@@ -12,7 +13,7 @@ const LINGER_MS = 1000;
 /** @type {Set<number>} */
 const SERVER_KINDS = new Set([Kind.REPLY, Kind.ERROR, Kind.ITEM, Kind.END, Kind.CREDIT]);
 
-export class Connection {
+class Connection {
   /** False after a goaway, and once closed. */
   takesCalls = true;
 
@@ -223,3 +224,5 @@ export class Connection {
     return calls;
   }
 }
+
+module.exports = { Connection };

@@ -1,10 +1,11 @@
 // A handler's view of its call. Each part costs nothing until the handler asks for it.
+"use strict";
 /** @import { Context } from "./api.js" */
 /** @import { ServerCall } from "./server-call.js" */
-import { decodeCaller, decodeTrace, findRecord, Tag } from "./metadata.js";
+const { decodeCaller, decodeTrace, findRecord, Tag } = require("./metadata.js");
 
 /** @implements {Context} */
-export class CallContext {
+class CallContext {
   #call;
   #records;
 
@@ -43,3 +44,5 @@ export class CallContext {
     return findRecord(this.#records, Tag.IDEMPOTENCY_KEY);
   }
 }
+
+module.exports = { CallContext };

@@ -1,7 +1,8 @@
 // Errors, and their form on the wire.
+"use strict";
 /** @import * as api from "./api.js" */
 
-export const Status = Object.freeze({
+const Status = Object.freeze({
   OK: 0,
   CANCELLED: 1,
   UNKNOWN: 2,
@@ -24,7 +25,7 @@ export const Status = Object.freeze({
 const STATUS_NAMES = /** @type {(keyof typeof Status)[]} */ (Object.keys(Status));
 const TEXT_MAX_BYTES = 239;
 
-export class CellError extends Error {
+class CellError extends Error {
   /**
    * @param {number} status A number that names no failure becomes UNKNOWN.
    * @param {string} message
@@ -43,15 +44,25 @@ export class CellError extends Error {
 }
 
 /** The peer broke a rule of cell-protocol(7). This ends the connection. */
-export class ProtocolError extends Error {}
+class ProtocolError extends Error {}
+
+/**
+ * Jest runs a program in a realm of its own. There, Node's errors are no instances of Error.
+ * @param {unknown} value
+ * @returns {value is Error}
+ */
+function isError(value) {
+  const tag = Object.prototype.toString.call(value);
+  return value instanceof Error || tag === "[object Error]" || tag === "[object DOMException]";
+}
 
 /**
  * @param {api.Status} status
  * @param {string} context
  * @param {unknown} cause
  */
-export function wrapError(status, context, cause) {
-  const message = cause instanceof Error ? `${context}: ${cause.message}` : context;
+function wrapError(status, context, cause) {
+  const message = isError(cause) ? `${context}: ${cause.message}` : context;
   return new CellError(status, message, { cause });
 }
 
@@ -59,7 +70,7 @@ export function wrapError(status, context, cause) {
  * @param {number} size
  * @param {number} limit
  */
-export function tooLarge(size, limit) {
+function tooLarge(size, limit) {
   return new CellError(Status.RESOURCE_EXHAUSTED, `a message of ${size} bytes, limit ${limit}`);
 }
 
@@ -72,12 +83,23 @@ function printable(text) {
  * Encodes an error text. A long one is cut between two characters.
  * @param {string} text
  */
-export function encodeText(text) {
+function encodeText(text) {
   const bytes = Buffer.alloc(TEXT_MAX_BYTES);
   return bytes.subarray(0, bytes.write(printable(text)));
 }
 
 /** @param {Uint8Array} bytes */
-export function decodeText(bytes) {
+function decodeText(bytes) {
   return printable(Buffer.from(bytes).toString());
 }
+
+module.exports = {
+  CellError,
+  decodeText,
+  encodeText,
+  isError,
+  ProtocolError,
+  Status,
+  tooLarge,
+  wrapError,
+};

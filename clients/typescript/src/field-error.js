@@ -1,9 +1,10 @@
 // An error within a message. It collects the field's path on its way up.
+"use strict";
 
 /** The same limit as in protobuf's own parsers. It also stops a cyclic object. */
 const DEPTH_MAX = 100;
 
-export class FieldError extends Error {
+class FieldError extends Error {
   path = "";
 }
 
@@ -12,7 +13,7 @@ export class FieldError extends Error {
  * @param {string} step
  * @param {unknown} error
  */
-export function within(step, error) {
+function within(step, error) {
   if (error instanceof FieldError) error.path = step + error.path;
   return error;
 }
@@ -22,7 +23,7 @@ export function within(step, error) {
  * @param {string} wanted
  * @param {unknown} value
  */
-export function expected(wanted, value) {
+function expected(wanted, value) {
   return new FieldError(`expected ${wanted}, got ${describe(value)}`);
 }
 
@@ -35,6 +36,8 @@ function describe(value) {
 }
 
 /** @param {number} depth */
-export function checkDepth(depth) {
+function checkDepth(depth) {
   if (depth > DEPTH_MAX) throw new FieldError(`nested more than ${DEPTH_MAX} deep`);
 }
+
+module.exports = { checkDepth, expected, FieldError, within };

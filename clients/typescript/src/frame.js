@@ -1,7 +1,8 @@
 // The frames of cell-protocol(7).
-import { ProtocolError } from "./error.js";
+"use strict";
+const { ProtocolError } = require("./error.js");
 
-export const Kind = Object.freeze({
+const Kind = Object.freeze({
   HELLO: 1,
   REQUEST: 2,
   REPLY: 3,
@@ -13,13 +14,13 @@ export const Kind = Object.freeze({
   CREDIT: 9,
   GOAWAY: 10,
 });
-export const Flag = Object.freeze({ MEMFD: 1, MORE: 2, IDEMPOTENT: 4, METADATA: 8 });
+const Flag = Object.freeze({ MEMFD: 1, MORE: 2, IDEMPOTENT: 4, METADATA: 8 });
 
-export const HEADER_BYTES = 32;
-export const MESSAGE_MAX_BYTES = 16 * 1024 * 1024;
-export const WINDOW_BYTES = 256 * 1024;
+const HEADER_BYTES = 32;
+const MESSAGE_MAX_BYTES = 16 * 1024 * 1024;
+const WINDOW_BYTES = 256 * 1024;
 /** @type {Uint8Array} */
-export const EMPTY = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 
 const FRAGMENT_MAX_BYTES = 30720;
 const KNOWN_FLAGS = Flag.MEMFD | Flag.MORE | Flag.IDEMPOTENT | Flag.METADATA;
@@ -29,7 +30,7 @@ const VERSION = 1;
 /** @typedef {{ messageMax: number, callsMax: number, window: number }} Limits */
 
 /** A frame, or a whole message of several fragments. */
-export class Frame {
+class Frame {
   flags = 0;
   total = 0;
   timeoutNs = 0;
@@ -86,7 +87,7 @@ function writeU64(out, value, at) {
  * @param {Buffer} out
  * @param {number} at
  */
-export function encodeFrame(frame, out, at) {
+function encodeFrame(frame, out, at) {
   const { body } = frame;
   let done = 0;
   do {
@@ -130,7 +131,7 @@ function headerFault({ kind, flags, id, code, isMessage }, length) {
  * @param {Buffer} bytes
  * @param {number} at
  */
-export function decodeFrame(bytes, at) {
+function decodeFrame(bytes, at) {
   const start = at + HEADER_BYTES;
   if (start > bytes.length) return undefined;
   const length = bytes.readUInt32LE(at);
@@ -147,7 +148,7 @@ export function decodeFrame(bytes, at) {
 }
 
 /** @param {Limits} limits */
-export function encodeHello(limits) {
+function encodeHello(limits) {
   const body = Buffer.alloc(HELLO_BYTES);
   body.writeUInt16LE(VERSION, 0);
   body.writeUInt32LE(limits.messageMax, 2);
@@ -162,7 +163,7 @@ export function encodeHello(limits) {
  * @param {Frame} frame
  * @returns {Limits}
  */
-export function decodeHello(frame) {
+function decodeHello(frame) {
   if (frame.kind !== Kind.HELLO) throw new ProtocolError("the first frame is not a hello");
   const body = Buffer.from(frame.body);
   if (body.length < HELLO_BYTES) throw new ProtocolError(`a hello of ${body.length} bytes`);
@@ -174,3 +175,17 @@ export function decodeHello(frame) {
     window: body.readUInt32LE(10),
   };
 }
+
+module.exports = {
+  decodeFrame,
+  decodeHello,
+  EMPTY,
+  encodeFrame,
+  encodeHello,
+  Flag,
+  Frame,
+  HEADER_BYTES,
+  Kind,
+  MESSAGE_MAX_BYTES,
+  WINDOW_BYTES,
+};

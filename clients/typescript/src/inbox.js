@@ -1,19 +1,20 @@
 // The receiving half of a stream. It grants credit as the program takes items.
+"use strict";
 /** @import { Frame } from "./frame.js" */
-import { ProtocolError } from "./error.js";
-import { HEADER_BYTES, WINDOW_BYTES } from "./frame.js";
-import { takeMetadata } from "./metadata.js";
-import { Condition } from "./wait.js";
+const { ProtocolError } = require("./error.js");
+const { HEADER_BYTES, WINDOW_BYTES } = require("./frame.js");
+const { takeMetadata } = require("./metadata.js");
+const { Condition } = require("./wait.js");
 
 /**
  * The credit that an item uses.
  * @param {Uint8Array} body
  */
-export function itemCost(body) {
+function itemCost(body) {
   return body.length + HEADER_BYTES;
 }
 
-export class Inbox {
+class Inbox {
   /** @type {{ body: Uint8Array, cost: number }[]} */
   #items = [];
   #credit = WINDOW_BYTES;
@@ -86,3 +87,5 @@ export class Inbox {
     this.#takenBytes = 0;
   }
 }
+
+module.exports = { Inbox, itemCost };

@@ -1,7 +1,10 @@
 // api.d.ts declares and documents these exports.
-export { Client } from "./client.js";
-export { messageCodec } from "./codec.js";
-export { CellError, Status } from "./error.js";
-export { defineMethod } from "./method.js";
-export { setHealth } from "./ops.js";
-export { serve } from "./server.js";
+"use strict";
+const { Client } = require("./client.js");
+const { messageCodec } = require("./codec.js");
+const { CellError, Status } = require("./error.js");
+const { defineMethod } = require("./method.js");
+const { setHealth } = require("./ops.js");
+const { serve } = require("./server.js");
+
+module.exports = { CellError, Client, defineMethod, messageCodec, serve, setHealth, Status };

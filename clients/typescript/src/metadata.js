@@ -1,10 +1,12 @@
 // The metadata block that may come before a message.
+"use strict";
 /** @import { Caller, Trace } from "./api.js" */
 /** @import { Frame } from "./frame.js" */
-import { CellError, ProtocolError, Status } from "./error.js";
-import { EMPTY, Flag } from "./frame.js";
+const { isUint8Array } = require("#node");
+const { CellError, ProtocolError, Status } = require("./error.js");
+const { EMPTY, Flag } = require("./frame.js");
 
-export const Tag = Object.freeze({ TRACE: 1, PRINCIPAL: 2, IDEMPOTENCY_KEY: 3, CALLER: 4 });
+const Tag = Object.freeze({ TRACE: 1, PRINCIPAL: 2, IDEMPOTENCY_KEY: 3, CALLER: 4 });
 
 const BLOCK_MAX_BYTES = 512;
 const RECORD_HEADER_BYTES = 3;
@@ -17,7 +19,7 @@ const CALLER_FIXED_BYTES = 14;
  * @param {Trace | undefined} trace
  * @param {string | Uint8Array | undefined} key
  */
-export function encodeMetadata(trace, key) {
+function encodeMetadata(trace, key) {
   if (trace === undefined && key === undefined) return undefined;
   const records = [];
   if (trace !== undefined) records.push(Tag.TRACE, ...withLength(encodeTrace(trace)));
@@ -45,8 +47,7 @@ function encodeTrace({ traceId, spanId, traceFlags }) {
 /** @param {unknown} key */
 function encodeKey(key) {
   const bytes = typeof key === "string" ? Buffer.from(key) : key;
-  if (bytes instanceof Uint8Array && bytes.length > 0 && bytes.length <= KEY_MAX_BYTES)
-    return bytes;
+  if (isUint8Array(bytes) && bytes.length > 0 && bytes.length <= KEY_MAX_BYTES) return bytes;
   throw new CellError(
     Status.INVALID_ARGUMENT,
     `idempotencyKey: expected 1 to ${KEY_MAX_BYTES} bytes`,
@@ -65,7 +66,7 @@ function readU16(bytes, at) {
  * Removes the block from a message's body. Returns its records, checked but not decoded.
  * @param {Frame} message
  */
-export function takeMetadata(message) {
+function takeMetadata(message) {
   if (!(message.flags & Flag.METADATA)) return EMPTY;
   const length = readU16(message.body, 0);
   const records = message.body.subarray(2, 2 + length);
@@ -98,7 +99,7 @@ function areValid(records) {
  * @param {Uint8Array} records
  * @param {number} tag
  */
-export function findRecord(records, tag) {
+function findRecord(records, tag) {
   for (let at = 0; at < records.length;) {
     const start = at + RECORD_HEADER_BYTES;
     const end = start + readU16(records, at + 1);
@@ -112,7 +113,7 @@ export function findRecord(records, tag) {
  * @param {Buffer} value
  * @returns {Trace}
  */
-export function decodeTrace(value) {
+function decodeTrace(value) {
   return {
     traceId: value.toString("hex", 0, 16),
     spanId: value.toString("hex", 16, 24),
@@ -124,7 +125,7 @@ export function decodeTrace(value) {
  * @param {Buffer} value
  * @returns {Caller}
  */
-export function decodeCaller(value) {
+function decodeCaller(value) {
   const flags = value.readUInt8(12);
   const nameEnd = CALLER_FIXED_BYTES + value.readUInt8(13);
   return {
@@ -137,3 +138,5 @@ export function decodeCaller(value) {
     observer: (flags & 4) !== 0,
   };
 }
+
+module.exports = { decodeCaller, decodeTrace, encodeMetadata, findRecord, Tag, takeMetadata };

@@ -1,4 +1,5 @@
 // The description of a method, for clients and servers.
+"use strict";
 /** @import * as api from "./api.js" */
 
 /**
@@ -12,8 +13,10 @@ function methodHash(name) {
 }
 
 /** @type {typeof api.defineMethod} */
-export function defineMethod(name, input, output, options = {}) {
+function defineMethod(name, input, output, options = {}) {
   const { clientStreams = false, serverStreams = false, idempotent = false, channel = 0 } = options;
   const hash = methodHash(name);
   return { name, hash, input, output, clientStreams, serverStreams, idempotent, channel };
 }
+
+module.exports = { defineMethod };

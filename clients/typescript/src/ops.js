@@ -1,9 +1,10 @@
 // The methods of cell.ops.v1.Ops that only the program can answer. cell-host answers the rest.
+"use strict";
 /** @import * as api from "./api.js" */
-import { CellError, decodeText, encodeText, Status } from "./error.js";
-import { EMPTY } from "./frame.js";
-import { defineMethod } from "./method.js";
-import { Cursor, encodeField, WireType } from "./wire.js";
+const { CellError, decodeText, encodeText, Status } = require("./error.js");
+const { EMPTY } = require("./frame.js");
+const { defineMethod } = require("./method.js");
+const { Cursor, encodeField, WireType } = require("./wire.js");
 
 const NAME = "cell.ops.v1.Ops";
 const CHANNEL = 2;
@@ -22,7 +23,7 @@ const RAW = { encode: (bytes) => bytes, decode: (bytes) => bytes };
 let healthReport = HEALTHY;
 
 /** @type {typeof api.setHealth} */
-export function setHealth(reason) {
+function setHealth(reason) {
   healthReport = reason ? encodeField(2, encodeText(reason)) : HEALTHY;
 }
 
@@ -56,7 +57,7 @@ function plainLevel(message) {
  * @param {api.ServeOptions} options
  * @returns {api.Service}
  */
-export function opsService(services, options) {
+function opsService(services, options) {
   /** @type {Record<string, (request: Uint8Array) => Uint8Array>} */
   const handlers = {
     Ping: (request) => request,
@@ -76,3 +77,5 @@ export function opsService(services, options) {
   );
   return { name: NAME, descriptors: EMPTY, methods, handlers };
 }
+
+module.exports = { opsService, setHealth };

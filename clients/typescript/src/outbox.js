@@ -1,12 +1,13 @@
 // The sending half of a stream. It holds the program back while there is no credit.
+"use strict";
 /** @import { Source } from "./api.js" */
-import { EMPTY, Kind } from "./frame.js";
-import { itemCost } from "./inbox.js";
-import { Condition } from "./wait.js";
+const { EMPTY, Kind } = require("./frame.js");
+const { itemCost } = require("./inbox.js");
+const { Condition } = require("./wait.js");
 
 /** @typedef {{ kind: number, body: Uint8Array }} Entry An item, or the end. */
 
-export class Outbox {
+class Outbox {
   /** @type {Entry[]} */
   #unsent = [];
   /**
@@ -80,3 +81,5 @@ export class Outbox {
     this.#changed.notify();
   }
 }
+
+module.exports = { Outbox };

@@ -1,7 +1,7 @@
 // Finds a node's run directory as libcell does, and a cell's socket in it.
-import { existsSync, statSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { CellError, Status } from "./error.js";
+"use strict";
+const { existsSync, paths, statSync } = require("#node");
+const { CellError, Status } = require("./error.js");
 
 /** The size of sun_path, less its NUL. Node would silently cut a longer path. */
 const SOCKET_PATH_MAX_BYTES = 107;
@@ -11,28 +11,28 @@ const SOCKET_PATH_MAX_BYTES = 107;
  * @param {string} folder
  */
 function hasNode(folder) {
-  if (!existsSync(join(folder, "core.sock"))) return false;
+  if (!existsSync(paths.join(folder, "core.sock"))) return false;
   const owner = statSync(folder, { throwIfNoEntry: false })?.uid;
   return owner === 0 || owner === process.geteuid?.();
 }
 
 function* candidates() {
-  for (let folder = process.cwd(); ; folder = dirname(folder)) {
-    yield join(folder, "rundir");
-    yield join(folder, "rundir/node1");
-    if (folder === dirname(folder)) break;
+  for (let folder = process.cwd(); ; folder = paths.dirname(folder)) {
+    yield paths.join(folder, "rundir");
+    yield paths.join(folder, "rundir/node1");
+    if (folder === paths.dirname(folder)) break;
   }
   const uid = process.getuid?.() ?? 0;
   if (uid === 0) {
     yield "/run/cell";
     return;
   }
-  if (process.env.XDG_RUNTIME_DIR) yield join(process.env.XDG_RUNTIME_DIR, "cell");
+  if (process.env.XDG_RUNTIME_DIR) yield paths.join(process.env.XDG_RUNTIME_DIR, "cell");
   yield `/tmp/cell-${uid}`;
   yield `/run/user/${uid}/cell`;
 }
 
-export function findRundir() {
+function findRundir() {
   if (process.env.CELL_RUNDIR) return process.env.CELL_RUNDIR;
   for (const folder of candidates()) if (hasNode(folder)) return folder;
   throw new CellError(
@@ -46,11 +46,11 @@ export function findRundir() {
  * @param {string} target
  * @param {string} rundir
  */
-export function findAddress(target, rundir) {
-  const direct = join(rundir, "cells", `${target}.sock`);
+function findAddress(target, rundir) {
+  const direct = paths.join(rundir, "cells", `${target}.sock`);
   if (!target.includes("@") && fits(direct) && existsSync(direct))
     return { path: direct, preamble: "" };
-  const path = join(rundir, "connect.sock");
+  const path = paths.join(rundir, "connect.sock");
   if (fits(path)) return { path, preamble: `${target}\n` };
   throw new CellError(
     Status.UNAVAILABLE,
@@ -62,3 +62,5 @@ export function findAddress(target, rundir) {
 function fits(path) {
   return Buffer.byteLength(path) <= SOCKET_PATH_MAX_BYTES;
 }
+
+module.exports = { findAddress, findRundir };

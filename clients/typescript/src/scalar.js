@@ -1,6 +1,7 @@
 // The scalar types of protobuf: their wire types, and the JavaScript values that they accept.
-import { isUint8Array } from "node:util/types";
-import { WireType } from "./wire.js";
+"use strict";
+const { isUint8Array } = require("#node");
+const { WireType } = require("./wire.js");
 
 /**
  * @typedef {object} Scalar
@@ -50,7 +51,7 @@ const FLOAT_MAX = 3.4028234663852886e38;
 const INT32 = { ...I32, wireType: WireType.VARINT };
 
 /** @type {Scalar} */
-export const STRING = {
+const STRING = {
   wireType: WireType.LENGTH,
   wanted: "a string",
   accepts: (value) => typeof value === "string",
@@ -60,7 +61,7 @@ export const STRING = {
  * By the numbers of FieldDescriptorProto.Type.
  * @type {Record<import("@bufbuild/protobuf").ScalarType, Scalar>}
  */
-export const SCALARS = {
+const SCALARS = {
   1: {
     wireType: WireType.FIXED64,
     wanted: "a number",
@@ -96,6 +97,8 @@ export const SCALARS = {
  * The type of a field that holds no messages. An enum is an int32.
  * @param {import("@bufbuild/protobuf").DescField} field
  */
-export function scalarOf(field) {
+function scalarOf(field) {
   return field.scalar === undefined ? INT32 : SCALARS[field.scalar];
 }
+
+module.exports = { scalarOf, SCALARS, STRING };

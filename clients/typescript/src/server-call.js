@@ -1,17 +1,18 @@
 // One call of a server. It runs the handler and sends exactly one terminal frame.
+"use strict";
 /** @import { Method, Source } from "./api.js" */
 /** @import { Frame } from "./frame.js" */
 /** @import { Handler, Server } from "./server.js" */
-import { AsyncResource } from "node:async_hooks";
-import { CallContext } from "./context.js";
-import { CellError, encodeText, Status, tooLarge, wrapError } from "./error.js";
-import { Kind } from "./frame.js";
-import { Inbox } from "./inbox.js";
-import { takeMetadata } from "./metadata.js";
-import { Outbox } from "./outbox.js";
-import { Deadline } from "./wait.js";
+const { AsyncResource } = require("#node");
+const { CallContext } = require("./context.js");
+const { CellError, encodeText, isError, Status, tooLarge, wrapError } = require("./error.js");
+const { Kind } = require("./frame.js");
+const { Inbox } = require("./inbox.js");
+const { takeMetadata } = require("./metadata.js");
+const { Outbox } = require("./outbox.js");
+const { Deadline } = require("./wait.js");
 
-export class ServerCall {
+class ServerCall {
   #server;
   #method;
   #request;
@@ -157,7 +158,7 @@ export class ServerCall {
       return;
     }
     // Node's own functions throw an AbortError when the call's signal stops them.
-    if (this.#ended && error instanceof Error && error.name === "AbortError") return;
+    if (this.#ended && isError(error) && error.name === "AbortError") return;
     const text = `the handler of ${this.#method.name} failed`;
     console.error("%s:", text, error);
     this.abort(new CellError(Status.INTERNAL, `${text}; see the cell's log`));
@@ -187,3 +188,5 @@ function isThenable(value) {
     typeof value.then === "function"
   );
 }
+
+module.exports = { ServerCall };

@@ -1,11 +1,12 @@
 // Serves the stream of calls that cell-host(8) gives a program.
+"use strict";
 /** @import * as api from "./api.js" */
-import { Assembler } from "./assembler.js";
-import { CellError, encodeText, ProtocolError, Status, wrapError } from "./error.js";
-import { Frame, Kind, MESSAGE_MAX_BYTES, WINDOW_BYTES } from "./frame.js";
-import { opsService } from "./ops.js";
-import { ServerCall } from "./server-call.js";
-import { Transport } from "./transport.js";
+const { Assembler } = require("./assembler.js");
+const { CellError, encodeText, ProtocolError, Status, wrapError } = require("./error.js");
+const { Frame, Kind, MESSAGE_MAX_BYTES, WINDOW_BYTES } = require("./frame.js");
+const { opsService } = require("./ops.js");
+const { ServerCall } = require("./server-call.js");
+const { Transport } = require("./transport.js");
 
 /** @typedef {(input: unknown, context: api.Context) => unknown} Handler */
 /** @typedef {{ method: api.Method, handler: Handler }} Route */
@@ -14,7 +15,7 @@ import { Transport } from "./transport.js";
 const LIMITS = { messageMax: MESSAGE_MAX_BYTES + 1024, callsMax: 65536, window: WINDOW_BYTES };
 
 /** @type {typeof api.serve} */
-export async function serve(services, options = {}) {
+async function serve(services, options = {}) {
   const list = [services].flat();
   const routes = buildRoutes([...list, opsService(list, options)]);
   const path = process.env.CELL_HOST_SOCKET;
@@ -58,7 +59,7 @@ function buildRoutes(services) {
   return routes;
 }
 
-export class Server {
+class Server {
   /** @type {Map<number, ServerCall>} */
   #calls = new Map();
   #assembler = new Assembler(LIMITS.messageMax);
@@ -195,3 +196,5 @@ export class Server {
     this.answer(request, Kind.ERROR, status, encodeText(text));
   }
 }
+
+module.exports = { serve, Server };

@@ -2,10 +2,11 @@
 //
 // All frames of one turn of the event loop leave in one write. Messages leave whole and in
 // order, so the peer never holds more than one unfinished body.
+"use strict";
 /** @import { Frame, Limits } from "./frame.js" */
-import { Socket } from "node:net";
-import { ProtocolError } from "./error.js";
-import { decodeFrame, decodeHello, encodeFrame, encodeHello } from "./frame.js";
+const { Socket } = require("#node");
+const { ProtocolError } = require("./error.js");
+const { decodeFrame, decodeHello, encodeFrame, encodeHello } = require("./frame.js");
 
 const HIGH_WATER_BYTES = 256 * 1024;
 const NOTHING = Buffer.alloc(0);
@@ -37,7 +38,7 @@ class DrainingSocket extends Socket {
   }
 }
 
-export class Transport {
+class Transport {
   /** @type {Limits | undefined} The peer's limits, once its hello has arrived. */
   peer;
   /** No request with a higher id has reached the kernel. */
@@ -164,3 +165,5 @@ export class Transport {
     this.#unread = at < bytes.length ? Buffer.from(bytes.subarray(at)) : NOTHING;
   }
 }
+
+module.exports = { Transport };

@@ -1,11 +1,12 @@
 // Waiting for a change, for a point in time, and for an AbortSignal.
-import { performance } from "node:perf_hooks";
+"use strict";
+const { performance } = require("#node");
 
 /** setTimeout() fires at once if the delay is longer. */
 const DELAY_MAX_MS = 2 ** 31 - 1;
 
 /** A condition variable with one waiter. */
-export class Condition {
+class Condition {
   /** @type {(() => void) | undefined} */
   #resolve;
 
@@ -21,7 +22,7 @@ export class Condition {
 }
 
 /** A point in time on the monotonic clock. */
-export class Deadline {
+class Deadline {
   #atMs;
   /** @type {NodeJS.Timeout | undefined} */
   #timer;
@@ -67,7 +68,7 @@ function notifyWatchers() {
  * @param {AbortSignal} signal
  * @param {Watcher} watcher
  */
-export function watchSignal(signal, watcher) {
+function watchSignal(signal, watcher) {
   watchers.set(signal, (watchers.get(signal) ?? new Set()).add(watcher));
   signal.addEventListener("abort", notifyWatchers);
 }
@@ -76,7 +77,9 @@ export function watchSignal(signal, watcher) {
  * @param {AbortSignal} signal
  * @param {Watcher} watcher
  */
-export function unwatchSignal(signal, watcher) {
+function unwatchSignal(signal, watcher) {
   const set = watchers.get(signal);
   if (set?.delete(watcher) && set.size === 0) signal.removeEventListener("abort", notifyWatchers);
 }
+
+module.exports = { Condition, Deadline, unwatchSignal, watchSignal };

@@ -1,7 +1,8 @@
 // The few parts of protobuf's wire format that the runtime reads and writes itself.
-import { FieldError } from "./field-error.js";
+"use strict";
+const { FieldError } = require("./field-error.js");
 
-export const WireType = Object.freeze({
+const WireType = Object.freeze({
   VARINT: 0,
   FIXED64: 1,
   LENGTH: 2,
@@ -17,7 +18,7 @@ const VARINT_MAX_BYTES = 10;
  * @param {number} number Below 16.
  * @param {Uint8Array} value
  */
-export function encodeField(number, value) {
+function encodeField(number, value) {
   const header = [(number << 3) | WireType.LENGTH];
   let length = value.length;
   for (; length >= 0x80; length >>>= 7) header.push((length & 0x7f) | 0x80);
@@ -25,7 +26,7 @@ export function encodeField(number, value) {
 }
 
 /** Reads a range of bytes. Its methods throw if a value runs past the end. */
-export class Cursor {
+class Cursor {
   /** @param {Uint8Array} bytes */
   constructor(bytes, at = 0, end = bytes.length) {
     this.bytes = bytes;
@@ -77,3 +78,5 @@ export class Cursor {
     return this.at - length;
   }
 }
+
+module.exports = { Cursor, encodeField, WireType };

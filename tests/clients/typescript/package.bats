@@ -45,6 +45,33 @@ example() { package_example cell-typescript.7 "$1"; }
 	cell call example greet '{"name": "Ada"}' | grep -F '"Hello, Ada"'
 }
 
+@test "CommonJS, Jest and a bundle that is an ES module can call a cell" {
+	echo '{}' >package.json
+	npm install --install-links "$runtimes/typescript" @bufbuild/protobuf@2.17.0 typescript@5.9.3 \
+		jest@29.7.0 esbuild@0.25.10
+	cell generate greeter --language typescript --output greeter.ts
+	example 1 >main.mts
+	npx tsc --strict --skipLibCheck --module node16 greeter.ts
+	cat >greeter.test.js <<-'END'
+		const { Status } = require("cell-runtime");
+		const { GreeterClient } = require("./greeter.js");
+
+		test("calls work, and errors of Node's own realm are understood", async () => {
+		  const greeter = new GreeterClient();
+		  const reply = await greeter.greet({ name: "Ada" }, { idempotencyKey: "one" });
+		  expect(reply.text).toBe("Hello, Ada!");
+		  const signal = AbortSignal.abort(new DOMException("late", "TimeoutError"));
+		  await expect(greeter.greet({ name: "Ada" }, { signal })).rejects.toMatchObject({
+		    status: Status.DEADLINE_EXCEEDED,
+		  });
+		  greeter.close();
+		});
+	END
+	npx jest --no-cache --cacheDirectory "$dir/jest" --no-watchman
+	npx esbuild main.mts --bundle --platform=node --format=esm --outfile=bundle.mjs
+	[ "$(node bundle.mjs)" = "Hello, TypeScript!" ]
+}
+
 @test "a new project builds, passes its tests and runs" {
 	cell new --language typescript my-echo
 	cd my-echo

@@ -14,6 +14,7 @@ export default [
     rules: {
       // tsc checks this, and knows Node's globals.
       "no-undef": "off",
+      "@typescript-eslint/no-require-imports": "off",
       "@typescript-eslint/restrict-template-expressions": ["error", { allowNumber: true }],
       "@typescript-eslint/no-floating-promises": [
         "error",
