@@ -57,10 +57,42 @@ static char *claim(struct scope *scope, char *name, const char *suffix)
 	return name;
 }
 
+/* protoc drops underscores. A name must remain, and a oneof's must start with a letter. */
+static void spell_underscores(message_proto *message)
+{
+	for (size_t i = 0; i < message->n_field; i++) {
+		char **name = &message->field[i]->name;
+
+		if (!*accessor(*name))
+			*name = gen_printf("underscore%s", *name);
+	}
+	for (size_t i = 0; i < message->n_oneof_decl; i++) {
+		char **name = &message->oneof_decl[i]->name;
+
+		if (*accessor(*name) < 'a')
+			*name = gen_printf("underscore%s", *name);
+	}
+}
+
+/* proto2 lets fields share a JSON name. A newer protoc refuses that for a renamed one. */
+static void drop_repeated_json_names(message_proto *message)
+{
+	struct map seen = { 0 };
+
+	for (size_t i = 0; i < message->n_field; i++) {
+		field_proto *field = message->field[i];
+
+		if (map_put(&seen, field->json_name, field))
+			field->json_name = NULL;
+	}
+}
+
 void java_rename_fields(message_proto *message)
 {
 	struct scope scope = { .keywords = TAKEN_GETTERS };
 
+	spell_underscores(message);
+	drop_repeated_json_names(message);
 	for (size_t i = 0; i < message->n_field; i++) {
 		const field_proto *field = message->field[i];
 

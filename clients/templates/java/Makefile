@@ -5,6 +5,11 @@ include cell.mk
 MAVEN ?= mvn --batch-mode --quiet
 
 target/@NAME@.jar: pom.xml build/runtime build/generated $(shell find src/main)
+	@need=$$(grep -rhoP '^// Protobuf Java Version: \K[0-9.]+' build/generated | sort -u); \
+	have=$$(grep -oP '<protobuf.version>\K[0-9.]+' pom.xml); \
+	printf '%s\n' $$need $$have | sort -CV || { \
+		echo "your protoc needs a newer library: set protobuf.version to $$need in pom.xml" >&2; \
+		exit 1; }
 	@rm -rf target/lib
 	$(MAVEN) package -Dmaven.test.skip
 	@touch $@

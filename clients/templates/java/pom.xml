@@ -10,7 +10,7 @@
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Keep it at least as new as your protoc. -->
-    <protobuf.version>3.25.8</protobuf.version>
+    <protobuf.version>4.36.2</protobuf.version>
   </properties>
 
   <dependencies>

@@ -46,4 +46,12 @@ greet() {
 	make test
 	cell run .
 	[ "$(cell call my-shop echo '{"text": "hi", "count": 2}' | jq -r .text)" = hihi ]
+
+	# protoc 25 and later write such a line. The project's library serves those up to 36.
+	echo '// Protobuf Java Version: 4.36.0' >build/generated/Version.java
+	make
+	echo '// Protobuf Java Version: 4.100.1' >build/generated/Version.java
+	touch pom.xml
+	if make 2>said; then false; fi
+	grep -F 'set protobuf.version to 4.100.1 in pom.xml' said
 }
