@@ -207,6 +207,8 @@ static int put_any(struct json_encoder *e, const struct json_path *path, unsigne
 	size_t start, body;
 	int r;
 
+	if (json_is_object(object) && json_object_size(object) == 0)
+		return 0; /* it holds no message */
 	if (!text || !strrchr(text, '/') || !strrchr(text, '/')[1])
 		return json_path_fail(e, path, CELL_INVALID_ARGUMENT,
 				      "needs \"@type\", such as \"" URL_EXAMPLE "\"");
@@ -355,7 +357,7 @@ static int take_any(struct json_decoder *d, const struct schema_message *type, u
 	int r;
 
 	if (!url || !*json_string_value(url)) {
-		*ret = json_copy((json_t *)(uintptr_t)object);
+		*ret = len ? json_copy((json_t *)(uintptr_t)object) : json_object();
 		return *ret ? 0 : no_memory(d->err, "%s", d->name);
 	}
 	if (!inner)

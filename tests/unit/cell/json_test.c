@@ -186,6 +186,7 @@ START_TEST(spells_what_protobuf_brings_as_protobuf_does)
 	      "type.googleapis.com/cell.fixture.v1.Item.Part\x12\x03\x0a\x01x");
 	KNOWN("{\"any\":{\"@type\":\"x/google.protobuf.Int32Value\",\"value\":5}}",
 	      "\x0a\x22\x0a\x1cx/google.protobuf.Int32Value\x12\x02\x08\x05");
+	KNOWN("{\"any\":{}}", "\x0a\x00");
 	/* Not in any schema: nothing is lost of it. */
 	KNOWN("{\"any\":{\"@type\":\"x/y.Z\",\"value\":\"AQ==\"}}",
 	      "\x0a\x0a\x0a\x05x/y.Z\x12\x01\x01");
