@@ -13,9 +13,10 @@
 #include <string.h>
 #include <unistd.h>
 
+/* We chose not to read. So its one-way calls must wait, even if the peer ends meanwhile. */
 static bool is_held(const struct connection *conn)
 {
-	return conn->pauses & CONNECTION_HELD;
+	return conn->pauses != 0;
 }
 
 static void on_writable(struct ev_loop *ev, ev_io *io, int events)
@@ -397,6 +398,8 @@ void connection_resume(struct connection *conn)
 {
 	if (conn->is_broken)
 		return;
+	if (conn->carrier.kind == CARRIER_RING && !ev_is_active(&conn->lifeline_io))
+		conn->lifeline_is_ready = true;
 	choke(conn, is_choked(conn));
 	runtime_make_hot(conn->rt, conn);
 }
@@ -409,9 +412,6 @@ void connection_hold(struct connection *conn)
 void connection_release(struct connection *conn)
 {
 	conn->pauses &= (uint8_t)~CONNECTION_HELD;
-	if (!conn->is_broken && conn->carrier.kind == CARRIER_RING &&
-	    !ev_is_active(&conn->lifeline_io))
-		conn->lifeline_is_ready = true;
 	connection_resume(conn);
 }
 
