@@ -12,11 +12,21 @@
 #define BYTES_MANY (32u * 1024 * 1024)
 /* CALLS_MAX bounds the memory of smaller requests. */
 #define LARGE_BYTES 4096u
+/*
+ * Large requests get one of so many parts of the cell's memory. The host and the program copy
+ * a request and its reply about eight times, and a garbage collector frees the copies late.
+ */
+#define MEMORY_PARTS 16
 
-void admission_init(struct admission *admission)
+void admission_init(struct admission *admission, struct cell_call *call,
+		    uint64_t memory_bytes)
 {
 	*admission = (struct admission){ 0 };
 	list_init(&admission->holding);
+	list_init(&admission->payloads);
+	cell_limit_large(call, memory_bytes / MEMORY_PARTS);
+	/* Otherwise one caller that does not read would delay every large reply and item. */
+	call->root->rt->large.answers_wait = false;
 }
 
 /*
@@ -42,8 +52,35 @@ static bool must_hold(const struct admission *admission, const struct ticket *ti
 	       is_full_of_posts(ticket->served->conn, leaving);
 }
 
-int admission_enter(struct admission *admission, struct ticket *ticket,
-		    const struct served *served, size_t len, struct cell_error *err)
+/* libcell lets requests in fragments wait. Payloads get the same room, here. */
+static void payloads_admit(struct admission *admission, size_t room_bytes)
+{
+	struct ticket *ticket;
+	size_t ahead = 0;
+
+	list_walk(ticket, &admission->payloads, struct ticket, payload) {
+		if (ahead > 0 && ahead + ticket->bytes > room_bytes)
+			break;
+		ahead += ticket->bytes;
+		cell_event_set(&ticket->turn);
+	}
+}
+
+static int payload_wait(struct admission *admission, struct ticket *ticket,
+			struct call_root *root)
+{
+	int r;
+
+	list_append(&admission->payloads, &ticket->payload);
+	payloads_admit(admission, root->rt->large.max);
+	r = cell_event_wait(&root->call, &ticket->turn);
+	if (r < 0)
+		admission_leave(admission, ticket);
+	return r;
+}
+
+int admission_enter(struct admission *admission, struct ticket *ticket, struct served *served,
+		    size_t len, struct cell_error *err)
 {
 	struct runtime *rt = served->root.rt;
 
@@ -63,24 +100,26 @@ int admission_enter(struct admission *admission, struct ticket *ticket,
 		list_append(&admission->holding, &ticket->node);
 		connection_hold(served->conn);
 	}
+	/* A one-way call cannot wait: its caller's exit would cancel it. */
+	if (served->payload && ticket->bytes && rt->large.max && !served->is_one_way)
+		return payload_wait(admission, ticket, &served->root);
 	return 0;
 }
 
-static void linger(struct cell_call *call, void *)
+/* A drain ends when nothing runs. So this task runs until the loop has read what waited. */
+static void linger(struct cell_call *call, void *userdata)
 {
-	(void)cell_sleep_ms(call, 1);
-}
+	const struct admission *admission = userdata;
 
-/* A drain ends when nothing runs. So a task runs until the loop has read from CONN again. */
-static void release(struct connection *conn)
-{
-	connection_release(conn);
-	if (conn->rt->is_draining)
-		(void)cell_spawn_task(&conn->rt->root->call, linger, NULL);
+	while (cell_sleep_ms(call, 1) == 0 && call->root->rt->large.in > 0 &&
+	       admission->n_calls == 0)
+		continue;
 }
 
 void admission_leave(struct admission *admission, struct ticket *ticket)
 {
+	struct runtime *rt = ticket->served->root.rt;
+	bool has_unread = rt->large.in > 0;
 	struct ticket *holder;
 
 	admission->n_calls--;
@@ -89,6 +128,13 @@ void admission_leave(struct admission *admission, struct ticket *ticket)
 		if (holder != ticket && must_hold(admission, holder, ticket->served))
 			continue;
 		list_unlink(&holder->node);
-		release(holder->served->conn);
+		connection_release(holder->served->conn);
+		has_unread = true;
 	}
+	if (ticket->payload.next) {
+		list_unlink(&ticket->payload);
+		payloads_admit(admission, rt->large.max);
+	}
+	if (has_unread && rt->is_draining)
+		(void)cell_spawn_task(&rt->root->call, linger, admission);
 }

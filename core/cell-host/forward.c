@@ -1,6 +1,7 @@
 #include "forward.h"
 
 #include "../libcell/invoke.h"
+#include "../libcell/large.h"
 #include "../libcell/raw.h"
 #include "../libcell/server.h"
 #include "../libcell/stream.h"
@@ -172,6 +173,10 @@ static int forward(const struct request *request, struct served *served, void *o
 		r = forward_post(request, call);
 	else
 		r = forward_unary(request, call, reply);
+	/* A large request keeps its room a little longer, while earlier replies are leaving.
+	 */
+	if (r == 0 && reply && served->large && !served->is_one_way)
+		r = large_wait(&served->root, reply->len);
 	if (r == 0 && reply && reply->len > FRAME_BODY_MAX &&
 	    served->conn->outgoing_bytes > UNREAD_MAX_BYTES)
 		return cell_refuse(

@@ -112,7 +112,8 @@ int host_start(struct host *host, struct cell_call *call, char *const *argv)
 	int r;
 
 	*host = (struct host){ .call = call, .rt = call->root->rt };
-	admission_init(&host->admission);
+	admission_init(&host->admission, call,
+		       strtoull(getenv("CELL_MEMORY_MAX") ?: "", NULL, 10));
 	cell_on_batch(call, on_batch, NULL);
 	/* Polling a ring would take the program's CPU, and miss its answer on the socket. */
 	host->rt->wake_mode = WAKE_MODE_SLEEP;

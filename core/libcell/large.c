@@ -25,8 +25,12 @@ void large_init(struct runtime *rt)
 
 void cell_limit_large(struct cell_call *call, size_t bytes)
 {
-	if (call->root->rt)
-		call->root->rt->large.max = bytes;
+	struct runtime *rt = call->root->rt;
+
+	if (!rt)
+		return;
+	rt->large.max = bytes;
+	rt->large.answers_wait = bytes != 0;
 }
 
 static bool fits(const struct runtime *rt, size_t bytes)

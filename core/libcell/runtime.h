@@ -118,6 +118,7 @@ struct runtime {
 	struct {
 		size_t max;             /* bytes in each direction; 0 = whatever comes */
 		size_t in, out;
+		bool answers_wait;      /* the server calls large_wait() for each */
 		uint64_t n_sent;        /* answers that have left */
 		struct list starved;    /* connections whose next request has no room */
 		struct list senders;    /* handlers whose answer has none */

@@ -185,7 +185,7 @@ static void send_reply(struct served *served, const void *out)
 	struct frame frame;
 	int r = 0;
 
-	if (CELL_UNLIKELY(conn->rt->large.max != 0) && !served->reply_payload)
+	if (CELL_UNLIKELY(conn->rt->large.answers_wait) && !served->reply_payload)
 		r = large_wait(&served->root, type->bound(out));
 	if (conn->is_broken)
 		return;

@@ -75,6 +75,8 @@ size_t language_variables(struct language_variable ret[static LANGUAGE_VARIABLES
 	}
 	if (manifest->tasks)
 		add(&all, "CELL_TASKS_MAX", "%" PRIu32, manifest->tasks);
+	if (manifest->memory_bytes)
+		add(&all, "CELL_MEMORY_MAX", "%" PRIu64, manifest->memory_bytes);
 	return all.n;
 }
 

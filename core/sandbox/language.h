@@ -9,7 +9,7 @@
 
 struct cell_manifest;
 
-#define LANGUAGE_VARIABLES_MAX 4
+#define LANGUAGE_VARIABLES_MAX 5
 
 struct language_variable {
 	const char *name;

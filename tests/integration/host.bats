@@ -111,6 +111,29 @@ is_one() { [ "$("$1" | wc -l)" -eq 1 ]; }
 	story many_large
 }
 
+@test "large requests of many callers wait until the cell has memory for them" {
+	start "[limits]" "memory = 128M"
+	story large_callers
+}
+
+notes_in_flight() {
+	cell top --json -n 50ms script |
+		jq -e ".instances[0].methods[] | select(.method == \"Script/Note\").in_flight == $1"
+}
+
+@test "payloads wait until the cell has memory for them" {
+	start "[limits]" "memory = 128M"
+	callers=()
+	for _ in 1 2 3; do
+		ring_caller script cell.script.v1.Script/Note payload 5000000 3>&- &
+		callers+=($!)
+	done
+	until_so 30 notes_in_flight 3
+	[ "$(ask count arrived)" -eq 1 ]
+	open_gate
+	for caller in "${callers[@]}"; do wait "$caller"; done
+}
+
 @test "holds a bounded amount of unread replies" {
 	start
 	story unread
@@ -134,10 +157,10 @@ is_one() { [ "$("$1" | wc -l)" -eq 1 ]; }
 	start
 	pid=$(host) program=$(program)
 	story large_posts
-	until_so 30 has 33 arrived
+	until_so 30 has 32 arrived
 	kill -TERM "$pid"
 	until_so 30 log_has "event=drain handlers="
-	# The worst case: all running calls end at once, after the goaway's grace, with 10 unread.
+	# The worst case: all running calls end at once, after the goaway's grace, with 11 unread.
 	kill -STOP "$pid"
 	kill -USR1 "$program"
 	sleep 0.3

@@ -134,10 +134,20 @@ async def largest(caller: Caller) -> None:
 async def many_large(caller: Caller) -> None:
     other = await connect()
     calls = [other.start("Note", bytes(1 << 20)) for _ in range(40)]
-    await caller.until("arrived", 33)
-    assert await caller.settled("arrived") == 33
+    await caller.until("arrived", 32)
+    assert await caller.settled("arrived") == 32
     open_gate()
     assert {(await other.next(call)).kind for call in calls} == {REPLY}
+
+
+async def large_callers(caller: Caller) -> None:
+    """The cell has 128M. So it has room for one request of 5 MiB."""
+    others = [await connect() for _ in range(4)]
+    calls = [other.start("Note", bytes(5 << 20)) for other in others]
+    await caller.until("arrived", 1)
+    assert await caller.settled("arrived") == 1
+    open_gate()
+    assert {(await other.next(call)).kind for other, call in zip(others, calls)} == {REPLY}
 
 
 async def unread(caller: Caller) -> None:
@@ -167,8 +177,9 @@ async def posts(caller: Caller, count: int = 1100) -> None:
 
 
 async def large_posts(caller: Caller) -> None:
-    for _ in range(33):
-        caller.start("Note", bytes(1 << 20), ONE_WAY)
+    """The last of them finds no room. It is small enough to wait in the socket."""
+    for size in [1 << 20] * 32 + [40_000]:
+        caller.start("Note", bytes(size), ONE_WAY)
         await caller.peer.writer.drain()
     await posts(caller, 10)
 
