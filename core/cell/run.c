@@ -1,10 +1,9 @@
 /* cell run: one instance, ready and healthy, or the reason why not. */
-#include "../libcell/rundir.h"
 #include "node/changed.h"
+#include "node/last_words.h"
 #include "node/node.h"
 #include "node/setup.h"
 
-#include "log.cell.h"
 #include "ops.cell.h"
 
 #include <cell/cell.h>
@@ -12,7 +11,6 @@
 #include <cell/internal/command.h>
 #include <cell/internal/replace.h>
 #include <dirent.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,9 +24,7 @@
 /* While the node still names an instance that has ended. */
 #define TRIES_MAX    50
 #define TRY_PAUSE_MS 20
-/* What is looked at of a log's end: a program's last words are a line. */
-#define LAST_BYTES 2048
-#define SAID       "; it said: "
+#define SAID         "; it said: "
 
 struct options {
 	bool more;
@@ -185,66 +181,6 @@ static int health_check(struct command *command, const struct core_instance_info
 	return 0;
 }
 
-/* The last line of TEXT, ended; empty if there is none. */
-static const char *last_line(char *text)
-{
-	size_t len = strlen(text);
-	const char *newline;
-
-	while (len > 0 && text[len - 1] == '\n')
-		text[--len] = '\0';
-	newline = strrchr(text, '\n');
-	return newline ? newline + 1 : text;
-}
-
-/* Whether LINE is a program's own words, or an error that libcell logged for it. */
-static bool is_telling(const char *line)
-{
-	return *line &&
-	       (strncmp(line, "level=", 6) != 0 || strncmp(line, "level=err ", 10) == 0);
-}
-
-/* What CELL said last since SINCE_NS, in CALL's arena. NULL: nothing, or there is no log
- * cell. */
-static const char *words_logged(struct cell_call *call, const char *cell, uint64_t since_ns)
-{
-	const struct log_query query = { .cell = cell, .since_ns = since_ns, .contains = "" };
-	struct log_find_cursor lines =
-		log_find(cell_within_ms(cell_to(call, "log", 0), HEALTH_TIMEOUT_MS), &query);
-	const struct log_line *line;
-	const char *last = NULL;
-
-	while ((line = log_find_next(&lines)))
-		if (is_telling(line->text))
-			last = cell_arena_strdup(cell_arena(call), line->text);
-	(void)log_find_end(&lines);
-	return last;
-}
-
-/* The same without a log cell: cells write to files then. */
-static const char *words_filed(struct cell_call *call, const char *cell)
-{
-	char rundir[PATH_MAX], path[PATH_MAX + 300], text[LAST_BYTES + 1];
-	const char *line;
-	off_t size;
-	ssize_t n = 0;
-	int fd;
-
-	if (cell_rundir_find(rundir, sizeof rundir) < 0)
-		return NULL;
-	(void)snprintf(path, sizeof path, "%s/log/%.255s.log", rundir, cell);
-	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-	if (fd < 0)
-		return NULL;
-	size = lseek(fd, 0, SEEK_END);
-	if (size > 0)
-		n = pread(fd, text, LAST_BYTES, size > LAST_BYTES ? size - LAST_BYTES : 0);
-	(void)close(fd);
-	text[n > 0 ? n : 0] = '\0';
-	line = last_line(text);
-	return is_telling(line) ? cell_arena_strdup(cell_arena(call), line) : NULL;
-}
-
 /* WORDS without the name of the program that most begin with. */
 static const char *after_name(const char *words)
 {
@@ -259,22 +195,27 @@ static int spawn_fail(struct command *command, const char *cell, uint64_t since_
 	struct cell_call *call = command_call(command);
 	const struct cell_error error = *cell_error(call);
 	struct core_node_status status;
-	const char *words = NULL;
+	struct last_words last = { 0 };
+	const char *words;
 
 	if (err != CELL_NOT_FOUND)
 		missing_note(command, cell);
 	if (err == CELL_UNAVAILABLE && core_status(call, &status) == 0) {
 		command->exit_on_error = EXIT_UNHEALTHY;
-		words = status.log[0] ? words_logged(call, cell, since_ns)
-				      : words_filed(call, cell);
+		last = status.log[0] ? last_words_logged(call, cell, since_ns)
+				     : last_words_filed(call, cell);
 	}
+	words = last.n == 1 ? last.lines[0] : NULL;
 	/* A program of libcell's tells cellcore, too. */
 	if (words && strstr(error.text, after_name(words)))
 		words = NULL;
 	if (words && strlen(error.text) + strlen(words) + sizeof SAID <= sizeof error.text)
 		return command_fail(command, err, "%s" SAID "%s", error.text, words);
-	if (words)
-		command_note(command, "%s", words);
+	/* They belong to the error, so -q does not hide them. */
+	for (size_t i = 0; (words || last.n > 1) && i < last.n; i++) {
+		out_print(&command->err, OUT_PLAIN, "%s: %s", cell, last.lines[i]);
+		(void)fputc('\n', command->err.file);
+	}
 	return command_fail(command, err, "%s", error.text);
 }
 

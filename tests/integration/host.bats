@@ -224,6 +224,29 @@ notes_in_flight() {
 	[[ $output == *"the program's schema: "* && $output != *a.B* ]]
 }
 
+fails_with_its_own_words() {
+	printf '%s\n' 'print("a word of the run before")' 'raise SystemExit(1)' >"$dir/script/program.py"
+	run ! start
+	[[ $output == *"before it served"*"it said: a word of the run before" ]]
+	echo 'import no_such_module' >"$dir/script/program.py"
+	run ! start
+	[[ $output == *"ModuleNotFoundError: No module named 'no_such_module'"* ]]
+	[[ $output != *program_ended* && $output != *"run before"* ]]
+	# Node.js and Java write the cause first, and many lines after it.
+	printf '%s\n' 'print("Error: the cause", *["    at frame"] * 50, "Runtime v1", sep="\n")' \
+		'raise SystemExit(1)' >"$dir/script/program.py"
+	run ! start
+	[[ $output == *"Error: the cause"* && $output != *"at frame"* ]]
+}
+
+@test "a failed start quotes the program, and not the host" {
+	fails_with_its_own_words
+}
+
+@test "without a sandbox or a log cell, a failed start quotes the program too" {
+	fails_with_its_own_words
+}
+
 @test "callers and cell ps learn that the program exited or broke the protocol" {
 	start
 	run -4 ask exit 3
