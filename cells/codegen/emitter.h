@@ -21,6 +21,8 @@ struct emitter {
 	bool is_folder;       /* the output is a folder; otherwise exactly one file */
 	bool has_package;     /* it reads job->package; otherwise --package is refused */
 	bool has_groups;      /* it handles proto2 groups; otherwise they are refused */
+	/* With well-known types, its library compares our descriptors with protoc's. */
+	bool must_match_protoc;
 	int (*emit)(struct job *job); /* returns 0, or the error of a job_…() function */
 };
 

@@ -101,6 +101,8 @@ int generate(const struct codegen_request *request, job_stock_fn *run_stock,
 
 	if (r == 0)
 		r = bundle_build(&bundle, request->schemas, request->n_schemas, &job.error);
+	if (r == 0 && !(job.emitter->must_match_protoc && bundle_has_well_known(&bundle)))
+		bundle_drop_empty_options(&bundle);
 	if (r == 0)
 		r = model_build(&model, &bundle, &job.error);
 	if (r == 0)

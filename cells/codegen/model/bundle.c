@@ -277,3 +277,20 @@ int bundle_build(struct bundle *ret_bundle, const struct codegen_schema *schemas
 		*ret_bundle = sorted;
 	return r;
 }
+
+void bundle_drop_empty_options(struct bundle *bundle)
+{
+	for (size_t i = 0; i < bundle->n_files; i++) {
+		file_proto *file = bundle->files[i]->proto;
+
+		file->service = meaning_of(file)->service;
+	}
+}
+
+bool bundle_has_well_known(const struct bundle *bundle)
+{
+	for (size_t i = 0; i < bundle->n_files; i++)
+		if (canonical_is_well_known(bundle->files[i]->proto))
+			return true;
+	return false;
+}

@@ -33,3 +33,9 @@ struct bundle {
  */
 int bundle_build(struct bundle *ret_bundle, const struct codegen_schema *schemas, size_t n,
 		 struct cell_error *err);
+
+/* Make `rpc A(B) returns (C) {}` equal to the same method with ';'. */
+void bundle_drop_empty_options(struct bundle *bundle);
+
+/* Whether BUNDLE has a file of protobuf's own, such as timestamp.proto. */
+bool bundle_has_well_known(const struct bundle *bundle);

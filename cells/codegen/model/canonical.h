@@ -7,8 +7,7 @@
 
 /*
  * Check FILE, and remove the differences between descriptors of one schema: positions, the
- * layout of comments, missing JSON names. Empty options stay, because protobuf's Python
- * library compares them with those of a _pb2 module. Returns 0 or CELL_INVALID_ARGUMENT.
+ * layout of comments, missing JSON names. Returns 0 or CELL_INVALID_ARGUMENT.
  */
 int canonical_make(file_proto *file, struct cell_error *err);
 

@@ -118,5 +118,6 @@ const struct emitter python_emitter = {
 	.comment = "#",
 	.indent = "    ",
 	.has_groups = true,
+	.must_match_protoc = true,
 	.emit = emit,
 };
