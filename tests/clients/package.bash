@@ -14,6 +14,7 @@ package_setup() {
 	: "${CELL_PREFIX:?run this file with make check-packages}"
 	PATH=$CELL_PREFIX/bin:$(tr : '\n' <<<"$PATH" | grep -vF "$CELL_BUILD/" | paste -sd:)
 	runtimes=$CELL_PREFIX/share/cell/clients
+	export XDG_DATA_HOME=$BATS_TEST_TMPDIR/data
 	node_start
 	mkdir "$dir/work"
 	cd "$dir/work"
@@ -36,6 +37,22 @@ package_repository() {
 		git -C "$repository" add . &&
 		git -C "$repository" -c user.name=test -c user.email=test@example.com commit -qm test &&
 		echo "file://$repository"
+}
+
+# package_released NAME: publish the project in this folder, install it as a user, and call it.
+# HOME stays, because the toolchains are found from there.
+package_released() {
+	export XDG_CONFIG_HOME=$dir/config XDG_CACHE_HOME=$dir/cache
+	export GIT_{AUTHOR,COMMITTER}_{NAME=test,EMAIL=test@example.com}
+	ssh-keygen -q -t ed25519 -N '' -f "$dir/key"
+	cell registry index add --create local "$dir/index"
+	cell registry trust add me "$dir/key.pub"
+	cell registry init
+	git add .
+	git commit -qm release
+	cell registry publish --key "$dir/key"
+	cell registry install --global "$1"
+	cell call "$1" echo '{"text": "ab", "count": 2}' | grep abab
 }
 
 # package_example PAGE N: print the Nth literal display of an installed page, such as cell-go.7

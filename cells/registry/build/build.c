@@ -121,7 +121,7 @@ static int record_tools(struct command *command, struct pin *pin, const char *fo
 			struct record *record)
 {
 	const struct lock needs = recipe_needs(pin);
-	int r = toolchain_record(command, &pin->package, folder, record);
+	int r = toolchain_record(command, pin, folder, record);
 
 	for (size_t i = 0; r == 0 && i < needs.n; i++) {
 		const char *key = string_format("package %s", pin_label(needs.pins[i])),

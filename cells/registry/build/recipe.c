@@ -114,6 +114,7 @@ static struct strings variables_make(const struct lock *needs, long jobs)
 {
 	struct strings variables = { 0 };
 
+	strings_add(&variables, "CELL_PACKAGE_BUILD=1");
 	strings_add(&variables, "CELLC_FLAGS=--frozen");
 	strings_add(&variables, string_format("MAKEFLAGS=-j%ld", jobs));
 	if (needs->n == 0)
@@ -131,6 +132,7 @@ static int run_in_sandbox(struct command *command, struct pin *pin, const char *
 	const struct lock needs = recipe_needs(pin);
 	struct sandbox_job job = { .folder = folder,
 				   .script = recipe_command(pin),
+				   .languages = languages_of(&pin->package.cells, pin->folder),
 				   .memory = pin->package.memory,
 				   .timeout = pin->package.timeout };
 	long jobs = 1;

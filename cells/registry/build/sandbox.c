@@ -24,6 +24,7 @@ struct tail {
 static char *const *argv_make(const struct sandbox_job *job, int status_fd)
 {
 	struct strings argv = { 0 };
+	const char *path;
 
 	strings_add(&argv, string_format("%s/cell-sandbox", program_folder()));
 	strings_add(&argv, string_format("--build=%s", job->folder));
@@ -33,8 +34,10 @@ static char *const *argv_make(const struct sandbox_job *job, int status_fd)
 	if (job->timeout)
 		strings_add(&argv, string_format("--timeout=%s", job->timeout));
 	sdk_show(&argv);
+	path = languages_show(&job->languages, &argv);
 	strings_add(&argv, "--");
 	strings_add(&argv, "env");
+	strings_add(&argv, path);
 	for (size_t i = 0; i < job->variables.n; i++)
 		strings_add(&argv, job->variables.items[i]);
 	strings_add(&argv, "sh");

@@ -1,13 +1,14 @@
 /* Runs a shell script under `cell-sandbox --build`. */
 #pragma once
 
-#include "../base/memory.h"
+#include "language.h"
 
 #include <cell/internal/command.h>
 
 struct sandbox_job {
 	const char *folder; /* it is /build inside; root gives it to the build's user */
 	const char *script;
+	struct languages languages;
 	struct strings variables; /* NAME=VALUE */
 	const char *memory;       /* NULL: the defaults */
 	const char *timeout;

@@ -15,6 +15,10 @@ static const char *const files[] = {
 };
 #define N_FILES (sizeof files / sizeof files[0])
 
+#define GENERATOR "bin/cell-generate"
+/* The generator's runpath leads here. It is missing if the system has the library. */
+#define LIBRARY "lib/cell/lib/libcell.so.0"
+
 static const char *installed(const char *path)
 {
 	return string_format("%s/../%s", program_folder(), path);
@@ -46,6 +50,19 @@ void sdk_show(struct strings *argv)
 	show(argv, "share/cell/proto", "share/cell/proto");
 }
 
+void sdk_show_generator(struct strings *argv)
+{
+	show(argv, GENERATOR, GENERATOR);
+	show(argv, LIBRARY, LIBRARY);
+}
+
+void sdk_show_runtime(struct strings *argv, const char *language)
+{
+	const char *path = string_concat("share/cell/clients/", language);
+
+	show(argv, path, path);
+}
+
 static const char *file_stamp(const char *path)
 {
 	struct stat status;
@@ -61,6 +78,7 @@ const char *sdk_stamp(void)
 	struct strings stamps = { 0 };
 
 	strings_add(&stamps, file_stamp("/usr/bin/cc"));
+	strings_add(&stamps, file_stamp(installed(GENERATOR)));
 	for (size_t i = 0; i < N_FILES; i++)
 		strings_add(&stamps, file_stamp(installed(files[i])));
 	return strings_join(&stamps, " ");

@@ -44,10 +44,21 @@ static void ask_each(struct probe *probe, const char *kind, const char *function
 	}
 }
 
-int toolchain_record(struct command *command, const struct package *package,
-		     const char *folder, struct record *record)
+static void ask_language(struct probe *probe, const struct language *language)
 {
-	struct sandbox_job job = { .folder = folder };
+	ask(probe, string_format("runtime %s", language->name),
+	    string_format("digest /cell/bin/cell-generate "
+			  "$(find /cell/share/cell/clients/%s -type f | sort)",
+			  language->name));
+	ask_each(probe, "tool", "version", language->tools, &(struct strings){ 0 });
+}
+
+int toolchain_record(struct command *command, const struct pin *pin, const char *folder,
+		     struct record *record)
+{
+	const struct package *package = &pin->package;
+	struct sandbox_job job = { .folder = folder,
+				   .languages = languages_of(&package->cells, pin->folder) };
 	struct probe probe = { 0 };
 	char *answers = NULL;
 	size_t len;
@@ -56,9 +67,11 @@ int toolchain_record(struct command *command, const struct package *package,
 	strings_add(&probe.script, prelude);
 	ask(&probe, "target", "cc -dumpmachine");
 	ask(&probe, "cell",
-	    "digest /cell/lib/* /cell/include/cell/*.h /cell/bin/cellc "
+	    "digest /cell/lib/*.a /cell/include/cell/*.h /cell/bin/cellc "
 	    "/cell/bin/protoc-gen-cell");
 	ask_each(&probe, "tool", "version", tools, &package->tools);
+	for (size_t i = 0; i < job.languages.n; i++)
+		ask_language(&probe, job.languages.items[i]);
 	ask(&probe, "library c", "linked libc.so.6");
 	ask_each(&probe, "library", "library", libraries, &package->libraries);
 	job.script = strings_join(&probe.script, "\n");

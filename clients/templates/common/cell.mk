@@ -23,5 +23,24 @@ run:
 	$(MAKE)
 	cell run .
 
-# The first target of the Makefile stays the default.
-.DEFAULT_GOAL :=
+# The build of a release has no network (`man cell-package-build`). So `make vendor` puts other
+# people's packages into third_party, which you commit. The Makefile's target `download` fetches
+# them, and its PACKAGE_LISTS are the files that name them.
+.PHONY: vendor download package
+vendor:
+	@[ ! -e third_party ] || [ -e third_party/SHA256SUMS ] || \
+		{ echo 'third_party holds your own files; rename it'; exit 1; }
+	rm -rf third_party
+	mkdir third_party
+	touch third_party/SHA256SUMS
+	$(MAKE) download
+	echo '!*' >third_party/.gitignore
+	echo '* -text' >third_party/.gitattributes
+	sha256sum $(PACKAGE_LISTS) >third_party/SHA256SUMS
+
+ifeq ($(CELL_PACKAGE_BUILD)$(filter package,$(MAKECMDGOALS)),package)
+$(error this target is for the sandbox; try it with: cell registry publish --dry-run)
+endif
+
+# `cell registry` builds `package`. Otherwise the first target of the Makefile is the default.
+.DEFAULT_GOAL := $(if $(CELL_PACKAGE_BUILD),package)

@@ -25,3 +25,16 @@ test: all
 
 clean:
 	rm -rf api build
+
+# For `cell registry publish`; see cell.mk.
+PACKAGE_LISTS := go.mod go.sum
+
+download: go.mod build/api.stamp
+	GOMODCACHE=$(CURDIR)/build/modules go mod download -modcacherw all
+	cd build/modules/cache/download && find . -name '*.mod' -o -name '*.zip' | \
+		xargs cp --parents -t $(CURDIR)/third_party
+	rm -rf build/modules
+
+package: build/api.stamp
+	GOPROXY=file://$(CURDIR)/third_party GOSUMDB=off GOTOOLCHAIN=local \
+		go build -mod=mod -trimpath -o build/bin/@NAME@ .

@@ -25,3 +25,21 @@ test: target/@NAME@.jar
 
 clean:
 	rm -rf build target
+
+# For `cell registry publish`; see cell.mk.
+PACKAGE_LISTS := pom.xml
+
+download:
+	$(MAVEN) dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=third_party
+
+# Maven would need its plugins in the release, so javac and jar do the work.
+package: build/generated
+	mkdir -p target/classes target/lib
+	cp third_party/*.jar target/lib
+	javac --release 17 -d target/classes -cp 'target/lib/*' \
+		$$(find src/main/java build/runtime/src/main/java build/generated -name '*.java' | sort)
+	[ ! -d src/main/resources ] || cp -R src/main/resources/. target/classes
+	cd target && { echo Class-Path:' '; printf '  %s\n' lib/*; } >manifest
+	cd target/classes && find . -type f | sort | sed 's/.*/"&"/' >../files && \
+		jar --create --file ../@NAME@.jar --date 1980-01-02T00:00:00Z \
+		--manifest ../manifest --main-class app.Main @../files

@@ -20,3 +20,13 @@ test: all
 
 clean:
 	rm -rf build target src/api.rs
+
+# For `cell registry publish`; see cell.mk.
+PACKAGE_LISTS := Cargo.toml Cargo.lock
+
+download: build/runtime src/api.rs
+	cargo vendor third_party/crates >third_party/config.toml
+
+package: build/runtime src/api.rs
+	cargo build --release --offline --config third_party/config.toml
+	install target/release/@NAME@-cell build/

@@ -24,3 +24,15 @@ test: all
 
 clean:
 	rm -rf build dist node_modules src/gen
+
+# For `cell registry publish`; see cell.mk.
+PACKAGE_LISTS := package.json package-lock.json
+
+download: node_modules/.installed
+	node third-party.mjs download
+
+package: src/gen/@ID@.ts
+	node third-party.mjs use
+	npm install --offline --include=dev --no-audit --no-fund --no-update-notifier
+	node_modules/.bin/tsc
+	npm prune --offline --omit=dev --no-audit --no-fund --no-update-notifier

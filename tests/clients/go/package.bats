@@ -45,3 +45,10 @@ example() {
 	run make test
 	[[ $status -ne 0 && $output == *"FAIL: TestEchoRepeatsTheText"* ]]
 }
+
+@test "a new project is published, installed and called" {
+	cell new --language go parrot
+	cd parrot
+	make vendor
+	package_released parrot
+}

@@ -55,3 +55,10 @@ greet() {
 	if make 2>said; then false; fi
 	grep -F 'set protobuf.version to 4.100.1 in pom.xml' said
 }
+
+@test "a new project is published, installed and called" {
+	cell new --language java parrot
+	cd parrot
+	make vendor
+	package_released parrot
+}

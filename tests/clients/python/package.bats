@@ -79,3 +79,20 @@ examples_work() {
 	run .venv/bin/mypy --strict -c "${call/text=/count=}; MyServiceClient().echo().txet"
 	[[ $output == *'[arg-type]'*'[attr-defined]'* ]]
 }
+
+@test "a new project is published, installed and called" {
+	cell new --language python parrot
+	cd parrot
+	echo 'six==1.16.0' >>requirements.txt
+	sed -i 's/^import cell$/&\nimport six/' main.py
+	grep -qx 'import six' main.py
+	make vendor
+	package_released parrot
+}
+
+@test "a project without further packages needs no third_party, and builds to the same bytes" {
+	cell new --language python parrot
+	cd parrot
+	package_released parrot
+	cell registry verify --global --rebuild | grep 'parrot 0.1.0: equal'
+}

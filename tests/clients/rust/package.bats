@@ -61,3 +61,11 @@ new_project() {
 	cell run .
 	cell call my-echo echo '{"text": "ab", "count": 2}' | grep abab
 }
+
+@test "a new project is published, installed and called" {
+	cell new --language rust parrot
+	cd parrot
+	pin_versions
+	make vendor
+	package_released parrot
+}

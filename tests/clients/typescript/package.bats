@@ -81,3 +81,10 @@ example() { package_example cell-typescript.7 "$1"; }
 	cell run .
 	cell call my-echo echo '{"text": "hi", "count": 2}' | grep hihi
 }
+
+@test "a new project is published, installed and called" {
+	cell new --language typescript parrot
+	cd parrot
+	make vendor
+	package_released parrot
+}
