@@ -28,7 +28,8 @@ static void apply_limits(const struct process *process)
 		(void)setsid();
 	else
 		(void)prctl(PR_SET_PDEATHSIG, SIGTERM);
-	(void)signal(SIGXFSZ, SIG_DFL);
+	/* The limit also holds for the user's logs, which must not kill it. */
+	(void)signal(SIGXFSZ, SIG_IGN);
 	(void)signal(SIGALRM, SIG_DFL);
 	/* The timer survives exec. */
 	(void)alarm(PROCESS_TIMEOUT_S);
@@ -73,8 +74,8 @@ static int await(pid_t pid, const char *name, int errors, struct cell_error *err
 		return cell_fail(err, CELL_DEADLINE_EXCEEDED, "%s did not finish within %d s",
 				 name, PROCESS_TIMEOUT_S);
 	if (WIFSIGNALED(status))
-		return cell_fail(err, WTERMSIG(status) == SIGXFSZ ? -EFBIG : CELL_INTERNAL,
-				 "%s: %s", name, strsignal(WTERMSIG(status)));
+		return cell_fail(err, CELL_INTERNAL, "%s: %s", name,
+				 strsignal(WTERMSIG(status)));
 	if (WEXITSTATUS(status) == EXIT_NOT_STARTED)
 		return cell_fail(err, CELL_FAILED_PRECONDITION, "cannot run %s; install it",
 				 name);
@@ -116,5 +117,8 @@ int process_call(struct process *process, struct cell_error *err)
 	if (pid == 0)
 		execute(process, in, out, errors);
 	r = await(pid, name, errors, err);
+	if (process->file_max_bytes &&
+	    lseek(out, 0, SEEK_END) >= (off_t)process->file_max_bytes)
+		return cell_fail(err, -EFBIG, "the output of %s is too large", name);
 	return r < 0 ? r : collect(process, out, err);
 }
