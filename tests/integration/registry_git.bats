@@ -36,3 +36,29 @@ user_installs() (
 	run -5 user_installs json
 	[[ $output == *'the tag is too large'* ]]
 }
+
+# web_start: serve the bare repository www/json, as plain files, at $url
+web_start() {
+	git init -q --bare --template= www/json
+	git -C www/json config receive.updateServerInfo true
+	git -C www/json update-server-info
+	openssl req -x509 -newkey ed25519 -nodes -subj /CN=web -addext subjectAltName=IP:127.0.0.1 \
+		-keyout web.pem -out web.pem 2>/dev/null
+	env -C www /usr/bin/python3 -S -c 'import http.server as http, ssl
+server = http.ThreadingHTTPServer(("127.0.0.1", 0), http.SimpleHTTPRequestHandler)
+tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+tls.load_cert_chain("../web.pem")
+server.socket = tls.wrap_socket(server.socket, server_side=True)
+print(server.server_port, flush=True)
+server.serve_forever()' >port 2>web.log 3>&- &
+	server=$!
+	until_so 60 test -s port
+	export GIT_SSL_CAINFO=$PWD/web.pem no_proxy=127.0.0.1
+	url=https://127.0.0.1:$(<port)/json
+}
+
+@test "a release installs from a plain web server" {
+	web_start
+	package_publish json --address "$url" --push www/json
+	user_installs json
+}

@@ -4,6 +4,7 @@
 #include <cell/internal/fd.h>
 #include <dirent.h>
 #include <fcntl.h>
+#include <fts.h>
 #include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
@@ -300,4 +301,19 @@ int folder_names(const char *path, struct strings *ret_names, struct cell_error 
 	strings_sort(&names);
 	*ret_names = names;
 	return 0;
+}
+
+size_t folder_size(const char *path)
+{
+	FTS *walk =
+		fts_open((char *[]){ (char *)path, NULL }, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
+	size_t size_bytes = 0;
+
+	if (!walk)
+		return 0;
+	for (const FTSENT *entry; (entry = fts_read(walk));)
+		if (entry->fts_info == FTS_F)
+			size_bytes += (size_t)entry->fts_statp->st_size;
+	(void)fts_close(walk);
+	return size_bytes;
 }

@@ -53,10 +53,14 @@ int path_lock(const char *path, int *ret_fd, struct cell_error *err);
 int folder_create(const char *path, struct cell_error *err);
 
 /* Create a folder PARENT/.tmp-XXXXXX, and remove those older than a day. PARENT is ours. */
-int folder_create_temporary(const char *parent, const char **ret_path, struct cell_error *err);
+int folder_create_temporary(const char *parent, const char **ret_path,
+			    struct cell_error *err);
 
 /* Make the names in the folder PATH durable. */
 int folder_sync(const char *path, struct cell_error *err);
+
+/* The bytes of all files below PATH that can be seen. */
+size_t folder_size(const char *path);
 
 /* The names in the folder PATH, sorted. A missing folder is empty. */
 int folder_names(const char *path, struct strings *ret_names, struct cell_error *err);

@@ -9,7 +9,6 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 /* A few small objects can describe a tree without end. */
 #define LIST_MAX_BYTES ((size_t)64 << 20)
@@ -151,24 +150,26 @@ static int create_bare(const char *repo, bool is_sha256, struct cell_error *err)
 	return r < 0 ? r : write_file(repo, "HEAD", "ref: refs/heads/main\n", err);
 }
 
-static bool has_full_pack(const char *repo)
-{
-	const char *folder = string_format("%s/objects/pack", repo);
-	struct strings names = { 0 };
-	struct stat file;
+struct download {
+	const char *repo;
+	size_t before_bytes;
+};
 
-	(void)folder_names(folder, &names, NULL);
-	for (size_t i = 0; i < names.n; i++)
-		if (stat(string_format("%s/%s", folder, names.items[i]), &file) == 0 &&
-		    (size_t)file.st_size >= GIT_FETCH_MAX_BYTES)
-			return true;
-	return false;
+/* A plain web server sends a file for each object, so no limit on one file bounds it. */
+static bool download_is_too_large(const void *userdata)
+{
+	const struct download *download = userdata;
+
+	return folder_size(download->repo) >= download->before_bytes + GIT_FETCH_MAX_BYTES;
 }
 
 static int fetch_once(const char *repo, const char *address, const char *ref, bool is_shallow,
 		      struct cell_error *err)
 {
-	struct process process = { .file_max_bytes = GIT_FETCH_MAX_BYTES };
+	const struct download download = { repo, folder_size(repo) };
+	struct process process = { .file_max_bytes = GIT_FETCH_MAX_BYTES,
+				   .has_written_too_much = download_is_too_large,
+				   .userdata = &download };
 	const char *refspec = string_format("+%s:refs/fetched", ref);
 	/* Without --bare, git would look above a damaged REPO for another repository. */
 	int r = run_remote(repo, address,
@@ -178,7 +179,7 @@ static int fetch_once(const char *repo, const char *address, const char *ref, bo
 				refspec),
 			   &process, err);
 
-	if (r < 0 && has_full_pack(repo)) {
+	if (r == -EFBIG || (r < 0 && download_is_too_large(&download))) {
 		(void)path_remove(repo, NULL);
 		return cell_fail(err, CELL_PERMISSION_DENIED,
 				 "the download is too large; the limit is %zu MiB",
@@ -189,7 +190,8 @@ static int fetch_once(const char *repo, const char *address, const char *ref, bo
 
 /*
  * A fetch has failed. If the server has REF, then REPO was at fault: it uses the other hash,
- * it is damaged, or a killed git left a lock in it.
+ * it is damaged, or a killed git left a lock in it. Or it is a plain web server, which can
+ * only send the whole history.
  */
 static int fetch_anew(const char *repo, const char *address, const char *ref, bool is_shallow,
 		      struct cell_error *err)
@@ -202,7 +204,11 @@ static int fetch_anew(const char *repo, const char *address, const char *ref, bo
 	if (!id)
 		return cell_fail(err, CELL_NOT_FOUND, "%s has no %s", address, ref);
 	r = create_bare(repo, strlen(id) == SHA256_ID_LEN, err);
-	return r < 0 ? r : fetch_once(repo, address, ref, is_shallow, err);
+	if (r == 0)
+		r = fetch_once(repo, address, ref, is_shallow, err);
+	return r == CELL_UNAVAILABLE && is_shallow
+		       ? fetch_once(repo, address, ref, false, err)
+		       : r;
 }
 
 int git_fetch(const char *repo, const char *address, const char *ref, bool is_shallow,

@@ -5,16 +5,19 @@
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
 #define EXIT_NOT_STARTED 127
+#define WATCH_EVERY_MS   250
 
 static void apply_limits(const struct process *process)
 {
@@ -63,6 +66,17 @@ static const char *complaint(int fd)
 	return len ? text : "failed without a message";
 }
 
+/* Wait until PID ends, or has to. Returns whether it had to. */
+static bool watch(const struct process *process, pid_t pid)
+{
+	cell_cleanup(fd_close) int fd = pidfd_open(pid, 0);
+
+	while (fd >= 0 && poll(&(struct pollfd){ fd, POLLIN, 0 }, 1, WATCH_EVERY_MS) <= 0)
+		if (process->has_written_too_much(process->userdata))
+			return kill(pid, SIGKILL) == 0;
+	return false;
+}
+
 static int await(pid_t pid, const char *name, int errors, struct cell_error *err)
 {
 	int status;
@@ -103,6 +117,7 @@ int process_call(struct process *process, struct cell_error *err)
 	cell_cleanup(fd_close) int out = memfd_create("stdout", MFD_CLOEXEC);
 	cell_cleanup(fd_close) int errors = memfd_create("stderr", MFD_CLOEXEC);
 	const char *name = process->argv[0];
+	bool is_stopped;
 	pid_t pid;
 	int r = in < 0 || out < 0 || errors < 0 ? -errno : 0;
 
@@ -116,7 +131,10 @@ int process_call(struct process *process, struct cell_error *err)
 		return cell_fail(err, -errno, "starting %s: %m", name);
 	if (pid == 0)
 		execute(process, in, out, errors);
+	is_stopped = process->has_written_too_much && watch(process, pid);
 	r = await(pid, name, errors, err);
+	if (is_stopped)
+		return cell_fail(err, -EFBIG, "%s has written too much", name);
 	if (process->file_max_bytes &&
 	    lseek(out, 0, SEEK_END) >= (off_t)process->file_max_bytes)
 		return cell_fail(err, -EFBIG, "the output of %s is too large", name);

@@ -13,7 +13,10 @@ struct process {
 	const char *const *environment; /* "NAME=VALUE" sets, "NAME" unsets; may be NULL */
 	const char *input;              /* NULL: our own stdin */
 	size_t file_max_bytes; /* of its output, and each file it writes; 0: no limit */
-	bool outlives_us;      /* it finishes even if our process group is killed */
+	/* Asked a few times a second; true ends the program with -EFBIG. May be NULL. */
+	bool (*has_written_too_much)(const void *userdata);
+	const void *userdata;
+	bool outlives_us; /* it finishes even if our process group is killed */
 
 	/* Results */
 	char *output; /* with a NUL behind it */
