@@ -62,3 +62,13 @@ server.serve_forever()' >port 2>web.log 3>&- &
 	package_publish json --address "$url" --push www/json
 	user_installs json
 }
+
+@test "an empty index with SHA-256 ids takes releases" {
+	rm -r indexes/public
+	git init -q --bare --template= --object-format=sha256 -b main indexes/public
+	package_publish json
+	package_new json 1.1.0
+	package_publish json
+	user_installs json@1.0.0
+	git -C indexes/public fsck --strict
+}

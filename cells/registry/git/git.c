@@ -5,6 +5,7 @@
 #include "address.h"
 #include "process.h"
 
+#include <cell/cell.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -237,6 +238,21 @@ int git_push(const char *repo, const char *address, const char *id, const char *
 			       "--recurse-submodules=no", "--", address,
 			       string_format("%s:%s", id, ref)),
 			  &process, err);
+}
+
+bool git_switch_hash(const char *repo, const char *address, const char *id, const char *ref)
+{
+	cell_cleanup(path_removep) const char *probe = string_format("%s/probe", repo);
+	bool is_sha256 = strlen(id) != SHA256_ID_LEN;
+
+	return create_bare(probe, is_sha256, NULL) == 0 &&
+	       git_write_commit(probe, NULL, "probe <> 1 +0000", "probe", &(struct tree){ 0 },
+				&id, NULL) == 0 &&
+	       run_remote(probe, address,
+			  ARGS("push", "--dry-run", "--no-signed", "--", address,
+			       string_format("+%s:%s", id, ref)),
+			  &(struct process){ 0 }, NULL) == 0 &&
+	       create_bare(repo, is_sha256, NULL) == 0;
 }
 
 int git_resolve(const char *repo, const char *name, const char **ret_id,

@@ -34,6 +34,13 @@ int git_fetch(const char *repo, const char *address, const char *ref, bool is_sh
 int git_push(const char *repo, const char *address, const char *id, const char *ref,
 	     struct cell_error *err);
 
+/*
+ * An empty repository does not tell every git which hash it uses. If ADDRESS would take a
+ * commit with another hash than that of ID, make REPO an empty repository of that kind.
+ * Returns whether it did.
+ */
+bool git_switch_hash(const char *repo, const char *address, const char *id, const char *ref);
+
 /* ---- Objects ---- */
 
 /* The object that NAME means. *ret_id is NULL if there is none. */

@@ -31,6 +31,7 @@ struct submission {
 	const char *commit;   /* ours on top of it; NULL if there is nothing to push */
 	struct ledger ledger; /* with our entry */
 	unsigned n_stalls;
+	bool has_switched_hash;
 	struct cell_arena_mark start;
 };
 
@@ -117,6 +118,11 @@ static int attempt(struct submission *job, struct cell_error *err)
 		r = rebase(job, parent, err);
 	if (r == 0 && job->commit) {
 		r = git_push(mirror->repo, mirror->address, job->commit, MIRROR_REF, err);
+		if (r == CELL_UNAVAILABLE && !job->parent && !job->has_switched_hash &&
+		    git_switch_hash(mirror->repo, mirror->address, job->commit, MIRROR_REF)) {
+			job->has_switched_hash = true;
+			job->commit = NULL;
+		}
 		if (r == CELL_UNAVAILABLE && ++job->n_stalls < STALLS_MAX)
 			return PUSH_FAILED;
 	}
