@@ -25,7 +25,7 @@ struct publication {
 	const struct index *index;
 	struct listing listing; /* zeroed for a new package */
 	const char *address;
-	const char *push_address;
+	const char *push_address; /* NULL: where git pushes for origin */
 	const char *key;
 };
 
@@ -49,20 +49,37 @@ static int choose_index(struct publication *job, const char *name, struct cell_e
 	return 0;
 }
 
-static const char *default_address(const struct publication *job)
+/* The address of the remote "origin", for other people; NULL if there is none. */
+static const char *origin_address(const char *repo)
 {
-	const char *repo = job->draft.repo;
-	const char *address = job->listing.address ?: git_setting(repo, "remote.origin.url") ?: repo;
+	const char *written = git_origin(repo), *address;
 
-	return address_is_path(address) && address[0] != '/'
-		       ? string_format("%s/%s", repo, address)
-		       : address;
+	if (!written)
+		return NULL;
+	address = address_for_users(written, git_rewrite(repo, written));
+	if (address_is_path(address) && address[0] != '/')
+		address = string_concat(repo, "/", address);
+	(void)git_address(address, &address, NULL);
+	return address;
+}
+
+/* A whole URL is meant as it is typed. "work:json" may be a short name of git's. */
+static int typed_address(const char *repo, const char *text, const char **ret_address,
+			 struct cell_error *err)
+{
+	if (strcmp(address_without_secrets(text), text) != 0)
+		return cell_fail(err, CELL_INVALID_ARGUMENT, ADDRESS_HAS_SECRET);
+	if (!strstr(text, "://") && !address_is_path(text))
+		text = address_without_secrets(git_rewrite(repo, text));
+	return git_address(text, ret_address, err);
 }
 
 static int choose_address(struct publication *job, const struct options *options,
 			  struct cell_error *err)
 {
-	int r = git_address(options->address ?: default_address(job), &job->address, err);
+	const char *repo = job->draft.repo, *origin = origin_address(repo);
+	int r = options->address ? typed_address(repo, options->address, &job->address, err)
+				 : git_address(job->listing.address ?: origin ?: repo, &job->address, err);
 
 	if (r < 0)
 		return r;
@@ -71,7 +88,10 @@ static int choose_address(struct publication *job, const struct options *options
 			err, CELL_INVALID_ARGUMENT,
 			"users of the index '%s' cannot reach a folder on this machine; use --address",
 			job->index->name);
-	return git_address(options->push_address ?: job->address, &job->push_address, err);
+	if (options->push_address)
+		return git_address(options->push_address, &job->push_address, err);
+	job->push_address = origin && !strcmp(origin, job->address) ? NULL : job->address;
+	return 0;
 }
 
 static int make_tag(struct command *command, struct publication *job)
@@ -224,7 +244,7 @@ static const struct opts_option options[] = {
 	{ 0, "address", OPTS_TEXT, offsetof(struct options, address), "ADDRESS",
 	  .help = "where users fetch it (as before; else git's origin)" },
 	{ 0, "push", OPTS_TEXT, offsetof(struct options, push_address), "ADDRESS",
-	  .help = "where you push the tag (the same address)" },
+	  .help = "where you push the tag (origin's pushurl; else the same address)" },
 	{ 'n', "dry-run", OPTS_FLAG, offsetof(struct options, is_dry_run),
 	  .help = "check, build and sign, but publish nothing" },
 	{ 0 },

@@ -72,3 +72,30 @@ server.serve_forever()' >port 2>web.log 3>&- &
 	user_installs json@1.0.0
 	git -C indexes/public fsck --strict
 }
+
+address_of() { cell registry show --json "$1" | jq -r .address; }
+
+@test "users get origin's first address, without the publisher's short name" {
+	git init -q --bare --template= host/json
+	git init -q --bare --template= backup
+	repo config "url.$PWD/host/.insteadOf" work:
+	repo remote add origin work:json
+	repo remote set-url --add origin "$PWD/backup"
+	package_publish json
+	[ "$(address_of json)" = "$PWD/host/json" ]
+	git -C backup rev-parse --verify v1.0.0
+	user_installs json
+}
+
+@test "the tag goes to origin's pushurl, and no password goes into the index" {
+	web_start
+	repo remote add origin "${url/\/\////alice:secret@}"
+	repo remote set-url --push origin "$PWD/www/json"
+	package_publish json
+	[ "$(address_of json)" = "$url" ]
+	package_new json 1.1.0
+	package_publish json
+	refuses 2 'a password' publish packages/json --address "ssh://alice:secret@127.0.0.1:$(<port)/json"
+	git -C indexes/public log -p >log
+	run -1 grep secret log
+}

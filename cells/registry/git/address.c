@@ -18,6 +18,49 @@ bool address_is_path(const char *text)
 	return text[0] && text[0] != '-' && text[strcspn(text, ":/")] != ':';
 }
 
+struct url {
+	const char *scheme; /* with "://"; "" for [USER@]HOST:PATH */
+	const char *user;   /* with its password; NULL if there is none */
+	const char *rest;   /* from the host on */
+};
+
+static struct url url_split(const char *address)
+{
+	const char *mark = strstr(address, "://"), *start = mark ? mark + 3 : address;
+	const char *at = memrchr(start, '@', strcspn(start, mark ? "/" : ":/"));
+
+	return (struct url){ string_copy_n(address, (size_t)(start - address)),
+			     at ? string_copy_n(start, (size_t)(at - start)) : NULL,
+			     at ? at + 1 : start };
+}
+
+const char *address_without_secrets(const char *address)
+{
+	const struct url url = url_split(address);
+
+	if (!url.user || !url.scheme[0])
+		return address;
+	if (strcmp(url.scheme, "ssh://") != 0)
+		return string_concat(url.scheme, url.rest);
+	return string_concat(url.scheme, string_copy_n(url.user, strcspn(url.user, ":")), "@",
+			     url.rest);
+}
+
+static const char *host_of(const char *address)
+{
+	const char *rest = url_split(address).rest;
+
+	return string_copy_n(rest, strcspn(rest, rest[0] == '[' ? "]" : ":/"));
+}
+
+const char *address_for_users(const char *written, const char *rewritten)
+{
+	bool stays = text_after(written, "https://") &&
+		     !strcmp(host_of(written), host_of(rewritten));
+
+	return address_without_secrets(stays ? written : rewritten);
+}
+
 /* TEXT is [USER@]HOST[:PORT], then SEPARATOR, then a path. */
 static const char *server_fault(const char *text, char separator)
 {
@@ -63,9 +106,7 @@ int address_check(const char *address, struct cell_error *err)
 	/* Addresses go into indexes and locks. A token may also stand in place of the user.
 	 */
 	if (web && web[strcspn(web, "@/")] == '@')
-		return cell_fail(
-			err, CELL_INVALID_ARGUMENT,
-			"the address contains a user or a password; leave them to a git credential helper");
+		return cell_fail(err, CELL_INVALID_ARGUMENT, ADDRESS_HAS_SECRET);
 	why = fault(address);
 	return why ? cell_fail(err, CELL_INVALID_ARGUMENT, "the address '%.120s' %s", address,
 			       why)

@@ -40,6 +40,7 @@ static const char *const settings[] = {
 	"safe.bareRepository=all",
 	"gc.autoDetach=false",
 	"maintenance.autoDetach=false",
+	"remote.origin.mirror=false",
 	"http.lowSpeedLimit=1",
 	"http.lowSpeedTime=60",
 	/* A download stays one file, so a limit on file size bounds it. */
@@ -84,7 +85,7 @@ static int ask(const char *repo, const char *const *args, const char *input,
 static int run_remote(const char *repo, const char *address, const char *const *args,
 		      struct process *process, struct cell_error *err)
 {
-	int r = address_check(address, err);
+	int r = address ? address_check(address, err) : 0;
 
 	if (r == 0)
 		r = run(repo, args, process, err);
@@ -231,11 +232,11 @@ int git_push(const char *repo, const char *address, const char *id, const char *
 {
 	/* A folder has no server. A git that is killed there leaves a lock that stops
 	 * everybody. */
-	struct process process = { .outlives_us = address_folder(address) != NULL };
+	struct process process = { .outlives_us = address_folder(address ?: git_origin(repo) ?: "") != NULL };
 
 	return run_remote(repo, address,
 			  ARGS("push", "--quiet", "--no-follow-tags", "--no-signed",
-			       "--recurse-submodules=no", "--", address,
+			       "--recurse-submodules=no", "--", address ?: "origin",
 			       string_format("%s:%s", id, ref)),
 			  &process, err);
 }
@@ -375,6 +376,22 @@ const char *git_setting(const char *repo, const char *name)
 	(void)ask(repo, ARGS("config", "--type=path", "--get", "--", name), NULL, &value,
 		  NULL);
 	return value;
+}
+
+const char *git_origin(const char *repo)
+{
+	const char *address = NULL;
+
+	/* Git fetches from the first of several; --get would give the last. */
+	(void)ask(repo, ARGS("config", "--type=path", "--get-all", "remote.origin.url"), NULL,
+		  &address, NULL);
+	return address;
+}
+
+const char *git_rewrite(const char *repo, const char *address)
+{
+	(void)ask(repo, ARGS("ls-remote", "--get-url", "--", address), NULL, &address, NULL);
+	return address;
 }
 
 int git_identity(const char *repo, const char **ret_identity, struct cell_error *err)

@@ -30,7 +30,7 @@ int git_remote_id(const char *address, const char *ref, const char **ret_id,
 int git_fetch(const char *repo, const char *address, const char *ref, bool is_shallow,
 	      const char **ret_id, struct cell_error *err);
 
-/* Set REF at ADDRESS to ID, without force. */
+/* Set REF at ADDRESS to ID, without force. With NULL, push as git does to REPO's origin. */
 int git_push(const char *repo, const char *address, const char *id, const char *ref,
 	     struct cell_error *err);
 
@@ -77,6 +77,12 @@ int git_top(const char *folder, const char **ret_repo, struct cell_error *err);
 
 /* The setting NAME, with a leading "~" expanded; NULL if it is not set. */
 const char *git_setting(const char *repo, const char *name);
+
+/* The address that git fetches the remote "origin" from, as it is written; or NULL. */
+const char *git_origin(const char *repo);
+
+/* ADDRESS after the user's insteadOf rules. */
+const char *git_rewrite(const char *repo, const char *address);
 
 /* "NAME <EMAIL> SECONDS ZONE" of the user, now. */
 int git_identity(const char *repo, const char **ret_identity, struct cell_error *err);

@@ -28,6 +28,6 @@ int draft_find_tag(struct draft *draft, struct cell_error *err);
 int draft_sign(struct draft *draft, const char *build_record, const char *key,
 	       struct cell_error *err);
 
-/* Store the tag, and make ADDRESS serve it by a push to PUSH_ADDRESS. */
+/* Store the tag, and make ADDRESS serve it by a push to PUSH_ADDRESS; see git_push(). */
 int draft_push(struct draft *draft, const char *address, const char *push_address,
 	       struct cell_error *err);

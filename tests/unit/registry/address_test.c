@@ -41,3 +41,28 @@ TEST(refuses_other_protocols_relative_paths_and_passwords)
 	expect("/a\nb", "printable");
 	expect("https://me:secret@example.org/a", "password");
 }
+
+TEST(drops_passwords_and_tokens_but_keeps_the_user_of_ssh)
+{
+	static const char *const pairs[][2] = {
+		{ "https://secret@example.org/@a", "https://example.org/@a" },
+		{ "https://me:sec@ret@example.org/a", "https://example.org/a" },
+		{ "http://me:secret@example.org/a", "http://example.org/a" },
+		{ "ssh://git:secret@example.org:22/a", "ssh://git@example.org:22/a" },
+		{ "git@example.org:a@b", "git@example.org:a@b" },
+		{ "/srv/a@b", "/srv/a@b" },
+	};
+
+	for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++)
+		ck_assert_str_eq(address_without_secrets(pairs[i][0]), pairs[i][1]);
+}
+
+TEST(gives_users_the_real_host_but_not_the_publishers_way_in)
+{
+	const char *web = "https://example.org/a";
+
+	ck_assert_str_eq(address_for_users("work:a", "https://secret@example.org/a"), web);
+	ck_assert_str_eq(address_for_users("https://old.example/a", web), web);
+	ck_assert_str_eq(address_for_users(web, "git@example.org:a"), web);
+	ck_assert_str_eq(address_for_users(web, "ssh://git@example.org:2222/a"), web);
+}
