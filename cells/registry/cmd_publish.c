@@ -15,6 +15,7 @@
 #include "release/draft.h"
 #include "release/files.h"
 #include "release/sign.h"
+#include "release/tag.h"
 #include "trust/key.h"
 
 #include <cell/cell.h>
@@ -167,11 +168,30 @@ static int submit(struct command *command, struct publication *job, const struct
 	return r;
 }
 
+static void note_spare_tag(const struct command *command, const struct draft *draft)
+{
+	const char *own = tag_name(draft->package.version, false), *commit = NULL;
+
+	if (!strcmp(draft->tag_name, own))
+		return;
+	command_note(command, "the tag %s is your own, so the release gets the tag %s", own,
+		     draft->tag_name);
+	(void)git_resolve(draft->repo, string_concat(tag_ref(own), "^{commit}"), &commit,
+			  NULL);
+	if (commit && strcmp(commit, draft->commit) != 0)
+		command_note(command,
+			     "warning: the release is the current commit, but %s is another",
+			     own);
+}
+
 static int publish_new(struct command *command, struct publication *job, bool is_dry_run)
 {
 	struct entry entry;
-	int r = draft_find_tag(&job->draft, &command->error);
+	int r = draft_find_tag(&job->draft, is_dry_run ? NULL : job->address,
+			       &command->error);
 
+	if (r == 0)
+		note_spare_tag(command, &job->draft);
 	if (r == 0 && !job->draft.tag.text)
 		r = make_tag(command, job);
 	if (r < 0)
@@ -208,11 +228,11 @@ static int publish_again(struct command *command, struct publication *job,
 		     release->is_yanked ? ", and yanked" : "");
 	if (is_dry_run || change_is_done(&job->listing, &move))
 		return 0;
-	r = draft_find_tag(draft, &command->error);
+	r = draft_find_tag(draft, NULL, &command->error);
 	if (r == 0 && !draft->tag.text)
 		r = command_fail(command, CELL_NOT_FOUND,
-				 "this repository lacks the tag v%s; fetch it first",
-				 release->version);
+				 "this repository lacks the tag %s; fetch it first",
+				 draft->tag_name);
 	if (r == 0)
 		r = release_verify(release, draft->tag.text, &draft->tag, &command->error);
 	return r < 0 ? r : submit(command, job, &move);

@@ -99,3 +99,27 @@ address_of() { cell registry show --json "$1" | jq -r .address; }
 	git -C indexes/public log -p >log
 	run -1 grep secret log
 }
+
+@test "a project keeps its own tags, here or on its server, and still publishes those versions" {
+	git init -q --bare --template= origin
+	repo remote add origin "$PWD/origin"
+	package_commit json
+	repo tag -m 'Our release' v1.0.0
+	own=$(repo rev-parse v1.0.0)
+	package_commit json
+	refuses 0 'the release is the current commit, but v1.0.0 is another' publish packages/json
+	[ "$(repo rev-parse v1.0.0)" = "$own" ]
+	user_installs json
+
+	package_new json 1.1.0
+	package_commit json
+	repo push -q origin HEAD:refs/tags/v1.1.0
+	refuses 0 'the release gets the tag cell-v1.1.0' publish packages/json
+	[ "$(git -C origin tag | xargs)" = 'cell-v1.0.0 cell-v1.1.0 v1.1.0' ]
+	user_installs json@1.1.0
+
+	rm -r home/carol/.cache
+	git -C origin tag -f cell-v1.1.0 cell-v1.0.0
+	run -5 user_installs json@1.1.0
+	[[ $output == *"it was signed as 'cell-v1.0.0'"* ]]
+}

@@ -60,7 +60,7 @@ versions() { cell registry show --json "$1" | jq -r '[.releases[].version] | joi
 	refuses 5 "the link 'link' is absolute" publish
 	[ -z "$(git tag)" ]
 
-	git reset -q --hard HEAD^ && git tag v1.0.0
+	git reset -q --hard HEAD^ && git tag -m $'Release\n\ncell-release 1' v1.0.0
 	refuses 5 'the tag is not signed' publish
 	git tag -d v1.0.0
 	cell registry publish

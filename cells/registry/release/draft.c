@@ -1,11 +1,14 @@
 #include "draft.h"
 
+#include "../base/disk.h"
+#include "../base/home.h"
 #include "../git/git.h"
 #include "files.h"
 #include "sign.h"
 #include "tag.h"
 #include "../base/text.h"
 
+#include <cell/cell.h>
 #include <string.h>
 
 static int find_commit(struct draft *draft, const char *folder, struct cell_error *err)
@@ -77,26 +80,89 @@ int draft_open(struct draft *draft, const char *folder, struct cell_error *err)
 	return check_package(&draft->package, err);
 }
 
-int draft_find_tag(struct draft *draft, struct cell_error *err)
+/* *ret_text is NULL if the repository lacks the tag NAME. */
+static int read_local(struct draft *draft, const char *name, const char **ret_text,
+		      struct cell_error *err)
 {
-	const struct package *package = &draft->package;
-	const char *text;
-	int r = git_resolve(draft->repo, tag_ref(package->version), &draft->tag_id, err);
+	int r = git_resolve(draft->repo, tag_ref(name), &draft->tag_id, err);
 
-	if (r < 0 || !draft->tag_id)
+	*ret_text = NULL;
+	return r < 0 || !draft->tag_id
+		       ? r
+		       : git_read_tag(draft->repo, draft->tag_id, ret_text, err);
+}
+
+/* The same for a tag that only ADDRESS has. */
+static int read_served(const char *address, const char *name, const char **ret_text,
+		       struct cell_error *err)
+{
+	cell_cleanup(path_removep) const char *scratch = NULL;
+	const char *id, *repo;
+	int r = git_remote_id(address, tag_ref(name), &id, err);
+
+	if (r < 0 || !id)
 		return r;
-	r = git_read_tag(draft->repo, draft->tag_id, &text, err);
+	r = folder_create_temporary(home_cache("tmp"), &scratch, err);
+	if (r < 0)
+		return r;
+	repo = string_concat(scratch, "/git");
+	r = git_fetch(repo, address, tag_ref(name), true, &id, err);
+	return r < 0 ? r : git_read_tag(repo, id, ret_text, err);
+}
+
+static int take_tag(struct draft *draft, const char *text, struct cell_error *err)
+{
+	int r = tag_parse(text, &draft->tag, err);
+
 	if (r == 0)
-		r = tag_parse(text, &draft->tag, err);
-	if (r == 0)
-		r = tag_check_names(&draft->tag, package->name, package->version, err);
+		r = tag_check_names(&draft->tag, draft->package.name, draft->package.version,
+				    err);
 	if (r == 0 && strcmp(draft->tag.tree_hash, draft->tree_hash) != 0)
 		r = cell_fail(err, CELL_ALREADY_EXISTS, "the tag is for other files");
 	return r < 0 ? cell_wrap(
 			       err, r,
-			       "cannot use the existing tag v%s (delete it, or raise the version)",
-			       package->version)
+			       "cannot use the existing tag %s (delete it, or raise the version)",
+			       draft->tag_name)
 		     : 0;
+}
+
+int draft_find_tag(struct draft *draft, const char *address, struct cell_error *err)
+{
+	const char *usual = tag_name(draft->package.version, false);
+	const char *spare = tag_name(draft->package.version, true), *text;
+	int r = read_local(draft, spare, &text, err);
+
+	draft->tag_name = spare;
+	if (r < 0 || text)
+		return r < 0 ? r : take_tag(draft, text, err);
+	r = read_local(draft, usual, &text, err);
+	if (r == 0 && !text && address)
+		r = read_served(address, usual, &text, err);
+	if (r < 0)
+		return r;
+	if (text && !tag_claims_release(text)) {
+		draft->tag_id = NULL;
+		return 0;
+	}
+	draft->tag_name = usual;
+	return draft->tag_id ? take_tag(draft, text, err) : 0;
+}
+
+int draft_check_served(const struct draft *draft, const char *address, bool *ret_is_served,
+		       struct cell_error *err)
+{
+	const char *served;
+	int r = git_remote_id(address, tag_ref(draft->tag_name), &served, err);
+
+	if (r < 0)
+		return r;
+	if (served && strcmp(served, draft->tag_id ?: "") != 0)
+		return cell_fail(
+			err, CELL_ALREADY_EXISTS,
+			"another tag %s exists (fetch it, or raise the version) at %s",
+			draft->tag_name, address);
+	*ret_is_served = served != NULL;
+	return 0;
 }
 
 int draft_sign(struct draft *draft, const char *build_record, const char *key,
@@ -104,6 +170,7 @@ int draft_sign(struct draft *draft, const char *build_record, const char *key,
 {
 	struct tag tag = {
 		.commit = draft->commit,
+		.inner_name = draft->tag_name,
 		.package = draft->package.name,
 		.version = draft->package.version,
 		.tree_hash = draft->tree_hash,
@@ -126,20 +193,15 @@ int draft_sign(struct draft *draft, const char *build_record, const char *key,
 int draft_push(struct draft *draft, const char *address, const char *push_address,
 	       struct cell_error *err)
 {
-	const char *version = draft->package.version, *ref = tag_ref(version);
-	const char *served;
-	int r = git_remote_id(address, ref, &served, err);
+	const char *ref = tag_ref(draft->tag_name), *served;
+	bool is_served = false;
+	int r = draft_check_served(draft, address, &is_served, err);
 
 	if (r < 0)
 		return r;
-	if (served && strcmp(served, draft->tag_id ?: "") != 0)
-		return cell_fail(
-			err, CELL_ALREADY_EXISTS,
-			"another tag v%s exists (fetch it, or raise the version) at %s",
-			version, address);
 	if (!draft->tag_id)
 		r = git_write_tag(draft->repo, ref, draft->tag.text, &draft->tag_id, err);
-	if (r < 0 || served || !strcmp(address, draft->repo))
+	if (r < 0 || is_served || !strcmp(address, draft->repo))
 		return r;
 
 	r = git_push(draft->repo, push_address, draft->tag_id, ref, err);
@@ -147,7 +209,7 @@ int draft_push(struct draft *draft, const char *address, const char *push_addres
 		r = git_remote_id(address, ref, &served, err);
 	if (r == 0 && strcmp(served ?: "", draft->tag_id) != 0)
 		return cell_fail(err, CELL_UNAVAILABLE,
-				 "the tag v%s was pushed, but does not appear at %s", version,
-				 address);
+				 "the tag %s was pushed, but does not appear at %s",
+				 draft->tag_name, address);
 	return r;
 }

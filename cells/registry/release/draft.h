@@ -14,6 +14,7 @@ struct draft {
 	struct tree tree;
 	const char *tree_hash;
 	struct package package;
+	const char *tag_name;
 	struct tag tag;     /* its text is NULL until it is signed */
 	const char *tag_id; /* NULL until the tag is in the repository */
 };
@@ -21,8 +22,16 @@ struct draft {
 /* Read and check HEAD of the repository that holds FOLDER. DRAFT is zeroed. */
 int draft_open(struct draft *draft, const char *folder, struct cell_error *err);
 
-/* Take the version's tag if the repository has one. It must be a release of these files. */
-int draft_find_tag(struct draft *draft, struct cell_error *err);
+/*
+ * Choose the tag's name: the spare one if the project has its own tag of this version, here
+ * or at ADDRESS, which may be NULL. Take the tag if the repository has it. It must be a
+ * release of these files.
+ */
+int draft_find_tag(struct draft *draft, const char *address, struct cell_error *err);
+
+/* Check that ADDRESS has no other tag of that name, and tell whether it has ours. */
+int draft_check_served(const struct draft *draft, const char *address, bool *ret_is_served,
+		       struct cell_error *err);
 
 /* Sign a new tag, in memory only. */
 int draft_sign(struct draft *draft, const char *build_record, const char *key,

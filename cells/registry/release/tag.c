@@ -12,9 +12,19 @@
 
 #define refuse(err, ...) cell_fail(err, CELL_PERMISSION_DENIED, __VA_ARGS__)
 
-const char *tag_ref(const char *version)
+const char *tag_name(const char *version, bool is_spare)
 {
-	return string_format("refs/tags/v%s", version);
+	return string_concat(is_spare ? "cell-v" : "v", version);
+}
+
+const char *tag_ref(const char *name)
+{
+	return string_concat("refs/tags/", name);
+}
+
+bool tag_claims_release(const char *text)
+{
+	return strstr(text, "\ncell-release ") != NULL;
 }
 
 const char *tag_format(const struct tag *tag, const char *tagger)
@@ -22,8 +32,8 @@ const char *tag_format(const struct tag *tag, const char *tagger)
 	char *record = string_copy(tag->build_record);
 	struct strings parts = { 0 };
 
-	text_add(&parts, "object %s\ntype commit\ntag v%s\ntagger %s\n\n", tag->commit,
-		 tag->version, tagger);
+	text_add(&parts, "object %s\ntype commit\ntag %s\ntagger %s\n\n", tag->commit,
+		 tag->inner_name, tagger);
 	text_add(&parts, "Release %s %s\n\n", tag->package, tag->version);
 	fields_add(&parts, "cell-release", FORMAT_VERSION);
 	fields_add(&parts, "package", tag->package);
@@ -88,7 +98,8 @@ int tag_parse(const char *text, struct tag *ret_tag, struct cell_error *err)
 int tag_check_names(const struct tag *tag, const char *package, const char *version,
 		    struct cell_error *err)
 {
-	if (tag->inner_name[0] != 'v' || strcmp(tag->inner_name + 1, version) != 0)
+	if (strcmp(tag->inner_name, tag_name(version, false)) != 0 &&
+	    strcmp(tag->inner_name, tag_name(version, true)) != 0)
 		return refuse(err, "the tag was renamed: it was signed as '%.70s'",
 			      tag->inner_name);
 	if (strcmp(tag->package, package) != 0)

@@ -6,8 +6,14 @@
 /* The SSHSIG namespace that git uses. */
 #define TAG_NAMESPACE "git"
 
-/* "refs/tags/vVERSION". */
-const char *tag_ref(const char *version);
+/* "vVERSION". The spare name, "cell-vVERSION", serves if the project has taken that one. */
+const char *tag_name(const char *version, bool is_spare);
+
+/* "refs/tags/NAME". */
+const char *tag_ref(const char *name);
+
+/* Whether the tag object TEXT is meant as a release, good or bad. */
+bool tag_claims_release(const char *text);
 
 /* The text to sign. The tag object is this text followed by the signature. */
 const char *tag_format(const struct tag *tag, const char *tagger);

@@ -8,10 +8,10 @@
 
 #include <stdlib.h>
 
-static struct tag sample(void)
+static struct tag tag_read(const char *name)
 {
-	const char *path = string_format("%s/tests/integration/registry_format1/tag",
-					 getenv("CELL_TOP") ?: ".");
+	const char *path = string_format("%s/tests/integration/registry_format1/%s",
+					 getenv("CELL_TOP") ?: ".", name);
 	struct tag tag;
 	char *text;
 	size_t len;
@@ -31,14 +31,22 @@ static const char *with_signature(const char *text, const char *space)
 
 TEST(reads_format_1)
 {
-	struct tag tag = sample();
+	struct tag tag = tag_read("tag");
 
+	ck_assert_int_eq(tag_check_names(&tag, "json", "1.0.0", NULL), 0);
+}
+
+TEST(reads_format_1_under_the_spare_name)
+{
+	struct tag tag = tag_read("tag-spare");
+
+	ck_assert_str_eq(tag.inner_name, "cell-v1.0.0");
 	ck_assert_int_eq(tag_check_names(&tag, "json", "1.0.0", NULL), 0);
 }
 
 TEST(keeps_any_build_record)
 {
-	struct tag tag = sample(), back;
+	struct tag tag = tag_read("tag"), back;
 
 	tag.build_record = "package other\n# no comment\n" SIGNATURE_BEGIN "\n";
 	ck_assert_int_eq(tag_parse(with_signature(tag_format(&tag, "A <> 1 +0000"),
@@ -50,7 +58,7 @@ TEST(keeps_any_build_record)
 
 TEST(refuses_extra_text_and_another_namespace)
 {
-	struct tag tag = sample();
+	struct tag tag = tag_read("tag");
 	const char *text = tag_format(&tag, "A <> 1 +0000");
 
 	ck_assert_int_eq(tag_parse(with_signature(text, "file"), &tag, NULL),
