@@ -5,19 +5,15 @@
 #include "git/git.h"
 #include "index/index.h"
 #include "package/package.h"
+#include "release/checklist.h"
 
 #include <string.h>
 
-/* "KEY = …" with the files among NAMES that end in SUFFIX; a comment if there is none. */
-static const char *files_line(const char *key, const struct strings *names,
-			      const char *suffix)
+/* "KEY = …" with the files of FOLDER that end in SUFFIX; a comment if there is none. */
+static const char *files_line(const char *key, const char *folder, const char *suffix)
 {
-	struct strings files = { 0 };
+	const struct strings files = folder_matches(folder, string_concat("*", suffix));
 
-	for (size_t i = 0; i < names->n; i++)
-		if (names->items[i][0] != '.' &&
-		    !strcmp(strrchr(names->items[i], '.') ?: "", suffix))
-			strings_add(&files, names->items[i]);
 	if (!files.n)
 		return string_format("# %s = NAME%s\n", key, suffix);
 	return string_format("%s = %s\n", key, strings_join(&files, " "));
@@ -27,14 +23,10 @@ static int write_package(const char *folder, const char *name, struct cell_error
 {
 	const char *path = string_format("%s/" PACKAGE_FILE, folder), *text;
 	struct package package;
-	struct strings names;
 	int r;
 
 	if (path_exists(path))
 		return cell_fail(err, CELL_ALREADY_EXISTS, "%s exists already", path);
-	r = folder_names(folder, &names, err);
-	if (r < 0)
-		return r;
 	text = string_format("# See cell-package(5).\n"
 			     "[package]\nname = %s\nversion = 0.1.0\n"
 			     "# summary = What it does, in one line\n"
@@ -42,8 +34,8 @@ static int write_package(const char *folder, const char *name, struct cell_error
 			     "# keywords = words to search for\n\n"
 			     "[provides]\n%s%s\n"
 			     "[dependencies]\n",
-			     name, files_line("cells", &names, ".cell"),
-			     files_line("protos", &names, ".proto"));
+			     name, files_line("cells", folder, ".cell"),
+			     files_line("protos", folder, ".proto"));
 	r = package_parse(text, strlen(text), PACKAGE_FILE, &package, err);
 	return r < 0 ? r : path_write(path, text, strlen(text), err);
 }
@@ -67,6 +59,8 @@ static int run(struct command *command, const struct options *options)
 	if (r < 0)
 		return r;
 	command_note(command, "wrote " PACKAGE_FILE " for %s 0.1.0", name);
+	if (checklist_vendor(folder))
+		command_note(command, "%s", checklist_vendor(folder));
 
 	if (git_top(folder, &top, NULL) < 0)
 		return git_init(folder, false, err);

@@ -11,6 +11,7 @@
 #include "git/git.h"
 #include "index/change.h"
 #include "index/submit.h"
+#include "release/checklist.h"
 #include "release/date.h"
 #include "release/draft.h"
 #include "release/files.h"
@@ -24,7 +25,8 @@
 struct publication {
 	struct draft draft;
 	const struct index *index;
-	struct listing listing; /* zeroed for a new package */
+	struct listing listing;          /* zeroed for a new package */
+	const struct release *published; /* this version; NULL if it is new */
 	const char *address;
 	const char *push_address; /* NULL: where git pushes for origin */
 	const char *key;
@@ -38,10 +40,12 @@ static int choose_index(struct publication *job, const char *name, struct cell_e
 
 	if (r < 0)
 		return r;
-	r = indexes_find(&indexes, NULL, job->draft.package.name, &job->index, &job->listing,
-			 err);
-	if (r != CELL_NOT_FOUND)
-		return r;
+	if (job->draft.package.name) {
+		r = indexes_find(&indexes, NULL, job->draft.package.name, &job->index,
+				 &job->listing, err);
+		if (r != CELL_NOT_FOUND)
+			return r;
+	}
 	if (indexes.n > 1)
 		return cell_fail(
 			err, CELL_INVALID_ARGUMENT,
@@ -84,7 +88,8 @@ static int choose_address(struct publication *job, const struct options *options
 
 	if (r < 0)
 		return r;
-	if (address_folder(job->address) && !address_folder(job->index->address))
+	if (job->index && address_folder(job->address) &&
+	    !address_folder(job->index->address))
 		return cell_fail(
 			err, CELL_INVALID_ARGUMENT,
 			"users of the index '%s' cannot reach a folder on this machine; use --address",
@@ -187,13 +192,10 @@ static void note_spare_tag(const struct command *command, const struct draft *dr
 static int publish_new(struct command *command, struct publication *job, bool is_dry_run)
 {
 	struct entry entry;
-	int r = draft_find_tag(&job->draft, is_dry_run ? NULL : job->address,
-			       &command->error);
+	int r;
 
-	if (r == 0)
-		note_spare_tag(command, &job->draft);
-	if (r == 0 && !job->draft.tag.text)
-		r = make_tag(command, job);
+	note_spare_tag(command, &job->draft);
+	r = job->draft.tag.text ? 0 : make_tag(command, job);
 	if (r < 0)
 		return r;
 	entry = release_entry(job);
@@ -211,9 +213,9 @@ static int publish_new(struct command *command, struct publication *job, bool is
 }
 
 /* Only the address of a published version can change. */
-static int publish_again(struct command *command, struct publication *job,
-			 const struct release *release, bool is_dry_run)
+static int publish_again(struct command *command, struct publication *job, bool is_dry_run)
 {
+	const struct release *release = job->published;
 	const struct entry move = { .action = ENTRY_MOVE,
 				    .package = { .name = release->name,
 						 .address = job->address } };
@@ -238,23 +240,91 @@ static int publish_again(struct command *command, struct publication *job,
 	return r < 0 ? r : submit(command, job, &move);
 }
 
+static int check_key(const struct publication *job, struct cell_error *err)
+{
+	const char *fingerprint = NULL;
+	int r = sign_check_key(job->key, &fingerprint, err);
+
+	return r < 0 ? r
+		     : change_check_fingerprint(&job->listing, fingerprint, date_now(), err);
+}
+
+/* A dry run does not ask the package's server. */
+static int check_tag(struct publication *job, bool is_dry_run, struct cell_error *err)
+{
+	int r = draft_find_tag(&job->draft, is_dry_run ? NULL : job->address, err);
+
+	return r < 0 || is_dry_run
+		       ? r
+		       : draft_check_served(&job->draft, job->address, &(bool){ false }, err);
+}
+
+/* Fill JOB, and find all that can be known to fail before a build. */
+static struct problems prepare(struct command *command, const struct options *options,
+			       struct publication *job)
+{
+	struct cell_error read = { 0 }, no_index = { 0 }, err = { 0 };
+	struct draft *draft = &job->draft;
+	struct problems problems = { 0 };
+	struct strings warnings = { 0 };
+	bool has_address;
+
+	read.code = draft_read(draft, &read);
+	if (read.code < 0 && !draft->package.text)
+		(void)package_read(draft->repo, &draft->package, &err);
+	command_warn(command, &draft->package.warning);
+	no_index.code = choose_index(job, options->index, &no_index);
+	if (read.code == 0)
+		job->published = listing_release(&job->listing, draft->package.version);
+	job->key = options->key ?: sign_default_key(draft->repo);
+
+	if (job->published)
+		checklist_changes(draft, &problems);
+	else
+		checklist_run(draft, &read, &problems, &warnings);
+	(void)problems_check(&problems, no_index.code, &no_index);
+	has_address = problems_check(&problems, choose_address(job, options, &err), &err);
+	if (!job->published && has_address && read.code == 0)
+		(void)problems_check(&problems, check_tag(job, options->is_dry_run, &err),
+				     &err);
+	if (!job->published)
+		(void)problems_check(&problems, check_key(job, &err), &err);
+	for (size_t i = 0; i < warnings.n; i++)
+		command_note(command, "warning: %s", warnings.items[i]);
+	return problems;
+}
+
+/* Advice with long paths does not fit into an error. */
+static int report(struct command *command, const struct problems *problems)
+{
+	const struct strings *texts = &problems->texts;
+
+	if (texts->n == 1 && strlen(texts->items[0]) < CELL_ERROR_TEXT_MAX)
+		return command_fail(command, problems->code, "%s", texts->items[0]);
+	for (size_t i = 0; i < texts->n; i++) {
+		size_t size = OUT_PLAIN_SIZE(strlen(texts->items[i]));
+
+		out_print(&command->err, OUT_PLAIN, "- %s\n",
+			  out_plain(memory_alloc(size), size, texts->items[i]));
+	}
+	return command_fail(command, problems->code,
+			    "nothing was built or published; see above");
+}
+
 static int run(struct command *command, const struct options *options)
 {
 	struct publication job = { 0 };
-	const struct release *release;
-	int r = draft_open(&job.draft, command_arg(command, 0) ?: ".", &command->error);
+	struct problems problems;
+	int r = draft_locate(&job.draft, command_arg(command, 0) ?: ".", &command->error);
 
-	command_warn(command, &job.draft.package.warning);
-	if (r == 0)
-		r = choose_index(&job, options->index, &command->error);
-	if (r == 0)
-		r = choose_address(&job, options, &command->error);
 	if (r < 0)
 		return r;
-	job.key = options->key ?: sign_default_key(job.draft.repo);
-	release = listing_release(&job.listing, job.draft.package.version);
-	if (release)
-		return publish_again(command, &job, release, options->is_dry_run);
+	problems = prepare(command, options, &job);
+	if (problems.code)
+		return report(command, &problems);
+	command->error = (struct cell_error){ 0 };
+	if (job.published)
+		return publish_again(command, &job, options->is_dry_run);
 	return publish_new(command, &job, options->is_dry_run);
 }
 

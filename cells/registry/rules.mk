@@ -3,6 +3,6 @@ registry_IMPURE := base/disk base/home
 registry_IMPURE += store/audit store/digest store/installed store/rollout store/source store/workspace
 registry_IMPURE += trust/keyring
 registry_IMPURE += git/git git/process index/config index/index index/mirror index/submit
-registry_IMPURE += release/date release/draft release/fetch release/files release/sign
+registry_IMPURE += release/checklist release/date release/draft release/fetch release/files release/sign
 registry_IMPURE += build/build build/copy build/language build/products build/project
 registry_IMPURE += build/recipe build/sandbox build/sdk build/toolchain

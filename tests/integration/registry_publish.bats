@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # cell registry: the publisher's side.
 
+bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/registry"
 load "$CELL_TOP/tests/lib/forge"
 load "$CELL_TOP/tests/lib/json"
@@ -178,4 +179,58 @@ versions() { cell registry show --json "$1" | jq -r '[.releases[].version] | joi
 	git config --global user.signingKey "key::$(<"$(key_file alice)")"
 	package_new json 1.1.0 && package_publish json
 	release_agrees json 1.1.0 alice
+}
+
+@test "publish says all that is missing before it builds, and its advice works" {
+	become bob
+	rm ~/.ssh/id_ed25519*
+	git init -q --template= .
+	mkdir "bob's" && cd "bob's"
+	cell new -q parrot
+	run -3 cell registry publish ./parrot
+	echo "$output"
+	[ "${#lines[@]}" -eq 6 ]
+	[[ $output == *'registry init'*'git init'*'no commit'*'no index'*'no signing key'* ]]
+
+	sed -n 's/^- .*(run: \(.*parrot.*\))$/\1/p' <<<"$output" | sh -e
+	cell registry index add public "$REGISTRY/indexes/public"
+	sed -n "s/.*or run: \(.*\)/\1 -N ''/p" <<<"$output" | sh -e
+	sed -i '$a [build]\ncommand = exit 42' parrot/cell.package
+	git -C parrot commit -qam 'Stop early'
+	refuses 1 'the build failed with status 42' publish ./parrot
+}
+
+@test "a key that cannot sign and a file that is not committed are named before the build" {
+	package_publish json
+	package_new json 1.1.0 '[build]' 'command = exit 42' 'inputs = ./here/ gone'
+	package_commit json
+	touch packages/json/here
+	refuses 3 "'here' is not committed" publish packages/json
+	refuses 3 "'gone' does not exist" publish packages/json
+	package_new json 1.1.0 '[build]' 'command = exit 42'
+	package_commit json
+	refuses 3 'no signing key' publish packages/json --key nowhere
+	cp "$(key_file alice)" alone.pub
+	refuses 1 'no ssh agent has the key' publish packages/json --key alone.pub
+	install -m 644 ~/.ssh/id_ed25519 open
+	refuses 1 'chmod 600 open' publish packages/json --key open
+	become bob public
+	refuses 5 "not one of the package's keys" publish packages/json
+}
+
+@test "a project in another language is told when it needs make vendor" {
+	cell new -q --language python snake
+	cell registry init snake
+	echo six >>snake/requirements.txt
+	refuses 1 "third_party is missing (run: make -C $(realpath snake) vendor)" publish snake
+	run -2 make -C snake package
+	mkdir -p snake/third_party/mine
+	run -2 make -C snake vendor
+	rmdir snake/third_party/mine
+	(cd snake && sha256sum requirements.txt >third_party/SHA256SUMS)
+	git -C snake add . ':!third_party'
+	git -C snake commit -qm first
+	refuses 3 "'third_party/SHA256SUMS' is not committed" publish snake
+	echo attrs >>snake/requirements.txt
+	refuses 1 'third_party is older than requirements.txt' publish snake
 }

@@ -4,6 +4,7 @@
 #include <cell/internal/fd.h>
 #include <dirent.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <fts.h>
 #include <fnmatch.h>
 #include <limits.h>
@@ -316,4 +317,15 @@ size_t folder_size(const char *path)
 			size_bytes += (size_t)entry->fts_statp->st_size;
 	(void)fts_close(walk);
 	return size_bytes;
+}
+
+struct strings folder_matches(const char *path, const char *pattern)
+{
+	struct strings names = { 0 }, matches = { 0 };
+
+	(void)folder_names(path, &names, NULL);
+	for (size_t i = 0; i < names.n; i++)
+		if (fnmatch(pattern, names.items[i], FNM_PERIOD) == 0)
+			strings_add(&matches, names.items[i]);
+	return matches;
 }

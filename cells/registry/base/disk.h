@@ -64,3 +64,6 @@ size_t folder_size(const char *path);
 
 /* The names in the folder PATH, sorted. A missing folder is empty. */
 int folder_names(const char *path, struct strings *ret_names, struct cell_error *err);
+
+/* Those of them that match the shell's PATTERN; none if the folder cannot be read. */
+struct strings folder_matches(const char *path, const char *pattern);

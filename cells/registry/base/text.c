@@ -23,6 +23,18 @@ const char *text_after(const char *text, const char *prefix)
 	return strncmp(text, prefix, len) ? NULL : text + len;
 }
 
+const char *text_quote(const char *text)
+{
+	char *rest = string_copy(text);
+	struct strings parts = { 0 };
+
+	if (*text && !strpbrk(text, " \t\n!\"#$&'()*;<>?[\\]^`{|}~"))
+		return text;
+	while (rest)
+		strings_add(&parts, strsep(&rest, "'"));
+	return string_concat("'", strings_join(&parts, "'\\''"), "'");
+}
+
 uint32_t text_next_character(const char **text)
 {
 	static const uint32_t lowest[] = { 1, 0x80, 0x800, 0x10000 };

@@ -18,6 +18,9 @@ void text_add_words(struct strings *words, const char *text);
 /* The rest of TEXT if it starts with PREFIX, else NULL. */
 const char *text_after(const char *text, const char *prefix);
 
+/* TEXT as one word for a shell. */
+const char *text_quote(const char *text);
+
 /* Take one character from the UTF-8 at *TEXT. Returns 0 at the end, and for invalid bytes. */
 uint32_t text_next_character(const char **text);
 

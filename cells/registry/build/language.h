@@ -6,9 +6,6 @@
 
 #include "../package/package.h"
 
-/* A project of `cell new` commits other people's packages in this folder; see its cell.mk. */
-#define THIRD_PARTY "third_party"
-
 struct language {
 	const char *name;     /* its folder in share/cell/clients */
 	const char *tools[4]; /* ends with NULL */

@@ -17,6 +17,14 @@ bool tree_entry_has_content(const struct tree_entry *entry)
 	       entry->kind == TREE_LINK;
 }
 
+const struct tree_entry *tree_find(const struct tree *tree, const char *path)
+{
+	for (size_t i = 0; i < tree->n; i++)
+		if (!strcmp(tree->entries[i].path, path))
+			return &tree->entries[i];
+	return NULL;
+}
+
 void tree_add_text(struct tree *tree, const char *path, const char *text)
 {
 	array_add(tree->entries, tree->n,

@@ -36,6 +36,9 @@ struct tree {
 
 bool tree_entry_has_content(const struct tree_entry *entry);
 
+/* The entry at PATH, or NULL. */
+const struct tree_entry *tree_find(const struct tree *tree, const char *path);
+
 /* Append a file that holds TEXT. */
 void tree_add_text(struct tree *tree, const char *path, const char *text);
 

@@ -12,22 +12,41 @@ static bool can_sign(const struct listing_key *key, int64_t time_s)
 	return !key->is_retired && (!key->expires_at_s || time_s < key->expires_at_s);
 }
 
-static int check_signer(const struct listing *listing, const char *signer, int64_t time_s,
-			struct cell_error *err)
+static int refuse_key(const struct listing_key *key, const char *fingerprint,
+		      struct cell_error *err)
 {
-	const struct listing_key *key = listing_key(listing, signer);
 	const char *why;
 
-	if (key && can_sign(key, time_s))
-		return 0;
 	if (!key)
 		why = "is not one of the package's keys";
 	else if (key->is_retired)
 		why = "is retired";
 	else
 		why = string_format("expired at %s", date_format(key->expires_at_s));
-	return cell_fail(err, CELL_PERMISSION_DENIED, "the key %s %s",
-			 public_key_fingerprint(signer), why);
+	return cell_fail(err, CELL_PERMISSION_DENIED, "the key %s %s", fingerprint, why);
+}
+
+static int check_signer(const struct listing *listing, const char *signer, int64_t time_s,
+			struct cell_error *err)
+{
+	const struct listing_key *key = listing_key(listing, signer);
+
+	return key && can_sign(key, time_s)
+		       ? 0
+		       : refuse_key(key, public_key_fingerprint(signer), err);
+}
+
+int change_check_fingerprint(const struct listing *listing, const char *fingerprint,
+			     int64_t time_s, struct cell_error *err)
+{
+	const struct listing_key *key = NULL;
+
+	for (size_t i = 0; i < listing->n_keys; i++)
+		if (!strcmp(public_key_fingerprint(listing->keys[i].key), fingerprint))
+			key = &listing->keys[i];
+	return !listing->name || (key && can_sign(key, time_s))
+		       ? 0
+		       : refuse_key(key, fingerprint, err);
 }
 
 static int check_key(const struct listing *listing, const struct entry *entry, int64_t time_s,

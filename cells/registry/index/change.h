@@ -19,3 +19,7 @@ void change_apply(struct listing *listing, const struct entry *entry, int64_t ti
 
 /* Whether LISTING already is as ENTRY would make it. */
 bool change_is_done(const struct listing *listing, const struct entry *entry);
+
+/* Check only that the key with FINGERPRINT may sign. Returns 0 or CELL_PERMISSION_DENIED. */
+int change_check_fingerprint(const struct listing *listing, const char *fingerprint,
+			     int64_t time_s, struct cell_error *err);

@@ -51,7 +51,7 @@ int indexes_open_named(struct indexes *ret_indexes, const char *name,
 	if (r == 0 && !indexes.n)
 		r = cell_fail(
 			err, CELL_FAILED_PRECONDITION,
-			"you have no index (run: cell registry index add NAME ADDRESS)");
+			"you have no index (run: cell registry index add NAME ADDRESS; --create makes a new one in a folder)");
 	if (r == 0)
 		r = indexes_select(&indexes, name, err);
 	for (size_t i = 0; r == 0 && i < indexes.n; i++)

@@ -9,40 +9,19 @@
 #include "../base/text.h"
 
 #include <cell/cell.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
-
-static int find_commit(struct draft *draft, const char *folder, struct cell_error *err)
-{
-	const char *changed;
-	int r = git_top(folder, &draft->repo, err);
-
-	if (r == 0)
-		r = git_resolve(draft->repo, "HEAD^{commit}", &draft->commit, err);
-	if (r == 0)
-		r = git_changed_file(draft->repo, &changed, err);
-	if (r < 0)
-		return r;
-	if (!draft->commit)
-		return cell_fail(err, CELL_FAILED_PRECONDITION,
-				 "the repository has no commit; commit the package first");
-	if (changed)
-		return cell_fail(err, CELL_FAILED_PRECONDITION,
-				 "'%s' has changed; commit it first", changed);
-	return 0;
-}
 
 static int parse_package(struct draft *draft, struct cell_error *err)
 {
-	for (size_t i = 0; i < draft->tree.n; i++) {
-		const struct tree_entry *file = &draft->tree.entries[i];
+	const struct tree_entry *file = tree_find(&draft->tree, PACKAGE_FILE);
 
-		if (!strcmp(file->path, PACKAGE_FILE) &&
-		    (file->kind == TREE_FILE || file->kind == TREE_PROGRAM))
-			return package_parse(file->content, file->size_bytes, PACKAGE_FILE,
-					     &draft->package, err);
-	}
-	return cell_fail(err, CELL_NOT_FOUND,
-			 "no " PACKAGE_FILE " is committed at the top of %s", draft->repo);
+	if (!file || (file->kind != TREE_FILE && file->kind != TREE_PROGRAM))
+		return cell_fail(err, CELL_NOT_FOUND, "no " PACKAGE_FILE " is committed");
+	return package_parse(file->content, file->size_bytes, PACKAGE_FILE, &draft->package,
+			     err);
 }
 
 static bool fits_index(const char *text)
@@ -66,12 +45,41 @@ static int check_package(const struct package *package, struct cell_error *err)
 	return 0;
 }
 
-int draft_open(struct draft *draft, const char *folder, struct cell_error *err)
+static bool has_package(const char *folder)
 {
-	int r = find_commit(draft, folder, err);
+	return path_exists(string_concat(folder, "/" PACKAGE_FILE));
+}
 
-	if (r == 0)
-		r = files_read(draft->repo, draft->commit, &draft->tree, err);
+int draft_locate(struct draft *draft, const char *folder, struct cell_error *err)
+{
+	char real[PATH_MAX];
+	const char *top;
+	int r;
+
+	if (!realpath(string_concat(folder, "/"), real))
+		return cell_fail(err, -errno, "%s: %m", folder);
+	draft->repo = string_copy(real);
+	r = git_top(real, &top, err);
+	if (r == CELL_UNKNOWN && !path_exists(string_concat(real, "/.git")))
+		return 0;
+	if (r < 0)
+		return r;
+	/* A project may lie in a repository that is not its own. */
+	draft->is_in_git = !strcmp(top, real) ||
+			   (!has_package(real) &&
+			    (has_package(top) || !folder_matches(real, "*.cell").n));
+	if (!draft->is_in_git)
+		return 0;
+	draft->repo = top;
+	return git_resolve(top, "HEAD^{commit}", &draft->commit, err);
+}
+
+int draft_read(struct draft *draft, struct cell_error *err)
+{
+	int r = draft->commit ? files_read(draft->repo, draft->commit, &draft->tree, err)
+			      : cell_fail(err, CELL_FAILED_PRECONDITION,
+					  "the package has no commit");
+
 	if (r == 0)
 		r = parse_package(draft, err);
 	if (r < 0)

@@ -10,7 +10,8 @@
 
 struct draft {
 	const char *repo;
-	const char *commit;
+	bool is_in_git;     /* otherwise `repo` is a plain folder */
+	const char *commit; /* NULL if there is none */
 	struct tree tree;
 	const char *tree_hash;
 	struct package package;
@@ -19,8 +20,11 @@ struct draft {
 	const char *tag_id; /* NULL until the tag is in the repository */
 };
 
-/* Read and check HEAD of the repository that holds FOLDER. DRAFT is zeroed. */
-int draft_open(struct draft *draft, const char *folder, struct cell_error *err);
+/* Find the package that holds FOLDER, and its commit. DRAFT is zeroed. */
+int draft_locate(struct draft *draft, const char *folder, struct cell_error *err);
+
+/* Read and check the commit. Returns CELL_NOT_FOUND if it has no cell.package. */
+int draft_read(struct draft *draft, struct cell_error *err);
 
 /*
  * Choose the tag's name: the spare one if the project has its own tag of this version, here
