@@ -123,3 +123,20 @@ address_of() { cell registry show --json "$1" | jq -r .address; }
 	run -5 user_installs json@1.1.0
 	[[ $output == *"it was signed as 'cell-v1.0.0'"* ]]
 }
+
+@test "a pointer of Git LFS is not published in place of a file that users get" {
+	package_new json 1.0.0 '[provides]' 'headers = ./include/'
+	repo lfs install --local --skip-repo
+	repo lfs track '*.bin' '*.png'
+	mkdir packages/json/include
+	seq 2000 | tee packages/json/include/table.bin >packages/json/logo.png
+	package_commit json
+	refuses 1 "'include/table.bin' is in Git LFS" publish packages/json
+
+	repo lfs untrack '*.bin'
+	repo add --renormalize .
+	package_commit json
+	refuses 0 "warning: 'logo.png' is in Git LFS" publish packages/json
+	user_installs json
+	seq 2000 | cmp - "$(find home/carol -name table.bin)"
+}

@@ -17,6 +17,15 @@ bool tree_entry_has_content(const struct tree_entry *entry)
 	       entry->kind == TREE_LINK;
 }
 
+/* By the specification of Git LFS, a pointer has less than 1024 bytes and these keys. */
+bool tree_entry_is_lfs_pointer(const struct tree_entry *entry)
+{
+	return tree_entry_has_content(entry) && entry->size_bytes < 1024 &&
+	       (text_after(entry->content, "version https://git-lfs.github.com/spec/") ||
+		text_after(entry->content, "version https://hawser.github.com/spec/")) &&
+	       strstr(entry->content, "\noid ") && strstr(entry->content, "\nsize ");
+}
+
 const struct tree_entry *tree_find(const struct tree *tree, const char *path)
 {
 	for (size_t i = 0; i < tree->n; i++)

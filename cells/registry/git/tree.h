@@ -36,6 +36,9 @@ struct tree {
 
 bool tree_entry_has_content(const struct tree_entry *entry);
 
+/* Whether ENTRY, which has its content, stands for a file that Git LFS keeps elsewhere. */
+bool tree_entry_is_lfs_pointer(const struct tree_entry *entry);
+
 /* The entry at PATH, or NULL. */
 const struct tree_entry *tree_find(const struct tree *tree, const char *path);
 

@@ -186,6 +186,54 @@ static void check_paths(const struct draft *draft, struct problems *problems)
 	}
 }
 
+static bool may_reach_users(const struct draft *draft, const char *path)
+{
+	const struct strings paths = named_paths(draft);
+
+	/* A build sees all files by default, and a manifest may name any. */
+	if (has_command(draft) ? paths.n == 0 : draft->package.cells.n > 0)
+		return true;
+	for (size_t i = 0; i < paths.n; i++) {
+		const struct tree_entry *named = tree_find(&draft->tree, paths.items[i]);
+
+		if (!named || named->kind == TREE_LINK ||
+		    cell_path_is_below(path, named->path))
+			return true;
+	}
+	return false;
+}
+
+static const char *lfs_text(const struct strings *paths)
+{
+	return string_format("'%s'%s in Git LFS, so a release holds only a pointer",
+			     paths->items[0],
+			     paths->n > 1 ? string_format(" and %zu more are", paths->n - 1)
+					  : " is");
+}
+
+static void check_lfs(const struct draft *draft, struct problems *problems,
+		      struct strings *warnings)
+{
+	struct strings used = { 0 }, unused = { 0 };
+
+	for (size_t i = 0; i < draft->tree.n; i++) {
+		const struct tree_entry *entry = &draft->tree.entries[i];
+
+		if (tree_entry_is_lfs_pointer(entry))
+			strings_add(may_reach_users(draft, entry->path) ? &used : &unused,
+				    entry->path);
+	}
+	if (used.n)
+		missing(problems,
+			"%s; commit the data itself (in %s, run: git lfs untrack PATTERN && git add --renormalize .)%s",
+			lfs_text(&used), draft->repo,
+			has_command(draft) ? ", or leave it out of `inputs` in " PACKAGE_FILE
+					   : "");
+	if (unused.n)
+		text_add(warnings, "%s; the package does not use that file",
+			 lfs_text(&unused));
+}
+
 void checklist_changes(const struct draft *draft, struct problems *problems)
 {
 	struct cell_error err = { 0 };
@@ -229,6 +277,7 @@ void checklist_run(const struct draft *draft, const struct cell_error *read,
 	if (!problems_check(problems, read->code, read))
 		return;
 	check_paths(draft, problems);
+	check_lfs(draft, problems, warnings);
 	if (!has_vendor_target(folder) && file_text(folder, "cell.mk", NULL) &&
 	    !draft->package.command)
 		strings_add(
