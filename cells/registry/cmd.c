@@ -40,6 +40,7 @@ static const struct opts_command table = {
 			{ 0 },
 		},
 	.commands = verbs,
+	.offer = trust_offer,
 };
 
 int main(int argc, char **argv)

@@ -37,6 +37,9 @@ extern const struct registry_verb why_verb, prepare_verb, vendor_verb, verify_ve
 extern const struct registry_verb init_verb, publish_verb, yank_verb, key_verb;
 extern const struct registry_verb trust_verb;
 
+/* Completes the first argument of `trust`. */
+opts_offer_fn trust_offer;
+
 #define OPTION_OFFLINE                                                                       \
 	{                                                                                    \
 		0, "offline", OPTS_FLAG, offsetof(struct options, is_offline),               \

@@ -5,6 +5,7 @@
 #include "store/workspace.h"
 #include "trust/keyring.h"
 
+#include <cell/internal/guess.h>
 #include <string.h>
 
 static int add(struct command *command, const char *name, const char *argument)
@@ -103,6 +104,33 @@ static int drop(struct command *command, const char *which)
 	return 0;
 }
 
+/* The arguments from FIRST on. The line of a .pub file may come without quotes. */
+static const char *key_argument(const struct command *command, size_t first)
+{
+	struct strings words = { 0 };
+
+	while (command_arg(command, first))
+		strings_add(&words, command_arg(command, first++));
+	return strings_join(&words, " ");
+}
+
+/* Whether WORD is meant as an action. `trust rm KEY` and `trust remov KEY` must not add KEY.
+ */
+static bool is_action(const char *word)
+{
+	static const char *const actions[] = {
+		"add",    "list", "show",   "rm",      "del",
+		"delete", "drop", "revoke", "untrust", "forget"
+	};
+	struct guess guess = { .word = word };
+
+	for (size_t i = 0; i < sizeof actions / sizeof actions[0]; i++)
+		if (strcmp(word, actions[i]) == 0)
+			return true;
+	guess_try(&guess, "remove");
+	return guess.best || strcmp(word, "remove") == 0;
+}
+
 static int run(struct command *command, const struct options *options)
 {
 	const char *action = command_arg(command, 0);
@@ -110,25 +138,35 @@ static int run(struct command *command, const struct options *options)
 
 	(void)options;
 	if (strcmp(action, "add") == 0 && key)
-		return add(command, name, key);
+		return add(command, name, key_argument(command, 2));
 	if (strcmp(action, "list") == 0 && !name)
 		return show(command);
 	if (strcmp(action, "remove") == 0 && name && !key)
 		return drop(command, name);
+	if (name && !is_action(action))
+		return add(command, action, key_argument(command, 1));
 	return command_fail(command, CELL_INVALID_ARGUMENT,
 			    "expected `add NAME KEY`, `list` or `remove NAME`");
 }
 
+void trust_offer(void *userdata, enum opts_words words, char **args, size_t n_args,
+		 FILE *file)
+{
+	(void)userdata, (void)words, (void)args, (void)n_args;
+	fputs("add\nlist\nremove\n", file);
+}
+
 static const struct opts_argument arguments[] = {
-	{ "ACTION", "add, list or remove", .choices = "add|list|remove" },
+	{ "ACTION", "add, list or remove; you may leave out add", .words = OPTS_OWN },
 	{ "NAME", "your name for the key; remove also takes the key or its fingerprint",
 	  .is_optional = true },
-	{ "KEY", "ed25519:HEX, a .pub file, or its line", OPTS_FILE, .is_optional = true },
+	{ "KEY", "ed25519:HEX, a .pub file, or its line", OPTS_FILE, .is_optional = true,
+	  .repeats = true },
 	{ 0 },
 };
 
 static const struct opts_example examples[] = {
-	{ "cell registry trust add alice alice.pub", "let her packages run" },
+	{ "cell registry trust alice alice.pub", "let her packages run" },
 	{ "cell registry trust list", "show names and fingerprints" },
 	{ "cell registry trust remove alice", "drop all keys of that name" },
 	{ 0 },

@@ -30,6 +30,20 @@ names() { trust list --json | jq -r 'map(.name) | join(",")'; }
 	run -3 trust remove alice
 }
 
+@test "add may be left out, but a wrong word for remove adds nothing" {
+	for word in remov rm add; do
+		run -2 trust "$word" "$(key_file alice)"
+	done
+	[ ! -e "$list" ]
+	trust ada "$(key_file alice)"
+	[ "$(names)" = ada ]
+	trust quoted "$(<"$(key_file alice)")"
+	[ "$(names)" = quoted ]
+	# shellcheck disable=SC2046 # three words
+	trust bare $(<"$(key_file alice)")
+	[ "$(names)" = bare ]
+}
+
 @test "wrong keys and names are refused with the cause" {
 	run -2 trust add me "$HOME/.ssh/id_ed25519"
 	[[ $output == *"private key"* ]]
