@@ -558,6 +558,20 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 	cell logs greeter
 }
 
+@test "a command's name in place of a cell leads to the command" {
+	cell -q up
+	for words in "deploy registry" "run registry" "call registry search" "logs registry"; do
+		# shellcheck disable=SC2086 # words
+		run cell $words
+		[ "$status" -eq 3 ]
+		[[ $output == *"'registry' is a command (run: cell registry --help)"* ]]
+	done
+	# The greeter is both.
+	run cell describe greeter nothing
+	[ "$status" -eq 3 ]
+	[[ $output == *nothing* ]]
+}
+
 @test "ps lists what runs, and with -a what could" {
 	cell -q init
 	sed -i -E 's/^(log|resolver|gateway) =/; &/' "$CELL_RUNDIR/node.conf"

@@ -1,6 +1,7 @@
 #include <cell/internal/command.h>
 
 #include "offer.h"
+#include "verbs.h"
 
 #include <cell/cell.h>
 #include <cell/internal/file.h>
@@ -56,7 +57,8 @@ bool command_begin(struct command *command, const struct opts_command *table, in
 	name = misnamed(&command->opts);
 	if (name)
 		command->exit_code = command_usage(
-			command, "'%.40s' is not a valid cell name ([a-z][a-z0-9-]*, at most %d)",
+			command,
+			"'%.40s' is not a valid cell name ([a-z][a-z0-9-]*, at most %d)",
 			name, CELL_NAME_MAX);
 	return !name;
 }
@@ -131,13 +133,31 @@ static void node_check(struct command *command)
 		command->error.code = 0;
 }
 
+/* Was the name of a command given for a cell? Then CALL has the text for that. */
+static void verb_check(struct command *command)
+{
+	const struct opts_argument *argument = command->opts.command->arguments;
+	const char *text = error_text(command, CELL_NOT_FOUND);
+
+	if (!argument || argument->words != OPTS_CELL || !command->opts.n_args ||
+	    !command->call || !verb_exists(command->opts.args[0]))
+		return;
+	/* The question may overwrite the call's own text. */
+	if (text && text != command->error.text)
+		(void)command_fail(command, CELL_NOT_FOUND, "%s", text);
+	if (place_check_cell(command->call, command->opts.args[0]) == CELL_NOT_FOUND)
+		command->error.code = 0;
+}
+
 int command_end(struct command *command, int err)
 {
 	const char *text;
 	int exit_code = err < 0 ? cell_status_exit_code(err) : 0;
 
-	if (err == CELL_NOT_FOUND)
+	if (err == CELL_NOT_FOUND) {
+		verb_check(command);
 		node_check(command);
+	}
 	text = err < 0 ? error_text(command, err) : NULL;
 
 	if (err < 0 && command->exit_on_error)

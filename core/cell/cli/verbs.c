@@ -240,3 +240,12 @@ void verbs_free(struct verbs *verbs)
 	free(verbs->list);
 	*verbs = (struct verbs){ 0 };
 }
+
+bool verb_exists(const char *name)
+{
+	char *path = verb_path(name);
+	bool exists = path != NULL;
+
+	free(path);
+	return exists;
+}

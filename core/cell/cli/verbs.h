@@ -34,6 +34,8 @@ void verbs_offer(FILE *file);
 /* The path of one verb's program, looked for in the same places; the caller's, or NULL. */
 char *verb_path(const char *name);
 
+bool verb_exists(const char *name);
+
 /*
  * The page NAME in section 1 to 8: "…/man1/cell-ps.1", or in the tree "man/cell-ps.1". The
  * caller's, or NULL.

@@ -1,5 +1,6 @@
 #include <cell/internal/place.h>
 
+#include "../cli/verbs.h"
 #include "node.h"
 
 #include "core.cell.h"
@@ -139,6 +140,11 @@ int place_check_cell(struct cell_call *call, const char *cell)
 		return cell_refuse(call, CELL_NOT_FOUND,
 				   "no such cell: '%s' (install the package %s)", cell,
 				   optional_package_of_cell(cell));
+	if (verb_exists(cell))
+		return cell_refuse(
+			call, CELL_NOT_FOUND,
+			"no such cell: '%.63s' is a command (run: cell %.63s --help)", cell,
+			cell);
 	if (guess.best)
 		return cell_refuse(call, CELL_NOT_FOUND,
 				   "no such cell: '%.63s' (did you mean '%s'?)", cell,
