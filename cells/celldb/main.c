@@ -9,12 +9,13 @@
 #include "macros.h"
 
 #include <cell/cell.h>
+#include <cell/internal/state.h>
 #include <stdlib.h>
 
 int main(void)
 {
 	struct cell_call *call = cell_open("celldb");
-	const char *dir = getenv("CELL_STATEDIR");
+	const char *dir = cell_state_folder();
 	struct celldb *db = NULL;
 	int err;
 

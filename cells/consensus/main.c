@@ -1,6 +1,7 @@
 /* consensus: a key-value store and logs that several nodes agree on. */
 #include "consensus.h"
 
+#include <cell/internal/state.h>
 #include <stdlib.h>
 
 #include "etcd/etcd.h"
@@ -9,7 +10,7 @@ int main(void)
 {
 	static struct consensus consensus;
 	struct cell_call *call = consensus.call = cell_open("consensus");
-	const char *dir = getenv("CELL_STATEDIR");
+	const char *dir = cell_state_folder();
 	int err, code;
 
 	consensus.node = getenv("CELL_NODE");

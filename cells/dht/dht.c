@@ -10,6 +10,7 @@
 #include <cell/internal/identity.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
+#include <cell/internal/state.h>
 #include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -240,7 +241,7 @@ int dht_open(struct dht *dht, struct cell_call *call)
 		return r;
 	dht->call = call;
 	dht->loop = cell_loop_ev(call);
-	dht->dir = getenv("CELL_STATEDIR");
+	dht->dir = cell_state_folder();
 	dht->dir = dht->dir ? dht->dir : ".";
 	dht->has_gateway = *status.gateway;
 	dht->due_us = KAD_NEVER;

@@ -7,12 +7,13 @@
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/state.h>
 #include <stdlib.h>
 #include <string.h>
 
 static int start(struct log *log)
 {
-	const char *dir = getenv("CELL_STATEDIR");
+	const char *dir = cell_state_folder();
 
 	for (int i = 0; i < LOG_FOLLOWERS_MAX; i++)
 		log->followers[i] = -1;

@@ -5,6 +5,7 @@
 #include "kv.cell.h"
 
 #include <cell/internal/node.h>
+#include <cell/internal/state.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -21,7 +22,7 @@
 
 static int open_folder(void)
 {
-	return open(getenv("CELL_STATEDIR") ?: "", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	return open(cell_state_folder() ?: "", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
 static int mark_in(int dir, bool is_set)

@@ -10,13 +10,14 @@
 #include "postgres.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/state.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 static int open_files(struct postgres *postgres)
 {
-	const char *folder = getenv("CELL_STATEDIR");
+	const char *folder = cell_state_folder();
 	struct cell_error *err = cell_error_slot(postgres->call);
 	char path[256];
 	int r;

@@ -1,4 +1,5 @@
 /* txn: the coordinator of transactions over several cells (cell-txn(8)). */
+#include <cell/internal/state.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -11,7 +12,7 @@ int main(void)
 {
 	static struct txn txn;
 	struct cell_call *call = cell_open("txn");
-	const char *dir = getenv("CELL_STATEDIR");
+	const char *dir = cell_state_folder();
 	char path[4096];
 	int err;
 

@@ -9,6 +9,7 @@
 
 #include <cell/internal/clock.h>
 #include <cell/internal/node.h>
+#include <cell/internal/state.h>
 #include <cell/internal/timer.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -46,7 +47,7 @@ static void say(struct vivaldi *vivaldi, struct cell_call *call, enum parcel_kin
 
 static void resume(struct vivaldi *vivaldi)
 {
-	const char *dir = getenv("CELL_STATEDIR");
+	const char *dir = cell_state_folder();
 	char quoted[CELL_ERROR_TEXT_MAX * 2];
 	struct cell_error err = { 0 };
 	struct coord coord;

@@ -171,6 +171,33 @@ bool sandbox_has_app(const struct cell_manifest *manifest)
 	return cell_manifest_is_hosted(manifest) || manifest->n_own_files > 0;
 }
 
+static bool overlaps(const char *path, const char *other)
+{
+	return other && (cell_path_is_below(path, other) || cell_path_is_below(other, path));
+}
+
+/* The state directory's own path, if a link to SANDBOX_STATE can be there inside; or NULL. */
+static const char *state_link(const struct sandbox_plan *plan)
+{
+	static const char *const taken[] = { "/usr",  "/etc",      "/proc",
+					     "/cell", SANDBOX_APP, SANDBOX_STATE };
+	const char *path = plan->state_path;
+	bool is_free;
+
+	if (!path || plan->is_build || strlen(path) > SANDBOX_STATE_PATH_MAX)
+		return NULL;
+	/* A link may lie in /tmp or /dev/shm, but cannot take their place. */
+	is_free = !cell_path_is_below("/tmp", path) && !cell_path_is_below("/dev/shm", path) &&
+		  !overlaps(path, plan->reports);
+	for (size_t i = 0; i < sizeof taken / sizeof taken[0]; i++)
+		is_free &= !overlaps(path, taken[i]);
+	for (size_t i = 0; i < plan->n_links; i++)
+		is_free &= !overlaps(path, plan->links[i].path);
+	for (size_t i = 0; i < plan->n_mounts; i++)
+		is_free &= !overlaps(path, plan->mounts[i].path);
+	return is_free ? path : NULL;
+}
+
 static void add_own(struct words *words, const struct sandbox_plan *plan, const char *inside)
 {
 	const char *state = plan->is_build ? SANDBOX_BUILD : SANDBOX_STATE;
@@ -188,6 +215,8 @@ static void add_own(struct words *words, const struct sandbox_plan *plan, const 
 		file_add(words, plan->program_fd, "0755", inside);
 	if (plan->state)
 		words_add(words, "--bind", plan->state, state);
+	if (state_link(plan))
+		words_add(words, "--symlink", state, state_link(plan));
 	if (plan->reports)
 		words_add(words, "--bind", plan->reports, plan->reports);
 	/* Last: bwrap's root is a tmpfs, and nobody would count what is written there. */
@@ -341,8 +370,10 @@ int sandbox_environ(char ***ret, const struct sandbox_plan *plan, char *const *f
 	env_set(&words, "CELL_NODE", plan->node);
 	env_set(&words, "CELL_INSTANCE",
 		cell_arena_printf(arena, "%" PRIu32, plan->instance) ?: "");
-	if (state)
+	if (state) {
 		env_set(&words, "CELL_STATEDIR", state);
+		env_set(&words, "CELL_STATE_PATH", state_link(plan) ?: state);
+	}
 	if (plan->library_path)
 		env_set(&words, "LD_LIBRARY_PATH", plan->library_path);
 	return words_take(ret, &words, err);

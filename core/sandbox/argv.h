@@ -17,6 +17,8 @@ struct cell_manifest;
 /* Where the program and its state are inside. */
 #define SANDBOX_PROGRAM_FOLDER "/cell/"
 #define SANDBOX_STATE          "/state"
+/* The longest path of a state directory that a cell is told: a message must hold it. */
+#define SANDBOX_STATE_PATH_MAX 160
 /* Cell's shared libraries are here. No cell's name starts with a dot. */
 #define SANDBOX_LIBRARIES SANDBOX_PROGRAM_FOLDER ".lib"
 /* The cell's own `files` are here. */
@@ -60,6 +62,7 @@ struct sandbox_plan {
 	int program_fd;
 	const char *command; /* if the program is cell-host, it starts this; else NULL */
 	const char *state; /* such a path; NULL: no state directory */
+	const char *state_path; /* where people find it, links resolved; or NULL */
 	const struct sandbox_link *links;
 	size_t n_links;
 	const struct sandbox_mount *mounts;

@@ -39,8 +39,11 @@ static int program_open(struct files *files, const char *program, struct cell_er
 	return 0;
 }
 
-static int state_open(struct files *files, const char *state, struct cell_error *err)
+static int state_open(struct files *files, const char *state, struct cell_arena *arena,
+		      struct cell_error *err)
 {
+	char resolved[PATH_MAX];
+
 	if (!state)
 		return 0;
 	if (mkdir(state, 0700) < 0 && errno != EEXIST)
@@ -51,6 +54,8 @@ static int state_open(struct files *files, const char *state, struct cell_error 
 	if (files->state_fd < 0)
 		return cell_fail(err, -errno, "state directory '%s': %s", state,
 				 strerror(errno));
+	if (realpath(state, resolved))
+		files->state_path = cell_arena_strdup(arena, resolved);
 	return 0;
 }
 
@@ -99,7 +104,7 @@ int files_open(struct files *files, const struct cell_manifest *manifest, const 
 	else
 		r = program_open(files, program ? program : manifest->program, err);
 	if (r == 0)
-		r = state_open(files, state, err);
+		r = state_open(files, state, arena, err);
 	if (r == 0)
 		r = mounts_find(&files->mounts, manifest, arena, err);
 	if (program)

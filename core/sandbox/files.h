@@ -16,6 +16,7 @@ struct files {
 	const char *program; /* NULL once it has to be copied */
 	int program_fd;
 	const char *state; /* NULL: none */
+	const char *state_path; /* the same with links resolved, wherever it is staged */
 	int state_fd;
 	struct mounts mounts;
 	struct libraries libraries;

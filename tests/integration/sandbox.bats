@@ -321,6 +321,16 @@ env = PASSED SET=yes'
 	[[ "$output" = *CELL_STATEDIR=/state* ]]
 }
 
+@test "the state directory has its outer path inside, too, and shows no neighbour" {
+	mkdir -p "$dir/states/other"
+	sandbox --state "$dir/states/own" "$dir/probe.cell" -- env
+	[[ "$output" = *"CELL_STATE_PATH=$dir/states/own"* ]]
+	sandbox --state "$dir/states/own" "$dir/probe.cell" -- write "$dir/states/own/file"
+	[ -e "$dir/states/own/file" ]
+	sandbox --state "$dir/states/own" "$dir/probe.cell" -- list "$dir/states/other"
+	[[ "$output" = *ENOENT* ]]
+}
+
 @test "arguments arrive as they are" {
 	manifest probe '[cell]
 exec = probe args "a b"'

@@ -172,6 +172,26 @@ START_TEST(arguments_of_the_manifest_come_before_the_others)
 }
 END_TEST
 
+START_TEST(the_state_has_its_outer_path_where_that_is_free)
+{
+	static const struct sandbox_mount data = { "/srv/data", "/srv/data" };
+	static const char *const taken[] = { "/usr/local/var/x", "/state/x", "/lib64/x", "/tmp",
+					     "/srv/data/x",      "/srv" };
+
+	plan.mounts = &data;
+	plan.n_mounts = 1;
+	plan.state = "/sys/state";
+	plan.state_path = "/var/lib/cell/greeter";
+	build();
+	ck_assert(has("--symlink", "/state", "/var/lib/cell/greeter"));
+	for (size_t i = 0; i < sizeof taken / sizeof taken[0]; i++) {
+		plan.state_path = taken[i];
+		build();
+		ck_assert_msg(!has("--symlink", "/state", NULL), "%s", taken[i]);
+	}
+}
+END_TEST
+
 START_TEST(state_is_the_only_place_to_write)
 {
 	build();
@@ -369,6 +389,7 @@ int main(void)
 	tcase_add_test(tc, the_program_has_one_place);
 	tcase_add_test(tc, a_program_out_of_reach_is_copied);
 	tcase_add_test(tc, arguments_of_the_manifest_come_before_the_others);
+	tcase_add_test(tc, the_state_has_its_outer_path_where_that_is_free);
 	tcase_add_test(tc, state_is_the_only_place_to_write);
 	tcase_add_test(tc, network_brings_names_and_certificates);
 	tcase_add_test(tc, init_is_bwraps_own);
