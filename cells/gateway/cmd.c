@@ -13,9 +13,15 @@
 /* Completion does not wait for a node that hangs. */
 #define OFFER_MS 500
 
+/* clang-format off */
+#define OPTION_FORCE { 0, "force", OPTS_FLAG, offsetof(struct options, is_forced), \
+	.help = "even if the consensus cluster loses its majority" }
+/* clang-format on */
+
 static const struct opts_option trust_options[] = {
 	{ 'a', "all", OPTS_FLAG, offsetof(struct options, shows_removed),
 	  .help = "list removed nodes, too" },
+	OPTION_FORCE,
 	{ 0 },
 };
 static const struct opts_argument trust_arguments[] = {
@@ -68,9 +74,14 @@ static const struct opts_command discover_table = {
 	.summary = "list nodes of other meshes on the local network",
 };
 
+static const struct opts_option leave_options[] = {
+	OPTION_FORCE,
+	{ 0 },
+};
 static const struct opts_command leave_table = {
 	.name = "leave",
 	.summary = "leave the mesh",
+	.options = leave_options,
 };
 
 static const struct opts_argument rendezvous_arguments[] = {
@@ -398,7 +409,7 @@ int main(int argc, char **argv)
 	if (command.opts.command == &discover_table)
 		return command_end(&command, cmd_discover(&command));
 	if (command.opts.command == &leave_table)
-		return command_end(&command, cmd_leave(&command));
+		return command_end(&command, cmd_leave(&command, &options));
 	if (command.opts.command == &rendezvous_table)
 		return command_end(&command, cmd_rendezvous(&command));
 	if (command.opts.command == &nat_table)

@@ -15,6 +15,7 @@ struct options {
 	uint64_t valid_ns;
 	bool is_discoverable;
 	bool shows_removed;
+	bool is_forced;
 	uint64_t keep_alive_ns;
 	const char *introduce, *relay;
 	uint64_t relay_rate, relay_circuits;
@@ -25,9 +26,16 @@ int cmd_listen(struct command *command, const struct options *options);
 int cmd_discover(struct command *command);
 int cmd_invite(struct command *command, const struct options *options);
 int cmd_join(struct command *command);
-int cmd_leave(struct command *command);
+int cmd_leave(struct command *command, const struct options *options);
 int cmd_nat(struct command *command, const struct options *options);
 int cmd_rendezvous(struct command *command);
+
+/*
+ * NODE (NULL: this one) is about to be cut off. Refuses if the consensus cluster would lose
+ * its majority, and tells people if it loses a member.
+ */
+int cmd_check_voters(struct command *command, const struct options *options,
+		     const char *node);
 
 /* Parts of `cell gateway`. NAT is NULL if the gateway has no NAT traversal. */
 void cmd_nat_summary(struct command *command, const struct gateway_nat_status *nat);

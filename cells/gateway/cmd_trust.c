@@ -259,13 +259,14 @@ static int read_node(struct command *command, struct gateway_member_name *ret_na
 	return 0;
 }
 
-static int take_out(struct command *command)
+static int take_out(struct command *command, const struct options *options)
 {
 	struct gateway_member_name in;
 	struct gateway_member_list before;
 	struct gateway_member out;
 	int err = read_node(command, &in);
 
+	err = err ? err : cmd_check_voters(command, options, in.node);
 	/* Afterwards they are members on this node's word. */
 	err = err ? err : gateway_list_members(command_call(command), &before);
 	err = err ? err : gateway_remove_member(command_call(command), &in, &out);
@@ -280,12 +281,13 @@ static int take_out(struct command *command)
 	return 0;
 }
 
-static int block(struct command *command)
+static int block(struct command *command, const struct options *options)
 {
 	struct gateway_member_name in;
 	struct gateway_member out;
 	int err = read_node(command, &in);
 
+	err = err ? err : cmd_check_voters(command, options, in.node);
 	err = err ? err : gateway_block_member(command_call(command), &in, &out);
 	if (err || command->is_json)
 		return err ? err : command_json(command, member_json(&out));
@@ -309,11 +311,12 @@ static int keep(struct command *command)
 	return 0;
 }
 
-int cmd_leave(struct command *command)
+int cmd_leave(struct command *command, const struct options *options)
 {
 	struct gateway_member out;
-	int err = gateway_leave(command_call(command), &out);
+	int err = cmd_check_voters(command, options, NULL);
 
+	err = err ? err : gateway_leave(command_call(command), &out);
 	if (err)
 		return err;
 	if (command->is_json)
@@ -329,9 +332,9 @@ int cmd_trust(struct command *command, const struct options *options)
 	if (action && strcmp(action, "add") == 0)
 		return add(command);
 	if (action && strcmp(action, "remove") == 0)
-		return take_out(command);
+		return take_out(command, options);
 	if (action && strcmp(action, "block") == 0)
-		return block(command);
+		return block(command, options);
 	if (action && strcmp(action, "keep") == 0)
 		return keep(command);
 	if (command_arg(command, 1))

@@ -1,0 +1,127 @@
+/* What the consensus cluster loses if a node is cut off from the mesh. */
+#include "cmd.h"
+
+#include "core.cell.h"
+#include "kv.cell.h"
+#include "nucleus.cell.h"
+
+#include <cell/cell.h>
+#include <string.h>
+
+#define ASK_MS 5000
+
+struct count {
+	size_t voters;
+	size_t staying;     /* voters that answer, without the node */
+	const char *silent; /* one of the others that does not answer; NULL = none */
+	bool has_node;
+};
+
+/* A call would start the cell, and most meshes have no use for it. */
+static bool has_consensus(struct cell_call *call)
+{
+	const struct nucleus_query query = { .cell = "consensus", .limit = 1 };
+	struct nucleus_discover_cursor cursor;
+	struct core_node_status node;
+	bool is_found;
+
+	if (core_status(call, &node) < 0 || !*node.resolver)
+		return true;
+	cursor = nucleus_discover(call, &query);
+	is_found = nucleus_discover_next(&cursor);
+	return nucleus_discover_end(&cursor) < 0 || is_found;
+}
+
+/* The leader may not have noticed yet that a node has just gone. */
+static bool is_cut_off(const struct gateway_member_list *mesh, const char *node)
+{
+	bool has_gone = false;
+
+	for (size_t i = 0; i < mesh->n_members; i++) {
+		const struct gateway_member *member = &mesh->members[i];
+
+		if (strcmp(member->node, node) != 0)
+			continue;
+		if (!member->removed)
+			return member->blocked;
+		has_gone = true;
+	}
+	return has_gone;
+}
+
+static struct count count_voters(const struct kv_cluster_status *status,
+				 const struct gateway_member_list *mesh, const char *node)
+{
+	struct count count = { 0 };
+
+	for (size_t i = 0; i < status->n_members; i++) {
+		const struct kv_member_status *member = &status->members[i];
+
+		if (!member->votes)
+			continue;
+		count.voters++;
+		if (strcmp(member->node, node) == 0)
+			count.has_node = true;
+		else if (member->answers && !is_cut_off(mesh, member->node))
+			count.staying++;
+		else
+			count.silent = member->node;
+	}
+	return count;
+}
+
+static int refuse(struct command *command, const struct count *count, const char *node,
+		  const char *own)
+{
+	bool is_alone = count->voters == 1;
+
+	return command_fail(
+		command, CELL_FAILED_PRECONDITION,
+		"without %s, %zu of %zu consensus members would answer, which is no "
+		"majority: add --force, or first run: cell consensus %s %s",
+		node, count->staying, count->voters, is_alone ? "add" : "remove",
+		is_alone        ? own
+		: count->silent ? count->silent
+				: node);
+}
+
+int cmd_check_voters(struct command *command, const struct options *options, const char *node)
+{
+	struct cell_call *call = cell_within_ms(command_call(command), ASK_MS);
+	struct gateway_gateway_status own;
+	struct gateway_member_list mesh;
+	struct kv_cluster_status status;
+	struct count count;
+	int err;
+
+	if (options->is_forced)
+		return 0;
+	err = gateway_status(call, &own);
+	err = err ? err : gateway_list_members(call, &mesh);
+	if (err || !own.members || (node && strcmp(node, own.node) == 0) ||
+	    !has_consensus(call))
+		return err;
+	err = kv_cluster_status(call, &(struct kv_status_request){ 0 }, &status);
+	if (err && err != CELL_NOT_FOUND)
+		command_note(command, "cannot tell what the consensus cluster loses: %s",
+			     cell_error(call)->text);
+	if (err)
+		return 0;
+	count = count_voters(&status, &mesh, node ? node : own.node);
+	if (!count.has_node)
+		return 0;
+	if (!*status.leader)
+		command_note(command,
+			     "the consensus cluster has no leader now, and loses a member");
+	else if (!node && count.voters == 1)
+		command_note(command,
+			     "the consensus cluster goes with this node, its only member");
+	else if (count.staying <= count.voters / 2)
+		return refuse(command, &count, node ? node : own.node, own.node);
+	else
+		command_note(command,
+			     "%s stays a consensus member; on a node of the mesh, run: cell "
+			     "consensus remove %s",
+			     node ? node : own.node, node ? node : own.node);
+	return 0;
+}
