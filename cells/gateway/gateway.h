@@ -6,6 +6,7 @@
  *	trunk.c        joins a link (link/) to its sessions (mux/)
  *	carry.c        copies bytes between a local connection and a session
  *	subscriber.c   queues parcels and news of nodes for local cells
+ *	twin.c         refuses a second machine with a member's key
  *	join.c         makes a node a member
  *	membership.c   acts on changes of the member list (roster/)
  *	listen.c       the listening sockets
@@ -76,6 +77,8 @@ struct gateway {
 	ev_timer roster_pause;    /* between two rounds of sending and storing */
 	bool is_settling;         /* such a round or its pause is under way */
 	struct cell_error unsafe; /* why the roster could not be stored */
+	uint64_t started_ns;      /* wall time; it tells this process from a clone's */
+	struct cell_error cloned; /* a member has refused this node as a clone */
 };
 
 /* Report that the roster may have changed. */
@@ -85,11 +88,12 @@ static inline void gateway_roster_changed(struct gateway *gateway)
 		gateway->on_roster_change(gateway);
 }
 
-/* Report health again, after `unsafe` or `deaf` has changed. */
+/* Report health again, after `cloned`, `unsafe` or `deaf` has changed. */
 static inline void gateway_tell_health(struct gateway *gateway)
 {
-	cell_set_health(gateway->call,
-			gateway->unsafe.code ? gateway->unsafe.text : gateway->deaf.text);
+	cell_set_health(gateway->call, gateway->cloned.code   ? gateway->cloned.text
+				       : gateway->unsafe.code ? gateway->unsafe.text
+							      : gateway->deaf.text);
 }
 
 extern const struct gateway_handlers gateway_handlers;

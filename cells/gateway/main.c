@@ -13,12 +13,13 @@
 #include "trunk.h"
 
 #include <cell/internal/clock.h>
+#include <cell/internal/state.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 static int open_state(struct gateway *gateway, struct cell_error *err)
 {
-	const char *folder = getenv("CELL_STATEDIR"), *node = getenv("CELL_NODE");
+	const char *folder = cell_state_folder(), *node = getenv("CELL_NODE");
 	char path[4096];
 	int r;
 
@@ -75,14 +76,15 @@ static int start(struct gateway *gateway)
 	if (r == 0)
 		r = listen_start(gateway, err);
 	if (r == 0)
-		r = federation_start(gateway, getenv("CELL_STATEDIR"), err);
+		r = federation_start(gateway, cell_state_folder(), err);
 	return r ? r : listen_remember(gateway);
 }
 
 int main(void)
 {
 	struct gateway gateway = { .call = cell_open("gateway"),
-				   .connect_as = cell_connect_as };
+				   .connect_as = cell_connect_as,
+				   .started_ns = clock_ns(CLOCK_REALTIME) };
 	int err = start(&gateway);
 
 	if (!err)

@@ -24,7 +24,8 @@ void membership_on_member(void *userdata, enum roster_change change,
 	if (is_self && change == ROSTER_REMOVED)
 		cell_log(
 			CELL_LOG_ERR, "roster", "removed_from_mesh", "reason=\"%s\"",
-			"a majority of the members removed this node; `cell join` joins again");
+			"a majority of the members removed this node; `cell gateway invite` on "
+			"a member prints the command to join again");
 	/* Failures at its last address say nothing about this one. */
 	if (peer && change == ROSTER_MOVED)
 		peer->retry_ns = peer->retry_at_ns = 0;

@@ -157,9 +157,17 @@ bool peer_reach(struct peer *peer)
 		return true;
 	if (clock_ns(CLOCK_MONOTONIC) < peer->retry_at_ns)
 		return false;
+	if (peer->knows_twin) {
+		why_set(peer, "it refuses this node as a clone; see `cell health gateway`");
+		return false;
+	}
 	if (member && member->is_blocked) {
 		peer->retry_at_ns = clock_ns(CLOCK_MONOTONIC) + PEER_RETRY_MAX_NS;
-		why_set(peer, "it is blocked here; `cell gateway trust keep` undoes that");
+		(void)cell_fail(
+			&peer->why, CELL_UNAVAILABLE,
+			"no link from here to node %s: it is blocked here; `cell gateway "
+			"trust keep %s` undoes that",
+			peer->name, peer->name);
 		subscriber_news(peer->gateway, GATEWAY_NOTICE_KIND_DOWN, peer->name, 0,
 				"blocked");
 		return false;

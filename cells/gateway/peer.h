@@ -61,14 +61,15 @@ struct peer {
 	char name[ROSTER_NAME_SIZE];
 	struct trunk *best; /* where new sessions go; NULL: none is up */
 	struct dial *dial;
-	bool is_joining;      /* by a link that it has made, and that is up for it soon */
-	bool prefers_tls;     /* QUIC did not get through last time */
-	uint64_t retry_ns;    /* the last wait */
-	uint64_t retry_at_ns; /* until then who asks is told WHY */
-	uint64_t dialled_ns;  /* when it was dialled last */
-	bool is_silent;       /* the last link or attempt ended for want of an answer */
-	ev_timer patience;    /* until it ends, clients wait for a silent node */
-	struct cell_error why; /* there is no link; code 0: there is, or nobody has tried */
+	bool is_joining;         /* by a link that it has made, and that is up for it soon */
+	bool knows_twin;         /* it has refused this node as a clone: twin.h */
+	bool prefers_tls;        /* QUIC did not get through last time */
+	uint64_t retry_ns;       /* the last wait */
+	uint64_t retry_at_ns;    /* until then who asks is told WHY */
+	uint64_t dialled_ns;     /* when it was dialled last */
+	bool is_silent;          /* the last link or attempt ended for want of an answer */
+	ev_timer patience;       /* until it ends, clients wait for a silent node */
+	struct cell_error why;   /* there is no link; code 0: there is, or nobody has tried */
 	struct carried *waiting; /* clients here, for a link */
 	struct carried *asked;   /* clients there, for their turn to be connected */
 	unsigned n_connecting;

@@ -90,6 +90,8 @@ static void on_parcel(void *userdata, const char *topic, const uint8_t *bytes, s
 	trunk->used_ns = clock_ns(CLOCK_MONOTONIC);
 	if (strcmp(topic, ENVELOPE_TOPIC) == 0)
 		grant_take(trunk, bytes, len);
+	else if (strcmp(topic, TWIN_TOPIC) == 0)
+		twin_take(trunk, bytes, len);
 	else if (peer_is_heard(trunk->peer, len, trunk->used_ns))
 		subscriber_parcel(trunk->gateway, topic, trunk->peer->name, bytes, len);
 }
@@ -169,8 +171,11 @@ static bool on_key(void *userdata, struct link *link, const uint8_t key[IDENTITY
 {
 	struct trunk *trunk = userdata;
 	struct gateway *gateway = trunk->gateway;
+	const struct peer *peer = peer_find(gateway, key);
 	char text[IDENTITY_TEXT_SIZE];
 
+	if (peer && peer->knows_twin)
+		return false;
 	if (link_is_outgoing(link))
 		return memcmp(trunk->key, key, IDENTITY_KEY_SIZE) == 0;
 	memcpy(trunk->key, key, IDENTITY_KEY_SIZE);
@@ -219,6 +224,7 @@ void trunk_belongs(struct trunk *trunk)
 		link_close(trunk->link, "no memory for one more node");
 		return;
 	}
+	twin_check(trunk);
 	send_mesh(trunk, digest, roster_digest(trunk->gateway->roster, digest));
 	grant_linked(trunk);
 	peer_up(trunk->peer, trunk);
@@ -420,6 +426,7 @@ static void trunk_tick(struct trunk *trunk, uint64_t now_ns)
 	} else if (trunk_is_spare(trunk, now_ns)) {
 		link_close(trunk->link, "there is another link");
 	} else {
+		twin_ask(trunk);
 		trunk_pump(trunk, now_ns);
 	}
 }

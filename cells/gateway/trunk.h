@@ -8,6 +8,7 @@
 #include "federation/foreign_link.h"
 #include "gateway.h"
 #include "mux/mux.h"
+#include "twin.h"
 
 /* One that is not the best to its node ends when nobody has used it for so long. */
 #define TRUNK_SPARE_NS UINT64_C(5000000000)
@@ -30,6 +31,7 @@ struct trunk {
 	bool is_surplus;                /* its node made more: it is being closed */
 	bool is_admitted; /* its token was good: it is welcome when that is stored */
 	uint64_t up_ns, used_ns;
+	struct twin twin;
 	struct foreign_link foreign; /* to or from another mesh */
 };
 
