@@ -30,6 +30,16 @@ has_logged() { mesh_on "$1" cell logs consensus | grep -q "event=$2"; }
 	[ $n_members -eq 3 ]
 }
 
+@test "deploy counts the members that are there" {
+	mesh_start 4
+	mesh_on 1 consensus_start_alone
+	for i in 1 2; do
+		mesh_on 1 cell deploy consensus --instances 3
+		consensus_wait 3 1
+	done
+	[ "$(for i in 1 2 3 4; do find "${home[i]}/state" -name deployed; done | wc -l)" -eq 3 ]
+}
+
 @test "a minority founds nothing, and joins the majority's cluster later" {
 	mesh_start_apart 3
 	mesh_around 1 cut
