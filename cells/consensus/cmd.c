@@ -105,6 +105,14 @@ static const struct opts_option restore_options[] = {
 	  .help = "drop the keys and leases that the store has" },
 	{ 0 },
 };
+static const struct opts_option reset_options[] = {
+	{ 0, "force", OPTS_FLAG, AT(force), .help = "even if no majority would remain" },
+	{ 0 },
+};
+static const struct opts_option recover_options[] = {
+	{ 0, "force", OPTS_FLAG, AT(force), .help = "even if a majority is in reach" },
+	{ 0 },
+};
 
 static const struct opts_argument key_arguments[] = {
 	{ "KEY", .help = "1 to 400 bytes", .words = OPTS_OWN },
@@ -159,6 +167,11 @@ static const struct opts_argument transfer_arguments[] = {
 };
 static const struct opts_argument log_arguments[] = {
 	{ "LOG", .help = "the number that logs printed" },
+	{ 0 },
+};
+static const struct opts_argument folder_arguments[] = {
+	{ "FOLDER", .help = "a copy of a member's state folder (its own)",
+	  .words = OPTS_FOLDER, .is_optional = true },
 	{ 0 },
 };
 static const struct opts_argument file_arguments[] = {
@@ -231,6 +244,13 @@ static const struct verb {
 	{ { "restore", .summary = "fill the store from a backup", .options = restore_options,
 	    .arguments = file_arguments },
 	  .run = cmd_restore,
+	  .copies_store = true },
+	{ { "reset", .summary = "set this member's files aside, and join anew",
+	    .options = reset_options },
+	  .run = cmd_reset },
+	{ { "recover", .summary = "make a new cluster from a surviving member",
+	    .options = recover_options, .arguments = folder_arguments },
+	  .run = cmd_recover,
 	  .copies_store = true },
 	{ { "logs", .summary = "list the named logs" }, .run = cmd_logs },
 	{ { "drop", .summary = "delete a named log on all members",

@@ -44,6 +44,7 @@ cmd_fn cmd_put, cmd_get, cmd_delete, cmd_cas, cmd_compact;
 cmd_fn cmd_list, cmd_txn, cmd_watch, cmd_lock;
 cmd_fn cmd_grant, cmd_keep, cmd_revoke, cmd_leases;
 cmd_fn cmd_status, cmd_members, cmd_add, cmd_remove, cmd_transfer;
+cmd_fn cmd_reset, cmd_recover;
 cmd_fn cmd_backup, cmd_restore, cmd_logs, cmd_drop;
 
 opts_offer_fn offer_keys, offer_nodes;
@@ -51,6 +52,16 @@ opts_offer_fn offer_keys, offer_nodes;
 /* The comparison that holds while a lock is held, from the TEXT of its $CELL_LOCK_FENCE. */
 int fence_parse(struct command *command, const char *text,
 		struct kv_comparison *ret_comparison);
+
+/* As cmd_status(), but trouble is no error. */
+cmd_fn status_show;
+
+/* ---- cmd_copy.c ---- */
+
+/* Copy a member's files from the folder FROM into ORDER_INCOMING of the folder STATE. */
+int files_bring(struct command *command, const char *from, int state);
+/* FD gets the owner of FOLDER. 0 or -errno. */
+int file_give(int fd, int folder);
 
 /* ---- cmd_try.c: calls, their retries, and what a failure means ---- */
 

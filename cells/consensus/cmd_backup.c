@@ -1,7 +1,11 @@
 /* cell consensus backup and restore. The cell writes the format, and checks it. */
 #include "cmd.h"
 
+#include "kv/backup.h"
+#include "kv/kv.h"
+
 #include <cell/internal/fd.h>
+#include <cell/internal/memory.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <libgen.h>
@@ -12,7 +16,16 @@
 
 #define READ_BYTES (256 * 1024)
 
+/* What a backup has. Equal stores give equal figures, whichever member wrote them. */
+struct summary {
+	uint64_t revision, keys, hash;
+	bool is_whole;
+	struct kv_buffer rest; /* the start of a piece */
+	struct cell_error error;
+};
+
 struct file {
+	struct summary summary;
 	const char *name;
 	int fd;
 	uint64_t bytes; /* copied so far */
@@ -26,13 +39,46 @@ static int file_fail(struct command *command, int err, const char *name)
 
 /* ---- backup ---- */
 
+static int summary_read(struct summary *summary, struct cell_store_bytes piece)
+{
+	struct kv_backup_item item;
+	struct cell_reader records;
+	int r = kv_piece_open(piece, &records, &summary->error);
+
+	while (!r &&
+	       !(r = kv_backup_read(&records, &summary->hash, &item, &summary->error))) {
+		if (item.kind == KV_BACKUP_START)
+			summary->revision = item.revision;
+		summary->keys += item.kind == KV_BACKUP_PAIR;
+		summary->is_whole = item.kind == KV_BACKUP_END;
+	}
+	return r < 0 ? r : 0;
+}
+
+static void summary_add(struct summary *summary, const struct kv_piece *more)
+{
+	struct kv_buffer *rest = &summary->rest;
+	size_t size;
+
+	if (more->n_data && !kv_buffer_add(rest, more->data, more->n_data))
+		(void)no_memory(&summary->error, "a piece of the backup");
+	while (!summary->error.code &&
+	       kv_piece_size(rest->bytes, rest->used, &size, &summary->error) == 0 && size &&
+	       summary_read(summary, (struct cell_store_bytes){ rest->bytes, size }) == 0) {
+		rest->used -= size;
+		memmove(rest->bytes, rest->bytes + size, rest->used);
+	}
+}
+
 static int pieces_receive(struct cell_call *call, bool stale, struct file *file)
 {
 	const struct kv_backup_request request = { .stale = stale };
 	struct kv_cluster_backup_cursor cursor = kv_cluster_backup(call, &request);
 	const struct kv_piece *piece;
 
-	while (!file->err && (piece = kv_cluster_backup_next(&cursor))) {
+	while (!file->err && !file->summary.error.code &&
+	       (piece = kv_cluster_backup_next(&cursor))) {
+		summary_add(&file->summary, piece);
 		file->err = fd_write_all(file->fd, piece->data, piece->n_data);
 		file->bytes += piece->n_data;
 	}
@@ -46,7 +92,15 @@ static int backup_write(struct command *command, const struct options *options,
 
 	while (!file->bytes && tries_next(&tries))
 		tries.err = pieces_receive(tries.call, options->stale, file);
-	return file->err ? file_fail(command, file->err, file->name) : tries_end(&tries);
+	kv_buffer_deinit(&file->summary.rest);
+	if (file->err)
+		return file_fail(command, file->err, file->name);
+	if (file->summary.error.code)
+		return command_fail(command, file->summary.error.code, "%s",
+				    file->summary.error.text);
+	if (!tries.err && !file->summary.is_whole)
+		return command_fail(command, CELL_DATA_LOSS, "the backup is cut short");
+	return tries_end(&tries);
 }
 
 /* Give TEMPORARY the name of FILE, durably. 0 or -errno. */
@@ -95,28 +149,39 @@ static int backup_to_file(struct command *command, const struct options *options
 	return err;
 }
 
+static int backup_report(struct command *command, const struct file *file, bool as_json)
+{
+	const struct summary *summary = &file->summary;
+	char size[OUT_NUMBER_SIZE], hash[17];
+
+	(void)snprintf(hash, sizeof hash, "%016" PRIx64, summary->hash);
+	if (as_json)
+		return command_json(command,
+				    json_pack("{s:o?, s:I, s:I, s:I, s:s}", "file",
+					      json_string(file->name), "bytes",
+					      (json_int_t)file->bytes, "revision",
+					      (json_int_t)summary->revision, "keys",
+					      (json_int_t)summary->keys, "hash", hash));
+	command_note(command, "%s in '%s': revision %" PRIu64 ", %" PRIu64 " key%s, hash %s",
+		     out_bytes(size, file->bytes), file->name, summary->revision,
+		     summary->keys, summary->keys == 1 ? "" : "s", hash);
+	return 0;
+}
+
 int cmd_backup(struct command *command, const struct options *options)
 {
 	struct file file = { .name = command_arg(command, 0) };
-	char size[OUT_NUMBER_SIZE];
+	bool is_stdout = strcmp(file.name, "-") == 0;
 	int err;
 
-	if (strcmp(file.name, "-") == 0) {
-		if (command->out.is_terminal)
-			return command_fail(command, CELL_INVALID_ARGUMENT,
-					    "stdout is a terminal: name a file");
+	if (is_stdout && command->out.is_terminal)
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "stdout is a terminal: name a file");
+	if (is_stdout)
 		file = (struct file){ .name = "stdout", .fd = STDOUT_FILENO };
-		return backup_write(command, options, &file);
-	}
-	err = backup_to_file(command, options, &file);
-	if (err)
-		return err;
-	if (command->is_json)
-		return command_json(command,
-				    json_pack("{s:o?, s:I}", "file", json_string(file.name),
-					      "bytes", (json_int_t)file.bytes));
-	command_note(command, "%s in '%s'", out_bytes(size, file.bytes), file.name);
-	return 0;
+	err = is_stdout ? backup_write(command, options, &file)
+			: backup_to_file(command, options, &file);
+	return err ? err : backup_report(command, &file, command->is_json && !is_stdout);
 }
 
 /* ---- restore ---- */

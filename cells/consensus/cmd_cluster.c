@@ -142,6 +142,17 @@ int cmd_status(struct command *command, const struct options *options)
 	return command_fail(command, CELL_FAILED_PRECONDITION, "%s", trouble_of(&status));
 }
 
+int status_show(struct command *command, const struct options *options)
+{
+	struct kv_cluster_status status = { .leader = "", .trouble = "" };
+	int err = status_get(command, options, &status);
+
+	if (err || command->is_json)
+		return err ? err : command_json(command, status_json(&status));
+	status_print(command, &status);
+	return 0;
+}
+
 static int members_show(struct command *command, const struct kv_cluster_status *status)
 {
 	if (command->is_json)

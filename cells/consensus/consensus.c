@@ -2,6 +2,7 @@
 #include "consensus.h"
 
 #include "member/found_file.h"
+#include "repair/order.h"
 #include "rpc/rpc.h"
 #include "wal/wal.h"
 
@@ -23,9 +24,19 @@ static int refuse_missing(const struct consensus *consensus, const char *name,
 			  struct cell_error *err)
 {
 	return cell_fail(err, CELL_DATA_LOSS,
-			 "'%s' is missing from the state folder: put it back, or empty the "
-			 "folder and run: cell consensus add %s",
-			 name, consensus->node);
+			 "'%s' is missing from the state folder %s: put it back", name,
+			 consensus->conf.dir);
+}
+
+/* An old copy of the folder is no cure: it lacks votes and entries that others rely on. */
+static int advise(struct cell_call *call, int err)
+{
+	if (err != CELL_DATA_LOSS)
+		return err;
+	return cell_refuse(
+		call, err,
+		"%.180s; if other members have the keys, run: cell consensus reset",
+		cell_error(call)->text);
 }
 
 static int open_groups(struct consensus *consensus, struct cell_error *err)
@@ -129,15 +140,17 @@ int consensus_run(struct consensus *consensus)
 	int err = rpc_serve(consensus);
 
 	consensus->trouble.call = call;
+	order_obey(consensus->conf.dir, consensus->node);
 	if (!err)
 		err = start(consensus, cell_error_slot(call));
 	if (err)
-		return err;
+		return advise(call, err);
 	cell_on_batch(call, end_turn, consensus);
 	cell_drain_without_grace(call);
 	cell_before_drain(call, resign, consensus);
 	err = cell_loop_run(call);
-	return fatal->code ? cell_refuse(call, fatal->code, "%s", fatal->text) : err;
+	return fatal->code ? advise(call, cell_refuse(call, fatal->code, "%s", fatal->text))
+			   : err;
 }
 
 void consensus_deinit(struct consensus *consensus)

@@ -5,7 +5,11 @@ consensus_IMPURE += conf
 # What carries out the decisions of raft/, kv/ and member/found.c.
 consensus_IMPURE += consensus audit group/beat group/group group/turn rpc/keys rpc/route rpc/watch
 consensus_IMPURE += rpc/backup
-consensus_IMPURE += member/admit member/found_file member/leader member/members
+consensus_IMPURE += member/admit member/contact member/found_file member/leader member/members
 # The etcd back end: its connections, and what reads a clock or draws an id.
 consensus_PKGS += libnghttp2 gnutls
 consensus_IMPURE += etcd/transport etcd/channel etcd/client etcd/commit etcd/lease etcd/watch
+# What rewrites a member's files.
+consensus_IMPURE += repair/order repair/recover
+# The command reads the backup that it saves.
+consensus_CMD_SOURCES += $(addprefix cells/consensus/kv/,backup.c buffer.c piece.c record.c)

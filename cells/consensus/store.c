@@ -57,8 +57,7 @@ static int apply(void *self, const struct consensus_entry *entry, void *userdata
 			return 0;
 		return cell_fail(err, CELL_DATA_LOSS,
 				 "the store has an entry %" PRIu64
-				 " that the cluster has lost; "
-				 "empty the state folder, then run: cell consensus add NODE",
+				 " that the cluster has lost",
 				 entry->index);
 	}
 	r = kv_apply(store->kv, entry->index, entry->term, entry->data, len, asker.arena,
@@ -212,11 +211,10 @@ static int fit_log(struct store *store, struct wal *wal, uint64_t *ret_applied,
 		return r;
 	log = wal_group_log(group);
 	if (index + 1 < log.first(log.self))
-		return cell_fail(
-			err, CELL_DATA_LOSS,
-			"the store ends at entry %" PRIu64 ", the log begins at %" PRIu64
-			"; empty the state folder, then run: cell consensus add NODE",
-			index, log.first(log.self));
+		return cell_fail(err, CELL_DATA_LOSS,
+				 "the store ends at entry %" PRIu64
+				 ", the log begins at %" PRIu64,
+				 index, log.first(log.self));
 	(void)log.members(log.self, log.last(log.self), &members);
 	if (index > log.last(log.self) && members.n_members == 1 &&
 	    members.members[0].votes && wal_reset(group, index, term, &members) < 0)
@@ -242,10 +240,7 @@ int store_open(struct store *store, const struct store_config *config, struct ce
 	ev_timer_init(&store->expiry, on_expiry, 0., 0.);
 	if (r == CELL_DATA_LOSS) {
 		trouble_set(store->trouble, TROUBLE_DAMAGED, "%s", err->text);
-		return cell_fail(
-			err, r,
-			"'%s' cannot be read; empty the state folder, then run: cell consensus add NODE",
-			config->dir);
+		return cell_fail(err, r, "'%s' cannot be read", config->dir);
 	}
 	if (r == 0)
 		r = fit_log(store, config->wal, &owner.applied, err);

@@ -5,9 +5,11 @@
 
 /* The gravest first. */
 enum trouble_kind {
+	TROUBLE_REPLACED, /* a new cluster has taken the place of this member's */
 	TROUBLE_DAMAGED,  /* the store does not match its own hash */
 	TROUBLE_DIFFERS,  /* it does not match the leader's */
 	TROUBLE_DISK,     /* the log cannot be written now */
+	TROUBLE_MINORITY, /* no majority is in reach */
 	TROUBLE_FULL,     /* the store takes only deletes */
 	TROUBLE_FOUNDING, /* no cluster can be founded */
 	TROUBLE_FOREIGN,  /* the mesh has a second cluster */

@@ -9,12 +9,7 @@ teardown() { faulty_stop; }
 
 # rejoin I: start over, as the messages and cell-consensus(8) advise
 rejoin() {
-	local folder
-	folder=$(state "$1")
-	mesh_on "$1" cell -q disable consensus
-	rm -r "${folder:?}"/{deployed,member,log,store}
-	mesh_on "$1" cell -q enable consensus
-	kv "$1" add "${name[$1]}"
+	kv "$1" reset
 	consensus_wait 3
 	all_agree
 }
@@ -121,7 +116,8 @@ fill_log() {
 	printf X | dd of="$(state "$follower")/log/log.1" bs=1 conv=notrunc status=none \
 		seek="$(offset_of "$follower" in-the-middle)"
 	mesh_again "$follower"
-	until_so 20 has_logged "$follower" "log.1' is damaged at byte.*cell consensus add"
+	until_so 20 has_logged "$follower" \
+		"'$(state "$follower")/log/log.1' is damaged at byte.*cell consensus reset"
 	run ! mesh_on "$follower" cell run consensus
 	rejoin "$follower"
 	[ "$(kv "$follower" get --stale a)" = in-the-middle ]

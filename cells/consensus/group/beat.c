@@ -174,7 +174,7 @@ static void on_tick(struct ev_loop *ev, ev_timer *timer, int events)
 
 	(void)ev;
 	(void)events;
-	if (groups->is_dormant && !has_duty(groups))
+	if (groups->is_halted || (groups->is_dormant && !has_duty(groups)))
 		return;
 	if (now_ns >= groups->beat_ns) {
 		groups->beat_ns = (now_ns / heartbeat_ns + 1) * heartbeat_ns;

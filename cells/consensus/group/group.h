@@ -57,6 +57,8 @@ uint64_t groups_needing(const struct groups *groups, const char *node, bool is_r
 
 /* A dormant member only answers others, once no group counts on it any more. */
 void groups_set_dormant(struct groups *groups, bool is_dormant);
+/* This member stops for good: it leads, votes and sends no more. */
+void groups_halt(struct groups *groups);
 /* Give every group another leader, for good. Waits at most an election time-out. */
 void groups_resign(struct groups *groups, struct cell_call *call);
 

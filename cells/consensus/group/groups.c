@@ -31,7 +31,8 @@ void groups_list_peers(struct groups *groups)
 	peers_unlist(groups->peers);
 	/* The store's group is the first: it knows best on which node a member is. */
 	list_walk(group, &groups->all, struct group, in_all)
-		peers_list(groups->peers, group_status(group).members);
+		if (!groups->is_halted)
+			peers_list(groups->peers, group_status(group).members);
 	condition_wake(groups->config.news);
 }
 
@@ -91,6 +92,18 @@ static void on_unreachable(void *userdata, uint64_t member)
 	list_walk(group, &groups->all, struct group, in_all)
 		(void)turn_step(group,
 				&(struct raft_event){ RAFT_UNREACHABLE, .member = member });
+}
+
+void groups_halt(struct groups *groups)
+{
+	struct group *group;
+
+	if (groups->is_halted)
+		return;
+	groups->is_halted = true;
+	peers_unlist(groups->peers);
+	list_walk(group, &groups->all, struct group, in_all)
+		(void)turn_step(group, &(struct raft_event){ .kind = RAFT_WRITE_FAILED });
 }
 
 /* A successor needs this member's vote, so the wait is for its election. */

@@ -55,7 +55,7 @@ struct groups {
 	ev_io disk;
 	ev_timer tick, announce;
 	uint64_t tick_ns, beat_ns; /* when the timer and the next heartbeat are due */
-	bool is_cut_off, is_dormant, has_resigned;
+	bool is_cut_off, is_dormant, has_resigned, is_halted;
 };
 
 struct group {

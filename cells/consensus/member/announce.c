@@ -22,15 +22,21 @@ static void hear(void *userdata, const char *node, const struct consensus_standi
 	struct members *members = announcement->members;
 	struct found *found = &members->found;
 
+	contact_hear(members, node, standing);
 	if (standing->n_cluster == 16 &&
 	    memcmp(standing->cluster, found->record.cluster, 16) == 0) {
 		for (size_t i = 0; i < found->n_nodes; i++)
 			found->nodes[i].has_promised |=
 				strcmp(found->nodes[i].name, node) == 0;
 	} else if (standing->role == CONSENSUS_ROLE_MEMBER && !announcement->has_foreigner) {
+		bool is_lost = standing->n_cluster == 16 &&
+			       found_is_successor(found->record.cluster, standing->cluster);
+
 		announcement->has_foreigner = true;
-		trouble_set(members->config.trouble, TROUBLE_FOREIGN,
-			    "%s is a member of another cluster; see cell-consensus(8)", node);
+		trouble_set(members->config.trouble, TROUBLE_FOREIGN, "%s is a member of %s",
+			    node,
+			    is_lost ? "the lost cluster; run there: cell consensus reset"
+				    : "another cluster; see cell-consensus(8)");
 	}
 }
 

@@ -2,6 +2,7 @@
 
 #include <cell/internal/memory.h>
 #include <cell/internal/random.h>
+#include <endian.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -244,6 +245,8 @@ void found_serve_promise(struct found *found, const char *node,
 
 	if (in->n_cluster != 16)
 		return;
+	/* No founder asks for a later name than that of a cluster, but a leader does. */
+	found_hear_cluster(found, in->cluster);
 	if (record->state == FOUND_PROMISED)
 		is_free = is_newer(in->cluster, record->cluster) ||
 			  (*in->without && strcmp(in->without, record->founder) == 0);
@@ -275,11 +278,47 @@ int found_serve_invite(struct found *found, const uint8_t cluster[16], struct ce
 			 found->name);
 }
 
+bool found_awaits(const struct found *found, const char *node)
+{
+	if (found->record.state == FOUND_PROMISED)
+		return strcmp(found->record.founder, node) == 0;
+	return found->record.state != FOUND_MEMBER && node_find(found, node);
+}
+
 void found_forget(struct found *found, const char *node)
 {
 	(void)snprintf(found->lost, sizeof found->lost, "%s", node);
 	if (found->record.state == FOUND_PROMISED && strcmp(node, found->record.founder) == 0)
 		set_state(found, FOUND_FREE, NULL);
+}
+
+/* The step is random, so two survivors that both recover do not pass as one cluster. */
+void found_succeed(struct found_record *record, uint32_t random)
+{
+	uint32_t number;
+
+	memcpy(&number, record->cluster + 12, sizeof number);
+	number = be32toh(number);
+	number = htobe32(number + 1 + random % ((UINT32_MAX - number) / 64 + 1));
+	memcpy(record->cluster + 12, &number, sizeof number);
+	record->has_voted = true;
+	record->has_founded = record->has_successor = false;
+}
+
+bool found_is_successor(const uint8_t cluster[16], const uint8_t old[16])
+{
+	return is_newer(cluster, old);
+}
+
+void found_hear_cluster(struct found *found, const uint8_t cluster[16])
+{
+	struct found_record *record = &found->record;
+
+	if (record->state != FOUND_MEMBER || record->has_successor ||
+	    !found_is_successor(cluster, record->cluster))
+		return;
+	record->has_successor = true;
+	found->must_write = true;
 }
 
 void found_standing(const struct found *found, struct consensus_standing *ret_standing)
@@ -317,14 +356,28 @@ void found_trouble(const struct found *found, char *text, size_t size)
 			record->founder, record->founder);
 		return;
 	}
-	if (record->state != FOUND_FOUNDING || found->rounds < ROUNDS_MAX / 2)
+	/* The answers of a round are known while it waits for the next. */
+	if (record->state != FOUND_FOUNDING || found->rounds < ROUNDS_MAX / 2 ||
+	    found->last != FOUND_WAIT)
 		return;
-	for (size_t i = 0; i < found->n_nodes; i++)
-		n += found->nodes[i].has_promised;
+	for (size_t i = 0; i < found->n_nodes; i++) {
+		const struct found_node *node = &found->nodes[i];
+
+		n += node->has_promised;
+		if (!node->has_answered || node->has_promised ||
+		    node->role != CONSENSUS_ROLE_PROMISED)
+			continue;
+		(void)snprintf(
+			text, size,
+			"%s is promised to an earlier cluster; if all of its members are lost, "
+			"name the node that founded it: cell consensus remove NODE",
+			node->name);
+		return;
+	}
+	/* Removing a node from the mesh takes a majority, too. */
 	(void)snprintf(
 		text, size,
 		"founding a cluster takes a majority of the mesh's %zu nodes, and %zu "
-		"agreed: start the others, or remove those that are gone (cell gateway "
-		"remove NODE)",
+		"agreed: start the others; if they are gone for good, run: cell gateway leave",
 		found->n_nodes, n + 1);
 }

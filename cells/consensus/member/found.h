@@ -10,6 +10,10 @@
  * is free once he hears of a newer one, or that its founder does not found any more. A
  * founder that lost its store frees nobody: perhaps the cluster is there. Then its owner must
  * say that it is lost.
+ *
+ * A cluster that was recovered from a survivor has its old name with a higher number. So it
+ * gets the promises to the old one, and the old members know their successor when they hear
+ * it.
  */
 #pragma once
 
@@ -37,8 +41,9 @@ struct found_record {
 	uint8_t tried[16];            /* its newest try: a random part, and a number */
 	char founder[FOUND_NODE_MAX]; /* PROMISED: the node */
 	bool has_founded;             /* MEMBER: the first one, until its log has begun */
-	bool has_voted; /* MEMBER: it does not ask to be added any more, also if it was
-			   removed */
+	bool has_voted;     /* MEMBER: it does not ask to be added any more, also if it was
+			       removed */
+	bool has_successor; /* MEMBER: its cluster is over; it takes part in nothing */
 };
 
 enum found_order {
@@ -104,8 +109,17 @@ void found_serve_release(struct found *found, const struct consensus_founding *i
 int found_serve_invite(struct found *found, const uint8_t cluster[16],
 		       struct cell_error *err);
 
+/* Whether a promise to NODE, of this node or of others, may keep this one from founding. */
+bool found_awaits(const struct found *found, const char *node);
 /* The owner says that NODE, a founder, is lost for good. */
 void found_forget(struct found *found, const char *node);
+
+/* Make RECORD, a member's, that of the first member of a successor of its cluster. */
+void found_succeed(struct found_record *record, uint32_t random);
+/* Whether CLUSTER was recovered from OLD, at once or by way of others. */
+bool found_is_successor(const uint8_t cluster[16], const uint8_t old[16]);
+/* Another node is a member of CLUSTER. */
+void found_hear_cluster(struct found *found, const uint8_t cluster[16]);
 
 /* Points into FOUND. */
 void found_standing(const struct found *found, struct consensus_standing *ret_standing);

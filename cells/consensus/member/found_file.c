@@ -59,6 +59,7 @@ static bool take(struct found_record *record, const char *key, const char *value
 	if (strcmp(key, "has") == 0) {
 		record->has_founded |= strcmp(value, "founded") == 0;
 		record->has_voted |= strcmp(value, "voted") == 0;
+		record->has_successor |= strcmp(value, "successor") == 0;
 		return true;
 	}
 	if (strcmp(key, "state") != 0)
@@ -120,11 +121,7 @@ int found_load(struct found_record *ret_record, const char *dir, struct cell_err
 		return cell_fail(err, CELL_FAILED_PRECONDITION,
 				 "%s has a later format than this program reads", path);
 	if (!is_known || !parse(&record, text + strlen(FORMAT)))
-		return cell_fail(
-			err, CELL_DATA_LOSS,
-			"%s is damaged; if the other members are healthy, empty the folder "
-			"%s, and this one joins them again",
-			path, dir);
+		return cell_fail(err, CELL_DATA_LOSS, "%s is damaged", path);
 	*ret_record = record;
 	return 0;
 }
@@ -139,12 +136,13 @@ int found_save(const struct found_record *record, const char *dir, struct cell_e
 	(void)sodium_bin2hex(tried, sizeof tried, record->tried, sizeof record->tried);
 	(void)snprintf(text, sizeof text,
 		       FORMAT "id %016" PRIx64
-			      "\nstate %s\ncluster %s\ntried %s\n%s%s%s%s%send\n",
+			      "\nstate %s\ncluster %s\ntried %s\n%s%s%s%s%s%send\n",
 		       record->member, states[record->state], cluster, tried,
 		       *record->founder ? "founder " : "", record->founder,
 		       *record->founder ? "\n" : "",
 		       record->has_founded ? "has founded\n" : "",
-		       record->has_voted ? "has voted\n" : "");
+		       record->has_voted ? "has voted\n" : "",
+		       record->has_successor ? "has successor\n" : "");
 	r = file_replace(dir, "member", text, NULL);
 	return r < 0 ? cell_fail(err, r, "writing %s/member: %s", dir, strerror(-r)) : 0;
 }

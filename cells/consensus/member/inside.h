@@ -42,6 +42,12 @@ int members_learn_nodes(struct members *members, struct cell_call *call,
 /* announce.c, on the leader: tell all nodes of the mesh that there is a cluster. */
 void announce_task(struct cell_call *call, void *userdata);
 
+/* contact.c: keep TROUBLE_MINORITY up to date, and look for a successor of the cluster. */
+void contact_task(struct cell_call *call, void *userdata);
+/* For a round, with the members as USERDATA: NODE may be in such a successor. */
+void contact_hear(void *userdata, const char *node,
+		  const struct consensus_standing *standing);
+
 /* admit.c: add NODE in the background, if this member leads. */
 void admit_seeker(struct members *members, const char *node);
 /* On the leader: tell the cluster if its node was renamed. */

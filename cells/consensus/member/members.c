@@ -158,7 +158,8 @@ const struct found_record *members_record(const struct members *members)
 
 bool members_is_active(const struct members *members)
 {
-	return members->groups && members->found.record.has_voted;
+	return members->groups && members->found.record.has_voted &&
+	       !members->found.record.has_successor;
 }
 
 static int set_active(struct members *members, bool is_active, struct cell_error *err)
@@ -219,6 +220,20 @@ static int keep_place(struct members *members, struct cell_call *call)
 	return err == CELL_DEADLINE_EXCEEDED ? ask_mesh(members, call, &seek) : err;
 }
 
+/* It keeps its files, which may have changes that the survivor lacked. Calls are forwarded.
+ */
+static int leave_place(struct members *members, struct cell_call *call)
+{
+	int err;
+
+	groups_halt(members->groups);
+	trouble_set(members->config.trouble, TROUBLE_REPLACED,
+		    "a new cluster was recovered without this member; to join it, run: cell "
+		    "consensus reset");
+	err = members_settle(members, cell_error_slot(call));
+	return err ? err : condition_wait(members->config.news, call);
+}
+
 static void place_task(struct cell_call *call, void *userdata)
 {
 	struct members *members = userdata;
@@ -227,8 +242,9 @@ static void place_task(struct cell_call *call, void *userdata)
 	cell_idle_begin(call);
 	while (!cell_call_is_cancelled(call)) {
 		struct cell_arena_mark mark = cell_mark(call);
-		int err = members->groups ? keep_place(members, call)
-					  : seek_place(members, call);
+		int err = !members->groups                      ? seek_place(members, call)
+			  : members->found.record.has_successor ? leave_place(members, call)
+								: keep_place(members, call);
 
 		if (err && !cell_call_is_cancelled(call)) {
 			cell_log(CELL_LOG_WARN, "member", "no_place", "reason=\"%s\"",
@@ -250,11 +266,8 @@ int members_forget_founder(struct members *members, struct cell_call *call, cons
 
 bool members_await_founder(const struct members *members, const char *node)
 {
-	const struct found_record *record = &members->found.record;
-
-	return record->state == FOUND_PROMISED && strcmp(record->founder, node) == 0 &&
-	       members->found.is_wanted && members->hint.failed > members->hint.heard &&
-	       !members->hint.has_member;
+	return found_awaits(&members->found, node) && members->found.is_wanted &&
+	       members->hint.failed > members->hint.heard && !members->hint.has_member;
 }
 
 /* ---- life ---- */
@@ -280,6 +293,8 @@ int members_start(struct members **ret_members, const struct members_config *con
 		r = members_settle(members, err);
 	if (r == 0)
 		r = cell_spawn_task(config->call, place_task, members);
+	if (r == 0)
+		r = cell_spawn_task(config->call, contact_task, members);
 	return r < 0 ? r : cell_spawn_task(config->call, announce_task, members);
 }
 

@@ -34,7 +34,7 @@ void members_free(struct members *members);
 const struct found_record *members_record(const struct members *members);
 /* This node has become a voter, and was not removed since. Else it only forwards. */
 bool members_is_active(const struct members *members);
-/* This node would found a cluster, but has promised itself to one that NODE began. */
+/* This node would found a cluster, but promises to one that NODE began may hold it up. */
 bool members_await_founder(const struct members *members, const char *node);
 /* The owner says that NODE, which began to found a cluster, is lost for good. */
 int members_forget_founder(struct members *members, struct cell_call *call, const char *node);

@@ -40,19 +40,44 @@ static int list_members(const struct consensus *consensus, struct cell_call *cal
 	return 0;
 }
 
+/* Only the leader hears all members. */
+static const char *silent_trouble(struct cell_call *call,
+				  const struct kv_cluster_status *status)
+{
+	size_t n_voters = 0, n_heard = 0;
+	const char *silent = NULL;
+
+	for (size_t i = 0; i < status->n_members; i++) {
+		const struct kv_member_status *member = &status->members[i];
+
+		n_voters += member->votes;
+		n_heard += member->votes && member->answers;
+		silent = member->answers ? silent : member->node;
+	}
+	if (!silent)
+		return "";
+	return cell_arena_printf(
+		cell_arena(call),
+		"%s does not answer (%zu of %zu voters do): start it; if it is "
+		"lost for good, run: cell consensus remove %s",
+		silent, n_heard, n_voters, silent);
+}
+
 static int own_status(struct consensus *consensus, struct cell_call *call, const void *in,
 		      void *out)
 {
 	struct raft_status status = group_status(consensus->store.group);
 	struct kv *kv = consensus->store.kv;
 	const char *trouble;
+	struct kv_cluster_status *told = out;
 	struct kv_stat stat;
+	int err;
 
 	(void)in;
 	audit_look(consensus);
 	trouble = trouble_text(&consensus->trouble);
 	kv_get_stat(kv, &stat);
-	*(struct kv_cluster_status *)out = (struct kv_cluster_status){
+	*told = (struct kv_cluster_status){
 		.n_cluster = sizeof consensus->record->cluster,
 		.cluster = consensus->record->cluster,
 		.member = consensus->record->member,
@@ -68,7 +93,10 @@ static int own_status(struct consensus *consensus, struct cell_call *call, const
 							consensus->node, trouble)
 				    : audit_trouble(&consensus->audit),
 	};
-	return list_members(consensus, call, out);
+	err = list_members(consensus, call, told);
+	if (!err && told->trouble && !*told->trouble && status.role == RAFT_LEADER)
+		told->trouble = silent_trouble(call, told);
+	return err;
 }
 
 /* Only the leader knows how all members are. A follower asks it, but does not wait long. */
@@ -107,9 +135,15 @@ static int status(struct cell_call *call, void *self, const struct kv_status_req
 	if (members_is_active(consensus->members))
 		return member_status(consensus, call, in, out);
 	out->member = 0;
+	if (!err && record->has_successor)
+		out->trouble = cell_arena_strdup(cell_arena(call),
+						 trouble_text(&consensus->trouble));
 	if (err != CELL_ABORTED && err != CELL_FAILED_PRECONDITION)
 		return err;
-	out->trouble = cell_error(call)->text;
+	out->trouble = *trouble_text(&consensus->trouble)
+			       ? cell_arena_strdup(cell_arena(call),
+						   trouble_text(&consensus->trouble))
+			       : cell_error(call)->text;
 	out->n_cluster = record->state == FOUND_FREE ? 0 : sizeof record->cluster;
 	out->cluster = record->cluster;
 	return 0;

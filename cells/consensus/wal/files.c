@@ -18,8 +18,6 @@
 #define NAME_MAX_BYTES 24
 /* So many free files are kept. */
 #define FREE_MAX 3
-/* An old copy of the folder is no cure: it lacks votes and entries that others rely on. */
-#define ADVICE "empty the state folder, then run: cell consensus add NODE"
 
 static void freep(uint8_t **bytes)
 {
@@ -42,7 +40,7 @@ int wal_files_failed(struct wal_files *files, int error, struct cell_error *err)
 
 static int damaged(struct wal_files *files, unsigned name, size_t at, struct cell_error *err)
 {
-	return cell_fail(err, CELL_DATA_LOSS, "'%s/log.%u' is damaged at byte %zu; " ADVICE,
+	return cell_fail(err, CELL_DATA_LOSS, "'%s/log.%u' is damaged at byte %zu",
 			 files->dir, name, at);
 }
 
@@ -122,7 +120,7 @@ int wal_files_damaged(struct wal_files *files, uint64_t place, struct cell_error
 	struct wal_slot slot = slot_get(files, wal_place_file(place));
 
 	if (slot.fd < 0)
-		return cell_fail(err, CELL_DATA_LOSS, "a file is missing in '%s'; " ADVICE,
+		return cell_fail(err, CELL_DATA_LOSS, "a file is missing in '%s'",
 				 files->dir);
 	return damaged(files, slot.name, wal_place_at(place), err);
 }

@@ -3,7 +3,7 @@
  * changes of one turn of the loop share one synced write. They become durable in order.
  *
  * A write that a crash has torn is dropped at the next start. Damage before the last write is
- * CELL_DATA_LOSS, with the file, the offset and what to do.
+ * CELL_DATA_LOSS, with the file and the offset.
  *
  * The newest entries are read from memory. Reading older ones waits for the disk.
  */

@@ -1,0 +1,298 @@
+/*
+ * The order of the steps matters. The cluster gets its new name first, so the old cluster
+ * never hears of a rewritten log. The store's group changes last, since the member serves
+ * from then on.
+ */
+#include "recover.h"
+
+#include "../group/group.h"
+#include "../kv/kv.h"
+#include "../kv/rebase.h"
+#include "../member/found_file.h"
+#include "../wal/wal.h"
+
+#include <cell/internal/clock.h>
+#include <cell/internal/memory.h>
+#include <limits.h>
+#include <poll.h>
+#include <stdio.h>
+#include <sys/random.h>
+#include <unistd.h>
+
+/* The lost members may have had later terms, which owners of logs use as fences. */
+#define TERM_LEAP   1000000
+#define PIECE_BYTES ((size_t)128 << 10)
+/* The store writes after so many entries, which bounds its memory. */
+#define SETTLE_ENTRIES 128
+
+struct recovery {
+	struct found_record record;
+	struct consensus_member self;
+	struct consensus_members alone;
+	struct wal *wal;
+	struct kv *kv;
+	struct cell_arena arena;
+	struct cell_error *err;
+
+	uint64_t term;             /* of the store's new entries */
+	struct kv_piece_out piece; /* of the rebased store */
+};
+
+static int log_settle(struct recovery *recovery)
+{
+	struct pollfd ready = { .fd = wal_fd(recovery->wal), .events = POLLIN };
+	uint64_t write = wal_write(recovery->wal);
+	bool is_full;
+	int r;
+
+	while (wal_written(recovery->wal, &r, &is_full, recovery->err) < write && r == 0) {
+		if (is_full)
+			return cell_fail(recovery->err, CELL_RESOURCE_EXHAUSTED,
+					 "the disk is full: make room on it");
+		(void)poll(&ready, 1, -1);
+	}
+	return r;
+}
+
+static int entry_read(struct recovery *recovery, const struct raft_log *log, uint64_t index,
+		      struct consensus_entry *ret_entry)
+{
+	cell_arena_reset(&recovery->arena);
+	if (log->read(log->self, index, 1, ret_entry, 1, &recovery->arena))
+		return 0;
+	return cell_fail(recovery->err, CELL_DATA_LOSS,
+			 "entry %" PRIu64 " of the log cannot be read", index);
+}
+
+static uint64_t term_leap(struct wal_group *group)
+{
+	const struct raft_hard hard = { .term = wal_group_hard(group).term + TERM_LEAP };
+
+	wal_set_hard(group, &hard);
+	return hard.term;
+}
+
+/* ---- the catalog and the named logs ---- */
+
+/* A log that this member has not opened yet would begin with the old members. */
+static int logs_create(struct recovery *recovery)
+{
+	struct wal_group *catalog, *created;
+	struct raft_log log;
+	int r = wal_get_group(recovery->wal, GROUP_CATALOG, &catalog, recovery->err);
+
+	if (r < 0)
+		return r;
+	log = wal_group_log(catalog);
+	for (uint64_t i = log.first(log.self); r == 0 && i <= log.last(log.self); i++) {
+		struct consensus_listing listing = { 0 };
+		struct consensus_entry entry;
+
+		r = entry_read(recovery, &log, i, &entry);
+		if (r == 0 && entry.kind == CONSENSUS_ENTRY_KIND_DATA)
+			r = consensus_listing_type.decode(&listing, entry.data, entry.n_data,
+							  0, &recovery->arena, recovery->err);
+		if (r == 0 && listing.members)
+			r = wal_get_group(recovery->wal, GROUP_CATALOG + i, &created,
+					  recovery->err);
+	}
+	return r;
+}
+
+static int log_take_over(struct recovery *recovery, uint64_t number)
+{
+	uint8_t *data = cell_arena_alloc(&recovery->arena,
+					 consensus_members_type.bound(&recovery->alone));
+	struct consensus_entry entry = { .kind = CONSENSUS_ENTRY_KIND_MEMBERS, .data = data };
+	struct wal_group *group;
+	struct raft_log log;
+	int r = data ? wal_get_group(recovery->wal, number, &group, recovery->err)
+		     : no_memory(recovery->err, "the members");
+
+	if (r < 0)
+		return r;
+	log = wal_group_log(group);
+	entry.index = log.last(log.self) + 1;
+	entry.term = term_leap(group);
+	entry.n_data = (size_t)(consensus_members_type.encode(&recovery->alone, data) - data);
+	r = log.append(log.self, &entry, 1);
+	return r < 0 ? cell_wrap(recovery->err, r, "changing the members of log %" PRIu64,
+				 number)
+		     : 0;
+}
+
+static int logs_take_over(struct recovery *recovery)
+{
+	uint64_t number = GROUP_STORE;
+	int r = logs_create(recovery);
+
+	while (r == 0 && (number = wal_next_group(recovery->wal, number)))
+		r = log_take_over(recovery, number);
+	return r < 0 ? r : log_settle(recovery);
+}
+
+/* ---- the store ---- */
+
+/* An entry that was acknowledged may be in the log, and not yet in the store. */
+static int store_catch_up(struct recovery *recovery, const struct raft_log *log)
+{
+	uint64_t term, index = kv_durable(recovery->kv, &term);
+	int r = 0;
+
+	if (index + 1 < log->first(log->self))
+		return cell_fail(recovery->err, CELL_DATA_LOSS,
+				 "the store ends at entry %" PRIu64
+				 ", the log begins at %" PRIu64,
+				 index, log->first(log->self));
+	/* Else a snapshot has put the store ahead of the log. */
+	if (log->term(log->self, index) != term)
+		return 0;
+	while (r == 0 && index++ < log->last(log->self)) {
+		struct consensus_entry entry;
+
+		r = entry_read(recovery, log, index, &entry);
+		if (r == 0)
+			r = kv_apply(recovery->kv, index, entry.term, entry.data,
+				     entry.kind == CONSENSUS_ENTRY_KIND_DATA ? entry.n_data
+									     : 0,
+				     NULL, NULL, recovery->err);
+	}
+	return r;
+}
+
+static int piece_apply(struct recovery *recovery)
+{
+	struct cell_store_bytes bytes = kv_piece_end(&recovery->piece);
+	const struct kv_piece piece = { .n_data = bytes.len,
+					.data = bytes.at,
+					.replace = true };
+	uint64_t index = kv_applied(recovery->kv) + 1;
+	struct kv_answer answer;
+	struct cell_bytes data;
+	int r;
+
+	cell_arena_reset(&recovery->arena);
+	r = kv_encode(recovery->kv, &(struct kv_command){ KV_REPLACE, .replace = &piece },
+		      &recovery->arena, &data, recovery->err);
+	if (r == 0)
+		r = kv_apply(recovery->kv, index, recovery->term, data.at, data.len,
+			     &recovery->arena, &answer, recovery->err);
+	if (r == 0 && answer.code)
+		r = cell_fail(recovery->err, answer.code, "%s", answer.err.text);
+	if (r == 0 && index % SETTLE_ENTRIES == 0)
+		r = kv_settle(recovery->kv, recovery->err);
+	kv_piece_begin(&recovery->piece);
+	return r;
+}
+
+static int item_add(void *userdata, const struct kv_backup_item *item)
+{
+	struct recovery *recovery = userdata;
+
+	if (kv_backup_write(&recovery->piece, item) < 0)
+		return no_memory(recovery->err, "a piece of the store");
+	return item->kind == KV_BACKUP_END || recovery->piece.buffer.used > PIECE_BYTES
+		       ? piece_apply(recovery)
+		       : 0;
+}
+
+/* The store restores its own backup: like any backup, it may lack what clients have seen. */
+static int store_rebase(struct recovery *recovery)
+{
+	struct kv_rebase rebase = { .now_us = clock_us(CLOCK_REALTIME),
+				    .emit = item_add,
+				    .userdata = recovery };
+	struct kv_snapshot *snapshot = NULL;
+	struct cell_error *err = recovery->err;
+	uint64_t sum = 0;
+	int r = kv_backup_begin(recovery->kv, &snapshot, err);
+
+	while (r == 0 && !rebase.has_ended) {
+		struct cell_store_bytes piece;
+		struct kv_backup_item item;
+		struct cell_reader records;
+
+		r = kv_snapshot_read(snapshot, PIECE_BYTES, &piece.at, &piece.len, err);
+		if (r == 0)
+			r = kv_piece_open(piece, &records, err);
+		while (r == 0 && (r = kv_backup_read(&records, &sum, &item, err)) == 0)
+			r = kv_rebase_take(&rebase, &item, err);
+		r = r == CELL_STORE_ABSENT ? 0 : r;
+	}
+	kv_snapshot_end(snapshot);
+	kv_rebase_deinit(&rebase);
+	return r < 0 ? r : kv_settle(recovery->kv, err);
+}
+
+static int store_take_over(struct recovery *recovery)
+{
+	struct wal_group *group;
+	struct raft_log log;
+	int r = wal_get_group(recovery->wal, GROUP_STORE, &group, recovery->err);
+
+	if (r < 0)
+		return r;
+	log = wal_group_log(group);
+	recovery->term = term_leap(group);
+	r = log_settle(recovery);
+	if (r == 0)
+		r = store_catch_up(recovery, &log);
+	if (r == 0)
+		r = store_rebase(recovery);
+	if (r == 0 &&
+	    wal_reset(group, kv_applied(recovery->kv), recovery->term, &recovery->alone) < 0)
+		r = no_memory(recovery->err, "the members");
+	return r < 0 ? r : log_settle(recovery);
+}
+
+/* ---- the whole ---- */
+
+static int files_open(struct recovery *recovery, const char *dir)
+{
+	char log[PATH_MAX], store[PATH_MAX];
+	int r = found_load(&recovery->record, dir, recovery->err);
+
+	(void)snprintf(log, sizeof log, "%s/log", dir);
+	(void)snprintf(store, sizeof store, "%s/store", dir);
+	if (r == 0 && (recovery->record.state != FOUND_MEMBER || access(log, F_OK) < 0))
+		r = cell_fail(recovery->err, CELL_FAILED_PRECONDITION,
+			      "'%s' does not have the files of a member", dir);
+	if (r == 0)
+		r = wal_open(&recovery->wal, log, NULL, recovery->err);
+	if (r == 0 && wal_next_group(recovery->wal, 0) != GROUP_STORE)
+		r = cell_fail(recovery->err, CELL_DATA_LOSS, "'%s' is empty", log);
+	return r < 0 ? r : kv_open(&recovery->kv, store, NULL, recovery->err);
+}
+
+static int cluster_rename(struct recovery *recovery, const char *dir)
+{
+	uint32_t random;
+
+	if (getrandom(&random, sizeof random, 0) != sizeof random)
+		return cell_wrap(recovery->err, -errno, "getrandom");
+	found_succeed(&recovery->record, random);
+	return found_save(&recovery->record, dir, recovery->err);
+}
+
+int recover(const char *dir, const char *node, struct cell_error *err)
+{
+	struct recovery recovery = { .err = err,
+				     .alone = { .n_members = 1, .members = &recovery.self } };
+	int r = files_open(&recovery, dir);
+
+	cell_arena_init(&recovery.arena, 0);
+	recovery.self = (struct consensus_member){ .id = recovery.record.member,
+						   .node = node,
+						   .votes = true };
+	if (r == 0)
+		r = cluster_rename(&recovery, dir);
+	if (r == 0)
+		r = logs_take_over(&recovery);
+	if (r == 0)
+		r = store_take_over(&recovery);
+	kv_piece_deinit(&recovery.piece);
+	cell_arena_deinit(&recovery.arena);
+	kv_close(recovery.kv);
+	wal_close(recovery.wal);
+	return r;
+}
