@@ -509,25 +509,6 @@ static int ask_again(struct runtime *rt, struct cell_call *call, struct target *
 	return r;
 }
 
-/*
- * An object compiled with an older CELL_LINK() does not ask for the hook itself. Its handlers
- * do, unless they only take streams. A call meant for such a one must not leave the process.
- */
-static int ask_linked(struct runtime *rt, struct cell_call *call, const char *cell,
-		      struct connection **ret_conn)
-{
-	if (&linked_hook)
-		return linked_hook.connect(rt, call, cell, ret_conn);
-	for (const struct cell_linked *const *at = rt->records; at != rt->records_end; at++)
-		if ((*at)->kind == CELL_LINKED_METHOD &&
-		    strcmp(((const struct cell_linked_method *)*at)->service, cell) == 0)
-			return cell_refuse(call, CELL_FAILED_PRECONDITION,
-					   "compile the linked service '%s' again, or link "
-					   "with -u cell_serve_records",
-					   cell);
-	return LINKED_NONE;
-}
-
 static int target_connect(struct runtime *rt, struct cell_call *call, struct target *target,
 			  uint64_t deadline_ns, struct connection **ret_conn)
 {
@@ -546,7 +527,7 @@ static int target_connect(struct runtime *rt, struct cell_call *call, struct tar
 		}
 		target->is_connecting = true;
 		r = target->instance ? LINKED_NONE
-				     : ask_linked(rt, call, target->cell, &conn);
+				     : linked_hook.connect(rt, call, target->cell, &conn);
 		if (r == LINKED_NONE)
 			r = ask_for(rt, call, target, deadline_min(deadline_ns, connect_by),
 				    &conn);

@@ -1,8 +1,8 @@
 /*
  * Where a call meets the optional parts of libcell: tables, linked services and pools.
  *
- * The hooks are weak, so the linker does not take a part from libcell.a for its hook alone.
- * A program gets a part, and with it the hook, only if it uses one of the part's functions.
+ * The linker does not take a part from libcell.a for a weak hook alone. A program gets such
+ * a part, and with it the hook, only if it uses one of the part's functions.
  */
 #pragma once
 
@@ -28,7 +28,8 @@ static inline void call_tables_note(struct call_root *root, const struct cell_me
 
 enum { LINKED_NONE = 1 };
 
-/* Present in every program with a CELL_LINK(), and so wherever runtime.linked is set. */
+/* Present in every program: the records of an older CELL_LINK() ask the linker for nothing.
+ */
 struct linked_hook {
 	/*
 	 * Connect to the service in this program that stands in for CELL. Starts the linked
@@ -48,7 +49,7 @@ struct linked_hook {
 	void (*close)(struct runtime *rt, struct cell_call *call);
 	void (*free)(struct runtime *rt);
 };
-extern const struct linked_hook linked_hook __attribute__((weak));
+extern const struct linked_hook linked_hook;
 
 /* Present in every program that has opened a pool. */
 struct pool_hook {

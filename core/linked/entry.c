@@ -1,23 +1,16 @@
-/*
- * The public names of linked services. The hook is defined beside them, so the linker takes
- * it from libcell.a for every program that uses one.
- */
+/* The public names of linked services. */
 #include "linked.h"
 
 #include "../libcell/server.h"
 #include "../tables/tables.h"
+#include "linked_kept.h"
 
 #include <cell/cell.h>
 
 #include <common.cell.h>
 
-const struct linked_hook linked_hook = {
-	.connect = linked_connect,
-	.check = linked_check,
-	.stop = linked_stop,
-	.close = linked_close,
-	.free = linked_free,
-};
+/* A program that uses a name of this file gets lasting state from libcell.a, too. */
+static typeof(kept_load) *const needs_kept __attribute__((used)) = kept_load;
 
 int cell_serve_records(struct cell_call *call, const struct cell_linked *const *begin,
 		       const struct cell_linked *const *end)

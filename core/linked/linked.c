@@ -11,6 +11,11 @@
 
 #include <ops.cell.h>
 
+/* Every program has this file. Lasting state needs tables, so only entry.c brings that in. */
+#pragma weak kept_load
+#pragma weak kept_hook
+#pragma weak kept_methods
+
 /* --- finding ---------------------------------------------------------------------------- */
 
 static const char *record_service(const struct cell_linked *record)
@@ -219,7 +224,12 @@ static int load_kept(const struct linked *linked, struct cell_call *call)
 	int r = 0;
 
 	for (size_t i = 0; i < linked->n_services && r == 0; i++)
-		if (linked->services[i].kept)
+		if (linked->services[i].kept && !kept_load)
+			r = cell_refuse(call, CELL_FAILED_PRECONDITION,
+					"compile the linked service '%s' again, or link "
+					"with -u cell_serve_records",
+					linked->services[i].name);
+		else if (linked->services[i].kept)
 			r = kept_load(call, linked->services[i].kept);
 	return r;
 }

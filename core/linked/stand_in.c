@@ -110,3 +110,11 @@ void linked_close(struct runtime *rt, struct cell_call *call)
 		r = runtime_wait(rt, call->root, &rt->runner, UINT64_MAX);
 	(void)linked_stop(rt, call);
 }
+
+const struct linked_hook linked_hook = {
+	.connect = linked_connect,
+	.check = linked_check,
+	.stop = linked_stop,
+	.close = linked_close,
+	.free = linked_free,
+};

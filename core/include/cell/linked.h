@@ -37,8 +37,8 @@ struct cell_linked {
 
 /*
  * Put a pointer to RECORD into the set, as POINTER. Pointers, because compilers align structs
- * in sections as they like. The first pointer makes the linker take linked services from
- * libcell.a.
+ * in sections as they like. The first pointer makes the linker take all that linked services
+ * need from libcell.a.
  */
 #define CELL_LINK(pointer, record)                                                           \
 	static const void *const pointer##_needs __attribute__((used)) = &cell_empty_type;   \
