@@ -140,8 +140,16 @@ field() { jq -r "$1"; }
 		[ "$(statedir)" = /tmp/cell-1000/state ]
 		cell -q down
 	SH
-	run unshare --map-root-user --mount sh -euc 'mount --bind "$0" /tmp; mount -t tmpfs none /tmp/far
-		exec unshare --user --map-user=1000 --map-group=1000 sh -eux /tmp/story' "$dir/tmp" 3>&-
+	# The new /tmp must not hide a build folder that is in the old one.
+	run unshare --map-root-user --mount sh -euc 'case $1 in /tmp/*)
+			mkdir -p "$0/${1#/tmp/}"
+			mount --rbind "$1" "$0/${1#/tmp/}"
+		esac
+		mount --rbind "$0" /tmp
+		mount -t tmpfs none /tmp/far
+		PATH=$1/bin:$1/tests/bin:$PATH
+		exec unshare --user --map-user=1000 --map-group=1000 sh -eux /tmp/story' \
+		"$dir/tmp" "$(realpath "$CELL_BUILD")" 3>&-
 	[ "$status" -eq 0 ]
 }
 

@@ -27,7 +27,10 @@ nat_router() {
 		addr add 10.77.0.10$1/24 dev wan
 		link set wan up
 	EOF
-	ip netns exec "$space" sh -c 'echo 1 >/proc/sys/net/ipv4/ip_forward && nft -f -' <<-EOF
+	# A container's /proc/sys is read-only. This mount and this setting are the router's alone.
+	ip netns exec "$space" sh -c '[ -w "$0" ] || mount -t proc proc /proc; echo 1 >"$0"' \
+		/proc/sys/net/ipv4/ip_forward || skip "a network namespace cannot forward packets here"
+	ip netns exec "$space" nft -f - <<-EOF
 		table ip router {
 			chain out { type nat hook postrouting priority srcnat; oifname "wan" masquerade $flags; }
 			chain own { type filter hook input priority filter; policy drop; }
