@@ -17,7 +17,8 @@ Then lists again what failed, for a log that is cut in the middle. Ends with
   *.sh               each line that starts with "ok" or "not ok" counts
   */tests/fuzz/NAME  replays tests/fuzz/corpus/NAME/; each input counts as part of one test
   anything else      counts the checks of its "Checks: N, Failures: N, Errors: N"
-                     line, or as one test by its exit status
+                     line, or as one test by its exit status; a line that starts
+                     with "SKIPPED: " is a skipped test
 
 -b COMMAND builds the tests after "--". It runs at a low priority beside those before.
 A test gets the word after "@" in TEST_VARIANT.
@@ -26,8 +27,8 @@ JOBS=N always runs N. A test whose source has a comment "runs alone: REASON" run
 the others, with no other test beside it.
 A program that dies or takes longer than TEST_TIMEOUT seconds (default 300, a
 bats test 120) counts as failed. So does a test during which a sanitizer reports anything,
-in whichever process: commands, daemons and sandboxed cells. So does a skipped test
-of a language.
+in whichever process: commands, daemons and sandboxed cells. A test that the
+machine cannot run counts as skipped; with NO_SKIPS=1 it counts as failed.
 TXT
 }
 
@@ -124,12 +125,13 @@ watched() {
 # failures: the lines of $this.output that name a failure: TAP's, Check's, a sanitizer's.
 # Without any, its last lines.
 failures() {
-	grep -aE '^not ok |^[^ ]+:[0-9]+:[FE]:|^SUMMARY: |: stopped after [0-9]+ seconds$' "$this.output" ||
+	grep -aE '^not ok |^ok .* # skip|^SKIPPED: |^[^ ]+:[0-9]+:[FE]:|^SUMMARY: |: stopped after [0-9]+ seconds$' "$this.output" ||
 		tail -n 3 "$this.output"
 }
 
 # result NAME PASSED FAILED SKIPPED: one line for the eye, and the sums
 result() {
+	[ -z "${NO_SKIPS:-}" ] || set -- "$1" "$2" "$(($3 + $4))" 0
 	if [ -n "$(ls "$this.reports")" ]; then
 		cat "$this.reports"/* >>"$this.output"
 		set -- "$1" "$2" "$(($3 + 1))" "$4"
@@ -143,7 +145,7 @@ result() {
 	else
 		[ -z "${VERBOSE:-}" ] || cat "$this.output"
 		printf '  ok    %s (%d, %d s)\n' "$1" "$2" $(($(date +%s) - began))
-		sed -n 's/^ok [0-9]* \(.*\) # skip/  skip  \1:/p' "$this.output"
+		sed -n 's/^ok [0-9]* \(.*\) # skip/  skip  \1:/p; s/^SKIPPED: /  skip  /p' "$this.output"
 	fi >"$this.said"
 	echo "$2 $3 $4" >"$this.new"
 	mv "$this.new" "$this.sums"
@@ -157,11 +159,6 @@ run_tap() {
 	n_skip=$(grep -ci '^ok .*# skip' "$this.output" || true)
 	n_ok=$(($(grep -c '^ok ' "$this.output" || true) - n_skip))
 	n_bad=$(grep -c '^not ok ' "$this.output" || true)
-	# The tests of the languages need only what scripts/install-deps.sh installs.
-	case $name in
-	*.bats@etcd) ;;
-	*tests/clients/* | *.bats@*) n_bad=$((n_bad + n_skip)) n_skip=0 ;;
-	esac
 	# A command that ends badly without a failed test did not run them all.
 	if [ "$status" -ne 0 ] && [ "$n_bad" -eq 0 ]; then
 		n_bad=1
@@ -194,7 +191,8 @@ run_program() {
 		n_bad=1
 	fi
 	[ "$status" -ne 124 ] || echo "$1: stopped after $limit seconds" >>"$this.output"
-	result "$1" "$n_ok" "$n_bad" 0
+	n_skip=$(grep -ac '^SKIPPED: ' "$this.output" || true)
+	result "$1" "$((n_ok > n_skip ? n_ok - n_skip : 0))" "$n_bad" "$n_skip"
 }
 
 # run N TEST: all of it, in a process of its own

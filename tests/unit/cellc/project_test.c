@@ -208,8 +208,11 @@ START_TEST(trusts_no_settings_of_somebody_else)
 {
 	const char *compiler;
 
-	if (geteuid() != 0)
-		return; /* only root can give a folder away */
+	if (geteuid() != 0) {
+		fputs("SKIPPED: trusts_no_settings: only root can give a folder away\n",
+		      stderr);
+		return;
+	}
 	put(".cell/project", "[build]\ncompiler = evil\n");
 	put("src/b.c", "");
 	ck_assert_int_eq(chown(in_folder(".cell/project"), 12345, 12345), 0);

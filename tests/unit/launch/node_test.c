@@ -347,8 +347,11 @@ START_TEST(other_users_reach_only_what_serves_them)
 	struct stat st;
 	pid_t pid;
 
-	if (getuid() != 0)
+	if (getuid() != 0) {
+		fputs("SKIPPED: a caller of another uid: only root can be another user\n",
+		      stderr);
 		return;
+	}
 	test_node_cell(&node, "greeter", "", "[serves]\nuid = 12345\n");
 	test_node_start(&node);
 	ck_assert_int_eq(chmod(node.rundir, 0711), 0);
