@@ -12,6 +12,7 @@ Runs, and exits 1 if any finds something:
   - clang accepts every source without a warning
   - clang-tidy with .clang-tidy (every source, or only the given ones)
   - shellcheck on every script
+  - no story has a check left of &&, where bats ignores its failure
 Needs a built tree for the generated headers.
 TXT
 }
@@ -108,6 +109,9 @@ git ls-files '*.sh' '.ci/run' 'core/*.bash' 'scripts/debian/*.p[ro]*' scripts/de
 # (SC2046), count rounds (SC2034), share variables with setup (SC2154), stop at a failed cd (SC2164).
 git ls-files '*.bats' 'tests/*.bash' |
 	xargs -r shellcheck -S warning -e SC2034,SC2046,SC2154,SC2164 || failed=1
+
+note 'checks in stories'
+git ls-files '*.bats' 'tests/*.bash' | xargs -r awk -f scripts/lint-bats.awk || failed=1
 
 [ "$failed" -eq 0 ] || { echo 'lint: see above' >&2; exit 1; }
 echo 'lint: nothing to report'

@@ -46,7 +46,7 @@ count() {
 	valgrind --tool=callgrind --callgrind-out-file=callgrind.out --dump-before=process_exec \
 		"$(command -v cellc)" "$@" >log 2>&1 || { cat log; return 1; }
 	# The part up to the exec is numbered.
-	[ -e callgrind.out.1 ] && mv callgrind.out.1 callgrind.out
+	[ ! -e callgrind.out.1 ] || mv callgrind.out.1 callgrind.out
 	count=$(total callgrind.out)
 	[ "$count" -gt 0 ]
 }

@@ -45,7 +45,8 @@ provider() {
 	C
 	cellc -Wall -Wextra -Werror -o both both.c
 	./both
-	[ -e .cell/alpha.schema.lock ] && [ -e .cell/beta.schema.lock ]
+	[ -e .cell/alpha.schema.lock ]
+	[ -e .cell/beta.schema.lock ]
 	grep -q '^use both.c function:twice ' .cell/alpha.schema.lock
 	grep -q '^use both.c function:twice ' .cell/beta.schema.lock
 	cp -r .cell "$dir/before"

@@ -38,7 +38,7 @@ with_node() {
 is_within() {
 	echo "$1: $2 instructions (at most $3)"
 	# A count that small would mean that the loop did not run.
-	[ "$2" -gt 200 ] && [ "$2" -le "$3" ]
+	[[ "$2" -gt 200 && "$2" -le "$3" ]]
 }
 
 # takes PART MOST: whether a row of that part took at most MOST instructions

@@ -31,12 +31,14 @@ teardown() { chaos_stop; }
 	load=
 	for i in 1 2 3; do
 		read -r moved failed poor lost <"$dir/move.$i"
-		[ "$moved" -gt 0 ] && [ "$failed" -gt 0 ]
+		[ "$moved" -gt 0 ]
+		[ "$failed" -gt 0 ]
 		sum=$((sum + moved))
 	done
 	for i in 1 2; do
 		read -r by_row by_scan lost <"$dir/watch.$i"
-		[ "$by_row" -gt 0 ] && [ "$by_scan" -gt 0 ]
+		[ "$by_row" -gt 0 ]
+		[ "$by_scan" -gt 0 ]
 	done
 	# Its state was part of each transaction: what failed has not counted.
 	moves=$(cell call counter move '{"from": 0, "to": 1}' | jq -r .moves)
@@ -81,7 +83,8 @@ teardown() { chaos_stop; }
 	for i in 1 2; do
 		tail -1 "$dir/watch.$i" >"$dir/last"
 		read -r by_row by_scan lost <"$dir/last"
-		[ "$by_row" -gt 0 ] && [ "$by_scan" -gt 0 ]
+		[ "$by_row" -gt 0 ]
+		[ "$by_scan" -gt 0 ]
 	done
 	[ "$(cell db scan vault --json | jq -s 'map(.money | tonumber) | add')" -eq 800 ]
 	echo "# seed $seed; by row, by scan, lost: $(tail -qn1 "$dir"/watch.* | tr '\n' ';')" >&3

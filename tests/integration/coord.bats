@@ -98,7 +98,7 @@ together() { seq "$1" | xargs -P "$1" -I@ cell call jobs "$2" "$3"; }
 		kill -CONT "${pid[$how]}"
 		wait "${pid[$how]}"
 		cat $how
-		[ $how = dpu ] && break
+		[ $how != dpu ] || break
 		grep -q "^ABORTED fenced off: the lock 'mutex/ledger-$how'" $how
 		[ "$(worker count d) $(worker count p)" = "0 0" ]
 	done

@@ -158,7 +158,8 @@ client_write() {
 		-Wl,-rpath,"$libdir"
 	run ./released
 	echo "$output"
-	[ "$status" -eq 0 ] && [ -z "$output" ]
+	[ "$status" -eq 0 ]
+	[ -z "$output" ]
 }
 
 @test "programs link with the shared library and with the archive" {
@@ -179,7 +180,8 @@ client_write() {
 	"$prefix/bin/cell" -q up 3>&-
 	wanted="Hello, Ada! 1 client.v1.Client cell.ops.v1.Ops cell.common.v1.Empty"
 	got=$(./shared) && [ "$got" = "$wanted" ] || { echo "got: $got"; false; }
-	got=$(./static) && [ "$got" = "$wanted" ]
+	got=$(./static)
+	[ "$got" = "$wanted" ]
 }
 
 @test "public headers are clean as C11, C23 and C++" {

@@ -78,7 +78,8 @@ each_runs() {
 	# Once it has not answered, nobody waits for the next attempts, each of which takes 2.3 s.
 	refused() {
 		run mesh_on 1 cell call -t 1s greeter greet "$greet"
-		[ "$status" -eq 4 ] && [[ "$output" = *"no link from here to node ${name[3]}: "* ]]
+		[ "$status" -eq 4 ]
+		[[ "$output" = *"no link from here to node ${name[3]}: "* ]]
 	}
 	until_so 10 refused
 	for _ in 1 2 3 4 5 6; do refused; done

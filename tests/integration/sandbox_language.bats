@@ -31,7 +31,7 @@ inside() {
 refused() {
 	run cell-sandbox --print x.cell
 	echo "$output"
-	[ "$status" -eq "$1" ] && [[ $output == *"$2"* ]]
+	[[ "$status" -eq "$1" && $output == *"$2"* ]]
 }
 
 @test "files are shown below /app, read-only, and no others" {

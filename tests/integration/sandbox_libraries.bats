@@ -27,7 +27,7 @@ teardown() {
 starts() {
 	run "$dir/prefix/bin/cell-sandbox" --node "$node" "$@" "$dir/copy.cell"
 	echo "$output"
-	[ "$status" -eq 0 ] && [ "${lines[-1]}" = "$("$CELL_BUILD/bin/cell-celldb" --version)" ]
+	[[ "$status" -eq 0 && "${lines[-1]}" = "$("$CELL_BUILD/bin/cell-celldb" --version)" ]]
 }
 
 @test "a copy of a program starts, with and without a sandbox" {

@@ -25,7 +25,7 @@ takes() {
 	each=$(($(sed -n 's/^totals: //p' "$BATS_TEST_TMPDIR/counts.$1") / 5000))
 	echo "part $1: $each instructions (at most $2)"
 	# A count that small would mean that the loop did not run.
-	[ "$each" -gt 100 ] && [ "$each" -le "$2" ]
+	[[ "$each" -gt 100 && "$each" -le "$2" ]]
 }
 
 @test "a put, a get and a step take no more instructions than they did" {

@@ -27,7 +27,7 @@ takes() {
 	each=$(($(sed -n 's/^totals: //p' "$dir/$(head -n 1 "$dir/pid").$1") / $3))
 	echo "instructions of a $2: $each (at most $4)"
 	# A count that small would mean that the loop did not run.
-	[ "$each" -gt 100 ] && [ "$each" -le "$4" ]
+	[[ "$each" -gt 100 && "$each" -le "$4" ]]
 }
 
 @test "a get, a transaction and a row of a scan take no more instructions than they did" {

@@ -33,8 +33,8 @@ each_form() {
 
 @test "requests from a file and from stdin" {
 	greets() {
-		[ "$(cell call greeter greet "@$1" | jq -r .text)" = 'Hello, Zoë €!' ] &&
-			[ "$(cell call greeter greet - <"$1" | jq -r .text)" = 'Hello, Zoë €!' ]
+		[ "$(cell call greeter greet "@$1" | jq -r .text)" = 'Hello, Zoë €!' ] || return
+		[ "$(cell call greeter greet - <"$1" | jq -r .text)" = 'Hello, Zoë €!' ]
 	}
 	printf '{\n"name":\n"Zoë €"}\n' | each_form greets
 	many() { [ "$(cell call greeter greet_each <"$1" | jq -r .text | tr '\n' ' ')" = 'Hello, Zoë! Hello, Ada! ' ]; }

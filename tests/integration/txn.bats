@@ -58,7 +58,8 @@ celldb postgres" ]
 		kill -0 "$core"
 		sleep 0.02
 	done
-	[ -e "$CELL_STATEDIR/celldb/$id.commit" ] && [ -e "$CELL_STATEDIR/postgres/$id.commit" ]
+	[ -e "$CELL_STATEDIR/celldb/$id.commit" ]
+	[ -e "$CELL_STATEDIR/postgres/$id.commit" ]
 	[ "$(outcome)" = STATE_COMMITTED ]
 	# Asked again, as when the answer was lost.
 	[ "$(commit | jq -r '.told | length')" = 2 ]
@@ -142,7 +143,8 @@ celldb postgres" ]
 		if [ "$said" = STATE_COMMITTED ]; then
 			await "$CELL_STATEDIR/celldb/$id.commit" "$CELL_STATEDIR/postgres/$id.commit"
 		else
-			[ ! -e "$CELL_STATEDIR/celldb/$id.commit" ] && [ ! -e "$CELL_STATEDIR/postgres/$id.commit" ]
+			[ ! -e "$CELL_STATEDIR/celldb/$id.commit" ]
+			[ ! -e "$CELL_STATEDIR/postgres/$id.commit" ]
 		fi
 	done
 	[ "$killed" -gt 5 ]

@@ -54,8 +54,9 @@ consensus_wait() {
 # consensus_leader [I]: the number of the leader's node, once node I (default: 1) knows one
 consensus_leader() { until_so 20 consensus_name_leader "${1:-1}"; }
 consensus_name_leader() {
-	[[ $(mesh_on "$1" cell consensus status --json 2>/dev/null) =~ \"leader\":\"node([0-9]+)- ]] &&
-		echo "${BASH_REMATCH[1]}"
+	[[ $(mesh_on "$1" cell consensus status --json 2>/dev/null) =~ \"leader\":\"node([0-9]+)- ]] ||
+		return
+	echo "${BASH_REMATCH[1]}"
 }
 
 # consensus_on I WORD...: `cell consensus WORD...` on node I

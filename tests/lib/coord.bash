@@ -80,7 +80,8 @@ releases() { echo >"$1.in"; }
 
 is_stopped() {
 	local state
-	read -r _ _ state _ 2>/dev/null <"/proc/$1/stat" && [ "$state" = T ]
+	read -r _ _ state _ 2>/dev/null <"/proc/$1/stat" || return
+	[ "$state" = T ]
 }
 
 # refused STATUS METHOD [JSON]: a call of jobs fails so
