@@ -25,8 +25,8 @@ void admission_init(struct admission *admission, struct cell_call *call,
 	list_init(&admission->holding);
 	list_init(&admission->payloads);
 	cell_limit_large(call, memory_bytes / MEMORY_PARTS);
-	/* Otherwise one caller that does not read would delay every large reply and item. */
-	call->root->rt->large.answers_wait = false;
+	/* forward.c does it, so that a caller that does not read delays no other's stream. */
+	call->root->rt->large.is_automatic = false;
 }
 
 /*

@@ -1,5 +1,6 @@
 #include "forward.h"
 
+#include "../libcell/clock.h"
 #include "../libcell/invoke.h"
 #include "../libcell/large.h"
 #include "../libcell/raw.h"
@@ -15,6 +16,12 @@
  * a caller has left this much unread, its further replies become errors.
  */
 #define UNREAD_MAX_BYTES (128u * 1024 * 1024)
+
+/*
+ * A stream's large request keeps its room for so long at most. The stream may never end, or
+ * its credit may wait behind the caller's next large request.
+ */
+#define STREAM_ROOM_NS (3 * UINT64_C(1000000000))
 
 /* The caller's record: instance, uid, flags, a length and two names. */
 #define CALLER_MAX (8 + 4 + 1 + 1 + 2 * 64)
@@ -119,12 +126,31 @@ static int move_item(struct cell_stream *from, struct cell_stream *to)
 	return r < 0 && (stream_poll(to) & STREAM_DONE) ? 0 : r;
 }
 
-/* Move items both ways, until the program has ended the call and the caller has them all. */
-static int move_items(struct call_root *root, struct cell_stream *caller,
-		      struct cell_stream *program)
+/* Wait for news of either side. At UNTIL_NS, give the request's room back instead. */
+static int stream_await(struct served *served, uint64_t until_ns)
 {
-	const unsigned finished = STREAM_DONE | STREAM_AT_END;
+	struct call_root *root = &served->root;
 	struct waiter *waiter;
+	int r;
+
+	if (!served->large || until_ns >= root->call.deadline_ns)
+		return runtime_wait(root->rt, root, &waiter, root->call.deadline_ns);
+	r = clock_now_ns() < until_ns ? runtime_wait(root->rt, root, &waiter, until_ns)
+				      : CELL_DEADLINE_EXCEEDED;
+	if (r != CELL_DEADLINE_EXCEEDED)
+		return r;
+	large_give(root->rt, served->large);
+	served->large = 0;
+	return 0;
+}
+
+/* Move items both ways, until the program has ended the call and the caller has them all. */
+static int move_items(struct served *served, struct cell_stream *program)
+{
+	const uint64_t room_until_ns = clock_now_ns() + STREAM_ROOM_NS;
+	struct cell_stream *caller = served->stream;
+	struct call_root *root = &served->root;
+	const unsigned finished = STREAM_DONE | STREAM_AT_END;
 	int r = 0;
 
 	while (r == 0 && (stream_poll(program) & finished) != finished) {
@@ -140,7 +166,7 @@ static int move_items(struct call_root *root, struct cell_stream *caller,
 		else if (can_move(caller, program))
 			r = move_item(caller, program);
 		else
-			r = runtime_wait(root->rt, root, &waiter, root->call.deadline_ns);
+			r = stream_await(served, room_until_ns);
 	}
 	return r;
 }
@@ -156,7 +182,7 @@ static int forward_stream(const struct request *request, struct served *served,
 				 request->message, &request->metadata);
 	if (!program)
 		return no_memory(&served->root.error, "a stream");
-	r = move_items(&served->root, served->stream, program);
+	r = move_items(served, program);
 	return r < 0 ? r : cell_stream_end(program, reply);
 }
 
@@ -175,8 +201,8 @@ static int forward(const struct request *request, struct served *served, void *o
 		r = forward_unary(request, call, reply);
 	/* A large request keeps its room a little longer, while earlier replies are leaving.
 	 */
-	if (r == 0 && reply && served->large && !served->is_one_way)
-		r = large_wait(&served->root, reply->len);
+	if (r == 0 && served->large && !served->is_one_way)
+		r = large_wait(&served->root, reply ? reply->len : served->large);
 	if (r == 0 && reply && reply->len > FRAME_BODY_MAX &&
 	    served->conn->outgoing_bytes > UNREAD_MAX_BYTES)
 		return cell_refuse(

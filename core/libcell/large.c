@@ -30,7 +30,7 @@ void cell_limit_large(struct cell_call *call, size_t bytes)
 	if (!rt)
 		return;
 	rt->large.max = bytes;
-	rt->large.answers_wait = bytes != 0;
+	rt->large.is_automatic = bytes != 0;
 }
 
 static bool fits(const struct runtime *rt, size_t bytes)

@@ -118,7 +118,9 @@ struct runtime {
 	struct {
 		size_t max;             /* bytes in each direction; 0 = whatever comes */
 		size_t in, out;
-		bool answers_wait;      /* the server calls large_wait() for each */
+		/* Each answer waits for room, and a stream gives its request's room back
+		 * at once. Otherwise that is the handlers' job. */
+		bool is_automatic;
 		uint64_t n_sent;        /* answers that have left */
 		struct list starved;    /* connections whose next request has no room */
 		struct list senders;    /* handlers whose answer has none */

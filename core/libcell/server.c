@@ -185,7 +185,7 @@ static void send_reply(struct served *served, const void *out)
 	struct frame frame;
 	int r = 0;
 
-	if (CELL_UNLIKELY(conn->rt->large.answers_wait) && !served->reply_payload)
+	if (CELL_UNLIKELY(conn->rt->large.is_automatic) && !served->reply_payload)
 		r = large_wait(&served->root, type->bound(out));
 	if (conn->is_broken)
 		return;
@@ -248,8 +248,10 @@ static int handle(struct served *served, const void **ret_out)
 			return cell_fail(&root->error, CELL_RESOURCE_EXHAUSTED, "no memory for a stream");
 		/* It may need to hear more of its caller, whose next request must not wait
 		 * for it. */
-		large_give(root->rt, served->large);
-		served->large = 0;
+		if (root->rt->large.is_automatic) {
+			large_give(root->rt, served->large);
+			served->large = 0;
+		}
 	}
 	if (client_streams)
 		in = served->stream;

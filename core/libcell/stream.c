@@ -454,7 +454,7 @@ static int send_typed(struct cell_stream *stream, const struct cell_message_type
 					 stream->method->full_name, runtime_why(r));
 		}
 	}
-	if (CELL_UNLIKELY(rt->large.answers_wait) && !stream->is_client && !stream->send_closed) {
+	if (CELL_UNLIKELY(rt->large.is_automatic) && !stream->is_client && !stream->send_closed) {
 		r = large_wait(stream->root, type->bound(item));
 		if (r < 0) {
 			stream->status = r;

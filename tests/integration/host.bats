@@ -114,6 +114,7 @@ is_one() { [ "$("$1" | wc -l)" -eq 1 ]; }
 @test "large requests of many callers wait until the cell has memory for them" {
 	start "[limits]" "memory = 128M"
 	story large_callers
+	story large_streams
 }
 
 notes_in_flight() {
@@ -129,7 +130,7 @@ notes_in_flight() {
 		callers+=($!)
 	done
 	until_so 30 notes_in_flight 3
-	[ "$(ask count arrived)" -eq 1 ]
+	story only_one_arrives
 	open_gate
 	for caller in "${callers[@]}"; do wait "$caller"; done
 }

@@ -8,6 +8,7 @@ import os
 import signal
 import struct
 import sys
+import time
 from collections import defaultdict
 
 import frames
@@ -140,14 +141,28 @@ async def many_large(caller: Caller) -> None:
     assert {(await other.next(call)).kind for call in calls} == {REPLY}
 
 
+async def only_one_arrives(caller: Caller) -> None:
+    await caller.until("arrived", 1)
+    assert await caller.settled("arrived") == 1
+
+
 async def large_callers(caller: Caller) -> None:
     """The cell has 128M. So it has room for one request of 5 MiB."""
     others = [await connect() for _ in range(4)]
     calls = [other.start("Note", bytes(5 << 20)) for other in others]
-    await caller.until("arrived", 1)
-    assert await caller.settled("arrived") == 1
+    await only_one_arrives(caller)
     open_gate()
     assert {(await other.next(call)).kind for other, call in zip(others, calls)} == {REPLY}
+
+
+async def large_streams(caller: Caller) -> None:
+    """A stream's request takes the room, but an endless stream does not keep it."""
+    body = text("999999 1000") + frames.field(2, bytes(5 << 20))
+    first, second = await connect(), await connect()
+    began = time.monotonic()
+    assert (await first.next(first.start("Many", body))).kind == ITEM
+    assert (await second.next(second.start("Many", body))).kind == ITEM
+    assert time.monotonic() - began >= 2.9
 
 
 async def unread(caller: Caller) -> None:
