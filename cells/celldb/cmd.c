@@ -58,7 +58,13 @@ static const struct opts_option scan_options[] = {
 };
 static const struct opts_option put_options[] = {
 	{ 0, "csv", OPTS_FLAG, offsetof(struct options, csv),
-	  .help = "rows from stdin as CSV, whose first line names columns" },
+	  .help = "rows from stdin as CSV, with a line that names columns" },
+	{ 0, "decimal", OPTS_TEXT, offsetof(struct options, decimal), .value = "point|comma",
+	  .help = "the decimal mark of the CSV (as its numbers show)" },
+	{ 0, "encoding", OPTS_TEXT, offsetof(struct options, encoding), .value = "NAME",
+	  .help = "of stdin, such as windows-1252 (UTF-8 or UTF-16)" },
+	{ 0, "skip", OPTS_LIST, offsetof(struct options, skip), .value = "NAME",
+	  .help = "leave out this column of stdin; may be repeated" },
 	{ 0 },
 };
 static const struct opts_option drop_options[] = {
@@ -101,7 +107,7 @@ static const struct opts_argument put_arguments[] = {
 	TABLE_ARGUMENT,
 	{ "COLUMN=VALUE", .is_optional = true, .repeats = true,
 	  .help = "the columns to set in one row; others keep their value or get their "
-		  "default. Without any, read one JSON object per row from stdin" },
+		  "default. Without any, read rows from stdin: JSON objects, or an array of them" },
 	{ 0 },
 };
 static const struct opts_argument update_arguments[] = {

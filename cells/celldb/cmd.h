@@ -22,6 +22,9 @@ struct options {
 	uint64_t limit; /* UINT64_MAX: it was not given */
 	const char *order;
 	bool csv;
+	const char *decimal;
+	const char *encoding;
+	struct opts_list skip;
 	bool reverse;
 	uint64_t after; /* UINT64_MAX: it was not given */
 	bool force;
@@ -45,7 +48,13 @@ struct db_table {
 
 /* Find the table that the first argument names: NAME or STORE/NAME. */
 int db_table_find(struct db_table *ret, struct command *command);
+/* The table NAME of STORE, or of any store if that is "". */
+int db_table_open(struct db_table *ret, struct command *command, const char *store,
+		  const char *name);
 void db_table_done(struct db_table *table);
+
+/* Fail, as the table has no column NAME. */
+int db_no_column(const struct db_table *table, const char *name);
 
 /* Room for one row, all NULL. Aborts when there is no memory. */
 struct value *db_row_new(const struct db_table *table);
@@ -100,6 +109,8 @@ json_t *db_row_json(const struct db_table *table, const struct value *values);
 /* The way back. Both forms of a number are read. The error names the column. */
 int db_value_from_json(const struct db_table *table, const struct table_column *column,
 		       const json_t *json, struct value *ret);
+/* "NaN", "Infinity" or "-Infinity". False for other text. */
+bool db_real_from_name(const char *text, double *ret);
 /* Every member must be a column. */
 int db_row_from_json(const struct db_table *table, const json_t *json, struct value *values);
 
@@ -109,16 +120,6 @@ int db_row_from_json(const struct db_table *table, const json_t *json, struct va
 /* To stdout: a line with the names of all columns, then lines with values. */
 void db_sheet_begin(const struct db_table *table);
 void db_sheet_write(const struct db_table *table, const struct value *values);
-
-struct db_sheet;
-
-/* The way back, from stdin. *RET is for db_sheet_close(), also after an error. */
-int db_sheet_open(struct db_sheet **ret, const struct db_table *table);
-void db_sheet_close(struct db_sheet *sheet);
-/* The next row; false at the end, with *RET 0, or after an error. */
-bool db_sheet_read(struct db_sheet *sheet, struct value *values, int *ret);
-/* Where the last one began, from 1. */
-uint64_t db_sheet_line(const struct db_sheet *sheet);
 
 /* ---- rows: cmd_row.c, cmd_scan.c, cmd_order.c, cmd_many.c --------------------------------
  */
@@ -144,6 +145,9 @@ struct db_given {
 	bool *has;
 };
 int db_given_read(const struct db_table *table, struct db_given *ret);
+
+/* Numbers for serial columns that are NULL in VALUES. */
+int db_serials_fill(const struct db_table *table, struct value *values);
 
 /* Commit IN, which is about TABLE alone, with an id of its own. */
 int db_commit(const struct db_table *table, struct table_commit_request *in,
@@ -173,6 +177,11 @@ int db_delete(struct command *command, const struct options *options);
 int db_scan(struct command *command, const struct options *options);
 int db_count(struct command *command, const struct options *options);
 int db_watch(struct command *command, const struct options *options);
+
+/* ---- cmd_import.c ---- */
+
+/* Check all rows of stdin, and then write them. */
+int db_import(const struct db_table *table, const struct options *options);
 
 /* ---- cmd_shell.c -------------------------------------------------------------------------
  */

@@ -1,5 +1,5 @@
 /* Values and rows as JSON, both ways. */
-#include "cmd.h"
+#include "cmd_import.h"
 
 #include <cell/cell.h>
 #include <cell/codec.h>
@@ -166,7 +166,7 @@ static int text_from_json(const struct db_table *table, const json_t *json, stru
 	return 0;
 }
 
-static bool real_from_name(const char *text, double *ret)
+bool db_real_from_name(const char *text, double *ret)
 {
 	static const struct {
 		const char *name;
@@ -221,7 +221,8 @@ static int one_from_json(const struct db_table *table, const struct table_column
 	case VALUE_TEXT: return text_from_json(table, json, ret);
 	case VALUE_BYTES: return bytes_from_json(table, column, json, ret);
 	case VALUE_REAL:
-		if (json_is_string(json) && real_from_name(json_string_value(json), &ret->real)) {
+		if (json_is_string(json) &&
+		    db_real_from_name(json_string_value(json), &ret->real)) {
 			ret->kind = VALUE_REAL;
 			return 0;
 		}
@@ -309,8 +310,7 @@ int db_row_from_json(const struct db_table *table, const json_t *json, struct va
 		int column = schema_column_by_name(table->schema, name), r;
 
 		if (column < 0)
-			return command_fail(table->command, CELL_INVALID_ARGUMENT,
-					    "%s has no column '%.60s'", table->info->name, name);
+			return db_extra_column(table, name);
 		r = db_value_from_json(table, table->schema->columns[column].told, member,
 				       &values[column]);
 		if (r < 0)

@@ -1,5 +1,5 @@
 /* Rows one by one: shown, written, deleted. */
-#include "cmd.h"
+#include "cmd_import.h"
 
 #include <cell/cell.h>
 #include <cell/internal/table/row.h>
@@ -12,9 +12,6 @@
 
 /* Rows between two lines of titles. */
 #define ROWS_PER_TABLE 1000
-/* Rows from stdin in one commit, and bytes. */
-#define BATCH_ROWS  256
-#define BATCH_BYTES (1024 * 1024)
 
 /* ---- printing ----------------------------------------------------------------------------- */
 
@@ -265,8 +262,7 @@ int db_given_read(const struct db_table *table, struct db_given *given)
 			return command_fail(table->command, CELL_INVALID_ARGUMENT,
 					    "'%.60s': write COLUMN=VALUE", word);
 		if (column < 0)
-			return command_fail(table->command, CELL_INVALID_ARGUMENT,
-					    "%s has no column '%.60s'", table->info->name, name);
+			return db_no_column(table, name);
 		if (given->has[column])
 			return command_fail(table->command, CELL_INVALID_ARGUMENT,
 					    "column '%s' is given twice", name);
@@ -293,8 +289,7 @@ static bool has_key(const struct db_table *table, const struct db_given *given)
 	return true;
 }
 
-/* Numbers for serial columns that are NULL in VALUES. */
-static int serials_fill(const struct db_table *table, struct value *values)
+int db_serials_fill(const struct db_table *table, struct value *values)
 {
 	for (size_t i = 0; i < table->schema->n_columns; i++) {
 		const struct table_column *told = table->schema->columns[i].told;
@@ -338,7 +333,7 @@ static int put_once(const struct db_table *table, const struct db_given *given, 
 	for (size_t i = 0; i < table->schema->n_columns; i++)
 		if (given->has[i])
 			row[i] = given->values[i];
-	r = *ret_was ? 0 : serials_fill(table, row);
+	r = *ret_was ? 0 : db_serials_fill(table, row);
 	if (r == 0 && *ret_was)
 		r = db_key_encode(table, row, &read.key, &read.n_key);
 	read.version = version;
@@ -382,162 +377,6 @@ static int put_row(const struct db_table *table)
 	return row_show(table, row);
 }
 
-/* ---- cell db put: many rows from stdin ---------------------------------------------------------- */
-
-struct batch {
-	struct table_write writes[BATCH_ROWS];
-	size_t n, bytes;
-	uint64_t done;    /* rows of batches before */
-	uint64_t version; /* of the last commit */
-};
-
-static int batch_commit(const struct db_table *table, struct batch *batch)
-{
-	struct table_commit_request in = { .n_writes = batch->n, .writes = batch->writes };
-	struct table_committed done;
-	int r;
-
-	if (batch->n == 0)
-		return 0;
-	r = db_commit(table, &in, &done);
-	if (r < 0)
-		return r;
-	batch->done += batch->n;
-	batch->version = done.version;
-	batch->n = batch->bytes = 0;
-	return 0;
-}
-
-static int batch_add(const struct db_table *table, struct batch *batch, struct value *values)
-{
-	struct table_write *write = &batch->writes[batch->n];
-	int r = serials_fill(table, values);
-
-	*write = (struct table_write){ .kind = TABLE_WRITE_KIND_PUT };
-	if (r == 0)
-		r = db_row_encode(table, values, &write->row, &write->n_row);
-	if (r < 0)
-		return r;
-	batch->n++;
-	batch->bytes += write->n_row;
-	return 0;
-}
-
-/* The next document of stdin; NULL at the end, with *RET 0, or after an error. */
-static json_t *next_document(const struct db_table *table, uint64_t number, int *ret)
-{
-	FILE *input = command_input(false);
-	json_error_t error;
-	json_t *json;
-	int c;
-
-	*ret = input ? 0 : command_fail(table->command, -ENOMEM, "no memory for stdin");
-	if (!input)
-		return NULL;
-	do
-		c = getc(input);
-	while (c == ' ' || c == '\n' || c == '\t' || c == '\r');
-	if (c == EOF) {
-		if (ferror(input))
-			*ret = command_fail(table->command, -errno, "reading stdin: %s",
-					    strerror(errno));
-		return NULL;
-	}
-	(void)ungetc(c, input);
-	json = json_loadf(input, JSON_DISABLE_EOF_CHECK | JSON_REJECT_DUPLICATES, &error);
-	if (!json)
-		*ret = command_fail(table->command, CELL_INVALID_ARGUMENT,
-				    "row %" PRIu64 " of stdin, line %d of it: %s", number, error.line,
-				    error.text);
-	return json;
-}
-
-/* Rows of stdin: documents, or lines of a sheet. */
-struct source {
-	const struct db_table *table;
-	struct db_sheet *sheet; /* NULL: documents */
-	uint64_t number;        /* of the row that is being read, from 1 */
-};
-
-/* The next row into VALUES; false at the end, with *RET 0, or after an error. */
-static bool source_read(struct source *source, struct value *values, int *ret)
-{
-	json_t *json;
-
-	source->number++;
-	if (source->sheet)
-		return db_sheet_read(source->sheet, values, ret);
-	json = next_document(source->table, source->number, ret);
-	if (json)
-		*ret = db_row_from_json(source->table, json, values);
-	json_decref(json);
-	return json && *ret == 0;
-}
-
-/* R, with the place if what was typed is to blame. */
-static int blame(const struct source *source, int r)
-{
-	struct command *command = source->table->command;
-	struct cell_error err = command->error;
-
-	if (err.code != r)
-		return r;
-	return source->sheet ? command_fail(command, r, "line %" PRIu64 ": %s",
-					    db_sheet_line(source->sheet), err.text)
-			     : command_fail(command, r, "row %" PRIu64 ": %s", source->number,
-					    err.text);
-}
-
-static int put_rows(struct source *source, struct batch *batch)
-{
-	const struct db_table *table = source->table;
-	struct cell_arena_mark mark = cell_mark(table->call);
-	int r = 0;
-
-	for (;;) {
-		struct value *values = db_row_new(table);
-
-		if (source_read(source, values, &r))
-			r = batch_add(table, batch, values);
-		else if (r == 0)
-			return batch_commit(table, batch);
-		if (r < 0)
-			return blame(source, r);
-		if (batch->n < BATCH_ROWS && batch->bytes < BATCH_BYTES)
-			continue;
-		r = batch_commit(table, batch);
-		if (r < 0)
-			return r;
-		cell_rewind(table->call, mark);
-	}
-}
-
-static int put_stdin(const struct db_table *table, bool is_csv)
-{
-	struct batch *batch = cell_arena_calloc(cell_arena(table->call), 1, sizeof *batch);
-	struct source source = { .table = table };
-	int r = 0;
-
-	if (!batch)
-		return command_fail(table->command, -ENOMEM, "no memory for rows");
-	if (is_csv)
-		r = db_sheet_open(&source.sheet, table);
-	r = r < 0 ? blame(&source, r) : put_rows(&source, batch);
-	db_sheet_close(source.sheet);
-	if (r < 0) {
-		command_note(table->command, "%" PRIu64 " row%s written before", batch->done,
-			     batch->done == 1 ? " was" : "s were");
-		return r;
-	}
-	if (table->command->is_json)
-		return command_json(table->command,
-				    json_pack("{s:I, s:I}", "rows", (json_int_t)batch->done,
-					      "version", (json_int_t)batch->version));
-	command_note(table->command, "%" PRIu64 " row%s written", batch->done,
-		     batch->done == 1 ? "" : "s");
-	return 0;
-}
-
 int db_put(struct command *command, const struct options *options)
 {
 	struct db_table table;
@@ -550,10 +389,18 @@ int db_put(struct command *command, const struct options *options)
 	if (command->opts.n_args > 1 && options->csv)
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "--csv takes rows from stdin, not COLUMN=VALUE");
+	if (command->opts.n_args > 1 && (options->encoding || options->skip.n))
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "--encoding and --skip are for rows from stdin");
+	if (options->decimal && !options->csv)
+		return command_fail(command, CELL_INVALID_ARGUMENT, "--decimal needs --csv");
+	if (options->decimal && !db_decimal_mark(options->decimal))
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "--decimal is point or comma, not '%.60s'", options->decimal);
 	r = db_table_find(&table, command);
 	if (r < 0)
 		return r;
-	r = command->opts.n_args > 1 ? put_row(&table) : put_stdin(&table, options->csv);
+	r = command->opts.n_args > 1 ? put_row(&table) : db_import(&table, options);
 	db_table_done(&table);
 	return r;
 }

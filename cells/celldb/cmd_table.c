@@ -2,6 +2,7 @@
 #include "cmd.h"
 
 #include <cell/cell.h>
+#include <cell/internal/guess.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -27,18 +28,14 @@ static int schema_make(struct db_table *table, const struct table_table *told)
 		     : 0;
 }
 
-int db_table_find(struct db_table *ret, struct command *command)
+int db_table_open(struct db_table *ret, struct command *command, const char *store,
+		  const char *name)
 {
-	const char *typed = command_arg(command, 0), *slash = strchr(typed, '/');
-	struct cell_call *call = db_call(command, false);
-	struct celldb_table_name name = { .store = "", .name = slash ? slash + 1 : typed };
-	struct db_table table = { .command = command, .call = call };
+	struct db_table table = { .command = command, .call = db_call(command, false) };
+	struct celldb_table_name in = { .store = store, .name = name };
 	struct celldb_table_description found;
-	int r;
+	int r = celldb_admin_describe_table(table.call, &in, &found);
 
-	if (slash)
-		name.store = cell_arena_strndup(cell_arena(call), typed, (size_t)(slash - typed));
-	r = name.store ? celldb_admin_describe_table(call, &name, &found) : -ENOMEM;
 	if (r < 0)
 		return r;
 	if (!found.info || !found.table)
@@ -49,6 +46,30 @@ int db_table_find(struct db_table *ret, struct command *command)
 	if (r == 0)
 		*ret = table;
 	return r;
+}
+
+int db_table_find(struct db_table *ret, struct command *command)
+{
+	const char *typed = command_arg(command, 0), *slash = strchr(typed, '/');
+	const char *store = cell_arena_strndup(cell_arena(command_call(command)), typed,
+					       slash ? (size_t)(slash - typed) : 0);
+
+	return store ? db_table_open(ret, command, store, slash ? slash + 1 : typed) : -ENOMEM;
+}
+
+int db_no_column(const struct db_table *table, const char *name)
+{
+	struct guess guess = { .word = name };
+
+	for (size_t i = 0; i < table->schema->n_columns; i++)
+		guess_try(&guess, table->schema->columns[i].told->name);
+	if (guess.best)
+		return command_fail(table->command, CELL_INVALID_ARGUMENT,
+				    "%s has no column '%.60s'; did you mean '%s'?",
+				    table->info->name, name, guess.best);
+	return command_fail(table->command, CELL_INVALID_ARGUMENT,
+			    "%s has no column '%.60s' (see: cell db describe %s)",
+			    table->info->name, name, command_arg(table->command, 0));
 }
 
 void db_table_done(struct db_table *table)

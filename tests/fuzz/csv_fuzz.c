@@ -8,11 +8,31 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-#define MUST(condition)           \
-	do {                      \
-		if (!(condition)) \
-			abort();  \
+#define MUST(condition)                                                                      \
+	do {                                                                                 \
+		if (!(condition))                                                            \
+			abort();                                                             \
 	} while (0)
+
+static bool is_name(void *userdata, struct csv_field field)
+{
+	(void)userdata;
+	return field.len == 2;
+}
+
+/* What it makes of a number, strtod() reads whole. */
+static void number_check(const struct csv_field *field)
+{
+	char *plain = malloc(field->len + 2), *end;
+
+	MUST(plain != NULL);
+	if (csv_number(plain, field->text, csv_number_mark(field->text) == ',' ? ',' : '.',
+		       field->len % 2)) {
+		(void)strtod(plain, &end);
+		MUST(*end == '\0');
+	}
+	free(plain);
+}
 
 static void write_row(FILE *file, const struct csv *csv)
 {
@@ -20,6 +40,7 @@ static void write_row(FILE *file, const struct csv *csv)
 		const struct csv_field *field = &csv->fields[i];
 
 		MUST(field->text[field->len] == '\0' && strlen(field->text) == field->len);
+		number_check(field);
 		if (i)
 			(void)fputc(',', file);
 		csv_write(file, field->text, field->len, field->is_quoted);
@@ -38,13 +59,16 @@ static bool is_same(const struct csv *a, const struct csv *b)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	FILE *in = fmemopen((void *)(uintptr_t)data, size, "r"), *file;
+	struct csv_header header;
 	struct csv csv, again;
 	size_t len = 0;
 	char *text = NULL;
 
 	if (!in)
 		return 0; /* nothing in it */
-	csv_init(&csv, in);
+	header = csv_header_find((const char *)data, size, is_name, NULL);
+	MUST(header.offset <= size && header.separator != '\0');
+	csv_init(&csv, in, header.separator);
 	while (csv_read(&csv) == CSV_ROW) {
 		file = open_memstream(&text, &len);
 		MUST(file != NULL);
@@ -52,7 +76,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		fclose(file);
 		file = fmemopen(text, len, "r");
 		MUST(file != NULL);
-		csv_init(&again, file);
+		csv_init(&again, file, ',');
 		MUST(csv_read(&again) == CSV_ROW && is_same(&csv, &again));
 		MUST(csv_read(&again) == CSV_END);
 		csv_deinit(&again);

@@ -131,12 +131,12 @@ said() {
 	run cell db put thing <<<'{"name": "a", "weight": true}'
 	[ "$status" -eq 2 ]
 	[[ $output == *"row 1: column 'weight': expected a whole number"* ]]
-	run cell db put thing <<<'{"name": "a"} {"name": "b", "tags": [1]}'
+	run cell db put thing <<<'{"name": "a", "weight": 1, "colour": "RED", "mark": "AAAAAA==", "big": 0, "ratio": 0} {"tags": [1]}'
 	[ "$status" -eq 2 ]
 	[[ $output == *"row 2: column 'tags': expected a string"* ]]
 	run cell db put thing <<<'{"name": "a"'
 	[ "$status" -eq 2 ]
-	[[ $output == *"row 1 of stdin, line 2 of it: "* ]]
+	[[ $output == *"line 1, row 1: "*", in line 2 of the row"* ]]
 	[ "$(cell db count thing)" -eq 0 ]
 }
 
@@ -210,13 +210,13 @@ said() {
 	[ "$(cell db scan place | grep -c '^city')" -eq 3 ]
 	# As Windows saves them.
 	[ "$(sed 's/$/\r/' rows | iconv -t UTF-16 | cell db put place --json | jq -c .rows)" = 2500 ]
-	# A row that is wrong: what went before in whole commits stays.
-	head -300 rows | sed '290s/w290/w\\u0000/' >bad
+	# A row that is wrong: nothing is written, though it comes after a commit's worth.
+	sed '2490s/w2490/w\\u0000/' rows >bad
 	sed -i 's/"x"/"y"/' bad
 	run cell db put place <bad
 	[ "$status" -eq 2 ]
-	[[ $output == *"256 rows were written before"* ]]
-	[ "$(cell db count place --prefix y)" -eq 256 ]
+	[[ $output == *"nothing was written"*"line 2490, row 2490: "* ]]
+	[ "$(cell db count place --prefix y)" -eq 0 ]
 }
 
 @test "watching begins anywhere, and goes on when the database is killed" {

@@ -119,13 +119,15 @@ said() {
 	pet '"NULL"' 2 good=false note='"NULL"'
 	pet "=HYPERLINK(\"http://x\")" 3 note="'=1+1"
 	pet "O'Brien" 4 note=-5
-	pet "'t" 5 note=@x
+	pet "'t" 5 note=@x price=1.299
+	pet ' spaces ' 6 note=' '
+	cell -q db put pet <<<'{"name": "n", "weight": 0, "kind": "CAT", "mark": "AAA=", "price": "-Infinity"}'
 	cell db scan pet --json >before
 	cell db scan pet --csv >pets.csv
 	[ "$(head -1 pets.csv)" = 'id,name,note,weight,kind,good,price,mark,toys,owner,twice' ]
 	grep -qF ',"a ""b"", c",,-3,DOG,true,0.5,0x0000,"[""x"",""y,z""]",4,-6' pets.csv
 	cell -q db delete pet --where true
-	[ "$(cell db put pet --csv --json <pets.csv | jq .rows)" -eq 7 ]
+	[ "$(cell db put pet --csv --json <pets.csv | jq .rows)" -eq 9 ]
 	cell db scan pet --json | cmp - before
 }
 
@@ -142,7 +144,7 @@ said() {
 
 @test "CSV is read as spreadsheets write it" {
 	# A byte-order mark, semicolons, CRLF, rows without anything, TRUE.
-	printf '\xef\xbb\xbfname;weight;kind;mark;good;note\r\n\r\na;1;CAT;0x0000;TRUE;\r\n;;;;;\r\n"b;c";2;DOG;0x0000;FALSE;"x\r\ny"\r\n\r\n' |
+	printf '\xef\xbb\xbfname;weight;kind;mark;good;note\r\n\r\na;1;Cat;0x0000;TRUE;\r\n;;;;;\r\n"b;c";2;DOG;0x0000;FALSE;"x\r\ny"\r\n\r\n' |
 		cell -q db put pet --csv
 	[ "$(cell db scan pet --json | jq -c '[.name, .weight, .kind, .good, .note]')" = \
 		'["a",1,"CAT",true,null]
@@ -161,9 +163,9 @@ said() {
 		run cell db put owner --csv <wrong.csv
 		[ "$status" -eq 2 ] && [[ $output == *"$2"* ]] || { echo "$status: $output"; return 1; }
 	}
-	wrong 'id,nme\n1,a\n' "line 1: the first line names columns, and owner has no 'nme'"
+	wrong 'id,nme\n1,a\n' "line 1: the header: owner has no column 'nme'; did you mean 'name'?"
 	wrong 'id,id\n1,a\n' "line 1: column 'id' appears twice"
-	wrong 'id,name\n\n1,a\n2,b,c\n' 'line 4: 3 fields, and the first line has 2'
+	wrong 'id,name\n\n1,a\n2,b,c\n' 'line 4: 3 fields, and the header has 2'
 	wrong 'id,name\n1,a\nx,"b\n"\n' "line 3: column 'id': 'x' is not a number"
 	wrong 'id,name\n1,"a\n' 'line 2: a quote is not closed'
 	wrong 'id,name\n1,"a"b\n' 'line 2: unexpected text after a closing quote'

@@ -1,0 +1,370 @@
+/* cell db put: check all rows of stdin, and then write them. */
+#include "cmd_import.h"
+
+#include <cell/cell.h>
+#include <cell/defaults.h>
+#include <cell/internal/table/row.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Rows in one commit, and bytes. Other writers wait for it. */
+#define BATCH_ROWS  2048
+#define BATCH_BYTES (1024 * 1024)
+/* The same for rows that need later ones, and so must share a commit. */
+#define WHOLE_ROWS  100000
+#define WHOLE_BYTES (12 * 1024 * 1024)
+/* A message has the row, the table's name and the commit's id. */
+#define ROW_BYTES_MAX (CELL_MESSAGE_MAX_BYTES - 512)
+
+struct import {
+	const struct db_table *table;
+	const struct options *options;
+	FILE *file;
+	struct db_sheet *sheet; /* NULL: the rows are JSON */
+	struct db_documents documents;
+	struct db_check *check;
+	struct db_place place; /* of the last row that was read */
+	/* What the check has found. */
+	uint64_t n_rows, n_bytes, n_lacking; /* the last: rows without their serial number */
+	struct db_findings findings;
+	/* The next commit. */
+	struct table_write *writes;
+	size_t n_writes, max_writes, bytes, max_bytes;
+	uint64_t first_line;
+	/* Those before it. */
+	uint64_t n_written, version;
+};
+
+static const char *plural(uint64_t n)
+{
+	return n == 1 ? "" : "s";
+}
+
+/* ---- reading ---- */
+
+int db_extra_column(const struct db_table *table, const char *name)
+{
+	char quote = strchr(name, '\'') ? '"' : '\'';
+
+	command_note(table->command, "to leave a column out, add: --skip %c%s%c", quote, name,
+		     quote);
+	return db_no_column(table, name);
+}
+
+static int rows_rewind(struct import *import)
+{
+	import->place = (struct db_place){ 0 };
+	if (import->sheet)
+		return db_sheet_rewind(import->sheet);
+	import->documents = (struct db_documents){ .table = import->table,
+						   .skip = &import->options->skip,
+						   .file = import->file };
+	return fseeko(import->file, 0, SEEK_SET) < 0 ? db_scratch_fail(import->table->command)
+						     : 0;
+}
+
+/* The next row, in the table's call, or DB_SOURCE_END. */
+static int row_read(struct import *import, struct value **ret_values)
+{
+	int r;
+
+	*ret_values = db_row_new(import->table);
+	import->place.row++;
+	if (!import->sheet)
+		return db_documents_read(&import->documents, *ret_values,
+					 &import->place.line);
+	r = db_sheet_read(import->sheet, *ret_values);
+	import->place.line = db_sheet_line(import->sheet);
+	return r;
+}
+
+/* Read on up to the row at PLACE. */
+static int row_seek(struct import *import, struct db_place place, struct value **ret_values)
+{
+	struct cell_arena_mark mark = cell_mark(import->table->call);
+	int r = import->place.row >= place.row ? rows_rewind(import) : 0;
+
+	while (r == 0 && (r = row_read(import, ret_values)) == 0 &&
+	       import->place.row < place.row)
+		cell_rewind(import->table->call, mark);
+	return r > 0 ? -EIO : r;
+}
+
+/* One line of JSON may have many rows. Lives in the table's call. */
+static const char *place_text(const struct import *import, struct db_place place)
+{
+	struct cell_arena *arena = cell_arena(import->table->call);
+	const char *text =
+		import->sheet ? cell_arena_printf(arena, "line %" PRIu64, place.line)
+			      : cell_arena_printf(arena, "line %" PRIu64 ", row %" PRIu64,
+						  place.line, place.row);
+
+	return text ? text : "a row";
+}
+
+/* R, with PLACE if what was typed is to blame. */
+static int blame(const struct import *import, struct db_place place, int r)
+{
+	struct cell_error *err = &import->table->command->error;
+
+	return err->code == r && r <= CELL_CANCELLED
+		       ? cell_wrap(err, r, "%s", place_text(import, place))
+		       : r;
+}
+
+/* ---- checking ---- */
+
+static int row_check(struct import *import, const struct value *values)
+{
+	const struct db_table *table = import->table;
+	const uint8_t *bytes;
+	size_t len;
+	int r = db_row_encode(table, values, &bytes, &len);
+
+	if (r < 0)
+		return r;
+	if (len > ROW_BYTES_MAX)
+		return command_fail(table->command, CELL_INVALID_ARGUMENT,
+				    "the row has %zu bytes, limit %u", len, ROW_BYTES_MAX);
+	import->n_rows++;
+	import->n_bytes += len;
+	import->n_lacking += db_lacks_serial(table, values);
+	return db_check_row(import->check, import->place, values);
+}
+
+/* "line 7: id 3 is also in line 2", in the table's call. */
+static int finding_text(struct import *import, const struct db_finding *finding,
+			const char **ret_text)
+{
+	const struct schema *schema = import->table->schema;
+	const struct schema_key *key = &schema->keys[finding->claim.key];
+	struct cell_arena *arena = cell_arena(import->table->call);
+	struct value *values;
+	int r = row_seek(import, finding->claim.place, &values);
+
+	if (r < 0)
+		return r;
+	*ret_text = cell_arena_printf(arena, "%s: %s is also in %s",
+				      place_text(import, finding->claim.place),
+				      key->n ? row_key_print(schema, key, values, arena)
+					     : "the table's one row",
+				      place_text(import, finding->other));
+	return *ret_text ? 0 : -ENOMEM;
+}
+
+/* Rows are lost here, so even -q does not hide it. */
+static int repeats_tell(struct import *import)
+{
+	const struct db_findings *findings = &import->findings;
+	struct command *command = import->table->command;
+
+	for (size_t i = 0; i < findings->n_repeats && i < DB_REPEATS_MAX; i++) {
+		const char *text;
+		int r = finding_text(import, &findings->repeats[i], &text);
+
+		if (r < 0)
+			return r;
+		out_print(&command->err, OUT_PLAIN, "%s: %s", command->name, text);
+		(void)fputc('\n', command->err.file);
+	}
+	if (findings->n_repeats)
+		(void)fprintf(command->err.file,
+			      "%s: %" PRIu64
+			      " row%s the key of an earlier one; the last row with "
+			      "a key wins\n",
+			      command->name, findings->n_repeats,
+			      findings->n_repeats == 1 ? " has" : "s have");
+	return 0;
+}
+
+static int findings_tell(struct import *import)
+{
+	const struct db_findings *findings = &import->findings;
+	const struct db_claim *unmet = &findings->unmet.claim, *late = &findings->late.claim;
+	struct command *command = import->table->command;
+	struct value *values;
+	const char *text;
+	int r;
+
+	if (findings->clash.claim.place.row) {
+		r = finding_text(import, &findings->clash, &text);
+		return r < 0 ? r
+			     : command_fail(command, CELL_ALREADY_EXISTS,
+					    "%s, and must be unique", text);
+	}
+	if (unmet->place.row) {
+		r = row_seek(import, unmet->place, &values);
+		return r < 0 ? r
+			     : blame(import, unmet->place,
+				     db_check_unmet(import->check, unmet, values));
+	}
+	if (late->place.row && (import->n_rows > WHOLE_ROWS || import->n_bytes > WHOLE_BYTES))
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"%s: this row needs the one in %s; put that first, as the file "
+			"is too large for one commit",
+			place_text(import, late->place),
+			place_text(import, findings->late.other));
+	return repeats_tell(import);
+}
+
+static int rows_check(struct import *import)
+{
+	struct cell_arena_mark mark = cell_mark(import->table->call);
+	struct value *values;
+	int r = rows_rewind(import);
+
+	while (r == 0) {
+		cell_rewind(import->table->call, mark);
+		r = row_read(import, &values);
+		r = r ? r : row_check(import, values);
+	}
+	if (r < 0)
+		return blame(import, import->place, r);
+	if (import->sheet)
+		db_sheet_tell(import->sheet);
+	r = db_check_end(import->check, &import->findings);
+	return r < 0 ? r : findings_tell(import);
+}
+
+/* ---- writing ---- */
+
+/* After the check, only another writer or a fault of celldb makes this fail. */
+static int batch_commit(struct import *import)
+{
+	struct table_commit_request in = { .n_writes = import->n_writes,
+					   .writes = import->writes };
+	struct table_committed done;
+	int r = in.n_writes ? db_commit(import->table, &in, &done) : 0;
+
+	if (r < 0)
+		command_note(import->table->command,
+			     "the commit of %zu row%s from line %" PRIu64 " on has failed",
+			     in.n_writes, plural(in.n_writes), import->first_line);
+	if (r < 0 || !in.n_writes)
+		return r;
+	import->n_written += in.n_writes;
+	import->version = done.version;
+	for (size_t i = 0; i < in.n_writes; i++)
+		free((void *)import->writes[i].row);
+	import->n_writes = import->bytes = 0;
+	return 0;
+}
+
+static int batch_add(struct import *import, struct value *values)
+{
+	const struct schema *schema = import->table->schema;
+	int r = db_serials_fill(import->table, values);
+	size_t bound = row_bound(schema, values), len;
+	uint8_t *row;
+
+	if (r == 0 && (import->n_writes == import->max_writes ||
+		       import->bytes + bound > import->max_bytes))
+		r = batch_commit(import);
+	if (r < 0)
+		return r;
+	row = malloc(bound + 1);
+	if (!row)
+		return command_fail(import->table->command, -ENOMEM, "no memory for a row");
+	len = (size_t)(row_encode(schema, values, row) - row);
+	if (!import->n_writes)
+		import->first_line = import->place.line;
+	import->writes[import->n_writes++] = (struct table_write){
+		.kind = TABLE_WRITE_KIND_PUT, .row = row, .n_row = len
+	};
+	import->bytes += len;
+	return 0;
+}
+
+/* Write the rows that lack a serial number, or all others. */
+static int rows_write_some(struct import *import, bool lack_serial)
+{
+	struct cell_arena_mark mark = cell_mark(import->table->call);
+	struct value *values;
+	int r = rows_rewind(import);
+
+	while (r == 0) {
+		cell_rewind(import->table->call, mark);
+		r = row_read(import, &values);
+		if (r == 0 && db_lacks_serial(import->table, values) == lack_serial)
+			r = batch_add(import, values);
+	}
+	return r < 0 ? r : batch_commit(import);
+}
+
+static int rows_write(struct import *import)
+{
+	bool is_whole = import->findings.late.claim.place.row != 0;
+	int r = 0;
+
+	import->max_writes = is_whole ? WHOLE_ROWS : BATCH_ROWS;
+	import->max_bytes = is_whole ? SIZE_MAX : BATCH_BYTES;
+	import->writes = calloc(import->max_writes, sizeof *import->writes);
+	if (!import->writes)
+		return command_fail(import->table->command, -ENOMEM, "no memory for rows");
+	/* New numbers come last: celldb gives out none that a stored row has. */
+	if (import->n_lacking < import->n_rows)
+		r = rows_write_some(import, false);
+	return r == 0 && import->n_lacking ? rows_write_some(import, true) : r;
+}
+
+/* ---- the command ---- */
+
+static int import_open(struct import *import)
+{
+	const struct options *options = import->options;
+	const struct db_table *table = import->table;
+	int r = db_scratch_open(table->command, &import->file);
+
+	r = r ? r
+	      : db_stdin_copy(table->command, options->encoding, options->csv, import->file);
+	r = r ? r : db_check_open(&import->check, table);
+	if (r < 0 || !options->csv)
+		return r;
+	r = db_sheet_open(&import->sheet, table, import->file, options);
+	if (r == 0 || !import->sheet)
+		return r;
+	return blame(import, (struct db_place){ .line = db_sheet_line(import->sheet) }, r);
+}
+
+static void import_close(struct import *import)
+{
+	for (size_t i = 0; i < import->n_writes; i++)
+		free((void *)import->writes[i].row);
+	free(import->writes);
+	db_check_close(import->check);
+	db_sheet_close(import->sheet);
+	if (import->file)
+		(void)fclose(import->file);
+}
+
+int db_import(const struct db_table *table, const struct options *options)
+{
+	cell_cleanup(import_close) struct import import = { .table = table,
+							    .options = options };
+	struct command *command = table->command;
+	int r = import_open(&import);
+
+	r = r ? r : rows_check(&import);
+	if (r < 0) {
+		command_note(command, "nothing was written");
+		return r;
+	}
+	r = rows_write(&import);
+	if (r < 0) {
+		command_note(command, "%" PRIu64 " row%s written before", import.n_written,
+			     import.n_written == 1 ? " was" : "s were");
+		return r;
+	}
+	if (command->is_json)
+		return command_json(command,
+				    json_pack("{s:I, s:I, s:I}", "rows",
+					      (json_int_t)import.n_written, "version",
+					      (json_int_t)import.version, "repeated",
+					      (json_int_t)import.findings.n_repeats));
+	command_note(command, "%" PRIu64 " row%s written", import.n_written,
+		     plural(import.n_written));
+	return 0;
+}

@@ -1,0 +1,120 @@
+/*
+ * cell db put, with rows from stdin. Stdin is copied to a temporary file, and read from there
+ * twice: once to check every row, and once to write them. Memory does not grow with the rows.
+ */
+#pragma once
+
+#include "cmd.h"
+
+#include <stdio.h>
+
+/* ---- cmd_import_file.c: temporary files ---- */
+
+/* A file without a name, for the caller to close. */
+int db_scratch_open(struct command *command, FILE **ret);
+/* Fail with errno, as reading or writing such a file has failed. */
+int db_scratch_fail(struct command *command);
+
+/* Copy all of stdin to TO, as UTF-8. ENCODING may be NULL. */
+int db_stdin_copy(struct command *command, const char *encoding, bool keeps_ends, FILE *to);
+/* Fail, and name the option that helps. */
+int db_not_utf8(struct command *command);
+
+/* ---- rows from that copy ---- */
+
+struct db_place {
+	uint64_t line; /* where the row begins, from 1 */
+	uint64_t row;  /* from 1 */
+};
+
+enum { DB_SOURCE_END = 1 };
+
+/* cmd_import.c: fail, as the input has a column NAME that the table lacks. */
+int db_extra_column(const struct db_table *table, const char *name);
+
+/* cmd_import_json.c. Zero it but for the table, SKIP and the file, which is at its start. */
+struct db_documents {
+	const struct db_table *table;
+	const struct opts_list *skip;
+	FILE *file;
+	uint64_t newlines, row_bytes;
+	bool is_in_array;
+};
+
+/* The next row into VALUES, or DB_SOURCE_END. *RET_LINE is also set after an error. */
+int db_documents_read(struct db_documents *documents, struct value *values,
+		      uint64_t *ret_line);
+
+/* cmd_import_csv.c */
+struct db_sheet;
+
+/* '.' or ',' for a value of --decimal; 0 if it is neither. */
+char db_decimal_mark(const char *word);
+
+/*
+ * Find the header of FILE, and its decimal mark unless OPTIONS say it. *RET is for
+ * db_sheet_close(), also after an error.
+ */
+int db_sheet_open(struct db_sheet **ret, const struct db_table *table, FILE *file,
+		  const struct options *options);
+void db_sheet_close(struct db_sheet *sheet);
+/* Back to the first row. */
+int db_sheet_rewind(struct db_sheet *sheet);
+/* The next row into VALUES, or DB_SOURCE_END. */
+int db_sheet_read(struct db_sheet *sheet, struct value *values);
+/* Where the last row or the header began. */
+uint64_t db_sheet_line(const struct db_sheet *sheet);
+/* After all rows were read: tell the user what was skipped or inferred. */
+void db_sheet_tell(const struct db_sheet *sheet);
+
+/* ---- cmd_import_keys.c: the keys of all rows, in a temporary file ---- */
+
+#define DB_DIGEST_SIZE 16
+/* Rows with an equal key that are named one by one. */
+#define DB_REPEATS_MAX 5
+
+/* A row has a key, or needs another row of the file that has it. */
+struct db_claim {
+	uint8_t digest[DB_DIGEST_SIZE]; /* of the key's number and its values */
+	uint64_t owner;                 /* the same for rows with one primary key */
+	struct db_place place;
+	uint32_t key;
+	uint32_t is_need;
+};
+
+/* A claim, and the place of another row. It is unset while its row is 0. */
+struct db_finding {
+	struct db_claim claim;
+	struct db_place other;
+};
+
+/* Of each kind, what comes first in the file. */
+struct db_findings {
+	uint64_t n_repeats; /* rows that have the primary key of an earlier one */
+	struct db_finding repeats[DB_REPEATS_MAX];
+	struct db_finding clash; /* two rows with one value of a unique index */
+	struct db_finding unmet; /* a need that no row meets */
+	struct db_finding late;  /* one that only a later row meets */
+};
+
+/* Compare the N claims in FILE, which are in the order of their rows. 0 or -errno. */
+int db_claims_compare(FILE *file, uint64_t n, struct db_findings *ret);
+
+/* ---- cmd_import_check.c: what celldb would refuse ---- */
+
+struct db_check;
+
+/* *RET is for db_check_close(), also after an error. */
+int db_check_open(struct db_check **ret, const struct db_table *table);
+void db_check_close(struct db_check *check);
+
+/* Check the row at PLACE by itself, and against the rows that are stored. */
+int db_check_row(struct db_check *check, struct db_place place, const struct value *values);
+/* After the last row: check the rows against each other. */
+int db_check_end(struct db_check *check, struct db_findings *ret);
+/* Fail with the reason why the row VALUES needs what UNMET says. */
+int db_check_unmet(struct db_check *check, const struct db_claim *unmet,
+		   const struct value *values);
+
+/* Whether celldb must give the row a serial number. */
+bool db_lacks_serial(const struct db_table *table, const struct value *values);
