@@ -136,6 +136,21 @@ char *key_text(char out[IDENTITY_TEXT_SIZE], const uint8_t *key, size_t len)
 	return out;
 }
 
+void cmd_warn(struct command *command, bool with_names)
+{
+	struct cell_call *call = command_call(command);
+	struct cell_error kept = *cell_error(call);
+	struct dht_warning_list list;
+
+	if (dht_doctor_warnings(call, &list) == 0) {
+		if (*list.clock)
+			command_note(command, "%s", list.clock);
+		for (size_t i = 0; with_names && i < list.n_names; i++)
+			command_note(command, "%s", list.names[i]);
+	}
+	*cell_error_slot(call) = kept;
+}
+
 int main(int argc, char **argv)
 {
 	const struct opts_command *commands[N_VERBS + 1] = { 0 };
@@ -154,6 +169,7 @@ int main(int argc, char **argv)
 				   .expected = NOT_GIVEN };
 	struct command command;
 	cmd_fn *run = cmd_stats;
+	int err;
 
 	for (size_t i = 0; i < N_VERBS; i++)
 		commands[i] = &verbs[i].table;
@@ -161,5 +177,10 @@ int main(int argc, char **argv)
 		return command.exit_code;
 	if (command.opts.parent)
 		run = ((const struct verb *)command.opts.command)->run;
-	return command_end(&command, run(&command, &options));
+	err = run(&command, &options);
+	/* A wrong clock can spoil a result, and can hide a value. */
+	if (command.call && (err == 0 || err == CELL_NOT_FOUND))
+		cmd_warn(&command,
+			 run == cmd_stats || run == cmd_peers || run == cmd_bootstrap);
+	return command_end(&command, err);
 }

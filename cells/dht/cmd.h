@@ -27,6 +27,9 @@ typedef int cmd_fn(struct command *command, const struct options *options);
 cmd_fn cmd_put, cmd_get, cmd_delete, cmd_watch, cmd_announce, cmd_find;
 cmd_fn cmd_stats, cmd_peers, cmd_bootstrap, cmd_leave, cmd_ping;
 
+/* Print the cell's warnings to stderr: about its clock, and WITH_NAMES about host names. */
+void cmd_warn(struct command *command, bool with_names);
+
 /*
  * An id or a hash in hex, a key as "ed25519:…". Both return OUT: "" if the length is
  * wrong.

@@ -244,6 +244,8 @@ int cmd_watch(struct command *command, const struct options *options)
 	while (!err && (!options->limit || n < options->limit) &&
 	       (value = dht_watch_next(&changes))) {
 		err = change_print(command, value);
+		if (value->absent)
+			cmd_warn(command, false);
 		n++;
 	}
 	end = dht_watch_end(&changes);
@@ -272,6 +274,7 @@ int cmd_announce(struct command *command, const struct options *options)
 			printf("announced on %u node%s\n", stored->copies,
 			       stored->copies == 1 ? "" : "s");
 		err = line_end(command);
+		cmd_warn(command, false);
 	}
 	end = dht_announce_end(&reports);
 	return err ? err : end;

@@ -3,6 +3,7 @@
 #include "membership.h"
 #include "store.h"
 #include "udp.h"
+#include "warning.h"
 
 #include "core.cell.h"
 
@@ -54,11 +55,14 @@ static bool is_cut_off(const struct dht *dht)
 static void health_tell(struct dht *dht)
 {
 	const char *trouble = store_trouble(dht->store)->text;
+	char text[WARNING_SIZE];
 
 	if (!*trouble)
 		trouble = dht->deaf.text;
 	if (!*trouble && is_cut_off(dht))
 		trouble = "no peer of the DHT answers (see: cell dht peers)";
+	if (!*trouble && dht->kad.skew.is_wrong)
+		trouble = warning_of_clock(text, &dht->kad);
 	if (strcmp(trouble, dht->trouble) == 0)
 		return;
 	(void)snprintf(dht->trouble, sizeof dht->trouble, "%s", trouble);

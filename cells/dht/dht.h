@@ -9,12 +9,14 @@
 #include <cell/internal/condition.h>
 #include <ev.h>
 
+struct dht_doctor_handlers;
 struct dht_handlers;
 struct cell_macro_provider;
 struct store;
 struct udp;
 
 extern const struct dht_handlers dht_handlers;
+extern const struct dht_doctor_handlers dht_doctor_handlers;
 extern const struct cell_macro_provider dht_macros;
 
 struct dht {

@@ -12,6 +12,7 @@ int main(void)
 	int err = dht_open(&dht, call);
 
 	err = err ? err : cell_serve(call, &dht_service, &dht_handlers, &dht);
+	err = err ? err : cell_serve(call, &dht_doctor_service, &dht_doctor_handlers, &dht);
 	err = err ? err : cell_provide_macros(call, &dht_macros, NULL);
 	err = err ? err : cell_loop_run(call);
 	dht_stop(&dht);

@@ -4,6 +4,7 @@
 #include "membership.h"
 #include "store.h"
 #include "udp.h"
+#include "warning.h"
 
 #include <cell/internal/address.h>
 #include <cell/internal/memory.h>
@@ -157,3 +158,14 @@ const struct dht_handlers dht_handlers = {
 	.peers = peers,
 	.stats = stats,
 };
+
+static int warnings(struct cell_call *call, void *self, struct dht_warning_list *out)
+{
+	struct dht *dht = self;
+	char text[WARNING_SIZE];
+
+	out->clock = cell_arena_strdup(cell_arena(call), warning_of_clock(text, &dht->kad));
+	return out->clock ? 0 : no_memory(cell_error_slot(call), "the warnings");
+}
+
+const struct dht_doctor_handlers dht_doctor_handlers = { .warnings = warnings };

@@ -1,6 +1,8 @@
 /* Put, Get, Delete and Watch. */
 #include "rpc.h"
 
+#include "warning.h"
+
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
 #include <sodium.h>
@@ -102,6 +104,8 @@ static int conflict_tell(struct cell_call *call, const struct kad_put *put)
 
 static int result_tell(struct cell_call *call, const struct kad_put *put)
 {
+	char text[WARNING_SIZE];
+
 	switch (put->result) {
 	case KAD_PUT_DONE: return 0;
 	case KAD_PUT_ABSENT: return cell_refuse(call, CELL_NOT_FOUND, "not found");
@@ -110,13 +114,12 @@ static int result_tell(struct cell_call *call, const struct kad_put *put)
 		return cell_refuse(
 			call, CELL_UNAVAILABLE,
 			"only %u of %u nodes have confirmed it; get the value to see "
-			"which version has won",
-			put->copies, put->search->n_holders);
+			"which version has won%s",
+			put->copies, put->search->n_holders,
+			put->n_refused ? "; is this machine's clock right?" : "");
 	case KAD_PUT_FULL:
 		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no node has room for it");
-	default:
-		return cell_refuse(call, CELL_UNAVAILABLE,
-				   "no node has stored it; is this machine's clock right?");
+	default: return cell_refuse(call, CELL_UNAVAILABLE, "%s", warning_of_put(text, put));
 	}
 }
 

@@ -127,7 +127,8 @@ static enum kad_agreement on_agree(struct kad_io *io, const uint8_t peer[KAD_KEY
 
 static struct kad_node *enter(struct net_node *node)
 {
-	kad_node_set_time(&node->kad, node->net->now_us, net_wall_ms(node->net));
+	kad_node_set_time(&node->kad, node->net->now_us,
+			  net_wall_ms(node->net) + (uint64_t)node->ahead_ms);
 	return &node->kad;
 }
 

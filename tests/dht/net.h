@@ -25,6 +25,7 @@ struct net_node {
 	unsigned site;          /* its row of the latencies */
 	unsigned side;          /* of a partition */
 	enum role role;
+	int64_t ahead_ms; /* its clock, of the true time */
 	uint64_t due_us;
 	unsigned n_busy; /* gets and puts that run on it */
 };

@@ -127,6 +127,28 @@ lists() { [ "$(on "$1" dht find "$2" --json | jq '.providers | length')" = "$3" 
 	until_so 20 stat_is 1 values 1
 }
 
+@test "a wrong clock is named by put, get and health" {
+	dht_start 1
+	mkdir -m 700 "$dir/3" "$dir/cells"
+	printf '%s\n' '[cell]' "exec = $(command -v faketime) -f -2h $CELL_BUILD/cells/dht/dht" 'init = yes' 'max-instances = 1' \
+		'[sandbox]' 'network = host' 'env = DONT_FAKE_MONOTONIC=1 ASAN_OPTIONS=verify_asan_link_order=0' >"$dir/cells/dht.cell"
+	printf '[node]\nname = slow\ncells = %s\n' "$dir/cells" >"$dir/3/node.conf"
+	dht_up 3 --no-sandbox
+	dht_join 3 "${address[1]}"
+	refused 4 "no other node has stored it: this machine's clock is 2h 0m behind" 3 put k v
+	refused 3 "clock is 2h 0m behind that of its only peer" 3 get nothing
+	on 3 health dht
+	dht_up 2
+	dht_join 2 "${address[1]}"
+	until_so 20 is_unhealthy 3
+	run on 3 health dht
+	[[ $output == *"clock is 2h 0m behind those of 2 peers"* ]]
+	refused 0 "clock is 2h 0m behind" 3 put k v --ttl 3h
+	gives 1 k v
+	on 1 health dht
+	on 2 health dht
+}
+
 @test "a node joins again at its start, also without its bootstrap node; leave ends that" {
 	dht_start 3
 	until_so 20 stat_is 3 peers 2

@@ -19,7 +19,7 @@ dht_namespace() {
 	ip -n "$namespace" link set lo up
 }
 
-# dht_up I: start node I, new or again
+# dht_up I [OPTION...]: start node I, new or again, with these options of cellcore
 dht_up() {
 	[ -n "${dir:-}" ] || { dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-dht.XXXXXX") && chmod 755 "$dir"; }
 	if [ ! -e "$dir/$1" ]; then
@@ -29,7 +29,7 @@ dht_up() {
 		[ -z "${DHT_SEED:-}" ] || dht_key "$1" $((DHT_SEED * 1000 + $1))
 	fi
 	# shellcheck disable=SC2086 # a command, such as nsenter, or nothing
-	${NODE_IN:-} cellcore --rundir "$dir/$1" --statedir "$dir/$1/state" >>"$dir/$1.log" 2>&1 3>&- &
+	${NODE_IN:-} cellcore --rundir "$dir/$1" --statedir "$dir/$1/state" "${@:2}" >>"$dir/$1.log" 2>&1 3>&- &
 	cores[$1]=$!
 	until_so 30 on "$1" ps >/dev/null 2>&1
 }

@@ -16,6 +16,7 @@ struct kad_config kad_config_default(void)
 		.quota_bytes = 1 << 20,
 		.paths = KAD_ALPHA,
 		.prefers_near = true,
+		.tells_time = true,
 		.limiter_buckets = 8192,
 	};
 }
@@ -68,6 +69,8 @@ void kad_node_receive(struct kad_node *node, const struct endpoint *from,
 
 uint64_t kad_node_run(struct kad_node *node)
 {
+	uint64_t skew_us;
+
 	if (node->now_us >= node->requests.due_us)
 		kad_requests_expire(node);
 	do {
@@ -75,7 +78,8 @@ uint64_t kad_node_run(struct kad_node *node)
 		kad_refresh_run(node);
 		kad_sweep_run(node);
 	} while (!list_is_empty(&node->ready));
-	return kad_sooner(node->requests.due_us,
+	skew_us = kad_skew_run(node);
+	return kad_sooner(kad_sooner(node->requests.due_us, skew_us),
 			  kad_sooner(kad_sweep_due_us(&node->sweep),
 				     kad_refresh_due_us(&node->refresh)));
 }

@@ -14,6 +14,7 @@
 #include "request.h"
 #include "routing.h"
 #include "session.h"
+#include "skew.h"
 #include "sweep.h"
 
 #define KAD_SECOND_US UINT64_C(1000000)
@@ -29,6 +30,7 @@ struct kad_config {
 	uint64_t quota_bytes; /* that a network may add in a day, once the map is half full */
 	unsigned paths;       /* with which a lookup begins */
 	bool prefers_near;
+	bool tells_time; /* in its replies; the first release does not */
 	size_t limiter_buckets;
 };
 
@@ -62,6 +64,7 @@ struct kad_node {
 	struct kad_refresh refresh;
 	struct kad_sweep sweep;
 	struct kad_cache cache;
+	struct kad_skew skew;
 };
 
 /* The settings of a node that nobody has configured; the key and the seed are zeros. */

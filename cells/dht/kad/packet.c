@@ -9,10 +9,12 @@
 #define HEADER_SIZE (NONCE_AT + 8 + KAD_KEY_SIZE)
 #define TAG_SIZE    crypto_shorthash_siphashx24_BYTES
 #define REPLY_MIN   (HEADER_SIZE + 8 + 3 + TAG_SIZE)
+#define CLOCK_SIZE  8
 #define RTT_UNIT_US 100
 
 /* A ping follows a request from a stranger, and is sent twice at most. */
-static_assert(REPLY_MIN + 2 * KAD_PING_SIZE <= 3 * KAD_PING_SIZE, "a ping amplifies");
+static_assert(REPLY_MIN + CLOCK_SIZE + 2 * KAD_PING_SIZE <= 3 * KAD_PING_SIZE,
+	      "a ping amplifies");
 static_assert(KAD_PACKET_MAX + 2 * KAD_PING_SIZE <= 3 * KAD_REQUEST_MIN, "FIND amplifies");
 static_assert(REPLY_MIN + KAD_RECORD_MAX <= KAD_PACKET_MAX, "a record does not fit");
 
@@ -73,6 +75,8 @@ static void reply_write(struct cell_writer *writer, const struct kad_packet *pac
 		cell_write_bytes(writer, packet->records[i].bytes, packet->records[i].len);
 	for (unsigned i = 0; i < packet->n_contacts; i++)
 		contact_write(writer, &packet->contacts[i]);
+	if (packet->wall_ms && kad_packet_room(packet) >= CLOCK_SIZE)
+		cell_write_u64(writer, packet->wall_ms);
 }
 
 size_t kad_packet_encode(uint8_t out[static KAD_PACKET_MAX], const struct kad_packet *packet,
@@ -143,6 +147,8 @@ static bool reply_read(struct cell_reader *reader, struct kad_packet *packet)
 	for (unsigned i = 0; i < packet->n_contacts; i++)
 		if (!contact_read(reader, &packet->contacts[i]))
 			return false;
+	if (reader->end - reader->at >= CLOCK_SIZE + TAG_SIZE)
+		packet->wall_ms = cell_read_u64(reader);
 	/* A later release may put more before the tag. */
 	return cell_read_bytes(reader, TAG_SIZE) != NULL;
 }

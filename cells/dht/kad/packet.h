@@ -58,6 +58,7 @@ struct kad_packet {
 	struct kad_slot from;  /* FIND: records of its key, from its owner on */
 	uint64_t token;        /* STORE and REPLY */
 	enum kad_verdict verdict;
+	uint64_t wall_ms; /* REPLY: the sender's clock, if there is room; 0: not told */
 	unsigned n_records, n_contacts;
 	/* Entries beyond the counts need not be set. */
 	struct kad_record records[KAD_PACKET_RECORDS];

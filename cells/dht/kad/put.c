@@ -74,6 +74,9 @@ static enum kad_put_result result_of(const struct kad_put *put)
 	if (put->options.compares && (put->copies || put->is_in_doubt))
 		return 2 * put->copies > put->search->n_holders ? KAD_PUT_DONE
 								: KAD_PUT_UNKNOWN;
+	/* A copy that only this node has is of no use to readers. */
+	if (put->n_refused && !put->n_elsewhere && !put->n_conflicts)
+		return KAD_PUT_REFUSED;
 	if (put->copies)
 		return KAD_PUT_DONE;
 	if (put->n_conflicts)
@@ -112,20 +115,36 @@ static bool proves_conflict(const struct kad_put *put, const struct kad_packet *
 	       kad_record_is_authentic(theirs);
 }
 
+/* Honest holders do that only if their clock differs from ours. */
+static void count_refusal(struct kad_put *put, const struct kad_contact *from,
+			  const struct kad_packet *reply)
+{
+	struct kad_node *node = put->node;
+
+	put->n_refused++;
+	if (reply->wall_ms)
+		put->ahead_s = kad_skew_of(node, reply);
+	else if (put->record.forget_ms >= node->wall_ms + KAD_SKEW_MAX_S * 1000)
+		kad_skew_doubt(node, from);
+}
+
 static void on_outcome(struct kad_asker *asker, unsigned tag, enum kad_outcome outcome,
 		       const struct kad_contact *from, const struct kad_packet *reply)
 {
 	struct kad_put *put = cell_container_of(asker, struct kad_put, asker);
 
 	(void)tag;
-	(void)from;
 	if (outcome == KAD_IS_SLOW)
 		return;
 	put->n_waiting--;
 	if (!reply)
 		put->is_in_doubt = true;
-	else if (reply->verdict != KAD_STALE || proves_conflict(put, reply))
+	else if (reply->verdict == KAD_REFUSED ||
+		 (reply->verdict == KAD_STALE && !proves_conflict(put, reply)))
+		count_refusal(put, from, reply);
+	else
 		count(put, reply->verdict);
+	put->n_elsewhere += reply && reply->verdict == KAD_STORED;
 	go_on(put);
 }
 

@@ -14,7 +14,7 @@ enum kad_put_result {
 	KAD_PUT_CONFLICT, /* the comparison has failed, or a newer version exists */
 	KAD_PUT_UNKNOWN,  /* after a comparison, the holders disagree or are silent */
 	KAD_PUT_FULL,     /* no node has stored it, and some have no room */
-	KAD_PUT_REFUSED,  /* no node has stored it */
+	KAD_PUT_REFUSED,  /* no node has stored it; or just this one, and others refuse it */
 };
 
 struct kad_put_options {
@@ -40,8 +40,10 @@ struct kad_put {
 	enum kad_put_result result;
 	struct kad_record record; /* as it was sent */
 	unsigned copies;
-	uint64_t found;    /* the visible version before it; 0: none */
-	bool is_kept_here; /* this node is among the holders */
+	uint64_t found;     /* the visible version before it; 0: none */
+	bool is_kept_here;  /* this node is among the holders */
+	unsigned n_refused; /* holders that did not take it, and gave no good reason */
+	int32_t ahead_s;    /* the clock of one of them, of ours; 0: not known */
 
 	struct kad_node *node;
 	struct kad_slot slot;
@@ -52,8 +54,9 @@ struct kad_put {
 	struct kad_asker asker;
 	unsigned next; /* the holder to ask */
 	unsigned n_waiting, n_conflicts, n_full;
-	bool is_decided;  /* one holder has accepted the comparison */
-	bool is_in_doubt; /* a holder was silent, and may have stored it */
+	unsigned n_elsewhere; /* copies on other nodes */
+	bool is_decided;      /* one holder has accepted the comparison */
+	bool is_in_doubt;     /* a holder was silent, and may have stored it */
 	uint8_t secret[KAD_SECRET_SIZE];
 	uint8_t bytes[KAD_RECORD_MAX];
 };

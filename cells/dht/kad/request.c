@@ -173,6 +173,8 @@ static void request_end(struct kad_node *node, struct request *request,
 		kad_node_heard(node, from, request->is_ping);
 	else if (request->has_id)
 		kad_node_missed(node, &request->to);
+	if (from)
+		kad_skew_heard(node, from, reply);
 	if (request->asker)
 		request->asker->on_outcome(request->asker, request->tag,
 					   from ? KAD_HAS_ANSWERED : KAD_HAS_FAILED, from,

@@ -25,6 +25,10 @@ struct kad_peer {
 	bool is_lost;
 	struct kad_rtt rtt;
 	uint64_t heard_us;
+	/* See skew.h. */
+	int32_t ahead_s; /* its clock, of ours; 0 if it has not told */
+	bool has_told;
+	uint64_t doubted_until_us; /* it has not told, and acts as if its clock differed */
 };
 
 struct kad_bucket {

@@ -218,6 +218,7 @@ void kad_serve(struct kad_node *node, const struct endpoint *from,
 	kad_packet_init(&reply, KAD_REPLY, 0);
 	reply.nonce = request->nonce;
 	reply.sender = node->config.key;
+	reply.wall_ms = node->config.tells_time ? node->wall_ms : 0;
 	if (request->type == KAD_FIND)
 		find(node, from, &sender.id, request, &reply);
 	else if (request->type == KAD_STORE)
