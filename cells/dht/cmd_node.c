@@ -40,7 +40,7 @@ static bool is_port(const char *text)
 	return len > 0 && !text[len] && (len < 5 || (len == 5 && strcmp(text, "65535") <= 0));
 }
 
-/* Add the addresses of TEXT. The cell has no resolver, so names are looked up here. */
+/* Add the addresses that TEXT has now. */
 static int addresses_add(struct command *command, struct addresses *addresses,
 			 const char *text)
 {
@@ -225,27 +225,51 @@ int cmd_ping(struct command *command, const struct options *options)
 
 /* ---- joining and leaving ---- */
 
+/*
+ * The cell knows DNS and /etc/hosts. This machine may know more names, such as those of mDNS.
+ * Then the cell gets their addresses. ERR is its answer to the names.
+ */
+static int bootstrap_by_address(struct command *command, struct dht_bootstrap_request request,
+				struct dht_dht_stats *stats, int err)
+{
+	struct addresses addresses = { 0 };
+
+	for (size_t i = 0; i < request.n_addresses; i++)
+		(void)addresses_add(command, &addresses, request.addresses[i]);
+	command->error.code = 0;
+	if (!addresses.n)
+		return err;
+	request.n_addresses = addresses.n;
+	request.addresses = addresses.texts;
+	err = dht_bootstrap(command_call(command), &request, stats);
+	if (!err)
+		command_note(command, "the cell cannot look up these names, so it keeps the "
+				      "addresses that they have now");
+	return err;
+}
+
 int cmd_bootstrap(struct command *command, const struct options *options)
 {
-	struct addresses addresses = { 0 }, listen = { 0 };
-	struct dht_bootstrap_request request;
+	struct dht_bootstrap_request request = {
+		.n_addresses = command->opts.n_args,
+		.addresses = (const char *const *)command->opts.args
+	};
+	struct addresses listen = { 0 };
 	struct dht_dht_stats stats;
 	int err = options->listen ? addresses_add(command, &listen, options->listen) : 0;
 
-	if (command->opts.n_args > ADDRESSES_MAX)
-		return command_fail(command, CELL_INVALID_ARGUMENT, "%zu addresses, limit %d",
-				    command->opts.n_args, ADDRESSES_MAX);
-	for (size_t i = 0; !err && i < command->opts.n_args; i++)
-		err = addresses_add(command, &addresses, command_arg(command, i));
-	request = (struct dht_bootstrap_request){ .n_addresses = addresses.n,
-						  .addresses = addresses.texts,
-						  .listen = listen.texts[0] };
-	err = err ? err : dht_bootstrap(command_call(command), &request, &stats);
+	if (err)
+		return err;
+	request.listen = listen.texts[0];
+	err = dht_bootstrap(command_call(command), &request, &stats);
+	if (err == CELL_NOT_FOUND)
+		err = bootstrap_by_address(command, request, &stats, err);
 	if (err || command->is_json)
 		return err ? err : command_json(command, stats_json(&stats));
 	command_note(command, "listening at %s, with %u peer%s", stats.address, stats.peers,
 		     stats.peers == 1 ? "" : "s");
-	if (!addresses.n && !options->listen && strncmp(stats.address, "127.", 4) == 0)
+	if (!request.n_addresses && !options->listen &&
+	    strncmp(stats.address, "127.", 4) == 0)
 		command_note(command, "to let other machines join, add: --listen 0.0.0.0");
 	return 0;
 }

@@ -33,6 +33,83 @@ struct conf conf_default(void)
 	return conf;
 }
 
+/* ---- nodes to join through ---- */
+
+#define DIGITS "0123456789"
+
+/* "10.1", "192.0.2.300" and "0x7f" are mistyped addresses: no name ends with a number. */
+static bool is_host_name(const char *text, size_t len)
+{
+	const char *last = text;
+
+	if (len == 0 || len >= CONF_HOST_SIZE || *text == '.' || *text == '-' ||
+	    strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_." DIGITS) !=
+		    len)
+		return false;
+	for (size_t i = 0; i + 1 < len; i++)
+		last = text[i] == '.' ? text + i + 1 : last;
+	return strspn(last, DIGITS ".") < len - (size_t)(last - text) &&
+	       strncasecmp(last, "0x", 2) != 0;
+}
+
+static bool name_parse(struct conf_name *ret_name, const char *text)
+{
+	size_t len = strcspn(text, ":");
+	const char *digits = text + len + 1;
+	unsigned long port = CONF_PORT;
+
+	if (text[len])
+		port = digits[strspn(digits, DIGITS)] ? 0 : strtoul(digits, NULL, 10);
+	if (!is_host_name(text, len) || port == 0 || port > UINT16_MAX)
+		return false;
+	*ret_name = (struct conf_name){ .port = (uint16_t)port };
+	memcpy(ret_name->host, text, len);
+	return true;
+}
+
+int conf_seeds_add(struct conf_seeds *seeds, const char *text, struct cell_error *err)
+{
+	char whole[ADDRESS_TEXT_SIZE];
+	struct endpoint at;
+	int r;
+
+	if (seeds->addresses.n + seeds->n_names == CONF_BOOTSTRAP_MAX)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "bootstrap takes at most %d addresses", CONF_BOOTSTRAP_MAX);
+	if (name_parse(&seeds->names[seeds->n_names], text)) {
+		seeds->n_names++;
+		return 0;
+	}
+	(void)snprintf(whole, sizeof whole,
+		       *text != '[' && strchr(text, ':') ? "[%.60s]:%d" : "%.60s:%d", text,
+		       CONF_PORT);
+	if (endpoint_parse(&at, whole, NULL) == 0)
+		text = whole;
+	else if (endpoint_parse(&at, text, NULL) < 0)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "'%.80s' is not an address (like one.example.org, "
+				 "192.0.2.1:7511 or [::1]:7511)",
+				 text);
+	r = endpoint_parse_peer(&at, text, err);
+	if (r == 0)
+		seeds->addresses.items[seeds->addresses.n++] = at;
+	return r;
+}
+
+/* ---- the file ---- */
+
+static int seeds_parse(struct parser *parser, char *value)
+{
+	struct cell_error err;
+	char *at = value, *word;
+	size_t column;
+
+	while ((word = inifile_word(&parser->file, value, &at, true, &column)))
+		if (conf_seeds_add(&parser->conf.bootstrap, word, &err) < 0)
+			return inifile_fail(&parser->file, column, "%s", err.text);
+	return parser->file.failed;
+}
+
 static int refuse(struct parser *parser, const char *rule)
 {
 	return inifile_fail(&parser->file, parser->file.value_column, "%s must be %s",
@@ -78,8 +155,7 @@ static int value_parse(struct parser *parser, char *value)
 
 	switch (parser->key) {
 	case LISTEN: return endpoints_parse(parser, &conf->listen, 1, value);
-	case BOOTSTRAP:
-		return endpoints_parse(parser, &conf->bootstrap, CONF_BOOTSTRAP_MAX, value);
+	case BOOTSTRAP: return seeds_parse(parser, value);
 	case PEERS: return endpoints_parse(parser, &conf->peers, CONF_PEERS_MAX, value);
 	case SERVE:
 		conf->kad.is_client = strcasecmp(value, "no") == 0;
@@ -181,6 +257,9 @@ void conf_print(char out[CONF_TEXT_MAX], const struct conf *conf)
 		"; The cell dht writes this file. Your settings go into dht.conf.\n[dht]\n");
 
 	at = endpoints_print(at, LISTEN, &conf->listen);
-	at = endpoints_print(at, BOOTSTRAP, &conf->bootstrap);
+	at = endpoints_print(at, BOOTSTRAP, &conf->bootstrap.addresses);
+	for (unsigned i = 0; i < conf->bootstrap.n_names; i++)
+		at += sprintf(at, "%s = %s:%u\n", names[BOOTSTRAP],
+			      conf->bootstrap.names[i].host, conf->bootstrap.names[i].port);
 	(void)endpoints_print(at, PEERS, &conf->peers);
 }

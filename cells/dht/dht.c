@@ -48,8 +48,20 @@ static bool is_cut_off(const struct dht *dht)
 
 	return dht->udp && kad->routing.n_good == 0 &&
 	       (kad->routing.n_lost ||
+		(!kad->refresh.n_seeds && !names_are_new(&dht->names) &&
+		 names_failure(&dht->names, 0)) ||
 		(kad->refresh.n_seeds && kad->refresh.retry_us > kad->now_us &&
 		 (*dht->trouble || !kad->requests.n_probes)));
+}
+
+static const char *cut_off_text(char out[WARNING_SIZE], const struct dht *dht)
+{
+	const char *failure = names_failure(&dht->names, 0);
+
+	(void)snprintf(out, WARNING_SIZE,
+		       "no peer of the DHT answers%s%.140s (see: cell dht peers)",
+		       failure ? "; " : "", failure ? failure : "");
+	return out;
 }
 
 static void health_tell(struct dht *dht)
@@ -60,7 +72,7 @@ static void health_tell(struct dht *dht)
 	if (!*trouble)
 		trouble = dht->deaf.text;
 	if (!*trouble && is_cut_off(dht))
-		trouble = "no peer of the DHT answers (see: cell dht peers)";
+		trouble = cut_off_text(text, dht);
 	if (!*trouble && dht->kad.skew.is_wrong)
 		trouble = warning_of_clock(text, &dht->kad);
 	if (strcmp(trouble, dht->trouble) == 0)
@@ -82,6 +94,7 @@ static void run(struct dht *dht)
 
 	if (dht->udp)
 		udp_flush(dht->udp);
+	due_us = kad_sooner(due_us, membership_look_up(dht));
 	health_tell(dht);
 	membership_tend(dht);
 	/* A timer that comes too early costs one empty turn; moving it would cost more. */

@@ -4,6 +4,7 @@
 #include "conf.h"
 #include "kad/node.h"
 #include "kad/put.h"
+#include "names.h"
 
 #include <cell/cell.h>
 #include <cell/internal/condition.h>
@@ -27,6 +28,7 @@ struct dht {
 	bool has_gateway;
 	struct conf conf;   /* by the owner */
 	struct conf joined; /* by `cell dht bootstrap`, and the peers of the last run */
+	struct names names; /* of both, and of a bootstrap that is under way */
 	uint8_t secret[KAD_SECRET_SIZE];
 	struct store *store;
 	struct udp *udp;        /* NULL: it has joined no DHT */

@@ -13,10 +13,12 @@
 #define CONF_FILE   "dht.conf"
 #define JOINED_FILE "joined"
 /* Without a setting it takes the first of so many ports that is free. */
-#define PORT_FIRST 7511
+#define PORT_FIRST CONF_PORT
 #define PORTS      64
 
 #define LISTEN_AGAIN_S 1.0
+/* A bootstrap waits so long for all names. Then it tries the addresses that it has. */
+#define NAMES_WAIT_MS 1000
 
 /* ---- the files ---- */
 
@@ -105,6 +107,61 @@ static int save(struct dht *dht, struct cell_call *call, bool deploys, struct ce
 	return r;
 }
 
+/* ---- seeds ---- */
+
+/* Addresses to join through. They leave room for the peers of the last run. */
+struct seeds {
+	struct endpoint items[KAD_SEEDS_MAX];
+	unsigned n;
+};
+
+static void seed_add(struct seeds *seeds, const struct endpoint *at)
+{
+	for (unsigned i = 0; i < seeds->n; i++)
+		if (endpoint_is_equal(&seeds->items[i], at))
+			return;
+	if (seeds->n < KAD_SEEDS_MAX - CONF_PEERS_MAX)
+		seeds->items[seeds->n++] = *at;
+}
+
+/* The addresses of GIVEN, with those that its names have now. The names take turns. */
+static void seeds_add(struct seeds *seeds, const struct dht *dht,
+		      const struct conf_seeds *given)
+{
+	for (unsigned i = 0; i < given->addresses.n; i++)
+		seed_add(seeds, &given->addresses.items[i]);
+	for (unsigned turn = 0; turn < NAME_ADDRESSES_MAX; turn++)
+		for (unsigned i = 0; i < given->n_names; i++) {
+			const struct name *name = names_find(&dht->names, &given->names[i]);
+
+			if (name && turn < name->n_found)
+				seed_add(seeds, &name->found[turn]);
+		}
+}
+
+static void seeds_give(struct dht *dht)
+{
+	struct seeds seeds = { 0 };
+	unsigned n_lasting;
+
+	seeds_add(&seeds, dht, &dht->conf.bootstrap);
+	seeds_add(&seeds, dht, &dht->joined.bootstrap);
+	n_lasting = seeds.n;
+	for (unsigned i = 0; i < dht->joined.peers.n; i++)
+		seeds.items[seeds.n++] = dht->joined.peers.items[i];
+	kad_refresh_seed(dht_enter(dht), seeds.items, seeds.n, n_lasting);
+	dht->names.has_changed = false;
+}
+
+/* Keep looking up the names of both files, and those of MORE unless that is NULL. */
+static void names_choose(struct dht *dht, const struct conf_seeds *more)
+{
+	names_set(&dht->names,
+		  (const struct conf_seeds *[]){ &dht->conf.bootstrap, &dht->joined.bootstrap,
+						 more },
+		  more ? 3 : 2);
+}
+
 /* ---- the socket ---- */
 
 static void on_datagram(void *userdata, const struct endpoint *from, const uint8_t *bytes,
@@ -114,7 +171,7 @@ static void on_datagram(void *userdata, const struct endpoint *from, const uint8
 }
 
 /* Loopback, unless a bootstrap address needs more. */
-static struct endpoint listen_default(const struct conf_endpoints *bootstrap)
+static struct endpoint listen_default(const struct seeds *bootstrap)
 {
 	struct endpoint at = { .port = PORT_FIRST };
 	bool is_local = true, has_v6 = false;
@@ -132,7 +189,7 @@ static struct endpoint listen_default(const struct conf_endpoints *bootstrap)
 
 /* At AT, or if that is NULL at the default for BOOTSTRAP. */
 static int listen_at(struct dht *dht, const struct endpoint *at,
-		     const struct conf_endpoints *bootstrap, struct cell_error *err)
+		     const struct seeds *bootstrap, struct cell_error *err)
 {
 	struct endpoint tried = at ? *at : listen_default(bootstrap);
 	char text[ADDRESS_TEXT_SIZE];
@@ -157,22 +214,9 @@ static void listen_end(struct dht *dht)
 	dht->udp = NULL;
 }
 
-static void seeds_give(struct dht *dht)
-{
-	const struct conf_endpoints *lists[] = { &dht->conf.bootstrap, &dht->joined.bootstrap,
-						 &dht->joined.peers };
-	struct endpoint seeds[KAD_SEEDS_MAX];
-	unsigned n = 0;
-
-	for (unsigned i = 0; i < 3; i++)
-		for (unsigned j = 0; j < lists[i]->n; j++)
-			seeds[n++] = lists[i]->items[j];
-	kad_refresh_seed(dht_enter(dht), seeds, n, n - dht->joined.peers.n);
-}
-
 static bool is_configured(const struct dht *dht)
 {
-	return dht->conf.listen.n || dht->conf.bootstrap.n;
+	return dht->conf.listen.n || !conf_seeds_are_empty(&dht->conf.bootstrap);
 }
 
 static void retry_stop(struct dht *dht)
@@ -187,11 +231,13 @@ static void on_listen_again(struct ev_loop *loop, ev_timer *timer, int events)
 	struct dht *dht = cell_container_of(timer, struct dht, listen_again);
 	const struct conf_endpoints *listen =
 		dht->conf.listen.n ? &dht->conf.listen : &dht->joined.listen;
+	struct seeds seeds = { 0 };
 
 	(void)events;
 	ev_timer_again(loop, timer);
-	if (dht->is_changing || listen_at(dht, listen->n ? listen->items : NULL,
-					  &dht->conf.bootstrap, &dht->deaf) < 0)
+	seeds_add(&seeds, dht, &dht->conf.bootstrap);
+	if (dht->is_changing ||
+	    listen_at(dht, listen->n ? listen->items : NULL, &seeds, &dht->deaf) < 0)
 		return;
 	retry_stop(dht);
 	seeds_give(dht);
@@ -204,6 +250,38 @@ void membership_resume(struct dht *dht)
 		on_listen_again(dht->loop, &dht->listen_again, 0);
 	else
 		dht->joined = conf_default();
+	names_choose(dht, NULL);
+	(void)membership_look_up(dht);
+}
+
+/* Without a setting, the addresses of the names decide where to listen. */
+static bool is_misplaced(const struct dht *dht)
+{
+	struct seeds seeds = { 0 };
+	struct endpoint wanted;
+
+	if (dht->conf.listen.n || dht->joined.listen.n)
+		return false;
+	seeds_add(&seeds, dht, &dht->conf.bootstrap);
+	wanted = listen_default(&seeds);
+	return !endpoint_is_same_ip(&wanted, udp_address(dht->udp));
+}
+
+uint64_t membership_look_up(struct dht *dht)
+{
+	const struct kad_node *kad = &dht->kad;
+	uint64_t due_us = names_run(&dht->names, dht->call, kad->now_us,
+				    kad->routing.n_good ? kad->config.refresh_us : 0);
+
+	if (!dht->names.has_changed || !dht->udp || dht->is_changing)
+		return due_us;
+	if (is_misplaced(dht)) {
+		listen_end(dht);
+		on_listen_again(dht->loop, &dht->listen_again, 0);
+	} else {
+		seeds_give(dht);
+	}
+	return kad->now_us;
 }
 
 void membership_stop(struct dht *dht)
@@ -224,7 +302,8 @@ static bool is_joining(const struct dht *dht)
 		return false;
 	if (kad->routing.n_good)
 		return true;
-	return kad->refresh.n_seeds && !*dht->trouble && !kad->routing.n_lost;
+	return (kad->refresh.n_seeds || names_are_new(&dht->names)) && !*dht->trouble &&
+	       !kad->routing.n_lost;
 }
 
 int membership_await(struct dht *dht, struct cell_call *call)
@@ -276,10 +355,10 @@ void membership_tend(struct dht *dht)
 /* ---- joining and leaving ---- */
 
 static int bootstrap_check(struct dht *dht, struct cell_call *call,
-			   const struct conf_endpoints *bootstrap)
+			   const struct seeds *bootstrap)
 {
 	char here[ADDRESS_TEXT_SIZE], there[ADDRESS_TEXT_SIZE];
-	struct kad_contact contacts[CONF_BOOTSTRAP_MAX] = { 0 };
+	struct kad_contact contacts[KAD_SEEDS_MAX] = { 0 };
 	bool is_self = false;
 	int err;
 
@@ -307,7 +386,7 @@ static int bootstrap_check(struct dht *dht, struct cell_call *call,
 
 /* A socket on loopback cannot reach other machines. */
 static bool must_move(const struct dht *dht, const struct endpoint *listen,
-		      const struct conf_endpoints *bootstrap)
+		      const struct seeds *bootstrap)
 {
 	struct endpoint wanted = listen_default(bootstrap);
 
@@ -320,21 +399,47 @@ static bool must_move(const struct dht *dht, const struct endpoint *listen,
 	       endpoint_scope(&wanted) != ENDPOINT_LOOPBACK;
 }
 
-static int join(struct dht *dht, struct cell_call *call, const struct endpoint *listen,
-		const struct conf_endpoints *bootstrap)
+/* Listen, and find a node of BOOTSTRAP that answers. */
+static int reach(struct dht *dht, struct cell_call *call, const struct endpoint *listen,
+		 const struct conf_seeds *bootstrap)
 {
+	struct seeds seeds = { 0 };
 	int err = 0;
 
-	if (must_move(dht, listen, bootstrap)) {
+	seeds_add(&seeds, dht, bootstrap);
+	if (!seeds.n && bootstrap->n_names)
+		return cell_refuse(call, CELL_NOT_FOUND, "%s%s",
+				   names_find(&dht->names, bootstrap->names)->failure,
+				   bootstrap->n_names > 1
+					   ? "; the other names have no address either"
+					   : "");
+	if (must_move(dht, listen, &seeds)) {
 		listen_end(dht);
 		err = listen_at(dht, dht->conf.listen.n ? dht->conf.listen.items : listen,
-				bootstrap, cell_error_slot(call));
+				&seeds, cell_error_slot(call));
 	}
-	err = err ? err : bootstrap_check(dht, call, bootstrap);
+	return err ? err : bootstrap_check(dht, call, &seeds);
+}
+
+static int join(struct dht *dht, struct cell_call *call, const struct endpoint *listen,
+		const struct conf_seeds *bootstrap)
+{
+	bool is_last;
+	int err;
+
+	names_choose(dht, bootstrap);
+	names_renew(&dht->names, bootstrap);
+	(void)membership_look_up(dht);
+	/* A name that takes long must not hold up the others. */
+	do {
+		err = names_wait(&dht->names, call, bootstrap, NAMES_WAIT_MS);
+		is_last = err <= 0;
+		err = err < 0 ? err : reach(dht, call, listen, bootstrap);
+	} while (!is_last && (err == CELL_NOT_FOUND || err == CELL_UNAVAILABLE));
 	if (err)
 		return err;
 	dht->joined.listen = (struct conf_endpoints){ { *udp_address(dht->udp) }, 1 };
-	if (bootstrap->n)
+	if (!conf_seeds_are_empty(bootstrap))
 		dht->joined.bootstrap = *bootstrap;
 	err = save(dht, call, true, cell_error_slot(call));
 	if (err)
@@ -345,7 +450,7 @@ static int join(struct dht *dht, struct cell_call *call, const struct endpoint *
 }
 
 int membership_join(struct dht *dht, struct cell_call *call, const struct endpoint *listen,
-		    const struct conf_endpoints *bootstrap)
+		    const struct conf_seeds *bootstrap)
 {
 	struct endpoint before = { 0 };
 	struct conf joined;
@@ -367,6 +472,7 @@ int membership_join(struct dht *dht, struct cell_call *call, const struct endpoi
 		if (!before.port || listen_at(dht, &before, NULL, NULL) < 0)
 			kad_node_leave(dht_enter(dht));
 	}
+	names_choose(dht, NULL);
 	change_end(dht);
 	return err ? err : membership_await(dht, call);
 }
@@ -392,6 +498,7 @@ int membership_leave(struct dht *dht, struct cell_call *call)
 		listen_end(dht);
 		kad_node_leave(dht_enter(dht));
 		dht->joined = conf_default();
+		names_choose(dht, NULL);
 	}
 	change_end(dht);
 	return err;

@@ -67,16 +67,15 @@ static int stats(struct cell_call *call, void *self, struct dht_dht_stats *out)
 static int bootstrap(struct cell_call *call, void *self,
 		     const struct dht_bootstrap_request *in, struct dht_dht_stats *out)
 {
-	struct conf_endpoints addresses = { 0 };
+	struct conf_seeds addresses = { 0 };
 	struct endpoint listen;
 	int err = owner_only(call);
 
 	if (!err && in->n_addresses > CONF_BOOTSTRAP_MAX)
 		err = cell_refuse(call, CELL_INVALID_ARGUMENT, "%zu addresses, limit %d",
 				  in->n_addresses, CONF_BOOTSTRAP_MAX);
-	for (; !err && addresses.n < in->n_addresses; addresses.n++)
-		err = endpoint_parse_peer(&addresses.items[addresses.n],
-					  in->addresses[addresses.n], cell_error_slot(call));
+	for (size_t i = 0; !err && i < in->n_addresses; i++)
+		err = conf_seeds_add(&addresses, in->addresses[i], cell_error_slot(call));
 	if (!err && *in->listen)
 		err = endpoint_parse(&listen, in->listen, cell_error_slot(call));
 	err = err ? err
@@ -161,11 +160,21 @@ const struct dht_handlers dht_handlers = {
 
 static int warnings(struct cell_call *call, void *self, struct dht_warning_list *out)
 {
+	struct cell_arena *arena = cell_arena(call);
+	const char **names = cell_arena_calloc(arena, NAMES_MAX, sizeof *names), *failure;
 	struct dht *dht = self;
 	char text[WARNING_SIZE];
+	bool is_whole;
 
-	out->clock = cell_arena_strdup(cell_arena(call), warning_of_clock(text, &dht->kad));
-	return out->clock ? 0 : no_memory(cell_error_slot(call), "the warnings");
+	out->clock = cell_arena_strdup(arena, warning_of_clock(text, &dht->kad));
+	out->names = names;
+	is_whole = out->clock && names;
+	for (unsigned i = 0; is_whole && (failure = names_failure(&dht->names, i)); i++) {
+		names[out->n_names] =
+			cell_arena_printf(arena, "%s; the cell keeps trying", failure);
+		is_whole = names[out->n_names++] != NULL;
+	}
+	return is_whole ? 0 : no_memory(cell_error_slot(call), "the warnings");
 }
 
 const struct dht_doctor_handlers dht_doctor_handlers = { .warnings = warnings };

@@ -10,7 +10,7 @@
 #include "routing.h"
 
 /* Addresses to join through: configured ones, and peers of an earlier run. */
-#define KAD_SEEDS_MAX 64
+#define KAD_SEEDS_MAX 128
 
 struct kad_node;
 struct kad_search;

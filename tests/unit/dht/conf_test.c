@@ -2,6 +2,8 @@
 
 #include "dht/conf.h"
 
+#include <cell/internal/file.h>
+
 static struct conf conf;
 static struct cell_error err;
 
@@ -17,7 +19,7 @@ TEST(reads_every_key)
 			       "refresh = 1m\nrepublish = 2s\n"),
 			 0);
 	ck_assert_uint_eq(conf.listen.items[0].port, 7511);
-	ck_assert_uint_eq(conf.bootstrap.n, 3);
+	ck_assert_uint_eq(conf.bootstrap.addresses.n, 3);
 	ck_assert(conf.kad.is_client);
 	ck_assert_uint_eq(conf.max_bytes, UINT64_C(2) << 30);
 	ck_assert_uint_eq(conf.kad.rate, 50);
@@ -25,10 +27,42 @@ TEST(reads_every_key)
 	ck_assert_uint_eq(conf.kad.republish_us, 2000000);
 }
 
+TEST(takes_names_and_gives_a_default_port)
+{
+	struct endpoint v4 = endpoint("192.0.2.1:7511"), v6 = endpoint("[::1]:7511");
+
+	ck_assert_int_eq(
+		parse("[dht]\nbootstrap = 1st.example.org., two:9 192.0.2.1 ::1 [::1]\n"), 0);
+	ck_assert_uint_eq(conf.bootstrap.n_names, 2);
+	ck_assert_str_eq(conf.bootstrap.names[0].host, "1st.example.org.");
+	ck_assert_uint_eq(conf.bootstrap.names[0].port, 7511);
+	ck_assert_str_eq(conf.bootstrap.names[1].host, "two");
+	ck_assert_uint_eq(conf.bootstrap.names[1].port, 9);
+	ck_assert(endpoint_is_equal(&conf.bootstrap.addresses.items[0], &v4));
+	ck_assert(endpoint_is_equal(&conf.bootstrap.addresses.items[1], &v6));
+	ck_assert(endpoint_is_equal(&conf.bootstrap.addresses.items[2], &v6));
+}
+
+TEST(reads_a_joined_file_with_names)
+{
+	char text[CONF_TEXT_MAX];
+
+	ck_assert_int_gt(file_read("tests/unit/dht/format-2/joined", text, sizeof text), 0);
+	ck_assert_int_eq(parse(text), 0);
+	ck_assert_uint_eq(conf.bootstrap.addresses.n, 1);
+	ck_assert_str_eq(conf.bootstrap.names[0].host, "one.example.org");
+	ck_assert_uint_eq(conf.peers.n, 1);
+}
+
 static const char *const mistakes[][2] = {
 	{ "[dht]\nbootstarp = x\n",
 	  "dht.conf:2:1: unknown key 'bootstarp'; did you mean 'bootstrap'?" },
-	{ "[dht]\nbootstrap = 192.0.2.1:1 host\n", "dht.conf:2:25: 'host' is not an address" },
+	{ "[dht]\nbootstrap = 192.0.2.1:1 host:0\n",
+	  "dht.conf:2:25: 'host:0' is not an address" },
+	{ "[dht]\nbootstrap = 192.0.2.300\n", "'192.0.2.300' is not an address" },
+	{ "[dht]\nbootstrap = udp://host\n", "'udp://host' is not an address" },
+	{ "[dht]\nbootstrap = a b c d e f g h i j k l m n o ::1 q\n",
+	  "at most 16 addresses" },
 	{ "[dht]\nbootstrap = 0.0.0.0:1\n", "dht.conf:2:13: 0.0.0.0:1 cannot be a node" },
 	{ "[dht]\nlisten = [::]:1 [::]:2\n",
 	  "dht.conf:2:17: listen takes at most 1 address" },
@@ -51,8 +85,10 @@ TEST(reads_the_longest_text_that_it_prints)
 	struct conf full = { .listen = { { at }, 1 } };
 	char text[CONF_TEXT_MAX];
 
-	while (full.bootstrap.n < CONF_BOOTSTRAP_MAX)
-		full.bootstrap.items[full.bootstrap.n++] = at;
+	for (unsigned i = 0; i < CONF_BOOTSTRAP_MAX; i++) {
+		memset(full.bootstrap.names[i].host, 'x', CONF_HOST_SIZE - 1);
+		full.bootstrap.names[full.bootstrap.n_names++].port = 65535;
+	}
 	while (full.peers.n < CONF_PEERS_MAX)
 		full.peers.items[full.peers.n++] = at;
 	conf_print(text, &full);
