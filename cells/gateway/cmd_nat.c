@@ -220,7 +220,15 @@ static int rendezvous_change(struct command *command, bool is_add,
 					   "remove takes no ADDRESS")
 			    : gateway_remove_rendezvous(command_call(command), &in, ret_nat);
 	err = host ? cmd_resolve(command, host, address) : 0;
-	return err ? err : gateway_add_rendezvous(command_call(command), &in, ret_nat);
+	err = err ? err : gateway_add_rendezvous(command_call(command), &in, ret_nat);
+	/* The address in numbers begins with one that was typed, but not with a name. */
+	if (!err && host && *host != '[' && strncmp(address, host, strlen(host)) != 0 &&
+	    strchr(host, ':') == strrchr(host, ':'))
+		command_note(command,
+			     "the gateway keeps the address %s, not the name; if that moves, "
+			     "run this command again",
+			     address);
+	return err;
 }
 
 int cmd_rendezvous(struct command *command)

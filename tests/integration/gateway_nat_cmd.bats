@@ -68,3 +68,17 @@ fails() {
 	fails 3 "is not a rendezvous of this node" rendezvous remove "$key"
 	[ "$(mesh_on 1 cell gateway --json)" = "$before" ]
 }
+
+@test "a rendezvous that is given by name is kept by its address, and the command says so" {
+	unshare --mount true 2>/dev/null || skip "a file /etc/hosts of one's own needs root"
+	up 1
+	up 2
+	key=$(mesh_on 1 cell gateway --json | jq -r .key)
+	echo "${ip[1]} hub.test" >"$BATS_TEST_TMPDIR/hosts"
+	echo 'hosts: files' >"$BATS_TEST_TMPDIR/nsswitch.conf"
+	run mesh_on 2 unshare --mount sh -ec 'for file in hosts nsswitch.conf; do mount --bind "$0/$file" "/etc/$file"; done
+		cell gateway rendezvous add "$1" hub.test' "$BATS_TEST_TMPDIR" "$key"
+	[[ $output == *"keeps the address ${ip[1]}:7411, not the name"* ]]
+	run mesh_on 2 cell gateway rendezvous add "$key" "${ip[1]}"
+	[[ $status == 0 && $output != *"not the name"* ]]
+}
