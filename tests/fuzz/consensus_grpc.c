@@ -21,7 +21,7 @@ static int drain(struct grpc_stream *stream, const struct cell_message_type *typ
 	struct cell_error err;
 	int r = 0;
 
-	while (r == 0)
+	while (r == 0 || r == GRPC_PART)
 		r = grpc_stream_take(stream, type, &arena, message, &err);
 	return r;
 }
@@ -40,6 +40,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		grpc_stream_open(&streams[i], &grpc, "/a/b", none);
 		grpc_stream_send(&streams[i], &etcd_empty_type, &(struct etcd_empty){ 0 },
 				 i == 0);
+		streams[i].takes_parts = i == 1;
 	}
 	for (size_t at = 0; r == 0 && at < size; at += PART_BYTES) {
 		while (grpc_output(&grpc, &output, NULL) > 0)

@@ -61,13 +61,14 @@ certificate() {
 }
 
 @test "answers and changes that exceed one message of etcd come whole" {
-	etcd_start 1
+	# The watch gets a fragment of 10 MB, and then the rest.
+	etcd_start 1 --max-request-bytes 10485760
 	etcd_conf
 	head -c 1000000 /dev/zero | tr '\0' v >large
 	from=$(revision put first 1)
-	for i in {1..9}; do kv put "k$i" <large; done
-	[ "$(kv list k | wc -c)" -eq 9000036 ]
-	[ "$(once watch -p k --after "$from" -n 9 | cut -f3 | tr -d '\n')" = k1k2k3k4k5k6k7k8k9 ]
+	for i in {a..l}; do kv put "k$i" <large; done
+	[ "$(kv list k | wc -c)" -eq 12000048 ]
+	[ "$(once watch -p k --after "$from" -n 12 | cut -f3)" = "$(printf 'k%s\n' {a..l})" ]
 	cell call consensus commit --json '{"then": [{"action": "PUT", "key": "aw"}, {"key": "aw", "prefix": true}]}' |
 		jq -e '.results[1] | .more and (.pairs | length == 5)'
 	kv get k --json | json_says '.version == 1'

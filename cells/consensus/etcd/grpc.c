@@ -1,6 +1,7 @@
 #include "grpc.h"
 
 #include <cell/cell.h>
+#include <cell/codec.h>
 #include <cell/internal/memory.h>
 #include <endian.h>
 #include <nghttp2/nghttp2.h>
@@ -9,6 +10,8 @@
 
 /* In front of a message: whether it is compressed, and its length. */
 #define HEAD_BYTES 5
+/* So much of an unfinished message is worth a part. */
+#define PART_BYTES ((size_t)1 << 20)
 /* What a stream holds beyond one message, while nobody reads it. */
 #define STREAM_WINDOW_BYTES     (256 << 10)
 #define CONNECTION_WINDOW_BYTES (16 << 20)
@@ -60,12 +63,44 @@ static uint64_t message_size(const struct grpc_buffer *in)
 	return (uint64_t)be32toh(len) + HEAD_BYTES;
 }
 
-static bool has_message(const struct grpc_buffer *in)
+static void head_write(uint8_t *head, size_t len)
 {
-	return buffer_len(in) >= message_size(in);
+	head[0] = 0;
+	memcpy(head + 1, &(uint32_t){ htobe32((uint32_t)len) }, sizeof(uint32_t));
+}
+
+/* Behind the last whole field of protobuf. The fields before it are a message, too. */
+static const uint8_t *fields_end(const uint8_t *at, const uint8_t *end)
+{
+	struct cell_decoder decoder = { 0 };
+
+	while (at < end) {
+		const uint8_t *next = cell_decode_unknown(&decoder, at + 1, end, *at);
+
+		if (!next)
+			break;
+		at = next;
+	}
+	return at;
 }
 
 /* ---- Streams ---- */
+
+/* Of the message or part that can be taken now, with its head; 0 = there is none. */
+static size_t ready_size(const struct grpc_stream *stream)
+{
+	const struct grpc_buffer *in = &stream->in;
+	const uint8_t *head;
+	size_t size;
+
+	if (buffer_len(in) >= message_size(in))
+		return (size_t)message_size(in);
+	if (!stream->takes_parts || buffer_len(in) < PART_BYTES)
+		return 0;
+	head = in->bytes + in->from;
+	size = (size_t)(fields_end(head + HEAD_BYTES, in->bytes + in->to) - head);
+	return size > HEAD_BYTES ? size : 0;
+}
 
 static void stream_detach(struct grpc_stream *stream)
 {
@@ -85,12 +120,17 @@ static void stream_cancel(struct grpc_stream *stream, int code, const char *why)
 	grpc->on_output(grpc);
 }
 
-/* The server may send more only while no whole message waits: a slow reader slows it down. */
+/* The server may send more only while nothing can be taken: a slow reader slows it down. */
 static void stream_pace(struct grpc_stream *stream)
 {
-	if (message_size(&stream->in) > GRPC_MESSAGE_MAX) {
+	const struct grpc_buffer *in = &stream->in;
+	size_t ready = ready_size(stream);
+	uint64_t longest =
+		stream->takes_parts ? (ready ? 0 : buffer_len(in)) : message_size(in);
+
+	if (longest > GRPC_MESSAGE_MAX) {
 		stream_cancel(stream, -EMSGSIZE, "the answer is too long");
-	} else if (has_message(&stream->in)) {
+	} else if (ready) {
 		cell_event_set(&stream->event);
 	} else {
 		(void)nghttp2_session_consume_stream(stream->grpc->session, stream->id,
@@ -169,8 +209,7 @@ void grpc_stream_send(struct grpc_stream *stream, const struct cell_message_type
 		return;
 	}
 	len = (size_t)(type->encode(message, head + HEAD_BYTES) - head) - HEAD_BYTES;
-	head[0] = 0;
-	memcpy(head + 1, &(uint32_t){ htobe32((uint32_t)len) }, sizeof(uint32_t));
+	head_write(head, len);
 	stream->out.to += HEAD_BYTES + len;
 	stream->has_last = is_last;
 	(void)nghttp2_session_resume_data(stream->grpc->session, stream->id);
@@ -180,23 +219,30 @@ void grpc_stream_send(struct grpc_stream *stream, const struct cell_message_type
 int grpc_stream_take(struct grpc_stream *stream, const struct cell_message_type *type,
 		     struct cell_arena *arena, void *ret_message, struct cell_error *err)
 {
-	size_t size = (size_t)message_size(&stream->in);
-	const uint8_t *head;
+	size_t size = ready_size(stream), rest = (size_t)message_size(&stream->in) - size;
+	uint8_t *head;
 	int r;
 
 	/* The one answer to a last request waits for the end, so that closing cancels
 	 * nothing. */
-	if (stream->grpc && (stream->has_last || !has_message(&stream->in)))
+	if (stream->grpc && (stream->has_last || !size))
 		return GRPC_WAIT;
-	if (!has_message(&stream->in))
+	if (!size)
 		return cell_fail(err, stream->status.code, "%s", stream->status.text);
 	head = stream->in.bytes + stream->in.from;
 	if (head[0])
 		return cell_fail(err, CELL_UNAVAILABLE, "the answer is compressed");
 	r = type->decode(ret_message, head + HEAD_BYTES, size - HEAD_BYTES, 0, arena, err);
+	/* The rest of a message gets a head of its own. */
+	if (rest) {
+		size -= HEAD_BYTES;
+		head_write(head + size, rest);
+	}
 	buffer_drop(&stream->in, size);
 	if (stream->grpc)
 		stream_pace(stream);
+	if (r == 0 && rest)
+		return GRPC_PART;
 	return r == CELL_INVALID_ARGUMENT ? cell_wrap(err, CELL_UNAVAILABLE, "bad answer")
 					  : r;
 }

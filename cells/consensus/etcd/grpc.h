@@ -8,7 +8,7 @@
 #include <cell/server.h>
 #include <sys/types.h>
 
-/* A longer message ends its stream with -EMSGSIZE before we hold it. */
+/* A longer message, or part of one, ends its stream with -EMSGSIZE before we hold it. */
 #define GRPC_MESSAGE_MAX ((size_t)8 << 20)
 
 struct grpc {
@@ -29,6 +29,7 @@ struct grpc_buffer {
 struct grpc_stream {
 	struct cell_event event; /* a message or the end has come */
 	bool was_sent;           /* the server may have seen a request */
+	bool takes_parts;        /* the owner sets it after opening: see GRPC_PART */
 
 	struct grpc *grpc; /* NULL = it has ended, with STATUS */
 	struct cell_error status;
@@ -63,8 +64,11 @@ void grpc_stream_send(struct grpc_stream *stream, const struct cell_message_type
 /*
  * Decode the next message into ARENA. Returns 0, GRPC_WAIT (for the stream's event), the
  * server's status, -EMSGSIZE, -ENOMEM, or CELL_UNAVAILABLE for any other end.
+ *
+ * A stream that takes parts gets messages of any length. GRPC_PART: these are some fields of
+ * a long message, and the next results have the others. The last of them returns 0.
  */
-enum { GRPC_WAIT = 1 };
+enum { GRPC_WAIT = 1, GRPC_PART };
 int grpc_stream_take(struct grpc_stream *stream, const struct cell_message_type *type,
 		     struct cell_arena *arena, void *ret_message, struct cell_error *err);
 

@@ -30,6 +30,7 @@ struct watch {
 
 	struct endpoint *endpoint;
 	struct grpc_stream stream;
+	bool is_fragment; /* an earlier part of the present reply said so */
 	struct cell_arena arena;
 	struct kv_pairs batch; /* a deleted key has version 0 */
 	uint64_t batch_revision;
@@ -141,6 +142,19 @@ static int reply_take(struct watch *watch, const struct etcd_watch_reply *reply)
 	return r || reply->fragment || !watch->batch.n ? r : batch_tell(watch);
 }
 
+/*
+ * etcd's fragments may be as long as its --max-request-bytes. And it does not cut the events
+ * that it finds before it has confirmed the watch. Only the events of our keys are that long.
+ */
+static int part_take(struct watch *watch, struct etcd_watch_reply *reply, bool is_last)
+{
+	watch->is_fragment |= reply->fragment;
+	reply->fragment = watch->is_fragment || !is_last;
+	if (is_last)
+		watch->is_fragment = false;
+	return is_last || reply->n_events ? reply_take(watch, reply) : 0;
+}
+
 static void request_send(struct watch *watch, struct etcd_watch request)
 {
 	grpc_stream_send(&watch->stream, &etcd_watch_type, &request, false);
@@ -158,6 +172,8 @@ static void stream_start(struct watch *watch)
 	base = (struct etcd_watch_create){ ETCD_KEY(&guard.key), .id = WATCH_BASE };
 	endpoint_stream_open(watch->endpoint, &watch->stream, "/etcdserverpb.Watch/Watch",
 			     false);
+	watch->stream.takes_parts = true;
+	watch->is_fragment = false;
 	request_send(watch, (struct etcd_watch){ .create = &keys });
 	request_send(watch, (struct etcd_watch){ .create = &base });
 }
@@ -170,8 +186,8 @@ static int stream_step(struct watch *watch)
 	int r = grpc_stream_take(&watch->stream, &etcd_watch_reply_type, cell_arena(call),
 				 &reply, cell_error_slot(call));
 
-	if (r == 0)
-		return reply_take(watch, &reply);
+	if (r == 0 || r == GRPC_PART)
+		return part_take(watch, &reply, r == 0);
 	if (r < 0)
 		return r == -EMSGSIZE || r == -ENOMEM ? r : -EAGAIN;
 	if (quiet_ms < PROGRESS_MS) {
