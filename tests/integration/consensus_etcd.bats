@@ -158,6 +158,22 @@ await_answers() { until_so 30 has_answers $(($(answers) + $1)); }
 	kv backup --stale file
 }
 
+@test "a learner gets no call until it is promoted" {
+	etcd_start 1 --strict-reconfig-check=false
+	etcd_ctl member add etcd2 --learner --peer-urls "http://$(etcd_ip 2):7380"
+	etcd_plan 2 --initial-cluster-state existing
+	etcd_up 2
+	voter=${etcd_urls[1]}
+	unset 'etcd_urls[1]'
+	etcd_conf 'timeout = 250ms'
+	is_refused() { run once put a 1 && [[ $status -eq 4 && $output == *"it is a learner"* ]]; }
+	until_so 30 is_refused
+
+	learner=$(etcdctl --endpoints "$voter" member list | grep etcd2 | cut -d, -f1)
+	until_so 30 etcdctl --endpoints "$voter" member promote "$learner"
+	kv put a 1
+}
+
 @test "TLS checks the certificates of both sides" {
 	certificate ca
 	certificate other

@@ -112,16 +112,32 @@ static bool wants_login(int r)
 	       r == CELL_PERMISSION_DENIED || r == CELL_UNKNOWN;
 }
 
+/* The versions of etcd differ in the status R with which a learner refuses. */
+static int learner_check(struct cell_call *call, struct endpoint *endpoint, int r)
+{
+	struct cell_error why = *cell_error(call);
+	struct etcd_status status;
+
+	if ((r == CELL_UNAVAILABLE || r == CELL_FAILED_PRECONDITION) &&
+	    endpoint_status(call, endpoint, &status) == 0 && status.learns && status.header) {
+		endpoint->seen = *status.header;
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "it is a learner: name a member that votes in " CONF_FILE);
+	}
+	return cell_refuse(call, r, "%s", why.text);
+}
+
 static int probe(struct cell_call *call, struct endpoint *endpoint)
 {
 	const struct conf_etcd *conf = endpoint->conf;
-	struct etcd_range in = { .n_key = strlen(conf->prefix),
-				 .key = (const uint8_t *)conf->prefix,
-				 .stale = true,
-				 .count_only = true };
-	struct etcd_range_reply out;
-	struct etcd_request request = { ETCD_METHOD("KV/Range", range, &in, range_reply,
-						    &out) };
+	const struct etcd_range range = { .n_key = strlen(conf->prefix),
+					  .key = (const uint8_t *)conf->prefix,
+					  .stale = true,
+					  .count_only = true };
+	/* A learner would answer the bare range, but it refuses transactions. */
+	const struct etcd_txn in = { .n_then = 1, .then = &(struct etcd_op){ .range = &range } };
+	struct etcd_txn_reply out;
+	struct etcd_request request = { ETCD_METHOD("KV/Txn", txn, &in, txn_reply, &out) };
 	int r = endpoint_ask(call, endpoint, &request);
 
 	if (wants_login(r) && *conf->user) {
@@ -135,7 +151,7 @@ static int probe(struct cell_call *call, struct endpoint *endpoint)
 		return cell_refuse(call, r, "the user may not read the prefix '%.100s'",
 				   conf->prefix);
 	if (r < 0)
-		return r;
+		return learner_check(call, endpoint, r);
 	if (!out.header)
 		return cell_refuse(call, CELL_INTERNAL, "the answer has no header");
 	if (endpoint->state != ENDPOINT_READY || out.header->term != endpoint->seen.term)
@@ -170,6 +186,8 @@ static enum endpoint_state state_of(const struct endpoint *endpoint, int r)
 {
 	if (r == CELL_UNAUTHENTICATED || r == CELL_PERMISSION_DENIED)
 		return ENDPOINT_DENIED;
+	if (r == CELL_FAILED_PRECONDITION)
+		return ENDPOINT_LEARNER;
 	if (r == CELL_UNAVAILABLE && channel_is_open(&endpoint->channel))
 		return ENDPOINT_LEADERLESS;
 	return r < 0 ? ENDPOINT_DOWN : ENDPOINT_READY;

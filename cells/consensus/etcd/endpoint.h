@@ -33,6 +33,7 @@ enum endpoint_state {
 	ENDPOINT_NEW, /* the first probe is under way */
 	ENDPOINT_DOWN,
 	ENDPOINT_DENIED, /* certificate, password or permission: waiting does not help */
+	ENDPOINT_LEARNER,
 	ENDPOINT_LEADERLESS,
 	ENDPOINT_READY,
 };

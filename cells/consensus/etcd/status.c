@@ -15,7 +15,7 @@ static void member_probe(struct job *job, struct kv_member_status *member)
 		int r;
 
 		if (endpoint->seen.member != member->id ||
-		    endpoint->state < ENDPOINT_LEADERLESS)
+		    endpoint->state < ENDPOINT_LEARNER)
 			continue;
 		r = endpoint_status(job->call, endpoint, &status);
 		member->answers = r != CELL_UNAVAILABLE && r != CELL_DEADLINE_EXCEEDED;
