@@ -248,6 +248,16 @@ await_answers() { until_so 30 has_answers $(($(answers) + $1)); }
 	kv put b 1
 }
 
+@test "an etcd that is exhausted without an alarm does not count as full" {
+	# It has one status for a full store, too many requests, and too long a request.
+	etcd_start 1 --max-request-bytes 10000
+	etcd_conf 'timeout = 500ms'
+	kv put a 1
+	head -c 1000000 /dev/zero >large
+	run -4 once put a <large
+	[[ $output == *"not done"* && $output != *alarm* ]]
+}
+
 @test "the cell leaves other programs' keys and leases alone" {
 	etcd_start 1
 	etcd_conf

@@ -7,6 +7,8 @@
 #define SLOW_MS  100
 #define RETRY_MS 10
 
+#define ALARM_NO_SPACE 1
+
 int etcd_client_start(struct cell_call *root, struct etcd_client *client,
 		      const struct conf *conf)
 {
@@ -175,6 +177,27 @@ static bool is_worth_a_retry(const struct etcd_client *client, int r, bool is_fi
 	       (!is_refusal(r) && r != -EMSGSIZE && r != -ENOMEM);
 }
 
+/*
+ * RESOURCE_EXHAUSTED also stands for too many requests, and for too long a one. Only a full
+ * store raises an alarm, and does so before it answers. CELL_ABORTED: it is not full.
+ */
+static int exhaustion_explain(struct cell_call *call, struct endpoint *endpoint)
+{
+	static const struct etcd_empty in;
+	struct cell_error why = *cell_error(call);
+	struct etcd_alarm_list out;
+	const struct etcd_request request = {
+		ETCD_METHOD("Maintenance/Alarm", empty, &in, alarm_list, &out),
+	};
+
+	if (endpoint_ask(call, endpoint, &request) < 0)
+		return cell_refuse(call, CELL_UNAVAILABLE, "%s", why.text);
+	for (size_t i = 0; i < out.n_alarms; i++)
+		if (out.alarms[i].kind == ALARM_NO_SPACE)
+			return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "%s", why.text);
+	return cell_refuse(call, CELL_ABORTED, "%s", why.text);
+}
+
 /* CELL_ABORTED: try again. */
 static int attempt(struct cell_call *call, struct etcd_client *client,
 		   const struct etcd_request *request, bool is_first, bool *in_doubt)
@@ -190,7 +213,9 @@ static int attempt(struct cell_call *call, struct etcd_client *client,
 	r = answer_wait(call, client, endpoint, &stream, request);
 	if (r == 0)
 		return 0;
-	if (request->is_change && stream.was_sent && !is_refusal(r))
+	if (r == CELL_RESOURCE_EXHAUSTED)
+		r = exhaustion_explain(call, endpoint);
+	if (request->is_change && stream.was_sent && !is_refusal(r) && r != CELL_ABORTED)
 		*in_doubt = true;
 	if (!cell_call_is_cancelled(call) && is_worth_a_retry(client, r, is_first)) {
 		endpoint->is_suspect = true;

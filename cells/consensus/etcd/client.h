@@ -25,7 +25,8 @@ int etcd_client_pick(struct etcd_client *client, bool is_local,
 /*
  * Send REQUEST until a member answers it. Gives up two time-outs after the first failure.
  * Returns 0, the status with which etcd refused it, -EMSGSIZE if the answer is too long, or
- * an error of etcd_client_pick() or of waiting. Sets *IN_DOUBT if a change left and got no
+ * an error of etcd_client_pick() or of waiting. CELL_RESOURCE_EXHAUSTED means that the store
+ * is full. Sets *IN_DOUBT if a change left and got no
  * answer.
  */
 int etcd_client_ask(struct cell_call *call, struct etcd_client *client,
