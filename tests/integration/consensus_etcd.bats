@@ -74,6 +74,16 @@ certificate() {
 	kv get k --json | json_says '.version == 1'
 }
 
+@test "a list without values has the leases, in the order of the keys" {
+	etcd_start 1
+	etcd_conf
+	kv txn $(for i in {10..49}; do echo put "k$i" $((99 - i)); done)
+	lease=$(kv grant --ttl 1m)
+	kv put --lease "$lease" k45 z
+	[ "$(kv list -k k)" = "$(printf 'k%s\n' {10..49})" ]
+	kv list -k k --json | json_says "[.pairs[] | select(.lease == \"$lease\") | .key] == [\"k45\"]"
+}
+
 @test "without etcd a change is not done, and one that etcd may have is unknown" {
 	etcd_plan 1
 	etcd_conf 'timeout = 250ms'
@@ -215,6 +225,14 @@ await_answers() { until_so 30 has_answers $(($(answers) + $1)); }
 	once watch a --after "$from" -n 1
 	kv backup file
 	kv restore --replace file
+	# Since etcd 3.7 only root may compact.
+	run once compact "$(revision put a 3)"
+	if [ "$status" -ne 0 ]; then
+		[[ $status -eq 5 && $output =~ etcdctl\ --user\ root\ compact\ ([0-9]+) ]]
+		etcd_ctl --user root:root compact "${BASH_REMATCH[1]}"
+	fi
+	run ! etcd_ctl --user root:root get a --rev 2
+	[[ $output == *compacted* ]]
 
 	reconf 'user = cell' 'password = s3cret' 'prefix = /other/'
 	run -5 kv put a 3

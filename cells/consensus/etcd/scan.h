@@ -14,6 +14,7 @@ struct scan {
 	uint64_t revision; /* 0 = the latest; the first page then sets it */
 	uint64_t wanted;   /* a hint: the caller stops after so many; 0 = unknown */
 	bool keys_only, stale;
+	bool needs_leases; /* also with KEYS_ONLY */
 
 	int error; /* why scan_next() returned false; CELL_ABORTED if compaction overtook it
 		    */

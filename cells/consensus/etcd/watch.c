@@ -282,6 +282,11 @@ int etcd_compact(struct job *job, const struct kv_compact_request *in,
 				   in->revision, now + job->base.offset);
 	out->revision = in->revision;
 	r = in->revision > job->base.offset ? job_ask(job, &request) : 0;
+	if (r == CELL_PERMISSION_DENIED)
+		return cell_refuse(job->call, r,
+				   "this etcd lets only its user root compact: run `etcdctl "
+				   "--user root compact %" PRIu64 "`",
+				   compact.revision);
 	/* It is not in the future, so it was compacted before. */
 	return r == CELL_OUT_OF_RANGE ? 0 : r;
 }
