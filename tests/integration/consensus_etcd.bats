@@ -60,6 +60,18 @@ certificate() {
 	kv_mirror . "${MIRROR_SEED:-1}" "${MIRROR_COUNT:-200}"
 }
 
+@test "a transaction deletes keys and puts some of them again" {
+	etcd_start 1
+	etcd_conf
+	from=$(revision txn put k1 old put k2 old put k3 old put l old)
+	once txn delete l put l new
+	cell call consensus commit --json '{"then": [{"action": "DELETE", "key": "aw", "prefix": true},
+		{"action": "PUT", "key": "azI", "previous": true}]}' |
+		jq -e '(.results[0].deleted | tonumber) == 3 and (.results[1].pairs | length) == 0'
+	[ "$(kv list | xargs)" = "k2 l new" ]
+	[ "$(once watch --after "$from" -n 4 | cut -f2,3 | xargs)" = "put l delete k1 delete k3 put k2" ]
+}
+
 @test "answers and changes that exceed one message of etcd come whole" {
 	# The watch gets a fragment of 10 MB, and then the rest.
 	etcd_start 1 --max-request-bytes 10485760

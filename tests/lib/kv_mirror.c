@@ -21,6 +21,7 @@ struct sample {
 	struct kv_comparison comparisons[2];
 	struct kv_operation then[STEPS_MAX], otherwise[STEPS_MAX];
 	bool changes;
+	bool renews; /* it deletes a key and puts it again: etcd keeps that key's age */
 };
 
 static struct cell_call *call;
@@ -69,7 +70,7 @@ static struct kv_operation operation_pick(void)
 	return op;
 }
 
-/* etcd refuses a branch that changes a key which it also puts. */
+/* Whether OTHER changes the key of PUT. */
 static bool clashes(const struct kv_operation *put, const struct kv_operation *other)
 {
 	struct kv_span span = { { other->key, other->n_key },
@@ -80,16 +81,19 @@ static bool clashes(const struct kv_operation *put, const struct kv_operation *o
 	       kv_span_compare(&span, (struct cell_store_bytes){ put->key, put->n_key }) == 0;
 }
 
-static size_t branch_pick(struct kv_operation *ops, bool *changes)
+static size_t branch_pick(struct sample *sample, struct kv_operation *ops)
 {
 	size_t n = below(STEPS_MAX + 1);
 
 	for (size_t i = 0; i < n; i++) {
 		ops[i] = operation_pick();
+		/* etcd refuses to change a key that it has just put. */
 		for (size_t j = 0; j < i; j++)
-			if (clashes(&ops[i], &ops[j]) || clashes(&ops[j], &ops[i]))
+			if (clashes(&ops[j], &ops[i]))
 				ops[i].action = KV_ACTION_GET;
-		*changes |= ops[i].action != KV_ACTION_GET;
+		for (size_t j = 0; j < i; j++)
+			sample->renews |= clashes(&ops[i], &ops[j]);
+		sample->changes |= ops[i].action != KV_ACTION_GET;
 	}
 	return n;
 }
@@ -100,19 +104,37 @@ static bool is_of_revision(const struct kv_comparison *comparison)
 	       comparison->field == KV_FIELD_MODIFIED;
 }
 
-static void sample_pick(struct sample *sample)
+/* Delete the keys that LAST has put, so that both stores agree on all ages again. */
+static void sweep_pick(struct sample *sample, const struct sample *last)
+{
+	bool held = last->expected.held;
+	const struct kv_operation *ops = held ? last->then : last->otherwise;
+
+	for (size_t i = 0; i < (held ? last->in.n_then : last->in.n_otherwise); i++)
+		if (ops[i].action == KV_ACTION_PUT)
+			sample->then[sample->in.n_then++] =
+				(struct kv_operation){ .action = KV_ACTION_DELETE,
+						       .n_key = ops[i].n_key,
+						       .key = ops[i].key };
+}
+
+static void sample_pick(struct sample *sample, const struct sample *last)
 {
 	struct kv_transaction *in = &sample->in;
 
 	*sample = (struct sample){ .id = { seed, turn } };
 	*in = (struct kv_transaction){ .n_request = sizeof sample->id,
 				       .request = (const uint8_t *)sample->id,
-				       .n_comparisons = below(3),
 				       .comparisons = sample->comparisons,
 				       .then = sample->then,
 				       .otherwise = sample->otherwise };
-	in->n_then = branch_pick(sample->then, &sample->changes);
-	in->n_otherwise = branch_pick(sample->otherwise, &sample->changes);
+	if (last->renews) {
+		sweep_pick(sample, last);
+		return;
+	}
+	in->n_comparisons = below(3);
+	in->n_then = branch_pick(sample, sample->then);
+	in->n_otherwise = branch_pick(sample, sample->otherwise);
 	for (size_t i = 0; i < in->n_comparisons; i++) {
 		struct kv_comparison *comparison = &sample->comparisons[i];
 
@@ -145,7 +167,8 @@ static void model_apply(struct sample *sample)
 				revisions[sample->comparisons[i].number];
 }
 
-static void result_compare(const struct kv_result *got, const struct kv_result *expected)
+static void result_compare(const struct sample *sample, const struct kv_result *got,
+			   const struct kv_result *expected)
 {
 	expect(got->deleted == expected->deleted);
 	expect(got->more == expected->more);
@@ -155,8 +178,10 @@ static void result_compare(const struct kv_result *got, const struct kv_result *
 
 		expect(a->n_key == b->n_key && !memcmp(a->key, b->key, a->n_key));
 		expect(a->n_value == b->n_value && (!a->n_value || *a->value == *b->value));
-		expect(a->created == revisions[b->created]);
 		expect(a->modified == revisions[b->modified]);
+		if (sample->renews && b->created == sample->expected.revision)
+			continue;
+		expect(a->created == revisions[b->created]);
 		expect(a->version == b->version);
 	}
 }
@@ -174,7 +199,7 @@ static void node_compare(struct sample *sample)
 	expect(got.held == expected->held);
 	expect(got.n_results == expected->n_results);
 	for (size_t i = 0; i < got.n_results; i++)
-		result_compare(&got.results[i], &expected->results[i]);
+		result_compare(sample, &got.results[i], &expected->results[i]);
 }
 
 int main(int argc, char **argv)
@@ -194,7 +219,7 @@ int main(int argc, char **argv)
 	for (turn = 1; turn <= count; turn++) {
 		struct sample *sample = &samples[turn % 2], *last = &samples[(turn + 1) % 2];
 
-		sample_pick(sample);
+		sample_pick(sample, last);
 		model_apply(sample);
 		node_compare(sample);
 		if (last->changes)

@@ -25,6 +25,7 @@ void job_key(const struct job *job, enum etcd_area area, const void *name, size_
 	if (len)
 		memcpy(ret_key->at + ret_key->len, name, len);
 	ret_key->len += len;
+	ret_key->at[ret_key->len] = 0;
 }
 
 /* Up to the first key that does not begin with the span's key. That has a '/' to stop at. */

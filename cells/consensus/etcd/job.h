@@ -66,6 +66,7 @@ struct etcd_span {
 /* The prefix, and a short text behind it. */
 void job_name(const struct job *job, struct etcd_key *ret_key, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
+/* A NUL follows the key. */
 void job_key(const struct job *job, enum etcd_area area, const void *name, size_t len,
 	     struct etcd_key *ret_key);
 void job_span(const struct job *job, const struct kv_span *span, struct etcd_span *ret_span);

@@ -1,8 +1,8 @@
 /*
- * The results of a transaction. Mostly etcd's answer has them. If it was lost or too long,
- * they are read from the history: a step saw the revision before the transaction, changed by
- * the steps before it. etcd lets a branch put a key only once, so those puts are in the
- * revision after it.
+ * The results of a transaction. Mostly etcd's answer has them. If it was lost or too long, or
+ * a delete has spared keys, they are read from the history: a step saw the revision before
+ * the transaction, changed by the steps before it. etcd lets a put be only the last change of
+ * its key, so those puts are in the revision after it.
  */
 #include "plan.h"
 #include "scan.h"
@@ -76,15 +76,8 @@ static int reply_take(struct result *result, const struct etcd_op_reply *reply)
 /* Of the earlier puts into the step's span: the next by key, or NULL. */
 static const struct plan_step *put_next(const struct result *result)
 {
-	const struct plan_step *next = NULL, *last = result->last_put;
-
-	for (const struct plan_step *at = result->branch->steps; at < result->step; at++)
-		if (at->in->action == KV_ACTION_PUT &&
-		    kv_span_compare(&result->step->keys, at->keys.key) == 0 &&
-		    (!last || kv_bytes_order(at->keys.key, last->keys.key) > 0) &&
-		    (!next || kv_bytes_order(at->keys.key, next->keys.key) < 0))
-			next = at;
-	return next;
+	return plan_put_next(result->branch->steps, result->step, &result->step->keys,
+			     result->last_put);
 }
 
 static int put_add(struct result *result, const struct plan_step *put)
@@ -154,7 +147,7 @@ int plan_outcome(struct job *job, const struct plan *plan, const struct plan_don
 				   .bytes = bytes,
 				   .max_bytes = KV_OUTCOME_MAX },
 		};
-		int r = done->replies && !plan->is_lean &&
+		int r = done->replies && !plan->is_lean && !branch->spares &&
 					is_whole(&done->replies[i], step->in)
 				? reply_take(&result, &done->replies[i])
 				: history_read(&result);

@@ -109,6 +109,64 @@ static struct etcd_op op_make(struct plan_step *step, bool is_lean)
 	}
 }
 
+const struct plan_step *plan_put_next(const struct plan_step *from,
+				      const struct plan_step *to, const struct kv_span *keys,
+				      const struct plan_step *last)
+{
+	const struct plan_step *next = NULL;
+
+	for (const struct plan_step *at = from; at < to; at++)
+		if (at->in->action == KV_ACTION_PUT &&
+		    kv_span_compare(keys, at->keys.key) == 0 &&
+		    (!last || kv_bytes_order(at->keys.key, last->keys.key) > 0) &&
+		    (!next || kv_bytes_order(at->keys.key, next->keys.key) < 0))
+			next = at;
+	return next;
+}
+
+/* Add a delete from FROM up to END to GAPS, unless that is empty. */
+static void gap_add(struct etcd_txn *gaps, struct etcd_op *ops, struct etcd_delete *erases,
+		    struct cell_store_bytes from, const struct etcd_key *end)
+{
+	size_t n = gaps->n_then;
+
+	if (kv_bytes_order(from, (struct cell_store_bytes){ end->at, end->len }) >= 0)
+		return;
+	erases[n] = (struct etcd_delete){
+		.n_key = from.len, .key = from.at, .n_end = end->len, .end = end->at
+	};
+	ops[n].erase = &erases[n];
+	gaps->n_then++;
+}
+
+/* Turn delete I into deletes of the gaps between the keys that later steps put. */
+static int delete_split(struct job *job, struct plan_branch *branch, size_t i)
+{
+	struct plan_step *step = &branch->steps[i], *end = branch->steps + branch->n;
+	const struct plan_step *put = plan_put_next(step, end, &step->keys, NULL);
+	struct cell_store_bytes from = { step->span.key.at, step->span.key.len };
+	struct cell_arena *arena = cell_arena(job->call);
+	struct etcd_delete *erases;
+	struct etcd_op *ops;
+
+	if (!put)
+		return 0;
+	erases = cell_arena_calloc(arena, branch->n, sizeof *erases);
+	ops = cell_arena_calloc(arena, branch->n, sizeof *ops);
+	if (!erases || !ops)
+		return no_memory(cell_error_slot(job->call), "a transaction");
+	step->gaps = (struct etcd_txn){ .then = ops };
+	for (; put; put = plan_put_next(step, end, &step->keys, put)) {
+		gap_add(&step->gaps, ops, erases, from, &put->span.key);
+		/* With its NUL, a key is the next key. */
+		from = (struct cell_store_bytes){ put->span.key.at, put->span.key.len + 1 };
+	}
+	gap_add(&step->gaps, ops, erases, from, &step->span.end);
+	branch->ops[i] = (struct etcd_op){ .txn = &step->gaps };
+	branch->spares = true;
+	return 0;
+}
+
 static int branch_make(struct job *job, struct plan *plan, const struct kv_operation *in,
 		       size_t n, struct plan_branch *branch)
 {
@@ -116,7 +174,7 @@ static int branch_make(struct job *job, struct plan *plan, const struct kv_opera
 	struct cell_arena *arena = cell_arena(job->call);
 	int r = 0;
 
-	branch->n = n;
+	*branch = (struct plan_branch){ .n = n };
 	branch->steps = cell_arena_calloc(arena, n, sizeof *branch->steps);
 	branch->ops = cell_arena_calloc(arena, n + 1, sizeof *branch->ops);
 	if (!branch->steps || !branch->ops)
@@ -133,6 +191,9 @@ static int branch_make(struct job *job, struct plan *plan, const struct kv_opera
 			r = delete_cut(job, plan, branch, step, &budget);
 		branch->ops[i] = op_make(step, plan->is_lean);
 	}
+	for (size_t i = 0; !r && i < n; i++)
+		if (in[i].action == KV_ACTION_DELETE)
+			r = delete_split(job, branch, i);
 	return r;
 }
 

@@ -4,6 +4,9 @@
  * etcd cannot limit a delete, and "value is not X" never holds for a missing key there. For
  * those two the plan reads first, and adds guards: comparisons that fail if what it read has
  * changed. Plans made at the same revision are the same.
+ *
+ * etcd refuses a put of a key that its branch also deletes. So a delete spares the keys that
+ * later steps put.
  */
 #pragma once
 
@@ -18,6 +21,7 @@ struct plan_step {
 		struct etcd_range range;
 		struct etcd_put put;
 		struct etcd_delete erase;
+		struct etcd_txn gaps; /* a delete that spares keys */
 	};
 };
 
@@ -25,6 +29,7 @@ struct plan_branch {
 	size_t n;
 	struct plan_step *steps;
 	struct etcd_op *ops; /* one for each step, and a free one at the end */
+	bool spares;         /* so etcd's replies are not the results of the steps */
 };
 
 /* The first comparisons are left for the caller's own guards. */
@@ -46,6 +51,12 @@ int plan_make(struct job *job, const struct kv_transaction *in, struct plan *pla
 /* Whether a step before STEP has deleted or replaced PAIR. */
 bool plan_hides(const struct plan_branch *branch, const struct plan_step *step,
 		const struct kv_pair *pair);
+
+/* Of the steps from FROM up to TO that put one of KEYS: the next by key after LAST, or NULL.
+ */
+const struct plan_step *plan_put_next(const struct plan_step *from,
+				      const struct plan_step *to, const struct kv_span *keys,
+				      const struct plan_step *last);
 
 /* A branch that etcd has carried out. */
 struct plan_done {
