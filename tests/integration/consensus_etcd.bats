@@ -24,6 +24,7 @@ kv() { cell consensus --retry 30s --timeout 30s "$@"; }
 once() { cell consensus --retry 0 --timeout 30s "$@"; }
 revision() { kv --json "$@" | jq .revision; }
 status_says() { kv status --json | jq -e "$1" >/dev/null; }
+health_says() { [[ $(cell health consensus 2>&1) == *"$1"* ]]; }
 
 # begin ARGUMENT...: beside the test. It does not retry: the cell has to.
 begin() {
@@ -103,8 +104,12 @@ certificate() {
 	[[ $output == *"not done"*"$(etcd_ip 1):7379"* ]]
 	run -8 once status
 	[[ $output == *"$(etcd_ip 1):7379"* ]]
-	etcd_up 1
+	until_so 30 health_says "etcd at $(etcd_ip 1):7379"
+	# The cell has run, and now root writes its file anew.
+	rm "$CELL_STATEDIR/consensus/consensus.conf"
 	reconf 'timeout = 60s'
+	cell run consensus
+	etcd_up 1
 	kv put a 1
 
 	head -c 30000 /dev/zero >large
@@ -320,6 +325,82 @@ await_answers() { until_so 30 has_answers $(($(answers) + $1)); }
 	etcd_conf
 	until_so 30 status_says '.trouble // "" | test("is of cluster")'
 	run -5 once put a 1
+}
+
+@test "two clusters with one id are refused, also when the first is gone" {
+	# The id follows from the peer URLs that the members advertise.
+	etcd_plan 2 --name default --initial-cluster default=http://localhost:2380 \
+		--initial-advertise-peer-urls http://localhost:2380
+	etcd_up 1
+	etcd_conf
+	kv put --if-absent owner ada
+	etcd_up 2
+	until_so 30 health_says 'is of another cluster than'
+	run -5 once put a 1
+	etcd_kill 1
+	until_so 30 health_says 'is another cluster'
+	run -1 once put --if-absent owner bob
+	[[ $output == *"not done"* ]]
+}
+
+@test "a wiped etcd ends watches and refuses calls, until a backup is restored" {
+	etcd_start 1
+	etcd_conf
+	kv put a old
+	kv backup file
+	last=$(revision put a new)
+	begin watch a >seen 2>note
+	until_so 20 grep -q 'after revision' note
+	etcd_kill 1
+	rm -r "$etcd_dir/1"
+	etcd_up 1
+	wait "${started[0]}" || code=$?
+	[[ $code -eq 1 && ! -s seen && $(<note) == *wiped* ]]
+	run -1 once get a
+	run -8 once status
+	health_says wiped
+
+	kv restore file
+	[ "$(once get a)" = old ]
+	[ "$(revision put b 1)" -gt "$last" ]
+	cell health consensus
+	# Deleting the keys is a wipe, too. It does not wait for a probe to be noticed.
+	etcd_ctl del --prefix /cell/
+	run -1 once put --if-absent a again
+	[[ $output == *wiped* ]]
+}
+
+@test "an etcd that went back while the cell was down is refused by all nodes, until it is accepted" {
+	etcd_start 1
+	etcd_conf
+	old=$(revision put a old)
+	kv lock --ttl 1h job sh -c 'echo $CELL_LOCK_FENCE >fence; etcdctl --endpoints "$0" snapshot save snapshot' "${etcd_urls[1]}"
+	last=$(revision put a new)
+	node_kill consensus
+	cell -q disable consensus
+	etcd_kill 1
+	rm -r "$etcd_dir/1"
+	etcdctl snapshot restore snapshot --data-dir "$etcd_dir/1" --name etcd1 --initial-cluster "$etcd_peers" \
+		--initial-advertise-peer-urls "${etcd_peers#*=}"
+	etcd_up 1
+	# Another program drives etcd's revision beyond what the cell has seen.
+	for i in $(seq "$last"); do etcd_ctl put theirs "$i"; done
+	cell -q enable consensus
+	run -1 kv put --if-revision "$old" a stale
+	[[ $output == *"not done"*"lost changes"* ]]
+
+	# A node that has seen nothing is told by the first.
+	cell -q retire consensus
+	rm "$CELL_STATEDIR/consensus/etcd.seen"
+	run -1 kv get a
+	health_says 'lost changes'
+	step=$(cell health consensus | grep -o '`.*`' | tr -d '`')
+	sh -c "$step"
+	[ "$(once get a)" = old ]
+	run -7 once put --if-revision "$old" a stale
+	run -1 once watch a --after "$last"
+	run -7 once txn if locked "$(<fence)" then put a stale
+	once lock --wait 0 job true
 }
 
 @test "a backup moves our own store to etcd, and fencing tokens keep growing" {

@@ -52,8 +52,10 @@ int etcd_backup(struct job *job, const struct kv_backup_request *in,
 	struct backup backup = { .job = job, .sink = out, .stale = in->stale };
 	struct kv_backup_item start = { .kind = KV_BACKUP_START },
 			      end = { .kind = KV_BACKUP_END };
-	int r = job_revision(job, in->stale, &backup.revision);
+	int r;
 
+	job->mends = true;
+	r = job_revision(job, in->stale, &backup.revision);
 	if (r < 0)
 		return r;
 	start.revision = backup.revision + job->base.offset;

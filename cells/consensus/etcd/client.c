@@ -9,32 +9,14 @@
 
 #define ALARM_NO_SPACE 1
 
-int etcd_client_start(struct cell_call *root, struct etcd_client *client,
-		      const struct conf *conf)
-{
-	int r = 0;
-
-	client->conf = &conf->etcd;
-	if (conf->etcd.has_tls)
-		r = transport_trust_load(&client->trust, conf, cell_error_slot(root));
-	for (size_t i = 0; !r && i < conf->etcd.n_endpoints; i++) {
-		struct endpoint *endpoint = &client->endpoints[i];
-
-		endpoint->conf = &conf->etcd;
-		endpoint->address = &conf->etcd.endpoints[i];
-		endpoint->trust = &client->trust;
-		r = endpoint_start(root, endpoint);
-	}
-	return r;
-}
+#define NEXT_STEP "check endpoints in " CONF_FILE ", then run `cell retire consensus`"
 
 /* ---- Picking a member ---- */
 
-static bool is_usable(const struct endpoint *endpoint, bool is_local)
+static bool is_usable(const struct endpoint *endpoint, const struct etcd_request *how)
 {
 	return channel_is_open(&endpoint->channel) && !endpoint->is_suspect &&
-	       (endpoint->state == ENDPOINT_READY ||
-		(is_local && endpoint->state == ENDPOINT_LEADERLESS));
+	       endpoint->state >= (how->is_local ? ENDPOINT_LEADERLESS : ENDPOINT_ASTRAY);
 }
 
 static bool is_better(const struct endpoint *a, const struct endpoint *b)
@@ -55,22 +37,50 @@ static int cluster_check(struct etcd_client *client, const struct endpoint *endp
 	if (!endpoint->seen.cluster || endpoint->seen.cluster == client->cluster)
 		return 0;
 	return cell_fail(err, CELL_UNAUTHENTICATED,
-			 "etcd at %s is of cluster %" PRIx64 ", not %" PRIx64
-			 ": check endpoints in " CONF_FILE " and restart the cell",
+			 "etcd at %s is of cluster %" PRIx64 ", not %" PRIx64 ": " NEXT_STEP,
 			 endpoint->name, endpoint->seen.cluster, client->cluster);
+}
+
+static const struct endpoint *endpoint_in(const struct etcd_client *client,
+					  enum endpoint_state state)
+{
+	for (size_t i = 0; i < client->conf->n_endpoints; i++)
+		if (client->endpoints[i].state == state)
+			return &client->endpoints[i];
+	return NULL;
+}
+
+/* Whether all members hold the store that we know. With MENDS: or all of them do not. */
+static int store_check(struct etcd_client *client, bool mends, struct cell_error *err)
+{
+	const struct endpoint *astray = endpoint_in(client, ENDPOINT_ASTRAY);
+	const struct endpoint *ready = endpoint_in(client, ENDPOINT_READY);
+
+	for (size_t i = 0; i < client->conf->n_endpoints; i++) {
+		int r = cluster_check(client, &client->endpoints[i], err);
+
+		if (r < 0)
+			return r;
+	}
+	if (astray && ready)
+		return cell_fail(err, CELL_UNAUTHENTICATED,
+				 "etcd at %s is of another cluster than %s: " NEXT_STEP,
+				 astray->name, ready->name);
+	if (astray && !mends)
+		return cell_fail(err, CELL_DATA_LOSS, "etcd at %.50s: %s", astray->name,
+				 astray->trouble.text);
+	return 0;
 }
 
 /* The member that got furthest says best what is wrong. */
 static int none_usable(const struct etcd_client *client, struct cell_error *err)
 {
 	const struct endpoint *furthest = &client->endpoints[0];
-	bool has_new = false;
+	bool has_new = endpoint_in(client, ENDPOINT_NEW);
 
-	for (size_t i = 0; i < client->conf->n_endpoints; i++) {
-		has_new |= client->endpoints[i].state == ENDPOINT_NEW;
+	for (size_t i = 0; i < client->conf->n_endpoints; i++)
 		if (client->endpoints[i].state > furthest->state)
 			furthest = &client->endpoints[i];
-	}
 	return cell_fail(err,
 			 furthest->state == ENDPOINT_DENIED && !has_new
 				 ? furthest->trouble.code
@@ -78,18 +88,18 @@ static int none_usable(const struct etcd_client *client, struct cell_error *err)
 			 "etcd at %s: %s", furthest->name, furthest->trouble.text);
 }
 
-int etcd_client_pick(struct etcd_client *client, bool is_local,
+int etcd_client_pick(struct etcd_client *client, const struct etcd_request *how,
 		     struct endpoint **ret_endpoint, struct cell_error *err)
 {
 	struct endpoint *best = NULL;
+	int r = store_check(client, how->mends, err);
 
+	if (r < 0)
+		return r;
 	for (size_t i = 0; i < client->conf->n_endpoints; i++) {
 		struct endpoint *endpoint = &client->endpoints[i];
-		int r = cluster_check(client, endpoint, err);
 
-		if (r < 0)
-			return r;
-		if (is_usable(endpoint, is_local) && (!best || is_better(endpoint, best)))
+		if (is_usable(endpoint, how) && (!best || is_better(endpoint, best)))
 			best = endpoint;
 	}
 	if (!best)
@@ -98,10 +108,72 @@ int etcd_client_pick(struct etcd_client *client, bool is_local,
 	return 0;
 }
 
+/* ---- Probes ---- */
+
+static void on_probed(struct cell_call *call, void *userdata)
+{
+	struct etcd_client *client = userdata;
+	uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+	struct cell_error err;
+	int r = store_check(client, false, &err);
+
+	if (endpoint_in(client, ENDPOINT_READY))
+		client->worked_at_ms = now_ms;
+	/* An outage counts once calls give up. So the cell starts well while etcd is down. */
+	if (!r && now_ms - client->worked_at_ms > 2 * client->conf->timeout_ms)
+		r = none_usable(client, &err);
+	if (!r)
+		err = client->witness.trouble;
+	cell_set_health(call, err.code ? err.text : NULL);
+}
+
+int etcd_client_start(struct cell_call *root, struct etcd_client *client,
+		      const struct conf *conf)
+{
+	int r = witness_open(&client->witness, conf, cell_error_slot(root));
+
+	client->conf = &conf->etcd;
+	client->worked_at_ms = clock_ms(CLOCK_MONOTONIC);
+	if (!r && conf->etcd.has_tls)
+		r = transport_trust_load(&client->trust, conf, cell_error_slot(root));
+	for (size_t i = 0; !r && i < conf->etcd.n_endpoints; i++) {
+		struct endpoint *endpoint = &client->endpoints[i];
+
+		endpoint->conf = &conf->etcd;
+		endpoint->address = &conf->etcd.endpoints[i];
+		endpoint->trust = &client->trust;
+		endpoint->witness = &client->witness;
+		endpoint->on_probed = on_probed;
+		endpoint->userdata = client;
+		r = endpoint_start(root, endpoint);
+	}
+	return r;
+}
+
 static void probe_all(struct etcd_client *client)
 {
 	for (size_t i = 0; i < client->conf->n_endpoints; i++)
 		cell_event_set(&client->endpoints[i].probe_now);
+}
+
+int etcd_client_verify(struct cell_call *call, struct etcd_client *client)
+{
+	uint64_t probes[CONF_ENDPOINTS_MAX] = { 0 };
+	int r = 0;
+
+	for (size_t i = 0; i < client->conf->n_endpoints; i++)
+		probes[i] = client->endpoints[i].probes;
+	for (size_t i = 0; i < client->conf->n_endpoints; i++) {
+		const struct endpoint *endpoint = &client->endpoints[i];
+
+		/* The first probe to end may have begun before. */
+		while (!r && endpoint->state >= ENDPOINT_ASTRAY &&
+		       endpoint->probes < probes[i] + 2) {
+			probe_all(client);
+			r = cell_sleep_ms(call, RETRY_MS);
+		}
+	}
+	return r ? r : store_check(client, false, cell_error_slot(call));
 }
 
 static uint64_t latest_term(const struct etcd_client *client)
@@ -145,7 +217,7 @@ static int answer_wait(struct cell_call *call, struct etcd_client *client,
 		if (r != ETCD_QUIET)
 			continue;
 		if (latest_term(client) > term ||
-		    (!request->is_local && endpoint->state != ENDPOINT_READY))
+		    (!request->is_local && endpoint->state < ENDPOINT_ASTRAY))
 			return cell_refuse(call, CELL_UNAVAILABLE, "the leader was lost");
 		probe_all(client);
 	}
@@ -204,7 +276,7 @@ static int attempt(struct cell_call *call, struct etcd_client *client,
 {
 	cell_cleanup(grpc_stream_close) struct grpc_stream stream = { 0 };
 	struct endpoint *endpoint = NULL;
-	int r = etcd_client_pick(client, request->is_local, &endpoint, cell_error_slot(call));
+	int r = etcd_client_pick(client, request, &endpoint, cell_error_slot(call));
 
 	if (!endpoint)
 		return r;

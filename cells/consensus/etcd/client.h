@@ -8,6 +8,8 @@ struct etcd_client {
 	const struct conf_etcd *conf;
 	struct transport_trust trust;
 	uint64_t cluster; /* the id that was seen first; we never talk to another */
+	uint64_t worked_at_ms; /* when a member was last ready, or the cell started */
+	struct witness witness;
 	struct endpoint endpoints[CONF_ENDPOINTS_MAX];
 };
 
@@ -16,11 +18,15 @@ int etcd_client_start(struct cell_call *root, struct etcd_client *client,
 		      const struct conf *conf);
 
 /*
- * The best member now, the leader if possible. If there is none: CELL_ABORTED, or
- * CELL_UNAUTHENTICATED or CELL_PERMISSION_DENIED if waiting does not help.
+ * The best member now for a request with the flags of HOW, the leader if possible. If there
+ * is none: CELL_ABORTED, or CELL_UNAUTHENTICATED, CELL_PERMISSION_DENIED or CELL_DATA_LOSS if
+ * waiting does not help.
  */
-int etcd_client_pick(struct etcd_client *client, bool is_local,
+int etcd_client_pick(struct etcd_client *client, const struct etcd_request *how,
 		     struct endpoint **ret_endpoint, struct cell_error *err);
+
+/* Probe the members that answer anew, and wait for that. CELL_DATA_LOSS: one is astray. */
+int etcd_client_verify(struct cell_call *call, struct etcd_client *client);
 
 /*
  * Send REQUEST until a member answers it. Gives up two time-outs after the first failure.

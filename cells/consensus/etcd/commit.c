@@ -1,6 +1,6 @@
 /*
  * Transactions that are done once, however often they are sent. etcd has no request ids, so
- *each change also writes a receipt: a key named after the id, which a lease removes later.
+ * each change also writes a receipt: a key named after the id, which a lease removes later.
  *
  *	if    GUARDS and the client's comparisons
  *	then  the client's THEN, put the receipt
@@ -8,13 +8,14 @@
  *	      if GUARDS then the client's OTHERWISE, put the receipt
  *
  * GUARDS say that the base is the same, that there is no receipt, and what the plan needs.
- *The receipt has the branch and the plan's revision; outcome.c rebuilds the answer from
- *these. THEN must stay at the top level, where etcd checks its quota and the user's
- *permissions.
+ * The receipt has the branch and the plan's revision; outcome.c rebuilds the answer from
+ * these. The stamp of base.h goes with it. THEN must stay at the top level, where etcd checks
+ * its quota and the user's permissions.
  */
 #include <cell/internal/clock.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "lease.h"
 #include "methods.h"
@@ -35,6 +36,7 @@ struct commit {
 	bool has_receipt;
 	uint64_t lease; /* of the receipt */
 	struct etcd_key receipt;
+	struct base_guard base;
 	struct plan plan;
 };
 
@@ -76,24 +78,25 @@ static int receipt_lease_take(struct commit *commit)
 	return 0;
 }
 
-/* End a branch with its receipt. Returns how many operations it has then. */
+/* End a branch with its receipt and the stamp. Returns how many operations it has then. */
 static size_t receipt_append(struct commit *commit, bool held, struct receipt_op *op)
 {
 	struct plan_branch *branch = held ? &commit->plan.then : &commit->plan.otherwise;
 	int len = snprintf(op->value, sizeof op->value, "%d %" PRIu64, held,
 			   commit->plan.read_at);
+	size_t n = branch->n;
 
 	op->put = (struct etcd_put){ ETCD_KEY(&commit->receipt), .n_value = (size_t)len,
 				     .value = (const uint8_t *)op->value,
 				     .lease = commit->lease };
 	op->erase = (struct etcd_delete){ ETCD_KEY(&commit->receipt) };
 	if (commit->has_receipt)
-		branch->ops[branch->n].put = &op->put;
+		branch->ops[n++].put = &op->put;
 	else if (commit->deletes) /* deletes nothing, but etcd checks that we may write */
-		branch->ops[branch->n].erase = &op->erase;
-	else
-		return branch->n;
-	return branch->n + 1;
+		branch->ops[n++].erase = &op->erase;
+	if (commit->has_receipt && commit->job->id)
+		branch->ops[n++].put = &commit->base.stamp;
+	return n;
 }
 
 /* The change is done, so no error may say "not done" any more. */
@@ -116,6 +119,7 @@ static int receipt_answer(struct commit *commit, const struct etcd_pair *receipt
 				  .after = receipt->modified };
 	struct plan plan = { .read_at = numbers[1] };
 
+	job_witness(job, done.after, false);
 	r = r ? r : plan_make(job, commit->in, &plan);
 	r = r ? r : plan_outcome(job, &plan, &done, out);
 	return r < 0 ? results_lost(job, done.after) : 0;
@@ -127,7 +131,6 @@ static int txn_send(struct commit *commit, struct etcd_txn_reply *ret_reply)
 {
 	struct plan *plan = &commit->plan;
 	struct receipt_op receipts[2];
-	struct base_guard base;
 	const struct etcd_txn inner = {
 		.n_compares = plan->n_guards,
 		.compares = plan->compares,
@@ -135,7 +138,7 @@ static int txn_send(struct commit *commit, struct etcd_txn_reply *ret_reply)
 		.then = plan->otherwise.ops,
 	};
 	const struct etcd_op otherwise[] = {
-		{ .range = &base.read },
+		{ .range = &commit->base.read },
 		{ .range = &(struct etcd_range){ ETCD_KEY(&commit->receipt) } },
 		{ .txn = &inner },
 	};
@@ -150,10 +153,10 @@ static int txn_send(struct commit *commit, struct etcd_txn_reply *ret_reply)
 	const struct etcd_request how = { .is_change = commit->puts || commit->deletes,
 					  .is_once = !commit->has_receipt };
 
-	job_guard(commit->job, &base);
-	plan->compares[0] = base.is_same;
-	plan->compares[1] = (struct etcd_compare){ ETCD_KEY(&commit->receipt),
-						   .field = ETCD_FIELD_VERSION };
+	job_guard(commit->job, &commit->base);
+	memcpy(plan->compares, commit->base.is_same, sizeof commit->base.is_same);
+	plan->compares[BASE_GUARDS] = (struct etcd_compare){ ETCD_KEY(&commit->receipt),
+							     .field = ETCD_FIELD_VERSION };
 	return job_txn(commit->job, &txn, how, ret_reply);
 }
 
@@ -170,6 +173,7 @@ static int branch_answer(struct commit *commit, const struct etcd_txn_reply *rep
 	for (size_t i = 0; i < branch->n_replies; i++)
 		has_changed |= branch->replies[i].erase && branch->replies[i].erase->deleted;
 	done.before = done.after - has_changed;
+	job_witness(commit->job, done.after, commit->has_receipt && commit->job->id);
 	r = plan_outcome(commit->job, &commit->plan, &done, out);
 	return r < 0 && has_changed ? results_lost(commit->job, done.after) : r;
 }

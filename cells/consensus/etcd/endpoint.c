@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "verify.h"
+
 /* Between probes: usually, and at least while callers wait. */
 #define PROBE_EVERY_MS 500
 #define PROBE_PAUSE_MS 25
@@ -130,19 +132,12 @@ static int learner_check(struct cell_call *call, struct endpoint *endpoint, int 
 static int probe(struct cell_call *call, struct endpoint *endpoint)
 {
 	const struct conf_etcd *conf = endpoint->conf;
-	const struct etcd_range range = { .n_key = strlen(conf->prefix),
-					  .key = (const uint8_t *)conf->prefix,
-					  .stale = true,
-					  .count_only = true };
-	/* A learner would answer the bare range, but it refuses transactions. */
-	const struct etcd_txn in = { .n_then = 1, .then = &(struct etcd_op){ .range = &range } };
-	struct etcd_txn_reply out;
-	struct etcd_request request = { ETCD_METHOD("KV/Txn", txn, &in, txn_reply, &out) };
-	int r = endpoint_ask(call, endpoint, &request);
+	struct etcd_header seen = { 0 };
+	int r = endpoint_verify(call, endpoint, &seen);
 
 	if (wants_login(r) && *conf->user) {
 		r = login(call, endpoint);
-		r = r ? r : endpoint_ask(call, endpoint, &request);
+		r = r ? r : endpoint_verify(call, endpoint, &seen);
 	} else if (wants_login(r) && r != CELL_PERMISSION_DENIED) {
 		return cell_wrap(cell_error_slot(call), CELL_UNAUTHENTICATED,
 				 "set user and password in " CONF_FILE);
@@ -150,14 +145,12 @@ static int probe(struct cell_call *call, struct endpoint *endpoint)
 	if (r == CELL_PERMISSION_DENIED)
 		return cell_refuse(call, r, "the user may not read the prefix '%.100s'",
 				   conf->prefix);
-	if (r < 0)
+	if (!seen.member)
 		return learner_check(call, endpoint, r);
-	if (!out.header)
-		return cell_refuse(call, CELL_INTERNAL, "the answer has no header");
-	if (endpoint->state != ENDPOINT_READY || out.header->term != endpoint->seen.term)
-		role_learn(call, endpoint, out.header->member);
-	endpoint->seen = *out.header;
-	return 0;
+	if (r == 0 && (endpoint->state != ENDPOINT_READY || seen.term != endpoint->seen.term))
+		role_learn(call, endpoint, seen.member);
+	endpoint->seen = seen;
+	return r;
 }
 
 static int connect_and_probe(struct cell_call *call, struct endpoint *endpoint)
@@ -188,6 +181,8 @@ static enum endpoint_state state_of(const struct endpoint *endpoint, int r)
 		return ENDPOINT_DENIED;
 	if (r == CELL_FAILED_PRECONDITION)
 		return ENDPOINT_LEARNER;
+	if (r == CELL_DATA_LOSS)
+		return ENDPOINT_ASTRAY;
 	if (r == CELL_UNAVAILABLE && channel_is_open(&endpoint->channel))
 		return ENDPOINT_LEADERLESS;
 	return r < 0 ? ENDPOINT_DOWN : ENDPOINT_READY;
@@ -195,14 +190,15 @@ static enum endpoint_state state_of(const struct endpoint *endpoint, int r)
 
 static void state_log(const struct endpoint *endpoint)
 {
+	bool is_grave =
+		endpoint->state == ENDPOINT_DENIED || endpoint->state == ENDPOINT_ASTRAY;
 	char quoted[2 * CELL_ERROR_TEXT_MAX];
 
 	if (endpoint->state == ENDPOINT_READY)
 		cell_log(CELL_LOG_INFO, "etcd", "member_ready", "address=%s", endpoint->name);
 	else
-		cell_log(endpoint->state == ENDPOINT_DENIED ? CELL_LOG_ERR : CELL_LOG_WARN,
-			 "etcd", "member_unusable", "address=%s reason=\"%s\"",
-			 endpoint->name,
+		cell_log(is_grave ? CELL_LOG_ERR : CELL_LOG_WARN, "etcd", "member_unusable",
+			 "address=%s reason=\"%s\"", endpoint->name,
 			 cell_log_quote(quoted, sizeof quoted, endpoint->trouble.text));
 }
 
@@ -220,8 +216,12 @@ static void check(struct cell_call *call, struct endpoint *endpoint)
 	endpoint->is_suspect = false;
 	if (endpoint->state == ENDPOINT_DOWN)
 		channel_close(&endpoint->channel, &endpoint->trouble);
-	if (endpoint->state != before && !cell_call_is_cancelled(call))
+	endpoint->probes++;
+	if (cell_call_is_cancelled(call))
+		return;
+	if (endpoint->state != before)
 		state_log(endpoint);
+	endpoint->on_probed(call, endpoint->userdata);
 }
 
 static void tend(struct cell_call *call, void *userdata)

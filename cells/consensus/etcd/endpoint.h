@@ -7,6 +7,7 @@
 
 #include "channel.h"
 #include "etcd.cell.h"
+#include "witness.h"
 
 /* One call of a method of etcd. */
 struct etcd_request {
@@ -18,6 +19,7 @@ struct etcd_request {
 	bool is_local;            /* the member answers it without a leader */
 	bool is_change;
 	bool is_once; /* a change that must not be sent twice */
+	bool mends;   /* part of a backup or restore: it may go to a member that is astray */
 };
 
 /* The first fields of a request: ETCD_METHOD("KV/Txn", txn, &in, txn_reply, &out). */
@@ -35,6 +37,8 @@ enum endpoint_state {
 	ENDPOINT_DENIED, /* certificate, password or permission: waiting does not help */
 	ENDPOINT_LEARNER,
 	ENDPOINT_LEADERLESS,
+	ENDPOINT_ASTRAY, /* it holds another store than the witness knows, or has lost changes
+			  */
 	ENDPOINT_READY,
 };
 
@@ -42,20 +46,24 @@ struct endpoint {
 	const struct conf_etcd *conf;
 	const struct conf_endpoint *address;
 	const struct transport_trust *trust;
+	struct witness *witness;
+	void (*on_probed)(struct cell_call *call, void *userdata);
+	void *userdata;
 
 	char name[CONF_TEXT_MAX + 8];
 	enum endpoint_state state;
 	struct cell_error trouble; /* why it is not ready */
-	struct etcd_header seen;   /* in the last probe that passed */
+	struct etcd_header seen;   /* in the last answer to a probe */
 	bool leads;
 	bool has_ordered_progress; /* its progress notes never overtake events */
 	bool is_suspect;           /* a request failed since the last probe */
+	uint64_t probes;           /* that have ended */
 	struct cell_event probe_now;
 	char *token;
 	struct channel channel;
 };
 
-/* Start its task, which ends with ROOT. Set the first three fields before. */
+/* Start its task, which ends with ROOT. Set the fields above NAME before. */
 int endpoint_start(struct cell_call *root, struct endpoint *endpoint);
 
 void endpoint_stream_open(struct endpoint *endpoint, struct grpc_stream *stream,

@@ -58,10 +58,7 @@ void job_area(const struct job *job, enum etcd_area area, struct etcd_span *ret_
 
 static int foreign(const struct job *job)
 {
-	(void)cell_refuse(
-		job->call, CELL_DATA_LOSS,
-		"another program has written below '%.100s' in etcd: give the cell a prefix of its own",
-		job->etcd->client.conf->prefix);
+	(void)base_foreign(job->etcd->client.conf->prefix, cell_error_slot(job->call));
 	return CELL_DATA_LOSS;
 }
 
@@ -89,29 +86,17 @@ int job_pair(const struct job *job, const struct etcd_pair *pair, struct kv_pair
 int job_numbers(const struct job *job, const uint8_t *value, size_t len,
 		uint64_t *ret_numbers, size_t n)
 {
-	size_t at = 0;
-
-	for (size_t i = 0; i < n; i++, at++) {
-		uint64_t number = 0;
-		size_t from = at;
-
-		for (; at < len && value[at] != ' '; at++)
-			if (value[at] < '0' || value[at] > '9' ||
-			    __builtin_mul_overflow(number, 10, &number) ||
-			    __builtin_add_overflow(number, value[at] - '0', &number))
-				return foreign(job);
-		if (at == from)
-			return foreign(job);
-		ret_numbers[i] = number;
-	}
-	return at == len + 1 ? 0 : foreign(job);
+	return base_numbers(value, len, ret_numbers, n) ? 0 : foreign(job);
 }
 
 /* ---- Asking ---- */
 
 int job_ask(struct job *job, const struct etcd_request *request)
 {
-	return etcd_client_ask(job->call, &job->etcd->client, request, &job->in_doubt);
+	struct etcd_request own = *request;
+
+	own.mends = job->mends;
+	return etcd_client_ask(job->call, &job->etcd->client, &own, &job->in_doubt);
 }
 
 static bool reply_fits(const struct etcd_txn *txn, const struct etcd_txn_reply *reply)
@@ -156,37 +141,80 @@ int job_txn(struct job *job, const struct etcd_txn *txn, struct etcd_request how
 	return ret_reply->header && reply_fits(txn, ret_reply) ? 0 : misfit(job);
 }
 
+static struct etcd_compare value_is(const struct etcd_key *key, bool exists,
+				    const char *value)
+{
+	if (!exists)
+		return (struct etcd_compare){ ETCD_KEY(key), .field = ETCD_FIELD_VERSION };
+	return (struct etcd_compare){ ETCD_KEY(key), .field = ETCD_FIELD_VALUE,
+				      .n_value = strlen(value),
+				      .value = (const uint8_t *)value };
+}
+
+/* It compares values: after a wipe, etcd gives out the same revisions again. */
 void job_guard(const struct job *job, struct base_guard *ret_guard)
 {
-	job_name(job, &ret_guard->key, "base");
-	ret_guard->is_same = (struct etcd_compare){ ETCD_KEY(&ret_guard->key),
-						    .field = ETCD_FIELD_MODIFIED,
-						    .modified = job->base.modified };
-	ret_guard->read = (struct etcd_range){ ETCD_KEY(&ret_guard->key) };
+	struct base_guard *guard = ret_guard;
+
+	job_name(job, &guard->key, BASE_KEY);
+	job_name(job, &guard->id_key, BASE_ID_KEY);
+	job_name(job, &guard->end, BASE_END);
+	(void)snprintf(guard->value, sizeof guard->value, "%" PRIu64 " %" PRIu64,
+		       job->base.generation, job->base.offset);
+	(void)snprintf(guard->id, sizeof guard->id, "%" PRIu64, job->id);
+	guard->is_same[0] = value_is(&guard->key, job->base.modified, guard->value);
+	guard->is_same[1] = value_is(&guard->id_key, job->id, guard->id);
+	guard->read = (struct etcd_range){ ETCD_SPAN(guard) };
+	guard->stamp =
+		(struct etcd_put){ ETCD_KEY(&guard->id_key), .n_value = strlen(guard->id),
+				   .value = (const uint8_t *)guard->id };
+}
+
+/* Only a probe may accept another id. */
+static int id_renew(struct job *job)
+{
+	struct etcd_client *client = &job->etcd->client;
+	int r = job->id == client->witness.seen.id ? etcd_client_verify(job->call, client)
+						   : 0;
+
+	job->id = client->witness.seen.id;
+	return r ? r : cell_refuse(job->call, -ESTALE, "etcd holds another store now");
 }
 
 int job_base_check(struct job *job, const struct etcd_range_reply *reply)
 {
-	const struct etcd_pair *pair = reply->n_pairs ? reply->pairs : NULL;
-	uint64_t modified = pair ? pair->modified : 0, numbers[2] = { 0 };
-	int r;
+	struct etcd_base base;
+	struct sighting now;
 
-	if (modified == job->base.modified)
-		return 0;
-	r = pair ? job_numbers(job, pair->value, pair->n_value, numbers, 2) : 0;
-	if (r < 0)
-		return r;
-	job->base = job->etcd->base = (struct etcd_base){ numbers[0], numbers[1], modified };
-	return cell_refuse(job->call, -ESTALE, "a backup was restored meanwhile");
+	if (!base_parse(job->etcd->client.conf->prefix, reply, 0, &base, &now))
+		return foreign(job);
+	if (memcmp(&base, &job->base, sizeof base) != 0) {
+		job->base = job->etcd->base = base;
+		return cell_refuse(job->call, -ESTALE, "a backup was restored meanwhile");
+	}
+	return job->mends || (now.id == job->id && (now.id || !now.changed)) ? 0
+									     : id_renew(job);
+}
+
+void job_witness(const struct job *job, uint64_t revision, bool is_stamped)
+{
+	const struct sighting now = { .id = job->id,
+				      .revision = revision + job->base.offset,
+				      .changed =
+					      is_stamped ? revision + job->base.offset : 0 };
+
+	witness_advance(&job->etcd->client.witness, &now);
 }
 
 static int guarded(struct job *job, struct etcd_op op, struct etcd_request how,
 		   struct etcd_txn_reply *ret_reply)
 {
+	/* A member that lags may not have the id yet. */
+	bool checks_id = !how.is_local && !job->mends;
 	struct base_guard guard;
 	const struct etcd_txn txn = {
-		.n_compares = 1,
-		.compares = &guard.is_same,
+		.n_compares = checks_id ? BASE_GUARDS : 1,
+		.compares = guard.is_same,
 		.n_then = 1,
 		.then = &op,
 		.n_otherwise = 1,
@@ -197,6 +225,8 @@ static int guarded(struct job *job, struct etcd_op op, struct etcd_request how,
 	job_guard(job, &guard);
 	guard.read.stale = how.is_local;
 	r = job_txn(job, &txn, how, ret_reply);
+	if (r == 0 && ret_reply->held && checks_id)
+		job_witness(job, ret_reply->header->revision, false);
 	if (r < 0 || ret_reply->held)
 		return r;
 	r = job_base_check(job, ret_reply->replies[0].range);
@@ -226,6 +256,16 @@ int job_put(struct job *job, const struct etcd_put *put, uint64_t *ret_revision)
 	if (r == 0)
 		*ret_revision = reply.header->revision;
 	return r;
+}
+
+void job_stamp(struct job *job)
+{
+	struct base_guard guard;
+	uint64_t revision = 0;
+
+	job_guard(job, &guard);
+	if (job->id && job_put(job, &guard.stamp, &revision) == 0)
+		job_witness(job, revision, true);
 }
 
 int job_revision(struct job *job, bool stale, uint64_t *ret_revision)

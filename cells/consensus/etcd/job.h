@@ -1,7 +1,7 @@
 /*
  * One call of a client, and how the store is laid out in etcd. Below the prefix:
  *
- *	base             "GENERATION OFFSET"; absent = "0 0"
+ *	base, base.id    the generation, the offset and the id of the store, see base.h
  *	restore          marks the restore that began last
  *	data/G/k/KEY     a key of generation G
  *	data/G/l/LEASE   marks a lease as ours, and ends with it; the value is its time in ms
@@ -17,11 +17,6 @@
 
 #include "../kv/inside.h"
 #include "client.h"
-
-struct etcd_base {
-	uint64_t generation, offset;
-	uint64_t modified; /* etcd's revision of the switch; 0 = there was none */
-};
 
 /* What all calls share. */
 struct etcd {
@@ -42,6 +37,8 @@ struct job {
 	struct cell_call *call;
 	struct etcd *etcd;
 	struct etcd_base base;
+	uint64_t id;   /* of the store; 0 = it has none yet */
+	bool mends;    /* a backup or restore: it takes whatever store etcd has */
 	bool in_doubt; /* a change may have been done */
 };
 
@@ -85,14 +82,24 @@ int job_ask(struct job *job, const struct etcd_request *request);
 int job_txn(struct job *job, const struct etcd_txn *txn, struct etcd_request how,
 	    struct etcd_txn_reply *ret_reply);
 
+#define BASE_GUARDS 2
+
 /* The parts of a transaction that check the base. It must not move. */
 struct base_guard {
-	struct etcd_key key;
-	struct etcd_compare is_same;
+	struct etcd_key key, id_key, end;
+	char value[48], id[24];
+	struct etcd_compare is_same[BASE_GUARDS];
 	struct etcd_range read; /* for the other branch; give its reply to job_base_check() */
+	struct etcd_put stamp; /* for a branch that changes something, if the job has an id */
 };
 void job_guard(const struct job *job, struct base_guard *ret_guard);
 int job_base_check(struct job *job, const struct etcd_range_reply *reply);
+
+/* Tell the witness of a REVISION that the guard has vouched for, before a client learns it.
+ */
+void job_witness(const struct job *job, uint64_t revision, bool is_stamped);
+/* Put the stamp, after a change that was no transaction. A failure does not count. */
+void job_stamp(struct job *job);
 
 /* One read, into ARENA (NULL = the call's). The reply has a header. */
 int job_read(struct job *job, const struct etcd_range *range, struct cell_arena *arena,

@@ -211,6 +211,8 @@ int etcd_revoke(struct job *job, const struct kv_lease_request *in, struct kv_le
 	r = r ? r : describe(job, out, NULL);
 	r = r ? r : job_ask(job, &request);
 	out->left_ms = 0;
+	if (r == 0)
+		job_stamp(job);
 	if (r == CELL_NOT_FOUND)
 		return job->in_doubt ? 0 : no_lease(job, in->lease);
 	return r;

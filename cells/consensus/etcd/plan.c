@@ -176,7 +176,7 @@ static int branch_make(struct job *job, struct plan *plan, const struct kv_opera
 
 	*branch = (struct plan_branch){ .n = n };
 	branch->steps = cell_arena_calloc(arena, n, sizeof *branch->steps);
-	branch->ops = cell_arena_calloc(arena, n + 1, sizeof *branch->ops);
+	branch->ops = cell_arena_calloc(arena, n + 2, sizeof *branch->ops);
 	if (!branch->steps || !branch->ops)
 		return no_memory(cell_error_slot(job->call), "a transaction");
 	for (size_t i = 0; !r && i < n; i++) {

@@ -28,12 +28,12 @@ struct plan_step {
 struct plan_branch {
 	size_t n;
 	struct plan_step *steps;
-	struct etcd_op *ops; /* one for each step, and a free one at the end */
+	struct etcd_op *ops; /* one for each step, and two free ones at the end */
 	bool spares;         /* so etcd's replies are not the results of the steps */
 };
 
 /* The first comparisons are left for the caller's own guards. */
-#define PLAN_FREE_GUARDS 2
+#define PLAN_FREE_GUARDS (BASE_GUARDS + 1)
 
 struct plan {
 	/* The caller sets these. */

@@ -7,7 +7,6 @@
  * fencing tokens keep growing. Keys with a lease are written last, one by one in the order of
  * their creation, because a lock belongs to the oldest key of its queue.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -155,6 +154,7 @@ static int emptiness_check(struct restore *restore)
 static int generation_begin(struct restore *restore, uint64_t backup_revision)
 {
 	struct job *job = restore->job;
+	const struct sighting *seen = &job->etcd->client.witness.seen;
 	uint64_t now = 0;
 	int r = emptiness_check(restore);
 
@@ -167,8 +167,11 @@ static int generation_begin(struct restore *restore, uint64_t backup_revision)
 		(struct etcd_compare){ ETCD_KEY(&restore->claim),
 				       .field = ETCD_FIELD_MODIFIED, .modified = now };
 	restore->target = *job;
+	restore->target.id = seen->id ? seen->id : witness_new_id();
 	restore->target.base.generation = now;
-	restore->target.base.offset = MAX(backup_revision, now + job->base.offset) - now;
+	restore->target.base.offset =
+		MAX(MAX(backup_revision, seen->revision), now + job->base.offset) +
+		((uint64_t)1 << 32) - now;
 	restore->has_begun = true;
 	return 0;
 }
@@ -200,15 +203,11 @@ static void generation_drop(struct restore *restore)
  */
 static int switch_send(struct restore *restore, struct etcd_txn_reply *ret_reply)
 {
-	const struct etcd_base *base = &restore->target.base;
 	struct etcd_span kept, below, above, old;
 	struct job *job = restore->job;
 	struct base_guard guard;
-	char value[48];
-	int len = snprintf(value, sizeof value, "%" PRIu64 " %" PRIu64, base->generation,
-			   base->offset);
 
-	job_guard(job, &guard);
+	job_guard(&restore->target, &guard);
 	job_area(job, ETCD_KEYS, &old);
 	generation_span(&restore->target, &kept);
 	job_name(job, &below.key, "data/");
@@ -221,8 +220,10 @@ static int switch_send(struct restore *restore, struct etcd_txn_reply *ret_reply
 		{ ETCD_SPAN(&old), .field = ETCD_FIELD_VERSION }, /* it is still empty */
 	};
 	const struct etcd_op ops[] = {
-		{ .put = &(struct etcd_put){ ETCD_KEY(&guard.key), .n_value = (size_t)len,
-					     .value = (const uint8_t *)value } },
+		{ .put = &(struct etcd_put){ ETCD_KEY(&guard.key),
+					     .n_value = strlen(guard.value),
+					     .value = (const uint8_t *)guard.value } },
+		{ .put = &guard.stamp },
 		{ .erase = &(struct etcd_delete){ ETCD_KEY(&restore->claim) } },
 		{ .erase = &(struct etcd_delete){ ETCD_SPAN(&below) } },
 		{ .erase = &(struct etcd_delete){ ETCD_SPAN(&above) } },
@@ -255,6 +256,8 @@ static int generation_switch(struct restore *restore, struct kv_restored *out)
 	}
 	*out = (struct kv_restored){ .revision = job->base.modified + job->base.offset,
 				     .keys = restore->keys };
+	/* So that the next call finds the members in order again. */
+	(void)etcd_client_verify(job->call, &job->etcd->client);
 	return 0;
 }
 
@@ -350,8 +353,10 @@ int etcd_restore(struct job *job, struct kv_piece_source *in, struct kv_restored
 		.leased = { .arena = &restore.leased_arena, .max_bytes = SIZE_MAX },
 	};
 	uint64_t now;
-	int r = job_revision(job, false, &now);
+	int r;
 
+	job->mends = true;
+	r = job_revision(job, false, &now);
 	r = r ? r : restore_run(&restore, in, out);
 	kv_buffer_deinit(&restore.input);
 	kv_buffer_deinit(&restore.leases);

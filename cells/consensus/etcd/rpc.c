@@ -10,7 +10,10 @@
 
 static struct job job_begin(struct cell_call *call, struct etcd *etcd)
 {
-	return (struct job){ .call = call, .etcd = etcd, .base = etcd->base };
+	return (struct job){ .call = call,
+			     .etcd = etcd,
+			     .base = etcd->base,
+			     .id = etcd->client.witness.seen.id };
 }
 
 /* Once a change may have been done, no status may say that it was not. */

@@ -4,6 +4,8 @@
 
 #include "methods.h"
 
+static const struct etcd_request local = { .is_local = true };
+
 /* Only members that the settings name are probed. */
 static void member_probe(struct job *job, struct kv_member_status *member)
 {
@@ -64,7 +66,7 @@ static int outage_check(struct job *job)
 	for (size_t i = 0; i < client->conf->n_endpoints; i++)
 		if (client->endpoints[i].state != ENDPOINT_DOWN)
 			return 0;
-	return etcd_client_pick(client, true, &endpoint, cell_error_slot(job->call));
+	return etcd_client_pick(client, &local, &endpoint, cell_error_slot(job->call));
 }
 
 static int store_read(struct job *job, struct kv_cluster_status *out)
@@ -98,7 +100,7 @@ static int raft_read(struct job *job, struct kv_cluster_status *out)
 	struct cell_error *err = cell_error_slot(job->call);
 	struct endpoint *endpoint = NULL;
 	struct etcd_status status;
-	int r = etcd_client_pick(&job->etcd->client, true, &endpoint, err);
+	int r = etcd_client_pick(&job->etcd->client, &local, &endpoint, err);
 
 	if (r < 0)
 		return r;

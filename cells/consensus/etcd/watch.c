@@ -83,6 +83,7 @@ static int batch_tell(struct watch *watch)
 	if (r < 0)
 		return r;
 	watch->told = watch->batch_revision;
+	job_witness(watch->job, watch->told, false);
 	r = tell(watch, events, batch->n);
 	batch_clear(watch);
 	return r;
@@ -174,8 +175,10 @@ static void stream_start(struct watch *watch)
 			     false);
 	watch->stream.takes_parts = true;
 	watch->is_fragment = false;
-	request_send(watch, (struct etcd_watch){ .create = &keys });
+	/* The base comes first: no event counts before we know that it is of the same store.
+	 */
 	request_send(watch, (struct etcd_watch){ .create = &base });
+	request_send(watch, (struct etcd_watch){ .create = &keys });
 }
 
 static int stream_step(struct watch *watch)
@@ -204,8 +207,8 @@ static int stream_follow(struct watch *watch)
 {
 	struct cell_call *call = watch->job->call;
 	struct cell_arena_mark mark = cell_mark(call);
-	int r = etcd_client_pick(&watch->job->etcd->client, false, &watch->endpoint,
-				 cell_error_slot(call));
+	int r = etcd_client_pick(&watch->job->etcd->client, &(struct etcd_request){ 0 },
+				 &watch->endpoint, cell_error_slot(call));
 
 	if (r < 0)
 		return r;
