@@ -12,6 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <cell/cell.h>
+#include <cell/internal/fd.h>
 #include <cell/log.h>
 
 #define DEFAULT_USER "_cell"
@@ -24,6 +26,8 @@
 #define FALLBACK_ID 65534
 /* Folders in folders of a state directory that change their owner. */
 #define DEPTH_MAX 32
+/* Entries in those folders that a later start looks at: it must stay quick. */
+#define LOOK_AGAIN_MAX 10000
 
 static void user_set(struct user *user, const char *name, uid_t uid, gid_t gid)
 {
@@ -122,38 +126,71 @@ bool user_reaches(const struct user *user, const char *path, int mode)
 	return does;
 }
 
-/*
- * What belonged to FROM in the folder DIR_FD (which is closed) becomes USER's. A file with
- * several names is left alone: one of them may be outside.
- */
-static int folder_give(const struct user *user, uid_t from, int dir_fd, int depth)
+/* A walk through a state directory, which gives files to its user. */
+struct gift {
+	const struct user *user;
+	uid_t from;    /* the earlier owner; root's files are given, too */
+	bool is_again; /* the directory is the user's already */
+	size_t looked; /* entries in its folders */
+};
+
+static int entry_stat(int dir_fd, const char *name, struct statx *ret_stat)
 {
-	DIR *dir = fdopendir(dir_fd);
+	return statx(dir_fd, name, AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH | AT_NO_AUTOMOUNT,
+		     STATX_TYPE | STATX_UID | STATX_NLINK, ret_stat);
+}
+
+/* What was mounted there later is not the cell's. */
+static bool is_foreign(const struct gift *gift, const struct statx *st)
+{
+	return gift->is_again && (st->stx_attributes & STATX_ATTR_MOUNT_ROOT);
+}
+
+/* A file with several names is left alone: one of them may be outside. */
+static bool is_due(const struct gift *gift, const struct statx *st)
+{
+	return (st->stx_uid == gift->from || st->stx_uid == 0) && !is_foreign(gift, st) &&
+	       !S_ISBLK(st->stx_mode) && !S_ISCHR(st->stx_mode) &&
+	       (S_ISDIR(st->stx_mode) || st->stx_nlink == 1);
+}
+
+static int folder_give(struct gift *gift, int folder_fd, int depth);
+
+/* A running cell may swap the name for a link. So all is decided on the open file. */
+static int entry_give(struct gift *gift, int dir_fd, const char *name, int depth)
+{
+	cell_cleanup(fd_close) int fd = openat(dir_fd, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	struct statx st;
+
+	if (fd < 0 || entry_stat(fd, "", &st) < 0 || is_foreign(gift, &st))
+		return 0;
+	if (is_due(gift, &st)) {
+		if (fchownat(fd, "", gift->user->uid, gift->user->gid, AT_EMPTY_PATH) < 0 &&
+		    !gift->is_again)
+			return -errno;
+	} else if (st.stx_uid != gift->user->uid) {
+		return 0;
+	}
+	return S_ISDIR(st.stx_mode) && depth < DEPTH_MAX ? folder_give(gift, fd, depth + 1)
+							 : 0;
+}
+
+static int folder_give(struct gift *gift, int folder_fd, int depth)
+{
+	int r = 0, fd = openat(folder_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
 	struct dirent *entry;
-	int r = 0;
 
 	if (!dir) {
-		(void)close(dir_fd);
-		return -ENOMEM;
+		r = gift->is_again ? 0 : -errno;
+		fd_close(&fd);
+		return r;
 	}
 	while (r == 0 && (entry = readdir(dir))) {
-		struct stat st;
-		int child;
-
-		if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0)
-			continue;
-		if (fstatat(dirfd(dir), entry->d_name, &st, AT_SYMLINK_NOFOLLOW) < 0 ||
-		    st.st_uid != from || (!S_ISDIR(st.st_mode) && st.st_nlink != 1))
-			continue;
-		if (fchownat(dirfd(dir), entry->d_name, user->uid, user->gid,
-			     AT_SYMLINK_NOFOLLOW) < 0)
-			r = -errno;
-		if (r < 0 || !S_ISDIR(st.st_mode) || depth == DEPTH_MAX)
-			continue;
-		child = openat(dirfd(dir), entry->d_name,
-			       O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-		if (child >= 0)
-			r = folder_give(user, from, child, depth + 1);
+		if (gift->is_again && depth > 0 && ++gift->looked > LOOK_AGAIN_MAX)
+			break;
+		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+			r = entry_give(gift, fd, entry->d_name, depth);
 	}
 	(void)closedir(dir);
 	return r;
@@ -161,18 +198,17 @@ static int folder_give(const struct user *user, uid_t from, int dir_fd, int dept
 
 int user_gets_folder(const struct user *user, int dir_fd, struct cell_error *err)
 {
+	struct gift gift = { .user = user };
 	struct stat st;
-	int fd, r = 0;
+	int r;
 
-	if (!user->is_change || fstat(dir_fd, &st) < 0 || st.st_uid == user->uid)
+	if (!user->is_change || fstat(dir_fd, &st) < 0)
 		return 0;
-	fd = openat(dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd < 0)
-		r = -errno;
-	/* Inside first: while the top is not theirs, nobody can change it under us. */
-	if (r == 0)
-		r = folder_give(user, st.st_uid, fd, 0);
-	if (r == 0 && fchown(dir_fd, user->uid, user->gid) < 0)
+	gift.is_again = st.st_uid == user->uid;
+	gift.from = gift.is_again ? 0 : st.st_uid;
+	/* The top comes last, so that the next start finishes what this one could not. */
+	r = folder_give(&gift, dir_fd, 0);
+	if (r == 0 && !gift.is_again && fchown(dir_fd, user->uid, user->gid) < 0)
 		r = -errno;
 	if (r < 0)
 		return cell_fail(err, r, "giving the state directory to user '%s': %s",

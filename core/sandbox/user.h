@@ -28,8 +28,8 @@ int user_find(struct user *ret, const char *name, const char *known, struct cell
 bool user_reaches(const struct user *user, const char *path, int mode);
 
 /*
- * Give the directory DIR_FD, and what its owner has in it, to USER. Does nothing if it is
- * USER's already, or if we are not root. Links are not followed. Returns 0 or -errno.
+ * Give the directory DIR_FD, and what its owner and root have in it, to USER. Does nothing if
+ * we are not root. Links are not followed. Returns 0 or -errno.
  */
 int user_gets_folder(const struct user *user, int dir_fd, struct cell_error *err);
 

@@ -397,6 +397,23 @@ read-only = $target/missing"
 	[ "$(stat -c %u "$dir/outside")" -eq 0 ]
 }
 
+@test "what root writes into the state later is handed over, but nothing behind a link" {
+	is_root || skip "not root"
+	mkdir -p "$dir/state/tls" "$dir/elsewhere"
+	sandbox --user 4711 --state "$dir/state" "$dir/probe.cell" -- id
+	for file in state/secret.conf state/tls/key outside elsewhere/file; do
+		(umask 077 && echo x >"$dir/$file")
+	done
+	ln -s "$dir/elsewhere/file" "$dir/state/link"
+	ln -s "$dir/elsewhere" "$dir/state/folder"
+	ln "$dir/outside" "$dir/state/hard"
+	for file in secret.conf tls/key; do
+		sandbox --user 4711 --state "$dir/state" "$dir/probe.cell" -- read "/state/$file"
+		[ "$output" = "read: allowed" ]
+	done
+	[ "$(stat -c %u "$dir/outside" "$dir/elsewhere" "$dir/elsewhere/file" | xargs)" = "0 0 0" ]
+}
+
 @test "root's cells run as _cell, unless the machine has a system user cell" {
 	is_root || skip "only root changes the user"
 	# runs_as NAME:UID...: the user that is chosen if these exist

@@ -63,7 +63,6 @@ etcd_give() {
 	local folder=$CELL_STATEDIR/consensus
 	mkdir -p "$folder"
 	(umask 077 && cat >"$folder/$1")
-	chown --reference="$folder" "$folder/$1"
 }
 
 # etcd_kill I
