@@ -38,7 +38,7 @@ run='build-essential pkg-config libev-dev libprotobuf-c-dev protobuf-c-compiler
 	libnghttp2-dev git openssh-client nettle-dev chrpath'
 test='check bats shellcheck clang clang-tidy clang-format cppcheck valgrind
 	libclang-rt-dev clang-19 clangd-19 libclang1-19 ccache python3 jq gojq iproute2 strace tmux gdb postgresql
-	etcd-server etcd-client openssl faketime git-lfs pgbouncer nftables'
+	etcd-server etcd-client openssl faketime git-lfs pgbouncer nftables btrfs-progs'
 bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libnats-dev libgrpc++-dev
 	protobuf-compiler-grpc nats-server dbus-broker redis-server libhiredis-dev libsqlite3-dev
 	postgresql libpq-dev etcd-server etcd-client jq libopendht-dev'

@@ -6,10 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cell/cell.h>
+#include <cell/internal/inplace.h>
 
 #define DATA_NAME  "data.mdb"
 #define LOCK_NAME  "lock.mdb"
@@ -105,6 +107,20 @@ static int open_and_lock(struct folder *folder, bool writable, struct cell_error
 	return is_new ? keep_entry(folder->path, err) : 0;
 }
 
+/* The table of readers is made anew: that works even on a full disk. */
+static int write_in_place(struct folder *folder, struct cell_error *err)
+{
+	cell_cleanup(fd_close) int lock_fd = -1;
+
+	if (!inplace_folder(folder->fd))
+		return 0;
+	lock_fd = inplace_open_old(folder->fd, LOCK_NAME);
+	if (lock_fd >= 0)
+		(void)unlinkat(folder->fd, LOCK_NAME, 0);
+	errno = -inplace_file(folder->fd, DATA_NAME);
+	return errno ? fail(err, "syncing", folder->path, "") : 0;
+}
+
 int folder_open(struct folder *folder, const char *path, bool writable,
 		struct cell_error *err)
 {
@@ -118,6 +134,8 @@ int folder_open(struct folder *folder, const char *path, bool writable,
 		return cell_fail(err, -ENOMEM, "opening store '%s'", path);
 	}
 	r = open_and_lock(folder, writable, err);
+	if (r == 0 && writable)
+		r = write_in_place(folder, err);
 	if (r == 0)
 		r = read_state(folder, err);
 	if (r < 0)
@@ -165,19 +183,37 @@ int folder_unmark(struct folder *folder, struct cell_error *err)
 	return 0;
 }
 
-void folder_fill_lock(const struct folder *folder, unsigned readers)
+/* Whether a store to the first page of FD would be SIGBUS. Old kernels do not tell. */
+static bool is_unwritable(int fd)
+{
+	void *page = mmap(NULL, 1, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	bool is;
+
+	if (page == MAP_FAILED)
+		return false;
+	is = madvise(page, 1, MADV_POPULATE_WRITE) < 0 && errno == EFAULT;
+	(void)munmap(page, 1);
+	return is;
+}
+
+int folder_fill_lock(const struct folder *folder, unsigned readers, struct cell_error *err)
 {
 	off_t size = ((off_t)readers + LOCK_HEAD) * LOCK_SLOT_BYTES;
-	int fd = openat(folder->fd, LOCK_NAME, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	cell_cleanup(fd_close) int fd =
+		openat(folder->fd, LOCK_NAME, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	struct stat status;
 
 	if (fd < 0)
-		return;
+		return 0;
 	if (fstat(fd, &status) == 0 && status.st_size > 0)
 		size = status.st_size;
 	/* Without room for it: the first page has some 60 readers' places all the same. */
-	(void)fallocate(fd, 0, 0, size);
-	(void)close(fd);
+	if (fallocate(fd, 0, 0, size) < 0)
+		(void)!ftruncate(fd, size);
+	if (!is_unwritable(fd))
+		return 0;
+	errno = ENOSPC;
+	return fail(err, "writing", folder->path, LOCK_NAME);
 }
 
 int folder_open_data(struct folder *folder, struct cell_error *err)

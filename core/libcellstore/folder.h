@@ -29,7 +29,8 @@ struct folder {
 
 /*
  * Open the folder at PATH, making it if it is not there and WRITABLE; lock it: for this
- * process alone if WRITABLE, else together with other readers.
+ * process alone if WRITABLE, else together with other readers. On btrfs a writer may first
+ * copy the data file, once: see <cell/internal/inplace.h>.
  *
  * Returns 0, CELL_ALREADY_EXISTS if another has it, or -errno.
  */
@@ -47,9 +48,10 @@ int folder_unmark(struct folder *folder, struct cell_error *err);
 /*
  * Make the table for READERS whole, or fill the holes of the one that is there: the first
  * reader to come upon one on a full disk would be killed by it (SIGBUS). Before LMDB opens
- * it, whose locks end when any descriptor of the file is closed.
+ * it, whose locks end when any descriptor of the file is closed. Returns 0, or
+ * CELL_RESOURCE_EXHAUSTED if not even its first page can be written.
  */
-void folder_fill_lock(const struct folder *folder, unsigned readers);
+int folder_fill_lock(const struct folder *folder, unsigned readers, struct cell_error *err);
 
 /* Open the data file for looking at it. 0, or -errno; -ENOENT if there is none. */
 int folder_open_data(struct folder *folder, struct cell_error *err);

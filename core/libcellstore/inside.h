@@ -24,6 +24,8 @@ struct cell_store {
 	unsigned readers_max;
 	void *map; /* NULL until cell_store_trim() has found it */
 	size_t map_bytes;
+	size_t page_bytes;            /* of the map */
+	atomic_uint_fast64_t kept_to; /* the disk has given the file so many bytes */
 
 	/*
 	 * The first error after which the disk is not known to hold what we think; 0 = none.
@@ -53,8 +55,6 @@ struct cell_store {
 	size_t journal_bytes;     /* that were asked for */
 	uint64_t journal_try_ns;  /* when it is tried again */
 	bool holds_over;          /* files of before are still needed */
-	size_t page_bytes;        /* of the map */
-	uint64_t kept_to;         /* `settling`: the disk has given the file so many bytes */
 	pthread_t thread;
 	pthread_mutex_t writer;   /* the write transaction under way has it */
 	pthread_mutex_t settling; /* who writes to the map */

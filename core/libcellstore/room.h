@@ -19,5 +19,5 @@ int room_check(struct cell_store *store, MDB_txn *txn, bool makes_room);
 /* Whether the disk has so many BYTES more than what is kept. */
 bool room_has(struct cell_store *store, uint64_t bytes);
 
-/* Take what is kept from the disk, behind the end of the file; with `settling`. */
+/* Take what is kept from the disk, behind the end of the file. */
 void room_keep(struct cell_store *store);

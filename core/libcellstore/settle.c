@@ -270,15 +270,12 @@ static int thread_start(struct cell_store *store)
 
 int settle_start(struct cell_store *store, size_t journal_bytes, struct cell_error *err)
 {
-	MDB_stat stat;
 	int rc, r;
 
 	store->journal_bytes = journal_bytes;
 	r = settle_begin_journal(store, err);
 	if (r < 0)
 		return r;
-	(void)mdb_env_stat(store->env, &stat);
-	store->page_bytes = stat.ms_psize;
 	store->active = recent_new(&store->memory);
 	threads_init(store);
 	rc = store->active ? thread_start(store) : ENOMEM;

@@ -74,8 +74,11 @@ static int env_open(struct cell_store *store, uint64_t max_bytes, struct cell_er
 
 	/* A huge page is the most that LMDB's own page can be; so the sum is whole pages. */
 	bytes = bytes < MAP_MIN ? MAP_MIN : (bytes + page - 1) / page * page;
-	if (!store->is_read_only)
-		folder_fill_lock(&store->folder, store->readers_max + READERS_MORE);
+	rc = store->is_read_only ? 0
+				 : folder_fill_lock(&store->folder,
+						    store->readers_max + READERS_MORE, err);
+	if (rc < 0)
+		return rc;
 	rc = env_open_with(store, bytes);
 	/* Under valgrind it is EINVAL. */
 	while ((rc == ENOMEM || rc == EINVAL) && !max_bytes && bytes > MAP_LEAST) {
@@ -99,9 +102,12 @@ static int key_compare(const MDB_val *a, const MDB_val *b)
 /* The handle of the one map; it needs a transaction, which changes nothing. */
 static int map_open(struct cell_store *store, struct cell_error *err)
 {
+	MDB_stat stat;
 	MDB_txn *txn;
 	int rc = mdb_txn_begin(store->env, NULL, MDB_RDONLY, &txn);
 
+	(void)mdb_env_stat(store->env, &stat);
+	store->page_bytes = stat.ms_psize;
 	if (!rc) {
 		rc = mdb_dbi_open(txn, NULL, 0, &store->dbi);
 		if (!rc)
@@ -200,6 +206,8 @@ static int open_all(struct cell_store *store, const struct cell_store_options *o
 		r = settle_recover(store, options->journal_bytes > 0, err);
 	if (r == 0 && !store->is_read_only)
 		r = mark_open(folder, err);
+	if (r == 0 && !store->is_read_only)
+		room_keep(store);
 	if (r == 0 && !store->is_read_only && options->journal_bytes)
 		r = settle_start(store, options->journal_bytes, err);
 	return r;

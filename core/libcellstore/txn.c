@@ -171,6 +171,8 @@ int cell_store_commit(struct cell_store_txn *txn, struct cell_error *err)
 	else
 		mdb_txn_abort(txn->handle);
 	txn->handle = NULL;
+	if (rc == 0)
+		room_keep(txn->store);
 	return rc ? store_commit_fail(err, txn->store, rc) : 0;
 }
 

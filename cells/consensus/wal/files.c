@@ -1,6 +1,7 @@
 #include "files.h"
 
 #include <cell/internal/fd.h>
+#include <cell/internal/inplace.h>
 #include <cell/internal/memory.h>
 #include <dirent.h>
 #include <errno.h>
@@ -279,7 +280,20 @@ static void dir_closep(DIR **dir)
 		(void)closedir(*dir);
 }
 
-static int slots_open(struct wal_files *files, struct cell_error *err)
+static int slot_renew(struct wal_files *files, unsigned number, uint8_t *block,
+		      struct cell_error *err)
+{
+	char name[NAME_MAX_BYTES];
+	int r;
+
+	(void)block;
+	name_of(name, number);
+	r = inplace_file(files->dir_fd, name);
+	return r < 0 ? cell_fail(err, r, "syncing '%s': %s", files->dir, strerror(-r)) : 0;
+}
+
+static int slots_visit(struct wal_files *files, typeof(slot_open) *visit,
+		       struct cell_error *err)
 {
 	cell_cleanup(dir_closep) DIR *dir = opendir(files->dir);
 	cell_cleanup(freep) uint8_t *block = aligned_alloc(WAL_BLOCK, WAL_BLOCK);
@@ -295,7 +309,7 @@ static int slots_open(struct wal_files *files, struct cell_error *err)
 
 		name_of(name, number);
 		if (strcmp(name, entry->d_name) == 0)
-			r = slot_open(files, number, block, err);
+			r = visit(files, number, block, err);
 	}
 	return r;
 }
@@ -349,8 +363,10 @@ int wal_files_open(struct wal_files *files, const char *dir, size_t file_bytes,
 	if (getrandom(&files->store, sizeof files->store, 0) != sizeof files->store)
 		return cell_fail(err, -errno, "getrandom: %s", strerror(errno));
 	r = folder_open(files, dir, err);
+	if (r == 0 && inplace_folder(files->dir_fd))
+		r = slots_visit(files, slot_renew, err);
 	if (r == 0)
-		r = slots_open(files, err);
+		r = slots_visit(files, slot_open, err);
 	if (r == 0)
 		r = slots_judge(files, err);
 	return r;
