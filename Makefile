@@ -54,7 +54,7 @@ endif
 QUIET_GOALS := help clean dist deb check-deb uninstall size stop-mesh
 ifneq ($(if $(MAKECMDGOALS),$(filter-out $(QUIET_GOALS),$(MAKECMDGOALS)),all),)
 include $(O)/deps-run.mk
-ifneq ($(filter test tests fuzz fuzzers lint lint-% clients-% check-packages check-reproducible check-docs coverage soak bench-consensus bench-registry,$(MAKECMDGOALS)),)
+ifneq ($(filter test tests fuzz fuzzers lint lint-% clients-% check-etcd check-packages check-reproducible check-docs coverage soak bench-consensus bench-registry,$(MAKECMDGOALS)),)
 include $(O)/deps-test.mk
 endif
 ifneq ($(filter-out bench-consensus bench-kv-load bench-registry,$(filter bench bench-%,$(MAKECMDGOALS))),)
@@ -200,7 +200,7 @@ $(sort $(filter-out $(BOOT_OBJECTS),$(ALL_OBJECTS))): | $(GENERATED_HEADERS)
 -include $(wildcard $(sort $(ALL_OBJECTS:.o=.d)))
 
 .PHONY: all clean help bench run-mesh stop-mesh fuzz lint check-docs check-layers coverage size soak \
-	check-reproducible dist install uninstall FORCE
+	check-etcd check-reproducible dist install uninstall FORCE
 all: $(LIBRARIES) $(PROGRAMS) $(O)/include/cell $(O)/share/cell/proto $(O)/share/cell/clients
 
 # A cell elsewhere is built against this folder as against what `make install` makes.
@@ -228,6 +228,9 @@ check-docs: all
 
 check-layers: all
 	@O=$(O) sh scripts/check-layers.sh
+
+check-etcd:
+	@O=$(O) MAKE='$(MAKE)' sh scripts/check-etcd.sh $(T)
 
 check-reproducible: $(O)/bin/cell-sandbox
 	@O=$(O) sh scripts/check-reproducible.sh $(T)
@@ -328,6 +331,7 @@ help:
 #: make check-docs    manual pages: correct, and one for every command
 #: make check-layers  who includes what, what cellcore links
 #: make check-packages  install each language's runtime and run its examples; T=word
+#: make check-etcd    build the newest etcd and run its stories against it; T=v3.6.5
 #: make check-deb     build and try the packages in a clean Debian 12; T=trixie for 13
 #: make check-reproducible  build every cell twice in the sandbox and compare; T='a b'
 #: make fuzz          drive every harness with libFuzzer for a while; T=word
