@@ -9,7 +9,7 @@ consensus_IMPURE += member/admit member/contact member/found_file member/leader 
 # The etcd back end: its connections, and what reads a clock or draws an id.
 consensus_PKGS += libnghttp2 gnutls
 consensus_IMPURE += etcd/transport etcd/channel etcd/client etcd/commit etcd/lease etcd/watch
-consensus_IMPURE += etcd/witness
+consensus_IMPURE += etcd/restore etcd/witness
 # What rewrites a member's files.
 consensus_IMPURE += repair/order repair/recover
 # The command reads the backup that it saves.

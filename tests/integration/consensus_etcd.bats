@@ -409,8 +409,9 @@ await_answers() { until_so 30 has_answers $(($(answers) + $1)); }
 	lease=$(kv grant --ttl 10m)
 	for key in q/b q/c q/a; do kv put --lease "$lease" $key 1; done
 	for i in {1..20}; do kv put plain "$i"; done
+	kv lock --ttl 1h job cell consensus backup file
+	for i in {1..20}; do kv put plain later; done
 	token=$(revision put plain last)
-	kv backup file
 
 	etcd_start 1
 	reconf
@@ -418,6 +419,7 @@ await_answers() { until_so 30 has_answers $(($(answers) + $1)); }
 	kv list q/ --json | json_says ".pairs | all(.created > $token) and
 		(sort_by(.created) | map(.key)) == [\"q/b\", \"q/c\", \"q/a\"]"
 	kv keep --once "$lease"
+	kv lock --wait 0 job true
 	reconf
 	run -7 kv put --if-revision "$token" plain stale
 	kv put --if-revision "$(kv get plain --json | jq .modified)" plain fresh

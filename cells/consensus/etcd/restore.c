@@ -3,15 +3,16 @@
  * base to it. So a restore that fails changes nothing. The key `restore` lets only the latest
  * go on.
  *
- * etcd chooses the revisions of the keys. The base's offset puts them above the backup's, so
- * fencing tokens keep growing. Keys with a lease are written last, one by one in the order of
- * their creation, because a lock belongs to the oldest key of its queue.
+ * etcd chooses the revisions of the keys. The base's offset makes the leap of rebase.h. Keys
+ * with a lease are written last, one by one in the order of their creation, because programs
+ * make queues of them.
  */
+#include <cell/internal/clock.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
-#include "../kv/backup.h"
+#include "../kv/rebase.h"
 #include "lease.h"
 #include "methods.h"
 
@@ -24,7 +25,8 @@
 struct restore {
 	struct job *job;
 	struct job target; /* names the keys of the new generation */
-	bool replaces, has_begun, has_ended;
+	bool replaces, has_begun;
+	struct kv_rebase rebase;
 	uint64_t sum, keys;
 	struct kv_buffer input;  /* the start of a piece */
 	struct kv_buffer leases; /* struct kv_grant_request */
@@ -155,7 +157,7 @@ static int generation_begin(struct restore *restore, uint64_t backup_revision)
 {
 	struct job *job = restore->job;
 	const struct sighting *seen = &job->etcd->client.witness.seen;
-	uint64_t now = 0;
+	uint64_t now = 0, leap;
 	int r = emptiness_check(restore);
 
 	job_name(job, &restore->claim, "restore");
@@ -169,9 +171,10 @@ static int generation_begin(struct restore *restore, uint64_t backup_revision)
 	restore->target = *job;
 	restore->target.id = seen->id ? seen->id : witness_new_id();
 	restore->target.base.generation = now;
-	restore->target.base.offset =
-		MAX(MAX(backup_revision, seen->revision), now + job->base.offset) +
-		((uint64_t)1 << 32) - now;
+	/* The store's own revisions may be later than the backup's. */
+	leap = kv_rebase_revision(MAX(seen->revision, now + job->base.offset),
+				  restore->rebase.now_us);
+	restore->target.base.offset = MAX(backup_revision, leap) - now;
 	restore->has_begun = true;
 	return 0;
 }
@@ -279,13 +282,12 @@ static int pair_take(struct restore *restore, const struct kv_pair *pair)
 	return batch->n == BATCH_KEYS || batch->bytes >= BATCH_BYTES ? batch_put(restore) : 0;
 }
 
-static int item_take(struct restore *restore, const struct kv_backup_item *item)
+static int item_take(void *userdata, const struct kv_backup_item *item)
 {
+	struct restore *restore = userdata;
 	const struct kv_grant_request grant = { .lease = item->lease.lease,
 						.ttl_ms = item->lease.ttl_ms };
 
-	if (restore->has_ended || restore->has_begun == (item->kind == KV_BACKUP_START))
-		return kv_backup_damaged(error_of(restore));
 	if (restore->leases.used + restore->leased.bytes > LEASED_BYTES_MAX)
 		return cell_fail(error_of(restore), CELL_RESOURCE_EXHAUSTED,
 				 "the backup has more than %zu MiB of keys with leases",
@@ -294,7 +296,7 @@ static int item_take(struct restore *restore, const struct kv_backup_item *item)
 	case KV_BACKUP_START: return generation_begin(restore, item->revision);
 	case KV_BACKUP_LEASE: return append(restore, &restore->leases, &grant, sizeof grant);
 	case KV_BACKUP_PAIR: return pair_take(restore, &item->pair);
-	default: restore->has_ended = true; return batch_put(restore);
+	default: return batch_put(restore);
 	}
 }
 
@@ -305,7 +307,7 @@ static int piece_take(struct restore *restore, struct cell_store_bytes piece)
 	int r = kv_piece_open(piece, &records, error_of(restore));
 
 	while (!r && !(r = kv_backup_read(&records, &restore->sum, &item, error_of(restore))))
-		r = item_take(restore, &item);
+		r = kv_rebase_take(&restore->rebase, &item, error_of(restore));
 	return r == CELL_STORE_ABSENT ? 0 : r;
 }
 
@@ -335,7 +337,7 @@ static int restore_run(struct restore *restore, struct kv_piece_source *in,
 
 	while (!r && (piece = kv_piece_recv(in)))
 		r = bytes_take(restore, piece);
-	if (!r && (!restore->has_ended || restore->input.used))
+	if (!r && (!restore->rebase.has_ended || restore->input.used))
 		r = cell_fail(error_of(restore), CELL_DATA_LOSS, "the backup is cut short");
 	r = r ? r : leased_put(restore);
 	r = r ? r : generation_switch(restore, out);
@@ -349,6 +351,9 @@ int etcd_restore(struct job *job, struct kv_piece_source *in, struct kv_restored
 {
 	struct restore restore = {
 		.job = job,
+		.rebase = { .now_us = clock_us(CLOCK_REALTIME),
+			    .emit = item_take,
+			    .userdata = &restore },
 		.batch = { .arena = &restore.batch_arena, .max_bytes = SIZE_MAX },
 		.leased = { .arena = &restore.leased_arena, .max_bytes = SIZE_MAX },
 	};
@@ -358,6 +363,7 @@ int etcd_restore(struct job *job, struct kv_piece_source *in, struct kv_restored
 	job->mends = true;
 	r = job_revision(job, false, &now);
 	r = r ? r : restore_run(&restore, in, out);
+	kv_rebase_deinit(&restore.rebase);
 	kv_buffer_deinit(&restore.input);
 	kv_buffer_deinit(&restore.leases);
 	cell_arena_deinit(&restore.batch_arena);
