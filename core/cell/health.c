@@ -57,7 +57,7 @@ static const struct out_column columns[] = {
 	{ .title = "CELL" },
 	{ .title = "HEALTH" },
 	{ .title = "SINCE", .is_right = true },
-	{ .title = "REASON", .may_shrink = true },
+	{ .title = "REASON" }, /* whole: it ends with the next step */
 	{ 0 },
 };
 

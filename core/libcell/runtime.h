@@ -159,7 +159,7 @@ struct runtime {
 	uint32_t connections_max, calls_max, message_max;
 	uint64_t payload_max, call_timeout_ns;
 	uint64_t schema; /* fingerprint of what is served */
-	char health[160];
+	char health[CELL_ERROR_TEXT_MAX];
 	struct condition health_changed; /* or the drain has begun */
 	struct runtime_stats stats;
 	enum wake_mode wake_mode;
