@@ -75,14 +75,16 @@ static void default_search(struct user *user)
 		user_set(user, FALLBACK_USER, FALLBACK_ID, FALLBACK_ID);
 }
 
-/* The search is slow: for a name that /etc/passwd lacks, libc loads and asks other services. */
+/* The search is slow: for a name that /etc/passwd lacks, libc loads and asks other services.
+ */
 static void find_default(struct user *user, const char *known)
 {
 	if (!known || !user_look_up(user, known))
 		default_search(user);
 	if (strcmp(user->name, FALLBACK_USER) == 0)
 		cell_log(CELL_LOG_WARN, "sandbox", "no_user",
-			 "user=%s reason=\"there is no user '" DEFAULT_USER "'\"", user->name);
+			 "user=%s reason=\"there is no user '" DEFAULT_USER "'\"",
+			 user->name);
 }
 
 int user_find(struct user *ret, const char *name, const char *known, struct cell_error *err)

@@ -334,6 +334,7 @@ await_answers() { until_so 30 has_answers $(($(answers) + $1)); }
 	etcd_up 1
 	etcd_conf
 	kv put --if-absent owner ada
+	first=$(kv status --json | jq .cluster)
 	etcd_up 2
 	until_so 30 health_says 'is of another cluster than'
 	run -5 once put a 1
@@ -341,6 +342,12 @@ await_answers() { until_so 30 has_answers $(($(answers) + $1)); }
 	until_so 30 health_says 'is another cluster'
 	run -1 once put --if-absent owner bob
 	[[ $output == *"not done"* ]]
+
+	# A node that knows only the second one shows another cluster.
+	cell -q retire consensus
+	rm "$CELL_STATEDIR/consensus/etcd.seen"
+	kv list
+	status_says ".cluster != $first and .cluster[:16] == ${first}[:16]"
 }
 
 @test "a wiped etcd ends watches and refuses calls, until a backup is restored" {

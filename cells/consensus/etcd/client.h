@@ -7,7 +7,7 @@
 struct etcd_client {
 	const struct conf_etcd *conf;
 	struct transport_trust trust;
-	uint64_t cluster; /* the id that was seen first; we never talk to another */
+	uint64_t cluster;      /* the id that was seen first; we never talk to another */
 	uint64_t worked_at_ms; /* when a member was last ready, or the cell started */
 	struct witness witness;
 	struct endpoint endpoints[CONF_ENDPOINTS_MAX];

@@ -16,8 +16,7 @@ static void member_probe(struct job *job, struct kv_member_status *member)
 		struct endpoint *endpoint = &client->endpoints[i];
 		int r;
 
-		if (endpoint->seen.member != member->id ||
-		    endpoint->state < ENDPOINT_LEARNER)
+		if (endpoint->seen.member != member->id || endpoint->state < ENDPOINT_LEARNER)
 			continue;
 		r = endpoint_status(job->call, endpoint, &status);
 		member->answers = r != CELL_UNAVAILABLE && r != CELL_DEADLINE_EXCEEDED;
@@ -71,7 +70,7 @@ static int outage_check(struct job *job)
 
 static int store_read(struct job *job, struct kv_cluster_status *out)
 {
-	uint64_t *cluster = cell_arena_alloc(cell_arena(job->call), sizeof *cluster);
+	uint64_t *cluster = cell_arena_calloc(cell_arena(job->call), 2, sizeof *cluster);
 	struct etcd_range_reply reply;
 	struct etcd_range count;
 	struct etcd_span span;
@@ -84,8 +83,9 @@ static int store_read(struct job *job, struct kv_cluster_status *out)
 	r = outage_check(job);
 	r = r ? r : job_read(job, &count, NULL, &reply);
 	/* Zeros while etcd has never answered: "no cluster" would be false. */
-	*cluster = htobe64(r == 0 ? reply.header->cluster : job->etcd->client.cluster);
-	out->n_cluster = sizeof *cluster;
+	cluster[0] = htobe64(r == 0 ? reply.header->cluster : job->etcd->client.cluster);
+	cluster[1] = htobe64(job->etcd->client.witness.seen.id);
+	out->n_cluster = 2 * sizeof *cluster;
 	out->cluster = (const uint8_t *)cluster;
 	if (r < 0)
 		return r;
