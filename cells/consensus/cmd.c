@@ -221,7 +221,7 @@ static const struct verb {
 	  .run = cmd_revoke },
 	{ { "leases", .summary = "list the leases" }, .run = cmd_leases },
 	{ { "lock", .summary = "run a program while holding a lock",
-	    .text = "The program gets the fencing token in $CELL_LOCK_TOKEN. It is ended if the lock is lost.",
+	    .text = "The program gets the fencing token in $CELL_LOCK_TOKEN. The lock is held until it and all its descendants have ended. They are killed before the lock can pass on.",
 	    .options = lock_options, .arguments = lock_arguments, .in_order = true },
 	  .run = cmd_lock },
 	{ { "status", .summary = "show the cluster as this node knows it" },

@@ -1,111 +1,91 @@
-/*
- * cell consensus lock: run a program while holding a mutex of the cell coord.
- *
- * The program stays in our process group, so terminals and pipelines work as usual. To reach
- * all that it starts, we adopt its orphans and walk the process tree.
- */
+/* cell consensus lock: run a program while holding a mutex of the cell coord. */
 #include "cmd.h"
+#include "cmd_guard.h"
 
 #include <cell/bytes.h>
 #include <cell/coord.h>
 #include <cell/defaults.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/memory.h>
-#include <glob.h>
 #include <inttypes.h>
-#include <signal.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
-
-/* As a shell has them. */
-#define EXIT_CANNOT_RUN 126
-#define EXIT_NOT_FOUND  127
-#define EXIT_SIGNALLED  128
+#include <termios.h>
 
 #define FENCE_HEAD 8
 #define FENCE_MAX  (FENCE_HEAD + KEY_MAX)
 
-/* Any more are reached by a later round of SIGKILL. */
-#define TREE_MAX 4096
+/* The guard hears of renewals so often in one lease, and at least so often. */
+#define LOOKS_PER_LEASE 20
+#define LOOK_MAX_MS     500
+/* The user is told of processes that outlive the program by this much. */
+#define LINGER_NS NS_PER_S
 
 struct job {
-	pid_t pid; /* of the program; 0 while there is no job */
-	int exit_code;
-	bool has_exited;
-	bool is_ending; /* it got a signal: wait for its descendants, too */
-	bool is_lost;
+	struct command *command;
+	struct cell_lock *lock;
+	struct guard *guard;
+	uint64_t look_ms;
+	bool lingers;       /* the user knows that only descendants are left */
+	uint64_t wanted_ns; /* the user then wants them killed by this time; or UINT64_MAX */
 };
 
-/* Parents come before their children. */
-struct tree {
-	pid_t pids[TREE_MAX];
-	size_t n;
+/* ---- the terminal ---- */
+
+struct terminal {
+	bool is_ours;
+	struct termios modes;
 };
 
-static void tree_add_children(struct tree *tree, pid_t parent)
+static void terminal_save(struct terminal *terminal)
 {
-	char pattern[64];
-	glob_t threads;
+	terminal->is_ours = tcgetpgrp(STDIN_FILENO) == getpgrp() &&
+			    tcgetattr(STDIN_FILENO, &terminal->modes) == 0;
+}
 
-	(void)snprintf(pattern, sizeof pattern, "/proc/%d/task/*/children", (int)parent);
-	if (glob(pattern, 0, NULL, &threads) != 0)
+/* An editor that is killed leaves it raw. A shell leaves it to a group that is gone. */
+static void terminal_restore(const struct terminal *terminal)
+{
+	pid_t owner = terminal->is_ours ? tcgetpgrp(STDIN_FILENO) : -1;
+
+	if (owner <= 0 || (owner != getpgrp() && kill(-owner, 0) == 0))
 		return;
-	for (size_t i = 0; i < threads.gl_pathc; i++) {
-		FILE *file = fopen(threads.gl_pathv[i], "re");
-
-		if (!file)
-			continue;
-		while (tree->n < TREE_MAX && fscanf(file, "%d", &tree->pids[tree->n]) == 1)
-			tree->n++;
-		(void)fclose(file);
-	}
-	globfree(&threads);
+	(void)signal(SIGTTOU, SIG_IGN);
+	(void)tcsetpgrp(STDIN_FILENO, getpgrp());
+	(void)tcsetattr(STDIN_FILENO, TCSANOW, &terminal->modes);
 }
 
-/* Parents first: a shell whose child ends would go on to its next command. */
-static void job_signal(struct job *job, int signal)
-{
-	struct tree tree = { .n = 0 };
+/* ---- the job ---- */
 
-	tree_add_children(&tree, getpid());
-	if (!tree.n && !job->has_exited) /* there is no /proc */
-		tree.pids[tree.n++] = job->pid;
-	for (size_t i = 0; i < tree.n; i++)
-		tree_add_children(&tree, tree.pids[i]);
-	for (size_t i = 0; i < tree.n; i++)
-		(void)kill(tree.pids[i], signal);
-	job->is_ending = true;
-}
-
+/* The next holder may run already, so there is no time for SIGTERM. */
 static void on_lost(void *userdata)
 {
 	struct job *job = userdata;
 
-	job->is_lost = true;
-	if (!job->pid)
-		return;
-	job_signal(job, SIGTERM);
-	(void)alarm(CELL_KILL_AFTER_MS / 1000);
+	guard_set_end(job->guard, 0);
 }
 
-/* Collect the processes that have ended. True if the job is over. */
-static bool job_reap(struct job *job)
+static void job_look(struct job *job)
 {
-	int status;
-	pid_t pid;
+	uint64_t now_ns = clock_ns(CLOCK_MONOTONIC), exited_ns = job->guard->exited_ns;
+	pid_t left;
 
-	while ((pid = waitpid(-1, &status, WNOHANG)) > 0)
-		if (pid == job->pid) {
-			job->has_exited = true;
-			job->exit_code = WIFEXITED(status)
-						 ? WEXITSTATUS(status)
-						 : EXIT_SIGNALLED + WTERMSIG(status);
-		}
-	return pid < 0 || (job->has_exited && !job->is_ending);
+	guard_set_end(job->guard, MIN(now_ns + cell_lock_left_ns(job->lock), job->wanted_ns));
+	if (job->lingers || !exited_ns || now_ns < exited_ns + LINGER_NS)
+		return;
+	left = descendants_signal(job->guard->pid, 0);
+	job->lingers = true;
+	if (left)
+		command_note(
+			job->command,
+			"the program has ended, but its process %d runs on and keeps the lock",
+			(int)left);
 }
 
 static void signal_handle(struct job *job, const struct signalfd_siginfo *info)
@@ -114,76 +94,73 @@ static void signal_handle(struct job *job, const struct signalfd_siginfo *info)
 
 	if (signal == SIGCHLD)
 		return;
-	if (signal == SIGALRM) {
-		job_signal(job, SIGKILL);
-		(void)alarm(1);
-	} else if (info->ssi_code == SI_KERNEL && signal != SIGHUP) {
-		job->is_ending = true; /* the terminal has sent it to the whole group */
-	} else {
-		job_signal(job, signal);
-	}
+	/* A daemon is out of the terminal's reach, and a shell's "&" ignores SIGINT. */
+	if (job->lingers)
+		job->wanted_ns =
+			MIN(job->wanted_ns, clock_ns(CLOCK_MONOTONIC) + job->guard->grace_ns);
+	/* Else the terminal has sent it to the whole group. */
+	else if (info->ssi_code != SI_KERNEL || signal == SIGHUP)
+		(void)descendants_signal(job->guard->pid, signal);
 }
 
-/* The loop renews the lease while this waits. */
-static int job_wait(struct job *job, struct cell_call *call, int signal_fd)
+/* Until the guard has ended: *ret_status. The loop renews the lease while this waits. */
+static int job_wait(struct job *job, int signal_fd, int *ret_status)
 {
+	struct cell_call *call = command_call(job->command);
+	struct cell_arena_mark mark = cell_mark(call);
 	struct signalfd_siginfo info;
 
-	while (!job_reap(job)) {
-		int err = cell_wait_readable(call, signal_fd);
+	while (waitpid(job->guard->pid, ret_status, WNOHANG) == 0) {
+		int err;
 
-		if (err) {
-			job_signal(job, SIGKILL);
+		job_look(job);
+		err = cell_wait_readable(cell_within_ms(call, job->look_ms), signal_fd);
+		cell_rewind(call, mark);
+		if (err && err != CELL_DEADLINE_EXCEEDED)
 			return err;
-		}
 		while (read(signal_fd, &info, sizeof info) == sizeof info)
 			signal_handle(job, &info);
 	}
 	return 0;
 }
 
-static _Noreturn void program_exec(struct command *command, char **argv, pid_t parent,
-				   const sigset_t *mask)
+/* When it returns, no process of the job is left. */
+static int job_run(struct job *job, char **argv)
 {
-	int err;
-
-	/* If we die, the lock goes to the next one at once. */
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || getppid() != parent)
-		_exit(EXIT_CANNOT_RUN);
-	(void)sigprocmask(SIG_SETMASK, mask, NULL);
-	(void)execvp(argv[0], argv);
-	err = errno;
-	out_print(&command->err, OUT_PLAIN, "%s: %s: %s\n", command->name, argv[0],
-		  strerror(err));
-	_exit(err == ENOENT ? EXIT_NOT_FOUND : EXIT_CANNOT_RUN);
-}
-
-static int job_run(struct job *job, struct command *command, char **argv)
-{
-	static const int signals[] = { SIGCHLD, SIGALRM, SIGHUP, SIGINT, SIGQUIT, SIGTERM };
+	static const int signals[] = { SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM };
 	cell_cleanup(fd_close) int signal_fd = -1;
-	pid_t self = getpid(), pid = -1;
+	struct terminal terminal;
 	sigset_t mask, old_mask;
-	int err;
+	int err, status = 0;
 
 	(void)sigemptyset(&mask);
 	for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++)
 		(void)sigaddset(&mask, signals[i]);
 	(void)sigprocmask(SIG_BLOCK, &mask, &old_mask);
 	(void)signal(SIGCHLD, SIG_DFL); /* our parent may have ignored it */
+	terminal_save(&terminal);
+	job_look(job);
 	signal_fd = signalfd(-1, &mask, SFD_CLOEXEC | SFD_NONBLOCK);
-	if (signal_fd >= 0 && prctl(PR_SET_CHILD_SUBREAPER, 1) == 0)
-		pid = fork();
-	if (pid < 0)
-		return command_fail(command, -errno, "starting %s: %s", argv[0],
-				    strerror(errno));
-	if (pid == 0)
-		program_exec(command, argv, self, &old_mask);
-	job->pid = pid;
-	err = job_wait(job, command_call(command), signal_fd);
-	job->pid = 0;
+	err = signal_fd < 0 || prctl(PR_SET_CHILD_SUBREAPER, 1) < 0
+		      ? -errno
+		      : guard_start(job->guard, job->command, argv, &old_mask);
+	if (err)
+		return command_fail(job->command, err, "starting %s: %s", argv[0],
+				    strerror(-err));
+	err = job_wait(job, signal_fd, &status);
+	job->guard->pid = 0;
+	if (err || status)
+		descendants_kill();
+	if (err || status || job->guard->has_struck)
+		terminal_restore(&terminal);
+	if (!err && status)
+		return command_fail(job->command, CELL_ABORTED,
+				    "the guard of %s has died, so its processes were killed",
+				    argv[0]);
 	return err;
 }
+
+/* ---- the lock ---- */
 
 /* The fence is 8 bytes of the revision, then the key. It is in hex, as the key has a NUL. */
 static int fence_export(struct command *command, const struct cell_fence *fence)
@@ -223,8 +200,7 @@ int fence_parse(struct command *command, const char *text,
 	return 0;
 }
 
-static int lock_take(struct command *command, const struct options *options, struct job *job,
-		     struct cell_lock **ret_lock)
+static int lock_take(struct command *command, const struct options *options, struct job *job)
 {
 	const struct cell_lock_options how = {
 		.lease_s = (uint32_t)(options->ttl_ns / NS_PER_S),
@@ -239,14 +215,23 @@ static int lock_take(struct command *command, const struct options *options, str
 				    "--ttl: give whole seconds, from 1s to 24h");
 	if (!how.no_wait && options->wait_ns != UINT64_MAX)
 		call = cell_within_ms(call, options->wait_ns / NS_PER_MS);
-	return cell_lock_take(call, command_arg(command, 0), &how, ret_lock);
+	return cell_lock_take(call, command_arg(command, 0), &how, &job->lock);
+}
+
+static bool is_lost(const struct job *job)
+{
+	return !cell_lock_is_held(job->lock) ||
+	       (job->guard->has_struck && job->wanted_ns == UINT64_MAX);
 }
 
 int cmd_lock(struct command *command, const struct options *options)
 {
 	char **argv = command->opts.args + 1;
-	struct cell_lock *lock = NULL;
-	struct job job = { 0 };
+	struct job job = {
+		.command = command,
+		.look_ms = MIN(options->ttl_ns / NS_PER_MS / LOOKS_PER_LEASE, LOOK_MAX_MS),
+		.wanted_ns = UINT64_MAX,
+	};
 	int err;
 
 	if (strcmp(argv[0], "--") == 0)
@@ -254,16 +239,21 @@ int cmd_lock(struct command *command, const struct options *options)
 	if (!argv[0] || argv[0][0] == '-')
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "a program must follow NAME; put options before NAME");
-	err = lock_take(command, options, &job, &lock);
+	job.guard = guard_new();
+	if (!job.guard)
+		return no_memory(&command->error, "a guard");
+	job.guard->grace_ns = MIN(options->ttl_ns / 5, CELL_KILL_AFTER_MS * NS_PER_MS);
+	err = lock_take(command, options, &job);
 	if (!err)
-		err = fence_export(command, cell_lock_fence(lock));
-	if (!err && cell_lock_is_held(lock))
-		err = job_run(&job, command, argv);
-	if (!err && (job.is_lost || !cell_lock_is_held(lock)))
+		err = fence_export(command, cell_lock_fence(job.lock));
+	if (!err && cell_lock_is_held(job.lock))
+		err = job_run(&job, argv);
+	if (!err && is_lost(&job))
 		err = command_fail(command, CELL_ABORTED,
 				   "lost the lock '%.100s' while the program ran",
 				   command_arg(command, 0));
-	cell_lock_release(command_call(command), lock);
-	command->exit_code = job.exit_code;
+	cell_lock_release(command_call(command), job.lock);
+	command->exit_code = job.guard->exit_code;
+	guard_free(job.guard);
 	return err;
 }

@@ -286,9 +286,16 @@ const struct cell_fence *cell_lock_fence(const struct cell_lock *lock)
 	return &lock->fence;
 }
 
+uint64_t cell_lock_left_ns(const struct cell_lock *lock)
+{
+	uint64_t now_ns = clock_now_ns(), end_ns = expires_ns(lock);
+
+	return lock->state == COORD_LOCK_HELD && now_ns < end_ns ? end_ns - now_ns : 0;
+}
+
 bool cell_lock_is_held(const struct cell_lock *lock)
 {
-	return lock->state == COORD_LOCK_HELD && clock_now_ns() < expires_ns(lock);
+	return cell_lock_left_ns(lock) > 0;
 }
 
 struct cell_lock *coord_lock_ref(struct cell_lock *lock)

@@ -148,6 +148,85 @@ has_ended() { [[ $(ps -o state= -p "$1") != [!Z]* ]]; }
 	cell consensus lock job true
 }
 
+# The next holder fails if the process in the file "pid" is still there.
+next_is_alone() { cell consensus lock --wait 30s job sh -c '! kill -0 "$(cat pid)" 2>/dev/null'; }
+
+@test "the lock is held while a daemon of the program runs" {
+	start_alone
+	hold 'setsid sh -c "echo \$\$ >pid; until [ -e go ]; do sleep 0.05; done" & exit 42'
+	until_so 20 grep -q "process $(cat pid) runs on" holder.err
+	run -7 cell consensus lock --wait 0 job true
+	touch go
+	holder_exits 42
+
+	hold 'trap "" HUP; setsid sleep 600 & echo $! >pid'
+	until_so 20 grep -q 'runs on' holder.err
+	kill -HUP "$holder"
+	next_is_alone
+	holder_exits 0
+}
+
+@test "kill -9 of lock, of its group or of its guard leaves nothing for the next holder" {
+	start_alone
+	daemon='setsid sleep 600 & echo $! >pid; wait'
+	hold "$daemon"
+	stopped=$(pgrep -P "$holder")
+	kill -STOP "$stopped"
+	kill -9 "$holder"
+	holder_exits 137
+	run -6 cell consensus lock --wait 300ms job true
+	kill -CONT "$stopped"
+	next_is_alone
+
+	rm pid
+	setsid cell consensus lock job sh -c "$daemon" 3>&- &
+	holder=$!
+	until_so 20 test -s pid
+	kill -9 -- "-$holder"
+	next_is_alone
+
+	hold "$daemon"
+	kill -9 "$(pgrep -P "$holder")"
+	next_is_alone
+	holder_exits 7
+}
+
+@test "a holder that cannot renew gets TERM, and is killed before the next one starts" {
+	start_alone
+	cell consensus lock --ttl 3s job sh -c 'trap ": >warned" TERM; echo $$ >pid
+		while :; do sleep 0.05; done' 2>holder.err 3>&- &
+	holder=$! stopped=$!
+	until_so 20 test -s pid
+	kill -STOP "$holder"
+	next_is_alone
+	[ -e warned ]
+	kill -CONT "$holder"
+	holder_exits 7
+}
+
+@test "a program under lock has the terminal, and a killed one leaves it as it was" {
+	start_alone
+	cat >session <<-'END'
+		stty -g >before
+		cell consensus lock job bash --norc -i
+		echo $? >code
+		stty -g >after
+		read -r line && echo "$line" >last
+	END
+	mkfifo keys
+	exec {keys}<>keys
+	script -qec 'sh session' /dev/null <keys >screen 3>&- &
+	holder=$!
+	echo 'stty raw; echo $$ >pid; sleep 600' >&"$keys"
+	until_so 20 test -s pid
+	cell consensus revoke "$(cell consensus leases --json | jq -r '.leases[0].lease')"
+	until_so 20 test -s after
+	echo typed >&"$keys"
+	holder_exits 0
+	[ "$(cat code last)" = $'7\ntyped' ]
+	cmp before after
+}
+
 @test "a lost lock ends all processes of its program, and their writes are refused" {
 	start_alone
 	hold 'echo $CELL_LOCK_FENCE >fence

@@ -51,6 +51,8 @@ const struct cell_fence *cell_lock_fence(const struct cell_lock *lock);
 
 /* False once the lease may have ended. Asks nobody. */
 bool cell_lock_is_held(const struct cell_lock *lock);
+/* How long it is held from now without a renewal; 0 if it is not. Asks nobody. */
+uint64_t cell_lock_left_ns(const struct cell_lock *lock);
 
 /* Release and free LOCK, which may be lost or NULL. Waits briefly; keeps CALL's error. */
 void cell_lock_release(struct cell_call *call, struct cell_lock *lock);
