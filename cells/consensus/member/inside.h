@@ -8,6 +8,8 @@
 struct hint {
 	char node[FOUND_NODE_MAX]; /* "" = nothing */
 	uint64_t term;
+	uint8_t cluster[16]; /* of that term; it stays when NODE is forgotten */
+	bool knows_cluster;
 	uint64_t asked_ms; /* when the last search began */
 	uint64_t n_begun;  /* searches, which are numbered so */
 	uint64_t heard;    /* the last one in which a member was in contact */

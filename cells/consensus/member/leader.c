@@ -2,12 +2,15 @@
  * Where the leader is. A member knows it from Raft. Any other node searches: it asks the
  * nodes on which nucleus knows a consensus cell, and all nodes if these do not help. Searches
  * may overlap, since one waits long for a silent node.
+ *
+ * A node stays with the cluster that it has used, as long as any voter of it answers.
  */
 #include "inside.h"
 
 #include <cell/internal/clock.h>
 #include <cell/internal/node.h>
 #include <stdio.h>
+#include <string.h>
 
 /* Between the starts of two searches. */
 #define SEARCH_MS 50
@@ -16,6 +19,8 @@ struct search {
 	struct members *members;
 	uint64_t number;
 	bool has_cluster, has_member;
+	bool has_own_voter;  /* of the cluster that this node has used */
+	struct hint foreign; /* the leader of another one */
 };
 
 const char *leader_node(const struct members *members)
@@ -23,6 +28,26 @@ const char *leader_node(const struct members *members)
 	if (!members_is_active(members))
 		return members->hint.node;
 	return groups_are_cut_off(members->groups) ? "" : group_leader_node(members->store);
+}
+
+static struct hint hint_of(const struct consensus_standing *standing)
+{
+	struct hint hint = { .term = standing->term };
+
+	(void)snprintf(hint.node, sizeof hint.node, "%s", standing->leader_node);
+	memcpy(hint.cluster, standing->cluster, sizeof hint.cluster);
+	return hint;
+}
+
+static void follow(struct members *members, struct hint told)
+{
+	struct hint *hint = &members->hint;
+
+	memcpy(hint->node, told.node, sizeof hint->node);
+	hint->term = told.term;
+	memcpy(hint->cluster, told.cluster, sizeof hint->cluster);
+	hint->knows_cluster = true;
+	condition_wake(members->config.news);
 }
 
 static void hear(void *userdata, const char *node, const struct consensus_standing *standing)
@@ -33,13 +58,22 @@ static void hear(void *userdata, const char *node, const struct consensus_standi
 	(void)node;
 	search->has_cluster |= standing->role != CONSENSUS_ROLE_NO_MEMBER;
 	search->has_member |= standing->role == CONSENSUS_ROLE_MEMBER;
+	if (standing->n_cluster != sizeof hint->cluster)
+		return;
+	/* The terms of two clusters cannot be compared. */
+	if (hint->knows_cluster &&
+	    memcmp(standing->cluster, hint->cluster, sizeof hint->cluster) != 0) {
+		if (*standing->leader_node)
+			search->foreign = hint_of(standing);
+		return;
+	}
+	search->has_own_voter |= standing->term != 0;
+	if (*hint->node && standing->term < hint->term)
+		return;
 	if (standing->in_contact && hint->heard < search->number)
 		hint->heard = search->number;
-	if (!*standing->leader_node || (*hint->node && standing->term <= hint->term))
-		return;
-	hint->term = standing->term;
-	(void)snprintf(hint->node, sizeof hint->node, "%s", standing->leader_node);
-	condition_wake(search->members->config.news);
+	if (*standing->leader_node && (!*hint->node || standing->term > hint->term))
+		follow(search->members, hint_of(standing));
 }
 
 static void search_task(struct cell_call *call, void *userdata)
@@ -56,6 +90,12 @@ static void search_task(struct cell_call *call, void *userdata)
 		round_ask(&round, nodes, cell_within_ms(call, SEARCH_MS), config->call);
 	if (hint->heard < search.number && nodes_of_mesh(call, config->node, &nodes) == 0)
 		round_ask(&round, nodes, call, config->call);
+	if (hint->heard < search.number && !search.has_own_voter && *search.foreign.node) {
+		cell_log(CELL_LOG_WARN, "member", "other_cluster", "leader=%s",
+			 search.foreign.node);
+		hint->heard = search.number;
+		follow(members, search.foreign);
+	}
 	if (hint->heard < search.number && hint->failed < search.number) {
 		hint->failed = search.number;
 		hint->has_cluster = search.has_cluster;

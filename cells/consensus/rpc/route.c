@@ -12,6 +12,7 @@
 /* Between two tries at the same leader: the first pause, and the longest. */
 #define AGAIN_MS     1
 #define AGAIN_MAX_MS 32
+#define ASK_MS       1000
 
 struct attempt {
 	struct consensus *consensus;
@@ -155,6 +156,33 @@ static int restate(struct cell_call *call, int status)
 	return cell_error_slot(call)->code = status;
 }
 
+int route_ask(struct cell_call *call, const char *node,
+	      struct consensus_standing *ret_standing)
+{
+	static const struct consensus_question question;
+
+	return consensus_ask(cell_within_ms(peers_call(call, node), ASK_MS), &question,
+			     ret_standing);
+}
+
+/* Gateways refuse with the same statuses as cells do. But no consensus cell refuses Ask. */
+int route_check_refusal(struct cell_call *call, const char *node, int err)
+{
+	struct consensus_standing standing;
+	struct cell_error refusal;
+	int asked;
+
+	if (!err || err == CELL_ABORTED || err == CELL_UNAVAILABLE ||
+	    err == CELL_DEADLINE_EXCEEDED || err == CELL_CANCELLED)
+		return err;
+	refusal = *cell_error(call);
+	asked = route_ask(call, node, &standing);
+	if (asked && asked != CELL_RESOURCE_EXHAUSTED)
+		return cell_wrap(cell_error_slot(call), CELL_ABORTED, "the leader %s", node);
+	*cell_error_slot(call) = refusal;
+	return err;
+}
+
 static int try_once(struct attempt *attempt, struct cell_call *to)
 {
 	struct consensus *consensus = attempt->consensus;
@@ -170,7 +198,7 @@ static int try_once(struct attempt *attempt, struct cell_call *to)
 	if (!was_sent && err != CELL_RESOURCE_EXHAUSTED)
 		return restate(attempt->call, CELL_ABORTED);
 	attempt->may_be_done |= err == CELL_UNAVAILABLE && attempt->route->is_change;
-	return err;
+	return to ? route_check_refusal(attempt->call, attempt->node, err) : err;
 }
 
 static int try_all(struct attempt *attempt)

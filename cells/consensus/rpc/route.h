@@ -34,5 +34,16 @@ int route_call(struct consensus *consensus, struct cell_call *call, const struct
 int route_find(struct consensus *consensus, struct cell_call *call,
 	       struct cell_call **ret_to);
 
+/* What NODE says of itself. Waits a second at most. */
+int route_ask(struct cell_call *call, const char *node,
+	      struct consensus_standing *ret_standing);
+
+/*
+ * A call to NODE has failed with ERR. Returns ERR if its consensus cell said so.
+ * CELL_ABORTED: it may come from the way there, as NOT_FOUND does for a node that has left
+ * the mesh.
+ */
+int route_check_refusal(struct cell_call *call, const char *node, int err);
+
 /* 0 if this member leads, else CELL_ABORTED. */
 int route_check_leader(const struct consensus *consensus, struct cell_call *call);
