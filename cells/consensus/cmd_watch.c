@@ -40,6 +40,7 @@ static void changes_print(struct watch *watch, const struct kv_changes *changes)
 	/* A member that lags behind must not take the watch back. */
 	if (changes->revision > watch->request.after)
 		watch->request.after = changes->revision;
+	watch->request.resumes = true;
 	watch->is_broken = false;
 	if (fflush(stdout) != 0)
 		watch->left = 0; /* command_end() reports it */
@@ -78,6 +79,7 @@ static int watch_begin(struct watch *watch, const struct options *options)
 		tries.err = kv_key_value_range(tries.call, &request, &reply);
 	if (!tries.err && !options->after) {
 		watch->request.after = reply.revision;
+		watch->request.resumes = true;
 		command_note(watch->command, "changes after revision %" PRIu64,
 			     reply.revision);
 	}

@@ -5,6 +5,7 @@
 #include "catalog.h"
 #include "conf.h"
 #include "member/members.h"
+#include "rpc/relay.h"
 #include "store.h"
 
 struct consensus {
@@ -14,6 +15,7 @@ struct consensus {
 	struct trouble trouble;
 	struct members *members;
 	struct condition news; /* the leader, or the members, may be other ones */
+	struct relays relays;
 
 	/* The rest is zero until this node becomes a member. */
 	const struct found_record *record;

@@ -20,6 +20,7 @@
 /* A place takes one waiting handler, and another while it renews. */
 #define PLACES_MAX    2000
 #define RETRY_MS      100
+#define POLL_MS       500
 #define BASE_DIGITS   20
 #define BASE_RAISE_MS 10000
 
@@ -59,7 +60,8 @@ static void wake_all(struct coord *coord)
 		cell_event_set(&cell_container_of(at, struct place, by_name)->changed);
 }
 
-static void follow(struct cell_call *call, struct coord *coord)
+/* Returns the time until the next try. */
+static uint64_t follow(struct cell_call *call, struct coord *coord)
 {
 	const struct kv_watch_request request = {
 		.n_key = strlen(KEY_LOCKS),
@@ -76,19 +78,24 @@ static void follow(struct cell_call *call, struct coord *coord)
 		for (size_t i = 0; i < changes->n_events; i++)
 			if (changes->events[i].deleted && changes->events[i].pair)
 				on_deleted(coord, changes->events[i].pair);
-	(void)kv_key_value_watch_end(&cursor);
+	if (kv_key_value_watch_end(&cursor) != CELL_RESOURCE_EXHAUSTED)
+		return RETRY_MS;
+	/* Other programs have all watches of this node. Locks must pass on all the same. */
+	wake_all(coord);
+	return POLL_MS;
 }
 
 static void watch(struct cell_call *call, void *userdata)
 {
 	struct cell_arena_mark mark = cell_mark(call);
 	struct coord *coord = userdata;
+	uint64_t pause_ms;
 
 	cell_idle_begin(call);
 	do {
-		follow(call, coord);
+		pause_ms = follow(call, coord);
 		cell_rewind(call, mark);
-	} while (cell_sleep_ms(call, RETRY_MS) == 0 && coord->places_by_name.n);
+	} while (cell_sleep_ms(call, pause_ms) == 0 && coord->places_by_name.n);
 	cell_idle_end(call);
 	coord->is_watching = false;
 }

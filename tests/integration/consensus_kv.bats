@@ -227,6 +227,28 @@ uuid() { cat /proc/sys/kernel/random/uuid; }
 	[[ $output == *"not done"* ]]
 }
 
+# An old etcd cannot say how far a quiet watch has come: see cell-consensus(5).
+store_tells_progress() {
+	[ "${TEST_VARIANT:-}" = etcd ] || return 0
+	"${TEST_ETCD:-etcd}" --version | awk -F '[ .]' 'NR == 1 {
+		exit !($4 > 5 || ($4 == 5 && $5 >= 13) || ($4 == 4 && $5 >= 31)) }'
+}
+
+@test "a quiet watch outlives a compaction and a crash of the cell" {
+	begin watch quiet -n 1 >seen 2>note
+	until_so 20 grep -q 'after revision' note
+	kv put other 1
+	kv compact "$(number revision put other 2)"
+	node_kill consensus
+	kv put quiet 1
+	if store_tells_progress; then
+		wait "${started[0]}"
+		[ "$(fields 2- <seen)" = 'put quiet 1,' ]
+	else
+		until_so 20 grep -q 'are forgotten' note
+	fi
+}
+
 @test "a revoked lease takes its keys along" {
 	run -2 kv grant --ttl 999ms
 	run -2 kv grant --ttl 25h

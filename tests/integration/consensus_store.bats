@@ -88,6 +88,16 @@ has_keys_of_format_1() {
 	has_keys_of_format_1
 }
 
+@test "a quiet watch is told the revision from which it can resume" {
+	start
+	cell call consensus watch '{"key": "cXVpZXQ="}' >"$dir/notes" 3>&- &
+	until_so 20 test -s "$dir/notes"
+	cut=$(kv put --json other 1 | jq .revision)
+	kv compact "$cut"
+	until_so 8 grep -q "\"revision\":\"$cut\"" "$dir/notes"
+	kill $!
+}
+
 # replace_cluster: a new one, with nothing of the old one
 replace_cluster() {
 	cell -q disable consensus
@@ -104,6 +114,8 @@ replace_cluster() {
 		lost=$(kv put --json a "$round" | jq .revision)
 		token=$(kv lock job sh -c 'echo $CELL_LOCK_TOKEN')
 		replace_cluster
+		run -1 kv watch --after "$lost" -n 1
+		[[ $output == *"is not of this cluster"* ]]
 		kv restore "$dir/backup"
 		[ "$(kv put --json a new | jq .revision)" -gt "$lost" ]
 		run -1 kv watch --after "$lost" -n 1

@@ -144,12 +144,18 @@ static void packet_clear(struct packet *packet)
 
 /* --- a member ------------------------------------------------------------------------ */
 
-struct cell_call *peers_call(struct cell_call *call, const char *node)
+struct cell_call *peers_call_instance(struct cell_call *call, const char *node,
+				      uint64_t instance)
 {
 	const char *where = cell_arena_printf(cell_arena(call), "consensus@%s", node);
 
 	/* Without memory: a name that no connection is made to. */
-	return cell_to(call, where ? where : "@", 0);
+	return cell_to(call, where ? where : "@", instance);
+}
+
+struct cell_call *peers_call(struct cell_call *call, const char *node)
+{
+	return peers_call_instance(call, node, 0);
 }
 
 static void peer_free(struct peer *peer)

@@ -21,6 +21,9 @@ struct peers_config {
 
 /* CALL, but its stubs go to the consensus cell of NODE. */
 struct cell_call *peers_call(struct cell_call *call, const char *node);
+/* The same for one INSTANCE of it, on another connection. */
+struct cell_call *peers_call_instance(struct cell_call *call, const char *node,
+				      uint64_t instance);
 
 int peers_new(struct peers **ret_peers, const struct peers_config *config,
 	      struct cell_error *err);

@@ -17,6 +17,8 @@
 #define KEEP_CHANGES 10000
 #define KEEP_BYTES   (UINT64_C(64) << 20)
 #define TRIM_BLOCKS  4
+/* A compaction leaves this much, for watches that are just behind it. */
+#define SPARE_BYTES ((size_t)1 << 20)
 /* One answer to a watch: its size, and how much of the history it searches. */
 #define BATCH_BYTES  ((size_t)256 << 10)
 #define SEARCH_BYTES ((size_t)4 << 20)
@@ -94,13 +96,14 @@ static int block_close(struct kv *kv, struct cell_error *err)
 	return r;
 }
 
-/* Also true while the oldest block is not known. */
+/* While the oldest block is not known, it is true if it may be. */
 static bool oldest_may_go(const struct kv *kv)
 {
 	const struct kv_history *history = &kv->state.history;
 	uint64_t keep = kv->options.keep_changes ? kv->options.keep_changes : KEEP_CHANGES;
+	bool is_spare = history->sum.bytes <= SPARE_BYTES;
 
-	return history->changes && (kv->oldest.last <= history->compacted ||
+	return history->changes && ((kv->oldest.last <= history->compacted && !is_spare) ||
 				    history->changes - kv->oldest.changes >= keep ||
 				    history->sum.bytes > KEEP_BYTES);
 }
@@ -150,7 +153,15 @@ void kv_compact(struct kv *kv, const struct kv_compact_request *in, struct kv_an
 	answer->compacted.revision = history->compacted;
 }
 
+uint64_t kv_compacted(const struct kv *kv)
+{
+	return kv->state.history.compacted;
+}
+
 /* ---- Reading ---- */
+
+/* Every revision has a change, but for that of a restore. So a gap shows what is gone. */
+enum { GAP = KV_STOP + 1 };
 
 struct batch {
 	struct kv_span span;
@@ -176,7 +187,7 @@ static bool event_add(struct batch *batch, const struct kv_pair *from, bool dele
 	return kv_pair_keep(pair, batch->arena);
 }
 
-/* KV_STOP: the batch is full. */
+/* KV_STOP: the batch is full. GAP: a revision is missing. */
 static int block_read(struct batch *batch, struct cell_store_bytes block,
 		      struct cell_error *err)
 {
@@ -189,6 +200,8 @@ static int block_read(struct batch *batch, struct cell_store_bytes block,
 
 		if (pair.modified <= batch->after)
 			continue;
+		if (pair.modified > batch->revision + 1)
+			return GAP;
 		if (batch->bytes >= BATCH_BYTES && pair.modified != batch->revision)
 			return KV_STOP;
 		batch->revision = pair.modified;
@@ -222,17 +235,19 @@ int kv_changes(struct kv *kv, const struct kv_watch_request *in, uint64_t after,
 	int r = kv_span_check(in->key, in->n_key, in->end, in->n_end, in->prefix, &batch.span,
 			      err);
 
-	if (r == 0 && after < kv->state.history.compacted)
-		r = cell_fail(err, CELL_FAILED_PRECONDITION,
-			      "changes up to revision %" PRIu64
-			      " are forgotten: read the keys, and watch from there",
-			      kv->state.history.compacted);
+	if (r == 0 && after < kv->state.history.compacted && !in->resumes)
+		r = GAP;
 	if (r == 0 && after < kv->state.history.last)
 		r = blocks_read(kv, &batch, err);
 	if (r == 0 && after < kv->state.revision && open.len)
 		r = block_read(&batch, open, err);
 	if (r < 0)
 		return r;
+	if (r == GAP || (r == 0 && batch.revision < kv->state.history.compacted))
+		return cell_fail(err, CELL_FAILED_PRECONDITION,
+				 "changes up to revision %" PRIu64
+				 " are forgotten: read the keys, and watch from there",
+				 kv->state.history.compacted);
 	if (r != KV_STOP && batch.revision < kv->state.revision)
 		batch.revision = kv->state.revision;
 	*ret_changes = (struct kv_changes){ .revision = batch.revision,

@@ -102,13 +102,16 @@ int kv_range(struct kv *kv, const struct kv_range_request *in, struct cell_arena
 
 /*
  * The changes of IN's keys after the revision AFTER, in ARENA: about 256 KiB at most, and
- * only whole revisions. CELL_FAILED_PRECONDITION: they were compacted.
+ * only whole revisions. CELL_FAILED_PRECONDITION: they were compacted; if IN resumes, only if
+ * they are gone.
  */
 int kv_changes(struct kv *kv, const struct kv_watch_request *in, uint64_t after,
 	       struct cell_arena *arena, struct kv_changes *ret_changes,
 	       struct cell_error *err);
 
 uint64_t kv_revision(const struct kv *kv);
+/* A new watch may start after this revision, or later. */
+uint64_t kv_compacted(const struct kv *kv);
 
 struct kv_stat {
 	uint64_t keys;

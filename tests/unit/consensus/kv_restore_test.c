@@ -97,6 +97,24 @@ RESTORE_TEST(a_backup_is_there_at_once_and_whole)
 	ck_assert_ptr_nonnull(keys_get(&to, "leased"));
 }
 
+RESTORE_TEST(no_watch_resumes_across_a_restore)
+{
+	struct kv_watch_request all = { .prefix = true, .resumes = true };
+	struct kv_changes changes;
+
+	/* The second restore raises the revision by one only. */
+	ck_ok(restore(false), &to);
+	keys_put(&to, "old", "old");
+	uint64_t seen = kv_revision(to.kv);
+
+	ck_ok(restore(true), &to);
+	for (int i = 0; i < 2; i++) {
+		ck_assert_int_eq(kv_changes(to.kv, &all, seen, &to.arena, &changes, &to.err),
+				 CELL_FAILED_PRECONDITION);
+		keys_put(&to, "new", "new");
+	}
+}
+
 RESTORE_TEST(keys_that_are_there_are_replaced_only_if_that_was_said)
 {
 	struct kv_stat stat;

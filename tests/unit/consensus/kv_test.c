@@ -307,6 +307,23 @@ KV_TEST(forgets_old_changes_by_itself_and_on_request)
 	ck_assert_uint_eq(changes.n_events, 521);
 }
 
+KV_TEST(a_resumed_watch_passes_a_compaction_while_its_changes_are_there)
+{
+	struct kv_watch_request all = { .prefix = true, .resumes = true };
+	struct kv_compact_request in = { .revision = 2001 };
+	struct kv_changes changes;
+
+	for (unsigned i = 0; i < 2000; i++)
+		ck_ok(keys_fill(&k, 1, 1000, 0), &k);
+	ck_ok(keys_run(&k, (struct kv_command){ .kind = KV_COMPACT, .compact = &in }), &k);
+	for (unsigned i = 0; i < 20; i++)
+		ck_ok(keys_fill(&k, 1, 1, 0), &k);
+	ck_ok(kv_changes(k.kv, &all, 1900, &k.arena, &changes, &k.err), &k);
+	ck_assert_uint_eq(changes.n_events, 121);
+	ck_assert_int_eq(kv_changes(k.kv, &all, 500, &k.arena, &changes, &k.err),
+			 CELL_FAILED_PRECONDITION);
+}
+
 KV_TEST(dead_records_leave_the_file)
 {
 	struct kv_operation put = { .action = KV_ACTION_PUT, TEXT(key, "a") };

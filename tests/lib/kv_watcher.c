@@ -1,0 +1,32 @@
+/*
+ * kv_watcher COUNT: opens so many watches of the key "quiet". When each has begun or was
+ * refused, it prints how many have begun. It keeps them until it is killed.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include <cell/cell.h>
+
+#include "kv.cell.h"
+
+int main(int argc, char **argv)
+{
+	static const struct kv_watch_request request = { .n_key = 5,
+							 .key = (const uint8_t *)"quiet" };
+	struct cell_call *call = cell_open("kv_watcher");
+	unsigned long n = 0, count = argc == 2 ? strtoul(argv[1], NULL, 10) : 0;
+
+	for (unsigned long i = 0; i < count; i++) {
+		struct kv_key_value_watch_cursor cursor = kv_key_value_watch(call, &request);
+
+		if (kv_key_value_watch_next(&cursor))
+			n++;
+		else if (kv_key_value_watch_end(&cursor) != CELL_RESOURCE_EXHAUSTED)
+			return cell_exit(call, cell_error(call)->code);
+	}
+	printf("%lu\n", n);
+	(void)fflush(stdout);
+	while (cell_sleep_ms(call, 1000) == 0)
+		;
+	return cell_exit(call, 0);
+}
