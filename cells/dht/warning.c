@@ -49,20 +49,19 @@ const char *warning_of_clock(char out[WARNING_SIZE], const struct kad_node *node
 
 const char *warning_of_put(char out[WARNING_SIZE], const struct kad_put *put)
 {
-	const char *which = put->copies ? "no other node" : "no node";
+	const char *which = put->n_expired ? "it has expired at once on the other nodes"
+			    : put->copies  ? "no other node has stored it"
+					   : "no node has stored it";
 	char text[DIFFERENCE_SIZE];
 
 	/* A second or two may be the way of the reply. */
 	if (labs(put->ahead_s) > 2)
-		(void)snprintf(
-			out, WARNING_SIZE,
-			"%s has stored it: this machine's clock %s that of a node that "
-			"refused it; set the one that is wrong (see: date -u)",
-			which, difference(text, put->ahead_s));
+		(void)snprintf(out, WARNING_SIZE,
+			       "%s: this machine's clock %s that of another node; "
+			       "set the one that is wrong (see: date -u)",
+			       which, difference(text, put->ahead_s));
 	else
-		(void)snprintf(
-			out, WARNING_SIZE,
-			"%s has stored it; is this machine's clock right? (see: date -u)",
-			which);
+		(void)snprintf(out, WARNING_SIZE,
+			       "%s; is this machine's clock right? (see: date -u)", which);
 	return out;
 }

@@ -7,6 +7,9 @@
 #include <sodium.h>
 #include <stdlib.h>
 
+/* A request's tag is the number of its holder; plus this, if it is a test of expiry. */
+#define TAG_TEST 0x10000
+
 static void finish(struct kad_put *put, enum kad_put_result result)
 {
 	put->result = result;
@@ -65,12 +68,15 @@ static void store_at(struct kad_put *put, const struct kad_holder *holder)
 	kad_packet_init(&request, KAD_STORE, put->options.compares ? KAD_EXCLUSIVE : 0);
 	request.token = holder->token;
 	request.records[0] = put->record;
-	put->n_waiting +=
-		kad_request_send(put->node, &put->asker, 0, &holder->contact, &request);
+	put->n_waiting += kad_request_send(put->node, &put->asker,
+					   (unsigned)(holder - put->search->holders),
+					   &holder->contact, &request);
 }
 
 static enum kad_put_result result_of(const struct kad_put *put)
 {
+	if (put->n_expired && !put->n_elsewhere)
+		return KAD_PUT_REFUSED;
 	if (put->options.compares && (put->copies || put->is_in_doubt))
 		return 2 * put->copies > put->search->n_holders ? KAD_PUT_DONE
 								: KAD_PUT_UNKNOWN;
@@ -124,8 +130,51 @@ static void count_refusal(struct kad_put *put, const struct kad_contact *from,
 	put->n_refused++;
 	if (reply->wall_ms)
 		put->ahead_s = kad_skew_of(node, reply);
-	else if (put->record.forget_ms >= node->wall_ms + KAD_SKEW_MAX_S * 1000)
+	else if (put->record.expires_ms >= node->wall_ms + KAD_SKEW_MAX_S * 1000)
 		kad_skew_doubt(node, from);
+}
+
+/*
+ * Ask a holder that does not tell its time whether the value has expired there. It gets the
+ * record with the earliest forget_ms. It refuses that if so, and else calls it stale.
+ */
+static bool expiry_test(struct kad_put *put, unsigned number)
+{
+	const struct kad_holder *holder = &put->search->holders[number];
+	struct kad_record fields = put->record;
+	uint8_t bytes[KAD_RECORD_MAX];
+	struct kad_packet request;
+
+	fields.forget_ms = fields.expires_ms;
+	kad_packet_init(&request, KAD_STORE, 0);
+	request.token = holder->token;
+	request.records[0] = kad_record_make(bytes, &fields, put->secret);
+	return kad_request_send(put->node, &put->asker, TAG_TEST + number, &holder->contact,
+				&request);
+}
+
+static void count_expired(struct kad_put *put, const struct kad_contact *from,
+			  const struct kad_packet *reply)
+{
+	put->n_expired++;
+	count_refusal(put, from, reply);
+}
+
+/* A holder takes even an expired value, if its record must outlive an earlier version. */
+static void count_stored(struct kad_put *put, unsigned number, const struct kad_contact *from,
+			 const struct kad_packet *reply)
+{
+	const struct kad_record *record = &put->record;
+	bool may_be_expired = put->options.secret && record->expires_ms &&
+			      record->expires_ms < record->forget_ms;
+
+	count(put, KAD_STORED);
+	if (may_be_expired && reply->wall_ms >= record->expires_ms)
+		count_expired(put, from, reply);
+	else if (may_be_expired && !reply->wall_ms && expiry_test(put, number))
+		put->n_waiting++;
+	else
+		put->n_elsewhere++;
 }
 
 static void on_outcome(struct kad_asker *asker, unsigned tag, enum kad_outcome outcome,
@@ -133,18 +182,22 @@ static void on_outcome(struct kad_asker *asker, unsigned tag, enum kad_outcome o
 {
 	struct kad_put *put = cell_container_of(asker, struct kad_put, asker);
 
-	(void)tag;
 	if (outcome == KAD_IS_SLOW)
 		return;
 	put->n_waiting--;
-	if (!reply)
+	if (tag >= TAG_TEST && reply && reply->verdict == KAD_REFUSED)
+		count_expired(put, from, reply);
+	else if (tag >= TAG_TEST)
+		put->n_elsewhere++;
+	else if (!reply)
 		put->is_in_doubt = true;
+	else if (reply->verdict == KAD_STORED)
+		count_stored(put, tag, from, reply);
 	else if (reply->verdict == KAD_REFUSED ||
 		 (reply->verdict == KAD_STALE && !proves_conflict(put, reply)))
 		count_refusal(put, from, reply);
 	else
 		count(put, reply->verdict);
-	put->n_elsewhere += reply && reply->verdict == KAD_STORED;
 	go_on(put);
 }
 
@@ -153,8 +206,15 @@ static void on_outcome(struct kad_asker *asker, unsigned tag, enum kad_outcome o
 /* OLD is the best version that the search has found, or NULL. */
 static enum kad_put_result sign(struct kad_put *put, const struct kad_record *old)
 {
+	const struct kad_node *node = put->node;
 	struct kad_record fields = put->record;
 
+	/* A value that has expired for most peers would only delete the current one. */
+	if (fields.expires_ms && node->skew.is_wrong && node->skew.ahead_s > 0 &&
+	    fields.expires_ms <= node->wall_ms + (uint64_t)node->skew.ahead_s * 1000) {
+		put->ahead_s = node->skew.ahead_s;
+		return KAD_PUT_REFUSED;
+	}
 	if (fields.expires_ms == 0 && !put->found)
 		return KAD_PUT_ABSENT;
 	if (old && old->sequence == UINT64_MAX)

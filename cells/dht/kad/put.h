@@ -14,7 +14,8 @@ enum kad_put_result {
 	KAD_PUT_CONFLICT, /* the comparison has failed, or a newer version exists */
 	KAD_PUT_UNKNOWN,  /* after a comparison, the holders disagree or are silent */
 	KAD_PUT_FULL,     /* no node has stored it, and some have no room */
-	KAD_PUT_REFUSED,  /* no node has stored it; or just this one, and others refuse it */
+	KAD_PUT_REFUSED, /* no other node has it to read, and some refuse it or see it expired
+			  */
 };
 
 struct kad_put_options {
@@ -42,7 +43,8 @@ struct kad_put {
 	unsigned copies;
 	uint64_t found;     /* the visible version before it; 0: none */
 	bool is_kept_here;  /* this node is among the holders */
-	unsigned n_refused; /* holders that did not take it, and gave no good reason */
+	unsigned n_refused; /* holders that will not serve it, for no good reason */
+	unsigned n_expired; /* those of them that have it, but as expired */
 	int32_t ahead_s;    /* the clock of one of them, of ours; 0: not known */
 
 	struct kad_node *node;
@@ -54,7 +56,7 @@ struct kad_put {
 	struct kad_asker asker;
 	unsigned next; /* the holder to ask */
 	unsigned n_waiting, n_conflicts, n_full;
-	unsigned n_elsewhere; /* copies on other nodes */
+	unsigned n_elsewhere; /* copies that other nodes will serve */
 	bool is_decided;      /* one holder has accepted the comparison */
 	bool is_in_doubt;     /* a holder was silent, and may have stored it */
 	uint8_t secret[KAD_SECRET_SIZE];

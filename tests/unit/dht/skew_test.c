@@ -119,6 +119,35 @@ SKEW_TEST(a_put_that_only_its_slow_writer_keeps_fails, .times = 2)
 	assert_only_wrong(node);
 }
 
+/* Holders store that version, as it must outlive the one before. */
+SKEW_TEST(a_slow_writer_that_replaces_a_value_fails, .times = 4)
+{
+	bool knows_before = _i == 3;
+	struct net_node *node;
+
+	net->config.tells_time = _i % 2;
+	net_grow(net, _i < 2 ? 1 : 5);
+	ck_assert_int_eq(put_at(net->live[0]), KAD_PUT_DONE);
+	node = join_with(-TWO_HOURS_MS);
+	ck_assert_int_eq(put_at(node), KAD_PUT_REFUSED);
+	ck_assert_uint_eq(net_holds(net->live[0], &value.key), knows_before ? 1 : 2);
+	assert_warns(node, "clock");
+}
+
+SKEW_TEST(older_peers_take_a_shorter_life_from_a_right_clock)
+{
+	struct kad_put_options options;
+	struct net_put put;
+
+	net->config.tells_time = false;
+	net_grow(net, 5);
+	options = net_value_next(&value, net, 5 * HOUR_MS);
+	net_put(&put, net->live[0], &options);
+	net_finish(net);
+	ck_assert_int_eq(put_at(net->live[1]), KAD_PUT_DONE);
+	assert_only_wrong(NULL);
+}
+
 /* It takes the current version for expired, and so begins again at sequence number 1. */
 SKEW_TEST(a_put_that_a_fast_writer_loses_fails, .times = 2)
 {
