@@ -200,7 +200,7 @@ $(sort $(filter-out $(BOOT_OBJECTS),$(ALL_OBJECTS))): | $(GENERATED_HEADERS)
 -include $(wildcard $(sort $(ALL_OBJECTS:.o=.d)))
 
 .PHONY: all clean help bench run-mesh stop-mesh fuzz lint check-docs check-layers coverage size soak \
-	check-etcd check-reproducible dist install uninstall FORCE
+	check-etcd check-reproducible html dist install uninstall FORCE
 all: $(LIBRARIES) $(PROGRAMS) $(O)/include/cell $(O)/share/cell/proto $(O)/share/cell/clients
 
 # A cell elsewhere is built against this folder as against what `make install` makes.
@@ -223,7 +223,11 @@ fuzz:
 lint: all
 	@O=$(O) CC='$(CC)' sh scripts/lint.sh
 
-check-docs: all
+html:
+	@sh scripts/html.sh $(O)/html
+	@echo "the manual is in $(O)/html/index.html"
+
+check-docs: all html
 	@O=$(O) sh scripts/check-docs.sh
 
 check-layers: all
@@ -321,6 +325,7 @@ help:
 #: make run-mesh      start three nodes on this machine, joined, and show them; NODES=n
 #: make stop-mesh     end them
 #: make bench         print the benchmark tables; tests/bench/README.md lists the parts
+#: make html          the manual as web pages, in build/html
 #: make install       PREFIX=/usr/local, LIBDIR=PREFIX/lib, DESTDIR=; STRIP=true keeps debug data
 #: make uninstall     remove it again; give the same variables
 #: make dist          pack the last commit into build/cell-VERSION.tar.gz

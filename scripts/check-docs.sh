@@ -13,6 +13,7 @@ Checks the manual, printing one line for each fault; exits 1 if there is one.
     each manifest in cells/ a page cell-NAME(1) or (8)
   - each page that another one refers to by .Xr, among ours, exists
   - each option that a command's --help lists is in its page
+  - cell(1) lists the verbs that there are
 TXT
 }
 
@@ -93,6 +94,18 @@ for page in man/*.1; do
 	name=${name%.1}
 	[ -x "$O/bin/$name" ] || [ -e "cells/${name#cell-}/${name#cell-}.cell" ] ||
 		fault "$page: no program $name"
+done
+
+verbs=$(sed -n '/^\.Ss Verbs/,/^\.El/s/^\.It .* Ta //p' man/cell.1 | tr -s ', ' '\n')
+for verb in $verbs; do
+	[ -x "$O/bin/cell-$verb" ] || fault "man/cell.1: there is no verb $verb"
+done
+for program in "$O"/bin/cell-*; do
+	verb=${program##*/cell-}
+	# The page says in one sentence that cells have verbs. cellcore runs the other two.
+	case $verb in host | sandbox) continue ;; esac
+	[ -e "cells/$verb/$verb.cell" ] || echo "$verbs" | grep -qx "$verb" ||
+		fault "man/cell.1: does not list the verb $verb"
 done
 
 for manifest in cells/*/*.cell; do
