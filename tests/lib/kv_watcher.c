@@ -9,6 +9,9 @@
 
 #include "kv.cell.h"
 
+/* Opened at a time. */
+#define BATCH 100
+
 int main(int argc, char **argv)
 {
 	static const struct kv_watch_request request = { .n_key = 5,
@@ -16,13 +19,19 @@ int main(int argc, char **argv)
 	struct cell_call *call = cell_open("kv_watcher");
 	unsigned long n = 0, count = argc == 2 ? strtoul(argv[1], NULL, 10) : 0;
 
-	for (unsigned long i = 0; i < count; i++) {
-		struct kv_key_value_watch_cursor cursor = kv_key_value_watch(call, &request);
+	while (count) {
+		struct kv_key_value_watch_cursor cursors[BATCH];
+		size_t batch = count < BATCH ? count : BATCH;
 
-		if (kv_key_value_watch_next(&cursor))
-			n++;
-		else if (kv_key_value_watch_end(&cursor) != CELL_RESOURCE_EXHAUSTED)
-			return cell_exit(call, cell_error(call)->code);
+		for (size_t i = 0; i < batch; i++)
+			cursors[i] = kv_key_value_watch(call, &request);
+		for (size_t i = 0; i < batch; i++)
+			if (kv_key_value_watch_next(&cursors[i]))
+				n++;
+			else if (kv_key_value_watch_end(&cursors[i]) !=
+				 CELL_RESOURCE_EXHAUSTED)
+				return cell_exit(call, cell_error(call)->code);
+		count -= batch;
 	}
 	printf("%lu\n", n);
 	(void)fflush(stdout);

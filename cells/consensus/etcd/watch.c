@@ -10,6 +10,8 @@
 
 #define PROGRESS_MS 10000
 #define RETRY_MS    50
+/* A quiet watch asks etcd so often how far it has come. */
+#define ASK_MS 1000
 /* Events go to the client in batches of about this size; one revision is never split. */
 #define BATCH_BYTES ((size_t)256 << 10)
 #define BATCH_MAX   ((size_t)12 << 20)
@@ -21,7 +23,7 @@ struct watch {
 	struct kv_changes_sink *sink;
 	struct etcd_span span;
 	uint64_t told; /* the client has all changes up to this revision */
-	uint64_t told_at_ms;
+	uint64_t told_at_ms, asked_at_ms;
 	/*
 	 * Start at TOLD and drop its events. Compaction at revision N forgets N's deletes,
 	 * and older versions of etcd still accept a watch from N.
@@ -136,8 +138,10 @@ static int reply_take(struct watch *watch, const struct etcd_watch_reply *reply)
 			       : 0;
 	if (reply->created)
 		return !watch->overlaps && revision > watch->told ? -EAGAIN : 0;
-	if (!reply->n_events && !watch->batch.n)
-		watch->told = MAX(watch->told, revision);
+	if (!reply->n_events && !watch->batch.n && revision > watch->told) {
+		watch->told = revision;
+		return tell(watch, NULL, 0);
+	}
 	for (size_t i = 0; !r && i < reply->n_events; i++)
 		r = event_take(watch, &reply->events[i]);
 	return r || reply->fragment || !watch->batch.n ? r : batch_tell(watch);
@@ -181,10 +185,28 @@ static void stream_start(struct watch *watch)
 	request_send(watch, (struct etcd_watch){ .create = &keys });
 }
 
+static int stream_idle(struct watch *watch)
+{
+	uint64_t now_ms = clock_ms(CLOCK_MONOTONIC), due_ms = watch->told_at_ms + PROGRESS_MS;
+	int r;
+
+	if (now_ms >= due_ms)
+		return tell(watch, NULL, 0);
+	if (watch->endpoint->has_ordered_progress) {
+		if (now_ms >= watch->asked_at_ms + ASK_MS) {
+			request_send(watch, (struct etcd_watch){
+						    .progress = &(struct etcd_empty){ 0 } });
+			watch->asked_at_ms = now_ms;
+		}
+		due_ms = MIN(due_ms, watch->asked_at_ms + ASK_MS);
+	}
+	r = etcd_stream_wait(watch->job->call, &watch->stream, due_ms - now_ms);
+	return r < 0 ? r : 0;
+}
+
 static int stream_step(struct watch *watch)
 {
 	struct cell_call *call = watch->job->call;
-	uint64_t quiet_ms = clock_ms(CLOCK_MONOTONIC) - watch->told_at_ms;
 	struct etcd_watch_reply reply;
 	int r = grpc_stream_take(&watch->stream, &etcd_watch_reply_type, cell_arena(call),
 				 &reply, cell_error_slot(call));
@@ -193,14 +215,7 @@ static int stream_step(struct watch *watch)
 		return part_take(watch, &reply, r == 0);
 	if (r < 0)
 		return r == -EMSGSIZE || r == -ENOMEM ? r : -EAGAIN;
-	if (quiet_ms < PROGRESS_MS) {
-		r = etcd_stream_wait(call, &watch->stream, PROGRESS_MS - quiet_ms);
-		return r < 0 ? r : 0;
-	}
-	if (watch->endpoint->has_ordered_progress)
-		request_send(watch,
-			     (struct etcd_watch){ .progress = &(struct etcd_empty){ 0 } });
-	return tell(watch, NULL, 0);
+	return stream_idle(watch);
 }
 
 static int stream_follow(struct watch *watch)
@@ -260,8 +275,22 @@ int etcd_watch(struct job *job, const struct kv_watch_request *in,
 	watch.told =
 		in->after ? MIN(in->after - job->base.offset, (uint64_t)INT64_MAX - 1) : now;
 	watch.overlaps = watch.told < now;
+	watch.asked_at_ms = clock_ms(CLOCK_MONOTONIC);
 	r = tell(&watch, NULL, 0);
 	return r ? r : follow(&watch);
+}
+
+/* The quiet watches of all nodes get past the present revision meanwhile. */
+static int watches_await(struct job *job)
+{
+	uint64_t spare_ms = cell_call_left_ns(job->call) / 1000000 / 2;
+	struct endpoint *endpoint;
+
+	if (etcd_client_pick(&job->etcd->client, &(struct etcd_request){ 0 }, &endpoint,
+			     cell_error_slot(job->call)) == 0 &&
+	    !endpoint->has_ordered_progress)
+		return 0;
+	return cell_sleep_ms(job->call, MIN(ASK_MS * 3 / 2, spare_ms));
 }
 
 int etcd_compact(struct job *job, const struct kv_compact_request *in,
@@ -284,7 +313,10 @@ int etcd_compact(struct job *job, const struct kv_compact_request *in,
 				   " is in the future: the store is at %" PRIu64,
 				   in->revision, now + job->base.offset);
 	out->revision = in->revision;
-	r = in->revision > job->base.offset ? job_ask(job, &request) : 0;
+	if (in->revision <= job->base.offset)
+		return 0;
+	r = watches_await(job);
+	r = r ? r : job_ask(job, &request);
 	if (r == CELL_PERMISSION_DENIED)
 		return cell_refuse(job->call, r,
 				   "this etcd lets only its user root compact: run `etcdctl "
