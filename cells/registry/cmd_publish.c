@@ -100,6 +100,20 @@ static int choose_address(struct publication *job, const struct options *options
 	return 0;
 }
 
+/* An earlier release may have put the publisher's short name into the index. */
+static void warn_of_short_name(const struct command *command, const struct publication *job)
+{
+	struct cell_error ignored;
+	const char *meant = NULL;
+
+	if (typed_address(job->draft.repo, job->address, &meant, &ignored) == 0 &&
+	    !address_folder(job->address) && strcmp(meant, job->address) != 0)
+		command_note(
+			command,
+			"warning: only your git knows the address %s; correct it with --address %s",
+			job->address, text_quote(meant));
+}
+
 static int make_tag(struct command *command, struct publication *job)
 {
 	cell_cleanup(path_removep) const char *folder = NULL;
@@ -284,6 +298,8 @@ static struct problems prepare(struct command *command, const struct options *op
 		checklist_run(draft, &read, &problems, &warnings);
 	(void)problems_check(&problems, no_index.code, &no_index);
 	has_address = problems_check(&problems, choose_address(job, options, &err), &err);
+	if (has_address && !options->address && job->listing.address)
+		warn_of_short_name(command, job);
 	if (!job->published && has_address && read.code == 0)
 		(void)problems_check(&problems, check_tag(job, options->is_dry_run, &err),
 				     &err);

@@ -87,6 +87,20 @@ address_of() { cell registry show --json "$1" | jq -r .address; }
 	user_installs json
 }
 
+@test "a short name that is in the index already is pointed out, and can be corrected" {
+	git init -q --bare --template= host/json
+	package_publish json
+	index_edit public
+	forge_entry 'action move' 'package json' "after $(log_head)" "time $EPOCHSECONDS" 'address work:json'
+	sed -i "s/^address .*/address work:json/; s/^head .*/head $(log_head)/" edit/packages/js/json
+	index_push
+	git config --global "url.$PWD/host/.insteadOf" work:
+	refuses 0 "correct it with --address $PWD/host/json" publish packages/json
+	cell registry publish packages/json --address work:json
+	[ "$(address_of json)" = "$PWD/host/json" ]
+	user_installs json
+}
+
 @test "the tag goes to origin's pushurl, and no password goes into the index" {
 	web_start
 	repo remote add origin "${url/\/\////alice:secret@}"
