@@ -166,6 +166,21 @@ func TestLossRepeatsOnlyIdempotentCalls(t *testing.T) {
 	}
 }
 
+func TestSecondLossEndsACall(t *testing.T) {
+	m, conn := mockCell(t)
+	result := startEcho(background, idempotent, conn, "poison")
+	for _, isTaken := range []bool{false, true, false, true} {
+		p := m.accept()
+		p.expect(kindRequest, 1)
+		if isTaken {
+			p.Close()
+		} else {
+			p.send(frame{kind: kindGoaway})
+		}
+	}
+	wantError(t, <-result, Unavailable)
+}
+
 func TestConnectSocketGetsTheNameAndMayRefuse(t *testing.T) {
 	m := newMock(t, "connect.sock")
 	for _, name := range []string{"test", "test@node2"} {

@@ -33,6 +33,7 @@ func (e *Error) allow(r retry) *Error {
 // A backoff counts the retries of one call.
 type backoff struct {
 	retries int
+	wasLost bool // a server was lost that may have been running the call
 }
 
 // wait returns nil when it is time to repeat a call that failed with err.
@@ -40,6 +41,13 @@ type backoff struct {
 func (b *backoff) wait(ctx context.Context, conn *Conn, req *request, err error) error {
 	if b.retries == retriesMax || !mayRetry(req, err) {
 		return err
+	}
+	if e := (*Error)(nil); errors.As(err, &e) && e.retry == retryIdempotent {
+		// Only one retry after a loss: the call itself may be what kills its servers.
+		if b.wasLost {
+			return err
+		}
+		b.wasLost = true
 	}
 	pause := b.next()
 	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) <= pause {

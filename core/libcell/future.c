@@ -18,7 +18,7 @@ struct future {
 	struct cell_call *call;
 	struct cell_ref *ref;
 	struct cell_raw request;
-	unsigned attempt;
+	struct repeats repeats;
 	uint8_t bytes[]; /* of the request */
 };
 
@@ -46,7 +46,7 @@ static inline struct future *future_new(struct cell_call *call, struct cell_ref 
 	future->pending.in_root = (struct list){ 0 };
 	future->call = call;
 	future->ref = ref;
-	future->attempt = 0;
+	future->repeats = (struct repeats){ 0 };
 	future->request.bytes = future->bytes;
 	future->request.len = (size_t)(method->in->encode(in, future->bytes) - future->bytes);
 	return future;
@@ -85,7 +85,7 @@ static inline __attribute__((always_inline)) int future_send(struct future *futu
 static bool may_repeat(const struct future *future)
 {
 	return future->pending.done &&
-	       pending_may_retry(&future->pending, future->pending.status, future->attempt);
+	       pending_may_retry(&future->pending, future->pending.status, future->repeats);
 }
 
 struct cell_future cell_invoke_start(struct cell_call *call, struct cell_ref *ref,
@@ -122,14 +122,14 @@ static bool repeat_all(struct future *future)
 	struct list *all = &future->call->root->pendings;
 	uint64_t deadline_ns = future->pending.deadline_ns;
 
-	if (!pending_pause(future->call, &future->pending, future->attempt, deadline_ns))
+	if (!pending_pause(future->call, &future->pending, future->repeats.all, deadline_ns))
 		return false;
 	for (struct list *at = all->next; at != all; at = at->next) {
 		struct future *other = list_entry(at, struct future, pending.in_root);
 
 		if (!may_repeat(other))
 			continue;
-		other->attempt++;
+		other->repeats = pending_count_repeat(&other->pending, other->repeats);
 		(void)future_send(other, deadline_at(other->pending.deadline_ns));
 	}
 	return true;

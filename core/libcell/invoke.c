@@ -53,7 +53,9 @@ int pending_decode(struct cell_call *call, struct pending *pending, void *out)
 }
 
 /* By then about 10 s have passed. */
-#define ATTEMPTS_MAX 8
+#define REPEATS_MAX 8
+/* The call itself may be what kills its servers. */
+#define REPEATS_AFTER_LOSS_MAX 1
 
 static uint64_t retry_pause_ms(unsigned attempt)
 {
@@ -64,10 +66,12 @@ static uint64_t retry_pause_ms(unsigned attempt)
 	return max / 2 + clock_now_ns() % (max / 2 + 1); /* jitter: half to whole */
 }
 
-bool pending_may_retry(const struct pending *pending, int status, unsigned attempt)
+bool pending_may_retry(const struct pending *pending, int status, struct repeats repeats)
 {
-	return status == CELL_UNAVAILABLE && attempt < ATTEMPTS_MAX &&
-	       (pending->must_retry || (pending->is_idempotent && pending->was_lost));
+	if (status != CELL_UNAVAILABLE || repeats.all >= REPEATS_MAX)
+		return false;
+	return pending->must_retry || (pending->is_idempotent && pending->was_lost &&
+				       repeats.after_loss < REPEATS_AFTER_LOSS_MAX);
 }
 
 bool pending_pause(struct cell_call *call, const struct pending *pending, unsigned attempt,
@@ -141,7 +145,7 @@ static int invoke(struct cell_call *call, struct cell_ref *ref, const struct cel
 	if (r < 0)
 		return r;
 	deadline = call_deadline(call);
-	for (unsigned attempt = 0;; attempt++) {
+	for (struct repeats repeats = { 0 };;) {
 		struct connection *conn;
 
 		r = call_connect(call, ref, deadline.at_ns, &conn);
@@ -149,9 +153,10 @@ static int invoke(struct cell_call *call, struct cell_ref *ref, const struct cel
 			return r;
 		pending_init(pending, method, payload, true);
 		r = attempt_call(pending, call, conn, in, deadline);
-		if (r == 0 || !pending_may_retry(pending, r, attempt) ||
-		    !pending_pause(call, pending, attempt, deadline.at_ns))
+		if (r == 0 || !pending_may_retry(pending, r, repeats) ||
+		    !pending_pause(call, pending, repeats.all, deadline.at_ns))
 			return r;
+		repeats = pending_count_repeat(pending, repeats);
 		deadline = deadline_at(deadline.at_ns);
 	}
 }

@@ -28,11 +28,26 @@ static inline void pending_never_left(struct pending *pending, int r)
 	pending->failed_at_ns = clock_coarse_ns();
 }
 
+/* How often a call was repeated. */
+struct repeats {
+	uint16_t all;
+	uint16_t after_loss; /* of them: when a server may have been running it */
+};
+
 /*
- * Whether a call that ended with STATUS may be made once more after ATTEMPT earlier ones: the
- * server never took it, or its method is idempotent and the connection was lost.
+ * Whether a call that ended with STATUS may be made once more: the server never took it, or
+ * its method is idempotent and this is the first server that was lost under it.
  */
-bool pending_may_retry(const struct pending *pending, int status, unsigned attempt);
+bool pending_may_retry(const struct pending *pending, int status, struct repeats repeats);
+
+/* REPEATS, and the one that follows PENDING's end. */
+static inline struct repeats pending_count_repeat(const struct pending *pending,
+						  struct repeats repeats)
+{
+	repeats.all++;
+	repeats.after_loss += !pending->must_retry;
+	return repeats;
+}
 
 /*
  * Wait before that as long as attempts have to be apart, counted from the end of the last

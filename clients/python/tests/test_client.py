@@ -61,6 +61,17 @@ class Blocking(PeerTest):
         self.accept().echo()
         self.assert_text(get, "again")
 
+    def test_a_second_loss_ends_a_call(self) -> None:
+        call = self.call("get")
+        for is_taken in False, True, False, True:
+            peer = self.accept()
+            peer.expect(Kind.REQUEST)
+            if is_taken:
+                peer.send(Frame(Kind.GOAWAY, 1, b"crashed", code=14))
+            else:
+                peer.send(Frame(Kind.GOAWAY))
+        self.assert_fails(call, cell.UnavailableError, "^crashed$")
+
     def test_an_error_of_the_handler_is_not_repeated(self) -> None:
         call, peer = self.call("get"), self.accept()
         peer.send(Frame(Kind.ERROR, peer.read().call, b"a\x1bb", code=14))

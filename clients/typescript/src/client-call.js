@@ -48,6 +48,8 @@ class ClientCall {
   /** @type {NodeJS.Timeout | undefined} */
   #retryTimer;
   #retries = 0;
+  /** Whether a server that may have begun the call was lost. */
+  #wasTaken = false;
   #answered = false;
 
   /**
@@ -217,7 +219,9 @@ class ClientCall {
   onLost(error, taken) {
     this.#connection = undefined;
     this.id = 0;
-    const safe = !this.#answered && (!taken || this.method.idempotent);
+    // Only one retry after a loss: the call itself may be what kills its servers.
+    const safe = !this.#answered && (!taken || (this.method.idempotent && !this.#wasTaken));
+    this.#wasTaken ||= taken;
     const pauseMs = !taken && this.#retries === 0 ? 0 : backoffMs(this.#retries);
     const worthwhile =
       error.status === Status.UNAVAILABLE &&

@@ -110,6 +110,17 @@ for (const [loss, lastWords] of Object.entries({
   });
 }
 
+test("a second loss ends a call", async (t) => {
+  const { client, accept } = await setUp(t);
+  const ended = assert.rejects(client.call(idempotent, "poison"), { code: "UNAVAILABLE" });
+  for (const taken of [false, true, false, true]) {
+    const peer = await accept();
+    await peer.expect(Kind.REQUEST);
+    peer.socket.end(taken ? "" : frame(Kind.GOAWAY, 0));
+  }
+  await ended;
+});
+
 test("a call that was never written moves to a new connection", async (t) => {
   const { client, accept } = await setUp(t);
   const first = client.call(plain, "first");

@@ -255,6 +255,7 @@ class Channel(abc.ABC):
             self._finish(call, error)
             return
         call.attempt += 1
+        call.was_lost |= outcome is Outcome.LOST
         self._paused[call] = resume_at
         self._wake_by(resume_at)
 
@@ -286,7 +287,9 @@ def _pause_before_repeat(call: ClientCall, error: Error, outcome: Outcome) -> fl
         return None
     if call.attempt == 0 and outcome in (Outcome.UNSEEN, Outcome.REFUSED):
         return 0
-    is_safe = outcome is Outcome.UNSEEN or (outcome is Outcome.LOST and call.method.idempotent)
+    # Only one repeat after a loss: the call itself may be what kills its servers.
+    may_run_again = call.method.idempotent and not call.was_lost
+    is_safe = outcome is Outcome.UNSEEN or (outcome is Outcome.LOST and may_run_again)
     if not is_safe or call.attempt == _REPEATS_MAX:
         return None
     return min(_PAUSE_MIN_S * (1 << call.attempt), _PAUSE_MAX_S) * _jitter.uniform(0.5, 1)

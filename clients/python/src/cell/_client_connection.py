@@ -32,6 +32,7 @@ class ClientCall(Call):
     kind = wire.REQUEST
     flags = 0
     attempt = 0
+    was_lost = False  # an earlier attempt ended as LOST
     connection: "ClientConnection | None" = None
     scope: CancelScope | None = None
     on_done: Callable[[], object] | None = None

@@ -2,7 +2,7 @@
 
 use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use prost::Message;
@@ -33,6 +33,8 @@ pub struct Call {
     token: Option<CancelToken>,
     pub exchange: Arc<Exchange>,
     repeats: AtomicU32,
+    /// A server that may have been running the call was lost.
+    was_lost: AtomicBool,
 }
 
 impl Call {
@@ -62,6 +64,7 @@ impl Call {
             token: client.options.token.clone(),
             exchange: Arc::new(Exchange::repeatable()),
             repeats: AtomicU32::new(0),
+            was_lost: AtomicBool::new(false),
         }))
     }
 
@@ -159,8 +162,11 @@ impl Call {
 
     /// The connection will not answer. Repeats the call if that is safe, or else fails it.
     pub fn on_lost(self: Arc<Self>, error: Error, may_have_run: bool) {
-        let is_safe =
-            !may_have_run || (self.method.idempotent && error.status() == Status::Unavailable);
+        // Only one repeat after a loss: the call itself may be what kills its servers.
+        let is_safe = !may_have_run
+            || (self.method.idempotent
+                && error.status() == Status::Unavailable
+                && !self.was_lost.swap(true, Ordering::Relaxed));
         if is_safe && self.exchange.detach() {
             tokio::spawn(self.repeat(error));
         } else {

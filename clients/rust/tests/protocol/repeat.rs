@@ -94,14 +94,17 @@ fn a_request_that_was_not_written_is_repeated() {
 }
 
 #[test]
-fn an_idempotent_call_survives_several_losses() {
+fn a_second_loss_ends_a_call() {
     let node = Node::new();
-    let pending = call(&node.client, GREET.idempotent(), "again");
-    for _ in 0..3 {
-        node.accept().expect(REQUEST, 1);
+    let pending = call(&node.client, GREET.idempotent(), "poison");
+    for is_taken in [false, true, false, true] {
+        let mut peer = node.accept();
+        peer.expect(REQUEST, 1);
+        if !is_taken {
+            peer.send(frame(GOAWAY, 0));
+        }
     }
-    node.accept().echo(1);
-    assert_eq!(pending.value(), "again");
+    assert_eq!(pending.status(), Status::Unavailable);
 }
 
 #[test]

@@ -14,6 +14,9 @@ final class ClientCall extends Exchange {
   int retries;
   long retryAt;
 
+  /** Whether a server that may have been running the call was lost. */
+  boolean wasLost;
+
   /** The request of the current attempt. */
   Outbox.Entry request;
 

@@ -154,7 +154,10 @@ final class ClientConnection extends Connection {
   /** Repeats the calls that cannot have run or may run twice. Fails the others. */
   private void loseAll(CellException reason) {
     for (ClientCall call : List.copyOf(calls())) {
-      boolean safe = !call.answered && (call.method.idempotent || !outbox.isWritten(call.request));
+      boolean mayHaveRun = outbox.isWritten(call.request);
+      // Only one repeat after a loss: the call itself may be what kills its servers.
+      boolean safe = !call.answered && (!mayHaveRun || (call.method.idempotent && !call.wasLost));
+      call.wasLost |= mayHaveRun;
       if (safe && reason.status() == Status.UNAVAILABLE) {
         dispatcher.retry(call, reason);
       } else {

@@ -112,6 +112,16 @@ public class ClientTest {
   }
 
   @Test
+  public void endsACallAtItsSecondLoss() throws IOException {
+    var poison = client.callAsync(Peer.SAFE, HI, CallOptions.DEFAULT);
+    for (int i = 0; i < 2; i++) {
+      acceptRequests(1).send(Frame.GOAWAY, 0, 0);
+      acceptRequests(1).close();
+    }
+    assertFails(Status.UNAVAILABLE, poison);
+  }
+
+  @Test
   public void repeatsARequestThatNeverLeftWhole() throws IOException {
     call("x".repeat(12 << 20));
     acceptRequests(1).close();
