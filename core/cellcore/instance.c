@@ -264,6 +264,7 @@ static void instance_verdict(struct kernel *kernel, struct kernel_instance *inst
 	struct supervise_end fate = {
 		.was_asked = instance_was_asked(kernel, instance),
 		.is_clean = end->is_clean,
+		.was_ready = instance->ready_ns != 0,
 		.ready_ns = instance->ready_ns ? now_ns - instance->ready_ns : 0,
 	};
 	bool has_part = kernel_cell_part(kernel, cell) && !kernel->is_stopping;
@@ -293,9 +294,11 @@ static void instance_verdict(struct kernel *kernel, struct kernel_instance *inst
 	if (verdict == SUPERVISE_RESTART && !is_replaced) {
 		kernel_instance_set(kernel, instance, KERNEL_BACKOFF);
 		kernel_instance_deadline(kernel, instance, restart_ns);
-	} else if (verdict == SUPERVISE_FAILED && kernel_cell_running(cell) == 0 &&
+	} else if ((verdict == SUPERVISE_FAILED || verdict == SUPERVISE_PAUSE) &&
+		   kernel_cell_running(cell) == 0 &&
 		   !kernel_cell_in_state(cell, KERNEL_BACKOFF)) {
 		kernel_instance_set(kernel, instance, KERNEL_FAILED);
+		kernel_instance_deadline(kernel, instance, restart_ns);
 	} else {
 		kernel_instance_set(kernel, instance, KERNEL_GONE);
 	}
@@ -356,6 +359,10 @@ bool kernel_instance_timeout(struct kernel *kernel, struct kernel_instance *inst
 
 	if (instance->state == KERNEL_BACKOFF)
 		return instance_restart(kernel, instance, now_ns);
+	if (instance->state == KERNEL_FAILED) {
+		kernel_instance_set(kernel, instance, KERNEL_GONE);
+		return false;
+	}
 	if (instance->state == KERNEL_STARTING) {
 		(void)snprintf(reason, sizeof reason, "not ready within %" PRIu64 " ms",
 			       (now_ns - instance->started_ns) / MS);

@@ -35,7 +35,7 @@ enum kernel_state {
 	KERNEL_READY,
 	KERNEL_DRAINING, /* will end: no new connections */
 	KERNEL_GONE,
-	KERNEL_FAILED, /* no process: gave up */
+	KERNEL_FAILED, /* no process: gave up, until its deadline if it has one */
 	KERNEL_BACKOFF /* no process: waits to be started again */
 };
 

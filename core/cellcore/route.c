@@ -127,12 +127,38 @@ void route_refuse_disabled(struct kernel *kernel, struct kernel_request *request
 		       kernel->conf->node, cell->name);
 }
 
+/* The instance that will be started again first, or NULL. */
+static const struct kernel_instance *next_restart(const struct kernel_cell *cell)
+{
+	const struct kernel_instance *next = NULL, *instance;
+
+	list_walk(instance, &cell->instances, struct kernel_instance, in_cell)
+		if (instance->state == KERNEL_BACKOFF &&
+		    (!next || instance->deadline_ns < next->deadline_ns))
+			next = instance;
+	return next;
+}
+
+/* Nothing starts before PAUSED's deadline. */
+static void refuse_paused(struct kernel *kernel, struct kernel_request *request,
+			  const struct kernel_instance *paused, uint64_t now_ns)
+{
+	uint64_t left_ns = paused->deadline_ns > now_ns ? paused->deadline_ns - now_ns : 0;
+
+	request_refuse(kernel, request, CELL_UNAVAILABLE,
+		       "%s keeps ending: %s; it is tried again in %" PRIu64
+		       " s, or now by `cell run %s`",
+		       paused->cell->name, paused->reason, left_ns / (1000 * MS) + 1,
+		       paused->cell->name);
+}
+
 /* No instance can take the request now: wait for one, start one, or refuse. */
 static void connect_later(struct kernel *kernel, struct kernel_request *request,
 			  struct kernel_cell *cell, uint64_t now_ns)
 {
 	const struct kernel_instance *failed = kernel_cell_in_state(cell, KERNEL_FAILED);
 	const struct kernel_instance *ready = kernel_cell_in_state(cell, KERNEL_READY);
+	const struct kernel_instance *next = next_restart(cell);
 
 	if (request->instance_id)
 		connect_certain(kernel, request, cell, now_ns);
@@ -142,8 +168,10 @@ static void connect_later(struct kernel *kernel, struct kernel_request *request,
 	else if (kernel->is_stopping)
 		request_refuse(kernel, request, CELL_UNAVAILABLE,
 			       "%s is not available: the node stops", cell->name);
-	else if (kernel_cell_in_state(cell, KERNEL_STARTING) ||
-		 kernel_cell_in_state(cell, KERNEL_BACKOFF))
+	else if (next && next->deadline_ns > now_ns + CELL_CONNECT_TIMEOUT_MS * MS &&
+		 kernel_cell_running(cell) == 0)
+		refuse_paused(kernel, request, next, now_ns); /* no caller waits so long */
+	else if (next || kernel_cell_in_state(cell, KERNEL_STARTING))
 		connect_wait(kernel, request, cell, now_ns);
 	else if (cell->broken.code < 0)
 		request_refuse(kernel, request, CELL_FAILED_PRECONDITION, "%s",
@@ -151,6 +179,8 @@ static void connect_later(struct kernel *kernel, struct kernel_request *request,
 	else if (!cell->manifest || cell->is_gone)
 		request_refuse(kernel, request, CELL_UNAVAILABLE,
 			       "%s has no manifest any more", cell->name);
+	else if (failed && failed->deadline_ns)
+		refuse_paused(kernel, request, failed, now_ns);
 	else if (failed)
 		request_refuse(kernel, request, CELL_UNAVAILABLE,
 			       "%s has failed: %s; `cell run %s` tries again", cell->name,

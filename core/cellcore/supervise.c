@@ -48,7 +48,7 @@ enum supervise_verdict supervise_ended(struct supervise *supervise, enum cell_re
 				       const struct supervise_end *end, uint64_t now_ns,
 				       uint32_t random, uint64_t *ret_restart_ns)
 {
-	bool restarts = policy_restarts(policy, end);
+	bool restarts = policy_restarts(policy, end), is_too_often;
 
 	if (end->was_asked) {
 		*supervise = (struct supervise){ 0 };
@@ -60,10 +60,13 @@ enum supervise_verdict supervise_ended(struct supervise *supervise, enum cell_re
 	if (end->ready_ns >= CELL_RESTARTS_WINDOW_MS * MS)
 		supervise->streak = 0;
 	supervise->streak++;
-	if (supervise_count(supervise, now_ns))
+	supervise->was_ready |= end->was_ready;
+	is_too_often = supervise_count(supervise, now_ns);
+	/* Bad requests can end a good cell as often as they like. */
+	if (is_too_often && !supervise->was_ready)
 		return SUPERVISE_FAILED;
-	if (!restarts)
+	if (!restarts && !is_too_often)
 		return SUPERVISE_REST;
 	*ret_restart_ns = now_ns + supervise_delay_ns(supervise, random);
-	return SUPERVISE_RESTART;
+	return restarts ? SUPERVISE_RESTART : SUPERVISE_PAUSE;
 }

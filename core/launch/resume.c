@@ -19,7 +19,9 @@
 
 /* Raise the version with every change of what is written below. */
 #define TABLE_MAGIC   0x6c6c6543u
-#define TABLE_VERSION 6
+#define TABLE_VERSION 7
+/* The first with what cellcore remembers of ends, and with threads and memory limits. */
+#define TABLE_VERSION_ENDS 7
 /* The first with `no_rings` and connect.sock. */
 #define TABLE_VERSION_STREAMS 6
 /* The oldest that is read. It has no permits. */
@@ -176,6 +178,13 @@ static void table_head(struct table *table)
 	launch->generation += !table->is_writing;
 }
 
+static void table_supervise(struct table *table, struct supervise *supervise)
+{
+	FIELDS(table, F(supervise->streak), F(supervise->n_recent), F(supervise->recent_ns));
+	if (table->version >= TABLE_VERSION_ENDS)
+		FIELDS(table, F(supervise->was_ready));
+}
+
 static void table_cell(struct table *table, struct kernel_cell *cell)
 {
 	char name[CELL_NAME_MAX + 1] = "";
@@ -195,8 +204,8 @@ static void table_cell(struct table *table, struct kernel_cell *cell)
 	}
 	if (table->failed)
 		return;
-	FIELDS(table, F(cell->supervise), TEXT(cell->reason), F(cell->restarts),
-	       F(cell->was_booted));
+	table_supervise(table, &cell->supervise);
+	FIELDS(table, TEXT(cell->reason), F(cell->restarts), F(cell->was_booted));
 	if (!table->is_writing)
 		catalog_adopt_listener(table->launch, cell, listener);
 }
@@ -254,8 +263,10 @@ static void table_instance(struct table *table, struct kernel_instance *instance
 	FIELDS(table, F(instance->state), F(instance->ending), F(instance->has_process),
 	       F(instance->was_asked_to_end), F(instance->changed), F(instance->deadline_ns),
 	       F(work), F(instance->drain_ns), F(instance->started_ns), F(instance->ready_ns),
-	       F(instance->granted), F(instance->supervise), TEXT(instance->reason),
-	       F(instance->pid), F(instance->uid), F(instance->takes_streams), F(has_spawn));
+	       F(instance->granted));
+	table_supervise(table, &instance->supervise);
+	FIELDS(table, TEXT(instance->reason), F(instance->pid), F(instance->uid),
+	       F(instance->takes_streams), F(has_spawn));
 	if (table->version > TABLE_VERSION_MIN)
 		FIELDS(table, F(instance->permit), F(instance->gives_permits));
 	if (table->version >= TABLE_VERSION_STREAMS)

@@ -986,6 +986,51 @@ START_TEST(a_failed_cell_stays_down_until_it_is_spawned)
 }
 END_TEST
 
+START_TEST(a_cell_that_had_been_ready_is_never_given_up)
+{
+	struct kernel_cell *bank = cell("bank", "");
+	struct kernel_request *request;
+
+	/* It crashes once, and then cannot start for a while. */
+	ended(running("bank"), false);
+	for (int i = 0; i < 2 * CELL_RESTARTS_MAX; i++) {
+		ck_assert_ptr_nonnull(kernel_cell_in_state(bank, KERNEL_BACKOFF));
+		pass(kernel_next_due(&kernel) - now);
+		ended(spawned(), false);
+	}
+	expect_refused(connect_to(&owner, "bank"), CELL_UNAVAILABLE,
+		       "bank keeps ending: exited with status 1; it is tried again in 3");
+	pass(kernel_next_due(&kernel) - now - SECOND);
+	request = connect_to(&owner, "bank");
+	pass(SECOND);
+	ready(spawned());
+	expect_granted(request);
+	all_end();
+}
+END_TEST
+
+START_TEST(one_that_never_restarts_takes_callers_again_after_a_pause)
+{
+	cell("bank", "restart = never\n");
+	for (int i = 0; i <= CELL_RESTARTS_MAX; i++) {
+		struct kernel_instance *bank;
+		struct kernel_request *request;
+
+		if (i == CELL_RESTARTS_MAX) {
+			expect_refused(connect_to(&owner, "bank"), CELL_UNAVAILABLE,
+				       "bank keeps ending");
+			pass(2 * SECOND);
+			no_work();
+		}
+		request = connect_to(&owner, "bank");
+		bank = spawned();
+		ready(bank);
+		expect_granted(request);
+		ended(bank, false);
+	}
+}
+END_TEST
+
 START_TEST(a_changed_manifest_forgives_a_failure)
 {
 	struct kernel_cell *bank = cell("bank", "");
@@ -2007,6 +2052,8 @@ int main(void)
 	tcase_add_test(tc, who_is_told_to_end_while_it_starts_hears_it_when_it_is_ready);
 	tcase_add_test(tc, not_ready_in_time_is_an_end);
 	tcase_add_test(tc, a_failed_cell_stays_down_until_it_is_spawned);
+	tcase_add_test(tc, a_cell_that_had_been_ready_is_never_given_up);
+	tcase_add_test(tc, one_that_never_restarts_takes_callers_again_after_a_pause);
 	tcase_add_test(tc, a_changed_manifest_forgives_a_failure);
 	tcase_add_test(tc, a_part_of_the_node_always_comes_back);
 	tcase_add_test(tc, who_gives_no_sign_of_life_is_killed_and_started_again);
