@@ -57,7 +57,7 @@ void info_of_instance(struct daemon *daemon, const struct kernel_instance *insta
 					  : 0,
 		.connections = instance->n_links,
 		.restarts = instance->cell->restarts,
-		.reason = instance->reason[0] ? instance->reason : instance->cell->reason,
+		.reason = kernel_instance_reason(instance),
 		.sandbox = !daemon->conf.is_sandboxed   ? "none"
 			   : usage && !used.controllers ? "bwrap, rlimits only"
 							: "bwrap",

@@ -273,6 +273,13 @@ const char *kernel_instance_name(const struct kernel_instance *instance,
 	return out;
 }
 
+const char *kernel_instance_reason(const struct kernel_instance *instance)
+{
+	const struct kernel_cell *cell = instance->cell;
+
+	return instance->reason[0] || cell->was_retired ? instance->reason : cell->reason;
+}
+
 struct kernel_instance *kernel_instance_find(const struct kernel_cell *cell, uint64_t id)
 {
 	struct kernel_instance *instance;

@@ -63,6 +63,7 @@ struct kernel_cell {
 	struct list waiting;              /* of struct kernel_request */
 	struct supervise supervise;       /* of the instance that ended last */
 	char reason[CELL_ERROR_TEXT_MAX]; /* why that one ended */
+	bool was_retired;                 /* it ended because somebody asked for that */
 	uint32_t restarts;
 	bool was_booted;
 	bool is_gone;     /* the file is gone; MANIFEST stays for the instances that run */
@@ -295,6 +296,8 @@ struct kernel_instance *kernel_instance_add(struct kernel *kernel, struct kernel
 /* After an upgrade: enter a filled record in the lists of changes, work and deadlines. */
 void kernel_instance_restore(struct kernel *kernel, struct kernel_instance *instance);
 struct kernel_instance *kernel_instance_find(const struct kernel_cell *cell, uint64_t id);
+/* Why it ends or has ended; or else why the one before it did, unless that was retired. */
+const char *kernel_instance_reason(const struct kernel_instance *instance);
 /* "greeter/3" */
 #define KERNEL_INSTANCE_NAME_MAX (CELL_NAME_MAX + 24)
 const char *kernel_instance_name(const struct kernel_instance *instance,

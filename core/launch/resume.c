@@ -206,6 +206,8 @@ static void table_cell(struct table *table, struct kernel_cell *cell)
 		return;
 	table_supervise(table, &cell->supervise);
 	FIELDS(table, TEXT(cell->reason), F(cell->restarts), F(cell->was_booted));
+	if (table->version >= TABLE_VERSION_ENDS)
+		FIELDS(table, F(cell->was_retired));
 	if (!table->is_writing)
 		catalog_adopt_listener(table->launch, cell, listener);
 }

@@ -79,9 +79,9 @@ static void cell_info(struct daemon *daemon, const struct kernel_cell *cell,
 		.state = (enum core_instance_state)state,
 		.instances = kernel_cell_running(cell),
 		.restarts = cell->restarts,
-		.reason = cell->broken.code < 0     ? cell->broken.text
-			  : best && best->reason[0] ? best->reason
-						    : cell->reason,
+		.reason = cell->broken.code < 0 ? cell->broken.text
+			  : best                ? kernel_instance_reason(best)
+						: cell->reason,
 	};
 	info->boot = kernel_cell_starts_with_node(cell);
 	info->disabled = cell->is_disabled;

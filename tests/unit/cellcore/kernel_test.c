@@ -1031,6 +1031,25 @@ START_TEST(one_that_never_restarts_takes_callers_again_after_a_pause)
 }
 END_TEST
 
+START_TEST(a_fresh_instance_tells_of_a_crash_but_not_of_a_retirement)
+{
+	struct kernel_instance *bank;
+	struct kernel_request *request;
+
+	cell("bank", "");
+	ended(running("bank"), false);
+	bank = running("bank");
+	ck_assert_str_eq(kernel_instance_reason(bank), "exited with status 1");
+	request = ordered(&owner, KERNEL_RETIRE, "bank");
+	ck_assert_str_eq(kernel_instance_reason(bank), "retired");
+	ended(bank, true);
+	expect(request, KERNEL_DONE);
+	done(request);
+	ck_assert_str_eq(kernel_instance_reason(running("bank")), "");
+	all_end();
+}
+END_TEST
+
 START_TEST(a_changed_manifest_forgives_a_failure)
 {
 	struct kernel_cell *bank = cell("bank", "");
@@ -2054,6 +2073,7 @@ int main(void)
 	tcase_add_test(tc, a_failed_cell_stays_down_until_it_is_spawned);
 	tcase_add_test(tc, a_cell_that_had_been_ready_is_never_given_up);
 	tcase_add_test(tc, one_that_never_restarts_takes_callers_again_after_a_pause);
+	tcase_add_test(tc, a_fresh_instance_tells_of_a_crash_but_not_of_a_retirement);
 	tcase_add_test(tc, a_changed_manifest_forgives_a_failure);
 	tcase_add_test(tc, a_part_of_the_node_always_comes_back);
 	tcase_add_test(tc, who_gives_no_sign_of_life_is_killed_and_started_again);
