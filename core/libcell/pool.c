@@ -319,7 +319,19 @@ static int member_connect(struct cell_pool *pool, struct cell_call *call, size_t
 	return r;
 }
 
-/* The member whose turn it is, of those that can be reached. */
+/* No member can be reached: connect as a plain call does, which starts an instance. */
+static int pool_revive(struct cell_pool *pool, struct cell_call *call, uint64_t deadline_ns,
+		       struct connection **ret_conn)
+{
+	int r = runtime_connect(pool->rt, call, pool->cell, 0, deadline_ns, ret_conn);
+
+	if (r == 0 || r == CELL_CANCELLED)
+		return r;
+	return cell_wrap(&call->root->error, CELL_UNAVAILABLE, "%s: no instance is ready",
+			 pool->cell);
+}
+
+/* The member whose turn it is, of those that can be reached. *RET_SERIAL 0: none of them. */
 static int pool_choose(struct cell_pool *pool, struct cell_call *call, uint64_t deadline_ns,
 		       uint64_t *ret_serial, struct connection **ret_conn)
 {
@@ -335,7 +347,8 @@ static int pool_choose(struct cell_pool *pool, struct cell_call *call, uint64_t 
 		if (call->root->is_cancelled || clock_now_ns() >= deadline_ns)
 			return call->root->error.code;
 	}
-	return cell_refuse(call, CELL_UNAVAILABLE, "%s: no instance is ready", pool->cell);
+	*ret_serial = 0;
+	return pool_revive(pool, call, deadline_ns, ret_conn);
 }
 
 static int pool_connect(struct cell_pool *pool, struct cell_call *call, uint64_t deadline_ns,
@@ -381,11 +394,17 @@ int cell_pool_broadcast(struct cell_pool *pool, struct cell_call *call,
 			struct cell_pool_result **ret_results)
 {
 	struct cell_arena *arena = &call->root->arena;
-	size_t n = pool->n_members;
 	struct cell_pool_result *results;
 	struct cell_future *futures;
 	struct pool_member *members;
+	struct connection *conn;
+	size_t n;
 
+	/* The event of the new instance may come after the connection. */
+	if (pool->n_members == 0 && (pool_revive(pool, call, call->deadline_ns, &conn) < 0 ||
+				     list_members(pool, call) < 0))
+		return call->root->error.code;
+	n = pool->n_members;
 	if (n == 0)
 		return cell_refuse(call, CELL_UNAVAILABLE, "%s: no instance is ready", pool->cell);
 	results = cell_arena_calloc(arena, n, sizeof *results);

@@ -29,7 +29,10 @@ void cell_pool_close(struct cell_pool *pool);
 /* How many members there are now. */
 size_t cell_pool_size(const struct cell_pool *pool);
 
-/* CALL with stubs going to the member whose turn it is. NULL and CELL_UNAVAILABLE if none is there. */
+/*
+ * CALL with stubs going to the member whose turn it is. If there is none, it starts one and
+ * waits for it. NULL and CELL_UNAVAILABLE if that fails.
+ */
 struct cell_call *cell_pool_next(struct cell_pool *pool, struct cell_call *call);
 
 /* One result per member of a broadcast. */
