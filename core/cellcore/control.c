@@ -147,7 +147,7 @@ static int control_answer(struct process *process, const struct frame *frame,
 
 	if (process->asker.instance && frame->kind == FRAME_ERROR)
 		take_reason(process->asker.instance, frame, body, len);
-	if (process->asker.instance)
+	if (process->asker.instance && process->asker.instance->asker == &process->asker)
 		pulse_heard(&daemon->kernel, process->asker.instance);
 	if (!is_resolver(process))
 		return 0;

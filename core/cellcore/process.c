@@ -255,7 +255,7 @@ static int process_take(struct process *process, struct cell_error *err)
 		r = control_packet(process, &frame, body, len, err);
 		process->packet = NULL;
 	}
-	/* No order comes with descriptors. */
+	/* An order that wants a descriptor has copied it. */
 	sock_packet_close(&packet);
 	return r;
 }
@@ -279,15 +279,18 @@ static void on_readable(struct ev_loop *, ev_io *io, int)
 	daemon_settle(daemon);
 }
 
-void process_finish(struct process *process, const char *reason)
+void process_finish(struct daemon *daemon, const struct kernel_instance *instance,
+		    const char *reason)
 {
 	struct cell_error err = { 0 };
-	int n = 0;
+	struct process *process;
 
-	while (!process->is_dropped && n++ < CELL_CONTROL_PACKETS_PER_TURN &&
-	       process_take(process, &err) == 0)
-		;
-	process_drop(process, reason);
+	for (int n = 0; instance->asker && n < CELL_CONTROL_PACKETS_PER_TURN; n++)
+		if (process_take(process_of(instance->asker), &err) != 0)
+			break;
+	list_walk(process, &daemon->processes, struct process, in_daemon)
+		if (process->asker.instance == instance)
+			process_drop(process, reason);
 }
 
 /* ---- life ----------------------------------------------------------------------------- */
@@ -341,30 +344,46 @@ int process_new(struct daemon *daemon, int fd, struct kernel_instance *instance,
 	return 0;
 }
 
+int process_attach(struct daemon *daemon, int fd, struct kernel_instance *instance,
+		   struct process **ret, struct cell_error *err)
+{
+	struct kernel_asker *first = instance->asker;
+	int r = process_new(daemon, fd, instance, 0, ret, err);
+
+	if (r < 0)
+		return r;
+	instance->asker = first;
+	(*ret)->is_attached = true;
+	(*ret)->asker.quota->used[QUOTA_CONNECTIONS]++;
+	return 0;
+}
+
 void process_drop(struct process *process, const char *reason)
 {
 	struct daemon *daemon = process->daemon;
 	struct kernel_instance *instance = process->asker.instance;
+	bool is_lost = instance && instance->asker == &process->asker;
 
 	if (process->is_dropped)
 		return;
 	process->is_dropped = true;
-	cell_log(instance ? CELL_LOG_INFO : CELL_LOG_DEBUG, "process", "control_closed",
-		 "peer=\"%s\" reason=\"%s\"", process->name,
-		 QUOTED(reason));
+	cell_log(is_lost ? CELL_LOG_INFO : CELL_LOG_DEBUG, "process", "control_closed",
+		 "peer=\"%s\" reason=\"%s\"", process->name, QUOTED(reason));
 	ev_io_stop(daemon->loop, &process->on_readable);
 	ev_io_stop(daemon->loop, &process->on_writable);
 	daemon->hooks->on_closed(process);
 	broker_asker_deinit(&daemon->kernel, &process->asker);
 	fd_close(&process->fd);
 	list_move(&daemon->dropped, &process->in_daemon);
-	if (instance) {
+	if (process->is_attached)
+		quota_release(process->asker.quota, QUOTA_CONNECTIONS, 1);
+	if (is_lost) {
 		instance->asker = NULL;
 		if (strcmp(instance->cell->name, daemon->conf.resolver) == 0)
 			remote_resolver_lost(&daemon->kernel);
 		kernel_instance_lost(&daemon->kernel, instance,
 				     clock_ns(CLOCK_MONOTONIC));
-	} else {
+	} else if (!instance) {
 		daemon->n_clients--;
 		process_proven(process);
 		process_listen(daemon);

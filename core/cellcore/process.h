@@ -1,5 +1,6 @@
 /*
- * One control connection: of a cell that we spawned (its fd 3), or of an outside process.
+ * One control connection: of a cell that we spawned (its fd 3), of another thread of such a
+ * cell, or of an outside process.
  *
  * Incoming packets go to control.c. Outgoing ones are sent at once, or queued.
  */
@@ -33,6 +34,7 @@ struct process {
 	ev_timer on_unproven;        /* outside: the time limit to authenticate */
 	enum process_standing standing;
 	bool is_counted;             /* in daemon->n_unproven */
+	bool is_attached;            /* of a further thread; charged to the quota */
 	bool is_dropped;
 	uint8_t nonce[AUTH_NONCE_SIZE];
 	uint64_t next_call_id;       /* of what we send */
@@ -59,10 +61,16 @@ struct packet {
 int process_new(struct daemon *daemon, int fd, struct kernel_instance *instance, uint32_t uid,
 		struct process **ret, struct cell_error *err);
 
-/* Close it now, and free it after the turn. Its instance, if any, counts as lost. */
+/* The same for a further thread of INSTANCE. It does not become INSTANCE's asker. */
+int process_attach(struct daemon *daemon, int fd, struct kernel_instance *instance,
+		   struct process **ret, struct cell_error *err);
+
+/* Close it now, and free it after the turn. If it is an instance's asker, that counts as
+ * lost. */
 void process_drop(struct process *process, const char *reason);
-/* Its process has ended: read its last packets, then drop it. */
-void process_finish(struct process *process, const char *reason);
+/* INSTANCE's process has ended: read its last packets, then drop all its connections. */
+void process_finish(struct daemon *daemon, const struct kernel_instance *instance,
+		    const char *reason);
 /* At the end of a turn. */
 void process_free(struct process *process);
 

@@ -12,6 +12,7 @@
 #include <cell/internal/foreign.h>
 #include <core.cell.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -96,6 +97,51 @@ static int order_authenticate(struct order_call *call)
 	return 0;
 }
 
+static bool socket_has(int fd, int option, int value)
+{
+	socklen_t len = sizeof(int);
+	int is;
+
+	return getsockopt(fd, SOL_SOCKET, option, &is, &len) == 0 && is == value;
+}
+
+static int attach(struct process *asker, struct cell_error *err)
+{
+	const struct sock_packet *packet = asker->packet;
+	struct process *attached;
+	int fd, r;
+
+	if (!packet || packet->n_fds != 1 ||
+	    !socket_has(packet->fds[0], SO_DOMAIN, AF_UNIX) ||
+	    !socket_has(packet->fds[0], SO_TYPE, SOCK_SEQPACKET))
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "Attach needs one Unix socket of type SOCK_SEQPACKET");
+	r = quota_check(asker->asker.quota, QUOTA_CONNECTIONS, 1, err);
+	if (r == 0)
+		r = sock_pass_creds(packet->fds[0], err);
+	if (r < 0)
+		return r;
+	fd = fcntl(packet->fds[0], F_DUPFD_CLOEXEC, 0);
+	if (fd < 0)
+		return cell_fail(err, -errno, "keeping the socket: %s", strerror(errno));
+	return process_attach(asker->daemon, fd, asker->asker.instance, &attached, err);
+}
+
+static int order_attach(struct order_call *call)
+{
+	int r;
+
+	if (!call->process->asker.instance)
+		return cell_fail(call->err, CELL_PERMISSION_DENIED,
+				 "Attach is for cells of this node");
+	r = attach(call->process, call->err);
+	if (r < 0)
+		cell_log(CELL_LOG_WARN, "control", "thread_refused",
+			 "instance=%s reason=\"%s\"", call->process->name,
+			 QUOTED(call->err->text));
+	return r;
+}
+
 static int order_ready(struct order_call *call)
 {
 	const struct core_ready_note *note = call->in;
@@ -105,7 +151,7 @@ static int order_ready(struct order_call *call)
 	if (!call->process->packet || !call->process->packet->has_creds)
 		return cell_fail(call->err, CELL_FAILED_PRECONDITION,
 				 "Ready came without credentials");
-	r = spawn_ready(call->daemon, instance, &call->process->packet->creds, call->err);
+	r = spawn_ready(call->process, &call->process->packet->creds, call->err);
 	if (r < 0)
 		return r;
 	instance->takes_streams = note->streams || note->no_rings;
@@ -382,6 +428,7 @@ static int order_deny_permit(struct order_call *call)
 const struct order kernel_orders[] = {
 	{ "Hello", order_hello, ORDER_STRANGER },
 	{ "Authenticate", order_authenticate, ORDER_STRANGER },
+	{ "Attach", order_attach, ORDER_STRANGER },
 	{ "Ready", order_ready, ORDER_SPAWNED },
 	{ "Connect", order_connect, ORDER_WELCOME },
 	{ "Closed", order_closed, ORDER_WELCOME },

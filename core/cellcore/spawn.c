@@ -315,10 +315,11 @@ static void spawn_start(struct daemon *daemon, struct kernel_instance *instance)
 	cell_arena_reset(&daemon->arena);
 }
 
-int spawn_ready(struct daemon *daemon, struct kernel_instance *instance,
-		const struct sock_creds *creds, struct cell_error *err)
+int spawn_ready(struct process *process, const struct sock_creds *creds,
+		struct cell_error *err)
 {
-	struct process *process = process_of(instance->asker);
+	struct kernel_instance *instance = process->asker.instance;
+	struct daemon *daemon = process->daemon;
 	struct pollfd at = { .fd = process->fd };
 	struct spawn *spawn = instance->userdata;
 	int pidfd;
@@ -336,6 +337,7 @@ int spawn_ready(struct daemon *daemon, struct kernel_instance *instance,
 	}
 	fd_close(&spawn->cell_pidfd);
 	spawn->cell_pidfd = pidfd;
+	instance->asker = &process->asker;
 	instance->pid = creds->pid;
 	instance->uid = creds->uid;
 	if (strcmp(spawn->cell, daemon->conf.log) == 0)
@@ -541,8 +543,7 @@ static void spawn_ended(struct spawn *spawn, const siginfo_t *info)
 	fd_close(&spawn->cell_pidfd);
 	if (spawn->is_logged)
 		fd_close(&spawn->log);
-	if (instance->asker)
-		process_finish(process_of(instance->asker), reason);
+	process_finish(daemon, instance, reason);
 	instance->userdata = NULL;
 	spawn->instance = NULL;
 	step_ended(&daemon->kernel, instance, &end, clock_ns(CLOCK_MONOTONIC));

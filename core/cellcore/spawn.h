@@ -37,9 +37,12 @@ bool spawn_reap(struct daemon *daemon, pid_t pid);
 /* Do the kernel's work of these bits (enum kernel_work). */
 void spawn_work(struct daemon *daemon, struct kernel_instance *instance, unsigned work);
 
-/* The cell is ready, and CREDS name its process. Returns 0, or the error to answer with. */
-int spawn_ready(struct daemon *daemon, struct kernel_instance *instance,
-		const struct sock_creds *creds, struct cell_error *err);
+/*
+ * A cell said Ready on PROCESS, which gets its orders from now on. CREDS name its process.
+ * Returns 0, or the error to answer with.
+ */
+int spawn_ready(struct process *process, const struct sock_creds *creds,
+		struct cell_error *err);
 
 /* Give the log cell the pipes that it lacks. AGAIN: it is new, and lacks all of them. */
 void spawn_log(struct daemon *daemon, bool again);

@@ -332,15 +332,23 @@ static void table_packet(struct table *table, struct process *process, struct pa
 		table->failed = !process_requeue(process, bytes, len, fds, n_fds);
 }
 
+/* IS_ASKER: it is the connection that gets INSTANCE's orders. */
 static struct process *process_restore(struct table *table, int fd,
-				       struct kernel_instance *instance, uint32_t uid)
+				       struct kernel_instance *instance, uint32_t uid,
+				       bool is_attached, bool is_asker)
 {
+	struct kernel_asker *before = instance ? instance->asker : NULL;
+	struct daemon *daemon = &table->launch->daemon;
 	struct process *process = NULL;
 	struct cell_error err = { 0 };
 
-	if (!table->failed &&
-	    process_new(&table->launch->daemon, fd, instance, uid, &process, &err) < 0)
-		table->failed = true;
+	if (table->failed)
+		return NULL;
+	table->failed = (is_attached && instance
+				 ? process_attach(daemon, fd, instance, &process, &err)
+				 : process_new(daemon, fd, instance, uid, &process, &err)) < 0;
+	if (process && instance)
+		instance->asker = is_asker ? &process->asker : before;
 	return process;
 }
 
@@ -348,14 +356,18 @@ static void table_process(struct table *table, struct process *process)
 {
 	int fd = process ? process->fd : -1;
 	uint32_t uid = process ? process->asker.uid : 0;
-	struct kernel_instance *instance =
-		field_instance(table, process ? process->asker.instance : NULL);
+	const struct kernel_instance *own = process ? process->asker.instance : NULL;
+	struct kernel_instance *instance = field_instance(table, own);
+	bool is_attached = process && process->is_attached;
+	bool is_asker = !own || own->asker == &process->asker;
 	struct watch *watch;
 	struct packet *packet;
 
 	FIELDS(table, F(uid), FD(fd));
+	if (table->version >= TABLE_VERSION_ENDS)
+		FIELDS(table, F(is_attached), F(is_asker));
 	if (!table->is_writing)
-		process = process_restore(table, fd, instance, uid);
+		process = process_restore(table, fd, instance, uid, is_attached, is_asker);
 	if (!process)
 		return;
 	FIELDS(table, F(process->standing), F(process->nonce), F(process->next_call_id));

@@ -6,9 +6,11 @@
 #include "stream.h"
 
 #include <cell/cell.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 void call_root_end_children(struct call_root *root)
 {
@@ -53,11 +55,14 @@ static struct call_root *root_without_runtime(const struct cell_error *err)
 
 struct cell_call *cell_open(const char *program)
 {
+	static atomic_bool has_name;
 	struct call_root *root = calloc(1, sizeof *root);
 	struct cell_error err = { 0 };
 	struct runtime *rt;
 
-	cell_log_init(program);
+	/* A later thread does not rename the log, to which others may be writing. */
+	if (!atomic_exchange(&has_name, true) || gettid() == getpid())
+		cell_log_init(program);
 	if (!root) {
 		(void)cell_fail(&err, -ENOMEM, "opening '%s'", program);
 		return &root_without_runtime(&err)->call;

@@ -3,6 +3,7 @@
 #include "client.h"
 #include "clock.h"
 #include "hooks.h"
+#include "inherited.h"
 #include "loop.h"
 #include "rundir.h"
 #include "server.h"
@@ -91,24 +92,13 @@ static int wait_turn(struct runtime *rt, struct call_root *root, struct list *wa
 
 static int open_socket(struct runtime *rt, int *ret_fd, struct cell_error *err)
 {
-	const char *inherited = getenv("CELL_CONTROL_FD");
 	char rundir[RUNDIR_MAX], path[RUNDIR_MAX + 16];
 	int r;
 
-	if (inherited && !rt->is_spawned) {
-		int fd = atoi(inherited);
-
-		/* Ours alone: children of this process must not find it. */
-		if (fcntl(fd, F_SETFD, FD_CLOEXEC) < 0 || fcntl(fd, F_SETFL, O_NONBLOCK) < 0)
-			return cell_fail(err, -errno,
-					 "CELL_CONTROL_FD=%s is not a descriptor", inherited);
-		(void)unsetenv("CELL_CONTROL_FD");
+	if (inherited_exists()) {
 		rt->is_spawned = true;
-		*ret_fd = fd;
-		return 0;
+		return inherited_open(ret_fd, err);
 	}
-	if (rt->is_spawned)
-		return cell_fail(err, CELL_UNAVAILABLE, "cellcore is gone");
 	r = cell_rundir_find(rundir, sizeof rundir);
 	if (r < 0)
 		return cell_fail(err, CELL_UNAVAILABLE,
@@ -239,11 +229,15 @@ int runtime_control(struct runtime *rt, struct cell_call *call, uint64_t deadlin
 	if (r < 0)
 		return r;
 	conn->channels[0] = 1;
+	if (rt->is_spawned)
+		inherited_watch(conn);
 	rt->control_connecting = true;
 	r = shake_hands(rt, call, conn, deadline_ns);
 	rt->control_connecting = false;
 	if (r == 0 && conn->is_broken)
 		r = cell_fail(err, CELL_UNAVAILABLE, "cellcore closed the connection");
+	if (r == CELL_UNAVAILABLE && rt->is_spawned)
+		(void)cell_wrap(err, r, "joining the node (cellcore's log says why)");
 	if (r < 0) {
 		connection_break(conn, CELL_UNAVAILABLE, "not welcome");
 		connection_unref(conn);
@@ -344,8 +338,7 @@ void runtime_say_failed(struct runtime *rt, struct cell_call *call, int status,
 	uint64_t deadline_ns = clock_coarse_ns() + CELL_CONNECT_TIMEOUT_MS * 1000000ull;
 	struct connection *control;
 
-	if ((rt->is_spawned || getenv("CELL_CONTROL_FD")) &&
-	    runtime_control(rt, call, deadline_ns, &control) == 0)
+	if (inherited_exists() && runtime_control(rt, call, deadline_ns, &control) == 0)
 		/* It answers no question of cellcore's. */
 		connection_send_status(control, FRAME_ERROR, 0, UINT64_MAX, status, text);
 }

@@ -2,6 +2,7 @@
 
 #include "clock.h"
 #include "hooks.h"
+#include "inherited.h"
 #include "sigsys.h"
 
 #include <cell/cell.h>
@@ -118,7 +119,10 @@ static int say_ready(struct runtime *rt, struct cell_call *call)
 				   rt->program);
 	for (unsigned i = 0; i < rt->n_services; i++)
 		names[note.n_services++] = rt->services[i]->name;
-	return core_ready(call, &note);
+	r = core_ready(call, &note);
+	if (r == 0 && rt->control)
+		inherited_move(rt->control);
+	return r;
 }
 
 int runtime_run(struct runtime *rt, struct call_root *root)

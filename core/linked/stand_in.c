@@ -1,6 +1,7 @@
 /* A linked service stands in for the cell of its name: calls to it stay in the process. */
 #include "linked.h"
 
+#include "../libcell/inherited.h"
 #include "../libcell/loop.h"
 #include "../libcell/sock.h"
 
@@ -19,7 +20,7 @@ static int is_instance_of(struct runtime *rt, struct cell_call *call, const char
 	struct connection *control;
 	int r;
 
-	if (!rt->is_spawned && !getenv("CELL_CONTROL_FD"))
+	if (!inherited_exists())
 		return 0;
 	r = runtime_control(rt, call, call->deadline_ns, &control);
 	return r < 0 ? r : strcmp(rt->cell, cell) == 0;
