@@ -219,7 +219,7 @@ struct spawn *spawn_add(struct daemon *daemon, struct kernel_instance *instance)
 		return NULL;
 	spawn->daemon = daemon;
 	spawn->instance = instance;
-	spawn->pidfd = spawn->cell_pidfd = spawn->log = spawn->status = -1;
+	spawn->pidfd = spawn->cell_pidfd = spawn->log = spawn->log_end = spawn->status = -1;
 	if (instance)
 		instance->userdata = spawn;
 	list_append(&daemon->spawns, &spawn->in_daemon);
@@ -257,8 +257,9 @@ static int spawn_fork(struct spawn *spawn, struct child *child, struct cell_erro
 		return r;
 	}
 	spawn->log = child->log[0];
+	spawn->log_end = child->log[1];
 	spawn->status = child->status[0];
-	child->log[0] = child->status[0] = -1;
+	child->log[0] = child->log[1] = child->status[0] = -1;
 	return 0;
 }
 
@@ -439,8 +440,12 @@ static void on_status(struct ev_loop *loop, ev_io *io, int)
 	fd_close(&spawn->status);
 }
 
-/* Put the result of waitid() into words. bwrap exits with 128 plus its child's signal. */
-static void end_reason(const struct spawn *spawn, const siginfo_t *info, char *out, size_t size)
+/*
+ * Put the result of waitid() into words. bwrap exits with 128 plus its child's signal.
+ * Returns whether its log needs the reason, because it was killed. After a crash during the
+ * start, the program's own last line tells more, and `cell run` quotes it.
+ */
+static bool end_reason(const struct spawn *spawn, const siginfo_t *info, char *out, size_t size)
 {
 	struct cell_cgroup_usage usage = { 0 };
 	int status = info->si_status;
@@ -465,6 +470,24 @@ static void end_reason(const struct spawn *spawn, const siginfo_t *info, char *o
 		(void)snprintf(out, size, "exited with status 127: a program or library is missing");
 	else
 		(void)snprintf(out, size, "exited with status %d", status);
+	return usage.oom_kills > 0 ||
+	       (is_signal && (spawn->instance->ready_ns || spawn->failure[0]));
+}
+
+/*
+ * End the instance's own log with REASON. The cell shares the descriptor's flags, and may
+ * have made it block. The line is lost if the pipe is full.
+ */
+static void log_killed(const struct spawn *spawn, const char *reason)
+{
+	char line[PIPE_BUF];
+	int len = snprintf(line, sizeof line,
+			   "level=err cell=%s sub=cellcore event=killed instance=%" PRIu64
+			   " reason=\"%s\"\n",
+			   spawn->cell, spawn->id, QUOTED(reason));
+
+	if (fcntl(spawn->log_end, F_SETFL, O_NONBLOCK | O_APPEND) == 0)
+		(void)!write(spawn->log_end, line, (size_t)len);
 }
 
 static void on_cleanup(struct ev_loop *, ev_timer *timer, int)
@@ -533,7 +556,10 @@ static void spawn_ended(struct spawn *spawn, const siginfo_t *info)
 	/* The sandbox may be the cause. The next start checks it again, and can explain. */
 	if (!instance->ready_ns)
 		daemon->checked_user[0] = 0;
-	end_reason(spawn, info, reason, sizeof reason);
+	if (end_reason(spawn, info, reason, sizeof reason) && !instance->was_asked_to_end &&
+	    !daemon->kernel.is_stopping)
+		log_killed(spawn, instance->reason[0] ? instance->reason : reason);
+	fd_close(&spawn->log_end);
 	cell_log(end.is_clean ? CELL_LOG_INFO : CELL_LOG_WARN, "spawn", "ended",
 		 "instance=%s reason=\"%s\"", spawn->name,
 		 QUOTED(reason));
@@ -605,6 +631,7 @@ void spawn_free(struct spawn *spawn)
 	fd_close(&spawn->pidfd);
 	fd_close(&spawn->cell_pidfd);
 	fd_close(&spawn->log);
+	fd_close(&spawn->log_end);
 	fd_close(&spawn->status);
 	if (spawn->instance)
 		spawn->instance->userdata = NULL;

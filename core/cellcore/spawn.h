@@ -17,6 +17,7 @@ struct spawn {
 	int pidfd;           /* the same; -1: reaped */
 	int cell_pidfd;      /* of the cell; -1: not known yet */
 	int log;             /* read end of its stderr, never read here; -1: none */
+	int log_end;         /* its stderr, to say there why it was killed; -1: none */
 	bool is_logged;      /* the log cell has a copy */
 	int status;          /* bwrap's report of the child's pid; -1: done */
 	char failure[CELL_ERROR_TEXT_MAX]; /* why cell-sandbox did not start it; "": it did */

@@ -239,6 +239,8 @@ static void table_spawn(struct table *table, struct spawn *spawn,
 	FIELDS(table, F(spawn->pid), FD(spawn->pidfd), FD(spawn->cell_pidfd), FD(spawn->log),
 	       FD(spawn->status), F(spawn->is_logged), TEXT(spawn->name), TEXT(spawn->cell),
 	       F(spawn->id), TEXT(spawn->cgroup.path));
+	if (table->version >= TABLE_VERSION_ENDS)
+		FIELDS(table, FD(spawn->log_end));
 	if (table->is_writing)
 		return;
 	spawn->cgroup.root = table->launch->daemon.cgroups;

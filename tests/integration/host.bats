@@ -282,6 +282,7 @@ fails_with_its_own_words() {
 	if ps_says "rlimits only"; then reason="exited with status 12"; else reason="out of memory"; fi
 	run -4 ask hog
 	until_so 30 ps_says "$reason"
+	until_so 30 log_has "$reason"
 }
 
 @test "kills a program that does not exit" {
