@@ -152,6 +152,7 @@ void daemon_close(struct daemon *daemon)
 void daemon_deinit(struct daemon *daemon)
 {
 	kernel_deinit(&daemon->kernel);
+	meters_close(&daemon->meters);
 	ev_io_stop(daemon->loop, &daemon->on_client);
 	fd_close(&daemon->listener);
 	auth_key_wipe(daemon->key);

@@ -10,6 +10,7 @@
 #include "../host/cgroup.h"
 #include "../libcell/sock.h"
 #include "kernel.h"
+#include "meter.h"
 
 #include <cell/arena.h>
 #include <cell/log.h>
@@ -52,6 +53,7 @@ struct daemon {
 	struct list dropped;   /* of struct process: freed when the turn is over */
 	unsigned n_clients, n_unproven;
 	struct list spawns;      /* of struct spawn; ended ones until they are cleaned up */
+	struct meters meters;    /* of instances whose memory no cgroup limits */
 	char checked_user[33];   /* cell-sandbox has worked for this default user; or "" */
 	ev_timer timer;          /* the kernel's next deadline */
 	ev_timer again;          /* there is work left for another turn */

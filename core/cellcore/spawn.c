@@ -45,6 +45,7 @@ struct child {
 	int log[2];     /* read end (or -1), the child's stderr */
 	int status[2];
 	pid_t parent;
+	uint64_t metered_bytes;
 };
 
 static void child_close(struct child *child)
@@ -114,8 +115,9 @@ static int child_argv(struct daemon *daemon, const struct kernel_instance *insta
 static bool env_is_ours(const char *entry)
 {
 	static const char *const names[] = {
-		"CELL_RUNDIR=",    "CELL_STATEDIR=", "CELL_CONTROL_FD=", "CELL_CHECKED_USER=",
-		"CELL_OVERRIDES=", "NOTIFY_SOCKET=", "WATCHDOG_",        "LISTEN_"
+		"CELL_RUNDIR=",       "CELL_STATEDIR=",  "CELL_CONTROL_FD=",
+		"CELL_CHECKED_USER=", "CELL_OVERRIDES=", "CELL_METERED=",
+		"NOTIFY_SOCKET=",     "WATCHDOG_",       "LISTEN_"
 	};
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
@@ -131,7 +133,7 @@ static int child_env(struct daemon *daemon, struct child *child, struct cell_err
 
 	while (environ[n])
 		n++;
-	child->env = cell_arena_calloc(&daemon->arena, n + 6, sizeof *child->env);
+	child->env = cell_arena_calloc(&daemon->arena, n + 7, sizeof *child->env);
 	if (!child->env)
 		return cell_fail(err, -ENOMEM, "copying the environment");
 	for (size_t i = 0; i < n; i++)
@@ -146,9 +148,21 @@ static int child_env(struct daemon *daemon, struct child *child, struct cell_err
 	own[3] = cell_arena_printf(&daemon->arena, "CELL_CHECKED_USER=%s", daemon->checked_user);
 	own[4] = cell_arena_printf(&daemon->arena, "CELL_OVERRIDES=%s",
 				   daemon->conf.overrides);
-	if (!own[0] || !own[1] || !own[2] || !own[3] || !own[4])
+	own[5] = cell_arena_printf(&daemon->arena, "CELL_METERED=%d",
+				   child->metered_bytes > 0);
+	if (!own[0] || !own[1] || !own[2] || !own[3] || !own[4] || !own[5])
 		return cell_fail(err, -ENOMEM, "copying the environment");
 	return 0;
+}
+
+/* The memory limit of MANIFEST, if it needs a meter; else 0. */
+static uint64_t metered_bytes(const struct daemon *daemon,
+			      const struct cell_manifest *manifest)
+{
+	if (!manifest || !manifest->count_page_cache || daemon->meters.alarms < 0 ||
+	    (daemon->cgroups.controllers & CELL_CGROUP_MEMORY))
+		return 0;
+	return manifest->memory_bytes;
 }
 
 static int child_prepare(struct daemon *daemon, const struct kernel_instance *instance,
@@ -158,6 +172,7 @@ static int child_prepare(struct daemon *daemon, const struct kernel_instance *in
 
 	*child = (struct child){ .control = { -1, -1 }, .log = { -1, -1 },
 				   .status = { -1, -1 }, .parent = getpid() };
+	child->metered_bytes = metered_bytes(daemon, instance->cell->manifest);
 	if (!instance->cell->path)
 		return cell_fail(err, -ENOENT, "its manifest is gone");
 	r = sock_pair(child->control, SOCK_SEQPACKET, err);
@@ -256,6 +271,7 @@ static int spawn_fork(struct spawn *spawn, struct child *child, struct cell_erro
 		(void)waitpid(spawn->pid, NULL, 0);
 		return r;
 	}
+	spawn->metered_bytes = child->metered_bytes;
 	spawn->log = child->log[0];
 	spawn->log_end = child->log[1];
 	spawn->status = child->status[0];
@@ -367,6 +383,23 @@ static void spawn_kill(struct spawn *spawn)
 		(void)pidfd_send_signal(spawn->pidfd, SIGKILL, NULL, 0);
 }
 
+static void memory_reason(uint64_t limit_bytes, char *out, size_t size)
+{
+	(void)snprintf(out, size, "out of memory: [limits] memory is %" PRIu64 " MiB",
+		       limit_bytes >> 20);
+}
+
+void spawn_on_exceeded(struct meter *meter)
+{
+	struct spawn *spawn = list_entry(meter, struct spawn, meter);
+	struct daemon *daemon = spawn->daemon;
+
+	memory_reason(spawn->metered_bytes, spawn->failure, sizeof spawn->failure);
+	kernel_instance_kill(&daemon->kernel, spawn->instance, spawn->failure,
+			     clock_ns(CLOCK_MONOTONIC));
+	daemon_settle(daemon);
+}
+
 static void spawn_tell(const struct kernel_instance *instance, enum frame_kind kind, const char *method, const void *message)
 {
 	struct cell_error err = { 0 };
@@ -445,8 +478,10 @@ static void on_status(struct ev_loop *loop, ev_io *io, int)
  * Returns whether its log needs the reason, because it was killed. After a crash during the
  * start, the program's own last line tells more, and `cell run` quotes it.
  */
-static bool end_reason(const struct spawn *spawn, const siginfo_t *info, char *out, size_t size)
+static bool end_reason(const struct spawn *spawn, const siginfo_t *info, char *out,
+		       size_t size)
 {
+	const struct cell_manifest *manifest = spawn->instance->cell->manifest;
 	struct cell_cgroup_usage usage = { 0 };
 	int status = info->si_status;
 	bool is_signal = info->si_code != CLD_EXITED;
@@ -460,9 +495,7 @@ static bool end_reason(const struct spawn *spawn, const siginfo_t *info, char *o
 	if (spawn->failure[0])
 		(void)snprintf(out, size, "%s", spawn->failure);
 	else if (usage.oom_kills > 0)
-		(void)snprintf(out, size, "out of memory: [limits] memory is %" PRIu64 " MiB",
-			       spawn->instance->cell->manifest
-				       ? spawn->instance->cell->manifest->memory_bytes >> 20 : 0);
+		memory_reason(manifest ? manifest->memory_bytes : 0, out, size);
 	else if (is_signal)
 		(void)snprintf(out, size, "killed by SIG%s",
 			       sigabbrev_np(status) ? sigabbrev_np(status) : "?");
@@ -563,6 +596,7 @@ static void spawn_ended(struct spawn *spawn, const siginfo_t *info)
 	cell_log(end.is_clean ? CELL_LOG_INFO : CELL_LOG_WARN, "spawn", "ended",
 		 "instance=%s reason=\"%s\"", spawn->name,
 		 QUOTED(reason));
+	meter_stop(&spawn->meter);
 	ev_io_stop(daemon->loop, &spawn->on_exit);
 	ev_io_stop(daemon->loop, &spawn->on_status);
 	fd_close(&spawn->pidfd);
@@ -621,10 +655,14 @@ void spawn_watch(struct spawn *spawn)
 		ev_io_start(spawn->daemon->loop, &spawn->on_exit);
 	else
 		ev_timer_start(spawn->daemon->loop, &spawn->on_cleanup);
+	if (spawn->pidfd >= 0 && spawn->metered_bytes && spawn->daemon->meters.alarms >= 0)
+		meter_start(&spawn->meter, &spawn->daemon->meters, spawn->pid,
+			    spawn->metered_bytes);
 }
 
 void spawn_free(struct spawn *spawn)
 {
+	meter_stop(&spawn->meter);
 	ev_io_stop(spawn->daemon->loop, &spawn->on_exit);
 	ev_io_stop(spawn->daemon->loop, &spawn->on_status);
 	ev_timer_stop(spawn->daemon->loop, &spawn->on_cleanup);

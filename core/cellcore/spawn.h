@@ -20,10 +20,12 @@ struct spawn {
 	int log_end;         /* its stderr, to say there why it was killed; -1: none */
 	bool is_logged;      /* the log cell has a copy */
 	int status;          /* bwrap's report of the child's pid; -1: done */
-	char failure[CELL_ERROR_TEXT_MAX]; /* why cell-sandbox did not start it; "": it did */
+	char failure[CELL_ERROR_TEXT_MAX]; /* why cell-sandbox or the meter ended it, or "" */
 	ev_io on_exit, on_status;
 	ev_timer on_cleanup; /* the cgroup may be busy a little longer */
 	unsigned cleanups;
+	uint64_t metered_bytes; /* the memory limit that METER holds it to; 0: none */
+	struct meter meter;
 	struct cell_cgroup cgroup;
 	struct cell_cgroup_usage usage; /* as last read, … */
 	uint64_t usage_ns;              /* … and when */
@@ -44,6 +46,9 @@ void spawn_work(struct daemon *daemon, struct kernel_instance *instance, unsigne
  */
 int spawn_ready(struct process *process, const struct sock_creds *creds,
 		struct cell_error *err);
+
+/* For meters_open(): kill the instance of METER. */
+void spawn_on_exceeded(struct meter *meter);
 
 /* Give the log cell the pipes that it lacks. AGAIN: it is new, and lacks all of them. */
 void spawn_log(struct daemon *daemon, bool again);

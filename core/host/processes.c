@@ -5,16 +5,16 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/kcmp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/pidfd.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
-
-#define USAGE_PROCESSES_MAX 64
 
 /* What the kernel says of a process that has not ended. */
 struct relation {
@@ -111,9 +111,9 @@ void processes_add_below(struct processes *processes, pid_t pid)
 }
 
 /* Append the children that PID's threads have to LIST; the new N. */
-static size_t children_read(pid_t pid, pid_t *list, size_t n)
+static size_t children_read(pid_t pid, struct process_usage *list, size_t n)
 {
-	char path[64], text[1024];
+	char path[64], text[8 * PROCESSES_MEASURED_MAX];
 	struct dirent *entry;
 	DIR *dir;
 
@@ -127,25 +127,33 @@ static size_t children_read(pid_t pid, pid_t *list, size_t n)
 			       entry->d_name);
 		if (file_read(path, text, sizeof text) <= 0)
 			continue;
-		for (; n < USAGE_PROCESSES_MAX && (child = (pid_t)strtol(at, &end, 10)) > 0;
+		for (;
+		     n < PROCESSES_MEASURED_MAX && (child = (pid_t)strtol(at, &end, 10)) > 0;
 		     at = end)
-			list[n++] = child;
+			list[n++].pid = child;
 	}
 	if (dir)
 		(void)closedir(dir);
 	return n;
 }
 
-static uint64_t memory_of(pid_t pid)
+/* The sum of two lines of /proc/PID/NAME that count KiB, in bytes. False without them. */
+static bool sizes_read(pid_t pid, const char *name, const char *first, const char *second,
+		       uint64_t *ret_bytes)
 {
-	unsigned long resident, shared;
-	char path[64], text[128];
+	char path[64], text[8192];
+	const char *a, *b;
 
-	(void)snprintf(path, sizeof path, "/proc/%ld/statm", (long)pid);
-	if (file_read(path, text, sizeof text) <= 0 ||
-	    sscanf(text, "%*s %lu %lu", &resident, &shared) != 2 || shared > resident)
-		return 0;
-	return (uint64_t)(resident - shared) * (uint64_t)sysconf(_SC_PAGESIZE);
+	(void)snprintf(path, sizeof path, "/proc/%ld/%s", (long)pid, name);
+	if (file_read(path, text, sizeof text) <= 0)
+		return false;
+	a = strstr(text, first);
+	b = strstr(text, second);
+	if (!a || !b)
+		return false;
+	*ret_bytes = 1024 * (strtoull(a + strlen(first), NULL, 10) +
+			     strtoull(b + strlen(second), NULL, 10));
+	return true;
 }
 
 static uint64_t cpu_of(pid_t pid)
@@ -158,17 +166,64 @@ static uint64_t cpu_of(pid_t pid)
 	return time_ns(used);
 }
 
+/* PARENT 0: none. Between vfork() and exec a child lives in its parent's memory. */
+static void measure(struct process_usage *usage, pid_t parent)
+{
+	usage->cpu_ns = cpu_of(usage->pid);
+	usage->memory_bytes = 0;
+	if (!parent || syscall(SYS_kcmp, parent, usage->pid, KCMP_VM, 0L, 0L) != 0)
+		(void)sizes_read(usage->pid, "status",
+				 "\nRssAnon:", "\nVmSwap:", &usage->memory_bytes);
+}
+
+bool processes_can_measure(void)
+{
+	return access("/proc/thread-self/children", R_OK) == 0;
+}
+
+size_t processes_measure(pid_t pid, struct process_usage ret[static PROCESSES_MEASURED_MAX])
+{
+	size_t n = 1;
+
+	ret[0].pid = pid;
+	measure(&ret[0], 0);
+	for (size_t i = 0; i < n; i++) {
+		size_t child = n;
+
+		for (n = children_read(ret[i].pid, ret, n); child < n; child++)
+			measure(&ret[child], ret[i].pid);
+	}
+	return n;
+}
+
 void processes_usage(pid_t pid, uint64_t *ret_memory_bytes, uint64_t *ret_cpu_ns)
 {
-	pid_t list[USAGE_PROCESSES_MAX] = { pid };
-	size_t n = 1;
+	struct process_usage list[PROCESSES_MEASURED_MAX];
+	size_t n = processes_measure(pid, list);
 
 	*ret_memory_bytes = *ret_cpu_ns = 0;
 	for (size_t i = 0; i < n; i++) {
-		*ret_memory_bytes += memory_of(list[i]);
-		*ret_cpu_ns += cpu_of(list[i]);
-		n = children_read(list[i], list, n);
+		*ret_memory_bytes += list[i].memory_bytes;
+		*ret_cpu_ns += list[i].cpu_ns;
 	}
+}
+
+uint64_t processes_memory_exact(const struct process_usage *list, size_t n)
+{
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		pid_t pid = list[i].pid;
+		uint64_t bytes = 0;
+
+		/* One that has ended has left its share to the others: do not use its old
+		 * size. */
+		if (list[i].memory_bytes &&
+		    !sizes_read(pid, "smaps_rollup", "\nPss_Anon:", "\nSwapPss:", &bytes))
+			(void)sizes_read(pid, "status", "\nRssAnon:", "\nVmSwap:", &bytes);
+		sum += bytes;
+	}
+	return sum;
 }
 
 static bool is_left(const struct processes *processes, pid_t pid, const void *userdata)

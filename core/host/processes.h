@@ -30,12 +30,29 @@ void processes_add_below(struct processes *processes, pid_t pid);
  */
 void processes_add_left(struct processes *processes, pid_t session);
 
-/*
- * What PID and the processes below it use: memory that is not of a file or shared, and the
- * time of those that live. Counts no more than a few dozen; 0 for what the kernel does not
- * tell.
- */
+/* What one process uses; 0 for what the kernel does not tell. */
+struct process_usage {
+	pid_t pid;
+	uint64_t cpu_ns;       /* read before the memory */
+	uint64_t memory_bytes; /* in use, also in swap; without files and shared memory */
+};
+
+#define PROCESSES_MEASURED_MAX 1024
+
+/* Whether this kernel shows the children of a process, which measuring needs. */
+bool processes_can_measure(void);
+
+/* Measure PID and the processes below it. Returns how many of RET are filled. */
+size_t processes_measure(pid_t pid, struct process_usage ret[static PROCESSES_MEASURED_MAX]);
+
+/* The sums of that. */
 void processes_usage(pid_t pid, uint64_t *ret_memory_bytes, uint64_t *ret_cpu_ns);
+
+/*
+ * The memory of N measured processes, with the pages that they share since a fork counted
+ * once. Slow: the kernel looks at every page.
+ */
+uint64_t processes_memory_exact(const struct process_usage *list, size_t n);
 
 /*
  * The process that has an exclusive BSD lock (flock(2)) on the file PATH: its pid as we see

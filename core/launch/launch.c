@@ -329,6 +329,7 @@ static int start(struct launch *launch, const char *rundir, const char *statedir
 		return r;
 	signals_start(launch);
 	orphans_adopt(launch);
+	meters_open(&daemon->meters, daemon->loop, spawn_on_exceeded);
 	if (resume_fd >= 0)
 		return resume(launch, resume_fd, err);
 	rundir_clear(&launch->rundir);

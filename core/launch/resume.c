@@ -240,7 +240,7 @@ static void table_spawn(struct table *table, struct spawn *spawn,
 	       FD(spawn->status), F(spawn->is_logged), TEXT(spawn->name), TEXT(spawn->cell),
 	       F(spawn->id), TEXT(spawn->cgroup.path));
 	if (table->version >= TABLE_VERSION_ENDS)
-		FIELDS(table, FD(spawn->log_end));
+		FIELDS(table, FD(spawn->log_end), F(spawn->metered_bytes));
 	if (table->is_writing)
 		return;
 	spawn->cgroup.root = table->launch->daemon.cgroups;
@@ -346,9 +346,10 @@ static struct process *process_restore(struct table *table, int fd,
 
 	if (table->failed)
 		return NULL;
-	table->failed = (is_attached && instance
-				 ? process_attach(daemon, fd, instance, &process, &err)
-				 : process_new(daemon, fd, instance, uid, &process, &err)) < 0;
+	table->failed =
+		(is_attached && instance
+			 ? process_attach(daemon, fd, instance, &process, &err)
+			 : process_new(daemon, fd, instance, uid, &process, &err)) < 0;
 	if (process && instance)
 		instance->asker = is_asker ? &process->asker : before;
 	return process;

@@ -30,7 +30,7 @@
 size_t limits_plan(struct limit ret[LIMITS_MAX], const struct cell_manifest *manifest,
 		   unsigned controllers)
 {
-	bool has_cgroup = manifest->count_page_cache && (controllers & CELL_CGROUP_MEMORY);
+	bool is_held = manifest->count_page_cache && (controllers & CELL_CGROUP_MEMORY);
 	size_t n = 0;
 
 	/* A core would be written where the cell may write, with secrets in it. */
@@ -40,7 +40,7 @@ size_t limits_plan(struct limit ret[LIMITS_MAX], const struct cell_manifest *man
 	 * Not RLIMIT_AS: rings are mapped twice and payloads can have a gigabyte. DATA counts
 	 * private writable memory, which is what malloc() and stacks take.
 	 */
-	if (manifest->memory_bytes && !has_cgroup && !RESERVES_TERABYTES)
+	if (manifest->memory_bytes && !is_held && !RESERVES_TERABYTES)
 		ret[n++] = (struct limit){ RLIMIT_DATA, manifest->memory_bytes };
 	if (manifest->tasks && !(controllers & CELL_CGROUP_TASKS))
 		ret[n++] = (struct limit){ RLIMIT_NPROC, manifest->tasks > NPROC_LEAST

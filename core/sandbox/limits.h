@@ -17,8 +17,8 @@ struct limit {
 };
 
 /*
- * The rlimits for MANIFEST where cgroups hold CONTROLLERS (enum cell_cgroup_controller).
- * Pure. Returns how many of RET are filled.
+ * The rlimits for MANIFEST where cgroups or cellcore hold CONTROLLERS (enum
+ * cell_cgroup_controller). Pure. Returns how many of RET are filled.
  */
 size_t limits_plan(struct limit ret[LIMITS_MAX], const struct cell_manifest *manifest,
 		   unsigned controllers);

@@ -19,6 +19,7 @@
 
 #include <cell/cell.h>
 
+#include "../host/cgroup.h"
 #include "../libcell/sigsys.h"
 
 #include "argv.h"
@@ -59,6 +60,7 @@ struct options {
 	int status_fd;
 	const char *checked_user; /* sandboxes have worked for this default user; or NULL */
 	bool reports_check;       /* on status_fd */
+	bool is_metered; /* cellcore measures the cell's memory, and holds its limit */
 	bool no_sandbox;
 	struct build_options build;
 	char build_cgroup[24];
@@ -312,6 +314,7 @@ static int options_parse(struct options *options, int argc, char **argv,
 				 "no manifest given; see cell-sandbox --help");
 	options->manifest = argv[optind++];
 	options_take_checked(options);
+	options->is_metered = strcmp(getenv("CELL_METERED") ?: "", "1") == 0;
 	if (!options->node)
 		options->node = DEFAULT_NODE;
 	if (!options->cgroup)
@@ -399,6 +402,8 @@ static int give_up_rights(struct sandbox *sandbox, struct cell_error *err)
 		r = files_enter(&sandbox->files, &sandbox->arena, err);
 	if (r < 0)
 		return r;
+	if (options->is_metered)
+		controllers |= CELL_CGROUP_MEMORY;
 	n = limits_plan(limits, sandbox->manifest, controllers);
 	r = limits_apply(limits, n, err);
 	if (r == 0)

@@ -14,10 +14,19 @@ setup_file() {
 	done | cat >"$BATS_FILE_TMPDIR/schema"
 }
 
+# Become the command, as an ordinary user of a machine that has no cgroups.
+hide_cgroups() {
+	exec unshare --map-root-user --mount sh -euc 'mount -t tmpfs -o ro none /sys/fs/cgroup
+		exec unshare --user --map-user=1000 --map-group=1000 "$@"' - "$@"
+}
+
 setup() {
 	export NODE_NAME=host$$-$BATS_TEST_NUMBER
 	if [[ $BATS_TEST_DESCRIPTION == "without a sandbox"* ]]; then
 		node_start "sandbox = none"
+	elif [[ $BATS_TEST_DESCRIPTION == "without cgroups"* ]]; then
+		unshare --map-root-user --mount true 2>/dev/null || skip "no mount namespace: not permitted here"
+		NODE_IN=hide_cgroups node_start "log = log"
 	else
 		node_start "log = log"
 	fi
@@ -52,6 +61,12 @@ ask() {
 has() { [ "$(ask count "$2")" -ge "$1" ]; }
 ps_says() { [[ $(cell ps -a --json script) == *"$1"* ]]; }
 log_has() { [[ $(cell logs -n 0 script) == *"$1"* ]]; }
+core_sleeps() {
+	local before
+	before=$(grep ctxt_switches "/proc/$core/status")
+	sleep 1.1 # longer than any pause between two measurements
+	[ "$(grep ctxt_switches "/proc/$core/status")" = "$before" ]
+}
 is_gone() { [ ! -e "$1" ]; }
 is_one() { [ "$("$1" | wc -l)" -eq 1 ]; }
 
@@ -278,11 +293,32 @@ fails_with_its_own_words() {
 
 @test "a program that runs out of memory is reported so" {
 	start "[limits]" "memory = 128M"
-	# Without cgroups its allocation fails, and it exits.
-	if ps_says "rlimits only"; then reason="exited with status 12"; else reason="out of memory"; fi
 	run -4 ask hog
-	until_so 30 ps_says "$reason"
-	until_so 30 log_has "$reason"
+	until_so 30 ps_says "out of memory"
+	until_so 30 log_has "out of memory: [limits] memory is 128 MiB"
+}
+
+@test "without cgroups the limit is on memory in use, also after an upgrade" {
+	start "[limits]" "memory = 128M"
+	ps_says "rlimits only"
+	# Reserved memory does not count, and what forks share counts once.
+	ask reserve 1024
+	ask keep 60
+	ask fork 3
+	until_so 30 core_sleeps
+	[ "$(cell ps --json script | jq '.instances[0].memory_bytes')" -gt $((128 << 20)) ]
+	cell upgrade
+	until_so 30 core_sleeps
+	ask keep 100 || true
+	# Sooner than the sweep.
+	until_so 20 log_has "out of memory: [limits] memory is 128 MiB"
+}
+
+@test "without cgroups the memory of child processes counts, too" {
+	start "[limits]" "memory = 128M"
+	ask keep 70
+	ask fork 1 70 || true
+	until_so 50 log_has "out of memory"
 }
 
 @test "kills a program that does not exit" {

@@ -5,10 +5,12 @@ Usage: program.py [SERVICE]. SIGUSR1 opens the gate at which some calls wait.
 
 import asyncio
 import contextlib
+import mmap
 import os
 import signal
 import struct
 import sys
+import time
 from collections import Counter
 from collections.abc import AsyncIterator
 from pathlib import Path
@@ -19,6 +21,7 @@ from frames import Frame, Peer, field, method_hash, text, text_of
 NOT_FOUND, CANCELLED = 5, 1
 counts: Counter[str] = Counter()
 settings: dict[str, str] = {}
+kept: list[object] = []
 gate = asyncio.Event()
 
 
@@ -109,9 +112,17 @@ async def obey(call: Call, command: str) -> object:
         case ["exit", status]:
             os._exit(int(status))
         case ["hog"]:
-            with contextlib.suppress(MemoryError):
-                return len(b"x" * (1 << 30))
-            os._exit(12)
+            kept.append(b"x" * (1 << 30))
+        case ["reserve", mib]:
+            kept.append(mmap.mmap(-1, int(mib) << 20, flags=mmap.MAP_PRIVATE))
+        case ["keep", mib]:
+            kept.append(b"x" * (int(mib) << 20))
+        case ["fork", count, *sizes]:
+            for _ in range(int(count)):
+                if os.fork() == 0:
+                    kept.extend(b"y" * (int(mib) << 20) for mib in sizes)
+                    time.sleep(600)
+                    os._exit(0)
         case ["garbage"]:
             call.send(99)
         case ["close"]:
