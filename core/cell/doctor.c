@@ -6,6 +6,7 @@
 #include "node/setup.h"
 #include "cli/verbs.h"
 
+#include "../host/cgroup.h"
 #include "../host/writers.h"
 
 #include "core.cell.h"
@@ -236,26 +237,45 @@ static unsigned controllers_find(bool is_v2, const char *root, char list[static 
 	return n;
 }
 
+/* The process whose cgroup counts: the node's, or else ours, which `cell up` would inherit.
+ */
+static pid_t cgroup_holder(struct doctor *doctor)
+{
+	struct core_node_status status;
+
+	if (doctor->setup.has_node &&
+	    core_status(cell_within_ms(command_call(doctor->command), 2000), &status) == 0)
+		return (pid_t)status.pid;
+	return getpid();
+}
+
 /* Only looks: finding a place for good is cellcore's, and may move processes on version 2. */
 static void check_cgroups(struct doctor *doctor)
 {
-	static const char mend[] =
-		"run cellcore from its systemd unit (Delegate=yes), or as root";
-	char own[PROBE_MAX_BYTES], root[PATH_MAX + PROBE_MAX_BYTES] = CGROUPS, list[64];
+	const char *mend = "run cellcore from its systemd unit (Delegate=yes), or as root";
+	char own[PROBE_MAX_BYTES], root[CELL_CGROUP_ROOT_MAX] = CGROUPS, path[32], list[64];
 	bool is_v2 = access(CGROUPS "/cgroup.controllers", F_OK) == 0;
 	unsigned n;
+	int r = 0;
 
-	if (is_v2 && strncmp(text_read("/proc/self/cgroup", own), "0::", 3) == 0)
-		(void)snprintf(root, sizeof root, CGROUPS "%s", own + 3);
+	if (is_v2) {
+		mend = geteuid()
+			       ? "cell down; systemd-run --user --scope -p Delegate=yes cell up"
+			       : "cell down; systemd-run --scope -p Delegate=yes cell up";
+		(void)snprintf(path, sizeof path, "/proc/%ld/cgroup",
+			       (long)cgroup_holder(doctor));
+		r = cell_cgroup_home(root, CGROUPS, text_read(path, own));
+		r = r < 0 ? r : cell_cgroup_check(root);
+	}
 	n = controllers_find(is_v2, root, list);
-	if (is_v2 && access(root, W_OK) < 0)
+	if (r < 0)
 		finding(doctor, WARN, "cgroups", mend,
-			"version 2, but %s is not writable: only rlimits restrict cells",
-			root);
+			"version 2, but %s is not %s: the CPU of cells is not limited", root,
+			r == -EBUSY ? "delegated" : "writable");
 	else if (n < 3)
 		finding(doctor, WARN, "cgroups", mend, "version %d at %s, only:%s",
 			is_v2 ? 2 : 1, root,
-			n ? list : " none, so only rlimits restrict cells");
+			n ? list : " none, so the CPU of cells is not limited");
 	else
 		finding(doctor, GOOD, "cgroups", NULL, "version %d at %s:%s", is_v2 ? 2 : 1,
 			root, list);

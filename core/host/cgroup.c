@@ -18,6 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #define MOUNT "/sys/fs/cgroup"
@@ -191,11 +192,28 @@ static int others_in(const char *folder, bool *ret_us)
 	return n;
 }
 
-/*
- * Whether limits can be set on children of FOLDER. Only the root of all cgroups may hold
- * processes beside children with limits; it alone has no cgroup.type.
- */
-static int folder_is_usable(const char *folder)
+/* systemd marks the cgroup of a unit that has Delegate=yes. */
+static bool is_delegated(const char *folder)
+{
+	static const char *const marks[] = { "trusted.delegate", "user.delegate" };
+	char value;
+
+	for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++)
+		if (getxattr(folder, marks[i], &value, 1) == 1)
+			return value == '1';
+	return false;
+}
+
+/* Only the root of all cgroups may hold processes beside children with limits. */
+static bool is_top(const char *folder)
+{
+	char path[FILE_MAX];
+
+	(void)snprintf(path, sizeof path, "%s/cgroup.type", folder);
+	return access(path, F_OK) < 0;
+}
+
+int cell_cgroup_check(const char *folder)
 {
 	char path[FILE_MAX];
 	bool has_us;
@@ -204,21 +222,30 @@ static int folder_is_usable(const char *folder)
 	(void)snprintf(path, sizeof path, "%s/cgroup.subtree_control", folder);
 	if (access(folder, W_OK) < 0 || access(path, W_OK) < 0)
 		return -EACCES;
-	(void)snprintf(path, sizeof path, "%s/cgroup.type", folder);
-	if (access(path, F_OK) < 0)
+	if (is_top(folder) || is_delegated(folder))
 		return 0;
 	n = others_in(folder, &has_us);
-	if (n < 0)
-		return n;
-	if (n > 0)
-		return -EBUSY;
-	if (!has_us)
-		return 0;
-	n = folders_make(folder, CORE);
-	if (n < 0)
-		return n;
+	return n > 0 ? -EBUSY : n;
+}
+
+/* Move the processes of FOLDER, such as `cell up` or our watcher and us, into its child CORE.
+ */
+static int folder_vacate(const char *folder)
+{
+	char path[FILE_MAX], text[4096];
+	char *save, *at;
+	int r;
+
+	(void)snprintf(path, sizeof path, "%s/cgroup.procs", folder);
+	r = file_read(path, text, sizeof text);
+	if (r <= 0)
+		return r;
+	r = folders_make(folder, CORE);
 	(void)snprintf(path, sizeof path, "%s/" CORE "/cgroup.procs", folder);
-	return file_write(path, "%d", (int)getpid());
+	for (at = strtok_r(text, "\n", &save); at && (r == 0 || r == -ESRCH);
+	     at = strtok_r(NULL, "\n", &save))
+		r = file_write(path, "%s", at);
+	return r == -ESRCH ? 0 : r;
 }
 
 static int use_v2(struct cell_cgroup_root *root)
@@ -230,7 +257,7 @@ static int use_v2(struct cell_cgroup_root *root)
 		      { "cpu", CELL_CGROUP_CPU },
 		      { "pids", CELL_CGROUP_TASKS } };
 	char path[FILE_MAX];
-	int r = folder_is_usable(root->path);
+	int r = cell_cgroup_check(root->path);
 
 	if (r < 0)
 		return r;
@@ -241,50 +268,43 @@ static int use_v2(struct cell_cgroup_root *root)
 	if (!root->controllers)
 		return -ENOENT;
 	root->version = CELL_CGROUP_V2;
-	return 0;
+	return is_top(root->path) ? 0 : folder_vacate(root->path);
 }
 
-/* Our own cgroup below the mount, "" being the root. */
-static int own_path(char *path, size_t size)
+int cell_cgroup_home(char ret[static CELL_CGROUP_ROOT_MAX], const char *mount,
+		     const char *listing)
 {
-	char text[2048];
-	char *at, *end;
-	int r = file_read("/proc/self/cgroup", text, sizeof text);
+	const char *at =
+		strncmp(listing, "0::/", 4) == 0 ? listing : strstr(listing, "\n0::/");
+	const size_t core_len = strlen("/" CORE);
+	size_t len;
 
-	if (r < 0)
-		return r;
-	at = strncmp(text, "0::/", 4) == 0 ? text : strstr(text, "\n0::/");
 	if (!at)
 		return -ENOENT;
 	at = strchr(at, '/');
-	end = strchr(at, '\n');
-	if (end)
-		*end = '\0';
-	if (strcmp(at, "/") == 0)
-		at++;
-	if (strlen(at) >= size)
+	len = strcspn(at, "\n");
+	/* A process outside our cgroup namespace's root has a path that leaves the mount. */
+	if (strncmp(at, "/..", 3) == 0)
+		return -EACCES;
+	if (len >= core_len && memcmp(at + len - core_len, "/" CORE, core_len) == 0)
+		len -= core_len;
+	else if (len == 1)
+		len = 0;
+	if (snprintf(ret, CELL_CGROUP_ROOT_MAX, "%s%.*s", mount, (int)len, at) >=
+	    CELL_CGROUP_ROOT_MAX)
 		return -ENAMETOOLONG;
-	strcpy(path, at);
 	return 0;
 }
 
-/* From our own cgroup upwards to the first that can be used. */
+/* Never a cgroup above ours: the limits of our unit would not hold for the cells there. */
 static int find_v2(struct cell_cgroup_root *root)
 {
-	char own[CELL_CGROUP_ROOT_MAX - sizeof MOUNT];
-	int r = own_path(own, sizeof own);
+	char listing[2048];
+	int r = file_read("/proc/self/cgroup", listing, sizeof listing);
 
-	if (r < 0)
-		return r;
-	for (;;) {
-		char *slash = strrchr(own, '/');
-
-		(void)snprintf(root->path, sizeof root->path, MOUNT "%s", own);
-		r = use_v2(root);
-		if (r == 0 || !slash)
-			return r;
-		*slash = '\0';
-	}
+	if (r >= 0)
+		r = cell_cgroup_home(root->path, MOUNT, listing);
+	return r < 0 ? r : use_v2(root);
 }
 
 int cell_cgroup_find(struct cell_cgroup_root *ret, const char *dir, struct cell_error *err)
@@ -307,9 +327,13 @@ int cell_cgroup_find(struct cell_cgroup_root *ret, const char *dir, struct cell_
 	ret->controllers = 0;
 	if (r == -ENOENT)
 		return cell_fail(err, r, "no cgroup with memory, cpu or pids below '%s'",
-				 dir ? dir : MOUNT);
-	return cell_fail(err, r == -EBUSY ? r : -EACCES,
-			 "no cgroup below '%s' is ours to use: %s", dir ? dir : MOUNT,
+				 ret->path);
+	if (r == -EBUSY)
+		return cell_fail(err, r,
+				 "cgroup '%s' holds other processes and is not delegated; "
+				 "see `man 8 cellcore`",
+				 ret->path);
+	return cell_fail(err, -EACCES, "no cgroup below '%s' is ours to use: %s", ret->path,
 			 strerror(-r));
 }
 

@@ -67,14 +67,26 @@ struct cell_cgroup_usage {
 /*
  * Find where cgroups can be made. DIR, unless NULL, is taken as that place; a folder that
  * has cgroup.controllers is version 2, one that has folders named memory, cpu or pids is
- * version 1. Without DIR: /sys/fs/cgroup, and on version 2 there the nearest folder at or
- * above our own cgroup that is writable and holds no process but us; if it does hold us we
- * move into its child "core", as version 2 forbids limits beside processes.
+ * version 1. Without DIR: /sys/fs/cgroup, and on version 2 our own cgroup there. Version 2
+ * forbids limits beside processes, so those in that place move into its child "core".
  *
- * Call it once, at the start. Returns 0; -ENOENT without any cgroups; -EACCES if none is
- * writable; with the reason in ERR and RET->version CELL_CGROUP_NONE.
+ * Call it once, at the start. Returns 0; -ENOENT without any cgroups; as cell_cgroup_check();
+ * with the reason in ERR and RET->version CELL_CGROUP_NONE.
  */
 int cell_cgroup_find(struct cell_cgroup_root *ret, const char *dir, struct cell_error *err);
+
+/*
+ * Version 2: the folder below MOUNT where a process makes its cgroups. LISTING is the text of
+ * its /proc/PID/cgroup. Pure. Returns 0 or -errno.
+ */
+int cell_cgroup_home(char ret[static CELL_CGROUP_ROOT_MAX], const char *mount,
+		     const char *listing);
+
+/*
+ * Version 2: whether we may make cgroups in FOLDER. Changes nothing. Returns 0; -EACCES if it
+ * is not writable; -EBUSY if it holds other processes and was not delegated; -errno.
+ */
+int cell_cgroup_check(const char *folder);
 
 /*
  * The folder of a node's cgroups: its name, cut, and a hash of its run directory. Two nodes

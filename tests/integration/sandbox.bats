@@ -262,6 +262,34 @@ cpu = 20'
 	[ "$ms" -lt 600 ]
 }
 
+@test "on version 2 a cell stays inside its starter's unit" {
+	unshare --map-root-user --mount true 2>/dev/null || skip "no mount namespace: not permitted here"
+	# Plain files that look like cgroups. Another process shares the unit with us.
+	local top=$dir/top unit=$dir/top/my.scope
+	mkdir -p "$unit"
+	echo memory | tee {"$top","$unit"}/cgroup.{controllers,subtree_control}
+	echo domain >"$unit/cgroup.type"
+	echo 4242 >"$unit/cgroup.procs"
+	echo 0::/my.scope >"$dir/own"
+	start_in_unit() {
+		# shellcheck disable=SC2016 # for the inner shell
+		unshare --map-root-user --mount sh -euc 'mount --bind "$1/top" /sys/fs/cgroup
+			mount --bind "$1/own" /proc/$$/cgroup
+			exec unshare --user --map-user=1000 --map-group=1000 \
+				"$1/cell-sandbox" --no-sandbox --program /bin/true "$1/probe.cell"' - "$dir"
+	}
+	run start_in_unit
+	[ "$status" -eq 0 ]
+	[[ $output == *"my.scope' holds other processes and is not delegated"* ]]
+	[ -z "$(find "$top" -name cell)" ]
+
+	python3 -c 'import os, sys; os.setxattr(sys.argv[1], "user.delegate", b"1")' "$unit" ||
+		skip "no extended attributes in $dir"
+	start_in_unit
+	[ "$(find "$top" -name memory.max)" = "$unit/cell/hand/probe-0/memory.max" ]
+	[ "$(cat "$unit/core/cgroup.procs")" = 4242 ]
+}
+
 @test "the cgroup is one per instance and can be removed" {
 	run "$dir/cell-sandbox" --node "$node" --instance 7 "$dir/probe.cell" -- id
 	[[ "$output" != *no_cgroup* ]] || skip "no cgroups here"

@@ -173,6 +173,26 @@ START_TEST(alone_in_a_version_2_group_it_steps_aside)
 }
 END_TEST
 
+START_TEST(cgroups_are_made_below_our_own_and_never_above)
+{
+	static const char *const homes[][2] = {
+		{ "0::/\n", "/m" },
+		{ "0::/a.slice/session-3.scope\n", "/m/a.slice/session-3.scope" },
+		{ "1:cpu:/x\n0::/a.slice/cellcore.service/core\n",
+		  "/m/a.slice/cellcore.service" },
+		{ "0::/a.slice/hardcore\n", "/m/a.slice/hardcore" },
+	};
+	char home[CELL_CGROUP_ROOT_MAX];
+
+	for (size_t i = 0; i < sizeof homes / sizeof homes[0]; i++) {
+		ck_assert_int_eq(cell_cgroup_home(home, "/m", homes[i][0]), 0);
+		ck_assert_str_eq(home, homes[i][1]);
+	}
+	ck_assert_int_eq(cell_cgroup_home(home, "/m", "0::/../other\n"), -EACCES);
+	ck_assert_int_eq(cell_cgroup_home(home, "/m", "1:cpu:/\n"), -ENOENT);
+}
+END_TEST
+
 START_TEST(refuses_names_that_are_paths)
 {
 	looks_like_v1();
@@ -484,6 +504,7 @@ int main(void)
 	tcase_add_test(tc, a_folder_with_neither_is_no_root);
 	tcase_add_test(tc, a_version_2_group_with_others_in_it_cannot_be_used);
 	tcase_add_test(tc, alone_in_a_version_2_group_it_steps_aside);
+	tcase_add_test(tc, cgroups_are_made_below_our_own_and_never_above);
 	tcase_add_test(tc, refuses_names_that_are_paths);
 	tcase_add_test(tc, version_1_has_a_folder_in_every_tree);
 	tcase_add_test(tc, without_a_tasks_file_the_process_is_moved);
