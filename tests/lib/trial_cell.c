@@ -5,11 +5,18 @@
  *
  * Nested calls Sleep of the cell OTHER. Forth, too, goes to OTHER, with one byte less, until
  * none is left: so two such cells call each other to any depth.
+ *
+ * Echo of "crash" crashes. Echo of "thread" waits for a new thread that calls OTHER, and Echo
+ * of "same thread" for one that stays.
  */
 #include "trial.h"
 
+#include <core.cell.h>
+#include <pthread.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 
 static const char *other = "trial";
 
@@ -55,6 +62,66 @@ static int crash(struct cell_call *call, void *self)
 	return 0;
 }
 
+static struct cell_error thread_error;
+static sem_t thread_go, thread_done;
+
+static void *call_other(void *stays)
+{
+	struct cell_call *call = cell_open("thread");
+	struct trial_blob blob;
+
+	do {
+		/* This goes over the thread's control connection. */
+		struct core_list_request list = { .cell = other, .after_name = "" };
+		struct core_instance_page page;
+
+		(void)sem_wait(&thread_go);
+		thread_error.code = 0;
+		if (core_list_instances(call, &list, &page) < 0 ||
+		    trial_once(cell_to(call, other, 0), &(struct trial_blob){ 0 }, &blob) < 0)
+			thread_error = *cell_error(call);
+		if (!stays)
+			cell_close(call);
+		(void)sem_post(&thread_done);
+	} while (stays);
+	return NULL;
+}
+
+/* The main thread is blocked meanwhile. */
+static int call_in_thread(struct cell_call *call, bool stays)
+{
+	static bool has_stayer;
+	pthread_t thread;
+
+	if (!has_stayer) {
+		if (pthread_create(&thread, NULL, call_other, stays ? &has_stayer : NULL) !=
+		    0)
+			return cell_refuse(call, CELL_INTERNAL, "no thread");
+		(void)pthread_detach(thread);
+	}
+	has_stayer |= stays;
+	(void)sem_post(&thread_go);
+	(void)sem_wait(&thread_done);
+	return thread_error.code
+		       ? cell_refuse(call, thread_error.code, "%s", thread_error.text)
+		       : 0;
+}
+
+static bool says(const struct trial_blob *blob, const char *text)
+{
+	return blob->n_data == strlen(text) && memcmp(blob->data, text, blob->n_data) == 0;
+}
+
+static int echo(struct cell_call *call, void *self, const struct trial_blob *in,
+		struct trial_blob *out)
+{
+	if (says(in, "crash"))
+		return crash(call, self);
+	if (says(in, "thread") || says(in, "same thread"))
+		return call_in_thread(call, says(in, "same thread"));
+	return trial_handlers.echo(call, self, in, out);
+}
+
 int main(int argc, char **argv)
 {
 	struct trial_handlers handlers = trial_handlers;
@@ -62,6 +129,9 @@ int main(int argc, char **argv)
 	struct cell_call *call = cell_open("trial");
 	int err;
 
+	(void)sem_init(&thread_go, 0, 0);
+	(void)sem_init(&thread_done, 0, 0);
+	handlers.echo = echo;
 	handlers.nested = nested;
 	handlers.forth = forth;
 	handlers.crash = crash;
