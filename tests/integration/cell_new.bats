@@ -39,6 +39,19 @@ teardown() {
 	make test LDFLAGS="$sanitizer"
 }
 
+@test "a new cell has room for libsodium's standard password hash" {
+	cell -q new plain
+	cell -q new --app app
+	cp "$CELL_BUILD/tests/bin/sandbox_probe" .
+	for manifest in plain/plain.cell app/app.cell; do
+		# crypto_pwhash_MEMLIMIT_INTERACTIVE
+		run cell-sandbox --node "new$$" --no-sandbox --program "$dir/sandbox_probe" "$manifest" \
+			-- allocate $((64 << 20))
+		cell-sandbox --node "new$$" --cleanup
+		[[ $output == *"allocate: allowed" ]]
+	done
+}
+
 # core.proto and common.proto are libcell's, too: with messages of the same names.
 @test "a schema has times, and files that are called like Cell's own" {
 	[ -e "$CELL_BUILD/../core/include/cell/cell.h" ] || skip "built outside of the tree"

@@ -142,7 +142,7 @@ const char scaffold_manifest[] = "; How @NAME@ is run: cell-manifest(5) has ever
 				 "; remote = */*\n"
 				 "\n"
 				 "[limits]\n"
-				 "memory = 64M\n"
+				 "memory = 512M\n"
 				 "tasks = 4\n";
 
 static const char makefile[] =

@@ -140,7 +140,7 @@ static const char manifest[] =
 	"telemetry = app macro\n"
 	"\n"
 	"[limits]\n"
-	"memory = 64M\n"
+	"memory = 512M\n"
 	"tasks = 4\n";
 
 static const char project[] =

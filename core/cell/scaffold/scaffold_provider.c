@@ -136,7 +136,7 @@ static const char manifest[] = "; How @NAME@ is run: cell-manifest(5) has every 
 			       "exec = @NAME@\n"
 			       "\n"
 			       "[limits]\n"
-			       "memory = 64M\n"
+			       "memory = 512M\n"
 			       "tasks = 4\n"
 			       "\n"
 			       "; what stands before the :: of its attributes\n"
