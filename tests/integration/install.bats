@@ -212,6 +212,10 @@ client_write() {
 	[[ "$output" = *"ok: an empty text is refused"* ]]
 }
 
+@test "the unit stops the node before the network" {
+	sed '/^\[Service\]/q' "$prefix/lib/systemd/system/cellcore.service" | grep -x After=network.target
+}
+
 @test "it is smaller than 40 MB, and no library is executable" {
 	[ "$(du -sk "$prefix" | cut -f 1)" -lt 39000 ]
 	[ -z "$(find "$libdir" -type f -perm /111)" ]
