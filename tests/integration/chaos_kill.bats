@@ -39,7 +39,7 @@ more() {
 		esac
 		# shellcheck disable=SC2086 # two words are two cells
 		node_kill $who 2>/dev/null || true
-		# The node waits longer each time, and gives up who dies too often.
+		# The node waits longer each time.
 		chaos_up
 	done
 	: >"$dir/end"

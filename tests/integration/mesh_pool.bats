@@ -36,3 +36,16 @@ greets() {
 	# shellcheck disable=SC1083 # closes the descriptor of that number
 	exec {pool[1]}>&-
 }
+
+@test "a request that crashes a cell of another node is repeated once" {
+	printf '%s\n' "[cell]" "name = trial" "exec = $CELL_BUILD/tests/bin/trial_cell" \
+		"[serves]" "remote = */*" >"${home[2]}/trial.cell"
+	mesh_on 2 cell -q run "${home[2]}/trial.cell"
+	printf '%s\n' "[cell]" "name = front" "exec = $CELL_BUILD/tests/bin/trial_cell trial@${name[2]}" \
+		"[uses]" "trial = app" >"${home[1]}/front.cell"
+	mesh_on 1 cell -q run "${home[1]}/front.cell"
+	run mesh_on 1 cell call front Echo "{\"data\": \"$(printf 'crash other' | base64)\"}"
+	[ "$status" -eq 4 ]
+	mesh_on 1 cell call "trial@${name[2]}" Echo '{}'
+	[ "$(grep -c 'event=spawned instance=trial/' "${home[2]}/log")" -eq 3 ]
+}

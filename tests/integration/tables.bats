@@ -471,7 +471,7 @@ revive() {
 		# shellcheck disable=SC2086
 		[ -z "${victims// /}" ] || kill -9 $victims 2>/dev/null || true
 		kills=$((kills + 1))
-		# The node gives up what ends 5 times in a minute: a person has to look.
+		# The node pauses longer after each end; a start by hand does not wait.
 		revive celldb celldb
 		revive counter .
 		printf x >&7

@@ -128,7 +128,7 @@ celldb postgres" ]
 			committing=$!
 			node_kill txn 2>/dev/null && killed=$((killed + 1))
 			wait "$committing" && answer=0 || answer=$?
-			# A node gives up a cell that dies five times in a minute; one that is
+			# A node pauses long before it restarts a cell that dies often; one that is
 			# ending cannot be run yet.
 			until cell -q run txn 2>/dev/null; do kill -0 "$core"; sleep 0.02; done
 		else

@@ -58,7 +58,7 @@ node_left() {
 node_pids() { cell ps | awk -v cell="$1" '$2 == cell && $4 + 0 > 0 { print $4 }'; }
 
 # node_kill CELL...: kill -9 of all their instances at once; fails if there was none. The node
-# starts them again, and gives up who dies often
+# starts them again, after a longer pause each time
 node_kill() {
 	local cell pids=
 	for cell; do

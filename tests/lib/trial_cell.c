@@ -6,8 +6,8 @@
  * Nested calls Sleep of the cell OTHER. Forth, too, goes to OTHER, with one byte less, until
  * none is left: so two such cells call each other to any depth.
  *
- * Echo of "crash" crashes. Echo of "thread" waits for a new thread that calls OTHER, and Echo
- * of "same thread" for one that stays.
+ * Echo of "crash" crashes, and Echo of "crash other" sends that to OTHER. Echo of "thread"
+ * waits for a new thread that calls OTHER, and Echo of "same thread" for one that stays.
  */
 #include "trial.h"
 
@@ -117,6 +117,9 @@ static int echo(struct cell_call *call, void *self, const struct trial_blob *in,
 {
 	if (says(in, "crash"))
 		return crash(call, self);
+	if (says(in, "crash other"))
+		return trial_echo(cell_to(call, other, 0),
+				  &(struct trial_blob){ .n_data = 5, .data = in->data }, out);
 	if (says(in, "thread") || says(in, "same thread"))
 		return call_in_thread(call, says(in, "same thread"));
 	return trial_handlers.echo(call, self, in, out);

@@ -1,4 +1,4 @@
-"""Cases: one side is retired or dies. A node gives up a cell that dies five times a minute."""
+"""Cases: one side is retired or dies. Each death doubles the pause before the restart."""
 
 from concurrent.futures import ThreadPoolExecutor
 
@@ -75,6 +75,16 @@ def an_idempotent_call_survives_a_killed_server(pair: Pair) -> None:
     kill(pair.server)
     pair.increment(gate)
     equal(pair.finish().responses[0].count, 1)
+
+
+@case(side="server")
+def an_idempotent_call_does_not_survive_two(pair: Pair) -> None:
+    started, gate = counters(2)
+    pair.start("idempotent", {"increment": started, "wait_for": gate})
+    for _ in range(2):
+        pair.wait_for(started)
+        kill(pair.server)
+    pair.finish(Code.UNAVAILABLE)
 
 
 @case(side="client")
