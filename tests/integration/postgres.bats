@@ -515,7 +515,6 @@ version() { printf '#include <cell/cell.h>\n\nstruct [[postgres::table]] pay {\n
 	[ "$status" -ne 0 ]
 	[[ $output == *"others may read it: chmod 600"* ]]
 	chmod 600 "$PG_STATE/postgres.conf"
-	[ "$(id -u)" -ne 0 ] || chown "$PG_USER" "$PG_STATE/postgres.conf"
 	cellc $flags -c pay.c
 	[ "$(sql "SELECT ssl FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) WHERE usename = 'shop' LIMIT 1")" = t ]
 	! grep -rq "it's secret" "$dir/log" "$CELL_STATEDIR/log" || false

@@ -71,7 +71,6 @@ postgres_start() {
 		dbname = postgres
 		pool = 6
 	CONF
-	[ "$EUID" -ne 0 ] || chown "$PG_USER" "$PG_STATE/postgres.conf"
 	pg_server "$@"
 }
 
