@@ -139,3 +139,32 @@ as_git() {
 	wait "$watch" || status=$?
 	[ "$status" -eq 0 ]
 }
+
+@test "the first table needs no more than its attributes" {
+	compile_by_make
+	cat >>shop.c <<-'C'
+		struct [[db::table]] member { [[db::key, db::serial]] uint64_t id; [[db::unique]] const char *name; };
+		struct [[db::table]] club { [[db::key]] uint64_t id; };
+	C
+	# cellc alone starts nothing, and says so once for each provider.
+	cell -q up
+	run make -s CC=cellc build/shop.o
+	[ "$status" -ne 0 ]
+	[ "$(grep -c "error: cell 'celldb' is not running" <<<"$output")" -eq 1 ]
+	[ -z "$(grep -o 'error: .*' <<<"$output" | sort | uniq -d)" ]
+	[[ $output == *"use \`cell build\`, which starts the cells that the source and .cell/project name"* ]]
+	# One that cannot start.
+	mkdir -p "$CELL_STATEDIR"
+	touch "$CELL_STATEDIR/celldb"
+	run cell build --fix -- -s build/shop.o
+	[ "$status" -eq 1 ]
+	[ "$(grep -c "error:" <<<"$output")" -eq 1 ]
+	[[ $output == *"error: cell 'celldb' could not be started"*"see its log: cell logs celldb"* ]]
+	cell -q down
+	rm "$CELL_STATEDIR/celldb"
+	cell -q build --fix -- -s build/shop.o
+	[ "$(cell db count member)" -eq 0 ]
+	# A test that compiles nothing has it, too.
+	printf 'look: build/shop.o\n\tcell ps | grep " celldb .*ready"\n' >>Makefile
+	cell -q test -- -s look
+}

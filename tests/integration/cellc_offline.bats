@@ -53,7 +53,7 @@ ended() { while kill -0 "$1" 2>/dev/null; do sleep 0.01; done; }
 	[ "${lines[0]}" = "x.c:2:36: error: cell 'validate' is not running and .cell has no answer from it [-Wcell=validate]" ]
 	[[ $output == *"note: run: cell run validate"* ]]
 	[[ $output == *"note: or leave it out: cellc --features validate=off"* ]]
-	[ "$(grep -c 'note: run: cell run validate' <<<"$output")" -eq 2 ] # one for each declaration
+	[ "$(grep -c 'error:' <<<"$output")" -eq 1 ]
 	[[ $output != *"note: not running"* ]]
 	# And what is cached is of no use for what has changed since.
 	cell -q run validate
@@ -212,7 +212,7 @@ ended() { while kill -0 "$1" 2>/dev/null; do sleep 0.01; done; }
 	CELL_RUNDIR="$dir/nowhere" run cellc $flags -c m.c
 	[ "$status" -eq 1 ]
 	[ "${lines[0]}" = "m.c:2:10: error: cell 'macro' is not running and .cell has no answer from it [-Wcell=cell]" ]
-	[[ $output == *"run: cell run macro"* ]]
+	[[ $output == *"note: run \`cell up\`, and then cellc with --start"* ]]
 	[[ $output != *"cell=off"* ]]
 	[ ! -e m.o ]
 }

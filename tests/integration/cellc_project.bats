@@ -132,8 +132,8 @@ calls() { grep -c "^$1" "$cells/answers/calls" || true; }
 	wait "$core" || true
 	run cellc -c -o "$dir/x.o" src/bank.c
 	[ "$status" -ne 0 ]
-	[[ $output == *"src/account.h:1:10: error: cell 'db' is not running and .cell has no answer from it"* ]]
-	[[ $output == *"note: run: cell run db"* ]]
+	[[ $output == *"src/account.h:1:10: error: the provider of db:: is not running and .cell has no answer from it"* ]]
+	[[ $output == *"note: run \`cell up\`, and then cellc with --start"* ]]
 	[[ $output == *"note: or leave it out: cellc --features db=off"* ]]
 	[ ! -e "$dir/x.o" ]
 }

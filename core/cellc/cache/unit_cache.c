@@ -30,6 +30,7 @@ int project_for_command(struct project *ret, const struct command_line *line,
 	ret->offline |= line->offline;
 	ret->strict |= line->strict || line->locked;
 	ret->fresh = line->fresh;
+	ret->start = line->start;
 	ret->fix = line->fix && !ret->locked;
 	return 0;
 }

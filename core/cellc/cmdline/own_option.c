@@ -32,6 +32,8 @@ int own_option(struct parser *parser, const char *word, const char *next, size_t
 		line->fresh = true;
 	} else if (strcmp(word, "--fix") == 0) {
 		line->fix = true;
+	} else if (strcmp(word, "--start") == 0) {
+		line->start = true;
 	} else if (strcmp(word, "--strict") == 0) {
 		line->strict = true;
 	} else if (strcmp(word, "--cellc-verbose") == 0) {

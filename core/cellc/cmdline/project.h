@@ -26,6 +26,7 @@ struct project {
 	bool fresh; /* ask again what .cell has an answer to */
 	bool looks_only; /* write nothing, and do not say what would be written */
 	bool fix;   /* add to MANIFEST what the code is found to call */
+	bool start; /* the providers that the source names, if they do not run */
 };
 
 /* Bytes of .cell/project. */

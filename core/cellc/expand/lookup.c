@@ -244,7 +244,7 @@ void lookup_item(struct work *w, struct item *item)
 		item->now[i] = (struct lock_state){ item->states[i].id,
 						    state_now(w, item, &item->states[i]) };
 	item->question = lookup_question(w, item);
-	if (w->project->fresh || item->prepared.kept_from)
+	if (w->project->fresh || item->prepared.kept_from.file)
 		return;
 	/* Who would have to ask somebody who is gone cannot confirm anything. */
 	if (!item->assumed && !lookup_unreachable(item) && !is_confirmed(item))

@@ -3,6 +3,7 @@
 #include "../util/fs.h"
 #include "../lock/key.h"
 #include "../util/writer.h"
+#include "request.h"
 #include "session.h"
 
 #include <cell/cell.h>
@@ -133,6 +134,48 @@ static int take_macros(struct provider *provider, struct session *session,
 	return r;
 }
 
+static const struct macro_macro_description *macro_find(
+	const struct macro_macro_description *macros, size_t n, const char *name)
+{
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(macros[i].name, name) == 0)
+			return &macros[i];
+	return NULL;
+}
+
+/*
+ * Whether PROVIDER still has every signature of its lock, perhaps for more places. Its
+ * answers are asked for again and compared, as those of any other build.
+ */
+static bool has_grown(const struct provider *provider, struct cell_arena *arena)
+{
+	const struct lock *lock = &provider->lock;
+
+	if (!lock->n_macros || lock->is_mixed || !*provider->program ||
+	    strcmp(lock->catalog, provider->digest) == 0)
+		return false;
+	for (size_t i = 0; i < lock->n_macros; i++) {
+		struct macro_macro_description then = lock->macros[i];
+		const struct macro_macro_description *now =
+			macro_find(provider->macros, provider->n_macros, then.name);
+
+		if (!now)
+			return false;
+		then.places |= now->places;
+		if (strcmp(lock_macro_text(&then, arena), lock_macro_text(now, arena)) != 0)
+			return false;
+	}
+	return true;
+}
+
+void provider_use_macro(struct provider *provider, const char *name, enum macro_place place)
+{
+	const struct macro_macro_description *locked =
+		macro_find(provider->lock.macros, provider->lock.n_macros, name);
+
+	provider->outgrows_lock |= !locked || !(locked->places >> place & 1);
+}
+
 static bool is_in(const struct scan *scan, const char *ns)
 {
 	for (size_t i = 0; i < scan->n_attributes; i++)
@@ -147,6 +190,7 @@ static int take_catalog(struct providers *providers, const char *ns,
 			struct cell_arena *arena, struct cell_error *err)
 {
 	struct provider *made = providers_find(providers, ns);
+	int r;
 
 	if (!made)
 		made = add(providers, ns, project, arena);
@@ -155,6 +199,7 @@ static int take_catalog(struct providers *providers, const char *ns,
 		made->is_stopped = !made->silent && is_in(scan, ns) &&
 				   session_is_stopped(session, catalog->cell);
 		made->silent = catalog->cell;
+		made->start_trouble = session_start_trouble(session, catalog->cell);
 		made->trouble =
 			*catalog->trouble ? catalog->trouble : "its catalogue has no digest";
 		return 0;
@@ -170,9 +215,35 @@ static int take_catalog(struct providers *providers, const char *ns,
 	made->macros = NULL;
 	made->n_macros = 0;
 	made->program = hex_of(arena, catalog->program, catalog->n_program);
-	if (is_in(scan, ns))
-		made->provenance = provenance_read(made->state_path, arena);
-	return is_in(scan, ns) ? take_macros(made, session, arena, err) : 0;
+	if (!is_in(scan, ns))
+		return 0;
+	made->provenance = provenance_read(made->state_path, arena);
+	r = take_macros(made, session, arena, err);
+	made->has_grown = r == 0 && has_grown(made, arena);
+	if (made->has_grown)
+		made->digest = made->lock.catalog;
+	return r;
+}
+
+/* The catalogues, once the providers of SCAN are started if the project wants that. */
+static const struct macro_macros *catalogs_get(struct session *session,
+					       const struct project *project,
+					       const struct scan *scan)
+{
+	const struct macro_macros *macros = session_catalogs(session);
+	bool is_other = false;
+
+	for (size_t i = 0; project->start && macros && i < macros->n_catalogs; i++) {
+		const struct macro_catalog *catalog = &macros->catalogs[i];
+
+		for (size_t k = 0; *catalog->trouble && k < catalog->n_namespaces; k++)
+			if (is_in(scan, catalog->namespaces[k]) &&
+			    !request_is_off(project, catalog->namespaces[k]))
+				is_other |= session_start(session, catalog->cell);
+	}
+	if (is_other)
+		session_forget(session);
+	return session_catalogs(session);
 }
 
 /* Name the locks' states to the macro cell: it may have restarted and forgotten them. */
@@ -200,7 +271,7 @@ int providers_load(struct providers *ret, const struct project *project,
 	const struct macro_macros *macros;
 
 	states_announce(&providers, session, scan, arena);
-	macros = session_catalogs(session);
+	macros = catalogs_get(session, project, scan);
 	providers.is_complete = macros != NULL;
 	for (size_t i = 0; i < providers.n; i++)
 		from_lock(&providers.list[i]);
@@ -245,6 +316,9 @@ void provider_update_lock(const struct provider *provider, struct lock *lock,
 		lock->key = provider->key;
 		lock->catalog = provider->digest;
 		lock->is_mixed = false;
+	}
+	if (provider->catalog && provider->is_used &&
+	    (!provider->has_grown || provider->outgrows_lock)) {
 		lock->n_macros = 0;
 		lock->macros = NULL;
 		for (size_t i = 0; i < provider->n_macros; i++)
@@ -254,8 +328,8 @@ void provider_update_lock(const struct provider *provider, struct lock *lock,
 	for (size_t i = 0; i < provider->n_kept; i++) {
 		const struct provider_kept *kept = &provider->kept[i];
 
-		if (kept->from)
-			lock_move_kept(lock, kept->from, kept->file, kept->declaration);
+		if (kept->from.file)
+			lock_forget(lock, kept->from.file, kept->from.declaration);
 		lock_set_kept(lock, kept->file, kept->declaration, kept->kept, kept->n,
 			      arena);
 	}

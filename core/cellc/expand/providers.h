@@ -11,6 +11,12 @@
 
 struct session;
 
+/* Where a declaration's kept lines were, before it or its file was renamed. */
+struct kept_origin {
+	const char *file; /* NULL = they have not moved */
+	const char *declaration;
+};
+
 struct provider {
 	const char *ns;
 	const char *lock_name; /* ".cell/db.schema.lock" */
@@ -21,10 +27,18 @@ struct provider {
 	const char *trouble;                 /* why it does not answer, or "" */
 	const char *silent;                  /* the cell that does not answer, or NULL */
 	bool is_stopped; /* SILENT is not running; known if the unit names NS */
+	const char
+		*start_trouble; /* why SILENT could not be started; NULL or "" = no reason */
 	/* From the catalogue, else from the lock; CELL is NULL if neither is there. */
 	const char *cell, *key, *digest;
 	const struct macro_macro_description *macros;
 	size_t n_macros;
+	/*
+	 * The provider has only gained macros or places since the lock was made. DIGEST stays
+	 * the lock's, and so do the keys. The lock gets the new signatures when they are
+	 * used.
+	 */
+	bool has_grown, outgrows_lock;
 	/*
 	 * The provider's build id in hexadecimal; "" if it is not running or reports none.
 	 */
@@ -42,7 +56,7 @@ struct provider {
 	size_t n_states;
 	struct provider_kept {
 		const char *file, *declaration;
-		const char *from; /* the file's old name; NULL = it is the same */
+		struct kept_origin from;
 		const struct macro_kept *kept;
 		size_t n;
 	} * kept;
@@ -53,6 +67,8 @@ struct providers {
 	struct provider *list;
 	size_t n;
 	bool is_complete; /* the macro cell answered, so LIST has all */
+	const char **reported; /* cells and namespaces that an error has called missing */
+	size_t n_reported;
 };
 
 /*
@@ -69,6 +85,9 @@ int providers_load_locks(struct providers *ret, const struct project *project,
 			 const struct lock_about *about, struct cell_arena *arena);
 
 struct provider *providers_find(const struct providers *provider, const char *ns);
+
+/* Note that the unit has the macro NAME of PROVIDER at PLACE. */
+void provider_use_macro(struct provider *provider, const char *name, enum macro_place place);
 
 /* For check_attribute(). */
 struct signatures providers_signatures(const struct providers *providers,

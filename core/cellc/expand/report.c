@@ -1,5 +1,6 @@
 #include "expand_internal.h"
 
+#include "missing.h"
 #include "session.h"
 
 #include <errno.h>
@@ -84,8 +85,11 @@ void report_refusal(struct work *w, const struct item *item, const char *text)
 void report_unreachable(struct work *w, const struct item *item, const struct attribute *a)
 {
 	const struct provider *provider = providers_find(&w->providers, a->ns);
-	const char *trouble = session_trouble(w->session);
-	bool is_silent = request_is_silent(provider);
+	const struct missing missing = { .providers = &w->providers,
+					 .project = w->project,
+					 .attribute = a,
+					 .arena = w->arena,
+					 .diag = w->diag };
 
 	w->err = -EINVAL;
 	if (w->project->offline) {
@@ -98,21 +102,8 @@ void report_unreachable(struct work *w, const struct item *item, const struct at
 		diag_say(w->diag, SEVERITY_NOTE, NULL, a->ns, "build once without --offline");
 		return;
 	}
-	/* If no node is running, one error is enough. */
-	if (!w->providers.is_complete && diag_errors(w->diag) > 0)
-		return;
-	diag_say(w->diag, SEVERITY_ERROR, &a->at, a->ns,
-		 "cell '%s' %s and .cell has no answer from it%s", provider->cell,
-		 is_silent ? "does not answer" : "is not running",
-		 item->old_key ? " for the changed declaration" : "");
-	trouble = *provider->trouble ? provider->trouble : trouble;
-	/* Skip the macro cell's advice: ours follows. */
-	if (*trouble && !provider->is_stopped)
-		diag_say(w->diag, SEVERITY_NOTE, NULL, a->ns, "%s", trouble);
-	if (!is_silent)
-		request_advise(w->project, a->ns, provider->cell, w->diag);
-	diag_say(w->diag, SEVERITY_NOTE, NULL, a->ns,
-		 "or leave it out: cellc --features %s=off", a->ns);
+	missing_say(&missing, item->old_key ? " for the changed declaration" : "",
+		    session_trouble(w->session));
 }
 
 /* The first state taken from the lock because no cell reports it, or NULL. */

@@ -1,6 +1,7 @@
 #include "request.h"
 
 #include "../util/writer.h"
+#include "missing.h"
 
 #include <cell/cell.h>
 #include <cell/internal/trust.h>
@@ -66,7 +67,7 @@ bool request_is_emit(const char *ns, const char *name)
 
 struct preparing {
 	const struct declaration *declaration;
-	const struct providers *providers;
+	struct providers *providers;
 	const struct project *project;
 	struct signatures check;
 	struct cell_arena *arena;
@@ -90,27 +91,6 @@ static bool is_left_out(const struct preparing *p, const struct macro_attribute 
 	       !source_of(p, attribute->id);
 }
 
-/* Whether `cell build` starts CELL for this project. */
-static bool is_started_by_build(const struct project *project, const char *cell)
-{
-	if (!project->settings)
-		return false;
-	for (const char *const *one = project->cells; one && *one; one++)
-		if (strcmp(*one, cell) == 0)
-			return true;
-	return strcmp(cell, "macro") == 0;
-}
-
-void request_advise(const struct project *project, const char *ns, const char *cell,
-		    struct diag *diag)
-{
-	if (is_started_by_build(project, cell))
-		diag_say(diag, SEVERITY_NOTE, NULL, ns,
-			 "use `cell build`, which starts the cells listed in .cell/project");
-	else
-		diag_say(diag, SEVERITY_NOTE, NULL, ns, "run: cell run %s", cell);
-}
-
 bool request_is_silent(const struct provider *provider)
 {
 	return provider && *provider->trouble && !provider->is_stopped;
@@ -118,30 +98,20 @@ bool request_is_silent(const struct provider *provider)
 
 /* Nobody runs who could answer, and nothing is known. */
 static void say_missing(struct preparing *p, const struct attribute *a,
-			const struct provider *provider)
+			enum macro_place place)
 {
-	/* The macro cell provides cell:: itself; others are mostly called like their namespace. */
-	bool is_builtin = strcmp(a->ns, "cell") == 0;
-	const char *cell = provider && provider->cell     ? provider->cell
-			   : provider && provider->silent ? provider->silent
-			   : is_builtin                   ? "macro"
-							  : a->ns;
-	bool is_silent = request_is_silent(provider);
+	const struct missing missing = { .providers = p->providers,
+					 .project = p->project,
+					 .attribute = a,
+					 .arena = p->arena,
+					 .diag = p->diag };
 
 	p->err = -EINVAL;
-	/* Where no node runs, one attribute says it for all. */
-	if (!p->providers->is_complete && diag_errors(p->diag) > 0)
-		return;
-	diag_say(p->diag, SEVERITY_ERROR, &a->at, a->ns,
-		 "cell '%s' %s and .cell has no answer from it", cell,
-		 is_silent ? "does not answer" : "is not running");
-	if (is_silent)
-		diag_say(p->diag, SEVERITY_NOTE, NULL, a->ns, "%s", provider->trouble);
+	/* Among complete catalogues a near name is the likelier explanation. */
+	if (providers_find(p->providers, a->ns) || !p->providers->is_complete)
+		missing_say(&missing, "", "");
 	else
-		request_advise(p->project, a->ns, cell, p->diag);
-	if (!is_builtin)
-		diag_say(p->diag, SEVERITY_NOTE, NULL, a->ns,
-			 "or leave it out: cellc --features %s=off", a->ns);
+		missing_say_unknown(&missing, &p->check, place);
 }
 
 static bool user_trusts(struct preparing *p, const struct provider *provider,
@@ -201,17 +171,11 @@ static void check_one(struct preparing *p, const struct macro_attribute *attribu
 		return;
 	p->places[attribute->id - 1] = place;
 	if (!provider || !provider->cell) {
-		/* Among complete catalogues a near name is the likelier explanation. */
-		if ((provider && !provider->cell) || !p->providers->is_complete)
-			say_missing(p, a, provider);
-		else
-			p->err = check_attribute(&p->check, a, place, NULL, p->diag);
-		if (!provider && p->providers->is_complete)
-			diag_say(p->diag, SEVERITY_NOTE, NULL, a->ns,
-				 "if there is such a cell, run it: cell run %s", a->ns);
+		say_missing(p, a, place);
 		return;
 	}
 	use_namespace(p, provider, a);
+	provider_use_macro(provider, a->name, place);
 	values = must_new(p->arena, struct macro_value, attribute->n_values);
 	if (attribute->n_values)
 		memcpy(values, attribute->values, attribute->n_values * sizeof *values);
@@ -369,7 +333,7 @@ static void collect_namespaces(const struct preparing *p, struct prepared *ret)
 
 int request_prepare(struct prepared *ret, bool *ret_any,
 		    const struct declaration *declaration, const char *file, const char *name,
-		    const struct providers *providers, const struct project *project,
+		    struct providers *providers, const struct project *project,
 		    struct cell_arena *arena, struct diag *diag)
 {
 	struct preparing p = {
@@ -454,6 +418,39 @@ static const char *old_file(const struct lock *lock, const char *file,
 	return found;
 }
 
+const char *request_former(const struct declaration *declaration, struct cell_arena *arena)
+{
+	const struct macro_plan_request *request = &declaration->request;
+	uint32_t index = request->declaration->type;
+	const struct macro_type *type;
+
+	if (request->declaration->place != MACRO_PLACE_STRUCT || index == 0 ||
+	    index > request->n_types)
+		return NULL;
+	type = &request->types[index - 1];
+	for (size_t i = 0; i < type->n_attributes; i++)
+		if (strcmp(type->attributes[i].name, "renamed") == 0 &&
+		    type->attributes[i].n_values == 1)
+			return must_printf(arena, "struct:%s",
+					   type->attributes[i].values->text);
+	return NULL;
+}
+
+/* Where LOCK has lines for PREPARED, if its file or its struct was renamed. */
+static struct kept_origin origin_of(const struct prepared *prepared, const struct lock *lock,
+				    const char *root, struct cell_arena *arena)
+{
+	const char *file = old_file(lock, prepared->file, prepared->name, root, arena);
+	const char *former = request_former(prepared->declaration, arena);
+
+	if (file || !former)
+		return (struct kept_origin){ file, prepared->name };
+	if (kept_of(lock, prepared->file, former, arena).n_kept)
+		return (struct kept_origin){ prepared->file, former };
+	return (struct kept_origin){ old_file(lock, prepared->file, former, root, arena),
+				     former };
+}
+
 void request_take_kept(struct prepared *prepared, const char *root, struct cell_arena *arena)
 {
 	struct macro_kept_of *list = NULL;
@@ -465,12 +462,11 @@ void request_take_kept(struct prepared *prepared, const char *root, struct cell_
 			kept_of(lock, prepared->file, prepared->name, arena);
 
 		if (kept.n_kept == 0) {
-			const char *from =
-				old_file(lock, prepared->file, prepared->name, root, arena);
+			struct kept_origin from = origin_of(prepared, lock, root, arena);
 
-			if (from) {
+			if (from.file) {
 				prepared->kept_from = from;
-				kept = kept_of(lock, from, prepared->name, arena);
+				kept = kept_of(lock, from.file, from.declaration, arena);
 			}
 		}
 		if (kept.n_kept)

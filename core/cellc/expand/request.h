@@ -15,7 +15,7 @@ struct prepared {
 	struct macro_plan_request request;
 	struct provider **namespaces; /* of its attributes, sorted by name */
 	size_t n_namespaces;
-	const char *kept_from; /* the file whose kept lines were taken, if it is another */
+	struct kept_origin kept_from;
 };
 
 /*
@@ -34,9 +34,8 @@ bool request_is_emit(const char *ns, const char *name);
 /* Whether PROVIDER runs and gives no answer. It may be NULL. */
 bool request_is_silent(const struct provider *provider);
 
-/* Say in a note what starts CELL, which provides NS. */
-void request_advise(const struct project *project, const char *ns, const char *cell,
-		    struct diag *diag);
+/* "struct:post" if DECLARATION is a struct that says it is renamed from "post"; else NULL. */
+const char *request_former(const struct declaration *declaration, struct cell_arena *arena);
 
 /*
  * Check the attributes of DECLARATION against KNOWN and fill RET but for what is kept.
@@ -45,7 +44,7 @@ void request_advise(const struct project *project, const char *ns, const char *c
  */
 int request_prepare(struct prepared *ret, bool *ret_any,
 		    const struct declaration *declaration, const char *file, const char *name,
-		    const struct providers *providers, const struct project *project,
+		    struct providers *providers, const struct project *project,
 		    struct cell_arena *arena, struct diag *diag);
 
 /* Put in what the locks keep about it. */

@@ -22,6 +22,10 @@ struct session {
 	struct macro_macro_info info;
 	bool asked, answered, has_info, warned;
 	struct cell_error trouble;
+	struct start {
+		const char *cell, *trouble;
+	} * starts; /* that were tried */
+	size_t n_starts;
 };
 
 struct session *session_new(const struct project *project)
@@ -109,6 +113,36 @@ bool session_is_stopped(struct session *session, const char *cell)
 	return page.cells[0].state != CORE_INSTANCE_STATE_READY &&
 	       page.cells[0].state != CORE_INSTANCE_STATE_STARTING &&
 	       page.cells[0].state != CORE_INSTANCE_STATE_BACKOFF;
+}
+
+const char *session_start_trouble(const struct session *session, const char *cell)
+{
+	for (size_t i = 0; i < session->n_starts; i++)
+		if (strcmp(session->starts[i].cell, cell) == 0)
+			return session->starts[i].trouble;
+	return NULL;
+}
+
+bool session_start(struct session *session, const char *cell)
+{
+	const struct core_spawn_request request = { .cell = cell, .only_if_none = true };
+	struct core_instance_info instance;
+	struct cell_arena *arena;
+	struct cell_call *call;
+	int r;
+
+	if (session_start_trouble(session, cell))
+		return false;
+	open_call(session);
+	arena = cell_arena(session->call);
+	call = cell_within_ms(session->call, SESSION_START_MS);
+	r = core_spawn(call, &request, &instance);
+	*must_add(arena, session->starts, session->n_starts) = (struct start){
+		must_printf(arena, "%s", cell),
+		must_printf(arena, "%s", r < 0 ? cell_error(call)->text : ""),
+	};
+	session_begin_file(session);
+	return r == 0;
 }
 
 int session_macros(struct session *session, const struct macro_macro_info **ret_info,

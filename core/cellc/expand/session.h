@@ -12,6 +12,8 @@ struct ops_schema_report;
 #define SESSION_HELLO_MS 6000
 /* All that one file takes. */
 #define SESSION_FILE_MS 30000
+/* Until a provider is ready: as long as `cell run` waits. */
+#define SESSION_START_MS 120000
 
 /* The 30 s of the next file begin. */
 void session_begin_file(struct session *session);
@@ -35,6 +37,12 @@ const char *session_trouble(const struct session *session);
 
 /* Whether cellcore knows CELL, and no instance of it runs or is about to. */
 bool session_is_stopped(struct session *session, const char *cell);
+
+/* Start CELL unless it runs, and wait until it is ready. False: it failed, or was tried
+ * before. */
+bool session_start(struct session *session, const char *cell);
+/* Why that failed: "" if it did not, NULL if it was not tried. */
+const char *session_start_trouble(const struct session *session, const char *cell);
 
 /* Signatures of all macros, asked once. 0 or negative with ERR. */
 int session_macros(struct session *session, const struct macro_macro_info **ret_info,

@@ -220,12 +220,10 @@ void lock_set_kept(struct lock *lock, const char *file, const char *declaration,
 		};
 }
 
-void lock_move_kept(struct lock *lock, const char *from, const char *to,
-		    const char *declaration)
+void lock_forget(struct lock *lock, const char *file, const char *declaration)
 {
-	for (size_t i = 0; i < lock->n_kept; i++)
-		if (is_of(from, declaration, lock->kept[i].file, lock->kept[i].declaration))
-			lock->kept[i].file = to;
+	FILTER(lock->kept, lock->n_kept,
+	       !is_of(lock->kept[i].file, lock->kept[i].declaration, file, declaration));
 	FILTER(lock->uses, lock->n_uses,
-	       !is_of(from, declaration, lock->uses[i].file, lock->uses[i].declaration));
+	       !is_of(lock->uses[i].file, lock->uses[i].declaration, file, declaration));
 }

@@ -135,9 +135,8 @@ void lock_trim_states(struct lock *lock, struct cell_arena *arena);
 /* Replace all that is kept about DECLARATION in FILE. */
 void lock_set_kept(struct lock *lock, const char *file, const char *declaration,
 		   const struct macro_kept *kept, size_t n, struct cell_arena *arena);
-/* What is kept about DECLARATION belongs to file TO from now on; FROM uses it no more. */
-void lock_move_kept(struct lock *lock, const char *from, const char *to,
-		    const char *declaration);
+/* Drop the use of DECLARATION in FILE, and all that is kept about it. */
+void lock_forget(struct lock *lock, const char *file, const char *declaration);
 
 /*
  * The same as text for one macro, without "macro ": signatures that are equal are equal text.

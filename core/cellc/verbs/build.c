@@ -1,5 +1,5 @@
 /*
- * cell build: start the cells that a project lists, then run make. --watch repeats that
+ * cell build: start the cells that a project needs, then run make. --watch repeats that
  * after every change.
  */
 #include "../output/compdb.h"
@@ -55,33 +55,23 @@ static const struct opts_example examples[] = {
 static const struct opts_command table = {
 	.name = "cell build",
 	.summary = "build a project with the cells that it declares",
-	.text = "Starts the node and the cells of .cell/project, runs make CC=cellc, and leaves "
-		"the cells running.",
+	.text = "Starts the node, the cells of .cell/project and those that the attributes "
+		"name, runs make CC=cellc, and leaves the cells running.",
 	.examples = examples,
 	.options = options,
 	.arguments = arguments,
 };
 
-/* Add FLAG to CELLC_FLAGS, because make decides the compiler's arguments. */
-static void flag_add(const char *flag)
-{
-	const char *flags = getenv("CELLC_FLAGS");
-	char *joined;
-
-	if (asprintf(&joined, "%s%s%s", flags ? flags : "", flags && *flags ? " " : "", flag) < 0)
-		return;
-	(void)setenv("CELLC_FLAGS", joined, 1);
-	free(joined);
-}
-
 static void flags_set(const struct options *o, const struct project *project)
 {
 	if (o->fix)
-		flag_add("--fix");
+		steps_flag("--fix");
 	if (o->locked || o->frozen)
-		flag_add("--locked");
+		steps_flag("--locked");
 	if (project->offline)
-		flag_add("--offline");
+		steps_flag("--offline");
+	else
+		steps_flag("--start");
 }
 
 /* `cell ide` needs the commands of all sources, also those without attributes. */

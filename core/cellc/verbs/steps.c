@@ -1,5 +1,8 @@
 #include "steps.h"
 
+#include "../expand/request.h"
+#include "../expand/session.h"
+
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/packages.h>
@@ -115,6 +118,39 @@ int step_run(const char *const *words, int *ret_status, struct cell_error *err)
 	return step_finally(words, ret_status, err);
 }
 
+void steps_flag(const char *flag)
+{
+	const char *flags = getenv("CELLC_FLAGS");
+	char *joined;
+
+	if (asprintf(&joined, "%s%s%s", flags ? flags : "", flags && *flags ? " " : "",
+		     flag) < 0)
+		return;
+	(void)setenv("CELLC_FLAGS", joined, 1);
+	free(joined);
+}
+
+/*
+ * Objects that are up to date need their providers, too. A lock may be out of date, so a cell
+ * that does not start is no error here. cellc reports it if the source still names it.
+ */
+static void providers_start(const struct project *project)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena;
+	struct session *session = session_new(project);
+	struct providers locked;
+
+	cell_arena_init(&arena, 0);
+	(void)providers_load_locks(&locked, project, NULL, &arena);
+	for (size_t i = 0; i < locked.n && !steps_signal(); i++) {
+		const struct lock *lock = &locked.list[i].lock;
+
+		if (lock->cell && lock->n_uses && !request_is_off(project, lock->ns))
+			(void)session_start(session, lock->cell);
+	}
+	session_free(session);
+}
+
 int steps_cells(const struct project *project, int *ret_status, struct cell_error *err)
 {
 	const char *const up[] = { "cell", "-q", "up", NULL };
@@ -129,6 +165,8 @@ int steps_cells(const struct project *project, int *ret_status, struct cell_erro
 			break;
 		r = step_run(run, ret_status, err);
 	}
+	if (r == 0 && *ret_status == 0)
+		providers_start(project);
 	return r;
 }
 

@@ -36,9 +36,13 @@ int step_run(const char *const *words, int *ret_status, struct cell_error *err);
 /* The same whatever signal came before: for what must be done in the end. */
 int step_finally(const char *const *words, int *ret_status, struct cell_error *err);
 
+/* Add FLAG to CELLC_FLAGS, because make decides the compiler's arguments. */
+void steps_flag(const char *flag);
+
 /*
- * Start the node if it does not run, the macro cell, and every cell that PROJECT declares.
- * *RET_STATUS is that of the first which failed, having said why; else 0.
+ * Start the node if it does not run, the macro cell, every cell that PROJECT declares, and
+ * the providers of its locks. *RET_STATUS is that of the first which failed, having said why;
+ * else 0.
  */
 int steps_cells(const struct project *project, int *ret_status, struct cell_error *err);
 

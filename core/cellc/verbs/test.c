@@ -41,8 +41,8 @@ static const struct opts_example examples[] = {
 static const struct opts_command table = {
 	.name = "cell test",
 	.summary = "run a project's tests with real cells",
-	.text = "Starts a node in a fresh run directory with the cells of .cell/project, runs "
-		"make CC=cellc test, and takes the node down. Fails if make fails.",
+	.text = "Starts a node in a fresh run directory with the cells that the project needs, "
+		"runs make CC=cellc test, and takes the node down. Fails if make fails.",
 	.examples = examples,
 	.options = options,
 	.arguments = arguments,
@@ -152,6 +152,7 @@ int main(int argc, char **argv)
 	if (r == 0 && status == 0)
 		r = folder_make(folder, &command.error);
 	if (r == 0 && status == 0) {
+		steps_flag("--start");
 		r = steps_cells(&project, &status, &command.error);
 		if (r == 0 && status == 0)
 			r = make_test(&command, &status);

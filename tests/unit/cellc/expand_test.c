@@ -293,10 +293,10 @@ START_TEST(without_node_and_memory_it_says_what_to_do)
 	FAILS(ACCOUNT MAIN);
 	/* Once, however many attributes there are. */
 	ck_assert_has(said,
-		      "bank.c:2:4: error: cell 'db' is not running and .cell has no answer "
-		      "from it\n");
+		      "bank.c:2:4: error: the provider of db:: is not running and .cell has "
+		      "no answer from it\n");
 	ck_assert_lacks(said, "bank.c:1");
-	ck_assert_has(said, "note: run: cell run db\n");
+	ck_assert_has(said, "note: run `cell up`, and then cellc with --start\n");
 	ck_assert_has(said, "note: or leave it out: cellc --features db=off\n");
 	ck_assert_lacks(said, "bank.c:3");
 	ck_assert_int_lt(access(".cell", F_OK), 0);

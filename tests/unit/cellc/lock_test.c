@@ -305,10 +305,9 @@ START_TEST(changes_replace_their_own_only)
 	lock_keep_uses(&lock, "b.h", none, 1);
 	ck_assert_ptr_null(lock_find_use(&lock, "b.h", "struct:account"));
 	ck_assert_ptr_nonnull(lock_find_use(&lock, "src/account.h", "struct:account"));
-	lock_move_kept(&lock, "src/account.h", "inc/account.h", "struct:account");
-	ck_assert_str_eq(lock.kept[0].file, "inc/account.h");
-	lock_set_kept(&lock, "inc/account.h", "struct:account", NULL, 0, &arena);
-	ck_assert_uint_eq(lock.n_kept, 0);
+	ck_assert_uint_gt(lock.n_kept, 0);
+	lock_forget(&lock, "src/account.h", "struct:account");
+	ck_assert_uint_eq(lock.n_kept + lock.n_uses, 0);
 }
 END_TEST
 
