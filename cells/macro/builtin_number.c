@@ -159,6 +159,30 @@ static const char *kept_field(const struct macro_kept_of *kept, const char *fiel
 	return NULL;
 }
 
+/* The number that the lock reserves for the member NAME, which is gone; 0 if there is none.
+ */
+static uint32_t kept_reserved(const struct macro_kept_of *kept, const char *name)
+{
+	uint32_t last = 0;
+
+	for (size_t i = 0; kept && i < kept->n_kept; i++) {
+		const char *number = after(kept->kept[i].key, "reserved ");
+
+		if (number && strcmp(kept->kept[i].value, name) == 0 &&
+		    number_of(number) > last)
+			last = number_of(number);
+	}
+	return last;
+}
+
+/* The former name of the member NAME; "" if the source gives none. */
+static const char *former_name(struct cell_macro_work *work, const char *name)
+{
+	const struct macro_attribute *renamed = member_renamed(work, name);
+
+	return renamed ? renamed->values[0].text : "";
+}
+
 static int lock_check(const struct numbering *numbering, const struct gen_message *m)
 {
 	const struct macro_kept_of *kept = numbering->kept;
@@ -178,7 +202,9 @@ static int lock_check(const struct numbering *numbering, const struct gen_messag
 		for (size_t j = 0; name && j < i; j++) {
 			const char *other = after(kept->kept[j].key, "field ");
 
-			if (!other)
+			/* A merge may leave the lines of both names. */
+			if (!other || strcmp(former_name(work, name), other) == 0 ||
+			    strcmp(former_name(work, other), name) == 0)
 				continue;
 			if (number_of(kept->kept[j].value) == number && strcmp(other, name) != 0) {
 				(void)cell_macro_refuse(work, NULL, NULL,
@@ -213,19 +239,37 @@ static const struct macro_attribute *number_attribute(struct cell_macro_work *wo
 	return NULL;
 }
 
+/* The number of FIELD in the lock, under its name or its former one; 0 if it has none. */
+static int known(const struct numbering *numbering, struct gen_field *field)
+{
+	struct cell_macro_work *work = numbering->work;
+	const char *from = former_name(work, field->name);
+	const char *own = kept_field(numbering->kept, field->name);
+	const char *former = kept_field(numbering->kept, from);
+
+	field->number = own      ? number_of(own)
+			: former ? number_of(former)
+				 : kept_reserved(numbering->kept, from);
+	if (!former || field->number == number_of(former))
+		return 0;
+	(void)cell_macro_refuse_member(
+		work, field->name, "'%s' is field %s, and cannot become '%s', field %s, too",
+		from, former, field->name, own);
+	cell_macro_note(work, "to give up field %s, remove '%s' and build; then rename '%s'",
+			own, field->name, from);
+	return CELL_INVALID_ARGUMENT;
+}
+
 static int given(const struct numbering *numbering, const struct gen_message *m,
 		 struct gen_field *field)
 {
 	struct cell_macro_work *work = numbering->work;
 	const struct macro_attribute *attribute = number_attribute(work, field);
-	const char *kept = kept_field(numbering->kept, field->name);
 	const struct macro_value *value;
 	const char *other;
 
-	if (!attribute) {
-		field->number = kept ? number_of(kept) : 0;
-		return 0;
-	}
+	if (!attribute)
+		return known(numbering, field);
 	value = cell_macro_argument(work, attribute, "number");
 	if (!value || value->integer < 1 || value->integer > NUMBER_MAX ||
 	    (value->integer >= RESERVED_FIRST && value->integer <= RESERVED_LAST)) {
@@ -239,11 +283,14 @@ static int given(const struct numbering *numbering, const struct gen_message *m,
 	for (size_t i = 0; other && i < m->n_fields; i++)
 		if (strcmp(m->fields[i].name, other) == 0)
 			return 0; /* swapped on purpose, or twice: seen below */
-	if (other) {
+	if (other && strcmp(other, former_name(work, field->name)) != 0) {
 		(void)cell_macro_refuse(
 			work, attribute, value,
 			"number %u belonged to '%s'; numbers are never used again",
 			field->number, other);
+		cell_macro_note(
+			work, "if it is renamed, write [[cell::renamed(from = \"%s\")]] too",
+			other);
 		return CELL_INVALID_ARGUMENT;
 	}
 	return 0;
@@ -262,6 +309,50 @@ static int clash(struct cell_macro_work *work, const struct gen_message *m)
 			cell_macro_note(work, "give one of them another number");
 			return CELL_INVALID_ARGUMENT;
 		}
+	return 0;
+}
+
+/* A member that the lock has, and of which the source does not say what became of it. */
+static const char *vanished(const struct numbering *numbering, const struct gen_message *m)
+{
+	const struct macro_kept_of *kept = numbering->kept;
+
+	for (size_t i = 0; kept && i < kept->n_kept; i++) {
+		const char *name = after(kept->kept[i].key, "field ");
+		bool is_there = !name || message_has(m, name) ||
+				member_is_dropped(numbering->work, name);
+
+		for (size_t k = 0; !is_there && k < m->n_fields; k++)
+			is_there = m->fields[k].number == number_of(kept->kept[i].value);
+		if (!is_there)
+			return name;
+	}
+	return NULL;
+}
+
+/* With a new number, a renamed member would be zero for all callers that are running. */
+static int refuse_renames(const struct numbering *numbering, const struct gen_message *m)
+{
+	struct cell_macro_work *work = numbering->work;
+	const char *gone = vanished(numbering, m);
+
+	for (size_t i = 0; gone && i < m->n_fields; i++) {
+		const char *name = m->fields[i].name;
+
+		if (m->fields[i].number)
+			continue;
+		(void)cell_macro_refuse_member(work, name,
+					       "'%s' is new in struct %s, and '%s' is gone: "
+					       "is it a rename?",
+					       name, m->tag, gone);
+		cell_macro_note(
+			work,
+			"if so, write [[cell::renamed(from = \"%s\")]] before its new name",
+			gone);
+		cell_macro_note(work, "if not, write [[cell::dropped(\"%s\")]] at the struct",
+				gone);
+		return CELL_INVALID_ARGUMENT;
+	}
 	return 0;
 }
 
@@ -306,11 +397,15 @@ int message_number(struct cell_macro_work *work, const struct live_schema *live,
 
 	if (!numbering.kept)
 		numbering.kept = kept_live(work, live, m);
-	r = lock_check(&numbering, m);
+	r = message_check_gone(work, m);
+	if (r == 0)
+		r = lock_check(&numbering, m);
 	for (size_t i = 0; i < m->n_fields && r == 0; i++)
 		r = given(&numbering, m, &m->fields[i]);
 	if (r == 0)
 		r = clash(work, m);
+	if (r == 0)
+		r = refuse_renames(&numbering, m);
 	if (r < 0)
 		return r;
 	for (size_t i = 0; i < m->n_fields; i++) {

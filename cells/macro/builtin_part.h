@@ -59,6 +59,18 @@ struct live_schema live_schema_ask(struct cell_macro_work *work);
 int message_number(struct cell_macro_work *work, const struct live_schema *live,
 		   struct gen_message *m, bool keep);
 
+/* --- members that are gone -------------------------------------------------------------- */
+
+/* The attribute `renamed` at the member NAME, whose only value is the former name; or NULL.
+ */
+const struct macro_attribute *member_renamed(struct cell_macro_work *work, const char *name);
+/* Whether the struct's attribute `dropped` names NAME. */
+bool member_is_dropped(struct cell_macro_work *work, const char *name);
+bool message_has(const struct gen_message *m, const char *name);
+/* Check cell::renamed and cell::dropped. Returns 0, or CELL_INVALID_ARGUMENT after a refusal.
+ */
+int message_check_gone(struct cell_macro_work *work, const struct gen_message *m);
+
 /* --- types ------------------------------------------------------------------------------ */
 
 /* The attribute cell::NAME on the definition of the struct TYPE; NULL if it is not there. */

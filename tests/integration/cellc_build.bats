@@ -90,7 +90,7 @@ several() {
 	cellc $flags -fsyntax-only a.c
 	[ "$(number id) $(number balance) $(number owner) $(number note)" = "1 2 3 4" ]
 	# One goes: its number is never given again.
-	sed -i 's/\*note, //; s/balance, id/balance, id, more/' account.h
+	sed -i 's/\*note, //; s/balance, id/balance, id, more/; s/message/&, cell::dropped("note")/' account.h
 	cellc $flags -fsyntax-only a.c
 	[ "$(number id) $(number balance) $(number owner) $(number more)" = "1 2 3 5" ]
 	grep -q '^kept account.h struct:account reserved 4 = note$' .cell/cell.schema.lock

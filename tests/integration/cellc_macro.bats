@@ -217,7 +217,7 @@ refused() {
 	cell -q run .
 	grep -q '^kept shop.h struct:receipt field balance = 2$' .cell/cell.schema.lock
 	rm -r .cell/cell.schema.lock .cell/exp
-	sed -i 's/struct \[\[cell::message\]\] receipt {.*/struct [[cell::message]] receipt { bool is_new; int64_t balance; };/' shop.h
+	sed -i 's/struct \[\[cell::message\]\] receipt {.*/struct [[cell::message, cell::dropped("owner")]] receipt { bool is_new; int64_t balance; };/' shop.h
 	sed -i 's/\.owner = in->owner, \.balance/.balance/; s/@.*//; s/\[i\]\.owner,$/[i].balance > 9,/' shop.c
 	cellc -std=gnu2x $(sed -n 's/.* \(-I[^ ]*include\) \(-I[^ ]*\).*/\1 \2/p' "$dir/made" | head -1) -c -o "$dir/shop.o" shop.c
 	grep '^kept shop.h struct:receipt' .cell/cell.schema.lock >"$dir/kept"

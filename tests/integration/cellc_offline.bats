@@ -171,6 +171,21 @@ ended() { while kill -0 "$1" 2>/dev/null; do sleep 0.01; done; }
 	diff before/db.schema.lock .cell/db.schema.lock
 }
 
+@test "the locks of the last release hold, though its providers have gained macros" {
+	cp -r "$CELL_TOP/tests/integration/lock-1-released/." .
+	cp -r .cell before
+	cellc $flags --frozen -Werror -c shop.c
+	cellc $flags --start --locked -Werror -c shop.c
+	cellc $flags -Werror -c shop.c
+	diff -x state -x '*.provision.c' -x '*.layout.c' -r before .cell
+	# A new macro gets its line when it is used. Other declarations stay as they are.
+	sed -i 's/const char .note;/[[cell::renamed(from = "note")]] const char *remark;/' shop.c
+	cellc $flags -c shop.c
+	cellc $flags --frozen -c shop.c
+	grep -qx 'kept shop.c struct:order field remark = 2' .cell/cell.schema.lock
+	diff before/db.schema.lock .cell/db.schema.lock
+}
+
 @test "--offline and --frozen: no cell is asked, in a place without a network" {
 	cellc $flags -c x.c
 	mv x.o before.o

@@ -156,7 +156,7 @@ START_TEST(numbers_are_kept_and_never_used_again)
 	const char *units;
 
 	source_kept(source, "x", "field a", "3");
-	source_kept(source, "x", "field b", "1");
+	source_kept(source, "x", "reserved 1", "b");
 	source_kept(source, "x", "reserved 2", "z");
 	ck_assert_ptr_nonnull(source_expand(source, call, &cell_builtin, &self, &units));
 	ck_assert_str_eq(source_kept_text(source, "x"),
@@ -169,7 +169,8 @@ START_TEST(number_of_a_gone_field_is_refused)
 	struct source *source = source_with("[[cell::field(1)]] uint32_t a;");
 
 	source_kept(source, "x", "reserved 1", "b");
-	says(source, "number 1 belonged to 'b'; numbers are never used again");
+	says(source, "number 1 belonged to 'b'; numbers are never used again\n"
+		     "note: if it is renamed, write [[cell::renamed(from = \"b\")]] too");
 }
 END_TEST
 
