@@ -49,7 +49,7 @@ core_pure='core/libcellgen/check.c core/libcellgen/decode.c core/libcellgen/enco
 	core/libcelltable/expression_value.c core/libcelltable/expression_sql.c
 	core/libcelltable/migrate.c core/libcelltable/migrate_convert.c
 	core/libcelltable/migrate_judge.c core/libcelltable/migrate_print.c
-	core/libcelltable/migrate_coexists.c'
+	core/libcelltable/migrate_coexists.c core/libcelltable/rename.c'
 # The pure files of core/cellcore. Each may use only those before it.
 kernel_pure='quota supervise settings kernel link instance pulse rights request remote route
 	broker permit boot shutdown step'

@@ -73,6 +73,8 @@ int celldb_states(struct cell_call *call, void *self, const struct macro_state *
 /* For table_provider: the table as it is now, or NULL. */
 int celldb_live(struct cell_call *call, void *self, const char *store, const char *name,
 		const struct table_table **ret);
+int celldb_past(struct cell_call *call, void *self, const char *store, const char *name,
+		struct lineage *ret);
 
 /* ---- for tools: rpc/admin.c ------------------------------------------------ */
 

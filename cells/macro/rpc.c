@@ -414,8 +414,10 @@ static int provision(struct cell_call *call, void *self, const struct macro_prov
 	for (size_t i = 1; i < in->n_declared; i++)
 		is_shared = is_shared || strcmp(in->declared[i].ns, in->declared[0].ns) != 0;
 	/* Nor if one of several would refuse what is its part. */
-	if (r == 0 && is_shared && !in->only_check)
+	if (r == 0 && is_shared && !in->only_check) {
 		r = provision_all(call, &providers, in, true, out);
+		out->n_changes = 0; /* none of them was made */
+	}
 	if (r == 0 && out->status == 0)
 		r = provision_all(call, &providers, in, in->only_check, out);
 	return r;

@@ -33,14 +33,25 @@ void catalog_deinit(struct catalog *catalog)
 	}
 }
 
+static struct catalog_entry *entry_find(const struct catalog *catalog, const char *store,
+					const char *name)
+{
+	for (struct catalog_entry *entry = catalog->entries; entry; entry = entry->next)
+		if (strcmp(entry->name, name) == 0 && strcmp(entry->store, store) == 0)
+			return entry;
+	return NULL;
+}
+
 void catalog_forget(struct postgres *postgres, const char *store, const char *name)
 {
 	struct catalog_entry **at = &postgres->catalog.entries;
+	bool is_known = store && entry_find(&postgres->catalog, store, name);
 
 	while (*at) {
 		struct catalog_entry *entry = *at;
 
-		if (store && (strcmp(entry->store, store) != 0 || strcmp(entry->name, name) != 0)) {
+		if (store && (strcmp(entry->store, store) != 0 ||
+			      (is_known && strcmp(entry->name, name) != 0))) {
 			at = &entry->next;
 			continue;
 		}
@@ -261,6 +272,64 @@ int catalog_now(struct cell_call *call, struct pg_session *session, const char *
 		       : cell_refuse(call, -ENOMEM, "table %s", name);
 }
 
+int catalog_name_now(struct cell_call *call, struct pg_session *session,
+		     const struct table_table_ref *ref, const char **ret)
+{
+	uint64_t big = __builtin_bswap64(ref->version);
+	const struct pg_value values[] = { pg_text_value(ref->store),
+					   pg_text_value(ref->name),
+					   { .bytes = &big, .len = 8, .oid = INT8_OID } };
+	const struct pg_result *result;
+	int r = pg_do(call, session, CATALOG_NAME_NOW, values, 3, &result);
+
+	*ret = NULL;
+	if (r || !pg_rows(result))
+		return r;
+	*ret = cell_arena_strdup(cell_arena(call), pg_text(result, 0, 0));
+	return *ret ? 0 : cell_refuse(call, -ENOMEM, "table %s", ref->name);
+}
+
+int catalog_declarations(struct cell_call *call, struct pg_session *session, const char *text,
+			 const struct pg_value *values, size_t n_values,
+			 const struct table_table **ret_tables, size_t *ret_n)
+{
+	const struct pg_result *result;
+	struct table_table *tables;
+	int r = pg_do(call, session, text, values, n_values, &result);
+
+	if (r)
+		return r;
+	tables = cell_arena_calloc(cell_arena(call), pg_rows(result) + 1, sizeof *tables);
+	if (!tables)
+		return cell_refuse(call, -ENOMEM, "the tables");
+	for (size_t i = 0; !r && i < pg_rows(result); i++) {
+		size_t len = 0;
+		const uint8_t *body = pg_cell(result, i, 0, &len);
+
+		r = table_table_type.decode(&tables[i], body, len, 0, cell_arena(call),
+					    cell_error_slot(call));
+	}
+	if (r)
+		return r;
+	*ret_tables = tables;
+	*ret_n = pg_rows(result);
+	return 0;
+}
+
+int catalog_mentions(struct cell_call *call, struct pg_session *session, const char *word,
+		     const struct table_table **ret_tables, size_t *ret_n)
+{
+	const struct pg_value value = { .bytes = word,
+					.len = strlen(word),
+					.oid = BYTEA_OID };
+
+	return catalog_declarations(
+		call, session,
+		"SELECT v.body FROM cell.tables t JOIN cell.versions v "
+		"USING (store, name, digest) WHERE position($1 IN v.body) > 0",
+		&value, 1, ret_tables, ret_n);
+}
+
 static int body_of(struct cell_call *call, struct pg_session *session, const struct table_table_ref *ref,
 		   const uint8_t **ret_body, size_t *ret_len)
 {
@@ -284,15 +353,6 @@ static int body_of(struct cell_call *call, struct pg_session *session, const str
 }
 
 /* ---- entries --------------------------------------------------------------------------------------- */
-
-static struct catalog_entry *entry_find(const struct catalog *catalog, const char *store,
-					const char *name)
-{
-	for (struct catalog_entry *entry = catalog->entries; entry; entry = entry->next)
-		if (strcmp(entry->name, name) == 0 && strcmp(entry->store, store) == 0)
-			return entry;
-	return NULL;
-}
 
 /* Takes VIEW, also when it fails. */
 static int entry_add_view(struct catalog_entry *entry, struct view *view)
@@ -408,21 +468,43 @@ static int check_caller(struct cell_call *call, const struct table_table_ref *re
 			   ref->store, peer->cell);
 }
 
-int catalog_enter(struct cell_call *call, struct postgres *postgres, struct pg_session *session,
-		  const struct table_table_ref *ref, struct catalog_table *ret)
+/* The entry of REF. If its table was renamed, REF gets the name that it has now. */
+static int entry_get(struct cell_call *call, struct postgres *postgres,
+		     struct pg_session *session, struct table_table_ref *ref,
+		     struct catalog_entry **ret)
 {
-	struct catalog_entry *entry;
-	struct view *view, *now;
+	const char *name = NULL;
 	int r = 0;
 
-	if (!ref)
+	*ret = entry_find(&postgres->catalog, ref->store, ref->name);
+	if (*ret && view_find(*ret, ref->version))
+		return 0;
+	if (ref->version)
+		r = catalog_name_now(call, session, ref, &name);
+	if (r)
+		return r;
+	if (name)
+		ref->name = name;
+	*ret = entry_find(&postgres->catalog, ref->store, ref->name);
+	return *ret ? 0 : entry_load(call, postgres, session, ref->store, ref->name, ret);
+}
+
+int catalog_enter(struct cell_call *call, struct postgres *postgres,
+		  struct pg_session *session, const struct table_table_ref *named,
+		  struct catalog_table *ret)
+{
+	struct table_table_ref copy, *ref = &copy;
+	struct catalog_entry *entry;
+	struct view *view, *now;
+	int r;
+
+	if (!named)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "no table is named");
+	copy = *named;
 	r = catalog_make(call, postgres, session);
 	if (r)
 		return r;
-	entry = entry_find(&postgres->catalog, ref->store, ref->name);
-	if (!entry)
-		r = entry_load(call, postgres, session, ref->store, ref->name, &entry);
+	r = entry_get(call, postgres, session, ref, &entry);
 	/* One that was never heard of may be known to the caller, who can provision it. */
 	if (r == CELL_NOT_FOUND && ref->version)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,

@@ -42,15 +42,19 @@ struct catalog_table {
 };
 
 /*
- * The table that REF names, if the caller may use it. Returns 0, CELL_NOT_FOUND,
- * CELL_PERMISSION_DENIED, CELL_FAILED_PRECONDITION "… provision it again" for a version that is
- * not known, or why it cannot be said.
+ * The table that is NAMED, if the caller may use it. Returns 0, CELL_NOT_FOUND,
+ * CELL_PERMISSION_DENIED, CELL_FAILED_PRECONDITION "… provision it again" for a version that
+ * is not known, or why it cannot be said.
  */
-int catalog_enter(struct cell_call *call, struct postgres *postgres, struct pg_session *session,
-		  const struct table_table_ref *ref, struct catalog_table *ret);
+int catalog_enter(struct cell_call *call, struct postgres *postgres,
+		  struct pg_session *session, const struct table_table_ref *named,
+		  struct catalog_table *ret);
 void catalog_leave(struct catalog_table *table);
 
-/* It is another than it was: look again when it is asked for. NULL: all tables. */
+/*
+ * It is another than it was: look again when it is asked for. STORE NULL: all tables. If NAME
+ * is not remembered, it may be a former one: then all tables of STORE are forgotten.
+ */
 void catalog_forget(struct postgres *postgres, const char *store, const char *name);
 
 /* The columns of a table as PostgreSQL has them, in the call's arena; *ret_n 0: there is none. */
@@ -67,3 +71,20 @@ struct catalog_now {
 };
 int catalog_now(struct cell_call *call, struct pg_session *session, const char *store,
 		const char *name, struct catalog_now *ret);
+
+/* The name of the table of store $1 that has had the version $3; $2 if that one has had it.
+ */
+#define CATALOG_NAME_NOW                                                                     \
+	"SELECT name FROM cell.versions WHERE store = $1 AND version = $3 "                  \
+	"ORDER BY name = $2 DESC LIMIT 1"
+/* That name for REF, in CALL's arena; NULL if no table has had the version. */
+int catalog_name_now(struct cell_call *call, struct pg_session *session,
+		     const struct table_table_ref *ref, const char **ret);
+
+/* The declarations that the statement TEXT selects, decoded in CALL's arena. */
+int catalog_declarations(struct cell_call *call, struct pg_session *session, const char *text,
+			 const struct pg_value *values, size_t n_values,
+			 const struct table_table **ret_tables, size_t *ret_n);
+/* The same for the current declarations that have WORD anywhere. */
+int catalog_mentions(struct cell_call *call, struct pg_session *session, const char *word,
+		     const struct table_table **ret_tables, size_t *ret_n);

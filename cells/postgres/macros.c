@@ -85,6 +85,7 @@ int macros_provide(struct cell_call *call, struct postgres *postgres)
 		.ns = "postgres",
 		.cell = "postgres",
 		.live = postgres_live,
+		.past = postgres_past,
 		.native = native_read,
 		.declared = planned_declare,
 	};

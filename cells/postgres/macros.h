@@ -17,6 +17,8 @@ void planned_free(struct planned *planned); /* accepts NULL */
 /* For table_provider.declared. */
 void planned_declare(struct cell_macro_work *work, const char *store, const char *name,
 		     const uint8_t *body, size_t len);
+/* The table has another name now. */
+void planned_forget(struct planned *planned, const char *store, const char *name);
 /* How many declarations there were: it changes with each. */
 uint64_t planned_generation(const struct planned *planned);
 /* Before that transaction: the labels that its statements may name (macros/labels.h). */
@@ -28,6 +30,12 @@ int planned_labels(struct cell_call *call, const struct planned *planned,
  */
 int planned_make(struct cell_call *call, const struct planned *planned, struct pg_session *session,
 		 const char *store);
+
+/* --- macros/rename.c -------------------------------------------------------- */
+
+/* For table_provider.past. */
+int postgres_past(struct cell_call *call, void *self, const char *store, const char *name,
+		  struct lineage *ret);
 
 /* --- macros/query.c --------------------------------------------------------- */
 

@@ -70,8 +70,17 @@ uint64_t rows_version(const struct postgres *postgres, uint32_t xmin);
 /* The row's bytes as they are kept in cell.changes: sealed if the table has an encrypted column. */
 int rows_for_log(struct cell_call *call, const struct postgres *postgres, const struct view *view,
 		 const struct value *values, const uint8_t **ret_bytes, size_t *ret_len);
-int rows_from_log(struct cell_call *call, const struct postgres *postgres, const struct view *view,
-		  const uint8_t *bytes, size_t len, const uint8_t **ret_bytes, size_t *ret_len);
+/* NAME is the table's, as the line has it. */
+int rows_from_log(struct cell_call *call, const struct postgres *postgres,
+		  const struct view *view, const char *name, const uint8_t *bytes, size_t len,
+		  const uint8_t **ret_bytes, size_t *ret_len);
+/* Replace the encoded row at *BYTES by its encrypted form. */
+int rows_seal_for_log(struct cell_call *call, const struct postgres *postgres,
+		      const struct view *view, const uint8_t **bytes, size_t *len);
+/* Decrypt those of a row's VALUES that are encrypted and not NULL. The key must be among
+ * them. */
+int rows_unseal(struct cell_call *call, const struct postgres *postgres,
+		const struct view *view, struct value *values);
 
 /* --- rpc/scan.c ------------------------------------------------------------- */
 
@@ -131,6 +140,7 @@ int tables_query(struct cell_call *call, void *self, const struct table_query_re
 
 /* --- rpc/reseal.c ----------------------------------------------------------- */
 
+struct derived;
 struct migration;
 struct migration_step;
 
@@ -138,6 +148,10 @@ struct migration_step;
 int reseal_column(struct cell_call *call, struct postgres *postgres, struct pg_session *session,
 		  const char *sql_schema, const struct migration *migration,
 		  const struct migration_step *step);
+/* Bind the encrypted values of TABLE, which has just been renamed, to its new name. */
+int reseal_renamed(struct cell_call *call, struct postgres *postgres,
+		   struct pg_session *session, const char *sql_schema,
+		   const struct derived *table);
 /* Seal all encrypted columns of all tables with the newest key; a transaction for each table. */
 int reseal_all(struct cell_call *call, struct postgres *postgres, struct pg_session *session,
 	       uint64_t *ret_rows);

@@ -128,6 +128,7 @@ int declared_make(struct read *read, struct declared *ret)
 	struct table_table table = {
 		.store = read->store,
 		.name = read->name,
+		.renamed_from = read->renamed_from,
 		.shared = read->is_shared,
 		.schema = read->schema,
 		.doc = read->type->doc ? read->type->doc : "",

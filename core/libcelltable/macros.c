@@ -53,7 +53,7 @@ static const struct cell_macro_argument renamed_arguments[] = {
 	  .kind = MACRO_VALUE_KIND_STRING,
 	  .is_required = true,
 	  .is_positional = true,
-	  .doc = "What the column was called." },
+	  .doc = "What the column or the table was called." },
 	{ 0 }
 };
 static const struct cell_macro_argument persist_arguments[] = {
@@ -140,10 +140,10 @@ static const struct cell_macro macros[] = {
 	  .plan = macro_part_plan,
 	  .doc = "Kept sealed with the key of the database's cell. It cannot be in an index." },
 	{ .name = "renamed",
-	  .places = ON_MEMBER,
+	  .places = ON_MEMBER | ON_STRUCT,
 	  .arguments = renamed_arguments,
 	  .plan = macro_part_plan,
-	  .doc = "The column of that name becomes this one." },
+	  .doc = "The column or the table of that name becomes this one, and keeps its data." },
 	{ .name = "dropped",
 	  .places = ON_STRUCT,
 	  .is_repeatable = true,

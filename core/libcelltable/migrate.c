@@ -9,6 +9,7 @@
 
 struct planning {
 	const struct schema *before, *after;
+	const struct lineage *lineage;
 	struct cell_arena *arena;
 	struct migration_step *steps;
 	size_t n;
@@ -73,6 +74,23 @@ static bool is_dropped(const struct planning *p, const char *name)
 		if (strcmp(told->dropped[i], name) == 0)
 			return true;
 	return false;
+}
+
+/* The columns that AFTER knows by the name that they had before a rename. */
+static void match_former(struct planning *p)
+{
+	for (size_t i = 0; i < p->after->n_columns; i++) {
+		const struct table_column *column = after_column(p, (int)i);
+		int was = schema_column_by_number(p->before, column->number);
+
+		if (p->was[i] >= 0 || was < 0 || p->is[was] >= 0 ||
+		    is_dropped(p, before_column(p, was)->name) ||
+		    !lineage_joins(p->lineage, column->number, column->name,
+				   before_column(p, was)->name))
+			continue;
+		p->was[i] = was;
+		p->is[was] = (int)i;
+	}
 }
 
 static void plan_drops(struct planning *p)
@@ -359,10 +377,13 @@ static size_t steps_max(const struct schema *before, const struct schema *after)
 	       after->told->n_references;
 }
 
-int migration_plan(struct migration *ret, const struct schema *before, const struct schema *after,
+int migration_plan(struct migration *ret, const struct schema *before,
+		   const struct schema *after, const struct lineage *lineage,
 		   struct cell_arena *arena)
 {
-	struct planning p = { .before = before, .after = after, .arena = arena };
+	struct planning p = {
+		.before = before, .after = after, .lineage = lineage, .arena = arena
+	};
 	size_t max = before ? steps_max(before, after) : 1;
 
 	p.steps = cell_arena_calloc(arena, max, sizeof *p.steps);
@@ -374,6 +395,7 @@ int migration_plan(struct migration *ret, const struct schema *before, const str
 		(void)add(&p, MIGRATION_CREATE, MIGRATION_COUNT_NOTHING, -1, -1);
 	} else {
 		match_columns(&p);
+		match_former(&p);
 		plan_numbers(&p);
 		plan_drop_references(&p);
 		plan_drop_checks(&p);

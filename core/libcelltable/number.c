@@ -16,6 +16,7 @@
 struct numbering {
 	struct read *read;
 	const struct table_table *live; /* NULL = there is none yet */
+	struct lineage lineage;         /* of LIVE; empty until it is needed */
 	const struct macro_kept *kept;  /* of the lock */
 	size_t n_kept;
 };
@@ -144,17 +145,63 @@ static bool is_taken(const struct numbering *n, uint32_t number)
 	return is_given(n, number) || is_live(n, number);
 }
 
-static void give_known(const struct numbering *n)
+static bool is_given_up(const struct read *read, const char *column)
 {
-	struct read *read = n->read;
+	for (size_t i = 0; i < read->n_dropped; i++)
+		if (strcmp(read->dropped[i], column) == 0)
+			return true;
+	return false;
+}
 
-	for (size_t i = 0; i < read->n_columns; i++) {
-		struct table_column *c = &read->columns[i].column;
+static void give_live(const struct numbering *n)
+{
+	for (size_t i = 0; i < n->read->n_columns; i++) {
+		struct table_column *c = &n->read->columns[i].column;
 
 		c->number = live_number(n, c->name);
 		if (!c->number)
 			c->number = live_number(n, c->renamed_from);
 	}
+}
+
+static int look_back(struct numbering *n, const char *name)
+{
+	const struct read *read = n->read;
+
+	if (n->lineage.n || !read->provider->past)
+		return 0;
+	return read->provider->past(cell_macro_call(read->work), cell_macro_self(read->work),
+				    read->store, name, &n->lineage);
+}
+
+/* A live column that no member has may be one that a later commit renamed. */
+static int give_former(struct numbering *n)
+{
+	struct read *read = n->read;
+
+	for (size_t k = 0; n->live && k < n->live->n_columns; k++) {
+		const struct table_column *live = &n->live->columns[k];
+
+		if (is_given_up(read, live->name))
+			continue;
+		for (size_t i = 0; i < read->n_columns && !is_given(n, live->number); i++) {
+			struct table_column *c = &read->columns[i].column;
+			int r = c->number ? 0 : look_back(n, n->live->name);
+
+			if (r < 0)
+				return r;
+			if (!c->number &&
+			    lineage_joins(&n->lineage, live->number, live->name, c->name))
+				c->number = live->number;
+		}
+	}
+	return 0;
+}
+
+static void give_kept(const struct numbering *n)
+{
+	struct read *read = n->read;
+
 	for (size_t i = 0; i < read->n_columns; i++) {
 		struct table_column *c = &read->columns[i].column;
 		uint32_t number = kept_number(n, c->name);
@@ -187,14 +234,6 @@ static void reserve(const struct numbering *n, uint32_t number, const char *name
 		(void)cell_macro_keep(n->read->work, key, name);
 }
 
-static bool is_given_up(const struct read *read, const char *column)
-{
-	for (size_t i = 0; i < read->n_dropped; i++)
-		if (strcmp(read->dropped[i], column) == 0)
-			return true;
-	return false;
-}
-
 /*
  * What else the live table has is no business of the lock: another branch may have made it in
  * this developer's database. Its numbers are not given as long as it is there.
@@ -222,6 +261,25 @@ static void keep(const struct numbering *n)
 			reserve(n, n->live->columns[i].number, n->live->columns[i].name);
 }
 
+static int cannot_look(struct read *read)
+{
+	return READ_REFUSE(read, read->mine, NULL, "table %s/%s cannot be inspected: %s",
+			   read->store, read->name,
+			   cell_error(cell_macro_call(read->work))->text);
+}
+
+/* No table has the name: it may still have its former one, or have a later one. */
+static int look_elsewhere(struct numbering *n)
+{
+	const struct read *read = n->read;
+	int r = *read->renamed_from ? look_back(n, read->renamed_from) : 0;
+
+	if (r == 0)
+		r = look_back(n, read->name);
+	n->live = n->lineage.n ? &n->lineage.versions[0] : NULL;
+	return r;
+}
+
 static int look(struct numbering *n)
 {
 	struct read *read = n->read;
@@ -232,13 +290,13 @@ static int look(struct numbering *n)
 				     read->name, &n->live);
 
 	if (r < 0)
-		return READ_REFUSE(read, read->mine, NULL,
-				   "table %s/%s cannot be inspected: %s", read->store,
-				   read->name, cell_error(call)->text);
+		return cannot_look(read);
 	if (!id || table_state_digest(cell_arena(call), n->live, digest) < 0) {
 		read->work->is_out_of_memory = true;
 		return -ENOMEM;
 	}
+	if (!n->live && look_elsewhere(n) < 0)
+		return cannot_look(read);
 	return cell_macro_depends(read->work, id, digest, sizeof digest);
 }
 
@@ -252,7 +310,10 @@ int numbers_give(struct read *read)
 		r = kept_check(&n);
 	if (r < 0)
 		return r;
-	give_known(&n);
+	give_live(&n);
+	if (give_former(&n) < 0)
+		return cannot_look(read);
+	give_kept(&n);
 	give_next(&n);
 	keep(&n);
 	return 0;

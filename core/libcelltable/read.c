@@ -336,6 +336,23 @@ static int check_noun(struct read *read)
 	return CELL_INVALID_ARGUMENT;
 }
 
+static int read_former_name(struct read *read)
+{
+	const struct macro_attribute *at =
+		read_find(read, read->type->attributes, read->type->n_attributes, "renamed");
+	const struct macro_value *value =
+		at ? cell_macro_argument(read->work, at, "from") : NULL;
+
+	read->renamed_from = value ? value->text : "";
+	if (value && !schema_name_is_valid(value->text))
+		return READ_REFUSE(read, at, value, "'%s' is not a valid table name",
+				   value->text);
+	if (value && strcmp(value->text, read->name) == 0)
+		return READ_REFUSE(read, at, value, "the table is still called '%s'",
+				   read->name);
+	return 0;
+}
+
 static int read_head(struct read *read)
 {
 	const char *program = cell_macro_request(read->work)->program;
@@ -349,6 +366,8 @@ static int read_head(struct read *read)
 	read->is_shared = shared != NULL;
 	read->store = shared ? shared : program && *program ? program : "default";
 	r = check_name(read, "name", read->name);
+	if (r == 0)
+		r = read_former_name(read);
 	if (r == 0 && *read->schema)
 		r = check_name(read, "schema", read->schema);
 	if (r == 0 && shared)

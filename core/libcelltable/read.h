@@ -47,6 +47,7 @@ struct read {
 	const char *tag;  /* of the struct */
 	const char *noun; /* what names begin with */
 	const char *name; /* of the table */
+	const char *renamed_from; /* its former name; "" */
 	const char *store;
 	const char *schema; /* of the database, as it was named; "" */
 	bool is_shared;

@@ -354,6 +354,10 @@ int schema_check(const struct table_table *table, struct cell_error *err)
 		return REFUSE("%s: '%s' is not a valid store name: letters, digits, _, - "
 			      "and ., at most %u",
 			      table->name, table->store, SCHEMA_NAME_MAX);
+	if (*table->renamed_from && (!schema_name_is_valid(table->renamed_from) ||
+				     strcmp(table->renamed_from, table->name) == 0))
+		return REFUSE("%s: cannot be renamed from '%s'", table->name,
+			      table->renamed_from);
 	r = check_counts(table, err);
 	if (r == 0)
 		r = check_columns(table, err);

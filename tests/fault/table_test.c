@@ -125,7 +125,7 @@ START_TEST(a_migration_without_memory_is_refused)
 		int r;
 
 		cell_arena_init(&small, limit);
-		r = migration_plan(&migration, schema, schema, &small);
+		r = migration_plan(&migration, schema, schema, NULL, &small);
 		ck_assert(r == -ENOMEM || (r == 0 && !migration.n_steps));
 		n_failed += r < 0;
 		cell_arena_deinit(&small);

@@ -51,7 +51,7 @@ static void migrate(const struct schema *before, const struct schema *after)
 	int r;
 
 	cell_arena_init(&arena, 0);
-	MUST(migration_plan(&migration, before, after, &arena) == 0);
+	MUST(migration_plan(&migration, before, after, NULL, &arena) == 0);
 	MUST(before != after || !migration.n_steps);
 	for (size_t i = 0; i < migration.n_steps; i++) {
 		migration.steps[i].n = 3;

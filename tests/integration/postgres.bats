@@ -1,6 +1,8 @@
 #!/usr/bin/env bats
 # Tables on a PostgreSQL server: from attributes to rows that psql sees.
 
+bats_require_minimum_version 1.5.0
+
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/postgres"
@@ -518,4 +520,31 @@ version() { printf '#include <cell/cell.h>\n\nstruct [[postgres::table]] pay {\n
 	cellc $flags -c pay.c
 	[ "$(sql "SELECT ssl FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) WHERE usename = 'shop' LIMIT 1")" = t ]
 	! grep -rq "it's secret" "$dir/log" "$CELL_STATEDIR/log" || false
+}
+
+@test "the tables of one file are made together, also beside another provider's attribute" {
+	CELL_TELEMETRY_HTTP=off cell -q run telemetry
+	cat >both.c <<-'C'
+		#include <cell/cell.h>
+		struct [[postgres::table]] writer { [[postgres::key]] int64_t id; };
+		struct [[postgres::table]] post { [[postgres::key]] int64_t id; [[postgres::ref("nobody")]] int64_t by; };
+		[[telemetry::counter("removals_total")]] int removal(struct cell_call *call) { return post_delete(call, 1); }
+	C
+	for features in telemetry=on telemetry=off; do
+		run ! cellc $flags --features $features -c both.c
+		[[ $output == *nobody* && $output != *created* ]]
+		[ -z "$(sql "SELECT to_regclass('writer')")" ]
+	done
+	sed -i s/nobody/writer/ both.c
+	run -0 cellc $flags -c both.c
+	[ "$(grep -c 'note: created table public' <<<"$output")" -eq 2 ]
+	[ "$(sql 'SELECT count(*) FROM post JOIN writer ON post.by = writer.id')" -eq 0 ]
+}
+
+@test "without a server, cellc gives one error with the cell's reason" {
+	pg_kill QUIT
+	printf '#include <cell/cell.h>\nstruct [[postgres::table]] t { [[postgres::key]] int64_t id; };\n' >t.c
+	run ! cellc $flags -c t.c
+	[ "$(grep -c error: <<<"$output")" -eq 1 ]
+	[[ $output == *"note: cell 'postgres' failed: "*PostgreSQL* ]]
 }

@@ -1,5 +1,6 @@
 #include "alter.h"
 
+#include "alter_rename.h"
 #include "alter_rows.h"
 
 #include <cell/cell.h>
@@ -40,9 +41,16 @@ static int report_changes(struct alter *alter, struct cell_error *err)
 {
 	struct alter_report *report = alter->report;
 
-	report->changes = cell_arena_calloc(alter->arena, alter->migration.n_steps, sizeof(char *));
+	report->changes =
+		cell_arena_calloc(alter->arena, alter->migration.n_steps + 1, sizeof(char *));
 	if (!report->changes)
 		return no_memory(err, "a change of a table");
+	if (alter->former) {
+		report->changes[0] = cell_arena_printf(alter->arena, "renamed table %s to %s",
+						       alter->former, alter->after.name);
+		if (!report->changes[report->n_changes++])
+			return no_memory(err, "a change of a table");
+	}
 	for (size_t i = 0; i < alter->migration.n_steps; i++) {
 		const char *text = migration_print(&alter->migration, &alter->migration.steps[i],
 						   alter->arena);
@@ -80,6 +88,20 @@ static int target_of(const struct schema *schema, const char *column)
 	return -1;
 }
 
+static void reference_refuse(struct alter *alter, const char *member, const char *table)
+{
+	const struct catalog_table *renamed =
+		catalog_renamed_from(alter->engine->view.catalog, alter->after.is_shared,
+				     alter->after.store, table);
+	char text[256], note[128] = "declare it before this one";
+
+	(void)snprintf(text, sizeof text, "there is no table '%s' in store '%s' to refer to",
+		       table, alter->after.store);
+	if (renamed)
+		(void)snprintf(note, sizeof note, "it is called '%s' now", renamed->name);
+	refuse(alter, member, "ref", text, note);
+}
+
 static void reference_check(struct alter *alter, const struct table_reference *told)
 {
 	const struct schema *mine = alter->after.schema, *theirs = schema_of(alter, told->table);
@@ -92,9 +114,7 @@ static void reference_check(struct alter *alter, const struct table_reference *t
 	if (!column)
 		return;
 	if (!theirs) {
-		(void)snprintf(text, sizeof text, "there is no table '%s' in store '%s' to refer to",
-			       told->table, alter->after.store);
-		refuse(alter, column->name, "ref", text, "declare it before this one");
+		reference_refuse(alter, column->name, told->table);
 		return;
 	}
 	target = target_of(theirs, told->ref_column);
@@ -115,14 +135,19 @@ static void reference_check(struct alter *alter, const struct table_reference *t
 /* What others refer to stays. */
 static void referrers_check(struct alter *alter)
 {
+	int key = target_of(alter->after.schema, "");
+
 	for (size_t i = 0; alter->before && i < alter->before->n_referrers; i++) {
 		const struct catalog_reference *reference = alter->before->referrers[i];
 		const struct table_column *column =
 			alter->before->schema->columns[reference->parent_column].told;
 		char text[256];
 
+		/* A reference that names no column follows the key, whatever it is called. */
 		if (reference->child == alter->before ||
-		    target_of(alter->after.schema, column->name) >= 0)
+		    target_of(alter->after.schema, column->name) >= 0 ||
+		    (!*reference->told->ref_column && key >= 0 &&
+		     alter->after.schema->columns[key].told->number == column->number))
 			continue;
 		(void)snprintf(
 			text, sizeof text,
@@ -266,6 +291,18 @@ static int version_write(struct alter *alter, struct cell_error *err)
 			      (struct cell_store_bytes){ alter->body, alter->body_len }, err);
 }
 
+int alter_write(struct alter *alter, struct cell_error *err)
+{
+	int r;
+
+	alter->engine->grows = true;
+	engine_alter(alter->engine, alter->after.id);
+	r = indexes_drop(alter, err);
+	if (r == 0)
+		r = version_write(alter, err);
+	return r < 0 ? r : record_write(alter, err);
+}
+
 /* ---- all of it ---------------------------------------------------------------------------- */
 
 static int plan(struct alter *alter, struct cell_error *err)
@@ -273,8 +310,8 @@ static int plan(struct alter *alter, struct cell_error *err)
 	const struct schema *after = alter->after.schema;
 	int r = 0;
 
-	if (migration_plan(&alter->migration, alter->before ? alter->before->schema : NULL, after,
-			   alter->arena) < 0)
+	if (migration_plan(&alter->migration, alter->before ? alter->before->schema : NULL,
+			   after, &alter->lineage, alter->arena) < 0)
 		return no_memory(err, "a change of a table");
 	for (size_t i = 0; i < after->told->n_references; i++)
 		reference_check(alter, &after->told->references[i]);
@@ -306,23 +343,13 @@ static int judge(struct alter *alter, struct cell_error *err)
 
 static int carry_out(struct alter *alter, struct cell_error *err)
 {
-	struct engine *engine = alter->engine;
 	int r = alter_rows(alter, err);
 
 	if (r == 0)
 		r = judge(alter, err);
 	if (r == 0)
 		r = report_changes(alter, err);
-	if (r < 0 || alter->only_check)
-		return r;
-	engine->grows = true;
-	engine_alter(engine, alter->after.id);
-	r = indexes_drop(alter, err);
-	if (r == 0)
-		r = version_write(alter, err);
-	if (r == 0)
-		r = record_write(alter, err);
-	return r;
+	return r < 0 || alter->only_check ? r : alter_write(alter, err);
 }
 
 /* The table as it will be, but for its indexes. */
@@ -346,70 +373,106 @@ static int after_make(struct alter *alter, struct cell_error *err)
 	return 0;
 }
 
-/* Whether a step is about which rows there may be, and what they get. */
-static bool is_rule(const struct migration *migration, const struct migration_step *step)
-{
-	switch (step->kind) {
-	case MIGRATION_SET_NULLABLE:
-	case MIGRATION_SET_REQUIRED:
-	case MIGRATION_SET_FALLBACK:
-	case MIGRATION_SET_COMPUTED:
-	case MIGRATION_SET_ENCRYPTED:
-	case MIGRATION_SET_VALUES:
-	case MIGRATION_ADD_CHECK:
-	case MIGRATION_DROP_CHECK:
-	case MIGRATION_ADD_REFERENCE:
-	case MIGRATION_DROP_REFERENCE: return true;
-	case MIGRATION_ADD_INDEX: return migration->after->keys[step->after].is_unique;
-	case MIGRATION_DROP_INDEX: return migration->before->keys[step->before].is_unique;
-	default: return false;
-	}
-}
-
-/*
- * Whether the declaration has other rules than the table. Columns and indexes that others
- * have given it since may stay as they are: their programs are somewhere.
- */
-static int says_otherwise(struct alter *alter, bool *ret, struct cell_error *err)
+/* A declaration that the table has had before is being compiled. */
+static int go_back(struct alter *alter, bool *ret_is_change, struct cell_error *err)
 {
 	struct migration migration;
 
 	if (migration_plan(&migration, alter->before->schema, alter->after.schema,
-			   alter->arena) < 0)
+			   &alter->lineage, alter->arena) < 0 ||
+	    migration_go_back(&migration, alter->former != NULL, alter->arena, ret_is_change,
+			      &alter->older) < 0)
 		return no_memory(err, "a change of a table");
-	*ret = false;
-	for (size_t i = 0; i < migration.n_steps; i++)
-		*ret = *ret || is_rule(&migration, &migration.steps[i]);
+	if (alter->older.schema) {
+		alter->after.schema = alter->older.schema;
+		alter->body = alter->older.body;
+		alter->body_len = alter->older.len;
+	}
 	return 0;
 }
 
-/*
- * A declaration that the table has had before: an older program's, unless it is being compiled.
- * Who takes a change back in the source means it, and it is judged as any other.
- */
-static int coexist(struct alter *alter, bool *ret_is_change, struct cell_error *err)
+/* An older program starts: the table stays as it is. */
+static int coexist(struct alter *alter, struct cell_error *err)
 {
 	const char *member;
 	int r = migration_coexists(alter->after.schema, alter->before->schema, &member, err);
 
-	if (r == 0 && alter->is_compiling)
-		return says_otherwise(alter, ret_is_change, err);
-	*ret_is_change = r < 0 && alter->is_compiling;
-	if (r < 0 && !alter->is_compiling)
+	if (r < 0)
 		refuse(alter, member, "table", err->text, "");
-	return *ret_is_change ? 0 : r;
+	return r;
+}
+
+bool alter_is_together(const struct alter *alter, const char *name)
+{
+	for (size_t i = 0; alter->together && i < alter->together->n_declared; i++)
+		if (rename_is_declared(&alter->together->declared[i], alter->after.store,
+				       name, alter->arena))
+			return true;
+	return false;
+}
+
+/* The table of the former name must be free to become this one. */
+static int former_check(struct alter *alter, bool is_known, struct cell_error *err)
+{
+	const struct table_table *told = alter->after.schema->told;
+	const struct catalog_table *former =
+		catalog_by_name(alter->engine->view.catalog, told->shared, told->store,
+				told->renamed_from);
+	char note[384] = RENAME_STILL_NOTE;
+
+	if (*told->renamed_from && alter_is_together(alter, told->renamed_from)) {
+		(void)cell_fail(err, CELL_FAILED_PRECONDITION, RENAME_STILL_TEXT,
+				told->renamed_from);
+	} else if (former && former != alter->before && !is_known) {
+		(void)cell_fail(err, CELL_FAILED_PRECONDITION,
+				"table '%s' cannot become '%s', which exists already",
+				former->name, told->name);
+		(void)snprintf(note, sizeof note,
+			       "to keep the rows of '%s', drop the other: cell db drop %s/%s",
+			       former->name, told->store, told->name);
+	} else {
+		return 0;
+	}
+	refuse(alter, "", "renamed", err->text, note);
+	return CELL_FAILED_PRECONDITION;
+}
+
+/* Give the table that the declaration means its name, and read its lineage. */
+static int before_prepare(struct alter *alter, struct cell_error *err)
+{
+	int r = 0;
+
+	if (strcmp(alter->before->name, alter->after.name) != 0) {
+		alter->former = cell_arena_strdup(alter->arena, alter->before->name);
+		r = alter->former ? alter_rename(alter, err)
+				  : no_memory(err, "a change of a table");
+	}
+	return r < 0 ? r
+		     : catalog_lineage(alter->before, &alter->engine->txn, alter->arena,
+				       &alter->lineage, err);
 }
 
 static int alter_with(struct alter *alter, struct cell_error *err)
 {
-	const struct catalog_version *version =
-		alter->before ? catalog_by_digest(alter->engine->view.catalog, alter->before->id,
-						  alter->after.schema->digest)
-			      : NULL;
-	bool is_change = !version;
-	int r = version ? coexist(alter, &is_change, err) : 0;
+	const uint8_t *digest = alter->after.schema->digest;
+	bool is_known, is_change = true;
+	int r;
 
-	if (!is_change)
+	if (!alter->before)
+		alter->before = alter_former(alter);
+	is_known = alter->before &&
+		   catalog_by_digest(alter->engine->view.catalog, alter->before->id, digest);
+	r = former_check(alter, is_known, err);
+	if (r < 0 ||
+	    (is_known && !memcmp(digest, alter->before->schema->digest, LAYOUT_DIGEST)))
+		return r;
+	if (is_known && !alter->is_compiling)
+		return coexist(alter, err);
+	if (alter->before)
+		r = before_prepare(alter, err);
+	if (r == 0 && is_known)
+		r = go_back(alter, &is_change, err);
+	if (r < 0 || !is_change)
 		return r;
 	r = after_make(alter, err);
 	if (r == 0)
@@ -418,11 +481,16 @@ static int alter_with(struct alter *alter, struct cell_error *err)
 }
 
 int alter_table(struct engine *engine, const struct catalog_peer *peer, const uint8_t *body,
-		size_t len, bool only_check, struct alter_report *report, struct cell_arena *arena,
-		struct cell_error *err)
+		size_t len, const struct macro_provision_request *together, bool only_check,
+		struct alter_report *report, struct cell_arena *arena, struct cell_error *err)
 {
-	struct alter alter = { .engine = engine, .arena = arena, .report = report, .body = body,
-			       .body_len = len, .only_check = only_check,
+	struct alter alter = { .engine = engine,
+			       .arena = arena,
+			       .report = report,
+			       .body = body,
+			       .body_len = len,
+			       .together = together,
+			       .only_check = only_check,
 			       .is_compiling = strcmp(peer->cell, ALTER_COORDINATOR) == 0 };
 	struct schema *schema;
 	int r = schema_new(&schema, body, len, err);
@@ -446,6 +514,7 @@ int alter_table(struct engine *engine, const struct catalog_peer *peer, const ui
 	if (r < 0 && !report->refusals)
 		refuse(&alter, "", "table", err->text, "");
 	schema_free(alter.stored);
+	schema_free(alter.older.schema);
 	if (alter.after.schema)
 		schema_free(schema);
 	return r;

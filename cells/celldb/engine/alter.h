@@ -30,10 +30,12 @@ int alter_may(const struct engine *engine, const struct catalog_table *table,
 #define ALTER_COORDINATOR "macro"
 
 /*
- * Make BODY, an encoded table.v1.Table, the table that it declares. *report lives in ARENA, and
- * is filled whatever is returned: 0 if it is so now (or, with ONLY_CHECK, would be), else a
- * status; only after 0 without ONLY_CHECK has the transaction to be ended, else aborted.
+ * Make BODY, an encoded table.v1.Table, the table that it declares. *report lives in ARENA,
+ * and is filled whatever is returned: 0 if it is so now (or, with ONLY_CHECK, would be), else
+ * a status; only after 0 without ONLY_CHECK has the transaction to be ended, else aborted.
+ * TOGETHER is all that is declared with it, or NULL.
  */
 int alter_table(struct engine *engine, const struct catalog_peer *peer, const uint8_t *body,
-		size_t len, bool only_check, struct alter_report *report, struct cell_arena *arena,
+		size_t len, const struct macro_provision_request *together, bool only_check,
+		struct alter_report *report, struct cell_arena *arena,
 		struct cell_error *err);

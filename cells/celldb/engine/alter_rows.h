@@ -13,7 +13,11 @@ struct alter {
 	struct alter_report *report;
 	const uint8_t *body;
 	size_t body_len;
+	const struct macro_provision_request *together; /* may be NULL */
 	bool only_check, is_compiling;
+	const char *former;     /* the name that the table had until now; or NULL */
+	struct lineage lineage; /* of BEFORE */
+	struct derived older;   /* what takes the declaration's place, if any; owned */
 	const struct catalog_table *before; /* NULL: there is none */
 	struct catalog_table after;
 	struct schema *stored;              /* after.stored, if it is another; owned */
@@ -22,6 +26,11 @@ struct alter {
 	bool has_new;
 	struct cell_error row_error;        /* the first row that cannot be what it should; code 0: none */
 };
+
+/* alter.c: whether the table NAME of the same store is declared together with this one. */
+bool alter_is_together(const struct alter *alter, const char *name);
+/* alter.c: store the declaration and the record of alter->after. */
+int alter_write(struct alter *alter, struct cell_error *err);
 
 /*
  * One walk over all rows, or none if no step needs it: the steps' counts, rows rewritten,

@@ -25,8 +25,8 @@ static int alter_all(struct engine *engine, struct job *job, bool only_check)
 		r = engine_look(engine, &job->err);
 		if (r == 0)
 			r = alter_table(engine, &job->peer, declared->body, declared->n_body,
-					only_check && i + 1 == in->n_declared, &reports[i],
-					&job->arena, &job->err);
+					in, only_check && i + 1 == in->n_declared,
+					&reports[i], &job->arena, &job->err);
 	}
 	return r;
 }
@@ -144,6 +144,27 @@ int celldb_live(struct cell_call *call, void *self, const char *store, const cha
 		table = catalog_by_name(view->catalog, true, store, name);
 	*ret = NULL;
 	return table ? tools_copy(call, table, ret) : 0;
+}
+
+int celldb_past(struct cell_call *call, void *self, const char *store, const char *name,
+		struct lineage *ret)
+{
+	struct celldb *db = self;
+	const struct catalog_table *table;
+	const struct view *view;
+	int r = reader_view(db->reader, &view, cell_error_slot(call));
+
+	if (r < 0)
+		return r;
+	table = catalog_next_named(view->catalog, store, name, NULL);
+	if (!table)
+		table = catalog_renamed_from(view->catalog, false, store, name);
+	if (!table)
+		table = catalog_renamed_from(view->catalog, true, store, name);
+	*ret = (struct lineage){ 0 };
+	return table ? catalog_lineage(table, view->txn, cell_arena(call), ret,
+				       cell_error_slot(call))
+		     : 0;
 }
 
 static int by_id(const void *a, const void *b)

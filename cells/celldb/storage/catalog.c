@@ -34,6 +34,7 @@ static int sorted_reserve(struct catalog *catalog)
 static int entry_add(struct catalog *catalog, struct catalog_entry *entry)
 {
 	const struct catalog_table *table = &entry->table;
+	const char *former = table->schema->told->renamed_from;
 	int r = sorted_reserve(catalog);
 
 	if (r == 0)
@@ -47,6 +48,9 @@ static int entry_add(struct catalog *catalog, struct catalog_entry *entry)
 		     catalog_path_hash(table->store, table->name));
 	if (r == 0)
 		r = hash_add(&catalog->by_name, &entry->by_name, hash_text(0, table->name));
+	if (r == 0 && *former)
+		r = hash_add(&catalog->by_former, &entry->by_former,
+			     catalog_path_hash(table->store, former));
 	for (struct catalog_declared *at = entry->declared; r == 0 && at; at = at->next)
 		r = hash_add(&catalog->by_version, &at->by_version, at->version.version);
 	return r;
@@ -65,6 +69,8 @@ static void entry_remove(struct catalog *catalog, struct catalog_entry *entry)
 	hash_remove(&catalog->by_id, &entry->by_id);
 	hash_remove(&catalog->by_path, &entry->by_path);
 	hash_remove(&catalog->by_name, &entry->by_name);
+	if (*entry->schema->told->renamed_from)
+		hash_remove(&catalog->by_former, &entry->by_former);
 	for (struct catalog_declared *at = entry->declared; at; at = at->next)
 		hash_remove(&catalog->by_version, &at->by_version);
 	entry_retire(catalog, entry);
@@ -94,6 +100,7 @@ static void clear(struct catalog *catalog)
 	hash_deinit(&catalog->by_id);
 	hash_deinit(&catalog->by_path);
 	hash_deinit(&catalog->by_name);
+	hash_deinit(&catalog->by_former);
 	hash_deinit(&catalog->by_version);
 	catalog->has_unresolved = false;
 	catalog->generation = 0;

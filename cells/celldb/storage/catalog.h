@@ -63,6 +63,7 @@ struct catalog_version {
 	bool is_known;               /* the rest has been looked at */
 	int status;                  /* why it may not be used any more; 0 = it may */
 	const char *why;
+	const char *name;            /* that it gives the table */
 	const uint16_t *indexes;     /* its index N is the table's; UINT16_MAX = there is none now */
 	size_t n_indexes;
 	const bool *knows;           /* for each column of the table; NULL = all */
@@ -119,6 +120,17 @@ struct catalog_table *catalog_by_id(const struct catalog *catalog, uint32_t id);
 /* NULL if there is none. */
 struct catalog_table *catalog_by_name(const struct catalog *catalog, bool is_shared,
 				      const char *store, const char *name);
+/* The table whose declaration says that it is renamed from NAME, or NULL. */
+const struct catalog_table *catalog_renamed_from(const struct catalog *catalog,
+						 bool is_shared, const char *store,
+						 const char *name);
+/* The table that has had the declaration SCHEMA, or else is renamed from its name; or NULL.
+ */
+const struct catalog_table *catalog_by_former(const struct catalog *catalog,
+					      const struct schema *schema);
+/* The declarations of TABLE, in ARENA. Returns 0, -ENOMEM or CELL_DATA_LOSS. */
+int catalog_lineage(const struct catalog_table *table, struct cell_store_txn *txn,
+		    struct cell_arena *arena, struct lineage *ret, struct cell_error *err);
 /*
  * The tables called NAME in STORE ("" = in any), in no order: the one that follows AFTER, or the
  * first if AFTER is NULL. NULL at the end.

@@ -65,7 +65,8 @@ static int version_read(struct catalog_version *version, struct cell_store_txn *
 		version->status = migration_coexists(then, now, &member, &trouble);
 	}
 	version->why = cell_arena_strdup(&now->arena, trouble.text);
-	if (!version->why)
+	version->name = cell_arena_strdup(&now->arena, (then ? then : now)->told->name);
+	if (!version->why || !version->name)
 		return no_memory(err, "the catalog");
 	r = version_maps(version, then ? then : now, &now->arena, err);
 	version->is_known = r == 0;
@@ -77,11 +78,23 @@ bool catalog_may_use(const struct catalog_peer *peer, const char *store, bool is
 	return is_shared || peer->is_owner || strcmp(peer->cell, store) == 0;
 }
 
-static struct catalog_version *version_find(const struct catalog *catalog, uint64_t version)
+static struct catalog_version *version_of(const struct hash_link *link)
 {
-	struct hash_link *link = hash_first(&catalog->by_version, version);
-
 	return link ? &cell_container_of(link, struct catalog_declared, by_version)->version : NULL;
+}
+
+/* Two tables have one version if the second took the first one's former name. NAME decides.
+ */
+static struct catalog_version *version_find(const struct catalog *catalog, uint64_t version,
+					    const char *name)
+{
+	const struct hash_link *first = hash_first(&catalog->by_version, version);
+
+	if (first && hash_next(first))
+		for (const struct hash_link *link = first; link; link = hash_next(link))
+			if (strcmp(version_of(link)->table->name, name) == 0)
+				return version_of(link);
+	return version_of(first);
 }
 
 /* For tools: the table as it is. */
@@ -99,7 +112,7 @@ static int now_find(struct catalog *catalog, const struct table_table_ref *ref,
 	if (!table)
 		return cell_fail(err, CELL_NOT_FOUND, "no table '%s' in store '%s'", ref->name,
 				 ref->store);
-	*ret = version_find(catalog, table->schema->version);
+	*ret = version_find(catalog, table->schema->version, table->name);
 	if (!*ret)
 		return cell_fail(err, CELL_DATA_LOSS, "table '%s' has lost its declaration",
 				 table->name);
@@ -110,15 +123,17 @@ int catalog_find(struct catalog *catalog, struct cell_store_txn *txn,
 		 const struct table_table_ref *ref, const struct catalog_peer *peer,
 		 const struct catalog_version **ret, struct cell_error *err)
 {
-	struct catalog_version *version = version_find(catalog, ref->version);
+	struct catalog_version *version = version_find(catalog, ref->version, ref->name);
 	int r = 0;
 
 	if (ref->version == 0)
 		r = now_find(catalog, ref, peer, &version, err);
+	if (r == 0 && version && !version->is_known)
+		r = version_read(version, txn, err);
 	if (r < 0)
 		return r;
 	/* Keep the last three words: table.proto promises them. */
-	if (!version || strcmp(version->table->name, ref->name) != 0 ||
+	if (!version || strcmp(version->name, ref->name) != 0 ||
 	    strcmp(version->table->store, ref->store) != 0)
 		return cell_fail(err, CELL_FAILED_PRECONDITION,
 				 "table '%s' of store '%s' differs from the program's "
@@ -128,9 +143,7 @@ int catalog_find(struct catalog *catalog, struct cell_store_txn *txn,
 		return cell_fail(err, CELL_PERMISSION_DENIED,
 				 "table '%s' belongs to store '%s', and '%s' may not use it",
 				 ref->name, ref->store, peer->cell);
-	if (!version->is_known)
-		r = version_read(version, txn, err);
-	if (r == 0 && version->status)
+	if (version->status)
 		r = cell_fail(err, version->status, "table '%s': %s", version->table->name,
 			      version->why);
 	if (r == 0)
@@ -163,6 +176,36 @@ struct catalog_table *catalog_by_name(const struct catalog *catalog, bool is_sha
 	return NULL;
 }
 
+const struct catalog_table *catalog_renamed_from(const struct catalog *catalog,
+						 bool is_shared, const char *store,
+						 const char *name)
+{
+	struct hash_link *link =
+		hash_first(&catalog->by_former, catalog_path_hash(store, name));
+
+	for (; link; link = hash_next(link)) {
+		const struct catalog_table *table =
+			&cell_container_of(link, struct catalog_entry, by_former)->table;
+
+		if (table->is_shared == is_shared && strcmp(table->store, store) == 0 &&
+		    strcmp(table->schema->told->renamed_from, name) == 0)
+			return table;
+	}
+	return NULL;
+}
+
+const struct catalog_table *catalog_by_former(const struct catalog *catalog,
+					      const struct schema *schema)
+{
+	const struct table_table *told = schema->told;
+	const struct catalog_version *version =
+		version_find(catalog, schema->version, told->name);
+
+	if (version && memcmp(version->digest, schema->digest, LAYOUT_DIGEST) == 0)
+		return version->table;
+	return catalog_renamed_from(catalog, told->shared, told->store, told->name);
+}
+
 const struct catalog_table *catalog_next_named(const struct catalog *catalog, const char *store,
 					       const char *name, const struct catalog_table *after)
 {
@@ -191,10 +234,13 @@ const struct catalog_table *catalog_next_named(const struct catalog *catalog, co
 const struct catalog_version *catalog_by_digest(const struct catalog *catalog, uint32_t table,
 						const uint8_t digest[static LAYOUT_DIGEST])
 {
-	const struct catalog_version *version = version_find(catalog, cell_load_u64(digest));
+	struct hash_link *link = hash_first(&catalog->by_version, cell_load_u64(digest));
 
-	return version && version->table->id == table &&
-	       memcmp(version->digest, digest, LAYOUT_DIGEST) == 0 ? version : NULL;
+	for (; link; link = hash_next(link))
+		if (version_of(link)->table->id == table &&
+		    memcmp(version_of(link)->digest, digest, LAYOUT_DIGEST) == 0)
+			break;
+	return version_of(link);
 }
 
 static int by_store_and_name(const void *a, const void *b)

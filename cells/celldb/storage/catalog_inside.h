@@ -25,6 +25,7 @@ struct catalog_entry {
 	struct catalog_state *state; /* NULL until it is asked for */
 	size_t referrers_max;
 	struct hash_link by_id, by_path, by_name;
+	struct hash_link by_former; /* only if it is renamed */
 	struct list in_retired;
 };
 
@@ -33,6 +34,7 @@ struct catalog {
 	struct hash by_id;
 	struct hash by_path; /* store and name */
 	struct hash by_name;
+	struct hash by_former; /* store and `renamed_from` */
 	struct hash by_version;
 	struct catalog_table **sorted; /* has room for all tables */
 	size_t sorted_max;

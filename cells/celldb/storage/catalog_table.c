@@ -11,22 +11,51 @@
 /* ---- declarations -------------------------------------------------------------------------
  */
 
-int catalog_declaration(struct schema **ret, struct cell_store_txn *txn, uint32_t table,
-			const uint8_t digest[static LAYOUT_DIGEST], struct cell_error *err)
+static int body_get(struct cell_store_bytes *ret, struct cell_store_txn *txn, uint32_t table,
+		    const uint8_t digest[static LAYOUT_DIGEST], struct cell_error *err)
 {
-	struct cell_store_bytes body;
 	struct layout_key key;
 	int r;
 
 	layout_version(&key, table, digest);
-	r = cell_store_get(txn, layout_bytes(&key), &body, err);
+	r = cell_store_get(txn, layout_bytes(&key), ret, err);
 	if (r == CELL_STORE_ABSENT)
 		return cell_fail(err, CELL_DATA_LOSS, "table %u has lost its declaration",
 				 table);
+	return r;
+}
+
+int catalog_declaration(struct schema **ret, struct cell_store_txn *txn, uint32_t table,
+			const uint8_t digest[static LAYOUT_DIGEST], struct cell_error *err)
+{
+	struct cell_store_bytes body;
+	int r = body_get(&body, txn, table, digest, err);
+
 	if (r < 0)
 		return r;
 	r = schema_new(ret, body.at, body.len, err);
 	return r < 0 ? cell_wrap(err, r, "declaration of table %u", table) : 0;
+}
+
+int catalog_lineage(const struct catalog_table *table, struct cell_store_txn *txn,
+		    struct cell_arena *arena, struct lineage *ret, struct cell_error *err)
+{
+	struct table_table *all = cell_arena_calloc(arena, table->n_versions, sizeof *all);
+	const struct catalog_declared *at = catalog_entry_of(table)->declared;
+	int r = all ? 0 : no_memory(err, "the declarations of '%s'", table->name);
+
+	for (size_t n = 1; r == 0 && at; at = at->next) {
+		bool is_now = memcmp(at->digest, table->schema->digest, LAYOUT_DIGEST) == 0;
+		struct cell_store_bytes body;
+
+		r = body_get(&body, txn, table->id, at->digest, err);
+		if (r == 0)
+			r = table_table_type.decode(&all[is_now ? 0 : n++], body.at, body.len,
+						    0, arena, err);
+	}
+	if (r == 0)
+		*ret = (struct lineage){ all, table->n_versions };
+	return r;
 }
 
 int catalog_stored_schema(struct schema **ret, const struct schema *schema,

@@ -4,7 +4,9 @@
  */
 #include "../sql/ddl.h"
 #include "labels.h"
+#include "rename.h"
 #include "../macros.h"
+
 
 #include <cell/cell.h>
 #include <cell/internal/table/migrate.h>
@@ -58,8 +60,8 @@ uint64_t planned_generation(const struct planned *planned)
 	return planned->generation;
 }
 
-/* An older declaration of the same table; or the oldest of all, when there are too many. */
-static void forget(struct planned *planned, const char *store, const char *name)
+/* Or the oldest of all, when there are too many. */
+void planned_forget(struct planned *planned, const char *store, const char *name)
 {
 	for (struct planned_table **at = &planned->tables; *at; at = &(*at)->next) {
 		struct planned_table *table = *at;
@@ -94,7 +96,7 @@ void planned_declare(struct cell_macro_work *work, const char *store, const char
 	}
 	memcpy(table->body, body, len);
 	table->is_shared = told.shared;
-	forget(planned, store, name);
+	planned_forget(planned, store, name);
 	table->next = planned->tables;
 	planned->tables = table;
 	planned->n++;
@@ -130,11 +132,17 @@ static int try_change(struct cell_call *call, struct pg_session *session, const 
 		      const struct schema *after, const struct ddl_place *place)
 {
 	struct migration migration;
-	int r = migration_plan(&migration, before, after, cell_arena(call));
+	struct lineage lineage;
+	int r = rename_lineage(call, session, before->told->store, place->name, &lineage);
 
+	r = r ? r : migration_plan(&migration, before, after, &lineage, cell_arena(call));
 	for (size_t i = 0; !r && i < migration.n_steps; i++) {
 		struct ddl ddl;
 
+		/* No statement's types depend on it, and a table that is to be renamed is
+		 * empty here. */
+		if (migration.steps[i].kind == MIGRATION_ADD_REFERENCE)
+			continue;
 		r = ddl_step(&migration, &migration.steps[i], place, cell_arena(call), &ddl)
 			    ? try_texts(call, session, ddl.texts, ddl.n)
 			    : -ENOMEM;

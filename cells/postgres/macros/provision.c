@@ -1,9 +1,11 @@
 /*
- * Provisioning: a declaration becomes a table, or changes one, or is found to fit one that was
- * there before us. One transaction, under a lock that one at a time has.
+ * Provisioning: a declaration becomes a table, or changes one, or is found to fit one that
+ * was there before us. All that is declared at once is one transaction, under a lock that one
+ * at a time has.
  */
 #include "../sql/ddl.h"
 #include "labels.h"
+#include "rename.h"
 #include "../macros.h"
 #include "../postgres.h"
 #include "../sql/retype.h"
@@ -21,10 +23,42 @@ struct provisioning {
 	struct pg_session *session;
 	struct schema *after;
 	struct schema *before; /* NULL = there is none in the catalog */
+	struct lineage lineage; /* of BEFORE */
+	const char *former;     /* the name that the table had until now; or NULL */
+	const uint8_t *body;    /* of AFTER */
+	size_t body_len;
 	struct ddl_place place;
 	bool is_adopted;
 	bool refused;
+	struct change {
+		const char *text;
+		struct change *next;
+	} * changes; /* told once the transaction has succeeded */
 };
+
+/* TEXT is NULL without memory. */
+static int changed(struct provisioning *p, const char *text)
+{
+	struct change **last = &p->changes;
+
+	while (*last)
+		last = &(*last)->next;
+	*last = text ? cell_arena_calloc(cell_arena(p->call), 1, sizeof **last) : NULL;
+	if (!*last)
+		return -ENOMEM;
+	(*last)->text = text;
+	return 0;
+}
+
+static void place_set(struct provisioning *p)
+{
+	const struct table_table *told = p->after->told;
+
+	p->place = (struct ddl_place){
+		.schema = *told->schema ? told->schema : SQL_SCHEMA_DEFAULT,
+		.name = told->name,
+	};
+}
 
 /* The error that is in the call, at the declaration. */
 static int refuse(struct provisioning *p, int code)
@@ -239,7 +273,8 @@ static int adopt(struct provisioning *p, const struct fact *facts, size_t n_fact
 	if (p->refused)
 		return CELL_FAILED_PRECONDITION;
 	p->is_adopted = true;
-	return cell_provision_changed(p->work, "adopted table %s.%s", p->place.schema, p->place.name);
+	return changed(p, cell_macro_printf(p->work, "adopted table %s.%s", p->place.schema,
+					    p->place.name));
 }
 
 /* ---- a new table ------------------------------------------------------------------------------------ */
@@ -257,7 +292,8 @@ static int create(struct provisioning *p)
 		r = run_text(p, texts[i]);
 	if (r)
 		return refuse(p, r);
-	return cell_provision_changed(p->work, "created table %s.%s", p->place.schema, p->place.name);
+	return changed(p, cell_macro_printf(p->work, "created table %s.%s", p->place.schema,
+					    p->place.name));
 }
 
 /*
@@ -390,13 +426,14 @@ static int take_step(struct provisioning *p, const struct migration *migration,
 		(void)cell_wrap(cell_error_slot(p->call), r, "%s", said ? said : "a change");
 		return refuse(p, r);
 	}
-	return said ? cell_provision_changed(p->work, "%s", said) : 0;
+	return changed(p, said);
 }
 
 static int change(struct provisioning *p)
 {
 	struct migration migration;
-	int r = migration_plan(&migration, p->before, p->after, cell_arena(p->call));
+	int r = migration_plan(&migration, p->before, p->after, &p->lineage,
+			       cell_arena(p->call));
 
 	if (r)
 		return r;
@@ -419,7 +456,7 @@ static int remember(struct provisioning *p)
 		pg_text_value(told->name),
 		{ .bytes = &version, .len = 8, .oid = INT8_OID },
 		{ .bytes = p->after->digest, .len = 32, .oid = BYTEA_OID },
-		{ .bytes = p->declared->body, .len = p->declared->n_body, .oid = BYTEA_OID },
+		{ .bytes = p->body, .len = p->body_len, .oid = BYTEA_OID },
 	};
 	const struct pg_value of_table[] = {
 		pg_text_value(told->store),
@@ -444,12 +481,12 @@ static int remember(struct provisioning *p)
 	return r ? refuse(p, r) : 0;
 }
 
-/* Whether this very version has been provisioned before. */
-static int is_known(struct provisioning *p, bool *ret)
+/* Whether the table NAME has had this very version. */
+static int is_known(struct provisioning *p, const char *name, bool *ret)
 {
 	const struct pg_value values[] = {
 		pg_text_value(p->after->told->store),
-		pg_text_value(p->after->told->name),
+		pg_text_value(name),
 		{ .bytes = p->after->digest, .len = 32, .oid = BYTEA_OID },
 	};
 	const struct pg_result *result;
@@ -461,11 +498,11 @@ static int is_known(struct provisioning *p, bool *ret)
 	return r;
 }
 
-static int load_before(struct provisioning *p)
+/* The table NAME, if there is one, is the one that is changed. */
+static int before_take(struct provisioning *p, const char *name)
 {
-	const struct table_table *told = p->after->told;
 	struct catalog_now now;
-	int r = catalog_now(p->call, p->session, told->store, told->name, &now);
+	int r = catalog_now(p->call, p->session, p->after->told->store, name, &now);
 
 	if (r == CELL_NOT_FOUND)
 		return 0;
@@ -477,24 +514,111 @@ static int load_before(struct provisioning *p)
 			"the table is in schema %s: a build does not move it to %s",
 			now.schema, p->place.schema);
 	p->is_adopted = now.is_adopted;
+	schema_free(cell_steal(&p->before));
 	return schema_new(&p->before, now.body, now.body_len, cell_error_slot(p->call));
 }
 
-/*
- * A declaration that the table has had before: an older program's, unless it is being compiled.
- * Who takes a change back in the source means it, and it is judged as any other.
- */
-static int coexist(struct provisioning *p, bool *ret_is_change)
+/* Whether the table NAME is declared together with this one. */
+static bool is_together(const struct provisioning *p, const char *name)
+{
+	size_t n;
+	const struct macro_declared *const *all = cell_provision_together(p->work, &n);
+
+	for (size_t i = 0; i < n; i++)
+		if (rename_is_declared(all[i], p->after->told->store, name,
+				       cell_arena(p->call)))
+			return true;
+	return false;
+}
+
+/* The table of the declaration's name, of its former one, or of one that it got later. */
+static int before_find(struct provisioning *p)
+{
+	const struct table_table *told = p->after->told;
+	const char *later = NULL;
+	bool known;
+	int r = is_known(p, told->name, &known);
+
+	if (!r && !known && *told->renamed_from)
+		r = before_take(p, told->renamed_from);
+	if (!r && !p->before)
+		r = before_take(p, told->name);
+	if (!r && !p->before)
+		r = rename_find_later(p->call, p->session, p->after, &later);
+	/* A program that declares that table, too, means a new one. */
+	return r || !later || is_together(p, later) ? r : before_take(p, later);
+}
+
+static int refuse_rename(struct provisioning *p, const char *text, const char *note)
+{
+	wrong_at(p, "", "renamed", text);
+	cell_macro_note(p->work, "%s", note ? note : "");
+	return CELL_FAILED_PRECONDITION;
+}
+
+static int before_rename(struct provisioning *p)
+{
+	const char *from = cell_macro_printf(p->work, "%s", p->before->told->name);
+	const char *schema = p->place.schema, *to = p->place.name;
+	struct derived renamed = { 0 };
+	struct fact *facts;
+	size_t n = 0;
+	int r = from ? catalog_facts(p->call, p->session, schema, to, &facts, &n) : -ENOMEM;
+
+	if (!r && n)
+		return refuse_rename(
+			p,
+			cell_macro_printf(
+				p->work,
+				"table '%s' cannot become '%s', which exists already", from,
+				to),
+			cell_macro_printf(
+				p->work,
+				"to keep the rows of '%s', drop the other: DROP TABLE %s",
+				from, sql_relation(schema, to, cell_arena(p->call))));
+	r = r ? r
+	      : rename_table(p->call, p->postgres, p->session, p->before, &p->place,
+			     &renamed);
+	schema_free(p->before);
+	p->before = renamed.schema;
+	p->former = from;
+	if (r)
+		return refuse(p, r);
+	return changed(p, cell_macro_printf(p->work, "renamed table %s to %s", from, to));
+}
+
+/* An older program starts: the table stays as it is. */
+static int coexist(struct provisioning *p)
 {
 	const char *member;
 	int r = migration_coexists(p->after, p->before, &member, cell_error_slot(p->call));
 
-	*ret_is_change = r && is_compiling(p);
-	if (!r || *ret_is_change)
+	if (!r)
 		return 0;
 	p->refused = true;
 	return cell_provision_refuse_member(p->work, p->declared, r, member, "table", "%s",
 					    cell_error(p->call)->text);
+}
+
+/* A declaration that the table has had before is being compiled. */
+static int go_back(struct provisioning *p, bool *ret_is_change)
+{
+	struct cell_arena *arena = cell_arena(p->call);
+	struct migration migration;
+	struct derived older;
+	int r = migration_plan(&migration, p->before, p->after, &p->lineage, arena);
+
+	r = r ? r
+	      : migration_go_back(&migration, p->former != NULL, arena, ret_is_change,
+				  &older);
+	if (r || !older.schema)
+		return r;
+	schema_free(p->after);
+	p->after = older.schema;
+	p->body = older.body;
+	p->body_len = older.len;
+	place_set(p);
+	return 0;
 }
 
 /* Under the lock, so that no two make one type of two enums. */
@@ -523,77 +647,133 @@ static int check_labels(struct provisioning *p)
 	return p->refused ? CELL_FAILED_PRECONDITION : 0;
 }
 
-static int transact(struct provisioning *p)
+/* Give the table that the declaration means its name, and read its lineage. */
+static int before_prepare(struct provisioning *p)
 {
+	int r = strcmp(p->before->told->name, p->place.name) != 0 ? before_rename(p) : 0;
+
+	if (r)
+		return r;
+	r = rename_lineage(p->call, p->session, p->after->told->store, p->place.name,
+			   &p->lineage);
+	return r ? refuse(p, r) : 0;
+}
+
+static int provision_one(struct provisioning *p)
+{
+	const char *from = p->after->told->renamed_from;
 	bool known = false, is_change = true;
 	int r;
 
-	pg_add(p->session, "BEGIN", NULL, 0);
-	pg_add(p->session, "SELECT pg_advisory_xact_lock(1667591276)", NULL, 0);
-	r = pg_run(p->call, p->session, NULL);
+	if (*from && is_together(p, from))
+		return refuse_rename(p, cell_macro_printf(p->work, RENAME_STILL_TEXT, from),
+				     RENAME_STILL_NOTE);
+	r = before_find(p);
+	if (!r && p->before)
+		r = is_known(p, p->before->told->name, &known);
 	if (r)
 		return refuse(p, r);
-	r = check_labels(p);
-	if (r)
-		return r;
-	r = load_before(p);
-	r = r ? r : is_known(p, &known);
-	if (r)
-		return refuse(p, r);
-	if (known && p->before)
-		r = coexist(p, &is_change);
-	if (!is_change)
+	if (known && !is_compiling(p))
+		return coexist(p);
+	r = p->before ? before_prepare(p) : 0;
+	r = r ? r : check_labels(p);
+	if (!r && known)
+		r = go_back(p, &is_change);
+	if (r || !is_change)
 		return r;
 	r = p->before ? change(p) : begin_table(p);
 	r = r || p->refused ? r : remember(p);
 	return !r && p->refused ? CELL_FAILED_PRECONDITION : r;
 }
 
-static int provision_in(struct provisioning *p, bool only_check)
-{
-	int r = pg_take(p->call, p->postgres->pg, false, &p->session);
+/* ---- all that is declared at once
+ * --------------------------------------------------------------------- */
 
-	p->place = (struct ddl_place){
-		.schema =
-			*p->after->told->schema ? p->after->told->schema : SQL_SCHEMA_DEFAULT,
-		.name = p->after->told->name,
-	};
-	r = r ? r : catalog_make(p->call, p->postgres, p->session);
-	if (!r && !only_check)
-		r = labels_add(p->call, p->session, &p->place, p->after);
+/* Labels are added before the transaction, even if it only checks: see labels.h. */
+static int prepare(struct provisioning *p)
+{
+	int r = schema_new(&p->after, p->body, p->body_len, cell_error_slot(p->call));
+
+	r = r ? r : check_declaration(p);
+	if (!r)
+		place_set(p);
+	r = r ? r : labels_add(p->call, p->session, &p->place, p->after);
+	return r ? refuse(p, r) : 0;
+}
+
+/* Each finds what the ones before it have made, and nothing stays if one is refused. */
+static int transact(struct provisioning *all, size_t n, bool only_check)
+{
+	int r = 0;
+
+	for (size_t i = 0; !r && i < n; i++)
+		r = prepare(&all[i]);
 	if (r)
-		return refuse(p, r);
-	r = transact(p);
-	if (!r && !only_check) {
-		r = pg_do(p->call, p->session, "COMMIT", NULL, 0, NULL);
-		if (r)
-			return refuse(p, r);
-		catalog_forget(p->postgres, p->after->told->store, p->after->told->name);
-		pg_forget_statements(p->postgres->pg);
+		return r;
+	pg_add(all->session, "BEGIN", NULL, 0);
+	pg_add(all->session, "SELECT pg_advisory_xact_lock(1667591276)", NULL, 0);
+	r = pg_run(all->call, all->session, NULL);
+	if (r)
+		return refuse(all, r);
+	for (size_t i = 0; !r && i < n; i++)
+		r = provision_one(&all[i]);
+	if (r || only_check)
+		return r;
+	r = run_text(all, "COMMIT");
+	return r ? refuse(all, r) : 0;
+}
+
+static int conclude(struct provisioning *p, bool only_check)
+{
+	const struct table_table *told = p->after->told;
+	int r = 0;
+
+	for (const struct change *at = p->changes; !r && at; at = at->next)
+		r = cell_provision_changed(p->work, "%s", at->text);
+	if (only_check)
+		return r;
+	if (p->former) {
+		catalog_forget(p->postgres, told->store, p->former);
+		planned_forget(p->postgres->planned, told->store, p->former);
 	}
+	catalog_forget(p->postgres, told->store, told->name);
+	pg_forget_statements(p->postgres->pg);
 	return r;
 }
 
 int postgres_provision(struct cell_macro_work *work, const struct macro_declared *declared,
 		       bool only_check)
 {
-	struct provisioning p = {
-		.work = work,
-		.declared = declared,
-		.call = cell_macro_call(work),
-		.postgres = cell_macro_self(work),
-	};
-	int r = schema_new(&p.after, declared->body, declared->n_body, cell_error_slot(p.call));
+	struct provisioning first = { .work = work,
+				      .declared = declared,
+				      .call = cell_macro_call(work),
+				      .postgres = cell_macro_self(work) };
+	struct provisioning *all;
+	size_t n;
+	const struct macro_declared *const *together = cell_provision_together(work, &n);
+	int r;
 
-	r = r ? r : check_declaration(&p);
-	if (r)
-		r = refuse(&p, r);
-	else
-		r = provision_in(&p, only_check);
+	if (declared != together[0])
+		return 0;
+	all = cell_arena_calloc(cell_arena(first.call), n, sizeof *all);
+	if (!all)
+		return -ENOMEM;
+	r = pg_take(first.call, first.postgres->pg, false, &first.session);
+	r = r ? r : catalog_make(first.call, first.postgres, first.session);
+	for (size_t i = 0; i < n; i++) {
+		all[i] = first;
+		all[i].declared = together[i];
+		all[i].body = together[i]->body;
+		all[i].body_len = together[i]->n_body;
+	}
+	r = r ? refuse(all, r) : transact(all, n, only_check);
 	/* What is open is rolled back there. */
-	pg_give(p.session);
-	schema_free(p.after);
-	schema_free(p.before);
+	pg_give(first.session);
+	for (size_t i = 0; i < n; i++) {
+		r = r ? r : conclude(&all[i], only_check);
+		schema_free(all[i].after);
+		schema_free(all[i].before);
+	}
 	return r;
 }
 

@@ -180,6 +180,102 @@ int reseal_column(struct cell_call *call, struct postgres *postgres, struct pg_s
 	return r;
 }
 
+/* ---- a new name
+ * -------------------------------------------------------------------------------- */
+
+static int change_update(struct resealing *s, const struct pg_result *result, size_t row)
+{
+	struct pg_value *values = cell_arena_calloc(cell_arena(s->call), 3, sizeof *values);
+
+	if (!values)
+		return cell_refuse(s->call, -ENOMEM, "a change");
+	for (size_t i = 0; i < 2; i++) {
+		size_t len = 0;
+		const uint8_t *bytes = pg_cell(result, row, i, &len);
+		int r = bytes ? rows_from_log(s->call, s->postgres, s->from, s->from->name,
+					      bytes, len, &bytes, &len)
+			      : 0;
+
+		/* It was logged before the table had an encrypted column. */
+		if (r == CELL_DATA_LOSS)
+			return 0;
+		if (!r && bytes)
+			r = rows_seal_for_log(s->call, s->postgres, s->to, &bytes, &len);
+		if (r)
+			return r;
+		values[i] = (struct pg_value){ .bytes = bytes, .len = len, .oid = BYTEA_OID };
+	}
+	values[2].oid = 27; /* tid */
+	values[2].bytes = pg_cell(result, row, 2, &values[2].len);
+	pg_add(s->session, "UPDATE cell.changes SET before = $1, after = $2 WHERE ctid = $3",
+	       values, 3);
+	s->n++;
+	return 0;
+}
+
+/* The lines that watchers read. */
+static int changes_reseal(struct resealing *s)
+{
+	const struct pg_value values[] = { pg_text_value(s->to->schema->told->store),
+					   pg_text_value(s->to->name) };
+	struct cell_arena_mark mark = cell_mark(s->call);
+	const struct pg_result *result;
+	size_t n;
+	int r = pg_do(s->call, s->session,
+		      "DECLARE cell_reseal NO SCROLL CURSOR FOR SELECT before, after, ctid "
+		      "FROM cell.changes WHERE store = $1 AND name = $2",
+		      values, 2, NULL);
+
+	do {
+		r = r ? r
+		      : pg_do(s->call, s->session, "FETCH 50 FROM cell_reseal", NULL, 0,
+			      &result);
+		n = r ? 0 : pg_rows(result);
+		s->n = 0;
+		for (size_t i = 0; !r && i < n; i++)
+			r = change_update(s, result, i);
+		if (!r && s->n)
+			r = pg_run(s->call, s->session, NULL);
+		if (!r)
+			cell_rewind(s->call, mark);
+	} while (!r && n);
+	return r ? r : pg_do(s->call, s->session, "CLOSE cell_reseal", NULL, 0, NULL);
+}
+
+static int view_of(struct resealing *s, const char *sql_schema, const struct derived *table,
+		   struct view **ret)
+{
+	const char *name = table->schema->told->name;
+	struct schema *schema;
+	struct fact *facts;
+	size_t n;
+	int r = catalog_facts(s->call, s->session, sql_schema, name, &facts, &n);
+
+	r = r ? r : schema_new(&schema, table->body, table->len, cell_error_slot(s->call));
+	return r ? r
+		 : view_new(ret, schema, schema, sql_schema, name, facts, n,
+			    cell_error_slot(s->call));
+}
+
+int reseal_renamed(struct cell_call *call, struct postgres *postgres,
+		   struct pg_session *session, const char *sql_schema,
+		   const struct derived *table)
+{
+	struct resealing s = { .call = call, .postgres = postgres, .session = session };
+	int r = view_of(&s, sql_schema, table, &s.to);
+
+	if (!r && view_has_encrypted(s.to)) {
+		r = view_of(&s, sql_schema, table, &s.from);
+		if (!r)
+			s.from->name = table->schema->told->renamed_from;
+		r = r ? r : rows_reseal(&s);
+		r = r ? r : changes_reseal(&s);
+	}
+	view_unref(s.from);
+	view_unref(s.to);
+	return r;
+}
+
 /* ---- a new key --------------------------------------------------------------------------------- */
 
 static int table_reseal(struct resealing *s, const char *store, const char *name)

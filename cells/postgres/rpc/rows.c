@@ -59,7 +59,8 @@ static int place_of(struct cell_call *call, const struct view *view, const struc
 	if (!bytes)
 		return cell_refuse(call, -ENOMEM, "a key of %s", view->schema->told->name);
 	*ret = (struct seal_place){ .store = view->schema->told->store,
-				    .table = view->schema->told->name, .key = bytes };
+				    .table = view->name,
+				    .key = bytes };
 	return row_key(view->schema, key, values, key->n, false, bytes, SEALED_KEY_MAX, &ret->key_len,
 		       cell_error_slot(call));
 }
@@ -69,8 +70,8 @@ static const struct table_column sealed_column = {
 	.renamed_from = "",
 };
 
-static int unseal(struct cell_call *call, const struct postgres *postgres, const struct view *view,
-		  struct value *values)
+int rows_unseal(struct cell_call *call, const struct postgres *postgres,
+		const struct view *view, struct value *values)
 {
 	struct seal_place place;
 	int r = place_of(call, view, values, &place);
@@ -86,29 +87,36 @@ static int unseal(struct cell_call *call, const struct postgres *postgres, const
 	return r;
 }
 
+int rows_seal_for_log(struct cell_call *call, const struct postgres *postgres,
+		      const struct view *view, const uint8_t **bytes, size_t *len)
+{
+	const struct seal_place place = { .store = view->schema->told->store,
+					  .table = view->name };
+	const struct value row = { .kind = VALUE_BYTES, { .bytes = *bytes, .len = *len } };
+	struct value sealed = row;
+	int r = seal_value(postgres->seal, &place, &sealed_column, &row, &sealed,
+			   cell_arena(call), cell_error_slot(call));
+
+	*bytes = sealed.bytes;
+	*len = sealed.len;
+	return r;
+}
+
 int rows_for_log(struct cell_call *call, const struct postgres *postgres, const struct view *view,
 		 const struct value *values, const uint8_t **ret_bytes, size_t *ret_len)
 {
 	int r = rows_encode(call, view, values, ret_bytes, ret_len);
-	struct seal_place place = { .store = view->schema->told->store,
-				    .table = view->schema->told->name };
-	struct value row, sealed;
 
 	if (r || !view_has_encrypted(view))
 		return r;
-	row = (struct value){ .kind = VALUE_BYTES, { .bytes = *ret_bytes, .len = *ret_len } };
-	r = seal_value(postgres->seal, &place, &sealed_column, &row, &sealed, cell_arena(call),
-		       cell_error_slot(call));
-	*ret_bytes = sealed.bytes;
-	*ret_len = sealed.len;
-	return r;
+	return rows_seal_for_log(call, postgres, view, ret_bytes, ret_len);
 }
 
-int rows_from_log(struct cell_call *call, const struct postgres *postgres, const struct view *view,
-		  const uint8_t *bytes, size_t len, const uint8_t **ret_bytes, size_t *ret_len)
+int rows_from_log(struct cell_call *call, const struct postgres *postgres,
+		  const struct view *view, const char *name, const uint8_t *bytes, size_t len,
+		  const uint8_t **ret_bytes, size_t *ret_len)
 {
-	const struct seal_place place = { .store = view->schema->told->store,
-					  .table = view->schema->told->name };
+	const struct seal_place place = { .store = view->schema->told->store, .table = name };
 	const struct value sealed = { .kind = VALUE_BYTES, { .bytes = bytes, .len = len } };
 	struct value row = sealed;
 	int r = 0;
@@ -160,7 +168,7 @@ int rows_values(struct cell_call *call, const struct postgres *postgres, const s
 				cell_arena(call), cell_error_slot(call));
 	}
 	if (!r && view_has_encrypted(view))
-		r = unseal(call, postgres, view, values);
+		r = rows_unseal(call, postgres, view, values);
 	*ret_values = values;
 	return r;
 }

@@ -156,15 +156,16 @@ static int change_from(struct watching *w, const struct pg_result *result, size_
 	size_t n_before = 0, n_row = 0;
 	const uint8_t *before = pg_cell(result, row, 1, &n_before);
 	const uint8_t *after = pg_cell(result, row, 2, &n_row);
+	const char *name = pg_text(result, row, 3);
 	int r;
 
 	*ret = (struct table_change){ .n_row = 0 };
-	r = before ? rows_from_log(w->call, w->postgres, w->table->now, before, n_before, &ret->before,
-				   &ret->n_before)
+	r = before ? rows_from_log(w->call, w->postgres, w->table->now, name, before,
+				   n_before, &ret->before, &ret->n_before)
 		   : 0;
 	return r || !after ? r
-			   : rows_from_log(w->call, w->postgres, w->table->now, after, n_row, &ret->row,
-					   &ret->n_row);
+			   : rows_from_log(w->call, w->postgres, w->table->now, name, after,
+					   n_row, &ret->row, &ret->n_row);
 }
 
 /* RESULT as items, one for each commit; the last one may go on in the next result. */
@@ -210,6 +211,7 @@ static int catch_up(struct watching *w)
 		const struct pg_result *result;
 		const uint64_t after = __builtin_bswap64(w->after), big = __builtin_bswap64(limit);
 		const uint64_t base = __builtin_bswap64(w->postgres->catalog.restored.base);
+		const uint64_t version = __builtin_bswap64(w->table->view->schema->version);
 		const struct pg_value values[] = {
 			{ .bytes = w->table->store,
 			  .len = strlen(w->table->store),
@@ -217,18 +219,21 @@ static int catch_up(struct watching *w)
 			{ .bytes = w->table->name,
 			  .len = strlen(w->table->name),
 			  .oid = TEXT_OID },
+			{ .bytes = &version, .len = 8, .oid = INT8_OID },
 			{ .bytes = &after, .len = 8, .oid = INT8_OID },
 			{ .bytes = &big, .len = 8, .oid = INT8_OID },
 			{ .bytes = &base, .len = 8, .oid = INT8_OID },
 		};
 		uint64_t before = w->after;
 
+		/* The table may be renamed while it is watched. */
 		r = pg_do(
 			w->call, session,
-			"SELECT at, before, after FROM cell.changes WHERE store = $1 AND name = $2 "
-			"AND at > $3 AND at < pg_snapshot_xmin(pg_current_snapshot())::text::bigint + $5 "
-			"ORDER BY at, n LIMIT $4",
-			values, 5, &result);
+			"SELECT at, before, after, name FROM cell.changes WHERE store = $1 "
+			"AND name = (" CATALOG_NAME_NOW ") "
+			"AND at > $4 AND at < pg_snapshot_xmin(pg_current_snapshot())::text::bigint + $6 "
+			"ORDER BY at, n LIMIT $5",
+			values, 6, &result);
 		used = limit;
 		n = r ? 0 : pg_rows(result);
 		r = r ? r : send_changes(w, result, n < used);

@@ -528,15 +528,102 @@ static void drop_reference(struct ddl *ddl, const struct migration *m, size_t i,
 				arena);
 }
 
+/* ---- names
+ * -----------------------------------------------------------------------------------------
+ */
+
+/*
+ * Later steps find constraints, indexes and sequences by their names, which are made of the
+ * table's and the column's. An adopted table lacks them. These are statements of a DO block.
+ */
+static void put_rename(struct sql *sql, const char *what, const struct ddl_place *place,
+		       const char *from, const char *to)
+{
+	const char *schema = sql_name(place->schema, sql->arena);
+
+	sql->failed |= !schema || !from || !to;
+	if (!sql->failed)
+		sql_put(sql, "ALTER %s IF EXISTS %s.%s RENAME TO %s; ", what, schema, from,
+			to);
+}
+
+static void put_rename_constraint(struct sql *sql, const struct ddl_place *place,
+				  const char *from, const char *to)
+{
+	const char *on = ddl_relation(place, sql->arena);
+
+	sql->failed |= !on || !from || !to;
+	if (!sql->failed)
+		sql_put(sql,
+			"BEGIN ALTER TABLE %s RENAME CONSTRAINT %s TO %s; "
+			"EXCEPTION WHEN undefined_object THEN NULL; END; ",
+			on, from, to);
+}
+
+/* What is named after COLUMN of SCHEMA, which is NAME of the table at PLACE now. */
+static void put_column_names(struct sql *sql, const struct schema *schema,
+			     const struct table_column *column, const struct ddl_place *place,
+			     const char *name)
+{
+	const char *table = schema->told->name;
+	struct cell_arena *arena = sql->arena;
+
+	if (has_sequence(column))
+		put_rename(sql, "SEQUENCE", place,
+			   object_name(table, column->name, "seq", arena),
+			   object_name(place->name, name, "seq", arena));
+	for (size_t i = 0; i < schema->told->n_references; i++)
+		if (schema->told->references[i].column == column->number)
+			put_rename_constraint(sql, place,
+					      object_name(table, column->name, "fkey", arena),
+					      object_name(place->name, name, "fkey", arena));
+}
+
+const char *ddl_rename(const struct schema *schema, const struct ddl_place *place,
+		       struct cell_arena *arena)
+{
+	const struct table_table *told = schema->told;
+	const char *from = sql_relation(place->schema, told->name, arena);
+	struct sql sql = sql_begin(arena);
+
+	if (!from)
+		return NULL;
+	sql_put(&sql, "DO $cell$ BEGIN ALTER TABLE %s RENAME TO ", from);
+	ddl_put_name(&sql, place->name);
+	sql_put(&sql, "; ");
+	for (size_t i = 0; i < schema->n_keys; i++)
+		put_rename(&sql, "INDEX", place,
+			   index_name(schema, &schema->keys[i], told->name, arena),
+			   index_name(schema, &schema->keys[i], place->name, arena));
+	for (size_t i = 0; i < told->n_checks; i++)
+		put_rename_constraint(&sql, place,
+				      check_name(told->name, told->checks[i].text, arena),
+				      check_name(place->name, told->checks[i].text, arena));
+	for (size_t i = 0; i < told->n_columns; i++)
+		put_column_names(&sql, schema, &told->columns[i], place,
+				 told->columns[i].name);
+	sql_put(&sql, "END $cell$");
+	return sql_text(&sql);
+}
+
 static void rename_column(struct ddl *ddl, const struct migration *m, const struct migration_step *step,
 			  const struct ddl_place *place, struct cell_arena *arena)
 {
-	const char *from = sql_name(ddl_before(m, step)->told->name, arena);
-	const char *to = sql_name(ddl_after(m, step)->told->name, arena);
+	const struct table_column *before = ddl_before(m, step)->told;
+	const char *name = ddl_after(m, step)->told->name;
+	const char *from = sql_name(before->name, arena), *to = sql_name(name, arena);
+	struct sql sql = sql_begin(arena);
 
 	add_alter(ddl, place,
 		  from && to ? cell_arena_printf(arena, "RENAME COLUMN %s TO %s", from, to) : NULL, arena);
+	sql_put(&sql, "DO $cell$ BEGIN ");
+	put_column_names(&sql, m->before, before, place, name);
+	sql_put(&sql, "END $cell$");
+	ddl_add(ddl, sql_text(&sql));
 }
+
+/* ---- columns that are made anew
+ * -------------------------------------------------------------------- */
 
 static bool has_step(const struct migration *m, enum migration_kind kind, size_t after)
 {

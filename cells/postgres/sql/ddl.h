@@ -25,6 +25,11 @@ size_t ddl_create_bound(const struct schema *schema);
 bool ddl_create(const struct schema *schema, const struct ddl_place *place, struct cell_arena *arena,
 		const char **texts, size_t *ret_n);
 
+/* The statement that gives the table SCHEMA, and all that is named after it, the name in
+ * PLACE. */
+const char *ddl_rename(const struct schema *schema, const struct ddl_place *place,
+		       struct cell_arena *arena);
+
 /* One step of a migration. False without memory; *RET has no statement if there is nothing to do. */
 bool ddl_step(const struct migration *migration, const struct migration_step *step,
 	      const struct ddl_place *place, struct cell_arena *arena, struct ddl *ret);

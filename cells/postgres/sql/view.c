@@ -63,9 +63,10 @@ int view_new(struct view **ret, struct schema *schema, const struct schema *now,
 	view->refs = 1;
 	view->schema = schema;
 	cell_arena_init(&view->arena, 0);
+	view->name = cell_arena_strdup(&view->arena, sql_table);
 	view->relation = sql_relation(sql_schema, sql_table, &view->arena);
 	view->columns = cell_arena_calloc(&view->arena, schema->n_columns + 1, sizeof *view->columns);
-	if (!view->relation || !view->columns)
+	if (!view->name || !view->relation || !view->columns)
 		return cell_fail(err, -ENOMEM, "table %s", sql_table);
 	for (size_t i = 0; !r && i < schema->n_columns; i++)
 		r = column_fill(view, i, now, facts, n_facts, err);

@@ -30,6 +30,7 @@ struct view {
 	unsigned refs;
 	struct cell_arena arena;
 	struct schema *schema; /* the version */
+	const char *name;      /* that the table has now; encrypted values are bound to it */
 	const char *relation;  /* "\"public\".\"account\"" */
 	bool is_adopted;
 	struct view_column *columns; /* as in the schema */

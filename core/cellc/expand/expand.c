@@ -52,16 +52,20 @@ static const char *file_of(const struct work *w, const struct declaration *d)
 /* Select this unit's lock lines: a large project has thousands of others. */
 static struct lock_about about_unit(const struct work *w)
 {
-	size_t n = w->unit->n_declarations;
+	size_t n = w->unit->n_declarations, n_names = n;
 	const char **files = must_new(w->arena, const char *, n + 1);
-	const char **names = must_new(w->arena, const char *, n);
+	const char **names = must_new(w->arena, const char *, 2 * n);
 
 	for (size_t i = 0; i < n; i++) {
+		const char *former = request_former(&w->unit->declarations[i], w->arena);
+
+		if (former)
+			names[n_names++] = former;
 		files[i] = file_of(w, &w->unit->declarations[i]);
 		names[i] = names_plain(&w->unit->declarations[i], w->arena);
 	}
 	files[n] = w->main_file;
-	return lock_about(files, n + 1, names, n, w->arena);
+	return lock_about(files, n + 1, names, n_names, w->arena);
 }
 
 static void prepare(struct work *w)
@@ -157,6 +161,10 @@ static void make(struct work *w, struct expansion *e, struct header_mutex *mutex
 		return;
 	outcome_assemble(w, &assembly);
 	outcome_collect(w, e);
+	tables_check_references(w, e);
+	if (w->err < 0)
+		return;
+	tables_note_replaced(w, e);
 	outcome_save(w, &assembly);
 	outcome_set_basis(w, &assembly, e);
 	report_stopped_cells(w);

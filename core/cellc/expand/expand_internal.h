@@ -136,6 +136,20 @@ void outcome_save(struct work *w, const struct assembly *a);
 /* Fill the basis of E. Call it after outcome_collect() and outcome_save(). */
 void outcome_set_basis(const struct work *w, const struct assembly *a, struct expansion *e);
 
+/* ---- provision.c ---- */
+
+/* Report D, which is about one of the things that E declares. */
+void provision_say(const struct expansion *e, const struct macro_diagnostic *d,
+		   struct diag *diag);
+
+/* ---- tables.c: tables that have left the source ---- */
+
+/* Report references of E to tables that the project declares no longer. Call it before
+ * saving. */
+void tables_check_references(struct work *w, const struct expansion *e);
+/* Say so if a new table takes the place of another in its file. Call it before saving. */
+void tables_note_replaced(struct work *w, const struct expansion *e);
+
 /* ---- remote.c: the schemas of other cells ---- */
 
 struct save_file;

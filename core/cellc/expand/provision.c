@@ -1,5 +1,6 @@
 #include "expand_internal.h"
 
+#include "references.h"
 #include "session.h"
 
 #include <cell/cell.h>
@@ -67,8 +68,8 @@ static const struct expansion_spot *find_spot(const struct expansion_site *site,
 	return about ? about : member;
 }
 
-static void say_provision(const struct expansion *e, const struct macro_diagnostic *d,
-			  struct diag *diag)
+void provision_say(const struct expansion *e, const struct macro_diagnostic *d,
+		   struct diag *diag)
 {
 	const struct expansion_site *site = d->attribute > 0 && d->attribute <= e->n_declared
 						    ? &e->sites[d->attribute - 1]
@@ -88,6 +89,37 @@ static void say_provision(const struct expansion *e, const struct macro_diagnost
 		 ns ? ": " : "", d->text);
 	for (size_t i = 0; i < d->n_notes; i++)
 		diag_say(diag, SEVERITY_NOTE, NULL, ns, "%s", d->notes[i]);
+}
+
+/* ---- references to other files ---- */
+
+/*
+ * Whether E refers to a table that another file has yet to create or rename. make may compile
+ * that file later. The program provisions all its tables together when it starts.
+ */
+static bool must_wait(const struct expansion *e, const struct macro_macros *catalogs,
+		      struct diag *diag)
+{
+	struct cell_arena *arena = e->origin->arena;
+	const struct reference *open;
+	size_t n = references_open(e->declared, e->n_declared, arena, &open);
+
+	for (size_t i = 0; i < n; i++) {
+		const char *file = references_exists(catalogs, open[i].ns, open[i].state)
+					   ? NULL
+					   : references_source(e->origin->project.root,
+							       open[i].ns, open[i].target,
+							       &e->basis.main_file, 1, arena);
+
+		if (!file)
+			continue;
+		diag_say(diag, SEVERITY_NOTE, NULL, NULL,
+			 "table %s refers to %s of %s, which does not exist yet: this file's "
+			 "tables are provisioned when the program starts",
+			 open[i].table->name, open[i].target, file);
+		return true;
+	}
+	return false;
 }
 
 /* ---- changed states ---- */
@@ -172,7 +204,7 @@ int expand_provision(struct expansion *e, struct session *session, struct diag *
 		return 0;
 	/* How long the compiler took is not the cells' time. */
 	session_begin_file(session);
-	if (!session_catalogs(session))
+	if (!session_catalogs(session) || must_wait(e, session_catalogs(session), diag))
 		return 0;
 	/* Ids are unique in a declaration only; here they count through. */
 	declared = must(calloc(e->n_declared, sizeof *declared));
@@ -185,7 +217,7 @@ int expand_provision(struct expansion *e, struct session *session, struct diag *
 	r = session_provision(session, &request, &done, &err);
 	free(declared);
 	for (size_t i = 0; r == 0 && i < done.n_diagnostics; i++)
-		say_provision(e, &done.diagnostics[i], diag);
+		provision_say(e, &done.diagnostics[i], diag);
 	for (size_t i = 0; r == 0 && i < done.n_changes; i++)
 		diag_say(diag, SEVERITY_NOTE, NULL, NULL, "%s", done.changes[i]);
 	if (r < 0)

@@ -1,7 +1,8 @@
 /*
  * Writes and reads cellc's ELF notes, which carry facts from compiling to linking.
  * .note.cell has the layouts of types that got extra fields. .note.cell.unit has the
- * generated translation units and the libraries to link; the linker drops that section.
+ * generated translation units, the libraries to link, and the tables; the linker drops that
+ * section.
  */
 #pragma once
 
@@ -16,9 +17,11 @@
 #define ELF_NOTE_SECTION_UNIT ".note.cell.unit"
 
 enum elf_note_kind {
-	ELF_NOTE_LAYOUT = 1, /* name: "struct account" */
-	ELF_NOTE_UNIT = 2,   /* name: the unit's; words: of the compiler; text: C */
-	ELF_NOTE_LINK = 3    /* name: "-lm" */
+	ELF_NOTE_LAYOUT = 1,   /* name: "struct account" */
+	ELF_NOTE_UNIT = 2,     /* name: the unit's; words: of the compiler; text: C */
+	ELF_NOTE_LINK = 3,     /* name: "-lm" */
+	ELF_NOTE_TABLE = 4,    /* name: "bank/account", of a private store */
+	ELF_NOTE_REFERENCE = 5 /* name: such a table of another file; words: "loan.account" */
 };
 
 struct elf_note {

@@ -1,6 +1,9 @@
 #include "link.h"
 
+#include "../expand/references.h"
+#include "../expand/request.h"
 #include "../util/process.h"
+#include "../util/writer.h"
 
 #include <cell/internal/fd.h>
 #include <errno.h>
@@ -134,6 +137,56 @@ static int library_read(struct link *link, const struct command_line *line, cons
 	return 0;
 }
 
+static bool is_asked_for(const struct command_line *line, const char *word)
+{
+	for (size_t i = 1; i < line->n_expanded; i++)
+		if (strcmp(line->expanded[i], word) == 0)
+			return true;
+	return false;
+}
+
+/* Whether a source of the project that is not linked here declares TABLE. */
+static bool is_elsewhere(const struct link *link, const char *source, const char *table)
+{
+	const char **linked = must_new(link->arena, const char *, link->n_notes);
+	struct cell_error err = { .code = 0 };
+	struct project project;
+	char cwd[PATH_MAX];
+
+	if (project_find(&project, source, NULL, link->arena, &err) < 0 ||
+	    access(project.folder, F_OK) < 0 || !getcwd(cwd, sizeof cwd))
+		return false;
+	for (size_t i = 0; i < link->n_notes; i++)
+		linked[i] = request_path(link->notes[i].note.source, cwd, project.root,
+					 link->arena);
+	return references_source(project.root, LINK_TABLES, table, linked, link->n_notes,
+				 link->arena) != NULL;
+}
+
+/*
+ * The program that a store is named after must be able to start on an empty database. Its
+ * tools and tests may link only some of its tables.
+ */
+static int reference_check(const struct link *link, const struct command_line *line,
+			   const struct elf_note *note)
+{
+	const char *output = line->output ? line->output : "", *slash = strrchr(output, '/');
+	const char *table = strchr(note->name, '/');
+	bool is_program;
+
+	if (!table++ ||
+	    note_find(link, &(struct elf_note){ .kind = ELF_NOTE_TABLE, .name = note->name }))
+		return 0;
+	is_program = strcmp(note->name, must_printf(link->arena, "%s/%s",
+						    slash ? slash + 1 : output, table)) == 0;
+	if (!is_program && is_elsewhere(link, note->source, table))
+		return 0;
+	return cell_fail(link->err, CELL_NOT_FOUND,
+			 "%s: %s refers to table '%s', which the program does not declare: "
+			 "declare it in a linked file, or remove the " LINK_TABLES "::ref",
+			 note->source, note->words, table);
+}
+
 int link_read(struct link *ret, const struct command_line *line, const char *const *objects,
 	      struct cell_arena *arena, struct cell_error *err)
 {
@@ -150,6 +203,11 @@ int link_read(struct link *ret, const struct command_line *line, const char *con
 		else if (input->kind == COMMAND_INPUT_LIBRARY)
 			r = library_read(ret, line, input->path);
 	}
+	if (line->is_relocatable || is_asked_for(line, "-shared"))
+		return r;
+	for (size_t i = 0; i < ret->n_notes && r == 0; i++)
+		if (ret->notes[i].note.kind == ELF_NOTE_REFERENCE)
+			r = reference_check(ret, line, &ret->notes[i].note);
 	return r;
 }
 
@@ -246,14 +304,6 @@ static const char **words_replaced(const struct command_line *line,
 		}
 	}
 	return words;
-}
-
-static bool is_asked_for(const struct command_line *line, const char *library)
-{
-	for (size_t i = 1; i < line->n_expanded; i++)
-		if (strcmp(line->expanded[i], library) == 0)
-			return true;
-	return false;
 }
 
 /* Units first: what they need may be in the archives behind them. */

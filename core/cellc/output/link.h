@@ -7,6 +7,12 @@
 #include "../cmdline/compiler.h"
 #include "elf_note.h"
 
+/*
+ * The namespace whose references are checked. A table on a server, such as PostgreSQL, may
+ * refer to one that no program declares.
+ */
+#define LINK_TABLES "db"
+
 struct link {
 	struct cell_arena *arena;
 	struct link_note {
@@ -24,7 +30,8 @@ struct link {
  * stands for it, or NULL: the input itself; it may be NULL. Files that cannot be read are
  * left to the linker to complain about.
  *
- * Returns 0, CELL_FAILED_PRECONDITION if two objects disagree (ERR names both), or -errno.
+ * Returns 0, CELL_FAILED_PRECONDITION if two objects disagree (ERR names both),
+ * CELL_NOT_FOUND for a reference to a table that the program does not declare, or -errno.
  */
 int link_read(struct link *ret, const struct command_line *line, const char *const *objects,
 	      struct cell_arena *arena, struct cell_error *err);

@@ -1,6 +1,9 @@
 #include "link_info.h"
 
+#include "../expand/references.h"
+#include "../util/writer.h"
 #include "elf_note.h"
+#include "link.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -96,11 +99,51 @@ static const char *words_join(const struct command_line *line, struct cell_arena
 	return copy;
 }
 
+static bool is_private(const char *ns, const struct table_table *table)
+{
+	return table && !table->shared && strcmp(ns, LINK_TABLES) == 0;
+}
+
+/* Write notes for the tables of EXPANSION, and for the N references in OPEN. Returns how
+ * many. */
+static size_t table_notes(struct elf_note *notes, const struct expansion *expansion,
+			  const struct reference *open, size_t n, struct cell_arena *arena)
+{
+	struct elf_note *note = notes;
+
+	for (size_t i = 0; i < expansion->n_declared; i++) {
+		const struct table_table *table =
+			references_table(&expansion->declared[i], arena);
+
+		if (is_private(expansion->declared[i].ns, table))
+			*note++ = (struct elf_note){
+				.kind = ELF_NOTE_TABLE,
+				.name = must_printf(arena, "%s/%s", table->store,
+						    table->name),
+			};
+	}
+	for (size_t i = 0; i < n; i++)
+		if (is_private(open[i].ns, open[i].table))
+			*note++ = (struct elf_note){
+				.kind = ELF_NOTE_REFERENCE,
+				.name = must_printf(arena, "%s/%s", open[i].table->store,
+						    open[i].target),
+				.words = must_printf(arena, "%s.%s", open[i].table->name,
+						     open[i].member),
+			};
+	return (size_t)(note - notes);
+}
+
 const char *link_info_source(const struct unit *unit, const struct expansion *expansion,
 			     const struct command_line *line, const char *source,
 			     struct cell_arena *arena)
 {
-	size_t most = unit->n_declarations + expansion->n_units + expansion->n_link, n = 0;
+	const struct reference *open;
+	size_t n_open =
+		references_open(expansion->declared, expansion->n_declared, arena, &open);
+	size_t most = unit->n_declarations + expansion->n_units + expansion->n_link +
+		      expansion->n_declared + n_open;
+	size_t n = 0;
 	struct elf_note *notes = cell_arena_calloc(arena, most, sizeof *notes);
 	const char *words = expansion->n_units ? words_join(line, arena) : "";
 
@@ -120,6 +163,7 @@ const char *link_info_source(const struct unit *unit, const struct expansion *ex
 	for (size_t i = 0; i < expansion->n_link; i++, n++)
 		notes[n] = (struct elf_note){ .kind = ELF_NOTE_LINK,
 					      .name = expansion->link[i] };
+	n += table_notes(notes + n, expansion, open, n_open, arena);
 	for (size_t i = 0; i < n; i++) {
 		notes[i].source = source;
 		notes[i].words = notes[i].words ? notes[i].words : "";

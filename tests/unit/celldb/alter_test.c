@@ -432,8 +432,8 @@ static void alter_in_little_memory(void)
 	struct alter_report report;
 
 	base_begin(&base);
-	BASE_OK(&base, alter_table(base.engine, &base_owner, body, len, false, &report, &base.arena,
-				   &base.err));
+	BASE_OK(&base, alter_table(base.engine, &base_owner, body, len, NULL, false, &report,
+				   &base.arena, &base.err));
 	end_in_little_memory();
 }
 

@@ -103,8 +103,8 @@ __attribute__((unused)) static int base_alter_by(struct base *base, const struct
 	int r;
 
 	base_begin(base);
-	r = alter_table(base->engine, peer, body, len, only_check, report ? report : &none,
-			&base->arena, &base->err);
+	r = alter_table(base->engine, peer, body, len, NULL, only_check,
+			report ? report : &none, &base->arena, &base->err);
 	if (r < 0 || only_check)
 		engine_abort(base->engine);
 	else

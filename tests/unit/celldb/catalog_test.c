@@ -67,8 +67,8 @@ static int declare(uint32_t number, uint32_t parent, unsigned revision)
 	struct alter_report report;
 
 	BASE_OK(&base, engine_look(base.engine, &base.err));
-	return alter_table(base.engine, &base_owner, declared.body, declared.n_body, false,
-			   &report, &base.arena, &base.err);
+	return alter_table(base.engine, &base_owner, declared.body, declared.n_body, NULL,
+			   false, &report, &base.arena, &base.err);
 }
 
 static int drop(uint32_t number)

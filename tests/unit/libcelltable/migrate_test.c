@@ -291,7 +291,7 @@ START_TEST(a_change_is_taken_apart_and_judged)
 	int r;
 
 	said[0] = '\0';
-	ck_assert_int_eq(migration_plan(&migration, before, after, &test_arena), 0);
+	ck_assert_int_eq(migration_plan(&migration, before, after, NULL, &test_arena), 0);
 	for (size_t i = 0; i < migration.n_steps; i++) {
 		struct migration_step *step = &migration.steps[i];
 
@@ -318,7 +318,7 @@ START_TEST(a_new_table_is_one_step)
 	struct schema *schema = make(&version);
 	struct migration migration;
 
-	ck_assert_int_eq(migration_plan(&migration, NULL, schema, &test_arena), 0);
+	ck_assert_int_eq(migration_plan(&migration, NULL, schema, NULL, &test_arena), 0);
 	ck_assert_uint_eq(migration.n_steps, 1);
 	ck_assert_str_eq(migration_print(&migration, &migration.steps[0], &test_arena),
 			 "created table account");

@@ -7,6 +7,7 @@
  */
 #pragma once
 
+#include <cell/internal/table/rename.h>
 #include <cell/internal/table/schema.h>
 #include <cell/macro.h>
 
@@ -19,6 +20,12 @@ struct table_provider {
 	 */
 	int (*live)(struct cell_call *call, void *self, const char *store, const char *name,
 		    const struct table_table **ret);
+	/*
+	 * May be NULL. The lineage of the table NAME, or else of the one that says it is
+	 * renamed from NAME; empty if there is neither. It lives in CALL. Returns as `live`.
+	 */
+	int (*past)(struct cell_call *call, void *self, const char *store, const char *name,
+		    struct lineage *ret);
 	/*
 	 * May be NULL. Make COLUMN what this database's own attributes at MEMBER say (varchar,
 	 * uuid): `native` and what follows from it. 0, or negative after a refusal.

@@ -9,12 +9,14 @@
  */
 #pragma once
 
+#include <cell/internal/table/rename.h>
 #include <cell/internal/table/schema.h>
 
 /*
- * A column is the same as the one of its name, or of its `renamed_from`; an index, a check or a
- * reference as one that says the same, wherever it stands. Steps come in an order in which
- * they can be taken: what stands on columns goes first and comes last.
+ * A column is the same as the one of its name, of its `renamed_from`, or of a name that it
+ * got by a later rename. An index, a check or a reference is the same as one that says the
+ * same, wherever it stands. Steps come in an order in which they can be taken: what stands on
+ * columns goes first and comes last.
  */
 enum migration_kind {
 	MIGRATION_CREATE,        /* the table, with all that it has: the only step then */
@@ -72,10 +74,11 @@ struct migration {
 };
 
 /*
- * *ret lives in ARENA and points into BEFORE (NULL: there is no such table) and AFTER. Returns 0
- * or -ENOMEM.
+ * *ret lives in ARENA and points into BEFORE (NULL: there is no such table) and AFTER.
+ * LINEAGE is that of BEFORE, or NULL. Returns 0 or -ENOMEM.
  */
-int migration_plan(struct migration *ret, const struct schema *before, const struct schema *after,
+int migration_plan(struct migration *ret, const struct schema *before,
+		   const struct schema *after, const struct lineage *lineage,
 		   struct cell_arena *arena);
 
 /* A refusal: TEXT ("17 rows violate balance >= 0") and what helps, NOTE ("" = nothing). */
@@ -112,3 +115,14 @@ bool migration_convert(const struct table_column *before, const struct table_col
  */
 int migration_coexists(const struct schema *old, const struct schema *now, const char **ret_member,
 		       struct cell_error *err);
+
+/*
+ * MIGRATION leads to a declaration that the table has had before, and that is being compiled.
+ * Who takes a rule or a name back in the source means it: *RET_IS_CHANGE. Columns and indexes
+ * that the table has got since are no reason for a change: their programs are somewhere.
+ *
+ * IS_RENAMED: the table's own name is taken back. Taking a name back must not cost the later
+ * columns. So if *RET has a schema, the table is to become that. Returns 0 or -ENOMEM.
+ */
+int migration_go_back(const struct migration *migration, bool is_renamed,
+		      struct cell_arena *arena, bool *ret_is_change, struct derived *ret);

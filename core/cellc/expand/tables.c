@@ -1,0 +1,128 @@
+/* Tables that have left the source since the lock was written. */
+#include "expand_internal.h"
+
+#include "references.h"
+#include "session.h"
+
+#include <errno.h>
+#include <string.h>
+
+/* Whether the lock says that a file of this unit has declared the target of REFERENCE. */
+static bool was_declared(const struct work *w, const struct reference *reference)
+{
+	const struct provider *provider = providers_find(&w->providers, reference->ns);
+
+	for (size_t i = 0; provider && i < provider->lock.n_uses; i++) {
+		const struct lock_use *use = &provider->lock.uses[i];
+
+		for (size_t k = 0; *use->file != '<' && k < use->n_reads; k++)
+			if (strcmp(use->reads[k], reference->state) == 0)
+				return true;
+	}
+	return false;
+}
+
+/* Another program may declare a shared table. Nothing is known of other files until the link.
+ */
+static bool is_gone(const struct work *w, const struct reference *reference)
+{
+	const char **own = must_new(w->arena, const char *, w->n_items + 1);
+
+	for (size_t i = 0; i < w->n_items; i++)
+		own[i] = w->items[i].prepared.file;
+	own[w->n_items] = w->main_file;
+	return !reference->table->shared && was_declared(w, reference) &&
+	       !references_source(w->project->root, reference->ns, reference->target, own,
+				  w->n_items + 1, w->arena);
+}
+
+void tables_check_references(struct work *w, const struct expansion *e)
+{
+	const struct reference *open;
+	size_t n = references_open(e->declared, e->n_declared, w->arena, &open);
+
+	for (const struct reference *one = open; one < open + n; one++) {
+		const char *note = "declare it again, or remove the reference";
+
+		if (one->renamed)
+			note = must_printf(w->arena, "it is called '%s' now", one->renamed);
+		else if (!is_gone(w, one))
+			continue;
+		w->err = -EINVAL;
+		provision_say(e,
+			      &(struct macro_diagnostic){
+				      .attribute = (uint32_t)one->declared + 1,
+				      .ns = one->ns,
+				      .member = one->member,
+				      .macro = "ref",
+				      .text = must_printf(
+					      w->arena,
+					      "the program no longer declares table '%s'",
+					      one->target),
+				      .n_notes = 1,
+				      .notes = &note },
+			      w->diag);
+	}
+}
+
+/* Whether a table of E has the state ID, or is renamed from the table that has it. */
+static bool is_claimed(const struct work *w, const struct expansion *e, const char *id)
+{
+	for (size_t i = 0; i < e->n_declared; i++) {
+		const struct table_table *table = references_table(&e->declared[i], w->arena);
+
+		if (table &&
+		    (!strcmp(id, references_state(table->store, table->name, w->arena)) ||
+		     !strcmp(id,
+			     references_state(table->store, table->renamed_from, w->arena))))
+			return true;
+	}
+	return false;
+}
+
+/* A table that ITEM's file had, that exists, and that is not declared there any more. */
+static const char *table_left(const struct work *w, const struct expansion *e,
+			      const struct item *item, const char *ns)
+{
+	const struct provider *provider = providers_find(&w->providers, ns);
+
+	for (size_t i = 0; provider && i < provider->lock.n_uses; i++) {
+		const struct lock_use *use = &provider->lock.uses[i];
+
+		for (size_t k = 0;
+		     !strcmp(use->file, item->prepared.file) && k < use->n_reads; k++)
+			if (strncmp(use->reads[k], "table ", 6) == 0 &&
+			    strchr(use->reads[k], '/') &&
+			    references_exists(session_catalogs(w->session), ns,
+					      use->reads[k]) &&
+			    !is_claimed(w, e, use->reads[k]))
+				return strchr(use->reads[k], '/') + 1;
+	}
+	return NULL;
+}
+
+void tables_note_replaced(struct work *w, const struct expansion *e)
+{
+	for (const struct item *item = w->items; item < w->items + w->n_items; item++) {
+		const struct macro_declared *declared = item->answer.code.declared;
+
+		for (size_t i = 0; item->is_new && i < item->answer.code.n_declared; i++) {
+			const struct table_table *table =
+				references_table(&declared[i], w->arena);
+			const char *left;
+
+			if (!table ||
+			    references_exists(session_catalogs(w->session), declared[i].ns,
+					      references_state(table->store, table->name,
+							       w->arena)))
+				continue;
+			left = table_left(w, e, item, declared[i].ns);
+			if (left)
+				diag_say(
+					w->diag, SEVERITY_NOTE, NULL, NULL,
+					"table %s is new, and the rows of %s stay behind; for a "
+					"rename, write [[%s::renamed(from = \"%s\")]] at the struct",
+					table->name, left, declared[i].ns, left);
+		}
+	}
+}

@@ -1,0 +1,45 @@
+/*
+ * Tables and columns that change their names, forwards and back. Pure.
+ *
+ * A database keeps every declaration that a table has had. They tell which names belong to
+ * one column, so an older source finds its values, though it says nothing of the later
+ * rename.
+ */
+#pragma once
+
+#include <cell/internal/table/schema.h>
+
+struct macro_declared;
+
+/* The declarations that one table has had; the current one is the first. */
+struct lineage {
+	const struct table_table *versions;
+	size_t n;
+};
+
+/* Whether renames gave column NUMBER both names, A and B. LINEAGE may be NULL. */
+bool lineage_joins(const struct lineage *lineage, uint32_t number, const char *a,
+		   const char *b);
+
+/* A declaration that the database has derived from others. */
+struct derived {
+	struct schema *schema; /* for schema_free(); NULL = there is none */
+	const uint8_t *body;   /* in the arena */
+	size_t len;
+};
+
+/*
+ * TABLE after the table FROM got the name TO: TABLE is that table, or refers to it. Returns
+ * as schema_new().
+ */
+int rename_derive(struct derived *ret, const struct table_table *table, const char *from,
+		  const char *to, struct cell_arena *arena, struct cell_error *err);
+
+/* Whether DECLARED is the table NAME of STORE. Leaves ARENA as it was. */
+bool rename_is_declared(const struct macro_declared *declared, const char *store,
+			const char *name, struct cell_arena *arena);
+
+/* The refusal of a program that declares a table under its new name and its former one. */
+#define RENAME_STILL_TEXT "'%s' is still a table of the program"
+#define RENAME_STILL_NOTE                                                                    \
+	"rename it first; remove this attribute before a new table takes the old name"

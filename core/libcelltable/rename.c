@@ -1,0 +1,208 @@
+#include <cell/internal/table/rename.h>
+
+#include <cell/internal/memory.h>
+#include <cell/internal/table/migrate.h>
+#include <macro.cell.h>
+#include <string.h>
+
+static bool was_called(const struct lineage *lineage, uint32_t number, const char *name)
+{
+	for (size_t i = 0; i < lineage->n; i++)
+		for (size_t k = 0; k < lineage->versions[i].n_columns; k++) {
+			const struct table_column *column = &lineage->versions[i].columns[k];
+
+			if (column->number == number && *column->renamed_from &&
+			    (strcmp(column->name, name) == 0 ||
+			     strcmp(column->renamed_from, name) == 0))
+				return true;
+		}
+	return false;
+}
+
+bool lineage_joins(const struct lineage *lineage, uint32_t number, const char *a,
+		   const char *b)
+{
+	return lineage && was_called(lineage, number, a) && was_called(lineage, number, b);
+}
+
+/* A copy of the N items at LIST, with room for MORE. */
+static void *list_copy(const void *list, size_t n, size_t more, size_t size,
+		       struct cell_arena *arena)
+{
+	void *copy = cell_arena_calloc(arena, n + more + 1, size);
+
+	if (copy && n)
+		memcpy(copy, list, n * size);
+	return copy;
+}
+
+static int derive(struct derived *ret, const struct table_table *table,
+		  struct cell_arena *arena, struct cell_error *err)
+{
+	uint8_t *body = cell_arena_alloc(arena, table_table_type.bound(table));
+
+	if (!body)
+		return no_memory(err, "table %s", table->name);
+	*ret = (struct derived){
+		.body = body,
+		.len = (size_t)(table_table_type.encode(table, body) - body),
+	};
+	return schema_new(&ret->schema, body, ret->len, err);
+}
+
+int rename_derive(struct derived *ret, const struct table_table *table, const char *from,
+		  const char *to, struct cell_arena *arena, struct cell_error *err)
+{
+	struct table_table copy = *table;
+	struct table_reference *references = list_copy(table->references, table->n_references,
+						       0, sizeof *references, arena);
+
+	if (!references)
+		return no_memory(err, "table %s", table->name);
+	for (size_t i = 0; i < table->n_references; i++)
+		if (strcmp(references[i].table, from) == 0)
+			references[i].table = to;
+	copy.references = references;
+	if (strcmp(table->name, from) == 0) {
+		copy.name = to;
+		copy.renamed_from = from;
+	}
+	return derive(ret, &copy, arena, err);
+}
+
+/* ---- back to an older declaration ---- */
+
+/* Whether M drops the column NUMBER, though the source does not ask for that. */
+static bool is_later(const struct migration *m, uint32_t number)
+{
+	for (size_t i = 0; i < m->n_steps; i++)
+		if (m->steps[i].kind == MIGRATION_DROP_COLUMN &&
+		    m->steps[i].count != MIGRATION_COUNT_NOTHING &&
+		    m->before->told->columns[m->steps[i].before].number == number)
+			return true;
+	return false;
+}
+
+static bool is_later_index(const struct migration *m, const struct table_index *index)
+{
+	for (size_t i = 0; i < index->n_columns; i++)
+		if (is_later(m, index->columns[i]))
+			return true;
+	return false;
+}
+
+static bool is_later_check(const struct migration *m, const struct table_check *check)
+{
+	int i = schema_column_by_name(m->before, check->column);
+
+	return i >= 0 && is_later(m, m->before->told->columns[i].number);
+}
+
+static bool later_add(struct table_table *table, const struct migration *m,
+		      struct cell_arena *arena)
+{
+	const struct table_table *now = m->before->told;
+	struct table_column *columns = list_copy(table->columns, table->n_columns,
+						 now->n_columns, sizeof *columns, arena);
+	struct table_index *indexes = list_copy(table->indexes, table->n_indexes,
+						now->n_indexes, sizeof *indexes, arena);
+	struct table_check *checks = list_copy(table->checks, table->n_checks, now->n_checks,
+					       sizeof *checks, arena);
+	struct table_reference *references =
+		list_copy(table->references, table->n_references, now->n_references,
+			  sizeof *references, arena);
+
+	if (!columns || !indexes || !checks || !references)
+		return false;
+	for (size_t i = 0; i < now->n_columns; i++)
+		if (is_later(m, now->columns[i].number))
+			columns[table->n_columns++] = now->columns[i];
+	for (size_t i = 0; i < now->n_indexes; i++)
+		if (is_later_index(m, &now->indexes[i]))
+			indexes[table->n_indexes++] = now->indexes[i];
+	for (size_t i = 0; i < now->n_checks; i++)
+		if (is_later_check(m, &now->checks[i]))
+			checks[table->n_checks++] = now->checks[i];
+	for (size_t i = 0; i < now->n_references; i++)
+		if (is_later(m, now->references[i].column))
+			references[table->n_references++] = now->references[i];
+	table->columns = columns;
+	table->indexes = indexes;
+	table->checks = checks;
+	table->references = references;
+	return true;
+}
+
+/* No schema if no columns came later, or if the older program could not run beside them. */
+static int later_keep(struct derived *ret, const struct migration *migration,
+		      struct cell_arena *arena)
+{
+	struct table_table table = *migration->after->told;
+	struct cell_error err = { .code = 0 };
+	struct derived both = { 0 };
+	const char *member;
+	int r;
+
+	if (!later_add(&table, migration, arena))
+		return -ENOMEM;
+	if (table.n_columns == migration->after->n_columns)
+		return 0;
+	r = derive(&both, &table, arena, &err);
+	if (r == 0)
+		r = migration_coexists(migration->after, both.schema, &member, &err);
+	if (r == 0)
+		*ret = both;
+	else
+		schema_free(both.schema);
+	return r == -ENOMEM ? r : 0;
+}
+
+/* Whether a step is about which rows there may be, and what they get. */
+static bool is_rule(const struct migration *migration, const struct migration_step *step)
+{
+	switch (step->kind) {
+	case MIGRATION_SET_NULLABLE:
+	case MIGRATION_SET_REQUIRED:
+	case MIGRATION_SET_FALLBACK:
+	case MIGRATION_SET_COMPUTED:
+	case MIGRATION_SET_ENCRYPTED:
+	case MIGRATION_SET_VALUES:
+	case MIGRATION_ADD_CHECK:
+	case MIGRATION_DROP_CHECK:
+	case MIGRATION_ADD_REFERENCE:
+	case MIGRATION_DROP_REFERENCE: return true;
+	case MIGRATION_ADD_INDEX: return migration->after->keys[step->after].is_unique;
+	case MIGRATION_DROP_INDEX: return migration->before->keys[step->before].is_unique;
+	default: return false;
+	}
+}
+
+int migration_go_back(const struct migration *migration, bool is_renamed,
+		      struct cell_arena *arena, bool *ret_is_change, struct derived *ret)
+{
+	struct cell_error err = { .code = 0 };
+	const char *member;
+
+	*ret = (struct derived){ 0 };
+	*ret_is_change =
+		migration_coexists(migration->after, migration->before, &member, &err) < 0;
+	for (size_t i = 0; i < migration->n_steps; i++) {
+		is_renamed |= migration->steps[i].kind == MIGRATION_RENAME_COLUMN;
+		*ret_is_change |= is_rule(migration, &migration->steps[i]);
+	}
+	*ret_is_change |= is_renamed;
+	return is_renamed ? later_keep(ret, migration, arena) : 0;
+}
+
+bool rename_is_declared(const struct macro_declared *declared, const char *store,
+			const char *name, struct cell_arena *arena)
+{
+	struct cell_arena_mark mark = cell_arena_mark(arena);
+	struct table_table told;
+	bool is_it = table_table_type.decode(&told, declared->body, declared->n_body, 0,
+					     arena, NULL) == 0 &&
+		     strcmp(told.name, name) == 0 && strcmp(told.store, store) == 0;
+
+	cell_arena_rewind(arena, mark);
+	return is_it;
+}

@@ -1,0 +1,320 @@
+#!/usr/bin/env bats
+# Tables and columns that are renamed, and older commits that are compiled again: on celldb and
+# on PostgreSQL. And references between the tables of several source files.
+
+bats_require_minimum_version 1.5.0
+
+load "$CELL_TOP/tests/lib/compile"
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/postgres"
+load "$CELL_TOP/tests/lib/until"
+
+setup() {
+	compile_setup
+	node_start
+	mkdir -p "$dir/blog/.cell"
+	cd "$dir/blog" || return
+	printf '[project]\nprogram = blog\n' >.cell/project
+	ns=db provider=celldb
+}
+
+teardown() {
+	[ -z "${watcher:-}" ] || kill "$watcher" 2>/dev/null || true
+	postgres_stop
+	node_stop
+}
+
+on_postgres() {
+	postgres_start
+	ns=postgres provider=postgres
+}
+
+# commit NAME: build blog.c as the program ../NAME, and keep what git would keep
+commit() {
+	cellc --start $flags -o "../$1" blog.c $libs 2>said || { cat said; return 1; }
+	mkdir "../$1.git"
+	cp -r blog.c .cell "../$1.git"
+	rm -r "../$1.git/.cell/state"
+}
+
+# checkout NAME: compile that commit again. Its locks must hold.
+checkout() {
+	rm -r .cell/exp
+	cp -r "../$1.git/." .
+	cellc --locked $flags -c blog.c 2>said || { cat said; return 1; }
+}
+
+# blog: blog.c, whose program takes a verb
+blog() {
+	sed "s/NS::/$ns::/g" >blog.c <<-'C'
+		#include <cell/cell.h>
+		#include <stdio.h>
+		#include <string.h>
+
+		struct [[NS::table]] post {
+			[[NS::key, NS::serial]] uint64_t id;
+			[[NS::unique]] const char *slug;
+			const char *blurb;
+			[[NS::encrypted]] const char *secret;
+			bool has_reply; [[NS::ref("post")]] uint64_t reply;
+			[[NS::check(likes >= 0)]] int32_t likes;
+		};
+		struct [[NS::table]] remark {
+			[[NS::key]] uint64_t id;
+			[[NS::ref("post", on_delete = cascade)]] uint64_t about;
+		};
+
+		int main(int argc, char **argv)
+		{
+			struct cell_call *call = cell_open("blog");
+			struct post p = { .slug = argv[argc - 1], .blurb = "hi", .secret = "psst" };
+			uint64_t n;
+			int err;
+
+			setvbuf(stdout, NULL, _IOLBF, 0);
+			if (strcmp(argv[1], "watch") == 0) {
+				struct post_change_cursor all = post_watch(call, 0);
+
+				for (const struct post_change *c; (c = post_change_next(&all)); )
+					printf("%s\n", c->row ? c->row->slug : "gone");
+				return cell_exit(call, post_change_end(&all));
+			}
+			if (strcmp(argv[1], "add") == 0) {
+				err = post_insert(call, &p);
+				if (!err)
+					err = remark_put(call, &(struct remark){ p.id, p.id });
+			} else {
+				err = post_by_slug(call, p.slug, &p);
+			}
+			if (!err && strcmp(argv[1], "delete") == 0)
+				err = post_delete(call, p.id);
+			if (!err)
+				err = remark_count(call, &n);
+			if (!err)
+				printf("%s %s %d\n", p.blurb, p.secret, (int)n);
+			return cell_exit(call, err);
+		}
+	C
+}
+
+rename_table() {
+	sed -i "s/post\([^g]\)/article\1/g; 5s/table/table, $ns::renamed(from = \"post\")/" blog.c
+}
+
+# table_story: a table is renamed, and back
+table_story() {
+	blog
+	commit v1
+	[ "$(../v1 add one)" = "hi psst 1" ]
+	[ "$(../v1 add two)" = "hi psst 2" ]
+	rename_table
+	# A refused change takes the rename with it.
+	cp blog.c good
+	sed -i 's/likes >= 0/likes > 0/' blog.c
+	run ! cellc $flags -c blog.c
+	[[ $output == *"2 rows violate likes > 0"* && $output != *"renamed table"* ]]
+	[ "$(../v1 get one)" = "hi psst 2" ]
+	mv good blog.c
+	sed -i '11a bool has_later; int32_t later;' blog.c
+	sed -i 's/"psst" }/"psst", .has_later = true }/' blog.c
+	commit v2
+	grep -qx 'cellc: note: renamed table post to article' said
+	node_kill "$provider"
+	# Rows, the index, encrypted values, the counter and references have followed.
+	[ "$(../v2 get one)" = "hi psst 2" ]
+	[ "$(../v2 add three)" = "hi psst 3" ]
+	run ! ../v2 add one
+	[ "$(../v2 delete two)" = "hi psst 2" ]
+	# The older program uses the same table.
+	[ "$(../v1 add four)" = "hi psst 3" ]
+	[ "$(../v2 get four)" = "hi psst 3" ]
+	checkout v1
+	grep -qx 'cellc: note: renamed table article to post' said
+	run ! grep -E 'dropped column|stay behind' said
+	[ "$(../v1 get three)" = "hi psst 3" ]
+	[ "$(../v2 delete three)" = "hi psst 2" ]
+	checkout v2
+	grep -qx 'cellc: note: renamed table post to article' said
+	[ "$(../v2 get four)" = "hi psst 2" ]
+	# The old name is free once the attribute is gone.
+	sed -n 5,12p ../v1.git/blog.c >>blog.c
+	run ! cellc $flags -c blog.c
+	[[ $output == *"blog.c:5:"*"error: $ns::renamed: 'post' is still a table of the program"* ]]
+	sed -i '5s/, .*)]]/]]/; s/\[\[[a-z]*::check(likes >= 0)\]\] int32_t likes;$/int32_t likes;/' blog.c
+	commit v3
+	grep -q 'created table .*post' said
+	[ "$(../v3 get four)" = "hi psst 2" ]
+}
+
+@test "a renamed table keeps all it has, and the commit before it still compiles" {
+	table_story
+	[ "$(cell db count post)" -eq 0 ]
+	cell -q db verify
+}
+
+@test "the same on PostgreSQL, where constraints and indexes get the new name" {
+	on_postgres
+	table_story
+	[ "$(sql 'SELECT count(*) FROM post')" -eq 0 ]
+	[ "$(sql "SELECT string_agg(conname, ' ' ORDER BY conname) FROM pg_constraint
+		WHERE conrelid = 'article'::regclass AND contype <> 'n'")" = "article_pkey article_reply_fkey" ]
+}
+
+# waits: a statement waits for a lock
+waits() { [ "$(sql 'SELECT count(*) FROM pg_locks WHERE NOT granted')" -gt 0 ]; }
+
+@test "the cell postgres is killed half-way through a rename, and nothing has changed" {
+	on_postgres
+	blog
+	commit v1
+	../v1 add one
+	rename_table
+	mkfifo statements
+	"$PG_BIN/psql" -XqAt <statements >held 3>&- &
+	exec 7>statements
+	echo "BEGIN; LOCK remark; SELECT 'held';" >&7
+	until_so 60 grep -qx held held
+	cellc $flags -c blog.c 3>&- 7>&- &
+	compiler=$!
+	until_so 60 waits
+	# Or cellc would repeat its request to the next instance.
+	kill -9 "$compiler"
+	node_kill macro postgres
+	exec 7>&-
+	[ "$(sql 'SELECT slug FROM post')" = one ]
+	until_so 60 ../v1 get one
+	commit v2
+	[ "$(../v2 get one)" = "hi psst 1" ]
+}
+
+@test "a watch on PostgreSQL goes on over a rename, and finds the changes before it" {
+	on_postgres
+	blog
+	commit v1
+	../v1 add one
+	../v1 watch >seen 3>&- &
+	watcher=$!
+	until_so 60 grep -qx one seen
+	rename_table
+	commit v2
+	../v2 add two
+	until_so 60 grep -qx two seen
+	kill "$watcher"
+	../v2 watch >again 3>&- &
+	watcher=$!
+	until_so 60 grep -qx two again
+	[ "$(xargs <again)" = "one two" ]
+}
+
+# column_story: a column is renamed twice, and back
+column_story() {
+	blog
+	commit v1
+	../v1 add one
+	sed -i "s/blurb/summary/g; 8s/const/[[$ns::renamed(from = \"blurb\")]] const/" blog.c
+	sed -i "8a [[$ns::default(7)]] int32_t later;" blog.c
+	commit v2
+	sed -i 's/summary/lead/g; 8s/blurb/summary/' blog.c
+	cellc $flags -c blog.c
+	sed -i '8s/\[\[.*\]\] //' blog.c
+	cellc $flags -c blog.c
+	checkout v1
+	[ "$(cat said)" = 'cellc: note: renamed column lead of table post to blurb' ]
+	[ "$(../v1 get one)" = "hi psst 1" ]
+	checkout v2
+	[ "$(cat said)" = 'cellc: note: renamed column blurb of table post to summary' ]
+	[ "$(../v2 get one)" = "hi psst 1" ]
+}
+
+@test "the commit before a column's rename compiles, and costs no value" {
+	column_story
+	[ "$(cell db get post 1 --json | jq -c '[.summary, .later]')" = '["hi",7]' ]
+}
+
+@test "the commit before a column's rename compiles on PostgreSQL, too" {
+	on_postgres
+	column_story
+	[ "$(sql 'SELECT summary, later FROM post')" = 'hi|7' ]
+}
+
+# stranded_story: a struct was renamed without the attribute, which is added afterwards
+stranded_story() {
+	printf '#include <cell/cell.h>\nstruct [[%s::table]] post { [[%s::key]] int64_t id; };\n' $ns $ns >blog.c
+	cellc --start $flags -c blog.c
+	sed -i 's/ post / article /' blog.c
+	run -0 cellc $flags -c blog.c
+	[[ $output == *"the rows of post stay behind; for a rename, write [[$ns::renamed(from = \"post\")]]"* ]]
+	sed -i "s/table/table, $ns::renamed(\"post\")/" blog.c
+	run ! cellc $flags -c blog.c
+	[[ $output == *"table 'post' cannot become 'article', which exists already"* ]]
+	advice=$(sed -n 's/.*drop the other: //p' <<<"$output")
+}
+
+@test "a rename onto a table that exists says how to go on" {
+	stranded_story
+	$advice
+	[ "$(cellc $flags -c blog.c 2>&1)" = "cellc: note: renamed table post to article" ]
+	on_postgres
+	stranded_story
+	sql "$advice"
+	[ "$(cellc $flags -c blog.c 2>&1)" = "cellc: note: renamed table post to article" ]
+}
+
+# ---- references ----------------------------------------------------------------------------------
+
+AUTHOR='struct [[db::table]] author { [[db::key]] uint64_t id; };'
+POST='struct [[db::table]] post { [[db::key]] uint64_t id; [[db::ref("author")]] uint64_t by; };'
+
+# c_file NAME LINE...
+c_file() { printf '%s\n' '#include <cell/cell.h>' "${@:2}" >"$1"; }
+
+@test "a reference to a table that has left the file is refused, unless it has moved" {
+	c_file post.c "$AUTHOR" "$POST"
+	cellc --start $flags -c post.c
+	c_file post.c "/* $AUTHOR */" "$POST"
+	for _ in 1 2; do
+		run ! cellc $flags -c post.c
+		[[ ${lines[0]} == "post.c:3:56: error: db::ref: the program no longer declares table 'author'"* ]]
+	done
+	c_file post.c "${AUTHOR/]] author/, db::renamed(\"author\")]] writer}" "$POST"
+	run ! cellc $flags -c post.c
+	[[ $output == *"note: it is called 'writer' now"* ]]
+	c_file post.c "$POST"
+	c_file author.c "$AUTHOR"
+	cellc $flags -c post.c
+}
+
+@test "tables of several files build in any order, and the link finds one that is gone" {
+	c_file author.c "$AUTHOR"
+	c_file post.c "$POST" 'int main(void) { uint64_t n; return post_count(cell_open("blog"), &n); }'
+	run -0 cellc --start $flags -c post.c
+	[[ $output == *"provisioned when the program starts" ]]
+	cellc $flags -c author.c
+	cellc -o blog post.o author.o $libs
+	./blog
+	# A tool may link a part of the tables; the program itself may not.
+	cellc -o tool post.o $libs
+	run ! cellc -o blog post.o $libs
+	c_file author.c
+	cellc $flags -c author.c
+	run ! cellc -o tool post.o author.o $libs
+	[[ $output == *"post.c: post.by refers to table 'author', which the program does not declare"* ]]
+}
+
+@test "another program may declare a shared table, and rename it" {
+	shared='table(shared = "site")'
+	c_file author.c "${AUTHOR/table/$shared}"
+	cellc --start $flags -c author.c
+	mkdir -p ../other/.cell
+	cd ../other
+	c_file post.c "${POST/table/$shared}" 'int main(void) { return 0; }'
+	cellc $flags -o other post.c $libs
+	cd ../blog
+	sed -i 's/]] author/, db::renamed("author")]] writer/' author.c
+	cellc $flags -c author.c
+	run ! cell db put post id=1 by=9
+	[[ $output == *writer* ]]
+	cd ../other
+	run ! cellc $flags -c post.c
+	[[ $output == *"note: it is called 'writer' now"* ]]
+}
