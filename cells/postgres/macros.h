@@ -19,6 +19,9 @@ void planned_declare(struct cell_macro_work *work, const char *store, const char
 		     const uint8_t *body, size_t len);
 /* The table has another name now. */
 void planned_forget(struct planned *planned, const char *store, const char *name);
+/* The newest declared column of the enum TYPE, in CALL's arena; or NULL. */
+const struct table_column *planned_enum(struct cell_call *call, const struct planned *planned,
+					const struct type *type);
 /* How many declarations there were: it changes with each. */
 uint64_t planned_generation(const struct planned *planned);
 /* Before that transaction: the labels that its statements may name (macros/labels.h). */

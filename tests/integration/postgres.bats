@@ -522,6 +522,85 @@ version() { printf '#include <cell/cell.h>\n\nstruct [[postgres::table]] pay {\n
 	! grep -rq "it's secret" "$dir/log" "$CELL_STATEDIR/log" || false
 }
 
+@test "SELECT * fills the table's own struct, whatever its columns are" {
+	cat >own.c <<-'C'
+		#include <cell/cell.h>
+		#include <stdio.h>
+
+		enum color { RED, GREEN = 5, BLUE = 9 };
+		struct [[cell::message]] place { int32_t x; };
+
+		struct [[postgres::table]] all {
+			[[postgres::key]] uint32_t id;
+			bool yes;
+			int32_t i32; int64_t i64; uint64_t u64; float f; double d;
+			enum color plain;
+			[[postgres::enum("color")]] enum color label;
+			const char *text; char chars[4];
+			size_t n_bytes; const uint8_t *bytes; uint8_t block[2];
+			struct place place;
+			bool has_none; uint32_t none;
+			size_t n_u32s; const uint32_t *u32s;
+			size_t n_u64s; const uint64_t *u64s;
+			size_t n_texts; const char *const *texts;
+			size_t n_plains; const enum color *plains;
+			size_t n_labels; [[postgres::enum("color")]] const enum color *labels;
+			[[postgres::smallint]] int32_t small;
+			[[postgres::date]] int32_t day;
+			[[postgres::timestamptz]] int64_t at;
+			[[postgres::uuid]] uint8_t uuid[16];
+			[[postgres::numeric(4, 1)]] const char *price;
+			[[postgres::jsonb]] const char *json;
+			[[postgres::computed(i32 * 2)]] int64_t twice;
+			[[postgres::encrypted]] const char *secret;
+			[[postgres::encrypted]] uint32_t pin;
+			[[postgres::encrypted]] uint8_t salt[2];
+			[[postgres::encrypted]] enum color hidden;
+		};
+
+		[[postgres::query("SELECT * FROM \"all\" WHERE id = $1 AND plain = $2 AND label = $3")]]
+		int find(struct cell_call *call, uint32_t id, enum color plain, enum color label, struct all *ret);
+		[[postgres::query("SELECT id + 1 FROM \"all\"")]]
+		int next(struct cell_call *call, uint32_t *ret);
+
+		int main(void)
+		{
+			struct cell_call *call = cell_open("bank");
+			const enum color colors[] = { BLUE };
+			struct all a = {
+				UINT32_MAX, true, -1, -2, UINT64_MAX, 0.5, 0.25, GREEN, BLUE, "t", "abc",
+				1, (const uint8_t *)"b", { 1, 2 }, { 3 }, false, 0,
+				1, (const uint32_t[]){ UINT32_MAX }, 1, (const uint64_t[]){ 4 },
+				1, (const char *const[]){ "s" }, 1, colors, 1, colors,
+				5, 6, 7, { 8 }, "9.5", "[]", 0, "psst", 1234, { 10, 11 }, GREEN,
+			}, b;
+			int err = all_put(call, &a);
+
+			if (!err)
+				err = find(call, UINT32_MAX, GREEN, BLUE, &b);
+			if (err)
+				return cell_exit(call, err);
+			printf("%u %d %d %d %d %g %g %d %d %s %s %c %d %d %d ", b.id, b.yes, b.i32, (int)b.i64,
+			       b.u64 == UINT64_MAX, b.f, b.d, b.plain, b.label, b.text, b.chars, b.bytes[0],
+			       b.block[1], b.place.x, b.has_none);
+			printf("%u %d %s %d %d %d %d %d %d %s %s %d %s %u %d %d\n", b.u32s[0], (int)b.u64s[0],
+			       b.texts[0], b.plains[0], b.labels[0], b.small, b.day, (int)b.at, b.uuid[0],
+			       b.price, b.json, (int)b.twice, b.secret, b.pin, b.salt[1], b.hidden);
+			return next(call, &b.id) != CELL_OUT_OF_RANGE;
+		}
+	C
+	build own
+	run -0 ./own
+	[ "$output" = "4294967295 1 -1 -2 1 0.5 0.25 5 9 t abc b 2 3 0 4294967295 4 s 9 9 5 6 7 8 9.5 [] -2 psst 1234 11 5" ]
+	cat >other.c <<-'C'
+		#include <cell/cell.h>
+		enum tint { BLUE };
+		[[postgres::query("SELECT label FROM \"all\"")]] int tint(struct cell_call *call, enum tint *ret);
+	C
+	run ! cellc $flags -c other.c
+	[[ $output == *"BLUE is 0 in the enum of 'value', and 9 in the table that declares type color"* ]]
+}
+
 @test "the tables of one file are made together, also beside another provider's attribute" {
 	CELL_TELEMETRY_HTTP=off cell -q run telemetry
 	cat >both.c <<-'C'

@@ -6,7 +6,7 @@
 #include "labels.h"
 #include "rename.h"
 #include "../macros.h"
-
+#include "../rpc/query_declared.h"
 
 #include <cell/cell.h>
 #include <cell/internal/table/migrate.h>
@@ -101,6 +101,20 @@ void planned_declare(struct cell_macro_work *work, const char *store, const char
 	planned->tables = table;
 	planned->n++;
 	planned->generation++;
+}
+
+const struct table_column *planned_enum(struct cell_call *call, const struct planned *planned,
+					const struct type *type)
+{
+	const struct table_column *found = NULL;
+	struct table_table told;
+
+	for (const struct planned_table *at = planned->tables; at && !found; at = at->next)
+		if (memmem(at->body, at->len, type->name, strcspn(type->name, "[")) &&
+		    !table_table_type.decode(&told, at->body, at->len, 0, cell_arena(call),
+					     NULL))
+			found = query_enum_in(&told, type);
+	return found;
 }
 
 /* ---- as they will be ---------------------------------------------------------------------------- */

@@ -9,7 +9,7 @@
  *	struct row *f(call, struct cell_rows *rows, parameters…)          one after the other
  */
 #include "../macros.h"
-#include "../rpc/query.h"
+#include "../rpc/query_declared.h"
 #include "../sql/sql.h"
 #include "../sql/statement.h"
 
@@ -235,7 +235,38 @@ static int refuse_fault(struct reading *q, const struct pg_session *session)
 	return CELL_INVALID_ARGUMENT;
 }
 
-static int check_parameters(struct reading *q, const struct pg_described *described,
+/* Labels become numbers as a table declares them. The enum of MEMBER must agree. */
+static int check_labels(struct reading *q, struct pg_session *session,
+			const struct table_column *member, const struct type *type)
+{
+	struct postgres *postgres = cell_macro_self(q->work);
+	struct cell_call *call = cell_macro_call(q->work);
+	const struct table_column *declared;
+	int r = 0;
+
+	if (member->type != TABLE_COLUMN_TYPE_ENUM || type->codec != TYPE_LABEL)
+		return 0;
+	declared = planned_enum(call, postgres->planned, type);
+	if (!declared)
+		r = query_enum(call, session, type, &declared);
+	for (size_t i = 0; declared && i < declared->n_values; i++)
+		for (size_t k = 0; k < member->n_values; k++) {
+			const struct table_enum_value *its = &declared->values[i],
+						      *ours = &member->values[k];
+
+			if (strcmp(its->name, ours->name) == 0 && its->number != ours->number)
+				return cell_macro_refuse(
+					q->work, q->mine, q->value,
+					"%s is %d in the enum of '%s', and %d in the table that "
+					"declares type %s",
+					ours->name, ours->number, member->name, its->number,
+					type->name);
+		}
+	return r;
+}
+
+static int check_parameters(struct reading *q, struct pg_session *session,
+			    const struct pg_described *described,
 			    const struct query_types *types)
 {
 	struct cell_arena *arena = cell_arena(cell_macro_call(q->work));
@@ -252,6 +283,8 @@ static int check_parameters(struct reading *q, const struct pg_described *descri
 						     "'%s' is %s, and $%zu is %s in PostgreSQL",
 						     q->in[i].name, type_member(&q->in[i], arena), i + 1,
 						     types->parameters[i].name);
+	for (size_t i = 0; !r && i < q->n_in; i++)
+		r = check_labels(q, session, &q->in[i], &types->parameters[i]);
 	return r;
 }
 
@@ -288,13 +321,35 @@ static int member_of(const struct reading *q, const char *name)
 	return -1;
 }
 
+/* An encrypted value is bound to the key of its row: column I needs that beside it. */
+static int check_sealed(struct reading *q, struct pg_session *session,
+			const struct pg_described *described, size_t i)
+{
+	const uint32_t table = __builtin_bswap32(described->columns[i].table);
+	const struct pg_value value = { .bytes = &table, .len = 4, .oid = 26 };
+	const struct pg_result *result;
+	int r = pg_do(cell_macro_call(q->work), session,
+		      "SELECT a.attname::text FROM pg_index i JOIN pg_attribute a "
+		      "ON a.attrelid = i.indrelid AND a.attnum = ANY (i.indkey) "
+		      "WHERE i.indrelid = $1 AND i.indisprimary",
+		      &value, 1, &result);
+
+	for (size_t k = 0; !r && k < pg_rows(result); k++)
+		if (query_sibling(described, i, pg_text(result, k, 0)) < 0)
+			r = cell_macro_refuse(
+				q->work, q->mine, q->value,
+				"column '%s' is encrypted: select its row's key '%s' too",
+				described->columns[i].name, pg_text(result, k, 0));
+	return r;
+}
+
 static int check_column(struct reading *q, struct pg_session *session,
 			const struct pg_described *described, const struct query_types *types, size_t i)
 {
 	struct cell_call *call = cell_macro_call(q->work);
 	const struct pg_described_column *column = &described->columns[i];
 	int at = member_of(q, column->name);
-	bool nullable;
+	bool nullable, is_sealed;
 	int r;
 
 	if (at < 0)
@@ -305,14 +360,18 @@ static int check_column(struct reading *q, struct pg_session *session,
 		return cell_macro_refuse(q->work, q->mine, q->value, "two columns are called '%s'",
 					 column->name);
 	q->numbered[at].number = (uint32_t)i + 1;
-	if (!type_can_read(&q->out[at], &types->columns[i]))
+	is_sealed = q->out[at].encrypted && column->table &&
+		    type_is(&q->out[at], &types->columns[i]);
+	if (!is_sealed && !type_can_read(&q->out[at], &types->columns[i]))
 		return cell_macro_refuse(q->work, q->mine, q->value,
 					 "column '%s' is %s in PostgreSQL, and %s in %s%s", column->name,
 					 types->columns[i].name,
 					 type_member(&q->out[at], cell_arena(call)),
 					 q->shape == SHAPE_SCALAR ? "" : "struct ",
 					 q->shape == SHAPE_SCALAR ? q->ret : q->row->tag);
-	r = may_be_null(call, session, column, &nullable);
+	r = is_sealed ? check_sealed(q, session, described, i)
+		      : check_labels(q, session, &q->out[at], &types->columns[i]);
+	r = r ? r : may_be_null(call, session, column, &nullable);
 	if (r || !nullable || q->out[at].nullable || q->out[at].repeated)
 		return r;
 	(void)cell_macro_refuse(q->work, q->mine, q->value, "column '%s' may be NULL", column->name);
@@ -386,7 +445,7 @@ static int check_in(struct reading *q, struct pg_session *session)
 	if (r)
 		return r;
 	r = query_types(call, session, &described, &types);
-	r = r ? r : check_parameters(q, &described, &types);
+	r = r ? r : check_parameters(q, session, &described, &types);
 	return r ? r : check_columns(q, session, &described, &types);
 }
 

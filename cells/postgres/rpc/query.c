@@ -3,6 +3,7 @@
  * of the rows that come back are numbered from 1.
  */
 #include "query.h"
+#include "query_declared.h"
 
 #include "../postgres.h"
 #include "../sql/sql.h"
@@ -46,6 +47,9 @@ static int schema_of(struct cell_call *call, const struct table_column *columns,
 		loose[i] = columns[at];
 		loose[i].fallback = loose[i].computed = loose[i].renamed_from = "";
 		loose[i].serial = loose[i].encrypted = false;
+		/* Programs do not tell their enumerators: see enums_complete(). */
+		if (loose[i].type == TABLE_COLUMN_TYPE_ENUM && !loose[i].n_values)
+			loose[i].type = TABLE_COLUMN_TYPE_INT32;
 		/* A list has no NULL: it is empty then. */
 		loose[i].nullable = !columns[at].repeated;
 		if (!*columns[at].name)
@@ -125,15 +129,52 @@ int query_types(struct cell_call *call, struct pg_session *session, const struct
 
 struct querying {
 	struct cell_call *call;
+	struct postgres *postgres;
 	struct pg_session *session;
 	const struct table_query_request *in;
 	struct table_query_rows_sink *out;
 	struct schema *parameters, *columns;
 	struct query_types types;
 	struct pg_value *values;
-	bool *takes_null; /* of each column */
+	bool *takes_null;            /* of each column */
+	struct query_sealed *sealed; /* the same */
 	uint64_t sent;
 };
+
+/*
+ * The schema of the N COLUMNS. An enum is a plain number, unless TYPES (N_TYPES) say that it
+ * has labels. Then it gets the enumerators of a table that declares the type.
+ */
+static int enums_complete(struct querying *q, const struct table_column *columns, size_t n,
+			  const struct type *types, size_t n_types, struct schema **ret)
+{
+	struct table_column *copy =
+		cell_arena_calloc(cell_arena(q->call), n + 1, sizeof *copy);
+
+	if (!copy)
+		return cell_refuse(q->call, -ENOMEM, "a query");
+	for (size_t i = 0; i < n; i++) {
+		size_t at = columns[i].number - 1u;
+		const struct table_column *declared;
+		int r;
+
+		copy[i] = columns[i];
+		if (copy[i].type != TABLE_COLUMN_TYPE_ENUM || copy[i].n_values ||
+		    at >= n_types || types[at].codec != TYPE_LABEL)
+			continue;
+		r = query_enum(q->call, q->session, &types[at], &declared);
+		if (r)
+			return r;
+		if (!declared)
+			return cell_refuse(q->call, CELL_FAILED_PRECONDITION,
+					   "'%s' is of type %s, which no table declares with "
+					   "postgres::enum: declare one, or use text",
+					   copy[i].name, types[at].name);
+		copy[i].values = declared->values;
+		copy[i].n_values = declared->n_values;
+	}
+	return schema_of(q->call, copy, n, ret);
+}
 
 static int parameters_read(struct querying *q, const struct pg_described *described)
 {
@@ -164,12 +205,42 @@ static int parameters_read(struct querying *q, const struct pg_described *descri
 	return r;
 }
 
+/* Whether values of the encrypted column IS may be sent as those of TOLD. */
+static bool is_same_type(const struct table_column *told, const struct table_column *is)
+{
+	return told->repeated == is->repeated &&
+	       (told->type == is->type || (told->type == TABLE_COLUMN_TYPE_INT32 &&
+					   is->type == TABLE_COLUMN_TYPE_ENUM));
+}
+
+static int column_check(struct querying *q, const struct pg_described *described, size_t i)
+{
+	const struct table_column *told = q->columns->columns[i].told;
+	const struct type *type = &q->types.columns[i];
+	struct query_sealed *sealed = &q->sealed[i];
+	int r = 0;
+
+	if (type->codec == TYPE_BYTEA && !type->is_array && described->columns[i].table)
+		r = query_sealed_find(q->call, q->postgres, q->session, described, i, sealed);
+	if (sealed->view && !is_same_type(told, sealed->view->columns[sealed->column].told))
+		view_unref(cell_steal(&sealed->view));
+	if (r || sealed->view || type_can_read(told, type))
+		return r;
+	return cell_refuse(q->call, CELL_FAILED_PRECONDITION,
+			   "column '%s' is %s in PostgreSQL, not %s: build it again",
+			   described->columns[i].name, type->name,
+			   type_member(told, cell_arena(q->call)));
+}
+
 static int columns_check(struct querying *q, const struct pg_described *described)
 {
 	const struct schema *schema = q->columns;
+	int r = 0;
 
 	q->takes_null = cell_arena_calloc(cell_arena(q->call), count(schema) + 1, sizeof(bool));
-	if (!q->takes_null)
+	q->sealed =
+		cell_arena_calloc(cell_arena(q->call), count(schema) + 1, sizeof *q->sealed);
+	if (!q->takes_null || !q->sealed)
 		return cell_refuse(q->call, -ENOMEM, "a query");
 	for (size_t i = 0; i < count(schema); i++)
 		q->takes_null[q->in->column_types[i].number - 1] =
@@ -181,13 +252,9 @@ static int columns_check(struct querying *q, const struct pg_described *describe
 		return cell_refuse(q->call, CELL_FAILED_PRECONDITION,
 				   "the statement gives %zu columns, not %zu: build it again",
 				   described->n_columns, schema->n_columns);
-	for (size_t i = 0; i < schema->n_columns; i++)
-		if (!type_can_read(schema->columns[i].told, &q->types.columns[i]))
-			return cell_refuse(q->call, CELL_FAILED_PRECONDITION,
-					   "column '%s' is %s in PostgreSQL, not %s: build it again",
-					   described->columns[i].name, q->types.columns[i].name,
-					   type_member(schema->columns[i].told, cell_arena(q->call)));
-	return 0;
+	for (size_t i = 0; !r && i < schema->n_columns; i++)
+		r = column_check(q, described, i);
+	return r;
 }
 
 static int row_take(struct querying *q, const struct pg_result *result, size_t row,
@@ -202,8 +269,13 @@ static int row_take(struct querying *q, const struct pg_result *result, size_t r
 		size_t len = 0;
 		const uint8_t *cell = pg_cell(result, row, i, &len);
 
-		r = type_decode(&values[i], &q->types.columns[i], schema->columns[i].told, cell, len,
-				cell_arena(q->call), cell_error_slot(q->call));
+		if (q->sealed[i].view)
+			r = query_sealed_open(q->call, q->postgres, &q->sealed[i], result,
+					      row, i, &values[i]);
+		else
+			r = type_decode(&values[i], &q->types.columns[i],
+					schema->columns[i].told, cell, len,
+					cell_arena(q->call), cell_error_slot(q->call));
 		if (!r && !cell && !q->takes_null[i])
 			r = cell_refuse(q->call, CELL_FAILED_PRECONDITION, "column '%s' is NULL",
 					schema->columns[i].told->name);
@@ -302,6 +374,12 @@ static int query_in(struct querying *q)
 	int r = pg_describe(q->call, q->session, q->in->text, &described);
 
 	r = r ? r : query_types(q->call, q->session, &described, &q->types);
+	r = r ? r
+	      : enums_complete(q, q->in->parameter_types, q->in->n_parameter_types,
+			       q->types.parameters, described.n_parameters, &q->parameters);
+	r = r ? r
+	      : enums_complete(q, q->in->column_types, q->in->n_column_types,
+			       q->types.columns, described.n_columns, &q->columns);
 	r = r ? r : parameters_read(q, &described);
 	r = r ? r : columns_check(q, &described);
 	if (r)
@@ -319,16 +397,15 @@ int tables_query(struct cell_call *call, void *self, const struct table_query_re
 		 struct table_query_rows_sink *out)
 {
 	struct postgres *postgres = self;
-	struct querying q = { .call = call, .in = in, .out = out };
+	struct querying q = { .call = call, .postgres = postgres, .in = in, .out = out };
 	const char *fault = statement_fault(in->text);
 	int r = fault ? cell_refuse(call, CELL_INVALID_ARGUMENT, "%s", fault) : 0;
 
-	r = r ? r : schema_of(call, in->parameter_types, in->n_parameter_types, &q.parameters);
-
-	r = r ? r : schema_of(call, in->column_types, in->n_column_types, &q.columns);
 	r = r ? r : pg_take(call, postgres->pg, true, &q.session);
 	r = r ? r : query_in(&q);
 	pg_give(q.session);
+	for (size_t i = 0; q.sealed && i < count(q.columns); i++)
+		view_unref(q.sealed[i].view);
 	schema_free(q.parameters);
 	schema_free(q.columns);
 	return r;

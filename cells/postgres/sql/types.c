@@ -169,8 +169,9 @@ static unsigned held_codecs(const struct table_column *column)
 	switch (column->type) {
 	case TABLE_COLUMN_TYPE_INT32: return BIT(TYPE_INT2) | BIT(TYPE_INT4) | BIT(TYPE_DATE);
 	case TABLE_COLUMN_TYPE_ENUM: return BIT(TYPE_INT2) | BIT(TYPE_INT4) | BIT(TYPE_LABEL);
+	/* Its own column is a bigint. A larger value is refused when it comes to that. */
 	case TABLE_COLUMN_TYPE_UINT32:
-		return BIT(TYPE_OID) | BIT(TYPE_INT2) | BIT(TYPE_INT4);
+		return BIT(TYPE_OID) | BIT(TYPE_INT2) | BIT(TYPE_INT4) | BIT(TYPE_INT8);
 	case TABLE_COLUMN_TYPE_INT64:
 		return BIT(TYPE_INT2) | BIT(TYPE_INT4) | BIT(TYPE_INT8) | BIT(TYPE_TIMESTAMP) |
 		       BIT(TYPE_OID);
