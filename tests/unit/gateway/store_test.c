@@ -175,8 +175,8 @@ START_TEST(what_makes_no_sense_is_refused_by_line)
 				     : "/members:4: node3: the signature is wrong");
 
 	put("gateway.conf", "listen = 0.0.0.0:1\ndiscoverable = perhaps\n");
-	ck_assert_int_eq(store_read_settings(store, &settings, &err), CELL_DATA_LOSS);
-	ck_assert_msg(strstr(err.text, "/gateway.conf:2: ") != NULL, "%s", err.text);
+	ck_assert_int_eq(store_read_settings(store, &settings, &err), CELL_INVALID_ARGUMENT);
+	ck_assert_msg(strstr(err.text, "/gateway.conf:2:1: ") != NULL, "%s", err.text);
 	ck_assert_str_eq(settings.listen, "");
 
 	/* As editors of other systems save it. */
