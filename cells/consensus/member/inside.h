@@ -20,6 +20,7 @@ struct hint {
 
 struct members {
 	struct members_config config;
+	uint64_t instance; /* of this cell, as cellcore counts */
 	struct found found;
 	struct groups *groups; /* NULL = this node never was a member */
 	struct group *store;

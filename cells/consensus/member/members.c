@@ -282,6 +282,7 @@ int members_start(struct members **ret_members, const struct members_config *con
 		return no_memory(err, "the members");
 	*ret_members = members;
 	members->config = *config;
+	members->instance = strtoull(getenv("CELL_INSTANCE") ?: "", NULL, 10);
 	list_init(&members->admissions);
 	found_init(&members->found, record, config->node, false, record->member);
 	cell_on_instance(config->call, on_instance, members);

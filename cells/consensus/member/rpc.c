@@ -2,7 +2,6 @@
 #include "inside.h"
 
 #include <cell/internal/node.h>
-#include <stdlib.h>
 #include <string.h>
 
 bool members_is_fellow(const struct cell_call *call)
@@ -73,7 +72,7 @@ static int answer(struct members *members, struct cell_call *call,
 	out->leader_node = leader_node(members);
 	out->term = group_status(members->store).hard.term;
 	out->in_contact = !groups_are_cut_off(members->groups);
-	out->instance = strtoull(getenv("CELL_INSTANCE") ?: "", NULL, 10);
+	out->instance = members->instance;
 	return 0;
 }
 
