@@ -210,3 +210,24 @@ has_lost() { cell coord locks --json | jq -e "all(.locks[]; .pid != $1)"; }
 	cell consensus delete coord/base
 	[ "$(echo | worker hold restored)" -gt "$(head -1 a)" ]
 }
+
+cluster_replace() {
+	cell -q disable consensus
+	(cd "$CELL_STATEDIR/consensus" && rm -r deployed member log store)
+	cell -q enable consensus
+	consensus_start_alone
+}
+appends() { [ "$(LOCK=moved worker append d 1)" = "OK " ]; }
+is_told_of_leap() { LOCK=moved worker append d 1 | grep -q 'tokens leap: see cell-coord(8)'; }
+
+@test "a database takes the holders of a restored cluster, and names the way out if tokens went back" {
+	cell consensus backup "$PWD/copy"
+	appends
+	cluster_replace
+	cell consensus restore "$PWD/copy"
+	until_so 20 appends
+	cluster_replace
+	until_so 20 is_told_of_leap
+	cell consensus backup - | cell consensus restore --replace -
+	until_so 20 appends
+}

@@ -5,8 +5,10 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* The least leap, for a clock that is behind. */
-#define LEAP_MIN UINT64_C(1000000000)
+/* A clock before this time, in 2005, was never set. */
+#define CLOCK_MIN_US (UINT64_C(1) << 50)
+/* The leap if the clock is behind. */
+#define LEAP UINT64_C(1000000000)
 /* As in cell-coord(8). */
 #define LOCKS "coord/lock/"
 
@@ -17,7 +19,7 @@ struct waiting_lease {
 
 uint64_t kv_rebase_revision(uint64_t last, uint64_t now_us)
 {
-	return MAX(last + LEAP_MIN, now_us);
+	return now_us > MAX(last, CLOCK_MIN_US) ? now_us : last + LEAP;
 }
 
 static struct waiting_lease *leases_of(const struct kv_rebase *rebase, size_t *ret_n)

@@ -72,11 +72,14 @@ TEST(a_later_restore_of_the_same_backup_begins_above_the_earlier_one)
 	uint64_t first = kv_rebase_revision(7, NOW_US);
 
 	ck_assert_uint_gt(kv_rebase_revision(7, NOW_US + 1000000), first + 500000);
+	/* The backup is of a store that was just restored itself. */
+	ck_assert_uint_gt(kv_rebase_revision(first, NOW_US + 2000000),
+			  kv_rebase_revision(first, NOW_US + 1000000) + 500000);
 }
 
 TEST(the_revision_leaps_also_if_the_clock_is_behind)
 {
-	ck_assert_uint_ge(kv_rebase_revision(7, 0), 1000000007);
+	ck_assert_uint_ge(kv_rebase_revision(7, 5000000), 1000000007);
 	ck_assert_uint_ge(kv_rebase_revision(NOW_US, 5), NOW_US + 1000000000);
 }
 
