@@ -5,7 +5,7 @@ consensus_IMPURE += conf
 # What carries out the decisions of raft/, kv/ and member/found.c.
 consensus_IMPURE += consensus audit group/beat group/group group/turn rpc/keys rpc/route rpc/watch
 consensus_IMPURE += rpc/backup
-consensus_IMPURE += member/admit member/contact member/found_file member/leader member/members member/rpc
+consensus_IMPURE += member/admit member/contact member/found_file member/leader member/members
 # The etcd back end: its connections, and what reads a clock or draws an id.
 consensus_PKGS += libnghttp2 gnutls
 consensus_IMPURE += etcd/transport etcd/channel etcd/client etcd/commit etcd/lease etcd/watch
