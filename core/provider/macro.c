@@ -185,6 +185,9 @@ int cell_macro_catalog(struct cell_call *call, const struct cell_macro_provider 
 		catalog.cell = call->root->rt->cell;
 	if (provider->states)
 		r = provider->states(call, self, &catalog.states, &catalog.n_states);
+	/* The caller would take that status for the provider's own end, and drop its text. */
+	if (r == CELL_UNAVAILABLE)
+		r = cell_error_slot(call)->code = CELL_FAILED_PRECONDITION;
 	/* Its own server is down. To the macro cell, that status means the provider died. */
 	if (r == CELL_UNAVAILABLE)
 		r = cell_error_slot(call)->code = CELL_FAILED_PRECONDITION;

@@ -283,3 +283,11 @@ note: add a default" ]
 	run macro_client provision nobody x
 	[ "$output" = "NOT_FOUND: no cell of this node announces the namespace 'nobody'" ]
 }
+
+@test "a provider whose server is down says so, and is not taken for dead" {
+	mkdir -p "$CELL_STATEDIR/postgres"
+	echo "host = /nowhere" >"$CELL_STATEDIR/postgres/postgres.conf"
+	cell -q run postgres
+	run cell macro list
+	[[ $output == *"postgres: cell 'postgres' failed: "*/nowhere* ]]
+}
