@@ -291,7 +291,7 @@ static const struct cell_macro macros[] = {
 	  .arguments = leader_arguments,
 	  WRAPS },
 	{ .name = "mutex",
-	  .doc = "One call at a time in the whole mesh, in the order of arrival.\n"
+	  .doc = "Runs one call at a time in the whole mesh, in the order of arrival.\n"
 		 "Tables refuse the writes of a holder that has been replaced.",
 	  .arguments = mutex_arguments,
 	  WRAPS },

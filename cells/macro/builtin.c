@@ -6,10 +6,12 @@
 #define BIT CELL_MACRO_BIT
 
 static const struct cell_macro_argument message_arguments[] = {
-	{ .name = "prefix", .kind = MACRO_VALUE_KIND_STRING,
-	  .doc = "What generated names begin with instead of the struct's tag." },
-	{ .name = "name", .kind = MACRO_VALUE_KIND_STRING,
-	  .doc = "The message's name on the wire; else the tag in CamelCase." },
+	{ .name = "prefix",
+	  .kind = MACRO_VALUE_KIND_STRING,
+	  .doc = "The prefix of generated names. Default: the struct's tag." },
+	{ .name = "name",
+	  .kind = MACRO_VALUE_KIND_STRING,
+	  .doc = "The message's name on the wire. Default: the tag in CamelCase." },
 	{ 0 }
 };
 static const struct cell_macro_argument field_arguments[] = {
@@ -22,29 +24,38 @@ static const struct cell_macro_argument renamed_arguments[] = {
 	  .kind = MACRO_VALUE_KIND_STRING,
 	  .is_positional = true,
 	  .is_required = true,
-	  .doc = "What the member or the struct was called." },
+	  .doc = "The old name of the member or struct." },
 	{ 0 }
 };
 static const struct cell_macro_argument service_arguments[] = {
-	{ .name = "name", .kind = MACRO_VALUE_KIND_STRING, .is_positional = true,
-	  .doc = "The service's name, as a cell's; else the struct's tag." },
+	{ .name = "name",
+	  .kind = MACRO_VALUE_KIND_STRING,
+	  .is_positional = true,
+	  .doc = "The service's name, spelled like a cell's. Default: the struct's tag." },
 	{ 0 }
 };
 static const struct cell_macro_argument handler_arguments[] = {
-	{ .name = "raw", .kind = MACRO_VALUE_KIND_IDENTIFIER, .is_positional = true,
+	{ .name = "raw",
+	  .kind = MACRO_VALUE_KIND_IDENTIFIER,
+	  .is_positional = true,
 	  .choices = (const char *const[]){ "raw", NULL },
 	  .doc = "Leave the request's bytes as they came: cell_request_bytes() gives them." },
-	{ .name = "name", .kind = MACRO_VALUE_KIND_STRING,
-	  .doc = "The method's name; else the function's." },
-	{ .name = "service", .kind = MACRO_VALUE_KIND_STRING,
-	  .doc = "The service it belongs to, if no parameter and nothing in the file says so." },
-	{ .name = "idempotent", .kind = MACRO_VALUE_KIND_BOOL, .fallback = "false",
+	{ .name = "name",
+	  .kind = MACRO_VALUE_KIND_STRING,
+	  .doc = "The method's name. Default: the function's." },
+	{ .name = "service",
+	  .kind = MACRO_VALUE_KIND_STRING,
+	  .doc = "Its service, if neither a parameter nor the file names one." },
+	{ .name = "idempotent",
+	  .kind = MACRO_VALUE_KIND_BOOL,
+	  .fallback = "false",
 	  .doc = "Repeating a call does no harm: it may be sent again after a lost connection." },
 	{ 0 }
 };
 static const struct cell_macro_argument hook_arguments[] = {
-	{ .name = "service", .kind = MACRO_VALUE_KIND_STRING,
-	  .doc = "The service whose state it gets, if no parameter says so." },
+	{ .name = "service",
+	  .kind = MACRO_VALUE_KIND_STRING,
+	  .doc = "The service whose state it gets, if no parameter names one." },
 	{ 0 }
 };
 static const struct cell_macro_argument emit_arguments[] = {
@@ -58,41 +69,41 @@ static const struct cell_macro macros[] = {
 	  .places = BIT(MACRO_PLACE_STRUCT),
 	  .may = BIT(MACRO_ADDITION_DECLARATIONS),
 	  .arguments = message_arguments,
-	  .doc = "What calls carry: a struct with a form on the wire.\n"
+	  .doc = "Makes the struct a message, which calls can carry.\n"
 		 "Members are fields; cell-macros(7) says which types they may have.",
 	  .plan = builtin_message_plan,
 	  .expand = builtin_message_expand },
 	{ .name = "field",
 	  .places = BIT(MACRO_PLACE_MEMBER),
 	  .arguments = field_arguments,
-	  .doc = "The number of a message's field.\n"
+	  .doc = "Sets the number of a message's field.\n"
 		 "Without it the field keeps the one in .cell/cell.schema.lock, or gets the next." },
 	{ .name = "renamed",
 	  .places = BIT(MACRO_PLACE_MEMBER) | BIT(MACRO_PLACE_STRUCT),
 	  .arguments = renamed_arguments,
-	  .doc = "A member or a message has a new name, and keeps its field numbers." },
+	  .doc = "Renames a member or a message, and keeps its field numbers." },
 	{ .name = "dropped",
 	  .places = BIT(MACRO_PLACE_STRUCT),
 	  .is_repeatable = true,
 	  .takes_any_argument = true,
-	  .doc = "Members that are gone, and not renamed: dropped(\"nick\", \"note\")." },
+	  .doc = "Names members that were removed, not renamed: dropped(\"nick\", \"note\")." },
 	{ .name = "map",
 	  .places = BIT(MACRO_PLACE_MEMBER),
-	  .doc = "A list of pairs that is a map on the wire.\n"
+	  .doc = "Sends a list of pairs as a protobuf map.\n"
 		 "Its struct is a message with the members key and value." },
 	{ .name = "service",
 	  .places = BIT(MACRO_PLACE_STRUCT) | BIT(MACRO_PLACE_FILE),
 	  .may = BIT(MACRO_ADDITION_DECLARATIONS),
 	  .arguments = service_arguments,
-	  .doc = "The state of a service, one per instance.\n"
-		 "At file scope: what the file's handlers belong to, without a state.",
+	  .doc = "Declares a service. The struct is its state, one per instance.\n"
+		 "At file scope, it names the service of the file's handlers, which has no state.",
 	  .plan = builtin_service_plan,
 	  .expand = builtin_service_expand },
 	{ .name = "handler",
 	  .places = BIT(MACRO_PLACE_FUNCTION),
 	  .may = BIT(MACRO_ADDITION_DECLARATIONS) | BIT(MACRO_ADDITION_WRAP),
 	  .arguments = handler_arguments,
-	  .doc = "A method of a service.\n"
+	  .doc = "Makes the function a method of a service.\n"
 		 "int f(struct cell_call *, [state *,] [const request *,] [reply *]); struct\n"
 		 "X_source * as request and struct X_sink * as reply make it streaming.",
 	  .plan = builtin_handler_plan,
@@ -116,7 +127,7 @@ static const struct cell_macro macros[] = {
 	  .may = BIT(MACRO_ADDITION_DECLARATIONS),
 	  .is_repeatable = true,
 	  .takes_any_argument = true,
-	  .doc = "A typed client of a running cell: cell::remote(alias = \"cell\").\n"
+	  .doc = "Makes a typed client of a running cell: cell::remote(alias = \"cell\").\n"
 		 "Types and functions are called alias_x.",
 	  .plan = builtin_remote_plan,
 	  .expand = builtin_remote_expand },
@@ -124,7 +135,7 @@ static const struct cell_macro macros[] = {
 	  .places = BIT(MACRO_PLACE_FILE),
 	  .is_repeatable = true,
 	  .arguments = emit_arguments,
-	  .doc = "What a header's attributes make once in a program stands in this file." },
+	  .doc = "Puts the definitions for a header's attributes into this file." },
 	{ 0 }
 };
 

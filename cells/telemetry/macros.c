@@ -193,25 +193,28 @@ static const struct cell_macro_argument metric_arguments[] = {
 
 static const struct cell_macro macros[] = {
 	{ .name = "span",
-	  .doc = "Each call of the function is a span of its caller's trace.\n"
+	  .doc = "Records each call of the function as a span of its caller's trace.\n"
 		 "Calls to other cells from within are its children. `cell trace` shows them.",
 	  .places = CELL_MACRO_BIT(MACRO_PLACE_FUNCTION),
-	  .may = CELL_MACRO_BIT(MACRO_ADDITION_WRAP) | CELL_MACRO_BIT(MACRO_ADDITION_DECLARATIONS),
+	  .may = CELL_MACRO_BIT(MACRO_ADDITION_WRAP) |
+		 CELL_MACRO_BIT(MACRO_ADDITION_DECLARATIONS),
 	  .arguments = span_arguments,
 	  .plan = plan_wrapper,
 	  .expand = expand },
 	{ .name = "counter",
-	  .doc = "Counts the calls of the function, those that fail apart.",
+	  .doc = "Counts the function's calls. Failed calls are counted separately.",
 	  .places = CELL_MACRO_BIT(MACRO_PLACE_FUNCTION),
-	  .may = CELL_MACRO_BIT(MACRO_ADDITION_WRAP) | CELL_MACRO_BIT(MACRO_ADDITION_DECLARATIONS),
+	  .may = CELL_MACRO_BIT(MACRO_ADDITION_WRAP) |
+		 CELL_MACRO_BIT(MACRO_ADDITION_DECLARATIONS),
 	  .is_repeatable = true,
 	  .arguments = metric_arguments,
 	  .plan = plan_metric,
 	  .expand = expand },
 	{ .name = "histogram",
-	  .doc = "How long the function takes, in seconds, those calls that fail apart.",
+	  .doc = "Measures the function's time in seconds. Failed calls are measured separately.",
 	  .places = CELL_MACRO_BIT(MACRO_PLACE_FUNCTION),
-	  .may = CELL_MACRO_BIT(MACRO_ADDITION_WRAP) | CELL_MACRO_BIT(MACRO_ADDITION_DECLARATIONS),
+	  .may = CELL_MACRO_BIT(MACRO_ADDITION_WRAP) |
+		 CELL_MACRO_BIT(MACRO_ADDITION_DECLARATIONS),
 	  .is_repeatable = true,
 	  .arguments = metric_arguments,
 	  .plan = plan_metric,

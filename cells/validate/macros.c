@@ -174,40 +174,41 @@ static const struct cell_macro_argument length_arguments[] = {
 
 static const struct cell_macro validate_macros[] = {
 	{ .name = "range",
-	  .doc = "A number within bounds, both included.\n"
-		 "On a repeated member, each item. An optional member passes when it is absent.\n"
-		 "What is not a number (NaN) never passes.",
+	  .doc = "Requires a number within bounds, both included.\n"
+		 "On a repeated member it checks each item. An optional member passes when it is absent.\n"
+		 "NaN never passes.",
 	  .places = CELL_MACRO_BIT(MACRO_PLACE_MEMBER),
 	  .may = CELL_MACRO_BIT(MACRO_ADDITION_DECLARATIONS),
 	  .arguments = range_arguments,
 	  .plan = plan_guard,
 	  .expand = expand_guard },
 	{ .name = "length",
-	  .doc = "So many bytes of a string, or items of a repeated member or bytes.",
+	  .doc = "Limits the bytes of a string, or the items of a list.",
 	  .places = CELL_MACRO_BIT(MACRO_PLACE_MEMBER),
 	  .may = CELL_MACRO_BIT(MACRO_ADDITION_DECLARATIONS),
 	  .arguments = length_arguments,
 	  .plan = plan_guard,
 	  .expand = expand_guard },
 	{ .name = "email",
-	  .doc = "Looks like an address: one @, a dot behind it, no spaces, at most 254 bytes.\n"
-		 "The empty string does not pass. Whether anybody reads it only a mail can tell.",
+	  .doc = "Requires a mail address: one @, a dot after it, no spaces, at most 254 bytes.\n"
+		 "The empty string does not pass. It checks the form only, not that the mailbox exists.",
 	  .places = CELL_MACRO_BIT(MACRO_PLACE_MEMBER),
 	  .may = CELL_MACRO_BIT(MACRO_ADDITION_DECLARATIONS),
 	  .plan = plan_guard,
 	  .expand = expand_guard },
 	{ .name = "one_of",
-	  .doc = "One of the values listed: strings, integers, or enumerators by name.",
+	  .doc = "Requires one of the listed values: strings, integers, or enumerators by name.",
 	  .places = CELL_MACRO_BIT(MACRO_PLACE_MEMBER),
 	  .may = CELL_MACRO_BIT(MACRO_ADDITION_DECLARATIONS),
 	  .takes_any_argument = true,
 	  .plan = plan_guard,
 	  .expand = expand_guard },
 	{ .name = "checked",
-	  .doc = "Calls the function only if all that it takes passes its guards.\n"
+	  .doc = "Calls the function only if its arguments pass their checks.\n"
 		 "Else the caller gets CELL_INVALID_ARGUMENT naming the member.",
 	  .places = CELL_MACRO_BIT(MACRO_PLACE_FUNCTION),
-	  .may = CELL_MACRO_BIT(MACRO_ADDITION_WRAP) | CELL_MACRO_BIT(MACRO_ADDITION_DECLARATIONS),
+	  .may = CELL_MACRO_BIT(MACRO_ADDITION_WRAP) |
+		 CELL_MACRO_BIT(MACRO_ADDITION_DECLARATIONS),
 	  .plan = plan_checked,
 	  .expand = expand_checked },
 	{ 0 },

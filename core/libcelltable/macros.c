@@ -13,13 +13,13 @@ static const struct cell_macro_argument table_arguments[] = {
 	{ .name = "name",
 	  .kind = MACRO_VALUE_KIND_STRING,
 	  .is_positional = true,
-	  .doc = "What the table is called; else the struct's tag." },
+	  .doc = "The table's name. Default: the struct's tag." },
 	{ .name = "shared",
 	  .kind = MACRO_VALUE_KIND_STRING,
-	  .doc = "A store that all programs use, \"global.config\"; else the program's own." },
+	  .doc = "A store for all programs, such as \"global.config\". Default: the program's own." },
 	{ .name = "prefix",
 	  .kind = MACRO_VALUE_KIND_STRING,
-	  .doc = "What generated names begin with instead of the struct's tag." },
+	  .doc = "The prefix of generated names. Default: the struct's tag." },
 	{ 0 }
 };
 static const struct cell_macro_argument ref_arguments[] = {
@@ -32,7 +32,7 @@ static const struct cell_macro_argument ref_arguments[] = {
 	  .kind = MACRO_VALUE_KIND_ANY,
 	  .fallback = "restrict",
 	  .choices = (const char *const[]){ "restrict", "cascade", "set_null", NULL },
-	  .doc = "What becomes of this row when that one is deleted." },
+	  .doc = "The action on this row when the referenced row is deleted." },
 	{ 0 }
 };
 static const struct cell_macro_argument foreign_arguments[] = {
@@ -45,7 +45,7 @@ static const struct cell_macro_argument foreign_arguments[] = {
 	  .kind = MACRO_VALUE_KIND_ANY,
 	  .fallback = "\"restrict\"",
 	  .choices = (const char *const[]){ "restrict", "cascade", "set_null", NULL },
-	  .doc = "What becomes of this row when that one is deleted." },
+	  .doc = "The action on this row when the referenced row is deleted." },
 	{ 0 }
 };
 static const struct cell_macro_argument renamed_arguments[] = {
@@ -53,21 +53,21 @@ static const struct cell_macro_argument renamed_arguments[] = {
 	  .kind = MACRO_VALUE_KIND_STRING,
 	  .is_required = true,
 	  .is_positional = true,
-	  .doc = "What the column or the table was called." },
+	  .doc = "The old name of the column or table." },
 	{ 0 }
 };
 static const struct cell_macro_argument persist_arguments[] = {
 	{ .name = "name",
 	  .kind = MACRO_VALUE_KIND_STRING,
 	  .is_positional = true,
-	  .doc = "What its table is called; else the struct's tag." },
+	  .doc = "The name of its table. Default: the struct's tag." },
 	{ 0 }
 };
 static const struct cell_macro_argument crud_arguments[] = {
 	{ .name = "service",
 	  .kind = MACRO_VALUE_KIND_STRING,
 	  .is_positional = true,
-	  .doc = "The service that gets the methods; else that of the file." },
+	  .doc = "The service that gets the methods. Default: the file's." },
 	{ 0 }
 };
 
@@ -76,14 +76,14 @@ static const struct cell_macro macros[] = {
 	  .places = ON_STRUCT,
 	  .may = BIT(MACRO_ADDITION_DECLARATIONS),
 	  .arguments = table_arguments,
-	  .doc = "Rows of this struct are kept.\n"
+	  .doc = "Stores rows of this struct in a table.\n"
 		 "Members are columns; db-macros(7) says which types they may have.",
 	  .plan = macro_table_plan,
 	  .expand = macro_table_expand },
 	{ .name = "key",
 	  .places = ON_MEMBER,
 	  .plan = macro_part_plan,
-	  .doc = "What names a row. Several members are one key, in their order." },
+	  .doc = "The primary key. Several members form one key, in their order." },
 	{ .name = "primary_key",
 	  .places = ON_MEMBER,
 	  .plan = macro_part_plan,
@@ -93,7 +93,7 @@ static const struct cell_macro macros[] = {
 	  .is_repeatable = true,
 	  .takes_any_argument = true,
 	  .plan = macro_part_plan,
-	  .doc = "No two rows have the same value, and a row is found by it.\n"
+	  .doc = "An index in which no two rows have the same value.\n"
 		 "Members with one name, unique(\"place\"), are unique together, in their order;\n"
 		 "at the struct, unique(city, street) says the same." },
 	{ .name = "index",
@@ -101,7 +101,7 @@ static const struct cell_macro macros[] = {
 	  .is_repeatable = true,
 	  .takes_any_argument = true,
 	  .plan = macro_part_plan,
-	  .doc = "Rows are found by it, and read in its order.\n"
+	  .doc = "An index, to find rows by this value and read them in its order.\n"
 		 "Members with one name, index(\"place\"), are one index, in their order;\n"
 		 "at the struct, index(city, street) says the same." },
 	{ .name = "check",
@@ -109,23 +109,23 @@ static const struct cell_macro macros[] = {
 	  .is_repeatable = true,
 	  .takes_expression = true,
 	  .plan = macro_part_plan,
-	  .doc = "What is true of every row: check(balance >= 0).\n"
-		 "An expression of C over the members; see db-macros(7)." },
+	  .doc = "A condition that every row must meet: check(balance >= 0).\n"
+		 "It is a C expression over the members; see db-macros(7)." },
 	{ .name = "default",
 	  .places = ON_MEMBER,
 	  .takes_expression = true,
 	  .plan = macro_part_plan,
-	  .doc = "What an inserted row gets that lacks it: a literal, now() or uuid()." },
+	  .doc = "The value for an inserted row that has none: a literal, now() or uuid()." },
 	{ .name = "computed",
 	  .places = ON_MEMBER,
 	  .takes_expression = true,
 	  .plan = macro_part_plan,
-	  .doc = "Computed from other members whenever the row is stored." },
+	  .doc = "Computes the member from others whenever the row is stored." },
 	{ .name = "ref",
 	  .places = ON_MEMBER,
 	  .arguments = ref_arguments,
 	  .plan = macro_part_plan,
-	  .doc = "The key of a row in another table, which must be there." },
+	  .doc = "A foreign key: the row that it names must exist." },
 	{ .name = "foreign_key",
 	  .places = ON_MEMBER,
 	  .arguments = foreign_arguments,
@@ -138,23 +138,23 @@ static const struct cell_macro macros[] = {
 	{ .name = "encrypted",
 	  .places = ON_MEMBER,
 	  .plan = macro_part_plan,
-	  .doc = "Kept sealed with the key of the database's cell. It cannot be in an index." },
+	  .doc = "Encrypts the column with the database cell's key. It cannot be indexed." },
 	{ .name = "renamed",
 	  .places = ON_MEMBER | ON_STRUCT,
 	  .arguments = renamed_arguments,
 	  .plan = macro_part_plan,
-	  .doc = "The column or the table of that name becomes this one, and keeps its data." },
+	  .doc = "Renames a column or a table, and keeps its data." },
 	{ .name = "dropped",
 	  .places = ON_STRUCT,
 	  .is_repeatable = true,
 	  .takes_any_argument = true,
 	  .plan = macro_part_plan,
-	  .doc = "Columns that are given up, with what they hold: dropped(\"nick\", \"note\")." },
+	  .doc = "Removes columns and their values: dropped(\"nick\", \"note\")." },
 	{ .name = "crud",
 	  .places = ON_STRUCT,
 	  .may = BIT(MACRO_ADDITION_DECLARATIONS),
 	  .arguments = crud_arguments,
-	  .doc = "Methods to create, get, update, delete and list rows.\n"
+	  .doc = "Adds methods to create, get, update, delete and list rows.\n"
 		 "The struct is a message, too; they are called CreateAccount and so on.",
 	  .plan = macro_crud_plan,
 	  .expand = macro_crud_expand },
@@ -162,14 +162,14 @@ static const struct cell_macro macros[] = {
 	  .places = ON_STRUCT,
 	  .may = BIT(MACRO_ADDITION_DECLARATIONS),
 	  .arguments = persist_arguments,
-	  .doc = "The state of a service lasts.\n"
+	  .doc = "Keeps the state of a service in the database.\n"
 		 "Each call has a copy, which is checked and stored when the handler returns 0.",
 	  .plan = macro_persist_plan,
 	  .expand = macro_persist_expand },
 	{ .name = "atomic",
 	  .places = BIT(MACRO_PLACE_FUNCTION),
 	  .may = BIT(MACRO_ADDITION_WRAP) | BIT(MACRO_ADDITION_DECLARATIONS),
-	  .doc = "What the function reads and writes is one transaction.\n"
+	  .doc = "Runs the function as one transaction.\n"
 		 "It is committed if the function returns 0, and run again if it loses a race.",
 	  .plan = macro_atomic_plan,
 	  .expand = macro_atomic_expand },
