@@ -13,7 +13,7 @@ Checks the manual, printing one line for each fault; exits 1 if there is one.
     each manifest in cells/ a page cell-NAME(1) or (8)
   - each page that another one refers to by .Xr, among ours, exists
   - each option that a command's --help lists is in its page
-  - cell(1) lists the verbs that there are
+  - cell(1) lists the verbs that there are, and cell-attributes(7) the attributes
 TXT
 }
 
@@ -107,6 +107,9 @@ for program in "$O"/bin/cell-*; do
 	[ -e "cells/$verb/$verb.cell" ] || echo "$verbs" | grep -qx "$verb" ||
 		fault "man/cell.1: does not list the verb $verb"
 done
+
+O=$O sh scripts/attributes.sh | diff -I '^\.Dd' man/cell-attributes.7 - >>"$faults" ||
+	fault "man/cell-attributes.7 is out of date: sh scripts/attributes.sh >man/cell-attributes.7"
 
 for manifest in cells/*/*.cell; do
 	[ -e "$manifest" ] || continue

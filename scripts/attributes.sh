@@ -1,0 +1,56 @@
+#!/bin/sh
+# Print the manual page cell-attributes(7), from what the built providers say of their macros.
+set -eu
+
+usage() {
+	cat <<'TXT'
+usage: O=BUILD attributes.sh [-h] >man/cell-attributes.7
+
+Starts a node with every cell of cells/ that provides macros, and prints one line for each macro.
+`make check-docs` compares the result with the page.
+TXT
+}
+
+[ "${1:-}" != -h ] || { usage; exit 0; }
+cd "$(dirname "$0")/.."
+PATH=$(cd "${O:-build}/bin" && pwd):$PATH
+temp=$(mktemp -d)
+export CELL_RUNDIR="$temp/run" CELL_STATEDIR="$temp/state" CELL_TELEMETRY_HTTP=off
+trap 'cell -q down || true; rm -rf "$temp"' EXIT
+
+# The node has no gateway and no peers, and the cell postgres finds no server.
+mkdir -m 700 "$CELL_RUNDIR" "$CELL_STATEDIR" "$CELL_STATEDIR/postgres"
+printf '[node]\nname = attributes\n' >"$CELL_RUNDIR/node.conf"
+echo "host = $temp" >"$CELL_STATEDIR/postgres/postgres.conf"
+cell -q up --no-sandbox
+providers=$(grep -l '^\[macros\]' cells/*/*.cell | xargs basename -s .cell)
+for provider in macro $providers; do
+	cell -q run "$provider"
+done
+
+cat <<TXT
+.Dd $(LC_ALL=C date '+%B %-d, %Y')
+.Dt CELL-ATTRIBUTES 7
+.Os
+.\\" scripts/attributes.sh writes this page. Change the macro's text in its provider.
+.Sh NAME
+.Nm cell-attributes
+.Nd every attribute, in one line each
+.Sh DESCRIPTION
+These are the attributes of the cells that come with Cell.
+Each line ends with the places where the attribute can stand.
+.Ql cell macro info db::table
+shows an attribute's arguments.
+TXT
+for namespace in $(cell macro list --json | jq -r '.[].namespaces[]' | LC_ALL=C sort); do
+	page=$namespace-macros.7
+	[ -e "man/$page" ] || page=cell-$namespace.8
+	[ "$namespace" != dht ] || page=cell_announce.3
+	printf '.Ss %s\nSee\n.Xr %s %s .\n.Bl -tag -width Ds -compact\n' \
+		"$namespace" "${page%.*}" "${page##*.}"
+	cell macro info "$namespace" --json | jq -r 'sort_by(.name)[] |
+		".It Ic \(.namespace)::\(.name)\n\(.doc | split("\n")[0] | gsub("\\. "; ".\n"))\n" +
+		".Pq \(.places | join(" , "))"'
+	echo .El
+done
+printf '.Sh SEE ALSO\n.Xr cellc 1 ,\n.Xr cell-providers 7 ,\n.Xr cell-macro 8\n'
