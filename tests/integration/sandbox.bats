@@ -575,7 +575,7 @@ memroy = 1M'
 	contained "mount --rbind /proc '$dir/proc'"
 	[ "$status" -eq 0 ]
 	# As Docker does: what else shows /proc on this machine is hidden.
-	contained 'awk "\$3 == \"proc\" && \$2 != \"/proc\" { print \$2 }" /proc/mounts |
+	contained 'awk "\$3 == \"proc\" && \$2 !~ \"^/proc(/|\$)\" { print \$2 }" /proc/mounts |
 		while read -r at; do mount -t tmpfs tmpfs "$at"; done'
 	[ "$status" -eq 5 ]
 	[[ $output == *"systempaths=unconfined"*"--no-sandbox, which protects nothing"* ]]
