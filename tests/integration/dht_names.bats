@@ -76,7 +76,7 @@ while s.recv(512): print("asked")' >asked 3>&- &
 
 @test "a name of dht.conf is followed when it appears and when it moves" {
 	dht_conf 2 'bootstrap = seed.test' 'serve = no'
-	on 2 run dht
+	on 2 run dht || [ $? -eq 8 ] # the first lookup may have failed already
 	until_so 20 says "no peer of the DHT answers; host 'seed.test': "
 	echo '127.0.0.2 seed.test' >hosts
 	until_so 40 stat_is 2 peers 1
