@@ -392,7 +392,7 @@ text() {
 	ls -A >"$dir/before"
 	run cellc -c -MD unknown.c
 	[ "$status" -eq 1 ]
-	[[ $output == *"unknown.c:1:3: error: "*"'u'"* ]]
+	[[ $output == *"unknown.c:1:3: error: the provider of u:: is not running"* ]]
 	ls -A | diff "$dir/before" -
 	[ "$(cat a.o broken.o unknown.o)" = "$(printf 'old\nold\nold')" ]
 }
