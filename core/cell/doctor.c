@@ -400,6 +400,16 @@ static void check_cells(struct doctor *doctor)
 	}
 }
 
+static void check_settings(struct doctor *doctor)
+{
+	struct core_mistake_list list = node_mistakes(command_call(doctor->command));
+
+	for (size_t i = 0; i < list.n_mistakes; i++)
+		finding(doctor, list.mistakes[i].is_warning ? WARN : BAD, "settings",
+			"edit that line; see `man 5 cell-settings`", "%s",
+			list.mistakes[i].text);
+}
+
 static void check_parts(struct doctor *doctor, const struct core_node_status *status)
 {
 	struct cell_call *call = command_call(doctor->command);
@@ -455,6 +465,7 @@ static void check_node(struct doctor *doctor)
 			cell_version());
 	/* It may have been started with another one than would be chosen now. */
 	(void)setup_find(&doctor->setup, status.statedir, &doctor->command->error);
+	check_settings(doctor);
 	/* Without sandboxes all fail for that reason, which has been said. */
 	if (!doctor->makes_sandboxes && strcmp(status.sandbox, "none") != 0)
 		return;

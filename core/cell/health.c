@@ -24,7 +24,7 @@ static const struct opts_option options[] = {
 	  .value = "DURATION",
 	  .help = "count an instance as unhealthy if it takes longer to answer (2s)" },
 	{ 'm', "mesh", OPTS_FLAG, offsetof(struct options, mesh),
-	  .help = "count the healthy instances on each node, as nucleus knows them" },
+	  .help = "count the healthy instances on each node" },
 	{ 0 },
 };
 
@@ -211,6 +211,32 @@ static int parts_add(struct cell_call *call, const struct core_instance_info **i
 	return 0;
 }
 
+/* So does a file that the node refuses: of the cell ONLY, or (NULL) any. */
+static int mistakes_add(struct cell_call *call, const char *only,
+			const struct core_instance_info **instances, size_t *n)
+{
+	struct core_mistake_list list = node_mistakes(call);
+	struct core_instance_info *all =
+		cell_arena_calloc(cell_arena(call), *n + list.n_mistakes + 1, sizeof *all);
+
+	if (!all)
+		return no_memory(cell_error_slot(call), "%zu instances", *n);
+	if (*n)
+		memcpy(all, *instances, *n * sizeof *all);
+	for (size_t i = 0; i < list.n_mistakes; i++) {
+		const struct core_mistake *mistake = &list.mistakes[i];
+
+		if (!mistake->is_warning && (!only || strcmp(only, mistake->cell) == 0))
+			all[(*n)++] = (struct core_instance_info){
+				.cell = *mistake->cell ? mistake->cell : "node.conf",
+				.state = CORE_INSTANCE_STATE_GONE,
+				.reason = mistake->text,
+			};
+	}
+	*instances = all;
+	return 0;
+}
+
 static int health(struct command *command, const struct options *o, const char *only,
 		  bool *ret_is_healthy)
 {
@@ -223,6 +249,8 @@ static int health(struct command *command, const struct options *o, const char *
 	size_t n;
 	int err = node_instances(call, only ? only : "", &instances, &n);
 
+	if (!err && !place.node)
+		err = mistakes_add(call, only, &instances, &n);
 	if (!err && !only)
 		err = parts_add(call, &instances, &n);
 	else if (!err && n == 0)
@@ -279,7 +307,8 @@ int main(int argc, char **argv)
 	if (o.mesh && place_of(command_arg(&command, 0)).node)
 		return command_usage(&command, "--mesh is for all nodes, '%s' for one",
 				     command_arg(&command, 0));
-	err = o.mesh ? mesh_health(&command, command_arg(&command, 0), &is_healthy)
+	err = o.mesh ? mesh_health(&command, command_arg(&command, 0), o.timeout_ns,
+				   &is_healthy)
 		     : health(&command, &o, command_arg(&command, 0), &is_healthy);
 	if (!err && !o.mesh && !command_arg(&command, 0) && !command.is_json)
 		mesh_note(&command);

@@ -1,4 +1,5 @@
 /* cell up: starts this user's node, or says that it runs. */
+#include "node/node.h"
 #include "node/part.h"
 #include "node/probe.h"
 #include "node/setup.h"
@@ -138,6 +139,21 @@ static void note_parts(struct command *command, const struct core_node_status *s
 		note_part(command, &parts[i]);
 }
 
+static void note_mistakes(struct command *command)
+{
+	struct core_mistake_list list = node_mistakes(command_call(command));
+
+	for (size_t i = 0; i < list.n_mistakes; i++) {
+		const struct core_mistake *mistake = &list.mistakes[i];
+
+		if (mistake->is_warning || !*mistake->cell)
+			command_note(command, "warning: %s", mistake->text);
+		else
+			command_note(command, "%s cannot start: %s", mistake->cell,
+				     mistake->text);
+	}
+}
+
 static int report(struct start *start, bool started)
 {
 	struct command *command = start->command;
@@ -158,6 +174,7 @@ static int report(struct start *start, bool started)
 		return 0;
 	command_note(command, "node %s is %s (pid %u, %s)", status.node,
 		     started ? "up" : "running already", status.pid, status.rundir);
+	note_mistakes(command);
 	is_sandboxed = strcmp(status.sandbox, "none") != 0;
 	if (started && !is_sandboxed)
 		command_note(command, "cells run without a sandbox");

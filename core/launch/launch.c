@@ -51,26 +51,33 @@ static void overrides_find(struct settings *conf, const char *path)
 			       (int)(slash - path), path);
 }
 
-/* Read node.conf. On failure the settings stay as they were. */
-static int configure(struct launch *launch, struct cell_error *err)
+int launch_conf_read(const struct launch *launch, struct settings *ret_conf,
+		     struct inifile_warning *ret_warning, struct cell_error *err)
 {
-	bool is_system = strcmp(launch->rundir.path, SYSTEM_RUNDIR) == 0;
-	struct inifile_warning warning = { "" };
-	struct settings conf;
 	char usual[RUNDIR_PATH_MAX];
 	const char *path = launch->conf_path
 				   ? launch->conf_path
 				   : rundir_path(&launch->rundir, usual, "node.conf");
 	int r;
 
-	conf_init(&conf);
-	r = conf_read(&conf, path, &warning, err);
-	if (r == -ENOENT && !launch->conf_path)
-		r = 0;
+	conf_init(ret_conf);
+	overrides_find(ret_conf, path);
+	ret_warning->text[0] = '\0';
+	r = conf_read(ret_conf, path, ret_warning, err);
+	return r == -ENOENT && !launch->conf_path ? 0 : r;
+}
+
+/* Read node.conf. On failure the settings stay as they were. */
+static int configure(struct launch *launch, struct cell_error *err)
+{
+	bool is_system = strcmp(launch->rundir.path, SYSTEM_RUNDIR) == 0;
+	struct inifile_warning warning;
+	struct settings conf;
+	int r = launch_conf_read(launch, &conf, &warning, err);
+
 	if (r < 0)
 		return r;
 	inifile_log(&warning);
-	overrides_find(&conf, path);
 	if (!conf.cells[0])
 		(void)snprintf(conf.cells, sizeof conf.cells, "%s%s",
 			       is_system ? SYSTEM_CELLS ":" : "", launch->default_cells);

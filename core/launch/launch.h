@@ -51,3 +51,7 @@ void launch_init(struct launch *launch);
  * so a signal that comes during the start is neither lost nor fatal.
  */
 void launch_signals_hold(bool hold);
+
+/* What node.conf says now; it is not applied. Returns as conf_read(). */
+int launch_conf_read(const struct launch *launch, struct settings *ret_conf,
+		     struct inifile_warning *ret_warning, struct cell_error *err);

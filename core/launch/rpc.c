@@ -15,6 +15,8 @@
 #include <unistd.h>
 
 #define CELLS_PER_PAGE 8
+/* So many fit in a packet. */
+#define MISTAKES_MAX 8
 
 /* The instance whose state describes CELL best, or NULL. */
 static const struct kernel_instance *cell_best(const struct kernel_cell *cell)
@@ -120,6 +122,49 @@ static int order_list_cells(struct order_call *call)
 		if (page->more)
 			break;
 		page->n_cells++;
+	}
+	return 0;
+}
+
+static void mistake_add(struct core_mistake *mistakes, size_t *n, const char *cell,
+			const char *text, bool is_warning)
+{
+	if (text && text[0] && *n < MISTAKES_MAX)
+		mistakes[(*n)++] = (struct core_mistake){ .cell = cell,
+							  .text = text,
+							  .is_warning = is_warning };
+}
+
+static int order_list_mistakes(struct order_call *call)
+{
+	struct cell_arena *arena = &call->daemon->arena;
+	const struct kernel *kernel = &call->daemon->kernel;
+	struct core_mistake *all = cell_arena_calloc(arena, MISTAKES_MAX, sizeof *all);
+	struct core_mistake_list *list = call->out;
+	struct inifile_warning warning;
+	size_t *n = &list->n_mistakes;
+	struct settings conf;
+	struct cell_error why;
+
+	if (!all)
+		return cell_fail(call->err, -ENOMEM, "listing mistakes");
+	list->mistakes = all;
+	if (launch_conf_read(launch_of(call->daemon), &conf, &warning, &why) < 0)
+		mistake_add(all, n, "", cell_arena_strdup(arena, why.text), false);
+	catalog_scan_again(launch_of(call->daemon));
+	for (size_t i = 0; i < kernel->n_cells; i++) {
+		const struct kernel_cell *cell = kernel->cells[i];
+
+		if (cell->broken.code < 0 &&
+		    !disabled_has(launch_of(call->daemon), cell->name))
+			mistake_add(all, n, cell->name, cell->broken.text, false);
+	}
+	mistake_add(all, n, "", cell_arena_strdup(arena, warning.text), true);
+	for (size_t i = 0; i < kernel->n_cells; i++) {
+		const struct kernel_cell *cell = kernel->cells[i];
+
+		if (cell->manifest && !cell->is_gone && cell->broken.code == 0)
+			mistake_add(all, n, cell->name, cell->manifest->warning.text, true);
 	}
 	return 0;
 }
@@ -308,6 +353,7 @@ void rpc_upgraded(struct process *process, uint64_t call_id)
 
 const struct order launch_orders[] = {
 	{ "ListCells", order_list_cells, ORDER_WELCOME },
+	{ "ListMistakes", order_list_mistakes, ORDER_OWNER },
 	{ "GetSigner", order_get_signer, ORDER_WELCOME },
 	{ "GetExport", order_get_export, ORDER_WELCOME },
 	{ "Spawn", order_spawn, ORDER_WELCOME },

@@ -87,6 +87,24 @@ is_older() { [ "$(cell ps --json own | jq '[.instances[].started_ms_ago] | min')
 	[[ $output == *"serves.conf:5:2: unknown section [limit]"* ]]
 }
 
+@test "health, doctor and up name a mistake in an override or in node.conf" {
+	mesh_up 1
+	until_so 10 cell health
+	mkdir "$CELL_RUNDIR/greeter.cell.d"
+	printf '[limits]\nmemroy = 100M\n' >"$CELL_RUNDIR/greeter.cell.d/a.conf"
+	echo 'obsevers = ops' >>"$CELL_RUNDIR/node.conf"
+	until_so 10 eval '[[ $(cell health greeter) == *a.conf:2:1:* ]]'
+	for verb in health doctor up; do
+		run cell $verb
+		[[ $output == *"a.conf:2:1: unknown key 'memroy'"* ]]
+		[[ $output == *"node.conf:"*"unknown key 'obsevers'"* ]]
+		[ "$verb" = up ] || [ "$status" -ne 0 ]
+	done
+	rm -r "$CELL_RUNDIR/greeter.cell.d"
+	sed -i s/obsevers/observers/ "$CELL_RUNDIR/node.conf"
+	until_so 10 cell health
+}
+
 @test "cell init --node-id names the node" {
 	mesh_up 1
 	cell init --node-id 7 "$dir/other"

@@ -3,6 +3,7 @@
 #include "node.h"
 
 #include "nucleus.cell.h"
+#include "ops.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
@@ -17,10 +18,49 @@ struct tally {
 	unsigned by_health[NUCLEUS_HEALTH_CRITICAL + 1];
 };
 
-/* CELL NULL: all. *ret_tallies lives in CALL, one for each node. */
-static int tally(struct cell_call *call, const char *cell, struct tally **ret_tallies,
-		 size_t *ret_n)
+/* The nucleus knows whether an instance answers, but not what it says of itself. */
+struct questions {
+	struct ops_health_future futures[NODE_ASKED_AT_ONCE];
+	struct tally *tallies[NODE_ASKED_AT_ONCE];
+	size_t n;
+};
+
+/* An instance that does not tell us keeps the nucleus's rating. */
+static void questions_end(struct questions *questions)
 {
+	for (size_t i = 0; i < questions->n; i++) {
+		struct ops_health_report report;
+
+		if (ops_health_wait(&questions->futures[i], &report) || report.healthy)
+			continue;
+		questions->tallies[i]->by_health[NUCLEUS_HEALTH_PASSING]--;
+		questions->tallies[i]->by_health[NUCLEUS_HEALTH_CRITICAL]++;
+	}
+	questions->n = 0;
+}
+
+static void question_begin(struct cell_call *call, struct questions *questions,
+			   const struct nucleus_entry *entry, struct tally *it,
+			   uint64_t timeout_ns)
+{
+	const char *name =
+		cell_arena_printf(cell_arena(call), "%s@%s", entry->cell, entry->node);
+
+	if (!name)
+		return;
+	questions->tallies[questions->n] = it;
+	questions->futures[questions->n++] = ops_health_start(
+		cell_within_ms(cell_to(call, name, entry->instance), timeout_ns / 1000000));
+	if (questions->n == NODE_ASKED_AT_ONCE)
+		questions_end(questions);
+}
+
+/* CELL NULL: all. TIMEOUT_NS 0: ask no instance. *ret_tallies lives in CALL, one for each
+ * node. */
+static int tally(struct cell_call *call, const char *cell, uint64_t timeout_ns,
+		 struct tally **ret_tallies, size_t *ret_n)
+{
+	struct questions questions = { .n = 0 };
 	struct nucleus_node_list *list = cell_arena_alloc(cell_arena(call), sizeof *list);
 	struct nucleus_discover_cursor found;
 	const struct nucleus_entry *entry;
@@ -36,11 +76,18 @@ static int tally(struct cell_call *call, const char *cell, struct tally **ret_ta
 		tallies[i].node = &list->nodes[i];
 	found = nucleus_discover(call, &(struct nucleus_query){ .cell = cell ? cell : "",
 								.node = "" });
-	while ((entry = nucleus_discover_next(&found)))
-		for (size_t i = 0; i < list->n_nodes; i++)
-			if (strcmp(entry->node, list->nodes[i].name) == 0 &&
-			    entry->health <= NUCLEUS_HEALTH_CRITICAL)
-				tallies[i].by_health[entry->health]++;
+	while ((entry = nucleus_discover_next(&found))) {
+		for (size_t i = 0; i < list->n_nodes; i++) {
+			if (strcmp(entry->node, list->nodes[i].name) != 0 ||
+			    entry->health > NUCLEUS_HEALTH_CRITICAL)
+				continue;
+			tallies[i].by_health[entry->health]++;
+			if (timeout_ns && entry->health == NUCLEUS_HEALTH_PASSING)
+				question_begin(call, &questions, entry, &tallies[i],
+					       timeout_ns);
+		}
+	}
+	questions_end(&questions);
 	*ret_tallies = tallies;
 	*ret_n = list->n_nodes;
 	return nucleus_discover_end(&found);
@@ -92,12 +139,13 @@ static void print(const struct command *command, const struct tally *tallies, si
 	out_table_free(rows);
 }
 
-int mesh_health(struct command *command, const char *cell, bool *ret_is_healthy)
+int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
+		bool *ret_is_healthy)
 {
 	struct tally *tallies;
 	json_t *nodes;
 	size_t n;
-	int err = tally(command_call(command), cell, &tallies, &n);
+	int err = tally(command_call(command), cell, timeout_ns, &tallies, &n);
 
 	if (err)
 		return err;
@@ -134,7 +182,7 @@ void mesh_note(struct command *command)
 	size_t n, n_ill = 0;
 
 	if (!node_runs(call, "nucleus") ||
-	    tally(cell_within_ms(call, NOTE_MS), NULL, &tallies, &n) || n < 2)
+	    tally(cell_within_ms(call, NOTE_MS), NULL, 0, &tallies, &n) || n < 2)
 		return;
 	for (size_t i = 0; i < n; i++) {
 		if (is_well(&tallies[i]))
@@ -148,5 +196,8 @@ void mesh_note(struct command *command)
 			     "of %zu nodes %zu %s not healthy: %s (cell health --mesh)", n,
 			     n_ill, n_ill == 1 ? "is" : "are", ill);
 	else
-		command_note(command, "all %zu nodes of the mesh are healthy", n);
+		command_note(
+			command,
+			"all %zu nodes of the mesh answer (for their cells: cell health --mesh)",
+			n);
 }

@@ -195,3 +195,10 @@ json_t *node_instance_json(const struct core_instance_info *instance)
 			 (json_int_t)instance->memory_bytes, "cpu_us",
 			 (json_int_t)instance->cpu_us, "tasks", (json_int_t)instance->tasks);
 }
+
+struct core_mistake_list node_mistakes(struct cell_call *call)
+{
+	struct core_mistake_list list;
+
+	return core_list_mistakes(call, &list) == 0 ? list : (struct core_mistake_list){ 0 };
+}

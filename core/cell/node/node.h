@@ -29,6 +29,9 @@ int node_idle(struct command *command, const char *name);
 int node_cells(struct cell_call *call, const struct core_cell_info **ret_cells,
 	       size_t *ret_n);
 
+/* Mistakes in this node's settings. None if the node does not tell us, or is too old to. */
+struct core_mistake_list node_mistakes(struct cell_call *call);
+
 /*
  * Instances that are asked something at the same time: a slow one does not make all others
  * wait, and none of a thousand waits for its turn in vain.
