@@ -37,7 +37,7 @@ static void teardown(void)
 /* ---- commits ------------------------------------------------------------------------------ */
 
 #define CLIENTS 4
-/* One more within a minute, and the node gives a cell up. */
+/* Each makes the node wait twice as long before a restart. */
 #define KILLS	4
 
 /* Told through the pipe before and after each commit; the last ones are looked at. */
@@ -86,6 +86,18 @@ static void wait_some(unsigned most_us)
 	(void)usleep(1000 + seed / 65536 * 37 % most_us);
 }
 
+/* A call is repeated only once. So no kill may come while one is being repeated. */
+static void progress_await(uint64_t id)
+{
+	struct account then, now;
+
+	OK(account_get(scene.call, id, &then));
+	do {
+		(void)usleep(1000);
+		OK(account_get(scene.call, id, &now));
+	} while (now.balance < then.balance + 2 && now.balance < 400);
+}
+
 START_TEST(acknowledged_commits_survive_kills_and_none_happens_twice)
 {
 	struct scene_client clients[CLIENTS];
@@ -103,6 +115,8 @@ START_TEST(acknowledged_commits_survive_kills_and_none_happens_twice)
 	for (int i = 0; i < KILLS; i++) {
 		wait_some(120000);
 		database_kill(&scene, "celldb");
+		for (uint64_t id = 0; id < CLIENTS; id++)
+			progress_await(id);
 	}
 	for (uint64_t i = 0; i < CLIENTS; i++) {
 		struct progress progress;
