@@ -125,7 +125,7 @@ watched() {
 # failures: the lines of $this.output that name a failure: TAP's, Check's, a sanitizer's.
 # Without any, its last lines.
 failures() {
-	grep -aE '^not ok |^ok .* # skip|^SKIPPED: |^[^ ]+:[0-9]+:[FE]:|^SUMMARY: |: stopped after [0-9]+ seconds$' "$this.output" ||
+	grep -aE ${NO_SKIPS:+-e '^ok .* # skip|^SKIPPED: '} -e '^not ok |^[^ ]+:[0-9]+:[FE]:|^SUMMARY: |: stopped after [0-9]+ seconds$' "$this.output" ||
 		tail -n 3 "$this.output"
 }
 
