@@ -3,6 +3,7 @@
 #include "../provider/macro_work.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/former.h>
 #include <string.h>
 
 static const uint32_t *key_numbers(const struct read *read, const struct read_key *key)
@@ -128,7 +129,6 @@ int declared_make(struct read *read, struct declared *ret)
 	struct table_table table = {
 		.store = read->store,
 		.name = read->name,
-		.renamed_from = read->renamed_from,
 		.shared = read->is_shared,
 		.schema = read->schema,
 		.doc = read->type->doc ? read->type->doc : "",
@@ -142,7 +142,10 @@ int declared_make(struct read *read, struct declared *ret)
 	put_columns(read, &table);
 	put_indexes(read, &table);
 	put_references(read, &table);
-	if (read->work->is_out_of_memory)
+	if (read->work->is_out_of_memory ||
+	    (*read->renamed_from &&
+	     !former_name_set(&table, read->renamed_from,
+			      cell_arena(cell_macro_call(read->work)))))
 		return -ENOMEM;
 	body = read_take(read, table_table_type.bound(&table), 1);
 	if (!body)

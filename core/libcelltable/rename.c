@@ -1,3 +1,4 @@
+#include <cell/internal/table/former.h>
 #include <cell/internal/table/rename.h>
 
 #include <cell/internal/memory.h>
@@ -65,7 +66,8 @@ int rename_derive(struct derived *ret, const struct table_table *table, const ch
 	copy.references = references;
 	if (strcmp(table->name, from) == 0) {
 		copy.name = to;
-		copy.renamed_from = from;
+		if (!former_name_set(&copy, from, arena))
+			return no_memory(err, "table %s", table->name);
 	}
 	return derive(ret, &copy, arena, err);
 }

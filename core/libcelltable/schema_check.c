@@ -1,5 +1,6 @@
 #include "schema_check.h"
 
+#include <cell/internal/table/former.h>
 #include <string.h>
 
 #include "types.h"
@@ -354,10 +355,10 @@ int schema_check(const struct table_table *table, struct cell_error *err)
 		return REFUSE("%s: '%s' is not a valid store name: letters, digits, _, - "
 			      "and ., at most %u",
 			      table->name, table->store, SCHEMA_NAME_MAX);
-	if (*table->renamed_from && (!schema_name_is_valid(table->renamed_from) ||
-				     strcmp(table->renamed_from, table->name) == 0))
+	if (*former_name(table) && (!schema_name_is_valid(former_name(table)) ||
+				    strcmp(former_name(table), table->name) == 0))
 		return REFUSE("%s: cannot be renamed from '%s'", table->name,
-			      table->renamed_from);
+			      former_name(table));
 	r = check_counts(table, err);
 	if (r == 0)
 		r = check_columns(table, err);

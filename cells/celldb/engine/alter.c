@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/former.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -417,12 +418,12 @@ static int former_check(struct alter *alter, bool is_known, struct cell_error *e
 	const struct table_table *told = alter->after.schema->told;
 	const struct catalog_table *former =
 		catalog_by_name(alter->engine->view.catalog, told->shared, told->store,
-				told->renamed_from);
+				former_name(told));
 	char note[384] = RENAME_STILL_NOTE;
 
-	if (*told->renamed_from && alter_is_together(alter, told->renamed_from)) {
+	if (*former_name(told) && alter_is_together(alter, former_name(told))) {
 		(void)cell_fail(err, CELL_FAILED_PRECONDITION, RENAME_STILL_TEXT,
-				told->renamed_from);
+				former_name(told));
 	} else if (former && former != alter->before && !is_known) {
 		(void)cell_fail(err, CELL_FAILED_PRECONDITION,
 				"table '%s' cannot become '%s', which exists already",

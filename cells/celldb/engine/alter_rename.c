@@ -1,6 +1,7 @@
 #include "alter_rename.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/former.h>
 #include <string.h>
 
 const struct catalog_table *alter_former(const struct alter *alter)
@@ -8,7 +9,7 @@ const struct catalog_table *alter_former(const struct alter *alter)
 	const struct catalog *catalog = alter->engine->view.catalog;
 	const struct table_table *told = alter->after.schema->told;
 	const struct catalog_table *table =
-		catalog_by_name(catalog, told->shared, told->store, told->renamed_from);
+		catalog_by_name(catalog, told->shared, told->store, former_name(told));
 
 	if (table)
 		return table;

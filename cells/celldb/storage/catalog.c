@@ -2,6 +2,7 @@
 #include "catalog_inside.h"
 
 #include <cell/internal/memory.h>
+#include <cell/internal/table/former.h>
 #include <stdlib.h>
 
 /* The changes cannot be followed one by one. */
@@ -34,7 +35,7 @@ static int sorted_reserve(struct catalog *catalog)
 static int entry_add(struct catalog *catalog, struct catalog_entry *entry)
 {
 	const struct catalog_table *table = &entry->table;
-	const char *former = table->schema->told->renamed_from;
+	const char *former = former_name(table->schema->told);
 	int r = sorted_reserve(catalog);
 
 	if (r == 0)
@@ -69,7 +70,7 @@ static void entry_remove(struct catalog *catalog, struct catalog_entry *entry)
 	hash_remove(&catalog->by_id, &entry->by_id);
 	hash_remove(&catalog->by_path, &entry->by_path);
 	hash_remove(&catalog->by_name, &entry->by_name);
-	if (*entry->schema->told->renamed_from)
+	if (*former_name(entry->schema->told))
 		hash_remove(&catalog->by_former, &entry->by_former);
 	for (struct catalog_declared *at = entry->declared; at; at = at->next)
 		hash_remove(&catalog->by_version, &at->by_version);

@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/former.h>
 #include <cell/internal/table/migrate.h>
 #include <stdlib.h>
 #include <string.h>
@@ -188,7 +189,7 @@ const struct catalog_table *catalog_renamed_from(const struct catalog *catalog,
 			&cell_container_of(link, struct catalog_entry, by_former)->table;
 
 		if (table->is_shared == is_shared && strcmp(table->store, store) == 0 &&
-		    strcmp(table->schema->told->renamed_from, name) == 0)
+		    strcmp(former_name(table->schema->told), name) == 0)
 			return table;
 	}
 	return NULL;

@@ -34,7 +34,7 @@ struct catalog {
 	struct hash by_id;
 	struct hash by_path; /* store and name */
 	struct hash by_name;
-	struct hash by_former; /* store and `renamed_from` */
+	struct hash by_former; /* store and former name */
 	struct hash by_version;
 	struct catalog_table **sorted; /* has room for all tables */
 	size_t sorted_max;

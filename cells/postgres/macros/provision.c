@@ -12,6 +12,7 @@
 #include "../sql/sql.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/former.h>
 #include <cell/internal/table/migrate.h>
 #include <string.h>
 
@@ -539,8 +540,8 @@ static int before_find(struct provisioning *p)
 	bool known;
 	int r = is_known(p, told->name, &known);
 
-	if (!r && !known && *told->renamed_from)
-		r = before_take(p, told->renamed_from);
+	if (!r && !known && *former_name(told))
+		r = before_take(p, former_name(told));
 	if (!r && !p->before)
 		r = before_take(p, told->name);
 	if (!r && !p->before)
@@ -661,7 +662,7 @@ static int before_prepare(struct provisioning *p)
 
 static int provision_one(struct provisioning *p)
 {
-	const char *from = p->after->told->renamed_from;
+	const char *from = former_name(p->after->told);
 	bool known = false, is_change = true;
 	int r;
 

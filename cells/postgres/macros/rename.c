@@ -3,6 +3,7 @@
 #include "../macros.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/former.h>
 #include <string.h>
 
 int rename_lineage(struct cell_call *call, struct pg_session *session, const char *store,
@@ -28,7 +29,7 @@ static int renamed_from(struct cell_call *call, struct pg_session *session, cons
 	*ret = NULL;
 	for (size_t i = 0; i < n; i++)
 		if (strcmp(tables[i].store, store) == 0 &&
-		    strcmp(tables[i].renamed_from, name) == 0)
+		    strcmp(former_name(&tables[i]), name) == 0)
 			*ret = tables[i].name;
 	return r;
 }

@@ -7,6 +7,7 @@
 #include "../sql/sql.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/former.h>
 #include <string.h>
 
 struct resealing {
@@ -267,7 +268,7 @@ int reseal_renamed(struct cell_call *call, struct postgres *postgres,
 	if (!r && view_has_encrypted(s.to)) {
 		r = view_of(&s, sql_schema, table, &s.from);
 		if (!r)
-			s.from->name = table->schema->told->renamed_from;
+			s.from->name = former_name(table->schema->told);
 		r = r ? r : rows_reseal(&s);
 		r = r ? r : changes_reseal(&s);
 	}

@@ -5,6 +5,7 @@
 #include "../util/writer.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/former.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -63,7 +64,7 @@ static bool is_among(struct reference *reference, const struct macro_declared *d
 			continue;
 		if (strcmp(tables[i]->name, reference->target) == 0)
 			return true;
-		if (strcmp(tables[i]->renamed_from, reference->target) == 0)
+		if (strcmp(former_name(tables[i]), reference->target) == 0)
 			reference->renamed = tables[i]->name;
 	}
 	return false;

@@ -4,6 +4,7 @@
 #include "references.h"
 #include "session.h"
 
+#include <cell/internal/table/former.h>
 #include <errno.h>
 #include <string.h>
 
@@ -74,7 +75,7 @@ static bool is_claimed(const struct work *w, const struct expansion *e, const ch
 		if (table &&
 		    (!strcmp(id, references_state(table->store, table->name, w->arena)) ||
 		     !strcmp(id,
-			     references_state(table->store, table->renamed_from, w->arena))))
+			     references_state(table->store, former_name(table), w->arena))))
 			return true;
 	}
 	return false;
