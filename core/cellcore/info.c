@@ -42,7 +42,8 @@ void info_of_instance(struct daemon *daemon, const struct kernel_instance *insta
 		      bool usage, struct core_instance_info *ret)
 {
 	uint64_t now_ns = clock_ns(CLOCK_MONOTONIC);
-	struct cell_cgroup_usage used = { 0 };
+	/* An instance without a process shows the sandbox that it would get. */
+	struct cell_cgroup_usage used = { .controllers = daemon->cgroups.controllers };
 
 	if (usage && instance->userdata)
 		used = usage_read(instance->userdata, now_ns);

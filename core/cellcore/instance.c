@@ -319,6 +319,7 @@ void kernel_instance_ended(struct kernel *kernel, struct kernel_instance *instan
 		instance_reason(instance, end->reason);
 	(void)snprintf(instance->cell->reason, sizeof instance->cell->reason, "%s",
 		       instance->reason);
+	instance->cell->ended_ns = now_ns;
 	instance->cell->was_retired = instance->was_asked_to_end && !instance->permit.retries;
 	list_walk(link, &instance->served, struct kernel_link, in_server)
 		link_drop(kernel, link);

@@ -276,8 +276,9 @@ const char *kernel_instance_name(const struct kernel_instance *instance,
 const char *kernel_instance_reason(const struct kernel_instance *instance)
 {
 	const struct kernel_cell *cell = instance->cell;
+	bool is_successor = !cell->was_retired && instance->started_ns >= cell->ended_ns;
 
-	return instance->reason[0] || cell->was_retired ? instance->reason : cell->reason;
+	return is_successor && !instance->reason[0] ? cell->reason : instance->reason;
 }
 
 struct kernel_instance *kernel_instance_find(const struct kernel_cell *cell, uint64_t id)

@@ -63,6 +63,7 @@ struct kernel_cell {
 	struct list waiting;              /* of struct kernel_request */
 	struct supervise supervise;       /* of the instance that ended last */
 	char reason[CELL_ERROR_TEXT_MAX]; /* why that one ended */
+	uint64_t ended_ns;                /* and when */
 	bool was_retired;                 /* it ended because somebody asked for that */
 	uint32_t restarts;
 	bool was_booted;
