@@ -3,6 +3,7 @@
 
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/json"
+load "$CELL_TOP/tests/lib/until"
 load "$CELL_TOP/tests/lib/untraced"
 
 setup() {
@@ -30,6 +31,13 @@ as_git() {
 	env HOME="$dir" GIT_CONFIG_NOSYSTEM=1 git -c user.name=me -c user.email=me@localhost "$@"
 }
 
+# Only the instance that has no process tells of the failure. Both name the same sandbox.
+waits_beside_ready() {
+	cell ps --json shop | json_says '.instances | length == 2 and .[0].reason == ""
+		and (.[1].reason | contains("bad config")) and .[1].state != "starting"
+		and .[0].sandbox == .[1].sandbox'
+}
+
 @test "builds once, answers, and shows who called whom" {
 	cell -q build >"$dir/made" 2>&1 || { cat "$dir/made"; false; }
 	[ -z "$(grep -E 'warning|error:' "$dir/made")" ]
@@ -55,6 +63,17 @@ as_git() {
 	sed -i 's/+= in->amount/+= 2 * in->amount/' shop.c
 	cell -q build
 	[ "$(build/client bob 4)" = "bob has 8" ]
+	# A program that cannot start leaves the old instance, with its memory.
+	echo '[[cell::start]] static int boot(struct cell_call *c) { return cell_refuse(c, CELL_INTERNAL, "bad config"); }' >>shop.c
+	run cell -q build
+	[ "$status" -eq 1 ]
+	[[ $output == *"bad config"* ]]
+	[ "$(build/client bob 4)" = "bob has 16" ]
+	until_so 30 waits_beside_ready
+	sed -i '$d; s/2 \* in->amount/3 * in->amount/' shop.c
+	cell -q build
+	[ "$(build/client eve 4)" = "eve has 12" ]
+	[ "$(build/client eve 4)" = "eve has 24" ]
 }
 
 @test "passes its tests twice, leaves nothing, and does so in a clone" {

@@ -28,11 +28,8 @@ $(O)/client: $(O)/client.o
 	$(CC) $(LDFLAGS) -o $@ $^ $(CELL_LIBS)
 
 # Callers are made of what the running cell says of itself. One of an older build is replaced.
-fraud-runs bank-runs: %-runs: $(O)/%.replaced
+fraud-runs bank-runs: %-runs: $(O)/%
 	@cell -q run ./$*.cell
-$(O)/%.replaced: $(O)/%
-	@cell -q retire $* 2>/dev/null || true
-	@touch $@
 $(O)/bank.o: $(O)/fraud | fraud-runs
 $(O)/client.o: $(O)/bank | bank-runs
 
