@@ -63,6 +63,8 @@ static const struct opts_option put_options[] = {
 	  .help = "the decimal mark of the CSV (as its numbers show)" },
 	{ 0, "encoding", OPTS_TEXT, offsetof(struct options, encoding), .value = "NAME",
 	  .help = "of stdin, such as windows-1252 (UTF-8 or UTF-16)" },
+	{ 0, "keep", OPTS_FLAG, offsetof(struct options, keeps),
+	  .help = "stored rows keep the columns that stdin leaves out" },
 	{ 0, "skip", OPTS_LIST, offsetof(struct options, skip), .value = "NAME",
 	  .help = "leave out this column of stdin; may be repeated" },
 	{ 0 },

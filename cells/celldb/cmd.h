@@ -25,6 +25,7 @@ struct options {
 	const char *decimal;
 	const char *encoding;
 	struct opts_list skip;
+	bool keeps;
 	bool reverse;
 	uint64_t after; /* UINT64_MAX: it was not given */
 	bool force;

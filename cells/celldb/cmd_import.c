@@ -25,6 +25,7 @@ struct import {
 	struct db_sheet *sheet; /* NULL: the rows are JSON */
 	struct db_documents documents;
 	struct db_check *check;
+	struct db_gaps gaps;
 	struct db_place place; /* of the last row that was read */
 	/* What the check has found. */
 	uint64_t n_rows, n_bytes, n_lacking; /* the last: rows without their serial number */
@@ -60,7 +61,8 @@ static int rows_rewind(struct import *import)
 		return db_sheet_rewind(import->sheet);
 	import->documents = (struct db_documents){ .table = import->table,
 						   .skip = &import->options->skip,
-						   .file = import->file };
+						   .file = import->file,
+						   .is_given = import->gaps.is_given };
 	return fseeko(import->file, 0, SEEK_SET) < 0 ? db_scratch_fail(import->table->command)
 						     : 0;
 }
@@ -72,12 +74,14 @@ static int row_read(struct import *import, struct value **ret_values)
 
 	*ret_values = db_row_new(import->table);
 	import->place.row++;
-	if (!import->sheet)
-		return db_documents_read(&import->documents, *ret_values,
-					 &import->place.line);
-	r = db_sheet_read(import->sheet, *ret_values);
-	import->place.line = db_sheet_line(import->sheet);
-	return r;
+	if (import->sheet) {
+		r = db_sheet_read(import->sheet, *ret_values);
+		import->place.line = db_sheet_line(import->sheet);
+	} else {
+		r = db_documents_read(&import->documents, *ret_values, &import->place.line);
+	}
+	return r == 0 && import->options->keeps ? db_gaps_fill(&import->gaps, *ret_values)
+						: r;
 }
 
 /* Read on up to the row at PLACE. */
@@ -131,7 +135,8 @@ static int row_check(struct import *import, const struct value *values)
 	import->n_rows++;
 	import->n_bytes += len;
 	import->n_lacking += db_lacks_serial(table, values);
-	return db_check_row(import->check, import->place, values);
+	r = db_check_row(import->check, import->place, values);
+	return r || import->options->keeps ? r : db_gaps_count(&import->gaps, values);
 }
 
 /* "line 7: id 3 is also in line 2", in the table's call. */
@@ -207,6 +212,7 @@ static int findings_tell(struct import *import)
 			"is too large for one commit",
 			place_text(import, late->place),
 			place_text(import, findings->late.other));
+	db_gaps_tell(&import->gaps);
 	return repeats_tell(import);
 }
 
@@ -316,14 +322,23 @@ static int import_open(struct import *import)
 {
 	const struct options *options = import->options;
 	const struct db_table *table = import->table;
-	int r = db_scratch_open(table->command, &import->file);
+	size_t n = table->schema->n_columns;
+	bool *flags = calloc(2 * n, sizeof *flags);
+	int r;
 
+	if (!flags)
+		return command_fail(table->command, -ENOMEM, "no memory for a row");
+	import->gaps =
+		(struct db_gaps){ .table = table, .is_given = flags, .is_reset = flags + n };
+	r = db_scratch_open(table->command, &import->file);
 	r = r ? r
 	      : db_stdin_copy(table->command, options->encoding, options->csv, import->file);
 	r = r ? r : db_check_open(&import->check, table);
 	if (r < 0 || !options->csv)
 		return r;
 	r = db_sheet_open(&import->sheet, table, import->file, options);
+	if (r == 0)
+		db_sheet_given(import->sheet, flags);
 	if (r == 0 || !import->sheet)
 		return r;
 	return blame(import, (struct db_place){ .line = db_sheet_line(import->sheet) }, r);
@@ -334,6 +349,7 @@ static void import_close(struct import *import)
 	for (size_t i = 0; i < import->n_writes; i++)
 		free((void *)import->writes[i].row);
 	free(import->writes);
+	free(import->gaps.is_given);
 	db_check_close(import->check);
 	db_sheet_close(import->sheet);
 	if (import->file)

@@ -32,11 +32,12 @@ enum { DB_SOURCE_END = 1 };
 /* cmd_import.c: fail, as the input has a column NAME that the table lacks. */
 int db_extra_column(const struct db_table *table, const char *name);
 
-/* cmd_import_json.c. Zero it but for the table, SKIP and the file, which is at its start. */
+/* cmd_import_json.c. Zero it but for the table, SKIP, IS_GIVEN and the rewound file. */
 struct db_documents {
 	const struct db_table *table;
 	const struct opts_list *skip;
 	FILE *file;
+	bool *is_given; /* of each column: the last row names it */
 	uint64_t newlines, row_bytes;
 	bool is_in_array;
 };
@@ -62,10 +63,28 @@ void db_sheet_close(struct db_sheet *sheet);
 int db_sheet_rewind(struct db_sheet *sheet);
 /* The next row into VALUES, or DB_SOURCE_END. */
 int db_sheet_read(struct db_sheet *sheet, struct value *values);
+/* Set IS_GIVEN of each column that the header names. */
+void db_sheet_given(const struct db_sheet *sheet, bool *is_given);
 /* Where the last row or the header began. */
 uint64_t db_sheet_line(const struct db_sheet *sheet);
 /* After all rows were read: tell the user what was skipped or inferred. */
 void db_sheet_tell(const struct db_sheet *sheet);
+
+/* ---- cmd_import_gaps.c: columns that the input leaves out ---- */
+
+struct db_gaps {
+	const struct db_table *table;
+	bool *is_given;      /* of each column: the row at hand names it */
+	bool *is_reset;      /* of each column: a stored row loses its value */
+	uint64_t n_replaced; /* rows with gaps whose key is stored */
+};
+
+/* Give VALUES what the stored row with their key has in the gaps. */
+int db_gaps_fill(const struct db_gaps *gaps, struct value *values);
+/* Note what that row loses without it. */
+int db_gaps_count(struct db_gaps *gaps, const struct value *values);
+/* Warn of the losses, also with -q. */
+void db_gaps_tell(const struct db_gaps *gaps);
 
 /* ---- cmd_import_keys.c: the keys of all rows, in a temporary file ---- */
 
@@ -115,6 +134,10 @@ int db_check_end(struct db_check *check, struct db_findings *ret);
 /* Fail with the reason why the row VALUES needs what UNMET says. */
 int db_check_unmet(struct db_check *check, const struct db_claim *unmet,
 		   const struct value *values);
+
+/* The stored row that has these VALUES of KEY. */
+int db_stored_get(const struct db_table *table, unsigned key, const struct value *values,
+		  struct table_get_reply *ret);
 
 /* Whether celldb must give the row a serial number. */
 bool db_lacks_serial(const struct db_table *table, const struct value *values);

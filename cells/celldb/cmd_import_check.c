@@ -151,8 +151,8 @@ static int need(struct db_check *check, const struct row *row, unsigned key,
 	return memcmp(claim.digest, check->unmet->digest, DB_DIGEST_SIZE) ? 0 : NEED_IS_UNMET;
 }
 
-static int stored_get(const struct db_table *table, unsigned key, const struct value *values,
-		      struct table_get_reply *ret)
+int db_stored_get(const struct db_table *table, unsigned key, const struct value *values,
+		  struct table_get_reply *ret)
 {
 	const struct schema_key *columns = &table->schema->keys[key];
 	struct table_get_request in = { .table = &table->ref, .index = key };
@@ -176,7 +176,7 @@ static int holder_check(struct db_check *check, const struct row *row, unsigned 
 	struct cell_arena *arena = cell_arena(table->call);
 	struct value *holder = db_row_new(table);
 	struct table_get_reply stored;
-	int r = stored_get(table, key, row->values, &stored);
+	int r = db_stored_get(table, key, row->values, &stored);
 
 	if (r < 0 || !stored.found)
 		return r;
@@ -202,7 +202,7 @@ static int parent_check(struct db_check *check, const struct row *row,
 	if (row->values[parent->column].kind == VALUE_NULL || row->is_unknown[parent->column])
 		return 0;
 	values[key->columns[0]] = row->values[parent->column];
-	r = stored_get(&parent->table, parent->key, values, &stored);
+	r = db_stored_get(&parent->table, parent->key, values, &stored);
 	if (r < 0 || stored.found)
 		return r;
 	r = parent->is_self ? need(check, row, parent->key, values) : NEED_IS_UNMET;

@@ -432,6 +432,13 @@ void db_sheet_close(struct db_sheet *sheet)
 	free(sheet);
 }
 
+void db_sheet_given(const struct db_sheet *sheet, bool *is_given)
+{
+	for (size_t i = 0; i < sheet->n_named; i++)
+		if (sheet->columns[i] >= 0)
+			is_given[sheet->columns[i]] = true;
+}
+
 uint64_t db_sheet_line(const struct db_sheet *sheet)
 {
 	return sheet->csv.line;

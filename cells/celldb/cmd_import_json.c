@@ -63,6 +63,7 @@ int db_documents_read(struct db_documents *documents, struct value *values,
 		      uint64_t *ret_line)
 {
 	struct command *command = documents->table->command;
+	const struct schema *schema = documents->table->schema;
 	const char *wrong = row_find(documents);
 	json_error_t error;
 	json_t *json;
@@ -81,6 +82,9 @@ int db_documents_read(struct db_documents *documents, struct value *values,
 	if (json) {
 		for (size_t i = 0; i < documents->skip->n; i++)
 			(void)json_object_del(json, documents->skip->items[i]);
+		for (size_t i = 0; i < schema->n_columns; i++)
+			documents->is_given[i] =
+				json_object_get(json, schema->columns[i].told->name) != NULL;
 		r = db_row_from_json(documents->table, json, values);
 		json_decref(json);
 		return r;

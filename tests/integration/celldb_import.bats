@@ -138,6 +138,24 @@ refused() {
 	refused 2 "for JSON, leave out --csv" item "[$a]" --csv
 }
 
+@test "columns that the input leaves out are reset with a warning, or kept" {
+	put item 'id,name,unit_price\n1,nut,2\n' --csv
+	put part 'id,code,n,item\n1,a,5,1\n2,b,0,\n' --csv
+	put part 'id,code\n1,A\n3,c\n' --csv --keep
+	put part '{"id": 2, "n": 7} {"id": 1, "within": 2}' --keep
+	[ "$(rows part)" = '1,A,5,1,2 2,b,7,, 3,c,0,,' ]
+	run put part '{"id": 1, "within": null}' --keep -q
+	[ "$status$output" = 0 ]
+	# Row 3 has only defaults, so it loses nothing.
+	run put part 'id,code\n3,C\n' --csv -q
+	[ "$status$output" = 0 ]
+	run put part '{"id": 2, "code": "b"}' -q
+	[[ $output == *"replacing 1 stored row resets n; --keep"* ]]
+	run put part 'id,code\n1,a\n2,b\n4,d\n' --csv
+	[[ $output == *"replacing 2 stored rows resets n, item; --keep"*"3 rows written" ]]
+	[ "$(rows part)" = '1,a,0,, 2,b,0,, 3,C,0,, 4,d,0,,' ]
+}
+
 @test "nothing is written if celldb would refuse a late row" {
 	put item 'id,name,unit_price\n1,a,1\n' --csv
 	put part 'id,code\n9000,taken\n' --csv

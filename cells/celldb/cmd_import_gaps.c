@@ -1,0 +1,101 @@
+/* Columns that the input leaves out: a stored row loses their values, or keeps them. */
+#include "cmd_import.h"
+
+#include <cell/cell.h>
+#include <inttypes.h>
+
+static bool is_gap(const struct db_gaps *gaps, size_t i)
+{
+	const struct schema_column *column = &gaps->table->schema->columns[i];
+
+	return !gaps->is_given[i] && !column->is_key && !column->computed;
+}
+
+/* *RET is the stored row that VALUES replace. NULL if there is none, or VALUES have no gap.
+ */
+static int replaced_get(const struct db_gaps *gaps, const struct value *values,
+			struct value **ret)
+{
+	const struct db_table *table = gaps->table;
+	struct value *row = db_row_new(table);
+	struct table_get_reply stored;
+	bool has_gap = false;
+	int r;
+
+	*ret = NULL;
+	for (size_t i = 0; i < table->schema->n_columns; i++) {
+		const struct schema_column *column = &table->schema->columns[i];
+
+		row[i] = values[i];
+		if (row[i].kind == VALUE_NULL && column->fallback == SCHEMA_FALLBACK_VALUE)
+			row[i] = column->value;
+		if (column->is_key && row[i].kind == VALUE_NULL)
+			return 0;
+		has_gap |= is_gap(gaps, i);
+	}
+	r = has_gap ? db_stored_get(table, 0, row, &stored) : 0;
+	if (r < 0 || !has_gap || !stored.found)
+		return r;
+	*ret = db_row_new(table);
+	return db_row_decode(table, stored.row, stored.n_row, *ret);
+}
+
+int db_gaps_fill(const struct db_gaps *gaps, struct value *values)
+{
+	struct value *stored;
+	int r = replaced_get(gaps, values, &stored);
+
+	for (size_t i = 0; r == 0 && stored && i < gaps->table->schema->n_columns; i++)
+		if (is_gap(gaps, i))
+			values[i] = stored[i];
+	return r;
+}
+
+/* Whether a row that leaves COLUMN out gets VALUE anyway. */
+static bool is_default(const struct schema_column *column, const struct value *value)
+{
+	if (column->told->nullable || value->kind == VALUE_NULL)
+		return value->kind == VALUE_NULL;
+	if (column->fallback == SCHEMA_FALLBACK_VALUE)
+		return value_equal(value, &column->value);
+	return value->kind == VALUE_LIST && !value->len;
+}
+
+int db_gaps_count(struct db_gaps *gaps, const struct value *values)
+{
+	const struct schema *schema = gaps->table->schema;
+	struct value *stored;
+	int r = replaced_get(gaps, values, &stored);
+
+	if (r < 0 || !stored)
+		return r;
+	gaps->n_replaced++;
+	for (size_t i = 0; i < schema->n_columns; i++)
+		gaps->is_reset[i] |=
+			is_gap(gaps, i) && !is_default(&schema->columns[i], &stored[i]);
+	return 0;
+}
+
+void db_gaps_tell(const struct db_gaps *gaps)
+{
+	const struct schema *schema = gaps->table->schema;
+	const struct command *command = gaps->table->command;
+	bool has_told = false;
+
+	for (size_t i = 0; i < schema->n_columns; i++) {
+		if (!gaps->is_reset[i])
+			continue;
+		if (!has_told)
+			(void)fprintf(command->err.file,
+				      "%s: warning: replacing %" PRIu64
+				      " stored row%s resets ",
+				      command->name, gaps->n_replaced,
+				      gaps->n_replaced == 1 ? "" : "s");
+		out_print(&command->err, OUT_PLAIN, "%s%s", has_told ? ", " : "",
+			  schema->columns[i].told->name);
+		has_told = true;
+	}
+	if (has_told)
+		(void)fputs("; --keep keeps the columns that the input leaves out\n",
+			    command->err.file);
+}
