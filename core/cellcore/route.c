@@ -243,8 +243,11 @@ int route_unknown(const struct kernel *kernel, const char *name, struct cell_err
 	if (guess.best)
 		return cell_fail(err, CELL_NOT_FOUND, "no cell '%s' here; did you mean '%s'?",
 				 name, guess.best);
-	return cell_fail(err, CELL_NOT_FOUND, "no cell '%s' here; `cell new %s` makes one",
-			 name, name);
+	return cell_fail(
+		err, CELL_NOT_FOUND,
+		"no cell '%s' here; `cell new %s` makes one, and `cell registry search %s` "
+		"looks for a package",
+		name, name, name);
 }
 
 void route_by_name(struct kernel *kernel, struct kernel_request *request, uint64_t now_ns)

@@ -396,7 +396,8 @@ START_TEST(names_are_checked_and_guessed)
 	expect_refused(connect_to(&owner, ""), CELL_INVALID_ARGUMENT, "not a valid cell name");
 	expect_refused(connect_to(&owner, "greter"), CELL_NOT_FOUND,
 		       "did you mean 'greeter'?");
-	expect_refused(connect_to(&owner, "bank"), CELL_NOT_FOUND, "cell new bank");
+	expect_refused(connect_to(&owner, "bank"), CELL_NOT_FOUND,
+		       "`cell new bank` makes one, and `cell registry search bank`");
 }
 END_TEST
 
