@@ -3,10 +3,13 @@
 #include "cmd_workspace.h"
 
 #include "build/build.h"
+#include "package/version.h"
 #include "store/installed.h"
 #include "store/rollout.h"
 #include "store/source.h"
+#include "store/uses.h"
 
+#include <cell/internal/optional.h>
 #include <string.h>
 
 static int apply_to_project(struct workspace *workspace, const struct options *options,
@@ -154,6 +157,45 @@ static int plan_check_rights(const struct plan *plan, const struct options *opti
 			    "nothing was changed; to allow the new rights, add --grant");
 }
 
+/* Warn if CELL calls a cell that the node will lack, and this change is the cause. */
+static void plan_check_uses(const struct plan *plan, const char *cell)
+{
+	struct command *command = plan->workspace->command;
+	const struct strings uses = uses_foreign(generation_manifest(plan->generation, cell));
+	bool is_new = generation_changes(INSTALLED_CURRENT, plan->generation, cell);
+
+	for (size_t i = 0; i < uses.n; i++) {
+		const char *used = uses.items[i], *debian = optional_package_of_cell(used);
+
+		if (strings_has(&plan->cells, used) ||
+		    (!is_new && !generation_manifest(INSTALLED_CURRENT, used)) ||
+		    rollout_has_own(command, used))
+			continue;
+		command_note(
+			command,
+			"warning: %s uses the cell %s, which no installed package provides; %s %s",
+			cell, used,
+			debian ? "install the Debian package"
+			       : "look for it with: cell registry search",
+			debian ?: used);
+	}
+}
+
+/* The reason why CELL did not start speaks to its author. Say what its user can do. */
+static void plan_advise(const struct plan *plan, const char *cell)
+{
+	struct command *command = plan->workspace->command;
+	const struct pin *pin = map_get(&plan->owners, string_format("cell %s", cell));
+	const struct pin *old =
+		pin ? lock_find(&plan->workspace->before, pin->release.name, NULL) : NULL;
+
+	if (old && version_compare(pin->release.version, old->release.version) < 0)
+		command_note(command,
+			     "%s may not fit the data that %s has stored; keep %s, or ask "
+			     "the publisher for a new release with the old behaviour",
+			     pin_label(pin), old->release.version, old->release.version);
+}
+
 static bool was_interrupted(void)
 {
 	const char *current = installed_generation(INSTALLED_CURRENT);
@@ -167,6 +209,7 @@ static int apply_to_node(struct workspace *workspace, const struct options *opti
 {
 	const char *previous = installed_generation(INSTALLED_CURRENT);
 	struct plan plan = { .workspace = workspace };
+	const char *failed = NULL;
 	struct cell_error error;
 	int r;
 
@@ -178,9 +221,13 @@ static int apply_to_node(struct workspace *workspace, const struct options *opti
 		r = target_report(workspace, plan.generation, changes);
 	if (r == 0)
 		r = plan_check_rights(&plan, options);
+	for (size_t i = 0; r == 0 && i < plan.cells.n; i++)
+		plan_check_uses(&plan, plan.cells.items[i]);
 	if (r < 0 || options->is_dry_run)
 		return r;
-	r = rollout(workspace->command, plan.generation, &plan.cells);
+	r = rollout(workspace->command, plan.generation, &plan.cells, &failed);
+	if (failed)
+		plan_advise(&plan, failed);
 	/* Other nodes of this user may still run the previous generation. */
 	if (r == 0 && installed_collect(previous, &error) < 0)
 		command_note(workspace->command, "warning: %s", error.text);

@@ -1,7 +1,7 @@
 # These files touch the disk or start processes.
 registry_IMPURE := base/disk base/home
-registry_IMPURE += store/audit store/digest store/installed store/rollout store/source store/workspace
-registry_IMPURE += trust/keyring
+registry_IMPURE += store/audit store/digest store/installed store/rollout store/source store/uses
+registry_IMPURE += store/workspace trust/keyring
 registry_IMPURE += git/git git/process index/config index/index index/mirror index/submit
 registry_IMPURE += release/checklist release/date release/draft release/fetch release/files release/sign
 registry_IMPURE += build/build build/copy build/language build/products build/project

@@ -1,6 +1,5 @@
 /* cell run: one instance, ready and healthy, or the reason why not. */
 #include "node/changed.h"
-#include "node/last_words.h"
 #include "node/node.h"
 #include "node/setup.h"
 
@@ -9,6 +8,7 @@
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/command.h>
+#include <cell/internal/last_words.h>
 #include <cell/internal/replace.h>
 #include <dirent.h>
 #include <limits.h>
@@ -181,14 +181,6 @@ static int health_check(struct command *command, const struct core_instance_info
 	return 0;
 }
 
-/* WORDS without the name of the program that most begin with. */
-static const char *after_name(const char *words)
-{
-	const char *colon = strstr(words, ": ");
-
-	return colon ? colon + 2 : words;
-}
-
 /* The node answers and the cell does not: that is no case for asking again. */
 static int spawn_fail(struct command *command, const char *cell, uint64_t since_ns, int err)
 {
@@ -207,7 +199,7 @@ static int spawn_fail(struct command *command, const char *cell, uint64_t since_
 	}
 	words = last.n == 1 ? last.lines[0] : NULL;
 	/* A program of libcell's tells cellcore, too. */
-	if (words && strstr(error.text, after_name(words)))
+	if (words && strstr(error.text, last_words_after_name(words)))
 		words = NULL;
 	if (words && strlen(error.text) + strlen(words) + sizeof SAID <= sizeof error.text)
 		return command_fail(command, err, "%s" SAID "%s", error.text, words);

@@ -218,11 +218,46 @@ publish_shop() {
 	calls_start stock
 	run -8 cell registry update
 	calls_stop
-	[[ $output == *'the new till does not start'*'no label'* ]]
+	[[ $output == *'no label'*'the new till does not start'* ]]
 	[ "$(installed)" = 'stock@1.1.0 till@1.1.0' ]
 	answers stock 1.1.0
 	answers till 1.1.0
 	[ "$(node_pids till)" = "$till" ]
+}
+
+@test "a refused downgrade shows its whole reason, and what to do" {
+	package_new till 1.0.0 '' '[provides]' 'cells = till.cell'
+	printf '#!/bin/sh\necho "%s the end" >&2\nexit 1\n' "$(seq -s ' ' 100)" >packages/till/till
+	chmod +x packages/till/till
+	printf '%s\n' '[cell]' 'exec = till' >packages/till/till.cell
+	package_publish till
+	tally till 1.1.0
+	cell registry install till
+	answers till 1.1.0
+	run -8 cell registry install till@1.0.0
+	[[ $output == *"$(seq -s ' ' 100) the end"*'keep 1.1.0, or ask the publisher'*'is undone' ]]
+	answers till 1.1.0
+}
+
+@test "a used cell that nobody provides is named at publish, install and remove" {
+	package_publish() { package_commit "$1" && cell registry publish "packages/$1"; }
+	AS=stock tally depot 1.0.0
+	run -0 tally till 1.0.0 '' '[uses]' 'stock = app' 'celldb = app' 'till = app'
+	[[ $output == *'till.cell uses the cell stock, which no dependency provides'* ]]
+	[ "$(grep -c warning <<<"$output")" = 1 ]
+	run -0 cell registry install till
+	[[ $output == *'till uses the cell stock, which'*'cell registry search stock'* ]]
+	[ "$(grep -c warning <<<"$output")" = 1 ]
+	cell registry install depot
+	run -0 cell registry remove depot
+	[[ $output == *'till uses the cell stock, which'* ]]
+
+	manifest mine >mine.cell
+	cell run --load ./mine.cell
+	run -0 tally till 1.1.0 'depot = 1.0.0' '[uses]' 'stock = app' 'mine = app'
+	[[ $output == *'uses the cell mine'* && $output != *stock* ]]
+	run -0 cell registry update --grant
+	[[ $output != *warning* ]]
 }
 
 @test "more rights need --grant, and a revoked release is named and passed over" {

@@ -3,6 +3,7 @@
 #include "../base/disk.h"
 #include "../base/home.h"
 #include "../base/text.h"
+#include "../store/uses.h"
 #include "../store/workspace.h"
 #include "../trust/keyring.h"
 #include "../store/digest.h"
@@ -13,6 +14,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/optional.h>
 #include <string.h>
 
 /* A private folder for one build. Builds of one package take turns. */
@@ -171,6 +173,48 @@ static int needs_fetch(struct command *command, struct pin *pin)
 	return r;
 }
 
+/* Whether PIN or a package that it needs has CELL. */
+static bool is_provided(struct pin *pin, const char *cell)
+{
+	const struct lock all = pin_closure(pin);
+
+	for (size_t i = 0; i < all.n; i++)
+		for (size_t k = 0; k < all.pins[i]->package.cells.n; k++)
+			if (strcmp(package_cell_name(all.pins[i]->package.cells.items[k]),
+				   cell) == 0)
+				return true;
+	return false;
+}
+
+/* Warn of each cell that MANIFEST uses, and that the users of PIN do not get with it. */
+static void warn_of_uses(struct command *command, struct pin *pin, const char *manifest)
+{
+	const struct strings uses = uses_foreign(string_concat(pin->folder, "/", manifest));
+
+	for (size_t i = 0; i < uses.n; i++) {
+		const char *cell = uses.items[i];
+
+		if (optional_package_of_cell(cell) || is_provided(pin, cell) ||
+		    (!pin->needs && package_dependency(&pin->package, cell)))
+			continue;
+		/* A package without a build has not needed its dependencies so far. */
+		if (!pin->needs && pin->package.n_dependencies &&
+		    needs_fetch(command, pin) < 0) {
+			command_note(
+				command,
+				"warning: cannot tell whether a dependency provides the cell %s: %s",
+				cell, command->error.text);
+			command->error = (struct cell_error){ 0 };
+		} else if (!is_provided(pin, cell)) {
+			command_note(
+				command,
+				"warning: %s uses the cell %s, which no dependency provides; "
+				"add its package under [dependencies]",
+				manifest, cell);
+		}
+	}
+}
+
 int build_record(struct command *command, const struct package *package, const char *folder,
 		 const char **ret_record)
 {
@@ -186,6 +230,8 @@ int build_record(struct command *command, const struct package *package, const c
 		return command_fail(command, CELL_OUT_OF_RANGE,
 				    "the build record has %zu entries, limit %d", record.n,
 				    RECORD_ENTRIES_MAX);
+	for (size_t i = 0; r == 0 && i < package->cells.n; i++)
+		warn_of_uses(command, &pin, package->cells.items[i]);
 	if (r == 0)
 		*ret_record = record_format(&record);
 	return r;

@@ -5,6 +5,8 @@
 #include "installed.h"
 
 #include <cell/cell.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/last_words.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/program.h>
 #include <cell/internal/replace.h>
@@ -68,6 +70,14 @@ int rollout_check_name(struct command *command, const struct pin *pin, const cha
 	return command_fail(command, CELL_ALREADY_EXISTS,
 			    "%s provides the cell %s, but the node has one from %s",
 			    pin_label(pin), cell, other);
+}
+
+bool rollout_has_own(struct command *command, const char *cell)
+{
+	const struct core_cell_info *info = NULL;
+
+	return find_cell(command_call(command), cell, &info) == 0 && info &&
+	       !is_from_package(info);
 }
 
 static int list_instances(struct cell_call *call, const char *cell,
@@ -186,9 +196,32 @@ static int undo(struct command *command, const char *old, const struct swap *swa
 	return r;
 }
 
-static int switch_cells(struct command *command, const char *generation,
-			const struct swap *swaps, size_t n)
+/* An error's text is too short for most reasons. Show the node's, and the cell's own words.
+ */
+static void tell_why(struct command *command, const char *cell, uint64_t since_ns)
 {
+	struct cell_call *call = command_call(command);
+	const char *why = string_copy(cell_error(call)->text);
+	struct core_node_status status;
+	struct last_words last = { 0 };
+
+	if (core_status(call, &status) == 0)
+		last = status.log[0] ? last_words_logged(call, cell, since_ns)
+				     : last_words_filed(call, cell);
+	out_print(&command->err, OUT_PLAIN, "%s", why);
+	(void)fputc('\n', command->err.file);
+	for (size_t i = 0; i < last.n; i++) {
+		if (strstr(why, last_words_after_name(last.lines[i])))
+			continue;
+		out_print(&command->err, OUT_PLAIN, "it said: %s", last.lines[i]);
+		(void)fputc('\n', command->err.file);
+	}
+}
+
+static int switch_cells(struct command *command, const char *generation,
+			const struct swap *swaps, size_t n, const char **ret_failed)
+{
+	uint64_t began_ns = clock_ns(CLOCK_REALTIME);
 	const char *old = installed_generation(INSTALLED_CURRENT);
 	int r = installed_switch(INSTALLED_CURRENT, generation, &command->error);
 
@@ -196,12 +229,14 @@ static int switch_cells(struct command *command, const char *generation,
 		r = roll_forward(command, swaps[i].cell);
 		if (r == 0)
 			continue;
-		(void)fail_call(command, r);
+		tell_why(command, swaps[i].cell, began_ns);
 		command->exit_on_error = EXIT_UNHEALTHY;
-		if (undo(command, old, swaps, n) == 0)
-			(void)cell_wrap(&command->error, r,
-					"the new %s does not start, so the change is undone",
-					swaps[i].cell);
+		if (undo(command, old, swaps, n) < 0)
+			break;
+		*ret_failed = swaps[i].cell;
+		return command_fail(command, r,
+				    "the new %s does not start, so the change is undone",
+				    swaps[i].cell);
 	}
 	return r;
 }
@@ -226,7 +261,7 @@ static int stop_removed(struct command *command, const char *old)
 }
 
 static int switch_node(struct command *command, const char *generation,
-		       const struct strings *cells)
+		       const struct strings *cells, const char **ret_failed)
 {
 	const char *old = installed_generation(INSTALLED_CURRENT);
 	struct swap *swaps = NULL;
@@ -245,13 +280,14 @@ static int switch_node(struct command *command, const char *generation,
 			return fail_call(command, r);
 		array_add(swaps, n, swap);
 	}
-	r = switch_cells(command, generation, swaps, n);
+	r = switch_cells(command, generation, swaps, n, ret_failed);
 	if (r == 0)
 		r = stop_removed(command, old);
 	return r < 0 ? r : stop_removed(command, INSTALLED_RUNNING);
 }
 
-int rollout(struct command *command, const char *generation, const struct strings *cells)
+int rollout(struct command *command, const char *generation, const struct strings *cells,
+	    const char **ret_failed)
 {
 	int r = core_status(command_call(command), &(struct core_node_status){ 0 });
 
@@ -262,7 +298,8 @@ int rollout(struct command *command, const char *generation, const struct string
 				"no node is running; the cells are callable after: cell up");
 		r = installed_switch(INSTALLED_CURRENT, generation, &command->error);
 	} else {
-		r = r < 0 ? fail_call(command, r) : switch_node(command, generation, cells);
+		r = r < 0 ? fail_call(command, r)
+			  : switch_node(command, generation, cells, ret_failed);
 	}
 	return r < 0 ? r : installed_switch(INSTALLED_RUNNING, generation, &command->error);
 }

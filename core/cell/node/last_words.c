@@ -1,4 +1,4 @@
-#include "last_words.h"
+#include <cell/internal/last_words.h>
 
 #include "../../libcell/rundir.h"
 
@@ -108,4 +108,11 @@ struct last_words last_words_filed(struct cell_call *call, const char *cell)
 				0; /* a file has no times: an instance may have ended */
 	}
 	return reader_end(&reader);
+}
+
+const char *last_words_after_name(const char *words)
+{
+	const char *colon = strstr(words, ": ");
+
+	return colon ? colon + 2 : words;
 }

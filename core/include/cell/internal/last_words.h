@@ -26,3 +26,6 @@ struct last_words last_words_logged(struct cell_call *call, const char *cell,
 
 /* The same on a node without a log cell, where cells write to files. */
 struct last_words last_words_filed(struct cell_call *call, const char *cell);
+
+/* WORDS without the name of the program that most begin with. */
+const char *last_words_after_name(const char *words);
