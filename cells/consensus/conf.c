@@ -38,8 +38,12 @@ static int backend_parse(void *member, char *value, struct cell_error *err)
 static int time_parse(void *member, char *value, struct cell_error *err)
 {
 	uint64_t ns;
+	int r = cell_duration_parse(value, &ns);
 
-	if (cell_duration_parse(value, &ns) < 0 || ns < 1000000 || ns / 1000000 > TIME_MAX_MS)
+	if (r == -EINVAL && *value && !value[strspn(value, DIGITS ".")])
+		return invalid(err, "'%.20s' has no unit; did you mean '%.20sms'?", value,
+			       value);
+	if (r < 0 || ns < 1000000 || ns / 1000000 > TIME_MAX_MS)
 		return invalid(err, "must be a time from 1ms to %ds", TIME_MAX_MS / 1000);
 	*(uint64_t *)member = ns / 1000000;
 	return 0;
