@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define REACH_MS  2000
 #define INVITE_MS 5000
 /* A learner that is silent for so long is not waited for. */
 #define SILENT_MS 10000
@@ -150,18 +151,33 @@ static int check_node(const struct members *members, struct cell_call *call, con
 			   "the mesh has no node '%.63s' (cell topology lists them)", node);
 }
 
+/* An invitation without an answer may have arrived. A question leaves no such doubt. */
+static int check_reach(const struct members *members, struct cell_call *call,
+		       const char *node)
+{
+	static const struct consensus_question question;
+	struct consensus_standing standing;
+	int err = check_node(members, call, node);
+
+	if (err)
+		return err;
+	err = consensus_ask(cell_within_ms(peers_call(call, node), REACH_MS), &question,
+			    &standing);
+	if (err == CELL_UNAVAILABLE || err == CELL_DEADLINE_EXCEEDED)
+		return cell_wrap(cell_error_slot(call), CELL_ABORTED, "%s does not answer",
+				 node);
+	return err;
+}
+
 static int invite(const struct members *members, struct cell_call *call,
 		  struct consensus_member *member)
 {
 	const struct consensus_invitation in = { .n_cluster = 16,
 						 .cluster = members->found.record.cluster };
 	struct consensus_standing standing = { 0 };
-	int err = check_node(members, call, member->node);
+	int err = consensus_invite(cell_within_ms(peers_call(call, member->node), INVITE_MS),
+				   &in, &standing);
 
-	if (!err)
-		err = consensus_invite(cell_within_ms(peers_call(call, member->node),
-						      INVITE_MS),
-				       &in, &standing);
 	if (err == CELL_DEADLINE_EXCEEDED)
 		return cell_refuse(call, CELL_UNAVAILABLE, "%s does not answer",
 				   member->node);
@@ -258,11 +274,15 @@ int members_add(struct members *members, struct cell_call *call, const char *nod
 	if (err)
 		return err;
 	list_append(&members->admissions, &admission.in_all);
-	err = admit(members, call, node, replaces);
+	err = check_reach(members, call, node);
+	if (!err) {
+		err = admit(members, call, node, replaces);
+		/* The node is invited, and asks the next leader by itself. */
+		if (err == CELL_ABORTED)
+			err = cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "adding %s",
+					node);
+	}
 	list_unlink(&admission.in_all);
-	/* The node is invited, and asks the next leader by itself. */
-	if (err == CELL_ABORTED)
-		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "adding %s", node);
 	if (err)
 		return err;
 	cell_log(CELL_LOG_INFO, "member", "added", "node=%s", node);
