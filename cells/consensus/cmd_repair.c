@@ -3,8 +3,11 @@
 
 #include "core.cell.h"
 #include "gateway.cell.h"
+#include "member/found_file.h"
+#include "repair/judge.h"
 #include "repair/order.h"
 
+#include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -57,11 +60,20 @@ static int repair_begin(struct repair *repair)
 		kv_cluster_status(cell_within_ms(call, ASK_MS),
 				  &(struct kv_status_request){ 0 }, &repair->status) == 0;
 	if (!repair->has_status)
-		repair->status = (struct kv_cluster_status){ .leader = "" };
+		repair->status = (struct kv_cluster_status){ .leader = "", .trouble = "" };
 	if (access(repair->dir, W_OK) < 0)
 		return command_fail(repair->command, -errno, "%s: %s", repair->dir,
 				    strerror(errno));
 	return 0;
+}
+
+/* Who tries to repair a node that is no member wants to know what it waits for. */
+static int refuse_stranger(const struct repair *repair, const char *advice)
+{
+	if (*repair->status.trouble)
+		command_note(repair->command, "%s", repair->status.trouble);
+	return command_fail(repair->command, CELL_FAILED_PRECONDITION, "%s is no member%s",
+			    repair->node.node, advice);
 }
 
 /* ---- the order ---- */
@@ -175,10 +187,10 @@ int cmd_reset(struct command *command, const struct options *options)
 	int err = repair_begin(&repair);
 
 	if (!err && repair.has_status && !has_file(repair.dir, "log"))
-		err = command_fail(command, CELL_FAILED_PRECONDITION, "%s is no member",
-				   repair.node.node);
+		err = refuse_stranger(&repair, "");
 	if (!err && !options->force)
 		err = reset_check(&repair);
+	repair.order.needs_others = !options->force && !repair.has_status;
 	err = err ? err : order_give(&repair, NULL);
 	if (err)
 		return err;
@@ -193,6 +205,14 @@ int cmd_reset(struct command *command, const struct options *options)
 
 /* ---- recover ---- */
 
+static bool is_linked(const struct gateway_member_list *mesh, const char *node)
+{
+	for (size_t i = 0; i < mesh->n_members; i++)
+		if (mesh->members[i].linked && strcmp(mesh->members[i].node, node) == 0)
+			return true;
+	return false;
+}
+
 /* Whether the machines of a majority of the voters are within reach. */
 static bool majority_is_linked(const struct repair *repair)
 {
@@ -205,18 +225,84 @@ static bool majority_is_linked(const struct repair *repair)
 		return false;
 	for (size_t i = 0; i < status->n_members; i++) {
 		const struct kv_member_status *member = &status->members[i];
-		bool is_linked = strcmp(member->node, repair->node.node) == 0;
 
-		for (size_t j = 0; j < mesh.n_members; j++)
-			is_linked |= mesh.members[j].linked &&
-				     strcmp(mesh.members[j].node, member->node) == 0;
 		n_voters += member->votes;
-		n_linked += member->votes && is_linked;
+		n_linked += member->votes && (strcmp(member->node, repair->node.node) == 0 ||
+					      is_linked(&mesh, member->node));
 	}
 	return n_linked > n_voters / 2;
 }
 
-static int recover_check(const struct repair *repair)
+/* A voter whose machine is within reach, but which is not among ANSWERS; NULL = none. */
+static const char *silent_voter(const struct repair *repair,
+				const struct consensus_answers *answers)
+{
+	struct cell_call *call = cell_within_ms(command_call(repair->command), ASK_MS);
+	struct gateway_member_list mesh;
+
+	if (!*repair->node.gateway || gateway_list_members(call, &mesh))
+		return NULL;
+	for (size_t i = 0; i < repair->status.n_members; i++) {
+		const struct kv_member_status *member = &repair->status.members[i];
+		bool has_answered = false;
+
+		for (size_t j = 0; j < answers->n_standings; j++)
+			has_answered |= strcmp(answers->standings[j].node, member->node) == 0;
+		if (member->votes && !has_answered && is_linked(&mesh, member->node))
+			return member->node;
+	}
+	return NULL;
+}
+
+/* A member that is just starting may have the newest log, so it is waited for. */
+static int members_ask(const struct repair *repair, struct consensus_answers *ret_answers,
+		       struct cell_error *why)
+{
+	static const struct consensus_question question;
+	struct cell_call *call = command_call(repair->command);
+	uint64_t until_ms = clock_ms(CLOCK_MONOTONIC) + LINKS_MS;
+	const char *silent;
+
+	do {
+		if (consensus_survey(cell_within_ms(call, ASK_MS), &question, ret_answers))
+			return cell_fail(why, CELL_FAILED_PRECONDITION,
+					 "the other members cannot be asked: %.200s",
+					 cell_error(call)->text);
+		silent = silent_voter(repair, ret_answers);
+		if (!silent)
+			return 0;
+	} while (clock_ms(CLOCK_MONOTONIC) < until_ms && cell_sleep_ms(call, LOOK_MS) == 0);
+	return cell_fail(why, CELL_FAILED_PRECONDITION,
+			 "%s is up and may have a newer log, but its member does not answer; "
+			 "run there: cell run consensus",
+			 silent);
+}
+
+/* The files in FROM, or this member's if that is NULL, against the members that answer. */
+static int files_check(const struct repair *repair, const char *from)
+{
+	struct consensus_answers answers = { .doubt = "" };
+	struct found_record record;
+	struct cell_error why;
+	int err = found_load(&record, from ? from : repair->dir, &why);
+
+	if (err)
+		return command_fail(repair->command, err, "%s", why.text);
+	/* A copy may take the place of files with which the cell does not start. */
+	if (repair->has_status || !from)
+		err = members_ask(repair, &answers, &why);
+	if (!err)
+		err = judge_recovery(&record, from ? NULL : repair->node.node, &answers,
+				     &why);
+	if (!err)
+		return 0;
+	command_note(repair->command, "%s", why.text);
+	return command_fail(
+		repair->command, err,
+		"not done: changes could be lost; --force recovers here all the same");
+}
+
+static int recover_check(const struct repair *repair, const char *from)
 {
 	struct cell_call *call = command_call(repair->command);
 	struct kv_range_reply reply;
@@ -233,7 +319,7 @@ static int recover_check(const struct repair *repair)
 				repair->command, CELL_FAILED_PRECONDITION,
 				"the nodes of a majority are up: run `cell run consensus` on "
 				"them; if their files are lost, add --force");
-	return 0;
+	return files_check(repair, from);
 }
 
 static int recover_report(struct repair *repair)
@@ -269,13 +355,11 @@ int cmd_recover(struct command *command, const struct options *options)
 				   "'store'; for a backup, use: cell consensus restore",
 				   from);
 	if (!err && !from && !has_file(repair.dir, "log"))
-		err = command_fail(
-			command, CELL_FAILED_PRECONDITION,
-			"%s is no member: run this on a member's node, or name a copy "
-			"of its folder",
-			repair.node.node);
+		err = refuse_stranger(
+			&repair,
+			": run this on a member's node, or name a copy of its folder");
 	if (!err && !options->force)
-		err = recover_check(&repair);
+		err = recover_check(&repair, from);
 	err = err ? err : order_give(&repair, from);
 	return err ? err : recover_report(&repair);
 }

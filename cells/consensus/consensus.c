@@ -137,10 +137,11 @@ int consensus_run(struct consensus *consensus)
 {
 	struct cell_call *call = consensus->call;
 	const struct cell_error *fatal = &consensus->trouble.fatal;
-	int err = rpc_serve(consensus);
+	int err;
 
 	consensus->trouble.call = call;
-	order_obey(consensus->conf.dir, consensus->node);
+	order_obey(call, consensus->conf.dir, consensus->node);
+	err = rpc_serve(consensus);
 	if (!err)
 		err = start(consensus, cell_error_slot(call));
 	if (err)

@@ -12,5 +12,7 @@ consensus_IMPURE += etcd/transport etcd/channel etcd/client etcd/commit etcd/lea
 consensus_IMPURE += etcd/restore etcd/witness
 # What rewrites a member's files.
 consensus_IMPURE += repair/order repair/recover
+# The command reads whose files it recovers, and judges them.
+consensus_CMD_SOURCES += $(addprefix cells/consensus/,member/found.c member/found_file.c repair/judge.c)
 # The command reads the backup that it saves.
 consensus_CMD_SOURCES += $(addprefix cells/consensus/kv/,backup.c buffer.c piece.c record.c)

@@ -16,6 +16,7 @@ says() {
 	[[ $status == 8 && $text == *$2* ]]
 }
 summary() { consensus_on "$1" backup --stale --force --json "$BATS_TEST_TMPDIR/keys" | jq -c 'del(.file)'; }
+is_linked() { mesh_on "$1" cell gateway --json | jq -e --arg ip "${ip[$2]}:" 'any(.links[]; .address | startswith($ip))'; }
 ask() { mesh_on "$1" cell call consensus "$2" "{$3}"; }
 
 @test "a silent member and a lost majority are reported, and leaving does not cause one" {
@@ -144,4 +145,96 @@ ask() { mesh_on "$1" cell call consensus "$2" "{$3}"; }
 	until_so 30 says 1 "gone for good, run: cell gateway leave" health consensus
 	mesh_on 1 cell gateway leave
 	until_so 20 consensus_on 1 put a 1
+}
+
+@test "a removed member and one that lags do not recover without --force" {
+	mesh_start 5
+	consensus_set 'election-timeout = 1s'
+	consensus_start 5
+	consensus_on 1 remove "${name[5]}"
+	until_so 20 test ! -e "${home[5]}/state/consensus/deployed"
+	mesh_down 2
+	until_so 20 consensus_on 1 put mode new
+	until_so 10 consensus_holds 1 mode new
+	mesh_kill 3
+	mesh_kill 4
+	mesh_down 1
+	until_so 20 says 5 "this one was removed" consensus status
+	run -1 consensus_on 5 recover
+	[[ $output == *"was removed"*"--force"* ]]
+
+	# Nodes 1 and 2 are two of four, and elect nobody.
+	mesh_again 1
+	mesh_again 2
+	until_so 20 is_linked 2 1
+	until_so 20 says 1 "no majority" health consensus
+	pid=$(mesh_on 1 node_pids consensus)
+	kill -STOP "$pid"
+	run consensus_on 2 recover
+	kill -CONT "$pid"
+	[[ $status == 1 && $output == *"${name[1]} is up and may have a newer log"* ]]
+	run -1 consensus_on 2 recover
+	[[ $output == *"${name[1]} has a newer log"* ]]
+	consensus_on 1 recover
+	[ "$(until_so 20 consensus_on 2 get mode)" = new ]
+}
+
+@test "a former member that keeps a new cluster from being founded is named" {
+	mesh_start 3
+	consensus_start 3
+	until_so 20 consensus_on 1 remove "${name[3]}"
+	until_so 20 test ! -e "${home[3]}/state/consensus/deployed"
+	mesh_kill 1
+	mesh_kill 2
+	rm -r "${home[1]}/state/consensus" "${home[2]}/state/consensus"
+	mesh_again 1
+	mesh_again 2
+	mesh_on 1 cell -q run consensus
+	until_so 30 says 1 "${name[3]} has the files of a former member*consensus reset" health consensus
+	until_so 20 says 3 "was removed*consensus reset" health consensus
+	run -1 consensus_on 1 recover
+	[[ $output == *"${name[3]} has the files"* ]]
+	run ! consensus_on 1 remove --retry 0 "${name[3]}"
+	consensus_on 3 reset
+	until_so 20 consensus_on 1 put a 1
+}
+
+@test "a clone and a node that left the mesh do not recover without --force" {
+	mesh_start 2
+	consensus_start 2
+	mesh_up 3
+	mesh_down 3
+	mesh_down 2
+	rm -r "${home[3]}/state"
+	cp -a "${home[2]}/state" "${home[3]}"
+	cp "${home[2]}/run/node.conf" "${home[3]}/run"
+	mesh_again 2
+	consensus_wait 2
+	mesh_again 3
+	until_so 30 says 3 "refuses this node as a clone" health consensus
+	run -1 consensus_on 3 recover
+	[[ $output == *"as a clone"*"--force"* ]]
+	mesh_down 3
+
+	mesh_on 2 cell gateway leave --force
+	until_so 30 says 2 "no other member is in this node's mesh" health consensus
+	run -1 consensus_on 2 recover
+	[[ $output == *"no other member"*"--force"* ]]
+	consensus_on 2 recover --force
+}
+
+@test "a stopped node is not added, and the only member's damaged files are reset only with --force" {
+	mesh_start 2
+	mesh_on 1 consensus_start_alone
+	mesh_down 2
+	run ! consensus_on 1 add --retry 0 "${name[2]}"
+	[[ $output == *"not done: ${name[2]} does not answer"* ]]
+
+	mesh_down 1
+	rm -r "${home[1]}/state/consensus/log/"*
+	mesh_again 1
+	run -1 consensus_on 1 reset
+	[[ $output == *"could be lost; --force"* ]]
+	[ -d "${home[1]}/state/consensus/store" ]
+	consensus_on 1 reset --force
 }

@@ -4,11 +4,14 @@
  */
 #include "inside.h"
 
+#include "ops.cell.h"
+
 #include <cell/internal/clock.h>
 #include <cell/internal/node.h>
 #include <string.h>
 
-#define EVERY_MS 2000
+#define EVERY_MS   2000
+#define GATEWAY_MS 1000
 
 void contact_hear(void *userdata, const char *node, const struct consensus_standing *standing)
 {
@@ -49,29 +52,74 @@ static bool is_cut_off(const struct members *members)
 {
 	if (members_is_active(members))
 		return groups_are_cut_off(members->groups);
-	return members->hint.has_member && members->hint.failed > members->hint.heard;
+	return members->hint.failed > members->hint.heard &&
+	       (members->hint.has_voter || found_lacks_vote(&members->found.record));
 }
 
-static void report(const struct members *members)
+/* There are other members, and this node's mesh has none of them. */
+static bool is_in_other_mesh(const struct members *members, struct cell_call *call)
 {
-	struct trouble *trouble = members->config.trouble;
+	struct consensus_members all;
+	struct nodes nodes;
+
+	if (nodes_of_mesh(call, members->config.node, &nodes))
+		return false;
+	all = group_status(members->store).members;
+	for (size_t i = 0; i < all.n_members; i++)
+		for (size_t j = 0; j < nodes.n; j++)
+			if (strcmp(all.members[i].node, nodes.names[j]) == 0)
+				return false;
+	return all.n_members > 1;
+}
+
+const char *contact_doubt(const struct members *members, struct cell_call *call)
+{
 	const struct consensus_member *self =
 		members_is_active(members)
 			? group_find_member(members->store, members->found.record.member)
 			: NULL;
+	struct ops_health_report gateway;
 
 	if (self && strcmp(self->node, members->config.node) != 0)
-		trouble_set(
-			trouble, TROUBLE_MINORITY,
+		return cell_arena_printf(
+			cell_arena(call),
 			"this node has the files of the member on %s; if they are a copy, run: "
 			"cell consensus reset",
 			self->node);
-	else
-		trouble_set(
-			trouble, TROUBLE_MINORITY,
-			"no majority of the members answers: start them, or repair the network; "
-			"if they are lost for good, run%s: cell consensus recover",
-			self ? "" : " on a survivor");
+	call = cell_within_ms(call, GATEWAY_MS);
+	if (self && is_in_other_mesh(members, call))
+		return "no other member is in this node's mesh, and they may work on without it; "
+		       "join their mesh again, or see cell-consensus(8)";
+	if (self && ops_health(cell_to(call, "gateway", 0), &gateway) == 0 &&
+	    !gateway.healthy)
+		return cell_arena_printf(
+			cell_arena(call),
+			"the other members may work on without this node: %s",
+			gateway.reason);
+	return NULL;
+}
+
+static const char *advice(const struct members *members)
+{
+	if (members_is_active(members))
+		return "no majority of the members answers: start them, or repair the network; "
+		       "if they are lost for good, run: cell consensus recover";
+	if (found_lacks_vote(&members->found.record))
+		return "no majority of the members answers, and this one was removed or has "
+		       "no vote yet: start them, or recover on one of them; if all of their "
+		       "files are lost, run here: cell consensus reset";
+	return "no majority of the members answers: start them, or repair the network; "
+	       "if they are lost for good, run on a member's node: cell consensus recover";
+}
+
+static void report(const struct members *members, struct cell_call *call)
+{
+	struct cell_arena_mark mark = cell_mark(call);
+	const char *doubt = contact_doubt(members, call);
+
+	trouble_set(members->config.trouble, TROUBLE_MINORITY, "%s",
+		    doubt ? doubt : advice(members));
+	cell_rewind(call, mark);
 }
 
 void contact_task(struct cell_call *call, void *userdata)
@@ -89,7 +137,10 @@ void contact_task(struct cell_call *call, void *userdata)
 			err = condition_wait(news, call);
 			continue;
 		}
-		report(members);
+		report(members, call);
+		/* It has waited for the gateway, and may have missed the news. */
+		if (!is_cut_off(members))
+			continue;
 		if (clock_ms(CLOCK_MONOTONIC) >= ask_ms) {
 			ask_ms = clock_ms(CLOCK_MONOTONIC) + EVERY_MS;
 			ask(members);

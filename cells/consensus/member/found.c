@@ -225,6 +225,9 @@ void found_hear(struct found *found, const char *node,
 		return;
 	from->has_answered = true;
 	from->role = standing->role;
+	from->n_voteless = standing->role == CONSENSUS_ROLE_MEMBER && !standing->term
+				   ? from->n_voteless + 1
+				   : 0;
 	if (standing->role == CONSENSUS_ROLE_MEMBER)
 		found->is_there = true;
 	if (record->state == FOUND_FOUNDING && standing->role == CONSENSUS_ROLE_PROMISED &&
@@ -292,6 +295,11 @@ void found_forget(struct found *found, const char *node)
 		set_state(found, FOUND_FREE, NULL);
 }
 
+bool found_lacks_vote(const struct found_record *record)
+{
+	return record->state == FOUND_MEMBER && !record->has_voted && !record->has_founded;
+}
+
 /* The step is random, so two survivors that both recover do not pass as one cluster. */
 void found_succeed(struct found_record *record, uint32_t random)
 {
@@ -342,12 +350,38 @@ void found_standing(const struct found *found, struct consensus_standing *ret_st
 	};
 }
 
+/* A former member keeps others from founding, since its cluster may only be out of reach. */
+static const char *former_member(const struct found *found)
+{
+	const char *name = NULL;
+
+	for (size_t i = 0; i < found->n_nodes; i++) {
+		const struct found_node *node = &found->nodes[i];
+
+		if (!node->has_answered || node->role != CONSENSUS_ROLE_MEMBER)
+			continue;
+		if (node->n_voteless < ROUNDS_MAX / 2)
+			return NULL;
+		name = node->name;
+	}
+	return name;
+}
+
 void found_trouble(const struct found *found, char *text, size_t size)
 {
 	const struct found_record *record = &found->record;
+	const char *former = former_member(found);
 	size_t n = 0;
 
 	*text = '\0';
+	if (former) {
+		(void)snprintf(
+			text, size,
+			"%s has the files of a former member, and no voter of its cluster answers: "
+			"start them; if all are lost for good, run on that node: cell consensus reset",
+			former);
+		return;
+	}
 	if (record->state == FOUND_PROMISED && found->rounds > ROUNDS_PATIENT) {
 		(void)snprintf(
 			text, size,

@@ -65,6 +65,7 @@ struct found_node {
 	bool has_promised; /* for this try */
 	bool has_answered; /* in this round: */
 	enum consensus_role role;
+	unsigned n_voteless; /* answers in a row as a member without a vote */
 };
 
 struct found {
@@ -113,6 +114,9 @@ int found_serve_invite(struct found *found, const uint8_t cluster[16],
 bool found_awaits(const struct found *found, const char *node);
 /* The owner says that NODE, a founder, is lost for good. */
 void found_forget(struct found *found, const char *node);
+
+/* RECORD is of a member that was removed, or has not finished joining. */
+bool found_lacks_vote(const struct found_record *record);
 
 /* Make RECORD, a member's, that of the first member of a successor of its cluster. */
 void found_succeed(struct found_record *record, uint32_t random);

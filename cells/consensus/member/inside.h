@@ -16,6 +16,7 @@ struct hint {
 	uint64_t failed;   /* the last one in which none was */
 	bool has_cluster;  /* a node has told of one in that search */
 	bool has_member;   /* one of them is a member */
+	bool has_voter;    /* one of them votes */
 };
 
 struct members {
@@ -47,6 +48,8 @@ void announce_task(struct cell_call *call, void *userdata);
 
 /* contact.c: keep TROUBLE_MINORITY up to date, and look for a successor of the cluster. */
 void contact_task(struct cell_call *call, void *userdata);
+/* Why the other members may work on although this one reaches none; NULL = no such reason. */
+const char *contact_doubt(const struct members *members, struct cell_call *call);
 /* For a round, with the members as USERDATA: NODE may be in such a successor. */
 void contact_hear(void *userdata, const char *node,
 		  const struct consensus_standing *standing);

@@ -18,7 +18,7 @@
 struct search {
 	struct members *members;
 	uint64_t number;
-	bool has_cluster, has_member;
+	bool has_cluster, has_member, has_voter;
 	bool has_own_voter;  /* of the cluster that this node has used */
 	struct hint foreign; /* the leader of another one */
 };
@@ -58,6 +58,7 @@ static void hear(void *userdata, const char *node, const struct consensus_standi
 	(void)node;
 	search->has_cluster |= standing->role != CONSENSUS_ROLE_NO_MEMBER;
 	search->has_member |= standing->role == CONSENSUS_ROLE_MEMBER;
+	search->has_voter |= standing->term != 0;
 	if (standing->n_cluster != sizeof hint->cluster)
 		return;
 	/* The terms of two clusters cannot be compared. */
@@ -100,6 +101,7 @@ static void search_task(struct cell_call *call, void *userdata)
 		hint->failed = search.number;
 		hint->has_cluster = search.has_cluster;
 		hint->has_member = search.has_member;
+		hint->has_voter = search.has_voter;
 		hint->node[0] = '\0';
 		condition_wake(config->news);
 	}

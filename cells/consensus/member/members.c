@@ -92,6 +92,7 @@ static int become_member(struct members *members, struct cell_error *err)
 		return r;
 	}
 	members->store = groups_find(members->groups, GROUP_STORE);
+	members->hint.failed = 0; /* those searches were not for this cluster */
 	cell_log(CELL_LOG_INFO, "member", "member", "id=%016" PRIx64 " founded=%d",
 		 record->member, record->has_founded);
 	return 0;

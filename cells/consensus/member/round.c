@@ -2,6 +2,7 @@
 
 #include "../group/peers.h"
 
+#include <cell/internal/memory.h>
 #include <cell/internal/node.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -98,4 +99,51 @@ void round_ask(const struct round *round, struct nodes nodes, struct cell_call *
 		(void)cell_event_wait(call, &asking->ended);
 	asking->is_over = true;
 	let_go(asking);
+}
+
+struct survey {
+	struct cell_arena *arena;
+	struct consensus_standing *standings;
+	size_t n;
+	bool lacks_memory;
+};
+
+static void survey_hear(void *userdata, const char *node,
+			const struct consensus_standing *standing)
+{
+	struct survey *survey = userdata;
+	uint8_t *cluster = cell_arena_alloc(survey->arena, standing->n_cluster + 1);
+	struct consensus_standing *copy = &survey->standings[survey->n++];
+
+	*copy = *standing;
+	copy->node = cell_arena_strdup(survey->arena, node);
+	copy->leader_node = cell_arena_strdup(survey->arena, standing->leader_node);
+	copy->cluster = cluster;
+	copy->n_tried = 0;
+	survey->lacks_memory |= !cluster || !copy->node || !copy->leader_node;
+	if (cluster && standing->n_cluster)
+		memcpy(cluster, standing->cluster, standing->n_cluster);
+}
+
+int round_survey(struct cell_call *call, struct cell_call *root, const char *own,
+		 struct consensus_standing **ret_standings, size_t *ret_n)
+{
+	struct survey survey = { .arena = cell_arena(call) };
+	const struct round round = { .order = FOUND_ASK,
+				     .hear = survey_hear,
+				     .userdata = &survey };
+	struct nodes nodes;
+	int err = nodes_of_mesh(call, own, &nodes);
+
+	if (err)
+		return err;
+	survey.standings =
+		cell_arena_calloc(survey.arena, nodes.n + 1, sizeof *survey.standings);
+	if (survey.standings)
+		round_ask(&round, nodes, call, root);
+	if (!survey.standings || survey.lacks_memory)
+		return no_memory(cell_error_slot(call), "the answers of %zu nodes", nodes.n);
+	*ret_standings = survey.standings;
+	*ret_n = survey.n;
+	return 0;
 }

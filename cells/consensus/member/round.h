@@ -23,3 +23,7 @@ struct round {
  */
 void round_ask(const struct round *round, struct nodes nodes, struct cell_call *call,
 	       struct cell_call *root);
+
+/* Ask all nodes of the mesh but OWN. The answers live in CALL, with room for one more. */
+int round_survey(struct cell_call *call, struct cell_call *root, const char *own,
+		 struct consensus_standing **ret_standings, size_t *ret_n);

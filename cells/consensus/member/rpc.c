@@ -67,6 +67,12 @@ static int answer(struct members *members, struct cell_call *call,
 	int err = members->groups ? 0 : members_settle(members, cell_error_slot(call));
 
 	found_standing(&members->found, out);
+	if (members->store) {
+		const struct raft_log *log = group_log(members->store);
+
+		out->last_index = log->last(log->self);
+		out->last_term = log->term(log->self, out->last_index);
+	}
 	if (err || !members_is_active(members))
 		return err;
 	out->leader_node = leader_node(members);
@@ -88,13 +94,40 @@ static int answer_change(struct members *members, struct cell_call *call,
 static int ask(struct cell_call *call, void *self, const struct consensus_question *in,
 	       struct consensus_standing *out)
 {
+	struct members *members = self;
 	int err = members_check_fellow(call);
 
 	if (err)
 		return err;
 	if (in->seeks)
-		admit_seeker(self, cell_call_peer(call)->node);
-	return answer(self, call, out);
+		admit_seeker(members, cell_call_peer(call)->node);
+	/* If the voters are gone, this node keeps the seeker waiting, and must say so. */
+	if (in->seeks && found_lacks_vote(&members->found.record))
+		leader_doubt(members);
+	return answer(members, call, out);
+}
+
+static int survey(struct cell_call *call, void *self, const struct consensus_question *in,
+		  struct consensus_answers *out)
+{
+	struct members *members = self;
+	struct consensus_standing *standings;
+	size_t n;
+	int err;
+
+	(void)in;
+	if (!cell_call_peer(call)->is_owner)
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "only the owner of a node may do this");
+	err = round_survey(call, members->config.call, members->config.node, &standings, &n);
+	if (err)
+		return err;
+	out->doubt = contact_doubt(members, call) ?: "";
+	err = answer(members, call, &standings[n]);
+	standings[n].node = members->config.node;
+	out->standings = standings;
+	out->n_standings = n + 1;
+	return err;
 }
 
 static int promise(struct cell_call *call, void *self, const struct consensus_founding *in,
@@ -143,4 +176,5 @@ const struct consensus_handlers members_handlers = {
 	.promise = promise,
 	.release = release,
 	.invite = invite,
+	.survey = survey,
 };

@@ -1,14 +1,22 @@
 #include "order.h"
 
+#include "../member/found_file.h"
+#include "../member/round.h"
+#include "judge.h"
 #include "recover.h"
 
 #include <cell/cell.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+
+/* The other members may need so long to link to this node, and to elect a leader. */
+#define OTHERS_MS 3000
+#define LOOK_MS   200
 
 /* Move a member's files from one folder of STATE to another, durably. 0 or -errno. */
 static int parts_move(int state, const char *from, const char *to)
@@ -51,7 +59,42 @@ static bool order_take(int state, int fd, struct order *ret_order)
 	       memchr(ret_order->aside, '\0', sizeof ret_order->aside);
 }
 
-void order_obey(const char *dir, const char *node)
+/* A member that cannot start has no list of members. The others show that they can do without
+ * it. */
+static int others_check(struct cell_call *call, const char *dir, const char *node,
+			struct cell_error *err)
+{
+	uint64_t until_ms = clock_ms(CLOCK_MONOTONIC) + OTHERS_MS;
+	struct consensus_standing *others;
+	struct found_record record;
+	struct cell_error unread;
+	bool is_known =
+		found_load(&record, dir, &unread) == 0 && record.state == FOUND_MEMBER;
+	size_t n;
+
+	if (is_known && (record.has_successor || found_lacks_vote(&record)))
+		return 0;
+	do {
+		if (round_survey(call, call, node, &others, &n) == 0 &&
+		    judge_works_without(node, is_known ? record.cluster : NULL, others, n))
+			return 0;
+	} while (clock_ms(CLOCK_MONOTONIC) < until_ms && cell_sleep_ms(call, LOOK_MS) == 0);
+	return cell_fail(err, CELL_FAILED_PRECONDITION,
+			 "no majority of other members answers: this member's keys could be "
+			 "lost; --force resets it all the same");
+}
+
+static int order_run(int state, const char *dir, const char *node, struct order *order)
+{
+	int r = files_change(state, order);
+
+	if (r < 0)
+		return cell_fail(&order->answer, r, "moving files in '%s': %s", dir,
+				 strerror(-r));
+	return order->kind == ORDER_RESET ? 0 : recover(dir, node, &order->answer);
+}
+
+void order_obey(struct cell_call *call, const char *dir, const char *node)
 {
 	cell_cleanup(fd_close) int state = open(dir, O_DIRECTORY | O_CLOEXEC);
 	cell_cleanup(fd_close) int fd = openat(state, ORDER_FILE, O_RDWR | O_CLOEXEC);
@@ -60,12 +103,9 @@ void order_obey(const char *dir, const char *node)
 
 	if (fd < 0 || !order_take(state, fd, &order))
 		return;
-	r = files_change(state, &order);
-	if (r < 0)
-		(void)cell_fail(&order.answer, r, "moving files in '%s': %s", dir,
-				strerror(-r));
-	else if (order.kind != ORDER_RESET)
-		r = recover(dir, node, &order.answer);
+	r = order.needs_others ? others_check(call, dir, node, &order.answer) : 0;
+	if (r == 0)
+		r = order_run(state, dir, node, &order);
 	if (r == 0)
 		cell_log(CELL_LOG_WARN, "member",
 			 order.kind == ORDER_RESET ? "reset" : "recovered", NULL);

@@ -9,7 +9,7 @@
  */
 #pragma once
 
-#include <cell/error.h>
+#include <cell/cell.h>
 
 #define ORDER_FILE "order"
 /* Files from elsewhere wait in this folder of the state folder. */
@@ -25,11 +25,14 @@ enum order_kind {
 
 struct order {
 	enum order_kind kind;
-	char aside[32]; /* a new folder in the state folder, for the old files */
+	char aside[32];   /* a new folder in the state folder, for the old files */
+	int needs_others; /* only if the cluster works without this member */
 	int is_answered;
 	struct cell_error answer;
 };
 
-/* Carry out the order in the state folder DIR of NODE, if there is one. Waits for the disk.
+/*
+ * Carry out the order in the state folder DIR of NODE, if there is one. Waits for the disk.
+ * CALL is the root call.
  */
-void order_obey(const char *dir, const char *node);
+void order_obey(struct cell_call *call, const char *dir, const char *node);
