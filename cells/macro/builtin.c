@@ -24,7 +24,7 @@ static const struct cell_macro_argument renamed_arguments[] = {
 	  .kind = MACRO_VALUE_KIND_STRING,
 	  .is_positional = true,
 	  .is_required = true,
-	  .doc = "The old name of the member or struct." },
+	  .doc = "The old name of the member, struct or enumerator." },
 	{ 0 }
 };
 static const struct cell_macro_argument service_arguments[] = {
@@ -79,9 +79,10 @@ static const struct cell_macro macros[] = {
 	  .doc = "Sets the number of a message's field.\n"
 		 "Without it the field keeps the one in .cell/cell.schema.lock, or gets the next." },
 	{ .name = "renamed",
-	  .places = BIT(MACRO_PLACE_MEMBER) | BIT(MACRO_PLACE_STRUCT),
+	  .places = BIT(MACRO_PLACE_MEMBER) | BIT(MACRO_PLACE_STRUCT) |
+		    BIT(MACRO_PLACE_ENUMERATOR),
 	  .arguments = renamed_arguments,
-	  .doc = "Renames a member or a message, and keeps its field numbers." },
+	  .doc = "Renames a member, a message or an enumerator, and keeps its numbers." },
 	{ .name = "dropped",
 	  .places = BIT(MACRO_PLACE_STRUCT),
 	  .is_repeatable = true,

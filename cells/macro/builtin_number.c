@@ -416,7 +416,12 @@ int message_number(struct cell_macro_work *work, const struct live_schema *live,
 		m->fields[i].number = next;
 	}
 	gen_message_sort(m);
-	if (keep)
+	while (is_taken(numbering.kept, m, next))
+		next++;
+	r = wire_check(work, numbering.kept, m, next);
+	if (r == 0 && keep) {
 		remember(&numbering, m);
-	return 0;
+		wire_remember(work, numbering.kept, m);
+	}
+	return r;
 }

@@ -71,6 +71,19 @@ bool message_has(const struct gen_message *m, const char *name);
  */
 int message_check_gone(struct cell_macro_work *work, const struct gen_message *m);
 
+/* --- what numbers mean ------------------------------------------------------------------ */
+
+/*
+ * Refuse a type or an enumerator of M that gives a number in KEPT (may be NULL) another
+ * meaning. UNUSED is a free field number, for the advice. Returns 0, or
+ * CELL_INVALID_ARGUMENT.
+ */
+int wire_check(struct cell_macro_work *work, const struct macro_kept_of *kept,
+	       const struct gen_message *m, uint32_t unused);
+/* Have the lock keep the types and enumerators of M, and those in KEPT that are gone. */
+void wire_remember(struct cell_macro_work *work, const struct macro_kept_of *kept,
+		   const struct gen_message *m);
+
 /* --- types ------------------------------------------------------------------------------ */
 
 /* The attribute cell::NAME on the definition of the struct TYPE; NULL if it is not there. */

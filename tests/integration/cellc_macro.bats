@@ -221,7 +221,8 @@ refused() {
 	sed -i 's/\.owner = in->owner, \.balance/.balance/; s/@.*//; s/\[i\]\.owner,$/[i].balance > 9,/' shop.c
 	cellc -std=gnu2x $(sed -n 's/.* \(-I[^ ]*include\) \(-I[^ ]*\).*/\1 \2/p' "$dir/made" | head -1) -c -o "$dir/shop.o" shop.c
 	grep '^kept shop.h struct:receipt' .cell/cell.schema.lock >"$dir/kept"
-	printf 'kept shop.h struct:receipt %s\n' 'field balance = 2' 'field is_new = 3' 'reserved 1 = owner' |
+	printf 'kept shop.h struct:receipt %s\n' 'field balance = 2' 'field is_new = 3' 'reserved 1 = owner' \
+		'wire 2 balance = int64' 'wire 3 is_new = bool' |
 		diff "$dir/kept" -
 	cell -q retire shop
 }

@@ -165,6 +165,9 @@ ended() { while kill -0 "$1" 2>/dev/null; do sleep 0.01; done; }
 		kept shop.c struct:order field more = 4
 		kept shop.c struct:order field note = 3
 		kept shop.c struct:order reserved 2 = gone
+		kept shop.c struct:order wire 1 amount = int32
+		kept shop.c struct:order wire 3 note = string
+		kept shop.c struct:order wire 4 more = int32
 	TXT
 	)" ]
 	# What did not change is as it was.

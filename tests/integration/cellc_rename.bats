@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Members of messages that change their names: running callers know them by their numbers.
+# Members of messages that change their names or types: running callers know them by their numbers.
 
 bats_require_minimum_version 1.5.0
 
@@ -22,11 +22,11 @@ setup() {
 
 # message ATTRIBUTES MEMBERS [TAG]: compile that struct
 message() {
-	printf '#include <cell/cell.h>\nstruct [[cell::message%s]] %s {\n%s\n};\n' "$1" "${3:-order}" "$2" >m.c
+	printf '#include <cell/cell.h>\n%sstruct [[cell::message%s]] %s {\n%s\n};\n' "${types:-}" "$1" "${3:-order}" "$2" >m.c
 	cellc --start "-I$CELL_BUILD/include" -fsyntax-only m.c
 }
 
-numbers() { sed -n 's/^kept m.c struct://p' .cell/cell.schema.lock | paste -sd ,; }
+numbers() { sed -n '/ wire /d; s/^kept m.c struct://p' .cell/cell.schema.lock | paste -sd ,; }
 
 @test "what looks like a rename is refused until the source says which it is" {
 	run ! message '' 'int64_t id; int64_t cents;'
@@ -60,4 +60,58 @@ numbers() { sed -n 's/^kept m.c struct://p' .cell/cell.schema.lock | paste -sd ,
 @test "a message that is a table says it once" {
 	message ', db::table' '[[db::key]] int64_t id; [[db::renamed(from = "amount")]] int64_t cents;'
 	[ "$(numbers)" = "order field cents = 1,order field id = 3" ]
+}
+
+@test "a field keeps its meaning on the wire, or gets a new number" {
+	local type
+
+	run ! message '' 'int64_t id; double amount;'
+	[[ ${lines[0]} == *"field 1 was int64, and 'amount' is double: programs built earlier would misread it"* ]]
+	[[ $output == *'write [[cell::field(2)]] before the member'* ]]
+	for type in 'const char *amount' 'size_t n_amount; const int64_t *amount' '[[cell::renamed("amount")]] float cents'; do
+		run ! message '' "int64_t id; $type;"
+		[[ $output == *"field 1 was int64"* ]]
+	done
+	message '' 'int64_t id; bool has_amount; uint32_t amount;'
+	message '' 'int64_t id; [[cell::field(2)]] double amount;'
+	message '' 'int64_t id; double amount;'
+	run ! message '' 'int64_t id; [[cell::field(1)]] double amount;'
+	[[ $output == *"field 1 was uint32"* ]]
+}
+
+@test "text may become bytes or a list, and a struct may not become another" {
+	types='struct [[cell::message]] a { [[cell::field(2)]] int32_t x; };'
+	message '' 'int64_t id, amount; const char *s, *t; struct a in;'
+	local rest='int64_t id, amount; size_t n_s; const uint8_t *s; size_t n_t; const char *const *t;'
+	message '' "$rest struct a in;"
+	types='struct [[cell::message]] b { int32_t x; };'
+	run ! message '' "$rest struct b in;"
+	[[ $output == *'write [[cell::renamed(from = "a")]] at struct b'* ]]
+	types='struct [[cell::message, cell::renamed(from = "a")]] b { int32_t x; };'
+	message '' "$rest struct b in;"
+	[[ $(numbers) == *"b field x = 2"* ]]
+}
+
+# states ENUMERATORS: compile a message with that enum
+states() { types="enum state $1;" message '' 'int64_t id, amount; enum state state;'; }
+
+# advised: the enumerators that the last refusal shows
+advised() { sed -n 's/.*write enum state as \({.*}\).*/\1/p' <<<"$output"; }
+
+@test "an enumerator keeps its value, and no other gets it" {
+	states '{ FREE, LENT, LOST }'
+	run ! states '{ FREE, HELD, LENT, LOST }'
+	[[ ${lines[0]} == *"LENT was 1, and is 2 now: programs built earlier would misread 'state'"* ]]
+	[ "$(advised)" = '{ FREE = 0, HELD = 3, LENT = 1, LOST = 2 }' ]
+	states "$(advised)"
+	states '{ FREE, LENT, LOST }'
+	run ! states '{ FREE, LENT, LOST, SOLD }'
+	[[ ${lines[0]} == *"SOLD has the value 3, which was HELD: is it a rename?"* ]]
+	states "$(advised)"
+	run ! states '{ FREE, OUT, LOST }'
+	[[ $output == *'write OUT [[cell::renamed(from = "LENT")]]'* ]]
+	states '{ FREE, OUT [[cell::renamed(from = "LENT")]], LOST }'
+	states '{ FREE, OUT, LOST }'
+	run ! states '{ NONE, FREE, OUT, LOST }'
+	states "$(advised)"
 }

@@ -145,6 +145,33 @@ static bool is_same_answer(const struct work *w, struct item *item,
 	return strcmp(key_hash(text, strlen(text), w->arena), item->use->plan) == 0;
 }
 
+/*
+ * Older locks have no "wire" lines, and must hold as they are. So those lines alone are no
+ * reason for a new answer: ITEM goes without them if its answer is then the one in .cell.
+ */
+static void spare_old_lock(const struct work *w, struct item *item,
+			   const struct lock_state *states, size_t n_states)
+{
+	struct macro_kept_of *bare = must_new(w->arena, struct macro_kept_of, item->n_kept);
+	struct macro_plan_request request;
+	bool has_wire = false;
+
+	for (size_t i = 0; i < item->n_kept; i++) {
+		const struct macro_kept_of *all = &item->kept[i];
+		struct macro_kept *list = NULL;
+		size_t n = 0;
+
+		for (size_t k = 0; k < all->n_kept; k++)
+			if (strncmp(all->kept[k].key, "wire ", 5) != 0)
+				*must_add(w->arena, list, n) = all->kept[k];
+		has_wire |= n < all->n_kept;
+		bare[i] = (struct macro_kept_of){ .ns = all->ns, .n_kept = n, .kept = list };
+	}
+	request = request_with_kept(&item->prepared.request, bare, item->n_kept);
+	if (has_wire && is_same_answer(w, item, &request, states, n_states))
+		item->kept = bare;
+}
+
 static void accept(struct work *w, struct item *item)
 {
 	const struct accept_rules rules = {
@@ -188,8 +215,9 @@ static void accept(struct work *w, struct item *item)
 	}
 	take_states(w, item, &states, &n_states);
 	take_kept(w, item);
-	request = request_with_kept(&item->prepared.request, item->kept, item->n_kept);
 	end_lines(w, &item->code);
+	spare_old_lock(w, item, states, n_states);
+	request = request_with_kept(&item->prepared.request, item->kept, item->n_kept);
 	if (!is_same_answer(w, item, &request, states, n_states)) {
 		item->key = item->question = lookup_key(w, item, &request, states, n_states);
 		item->states = states;

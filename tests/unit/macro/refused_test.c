@@ -160,7 +160,8 @@ START_TEST(numbers_are_kept_and_never_used_again)
 	source_kept(source, "x", "reserved 2", "z");
 	ck_assert_ptr_nonnull(source_expand(source, call, &cell_builtin, &self, &units));
 	ck_assert_str_eq(source_kept_text(source, "x"),
-			 "field a=3\nfield c=4\nfield d=5\nreserved 1=b\nreserved 2=z\n");
+			 "field a=3\nfield c=4\nfield d=5\nreserved 1=b\nreserved 2=z\n"
+			 "wire 3 a=uint32\nwire 4 c=uint32\nwire 5 d=uint32\n");
 }
 END_TEST
 
@@ -182,7 +183,8 @@ START_TEST(field_comes_back_to_its_number)
 	source_kept(source, "x", "field a", "2");
 	source_kept(source, "x", "reserved 1", "b");
 	ck_assert_ptr_nonnull(source_expand(source, call, &cell_builtin, &self, &units));
-	ck_assert_str_eq(source_kept_text(source, "x"), "field a=2\nfield b=1\n");
+	ck_assert_str_eq(source_kept_text(source, "x"),
+			 "field a=2\nfield b=1\nwire 1 b=uint32\nwire 2 a=uint32\n");
 }
 END_TEST
 
