@@ -53,7 +53,7 @@ static const struct cell_macro_argument renamed_arguments[] = {
 	  .kind = MACRO_VALUE_KIND_STRING,
 	  .is_required = true,
 	  .is_positional = true,
-	  .doc = "The old name of the column or table." },
+	  .doc = "The old name of the column, table or enumerator." },
 	{ 0 }
 };
 static const struct cell_macro_argument persist_arguments[] = {
@@ -140,10 +140,10 @@ static const struct cell_macro macros[] = {
 	  .plan = macro_part_plan,
 	  .doc = "Encrypts the column with the database cell's key. It cannot be indexed." },
 	{ .name = "renamed",
-	  .places = ON_MEMBER | ON_STRUCT,
+	  .places = ON_MEMBER | ON_STRUCT | BIT(MACRO_PLACE_ENUMERATOR),
 	  .arguments = renamed_arguments,
 	  .plan = macro_part_plan,
-	  .doc = "Renames a column or a table, and keeps its data." },
+	  .doc = "Renames a column, a table or an enumerator, and keeps its data." },
 	{ .name = "dropped",
 	  .places = ON_STRUCT,
 	  .is_repeatable = true,

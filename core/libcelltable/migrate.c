@@ -15,6 +15,7 @@ struct planning {
 	size_t n;
 	int *was; /* by column of AFTER: the index in BEFORE of what it was; -1 = it is new */
 	int *is;  /* the other way round */
+	bool is_out_of_memory;
 };
 
 static const struct table_column *before_column(const struct planning *p, int i)
@@ -137,35 +138,61 @@ static const struct table_enum_value *value_named(const struct table_column *col
 	return NULL;
 }
 
-static bool has_value(const struct table_column *column, int32_t number)
+bool migration_has_labels(const struct table_column *column)
 {
-	for (size_t i = 0; i < column->n_values; i++)
-		if (column->values[i].number == number)
+	return column->type == TABLE_COLUMN_TYPE_ENUM && *column->native &&
+	       !column->encrypted && strcmp(column->native, "smallint") != 0 &&
+	       strcmp(column->native, "integer") != 0;
+}
+
+/* Whether the source says that VALUE, which is gone from AFTER, has another name there. */
+static bool is_renamed(const struct planning *p, const struct table_enum_value *value,
+		       const struct table_column *after)
+{
+	for (size_t i = 0; i < after->n_values; i++)
+		if (after->values[i].number == value->number &&
+		    rename_joins_values(p->after->told, p->lineage, value->name,
+					after->values[i].name))
 			return true;
 	return false;
 }
 
-/* Both are enums: whether and how their values differ. */
-static bool values_differ(const struct table_column *before, const struct table_column *after,
-			  enum migration_count *ret_count)
+/* Column I is an enum, and was one. */
+static void plan_values(struct planning *p, int i)
 {
-	bool differ = before->n_values != after->n_values;
+	const struct table_column *before = before_column(p, p->was[i]),
+				  *after = after_column(p, i);
+	struct table_column *lasting = cell_arena_alloc(p->arena, sizeof *lasting);
+	struct table_enum_value *values =
+		cell_arena_calloc(p->arena, before->n_values + 1, sizeof *values);
+	bool differ = before->n_values != after->n_values, is_moved = false;
+	size_t n = 0;
 
-	*ret_count = MIGRATION_COUNT_NOTHING;
-	for (size_t i = 0; i < before->n_values; i++) {
-		const struct table_enum_value *now = value_named(after, before->values[i].name);
-
-		if (now && now->number == before->values[i].number)
-			continue;
-		differ = true;
-		/* RED was 0 and is 1: what rows have would mean something else. */
-		if (now)
-			*ret_count = MIGRATION_COUNT_HELD;
-		else if (!has_value(after, before->values[i].number) &&
-			 *ret_count == MIGRATION_COUNT_NOTHING)
-			*ret_count = MIGRATION_COUNT_UNFIT;
+	if (!lasting || !values) {
+		p->is_out_of_memory = true;
+		return;
 	}
-	return differ;
+	for (size_t k = 0; k < before->n_values; k++) {
+		const struct table_enum_value *was = &before->values[k];
+		const struct table_enum_value *now = value_named(after, was->name);
+
+		differ |= !now;
+		/* RED was 0 and is 1: what rows have would mean something else. */
+		is_moved |= now && now->number != was->number;
+		if (now || (!migration_has_labels(before) && is_renamed(p, was, after)))
+			values[n++] = *was;
+	}
+	if (!differ && !is_moved)
+		return;
+	*lasting = *before;
+	lasting->values = values;
+	lasting->n_values = n;
+	add_column_step(p, MIGRATION_SET_VALUES,
+			is_moved               ? MIGRATION_COUNT_HELD
+			: n < before->n_values ? MIGRATION_COUNT_UNFIT
+					       : MIGRATION_COUNT_NOTHING,
+			i, "table");
+	p->steps[p->n - 1].lasting = lasting;
 }
 
 static void plan_type(struct planning *p, int i)
@@ -181,8 +208,8 @@ static void plan_type(struct planning *p, int i)
 							   : MIGRATION_COUNT_HELD;
 		add_column_step(p, MIGRATION_RETYPE_COLUMN, count, i, "table");
 	}
-	if (both_enums && values_differ(before, after, &count))
-		add_column_step(p, MIGRATION_SET_VALUES, count, i, "table");
+	if (both_enums)
+		plan_values(p, i);
 }
 
 static void plan_column(struct planning *p, int i)
@@ -406,6 +433,6 @@ int migration_plan(struct migration *ret, const struct schema *before,
 		plan_checks(&p);
 		plan_references(&p);
 	}
-	*ret = (struct migration){ before, after, p.steps, p.n };
-	return 0;
+	*ret = (struct migration){ before, after, p.steps, p.n, lineage };
+	return p.is_out_of_memory ? -ENOMEM : 0;
 }

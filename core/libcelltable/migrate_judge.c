@@ -170,6 +170,36 @@ static bool judge_required(struct judging *j, const struct migration_step *step)
 	return false;
 }
 
+static bool has_name(const struct table_column *column, const char *name)
+{
+	for (size_t i = 0; i < column->n_values; i++)
+		if (strcmp(column->values[i].name, name) == 0)
+			return true;
+	return false;
+}
+
+/* An enumerator that is gone may have been renamed, if a new one has its number. */
+static void advise_gone(struct judging *j, const struct migration_step *step)
+{
+	const struct table_column *before = before_column(j, step),
+				  *after = after_column(j, step);
+
+	SAY(j->note, "keep the enumerator, or change those values first");
+	for (size_t i = 0; !migration_has_labels(before) && i < before->n_values; i++)
+		for (size_t k = 0; k < after->n_values; k++) {
+			const char *was = before->values[i].name, *is = after->values[k].name;
+
+			if (before->values[i].number != after->values[k].number ||
+			    has_name(step->lasting, was))
+				continue;
+			SAY(j->note,
+			    "if %s is called %s now, write %s [[%s::renamed(from = \"%s\")]]; if "
+			    "not, keep %s, or change those values first",
+			    was, is, is, j->ns, was, was);
+			return;
+		}
+}
+
 static bool judge_values(struct judging *j, const struct migration_step *step)
 {
 	const struct table_column *before = before_column(j, step), *after = after_column(j, step);
@@ -179,7 +209,7 @@ static bool judge_values(struct judging *j, const struct migration_step *step)
 	if (step->count == MIGRATION_COUNT_UNFIT) {
 		SAY(j->text, ROWS_FORMAT " %s a value of '%s' that its enum no longer has",
 		    ROWS(step->n), VERB(step->n, "has", "have"), after->name);
-		SAY(j->note, "keep the enumerator, or change those values first");
+		advise_gone(j, step);
 		return false;
 	}
 	SAY(j->text, ROWS_FORMAT " %s a value of '%s', whose enumerators have other numbers now",

@@ -3,6 +3,7 @@
 #include "read.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/rename.h>
 #include <cell/internal/table/expression.h>
 #include <string.h>
 #include <strings.h>
@@ -361,13 +362,44 @@ static void add_dropped(struct read *read, const struct macro_attribute *at,
 	read->dropped[read->n_dropped++] = value->text;
 }
 
+static const struct macro_type *enum_of(const struct read *read, size_t i)
+{
+	const struct read_column *c = &read->columns[i];
+
+	return c->column.type == TABLE_COLUMN_TYPE_ENUM
+		       ? cell_macro_plain_type(read->work, c->member.value)
+		       : NULL;
+}
+
+/* The attribute counts in any namespace: the enum may be in messages, too. */
+static void add_renamed_values(struct read *read, const struct macro_type *type)
+{
+	for (size_t i = 0; type && i < type->n_enumerators; i++) {
+		const struct macro_enumerator *e = &type->enumerators[i];
+		const char *pair = NULL;
+
+		for (size_t k = 0; k < e->n_attributes; k++)
+			if (strcmp(e->attributes[k].name, "renamed") == 0 &&
+			    e->attributes[k].n_values == 1)
+				pair = cell_macro_printf(read->work, RENAME_VALUE_FORMAT,
+							 e->attributes[k].values[0].text,
+							 e->name);
+		if (pair)
+			read->dropped[read->n_dropped++] = pair;
+	}
+}
+
 static void read_dropped(struct read *read)
 {
 	size_t n = 0;
 
 	for (size_t i = 0; i < read->type->n_attributes; i++)
 		n += read->type->attributes[i].n_values;
+	for (size_t i = 0; i < read->n_columns; i++)
+		n += enum_of(read, i) ? enum_of(read, i)->n_enumerators : 0;
 	read->dropped = read_take(read, n, sizeof *read->dropped);
+	for (size_t i = 0; read->dropped && i < read->n_columns; i++)
+		add_renamed_values(read, enum_of(read, i));
 	for (size_t i = 0; read->dropped && i < read->type->n_attributes; i++) {
 		const struct macro_attribute *at = &read->type->attributes[i];
 		const struct macro_value *value = NULL;

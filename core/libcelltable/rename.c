@@ -26,6 +26,30 @@ bool lineage_joins(const struct lineage *lineage, uint32_t number, const char *a
 	return lineage && was_called(lineage, number, a) && was_called(lineage, number, b);
 }
 
+static bool renames_value(const struct table_table *table, const char *from, const char *to)
+{
+	size_t len = strlen(from);
+
+	for (size_t i = 0; i < table->n_dropped; i++) {
+		const char *pair = table->dropped[i];
+
+		if (strncmp(pair, from, len) == 0 && pair[len] == '=' &&
+		    strcmp(pair + len + 1, to) == 0)
+			return true;
+	}
+	return false;
+}
+
+bool rename_joins_values(const struct table_table *table, const struct lineage *lineage,
+			 const char *a, const char *b)
+{
+	for (size_t i = 0; lineage && i < lineage->n; i++)
+		if (renames_value(&lineage->versions[i], a, b) ||
+		    renames_value(&lineage->versions[i], b, a))
+			return true;
+	return renames_value(table, a, b) || renames_value(table, b, a);
+}
+
 /* A copy of the N items at LIST, with room for MORE. */
 static void *list_copy(const void *list, size_t n, size_t more, size_t size,
 		       struct cell_arena *arena)
@@ -179,21 +203,45 @@ static bool is_rule(const struct migration *migration, const struct migration_st
 	}
 }
 
+/*
+ * Whether STEP drops a column that the source names as dropped, and that an older source has
+ * brought back. If the name has had several numbers, the column may be a later one instead.
+ */
+static bool drops_again(const struct migration *m, const struct migration_step *step)
+{
+	const struct table_column *column;
+
+	if (step->kind != MIGRATION_DROP_COLUMN || step->count != MIGRATION_COUNT_NOTHING)
+		return false;
+	column = &m->before->told->columns[step->before];
+	for (size_t i = 0; m->lineage && i < m->lineage->n; i++) {
+		const struct table_table *version = &m->lineage->versions[i];
+
+		for (size_t k = 0; k < version->n_columns; k++)
+			if (strcmp(version->columns[k].name, column->name) == 0 &&
+			    version->columns[k].number != column->number)
+				return false;
+	}
+	return true;
+}
+
 int migration_go_back(const struct migration *migration, bool is_renamed,
 		      struct cell_arena *arena, bool *ret_is_change, struct derived *ret)
 {
 	struct cell_error err = { .code = 0 };
+	bool is_asked = is_renamed;
 	const char *member;
 
 	*ret = (struct derived){ 0 };
 	*ret_is_change =
 		migration_coexists(migration->after, migration->before, &member, &err) < 0;
 	for (size_t i = 0; i < migration->n_steps; i++) {
-		is_renamed |= migration->steps[i].kind == MIGRATION_RENAME_COLUMN;
+		is_asked |= migration->steps[i].kind == MIGRATION_RENAME_COLUMN ||
+			    drops_again(migration, &migration->steps[i]);
 		*ret_is_change |= is_rule(migration, &migration->steps[i]);
 	}
-	*ret_is_change |= is_renamed;
-	return is_renamed ? later_keep(ret, migration, arena) : 0;
+	*ret_is_change |= is_asked;
+	return is_asked ? later_keep(ret, migration, arena) : 0;
 }
 
 bool rename_is_declared(const struct macro_declared *declared, const char *store,

@@ -318,3 +318,79 @@ c_file() { printf '%s\n' '#include <cell/cell.h>' "${@:2}" >"$1"; }
 	run ! cellc $flags -c post.c
 	[[ $output == *"note: it is called 'writer' now"* ]]
 }
+
+# shelf ENUMERATORS [MEMBERS [ATTRIBUTES]]: blog.c, whose program stores one book
+shelf() {
+	sed "s/NS::/$ns::/g" >blog.c <<-C
+		#include <cell/cell.h>
+		enum genre { $1 };
+		struct [[NS::table${3:-}]] book {
+			[[NS::key]] uint64_t id; enum genre genre; size_t n_also; const enum genre *also; ${2:-}
+		};
+		int main(void)
+		{
+			struct cell_call *call = cell_open("blog");
+			const enum genre also[] = { 2 };
+
+			return cell_exit(call, book_put(call, &(struct book){ .id = 1, .genre = 1, .n_also = 1, .also = also }));
+		}
+	C
+}
+
+enum_story() {
+	shelf 'NOVEL, POETRY, SCIENCE, DRAMA'
+	commit v1
+	../v1
+	shelf 'NOVEL, HORROR, SCIENCE, DRAMA'
+	run ! cellc $flags -c blog.c
+	[[ $output == *"1 row has a value of 'genre' that its enum no longer has"* ]]
+	[[ $output == *"write HORROR [[$ns::renamed(from = \"POETRY\")]]"* && $output != *"of 'also'"* ]]
+	shelf 'NOVEL, POETRY, MATHS, DRAMA'
+	run ! cellc $flags -c blog.c
+	[[ $output == *"1 row has a value of 'also' that its enum no longer has"* ]]
+	# No row has DRAMA.
+	shelf 'NOVEL, VERSE [[NS::renamed(from = "POETRY")]], SCIENCE, CRIME'
+	commit v2
+	../v1
+	checkout v1
+	checkout v2
+	shelf 'NOVEL, VERSE, SCIENCE, CRIME'
+	commit v3
+}
+
+@test "an enumerator that rows have may be renamed, but not replaced" {
+	enum_story
+	[[ $(cell db scan book) == *VERSE* ]]
+}
+
+@test "the same for an enumerator on PostgreSQL" {
+	on_postgres
+	enum_story
+}
+
+drop_story() {
+	shelf 'NOVEL, POETRY, SCIENCE' 'int32_t price;'
+	sed -i "s/int32_t price/[[$ns::default(5)]] &/" blog.c
+	commit v1
+	shelf 'NOVEL, POETRY, SCIENCE' '' ', NS::dropped("price")'
+	commit v2
+	checkout v1
+	../v1
+	checkout v2
+	grep -q 'dropped column price' said
+	# A later column of that name is not the one that was dropped.
+	shelf 'NOVEL, POETRY, SCIENCE' 'bool has_price; double price;'
+	commit v3
+	cp ../v2.git/blog.c .
+	cellc $flags -c blog.c 2>said
+	run ! grep 'dropped column' said
+}
+
+@test "a dropped column that an older commit brought back is dropped again" {
+	drop_story
+}
+
+@test "the same for a dropped column on PostgreSQL" {
+	on_postgres
+	drop_story
+}

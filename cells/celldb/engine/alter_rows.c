@@ -134,6 +134,7 @@ static int is_orphan(struct work *work, const struct table_reference *told, bool
 static int step_count(struct work *work, struct migration_step *step, struct cell_error *err)
 {
 	const struct value *was = step->before >= 0 && work->was ? &work->was[step->before] : NULL;
+	struct value same;
 	bool counts = false;
 	int r = 0;
 
@@ -145,7 +146,11 @@ static int step_count(struct work *work, struct migration_step *step, struct cel
 		counts = was && was->kind != VALUE_NULL && !(was->kind == VALUE_LIST && !was->len);
 		break;
 	case MIGRATION_COUNT_NULLS: counts = was && was->kind == VALUE_NULL; break;
-	case MIGRATION_COUNT_UNFIT: counts = work->unfit[step->after]; break;
+	case MIGRATION_COUNT_UNFIT:
+		counts = step->lasting ? was && !migration_convert(step->lasting,
+								   step->lasting, was, &same)
+				       : work->unfit[step->after];
+		break;
 	case MIGRATION_COUNT_VIOLATIONS: counts = violates(work, step->after); break;
 	case MIGRATION_COUNT_ORPHANS:
 		r = is_orphan(work, &work->alter->after.schema->told->references[step->after],

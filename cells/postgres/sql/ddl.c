@@ -50,8 +50,7 @@ static const char *index_name(const struct schema *schema, const struct schema_k
 
 bool ddl_is_enum(const struct table_column *column)
 {
-	return column->type == TABLE_COLUMN_TYPE_ENUM && *column->native && !column->encrypted &&
-	       strcmp(column->native, "smallint") != 0 && strcmp(column->native, "integer") != 0;
+	return migration_has_labels(column);
 }
 
 const char *ddl_enum_name(const struct table_column *column, struct cell_arena *arena)

@@ -68,14 +68,22 @@ static void put_unfit(struct sql *sql, const struct migration *m, const struct m
 		retype_put_unfit(sql, before, after, name);
 		return;
 	}
-	/* A label that is new is none yet. */
-	sql_put(sql, "%s%s NOT IN (", name, ddl_is_enum(before) ? "::text" : "");
-	for (size_t i = 0; i < after->n_values; i++)
+	/* The server cannot read encrypted values: each may be one that is gone. */
+	sql_put(sql, "%s IS NOT NULL", name);
+	if (before->encrypted)
+		return;
+	sql_put(sql, before->repeated ? " AND NOT %s::text[]" : " AND NOT ARRAY[%s::text]",
+		name);
+	sql_put(sql, " <@ ARRAY[");
+	for (size_t i = 0; i < step->lasting->n_values; i++) {
+		const struct table_enum_value *value = &step->lasting->values[i];
+
 		if (ddl_is_enum(before))
-			sql_put(sql, "%s'%s'", i ? ", " : "", after->values[i].name);
+			sql_put(sql, "%s'%s'", i ? ", " : "", value->name);
 		else
-			sql_put(sql, "%s%" PRId32, i ? ", " : "", after->values[i].number);
-	sql_put(sql, ")");
+			sql_put(sql, "%s'%" PRId32 "'", i ? ", " : "", value->number);
+	}
+	sql_put(sql, "]::text[]");
 }
 
 static const char *count_duplicates(const struct migration *m, const struct migration_step *step,

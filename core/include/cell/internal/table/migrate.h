@@ -48,8 +48,10 @@ enum migration_count {
 	MIGRATION_COUNT_ROWS,       /* rows of the table */
 	MIGRATION_COUNT_HELD,       /* rows in which the old column is not NULL */
 	MIGRATION_COUNT_NULLS,      /* rows in which it is NULL */
-	MIGRATION_COUNT_UNFIT,      /* rows whose value migration_convert() refuses */
-	MIGRATION_COUNT_DUPLICATES, /* rows whose key in the new unique index another row has */
+	MIGRATION_COUNT_UNFIT,      /* rows whose value migration_convert() refuses, or is not
+				       lasting */
+	MIGRATION_COUNT_DUPLICATES, /* rows whose key in the new unique index another row has
+				     */
 	MIGRATION_COUNT_VIOLATIONS, /* rows for which the new check is false */
 	MIGRATION_COUNT_ORPHANS     /* rows whose reference leads nowhere */
 };
@@ -64,6 +66,9 @@ struct migration_step {
 	/* Whose attribute to blame, as cell_provision_refuse_member() has it: "unique", "table",
 	 * "check(balance >= 0)", … */
 	const char *macro;
+	/* Of MIGRATION_SET_VALUES: the old column, with only the values that keep their
+	 * meaning. */
+	const struct table_column *lasting;
 };
 
 struct migration {
@@ -71,6 +76,7 @@ struct migration {
 	const struct schema *after;
 	struct migration_step *steps; /* none: they are the same but for comments */
 	size_t n_steps;
+	const struct lineage *lineage; /* of BEFORE, or NULL */
 };
 
 /*
@@ -80,6 +86,9 @@ struct migration {
 int migration_plan(struct migration *ret, const struct schema *before,
 		   const struct schema *after, const struct lineage *lineage,
 		   struct cell_arena *arena);
+
+/* Whether rows hold the names of COLUMN's enumerators, not their numbers. */
+bool migration_has_labels(const struct table_column *column);
 
 /* A refusal: TEXT ("17 rows violate balance >= 0") and what helps, NOTE ("" = nothing). */
 typedef void migration_refused_fn(void *userdata, const struct migration_step *step,
@@ -118,10 +127,11 @@ int migration_coexists(const struct schema *old, const struct schema *now, const
 
 /*
  * MIGRATION leads to a declaration that the table has had before, and that is being compiled.
- * Who takes a rule or a name back in the source means it: *RET_IS_CHANGE. Columns and indexes
- * that the table has got since are no reason for a change: their programs are somewhere.
+ * Who takes a rule or a name back, or drops a column, means it: *RET_IS_CHANGE. Columns and
+ * indexes that the table has got since are no reason for a change: their programs are
+ * somewhere.
  *
- * IS_RENAMED: the table's own name is taken back. Taking a name back must not cost the later
+ * IS_RENAMED: the table's own name is taken back. A rename or a drop must not cost the later
  * columns. So if *RET has a schema, the table is to become that. Returns 0 or -ENOMEM.
  */
 int migration_go_back(const struct migration *migration, bool is_renamed,

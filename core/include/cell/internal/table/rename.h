@@ -21,6 +21,16 @@ struct lineage {
 bool lineage_joins(const struct lineage *lineage, uint32_t number, const char *a,
 		   const char *b);
 
+/*
+ * A renamed enumerator gives up its name. So a table lists it among its dropped names, as
+ * "OLD=NEW", which no column can be called.
+ */
+#define RENAME_VALUE_FORMAT "%s=%s"
+
+/* Whether TABLE or its LINEAGE (may be NULL) renames the enumerator A to B, or B to A. */
+bool rename_joins_values(const struct table_table *table, const struct lineage *lineage,
+			 const char *a, const char *b);
+
 /* A declaration that the database has derived from others. */
 struct derived {
 	struct schema *schema; /* for schema_free(); NULL = there is none */
