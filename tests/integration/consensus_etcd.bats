@@ -114,7 +114,9 @@ certificate() {
 
 	head -c 30000 /dev/zero >large
 	has_arrived() { ss -Htn src "$(etcd_ip 1):7379" | awk '$2 >= 30000' | grep -q .; }
+	is_stopped() { ! ps -L -o stat= -p "${etcd_pids[1]}" | grep -qv T; }
 	kill -STOP "${etcd_pids[1]}"
+	until_so 20 is_stopped
 	begin --timeout 3s put a --file large
 	until_so 20 has_arrived
 	etcd_kill 1
