@@ -55,7 +55,7 @@ ask() { mesh_on "$1" cell call consensus "$2" "{$3}"; }
 	# A node that only forwards knows it once a call has failed.
 	mesh_kill 2
 	until_so 20 says 4 "no majority" consensus status
-	says 4 "no majority" health consensus
+	until_so 20 says 4 "no majority" health consensus
 }
 
 @test "a survivor makes a new cluster, and the lost members that come back stop" {

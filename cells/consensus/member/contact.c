@@ -12,6 +12,8 @@
 
 #define EVERY_MS   2000
 #define GATEWAY_MS 1000
+/* An election, or a member that is just being added, is no trouble yet. */
+#define PATIENCE_MS EVERY_MS
 
 void contact_hear(void *userdata, const char *node, const struct consensus_standing *standing)
 {
@@ -126,7 +128,7 @@ void contact_task(struct cell_call *call, void *userdata)
 {
 	struct members *members = userdata;
 	struct condition *news = members->config.news;
-	uint64_t ask_ms = 0;
+	uint64_t ask_ms = 0, report_ms = 0;
 
 	cell_idle_begin(call);
 	if (members_is_active(members))
@@ -134,10 +136,14 @@ void contact_task(struct cell_call *call, void *userdata)
 	for (int err = 0; !err;) {
 		if (!is_cut_off(members)) {
 			trouble_clear(members->config.trouble, TROUBLE_MINORITY);
+			report_ms = 0;
 			err = condition_wait(news, call);
 			continue;
 		}
-		report(members, call);
+		if (!report_ms)
+			report_ms = clock_ms(CLOCK_MONOTONIC) + PATIENCE_MS;
+		if (clock_ms(CLOCK_MONOTONIC) >= report_ms)
+			report(members, call);
 		/* It has waited for the gateway, and may have missed the news. */
 		if (!is_cut_off(members))
 			continue;
