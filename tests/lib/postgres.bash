@@ -124,7 +124,8 @@ pg_pooler() {
 
 postgres_stop() {
 	if [ -n "${PG_POOLER_JOB:-}" ]; then
-		kill "$(cat "$PG_DIR/pgbouncer.pid")"
+		# After SIGTERM, PgBouncer 1.23 and later wait for their clients.
+		kill -9 "$(cat "$PG_DIR/pgbouncer.pid")"
 		wait "$PG_POOLER_JOB" || true
 		PG_POOLER_JOB=
 	fi
