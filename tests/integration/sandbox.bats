@@ -576,7 +576,8 @@ memroy = 1M'
 	[ "$status" -eq 0 ]
 	# As Docker does: what else shows /proc on this machine is hidden.
 	contained 'awk "\$3 == \"proc\" && \$2 !~ \"^/proc(/|\$)\" { print \$2 }" /proc/mounts |
-		while read -r at; do mount -t tmpfs tmpfs "$at"; done'
+		while read -r at; do mount -t tmpfs tmpfs "$at" || exit 77; done'
+	[ "$status" -ne 77 ] || skip "this user cannot hide another mount of proc"
 	[ "$status" -eq 5 ]
 	[[ $output == *"systempaths=unconfined"*"--no-sandbox, which protects nothing"* ]]
 }
