@@ -10,7 +10,6 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/frame.h>
 #include <cell/payload.h>
-#include <check.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -21,6 +20,8 @@
 #include <sys/sysinfo.h>
 #include <sys/un.h>
 #include <unistd.h>
+
+#include "test.h"
 
 #define MS 1000000ull
 #define MIB (1024ull * 1024)
@@ -53,7 +54,9 @@ static const struct cell_method *method_named(const char *name)
 
 #define must(r) ck_assert_msg((r) == 0, "%s", cell_error(scene.call)->text)
 
-START_TEST(a_hundred_replies_reach_their_callers)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(a_hundred_replies_reach_their_callers)
 {
 	enum { N = 100 };
 	static struct cell_ref ref = CELL_REF("trial");
@@ -71,9 +74,8 @@ START_TEST(a_hundred_replies_reach_their_callers)
 		ck_assert_uint_eq(out.tag, i);
 	}
 }
-END_TEST
 
-START_TEST(a_deadline_travels_on_and_ends_all_of_it)
+TEST(a_deadline_travels_on_and_ends_all_of_it)
 {
 	struct trial_slept out;
 	uint64_t began, took;
@@ -100,9 +102,8 @@ START_TEST(a_deadline_travels_on_and_ends_all_of_it)
 	must(trial_last(scene.call, &out));
 	ck_assert(out.cancelled);
 }
-END_TEST
 
-START_TEST(late_reply_is_dropped_and_counted)
+TEST(late_reply_is_dropped_and_counted)
 {
 	enum { N = 5 };
 	struct ops_stats_report *stats;
@@ -129,7 +130,6 @@ START_TEST(late_reply_is_dropped_and_counted)
 	ck_assert_uint_eq(stats->late, N);
 	ck_assert_uint_eq(stats->broken_peers, 0);
 }
-END_TEST
 
 static void post_and_leave(struct cell_call *call, int out, void *userdata)
 {
@@ -144,7 +144,7 @@ static void post_and_leave(struct cell_call *call, int out, void *userdata)
 	_exit(0);
 }
 
-START_TEST(what_was_posted_before_an_orderly_end_arrives)
+TEST(what_was_posted_before_an_orderly_end_arrives)
 {
 	uint64_t until = clock_ns(CLOCK_MONOTONIC) + SCENE_PATIENCE_MS * MS;
 	struct scene_client client;
@@ -161,9 +161,8 @@ START_TEST(what_was_posted_before_an_orderly_end_arrives)
 	must(trial_notes(scene.call, &count));
 	ck_assert_uint_eq(count.items, 1000);
 }
-END_TEST
 
-START_TEST(a_calls_b_calls_a)
+TEST(a_calls_b_calls_a)
 {
 	static const uint8_t depth[20];
 	struct trial_blob out;
@@ -171,7 +170,6 @@ START_TEST(a_calls_b_calls_a)
 	for (size_t n = 0; n <= sizeof depth; n++)
 		must(trial_forth(scene.call, &(struct trial_blob){ .n_data = n, .data = depth }, &out));
 }
-END_TEST
 
 /* ---- large ones ---------------------------------------------------------------------------- */
 
@@ -199,7 +197,7 @@ static void fill(uint8_t *bytes, size_t len)
 	}
 }
 
-START_TEST(copied_bodies_arrive_intact)
+TEST(copied_bodies_arrive_intact)
 {
 	static const size_t sizes[] = { 0, 1, 64 * 1024, MIB, 16 * MIB - 16 };
 
@@ -216,7 +214,6 @@ START_TEST(copied_bodies_arrive_intact)
 		cell_rewind(scene.call, mark);
 	}
 }
-END_TEST
 
 static void send_payload(size_t size)
 {
@@ -237,14 +234,13 @@ static void send_payload(size_t size)
 	cell_payload_free(payload);
 }
 
-START_TEST(payloads_arrive_intact)
+TEST(payloads_arrive_intact)
 {
 	static const size_t sizes[] = { 1, 8, 64 * 1024, MIB, 16 * MIB, 100 * MIB };
 
 	for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++)
 		send_payload(sizes[i]);
 }
-END_TEST
 
 /* A client of the Unix stream that anybody may connect to; calls of "trial" go over it. */
 static struct cell_call *stream_client(void)
@@ -271,7 +267,7 @@ static struct cell_call *stream_client(void)
 }
 
 /* Over the message limit, to a cell in its sandbox and back: both programs see payloads. */
-START_TEST(payloads_cross_a_stream)
+TEST(payloads_cross_a_stream)
 {
 	static const size_t sizes[] = { 1, MIB, 17 * MIB, 100 * MIB };
 	static struct cell_ref ref = CELL_REF("trial");
@@ -300,9 +296,8 @@ START_TEST(payloads_cross_a_stream)
 	}
 	cell_close(outside);
 }
-END_TEST
 
-START_TEST(payload_of_a_gib_arrives_intact)
+TEST(payload_of_a_gib_arrives_intact)
 {
 	struct sysinfo info;
 
@@ -315,9 +310,8 @@ START_TEST(payload_of_a_gib_arrives_intact)
 	ck_assert_ptr_null(cell_payload_new(scene.call, 1024 * MIB + 1));
 	ck_assert_int_eq(cell_error(scene.call)->code, CELL_RESOURCE_EXHAUSTED);
 }
-END_TEST
 
-START_TEST(body_over_the_limit_costs_only_itself)
+TEST(body_over_the_limit_costs_only_itself)
 {
 	size_t len = 16 * MIB + 1;
 	uint8_t *bytes = cell_arena_calloc(cell_arena(scene.call), 1, len);
@@ -335,9 +329,8 @@ START_TEST(body_over_the_limit_costs_only_itself)
 	ck_assert_uint_eq(stats->connections, 1);
 	ck_assert_uint_eq(stats->broken_peers, 0);
 }
-END_TEST
 
-START_TEST(small_calls_pass_large_ones)
+TEST(small_calls_pass_large_ones)
 {
 	enum { LARGE = 16, SMALL = 200 };
 	static struct cell_ref ref = CELL_REF("trial");
@@ -370,7 +363,6 @@ START_TEST(small_calls_pass_large_ones)
 	/* One after the other they would each wait for what is before them. */
 	ck_assert_uint_lt(worst, all / 4);
 }
-END_TEST
 
 /* The flags of the first request of Once that is seen, and how many bytes stand before it. */
 static void tap_one_request(struct cell_call *call, int out, void *userdata)
@@ -388,7 +380,7 @@ static void tap_one_request(struct cell_call *call, int out, void *userdata)
 		     3 * sizeof(uint32_t));
 }
 
-START_TEST(tap_tells_that_metadata_stands_before_a_body)
+TEST(tap_tells_that_metadata_stands_before_a_body)
 {
 	static const uint8_t trace[FRAME_TRACE_SIZE] = { 1, 2, 3 };
 
@@ -409,7 +401,6 @@ START_TEST(tap_tells_that_metadata_stands_before_a_body)
 		scene_client_end(&tap);
 	}
 }
-END_TEST
 
 /* A tap that stops before it has read all, and goes on when it is told to. */
 static void tap_and_stop(struct cell_call *call, int out, void *userdata)
@@ -426,7 +417,7 @@ static void tap_and_stop(struct cell_call *call, int out, void *userdata)
 	(void)!write(out, &missed, sizeof missed);
 }
 
-START_TEST(tap_that_is_not_read_misses_frames_and_costs_little)
+TEST(tap_that_is_not_read_misses_frames_and_costs_little)
 {
 	enum { N = 40000 };
 	struct trial_blob out;
@@ -459,35 +450,4 @@ START_TEST(tap_that_is_not_read_misses_frames_and_costs_little)
 	scene_hear(&tap, &missed, sizeof missed);
 	ck_assert_uint_gt(missed, N);
 	scene_client_end(&tap);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("call");
-	TCase *tc = tcase_create("node");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 60);
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, a_hundred_replies_reach_their_callers);
-	tcase_add_test(tc, a_deadline_travels_on_and_ends_all_of_it);
-	tcase_add_test(tc, late_reply_is_dropped_and_counted);
-	tcase_add_test(tc, what_was_posted_before_an_orderly_end_arrives);
-	tcase_add_test(tc, a_calls_b_calls_a);
-	tcase_add_test(tc, copied_bodies_arrive_intact);
-	tcase_add_test(tc, payloads_arrive_intact);
-	tcase_add_test(tc, payloads_cross_a_stream);
-	tcase_add_test(tc, payload_of_a_gib_arrives_intact);
-	tcase_add_test(tc, body_over_the_limit_costs_only_itself);
-	tcase_add_test(tc, small_calls_pass_large_ones);
-	tcase_add_test(tc, tap_tells_that_metadata_stands_before_a_body);
-	tcase_add_test(tc, tap_that_is_not_read_misses_frames_and_costs_little);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

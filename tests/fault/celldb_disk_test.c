@@ -10,6 +10,8 @@
 
 #include <errno.h>
 
+#include "test.h"
+
 static struct base base;
 
 #define account (&accounts_told[0])
@@ -115,32 +117,19 @@ static void try_every(enum disk_calls calls, int error)
 	ck_assert_uint_gt(at, COMMITS);
 }
 
-START_TEST(full_disk_at_any_write)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(full_disk_at_any_write)
 {
 	try_every(DISK_WRITES, ENOSPC);
 }
-END_TEST
 
-START_TEST(failing_disk_at_any_write)
+TEST(failing_disk_at_any_write)
 {
 	try_every(DISK_WRITES, EIO);
 }
-END_TEST
 
-START_TEST(failing_sync)
+TEST(failing_sync)
 {
 	try_every(DISK_SYNCS, EIO);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("celldb disk");
-	TCase *tc = tcase_create("celldb disk");
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, full_disk_at_any_write);
-	tcase_add_test(tc, failing_disk_at_any_write);
-	tcase_add_test(tc, failing_sync);
-	return base_run(suite, tc);
 }

@@ -5,7 +5,6 @@
 
 #include <cell/internal/clock.h>
 #include <celldb.cell.h>
-#include <check.h>
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -13,6 +12,8 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "test.h"
 
 static struct scene scene;
 
@@ -98,7 +99,9 @@ static void progress_await(uint64_t id)
 	} while (now.balance < then.balance + 2 && now.balance < 400);
 }
 
-START_TEST(acknowledged_commits_survive_kills_and_none_happens_twice)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 100);
+
+TEST(acknowledged_commits_survive_kills_and_none_happens_twice)
 {
 	struct scene_client clients[CLIENTS];
 	uint64_t ids[CLIENTS];
@@ -132,7 +135,6 @@ START_TEST(acknowledged_commits_survive_kills_and_none_happens_twice)
 		ck_assert_uint_eq(progress.acknowledged, 400);
 	}
 }
-END_TEST
 
 /* ---- transactions over two cells ------------------------------------------------------------- */
 
@@ -186,7 +188,7 @@ static int64_t sum(const struct cell_table *table)
 	return total;
 }
 
-START_TEST(money_is_conserved_whoever_dies)
+TEST(money_is_conserved_whoever_dies)
 {
 	static const char *const victims[] = { "celldb", "txn", "postgres" };
 	struct scene_client clients[2];
@@ -225,10 +227,9 @@ START_TEST(money_is_conserved_whoever_dies)
 	/* At least those that were acknowledged have happened. */
 	ck_assert_int_le(sum(&account_table), 2000 - (int64_t)all);
 }
-END_TEST
 
 /* A transaction whose coordinator knows nothing of it was given up. */
-START_TEST(prepared_row_is_free_again_when_nobody_knows_its_transaction)
+TEST(prepared_row_is_free_again_when_nobody_knows_its_transaction)
 {
 	struct account ada = { .id = 7, .owner = "Ada", .balance = 12 }, got;
 	uint8_t txn[16] = { 9, 9, 9 }, row[] = { 8, 7, 18, 1, 'B', 24, 5, 32, 0 };
@@ -258,25 +259,4 @@ START_TEST(prepared_row_is_free_again_when_nobody_knows_its_transaction)
 		OK(cell_sleep_ms(scene.call, 20));
 	OK(r);
 	ck_assert_uint_eq(in_doubt("celldb"), 0);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("celldb kill");
-	TCase *tc = tcase_create("celldb kill");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 100);
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, acknowledged_commits_survive_kills_and_none_happens_twice);
-	tcase_add_test(tc, money_is_conserved_whoever_dies);
-	tcase_add_test(tc, prepared_row_is_free_again_when_nobody_knows_its_transaction);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

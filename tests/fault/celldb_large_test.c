@@ -6,10 +6,11 @@
 #include "quick_check.h"
 
 #include <cell/internal/clock.h>
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 #define ROWS	 1000000u
 #define BATCH	 10000u
@@ -71,7 +72,9 @@ static void write_batch(uint32_t first, uint32_t n, uint32_t seats)
 	cell_rewind(writer, mark);
 }
 
-START_TEST(million_rows_stream_in_flat_memory)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 110);
+
+TEST(million_rows_stream_in_flat_memory)
 {
 	struct ticket from = { .id = ROWS / 2 };
 	uint64_t begun, filled, memory, most = 0, n, sum = 0, seen = 0;
@@ -108,23 +111,4 @@ START_TEST(million_rows_stream_in_flat_memory)
 			      &(struct cell_scan){ .key = 0, .from = &from, .n_from = 1 });
 	ck_assert_ptr_nonnull(cell_cursor_next(&all));
 	OK(cell_cursor_end(&all));
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("celldb large");
-	TCase *tc = tcase_create("celldb large");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 110);
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, million_rows_stream_in_flat_memory);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

@@ -4,12 +4,13 @@
  */
 #include "database.h"
 
-#include <check.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "test.h"
 
 #define CLIENTS   24
 #define ROW_BYTES ((size_t)15 << 20)
@@ -86,7 +87,9 @@ static void write_and_read(struct cell_call *call, int out, void *userdata)
 	(void)!write(out, &told, sizeof told);
 }
 
-START_TEST(large_rows_wait_for_room)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 110);
+
+TEST(large_rows_wait_for_room)
 {
 	pid_t pid = scene_instance(&scene, "celldb").pid;
 	struct scene_client clients[CLIENTS];
@@ -116,7 +119,6 @@ START_TEST(large_rows_wait_for_room)
 		ck_assert_uint_le(most, MEMORY_MAX);
 	ck_assert_int_eq(scene_instance(&scene, "celldb").pid, pid);
 }
-END_TEST
 
 #define READERS 4
 
@@ -151,7 +153,7 @@ static void read_until_killed(struct cell_call *call, int out, void *userdata)
 	(void)!write(out, &reader.told, sizeof reader.told);
 }
 
-START_TEST(a_scan_ends_when_celldb_is_killed)
+TEST(a_scan_ends_when_celldb_is_killed)
 {
 	static bool has_txn[READERS] = { true, false, true, false };
 	struct scene_client readers[READERS];
@@ -175,24 +177,4 @@ START_TEST(a_scan_ends_when_celldb_is_killed)
 		ck_assert_int_eq(told.status, CELL_UNAVAILABLE);
 		scene_client_end(&readers[i]);
 	}
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("celldb rows");
-	TCase *tc = tcase_create("celldb rows");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 110);
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, large_rows_wait_for_room);
-	tcase_add_test(tc, a_scan_ends_when_celldb_is_killed);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

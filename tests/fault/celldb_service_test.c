@@ -4,11 +4,12 @@
 #include "database.h"
 
 #include <cell/server.h>
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "test.h"
 
 static struct scene scene;
 
@@ -62,7 +63,9 @@ static unsigned sum(const struct cell_scan *scan, int64_t *ret_sum)
 	return n;
 }
 
-START_TEST(rows_are_put_got_and_scanned)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(rows_are_put_got_and_scanned)
 {
 	struct account ada = { .id = 7, .owner = "Ada", .balance = 12 }, got;
 	struct cell_cursor all;
@@ -83,9 +86,8 @@ START_TEST(rows_are_put_got_and_scanned)
 	OK(cell_cursor_end(&all));
 	ck_assert_uint_eq(n, 2);
 }
-END_TEST
 
-START_TEST(scans_go_by_index_prefix_range_and_backwards)
+TEST(scans_go_by_index_prefix_range_and_backwards)
 {
 	static const char *const owners[] = { "Ada", "Adam", "Bo", "Cy", "Cyd" };
 	struct account from = { .owner = "Ad" }, low = { .id = 2 }, high = { .id = 4 };
@@ -116,9 +118,8 @@ START_TEST(scans_go_by_index_prefix_range_and_backwards)
 	ck_assert_uint_eq(sum(&(struct cell_scan){ .key = ACCOUNT_BY_OWNER, .is_backwards = true },
 			      &total), 5);
 }
-END_TEST
 
-START_TEST(serial_numbers_and_defaults_come_with_inserts)
+TEST(serial_numbers_and_defaults_come_with_inserts)
 {
 	struct ticket ticket = { .id = 0 }, other = { .id = 0 };
 	uint64_t n;
@@ -133,7 +134,6 @@ START_TEST(serial_numbers_and_defaults_come_with_inserts)
 	OK(cell_table_count(scene.call, &ticket_table, &n));
 	ck_assert_uint_eq(n, 2);
 }
-END_TEST
 
 /* ---- snapshots ---------------------------------------------------------------------------- */
 
@@ -165,7 +165,7 @@ static void mover(struct cell_call *call, int out, void *userdata)
 	(void)!write(out, &moves, sizeof moves);
 }
 
-START_TEST(readers_never_see_half_of_a_transaction)
+TEST(readers_never_see_half_of_a_transaction)
 {
 	struct scene_client client;
 	unsigned n = 50, rounds = 0;
@@ -187,10 +187,9 @@ START_TEST(readers_never_see_half_of_a_transaction)
 	ck_assert_uint_eq(moves, 300);
 	scene_client_end(&client);
 }
-END_TEST
 
 /* A scan that has begun sees nothing of what is written while it goes on. */
-START_TEST(scan_is_of_one_moment)
+TEST(scan_is_of_one_moment)
 {
 	struct cell_cursor all;
 	unsigned n = 0;
@@ -223,7 +222,6 @@ START_TEST(scan_is_of_one_moment)
 	ck_assert_int_eq(total, 5000);
 	ck_assert_uint_eq(sum(&(struct cell_scan){ .key = 0 }, &total), 4950);
 }
-END_TEST
 
 /* ---- races -------------------------------------------------------------------------------- */
 
@@ -252,7 +250,7 @@ static int sum_and_insert(struct cell_call *call, void *userdata)
 	return r == 0 ? account_put(call, &last) : r;
 }
 
-START_TEST(phantom_makes_a_transaction_run_again)
+TEST(phantom_makes_a_transaction_run_again)
 {
 	struct account got;
 	unsigned runs = 0;
@@ -263,7 +261,6 @@ START_TEST(phantom_makes_a_transaction_run_again)
 	OK(account_get(scene.call, 0, &got));
 	ck_assert_int_eq(got.balance, 2);
 }
-END_TEST
 
 static int deposit(struct cell_call *call, void *userdata)
 {
@@ -291,7 +288,7 @@ static void depositor(struct cell_call *call, int out, void *userdata)
 	(void)!write(out, &done, sizeof done);
 }
 
-START_TEST(deposits_of_eight_clients_add_up)
+TEST(deposits_of_eight_clients_add_up)
 {
 	struct scene_client clients[8];
 	uint64_t each = 100, done, all = 0;
@@ -309,7 +306,6 @@ START_TEST(deposits_of_eight_clients_add_up)
 	ck_assert_uint_eq(all, 800);
 	ck_assert_int_eq(got.balance, 800);
 }
-END_TEST
 
 /* ---- watches ------------------------------------------------------------------------------ */
 
@@ -335,7 +331,7 @@ static void watcher(struct cell_call *call, int out, void *userdata)
 	(void)cell_cursor_end(&changes);
 }
 
-START_TEST(watch_tells_what_was_and_what_comes)
+TEST(watch_tells_what_was_and_what_comes)
 {
 	struct account gone = { .id = 1 };
 	struct scene_client client;
@@ -357,9 +353,8 @@ START_TEST(watch_tells_what_was_and_what_comes)
 	}
 	scene_client_end(&client);
 }
-END_TEST
 
-START_TEST(watch_from_before_the_log_is_out_of_range)
+TEST(watch_from_before_the_log_is_out_of_range)
 {
 	struct cell_cursor changes;
 
@@ -371,7 +366,6 @@ START_TEST(watch_from_before_the_log_is_out_of_range)
 	ck_assert_ptr_null(cell_cursor_next(&changes));
 	ck_assert_int_eq(cell_cursor_end(&changes), CELL_OUT_OF_RANGE);
 }
-END_TEST
 
 /* ---- trouble ------------------------------------------------------------------------------ */
 
@@ -383,7 +377,7 @@ static const char *health(void)
 	return report.reason;
 }
 
-START_TEST(full_store_refuses_writes_and_serves_reads)
+TEST(full_store_refuses_writes_and_serves_reads)
 {
 	struct account got;
 	uint64_t id = 1000;
@@ -406,7 +400,6 @@ START_TEST(full_store_refuses_writes_and_serves_reads)
 	OK(account_get(scene.call, id - 2, &got));
 	ck_assert_int_eq(account_get(scene.call, id - 1, &got), CELL_NOT_FOUND);
 }
-END_TEST
 
 /* ---- many at once ------------------------------------------------------------------------- */
 
@@ -451,14 +444,13 @@ static void crowd_put(struct cell_call *call, void *userdata)
 	crowd_end(call, cell_table_put_all(call, &account_table, &rows[first], n));
 }
 
-START_TEST(thousand_commits_wait_at_once)
+TEST(thousand_commits_wait_at_once)
 {
 	int64_t total;
 
 	crowd_run(crowd_put);
 	ck_assert_uint_eq(sum(&(struct cell_scan){ 0 }, &total), 5000);
 }
-END_TEST
 
 /* The last one to begin writes the change that all wait for. */
 static void crowd_watch(struct cell_call *call, void *userdata)
@@ -475,37 +467,7 @@ static void crowd_watch(struct cell_call *call, void *userdata)
 	crowd_end(call, r < 0 ? r : ended);
 }
 
-START_TEST(thousand_watches_see_a_change)
+TEST(thousand_watches_see_a_change)
 {
 	crowd_run(crowd_watch);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("celldb service");
-	TCase *tc = tcase_create("celldb service");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 60);
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, rows_are_put_got_and_scanned);
-	tcase_add_test(tc, scans_go_by_index_prefix_range_and_backwards);
-	tcase_add_test(tc, serial_numbers_and_defaults_come_with_inserts);
-	tcase_add_test(tc, readers_never_see_half_of_a_transaction);
-	tcase_add_test(tc, scan_is_of_one_moment);
-	tcase_add_test(tc, phantom_makes_a_transaction_run_again);
-	tcase_add_test(tc, deposits_of_eight_clients_add_up);
-	tcase_add_test(tc, watch_tells_what_was_and_what_comes);
-	tcase_add_test(tc, watch_from_before_the_log_is_out_of_range);
-	tcase_add_test(tc, full_store_refuses_writes_and_serves_reads);
-	tcase_add_test(tc, thousand_commits_wait_at_once);
-	tcase_add_test(tc, thousand_watches_see_a_change);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

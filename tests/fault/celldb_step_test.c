@@ -6,13 +6,14 @@
 
 #include <cell/internal/clock.h>
 #include <celldb.cell.h>
-#include <check.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
 #include <txn.cell.h>
 #include <unistd.h>
+
+#include "test.h"
 
 #define MONEY    1000
 #define DOUBT_NS 5000000000ull
@@ -254,27 +255,10 @@ static void kill_at(enum step step, enum party victim)
 		ck_assert_int_eq(after, before - 5);
 }
 
-START_TEST(whoever_is_killed_money_is_conserved)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(whoever_is_killed_money_is_conserved, .times = STEPS)
 {
 	for (enum party victim = 0; victim < PARTIES; victim++)
 		kill_at((enum step)_i, victim);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("celldb step");
-	TCase *tc = tcase_create("celldb step");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 60);
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_loop_test(tc, whoever_is_killed_money_is_conserved, 0, STEPS);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

@@ -5,10 +5,11 @@
 #include "scene.h"
 
 #include <cell/internal/clock.h>
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 #define MS 1000000ull
 
@@ -54,7 +55,9 @@ static int start(const char *cell, struct cell_error *err)
 	return control_call(&scene.node.client, "Spawn", &in, &info, NULL, err);
 }
 
-START_TEST(a_crash_loop_backs_off_and_ends_as_failed)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(a_crash_loop_backs_off_and_ends_as_failed)
 {
 	struct core_connect_request in = { .cell = "looper" };
 	struct core_connection connection;
@@ -93,9 +96,8 @@ START_TEST(a_crash_loop_backs_off_and_ends_as_failed)
 	ck_assert_uint_eq(cell_info("looper").restarts, info.restarts);
 	bystander_is_well();
 }
-END_TEST
 
-START_TEST(a_libcell_caller_is_told_the_reason)
+TEST(a_libcell_caller_is_told_the_reason)
 {
 	struct trial_blob blob;
 	uint64_t began;
@@ -112,10 +114,9 @@ START_TEST(a_libcell_caller_is_told_the_reason)
 	ck_assert_uint_lt(clock_ns(CLOCK_MONOTONIC) - began, 5000 * MS);
 	bystander_is_well();
 }
-END_TEST
 
 /* trial uses it: its call fails with the reason, and it serves on. */
-START_TEST(a_dependent_cell_is_told)
+TEST(a_dependent_cell_is_told)
 {
 	struct trial_slept out;
 
@@ -131,9 +132,8 @@ START_TEST(a_dependent_cell_is_told)
 	ck_assert_int_eq(trial_sleep(cell_to(scene.call, "front", 0), &(struct trial_delay){ .ms = 1 },
 				     &out), 0);
 }
-END_TEST
 
-START_TEST(a_cell_that_never_says_ready_is_reaped)
+TEST(a_cell_that_never_says_ready_is_reaped)
 {
 	struct core_instance_info info;
 	struct core_list_request list = { .cell = "mute", .after_name = "" };
@@ -158,11 +158,10 @@ START_TEST(a_cell_that_never_says_ready_is_reaped)
 	}
 	bystander_is_well();
 }
-END_TEST
 
 /* ---- names --------------------------------------------------------------------------------- */
 
-START_TEST(names_that_are_none_are_refused_everywhere)
+TEST(names_that_are_none_are_refused_everywhere)
 {
 	static char long_name[301];
 	const char *const names[] = { "../x", "a;rm", "", "A", "1a", "a/b", "a b", "-a", "a\n", "core ",
@@ -193,9 +192,8 @@ START_TEST(names_that_are_none_are_refused_everywhere)
 	}
 	bystander_is_well();
 }
-END_TEST
 
-START_TEST(paths_that_are_none_are_refused_by_load)
+TEST(paths_that_are_none_are_refused_by_load)
 {
 	const char *const paths[] = { "", "x.cell", "../x.cell", "/nonexistent/x.cell", "/etc/passwd",
 				      "/tmp", "/dev/zero", "/tmp/a;rm.cell" };
@@ -212,28 +210,4 @@ START_TEST(paths_that_are_none_are_refused_by_load)
 		ck_assert_int_ne(r, CELL_DEADLINE_EXCEEDED);
 	}
 	bystander_is_well();
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("fail");
-	TCase *tc = tcase_create("fail");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 60);
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, a_crash_loop_backs_off_and_ends_as_failed);
-	tcase_add_test(tc, a_libcell_caller_is_told_the_reason);
-	tcase_add_test(tc, a_dependent_cell_is_told);
-	tcase_add_test(tc, a_cell_that_never_says_ready_is_reaped);
-	tcase_add_test(tc, names_that_are_none_are_refused_everywhere);
-	tcase_add_test(tc, paths_that_are_none_are_refused_by_load);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

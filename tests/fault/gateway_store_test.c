@@ -15,6 +15,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "test.h"
+
 static char folder[] = "/tmp/gateway-fault-XXXXXX";
 static struct identity us, them;
 static struct cell_error err;
@@ -90,7 +92,9 @@ static void look(bool is_new_there, unsigned at)
 	roster_free(roster);
 }
 
-START_TEST(a_disk_that_fails_leaves_one_or_the_other)
+TEST_DEFAULTS(.before = set_up, .after = tear_down);
+
+TEST(a_disk_that_fails_leaves_one_or_the_other)
 {
 	static const enum disk_trouble troubles[] = { DISK_FAILS, DISK_CUTS,
 						      DISK_FAILS_LATE };
@@ -113,9 +117,8 @@ START_TEST(a_disk_that_fails_leaves_one_or_the_other)
 			look(is_kept, at);
 		}
 }
-END_TEST
 
-START_TEST(dies_at_each_write_and_sync)
+TEST(dies_at_each_write_and_sync)
 {
 	int status = -1;
 
@@ -138,23 +141,4 @@ START_TEST(dies_at_each_write_and_sync)
 		ck_assert(status != 0 || at > 8);
 		look(status == 0, at);
 	}
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("gateway store, faults");
-	TCase *all = tcase_create("all");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(all, set_up, tear_down);
-	tcase_add_test(all, a_disk_that_fails_leaves_one_or_the_other);
-	tcase_add_test(all, dies_at_each_write_and_sync);
-	suite_add_tcase(suite, all);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed != 0;
 }

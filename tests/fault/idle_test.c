@@ -6,11 +6,12 @@
 #include "scene.h"
 
 #include <cell/internal/clock.h>
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "test.h"
 
 #define MS 1000000ull
 #define CELLS 20
@@ -39,7 +40,9 @@ static int echo(struct cell_call *call, const char *cell)
 
 #define must(r) ck_assert_msg((r) == 0, "%s", cell_error(scene.call)->text)
 
-START_TEST(twenty_idle_cells_are_never_woken)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(twenty_idle_cells_are_never_woken)
 {
 	char names[CELLS][16];
 	pid_t pids[CELLS + 1];
@@ -98,7 +101,6 @@ START_TEST(twenty_idle_cells_are_never_woken)
 	ck_assert_uint_eq(core, 0);
 	ck_assert_uint_lt(first[CELLS / 2], 1 * MS); /* 200 us where nothing else runs */
 }
-END_TEST
 
 /* Mappings of process PID that look like the guard of a stack. */
 static unsigned stacks_mapped(pid_t pid)
@@ -127,7 +129,7 @@ static const struct cell_method *sleep_method(void)
 	return NULL;
 }
 
-START_TEST(a_burst_of_waiting_handlers_leaves_no_stacks)
+TEST(a_burst_of_waiting_handlers_leaves_no_stacks)
 {
 	enum { N = 200 };
 	static struct cell_ref ref = CELL_REF("trial");
@@ -164,7 +166,6 @@ START_TEST(a_burst_of_waiting_handlers_leaves_no_stacks)
 	(void)sleep(2);
 	ck_assert_uint_eq(scene_sleeps(pid), sleeps);
 }
-END_TEST
 
 static uint32_t clients_now(void)
 {
@@ -181,7 +182,7 @@ static void await_clients(uint32_t n)
 		;
 }
 
-START_TEST(a_thousand_connections_leave_nothing)
+TEST(a_thousand_connections_leave_nothing)
 {
 	unsigned own, theirs, core;
 	uint32_t clients;
@@ -220,25 +221,4 @@ START_TEST(a_thousand_connections_leave_nothing)
 	ck_assert_uint_eq(test_count_fds(scene.node.pid), core);
 	if (!SCENE_KEEPS_FREED)
 		ck_assert_uint_le(scene_memory(pid), memory + 512 * 1024);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("idle");
-	TCase *tc = tcase_create("idle");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 60);
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, twenty_idle_cells_are_never_woken);
-	tcase_add_test(tc, a_burst_of_waiting_handlers_leaves_no_stacks);
-	tcase_add_test(tc, a_thousand_connections_leave_nothing);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

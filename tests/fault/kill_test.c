@@ -8,13 +8,14 @@
 #include "libcell/ring.h"
 
 #include <cell/internal/clock.h>
-#include <check.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "test.h"
 
 #define MS 1000000ull
 
@@ -85,18 +86,18 @@ static void kill_under_clients(void)
 	ck_assert_uint_ne(scene_instance(&scene, "trial").instance, instance.instance);
 }
 
-START_TEST(killed_cell_fails_its_calls_at_once_and_is_back)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(killed_cell_fails_its_calls_at_once_and_is_back)
 {
 	kill_under_clients();
 }
-END_TEST
 
-START_TEST(killed_cell_in_a_sandbox_too)
+TEST(killed_cell_in_a_sandbox_too)
 {
 	scene.node.is_sandboxed = true;
 	kill_under_clients();
 }
-END_TEST
 
 /* ---- a cell hangs --------------------------------------------------------------------------- */
 
@@ -112,7 +113,7 @@ static void one_call(struct cell_call *call, int out, void *userdata)
 	(void)!write(out, &r, sizeof r);
 }
 
-START_TEST(stopped_cell_is_replaced_unless_its_manifest_allows_it)
+TEST(stopped_cell_is_replaced_unless_its_manifest_allows_it)
 {
 	static char names[2][8] = { "trial", "patient" };
 	struct core_instance_info hung, patient;
@@ -139,7 +140,6 @@ START_TEST(stopped_cell_is_replaced_unless_its_manifest_allows_it)
 	for (int i = 0; i < 2; i++)
 		scene_client_end(&clients[i]);
 }
-END_TEST
 
 /* ---- a client dies with replies unread ----------------------------------------------------- */
 
@@ -187,7 +187,7 @@ static void await_alone(const char *cell)
 	ck_assert_uint_eq(n, 1);
 }
 
-START_TEST(killed_client_leaves_nothing_in_the_server)
+TEST(killed_client_leaves_nothing_in_the_server)
 {
 	struct scene_client client;
 	struct ops_stats_report *stats;
@@ -233,7 +233,6 @@ START_TEST(killed_client_leaves_nothing_in_the_server)
 		ck_assert_uint_le(after, before + 2 * UNREAD_BYTES);
 	ck_assert_uint_eq(test_count_fds(pid), fds);
 }
-END_TEST
 
 /* A small reply and a large one unread: room for some of the rest, and not for a fragment. */
 static void dawdler(struct cell_call *call, int out, void *userdata)
@@ -253,7 +252,7 @@ static void dawdler(struct cell_call *call, int out, void *userdata)
 		(void)pause();
 }
 
-START_TEST(client_that_stops_reading_delays_nobody)
+TEST(client_that_stops_reading_delays_nobody)
 {
 	struct scene_client client;
 	struct trial_blob blob;
@@ -280,7 +279,6 @@ START_TEST(client_that_stops_reading_delays_nobody)
 	close(client.fd);
 	await_alone("trial");
 }
-END_TEST
 
 /* ---- a writer dies between reserve and publish --------------------------------------------- */
 
@@ -306,7 +304,7 @@ static void half_writer(struct cell_call *call, int out, void *userdata)
 		(void)pause();
 }
 
-START_TEST(writer_killed_between_reserve_and_publish_is_noticed)
+TEST(writer_killed_between_reserve_and_publish_is_noticed)
 {
 	struct scene_client client;
 	struct ops_stats_report *stats;
@@ -328,10 +326,9 @@ START_TEST(writer_killed_between_reserve_and_publish_is_noticed)
 	ck_assert_uint_eq(stats->broken_peers, 0);
 	ck_assert_int_eq(trial_once(scene.call, &(struct trial_blob){ 0 }, &blob), 0);
 }
-END_TEST
 
 /* The other way round: the server dies in the middle of writing its reply. */
-START_TEST(server_killed_in_a_reply_is_replaced)
+TEST(server_killed_in_a_reply_is_replaced)
 {
 	static struct cell_ref ref = CELL_REF("trial");
 	struct cell_future future;
@@ -352,29 +349,4 @@ START_TEST(server_killed_in_a_reply_is_replaced)
 		ck_assert_msg(trial_once(cell_within_ms(scene.call, 2000), &(struct trial_blob){ 0 },
 					 &blob) == 0, "%s", cell_error(scene.call)->text);
 	}
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("kill");
-	TCase *tc = tcase_create("kill");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 60);
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, killed_cell_fails_its_calls_at_once_and_is_back);
-	tcase_add_test(tc, killed_cell_in_a_sandbox_too);
-	tcase_add_test(tc, stopped_cell_is_replaced_unless_its_manifest_allows_it);
-	tcase_add_test(tc, killed_client_leaves_nothing_in_the_server);
-	tcase_add_test(tc, client_that_stops_reading_delays_nobody);
-	tcase_add_test(tc, writer_killed_between_reserve_and_publish_is_noticed);
-	tcase_add_test(tc, server_killed_in_a_reply_is_replaced);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

@@ -9,7 +9,6 @@
 #include <cell/defaults.h>
 #include <cell/internal/clock.h>
 #include <cell/pool.h>
-#include <check.h>
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -17,6 +16,8 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "test.h"
 
 #define MS 1000000ull
 #define CLIENTS 3
@@ -125,18 +126,18 @@ static void kill_cellcore(void)
 	rejoin();
 }
 
-START_TEST(killed_cellcore_takes_all_with_it_and_is_back)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(killed_cellcore_takes_all_with_it_and_is_back)
 {
 	kill_cellcore();
 }
-END_TEST
 
-START_TEST(killed_cellcore_with_sandboxes_too)
+TEST(killed_cellcore_with_sandboxes_too)
 {
 	scene.node.is_sandboxed = true;
 	kill_cellcore();
 }
-END_TEST
 
 /* ---- a steady load ---------------------------------------------------------------------------- */
 
@@ -236,7 +237,7 @@ static void load_end(struct scene_client *client, const char *what)
 		      load.text);
 }
 
-START_TEST(upgrade_in_place_drops_no_call)
+TEST(upgrade_in_place_drops_no_call)
 {
 	struct scene_client clients[CLIENTS], late;
 	struct core_upgrade_request in = { .path = "" };
@@ -267,7 +268,6 @@ START_TEST(upgrade_in_place_drops_no_call)
 	ck_assert_uint_eq(before.instance, after.instance);
 	ck_assert_uint_eq(before.pid, after.pid);
 }
-END_TEST
 
 /* ---- retiring under load ------------------------------------------------------------------------ */
 
@@ -291,7 +291,7 @@ static void spawn(void)
 		      err.text);
 }
 
-START_TEST(retiring_under_load_loses_no_call)
+TEST(retiring_under_load_loses_no_call)
 {
 	struct scene_client plain[2], pooled;
 
@@ -312,7 +312,6 @@ START_TEST(retiring_under_load_loses_no_call)
 	load_end(&plain[1], "another");
 	load_end(&pooled, "and a pool");
 }
-END_TEST
 
 /* Streams, one after the other: they end with 0 or are lost, as they cannot be repeated. */
 static void streaming(struct cell_call *call, int out, void *userdata)
@@ -348,7 +347,7 @@ static void streaming(struct cell_call *call, int out, void *userdata)
 	(void)!write(out, &load, sizeof load);
 }
 
-START_TEST(retiring_loses_no_stream)
+TEST(retiring_loses_no_stream)
 {
 	struct scene_client clients[CLIENTS];
 
@@ -367,10 +366,9 @@ START_TEST(retiring_loses_no_stream)
 	for (int i = 0; i < CLIENTS; i++)
 		load_end(&clients[i], "streams under thirty retirements");
 }
-END_TEST
 
 /* As other calls, those that are waited for later are repeated if the server never took them. */
-START_TEST(futures_survive_a_killed_server)
+TEST(futures_survive_a_killed_server)
 {
 	enum { N = 50 };
 	struct cell_call *call = cell_open("later");
@@ -398,7 +396,6 @@ START_TEST(futures_survive_a_killed_server)
 	}
 	cell_close(call);
 }
-END_TEST
 
 /* ---- the resolver ------------------------------------------------------------------------------- */
 
@@ -423,7 +420,7 @@ static void local_calls_are_quick(const char *what)
 	ck_assert_uint_lt(worst, CELL_RESOLVE_TIMEOUT_MS * MS);
 }
 
-START_TEST(a_resolver_that_is_slow_delays_nobody)
+TEST(a_resolver_that_is_slow_delays_nobody)
 {
 	struct core_connect_request slow = { .cell = "slow" };
 	struct cell_error err = { 0 };
@@ -443,9 +440,8 @@ START_TEST(a_resolver_that_is_slow_delays_nobody)
 	}
 	local_calls_are_quick("slow");
 }
-END_TEST
 
-START_TEST(a_resolver_that_is_down_delays_nobody)
+TEST(a_resolver_that_is_down_delays_nobody)
 {
 	struct core_connect_request unknown = { .cell = "unknown" };
 	struct core_connection connection;
@@ -462,30 +458,4 @@ START_TEST(a_resolver_that_is_down_delays_nobody)
 			 CELL_UNAVAILABLE);
 	ck_assert_ptr_nonnull(strstr(err.text, "nucleus"));
 	local_calls_are_quick("down");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("restart");
-	TCase *tc = tcase_create("restart");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 60);
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, killed_cellcore_takes_all_with_it_and_is_back);
-	tcase_add_test(tc, killed_cellcore_with_sandboxes_too);
-	tcase_add_test(tc, upgrade_in_place_drops_no_call);
-	tcase_add_test(tc, retiring_under_load_loses_no_call);
-	tcase_add_test(tc, retiring_loses_no_stream);
-	tcase_add_test(tc, futures_survive_a_killed_server);
-	tcase_add_test(tc, a_resolver_that_is_slow_delays_nobody);
-	tcase_add_test(tc, a_resolver_that_is_down_delays_nobody);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

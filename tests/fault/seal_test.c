@@ -4,7 +4,6 @@
  */
 #include <cell/internal/table/seal.h>
 
-#include <check.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +12,8 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "test.h"
 
 /* --- a disk that fails --------------------------------------------------------------------------- */
 
@@ -164,19 +165,19 @@ static void rotate_under(enum trouble what)
 	ck_assert_uint_ge(at, 6);
 }
 
-START_TEST(a_rotation_that_fails_changes_nothing)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(a_rotation_that_fails_changes_nothing)
 {
 	rotate_under(FAILS);
 }
-END_TEST
 
-START_TEST(a_write_that_is_cut_goes_on)
+TEST(a_write_that_is_cut_goes_on)
 {
 	rotate_under(CUTS);
 }
-END_TEST
 
-START_TEST(a_first_key_that_fails_can_be_made_again)
+TEST(a_first_key_that_fails_can_be_made_again)
 {
 	bool failed = true;
 
@@ -198,9 +199,8 @@ START_TEST(a_first_key_that_fails_can_be_made_again)
 		seal_close(seal);
 	}
 }
-END_TEST
 
-START_TEST(killed_anywhere_the_keys_are_there)
+TEST(killed_anywhere_the_keys_are_there)
 {
 	int status = 9 << 8;
 
@@ -221,9 +221,8 @@ START_TEST(killed_anywhere_the_keys_are_there)
 		seal_close(seal);
 	}
 }
-END_TEST
 
-START_TEST(killed_before_the_first_key_there_is_none_or_it)
+TEST(killed_before_the_first_key_there_is_none_or_it)
 {
 	int status = 9 << 8;
 
@@ -244,26 +243,4 @@ START_TEST(killed_before_the_first_key_there_is_none_or_it)
 		ck_assert_uint_eq(seal_newest(seal), 1);
 		seal_close(seal);
 	}
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("seal");
-	TCase *tcase = tcase_create("seal");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_test(tcase, a_rotation_that_fails_changes_nothing);
-	tcase_add_test(tcase, a_write_that_is_cut_goes_on);
-	tcase_add_test(tcase, a_first_key_that_fails_can_be_made_again);
-	tcase_add_test(tcase, killed_anywhere_the_keys_are_there);
-	tcase_add_test(tcase, killed_before_the_first_key_there_is_none_or_it);
-	suite_add_tcase(suite, tcase);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

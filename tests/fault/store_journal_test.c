@@ -15,6 +15,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "test.h"
+
 static struct stored s;
 #define JOURNAL 65536
 #define BLOCK   4096
@@ -104,14 +106,15 @@ static void fills_up_at_the_turn(void)
 	(void)put_number("new", TURN);
 }
 
-START_TEST(what_a_file_has_is_settled_though_the_next_one_took_nothing)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(what_a_file_has_is_settled_though_the_next_one_took_nothing)
 {
 	dies(fills_up_at_the_turn);
 	stored_open(&s, 0);
 	ck_assert_int_eq(number("old"), TURN - 1);
 	ck_assert_int_ge(number("new"), TURN - 1);
 }
-END_TEST
 
 /* ---- Removing ---------------------------------------------------------------------------
  */
@@ -142,7 +145,7 @@ static void closes_and_dies_between_the_two(void)
 	stored_close(&s);
 }
 
-START_TEST(removing_one_file_brings_nothing_older_back)
+TEST(removing_one_file_brings_nothing_older_back, .times = 2)
 {
 	/* The newer file is the second, and the first again. */
 	rounds = TURN + 3 + (unsigned)_i * TURN;
@@ -150,7 +153,6 @@ START_TEST(removing_one_file_brings_nothing_older_back)
 	stored_open(&s, 0);
 	ck_assert_int_eq(number("key"), (int)rounds - 1);
 }
-END_TEST
 
 static void commits(void)
 {
@@ -165,7 +167,7 @@ static void recovers_and_dies(void)
 	stored_open(&s, 0);
 }
 
-START_TEST(carrying_out_half_removed_files_brings_nothing_older_back)
+TEST(carrying_out_half_removed_files_brings_nothing_older_back, .times = 2)
 {
 	rounds = TURN + 3 + (unsigned)_i * TURN;
 	dies(commits);
@@ -173,7 +175,6 @@ START_TEST(carrying_out_half_removed_files_brings_nothing_older_back)
 	stored_open(&s, 0);
 	ck_assert_int_eq(number("key"), (int)rounds - 1);
 }
-END_TEST
 
 /* ---- Values that look like records --------------------------------------------------------
  */
@@ -221,7 +222,7 @@ static void commits_two(void)
 	ck_ok(put_number("theirs", 666));
 }
 
-START_TEST(a_value_that_looks_like_a_record_is_none)
+TEST(a_value_that_looks_like_a_record_is_none)
 {
 	dies(commits_two);
 	record_read("journal.0", 1, forged);
@@ -234,13 +235,12 @@ START_TEST(a_value_that_looks_like_a_record_is_none)
 	ck_assert_int_eq(number("theirs"), -1);
 	ck_assert_int_eq(number("v"), -1);
 }
-END_TEST
 
 /* ---- Settling -----------------------------------------------------------------------------
  */
 
 /* Its error is told once; what it says later is not to be believed. */
-START_TEST(a_failed_sync_while_settling_ends_writing)
+TEST(a_failed_sync_while_settling_ends_writing)
 {
 	int fd = open("/dev/null", O_WRONLY | O_CLOEXEC);
 
@@ -261,12 +261,11 @@ START_TEST(a_failed_sync_while_settling_ends_writing)
 	ck_assert_int_eq(number("n"), 1);
 	ck_ok(put_number("n", 3));
 }
-END_TEST
 
 #define KEYS 1600 /* of them two or three to a page */
 
 /* Each change copies a page of the map, however small it is. */
-START_TEST(there_is_room_in_the_map_for_what_is_in_the_journal)
+TEST(there_is_room_in_the_map_for_what_is_in_the_journal)
 {
 	struct cell_store_txn txn;
 	char key[16];
@@ -284,7 +283,6 @@ START_TEST(there_is_room_in_the_map_for_what_is_in_the_journal)
 	(void)cell_store_commit(&txn, &s.err);
 	settle();
 }
-END_TEST
 
 /* ---- A full disk --------------------------------------------------------------------------
  */
@@ -303,7 +301,7 @@ static void reads_on_a_full_disk_and_dies(void)
 	ck_assert_int_eq(number("key"), (int)rounds - 1);
 }
 
-START_TEST(what_the_disk_has_no_room_for_is_read_until_it_has)
+TEST(what_the_disk_has_no_room_for_is_read_until_it_has)
 {
 	rounds = TURN + 3;
 	dies(commits);
@@ -319,7 +317,6 @@ START_TEST(what_the_disk_has_no_room_for_is_read_until_it_has)
 	stored_open(&s, 0);
 	ck_assert_int_eq(number("key"), 1000);
 }
-END_TEST
 
 /* ---- Memory -------------------------------------------------------------------------------
  */
@@ -328,7 +325,7 @@ END_TEST
 
 /* Readers that stay behind keep what they look at: as much as may be, then commits are slow.
  */
-START_TEST(readers_that_stay_behind_hold_a_limited_amount)
+TEST(readers_that_stay_behind_hold_a_limited_amount)
 {
 	static struct cell_store_txn readers[LAGGARDS];
 	struct cell_store_stat stat;
@@ -348,31 +345,4 @@ START_TEST(readers_that_stay_behind_hold_a_limited_amount)
 	ck_ok(cell_store_stat(s.store, &stat, &s.err));
 	ck_assert_uint_le(stat.memory_bytes, JOURNAL);
 	ck_assert_int_eq(number("n"), 1);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("store journal");
-	TCase *tc = tcase_create("store journal");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_set_timeout(tc, 60);
-	tcase_add_test(tc, what_a_file_has_is_settled_though_the_next_one_took_nothing);
-	tcase_add_loop_test(tc, removing_one_file_brings_nothing_older_back, 0, 2);
-	tcase_add_loop_test(tc, carrying_out_half_removed_files_brings_nothing_older_back, 0,
-			    2);
-	tcase_add_test(tc, a_value_that_looks_like_a_record_is_none);
-	tcase_add_test(tc, a_failed_sync_while_settling_ends_writing);
-	tcase_add_test(tc, there_is_room_in_the_map_for_what_is_in_the_journal);
-	tcase_add_test(tc, what_the_disk_has_no_room_for_is_read_until_it_has);
-	tcase_add_test(tc, readers_that_stay_behind_hold_a_limited_amount);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -14,6 +14,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "test.h"
+
 static struct stored s;
 /* So small that its files are written in turn often. */
 #define JOURNAL 65536
@@ -194,9 +196,11 @@ static void check_said(const struct said *said, const char *what, unsigned at)
 	stored_close(&s);
 }
 
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
 /* It dies before, or behind, each call that touches the disk, the making of the store
  * included. */
-START_TEST(dies_at_each_write_and_sync)
+TEST(dies_at_each_write_and_sync, .times = 4)
 {
 	bool is_over = false;
 	unsigned at;
@@ -224,10 +228,9 @@ START_TEST(dies_at_each_write_and_sync)
 	}
 	ck_assert_uint_gt(at, 20);
 }
-END_TEST
 
 /* Pages that were not synced are there or not, each as a coin has it. */
-START_TEST(power_is_lost_at_each_write_and_sync)
+TEST(power_is_lost_at_each_write_and_sync, .times = 3)
 {
 	bool is_over = false;
 	unsigned at;
@@ -249,9 +252,8 @@ START_TEST(power_is_lost_at_each_write_and_sync)
 	}
 	ck_assert_uint_gt(at, writer_has_journal ? 50 : 90);
 }
-END_TEST
 
-START_TEST(is_killed_at_any_moment)
+TEST(is_killed_at_any_moment, .times = 2)
 {
 	struct disk none = { 0 };
 	unsigned seed = 7 + (unsigned)_i;
@@ -275,10 +277,9 @@ START_TEST(is_killed_at_any_moment)
 	}
 	ck_assert_uint_gt(said.acknowledged, 100);
 }
-END_TEST
 
 /* As a cell without sandbox has its state directory. */
-START_TEST(a_path_by_a_descriptor_is_looked_through_as_well)
+TEST(a_path_by_a_descriptor_is_looked_through_as_well)
 {
 	struct disk none = { 0 };
 	struct said said = { 0 };
@@ -299,10 +300,9 @@ START_TEST(a_path_by_a_descriptor_is_looked_through_as_well)
 	memcpy(s.dir, dir, sizeof dir);
 	close(fd);
 }
-END_TEST
 
 /* It holds on to one commit while others are made, and the file grows. */
-START_TEST(verifying_goes_on_beside_a_writer)
+TEST(verifying_goes_on_beside_a_writer)
 {
 	struct disk none = { 0 };
 	struct said said = { 0 };
@@ -323,10 +323,9 @@ START_TEST(verifying_goes_on_beside_a_writer)
 	ck_assert_int_eq(kill(child, SIGKILL), 0);
 	(void)hear_out(child, pipe, &said);
 }
-END_TEST
 
 /* A reader that verifies dies; its place in LMDB's table is given back. */
-START_TEST(a_killed_verifier_holds_no_pages)
+TEST(a_killed_verifier_holds_no_pages)
 {
 	struct cell_store_stat stat;
 	struct disk none = { 0 };
@@ -355,28 +354,4 @@ START_TEST(a_killed_verifier_holds_no_pages)
 		ck_ok(stored_put(&s, "x", "z"));
 	ck_ok(cell_store_stat(s.store, &stat, &s.err));
 	ck_assert_uint_lt(stat.oldest_reader, 300);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("store kill");
-	TCase *tc = tcase_create("store kill");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_set_timeout(tc, 60);
-	tcase_add_loop_test(tc, dies_at_each_write_and_sync, 0, 4);
-	tcase_add_loop_test(tc, power_is_lost_at_each_write_and_sync, 0, 3);
-	tcase_add_loop_test(tc, is_killed_at_any_moment, 0, 2);
-	tcase_add_test(tc, a_path_by_a_descriptor_is_looked_through_as_well);
-	tcase_add_test(tc, verifying_goes_on_beside_a_writer);
-	tcase_add_test(tc, a_killed_verifier_holds_no_pages);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

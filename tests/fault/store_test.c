@@ -20,6 +20,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "test.h"
+
 static struct stored s;
 
 static void setup(void)
@@ -112,9 +114,11 @@ static const struct way ways[] = {
 	{ DISK_FAILS, EDQUOT, false },
 };
 
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
 /* Opening (and making) a store, six commits, closing: each call that touches the disk once.
  */
-START_TEST(each_write_and_sync_may_fail)
+TEST(each_write_and_sync_may_fail, .times = sizeof ways / sizeof ways[0])
 {
 	const struct way *way = &ways[_i];
 	unsigned fds = count_fds();
@@ -146,9 +150,8 @@ START_TEST(each_write_and_sync_may_fail)
 			break;
 	}
 }
-END_TEST
 
-START_TEST(after_a_failed_sync_nothing_more_is_written)
+TEST(after_a_failed_sync_nothing_more_is_written)
 {
 	stored_open(&s, 0);
 	ck_ok(put_number(1));
@@ -165,9 +168,8 @@ START_TEST(after_a_failed_sync_nothing_more_is_written)
 	ck_assert_uint_eq(number(), 1);
 	ck_ok(put_number(4));
 }
-END_TEST
 
-START_TEST(after_a_full_disk_it_goes_on)
+TEST(after_a_full_disk_it_goes_on)
 {
 	stored_open(&s, 0);
 	ck_ok(put_number(1));
@@ -178,7 +180,6 @@ START_TEST(after_a_full_disk_it_goes_on)
 	ck_ok(put_number(3));
 	ck_assert_uint_eq(number(), 3);
 }
-END_TEST
 
 /* Fill until it says no: the error, and that all before is there and all goes on after. */
 static void fill_up(void)
@@ -210,7 +211,7 @@ static void fill_up(void)
 	(void)cell_store_commit(&txn, &s.err);
 }
 
-START_TEST(the_file_may_not_grow)
+TEST(the_file_may_not_grow)
 {
 	struct rlimit limit = { 2 * 1024 * 1024, 2 * 1024 * 1024 };
 
@@ -219,7 +220,6 @@ START_TEST(the_file_may_not_grow)
 	ck_assert_int_eq(setrlimit(RLIMIT_FSIZE, &limit), 0);
 	fill_up();
 }
-END_TEST
 
 /* Mounts of this process alone, gone with it. */
 static bool has_mounts(void)
@@ -228,7 +228,7 @@ static bool has_mounts(void)
 	       mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0;
 }
 
-START_TEST(the_disk_is_full)
+TEST(the_disk_is_full)
 {
 	ck_assert_int_eq(mkdir(s.dir, 0700), 0);
 	if (!has_mounts() || mount("none", s.dir, "tmpfs", 0, "size=2m") < 0) {
@@ -243,9 +243,8 @@ START_TEST(the_disk_is_full)
 	stored_close(&s);
 	ck_assert_int_eq(umount(s.dir), 0);
 }
-END_TEST
 
-START_TEST(nothing_may_be_written)
+TEST(nothing_may_be_written)
 {
 	struct cell_store_options options = { .is_read_only = true };
 	int r;
@@ -277,7 +276,6 @@ START_TEST(nothing_may_be_written)
 	(void)umount2(s.dir, MNT_DETACH);
 	(void)chmod(s.dir, 0700);
 }
-END_TEST
 
 /* ---- Damage -------------------------------------------------------------------------------
  */
@@ -354,7 +352,7 @@ static unsigned read_all(void)
 	return errors;
 }
 
-START_TEST(the_last_page_was_torn_off)
+TEST(the_last_page_was_torn_off, .times = 4)
 {
 	make_one(_i % 2);
 	/* One page, or half of one; until something that is used is gone. */
@@ -364,9 +362,8 @@ START_TEST(the_last_page_was_torn_off)
 				 0);
 	ck_assert_msg(strstr(s.err.text, "cut short") != NULL, "%s", s.err.text);
 }
-END_TEST
 
-START_TEST(it_was_cut_off_anywhere)
+TEST(it_was_cut_off_anywhere)
 {
 	off_t size;
 	int fd;
@@ -386,14 +383,13 @@ START_TEST(it_was_cut_off_anywhere)
 	ck_assert_msg(strstr(s.err.text, "is gone") != NULL, "%s", s.err.text);
 	close(fd);
 }
-END_TEST
 
 static void overwrite(int fd, off_t at, const void *bytes, size_t n)
 {
 	ck_assert_int_eq(pwrite(fd, bytes, n, at), (ssize_t)n);
 }
 
-START_TEST(it_is_something_else)
+TEST(it_is_something_else)
 {
 	static const unsigned char version[4] = { 9 };
 	char garbage[4096];
@@ -410,10 +406,9 @@ START_TEST(it_is_something_else)
 	ck_assert_msg(strstr(s.err.text, "is not a store") != NULL, "%s", s.err.text);
 	close(fd);
 }
-END_TEST
 
 /* In every page in turn, bytes that were thrown: after a crash, and while it was closed. */
-START_TEST(bytes_were_changed_in_any_page)
+TEST(bytes_were_changed_in_any_page, .times = 4)
 {
 	unsigned seed = 1 + (unsigned)_i, found = 0, tried = 0;
 	char *whole, *now;
@@ -450,10 +445,9 @@ START_TEST(bytes_were_changed_in_any_page)
 	free(now);
 	close(fd);
 }
-END_TEST
 
 /* What has changed since it was opened: a value is looked at when it is read. */
-START_TEST(a_changed_value_is_an_error_and_not_another_value)
+TEST(a_changed_value_is_an_error_and_not_another_value)
 {
 	char byte[1];
 	off_t size;
@@ -478,10 +472,9 @@ START_TEST(a_changed_value_is_an_error_and_not_another_value)
 	ck_assert_int_eq(s.err.code, CELL_DATA_LOSS);
 	close(fd);
 }
-END_TEST
 
 /* A reader that comes upon a page that is none says so of all, until it is begun anew. */
-START_TEST(a_changed_page_is_damage_and_not_a_transaction_that_is_invalid)
+TEST(a_changed_page_is_damage_and_not_a_transaction_that_is_invalid)
 {
 	struct cell_store_bytes value;
 	struct cell_store_txn txn;
@@ -516,19 +509,17 @@ START_TEST(a_changed_page_is_damage_and_not_a_transaction_that_is_invalid)
 	free(whole);
 	free(zero);
 }
-END_TEST
 
 /* A restored file has no state beside it, and is looked through. */
-START_TEST(a_file_from_elsewhere_is_looked_at)
+TEST(a_file_from_elsewhere_is_looked_at)
 {
 	make_one(true);
 	ck_assert_int_eq(unlink(stored_path(&s, "state")), 0);
 	ck_assert_int_eq(unlink(stored_path(&s, "lock.mdb")), 0);
 	ck_assert_uint_eq(read_all(), 0);
 }
-END_TEST
 
-START_TEST(a_damaged_file_fails_to_verify)
+TEST(a_damaged_file_fails_to_verify)
 {
 	uint64_t entries = 0;
 	int fd;
@@ -542,37 +533,4 @@ START_TEST(a_damaged_file_fails_to_verify)
 	ck_assert_int_eq(cell_store_verify(s.dir, &entries, &s.err), CELL_DATA_LOSS);
 	check_error(s.err.code);
 	close(fd);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("store");
-	TCase *tc = tcase_create("store");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_set_timeout(tc, 60);
-	tcase_add_loop_test(tc, each_write_and_sync_may_fail, 0,
-			    sizeof ways / sizeof ways[0]);
-	tcase_add_test(tc, after_a_failed_sync_nothing_more_is_written);
-	tcase_add_test(tc, after_a_full_disk_it_goes_on);
-	tcase_add_test(tc, the_file_may_not_grow);
-	tcase_add_test(tc, the_disk_is_full);
-	tcase_add_test(tc, nothing_may_be_written);
-	tcase_add_loop_test(tc, the_last_page_was_torn_off, 0, 4);
-	tcase_add_test(tc, it_was_cut_off_anywhere);
-	tcase_add_test(tc, it_is_something_else);
-	tcase_add_loop_test(tc, bytes_were_changed_in_any_page, 0, 4);
-	tcase_add_test(tc, a_changed_value_is_an_error_and_not_another_value);
-	tcase_add_test(tc, a_changed_page_is_damage_and_not_a_transaction_that_is_invalid);
-	tcase_add_test(tc, a_file_from_elsewhere_is_looked_at);
-	tcase_add_test(tc, a_damaged_file_fails_to_verify);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

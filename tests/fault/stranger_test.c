@@ -8,7 +8,6 @@
 
 #include <cell/internal/clock.h>
 #include <cell/internal/frame.h>
-#include <check.h>
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
@@ -17,6 +16,8 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
+
+#include "test.h"
 
 #define MS 1000000ull
 
@@ -100,7 +101,9 @@ static void bytes_put(uint8_t *bytes, size_t len)
 	}
 }
 
-START_TEST(silence_is_ended_by_a_timeout)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(silence_is_ended_by_a_timeout)
 {
 	int fds[] = { stranger("core.sock", SOCK_SEQPACKET), stream_stranger(), stream_stranger() };
 	struct trial_blob blob;
@@ -112,9 +115,8 @@ START_TEST(silence_is_ended_by_a_timeout)
 	for (int i = 0; i < 3; i++)
 		ck_assert_uint_le(must_hang_up(fds[i]), 7000);
 }
-END_TEST
 
-START_TEST(garbage_on_every_socket)
+TEST(garbage_on_every_socket)
 {
 	uint8_t bytes[4096], hello[FRAME_HEADER_SIZE + FRAME_HELLO_SIZE];
 
@@ -134,9 +136,8 @@ START_TEST(garbage_on_every_socket)
 		ck_assert_uint_le(must_hang_up(fd), 2000);
 	}
 }
-END_TEST
 
-START_TEST(length_of_4_gib_on_every_socket)
+TEST(length_of_4_gib_on_every_socket)
 {
 	uint8_t bytes[2 * FRAME_HEADER_SIZE + FRAME_HELLO_SIZE];
 	int fd;
@@ -153,9 +154,8 @@ START_TEST(length_of_4_gib_on_every_socket)
 			      MSG_NOSIGNAL), FRAME_HEADER_SIZE);
 	ck_assert_uint_le(must_hang_up(fd), 2000);
 }
-END_TEST
 
-START_TEST(half_frames_and_the_end)
+TEST(half_frames_and_the_end)
 {
 	uint8_t bytes[2 * FRAME_HEADER_SIZE + FRAME_HELLO_SIZE];
 
@@ -176,10 +176,9 @@ START_TEST(half_frames_and_the_end)
 		ck_assert_uint_le(must_hang_up(fd), 2000);
 	}
 }
-END_TEST
 
 /* Thousands of requests, and not one answer read: nothing is held for ever. */
-START_TEST(stream_that_reads_nothing_is_choked)
+TEST(stream_that_reads_nothing_is_choked)
 {
 	enum { N = 2000 };
 	uint8_t hello[FRAME_HEADER_SIZE + FRAME_HELLO_SIZE], body[16];
@@ -217,10 +216,9 @@ START_TEST(stream_that_reads_nothing_is_choked)
 	ck_assert_uint_lt(scene_cpu_ns(pid) - cpu, 20 * MS);
 	close(fd);
 }
-END_TEST
 
 /* More strangers than one user may have connections; who is connected already notices nothing. */
-START_TEST(a_crowd_at_the_door_is_refused)
+TEST(a_crowd_at_the_door_is_refused)
 {
 	enum { N = 600 };
 	int fds[N];
@@ -252,28 +250,4 @@ START_TEST(a_crowd_at_the_door_is_refused)
 	printf("%u of %d strangers refused\n", refused, N);
 	for (int i = 0; i < N; i++)
 		close(fds[i]);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("stranger");
-	TCase *tc = tcase_create("sockets");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 60);
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, silence_is_ended_by_a_timeout);
-	tcase_add_test(tc, garbage_on_every_socket);
-	tcase_add_test(tc, length_of_4_gib_on_every_socket);
-	tcase_add_test(tc, half_frames_and_the_end);
-	tcase_add_test(tc, stream_that_reads_nothing_is_choked);
-	tcase_add_test(tc, a_crowd_at_the_door_is_refused);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

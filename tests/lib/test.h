@@ -10,7 +10,8 @@
  *
  * Each runs in a process of its own, in the order of the file, with Check's assertions.
  * CK_RUN_CASE=refuses_an_empty_name runs only that one. After the name may come, as
- * `TEST(name, .times = 3)`, what is in struct test.
+ * `TEST(name, .times = 3)`, what is in struct test. `TEST_DEFAULTS(.before = setup);` gives
+ * the tests below it a fixture or a time limit, unless they have their own.
  */
 #pragma once
 
@@ -19,12 +20,13 @@
 struct test {
 	TTest check;
 	int times;        /* so many processes, which _i counts from 0; 0 = one */
+	int from, to;     /* instead: _i counts from FROM, and stops before TO */
 	double timeout_s; /* 0 = CK_DEFAULT_TIMEOUT, which tests/run.sh sets */
 	void (*before)(void);
 	void (*after)(void); /* both in the test's process */
 };
 
-/* Have main(), which test.c brings, run TEST. */
+/* Have main(), which test.c brings, run TEST. One without a function sets the defaults. */
 void test_add(const struct test *test);
 
 #define TEST(claim, ...)                                                                     \
@@ -38,3 +40,17 @@ void test_add(const struct test *test);
 		test_add(&test);                                                             \
 	}                                                                                    \
 	static void claim(int _i CK_ATTRIBUTE_UNUSED)
+
+#define TEST_DEFAULTS(...)          TEST_DEFAULTS_AT(__LINE__, __VA_ARGS__)
+#define TEST_DEFAULTS_AT(line, ...) TEST_DEFAULTS_NAMED(line, __VA_ARGS__)
+#define TEST_DEFAULTS_NAMED(at, ...)                                                         \
+	__attribute__((constructor)) static void test_defaults_##at(void)                    \
+	{                                                                                    \
+		static const struct test test = { .check.line = (at), __VA_ARGS__ };         \
+                                                                                             \
+		test_add(&test);                                                             \
+	}                                                                                    \
+	struct test
+
+/* A block that runs once, before the process of any test. */
+#define TEST_PREPARE __attribute__((constructor)) static void test_prepare(void)

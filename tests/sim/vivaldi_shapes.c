@@ -7,9 +7,10 @@
 #include "vivaldi/place.h"
 
 #include <cell/cell.h>
-#include <check.h>
 #include <math.h>
 #include <stdlib.h>
+
+#include "test.h"
 
 #define NODES  25
 #define CYCLES 1000
@@ -136,7 +137,9 @@ static void check_seeds(double values[static SEEDS], double limit)
 	ck_assert_double_le(values[SEEDS * 95 / 100 - 1], 1.6 * limit);
 }
 
-START_TEST(keeps_the_limits_for_a_shape)
+TEST_DEFAULTS(.timeout_s = 30);
+
+TEST(keeps_the_limits_for_a_shape, .times = sizeof shapes / sizeof *shapes)
 {
 	const struct shape *shape = &shapes[_i];
 	double means[SEEDS], maxima[SEEDS];
@@ -152,9 +155,8 @@ START_TEST(keeps_the_limits_for_a_shape)
 	check_seeds(means, shape->mean_max);
 	check_seeds(maxima, shape->max_max);
 }
-END_TEST
 
-START_TEST(finds_the_node_that_all_are_equally_far_from_above_them)
+TEST(finds_the_node_that_all_are_equally_far_from_above_them)
 {
 	struct network *it = network_begin(circle(0), 2, 1);
 
@@ -164,7 +166,6 @@ START_TEST(finds_the_node_that_all_are_equally_far_from_above_them)
 		ck_assert_double_le(it->places[i].coord.height, 3);
 	latency_free(it->truth);
 }
-END_TEST
 
 /* ---- gravity
  * -------------------------------------------------------------------------------- */
@@ -186,7 +187,7 @@ static double middle_ms(const struct network *it)
 	return sqrt(squares);
 }
 
-START_TEST(falls_back_to_the_origin)
+TEST(falls_back_to_the_origin)
 {
 	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
 		struct network *it = network_begin(latency_grid(2, 500), 2, seed);
@@ -202,24 +203,4 @@ START_TEST(falls_back_to_the_origin)
 		ck_assert_double_le(middle_ms(it), 0.8 * before);
 		latency_free(it->truth);
 	}
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("vivaldi shapes");
-	TCase *tc = tcase_create("shapes");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_set_timeout(tc, 30);
-	tcase_add_loop_test(tc, keeps_the_limits_for_a_shape, 0,
-			    sizeof shapes / sizeof *shapes);
-	tcase_add_test(tc, finds_the_node_that_all_are_equally_far_from_above_them);
-	tcase_add_test(tc, falls_back_to_the_origin);
-	suite_add_tcase(suite, tc);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

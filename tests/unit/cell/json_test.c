@@ -6,6 +6,8 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "test.h"
+
 static struct schema *schema;
 static const struct schema_message *item;
 static struct cell_arena arena;
@@ -86,7 +88,9 @@ static void breaks(const char *bytes, size_t len, const char *why)
 }
 #define BREAKS(bytes, why) breaks(bytes, sizeof bytes - 1, why)
 
-START_TEST(encodes_each_kind_of_field)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(encodes_each_kind_of_field)
 {
 	ENCODES("{}", "");
 	ENCODES("{\"name\":\"ab\"}", "\x0a\x02"
@@ -139,9 +143,8 @@ START_TEST(encodes_each_kind_of_field)
 	ENCODES("{\"bigNote\":\"5\"}", "\xfa\x01\x02\x08\x05");
 	ENCODES("{\"inner\":{\"inner\":{\"count\":1}}}", "\xa2\x06\x05\xa2\x06\x02\x20\x01");
 }
-END_TEST
 
-START_TEST(null_is_absence)
+TEST(null_is_absence)
 {
 	ENCODES("{\"name\":null,\"part\":null,\"parts\":null,\"by_name\":null,\"left\":null}",
 		"");
@@ -150,7 +153,6 @@ START_TEST(null_is_absence)
 	REFUSES("{\"by_name\":{\"a\":null}}",
 		"request.by_name[\"a\"]: null cannot be in a map");
 }
-END_TEST
 
 /* Both ways, inside of the field `known`, whose bytes have one byte of length. */
 static void known_is(const char *text, const char *bytes, size_t len)
@@ -167,7 +169,7 @@ static void known_is(const char *text, const char *bytes, size_t len)
 }
 #define KNOWN(text, bytes) known_is(text, bytes, sizeof bytes - 1)
 
-START_TEST(spells_what_protobuf_brings_as_protobuf_does)
+TEST(spells_what_protobuf_brings_as_protobuf_does)
 {
 	KNOWN("{\"table\":{}}", "\x12\x00");
 	KNOWN("{\"table\":{\"a\":1.5}}", "\x12\x10\x0a\x0e\x0a\x01"
@@ -191,9 +193,8 @@ START_TEST(spells_what_protobuf_brings_as_protobuf_does)
 	KNOWN("{\"any\":{\"@type\":\"x/y.Z\",\"value\":\"AQ==\"}}",
 	      "\x0a\x0a\x0a\x05x/y.Z\x12\x01\x01");
 }
-END_TEST
 
-START_TEST(says_what_is_wrong_with_them)
+TEST(says_what_is_wrong_with_them)
 {
 	REFUSES("{\"known\":{\"mask\":\"a,b_c\"}}",
 		"request.known.mask: 'b_c' is not a field of a mask, such as \"user.displayName\"");
@@ -213,9 +214,8 @@ START_TEST(says_what_is_wrong_with_them)
 	       "a_1",
 	       "reply: google.protobuf.FieldMask.paths: JSON has no such path");
 }
-END_TEST
 
-START_TEST(whole_numbers_may_have_an_exponent)
+TEST(whole_numbers_may_have_an_exponent)
 {
 	ENCODES("{\"count\":\"1e3\"}", "\x20\xe8\x07");
 	ENCODES("{\"count\":\"1.50e1\"}", "\x20\x0f");
@@ -232,9 +232,8 @@ START_TEST(whole_numbers_may_have_an_exponent)
 	RANGE("{\"count\":\"1e99999999999\"}",
 	      "request.count: out of range: uint32 goes from 0 to 4294967295");
 }
-END_TEST
 
-START_TEST(names_the_path_of_what_is_wrong)
+TEST(names_the_path_of_what_is_wrong)
 {
 	REFUSES("{\"nmae\":\"x\"}", "request.nmae: no such field (did you mean \"name\"?)");
 	REFUSES("{\"parts\":[{},{},{},{\"lable\":\"x\"}]}",
@@ -270,9 +269,8 @@ START_TEST(names_the_path_of_what_is_wrong)
 	REFUSES("[]", "request: expected an object, got a list");
 	REFUSES("\"x\"", "request: expected an object, got a string");
 }
-END_TEST
 
-START_TEST(refuses_what_is_out_of_range)
+TEST(refuses_what_is_out_of_range)
 {
 	RANGE("{\"count\":-1}",
 	      "request.count: out of range: uint32 goes from 0 to 4294967295");
@@ -298,18 +296,16 @@ START_TEST(refuses_what_is_out_of_range)
 	ENCODES("{\"large\":-9223372036854775808}",
 		"\x18\x80\x80\x80\x80\x80\x80\x80\x80\x80\x01");
 }
-END_TEST
 
-START_TEST(says_where_the_text_is_no_json)
+TEST(says_where_the_text_is_no_json)
 {
 	REFUSES("{\"name\": }", "request:1:10: unexpected token near '}'");
 	REFUSES("{\"name\": \"a\",\n \"name\": \"b\"}",
 		"request:2:7: duplicate object key near '\"name\"'");
 	REFUSES("", "request:1:0: unexpected token near end of file");
 }
-END_TEST
 
-START_TEST(decodes_each_kind_of_field)
+TEST(decodes_each_kind_of_field)
 {
 	DECODES("", "{}");
 	DECODES("\x0a\x02"
@@ -351,9 +347,8 @@ START_TEST(decodes_each_kind_of_field)
 	/* What is not in the schema, or has another wire type, is skipped. */
 	DECODES("\xc0\x3e\x01\x22\x01z\x0d\x01\x02\x03\x04\x20\x05", "{\"count\":5}");
 }
-END_TEST
 
-START_TEST(emits_defaults_when_asked)
+TEST(emits_defaults_when_asked)
 {
 	json_t *got = NULL;
 
@@ -371,9 +366,8 @@ START_TEST(emits_defaults_when_asked)
 	ck_assert_ptr_null(json_object_get(got, "left"));
 	json_decref(got);
 }
-END_TEST
 
-START_TEST(refuses_bytes_that_are_no_message)
+TEST(refuses_bytes_that_are_no_message)
 {
 	BREAKS("\x0a", "reply: cell.fixture.v1.Item.name: it is cut short");
 	BREAKS("\x0a\x05"
@@ -393,9 +387,8 @@ START_TEST(refuses_bytes_that_are_no_message)
 	BREAKS("\xe2\x01\x0b\x10\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01",
 	       "reply: google.protobuf.Timestamp: out of range");
 }
-END_TEST
 
-START_TEST(bounds_nesting_both_ways)
+TEST(bounds_nesting_both_ways)
 {
 	enum { LEVELS = 3000 };
 	static char text[LEVELS * 11];
@@ -427,9 +420,8 @@ START_TEST(bounds_nesting_both_ways)
 	ck_assert_int_eq(json_from_bytes(item, bytes + at, len, 0, "reply", &got, &err),
 			 -EPROTO);
 }
-END_TEST
 
-START_TEST(bounds_what_small_bytes_become)
+TEST(bounds_what_small_bytes_become)
 {
 	size_t len = JSON_VALUES_MAX / 10;
 	uint8_t *bytes = malloc(2 * len);
@@ -445,9 +437,8 @@ START_TEST(bounds_what_small_bytes_become)
 	ck_assert_int_lt(json_from_bytes(item, bytes, 2 * len, 0, "reply", &got, &err), 0);
 	free(bytes);
 }
-END_TEST
 
-START_TEST(examples_encode)
+TEST(examples_encode)
 {
 	json_t *example = json_example(item);
 	const uint8_t *bytes;
@@ -460,7 +451,6 @@ START_TEST(examples_encode)
 		      "%s", err.text);
 	json_decref(example);
 }
-END_TEST
 
 static void hex_read(char *hex, size_t *ret_len)
 {
@@ -503,7 +493,7 @@ static void oracle_line(char *line)
 	json_decref(again);
 }
 
-START_TEST(agrees_with_another_implementation)
+TEST(agrees_with_another_implementation)
 {
 	const char *top = getenv("CELL_TOP") ? getenv("CELL_TOP") : ".";
 	char path[] = "/tmp/json_test.XXXXXX", command[1024];
@@ -532,37 +522,4 @@ START_TEST(agrees_with_another_implementation)
 	unlink(path);
 	ck_assert_int_eq(pclose(pipe), 0);
 	ck_assert_uint_eq(n, 400);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("cell/json");
-	TCase *tc = tcase_create("json");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, encodes_each_kind_of_field);
-	tcase_add_test(tc, null_is_absence);
-	tcase_add_test(tc, spells_what_protobuf_brings_as_protobuf_does);
-	tcase_add_test(tc, says_what_is_wrong_with_them);
-	tcase_add_test(tc, whole_numbers_may_have_an_exponent);
-	tcase_add_test(tc, names_the_path_of_what_is_wrong);
-	tcase_add_test(tc, refuses_what_is_out_of_range);
-	tcase_add_test(tc, says_where_the_text_is_no_json);
-	tcase_add_test(tc, decodes_each_kind_of_field);
-	tcase_add_test(tc, emits_defaults_when_asked);
-	tcase_add_test(tc, refuses_bytes_that_are_no_message);
-	tcase_add_test(tc, bounds_nesting_both_ways);
-	tcase_add_test(tc, bounds_what_small_bytes_become);
-	tcase_add_test(tc, examples_encode);
-	tcase_add_test(tc, agrees_with_another_implementation);
-	tcase_set_timeout(tc, 60);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

@@ -1,8 +1,9 @@
 #include <cell/internal/opts.h>
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 struct options {
 	bool follow;
@@ -101,7 +102,7 @@ static void refuses(const struct opts_command *which, const char *line, const ch
 	ck_assert_str_eq(err.text, why);
 }
 
-START_TEST(takes_options_anywhere)
+TEST(takes_options_anywhere)
 {
 	ck_assert_int_eq(parse(&command,
 			       "try -f greeter -n5 --level=warn greet --since 2m -ll"),
@@ -118,9 +119,8 @@ START_TEST(takes_options_anywhere)
 	ck_assert_uint_eq(got.size, 64 << 20);
 	ck_assert_uint_eq(got.lines, 10);
 }
-END_TEST
 
-START_TEST(takes_what_is_common_to_all)
+TEST(takes_what_is_common_to_all)
 {
 	ck_assert_int_eq(parse(&command, "try --json greeter -qv --rundir /x --color never"),
 			 0);
@@ -136,9 +136,8 @@ START_TEST(takes_what_is_common_to_all)
 	ck_assert(opts.common.help);
 	refuses(&tree, "dht get --json", "unknown option '--json'");
 }
-END_TEST
 
-START_TEST(ends_options_at_two_dashes)
+TEST(ends_options_at_two_dashes)
 {
 	ck_assert_int_eq(parse(&command, "try -- -f --level"), 0);
 	ck_assert(!got.follow);
@@ -147,9 +146,8 @@ START_TEST(ends_options_at_two_dashes)
 	ck_assert_int_eq(parse(&command, "try greeter -"), 0);
 	ck_assert_str_eq(opts.args[1], "-");
 }
-END_TEST
 
-START_TEST(says_which_word_is_wrong)
+TEST(says_which_word_is_wrong)
 {
 	refuses(&command, "try", "CELL is missing");
 	refuses(&command, "try a b c", "one argument too many: 'c'");
@@ -176,9 +174,8 @@ START_TEST(says_which_word_is_wrong)
 	refuses(&turn, "turn left walk up", "STEP: 'up' is not one of walk|run");
 	refuses(&turn, "turn", "WAY is missing");
 }
-END_TEST
 
-START_TEST(chooses_commands_of_a_command)
+TEST(chooses_commands_of_a_command)
 {
 	ck_assert_int_eq(parse(&tree, "dht -v put -n 3 k v w"), 0);
 	ck_assert_ptr_eq(opts.command, &put);
@@ -195,9 +192,8 @@ START_TEST(chooses_commands_of_a_command)
 	ck_assert_int_eq(parse(&tree, "dht put --help"), 0);
 	ck_assert_ptr_eq(opts.command, &put);
 }
-END_TEST
 
-START_TEST(may_do_without_a_command)
+TEST(may_do_without_a_command)
 {
 	struct opts_command alone = tree;
 
@@ -209,7 +205,6 @@ START_TEST(may_do_without_a_command)
 	ck_assert_ptr_eq(opts.command, &put);
 	refuses(&alone, "dht ptu", "unknown command 'ptu' (did you mean 'put'?)");
 }
-END_TEST
 
 static char *help_of(const struct opts_command *parent, const struct opts_command *which)
 {
@@ -222,7 +217,7 @@ static char *help_of(const struct opts_command *parent, const struct opts_comman
 	return text;
 }
 
-START_TEST(help_has_examples_first_and_eighty_columns)
+TEST(help_has_examples_first_and_eighty_columns)
 {
 	char *text = help_of(NULL, &command), *save = NULL;
 
@@ -241,7 +236,6 @@ START_TEST(help_has_examples_first_and_eighty_columns)
 	ck_assert_ptr_nonnull(strstr(text, "  put "));
 	free(text);
 }
-END_TEST
 
 static void offer(void *userdata, enum opts_words words, char **args, size_t n_args,
 		  FILE *file)
@@ -268,7 +262,7 @@ static void completes(const struct opts_command *which, const char *line, const 
 	free(text);
 }
 
-START_TEST(completes_by_the_same_table)
+TEST(completes_by_the_same_table)
 {
 	char cell[32], method[32];
 
@@ -287,28 +281,4 @@ START_TEST(completes_by_the_same_table)
 	completes(&tree, "", "put\tput it\n");
 	completes(&tree, "put -", "--lines\t");
 	completes(&tree, "frob ", "");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("cell/opts");
-	TCase *tc = tcase_create("opts");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_test(tc, takes_options_anywhere);
-	tcase_add_test(tc, takes_what_is_common_to_all);
-	tcase_add_test(tc, ends_options_at_two_dashes);
-	tcase_add_test(tc, says_which_word_is_wrong);
-	tcase_add_test(tc, chooses_commands_of_a_command);
-	tcase_add_test(tc, may_do_without_a_command);
-	tcase_add_test(tc, help_has_examples_first_and_eighty_columns);
-	tcase_add_test(tc, completes_by_the_same_table);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

@@ -1,9 +1,10 @@
 #include "cell/node/sample.h"
 
-#include <check.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 #define SECOND UINT64_C(1000000000)
 
@@ -33,7 +34,9 @@ static unsigned bucket(uint64_t ns)
 	return exponent * 4 + (unsigned)(ns >> (exponent - 2) & 3);
 }
 
-START_TEST(quantiles_are_upper_edges)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(quantiles_are_upper_edges)
 {
 	uint64_t counts[SAMPLE_BUCKETS] = { 0 };
 	const uint64_t durations[] = {
@@ -58,7 +61,6 @@ START_TEST(quantiles_are_upper_edges)
 	ck_assert_uint_lt(sample_quantile(counts, SAMPLE_BUCKETS, 0.5), 2000);
 	ck_assert_uint_gt(sample_quantile(counts, SAMPLE_BUCKETS, 0.99), 900000);
 }
-END_TEST
 
 /* One instance that has answered CALLS calls, each in 1000 ns, and used CPU_US. */
 static void look(uint64_t at_ns, uint64_t calls, uint64_t errors, uint64_t cpu_us)
@@ -87,7 +89,7 @@ static void look(uint64_t at_ns, uint64_t calls, uint64_t errors, uint64_t cpu_u
 	sampler_take(&sampler, at_ns, &instance, reports, 1, &sample);
 }
 
-START_TEST(rates_are_between_two_looks)
+TEST(rates_are_between_two_looks)
 {
 	look(SECOND, 100, 0, 500000);
 	/* The first time: since it started, 10 seconds ago. */
@@ -111,9 +113,8 @@ START_TEST(rates_are_between_two_looks)
 	ck_assert_uint_eq(sample.rows[0].p50_ns, 0);
 	ck_assert_uint_gt(sample.rows[0].methods[0].p50_ns, 1000);
 }
-END_TEST
 
-START_TEST(a_counter_that_fell_began_anew)
+TEST(a_counter_that_fell_began_anew)
 {
 	look(SECOND, 1000, 10, 900000);
 	look(2 * SECOND, 30, 1, 100000);
@@ -121,9 +122,8 @@ START_TEST(a_counter_that_fell_began_anew)
 	ck_assert_double_eq_tol(sample.rows[0].errors_per_s, 1, 0.001);
 	ck_assert_double_eq_tol(sample.rows[0].cpu_percent, 10, 0.001);
 }
-END_TEST
 
-START_TEST(calls_made_are_apart_by_transport_and_node)
+TEST(calls_made_are_apart_by_transport_and_node)
 {
 	struct core_instance_info instance = { .instance = 7, .cell = "greeter" };
 	uint64_t quick[SAMPLE_BUCKETS] = { 0 }, slow[SAMPLE_BUCKETS] = { 0 };
@@ -162,9 +162,8 @@ START_TEST(calls_made_are_apart_by_transport_and_node)
 	/* They are not what it serves. */
 	ck_assert_double_eq_tol(sample.rows[0].calls_per_s, 0, 0.001);
 }
-END_TEST
 
-START_TEST(an_instance_that_does_not_answer_has_no_rates)
+TEST(an_instance_that_does_not_answer_has_no_rates)
 {
 	struct core_instance_info instance = { .instance = 1, .cell = "mute" };
 	const struct ops_stats_report *reports[] = { NULL };
@@ -174,9 +173,8 @@ START_TEST(an_instance_that_does_not_answer_has_no_rates)
 	ck_assert(isfinite(sample.rows[0].cpu_percent));
 	ck_assert_double_eq_tol(sample.calls_per_s, 0, 0.001);
 }
-END_TEST
 
-START_TEST(sorts_by_what_is_asked_for)
+TEST(sorts_by_what_is_asked_for)
 {
 	struct core_instance_info instances[3] = {
 		{ .instance = 3, .cell = "b", .memory_bytes = 10 },
@@ -197,27 +195,4 @@ START_TEST(sorts_by_what_is_asked_for)
 	ck_assert_uint_eq(sample.rows[0].instance, 2);
 	for (enum sample_order order = 0; order < SAMPLE_ORDERS; order++)
 		ck_assert_str_ne(sample_order_name(order), "?");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("cell/sample");
-	TCase *tc = tcase_create("sample");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, quantiles_are_upper_edges);
-	tcase_add_test(tc, rates_are_between_two_looks);
-	tcase_add_test(tc, a_counter_that_fell_began_anew);
-	tcase_add_test(tc, calls_made_are_apart_by_transport_and_node);
-	tcase_add_test(tc, an_instance_that_does_not_answer_has_no_rates);
-	tcase_add_test(tc, sorts_by_what_is_asked_for);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

@@ -4,6 +4,8 @@
 
 #include <errno.h>
 
+#include "test.h"
+
 static struct schema *schema;
 static struct cell_error err;
 
@@ -19,7 +21,9 @@ static void teardown(void)
 	schema = NULL;
 }
 
-START_TEST(knows_messages_fields_and_comments)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(knows_messages_fields_and_comments)
 {
 	const struct schema_message *item = fixture_message(schema, "Item");
 	const struct schema_field *field;
@@ -50,9 +54,8 @@ START_TEST(knows_messages_fields_and_comments)
 	ck_assert_int_eq(schema_field(item, 28)->message->special, SCHEMA_TIMESTAMP);
 	ck_assert_int_eq(schema_field(item, 31)->message->special, SCHEMA_WRAPPER);
 }
-END_TEST
 
-START_TEST(knows_services_and_enums)
+TEST(knows_services_and_enums)
 {
 	const struct schema_method *method = NULL;
 	struct schema_type_ref type;
@@ -75,9 +78,8 @@ START_TEST(knows_services_and_enums)
 	ck_assert_ptr_nonnull(schema_method(schema, "cell.fixture.v1.Other/HTTPGet"));
 	ck_assert_ptr_null(schema_method(schema, "cell.fixture.v1.Other/httpget"));
 }
-END_TEST
 
-START_TEST(finds_methods_however_they_are_spelled)
+TEST(finds_methods_however_they_are_spelled)
 {
 	static const char *const spellings[] = {
 		"ListItems",
@@ -99,9 +101,8 @@ START_TEST(finds_methods_however_they_are_spelled)
 		ck_assert_str_eq(method->name, "ListItems");
 	}
 }
-END_TEST
 
-START_TEST(suggests_what_was_meant)
+TEST(suggests_what_was_meant)
 {
 	const struct schema_method *method;
 	struct schema_type_ref type;
@@ -130,9 +131,8 @@ START_TEST(suggests_what_was_meant)
 			 CELL_NOT_FOUND);
 	ck_assert_str_eq(err.text, "no method, message or enum 'did you mean'");
 }
-END_TEST
 
-START_TEST(says_when_a_method_could_be_two)
+TEST(says_when_a_method_could_be_two)
 {
 	const struct schema_method *method = NULL;
 
@@ -142,9 +142,8 @@ START_TEST(says_when_a_method_could_be_two)
 				   "cell.fixture.v1.Store/PutItem");
 	ck_assert_int_eq(schema_find_method(schema, "other.put_item", &method, &err), 0);
 }
-END_TEST
 
-START_TEST(leaves_out_services_that_are_not_served)
+TEST(leaves_out_services_that_are_not_served)
 {
 	static const char *const served[] = { "cell.fixture.v1.Other" };
 	const struct schema_method *method = NULL;
@@ -160,10 +159,9 @@ START_TEST(leaves_out_services_that_are_not_served)
 	schema_release(other);
 	free(bytes);
 }
-END_TEST
 
 /* Sets of several services are joined end to end. */
-START_TEST(takes_a_file_that_occurs_twice_once)
+TEST(takes_a_file_that_occurs_twice_once)
 {
 	struct schema *other = NULL;
 	size_t len, n_files = schema->n_files;
@@ -179,9 +177,8 @@ START_TEST(takes_a_file_that_occurs_twice_once)
 	free(twice);
 	free(bytes);
 }
-END_TEST
 
-START_TEST(refuses_bytes_that_are_no_schema)
+TEST(refuses_bytes_that_are_no_schema)
 {
 	size_t len;
 	uint8_t *bytes = fixture_bytes(&len);
@@ -206,10 +203,9 @@ START_TEST(refuses_bytes_that_are_no_schema)
 	ck_assert_int_eq(schema_parse(&schema, (const uint8_t *)"\xff", 1, NULL, 0, &err),
 			 -EPROTO);
 }
-END_TEST
 
 /* A message in a message in a message …: each level a length of up to 4 bytes. */
-START_TEST(survives_messages_nested_without_end)
+TEST(survives_messages_nested_without_end)
 {
 	size_t levels = 200000, size = levels * 6 + 16, at = size, len = 0;
 	uint8_t *bytes = malloc(size);
@@ -233,9 +229,8 @@ START_TEST(survives_messages_nested_without_end)
 	ck_assert_int_eq(schema_parse(&deep, bytes + at, len, NULL, 0, &err), -EPROTO);
 	free(bytes);
 }
-END_TEST
 
-START_TEST(spells_names_as_commands_do)
+TEST(spells_names_as_commands_do)
 {
 	static const char *const pairs[][2] = {
 		{ "GreetMany", "greet_many" },
@@ -252,32 +247,4 @@ START_TEST(spells_names_as_commands_do)
 		ck_assert_str_eq(schema_snake(out, sizeof out, pairs[i][0]), pairs[i][1]);
 	ck_assert_uint_lt(strlen(schema_snake(tiny, sizeof tiny, "GreetManyPeople")),
 			  sizeof tiny);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("cell/schema");
-	TCase *tc = tcase_create("schema");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, knows_messages_fields_and_comments);
-	tcase_add_test(tc, knows_services_and_enums);
-	tcase_add_test(tc, finds_methods_however_they_are_spelled);
-	tcase_add_test(tc, suggests_what_was_meant);
-	tcase_add_test(tc, says_when_a_method_could_be_two);
-	tcase_add_test(tc, leaves_out_services_that_are_not_served);
-	tcase_add_test(tc, takes_a_file_that_occurs_twice_once);
-	tcase_add_test(tc, refuses_bytes_that_are_no_schema);
-	tcase_add_test(tc, survives_messages_nested_without_end);
-	tcase_add_test(tc, spells_names_as_commands_do);
-	tcase_set_timeout(tc, 60);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

@@ -4,6 +4,8 @@
 
 #include <cell/internal/frame.h>
 
+#include "test.h"
+
 static struct schema *schema;
 static const struct schema_message *item;
 
@@ -61,7 +63,9 @@ static struct ops_tap_frame request(const uint8_t *bytes, size_t len)
 	};
 }
 
-START_TEST(flags_say_where_the_message_begins)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(flags_say_where_the_message_begins)
 {
 	struct ops_tap_frame frame = request(body, sizeof body);
 	uint8_t bytes[64];
@@ -81,9 +85,8 @@ START_TEST(flags_say_where_the_message_begins)
 	frame.has_flags = true;
 	expect(&frame, item, "\"(47 bytes)\"");
 }
-END_TEST
 
-START_TEST(without_flags_it_is_guessed)
+TEST(without_flags_it_is_guessed)
 {
 	struct ops_tap_frame frame = request(body, sizeof body);
 	uint8_t bytes[64];
@@ -92,9 +95,8 @@ START_TEST(without_flags_it_is_guessed)
 	frame = request(bytes, with_trace(bytes));
 	expect(&frame, item, body_json);
 }
-END_TEST
 
-START_TEST(what_cannot_be_shown_tells_its_length)
+TEST(what_cannot_be_shown_tells_its_length)
 {
 	struct ops_tap_frame frame = request(body, sizeof body);
 
@@ -109,24 +111,4 @@ START_TEST(what_cannot_be_shown_tells_its_length)
 	frame.has_flags = true;
 	frame.flags = FRAME_FLAG_METADATA;
 	expect(&frame, item, "\"(1 bytes)\"");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("tapped");
-	TCase *tc = tcase_create("tapped");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, flags_say_where_the_message_begins);
-	tcase_add_test(tc, without_flags_it_is_guessed);
-	tcase_add_test(tc, what_cannot_be_shown_tells_its_length);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

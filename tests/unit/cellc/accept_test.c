@@ -6,6 +6,8 @@
 
 #include <stdlib.h>
 
+#include "test.h"
+
 static struct cell_error err;
 
 static void setup(void)
@@ -58,7 +60,9 @@ static int try_text(const char *text)
 		ck_assert_has(err.text, why);                         \
 	} while (0)
 
-START_TEST(ordinary_text_is_accepted)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(ordinary_text_is_accepted)
 {
 	ACCEPTS("");
 	ACCEPTS("static inline int account_get(void)\n{\n\treturn \"#include <x>\"[0];\n}\n");
@@ -67,9 +71,8 @@ START_TEST(ordinary_text_is_accepted)
 	ACCEPTS("static int cell_x __attribute__((section(\"cell_methods\"), used));\n");
 	ACCEPTS("static const char cell_path[] = \"/users/:id\";\n");
 }
-END_TEST
 
-START_TEST(other_files_and_places_are_refused)
+TEST(other_files_and_places_are_refused)
 {
 	REFUSES("#include <stdio.h>\n", "line 1 of its text has an #include");
 	REFUSES("\n  #  include_next <stdio.h>\n", "line 2 of its text has a directive");
@@ -83,9 +86,8 @@ START_TEST(other_files_and_places_are_refused)
 	REFUSES("?\?=include <stdio.h>\n", "line");
 	REFUSES("static const char *cell_x = \"/home/ann/bank/x\";\n", "absolute path");
 }
-END_TEST
 
-START_TEST(what_nobody_expects_is_refused)
+TEST(what_nobody_expects_is_refused)
 {
 	REFUSES("asm(\"nop\");\n", "asm");
 	REFUSES("static void cell_x(void) { __asm__ volatile(\"nop\"); }\n", "asm");
@@ -98,17 +100,15 @@ START_TEST(what_nobody_expects_is_refused)
 	REFUSES("#define malloc evil\n", "declares 'malloc'");
 	REFUSES("struct account_get { int x; };\n", "declares 'account_get'");
 }
-END_TEST
 
-START_TEST(announced_asm_is_accepted)
+TEST(announced_asm_is_accepted)
 {
 	const struct macro_piece piece = { .text = "#pragma weak cell_x\nasm(\"nop\");\n" };
 
 	ck_assert_int_eq(try_piece(piece, &account, MAY(DECLARATIONS) | MAY(ASM)), 0);
 }
-END_TEST
 
-START_TEST(text_must_be_whole)
+TEST(text_must_be_whole)
 {
 	REFUSES("static int cell_f(void) {\n", "");
 	REFUSES("}\n", "");
@@ -116,9 +116,8 @@ START_TEST(text_must_be_whole)
 	REFUSES("static const char *cell_s = \"x;\n", "");
 	REFUSES("int cell_a[(3];)\n", "");
 }
-END_TEST
 
-START_TEST(anchors_need_leave)
+TEST(anchors_need_leave)
 {
 	struct macro_piece field = { .anchor = MACRO_ANCHOR_STRUCT_END, .text = "int version;\n" };
 	struct macro_piece body = { .anchor = MACRO_ANCHOR_BODY, .text = "{ return 1; }\n" };
@@ -153,9 +152,8 @@ START_TEST(anchors_need_leave)
 			 0);
 	ck_assert_int_lt(try_piece((struct macro_piece){ .kind = 99, .text = "" }, &account, ~0u), 0);
 }
-END_TEST
 
-START_TEST(text_has_a_limit)
+TEST(text_has_a_limit)
 {
 	char *text = malloc(MACRO_TEXT_MAX_BYTES + 2);
 
@@ -169,9 +167,8 @@ START_TEST(text_has_a_limit)
 	ck_assert_has(err.text, "longer than 1048576 bytes");
 	free(text);
 }
-END_TEST
 
-START_TEST(paths_stay_below)
+TEST(paths_stay_below)
 {
 	static const char *const bad[] = { "", "/x", "../x", "a/../x", "a//b", "a/", ".git/config",
 					   "a/.x", "a\nb", "a\\b" };
@@ -183,28 +180,4 @@ START_TEST(paths_stay_below)
 	ck_assert(!accept_header("<x.h") && !accept_header("x.h") && !accept_header("<a>\n#b>"));
 	ck_assert(accept_link("-lm") && accept_link("-pthread"));
 	ck_assert(!accept_link("-l") && !accept_link("-lx,y") && !accept_link("x.o"));
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("accept");
-	TCase *tcase = tcase_create("accept");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_test(tcase, ordinary_text_is_accepted);
-	tcase_add_test(tcase, other_files_and_places_are_refused);
-	tcase_add_test(tcase, what_nobody_expects_is_refused);
-	tcase_add_test(tcase, announced_asm_is_accepted);
-	tcase_add_test(tcase, text_must_be_whole);
-	tcase_add_test(tcase, anchors_need_leave);
-	tcase_add_test(tcase, text_has_a_limit);
-	tcase_add_test(tcase, paths_stay_below);
-	suite_add_tcase(suite, tcase);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

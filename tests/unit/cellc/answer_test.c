@@ -5,6 +5,8 @@
 
 #include <stdlib.h>
 
+#include "test.h"
+
 static struct cell_arena arena;
 static struct cell_error err;
 
@@ -69,7 +71,9 @@ static struct answer make(void)
 	return answer;
 }
 
-START_TEST(each_piece_has_a_file_of_its_own)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(each_piece_has_a_file_of_its_own)
 {
 	struct answer answer = make();
 
@@ -80,9 +84,8 @@ START_TEST(each_piece_has_a_file_of_its_own)
 			 "auth/struct-account-0123456789abcdef.wrap.cell_30_f.c");
 	ck_assert_str_eq(answer.hashes[0], key_hash("int a;\n", 7, &arena));
 }
-END_TEST
 
-START_TEST(reads_what_it_writes)
+TEST(reads_what_it_writes)
 {
 	struct answer answer = make(), again;
 	const char *text = answer_text(&answer, &arena);
@@ -110,9 +113,8 @@ START_TEST(reads_what_it_writes)
 	ck_assert_str_eq(again.plan.link[0], "-lm");
 	ck_assert_str_eq(again.code.rename, "cell_body_f");
 }
-END_TEST
 
-START_TEST(nothing_is_something)
+TEST(nothing_is_something)
 {
 	struct macro_plan plan = { 0 };
 	struct macro_generated_code code = { .rename = "" };
@@ -124,7 +126,6 @@ START_TEST(nothing_is_something)
 	ck_assert_str_eq(text, "cell-expansion 1\n");
 	ck_assert_int_eq(answer_parse(&again, text, strlen(text), "x", &arena, &err), 0);
 }
-END_TEST
 
 static void refuses(const char *text)
 {
@@ -136,7 +137,7 @@ static void refuses(const char *text)
 }
 
 /* It is committed, so it comes from whoever sent the change. */
-START_TEST(what_is_damaged_or_hostile_is_refused)
+TEST(what_is_damaged_or_hostile_is_refused)
 {
 	refuses("");
 	refuses("cell-expansion 2\n");
@@ -152,24 +153,4 @@ START_TEST(what_is_damaged_or_hostile_is_refused)
 	refuses("cell-expansion 1\npiece after inline 1 0 % db db/x.c " KEY "\n");
 	refuses("cell-expansion 1\npiece nowhere inline 1 0 % db db/x.c blake2b:" KEY "\n");
 	refuses("cell-expansion 1\nuse 99999999999 a app\n");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("answer");
-	TCase *tcase = tcase_create("answer");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_test(tcase, each_piece_has_a_file_of_its_own);
-	tcase_add_test(tcase, reads_what_it_writes);
-	tcase_add_test(tcase, nothing_is_something);
-	tcase_add_test(tcase, what_is_damaged_or_hostile_is_refused);
-	suite_add_tcase(suite, tcase);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

@@ -1,5 +1,6 @@
 /* What an attribute's arguments become, and what is said about those that are wrong. */
 #include "help.h"
+#include "test.h"
 
 static const struct {
 	const char *source;
@@ -49,7 +50,7 @@ static const char prelude[] =
 	"#define GONE 1\n#undef GONE\n#define REDEFINED 1\n#undef REDEFINED\n"
 	"#define REDEFINED 2\n";
 
-START_TEST(reads_values)
+TEST(reads_values, .times = COUNT(rows))
 {
 	static const struct diag_options options = { .as_json = true };
 	char source[1024], want[512], *got;
@@ -75,7 +76,6 @@ START_TEST(reads_values)
 	free(got);
 	cell_arena_deinit(&arena);
 }
-END_TEST
 
 static const struct {
 	const char *source; /* of [[db::x(…)]]; */
@@ -103,7 +103,7 @@ static const struct {
 	{ "{\"\": 1}", 10, "this is not a valid name" },
 };
 
-START_TEST(says_what_is_wrong)
+TEST(says_what_is_wrong, .times = COUNT(wrong))
 {
 	static const struct diag_options options = { 0 };
 	char source[256], want[256];
@@ -125,9 +125,8 @@ START_TEST(says_what_is_wrong)
 	ck_assert_ptr_nonnull(strstr(caught.text, "[-Wcell=db]\n"));
 	cell_arena_deinit(&arena);
 }
-END_TEST
 
-START_TEST(refuses_what_is_nested_too_deeply)
+TEST(refuses_what_is_nested_too_deeply)
 {
 	static const struct diag_options options = { 0 };
 	char source[512] = "[[db::x(";
@@ -148,9 +147,8 @@ START_TEST(refuses_what_is_nested_too_deeply)
 	ck_assert_ptr_nonnull(strstr(caught_close(&caught), "this is nested too deeply"));
 	cell_arena_deinit(&arena);
 }
-END_TEST
 
-START_TEST(places_are_those_of_names_and_values)
+TEST(places_are_those_of_names_and_values)
 {
 	static const char source[] = "[[db::x(1, name = \"ab\",\n\t[three, 4])]];";
 	static const struct place want[] = { { "a.c", 1, 9, 1 },
@@ -179,7 +177,6 @@ START_TEST(places_are_those_of_names_and_values)
 	caught_close(&caught);
 	cell_arena_deinit(&arena);
 }
-END_TEST
 
 /* Where a byte of a value's text stands: LINE:COLUMN+WIDTH. */
 static const struct {
@@ -224,7 +221,7 @@ static const struct {
 	{ "-5", 0, "1:9+1" },
 };
 
-START_TEST(a_byte_of_a_text_has_a_place)
+TEST(a_byte_of_a_text_has_a_place, .times = COUNT(within))
 {
 	static const struct diag_options options = { 0 };
 	char source[512], got[64];
@@ -249,25 +246,4 @@ START_TEST(a_byte_of_a_text_has_a_place)
 	ck_assert_str_eq(got, within[_i].place);
 	ck_assert_str_eq(place.file, "main.c");
 	cell_arena_deinit(&arena);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("cellc/arguments");
-	TCase *tc = tcase_create("arguments");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_loop_test(tc, reads_values, 0, COUNT(rows));
-	tcase_add_loop_test(tc, says_what_is_wrong, 0, COUNT(wrong));
-	tcase_add_test(tc, refuses_what_is_nested_too_deeply);
-	tcase_add_test(tc, places_are_those_of_names_and_values);
-	tcase_add_loop_test(tc, a_byte_of_a_text_has_a_place, 0, COUNT(within));
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

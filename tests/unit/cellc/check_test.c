@@ -4,6 +4,8 @@
 
 #include <stdlib.h>
 
+#include "test.h"
+
 static struct diag *diag;
 
 static void setup(void)
@@ -75,7 +77,9 @@ static void says(const char *text)
 	ck_assert_str_eq(said, text);
 }
 
-START_TEST(what_is_right_is_not_spoken_of)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(what_is_right_is_not_spoken_of)
 {
 	ck_assert_int_eq(check("db", "table", MACRO_PLACE_STRUCT, 0, NULL), 0);
 	ck_assert_int_eq(check("db", "table", MACRO_PLACE_STRUCT,
@@ -86,56 +90,49 @@ START_TEST(what_is_right_is_not_spoken_of)
 	ck_assert_int_eq(check("db", "index", MACRO_PLACE_STRUCT, VALUES(STRING("on", "x"))), 0);
 	says("");
 }
-END_TEST
 
-START_TEST(unknown_macro_has_a_guess)
+TEST(unknown_macro_has_a_guess)
 {
 	ck_assert_int_lt(check("db", "kee", MACRO_PLACE_MEMBER, 0, NULL), 0);
 	says("bank.c:5:14: error: db::kee: cell 'celldb' provides no such macro (did you mean "
 	     "'key'?)\n");
 }
-END_TEST
 
-START_TEST(unknown_argument_has_a_guess)
+TEST(unknown_argument_has_a_guess)
 {
 	ck_assert_int_lt(check("db", "table", MACRO_PLACE_STRUCT, VALUES(WORD("replicat", "raft"))), 0);
 	says("bank.c:5:20: error: db::table: no argument 'replicat' (did you mean 'replicate'?)\n");
 }
-END_TEST
 
-START_TEST(unknown_namespace_has_a_guess)
+TEST(unknown_namespace_has_a_guess)
 {
 	ck_assert_int_lt(check("cel", "remote", MACRO_PLACE_FILE, 0, NULL), 0);
 	says("bank.c:5:10: error: cel::remote: no cell provides the namespace 'cel' (did you mean "
 	     "'cell'?)\n");
 }
-END_TEST
 
-START_TEST(wrong_place_says_the_right_one)
+TEST(wrong_place_says_the_right_one)
 {
 	ck_assert_int_lt(check("db", "table", MACRO_PLACE_FUNCTION, 0, NULL), 0);
 	says("bank.c:5:14: error: db::table does not belong on a function with a body\n"
 	     "cellc: note: it belongs on a struct\n");
 }
-END_TEST
 
-START_TEST(wrong_kind_says_what_to_write)
+TEST(wrong_kind_says_what_to_write)
 {
 	ck_assert_int_lt(check("db", "table", MACRO_PLACE_STRUCT, VALUES(WORD("name", "accounts"))), 0);
 	says("bank.c:5:20: error: db::table: 'name' wants a string, not an identifier\n"
 	     "cellc: note: write \"accounts\"\n");
 }
-END_TEST
 
-START_TEST(wrong_choice_has_a_guess)
+TEST(wrong_choice_has_a_guess)
 {
 	ck_assert_int_lt(check("db", "table", MACRO_PLACE_STRUCT, VALUES(WORD("replicate", "rafd"))), 0);
 	says("bank.c:5:20: error: db::table: 'replicate' cannot be 'rafd': it is one of none, raft "
 	     "(did you mean 'raft'?)\n");
 }
-END_TEST
 
-START_TEST(missing_and_repeated_are_said)
+TEST(missing_and_repeated_are_said)
 {
 	ck_assert_int_lt(check("db", "index", MACRO_PLACE_STRUCT, 0, NULL), 0);
 	ck_assert_int_lt(check("db", "index", MACRO_PLACE_STRUCT,
@@ -143,9 +140,8 @@ START_TEST(missing_and_repeated_are_said)
 	says("bank.c:5:14: error: db::index: argument 'on' is missing\n"
 	     "bank.c:5:21: error: db::index: argument 'on' is given twice\n");
 }
-END_TEST
 
-START_TEST(positional_arguments_are_limited)
+TEST(positional_arguments_are_limited)
 {
 	ck_assert_int_lt(check("db", "key", MACRO_PLACE_MEMBER, VALUES(NUMBER("", 1))), 0);
 	ck_assert_int_lt(check("db", "index", MACRO_PLACE_MEMBER, VALUES(STRING("", "x"))), 0);
@@ -156,9 +152,8 @@ START_TEST(positional_arguments_are_limited)
 	     "bank.c:5:14: error: db::index: argument 'on' is missing\n"
 	     "bank.c:5:21: error: db::table: only 1 argument may be given without a name\n");
 }
-END_TEST
 
-START_TEST(zero_and_one_are_booleans)
+TEST(zero_and_one_are_booleans)
 {
 	ck_assert_int_eq(check("db", "table", MACRO_PLACE_STRUCT, VALUES(NUMBER("cached", 1))), 0);
 	ck_assert_int_eq(checked[0].kind, MACRO_VALUE_KIND_BOOL);
@@ -166,9 +161,8 @@ START_TEST(zero_and_one_are_booleans)
 	ck_assert_int_lt(check("db", "table", MACRO_PLACE_STRUCT, VALUES(NUMBER("cached", 2))), 0);
 	says("bank.c:5:20: error: db::table: 'cached' wants true or false, not an integer\n");
 }
-END_TEST
 
-START_TEST(lists_hold_one_kind)
+TEST(lists_hold_one_kind)
 {
 	struct macro_value inside = STRING("", "x"), list = LIST("indexes");
 
@@ -177,9 +171,8 @@ START_TEST(lists_hold_one_kind)
 			       (struct macro_value[]){ list, inside }), 0);
 	says("bank.c:5:21: error: db::table: 'indexes' is a list of record, not a string\n");
 }
-END_TEST
 
-START_TEST(expressions_stay_tokens)
+TEST(expressions_stay_tokens)
 {
 	struct macro_value tokens = { .kind = MACRO_VALUE_KIND_TOKENS, .text = "balance >= 0" };
 
@@ -192,9 +185,8 @@ START_TEST(expressions_stay_tokens)
 	     "'=='?)\n"
 	     "bank.c:5:14: error: db::check: expects one expression\n");
 }
-END_TEST
 
-START_TEST(once_means_once)
+TEST(once_means_once)
 {
 	struct attribute a = { .ns = "db", .name = "table", .name_at = { "a.c", 1, 1, 1 } };
 	struct attribute b = { .ns = "db", .name = "table", .name_at = { "a.c", 2, 1, 1 } };
@@ -204,33 +196,4 @@ START_TEST(once_means_once)
 	ck_assert_int_eq(check_repeated(&signatures, list, 3, diag), 0);
 	ck_assert_int_lt(check_repeated(&signatures, list, 4, diag), 0);
 	says("a.c:2:1: error: db::table appears twice\na.c:1:1: note: the first one is here\n");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("check");
-	TCase *tcase = tcase_create("check");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_test(tcase, what_is_right_is_not_spoken_of);
-	tcase_add_test(tcase, unknown_macro_has_a_guess);
-	tcase_add_test(tcase, unknown_argument_has_a_guess);
-	tcase_add_test(tcase, unknown_namespace_has_a_guess);
-	tcase_add_test(tcase, wrong_place_says_the_right_one);
-	tcase_add_test(tcase, wrong_kind_says_what_to_write);
-	tcase_add_test(tcase, wrong_choice_has_a_guess);
-	tcase_add_test(tcase, missing_and_repeated_are_said);
-	tcase_add_test(tcase, positional_arguments_are_limited);
-	tcase_add_test(tcase, zero_and_one_are_booleans);
-	tcase_add_test(tcase, lists_hold_one_kind);
-	tcase_add_test(tcase, expressions_stay_tokens);
-	tcase_add_test(tcase, once_means_once);
-	suite_add_tcase(suite, tcase);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

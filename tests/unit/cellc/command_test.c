@@ -1,9 +1,10 @@
 #include "cellc/cmdline/command.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct cell_arena arena;
 static struct command_line line;
@@ -119,7 +120,9 @@ static const struct {
 	{ "-c -- -odd.c", COMMAND_OBJECT, 1 },
 };
 
-START_TEST(knows_what_is_wanted)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(knows_what_is_wanted, .times = sizeof modes / sizeof *modes)
 {
 	parse(modes[_i].words);
 	ck_assert_msg(line.mode == modes[_i].mode, "%s: mode %d", modes[_i].words, line.mode);
@@ -128,7 +131,6 @@ START_TEST(knows_what_is_wanted)
 	ck_assert_msg(line.mode != COMMAND_PASS || line.why_pass, "%s: no reason",
 		      modes[_i].words);
 }
-END_TEST
 
 static const struct {
 	const char *words, *preprocess, *compile, *defines;
@@ -153,14 +155,13 @@ static const struct {
 	{ "-dumpdir x -dumpbase y -c b.c", "", "", "" },
 };
 
-START_TEST(gives_each_step_its_words)
+TEST(gives_each_step_its_words, .times = sizeof steps / sizeof *steps)
 {
 	parse(steps[_i].words);
 	ck_assert_str_eq(joined(line.preprocess), steps[_i].preprocess);
 	ck_assert_str_eq(joined(line.compile), steps[_i].compile);
 	ck_assert_str_eq(joined(line.defines), steps[_i].defines);
 }
-END_TEST
 
 static const struct {
 	const char *words, *source;
@@ -179,7 +180,7 @@ static const struct {
 	{ "-c b.c -dumpdir e/ -dumpbase z.c", "b.c", "b.o", "b.d", "b.o", "e/", "z.c" },
 };
 
-START_TEST(names_files_as_the_compiler_does)
+TEST(names_files_as_the_compiler_does, .times = sizeof names / sizeof *names)
 {
 	const char *source = names[_i].source, *output;
 
@@ -194,9 +195,8 @@ START_TEST(names_files_as_the_compiler_does)
 	ck_assert_str_eq(command_dumpdir(&line, &arena), names[_i].dumpdir);
 	ck_assert_str_eq(command_dumpbase(&line, source, &arena), names[_i].dumpbase);
 }
-END_TEST
 
-START_TEST(takes_dependency_options_apart)
+TEST(takes_dependency_options_apart)
 {
 	parse("-MMD -MP -MF d -MT a -MQ b -c b.c");
 	ck_assert(line.writes_depfile && line.depfile_user_only && line.depfile_phony);
@@ -211,9 +211,8 @@ START_TEST(takes_dependency_options_apart)
 	parse("-MF d -c b.c");
 	ck_assert(!line.writes_depfile);
 }
-END_TEST
 
-START_TEST(reads_files_of_words)
+TEST(reads_files_of_words)
 {
 	parse("@simple -O2");
 	ck_assert_int_eq(line.mode, COMMAND_OBJECT);
@@ -232,9 +231,8 @@ START_TEST(reads_files_of_words)
 	parse("@empty -c b.c");
 	ck_assert_uint_eq(line.n_expanded, 3);
 }
-END_TEST
 
-START_TEST(leaves_unreadable_and_endless_files_to_the_compiler)
+TEST(leaves_unreadable_and_endless_files_to_the_compiler)
 {
 	parse("@nowhere -c b.c");
 	ck_assert_str_eq(line.expanded[1], "@nowhere");
@@ -242,9 +240,8 @@ START_TEST(leaves_unreadable_and_endless_files_to_the_compiler)
 	ck_assert_str_eq(line.expanded[line.n_expanded - 3], "@itself");
 	ck_assert_uint_le(line.n_expanded, COMMAND_FILES_MAX + 4);
 }
-END_TEST
 
-START_TEST(keeps_its_own_options_from_the_compiler)
+TEST(keeps_its_own_options_from_the_compiler)
 {
 	parse("--locked -c b.c --features a=off --features=b=on --cellc-verbose");
 	ck_assert(line.locked && !line.offline && !line.strict && line.verbose);
@@ -254,9 +251,8 @@ START_TEST(keeps_its_own_options_from_the_compiler)
 	parse("--frozen --strict -c b.c");
 	ck_assert(line.locked && line.offline && line.strict);
 }
-END_TEST
 
-START_TEST(leaves_words_that_belong_to_another_option)
+TEST(leaves_words_that_belong_to_another_option)
 {
 	parse("-Xlinker --locked b.o");
 	ck_assert(!line.locked);
@@ -265,9 +261,8 @@ START_TEST(leaves_words_that_belong_to_another_option)
 	parse("@own");
 	ck_assert(!line.locked);
 }
-END_TEST
 
-START_TEST(takes_options_from_the_environment)
+TEST(takes_options_from_the_environment)
 {
 	ck_assert_int_eq(parse_with("-c b.c --features c=off",
 				    " --offline --features 'a=off' "),
@@ -279,9 +274,8 @@ START_TEST(takes_options_from_the_environment)
 	ck_assert_int_eq(parse_with("-c b.c --features", NULL), CELL_INVALID_ARGUMENT);
 	ck_assert_str_eq(err.text, "--features needs NAME=on or NAME=off");
 }
-END_TEST
 
-START_TEST(knows_what_changes_layouts_and_messages)
+TEST(knows_what_changes_layouts_and_messages)
 {
 	parse("-std=gnu2x -m32 --target=arm -target x86 -fshort-enums -fpack-struct=1 -O2 -c b.c");
 	ck_assert_str_eq(line.standard, "gnu2x");
@@ -295,9 +289,8 @@ START_TEST(knows_what_changes_layouts_and_messages)
 	parse("-flto=auto -r b.c");
 	ck_assert(line.optimizes_links && line.is_relocatable);
 }
-END_TEST
 
-START_TEST(sees_inputs_with_their_languages)
+TEST(sees_inputs_with_their_languages)
 {
 	parse("a.c -x c b -x none c.o -lm -l z lib.a");
 	ck_assert_uint_eq(line.n_inputs, 6);
@@ -309,48 +302,12 @@ START_TEST(sees_inputs_with_their_languages)
 	ck_assert_str_eq(line.inputs[3].path, "m");
 	ck_assert_str_eq(line.inputs[4].path, "z");
 }
-END_TEST
 
-START_TEST(tells_compilers_by_their_names)
+TEST(tells_compilers_by_their_names)
 {
 	ck_assert_int_eq(command_compiler_kind("/usr/bin/clang-14"), COMPILER_CLANG);
 	ck_assert_int_eq(command_compiler_kind("/opt/clang/bin/gcc"), COMPILER_GCC);
 	ck_assert_int_eq(command_compiler_kind("x86_64-linux-gnu-gcc-12"), COMPILER_GCC);
 	ck_assert(command_is_wrapper("/usr/bin/ccache"));
 	ck_assert(!command_is_wrapper("ccache-gcc"));
-}
-END_TEST
-
-static Suite *suite(void)
-{
-	Suite *s = suite_create("command");
-	TCase *t = tcase_create("command");
-
-	tcase_add_checked_fixture(t, setup, teardown);
-	tcase_add_loop_test(t, knows_what_is_wanted, 0, sizeof modes / sizeof *modes);
-	tcase_add_loop_test(t, gives_each_step_its_words, 0, sizeof steps / sizeof *steps);
-	tcase_add_loop_test(t, names_files_as_the_compiler_does, 0,
-			    sizeof names / sizeof *names);
-	tcase_add_test(t, takes_dependency_options_apart);
-	tcase_add_test(t, reads_files_of_words);
-	tcase_add_test(t, leaves_unreadable_and_endless_files_to_the_compiler);
-	tcase_add_test(t, keeps_its_own_options_from_the_compiler);
-	tcase_add_test(t, leaves_words_that_belong_to_another_option);
-	tcase_add_test(t, takes_options_from_the_environment);
-	tcase_add_test(t, knows_what_changes_layouts_and_messages);
-	tcase_add_test(t, sees_inputs_with_their_languages);
-	tcase_add_test(t, tells_compilers_by_their_names);
-	suite_add_tcase(s, t);
-	return s;
-}
-
-int main(void)
-{
-	SRunner *runner = srunner_create(suite());
-	int failed;
-
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed != 0;
 }

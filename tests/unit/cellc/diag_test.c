@@ -4,6 +4,8 @@
 #include <fcntl.h>
 #include <jansson.h>
 
+#include "test.h"
+
 static char path[] = "/tmp/cellc-diag-XXXXXX";
 
 static void file_make(void)
@@ -22,7 +24,9 @@ static void file_remove(void)
 	strcpy(path + strlen(path) - 6, "XXXXXX");
 }
 
-START_TEST(shows_the_line_with_a_caret)
+TEST_DEFAULTS(.before = file_make, .after = file_remove);
+
+TEST(shows_the_line_with_a_caret)
 {
 	static const struct diag_options options = { 0 };
 	const struct place place = { path, 2, 10, 5 };
@@ -41,9 +45,8 @@ START_TEST(shows_the_line_with_a_caret)
 		 path, path);
 	ck_assert_str_eq(caught_close(&caught), want);
 }
-END_TEST
 
-START_TEST(needs_no_file_and_no_place)
+TEST(needs_no_file_and_no_place)
 {
 	static const struct diag_options options = { 0 };
 	static const struct place gone = { "/nowhere/x.c", 3, 4, 1 },
@@ -66,9 +69,8 @@ START_TEST(needs_no_file_and_no_place)
 		 path, path);
 	ck_assert_str_eq(caught_close(&caught), want);
 }
-END_TEST
 
-START_TEST(says_a_thing_once)
+TEST(says_a_thing_once)
 {
 	static const struct diag_options options = { 0 };
 	static const struct place here = { "/nowhere/a.c", 1, 1, 0 },
@@ -87,9 +89,8 @@ START_TEST(says_a_thing_once)
 			 "/nowhere/a.c:1:1: error: one\n/nowhere/a.c:1:1: note: its note\n"
 			 "/nowhere/a.c:1:2: error: one\n/nowhere/a.c:1:2: note: its note\n");
 }
-END_TEST
 
-START_TEST(obeys_the_options_for_warnings)
+TEST(obeys_the_options_for_warnings)
 {
 	static const struct diag_options silent = { .no_warnings = true };
 	static const struct diag_options strict = { .warnings_are_errors = true };
@@ -109,9 +110,8 @@ START_TEST(obeys_the_options_for_warnings)
 	ck_assert_str_eq(caught_close(&caught),
 			 "/nowhere/a.c:1:1: error: w [-Werror=cell=db]\n");
 }
-END_TEST
 
-START_TEST(colours_as_gcc)
+TEST(colours_as_gcc)
 {
 	static const struct diag_options options = { .color = true };
 	static const struct place here = { "/nowhere/a.c", 1, 1, 0 };
@@ -124,9 +124,8 @@ START_TEST(colours_as_gcc)
 		"\033[01m\033[K/nowhere/a.c:1:1: \033[m\033[K\033[01;35m\033[Kwarning: \033[m\033[Kw "
 		"[\033[01;35m\033[K-Wcell=db\033[m\033[K]\n");
 }
-END_TEST
 
-START_TEST(writes_json_at_the_end)
+TEST(writes_json_at_the_end)
 {
 	static const struct diag_options options = { .as_json = true };
 	const struct place place = { path, 2, 10, 5 };
@@ -159,27 +158,4 @@ START_TEST(writes_json_at_the_end)
 
 	caught_open(&caught, &options);
 	ck_assert_str_eq(caught_close(&caught), "");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("cellc/diag");
-	TCase *tc = tcase_create("diag");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, file_make, file_remove);
-	tcase_add_test(tc, shows_the_line_with_a_caret);
-	tcase_add_test(tc, needs_no_file_and_no_place);
-	tcase_add_test(tc, says_a_thing_once);
-	tcase_add_test(tc, obeys_the_options_for_warnings);
-	tcase_add_test(tc, colours_as_gcc);
-	tcase_add_test(tc, writes_json_at_the_end);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

@@ -3,12 +3,13 @@
 #include "cellc/output/depfile.h"
 #include "compilers.h"
 
-#include <check.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "test.h"
 
 static struct cell_arena arena;
 static struct cell_error err;
@@ -122,7 +123,9 @@ static const char *const commands[] = {
 	"clang-19 -target mips-linux-gnu -c b.c",
 };
 
-START_TEST(comes_back_out_of_an_object)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(comes_back_out_of_an_object, .times = sizeof commands / sizeof *commands)
 {
 	const uint8_t *bytes;
 	size_t len;
@@ -135,9 +138,8 @@ START_TEST(comes_back_out_of_an_object)
 		      err.text);
 	samples_are_read();
 }
-END_TEST
 
-START_TEST(keeps_layouts_and_drops_units_in_a_program)
+TEST(keeps_layouts_and_drops_units_in_a_program)
 {
 	const uint8_t *bytes;
 	size_t len;
@@ -148,9 +150,8 @@ START_TEST(keeps_layouts_and_drops_units_in_a_program)
 	ck_assert_uint_eq(n_notes, 1);
 	ck_assert_str_eq(kept[0], "1|struct account|b.c||");
 }
-END_TEST
 
-START_TEST(keeps_both_in_what_is_linked_again)
+TEST(keeps_both_in_what_is_linked_again)
 {
 	const uint8_t *bytes;
 	size_t len;
@@ -160,9 +161,8 @@ START_TEST(keeps_both_in_what_is_linked_again)
 	ck_assert_int_eq(elf_note_read_object(bytes, len, on_note, NULL, &err), 0);
 	samples_are_read();
 }
-END_TEST
 
-START_TEST(is_found_in_archives)
+TEST(is_found_in_archives)
 {
 	const uint8_t *bytes;
 	size_t len;
@@ -176,9 +176,8 @@ START_TEST(is_found_in_archives)
 	ck_assert_str_eq(members, "x;a-name-of-more-than-sixteen-bytes.o;b.o;");
 	ck_assert(!elf_is_archive((const uint8_t *)"!<thin>\n", 8));
 }
-END_TEST
 
-START_TEST(is_none_in_other_files)
+TEST(is_none_in_other_files)
 {
 	ck_assert_int_eq(elf_note_read_object((const uint8_t *)"", 0, on_note, NULL, &err),
 			 0);
@@ -188,9 +187,8 @@ START_TEST(is_none_in_other_files)
 	ck_assert_str_eq(elf_note_source(NULL, 0, &arena), "");
 	ck_assert_uint_eq(n_notes, 0);
 }
-END_TEST
 
-START_TEST(survives_every_cut_and_flip)
+TEST(survives_every_cut_and_flip)
 {
 	const uint8_t *bytes;
 	uint8_t *copy;
@@ -215,9 +213,8 @@ START_TEST(survives_every_cut_and_flip)
 	}
 	free(copy);
 }
-END_TEST
 
-START_TEST(refuses_notes_that_make_no_sense)
+TEST(refuses_notes_that_make_no_sense)
 {
 	static const uint8_t longer[] = { 5, 0, 0,   0,   99,  0,   0, 0, 1, 0,
 					  0, 0, 'C', 'e', 'l', 'l', 0, 0, 0, 0 };
@@ -235,7 +232,6 @@ START_TEST(refuses_notes_that_make_no_sense)
 	ck_assert_int_eq(elf_note_read(others, sizeof others, false, on_note, NULL, &err), 0);
 	ck_assert_uint_eq(n_notes, 0);
 }
-END_TEST
 
 static const struct {
 	const char *rules;
@@ -248,43 +244,11 @@ static const struct {
 	{ "b.o: b.c", "b.o: b.c \\\n .cell/a \\\n my\\ $$dir/b\n.cell/a:\nmy\\ $$dir/b:\n" },
 };
 
-START_TEST(puts_files_into_the_first_rule)
+TEST(puts_files_into_the_first_rule, .times = sizeof rules / sizeof *rules)
 {
 	static const char *const files[] = { ".cell/a", "my $dir/b" };
 
 	ck_assert_str_eq(depfile_append(rules[_i].rules, strlen(rules[_i].rules), files, 2,
 					&arena),
 			 rules[_i].result);
-}
-END_TEST
-
-static Suite *suite(void)
-{
-	Suite *s = suite_create("elf_note");
-	TCase *t = tcase_create("elf_note");
-
-	tcase_add_checked_fixture(t, setup, teardown);
-	tcase_add_loop_test(t, comes_back_out_of_an_object, 0,
-			    sizeof commands / sizeof *commands);
-	tcase_add_test(t, keeps_layouts_and_drops_units_in_a_program);
-	tcase_add_test(t, keeps_both_in_what_is_linked_again);
-	tcase_add_test(t, is_found_in_archives);
-	tcase_add_test(t, is_none_in_other_files);
-	tcase_add_test(t, survives_every_cut_and_flip);
-	tcase_add_test(t, refuses_notes_that_make_no_sense);
-	tcase_add_loop_test(t, puts_files_into_the_first_rule, 0,
-			    sizeof rules / sizeof *rules);
-	suite_add_tcase(s, t);
-	return s;
-}
-
-int main(void)
-{
-	SRunner *runner = srunner_create(suite());
-	int failed;
-
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed != 0;
 }

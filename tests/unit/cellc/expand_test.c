@@ -12,6 +12,8 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "test.h"
+
 static struct scene scene;
 static struct cell_arena arena;
 static char home[96], answers[120], root[120], manifest_path[160];
@@ -174,7 +176,9 @@ static void runs(void)
 	"};\n"
 #define MAIN "int main(void)\n{\n\tstruct account a;\n\n\treturn account_get(&a) - 1;\n}\n"
 
-START_TEST(struct_becomes_a_table)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(struct_becomes_a_table)
 {
 	const char *lock;
 
@@ -201,9 +205,8 @@ START_TEST(struct_becomes_a_table)
 		ck_assert_str_eq(content, insertion->text);
 	}
 }
-END_TEST
 
-START_TEST(second_time_nobody_is_asked)
+TEST(second_time_nobody_is_asked)
 {
 	struct stat before, after;
 
@@ -219,9 +222,8 @@ START_TEST(second_time_nobody_is_asked)
 	ck_assert(before.st_ino == after.st_ino && before.st_mtim.tv_nsec == after.st_mtim.tv_nsec);
 	runs();
 }
-END_TEST
 
-START_TEST(moved_lines_change_nothing)
+TEST(moved_lines_change_nothing)
 {
 	start();
 	EXPANDS(ACCOUNT MAIN);
@@ -229,9 +231,8 @@ START_TEST(moved_lines_change_nothing)
 		"\t[[db::key]] unsigned long id;\n\n\tint balance;\n};\n" MAIN);
 	ck_assert_uint_eq(calls("expand account"), 1);
 }
-END_TEST
 
-START_TEST(changed_state_asks_again)
+TEST(changed_state_asks_again)
 {
 	start();
 	EXPANDS(ACCOUNT MAIN);
@@ -244,10 +245,9 @@ START_TEST(changed_state_asks_again)
 	/* The old text is gone, and only one is left. */
 	shell("test $(ls .cell/exp/db/*.plan | wc -l) = 1");
 }
-END_TEST
 
 /* What a developer's database has is no matter for the lock. */
-START_TEST(changed_state_with_the_same_answer_changes_no_lock)
+TEST(changed_state_with_the_same_answer_changes_no_lock)
 {
 	const char *before;
 
@@ -266,9 +266,8 @@ START_TEST(changed_state_with_the_same_answer_changes_no_lock)
 	ck_assert_uint_eq(calls("expand account"), 3);
 	ck_assert_str_eq(said, "");
 }
-END_TEST
 
-START_TEST(without_a_node_it_builds_from_memory)
+TEST(without_a_node_it_builds_from_memory)
 {
 	const char *first;
 
@@ -286,9 +285,8 @@ START_TEST(without_a_node_it_builds_from_memory)
 	ck_assert_str_eq(said, "");
 	ck_assert_str_eq(text, first);
 }
-END_TEST
 
-START_TEST(without_node_and_memory_it_says_what_to_do)
+TEST(without_node_and_memory_it_says_what_to_do)
 {
 	FAILS(ACCOUNT MAIN);
 	/* Once, however many attributes there are. */
@@ -301,9 +299,8 @@ START_TEST(without_node_and_memory_it_says_what_to_do)
 	ck_assert_lacks(said, "bank.c:3");
 	ck_assert_int_lt(access(".cell", F_OK), 0);
 }
-END_TEST
 
-START_TEST(offline_says_that_it_may_not_ask)
+TEST(offline_says_that_it_may_not_ask)
 {
 	start();
 	EXPANDS(ACCOUNT MAIN);
@@ -317,9 +314,8 @@ START_TEST(offline_says_that_it_may_not_ask)
 	ck_assert_has(said, "no argument 'replicat' (did you mean 'replicate'?)");
 	ck_assert_uint_eq(calls("hello"), 1);
 }
-END_TEST
 
-START_TEST(locked_shows_the_difference_and_writes_nothing)
+TEST(locked_shows_the_difference_and_writes_nothing)
 {
 	const char *before;
 
@@ -339,9 +335,8 @@ START_TEST(locked_shows_the_difference_and_writes_nothing)
 	ck_assert_str_eq(read_text(root, ".cell/db.schema.lock"), before);
 	shell("! grep -r 'return 2' .cell");
 }
-END_TEST
 
-START_TEST(locked_refuses_what_is_new)
+TEST(locked_refuses_what_is_new)
 {
 	start();
 	project.locked = true;
@@ -349,9 +344,8 @@ START_TEST(locked_refuses_what_is_new)
 	ck_assert_has(said, "note: struct account of bank.c is new\n");
 	ck_assert_int_lt(access(".cell", F_OK), 0);
 }
-END_TEST
 
-START_TEST(edited_expansion_is_made_anew)
+TEST(edited_expansion_is_made_anew)
 {
 	start();
 	EXPANDS(ACCOUNT MAIN);
@@ -363,9 +357,8 @@ START_TEST(edited_expansion_is_made_anew)
 	project.offline = true;
 	FAILS(ACCOUNT MAIN);
 }
-END_TEST
 
-START_TEST(switched_off_is_blanked_and_not_asked)
+TEST(switched_off_is_blanked_and_not_asked)
 {
 	static const char source[] = "# 1 \"bank.c\"\nstruct [[db::table]] account { int id; };\n";
 
@@ -375,9 +368,8 @@ START_TEST(switched_off_is_blanked_and_not_asked)
 	ck_assert_str_eq(text, "# 1 \"bank.c\"\nstruct               account { int id; };\n");
 	ck_assert_uint_eq(expansion.splice.n_insertions, 0);
 }
-END_TEST
 
-START_TEST(others_hear_what_is_off)
+TEST(others_hear_what_is_off)
 {
 	start();
 	off[0] = "auth";
@@ -388,9 +380,8 @@ START_TEST(others_hear_what_is_off)
 	ck_assert_lacks(text, "cell_30_f");
 	ck_assert_int_lt(access(".cell/auth.schema.lock", F_OK), 0);
 }
-END_TEST
 
-START_TEST(handlers_are_wrapped_in_order)
+TEST(handlers_are_wrapped_in_order)
 {
 	start();
 	EXPANDS("# 1 \"bank.c\"\n[[cell::handler, auth::require(role = \"x\")]]\n"
@@ -399,9 +390,8 @@ START_TEST(handlers_are_wrapped_in_order)
 	runs();
 	ck_assert_uint_eq(expansion.splice.n_renamings, 0);
 }
-END_TEST
 
-START_TEST(others_are_renamed)
+TEST(others_are_renamed)
 {
 	start();
 	EXPANDS("# 1 \"bank.c\"\nextern int strcmp(const char *, const char *);\n"
@@ -414,9 +404,8 @@ START_TEST(others_are_renamed)
 	runs();
 	ck_assert_uint_eq(expansion.splice.n_renamings, 2);
 }
-END_TEST
 
-START_TEST(bodies_members_and_units)
+TEST(bodies_members_and_units)
 {
 	start();
 	EXPANDS("# 1 \"bank.c\"\n[[db::body]] static int seven(void);\n"
@@ -428,10 +417,9 @@ START_TEST(bodies_members_and_units)
 	ck_assert_uint_eq(expansion.n_units, 1);
 	ck_assert_str_eq(expansion.units[0].text, "int cell_unit_value = 5;\n");
 }
-END_TEST
 
 /* What is defined once comes with the header's own source; else everyone has it, weakly. */
-START_TEST(headers_define_weakly_unless_emitted)
+TEST(headers_define_weakly_unless_emitted)
 {
 #define HEADER                                                                              \
 	"# 1 \"bank.c\"\n# 1 \"account.h\" 1\nstruct [[db::table]] account { int id; };\n" \
@@ -448,9 +436,8 @@ START_TEST(headers_define_weakly_unless_emitted)
 	FAILS(HEADER "[[cell::emit(\"account.h\")]];\n");
 	ck_assert_has(said, "cell::emit: expects a header's name");
 }
-END_TEST
 
-START_TEST(conflicts_are_found_before_anything_is_made)
+TEST(conflicts_are_found_before_anything_is_made)
 {
 	start();
 	FAILS("# 1 \"bank.c\"\n# 1 \"/usr/include/time.h\" 1 3 4\n"
@@ -465,9 +452,8 @@ START_TEST(conflicts_are_found_before_anything_is_made)
 	      "struct [[db::table(prefix = \"x\")]] other { int id; };\n");
 	ck_assert_has(said, "would declare 'x_get', which the attribute at bank.c:1 declares, too");
 }
-END_TEST
 
-START_TEST(missing_header_is_named)
+TEST(missing_header_is_named)
 {
 	start();
 	FAILS("# 1 \"bank.c\"\nstruct [[db::math]] account { int id; };\n");
@@ -478,9 +464,8 @@ START_TEST(missing_header_is_named)
 	ck_assert_uint_eq(expansion.n_link, 1);
 	ck_assert_str_eq(expansion.link[0], "-lm");
 }
-END_TEST
 
-START_TEST(manifest_must_list_what_is_called)
+TEST(manifest_must_list_what_is_called)
 {
 	static const char source[] =
 		"# 1 \"bank.c\"\n[[auth::require(role = \"x\")]] int g(int x) { return x; }\n";
@@ -497,9 +482,8 @@ START_TEST(manifest_must_list_what_is_called)
 		   "[cell]\nname = bank\nsummary = x\nexec = bank\n[uses]\nauth = app\n");
 	EXPANDS(source);
 }
-END_TEST
 
-START_TEST(another_key_is_not_trusted)
+TEST(another_key_is_not_trusted)
 {
 	start();
 	EXPANDS(ACCOUNT MAIN);
@@ -510,9 +494,8 @@ START_TEST(another_key_is_not_trusted)
 	ck_assert_has(said, "note: if that is right: cell macro trust db ed25519:00ff\n");
 	ck_assert_has(read_text(root, ".cell/db.schema.lock"), "cell celldb local ");
 }
-END_TEST
 
-START_TEST(bad_text_is_refused)
+TEST(bad_text_is_refused)
 {
 	start();
 	write_text(answers, "bad", "#include <stdio.h>\n");
@@ -523,9 +506,8 @@ START_TEST(bad_text_is_refused)
 	ck_assert_has(said, "declares 'main'");
 	ck_assert_int_lt(access(".cell", F_OK), 0);
 }
-END_TEST
 
-START_TEST(degraded_is_used_once_and_kept_nowhere)
+TEST(degraded_is_used_once_and_kept_nowhere)
 {
 	start();
 	write_text(answers, "degraded", "");
@@ -539,9 +521,8 @@ START_TEST(degraded_is_used_once_and_kept_nowhere)
 	FAILS(ACCOUNT MAIN);
 	ck_assert_has(said, "its expansion is incomplete, and --strict forbids that");
 }
-END_TEST
 
-START_TEST(warnings_are_said_each_time)
+TEST(warnings_are_said_each_time)
 {
 	static const char source[] = "# 1 \"bank.c\"\nstruct [[db::warn]] account { int id; };\n";
 
@@ -552,9 +533,8 @@ START_TEST(warnings_are_said_each_time)
 	ck_assert_has(said, "bank.c:1:10: warning: db::warn: this is slow");
 	ck_assert_uint_eq(calls("expand account"), 1);
 }
-END_TEST
 
-START_TEST(provisioning_comes_afterwards)
+TEST(provisioning_comes_afterwards)
 {
 	struct diag *diag;
 
@@ -572,10 +552,9 @@ START_TEST(provisioning_comes_afterwards)
 	said = said_end(diag);
 	ck_assert_has(said, "bank.c:1:10: error: db::table: column 'x' holds values");
 }
-END_TEST
 
 /* The table is there now, which is another state, and the next build must not care. */
-START_TEST(provisioning_brings_locks_up_to_date)
+TEST(provisioning_brings_locks_up_to_date)
 {
 	struct diag *diag;
 
@@ -604,9 +583,8 @@ START_TEST(provisioning_brings_locks_up_to_date)
 	said = said_end(diag);
 	ck_assert_has(said, "warning: provisioning changed the generated code");
 }
-END_TEST
 
-START_TEST(remembered_expansion_is_made_again_if_provisioning_changes_it)
+TEST(remembered_expansion_is_made_again_if_provisioning_changes_it)
 {
 	struct diag *diag;
 	bool changed = false;
@@ -624,9 +602,8 @@ START_TEST(remembered_expansion_is_made_again_if_provisioning_changes_it)
 	ck_assert_has(said, "note: created table account");
 	ck_assert_uint_eq(calls("expand account"), 1);
 }
-END_TEST
 
-START_TEST(basis_has_all_that_was_looked_at)
+TEST(basis_has_all_that_was_looked_at)
 {
 	const struct expansion_basis *basis = &expansion.basis;
 	bool has_lock = false;
@@ -660,9 +637,8 @@ START_TEST(basis_has_all_that_was_looked_at)
 		}
 	ck_assert(has_lock);
 }
-END_TEST
 
-START_TEST(numbers_stay_when_members_come_go_and_move)
+TEST(numbers_stay_when_members_come_go_and_move)
 {
 	start();
 	EXPANDS(ACCOUNT MAIN);
@@ -677,9 +653,8 @@ START_TEST(numbers_stay_when_members_come_go_and_move)
 		      "kept teller.c struct:account field nick = 3\n");
 	ck_assert_lacks(read_text(root, ".cell/db.schema.lock"), "kept bank.c");
 }
-END_TEST
 
-START_TEST(one_silent_provider_stops_its_own_only)
+TEST(one_silent_provider_stops_its_own_only)
 {
 	start();
 	write_text(answers, "off", "auth");
@@ -699,9 +674,8 @@ START_TEST(one_silent_provider_stops_its_own_only)
 		said,
 		"does not answer and .cell has no answer from it for the changed declaration");
 }
-END_TEST
 
-START_TEST(unknown_names_are_found_in_catalogues)
+TEST(unknown_names_are_found_in_catalogues)
 {
 	start();
 	FAILS("# 1 \"bank.c\"\nstruct [[db::tabel]] account { int id; };\n");
@@ -710,52 +684,4 @@ START_TEST(unknown_names_are_found_in_catalogues)
 	ck_assert_has(said, "no cell provides the namespace 'dbb'");
 	FAILS("# 1 \"bank.c\"\n[[db::table]] int g(int x) { return x; }\n");
 	ck_assert_has(said, "db::table does not belong on a function with a body");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("expand");
-	TCase *tcase = tcase_create("expand");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_set_timeout(tcase, 60);
-	tcase_add_test(tcase, struct_becomes_a_table);
-	tcase_add_test(tcase, second_time_nobody_is_asked);
-	tcase_add_test(tcase, moved_lines_change_nothing);
-	tcase_add_test(tcase, changed_state_asks_again);
-	tcase_add_test(tcase, changed_state_with_the_same_answer_changes_no_lock);
-	tcase_add_test(tcase, without_a_node_it_builds_from_memory);
-	tcase_add_test(tcase, without_node_and_memory_it_says_what_to_do);
-	tcase_add_test(tcase, offline_says_that_it_may_not_ask);
-	tcase_add_test(tcase, locked_shows_the_difference_and_writes_nothing);
-	tcase_add_test(tcase, locked_refuses_what_is_new);
-	tcase_add_test(tcase, edited_expansion_is_made_anew);
-	tcase_add_test(tcase, switched_off_is_blanked_and_not_asked);
-	tcase_add_test(tcase, others_hear_what_is_off);
-	tcase_add_test(tcase, handlers_are_wrapped_in_order);
-	tcase_add_test(tcase, others_are_renamed);
-	tcase_add_test(tcase, bodies_members_and_units);
-	tcase_add_test(tcase, headers_define_weakly_unless_emitted);
-	tcase_add_test(tcase, conflicts_are_found_before_anything_is_made);
-	tcase_add_test(tcase, missing_header_is_named);
-	tcase_add_test(tcase, manifest_must_list_what_is_called);
-	tcase_add_test(tcase, another_key_is_not_trusted);
-	tcase_add_test(tcase, bad_text_is_refused);
-	tcase_add_test(tcase, degraded_is_used_once_and_kept_nowhere);
-	tcase_add_test(tcase, warnings_are_said_each_time);
-	tcase_add_test(tcase, provisioning_comes_afterwards);
-	tcase_add_test(tcase, provisioning_brings_locks_up_to_date);
-	tcase_add_test(tcase, remembered_expansion_is_made_again_if_provisioning_changes_it);
-	tcase_add_test(tcase, basis_has_all_that_was_looked_at);
-	tcase_add_test(tcase, numbers_stay_when_members_come_go_and_move);
-	tcase_add_test(tcase, one_silent_provider_stops_its_own_only);
-	tcase_add_test(tcase, unknown_names_are_found_in_catalogues);
-	suite_add_tcase(suite, tcase);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

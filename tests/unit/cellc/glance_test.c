@@ -1,8 +1,9 @@
 #include "cellc/plain/glance.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "test.h"
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof *(array)))
 #define NAMES_MAX    128
@@ -44,7 +45,7 @@ static const struct {
 	{ "#define NA\\\nME 1\n", NULL },
 };
 
-START_TEST(finds_every_directive_or_gives_up)
+TEST(finds_every_directive_or_gives_up, .times = COUNT(directives))
 {
 	const char *text = directives[_i].text;
 	char names[NAMES_MAX] = "";
@@ -52,7 +53,6 @@ START_TEST(finds_every_directive_or_gives_up)
 
 	ck_assert_pstr_eq(is_sure ? names : NULL, directives[_i].names);
 }
-END_TEST
 
 static const struct {
 	const char *text;
@@ -74,27 +74,10 @@ static const struct {
 	{ "traits<T>::call()", false },
 };
 
-START_TEST(tells_which_scopes_may_be_attributes)
+TEST(tells_which_scopes_may_be_attributes, .times = COUNT(scopes))
 {
 	const char *text = scopes[_i].text;
 
 	ck_assert_msg(glance_has_scope(text, strlen(text)) == scopes[_i].has_scope, "%s",
 		      text);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("glance");
-	TCase *t = tcase_create("glance");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_add_loop_test(t, finds_every_directive_or_gives_up, 0, COUNT(directives));
-	tcase_add_loop_test(t, tells_which_scopes_may_be_attributes, 0, COUNT(scopes));
-	suite_add_tcase(suite, t);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed != 0;
 }

@@ -1,7 +1,8 @@
 #include "cellc/expand/grant.h"
 
-#include <check.h>
 #include <stdlib.h>
+
+#include "test.h"
 
 static struct cell_arena arena;
 
@@ -38,31 +39,10 @@ static const struct {
 	  "[cell]\nauth = no\n[uses]\nauth2 = app\nauth = app\n; auth = app\n" },
 };
 
-START_TEST(adds_and_leaves_the_rest)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(adds_and_leaves_the_rest, .times = sizeof grants / sizeof *grants)
 {
 	ck_assert_str_eq(grant_text(grants[_i].old, grants[_i].cell, grants[_i].channels, &arena),
 			 grants[_i].new);
-}
-END_TEST
-
-static Suite *suite(void)
-{
-	Suite *s = suite_create("grant");
-	TCase *t = tcase_create("grant");
-
-	tcase_add_checked_fixture(t, setup, teardown);
-	tcase_add_loop_test(t, adds_and_leaves_the_rest, 0, sizeof grants / sizeof *grants);
-	suite_add_tcase(s, t);
-	return s;
-}
-
-int main(void)
-{
-	SRunner *runner = srunner_create(suite());
-	int failed;
-
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

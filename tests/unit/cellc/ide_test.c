@@ -2,6 +2,7 @@
 #include "help.h"
 
 #include "cellc/output/ide.h"
+#include "test.h"
 
 static struct unit_name names[] = {
 	{ "seven", false, { .file = "main.c", .line = 1 } },
@@ -61,7 +62,7 @@ static const struct {
 	{ "int f(", "", false },
 };
 
-START_TEST(keeps_declarations)
+TEST(keeps_declarations, .times = (int)COUNT(pieces))
 {
 	struct cell_arena arena;
 
@@ -71,7 +72,6 @@ START_TEST(keeps_declarations)
 			 pieces[_i].left);
 	cell_arena_deinit(&arena);
 }
-END_TEST
 
 static const struct {
 	const char *text, *line;
@@ -86,7 +86,7 @@ static const struct {
 	{ "", "" },
 };
 
-START_TEST(makes_one_line)
+TEST(makes_one_line, .times = (int)COUNT(lines))
 {
 	struct cell_arena arena;
 	const char *line;
@@ -98,22 +98,4 @@ START_TEST(makes_one_line)
 	else
 		ck_assert_ptr_null(line);
 	cell_arena_deinit(&arena);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("ide");
-	TCase *cases = tcase_create("ide");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_loop_test(cases, keeps_declarations, 0, (int)COUNT(pieces));
-	tcase_add_loop_test(cases, makes_one_line, 0, (int)COUNT(lines));
-	suite_add_tcase(suite, cases);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed != 0;
 }

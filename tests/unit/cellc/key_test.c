@@ -4,6 +4,8 @@
 
 #include <stdlib.h>
 
+#include "test.h"
+
 static struct cell_arena arena;
 
 static void setup(void)
@@ -53,7 +55,9 @@ static const char *key(struct parts *p)
 	return key_make(&p->request, p->providers, 2, p->states, 2, &arena);
 }
 
-START_TEST(equal_parts_give_equal_keys)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(equal_parts_give_equal_keys)
 {
 	struct parts a, b;
 
@@ -62,9 +66,8 @@ START_TEST(equal_parts_give_equal_keys)
 	ck_assert_str_eq(key(&a), key(&b));
 	ck_assert_uint_eq(strlen(key(&a)), 64);
 }
-END_TEST
 
-START_TEST(order_of_providers_and_states_does_not_matter)
+TEST(order_of_providers_and_states_does_not_matter)
 {
 	struct parts a, b;
 	struct key_provider provider;
@@ -80,9 +83,8 @@ START_TEST(order_of_providers_and_states_does_not_matter)
 	b.states[1] = state;
 	ck_assert_str_eq(key(&a), key(&b));
 }
-END_TEST
 
-START_TEST(every_part_counts)
+TEST(every_part_counts)
 {
 	struct parts p;
 	const char *first, *keys[12];
@@ -115,33 +117,12 @@ START_TEST(every_part_counts)
 			ck_assert_str_ne(keys[i], keys[k]);
 	}
 }
-END_TEST
 
 /* The value is written into lock files: it must never change for equal input. */
-START_TEST(hash_is_blake2b)
+TEST(hash_is_blake2b)
 {
 	ck_assert_str_eq(key_hash("", 0, &arena),
 			 "0e5751c026e543b2e8ab2eb06099daa1d1e5df47778f7787faab45cdf12fe3a8");
 	ck_assert_str_eq(key_hash("abc", 3, &arena),
 			 "bddd813c634239723171ef3fee98579b94964e3bb1cb3e427262c8c068d52319");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("key");
-	TCase *tcase = tcase_create("key");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_test(tcase, equal_parts_give_equal_keys);
-	tcase_add_test(tcase, order_of_providers_and_states_does_not_matter);
-	tcase_add_test(tcase, every_part_counts);
-	tcase_add_test(tcase, hash_is_blake2b);
-	suite_add_tcase(suite, tcase);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

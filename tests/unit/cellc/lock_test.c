@@ -5,6 +5,8 @@
 
 #include <stdlib.h>
 
+#include "test.h"
+
 static struct cell_arena arena;
 static struct cell_error err;
 
@@ -44,7 +46,9 @@ static struct lock parse(const char *text)
 	return lock;
 }
 
-START_TEST(writes_what_it_reads)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(writes_what_it_reads)
 {
 	struct lock lock = parse(whole);
 	const struct macro_macro_description *table = &lock.macros[1];
@@ -62,7 +66,6 @@ START_TEST(writes_what_it_reads)
 	ck_assert(lock.macros[0].raw_argument);
 	ck_assert_str_eq(lock_find_state(&lock, "table:account"), HASH);
 }
-END_TEST
 
 static const char large[] =
 	"cell-lock 1\n"
@@ -79,7 +82,7 @@ static const char large[] =
 	"use b.h struct:b key=blake2b:" HASH " plan=blake2b:" HASH " reads=table:b\n";
 
 /* What a lock says about a source, however many others there are. */
-START_TEST(looks_only_into_lines_that_are_wanted)
+TEST(looks_only_into_lines_that_are_wanted)
 {
 	const char *files[] = { "a b.h", "c.h" },
 		   *names[] = { "struct:a", "file:cell.remote" };
@@ -116,10 +119,9 @@ START_TEST(looks_only_into_lines_that_are_wanted)
 	ck_assert(!lock_only_grows(&lock, &copy, &arena));
 	ck_assert_ptr_null(strstr(lock_text(&copy, &arena), "table:b blake2b:" OTHER));
 }
-END_TEST
 
 /* .gitattributes has merge=union: a conflict leaves the lines of both branches. */
-START_TEST(lines_of_two_branches_are_a_lock)
+TEST(lines_of_two_branches_are_a_lock)
 {
 	struct lock lock =
 		parse("cell-lock 1\n"
@@ -150,9 +152,8 @@ START_TEST(lines_of_two_branches_are_a_lock)
 	lock_change_say(&lock, &built, &arena, &sentences, &n);
 	ck_assert_uint_eq(n, 0);
 }
-END_TEST
 
-START_TEST(order_of_lines_does_not_matter)
+TEST(order_of_lines_does_not_matter)
 {
 	struct lock lock = parse(
 		"cell-lock 1\nkept b.h struct:b field x = 2\nkept a.h struct:a field x = 1\n");
@@ -161,9 +162,8 @@ START_TEST(order_of_lines_does_not_matter)
 			 "cell-lock 1\nkept a.h struct:a field x = 1\n"
 			 "kept b.h struct:b field x = 2\n");
 }
-END_TEST
 
-START_TEST(growing_is_adding_lines_and_changing_uses)
+TEST(growing_is_adding_lines_and_changing_uses)
 {
 	static const struct {
 		const char *text;
@@ -193,9 +193,8 @@ START_TEST(growing_is_adding_lines_and_changing_uses)
 			      i);
 	}
 }
-END_TEST
 
-START_TEST(odd_names_survive)
+TEST(odd_names_survive)
 {
 	struct lock lock = { .ns = "db", .catalog = "" }, again;
 	const struct macro_kept kept[] = { { "a = b", "100 %" }, { " x  y ", "=" },
@@ -214,10 +213,9 @@ START_TEST(odd_names_survive)
 		ck_assert_str_eq(again.kept[i].file, "my file.h");
 	}
 }
-END_TEST
 
 /* What two branches wrote: the provider says which of them is wrong. */
-START_TEST(one_number_twice_survives)
+TEST(one_number_twice_survives)
 {
 	struct lock lock = parse("cell-lock 1\nkept a.h struct:a field nick = 4\n"
 				 "kept a.h struct:a field note = 4\n"
@@ -226,7 +224,6 @@ START_TEST(one_number_twice_survives)
 	ck_assert_uint_eq(lock.n_kept, 3);
 	ck_assert_has(lock_text(&lock, &arena), "field nick = 5");
 }
-END_TEST
 
 static void refuses(const char *text, const char *why)
 {
@@ -237,7 +234,7 @@ static void refuses(const char *text, const char *why)
 	ck_assert_str_eq(err.text, why);
 }
 
-START_TEST(says_what_is_wrong)
+TEST(says_what_is_wrong)
 {
 	refuses("", "x.lock:1: not a lock file that this cellc knows ('cell-lock 1')");
 	refuses("cell-lock 2\n", "x.lock:1: not a lock file that this cellc knows ('cell-lock 1')");
@@ -256,9 +253,8 @@ START_TEST(says_what_is_wrong)
 		"\ncell b local catalog=blake2b:" HASH "\n",
 		"x.lock:3: there are two 'cell' lines: keep the correct one");
 }
-END_TEST
 
-START_TEST(changes_are_said_by_name)
+TEST(changes_are_said_by_name)
 {
 	struct lock old = parse(large), new = lock_copy(&old, &arena);
 	const struct macro_kept kept[] = { { "field x", "1" }, { "field y", "2" } };
@@ -284,9 +280,8 @@ START_TEST(changes_are_said_by_name)
 	ck_assert_str_eq(sentences[4], "struct a.2 of a b.h is gone");
 	ck_assert_str_eq(sentences[5], "cell::remote of b.h is gone");
 }
-END_TEST
 
-START_TEST(changes_replace_their_own_only)
+TEST(changes_replace_their_own_only)
 {
 	struct lock lock = parse(whole);
 	const char *reads[] = { "table:other" };
@@ -309,9 +304,8 @@ START_TEST(changes_replace_their_own_only)
 	lock_forget(&lock, "src/account.h", "struct:account");
 	ck_assert_uint_eq(lock.n_kept + lock.n_uses, 0);
 }
-END_TEST
 
-START_TEST(copies_are_changed_alone)
+TEST(copies_are_changed_alone)
 {
 	struct lock lock = parse(whole), copy = lock_copy(&lock, &arena);
 
@@ -320,41 +314,12 @@ START_TEST(copies_are_changed_alone)
 	ck_assert_uint_eq(copy.n_uses + copy.n_states, 0);
 	ck_assert_str_eq(lock_text(&lock, &arena), whole);
 }
-END_TEST
 
-START_TEST(namespaces_are_names)
+TEST(namespaces_are_names)
 {
 	ck_assert(lock_namespace_is_valid("db"));
 	ck_assert(!lock_namespace_is_valid(""));
 	ck_assert(!lock_namespace_is_valid("../x"));
 	ck_assert(!lock_namespace_is_valid("9db"));
 	ck_assert(!lock_namespace_is_valid("a b"));
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("lock");
-	TCase *tcase = tcase_create("lock");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_test(tcase, writes_what_it_reads);
-	tcase_add_test(tcase, looks_only_into_lines_that_are_wanted);
-	tcase_add_test(tcase, lines_of_two_branches_are_a_lock);
-	tcase_add_test(tcase, changes_are_said_by_name);
-	tcase_add_test(tcase, order_of_lines_does_not_matter);
-	tcase_add_test(tcase, growing_is_adding_lines_and_changing_uses);
-	tcase_add_test(tcase, odd_names_survive);
-	tcase_add_test(tcase, one_number_twice_survives);
-	tcase_add_test(tcase, says_what_is_wrong);
-	tcase_add_test(tcase, changes_replace_their_own_only);
-	tcase_add_test(tcase, copies_are_changed_alone);
-	tcase_add_test(tcase, namespaces_are_names);
-	suite_add_tcase(suite, tcase);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

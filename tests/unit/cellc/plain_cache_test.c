@@ -13,6 +13,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "test.h"
+
 static struct cell_arena arena;
 static struct command_line line;
 static struct compiler compiler;
@@ -116,16 +118,17 @@ static bool is_clean(void)
 	return plain_cache_lookup(&cache);
 }
 
-START_TEST(knows_what_it_has_kept)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(knows_what_it_has_kept)
 {
 	ck_assert(!is_clean());
 	store();
 	ck_assert(is_clean());
 	ck_assert(is_clean());
 }
-END_TEST
 
-START_TEST(knows_only_the_same_command)
+TEST(knows_only_the_same_command)
 {
 	store();
 	parse("-Ifirst -Ilater -Iinc -DX -c b.c -o out.o");
@@ -141,9 +144,8 @@ START_TEST(knows_only_the_same_command)
 	ck_assert_int_eq(chdir("inc"), 0);
 	ck_assert(!is_clean());
 }
-END_TEST
 
-START_TEST(forgets_when_a_header_changes)
+TEST(forgets_when_a_header_changes)
 {
 	struct stat before;
 	struct timespec times[2];
@@ -160,17 +162,15 @@ START_TEST(forgets_when_a_header_changes)
 	ck_assert_int_eq(utimensat(AT_FDCWD, "inc/b.h", times, 0), 0);
 	ck_assert(!is_clean());
 }
-END_TEST
 
-START_TEST(forgets_when_a_header_goes)
+TEST(forgets_when_a_header_goes)
 {
 	store();
 	ck_assert_int_eq(unlink("inc/sub/s.h"), 0);
 	ck_assert(!is_clean());
 }
-END_TEST
 
-START_TEST(forgets_when_another_header_would_be_found_first)
+TEST(forgets_when_another_header_would_be_found_first)
 {
 	store();
 	put("first/b.h", "int other;\n");
@@ -186,9 +186,8 @@ START_TEST(forgets_when_another_header_would_be_found_first)
 	put("first/sub/s.h", "int other;\n");
 	ck_assert(!is_clean());
 }
-END_TEST
 
-START_TEST(forgets_when_a_header_appears_in_a_folder_that_was_there)
+TEST(forgets_when_a_header_appears_in_a_folder_that_was_there)
 {
 	ck_assert_int_eq(mkdir("first/sub", 0700), 0);
 	store();
@@ -196,26 +195,23 @@ START_TEST(forgets_when_a_header_appears_in_a_folder_that_was_there)
 	put("first/sub/s.h", "int other;\n");
 	ck_assert(!is_clean());
 }
-END_TEST
 
-START_TEST(minds_no_objects_that_come_and_go)
+TEST(minds_no_objects_that_come_and_go)
 {
 	store();
 	put("out.o", "");
 	put("first/other.h", "");
 	ck_assert(is_clean());
 }
-END_TEST
 
-START_TEST(forgets_when_a_search_folder_appears)
+TEST(forgets_when_a_search_folder_appears)
 {
 	store();
 	ck_assert_int_eq(mkdir("later", 0700), 0);
 	ck_assert(!is_clean());
 }
-END_TEST
 
-START_TEST(forgets_when_a_link_leads_elsewhere)
+TEST(forgets_when_a_link_leads_elsewhere)
 {
 	run("mkdir far far/one far/two && ln -s ../far/now first/sub");
 	store();
@@ -228,9 +224,8 @@ START_TEST(forgets_when_a_link_leads_elsewhere)
 	run("ln -sfn two far/now");
 	ck_assert(!is_clean());
 }
-END_TEST
 
-START_TEST(relies_on_nothing_that_has_just_changed)
+TEST(relies_on_nothing_that_has_just_changed)
 {
 	store();
 	ck_assert(is_clean());
@@ -239,9 +234,8 @@ START_TEST(relies_on_nothing_that_has_just_changed)
 	survey_and_store();
 	ck_assert(!is_clean());
 }
-END_TEST
 
-START_TEST(does_without_a_cache)
+TEST(does_without_a_cache)
 {
 	home = NULL;
 	store();
@@ -250,9 +244,8 @@ START_TEST(does_without_a_cache)
 	store();
 	ck_assert(!is_clean());
 }
-END_TEST
 
-START_TEST(takes_a_damaged_entry_for_none)
+TEST(takes_a_damaged_entry_for_none)
 {
 	char bytes[4096];
 	size_t len;
@@ -277,9 +270,8 @@ START_TEST(takes_a_damaged_entry_for_none)
 	(void)fclose(file);
 	ck_assert(!is_clean());
 }
-END_TEST
 
-START_TEST(bears_many_writers)
+TEST(bears_many_writers)
 {
 	for (int i = 0; i < 8; i++)
 		if (fork() == 0) {
@@ -295,9 +287,8 @@ START_TEST(bears_many_writers)
 		ck_assert_int_eq(status, 0);
 	}
 }
-END_TEST
 
-START_TEST(lets_the_oldest_entry_go)
+TEST(lets_the_oldest_entry_go)
 {
 	const char *entries;
 	size_t n = 0;
@@ -315,40 +306,4 @@ START_TEST(lets_the_oldest_entry_go)
 	(void)closedir(dir);
 	ck_assert_uint_le(n, PLAIN_CACHE_ENTRIES_MAX);
 	ck_assert(is_clean());
-}
-END_TEST
-
-static Suite *suite(void)
-{
-	Suite *s = suite_create("plain_cache");
-	TCase *t = tcase_create("plain_cache");
-
-	tcase_add_checked_fixture(t, setup, teardown);
-	tcase_add_test(t, knows_what_it_has_kept);
-	tcase_add_test(t, knows_only_the_same_command);
-	tcase_add_test(t, forgets_when_a_header_changes);
-	tcase_add_test(t, forgets_when_a_header_goes);
-	tcase_add_test(t, forgets_when_another_header_would_be_found_first);
-	tcase_add_test(t, forgets_when_a_header_appears_in_a_folder_that_was_there);
-	tcase_add_test(t, minds_no_objects_that_come_and_go);
-	tcase_add_test(t, forgets_when_a_search_folder_appears);
-	tcase_add_test(t, forgets_when_a_link_leads_elsewhere);
-	tcase_add_test(t, relies_on_nothing_that_has_just_changed);
-	tcase_add_test(t, does_without_a_cache);
-	tcase_add_test(t, takes_a_damaged_entry_for_none);
-	tcase_add_test(t, bears_many_writers);
-	tcase_add_test(t, lets_the_oldest_entry_go);
-	suite_add_tcase(s, t);
-	return s;
-}
-
-int main(void)
-{
-	SRunner *runner = srunner_create(suite());
-	int failed;
-
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed != 0;
 }

@@ -1,11 +1,12 @@
 #include "cellc/cmdline/project.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "test.h"
 
 static struct cell_arena arena;
 static struct project project;
@@ -50,7 +51,9 @@ static const char *joined(const char *const *list)
 	return text;
 }
 
-START_TEST(reads_every_key)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(reads_every_key)
 {
 	ck_assert_msg(parse_with("# settings\n"
 				 "[project]\n"
@@ -76,9 +79,8 @@ START_TEST(reads_every_key)
 	ck_assert_str_eq(joined(project.features_off), "cache telemetry");
 	ck_assert_str_eq(joined(project.order), "auth db");
 }
-END_TEST
 
-START_TEST(has_lists_even_if_nothing_is_said)
+TEST(has_lists_even_if_nothing_is_said)
 {
 	ck_assert_int_eq(parse_with("", NULL), 0);
 	ck_assert_str_eq(joined(project.cells), "");
@@ -86,9 +88,8 @@ START_TEST(has_lists_even_if_nothing_is_said)
 	ck_assert_str_eq(joined(project.order), "");
 	ck_assert_ptr_null(project.compiler);
 }
-END_TEST
 
-START_TEST(lets_the_command_line_have_the_last_word)
+TEST(lets_the_command_line_have_the_last_word)
 {
 	ck_assert_int_eq(parse_with("[features]\na = off\nb = off\n", "a=on,c=off"), 0);
 	ck_assert_str_eq(joined(project.features_off), "b c");
@@ -96,9 +97,8 @@ START_TEST(lets_the_command_line_have_the_last_word)
 	ck_assert_str_eq(err.text, "--features: 'telemetry' is not NAME=on or NAME=off");
 	ck_assert_int_eq(parse_with("", "telemetry=maybe"), CELL_INVALID_ARGUMENT);
 }
-END_TEST
 
-START_TEST(says_where_and_what_was_meant)
+TEST(says_where_and_what_was_meant)
 {
 	refuses("[projct]\n",
 		"project:1:2: unknown section [projct]; did you mean [project]?");
@@ -121,7 +121,6 @@ START_TEST(says_where_and_what_was_meant)
 	refuses("[project\n", "project:1:1: the section has no ']'");
 	refuses("[project] x\n", "project:1:11: text after the section header");
 }
-END_TEST
 
 /* PATH below the folder, its text, and the folders above it. */
 static void put(const char *path, const char *text)
@@ -147,7 +146,7 @@ static const char *in_folder(const char *path)
 	return cell_arena_printf(&arena, "%s/%s", folder, path);
 }
 
-START_TEST(finds_the_nearest_project_above_a_source)
+TEST(finds_the_nearest_project_above_a_source)
 {
 	put(".cell/project", "[build]\ncells = far\ncompiler = clang\n");
 	put("sub/.cell/project", "[build]\ncells = near\n");
@@ -161,9 +160,8 @@ START_TEST(finds_the_nearest_project_above_a_source)
 	ck_assert_str_eq(joined(project.cells), "near");
 	ck_assert_str_eq(project.program, "");
 }
-END_TEST
 
-START_TEST(takes_the_only_manifest_for_the_program)
+TEST(takes_the_only_manifest_for_the_program)
 {
 	put(".cell/project", "");
 	put("bank.cell", "");
@@ -175,9 +173,8 @@ START_TEST(takes_the_only_manifest_for_the_program)
 	ck_assert_str_eq(project.program, "");
 	ck_assert_ptr_null(project.manifest);
 }
-END_TEST
 
-START_TEST(does_without_a_project)
+TEST(does_without_a_project)
 {
 	put(".git/HEAD", "");
 	put("src/b.c", "");
@@ -187,9 +184,8 @@ START_TEST(does_without_a_project)
 	ck_assert_int_eq(project_find(&project, in_folder("nowhere/b.c"), NULL, &arena, &err),
 			 -2);
 }
-END_TEST
 
-START_TEST(knows_the_compiler_of_a_project)
+TEST(knows_the_compiler_of_a_project)
 {
 	const char *compiler;
 
@@ -202,9 +198,8 @@ START_TEST(knows_the_compiler_of_a_project)
 	ck_assert_int_eq(project_compiler(&compiler, in_folder("src/b.c"), &arena, &err),
 			 CELL_INVALID_ARGUMENT);
 }
-END_TEST
 
-START_TEST(trusts_no_settings_of_somebody_else)
+TEST(trusts_no_settings_of_somebody_else)
 {
 	const char *compiler;
 
@@ -222,35 +217,4 @@ START_TEST(trusts_no_settings_of_somebody_else)
 	ck_assert_int_eq(chown(in_folder("src"), 12345, 12345), 0);
 	ck_assert_int_eq(project_compiler(&compiler, in_folder("src/b.c"), &arena, &err), 0);
 	ck_assert_str_eq(compiler, "evil");
-}
-END_TEST
-
-static Suite *suite(void)
-{
-	Suite *s = suite_create("project");
-	TCase *t = tcase_create("project");
-
-	tcase_add_checked_fixture(t, setup, teardown);
-	tcase_add_test(t, reads_every_key);
-	tcase_add_test(t, has_lists_even_if_nothing_is_said);
-	tcase_add_test(t, lets_the_command_line_have_the_last_word);
-	tcase_add_test(t, says_where_and_what_was_meant);
-	tcase_add_test(t, finds_the_nearest_project_above_a_source);
-	tcase_add_test(t, takes_the_only_manifest_for_the_program);
-	tcase_add_test(t, does_without_a_project);
-	tcase_add_test(t, knows_the_compiler_of_a_project);
-	tcase_add_test(t, trusts_no_settings_of_somebody_else);
-	suite_add_tcase(s, t);
-	return s;
-}
-
-int main(void)
-{
-	SRunner *runner = srunner_create(suite());
-	int failed;
-
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed != 0;
 }

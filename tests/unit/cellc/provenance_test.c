@@ -1,11 +1,12 @@
 #include "cellc/lock/provenance.h"
 
 #include <cell/cell.h>
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "test.h"
 
 #define KEY_A "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 #define KEY_B "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"
@@ -44,7 +45,9 @@ static bool answered(const char *id, const char *key)
 	return provenance_has(&program, id, key);
 }
 
-START_TEST(knows_who_answered_what)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(knows_who_answered_what)
 {
 	ck_assert(!answered("01", KEY_A));
 	put("01", KEY_A, NULL);
@@ -53,25 +56,22 @@ START_TEST(knows_who_answered_what)
 	ck_assert(answered("01", KEY_A) && answered("01", KEY_B) && !answered("02", KEY_A));
 	ck_assert_uint_eq(provenance_read(path, &arena).n_keys, 2);
 }
-END_TEST
 
-START_TEST(another_program_answered_nothing_yet)
+TEST(another_program_answered_nothing_yet)
 {
 	put("01", KEY_A, NULL);
 	put("02", KEY_B, NULL);
 	ck_assert(answered("02", KEY_B) && !answered("02", KEY_A) && !answered("01", KEY_A));
 }
-END_TEST
 
-START_TEST(what_is_gone_is_dropped)
+TEST(what_is_gone_is_dropped)
 {
 	put("01", KEY_A, NULL);
 	put("01", KEY_B, KEY_A);
 	ck_assert(answered("01", KEY_B) && !answered("01", KEY_A));
 }
-END_TEST
 
-START_TEST(what_is_damaged_says_nothing)
+TEST(what_is_damaged_says_nothing, .times = 4)
 {
 	static const char *const texts[] = { "", "program\n" KEY_A "\n", "program 0x1\n",
 					     "x\nprogram 01\n" KEY_A "\n" };
@@ -81,30 +81,4 @@ START_TEST(what_is_damaged_says_nothing)
 	ck_assert_int_ge(fputs(texts[_i], file), 0);
 	ck_assert_int_eq(fclose(file), 0);
 	ck_assert(!answered("01", KEY_A));
-}
-END_TEST
-
-static Suite *suite(void)
-{
-	Suite *s = suite_create("provenance");
-	TCase *t = tcase_create("provenance");
-
-	tcase_add_checked_fixture(t, setup, teardown);
-	tcase_add_test(t, knows_who_answered_what);
-	tcase_add_test(t, another_program_answered_nothing_yet);
-	tcase_add_test(t, what_is_gone_is_dropped);
-	tcase_add_loop_test(t, what_is_damaged_says_nothing, 0, 4);
-	suite_add_tcase(s, t);
-	return s;
-}
-
-int main(void)
-{
-	SRunner *runner = srunner_create(suite());
-	int failed;
-
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

@@ -1,5 +1,6 @@
 /* Which attributes are found, and which bytes are theirs. */
 #include "help.h"
+#include "test.h"
 
 /*
  * What is found in SOURCE: for each attribute "line:column ns::name" with what it takes with
@@ -100,7 +101,7 @@ static char *found_print(const struct scan *scan, const char *text)
 	return found;
 }
 
-START_TEST(finds_attributes)
+TEST(finds_attributes, .times = COUNT(rows))
 {
 	static const struct diag_options options = { .as_json = true };
 	const char *source = rows[_i].source;
@@ -122,7 +123,6 @@ START_TEST(finds_attributes)
 	free(found);
 	cell_arena_deinit(&arena);
 }
-END_TEST
 
 static const struct {
 	const char *source;
@@ -145,7 +145,7 @@ static const struct {
 	{ "#define T(x) [[a::x]]\n", "1:19: error: a::x: it is read before macros" },
 };
 
-START_TEST(says_what_is_wrong)
+TEST(says_what_is_wrong, .times = COUNT(wrong))
 {
 	static const struct diag_options options = { 0 };
 	const char *source = wrong[_i].source;
@@ -165,9 +165,8 @@ START_TEST(says_what_is_wrong)
 		ck_assert_str_eq(caught.text, want);
 	cell_arena_deinit(&arena);
 }
-END_TEST
 
-START_TEST(finds_places_in_included_files)
+TEST(finds_places_in_included_files)
 {
 	static const char text[] = "[[t::a]] int a;\n# 5 \"x.h\" 1 3\n/*\n# 1 \"y.h\"\n*/ [[t::b]] int b;\n"
 				   "# 2 \"m.c\" 2\n  [[t::c]] int c;\n";
@@ -187,9 +186,8 @@ START_TEST(finds_places_in_included_files)
 	}
 	cell_arena_deinit(&arena);
 }
-END_TEST
 
-START_TEST(looks_away_quickly)
+TEST(looks_away_quickly)
 {
 	static const char *const texts[] = { "",
 					     "a[1]",
@@ -200,24 +198,4 @@ START_TEST(looks_away_quickly)
 
 	for (size_t i = 0; i < COUNT(texts); i++)
 		ck_assert_msg(!scan_may_find(texts[i], strlen(texts[i])), "%s", texts[i]);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("cellc/scan");
-	TCase *tc = tcase_create("scan");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_loop_test(tc, finds_attributes, 0, COUNT(rows));
-	tcase_add_loop_test(tc, says_what_is_wrong, 0, COUNT(wrong));
-	tcase_add_test(tc, finds_places_in_included_files);
-	tcase_add_test(tc, looks_away_quickly);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

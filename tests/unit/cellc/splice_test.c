@@ -9,6 +9,8 @@
 
 #include <cell/error.h>
 
+#include "test.h"
+
 struct scene {
 	struct unit unit;
 	struct cell_arena arena;
@@ -75,7 +77,7 @@ static const struct {
 	{ "[[b::c, b::d]] int x;", "               int x;", true },
 };
 
-START_TEST(blanks_attributes)
+TEST(blanks_attributes, .times = COUNT(blanks))
 {
 	struct splice splice = { 0 };
 	struct scene scene;
@@ -89,9 +91,8 @@ START_TEST(blanks_attributes)
 	ck_assert_str_eq(scene.out, blanks[_i].blanked);
 	scene_close(&scene);
 }
-END_TEST
 
-START_TEST(puts_text_between_markers)
+TEST(puts_text_between_markers)
 {
 	static const char source[] = "int a;\n\tint b; int c;\nint d;\n";
 	const struct insertion insertions[] = {
@@ -115,9 +116,8 @@ START_TEST(puts_text_between_markers)
 			 "# 1 \"d.h\" 1 3\nlast\n# 4 \"\" 2\n");
 	scene_close(&scene);
 }
-END_TEST
 
-START_TEST(returns_to_where_it_was)
+TEST(returns_to_where_it_was)
 {
 	static const char source[] =
 		"# 1 \"main.c\"\n# 5 \"sys.h\" 1 3\nint a; int b;\n# 2 \"main.c\" 2\n[[a::b]];";
@@ -134,9 +134,8 @@ START_TEST(returns_to_where_it_was)
 			 "# 5 \"sys.h\" 2 3\n       int b;\n# 2 \"main.c\" 2\n         ");
 	scene_close(&scene);
 }
-END_TEST
 
-START_TEST(renames_a_function_and_keeps_its_name_in_it)
+TEST(renames_a_function_and_keeps_its_name_in_it)
 {
 	static const char source[] =
 		"#define D\n[[a::b]] int f(int a) { return g(__func__); }\n";
@@ -172,9 +171,8 @@ START_TEST(renames_a_function_and_keeps_its_name_in_it)
 		"# 1 \"main.c\"\n                                         ); }\n");
 	scene_close(&scene);
 }
-END_TEST
 
-START_TEST(refuses_what_is_not_in_the_text)
+TEST(refuses_what_is_not_in_the_text)
 {
 	const struct insertion insertion = { 99, "x", "x.h", 0, 0 };
 	const struct renaming renaming = { 0, 0, 1, "nobody", "x" };
@@ -194,7 +192,6 @@ START_TEST(refuses_what_is_not_in_the_text)
 	ck_assert_str_eq(err.text, "'nobody' is not where it is to be renamed");
 	scene_close(&scene);
 }
-END_TEST
 
 /* --- with compilers -----------------------------------------------------------------------
  */
@@ -342,7 +339,9 @@ static void expand(const struct compiler *compiler, const char *name, const char
 	free(source);
 }
 
-START_TEST(generated_text_is_silent_and_runs)
+TEST_DEFAULTS(.before = folder_make, .after = folder_remove, .timeout_s = 60);
+
+TEST(generated_text_is_silent_and_runs, .times = COUNT(compilers))
 {
 	char out[8192];
 
@@ -365,9 +364,8 @@ START_TEST(generated_text_is_silent_and_runs)
 			      strstr(out, "wrapper.h\" starts at"),
 		      "%s", out);
 }
-END_TEST
 
-START_TEST(errors_stand_where_they_stood)
+TEST(errors_stand_where_they_stood, .times = COUNT(compilers))
 {
 	bool moves = compilers[_i].moves_columns;
 	char out[8192];
@@ -384,30 +382,4 @@ START_TEST(errors_stand_where_they_stood)
 	/* The caret is below the word. */
 	ck_assert_msg(strstr(out, "int w = undeclared_c;\n") != NULL, "%s", out);
 	ck_assert_ptr_null(strstr(out, "after.h"));
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("cellc/splice");
-	TCase *tc = tcase_create("splice"), *real = tcase_create("compilers");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_loop_test(tc, blanks_attributes, 0, COUNT(blanks));
-	tcase_add_test(tc, puts_text_between_markers);
-	tcase_add_test(tc, returns_to_where_it_was);
-	tcase_add_test(tc, renames_a_function_and_keeps_its_name_in_it);
-	tcase_add_test(tc, refuses_what_is_not_in_the_text);
-	tcase_set_timeout(real, 60);
-	tcase_add_checked_fixture(real, folder_make, folder_remove);
-	tcase_add_loop_test(real, generated_text_is_silent_and_runs, 0, COUNT(compilers));
-	tcase_add_loop_test(real, errors_stand_where_they_stood, 0, COUNT(compilers));
-	suite_add_tcase(suite, tc);
-	suite_add_tcase(suite, real);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

@@ -1,8 +1,9 @@
 #include "cellcore/quota.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 #define SECOND UINT64_C(1000000000)
 
@@ -15,7 +16,9 @@ static void setup(void)
 	memset(&err, 0, sizeof err);
 }
 
-START_TEST(owners_share_by_name_and_live_as_long_as_referred_to)
+TEST_DEFAULTS(.before = setup);
+
+TEST(owners_share_by_name_and_live_as_long_as_referred_to)
 {
 	struct quota *a = quota_ref(&quotas, "greeter", &quota_defaults);
 	struct quota *b = quota_ref(&quotas, "uid:1000", &quota_defaults);
@@ -31,9 +34,8 @@ START_TEST(owners_share_by_name_and_live_as_long_as_referred_to)
 	quota_unref(NULL);
 	ck_assert(list_is_empty(&quotas));
 }
-END_TEST
 
-START_TEST(nothing_is_charged_beyond_the_limit)
+TEST(nothing_is_charged_beyond_the_limit)
 {
 	struct quota_limits limits = quota_defaults;
 	struct quota *quota;
@@ -55,9 +57,8 @@ START_TEST(nothing_is_charged_beyond_the_limit)
 	ck_assert_int_eq(quota_charge(quota, QUOTA_PENDING, 1, &err), 0);
 	quota_unref(quota);
 }
-END_TEST
 
-START_TEST(a_second_gives_so_many_starts_and_no_more)
+TEST(a_second_gives_so_many_starts_and_no_more)
 {
 	struct quota_limits limits = quota_defaults;
 	struct quota *quota;
@@ -76,34 +77,12 @@ START_TEST(a_second_gives_so_many_starts_and_no_more)
 	ck_assert_int_eq(granted, 16);
 	quota_unref(quota);
 }
-END_TEST
 
-START_TEST(no_starts_at_all_can_be_granted)
+TEST(no_starts_at_all_can_be_granted)
 {
 	struct quota_limits limits = { .activations_per_s = 0 };
 	struct quota *quota = quota_ref(&quotas, "greeter", &limits);
 
 	ck_assert_int_eq(quota_activate(quota, SECOND, &err), CELL_RESOURCE_EXHAUSTED);
 	quota_unref(quota);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("quota");
-	TCase *tc = tcase_create("quota");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, NULL);
-	tcase_add_test(tc, owners_share_by_name_and_live_as_long_as_referred_to);
-	tcase_add_test(tc, nothing_is_charged_beyond_the_limit);
-	tcase_add_test(tc, a_second_gives_so_many_starts_and_no_more);
-	tcase_add_test(tc, no_starts_at_all_can_be_granted);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

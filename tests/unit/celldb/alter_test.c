@@ -2,6 +2,7 @@
 #include "base.h"
 
 #include "celldb/engine/drop.h"
+#include "test.h"
 
 static struct base base;
 
@@ -78,7 +79,9 @@ static void refused(const struct declared *d, const char *text, const char *memb
 	ck_assert_uint_eq(base.engine->durable.generation, generation);
 }
 
-START_TEST(same_declaration_changes_nothing)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(same_declaration_changes_nothing)
 {
 	uint64_t generation = base.engine->durable.generation;
 	struct alter_report report;
@@ -90,9 +93,8 @@ START_TEST(same_declaration_changes_nothing)
 	three_rows();
 	ck_assert_str_eq(get(&now.table, "2"), "2 \"Bo\" -6");
 }
-END_TEST
 
-START_TEST(only_checking_changes_nothing)
+TEST(only_checking_changes_nothing)
 {
 	struct declared next = now;
 	struct alter_report report;
@@ -106,9 +108,8 @@ START_TEST(only_checking_changes_nothing)
 	ck_assert_str_eq(report.changes[0], "added column city to table account");
 	ck_assert_uint_eq(base_entries(&base, 'C'), 3); /* the head, the table, its declaration */
 }
-END_TEST
 
-START_TEST(added_columns_have_their_defaults_in_all_rows)
+TEST(added_columns_have_their_defaults_in_all_rows)
 {
 	struct declared next = now;
 
@@ -125,9 +126,8 @@ START_TEST(added_columns_have_their_defaults_in_all_rows)
 	BASE_OK(&base, base_alter(&base, &next.table, false, NULL));
 	ck_assert_str_eq(get(&next.table, "2"), "2 \"Bo\" -6 NULL 7 -12");
 }
-END_TEST
 
-START_TEST(older_program_keeps_what_it_does_not_know)
+TEST(older_program_keeps_what_it_does_not_know)
 {
 	struct declared next = now;
 
@@ -155,9 +155,8 @@ START_TEST(older_program_keeps_what_it_does_not_know)
 	BASE_OK(&base, base_alter(&base, &now.table, false, NULL));
 	ck_assert_str_eq(get(&next.table, "1"), "1 \"Ada\" 8 \"Paris\"");
 }
-END_TEST
 
-START_TEST(column_that_has_values_is_not_dropped_unless_said_so)
+TEST(column_that_has_values_is_not_dropped_unless_said_so)
 {
 	struct declared next = now;
 
@@ -176,9 +175,8 @@ START_TEST(column_that_has_values_is_not_dropped_unless_said_so)
 	ck_assert_ptr_nonnull(strstr(base.err.text, "balance"));
 	ck_assert_int_lt(base_alter(&base, &now.table, false, NULL), 0);
 }
-END_TEST
 
-START_TEST(check_that_rows_violate_is_refused_with_their_number)
+TEST(check_that_rows_violate_is_refused_with_their_number)
 {
 	struct declared next = now;
 
@@ -191,10 +189,9 @@ START_TEST(check_that_rows_violate_is_refused_with_their_number)
 	BASE_OK(&base, base_alter(&base, &next.table, false, NULL));
 	ck_assert_int_eq(put(&next.table, "2", "\"Bo\"", "-1"), CELL_FAILED_PRECONDITION);
 }
-END_TEST
 
 /* Out of the source and back again: the table follows, both times. */
-START_TEST(rules_that_are_taken_back_are_put_back)
+TEST(rules_that_are_taken_back_are_put_back)
 {
 	static const struct catalog_peer compiler = { .cell = ALTER_COORDINATOR };
 	struct declared ruled = now;
@@ -223,9 +220,8 @@ START_TEST(rules_that_are_taken_back_are_put_back)
 		BASE_OK(&base, put(&now.table, "2", "\"Bo\"", "1"));
 	}
 }
-END_TEST
 
-START_TEST(indexes_are_built_of_the_rows_that_are_there)
+TEST(indexes_are_built_of_the_rows_that_are_there)
 {
 	struct declared next = now;
 
@@ -250,9 +246,8 @@ START_TEST(indexes_are_built_of_the_rows_that_are_there)
 	BASE_OK(&base, base_alter(&base, &next.table, false, NULL));
 	ck_assert_uint_eq(base_entries(&base, 'I'), 0);
 }
-END_TEST
 
-START_TEST(types_may_become_wider)
+TEST(types_may_become_wider)
 {
 	static const struct catalog_peer compiler = { .cell = ALTER_COORDINATOR };
 	struct declared next = now, back;
@@ -283,9 +278,8 @@ START_TEST(types_may_become_wider)
 	ck_assert_str_eq(get(&now.table, "2"), "2 \"Bo\" -7");
 	refused(&next, "built with account.balance as int64, which is int32 now", "balance", "table");
 }
-END_TEST
 
-START_TEST(reference_needs_its_table_and_rows)
+TEST(reference_needs_its_table_and_rows)
 {
 	static const struct table_column columns[] = {
 		{ .number = 1, .name = "id", .type = TABLE_COLUMN_TYPE_UINT64 },
@@ -317,7 +311,6 @@ START_TEST(reference_needs_its_table_and_rows)
 					      base_row(&base, &now.table, "id", "7", NULL) }),
 			 CELL_FAILED_PRECONDITION);
 }
-END_TEST
 
 static const struct participant *prepared(void)
 {
@@ -339,7 +332,7 @@ static int drop(const char *name, uint64_t *ret_rows)
 	return r;
 }
 
-START_TEST(table_with_a_prepared_transaction_waits)
+TEST(table_with_a_prepared_transaction_waits)
 {
 	struct declared next = now;
 	struct table_table_ref table = base_ref(&now.table);
@@ -364,9 +357,8 @@ START_TEST(table_with_a_prepared_transaction_waits)
 	ck_assert_int_eq(drop("account", NULL), CELL_ABORTED);
 	ck_assert_ptr_nonnull(prepared());
 }
-END_TEST
 
-START_TEST(of_a_dropped_table_nothing_is_left)
+TEST(of_a_dropped_table_nothing_is_left)
 {
 	uint64_t rows;
 
@@ -389,7 +381,6 @@ START_TEST(of_a_dropped_table_nothing_is_left)
 	three_rows();
 	ck_assert_str_eq(get(&now.table, "3"), "3 \"Ada\" 7");
 }
-END_TEST
 
 /* ---- many rows ------------------------------------------------------------------------------ */
 
@@ -437,7 +428,7 @@ static void alter_in_little_memory(void)
 	end_in_little_memory();
 }
 
-START_TEST(many_rows_are_migrated_and_dropped_in_little_memory)
+TEST(many_rows_are_migrated_and_dropped_in_little_memory)
 {
 	const struct celldb_drop_request request = { .store = "bank", .name = "account" };
 	uint64_t rows;
@@ -478,7 +469,6 @@ START_TEST(many_rows_are_migrated_and_dropped_in_little_memory)
 	base_reopen(&base);
 	ck_assert_uint_eq(base_entries(&base, 'R'), 0);
 }
-END_TEST
 
 /* ---- encrypted columns ---------------------------------------------------------------------- */
 
@@ -500,7 +490,7 @@ static bool file_has(const char *text)
 	return found;
 }
 
-START_TEST(encrypted_columns_are_never_in_the_file)
+TEST(encrypted_columns_are_never_in_the_file)
 {
 	struct declared secret = now;
 	uint64_t rows;
@@ -526,10 +516,9 @@ START_TEST(encrypted_columns_are_never_in_the_file)
 	BASE_OK(&base, put(&secret.table, "1", "\"Case\"", "6"));
 	ck_assert_str_eq(get(&secret.table, "1"), "1 \"Case\" 6");
 }
-END_TEST
 
 /* What a commit answered is kept, to answer it again. */
-START_TEST(answers_with_encrypted_columns_are_kept_sealed)
+TEST(answers_with_encrypted_columns_are_kept_sealed)
 {
 	struct declared secret = now;
 	struct table_committed first = { 0 }, again = { 0 };
@@ -562,9 +551,8 @@ START_TEST(answers_with_encrypted_columns_are_kept_sealed)
 	ck_assert_ptr_nonnull(strstr(base.err.text, "the commit succeeded, but its answer is lost"));
 	base_end(&base);
 }
-END_TEST
 
-START_TEST(columns_become_encrypted_and_plain_again)
+TEST(columns_become_encrypted_and_plain_again)
 {
 	struct declared secret = now;
 
@@ -577,30 +565,4 @@ START_TEST(columns_become_encrypted_and_plain_again)
 	secret.table.doc = "plain again";
 	BASE_OK(&base, base_alter(&base, &secret.table, false, NULL));
 	ck_assert_str_eq(get(&secret.table, "2"), "2 \"Bo\" -6");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("alter");
-	TCase *tc = tcase_create("alter");
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, same_declaration_changes_nothing);
-	tcase_add_test(tc, only_checking_changes_nothing);
-	tcase_add_test(tc, added_columns_have_their_defaults_in_all_rows);
-	tcase_add_test(tc, older_program_keeps_what_it_does_not_know);
-	tcase_add_test(tc, column_that_has_values_is_not_dropped_unless_said_so);
-	tcase_add_test(tc, check_that_rows_violate_is_refused_with_their_number);
-	tcase_add_test(tc, rules_that_are_taken_back_are_put_back);
-	tcase_add_test(tc, indexes_are_built_of_the_rows_that_are_there);
-	tcase_add_test(tc, types_may_become_wider);
-	tcase_add_test(tc, reference_needs_its_table_and_rows);
-	tcase_add_test(tc, table_with_a_prepared_transaction_waits);
-	tcase_add_test(tc, of_a_dropped_table_nothing_is_left);
-	tcase_add_test(tc, many_rows_are_migrated_and_dropped_in_little_memory);
-	tcase_add_test(tc, encrypted_columns_are_never_in_the_file);
-	tcase_add_test(tc, answers_with_encrypted_columns_are_kept_sealed);
-	tcase_add_test(tc, columns_become_encrypted_and_plain_again);
-	return base_run(suite, tc);
 }

@@ -268,19 +268,3 @@ __attribute__((unused)) static unsigned base_entries(struct base *base, char kin
 	engine_abort(base->engine);
 	return n;
 }
-
-/* ---- running ----------------------------------------------------------------------------- */
-
-__attribute__((unused)) static int base_run(Suite *suite, TCase *tc)
-{
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 60);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
-}

@@ -9,6 +9,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "test.h"
+
 #define NAMES     12
 #define NO_PARENT UINT32_MAX
 
@@ -164,7 +166,9 @@ static int change_at_random(unsigned revision)
 	return declare(number, random_below(2) ? random_below(NAMES) : NO_PARENT, revision);
 }
 
-START_TEST(follows_changes_drops_and_undone_transactions)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(follows_changes_drops_and_undone_transactions)
 {
 	unsigned committed = 0, undone = 0;
 
@@ -188,7 +192,6 @@ START_TEST(follows_changes_drops_and_undone_transactions)
 	ck_assert_uint_gt(committed, 100);
 	ck_assert_uint_gt(undone, 100);
 }
-END_TEST
 
 static void tables_make(uint32_t first, uint32_t n)
 {
@@ -196,7 +199,7 @@ static void tables_make(uint32_t first, uint32_t n)
 		BASE_OK(&base, declare(i, i ? 0 : NO_PARENT, 0));
 }
 
-START_TEST(catches_up_with_more_changes_than_are_remembered)
+TEST(catches_up_with_more_changes_than_are_remembered)
 {
 	base_begin(&base);
 	tables_make(0, 2);
@@ -211,9 +214,8 @@ START_TEST(catches_up_with_more_changes_than_are_remembered)
 	base_end(&base);
 	assert_as_loaded(follower);
 }
-END_TEST
 
-START_TEST(table_outlives_its_drop_while_the_catalog_is_held)
+TEST(table_outlives_its_drop_while_the_catalog_is_held)
 {
 	const struct catalog_table *table;
 	struct catalog_pin pin;
@@ -238,10 +240,9 @@ START_TEST(table_outlives_its_drop_while_the_catalog_is_held)
 	ck_assert_str_eq(table->schema->told->name, "t1");
 	catalog_unpin(follower, &pin);
 }
-END_TEST
 
 /* The catalog is never without a pin, as under scans that overlap. */
-START_TEST(replaced_tables_are_freed_while_pins_overlap)
+TEST(replaced_tables_are_freed_while_pins_overlap)
 {
 	const struct catalog_table *tables[2];
 	struct catalog_pin pins[2];
@@ -265,7 +266,6 @@ START_TEST(replaced_tables_are_freed_while_pins_overlap)
 	}
 	catalog_unpin(follower, &pins[1]);
 }
-END_TEST
 
 static bool makes_table_after_renewal;
 
@@ -285,7 +285,7 @@ int __wrap_cell_store_renew(struct cell_store_txn *txn, struct cell_error *err)
 	return r;
 }
 
-START_TEST(reader_finds_a_table_that_was_made_right_after_its_snapshot)
+TEST(reader_finds_a_table_that_was_made_right_after_its_snapshot)
 {
 	struct snapshot snapshot;
 	const struct view *view;
@@ -306,9 +306,8 @@ START_TEST(reader_finds_a_table_that_was_made_right_after_its_snapshot)
 	snapshot_close(&snapshot);
 	reader_close(reader);
 }
-END_TEST
 
-START_TEST(parents_are_made_before_their_children)
+TEST(parents_are_made_before_their_children)
 {
 	/* A chain, a table that refers to itself, a circle, a missing parent, and no table.
 	 */
@@ -328,20 +327,4 @@ START_TEST(parents_are_made_before_their_children)
 	for (size_t i = 0; i < 8; i++)
 		ck_assert_int_eq(items[i].declared - all, wanted[i]);
 	ck_assert_ptr_null(items[7].told);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("catalog");
-	TCase *tc = tcase_create("catalog");
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, follows_changes_drops_and_undone_transactions);
-	tcase_add_test(tc, catches_up_with_more_changes_than_are_remembered);
-	tcase_add_test(tc, table_outlives_its_drop_while_the_catalog_is_held);
-	tcase_add_test(tc, replaced_tables_are_freed_while_pins_overlap);
-	tcase_add_test(tc, reader_finds_a_table_that_was_made_right_after_its_snapshot);
-	tcase_add_test(tc, parents_are_made_before_their_children);
-	return base_run(suite, tc);
 }

@@ -2,6 +2,7 @@
 #include "base.h"
 
 #include "accounts.h"
+#include "test.h"
 
 static struct base base;
 
@@ -59,7 +60,9 @@ static const char *get(const char *id)
 #define DELETE(id) { account, TABLE_WRITE_KIND_DELETE, key(id) }
 #define REMOVE(id) { account, TABLE_WRITE_KIND_REMOVE, key(id) }
 
-START_TEST(each_kind_of_write_does_what_it_says)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(each_kind_of_write_does_what_it_says)
 {
 	BASE_OK(&base, BASE_COMMIT(&base, PUT("1", "\"Ada\"", "5")));
 	ck_assert_str_eq(get("1"), "1 \"Ada\" 5 NULL 10");
@@ -77,9 +80,8 @@ START_TEST(each_kind_of_write_does_what_it_says)
 	ck_assert_uint_eq(base_entries(&base, 'R'), 0);
 	ck_assert_uint_eq(base_entries(&base, 'I'), 0);
 }
-END_TEST
 
-START_TEST(refused_commit_leaves_nothing_and_others_in_its_transaction_stay)
+TEST(refused_commit_leaves_nothing_and_others_in_its_transaction_stay)
 {
 	const struct base_write good[] = { PUT("1", "\"Ada\"", "5") };
 	const struct base_write bad[] = { PUT("2", "\"Bo\"", "5"), PUT("3", "\"Cy\"", "-5") };
@@ -95,9 +97,8 @@ START_TEST(refused_commit_leaves_nothing_and_others_in_its_transaction_stay)
 	ck_assert_uint_eq(base_entries(&base, 'I'), 2);
 	ck_assert_uint_eq(base_entries(&base, 'L'), 1);
 }
-END_TEST
 
-START_TEST(unique_values_clash_but_may_be_swapped)
+TEST(unique_values_clash_but_may_be_swapped)
 {
 	BASE_OK(&base, BASE_COMMIT(&base, PUT("1", "\"Ada\"", "5"), PUT("2", "\"Bo\"", "6")));
 	ck_assert_int_eq(BASE_COMMIT(&base, PUT("3", "\"Bo\"", "1")), CELL_ALREADY_EXISTS);
@@ -118,7 +119,6 @@ START_TEST(unique_values_clash_but_may_be_swapped)
 	ck_assert_uint_eq(base_entries(&base, 'R'), 2);
 	ck_assert_uint_eq(base_entries(&base, 'I'), 4);
 }
-END_TEST
 
 /* ---- what was read ------------------------------------------------------------------------ */
 
@@ -142,7 +142,7 @@ static int commit_read(const char *id, uint64_t version, const struct base_write
 	return r;
 }
 
-START_TEST(row_that_was_read_must_be_the_same)
+TEST(row_that_was_read_must_be_the_same)
 {
 	const struct base_write write = PUT("1", "\"Ada\"", "7");
 	uint64_t version;
@@ -159,7 +159,6 @@ START_TEST(row_that_was_read_must_be_the_same)
 	BASE_OK(&base, BASE_COMMIT(&base, PUT("1", "\"Ada\"", "7")));
 	ck_assert_int_eq(commit_read("1", version, &write), CELL_ABORTED);
 }
-END_TEST
 
 /* A commit that has read rows of INDEX from FROM to TO at MARK. */
 static int commit_range(uint32_t index, struct cell_bytes from, struct cell_bytes to,
@@ -187,7 +186,7 @@ static int commit_range(uint32_t index, struct cell_bytes from, struct cell_byte
 
 static struct cell_bytes nothing;
 
-START_TEST(range_that_was_read_has_no_phantoms)
+TEST(range_that_was_read_has_no_phantoms)
 {
 	uint64_t mark;
 
@@ -215,9 +214,8 @@ START_TEST(range_that_was_read_has_no_phantoms)
 	BASE_OK(&base, BASE_COMMIT(&base, REMOVE("15")));
 	ck_assert_int_eq(commit_range(0, key("10"), key("20"), "", mark), CELL_ABORTED);
 }
-END_TEST
 
-START_TEST(mark_from_before_the_log_is_not_believed)
+TEST(mark_from_before_the_log_is_not_believed)
 {
 	uint64_t mark;
 
@@ -232,7 +230,6 @@ START_TEST(mark_from_before_the_log_is_not_believed)
 	ck_assert_int_eq(commit_range(0, key("1"), key("2"), "", mark), CELL_ABORTED);
 	ck_assert_ptr_nonnull(strstr(base.err.text, "too long ago"));
 }
-END_TEST
 
 /* N rows from FIRST on in one commit, stored or deleted. */
 static int write_many(enum table_write_kind kind, unsigned first, unsigned n)
@@ -261,7 +258,7 @@ static int write_many(enum table_write_kind kind, unsigned first, unsigned n)
 }
 
 /* However many changes come at once; and who adds one waits for few to go. */
-START_TEST(the_log_keeps_to_its_limit)
+TEST(the_log_keeps_to_its_limit)
 {
 	uint64_t before, version;
 	uint32_t n;
@@ -282,10 +279,9 @@ START_TEST(the_log_keeps_to_its_limit)
 	ck_assert(layout_read_change(layout_bytes(&base.engine->log_begin), &version, &n));
 	ck_assert_uint_eq(version, base.engine->durable.log_from);
 }
-END_TEST
 
 /* The commit that fills the store trims the log first, and is then undone. */
-START_TEST(an_undone_trim_is_done_again)
+TEST(an_undone_trim_is_done_again)
 {
 	uint64_t before;
 
@@ -298,10 +294,9 @@ START_TEST(an_undone_trim_is_done_again)
 	BASE_OK(&base, write_many(TABLE_WRITE_KIND_DELETE, 1, 1));
 	ck_assert_uint_lt(base.engine->durable.log_entries, before);
 }
-END_TEST
 
 /* Deleting goes on, and what was deleted makes room: the log gives way. */
-START_TEST(a_full_store_can_be_emptied)
+TEST(a_full_store_can_be_emptied)
 {
 	unsigned n = 0;
 
@@ -319,11 +314,10 @@ START_TEST(a_full_store_can_be_emptied)
 	}
 	BASE_OK(&base, write_many(TABLE_WRITE_KIND_PUT, 1, 1000));
 }
-END_TEST
 
 /* ---- answers ------------------------------------------------------------------------------ */
 
-START_TEST(repeated_commit_is_answered_as_before)
+TEST(repeated_commit_is_answered_as_before)
 {
 	const struct base_write write[] = { INSERT("1", "\"Ada\"", "5") };
 	struct table_committed first = { 0 }, again = { 0 };
@@ -356,9 +350,8 @@ START_TEST(repeated_commit_is_answered_as_before)
 	base_end(&base);
 	ck_assert_ptr_nonnull(get("2"));
 }
-END_TEST
 
-START_TEST(answers_of_ten_minutes_ago_are_given_up)
+TEST(answers_of_ten_minutes_ago_are_given_up)
 {
 	const struct base_write write[] = { INSERT("1", "\"Ada\"", "5") };
 
@@ -372,9 +365,8 @@ START_TEST(answers_of_ten_minutes_ago_are_given_up)
 	ck_assert_int_eq(base_commit_id(&base, 77, write, 1, NULL), CELL_ALREADY_EXISTS);
 	base_end(&base);
 }
-END_TEST
 
-START_TEST(inserted_rows_get_their_defaults)
+TEST(inserted_rows_get_their_defaults)
 {
 	struct table_committed out = { 0 };
 	const struct base_write writes[] = {
@@ -394,7 +386,6 @@ START_TEST(inserted_rows_get_their_defaults)
 	ck_assert_ptr_nonnull(strstr(second, "2 \"new\" NULL 0x"));
 	ck_assert_ptr_nonnull(strstr(second, "NULL"));
 }
-END_TEST
 
 /* ---- references --------------------------------------------------------------------------- */
 
@@ -406,7 +397,7 @@ static struct cell_bytes entry_row(const struct table_table *told, const char *i
 
 #define ENTRY(told, id, to) { told, TABLE_WRITE_KIND_PUT, entry_row(told, id, to) }
 
-START_TEST(references_lead_to_rows)
+TEST(references_lead_to_rows)
 {
 	struct table_table entry = entry_of("entry", TABLE_ON_DELETE_RESTRICT);
 
@@ -430,9 +421,8 @@ START_TEST(references_lead_to_rows)
 	ck_assert_uint_eq(base_entries(&base, 'R'), 0);
 	ck_assert_uint_eq(base_entries(&base, 'I'), 0);
 }
-END_TEST
 
-START_TEST(rows_go_with_what_they_refer_to)
+TEST(rows_go_with_what_they_refer_to)
 {
 	struct table_table gone = entry_of("gone", TABLE_ON_DELETE_CASCADE);
 	struct table_table kept = entry_of("kept", TABLE_ON_DELETE_SET_NULL);
@@ -455,7 +445,6 @@ START_TEST(rows_go_with_what_they_refer_to)
 	/* All of it is in the log: the account, two of gone, one of kept, two of further. */
 	ck_assert_uint_eq(base_entries(&base, 'L'), 6 + 6);
 }
-END_TEST
 
 /* ---- transactions over several cells --------------------------------------------------------- */
 
@@ -496,7 +485,7 @@ static int decide(const struct catalog_peer *peer, bool commit, uint64_t *ret_ve
 	return r;
 }
 
-START_TEST(prepared_rows_are_nobody_elses_until_decided)
+TEST(prepared_rows_are_nobody_elses_until_decided)
 {
 	const struct base_write write = PUT("1", "\"Ada\"", "5");
 	const struct base_write again = PUT("1", "\"Bo\"", "5"), same_owner = PUT("2", "\"Ada\"", "5");
@@ -523,9 +512,8 @@ START_TEST(prepared_rows_are_nobody_elses_until_decided)
 	BASE_OK(&base, BASE_COMMIT(&base, again));
 	ck_assert_uint_eq(base_entries(&base, 'P'), 0);
 }
-END_TEST
 
-START_TEST(given_up_transaction_leaves_nothing)
+TEST(given_up_transaction_leaves_nothing)
 {
 	const struct base_write write = PUT("1", "\"Ada\"", "5");
 	uint64_t version;
@@ -538,7 +526,6 @@ START_TEST(given_up_transaction_leaves_nothing)
 	BASE_OK(&base, BASE_COMMIT(&base, PUT("1", "\"Bo\"", "1")));
 	ck_assert_uint_eq(base_entries(&base, 'R'), 1);
 }
-END_TEST
 
 static int reseal(void)
 {
@@ -552,7 +539,7 @@ static int reseal(void)
 }
 
 /* What it will store is sealed with a key that would be forgotten. */
-START_TEST(no_key_is_changed_under_a_prepared_transaction)
+TEST(no_key_is_changed_under_a_prepared_transaction)
 {
 	const struct base_write write = PUT("1", "\"Ada\"", "5");
 	uint64_t version;
@@ -566,9 +553,8 @@ START_TEST(no_key_is_changed_under_a_prepared_transaction)
 	BASE_OK(&base, engine_may_reseal(base.engine, &base.err));
 	BASE_OK(&base, reseal());
 }
-END_TEST
 
-START_TEST(decision_that_is_undone_stays_prepared)
+TEST(decision_that_is_undone_stays_prepared)
 {
 	const struct base_write write = PUT("1", "\"Ada\"", "5");
 	struct table_decision decision = { .n_txn = 16, .txn = txn_id, .commit = true };
@@ -582,9 +568,8 @@ START_TEST(decision_that_is_undone_stays_prepared)
 	ck_assert_int_eq(BASE_COMMIT(&base, PUT("1", "\"Bo\"", "1")), CELL_ABORTED);
 	ck_assert_uint_eq(participants_count(base.engine->participants), 1);
 }
-END_TEST
 
-START_TEST(prepared_insert_keeps_its_parent)
+TEST(prepared_insert_keeps_its_parent)
 {
 	struct table_table entry = entry_of("entry", TABLE_ON_DELETE_CASCADE);
 	const struct base_write child = ENTRY(&entry, "1", "7");
@@ -598,11 +583,10 @@ START_TEST(prepared_insert_keeps_its_parent)
 	BASE_OK(&base, BASE_COMMIT(&base, ENTRY(&entry, "2", "7")));
 	ck_assert_int_eq(BASE_COMMIT(&base, touch), CELL_ABORTED);
 }
-END_TEST
 
 /* ---- numbers ------------------------------------------------------------------------------ */
 
-START_TEST(numbers_are_given_once)
+TEST(numbers_are_given_once)
 {
 	struct table_table_ref table = base_ref(ticket);
 	struct table_next_request request = { .table = &table, .column = 1, .n = 10 };
@@ -624,7 +608,6 @@ START_TEST(numbers_are_given_once)
 				     &base.err), CELL_INVALID_ARGUMENT);
 	base_end(&base);
 }
-END_TEST
 
 static int64_t next_number(void)
 {
@@ -645,7 +628,7 @@ static void import(const char *id)
 					    base_row(&base, ticket, "id", id, NULL) }));
 }
 
-START_TEST(numbers_that_rows_have_are_passed_over)
+TEST(numbers_that_rows_have_are_passed_over)
 {
 	ck_assert_int_eq(next_number(), 1);
 	import("13");
@@ -657,9 +640,8 @@ START_TEST(numbers_that_rows_have_are_passed_over)
 	ck_assert_int_gt(next_number(), 515);
 	ck_assert_int_lt(next_number(), 600);
 }
-END_TEST
 
-START_TEST(stores_are_private)
+TEST(stores_are_private)
 {
 	struct table_table_ref table = base_ref(account);
 	struct cell_bytes bytes = row("1", "\"Ada\"", "1");
@@ -680,36 +662,4 @@ START_TEST(stores_are_private)
 			 CELL_FAILED_PRECONDITION);
 	ck_assert_ptr_nonnull(strstr(base.err.text, "provision it again"));
 	base_end(&base);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("engine");
-	TCase *tc = tcase_create("engine");
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, each_kind_of_write_does_what_it_says);
-	tcase_add_test(tc, refused_commit_leaves_nothing_and_others_in_its_transaction_stay);
-	tcase_add_test(tc, unique_values_clash_but_may_be_swapped);
-	tcase_add_test(tc, row_that_was_read_must_be_the_same);
-	tcase_add_test(tc, range_that_was_read_has_no_phantoms);
-	tcase_add_test(tc, mark_from_before_the_log_is_not_believed);
-	tcase_add_test(tc, the_log_keeps_to_its_limit);
-	tcase_add_test(tc, an_undone_trim_is_done_again);
-	tcase_add_test(tc, a_full_store_can_be_emptied);
-	tcase_add_test(tc, repeated_commit_is_answered_as_before);
-	tcase_add_test(tc, answers_of_ten_minutes_ago_are_given_up);
-	tcase_add_test(tc, inserted_rows_get_their_defaults);
-	tcase_add_test(tc, references_lead_to_rows);
-	tcase_add_test(tc, rows_go_with_what_they_refer_to);
-	tcase_add_test(tc, prepared_rows_are_nobody_elses_until_decided);
-	tcase_add_test(tc, given_up_transaction_leaves_nothing);
-	tcase_add_test(tc, no_key_is_changed_under_a_prepared_transaction);
-	tcase_add_test(tc, decision_that_is_undone_stays_prepared);
-	tcase_add_test(tc, prepared_insert_keeps_its_parent);
-	tcase_add_test(tc, numbers_are_given_once);
-	tcase_add_test(tc, numbers_that_rows_have_are_passed_over);
-	tcase_add_test(tc, stores_are_private);
-	return base_run(suite, tc);
 }

@@ -3,6 +3,7 @@
 
 #include "celldb/engine/participant.h"
 #include "celldb/storage/record.h"
+#include "test.h"
 
 static struct cell_arena arena;
 static struct cell_error err;
@@ -41,7 +42,9 @@ static struct cell_store_bytes prepared_bytes(void)
 	return record_prepared_encode(&prepared, &arena);
 }
 
-START_TEST(records_are_read_as_they_were_written)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(records_are_read_as_they_were_written)
 {
 	static const uint32_t columns[] = { 5, 6 };
 	struct record_index index = { .id = 9, .is_unique = true, .n = 2, .columns = columns };
@@ -67,9 +70,8 @@ START_TEST(records_are_read_as_they_were_written)
 	ck_assert(is(prepared.locks[1].key, "Rp") && prepared.locks[1].is_read);
 	ck_assert(is(prepared.ranges[0].high, "h"));
 }
-END_TEST
 
-START_TEST(records_that_are_cut_short_are_refused)
+TEST(records_that_are_cut_short_are_refused)
 {
 	struct record_change change = { .at_us = 7, .table = 3, .key = text("k"), .before = text("b") };
 	struct record_answer answer = { .at_us = 1, .reply = text("r") };
@@ -92,9 +94,8 @@ START_TEST(records_that_are_cut_short_are_refused)
 			ck_assert_int_eq(r, CELL_DATA_LOSS);
 		}
 }
-END_TEST
 
-START_TEST(store_of_another_format_is_named)
+TEST(store_of_another_format_is_named)
 {
 	struct record_meta meta = { 0 };
 	uint8_t bytes[RECORD_META_SIZE];
@@ -105,9 +106,8 @@ START_TEST(store_of_another_format_is_named)
 			 CELL_DATA_LOSS);
 	ck_assert_str_eq(err.text, "the store has format 2; this program reads format 1");
 }
-END_TEST
 
-START_TEST(keys_sort_as_numbers_do)
+TEST(keys_sort_as_numbers_do)
 {
 	struct layout_key a, b;
 	uint64_t version;
@@ -127,9 +127,8 @@ START_TEST(keys_sort_as_numbers_do)
 	layout_rows(&b, 2);
 	ck_assert_int_lt(memcmp(a.bytes, b.bytes, b.len), 0);
 }
-END_TEST
 
-START_TEST(locks_hold_until_their_transaction_goes)
+TEST(locks_hold_until_their_transaction_goes)
 {
 	struct participants *all = participants_new();
 	const uint8_t one[16] = { 1 }, two[16] = { 2 };
@@ -147,19 +146,4 @@ START_TEST(locks_hold_until_their_transaction_goes)
 	ck_assert_ptr_null(participants_holder(all, text("Rk"), true));
 	ck_assert_uint_eq(participants_count(all), 0);
 	participants_free(all);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("record");
-	TCase *tc = tcase_create("record");
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, records_are_read_as_they_were_written);
-	tcase_add_test(tc, records_that_are_cut_short_are_refused);
-	tcase_add_test(tc, store_of_another_format_is_named);
-	tcase_add_test(tc, keys_sort_as_numbers_do);
-	tcase_add_test(tc, locks_hold_until_their_transaction_goes);
-	return base_run(suite, tc);
 }

@@ -1,8 +1,9 @@
 #include "chaos/capture.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct capture_packet packet = {
 	.from = { .address = { 10, 0, 0, 1 }, .port = 0x1234 },
@@ -21,7 +22,7 @@ static uint32_t header_sum(const uint8_t *ip)
 	return (sum & 0xffff) + (sum >> 16);
 }
 
-START_TEST(a_datagram_has_the_headers_it_would_have)
+TEST(a_datagram_has_the_headers_it_would_have)
 {
 	uint8_t out[CAPTURE_PACKET_SIZE];
 	uint32_t words[4];
@@ -38,9 +39,8 @@ START_TEST(a_datagram_has_the_headers_it_would_have)
 			 ((uint8_t[]){ 0x12, 0x34, 7411 >> 8, 7411 & 0xff, 0, 108, 0, 0 }),
 			 8);
 }
-END_TEST
 
-START_TEST(bytes_of_a_stream_have_their_position)
+TEST(bytes_of_a_stream_have_their_position)
 {
 	struct capture_packet part = packet;
 	uint8_t out[CAPTURE_PACKET_SIZE];
@@ -53,9 +53,8 @@ START_TEST(bytes_of_a_stream_have_their_position)
 	ck_assert_uint_eq(out[20] << 8 | out[21], 120);
 	ck_assert_mem_eq(out + 56 + 4, ((uint8_t[]){ 1, 2, 3, 4 }), 4);
 }
-END_TEST
 
-START_TEST(begins_as_pcap_with_nanoseconds)
+TEST(begins_as_pcap_with_nanoseconds)
 {
 	uint8_t out[CAPTURE_HEAD_SIZE];
 	uint32_t words[6];
@@ -64,22 +63,4 @@ START_TEST(begins_as_pcap_with_nanoseconds)
 	memcpy(words, out, sizeof words);
 	ck_assert_uint_eq(words[0], 0xa1b23c4d);
 	ck_assert_uint_eq(words[5], 101);
-}
-END_TEST
-
-int main(void)
-{
-	TCase *tests = tcase_create("capture");
-	Suite *suite = suite_create("chaos/capture");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_add_test(tests, a_datagram_has_the_headers_it_would_have);
-	tcase_add_test(tests, bytes_of_a_stream_have_their_position);
-	tcase_add_test(tests, begins_as_pcap_with_nanoseconds);
-	suite_add_tcase(suite, tests);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -1,9 +1,10 @@
 #include "chaos/faults.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 #define MS 1000000ull
 
@@ -21,7 +22,9 @@ static void setup(void)
 	faults_init(&faults, 1);
 }
 
-START_TEST(an_order_holds_everywhere_unless_it_says_where)
+TEST_DEFAULTS(.before = setup);
+
+TEST(an_order_holds_everywhere_unless_it_says_where)
 {
 	ck_assert_int_eq(faults_order(&faults, "delay 20ms", &err), FAULTS_DONE);
 	ck_assert_int_eq(faults_order(&faults, "  delay in\t1.5s\r\n", &err), FAULTS_DONE);
@@ -36,9 +39,8 @@ START_TEST(an_order_holds_everywhere_unless_it_says_where)
 	ck_assert(!settings("", FAULTS_UDP, false)->is_cut);
 	ck_assert_uint_eq(settings("", FAULTS_UDP, false)->delay_ns, 20 * MS);
 }
-END_TEST
 
-START_TEST(values_are_read_in_their_units)
+TEST(values_are_read_in_their_units)
 {
 	ck_assert_int_eq(faults_order(&faults, "loss 0.1%", &err), FAULTS_DONE);
 	ck_assert_int_eq(faults_order(&faults, "reorder 100%", &err), FAULTS_DONE);
@@ -51,9 +53,8 @@ START_TEST(values_are_read_in_their_units)
 	ck_assert_int_eq(faults_order(&faults, "rate 0", &err), FAULTS_DONE);
 	ck_assert_uint_eq(settings("", FAULTS_UDP, true)->rate, 0);
 }
-END_TEST
 
-START_TEST(a_client_may_have_a_network_of_its_own)
+TEST(a_client_may_have_a_network_of_its_own)
 {
 	ck_assert_int_eq(faults_order(&faults, "delay 5ms", &err), FAULTS_DONE);
 	ck_assert_int_eq(faults_order(&faults, "cut 127.0.0.3", &err), FAULTS_DONE);
@@ -66,9 +67,8 @@ START_TEST(a_client_may_have_a_network_of_its_own)
 	ck_assert_int_eq(faults_order(&faults, "delay 6ms", &err), FAULTS_DONE);
 	ck_assert_uint_eq(settings("127.0.0.3", FAULTS_TCP, true)->delay_ns, 6 * MS);
 }
-END_TEST
 
-START_TEST(addresses_have_a_limit)
+TEST(addresses_have_a_limit)
 {
 	char order[40];
 
@@ -80,7 +80,6 @@ START_TEST(addresses_have_a_limit)
 	ck_assert_int_eq(faults_order(&faults, "cut 10.0.1.1", &err),
 			 CELL_RESOURCE_EXHAUSTED);
 }
-END_TEST
 
 static const char *const wrong[] = {
 	"",
@@ -102,7 +101,7 @@ static const char *const wrong[] = {
 	"sever",
 };
 
-START_TEST(refuses_what_is_no_order)
+TEST(refuses_what_is_no_order, .times = sizeof wrong / sizeof wrong[0])
 {
 	struct faults before = faults;
 
@@ -110,9 +109,8 @@ START_TEST(refuses_what_is_no_order)
 	ck_assert_str_ne(err.text, "");
 	ck_assert_mem_eq(&before, &faults, sizeof faults);
 }
-END_TEST
 
-START_TEST(tells_what_became_of_everything)
+TEST(tells_what_became_of_everything)
 {
 	char text[FAULTS_STATUS_SIZE];
 
@@ -124,27 +122,4 @@ START_TEST(tells_what_became_of_everything)
 	faults_status(&faults, text);
 	ck_assert_ptr_nonnull(strstr(text, "\"in\":{\"packets\":2,\"bytes\":15,\"lost\":1,"));
 	ck_assert_str_eq(text + strlen(text) - 3, "}}}");
-}
-END_TEST
-
-int main(void)
-{
-	TCase *tests = tcase_create("faults");
-	Suite *suite = suite_create("chaos/faults");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_add_checked_fixture(tests, setup, NULL);
-	tcase_add_test(tests, an_order_holds_everywhere_unless_it_says_where);
-	tcase_add_test(tests, values_are_read_in_their_units);
-	tcase_add_test(tests, a_client_may_have_a_network_of_its_own);
-	tcase_add_test(tests, addresses_have_a_limit);
-	tcase_add_loop_test(tests, refuses_what_is_no_order, 0,
-			    sizeof wrong / sizeof wrong[0]);
-	tcase_add_test(tests, tells_what_became_of_everything);
-	suite_add_tcase(suite, tests);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -1,8 +1,9 @@
 #include "chaos/path.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 #define MS      1000000ull
 #define SECOND  (1000 * MS)
@@ -16,7 +17,7 @@ static void begin(struct path_settings settings)
 	path.settings = settings;
 }
 
-START_TEST(passes_at_once_what_no_fault_holds)
+TEST(passes_at_once_what_no_fault_holds)
 {
 	begin((struct path_settings){ 0 });
 	for (uint64_t now_ns = SECOND; now_ns < SECOND + 1000; now_ns++) {
@@ -29,9 +30,8 @@ START_TEST(passes_at_once_what_no_fault_holds)
 	ck_assert_uint_eq(path.counts.packets, 1000);
 	ck_assert_uint_eq(path.counts.bytes, 1200000);
 }
-END_TEST
 
-START_TEST(delays_within_the_jitter_and_in_order)
+TEST(delays_within_the_jitter_and_in_order)
 {
 	uint64_t last_ns = 0, least = UINT64_MAX, most = 0;
 
@@ -49,9 +49,8 @@ START_TEST(delays_within_the_jitter_and_in_order)
 	ck_assert_uint_le(most, 22 * MS);
 	ck_assert_uint_gt(most - least, 2 * MS);
 }
-END_TEST
 
-START_TEST(each_fault_happens_as_often_as_asked)
+TEST(each_fault_happens_as_often_as_asked)
 {
 	uint64_t lost = 0, twice = 0, late = 0, flipped = 0;
 
@@ -75,9 +74,8 @@ START_TEST(each_fault_happens_as_often_as_asked)
 	ck_assert_uint_eq(path.counts.lost, lost);
 	ck_assert_uint_eq(path.counts.corrupted, flipped);
 }
-END_TEST
 
-START_TEST(the_same_seed_throws_the_same_dice)
+TEST(the_same_seed_throws_the_same_dice)
 {
 	struct path_fate fates[2][200];
 
@@ -93,9 +91,8 @@ START_TEST(the_same_seed_throws_the_same_dice)
 		ck_assert_uint_eq(fates[0][i].leaves_ns, fates[1][i].leaves_ns);
 	}
 }
-END_TEST
 
-START_TEST(one_out_of_order_is_overtaken)
+TEST(one_out_of_order_is_overtaken)
 {
 	struct path_fate late, next;
 
@@ -105,9 +102,8 @@ START_TEST(one_out_of_order_is_overtaken)
 	next = path_packet(&path, 100, SECOND + MS);
 	ck_assert_uint_lt(next.leaves_ns, late.leaves_ns);
 }
-END_TEST
 
-START_TEST(keeps_the_rate_and_loses_what_would_wait_too_long)
+TEST(keeps_the_rate_and_loses_what_would_wait_too_long)
 {
 	uint64_t passed = 0, last_ns = 0;
 
@@ -125,18 +121,16 @@ START_TEST(keeps_the_rate_and_loses_what_would_wait_too_long)
 	ck_assert_uint_ge(passed, 2000);
 	ck_assert_uint_le(passed, 2201);
 }
-END_TEST
 
-START_TEST(nothing_passes_where_it_is_cut)
+TEST(nothing_passes_where_it_is_cut)
 {
 	begin((struct path_settings){ .is_cut = true });
 	ck_assert_uint_eq(path_packet(&path, 100, SECOND).copies, 0);
 	path.settings.is_cut = false;
 	ck_assert_uint_eq(path_packet(&path, 100, SECOND).copies, 1);
 }
-END_TEST
 
-START_TEST(a_stream_loses_nothing_and_waits_for_the_rate)
+TEST(a_stream_loses_nothing_and_waits_for_the_rate)
 {
 	uint64_t now_ns = SECOND;
 
@@ -151,27 +145,4 @@ START_TEST(a_stream_loses_nothing_and_waits_for_the_rate)
 	(void)path_stream(&path, 10000, now_ns);
 	ck_assert_uint_gt(path_full_until(&path, now_ns), now_ns);
 	ck_assert_uint_eq(path_full_until(&path, path_full_until(&path, now_ns)), 0);
-}
-END_TEST
-
-int main(void)
-{
-	TCase *tests = tcase_create("path");
-	Suite *suite = suite_create("chaos/path");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_add_test(tests, passes_at_once_what_no_fault_holds);
-	tcase_add_test(tests, delays_within_the_jitter_and_in_order);
-	tcase_add_test(tests, each_fault_happens_as_often_as_asked);
-	tcase_add_test(tests, the_same_seed_throws_the_same_dice);
-	tcase_add_test(tests, one_out_of_order_is_overtaken);
-	tcase_add_test(tests, keeps_the_rate_and_loses_what_would_wait_too_long);
-	tcase_add_test(tests, nothing_passes_where_it_is_cut);
-	tcase_add_test(tests, a_stream_loses_nothing_and_waits_for_the_rate);
-	suite_add_tcase(suite, tests);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -1,8 +1,9 @@
 #include "gateway/discovery/announce.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "test.h"
 
 #define NODES 4
 /* Wall time, and the monotonic one. */
@@ -100,7 +101,9 @@ static const char *where_is(int node)
 	return text;
 }
 
-START_TEST(a_member_that_has_moved_is_found)
+TEST_DEFAULTS(.before = set_up, .after = tear_down);
+
+TEST(a_member_that_has_moved_is_found)
 {
 	ck_assert_int_eq(hear(1, WALL), HEARD_NODE);
 	ck_assert_str_eq(where_is(1), "old: 10.0.0.1:7411");
@@ -109,9 +112,8 @@ START_TEST(a_member_that_has_moved_is_found)
 	ck_assert_int_eq(hear(1, WALL + 1), HEARD_NODE);
 	ck_assert_str_eq(where_is(1), "new: 10.0.0.9:1 10.0.0.1:7411");
 }
-END_TEST
 
-START_TEST(what_it_told_us_itself_since_counts_more)
+TEST(what_it_told_us_itself_since_counts_more)
 {
 	struct roster_member told;
 	struct roster_addresses found;
@@ -123,9 +125,8 @@ START_TEST(what_it_told_us_itself_since_counts_more)
 	ck_assert_uint_eq(found.n, 1);
 	ck_assert_str_eq(found.at[0], "10.0.0.9:1");
 }
-END_TEST
 
-START_TEST(nobody_becomes_a_member_by_saying_so)
+TEST(nobody_becomes_a_member_by_saying_so)
 {
 	uint64_t revision = roster_revision(roster[0]);
 
@@ -133,9 +134,8 @@ START_TEST(nobody_becomes_a_member_by_saying_so)
 	ck_assert(!roster_trusts(roster[0], identity[2].key));
 	ck_assert_uint_eq(roster_revision(roster[0]), revision);
 }
-END_TEST
 
-START_TEST(what_was_said_before_is_ignored)
+TEST(what_was_said_before_is_ignored)
 {
 	uint8_t old[ANNOUNCE_SIZE_MAX], new[ANNOUNCE_SIZE_MAX];
 	size_t old_len = say(1, WALL - 30000, old), new_len;
@@ -151,9 +151,8 @@ START_TEST(what_was_said_before_is_ignored)
 	ck_assert_str_eq(where_is(1), "new: 10.0.0.9:1 10.0.0.1:7411");
 	ck_assert_uint_eq(faults[ANNOUNCE_OLD], 1);
 }
-END_TEST
 
-START_TEST(a_recording_is_of_no_use_to_a_node_that_heard_nothing_yet)
+TEST(a_recording_is_of_no_use_to_a_node_that_heard_nothing_yet)
 {
 	ck_assert_int_eq(hear(1, WALL - ANNOUNCE_CLOCKS_MS - 1), HEARD_FAULT);
 	ck_assert_int_eq(hear(1, WALL + ANNOUNCE_CLOCKS_MS + 1), HEARD_FAULT);
@@ -163,9 +162,8 @@ START_TEST(a_recording_is_of_no_use_to_a_node_that_heard_nothing_yet)
 	ck_assert_int_eq(hear(1, WALL - ANNOUNCE_CLOCKS_MS), HEARD_NODE);
 	ck_assert_int_eq(hear(1, WALL + ANNOUNCE_CLOCKS_MS), HEARD_NODE);
 }
-END_TEST
 
-START_TEST(no_byte_can_be_changed)
+TEST(no_byte_can_be_changed)
 {
 	uint8_t bytes[ANNOUNCE_SIZE_MAX];
 	size_t len = say(1, WALL, bytes);
@@ -183,9 +181,8 @@ START_TEST(no_byte_can_be_changed)
 	ck_assert_uint_eq(faults[ANNOUNCE_FLOOD], 0);
 	ck_assert_int_eq(take_at(bytes, len, NOW + len * 1000), HEARD_NODE);
 }
-END_TEST
 
-START_TEST(a_name_cannot_have_what_terminals_obey)
+TEST(a_name_cannot_have_what_terminals_obey)
 {
 	uint8_t bytes[ANNOUNCE_SIZE_MAX];
 	size_t len = say(1, WALL, bytes);
@@ -195,9 +192,8 @@ START_TEST(a_name_cannot_have_what_terminals_obey)
 	ck_assert_int_eq(take(bytes, len), HEARD_FAULT);
 	ck_assert_uint_eq(faults[ANNOUNCE_NONSENSE], 1);
 }
-END_TEST
 
-START_TEST(a_flood_costs_so_many_checks_and_keeps_no_member_out)
+TEST(a_flood_costs_so_many_checks_and_keeps_no_member_out)
 {
 	uint8_t bytes[ANNOUNCE_SIZE_MAX];
 	size_t len = say(2, WALL, bytes);
@@ -211,7 +207,6 @@ START_TEST(a_flood_costs_so_many_checks_and_keeps_no_member_out)
 	ck_assert_uint_eq(faults[ANNOUNCE_FORGED] + faults[ANNOUNCE_FLOOD], 100000);
 	ck_assert_int_eq(hear(1, WALL), HEARD_NODE);
 }
-END_TEST
 
 /* So many strangers, each with a key and a signature of its own. */
 static int hear_stranger(uint32_t number, uint64_t now_ms)
@@ -229,7 +224,7 @@ static int hear_stranger(uint32_t number, uint64_t now_ms)
 	return r;
 }
 
-START_TEST(strangers_do_not_displace_who_is_there)
+TEST(strangers_do_not_displace_who_is_there)
 {
 	const struct announcement *nodes[ANNOUNCE_OTHERS_MAX];
 	uint64_t now_ms = NOW;
@@ -245,9 +240,8 @@ START_TEST(strangers_do_not_displace_who_is_there)
 	ck_assert_int_eq(hear_stranger(ANNOUNCE_OTHERS_MAX, now_ms), HEARD_NODE);
 	ck_assert_uint_eq(heard_others(heard, now_ms, nodes), ANNOUNCE_OTHERS_MAX);
 }
-END_TEST
 
-START_TEST(others_are_listed_by_mesh_until_they_are_silent)
+TEST(others_are_listed_by_mesh_until_they_are_silent)
 {
 	const struct announcement *nodes[ANNOUNCE_OTHERS_MAX];
 
@@ -260,9 +254,8 @@ START_TEST(others_are_listed_by_mesh_until_they_are_silent)
 	ck_assert_mem_eq(nodes[0]->mesh, nodes[1]->mesh, ANNOUNCE_MESH_SIZE);
 	ck_assert_uint_eq(heard_others(heard, NOW + ANNOUNCE_GONE_MS + 1, nodes), 0);
 }
-END_TEST
 
-START_TEST(tells_who_has_news_of_members)
+TEST(tells_who_has_news_of_members)
 {
 	uint8_t farewell[ROSTER_RECORD_MAX];
 	size_t len;
@@ -279,9 +272,8 @@ START_TEST(tells_who_has_news_of_members)
 	ck_assert_int_eq(roster_take(roster[0], farewell, len, WALL, NULL, NULL, &err), 0);
 	ck_assert(announce_is_agreed(roster[0], &said));
 }
-END_TEST
 
-START_TEST(a_question_is_one_and_tells_nothing)
+TEST(a_question_is_one_and_tells_nothing)
 {
 	uint8_t bytes[ANNOUNCE_SIZE_MAX];
 	size_t len = announce_ask(bytes);
@@ -292,33 +284,4 @@ START_TEST(a_question_is_one_and_tells_nothing)
 	/* What comes after this version is none of our business. */
 	bytes[4]++;
 	ck_assert_int_eq(take(bytes, len), HEARD_NOTHING);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("gateway announce");
-	TCase *all = tcase_create("all");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(all, set_up, tear_down);
-	tcase_add_test(all, a_member_that_has_moved_is_found);
-	tcase_add_test(all, what_it_told_us_itself_since_counts_more);
-	tcase_add_test(all, nobody_becomes_a_member_by_saying_so);
-	tcase_add_test(all, what_was_said_before_is_ignored);
-	tcase_add_test(all, a_recording_is_of_no_use_to_a_node_that_heard_nothing_yet);
-	tcase_add_test(all, no_byte_can_be_changed);
-	tcase_add_test(all, a_name_cannot_have_what_terminals_obey);
-	tcase_add_test(all, a_flood_costs_so_many_checks_and_keeps_no_member_out);
-	tcase_add_test(all, strangers_do_not_displace_who_is_there);
-	tcase_add_test(all, others_are_listed_by_mesh_until_they_are_silent);
-	tcase_add_test(all, tells_who_has_news_of_members);
-	tcase_add_test(all, a_question_is_one_and_tells_nothing);
-	suite_add_tcase(suite, all);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed != 0;
 }

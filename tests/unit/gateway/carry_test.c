@@ -6,11 +6,12 @@
 #include "gateways.h"
 
 #include <cell/internal/clock.h>
-#include <check.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
+
+#include "test.h"
 
 /* More than all buffers on the way hold; the second is the most that a message may have. */
 #define MUCH         ((size_t)32 << 20)
@@ -96,7 +97,9 @@ static struct cell_future say_much(struct cell_call *call)
 	return future;
 }
 
-START_TEST(who_does_not_read_holds_up_nobody_else)
+TEST_DEFAULTS(.timeout_s = 60);
+
+TEST(who_does_not_read_holds_up_nobody_else, .from = DUO_TLS, .to = DUO_QUIC + 1)
 {
 	struct cell_future heard, said;
 	struct trial_blob out;
@@ -116,12 +119,11 @@ START_TEST(who_does_not_read_holds_up_nobody_else)
 	ck_assert_uint_eq(out.n_data, MUCH);
 	stop_pairs();
 }
-END_TEST
 
 /* ---- a link is lost -------------------------------------------------------- */
 
 /* The gateway of the client, or of the server. */
-START_TEST(calls_in_flight_end_with_a_gateway)
+TEST(calls_in_flight_end_with_a_gateway, .times = 4)
 {
 	enum duo_link link = _i % 2 ? DUO_QUIC : DUO_TLS;
 	int which = _i / 2, status;
@@ -143,25 +145,9 @@ START_TEST(calls_in_flight_end_with_a_gateway)
 	ck_assert_uint_lt(clock_ms(CLOCK_MONOTONIC) - began, 1000);
 	ck_assert_int_eq(duo_stop(&duo), 0);
 }
-END_TEST
 
-int main(void)
+TEST_PREPARE
 {
-	Suite *suite = suite_create("carry");
-	TCase *tc = tcase_create("carry");
-	SRunner *runner;
-	int n_failed;
-
 	duo_gateways = gateways_start;
 	(void)setenv("CELL_LOG", "err", 1);
-	tcase_set_timeout(tc, 60);
-	tcase_add_loop_test(tc, who_does_not_read_holds_up_nobody_else, DUO_TLS,
-			    DUO_QUIC + 1);
-	tcase_add_loop_test(tc, calls_in_flight_end_with_a_gateway, 0, 4);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	n_failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return n_failed != 0;
 }

@@ -8,13 +8,14 @@
 #include "libcell/sock.h"
 #include "trial.h"
 
-#include <check.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "test.h"
 
 static struct cell_error err;
 static uint64_t seed = 88172645463325252u;
@@ -38,7 +39,7 @@ static uint8_t *put(uint8_t *at, struct frame frame)
 
 /* ---- forward --------------------------------------------------------------------------- */
 
-START_TEST(time_on_the_way_is_taken_off)
+TEST(time_on_the_way_is_taken_off)
 {
 	static const struct {
 		uint64_t timeout, spent, left;
@@ -63,10 +64,9 @@ START_TEST(time_on_the_way_is_taken_off)
 		ck_assert_uint_eq(filter.frames, 1);
 	}
 }
-END_TEST
 
 /* The same frames, through buffers of any size: all but the time comes out as it went in. */
-START_TEST(frames_pass_however_they_are_cut)
+TEST(frames_pass_however_they_are_cut)
 {
 	enum { N = 60 };
 	static uint8_t in[N * (FRAME_HEADER_SIZE + 600)], out[sizeof in], expected[sizeof in];
@@ -100,9 +100,8 @@ START_TEST(frames_pass_however_they_are_cut)
 		ck_assert_uint_eq(filter.frames, N);
 	}
 }
-END_TEST
 
-START_TEST(frames_that_make_no_sense_end_the_session)
+TEST(frames_that_make_no_sense_end_the_session)
 {
 	uint8_t bytes[2 * FRAME_HEADER_SIZE];
 	struct frame_filter filter = { 0 };
@@ -113,9 +112,8 @@ START_TEST(frames_that_make_no_sense_end_the_session)
 	ck_assert_int_eq(filter_forward(&filter, bytes, sizeof bytes, 0, &len, &err), -EPROTO);
 	ck_assert_str_eq(err.text, "frame of unknown kind 77");
 }
-END_TEST
 
-START_TEST(a_channel_that_is_not_allowed_ends_the_session)
+TEST(a_channel_that_is_not_allowed_ends_the_session)
 {
 	uint64_t channels[4] = { [2] = 1ull << 2 }; /* 130 */
 	struct frame_filter filter = { .channels = channels };
@@ -129,7 +127,6 @@ START_TEST(a_channel_that_is_not_allowed_ends_the_session)
 			 CELL_PERMISSION_DENIED);
 	ck_assert_str_eq(err.text, "channel 129 is not allowed");
 }
-END_TEST
 
 /* ---- refuse ---------------------------------------------------------------------------- */
 
@@ -165,7 +162,7 @@ static struct frame get(const uint8_t **at)
 	return frame;
 }
 
-START_TEST(each_call_that_was_sent_is_answered)
+TEST(each_call_that_was_sent_is_answered)
 {
 	static uint8_t in[200000], out[20000];
 	uint8_t *end = put(in, (struct frame){ .kind = FRAME_HELLO, .length = FRAME_HELLO_SIZE });
@@ -199,9 +196,8 @@ START_TEST(each_call_that_was_sent_is_answered)
 		ck_assert_ptr_eq(at, out + len);
 	}
 }
-END_TEST
 
-START_TEST(a_client_that_said_nothing_is_refused_by_goaway)
+TEST(a_client_that_said_nothing_is_refused_by_goaway)
 {
 	struct refusal refusal = { 0 };
 	uint8_t out[REFUSAL_ROOM];
@@ -216,7 +212,6 @@ START_TEST(a_client_that_said_nothing_is_refused_by_goaway)
 	ck_assert_mem_eq(at - frame.length, why.text, strlen(why.text));
 	ck_assert_ptr_eq(at, out + len);
 }
-END_TEST
 
 /* ---- a real client --------------------------------------------------------------------- */
 
@@ -301,7 +296,7 @@ static void must_have_answered(struct cell_call *client, struct refuser refuser)
 	ck_assert_msg(WIFEXITED(status) && WEXITSTATUS(status) == 0, "ended with %#x", status);
 }
 
-START_TEST(a_client_learns_why_and_connects_anew)
+TEST(a_client_learns_why_and_connects_anew)
 {
 	static const struct cell_error other = { .code = CELL_NOT_FOUND, .text = "no such cell" };
 	struct cell_call *client = cell_open("client");
@@ -318,9 +313,8 @@ START_TEST(a_client_learns_why_and_connects_anew)
 	must_have_answered(client, refuser);
 	cell_close(client);
 }
-END_TEST
 
-START_TEST(a_client_with_much_under_way_learns_why)
+TEST(a_client_with_much_under_way_learns_why)
 {
 	static uint8_t large[1000000];
 	struct cell_call *client = cell_open("client");
@@ -343,29 +337,4 @@ START_TEST(a_client_with_much_under_way_learns_why)
 	}
 	must_have_answered(client, refuser);
 	cell_close(client);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("filter");
-	TCase *forward = tcase_create("forward"), *refuse = tcase_create("refuse");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_test(forward, time_on_the_way_is_taken_off);
-	tcase_add_test(forward, frames_pass_however_they_are_cut);
-	tcase_add_test(forward, frames_that_make_no_sense_end_the_session);
-	tcase_add_test(forward, a_channel_that_is_not_allowed_ends_the_session);
-	suite_add_tcase(suite, forward);
-	tcase_add_test(refuse, each_call_that_was_sent_is_answered);
-	tcase_add_test(refuse, a_client_that_said_nothing_is_refused_by_goaway);
-	tcase_add_test(refuse, a_client_learns_why_and_connects_anew);
-	tcase_add_test(refuse, a_client_with_much_under_way_learns_why);
-	suite_add_tcase(suite, refuse);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

@@ -14,6 +14,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "test.h"
+
 /* ---- a clock that tests turn ----------------------------------------------------------- */
 
 static long turned_s;
@@ -119,7 +121,9 @@ static void dial_and_leave(int by)
 /* ---- claims: strangers ------------------------------------------------------------------
  */
 
-START_TEST(garbage_costs_its_sender_the_connection)
+TEST_DEFAULTS(.before = setup_crowd, .after = teardown);
+
+TEST(garbage_costs_its_sender_the_connection)
 {
 	uint8_t bytes[1400];
 	int udp = dial_bare(SOCK_DGRAM), fds[8];
@@ -152,9 +156,8 @@ START_TEST(garbage_costs_its_sender_the_connection)
 	dial_and_leave(LINK_TLS);
 	dial_and_leave(LINK_QUIC);
 }
-END_TEST
 
-START_TEST(strangers_who_say_nothing_hold_nobody_up)
+TEST(strangers_who_say_nothing_hold_nobody_up)
 {
 	int fds[3 * LINK_STRANGERS_MAX];
 
@@ -173,12 +176,13 @@ START_TEST(strangers_who_say_nothing_hold_nobody_up)
 	for (int i = 0; i < 3 * LINK_STRANGERS_MAX; i++)
 		(void)close(fds[i]);
 }
-END_TEST
 
 /* ---- claims: the other end --------------------------------------------------------------
  */
 
-START_TEST(where_nobody_listens_is_said_at_once)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(where_nobody_listens_is_said_at_once, .from = LINK_QUIC, .to = LINK_TLS + 1)
 {
 	char address[64];
 
@@ -192,9 +196,8 @@ START_TEST(where_nobody_listens_is_said_at_once)
 	ck_assert_msg(strncmp(client.why.text, address, strlen(address)) == 0, "%s",
 		      client.why.text);
 }
-END_TEST
 
-START_TEST(two_seconds_of_standstill_end_nothing)
+TEST(two_seconds_of_standstill_end_nothing, .from = LINK_QUIC, .to = LINK_TLS + 1)
 {
 	transport = _i;
 	dial_up();
@@ -206,10 +209,10 @@ START_TEST(two_seconds_of_standstill_end_nothing)
 	run_until(client.n_received[1] == 1000);
 	ck_assert(!client.is_down && !server.is_down);
 }
-END_TEST
 
 /* The server has a loop of its own, which stands still. */
-START_TEST(who_does_not_read_costs_a_bounded_amount)
+TEST(who_does_not_read_costs_a_bounded_amount,
+     .from = LINK_QUIC, .to = LINK_TLS + 1)
 {
 	struct ev_loop *others = ev_loop_new(EVFLAG_AUTO);
 	struct cell_error err;
@@ -252,7 +255,6 @@ START_TEST(who_does_not_read_costs_a_bounded_amount)
 	ev_run(others, 0);
 	ev_loop_destroy(others);
 }
-END_TEST
 
 /* The listener in a process of its own. Its address comes through a pipe. */
 static pid_t server_fork(char address[64], const char *at)
@@ -291,7 +293,8 @@ static double seconds(void)
 	return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
 }
 
-START_TEST(the_death_of_the_other_process_is_seen_within_a_second)
+TEST(the_death_of_the_other_process_is_seen_within_a_second,
+     .from = LINK_QUIC, .to = LINK_TLS + 1)
 {
 	char address[64];
 	pid_t pid = server_fork(address, "127.0.0.1:0");
@@ -307,9 +310,8 @@ START_TEST(the_death_of_the_other_process_is_seen_within_a_second)
 	ck_assert_double_lt(seconds() - killed_at, 1);
 	ck_assert_int_eq(client.why.code, CELL_UNAVAILABLE);
 }
-END_TEST
 
-START_TEST(a_process_that_was_started_anew_says_so)
+TEST(a_process_that_was_started_anew_says_so)
 {
 	char address[64];
 	pid_t pid = server_fork(address, "127.0.0.1:0");
@@ -324,34 +326,4 @@ START_TEST(a_process_that_was_started_anew_says_so)
 	ck_assert_msg(strstr(client.why.text, ": it has restarted"), "%s",
 		      client.why.text);
 	server_kill(pid);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("link_hostile");
-	TCase *strangers = tcase_create("strangers"), *ends = tcase_create("ends");
-	SRunner *runner;
-	int n_failed;
-
-	tcase_add_checked_fixture(strangers, setup_crowd, teardown);
-	tcase_add_test(strangers, garbage_costs_its_sender_the_connection);
-	tcase_add_test(strangers, strangers_who_say_nothing_hold_nobody_up);
-	suite_add_tcase(suite, strangers);
-	tcase_add_checked_fixture(ends, setup, teardown);
-	tcase_add_loop_test(ends, where_nobody_listens_is_said_at_once, LINK_QUIC,
-			    LINK_TLS + 1);
-	tcase_add_loop_test(ends, two_seconds_of_standstill_end_nothing, LINK_QUIC,
-			    LINK_TLS + 1);
-	tcase_add_loop_test(ends, who_does_not_read_costs_a_bounded_amount, LINK_QUIC,
-			    LINK_TLS + 1);
-	tcase_add_loop_test(ends, the_death_of_the_other_process_is_seen_within_a_second,
-			    LINK_QUIC, LINK_TLS + 1);
-	tcase_add_test(ends, a_process_that_was_started_anew_says_so);
-	suite_add_tcase(suite, ends);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	n_failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return n_failed > 0;
 }

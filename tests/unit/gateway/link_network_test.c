@@ -13,6 +13,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "test.h"
+
 /* ---- somebody between the ends ----------------------------------------------------------
  */
 
@@ -168,7 +170,9 @@ static void exchange(size_t len)
 /* ---- claims -----------------------------------------------------------------------------
  */
 
-START_TEST(what_the_network_loses_is_sent_again)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(what_the_network_loses_is_sent_again)
 {
 	char address[64];
 
@@ -181,7 +185,6 @@ START_TEST(what_the_network_loses_is_sent_again)
 	run_until(client.is_down && server.is_down);
 	relay_stop();
 }
-END_TEST
 
 static bool is_refused;
 
@@ -221,7 +224,8 @@ static void check_nothing_is_plain(void)
 			memmem(relay.heard[i], relay.heard_len[i], plain, sizeof plain));
 }
 
-START_TEST(who_plays_back_what_it_heard_gets_nowhere)
+TEST(who_plays_back_what_it_heard_gets_nowhere,
+     .from = LINK_QUIC, .to = LINK_TLS + 1)
 {
 	char address[64];
 
@@ -253,7 +257,6 @@ START_TEST(who_plays_back_what_it_heard_gets_nowhere)
 	ck_assert_uint_eq(server.n_received[1], 1000);
 	relay_stop();
 }
-END_TEST
 
 /* The loopback device of a network of our own, with an address as other hosts have them. */
 static bool network_make(const char *address)
@@ -276,7 +279,8 @@ static bool network_make(const char *address)
 }
 
 /* Where a namespace is not permitted, the loopback device has other addresses, too. */
-START_TEST(a_host_answers_from_the_address_it_was_asked_at)
+TEST(a_host_answers_from_the_address_it_was_asked_at,
+     .from = LINK_QUIC, .to = LINK_TLS + 1)
 {
 	char address[64];
 	bool is_real;
@@ -293,9 +297,8 @@ START_TEST(a_host_answers_from_the_address_it_was_asked_at)
 	ck_assert_str_eq(link_address(client.link), address);
 	exchange(4 << 20);
 }
-END_TEST
 
-START_TEST(ipv6_is_as_good)
+TEST(ipv6_is_as_good, .from = LINK_QUIC, .to = LINK_TLS + 1)
 {
 	struct cell_error err;
 
@@ -309,27 +312,4 @@ START_TEST(ipv6_is_as_good)
 	}
 	dial_to(link_listener_address(listener));
 	exchange(1 << 20);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("link_network");
-	TCase *tc = tcase_create("network");
-	SRunner *runner;
-	int n_failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, what_the_network_loses_is_sent_again);
-	tcase_add_loop_test(tc, who_plays_back_what_it_heard_gets_nowhere, LINK_QUIC,
-			    LINK_TLS + 1);
-	tcase_add_loop_test(tc, a_host_answers_from_the_address_it_was_asked_at, LINK_QUIC,
-			    LINK_TLS + 1);
-	tcase_add_loop_test(tc, ipv6_is_as_good, LINK_QUIC, LINK_TLS + 1);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	n_failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return n_failed > 0;
 }

@@ -5,10 +5,11 @@
 #include "gateway/link/route.h"
 
 #include <cell/internal/address.h>
-#include <check.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 /* ---- lanes ------------------------------------------------------------------------------
  */
@@ -66,7 +67,9 @@ static void lanes_teardown(void)
 	n_in = n_out = 0;
 }
 
-START_TEST(bytes_leave_in_order_and_are_kept_until_they_are_done)
+TEST_DEFAULTS(.after = lanes_teardown);
+
+TEST(bytes_leave_in_order_and_are_kept_until_they_are_done)
 {
 	size_t n_sent = 0, n_done = 0;
 
@@ -90,9 +93,8 @@ START_TEST(bytes_leave_in_order_and_are_kept_until_they_are_done)
 	ck_assert_uint_eq(lane.n_held, 0);
 	ck_assert_ptr_eq(lane.first, lane.last);
 }
-END_TEST
 
-START_TEST(a_record_has_room_for_a_byte_before_it)
+TEST(a_record_has_room_for_a_byte_before_it)
 {
 	append(3 * LANE_CHUNK_SIZE + 5);
 	while (lane.n_unsent > 0) {
@@ -108,12 +110,13 @@ START_TEST(a_record_has_room_for_a_byte_before_it)
 	}
 	ck_assert_uint_eq(n_out, n_in);
 }
-END_TEST
 
 /* ---- routes -----------------------------------------------------------------------------
  */
 
-START_TEST(an_id_leads_to_its_owner_until_it_is_removed)
+TEST_DEFAULTS();
+
+TEST(an_id_leads_to_its_owner_until_it_is_removed)
 {
 	static struct routes routes;
 	struct route *owned[2] = { NULL, NULL };
@@ -140,12 +143,11 @@ START_TEST(an_id_leads_to_its_owner_until_it_is_removed)
 	for (int i = 0; i < ROUTE_BUCKETS; i++)
 		ck_assert_ptr_null(routes.buckets[i]);
 }
-END_TEST
 
 /* ---- addresses --------------------------------------------------------------------------
  */
 
-START_TEST(an_address_is_printed_as_it_was_read)
+TEST(an_address_is_printed_as_it_was_read, .times = 5)
 {
 	static const char *const texts[] = { "10.0.0.5:7411", "127.0.0.1:0", "[::1]:65535",
 					     "[2001:db8::7]:1", "[fe80::1%lo]:7411" };
@@ -157,9 +159,8 @@ START_TEST(an_address_is_printed_as_it_was_read)
 	ck_assert_str_eq(text, texts[_i]);
 	ck_assert_int_eq(address_is_loopback(&address), _i == 1 || _i == 2);
 }
-END_TEST
 
-START_TEST(an_ipv4_address_is_one_in_any_clothes)
+TEST(an_ipv4_address_is_one_in_any_clothes)
 {
 	union address address;
 	char text[ADDRESS_TEXT_SIZE];
@@ -169,9 +170,8 @@ START_TEST(an_ipv4_address_is_one_in_any_clothes)
 	ck_assert_str_eq(text, "127.0.0.9:80");
 	ck_assert(address_is_loopback(&address));
 }
-END_TEST
 
-START_TEST(what_is_no_address_is_refused)
+TEST(what_is_no_address_is_refused, .times = 14)
 {
 	static const char *const texts[] = { "",
 					     ":1",
@@ -193,38 +193,12 @@ START_TEST(what_is_no_address_is_refused)
 	ck_assert_int_eq(address_parse(&address, texts[_i], &err), CELL_INVALID_ARGUMENT);
 	ck_assert_ptr_nonnull(strstr(err.text, texts[_i]));
 }
-END_TEST
 
-START_TEST(an_address_of_an_interface_that_is_not_there_may_come)
+TEST(an_address_of_an_interface_that_is_not_there_may_come)
 {
 	struct cell_error err;
 	union address address;
 
 	ck_assert_int_eq(address_parse(&address, "[fe80::1%no]:1", &err), -EADDRNOTAVAIL);
 	ck_assert_ptr_nonnull(strstr(err.text, "[fe80::1%no]:1"));
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("link_parts");
-	TCase *lanes = tcase_create("lanes"), *others = tcase_create("others");
-	SRunner *runner;
-	int n_failed;
-
-	tcase_add_checked_fixture(lanes, NULL, lanes_teardown);
-	tcase_add_test(lanes, bytes_leave_in_order_and_are_kept_until_they_are_done);
-	tcase_add_test(lanes, a_record_has_room_for_a_byte_before_it);
-	suite_add_tcase(suite, lanes);
-	tcase_add_test(others, an_id_leads_to_its_owner_until_it_is_removed);
-	tcase_add_loop_test(others, an_address_is_printed_as_it_was_read, 0, 5);
-	tcase_add_test(others, an_ipv4_address_is_one_in_any_clothes);
-	tcase_add_loop_test(others, what_is_no_address_is_refused, 0, 14);
-	tcase_add_test(others, an_address_of_an_interface_that_is_not_there_may_come);
-	suite_add_tcase(suite, others);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	n_failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return n_failed > 0;
 }

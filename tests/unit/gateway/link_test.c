@@ -1,8 +1,11 @@
 #include "link_ends.h"
+#include "test.h"
 
 /* ---- claims ------------------------------------------------------------------------ */
 
-START_TEST(each_end_sees_the_key_of_the_other)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(each_end_sees_the_key_of_the_other, .from = LINK_QUIC, .to = LINK_TLS + 1)
 {
 	transport = _i;
 	dial_up();
@@ -12,9 +15,8 @@ START_TEST(each_end_sees_the_key_of_the_other)
 	ck_assert_str_eq(link_address(client.link), link_listener_address(listener));
 	ck_assert_int_eq(link_transport(server.link), transport);
 }
-END_TEST
 
-START_TEST(bytes_arrive_in_order_on_every_lane)
+TEST(bytes_arrive_in_order_on_every_lane, .from = LINK_QUIC, .to = LINK_TLS + 1)
 {
 	transport = _i;
 	dial_up();
@@ -28,9 +30,9 @@ START_TEST(bytes_arrive_in_order_on_every_lane)
 			  client.n_received[lane] == server.n_sent[lane]);
 	ck_assert(!client.is_garbled && !server.is_garbled);
 }
-END_TEST
 
-START_TEST(a_server_that_is_not_trusted_is_refused)
+TEST(a_server_that_is_not_trusted_is_refused,
+     .from = LINK_QUIC, .to = LINK_TLS + 1)
 {
 	char key[IDENTITY_TEXT_SIZE], expected[CELL_ERROR_TEXT_MAX];
 
@@ -46,9 +48,9 @@ START_TEST(a_server_that_is_not_trusted_is_refused)
 	ck_assert_int_eq(client.why.code, CELL_UNAUTHENTICATED);
 	ck_assert_msg(strstr(server.why.text, "it refused us"), "%s", server.why.text);
 }
-END_TEST
 
-START_TEST(a_client_that_is_not_trusted_learns_so)
+TEST(a_client_that_is_not_trusted_learns_so,
+     .from = LINK_QUIC, .to = LINK_TLS + 1)
 {
 	char key[IDENTITY_TEXT_SIZE];
 
@@ -65,9 +67,9 @@ START_TEST(a_client_that_is_not_trusted_learns_so)
 		      client.why.text);
 	ck_assert_msg(strstr(client.why.text, key), "%s", client.why.text);
 }
-END_TEST
 
-START_TEST(who_closes_says_why_after_all_that_was_sent)
+TEST(who_closes_says_why_after_all_that_was_sent,
+     .from = LINK_QUIC, .to = LINK_TLS + 1)
 {
 	transport = _i;
 	dial_up();
@@ -81,9 +83,9 @@ START_TEST(who_closes_says_why_after_all_that_was_sent)
 	ck_assert_msg(strstr(server.why.text, ": closed by the other end: going home"), "%s",
 		      server.why.text);
 }
-END_TEST
 
-START_TEST(who_makes_work_waits_while_others_have_their_turn)
+TEST(who_makes_work_waits_while_others_have_their_turn,
+     .from = LINK_QUIC, .to = LINK_TLS + 1)
 {
 	transport = _i;
 	dial_up();
@@ -102,9 +104,9 @@ START_TEST(who_makes_work_waits_while_others_have_their_turn)
 	ck_assert_uint_eq(server.n_received[2], 100000);
 	ck_assert(!server.is_garbled);
 }
-END_TEST
 
-START_TEST(a_link_may_be_closed_while_it_delivers)
+TEST(a_link_may_be_closed_while_it_delivers,
+     .from = LINK_QUIC, .to = LINK_TLS + 1)
 {
 	transport = _i;
 	dial_up();
@@ -114,9 +116,8 @@ START_TEST(a_link_may_be_closed_while_it_delivers)
 	ck_assert_uint_lt(server.n_received[1], 100000);
 	ck_assert_msg(strstr(client.why.text, "enough"), "%s", client.why.text);
 }
-END_TEST
 
-START_TEST(much_passes_both_ways_at_once)
+TEST(much_passes_both_ways_at_once, .from = LINK_QUIC, .to = LINK_TLS + 1)
 {
 	transport = _i;
 	dial_up();
@@ -127,36 +128,4 @@ START_TEST(much_passes_both_ways_at_once)
 	run_until(client.n_received[1] == 10 << 20 && server.n_received[1] == 10 << 20);
 	ck_assert(!client.is_garbled && !server.is_garbled);
 	ck_assert_uint_ge(client.n_rooms, 2);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("link");
-	TCase *both = tcase_create("both transports");
-	SRunner *runner;
-	int n_failed;
-
-	tcase_add_checked_fixture(both, setup, teardown);
-	tcase_add_loop_test(both, each_end_sees_the_key_of_the_other, LINK_QUIC,
-			    LINK_TLS + 1);
-	tcase_add_loop_test(both, bytes_arrive_in_order_on_every_lane, LINK_QUIC,
-			    LINK_TLS + 1);
-	tcase_add_loop_test(both, a_server_that_is_not_trusted_is_refused, LINK_QUIC,
-			    LINK_TLS + 1);
-	tcase_add_loop_test(both, a_client_that_is_not_trusted_learns_so, LINK_QUIC,
-			    LINK_TLS + 1);
-	tcase_add_loop_test(both, who_closes_says_why_after_all_that_was_sent, LINK_QUIC,
-			    LINK_TLS + 1);
-	tcase_add_loop_test(both, who_makes_work_waits_while_others_have_their_turn,
-			    LINK_QUIC, LINK_TLS + 1);
-	tcase_add_loop_test(both, a_link_may_be_closed_while_it_delivers, LINK_QUIC,
-			    LINK_TLS + 1);
-	tcase_add_loop_test(both, much_passes_both_ways_at_once, LINK_QUIC, LINK_TLS + 1);
-	suite_add_tcase(suite, both);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	n_failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return n_failed > 0;
 }

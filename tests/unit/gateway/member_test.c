@@ -13,7 +13,6 @@
 
 #include <cell/bytes.h>
 #include <cell/internal/clock.h>
-#include <check.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -23,6 +22,8 @@
 #include <sys/uio.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "test.h"
 
 #define PATIENCE_S 10.0
 
@@ -225,7 +226,9 @@ static void teardown(void)
 	ck_assert(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
 }
 
-START_TEST(clients_without_end_leave_others_their_place)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 30);
+
+TEST(clients_without_end_leave_others_their_place)
 {
 	struct liar liar, near;
 
@@ -242,9 +245,8 @@ START_TEST(clients_without_end_leave_others_their_place)
 	run_until(near.n_closed == 8);
 	ck_assert_uint_eq(near.n_exhausted, 0);
 }
-END_TEST
 
-START_TEST(nodes_that_collude_leave_others_their_place)
+TEST(nodes_that_collude_leave_others_their_place)
 {
 	static const char *const names[] = { "liar", "crony", "thug", "fence" };
 	struct liar liars[4], near;
@@ -261,9 +263,8 @@ START_TEST(nodes_that_collude_leave_others_their_place)
 	run_until(near.n_closed == 8);
 	ck_assert_uint_eq(near.n_exhausted, 0);
 }
-END_TEST
 
-START_TEST(links_without_end_end)
+TEST(links_without_end_end)
 {
 	struct liar liars[4 * PEER_SPARE_MAX];
 	unsigned n = sizeof liars / sizeof liars[0], n_up;
@@ -278,7 +279,6 @@ START_TEST(links_without_end_end)
 	} while (n_up > PEER_SPARE_MAX + 1);
 	ck_assert(liars[n - 1].is_up);
 }
-END_TEST
 
 /* ---- a gateway of our own, to look into ------------------------------------------------ */
 
@@ -295,7 +295,7 @@ static void near_open(struct gateway *near)
 }
 
 /* Links that are up are cut off then; this one is not yet. */
-START_TEST(who_is_removed_while_it_is_dialled_gets_no_link)
+TEST(who_is_removed_while_it_is_dialled_gets_no_link)
 {
 	struct cell_error err = { 0 };
 	struct gateway gateway;
@@ -317,10 +317,9 @@ START_TEST(who_is_removed_while_it_is_dialled_gets_no_link)
 	ck_assert_ptr_null(gateway.peers);
 	roster_free(gateway.roster);
 }
-END_TEST
 
 /* Nor does who wants to call it wait for one. */
-START_TEST(who_calls_a_node_that_is_removed_is_told)
+TEST(who_calls_a_node_that_is_removed_is_told)
 {
 	static const uint64_t channels[4] = { UINT64_MAX };
 	static const struct cell_peer client = { .cell = "client",
@@ -360,10 +359,9 @@ START_TEST(who_calls_a_node_that_is_removed_is_told)
 	roster_free(gateway.roster);
 	cell_close(gateway.call);
 }
-END_TEST
 
 /* While an invitation is open strangers are let in to say what they know of it. */
-START_TEST(guests_without_end_end)
+TEST(guests_without_end_end)
 {
 	static struct liar liars[LINK_STRANGERS_MAX + 16];
 	static char names[LINK_STRANGERS_MAX + 16][16];
@@ -393,9 +391,8 @@ START_TEST(guests_without_end_end)
 	link_listener_close(gateway.listener);
 	roster_free(gateway.roster);
 }
-END_TEST
 
-START_TEST(of_parcels_without_end_some_are_heard)
+TEST(of_parcels_without_end_some_are_heard)
 {
 	const uint64_t second = 1000000000;
 	struct peer peer = { 0 };
@@ -410,9 +407,8 @@ START_TEST(of_parcels_without_end_some_are_heard)
 		n++;
 	ck_assert_uint_lt(n, PEER_PARCELS_PER_S / 2);
 }
-END_TEST
 
-START_TEST(who_makes_work_without_end_is_heard_for_a_tenth_of_the_time)
+TEST(who_makes_work_without_end_is_heard_for_a_tenth_of_the_time)
 {
 	const uint64_t second = 1000000000, work = 50000;
 	uint64_t now = second, heard = 0;
@@ -424,30 +420,8 @@ START_TEST(who_makes_work_without_end_is_heard_for_a_tenth_of_the_time)
 	ck_assert_uint_le(heard, 2 * second + second / 5);
 	ck_assert_uint_eq(peer_worked(&peer, work, now + 2 * second), 0);
 }
-END_TEST
 
-int main(void)
+TEST_PREPARE
 {
-	Suite *suite = suite_create("member");
-	TCase *tc = tcase_create("member");
-	SRunner *runner;
-	int n_failed;
-
 	(void)setenv("CELL_LOG", "err", 1);
-	tcase_set_timeout(tc, 30);
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, clients_without_end_leave_others_their_place);
-	tcase_add_test(tc, nodes_that_collude_leave_others_their_place);
-	tcase_add_test(tc, links_without_end_end);
-	tcase_add_test(tc, who_is_removed_while_it_is_dialled_gets_no_link);
-	tcase_add_test(tc, who_calls_a_node_that_is_removed_is_told);
-	tcase_add_test(tc, guests_without_end_end);
-	tcase_add_test(tc, of_parcels_without_end_some_are_heard);
-	tcase_add_test(tc, who_makes_work_without_end_is_heard_for_a_tenth_of_the_time);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	n_failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return n_failed != 0;
 }

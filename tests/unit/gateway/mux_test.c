@@ -6,12 +6,13 @@
 #include "gateway/mux/record.h"
 
 #include <cell/bytes.h>
-#include <check.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/uio.h>
+
+#include "test.h"
 
 #define MS     UINT64_C(1000000)
 #define SECOND (1000 * MS)
@@ -241,21 +242,21 @@ static size_t send_all(struct side *side)
 
 /* ---- hello ------------------------------------------------------------------------------ */
 
-START_TEST(each_end_says_hello_once)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(each_end_says_hello_once)
 {
 	carry();
 	must_have_noted(&a, "hello node2 5;");
 	must_have_noted(&b, "hello node1 5;");
 }
-END_TEST
 
-START_TEST(a_lane_may_be_heard_before_lane_0)
+TEST(a_lane_may_be_heard_before_lane_0)
 {
 	(void)open_from(&a);
 	ck_assert_int_eq(carry_lane(&a, 1), 0);
 	must_have_noted(&b, "hello node1 5;open greeter/9 as 'shop' f0;");
 }
-END_TEST
 
 /* A record from a that mux.c would never send. */
 static int send_raw(unsigned lane, uint8_t type, uint64_t session, const void *body, size_t len)
@@ -268,27 +269,27 @@ static int send_raw(unsigned lane, uint8_t type, uint64_t session, const void *b
 	return take(b.mux, lane, bytes, RECORD_HEADER_SIZE + len);
 }
 
-START_TEST(another_version_ends_the_link)
+TEST(another_version_ends_the_link)
 {
 	ck_assert_int_eq(send_raw(0, RECORD_HELLO, 0, "\2\0\5node1\0\0\0\0\0\0\0\0", 16), -EPROTO);
 	ck_assert_str_eq(err.text, "version 2 of the link protocol, ours is 1");
 	ck_assert_int_eq(send_raw(3, RECORD_DATA, 1, "x", 1), -EPROTO);
 	ck_assert_str_eq(err.text, "a record of type 4 instead of hello");
 }
-END_TEST
 
-START_TEST(unknown_records_are_skipped_only_if_they_say_so)
+TEST_DEFAULTS(.before = setup_greeted, .after = teardown);
+
+TEST(unknown_records_are_skipped_only_if_they_say_so)
 {
 	ck_assert_int_eq(send_raw(0, RECORD_SKIPPABLE | 3, 0, "what", 4), 0);
 	ck_assert_int_eq(send_raw(2, RECORD_SKIPPABLE | 3, 17, "what", 4), 0);
 	ck_assert_int_eq(send_raw(2, 99, 17, "what", 4), -EPROTO);
 	ck_assert_str_eq(err.text, "a record of type 99 on lane 2");
 }
-END_TEST
 
 /* ---- sessions --------------------------------------------------------------------------- */
 
-START_TEST(a_session_is_asked_for_and_accepted)
+TEST(a_session_is_asked_for_and_accepted)
 {
 	struct mux_session *session = open_from(&a), *other = open_from(&b);
 	static const uint8_t bytes[5000];
@@ -313,9 +314,8 @@ START_TEST(a_session_is_asked_for_and_accepted)
 	carry();
 	ck_assert_uint_eq(b.got, 5000);
 }
-END_TEST
 
-START_TEST(a_refusal_says_why)
+TEST(a_refusal_says_why)
 {
 	struct mux_session *session = open_from(&a);
 
@@ -329,9 +329,8 @@ START_TEST(a_refusal_says_why)
 	ck_assert_uint_eq(mux_stats(b.mux)->sessions, 0);
 	ck_assert_uint_eq(mux_stats(b.mux)->refused, 1);
 }
-END_TEST
 
-START_TEST(an_opener_that_gives_up_is_heard)
+TEST(an_opener_that_gives_up_is_heard)
 {
 	struct mux_session *session = open_from(&a);
 
@@ -344,9 +343,8 @@ START_TEST(an_opener_that_gives_up_is_heard)
 	carry();
 	must_have_noted(&a, "");
 }
-END_TEST
 
-START_TEST(what_was_sent_before_the_end_arrives)
+TEST(what_was_sent_before_the_end_arrives)
 {
 	struct mux_session *session = join();
 
@@ -360,9 +358,8 @@ START_TEST(what_was_sent_before_the_end_arrives)
 	mux_taken(b.mux, b.ended, 1000); /* its owner hands over the rest */
 	mux_close(b.mux, b.ended, 0, NULL);
 }
-END_TEST
 
-START_TEST(both_may_close_at_once)
+TEST(both_may_close_at_once)
 {
 	struct mux_session *session = join();
 
@@ -374,9 +371,8 @@ START_TEST(both_may_close_at_once)
 	must_have_noted(&a, "");
 	must_have_noted(&b, "");
 }
-END_TEST
 
-START_TEST(a_lost_link_ends_them_all)
+TEST(a_lost_link_ends_them_all)
 {
 	struct mux_session *open = join(), *opening = open_from(&a), *session;
 
@@ -387,9 +383,8 @@ START_TEST(a_lost_link_ends_them_all)
 	ck_assert_int_eq(mux_open(a.mux, &request, NULL, now, &session, &err), CELL_UNAVAILABLE);
 	ck_assert(!mux_send_parcel(a.mux, "nucleus", "x", 1));
 }
-END_TEST
 
-START_TEST(an_open_that_nobody_answers_ends)
+TEST(an_open_that_nobody_answers_ends)
 {
 	uint64_t end = now + MUX_OPEN_TIMEOUT_NS + 2 * SECOND;
 
@@ -402,9 +397,8 @@ START_TEST(an_open_that_nobody_answers_ends)
 	must_have_noted(&b, "open greeter/9 as 'shop' f0;refused CANCELLED that node did not "
 			    "answer in 12 s;");
 }
-END_TEST
 
-START_TEST(openings_and_sessions_have_limits)
+TEST(openings_and_sessions_have_limits)
 {
 	struct mux_session *session;
 	unsigned n = 0;
@@ -427,7 +421,6 @@ START_TEST(openings_and_sessions_have_limits)
 			 CELL_RESOURCE_EXHAUSTED);
 	ck_assert_str_eq(err.text, "4096 connections to that node, limit 4096");
 }
-END_TEST
 
 /* The body of an open record by hand. */
 static size_t open_body(uint8_t *out, uint32_t window)
@@ -440,7 +433,7 @@ static size_t open_body(uint8_t *out, uint32_t window)
 	return (size_t)(writer.at - out);
 }
 
-START_TEST(an_end_that_opens_without_limit_is_turned_away)
+TEST(an_end_that_opens_without_limit_is_turned_away)
 {
 	uint8_t body[100];
 	size_t len = open_body(body, MUX_WINDOW_START);
@@ -455,9 +448,8 @@ START_TEST(an_end_that_opens_without_limit_is_turned_away)
 	ck_assert_str_eq(err.text, "it opens sessions and does not read the answers");
 	ck_assert_uint_lt(b.n[1], 400000);
 }
-END_TEST
 
-START_TEST(records_against_the_rules_end_the_link)
+TEST(records_against_the_rules_end_the_link)
 {
 	struct mux_session *session = join();
 	uint8_t open[100], twelve[4] = { 12 }, huge[4] = { 0xff, 0xff, 0xff, 0xff };
@@ -502,11 +494,10 @@ START_TEST(records_against_the_rules_end_the_link)
 	}
 	must_have_noted(&b, "");
 }
-END_TEST
 
 /* ---- windows and turns ------------------------------------------------------------------ */
 
-START_TEST(who_does_not_read_stops_only_its_own_session)
+TEST(who_does_not_read_stops_only_its_own_session)
 {
 	struct mux_session *stalled = join(), *other;
 
@@ -528,9 +519,8 @@ START_TEST(who_does_not_read_stops_only_its_own_session)
 	}
 	ck_assert_uint_gt(b.got, 50 * MUX_WINDOW_START);
 }
-END_TEST
 
-START_TEST(more_than_the_window_ends_the_link)
+TEST(more_than_the_window_ends_the_link)
 {
 	struct mux_session *session = join();
 	static uint8_t bytes[RECORD_HEADER_SIZE + RECORD_DATA_MAX];
@@ -544,7 +534,6 @@ START_TEST(more_than_the_window_ends_the_link)
 	ck_assert_int_eq(r, -EPROTO);
 	ck_assert_str_eq(err.text, "32768 bytes for session 1, which takes 0");
 }
-END_TEST
 
 /* One way takes ONE_WAY: how much of an endless session is under way after 60 round trips. */
 static size_t window_after(uint64_t one_way)
@@ -568,15 +557,14 @@ static size_t window_after(uint64_t one_way)
 	return sent;
 }
 
-START_TEST(a_window_grows_where_the_way_is_long)
+TEST(a_window_grows_where_the_way_is_long)
 {
 	size_t window = window_after(40 * MS);
 
 	ck_assert_msg(window > MUX_WINDOW_MAX / 2 && window <= MUX_WINDOW_MAX, "%zu", window);
 }
-END_TEST
 
-START_TEST(a_window_stays_where_the_way_is_short)
+TEST(a_window_stays_where_the_way_is_short)
 {
 	static const uint8_t bytes[MUX_CHUNK_MAX];
 	struct mux_session *session = join();
@@ -592,9 +580,8 @@ START_TEST(a_window_stays_where_the_way_is_short)
 	}
 	ck_assert_uint_le(send_all(&a), MUX_WINDOW_START);
 }
-END_TEST
 
-START_TEST(idle_credit_is_given_back)
+TEST(idle_credit_is_given_back)
 {
 	struct mux_session *session = join();
 	uint64_t end;
@@ -618,9 +605,8 @@ START_TEST(idle_credit_is_given_back)
 	ck_assert_uint_eq(send_all(&a), MUX_WINDOW_START);
 	carry();
 }
-END_TEST
 
-START_TEST(all_windows_together_are_bounded)
+TEST(all_windows_together_are_bounded)
 {
 	size_t sum = 0, last = 0;
 
@@ -636,9 +622,8 @@ START_TEST(all_windows_together_are_bounded)
 	ck_assert_uint_ge(last, MUX_WINDOW_MIN); /* the last one still has a window */
 	ck_assert_uint_eq(b.got, sum);
 }
-END_TEST
 
-START_TEST(large_transfers_share_evenly_and_short_ones_go_first)
+TEST(large_transfers_share_evenly_and_short_ones_go_first)
 {
 	static const uint8_t bytes[MUX_CHUNK_MAX];
 	struct mux_session *large[3], *small;
@@ -671,9 +656,8 @@ START_TEST(large_transfers_share_evenly_and_short_ones_go_first)
 	for (unsigned i = 0; i < 3; i++)
 		ck_assert_msg(turns[i] >= 85 && turns[i] <= 95, "%u turns", turns[i]);
 }
-END_TEST
 
-START_TEST(sessions_spread_over_lanes)
+TEST(sessions_spread_over_lanes)
 {
 	struct mux_session *session;
 	unsigned used = 0;
@@ -688,9 +672,8 @@ START_TEST(sessions_spread_over_lanes)
 	}
 	ck_assert_uint_eq(used, 0x3e);
 }
-END_TEST
 
-START_TEST(a_full_link_stops_sessions_but_not_a_few_parcels)
+TEST(a_full_link_stops_sessions_but_not_a_few_parcels)
 {
 	struct mux_session *session = join();
 	static const uint8_t bytes[32768];
@@ -709,9 +692,8 @@ START_TEST(a_full_link_stops_sessions_but_not_a_few_parcels)
 	mux_send(a.mux, session, bytes, 10, false);
 	ck_assert(mux_send_parcel(a.mux, "nucleus", bytes, sizeof bytes));
 }
-END_TEST
 
-START_TEST(parcels_and_the_mesh_arrive)
+TEST(parcels_and_the_mesh_arrive)
 {
 	static uint8_t large[32769];
 
@@ -723,7 +705,6 @@ START_TEST(parcels_and_the_mesh_arrive)
 	carry();
 	must_have_noted(&b, "parcel nucleus ping;mesh roster;parcel vivaldi ;");
 }
-END_TEST
 
 /* ---- silence ---------------------------------------------------------------------------- */
 
@@ -743,7 +724,7 @@ static uint64_t live(uint64_t for_ns, bool b_lives)
 	return 0;
 }
 
-START_TEST(round_trips_are_measured)
+TEST(round_trips_are_measured)
 {
 	ck_assert_uint_eq(live(2 * SECOND, true), 0);
 	ck_assert_uint_eq(a.rtt_ns, 1); /* the same instant */
@@ -758,9 +739,8 @@ START_TEST(round_trips_are_measured)
 	ck_assert_uint_eq(a.rtt_ns, 250 * MS);
 	ck_assert_uint_gt(mux_rtt_ns(a.mux), 200 * MS);
 }
-END_TEST
 
-START_TEST(a_dead_node_is_silent_within_4_s)
+TEST(a_dead_node_is_silent_within_4_s)
 {
 	for (uint64_t shift = 0; shift < SECOND; shift += 100 * MS) {
 		uint64_t after;
@@ -773,9 +753,8 @@ START_TEST(a_dead_node_is_silent_within_4_s)
 		carry();
 	}
 }
-END_TEST
 
-START_TEST(a_node_that_was_stopped_for_2_s_is_not_silent)
+TEST(a_node_that_was_stopped_for_2_s_is_not_silent)
 {
 	(void)join();
 	for (int i = 0; i < 50; i++) {
@@ -788,9 +767,8 @@ START_TEST(a_node_that_was_stopped_for_2_s_is_not_silent)
 		ck_assert_uint_eq(live(500 * MS, true), 0);
 	}
 }
-END_TEST
 
-START_TEST(pings_are_rare_on_an_idle_link)
+TEST(pings_are_rare_on_an_idle_link)
 {
 	uint64_t before = mux_stats(a.mux)->records_out;
 
@@ -800,51 +778,4 @@ START_TEST(pings_are_rare_on_an_idle_link)
 	before = mux_stats(a.mux)->records_out;
 	ck_assert_uint_eq(live(60 * SECOND, true), 0);
 	ck_assert_uint_ge(mux_stats(a.mux)->records_out - before, 118);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("mux");
-	TCase *hello = tcase_create("hello"), *rules = tcase_create("rules");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(hello, setup, teardown);
-	tcase_add_test(hello, each_end_says_hello_once);
-	tcase_add_test(hello, a_lane_may_be_heard_before_lane_0);
-	tcase_add_test(hello, another_version_ends_the_link);
-	suite_add_tcase(suite, hello);
-	tcase_add_checked_fixture(rules, setup_greeted, teardown);
-	tcase_add_test(rules, unknown_records_are_skipped_only_if_they_say_so);
-	tcase_add_test(rules, a_session_is_asked_for_and_accepted);
-	tcase_add_test(rules, a_refusal_says_why);
-	tcase_add_test(rules, an_opener_that_gives_up_is_heard);
-	tcase_add_test(rules, what_was_sent_before_the_end_arrives);
-	tcase_add_test(rules, both_may_close_at_once);
-	tcase_add_test(rules, a_lost_link_ends_them_all);
-	tcase_add_test(rules, an_open_that_nobody_answers_ends);
-	tcase_add_test(rules, openings_and_sessions_have_limits);
-	tcase_add_test(rules, an_end_that_opens_without_limit_is_turned_away);
-	tcase_add_test(rules, records_against_the_rules_end_the_link);
-	tcase_add_test(rules, who_does_not_read_stops_only_its_own_session);
-	tcase_add_test(rules, more_than_the_window_ends_the_link);
-	tcase_add_test(rules, a_window_grows_where_the_way_is_long);
-	tcase_add_test(rules, a_window_stays_where_the_way_is_short);
-	tcase_add_test(rules, idle_credit_is_given_back);
-	tcase_add_test(rules, all_windows_together_are_bounded);
-	tcase_add_test(rules, large_transfers_share_evenly_and_short_ones_go_first);
-	tcase_add_test(rules, sessions_spread_over_lanes);
-	tcase_add_test(rules, a_full_link_stops_sessions_but_not_a_few_parcels);
-	tcase_add_test(rules, parcels_and_the_mesh_arrive);
-	tcase_add_test(rules, round_trips_are_measured);
-	tcase_add_test(rules, a_dead_node_is_silent_within_4_s);
-	tcase_add_test(rules, a_node_that_was_stopped_for_2_s_is_not_silent);
-	tcase_add_test(rules, pings_are_rare_on_an_idle_link);
-	suite_add_tcase(suite, rules);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

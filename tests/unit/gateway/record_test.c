@@ -1,8 +1,9 @@
 #include "gateway/mux/record.h"
 
-#include <check.h>
 #include <errno.h>
 #include <stdlib.h>
+
+#include "test.h"
 
 static struct cell_error err;
 static struct record_reader reader;
@@ -30,7 +31,9 @@ static void setup(void)
 	memset(&reader, 0, sizeof reader);
 }
 
-START_TEST(a_header_is_8_little_endian_bytes)
+TEST_DEFAULTS(.before = setup);
+
+TEST(a_header_is_8_little_endian_bytes)
 {
 	static const uint8_t expected[] = { 4, 0x03, 0x02, 0x09, 0x08, 0x07, 0x06, 0x05 };
 	uint8_t bytes[RECORD_HEADER_SIZE];
@@ -43,9 +46,8 @@ START_TEST(a_header_is_8_little_endian_bytes)
 	ck_assert_uint_eq(record.length, 0x0203);
 	ck_assert_uint_eq(record.session, 0x0506070809);
 }
-END_TEST
 
-START_TEST(a_record_that_is_whole_is_not_copied)
+TEST(a_record_that_is_whole_is_not_copied)
 {
 	uint8_t bytes[2 * RECORD_HEADER_SIZE + 5] = { 0 };
 	const uint8_t *at = bytes, *end = bytes + sizeof bytes;
@@ -61,9 +63,8 @@ START_TEST(a_record_that_is_whole_is_not_copied)
 	ck_assert_ptr_eq(at, end);
 	ck_assert_uint_eq(reader.have, 0);
 }
-END_TEST
 
-START_TEST(records_arrive_however_they_are_cut)
+TEST(records_arrive_however_they_are_cut)
 {
 	enum { N = 40 };
 	size_t size = N * (RECORD_HEADER_SIZE + RECORD_BODY_MAX), total = 0;
@@ -103,9 +104,8 @@ START_TEST(records_arrive_however_they_are_cut)
 	}
 	free(bytes);
 }
-END_TEST
 
-START_TEST(a_length_over_the_limit_ends_the_lane)
+TEST(a_length_over_the_limit_ends_the_lane)
 {
 	uint8_t bytes[RECORD_HEADER_SIZE];
 	const uint8_t *at = bytes;
@@ -118,25 +118,4 @@ START_TEST(a_length_over_the_limit_ends_the_lane)
 				 -EPROTO);
 		ck_assert_str_eq(err.text, "a record of type 4 with 32833 bytes, limit 32832");
 	}
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("record");
-	TCase *record = tcase_create("record");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(record, setup, NULL);
-	tcase_add_test(record, a_header_is_8_little_endian_bytes);
-	tcase_add_test(record, a_record_that_is_whole_is_not_copied);
-	tcase_add_test(record, records_arrive_however_they_are_cut);
-	tcase_add_test(record, a_length_over_the_limit_ends_the_lane);
-	suite_add_tcase(suite, record);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

@@ -2,10 +2,11 @@
 
 #include "gateway/roster/inside.h"
 
-#include <check.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "test.h"
 
 #define NODES 4
 
@@ -97,7 +98,9 @@ static void sign(int by, const char *name, int to)
 	meet(by, to);
 }
 
-START_TEST(a_node_begins_alone)
+TEST_DEFAULTS(.before = set_up, .after = tear_down);
+
+TEST(a_node_begins_alone)
 {
 	struct roster *none;
 
@@ -110,9 +113,8 @@ START_TEST(a_node_begins_alone)
 	ck_assert_int_eq(roster_new(&none, &identity[0], "", 0, NULL, NULL, &err),
 			 CELL_INVALID_ARGUMENT);
 }
-END_TEST
 
-START_TEST(who_joins_knows_all_and_is_known)
+TEST(who_joins_knows_all_and_is_known)
 {
 	join(0, 1);
 	join(1, 2);
@@ -126,9 +128,8 @@ START_TEST(who_joins_knows_all_and_is_known)
 	ck_assert_mem_eq(roster_find_name(roster[0], "node2")->statement.by, identity[1].key,
 			 IDENTITY_KEY_SIZE);
 }
-END_TEST
 
-START_TEST(names_are_taken_once)
+TEST(names_are_taken_once)
 {
 	join(0, 1);
 	ck_assert_int_eq(add(0, 2, "node1"), CELL_ALREADY_EXISTS);
@@ -138,9 +139,8 @@ START_TEST(names_are_taken_once)
 	ck_assert_int_eq(roster_remove(roster[0], "node1", 3000, NULL, &err), 0);
 	ck_assert_int_eq(add(0, 2, "node1"), 0);
 }
-END_TEST
 
-START_TEST(of_two_with_one_name_the_older_stays)
+TEST(of_two_with_one_name_the_older_stays)
 {
 	join(0, 1);
 	ck_assert_int_eq(roster_add(roster[0], identity[2].key, "twin",
@@ -157,9 +157,8 @@ START_TEST(of_two_with_one_name_the_older_stays)
 		ck_assert(!roster_trusts(roster[i], identity[2].key));
 	}
 }
-END_TEST
 
-START_TEST(a_removed_node_is_out_everywhere)
+TEST(a_removed_node_is_out_everywhere)
 {
 	join(0, 1);
 	join(1, 2);
@@ -185,7 +184,6 @@ START_TEST(a_removed_node_is_out_everywhere)
 	meet(1, 0);
 	ck_assert(roster_trusts(roster[0], identity[2].key));
 }
-END_TEST
 
 /* An answer with one statement, signed by BY. */
 static int tell(int to, int by, struct roster_member *said, bool is_forged)
@@ -202,7 +200,7 @@ static int tell(int to, int by, struct roster_member *said, bool is_forged)
 			   NULL, &err);
 }
 
-START_TEST(nobody_gives_itself_another_name)
+TEST(nobody_gives_itself_another_name)
 {
 	struct roster_member said;
 
@@ -213,10 +211,9 @@ START_TEST(nobody_gives_itself_another_name)
 	ck_assert_int_eq(tell(0, 1, &said, false), 0);
 	ck_assert_str_eq(roster_find(roster[0], identity[1].key)->name, "node1");
 }
-END_TEST
 
 /* It would not start again, as it is called otherwise by its node, nor be let in again. */
-START_TEST(nobody_gives_us_another_name)
+TEST(nobody_gives_us_another_name)
 {
 	struct roster_member said;
 
@@ -240,9 +237,8 @@ START_TEST(nobody_gives_us_another_name)
 	join(0, 1);
 	ck_assert(roster_trusts(roster[0], identity[1].key));
 }
-END_TEST
 
-START_TEST(strangers_words_do_not_count)
+TEST(strangers_words_do_not_count)
 {
 	struct roster_member said = { .name = "node3", .statement = { .version = 1 } };
 
@@ -260,7 +256,6 @@ START_TEST(strangers_words_do_not_count)
 	ck_assert_int_eq(tell(0, 1, &said, false), 0);
 	ck_assert(roster_trusts(roster[0], identity[3].key));
 }
-END_TEST
 
 /* What BY says of OF, again and again, to one node alone. */
 static void raise_version(int to, int by, int of)
@@ -274,7 +269,7 @@ static void raise_version(int to, int by, int of)
 	ck_assert(roster_trusts(roster[to], identity[of].key));
 }
 
-START_TEST(who_was_praised_in_one_place_is_removed_there_too)
+TEST(who_was_praised_in_one_place_is_removed_there_too)
 {
 	for (int i = 1; i < NODES; i++)
 		join(0, i);
@@ -288,7 +283,6 @@ START_TEST(who_was_praised_in_one_place_is_removed_there_too)
 	for (int i = 0; i < 2; i++)
 		ck_assert(roster_find(roster[i], identity[2].key)->statement.is_removed);
 }
-END_TEST
 
 /* As BY can do with everybody but itself. */
 static void use_up_versions(int in, int by, const char *name)
@@ -300,7 +294,7 @@ static void use_up_versions(int in, int by, const char *name)
 	ck_assert_int_eq(roster_restore(roster[in], &said, &err), 0);
 }
 
-START_TEST(whose_versions_are_used_up_can_be_removed)
+TEST(whose_versions_are_used_up_can_be_removed)
 {
 	uint8_t farewell[ROSTER_RECORD_MAX];
 	struct roster_member kept;
@@ -323,9 +317,8 @@ START_TEST(whose_versions_are_used_up_can_be_removed)
 	kept = *roster_self(roster[0]);
 	ck_assert_int_eq(roster_restore(roster[0], &kept, &err), 0);
 }
-END_TEST
 
-START_TEST(a_node_says_where_it_listens)
+TEST(a_node_says_where_it_listens)
 {
 	struct roster_addresses first = { 1, { "10.0.0.1:7411" } },
 				then = { 1, { "10.9.9.9:1" } };
@@ -347,9 +340,8 @@ START_TEST(a_node_says_where_it_listens)
 			 "10.9.9.9:1");
 	ck_assert_int_eq(roster_move(roster[1], &wrong, 7000, &err), CELL_INVALID_ARGUMENT);
 }
-END_TEST
 
-START_TEST(only_a_welcome_from_the_right_key_counts)
+TEST(only_a_welcome_from_the_right_key_counts)
 {
 	uint8_t bytes[ROSTER_RECORD_MAX];
 	size_t len;
@@ -367,9 +359,8 @@ START_TEST(only_a_welcome_from_the_right_key_counts)
 	ck_assert_uint_eq(roster_count(roster[1]), 1);
 	ck_assert_int_eq(roster_join(roster[1], identity[0].key, bytes, len, &err), 0);
 }
-END_TEST
 
-START_TEST(who_joins_another_mesh_leaves_the_first)
+TEST(who_joins_another_mesh_leaves_the_first)
 {
 	join(0, 1);
 	events[0] = '\0';
@@ -378,9 +369,8 @@ START_TEST(who_joins_another_mesh_leaves_the_first)
 	ck_assert(!roster_trusts(roster[1], identity[0].key));
 	ck_assert(roster_trusts(roster[1], identity[2].key));
 }
-END_TEST
 
-START_TEST(who_leaves_is_alone_and_out_until_it_joins_again)
+TEST(who_leaves_is_alone_and_out_until_it_joins_again)
 {
 	uint8_t bytes[ROSTER_RECORD_MAX];
 	size_t len;
@@ -404,10 +394,9 @@ START_TEST(who_leaves_is_alone_and_out_until_it_joins_again)
 	join(0, 1);
 	ck_assert(roster_trusts(roster[0], identity[1].key));
 }
-END_TEST
 
 /* More than a record takes: they come in several, also to who has just joined. */
-START_TEST(a_full_mesh_is_told_and_takes_no_more)
+TEST(a_full_mesh_is_told_and_takes_no_more)
 {
 	struct roster_addresses none = { 0 };
 	uint8_t bytes[ROSTER_RECORD_MAX];
@@ -436,36 +425,4 @@ START_TEST(a_full_mesh_is_told_and_takes_no_more)
 	join(1, 0);
 	join(1, 2);
 	ck_assert_uint_eq(roster_count(roster[0]), 2);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("gateway roster");
-	TCase *all = tcase_create("all");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(all, set_up, tear_down);
-	tcase_add_test(all, a_node_begins_alone);
-	tcase_add_test(all, who_joins_knows_all_and_is_known);
-	tcase_add_test(all, names_are_taken_once);
-	tcase_add_test(all, of_two_with_one_name_the_older_stays);
-	tcase_add_test(all, a_removed_node_is_out_everywhere);
-	tcase_add_test(all, nobody_gives_itself_another_name);
-	tcase_add_test(all, nobody_gives_us_another_name);
-	tcase_add_test(all, strangers_words_do_not_count);
-	tcase_add_test(all, who_was_praised_in_one_place_is_removed_there_too);
-	tcase_add_test(all, whose_versions_are_used_up_can_be_removed);
-	tcase_add_test(all, a_node_says_where_it_listens);
-	tcase_add_test(all, only_a_welcome_from_the_right_key_counts);
-	tcase_add_test(all, who_joins_another_mesh_leaves_the_first);
-	tcase_add_test(all, who_leaves_is_alone_and_out_until_it_joins_again);
-	tcase_add_test(all, a_full_mesh_is_told_and_takes_no_more);
-	suite_add_tcase(suite, all);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed != 0;
 }

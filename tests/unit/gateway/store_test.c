@@ -2,7 +2,6 @@
 
 #include <cell/cell.h>
 #include <cell/internal/identity.h>
-#include <check.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -10,6 +9,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "test.h"
 
 static char folder[] = "/tmp/gateway-store-XXXXXX";
 static struct identity us, them;
@@ -87,7 +88,9 @@ static void add_them(void)
 			 0);
 }
 
-START_TEST(a_new_folder_has_defaults)
+TEST_DEFAULTS(.before = set_up, .after = tear_down);
+
+TEST(a_new_folder_has_defaults)
 {
 	struct store_settings settings = { "1.2.3.4:5", true, .transport = LINK_TLS };
 
@@ -98,9 +101,8 @@ START_TEST(a_new_folder_has_defaults)
 	ck_assert(!settings.is_discoverable);
 	ck_assert_int_eq(settings.transport, 0);
 }
-END_TEST
 
-START_TEST(what_was_written_is_read)
+TEST(what_was_written_is_read)
 {
 	struct store_settings settings = { "0.0.0.0:7411", true, .transport = LINK_QUIC },
 			      again;
@@ -126,9 +128,8 @@ START_TEST(what_was_written_is_read)
 	ck_assert_int_eq(access(path_of("members.new"), F_OK), -1);
 	roster_free(other);
 }
-END_TEST
 
-START_TEST(half_a_join_stays_one)
+TEST(half_a_join_stays_one)
 {
 	struct roster *other = new_roster();
 
@@ -138,7 +139,6 @@ START_TEST(half_a_join_stays_one)
 	ck_assert(roster_is_joining(other));
 	roster_free(other);
 }
-END_TEST
 
 /* It says where, and the file is as it was. */
 static void refuse_members(const char *text, const char *says)
@@ -154,7 +154,7 @@ static void refuse_members(const char *text, const char *says)
 	roster_free(other);
 }
 
-START_TEST(what_makes_no_sense_is_refused_by_line)
+TEST(what_makes_no_sense_is_refused_by_line)
 {
 	struct store_settings settings;
 	char text[8192], *at;
@@ -184,9 +184,8 @@ START_TEST(what_makes_no_sense_is_refused_by_line)
 	ck_assert_int_eq(store_read_settings(store, &settings, &err), 0);
 	ck_assert_str_eq(settings.listen, "0.0.0.0:1");
 }
-END_TEST
 
-START_TEST(a_node_that_is_alone_takes_another_name)
+TEST(a_node_that_is_alone_takes_another_name)
 {
 	struct roster *other;
 
@@ -197,9 +196,8 @@ START_TEST(a_node_that_is_alone_takes_another_name)
 	ck_assert_uint_eq(roster_count(other), 1);
 	roster_free(other);
 }
-END_TEST
 
-START_TEST(another_name_of_a_member_is_told)
+TEST(another_name_of_a_member_is_told)
 {
 	struct roster *other;
 
@@ -210,10 +208,9 @@ START_TEST(another_name_of_a_member_is_told)
 	ck_assert_ptr_nonnull(strstr(err.text, "knows this node as 'node1'"));
 	roster_free(other);
 }
-END_TEST
 
 /* A folder stands where the new file is to be written first. */
-START_TEST(a_failed_write_leaves_the_old_file)
+TEST(a_failed_write_leaves_the_old_file)
 {
 	char before[8192];
 
@@ -228,7 +225,6 @@ START_TEST(a_failed_write_leaves_the_old_file)
 	ck_assert_int_eq(store_write_roster(store, call, roster, &err), 0);
 	ck_assert_ptr_nonnull(strstr(get("members"), "\nnode2 "));
 }
-END_TEST
 
 static void write_task(struct cell_call *task, void *userdata)
 {
@@ -246,7 +242,7 @@ static void *read_pipe(void *userdata)
 	return NULL;
 }
 
-START_TEST(who_waits_for_the_disk_outlives_the_store)
+TEST(who_waits_for_the_disk_outlives_the_store)
 {
 	char path[128];
 	int result = 1;
@@ -265,29 +261,4 @@ START_TEST(who_waits_for_the_disk_outlives_the_store)
 	cell_close(call);
 	ck_assert_int_eq(result, CELL_CANCELLED);
 	call = cell_open("store-test");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("gateway store");
-	TCase *all = tcase_create("all");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(all, set_up, tear_down);
-	tcase_add_test(all, a_new_folder_has_defaults);
-	tcase_add_test(all, what_was_written_is_read);
-	tcase_add_test(all, half_a_join_stays_one);
-	tcase_add_test(all, what_makes_no_sense_is_refused_by_line);
-	tcase_add_test(all, a_node_that_is_alone_takes_another_name);
-	tcase_add_test(all, another_name_of_a_member_is_told);
-	tcase_add_test(all, a_failed_write_leaves_the_old_file);
-	tcase_add_test(all, who_waits_for_the_disk_outlives_the_store);
-	suite_add_tcase(suite, all);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed != 0;
 }

@@ -1,9 +1,10 @@
 #include "gateway/roster/token.h"
 
-#include <check.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "test.h"
 
 #define HOUR (UINT64_C(3600) * 1000)
 
@@ -25,7 +26,9 @@ static void set_up(void)
 	err.text[0] = '\0';
 }
 
-START_TEST(text_is_one_word_and_comes_back)
+TEST_DEFAULTS(.before = set_up);
+
+TEST(text_is_one_word_and_comes_back)
 {
 	struct token token = { { 1, 0xff, 0xfe }, { 9 } }, again;
 	char text[TOKEN_TEXT_SIZE], typed[80];
@@ -39,10 +42,9 @@ START_TEST(text_is_one_word_and_comes_back)
 	ck_assert_int_eq(token_parse(&again, typed, &err), 0);
 	ck_assert_mem_eq(&again, &token, sizeof token);
 }
-END_TEST
 
 /* One in 64 keys begins so. */
-START_TEST(is_never_taken_for_an_option)
+TEST(is_never_taken_for_an_option)
 {
 	struct token token = { { 0xf8 }, { 0 } }, again;
 	char text[TOKEN_TEXT_SIZE];
@@ -53,9 +55,8 @@ START_TEST(is_never_taken_for_an_option)
 	ck_assert_int_eq(token_parse(&again, text, &err), 0);
 	ck_assert_mem_eq(&again, &token, sizeof token);
 }
-END_TEST
 
-START_TEST(what_is_no_token_is_refused_and_not_repeated)
+TEST(what_is_no_token_is_refused_and_not_repeated)
 {
 	static const char *const wrong[] = {
 		"",
@@ -71,9 +72,8 @@ START_TEST(what_is_no_token_is_refused_and_not_repeated)
 		ck_assert_ptr_null(strstr(err.text, "secret"));
 	}
 }
-END_TEST
 
-START_TEST(works_once)
+TEST(works_once)
 {
 	ck_assert_int_eq(tokens_open(&tokens, secret(1), 0, 100, &err), 0);
 	ck_assert_int_eq(tokens_open(&tokens, secret(2), 0, 100, &err), 0);
@@ -84,9 +84,8 @@ START_TEST(works_once)
 	ck_assert(!tokens_has(&tokens, secret(1), 200));
 	ck_assert(tokens_use(&tokens, secret(2), 200));
 }
-END_TEST
 
-START_TEST(ends_in_time)
+TEST(ends_in_time)
 {
 	ck_assert_int_eq(tokens_open(&tokens, secret(1), 0, 100, &err), 0);
 	ck_assert_int_eq(tokens_open(&tokens, secret(2), 5000, 100, &err), 0);
@@ -99,9 +98,8 @@ START_TEST(ends_in_time)
 	ck_assert_int_eq(tokens_open(&tokens, secret(3), 168 * HOUR + 1, 0, &err),
 			 CELL_INVALID_ARGUMENT);
 }
-END_TEST
 
-START_TEST(so_many_are_open_at_a_time)
+TEST(so_many_are_open_at_a_time)
 {
 	for (uint8_t i = 0; i < TOKENS_MAX; i++)
 		ck_assert_int_eq(tokens_open(&tokens, secret(i), 1000, i, &err), 0);
@@ -112,18 +110,16 @@ START_TEST(so_many_are_open_at_a_time)
 	ck_assert(tokens_use(&tokens, secret(63), 1000));
 	ck_assert(!tokens_has(&tokens, secret(0), 1000));
 }
-END_TEST
 
 /* Who reads our memory, or a core of it, finds no secret. */
-START_TEST(secrets_are_not_kept)
+TEST(secrets_are_not_kept)
 {
 	ck_assert_int_eq(tokens_open(&tokens, secret(1), 0, 100, &err), 0);
 	for (size_t i = 0; i + 8 < sizeof tokens; i++)
 		ck_assert(memcmp((const uint8_t *)&tokens + i, secret(1), 8) != 0);
 }
-END_TEST
 
-START_TEST(messages_come_back)
+TEST(messages_come_back)
 {
 	struct token_join join = { .name = "node2",
 				   .addresses = { 2, { "10.0.0.2:7411", "[::1]:1" } } };
@@ -156,29 +152,4 @@ START_TEST(messages_come_back)
 	ck_assert_mem_eq(answer.welcome, "roster", 6);
 	welcome.welcome_len = TOKEN_MESSAGE_MAX;
 	ck_assert_uint_eq(token_answer_encode(&welcome, bytes), 0);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("gateway token");
-	TCase *all = tcase_create("all");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(all, set_up, NULL);
-	tcase_add_test(all, text_is_one_word_and_comes_back);
-	tcase_add_test(all, is_never_taken_for_an_option);
-	tcase_add_test(all, what_is_no_token_is_refused_and_not_repeated);
-	tcase_add_test(all, works_once);
-	tcase_add_test(all, ends_in_time);
-	tcase_add_test(all, so_many_are_open_at_a_time);
-	tcase_add_test(all, secrets_are_not_kept);
-	tcase_add_test(all, messages_come_back);
-	suite_add_tcase(suite, all);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed != 0;
 }

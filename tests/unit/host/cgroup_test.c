@@ -1,6 +1,5 @@
 #include "host/cgroup.h"
 
-#include <check.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -12,6 +11,8 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "test.h"
 
 static char root[64];
 static struct cell_cgroup_root found;
@@ -104,7 +105,9 @@ static void find_and_init(void)
 
 /* ---- finding ---- */
 
-START_TEST(knows_version_1_by_its_folders)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(knows_version_1_by_its_folders)
 {
 	looks_like_v1();
 	find_and_init();
@@ -112,17 +115,15 @@ START_TEST(knows_version_1_by_its_folders)
 	ck_assert_uint_eq(found.controllers,
 			  CELL_CGROUP_MEMORY | CELL_CGROUP_CPU | CELL_CGROUP_TASKS);
 }
-END_TEST
 
-START_TEST(takes_the_controllers_there_are)
+TEST(takes_the_controllers_there_are)
 {
 	folder("pids");
 	find_and_init();
 	ck_assert_uint_eq(found.controllers, CELL_CGROUP_TASKS);
 }
-END_TEST
 
-START_TEST(knows_version_2_by_its_file)
+TEST(knows_version_2_by_its_file)
 {
 	looks_like_v2("cpuset cpu io memory pids\n");
 	find_and_init();
@@ -130,17 +131,15 @@ START_TEST(knows_version_2_by_its_file)
 	ck_assert_uint_eq(found.controllers,
 			  CELL_CGROUP_MEMORY | CELL_CGROUP_CPU | CELL_CGROUP_TASKS);
 }
-END_TEST
 
-START_TEST(words_that_contain_a_controller_are_none)
+TEST(words_that_contain_a_controller_are_none)
 {
 	looks_like_v2("cpuset hugetlb pids\n");
 	find_and_init();
 	ck_assert_uint_eq(found.controllers, CELL_CGROUP_TASKS);
 }
-END_TEST
 
-START_TEST(a_folder_with_neither_is_no_root)
+TEST(a_folder_with_neither_is_no_root)
 {
 	ck_assert_int_eq(cell_cgroup_find(&found, root, &err), -ENOENT);
 	ck_assert_int_eq(found.version, CELL_CGROUP_NONE);
@@ -148,9 +147,8 @@ START_TEST(a_folder_with_neither_is_no_root)
 	looks_like_v2("cpuset\n");
 	ck_assert_int_eq(cell_cgroup_find(&found, root, &err), -ENOENT);
 }
-END_TEST
 
-START_TEST(a_version_2_group_with_others_in_it_cannot_be_used)
+TEST(a_version_2_group_with_others_in_it_cannot_be_used)
 {
 	looks_like_v2("memory\n");
 	put("cgroup.type", "domain\n");
@@ -158,9 +156,8 @@ START_TEST(a_version_2_group_with_others_in_it_cannot_be_used)
 	ck_assert_int_eq(cell_cgroup_find(&found, root, &err), -EBUSY);
 	ck_assert_uint_eq(found.controllers, 0);
 }
-END_TEST
 
-START_TEST(alone_in_a_version_2_group_it_steps_aside)
+TEST(alone_in_a_version_2_group_it_steps_aside)
 {
 	char pid[16];
 
@@ -171,9 +168,8 @@ START_TEST(alone_in_a_version_2_group_it_steps_aside)
 	ck_assert_int_eq(cell_cgroup_find(&found, root, &err), 0);
 	holds("core/cgroup.procs", pid);
 }
-END_TEST
 
-START_TEST(cgroups_are_made_below_our_own_and_never_above)
+TEST(cgroups_are_made_below_our_own_and_never_above)
 {
 	static const char *const homes[][2] = {
 		{ "0::/\n", "/m" },
@@ -191,9 +187,8 @@ START_TEST(cgroups_are_made_below_our_own_and_never_above)
 	ck_assert_int_eq(cell_cgroup_home(home, "/m", "0::/../other\n"), -EACCES);
 	ck_assert_int_eq(cell_cgroup_home(home, "/m", "1:cpu:/\n"), -ENOENT);
 }
-END_TEST
 
-START_TEST(refuses_names_that_are_paths)
+TEST(refuses_names_that_are_paths)
 {
 	looks_like_v1();
 	ck_assert_int_eq(cell_cgroup_find(&found, root, &err), 0);
@@ -207,11 +202,10 @@ START_TEST(refuses_names_that_are_paths)
 			 CELL_INVALID_ARGUMENT);
 	ck_assert_int_eq(cell_cgroup_clear(&found, "../.."), CELL_INVALID_ARGUMENT);
 }
-END_TEST
 
 /* ---- making ---- */
 
-START_TEST(version_1_has_a_folder_in_every_tree)
+TEST(version_1_has_a_folder_in_every_tree)
 {
 	looks_like_v1();
 	find_and_init();
@@ -232,9 +226,8 @@ START_TEST(version_1_has_a_folder_in_every_tree)
 	holds("memory/cell/node1/greeter-3/cgroup.procs", "4711");
 	holds("pids/cell/node1/greeter-3/cgroup.procs", "4711");
 }
-END_TEST
 
-START_TEST(without_a_tasks_file_the_process_is_moved)
+TEST(without_a_tasks_file_the_process_is_moved)
 {
 	char pid[16];
 
@@ -246,9 +239,8 @@ START_TEST(without_a_tasks_file_the_process_is_moved)
 	snprintf(pid, sizeof pid, "%d", (int)getpid());
 	holds("memory/cell/node1/greeter-3/cgroup.procs", pid);
 }
-END_TEST
 
-START_TEST(version_2_hands_controllers_down_the_tree)
+TEST(version_2_hands_controllers_down_the_tree)
 {
 	looks_like_v2("cpu memory pids\n");
 	find_and_init();
@@ -266,9 +258,8 @@ START_TEST(version_2_hands_controllers_down_the_tree)
 	ck_assert_int_eq(cell_cgroup_join(&cgroup, 4711, &err), 0);
 	holds("cell/node1/greeter-3/cgroup.procs", "4711");
 }
-END_TEST
 
-START_TEST(no_limit_writes_none)
+TEST(no_limit_writes_none)
 {
 	const struct cell_cgroup_limits none = { .tasks = 0 };
 
@@ -279,9 +270,8 @@ START_TEST(no_limit_writes_none)
 	ck_assert(!exists("cell/node1/greeter-3/cpu.max"));
 	ck_assert(!exists("cell/node1/greeter-3/pids.max"));
 }
-END_TEST
 
-START_TEST(a_controller_that_refuses_its_limit_is_struck_off)
+TEST(a_controller_that_refuses_its_limit_is_struck_off)
 {
 	looks_like_v1();
 	find_and_init();
@@ -293,9 +283,8 @@ START_TEST(a_controller_that_refuses_its_limit_is_struck_off)
 	ck_assert_int_eq(cell_cgroup_create(&cgroup, &limits, &err), 0);
 	ck_assert_uint_eq(cgroup.root.controllers, CELL_CGROUP_MEMORY | CELL_CGROUP_CPU);
 }
-END_TEST
 
-START_TEST(without_cgroups_every_step_says_so)
+TEST(without_cgroups_every_step_says_so)
 {
 	struct cell_cgroup_usage usage;
 
@@ -306,11 +295,10 @@ START_TEST(without_cgroups_every_step_says_so)
 	ck_assert_int_eq(cell_cgroup_kill(&cgroup), 0);
 	ck_assert_int_eq(cell_cgroup_remove(&cgroup), 0);
 }
-END_TEST
 
 /* ---- reading ---- */
 
-START_TEST(reads_usage_of_version_1)
+TEST(reads_usage_of_version_1)
 {
 	struct cell_cgroup_usage usage;
 
@@ -333,9 +321,8 @@ START_TEST(reads_usage_of_version_1)
 	ck_assert_uint_eq(usage.controllers,
 			  CELL_CGROUP_MEMORY | CELL_CGROUP_CPU | CELL_CGROUP_TASKS);
 }
-END_TEST
 
-START_TEST(reads_usage_of_version_2)
+TEST(reads_usage_of_version_2)
 {
 	struct cell_cgroup_usage usage;
 
@@ -353,11 +340,10 @@ START_TEST(reads_usage_of_version_2)
 	ck_assert_uint_eq(usage.cpu_ns, 1500000);
 	ck_assert_uint_eq(usage.controllers, CELL_CGROUP_MEMORY | CELL_CGROUP_CPU);
 }
-END_TEST
 
 /* ---- ending ---- */
 
-START_TEST(removes_the_group_and_the_nodes_last_folder)
+TEST(removes_the_group_and_the_nodes_last_folder)
 {
 	struct cell_cgroup other;
 
@@ -376,9 +362,8 @@ START_TEST(removes_the_group_and_the_nodes_last_folder)
 	ck_assert(!exists("memory/cell"));
 	ck_assert(exists("memory"));
 }
-END_TEST
 
-START_TEST(clears_what_an_earlier_node_left)
+TEST(clears_what_an_earlier_node_left)
 {
 	looks_like_v1();
 	find_and_init();
@@ -400,9 +385,8 @@ START_TEST(clears_what_an_earlier_node_left)
 	ck_assert_int_eq(cell_cgroup_clear(&found, "node2"), 0);
 	ck_assert(!exists("memory/cell"));
 }
-END_TEST
 
-START_TEST(clears_what_the_node_of_a_run_directory_left)
+TEST(clears_what_the_node_of_a_run_directory_left)
 {
 	char group[CELL_CGROUP_GROUP_MAX], other[CELL_CGROUP_GROUP_MAX], path[128];
 	char node[] = "a-name-of-63-characters-which-is-as-long-as-a-name-can-ever-be-";
@@ -426,9 +410,8 @@ START_TEST(clears_what_the_node_of_a_run_directory_left)
 	ck_assert_int_eq(cell_cgroup_clear_rundir(&found, "/run/two"), 0);
 	ck_assert(!exists("memory/cell"));
 }
-END_TEST
 
-START_TEST(kills_the_processes_of_the_group)
+TEST(kills_the_processes_of_the_group)
 {
 	pid_t pid = fork();
 	char text[32];
@@ -449,11 +432,10 @@ START_TEST(kills_the_processes_of_the_group)
 	ck_assert_int_eq(waitpid(pid, &status, 0), pid);
 	ck_assert(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
 }
-END_TEST
 
 /* ---- this machine ---- */
 
-START_TEST(the_cgroups_of_this_machine_work)
+TEST(the_cgroups_of_this_machine_work)
 {
 	struct cell_cgroup_usage usage;
 	char node[32];
@@ -486,43 +468,4 @@ START_TEST(the_cgroups_of_this_machine_work)
 	(void)close(ends[1]);
 	ck_assert_int_eq(cell_cgroup_remove(&cgroup), 0);
 	ck_assert_int_eq(cell_cgroup_usage(&cgroup, &usage), -ENOENT);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("cgroup");
-	TCase *tc = tcase_create("cgroup");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, knows_version_1_by_its_folders);
-	tcase_add_test(tc, takes_the_controllers_there_are);
-	tcase_add_test(tc, knows_version_2_by_its_file);
-	tcase_add_test(tc, words_that_contain_a_controller_are_none);
-	tcase_add_test(tc, a_folder_with_neither_is_no_root);
-	tcase_add_test(tc, a_version_2_group_with_others_in_it_cannot_be_used);
-	tcase_add_test(tc, alone_in_a_version_2_group_it_steps_aside);
-	tcase_add_test(tc, cgroups_are_made_below_our_own_and_never_above);
-	tcase_add_test(tc, refuses_names_that_are_paths);
-	tcase_add_test(tc, version_1_has_a_folder_in_every_tree);
-	tcase_add_test(tc, without_a_tasks_file_the_process_is_moved);
-	tcase_add_test(tc, version_2_hands_controllers_down_the_tree);
-	tcase_add_test(tc, no_limit_writes_none);
-	tcase_add_test(tc, a_controller_that_refuses_its_limit_is_struck_off);
-	tcase_add_test(tc, without_cgroups_every_step_says_so);
-	tcase_add_test(tc, reads_usage_of_version_1);
-	tcase_add_test(tc, reads_usage_of_version_2);
-	tcase_add_test(tc, removes_the_group_and_the_nodes_last_folder);
-	tcase_add_test(tc, clears_what_an_earlier_node_left);
-	tcase_add_test(tc, clears_what_the_node_of_a_run_directory_left);
-	tcase_add_test(tc, kills_the_processes_of_the_group);
-	tcase_add_test(tc, the_cgroups_of_this_machine_work);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

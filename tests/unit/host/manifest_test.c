@@ -1,11 +1,11 @@
-
 #include <cell/internal/manifest.h>
-#include <check.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "test.h"
 
 static struct cell_manifest *manifest;
 static struct cell_error err;
@@ -61,7 +61,9 @@ static bool uses(const char *cell, uint8_t channel)
 
 /* ---- what is accepted ---- */
 
-START_TEST(empty_manifest_has_every_default)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(empty_manifest_has_every_default)
 {
 	parses("[cell]\n");
 	ck_assert_str_eq(manifest->path, "greeter.cell");
@@ -106,9 +108,8 @@ START_TEST(empty_manifest_has_every_default)
 	ck_assert_uint_eq(manifest->log_rate, 1000);
 	ck_assert_uint_eq(manifest->log_size_bytes, 10u << 20);
 }
-END_TEST
 
-START_TEST(every_key_of_cell_is_read)
+TEST(every_key_of_cell_is_read)
 {
 	parses("[cell]\n"
 	       "name = greeter\n"
@@ -147,9 +148,8 @@ START_TEST(every_key_of_cell_is_read)
 	ck_assert_str_eq(manifest->user, "1000");
 	ck_assert_uint_eq(manifest->max_instances, 40);
 }
-END_TEST
 
-START_TEST(program_lies_in_the_folder_of_the_manifest)
+TEST(program_lies_in_the_folder_of_the_manifest)
 {
 	ck_assert_int_eq(parse_as("/opt/cells/greeter.cell", "[cell]\n"), 0);
 	ck_assert_str_eq(manifest->program, "/opt/cells/greeter");
@@ -159,9 +159,8 @@ START_TEST(program_lies_in_the_folder_of_the_manifest)
 	ck_assert_str_eq(manifest->program, "/usr/bin/true");
 	ck_assert_str_eq(manifest->exec[1], "now");
 }
-END_TEST
 
-START_TEST(uses_lists_channels_of_cells)
+TEST(uses_lists_channels_of_cells)
 {
 	char name[CELL_CHANNEL_NAME_MAX];
 
@@ -183,9 +182,8 @@ START_TEST(uses_lists_channels_of_cells)
 	ck_assert_str_eq(cell_channel_name(3, name), "macro");
 	ck_assert_str_eq(cell_channel_name(0x80, name), "0x80");
 }
-END_TEST
 
-START_TEST(star_counts_only_for_the_trusted)
+TEST(star_counts_only_for_the_trusted)
 {
 	struct cell_channels set;
 
@@ -197,9 +195,8 @@ START_TEST(star_counts_only_for_the_trusted)
 	set = cell_manifest_uses(manifest, "log", true);
 	ck_assert(cell_channels_has(&set, 0) && cell_channels_has(&set, 3));
 }
-END_TEST
 
-START_TEST(serves_names_uids_and_remote_cells)
+TEST(serves_names_uids_and_remote_cells)
 {
 	parses("[serves]\n"
 	       "uid = 1000, 1001\n"
@@ -223,9 +220,8 @@ START_TEST(serves_names_uids_and_remote_cells)
 	ck_assert(!cell_manifest_serves_uid(manifest, UINT32_MAX));
 	ck_assert(!manifest->speaks_for_remote);
 }
-END_TEST
 
-START_TEST(limits_are_read)
+TEST(limits_are_read)
 {
 	parses("[limits]\nmemory = 64M\ncpu = 150%\ntasks = 10\nfiles = 256\nconnections = 5\n"
 	       "payload = 0\ncall-timeout = 1m\n");
@@ -241,9 +237,8 @@ START_TEST(limits_are_read)
 	ck_assert_uint_eq(manifest->cpu_percent, 0);
 	ck_assert_uint_eq(manifest->tasks, 0);
 }
-END_TEST
 
-START_TEST(sandbox_macros_and_log_are_read)
+TEST(sandbox_macros_and_log_are_read)
 {
 	parses("[sandbox]\n"
 	       "network = host\n"
@@ -275,9 +270,8 @@ START_TEST(sandbox_macros_and_log_are_read)
 	ck_assert_uint_eq(manifest->log_rate, 0);
 	ck_assert_uint_eq(manifest->log_size_bytes, 1u << 20);
 }
-END_TEST
 
-START_TEST(macros_without_namespace_means_the_cells_name)
+TEST(macros_without_namespace_means_the_cells_name)
 {
 	ck_assert_int_eq(parse_as("my-db.cell", "[macros]\n"), 0);
 	ck_assert(manifest->provides_macros);
@@ -285,9 +279,8 @@ START_TEST(macros_without_namespace_means_the_cells_name)
 	ck_assert_str_eq(manifest->namespaces[0], "my_db");
 	ck_assert_str_eq(manifest->name, "my-db");
 }
-END_TEST
 
-START_TEST(lines_go_on_when_indented)
+TEST(lines_go_on_when_indented)
 {
 	parses("[cell]\n"
 	       "exec = greet\n"
@@ -308,9 +301,8 @@ START_TEST(lines_go_on_when_indented)
 	ck_assert(uses("celldb", 0) && uses("celldb", 3) && uses("celldb", 0x80));
 	ck_assert_uint_eq(manifest->n_serves_uids, 3);
 }
-END_TEST
 
-START_TEST(long_names_are_not_cut)
+TEST(long_names_are_not_cut)
 {
 	char name[CELL_NAME_MAX + 1], text[256];
 
@@ -320,9 +312,8 @@ START_TEST(long_names_are_not_cut)
 	parses(text);
 	ck_assert(uses(name, 0) && uses(name, 2));
 }
-END_TEST
 
-START_TEST(comments_blank_lines_and_crlf_are_fine)
+TEST(comments_blank_lines_and_crlf_are_fine)
 {
 	parses("# first\r\n; second\r\n\r\n[cell] ; third\r\nname = greeter ; x\r\n"
 	       "summary = gr\xc3\xbc\xc3\x9f dich\r\n[limits]\r\nmemory=8M");
@@ -330,7 +321,6 @@ START_TEST(comments_blank_lines_and_crlf_are_fine)
 	ck_assert_str_eq(manifest->summary, "gr\xc3\xbc\xc3\x9f dich");
 	ck_assert_uint_eq(manifest->memory_bytes, 8u << 20);
 }
-END_TEST
 
 /* ---- what is refused, and where ---- */
 
@@ -460,21 +450,19 @@ static const struct {
 	{ "[log]\nrate = many\n", "2:8: rate: 'many' is not a whole number" },
 };
 
-START_TEST(says_what_is_wrong_and_where)
+TEST(says_what_is_wrong_and_where, .times = sizeof wrong / sizeof wrong[0])
 {
 	refuses(wrong[_i].text, wrong[_i].message);
 }
-END_TEST
 
-START_TEST(the_first_mistake_is_the_one_reported)
+TEST(the_first_mistake_is_the_one_reported)
 {
 	refuses("[cell]\nfoo\nbar = 1\n",
 		"2:1: expected 'key = value', but the line has no '='");
 	refuses("[cell]\nxyz = 1\nfoo\n", "2:1: unknown key 'xyz' in [cell]");
 }
-END_TEST
 
-START_TEST(long_lines_are_an_error_not_cut)
+TEST(long_lines_are_an_error_not_cut)
 {
 	char text[400] = "[cell]\nsummary = ", message[128];
 
@@ -489,9 +477,8 @@ START_TEST(long_lines_are_an_error_not_cut)
 	parses(text);
 	ck_assert_uint_eq(strlen(manifest->summary), 188);
 }
-END_TEST
 
-START_TEST(long_foreign_words_are_cut_in_messages)
+TEST(long_foreign_words_are_cut_in_messages)
 {
 	char text[256] = "[cell]\n";
 
@@ -500,9 +487,8 @@ START_TEST(long_foreign_words_are_cut_in_messages)
 	refuses(text,
 		"2:1: unknown key 'qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq...' in [cell]");
 }
-END_TEST
 
-START_TEST(long_paths_lose_their_front)
+TEST(long_paths_lose_their_front)
 {
 	char path[200];
 
@@ -513,9 +499,8 @@ START_TEST(long_paths_lose_their_front)
 		strstr(err.text, "/greeter.cell:1:2: unknown section [cel]; did you"));
 	ck_assert_int_eq(strncmp(err.text, "...ppp", 6), 0);
 }
-END_TEST
 
-START_TEST(a_text_without_file_must_name_its_cell)
+TEST(a_text_without_file_must_name_its_cell)
 {
 	ck_assert_int_eq(parse_as("<deploy>", "[cell]\n"), CELL_INVALID_ARGUMENT);
 	ck_assert_str_eq(err.text, "<deploy>:1:1: [cell] has no name");
@@ -524,9 +509,8 @@ START_TEST(a_text_without_file_must_name_its_cell)
 	ck_assert_int_eq(parse_as("Bad Name.cell", "[cell]\n"), CELL_INVALID_ARGUMENT);
 	ck_assert_str_eq(err.text, "Bad Name.cell:1:1: 'Bad Name' is not a valid cell name");
 }
-END_TEST
 
-START_TEST(too_many_entries_are_refused)
+TEST(too_many_entries_are_refused)
 {
 	static char text[8192] = "[serves]\nuid = 1\n";
 	size_t len = strlen(text);
@@ -538,9 +522,8 @@ START_TEST(too_many_entries_are_refused)
 	strcat(text, " 7\n");
 	refuses(text, "258:2: more than 256 entries");
 }
-END_TEST
 
-START_TEST(too_large_manifests_are_refused)
+TEST(too_large_manifests_are_refused)
 {
 	char *text = malloc(CELL_MANIFEST_MAX + 1);
 
@@ -554,18 +537,16 @@ START_TEST(too_large_manifests_are_refused)
 			 CELL_INVALID_ARGUMENT);
 	free(text);
 }
-END_TEST
 
-START_TEST(errors_may_be_unwanted)
+TEST(errors_may_be_unwanted)
 {
 	ck_assert_int_eq(cell_manifest_parse(&manifest, "[x]", 3, "a.cell", NULL),
 			 CELL_INVALID_ARGUMENT);
 }
-END_TEST
 
 /* ---- files ---- */
 
-START_TEST(reads_files_and_refuses_what_is_none)
+TEST(reads_files_and_refuses_what_is_none)
 {
 	char folder[] = "/tmp/manifest_test.XXXXXX", path[64];
 	FILE *file;
@@ -588,11 +569,10 @@ START_TEST(reads_files_and_refuses_what_is_none)
 	unlink(path);
 	rmdir(folder);
 }
-END_TEST
 
 /* ---- names, mounts and numbers ---- */
 
-START_TEST(cell_names_are_lower_case_words)
+TEST(cell_names_are_lower_case_words)
 {
 	char name[CELL_NAME_MAX + 2];
 
@@ -614,9 +594,8 @@ START_TEST(cell_names_are_lower_case_words)
 	name[CELL_NAME_MAX] = '\0';
 	ck_assert(cell_name_is_valid(name));
 }
-END_TEST
 
-START_TEST(secrets_are_never_mounted)
+TEST(secrets_are_never_mounted)
 {
 	static const char *const refused[] = {
 		"/",
@@ -659,9 +638,8 @@ START_TEST(secrets_are_never_mounted)
 		ck_assert_msg(cell_mount_refusal(allowed[i]) == NULL, "%s: %s", allowed[i],
 			      cell_mount_refusal(allowed[i]));
 }
-END_TEST
 
-START_TEST(sizes_are_powers_of_1024)
+TEST(sizes_are_powers_of_1024)
 {
 	static const struct {
 		const char *text;
@@ -693,9 +671,8 @@ START_TEST(sizes_are_powers_of_1024)
 	ck_assert_int_eq(cell_size_parse("18446744073709551616", &bytes), -ERANGE);
 	ck_assert_int_eq(cell_size_parse("16777216T", &bytes), -ERANGE);
 }
-END_TEST
 
-START_TEST(times_need_a_unit)
+TEST(times_need_a_unit)
 {
 	static const struct {
 		const char *text;
@@ -718,48 +695,4 @@ START_TEST(times_need_a_unit)
 	for (size_t i = 0; i < sizeof none / sizeof none[0]; i++)
 		ck_assert_msg(cell_duration_parse(none[i], &ns) == -EINVAL, "%s", none[i]);
 	ck_assert_int_eq(cell_duration_parse("999999999999h", &ns), -ERANGE);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("manifest");
-	TCase *tc = tcase_create("manifest");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, empty_manifest_has_every_default);
-	tcase_add_test(tc, every_key_of_cell_is_read);
-	tcase_add_test(tc, program_lies_in_the_folder_of_the_manifest);
-	tcase_add_test(tc, uses_lists_channels_of_cells);
-	tcase_add_test(tc, star_counts_only_for_the_trusted);
-	tcase_add_test(tc, serves_names_uids_and_remote_cells);
-	tcase_add_test(tc, limits_are_read);
-	tcase_add_test(tc, sandbox_macros_and_log_are_read);
-	tcase_add_test(tc, macros_without_namespace_means_the_cells_name);
-	tcase_add_test(tc, lines_go_on_when_indented);
-	tcase_add_test(tc, long_names_are_not_cut);
-	tcase_add_test(tc, comments_blank_lines_and_crlf_are_fine);
-	tcase_add_loop_test(tc, says_what_is_wrong_and_where, 0,
-			    (int)(sizeof wrong / sizeof wrong[0]));
-	tcase_add_test(tc, the_first_mistake_is_the_one_reported);
-	tcase_add_test(tc, long_lines_are_an_error_not_cut);
-	tcase_add_test(tc, long_foreign_words_are_cut_in_messages);
-	tcase_add_test(tc, long_paths_lose_their_front);
-	tcase_add_test(tc, a_text_without_file_must_name_its_cell);
-	tcase_add_test(tc, too_many_entries_are_refused);
-	tcase_add_test(tc, too_large_manifests_are_refused);
-	tcase_add_test(tc, errors_may_be_unwanted);
-	tcase_add_test(tc, reads_files_and_refuses_what_is_none);
-	tcase_add_test(tc, cell_names_are_lower_case_words);
-	tcase_add_test(tc, secrets_are_never_mounted);
-	tcase_add_test(tc, sizes_are_powers_of_1024);
-	tcase_add_test(tc, times_need_a_unit);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -1,12 +1,13 @@
 #include <cell/internal/fd.h>
 
-#include <check.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/time.h>
 #include <sys/wait.h>
+
+#include "test.h"
 
 #define LEN ((size_t)8 << 20)
 
@@ -28,7 +29,7 @@ static void reader_run(int pipe)
 	_exit(done == LEN && memcmp(seen, bytes, LEN) == 0 ? 0 : 1);
 }
 
-START_TEST(writes_all_though_signals_cut_it)
+TEST(writes_all_though_signals_cut_it)
 {
 	struct sigaction action = { .sa_handler = on_alarm }; /* no SA_RESTART */
 	struct itimerval often = { .it_interval.tv_usec = 1000, .it_value.tv_usec = 1000 };
@@ -50,9 +51,8 @@ START_TEST(writes_all_though_signals_cut_it)
 	fd_close(&pipes[0]);
 	fd_close(&pipes[1]);
 }
-END_TEST
 
-START_TEST(writes_at_a_place_and_nowhere_else)
+TEST(writes_at_a_place_and_nowhere_else)
 {
 	int fd = memfd_create("test", MFD_CLOEXEC);
 	char text[9] = "";
@@ -64,9 +64,8 @@ START_TEST(writes_at_a_place_and_nowhere_else)
 	fd_close(&fd);
 	ck_assert_int_eq(fd, -1);
 }
-END_TEST
 
-START_TEST(says_why_it_is_not_written)
+TEST(says_why_it_is_not_written)
 {
 	int fd = memfd_create("test", MFD_CLOEXEC | MFD_ALLOW_SEALING);
 
@@ -76,23 +75,4 @@ START_TEST(says_why_it_is_not_written)
 	ck_assert_int_eq(fd_write_all_at(fd, "x", 1, 0), -EPERM);
 	fd_close(&fd);
 	fd_close(&fd);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("fd");
-	TCase *tc = tcase_create("fd");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_test(tc, writes_all_though_signals_cut_it);
-	tcase_add_test(tc, writes_at_a_place_and_nowhere_else);
-	tcase_add_test(tc, says_why_it_is_not_written);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

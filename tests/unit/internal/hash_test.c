@@ -1,7 +1,8 @@
 #include <cell/internal/hash.h>
 
-#include <check.h>
 #include <stdlib.h>
+
+#include "test.h"
 
 #define N 1000
 
@@ -72,31 +73,12 @@ static void try_all(uint64_t (*value_of)(unsigned number))
 	hash_deinit(&hash);
 }
 
-START_TEST(finds_what_is_in_it)
+TEST(finds_what_is_in_it)
 {
 	try_all(spread);
 }
-END_TEST
 
-START_TEST(finds_what_has_an_equal_hash)
+TEST(finds_what_has_an_equal_hash)
 {
 	try_all(crowded);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("hash");
-	TCase *tc = tcase_create("hash");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_test(tc, finds_what_is_in_it);
-	tcase_add_test(tc, finds_what_has_an_equal_hash);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

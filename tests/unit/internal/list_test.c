@@ -1,6 +1,6 @@
 #include <cell/internal/list.h>
 
-#include <check.h>
+#include "test.h"
 
 struct item {
 	char name;
@@ -38,7 +38,9 @@ static const char *names(const struct list *head, bool is_back)
 	return text;
 }
 
-START_TEST(keeps_the_order)
+TEST_DEFAULTS(.before = setup);
+
+TEST(keeps_the_order)
 {
 	ck_assert_str_eq(names(&list, false), "abc");
 	ck_assert_str_eq(names(&list, true), "cba");
@@ -50,9 +52,8 @@ START_TEST(keeps_the_order)
 	ck_assert_ptr_eq(list_after(&list, &b.link, struct item, link), &a);
 	ck_assert_ptr_null(list_after(&list, &c.link, struct item, link));
 }
-END_TEST
 
-START_TEST(unlinks_during_a_walk)
+TEST(unlinks_during_a_walk)
 {
 	struct item *item;
 
@@ -64,9 +65,8 @@ START_TEST(unlinks_during_a_walk)
 	ck_assert(list_is_empty(&list));
 	ck_assert_ptr_null(list_first(&list, struct item, link));
 }
-END_TEST
 
-START_TEST(moves_all_at_once)
+TEST(moves_all_at_once)
 {
 	struct item d = { .name = 'd' };
 	struct list other = { &other, &other };
@@ -78,24 +78,4 @@ START_TEST(moves_all_at_once)
 	ck_assert(list_is_empty(&list));
 	ck_assert_str_eq(names(&other, false), "dabc");
 	ck_assert_str_eq(names(&other, true), "cbad");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("list");
-	TCase *tc = tcase_create("list");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, NULL);
-	tcase_add_test(tc, keeps_the_order);
-	tcase_add_test(tc, unlinks_during_a_walk);
-	tcase_add_test(tc, moves_all_at_once);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

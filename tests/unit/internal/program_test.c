@@ -1,11 +1,12 @@
 #include <cell/internal/program.h>
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "test.h"
+
 /* Of a test program, which `make` puts into a folder called internal. */
-START_TEST(finds_what_is_beside_it)
+TEST(finds_what_is_beside_it)
 {
 	char *self = program_beside("program_test"),
 	     *again = program_beside("../internal/program_test");
@@ -17,27 +18,8 @@ START_TEST(finds_what_is_beside_it)
 	free(self);
 	free(again);
 }
-END_TEST
 
-START_TEST(finds_nothing_where_there_is_nothing)
+TEST(finds_nothing_where_there_is_nothing)
 {
 	ck_assert_ptr_null(program_beside("program_test_of_nobody"));
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("program");
-	TCase *tc = tcase_create("program");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_test(tc, finds_what_is_beside_it);
-	tcase_add_test(tc, finds_nothing_where_there_is_nothing);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

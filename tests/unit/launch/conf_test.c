@@ -1,9 +1,10 @@
 #include "launch/conf.h"
 
-#include <check.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct settings conf;
 static struct cell_error err;
@@ -20,7 +21,9 @@ static int parse(const char *text)
 	return conf_parse(&conf, text, "node.conf", &warning, &err);
 }
 
-START_TEST(the_defaults_make_a_node)
+TEST_DEFAULTS(.before = setup);
+
+TEST(the_defaults_make_a_node)
 {
 	ck_assert(settings_is_node(conf.node));
 	ck_assert(conf.is_sandboxed);
@@ -28,9 +31,8 @@ START_TEST(the_defaults_make_a_node)
 	ck_assert_str_eq(conf.macro, "macro");
 	ck_assert_uint_eq(conf.limits.max[QUOTA_CONNECTIONS], 256);
 }
-END_TEST
 
-START_TEST(reads_what_a_node_is)
+TEST(reads_what_a_node_is)
 {
 	ck_assert_msg(parse("[node]\nname = n1\nresolver = nucleus\ngateway = gateway\nlog = log\n"
 			    "spawn = autoscaler nucleus\ntrusted = gateway\ncells = /a:/b\n"
@@ -46,9 +48,8 @@ START_TEST(reads_what_a_node_is)
 	ck_assert(settings_list_has("*", "anything"));
 	ck_assert(!settings_list_has("", ""));
 }
-END_TEST
 
-START_TEST(reads_quotas_of_kinds_and_of_owners)
+TEST(reads_quotas_of_kinds_and_of_owners)
 {
 	ck_assert_msg(parse("[quota]\nconnections = 10\n[quota owner]\nconnections = 4096\n"
 			    "[quota greeter]\nring-bytes = 1G\nactivations = 3\n"
@@ -66,17 +67,15 @@ START_TEST(reads_quotas_of_kinds_and_of_owners)
 			  20);
 	ck_assert_ptr_eq(settings_limits(&conf, "other", &conf.limits_boot), &conf.limits_boot);
 }
-END_TEST
 
-START_TEST(names_the_line_and_what_was_meant)
+TEST(names_the_line_and_what_was_meant)
 {
 	ck_assert_int_eq(parse("[node]\nname = n1\nresolvr = nucleus\n"), CELL_INVALID_ARGUMENT);
 	ck_assert_str_eq(err.text,
 			 "node.conf:3:1: unknown key 'resolvr'; did you mean 'resolver'?");
 }
-END_TEST
 
-START_TEST(a_name_in_a_comment_is_no_observer)
+TEST(a_name_in_a_comment_is_no_observer)
 {
 	ck_assert_int_eq(
 		parse("[node]\nobservers = ops  # b1\n  audit ; b2\ncells = /a #b\n"), 0);
@@ -85,7 +84,6 @@ START_TEST(a_name_in_a_comment_is_no_observer)
 	ck_assert_ptr_nonnull(
 		strstr(warning.text, "node.conf:4:12: this '#' is part of 'cells'"));
 }
-END_TEST
 
 static const char *const wrong[] = {
 	"name = n1\n",
@@ -107,39 +105,14 @@ static const char *const wrong[] = {
 	"[quotas]\nconnections = 1\n",
 };
 
-START_TEST(refuses_what_makes_no_sense)
+TEST(refuses_what_makes_no_sense, .times = sizeof wrong / sizeof wrong[0])
 {
 	ck_assert_int_eq(parse(wrong[_i]), CELL_INVALID_ARGUMENT);
 	ck_assert_msg(strncmp(err.text, "node.conf:", 10) == 0, "%s", err.text);
 }
-END_TEST
 
-START_TEST(a_missing_file_is_told_apart)
+TEST(a_missing_file_is_told_apart)
 {
 	ck_assert_int_eq(conf_read(&conf, "/nonexistent/node.conf", NULL, &err), -ENOENT);
 	ck_assert_int_eq(conf_read(&conf, "/tmp", NULL, &err), CELL_INVALID_ARGUMENT);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("conf");
-	TCase *tc = tcase_create("conf");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, NULL);
-	tcase_add_test(tc, the_defaults_make_a_node);
-	tcase_add_test(tc, reads_what_a_node_is);
-	tcase_add_test(tc, reads_quotas_of_kinds_and_of_owners);
-	tcase_add_test(tc, names_the_line_and_what_was_meant);
-	tcase_add_test(tc, a_name_in_a_comment_is_no_observer);
-	tcase_add_loop_test(tc, refuses_what_makes_no_sense, 0, sizeof wrong / sizeof wrong[0]);
-	tcase_add_test(tc, a_missing_file_is_told_apart);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

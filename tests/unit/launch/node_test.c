@@ -7,7 +7,6 @@
 
 #include <cell/defaults.h>
 #include <cell/internal/clock.h>
-#include <check.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -18,6 +17,8 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "test.h"
 
 static struct test_node node;
 static struct cell_error err;
@@ -73,7 +74,9 @@ static void expect_fds(unsigned fds)
 
 /* ---- connecting ------------------------------------------------------------------------------ */
 
-START_TEST(a_connection_reaches_a_cell_that_was_not_running)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(a_connection_reaches_a_cell_that_was_not_running)
 {
 	int life;
 
@@ -86,9 +89,8 @@ START_TEST(a_connection_reaches_a_cell_that_was_not_running)
 	ck_assert_ptr_nonnull(strstr(test_tell(life, "peer"), " outside owner"));
 	close(life);
 }
-END_TEST
 
-START_TEST(connections_are_forgotten_when_they_close)
+TEST(connections_are_forgotten_when_they_close)
 {
 	unsigned fds;
 
@@ -107,9 +109,8 @@ START_TEST(connections_are_forgotten_when_they_close)
 	}
 	expect_fds(fds);
 }
-END_TEST
 
-START_TEST(a_quota_holds_until_something_is_given_back)
+TEST(a_quota_holds_until_something_is_given_back)
 {
 	int lives[8], more;
 
@@ -128,10 +129,9 @@ START_TEST(a_quota_holds_until_something_is_given_back)
 		if (i != 3)
 			close(lives[i]);
 }
-END_TEST
 
 /* They are more than its control socket holds. */
-START_TEST(many_connections_wait_for_a_cell_that_is_busy)
+TEST(many_connections_wait_for_a_cell_that_is_busy)
 {
 	struct core_instance_info info;
 	int life;
@@ -149,9 +149,8 @@ START_TEST(many_connections_wait_for_a_cell_that_is_busy)
 	ck_assert_str_eq(test_tell(life, "hello"), "hello");
 	close(life);
 }
-END_TEST
 
-START_TEST(a_cell_reaches_only_what_it_uses)
+TEST(a_cell_reaches_only_what_it_uses)
 {
 	int life;
 
@@ -166,9 +165,8 @@ START_TEST(a_cell_reaches_only_what_it_uses)
 	ck_assert_uint_eq(test_node_count(&node, "vault", -1), 0);
 	close(life);
 }
-END_TEST
 
-START_TEST(a_lifeline_ends_with_its_server)
+TEST(a_lifeline_ends_with_its_server)
 {
 	int life;
 
@@ -179,9 +177,8 @@ START_TEST(a_lifeline_ends_with_its_server)
 	close(life);
 	test_node_await(&node, "greeter", -1, 0);
 }
-END_TEST
 
-START_TEST(the_reason_of_a_failed_start_is_told)
+TEST(the_reason_of_a_failed_start_is_told)
 {
 	struct core_instance_info info;
 	int life;
@@ -196,9 +193,8 @@ START_TEST(the_reason_of_a_failed_start_is_told)
 	expect_error(spawn("hangs", &info), CELL_UNAVAILABLE, "not ready within 2");
 	expect_error(spawn("greter", &info), CELL_NOT_FOUND, "no cell 'greter' here");
 }
-END_TEST
 
-START_TEST(a_manifest_that_is_wrong_says_where)
+TEST(a_manifest_that_is_wrong_says_where)
 {
 	struct core_instance_info info;
 
@@ -209,11 +205,10 @@ START_TEST(a_manifest_that_is_wrong_says_where)
 	test_node_cell(&node, "bad", "", "restart = never\n");
 	ck_assert_msg(spawn("bad", &info) == 0, "%s", err.text);
 }
-END_TEST
 
 /* ---- supervision ------------------------------------------------------------------------------ */
 
-START_TEST(a_crash_is_restarted_and_its_reason_kept)
+TEST(a_crash_is_restarted_and_its_reason_kept)
 {
 	struct core_list_request list = { .cell = "greeter", .after_name = "" };
 	struct core_instance_page page;
@@ -230,9 +225,8 @@ START_TEST(a_crash_is_restarted_and_its_reason_kept)
 	ck_assert_uint_eq(page.instances[0].restarts, 1);
 	ck_assert_str_eq(page.instances[0].reason, "killed by SIGSEGV");
 }
-END_TEST
 
-START_TEST(retire_drains_and_kills_the_stubborn)
+TEST(retire_drains_and_kills_the_stubborn)
 {
 	struct core_instance_info info;
 
@@ -246,9 +240,8 @@ START_TEST(retire_drains_and_kills_the_stubborn)
 	ck_assert_int_eq(retire("stubborn", info.instance, 100), 0);
 	ck_assert_uint_eq(test_node_count(&node, "", -1), 0);
 }
-END_TEST
 
-START_TEST(watchers_see_births_and_deaths)
+TEST(watchers_see_births_and_deaths)
 {
 	static const int expected[] = { KERNEL_STARTING, KERNEL_READY, KERNEL_DRAINING, KERNEL_GONE };
 	struct core_watch_request watch = { .cell = "greeter" };
@@ -283,9 +276,8 @@ START_TEST(watchers_see_births_and_deaths)
 	ck_assert_int_eq(spawn("greeter", &info), 0);
 	ck_assert_ptr_null(control_next(&node.client, 50));
 }
-END_TEST
 
-START_TEST(a_watch_begins_with_what_exists)
+TEST(a_watch_begins_with_what_exists)
 {
 	struct core_watch_request watch = { .cell = "" };
 	struct core_instance_info info;
@@ -306,7 +298,6 @@ START_TEST(a_watch_begins_with_what_exists)
 	ck_assert_ptr_null(control_next(&node.client, 0));
 	ck_assert_uint_eq(test_node_count(&node, "greeter", KERNEL_READY), 20);
 }
-END_TEST
 
 /* ---- sockets of other languages --------------------------------------------------------------------- */
 
@@ -320,7 +311,7 @@ static int stream_to(const char *cell)
 	return fd;
 }
 
-START_TEST(a_stream_socket_starts_its_cell)
+TEST(a_stream_socket_starts_its_cell)
 {
 	struct stat st;
 	char path[256];
@@ -336,9 +327,8 @@ START_TEST(a_stream_socket_starts_its_cell)
 	ck_assert_ptr_nonnull(strstr(test_tell(fd, "peer"), "outside owner"));
 	close(fd);
 }
-END_TEST
 
-START_TEST(other_users_reach_only_what_serves_them)
+TEST(other_users_reach_only_what_serves_them)
 {
 	struct core_list_request list = { .cell = "greeter", .after_name = "" };
 	struct core_cell_page page;
@@ -391,9 +381,8 @@ START_TEST(other_users_reach_only_what_serves_them)
 	ck_assert_int_eq(stat(path, &st), 0);
 	ck_assert_uint_eq(st.st_mode & 0777, 0600);
 }
-END_TEST
 
-START_TEST(a_refused_stream_says_why)
+TEST(a_refused_stream_says_why)
 {
 	char bytes[512] = "";
 	size_t at = 0;
@@ -409,11 +398,10 @@ START_TEST(a_refused_stream_says_why)
 	close(fd);
 	ck_assert_ptr_nonnull(memmem(bytes, at, "exited with status 3", 20));
 }
-END_TEST
 
 /* ---- the node's parts -------------------------------------------------------------------------------- */
 
-START_TEST(the_resolver_is_asked_and_the_gateway_introduced)
+TEST(the_resolver_is_asked_and_the_gateway_introduced)
 {
 	int life, none;
 	char peer[256];
@@ -441,9 +429,8 @@ START_TEST(the_resolver_is_asked_and_the_gateway_introduced)
 	ck_assert_ptr_nonnull(strstr(test_tell(life, "as node3 teller bank"), "does not serve teller of node node3"));
 	close(life);
 }
-END_TEST
 
-START_TEST(spawn_rights_come_from_the_configuration)
+TEST(spawn_rights_come_from_the_configuration)
 {
 	int life;
 
@@ -458,9 +445,8 @@ START_TEST(spawn_rights_come_from_the_configuration)
 	ck_assert_ptr_nonnull(strstr(test_tell(life, "spawn shop"), "PERMISSION_DENIED"));
 	close(life);
 }
-END_TEST
 
-START_TEST(stderr_goes_to_the_log_cell_or_to_a_file)
+TEST(stderr_goes_to_the_log_cell_or_to_a_file)
 {
 	char path[256], text[512] = "";
 	FILE *file;
@@ -478,11 +464,10 @@ START_TEST(stderr_goes_to_the_log_cell_or_to_a_file)
 	fclose(file);
 	ck_assert_ptr_nonnull(strstr(text, "greeter/1 is ready"));
 }
-END_TEST
 
 /* ---- manifests ------------------------------------------------------------------------------------------ */
 
-START_TEST(load_makes_a_manifest_known_and_it_stays_so)
+TEST(load_makes_a_manifest_known_and_it_stays_so)
 {
 	struct core_load_request load;
 	struct core_cell_info info;
@@ -523,9 +508,8 @@ START_TEST(load_makes_a_manifest_known_and_it_stays_so)
 	test_node_start(&node);
 	test_node_await(&node, "guest", KERNEL_READY, 1);
 }
-END_TEST
 
-START_TEST(lists_come_in_pages)
+TEST(lists_come_in_pages)
 {
 	struct core_list_request in = { .cell = "", .after_name = "" };
 	struct core_cell_page page;
@@ -552,7 +536,6 @@ START_TEST(lists_come_in_pages)
 	ck_assert_uint_eq(n, 50);
 	ck_assert_uint_eq(pages, 7);
 }
-END_TEST
 
 /* ---- strangers -------------------------------------------------------------------------------------------- */
 
@@ -568,7 +551,7 @@ static int stranger(struct control_client *client)
 	return 0;
 }
 
-START_TEST(nothing_is_done_for_who_does_not_prove_himself)
+TEST(nothing_is_done_for_who_does_not_prove_himself)
 {
 	struct core_hello_request hello = { .version = 1, .program = "x", .as = "" };
 	struct core_welcome welcome;
@@ -598,9 +581,8 @@ START_TEST(nothing_is_done_for_who_does_not_prove_himself)
 		     CELL_FAILED_PRECONDITION, "version 1");
 	control_client_close(&client);
 }
-END_TEST
 
-START_TEST(nonsense_costs_its_sender_the_connection_only)
+TEST(nonsense_costs_its_sender_the_connection_only)
 {
 	uint8_t bytes[5000];
 	struct sock_packet packet;
@@ -624,9 +606,8 @@ START_TEST(nonsense_costs_its_sender_the_connection_only)
 	ck_assert_int_eq(control_call(&node.client, "Status", &empty, &status, NULL, &err), 0);
 	ck_assert_uint_eq(status.clients, 1);
 }
-END_TEST
 
-START_TEST(strangers_who_say_nothing_give_way)
+TEST(strangers_who_say_nothing_give_way)
 {
 	enum { N = CELL_CONTROL_UNPROVEN_MAX + 40 };
 	static struct control_client clients[N];
@@ -652,9 +633,8 @@ START_TEST(strangers_who_say_nothing_give_way)
 	for (int i = 0; i < N; i++)
 		control_client_close(&clients[i]);
 }
-END_TEST
 
-START_TEST(who_does_not_read_is_not_read_from)
+TEST(who_does_not_read_is_not_read_from)
 {
 	struct common_empty empty = { 0 };
 	struct core_node_status status;
@@ -690,7 +670,6 @@ START_TEST(who_does_not_read_is_not_read_from)
 			      err.text);
 	control_client_close(&client);
 }
-END_TEST
 
 /* ---- the whole node ------------------------------------------------------------------------------------------ */
 
@@ -727,7 +706,7 @@ static unsigned processes_named(const char *name)
 	return n;
 }
 
-START_TEST(shutdown_leaves_nothing_behind)
+TEST(shutdown_leaves_nothing_behind)
 {
 	struct core_shutdown_request shutdown = { 0 };
 	struct core_instance_info info;
@@ -756,9 +735,8 @@ START_TEST(shutdown_leaves_nothing_behind)
 		ck_assert_int_eq(entry->d_name[0], '.');
 	closedir(dir);
 }
-END_TEST
 
-START_TEST(cells_die_with_cellcore)
+TEST(cells_die_with_cellcore)
 {
 	struct core_instance_info info;
 
@@ -775,7 +753,6 @@ START_TEST(cells_die_with_cellcore)
 	test_node_start(&node);
 	close(connect_to("greeter"));
 }
-END_TEST
 
 static int upgrade(const char *path, struct core_node_status *status)
 {
@@ -784,7 +761,7 @@ static int upgrade(const char *path, struct core_node_status *status)
 	return control_call(&node.client, "Upgrade", &in, status, NULL, &err);
 }
 
-START_TEST(an_upgrade_in_place_is_noticed_by_nobody)
+TEST(an_upgrade_in_place_is_noticed_by_nobody)
 {
 	struct core_watch_request watch = { .cell = "greeter" };
 	struct core_connect_request slow = { .cell = "slow" };
@@ -843,9 +820,8 @@ START_TEST(an_upgrade_in_place_is_noticed_by_nobody)
 	ck_assert_int_eq(spawn("greeter", &info), 0);
 	ck_assert_uint_eq(info.instance, 4);
 }
-END_TEST
 
-START_TEST(an_upgrade_to_something_else_changes_nothing)
+TEST(an_upgrade_to_something_else_changes_nothing)
 {
 	struct core_node_status status;
 	char path[256];
@@ -867,9 +843,8 @@ START_TEST(an_upgrade_to_something_else_changes_nothing)
 	ck_assert_msg(strncmp(test_tell(life, "who"), "greeter/1 ", 10) == 0, "who?");
 	close(life);
 }
-END_TEST
 
-START_TEST(two_cellcores_do_not_share_a_run_directory)
+TEST(two_cellcores_do_not_share_a_run_directory)
 {
 	pid_t pid;
 	int status;
@@ -886,9 +861,8 @@ START_TEST(two_cellcores_do_not_share_a_run_directory)
 	ck_assert_int_eq(waitpid(pid, &status, 0), pid);
 	ck_assert_int_eq(WEXITSTATUS(status), 7);
 }
-END_TEST
 
-START_TEST(two_nodes_of_one_name_leave_each_other_alone)
+TEST(two_nodes_of_one_name_leave_each_other_alone)
 {
 	struct test_node other;
 	int life;
@@ -906,9 +880,8 @@ START_TEST(two_nodes_of_one_name_leave_each_other_alone)
 	ck_assert_str_eq(test_tell(life, "hello"), "hello");
 	close(life);
 }
-END_TEST
 
-START_TEST(in_a_sandbox_it_is_the_same)
+TEST(in_a_sandbox_it_is_the_same)
 {
 	char who[128];
 	int life;
@@ -924,53 +897,4 @@ START_TEST(in_a_sandbox_it_is_the_same)
 	close(life);
 	ck_assert_uint_eq(test_node_await_next(&node, "greeter", 1), 2);
 	ck_assert_int_eq(retire("greeter", 0, 0), 0);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("node");
-	TCase *tc = tcase_create("node");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 60);
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, a_connection_reaches_a_cell_that_was_not_running);
-	tcase_add_test(tc, connections_are_forgotten_when_they_close);
-	tcase_add_test(tc, a_quota_holds_until_something_is_given_back);
-	tcase_add_test(tc, many_connections_wait_for_a_cell_that_is_busy);
-	tcase_add_test(tc, a_cell_reaches_only_what_it_uses);
-	tcase_add_test(tc, a_lifeline_ends_with_its_server);
-	tcase_add_test(tc, the_reason_of_a_failed_start_is_told);
-	tcase_add_test(tc, a_manifest_that_is_wrong_says_where);
-	tcase_add_test(tc, a_crash_is_restarted_and_its_reason_kept);
-	tcase_add_test(tc, retire_drains_and_kills_the_stubborn);
-	tcase_add_test(tc, watchers_see_births_and_deaths);
-	tcase_add_test(tc, a_watch_begins_with_what_exists);
-	tcase_add_test(tc, a_stream_socket_starts_its_cell);
-	tcase_add_test(tc, other_users_reach_only_what_serves_them);
-	tcase_add_test(tc, a_refused_stream_says_why);
-	tcase_add_test(tc, the_resolver_is_asked_and_the_gateway_introduced);
-	tcase_add_test(tc, spawn_rights_come_from_the_configuration);
-	tcase_add_test(tc, stderr_goes_to_the_log_cell_or_to_a_file);
-	tcase_add_test(tc, load_makes_a_manifest_known_and_it_stays_so);
-	tcase_add_test(tc, lists_come_in_pages);
-	tcase_add_test(tc, nothing_is_done_for_who_does_not_prove_himself);
-	tcase_add_test(tc, nonsense_costs_its_sender_the_connection_only);
-	tcase_add_test(tc, strangers_who_say_nothing_give_way);
-	tcase_add_test(tc, who_does_not_read_is_not_read_from);
-	tcase_add_test(tc, shutdown_leaves_nothing_behind);
-	tcase_add_test(tc, cells_die_with_cellcore);
-	tcase_add_test(tc, an_upgrade_in_place_is_noticed_by_nobody);
-	tcase_add_test(tc, an_upgrade_to_something_else_changes_nothing);
-	tcase_add_test(tc, two_cellcores_do_not_share_a_run_directory);
-	tcase_add_test(tc, two_nodes_of_one_name_leave_each_other_alone);
-	tcase_add_test(tc, in_a_sandbox_it_is_the_same);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

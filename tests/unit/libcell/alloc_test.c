@@ -5,7 +5,6 @@
 #include "duo.h"
 #include "trial.h"
 
-#include <check.h>
 #include <errno.h>
 #include <ev.h>
 #include <stdatomic.h>
@@ -14,6 +13,8 @@
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "test.h"
 
 #define WARM_UP 2000
 #define CALLS 10000
@@ -110,7 +111,9 @@ static int call_once(struct cell_call *call)
 	return r;
 }
 
-START_TEST(ten_thousand_calls_allocate_nothing)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(ten_thousand_calls_allocate_nothing, .times = 2)
 {
 	uint64_t client, server;
 	struct duo duo;
@@ -128,9 +131,8 @@ START_TEST(ten_thousand_calls_allocate_nothing)
 	ck_assert(!IS_COUNTED || (client > 0 && server > 0));
 	ck_assert_int_eq(duo_stop(&duo), 0);
 }
-END_TEST
 
-START_TEST(one_way_calls_allocate_nothing)
+TEST(one_way_calls_allocate_nothing, .times = 2)
 {
 	uint64_t client, server;
 	struct trial_count out;
@@ -154,7 +156,6 @@ START_TEST(one_way_calls_allocate_nothing)
 	ck_assert_uint_eq(atomic_load(&counts->allocations[1]) - server, 0);
 	ck_assert_int_eq(duo_stop(&duo), 0);
 }
-END_TEST
 
 /* ---- the nth fails -------------------------------------------------------------------------- */
 
@@ -205,7 +206,7 @@ static uint64_t one_failure(enum duo_link link, int side, uint64_t n)
 	return made;
 }
 
-START_TEST(whichever_allocation_fails_nothing_crashes)
+TEST(whichever_allocation_fails_nothing_crashes, .times = 4)
 {
 	enum duo_link link = links[_i % 2];
 	int side = _i / 2;
@@ -217,10 +218,9 @@ START_TEST(whichever_allocation_fails_nothing_crashes)
 			return;
 	ck_abort_msg("there is no end to it");
 }
-END_TEST
 
 /* The client's set-up, from the first on: a root call that works, or says why not. */
-START_TEST(whichever_allocation_of_opening_fails_it_is_said)
+TEST(whichever_allocation_of_opening_fails_it_is_said)
 {
 	uint64_t from;
 
@@ -242,26 +242,4 @@ START_TEST(whichever_allocation_of_opening_fails_it_is_said)
 			return;
 	}
 	ck_abort_msg("there is no end to it");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("alloc");
-	TCase *tc = tcase_create("alloc");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 60);
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_loop_test(tc, ten_thousand_calls_allocate_nothing, 0, 2);
-	tcase_add_loop_test(tc, one_way_calls_allocate_nothing, 0, 2);
-	tcase_add_loop_test(tc, whichever_allocation_fails_nothing_crashes, 0, 4);
-	tcase_add_test(tc, whichever_allocation_of_opening_fails_it_is_said);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

@@ -1,8 +1,9 @@
 #include <cell/arena.h>
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct cell_arena arena;
 
@@ -16,7 +17,9 @@ static void teardown(void)
 	cell_arena_deinit(&arena);
 }
 
-START_TEST(holds_nothing_before_the_first_allocation)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(holds_nothing_before_the_first_allocation)
 {
 	ck_assert_uint_eq(arena.held_bytes, 0);
 	ck_assert_ptr_nonnull(cell_arena_alloc(&arena, 0));
@@ -24,9 +27,8 @@ START_TEST(holds_nothing_before_the_first_allocation)
 	cell_arena_reset(&arena);
 	ck_assert_uint_eq(arena.held_bytes, 0);
 }
-END_TEST
 
-START_TEST(a_zeroed_one_may_be_released)
+TEST(a_zeroed_one_may_be_released)
 {
 	struct cell_arena zeroed = { .at = NULL };
 
@@ -35,9 +37,8 @@ START_TEST(a_zeroed_one_may_be_released)
 	cell_arena_deinit(&zeroed);
 	cell_arena_deinit(&zeroed);
 }
-END_TEST
 
-START_TEST(every_allocation_is_aligned_and_apart)
+TEST(every_allocation_is_aligned_and_apart)
 {
 	uint8_t *last = NULL;
 	size_t last_size = 0;
@@ -54,9 +55,8 @@ START_TEST(every_allocation_is_aligned_and_apart)
 		last_size = size;
 	}
 }
-END_TEST
 
-START_TEST(what_was_written_stays_while_it_grows)
+TEST(what_was_written_stays_while_it_grows)
 {
 	enum { N = 3000 };
 	static uint32_t *items[N];
@@ -68,9 +68,8 @@ START_TEST(what_was_written_stays_while_it_grows)
 	for (uint32_t i = 0; i < N; i++)
 		ck_assert_uint_eq(*items[i], i);
 }
-END_TEST
 
-START_TEST(a_chunk_is_used_to_its_last_byte)
+TEST(a_chunk_is_used_to_its_last_byte)
 {
 	size_t held;
 
@@ -82,9 +81,8 @@ START_TEST(a_chunk_is_used_to_its_last_byte)
 	(void)cell_arena_alloc(&arena, 1);
 	ck_assert_uint_gt(arena.held_bytes, held);
 }
-END_TEST
 
-START_TEST(a_reset_keeps_one_chunk)
+TEST(a_reset_keeps_one_chunk)
 {
 	void *first = cell_arena_alloc(&arena, 16);
 
@@ -95,17 +93,15 @@ START_TEST(a_reset_keeps_one_chunk)
 	ck_assert_uint_eq(arena.held_bytes, CELL_ARENA_CHUNK);
 	ck_assert_ptr_eq(cell_arena_alloc(&arena, 16), first);
 }
-END_TEST
 
-START_TEST(a_large_first_allocation_is_not_what_is_kept)
+TEST(a_large_first_allocation_is_not_what_is_kept)
 {
 	memset(cell_arena_alloc(&arena, 10000000), 1, 10000000);
 	cell_arena_reset(&arena);
 	ck_assert_uint_eq(arena.held_bytes, CELL_ARENA_CHUNK);
 }
-END_TEST
 
-START_TEST(a_rewind_frees_what_came_since)
+TEST(a_rewind_frees_what_came_since)
 {
 	struct cell_arena_mark mark;
 	char *kept = cell_arena_strdup(&arena, "kept");
@@ -121,9 +117,8 @@ START_TEST(a_rewind_frees_what_came_since)
 	ck_assert_ptr_eq(cell_arena_alloc(&arena, 100), next);
 	ck_assert_str_eq(kept, "kept");
 }
-END_TEST
 
-START_TEST(marks_nest)
+TEST(marks_nest)
 {
 	struct cell_arena_mark outer, inner;
 	char *a, *b;
@@ -140,9 +135,8 @@ START_TEST(marks_nest)
 	ck_assert_str_eq(a, "a");
 	ck_assert_uint_eq(arena.held_bytes, CELL_ARENA_CHUNK);
 }
-END_TEST
 
-START_TEST(what_a_rewind_would_free_is_known)
+TEST(what_a_rewind_would_free_is_known)
 {
 	struct cell_arena_mark empty = cell_arena_mark(&arena), mark;
 	char *before = cell_arena_strdup(&arena, "before"), *same, *later;
@@ -157,9 +151,8 @@ START_TEST(what_a_rewind_would_free_is_known)
 	ck_assert(cell_arena_is_behind(&arena, empty, before));
 	ck_assert(!cell_arena_is_behind(&arena, mark, &arena));
 }
-END_TEST
 
-START_TEST(a_mark_of_an_empty_arena_frees_all_but_one_chunk)
+TEST(a_mark_of_an_empty_arena_frees_all_but_one_chunk)
 {
 	struct cell_arena_mark mark = cell_arena_mark(&arena);
 
@@ -168,9 +161,8 @@ START_TEST(a_mark_of_an_empty_arena_frees_all_but_one_chunk)
 	ck_assert_uint_le(arena.held_bytes, CELL_ARENA_CHUNK);
 	ck_assert_ptr_nonnull(cell_arena_alloc(&arena, 1));
 }
-END_TEST
 
-START_TEST(the_limit_holds)
+TEST(the_limit_holds)
 {
 	size_t got = 0;
 
@@ -189,9 +181,8 @@ START_TEST(the_limit_holds)
 	/* A refusal harms nothing. */
 	ck_assert_ptr_nonnull(cell_arena_alloc(&arena, 1000));
 }
-END_TEST
 
-START_TEST(small_limits_are_limits)
+TEST(small_limits_are_limits)
 {
 	for (size_t limit = 1; limit < 200; limit++) {
 		cell_arena_deinit(&arena);
@@ -201,9 +192,8 @@ START_TEST(small_limits_are_limits)
 		ck_assert_uint_le(arena.held_bytes, limit);
 	}
 }
-END_TEST
 
-START_TEST(sizes_that_overflow_are_refused)
+TEST(sizes_that_overflow_are_refused)
 {
 	ck_assert_ptr_null(cell_arena_alloc(&arena, SIZE_MAX));
 	ck_assert_ptr_null(cell_arena_alloc(&arena, SIZE_MAX - 6));
@@ -212,9 +202,8 @@ START_TEST(sizes_that_overflow_are_refused)
 	ck_assert_ptr_null(cell_arena_strndup(&arena, "", SIZE_MAX));
 	ck_assert_ptr_nonnull(cell_arena_alloc(&arena, 1));
 }
-END_TEST
 
-START_TEST(calloc_clears)
+TEST(calloc_clears)
 {
 	uint8_t *at = cell_arena_alloc(&arena, 100);
 
@@ -224,9 +213,8 @@ START_TEST(calloc_clears)
 	for (size_t i = 0; i < 100; i++)
 		ck_assert_uint_eq(at[i], 0);
 }
-END_TEST
 
-START_TEST(text_is_copied)
+TEST(text_is_copied)
 {
 	char source[] = "some text";
 	char *copy = cell_arena_strdup(&arena, source);
@@ -242,37 +230,4 @@ START_TEST(text_is_copied)
 	cell_arena_deinit(&arena);
 	cell_arena_init(&arena, 100);
 	ck_assert_ptr_null(cell_arena_printf(&arena, "%9000d", 1));
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("arena");
-	TCase *tc = tcase_create("arena");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, holds_nothing_before_the_first_allocation);
-	tcase_add_test(tc, a_zeroed_one_may_be_released);
-	tcase_add_test(tc, every_allocation_is_aligned_and_apart);
-	tcase_add_test(tc, what_was_written_stays_while_it_grows);
-	tcase_add_test(tc, a_chunk_is_used_to_its_last_byte);
-	tcase_add_test(tc, a_reset_keeps_one_chunk);
-	tcase_add_test(tc, a_large_first_allocation_is_not_what_is_kept);
-	tcase_add_test(tc, a_rewind_frees_what_came_since);
-	tcase_add_test(tc, marks_nest);
-	tcase_add_test(tc, what_a_rewind_would_free_is_known);
-	tcase_add_test(tc, a_mark_of_an_empty_arena_frees_all_but_one_chunk);
-	tcase_add_test(tc, the_limit_holds);
-	tcase_add_test(tc, small_limits_are_limits);
-	tcase_add_test(tc, sizes_that_overflow_are_refused);
-	tcase_add_test(tc, calloc_clears);
-	tcase_add_test(tc, text_is_copied);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

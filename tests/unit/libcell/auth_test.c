@@ -1,6 +1,5 @@
 #include "libcell/auth.h"
 
-#include <check.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -8,6 +7,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "test.h"
 
 static char path[64];
 static struct cell_error err;
@@ -28,7 +29,9 @@ static void teardown(void)
 	(void)unlink(path);
 }
 
-START_TEST(makes_a_key_once_and_keeps_it)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(makes_a_key_once_and_keeps_it)
 {
 	uint8_t first[AUTH_KEY_SIZE], second[AUTH_KEY_SIZE];
 	struct stat st;
@@ -42,9 +45,8 @@ START_TEST(makes_a_key_once_and_keeps_it)
 	auth_key_wipe(first);
 	ck_assert_mem_ne(first, second, sizeof first);
 }
-END_TEST
 
-START_TEST(refuses_a_key_that_others_may_read)
+TEST(refuses_a_key_that_others_may_read)
 {
 	uint8_t key[AUTH_KEY_SIZE];
 
@@ -53,9 +55,8 @@ START_TEST(refuses_a_key_that_others_may_read)
 	ck_assert_int_eq(auth_key_load(key, path, &err), -EPERM);
 	ck_assert_int_eq(auth_key_ensure(key, path, &err), -EPERM);
 }
-END_TEST
 
-START_TEST(refuses_a_key_of_the_wrong_size_and_a_link)
+TEST(refuses_a_key_of_the_wrong_size_and_a_link)
 {
 	uint8_t key[AUTH_KEY_SIZE];
 
@@ -66,9 +67,8 @@ START_TEST(refuses_a_key_of_the_wrong_size_and_a_link)
 	ck_assert_int_eq(symlink("/dev/zero", path), 0);
 	ck_assert_int_eq(auth_key_ensure(key, path, &err), -ELOOP);
 }
-END_TEST
 
-START_TEST(only_the_right_answer_is_a_proof)
+TEST(only_the_right_answer_is_a_proof)
 {
 	uint8_t key[AUTH_KEY_SIZE] = { 1, 2, 3 }, nonce[AUTH_NONCE_SIZE], mac[AUTH_MAC_SIZE];
 	uint8_t other[AUTH_NONCE_SIZE];
@@ -88,25 +88,4 @@ START_TEST(only_the_right_answer_is_a_proof)
 	}
 	key[0] ^= 1;
 	ck_assert(!auth_is_proof(mac, sizeof mac, key, nonce));
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("auth");
-	TCase *tc = tcase_create("auth");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, makes_a_key_once_and_keeps_it);
-	tcase_add_test(tc, refuses_a_key_that_others_may_read);
-	tcase_add_test(tc, refuses_a_key_of_the_wrong_size_and_a_link);
-	tcase_add_test(tc, only_the_right_answer_is_a_proof);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -7,12 +7,13 @@
 
 #include "libcell/callstate.h"
 
-#include <check.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
+
+#include "test.h"
 
 #define MIB ((size_t)1 << 20)
 
@@ -48,12 +49,14 @@ static void echo(const uint8_t *bytes, size_t len)
 	cell_rewind(duo.client, mark);
 }
 
+TEST_DEFAULTS(.timeout_s = 60);
+
 /*
  * A fragment that found room while its sender polls must be seen at once. If it is not, the
  * sender polls in vain until it gives up, here after 50 ms, for every fragment. Only rings
  * are polled. A busy machine causes vain polls too, so one call without any is proof enough.
  */
-START_TEST(fragments_leave_while_their_sender_polls)
+TEST(fragments_leave_while_their_sender_polls)
 {
 	uint64_t vain = 1;
 	uint8_t *bytes;
@@ -71,7 +74,6 @@ START_TEST(fragments_leave_while_their_sender_polls)
 	ck_assert_uint_eq(vain, 0);
 	stop();
 }
-END_TEST
 
 /* A megabyte that can be taken away: who still reads it then dies. */
 static uint8_t *lent(void)
@@ -83,7 +85,8 @@ static uint8_t *lent(void)
 	return bytes;
 }
 
-START_TEST(memory_is_no_longer_read_when_its_call_timed_out)
+TEST(memory_is_no_longer_read_when_its_call_timed_out,
+     .from = DUO_RING, .to = DUO_QUIC + 1)
 {
 	uint8_t *bytes = lent(), *other;
 	struct trial_blob out;
@@ -100,9 +103,9 @@ START_TEST(memory_is_no_longer_read_when_its_call_timed_out)
 	echo(other, MIB);
 	stop();
 }
-END_TEST
 
-START_TEST(memory_is_no_longer_read_when_its_call_was_refused)
+TEST(memory_is_no_longer_read_when_its_call_was_refused,
+     .from = DUO_RING, .to = DUO_QUIC + 1)
 {
 	static struct cell_ref ref = CELL_REF("trial");
 	const uint8_t *reply;
@@ -122,10 +125,9 @@ START_TEST(memory_is_no_longer_read_when_its_call_was_refused)
 	}
 	stop();
 }
-END_TEST
 
 /* Nobody promised that the memory of a future stays. */
-START_TEST(memory_of_a_future_was_copied)
+TEST(memory_of_a_future_was_copied, .from = DUO_RING, .to = DUO_QUIC + 1)
 {
 	static struct cell_ref ref = CELL_REF("trial");
 	const struct cell_method *method = NULL;
@@ -152,9 +154,8 @@ START_TEST(memory_of_a_future_was_copied)
 	}
 	stop();
 }
-END_TEST
 
-START_TEST(metadata_stands_before_lent_bytes)
+TEST(metadata_stands_before_lent_bytes, .from = DUO_RING, .to = DUO_QUIC + 1)
 {
 	static const uint8_t trace[25] = "trace id, span id, flags";
 	uint8_t *bytes;
@@ -167,28 +168,8 @@ START_TEST(metadata_stands_before_lent_bytes)
 	echo(bytes, MIB);
 	stop();
 }
-END_TEST
 
-int main(void)
+TEST_PREPARE
 {
-	Suite *suite = suite_create("bulk");
-	TCase *tc = tcase_create("bulk");
-	SRunner *runner;
-	int failed;
-
 	duo_gateways = gateways_start;
-	tcase_set_timeout(tc, 60);
-	tcase_add_test(tc, fragments_leave_while_their_sender_polls);
-	tcase_add_loop_test(tc, memory_is_no_longer_read_when_its_call_timed_out, DUO_RING,
-			    DUO_QUIC + 1);
-	tcase_add_loop_test(tc, memory_is_no_longer_read_when_its_call_was_refused, DUO_RING,
-			    DUO_QUIC + 1);
-	tcase_add_loop_test(tc, memory_of_a_future_was_copied, DUO_RING, DUO_QUIC + 1);
-	tcase_add_loop_test(tc, metadata_stands_before_lent_bytes, DUO_RING, DUO_QUIC + 1);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

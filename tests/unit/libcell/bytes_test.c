@@ -1,9 +1,10 @@
 #include <cell/bytes.h>
 
-#include <check.h>
 #include <stdlib.h>
 
-START_TEST(numbers_are_little_endian)
+#include "test.h"
+
+TEST(numbers_are_little_endian)
 {
 	static const uint8_t bytes[] = { 0x01, 0x02, 0x03, 0x04, 0x05, 0x06, 0x07, 0x88 };
 	uint8_t out[8];
@@ -19,9 +20,8 @@ START_TEST(numbers_are_little_endian)
 	ck_assert_uint_eq(out[1], 0xbe);
 	ck_assert_uint_eq(out[2], 0x03);
 }
-END_TEST
 
-START_TEST(what_is_written_is_read)
+TEST(what_is_written_is_read)
 {
 	uint8_t bytes[15];
 	struct cell_writer writer = cell_writer(bytes, sizeof bytes);
@@ -40,9 +40,8 @@ START_TEST(what_is_written_is_read)
 	ck_assert_uint_eq(cell_read_u64(&reader), 0x0123456789abcdef);
 	ck_assert(cell_reader_is_done(&reader));
 }
-END_TEST
 
-START_TEST(a_failed_read_fails_all_that_follow)
+TEST(a_failed_read_fails_all_that_follow)
 {
 	static const uint8_t bytes[3] = { 1, 2, 3 };
 	struct cell_reader reader = cell_reader(bytes, sizeof bytes);
@@ -54,9 +53,8 @@ START_TEST(a_failed_read_fails_all_that_follow)
 	ck_assert_ptr_null(cell_read_bytes(&reader, 0));
 	ck_assert(!cell_reader_is_done(&reader));
 }
-END_TEST
 
-START_TEST(lengths_are_compared_not_added)
+TEST(lengths_are_compared_not_added)
 {
 	static const uint8_t bytes[4] = { 0 };
 	struct cell_reader reader = cell_reader(bytes, sizeof bytes);
@@ -72,9 +70,8 @@ START_TEST(lengths_are_compared_not_added)
 	ck_assert_ptr_null(cell_write_room(&writer, SIZE_MAX));
 	ck_assert(writer.failed);
 }
-END_TEST
 
-START_TEST(a_failed_write_writes_nothing_more)
+TEST(a_failed_write_writes_nothing_more)
 {
 	uint8_t out[4] = { 9, 9, 9, 9 };
 	struct cell_writer writer = cell_writer(out, 3);
@@ -86,9 +83,8 @@ START_TEST(a_failed_write_writes_nothing_more)
 	ck_assert_uint_eq(out[2], 9);
 	ck_assert_uint_eq(out[3], 9);
 }
-END_TEST
 
-START_TEST(overflow_is_reported_and_changes_nothing)
+TEST(overflow_is_reported_and_changes_nothing)
 {
 	size_t ret = 7;
 
@@ -99,26 +95,4 @@ START_TEST(overflow_is_reported_and_changes_nothing)
 	ck_assert_uint_eq(ret, SIZE_MAX);
 	ck_assert(cell_mul(6, 7, &ret));
 	ck_assert_uint_eq(ret, 42);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("bytes");
-	TCase *tc = tcase_create("bytes");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_test(tc, numbers_are_little_endian);
-	tcase_add_test(tc, what_is_written_is_read);
-	tcase_add_test(tc, a_failed_read_fails_all_that_follow);
-	tcase_add_test(tc, lengths_are_compared_not_added);
-	tcase_add_test(tc, a_failed_write_writes_nothing_more);
-	tcase_add_test(tc, overflow_is_reported_and_changes_nothing);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

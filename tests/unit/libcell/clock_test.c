@@ -1,8 +1,9 @@
 #include "libcell/clock.h"
 
 #include <cell/internal/clock.h>
-#include <check.h>
 #include <time.h>
+
+#include "test.h"
 
 #define MS UINT64_C(1000000)
 
@@ -13,8 +14,10 @@ static void pause_ms(long ms)
 	(void)nanosleep(&time, NULL);
 }
 
+TEST_DEFAULTS(.timeout_s = 60);
+
 /* As a rule ahead by less than a tick; late ticks of a busy machine are allowed for. */
-START_TEST(coarse_time_is_about_the_time)
+TEST(coarse_time_is_about_the_time)
 {
 	for (unsigned i = 0; i < 1000; i++) {
 		uint64_t before = clock_now_ns(), coarse = clock_coarse_ns();
@@ -25,9 +28,8 @@ START_TEST(coarse_time_is_about_the_time)
 			pause_ms(1);
 	}
 }
-END_TEST
 
-START_TEST(fast_time_never_goes_back)
+TEST(fast_time_never_goes_back)
 {
 	uint64_t last = clock_fast_ns();
 
@@ -40,10 +42,9 @@ START_TEST(fast_time_never_goes_back)
 			pause_ms(1);
 	}
 }
-END_TEST
 
 /* Long enough for the rate to be measured and looked at again. */
-START_TEST(fast_durations_are_those_of_the_clock)
+TEST(fast_durations_are_those_of_the_clock)
 {
 	uint64_t begun = clock_now_ns();
 
@@ -56,9 +57,8 @@ START_TEST(fast_durations_are_those_of_the_clock)
 		ck_assert_uint_ge(passed, 19 * MS);
 	}
 }
-END_TEST
 
-START_TEST(a_faked_time_is_said_by_all)
+TEST(a_faked_time_is_said_by_all)
 {
 	clock_fake(42);
 	ck_assert_uint_eq(clock_now_ns(), 42);
@@ -70,9 +70,8 @@ START_TEST(a_faked_time_is_said_by_all)
 	ck_assert_uint_gt(clock_now_ns(), 43);
 	ck_assert_uint_gt(clock_fast_ns(), 43);
 }
-END_TEST
 
-START_TEST(each_unit_is_of_the_same_clock)
+TEST(each_unit_is_of_the_same_clock)
 {
 	uint64_t ns = clock_ns(CLOCK_REALTIME), us = clock_us(CLOCK_REALTIME),
 		 ms = clock_ms(CLOCK_REALTIME);
@@ -84,26 +83,4 @@ START_TEST(each_unit_is_of_the_same_clock)
 	ck_assert_uint_gt(ms, UINT64_C(1577836800000));
 	ck_assert_uint_eq(time_ns((struct timespec){ .tv_sec = 5000000000, .tv_nsec = 7 }),
 			  UINT64_C(5000000000000000007));
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("clock");
-	TCase *tc = tcase_create("clock");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 60);
-	tcase_add_test(tc, coarse_time_is_about_the_time);
-	tcase_add_test(tc, fast_time_never_goes_back);
-	tcase_add_test(tc, fast_durations_are_those_of_the_clock);
-	tcase_add_test(tc, a_faked_time_is_said_by_all);
-	tcase_add_test(tc, each_unit_is_of_the_same_clock);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

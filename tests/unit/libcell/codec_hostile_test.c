@@ -8,6 +8,7 @@
 #include "kinds.cell.h"
 #include "kinds_leaf.cell.h"
 #include "kinds_optional.cell.h"
+#include "test.h"
 
 #define LITERAL(text) (text), sizeof(text) - 1
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
@@ -92,7 +93,9 @@ static const struct refused {
 #undef REFUSED
 };
 
-START_TEST(names_the_field_and_says_why)
+TEST_DEFAULTS(.before = help_setup, .after = help_teardown, .timeout_s = 120);
+
+TEST(names_the_field_and_says_why, .times = (int)COUNT(refused))
 {
 	const struct refused *row = &refused[_i];
 	void *message = buffer_new(row->type->size);
@@ -105,18 +108,16 @@ START_TEST(names_the_field_and_says_why)
 		ck_assert_str_eq(err.text, row->text);
 	}
 }
-END_TEST
 
-START_TEST(the_error_may_be_unwanted)
+TEST(the_error_may_be_unwanted)
 {
 	struct kinds_narrow got;
 
 	ck_assert_int_eq(kinds_narrow_type.decode(&got, (const uint8_t *)"\x08", 1, 0, &arena, NULL),
 			 CELL_INVALID_ARGUMENT);
 }
-END_TEST
 
-START_TEST(varints_have_ten_bytes_at_most)
+TEST(varints_have_ten_bytes_at_most)
 {
 	static const struct {
 		const char *bytes;
@@ -150,9 +151,8 @@ START_TEST(varints_have_ten_bytes_at_most)
 		ck_assert_str_eq(got.text, "abcdefgh");
 	}
 }
-END_TEST
 
-START_TEST(narrow_numbers_are_cut_as_protobuf_cuts_them)
+TEST(narrow_numbers_are_cut_as_protobuf_cuts_them)
 {
 	struct kinds_scalars got;
 
@@ -166,7 +166,6 @@ START_TEST(narrow_numbers_are_cut_as_protobuf_cuts_them)
 	ck_assert_int_eq(got.s32, -2);
 	ck_assert(got.flag);
 }
-END_TEST
 
 /* --- text --------------------------------------------------------------- */
 
@@ -203,7 +202,7 @@ static bool takes_text(const uint8_t *text, size_t len)
 	return cell_text_is_plain(text, len) || cell_text_is_valid(text, len);
 }
 
-START_TEST(text_is_utf8_without_nul)
+TEST(text_is_utf8_without_nul)
 {
 	static const uint8_t edges[] = { 0x00, 0x01, 0x7f, 0x80, 0x8f, 0x90, 0x9f, 0xa0, 0xbf, 0xc0,
 					 0xc1, 0xc2, 0xdf, 0xe0, 0xe1, 0xec, 0xed, 0xee, 0xef, 0xf0,
@@ -227,9 +226,8 @@ START_TEST(text_is_utf8_without_nul)
 		}
 	}
 }
-END_TEST
 
-START_TEST(one_bad_byte_is_found_wherever_it_is)
+TEST(one_bad_byte_is_found_wherever_it_is, .from = 1, .to = 34)
 {
 	uint8_t *text = buffer_new((size_t)_i);
 
@@ -240,7 +238,6 @@ START_TEST(one_bad_byte_is_found_wherever_it_is)
 			ck_assert_int_eq(takes_text(text, (size_t)_i), is_text(text, (size_t)_i));
 		}
 }
-END_TEST
 
 /* --- in place ----------------------------------------------------------- */
 
@@ -249,7 +246,7 @@ static bool is_inside(const void *at, const uint8_t *bytes, size_t len)
 	return (const uint8_t *)at >= bytes && (const uint8_t *)at <= bytes + len;
 }
 
-START_TEST(strings_in_place_need_no_memory)
+TEST(strings_in_place_need_no_memory)
 {
 	struct leaf_leaf leaf = { .label = "a leaf", .n_data = 3, .data = (const uint8_t *)"abc" };
 	struct kinds_tree_branch branch = { .name = "a branch", .bud = &leaf };
@@ -269,9 +266,8 @@ START_TEST(strings_in_place_need_no_memory)
 	ck_assert_str_eq(got.trunk->bud->label, "a leaf");
 	ck_assert_mem_eq(got.trunk->bud->data, "abc", 3);
 }
-END_TEST
 
-START_TEST(the_last_string_ends_in_the_spare_byte)
+TEST(the_last_string_ends_in_the_spare_byte)
 {
 	uint8_t *bytes = buffer_new(5);
 	struct kinds_scalars got;
@@ -282,9 +278,8 @@ START_TEST(the_last_string_ends_in_the_spare_byte)
 	ck_assert_str_eq(got.text, "hi");
 	ck_assert_uint_eq(bytes[4], 0);
 }
-END_TEST
 
-START_TEST(nothing_is_written_without_leave)
+TEST(nothing_is_written_without_leave)
 {
 	const char *words[] = { "one", "", "three" };
 	const struct kinds_wide sent = { .first = "1", .second = "2", .n_words = 3, .words = words,
@@ -307,9 +302,8 @@ START_TEST(nothing_is_written_without_leave)
 		ck_assert_str_eq(got.words[2], "three");
 	}
 }
-END_TEST
 
-START_TEST(strings_side_by_side_keep_apart)
+TEST(strings_side_by_side_keep_apart)
 {
 	/* Each NUL goes where the next tag was, also across the end of nested messages. */
 	static const char bytes[] = "\x0a\1T\x12\x0e\x0a\1B\x1a\3\x0a\1L\x22\4\x0a\2" "bd"
@@ -330,11 +324,10 @@ START_TEST(strings_side_by_side_keep_apart)
 		ck_assert_str_eq(got.fallen->label, "F");
 	}
 }
-END_TEST
 
 /* --- memory ------------------------------------------------------------- */
 
-START_TEST(memory_that_is_not_there_is_an_error)
+TEST(memory_that_is_not_there_is_an_error)
 {
 	const struct leaf_leaf leaf = { .label = "a leaf" };
 	const char *words[] = { "some", "words" };
@@ -358,9 +351,8 @@ START_TEST(memory_that_is_not_there_is_an_error)
 				     CELL_DECODE_IN_PLACE), -ENOMEM);
 	ck_assert_str_eq(err.text, "cell.kinds.v1.Wide.words: no memory left for it");
 }
-END_TEST
 
-START_TEST(memory_stays_in_proportion)
+TEST(memory_stays_in_proportion)
 {
 	enum { ROUNDS = 20000 };
 	static const char piece[] = "\x18\1\x7a\1a\x1a\1\2"; /* one of a list, of another, a pack of one */
@@ -379,9 +371,8 @@ START_TEST(memory_stays_in_proportion)
 	ck_assert_str_eq(got.text[ROUNDS - 1], "a");
 	ck_assert_uint_le(arena.held_bytes, 8 * ROUNDS * (2 * sizeof(uint32_t) + sizeof(char *)));
 }
-END_TEST
 
-START_TEST(a_message_in_many_pieces_costs_no_square)
+TEST(a_message_in_many_pieces_costs_no_square)
 {
 	enum { ROUNDS = 50000 };
 	uint8_t *bytes = buffer_new(ROUNDS * 4);
@@ -394,9 +385,8 @@ START_TEST(a_message_in_many_pieces_costs_no_square)
 	ck_assert_uint_eq(got.trunk->n_leaves, ROUNDS);
 	ck_assert_uint_le(arena.held_bytes, 6 * ROUNDS * sizeof(struct leaf_leaf));
 }
-END_TEST
 
-START_TEST(a_second_call_takes_no_more_memory)
+TEST(a_second_call_takes_no_more_memory)
 {
 	const struct leaf_leaf leaves[5] = { { .label = "x" } };
 	const struct kinds_tree_branch branch = { .name = "b", .n_leaves = 5, .leaves = leaves };
@@ -413,9 +403,8 @@ START_TEST(a_second_call_takes_no_more_memory)
 	}
 	ck_assert_uint_eq(arena.held_bytes, held);
 }
-END_TEST
 
-START_TEST(what_is_too_large_cannot_be_encoded)
+TEST(what_is_too_large_cannot_be_encoded)
 {
 	static const uint8_t byte = 0;
 	const uint32_t number = 0;
@@ -437,7 +426,6 @@ START_TEST(what_is_too_large_cannot_be_encoded)
 			  SIZE_MAX);
 	ck_assert_uint_eq(kinds_tree_type.bound(&(struct kinds_tree){ .trunk = &branch }), SIZE_MAX);
 }
-END_TEST
 
 /* --- every byte of everything ------------------------------------------- */
 
@@ -509,7 +497,7 @@ static void survives(const struct cell_message_type *type, const uint8_t *bytes,
 	cell_arena_reset(&arena);
 }
 
-START_TEST(every_cut_is_survived)
+TEST(every_cut_is_survived, .times = 7)
 {
 	const struct cell_message_type *type;
 	struct packed packed = everything(&type, _i);
@@ -517,9 +505,8 @@ START_TEST(every_cut_is_survived)
 	for (size_t len = 0; len <= packed.len; len++)
 		survives(type, packed.bytes, len);
 }
-END_TEST
 
-START_TEST(every_changed_byte_is_survived)
+TEST(every_changed_byte_is_survived, .times = 7)
 {
 	const struct cell_message_type *type;
 	struct packed packed = everything(&type, _i);
@@ -533,39 +520,4 @@ START_TEST(every_changed_byte_is_survived)
 		}
 		packed.bytes[at] = before;
 	}
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("codec_hostile");
-	TCase *tc = tcase_create("codec_hostile");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, help_setup, help_teardown);
-	tcase_set_timeout(tc, 120);
-	tcase_add_loop_test(tc, names_the_field_and_says_why, 0, (int)COUNT(refused));
-	tcase_add_test(tc, the_error_may_be_unwanted);
-	tcase_add_test(tc, varints_have_ten_bytes_at_most);
-	tcase_add_test(tc, narrow_numbers_are_cut_as_protobuf_cuts_them);
-	tcase_add_test(tc, text_is_utf8_without_nul);
-	tcase_add_loop_test(tc, one_bad_byte_is_found_wherever_it_is, 1, 34);
-	tcase_add_test(tc, strings_in_place_need_no_memory);
-	tcase_add_test(tc, the_last_string_ends_in_the_spare_byte);
-	tcase_add_test(tc, nothing_is_written_without_leave);
-	tcase_add_test(tc, strings_side_by_side_keep_apart);
-	tcase_add_test(tc, memory_that_is_not_there_is_an_error);
-	tcase_add_test(tc, memory_stays_in_proportion);
-	tcase_add_test(tc, a_message_in_many_pieces_costs_no_square);
-	tcase_add_test(tc, a_second_call_takes_no_more_memory);
-	tcase_add_test(tc, what_is_too_large_cannot_be_encoded);
-	tcase_add_loop_test(tc, every_cut_is_survived, 0, 7);
-	tcase_add_loop_test(tc, every_changed_byte_is_survived, 0, 7);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

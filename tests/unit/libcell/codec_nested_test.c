@@ -7,6 +7,7 @@
 #include "codec_help.h"
 #include "nested.cell.h"
 #include "older.cell.h"
+#include "test.h"
 
 /* N nodes, each the child of the one before it. */
 static const struct nested_node *chain(size_t n)
@@ -18,7 +19,9 @@ static const struct nested_node *chain(size_t n)
 	return nodes;
 }
 
-START_TEST(comes_back_as_it_was)
+TEST_DEFAULTS(.before = help_setup, .after = help_teardown);
+
+TEST(comes_back_as_it_was)
 {
 	const struct nested_node leaves[] = {
 		{ .name = "a", .child = &(struct nested_node){ .name = "b" } },
@@ -49,9 +52,8 @@ START_TEST(comes_back_as_it_was)
 	packed = pack(&nested_value_type, &value);
 	round_trips(&nested_value_type, packed.bytes, packed.len);
 }
-END_TEST
 
-START_TEST(nests_a_hundred_deep_and_no_deeper)
+TEST(nests_a_hundred_deep_and_no_deeper)
 {
 	struct packed packed = pack(&nested_node_type, chain(CELL_NESTING_MAX + 1)), deeper;
 	struct nested_node got;
@@ -73,9 +75,8 @@ START_TEST(nests_a_hundred_deep_and_no_deeper)
 			"cell.nested.v1.Node.child: messages nest more than 100 deep");
 	}
 }
-END_TEST
 
-START_TEST(what_is_too_deep_has_no_size)
+TEST(what_is_too_deep_has_no_size)
 {
 	struct nested_node knot = { .name = "knot" };
 	const struct nested_node twice[] = { { .child = &knot }, { .left = &knot } };
@@ -91,9 +92,8 @@ START_TEST(what_is_too_deep_has_no_size)
 	/* Nothing is left of it for the next message. */
 	(void)pack(&nested_node_type, chain(CELL_NESTING_MAX + 1));
 }
-END_TEST
 
-START_TEST(defaults_of_proto2_are_there)
+TEST(defaults_of_proto2_are_there)
 {
 	struct older_order got;
 
@@ -110,9 +110,8 @@ START_TEST(defaults_of_proto2_are_there)
 	ck_assert_uint_eq(got.highest, UINT64_MAX);
 	ck_assert(isinf(got.far) && got.far < 0 && got.half == 0.5f && got.is_paid);
 }
-END_TEST
 
-START_TEST(required_fields_are_always_written)
+TEST(required_fields_are_always_written)
 {
 	static const int32_t numbers[] = { 1, 2 };
 	const struct older_order order = {
@@ -121,26 +120,4 @@ START_TEST(required_fields_are_always_written)
 
 	same_bytes(pack(&older_order_type, &order),
 		   "\x0a\x00\x10\x00\x68\x01\x68\x02\x72\x02\x01\x02", 12);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("codec_nested");
-	TCase *tc = tcase_create("codec_nested");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, help_setup, help_teardown);
-	tcase_add_test(tc, comes_back_as_it_was);
-	tcase_add_test(tc, nests_a_hundred_deep_and_no_deeper);
-	tcase_add_test(tc, what_is_too_deep_has_no_size);
-	tcase_add_test(tc, defaults_of_proto2_are_there);
-	tcase_add_test(tc, required_fields_are_always_written);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -1,9 +1,10 @@
 #include <cell/internal/decoder.h>
 #include <cell/internal/file.h>
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "test.h"
 
 /* LEN bytes, taken in pieces of STEP, become TEXT. */
 static void becomes(const char *bytes, size_t len, size_t step, const char *text)
@@ -26,7 +27,7 @@ static void becomes(const char *bytes, size_t len, size_t step, const char *text
 			becomes(bytes, sizeof(bytes) - 1, step, text);                       \
 	while (0)
 
-START_TEST(text_is_the_same_however_it_was_saved)
+TEST(text_is_the_same_however_it_was_saved)
 {
 	static const char text[] = "a\n\nb\xc3\xa4\xe4\xb8\x96\xf0\x9f\x98\x80\n";
 
@@ -42,9 +43,8 @@ START_TEST(text_is_the_same_however_it_was_saved)
 	BECOMES("a\0\n\0\n\0b\0\xe4\0\x16\x4e\x3d\xd8\x00\xde\n\0", text);
 	BECOMES("\0a\0\n\0\n\0b\0\xe4\x4e\x16\xd8\x3d\xde\x00\0\n", text);
 }
-END_TEST
 
-START_TEST(what_is_no_character_is_seen_to_be_none)
+TEST(what_is_no_character_is_seen_to_be_none)
 {
 	BECOMES("", "");
 	BECOMES("7", "7");
@@ -59,9 +59,8 @@ START_TEST(what_is_no_character_is_seen_to_be_none)
 		"a\xef\xbf\xbd");
 	BECOMES("\xff\xfe\x3d\xd8", "\xef\xbf\xbd");
 }
-END_TEST
 
-START_TEST(files_are_read_as_text)
+TEST(files_are_read_as_text)
 {
 	static const char bytes[] = "\xff\xfe"
 				    "a\0\r\0b\0";
@@ -90,23 +89,4 @@ START_TEST(files_are_read_as_text)
 	ck_assert_int_eq(close(fd), 0);
 	(void)unlink(path);
 	ck_assert_int_eq(file_read_text(path, text, sizeof text), -2 /* ENOENT */);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("decoder");
-	TCase *tc = tcase_create("decoder");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_test(tc, text_is_the_same_however_it_was_saved);
-	tcase_add_test(tc, what_is_no_character_is_seen_to_be_none);
-	tcase_add_test(tc, files_are_read_as_text);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -1,10 +1,11 @@
 #include <cell/error.h>
 
 #include <cell/internal/memory.h>
-#include <check.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct cell_error err;
 
@@ -13,7 +14,9 @@ static void setup(void)
 	memset(&err, 0, sizeof err);
 }
 
-START_TEST(fail_keeps_code_and_text)
+TEST_DEFAULTS(.before = setup);
+
+TEST(fail_keeps_code_and_text)
 {
 	ck_assert_int_eq(cell_fail(&err, -EPROTO, "frame of %zu bytes, limit %d", (size_t)9,
 				   8),
@@ -22,9 +25,8 @@ START_TEST(fail_keeps_code_and_text)
 	ck_assert_str_eq(err.text, "frame of 9 bytes, limit 8");
 	ck_assert_int_eq(cell_fail(NULL, CELL_NOT_FOUND, "nobody listens"), CELL_NOT_FOUND);
 }
-END_TEST
 
-START_TEST(wrap_puts_context_before_the_cause)
+TEST(wrap_puts_context_before_the_cause)
 {
 	(void)cell_fail(&err, CELL_NOT_FOUND, "no channel %d", 3);
 	ck_assert_int_eq(cell_wrap(&err, CELL_NOT_FOUND, "joining '%s'", "greeter"),
@@ -34,9 +36,8 @@ START_TEST(wrap_puts_context_before_the_cause)
 	ck_assert_int_eq(err.code, CELL_NOT_FOUND);
 	ck_assert_int_eq(cell_wrap(NULL, -EIO, "nobody listens"), -EIO);
 }
-END_TEST
 
-START_TEST(wrap_without_a_cause_takes_the_codes_own_text)
+TEST(wrap_without_a_cause_takes_the_codes_own_text)
 {
 	(void)cell_wrap(&err, CELL_UNAVAILABLE, "calling greeter");
 	ck_assert_str_eq(err.text, "calling greeter: unavailable");
@@ -48,17 +49,15 @@ START_TEST(wrap_without_a_cause_takes_the_codes_own_text)
 	(void)cell_wrap(&err, -999, "doing");
 	ck_assert_str_eq(err.text, "doing: unknown error");
 }
-END_TEST
 
-START_TEST(an_argument_may_be_the_text_it_replaces)
+TEST(an_argument_may_be_the_text_it_replaces)
 {
 	(void)cell_fail(&err, -EIO, "inner");
 	(void)cell_fail(&err, -EIO, "outer (%s)", err.text);
 	ck_assert_str_eq(err.text, "outer (inner)");
 }
-END_TEST
 
-START_TEST(long_text_is_cut_and_says_so)
+TEST(long_text_is_cut_and_says_so)
 {
 	char text[1000];
 
@@ -80,9 +79,8 @@ START_TEST(long_text_is_cut_and_says_so)
 	(void)cell_wrap(&err, -EIO, "%s", text);
 	ck_assert_str_eq(err.text + strlen(err.text) - 4, "x…");
 }
-END_TEST
 
-START_TEST(characters_are_not_cut_in_two)
+TEST(characters_are_not_cut_in_two)
 {
 	for (int shift = 0; shift < 4; shift++) {
 		char text[1000] = "";
@@ -96,16 +94,14 @@ START_TEST(characters_are_not_cut_in_two)
 		ck_assert_str_eq(err.text + strlen(err.text) - 6, "€…");
 	}
 }
-END_TEST
 
-START_TEST(text_is_one_line)
+TEST(text_is_one_line)
 {
 	(void)cell_fail(&err, -EIO, "a\nb\tc\x1b[31md\x7f");
 	ck_assert_str_eq(err.text, "a b c [31md ");
 }
-END_TEST
 
-START_TEST(names_are_those_of_grpc_and_errno)
+TEST(names_are_those_of_grpc_and_errno)
 {
 	ck_assert_str_eq(cell_status_name(0), "OK");
 	ck_assert_str_eq(cell_status_name(CELL_UNAVAILABLE), "UNAVAILABLE");
@@ -117,9 +113,8 @@ START_TEST(names_are_those_of_grpc_and_errno)
 	ck_assert_str_eq(cell_status_name(7), "UNKNOWN");
 	ck_assert_str_eq(cell_status_name(INT32_MIN), "UNKNOWN");
 }
-END_TEST
 
-START_TEST(statuses_survive_the_wire)
+TEST(statuses_survive_the_wire)
 {
 	static const int codes[] = {
 		CELL_OK,
@@ -148,9 +143,8 @@ START_TEST(statuses_survive_the_wire)
 	ck_assert_int_eq(cell_status_from_wire(17), CELL_UNKNOWN);
 	ck_assert_int_eq(cell_status_from_wire(UINT32_MAX), CELL_UNKNOWN);
 }
-END_TEST
 
-START_TEST(errno_maps_to_the_nearest_status)
+TEST(errno_maps_to_the_nearest_status)
 {
 	ck_assert_uint_eq(cell_status_to_wire(-ENOENT), 5);
 	ck_assert_uint_eq(cell_status_to_wire(-EEXIST), 6);
@@ -169,9 +163,8 @@ START_TEST(errno_maps_to_the_nearest_status)
 		ck_assert_int_ge(cell_status_exit_code(code), 1);
 	}
 }
-END_TEST
 
-START_TEST(exit_codes_are_the_documented_ones)
+TEST(exit_codes_are_the_documented_ones)
 {
 	ck_assert_int_eq(cell_status_exit_code(0), 0);
 	ck_assert_int_eq(cell_status_exit_code(CELL_INTERNAL), 1);
@@ -188,41 +181,11 @@ START_TEST(exit_codes_are_the_documented_ones)
 	ck_assert_int_eq(cell_status_exit_code(CELL_CANCELLED), 130);
 	ck_assert_int_eq(cell_status_exit_code(-EINTR), 130);
 }
-END_TEST
 
-START_TEST(says_what_there_is_no_memory_for)
+TEST(says_what_there_is_no_memory_for)
 {
 	ck_assert_int_eq(no_memory(&err, "%d rows", 7), -ENOMEM);
 	ck_assert_int_eq(err.code, -ENOMEM);
 	ck_assert_str_eq(err.text, "no memory for 7 rows");
 	ck_assert_int_eq(no_memory(NULL, "it"), -ENOMEM);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("error");
-	TCase *tc = tcase_create("error");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, NULL);
-	tcase_add_test(tc, fail_keeps_code_and_text);
-	tcase_add_test(tc, wrap_puts_context_before_the_cause);
-	tcase_add_test(tc, wrap_without_a_cause_takes_the_codes_own_text);
-	tcase_add_test(tc, an_argument_may_be_the_text_it_replaces);
-	tcase_add_test(tc, long_text_is_cut_and_says_so);
-	tcase_add_test(tc, characters_are_not_cut_in_two);
-	tcase_add_test(tc, text_is_one_line);
-	tcase_add_test(tc, names_are_those_of_grpc_and_errno);
-	tcase_add_test(tc, statuses_survive_the_wire);
-	tcase_add_test(tc, errno_maps_to_the_nearest_status);
-	tcase_add_test(tc, exit_codes_are_the_documented_ones);
-	tcase_add_test(tc, says_what_there_is_no_memory_for);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

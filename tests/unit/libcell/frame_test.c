@@ -1,7 +1,8 @@
 #include <cell/internal/frame.h>
-#include <check.h>
 #include <errno.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct cell_error err;
 static uint64_t seed;
@@ -22,7 +23,9 @@ static void setup(void)
 
 /* ---- Header --------------------------------------------------------------------------- */
 
-START_TEST(a_header_is_32_little_endian_bytes)
+TEST_DEFAULTS(.before = setup, .timeout_s = 60);
+
+TEST(a_header_is_32_little_endian_bytes)
 {
 	static const uint8_t expected[FRAME_HEADER_SIZE] = {
 		0x04, 0x03, 0x02, 0x01, 0x05, 0x06, 0x08, 0x07, 0x10, 0x0f, 0x0e,
@@ -47,18 +50,16 @@ START_TEST(a_header_is_32_little_endian_bytes)
 	frame_decode(&again, bytes);
 	ck_assert_mem_eq(&again, &header, sizeof header);
 }
-END_TEST
 
-START_TEST(takes_multiples_of_eight_in_a_ring)
+TEST(takes_multiples_of_eight_in_a_ring)
 {
 	ck_assert_uint_eq(frame_ring_size(0), 32);
 	ck_assert_uint_eq(frame_ring_size(1), 40);
 	ck_assert_uint_eq(frame_ring_size(8), 40);
 	ck_assert_uint_eq(frame_ring_size(FRAME_BODY_MAX), 32 + FRAME_BODY_MAX);
 }
-END_TEST
 
-START_TEST(accepts_what_a_sane_peer_says)
+TEST(accepts_what_a_sane_peer_says)
 {
 	/* clang-format off */
 	static const struct frame good[] = {
@@ -94,9 +95,8 @@ START_TEST(accepts_what_a_sane_peer_says)
 		ck_assert_msg(frame_check_all(&good[i], &err) == 0, "%zu: %s", i, err.text);
 	}
 }
-END_TEST
 
-START_TEST(refuses_what_makes_no_sense_and_says_what)
+TEST(refuses_what_makes_no_sense_and_says_what)
 {
 	/* clang-format off */
 	static const struct {
@@ -144,9 +144,8 @@ START_TEST(refuses_what_makes_no_sense_and_says_what)
 	}
 	ck_assert_int_eq(frame_check(&bad[0].header, NULL), -EPROTO);
 }
-END_TEST
 
-START_TEST(the_short_check_agrees_with_the_long_one)
+TEST(the_short_check_agrees_with_the_long_one)
 {
 	for (unsigned i = 0; i < 2000000; i++) {
 		struct frame header = {
@@ -163,9 +162,8 @@ START_TEST(the_short_check_agrees_with_the_long_one)
 				     header.flags, header.length, header.total);
 	}
 }
-END_TEST
 
-START_TEST(every_kind_has_a_name)
+TEST(every_kind_has_a_name)
 {
 	ck_assert_str_eq(frame_kind_name(FRAME_HELLO), "hello");
 	ck_assert_str_eq(frame_kind_name(FRAME_ONE_WAY), "one-way");
@@ -174,11 +172,10 @@ START_TEST(every_kind_has_a_name)
 		ck_assert_int_eq(strcmp(frame_kind_name((uint8_t)kind), "unknown") != 0,
 				 kind >= FRAME_HELLO && kind <= FRAME_GOAWAY);
 }
-END_TEST
 
 /* ---- Hello ---------------------------------------------------------------------------- */
 
-START_TEST(a_hello_is_30_bytes_and_may_grow)
+TEST(a_hello_is_30_bytes_and_may_grow)
 {
 	static const uint8_t expected[FRAME_HELLO_SIZE] = {
 		1,    0,    4,    3,    2,    1,    8,    7,    6,    5,
@@ -210,7 +207,6 @@ START_TEST(a_hello_is_30_bytes_and_may_grow)
 	ck_assert_uint_eq(again.payload_max, hello.payload_max);
 	ck_assert_uint_eq(again.schema, hello.schema);
 }
-END_TEST
 
 /* ---- Metadata ------------------------------------------------------------------------- */
 
@@ -226,7 +222,7 @@ static const struct frame_metadata full = {
 	.idempotency_key_len = sizeof key,
 };
 
-START_TEST(metadata_comes_back_as_it_was_put)
+TEST(metadata_comes_back_as_it_was_put)
 {
 	uint8_t bytes[FRAME_METADATA_MAX + 64];
 	struct frame_metadata again;
@@ -242,9 +238,8 @@ START_TEST(metadata_comes_back_as_it_was_put)
 	ck_assert_uint_eq(again.idempotency_key_len, sizeof key);
 	ck_assert_mem_eq(again.idempotency_key, key, sizeof key);
 }
-END_TEST
 
-START_TEST(nothing_to_say_takes_no_bytes)
+TEST(nothing_to_say_takes_no_bytes)
 {
 	struct frame_metadata nothing = { 0 };
 	uint8_t byte = 42;
@@ -253,9 +248,8 @@ START_TEST(nothing_to_say_takes_no_bytes)
 	ck_assert_ptr_eq(frame_metadata_encode(&nothing, &byte), &byte);
 	ck_assert_uint_eq(byte, 42);
 }
-END_TEST
 
-START_TEST(an_empty_block_is_metadata_too)
+TEST(an_empty_block_is_metadata_too)
 {
 	static const uint8_t empty[2];
 	struct frame_metadata metadata;
@@ -268,9 +262,8 @@ START_TEST(an_empty_block_is_metadata_too)
 	ck_assert_ptr_null(metadata.principal);
 	ck_assert_ptr_null(metadata.idempotency_key);
 }
-END_TEST
 
-START_TEST(metadata_cut_off_anywhere_is_refused)
+TEST(metadata_cut_off_anywhere_is_refused)
 {
 	uint8_t bytes[FRAME_METADATA_MAX];
 	struct frame_metadata again;
@@ -289,9 +282,8 @@ START_TEST(metadata_cut_off_anywhere_is_refused)
 				 is_whole_records ? 0 : -EPROTO);
 	}
 }
-END_TEST
 
-START_TEST(unknown_tags_are_skipped)
+TEST(unknown_tags_are_skipped)
 {
 	static const uint8_t bytes[] = { 12, 0, 200, 2,   0, 'x', 'y', 2,
 					 1,  0, 'p', 201, 0, 0,   'b' };
@@ -303,7 +295,6 @@ START_TEST(unknown_tags_are_skipped)
 	ck_assert_uint_eq(used, 14);
 	ck_assert_uint_eq(metadata.principal_len, 1);
 }
-END_TEST
 
 static int decode(const char *records, size_t len)
 {
@@ -315,7 +306,7 @@ static int decode(const char *records, size_t len)
 	return frame_metadata_decode(&metadata, &used, bytes, 2 + len, &err);
 }
 
-START_TEST(two_principals_are_refused)
+TEST(two_principals_are_refused)
 {
 	ck_assert_int_eq(decode("\2\1\0a", 4), 0);
 	ck_assert_int_eq(decode("\2\1\0a\2\1\0a", 8), -EPROTO);
@@ -327,9 +318,8 @@ START_TEST(two_principals_are_refused)
 				56),
 			 -EPROTO);
 }
-END_TEST
 
-START_TEST(values_of_impossible_length_are_refused)
+TEST(values_of_impossible_length_are_refused)
 {
 	char records[600] = { 2 };
 
@@ -357,9 +347,8 @@ START_TEST(values_of_impossible_length_are_refused)
 	records[1]++;
 	ck_assert_int_eq(decode(records, FRAME_METADATA_MAX + 1), -EPROTO);
 }
-END_TEST
 
-START_TEST(a_principal_has_no_control_bytes)
+TEST(a_principal_has_no_control_bytes)
 {
 	for (unsigned byte = 0; byte < 256; byte++) {
 		char record[] = { 2, 3, 0, 'a', (char)byte, 'b' };
@@ -367,37 +356,4 @@ START_TEST(a_principal_has_no_control_bytes)
 		ck_assert_int_eq(decode(record, sizeof record),
 				 byte < ' ' || byte == 0x7f ? -EPROTO : 0);
 	}
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("frame");
-	TCase *tc = tcase_create("frame");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 60);
-	tcase_add_checked_fixture(tc, setup, NULL);
-	tcase_add_test(tc, a_header_is_32_little_endian_bytes);
-	tcase_add_test(tc, takes_multiples_of_eight_in_a_ring);
-	tcase_add_test(tc, accepts_what_a_sane_peer_says);
-	tcase_add_test(tc, refuses_what_makes_no_sense_and_says_what);
-	tcase_add_test(tc, the_short_check_agrees_with_the_long_one);
-	tcase_add_test(tc, every_kind_has_a_name);
-	tcase_add_test(tc, a_hello_is_30_bytes_and_may_grow);
-	tcase_add_test(tc, metadata_comes_back_as_it_was_put);
-	tcase_add_test(tc, nothing_to_say_takes_no_bytes);
-	tcase_add_test(tc, an_empty_block_is_metadata_too);
-	tcase_add_test(tc, metadata_cut_off_anywhere_is_refused);
-	tcase_add_test(tc, unknown_tags_are_skipped);
-	tcase_add_test(tc, two_principals_are_refused);
-	tcase_add_test(tc, values_of_impossible_length_are_refused);
-	tcase_add_test(tc, a_principal_has_no_control_bytes);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -11,13 +11,14 @@
 #include "libcell/ring.h"
 
 #include <cell/internal/frame.h>
-#include <check.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "test.h"
 
 #define SEED 0x5eed0fce11u
 #define SCRIPTS 12000
@@ -99,7 +100,9 @@ static void put_step(struct script *script)
 	}
 }
 
-START_TEST(lies_cost_only_the_liar)
+TEST_DEFAULTS(.timeout_s = 60);
+
+TEST(lies_cost_only_the_liar)
 {
 	const char *asked = getenv("LIAR_SCRIPTS");
 	uint64_t scripts = asked ? strtoull(asked, NULL, 10) : SCRIPTS, steps = 0;
@@ -118,7 +121,6 @@ START_TEST(lies_cost_only_the_liar)
 	}
 	ck_assert_uint_ge(steps, scripts * 15);
 }
-END_TEST
 
 /* ---- on a ring, by hand -------------------------------------------------------------------- */
 
@@ -140,7 +142,7 @@ static void put_frame(struct script *script, enum frame_kind kind, uint8_t flags
 }
 
 /* The connection breaks while the server says no to a request: that is over, then. */
-START_TEST(ring_broken_before_a_refusal)
+TEST(ring_broken_before_a_refusal, .times = 2)
 {
 	struct script script = { .len = 0 };
 
@@ -161,10 +163,9 @@ START_TEST(ring_broken_before_a_refusal)
 	put(&script, LIAR_TURN);
 	liar_run(script.bytes, script.len);
 }
-END_TEST
 
 /* A payload is announced, and looked for where its sender has hung up. */
-START_TEST(who_hangs_up_before_the_payload_is_gone)
+TEST(who_hangs_up_before_the_payload_is_gone, .times = 2)
 {
 	struct script script = { .len = 0 };
 
@@ -177,7 +178,6 @@ START_TEST(who_hangs_up_before_the_payload_is_gone)
 	put(&script, LIAR_TURN);
 	liar_run(script.bytes, script.len);
 }
-END_TEST
 
 /* ---- on a stream, by hand ------------------------------------------------------------------ */
 
@@ -228,7 +228,7 @@ static void say_and_lose(enum duo_link link, const void *bytes, size_t len, bool
 	must_have_survived(&raw);
 }
 
-START_TEST(garbage_is_hung_up_on)
+TEST(garbage_is_hung_up_on, .times = N_STREAMS)
 {
 	uint8_t garbage[4096];
 
@@ -239,9 +239,8 @@ START_TEST(garbage_is_hung_up_on)
 	}
 	say_and_lose(streams[_i], "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n", 35, false);
 }
-END_TEST
 
-START_TEST(length_of_4_gib_is_hung_up_on)
+TEST(length_of_4_gib_is_hung_up_on, .times = N_STREAMS)
 {
 	uint8_t header[FRAME_HEADER_SIZE];
 
@@ -249,9 +248,8 @@ START_TEST(length_of_4_gib_is_hung_up_on)
 	memset(header, 0xff, 4);
 	say_and_lose(streams[_i], header, sizeof header, true);
 }
-END_TEST
 
-START_TEST(half_a_frame_and_the_end)
+TEST(half_a_frame_and_the_end, .times = N_STREAMS)
 {
 	uint8_t bytes[2 * FRAME_HEADER_SIZE + FRAME_HELLO_SIZE];
 	struct duo_raw raw;
@@ -269,28 +267,9 @@ START_TEST(half_a_frame_and_the_end)
 		must_have_survived(&raw);
 	}
 }
-END_TEST
 
-int main(void)
+TEST_PREPARE
 {
-	Suite *suite = suite_create("hostile");
-	TCase *tc = tcase_create("peer");
-	SRunner *runner;
-	int failed;
-
 	duo_gateways = gateways_start;
 	(void)setenv("CELL_LOG", "err", 1);
-	tcase_set_timeout(tc, 60);
-	tcase_add_test(tc, lies_cost_only_the_liar);
-	tcase_add_loop_test(tc, ring_broken_before_a_refusal, 0, 2);
-	tcase_add_loop_test(tc, who_hangs_up_before_the_payload_is_gone, 0, 2);
-	tcase_add_loop_test(tc, garbage_is_hung_up_on, 0, N_STREAMS);
-	tcase_add_loop_test(tc, length_of_4_gib_is_hung_up_on, 0, N_STREAMS);
-	tcase_add_loop_test(tc, half_a_frame_and_the_end, 0, N_STREAMS);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

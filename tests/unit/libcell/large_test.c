@@ -4,8 +4,9 @@
 #include "trial.h"
 
 #include <cell/server.h>
-#include <check.h>
 #include <string.h>
+
+#include "test.h"
 
 #define BODY    ((size_t)1 << 20)
 #define CALLERS 3
@@ -105,35 +106,16 @@ static void many_on_one_connection(size_t limit)
 	crew_stop(&crew);
 }
 
-START_TEST(requests_wait_until_there_is_room)
+TEST(requests_wait_until_there_is_room)
 {
 	ck_assert_uint_eq(most_with(BODY + BODY / 2), 1);
 	/* One that is larger than the limit comes alone. */
 	ck_assert_uint_eq(most_with(BODY / 2), 1);
 	ck_assert_uint_gt(most_with(0), 1);
 }
-END_TEST
 
-START_TEST(one_connection_ends_what_it_has_begun)
+TEST(one_connection_ends_what_it_has_begun)
 {
 	many_on_one_connection(BODY / 2);
 	many_on_one_connection(BODY + BODY / 2);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("large");
-	TCase *tc = tcase_create("large");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_test(tc, requests_wait_until_there_is_room);
-	tcase_add_test(tc, one_connection_ends_what_it_has_begun);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -4,13 +4,14 @@
  */
 #include "libcell/logpipe.h"
 
-#include <check.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "test.h"
 
 #define LINES 5000u
 
@@ -29,7 +30,7 @@ static void burst(int out, int written)
 	exit(logpipe_dropped() > 0 ? 0 : 2);
 }
 
-START_TEST(a_line_is_kept_or_counted)
+TEST(a_line_is_kept_or_counted)
 {
 	static char text[4 * 1024 * 1024];
 	unsigned kept = 0, told = 0, next = 0, number;
@@ -67,21 +68,4 @@ START_TEST(a_line_is_kept_or_counted)
 	ck_assert_uint_eq(kept + told, LINES);
 	/* The pipe has grown for it: as it was made it holds 150. */
 	ck_assert_uint_gt(kept, 600);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("logpipe");
-	TCase *tc = tcase_create("logpipe");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_test(tc, a_line_is_kept_or_counted);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -3,41 +3,38 @@
  */
 #include <cell/message.h>
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "google/protobuf/descriptor.pb-c.h"
 #include "services.cell.h"
+#include "test.h"
 
 typedef Google__Protobuf__FileDescriptorSet set_proto;
 typedef Google__Protobuf__SourceCodeInfo__Location location_proto;
 
-START_TEST(hashes_are_fnv_1a)
+TEST(hashes_are_fnv_1a)
 {
 	/* The published test vectors. */
 	ck_assert_uint_eq(cell_method_hash(""), 0x811c9dc5);
 	ck_assert_uint_eq(cell_method_hash("a"), 0xe40c292c);
 	ck_assert_uint_eq(cell_method_hash("foobar"), 0xbf9cf968);
 }
-END_TEST
 
-START_TEST(no_hash_is_zero)
+TEST(no_hash_is_zero)
 {
 	/* Four bytes whose hash is 0, which on the wire means "none". */
 	ck_assert_uint_eq(cell_method_hash("\xcc\x24\x31\xc4"), 1);
 }
-END_TEST
 
-START_TEST(generated_hashes_are_the_same)
+TEST(generated_hashes_are_the_same)
 {
 	for (size_t i = 0; i < shapes_test_service.n_methods; i++)
 		ck_assert_uint_eq(shapes_test_methods[i].hash,
 				  cell_method_hash(shapes_test_methods[i].full_name));
 }
-END_TEST
 
-START_TEST(services_list_their_methods)
+TEST(services_list_their_methods)
 {
 	ck_assert_str_eq(shapes_test_service.name, "cell.shapes_test.v1.ShapesTest");
 	ck_assert_uint_eq(shapes_test_service.n_methods, 9);
@@ -50,9 +47,8 @@ START_TEST(services_list_their_methods)
 	ck_assert_str_eq(shapes_test_other_service.name, "cell.shapes_test.v1.Other");
 	ck_assert_uint_eq(shapes_test_bare_service.n_methods, 0);
 }
-END_TEST
 
-START_TEST(flags_say_what_streams_and_what_may_be_repeated)
+TEST(flags_say_what_streams_and_what_may_be_repeated)
 {
 	static const struct {
 		const char *name;
@@ -75,7 +71,6 @@ START_TEST(flags_say_what_streams_and_what_may_be_repeated)
 		ck_assert_uint_eq(shapes_test_methods[i].channel, CELL_CHANNEL_APP);
 	}
 }
-END_TEST
 
 static set_proto *schema_of(const struct cell_service *service)
 {
@@ -87,7 +82,7 @@ static set_proto *schema_of(const struct cell_service *service)
 	return set;
 }
 
-START_TEST(the_schema_has_all_that_is_imported_first)
+TEST(the_schema_has_all_that_is_imported_first)
 {
 	set_proto *set = schema_of(&shapes_test_service);
 
@@ -99,9 +94,8 @@ START_TEST(the_schema_has_all_that_is_imported_first)
 	ck_assert_uint_eq(set->file[2]->service[0]->n_method, 9);
 	google__protobuf__file_descriptor_set__free_unpacked(set, NULL);
 }
-END_TEST
 
-START_TEST(the_schema_keeps_comments_and_nothing_else)
+TEST(the_schema_keeps_comments_and_nothing_else)
 {
 	set_proto *set = schema_of(&shapes_test_service);
 	const Google__Protobuf__SourceCodeInfo *info = set->file[2]->source_code_info;
@@ -122,27 +116,4 @@ START_TEST(the_schema_keeps_comments_and_nothing_else)
 	}
 	ck_assert(found);
 	google__protobuf__file_descriptor_set__free_unpacked(set, NULL);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("message");
-	TCase *tc = tcase_create("message");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_test(tc, hashes_are_fnv_1a);
-	tcase_add_test(tc, no_hash_is_zero);
-	tcase_add_test(tc, generated_hashes_are_the_same);
-	tcase_add_test(tc, services_list_their_methods);
-	tcase_add_test(tc, flags_say_what_streams_and_what_may_be_repeated);
-	tcase_add_test(tc, the_schema_has_all_that_is_imported_first);
-	tcase_add_test(tc, the_schema_keeps_comments_and_nothing_else);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -13,6 +13,8 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "test.h"
+
 static const struct trial_blob empty;
 static struct cell_call *call;
 static struct connection *conn;
@@ -101,7 +103,9 @@ static void teardown(void)
 	(void)close(peer_lifeline);
 }
 
-START_TEST(a_lone_request_leaves_at_once_and_later_ones_together)
+TEST_DEFAULTS(.before = setup_client, .after = teardown, .timeout_s = 60);
+
+TEST(a_lone_request_leaves_at_once_and_later_ones_together)
 {
 	(void)trial_echo_start(call, &empty);
 	ck_assert_uint_eq(peer_take(), 1);
@@ -112,9 +116,8 @@ START_TEST(a_lone_request_leaves_at_once_and_later_ones_together)
 	ck_assert_uint_eq(peer_take(), 2);
 	ck_assert(!conn->carrier.has_rung);
 }
-END_TEST
 
-START_TEST(a_sleeper_is_woken_only_at_the_end_of_the_turn)
+TEST(a_sleeper_is_woken_only_at_the_end_of_the_turn)
 {
 	ck_assert(ring_sleep(&peer, false));
 	(void)trial_echo_start(call, &empty);
@@ -124,7 +127,6 @@ START_TEST(a_sleeper_is_woken_only_at_the_end_of_the_turn)
 	ck_assert_uint_eq(peer_take(), 1);
 	ck_assert(conn->carrier.has_rung);
 }
-END_TEST
 
 #define LARGE_ITEM 2048 /* bytes */
 
@@ -146,7 +148,7 @@ static void item_send(struct trial_sum_stream *stream, size_t len)
 			 0);
 }
 
-START_TEST(a_large_item_leaves_at_once_and_small_ones_wait)
+TEST(a_large_item_leaves_at_once_and_small_ones_wait)
 {
 	struct trial_sum_stream stream = stream_open();
 
@@ -155,9 +157,8 @@ START_TEST(a_large_item_leaves_at_once_and_small_ones_wait)
 	item_send(&stream, LARGE_ITEM);
 	ck_assert_uint_eq(peer_take(), 2);
 }
-END_TEST
 
-START_TEST(a_large_item_wakes_only_a_peer_on_another_cpu)
+TEST(a_large_item_wakes_only_a_peer_on_another_cpu)
 {
 	struct trial_sum_stream stream = stream_open();
 	uint32_t own = wake_own_cpu();
@@ -174,9 +175,10 @@ START_TEST(a_large_item_wakes_only_a_peer_on_another_cpu)
 	ck_assert_uint_eq(peer_take(), 2);
 	ck_assert(conn->carrier.has_rung);
 }
-END_TEST
 
-START_TEST(replies_leave_at_once_when_no_request_is_left)
+TEST_DEFAULTS(.before = setup_server, .after = teardown, .timeout_s = 60);
+
+TEST(replies_leave_at_once_when_no_request_is_left)
 {
 	peer_ask(1);
 	peer_ask(2);
@@ -185,9 +187,8 @@ START_TEST(replies_leave_at_once_when_no_request_is_left)
 	ck_assert_uint_eq(connection_drain(conn, 1), 1);
 	ck_assert_uint_eq(peer_take(), 2);
 }
-END_TEST
 
-START_TEST(a_sleeper_on_our_cpu_is_woken_after_a_longer_turn)
+TEST(a_sleeper_on_our_cpu_is_woken_after_a_longer_turn, .times = 2)
 {
 	bool is_on_our_cpu = _i;
 
@@ -199,7 +200,6 @@ START_TEST(a_sleeper_on_our_cpu_is_woken_after_a_longer_turn)
 		ck_assert_int_eq(cell_sleep_ms(call, 1), 0);
 	ck_assert_uint_eq(n_served_before_bell, is_on_our_cpu ? 128 : 64);
 }
-END_TEST
 
 static bool on_batch(void *userdata)
 {
@@ -207,7 +207,7 @@ static bool on_batch(void *userdata)
 	return false;
 }
 
-START_TEST(a_cell_that_works_in_batches_keeps_a_lone_reply_back)
+TEST(a_cell_that_works_in_batches_keeps_a_lone_reply_back)
 {
 	cell_on_batch(call, on_batch, NULL);
 	peer_ask(1);
@@ -215,32 +215,4 @@ START_TEST(a_cell_that_works_in_batches_keeps_a_lone_reply_back)
 	ck_assert_uint_eq(peer_take(), 0);
 	runtime_flush(conn->rt);
 	ck_assert_uint_eq(peer_take(), 1);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("publish");
-	TCase *client = tcase_create("client"), *server = tcase_create("server");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(client, 60);
-	tcase_add_checked_fixture(client, setup_client, teardown);
-	tcase_add_test(client, a_lone_request_leaves_at_once_and_later_ones_together);
-	tcase_add_test(client, a_sleeper_is_woken_only_at_the_end_of_the_turn);
-	tcase_add_test(client, a_large_item_leaves_at_once_and_small_ones_wait);
-	tcase_add_test(client, a_large_item_wakes_only_a_peer_on_another_cpu);
-	suite_add_tcase(suite, client);
-	tcase_set_timeout(server, 60);
-	tcase_add_checked_fixture(server, setup_server, teardown);
-	tcase_add_test(server, replies_leave_at_once_when_no_request_is_left);
-	tcase_add_loop_test(server, a_sleeper_on_our_cpu_is_woken_after_a_longer_turn, 0, 2);
-	tcase_add_test(server, a_cell_that_works_in_batches_keeps_a_lone_reply_back);
-	suite_add_tcase(suite, server);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -11,6 +11,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "test.h"
+
 static struct ring a, b; /* the two sides; where one lies, it is A */
 static struct cell_error err;
 
@@ -107,7 +109,9 @@ static void refuses(int fd, int expected)
 		ck_assert_int_eq(close(fd), 0);
 }
 
-START_TEST(maps_only_a_sealed_memfd_of_the_right_size)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 100);
+
+TEST(maps_only_a_sealed_memfd_of_the_right_size)
 {
 	char path[] = "/tmp/ring_test.XXXXXX";
 	int file = mkstemp(path), ends[2];
@@ -131,9 +135,8 @@ START_TEST(maps_only_a_sealed_memfd_of_the_right_size)
 	/* Sealed against writing it can't be mapped at all. */
 	refuses(memfd_with(RING_MEMFD_SIZE, SEALS | F_SEAL_WRITE), -EPERM);
 }
-END_TEST
 
-START_TEST(what_we_create_cannot_be_resized)
+TEST(what_we_create_cannot_be_resized)
 {
 	int memfd;
 
@@ -144,11 +147,10 @@ START_TEST(what_we_create_cannot_be_resized)
 	ck_assert_int_eq(fcntl(memfd, F_GETFD) & FD_CLOEXEC, FD_CLOEXEC);
 	ck_assert_int_eq(close(memfd), 0);
 }
-END_TEST
 
 /* ---- Frames ------------------------------------------------------------------------ */
 
-START_TEST(what_one_side_sends_the_other_gets)
+TEST(what_one_side_sends_the_other_gets)
 {
 	ck_assert_int_eq(peek(&b), RING_EMPTY);
 	ck_assert(!ring_is_ready(&b));
@@ -161,9 +163,8 @@ START_TEST(what_one_side_sends_the_other_gets)
 	ck_assert_int_eq(peek(&b), RING_EMPTY);
 	ck_assert(!ring_is_ready(&b));
 }
-END_TEST
 
-START_TEST(nothing_is_seen_before_it_is_published)
+TEST(nothing_is_seen_before_it_is_published)
 {
 	bool is_broken;
 
@@ -174,9 +175,8 @@ START_TEST(nothing_is_seen_before_it_is_published)
 	(void)ring_publish(&a);
 	(void)take(&b, 1);
 }
-END_TEST
 
-START_TEST(reserving_again_gives_the_same_place)
+TEST(reserving_again_gives_the_same_place)
 {
 	bool is_broken;
 	uint8_t *at = ring_reserve(&a, 1000, &is_broken);
@@ -185,9 +185,8 @@ START_TEST(reserving_again_gives_the_same_place)
 	put_all(&a, 1, 10); /* less than was reserved first */
 	ck_assert_uint_eq(take(&b, 1), 10);
 }
-END_TEST
 
-START_TEST(frames_are_whole_wherever_the_end_of_the_area_falls)
+TEST(frames_are_whole_wherever_the_end_of_the_area_falls)
 {
 	for (uint64_t i = 0; i < 3000; i++) {
 		size_t length = (size_t)(i * 7919 % (i % 9 ? 700 : FRAME_BODY_MAX + 1));
@@ -197,9 +196,8 @@ START_TEST(frames_are_whole_wherever_the_end_of_the_area_falls)
 		(void)ring_release(&b);
 	}
 }
-END_TEST
 
-START_TEST(two_large_frames_and_small_ones_fit)
+TEST(two_large_frames_and_small_ones_fit)
 {
 	bool is_broken;
 
@@ -218,9 +216,8 @@ START_TEST(two_large_frames_and_small_ones_fit)
 	(void)ring_release(&b);
 	ck_assert(put(&a, 5, FRAME_BODY_MAX));
 }
-END_TEST
 
-START_TEST(room_is_what_can_be_reserved)
+TEST(room_is_what_can_be_reserved)
 {
 	bool is_broken;
 	uint64_t n = 0;
@@ -237,9 +234,8 @@ START_TEST(room_is_what_can_be_reserved)
 	ck_assert_uint_eq(ring_room(&a, &is_broken), 128);
 	ck_assert(!is_broken);
 }
-END_TEST
 
-START_TEST(tells_which_frames_a_dead_peer_had_taken)
+TEST(tells_which_frames_a_dead_peer_had_taken)
 {
 	uint64_t ends[3];
 
@@ -259,9 +255,8 @@ START_TEST(tells_which_frames_a_dead_peer_had_taken)
 	atomic_store(&b.own->head, 0);
 	ck_assert_uint_le(ring_peer_head(&a), ends[2]);
 }
-END_TEST
 
-START_TEST(each_side_tells_its_cpu)
+TEST(each_side_tells_its_cpu)
 {
 	ck_assert_uint_eq(ring_peer_cpu(&a), UINT32_MAX);
 	ring_set_cpu(&b, 0);
@@ -270,11 +265,10 @@ START_TEST(each_side_tells_its_cpu)
 	ck_assert_uint_eq(ring_peer_cpu(&a), 7);
 	ck_assert_uint_eq(ring_peer_cpu(&b), UINT32_MAX);
 }
-END_TEST
 
 /* ---- Sleeping ---------------------------------------------------------------------- */
 
-START_TEST(a_sleeper_is_woken_once)
+TEST(a_sleeper_is_woken_once)
 {
 	ck_assert(put(&a, 0, 8));
 	ck_assert(!ring_publish(&a)); /* nobody sleeps */
@@ -288,9 +282,8 @@ START_TEST(a_sleeper_is_woken_once)
 	(void)take(&b, 1);
 	(void)take(&b, 2);
 }
-END_TEST
 
-START_TEST(publishing_nothing_wakes_nobody)
+TEST(publishing_nothing_wakes_nobody)
 {
 	ck_assert(ring_sleep(&b, false));
 	ck_assert(!ring_publish(&a));
@@ -298,9 +291,8 @@ START_TEST(publishing_nothing_wakes_nobody)
 	ck_assert(ring_publish(&a));
 	ck_assert(!ring_publish(&a));
 }
-END_TEST
 
-START_TEST(the_flag_must_be_set_on_every_pass)
+TEST(the_flag_must_be_set_on_every_pass)
 {
 	ck_assert(ring_sleep(&b, false));
 	put_all(&a, 0, 8); /* takes it down */
@@ -309,18 +301,16 @@ START_TEST(the_flag_must_be_set_on_every_pass)
 	ck_assert(put(&a, 1, 8));
 	ck_assert(ring_publish(&a));
 }
-END_TEST
 
-START_TEST(who_is_awake_again_is_not_woken)
+TEST(who_is_awake_again_is_not_woken)
 {
 	ck_assert(ring_sleep(&b, true));
 	ring_awake(&b);
 	ck_assert(put(&a, 0, 8));
 	ck_assert(!ring_publish(&a));
 }
-END_TEST
 
-START_TEST(does_not_sleep_over_a_frame)
+TEST(does_not_sleep_over_a_frame)
 {
 	put_all(&a, 0, 8);
 	ck_assert(!ring_sleep(&b, false));
@@ -331,9 +321,8 @@ START_TEST(does_not_sleep_over_a_frame)
 	(void)take(&b, 1);
 	ck_assert(ring_sleep(&b, false));
 }
-END_TEST
 
-START_TEST(a_paused_consumer_sleeps_over_frames)
+TEST(a_paused_consumer_sleeps_over_frames)
 {
 	put_all(&a, 0, 8);
 	ring_pause(&b, true);
@@ -342,7 +331,6 @@ START_TEST(a_paused_consumer_sleeps_over_frames)
 	ring_pause(&b, false);
 	ck_assert(!ring_sleep(&b, false));
 }
-END_TEST
 
 static uint64_t fill(struct ring *ring, uint64_t number)
 {
@@ -351,7 +339,7 @@ static uint64_t fill(struct ring *ring, uint64_t number)
 	return number;
 }
 
-START_TEST(a_producer_is_woken_when_half_is_free)
+TEST(a_producer_is_woken_when_half_is_free)
 {
 	uint64_t n = fill(&a, 0), taken = 0;
 
@@ -368,9 +356,8 @@ START_TEST(a_producer_is_woken_when_half_is_free)
 		ck_assert(!ring_release(&b)); /* it has been woken */
 	}
 }
-END_TEST
 
-START_TEST(a_producer_does_not_sleep_over_room)
+TEST(a_producer_does_not_sleep_over_room)
 {
 	(void)fill(&a, 0);
 	(void)ring_publish(&a);
@@ -381,13 +368,12 @@ START_TEST(a_producer_does_not_sleep_over_room)
 	(void)ring_publish(&a);
 	ck_assert(ring_sleep(&a, true));
 }
-END_TEST
 
 /*
  * The producer's flag comes up when the consumer has looked already: it must be seen
  * before the consumer sleeps.
  */
-START_TEST(a_consumer_does_not_sleep_over_a_waiting_producer)
+TEST(a_consumer_does_not_sleep_over_a_waiting_producer)
 {
 	uint64_t n = fill(&a, 0);
 
@@ -404,11 +390,10 @@ START_TEST(a_consumer_does_not_sleep_over_a_waiting_producer)
 	ck_assert(ring_release(&b));
 	ck_assert(ring_sleep(&b, false));
 }
-END_TEST
 
 /* ---- A peer that lies -------------------------------------------------------------- */
 
-START_TEST(refuses_tails_that_make_no_sense)
+TEST(refuses_tails_that_make_no_sense)
 {
 	static const uint64_t tails[] = {
 		1,
@@ -433,9 +418,8 @@ START_TEST(refuses_tails_that_make_no_sense)
 		ck_assert_ptr_nonnull(strstr(err.text, "tail"));
 	}
 }
-END_TEST
 
-START_TEST(refuses_a_tail_that_goes_back)
+TEST(refuses_a_tail_that_goes_back)
 {
 	put_all(&a, 0, 8);
 	put_all(&a, 1, 8);
@@ -444,9 +428,8 @@ START_TEST(refuses_a_tail_that_goes_back)
 	atomic_store(&a.own->tail, 40);
 	ck_assert_int_eq(peek(&b), -EPROTO);
 }
-END_TEST
 
-START_TEST(refuses_a_frame_beyond_what_is_published)
+TEST(refuses_a_frame_beyond_what_is_published)
 {
 	struct frame header = { .kind = FRAME_REQUEST, .call_id = 1, .length = 9 };
 	bool is_broken;
@@ -458,9 +441,8 @@ START_TEST(refuses_a_frame_beyond_what_is_published)
 	ck_assert_int_eq(peek(&b), -EPROTO);
 	ck_assert_ptr_nonnull(strstr(err.text, "request frame of 9 bytes, 40 published"));
 }
-END_TEST
 
-START_TEST(refuses_heads_that_make_no_sense)
+TEST(refuses_heads_that_make_no_sense)
 {
 	static const uint64_t heads[] = { 1,          8 + 136,    4,
 					  UINT64_MAX, 1ull << 63, RING_SIZE + 136 };
@@ -479,9 +461,8 @@ START_TEST(refuses_heads_that_make_no_sense)
 		ck_assert(is_broken);
 	}
 }
-END_TEST
 
-START_TEST(refuses_a_head_that_goes_back)
+TEST(refuses_a_head_that_goes_back)
 {
 	bool is_broken;
 
@@ -492,7 +473,6 @@ START_TEST(refuses_a_head_that_goes_back)
 	ck_assert_uint_eq(ring_room(&a, &is_broken), 0);
 	ck_assert(is_broken);
 }
-END_TEST
 
 /* What B does with whatever A made of the memory: never a frame that is not within it. */
 static void use_all(void)
@@ -524,7 +504,7 @@ static void use_all(void)
 	(void)ring_peer_cpu(&b);
 }
 
-START_TEST(survives_every_value_of_every_index_byte)
+TEST(survives_every_value_of_every_index_byte)
 {
 	size_t size = sizeof(struct ring_side_shared);
 
@@ -543,9 +523,8 @@ START_TEST(survives_every_value_of_every_index_byte)
 		}
 	}
 }
-END_TEST
 
-START_TEST(survives_every_value_of_every_header_byte)
+TEST(survives_every_value_of_every_header_byte)
 {
 	for (size_t at = 0; at < FRAME_HEADER_SIZE; at++) {
 		for (unsigned value = 0; value < 256; value++) {
@@ -562,10 +541,9 @@ START_TEST(survives_every_value_of_every_header_byte)
 		}
 	}
 }
-END_TEST
 
 /* The header is copied before it is looked at: later scribbling changes nothing. */
-START_TEST(a_header_cannot_change_under_us)
+TEST(a_header_cannot_change_under_us)
 {
 	struct frame header;
 	const uint8_t *body;
@@ -577,7 +555,6 @@ START_TEST(a_header_cannot_change_under_us)
 	ring_consume(&b, &header);
 	ck_assert_int_eq(peek(&b), RING_EMPTY);
 }
-END_TEST
 
 /* ---- Two threads ------------------------------------------------------------------- */
 
@@ -731,60 +708,12 @@ static void in_two_threads(bool is_ping_pong)
 	ck_assert_int_eq(close(bells[0]) | close(bells[1]), 0);
 }
 
-START_TEST(two_threads_lose_nothing)
+TEST(two_threads_lose_nothing)
 {
 	in_two_threads(false);
 }
-END_TEST
 
-START_TEST(two_threads_lose_no_wake_up)
+TEST(two_threads_lose_no_wake_up)
 {
 	in_two_threads(true);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("ring");
-	TCase *tc = tcase_create("ring");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 100);
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, maps_only_a_sealed_memfd_of_the_right_size);
-	tcase_add_test(tc, what_we_create_cannot_be_resized);
-	tcase_add_test(tc, what_one_side_sends_the_other_gets);
-	tcase_add_test(tc, nothing_is_seen_before_it_is_published);
-	tcase_add_test(tc, reserving_again_gives_the_same_place);
-	tcase_add_test(tc, frames_are_whole_wherever_the_end_of_the_area_falls);
-	tcase_add_test(tc, two_large_frames_and_small_ones_fit);
-	tcase_add_test(tc, room_is_what_can_be_reserved);
-	tcase_add_test(tc, tells_which_frames_a_dead_peer_had_taken);
-	tcase_add_test(tc, each_side_tells_its_cpu);
-	tcase_add_test(tc, a_sleeper_is_woken_once);
-	tcase_add_test(tc, publishing_nothing_wakes_nobody);
-	tcase_add_test(tc, the_flag_must_be_set_on_every_pass);
-	tcase_add_test(tc, who_is_awake_again_is_not_woken);
-	tcase_add_test(tc, does_not_sleep_over_a_frame);
-	tcase_add_test(tc, a_paused_consumer_sleeps_over_frames);
-	tcase_add_test(tc, a_producer_is_woken_when_half_is_free);
-	tcase_add_test(tc, a_producer_does_not_sleep_over_room);
-	tcase_add_test(tc, a_consumer_does_not_sleep_over_a_waiting_producer);
-	tcase_add_test(tc, refuses_tails_that_make_no_sense);
-	tcase_add_test(tc, refuses_a_tail_that_goes_back);
-	tcase_add_test(tc, refuses_a_frame_beyond_what_is_published);
-	tcase_add_test(tc, refuses_heads_that_make_no_sense);
-	tcase_add_test(tc, refuses_a_head_that_goes_back);
-	tcase_add_test(tc, survives_every_value_of_every_index_byte);
-	tcase_add_test(tc, survives_every_value_of_every_header_byte);
-	tcase_add_test(tc, a_header_cannot_change_under_us);
-	tcase_add_test(tc, two_threads_lose_nothing);
-	tcase_add_test(tc, two_threads_lose_no_wake_up);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -1,6 +1,5 @@
 #include "libcell/sock.h"
 
-#include <check.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -8,6 +7,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "test.h"
 
 static char folder[64];
 static struct cell_error err;
@@ -41,7 +42,9 @@ static struct iovec part(const char *text)
 	return (struct iovec){ .iov_base = (void *)text, .iov_len = strlen(text) };
 }
 
-START_TEST(carries_a_packet_with_descriptors)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(carries_a_packet_with_descriptors)
 {
 	struct iovec parts[2] = { part("head"), part("body") };
 	struct sock_packet packet;
@@ -66,9 +69,8 @@ START_TEST(carries_a_packet_with_descriptors)
 		close(pipe_fds[i]);
 	}
 }
-END_TEST
 
-START_TEST(names_the_sender_when_asked)
+TEST(names_the_sender_when_asked)
 {
 	struct iovec one = part("x");
 	struct sock_packet packet;
@@ -88,9 +90,8 @@ START_TEST(names_the_sender_when_asked)
 	close(ends[0]);
 	close(ends[1]);
 }
-END_TEST
 
-START_TEST(refuses_a_long_packet_and_leaks_nothing)
+TEST(refuses_a_long_packet_and_leaks_nothing)
 {
 	struct iovec one = part("0123456789");
 	struct sock_packet packet;
@@ -106,7 +107,6 @@ START_TEST(refuses_a_long_packet_and_leaks_nothing)
 	close(ends[0]);
 	close(ends[1]);
 }
-END_TEST
 
 /* More than our own sender would put in, so written by hand. */
 static void send_fds(int fd, int n)
@@ -132,7 +132,7 @@ static void send_fds(int fd, int n)
 	ck_assert_int_eq(sendmsg(fd, &message, 0), 1);
 }
 
-START_TEST(refuses_too_many_descriptors_and_leaks_none)
+TEST(refuses_too_many_descriptors_and_leaks_none)
 {
 	struct sock_packet packet;
 	int ends[2], before;
@@ -158,9 +158,8 @@ START_TEST(refuses_too_many_descriptors_and_leaks_none)
 	close(ends[0]);
 	close(ends[1]);
 }
-END_TEST
 
-START_TEST(tells_the_end_and_a_full_queue)
+TEST(tells_the_end_and_a_full_queue)
 {
 	char bytes[4096] = { 0 };
 	struct iovec one = { bytes, sizeof bytes };
@@ -180,7 +179,6 @@ START_TEST(tells_the_end_and_a_full_queue)
 	ck_assert_int_eq(sock_send(ends[1], &one, 1, NULL, 0, &err), -EPIPE);
 	close(ends[1]);
 }
-END_TEST
 
 static void check_listening_at(const char *path, int type)
 {
@@ -199,7 +197,7 @@ static void check_listening_at(const char *path, int type)
 	close(listener);
 }
 
-START_TEST(listens_and_connects)
+TEST(listens_and_connects)
 {
 	char path[128];
 
@@ -208,9 +206,8 @@ START_TEST(listens_and_connects)
 	/* Its file is still there, stale: it is replaced. */
 	check_listening_at(path, SOCK_STREAM);
 }
-END_TEST
 
-START_TEST(a_path_longer_than_an_address_works)
+TEST(a_path_longer_than_an_address_works)
 {
 	char path[512];
 	int n = snprintf(path, sizeof path, "%s", folder);
@@ -223,9 +220,8 @@ START_TEST(a_path_longer_than_an_address_works)
 	snprintf(path + n, sizeof path - (size_t)n, "/core.sock");
 	check_listening_at(path, SOCK_SEQPACKET);
 }
-END_TEST
 
-START_TEST(a_name_longer_than_an_address_is_refused)
+TEST(a_name_longer_than_an_address_is_refused)
 {
 	char path[512];
 	int n = snprintf(path, sizeof path, "%s/", folder);
@@ -238,9 +234,8 @@ START_TEST(a_name_longer_than_an_address_is_refused)
 	ck_assert_int_eq(sock_connect(&fd, path, SOCK_STREAM, 0, &err), -ENAMETOOLONG);
 	ck_assert_int_eq(count_fds(), before);
 }
-END_TEST
 
-START_TEST(replaces_neither_a_live_socket_nor_a_file)
+TEST(replaces_neither_a_live_socket_nor_a_file)
 {
 	int listener, other, file;
 	char path[128];
@@ -256,9 +251,8 @@ START_TEST(replaces_neither_a_live_socket_nor_a_file)
 	ck_assert_int_eq(sock_listen(&other, path, SOCK_SEQPACKET, 0600, 8, &err), -EEXIST);
 	ck_assert_int_eq(sock_connect(&other, path, SOCK_SEQPACKET, 0, &err), -ECONNREFUSED);
 }
-END_TEST
 
-START_TEST(a_full_backlog_waits_only_as_long_as_asked)
+TEST(a_full_backlog_waits_only_as_long_as_asked)
 {
 	int listener, clients[8], n = 0, r = 0;
 	char path[128];
@@ -272,31 +266,4 @@ START_TEST(a_full_backlog_waits_only_as_long_as_asked)
 	while (n > 0)
 		close(clients[--n]);
 	close(listener);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("sock");
-	TCase *tc = tcase_create("sock");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, carries_a_packet_with_descriptors);
-	tcase_add_test(tc, names_the_sender_when_asked);
-	tcase_add_test(tc, refuses_a_long_packet_and_leaks_nothing);
-	tcase_add_test(tc, refuses_too_many_descriptors_and_leaks_none);
-	tcase_add_test(tc, tells_the_end_and_a_full_queue);
-	tcase_add_test(tc, listens_and_connects);
-	tcase_add_test(tc, a_path_longer_than_an_address_works);
-	tcase_add_test(tc, a_name_longer_than_an_address_is_refused);
-	tcase_add_test(tc, replaces_neither_a_live_socket_nor_a_file);
-	tcase_add_test(tc, a_full_backlog_waits_only_as_long_as_asked);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -12,6 +12,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "test.h"
+
 #define WAITS_MAX 256
 #define JOBS_MAX  4096
 
@@ -122,7 +124,9 @@ static void job_wake_all(unsigned number)
 			task_wake(loop.pool, waits[i]);
 }
 
-START_TEST(goes_on_where_it_waited)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(goes_on_where_it_waited)
 {
 	add(job_wait, 0);
 	run_all();
@@ -133,9 +137,8 @@ START_TEST(goes_on_where_it_waited)
 	ck_assert_uint_eq(task_pool_waiting(loop.pool), 0);
 	ck_assert_str_eq(order, "a");
 }
-END_TEST
 
-START_TEST(goes_on_in_the_order_of_waking)
+TEST(goes_on_in_the_order_of_waking)
 {
 	for (unsigned i = 0; i < 5; i++)
 		add(job_wait, i);
@@ -148,9 +151,8 @@ START_TEST(goes_on_in_the_order_of_waking)
 	run_all();
 	ck_assert_str_eq(order, "dbeac");
 }
-END_TEST
 
-START_TEST(waking_twice_is_waking_once)
+TEST(waking_twice_is_waking_once)
 {
 	add(job_wait, 0);
 	add(job_wait, 1);
@@ -163,9 +165,8 @@ START_TEST(waking_twice_is_waking_once)
 	ck_assert(!task_has_ready(loop.pool));
 	ck_assert_uint_eq(task_pool_waiting(loop.pool), 1);
 }
-END_TEST
 
-START_TEST(who_is_woken_before_does_not_wait)
+TEST(who_is_woken_before_does_not_wait)
 {
 	struct task_wait wait = { 0 };
 
@@ -176,7 +177,6 @@ START_TEST(who_is_woken_before_does_not_wait)
 	ck_assert_int_eq(task_wait(loop.pool, &wait), 0);
 	task_allow(loop.pool);
 }
-END_TEST
 
 /* Each waits three times, and meanwhile its old loop runs the others, on other stacks. */
 static void job_wait_thrice(unsigned number)
@@ -185,7 +185,7 @@ static void job_wait_thrice(unsigned number)
 		job_wait(number);
 }
 
-START_TEST(a_handler_may_wait_again_and_again)
+TEST(a_handler_may_wait_again_and_again)
 {
 	for (unsigned i = 0; i < 20; i++)
 		add(job_wait_thrice, i);
@@ -198,10 +198,9 @@ START_TEST(a_handler_may_wait_again_and_again)
 	ck_assert_uint_eq(n_order, 60);
 	ck_assert_uint_eq(task_pool_waiting(loop.pool), 0);
 }
-END_TEST
 
 /* The stack of a waiter that came back is the loop: handlers that it runs wait on it, too. */
-START_TEST(waits_on_top_of_finished_waiters)
+TEST(waits_on_top_of_finished_waiters)
 {
 	for (unsigned round = 0; round < 500; round++) {
 		add(job_wait, round % 7);
@@ -215,9 +214,8 @@ START_TEST(waits_on_top_of_finished_waiters)
 		n_order = 0;
 	}
 }
-END_TEST
 
-START_TEST(waits_beyond_the_limit_are_refused)
+TEST(waits_beyond_the_limit_are_refused)
 {
 	for (unsigned i = 0; i < WAITS_MAX + 10; i++)
 		add(job_wait, i);
@@ -230,7 +228,6 @@ START_TEST(waits_beyond_the_limit_are_refused)
 	ck_assert_uint_eq(n_refused, 10);
 	ck_assert_uint_eq(task_pool_waiting(loop.pool), 1);
 }
-END_TEST
 
 static int result_of_forbidden;
 
@@ -250,7 +247,7 @@ static void job_forbidden(unsigned number)
 	task_allow(loop.pool);
 }
 
-START_TEST(waiting_where_it_is_forbidden_is_a_deadlock)
+TEST(waiting_where_it_is_forbidden_is_a_deadlock)
 {
 	add(job_wait, 0);
 	add(job_forbidden, 0);
@@ -258,7 +255,6 @@ START_TEST(waiting_where_it_is_forbidden_is_a_deadlock)
 	ck_assert_int_eq(result_of_forbidden, -EDEADLK);
 	ck_assert_str_eq(order, "a");
 }
-END_TEST
 
 static void job_round(unsigned number)
 {
@@ -275,7 +271,7 @@ static void job_round(unsigned number)
 	ck_assert_int_eq(fesetround(FE_TONEAREST), 0);
 }
 
-START_TEST(each_stack_keeps_its_rounding)
+TEST(each_stack_keeps_its_rounding)
 {
 	for (unsigned i = 0; i < 8; i++)
 		add(job_round, i);
@@ -284,7 +280,6 @@ START_TEST(each_stack_keeps_its_rounding)
 	ck_assert_uint_eq(n_order, 8);
 	ck_assert_int_eq(fegetround(), FE_TONEAREST);
 }
-END_TEST
 
 /* Many values alive over the switch: some are in the registers that it must keep. */
 static void job_registers(unsigned number)
@@ -304,7 +299,7 @@ static void job_registers(unsigned number)
 	}
 }
 
-START_TEST(each_stack_keeps_its_registers)
+TEST(each_stack_keeps_its_registers)
 {
 	for (unsigned i = 0; i < 10; i++)
 		add(job_registers, i);
@@ -315,7 +310,6 @@ START_TEST(each_stack_keeps_its_registers)
 	run_all();
 	ck_assert_uint_eq(n_order, 30);
 }
-END_TEST
 
 /* Mappings of this process that look like the guard of a stack. */
 static unsigned stacks_mapped(void)
@@ -334,7 +328,7 @@ static unsigned stacks_mapped(void)
 	return n;
 }
 
-START_TEST(a_freed_pool_takes_parked_and_waiting_stacks_along)
+TEST(a_freed_pool_takes_parked_and_waiting_stacks_along)
 {
 	unsigned before = stacks_mapped();
 
@@ -349,9 +343,8 @@ START_TEST(a_freed_pool_takes_parked_and_waiting_stacks_along)
 	loop.pool = NULL;
 	ck_assert_uint_eq(stacks_mapped(), before);
 }
-END_TEST
 
-START_TEST(a_pool_without_stacks_can_be_freed)
+TEST(a_pool_without_stacks_can_be_freed)
 {
 	struct task_pool *pool;
 
@@ -362,7 +355,6 @@ START_TEST(a_pool_without_stacks_can_be_freed)
 	ck_assert(!task_switch_ready(pool));
 	task_pool_free(pool);
 }
-END_TEST
 
 static void wave(unsigned n)
 {
@@ -372,7 +364,7 @@ static void wave(unsigned n)
 	run_all();
 }
 
-START_TEST(stacks_that_a_wave_left_are_dropped_in_time)
+TEST(stacks_that_a_wave_left_are_dropped_in_time)
 {
 	unsigned busy, before = stacks_mapped();
 
@@ -388,9 +380,8 @@ START_TEST(stacks_that_a_wave_left_are_dropped_in_time)
 		wave(1);
 	ck_assert_uint_le(stacks_mapped() - before, 16);
 }
-END_TEST
 
-START_TEST(an_idle_loop_can_give_stacks_back)
+TEST(an_idle_loop_can_give_stacks_back)
 {
 	unsigned before = stacks_mapped();
 
@@ -404,7 +395,6 @@ START_TEST(an_idle_loop_can_give_stacks_back)
 	wave(200);
 	ck_assert_uint_eq(task_pool_waiting(loop.pool), 0);
 }
-END_TEST
 
 /* The outer loop on main's own stack: parked there, too, and never dropped. */
 static unsigned own_turns;
@@ -417,7 +407,7 @@ static void run_on_own_stack(void *userdata)
 			job_wake_all(40);
 }
 
-START_TEST(the_first_stack_may_be_the_loop)
+TEST(the_first_stack_may_be_the_loop)
 {
 	task_pool_free(loop.pool);
 	ck_assert_int_eq(task_pool_new(&loop.pool, run_on_own_stack, NULL, WAITS_MAX, NULL),
@@ -428,7 +418,6 @@ START_TEST(the_first_stack_may_be_the_loop)
 	}
 	ck_assert_uint_eq(task_pool_waiting(loop.pool), 0);
 }
-END_TEST
 
 /* --- threads ------------------------------------------------------------------------ */
 
@@ -472,7 +461,7 @@ static void *thread_main(void *unused)
 	return NULL;
 }
 
-START_TEST(each_thread_may_have_a_pool)
+TEST(each_thread_may_have_a_pool)
 {
 	pthread_t threads[4];
 
@@ -481,7 +470,6 @@ START_TEST(each_thread_may_have_a_pool)
 	for (unsigned i = 0; i < 4; i++)
 		ck_assert_int_eq(pthread_join(threads[i], NULL), 0);
 }
-END_TEST
 
 /* --- overflow ----------------------------------------------------------------------- */
 
@@ -563,16 +551,15 @@ static bool died(int status)
 	       (WIFEXITED(status) && WEXITSTATUS(status) != 0);
 }
 
-START_TEST(an_overflowed_stack_is_named)
+TEST(an_overflowed_stack_is_named)
 {
 	char text[4096];
 
 	ck_assert(died(in_child(job_overflow, 1000000, NULL, text)));
 	ck_assert_ptr_nonnull(strstr(text, "stack of handler overflowed (256 KiB)"));
 }
-END_TEST
 
-START_TEST(most_of_a_stack_can_be_used)
+TEST(most_of_a_stack_can_be_used)
 {
 	char text[4096];
 
@@ -580,18 +567,16 @@ START_TEST(most_of_a_stack_can_be_used)
 	ck_assert_int_eq(in_child(job_overflow, 80, NULL, text), 0);
 	ck_assert_ptr_null(strstr(text, "overflowed"));
 }
-END_TEST
 
-START_TEST(another_fault_is_not_called_an_overflow)
+TEST(another_fault_is_not_called_an_overflow)
 {
 	char text[4096];
 
 	ck_assert(died(in_child(job_null, 0, NULL, text)));
 	ck_assert_ptr_null(strstr(text, "overflowed"));
 }
-END_TEST
 
-START_TEST(the_previous_handler_still_gets_its_faults)
+TEST(the_previous_handler_still_gets_its_faults)
 {
 	char text[4096];
 	int status = in_child(job_null, 0, on_previous, text);
@@ -600,7 +585,6 @@ START_TEST(the_previous_handler_still_gets_its_faults)
 	ck_assert_int_eq(WEXITSTATUS(status), 3);
 	ck_assert_ptr_nonnull(strstr(text, "previous\n"));
 }
-END_TEST
 
 static void job_segv_sent(unsigned number)
 {
@@ -608,54 +592,10 @@ static void job_segv_sent(unsigned number)
 	(void)kill(getpid(), SIGSEGV);
 }
 
-START_TEST(a_sent_signal_still_kills)
+TEST(a_sent_signal_still_kills)
 {
 	char text[4096];
 
 	ck_assert(died(in_child(job_segv_sent, 0, NULL, text)));
 	ck_assert_ptr_null(strstr(text, "overflowed"));
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("task");
-	TCase *tc = tcase_create("task"), *overflow = tcase_create("overflow");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 60);
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, goes_on_where_it_waited);
-	tcase_add_test(tc, goes_on_in_the_order_of_waking);
-	tcase_add_test(tc, waking_twice_is_waking_once);
-	tcase_add_test(tc, who_is_woken_before_does_not_wait);
-	tcase_add_test(tc, a_handler_may_wait_again_and_again);
-	tcase_add_test(tc, waits_on_top_of_finished_waiters);
-	tcase_add_test(tc, waits_beyond_the_limit_are_refused);
-	tcase_add_test(tc, waiting_where_it_is_forbidden_is_a_deadlock);
-	tcase_add_test(tc, each_stack_keeps_its_rounding);
-	tcase_add_test(tc, each_stack_keeps_its_registers);
-	tcase_add_test(tc, a_freed_pool_takes_parked_and_waiting_stacks_along);
-	tcase_add_test(tc, a_pool_without_stacks_can_be_freed);
-	tcase_add_test(tc, stacks_that_a_wave_left_are_dropped_in_time);
-	tcase_add_test(tc, an_idle_loop_can_give_stacks_back);
-	tcase_add_test(tc, the_first_stack_may_be_the_loop);
-	tcase_add_test(tc, each_thread_may_have_a_pool);
-	suite_add_tcase(suite, tc);
-
-	tcase_set_timeout(overflow, 60);
-	tcase_add_checked_fixture(overflow, setup, teardown);
-	tcase_add_test(overflow, an_overflowed_stack_is_named);
-	tcase_add_test(overflow, most_of_a_stack_can_be_used);
-	tcase_add_test(overflow, another_fault_is_not_called_an_overflow);
-	tcase_add_test(overflow, the_previous_handler_still_gets_its_faults);
-	tcase_add_test(overflow, a_sent_signal_still_kills);
-	suite_add_tcase(suite, overflow);
-
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

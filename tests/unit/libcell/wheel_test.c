@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "test.h"
+
 #define N_TIMERS 300
 #define N_STEPS  60000
 #define MS       UINT64_C(1000000)
@@ -63,7 +65,9 @@ static uint64_t end_of_tick(uint64_t ns)
 	return (ns + WHEEL_TICK_NS - 1) / WHEEL_TICK_NS * WHEEL_TICK_NS;
 }
 
-START_TEST(fires_once_and_never_early)
+TEST_DEFAULTS(.before = setup, .timeout_s = 60);
+
+TEST(fires_once_and_never_early)
 {
 	struct wheel_timer timer = { 0 };
 
@@ -78,9 +82,8 @@ START_TEST(fires_once_and_never_early)
 	advance(3600 * 1000 * MS);
 	ck_assert_uint_eq(n_fired, 1);
 }
-END_TEST
 
-START_TEST(a_disarmed_timer_never_fires)
+TEST(a_disarmed_timer_never_fires)
 {
 	struct wheel_timer zeroed = { 0 }, timer = { 0 };
 
@@ -92,9 +95,8 @@ START_TEST(a_disarmed_timer_never_fires)
 	advance(1000 * MS);
 	ck_assert_uint_eq(n_fired, 0);
 }
-END_TEST
 
-START_TEST(arming_again_moves_a_timer)
+TEST(arming_again_moves_a_timer)
 {
 	struct wheel_timer timer = { 0 };
 
@@ -106,9 +108,8 @@ START_TEST(arming_again_moves_a_timer)
 	advance(4 * MS);
 	ck_assert_uint_eq(n_fired, 1);
 }
-END_TEST
 
-START_TEST(what_was_due_before_it_was_armed_fires_with_the_next_advance)
+TEST(what_was_due_before_it_was_armed_fires_with_the_next_advance)
 {
 	struct wheel_timer timer = { 0 };
 	uint64_t next;
@@ -119,9 +120,8 @@ START_TEST(what_was_due_before_it_was_armed_fires_with_the_next_advance)
 	advance(0);
 	ck_assert_uint_eq(n_fired, 1);
 }
-END_TEST
 
-START_TEST(a_clock_that_goes_back_fires_nothing)
+TEST(a_clock_that_goes_back_fires_nothing)
 {
 	struct wheel_timer timer = { 0 };
 
@@ -131,9 +131,8 @@ START_TEST(a_clock_that_goes_back_fires_nothing)
 	advance(7 * MS);
 	ck_assert_uint_eq(n_fired, 1);
 }
-END_TEST
 
-START_TEST(the_end_of_time_can_be_waited_for)
+TEST(the_end_of_time_can_be_waited_for)
 {
 	struct wheel_timer timer = { 0 };
 	uint64_t next;
@@ -147,9 +146,8 @@ START_TEST(the_end_of_time_can_be_waited_for)
 	wheel_disarm(&wheel, &timer);
 	ck_assert(!wheel_next(&wheel, &next));
 }
-END_TEST
 
-START_TEST(next_is_exact_for_a_few_timers_however_far)
+TEST(next_is_exact_for_a_few_timers_however_far)
 {
 	for (uint64_t ms = 1; ms < 1000ull * 86400 * 1000; ms *= 3) {
 		struct wheel_timer timer = { 0 }, later = { 0 };
@@ -165,10 +163,9 @@ START_TEST(next_is_exact_for_a_few_timers_however_far)
 		wheel_disarm(&wheel, &later);
 	}
 }
-END_TEST
 
 /* However crowded, a loop that sleeps as told is woken a few times per timer at most. */
-START_TEST(an_idle_loop_is_not_woken_again_and_again)
+TEST(an_idle_loop_is_not_woken_again_and_again)
 {
 	unsigned wakes = 0;
 	uint64_t next;
@@ -184,7 +181,6 @@ START_TEST(an_idle_loop_is_not_woken_again_and_again)
 	ck_assert_uint_eq(n_fired, N_TIMERS);
 	ck_assert_uint_le(wakes, WHEEL_LEVELS);
 }
-END_TEST
 
 static void on_due_rearm(struct wheel_timer *timer)
 {
@@ -192,7 +188,7 @@ static void on_due_rearm(struct wheel_timer *timer)
 	wheel_arm(&wheel, timer, 0);
 }
 
-START_TEST(a_timer_that_rearms_itself_for_the_past_fires_once_per_advance)
+TEST(a_timer_that_rearms_itself_for_the_past_fires_once_per_advance)
 {
 	struct wheel_timer timer = { 0 };
 
@@ -203,7 +199,6 @@ START_TEST(a_timer_that_rearms_itself_for_the_past_fires_once_per_advance)
 		ck_assert_uint_eq(n_fired, i);
 	}
 }
-END_TEST
 
 static void on_due_free(struct wheel_timer *timer)
 {
@@ -211,7 +206,7 @@ static void on_due_free(struct wheel_timer *timer)
 	free(timer);
 }
 
-START_TEST(a_callback_may_free_its_own_timer)
+TEST(a_callback_may_free_its_own_timer)
 {
 	for (unsigned i = 0; i < 20; i++) {
 		struct wheel_timer *timer = calloc(1, sizeof *timer);
@@ -223,7 +218,6 @@ START_TEST(a_callback_may_free_its_own_timer)
 	ck_assert_uint_eq(n_fired, 20);
 	ck_assert(wheel_is_empty(&wheel));
 }
-END_TEST
 
 static void model_arm(struct timer *timer)
 {
@@ -281,7 +275,7 @@ static void model_check(uint64_t overdue_since_ns)
 	ck_assert(next > now_ns || first <= overdue_since_ns || first <= now_ns);
 }
 
-START_TEST(does_what_a_plain_list_would_do)
+TEST(does_what_a_plain_list_would_do)
 {
 	for (unsigned step = 0; step < N_STEPS; step++) {
 		struct timer *timer = &timers[draw() % N_TIMERS];
@@ -309,10 +303,9 @@ START_TEST(does_what_a_plain_list_would_do)
 	ck_assert_uint_eq(n_fired, N_TIMERS);
 	ck_assert(wheel_is_empty(&wheel));
 }
-END_TEST
 
 /* After each advance exactly those are left that were not due. */
-START_TEST(no_due_timer_is_left_behind)
+TEST(no_due_timer_is_left_behind)
 {
 	for (unsigned round = 0; round < 2000; round++) {
 		uint64_t step = draw_ns() % (UINT64_C(1) << 45);
@@ -331,34 +324,4 @@ START_TEST(no_due_timer_is_left_behind)
 		ck_assert_uint_eq(n_fired, due);
 		ck_assert_uint_eq(wheel.n_armed, 40 - due);
 	}
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("wheel");
-	TCase *tc = tcase_create("wheel");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 60);
-	tcase_add_checked_fixture(tc, setup, NULL);
-	tcase_add_test(tc, fires_once_and_never_early);
-	tcase_add_test(tc, a_disarmed_timer_never_fires);
-	tcase_add_test(tc, arming_again_moves_a_timer);
-	tcase_add_test(tc, what_was_due_before_it_was_armed_fires_with_the_next_advance);
-	tcase_add_test(tc, a_clock_that_goes_back_fires_nothing);
-	tcase_add_test(tc, the_end_of_time_can_be_waited_for);
-	tcase_add_test(tc, next_is_exact_for_a_few_timers_however_far);
-	tcase_add_test(tc, an_idle_loop_is_not_woken_again_and_again);
-	tcase_add_test(tc, a_timer_that_rearms_itself_for_the_past_fires_once_per_advance);
-	tcase_add_test(tc, a_callback_may_free_its_own_timer);
-	tcase_add_test(tc, does_what_a_plain_list_would_do);
-	tcase_add_test(tc, no_due_timer_is_left_behind);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -3,7 +3,7 @@
  */
 #include <cell/internal/gen.h>
 
-#include <check.h>
+#include "test.h"
 
 /* The plugin lives for one request and frees nothing. */
 const char *__asan_default_options(void);
@@ -12,7 +12,7 @@ const char *__asan_default_options(void)
 	return "detect_leaks=0";
 }
 
-START_TEST(camel_case_becomes_snake_case)
+TEST(camel_case_becomes_snake_case)
 {
 	static const char *const rows[][2] = {
 		{ "Hello", "hello" },          { "HelloMany", "hello_many" },
@@ -28,9 +28,8 @@ START_TEST(camel_case_becomes_snake_case)
 		ck_assert_str_eq(gen_name_snake(rows[i][0]), rows[i][1]);
 	ck_assert_str_eq(gen_name_upper("HelloMany"), "HELLO_MANY");
 }
-END_TEST
 
-START_TEST(a_package_names_its_cell)
+TEST(a_package_names_its_cell)
 {
 	ck_assert_str_eq(gen_name_package_noun("cell.greeter.v1"), "greeter");
 	ck_assert_str_eq(gen_name_package_noun("greeter"), "greeter");
@@ -43,9 +42,8 @@ START_TEST(a_package_names_its_cell)
 	ck_assert_ptr_null(gen_name_package_noun(""));
 	ck_assert_ptr_null(gen_name_package_noun("v1"));
 }
-END_TEST
 
-START_TEST(members_avoid_what_is_taken)
+TEST(members_avoid_what_is_taken)
 {
 	ck_assert_str_eq(gen_name_member("name"), "name");
 	ck_assert_str_eq(gen_name_member("default"), "default_");
@@ -54,9 +52,8 @@ START_TEST(members_avoid_what_is_taken)
 	ck_assert_str_eq(gen_name_member("linux"), "linux_");
 	ck_assert_str_eq(gen_name_member("Default"), "Default");
 }
-END_TEST
 
-START_TEST(constants_say_their_type_once)
+TEST(constants_say_their_type_once)
 {
 	ck_assert_str_eq(gen_name_constant("greeter", "greeter_color", "Color", "RED"),
 			 "GREETER_COLOR_RED");
@@ -74,9 +71,8 @@ START_TEST(constants_say_their_type_once)
 	ck_assert_str_eq(gen_name_constant("greeter", "greeter_color", "Color", "COLORFUL"),
 			 "GREETER_COLOR_COLORFUL");
 }
-END_TEST
 
-START_TEST(calls_are_broken_before_column_90)
+TEST(calls_are_broken_before_column_90)
 {
 	struct gen_text text = { .len = 0 };
 	const char *args[] = { "struct cell_call *call", "const struct greeter_hello *in",
@@ -91,25 +87,4 @@ START_TEST(calls_are_broken_before_column_90)
 			 "static inline int greeter_greet(struct cell_call *call, "
 			 "const struct greeter_hello *in,\n"
 			 "\t\tstruct greeter_greeting *ret_out)\n{\n");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("names");
-	TCase *tc = tcase_create("names");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_test(tc, camel_case_becomes_snake_case);
-	tcase_add_test(tc, a_package_names_its_cell);
-	tcase_add_test(tc, members_avoid_what_is_taken);
-	tcase_add_test(tc, constants_say_their_type_once);
-	tcase_add_test(tc, calls_are_broken_before_column_90);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

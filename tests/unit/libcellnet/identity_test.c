@@ -1,5 +1,4 @@
 #include <cell/internal/identity.h>
-#include <check.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -8,6 +7,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "test.h"
 
 static char dir[64], path[80];
 
@@ -24,8 +25,10 @@ static void teardown(void)
 	ck_assert_int_eq(rmdir(dir), 0); /* nothing but the file was left */
 }
 
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
 /* The first example of RFC 8032. */
-START_TEST(keys_and_signatures_are_those_of_the_standard)
+TEST(keys_and_signatures_are_those_of_the_standard)
 {
 	static const uint8_t seed[] = { 0x9d, 0x61, 0xb1, 0x9d, 0xef, 0xfd, 0x5a, 0x60,
 					0xba, 0x84, 0x4a, 0xf4, 0x92, 0xec, 0x2c, 0xc4,
@@ -41,9 +44,8 @@ START_TEST(keys_and_signatures_are_those_of_the_standard)
 	identity_sign(signature, &identity, "", 0);
 	ck_assert_mem_eq(signature, signature_begin, sizeof signature_begin);
 }
-END_TEST
 
-START_TEST(a_signature_is_good_for_its_bytes_and_key_alone)
+TEST(a_signature_is_good_for_its_bytes_and_key_alone)
 {
 	struct identity one, other;
 	uint8_t signature[64];
@@ -58,9 +60,8 @@ START_TEST(a_signature_is_good_for_its_bytes_and_key_alone)
 	signature[7] ^= 1;
 	ck_assert(!identity_verify(signature, one.key, "hello", 5));
 }
-END_TEST
 
-START_TEST(the_file_is_made_once_for_its_owner_alone)
+TEST(the_file_is_made_once_for_its_owner_alone)
 {
 	struct identity made, read;
 	struct stat status;
@@ -73,9 +74,8 @@ START_TEST(the_file_is_made_once_for_its_owner_alone)
 	identity_wipe(&read);
 	ck_assert_mem_eq(&read, &(struct identity){ 0 }, sizeof read);
 }
-END_TEST
 
-START_TEST(a_file_that_others_may_read_is_refused)
+TEST(a_file_that_others_may_read_is_refused)
 {
 	struct identity identity;
 	struct cell_error err;
@@ -85,9 +85,8 @@ START_TEST(a_file_that_others_may_read_is_refused)
 	ck_assert_int_eq(identity_load(&identity, path, &err), CELL_PERMISSION_DENIED);
 	ck_assert_msg(strstr(err.text, path) && strstr(err.text, "640"), "%s", err.text);
 }
-END_TEST
 
-START_TEST(a_file_of_another_size_is_no_key_and_stays)
+TEST(a_file_of_another_size_is_no_key_and_stays)
 {
 	struct identity identity;
 	struct cell_error err;
@@ -101,9 +100,8 @@ START_TEST(a_file_of_another_size_is_no_key_and_stays)
 	ck_assert_int_eq(stat(path, &status), 0);
 	ck_assert_int_eq(status.st_size, 5);
 }
-END_TEST
 
-START_TEST(where_no_file_can_be_made_is_said)
+TEST(where_no_file_can_be_made_is_said)
 {
 	struct identity identity;
 	struct cell_error err;
@@ -113,9 +111,8 @@ START_TEST(where_no_file_can_be_made_is_said)
 	ck_assert_int_eq(identity_load(&identity, elsewhere, &err), -ENOENT);
 	ck_assert_ptr_nonnull(strstr(err.text, elsewhere));
 }
-END_TEST
 
-START_TEST(the_text_of_a_key_is_read_back)
+TEST(the_text_of_a_key_is_read_back)
 {
 	struct identity identity;
 	char text[IDENTITY_TEXT_SIZE];
@@ -127,9 +124,8 @@ START_TEST(the_text_of_a_key_is_read_back)
 	ck_assert_int_eq(identity_parse(key, text, NULL), 0);
 	ck_assert_mem_eq(key, identity.key, sizeof key);
 }
-END_TEST
 
-START_TEST(what_is_no_key_is_refused)
+TEST(what_is_no_key_is_refused, .times = 7)
 {
 	static const char *const texts[] = {
 		"",
@@ -145,29 +141,4 @@ START_TEST(what_is_no_key_is_refused)
 	uint8_t key[IDENTITY_KEY_SIZE];
 
 	ck_assert_int_eq(identity_parse(key, texts[_i], NULL), CELL_INVALID_ARGUMENT);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("identity");
-	TCase *tc = tcase_create("identity");
-	SRunner *runner;
-	int n_failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, keys_and_signatures_are_those_of_the_standard);
-	tcase_add_test(tc, a_signature_is_good_for_its_bytes_and_key_alone);
-	tcase_add_test(tc, the_file_is_made_once_for_its_owner_alone);
-	tcase_add_test(tc, a_file_that_others_may_read_is_refused);
-	tcase_add_test(tc, a_file_of_another_size_is_no_key_and_stays);
-	tcase_add_test(tc, where_no_file_can_be_made_is_said);
-	tcase_add_test(tc, the_text_of_a_key_is_read_back);
-	tcase_add_loop_test(tc, what_is_no_key_is_refused, 0, 7);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	n_failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return n_failed > 0;
 }

@@ -1,7 +1,6 @@
 /* cell_store_get_many() with a cache answers as cell_store_get() does. */
 #include "stored.h"
 
-#include <check.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,6 +9,7 @@
 #include <unistd.h>
 
 #include "libcellstore/cache.h"
+#include "test.h"
 
 #define KEYS 150
 
@@ -76,8 +76,10 @@ static void change(struct cell_store_txn *txn, unsigned round)
 					     &s.err);
 }
 
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 30);
+
 /* Without and with a journal; with a cache of one set, and one that holds all. */
-START_TEST(old_and_new_transactions_share_a_cache)
+TEST(old_and_new_transactions_share_a_cache, .times = 4)
 {
 	struct cell_store_txn old, txn;
 
@@ -103,9 +105,8 @@ START_TEST(old_and_new_transactions_share_a_cache)
 		cell_store_abort(&old);
 	}
 }
-END_TEST
 
-START_TEST(a_key_with_the_hash_of_another_is_told_apart)
+TEST(a_key_with_the_hash_of_another_is_told_apart)
 {
 	static const char page[] = "mine0123456789";
 	struct cell_store_bytes stored = { page + 4, 10 }, guess;
@@ -120,7 +121,6 @@ START_TEST(a_key_with_the_hash_of_another_is_told_apart)
 	ck_assert(!cache_is_of_key(guess, stored_text("ours")));
 	ck_assert_ptr_null(cache_guess(&view, stored_text("ine"), 7).at);
 }
-END_TEST
 
 static void damage(const char *text)
 {
@@ -138,7 +138,7 @@ static void damage(const char *text)
 	(void)close(fd);
 }
 
-START_TEST(damage_to_a_cached_value_is_detected)
+TEST(damage_to_a_cached_value_is_detected)
 {
 	struct cell_store_bytes value;
 	struct cell_store_txn txn;
@@ -153,9 +153,8 @@ START_TEST(damage_to_a_cached_value_is_detected)
 			 CELL_DATA_LOSS);
 	cell_store_abort(&txn);
 }
-END_TEST
 
-START_TEST(an_empty_key_is_refused)
+TEST(an_empty_key_is_refused)
 {
 	struct cell_store_bytes values[2];
 	struct cell_store_txn txn;
@@ -167,26 +166,4 @@ START_TEST(an_empty_key_is_refused)
 	ck_assert_int_eq(cell_store_get_many(&txn, cache, keys, 2, values, &s.err),
 			 CELL_INVALID_ARGUMENT);
 	cell_store_abort(&txn);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("store cache");
-	TCase *tc = tcase_create("store cache");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_set_timeout(tc, 30);
-	tcase_add_loop_test(tc, old_and_new_transactions_share_a_cache, 0, 4);
-	tcase_add_test(tc, a_key_with_the_hash_of_another_is_told_apart);
-	tcase_add_test(tc, damage_to_a_cached_value_is_detected);
-	tcase_add_test(tc, an_empty_key_is_refused);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

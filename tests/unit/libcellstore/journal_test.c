@@ -15,6 +15,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "test.h"
+
 static struct stored s;
 
 /* Small, so that its files are written in turn often. */
@@ -140,8 +142,10 @@ static void model_check(struct model *model, struct cell_store_txn *txn)
 	cell_store_cursor_close(&cursor);
 }
 
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
 /* What is committed, given up, settled and opened again, in any order. */
-START_TEST(all_is_as_in_a_model)
+TEST(all_is_as_in_a_model, .times = 4)
 {
 	static struct model model, before, old;
 	struct cell_store_txn txn, reader = { 0 };
@@ -196,7 +200,6 @@ START_TEST(all_is_as_in_a_model)
 	}
 	cell_store_abort(&reader);
 }
-END_TEST
 
 /* ---- Readers beside a writer ---------------------------------------------------------- */
 
@@ -237,7 +240,7 @@ static void *pairs_write(void *userdata)
 	return NULL;
 }
 
-START_TEST(readers_see_whole_commits_while_they_are_written_and_settled)
+TEST(readers_see_whole_commits_while_they_are_written_and_settled)
 {
 	unsigned last = 0, n_reads = 0;
 	pthread_t writer;
@@ -273,9 +276,8 @@ START_TEST(readers_see_whole_commits_while_they_are_written_and_settled)
 	ck_assert_int_eq(pthread_join(writer, NULL), 0);
 	ck_assert_uint_gt(n_reads, 100);
 }
-END_TEST
 
-START_TEST(who_looks_at_what_was_settled_is_told)
+TEST(who_looks_at_what_was_settled_is_told)
 {
 	int fd = open("/dev/null", O_WRONLY | O_CLOEXEC);
 	struct cell_store_bytes value;
@@ -295,10 +297,9 @@ START_TEST(who_looks_at_what_was_settled_is_told)
 	cell_store_abort(&txn);
 	ck_assert(!cell_store_is_behind(&txn));
 }
-END_TEST
 
 /* Nothing is in the map alone, or counted there, until somebody asks for it. */
-START_TEST(verifying_and_counting_see_what_was_settled)
+TEST(verifying_and_counting_see_what_was_settled)
 {
 	struct cell_store_stat stat;
 	uint64_t entries;
@@ -314,11 +315,10 @@ START_TEST(verifying_and_counting_see_what_was_settled)
 	ck_assert_uint_eq(entries, 1);
 	ck_ok(cell_store_settle(s.store, &s.err));
 }
-END_TEST
 
 /* ---- Files -------------------------------------------------------------------------- */
 
-START_TEST(closing_leaves_no_journal)
+TEST(closing_leaves_no_journal)
 {
 	ck_ok(stored_put(&s, "a", "one"));
 	ck_assert_int_eq(access(stored_path(&s, "journal.0"), F_OK), 0);
@@ -330,10 +330,9 @@ START_TEST(closing_leaves_no_journal)
 	stored_open(&s, 0);
 	ck_assert_str_eq(stored_get(&s, "a"), "one");
 }
-END_TEST
 
 /* More than both files hold, several times. */
-START_TEST(the_files_are_written_in_turn)
+TEST(the_files_are_written_in_turn)
 {
 	struct stat status;
 
@@ -350,9 +349,8 @@ START_TEST(the_files_are_written_in_turn)
 		ck_assert_uint_eq(strlen(stored_get(&s, key)), 255);
 	}
 }
-END_TEST
 
-START_TEST(what_no_file_has_room_for_is_committed_all_the_same)
+TEST(what_no_file_has_room_for_is_committed_all_the_same)
 {
 	ck_ok(stored_put(&s, "before", "x"));
 	ck_ok(stored_put(&s, "b00000001", "old"));
@@ -366,7 +364,6 @@ START_TEST(what_no_file_has_room_for_is_committed_all_the_same)
 	ck_assert_str_eq(stored_get(&s, "b00000001"), "new");
 	ck_assert_uint_gt(strlen(stored_get(&s, "b00001199")), 200);
 }
-END_TEST
 
 static _Thread_local unsigned n_closed;
 
@@ -382,7 +379,7 @@ void mdb_cursor_close(struct MDB_cursor *cursor)
 	n_closed++;
 }
 
-START_TEST(a_cursor_is_freed_after_a_commit_that_went_to_the_map)
+TEST(a_cursor_is_freed_after_a_commit_that_went_to_the_map)
 {
 	static const char large[2 * JOURNAL];
 	struct cell_store_cursor cursor;
@@ -397,9 +394,8 @@ START_TEST(a_cursor_is_freed_after_a_commit_that_went_to_the_map)
 	cell_store_cursor_close(&cursor);
 	ck_assert_uint_eq(n_closed, 1);
 }
-END_TEST
 
-START_TEST(a_full_map_is_told_before_the_answer)
+TEST(a_full_map_is_told_before_the_answer)
 {
 	unsigned n = 0;
 
@@ -421,7 +417,6 @@ START_TEST(a_full_map_is_told_before_the_answer)
 	}
 	ck_ok(stored_fill(&s, (char)('A' + n), 50, 1000));
 }
-END_TEST
 
 /* ---- Crashes ------------------------------------------------------------------------ */
 
@@ -491,7 +486,7 @@ static void check_commits(unsigned acknowledged)
 }
 
 /* Few, and so many that both files were written more than once. */
-START_TEST(nothing_acknowledged_is_lost_by_a_kill)
+TEST(nothing_acknowledged_is_lost_by_a_kill, .times = 4)
 {
 	static const unsigned counts[] = { 1, 7, 300, 1500 };
 	unsigned acknowledged;
@@ -502,9 +497,8 @@ START_TEST(nothing_acknowledged_is_lost_by_a_kill)
 	stored_open(&s, 0);
 	check_commits(acknowledged);
 }
-END_TEST
 
-START_TEST(a_journal_is_for_those_who_may_write)
+TEST(a_journal_is_for_those_who_may_write)
 {
 	struct cell_store_options options = { .is_read_only = true };
 	struct cell_store *store;
@@ -518,7 +512,6 @@ START_TEST(a_journal_is_for_those_who_may_write)
 	ck_ok(cell_store_open(&store, s.dir, &options, &s.err));
 	cell_store_close(store);
 }
-END_TEST
 
 /* Flip a byte of block BLOCK of FILE. */
 static void damage(const char *file, unsigned block)
@@ -534,7 +527,7 @@ static void damage(const char *file, unsigned block)
 	close(fd);
 }
 
-START_TEST(a_damaged_journal_is_told)
+TEST(a_damaged_journal_is_told, .times = 3)
 {
 	stored_close(&s);
 	(void)crash(20, 20, 10);
@@ -542,13 +535,12 @@ START_TEST(a_damaged_journal_is_told)
 	ck_assert_int_eq(stored_try(&s), CELL_DATA_LOSS);
 	ck_assert_msg(strstr(s.err.text, "journal") != NULL, "%s", s.err.text);
 }
-END_TEST
 
 /*
  * As if the power had failed while the last record was written: anywhere, and as the first of a
  * file that was never written, or is written anew.
  */
-START_TEST(a_last_record_that_is_torn_counts_for_nothing)
+TEST(a_last_record_that_is_torn_counts_for_nothing, .times = 20)
 {
 	static const unsigned counts[] = { 1, 20, 64, 65, 127 };
 	unsigned last = counts[_i / 4], blocks = _i % 4 ? 3 : 1;
@@ -565,35 +557,4 @@ START_TEST(a_last_record_that_is_torn_counts_for_nothing)
 		ck_assert_ptr_null(stored_get(&s, "n"));
 	else
 		ck_assert_int_eq(atoi(stored_get(&s, "n")), (int)last - 1);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("journal");
-	TCase *tc = tcase_create("journal");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_set_timeout(tc, 60);
-	tcase_add_loop_test(tc, all_is_as_in_a_model, 0, 4);
-	tcase_add_test(tc, readers_see_whole_commits_while_they_are_written_and_settled);
-	tcase_add_test(tc, who_looks_at_what_was_settled_is_told);
-	tcase_add_test(tc, verifying_and_counting_see_what_was_settled);
-	tcase_add_test(tc, closing_leaves_no_journal);
-	tcase_add_test(tc, the_files_are_written_in_turn);
-	tcase_add_test(tc, what_no_file_has_room_for_is_committed_all_the_same);
-	tcase_add_test(tc, a_cursor_is_freed_after_a_commit_that_went_to_the_map);
-	tcase_add_test(tc, a_full_map_is_told_before_the_answer);
-	tcase_add_loop_test(tc, nothing_acknowledged_is_lost_by_a_kill, 0, 4);
-	tcase_add_test(tc, a_journal_is_for_those_who_may_write);
-	tcase_add_loop_test(tc, a_damaged_journal_is_told, 0, 3);
-	tcase_add_loop_test(tc, a_last_record_that_is_torn_counts_for_nothing, 0, 20);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

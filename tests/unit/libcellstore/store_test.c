@@ -1,6 +1,5 @@
 #include "stored.h"
 
-#include <check.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -12,6 +11,8 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "test.h"
 
 static struct stored s;
 
@@ -28,7 +29,9 @@ static void teardown(void)
 
 #define ck_ok(expression) ck_assert_msg((expression) == 0, "%s: %s", #expression, s.err.text)
 
-START_TEST(what_was_committed_is_there_after_opening_again)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 30);
+
+TEST(what_was_committed_is_there_after_opening_again)
 {
 	ck_ok(stored_put(&s, "a", "one"));
 	ck_ok(stored_put(&s, "b", ""));
@@ -38,9 +41,8 @@ START_TEST(what_was_committed_is_there_after_opening_again)
 	ck_assert_str_eq(stored_get(&s, "b"), "");
 	ck_assert_ptr_null(stored_get(&s, "c"));
 }
-END_TEST
 
-START_TEST(an_aborted_transaction_left_nothing)
+TEST(an_aborted_transaction_left_nothing)
 {
 	struct cell_store_txn txn;
 
@@ -52,9 +54,8 @@ START_TEST(an_aborted_transaction_left_nothing)
 	txn = (struct cell_store_txn){ 0 };
 	cell_store_abort(&txn);
 }
-END_TEST
 
-START_TEST(a_reader_sees_what_was_when_it_began)
+TEST(a_reader_sees_what_was_when_it_began)
 {
 	struct cell_store_txn old, renewed;
 	struct cell_store_bytes value;
@@ -71,9 +72,8 @@ START_TEST(a_reader_sees_what_was_when_it_began)
 	cell_store_abort(&old);
 	cell_store_abort(&renewed);
 }
-END_TEST
 
-START_TEST(a_transaction_that_failed_once_is_inert)
+TEST(a_transaction_that_failed_once_is_inert)
 {
 	struct cell_store_txn txn;
 	struct cell_store_bytes value;
@@ -97,9 +97,8 @@ START_TEST(a_transaction_that_failed_once_is_inert)
 	ck_ok(stored_put(&s, "a", "three"));
 	ck_assert_str_eq(stored_get(&s, "a"), "three");
 }
-END_TEST
 
-START_TEST(what_has_ended_says_so)
+TEST(what_has_ended_says_so)
 {
 	struct cell_store_txn txn;
 	struct cell_store_bytes value;
@@ -114,9 +113,8 @@ START_TEST(what_has_ended_says_so)
 			 CELL_INVALID_ARGUMENT);
 	ck_ok(cell_store_commit(&txn, &s.err));
 }
-END_TEST
 
-START_TEST(deleting_says_whether_it_was_there)
+TEST(deleting_says_whether_it_was_there)
 {
 	struct cell_store_txn txn;
 
@@ -128,7 +126,6 @@ START_TEST(deleting_says_whether_it_was_there)
 	ck_ok(cell_store_commit(&txn, &s.err));
 	ck_assert_ptr_null(stored_get(&s, "a"));
 }
-END_TEST
 
 /* The cursor's step as one letter; '-' at the end. */
 static char step(struct cell_store_cursor *cursor, bool backwards)
@@ -159,7 +156,7 @@ static void put_letters(const char *letters)
 	}
 }
 
-START_TEST(a_cursor_goes_both_ways)
+TEST(a_cursor_goes_both_ways)
 {
 	struct cell_store_cursor cursor;
 	struct cell_store_txn txn;
@@ -191,9 +188,8 @@ START_TEST(a_cursor_goes_both_ways)
 	cell_store_abort(&txn);
 	cell_store_cursor_close(&cursor);
 }
-END_TEST
 
-START_TEST(a_cursor_over_nothing_is_at_both_ends)
+TEST(a_cursor_over_nothing_is_at_both_ends)
 {
 	struct cell_store_cursor cursor;
 	struct cell_store_txn txn;
@@ -207,9 +203,8 @@ START_TEST(a_cursor_over_nothing_is_at_both_ends)
 	cell_store_cursor_close(&cursor);
 	cell_store_abort(&txn);
 }
-END_TEST
 
-START_TEST(a_cursor_goes_on_behind_what_was_deleted_under_it)
+TEST(a_cursor_goes_on_behind_what_was_deleted_under_it)
 {
 	struct cell_store_cursor cursor;
 	struct cell_store_txn txn;
@@ -229,10 +224,9 @@ START_TEST(a_cursor_goes_on_behind_what_was_deleted_under_it)
 	ck_ok(cell_store_commit(&txn, &s.err));
 	cell_store_cursor_close(&cursor);
 }
-END_TEST
 
 /* Each pass deletes all that it sees, while pages merge and vanish under the cursor. */
-START_TEST(a_cursor_deletes_all_of_many_pages)
+TEST(a_cursor_deletes_all_of_many_pages, .times = 2)
 {
 	struct cell_store_bytes key, value;
 	struct cell_store_cursor cursor;
@@ -255,9 +249,8 @@ START_TEST(a_cursor_deletes_all_of_many_pages)
 	ck_ok(cell_store_stat(s.store, &stat, &s.err));
 	ck_assert_uint_eq(stat.entries, 0);
 }
-END_TEST
 
-START_TEST(a_value_may_be_put_under_another_key)
+TEST(a_value_may_be_put_under_another_key)
 {
 	struct cell_store_bytes value;
 	struct cell_store_txn txn;
@@ -277,9 +270,8 @@ START_TEST(a_value_may_be_put_under_another_key)
 	}
 	ck_ok(cell_store_commit(&txn, &s.err));
 }
-END_TEST
 
-START_TEST(a_second_opening_is_refused)
+TEST(a_second_opening_is_refused)
 {
 	struct cell_store *second = NULL;
 	int status;
@@ -300,9 +292,8 @@ START_TEST(a_second_opening_is_refused)
 	stored_close(&s);
 	ck_assert_int_eq(stored_try(&s), 0);
 }
-END_TEST
 
-START_TEST(readers_share_and_write_nothing)
+TEST(readers_share_and_write_nothing)
 {
 	struct cell_store_options options = { .is_read_only = true };
 	struct cell_store *one, *two;
@@ -326,9 +317,8 @@ START_TEST(readers_share_and_write_nothing)
 	cell_store_abort(&txn);
 	cell_store_close(one);
 }
-END_TEST
 
-START_TEST(the_map_is_full_and_then_larger)
+TEST(the_map_is_full_and_then_larger)
 {
 	unsigned n = 0;
 
@@ -348,7 +338,6 @@ START_TEST(the_map_is_full_and_then_larger)
 	ck_ok(stored_fill(&s, (char)('a' + n), 100, 1000));
 	ck_assert_str_eq(stored_get(&s, "kept"), "well");
 }
-END_TEST
 
 static int delete_some(char base, unsigned from, unsigned n)
 {
@@ -364,7 +353,7 @@ static int delete_some(char base, unsigned from, unsigned n)
 	return cell_store_commit(&txn, &s.err);
 }
 
-START_TEST(what_is_full_can_be_emptied)
+TEST(what_is_full_can_be_emptied)
 {
 	unsigned n = 0;
 
@@ -381,9 +370,8 @@ START_TEST(what_is_full_can_be_emptied)
 			ck_ok(delete_some((char)('a' + i), from, 20));
 	ck_ok(stored_fill(&s, 'a', 100, 1000));
 }
-END_TEST
 
-START_TEST(a_limit_of_readers_is_told)
+TEST(a_limit_of_readers_is_told)
 {
 	struct cell_store_txn txns[4];
 	struct cell_store_stat stat;
@@ -401,9 +389,8 @@ START_TEST(a_limit_of_readers_is_told)
 	cell_store_abort(&txns[1]);
 	cell_store_abort(&txns[2]);
 }
-END_TEST
 
-START_TEST(figures_are_right)
+TEST(figures_are_right)
 {
 	struct cell_store_stat stat;
 	struct cell_store_txn txn;
@@ -424,9 +411,8 @@ START_TEST(figures_are_right)
 	ck_assert_uint_eq(stat.readers, 0);
 	ck_assert_uint_eq(stat.oldest_reader, 0);
 }
-END_TEST
 
-START_TEST(a_backup_is_a_store_without_holes)
+TEST(a_backup_is_a_store_without_holes)
 {
 	struct cell_store_stat before, after;
 	struct stored copy;
@@ -449,7 +435,6 @@ START_TEST(a_backup_is_a_store_without_holes)
 	ck_assert_uint_eq(strlen(stored_get(&copy, "a00001999")), 30);
 	stored_deinit(&copy);
 }
-END_TEST
 
 #define PAIRS   400
 #define READERS 16
@@ -494,7 +479,7 @@ static void *read_pairs(void *unused)
 	return (void *)bad;
 }
 
-START_TEST(readers_in_other_threads_see_whole_commits)
+TEST(readers_in_other_threads_see_whole_commits)
 {
 	pthread_t threads[READERS];
 	void *what;
@@ -523,9 +508,8 @@ START_TEST(readers_in_other_threads_see_whole_commits)
 		ck_assert_msg(what == NULL, "%s", (const char *)what);
 	}
 }
-END_TEST
 
-START_TEST(verifying_counts_what_is_good)
+TEST(verifying_counts_what_is_good)
 {
 	struct cell_store_txn txn;
 	uint64_t entries = 0;
@@ -552,9 +536,8 @@ START_TEST(verifying_counts_what_is_good)
 	ck_assert_uint_eq(entries, 2330);
 	ck_assert_int_eq(cell_store_verify(s.root, &entries, &s.err), -ENOENT);
 }
-END_TEST
 
-START_TEST(what_cannot_be_opened_says_why)
+TEST(what_cannot_be_opened_says_why)
 {
 	struct cell_store *store = NULL;
 
@@ -562,43 +545,4 @@ START_TEST(what_cannot_be_opened_says_why)
 	ck_assert_msg(strstr(s.err.text, "/nowhere/at/all") != NULL, "%s", s.err.text);
 	ck_assert_int_eq(cell_store_open(&store, "/dev/null", NULL, &s.err), -ENOTDIR);
 	ck_assert_ptr_null(store);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("store");
-	TCase *tc = tcase_create("store");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_set_timeout(tc, 30);
-	tcase_add_test(tc, what_was_committed_is_there_after_opening_again);
-	tcase_add_test(tc, an_aborted_transaction_left_nothing);
-	tcase_add_test(tc, a_reader_sees_what_was_when_it_began);
-	tcase_add_test(tc, a_transaction_that_failed_once_is_inert);
-	tcase_add_test(tc, what_has_ended_says_so);
-	tcase_add_test(tc, deleting_says_whether_it_was_there);
-	tcase_add_test(tc, a_cursor_goes_both_ways);
-	tcase_add_test(tc, a_cursor_over_nothing_is_at_both_ends);
-	tcase_add_test(tc, a_cursor_goes_on_behind_what_was_deleted_under_it);
-	tcase_add_loop_test(tc, a_cursor_deletes_all_of_many_pages, 0, 2);
-	tcase_add_test(tc, a_value_may_be_put_under_another_key);
-	tcase_add_test(tc, a_second_opening_is_refused);
-	tcase_add_test(tc, readers_share_and_write_nothing);
-	tcase_add_test(tc, the_map_is_full_and_then_larger);
-	tcase_add_test(tc, what_is_full_can_be_emptied);
-	tcase_add_test(tc, a_limit_of_readers_is_told);
-	tcase_add_test(tc, figures_are_right);
-	tcase_add_test(tc, a_backup_is_a_store_without_holes);
-	tcase_add_test(tc, readers_in_other_threads_see_whole_commits);
-	tcase_add_test(tc, verifying_counts_what_is_good);
-	tcase_add_test(tc, what_cannot_be_opened_says_why);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

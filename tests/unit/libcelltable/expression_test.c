@@ -6,6 +6,8 @@
 #include <cell/internal/table/expression.h>
 #include <errno.h>
 
+#include "test.h"
+
 static const struct table_enum_value colors[] = { { "RED", 0 }, { "GREEN", 5 }, { "BLUE", 2 } };
 static const struct table_enum_value sizes[] = { { "SMALL", 0 }, { "BLUE", 7 } };
 
@@ -241,7 +243,9 @@ static const struct {
 	{ "is_null(mood) || is_null(starts)", "false" },
 };
 
-START_TEST(an_expression_has_a_value)
+TEST_DEFAULTS(.before = setup, .after = teardown_arena);
+
+TEST(an_expression_has_a_value, .times = (int)COUNT(worth))
 {
 	struct value value;
 	const struct expression *expression = parse(worth[_i].text);
@@ -252,7 +256,6 @@ START_TEST(an_expression_has_a_value)
 		      print(&value), worth[_i].value);
 	ck_assert(value.kind == VALUE_NULL || value.kind == expression_kind(expression));
 }
-END_TEST
 
 static const struct {
 	const char *text, *why;
@@ -275,7 +278,7 @@ static const struct {
 	{ "open && 1 / (n - 7) == 1", "division by zero" },
 };
 
-START_TEST(what_cannot_be_computed_says_why)
+TEST(what_cannot_be_computed_says_why, .times = (int)COUNT(failing))
 {
 	const struct expression *expression;
 	struct value value;
@@ -291,7 +294,6 @@ START_TEST(what_cannot_be_computed_says_why)
 			 CELL_OUT_OF_RANGE);
 	ck_assert_str_eq(test_err.text, failing[_i].why);
 }
-END_TEST
 
 /* --- what is wrong ------------------------------------------------------------------------------------ */
 
@@ -358,7 +360,7 @@ static const struct {
 	{ "balance == 1 == 2", 0, "'balance == 1' is true or false, and is compared with a number" },
 };
 
-START_TEST(what_is_wrong_is_told_with_its_place)
+TEST(what_is_wrong_is_told_with_its_place, .times = (int)COUNT(wrong))
 {
 	const struct expression *expression = NULL;
 	size_t at = 999;
@@ -372,7 +374,6 @@ START_TEST(what_is_wrong_is_told_with_its_place)
 		ck_assert_msg(at == wrong[_i].at, "%s: at %zu", wrong[_i].text, at);
 	}
 }
-END_TEST
 
 /* --- limits --------------------------------------------------------------------------------------------- */
 
@@ -395,7 +396,7 @@ static int try(const char *text)
 				&test_err);
 }
 
-START_TEST(nesting_has_a_limit)
+TEST(nesting_has_a_limit)
 {
 	ck_assert_int_eq(try(repeat("", "!", 60, "open")), 0);
 	ck_assert_int_eq(try(repeat("", "!", 70, "open")), CELL_INVALID_ARGUMENT);
@@ -409,11 +410,10 @@ START_TEST(nesting_has_a_limit)
 	ck_assert_int_eq(try(repeat("1", " ", 4096, "")), CELL_INVALID_ARGUMENT);
 	ck_assert_str_eq(test_err.text, "an expression of 4097 bytes, limit 4096");
 }
-END_TEST
 
 /* --- questions ------------------------------------------------------------------------------------------ */
 
-START_TEST(it_knows_what_it_uses)
+TEST(it_knows_what_it_uses)
 {
 	const struct expression *expression = parse("length(owner) > 3 || kind == RED");
 
@@ -422,7 +422,6 @@ START_TEST(it_knows_what_it_uses)
 	ck_assert(!expression_uses(expression, 0));
 	ck_assert(!expression_uses(expression, 7));
 }
-END_TEST
 
 #define INTS                                                                                  \
 	(1 << 0 | 1 << 6 | 1 << 7 | 1 << 12 | 1 << 13 | 1 << 15 | 1 << 16 | 1 << 17 | 1 << 18 | \
@@ -446,7 +445,7 @@ static const struct {
 	{ "NULL", 1 << 3 | 1 << 9 | 1 << 13 },
 };
 
-START_TEST(it_knows_where_it_can_be_stored)
+TEST(it_knows_where_it_can_be_stored, .times = (int)COUNT(fitting))
 {
 	const struct expression *expression = parse(fitting[_i].text);
 
@@ -454,7 +453,6 @@ START_TEST(it_knows_where_it_can_be_stored)
 		ck_assert_msg(expression_fits(expression, &columns[i]) == (fitting[_i].columns >> i & 1),
 			      "%s in %s", fitting[_i].text, columns[i].name);
 }
-END_TEST
 
 /* --- SQL ------------------------------------------------------------------------------------------------- */
 
@@ -501,13 +499,12 @@ static const struct {
 	{ "60 * 60 * 24", "86400" },
 };
 
-START_TEST(sql_says_the_same)
+TEST(sql_says_the_same, .times = (int)COUNT(sqls))
 {
 	ck_assert_str_eq(expression_sql(parse(sqls[_i].text), &test_arena), sqls[_i].sql);
 }
-END_TEST
 
-START_TEST(names_are_quoted_in_sql)
+TEST(names_are_quoted_in_sql)
 {
 	struct table_column column = { .name = "a\"b", .type = TABLE_COLUMN_TYPE_BOOL };
 	const struct expression *expression;
@@ -521,9 +518,8 @@ START_TEST(names_are_quoted_in_sql)
 	column.name = "a\"b";
 	ck_assert_str_eq(expression_sql(expression, &test_arena), "(NOT \"a\"\"b\")");
 }
-END_TEST
 
-START_TEST(without_memory_it_says_so)
+TEST(without_memory_it_says_so)
 {
 	const struct expression *expression;
 	struct cell_arena small;
@@ -542,24 +538,4 @@ START_TEST(without_memory_it_says_so)
 		cell_arena_deinit(&small);
 	}
 	ck_assert_uint_gt(failed, 0);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("expression");
-	TCase *tcase = tcase_create("expression");
-
-	tcase_add_checked_fixture(tcase, setup, teardown_arena);
-	tcase_add_loop_test(tcase, an_expression_has_a_value, 0, (int)COUNT(worth));
-	tcase_add_loop_test(tcase, what_cannot_be_computed_says_why, 0, (int)COUNT(failing));
-	tcase_add_loop_test(tcase, what_is_wrong_is_told_with_its_place, 0, (int)COUNT(wrong));
-	tcase_add_test(tcase, nesting_has_a_limit);
-	tcase_add_test(tcase, it_knows_what_it_uses);
-	tcase_add_loop_test(tcase, it_knows_where_it_can_be_stored, 0, (int)COUNT(fitting));
-	tcase_add_loop_test(tcase, sql_says_the_same, 0, (int)COUNT(sqls));
-	tcase_add_test(tcase, names_are_quoted_in_sql);
-	tcase_add_test(tcase, without_memory_it_says_so);
-	suite_add_tcase(suite, tcase);
-	return run_suite(suite);
 }

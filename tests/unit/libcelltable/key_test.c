@@ -6,6 +6,8 @@
 
 #include <math.h>
 
+#include "test.h"
+
 #define ROUNDS 20000
 
 /* --- chance (xorshift64*) --------------------------------------------------------------------------- */
@@ -171,7 +173,9 @@ static int values_compare(const struct schema_key *key, const struct value *a, c
 	return 0;
 }
 
-START_TEST(keys_of_one_column_are_ordered_as_its_values)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(keys_of_one_column_are_ordered_as_its_values, .times = 10)
 {
 	const uint16_t column = (uint16_t)_i;
 	const struct schema_key one = { .name = "one", .n = 1, .columns = &column };
@@ -193,9 +197,8 @@ START_TEST(keys_of_one_column_are_ordered_as_its_values)
 			cell_arena_reset(&test_arena);
 	}
 }
-END_TEST
 
-START_TEST(keys_of_several_columns_are_ordered_column_by_column)
+TEST(keys_of_several_columns_are_ordered_column_by_column)
 {
 	const struct schema_key *key = &schema->keys[1];
 	struct value a[11], b[11];
@@ -217,10 +220,9 @@ START_TEST(keys_of_several_columns_are_ordered_column_by_column)
 			cell_arena_reset(&test_arena);
 	}
 }
-END_TEST
 
 /* A scan by a prefix or by leading columns compares the beginnings of keys. */
-START_TEST(a_prefix_is_the_beginning_of_those_that_have_it)
+TEST(a_prefix_is_the_beginning_of_those_that_have_it)
 {
 	const struct schema_key *key = &schema->keys[1];
 	struct value a[11], b[11];
@@ -248,9 +250,8 @@ START_TEST(a_prefix_is_the_beginning_of_those_that_have_it)
 			cell_arena_reset(&test_arena);
 	}
 }
-END_TEST
 
-START_TEST(a_key_fits_to_the_byte_or_not_at_all)
+TEST(a_key_fits_to_the_byte_or_not_at_all)
 {
 	const struct schema_key *key = &schema->keys[1];
 	struct value values[11];
@@ -277,7 +278,6 @@ START_TEST(a_key_fits_to_the_byte_or_not_at_all)
 		}
 	}
 }
-END_TEST
 
 /* --- rows --------------------------------------------------------------------------------------------------- */
 
@@ -322,7 +322,7 @@ static void comes_back(const struct schema *of, const struct value *values)
 	ck_assert_mem_eq(again, bytes, len);
 }
 
-START_TEST(rows_come_back)
+TEST(rows_come_back)
 {
 	struct value values[11];
 
@@ -337,7 +337,6 @@ START_TEST(rows_come_back)
 			cell_arena_reset(&test_arena);
 	}
 }
-END_TEST
 
 /* What was decoded of any bytes is a row: encoded and decoded it is the same. */
 static void survives(const struct schema *of, const uint8_t *made_up, size_t len)
@@ -357,7 +356,7 @@ static void survives(const struct schema *of, const uint8_t *made_up, size_t len
 	free(bytes);
 }
 
-START_TEST(made_up_bytes_do_no_harm)
+TEST(made_up_bytes_do_no_harm)
 {
 	uint8_t bytes[64];
 
@@ -372,9 +371,8 @@ START_TEST(made_up_bytes_do_no_harm)
 			cell_arena_reset(&test_arena);
 	}
 }
-END_TEST
 
-START_TEST(rows_with_a_byte_changed_do_no_harm)
+TEST(rows_with_a_byte_changed_do_no_harm)
 {
 	const struct schema *const both[] = { schema, list_schema };
 	struct value values[11];
@@ -397,23 +395,4 @@ START_TEST(rows_with_a_byte_changed_do_no_harm)
 		if (round % 256 == 0)
 			cell_arena_reset(&test_arena);
 	}
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("key");
-	TCase *tcase = tcase_create("key");
-
-	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_set_timeout(tcase, 60);
-	tcase_add_loop_test(tcase, keys_of_one_column_are_ordered_as_its_values, 0, 10);
-	tcase_add_test(tcase, keys_of_several_columns_are_ordered_column_by_column);
-	tcase_add_test(tcase, a_prefix_is_the_beginning_of_those_that_have_it);
-	tcase_add_test(tcase, a_key_fits_to_the_byte_or_not_at_all);
-	tcase_add_test(tcase, rows_come_back);
-	tcase_add_test(tcase, made_up_bytes_do_no_harm);
-	tcase_add_test(tcase, rows_with_a_byte_changed_do_no_harm);
-	suite_add_tcase(suite, tcase);
-	return run_suite(suite);
 }

@@ -6,6 +6,8 @@
 #include <cell/internal/table/migrate.h>
 #include <stdio.h>
 
+#include "test.h"
+
 static const struct table_enum_value colors[] = { { "RED", 0 }, { "GREEN", 5 } };
 static const struct table_enum_value fewer[] = { { "RED", 0 } };
 static const struct table_enum_value more[] = { { "RED", 0 }, { "GREEN", 5 }, { "BLUE", 6 } };
@@ -284,7 +286,9 @@ static void on_refused(void *userdata, const struct migration_step *step, const 
 	add("\n", line);
 }
 
-START_TEST(a_change_is_taken_apart_and_judged)
+TEST_DEFAULTS(.before = setup_arena, .after = teardown_arena);
+
+TEST(a_change_is_taken_apart_and_judged, .times = (int)COUNT(rows))
 {
 	struct schema *before = make(&rows[_i].before), *after = make(&rows[_i].after);
 	struct migration migration;
@@ -309,9 +313,8 @@ START_TEST(a_change_is_taken_apart_and_judged)
 	schema_free(before);
 	schema_free(after);
 }
-END_TEST
 
-START_TEST(a_new_table_is_one_step)
+TEST(a_new_table_is_one_step)
 {
 	struct version version = { .columns = { ID, OWNER },
 				   .indexes = { { "by_owner", 1, two, true } } };
@@ -325,7 +328,6 @@ START_TEST(a_new_table_is_one_step)
 	ck_assert_int_eq(migration_judge(&migration, "db", on_refused, NULL), 0);
 	schema_free(schema);
 }
-END_TEST
 
 /* --- older programs ------------------------------------------------------------------------------- */
 
@@ -377,7 +379,7 @@ static struct {
 	  { .columns = { ID, OWNER }, .indexes = { { "by_owner", 1, two, true } } }, "", NULL },
 };
 
-START_TEST(an_older_program_goes_on_or_is_told_why_not)
+TEST(an_older_program_goes_on_or_is_told_why_not, .times = (int)COUNT(pairs))
 {
 	struct schema *old = make(&pairs[_i].old), *now = make(&pairs[_i].now);
 	const char *member;
@@ -389,7 +391,6 @@ START_TEST(an_older_program_goes_on_or_is_told_why_not)
 	schema_free(old);
 	schema_free(now);
 }
-END_TEST
 
 /* --- values of another type ------------------------------------------------------------------------ */
 
@@ -441,7 +442,7 @@ static struct {
 	{ COLUMN("n", BOOL), COLUMN("n", TEXT), { .kind = VALUE_NULL }, "NULL" },
 };
 
-START_TEST(a_value_fits_another_type_or_not)
+TEST(a_value_fits_another_type_or_not, .times = (int)COUNT(values))
 {
 	const struct table_column *before = columns_told(&values[_i].before, 1);
 	const struct table_column *after = columns_told(&values[_i].after, 1);
@@ -451,19 +452,4 @@ START_TEST(a_value_fits_another_type_or_not)
 			 values[_i].becomes != NULL);
 	if (values[_i].becomes)
 		ck_assert_str_eq(value_print(&ret, after, &test_arena), values[_i].becomes);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("migrate");
-	TCase *tcase = tcase_create("migrate");
-
-	tcase_add_checked_fixture(tcase, setup_arena, teardown_arena);
-	tcase_add_loop_test(tcase, a_change_is_taken_apart_and_judged, 0, (int)COUNT(rows));
-	tcase_add_test(tcase, a_new_table_is_one_step);
-	tcase_add_loop_test(tcase, an_older_program_goes_on_or_is_told_why_not, 0, (int)COUNT(pairs));
-	tcase_add_loop_test(tcase, a_value_fits_another_type_or_not, 0, (int)COUNT(values));
-	suite_add_tcase(suite, tcase);
-	return run_suite(suite);
 }

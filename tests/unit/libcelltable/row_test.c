@@ -2,6 +2,7 @@
  * Rows: what is encoded comes back, and what is refused says why.
  */
 #include "table_help.h"
+#include "test.h"
 
 static const struct table_enum_value colors[] = { { "RED", 0 }, { "GREEN", 5 }, { "BLUE", -1 } };
 
@@ -64,7 +65,9 @@ static int finish(bool fresh)
 	return row_finish(schema, values, fresh, &moment, &test_arena, &test_err);
 }
 
-START_TEST(a_fresh_row_gets_what_it_lacks)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(a_fresh_row_gets_what_it_lacks)
 {
 	ck_assert_int_eq(finish(true), 0);
 	ck_assert_str_eq(value_print(&values[NICK], &account_columns[NICK], &test_arena), "\"none\"");
@@ -77,17 +80,15 @@ START_TEST(a_fresh_row_gets_what_it_lacks)
 	ck_assert(values[ON].boolean);
 	ck_assert_int_eq(values[RATE].kind, VALUE_NULL);
 }
-END_TEST
 
-START_TEST(an_old_row_keeps_its_nulls)
+TEST(an_old_row_keeps_its_nulls)
 {
 	ck_assert_int_eq(finish(false), 0);
 	ck_assert_int_eq(values[NICK].kind, VALUE_NULL);
 	ck_assert_int_eq(values[COLOR].integer, 5);
 }
-END_TEST
 
-START_TEST(rows_come_back)
+TEST(rows_come_back)
 {
 	struct value again[COUNT(account_columns)];
 	uint8_t bytes[512], *end;
@@ -109,15 +110,13 @@ START_TEST(rows_come_back)
 			 "[\"a\", \"\", \"bc\"]");
 	ck_assert_str_eq(value_print(&again[SUMS], &account_columns[SUMS], &test_arena), "[1, 128]");
 }
-END_TEST
 
-START_TEST(a_rule_that_does_not_hold_is_named)
+TEST(a_rule_that_does_not_hold_is_named)
 {
 	values[BALANCE] = int_value(-5);
 	ck_assert_int_eq(finish(true), CELL_FAILED_PRECONDITION);
 	ck_assert_str_eq(test_err.text, "account: balance >= 0 does not hold: balance is -5");
 }
-END_TEST
 
 static const struct {
 	size_t column;
@@ -141,13 +140,12 @@ static const struct {
 	  "account.twice: balance * 2 does not fit int32" },
 };
 
-START_TEST(what_may_not_be_is_refused)
+TEST(what_may_not_be_is_refused, .times = (int)COUNT(refused))
 {
 	values[refused[_i].column] = refused[_i].value;
 	ck_assert_int_eq(finish(true), refused[_i].code);
 	ck_assert_str_eq(test_err.text, refused[_i].text);
 }
-END_TEST
 
 static const struct {
 	const char *bytes;
@@ -172,7 +170,7 @@ static const struct {
 	{ "\xff\x01", 2, "a row of account: cut short" },
 };
 
-START_TEST(bytes_that_make_no_sense_are_refused)
+TEST(bytes_that_make_no_sense_are_refused, .times = (int)COUNT(hostile))
 {
 	/* To the byte, so that a sanitizer sees what is read behind it. */
 	uint8_t *bytes = malloc(hostile[_i].len);
@@ -183,9 +181,8 @@ START_TEST(bytes_that_make_no_sense_are_refused)
 	ck_assert_str_eq(test_err.text, hostile[_i].text);
 	free(bytes);
 }
-END_TEST
 
-START_TEST(what_is_no_column_is_skipped)
+TEST(what_is_no_column_is_skipped)
 {
 	static const uint8_t bytes[] = { 0xfa, 0x01, 1, 'x', 0x08, 5, 0xf8, 0x01, 1 };
 
@@ -194,10 +191,9 @@ START_TEST(what_is_no_column_is_skipped)
 	ck_assert_int_eq(values[OWNER].kind, VALUE_NULL);
 	ck_assert(values[TAGS].kind == VALUE_LIST && !values[TAGS].len);
 }
-END_TEST
 
 /* An empty list and none are the same bytes, so they must be the same value. */
-START_TEST(an_empty_list_is_as_good_as_none)
+TEST(an_empty_list_is_as_good_as_none)
 {
 	static const uint8_t given[] = { 0x08, 1, 0x3a, 0, 0x6a, 0 };
 	uint8_t bytes[64];
@@ -207,9 +203,8 @@ START_TEST(an_empty_list_is_as_good_as_none)
 	ck_assert_int_eq(values[MARKS].kind, VALUE_NULL);
 	ck_assert_ptr_eq(row_encode(schema, values, bytes), bytes + 2);
 }
-END_TEST
 
-START_TEST(a_row_without_lists_of_texts_needs_no_memory)
+TEST(a_row_without_lists_of_texts_needs_no_memory)
 {
 	uint8_t bytes[512];
 	size_t len, key_len;
@@ -221,9 +216,8 @@ START_TEST(a_row_without_lists_of_texts_needs_no_memory)
 				 &key_len, NULL), 0);
 	ck_assert_uint_eq(values[BALANCE].integer, 70);
 }
-END_TEST
 
-START_TEST(keys_are_told_to_people)
+TEST(keys_are_told_to_people)
 {
 	values[NICK] = (struct value){ .kind = VALUE_NULL };
 	ck_assert_str_eq(row_key_print(schema, &schema->keys[0], values, &test_arena), "id 9");
@@ -232,9 +226,8 @@ START_TEST(keys_are_told_to_people)
 	ck_assert_uint_eq(row_key_given(&schema->keys[1], values), 1);
 	ck_assert(row_key_has_null(&schema->keys[1], values));
 }
-END_TEST
 
-START_TEST(a_key_says_how_long_it_would_be)
+TEST(a_key_says_how_long_it_would_be)
 {
 	uint8_t bytes[12];
 	size_t len;
@@ -249,26 +242,4 @@ START_TEST(a_key_says_how_long_it_would_be)
 	ck_assert_int_eq(row_key(schema, &schema->keys[1], values, 2, false, bytes, 5, &len,
 				 &test_err), CELL_INVALID_ARGUMENT);
 	ck_assert_str_eq(test_err.text, "a key of 7 bytes in account.owner, limit 5");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("row");
-	TCase *tcase = tcase_create("row");
-
-	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_test(tcase, a_fresh_row_gets_what_it_lacks);
-	tcase_add_test(tcase, an_old_row_keeps_its_nulls);
-	tcase_add_test(tcase, rows_come_back);
-	tcase_add_test(tcase, a_rule_that_does_not_hold_is_named);
-	tcase_add_loop_test(tcase, what_may_not_be_is_refused, 0, (int)COUNT(refused));
-	tcase_add_loop_test(tcase, bytes_that_make_no_sense_are_refused, 0, (int)COUNT(hostile));
-	tcase_add_test(tcase, what_is_no_column_is_skipped);
-	tcase_add_test(tcase, an_empty_list_is_as_good_as_none);
-	tcase_add_test(tcase, a_row_without_lists_of_texts_needs_no_memory);
-	tcase_add_test(tcase, keys_are_told_to_people);
-	tcase_add_test(tcase, a_key_says_how_long_it_would_be);
-	suite_add_tcase(suite, tcase);
-	return run_suite(suite);
 }

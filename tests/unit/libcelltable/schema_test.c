@@ -6,6 +6,8 @@
 #include <sodium.h>
 #include <stdio.h>
 
+#include "test.h"
+
 static const struct table_enum_value colors[] = { { "RED", 0 }, { "GREEN", 5 } };
 static const struct table_enum_value twice[] = { { "RED", 0 }, { "RED", 1 } };
 static const struct table_enum_value spaced[] = { { "RED HAT", 0 } };
@@ -221,7 +223,9 @@ static struct {
 	  "account.x: on_delete 3 is not known" },
 };
 
-START_TEST(a_declaration_is_fine_or_told_why_not)
+TEST_DEFAULTS(.before = setup_arena, .after = teardown_arena);
+
+TEST(a_declaration_is_fine_or_told_why_not, .times = (int)COUNT(rows))
 {
 	struct schema *schema = try(&rows[_i].declaration);
 
@@ -231,9 +235,8 @@ START_TEST(a_declaration_is_fine_or_told_why_not)
 		ck_assert_str_eq(test_err.text, rows[_i].why);
 	schema_free(schema);
 }
-END_TEST
 
-START_TEST(a_schema_knows_its_columns)
+TEST(a_schema_knows_its_columns)
 {
 	struct declaration d = {
 		.columns = { COLUMN("c", TEXT, .number = 70), COLUMN("a", UINT64, .number = 2),
@@ -266,9 +269,8 @@ START_TEST(a_schema_knows_its_columns)
 	ck_assert(schema->columns[0].is_key && !schema->columns[3].is_key);
 	schema_free(schema);
 }
-END_TEST
 
-START_TEST(its_version_is_of_its_bytes)
+TEST(its_version_is_of_its_bytes)
 {
 	struct declaration d = { .columns = { ID } };
 	const struct table_table table = { .store = "bank", .name = "account", .n_columns = 1,
@@ -284,9 +286,8 @@ START_TEST(its_version_is_of_its_bytes)
 	free(bytes);
 	schema_free(schema);
 }
-END_TEST
 
-START_TEST(bytes_cut_anywhere_are_refused_or_another_table)
+TEST(bytes_cut_anywhere_are_refused_or_another_table)
 {
 	struct declaration d = { .columns = { ID, COLUMN("x", TEXT, .fallback = "\"a\"") } };
 	const struct table_table table = { .store = "bank", .name = "account", .n_columns = 2,
@@ -307,7 +308,6 @@ START_TEST(bytes_cut_anywhere_are_refused_or_another_table)
 	}
 	free(bytes);
 }
-END_TEST
 
 static struct {
 	struct table_column column;
@@ -322,14 +322,13 @@ static struct {
 	{ COLUMN("x", TEXT, .length = 3, .repeated = true), "list of varchar(3)" },
 };
 
-START_TEST(types_have_names)
+TEST(types_have_names, .times = (int)COUNT(types))
 {
 	ck_assert_str_eq(schema_type_print(columns_told(&types[_i].column, 1), &test_arena),
 			 types[_i].text);
 }
-END_TEST
 
-START_TEST(so_many_of_everything_and_no_more)
+TEST(so_many_of_everything_and_no_more)
 {
 	static struct table_column columns[SCHEMA_COLUMNS_MAX + 1];
 	static char names[SCHEMA_COLUMNS_MAX + 1][16];
@@ -349,10 +348,9 @@ START_TEST(so_many_of_everything_and_no_more)
 	ck_assert_ptr_null(schema_try(&table));
 	ck_assert_str_eq(test_err.text, "wide: has 513 columns, not 1 to 512");
 }
-END_TEST
 
 /* What takes the square of its size to check must be small, whoever sends it. */
-START_TEST(a_table_made_to_take_long_is_refused)
+TEST(a_table_made_to_take_long_is_refused)
 {
 	static struct table_enum_value values[SCHEMA_VALUES_MAX + 1];
 	static struct table_check checks[SCHEMA_CHECKS_MAX + 1];
@@ -394,22 +392,4 @@ START_TEST(a_table_made_to_take_long_is_refused)
 	ck_assert_ptr_null(schema_try(&table));
 	ck_assert_str_eq(test_err.text,
 			 "t: its checks and computed columns have 67264 bytes, limit 65536");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("schema");
-	TCase *tcase = tcase_create("schema");
-
-	tcase_add_checked_fixture(tcase, setup_arena, teardown_arena);
-	tcase_add_loop_test(tcase, a_declaration_is_fine_or_told_why_not, 0, (int)COUNT(rows));
-	tcase_add_test(tcase, a_schema_knows_its_columns);
-	tcase_add_test(tcase, its_version_is_of_its_bytes);
-	tcase_add_test(tcase, bytes_cut_anywhere_are_refused_or_another_table);
-	tcase_add_loop_test(tcase, types_have_names, 0, (int)COUNT(types));
-	tcase_add_test(tcase, so_many_of_everything_and_no_more);
-	tcase_add_test(tcase, a_table_made_to_take_long_is_refused);
-	suite_add_tcase(suite, tcase);
-	return run_suite(suite);
 }

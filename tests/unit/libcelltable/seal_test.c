@@ -11,6 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "test.h"
+
 static char folder[] = "/tmp/seal-test-XXXXXX", path[64];
 static struct seal *seal;
 static const struct table_column text_column = { .number = 3, .name = "ssn",
@@ -63,7 +65,9 @@ static int open_text(const struct value *sealed, const struct seal_place *at,
 	return unseal_value(seal, at, column, sealed, ret, &test_arena, &test_err);
 }
 
-START_TEST(what_is_sealed_opens)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(what_is_sealed_opens)
 {
 	const struct value sealed = sealed_text("123-45"), again = sealed_text("123-45");
 	struct value value;
@@ -74,7 +78,6 @@ START_TEST(what_is_sealed_opens)
 	ck_assert_mem_eq(value.bytes, "123-45", 6);
 	ck_assert_uint_eq(seal_number(&sealed), 1);
 }
-END_TEST
 
 static const struct {
 	enum table_column_type type;
@@ -93,7 +96,7 @@ static const struct {
 					  .len = 2 } },
 };
 
-START_TEST(values_of_every_kind_come_back)
+TEST(values_of_every_kind_come_back, .times = (int)COUNT(kinds))
 {
 	const struct table_column column = { .number = 3, .name = "c", .type = kinds[_i].type,
 					     .repeated = kinds[_i].repeated };
@@ -105,9 +108,8 @@ START_TEST(values_of_every_kind_come_back)
 	ck_assert_int_eq(value.kind, kinds[_i].value.kind);
 	ck_assert(value_equal(&value, &kinds[_i].value));
 }
-END_TEST
 
-START_TEST(a_value_moved_elsewhere_does_not_open)
+TEST(a_value_moved_elsewhere_does_not_open)
 {
 	const struct seal_place elsewhere[] = {
 		{ "shop", "account", 3, place.key, 2 },
@@ -127,9 +129,8 @@ START_TEST(a_value_moved_elsewhere_does_not_open)
 				 CELL_DATA_LOSS);
 	ck_assert_int_eq(open_text(&sealed, &place, &bytes_column, &value), CELL_DATA_LOSS);
 }
-END_TEST
 
-START_TEST(no_bit_of_it_may_be_another)
+TEST(no_bit_of_it_may_be_another)
 {
 	const struct value sealed = sealed_text("123-45");
 	uint8_t bytes[SEAL_OVERHEAD + 6];
@@ -146,9 +147,8 @@ START_TEST(no_bit_of_it_may_be_another)
 		ck_assert_int_eq(open_text(&other, &place, &text_column, &value), CELL_DATA_LOSS);
 	}
 }
-END_TEST
 
-START_TEST(keys_rotate_and_are_forgotten)
+TEST(keys_rotate_and_are_forgotten)
 {
 	const struct value old = sealed_text("old");
 	struct value fresh, value;
@@ -169,9 +169,8 @@ START_TEST(keys_rotate_and_are_forgotten)
 	ck_assert_int_eq(seal_rotate(seal, &test_err), 0);
 	ck_assert_uint_eq(seal_newest(seal), 3);
 }
-END_TEST
 
-START_TEST(keys_have_a_limit)
+TEST(keys_have_a_limit)
 {
 	for (int i = 1; i < SEAL_KEYS_MAX; i++)
 		ck_assert_int_eq(seal_rotate(seal, &test_err), 0);
@@ -179,7 +178,6 @@ START_TEST(keys_have_a_limit)
 	open_again();
 	ck_assert_uint_eq(seal_newest(seal), SEAL_KEYS_MAX);
 }
-END_TEST
 
 static size_t read_file(char *text, size_t size)
 {
@@ -201,7 +199,7 @@ static void write_file(const char *text, size_t len)
 	ck_assert_int_eq(fclose(file), 0);
 }
 
-START_TEST(a_damaged_key_file_is_not_used)
+TEST(a_damaged_key_file_is_not_used)
 {
 	struct seal *other = NULL;
 	char text[512], bad[512];
@@ -225,9 +223,8 @@ START_TEST(a_damaged_key_file_is_not_used)
 	write_file(text, len);
 	open_again();
 }
-END_TEST
 
-START_TEST(a_key_file_that_others_may_read_is_not_used)
+TEST(a_key_file_that_others_may_read_is_not_used)
 {
 	struct seal *other = NULL;
 	struct stat st;
@@ -239,9 +236,8 @@ START_TEST(a_key_file_that_others_may_read_is_not_used)
 	ck_assert_ptr_nonnull(strstr(test_err.text, "mode 640"));
 	ck_assert_ptr_null(other);
 }
-END_TEST
 
-START_TEST(what_a_crash_left_behind_is_no_key_file)
+TEST(what_a_crash_left_behind_is_no_key_file)
 {
 	char fresh[80];
 	FILE *file;
@@ -255,33 +251,11 @@ START_TEST(what_a_crash_left_behind_is_no_key_file)
 	open_again();
 	ck_assert_uint_eq(seal_newest(seal), 2);
 }
-END_TEST
 
-START_TEST(a_folder_that_is_not_there_is_told)
+TEST(a_folder_that_is_not_there_is_told)
 {
 	struct seal *other = NULL;
 
 	ck_assert_int_eq(seal_open(&other, "/tmp/no-such-folder-at-all/keys", &test_err), -ENOENT);
 	ck_assert_ptr_nonnull(strstr(test_err.text, "/tmp/no-such-folder-at-all/keys"));
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("seal");
-	TCase *tcase = tcase_create("seal");
-
-	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_test(tcase, what_is_sealed_opens);
-	tcase_add_loop_test(tcase, values_of_every_kind_come_back, 0, (int)COUNT(kinds));
-	tcase_add_test(tcase, a_value_moved_elsewhere_does_not_open);
-	tcase_add_test(tcase, no_bit_of_it_may_be_another);
-	tcase_add_test(tcase, keys_rotate_and_are_forgotten);
-	tcase_add_test(tcase, keys_have_a_limit);
-	tcase_add_test(tcase, a_damaged_key_file_is_not_used);
-	tcase_add_test(tcase, a_key_file_that_others_may_read_is_not_used);
-	tcase_add_test(tcase, what_a_crash_left_behind_is_no_key_file);
-	tcase_add_test(tcase, a_folder_that_is_not_there_is_told);
-	suite_add_tcase(suite, tcase);
-	return run_suite(suite);
 }

@@ -5,6 +5,8 @@
 
 #include <math.h>
 
+#include "test.h"
+
 static const struct table_enum_value colors[] = { { "RED", 0 }, { "GREEN", 5 }, { "BLUE", -1 } };
 
 #define COLUMN(t, ...)                                                                          \
@@ -41,7 +43,9 @@ static const struct value rising[][9] = {
 	  BYTES("\xff"), BYTES("\xff\0"), BYTES("\xff\xff") },
 };
 
-START_TEST(values_have_an_order)
+TEST_DEFAULTS(.before = setup_arena, .after = teardown_arena);
+
+TEST(values_have_an_order, .times = (int)COUNT(rising))
 {
 	const struct value *list = rising[_i];
 	size_t n = 1;
@@ -56,15 +60,13 @@ START_TEST(values_have_an_order)
 			ck_assert_int_eq(value_equal(&list[i], &list[j]), i == j);
 		}
 }
-END_TEST
 
-START_TEST(zero_has_no_sign)
+TEST(zero_has_no_sign)
 {
 	const struct value plus = real_value(0.0), minus = real_value(-0.0);
 
 	ck_assert(value_equal(&plus, &minus));
 }
-END_TEST
 
 static const struct {
 	struct table_column column;
@@ -97,12 +99,11 @@ static const struct {
 	{ COLUMN(TEXT, .repeated = true), { .kind = VALUE_LIST }, "[]" },
 };
 
-START_TEST(people_see_what_it_is)
+TEST(people_see_what_it_is, .times = (int)COUNT(printed))
 {
 	ck_assert_str_eq(value_print(&printed[_i].value, &printed[_i].column, &test_arena),
 			 printed[_i].text);
 }
-END_TEST
 
 static const struct {
 	struct table_column column;
@@ -166,7 +167,7 @@ static const struct {
 	{ COLUMN(INT32, .repeated = true), "1", "'1' is not a list, and lists have no literal", true },
 };
 
-START_TEST(a_literal_is_a_value_or_is_told_why_not)
+TEST(a_literal_is_a_value_or_is_told_why_not, .times = (int)COUNT(literals))
 {
 	struct value value = { .kind = VALUE_NULL };
 	int r = value_parse(&value, literals[_i].text, &literals[_i].column, &test_arena, &test_err);
@@ -176,9 +177,8 @@ START_TEST(a_literal_is_a_value_or_is_told_why_not)
 			       : value_print(&value, &literals[_i].column, &test_arena),
 			 literals[_i].value);
 }
-END_TEST
 
-START_TEST(lists_are_taken_item_by_item)
+TEST(lists_are_taken_item_by_item)
 {
 	struct value list = { .kind = VALUE_LIST, .bytes = (const uint8_t *)"\x80\x01\x05", .len = 3 };
 	struct value item;
@@ -189,20 +189,4 @@ START_TEST(lists_are_taken_item_by_item)
 	ck_assert_uint_eq(item.natural, 5);
 	ck_assert(!value_next(&list, TABLE_COLUMN_TYPE_UINT32, &item));
 	ck_assert(!value_next(&item, TABLE_COLUMN_TYPE_UINT32, &item));
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("value");
-	TCase *tcase = tcase_create("value");
-
-	tcase_add_checked_fixture(tcase, setup_arena, teardown_arena);
-	tcase_add_loop_test(tcase, values_have_an_order, 0, (int)COUNT(rising));
-	tcase_add_test(tcase, zero_has_no_sign);
-	tcase_add_loop_test(tcase, people_see_what_it_is, 0, (int)COUNT(printed));
-	tcase_add_loop_test(tcase, a_literal_is_a_value_or_is_told_why_not, 0, (int)COUNT(literals));
-	tcase_add_test(tcase, lists_are_taken_item_by_item);
-	suite_add_tcase(suite, tcase);
-	return run_suite(suite);
 }

@@ -8,10 +8,11 @@
 
 #include <cell/linked.h>
 #include <cell/stream.h>
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 struct counter {
 	int64_t n;
@@ -233,8 +234,10 @@ static struct counter stored(void)
 	return counter;
 }
 
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
 /* It has them at the first call, and keeps them. */
-START_TEST(a_new_state_has_its_defaults)
+TEST(a_new_state_has_its_defaults)
 {
 	static struct cell_column columns[3];
 	struct bank_receipt out;
@@ -252,9 +255,8 @@ START_TEST(a_new_state_has_its_defaults)
 	ok(add_some(5, &out));
 	ck_assert_int_eq(out.balance, 12);
 }
-END_TEST
 
-START_TEST(what_a_handler_changed_lasts)
+TEST(what_a_handler_changed_lasts)
 {
 	struct bank_receipt out;
 
@@ -267,9 +269,8 @@ START_TEST(what_a_handler_changed_lasts)
 	ck_assert_str_eq(stored().last, "Ada Lovelace");
 	ck_assert_uint_eq(stored().starts, 1);
 }
-END_TEST
 
-START_TEST(handler_that_fails_leaves_nothing)
+TEST(handler_that_fails_leaves_nothing)
 {
 	struct bank_receipt out;
 
@@ -282,9 +283,8 @@ START_TEST(handler_that_fails_leaves_nothing)
 		       &(struct bank_receipt){ .owner = "" }, &out));
 	ck_assert_int_eq(out.balance, 5);
 }
-END_TEST
 
-START_TEST(loser_of_a_race_runs_again_on_what_is_there_now)
+TEST(loser_of_a_race_runs_again_on_what_is_there_now)
 {
 	struct bank_receipt out;
 
@@ -298,9 +298,8 @@ START_TEST(loser_of_a_race_runs_again_on_what_is_there_now)
 	ck_assert_int_eq(add_some(1, &out), CELL_ABORTED);
 	ck_assert_uint_eq(runs, 5);
 }
-END_TEST
 
-START_TEST(reading_alone_commits_nothing)
+TEST(reading_alone_commits_nothing)
 {
 	struct bank_receipt out;
 	unsigned from;
@@ -312,7 +311,6 @@ START_TEST(reading_alone_commits_nothing)
 	ck_assert_uint_eq(shared->n_said, from + 1);
 	ck_assert_uint_eq(shared->said[from], MEMDB_GET);
 }
-END_TEST
 
 static int list(int64_t *ret_last)
 {
@@ -327,7 +325,7 @@ static int list(int64_t *ret_last)
 	return cell_stream_end(stream, NULL);
 }
 
-START_TEST(streaming_handler_runs_once)
+TEST(streaming_handler_runs_once)
 {
 	int64_t last = 0;
 
@@ -339,9 +337,8 @@ START_TEST(streaming_handler_runs_once)
 	ck_assert_uint_eq(runs, 1);
 	ck_assert_int_eq(stored().n, 1003);
 }
-END_TEST
 
-START_TEST(function_at_the_end_has_the_state_too)
+TEST(function_at_the_end_has_the_state_too)
 {
 	struct bank_receipt out;
 
@@ -351,9 +348,8 @@ START_TEST(function_at_the_end_has_the_state_too)
 	ck_assert_str_eq(stored().last, "stopped");
 	ck_assert_int_eq(stored().n, 5);
 }
-END_TEST
 
-START_TEST(state_that_cannot_be_had_is_told_at_the_start)
+TEST(state_that_cannot_be_had_is_told_at_the_start)
 {
 	struct bank_receipt out;
 
@@ -366,35 +362,4 @@ START_TEST(state_that_cannot_be_had_is_told_at_the_start)
 	ck_assert_ptr_nonnull(strstr(cell_error(call)->text, "the state in table counter"));
 	ck_assert_ptr_nonnull(strstr(cell_error(call)->text, "counter.n: cut short"));
 	ck_assert_uint_eq(runs, 0);
-}
-END_TEST
-
-static Suite *suite(void)
-{
-	Suite *s = suite_create("kept");
-	TCase *tc = tcase_create("state");
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_set_timeout(tc, 60);
-	tcase_add_test(tc, a_new_state_has_its_defaults);
-	tcase_add_test(tc, what_a_handler_changed_lasts);
-	tcase_add_test(tc, handler_that_fails_leaves_nothing);
-	tcase_add_test(tc, loser_of_a_race_runs_again_on_what_is_there_now);
-	tcase_add_test(tc, reading_alone_commits_nothing);
-	tcase_add_test(tc, streaming_handler_runs_once);
-	tcase_add_test(tc, function_at_the_end_has_the_state_too);
-	tcase_add_test(tc, state_that_cannot_be_had_is_told_at_the_start);
-	suite_add_tcase(s, tc);
-	return s;
-}
-
-int main(void)
-{
-	SRunner *runner = srunner_create(suite());
-	int failed;
-
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

@@ -11,10 +11,11 @@
 #include "source.h"
 
 #include <cell/cell.h>
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 static const char *env_or(const char *name, const char *otherwise)
 {
@@ -223,7 +224,9 @@ static const char *bank(struct cell_call *call)
 	return text;
 }
 
-START_TEST(bank_is_what_the_macros_make)
+TEST_DEFAULTS(.timeout_s = 30);
+
+TEST(bank_is_what_the_macros_make)
 {
 	struct cell_call *call = cell_open("macro-test");
 	const char *text = bank(call);
@@ -246,7 +249,6 @@ START_TEST(bank_is_what_the_macros_make)
 	ck_assert_str_eq(text, written);
 	cell_close(call);
 }
-END_TEST
 
 /* Only gcc finds more to warn about when it optimizes, and the same in each standard. */
 static const char *const compilers[] = {
@@ -256,7 +258,7 @@ static const char *const compilers[] = {
 	"clang-19 -std=gnu23 -fsyntax-only",
 };
 
-START_TEST(no_compiler_warns)
+TEST(no_compiler_warns, .times = sizeof compilers / sizeof *compilers)
 {
 	const char *top = env_or("CELL_TOP", "."), *o = env_or("CELL_BUILD", "build");
 	char command[2048];
@@ -270,22 +272,8 @@ START_TEST(no_compiler_warns)
 		       compilers[_i], top, o, top);
 	ck_assert_int_eq(system(command), 0);
 }
-END_TEST
 
-int main(void)
+TEST_PREPARE
 {
-	Suite *suite = suite_create("bank");
-	TCase *tcase = tcase_create("bank");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
 	(void)setenv("CELL_RUNDIR", "/nonexistent", 1);
-	tcase_set_timeout(tcase, 30);
-	tcase_add_test(tcase, bank_is_what_the_macros_make);
-	tcase_add_loop_test(tcase, no_compiler_warns, 0, sizeof compilers / sizeof *compilers);
-	suite_add_tcase(suite, tcase);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed != 0;
 }

@@ -10,10 +10,11 @@
 #include "core.cell.h"
 
 #include <cell/internal/macrotext.h>
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct cell_arena arena;
 
@@ -78,7 +79,9 @@ static const struct {
 	{ "int a;", MACRO_TEXT_REFUSED, "a line that is not ended", 1 },
 };
 
-START_TEST(dangerous_text_is_refused)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(dangerous_text_is_refused, .times = sizeof texts / sizeof *texts)
 {
 	struct macro_text_rules rules = { .request = &user_request };
 	const char *why = "";
@@ -92,9 +95,8 @@ START_TEST(dangerous_text_is_refused)
 	ck_assert_int_eq(macro_text_check(texts[_i].text, &rules, &why, &line),
 			 texts[_i].verdict == MACRO_TEXT_NEEDS_ASM ? MACRO_TEXT_FINE : texts[_i].verdict);
 }
-END_TEST
 
-START_TEST(a_unit_of_its_own_includes_what_it_needs)
+TEST(a_unit_of_its_own_includes_what_it_needs, .times = 6)
 {
 	static const struct {
 		const char *text;
@@ -113,7 +115,6 @@ START_TEST(a_unit_of_its_own_includes_what_it_needs)
 
 	ck_assert_int_eq(macro_text_check(units[_i].text, &rules, &why, &line), units[_i].verdict);
 }
-END_TEST
 
 /* --- wrappers ------------------------------------------------------------------------------- */
 
@@ -141,12 +142,11 @@ static const struct {
 	  "#define cell_x 1\nstatic int f(void) { return g() + cell_x; }\n" },
 };
 
-START_TEST(names_are_taken_and_lines_stay)
+TEST(names_are_taken_and_lines_stay, .times = sizeof wrapped / sizeof *wrapped)
 {
 	ck_assert_str_eq(wrap_text(&arena, wrapped[_i].text, &wrapped[_i].names),
 			 wrapped[_i].becomes);
 }
-END_TEST
 
 /* --- all of it --------------------------------------------------------------------------------- */
 
@@ -222,7 +222,7 @@ static struct macro_generated_code made(void)
 	return code;
 }
 
-START_TEST(the_outermost_takes_the_users_name)
+TEST(the_outermost_takes_the_users_name)
 {
 	struct macro_generated_code code;
 
@@ -239,9 +239,8 @@ START_TEST(the_outermost_takes_the_users_name)
 	ck_assert_str_eq(code.pieces[1].symbol, "checkout");
 	ck_assert_str_eq(code.pieces[1].ns, "auth");
 }
-END_TEST
 
-START_TEST(with_an_entry_nobody_is_renamed)
+TEST(with_an_entry_nobody_is_renamed)
 {
 	struct macro_generated_code code;
 
@@ -256,9 +255,8 @@ START_TEST(with_an_entry_nobody_is_renamed)
 			 "static inline int auth_add(void) { return 1; }\n"
 			 "static inline int cell_add(void) { return 1; }\n");
 }
-END_TEST
 
-START_TEST(six_orders_give_one_text)
+TEST(six_orders_give_one_text)
 {
 	static const unsigned orders[6][3] = { { 0, 1, 2 }, { 0, 2, 1 }, { 1, 0, 2 },
 					       { 1, 2, 0 }, { 2, 0, 1 }, { 2, 1, 0 } };
@@ -281,7 +279,6 @@ START_TEST(six_orders_give_one_text)
 		ck_assert_str_eq(joined(&code), first);
 	}
 }
-END_TEST
 
 /* --- one provider's code ------------------------------------------------------------------------- */
 
@@ -293,7 +290,7 @@ static enum code_verdict check(void)
 	return code_check(&request, &parts[0], &codes[0], NULL, 0, &attribute, &err);
 }
 
-START_TEST(code_is_what_was_planned)
+TEST(code_is_what_was_planned)
 {
 	uint32_t asm_ok[] = { 1 }, attribute = 0;
 
@@ -316,9 +313,8 @@ START_TEST(code_is_what_was_planned)
 	ck_assert_int_eq(check(), CODE_WRONG);
 	ck_assert_str_eq(err.text, "cell 'db' sent an invalid answer: a piece of 'another's attribute'");
 }
-END_TEST
 
-START_TEST(too_much_text_is_refused)
+TEST(too_much_text_is_refused)
 {
 	char *text = malloc(MACRO_TEXT_MAX_BYTES + 2);
 
@@ -332,11 +328,10 @@ START_TEST(too_much_text_is_refused)
 	ck_assert_ptr_nonnull(strstr(err.text, "bytes of text, limit 1048576"));
 	free(text);
 }
-END_TEST
 
 static const char *const paths[] = { "/etc/passwd", "../x", "a/../../x", "", "a//b", ".x" };
 
-START_TEST(files_stay_below_the_build)
+TEST(files_stay_below_the_build, .times = sizeof paths / sizeof *paths)
 {
 	struct macro_file file = { .path = paths[_i] };
 
@@ -348,11 +343,10 @@ START_TEST(files_stay_below_the_build)
 	file.path = "a/b.sql";
 	ck_assert_int_eq(check(), CODE_FINE);
 }
-END_TEST
 
 /* --- requests and providers ------------------------------------------------------------------------ */
 
-START_TEST(a_provider_sees_values_of_its_own_and_of_cell)
+TEST(a_provider_sees_values_of_its_own_and_of_cell)
 {
 	struct macro_value values[] = { { MACRO_VALUE_KIND_STRING, "", "secret", 0, 0 } };
 	struct macro_kept_of kept[] = { { .ns = "auth" }, { .ns = "db" } };
@@ -384,9 +378,8 @@ START_TEST(a_provider_sees_values_of_its_own_and_of_cell)
 	ck_assert_uint_eq(seen->n_kept, 1);
 	ck_assert_str_eq(seen->kept[0].ns, "db");
 }
-END_TEST
 
-START_TEST(requests_are_checked)
+TEST(requests_are_checked)
 {
 	begin();
 	ck_assert_int_eq(request_check(&request, &err), CELL_INVALID_ARGUMENT);
@@ -397,9 +390,8 @@ START_TEST(requests_are_checked)
 	request.declaration = NULL;
 	ck_assert_int_eq(request_check(&request, &err), CELL_INVALID_ARGUMENT);
 }
-END_TEST
 
-START_TEST(one_namespace_has_one_provider)
+TEST(one_namespace_has_one_provider)
 {
 	struct core_cell_info infos[] = {
 		{ .name = "celldb", .macros = "db raft", .state = CORE_INSTANCE_STATE_READY },
@@ -430,34 +422,4 @@ START_TEST(one_namespace_has_one_provider)
 	ck_assert_int_eq(providers_find(&providers, "raft", &provider, &err), 0);
 	ck_assert_str_eq(providers_rival(&providers, provider, &ns)->cell, "postgres");
 	ck_assert_str_eq(ns, "db");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("code");
-	TCase *tcase = tcase_create("code");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_loop_test(tcase, a_unit_of_its_own_includes_what_it_needs, 0, 6);
-	tcase_add_loop_test(tcase, dangerous_text_is_refused, 0, sizeof texts / sizeof *texts);
-	tcase_add_loop_test(tcase, names_are_taken_and_lines_stay, 0,
-			    sizeof wrapped / sizeof *wrapped);
-	tcase_add_test(tcase, the_outermost_takes_the_users_name);
-	tcase_add_test(tcase, with_an_entry_nobody_is_renamed);
-	tcase_add_test(tcase, six_orders_give_one_text);
-	tcase_add_test(tcase, code_is_what_was_planned);
-	tcase_add_test(tcase, too_much_text_is_refused);
-	tcase_add_loop_test(tcase, files_stay_below_the_build, 0, sizeof paths / sizeof *paths);
-	tcase_add_test(tcase, a_provider_sees_values_of_its_own_and_of_cell);
-	tcase_add_test(tcase, requests_are_checked);
-	tcase_add_test(tcase, one_namespace_has_one_provider);
-	suite_add_tcase(suite, tcase);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

@@ -8,13 +8,13 @@
 #include "libcell/callstate.h"
 
 #include <cell/cell.h>
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <ops.cell.h>
 
 #include "google/protobuf/descriptor.pb-c.h"
+#include "test.h"
 
 /* As in another file of the program; brings bank_expanded.o in. */
 extern const struct cell_linked_method cell_method_bank_deposit;
@@ -49,15 +49,16 @@ static void fails(int r, int code, const char *text)
 	ck_assert_str_eq(cell_error(call)->text, text);
 }
 
-START_TEST(linked_service_stands_in_for_the_cell)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 30);
+
+TEST(linked_service_stands_in_for_the_cell)
 {
 	ck_assert_int_eq(paid(1, 5).balance, 5);
 	ck_assert_str_eq(paid(1, 6).owner, "Ada");
 	ck_assert_int_eq(paid(1, 1).balance, 12);
 }
-END_TEST
 
-START_TEST(errors_come_with_their_text)
+TEST(errors_come_with_their_text)
 {
 	struct bank_receipt receipt = { .balance = 77 };
 
@@ -67,15 +68,13 @@ START_TEST(errors_come_with_their_text)
 	      "no account with id 9");
 	ck_assert_int_eq(receipt.balance, 77); /* written on success only */
 }
-END_TEST
 
-START_TEST(positive_result_is_internal)
+TEST(positive_result_is_internal)
 {
 	fails(bank_odd(call), CELL_INTERNAL, "cell.bank.v1.Bank/Odd returned 1");
 }
-END_TEST
 
-START_TEST(server_streams)
+TEST(server_streams)
 {
 	struct bank_list_cursor all;
 	unsigned n = 0;
@@ -90,9 +89,8 @@ START_TEST(server_streams)
 	ck_assert_int_eq(bank_list_end(&all), 0);
 	ck_assert_uint_eq(n, 1);
 }
-END_TEST
 
-START_TEST(client_streams)
+TEST(client_streams)
 {
 	struct bank_total_stream stream = bank_total_open(call);
 	struct bank_receipt receipt;
@@ -103,9 +101,8 @@ START_TEST(client_streams)
 	ck_assert_int_eq(receipt.balance, 500500);
 	ck_assert_str_eq(receipt.owner, "all");
 }
-END_TEST
 
-START_TEST(both_stream)
+TEST(both_stream)
 {
 	struct bank_each_stream stream = bank_each_open(call);
 
@@ -121,9 +118,8 @@ START_TEST(both_stream)
 	ck_assert_ptr_null(bank_each_recv(&stream));
 	ck_assert_int_eq(bank_each_close(&stream), 0);
 }
-END_TEST
 
-START_TEST(nothing_in_and_nested_out)
+TEST(nothing_in_and_nested_out)
 {
 	struct bank_report report;
 
@@ -134,10 +130,9 @@ START_TEST(nothing_in_and_nested_out)
 	ck_assert_int_eq(report.best->balance, 3);
 	ck_assert_str_eq(report.currency, "EUR");
 }
-END_TEST
 
 /* The bytes are as they came, although the handler read the text in them. */
-START_TEST(raw_request_keeps_its_bytes)
+TEST(raw_request_keeps_its_bytes)
 {
 	struct bank_receipt receipt = { .balance = 1, .owner = "ab", .status = BANK_STATUS_CLOSED };
 	static const uint8_t bytes[] = { 8, 1, 18, 2, 'a', 'b', 24, 1 };
@@ -150,9 +145,8 @@ START_TEST(raw_request_keeps_its_bytes)
 	ck_assert_uint_eq(signature.bytes, sizeof bytes);
 	ck_assert_uint_eq(signature.sum, sum);
 }
-END_TEST
 
-START_TEST(deadline_ends_a_handler_that_waits)
+TEST(deadline_ends_a_handler_that_waits)
 {
 	struct cell_call *soon = cell_within_ms(call, 30);
 
@@ -160,9 +154,8 @@ START_TEST(deadline_ends_a_handler_that_waits)
 	      "cell.bank.v1.Bank/Nap: no answer in time");
 	ck_assert_int_eq(paid(1, 5).balance, 5); /* and the process serves on */
 }
-END_TEST
 
-START_TEST(handlers_wait_side_by_side)
+TEST(handlers_wait_side_by_side)
 {
 	struct bank_nap_future naps[8];
 
@@ -172,12 +165,11 @@ START_TEST(handlers_wait_side_by_side)
 		ck_assert_int_eq(bank_nap_wait(&naps[i]), 0);
 	ck_assert_uint_ge(call->root->rt->linked != NULL, 1);
 }
-END_TEST
 
 static int peer_refused;
 
 /* What admits a call runs before its bytes are looked at: these are no message at all. */
-START_TEST(admission_comes_before_decoding)
+TEST(admission_comes_before_decoding)
 {
 	static const uint8_t nonsense[] = { 0xff };
 	static struct cell_ref ref = CELL_REF("bank");
@@ -197,9 +189,8 @@ START_TEST(admission_comes_before_decoding)
 	ck_assert_str_eq(cell_error(thief)->text, "not for thief");
 	cell_close(thief);
 }
-END_TEST
 
-START_TEST(each_root_call_has_a_bank_of_its_own)
+TEST(each_root_call_has_a_bank_of_its_own)
 {
 	struct cell_call *other = cell_open("other");
 	struct bank_receipt receipt;
@@ -209,9 +200,8 @@ START_TEST(each_root_call_has_a_bank_of_its_own)
 	ck_assert_int_eq(receipt.balance, 2);
 	cell_close(other);
 }
-END_TEST
 
-START_TEST(cell_of_another_name_is_asked_for)
+TEST(cell_of_another_name_is_asked_for)
 {
 	static struct cell_ref ref = CELL_REF("bankrupt");
 	const uint8_t *bytes;
@@ -221,7 +211,6 @@ START_TEST(cell_of_another_name_is_asked_for)
 					   &len), CELL_UNAVAILABLE);
 	ck_assert_ptr_nonnull(strstr(cell_error(call)->text, "no node"));
 }
-END_TEST
 
 /* --- the schema ---------------------------------------------------------------------------- */
 
@@ -259,7 +248,7 @@ static int32_t message_index(const Google__Protobuf__FileDescriptorProto *file, 
 	return -1;
 }
 
-START_TEST(schema_says_what_the_source_said)
+TEST(schema_says_what_the_source_said)
 {
 	Google__Protobuf__FileDescriptorSet *set = schema();
 	const Google__Protobuf__FileDescriptorProto *file = NULL;
@@ -298,16 +287,14 @@ START_TEST(schema_says_what_the_source_said)
 			 " Keeps what people bring.\n");
 	google__protobuf__file_descriptor_set__free_unpacked(set, NULL);
 }
-END_TEST
 
 /* --- refusals ------------------------------------------------------------------------------- */
 
-START_TEST(nothing_linked_says_so)
+TEST(nothing_linked_says_so)
 {
 	fails(cell_serve_records(call, NULL, NULL), CELL_FAILED_PRECONDITION,
 	      "no handlers linked in; an archive needs --whole-archive");
 }
-END_TEST
 
 static int never(const void *handlers, struct cell_call *one, void *self, const void *in, void *out)
 {
@@ -326,7 +313,7 @@ static int serve_one(const struct cell_linked *const *records, size_t n)
 	return cell_serve_records(call, records, records + n);
 }
 
-START_TEST(message_without_a_description_is_refused)
+TEST(message_without_a_description_is_refused)
 {
 	static const struct cell_linked_method method = METHOD("cell.x.v1.X/M", &bank_receipt_type);
 	static const struct cell_linked *const records[] = { &method.linked };
@@ -334,9 +321,8 @@ START_TEST(message_without_a_description_is_refused)
 	fails(serve_one(records, 1), CELL_INVALID_ARGUMENT,
 	      "cell.x.v1.X: message 'cell.bank.v1.Receipt' is not described in this program");
 }
-END_TEST
 
-START_TEST(two_full_names_of_one_service_are_refused)
+TEST(two_full_names_of_one_service_are_refused)
 {
 	static const struct cell_linked_method a = METHOD("cell.x.v1.X/M", &cell_empty_type);
 	static const struct cell_linked_method b = METHOD("cell.y.v1.Y/M", &cell_empty_type);
@@ -344,7 +330,6 @@ START_TEST(two_full_names_of_one_service_are_refused)
 
 	ck_assert_int_eq(serve_one(records, 2), CELL_ALREADY_EXISTS);
 }
-END_TEST
 
 static int fail_to_start(struct cell_call *one, void *self)
 {
@@ -352,7 +337,7 @@ static int fail_to_start(struct cell_call *one, void *self)
 	return cell_refuse(one, CELL_UNAVAILABLE, "no vault");
 }
 
-START_TEST(start_that_fails_ends_it)
+TEST(start_that_fails_ends_it)
 {
 	static const struct cell_linked_method method = METHOD("cell.x.v1.X/M", &cell_empty_type);
 	static const struct cell_linked_hook hook = {
@@ -364,9 +349,8 @@ START_TEST(start_that_fails_ends_it)
 	fails(serve_one(records, 2), CELL_UNAVAILABLE, "unlock: no vault");
 	fails(serve_one(records, 2), CELL_FAILED_PRECONDITION, "linked services are served already");
 }
-END_TEST
 
-START_TEST(states_of_two_sizes_are_refused)
+TEST(states_of_two_sizes_are_refused)
 {
 	static const struct cell_linked_service a = { { CELL_LINKED_SERVICE, sizeof a }, "x", 8, "" };
 	static const struct cell_linked_service b = { { CELL_LINKED_SERVICE, sizeof b }, "x", 16, "" };
@@ -375,10 +359,9 @@ START_TEST(states_of_two_sizes_are_refused)
 	fails(serve_one(records, 2), CELL_ALREADY_EXISTS,
 	      "x: two files disagree about its state: 8 and 16 bytes");
 }
-END_TEST
 
 /* Provisioning comes before serving, and here there is nobody to ask. */
-START_TEST(provisioning_that_fails_ends_the_start)
+TEST(provisioning_that_fails_ends_the_start)
 {
 	static const uint8_t digest[32];
 	static const struct cell_linked_method method = METHOD("cell.x.v1.X/M", &cell_empty_type);
@@ -391,41 +374,4 @@ START_TEST(provisioning_that_fails_ends_the_start)
 	ck_assert_int_eq(serve_one(records, 2), CELL_UNAVAILABLE);
 	ck_assert_ptr_nonnull(strstr(cell_error(call)->text,
 				     "provisioning 'table account' at cell 'celldb': "));
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("linked");
-	TCase *tcase = tcase_create("linked");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_set_timeout(tcase, 30);
-	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_test(tcase, linked_service_stands_in_for_the_cell);
-	tcase_add_test(tcase, errors_come_with_their_text);
-	tcase_add_test(tcase, positive_result_is_internal);
-	tcase_add_test(tcase, server_streams);
-	tcase_add_test(tcase, client_streams);
-	tcase_add_test(tcase, both_stream);
-	tcase_add_test(tcase, nothing_in_and_nested_out);
-	tcase_add_test(tcase, raw_request_keeps_its_bytes);
-	tcase_add_test(tcase, deadline_ends_a_handler_that_waits);
-	tcase_add_test(tcase, handlers_wait_side_by_side);
-	tcase_add_test(tcase, admission_comes_before_decoding);
-	tcase_add_test(tcase, each_root_call_has_a_bank_of_its_own);
-	tcase_add_test(tcase, cell_of_another_name_is_asked_for);
-	tcase_add_test(tcase, schema_says_what_the_source_said);
-	tcase_add_test(tcase, nothing_linked_says_so);
-	tcase_add_test(tcase, message_without_a_description_is_refused);
-	tcase_add_test(tcase, two_full_names_of_one_service_are_refused);
-	tcase_add_test(tcase, start_that_fails_ends_it);
-	tcase_add_test(tcase, states_of_two_sizes_are_refused);
-	tcase_add_test(tcase, provisioning_that_fails_ends_the_start);
-	suite_add_tcase(suite, tcase);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed != 0;
 }

@@ -3,10 +3,11 @@
  */
 #include "macro/plan.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct cell_arena arena;
 static struct macro_attribute attributes[8];
@@ -94,7 +95,9 @@ static struct macro_want want(const char *ns, const char *key, bool optional, ui
 
 /* --- conflicts ----------------------------------------------------------------------------- */
 
-START_TEST(two_bodies_are_one_too_many)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(two_bodies_are_one_too_many)
 {
 	declaration.place = MACRO_PLACE_PROTOTYPE;
 	part("db")->body = 1;
@@ -103,17 +106,15 @@ START_TEST(two_bodies_are_one_too_many)
 	ck_assert_str_eq(said(), "error sql@2: db::it and sql::it both give 'deposit' its body");
 	ck_assert_uint_eq(merged.n_errors, 1);
 }
-END_TEST
 
-START_TEST(a_function_has_its_body)
+TEST(a_function_has_its_body)
 {
 	part("db")->body = 1;
 	merge();
 	ck_assert_str_eq(said(), "error db@1: would give a body to a function that has one");
 }
-END_TEST
 
-START_TEST(fields_clash_with_each_other_and_with_the_users)
+TEST(fields_clash_with_each_other_and_with_the_users)
 {
 	struct macro_planned_field a[] = { { "dirty", "bool", 1 }, { "owner", "int", 1 } };
 	struct macro_planned_field b[] = { { "dirty", "int", 2 } };
@@ -131,9 +132,8 @@ START_TEST(fields_clash_with_each_other_and_with_the_users)
 			 "error db@1: would add the field 'owner', which 'account' has already\n"
 			 "error raft@2: db::it and raft::it both add the field 'dirty'");
 }
-END_TEST
 
-START_TEST(fields_need_a_struct)
+TEST(fields_need_a_struct)
 {
 	struct macro_planned_field a[] = { { "dirty", "bool", 1 } };
 	struct macro_plan *plan = part("db");
@@ -143,9 +143,8 @@ START_TEST(fields_need_a_struct)
 	merge();
 	ck_assert_str_eq(said(), "error db@1: would add the field 'dirty', but this is not a struct");
 }
-END_TEST
 
-START_TEST(symbols_clash_unless_one_is_a_tag)
+TEST(symbols_clash_unless_one_is_a_tag)
 {
 	struct macro_planned_symbol a[] = { { "account_get", false, 0, 1 },
 					    { "account_get", false, MACRO_PIECE_KIND_ONCE, 1 },
@@ -167,9 +166,8 @@ START_TEST(symbols_clash_unless_one_is_a_tag)
 			 "error db@1: would declare 'account', which exists already\n"
 			 "error rest@2: db::it and rest::it both declare 'account_get'");
 }
-END_TEST
 
-START_TEST(wants_that_nobody_can_meet_are_told_before_any_text)
+TEST(wants_that_nobody_can_meet_are_told_before_any_text)
 {
 	struct macro_want wants[] = { want("auth", "roles", false, 1), want("log", "x", true, 1),
 				      want("sms", "y", false, 1) };
@@ -186,9 +184,8 @@ START_TEST(wants_that_nobody_can_meet_are_told_before_any_text)
 			 "[run: cell run auth]\n"
 			 "error db@1: needs 'y' of 'sms', which is switched off");
 }
-END_TEST
 
-START_TEST(what_providers_say_is_taken_in_their_name)
+TEST(what_providers_say_is_taken_in_their_name)
 {
 	struct macro_diagnostic d = { .severity = MACRO_DIAGNOSTIC_SEVERITY_WARNING,
 				      .attribute = 1, .member = "id", .text = "odd",
@@ -202,7 +199,6 @@ START_TEST(what_providers_say_is_taken_in_their_name)
 	ck_assert_str_eq(merged.plan.diagnostics[0].member, "id");
 	ck_assert_uint_eq(merged.n_errors, 0);
 }
-END_TEST
 
 /* --- who waits for whom ------------------------------------------------------------------------ */
 
@@ -214,7 +210,7 @@ static void provides_size(struct macro_plan *plan)
 	plan->n_provides = 1;
 }
 
-START_TEST(who_is_needed_comes_first)
+TEST(who_is_needed_comes_first)
 {
 	struct macro_want wants[] = { want("zeta", "size", false, 1) };
 	struct macro_plan *plan = part("alpha");
@@ -231,9 +227,8 @@ START_TEST(who_is_needed_comes_first)
 	ck_assert_uint_eq(merged.order[2], 0);
 	ck_assert_uint_eq(merged.needs[0], 4);
 }
-END_TEST
 
-START_TEST(what_is_not_promised_makes_nobody_wait)
+TEST(what_is_not_promised_makes_nobody_wait)
 {
 	struct macro_want wants[] = { want("zeta", "other", false, 1) };
 	struct macro_plan *plan = part("alpha");
@@ -247,9 +242,8 @@ START_TEST(what_is_not_promised_makes_nobody_wait)
 	ck_assert_int_eq(plan_want(&request, parts, 2, &merged, &world, 0, &wants[0], &from),
 			 PLAN_WANT_ASK);
 }
-END_TEST
 
-START_TEST(loops_are_cut_with_one_warning)
+TEST(loops_are_cut_with_one_warning)
 {
 	struct macro_want of_b[] = { want("b", "size", true, 1) };
 	struct macro_want of_c[] = { want("c", "size", true, 2) };
@@ -282,9 +276,8 @@ START_TEST(loops_are_cut_with_one_warning)
 	ck_assert_int_eq(plan_want(&request, parts, 4, &merged, &world, 3, &of_all[0], &from),
 			 PLAN_WANT_FACT);
 }
-END_TEST
 
-START_TEST(a_loop_of_what_must_be_is_an_error)
+TEST(a_loop_of_what_must_be_is_an_error)
 {
 	struct macro_want of_b[] = { want("b", "size", false, 1) };
 	struct macro_want of_a[] = { want("a", "size", true, 2) };
@@ -299,9 +292,8 @@ START_TEST(a_loop_of_what_must_be_is_an_error)
 	ck_assert_uint_eq(merged.n_errors, 1);
 	ck_assert_ptr_nonnull(strstr(said(), "error a@1: needs 'size' of 'b', which needs this first"));
 }
-END_TEST
 
-START_TEST(two_loops_are_two_warnings)
+TEST(two_loops_are_two_warnings)
 {
 	struct macro_want w[] = { want("b", "size", true, 1), want("a", "size", true, 2),
 				  want("d", "size", true, 3), want("c", "size", true, 4) };
@@ -318,7 +310,6 @@ START_TEST(two_loops_are_two_warnings)
 	ck_assert_uint_eq(merged.n_loops, 2);
 	ck_assert_uint_eq(merged.plan.n_diagnostics, 2);
 }
-END_TEST
 
 /* --- who wraps whom -------------------------------------------------------------------------------- */
 
@@ -343,7 +334,7 @@ static const char *chain(void)
 	return text;
 }
 
-START_TEST(phases_decide)
+TEST(phases_decide)
 {
 	struct macro_planned_wrap a = { .phase = MACRO_PHASE_TRANSACT };
 	struct macro_planned_wrap b = { .phase = MACRO_PHASE_AUTHORIZE };
@@ -357,9 +348,8 @@ START_TEST(phases_decide)
 	ck_assert_str_eq(chain(), "cell auth db");
 	ck_assert_uint_eq(merged.plan.wraps[0].phase, MACRO_PHASE_ENTRY);
 }
-END_TEST
 
-START_TEST(before_and_after_decide_within_a_phase)
+TEST(before_and_after_decide_within_a_phase)
 {
 	static const char *const trace[] = { "trace" }, *const meter[] = { "meter" };
 	struct macro_planned_wrap a = { .phase = 50, .n_before = 1, .before = trace };
@@ -375,9 +365,8 @@ START_TEST(before_and_after_decide_within_a_phase)
 	ck_assert_str_eq(said(), "");
 	ck_assert_str_eq(chain(), "meter log trace");
 }
-END_TEST
 
-START_TEST(without_a_word_there_is_no_order)
+TEST(without_a_word_there_is_no_order)
 {
 	struct macro_planned_wrap a = { .phase = 50 }, b = { .phase = 50 };
 
@@ -389,9 +378,8 @@ START_TEST(without_a_word_there_is_no_order)
 			"50, and their order is not set [set the order in "
 			".cell/project under [order], outermost first: namespaces = meter trace]");
 }
-END_TEST
 
-START_TEST(the_project_decides_what_nobody_says)
+TEST(the_project_decides_what_nobody_says)
 {
 	struct macro_planned_wrap w[3] = { { .phase = 50 }, { .phase = 50 }, { .phase = 50 } };
 	const char *order[] = { "trace", "x", "meter", "log" };
@@ -405,9 +393,8 @@ START_TEST(the_project_decides_what_nobody_says)
 	ck_assert_str_eq(said(), "");
 	ck_assert_str_eq(chain(), "trace meter log");
 }
-END_TEST
 
-START_TEST(both_outside_is_an_error)
+TEST(both_outside_is_an_error)
 {
 	static const char *const trace[] = { "trace" }, *const meter[] = { "meter" };
 	struct macro_planned_wrap a = { .phase = 50, .n_before = 1, .before = trace };
@@ -419,9 +406,8 @@ START_TEST(both_outside_is_an_error)
 	ck_assert_ptr_nonnull(strstr(said(), "meter::it and trace::it both wrap 'deposit' in phase "
 					     "50, each outside of the other"));
 }
-END_TEST
 
-START_TEST(one_entry_and_a_body_to_wrap)
+TEST(one_entry_and_a_body_to_wrap)
 {
 	struct macro_planned_wrap a = { .phase = 0 }, b = { .phase = 0 };
 
@@ -434,11 +420,10 @@ START_TEST(one_entry_and_a_body_to_wrap)
 	merge();
 	ck_assert_str_eq(said(), "error cell@1: would wrap a declaration that has no body");
 }
-END_TEST
 
 /* --- answers that make no sense ------------------------------------------------------------------------ */
 
-START_TEST(garbage_is_not_believed)
+TEST(garbage_is_not_believed)
 {
 	struct cell_error err = { 0 };
 	struct macro_planned_symbol foreign = { "x", false, 0, 2 };
@@ -472,9 +457,8 @@ START_TEST(garbage_is_not_believed)
 	plan->body = 2;
 	ck_assert_int_eq(plan_check(&request, &parts[0], &err), CELL_INTERNAL);
 }
-END_TEST
 
-START_TEST(the_digest_is_of_the_plan_not_of_what_is_said)
+TEST(the_digest_is_of_the_plan_not_of_what_is_said)
 {
 	struct macro_diagnostic d = { .severity = MACRO_DIAGNOSTIC_SEVERITY_WARNING,
 				      .member = "", .text = "odd", .ns = "" };
@@ -493,41 +477,4 @@ START_TEST(the_digest_is_of_the_plan_not_of_what_is_said)
 	plan->symbols = &symbol;
 	merge();
 	ck_assert_mem_ne(first, merged.plan.digest, 32);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("plan");
-	TCase *tcase = tcase_create("plan");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_test(tcase, two_bodies_are_one_too_many);
-	tcase_add_test(tcase, a_function_has_its_body);
-	tcase_add_test(tcase, fields_clash_with_each_other_and_with_the_users);
-	tcase_add_test(tcase, fields_need_a_struct);
-	tcase_add_test(tcase, symbols_clash_unless_one_is_a_tag);
-	tcase_add_test(tcase, wants_that_nobody_can_meet_are_told_before_any_text);
-	tcase_add_test(tcase, what_providers_say_is_taken_in_their_name);
-	tcase_add_test(tcase, who_is_needed_comes_first);
-	tcase_add_test(tcase, what_is_not_promised_makes_nobody_wait);
-	tcase_add_test(tcase, loops_are_cut_with_one_warning);
-	tcase_add_test(tcase, a_loop_of_what_must_be_is_an_error);
-	tcase_add_test(tcase, two_loops_are_two_warnings);
-	tcase_add_test(tcase, phases_decide);
-	tcase_add_test(tcase, before_and_after_decide_within_a_phase);
-	tcase_add_test(tcase, without_a_word_there_is_no_order);
-	tcase_add_test(tcase, the_project_decides_what_nobody_says);
-	tcase_add_test(tcase, both_outside_is_an_error);
-	tcase_add_test(tcase, one_entry_and_a_body_to_wrap);
-	tcase_add_test(tcase, garbage_is_not_believed);
-	tcase_add_test(tcase, the_digest_is_of_the_plan_not_of_what_is_said);
-	suite_add_tcase(suite, tcase);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

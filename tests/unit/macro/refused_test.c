@@ -5,9 +5,10 @@
 #include "source.h"
 
 #include <cell/cell.h>
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct cell_call *call;
 static struct builtin self;
@@ -121,13 +122,14 @@ static struct source *source_with(const char *text)
 	return source;
 }
 
-START_TEST(member_is_refused_with_a_remedy)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(member_is_refused_with_a_remedy, .times = sizeof members / sizeof *members)
 {
 	says(source_with(members[_i].members), members[_i].said);
 }
-END_TEST
 
-START_TEST(every_member_is_told_at_once)
+TEST(every_member_is_told_at_once)
 {
 	struct source *source = source_with("long a; size_t b;");
 	struct macro_plan plan;
@@ -140,17 +142,15 @@ START_TEST(every_member_is_told_at_once)
 			  source_request(source, "x")->attributes[0].id);
 	ck_assert_str_eq(plan.diagnostics[1].member, "b");
 }
-END_TEST
 
-START_TEST(message_of_nothing_is_refused)
+TEST(message_of_nothing_is_refused)
 {
 	says(source_with(""), "a message is a struct with a tag and members");
 }
-END_TEST
 
 /* --- numbers ---------------------------------------------------------------------------------- */
 
-START_TEST(numbers_are_kept_and_never_used_again)
+TEST(numbers_are_kept_and_never_used_again)
 {
 	struct source *source = source_with("uint32_t a; uint32_t c; uint32_t d;");
 	const char *units;
@@ -163,9 +163,8 @@ START_TEST(numbers_are_kept_and_never_used_again)
 			 "field a=3\nfield c=4\nfield d=5\nreserved 1=b\nreserved 2=z\n"
 			 "wire 3 a=uint32\nwire 4 c=uint32\nwire 5 d=uint32\n");
 }
-END_TEST
 
-START_TEST(number_of_a_gone_field_is_refused)
+TEST(number_of_a_gone_field_is_refused)
 {
 	struct source *source = source_with("[[cell::field(1)]] uint32_t a;");
 
@@ -173,9 +172,8 @@ START_TEST(number_of_a_gone_field_is_refused)
 	says(source, "number 1 belonged to 'b'; numbers are never used again\n"
 		     "note: if it is renamed, write [[cell::renamed(from = \"b\")]] too");
 }
-END_TEST
 
-START_TEST(field_comes_back_to_its_number)
+TEST(field_comes_back_to_its_number)
 {
 	struct source *source = source_with("uint32_t a; [[cell::field(1)]] uint32_t b;");
 	const char *units;
@@ -186,9 +184,8 @@ START_TEST(field_comes_back_to_its_number)
 	ck_assert_str_eq(source_kept_text(source, "x"),
 			 "field a=2\nfield b=1\nwire 1 b=uint32\nwire 2 a=uint32\n");
 }
-END_TEST
 
-START_TEST(two_branches_gave_one_number)
+TEST(two_branches_gave_one_number)
 {
 	struct source *source = source_with("uint32_t nick; uint32_t note;");
 
@@ -197,9 +194,8 @@ START_TEST(two_branches_gave_one_number)
 	says(source, "x.nick: both field 4 ('nick', 'note') in .cell/cell.schema.lock\n"
 		     "note: keep the one already deployed, delete the other line");
 }
-END_TEST
 
-START_TEST(two_branches_gave_two_numbers)
+TEST(two_branches_gave_two_numbers)
 {
 	struct source *source = source_with("uint32_t nick;");
 
@@ -208,7 +204,6 @@ START_TEST(two_branches_gave_two_numbers)
 	says(source, "x.nick: both field 4 and field 5 in .cell/cell.schema.lock\n"
 		     "note: keep the one already deployed, delete the other line");
 }
-END_TEST
 
 /* --- handlers --------------------------------------------------------------------------------- */
 
@@ -261,14 +256,13 @@ static struct source *source_of(const char *attributes, bool is_static, const ch
 	return source;
 }
 
-START_TEST(handler_is_refused_with_the_forms)
+TEST(handler_is_refused_with_the_forms, .times = sizeof handlers / sizeof *handlers)
 {
 	says(source_of(handlers[_i].attributes, true, "f", handlers[_i].parameters),
 	     handlers[_i].said);
 }
-END_TEST
 
-START_TEST(handler_never_replaces_libc)
+TEST(handler_never_replaces_libc)
 {
 	says(source_of("cell::handler", false, "write", "struct cell_call *call, struct bank *bank"),
 	     "handler 'write' would replace libc's write()\nnote: make it static");
@@ -277,9 +271,8 @@ START_TEST(handler_never_replaces_libc)
 	says(source_of("cell::handler", false, "write_it", "struct cell_call *call, struct bank *bank"),
 	     NULL);
 }
-END_TEST
 
-START_TEST(hook_is_refused_with_its_form)
+TEST(hook_is_refused_with_its_form)
 {
 	says(source_of("cell::start", true, "f", "struct cell_call *call, const struct in *in"),
 	     "'f' takes the call and a state, and returns int\n"
@@ -287,9 +280,8 @@ START_TEST(hook_is_refused_with_its_form)
 	says(source_of("cell::stop", true, "f", "struct cell_call *call, struct bank *bank"), NULL);
 	says(source_of("cell::start", true, "f", "struct cell_call *call"), NULL);
 }
-END_TEST
 
-START_TEST(two_services_in_a_file_need_a_word)
+TEST(two_services_in_a_file_need_a_word)
 {
 	struct source *source = source_of("cell::handler", true, "f", "struct cell_call *call");
 
@@ -297,18 +289,16 @@ START_TEST(two_services_in_a_file_need_a_word)
 	source_bare(source, "cell::service(\"shop\")");
 	says(source, "'f' may belong to 'bank' or to 'shop'\nnote: say handler(service = \"bank\")");
 }
-END_TEST
 
-START_TEST(service_needs_a_name)
+TEST(service_needs_a_name)
 {
 	struct source *source = source_new("test");
 
 	source_bare(source, "cell::service");
 	says(source, "at file scope it needs a name: cell::service(\"bank\")");
 }
-END_TEST
 
-START_TEST(remote_of_nobody_says_how_to_run_it)
+TEST(remote_of_nobody_says_how_to_run_it)
 {
 	struct source *source = source_new("test");
 
@@ -318,36 +308,8 @@ START_TEST(remote_of_nobody_says_how_to_run_it)
 	source_bare(source, "cell::remote(fraud = 3)");
 	says(source, "write: cell::remote(alias = \"cell\")");
 }
-END_TEST
 
-int main(void)
+TEST_PREPARE
 {
-	Suite *suite = suite_create("refused");
-	TCase *tcase = tcase_create("cell");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
 	(void)setenv("CELL_RUNDIR", "/nonexistent", 1);
-	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_loop_test(tcase, member_is_refused_with_a_remedy, 0,
-			    sizeof members / sizeof *members);
-	tcase_add_test(tcase, every_member_is_told_at_once);
-	tcase_add_test(tcase, message_of_nothing_is_refused);
-	tcase_add_test(tcase, numbers_are_kept_and_never_used_again);
-	tcase_add_test(tcase, number_of_a_gone_field_is_refused);
-	tcase_add_test(tcase, field_comes_back_to_its_number);
-	tcase_add_test(tcase, two_branches_gave_one_number);
-	tcase_add_test(tcase, two_branches_gave_two_numbers);
-	tcase_add_loop_test(tcase, handler_is_refused_with_the_forms, 0,
-			    sizeof handlers / sizeof *handlers);
-	tcase_add_test(tcase, handler_never_replaces_libc);
-	tcase_add_test(tcase, hook_is_refused_with_its_form);
-	tcase_add_test(tcase, two_services_in_a_file_need_a_word);
-	tcase_add_test(tcase, service_needs_a_name);
-	tcase_add_test(tcase, remote_of_nobody_says_how_to_run_it);
-	suite_add_tcase(suite, tcase);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed != 0;
 }

@@ -1,10 +1,11 @@
 #include "nucleus/directory/directory.h"
 
 #include <cell/cell.h>
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct directory *directory;
 static struct cell_arena arena;
@@ -51,7 +52,9 @@ static const struct nucleus_query all = { .cell = "", .node = "" };
 
 /* ---- this node ------------------------------------------------------------- */
 
-START_TEST(finds_what_was_put_by_name_health_and_capability)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(finds_what_was_put_by_name_health_and_capability)
 {
 	const char *both = "gpu:fast", *other = "gpu:slow";
 
@@ -75,9 +78,8 @@ START_TEST(finds_what_was_put_by_name_health_and_capability)
 	find((struct nucleus_query){ .node = "elsewhere" });
 	ck_assert_uint_eq(n_found, 0);
 }
-END_TEST
 
-START_TEST(the_same_again_is_no_change)
+TEST(the_same_again_is_no_change)
 {
 	uint64_t index;
 
@@ -88,9 +90,8 @@ START_TEST(the_same_again_is_no_change)
 	put("greeter", 1, NUCLEUS_HEALTH_PASSING, "b");
 	ck_assert_uint_gt(directory_index(directory), index);
 }
-END_TEST
 
-START_TEST(a_refill_removes_only_what_did_not_come_again)
+TEST(a_refill_removes_only_what_did_not_come_again)
 {
 	put("greeter", 1, NUCLEUS_HEALTH_PASSING, "");
 	put("greeter", 2, NUCLEUS_HEALTH_PASSING, "");
@@ -103,9 +104,8 @@ START_TEST(a_refill_removes_only_what_did_not_come_again)
 	ck_assert_uint_eq(n_found, 1);
 	ck_assert_uint_eq(found[0].instance, 2);
 }
-END_TEST
 
-START_TEST(an_id_can_be_that_of_another_cell_later)
+TEST(an_id_can_be_that_of_another_cell_later)
 {
 	put("greeter", 1, NUCLEUS_HEALTH_PASSING, "");
 	put("bank", 1, NUCLEUS_HEALTH_PASSING, "");
@@ -119,11 +119,10 @@ START_TEST(an_id_can_be_that_of_another_cell_later)
 	find((struct nucleus_query){ .cell = "bank" });
 	ck_assert_uint_eq(n_found, 0);
 }
-END_TEST
 
 /* ---- changes --------------------------------------------------------------- */
 
-START_TEST(who_knows_the_last_index_misses_nothing)
+TEST(who_knows_the_last_index_misses_nothing)
 {
 	struct nucleus_entry entry;
 	uint64_t index = directory_index(directory);
@@ -147,9 +146,8 @@ START_TEST(who_knows_the_last_index_misses_nothing)
 	ck_assert_int_eq(directory_next(directory, &all, &index, &arena, &entry),
 			 DIRECTORY_NOTHING);
 }
-END_TEST
 
-START_TEST(what_fell_out_of_the_log_is_said_to_be_lost)
+TEST(what_fell_out_of_the_log_is_said_to_be_lost)
 {
 	struct nucleus_entry entry;
 	uint64_t first = directory_index(directory), index = first;
@@ -175,9 +173,8 @@ START_TEST(what_fell_out_of_the_log_is_said_to_be_lost)
 	find(all);
 	ck_assert_uint_eq(n_found, DIRECTORY_LOG / 2);
 }
-END_TEST
 
-START_TEST(what_matches_no_more_is_gone_for_that_watcher)
+TEST(what_matches_no_more_is_gone_for_that_watcher)
 {
 	const struct nucleus_query passing = { .cell = "greeter",
 					       .node = "",
@@ -196,7 +193,6 @@ START_TEST(what_matches_no_more_is_gone_for_that_watcher)
 	ck_assert_int_eq(directory_next(directory, &passing, &index, &arena, &entry),
 			 DIRECTORY_NOTHING);
 }
-END_TEST
 
 static void expect_change(const char *cell, uint64_t *index, enum nucleus_entry_kind kind,
 			  uint64_t instance)
@@ -212,7 +208,7 @@ static void expect_change(const char *cell, uint64_t *index, enum nucleus_entry_
 }
 
 /* As when a node is started again, and its cells come up in another order. */
-START_TEST(whose_id_is_that_of_another_cell_is_gone)
+TEST(whose_id_is_that_of_another_cell_is_gone)
 {
 	uint64_t index, again;
 
@@ -231,11 +227,10 @@ START_TEST(whose_id_is_that_of_another_cell_is_gone)
 	find(all);
 	ck_assert_uint_eq(n_found, 2);
 }
-END_TEST
 
 /* ---- tags ------------------------------------------------------------------ */
 
-START_TEST(labels_and_capabilities_that_make_no_sense_are_refused)
+TEST(labels_and_capabilities_that_make_no_sense_are_refused)
 {
 	static const char *const bad[] = {
 		"", ":", "a:", ":a", "a::b", "a b", "a\n", "\xff"
@@ -255,9 +250,8 @@ START_TEST(labels_and_capabilities_that_make_no_sense_are_refused)
 	ck_assert_str_eq(err.text,
 			 "label 'a': its value is not of letters, digits and . _ - / +");
 }
-END_TEST
 
-START_TEST(what_an_instance_says_goes_before_its_manifest)
+TEST(what_an_instance_says_goes_before_its_manifest)
 {
 	static const char *const said[] = { "zone=b", "size=2" }, *const written[] = {
 		"zone=a"
@@ -276,31 +270,4 @@ START_TEST(what_an_instance_says_goes_before_its_manifest)
 	free(a);
 	free(b);
 	free(joined);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("directory");
-	TCase *tests = tcase_create("directory");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tests, setup, teardown);
-	tcase_add_test(tests, finds_what_was_put_by_name_health_and_capability);
-	tcase_add_test(tests, the_same_again_is_no_change);
-	tcase_add_test(tests, a_refill_removes_only_what_did_not_come_again);
-	tcase_add_test(tests, an_id_can_be_that_of_another_cell_later);
-	tcase_add_test(tests, who_knows_the_last_index_misses_nothing);
-	tcase_add_test(tests, what_fell_out_of_the_log_is_said_to_be_lost);
-	tcase_add_test(tests, what_matches_no_more_is_gone_for_that_watcher);
-	tcase_add_test(tests, whose_id_is_that_of_another_cell_is_gone);
-	tcase_add_test(tests, labels_and_capabilities_that_make_no_sense_are_refused);
-	tcase_add_test(tests, what_an_instance_says_goes_before_its_manifest);
-	suite_add_tcase(suite, tests);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed != 0;
 }

@@ -3,10 +3,11 @@
 #include "nucleus/directory/exchange.h"
 
 #include <cell/cell.h>
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 #define NODES 4
 
@@ -204,7 +205,9 @@ static size_t count(unsigned i)
  * -----------------------------------------------------------------------------------------
  */
 
-START_TEST(a_rumour_is_enough_for_who_missed_none)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 30);
+
+TEST(a_rumour_is_enough_for_who_missed_none)
 {
 	put(0, 1, 0);
 	gossip();
@@ -218,9 +221,8 @@ START_TEST(a_rumour_is_enough_for_who_missed_none)
 	compare_all();
 	ck_assert_uint_eq(bytes_sent, NODES * (NODES - 1) * 9);
 }
-END_TEST
 
-START_TEST(whoever_missed_much_gets_only_that)
+TEST(whoever_missed_much_gets_only_that)
 {
 	for (uint64_t id = 1; id <= 10000; id++)
 		put(0, id, 0);
@@ -235,9 +237,8 @@ START_TEST(whoever_missed_much_gets_only_that)
 	ck_assert_uint_eq(count(2), 9999);
 	ck_assert_uint_lt(largest, 400);
 }
-END_TEST
 
-START_TEST(removals_that_are_not_remembered_are_found_all_the_same)
+TEST(removals_that_are_not_remembered_are_found_all_the_same)
 {
 	for (uint64_t id = 1; id <= 3000; id++)
 		put(0, id, 0);
@@ -252,10 +253,9 @@ START_TEST(removals_that_are_not_remembered_are_found_all_the_same)
 	ck_assert_uint_eq(count(1), 1000);
 	assert_equal();
 }
-END_TEST
 
 /* Nothing that still runs is away for a moment. */
-START_TEST(a_nucleus_that_starts_again_takes_nothing_away)
+TEST(a_nucleus_that_starts_again_takes_nothing_away)
 {
 	struct nucleus_entry entry;
 	const struct nucleus_query all = { .cell = "", .node = "" };
@@ -280,9 +280,8 @@ START_TEST(a_nucleus_that_starts_again_takes_nothing_away)
 		}
 	ck_assert_uint_eq(n_gone, 1);
 }
-END_TEST
 
-START_TEST(a_nucleus_whose_clock_went_back_is_believed)
+TEST(a_nucleus_whose_clock_went_back_is_believed)
 {
 	put(0, 1, 0);
 	compare_all();
@@ -293,7 +292,6 @@ START_TEST(a_nucleus_whose_clock_went_back_is_believed)
 	assert_equal();
 	ck_assert_uint_eq(count(3), 1);
 }
-END_TEST
 
 /* What somebody says who has INCARNATION as the start of the node "a", which has nothing. */
 static void lie(uint64_t incarnation)
@@ -323,7 +321,7 @@ static void pass(uint64_t ms)
 		(void)directory_tick(nodes[i], now_ms, false);
 }
 
-START_TEST(the_last_word_on_a_table_is_its_owners)
+TEST(the_last_word_on_a_table_is_its_owners)
 {
 	const uint64_t highest = 1000 + UINT64_C(24) * 3600 * 1000;
 
@@ -344,9 +342,8 @@ START_TEST(the_last_word_on_a_table_is_its_owners)
 	ck_assert_uint_eq(count(3), 2);
 	assert_equal();
 }
-END_TEST
 
-START_TEST(whatever_gets_lost_all_are_equal_in_the_end)
+TEST(whatever_gets_lost_all_are_equal_in_the_end)
 {
 	for (unsigned seed = 1; seed <= 30; seed++) {
 		random_state = seed;
@@ -379,7 +376,6 @@ START_TEST(whatever_gets_lost_all_are_equal_in_the_end)
 		assert_equal();
 	}
 }
-END_TEST
 
 /* ---- nodes that vanish ----------------------------------------------------- */
 
@@ -395,7 +391,7 @@ static enum nucleus_health health(unsigned i, const char *node)
 	return entries[0].health;
 }
 
-START_TEST(the_instances_of_a_dead_node_are_suspected_then_gone)
+TEST(the_instances_of_a_dead_node_are_suspected_then_gone)
 {
 	const char *node;
 	struct cell_error err;
@@ -441,7 +437,6 @@ START_TEST(the_instances_of_a_dead_node_are_suspected_then_gone)
 	directory_node_drop(nodes[2], "b");
 	ck_assert_uint_eq(count(2), 1);
 }
-END_TEST
 
 static enum nucleus_node_state listed_state(unsigned of, unsigned i)
 {
@@ -453,7 +448,7 @@ static enum nucleus_node_state listed_state(unsigned of, unsigned i)
 	return listed[i].state;
 }
 
-START_TEST(when_most_vanish_nobody_waits_for_them_and_nothing_is_forgotten)
+TEST(when_most_vanish_nobody_waits_for_them_and_nothing_is_forgotten)
 {
 	struct cell_error err;
 	const char *node;
@@ -476,9 +471,8 @@ START_TEST(when_most_vanish_nobody_waits_for_them_and_nothing_is_forgotten)
 			 0);
 	ck_assert_int_eq(directory_resolve(nodes[2], "cell0", &node, &err), 0);
 }
-END_TEST
 
-START_TEST(routes_do_not_change_for_a_tenth)
+TEST(routes_do_not_change_for_a_tenth)
 {
 	const char *node;
 	unsigned n_changes = 0, is_b = 0;
@@ -506,7 +500,6 @@ START_TEST(routes_do_not_change_for_a_tenth)
 	ck_assert_int_eq(directory_resolve(nodes[2], "cell0", &node, NULL), 0);
 	ck_assert_str_eq(node, "b");
 }
-END_TEST
 
 /* ---- singletons ------------------------------------------------------------ */
 
@@ -522,7 +515,7 @@ static void put_singleton(unsigned i, uint64_t id, unsigned flags, uint64_t star
 			 0);
 }
 
-START_TEST(who_has_not_heard_all_does_not_say_that_a_cell_is_nowhere)
+TEST(who_has_not_heard_all_does_not_say_that_a_cell_is_nowhere)
 {
 	struct cell_error err = { 0 };
 	const char *node;
@@ -542,9 +535,8 @@ START_TEST(who_has_not_heard_all_does_not_say_that_a_cell_is_nowhere)
 	ck_assert_int_eq(directory_resolve(nodes[0], "cell0", &node, &err), 0);
 	ck_assert_int_eq(directory_resolve(nodes[0], "else", &node, &err), CELL_NOT_FOUND);
 }
-END_TEST
 
-START_TEST(a_node_that_says_nothing_is_waited_for_so_long_and_no_longer)
+TEST(a_node_that_says_nothing_is_waited_for_so_long_and_no_longer)
 {
 	struct cell_error err = { 0 };
 	const char *node;
@@ -563,9 +555,8 @@ START_TEST(a_node_that_says_nothing_is_waited_for_so_long_and_no_longer)
 	put(0, 7, 0);
 	ck_assert_int_eq(directory_resolve(nodes[0], "cell0", &node, &err), CELL_NOT_FOUND);
 }
-END_TEST
 
-START_TEST(a_singleton_has_one_place_for_all)
+TEST(a_singleton_has_one_place_for_all)
 {
 	const char *node, *cell;
 
@@ -590,7 +581,6 @@ START_TEST(a_singleton_has_one_place_for_all)
 	ck_assert_str_eq(cell, "one");
 	ck_assert_str_eq(node, "d");
 }
-END_TEST
 
 /* ---- bytes that nobody wrote like that ------------------------------------- */
 
@@ -638,7 +628,7 @@ static void put_large(unsigned i, unsigned count)
 	free(tags);
 }
 
-START_TEST(who_claims_too_much_takes_no_room_from_others)
+TEST(who_claims_too_much_takes_no_room_from_others)
 {
 	const size_t large = 120 * (TAGS_MAX - 1);
 	unsigned count = (unsigned)(DIRECTORY_BYTES_MAX / 4 * 3 / large);
@@ -668,9 +658,8 @@ START_TEST(who_claims_too_much_takes_no_room_from_others)
 	compare_all();
 	ck_assert_uint_eq(count_of(0, "b"), 0);
 }
-END_TEST
 
-START_TEST(who_asks_without_end_is_answered_within_limits)
+TEST(who_asks_without_end_is_answered_within_limits)
 {
 	/* All of b's table, from the start. */
 	static const uint8_t want[] = { 0x57, 1, 'b', 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0,
@@ -694,9 +683,8 @@ START_TEST(who_asks_without_end_is_answered_within_limits)
 	ck_assert_uint_gt(bytes_sent, 0);
 	deliver();
 }
-END_TEST
 
-START_TEST(damaged_parcels_change_nothing_that_is_ones_own)
+TEST(damaged_parcels_change_nothing_that_is_ones_own)
 {
 	uint8_t rumour[8192], damaged[sizeof rumour];
 	size_t len;
@@ -717,39 +705,4 @@ START_TEST(damaged_parcels_change_nothing_that_is_ones_own)
 	}
 	ck_assert(directory_has(nodes[1], 9));
 	ck_assert(!directory_has(nodes[1], 1));
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("exchange");
-	TCase *tests = tcase_create("exchange");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tests, setup, teardown);
-	tcase_set_timeout(tests, 30);
-	tcase_add_test(tests, a_rumour_is_enough_for_who_missed_none);
-	tcase_add_test(tests, whoever_missed_much_gets_only_that);
-	tcase_add_test(tests, removals_that_are_not_remembered_are_found_all_the_same);
-	tcase_add_test(tests, a_nucleus_that_starts_again_takes_nothing_away);
-	tcase_add_test(tests, a_nucleus_whose_clock_went_back_is_believed);
-	tcase_add_test(tests, the_last_word_on_a_table_is_its_owners);
-	tcase_add_test(tests, whatever_gets_lost_all_are_equal_in_the_end);
-	tcase_add_test(tests, the_instances_of_a_dead_node_are_suspected_then_gone);
-	tcase_add_test(tests,
-		       when_most_vanish_nobody_waits_for_them_and_nothing_is_forgotten);
-	tcase_add_test(tests, routes_do_not_change_for_a_tenth);
-	tcase_add_test(tests, who_has_not_heard_all_does_not_say_that_a_cell_is_nowhere);
-	tcase_add_test(tests, a_node_that_says_nothing_is_waited_for_so_long_and_no_longer);
-	tcase_add_test(tests, a_singleton_has_one_place_for_all);
-	tcase_add_test(tests, who_claims_too_much_takes_no_room_from_others);
-	tcase_add_test(tests, who_asks_without_end_is_answered_within_limits);
-	tcase_add_test(tests, damaged_parcels_change_nothing_that_is_ones_own);
-	suite_add_tcase(suite, tests);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed != 0;
 }

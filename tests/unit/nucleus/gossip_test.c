@@ -2,10 +2,11 @@
 #include "nucleus/gossip/gossip.h"
 #include "nucleus/gossip/inside.h"
 
-#include <check.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 #define START UINT64_C(1750000000000)
 #define LIFE  (START << INCARNATION_BITS)
@@ -133,7 +134,9 @@ static enum gossip_state state_of(const char *name)
 	return gossip_find(gossip, name)->state;
 }
 
-START_TEST(refuses_strangers_and_damaged_parcels)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(refuses_strangers_and_damaged_parcels)
 {
 	const struct gossip_item item = claim(GOSSIP_ALIVE, "stranger", LIFE);
 
@@ -149,9 +152,8 @@ START_TEST(refuses_strangers_and_damaged_parcels)
 	ck_assert_ptr_null(gossip_find(gossip, "stranger"));
 	ck_assert_int_eq(gossip_add(gossip, "not a name", now_ms, NULL), -EINVAL);
 }
-END_TEST
 
-START_TEST(answers_a_ping)
+TEST(answers_a_ping)
 {
 	ck_assert_int_eq(state_of("a"), GOSSIP_SUSPECTED);
 	ck_assert_int_eq(say("a", PARCEL_PING, 77, LIFE, NULL), 0);
@@ -160,10 +162,9 @@ START_TEST(answers_a_ping)
 	ck_assert_uint_eq(sent.number, 77);
 	ck_assert_str_eq(sent_to, "a");
 }
-END_TEST
 
 /* Of two, one dies: no reason to keep it. */
-START_TEST(silent_member_is_suspected_and_then_dead)
+TEST(silent_member_is_suspected_and_then_dead)
 {
 	say("a", PARCEL_NEWS, 0, LIFE, NULL);
 	say("b", PARCEL_NEWS, 0, LIFE, NULL);
@@ -186,9 +187,8 @@ START_TEST(silent_member_is_suspected_and_then_dead)
 	say("a", PARCEL_NEWS, 0, LIFE + 1, NULL);
 	ck_assert_int_eq(state_of("a"), GOSSIP_ALIVE);
 }
-END_TEST
 
-START_TEST(keeps_all_when_all_vanish)
+TEST(keeps_all_when_all_vanish)
 {
 	say("a", PARCEL_NEWS, 0, LIFE, NULL);
 	say("b", PARCEL_NEWS, 0, LIFE, NULL);
@@ -203,10 +203,9 @@ START_TEST(keeps_all_when_all_vanish)
 	}
 	ck_assert_int_eq(state_of("b"), GOSSIP_DEAD);
 }
-END_TEST
 
 /* The first call after a stop finds all deadlines past, and holds them against nobody. */
-START_TEST(time_in_which_it_was_stopped_does_not_count)
+TEST(time_in_which_it_was_stopped_does_not_count)
 {
 	say("a", PARCEL_NEWS, 0, LIFE, NULL);
 	say("b", PARCEL_NEWS, 0, LIFE, NULL);
@@ -218,10 +217,9 @@ START_TEST(time_in_which_it_was_stopped_does_not_count)
 	ck_assert_uint_eq(n_members, 0);
 	ck_assert_uint_gt(gossip_due(gossip), now_ms);
 }
-END_TEST
 
 /* Who says that somebody is dead makes us ask him, no more. */
-START_TEST(hearsay_kills_nobody)
+TEST(hearsay_kills_nobody)
 {
 	const struct gossip_item dead = claim(GOSSIP_DEAD, "b", LIFE);
 	const struct gossip_item left = claim(GOSSIP_LEFT, "b", LIFE);
@@ -242,9 +240,8 @@ START_TEST(hearsay_kills_nobody)
 	let_pass(300);
 	ck_assert_int_eq(state_of("b"), GOSSIP_ALIVE);
 }
-END_TEST
 
-START_TEST(defends_itself)
+TEST(defends_itself)
 {
 	const struct gossip_item dead = claim(GOSSIP_DEAD, "self", LIFE);
 	const struct gossip_item never = claim(GOSSIP_ALIVE, "self", INCARNATION_MAX - 1);
@@ -255,9 +252,8 @@ START_TEST(defends_itself)
 	say("a", PARCEL_NEWS, 0, LIFE, &never);
 	ck_assert_uint_eq(gossip_find(gossip, "self")->incarnation, LIFE + 1);
 }
-END_TEST
 
-START_TEST(link_that_ends_makes_it_ask_at_once)
+TEST(link_that_ends_makes_it_ask_at_once)
 {
 	meet();
 	gossip_reachable(gossip, "a", false, now_ms);
@@ -269,9 +265,8 @@ START_TEST(link_that_ends_makes_it_ask_at_once)
 	let_pass(500);
 	ck_assert_int_eq(state_of("a"), GOSSIP_SUSPECTED);
 }
-END_TEST
 
-START_TEST(new_life_replaces_the_old_one)
+TEST(new_life_replaces_the_old_one)
 {
 	say("a", PARCEL_NEWS, 0, LIFE, NULL);
 	ck_assert_uint_eq(n_news, 0);
@@ -280,9 +275,8 @@ START_TEST(new_life_replaces_the_old_one)
 	say("a", PARCEL_GOODBYE, 0, LIFE + (5000 << INCARNATION_BITS), NULL);
 	ck_assert_int_eq(state_of("a"), GOSSIP_LEFT);
 }
-END_TEST
 
-START_TEST(rumour_is_told_until_most_know_it_or_a_newer_one_comes)
+TEST(rumour_is_told_until_most_know_it_or_a_newer_one_comes)
 {
 	static uint8_t bytes[GOSSIP_RUMOUR_MAX + 1] = { 3 };
 	unsigned first;
@@ -306,9 +300,8 @@ START_TEST(rumour_is_told_until_most_know_it_or_a_newer_one_comes)
 		ck_assert_int_eq(gossip_rumour(gossip, key, bytes, 1 + key * 37 % 3000), 0);
 	let_pass(3000);
 }
-END_TEST
 
-START_TEST(removed_member_is_forgotten)
+TEST(removed_member_is_forgotten)
 {
 	const struct gossip_member *member = NULL;
 	unsigned n = 0;
@@ -326,31 +319,4 @@ START_TEST(removed_member_is_forgotten)
 	gossip_remove(gossip, "b", now_ms);
 	ck_assert_uint_eq(gossip_due(gossip), UINT64_MAX);
 	ck_assert_ptr_null(gossip_pick(gossip));
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("gossip");
-	TCase *tcase = tcase_create("gossip");
-	SRunner *runner = srunner_create(suite);
-	int n_failed;
-
-	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_test(tcase, refuses_strangers_and_damaged_parcels);
-	tcase_add_test(tcase, answers_a_ping);
-	tcase_add_test(tcase, silent_member_is_suspected_and_then_dead);
-	tcase_add_test(tcase, keeps_all_when_all_vanish);
-	tcase_add_test(tcase, time_in_which_it_was_stopped_does_not_count);
-	tcase_add_test(tcase, hearsay_kills_nobody);
-	tcase_add_test(tcase, defends_itself);
-	tcase_add_test(tcase, link_that_ends_makes_it_ask_at_once);
-	tcase_add_test(tcase, new_life_replaces_the_old_one);
-	tcase_add_test(tcase, rumour_is_told_until_most_know_it_or_a_newer_one_comes);
-	tcase_add_test(tcase, removed_member_is_forgotten);
-	suite_add_tcase(suite, tcase);
-	srunner_run_all(runner, CK_ENV);
-	n_failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return n_failed ? 1 : 0;
 }

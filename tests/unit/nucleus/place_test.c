@@ -2,9 +2,10 @@
 #include "nucleus/directory/place.h"
 
 #include <cell/cell.h>
-#include <check.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct directory *here, *there;
 static struct cell_arena arena;
@@ -79,7 +80,9 @@ static int nodes_for(struct nucleus_deploy_request request, struct place_node **
 	return place_nodes(here, &request, &arena, nodes, n, &err);
 }
 
-START_TEST(instances_are_spread)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(instances_are_spread)
 {
 	struct place_node *nodes, *next;
 	size_t n;
@@ -103,9 +106,8 @@ START_TEST(instances_are_spread)
 	next->is_refused = true;
 	ck_assert_ptr_null(place_next(nodes, n, false));
 }
-END_TEST
 
-START_TEST(near_goes_before_empty)
+TEST(near_goes_before_empty)
 {
 	struct place_node nodes[] = { { .name = "far", .rtt_us = 9000 },
 				      { .name = "near", .rtt_us = 100, .of_cell = 9 },
@@ -114,9 +116,8 @@ START_TEST(near_goes_before_empty)
 	ck_assert_str_eq(place_next(nodes, 3, true)->name, "near");
 	ck_assert_str_eq(place_next(nodes, 3, false)->name, "far");
 }
-END_TEST
 
-START_TEST(what_is_missing_is_said)
+TEST(what_is_missing_is_said)
 {
 	const struct nucleus_label label = { "zone", "b" };
 	struct place_node *nodes;
@@ -147,7 +148,6 @@ START_TEST(what_is_missing_is_said)
 			 CELL_FAILED_PRECONDITION);
 	ck_assert_ptr_nonnull(strstr(err.text, "labels = zone=b"));
 }
-END_TEST
 
 static const char *order_of(struct nucleus_withdraw_request request)
 {
@@ -167,7 +167,7 @@ static const char *order_of(struct nucleus_withdraw_request request)
 	return order;
 }
 
-START_TEST(the_emptiest_go_first_then_the_youngest)
+TEST(the_emptiest_go_first_then_the_youngest)
 {
 	ck_assert_str_eq(order_of((struct nucleus_withdraw_request){ 0 }), "NOT_FOUND");
 	put(here, 0, 0, 0);
@@ -191,25 +191,4 @@ START_TEST(the_emptiest_go_first_then_the_youngest)
 	ck_assert_int_eq(directory_node_state(here, "there", NUCLEUS_NODE_STATE_DEAD, 1), 0);
 	ck_assert_str_eq(order_of((struct nucleus_withdraw_request){ .node = "there" }),
 			 "UNAVAILABLE");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("place");
-	TCase *tests = tcase_create("place");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tests, setup, teardown);
-	tcase_add_test(tests, instances_are_spread);
-	tcase_add_test(tests, near_goes_before_empty);
-	tcase_add_test(tests, what_is_missing_is_said);
-	tcase_add_test(tests, the_emptiest_go_first_then_the_youngest);
-	suite_add_tcase(suite, tests);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed != 0;
 }

@@ -1,7 +1,8 @@
 #include "pinger/run.h"
 
-#include <check.h>
 #include <stdlib.h>
+
+#include "test.h"
 
 #define MS 1000000ull
 
@@ -25,7 +26,7 @@ static uint64_t failed(void)
 	return n;
 }
 
-START_TEST(keeps_a_rate)
+TEST(keeps_a_rate)
 {
 	struct run_ticket ticket;
 	uint64_t n = 0;
@@ -38,9 +39,8 @@ START_TEST(keeps_a_rate)
 	}
 	ck_assert_uint_eq(n, 2500);
 }
-END_TEST
 
-START_TEST(counts_a_late_call_from_when_it_was_due)
+TEST(counts_a_late_call_from_when_it_was_due)
 {
 	struct run_ticket ticket;
 	uint64_t from_ns;
@@ -61,9 +61,8 @@ START_TEST(counts_a_late_call_from_when_it_was_due)
 	ck_assert_uint_eq(from_ns, 1005 * MS);
 	ck_assert_uint_eq(run.late, 1);
 }
-END_TEST
 
-START_TEST(ends_a_closed_loop_in_time)
+TEST(ends_a_closed_loop_in_time)
 {
 	struct run_ticket ticket;
 
@@ -77,9 +76,8 @@ START_TEST(ends_a_closed_loop_in_time)
 	ck_assert(run_is_over(&run));
 	ck_assert_uint_eq(run_elapsed_ns(&run, 5000 * MS), 12 * MS);
 }
-END_TEST
 
-START_TEST(forgets_no_call)
+TEST(forgets_no_call)
 {
 	struct run_ticket tickets[3];
 	uint64_t from_ns;
@@ -104,9 +102,8 @@ START_TEST(forgets_no_call)
 	ck_assert_uint_eq(run.max_ns, 7);
 	ck_assert(!run_take(&run, 1001 * MS, &tickets[0]));
 }
-END_TEST
 
-START_TEST(makes_late_calls_after_its_end_though_stopped)
+TEST(makes_late_calls_after_its_end_though_stopped)
 {
 	struct run_ticket ticket, last;
 	uint64_t from_ns;
@@ -123,9 +120,8 @@ START_TEST(makes_late_calls_after_its_end_though_stopped)
 	/* A rate that is too high does not go on for ever. */
 	ck_assert(!run_sent(&run, &last, (1010 + RUN_LATE_MAX_MS) * MS, &from_ns));
 }
-END_TEST
 
-START_TEST(counts_an_errno_as_the_nearest_status)
+TEST(counts_an_errno_as_the_nearest_status)
 {
 	struct run_ticket ticket;
 	uint64_t from_ns;
@@ -136,9 +132,8 @@ START_TEST(counts_an_errno_as_the_nearest_status)
 	run_ended(&run, -12, "no memory", 1);
 	ck_assert_uint_eq(run.outcomes[8], 1);
 }
-END_TEST
 
-START_TEST(percentiles_are_right_to_three_percent)
+TEST(percentiles_are_right_to_three_percent)
 {
 	static const double shares[] = { 0, 0.5, 0.9, 0.99, 0.999 };
 
@@ -159,9 +154,8 @@ START_TEST(percentiles_are_right_to_three_percent)
 	ck_assert_uint_eq(run_mean_ns(&run), 50000500);
 	ck_assert_uint_eq(run.min_ns, 1000);
 }
-END_TEST
 
-START_TEST(takes_any_latency)
+TEST(takes_any_latency)
 {
 	static const uint64_t extremes[] = { 0, 1, 31, 32, 63, 64, UINT64_MAX / 2, UINT64_MAX };
 
@@ -173,9 +167,8 @@ START_TEST(takes_any_latency)
 	ck_assert_uint_eq(run_percentile_ns(&run, 0), 0);
 	ck_assert_uint_eq(run_percentile_ns(&run, 1), UINT64_MAX);
 }
-END_TEST
 
-START_TEST(refuses_what_is_over_a_limit)
+TEST(refuses_what_is_over_a_limit, .times = 8)
 {
 	static const struct run_plan wrong[] = {
 		{ .rate = -1 },
@@ -191,29 +184,4 @@ START_TEST(refuses_what_is_over_a_limit)
 
 	ck_assert_int_eq(run_plan_check(&plan, &err), CELL_INVALID_ARGUMENT);
 	ck_assert_str_ne(err.text, "");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("pinger/run");
-	TCase *tests = tcase_create("run");
-	SRunner *runner;
-	int n_failed;
-
-	tcase_add_test(tests, keeps_a_rate);
-	tcase_add_test(tests, counts_a_late_call_from_when_it_was_due);
-	tcase_add_test(tests, ends_a_closed_loop_in_time);
-	tcase_add_test(tests, forgets_no_call);
-	tcase_add_test(tests, makes_late_calls_after_its_end_though_stopped);
-	tcase_add_test(tests, counts_an_errno_as_the_nearest_status);
-	tcase_add_test(tests, percentiles_are_right_to_three_percent);
-	tcase_add_test(tests, takes_any_latency);
-	tcase_add_loop_test(tests, refuses_what_is_over_a_limit, 0, 8);
-	suite_add_tcase(suite, tests);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	n_failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return n_failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

@@ -1,8 +1,9 @@
 #include "postgres/pg/conf.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct conf conf;
 static struct cell_error err;
@@ -13,7 +14,7 @@ static int parse(const char *text)
 	return conf_parse(&conf, "pg", text, strlen(text), &err);
 }
 
-START_TEST(reads_words_and_our_own_settings)
+TEST(reads_words_and_our_own_settings)
 {
 	ck_assert_int_eq(parse("# a comment\n\n host = db.example\npassword = 'two  words'\n"
 			       "pool=3\nwait = 500\nsslmode=\n"),
@@ -34,18 +35,16 @@ START_TEST(reads_words_and_our_own_settings)
 	ck_assert_ptr_nonnull(
 		strstr(conf.warning.text, "pg:2:15: this ';' is part of 'password'"));
 }
-END_TEST
 
-START_TEST(an_empty_file_has_the_defaults)
+TEST(an_empty_file_has_the_defaults)
 {
 	ck_assert_int_eq(parse(""), 0);
 	ck_assert_uint_eq(conf.pool, CONF_POOL_DEFAULT);
 	ck_assert_uint_eq(conf.wait_ms, CONF_WAIT_DEFAULT);
 	ck_assert(!conf.has_password);
 }
-END_TEST
 
-START_TEST(refuses_by_line_and_tells_no_value)
+TEST(refuses_by_line_and_tells_no_value)
 {
 	static const struct {
 		const char *text, *says;
@@ -66,9 +65,8 @@ START_TEST(refuses_by_line_and_tells_no_value)
 	}
 	ck_assert_int_eq(conf_parse(&conf, "pg", "a=\0b", 4, &err), CELL_INVALID_ARGUMENT);
 }
-END_TEST
 
-START_TEST(has_limits)
+TEST(has_limits)
 {
 	static char text[CONF_TEXT_MAX + 1];
 	size_t len = 0;
@@ -80,7 +78,6 @@ START_TEST(has_limits)
 		len += (size_t)sprintf(text + len, "k%d = v\n", i);
 	ck_assert_int_eq(conf_parse(&conf, "pg", text, len, &err), CELL_INVALID_ARGUMENT);
 }
-END_TEST
 
 static size_t hosts(struct conf_host *ret, const char *names, const char *addresses,
 		    const char *ports)
@@ -90,7 +87,7 @@ static size_t hosts(struct conf_host *ret, const char *names, const char *addres
 	return conf_hosts(ret, &n, names, addresses, ports, &err) ? 0 : n;
 }
 
-START_TEST(takes_hosts_apart_as_libpq_has_them)
+TEST(takes_hosts_apart_as_libpq_has_them)
 {
 	struct conf_host all[CONF_HOSTS_MAX];
 
@@ -110,25 +107,4 @@ START_TEST(takes_hosts_apart_as_libpq_has_them)
 	ck_assert_uint_eq(hosts(all, "a,b,c", "", "1,2"), 0);
 	ck_assert_uint_eq(hosts(all, ",,,,,,,,,,,,,,,,", "", ""), 0);
 	ck_assert_uint_eq(hosts(all, "a", "", "123456789"), 0);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("conf");
-	TCase *tc = tcase_create("conf");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_test(tc, reads_words_and_our_own_settings);
-	tcase_add_test(tc, an_empty_file_has_the_defaults);
-	tcase_add_test(tc, refuses_by_line_and_tells_no_value);
-	tcase_add_test(tc, has_limits);
-	tcase_add_test(tc, takes_hosts_apart_as_libpq_has_them);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -2,8 +2,9 @@
 #include "postgres/sql/sql.h"
 
 #include <cell/internal/table/expression.h>
-#include <check.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct cell_arena arena;
 static struct view *view;
@@ -59,23 +60,23 @@ static void teardown(void)
 	cell_arena_deinit(&arena);
 }
 
-START_TEST(names_and_texts_are_quoted)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(names_and_texts_are_quoted)
 {
 	ck_assert_str_eq(sql_name("a\"b", &arena), "\"a\"\"b\"");
 	ck_assert_str_eq(sql_literal("it's", &arena), "'it''s'");
 	ck_assert_str_eq(sql_relation("s", "t", &arena), "\"s\".\"t\"");
 }
-END_TEST
 
-START_TEST(a_row_is_found_by_its_key)
+TEST(a_row_is_found_by_its_key)
 {
 	ck_assert_str_eq(sql_get(view, &view->schema->keys[0], &arena),
 			 "SELECT xmin, \"city\", \"number\", \"tag\", \"twice\" FROM \"public\".\"pay\" "
 			 "WHERE \"city\" = $1 AND \"number\" = $2");
 }
-END_TEST
 
-START_TEST(ranges_are_in_the_order_of_bytes_and_null_comes_first)
+TEST(ranges_are_in_the_order_of_bytes_and_null_comes_first)
 {
 	const struct sql_scan all = { .key = &view->schema->keys[0], .n_from = 2, .n_to = 1, .limit = 5 };
 	const struct sql_scan tags = { .key = &view->schema->keys[1], .n_to = 1, .is_backwards = true };
@@ -94,9 +95,8 @@ START_TEST(ranges_are_in_the_order_of_bytes_and_null_comes_first)
 			 "SELECT count(*) FROM (SELECT 1 FROM \"public\".\"pay\" WHERE true "
 			 "AND \"city\" COLLATE \"C\" >= $1 AND starts_with(\"city\" COLLATE \"C\", $1)) AS counted");
 }
-END_TEST
 
-START_TEST(what_postgresql_computes_is_not_written)
+TEST(what_postgresql_computes_is_not_written)
 {
 	const char *text = sql_put_row(view, view, &arena);
 
@@ -106,9 +106,8 @@ START_TEST(what_postgresql_computes_is_not_written)
 	ck_assert_ptr_nonnull(strstr(sql_update_row(view, view, &arena),
 				     "SET \"tag\" = $3 WHERE \"city\" = $1 AND \"number\" = $2"));
 }
-END_TEST
 
-START_TEST(a_table_is_made_with_its_rules)
+TEST(a_table_is_made_with_its_rules)
 {
 	const struct ddl_place place = { .schema = "shop", .name = "pay" };
 	const char *texts[32];
@@ -125,26 +124,4 @@ START_TEST(a_table_is_made_with_its_rules)
 	ck_assert_ptr_nonnull(strstr(texts[1], "CONSTRAINT \"pay_pkey\" PRIMARY KEY (\"city\", \"number\"), "
 					       "CONSTRAINT \"pay_"));
 	ck_assert_str_eq(texts[2], "CREATE INDEX \"pay_tag_idx\" ON \"shop\".\"pay\" (\"tag\" NULLS FIRST)");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("sql");
-	TCase *tc = tcase_create("sql");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, names_and_texts_are_quoted);
-	tcase_add_test(tc, a_row_is_found_by_its_key);
-	tcase_add_test(tc, ranges_are_in_the_order_of_bytes_and_null_comes_first);
-	tcase_add_test(tc, what_postgresql_computes_is_not_written);
-	tcase_add_test(tc, a_table_is_made_with_its_rules);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

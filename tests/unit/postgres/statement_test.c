@@ -1,7 +1,8 @@
 #include "postgres/sql/statement.h"
 
-#include <check.h>
 #include <string.h>
+
+#include "test.h"
 
 static const struct {
 	const char *text, *fault; /* how it begins; NULL = none */
@@ -24,7 +25,8 @@ static const struct {
 	{ "COPY a TO STDOUT", "COPY has a protocol" },
 };
 
-START_TEST(what_would_stay_with_the_connection_is_refused)
+TEST(what_would_stay_with_the_connection_is_refused,
+     .times = sizeof statements / sizeof statements[0])
 {
 	const char *fault = statement_fault(statements[_i].text);
 
@@ -34,22 +36,4 @@ START_TEST(what_would_stay_with_the_connection_is_refused)
 	}
 	ck_assert_ptr_nonnull(fault);
 	ck_assert_ptr_eq(strstr(fault, statements[_i].fault), fault);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("statement");
-	TCase *tc = tcase_create("statement");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_loop_test(tc, what_would_stay_with_the_connection_is_refused, 0,
-			    (int)(sizeof statements / sizeof statements[0]));
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -2,8 +2,9 @@
 #include "postgres/sql/retype.h"
 #include "postgres/sql/types.h"
 
-#include <check.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct cell_arena arena;
 static struct cell_error err;
@@ -52,7 +53,9 @@ static void both_ways(const struct table_column *column, uint32_t oid, struct va
 #define INT(n) ((struct value){ .kind = VALUE_INT, .integer = (n) })
 #define BYTES(literal) (literal), sizeof(literal) - 1
 
-START_TEST(numbers_are_big_endian)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(numbers_are_big_endian)
 {
 	struct table_column i32 = column_of(TABLE_COLUMN_TYPE_INT32, "");
 	struct table_column i64 = column_of(TABLE_COLUMN_TYPE_INT64, "");
@@ -64,9 +67,8 @@ START_TEST(numbers_are_big_endian)
 	both_ways(&f64, 701, (struct value){ .kind = VALUE_REAL, .real = -1.5 },
 		  BYTES("\xbf\xf8\0\0\0\0\0\0"));
 }
-END_TEST
 
-START_TEST(days_and_microseconds_count_from_1970)
+TEST(days_and_microseconds_count_from_1970)
 {
 	struct table_column date = column_of(TABLE_COLUMN_TYPE_INT32, "date");
 	struct table_column moment = column_of(TABLE_COLUMN_TYPE_INT64, "timestamptz");
@@ -81,9 +83,8 @@ START_TEST(days_and_microseconds_count_from_1970)
 	both_ways(&moment, 1184, INT(INT64_MIN), BYTES("\x80\0\0\0\0\0\0\0"));
 	ck_assert_int_eq(type_encode(&out, &type, &moment, &value, &arena, &err), CELL_OUT_OF_RANGE);
 }
-END_TEST
 
-START_TEST(what_does_not_fit_is_refused)
+TEST(what_does_not_fit_is_refused)
 {
 	struct table_column i32 = column_of(TABLE_COLUMN_TYPE_INT32, "");
 	struct table_column u64 = column_of(TABLE_COLUMN_TYPE_UINT64, "");
@@ -108,9 +109,8 @@ START_TEST(what_does_not_fit_is_refused)
 	ck_assert(numeric_read(&bytes, &len, "18446744073709551616", 20, &arena));
 	ck_assert_int_eq(type_decode(&back, &numeric, &u64, bytes, len, &arena, &err), CELL_OUT_OF_RANGE);
 }
-END_TEST
 
-START_TEST(bytes_that_make_no_sense_are_data_loss)
+TEST(bytes_that_make_no_sense_are_data_loss)
 {
 	struct table_column list = column_of(TABLE_COLUMN_TYPE_INT32, "");
 	struct table_column i32 = list, text = column_of(TABLE_COLUMN_TYPE_TEXT, "");
@@ -128,9 +128,8 @@ START_TEST(bytes_that_make_no_sense_are_data_loss)
 	ck_assert_int_eq(type_decode(&back, &jsonb, &text, whole, 1, &arena, &err), CELL_DATA_LOSS);
 	ck_assert_int_eq(type_decode(&back, &numeric, &text, whole, 7, &arena, &err), CELL_DATA_LOSS);
 }
-END_TEST
 
-START_TEST(lists_are_arrays)
+TEST(lists_are_arrays)
 {
 	struct table_column list = column_of(TABLE_COLUMN_TYPE_INT32, "");
 	static const uint8_t items[] = { 5, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1 };
@@ -141,9 +140,8 @@ START_TEST(lists_are_arrays)
 	both_ways(&list, 1007, (struct value){ .kind = VALUE_LIST, { .bytes = items, .len = 0 } },
 		  BYTES("\0\0\0\0\0\0\0\0\0\0\0\x17"));
 }
-END_TEST
 
-START_TEST(decimal_numbers_come_back_as_they_were)
+TEST(decimal_numbers_come_back_as_they_were)
 {
 	static const char *const same[] = { "0", "1", "-1", "9999", "10000", "0.1", "0.0001", "0.00001",
 					    "-12345.6789", "100000000", "NaN", "Infinity", "-Infinity",
@@ -162,9 +160,8 @@ START_TEST(decimal_numbers_come_back_as_they_were)
 		ck_assert_msg(!numeric_read(&bytes, &len, wrong[i], strlen(wrong[i]), &arena), "'%s'",
 			      wrong[i]);
 }
-END_TEST
 
-START_TEST(a_column_of_another_type_is_not_the_member)
+TEST(a_column_of_another_type_is_not_the_member)
 {
 	struct table_column i32 = column_of(TABLE_COLUMN_TYPE_INT32, "");
 	struct table_column text = column_of(TABLE_COLUMN_TYPE_TEXT, "");
@@ -183,9 +180,8 @@ START_TEST(a_column_of_another_type_is_not_the_member)
 	/* A parameter must hold all that the member has, a column of a result no more than it. */
 	ck_assert(type_can_write(&i32, &int8) && !type_can_read(&i32, &int8));
 }
-END_TEST
 
-START_TEST(values_change_their_type_only_if_none_is_lost)
+TEST(values_change_their_type_only_if_none_is_lost)
 {
 	static const struct {
 		enum table_column_type before_type;
@@ -214,29 +210,4 @@ START_TEST(values_change_their_type_only_if_none_is_lost)
 
 		ck_assert_msg(retype_of(&before, &after) == all[i].says, "%zu", i);
 	}
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("types");
-	TCase *tc = tcase_create("types");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, numbers_are_big_endian);
-	tcase_add_test(tc, days_and_microseconds_count_from_1970);
-	tcase_add_test(tc, what_does_not_fit_is_refused);
-	tcase_add_test(tc, bytes_that_make_no_sense_are_data_loss);
-	tcase_add_test(tc, lists_are_arrays);
-	tcase_add_test(tc, decimal_numbers_come_back_as_they_were);
-	tcase_add_test(tc, a_column_of_another_type_is_not_the_member);
-	tcase_add_test(tc, values_change_their_type_only_if_none_is_lost);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

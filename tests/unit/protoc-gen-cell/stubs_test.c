@@ -2,11 +2,11 @@
  * What stubs hand to libcell, and thunks to handlers. libcell's side is played by this
  * file: it notes what it was called with.
  */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "services.cell.h"
+#include "test.h"
 
 static struct {
 	const char *function;
@@ -124,7 +124,9 @@ static void setup(void)
 	answer = 0;
 }
 
-START_TEST(unary_stubs_invoke)
+TEST_DEFAULTS(.before = setup);
+
+TEST(unary_stubs_invoke)
 {
 	struct shapes_test_question in = { .text = "?" };
 	struct shapes_test_answer out;
@@ -140,9 +142,8 @@ START_TEST(unary_stubs_invoke)
 	was("invoke", 3, NULL, NULL);
 	ck_assert_ptr_nonnull(seen.out);
 }
-END_TEST
 
-START_TEST(what_returns_nothing_can_be_posted)
+TEST(what_returns_nothing_can_be_posted)
 {
 	struct shapes_test_question in = { .text = "!" };
 
@@ -151,9 +152,8 @@ START_TEST(what_returns_nothing_can_be_posted)
 	ck_assert_int_eq(shapes_test_delete_post(the_call), 0);
 	was("post", 3, NULL, NULL);
 }
-END_TEST
 
-START_TEST(futures_start_and_wait)
+TEST(futures_start_and_wait)
 {
 	struct shapes_test_question in = { .text = "?" };
 	struct shapes_test_answer out;
@@ -169,9 +169,8 @@ START_TEST(futures_start_and_wait)
 	ck_assert_int_eq(shapes_test_delete_wait(&deletion), CELL_ABORTED);
 	ck_assert_ptr_nonnull(seen.out);
 }
-END_TEST
 
-START_TEST(cursors_go_over_what_a_server_streams)
+TEST(cursors_go_over_what_a_server_streams)
 {
 	struct shapes_test_question in = { .text = "?" };
 	struct shapes_test_ask_many_cursor all = shapes_test_ask_many(the_call, &in);
@@ -192,9 +191,8 @@ START_TEST(cursors_go_over_what_a_server_streams)
 	was("open", 5, NULL, NULL);
 	ck_assert_int_eq(shapes_test_watch_end(&watch), CELL_DATA_LOSS);
 }
-END_TEST
 
-START_TEST(client_streams_close_with_the_reply)
+TEST(client_streams_close_with_the_reply)
 {
 	struct leaf_leaf leaf = { .label = "l" };
 	struct shapes_test_question in = { .text = "?" };
@@ -215,9 +213,8 @@ START_TEST(client_streams_close_with_the_reply)
 	ck_assert_int_eq(shapes_test_drop_close(&drop), 0);
 	ck_assert_ptr_nonnull(seen.out);
 }
-END_TEST
 
-START_TEST(two_way_streams_close_each_way)
+TEST(two_way_streams_close_each_way)
 {
 	struct shapes_test_question in = { .text = "?" };
 	struct shapes_test_talk_stream talk = shapes_test_talk_open(the_call);
@@ -231,7 +228,6 @@ START_TEST(two_way_streams_close_each_way)
 	ck_assert_str_eq(seen.function, "end");
 	ck_assert_ptr_null(seen.out);
 }
-END_TEST
 
 /* --- the serving side --------------------------------------------------- */
 
@@ -272,7 +268,7 @@ static int on_talk(struct cell_call *call, void *self, struct shapes_test_questi
 	return 7;
 }
 
-START_TEST(thunks_call_typed_handlers)
+TEST(thunks_call_typed_handlers)
 {
 	static const struct shapes_test_handlers handlers = {
 		.ask = on_ask,
@@ -294,9 +290,8 @@ START_TEST(thunks_call_typed_handlers)
 	ck_assert_uint_eq(self, 99);
 	ck_assert_int_eq(thunks[8](&handlers, the_call, &self, the_stream, the_stream), 7);
 }
-END_TEST
 
-START_TEST(what_has_no_handler_is_unimplemented)
+TEST(what_has_no_handler_is_unimplemented)
 {
 	static const struct shapes_test_handlers none;
 
@@ -304,29 +299,4 @@ START_TEST(what_has_no_handler_is_unimplemented)
 		ck_assert_int_eq(shapes_test_service.invoke[i](&none, the_call, NULL, NULL,
 							       NULL),
 				 CELL_UNIMPLEMENTED);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("stubs");
-	TCase *tc = tcase_create("stubs");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, NULL);
-	tcase_add_test(tc, unary_stubs_invoke);
-	tcase_add_test(tc, what_returns_nothing_can_be_posted);
-	tcase_add_test(tc, futures_start_and_wait);
-	tcase_add_test(tc, cursors_go_over_what_a_server_streams);
-	tcase_add_test(tc, client_streams_close_with_the_reply);
-	tcase_add_test(tc, two_way_streams_close_each_way);
-	tcase_add_test(tc, thunks_call_typed_handlers);
-	tcase_add_test(tc, what_has_no_handler_is_unimplemented);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -3,11 +3,12 @@
  */
 #include <cell/internal/ctext.h>
 
-#include <check.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 static char names[1024];
 
@@ -79,13 +80,12 @@ static const struct {
 	{ "\x01", "1: a character that is not valid in C" },
 };
 
-START_TEST(names_what_is_declared)
+TEST(names_what_is_declared, .times = sizeof rows / sizeof *rows)
 {
 	ck_assert_str_eq(declared(rows[_i].text), rows[_i].names);
 }
-END_TEST
 
-START_TEST(tokens_know_their_lines)
+TEST(tokens_know_their_lines)
 {
 	struct ctext ctext;
 
@@ -103,22 +103,4 @@ START_TEST(tokens_know_their_lines)
 	ck_assert_int_eq(ctext_next(&ctext), CTEXT_NAME);
 	ck_assert_uint_eq(ctext.line, 5);
 	ck_assert_int_eq(ctext_next(&ctext), CTEXT_END);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("ctext");
-	TCase *tcase = tcase_create("ctext");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_loop_test(tcase, names_what_is_declared, 0, sizeof rows / sizeof *rows);
-	tcase_add_test(tcase, tokens_know_their_lines);
-	suite_add_tcase(suite, tcase);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

@@ -5,9 +5,10 @@
 #include <cell/cell.h>
 #include <cell/macro.h>
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct cell_call *call;
 
@@ -281,7 +282,9 @@ static void is_bug(const char *what, const char *said)
 
 /* --- the catalogue ------------------------------------------------------------------------------ */
 
-START_TEST(catalogue_is_sorted_and_has_a_digest)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(catalogue_is_sorted_and_has_a_digest)
 {
 	struct macro_catalog catalog, again;
 	struct macro_macro_info info;
@@ -304,9 +307,8 @@ START_TEST(catalogue_is_sorted_and_has_a_digest)
 	ck_assert_str_eq(info.macros[0].arguments[3].choices[1], "green");
 	ck_assert_uint_eq(info.macros[0].n_headers, 2);
 }
-END_TEST
 
-START_TEST(another_table_has_another_digest)
+TEST(another_table_has_another_digest)
 {
 	static const struct cell_macro other[] = {
 		{ "thing", .doc = "Other.", .places = BIT(MACRO_PLACE_STRUCT) }, { 0 } };
@@ -317,9 +319,8 @@ START_TEST(another_table_has_another_digest)
 	ck_assert_int_eq(cell_macro_catalog(call, &changed, NULL, &b), 0);
 	ck_assert_mem_ne(a.digest, b.digest, 32);
 }
-END_TEST
 
-START_TEST(unknown_macro_is_named)
+TEST(unknown_macro_is_named)
 {
 	struct macro_macro_info info;
 
@@ -329,7 +330,6 @@ START_TEST(unknown_macro_is_named)
 					 &info), CELL_NOT_FOUND);
 	ck_assert_str_eq(cell_error(call)->text, "no macro 'test::nothing'");
 }
-END_TEST
 
 static const struct cell_macro no_places[] = { { "x", .doc = "X." }, { 0 } };
 static const struct cell_macro no_doc[] = { { "x", .places = 4 }, { 0 } };
@@ -351,7 +351,7 @@ static const struct {
 	{ late, "macro 'x': positional argument 'b' after a named one" },
 };
 
-START_TEST(wrong_table_is_refused)
+TEST(wrong_table_is_refused, .times = sizeof tables / sizeof *tables)
 {
 	struct cell_macro_provider wrong = { .namespaces = namespaces,
 					     .macros = tables[_i].macros };
@@ -359,7 +359,6 @@ START_TEST(wrong_table_is_refused)
 	ck_assert_int_eq(cell_provide_macros(call, &wrong, NULL), CELL_INVALID_ARGUMENT);
 	ck_assert_str_eq(cell_error(call)->text, tables[_i].said);
 }
-END_TEST
 
 /* --- arguments ------------------------------------------------------------------------------------- */
 
@@ -407,7 +406,7 @@ static const struct {
 	{ "key", { { 0 } }, 0, "does not belong on a struct", 0 },
 };
 
-START_TEST(arguments_are_checked)
+TEST(arguments_are_checked, .times = sizeof uses / sizeof *uses)
 {
 	struct macro_plan plan;
 
@@ -427,9 +426,8 @@ START_TEST(arguments_are_checked)
 	ck_assert_uint_eq(plan.diagnostics[0].attribute, 1);
 	ck_assert_uint_eq(plan.diagnostics[0].value, uses[_i].value);
 }
-END_TEST
 
-START_TEST(repetition_is_refused_on_one_thing_only)
+TEST(repetition_is_refused_on_one_thing_only)
 {
 	struct macro_plan plan;
 
@@ -454,11 +452,10 @@ START_TEST(repetition_is_refused_on_one_thing_only)
 	ck_assert_str_eq(plan.diagnostics[0].text, "does not belong on a struct");
 	ck_assert_str_eq(plan.diagnostics[0].notes[0], "it belongs on a member");
 }
-END_TEST
 
 /* --- planning and expanding ------------------------------------------------------------------------ */
 
-START_TEST(plan_says_what_was_planned)
+TEST(plan_says_what_was_planned)
 {
 	struct macro_plan plan, again;
 
@@ -483,9 +480,8 @@ START_TEST(plan_says_what_was_planned)
 	again = planned();
 	ck_assert_mem_ne(plan.digest, again.digest, 32);
 }
-END_TEST
 
-START_TEST(refusal_has_a_place_and_notes)
+TEST(refusal_has_a_place_and_notes)
 {
 	struct macro_plan plan;
 	struct macro_generated_code code;
@@ -501,9 +497,8 @@ START_TEST(refusal_has_a_place_and_notes)
 	ck_assert_uint_eq(code.n_diagnostics, 1);
 	ck_assert_uint_eq(code.n_pieces, 0);
 }
-END_TEST
 
-START_TEST(refusal_may_be_within_a_value)
+TEST(refusal_may_be_within_a_value)
 {
 	struct macro_plan plan;
 
@@ -515,9 +510,8 @@ START_TEST(refusal_may_be_within_a_value)
 	ck_assert_uint_eq(plan.diagnostics[0].offset, 4);
 	ck_assert_str_eq(plan.diagnostics[0].macro, "");
 }
-END_TEST
 
-START_TEST(failure_without_a_word_is_a_bug)
+TEST(failure_without_a_word_is_a_bug)
 {
 	struct macro_plan plan;
 
@@ -526,9 +520,8 @@ START_TEST(failure_without_a_word_is_a_bug)
 	ck_assert_str_eq(cell_error(call)->text,
 			 "test::thing: its plan failed with NOT_FOUND and does not say why");
 }
-END_TEST
 
-START_TEST(plan_beyond_the_table_is_a_bug)
+TEST(plan_beyond_the_table_is_a_bug)
 {
 	struct macro_plan plan;
 
@@ -538,9 +531,8 @@ START_TEST(plan_beyond_the_table_is_a_bug)
 	ck_assert_str_eq(cell_error(call)->text,
 			 "test::poor: plans a wrapper, which its table does not announce");
 }
-END_TEST
 
-START_TEST(text_has_its_sources)
+TEST(text_has_its_sources)
 {
 	struct macro_generated_code code;
 
@@ -558,9 +550,8 @@ START_TEST(text_has_its_sources)
 	ck_assert_uint_eq(code.pieces[0].sources[2].line, 4);
 	ck_assert_uint_eq(code.pieces[0].sources[2].value, 1);
 }
-END_TEST
 
-START_TEST(literals_are_escaped)
+TEST(literals_are_escaped)
 {
 	struct macro_generated_code code;
 
@@ -569,9 +560,8 @@ START_TEST(literals_are_escaped)
 	ck_assert_str_eq(code.pieces[0].text,
 			 "const char *cell_text = \"a\\\"b\\\\c\\n\\077\\077=\\044next\\044\\tz\";\n");
 }
-END_TEST
 
-START_TEST(what_was_not_planned_is_refused)
+TEST(what_was_not_planned_is_refused)
 {
 	is_bug("SYMBOL", "test::thing: line 1 of its text declares 'account_hello', which it did not plan");
 	is_bug("symbol TAG", "test::thing: line 1 of its text declares 'account_cursor', which it did not plan");
@@ -585,9 +575,8 @@ START_TEST(what_was_not_planned_is_refused)
 	is_bug("fact", "plans the fact 'size' and does not give it");
 	is_bug("UNKNOWN", "test::thing: its template has $what$, and no such word is given");
 }
-END_TEST
 
-START_TEST(what_was_planned_is_taken)
+TEST(what_was_planned_is_taken)
 {
 	struct macro_generated_code code;
 
@@ -601,7 +590,6 @@ START_TEST(what_was_planned_is_taken)
 	ck_assert_str_eq(code.declared[0].name, "table account");
 	ck_assert_uint_eq(code.declared[0].n_digest, 32);
 }
-END_TEST
 
 /* --- queries ------------------------------------------------------------------------------------------ */
 
@@ -618,7 +606,7 @@ static int answer(void *userdata, const struct macro_query *query, struct macro_
 	return 0;
 }
 
-START_TEST(queries_are_for_what_the_plan_wants)
+TEST(queries_are_for_what_the_plan_wants)
 {
 	struct macro_fact fact = { .ns = "other", .key = "key", .n_value = 2,
 				   .value = (const uint8_t *)"41" };
@@ -648,9 +636,8 @@ START_TEST(queries_are_for_what_the_plan_wants)
 	ck_assert_str_eq(code.pieces[0].text, "/* 41 */\n");
 	ck_assert_int_eq(asked, 2);
 }
-END_TEST
 
-START_TEST(what_is_kept_is_the_last_word_and_sorted)
+TEST(what_is_kept_is_the_last_word_and_sorted)
 {
 	struct macro_kept kept[] = { { "field nick", "4" } };
 	struct macro_kept_of of[] = { { .ns = "other", .n_kept = 0 },
@@ -668,9 +655,8 @@ START_TEST(what_is_kept_is_the_last_word_and_sorted)
 	ck_assert_str_eq(code.kept[0].kept[0].value, "2");
 	ck_assert_str_eq(code.kept[0].kept[1].value, "4");
 }
-END_TEST
 
-START_TEST(provisioning_ends_at_the_first_refusal)
+TEST(provisioning_ends_at_the_first_refusal)
 {
 	struct macro_declared declared[] = {
 		{ .ns = "test", .name = "good", .attribute = 3 },
@@ -709,10 +695,9 @@ START_TEST(provisioning_ends_at_the_first_refusal)
 	ck_assert_uint_eq(out.n_changes, 3);
 	ck_assert_str_eq(out.changes[1], "would create fine");
 }
-END_TEST
 
 /* Bytes are the same however often they are asked for. */
-START_TEST(equal_requests_give_equal_bytes)
+TEST(equal_requests_give_equal_bytes)
 {
 	uint8_t a[8192], b[8192];
 	size_t n, m;
@@ -727,9 +712,8 @@ START_TEST(equal_requests_give_equal_bytes)
 	ck_assert_uint_eq(n, m);
 	ck_assert_mem_eq(a, b, n);
 }
-END_TEST
 
-START_TEST(what_others_need_is_provisioned_first)
+TEST(what_others_need_is_provisioned_first)
 {
 	struct macro_declared declared[] = {
 		{ .ns = "test", .name = "x of child of good" },
@@ -753,41 +737,4 @@ START_TEST(what_others_need_is_provisioned_first)
 	in.n_declared = 6;
 	ck_assert_int_eq(cell_macro_provision(call, &provider, NULL, &in, &out), 0);
 	ck_assert_uint_eq(out.n_changes, 6);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("macro");
-	TCase *tcase = tcase_create("macro");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_test(tcase, catalogue_is_sorted_and_has_a_digest);
-	tcase_add_test(tcase, another_table_has_another_digest);
-	tcase_add_test(tcase, unknown_macro_is_named);
-	tcase_add_loop_test(tcase, wrong_table_is_refused, 0, sizeof tables / sizeof *tables);
-	tcase_add_loop_test(tcase, arguments_are_checked, 0, sizeof uses / sizeof *uses);
-	tcase_add_test(tcase, repetition_is_refused_on_one_thing_only);
-	tcase_add_test(tcase, plan_says_what_was_planned);
-	tcase_add_test(tcase, refusal_has_a_place_and_notes);
-	tcase_add_test(tcase, refusal_may_be_within_a_value);
-	tcase_add_test(tcase, failure_without_a_word_is_a_bug);
-	tcase_add_test(tcase, plan_beyond_the_table_is_a_bug);
-	tcase_add_test(tcase, text_has_its_sources);
-	tcase_add_test(tcase, literals_are_escaped);
-	tcase_add_test(tcase, what_was_not_planned_is_refused);
-	tcase_add_test(tcase, what_was_planned_is_taken);
-	tcase_add_test(tcase, queries_are_for_what_the_plan_wants);
-	tcase_add_test(tcase, what_is_kept_is_the_last_word_and_sorted);
-	tcase_add_test(tcase, provisioning_ends_at_the_first_refusal);
-	tcase_add_test(tcase, what_others_need_is_provisioned_first);
-	tcase_add_test(tcase, equal_requests_give_equal_bytes);
-	suite_add_tcase(suite, tcase);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

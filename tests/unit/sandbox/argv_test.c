@@ -1,10 +1,11 @@
 #include "sandbox/argv.h"
 
 #include <cell/internal/manifest.h>
-#include <check.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct cell_manifest *manifest;
 static struct cell_arena arena;
@@ -77,7 +78,9 @@ static bool has(const char *first, const char *second, const char *third)
 	return position(first, second, third) >= 0;
 }
 
-START_TEST(separates_everything_and_dies_with_its_parent)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(separates_everything_and_dies_with_its_parent)
 {
 	build();
 	ck_assert_str_eq(vector[0], "bwrap");
@@ -94,9 +97,8 @@ START_TEST(separates_everything_and_dies_with_its_parent)
 	ck_assert(!has("--seccomp", NULL, NULL));
 	ck_assert(!has("--json-status-fd", NULL, NULL));
 }
-END_TEST
 
-START_TEST(asks_bwrap_only_for_what_it_knows)
+TEST(asks_bwrap_only_for_what_it_knows)
 {
 	plan.has_disable_userns = plan.has_size = true;
 	build();
@@ -108,9 +110,8 @@ START_TEST(asks_bwrap_only_for_what_it_knows)
 	build();
 	ck_assert(!has("--size", NULL, NULL));
 }
-END_TEST
 
-START_TEST(mounts_the_system_and_nothing_of_its_owner)
+TEST(mounts_the_system_and_nothing_of_its_owner)
 {
 	build();
 	ck_assert(has("--ro-bind", "/usr", "/usr"));
@@ -129,18 +130,16 @@ START_TEST(mounts_the_system_and_nothing_of_its_owner)
 			i++;
 	}
 }
-END_TEST
 
-START_TEST(the_program_has_one_place)
+TEST(the_program_has_one_place)
 {
 	build();
 	ck_assert(has("--ro-bind", "/opt/greeter", "/cell/greeter"));
 	ck_assert(has("--", "/cell/greeter", NULL));
 	ck_assert_ptr_null(vector[position("--", "/cell/greeter", NULL) + 2]);
 }
-END_TEST
 
-START_TEST(a_program_out_of_reach_is_copied)
+TEST(a_program_out_of_reach_is_copied)
 {
 	plan.program = NULL;
 	plan.program_fd = 12;
@@ -148,9 +147,8 @@ START_TEST(a_program_out_of_reach_is_copied)
 	ck_assert(has("--file", "12", "/cell/greeter"));
 	ck_assert(has("--perms", "0755", "--file"));
 }
-END_TEST
 
-START_TEST(arguments_of_the_manifest_come_before_the_others)
+TEST(arguments_of_the_manifest_come_before_the_others)
 {
 	const char *args[] = { "--verbose", "a b", NULL };
 	int at;
@@ -170,9 +168,8 @@ START_TEST(arguments_of_the_manifest_come_before_the_others)
 	ck_assert_str_eq(vector[4], "a b");
 	ck_assert_ptr_null(vector[5]);
 }
-END_TEST
 
-START_TEST(the_state_has_its_outer_path_where_that_is_free)
+TEST(the_state_has_its_outer_path_where_that_is_free)
 {
 	static const struct sandbox_mount data = { "/srv/data", "/srv/data" };
 	static const char *const taken[] = { "/usr/local/var/x", "/state/x", "/lib64/x", "/tmp",
@@ -190,9 +187,8 @@ START_TEST(the_state_has_its_outer_path_where_that_is_free)
 		ck_assert_msg(!has("--symlink", "/state", NULL), "%s", taken[i]);
 	}
 }
-END_TEST
 
-START_TEST(state_is_the_only_place_to_write)
+TEST(state_is_the_only_place_to_write)
 {
 	build();
 	ck_assert(!has("--bind", NULL, NULL));
@@ -207,9 +203,8 @@ START_TEST(state_is_the_only_place_to_write)
 	build();
 	ck_assert(has("--bind", "/tmp/reports", "/tmp/reports"));
 }
-END_TEST
 
-START_TEST(network_brings_names_and_certificates)
+TEST(network_brings_names_and_certificates)
 {
 	build();
 	ck_assert(!has("--ro-bind-try", "/etc/resolv.conf", NULL));
@@ -222,17 +217,15 @@ START_TEST(network_brings_names_and_certificates)
 	ck_assert_int_gt(position("--share-net", NULL, NULL),
 			 position("--unshare-all", NULL, NULL));
 }
-END_TEST
 
-START_TEST(init_is_bwraps_own)
+TEST(init_is_bwraps_own)
 {
 	plan_for("[cell]\ninit = yes\n");
 	build();
 	ck_assert(!has("--as-pid-1", NULL, NULL));
 }
-END_TEST
 
-START_TEST(read_only_mounts_are_made_from_resolved_paths)
+TEST(read_only_mounts_are_made_from_resolved_paths)
 {
 	const struct sandbox_mount mounts[] = { { "/srv/real", "/opt/data" } };
 
@@ -241,9 +234,8 @@ START_TEST(read_only_mounts_are_made_from_resolved_paths)
 	build();
 	ck_assert(has("--ro-bind", "/srv/real", "/opt/data"));
 }
-END_TEST
 
-START_TEST(descriptors_are_passed_by_number)
+TEST(descriptors_are_passed_by_number)
 {
 	plan.seccomp_fd = 10;
 	plan.passwd_fd = 11;
@@ -257,9 +249,8 @@ START_TEST(descriptors_are_passed_by_number)
 	ck_assert(has("--file", "13", "/etc/nsswitch.conf"));
 	ck_assert(has("--json-status-fd", "14", NULL));
 }
-END_TEST
 
-START_TEST(many_arguments_all_arrive)
+TEST(many_arguments_all_arrive)
 {
 	const char *args[600];
 
@@ -270,9 +261,8 @@ START_TEST(many_arguments_all_arrive)
 	build();
 	ck_assert_ptr_null(vector[position("--", "/cell/greeter", NULL) + 2 + 599]);
 }
-END_TEST
 
-START_TEST(running_out_of_memory_is_an_error)
+TEST(running_out_of_memory_is_an_error)
 {
 	struct cell_arena small;
 
@@ -280,7 +270,6 @@ START_TEST(running_out_of_memory_is_an_error)
 	ck_assert_int_eq(sandbox_argv(&vector, &plan, &small, &err), -ENOMEM);
 	cell_arena_deinit(&small);
 }
-END_TEST
 
 /* ---- environment ---- */
 
@@ -294,7 +283,7 @@ static void environment(const char *state)
 			 0);
 }
 
-START_TEST(environment_is_what_the_runtime_promises)
+TEST(environment_is_what_the_runtime_promises)
 {
 	environment("/state");
 	ck_assert(has("PATH=/usr/local/bin:/usr/bin:/bin", NULL, NULL));
@@ -316,9 +305,8 @@ START_TEST(environment_is_what_the_runtime_promises)
 	for (int i = 0; vector[i]; i++)
 		ck_assert(strncmp(vector[i], "CELL_STATEDIR", 13) != 0);
 }
-END_TEST
 
-START_TEST(the_manifest_passes_sets_and_replaces)
+TEST(the_manifest_passes_sets_and_replaces)
 {
 	plan_for("[sandbox]\nenv = PGHOST PGPORT LANG=C HOME=/tmp/h X=\n");
 	environment("/state");
@@ -331,9 +319,8 @@ START_TEST(the_manifest_passes_sets_and_replaces)
 	for (int i = 0; vector[i]; i++)
 		ck_assert(strncmp(vector[i], "PGPORT", 6) != 0);
 }
-END_TEST
 
-START_TEST(the_manifests_log_level_is_a_default)
+TEST(the_manifests_log_level_is_a_default)
 {
 	const char *none[] = { NULL };
 
@@ -344,11 +331,10 @@ START_TEST(the_manifests_log_level_is_a_default)
 			 0);
 	ck_assert(has("CELL_LOG=warn", NULL, NULL));
 }
-END_TEST
 
 /* ---- files and text ---- */
 
-START_TEST(files_of_etc_name_the_user)
+TEST(files_of_etc_name_the_user)
 {
 	ck_assert_str_eq(sandbox_passwd(&plan, &arena),
 			 "cell:x:990:991:greeter:/tmp:/usr/sbin/nologin\n");
@@ -360,9 +346,8 @@ START_TEST(files_of_etc_name_the_user)
 	plan_for("[sandbox]\nnetwork = host\n");
 	ck_assert_ptr_nonnull(strstr(sandbox_nsswitch(&plan), "dns"));
 }
-END_TEST
 
-START_TEST(what_is_shown_can_be_pasted)
+TEST(what_is_shown_can_be_pasted)
 {
 	const char *env[] = { "A=b", "C=d e", NULL };
 	const char *words[] = { "bwrap",   "--bind", "/a b", "/c", "--",
@@ -372,40 +357,4 @@ START_TEST(what_is_shown_can_be_pasted)
 		sandbox_show(VECTOR(env), VECTOR(words), &arena),
 		"env -i A=b 'C=d e' \\\nbwrap \\\n  --bind '/a b' /c \\\n  -- /cell/x "
 		"'--it'\\''s' ''\n");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("argv");
-	TCase *tc = tcase_create("argv");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, separates_everything_and_dies_with_its_parent);
-	tcase_add_test(tc, asks_bwrap_only_for_what_it_knows);
-	tcase_add_test(tc, mounts_the_system_and_nothing_of_its_owner);
-	tcase_add_test(tc, the_program_has_one_place);
-	tcase_add_test(tc, a_program_out_of_reach_is_copied);
-	tcase_add_test(tc, arguments_of_the_manifest_come_before_the_others);
-	tcase_add_test(tc, the_state_has_its_outer_path_where_that_is_free);
-	tcase_add_test(tc, state_is_the_only_place_to_write);
-	tcase_add_test(tc, network_brings_names_and_certificates);
-	tcase_add_test(tc, init_is_bwraps_own);
-	tcase_add_test(tc, read_only_mounts_are_made_from_resolved_paths);
-	tcase_add_test(tc, descriptors_are_passed_by_number);
-	tcase_add_test(tc, many_arguments_all_arrive);
-	tcase_add_test(tc, running_out_of_memory_is_an_error);
-	tcase_add_test(tc, environment_is_what_the_runtime_promises);
-	tcase_add_test(tc, the_manifest_passes_sets_and_replaces);
-	tcase_add_test(tc, the_manifests_log_level_is_a_default);
-	tcase_add_test(tc, files_of_etc_name_the_user);
-	tcase_add_test(tc, what_is_shown_can_be_pasted);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

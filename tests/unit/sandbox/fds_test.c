@@ -1,13 +1,14 @@
 /* Every test runs in a process of its own (check forks), so it may close what it likes. */
 #include "sandbox/fds.h"
 
-#include <check.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "test.h"
 
 static bool is_open(int fd)
 {
@@ -61,11 +62,10 @@ static int seals(void)
 	return 0;
 }
 
-START_TEST(only_what_is_kept_stays_open)
+TEST(only_what_is_kept_stays_open)
 {
 	in_child(seals);
 }
-END_TEST
 
 static int keeps_control(void)
 {
@@ -81,11 +81,10 @@ static int keeps_control(void)
 	return 0;
 }
 
-START_TEST(the_control_socket_stays)
+TEST(the_control_socket_stays)
 {
 	in_child(keeps_control);
 }
-END_TEST
 
 static int fills_holes(void)
 {
@@ -101,11 +100,10 @@ static int fills_holes(void)
 	return 0;
 }
 
-START_TEST(standard_descriptors_are_always_there)
+TEST(standard_descriptors_are_always_there)
 {
 	in_child(fills_holes);
 }
-END_TEST
 
 static int keeps_standard(void)
 {
@@ -121,13 +119,12 @@ static int keeps_standard(void)
 	return 0;
 }
 
-START_TEST(standard_input_and_output_can_be_kept)
+TEST(standard_input_and_output_can_be_kept)
 {
 	in_child(keeps_standard);
 }
-END_TEST
 
-START_TEST(what_is_not_open_cannot_be_kept)
+TEST(what_is_not_open_cannot_be_kept)
 {
 	struct fds fds = { .n = 0 };
 
@@ -137,25 +134,4 @@ START_TEST(what_is_not_open_cannot_be_kept)
 	for (int i = 0; i < FDS_MAX; i++)
 		fds.at[fds.n++] = 1000 + i;
 	ck_assert_int_eq(fds_keep(&fds, 0), -EMFILE);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("fds");
-	TCase *tc = tcase_create("fds");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_test(tc, only_what_is_kept_stays_open);
-	tcase_add_test(tc, the_control_socket_stays);
-	tcase_add_test(tc, standard_descriptors_are_always_there);
-	tcase_add_test(tc, standard_input_and_output_can_be_kept);
-	tcase_add_test(tc, what_is_not_open_cannot_be_kept);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -1,7 +1,6 @@
 #include "sandbox/limits.h"
 
 #include <cell/internal/manifest.h>
-#include <check.h>
 #include <errno.h>
 #include <ftw.h>
 #include <stdbool.h>
@@ -13,6 +12,7 @@
 #include <unistd.h>
 
 #include "host/cgroup.h"
+#include "test.h"
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 #define DATA_LIMIT -1 /* it would keep sanitized programs from starting */
@@ -100,7 +100,9 @@ static long long planned(int resource)
 	return -1;
 }
 
-START_TEST(cgroups_leave_little_to_rlimits)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(cgroups_leave_little_to_rlimits)
 {
 	plan(EVERYTHING);
 	ck_assert_int_eq(planned(RLIMIT_CORE), 0);
@@ -109,9 +111,8 @@ START_TEST(cgroups_leave_little_to_rlimits)
 	ck_assert_int_eq(planned(RLIMIT_NPROC), -1);
 	ck_assert_int_eq(planned(RLIMIT_AS), -1);
 }
-END_TEST
 
-START_TEST(rlimits_stand_in_for_what_no_cgroup_holds)
+TEST(rlimits_stand_in_for_what_no_cgroup_holds)
 {
 	plan(CELL_CGROUP_CPU);
 	ck_assert_int_eq(planned(RLIMIT_DATA), DATA_LIMIT);
@@ -128,9 +129,8 @@ START_TEST(rlimits_stand_in_for_what_no_cgroup_holds)
 	ck_assert_int_eq(planned(RLIMIT_DATA), -1);
 	ck_assert_int_eq(planned(RLIMIT_NPROC), -1);
 }
-END_TEST
 
-START_TEST(limits_are_set_for_good)
+TEST(limits_are_set_for_good)
 {
 	pid_t pid = fork();
 	int status;
@@ -146,9 +146,8 @@ START_TEST(limits_are_set_for_good)
 	ck_assert_int_eq(waitpid(pid, &status, 0), pid);
 	ck_assert_int_eq(status, 0);
 }
-END_TEST
 
-START_TEST(who_may_not_raise_a_limit_keeps_it)
+TEST(who_may_not_raise_a_limit_keeps_it)
 {
 	pid_t pid = fork();
 	int status;
@@ -168,11 +167,10 @@ START_TEST(who_may_not_raise_a_limit_keeps_it)
 	ck_assert_int_eq(waitpid(pid, &status, 0), pid);
 	ck_assert_int_eq(status, 0);
 }
-END_TEST
 
 /* ---- cgroups, in an ordinary folder ---- */
 
-START_TEST(joins_a_cgroup_of_version_2)
+TEST(joins_a_cgroup_of_version_2)
 {
 	unsigned controllers;
 	char pid[16];
@@ -188,9 +186,8 @@ START_TEST(joins_a_cgroup_of_version_2)
 	snprintf(pid, sizeof pid, "%d", (int)getpid());
 	holds("cell/node1/greeter-1/cgroup.procs", pid);
 }
-END_TEST
 
-START_TEST(joins_every_tree_of_version_1)
+TEST(joins_every_tree_of_version_1)
 {
 	unsigned controllers;
 
@@ -204,10 +201,9 @@ START_TEST(joins_every_tree_of_version_1)
 	holds("memory/cell/node1/greeter-0/tasks", "0");
 	holds("pids/cell/node1/greeter-0/tasks", "0");
 }
-END_TEST
 
 /* A cgroup would evict them, however much memory the machine has. */
-START_TEST(pages_of_files_may_be_free)
+TEST(pages_of_files_may_be_free)
 {
 	unsigned controllers;
 
@@ -220,9 +216,8 @@ START_TEST(pages_of_files_may_be_free)
 	plan(controllers);
 	ck_assert_int_eq(planned(RLIMIT_DATA), DATA_LIMIT);
 }
-END_TEST
 
-START_TEST(no_limit_is_no_limit_plus_one)
+TEST(no_limit_is_no_limit_plus_one)
 {
 	unsigned controllers;
 
@@ -232,7 +227,6 @@ START_TEST(no_limit_is_no_limit_plus_one)
 	ck_assert_int_eq(limits_join(&controllers, manifest, root, "node1", 1, &err), 0);
 	ck_assert(access(path_of("cell/node1/greeter-1/pids.max"), F_OK) < 0);
 }
-END_TEST
 
 /* The same, with what it logged. */
 static int join_logging(unsigned *controllers, const char *node, char *text, size_t size)
@@ -254,7 +248,7 @@ static int join_logging(unsigned *controllers, const char *node, char *text, siz
 	return r;
 }
 
-START_TEST(without_cgroups_one_line_says_so)
+TEST(without_cgroups_one_line_says_so)
 {
 	unsigned controllers = EVERYTHING;
 	char text[1024];
@@ -266,18 +260,16 @@ START_TEST(without_cgroups_one_line_says_so)
 		strstr(text, "event=no_cgroup limits=rlimits reason=\"no cgroup"));
 	ck_assert_ptr_eq(strchr(text, '\n') + 1, text + strlen(text));
 }
-END_TEST
 
-START_TEST(a_node_that_is_a_path_is_refused)
+TEST(a_node_that_is_a_path_is_refused)
 {
 	unsigned controllers;
 
 	ck_assert_int_eq(limits_join(&controllers, manifest, root, "../x", 0, &err),
 			 CELL_INVALID_ARGUMENT);
 }
-END_TEST
 
-START_TEST(removes_what_it_made)
+TEST(removes_what_it_made)
 {
 	ck_assert_int_eq(limits_remove(manifest, root, "node1", 0, &err), 0);
 	ck_assert_int_eq(mkdir(path_of("memory"), 0755), 0);
@@ -287,32 +279,4 @@ START_TEST(removes_what_it_made)
 	ck_assert_int_eq(mkdir(path_of("memory/cell/node1/greeter-0"), 0755), 0);
 	ck_assert_int_eq(limits_remove(manifest, root, "node1", 0, &err), 0);
 	ck_assert(access(path_of("memory/cell"), F_OK) < 0);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("limits");
-	TCase *tc = tcase_create("limits");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, cgroups_leave_little_to_rlimits);
-	tcase_add_test(tc, rlimits_stand_in_for_what_no_cgroup_holds);
-	tcase_add_test(tc, limits_are_set_for_good);
-	tcase_add_test(tc, who_may_not_raise_a_limit_keeps_it);
-	tcase_add_test(tc, joins_a_cgroup_of_version_2);
-	tcase_add_test(tc, joins_every_tree_of_version_1);
-	tcase_add_test(tc, pages_of_files_may_be_free);
-	tcase_add_test(tc, no_limit_is_no_limit_plus_one);
-	tcase_add_test(tc, without_cgroups_one_line_says_so);
-	tcase_add_test(tc, a_node_that_is_a_path_is_refused);
-	tcase_add_test(tc, removes_what_it_made);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -6,13 +6,14 @@
 #include "crew.h"
 #include "memdb.h"
 
-#include <check.h>
 #include <errno.h>
 #include <ev.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "test.h"
 
 static uint64_t n_allocations, fail_at; /* of this process; 0 = none fails */
 static pid_t counted_pid;
@@ -159,7 +160,9 @@ static int run_with_failure(uint64_t n)
 	return r;
 }
 
-START_TEST(whichever_allocation_fails_nothing_is_half_done)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 100);
+
+TEST(whichever_allocation_fails_nothing_is_half_done)
 {
 	unsigned failed = 0;
 
@@ -175,7 +178,6 @@ START_TEST(whichever_allocation_fails_nothing_is_half_done)
 	}
 	ck_assert_uint_gt(failed, 5);
 }
-END_TEST
 
 /* What a call with tables has is handed on to the next: nothing is allocated any more. */
 static int move_one(struct cell_call *call)
@@ -196,7 +198,7 @@ static int move_one(struct cell_call *call)
 	return r;
 }
 
-START_TEST(warm_transactions_allocate_nothing)
+TEST(warm_transactions_allocate_nothing)
 {
 	int r = 0;
 
@@ -220,29 +222,4 @@ START_TEST(warm_transactions_allocate_nothing)
 	}
 	ck_assert_int_eq(r, 0);
 	crew_stop(&crew);
-}
-END_TEST
-
-static Suite *suite(void)
-{
-	Suite *s = suite_create("table_alloc");
-	TCase *tc = tcase_create("memory");
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_set_timeout(tc, 100);
-	tcase_add_test(tc, whichever_allocation_fails_nothing_is_half_done);
-	tcase_add_test(tc, warm_transactions_allocate_nothing);
-	suite_add_tcase(s, tc);
-	return s;
-}
-
-int main(void)
-{
-	SRunner *runner = srunner_create(suite());
-	int failed;
-
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

@@ -4,7 +4,6 @@
 #include "tables/tables.h"
 
 #include <cell/codec.h>
-#include <check.h>
 #include <errno.h>
 #include <float.h>
 #include <math.h>
@@ -12,6 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <table.cell.h>
+
+#include "test.h"
 
 /* All kinds, never NULL and nullable, and lists. Numbers are not in the order of members. */
 struct all {
@@ -204,7 +205,9 @@ static void is_full(const struct all *row)
 
 static const unsigned ways[] = { 0, CELL_DECODE_IN_PLACE, CELL_DECODE_BYTES_STAY };
 
-START_TEST(every_kind_comes_back)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(every_kind_comes_back, .times = 3)
 {
 	struct all row;
 	size_t len;
@@ -220,9 +223,8 @@ START_TEST(every_kind_comes_back)
 	}
 	free(bytes);
 }
-END_TEST
 
-START_TEST(zero_is_written_and_null_is_not)
+TEST(zero_is_written_and_null_is_not)
 {
 	const struct all nothing = { .text = NULL }, zero = { .has_age = true,
 							      .has_name = true,
@@ -257,9 +259,8 @@ START_TEST(zero_is_written_and_null_is_not)
 	free(bytes);
 	free(zero_bytes);
 }
-END_TEST
 
-START_TEST(columns_that_are_not_known_are_skipped)
+TEST(columns_that_are_not_known_are_skipped)
 {
 	/* 99: a varint; 98: bytes; 97: fixed64; then int32 out of order. */
 	uint8_t bytes[] = { 0x98, 6, 5, 0x92, 6, 2, 'h',  'i', 0x89, 6,    1, 2,
@@ -272,7 +273,6 @@ START_TEST(columns_that_are_not_known_are_skipped)
 	ck_assert_int_eq(row.int32, 7);
 	ck_assert(row.boolean);
 }
-END_TEST
 
 static const struct lie {
 	const char *bytes;
@@ -311,7 +311,7 @@ static const struct lie {
 	{ "\x00\x01", 2, "all.a column that is not known: there is no field 0" },
 };
 
-START_TEST(bytes_that_lie_are_refused)
+TEST(bytes_that_lie_are_refused, .times = sizeof lies / sizeof *lies)
 {
 	const struct lie *lie = &lies[_i];
 	uint8_t *bytes = malloc(lie->len + 1);
@@ -328,9 +328,8 @@ START_TEST(bytes_that_lie_are_refused)
 	}
 	free(bytes);
 }
-END_TEST
 
-START_TEST(rows_that_are_cut_anywhere_do_no_harm)
+TEST(rows_that_are_cut_anywhere_do_no_harm)
 {
 	size_t len;
 	uint8_t *bytes = encoded(&full, &len), *cut;
@@ -360,9 +359,8 @@ START_TEST(rows_that_are_cut_anywhere_do_no_harm)
 	}
 	free(bytes);
 }
-END_TEST
 
-START_TEST(memory_that_is_short_is_told)
+TEST(memory_that_is_short_is_told)
 {
 	size_t len;
 	uint8_t *bytes = encoded(&full, &len);
@@ -379,7 +377,6 @@ START_TEST(memory_that_is_short_is_told)
 	is_full(&row);
 	free(bytes);
 }
-END_TEST
 
 /* --- keys
  * ------------------------------------------------------------------------------------ */
@@ -411,7 +408,7 @@ static int order(unsigned key, const struct all *a, const struct all *b)
 	return r;
 }
 
-START_TEST(keys_are_ordered_as_databases_have_it)
+TEST(keys_are_ordered_as_databases_have_it)
 {
 	ck_assert_int_lt(order(0, &(struct all){ .text = "a" },
 			       &(struct all){ .text = "aa" }),
@@ -462,9 +459,8 @@ START_TEST(keys_are_ordered_as_databases_have_it)
 			       &(struct all){ .real32 = 1 }),
 			 0);
 }
-END_TEST
 
-START_TEST(equal_keys_have_equal_bytes)
+TEST(equal_keys_have_equal_bytes)
 {
 	struct all a = { .real64 = -0.0, .code = "ab" },
 		   b = { .real64 = 0.0, .code = "ab", .int32 = 7 };
@@ -477,7 +473,6 @@ START_TEST(equal_keys_have_equal_bytes)
 	ck_assert_uint_eq(x_len, y_len);
 	ck_assert_mem_eq(x, y, x_len);
 }
-END_TEST
 
 /* Whether A and B have one hash, if KEY is the primary key. */
 static bool hash_alike(unsigned key, const struct all *a, const struct all *b)
@@ -489,7 +484,7 @@ static bool hash_alike(unsigned key, const struct all *a, const struct all *b)
 	return table_row_hash(&call, &keyed, a) == table_row_hash(&call, &keyed, b);
 }
 
-START_TEST(only_equal_keys_have_equal_hashes)
+TEST(only_equal_keys_have_equal_hashes)
 {
 	char copy[] = "a long text";
 	const struct all rows[] = {
@@ -510,9 +505,8 @@ START_TEST(only_equal_keys_have_equal_hashes)
 					      (order(key, &rows[i / n], &rows[i % n]) == 0),
 				      "key %u, rows %zu and %zu", key, i / n, i % n);
 }
-END_TEST
 
-START_TEST(keys_are_printed_for_people)
+TEST(keys_are_printed_for_people)
 {
 	char text[CELL_ERROR_TEXT_MAX], small[8];
 	struct all row = { .text = "Ada",
@@ -543,9 +537,8 @@ START_TEST(keys_are_printed_for_people)
 	ck_assert_str_eq(table_key_print(&table, 0, &row, text, sizeof text),
 			 "text , age NULL");
 }
-END_TEST
 
-START_TEST(prefix_is_the_beginning_of_the_last_column)
+TEST(prefix_is_the_beginning_of_the_last_column)
 {
 	struct all begin = { .real64 = 2, .code = "ab" };
 
@@ -559,46 +552,10 @@ START_TEST(prefix_is_the_beginning_of_the_last_column)
 	ck_assert(table_key_has_prefix(&table, 0, 1, &(struct all){ .text = "" },
 				       &(struct all){ .text = "x" }));
 }
-END_TEST
 
 /* The codec's own idea of the method that it calls by hand. */
-START_TEST(method_of_its_own_is_the_services)
+TEST(method_of_its_own_is_the_services)
 {
 	ck_assert_str_eq(table_tables_methods[0].full_name, "cell.table.v1.Tables/Get");
 	ck_assert_uint_eq(cell_method_hash("cell.table.v1.Tables/Get"), 0xc962974au);
-}
-END_TEST
-
-static Suite *suite(void)
-{
-	Suite *s = suite_create("table_row");
-	TCase *tc = tcase_create("rows");
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_set_timeout(tc, 60);
-	tcase_add_loop_test(tc, every_kind_comes_back, 0, 3);
-	tcase_add_test(tc, zero_is_written_and_null_is_not);
-	tcase_add_test(tc, columns_that_are_not_known_are_skipped);
-	tcase_add_loop_test(tc, bytes_that_lie_are_refused, 0, sizeof lies / sizeof *lies);
-	tcase_add_test(tc, rows_that_are_cut_anywhere_do_no_harm);
-	tcase_add_test(tc, memory_that_is_short_is_told);
-	tcase_add_test(tc, keys_are_ordered_as_databases_have_it);
-	tcase_add_test(tc, equal_keys_have_equal_bytes);
-	tcase_add_test(tc, only_equal_keys_have_equal_hashes);
-	tcase_add_test(tc, keys_are_printed_for_people);
-	tcase_add_test(tc, prefix_is_the_beginning_of_the_last_column);
-	tcase_add_test(tc, method_of_its_own_is_the_services);
-	suite_add_tcase(s, tc);
-	return s;
-}
-
-int main(void)
-{
-	SRunner *runner = srunner_create(suite());
-	int failed;
-
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

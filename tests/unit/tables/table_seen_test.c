@@ -1,8 +1,8 @@
 /* Which versions of rows a call knows. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "tables/tables.h"
+#include "test.h"
 
 static struct seen seen;
 
@@ -46,23 +46,23 @@ static uint64_t count(uint64_t first, uint64_t n)
 	return found;
 }
 
-START_TEST(nothing_is_known_at_first)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(nothing_is_known_at_first)
 {
 	ck_assert_uint_eq(count(0, 100), 0);
 	table_seen_update(&seen, hash_of(1), 7);
 	table_seen_clear(&seen);
 	ck_assert_uint_eq(count(0, 100), 0);
 }
-END_TEST
 
-START_TEST(few_are_all_known)
+TEST(few_are_all_known)
 {
 	note(0, 10000);
 	ck_assert_uint_eq(count(0, 10000), 10000);
 }
-END_TEST
 
-START_TEST(of_many_the_last_are_known_all_but_a_few)
+TEST(of_many_the_last_are_known_all_but_a_few)
 {
 	note(0, 500000);
 	ck_assert_uint_ge(count(500000 - 65536, 65536), 65536 * 9 / 10);
@@ -70,9 +70,8 @@ START_TEST(of_many_the_last_are_known_all_but_a_few)
 	ck_assert_uint_le(count(0, 500000), TABLE_SEEN_MAX);
 	ck_assert_uint_le(seen.n_sets * SEEN_WAYS, TABLE_SEEN_MAX);
 }
-END_TEST
 
-START_TEST(what_is_read_again_stays)
+TEST(what_is_read_again_stays)
 {
 	uint64_t version;
 
@@ -82,9 +81,8 @@ START_TEST(what_is_read_again_stays)
 	}
 	ck_assert(table_seen_find(&seen, hash_of(0), &version));
 }
-END_TEST
 
-START_TEST(what_was_written_is_known_only_if_it_was_before)
+TEST(what_was_written_is_known_only_if_it_was_before)
 {
 	uint64_t version;
 
@@ -96,26 +94,4 @@ START_TEST(what_was_written_is_known_only_if_it_was_before)
 	ck_assert(!table_seen_find(&seen, hash_of(4), &version));
 	table_seen_clear(&seen);
 	ck_assert(!table_seen_find(&seen, hash_of(3), &version));
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("table seen");
-	TCase *tc = tcase_create("table seen");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, nothing_is_known_at_first);
-	tcase_add_test(tc, few_are_all_known);
-	tcase_add_test(tc, of_many_the_last_are_known_all_but_a_few);
-	tcase_add_test(tc, what_is_read_again_stays);
-	tcase_add_test(tc, what_was_written_is_known_only_if_it_was_before);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

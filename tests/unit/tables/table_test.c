@@ -11,6 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "test.h"
+
 static struct memdb_shared *shared;
 static struct crew crew;
 static struct cell_call *call, *other;
@@ -57,7 +59,9 @@ static void fill(struct cell_call *by, uint64_t from, uint64_t to)
 	}
 }
 
-START_TEST(row_that_was_put_is_got)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(row_that_was_put_is_got)
 {
 	struct account account = { .id = 9, .owner = "Ada", .balance = 5 },
 		       got = { .id = 77 };
@@ -78,9 +82,8 @@ START_TEST(row_that_was_put_is_got)
 	fails(account_by_owner(call, "Bob", &got), CELL_NOT_FOUND,
 	      "no account with owner Bob");
 }
-END_TEST
 
-START_TEST(put_of_a_row_that_changed_since_it_was_read_is_aborted)
+TEST(put_of_a_row_that_changed_since_it_was_read_is_aborted)
 {
 	struct account mine, theirs;
 
@@ -103,9 +106,8 @@ START_TEST(put_of_a_row_that_changed_since_it_was_read_is_aborted)
 	mine = (struct account){ .id = 2, .owner = "Bob", .balance = 1 };
 	ok(account_put(call, &mine));
 }
-END_TEST
 
-START_TEST(what_was_not_there_counts_as_read)
+TEST(what_was_not_there_counts_as_read)
 {
 	struct account mine, theirs = { .id = 5, .owner = "Eve", .balance = 1 };
 
@@ -121,7 +123,6 @@ START_TEST(what_was_not_there_counts_as_read)
 	ok(cell_table_delete(call, &account_table, &mine));
 	ok(account_put(call, &mine));
 }
-END_TEST
 
 /* --- cursors ------------------------------------------------------------------------------
  */
@@ -150,7 +151,7 @@ static void scans(struct cell_scan scan, const char *ids)
 	ok(end);
 }
 
-START_TEST(scan_gives_what_is_within_in_order)
+TEST(scan_gives_what_is_within_in_order, .times = 3)
 {
 	struct account three = { .id = 3 }, six = { .id = 6 };
 	struct account rome = { .has_city = true, .city = "Rome" },
@@ -188,10 +189,9 @@ START_TEST(scan_gives_what_is_within_in_order)
 				  .limit = 2 },
 	      "9 5");
 }
-END_TEST
 
 /* In a transaction that has changed, removed and added some, in each direction. */
-START_TEST(scan_shows_what_its_transaction_wrote)
+TEST(scan_shows_what_its_transaction_wrote, .times = 3)
 {
 	struct account two = {
 		.id = 2, .owner = "owner 002", .has_city = true, .city = "Rome"
@@ -233,9 +233,8 @@ START_TEST(scan_shows_what_its_transaction_wrote)
 	ok(cell_txn_end(call, 0));
 	scans((struct cell_scan){ 0 }, "1 2 3 4 5 7 8 9 10 12 20");
 }
-END_TEST
 
-START_TEST(cursor_is_of_one_moment)
+TEST(cursor_is_of_one_moment)
 {
 	struct cell_cursor cursor;
 	struct account *account;
@@ -265,7 +264,6 @@ START_TEST(cursor_is_of_one_moment)
 	ok(cell_txn_end(call, 0));
 	scans((struct cell_scan){ .is_backwards = true, .limit = 3 }, "10 9 7");
 }
-END_TEST
 
 /* What a cursor has seen in a transaction must be so at its end: and no more than that. */
 static int scan_and_write(unsigned rows, uint64_t theirs)
@@ -282,7 +280,7 @@ static int scan_and_write(unsigned rows, uint64_t theirs)
 	return cell_txn_end(call, 0);
 }
 
-START_TEST(ranges_that_were_read_are_checked_as_far_as_they_were)
+TEST(ranges_that_were_read_are_checked_as_far_as_they_were, .times = 2)
 {
 	fill(call, 2, 9);
 	shared->rows_per_item = 3;
@@ -295,9 +293,8 @@ START_TEST(ranges_that_were_read_are_checked_as_far_as_they_were)
 	fill(other, 5, 5);
 	ck_assert_int_eq(scan_and_write(8, 30), _i ? CELL_ABORTED : 0);
 }
-END_TEST
 
-START_TEST(cursor_ends_with_its_transaction_and_with_its_call)
+TEST(cursor_ends_with_its_transaction_and_with_its_call)
 {
 	struct cell_cursor cursor, left;
 
@@ -315,9 +312,8 @@ START_TEST(cursor_ends_with_its_transaction_and_with_its_call)
 	fails(cell_cursor_end(&cursor), CELL_CANCELLED, "the cursor's transaction has ended");
 	ck_assert_ptr_nonnull(cell_cursor_next(&left)); /* forgotten: the call ends it */
 }
-END_TEST
 
-START_TEST(rows_of_a_cursor_count_as_read)
+TEST(rows_of_a_cursor_count_as_read)
 {
 	struct cell_cursor cursor;
 	struct account *account, copy = { 0 };
@@ -333,9 +329,8 @@ START_TEST(rows_of_a_cursor_count_as_read)
 	copy.id = 3;
 	ok(account_put(call, &copy));
 }
-END_TEST
 
-START_TEST(cursor_says_why_it_stopped)
+TEST(cursor_says_why_it_stopped)
 {
 	struct cell_cursor cursor;
 
@@ -353,7 +348,6 @@ START_TEST(cursor_says_why_it_stopped)
 	ck_assert_int_eq(cell_cursor_end(&cursor), CELL_UNAVAILABLE);
 	ck_assert_int_eq(cell_cursor_end(&cursor), CELL_UNAVAILABLE);
 }
-END_TEST
 
 /* Sanitizers take their time, and keep what was freed. */
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
@@ -394,7 +388,7 @@ static void walk_all(uint64_t n_rows)
 	ck_assert(!IS_MEASURED || resident() <= before + 512 * 1024);
 }
 
-START_TEST(memory_is_flat_over_a_million_rows)
+TEST(memory_is_flat_over_a_million_rows)
 {
 	enum { N = ROWS, CHUNK = 1000 };
 	static struct account rows[CHUNK];
@@ -413,12 +407,11 @@ START_TEST(memory_is_flat_over_a_million_rows)
 	walk_all(N);
 	ok(cell_txn_end(call, 0));
 }
-END_TEST
 
 /* --- the rest
  * -------------------------------------------------------------------------------- */
 
-START_TEST(insert_fills_in_what_is_missing)
+TEST(insert_fills_in_what_is_missing)
 {
 	struct ticket ticket = { .state = "" }, got;
 	struct account account = { .id = 1, .owner = "Ada", .balance = 4 };
@@ -458,9 +451,8 @@ START_TEST(insert_fills_in_what_is_missing)
 	ck_assert_int_eq(account_put(call, &account), CELL_FAILED_PRECONDITION);
 	ck_assert_ptr_nonnull(strstr(cell_error(call)->text, "balance >= 0"));
 }
-END_TEST
 
-START_TEST(numbers_are_nobody_elses)
+TEST(numbers_are_nobody_elses)
 {
 	uint32_t mine[20], theirs[20];
 	struct ticket ticket;
@@ -477,9 +469,8 @@ START_TEST(numbers_are_nobody_elses)
 		for (unsigned k = 0; k < 20; k++)
 			ck_assert((i == k || mine[i] != mine[k]) && mine[i] != theirs[k]);
 }
-END_TEST
 
-START_TEST(update_and_delete_want_the_row_to_be_there)
+TEST(update_and_delete_want_the_row_to_be_there)
 {
 	struct account account = { .id = 7, .owner = "Ada" };
 
@@ -493,9 +484,8 @@ START_TEST(update_and_delete_want_the_row_to_be_there)
 	ok(cell_table_delete(call, &account_table, &account));
 	fails(account_get(call, 7, &account), CELL_NOT_FOUND, "no account with id 7");
 }
-END_TEST
 
-START_TEST(put_all_is_all_or_nothing)
+TEST(put_all_is_all_or_nothing)
 {
 	struct account rows[3] = { { .id = 1, .owner = "a" },
 				   { .id = 2, .owner = "b" },
@@ -510,7 +500,6 @@ START_TEST(put_all_is_all_or_nothing)
 	scans((struct cell_scan){ 0 }, "1 2 3");
 	ok(cell_table_put_all(call, &account_table, rows, 0));
 }
-END_TEST
 
 static uint64_t counted(struct cell_call *by)
 {
@@ -520,7 +509,7 @@ static uint64_t counted(struct cell_call *by)
 	return n;
 }
 
-START_TEST(count_counts_what_the_transaction_sees)
+TEST(count_counts_what_the_transaction_sees)
 {
 	struct account new_one = { .id = 20, .owner = "x" };
 
@@ -540,9 +529,8 @@ START_TEST(count_counts_what_the_transaction_sees)
 	ok(account_put(call, &new_one));
 	ck_assert_int_eq(cell_txn_end(call, 0), CELL_ABORTED);
 }
-END_TEST
 
-START_TEST(watch_gives_changes_from_a_point_on)
+TEST(watch_gives_changes_from_a_point_on)
 {
 	struct cell_call *soon;
 	struct cell_cursor cursor;
@@ -582,7 +570,6 @@ START_TEST(watch_gives_changes_from_a_point_on)
 	ck_assert_ptr_null(cell_cursor_next(&cursor));
 	ck_assert_int_eq(cell_cursor_end(&cursor), CELL_DEADLINE_EXCEEDED);
 }
-END_TEST
 
 /* --- queries
  * ----------------------------------------------------------------------------------- */
@@ -620,7 +607,7 @@ static struct cell_query query_of(const char *text)
 				    .row_size = sizeof(struct pair) };
 }
 
-START_TEST(query_gives_rows)
+TEST(query_gives_rows)
 {
 	struct cell_query rows = query_of("rows"), change = query_of("change"),
 			  wrong = query_of("fail");
@@ -659,7 +646,6 @@ START_TEST(query_gives_rows)
 	ck_assert_ptr_null(cell_query_next(call, &wrong, &in, &cursor));
 	ck_assert_int_eq(cell_rows_end(&cursor), CELL_INVALID_ARGUMENT);
 }
-END_TEST
 
 /* --- provisioning
  * ------------------------------------------------------------------------------ */
@@ -675,7 +661,7 @@ static const struct cell_provision record = { .linked = { CELL_LINKED_PROVISION,
 					      .body_len = 1 };
 CELL_LINK(record_link, record);
 
-START_TEST(table_that_is_not_known_is_provisioned_once)
+TEST(table_that_is_not_known_is_provisioned_once)
 {
 	struct account account;
 	int end;
@@ -694,9 +680,8 @@ START_TEST(table_that_is_not_known_is_provisioned_once)
 	(void)ids_of(call, &(struct cell_scan){ 0 }, &end);
 	ck_assert_int_eq(end, CELL_FAILED_PRECONDITION);
 }
-END_TEST
 
-START_TEST(broken_rule_causes_no_provisioning)
+TEST(broken_rule_causes_no_provisioning)
 {
 	struct account account = { .id = 1, .owner = "Ada", .balance = -1 };
 
@@ -705,47 +690,4 @@ START_TEST(broken_rule_causes_no_provisioning)
 	ck_assert_uint_gt(shared->n_said, 0);
 	for (uint32_t i = 0; i < shared->n_said; i++)
 		ck_assert_int_eq(shared->said[i], MEMDB_COMMIT);
-}
-END_TEST
-
-static Suite *suite(void)
-{
-	Suite *s = suite_create("table");
-	TCase *tc = tcase_create("rows");
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_set_timeout(tc, 60);
-	tcase_add_test(tc, row_that_was_put_is_got);
-	tcase_add_test(tc, put_of_a_row_that_changed_since_it_was_read_is_aborted);
-	tcase_add_test(tc, what_was_not_there_counts_as_read);
-	tcase_add_loop_test(tc, scan_gives_what_is_within_in_order, 0, 3);
-	tcase_add_loop_test(tc, scan_shows_what_its_transaction_wrote, 0, 3);
-	tcase_add_test(tc, cursor_is_of_one_moment);
-	tcase_add_loop_test(tc, ranges_that_were_read_are_checked_as_far_as_they_were, 0, 2);
-	tcase_add_test(tc, cursor_ends_with_its_transaction_and_with_its_call);
-	tcase_add_test(tc, rows_of_a_cursor_count_as_read);
-	tcase_add_test(tc, cursor_says_why_it_stopped);
-	tcase_add_test(tc, memory_is_flat_over_a_million_rows);
-	tcase_add_test(tc, insert_fills_in_what_is_missing);
-	tcase_add_test(tc, numbers_are_nobody_elses);
-	tcase_add_test(tc, update_and_delete_want_the_row_to_be_there);
-	tcase_add_test(tc, put_all_is_all_or_nothing);
-	tcase_add_test(tc, count_counts_what_the_transaction_sees);
-	tcase_add_test(tc, watch_gives_changes_from_a_point_on);
-	tcase_add_test(tc, query_gives_rows);
-	tcase_add_test(tc, table_that_is_not_known_is_provisioned_once);
-	tcase_add_test(tc, broken_rule_causes_no_provisioning);
-	suite_add_tcase(s, tc);
-	return s;
-}
-
-int main(void)
-{
-	SRunner *runner = srunner_create(suite());
-	int failed;
-
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

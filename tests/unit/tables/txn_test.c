@@ -7,10 +7,11 @@
 #include "memdb.h"
 
 #include <cell/stream.h>
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct memdb_shared *shared;
 static struct crew crew;
@@ -94,7 +95,9 @@ static const char *heard(void)
 /* --- of one cell --------------------------------------------------------------------------
  */
 
-START_TEST(nothing_happens_before_the_end)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(nothing_happens_before_the_end)
 {
 	struct account account;
 
@@ -110,9 +113,8 @@ START_TEST(nothing_happens_before_the_end)
 	ck_assert_uint_eq(shared->n_reads, 1);
 	ck_assert_uint_eq(shared->n_writes, 1);
 }
-END_TEST
 
-START_TEST(error_forgets_it)
+TEST(error_forgets_it)
 {
 	put(call, 1, "Ada", 10);
 	ok(cell_txn_begin(call));
@@ -125,9 +127,8 @@ START_TEST(error_forgets_it)
 	fails(cell_txn_end(call, 0), CELL_FAILED_PRECONDITION,
 	      "there is no transaction to end");
 }
-END_TEST
 
-START_TEST(end_is_aborted_if_a_row_that_was_read_has_changed)
+TEST(end_is_aborted_if_a_row_that_was_read_has_changed)
 {
 	struct account account;
 
@@ -142,9 +143,8 @@ START_TEST(end_is_aborted_if_a_row_that_was_read_has_changed)
 	      "account with id 1 has changed since it was read");
 	ck_assert_int_eq(balance(call, 2), 10);
 }
-END_TEST
 
-START_TEST(row_read_twice_as_two_is_told_at_once)
+TEST(row_read_twice_as_two_is_told_at_once)
 {
 	struct account account;
 
@@ -156,9 +156,8 @@ START_TEST(row_read_twice_as_two_is_told_at_once)
 	      "account with id 1 has changed since it was read");
 	ck_assert_int_eq(cell_txn_end(call, 0), CELL_ABORTED);
 }
-END_TEST
 
-START_TEST(what_was_not_there_must_not_be_at_the_end)
+TEST(what_was_not_there_must_not_be_at_the_end)
 {
 	struct account account;
 
@@ -176,9 +175,8 @@ START_TEST(what_was_not_there_must_not_be_at_the_end)
 	ck_assert_int_eq(cell_txn_end(call, 0), CELL_ABORTED);
 	ck_assert_int_eq(balance(call, 2), -1);
 }
-END_TEST
 
-START_TEST(own_writes_are_found_by_every_key)
+TEST(own_writes_are_found_by_every_key)
 {
 	struct account account;
 
@@ -199,9 +197,8 @@ START_TEST(own_writes_are_found_by_every_key)
 	ok(cell_txn_end(call, 0));
 	ok(account_by_owner(other, "Eve", &account));
 }
-END_TEST
 
-START_TEST(presence_that_is_known_is_told_at_once)
+TEST(presence_that_is_known_is_told_at_once)
 {
 	struct account account = { .id = 1, .owner = "Ada" };
 
@@ -220,9 +217,8 @@ START_TEST(presence_that_is_known_is_told_at_once)
 	ok(cell_table_update(call, &account_table, &account));
 	fails(cell_txn_end(call, 0), CELL_NOT_FOUND, "no account with id 3");
 }
-END_TEST
 
-START_TEST(reading_alone_is_checked_if_it_was_more_than_one_read)
+TEST(reading_alone_is_checked_if_it_was_more_than_one_read)
 {
 	put(call, 1, "Ada", 10);
 	put(call, 2, "Bob", 10);
@@ -244,9 +240,8 @@ START_TEST(reading_alone_is_checked_if_it_was_more_than_one_read)
 	ck_assert_int_eq(balance(call, 2), 11);
 	ck_assert_int_eq(cell_txn_end(call, 0), CELL_ABORTED);
 }
-END_TEST
 
-START_TEST(one_within_another_joins_it)
+TEST(one_within_another_joins_it)
 {
 	put(call, 1, "Ada", 10);
 	ok(cell_txn_begin(call));
@@ -268,7 +263,6 @@ START_TEST(one_within_another_joins_it)
 	ck_assert_int_eq(balance(other, 2), 5);
 	ck_assert_int_eq(balance(other, 3), -1);
 }
-END_TEST
 
 /* --- again ---------------------------------------------------------------------------------
  */
@@ -307,7 +301,7 @@ static int deposit(struct cell_call *by, void *userdata)
 	return account_put(by, &account);
 }
 
-START_TEST(loser_runs_again_until_it_wins)
+TEST(loser_runs_again_until_it_wins)
 {
 	for (unsigned losses = 0; losses < 5; losses++) {
 		struct race race = { .losses = losses };
@@ -318,9 +312,8 @@ START_TEST(loser_runs_again_until_it_wins)
 		ck_assert_int_eq(balance(call, 1), losses * 100 + 1);
 	}
 }
-END_TEST
 
-START_TEST(five_runs_are_enough)
+TEST(five_runs_are_enough)
 {
 	struct race race = { .losses = 9 };
 
@@ -328,9 +321,8 @@ START_TEST(five_runs_are_enough)
 	ck_assert_int_eq(cell_atomically(call, deposit, &race), CELL_ABORTED);
 	ck_assert_uint_eq(race.runs, 5);
 }
-END_TEST
 
-START_TEST(call_that_is_not_idempotent_is_not_made_again)
+TEST(call_that_is_not_idempotent_is_not_made_again)
 {
 	struct race race = { .losses = 1, .is_spoilt = true };
 
@@ -345,7 +337,6 @@ START_TEST(call_that_is_not_idempotent_is_not_made_again)
 	ok(cell_atomically(call, deposit, &race));
 	ck_assert_uint_eq(race.runs, 2);
 }
-END_TEST
 
 static int refuse(struct cell_call *by, void *userdata)
 {
@@ -357,7 +348,7 @@ static int refuse(struct cell_call *by, void *userdata)
 	return cell_refuse(by, CELL_FAILED_PRECONDITION, "no");
 }
 
-START_TEST(refusal_is_no_reason_to_run_again)
+TEST(refusal_is_no_reason_to_run_again)
 {
 	struct race race = { 0 };
 
@@ -366,7 +357,6 @@ START_TEST(refusal_is_no_reason_to_run_again)
 	ck_assert_uint_eq(race.runs, 1);
 	ck_assert_int_eq(balance(call, 1), 1);
 }
-END_TEST
 
 static int use_memory(struct cell_call *by, void *userdata)
 {
@@ -380,7 +370,7 @@ static int use_memory(struct cell_call *by, void *userdata)
 	return cell_refuse(by, CELL_ABORTED, "lost");
 }
 
-START_TEST(memory_is_rewound_before_each_run)
+TEST(memory_is_rewound_before_each_run)
 {
 	uint8_t *first = NULL;
 
@@ -388,7 +378,6 @@ START_TEST(memory_is_rewound_before_each_run)
 	fails(cell_atomically(call, use_memory, &first), CELL_ABORTED, "lost");
 	ck_assert_ptr_nonnull(first);
 }
-END_TEST
 
 static int leave_a_future(struct cell_call *by, void *userdata)
 {
@@ -403,7 +392,7 @@ static int leave_a_future(struct cell_call *by, void *userdata)
 	return ++*runs < 3 ? cell_refuse(by, CELL_ABORTED, "lost") : 0;
 }
 
-START_TEST(future_that_a_run_left_behind_does_no_harm)
+TEST(future_that_a_run_left_behind_does_no_harm)
 {
 	unsigned runs = 0;
 
@@ -413,9 +402,8 @@ START_TEST(future_that_a_run_left_behind_does_no_harm)
 	(void)cell_arena_calloc(cell_arena(call), 1, 2000); /* where the futures were */
 	ck_assert_int_eq(balance(call, 1), 1);
 }
-END_TEST
 
-START_TEST(wrapper_is_a_loop)
+TEST(wrapper_is_a_loop)
 {
 	struct race race = { .losses = 2 };
 	struct cell_atomic outer, inner;
@@ -434,7 +422,6 @@ START_TEST(wrapper_is_a_loop)
 	ck_assert_uint_eq(race.runs, 3);
 	ck_assert_int_eq(balance(call, 1), 201);
 }
-END_TEST
 
 struct teller {
 	unsigned left, failed, *running;
@@ -460,7 +447,7 @@ static void tell(struct cell_call *by, void *userdata)
 	--*teller->running;
 }
 
-START_TEST(all_who_want_one_row_get_it)
+TEST(all_who_want_one_row_get_it, .times = 2)
 {
 	enum { TELLERS = 8 };
 	struct teller tellers[TELLERS];
@@ -478,7 +465,6 @@ START_TEST(all_who_want_one_row_get_it)
 		ck_assert_uint_eq(tellers[i].failed, 0);
 	ck_assert_int_eq(balance(other, 1), TELLERS * deposits);
 }
-END_TEST
 
 /* --- several cells
  * --------------------------------------------------------------------------- */
@@ -526,7 +512,7 @@ static bool heard_either(const char *a, const char *b)
 	return strcmp(heard(), a) == 0 || strcmp(heard(), b) == 0;
 }
 
-START_TEST(several_cells_decide_in_two_phases)
+TEST(several_cells_decide_in_two_phases)
 {
 	open_both();
 	ok(transfer(30));
@@ -538,9 +524,8 @@ START_TEST(several_cells_decide_in_two_phases)
 	ck_assert_int_eq(balance(call, 1), 70);
 	ck_assert_int_eq(far_balance(), 30);
 }
-END_TEST
 
-START_TEST(one_table_at_two_cells_is_two)
+TEST(one_table_at_two_cells_is_two)
 {
 	struct cell_call *far;
 	struct account account;
@@ -560,9 +545,8 @@ START_TEST(one_table_at_two_cells_is_two)
 	ck_assert_str_eq(account.owner, "Far");
 	ck_assert_int_eq(balance(other, 1), 12);
 }
-END_TEST
 
-START_TEST(refusal_of_one_is_the_end_of_all)
+TEST(refusal_of_one_is_the_end_of_all)
 {
 	open_both();
 	shared->refuse_prepare = 'p';
@@ -578,9 +562,8 @@ START_TEST(refusal_of_one_is_the_end_of_all)
 	ck_assert_int_eq(far_balance(), 0);
 	ok(transfer(10)); /* nothing is locked any more */
 }
-END_TEST
 
-START_TEST(race_that_one_cell_saw_aborts_both)
+TEST(race_that_one_cell_saw_aborts_both)
 {
 	struct account from;
 
@@ -595,9 +578,8 @@ START_TEST(race_that_one_cell_saw_aborts_both)
 	ck_assert_int_eq(far_balance(), 0);
 	ck_assert_int_eq(balance(call, 1), 50);
 }
-END_TEST
 
-START_TEST(participant_that_is_lost_aborts_all)
+TEST(participant_that_is_lost_aborts_all)
 {
 	open_both();
 	shared->hang_up = MEMDB_PREPARE;
@@ -605,9 +587,8 @@ START_TEST(participant_that_is_lost_aborts_all)
 	ck_assert_ptr_nonnull(strstr(heard(), "abort t"));
 	ck_assert_ptr_null(strstr(heard(), "end t"));
 }
-END_TEST
 
-START_TEST(coordinator_that_is_lost_before_the_end_leaves_nothing)
+TEST(coordinator_that_is_lost_before_the_end_leaves_nothing)
 {
 	open_both();
 	shared->hang_up = MEMDB_BEGIN;
@@ -615,60 +596,12 @@ START_TEST(coordinator_that_is_lost_before_the_end_leaves_nothing)
 	ck_assert_str_eq(heard(), "get c, get p, begin t");
 	ck_assert_int_eq(balance(call, 1), 100);
 }
-END_TEST
 
-START_TEST(reply_lost_at_the_end_says_that_it_may_have_happened)
+TEST(reply_lost_at_the_end_says_that_it_may_have_happened)
 {
 	open_both();
 	shared->hang_up = MEMDB_TXN_COMMIT;
 	ck_assert_int_eq(transfer(30), CELL_UNAVAILABLE);
 	ck_assert_int_eq(balance(call, 1), 70);
 	ck_assert_int_eq(far_balance(), 30);
-}
-END_TEST
-
-static Suite *suite(void)
-{
-	Suite *s = suite_create("txn");
-	TCase *tc = tcase_create("transactions");
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_set_timeout(tc, 60);
-	tcase_add_test(tc, nothing_happens_before_the_end);
-	tcase_add_test(tc, error_forgets_it);
-	tcase_add_test(tc, end_is_aborted_if_a_row_that_was_read_has_changed);
-	tcase_add_test(tc, row_read_twice_as_two_is_told_at_once);
-	tcase_add_test(tc, what_was_not_there_must_not_be_at_the_end);
-	tcase_add_test(tc, own_writes_are_found_by_every_key);
-	tcase_add_test(tc, presence_that_is_known_is_told_at_once);
-	tcase_add_test(tc, reading_alone_is_checked_if_it_was_more_than_one_read);
-	tcase_add_test(tc, one_within_another_joins_it);
-	tcase_add_test(tc, loser_runs_again_until_it_wins);
-	tcase_add_test(tc, five_runs_are_enough);
-	tcase_add_test(tc, call_that_is_not_idempotent_is_not_made_again);
-	tcase_add_test(tc, refusal_is_no_reason_to_run_again);
-	tcase_add_test(tc, memory_is_rewound_before_each_run);
-	tcase_add_test(tc, future_that_a_run_left_behind_does_no_harm);
-	tcase_add_test(tc, wrapper_is_a_loop);
-	tcase_add_loop_test(tc, all_who_want_one_row_get_it, 0, 2);
-	tcase_add_test(tc, several_cells_decide_in_two_phases);
-	tcase_add_test(tc, one_table_at_two_cells_is_two);
-	tcase_add_test(tc, refusal_of_one_is_the_end_of_all);
-	tcase_add_test(tc, race_that_one_cell_saw_aborts_both);
-	tcase_add_test(tc, participant_that_is_lost_aborts_all);
-	tcase_add_test(tc, coordinator_that_is_lost_before_the_end_leaves_nothing);
-	tcase_add_test(tc, reply_lost_at_the_end_says_that_it_may_have_happened);
-	suite_add_tcase(s, tc);
-	return s;
-}
-
-int main(void)
-{
-	SRunner *runner = srunner_create(suite());
-	int failed;
-
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

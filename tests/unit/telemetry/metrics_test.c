@@ -1,10 +1,11 @@
 #include "telemetry/exposition.h"
 #include "telemetry/metrics.h"
 
-#include <check.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct metrics *metrics;
 
@@ -34,7 +35,9 @@ static size_t n_series(void)
 	return metrics_series(metrics, &all);
 }
 
-START_TEST(a_counter_adds_up_per_cell_and_outcome)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(a_counter_adds_up_per_cell_and_outcome)
 {
 	metrics_take(metrics, "bank", "deposits_total", METRIC_COUNTER, 1, false);
 	metrics_take(metrics, "bank", "deposits_total", METRIC_COUNTER, 2.5, false);
@@ -47,9 +50,8 @@ START_TEST(a_counter_adds_up_per_cell_and_outcome)
 	ck_assert(!series_at(1)->failed);
 	ck_assert(series_at(2)->failed);
 }
-END_TEST
 
-START_TEST(an_observation_is_in_the_bucket_whose_bound_it_does_not_exceed)
+TEST(an_observation_is_in_the_bucket_whose_bound_it_does_not_exceed)
 {
 	metrics_take(metrics, "bank", "t_seconds", METRIC_HISTOGRAM, 0, false);
 	metrics_take(metrics, "bank", "t_seconds", METRIC_HISTOGRAM, metric_bounds[3], false);
@@ -61,16 +63,14 @@ START_TEST(an_observation_is_in_the_bucket_whose_bound_it_does_not_exceed)
 	ck_assert_uint_eq(series_at(0)->buckets[METRIC_BOUNDS], 1);
 	ck_assert_uint_eq(series_at(0)->count, 4);
 }
-END_TEST
 
-START_TEST(bounds_rise)
+TEST(bounds_rise)
 {
 	for (int i = 1; i < METRIC_BOUNDS; i++)
 		ck_assert_double_lt(metric_bounds[i - 1], metric_bounds[i]);
 }
-END_TEST
 
-START_TEST(what_makes_no_sense_is_refused_and_counted)
+TEST(what_makes_no_sense_is_refused_and_counted)
 {
 	static const char *const names[] = { "", "1a", "a b", "a\n", "a{", "\xc3\xa4" };
 	char long_name[METRIC_NAME_MAX + 2];
@@ -89,9 +89,8 @@ START_TEST(what_makes_no_sense_is_refused_and_counted)
 	metrics_take(metrics, "bank", long_name, METRIC_COUNTER, 1, false);
 	ck_assert_uint_eq(n_series(), 1);
 }
-END_TEST
 
-START_TEST(a_metric_has_one_kind)
+TEST(a_metric_has_one_kind)
 {
 	struct cell_error err;
 
@@ -105,9 +104,8 @@ START_TEST(a_metric_has_one_kind)
 	metrics_take(metrics, "bank", "a", METRIC_COUNTER, 1, false);
 	ck_assert_str_eq(series_at(0)->metric->help, "first");
 }
-END_TEST
 
-START_TEST(what_there_is_no_room_for_is_counted_and_the_rest_goes_on)
+TEST(what_there_is_no_room_for_is_counted_and_the_rest_goes_on)
 {
 	char name[32];
 
@@ -131,9 +129,8 @@ START_TEST(what_there_is_no_room_for_is_counted_and_the_rest_goes_on)
 	metrics_take(metrics, "bank", "m0", METRIC_COUNTER, 1, false);
 	ck_assert_uint_eq(metrics_counts(metrics)->no_room, 5 + METRICS_MAX);
 }
-END_TEST
 
-START_TEST(the_exposition_is_what_prometheus_reads)
+TEST(the_exposition_is_what_prometheus_reads)
 {
 	static const char wanted[] =
 		"# HELP a_total how \\\\ many\\nlines\n"
@@ -165,28 +162,4 @@ START_TEST(the_exposition_is_what_prometheus_reads)
 		strstr(text, "t_seconds_bucket{cell=\"bank\",outcome=\"ok\",le=\"+Inf\"} 2\n"));
 	ck_assert_ptr_nonnull(strstr(text, "t_seconds_count{cell=\"bank\",outcome=\"ok\"} 2\n"));
 	free(text);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("metrics");
-	TCase *tc = tcase_create("metrics");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, a_counter_adds_up_per_cell_and_outcome);
-	tcase_add_test(tc, an_observation_is_in_the_bucket_whose_bound_it_does_not_exceed);
-	tcase_add_test(tc, bounds_rise);
-	tcase_add_test(tc, what_makes_no_sense_is_refused_and_counted);
-	tcase_add_test(tc, a_metric_has_one_kind);
-	tcase_add_test(tc, what_there_is_no_room_for_is_counted_and_the_rest_goes_on);
-	tcase_add_test(tc, the_exposition_is_what_prometheus_reads);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -1,9 +1,10 @@
 #include "telemetry/traces.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct traces *traces;
 static struct placed_span placed[TRACE_SPANS_MAX];
@@ -57,7 +58,9 @@ static const char *tree(uint8_t trace)
 	return text;
 }
 
-START_TEST(parents_stand_before_children_and_siblings_by_their_start)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(parents_stand_before_children_and_siblings_by_their_start)
 {
 	take(1, 4, 2, 40, 1);
 	take(1, 3, 1, 50, 1);
@@ -69,18 +72,16 @@ START_TEST(parents_stand_before_children_and_siblings_by_their_start)
 	ck_assert_str_eq(tree(2), "j0 ");
 	ck_assert_str_eq(tree(3), "");
 }
-END_TEST
 
-START_TEST(an_orphan_is_a_root)
+TEST(an_orphan_is_a_root)
 {
 	take(1, 3, 7, 30, 1);
 	take(1, 1, 0, 10, 5);
 	take(1, 4, 3, 31, 1);
 	ck_assert_str_eq(tree(1), "b0 d0 e1 ");
 }
-END_TEST
 
-START_TEST(a_circle_of_parents_ends_and_loses_nothing)
+TEST(a_circle_of_parents_ends_and_loses_nothing)
 {
 	take(1, 1, 2, 10, 1);
 	take(1, 2, 3, 11, 1);
@@ -90,9 +91,8 @@ START_TEST(a_circle_of_parents_ends_and_loses_nothing)
 	ck_assert_uint_eq(strlen(tree(1)), 15);
 	ck_assert_str_eq(tree(1), "e0 f0 b0 d1 c2 ");
 }
-END_TEST
 
-START_TEST(two_spans_of_one_id_are_both_shown)
+TEST(two_spans_of_one_id_are_both_shown)
 {
 	take(1, 1, 0, 10, 9);
 	take(1, 2, 1, 11, 1);
@@ -100,9 +100,8 @@ START_TEST(two_spans_of_one_id_are_both_shown)
 	take(1, 3, 2, 13, 1);
 	ck_assert_str_eq(tree(1), "b0 c1 d2 c1 ");
 }
-END_TEST
 
-START_TEST(the_oldest_make_room_for_the_newest)
+TEST(the_oldest_make_room_for_the_newest)
 {
 	struct trace_summary found[8];
 
@@ -113,9 +112,8 @@ START_TEST(the_oldest_make_room_for_the_newest)
 	ck_assert_uint_eq(found[0].trace_id[0], 7);
 	ck_assert_uint_eq(found[6].n_spans, 4);
 }
-END_TEST
 
-START_TEST(a_summary_spans_first_beginning_to_last_end)
+TEST(a_summary_spans_first_beginning_to_last_end)
 {
 	struct trace_summary found[2];
 	struct span failed = span_of(1, 2, 1, 20, 500);
@@ -135,9 +133,8 @@ START_TEST(a_summary_spans_first_beginning_to_last_end)
 	ck_assert_uint_eq(traces_list(traces, "nobody", false, found, 2), 0);
 	ck_assert_uint_eq(traces_list(traces, "", false, found, 1), 1);
 }
-END_TEST
 
-START_TEST(ids_are_found_by_how_they_begin)
+TEST(ids_are_found_by_how_they_begin)
 {
 	uint8_t id[TRACE_ID_SIZE];
 
@@ -152,28 +149,4 @@ START_TEST(ids_are_found_by_how_they_begin)
 	ck_assert_int_eq(traces_find(traces, "xy", id), TRACE_ABSENT);
 	ck_assert_int_eq(traces_find(traces, "abababababababababababababababababab", id),
 			 TRACE_ABSENT);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("traces");
-	TCase *tc = tcase_create("traces");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, parents_stand_before_children_and_siblings_by_their_start);
-	tcase_add_test(tc, an_orphan_is_a_root);
-	tcase_add_test(tc, a_circle_of_parents_ends_and_loses_nothing);
-	tcase_add_test(tc, two_spans_of_one_id_are_both_shown);
-	tcase_add_test(tc, the_oldest_make_room_for_the_newest);
-	tcase_add_test(tc, a_summary_spans_first_beginning_to_last_end);
-	tcase_add_test(tc, ids_are_found_by_how_they_begin);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

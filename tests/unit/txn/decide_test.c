@@ -1,8 +1,9 @@
 #include "txn/decide.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct decide *decide;
 static struct decide_effects effects;
@@ -103,7 +104,9 @@ static bool is_known(unsigned i)
 	return decide_find(decide, id(i), &view);
 }
 
-START_TEST(nobody_is_told_before_it_is_in_the_log)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(nobody_is_told_before_it_is_in_the_log)
 {
 	ck_assert_int_eq(begin(1, "bank"), 0);
 	ck_assert_uint_eq(effects.n, 0);
@@ -118,9 +121,8 @@ START_TEST(nobody_is_told_before_it_is_in_the_log)
 	ck_assert_uint_eq(count(DECIDE_TELL), 2);
 	ck_assert(effects.items[0].is_commit && effects.items[1].is_commit);
 }
-END_TEST
 
-START_TEST(commit_is_answered_when_all_know)
+TEST(commit_is_answered_when_all_know)
 {
 	struct decide_view view;
 
@@ -139,9 +141,8 @@ START_TEST(commit_is_answered_when_all_know)
 	ck_assert_int_eq(commit(1, "bank"), 0);
 	ck_assert_uint_eq(count(DECIDE_ANSWER), 1);
 }
-END_TEST
 
-START_TEST(commit_is_answered_after_a_second_at_the_latest)
+TEST(commit_is_answered_after_a_second_at_the_latest)
 {
 	ck_assert_int_eq(begin(1, "bank"), 0);
 	ck_assert_int_eq(commit(1, "bank"), 0);
@@ -154,9 +155,8 @@ START_TEST(commit_is_answered_after_a_second_at_the_latest)
 	ck_assert_uint_eq(effects.n, 1);
 	ck_assert_int_eq(effects.items[0].kind, DECIDE_ANSWER);
 }
-END_TEST
 
-START_TEST(what_does_not_come_to_commit_is_given_up)
+TEST(what_does_not_come_to_commit_is_given_up)
 {
 	ck_assert_int_eq(begin(1, "bank"), 0);
 	ck_assert_uint_eq(decide_due_ms(decide), now + DECIDE_TIMEOUT_MS);
@@ -173,19 +173,17 @@ START_TEST(what_does_not_come_to_commit_is_given_up)
 	ck_assert_uint_eq(effects.n, 0);
 	ck_assert_uint_eq(decide_due_ms(decide), UINT64_MAX);
 }
-END_TEST
 
-START_TEST(a_commit_that_comes_late_is_refused_though_the_timer_is_later)
+TEST(a_commit_that_comes_late_is_refused_though_the_timer_is_later)
 {
 	ck_assert_int_eq(begin(1, "bank"), 0);
 	now += DECIDE_TIMEOUT_MS;
 	ck_assert_int_eq(commit(1, "bank"), CELL_ABORTED);
 	ck_assert_uint_eq(effects.n, 0);
 }
-END_TEST
 
 /* It is being written: late or not, it will be decided by the disk. */
-START_TEST(what_is_being_written_is_not_given_up)
+TEST(what_is_being_written_is_not_given_up)
 {
 	ck_assert_int_eq(begin(1, "bank"), 0);
 	ck_assert_int_eq(commit(1, "bank"), 0);
@@ -197,9 +195,8 @@ START_TEST(what_is_being_written_is_not_given_up)
 	ck_assert_uint_eq(count(DECIDE_TELL), 2);
 	ck_assert_int_eq(abort_by(1, "bank", true), CELL_FAILED_PRECONDITION);
 }
-END_TEST
 
-START_TEST(what_could_not_be_written_is_given_up)
+TEST(what_could_not_be_written_is_given_up)
 {
 	ck_assert_int_eq(begin(1, "bank"), 0);
 	ck_assert_int_eq(commit(1, "bank"), 0);
@@ -210,9 +207,8 @@ START_TEST(what_could_not_be_written_is_given_up)
 	ck_assert(!effects.items[1].is_commit);
 	ck_assert(!is_known(1));
 }
-END_TEST
 
-START_TEST(only_who_began_it_may_end_it)
+TEST(only_who_began_it_may_end_it)
 {
 	ck_assert_int_eq(begin(1, "bank"), 0);
 	ck_assert_int_eq(commit(1, "shop"), CELL_PERMISSION_DENIED);
@@ -224,9 +220,8 @@ START_TEST(only_who_began_it_may_end_it)
 	/* And again: it is not known, so it is given up. */
 	ck_assert_int_eq(abort_by(1, "bank", false), 0);
 }
-END_TEST
 
-START_TEST(who_fails_is_tried_later_and_later_until_it_knows)
+TEST(who_fails_is_tried_later_and_later_until_it_knows)
 {
 	uint64_t wait = DECIDE_RETRY_MIN_MS;
 
@@ -251,9 +246,8 @@ START_TEST(who_fails_is_tried_later_and_later_until_it_knows)
 	ck_assert_uint_eq(count(DECIDE_FORGET), 1);
 	ck_assert(!is_known(1));
 }
-END_TEST
 
-START_TEST(it_is_kept_until_all_know_however_long_that_takes)
+TEST(it_is_kept_until_all_know_however_long_that_takes)
 {
 	const void *at = NULL;
 	struct decide_view view;
@@ -274,10 +268,9 @@ START_TEST(it_is_kept_until_all_know_however_long_that_takes)
 	ck_assert_uint_eq(count(DECIDE_FORGET), 1);
 	ck_assert(!is_known(1));
 }
-END_TEST
 
 /* The one that hangs gets one question at a time; the other its sixteen. */
-START_TEST(who_hangs_holds_up_nobody_else)
+TEST(who_hangs_holds_up_nobody_else)
 {
 	static const char *const bad[] = { "postgres" }, *const good[] = { "celldb" };
 	size_t to_bad = 0, to_good = 0;
@@ -322,9 +315,8 @@ START_TEST(who_hangs_holds_up_nobody_else)
 	}
 	ck_assert_uint_eq(count(DECIDE_TELL), DECIDE_TELLS_EACH_MAX);
 }
-END_TEST
 
-START_TEST(who_does_not_know_decisions_has_prepared_nothing)
+TEST(who_does_not_know_decisions_has_prepared_nothing)
 {
 	ck_assert_int_eq(begin(1, "bank"), 0);
 	ck_assert_int_eq(commit(1, "bank"), 0);
@@ -333,9 +325,8 @@ START_TEST(who_does_not_know_decisions_has_prepared_nothing)
 	told(1, "postgres", true, CELL_UNIMPLEMENTED);
 	ck_assert_uint_eq(count(DECIDE_ANSWER), 1);
 }
-END_TEST
 
-START_TEST(the_log_is_told_again)
+TEST(the_log_is_told_again)
 {
 	for (unsigned i = 0; i < 100; i++) {
 		ck_assert_int_eq(step((struct decide_event){ .kind = DECIDE_RECOVER,
@@ -356,9 +347,8 @@ START_TEST(the_log_is_told_again)
 	ck_assert_int_eq(commit(0, "bank"), 0);
 	ck_assert_uint_eq(count(DECIDE_ANSWER), 1);
 }
-END_TEST
 
-START_TEST(what_makes_no_sense_is_refused)
+TEST(what_makes_no_sense_is_refused)
 {
 	static const char *const twice[] = { "celldb", "celldb" }, *const bad[] = { "../x" };
 	const char *many[DECIDE_PARTICIPANTS_MAX + 1];
@@ -385,9 +375,8 @@ START_TEST(what_makes_no_sense_is_refused)
 	ck_assert_int_eq(step(event), CELL_ALREADY_EXISTS);
 	ck_assert_int_eq(commit(2, "bank"), CELL_ABORTED);
 }
-END_TEST
 
-START_TEST(one_owner_leaves_room_for_the_others)
+TEST(one_owner_leaves_room_for_the_others)
 {
 	unsigned i = 0;
 
@@ -399,9 +388,8 @@ START_TEST(one_owner_leaves_room_for_the_others)
 	ck_assert_int_eq(abort_by(0, "bank", false), 0);
 	ck_assert_int_eq(begin(++i, "bank"), 0);
 }
-END_TEST
 
-START_TEST(limits_hold_for_all_together)
+TEST(limits_hold_for_all_together)
 {
 	char owner[16];
 	unsigned i = 0;
@@ -421,9 +409,8 @@ START_TEST(limits_hold_for_all_together)
 	ck_assert_uint_eq(decide_counts(decide).aborted, DECIDE_PENDING_MAX);
 	ck_assert_int_eq(begin(i, "bank"), 0);
 }
-END_TEST
 
-START_TEST(different_timeouts_end_in_their_order)
+TEST(different_timeouts_end_in_their_order)
 {
 	static const uint32_t timeouts[] = { 500, 100, 900, 300 };
 
@@ -439,38 +426,4 @@ START_TEST(different_timeouts_end_in_their_order)
 	time_passes(300);
 	ck_assert(is_known(0) && !is_known(1) && is_known(2) && !is_known(3));
 	ck_assert_uint_eq(decide_due_ms(decide), now + 200);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("decide");
-	TCase *tc = tcase_create("decide");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, nobody_is_told_before_it_is_in_the_log);
-	tcase_add_test(tc, commit_is_answered_when_all_know);
-	tcase_add_test(tc, commit_is_answered_after_a_second_at_the_latest);
-	tcase_add_test(tc, what_does_not_come_to_commit_is_given_up);
-	tcase_add_test(tc, a_commit_that_comes_late_is_refused_though_the_timer_is_later);
-	tcase_add_test(tc, what_is_being_written_is_not_given_up);
-	tcase_add_test(tc, what_could_not_be_written_is_given_up);
-	tcase_add_test(tc, only_who_began_it_may_end_it);
-	tcase_add_test(tc, who_fails_is_tried_later_and_later_until_it_knows);
-	tcase_add_test(tc, it_is_kept_until_all_know_however_long_that_takes);
-	tcase_add_test(tc, who_hangs_holds_up_nobody_else);
-	tcase_add_test(tc, who_does_not_know_decisions_has_prepared_nothing);
-	tcase_add_test(tc, the_log_is_told_again);
-	tcase_add_test(tc, what_makes_no_sense_is_refused);
-	tcase_add_test(tc, one_owner_leaves_room_for_the_others);
-	tcase_add_test(tc, limits_hold_for_all_together);
-	tcase_add_test(tc, different_timeouts_end_in_their_order);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

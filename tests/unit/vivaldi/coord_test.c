@@ -1,7 +1,8 @@
 #include "vivaldi/coord.h"
 
-#include <check.h>
 #include <math.h>
+
+#include "test.h"
 
 #define NEAR 1e-12
 
@@ -12,7 +13,7 @@ static struct coord at(double x, double y, double z)
 	return (struct coord){ .dimensions = 3, .position = { x, y, z } };
 }
 
-START_TEST(distance_is_that_of_positions_and_both_heights)
+TEST(distance_is_that_of_positions_and_both_heights)
 {
 	struct coord a = at(-0.5, 1.3, 2.4), b = at(1.2, -2.3, 3.4);
 
@@ -23,9 +24,8 @@ START_TEST(distance_is_that_of_positions_and_both_heights)
 	ck_assert_double_eq_tol(coord_distance_ms(&a, &b), 4.104875150354758 + 0.8, NEAR);
 	ck_assert_double_eq(coord_distance_ms(&a, &b), coord_distance_ms(&b, &a));
 }
-END_TEST
 
-START_TEST(direction_is_one_long)
+TEST(direction_is_one_long)
 {
 	struct coord a = at(1, 2, 3), b = at(0.5, 0.6, 0.7);
 	double direction[COORD_DIMENSIONS];
@@ -36,9 +36,8 @@ START_TEST(direction_is_one_long)
 	ck_assert_double_eq_tol(direction[2], 0.8398412548412546, NEAR);
 	ck_assert_double_eq_tol(apart, coord_distance_ms(&a, &b), NEAR);
 }
-END_TEST
 
-START_TEST(equal_positions_part_in_any_direction)
+TEST(equal_positions_part_in_any_direction)
 {
 	struct coord a = at(1, 2, 3);
 	double first[COORD_DIMENSIONS], second[COORD_DIMENSIONS], length = 0;
@@ -52,9 +51,8 @@ START_TEST(equal_positions_part_in_any_direction)
 	/* Only in the dimensions that are in use. */
 	ck_assert_double_eq(first[3], 0);
 }
-END_TEST
 
-START_TEST(a_push_goes_away_and_a_pull_comes_nearer)
+TEST(a_push_goes_away_and_a_pull_comes_nearer)
 {
 	struct coord origin = at(0, 0, 0), above = at(0, 0, 2.9);
 	double away[COORD_DIMENSIONS];
@@ -68,9 +66,8 @@ START_TEST(a_push_goes_away_and_a_pull_comes_nearer)
 	ck_assert_double_eq_tol(origin.position[2], 0, NEAR);
 	ck_assert_double_eq(origin.height, COORD_HEIGHT_MIN_MS);
 }
-END_TEST
 
-START_TEST(what_is_no_place_is_seen)
+TEST(what_is_no_place_is_seen)
 {
 	struct coord good, bad;
 
@@ -97,24 +94,4 @@ START_TEST(what_is_no_place_is_seen)
 	ck_assert(!coord_is_valid(&bad));
 	bad.dimensions = COORD_DIMENSIONS + 1;
 	ck_assert(!coord_is_valid(&bad));
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("coord");
-	TCase *tc = tcase_create("coord");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_add_test(tc, distance_is_that_of_positions_and_both_heights);
-	tcase_add_test(tc, direction_is_one_long);
-	tcase_add_test(tc, equal_positions_part_in_any_direction);
-	tcase_add_test(tc, a_push_goes_away_and_a_pull_comes_nearer);
-	tcase_add_test(tc, what_is_no_place_is_seen);
-	suite_add_tcase(suite, tc);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -1,10 +1,11 @@
 #include "vivaldi/nodes.h"
 
-#include <check.h>
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct nodes nodes;
 
@@ -35,7 +36,9 @@ static struct node *measured(const char *name, double rtt_ms)
 	return node;
 }
 
-START_TEST(members_are_found_by_name)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(members_are_found_by_name)
 {
 	char name[NODE_NAME_MAX + 2];
 
@@ -58,9 +61,8 @@ START_TEST(members_are_found_by_name)
 	ck_assert_ptr_null(nodes_add(&nodes, name));
 	ck_assert_ptr_null(nodes_add(&nodes, ""));
 }
-END_TEST
 
-START_TEST(there_are_no_more_than_so_many)
+TEST(there_are_no_more_than_so_many)
 {
 	char name[16];
 
@@ -72,9 +74,8 @@ START_TEST(there_are_no_more_than_so_many)
 	nodes_remove(&nodes, "00007");
 	ck_assert_ptr_nonnull(nodes_add(&nodes, "one more"));
 }
-END_TEST
 
-START_TEST(members_that_are_not_confirmed_are_none)
+TEST(members_that_are_not_confirmed_are_none)
 {
 	struct node *node = measured("a", 10);
 
@@ -85,9 +86,8 @@ START_TEST(members_that_are_not_confirmed_are_none)
 	/* And what was known of it still is. */
 	ck_assert_uint_eq(node->trips.n, TRIPS_MAX);
 }
-END_TEST
 
-START_TEST(an_estimate_stands_until_it_is_off_by_a_tenth)
+TEST(an_estimate_stands_until_it_is_off_by_a_tenth)
 {
 	struct node *node = measured("a", 100);
 	uint64_t changes;
@@ -108,9 +108,8 @@ START_TEST(an_estimate_stands_until_it_is_off_by_a_tenth)
 	(void)measured("b", 0.14);
 	ck_assert(!nodes_estimate(&nodes));
 }
-END_TEST
 
-START_TEST(the_nearest_comes_first_and_the_unknown_last)
+TEST(the_nearest_comes_first_and_the_unknown_last)
 {
 	struct choice choices[] = { { .name = "x" },      { .name = "far" },
 				    { .name = "silent" }, { .name = "near" },
@@ -127,9 +126,8 @@ START_TEST(the_nearest_comes_first_and_the_unknown_last)
 	ck_assert_double_eq_tol(choices[1].way.rtt_ms, 5, 0.01);
 	ck_assert_double_eq(choices[5].way.rtt_ms, 0);
 }
-END_TEST
 
-START_TEST(each_word_of_a_node_is_learnt_from_once)
+TEST(each_word_of_a_node_is_learnt_from_once)
 {
 	struct node *node = nodes_add(&nodes, "a");
 	struct coord coord = at(20);
@@ -145,9 +143,8 @@ START_TEST(each_word_of_a_node_is_learnt_from_once)
 	ck_assert_uint_eq(nodes.place.samples, 2);
 	ck_assert_uint_eq(nodes.place.rejected, 0);
 }
-END_TEST
 
-START_TEST(one_that_never_stops_talking_has_no_more_weight)
+TEST(one_that_never_stops_talking_has_no_more_weight)
 {
 	struct node *node = measured("a", 20);
 	struct coord coord = at(20);
@@ -156,9 +153,8 @@ START_TEST(one_that_never_stops_talking_has_no_more_weight)
 		ck_assert_int_eq(nodes_heard(&nodes, node, &coord, true, now, now), 0);
 	ck_assert_uint_eq(nodes.place.samples, 10);
 }
-END_TEST
 
-START_TEST(what_makes_no_sense_changes_nothing)
+TEST(what_makes_no_sense_changes_nothing)
 {
 	struct node *node = nodes_add(&nodes, "a");
 	struct coord nowhere = at(NAN);
@@ -169,9 +165,8 @@ START_TEST(what_makes_no_sense_changes_nothing)
 	ck_assert(!node->has_coord && !node->trips.n);
 	ck_assert(!nodes_estimate(&nodes));
 }
-END_TEST
 
-START_TEST(who_speaks_for_himself_is_believed_rather_than_others)
+TEST(who_speaks_for_himself_is_believed_rather_than_others)
 {
 	struct node *node = nodes_add(&nodes, "a");
 	struct coord own = at(20), said = at(90), later = at(91);
@@ -190,29 +185,4 @@ START_TEST(who_speaks_for_himself_is_believed_rather_than_others)
 	/* Nothing is learnt from hearsay. */
 	ck_assert_int_eq(nodes_measured(&nodes, node, 20, 900000), 0);
 	ck_assert_uint_eq(nodes.place.samples, 0);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("nodes");
-	TCase *tc = tcase_create("nodes");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, members_are_found_by_name);
-	tcase_add_test(tc, there_are_no_more_than_so_many);
-	tcase_add_test(tc, members_that_are_not_confirmed_are_none);
-	tcase_add_test(tc, an_estimate_stands_until_it_is_off_by_a_tenth);
-	tcase_add_test(tc, the_nearest_comes_first_and_the_unknown_last);
-	tcase_add_test(tc, each_word_of_a_node_is_learnt_from_once);
-	tcase_add_test(tc, one_that_never_stops_talking_has_no_more_weight);
-	tcase_add_test(tc, what_makes_no_sense_changes_nothing);
-	tcase_add_test(tc, who_speaks_for_himself_is_believed_rather_than_others);
-	suite_add_tcase(suite, tc);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

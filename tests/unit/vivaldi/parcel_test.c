@@ -1,8 +1,9 @@
 #include "vivaldi/parcel.h"
 
-#include <check.h>
 #include <errno.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct nodes here, there;
 static uint8_t bytes[PARCEL_MAX + 1];
@@ -25,7 +26,9 @@ static void teardown(void)
 	nodes_deinit(&there);
 }
 
-START_TEST(a_coordinate_takes_38_bytes_and_comes_back)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(a_coordinate_takes_38_bytes_and_comes_back)
 {
 	uint8_t short_bytes[PARCEL_COORD_SIZE];
 	struct coord back;
@@ -41,7 +44,6 @@ START_TEST(a_coordinate_takes_38_bytes_and_comes_back)
 	back = parcel_read_coord(short_bytes);
 	ck_assert(coord_is_valid(&back));
 }
-END_TEST
 
 /* What `here` says to `there`, where it is known as "here". */
 static size_t say(enum parcel_kind kind, uint64_t now_ms)
@@ -49,7 +51,7 @@ static size_t say(enum parcel_kind kind, uint64_t now_ms)
 	return parcel_write(&here, kind, nodes_find(&here, "there"), now_ms, bytes);
 }
 
-START_TEST(tells_where_it_is_and_where_others_are)
+TEST(tells_where_it_is_and_where_others_are)
 {
 	struct coord coord = { .dimensions = COORD_DIMENSIONS, .position = { 7 } };
 	struct node *from = nodes_add(&there, "here"), *other = nodes_add(&there, "other");
@@ -74,9 +76,8 @@ START_TEST(tells_where_it_is_and_where_others_are)
 	ck_assert_uint_eq(other->said_ms, 97000);
 	ck_assert_ptr_null(nodes_find(&there, "stranger"));
 }
-END_TEST
 
-START_TEST(takes_all_of_a_parcel_or_nothing)
+TEST(takes_all_of_a_parcel_or_nothing)
 {
 	struct coord coord = { .dimensions = COORD_DIMENSIONS, .position = { 7 } };
 	struct node *from = nodes_add(&there, "here");
@@ -97,9 +98,8 @@ START_TEST(takes_all_of_a_parcel_or_nothing)
 	ck_assert(!from->has_coord);
 	ck_assert_uint_eq(there.place.rejected, len + 3);
 }
-END_TEST
 
-START_TEST(tells_of_so_many_that_all_have_their_turn)
+TEST(tells_of_so_many_that_all_have_their_turn)
 {
 	struct coord coord = { .dimensions = COORD_DIMENSIONS };
 	struct node *from = nodes_add(&there, "here");
@@ -124,24 +124,4 @@ START_TEST(tells_of_so_many_that_all_have_their_turn)
 	for (size_t i = 0; i < there.n; i++)
 		n_known += there.items[i]->has_coord;
 	ck_assert_uint_eq(n_known, 91);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("parcel");
-	TCase *tc = tcase_create("parcel");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, a_coordinate_takes_38_bytes_and_comes_back);
-	tcase_add_test(tc, tells_where_it_is_and_where_others_are);
-	tcase_add_test(tc, takes_all_of_a_parcel_or_nothing);
-	tcase_add_test(tc, tells_of_so_many_that_all_have_their_turn);
-	suite_add_tcase(suite, tc);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

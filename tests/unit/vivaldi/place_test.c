@@ -1,9 +1,10 @@
 #include "vivaldi/place.h"
 
-#include <check.h>
 #include <errno.h>
 #include <math.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct place place;
 static struct trips trips;
@@ -25,7 +26,9 @@ static void learn(double rtt_ms)
 	ck_assert_int_eq(place_learn(&place, 1, &other, &trips), 0);
 }
 
-START_TEST(comes_to_be_as_far_away_as_the_round_trip_says)
+TEST_DEFAULTS(.before = setup);
+
+TEST(comes_to_be_as_far_away_as_the_round_trip_says)
 {
 	for (int i = 0; i < 200; i++)
 		learn(80);
@@ -34,9 +37,8 @@ START_TEST(comes_to_be_as_far_away_as_the_round_trip_says)
 	ck_assert_double_eq_tol(coord_distance_ms(&place.steady, &other), 80, 2);
 	ck_assert_uint_eq(place.samples, 200);
 }
-END_TEST
 
-START_TEST(absurd_round_trips_change_nothing)
+TEST(absurd_round_trips_change_nothing)
 {
 	static const double absurd_ms[] = { -1, 10001, NAN, INFINITY, -INFINITY };
 	struct place before;
@@ -53,9 +55,8 @@ START_TEST(absurd_round_trips_change_nothing)
 	ck_assert_mem_eq(&before, &place, sizeof place);
 	ck_assert_mem_eq(&trips_before, &trips, sizeof trips);
 }
-END_TEST
 
-START_TEST(coordinates_that_make_no_sense_change_nothing)
+TEST(coordinates_that_make_no_sense_change_nothing)
 {
 	struct coord good = other;
 	struct place before;
@@ -73,17 +74,15 @@ START_TEST(coordinates_that_make_no_sense_change_nothing)
 	before.rejected = 3;
 	ck_assert_mem_eq(&before, &place, sizeof place);
 }
-END_TEST
 
-START_TEST(a_round_trip_of_nothing_was_rounded)
+TEST(a_round_trip_of_nothing_was_rounded)
 {
 	learn(0);
 	ck_assert(coord_is_valid(&place.coord));
 	ck_assert_double_gt(trips_last_ms(&trips), 0);
 }
-END_TEST
 
-START_TEST(begins_anew_when_it_is_nowhere)
+TEST(begins_anew_when_it_is_nowhere)
 {
 	learn(10);
 	place.coord.position[0] = NAN;
@@ -91,9 +90,8 @@ START_TEST(begins_anew_when_it_is_nowhere)
 	ck_assert_uint_eq(place.resets, 1);
 	ck_assert(coord_is_valid(&place.coord) && coord_is_valid(&place.steady));
 }
-END_TEST
 
-START_TEST(goes_on_from_where_it_was)
+TEST(goes_on_from_where_it_was)
 {
 	struct coord nowhere = other;
 
@@ -109,9 +107,8 @@ START_TEST(goes_on_from_where_it_was)
 	learn(5);
 	ck_assert_double_le(coord_distance_ms(&place.coord, &other), 2);
 }
-END_TEST
 
-START_TEST(a_newcomer_does_not_move_who_has_settled)
+TEST(a_newcomer_does_not_move_who_has_settled)
 {
 	struct coord before;
 
@@ -127,9 +124,8 @@ START_TEST(a_newcomer_does_not_move_who_has_settled)
 				    place.coord.height,
 			    1);
 }
-END_TEST
 
-START_TEST(mixes_what_was_measured_with_what_coordinates_say)
+TEST(mixes_what_was_measured_with_what_coordinates_say)
 {
 	const struct trips none = { 0 };
 	struct place_way way = place_way_to(&place, NULL, &none);
@@ -155,28 +151,4 @@ START_TEST(mixes_what_was_measured_with_what_coordinates_say)
 	ck_assert(way.rtt_ms > 30 && way.rtt_ms < 40);
 	way = place_way_to(&place, NULL, &trips);
 	ck_assert_double_eq_tol(way.rtt_ms, 40, 0.001);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("place");
-	TCase *tc = tcase_create("place");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, NULL);
-	tcase_add_test(tc, comes_to_be_as_far_away_as_the_round_trip_says);
-	tcase_add_test(tc, absurd_round_trips_change_nothing);
-	tcase_add_test(tc, coordinates_that_make_no_sense_change_nothing);
-	tcase_add_test(tc, a_round_trip_of_nothing_was_rounded);
-	tcase_add_test(tc, begins_anew_when_it_is_nowhere);
-	tcase_add_test(tc, goes_on_from_where_it_was);
-	tcase_add_test(tc, a_newcomer_does_not_move_who_has_settled);
-	tcase_add_test(tc, mixes_what_was_measured_with_what_coordinates_say);
-	suite_add_tcase(suite, tc);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -1,7 +1,8 @@
 #include "vivaldi/talk.h"
 
-#include <check.h>
 #include <stdio.h>
+
+#include "test.h"
 
 #define MEMBERS 40
 
@@ -33,7 +34,9 @@ static void add_members(void)
 	(void)nodes_estimate(&nodes);
 }
 
-START_TEST(alone_it_says_nothing)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(alone_it_says_nothing)
 {
 	ck_assert_uint_eq(talk_pause_ms(&nodes), UINT64_MAX);
 	ck_assert_ptr_null(talk_next(&nodes, 0));
@@ -43,9 +46,8 @@ START_TEST(alone_it_says_nothing)
 	ck_assert_uint_eq(talk_pause_ms(&nodes), UINT64_MAX);
 	ck_assert_ptr_null(talk_next(&nodes, 0));
 }
-END_TEST
 
-START_TEST(who_looks_for_its_place_speaks_more_often)
+TEST(who_looks_for_its_place_speaks_more_often)
 {
 	uint64_t first, second;
 
@@ -62,9 +64,8 @@ START_TEST(who_looks_for_its_place_speaks_more_often)
 	nodes.place.coord.error = 1;
 	ck_assert_uint_le(talk_pause_ms(&nodes), TALK_SOON_MS * 5 / 4);
 }
-END_TEST
 
-START_TEST(half_of_the_words_go_to_near_nodes_and_the_rest_to_all)
+TEST(half_of_the_words_go_to_near_nodes_and_the_rest_to_all)
 {
 	unsigned met[MEMBERS] = { 0 }, near = 0;
 
@@ -82,9 +83,8 @@ START_TEST(half_of_the_words_go_to_near_nodes_and_the_rest_to_all)
 	/* Half of them, and a fifth of the other half. */
 	ck_assert(near > 2200 && near < 2600);
 }
-END_TEST
 
-START_TEST(nodes_without_a_link_are_tried_now_and_then)
+TEST(nodes_without_a_link_are_tried_now_and_then)
 {
 	unsigned n = 0;
 
@@ -94,9 +94,8 @@ START_TEST(nodes_without_a_link_are_tried_now_and_then)
 		n += !talk_next(&nodes, i)->is_linked;
 	ck_assert(n > 5 && n < 80);
 }
-END_TEST
 
-START_TEST(who_asks_all_the_time_is_answered_once_a_second)
+TEST(who_asks_all_the_time_is_answered_once_a_second)
 {
 	struct node *node = nodes_add(&nodes, "a");
 	unsigned n = 0;
@@ -104,25 +103,4 @@ START_TEST(who_asks_all_the_time_is_answered_once_a_second)
 	for (uint64_t now = 5; now < 10005; now++)
 		n += talk_answers(node, now);
 	ck_assert_uint_eq(n, 10);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("talk");
-	TCase *tc = tcase_create("talk");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, alone_it_says_nothing);
-	tcase_add_test(tc, who_looks_for_its_place_speaks_more_often);
-	tcase_add_test(tc, half_of_the_words_go_to_near_nodes_and_the_rest_to_all);
-	tcase_add_test(tc, nodes_without_a_link_are_tried_now_and_then);
-	tcase_add_test(tc, who_asks_all_the_time_is_answered_once_a_second);
-	suite_add_tcase(suite, tc);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -1,11 +1,12 @@
 #include "vivaldi/trips.h"
 
-#include <check.h>
 #include <math.h>
+
+#include "test.h"
 
 #define NEAR 1e-6
 
-START_TEST(keeps_the_last_ones)
+TEST(keeps_the_last_ones)
 {
 	static const double trips_ms[] = { .201, .200, .207, 1.9, .203, .199, .211 };
 	static const double medians_ms[] = { .201, .201, .201, .207, .207, .203, .203 };
@@ -19,9 +20,8 @@ START_TEST(keeps_the_last_ones)
 		ck_assert_double_eq_tol(trips_quantile_ms(&trips, 0.5), medians_ms[i], NEAR);
 	}
 }
-END_TEST
 
-START_TEST(the_floor_is_not_moved_by_queues)
+TEST(the_floor_is_not_moved_by_queues)
 {
 	struct trips trips = { 0 };
 
@@ -32,7 +32,6 @@ START_TEST(the_floor_is_not_moved_by_queues)
 	trips_add(&trips, 0.5);
 	ck_assert_double_eq_tol(trips_floor_ms(&trips, 0), 10, NEAR);
 }
-END_TEST
 
 /* Of trips that took FROM ms, then N of TO ms. */
 static double floor_after(double from, double to, int n)
@@ -46,7 +45,7 @@ static double floor_after(double from, double to, int n)
 	return trips_floor_ms(&trips, 0);
 }
 
-START_TEST(the_floor_follows_when_the_way_is_longer)
+TEST(the_floor_follows_when_the_way_is_longer)
 {
 	/* Sooner if it is much longer. */
 	ck_assert_double_eq_tol(floor_after(10, 11, TRIPS_MAX - 2), 10, NEAR);
@@ -57,9 +56,8 @@ START_TEST(the_floor_follows_when_the_way_is_longer)
 	/* Within one machine that says nothing. */
 	ck_assert_double_eq_tol(floor_after(0.1, 0.9, 3), 0.1, NEAR);
 }
-END_TEST
 
-START_TEST(long_trips_are_forgotten_with_the_next_short_one)
+TEST(long_trips_are_forgotten_with_the_next_short_one)
 {
 	struct trips trips = { 0 };
 
@@ -71,9 +69,8 @@ START_TEST(long_trips_are_forgotten_with_the_next_short_one)
 	trips_add(&trips, 10);
 	ck_assert_double_eq_tol(trips_floor_ms(&trips, 0), 10, NEAR);
 }
-END_TEST
 
-START_TEST(of_few_trips_the_queues_are_taken_off)
+TEST(of_few_trips_the_queues_are_taken_off)
 {
 	struct trips trips = { 0 };
 	double one, all;
@@ -86,24 +83,4 @@ START_TEST(of_few_trips_the_queues_are_taken_off)
 		trips_add(&trips, 12);
 	all = trips_floor_ms(&trips, 0.2);
 	ck_assert(all > one && all < 12);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("trips");
-	TCase *tc = tcase_create("trips");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_add_test(tc, keeps_the_last_ones);
-	tcase_add_test(tc, the_floor_is_not_moved_by_queues);
-	tcase_add_test(tc, the_floor_follows_when_the_way_is_longer);
-	tcase_add_test(tc, long_trips_are_forgotten_with_the_next_short_one);
-	tcase_add_test(tc, of_few_trips_the_queues_are_taken_off);
-	suite_add_tcase(suite, tc);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -1,8 +1,9 @@
 #include "log/intake.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "test.h"
 
 #define SECOND UINT64_C(1000000000)
 
@@ -33,7 +34,7 @@ static void feed(const char *text, uint64_t now_ns)
 	intake_feed(&intake, text, strlen(text), now_ns);
 }
 
-START_TEST(splits_lines_wherever_reads_end)
+TEST(splits_lines_wherever_reads_end)
 {
 	static const char text[] = "one\ntwo\r\n\nthree";
 
@@ -50,9 +51,8 @@ START_TEST(splits_lines_wherever_reads_end)
 		ck_assert_uint_eq(counts.bytes, 11);
 	}
 }
-END_TEST
 
-START_TEST(cuts_lines_that_are_too_long)
+TEST(cuts_lines_that_are_too_long)
 {
 	static char long_line[3 * INTAKE_LINE_MAX];
 
@@ -65,9 +65,8 @@ START_TEST(cuts_lines_that_are_too_long)
 	ck_assert_uint_eq(strspn(got, "x"), INTAKE_LINE_MAX);
 	ck_assert_str_eq(got + INTAKE_LINE_MAX, "\nnext\n");
 }
-END_TEST
 
-START_TEST(lets_nothing_through_that_steers_a_terminal)
+TEST(lets_nothing_through_that_steers_a_terminal)
 {
 	begin(0);
 	feed("a\033[2Jb\a\tc\x7f\n", 0);
@@ -79,9 +78,8 @@ START_TEST(lets_nothing_through_that_steers_a_terminal)
 	intake_feed(&intake, "nul\0here\n", 9, 0);
 	ck_assert_str_eq(got, "nul?here\n");
 }
-END_TEST
 
-START_TEST(counts_repeats_and_tells_them)
+TEST(counts_repeats_and_tells_them)
 {
 	begin(0);
 	for (int i = 0; i < 5; i++)
@@ -104,9 +102,8 @@ START_TEST(counts_repeats_and_tells_them)
 	intake_end(&intake, 3 * SECOND);
 	ck_assert_uint_eq(n_got, 5);
 }
-END_TEST
 
-START_TEST(what_a_cell_dropped_itself_is_told_whatever_its_rate)
+TEST(what_a_cell_dropped_itself_is_told_whatever_its_rate)
 {
 	begin(1);
 	feed("one\ntwo\nlevel=warn cell=x sub=log event=lines_dropped lines=40\n", 0);
@@ -115,9 +112,8 @@ START_TEST(what_a_cell_dropped_itself_is_told_whatever_its_rate)
 	ck_assert_str_eq(got,
 			 "one\nlevel=warn cell=log event=lines_dropped lines=41 rate=1\n");
 }
-END_TEST
 
-START_TEST(drops_what_is_over_the_rate_and_says_how_many)
+TEST(drops_what_is_over_the_rate_and_says_how_many)
 {
 	char line[32];
 
@@ -148,26 +144,4 @@ START_TEST(drops_what_is_over_the_rate_and_says_how_many)
 		feed(line, 0);
 	}
 	ck_assert_uint_eq(n_got, 100000);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("log/intake");
-	TCase *tc = tcase_create("intake");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_test(tc, splits_lines_wherever_reads_end);
-	tcase_add_test(tc, cuts_lines_that_are_too_long);
-	tcase_add_test(tc, lets_nothing_through_that_steers_a_terminal);
-	tcase_add_test(tc, counts_repeats_and_tells_them);
-	tcase_add_test(tc, what_a_cell_dropped_itself_is_told_whatever_its_rate);
-	tcase_add_test(tc, drops_what_is_over_the_rate_and_says_how_many);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

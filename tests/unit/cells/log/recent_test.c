@@ -1,9 +1,10 @@
 #include "log/recent.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 static uint64_t add(struct recent *recent, const char *cell, uint64_t instance,
 		    uint64_t at_ns, const char *text)
@@ -19,7 +20,7 @@ static uint64_t add(struct recent *recent, const char *cell, uint64_t instance,
 	return recent_add(recent, &line);
 }
 
-START_TEST(keeps_the_last_lines_whatever_their_size)
+TEST(keeps_the_last_lines_whatever_their_size)
 {
 	struct recent *recent = recent_new(65536, 300);
 	static char text[4096];
@@ -53,9 +54,8 @@ START_TEST(keeps_the_last_lines_whatever_their_size)
 	recent_free(recent);
 	recent_free(NULL);
 }
-END_TEST
 
-START_TEST(finds_what_a_query_wants)
+TEST(finds_what_a_query_wants)
 {
 	struct recent *recent = recent_new(65536, 100);
 	const struct recent_query all = { 0 };
@@ -84,9 +84,8 @@ START_TEST(finds_what_a_query_wants)
 				 &(struct recent_query){ .level = RECENT_INFO }));
 	recent_free(recent);
 }
-END_TEST
 
-START_TEST(reads_levels_from_lines)
+TEST(reads_levels_from_lines)
 {
 	static const struct {
 		const char *text;
@@ -107,23 +106,4 @@ START_TEST(reads_levels_from_lines)
 	for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++)
 		ck_assert_int_eq(recent_level_of(lines[i].text, strlen(lines[i].text)),
 				 lines[i].level);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("log/recent");
-	TCase *tc = tcase_create("recent");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_test(tc, keeps_the_last_lines_whatever_their_size);
-	tcase_add_test(tc, finds_what_a_query_wants);
-	tcase_add_test(tc, reads_levels_from_lines);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

@@ -2,7 +2,6 @@
 
 #include "log/file.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +9,9 @@
 #include <time.h>
 #include <unistd.h>
 
-START_TEST(rotates_at_its_share_of_all)
+#include "test.h"
+
+TEST(rotates_at_its_share_of_all)
 {
 	ck_assert(!rotate_is_due(0, 5000000, 1024));
 	ck_assert(!rotate_is_due(90000, 10000, 500000));
@@ -20,9 +21,8 @@ START_TEST(rotates_at_its_share_of_all)
 	ck_assert(!rotate_is_due(900, 100, 1));
 	ck_assert(rotate_is_due(1000, 100, 1));
 }
-END_TEST
 
-START_TEST(names_files)
+TEST(names_files)
 {
 	char name[64], tiny[8], cell[64];
 
@@ -37,9 +37,8 @@ START_TEST(names_files)
 	ck_assert(!rotate_cell_of(cell, sizeof cell, ".log"));
 	ck_assert(!rotate_cell_of(cell, sizeof cell, "core"));
 }
-END_TEST
 
-START_TEST(lines_go_there_and_back)
+TEST(lines_go_there_and_back)
 {
 	/* Both ends of a leap day, and of some centuries. */
 	static const int64_t times[] = { 0,          951782399,  951868799,
@@ -77,7 +76,6 @@ START_TEST(lines_go_there_and_back)
 	ck_assert(!rotate_line_read(&back, cell, "2024-13-01T00:00:00.000000Z a/1 1 x", 35));
 	ck_assert(!rotate_line_read(&back, cell, "2024-01-01T00:00:00.000000Z /1 1 x", 34));
 }
-END_TEST
 
 static char seen[65536];
 static size_t n_seen;
@@ -111,7 +109,7 @@ static off_t size_of(const char *dir, const char *name)
 	return stat(path, &st) == 0 ? st.st_size : -1;
 }
 
-START_TEST(files_rotate_and_are_read_again)
+TEST(files_rotate_and_are_read_again)
 {
 	char dir[] = "/tmp/rotate_test.XXXXXX", text[64], command[64];
 	struct files *files;
@@ -142,24 +140,4 @@ START_TEST(files_rotate_and_are_read_again)
 	ck_assert_int_eq(system(command), 0);
 	ck_assert_ptr_null(files_open("/nonexistent"));
 	files_close(NULL);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("log/rotate");
-	TCase *tc = tcase_create("rotate");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_test(tc, rotates_at_its_share_of_all);
-	tcase_add_test(tc, names_files);
-	tcase_add_test(tc, lines_go_there_and_back);
-	tcase_add_test(tc, files_rotate_and_are_read_again);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }
