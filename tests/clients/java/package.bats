@@ -51,7 +51,7 @@ greet() {
 	echo '// Protobuf Java Version: 4.36.0' >build/generated/Version.java
 	make
 	echo '// Protobuf Java Version: 4.100.1' >build/generated/Version.java
-	touch pom.xml
+	rm target/my-shop.jar
 	if make 2>said; then false; fi
 	grep -F 'set protobuf.version to 4.100.1 in pom.xml' said
 }
