@@ -408,7 +408,7 @@ await_answers() { until_so 30 has_answers $(($(answers) + $1)); }
 	[ "$(once get a)" = old ]
 	run -7 once put --if-revision "$old" a stale
 	run -1 once watch a --after "$last"
-	run -7 once txn if locked "$(<fence)" then put a stale
+	run -7 once txn if locked "$(<fence)" 'then' put a stale
 	once lock --wait 0 job true
 }
 
