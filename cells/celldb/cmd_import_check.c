@@ -1,5 +1,5 @@
 /*
- * What celldb would refuse, found before the first commit. A row may rest on another row of
+ * Finds the rows that celldb would refuse, in advance. A row may rest on another row of
  * the same file. Those needs and all unique keys are written down, and compared at the end.
  */
 #include "cmd_import.h"

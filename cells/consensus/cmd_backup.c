@@ -16,7 +16,7 @@
 
 #define READ_BYTES (256 * 1024)
 
-/* What a backup has. Equal stores give equal figures, whichever member wrote them. */
+/* Figures of a backup. Equal stores give equal figures, whichever member wrote them. */
 struct summary {
 	uint64_t revision, keys, hash;
 	bool is_whole;

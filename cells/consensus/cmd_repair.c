@@ -67,7 +67,7 @@ static int repair_begin(struct repair *repair)
 	return 0;
 }
 
-/* Who tries to repair a node that is no member wants to know what it waits for. */
+/* An owner who repairs a non-member needs to know what that node waits for. */
 static int refuse_stranger(const struct repair *repair, const char *advice)
 {
 	if (*repair->status.trouble)

@@ -10,7 +10,7 @@ consensus_IMPURE += member/admit member/contact member/found_file member/leader 
 consensus_PKGS += libnghttp2 gnutls
 consensus_IMPURE += etcd/transport etcd/channel etcd/client etcd/commit etcd/lease etcd/watch
 consensus_IMPURE += etcd/restore etcd/witness
-# What rewrites a member's files.
+# These rewrite a member's files.
 consensus_IMPURE += repair/order repair/recover
 # The command reads whose files it recovers, and judges them.
 consensus_CMD_SOURCES += $(addprefix cells/consensus/,member/found.c member/found_file.c repair/judge.c)

@@ -1,5 +1,5 @@
 /*
- * What this node has seen of the store. The file etcd.seen in the state folder keeps it, so
+ * The store as this node last saw it. The file etcd.seen in the state folder keeps it, so
  * the cell also notices what happened to etcd while it was down.
  */
 #pragma once

@@ -14,7 +14,7 @@
 #define ORDER_FILE "order"
 /* Files from elsewhere wait in this folder of the state folder. */
 #define ORDER_INCOMING "incoming"
-/* What a member's state consists of. */
+/* The parts of a member's state. */
 #define ORDER_PARTS "member", "log", "store"
 
 enum order_kind {
