@@ -237,6 +237,10 @@ struct spawn *spawn_add(struct daemon *daemon, struct kernel_instance *instance)
 	spawn->pidfd = spawn->cell_pidfd = spawn->log = spawn->log_end = spawn->status = -1;
 	if (instance)
 		instance->userdata = spawn;
+	if (instance && instance->cell->manifest) {
+		spawn->log_rate = instance->cell->manifest->log_rate;
+		spawn->log_size_bytes = instance->cell->manifest->log_size_bytes;
+	}
 	list_append(&daemon->spawns, &spawn->in_daemon);
 	return spawn;
 }
@@ -691,14 +695,12 @@ bool spawn_is_clean(const struct daemon *daemon)
 
 static bool log_give(struct process *log, struct spawn *spawn)
 {
-	const struct cell_manifest *manifest =
-		spawn->instance ? spawn->instance->cell->manifest : NULL;
 	struct core_log_source_note note = {
 		.cell = spawn->cell,
 		.instance = spawn->id,
 		.pid = (uint32_t)spawn->pid,
-		.rate_lines = manifest ? manifest->log_rate : 0,
-		.file_bytes = manifest ? manifest->log_size_bytes : 0,
+		.rate_lines = spawn->log_rate,
+		.file_bytes = spawn->log_size_bytes,
 	};
 	struct cell_error err = { 0 };
 

@@ -19,6 +19,8 @@ struct spawn {
 	int log;             /* read end of its stderr, never read here; -1: none */
 	int log_end;         /* its stderr, to say there why it was killed; -1: none */
 	bool is_logged;      /* the log cell has a copy */
+	uint32_t log_rate;   /* of its manifest: the instance may end before the log is read */
+	uint64_t log_size_bytes;
 	int status;          /* bwrap's report of the child's pid; -1: done */
 	char failure[CELL_ERROR_TEXT_MAX]; /* why cell-sandbox or the meter ended it, or "" */
 	ev_io on_exit, on_status;

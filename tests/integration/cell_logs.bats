@@ -96,6 +96,19 @@ chatty() {
 	[ "$(cell logs --stats --json | jq '.repeated >= 4 and .dropped > 400')" = true ]
 }
 
+@test "the limit holds for a cell that has ended before the log cell reads it" {
+	cell logs -n 0 >/dev/null
+	old=$(cell ps --json | jq '.instances[] | select(.cell == "log") | .pid')
+	kill -STOP "$old"
+	cell -q retire log &
+	is_draining() { cell ps --json | jq -e 'any(.instances[]; .cell == "log" and .state != "ready")'; }
+	until_so 10 is_draining
+	chatty 'i=0; while [ $i -lt 500 ]; do echo "line $i" >&2; i=$((i + 1)); done; exit 1' 20
+	kill -CONT "$old"
+	wait $!
+	shows 'event=lines_dropped lines=48[0-9] rate=20'
+}
+
 @test "lets nothing through that steers a terminal" {
 	chatty "printf 'a\\033[2Jb\\377c\\n' >&2; exit 1"
 	shows 'a?\[2Jb?c'
