@@ -8,7 +8,7 @@ linked_in = $(if $(filter /%,$(shell $(CC) -print-file-name=lib$(1).a 2>/dev/nul
 BASE_LINKED_IN := $(foreach l,ev protobuf-c sodium,$(call linked_in,$(l))) -lm -lpthread
 
 # ---- libcell: one library of several folders ----
-LIBCELL_FOLDERS := libcell host leases linked provider tables
+LIBCELL_FOLDERS := $(addprefix libcell/,base wire transport call) machine leases linked provider table-client
 LIBCELL_OBJECTS := $(call objects,$(wildcard $(LIBCELL_FOLDERS:%=core/%/*.c))) $(LIBCELL_GEN_OBJECTS)
 LIBCELL := $(if $(strip $(LIBCELL_OBJECTS)),$(O)/lib/libcell.a)
 $(eval $(call archive,$(O)/lib/libcell.a,$(LIBCELL_OBJECTS)))
@@ -27,10 +27,10 @@ LIBRARIES += $(STORE_LIB)
 # ---- both as shared libraries; our programs link $(LIBCELL_TWIN) and $(STORE_SHARED) ----
 include core/symbols/rules.mk
 
-# ---- libcelltable: what the cells that keep tables have in common; not installed ----
-TABLE_OBJECTS := $(call objects,$(wildcard core/libcelltable/*.c))
-TABLE_LIB := $(if $(TABLE_OBJECTS),$(O)/lib/libcelltable.a)
-$(eval $(call archive,$(O)/lib/libcelltable.a,$(TABLE_OBJECTS)))
+# ---- table-server: what the cells that keep tables have in common; not installed ----
+TABLE_OBJECTS := $(call objects,$(wildcard core/table-server/*.c))
+TABLE_LIB := $(if $(TABLE_OBJECTS),$(O)/lib/libtable-server.a)
+$(eval $(call archive,$(O)/lib/libtable-server.a,$(TABLE_OBJECTS)))
 
 # ---- libcellnet: keys and addresses, for the cells that use the network; not installed ----
 NET_LIB := $(O)/lib/libcellnet.a

@@ -14,7 +14,8 @@ for each breach; exits 1 if there is one.
   - pure files include no header for I/O, clocks or randomness, and their objects
     call no such function: every .c in cells/NAME/ but main, store, rpc, cmd, cmd_*,
     macros and those that NAME_IMPURE in cells/NAME/rules.mk lists; in core the list below
-  - core/libcell uses the other folders of its library only through hooks
+  - core/libcell uses the other folders of its library only through hooks, and
+    its folders base, wire and transport use nothing of call
   - core/cellcore uses nothing of core/launch, and no function that reads a
     configuration, a manifest or a folder; its pure files call each other one way only
   - libcell, cellcore and cell-sandbox link the libraries named below and no other
@@ -33,23 +34,23 @@ trap 'rm -f "$faults"' EXIT
 
 core_pure='core/libcellgen/check.c core/libcellgen/decode.c core/libcellgen/encode.c
 	core/libcellgen/header.c core/libcellgen/model.c core/libcellgen/names.c
-	core/libcellgen/service.c core/libcellgen/stubs.c core/libcell/fileset.c core/provider/ctext.c
+	core/libcellgen/service.c core/libcellgen/stubs.c core/libcell/wire/fileset.c core/provider/ctext.c
 	core/provider/macro_check.c core/provider/macro_text.c
-	core/libcell/frame.c core/libcell/wheel.c core/libcell/codec.c
+	core/libcell/wire/frame.c core/libcell/base/wheel.c core/libcell/wire/codec.c
 	core/cell-host/services.c core/libcellnet/endpoint.c
 	core/cellc/source/lex.c core/cellc/source/lines.c core/cellc/source/arguments.c core/cellc/source/scan.c
 	core/cellc/source/scan_directive.c core/cellc/source/scan_list.c core/cellc/plain/glance.c
 	core/cellc/source/outline.c core/cellc/source/declare_doc.c core/cellc/source/declare.c core/cellc/output/splice.c
 	core/cellc/cmdline/command.c core/cellc/cmdline/command_names.c core/cellc/cmdline/option.c
 	core/cellc/cmdline/own_option.c core/cellc/cmdline/command_words.c
-	core/libcelltable/value.c core/libcelltable/value_parse.c core/libcelltable/literal.c
-	core/libcelltable/schema.c core/libcelltable/schema_check.c
-	core/libcelltable/row.c core/libcelltable/row_finish.c core/libcelltable/key.c
-	core/libcelltable/expression.c core/libcelltable/expression_type.c
-	core/libcelltable/expression_value.c core/libcelltable/expression_sql.c
-	core/libcelltable/migrate.c core/libcelltable/migrate_convert.c
-	core/libcelltable/migrate_judge.c core/libcelltable/migrate_print.c
-	core/libcelltable/migrate_coexists.c core/libcelltable/rename.c'
+	core/table-server/value.c core/table-server/value_parse.c core/table-server/literal.c
+	core/table-server/schema.c core/table-server/schema_check.c
+	core/table-server/row.c core/table-server/row_finish.c core/table-server/key.c
+	core/table-server/expression.c core/table-server/expression_type.c
+	core/table-server/expression_value.c core/table-server/expression_sql.c
+	core/table-server/migrate.c core/table-server/migrate_convert.c
+	core/table-server/migrate_judge.c core/table-server/migrate_print.c
+	core/table-server/migrate_coexists.c core/table-server/rename.c'
 # The pure files of core/cellcore. Each may use only those before it.
 kernel_pure='quota supervise settings kernel link instance pulse rights request remote route
 	broker permit boot shutdown step'
@@ -67,12 +68,12 @@ fault() {
 below() {
 	case $1 in
 	core/libcell | core/libcellstore | cells/*) ;;
-	core/host | core/leases | core/provider) echo core/libcell ;;
-	core/tables) echo core/libcell core/leases ;;
-	core/linked) echo core/libcell core/tables ;;
-	core/launch) echo core/libcell core/host core/cellcore ;;
-	core/libcelltable) echo core/libcell core/provider ;;
-	*) echo core/libcell core/host ;;
+	core/machine | core/leases | core/provider) echo core/libcell ;;
+	core/table-client) echo core/libcell core/leases ;;
+	core/linked) echo core/libcell core/table-client ;;
+	core/launch) echo core/libcell core/machine core/cellcore ;;
+	core/table-server) echo core/libcell core/provider ;;
+	*) echo core/libcell core/machine ;;
 	esac
 }
 
@@ -150,10 +151,15 @@ check_calls() {
 		sed "s,.*,$1: uses & ($3)," >>"$faults" || true
 }
 
-optional_symbols=$(symbols --defined-only core/host/*.c core/leases/*.c core/linked/*.c \
-	core/provider/*.c core/tables/*.c | grep -v '_hook$' || true)
-for file in core/libcell/*.c; do
+optional_symbols=$(symbols --defined-only core/machine/*.c core/leases/*.c core/linked/*.c \
+	core/provider/*.c core/table-client/*.c | grep -v '_hook$' || true)
+for file in core/libcell/*/*.c; do
 	check_calls "$file" "$optional_symbols" 'calls reach the other parts only through hooks.h'
+done
+
+calls_symbols=$(symbols --defined-only core/libcell/call/*.c)
+for file in core/libcell/base/*.c core/libcell/wire/*.c core/libcell/transport/*.c; do
+	check_calls "$file" "$calls_symbols" 'that is in a layer above it'
 done
 
 launch_symbols=$(symbols --defined-only core/launch/*.c)

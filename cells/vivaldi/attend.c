@@ -50,7 +50,7 @@ static void resume(struct vivaldi *vivaldi)
 	const char *dir = cell_state_folder();
 	char quoted[CELL_ERROR_TEXT_MAX * 2];
 	struct cell_error err = { 0 };
-	struct coord coord;
+	struct coordinate coord;
 	int r;
 
 	(void)snprintf(vivaldi->path, sizeof vivaldi->path, "%s/coordinate", dir ? dir : ".");

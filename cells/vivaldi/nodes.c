@@ -14,7 +14,7 @@
 void nodes_init(struct nodes *nodes, uint64_t seed)
 {
 	*nodes = (struct nodes){ 0 };
-	place_init(&nodes->place, COORD_DIMENSIONS, seed);
+	place_init(&nodes->place, COORDINATE_DIMENSIONS, seed);
 }
 
 void nodes_deinit(struct nodes *nodes)
@@ -144,10 +144,11 @@ int nodes_measured(struct nodes *nodes, struct node *node, double rtt_ms, uint64
 	return err;
 }
 
-int nodes_heard(struct nodes *nodes, struct node *node, const struct coord *coord,
+int nodes_heard(struct nodes *nodes, struct node *node, const struct coordinate *coord,
 		bool is_direct, uint64_t said_ms, uint64_t now_ms)
 {
-	if (!coord_is_valid(coord) || coord->dimensions != nodes->place.coord.dimensions) {
+	if (!coordinate_is_valid(coord) ||
+	    coord->dimensions != nodes->place.coord.dimensions) {
 		nodes->place.rejected++;
 		return -EINVAL;
 	}

@@ -23,7 +23,7 @@ struct node {
 	bool has_coord;
 	bool is_direct; /* COORD is its own word, not hearsay */
 	bool is_news;   /* COORD was not learnt from yet */
-	struct coord coord;
+	struct coordinate coord;
 	uint64_t said_ms;   /* when it said so */
 	uint64_t learnt_ms; /* when it was learnt from; 0: never */
 	uint64_t answered_ms;
@@ -67,7 +67,7 @@ int nodes_measured(struct nodes *nodes, struct node *node, double rtt_ms, uint64
  * NODE said itself that it is at COORD (IS_DIRECT), or somebody else says that it said so at
  * SAID_MS. Returns 0, or -EINVAL: that makes no sense.
  */
-int nodes_heard(struct nodes *nodes, struct node *node, const struct coord *coord,
+int nodes_heard(struct nodes *nodes, struct node *node, const struct coordinate *coord,
 		bool is_direct, uint64_t said_ms, uint64_t now_ms);
 
 /* Look at all estimates again; whether one has changed, so that `changes` is higher. */

@@ -10,7 +10,8 @@
 #define ERROR_UNIT 10000.0
 #define AGE_MAX_S  UINT16_MAX
 
-static_assert(PARCEL_COORD_SIZE == (COORD_DIMENSIONS + 1) * 4 + 2, "floats and an error");
+static_assert(PARCEL_COORD_SIZE == (COORDINATE_DIMENSIONS + 1) * 4 + 2,
+	      "floats and an error");
 
 /* ---- coordinates -------------------------------------------------------------------------
  */
@@ -33,22 +34,22 @@ static double read_float(struct cell_reader *reader)
 	return value;
 }
 
-void parcel_write_coord(const struct coord *coord, uint8_t out[static PARCEL_COORD_SIZE])
+void parcel_write_coord(const struct coordinate *coord, uint8_t out[static PARCEL_COORD_SIZE])
 {
 	struct cell_writer writer = cell_writer(out, PARCEL_COORD_SIZE);
 
-	for (int i = 0; i < COORD_DIMENSIONS; i++)
+	for (int i = 0; i < COORDINATE_DIMENSIONS; i++)
 		write_float(&writer, coord->position[i]);
 	write_float(&writer, coord->height);
 	cell_write_u16(&writer, (uint16_t)lround(coord->error * ERROR_UNIT));
 }
 
-struct coord parcel_read_coord(const uint8_t bytes[static PARCEL_COORD_SIZE])
+struct coordinate parcel_read_coord(const uint8_t bytes[static PARCEL_COORD_SIZE])
 {
 	struct cell_reader reader = cell_reader(bytes, PARCEL_COORD_SIZE);
-	struct coord coord = { .dimensions = COORD_DIMENSIONS };
+	struct coordinate coord = { .dimensions = COORDINATE_DIMENSIONS };
 
-	for (int i = 0; i < COORD_DIMENSIONS; i++)
+	for (int i = 0; i < COORDINATE_DIMENSIONS; i++)
 		coord.position[i] = read_float(&reader);
 	coord.height = read_float(&reader);
 	coord.error = cell_read_u16(&reader) / ERROR_UNIT;
@@ -102,7 +103,7 @@ size_t parcel_write(struct nodes *nodes, enum parcel_kind kind, const struct nod
 struct other {
 	struct node *node; /* NULL: not a member */
 	uint64_t said_ms;
-	struct coord coord;
+	struct coordinate coord;
 };
 
 static struct other read_other(const struct nodes *nodes, struct cell_reader *reader,
@@ -122,7 +123,7 @@ static struct other read_other(const struct nodes *nodes, struct cell_reader *re
 	memcpy(text, name, len);
 	other.node = nodes_find(nodes, text);
 	other.coord = parcel_read_coord(bytes);
-	if (!coord_is_valid(&other.coord))
+	if (!coordinate_is_valid(&other.coord))
 		reader->failed = true;
 	return other;
 }
@@ -134,13 +135,13 @@ int parcel_read(struct nodes *nodes, struct node *from, const uint8_t *bytes, si
 	int kind = cell_read_u8(&reader);
 	const uint8_t *own = cell_read_bytes(&reader, PARCEL_COORD_SIZE);
 	struct other others[PARCEL_OTHERS_MAX];
-	struct coord coord = own ? parcel_read_coord(own) : (struct coord){ 0 };
+	struct coordinate coord = own ? parcel_read_coord(own) : (struct coordinate){ 0 };
 	size_t n = cell_read_u8(&reader);
 
 	for (size_t i = 0; i < n && n <= PARCEL_OTHERS_MAX && !reader.failed; i++)
 		others[i] = read_other(nodes, &reader, now_ms);
 	if (!cell_reader_is_done(&reader) || n > PARCEL_OTHERS_MAX ||
-	    (kind != PARCEL_ASK && kind != PARCEL_TELL) || !coord_is_valid(&coord)) {
+	    (kind != PARCEL_ASK && kind != PARCEL_TELL) || !coordinate_is_valid(&coord)) {
 		nodes->place.rejected++;
 		return -EINVAL;
 	}

@@ -22,9 +22,10 @@ enum parcel_kind {
 #define PARCEL_MAX                                                                           \
 	(2 + PARCEL_COORD_SIZE + PARCEL_OTHERS_MAX * (3 + NODE_NAME_MAX + PARCEL_COORD_SIZE))
 
-void parcel_write_coord(const struct coord *coord, uint8_t out[static PARCEL_COORD_SIZE]);
-/* Whatever the bytes are; coord_is_valid() says whether it makes sense. */
-struct coord parcel_read_coord(const uint8_t bytes[static PARCEL_COORD_SIZE]);
+void parcel_write_coord(const struct coordinate *coord,
+			uint8_t out[static PARCEL_COORD_SIZE]);
+/* Whatever the bytes are; coordinate_is_valid() says whether it makes sense. */
+struct coordinate parcel_read_coord(const uint8_t bytes[static PARCEL_COORD_SIZE]);
 
 /* What to say to the node TO. Returns its length. */
 size_t parcel_write(struct nodes *nodes, enum parcel_kind kind, const struct node *to,

@@ -46,13 +46,13 @@
 void place_init(struct place *place, uint32_t dimensions, uint64_t seed)
 {
 	*place = (struct place){ .random = seed };
-	coord_init(&place->coord, dimensions);
+	coordinate_init(&place->coord, dimensions);
 	place->steady = place->coord;
 }
 
-bool place_resume(struct place *place, const struct coord *coord)
+bool place_resume(struct place *place, const struct coordinate *coord)
 {
-	if (!coord_is_valid(coord) || coord->dimensions != place->coord.dimensions)
+	if (!coordinate_is_valid(coord) || coord->dimensions != place->coord.dimensions)
 		return false;
 	place->coord = place->steady = *coord;
 	place->is_resumed = true;
@@ -94,7 +94,7 @@ int place_measure(struct place *place, struct trips *trips, double rtt_ms)
  */
 
 /* How much of a usual way's error is made up at once. */
-static double rate_of(const struct coord *own)
+static double rate_of(const struct coordinate *own)
 {
 	if (own->error < ERROR_EXACT)
 		return STEP;
@@ -103,11 +103,11 @@ static double rate_of(const struct coord *own)
 
 /* A short way counts for more than a long one: an error of 1 ms is much there, nothing here.
  */
-static void step(struct place *place, const struct coord *theirs, double rtt_ms)
+static void step(struct place *place, const struct coordinate *theirs, double rtt_ms)
 {
-	struct coord *own = &place->coord;
-	double direction[COORD_DIMENSIONS];
-	double expected = coord_direction(own, theirs, &place->random, direction) +
+	struct coordinate *own = &place->coord;
+	double direction[COORDINATE_DIMENSIONS];
+	double expected = coordinate_direction(own, theirs, &place->random, direction) +
 			  own->height + theirs->height;
 	double error = fmax(own->error, ERROR_MIN);
 	double trust = fmin(2 * error / (error + theirs->error), 1);
@@ -116,7 +116,7 @@ static void step(struct place *place, const struct coord *theirs, double rtt_ms)
 	double force = fmin(rate_of(own) * near, STEP_MAX) * trust *
 		       clamp(rtt_ms - expected, -pull, pull);
 
-	coord_push(own, direction, (1 - LIFT) * force, LIFT * force);
+	coordinate_push(own, direction, (1 - LIFT) * force, LIFT * force);
 }
 
 static void remember(struct place *place, const struct place_met *met)
@@ -144,14 +144,14 @@ static void step_again(struct place *place)
 	}
 }
 
-static void fall(struct coord *coord)
+static void fall(struct coordinate *coord)
 {
 	double squares = 0, part;
 
-	for (int i = 0; i < COORD_DIMENSIONS; i++)
+	for (int i = 0; i < COORDINATE_DIMENSIONS; i++)
 		squares += coord->position[i] * coord->position[i];
 	part = sqrt(squares) / GRAVITY_MS;
-	for (int i = 0; i < COORD_DIMENSIONS; i++)
+	for (int i = 0; i < COORDINATE_DIMENSIONS; i++)
 		coord->position[i] -= coord->position[i] * part;
 }
 
@@ -169,26 +169,26 @@ static void learn_usual(struct place *place, double rtt_ms)
 		place->usual_ms *= rtt_ms > place->usual_ms ? 1 + part : 1 / (1 + part);
 }
 
-static void learn_error(struct place *place, const struct coord *theirs, double rtt_ms)
+static void learn_error(struct place *place, const struct coordinate *theirs, double rtt_ms)
 {
-	struct coord *own = &place->coord;
-	double error = fabs(coord_distance_ms(own, theirs) - rtt_ms) / rtt_ms;
+	struct coordinate *own = &place->coord;
+	double error = fabs(coordinate_distance_ms(own, theirs) - rtt_ms) / rtt_ms;
 	double share =
 		ERROR_SHARE * own->error / (own->error + fmax(theirs->error, ERROR_MIN));
 
 	if (place->samples >= SHAPED_AFTER)
 		error = fmin(error, fmax(SURPRISE_MAX * own->error, SURPRISE_MIN));
-	own->error = fmin(own->error + share * (error - own->error), COORD_ERROR_MAX);
+	own->error = fmin(own->error + share * (error - own->error), COORDINATE_ERROR_MAX);
 }
 
 static void learn_steady(struct place *place)
 {
 	bool is_steady = place->is_resumed || place->samples >= STEADY_AFTER;
 	double part = is_steady ? 1 / STEADY_OVER : 1;
-	const struct coord *from = &place->coord;
-	struct coord *to = &place->steady;
+	const struct coordinate *from = &place->coord;
+	struct coordinate *to = &place->steady;
 
-	for (int i = 0; i < COORD_DIMENSIONS; i++)
+	for (int i = 0; i < COORDINATE_DIMENSIONS; i++)
 		to->position[i] += part * (from->position[i] - to->position[i]);
 	to->height += part * (from->height - to->height);
 	to->error = from->error;
@@ -197,27 +197,27 @@ static void learn_steady(struct place *place)
 /* Sums of good numbers; should they ever end elsewhere, one begins anew. */
 static void check(struct place *place)
 {
-	if (coord_is_valid(&place->coord) && coord_is_valid(&place->steady))
+	if (coordinate_is_valid(&place->coord) && coordinate_is_valid(&place->steady))
 		return;
 	place->resets++;
 	place->n_met = place->next_met = 0;
 	place->usual_ms = 0;
 	place->is_resumed = false;
-	coord_init(&place->coord, place->coord.dimensions);
+	coordinate_init(&place->coord, place->coord.dimensions);
 	place->steady = place->coord;
 }
 
-int place_learn(struct place *place, uint64_t node, const struct coord *theirs,
+int place_learn(struct place *place, uint64_t node, const struct coordinate *theirs,
 		const struct trips *trips)
 {
 	struct place_met met = { node, trips_floor_ms(trips, place->jitter), *theirs };
 
 	check(place);
-	if (!coord_is_valid(theirs) || theirs->dimensions != place->coord.dimensions ||
+	if (!coordinate_is_valid(theirs) || theirs->dimensions != place->coord.dimensions ||
 	    met.rtt_ms <= 0)
 		return reject(place);
 	/* Who knows nothing yet takes all of the way for its own line; the rest follows. */
-	if (place->usual_ms == 0 && place->coord.error >= COORD_ERROR_MAX)
+	if (place->usual_ms == 0 && place->coord.error >= COORDINATE_ERROR_MAX)
 		place->coord.height = met.rtt_ms / 2;
 	learn_usual(place, met.rtt_ms);
 	learn_error(place, theirs, met.rtt_ms);
@@ -233,7 +233,7 @@ int place_learn(struct place *place, uint64_t node, const struct coord *theirs,
 /* ---- estimates ----------------------------------------------------------------------------
  */
 
-struct place_way place_way_to(const struct place *place, const struct coord *theirs,
+struct place_way place_way_to(const struct place *place, const struct coordinate *theirs,
 			      const struct trips *trips)
 {
 	struct place_way way = { .is_measured = trips->n > 0 };
@@ -241,12 +241,14 @@ struct place_way place_way_to(const struct place *place, const struct coord *the
 
 	if (way.is_measured) {
 		way.rtt_ms = measured_ms;
-		way.error = fmin(MEASURED_ERROR + place->jitter / trips->n, COORD_ERROR_MAX);
+		way.error =
+			fmin(MEASURED_ERROR + place->jitter / trips->n, COORDINATE_ERROR_MAX);
 	}
 	if (!theirs || theirs->dimensions != place->steady.dimensions)
 		return way;
-	guess = coord_distance_ms(&place->steady, theirs);
-	doubt = clamp(hypot(place->steady.error, theirs->error), ERROR_MIN, COORD_ERROR_MAX);
+	guess = coordinate_distance_ms(&place->steady, theirs);
+	doubt = clamp(hypot(place->steady.error, theirs->error), ERROR_MIN,
+		      COORDINATE_ERROR_MAX);
 	if (!way.is_measured)
 		return (struct place_way){ .rtt_ms = guess, .error = doubt };
 	/* Each counts by the inverse of its variance. */

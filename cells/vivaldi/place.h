@@ -7,7 +7,7 @@
  */
 #pragma once
 
-#include "coord.h"
+#include "coordinate.h"
 #include "trips.h"
 
 /* Nodes gone by again. */
@@ -20,12 +20,12 @@
 struct place_met {
 	uint64_t node;
 	double rtt_ms;
-	struct coord coord;
+	struct coordinate coord;
 };
 
 struct place {
-	struct coord coord;  /* what other nodes are told */
-	struct coord steady; /* its average: what estimates are made with */
+	struct coordinate coord;  /* what other nodes are told */
+	struct coordinate steady; /* its average: what estimates are made with */
 	double usual_ms;     /* half of the round trips are shorter */
 	double jitter;       /* what queues add to a trip on average, as a part of it */
 	uint64_t random;
@@ -41,7 +41,7 @@ struct place {
 void place_init(struct place *place, uint32_t dimensions, uint64_t seed);
 
 /* Go on from where it was; false, and nothing happens, if COORD makes no sense. */
-bool place_resume(struct place *place, const struct coord *coord);
+bool place_resume(struct place *place, const struct coordinate *coord);
 
 /*
  * One more of the round trips to a node. Returns 0, or -EINVAL: it makes no sense, was
@@ -53,7 +53,7 @@ int place_measure(struct place *place, struct trips *trips, double rtt_ms);
  * NODE, to which TRIPS were, says that it is at THEIRS. Returns 0, or -EINVAL: that makes no
  * sense, or there was no trip yet; it was counted and changes nothing.
  */
-int place_learn(struct place *place, uint64_t node, const struct coord *theirs,
+int place_learn(struct place *place, uint64_t node, const struct coordinate *theirs,
 		const struct trips *trips);
 
 /* What is known of the way to another node. */
@@ -67,5 +67,5 @@ struct place_way {
  * The way to a node at THEIRS (NULL: not known), to which TRIPS were (n = 0: none). What was
  * measured and what coordinates say are mixed, as far as either is to be trusted.
  */
-struct place_way place_way_to(const struct place *place, const struct coord *theirs,
+struct place_way place_way_to(const struct place *place, const struct coordinate *theirs,
 			      const struct trips *trips);

@@ -140,13 +140,13 @@ static int status(struct cell_call *call, void *self, struct vivaldi_vivaldi_sta
 	struct vivaldi_coordinate *coordinate =
 		cell_arena_calloc(cell_arena(call), 1, sizeof *coordinate);
 	float *position =
-		cell_arena_calloc(cell_arena(call), COORD_DIMENSIONS, sizeof *position);
+		cell_arena_calloc(cell_arena(call), COORDINATE_DIMENSIONS, sizeof *position);
 
 	if (!coordinate || !position)
 		return no_memory(cell_error_slot(call), "a coordinate");
-	for (int i = 0; i < COORD_DIMENSIONS; i++)
+	for (int i = 0; i < COORDINATE_DIMENSIONS; i++)
 		position[i] = (float)place->steady.position[i];
-	*coordinate = (struct vivaldi_coordinate){ .n_position = COORD_DIMENSIONS,
+	*coordinate = (struct vivaldi_coordinate){ .n_position = COORDINATE_DIMENSIONS,
 						   .position = position,
 						   .height = (float)place->steady.height,
 						   .error = (float)place->steady.error };

@@ -9,11 +9,11 @@
 #include <string.h>
 #include <unistd.h>
 
-int store_load(const char *path, struct coord *ret, struct cell_error *err)
+int store_load(const char *path, struct coordinate *ret, struct cell_error *err)
 {
 	uint8_t bytes[PARCEL_COORD_SIZE + 1];
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	struct coord coord;
+	struct coordinate coord;
 	ssize_t n;
 
 	if (fd < 0)
@@ -24,13 +24,13 @@ int store_load(const char *path, struct coord *ret, struct cell_error *err)
 		return cell_fail(err, CELL_DATA_LOSS, "%s: %zd bytes; a coordinate has %d",
 				 path, n, PARCEL_COORD_SIZE);
 	coord = parcel_read_coord(bytes);
-	if (!coord_is_valid(&coord))
+	if (!coordinate_is_valid(&coord))
 		return cell_fail(err, CELL_DATA_LOSS, "%s: no coordinate", path);
 	*ret = coord;
 	return 0;
 }
 
-int store_save(const char *path, const struct coord *coord, struct cell_error *err)
+int store_save(const char *path, const struct coordinate *coord, struct cell_error *err)
 {
 	uint8_t bytes[PARCEL_COORD_SIZE];
 	char new_path[4096 + 8];

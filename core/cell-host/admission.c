@@ -1,6 +1,6 @@
 #include "admission.h"
 
-#include "../libcell/server.h"
+#include "../libcell/call/server.h"
 
 #include <cell/defaults.h>
 

@@ -1,6 +1,6 @@
 #include "ending.h"
 
-#include "../libcell/callstate.h"
+#include "../libcell/call/callstate.h"
 #include "host.h"
 
 #include <cell/defaults.h>

@@ -1,11 +1,11 @@
 #include "forward.h"
 
-#include "../libcell/clock.h"
-#include "../libcell/invoke.h"
-#include "../libcell/large.h"
-#include "../libcell/raw.h"
-#include "../libcell/server.h"
-#include "../libcell/stream.h"
+#include "../libcell/base/clock.h"
+#include "../libcell/call/invoke.h"
+#include "../libcell/call/large.h"
+#include "../libcell/call/raw.h"
+#include "../libcell/call/server.h"
+#include "../libcell/call/stream.h"
 #include "host.h"
 
 #include <cell/internal/memory.h>

@@ -1,6 +1,6 @@
 #include "host.h"
 
-#include "../libcell/client.h"
+#include "../libcell/call/client.h"
 #include "forward.h"
 #include "ops.h"
 #include "services.h"

@@ -1,7 +1,7 @@
 #include "ops.h"
 
-#include "../libcell/client.h"
-#include "../libcell/server.h"
+#include "../libcell/call/client.h"
+#include "../libcell/call/server.h"
 #include "forward.h"
 #include "host.h"
 

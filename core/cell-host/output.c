@@ -1,6 +1,6 @@
 #include "output.h"
 
-#include "../libcell/logpipe.h"
+#include "../libcell/base/logpipe.h"
 #include "watcher.h"
 
 #include <errno.h>

@@ -1,6 +1,6 @@
 #include "relay.h"
 
-#include "../libcell/callstate.h"
+#include "../libcell/call/callstate.h"
 #include "pump.h"
 
 #include <cell/defaults.h>

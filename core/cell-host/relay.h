@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "../libcell/runtime.h"
+#include "../libcell/call/runtime.h"
 
 struct relays {
 	struct runtime *rt; /* NULL unless it is open */

@@ -1,6 +1,6 @@
 #include "services.h"
 
-#include "../libcell/raw.h"
+#include "../libcell/call/raw.h"
 
 #include <cell/internal/memory.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  */
 #pragma once
 
-#include "../libcell/runtime.h"
+#include "../libcell/call/runtime.h"
 
 #include <unistd.h>
 

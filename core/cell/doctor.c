@@ -6,8 +6,8 @@
 #include "node/setup.h"
 #include "cli/verbs.h"
 
-#include "../host/cgroup.h"
-#include "../host/writers.h"
+#include "../machine/cgroup.h"
+#include "../machine/writers.h"
 
 #include "core.cell.h"
 

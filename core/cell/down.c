@@ -1,9 +1,9 @@
 /* cell down: ends the node, and sees to it that nothing of it is left. */
 #include "node/setup.h"
 
-#include "../host/cgroup.h"
-#include "../host/processes.h"
-#include "../libcell/rundir.h"
+#include "../machine/cgroup.h"
+#include "../machine/processes.h"
+#include "../libcell/base/rundir.h"
 
 #include "core.cell.h"
 

@@ -1,6 +1,6 @@
 #include "connect.h"
 
-#include "../libcell/ring.h"
+#include "../libcell/transport/ring.h"
 #include "link.h"
 #include "process.h"
 

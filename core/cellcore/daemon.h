@@ -6,9 +6,9 @@
  */
 #pragma once
 
-#include "../libcell/auth.h"
-#include "../host/cgroup.h"
-#include "../libcell/sock.h"
+#include "../libcell/transport/auth.h"
+#include "../machine/cgroup.h"
+#include "../libcell/transport/sock.h"
 #include "kernel.h"
 #include "meter.h"
 

@@ -1,6 +1,6 @@
 #include "info.h"
 
-#include "../host/processes.h"
+#include "../machine/processes.h"
 #include "spawn.h"
 
 #include <assert.h>

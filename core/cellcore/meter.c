@@ -1,6 +1,6 @@
 #include "meter.h"
 
-#include "../host/processes.h"
+#include "../machine/processes.h"
 
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>

@@ -3,7 +3,7 @@
 #include "process.h"
 #include "step.h"
 
-#include "../host/processes.h"
+#include "../machine/processes.h"
 
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>

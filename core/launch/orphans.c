@@ -3,7 +3,7 @@
 #include "../cellcore/spawn.h"
 #include "upgrade.h"
 
-#include "../host/processes.h"
+#include "../machine/processes.h"
 
 #include <signal.h>
 #include <sys/prctl.h>

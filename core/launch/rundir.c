@@ -1,6 +1,6 @@
 #include "rundir.h"
 
-#include "../host/writers.h"
+#include "../machine/writers.h"
 
 #include <cell/cell.h>
 #include <dirent.h>

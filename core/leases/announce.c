@@ -2,8 +2,8 @@
  * The announcer's side. One task follows the program's health. While that is good, a second
  * one keeps an Announce stream open. The cell dht does the rest.
  */
-#include "../libcell/callstate.h"
-#include "../libcell/runtime.h"
+#include "../libcell/call/callstate.h"
+#include "../libcell/call/runtime.h"
 
 #include "dht.cell.h"
 

@@ -5,7 +5,7 @@
  */
 #include "coord_lock.h"
 
-#include "../libcell/clock.h"
+#include "../libcell/base/clock.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>

@@ -1,7 +1,7 @@
 /* A place in the queue of a lock, and the task that keeps it. */
 #pragma once
 
-#include "../libcell/callstate.h"
+#include "../libcell/call/callstate.h"
 
 #include <cell/coord.h>
 #include <coord.cell.h>

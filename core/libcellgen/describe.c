@@ -1,6 +1,6 @@
 /*
  * What a struct of a program is as a protobuf message: a descriptor that travels in the
- * program and becomes part of its services' schema (core/libcell/fileset.c).
+ * program and becomes part of its services' schema (core/libcell/wire/fileset.c).
  */
 #include <cell/internal/gen.h>
 #include <string.h>

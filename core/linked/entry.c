@@ -1,8 +1,8 @@
 /* The public names of linked services. */
 #include "linked.h"
 
-#include "../libcell/server.h"
-#include "../tables/tables.h"
+#include "../libcell/call/server.h"
+#include "../table-client/tables.h"
 #include "linked_kept.h"
 
 #include <cell/cell.h>

@@ -1,7 +1,7 @@
 /* The services that attributes left in this program: see cell/linked.h. */
 #pragma once
 
-#include "../libcell/hooks.h"
+#include "../libcell/call/hooks.h"
 
 enum linked_state { LINKED_FOUND, LINKED_STARTED, LINKED_STOPPED };
 

@@ -1,8 +1,8 @@
 #include "linked_kept.h"
 
-#include "../libcell/server.h"
-#include "../tables/table_row.h"
-#include "../tables/tables.h"
+#include "../libcell/call/server.h"
+#include "../table-client/table_row.h"
+#include "../table-client/tables.h"
 
 #include <cell/cell.h>
 #include <errno.h>

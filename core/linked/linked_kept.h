@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "../libcell/callstate.h"
+#include "../libcell/call/callstate.h"
 
 #include <cell/linked.h>
 #include <cell/table.h>

@@ -1,9 +1,9 @@
 /* A linked service stands in for the cell of its name: calls to it stay in the process. */
 #include "linked.h"
 
-#include "../libcell/inherited.h"
-#include "../libcell/loop.h"
-#include "../libcell/sock.h"
+#include "../libcell/call/inherited.h"
+#include "../libcell/call/loop.h"
+#include "../libcell/transport/sock.h"
 
 #include <cell/cell.h>
 #include <stdlib.h>

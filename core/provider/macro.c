@@ -1,7 +1,7 @@
 /* Providing macros: the service of channel 3, and the same answers within one process. */
 #include "macro_work.h"
 
-#include "../libcell/callstate.h"
+#include "../libcell/call/callstate.h"
 
 #include <cell/cell.h>
 #include <cell/internal/macrocheck.h>

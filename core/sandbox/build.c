@@ -15,7 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "../host/cgroup.h"
+#include "../machine/cgroup.h"
 
 #include "limits.h"
 

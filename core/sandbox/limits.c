@@ -8,7 +8,7 @@
 
 #include <cell/log.h>
 
-#include "../host/cgroup.h"
+#include "../machine/cgroup.h"
 
 /* bwrap waits outside, with `init = yes` inside as well; that is not for the cell to pay. */
 #define BWRAP_TASKS 1

@@ -19,8 +19,8 @@
 
 #include <cell/cell.h>
 
-#include "../host/cgroup.h"
-#include "../libcell/sigsys.h"
+#include "../machine/cgroup.h"
+#include "../libcell/base/sigsys.h"
 
 #include "argv.h"
 #include "build.h"

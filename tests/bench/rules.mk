@@ -262,7 +262,7 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 		$(BENCH_DHT) $(BENCH_SCALE)
 	$(BENCH_OUT)/bench --check
 	$(BENCH_OUT)/scale --check
-	O=$(O) tests/bench/cellc.sh -n 1 core/host/guess.c
+	O=$(O) tests/bench/cellc.sh -n 1 core/machine/guess.c
 	O=$(O) tests/bench/consensus.sh -q
 	$(BENCH_CLIENTS_RUN) --check
 	$(BENCH_REGISTRY_RUN) --check

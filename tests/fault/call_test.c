@@ -2,10 +2,10 @@
  * Calls through a real node: deadlines that travel on, cells that call each other, many at
  * a time, and large ones beside small ones.
  */
-#include "libcell/callstate.h"
+#include "libcell/call/callstate.h"
 #include "scene.h"
 
-#include "libcell/callstate.h"
+#include "libcell/call/callstate.h"
 
 #include <cell/internal/clock.h>
 #include <cell/internal/frame.h>

@@ -1,7 +1,7 @@
 /*
  * What is idle costs nothing, and what is closed leaves nothing.
  */
-#include "libcell/task.h"
+#include "libcell/base/task.h"
 #include "core.cell.h"
 #include "scene.h"
 

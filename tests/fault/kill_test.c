@@ -4,8 +4,8 @@
  */
 #include "scene.h"
 
-#include "libcell/callstate.h"
-#include "libcell/ring.h"
+#include "libcell/call/callstate.h"
+#include "libcell/transport/ring.h"
 
 #include <cell/internal/clock.h>
 #include <signal.h>

@@ -4,7 +4,7 @@
  */
 #include "scene.h"
 
-#include "libcell/callstate.h"
+#include "libcell/call/callstate.h"
 
 #include <cell/defaults.h>
 #include <cell/internal/clock.h>

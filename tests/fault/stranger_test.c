@@ -4,7 +4,7 @@
  */
 #include "scene.h"
 
-#include "libcell/sock.h"
+#include "libcell/transport/sock.h"
 
 #include <cell/internal/clock.h>
 #include <cell/internal/frame.h>

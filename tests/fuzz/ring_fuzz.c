@@ -10,7 +10,7 @@
 
 #include <cell/bytes.h>
 
-#include "libcell/ring.h"
+#include "libcell/transport/ring.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

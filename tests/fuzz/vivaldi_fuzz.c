@@ -27,8 +27,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	for (uint64_t now = 1; now < 4; now++) {
 		kind = parcel_read(&nodes, from, data + 2, size - 2, now);
 		cell_assert((kind >= 0) == from->has_coord);
-		cell_assert(!other->has_coord || coord_is_valid(&other->coord));
-		cell_assert(coord_is_valid(&nodes.place.coord));
+		cell_assert(!other->has_coord || coordinate_is_valid(&other->coord));
+		cell_assert(coordinate_is_valid(&nodes.place.coord));
 		(void)nodes_estimate(&nodes);
 	}
 	/* Whatever was taken can be told. */

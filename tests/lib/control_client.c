@@ -1,6 +1,6 @@
 #include "control_client.h"
 
-#include "libcell/auth.h"
+#include "libcell/transport/auth.h"
 
 #include <cell/internal/clock.h>
 #include <errno.h>

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "libcell/sock.h"
+#include "libcell/transport/sock.h"
 
 #include <cell/arena.h>
 #include <cell/error.h>

@@ -1,9 +1,9 @@
 #include "crew.h"
 
-#include "libcell/callstate.h"
-#include "libcell/loop.h"
-#include "libcell/server.h"
-#include "libcell/sock.h"
+#include "libcell/call/callstate.h"
+#include "libcell/call/loop.h"
+#include "libcell/call/server.h"
+#include "libcell/transport/sock.h"
 
 #include <ops.cell.h>
 #include <signal.h>

@@ -1,9 +1,9 @@
 #include "duo.h"
 
-#include "libcell/callstate.h"
-#include "libcell/loop.h"
-#include "libcell/ring.h"
-#include "libcell/sock.h"
+#include "libcell/call/callstate.h"
+#include "libcell/call/loop.h"
+#include "libcell/transport/ring.h"
+#include "libcell/transport/sock.h"
 
 #include <stdio.h>
 #include <stdlib.h>

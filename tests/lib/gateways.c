@@ -4,9 +4,9 @@
 #include "gateway/nearby.h"
 #include "gateway/peer.h"
 #include "gateway/trunk.h"
-#include "libcell/callstate.h"
-#include "libcell/loop.h"
-#include "libcell/sock.h"
+#include "libcell/call/callstate.h"
+#include "libcell/call/loop.h"
+#include "libcell/transport/sock.h"
 
 #include <cell/internal/clock.h>
 #include <errno.h>

@@ -1,10 +1,10 @@
 #include "liar.h"
 
-#include "libcell/callstate.h"
-#include "libcell/client.h"
-#include "libcell/clock.h"
-#include "libcell/ring.h"
-#include "libcell/sock.h"
+#include "libcell/call/callstate.h"
+#include "libcell/call/client.h"
+#include "libcell/base/clock.h"
+#include "libcell/transport/ring.h"
+#include "libcell/transport/sock.h"
 #include "trial.h"
 
 #include <fcntl.h>

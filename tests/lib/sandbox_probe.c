@@ -38,7 +38,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "libcell/sigsys.h"
+#include "libcell/base/sigsys.h"
 
 static int say(const char *what, int r)
 {

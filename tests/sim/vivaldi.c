@@ -53,7 +53,7 @@ static struct network network_new(const struct latency *truth, uint64_t seed)
 
 	it.nodes = must(calloc(truth->n, sizeof *it.nodes));
 	for (size_t i = 0; i < truth->n; i++) {
-		place_init(&it.nodes[i].place, COORD_DIMENSIONS, seed * 1000 + i);
+		place_init(&it.nodes[i].place, COORDINATE_DIMENSIONS, seed * 1000 + i);
 		it.nodes[i].trips = must(calloc(truth->n, sizeof *it.nodes[i].trips));
 	}
 	return it;
@@ -79,11 +79,11 @@ static bool lies(const struct network *it, size_t i)
 }
 
 /* Anywhere, another time elsewhere, and quite sure of it. */
-static struct coord lie(struct network *it)
+static struct coordinate lie(struct network *it)
 {
-	struct coord coord = { .dimensions = COORD_DIMENSIONS, .error = 0.001 };
+	struct coordinate coord = { .dimensions = COORDINATE_DIMENSIONS, .error = 0.001 };
 
-	for (int i = 0; i < COORD_DIMENSIONS; i++)
+	for (int i = 0; i < COORDINATE_DIMENSIONS; i++)
 		coord.position[i] = 400 * chance(&it->random) - 200;
 	return coord;
 }
@@ -92,7 +92,7 @@ static void meet(struct network *it, size_t i, size_t other)
 {
 	struct node *node = &it->nodes[i];
 	double ms = latency_ms(it->truth, i, other);
-	struct coord theirs = lies(it, other) ? lie(it) : it->nodes[other].place.coord;
+	struct coordinate theirs = lies(it, other) ? lie(it) : it->nodes[other].place.coord;
 
 	if (ms <= 0)
 		return;
@@ -251,17 +251,17 @@ static double median_ms(const struct latency *truth)
 /* Runs on for a minute. */
 static void measure_motion(struct network *it, struct figures *ret)
 {
-	struct coord *before = must(calloc(it->truth->n, sizeof *before));
+	struct coordinate *before = must(calloc(it->truth->n, sizeof *before));
 	double sum = 0;
 
 	for (size_t i = 0; i < it->truth->n; i++)
 		before[i] = it->nodes[i].place.steady;
 	run(it, MINUTE);
 	for (size_t i = 0; i < it->truth->n; i++) {
-		struct coord *now = &it->nodes[i].place.steady;
+		struct coordinate *now = &it->nodes[i].place.steady;
 
-		sum += coord_distance_ms(now, &before[i]) - now->height - before[i].height +
-		       fabs(now->height - before[i].height);
+		sum += coordinate_distance_ms(now, &before[i]) - now->height -
+		       before[i].height + fabs(now->height - before[i].height);
 	}
 	ret->moved = sum / (double)it->truth->n / median_ms(it->truth);
 	free(before);
@@ -335,7 +335,7 @@ static void print_speed(void)
 {
 	struct latency *truth = must(latency_internet(100, 1));
 	struct network it = network_new(truth, 1);
-	struct coord *others = must(calloc(10000, sizeof *others));
+	struct coordinate *others = must(calloc(10000, sizeof *others));
 	double began_us = now_us(), learnt_us, sum = 0;
 
 	run(&it, CYCLES);
@@ -344,7 +344,7 @@ static void print_speed(void)
 		others[i] = it.nodes[i % truth->n].place.coord;
 	began_us = now_us();
 	for (size_t i = 0; i < 10000; i++)
-		sum += coord_distance_ms(&it.nodes[0].place.steady, &others[i]);
+		sum += coordinate_distance_ms(&it.nodes[0].place.steady, &others[i]);
 	printf("\na sample %.2f us, 10,000 distances %.0f us (on average %.0f ms)\n",
 	       learnt_us / (double)(CYCLES * truth->n), now_us() - began_us, sum / 10000);
 	free(others);

@@ -68,8 +68,8 @@ static void measure(const struct network *it, double *ret_mean, double *ret_max)
 	for (size_t a = 0; a < it->truth->n; a++)
 		for (size_t b = 0; b < a; b++, pairs++) {
 			double ms = latency_ms(it->truth, a, b);
-			double error = fabs(coord_distance_ms(&it->places[a].coord,
-							      &it->places[b].coord) -
+			double error = fabs(coordinate_distance_ms(&it->places[a].coord,
+								   &it->places[b].coord) -
 					    ms) /
 				       ms;
 
@@ -118,9 +118,11 @@ static struct latency *any(uint64_t seed)
 }
 
 static const struct shape shapes[] = {
-	{ line, COORD_DIMENSIONS, .0031, .0130 },    { grid, COORD_DIMENSIONS, .0016, .0230 },
-	{ split, COORD_DIMENSIONS, .00006, .00048 }, { circle, 2, .0028, .064 },
-	{ any, COORD_DIMENSIONS, .075, .33 },
+	{ line, COORDINATE_DIMENSIONS, .0031, .0130 },
+	{ grid, COORDINATE_DIMENSIONS, .0016, .0230 },
+	{ split, COORDINATE_DIMENSIONS, .00006, .00048 },
+	{ circle, 2, .0028, .064 },
+	{ any, COORDINATE_DIMENSIONS, .075, .33 },
 };
 
 static int compare(const void *a, const void *b)
@@ -175,7 +177,7 @@ static double middle_ms(const struct network *it)
 {
 	double squares = 0;
 
-	for (int axis = 0; axis < COORD_DIMENSIONS; axis++) {
+	for (int axis = 0; axis < COORDINATE_DIMENSIONS; axis++) {
 		double low = INFINITY, high = -INFINITY;
 
 		for (size_t i = 0; i < it->truth->n; i++) {

@@ -1,6 +1,6 @@
 #include <cell/internal/last_words.h>
 
-#include "../../libcell/rundir.h"
+#include "../../libcell/base/rundir.h"
 
 #include "log.cell.h"
 

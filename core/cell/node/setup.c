@@ -1,6 +1,6 @@
 #include "setup.h"
 
-#include "../../libcell/rundir.h"
+#include "../../libcell/base/rundir.h"
 
 #include <cell/internal/file.h>
 #include <errno.h>

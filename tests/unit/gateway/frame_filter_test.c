@@ -4,8 +4,8 @@
  */
 #include "gateway/mux/frame_filter.h"
 
-#include "libcell/callstate.h"
-#include "libcell/sock.h"
+#include "libcell/call/callstate.h"
+#include "libcell/transport/sock.h"
 #include "trial.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-#include "libcell/auth.h"
+#include "libcell/transport/auth.h"
 
 #include <errno.h>
 #include <fcntl.h>

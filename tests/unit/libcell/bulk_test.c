@@ -5,7 +5,7 @@
 #include "gateways.h"
 #include "trial.h"
 
-#include "libcell/callstate.h"
+#include "libcell/call/callstate.h"
 
 #include <signal.h>
 #include <stdlib.h>

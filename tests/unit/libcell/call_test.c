@@ -4,7 +4,7 @@
  */
 #include "duo.h"
 #include "gateways.h"
-#include "libcell/callstate.h"
+#include "libcell/call/callstate.h"
 #include "trial.h"
 
 #include <cell/defaults.h>

@@ -1,4 +1,4 @@
-#include "libcell/clock.h"
+#include "libcell/base/clock.h"
 
 #include <cell/internal/clock.h>
 #include <time.h>

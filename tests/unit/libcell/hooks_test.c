@@ -1,7 +1,7 @@
 /* This program only makes calls. Its one record is linked as an older CELL_LINK() did it. */
 #include "test.h"
 
-#include "libcell/hooks.h"
+#include "libcell/call/hooks.h"
 
 #include <cell/cell.h>
 

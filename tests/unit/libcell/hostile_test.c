@@ -8,7 +8,7 @@
 #include "liar.h"
 #include "trial.h"
 
-#include "libcell/ring.h"
+#include "libcell/transport/ring.h"
 
 #include <cell/internal/frame.h>
 #include <poll.h>

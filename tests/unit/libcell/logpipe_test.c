@@ -2,7 +2,7 @@
  * A burst of lines from a process whose stderr is cellcore's pipe, and nobody who reads: what
  * fits is kept, and the rest is told by its number.
  */
-#include "libcell/logpipe.h"
+#include "libcell/base/logpipe.h"
 
 #include <fcntl.h>
 #include <stdio.h>

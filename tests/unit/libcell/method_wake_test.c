@@ -2,8 +2,8 @@
 #include "duo.h"
 #include "test.h"
 
-#include "libcell/callstate.h"
-#include "libcell/connection.h"
+#include "libcell/call/callstate.h"
+#include "libcell/call/connection.h"
 
 TEST(a_slow_method_does_not_change_how_a_quick_one_is_awaited, .timeout_s = 30)
 {

@@ -6,8 +6,8 @@
 #include "gateways.h"
 #include "trial.h"
 
-#include "libcell/ring.h"
-#include "libcell/sock.h"
+#include "libcell/transport/ring.h"
+#include "libcell/transport/sock.h"
 
 #include <cell/bytes.h>
 #include <cell/internal/frame.h>

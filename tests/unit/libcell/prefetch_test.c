@@ -19,7 +19,7 @@ static void prefetch_record(const void *address)
 }
 
 #define __builtin_prefetch(address) prefetch_record(address)
-#include "libcell/ring.h"
+#include "libcell/transport/ring.h"
 
 static bool was_prefetched(const uint8_t *address)
 {

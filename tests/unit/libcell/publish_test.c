@@ -2,9 +2,9 @@
  * When the peer of a ring sees a frame. The test is that peer. Unless the test waits, no loop
  * runs: so a frame that it sees was published before the end of a turn.
  */
-#include "libcell/callstate.h"
-#include "libcell/ring.h"
-#include "libcell/sock.h"
+#include "libcell/call/callstate.h"
+#include "libcell/transport/ring.h"
+#include "libcell/transport/sock.h"
 #include "quick_check.h"
 #include "trial.h"
 

@@ -1,4 +1,4 @@
-#include "libcell/ring.h"
+#include "libcell/transport/ring.h"
 
 #include "quick_check.h"
 #include <errno.h>

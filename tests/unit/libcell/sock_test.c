@@ -1,4 +1,4 @@
-#include "libcell/sock.h"
+#include "libcell/transport/sock.h"
 
 #include <errno.h>
 #include <fcntl.h>

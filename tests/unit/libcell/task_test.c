@@ -1,4 +1,4 @@
-#include "libcell/task.h"
+#include "libcell/base/task.h"
 
 #include "quick_check.h"
 #include <errno.h>

@@ -1,4 +1,4 @@
-#include "libcell/wake.h"
+#include "libcell/transport/wake.h"
 #include "quick_check.h"
 
 #include <sched.h>

@@ -1,4 +1,4 @@
-#include "libcell/wheel.h"
+#include "libcell/base/wheel.h"
 
 #include "quick_check.h"
 #include <stdlib.h>

@@ -5,7 +5,7 @@
  */
 #include "bank.cell.h"
 
-#include "libcell/callstate.h"
+#include "libcell/call/callstate.h"
 
 #include <cell/cell.h>
 #include <stdlib.h>

@@ -24,7 +24,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "libcell/sigsys.h"
+#include "libcell/base/sigsys.h"
 
 /* A child's verdict, as exit status. */
 enum { ALLOWED = 0, NO_FILTER = 99 };

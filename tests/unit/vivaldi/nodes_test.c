@@ -19,11 +19,11 @@ static void teardown(void)
 	nodes_deinit(&nodes);
 }
 
-static struct coord at(double x)
+static struct coordinate at(double x)
 {
-	return (struct coord){ .dimensions = COORD_DIMENSIONS,
-			       .position = { x },
-			       .error = 0.1 };
+	return (struct coordinate){ .dimensions = COORDINATE_DIMENSIONS,
+				    .position = { x },
+				    .error = 0.1 };
 }
 
 /* A member that was measured often enough to go by that. */
@@ -130,7 +130,7 @@ TEST(the_nearest_comes_first_and_the_unknown_last)
 TEST(each_word_of_a_node_is_learnt_from_once)
 {
 	struct node *node = nodes_add(&nodes, "a");
-	struct coord coord = at(20);
+	struct coordinate coord = at(20);
 
 	/* Heard before it was measured: then it waits for that, but not for long. */
 	ck_assert_int_eq(nodes_heard(&nodes, node, &coord, true, 1000, 1000), 0);
@@ -147,7 +147,7 @@ TEST(each_word_of_a_node_is_learnt_from_once)
 TEST(one_that_never_stops_talking_has_no_more_weight)
 {
 	struct node *node = measured("a", 20);
-	struct coord coord = at(20);
+	struct coordinate coord = at(20);
 
 	for (uint64_t now = 5; now < 10005; now++)
 		ck_assert_int_eq(nodes_heard(&nodes, node, &coord, true, now, now), 0);
@@ -157,7 +157,7 @@ TEST(one_that_never_stops_talking_has_no_more_weight)
 TEST(what_makes_no_sense_changes_nothing)
 {
 	struct node *node = nodes_add(&nodes, "a");
-	struct coord nowhere = at(NAN);
+	struct coordinate nowhere = at(NAN);
 
 	ck_assert_int_eq(nodes_measured(&nodes, node, 4294967, 0), -EINVAL);
 	ck_assert_int_eq(nodes_heard(&nodes, node, &nowhere, true, 0, 0), -EINVAL);
@@ -169,7 +169,7 @@ TEST(what_makes_no_sense_changes_nothing)
 TEST(who_speaks_for_himself_is_believed_rather_than_others)
 {
 	struct node *node = nodes_add(&nodes, "a");
-	struct coord own = at(20), said = at(90), later = at(91);
+	struct coordinate own = at(20), said = at(90), later = at(91);
 
 	ck_assert_int_eq(nodes_heard(&nodes, node, &said, false, 500, 1000), 0);
 	ck_assert_double_eq(node->coord.position[0], 90);

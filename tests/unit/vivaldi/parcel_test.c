@@ -10,10 +10,10 @@ static uint8_t bytes[PARCEL_MAX + 1];
 
 static void setup(void)
 {
-	struct coord coord = { .dimensions = COORD_DIMENSIONS,
-			       .position = { 1.5, -20.25, 300 },
-			       .height = 2.5,
-			       .error = 0.125 };
+	struct coordinate coord = { .dimensions = COORDINATE_DIMENSIONS,
+				    .position = { 1.5, -20.25, 300 },
+				    .height = 2.5,
+				    .error = 0.125 };
 
 	nodes_init(&here, 1);
 	nodes_init(&there, 2);
@@ -31,18 +31,18 @@ TEST_DEFAULTS(.before = setup, .after = teardown);
 TEST(a_coordinate_takes_38_bytes_and_comes_back)
 {
 	uint8_t short_bytes[PARCEL_COORD_SIZE];
-	struct coord back;
+	struct coordinate back;
 
 	parcel_write_coord(&here.place.coord, short_bytes);
 	back = parcel_read_coord(short_bytes);
-	ck_assert(coord_is_valid(&back));
+	ck_assert(coordinate_is_valid(&back));
 	ck_assert_mem_eq(&back, &here.place.coord, sizeof back);
 	ck_assert_int_le(PARCEL_COORD_SIZE, 48);
 	/* The largest error, too. */
-	coord_init(&back, COORD_DIMENSIONS);
+	coordinate_init(&back, COORDINATE_DIMENSIONS);
 	parcel_write_coord(&back, short_bytes);
 	back = parcel_read_coord(short_bytes);
-	ck_assert(coord_is_valid(&back));
+	ck_assert(coordinate_is_valid(&back));
 }
 
 /* What `here` says to `there`, where it is known as "here". */
@@ -53,7 +53,7 @@ static size_t say(enum parcel_kind kind, uint64_t now_ms)
 
 TEST(tells_where_it_is_and_where_others_are)
 {
-	struct coord coord = { .dimensions = COORD_DIMENSIONS, .position = { 7 } };
+	struct coordinate coord = { .dimensions = COORDINATE_DIMENSIONS, .position = { 7 } };
 	struct node *from = nodes_add(&there, "here"), *other = nodes_add(&there, "other");
 	size_t len;
 
@@ -79,7 +79,7 @@ TEST(tells_where_it_is_and_where_others_are)
 
 TEST(takes_all_of_a_parcel_or_nothing)
 {
-	struct coord coord = { .dimensions = COORD_DIMENSIONS, .position = { 7 } };
+	struct coordinate coord = { .dimensions = COORDINATE_DIMENSIONS, .position = { 7 } };
 	struct node *from = nodes_add(&there, "here");
 	size_t len;
 
@@ -101,7 +101,7 @@ TEST(takes_all_of_a_parcel_or_nothing)
 
 TEST(tells_of_so_many_that_all_have_their_turn)
 {
-	struct coord coord = { .dimensions = COORD_DIMENSIONS };
+	struct coordinate coord = { .dimensions = COORDINATE_DIMENSIONS };
 	struct node *from = nodes_add(&there, "here");
 	char name[] = "n00";
 	unsigned n_known = 0;

@@ -8,13 +8,13 @@
 
 static struct place place;
 static struct trips trips;
-static struct coord other;
+static struct coordinate other;
 
 static void setup(void)
 {
-	place_init(&place, COORD_DIMENSIONS, 1);
+	place_init(&place, COORDINATE_DIMENSIONS, 1);
 	trips = (struct trips){ 0 };
-	coord_init(&other, COORD_DIMENSIONS);
+	coordinate_init(&other, COORDINATE_DIMENSIONS);
 	other.position[0] = 30;
 	other.error = 0.1;
 }
@@ -32,9 +32,9 @@ TEST(comes_to_be_as_far_away_as_the_round_trip_says)
 {
 	for (int i = 0; i < 200; i++)
 		learn(80);
-	ck_assert_double_eq_tol(coord_distance_ms(&place.coord, &other), 80, 0.5);
+	ck_assert_double_eq_tol(coordinate_distance_ms(&place.coord, &other), 80, 0.5);
 	ck_assert_double_lt(place.coord.error, 0.05);
-	ck_assert_double_eq_tol(coord_distance_ms(&place.steady, &other), 80, 2);
+	ck_assert_double_eq_tol(coordinate_distance_ms(&place.steady, &other), 80, 2);
 	ck_assert_uint_eq(place.samples, 200);
 }
 
@@ -58,7 +58,7 @@ TEST(absurd_round_trips_change_nothing)
 
 TEST(coordinates_that_make_no_sense_change_nothing)
 {
-	struct coord good = other;
+	struct coordinate good = other;
 	struct place before;
 
 	learn(10);
@@ -78,7 +78,7 @@ TEST(coordinates_that_make_no_sense_change_nothing)
 TEST(a_round_trip_of_nothing_was_rounded)
 {
 	learn(0);
-	ck_assert(coord_is_valid(&place.coord));
+	ck_assert(coordinate_is_valid(&place.coord));
 	ck_assert_double_gt(trips_last_ms(&trips), 0);
 }
 
@@ -88,12 +88,12 @@ TEST(begins_anew_when_it_is_nowhere)
 	place.coord.position[0] = NAN;
 	learn(10);
 	ck_assert_uint_eq(place.resets, 1);
-	ck_assert(coord_is_valid(&place.coord) && coord_is_valid(&place.steady));
+	ck_assert(coordinate_is_valid(&place.coord) && coordinate_is_valid(&place.steady));
 }
 
 TEST(goes_on_from_where_it_was)
 {
-	struct coord nowhere = other;
+	struct coordinate nowhere = other;
 
 	nowhere.height = INFINITY;
 	ck_assert(!place_resume(&place, &nowhere));
@@ -102,25 +102,25 @@ TEST(goes_on_from_where_it_was)
 	ck_assert(!place_resume(&place, &nowhere));
 	ck_assert_double_eq(place.coord.position[0], 0);
 	ck_assert(place_resume(&place, &other));
-	ck_assert_double_eq(coord_distance_ms(&place.coord, &other), 2 * other.height);
+	ck_assert_double_eq(coordinate_distance_ms(&place.coord, &other), 2 * other.height);
 	/* And one sample does not carry it away. */
 	learn(5);
-	ck_assert_double_le(coord_distance_ms(&place.coord, &other), 2);
+	ck_assert_double_le(coordinate_distance_ms(&place.coord, &other), 2);
 }
 
 TEST(a_newcomer_does_not_move_who_has_settled)
 {
-	struct coord before;
+	struct coordinate before;
 
 	for (int i = 0; i < 100; i++)
 		learn(80);
 	before = place.coord;
-	coord_init(&other, COORD_DIMENSIONS);
+	coordinate_init(&other, COORDINATE_DIMENSIONS);
 	other.position[1] = 400;
 	trips = (struct trips){ 0 };
 	ck_assert_int_eq(place_measure(&place, &trips, 80), 0);
 	ck_assert_int_eq(place_learn(&place, 2, &other, &trips), 0);
-	ck_assert_double_le(coord_distance_ms(&before, &place.coord) - before.height -
+	ck_assert_double_le(coordinate_distance_ms(&before, &place.coord) - before.height -
 				    place.coord.height,
 			    1);
 }
@@ -131,7 +131,8 @@ TEST(mixes_what_was_measured_with_what_coordinates_say)
 	struct place_way way = place_way_to(&place, NULL, &none);
 
 	ck_assert_double_eq(way.rtt_ms, 0);
-	(void)place_resume(&place, &(struct coord){ COORD_DIMENSIONS, .error = 0.1 });
+	(void)place_resume(&place,
+			   &(struct coordinate){ COORDINATE_DIMENSIONS, .error = 0.1 });
 	way = place_way_to(&place, &other, &none);
 	ck_assert(!way.is_measured);
 	ck_assert_double_eq_tol(way.rtt_ms, 30, 0.1);

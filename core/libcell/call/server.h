@@ -1,0 +1,85 @@
+/*
+ * The server's side of a connection: requests that are received or handled, and what the
+ * process serves.
+ */
+#pragma once
+
+#include "callstate.h"
+#include "../base/latency.h"
+
+/* A method that is served, and how it goes. */
+struct method_stats {
+	uint64_t calls, errors, in_flight;
+	struct latency latency;
+};
+
+struct method_entry {
+	const struct cell_service *service;
+	const struct cell_method *method;
+	cell_invoke_fn *invoke;
+	const void *handlers;
+	void *self;
+	bool is_control; /* only on the control connection */
+	bool is_first;   /* of its service: the array is freed through it */
+	struct method_stats stats;
+};
+
+/* A request being received or handled. */
+struct served {
+	struct call_root root;
+	struct connection *conn; /* referenced; it may be broken */
+	struct served *next;     /* in the connection's bucket, or in the free list */
+	struct method_entry *entry;
+	uint64_t id;             /* of the call, and of its request's frame the rest */
+	uint16_t flags;
+	uint8_t channel;
+	struct assembly assembly;
+	size_t large; /* what large_give() is to be told */
+	struct cell_payload *payload;
+	struct cell_payload *reply_payload;
+	struct cell_stream *stream;
+	struct cell_undecoded undecoded;
+	uint64_t started_ns;
+	bool is_running;
+	bool is_one_way;
+	int fds[SOCK_FDS_MAX];   /* control */
+	size_t n_fds;
+};
+
+/* Give back memory that ended calls keep for the next ones. */
+void server_trim(struct runtime *rt);
+void server_free(struct runtime *rt);
+
+/* --- what is served: server_methods.c ------------------------------------------------ */
+
+/* NULL: it is not served. */
+struct method_entry *server_find(struct runtime *rt, uint8_t channel, uint32_t hash);
+/* SERVICE, HANDLERS and SELF must stay. IS_CONTROL: for cellcore alone. */
+int server_register(struct runtime *rt, const struct cell_service *service, const void *handlers,
+		    void *self, bool is_control, struct cell_error *err);
+/* OPS (ops.c) and Instance (control.c), which every process serves. */
+int server_register_builtin(struct runtime *rt, struct cell_error *err);
+extern const struct ops_handlers ops_handlers;
+extern const struct core_instance_handlers control_handlers;
+void server_methods_free(struct runtime *rt);
+
+/* --- for connection.c ---------------------------------------------------------------- */
+
+/*
+ * A frame of a call we serve. BODY is in the carrier; the frame is consumed in here, before
+ * any handler runs.
+ */
+int server_frame(struct connection *conn, const struct frame *frame, const uint8_t *body,
+		 struct cell_error *err);
+/* The connection broke. */
+void server_broken(struct connection *conn);
+
+/* Decode BYTES into IN, the request of METHOD. Returns 0, or an error that ROOT keeps. */
+static inline int request_decode(struct call_root *root, const struct cell_method *method,
+				 void *in, const struct cell_undecoded *bytes)
+{
+	int r = method->in->decode(in, bytes->bytes, bytes->len, bytes->flags, &root->arena,
+				   &root->error);
+
+	return r < 0 ? cell_wrap(&root->error, r, "request of %s", method->full_name) : 0;
+}
