@@ -1,6 +1,6 @@
 gateway_PKGS := gnutls libngtcp2 libngtcp2_crypto_gnutls libsodium
 # Sockets, TLS and QUIC. mux/ and roster/ are pure.
-gateway_IMPURE := link/link link/listen link/receive link/credential link/tls link/udp
+gateway_IMPURE := link/link link/listener link/receive link/credential link/tls link/udp
 gateway_IMPURE += link/quic link/quic_new link/quic_port link/quic_reset link/quic_accept
 gateway_IMPURE += discovery/multicast discovery/reach
 # The running daemon: its loop, timers and tasks.

@@ -3,7 +3,7 @@
 #include "foreign_link.h"
 #include "grant.h"
 #include "partner.h"
-#include "store.h"
+#include "policy_file.h"
 
 #include "mesh.cell.h"
 

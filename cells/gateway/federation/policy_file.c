@@ -1,4 +1,4 @@
-#include "store.h"
+#include "policy_file.h"
 
 #include <cell/cell.h>
 #include <cell/internal/file.h>
