@@ -1,6 +1,7 @@
 /*
  * celldb as its clients see it, over real rings.
  */
+/* second tier: injects many faults */
 #include "database.h"
 
 #include <cell/server.h>

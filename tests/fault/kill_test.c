@@ -2,6 +2,7 @@
  * kill -9 at bad moments: a cell under its clients, a client that reads nothing, a writer
  * between two stores to its ring.
  */
+/* second tier: injects many faults */
 #include "scene.h"
 
 #include "libcell/call/callstate.h"

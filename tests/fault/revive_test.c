@@ -1,5 +1,6 @@
 /* Cells come back for their callers: after a request that kills them, and after a retirement.
  */
+/* second tier: injects many faults */
 #include "scene.h"
 #include "test.h"
 

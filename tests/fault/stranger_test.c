@@ -2,6 +2,7 @@
  * Whoever finds a socket of the node: sends garbage, half of something, or nothing at all.
  * It loses its own connection; the node and its cells serve on.
  */
+/* second tier: injects many faults */
 #include "scene.h"
 
 #include "libcell/transport/sock.h"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Members of messages that change their names or types: running callers know them by their numbers.
+# second tier: takes long
 
 bats_require_minimum_version 1.5.0
 

@@ -2,6 +2,7 @@
 # The files of one consensus member. To time a restart with a long log:
 #
 #	LOG_ENTRIES=1000000 make test T=consensus_store
+# second tier: takes long
 
 bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/node"

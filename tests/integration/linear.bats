@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # linear says whether histories are linearizable (tests/linear).
+# second tier: takes long
 
 setup() { cd "$BATS_TEST_TMPDIR"; }
 

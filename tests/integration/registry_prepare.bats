@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # cell build and cell up in a project that names packages.
+# second tier: takes long
 
 bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/compile"

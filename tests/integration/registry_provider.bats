@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # cellc takes answers from a provider of a package only if the user trusts its key.
+# second tier: takes long
 
 bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/compile"

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Tables and columns that are renamed, and older commits that are compiled again: on celldb and
 # on PostgreSQL. And references between the tables of several source files.
+# second tier: takes long
 
 bats_require_minimum_version 1.5.0
 
