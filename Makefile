@@ -280,12 +280,13 @@ $(O)/prefix: FORCE
 INSTALLED := \
 	$(foreach f,$(filter-out %.so,$(LIBRARIES)),library:$(f):LIBDIR/$(notdir $(f))) \
 	$(foreach f,$(filter %.so,$(LIBRARIES)),data:$(f):LIBDIR/$(notdir $(f))) \
-	$(foreach f,libcell.a libcell-main.a libcellstore.a,link:LIBDIR/$(f):lib/$(f)) \
+	$(foreach f,libcell.a libcell-main.a libcellstore.a $(notdir $(CLIENT_LIBS)),link:LIBDIR/$(f):lib/$(f)) \
 	$(foreach f,$(if $(SYSTEM_LIBDIR),,$(SHARED)),link:LIBDIR/$(f):lib/cell/lib/$(f)) \
 	$(foreach f,$(filter $(O)/bin/%,$(PROGRAMS)),program:$(f):bin/$(notdir $(f))) \
 	$(foreach f,$(filter $(O)/cells/%.cell,$(PROGRAMS)),data:$(f):lib/cell/$(f:$(O)/%=%)) \
 	$(foreach f,$(filter-out %.cell,$(filter $(O)/cells/%,$(PROGRAMS))),program:$(f):lib/cell/$(f:$(O)/%=%)) \
 	$(foreach f,$(INCLUDES),data:$(f):$(f:core/%=%)) \
+	$(foreach f,$(CLIENT_HEADERS),data:$(f):include/cell/$(notdir $(f))) \
 	$(foreach p,$(LIBCELL_PROTOS) $(WELL_KNOWN),data:$(O)/gen/$(p).cell.h:include/cell/proto/$(p).cell.h) \
 	$(foreach f,$(wildcard proto/*.proto) $(CLIENT_FILES),data:$(f):share/cell/$(f)) \
 	$(foreach s,1 2 3 4 5 6 7 8 9,$(foreach f,$(filter %.$(s),$(MAN_PAGES) $(MAN_LINKS)),data:$(f):share/man/man$(s)/$(notdir $(f)))) \

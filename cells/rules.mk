@@ -1,6 +1,8 @@
 # Every folder here with a main.c is a cell, one with only a cmd.c a command:
 #   main.c and the other files    $(O)/cells/NAME/NAME, beside its manifest; a large cell
 #                                 keeps them in folders, one level deep
+#   client/*.c                    $(O)/lib/libcell-NAME.a, for the programs of users
+#   client/NAME.h                 its public header, <cell/NAME.h>
 #   cmd.c, and any cmd_*.c        $(O)/bin/cell-NAME
 #   any other file with a main    $(O)/bin/FILE
 # A rules.mk in a cell's folder, or in a folder of that, may set, with its name in front:
@@ -20,7 +22,7 @@ CELL_LIBS := $(call pkg_libs,jansson) $(BASE_LIBS) $(STORE_LIBS)
 
 # One cell. Its logic is also an archive, for the tests.
 define cell
-$(1)_FILES := $(filter-out cells/$(1)/cmd.c cells/$(1)/cmd_%,$(filter-out $(MAIN_FILES),$(wildcard cells/$(1)/*.c cells/$(1)/*/*.c)))
+$(1)_FILES := $(filter-out cells/$(1)/cmd.c cells/$(1)/cmd_% cells/$(1)/client/%,$(filter-out $(MAIN_FILES),$(wildcard cells/$(1)/*.c cells/$(1)/*/*.c)))
 $(1)_OBJECTS := $$(call objects,$$($(1)_FILES))
 $(1)_LIB := $$(if $$($(1)_OBJECTS),$(O)/lib/cells/$(1).a)
 $(1)_ALL_LIBS := $$(call pkg_libs,$($(1)_PKGS)) $($(1)_LIBS) $(CELL_LIBS)
@@ -37,6 +39,19 @@ PROGRAMS += $(O)/cells/$(1)/$(1).cell
 endif
 endef
 $(foreach c,$(CELLS),$(eval $(call cell,$(c))))
+
+# Run-time libraries. Each has the stubs of its cell, unless libcell has them.
+client_objects = $(call objects,$(wildcard cells/$(1)/client/*.c)) \
+	$(filter $(O)/obj/gen/$(1).cell.o,$(PROTO_OBJECTS))
+CLIENT_LIBS := $(CLIENTS:%=$(O)/lib/libcell-%.a)
+$(foreach c,$(CLIENTS),$(eval $(call archive,$(O)/lib/libcell-$(c).a,$(call client_objects,$(c)))))
+CLIENT_HEADERS := $(foreach c,$(CLIENTS),$(if $(wildcard cells/$(c)/client/$(c).h),$(O)/gen/cell/$(c).h))
+$(foreach c,$(CLIENTS),$(eval $(O)/gen/cell/$(c).h: cells/$(c)/client/$(c).h))
+$(CLIENT_HEADERS):
+	@mkdir -p $(@D)
+	@cp $< $@
+LIBRARIES += $(CLIENT_LIBS)
+GENERATED_HEADERS += $(CLIENT_HEADERS)
 
 # Logic without a cell around it: an archive, for the tests and the command.
 LOGIC_ONLY := $(filter-out $(CELLS),$(sort $(foreach f,$(wildcard cells/*/*.c),$(word 2,$(subst /, ,$(f))))))

@@ -27,6 +27,8 @@ PROTOS := $(if $(PLUGIN_SOURCES),$(patsubst proto/%.proto,%,$(wildcard proto/*.p
 
 # libcell speaks these itself; the rest is for whoever talks to that cell.
 LIBCELL_PROTOS := $(filter common coord core dht macro nucleus ops table txn,$(PROTOS))
+# Cells with a run-time library, which carries their stubs; see cells/rules.mk.
+CLIENTS := $(sort $(foreach f,$(wildcard cells/*/client/*.c),$(word 2,$(subst /, ,$(f)))))
 # What protobuf brings for everybody's schemas: in libcell too, so that a program has it once.
 WELL_KNOWN := $(if $(PLUGIN_SOURCES),$(addprefix google/protobuf/,any api duration empty \
 	field_mask source_context struct timestamp type wrappers))
@@ -46,7 +48,7 @@ $(foreach p,$(WELL_KNOWN),$(eval $(call generate,$(p),$(GOOGLE_INCLUDE),symbols=
 kv_OPTIONS := cell=consensus
 logs_OPTIONS := cell=consensus
 mesh_OPTIONS := cell=gateway
-$(foreach p,$(filter-out $(LIBCELL_PROTOS),$(PROTOS)),$(eval $(call generate,$(p),proto,$($(p)_OPTIONS))))
+$(foreach p,$(filter-out $(LIBCELL_PROTOS),$(PROTOS)),$(eval $(call generate,$(p),proto,$(if $(filter $(p),$(CLIENTS)),symbols=libcell_,$($(p)_OPTIONS)))))
 -include $(wildcard $(O)/gen/*.d)
 # Such a note may name a file that has moved since.
 %.proto: ;

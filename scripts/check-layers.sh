@@ -127,7 +127,7 @@ for folder in cells/*/; do
 		[ -e "$file" ] || continue
 		stem=${file#"$folder"}
 		stem=${stem%.c}
-		case $stem in cmd_*) continue ;; esac
+		case $stem in cmd_* | client/*) continue ;; esac
 		case " main store rpc cmd macros $impure " in
 		*" $stem "*) continue ;;
 		esac

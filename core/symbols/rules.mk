@@ -43,9 +43,9 @@ $(O)/lib/libcell.so.$(ABI): $(LIBCELL_TWIN)
 	@objcopy --redefine-syms=$(SYMBOLS)/hidden $(SYMBOLS)/libcell.o $(SYMBOLS)/hidden.o
 	$(call link_shared,libcell,$(SYMBOLS)/hidden.o $(BASE_LIBS))
 
-# -lcell finds this linker script.
+# -lcell finds this linker script. With it, a link without cellc finds the run-time libraries.
 $(eval $(call archive,$(O)/lib/libcell-stubs.a,$(LIBCELL_GEN_OBJECTS)))
-$(O)/lib/libcell.so: $(O)/lib/libcell-stubs.a $(O)/lib/libcell.so.$(ABI)
+$(O)/lib/libcell.so: $(O)/lib/libcell-stubs.a $(O)/lib/libcell.so.$(ABI) $(CLIENTS:%=$(O)/lib/libcell-%.a)
 	@rm -f $@
 	@printf '%s\n' '/* GNU ld script: a program gets its own copy of the generated code. */' \
 		'GROUP ( $(^F) )' >$@

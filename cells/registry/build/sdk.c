@@ -10,8 +10,7 @@
 
 /* Single files, because the prefix may be the user's ~/.local. */
 static const char *const files[] = {
-	"bin/cell",      "bin/cellc",          "bin/protoc-gen-cell",
-	"lib/libcell.a", "lib/libcell-main.a", "lib/libcellstore.a",
+	"bin/cell", "bin/cellc", "bin/protoc-gen-cell", "lib/libcell.a", "lib/libcellstore.a",
 };
 #define N_FILES (sizeof files / sizeof files[0])
 
@@ -32,20 +31,35 @@ static void show(struct strings *argv, const char *path, const char *source)
 		strings_add(argv, string_format("--show=/cell/%s=%s", path, real));
 }
 
+/* Add the files in FOLDER that match PATTERN. */
+static void matches_add(struct strings *paths, const char *folder, const char *pattern)
+{
+	struct strings names = { 0 };
+
+	(void)folder_names(installed(folder), &names, NULL);
+	for (size_t i = 0; i < names.n; i++)
+		if (fnmatch(pattern, names.items[i], 0) == 0)
+			strings_add(paths, string_format("%s/%s", folder, names.items[i]));
+}
+
+static struct strings binaries(void)
+{
+	struct strings paths = { 0 };
+
+	for (size_t i = 0; i < N_FILES; i++)
+		strings_add(&paths, files[i]);
+	matches_add(&paths, "lib", "libcell-*.a");
+	return paths;
+}
+
 void sdk_show(struct strings *argv)
 {
 	const char *generated = "include/cell/proto";
-	struct strings headers = { 0 };
+	struct strings paths = binaries();
 
-	for (size_t i = 0; i < N_FILES; i++)
-		show(argv, files[i], files[i]);
-	(void)folder_names(installed("include/cell"), &headers, NULL);
-	for (size_t i = 0; i < headers.n; i++) {
-		const char *path = string_format("include/cell/%s", headers.items[i]);
-
-		if (fnmatch("*.h", path, 0) == 0)
-			show(argv, path, path);
-	}
+	matches_add(&paths, "include/cell", "*.h");
+	for (size_t i = 0; i < paths.n; i++)
+		show(argv, paths.items[i], paths.items[i]);
 	show(argv, generated, path_exists(installed(generated)) ? generated : "gen");
 	show(argv, "share/cell/proto", "share/cell/proto");
 }
@@ -75,11 +89,11 @@ static const char *file_stamp(const char *path)
 
 const char *sdk_stamp(void)
 {
-	struct strings stamps = { 0 };
+	struct strings stamps = { 0 }, paths = binaries();
 
 	strings_add(&stamps, file_stamp("/usr/bin/cc"));
 	strings_add(&stamps, file_stamp(installed(GENERATOR)));
-	for (size_t i = 0; i < N_FILES; i++)
-		strings_add(&stamps, file_stamp(installed(files[i])));
+	for (size_t i = 0; i < paths.n; i++)
+		strings_add(&stamps, file_stamp(installed(paths.items[i])));
 	return strings_join(&stamps, " ");
 }

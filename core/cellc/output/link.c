@@ -4,6 +4,7 @@
 #include "../expand/request.h"
 #include "../util/process.h"
 #include "../util/writer.h"
+#include "link_runtime.h"
 
 #include <cell/internal/fd.h>
 #include <errno.h>
@@ -108,33 +109,9 @@ static int file_read(struct link *link, const char *path, const char *name)
 /* -lNAME in the folders of -L; what is the system's is none of ours. */
 static int library_read(struct link *link, const struct command_line *line, const char *name)
 {
-	static const char *const suffixes[] = { ".so", ".a" };
+	const char *path = link_search(line, name, link->arena);
 
-	for (size_t i = 1; i < line->n_expanded; i++) {
-		const char *folder = line->expanded[i];
-
-		if (strncmp(folder, "-L", 2) != 0)
-			continue;
-		folder += 2;
-		if (!*folder && i + 1 < line->n_expanded)
-			folder = line->expanded[++i];
-		for (size_t k = 0; k < 2; k++) {
-			char path[PATH_MAX];
-			const char *kept;
-
-			if (*name == ':')
-				(void)snprintf(path, sizeof path, "%s/%s", folder, name + 1);
-			else
-				(void)snprintf(path, sizeof path, "%s/lib%s%s", folder, name,
-					       suffixes[k]);
-			if (access(path, R_OK) < 0)
-				continue;
-			kept = cell_arena_strdup(link->arena, path);
-			return kept ? file_read(link, kept, kept)
-				    : cell_fail(link->err, -ENOMEM, "reading '%s'", path);
-		}
-	}
-	return 0;
+	return path ? file_read(link, path, path) : 0;
 }
 
 static bool is_asked_for(const struct command_line *line, const char *word)
@@ -273,12 +250,18 @@ static int unit_compile(const struct link *link, const struct link_note *unit,
 	return process_run(&process, ret_status, link->err);
 }
 
-/* LINE's words with OBJECTS in place of inputs; the object of a source needs no -x. */
+/*
+ * LINE's words with OBJECTS in place of inputs; the object of a source needs no -x. The
+ * libraries of providers use libcell, so RUNTIMES come before each mention of it.
+ */
 static const char **words_replaced(const struct command_line *line,
-				   const char *const *objects, struct cell_arena *arena)
+				   const char *const *objects, const char *const *runtimes,
+				   size_t n_runtimes, struct cell_arena *arena)
 {
 	const char **words =
-		cell_arena_calloc(arena, 5 * line->n_expanded + 1, sizeof *words);
+		cell_arena_calloc(arena,
+				  5 * line->n_expanded + n_runtimes * line->n_inputs + 1,
+				  sizeof *words);
 	size_t n = 0, input = 0;
 
 	for (size_t i = 1; words && i < line->n_expanded; i++) {
@@ -289,6 +272,8 @@ static const char **words_replaced(const struct command_line *line,
 		at = input < line->n_inputs && line->inputs[input].word == i
 			     ? &line->inputs[input]
 			     : NULL;
+		for (size_t k = 0; at && k < n_runtimes && link_is_libcell(at); k++)
+			words[n++] = runtimes[k];
 		if (!at || !objects || !objects[input]) {
 			words[n++] = line->expanded[i];
 			continue;
@@ -307,54 +292,91 @@ static const char **words_replaced(const struct command_line *line,
 }
 
 /* Units first: what they need may be in the archives behind them. */
-static int parts_make(const struct link *link, const struct command_line *line,
-		      const struct compiler *compiler, const char **units,
-		      const char **libraries, int *ret_status)
+static int units_make(const struct link *link, const struct compiler *compiler,
+		      const char **units, int *ret_status)
 {
 	char folder[PATH_MAX];
 	const char *temp = getenv("TMPDIR");
-	size_t n_units = 0, n_libraries = 0;
+	size_t n = 0;
 	int r = 0;
 
-	*ret_status = 0;
 	if (link->n_units)
 		r = process_folder(temp && *temp ? temp : "/tmp", folder, sizeof folder,
 				   link->err);
-	for (size_t i = 0; r == 0 && *ret_status == 0 && i < link->n_notes; i++) {
-		const struct link_note *note = &link->notes[i];
-
-		/* In what -r makes they stay notes, for the last link. */
-		if (note->note.kind == ELF_NOTE_UNIT && !line->is_relocatable) {
-			r = unit_compile(link, note, compiler, folder, n_units,
-					 &units[n_units], ret_status);
-			n_units++;
-		} else if (note->note.kind == ELF_NOTE_LINK && !line->is_relocatable &&
-			   !is_asked_for(line, note->note.name)) {
-			libraries[n_libraries++] = note->note.name;
+	for (size_t i = 0; r == 0 && *ret_status == 0 && i < link->n_notes; i++)
+		if (link->notes[i].note.kind == ELF_NOTE_UNIT) {
+			r = unit_compile(link, &link->notes[i], compiler, folder, n,
+					 &units[n], ret_status);
+			n++;
 		}
-	}
 	return r;
+}
+
+/* The libraries that macros name. Those of providers are first. */
+struct libraries {
+	const char **words;
+	size_t n, n_runtimes; /* in words */
+	const struct elf_note *missing;
+};
+
+static void libraries_find(struct libraries *all, const struct link *link,
+			   const struct command_line *line)
+{
+	for (size_t i = 0; i < link->n_notes; i++) {
+		const struct elf_note *note = &link->notes[i].note;
+		const char *word;
+
+		if (note->kind != ELF_NOTE_LINK)
+			continue;
+		if (strncmp(note->name, LINK_RUNTIME_PREFIX, strlen(LINK_RUNTIME_PREFIX)) !=
+		    0) {
+			if (!is_asked_for(line, note->name))
+				all->words[all->n++] = note->name;
+			continue;
+		}
+		word = link_runtime_find(line, note->name, link->arena);
+		if (!word)
+			all->missing = note;
+		/* A bare path would be taken for a source after the user's -x. */
+		memmove(all->words + 2, all->words, all->n * sizeof *all->words);
+		all->words[0] = "-Xlinker";
+		all->words[1] = word ? word : note->name;
+		all->n += 2;
+		all->n_runtimes += 2;
+	}
 }
 
 int link_run(const struct link *link, const struct command_line *line,
 	     const struct compiler *compiler, const char *const *objects, int *ret_status)
 {
 	struct cell_arena *arena = link->arena;
-	const char **units = cell_arena_calloc(arena, link->n_units + 1, sizeof *units);
-	const char **libraries =
-		cell_arena_calloc(arena, link->n_libraries + 1, sizeof *libraries);
-	const char **words = words_replaced(line, objects, arena), **argv;
+	const char **units = must_new(arena, const char *, link->n_units + 1);
+	struct libraries all = { .words = must_new(arena, const char *,
+						   2 * link->n_libraries + 1) };
+	const char **words, **argv = NULL;
 	struct process process;
-	int r;
+	int r = 0;
 
-	if (!units || !libraries || !words)
-		return cell_fail(link->err, -ENOMEM, "linking");
-	r = parts_make(link, line, compiler, units, libraries, ret_status);
+	*ret_status = 0;
+	/* In what -r makes they stay notes, for the last link. */
+	if (!line->is_relocatable) {
+		libraries_find(&all, link, line);
+		r = units_make(link, compiler, units, ret_status);
+	}
 	if (r < 0 || *ret_status != 0)
 		return r;
-	argv = compiler_argv(compiler, arena, units, words, libraries, NULL);
+	words = words_replaced(line, objects, all.words, all.n_runtimes, arena);
+	if (words)
+		argv = compiler_argv(compiler, arena, units, words, all.words, NULL);
 	if (!argv)
 		return cell_fail(link->err, -ENOMEM, "linking");
 	process = (struct process)PROCESS(compiler->path, argv);
-	return process_run(&process, ret_status, link->err);
+	r = process_run(&process, ret_status, link->err);
+	if (r == 0 && *ret_status != 0 && all.missing)
+		return cell_fail(
+			link->err, CELL_NOT_FOUND,
+			"the attributes in %s need their provider's library lib%s.a: "
+			"install it, or add its folder to LIBRARY_PATH",
+			all.missing->source, all.missing->name + strlen("-l"));
+	return r;
 }

@@ -44,7 +44,8 @@ bool link_is_plain(const struct link *link);
 /*
  * Compile the units and link: LINE with OBJECTS in place of inputs, the units, and the
  * libraries asked for. *RET_STATUS is that of the first step that failed, or 0. Temporary
- * files are in folders of process_folder(). Returns 0 or -errno.
+ * files are in folders of process_folder(). Returns 0, CELL_NOT_FOUND if the link failed and
+ * a provider's library is missing, or -errno.
  */
 int link_run(const struct link *link, const struct command_line *line,
 	     const struct compiler *compiler, const char *const *objects, int *ret_status);
