@@ -3,16 +3,20 @@
  * return int. All that stand on one function share one wrapper; metrics are declared to the
  * running cell, which refuses one that it knows as another kind.
  */
-#include "runtime.h"
 #include "telemetry.cell.h"
 #include "telemetry.h"
 
 #include <cell/cell.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define RECORD "cell.telemetry.v1.Telemetry/Record"
+/* As in client/telemetry.h, which sources need not include. */
+static const char declarations[] =
+	"void cell_telemetry_begin(struct cell_call *call, uint64_t *cell_scope);\n"
+	"int cell_telemetry_end(struct cell_call *call, const uint64_t *cell_scope, int err,\n"
+	"\t\tconst char *span, const char *const *counters, const char *const *histograms);\n";
+
+static const char *const libraries[] = { "-lcell-telemetry", NULL };
 
 static bool is_ours(const struct macro_attribute *attribute)
 {
@@ -47,10 +51,6 @@ static int plan_wrapper(struct cell_macro_work *work, const struct macro_attribu
 	err = cell_plan_wrap(work, mine, MACRO_PHASE_TRACE, NULL, NULL);
 	err = err ? err
 		  : cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "cell_50_%s", name);
-	err = err ? err
-		  : cell_plan_symbol(work, mine, MACRO_PIECE_KIND_UNIT, "cell_telemetry_begin");
-	err = err ? err
-		  : cell_plan_symbol(work, mine, MACRO_PIECE_KIND_UNIT, "cell_telemetry_end");
 	err = err ? err : cell_plan_use(work, mine, "telemetry", "app");
 	return err;
 }
@@ -112,17 +112,12 @@ static int expand(struct cell_macro_work *work, const struct macro_attribute *mi
 	const struct macro_attribute *span;
 	struct cell_piece *piece;
 	const char *symbol;
-	char hash[16];
 	int err = strcmp(mine->name, "span") == 0 ? 0 : declare_metric(work, mine);
 
 	if (err || !is_first(work, mine))
 		return err;
 	piece = cell_piece(work, mine, MACRO_ANCHOR_BEFORE, MACRO_PIECE_KIND_DECL);
-	cell_piece_put(piece, "%s", runtime_declarations);
-
-	(void)snprintf(hash, sizeof hash, "0x%08x", cell_method_hash(RECORD));
-	piece = cell_piece(work, mine, MACRO_ANCHOR_END, MACRO_PIECE_KIND_UNIT);
-	cell_piece_template(piece, runtime_unit, (const char *const[]){ "hash", hash, NULL });
+	cell_piece_put(piece, "%s", declarations);
 
 	span = cell_macro_find(cell_macro_request(work)->attributes,
 			       cell_macro_request(work)->n_attributes, "telemetry", "span");
@@ -199,6 +194,7 @@ static const struct cell_macro macros[] = {
 	  .may = CELL_MACRO_BIT(MACRO_ADDITION_WRAP) |
 		 CELL_MACRO_BIT(MACRO_ADDITION_DECLARATIONS),
 	  .arguments = span_arguments,
+	  .link = libraries,
 	  .plan = plan_wrapper,
 	  .expand = expand },
 	{ .name = "counter",
@@ -208,6 +204,7 @@ static const struct cell_macro macros[] = {
 		 CELL_MACRO_BIT(MACRO_ADDITION_DECLARATIONS),
 	  .is_repeatable = true,
 	  .arguments = metric_arguments,
+	  .link = libraries,
 	  .plan = plan_metric,
 	  .expand = expand },
 	{ .name = "histogram",
@@ -217,6 +214,7 @@ static const struct cell_macro macros[] = {
 		 CELL_MACRO_BIT(MACRO_ADDITION_DECLARATIONS),
 	  .is_repeatable = true,
 	  .arguments = metric_arguments,
+	  .link = libraries,
 	  .plan = plan_metric,
 	  .expand = expand },
 	{ 0 },

@@ -1,0 +1,31 @@
+/*
+ * What the wrappers of telemetry:: attributes call. See cell-telemetry(8).
+ *
+ * Older expansions bring their own copy of both functions, which then serves the whole
+ * program. So these signatures and the size of a scope must stay.
+ */
+#pragma once
+
+#include <cell/call.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+#define CELL_TELEMETRY_SCOPE_WORDS 10
+
+/* Start a span, and make it CALL's trace. SCOPE has CELL_TELEMETRY_SCOPE_WORDS words. */
+void cell_telemetry_begin(struct cell_call *call, uint64_t *scope);
+
+/*
+ * End it, and post it as SPAN, unless that is NULL, with a sample for each name in the two
+ * NULL-terminated lists. Waits only to connect, for 20 ms at most. Keeps CALL's error.
+ * Returns ERR.
+ */
+int cell_telemetry_end(struct cell_call *call, const uint64_t *scope, int err,
+		       const char *span, const char *const *counters,
+		       const char *const *histograms);
+
+#ifdef __cplusplus
+}
+#endif

@@ -1,0 +1,1 @@
+int old_counted(struct cell_call *call);
