@@ -2,6 +2,7 @@
 
 #include <cell/arena.h>
 #include <cell/internal/decoder.h>
+#include <cell/internal/strbuf.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,15 +10,18 @@
 
 static struct cell_arena arena;
 
-void *memory_alloc(size_t size)
+static void *must(void *bytes, size_t size)
 {
-	void *bytes = cell_arena_calloc(&arena, 1, size ? size : 1);
-
 	if (!bytes) {
 		fprintf(stderr, "cell registry: no memory for %zu bytes\n", size);
 		exit(1);
 	}
 	return bytes;
+}
+
+void *memory_alloc(size_t size)
+{
+	return must(cell_arena_calloc(&arena, 1, size ? size : 1), size);
 }
 
 struct cell_arena *memory_arena(void)
@@ -59,27 +63,19 @@ char *string_copy_n(const char *bytes, size_t len)
 char *string_format(const char *format, ...)
 {
 	va_list args;
-	size_t size;
 	char *text;
 
 	va_start(args, format);
-	size = (size_t)vsnprintf(NULL, 0, format, args) + 1;
+	text = cell_arena_vprintf(&arena, format, args);
 	va_end(args);
-	text = memory_alloc(size);
-	va_start(args, format);
-	(void)vsnprintf(text, size, format, args);
-	va_end(args);
-	return text;
+	return must(text, strlen(format));
 }
 
 char *string_decode(const char *bytes, size_t len, size_t *ret_len)
 {
-	struct decoder decoder = { 0 };
-	char *text = memory_alloc(DECODER_ROOM(len) + DECODER_ROOM(0));
+	char *text = memory_alloc(DECODER_WHOLE_ROOM(len));
 
-	len = decoder_take(&decoder, bytes, len, text);
-	*ret_len = len + decoder_end(&decoder, text + len);
-	text[*ret_len] = '\0';
+	*ret_len = decoder_whole(bytes, len, text);
 	return text;
 }
 

@@ -32,7 +32,7 @@ static enum cell_language manifest_language(const char *path)
 	char *text;
 	size_t len;
 
-	if (path_read_text(path, CELL_MANIFEST_MAX, &text, &len, NULL) < 0 ||
+	if (path_read_text(path, CELL_MANIFEST_MAX, memory_arena(), &text, &len, NULL) < 0 ||
 	    cell_manifest_parse(&manifest, text, len, path, &ignored) < 0)
 		return CELL_LANGUAGE_C;
 	return manifest->language;

@@ -49,7 +49,8 @@ static int collect_cell(struct copy *copy, const char *products, const char *pat
 	if (r == 0)
 		r = copy_path(copy, path, basename(path));
 	if (r == 0)
-		r = path_read_text(copied, CELL_MANIFEST_MAX, &text, &len, copy->err);
+		r = path_read_text(copied, CELL_MANIFEST_MAX, memory_arena(), &text, &len,
+				   copy->err);
 	if (r == 0)
 		r = cell_manifest_parse(&manifest, text, len, path, copy->err);
 	if (r == 0)

@@ -17,7 +17,8 @@ static bool file_holds(const char *path, const char *text)
 	size_t len;
 	char *old;
 
-	return path_read(path, strlen(text), &old, &len, NULL) == 0 && strcmp(old, text) == 0;
+	return path_read(path, strlen(text), memory_arena(), &old, &len, NULL) == 0 &&
+	       strcmp(old, text) == 0;
 }
 
 static const char *cells_list(const struct lock *lock)

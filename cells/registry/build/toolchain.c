@@ -77,8 +77,8 @@ int toolchain_record(struct command *command, const struct pin *pin, const char 
 	job.script = strings_join(&probe.script, "\n");
 	r = sandbox_run(command, &job);
 	if (r == 0)
-		r = path_read(string_format("%s/" ANSWERS, folder), ANSWERS_MAX, &answers,
-			      &len, &command->error);
+		r = path_read(string_format("%s/" ANSWERS, folder), ANSWERS_MAX,
+			      memory_arena(), &answers, &len, &command->error);
 	for (size_t i = 0; r == 0 && i < probe.keys.n; i++)
 		record_add(record, probe.keys.items[i], strsep(&answers, "\n") ?: "");
 	return r;

@@ -63,7 +63,7 @@ static int load(char **ret_text, struct indexes *ret_indexes, struct cell_error 
 	int r = 0;
 
 	if (path_exists(path))
-		r = path_read_text(path, FILE_MAX_BYTES, ret_text, &len, err);
+		r = path_read_text(path, FILE_MAX_BYTES, memory_arena(), ret_text, &len, err);
 	else
 		*ret_text = string_copy(FORMAT_LINE "\n");
 	return r < 0 ? r : indexes_parse(*ret_text, path, ret_indexes, err);

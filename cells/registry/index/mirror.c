@@ -44,8 +44,8 @@ static int checkpoint_read(const struct mirror *mirror, struct checkpoint *ret_k
 	int r;
 
 	if (path_exists(mirror->checkpoint_path)) {
-		r = path_read(mirror->checkpoint_path, SMALL_FILE_MAX_BYTES, &text, &len,
-			      err);
+		r = path_read(mirror->checkpoint_path, SMALL_FILE_MAX_BYTES, memory_arena(),
+			      &text, &len, err);
 		if (r < 0)
 			return r;
 		fields = (struct fields){ .at = text, .end = text + len };
@@ -101,7 +101,7 @@ static const char *peek_commit(const char *address)
 	size_t len;
 
 	if (!folder || path_read(string_format("%s/" MIRROR_REF, folder),
-				 SMALL_FILE_MAX_BYTES, &text, &len, NULL) < 0)
+				 SMALL_FILE_MAX_BYTES, memory_arena(), &text, &len, NULL) < 0)
 		return NULL;
 	return strsep(&text, "\n");
 }

@@ -339,7 +339,7 @@ int package_read(const char *folder, struct package *ret, struct cell_error *err
 	const char *path = string_format("%s/" PACKAGE_FILE, folder);
 	char *bytes;
 	size_t len;
-	int r = path_read(path, PACKAGE_FILE_MAX, &bytes, &len, err);
+	int r = path_read(path, PACKAGE_FILE_MAX, memory_arena(), &bytes, &len, err);
 
 	return r < 0 ? r : package_parse(bytes, len, path, ret, err);
 }

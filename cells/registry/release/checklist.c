@@ -21,8 +21,8 @@ static char *file_text(const char *folder, const char *name, size_t *ret_len)
 	char *text = NULL;
 	size_t len = 0;
 
-	(void)path_read(string_concat(folder, "/", name), TREE_FILE_MAX_BYTES, &text, &len,
-			NULL);
+	(void)path_read(string_concat(folder, "/", name), TREE_FILE_MAX_BYTES, memory_arena(),
+			&text, &len, NULL);
 	if (ret_len)
 		*ret_len = len;
 	return text;

@@ -97,7 +97,8 @@ static int read_content(struct tree_entry *entry, const char *top, struct cell_e
 		if (readlink(path, content, entry->size_bytes) < 0)
 			return cell_fail(err, -errno, "%s: %m", path);
 	} else if (entry->kind != TREE_FOLDER) {
-		r = path_read(path, TREE_FILE_MAX_BYTES, &content, &entry->size_bytes, err);
+		r = path_read(path, TREE_FILE_MAX_BYTES, memory_arena(), &content,
+			      &entry->size_bytes, err);
 	}
 	entry->content = content;
 	return r;

@@ -64,7 +64,7 @@ static int check_private_half(const char *path, const char *fingerprint,
 	if (suffix && !strcmp(suffix, ".pub"))
 		path = string_copy_n(path, (size_t)(suffix - path));
 	if (stat(path, &file) < 0 ||
-	    path_read(path, SIGNATURE_MAX_BYTES, &text, &len, NULL) < 0 ||
+	    path_read(path, SIGNATURE_MAX_BYTES, memory_arena(), &text, &len, NULL) < 0 ||
 	    public_key_parse(text, &public, &ignored) == 0)
 		return cell_fail(
 			err, CELL_FAILED_PRECONDITION,
@@ -118,7 +118,7 @@ static int run_ssh_keygen(const char *key_file, const char *space, const char *t
 		r = process_call(&(struct process){ .argv = argv }, err);
 	return r < 0 ? r
 		     : path_read(string_format("%s.sig", path), SIGNATURE_MAX_BYTES,
-				 ret_signature, &len, err);
+				 memory_arena(), ret_signature, &len, err);
 }
 
 int sign_text(const char *key, const char *space, const char *text,

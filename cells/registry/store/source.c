@@ -36,8 +36,8 @@ static int read_package(struct pin *pin, const char *tree, struct cell_error *er
 {
 	char *bytes;
 	size_t len;
-	int r = path_read(string_format("%s/" PACKAGE_FILE, tree), PACKAGE_FILE_MAX, &bytes,
-			  &len, err);
+	int r = path_read(string_format("%s/" PACKAGE_FILE, tree), PACKAGE_FILE_MAX,
+			  memory_arena(), &bytes, &len, err);
 
 	if (r == 0)
 		r = package_parse(bytes, len, PACKAGE_FILE, &pin->package, err);
@@ -55,7 +55,8 @@ static int open_entry(struct pin *pin, const char *entry, struct cell_error *err
 	const char *tree = string_format("%s/tree", entry), *hash;
 	char *text;
 	size_t len;
-	int r = path_read(string_format("%s/tag", entry), TAG_FILE_MAX, &text, &len, err);
+	int r = path_read(string_format("%s/tag", entry), TAG_FILE_MAX, memory_arena(), &text,
+			  &len, err);
 
 	if (r == 0)
 		r = release_verify(&pin->release, text, &pin->tag, err);

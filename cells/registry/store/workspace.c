@@ -31,7 +31,7 @@ static int read_files(struct workspace *workspace, const char *folder, struct ce
 		command_warn(workspace->command, &workspace->package.warning);
 	if (r < 0 || !path_exists(path))
 		return r;
-	r = path_read_text(path, LOCK_FILE_MAX, &text, &len, err);
+	r = path_read_text(path, LOCK_FILE_MAX, memory_arena(), &text, &len, err);
 	return r < 0 ? r
 		     : lock_decode(text, len, workspace->project ? LOCK_FILE : path,
 				   &workspace->before, err);
@@ -68,7 +68,8 @@ static int save_text(struct workspace *workspace, const char *name, const char *
 	char *old;
 	size_t len;
 
-	if (path_read(path, LOCK_FILE_MAX, &old, &len, NULL) == 0 && strstr(old, "\r\n")) {
+	if (path_read(path, LOCK_FILE_MAX, memory_arena(), &old, &len, NULL) == 0 &&
+	    strstr(old, "\r\n")) {
 		struct strings lines = { 0 };
 
 		for (char *rest = string_copy(text); rest;)

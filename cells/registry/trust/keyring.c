@@ -24,7 +24,7 @@ int keyring_read_key(const char *argument, const char **ret_key, struct cell_err
 	if (r == 0 || (!path_exists(argument) && strpbrk(argument, ": ")))
 		return r;
 	*err = (struct cell_error){ 0 };
-	r = path_read_text(argument, KEY_FILE_MAX, &text, &len, err);
+	r = path_read_text(argument, KEY_FILE_MAX, memory_arena(), &text, &len, err);
 	if (r < 0)
 		return r;
 	r = public_key_parse(text, ret_key, err);

@@ -1,5 +1,6 @@
 #include <cell/arena.h>
 
+#include <cell/internal/strbuf.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -243,21 +244,29 @@ char *cell_arena_strndup(struct cell_arena *arena, const char *bytes, size_t len
 	return at;
 }
 
+char *cell_arena_vprintf(struct cell_arena *arena, const char *format, va_list args)
+{
+	char *text = NULL;
+	va_list again;
+	int len;
+
+	va_copy(again, args);
+	len = vsnprintf(NULL, 0, format, again);
+	va_end(again);
+	if (len >= 0)
+		text = cell_arena_alloc(arena, (size_t)len + 1);
+	if (text)
+		(void)vsnprintf(text, (size_t)len + 1, format, args);
+	return text;
+}
+
 char *cell_arena_printf(struct cell_arena *arena, const char *format, ...)
 {
 	va_list args;
-	char *at = NULL;
-	int len;
+	char *text;
 
 	va_start(args, format);
-	len = vsnprintf(NULL, 0, format, args);
+	text = cell_arena_vprintf(arena, format, args);
 	va_end(args);
-	if (len >= 0)
-		at = cell_arena_alloc(arena, (size_t)len + 1);
-	if (at) {
-		va_start(args, format);
-		(void)vsnprintf(at, (size_t)len + 1, format, args);
-		va_end(args);
-	}
-	return at;
+	return text;
 }

@@ -146,3 +146,13 @@ size_t decoder_end(struct decoder *decoder, char *out)
 		return begin(decoder, FORM_UTF8, 0, out);
 	return decoder->n_held || decoder->high ? put_char(decoder, REPLACEMENT, out) : 0;
 }
+
+size_t decoder_whole(const void *bytes, size_t len, char *out)
+{
+	struct decoder decoder = { 0 };
+
+	len = decoder_take(&decoder, bytes, len, out);
+	len += decoder_end(&decoder, out + len);
+	out[len] = '\0';
+	return len;
+}

@@ -28,7 +28,7 @@ TEST(hashes_products_as_version_1_did)
 	char *text;
 	size_t len;
 
-	ck_assert_int_eq(path_read(sample, 4096, &text, &len, &err), 0);
+	ck_assert_int_eq(path_read(sample, 4096, memory_arena(), &text, &len, &err), 0);
 	ck_assert_int_eq(folder_create_temporary(getenv("TMPDIR") ?: "/tmp", &folder, &err),
 			 0);
 	ck_assert_int_eq(path_write(string_format("%s/include/a.h", folder), "x\n", 2, &err),

@@ -24,7 +24,7 @@ static char *output(const char *command)
 	char *text;
 
 	ck_assert_msg(system(string_format("(%s) >out", command)) == 0, "%s", command);
-	ck_assert_int_eq(path_read("out", 65536, &text, &len, &err), 0);
+	ck_assert_int_eq(path_read("out", 65536, memory_arena(), &text, &len, &err), 0);
 	return text;
 }
 

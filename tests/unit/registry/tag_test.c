@@ -16,7 +16,8 @@ static struct tag tag_read(const char *name)
 	char *text;
 	size_t len;
 
-	ck_assert_int_eq(path_read(path, TAG_MAX_BYTES, &text, &len, NULL), 0);
+	ck_assert_int_eq(path_read(path, TAG_MAX_BYTES, memory_arena(), &text, &len, NULL),
+			 0);
 	ck_assert_int_eq(tag_parse(text, &tag, NULL), 0);
 	return tag;
 }

@@ -31,3 +31,7 @@ struct decoder {
 size_t decoder_take(struct decoder *decoder, const void *bytes, size_t len, char *out);
 /* Nothing follows. OUT has DECODER_ROOM(0). */
 size_t decoder_end(struct decoder *decoder, char *out);
+
+/* A whole text at once, and a NUL. OUT has DECODER_WHOLE_ROOM(LEN). Returns its size. */
+#define DECODER_WHOLE_ROOM(len) (DECODER_ROOM(len) + DECODER_ROOM(0) + 1)
+size_t decoder_whole(const void *bytes, size_t len, char *out);

@@ -1,5 +1,5 @@
 /*
- * What a descriptor that blocks is closed and written by.
+ * What a descriptor that blocks is closed, read and written by.
  */
 #pragma once
 
@@ -14,6 +14,23 @@ static inline void fd_close(int *fd)
 	if (*fd >= 0)
 		(void)close(*fd);
 	*fd = -1;
+}
+
+/* Read until BYTES has SIZE bytes or the input ends. Returns how many, or -errno. */
+static inline ssize_t fd_read_all(int fd, void *bytes, size_t size)
+{
+	size_t len = 0;
+
+	while (len < size) {
+		ssize_t n = read(fd, (uint8_t *)bytes + len, size - len);
+
+		if (n < 0 && errno != EINTR)
+			return -errno;
+		if (n == 0)
+			break;
+		len += n > 0 ? (size_t)n : 0;
+	}
+	return (ssize_t)len;
 }
 
 /* All LEN of BYTES, in as many turns as it takes. Returns 0 or -errno: then a part may be in.
