@@ -62,7 +62,14 @@ struct cell_place {
 };
 
 /*
- * Where is CELL, which does not run here? "tax@mesh:acme" asks for a node of another mesh.
+ * A bit of a place's instance, for a deployed cell. If that instance takes no connection,
+ * another one stands in, or the client is placed again. The node may be this one.
+ */
+#define CELL_PLACE_PREFERRED (UINT64_C(1) << 63)
+
+/*
+ * Where is CELL, which does not run here or is deployed?
+ * "tax@mesh:acme" asks for a node of another mesh.
  * Runs as a handler, and may wait; cellcore gives up after 2 s. Returns 0 and *ret_place,
  * CELL_NOT_FOUND, CELL_DEADLINE_EXCEEDED to be asked again, or another status that says why
  * not.
