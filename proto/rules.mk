@@ -49,6 +49,8 @@ kv_OPTIONS := cell=consensus
 logs_OPTIONS := cell=consensus
 mesh_OPTIONS := cell=gateway
 $(foreach p,$(filter-out $(LIBCELL_PROTOS),$(PROTOS)),$(eval $(call generate,$(p),proto,$(if $(filter $(p),$(CLIENTS)),symbols=libcell_,$($(p)_OPTIONS)))))
+deploy_OPTIONS := cell=nucleus
+$(foreach p,$(filter-out $(LIBCELL_PROTOS),$(PROTOS)),$(eval $(call generate,$(p),proto,$($(p)_OPTIONS))))
 -include $(wildcard $(O)/gen/*.d)
 # Such a note may name a file that has moved since.
 %.proto: ;

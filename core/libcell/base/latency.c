@@ -1,4 +1,4 @@
-#include "latency.h"
+#include <cell/internal/latency.h>
 
 uint64_t latency_quantile(const struct latency *latency, double q)
 {

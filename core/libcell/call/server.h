@@ -5,7 +5,7 @@
 #pragma once
 
 #include "callstate.h"
-#include "../base/latency.h"
+#include <cell/internal/latency.h>
 
 /* A method that is served, and how it goes. */
 struct method_stats {

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "../base/latency.h"
+#include <cell/internal/latency.h>
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,0 +1,27 @@
+/* Messages as bytes, in an arena: to store, sign or compare them. Pure. */
+#pragma once
+
+#include <cell/arena.h>
+#include <cell/codec.h>
+#include <cell/message.h>
+
+/* MESSAGE, encoded. `at` is NULL without memory, or if it cannot be encoded. */
+static inline struct cell_bytes message_encode(struct cell_arena *arena,
+					       const struct cell_message_type *type,
+					       const void *message)
+{
+	size_t bound = type->bound(message);
+	uint8_t *bytes = bound == SIZE_MAX ? NULL : cell_arena_alloc(arena, bound + 1);
+
+	return (struct cell_bytes){
+		.at = bytes,
+		.len = bytes ? (size_t)(type->encode(message, bytes) - bytes) : 0,
+	};
+}
+
+/* Fill MESSAGE from BYTES; all that it points to is in ARENA. As the type's decode(). */
+static inline int message_decode(struct cell_arena *arena, const struct cell_message_type *type,
+				 struct cell_bytes bytes, void *message, struct cell_error *err)
+{
+	return type->decode(message, bytes.at, bytes.len, 0, arena, err);
+}
