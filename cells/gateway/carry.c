@@ -1,7 +1,5 @@
 #include "carry.h"
 
-#include "federation/search.h"
-#include "mux/frame_filter.h"
 #include "peer.h"
 #include "trunk.h"
 
@@ -15,47 +13,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum carry_state {
-	CARRY_WAITING,    /* for a link */
-	CARRY_ASKED,      /* a cell of this node was asked for, and others are before it */
-	CARRY_CONNECTING, /* a task waits for the answer */
-	CARRY_OPEN,       /* session and stream are joined, or will be when it is accepted */
-	CARRY_REFUSED,    /* the client's calls are answered with WHY */
-	CARRY_FLUSHING    /* the session has ended; the local end gets what is left */
-};
-
-struct carried {
-	struct gateway *gateway;
-	struct trunk *trunk;         /* of the session */
-	struct mux_session *session; /* NULL: not yet, or ended */
-	struct peer *peer;           /* whose client wants a cell of this node */
-	struct carried *next;        /* in a peer's waiting, or asked */
-	enum carry_state state;
-	bool is_client;    /* of this node; else a cell of it */
-	bool is_cancelled; /* while connecting: the other end has given up */
-	bool is_deaf;      /* the local end takes nothing any more */
-	int fd;            /* the local stream; -1: none yet */
-	uint64_t connection;
-	ev_io readable, writable;
-	ev_timer linger;
-	struct frame_filter replies; /* to a client: where frames end */
-	struct frame_filter filter;  /* what a client sends */
-	struct refusal refusal;
-	struct cell_error why;
-	uint8_t *out; /* what the local end has not taken: within the window */
-	size_t out_at, out_end, out_size;
-	char node[ROSTER_NAME_SIZE], cell[64], as_cell[64];
-	uint64_t instance;
-	uint64_t channels[4];
-	uint64_t since_ns; /* its client waits */
-};
-
-/* Of one turn: nothing is kept in it. */
+/* Scratch space for one turn. */
 static uint8_t buffer[FRAME_HEADER_SIZE + MUX_CHUNK_MAX];
 
 /* ---- the local stream ------------------------------------------------------ */
 
-static void carried_free(struct carried *carried)
+void carried_free(struct carried *carried)
 {
 	struct ev_loop *loop = carried->gateway->loop;
 
@@ -249,7 +212,7 @@ static void refuse(struct carried *carried, const struct cell_error *why)
 
 /* ---- from the local stream to the session ---------------------------------- */
 
-/* Nobody hears it any more, but unless it can speak it may not listen either. */
+/* Read and drop its bytes: a local end that cannot write may not read either. */
 static void flushing_readable(struct carried *carried)
 {
 	ssize_t n = recv(carried->fd, buffer, sizeof buffer, MSG_DONTWAIT);
@@ -258,29 +221,7 @@ static void flushing_readable(struct carried *carried)
 		carried_free(carried);
 }
 
-static void on_readable(struct ev_loop *loop, ev_io *io, int events)
-{
-	struct carried *carried = io->data;
-
-	(void)events;
-	if (carried->state == CARRY_REFUSED) {
-		refused_readable(carried);
-	} else if (carried->state == CARRY_FLUSHING) {
-		flushing_readable(carried);
-	} else if (carried->session && mux_is_waiting(carried->session)) {
-		/* Watched again when it has had its turn and found nothing more. */
-		ev_io_stop(loop, io);
-	} else if (carried->session) {
-		struct trunk *trunk = carried->trunk;
-		uint64_t now_ns = clock_ns(CLOCK_MONOTONIC);
-
-		/* Mostly its turn is now. */
-		mux_ready(trunk->mux, carried->session, now_ns);
-		trunk_pump(trunk, now_ns);
-	}
-}
-
-void carry_turn(struct carried *carried, const struct mux_turn *turn)
+static void carry_turn(struct carried *carried, const struct mux_turn *turn)
 {
 	struct mux *mux = carried->trunk->mux;
 	struct cell_error err = { 0 };
@@ -310,6 +251,38 @@ void carry_turn(struct carried *carried, const struct mux_turn *turn)
 	mux_send(mux, carried->session, buffer, len, more);
 	if (!more)
 		ev_io_start(carried->gateway->loop, &carried->readable);
+}
+
+void carry_pump(struct trunk *trunk, uint64_t now_ns)
+{
+	struct mux_turn turn;
+
+	while (mux_next(trunk->mux, now_ns, &turn)) {
+		trunk->used_ns = now_ns;
+		carry_turn(turn.session->owner, &turn);
+	}
+}
+
+static void on_readable(struct ev_loop *loop, ev_io *io, int events)
+{
+	struct carried *carried = io->data;
+
+	(void)events;
+	if (carried->state == CARRY_REFUSED) {
+		refused_readable(carried);
+	} else if (carried->state == CARRY_FLUSHING) {
+		flushing_readable(carried);
+	} else if (carried->session && mux_is_waiting(carried->session)) {
+		/* Watched again when it has had its turn and found nothing more. */
+		ev_io_stop(loop, io);
+	} else if (carried->session) {
+		struct trunk *trunk = carried->trunk;
+		uint64_t now_ns = clock_ns(CLOCK_MONOTONIC);
+
+		/* Mostly its turn is now. */
+		mux_ready(trunk->mux, carried->session, now_ns);
+		carry_pump(trunk, now_ns);
+	}
 }
 
 /* ---- beginning ------------------------------------------------------------- */
@@ -354,7 +327,7 @@ struct carried *carry_pop(struct carried **list)
 	return carried;
 }
 
-static void carry_push(struct carried **list, struct carried *carried)
+void carry_push(struct carried **list, struct carried *carried)
 {
 	while (*list)
 		list = &(*list)->next;
@@ -369,59 +342,22 @@ static void carry_take_out(struct carried **list, const struct carried *carried)
 	*list = carried->next;
 }
 
-static void foreign_task(struct cell_call *call, void *userdata)
+struct carried *carry_new_client(struct gateway *gateway, const struct cell_carried *wish,
+				 int fd)
 {
-	struct carried *carried = userdata;
-	struct trunk *trunk = NULL;
-
-	if (search_link(call, carried->gateway->federation, carried->node, &trunk) ==
-	    CELL_DEADLINE_EXCEEDED)
-		cell_error_slot(call)->code = CELL_UNAVAILABLE;
-	if (cell_call_is_cancelled(call))
-		carried_free(carried);
-	else
-		carry_go(carried, trunk, cell_error(call));
-}
-
-/* Mostly the resolver has just asked that node, so there is a link. */
-static void carry_foreign(struct carried *carried)
-{
-	const struct cell_error why = { CELL_RESOURCE_EXHAUSTED,
-					"the gateway cannot start another task" };
-	struct gateway *gateway = carried->gateway;
-	struct trunk *trunk = search_linked(gateway->federation, carried->node);
-
-	if (trunk || cell_spawn_task(gateway->call, foreign_task, carried) < 0)
-		carry_go(carried, trunk, &why);
-}
-
-void carry_client(void *userdata, const struct cell_carried *wish, int fd)
-{
-	struct gateway *gateway = userdata;
 	struct carried *carried = carried_new(gateway, wish->node, wish->cell, wish->instance,
 					      wish->peer->cell, wish->channels);
-	struct cell_error err = { 0 };
-	struct peer *peer;
 
 	if (!carried) {
 		(void)close(fd);
 		cell_carried_closed(gateway->call, wish->connection);
-		return;
+		return NULL;
 	}
 	carried->is_client = true;
 	carried->since_ns = clock_ns(CLOCK_MONOTONIC);
 	carried->filter.channels = carried->channels;
 	stream_set(carried, fd, wish->connection);
-	if (gateway->federation && foreign_has_prefix(carried->node)) {
-		carry_foreign(carried);
-		return;
-	}
-	peer = peer_named(gateway, carried->node, &err);
-	if (!peer || peer->best || !peer_reach(peer) || !peer_is_awaited(peer)) {
-		carry_go(carried, peer ? peer->best : NULL, peer ? &peer->why : &err);
-		return;
-	}
-	carry_push(&peer->waiting, carried);
+	return carried;
 }
 
 void carry_go(struct carried *carried, struct trunk *trunk, const struct cell_error *why)
@@ -444,7 +380,7 @@ void carry_go(struct carried *carried, struct trunk *trunk, const struct cell_er
 		return;
 	}
 	carried->state = CARRY_OPEN;
-	/* Who connects has a call to make: its time runs while the session is being made. */
+	/* The client's first call is waiting: its time runs while the session opens. */
 	mux_ready(trunk->mux, carried->session, carried->since_ns);
 }
 
@@ -473,7 +409,7 @@ static void refuse_session(struct carried *carried, int code, const char *reason
 	finish(carried, code, reason);
 }
 
-/* Who may use every channel, also those that no manifest can name, is his node's owner. */
+/* Only a node's owner may use every channel, even those that no manifest can name. */
 static bool is_owner(const uint64_t *channels)
 {
 	return (channels[0] & channels[1] & channels[2] & channels[3]) == UINT64_MAX;
@@ -542,7 +478,7 @@ static void connect_next(struct gateway *gateway)
 void carry_open(struct trunk *trunk, struct peer *peer, struct mux_session *session,
 		const struct mux_request *request)
 {
-	/* Who asks is whose key the link has, and what that node says of its own cells. */
+	/* The link's key names the client's node. That node names the client's cell. */
 	struct carried *carried =
 		carried_new(trunk->gateway, peer->name, request->cell, request->instance,
 			    request->as_cell, request->channels);

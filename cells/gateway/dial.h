@@ -26,7 +26,7 @@ struct dial *dial_start(struct gateway *gateway, const struct roster_addresses *
 /* Give up, without a word. Accepts NULL. */
 void dial_stop(struct dial *dial);
 
-/* ---- for trunk.c ----------------------------------------------------------- */
+/* ---- for dispatch.c -------------------------------------------------------- */
 
 void dial_won(struct dial *dial, struct trunk *trunk);
 void dial_lost(struct dial *dial, struct trunk *trunk, const struct cell_error *why);

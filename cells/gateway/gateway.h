@@ -1,19 +1,5 @@
 /*
- * The running gateway. The files beside this one share its state:
- *
- *	peer.c         another node: the links to it, and the calls that wait for one
- *	dial.c         connects to a node: tries its addresses and transports
- *	trunk.c        joins a link (link/) to its sessions (mux/)
- *	carry.c        copies bytes between a local connection and a session
- *	subscriber.c   queues parcels and news of nodes for local cells
- *	twin.c         refuses a second machine with a member's key
- *	join.c         makes a node a member
- *	membership.c   acts on changes of the member list (roster/)
- *	listen.c       the listening sockets
- *	nearby.c       nodes on the local network (discovery/)
- *	rpc.c          the methods
- *	nat/           NAT traversal
- *	federation/    other meshes
+ * The state of the running gateway, which its files share. README.md says which does what.
  */
 #pragma once
 
@@ -28,7 +14,7 @@
 #include <cell/internal/node.h>
 #include <ev.h>
 
-/* Where a gateway listens that nobody told: the first of so many ports that is free. */
+/* By default a gateway listens here, on the first free one of so many ports. */
 #define GATEWAY_ADDRESS "127.0.0.1"
 #define GATEWAY_PORT    7411
 #define GATEWAY_PORTS   64
@@ -67,8 +53,10 @@ struct gateway {
 	struct peer *foreign_peers;    /* one for each accepted mesh; the federation's */
 	unsigned n_connecting;         /* of all peers: clients of theirs */
 	struct trunk *trunks;
+	const struct link_events *link_events; /* of every trunk; dispatch.c sets it */
 	struct subscriber *subscribers;
 	struct nearby *nearby;
+	struct heard *heard; /* announcements of other nodes; nearby.c owns it */
 	struct reach_watch watch;
 	ev_timer tick; /* runs while there is a trunk */
 	uint64_t refused;

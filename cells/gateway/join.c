@@ -1,7 +1,8 @@
 #include "join.h"
 
 #include "dial.h"
-#include "peer.h"
+#include "federation/federation.h"
+#include "peer_link.h"
 #include "trunk.h"
 
 #include <cell/internal/clock.h>
@@ -23,6 +24,41 @@ struct join {
 	bool is_over;            /* it has told, or never will */
 	struct cell_error why;   /* code 0: we are in */
 };
+
+/* The node was removed while its link was being made, or its admission stored. */
+static void refuse_removed(struct trunk *trunk)
+{
+	const struct cell_error why = { CELL_UNAVAILABLE, "removed from the mesh" };
+	struct peer *peer = peer_find(trunk->gateway, trunk->key);
+
+	link_close(trunk->link, why.text);
+	/* Clients may have waited for this link. */
+	if (peer)
+		peer_joining(peer, false, &why);
+}
+
+void join_link_member(struct trunk *trunk)
+{
+	const struct roster_member *member = roster_find(trunk->gateway->roster, trunk->key);
+	uint8_t digest[ROSTER_RECORD_MAX];
+
+	if (trunk->peer)
+		return;
+	if (!roster_trusts(trunk->gateway->roster, trunk->key)) {
+		refuse_removed(trunk);
+		return;
+	}
+	trunk->is_guest = false;
+	trunk->peer = peer_of(trunk->gateway, member);
+	if (!trunk->peer) {
+		link_close(trunk->link, "no memory for one more node");
+		return;
+	}
+	twin_check(trunk);
+	trunk_tell(trunk, digest, roster_digest(trunk->gateway->roster, digest));
+	federation_member_linked(trunk);
+	peer_up(trunk->peer, trunk);
+}
 
 /* ---- the guest's side ------------------------------------------------------ */
 
@@ -70,7 +106,7 @@ void join_answer(struct trunk *trunk, const uint8_t *bytes, size_t len)
 	}
 	/* Links to a mesh that was left are links to strangers. */
 	trunks_cut(gateway);
-	trunk_belongs(trunk);
+	join_link_member(trunk);
 	gateway_roster_changed(gateway);
 }
 
@@ -164,7 +200,7 @@ int join_mesh(struct cell_call *call, struct gateway *gateway,
 	}
 	if (join.why.code)
 		return cell_refuse(call, join.why.code, "%s", join.why.text);
-	/* Who joined must not be a stranger again after a crash. */
+	/* A node that has joined must still be a member after a crash. */
 	err = store_write_roster(gateway->store, call, gateway->roster,
 				 cell_error_slot(call));
 	if (err)
@@ -251,7 +287,7 @@ void joins_welcome(struct gateway *gateway)
 			answer(trunk, 0, "");
 		else
 			answer(trunk, gone.code, gone.text);
-		trunk_belongs(trunk);
+		join_link_member(trunk);
 		guest_joining(trunk, false, &gone);
 	}
 }

@@ -1,7 +1,7 @@
 /*
  * How a node becomes a member: the guest links to the inviter, whose key its token names, and
- * says the token's secret; the inviter vouches for the guest's key. What is said stands in
- * roster/token.h.
+ * says the token's secret; the inviter vouches for the guest's key. roster/token.h has
+ * the messages.
  */
 #pragma once
 
@@ -19,9 +19,10 @@ int join_mesh(struct cell_call *call, struct gateway *gateway,
 /* Guests that were admitted are members on the disk, too: tell them. */
 void joins_welcome(struct gateway *gateway);
 
-/* ---- for trunk.c -------------------------------------------------------------------------
- */
+/* ---- for dispatch.c -------------------------------------------------------- */
 
+/* The other end of TRUNK is a member now, so TRUNK may carry sessions. */
+void join_link_member(struct trunk *trunk);
 /* A guest said something: it becomes a member, or is told why not. */
 void join_guest(struct trunk *trunk, const uint8_t *bytes, size_t len);
 /* It was let in, but its link is lost before it heard. */

@@ -1,15 +1,16 @@
 /*
  * gateway: links this node to others, and carries connections between their cells
- * (cell-gateway(8)). gateway.h says which file does what.
+ * (cell-gateway(8)). README.md says which file does what.
  */
-#include "carry.h"
+#include "dispatch.h"
 #include "federation/federation.h"
 #include "gateway.cell.h"
 #include "membership.h"
+#include "mesh.cell.h"
 #include "store_text.h"
 #include "listen.h"
 #include "nearby.h"
-#include "peer.h"
+#include "peer_link.h"
 #include "trunk.h"
 
 #include <cell/internal/clock.h>
@@ -66,17 +67,20 @@ static int start(struct gateway *gateway)
 	if (r < 0)
 		return r;
 	gateway->loop = cell_loop_ev(call);
-	trunks_start(gateway);
+	dispatch_start(gateway);
 	membership_start(gateway);
 	gateway->nearby = nearby_new(gateway);
 	if (!gateway->nearby)
 		return cell_fail(err, -ENOMEM, "the nodes nearby");
-	cell_on_carry(call, carry_client, gateway);
+	cell_on_carry(call, dispatch_client, gateway);
 	r = choose_transport(gateway, err);
 	if (r == 0)
 		r = listen_start(gateway, err);
 	if (r == 0)
 		r = federation_start(gateway, cell_state_folder(), err);
+	if (r == 0)
+		r = cell_serve(call, &mesh_service, &federation_handlers,
+			       gateway->federation);
 	return r ? r : listen_remember(gateway);
 }
 

@@ -1,7 +1,7 @@
 #include "nearby.h"
 
 #include "discovery/multicast.h"
-#include "peer.h"
+#include "peer_link.h"
 
 #include <cell/internal/clock.h>
 #include <cell/internal/timer.h>
@@ -13,7 +13,6 @@
 
 struct nearby {
 	struct gateway *gateway;
-	struct heard *heard;
 	struct multicast *multicast; /* NULL: nobody is heard, and WHY */
 	struct cell_error why;
 	bool has_changed; /* it is to be opened anew */
@@ -79,14 +78,14 @@ static void on_node(struct nearby *nearby, const struct announcement *node)
 	if (!roster_trusts(gateway->roster, node->key))
 		return;
 	peer = peer_of(gateway, member);
-	if (peer && (heard_addresses(nearby->heard, member, &addresses) ||
+	if (peer && (heard_addresses(gateway->heard, member, &addresses) ||
 		     !announce_is_agreed(gateway->roster, node)))
 		peer_look_again(peer);
 }
 
 uint64_t nearby_ignored(const struct nearby *nearby)
 {
-	const uint64_t *faults = heard_faults(nearby->heard);
+	const uint64_t *faults = heard_faults(nearby->gateway->heard);
 	uint64_t sum = 0;
 
 	for (size_t i = 0; i < ANNOUNCE_FAULTS; i++)
@@ -96,7 +95,7 @@ uint64_t nearby_ignored(const struct nearby *nearby)
 
 static void report(struct nearby *nearby)
 {
-	const uint64_t *faults = heard_faults(nearby->heard);
+	const uint64_t *faults = heard_faults(nearby->gateway->heard);
 	uint64_t ignored = nearby_ignored(nearby);
 
 	if (ignored == nearby->reported)
@@ -122,7 +121,7 @@ static void on_datagram(void *userdata, const uint8_t *bytes, size_t len)
 	struct nearby *nearby = userdata;
 	const struct announcement *node;
 
-	switch (heard_take(nearby->heard, bytes, len, clock_ms(CLOCK_MONOTONIC),
+	switch (heard_take(nearby->gateway->heard, bytes, len, clock_ms(CLOCK_MONOTONIC),
 			   clock_ms(CLOCK_REALTIME), &node)) {
 	case HEARD_NODE: on_node(nearby, node); break;
 	case HEARD_QUESTION: answer(nearby); break;
@@ -130,11 +129,6 @@ static void on_datagram(void *userdata, const uint8_t *bytes, size_t len)
 		if (!ev_is_active(&nearby->report))
 			report(nearby);
 	}
-}
-
-const struct heard *nearby_heard(const struct nearby *nearby)
-{
-	return nearby->heard;
 }
 
 /* ---- when ------------------------------------------------------------------------ */
@@ -201,8 +195,8 @@ struct nearby *nearby_new(struct gateway *gateway)
 	if (!nearby)
 		return NULL;
 	nearby->gateway = gateway;
-	nearby->heard = heard_new(gateway->roster);
-	if (!nearby->heard) {
+	gateway->heard = heard_new(gateway->roster);
+	if (!gateway->heard) {
 		free(nearby);
 		return NULL;
 	}
@@ -219,6 +213,6 @@ void nearby_free(struct nearby *nearby)
 	ev_timer_stop(nearby->gateway->loop, &nearby->say);
 	ev_timer_stop(nearby->gateway->loop, &nearby->report);
 	multicast_close(nearby->multicast);
-	heard_free(nearby->heard);
+	heard_free(nearby->gateway->heard);
 	free(nearby);
 }

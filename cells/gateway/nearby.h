@@ -8,7 +8,8 @@
 #include "discovery/announce.h"
 #include "gateway.h"
 
-/* Who is asked answers within this time: at a random moment of it, or as soon as it may. */
+/* A node that is asked answers within this time: at a random moment of it, or as soon as it
+ * may. */
 #define NEARBY_ANSWER_MS ANNOUNCE_AT_MOST_MS
 
 struct nearby;
@@ -26,6 +27,3 @@ int nearby_ask(struct nearby *nearby, struct cell_error *err);
 
 /* How many announcements were ignored: forged, old, nonsense, or too many. */
 uint64_t nearby_ignored(const struct nearby *nearby);
-
-/* All that was heard, for heard_others() and heard_addresses(). */
-const struct heard *nearby_heard(const struct nearby *nearby);

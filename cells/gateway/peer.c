@@ -1,12 +1,5 @@
 #include "peer.h"
 
-#include "carry.h"
-#include "dial.h"
-#include "subscriber.h"
-#include "nearby.h"
-#include "trunk.h"
-
-#include <cell/internal/clock.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,24 +13,6 @@ struct peer *peer_find(const struct gateway *gateway, const uint8_t key[IDENTITY
 	return peer;
 }
 
-/* Those who wait get TRUNK, or (NULL) are told WHY there is none. */
-static void clients_go(struct peer *peer, struct trunk *trunk, const struct cell_error *why)
-{
-	struct carried *carried;
-
-	while ((carried = carry_pop(&peer->waiting)))
-		carry_go(carried, trunk, why);
-}
-
-static void on_patience(struct ev_loop *loop, ev_timer *timer, int events)
-{
-	struct peer *peer = timer->data;
-
-	(void)loop;
-	(void)events;
-	clients_go(peer, NULL, &peer->why);
-}
-
 struct peer *peer_of(struct gateway *gateway, const struct roster_member *member)
 {
 	struct peer *peer = peer_find(gateway, member->key);
@@ -47,13 +22,11 @@ struct peer *peer_of(struct gateway *gateway, const struct roster_member *member
 		if (!peer)
 			return NULL;
 		peer->gateway = gateway;
-		ev_timer_init(&peer->patience, on_patience, PEER_PATIENCE_S, 0.);
-		peer->patience.data = peer;
 		memcpy(peer->key, member->key, sizeof peer->key);
 		peer->next = gateway->peers;
 		gateway->peers = peer;
 	}
-	/* It may have left, and joined again by another one. */
+	/* The node may have left, and joined again under another name. */
 	(void)snprintf(peer->name, sizeof peer->name, "%s", member->name);
 	return peer;
 }
@@ -72,230 +45,6 @@ struct peer *peer_named(struct gateway *gateway, const char *name, struct cell_e
 	if (!peer)
 		(void)cell_fail(err, -ENOMEM, "one more node");
 	return peer;
-}
-
-/* ---- waiting for a link ---------------------------------------------------- */
-
-static void parcels_drop(struct peer *peer)
-{
-	for (size_t i = 0; i < peer->n_parcels; i++)
-		free(peer->parcels[i].bytes);
-	peer->n_parcels = 0;
-}
-
-static void parcel_keep(struct peer *peer, const char *topic, const void *bytes, size_t len)
-{
-	struct peer_parcel *parcel;
-	uint8_t *copy = malloc(len + 1);
-
-	if (!copy)
-		return;
-	if (peer->n_parcels == PEER_PARCELS_MAX) {
-		/* The oldest is the one that matters least. */
-		free(peer->parcels[0].bytes);
-		memmove(peer->parcels, peer->parcels + 1,
-			(PEER_PARCELS_MAX - 1) * sizeof *peer->parcels);
-		peer->n_parcels--;
-	}
-	memcpy(copy, bytes, len);
-	parcel = &peer->parcels[peer->n_parcels++];
-	*parcel = (struct peer_parcel){ .bytes = copy, .len = len };
-	(void)snprintf(parcel->topic, sizeof parcel->topic, "%s", topic);
-}
-
-static void waiting_go(struct peer *peer, struct trunk *trunk, const struct cell_error *why)
-{
-	ev_timer_stop(peer->gateway->loop, &peer->patience);
-	for (size_t i = 0; trunk && i < peer->n_parcels; i++)
-		(void)mux_send_parcel(trunk->mux, peer->parcels[i].topic,
-				      peer->parcels[i].bytes, peer->parcels[i].len);
-	parcels_drop(peer);
-	clients_go(peer, trunk, why);
-}
-
-/* ---- links ----------------------------------------------------------------- */
-
-static void why_set(struct peer *peer, const char *why)
-{
-	(void)cell_fail(&peer->why, CELL_UNAVAILABLE, "no link from here to node %s: %s",
-			peer->name, why);
-}
-
-static void on_dialled(void *userdata, struct trunk *trunk, const struct cell_error *why)
-{
-	struct peer *peer = userdata;
-	uint64_t max_ns;
-
-	peer->dial = NULL;
-	peer->is_silent = !trunk && clock_ns(CLOCK_MONOTONIC) - peer->dialled_ns >
-					    (uint64_t)(PEER_PATIENCE_S * 1e9);
-	if (trunk) {
-		peer->prefers_tls = link_transport(trunk->link) == LINK_TLS;
-		return;
-	}
-	peer->retry_ns = peer->retry_ns ? 2 * peer->retry_ns : PEER_RETRY_MIN_NS;
-	max_ns =
-		why->code == CELL_PERMISSION_DENIED ? PEER_REFUSED_MAX_NS : PEER_RETRY_MAX_NS;
-	if (peer->retry_ns > max_ns)
-		peer->retry_ns = max_ns;
-	peer->retry_at_ns = clock_ns(CLOCK_MONOTONIC) + peer->retry_ns;
-	why_set(peer, why->text);
-	if (peer->best)
-		return;
-	cell_log(CELL_LOG_DEBUG, "peer", "not_reached", "node=%s reason=\"%s\"", peer->name,
-		 why->text);
-	subscriber_news(peer->gateway, GATEWAY_NOTICE_KIND_DOWN, peer->name, 0, why->text);
-	waiting_go(peer, NULL, &peer->why);
-}
-
-bool peer_reach(struct peer *peer)
-{
-	const struct roster_member *member = roster_find(peer->gateway->roster, peer->key);
-	struct roster_addresses addresses;
-
-	if (peer->best || peer->dial || peer->is_joining)
-		return true;
-	if (clock_ns(CLOCK_MONOTONIC) < peer->retry_at_ns)
-		return false;
-	if (peer->knows_twin) {
-		why_set(peer, "it refuses this node as a clone; see `cell health gateway`");
-		return false;
-	}
-	if (member && member->is_blocked) {
-		peer->retry_at_ns = clock_ns(CLOCK_MONOTONIC) + PEER_RETRY_MAX_NS;
-		(void)cell_fail(
-			&peer->why, CELL_UNAVAILABLE,
-			"no link from here to node %s: it is blocked here; `cell gateway "
-			"trust keep %s` undoes that",
-			peer->name, peer->name);
-		subscriber_news(peer->gateway, GATEWAY_NOTICE_KIND_DOWN, peer->name, 0,
-				"blocked");
-		return false;
-	}
-	if (member && !member->statement.is_removed) {
-		(void)heard_addresses(nearby_heard(peer->gateway->nearby), member,
-				      &addresses);
-		peer->dial = dial_start(peer->gateway, &addresses, peer->key,
-					peer->prefers_tls, on_dialled, peer);
-		peer->dialled_ns = clock_ns(CLOCK_MONOTONIC);
-		ev_now_update(peer->gateway->loop);
-		ev_timer_stop(peer->gateway->loop, &peer->patience);
-		ev_timer_set(&peer->patience, PEER_PATIENCE_S, 0.);
-		if (peer->is_silent && !peer->retry_ns)
-			ev_timer_start(peer->gateway->loop, &peer->patience);
-	}
-	if (!peer->dial)
-		(void)cell_fail(&peer->why, CELL_UNAVAILABLE, "node %s: %s", peer->name,
-				member ? "no memory for a link" : "no longer a member");
-	return peer->dial;
-}
-
-void peers_reach(struct gateway *gateway)
-{
-	for (size_t i = 0; i < roster_count(gateway->roster); i++) {
-		const struct roster_member *member = roster_at(gateway->roster, i);
-		struct peer *peer = NULL;
-
-		if (roster_trusts(gateway->roster, member->key))
-			peer = peer_of(gateway, member);
-		if (peer)
-			(void)peer_reach(peer);
-	}
-}
-
-void peer_look_again(struct peer *peer)
-{
-	struct dial *before = peer->dial;
-
-	if (peer->best)
-		return;
-	peer->dial = NULL;
-	peer->retry_ns = peer->retry_at_ns = 0;
-	/* Who waits goes on waiting, for this one. */
-	if (peer_reach(peer))
-		dial_stop(before);
-	else
-		peer->dial = before;
-}
-
-bool peer_is_awaited(const struct peer *peer)
-{
-	return !peer->is_silent || peer->is_joining || ev_is_active(&peer->patience);
-}
-
-/*
- * Both ends may have made a link at the same time. They agree on the one that the node with
- * the lower key made, and of several such the newest.
- */
-static bool is_better(const struct peer *peer, const struct trunk *trunk)
-{
-	bool is_lower = memcmp(peer->gateway->identity.key, peer->key, IDENTITY_KEY_SIZE) < 0;
-	const struct trunk *best = peer->best;
-
-	if (!best || link_is_outgoing(best->link) == link_is_outgoing(trunk->link))
-		return !best || trunk->up_ns >= best->up_ns;
-	return link_is_outgoing(trunk->link) == is_lower;
-}
-
-void peer_joining(struct peer *peer, bool is_joining, const struct cell_error *why)
-{
-	peer->is_joining = is_joining;
-	if (!is_joining && !peer->best && !peer->dial)
-		waiting_go(peer, NULL, why);
-}
-
-/* A node that makes links without end loses the first ones. */
-static void spare_cut(const struct peer *peer)
-{
-	struct trunk *oldest = NULL;
-	unsigned n = 0;
-
-	for (struct trunk *at = peer->gateway->trunks; at; at = at->next) {
-		if (at->peer != peer || at == peer->best || at->is_surplus)
-			continue;
-		oldest = at;
-		n++;
-	}
-	if (n <= PEER_SPARE_MAX)
-		return;
-	oldest->is_surplus = true;
-	link_close(oldest->link, "too many links from one node");
-}
-
-void peer_up(struct peer *peer, struct trunk *trunk)
-{
-	bool was_up = peer->best != NULL;
-
-	if (is_better(peer, trunk))
-		peer->best = trunk;
-	peer->retry_ns = peer->retry_at_ns = 0;
-	peer->is_silent = false;
-	peer->why = (struct cell_error){ 0 };
-	if (!was_up) {
-		cell_log(CELL_LOG_INFO, "peer", "up", "node=%s address=%s transport=%s",
-			 peer->name, link_address(trunk->link),
-			 link_transport(trunk->link) == LINK_QUIC ? "quic" : "tls");
-		subscriber_news(peer->gateway, GATEWAY_NOTICE_KIND_UP, peer->name,
-				link_rtt_us(trunk->link), NULL);
-	}
-	waiting_go(peer, peer->best, NULL);
-	spare_cut(peer);
-}
-
-void peer_down(struct peer *peer, struct trunk *trunk, const struct cell_error *why)
-{
-	if (peer->best != trunk)
-		return;
-	peer->best = NULL;
-	for (struct trunk *other = peer->gateway->trunks; other; other = other->next)
-		if (other != trunk && other->peer == peer && is_better(peer, other))
-			peer->best = other;
-	if (peer->best)
-		return;
-	why_set(peer, why->text);
-	cell_log(CELL_LOG_INFO, "peer", "down", "node=%s reason=\"%s\"", peer->name,
-		 why->text);
-	subscriber_news(peer->gateway, GATEWAY_NOTICE_KIND_DOWN, peer->name, 0, why->text);
 }
 
 /* Both are buckets, as the time at which they will be full. */
@@ -328,27 +77,4 @@ bool peer_is_heard(struct peer *peer, size_t len, uint64_t now_ns)
 		return false;
 	peer->heard_ns = full_ns + cost_ns;
 	return true;
-}
-
-void peer_send(struct peer *peer, const char *topic, const void *bytes, size_t len)
-{
-	if (peer->best) {
-		peer->best->used_ns = clock_ns(CLOCK_MONOTONIC);
-		(void)mux_send_parcel(peer->best->mux, topic, bytes, len);
-	} else if (peer_reach(peer)) {
-		parcel_keep(peer, topic, bytes, len);
-	}
-}
-
-void peers_free(struct gateway *gateway)
-{
-	while (gateway->peers) {
-		struct peer *peer = gateway->peers;
-
-		gateway->peers = peer->next;
-		dial_stop(peer->dial);
-		ev_timer_stop(gateway->loop, &peer->patience);
-		parcels_drop(peer);
-		free(peer);
-	}
 }

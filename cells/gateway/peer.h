@@ -1,5 +1,5 @@
 /*
- * Another node of the mesh: the trunks to it, and who waits for one.
+ * Another node of the mesh, and its share of this gateway's time. peer_link.h links to it.
  */
 #pragma once
 
@@ -36,13 +36,13 @@
 #define PEER_CLIENT_NS  UINT64_C(100000)
 /* What seems to take longer was interrupted. */
 #define PEER_WORK_MAX_NS UINT64_C(20000000)
-/* After a failed attempt, before the next one: doubling, for who asks only. */
+/* After a failed attempt, before the next one: it doubles. Only a client starts one. */
 #define PEER_RETRY_MIN_NS UINT64_C(100000000)
 #define PEER_RETRY_MAX_NS UINT64_C(1000000000)
 /* Clients wait so long for the first attempt after a node fell silent: if it is back, it
  * answers by then. For the next ones they do not wait. */
 #define PEER_PATIENCE_S 0.3
-/* If it does not want us: it has left the mesh, and will not change its mind soon. */
+/* After a refusal: that node has left the mesh, and will not be back soon. */
 #define PEER_REFUSED_MAX_NS UINT64_C(16000000000)
 
 struct carried;
@@ -65,7 +65,7 @@ struct peer {
 	bool knows_twin;         /* it has refused this node as a clone: twin.h */
 	bool prefers_tls;        /* QUIC did not get through last time */
 	uint64_t retry_ns;       /* the last wait */
-	uint64_t retry_at_ns;    /* until then who asks is told WHY */
+	uint64_t retry_at_ns;    /* until then clients are told WHY */
 	uint64_t dialled_ns;     /* when it was dialled last */
 	bool is_silent;          /* the last link or attempt ended for want of an answer */
 	ev_timer patience;       /* until it ends, clients wait for a silent node */
@@ -85,18 +85,6 @@ struct peer *peer_find(const struct gateway *gateway, const uint8_t key[IDENTITY
 struct peer *peer_of(struct gateway *gateway, const struct roster_member *member);
 /* The same by name; NULL: no such member, or no memory: ERR says. */
 struct peer *peer_named(struct gateway *gateway, const char *name, struct cell_error *err);
-void peers_free(struct gateway *gateway);
-
-/* A link, unless there is one or one is being made. False: not now, and peer->why says why.
- */
-bool peer_reach(struct peer *peer);
-/* The same for all members: they are to hear of a signature. */
-void peers_reach(struct gateway *gateway);
-/* Whether a client may wait for the link that is being made. */
-bool peer_is_awaited(const struct peer *peer);
-
-/* It may be elsewhere by now: unless there is a link, look there, whatever failed before. */
-void peer_look_again(struct peer *peer);
 
 /* It has made us work for WORK_NS: for how long it is not to be heard, ns; mostly 0. */
 uint64_t peer_worked(struct peer *peer, uint64_t work_ns, uint64_t now_ns);
@@ -106,19 +94,6 @@ bool peer_is_heard(struct peer *peer, size_t len, uint64_t now_ns);
 
 /*
  * Whether one more client of it may be connected. A node takes no more places than it leaves
- * free: however many nodes take all they get, there is one for who has none.
+ * free: however many nodes take all they get, a node that has none gets one.
  */
 bool peer_may_connect(const struct peer *peer);
-
-/* Send BYTES to the cell TOPIC on that node. They may get lost. */
-void peer_send(struct peer *peer, const char *topic, const void *bytes, size_t len);
-
-/*
- * It was let in, and is told as soon as that is stored: who wants a link waits for its own.
- * Or (not IS_JOINING) that one was lost before, because of WHY.
- */
-void peer_joining(struct peer *peer, bool is_joining, const struct cell_error *why);
-
-/* TRUNK, one of its own, is up, or has ended because of WHY. */
-void peer_up(struct peer *peer, struct trunk *trunk);
-void peer_down(struct peer *peer, struct trunk *trunk, const struct cell_error *why);

@@ -1,11 +1,10 @@
 /* The methods of proto/gateway.proto, in its order. */
-#include "federation/partner.h"
 #include "subscriber.h"
 #include "join.h"
 #include "listen.h"
 #include "nat/rpc.h"
 #include "nearby.h"
-#include "peer.h"
+#include "peer_link.h"
 #include "trunk.h"
 
 #include <cell/internal/clock.h>
@@ -111,7 +110,8 @@ static int link_keep(struct cell_call *call, const struct trunk *trunk,
 	char node[sizeof FOREIGN_PREFIX + ROSTER_NAME_SIZE];
 
 	(void)snprintf(node, sizeof node, "%s%s", trunk->peer ? "" : FOREIGN_PREFIX,
-		       trunk->peer ? trunk->peer->name : trunk->foreign.partner->mesh.name);
+		       trunk->peer ? trunk->peer->name
+				   : trunk->foreign.payer->name + strlen(FOREIGN_PREFIX));
 	status->node = cell_arena_strdup(cell_arena(call), node);
 	status->address = cell_arena_strdup(cell_arena(call), status->address);
 	return status->node && status->address ? 0 : cell_refuse(call, -ENOMEM, "the links");
@@ -245,7 +245,7 @@ static int discover(struct cell_call *call, void *self, struct gateway_neighbour
 		err = cell_sleep_ms(call, NEARBY_ANSWER_MS + 100);
 	if (err)
 		return err;
-	n = heard_others(nearby_heard(gateway->nearby), clock_ms(CLOCK_MONOTONIC), nodes);
+	n = heard_others(gateway->heard, clock_ms(CLOCK_MONOTONIC), nodes);
 	neighbours = cell_arena_calloc(cell_arena(call), n + 1, sizeof *neighbours);
 	if (!neighbours)
 		return cell_refuse(call, -ENOMEM, "%zu nodes nearby", n);

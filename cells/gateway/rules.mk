@@ -4,6 +4,6 @@ gateway_IMPURE := link/link link/listener link/receive link/credential link/tls 
 gateway_IMPURE += link/quic link/quic_new link/quic_port link/quic_reset link/quic_accept
 gateway_IMPURE += discovery/multicast discovery/reach
 # The running daemon: its loop, timers and tasks.
-gateway_IMPURE += trunk dial peer carry subscriber join membership listen nearby
+gateway_IMPURE += trunk dial peer peer_link carry dispatch subscriber join membership listen nearby
 # `cell join` is what people type.
 gateway_VERBS := join

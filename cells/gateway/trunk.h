@@ -1,20 +1,31 @@
 /*
  * A trunk: a link to another node with its mux. It carries sessions only once the other end
- * is a member of the mesh; before that it is a guest's, who may say how it wants to join.
- * A guest may also prove that it speaks for an accepted mesh: federation/foreign_link.h.
+ * is a member of the mesh; before that it belongs to a guest, which may ask to join.
+ * A guest may also prove that it speaks for an accepted mesh: federation/federation.h.
  */
 #pragma once
 
-#include "federation/foreign_link.h"
 #include "gateway.h"
 #include "mux/mux.h"
 #include "twin.h"
 
-/* One that is not the best to its node ends when nobody has used it for so long. */
+/* A trunk that is not its node's best ends when it has been idle for so long. */
 #define TRUNK_SPARE_NS UINT64_C(5000000000)
 
 struct dial;
 struct join;
+
+/* Federation's part of a trunk. All zeros: it does not lead to another mesh, or not yet. */
+struct foreign_link {
+	struct partner *partner;
+	struct peer *payer;        /* PARTNER's: it is charged for the link's work */
+	struct partner_node *node; /* that this node has dialled; NULL: incoming, or closed */
+	uint64_t serial;
+	bool is_verified; /* the other end speaks for PARTNER, and the link is not closed */
+	bool is_closed;
+	uint64_t expires_ms; /* of its certificate */
+	uint64_t shown_ms;   /* expires_ms of the one that this node has sent */
+};
 
 struct trunk {
 	struct gateway *gateway;
@@ -42,16 +53,18 @@ int trunk_connect(struct trunk **ret_trunk, struct gateway *gateway,
 /* For link_listen(). */
 link_accept_fn trunk_accept;
 
-/* Its other end is a member now: it may carry. */
-void trunk_belongs(struct trunk *trunk);
+/* Its link is down. */
+void trunk_free(struct trunk *trunk);
 
-/* Send what sessions have to say, as far as there is room. NOW_NS: as for mux_next(). */
-void trunk_pump(struct trunk *trunk, uint64_t now_ns);
+/* Whether the other end may open sessions: a member, or another mesh that has dialled. */
+static inline bool trunk_may_call(const struct trunk *trunk)
+{
+	return trunk->peer || (trunk->foreign.is_verified && !link_is_outgoing(trunk->link));
+}
 
-/* Send pings, and end links that are silent or spare. */
-void trunks_tick(struct gateway *gateway);
-/* Prepare the timer that does so every MUX_TICK_NS. */
-void trunks_start(struct gateway *gateway);
+/* Send a record of the roster over the trunk USERDATA. */
+void trunk_tell(void *userdata, const uint8_t *bytes, size_t len);
+
 /* Close all links, and run the loop until their last bytes are sent. */
 void trunks_stop(struct gateway *gateway);
 /* Tell every member on a link what we know. */

@@ -1,8 +1,8 @@
 #include "gateways.h"
 
-#include "gateway/carry.h"
+#include "gateway/dispatch.h"
 #include "gateway/nearby.h"
-#include "gateway/peer.h"
+#include "gateway/peer_link.h"
 #include "gateway/trunk.h"
 #include "libcell/call/callstate.h"
 #include "libcell/call/loop.h"
@@ -41,7 +41,7 @@ static void gateway_open(struct gateway *gateway, const char *name)
 	*gateway = (struct gateway){ .call = cell_open("gateway") };
 	must(gateway->call->root->rt != NULL, "cell_open");
 	gateway->loop = cell_loop_ev(gateway->call);
-	trunks_start(gateway);
+	dispatch_start(gateway);
 	(void)snprintf(gateway->node, sizeof gateway->node, "%s", name);
 	gateways_identify(&gateway->identity, name);
 	must(roster_new(&gateway->roster, &gateway->identity, name, clock_ms(CLOCK_REALTIME),
@@ -154,13 +154,13 @@ static _Noreturn void run_near(enum duo_link link, const int *fds, size_t n, int
 	must(peer != NULL, "peer_named");
 	gateway.transport = link == DUO_TLS ? LINK_TLS : LINK_QUIC;
 	for (size_t i = 0; i < n; i++)
-		carry_client(&gateway,
-			     &(struct cell_carried){ .node = "far",
-						     .cell = "trial",
-						     .instance = i + 1,
-						     .peer = &client,
-						     .channels = all_channels },
-			     fds[i]);
+		dispatch_client(&gateway,
+				&(struct cell_carried){ .node = "far",
+							.cell = "trial",
+							.instance = i + 1,
+							.peer = &client,
+							.channels = all_channels },
+				fds[i]);
 	gateway_run(&gateway);
 }
 

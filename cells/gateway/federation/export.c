@@ -1,8 +1,8 @@
 #include "export.h"
 
-#include "../trunk.h"
+#include "foreign_link.h"
 #include "envelope.h"
-#include "federation.h"
+#include "state.h"
 #include "partner.h"
 
 #include "core.cell.h"

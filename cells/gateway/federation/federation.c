@@ -4,8 +4,7 @@
 #include "grant.h"
 #include "partner.h"
 #include "policy_file.h"
-
-#include "mesh.cell.h"
+#include "state.h"
 
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
@@ -16,14 +15,6 @@
 #define RENEWALS 8
 /* A disk that was full may have room again. */
 #define STORE_AGAIN_MS 1000
-
-void federation_wake(struct federation *federation)
-{
-	struct federation_waiter *waiter;
-
-	list_walk(waiter, &federation->waiters, struct federation_waiter, link)
-		cell_event_set(&waiter->event);
-}
 
 /* ---- the file -------------------------------------------------------------- */
 
@@ -176,7 +167,7 @@ int federation_start(struct gateway *gateway, const char *folder, struct cell_er
 		return r;
 	follow(federation);
 	federation_roster_changed(federation);
-	return cell_serve(gateway->call, &mesh_service, &federation_handlers, federation);
+	return 0;
 }
 
 void federation_stop(struct federation *federation)

@@ -1,43 +1,16 @@
 /*
- * Federation: calls between this mesh and those that its owner has accepted. README.md says
- * which file does what. Until the mesh has a key, nothing here has a task or a timer.
+ * Federation: calls between this mesh and those that its owner has accepted. The rest of the
+ * gateway includes only this header. Until the mesh has a key, nothing here has a task or a
+ * timer.
  */
 #pragma once
 
 #include "../gateway.h"
-#include "policy.h"
-#include "publish.h"
+#include "envelope.h"
 
-#include <cell/internal/list.h>
+struct carried;
 
-struct mesh_handlers;
-struct partner;
-
-/* A handler or task that waits for any change here. It lives on that one's stack. */
-struct federation_waiter {
-	struct list link;
-	struct cell_event event;
-};
-
-struct federation {
-	struct gateway *gateway;
-	const char *folder;
-	struct policy policy;
-	/* One for each accepted mesh, and unused ones. They are freed only at the end. */
-	struct partner *partners[POLICY_ACCEPTED_MAX];
-	struct publisher publisher;
-	ev_periodic renewal;  /* of certificates, on the holder */
-	ev_timer grant_again; /* a link had no room for a grant */
-	struct list waiters;
-	struct list searches;
-	uint64_t last_serial;               /* of links and queries */
-	uint64_t revision, stored_revision; /* of the policy */
-	bool is_storing;
-	struct cell_error unsafe; /* the last write failed */
-	bool is_stopping;
-};
-
-/* Read the file in FOLDER, and serve proto/mesh.proto. Sets gateway->federation. */
+/* Read the file in FOLDER. Sets gateway->federation. */
 int federation_start(struct gateway *gateway, const char *folder, struct cell_error *err);
 /* Before the links are closed, and after the tasks have ended. Both accept NULL. */
 void federation_stop(struct federation *federation);
@@ -46,12 +19,20 @@ void federation_free(struct federation *federation);
 /* Members or their addresses have changed. Accepts NULL. */
 void federation_roster_changed(struct federation *federation);
 
-/* The policy has changed: links, grants, the listing and the file follow it. */
-void federation_changed(struct federation *federation);
-/* Wait until the file has that change. 0, or why it does not. */
-int federation_await_stored(struct federation *federation, struct cell_call *call);
-
-/* Set the event of every waiter. */
-void federation_wake(struct federation *federation);
-
+/* The methods of proto/mesh.proto. */
 extern const struct mesh_handlers federation_handlers;
+
+/* ---- the events of links and clients: border.c ----------------------------- */
+
+/* Whether a stranger with KEY may connect, to show a certificate. */
+bool federation_admits(const struct gateway *gateway, const uint8_t key[IDENTITY_KEY_SIZE]);
+/* A mesh record has come over a link to another mesh, or from a guest. */
+void federation_take_record(struct trunk *trunk, const uint8_t *bytes, size_t len);
+/* For a link to another mesh: every MUX_TICK_NS, and at its end. */
+void federation_link_tick(struct trunk *trunk, uint64_t now_ns);
+void federation_link_down(struct trunk *trunk, const struct cell_error *why);
+/* For a member's link: it is up; a parcel with ENVELOPE_TOPIC has come over it. */
+void federation_member_linked(struct trunk *trunk);
+void federation_take_parcel(struct trunk *trunk, const uint8_t *bytes, size_t len);
+/* A client of this node wants a cell of another mesh. carry_go() follows. */
+void federation_carry(struct carried *carried);

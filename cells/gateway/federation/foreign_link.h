@@ -6,7 +6,7 @@
  */
 #pragma once
 
-#include <cell/internal/identity.h>
+#include "../trunk.h"
 
 /* From the nodes of one mesh to this node. Each link holds 300 KB. */
 #define FOREIGN_LINKS_MAX 64
@@ -15,45 +15,23 @@
 /* The other end has so long to show its certificate. */
 #define FOREIGN_VERIFY_NS UINT64_C(5000000000)
 
-struct federation;
-struct gateway;
 struct mesh_envelope;
-struct partner;
 struct partner_node;
-struct peer;
-struct trunk;
-
-/* Part of every trunk. All zeros: it is no such link, or not yet. */
-struct foreign_link {
-	struct partner *partner;
-	struct partner_node *node; /* that this node has dialled; NULL: incoming, or closed */
-	uint64_t serial;
-	bool is_verified; /* the other end speaks for PARTNER, and the link is not closed */
-	bool is_closed;
-	uint64_t expires_ms; /* of its certificate */
-	uint64_t shown_ms;   /* expires_ms of the one that this node has sent */
-};
-
-/* Whether a stranger with KEY may connect, to show a certificate. */
-bool foreign_link_admits(const struct gateway *gateway, const uint8_t key[IDENTITY_KEY_SIZE]);
 
 /* TRUNK is up, and leads to NODE. */
 void foreign_link_begin(struct trunk *trunk, struct partner_node *node);
-/* A mesh record has come over such a link, or from a guest. */
-void foreign_link_take(struct trunk *trunk, const uint8_t *bytes, size_t len);
-/* Every MUX_TICK_NS. */
-void foreign_link_tick(struct trunk *trunk, uint64_t now_ns);
+/* The attempt to link has failed because of WHY, and NODE has no trunk any more. */
+void foreign_link_failed(struct partner_node *node, const struct cell_error *why);
+/* TRUNK has ended, or is being closed. */
 void foreign_link_down(struct trunk *trunk, const struct cell_error *why);
 
 /* Nothing that comes over it counts from now on. */
 void foreign_link_close(struct trunk *trunk, const char *why);
+void foreign_link_close_with(struct trunk *trunk, const struct cell_error *why);
+/* Show this node's certificate, unless the other end has seen it. */
+void foreign_link_show(struct trunk *trunk);
 /* False: the link has no room. */
 bool foreign_link_send(struct trunk *trunk, const struct mesh_envelope *envelope);
-
-/* The peer that is charged for its work; NULL: it is no such link. */
-struct peer *foreign_link_peer(const struct trunk *trunk);
-/* Whether the other end may open sessions and send queries. */
-bool foreign_link_may_call(const struct trunk *trunk);
 
 /* Show this node's certificate on every link that has seen an older one. */
 void foreign_links_renew(struct federation *federation);

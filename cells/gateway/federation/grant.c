@@ -1,9 +1,9 @@
 #include "grant.h"
 
-#include "../peer.h"
+#include "../peer_link.h"
 #include "../trunk.h"
 #include "envelope.h"
-#include "federation.h"
+#include "state.h"
 
 #define AGAIN_S 0.5
 
@@ -75,8 +75,6 @@ void grant_linked(struct trunk *trunk)
 {
 	const struct federation *federation = trunk->gateway->federation;
 
-	if (!federation)
-		return;
 	if (federation->policy.role == POLICY_HOLDER)
 		send_grant(trunk);
 	/* The holder may have deleted the key while there was no link. */
@@ -85,7 +83,7 @@ void grant_linked(struct trunk *trunk)
 		send_envelope(trunk, &(struct mesh_envelope){ .wants_grant = true });
 }
 
-static void take_grant(struct trunk *trunk, const struct mesh_grant *grant)
+static bool take_grant(struct trunk *trunk, const struct mesh_grant *grant)
 {
 	struct federation *federation = trunk->gateway->federation;
 	char quoted[2 * CELL_ERROR_TEXT_MAX];
@@ -97,24 +95,25 @@ static void take_grant(struct trunk *trunk, const struct mesh_grant *grant)
 		cell_log(CELL_LOG_WARN, "federation", "grant_refused",
 			 "node=%s reason=\"%s\"", trunk->peer->name,
 			 cell_log_quote(quoted, sizeof quoted, err.text));
-	if (r == 0)
-		federation_changed(federation);
+	return r == 0;
 }
 
-void grant_take(struct trunk *trunk, const uint8_t *bytes, size_t len)
+bool grant_take(struct trunk *trunk, const uint8_t *bytes, size_t len)
 {
 	struct mesh_envelope envelope;
 	struct cell_error err = { 0 };
 	struct cell_arena arena;
+	bool is_changed = false;
 
 	if (!trunk->gateway->federation || !is_member(trunk))
-		return;
+		return false;
 	cell_arena_init(&arena, ENVELOPE_ARENA_MAX);
 	if (envelope_decode(&envelope, bytes, len, &arena, &err) < 0)
 		link_close(trunk->link, err.text);
 	else if (envelope.grant)
-		take_grant(trunk, envelope.grant);
+		is_changed = take_grant(trunk, envelope.grant);
 	else if (envelope.wants_grant)
 		send_grant(trunk);
 	cell_arena_deinit(&arena);
+	return is_changed;
 }

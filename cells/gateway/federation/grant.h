@@ -3,6 +3,7 @@
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -16,5 +17,6 @@ void grants_send(struct federation *federation);
 
 /* TRUNK, a member's, is up. */
 void grant_linked(struct trunk *trunk);
-/* A parcel with ENVELOPE_TOPIC has come over TRUNK, a member's. */
-void grant_take(struct trunk *trunk, const uint8_t *bytes, size_t len);
+/* A parcel with ENVELOPE_TOPIC has come over TRUNK, a member's. True: the policy has changed.
+ */
+bool grant_take(struct trunk *trunk, const uint8_t *bytes, size_t len);

@@ -1,8 +1,8 @@
 #include "partner.h"
 
 #include "../dial.h"
-#include "../trunk.h"
-#include "federation.h"
+#include "foreign_link.h"
+#include "state.h"
 
 #include "dht.cell.h"
 
@@ -20,34 +20,13 @@ struct trunk *partner_node_trunk(const struct partner_node *node)
 	return node->trunk && node->trunk->foreign.is_verified ? node->trunk : NULL;
 }
 
-void partner_node_failed(struct partner_node *node, const struct cell_error *why)
-{
-	const char *name = node->partner->mesh.name;
-
-	node->trunk = NULL;
-	node->failed_ns = clock_ns(CLOCK_MONOTONIC);
-	node->is_silent =
-		why->code != CELL_PERMISSION_DENIED &&
-		node->failed_ns - node->dialled_ns > (uint64_t)(DIAL_ADDRESS_S * 1e9);
-	if (why->code == CELL_PERMISSION_DENIED)
-		(void)cell_fail(
-			&node->why, CELL_PERMISSION_DENIED,
-			"mesh %s does not accept this mesh; its owner must run "
-			"`cell mesh accept` with the key that `cell mesh key` shows here",
-			name);
-	else
-		(void)cell_fail(&node->why, CELL_UNAVAILABLE, "no link from here to %s: %s",
-				node->place, why->text);
-	federation_wake(node->partner->federation);
-}
-
 static void on_dialled(void *userdata, struct trunk *trunk, const struct cell_error *why)
 {
 	struct partner_node *node = userdata;
 
 	node->dial = NULL;
 	if (!trunk) {
-		partner_node_failed(node, why);
+		foreign_link_failed(node, why);
 		return;
 	}
 	node->prefers_tls = link_transport(trunk->link) == LINK_TLS;
@@ -62,7 +41,7 @@ void partner_dial(struct partner_node *node)
 	node->dial = dial_start(node->partner->federation->gateway, &node->listed.addresses,
 				node->listed.key, node->prefers_tls, on_dialled, node);
 	if (!node->dial)
-		partner_node_failed(node, &no_memory);
+		foreign_link_failed(node, &no_memory);
 }
 
 static void node_drop(struct partner_node *node, const char *why)

@@ -1,7 +1,6 @@
 /*
  * A partner: an accepted mesh while the gateway runs. It has the nodes of that mesh's
- * listing, and this node's links to them. Nothing is looked up or dialled before somebody
- * asks.
+ * listing, and this node's links to them. Only a search starts a lookup or a dial.
  */
 #pragma once
 
@@ -60,7 +59,5 @@ void partner_look_up(struct partner *partner);
 
 /* Start a link to NODE, which has neither a dial nor a trunk. */
 void partner_dial(struct partner_node *node);
-/* The attempt has failed because of WHY, and NODE has no trunk any more. */
-void partner_node_failed(struct partner_node *node, const struct cell_error *why);
 /* The link that calls can use; NULL: there is none. */
 struct trunk *partner_node_trunk(const struct partner_node *node);

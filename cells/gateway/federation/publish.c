@@ -1,6 +1,6 @@
 #include "publish.h"
 
-#include "federation.h"
+#include "state.h"
 #include "scope.h"
 
 #include <cell/internal/clock.h>

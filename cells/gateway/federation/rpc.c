@@ -1,9 +1,10 @@
 /* The methods of proto/mesh.proto, in its order. */
-#include "../trunk.h"
+#include "foreign_link.h"
 #include "federation.h"
 #include "grant.h"
 #include "partner.h"
 #include "search.h"
+#include "state.h"
 
 #include <cell/internal/memory.h>
 #include <errno.h>

@@ -5,9 +5,9 @@
  */
 #include "search.h"
 
-#include "../trunk.h"
+#include "foreign_link.h"
 #include "envelope.h"
-#include "federation.h"
+#include "state.h"
 #include "partner.h"
 
 #include <cell/internal/clock.h>
@@ -207,8 +207,7 @@ static void step_node(struct search *search, struct partner_node *node)
 	} else {
 		if (!node->dial && !node->trunk && may_try(search, node->dialled_ns))
 			partner_dial(node);
-		/* A node that was silent keeps only those waiting who have nowhere else to
-		 * go. */
+		/* A node that was silent delays only a search that has no other hope. */
 		search->is_pending |=
 			!node->is_silent || (is_named(search) && !search->n_offers);
 	}

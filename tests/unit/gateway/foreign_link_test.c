@@ -5,9 +5,11 @@
 #include "gateways.h"
 #include "test.h"
 
+#include "gateway/dispatch.h"
 #include "gateway/federation/envelope.h"
 #include "gateway/federation/federation.h"
 #include "gateway/federation/partner.h"
+#include "gateway/federation/state.h"
 #include "gateway/trunk.h"
 
 #include <cell/internal/clock.h>
@@ -187,11 +189,8 @@ static int connect_as(struct cell_call *call, const char *, uint64_t,
 	return cell_refuse(call, CELL_UNAVAILABLE, "tax is disabled on far");
 }
 
-/* The test calls trunks_tick() itself, so that no time-out ends a link on a busy machine. */
-static void on_tick(struct ev_loop *, ev_timer *, int)
-{
-}
-
+/* The test calls dispatch_tick() itself, so that no time-out ends a link on a busy machine.
+ */
 static void accept_acme(struct policy *policy)
 {
 	char key[IDENTITY_TEXT_SIZE];
@@ -216,7 +215,8 @@ static void start(void)
 				    .node = "far",
 				    .connect_as = connect_as };
 	gateway.loop = cell_loop_ev(gateway.call);
-	ev_timer_init(&gateway.tick, on_tick, 0., 60.);
+	dispatch_start(&gateway);
+	gateway.tick.repeat = 60.; /* tests tick by hand: no time-out on a busy machine */
 	gateways_identify(&gateway.identity, gateway.node);
 	gateways_identify(&visitor.identity, "visitor");
 	ck_assert_msg(roster_new(&gateway.roster, &gateway.identity, gateway.node, 1, NULL,
@@ -324,10 +324,10 @@ TEST(another_mesh_cannot_send_a_roster_or_a_grant, STORY, .times = 2)
 TEST(a_link_ends_when_its_certificate_does, STORY)
 {
 	be_verified();
-	trunks_tick(&gateway);
+	dispatch_tick(&gateway);
 	ck_assert(gateway.trunks->foreign.is_verified);
 	gateway.trunks->foreign.expires_ms = clock_ms(CLOCK_REALTIME);
-	trunks_tick(&gateway);
+	dispatch_tick(&gateway);
 	run_until(!visitor.link);
 }
 

@@ -5,9 +5,10 @@
 #include "gateways.h"
 
 #include "gateway/carry.h"
+#include "gateway/dispatch.h"
 #include "gateway/mux/mux.h"
 #include "gateway/nearby.h"
-#include "gateway/peer.h"
+#include "gateway/peer_link.h"
 #include "gateway/mux/record.h"
 #include "gateway/trunk.h"
 
@@ -287,7 +288,7 @@ static void near_open(struct gateway *near)
 	struct cell_error err = { 0 };
 
 	*near = (struct gateway){ .loop = loop, .node = "near" };
-	trunks_start(near);
+	dispatch_start(near);
 	gateways_identify(&near->identity, "near");
 	ck_assert_int_eq(roster_new(&near->roster, &near->identity, "near", 1, NULL, NULL,
 				    &err),
@@ -341,12 +342,12 @@ TEST(who_calls_a_node_that_is_removed_is_told)
 				    &err),
 			 0);
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
-	carry_client(&gateway,
-		     &(struct cell_carried){ .node = "far",
-					     .cell = "trial",
-					     .peer = &client,
-					     .channels = channels },
-		     ends[0]);
+	dispatch_client(&gateway,
+			&(struct cell_carried){ .node = "far",
+						.cell = "trial",
+						.peer = &client,
+						.channels = channels },
+			ends[0]);
 	ck_assert_ptr_nonnull(gateway.peers->waiting);
 	ck_assert_int_eq(roster_remove(gateway.roster, "far", 3, NULL, &err), 0);
 	trunks_cut(&gateway);
