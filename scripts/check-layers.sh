@@ -18,6 +18,7 @@ for each breach; exits 1 if there is one.
     its folders base, wire and transport use nothing of call
   - core/cellcore uses nothing of core/launch, and no function that reads a
     configuration, a manifest or a folder; its pure files call each other one way only
+  - the gateway's files call each other in no circle, and use only federation.h of federation
   - libcell, cellcore and cell-sandbox link the libraries named below and no other
   - LMDB is seen by libcellstore and the cells' store.c alone
   - libcellgen is for protoc-gen-cell and the cells macro and codegen
@@ -180,6 +181,15 @@ for stem in $kernel_pure; do
 	echo "$above" | sed 's,.*/,#include ",; s,c$,h",' | grep -nFf - "$file" "${file%.c}.h" |
 		sed 's,$,    (that is in a layer above it),' >>"$faults" || true
 done
+
+# The files of link/, mux/ and roster/ share an inside.h, and the commands a cmd.h: each set is one.
+symbols -AP cells/gateway/*.c cells/gateway/*/*.c |
+	sed -E 's,.*/obj/cells/,cells/,; s,\.o:,.c,; s,/(link|mux|roster|cmd)[/_.][^ ]*,/\1,' |
+	awk '$3 == "U" { uses[$1, $2]; next } { at[$2] = $1 }
+	END { for (use in uses) { split(use, u, SUBSEP); if (u[2] in at) print u[1], at[u[2]] } }' |
+	tsort 2>&1 >/dev/null | sed -n 's,^tsort: \(cells/.*\),\1: is in a circle of calls,p' | sort -u >>"$faults"
+grep -rsn '#include ".*federation/' cells/gateway | grep -v '/federation\.h"' |
+	sed 's,$,    (only federation.h is for other files),' >>"$faults"
 
 # The generator of codecs is for those whose text is generated.
 grep -rlE '<cell/internal/gen\.h>' core cells --include='*.[ch]' 2>/dev/null |
