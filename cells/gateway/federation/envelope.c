@@ -86,3 +86,17 @@ int envelope_decode(struct mesh_envelope *ret_envelope, const uint8_t *bytes, si
 	*ret_envelope = envelope;
 	return 0;
 }
+
+bool envelope_keep_offer(struct mesh_offer *offer, struct cell_arena *arena)
+{
+	const char **tags = cell_arena_calloc(arena, offer->n_capabilities + 1, sizeof *tags);
+
+	for (size_t i = 0; tags && i < offer->n_capabilities; i++) {
+		tags[i] = cell_arena_strdup(arena, offer->capabilities[i]);
+		if (!tags[i])
+			return false;
+	}
+	offer->capabilities = tags;
+	offer->cell = cell_arena_strdup(arena, offer->cell);
+	return tags && offer->cell;
+}

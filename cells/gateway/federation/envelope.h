@@ -34,3 +34,6 @@ int envelope_decode(struct mesh_envelope *ret_envelope, const uint8_t *bytes, si
 
 /* 0, or CELL_INVALID_ARGUMENT that names the wrong part. */
 int envelope_check_filter(const struct mesh_filter *filter, struct cell_error *err);
+
+/* Point OFFER at copies of its cell and capabilities in ARENA. False without memory. */
+bool envelope_keep_offer(struct mesh_offer *offer, struct cell_arena *arena);

@@ -87,28 +87,20 @@ static int offer_cell(struct cell_call *call, struct draft *draft, const char *c
 static int offer_instance(struct cell_call *call, struct draft *draft,
 			  const struct nucleus_entry *entry)
 {
-	struct cell_arena *arena = cell_arena(call);
-	const char **tags = cell_arena_calloc(arena, entry->n_capabilities + 1, sizeof *tags);
-	const char *cell = cell_arena_strdup(arena, entry->cell);
+	struct mesh_offer offer = { .cell = entry->cell,
+				    .instance = entry->instance,
+				    .ready = entry->health <= NUCLEUS_HEALTH_PASSING,
+				    .n_capabilities = entry->n_capabilities,
+				    .capabilities = entry->capabilities,
+				    .node = "" };
 	struct core_cell_info info;
 	int r = get_export(call, draft, entry->cell, &info);
 
 	if (r < 0)
 		return r == CELL_NOT_FOUND ? 0 : r;
-	for (size_t i = 0; tags && i < entry->n_capabilities; i++) {
-		tags[i] = cell_arena_strdup(arena, entry->capabilities[i]);
-		if (!tags[i])
-			tags = NULL;
-	}
-	if (!tags || !cell)
+	if (!envelope_keep_offer(&offer, cell_arena(call)))
 		return -ENOMEM;
-	draft->offers[draft->n_offers++] =
-		(struct mesh_offer){ .cell = cell,
-				     .instance = entry->instance,
-				     .ready = entry->health <= NUCLEUS_HEALTH_PASSING,
-				     .n_capabilities = entry->n_capabilities,
-				     .capabilities = tags,
-				     .node = "" };
+	draft->offers[draft->n_offers++] = offer;
 	return 0;
 }
 

@@ -106,26 +106,17 @@ static bool offers_grow(struct search *search)
 	return true;
 }
 
-/* The place and the round trip are this node's to say. False without memory. */
+/* This node fills in the place and the round trip. False without memory. */
 static bool offer_add(struct search *search, const struct trunk *trunk,
 		      struct mesh_offer offer)
 {
-	const char **tags =
-		cell_arena_calloc(search->arena, offer.n_capabilities + 1, sizeof *tags);
 	uint64_t rtt_us = mux_rtt_ns(trunk->mux) / 1000;
 
-	for (size_t i = 0; tags && i < offer.n_capabilities; i++) {
-		tags[i] = cell_arena_strdup(search->arena, offer.capabilities[i]);
-		if (!tags[i])
-			return false;
-	}
-	offer.capabilities = tags;
-	offer.cell = cell_arena_strdup(search->arena, offer.cell);
 	offer.node = cell_arena_strdup(search->arena, trunk->foreign.node->place);
 	if (!rtt_us)
 		rtt_us = link_rtt_us(trunk->link);
 	offer.rtt_us = rtt_us ? (uint32_t)rtt_us : 1;
-	if (!tags || !offer.cell || !offer.node ||
+	if (!offer.node || !envelope_keep_offer(&offer, search->arena) ||
 	    (search->n_offers == search->room && !offers_grow(search)))
 		return false;
 	search->offers[search->n_offers++] = offer;
