@@ -101,14 +101,12 @@ static void stop_sending(struct carried *carried)
 	out_drop(carried);
 }
 
-static void on_writable(struct ev_loop *loop, ev_io *io, int events)
+static void on_writable(struct ev_loop *, ev_io *io, int)
 {
 	struct carried *carried = io->data;
 	size_t left = carried->out_end - carried->out_at;
 	ssize_t n = stream_send(carried, carried->out + carried->out_at, left);
 
-	(void)loop;
-	(void)events;
 	if (n < 0) {
 		stop_sending(carried);
 	} else {
@@ -147,10 +145,8 @@ void carry_data(struct carried *carried, const uint8_t *bytes, size_t len)
 
 /* ---- a client that is refused ---------------------------------------------- */
 
-static void on_linger(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_linger(struct ev_loop *, ev_timer *timer, int)
 {
-	(void)loop;
-	(void)events;
 	carried_free(timer->data);
 }
 
@@ -263,11 +259,10 @@ void carry_pump(struct trunk *trunk, uint64_t now_ns)
 	}
 }
 
-static void on_readable(struct ev_loop *loop, ev_io *io, int events)
+static void on_readable(struct ev_loop *loop, ev_io *io, int)
 {
 	struct carried *carried = io->data;
 
-	(void)events;
 	if (carried->state == CARRY_REFUSED) {
 		refused_readable(carried);
 	} else if (carried->state == CARRY_FLUSHING) {

@@ -110,12 +110,10 @@ static void dial_go_on(struct dial *dial)
 	finish(dial);
 }
 
-static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_timer(struct ev_loop *, ev_timer *timer, int)
 {
 	struct dial *dial = timer->data;
 
-	(void)loop;
-	(void)events;
 	if (!dial->is_done) {
 		if (dial->n_begun == dial->n_order && !dial->why.code)
 			(void)cell_fail(&dial->why, CELL_UNAVAILABLE, "%s does not answer",

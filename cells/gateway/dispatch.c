@@ -36,11 +36,10 @@ static struct peer *payer(const struct trunk *trunk)
 	return trunk->peer ? trunk->peer : trunk->foreign.payer;
 }
 
-static void on_hello(void *userdata, const char *node, uint64_t capabilities)
+static void on_hello(void *userdata, const char *node, uint64_t)
 {
 	struct trunk *trunk = userdata;
 
-	(void)capabilities;
 	if (trunk->peer && strcmp(trunk->peer->name, node) != 0 && strcmp(node, NO_NAME) != 0)
 		cell_log(CELL_LOG_WARN, "trunk", "other_name", "node=%s says=%s",
 			 trunk->peer->name, node);
@@ -60,23 +59,19 @@ static void on_open(void *userdata, struct mux_session *session,
 	}
 }
 
-static void on_accepted(void *userdata, struct mux_session *session)
+static void on_accepted(void *, struct mux_session *session)
 {
-	(void)userdata;
 	carry_accepted(session->owner);
 }
 
-static void on_data(void *userdata, struct mux_session *session, const uint8_t *bytes,
-		    size_t len)
+static void on_data(void *, struct mux_session *session, const uint8_t *bytes, size_t len)
 {
-	(void)userdata;
 	carry_data(session->owner, bytes, len);
 }
 
-static void on_end(void *userdata, struct mux_session *session, bool was_accepted,
+static void on_end(void *, struct mux_session *session, bool was_accepted,
 		   const struct cell_error *why)
 {
-	(void)userdata;
 	carry_end(session->owner, was_accepted, why);
 }
 
@@ -245,18 +240,16 @@ static size_t on_bytes(void *userdata, struct link *link, unsigned lane, const u
 	return used;
 }
 
-static void on_room(void *userdata, struct link *link)
+static void on_room(void *userdata, struct link *)
 {
-	(void)link;
 	carry_pump(userdata, clock_ns(CLOCK_MONOTONIC));
 }
 
-static void on_down(void *userdata, struct link *link, const struct cell_error *why)
+static void on_down(void *userdata, struct link *, const struct cell_error *why)
 {
 	struct trunk *trunk = userdata;
 	struct cell_error lost = *why;
 
-	(void)link;
 	if (trunk->peer)
 		(void)cell_fail(&lost, CELL_UNAVAILABLE, "the link to node %s is lost: %s",
 				trunk->peer->name, why->text);
@@ -326,10 +319,8 @@ void dispatch_tick(struct gateway *gateway)
 		trunk_tick(trunk, now_ns);
 }
 
-static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_tick(struct ev_loop *, ev_timer *timer, int)
 {
-	(void)loop;
-	(void)events;
 	dispatch_tick(timer->data);
 }
 

@@ -131,13 +131,11 @@ static bool may_come(int r)
 	return r == -EADDRNOTAVAIL || r == -EADDRINUSE;
 }
 
-static void on_again(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_again(struct ev_loop *, ev_timer *timer, int)
 {
 	struct gateway *gateway = timer->data;
 	struct cell_error err;
 
-	(void)loop;
-	(void)events;
 	(void)listen_bind(gateway, gateway->awaited, &err);
 }
 

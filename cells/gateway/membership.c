@@ -67,10 +67,8 @@ static void roster_settle(struct gateway *gateway)
 			       cell_spawn_task(gateway->call, roster_task, gateway) == 0;
 }
 
-static void on_roster_pause_over(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_roster_pause_over(struct ev_loop *, ev_timer *timer, int)
 {
-	(void)loop;
-	(void)events;
 	roster_settle(timer->data);
 }
 

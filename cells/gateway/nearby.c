@@ -109,10 +109,8 @@ static void report(struct nearby *nearby)
 	ev_timer_start(nearby->gateway->loop, &nearby->report);
 }
 
-static void on_report(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_report(struct ev_loop *, ev_timer *timer, int)
 {
-	(void)loop;
-	(void)events;
 	report(timer->data);
 }
 
@@ -168,12 +166,10 @@ int nearby_ask(struct nearby *nearby, struct cell_error *err)
 	return 0;
 }
 
-static void on_say(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_say(struct ev_loop *, ev_timer *timer, int)
 {
 	struct nearby *nearby = timer->data;
 
-	(void)loop;
-	(void)events;
 	if (nearby->has_changed)
 		open_anew(nearby);
 	if (!nearby->gateway->settings.is_discoverable || !nearby->multicast)

@@ -22,12 +22,10 @@ static void clients_go(struct peer *peer, struct trunk *trunk, const struct cell
 		carry_go(carried, trunk, why);
 }
 
-static void on_patience(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_patience(struct ev_loop *, ev_timer *timer, int)
 {
 	struct peer *peer = timer->data;
 
-	(void)loop;
-	(void)events;
 	clients_go(peer, NULL, &peer->why);
 }
 

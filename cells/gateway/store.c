@@ -199,13 +199,11 @@ static void begin(struct store *store)
 		(void)run(store);
 }
 
-static void on_done(struct ev_loop *loop, struct ev_io *watcher, int events)
+static void on_done(struct ev_loop *, struct ev_io *watcher, int)
 {
 	struct store *store = cell_container_of(watcher, struct store, done);
 	eventfd_t n;
 
-	(void)loop;
-	(void)events;
 	(void)eventfd_read(watcher->fd, &n);
 	if (store->has_thread)
 		(void)pthread_join(store->thread, NULL);

@@ -38,12 +38,11 @@ struct multicast {
 
 /* ---- receiving --------------------------------------------------------------------- */
 
-static void on_readable(struct ev_loop *loop, ev_io *watcher, int events)
+static void on_readable(struct ev_loop *loop, ev_io *watcher, int)
 {
 	struct port *port = watcher->data;
 	uint8_t bytes[DATAGRAM_SIZE];
 
-	(void)events;
 	for (int i = 0; i < BURST; i++) {
 		ssize_t n = recv(port->fd, bytes, sizeof bytes, 0);
 
@@ -56,11 +55,10 @@ static void on_readable(struct ev_loop *loop, ev_io *watcher, int events)
 	ev_timer_start(loop, &port->pause);
 }
 
-static void on_pause_end(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_pause_end(struct ev_loop *loop, ev_timer *timer, int)
 {
 	struct port *port = timer->data;
 
-	(void)events;
 	ev_io_start(loop, &port->readable);
 }
 

@@ -57,23 +57,21 @@ void reach_addresses(struct roster_addresses *ret_addresses, const char *listen)
 
 /* ---- changes ----------------------------------------------------------------------- */
 
-static void on_news(struct ev_loop *loop, ev_io *io, int events)
+static void on_news(struct ev_loop *loop, ev_io *io, int)
 {
 	struct reach_watch *watch = io->data;
 	char bytes[8192];
 
-	(void)events;
 	/* What it says is looked up when all is quiet; lost news (ENOBUFS) are news, too. */
 	while (recv(io->fd, bytes, sizeof bytes, 0) >= 0 || errno == ENOBUFS)
 		;
 	ev_timer_again(loop, &watch->settled);
 }
 
-static void on_settled(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_settled(struct ev_loop *loop, ev_timer *timer, int)
 {
 	struct reach_watch *watch = timer->data;
 
-	(void)events;
 	ev_timer_stop(loop, timer);
 	watch->on_change(watch->userdata);
 }

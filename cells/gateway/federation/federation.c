@@ -91,10 +91,8 @@ static void spread(struct federation *federation)
 	federation_wake(federation);
 }
 
-static void on_renewal(struct ev_loop *loop, ev_periodic *renewal, int events)
+static void on_renewal(struct ev_loop *, ev_periodic *renewal, int)
 {
-	(void)loop;
-	(void)events;
 	renew(renewal->data);
 	spread(renewal->data);
 }

@@ -2,8 +2,8 @@
 
 #include "../dial.h"
 #include "envelope.h"
-#include "state.h"
 #include "partner.h"
+#include "state.h"
 
 #include <cell/internal/clock.h>
 

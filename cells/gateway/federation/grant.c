@@ -58,9 +58,8 @@ void grants_send(struct federation *federation)
 		peers_reach(federation->gateway);
 }
 
-static void on_again(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_again(struct ev_loop *loop, ev_timer *timer, int)
 {
-	(void)events;
 	ev_timer_stop(loop, timer);
 	grants_send(timer->data);
 }

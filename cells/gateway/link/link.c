@@ -47,12 +47,10 @@ static void end_told(struct link *link)
 	link->carrier->part(link);
 }
 
-static void on_turn(struct ev_loop *loop, ev_prepare *turn, int events)
+static void on_turn(struct ev_loop *, ev_prepare *turn, int)
 {
 	struct link *link = cell_container_of(turn, struct link, turn);
 
-	(void)loop;
-	(void)events;
 	if (!link_has_ended(link)) {
 		link->carrier->flush(link);
 		offer_room(link);
@@ -65,12 +63,10 @@ static void on_turn(struct ev_loop *loop, ev_prepare *turn, int events)
 		link->carrier->part(link);
 }
 
-static void on_impatience(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_impatience(struct ev_loop *, ev_timer *timer, int)
 {
 	struct link *link = cell_container_of(timer, struct link, patience);
 
-	(void)loop;
-	(void)events;
 	if (link->state == LINK_PARTING)
 		link_free(link);
 	else

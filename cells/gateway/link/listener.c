@@ -90,12 +90,11 @@ void link_set_guest(struct link *link, bool is_guest)
 
 /* ---- TCP --------------------------------------------------------------------------- */
 
-static void on_connecting(struct ev_loop *loop, ev_io *io, int events)
+static void on_connecting(struct ev_loop *loop, ev_io *io, int)
 {
 	struct link_listener *listener =
 		cell_container_of(io, struct link_listener, connecting);
 
-	(void)events;
 	for (int i = 0; i < ACCEPTS_MAX; i++) {
 		union address from;
 		socklen_t size = sizeof from;
@@ -115,12 +114,11 @@ static void on_connecting(struct ev_loop *loop, ev_io *io, int events)
 	}
 }
 
-static void on_pause_over(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_pause_over(struct ev_loop *loop, ev_timer *timer, int)
 {
 	struct link_listener *listener =
 		cell_container_of(timer, struct link_listener, pause);
 
-	(void)events;
 	ev_io_start(loop, &listener->connecting);
 }
 

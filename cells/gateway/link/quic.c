@@ -114,13 +114,11 @@ static void keep_alive(struct quic *quic, uint64_t now)
 					   is_idle ? KEEP_ALIVE_IDLE_NS : KEEP_ALIVE_NS);
 }
 
-void quic_on_expiry(struct ev_loop *loop, ev_timer *timer, int events)
+void quic_on_expiry(struct ev_loop *, ev_timer *timer, int)
 {
 	struct quic *quic = cell_container_of(timer, struct quic, expiry);
 	int r = ngtcp2_conn_handle_expiry(quic->conn, clock_ns(CLOCK_MONOTONIC));
 
-	(void)loop;
-	(void)events;
 	if (r != 0)
 		failed(quic, r);
 	link_wake(&quic->link);

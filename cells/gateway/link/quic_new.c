@@ -47,9 +47,8 @@ static int on_completed(ngtcp2_conn *conn, void *userdata)
 	return ngtcp2_conn_is_server(conn) ? agree(userdata) : 0;
 }
 
-static int on_confirmed(ngtcp2_conn *conn, void *userdata)
+static int on_confirmed(ngtcp2_conn *, void *userdata)
 {
-	(void)conn;
 	return agree(userdata);
 }
 
@@ -87,28 +86,25 @@ static int on_reset(ngtcp2_conn *conn, const ngtcp2_pkt_stateless_reset *reset,
 	return 0;
 }
 
-static int on_new_id(ngtcp2_conn *conn, ngtcp2_cid *id, uint8_t *token, size_t len,
+static int on_new_id(ngtcp2_conn *, ngtcp2_cid *id, uint8_t *token, size_t len,
 		     void *userdata)
 {
 	struct quic *quic = userdata;
 
-	(void)conn;
 	cell_assert(len == ROUTE_ID_SIZE);
 	return quic_id_new(quic, id, token) < 0 ? NGTCP2_ERR_CALLBACK_FAILURE : 0;
 }
 
-static int on_old_id(ngtcp2_conn *conn, const ngtcp2_cid *id, void *userdata)
+static int on_old_id(ngtcp2_conn *, const ngtcp2_cid *id, void *userdata)
 {
 	struct quic *quic = userdata;
 
-	(void)conn;
 	route_remove(&quic->port->routes, &quic->routes, id->data);
 	return 0;
 }
 
-static void on_random(uint8_t *bytes, size_t len, const ngtcp2_rand_ctx *context)
+static void on_random(uint8_t *bytes, size_t len, const ngtcp2_rand_ctx *)
 {
-	(void)context;
 	randombytes_buf(bytes, len);
 }
 

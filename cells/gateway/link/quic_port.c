@@ -75,11 +75,10 @@ bool quic_port_flush(struct quic_port *port)
 	return true;
 }
 
-static void on_writable(struct ev_loop *loop, ev_io *io, int events)
+static void on_writable(struct ev_loop *loop, ev_io *io, int)
 {
 	struct quic_port *port = cell_container_of(io, struct quic_port, writable);
 
-	(void)events;
 	if (!quic_port_flush(port))
 		return;
 	ev_io_stop(loop, io);
@@ -239,14 +238,12 @@ static void refusals_take(struct quic_port *port)
  * After a small burst there is rarely another; if there is, the loop comes back. An event
  * without a datagram is a refusal.
  */
-static void on_readable(struct ev_loop *loop, ev_io *io, int events)
+static void on_readable(struct ev_loop *, ev_io *io, int)
 {
 	struct quic_port *port = cell_container_of(io, struct quic_port, readable);
 	struct udp_burst burst = { .len = SIZE_MAX };
 	uint64_t began = clock_ns(CLOCK_MONOTONIC), now = began;
 
-	(void)loop;
-	(void)events;
 	port->n_refs++; /* a user may close the listener meanwhile */
 	for (int i = 0; now - began < LINK_SHARE_NS && burst.len >= BURST_LARGE; i++) {
 		if (udp_receive(&port->udp, port->in, sizeof port->in, &burst) > 0)

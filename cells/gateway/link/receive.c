@@ -73,12 +73,10 @@ static void inbox_take(struct link *link, unsigned lane)
 }
 
 /* All other links had theirs. Lane 0 comes first, the others in turn. */
-void link_on_next_turn(struct ev_loop *loop, ev_timer *timer, int events)
+void link_on_next_turn(struct ev_loop *, ev_timer *timer, int)
 {
 	struct link *link = cell_container_of(timer, struct link, next_turn);
 
-	(void)loop;
-	(void)events;
 	inbox_take(link, 0);
 	for (unsigned i = 1; i < LINK_LANES && !link_must_wait(link); i++) {
 		link->last_taken = 1 + link->last_taken % (LINK_LANES - 1);

@@ -65,11 +65,10 @@ static ssize_t on_pull(gnutls_transport_ptr_t pointer, void *bytes, size_t len)
 	return (ssize_t)n;
 }
 
-static int on_pull_timeout(gnutls_transport_ptr_t pointer, unsigned timeout_ms)
+static int on_pull_timeout(gnutls_transport_ptr_t pointer, unsigned)
 {
 	const struct tls *tls = pointer;
 
-	(void)timeout_ms;
 	return tls->in_len > tls->in_at;
 }
 
@@ -321,11 +320,10 @@ static void tls_deinit(struct link *link)
 
 /* ---- the socket -------------------------------------------------------------------- */
 
-static void on_readable(struct ev_loop *loop, ev_io *io, int events)
+static void on_readable(struct ev_loop *loop, ev_io *io, int)
 {
 	struct tls *tls = cell_container_of(io, struct tls, readable);
 
-	(void)events;
 	if (link_must_wait(&tls->link))
 		ev_io_stop(loop, io);
 	for (int i = 0; i < READS_MAX && !link_must_wait(&tls->link) && in_read(tls); i++) {
@@ -356,11 +354,10 @@ static bool connect_finish(struct tls *tls)
 	return true;
 }
 
-static void on_writable(struct ev_loop *loop, ev_io *io, int events)
+static void on_writable(struct ev_loop *loop, ev_io *io, int)
 {
 	struct tls *tls = cell_container_of(io, struct tls, writable);
 
-	(void)events;
 	ev_io_stop(loop, io);
 	if (tls->link.state == LINK_PARTING) {
 		tls_part(&tls->link);

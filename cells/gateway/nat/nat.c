@@ -72,12 +72,10 @@ static void timer_set(struct nat *nat)
 	timer_start_at(nat->gateway->loop, &nat->timer, due_ns);
 }
 
-static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_timer(struct ev_loop *, ev_timer *timer, int)
 {
 	struct nat *nat = timer->data;
 
-	(void)loop;
-	(void)events;
 	for (size_t i = 0; i < nat->n_registrations; i++) {
 		struct standing before = standing_of(&nat->registrations[i]);
 

@@ -139,13 +139,12 @@ static uint64_t due_of(const struct traversal *traversal)
 }
 
 /* Relays are asked one at a time, and only when no attempt may still find a hole. */
-static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_timer(struct ev_loop *loop, ev_timer *timer, int)
 {
 	struct traversal *traversal = timer->data;
 	uint64_t now_ns = clock_ns(CLOCK_MONOTONIC);
 	struct attempt *no_hole;
 
-	(void)events;
 	if (route_report(traversal))
 		return;
 	for (size_t i = 0; i < traversal->n_attempts; i++)
