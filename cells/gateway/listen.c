@@ -159,8 +159,7 @@ static void on_addresses_change(void *userdata)
 		(void)listen_advertise(gateway, NULL);
 }
 
-/* ---- from start to end ------------------------------------------------------------------
- */
+/* ---- from start to end ----------------------------------------------------- */
 
 /* What the environment says counts; else the port that others know this node by, if it is
  * free. */

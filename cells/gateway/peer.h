@@ -7,8 +7,7 @@
 
 #include <cell/defaults.h>
 
-/* Links besides the best one: a restart may leave some for a moment, and each holds 300 KB.
- */
+/* Links besides the best one. A restart leaves some for a moment; each holds 300 KB. */
 #define PEER_SPARE_MAX 8
 /* Parcels kept for a node that is being dialled. */
 #define PEER_PARCELS_MAX 16

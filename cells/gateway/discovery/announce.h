@@ -43,8 +43,7 @@ struct announcement {
 	uint8_t key[IDENTITY_KEY_SIZE];
 	char name[ROSTER_NAME_SIZE];
 	struct roster_addresses addresses;
-	/* Is the same for nodes that know the same members, and tells nothing else of them.
-	 */
+	/* Equal on nodes that know the same members. It reveals nothing else. */
 	uint8_t mesh[ANNOUNCE_MESH_SIZE];
 	uint64_t sent_ms; /* wall time; of two of a node, the greater is newer */
 };

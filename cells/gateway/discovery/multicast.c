@@ -17,8 +17,7 @@
 #define BURST   64
 #define PAUSE_S 0.1
 
-/* One for each interface: so the kernel says by itself where a datagram goes and came from.
- */
+/* One for each interface, so the socket tells which one a datagram uses. */
 struct port {
 	struct multicast *multicast;
 	int fd;

@@ -17,6 +17,5 @@ void grants_send(struct federation *federation);
 
 /* TRUNK, a member's, is up. */
 void grant_linked(struct trunk *trunk);
-/* A parcel with ENVELOPE_TOPIC has come over TRUNK, a member's. True: the policy has changed.
- */
+/* A member has sent a parcel with ENVELOPE_TOPIC. True: the policy has changed. */
 bool grant_take(struct trunk *trunk, const uint8_t *bytes, size_t len);

@@ -44,8 +44,7 @@ bool listing_nodes_are_equal(const struct listing *a, const struct listing *b);
 /* Returns the number of bytes. */
 size_t listing_encode(const struct listing *listing, const struct identity *mesh,
 		      uint8_t out[LISTING_SIZE_MAX]);
-/* 0, or CELL_DATA_LOSS: it is malformed, or MESH has not signed it. The time is not checked.
- */
+/* 0, or CELL_DATA_LOSS: malformed, or not signed by MESH. The time is not checked. */
 int listing_decode(struct listing *ret_listing, const uint8_t *bytes, size_t len,
 		   const uint8_t mesh[IDENTITY_KEY_SIZE], struct cell_error *err);
 

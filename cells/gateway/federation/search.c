@@ -21,8 +21,7 @@
 /* A node that can take the call has answered. A better one has so much longer. */
 #define GRACE_NS (100 * MS)
 
-/* A lookup or a time-out takes seconds. Its outcome counts for searches that begin so soon.
- */
+/* A lookup or a time-out takes seconds, so its outcome is reused for so long. */
 #define RECENT_NS (2000 * MS)
 
 /* A query on one link. */
@@ -68,8 +67,7 @@ static bool has_listing(const struct partner *partner)
 	return partner->expires_ms > clock_ms(CLOCK_REALTIME);
 }
 
-/* Whether the pause after an attempt at AT_NS is over. If not, the search wakes at its end.
- */
+/* Whether the pause after an attempt at AT_NS is over; if not, wake at its end. */
 static bool may_try(struct search *search, uint64_t at_ns)
 {
 	uint64_t due_ns = at_ns + PARTNER_PAUSE_NS;

@@ -15,8 +15,7 @@ int search_offers(struct cell_call *call, struct federation *federation,
 
 /* The link to PLACE, which is "mesh:NAME:ID", if there is one now; or NULL. */
 struct trunk *search_linked(const struct federation *federation, const char *place);
-/* The same, made if need be. Waits; *ret_trunk is good until the next wait. Errors as Find.
- */
+/* The same, made if need be. Waits; *ret_trunk lasts to the next wait. Errors as Find. */
 int search_link(struct cell_call *call, struct federation *federation, const char *place,
 		struct trunk **ret_trunk);
 

@@ -66,8 +66,7 @@ struct datagram {
 	size_t len;
 };
 
-/* How the logic sends: FN gets bytes that are good during the call, and must not call back.
- */
+/* How the logic sends. The bytes last for the call; FN must not call back. */
 struct datagram_sender {
 	void (*fn)(void *userdata, const struct endpoint_pair *pair, const uint8_t *bytes,
 		   size_t len);

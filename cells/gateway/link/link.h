@@ -41,8 +41,7 @@ struct link;
 struct quic_port;
 
 struct link_events {
-	/* The other end has proved to have KEY. False ends the handshake: it is not welcome.
-	 */
+	/* The other end has proved that it has KEY. False ends the handshake. */
 	bool (*on_key)(void *userdata, struct link *link,
 		       const uint8_t key[IDENTITY_KEY_SIZE]);
 	/* Both ends have agreed: bytes may be sent. */

@@ -18,8 +18,7 @@
 #define MUX_VERSION 1
 /* Lane 0 and five for sessions: LINK_LANES. */
 #define MUX_LANES 6
-/* Bytes that are sent of a session in one turn: 0.25 ms at 1 Gbit/s, for all others to wait.
- */
+/* A session's bytes in one turn. The others wait 0.25 ms for them at 1 Gbit/s. */
 #define MUX_CHUNK_MAX (32u * 1024)
 /* Of each end's names of nodes and cells. */
 #define MUX_NAME_MAX 63

@@ -2,8 +2,7 @@
 
 #include <errno.h>
 
-/* Move what is there of the first N bytes of a record into the reader. Whether that is all.
- */
+/* Gather a record's first N bytes in the reader. True once it has them all. */
 static bool fill(struct record_reader *reader, const uint8_t **at, const uint8_t *end,
 		 size_t n)
 {

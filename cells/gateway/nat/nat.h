@@ -29,8 +29,7 @@ struct nat *nat_new(struct gateway *gateway);
 /* Accepts NULL. */
 void nat_free(struct nat *nat);
 
-/* The listener, this machine's addresses or the settings have changed: follow them at once.
- */
+/* Follow a change of the listener, this machine's addresses or the settings. */
 void nat_update(struct nat *nat);
 
 /* Why the Ith registration does not hold, as "does not answer"; "" if it does. */

@@ -50,8 +50,7 @@ struct roster_statement {
 };
 
 struct roster_card {
-	/* About when it was signed. 0: the node has not told yet, the addresses are hearsay.
-	 */
+	/* About when it was signed. 0: the addresses come from another node. */
 	uint64_t version;
 	struct roster_addresses addresses;
 	uint8_t signature[64];
@@ -97,8 +96,7 @@ void roster_free(struct roster *roster);
 
 /* ---- looking -------------------------------------------------------------------- */
 
-/* Members stay where they are in memory until roster_join(); removed ones are among them.
- */
+/* Members keep their place in memory until roster_join(). Removed ones count. */
 size_t roster_count(const struct roster *roster);
 const struct roster_member *roster_at(const struct roster *roster, size_t i);
 const struct roster_member *roster_self(const struct roster *roster);
@@ -143,8 +141,7 @@ int roster_add(struct roster *roster, const uint8_t key[IDENTITY_KEY_SIZE], cons
 int roster_remove(struct roster *roster, const char *name, uint64_t now_ms,
 		  const struct roster_member **ret_member, struct cell_error *err);
 
-/* Refuse NAME's links, and the nodes it lets in from now on. Nobody is told. Errors as above.
- */
+/* Refuse NAME's links, and nodes that it admits later. Local only. Errors as above. */
 int roster_block(struct roster *roster, const char *name,
 		 const struct roster_member **ret_member, struct cell_error *err);
 
