@@ -45,12 +45,11 @@ endef
 # A user's own core.proto has the same names in C, so those of libcell are others for the linker.
 $(foreach p,$(LIBCELL_PROTOS),$(eval $(call generate,$(p),proto,symbols=libcell_)))
 $(foreach p,$(WELL_KNOWN),$(eval $(call generate,$(p),$(GOOGLE_INCLUDE),symbols=libcell_)))
+deploy_OPTIONS := cell=nucleus
 kv_OPTIONS := cell=consensus
 logs_OPTIONS := cell=consensus
 mesh_OPTIONS := cell=gateway
 $(foreach p,$(filter-out $(LIBCELL_PROTOS),$(PROTOS)),$(eval $(call generate,$(p),proto,$(if $(filter $(p),$(CLIENTS)),symbols=libcell_,$($(p)_OPTIONS)))))
-deploy_OPTIONS := cell=nucleus
-$(foreach p,$(filter-out $(LIBCELL_PROTOS),$(PROTOS)),$(eval $(call generate,$(p),proto,$($(p)_OPTIONS))))
 -include $(wildcard $(O)/gen/*.d)
 # Such a note may name a file that has moved since.
 %.proto: ;
