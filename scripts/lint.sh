@@ -9,8 +9,8 @@ usage: O=BUILD lint.sh [-h] [FILE.c...]
 Runs, and exits 1 if any finds something:
   - every header compiles alone; the public ones also as C11, C23 and C++ with
     -Wall -Wextra -Wpedantic -Werror
-  - clang accepts every source without a warning
-  - clang-tidy with .clang-tidy (every source, or only the given ones)
+  - clang-tidy with .clang-tidy, which includes clang's own warnings (every source,
+    or only the given ones)
   - shellcheck on every script
   - no story has a check left of &&, where bats ignores its failure
 Needs a built tree for the generated headers.
@@ -78,9 +78,10 @@ header)
 	printf '#include "%s"\n' "$PWD/$file" >"$TEMP/$$.c"
 	$CC -std=gnu2x -Wall -Wextra -Werror -fsyntax-only $FLAGS $extra "$TEMP/$$.c" || wrong 'does not compile alone'
 	;;
-clang) $CLANG -std=gnu2x -fsyntax-only -Wall -Wextra -Wshadow -Werror $FLAGS $extra "$file" || status=1 ;;
 tidy)
-	clang-tidy --quiet "$file" -- -std=gnu2x $FLAGS $extra 2>"$TEMP/$$.err" ||
+	# The analyzer takes nine tenths of the time, and is faster with huge pages.
+	GLIBC_TUNABLES=glibc.malloc.hugetlb=1 clang-tidy --quiet "$file" -- \
+		-std=gnu2x -Wall -Wextra -Wshadow $FLAGS $extra 2>"$TEMP/$$.err" ||
 		{ cat "$TEMP/$$.err"; status=1; }
 	;;
 esac
@@ -99,8 +100,6 @@ sources "$@" >"$temp/sources"
 printf '%s\n' core/include/cell/*.h >"$temp/public"
 run_each public 'public headers as C11, C23, C++' <"$temp/public"
 run_each header 'headers alone' <"$temp/headers"
-run_each clang 'clang warnings' <"$temp/sources"
-run_each tidy clang-tidy <"$temp/sources"
 
 note shellcheck
 git ls-files '*.sh' '.ci/run' 'core/*.bash' 'scripts/debian/*.p[ro]*' scripts/debian/cell.config \
@@ -112,6 +111,8 @@ git ls-files '*.bats' 'tests/*.bash' |
 
 note 'checks in stories'
 git ls-files '*.bats' 'tests/*.bash' | xargs -r awk -f scripts/lint-bats.awk || failed=1
+
+run_each tidy clang-tidy <"$temp/sources"
 
 [ "$failed" -eq 0 ] || { echo 'lint: see above' >&2; exit 1; }
 echo 'lint: nothing to report'
