@@ -37,8 +37,8 @@ STRIP   ?= strip
 GIVEN_O := $(O)
 
 ifneq ($(SAN),)
-ifeq ($(filter $(SAN),address undefined thread),)
-$(error SAN=$(SAN): say address, undefined or thread)
+ifeq ($(filter $(SAN),address undefined address-undefined thread),)
+$(error SAN=$(SAN): say address, undefined, address-undefined or thread)
 endif
 override O := $(O)-$(SAN)
 endif
@@ -54,8 +54,11 @@ endif
 QUIET_GOALS := help clean dist deb check-deb uninstall size stop-mesh
 ifneq ($(if $(MAKECMDGOALS),$(filter-out $(QUIET_GOALS),$(MAKECMDGOALS)),all),)
 include $(O)/deps-run.mk
-ifneq ($(filter test tests fuzz fuzzers lint lint-% clients-% check-etcd check-packages check-reproducible check-docs coverage soak bench-consensus bench-registry,$(MAKECMDGOALS)),)
+ifneq ($(filter test tests fuzz fuzzers check-reproducible check-docs soak,$(MAKECMDGOALS)),)
 include $(O)/deps-test.mk
+endif
+ifneq ($(filter test-all lint lint-% clients-% check-real check-etcd check-packages coverage bench-consensus bench-registry,$(MAKECMDGOALS)),)
+include $(O)/deps-test-all.mk
 endif
 ifneq ($(filter-out bench-consensus bench-kv-load bench-registry,$(filter bench bench-%,$(MAKECMDGOALS))),)
 include $(O)/deps-bench.mk
@@ -65,6 +68,7 @@ endif
 # make restarts itself after it has made an included file, so the pkg-config
 # calls below always see the packages. The sets are asked for one after the other.
 $(O)/deps-test.mk $(O)/deps-bench.mk: $(O)/deps-run.mk
+$(O)/deps-test-all.mk: $(O)/deps-test.mk
 $(O)/deps-%.mk: scripts/install-deps.sh
 	@mkdir -p $(@D)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $*)
@@ -84,19 +88,23 @@ WARNINGS += -Wno-dangling-pointer
 endif
 
 # Debug data for backtraces only, unless someone will read variables: those take a fifth of a build.
-FULL_DEBUG := $(GDB)$(SAN)$(FUZZ)
+FULL_DEBUG := $(GDB)$(FUZZ)
 $(O)/obj/core/libcell/%.o: private CELL_CFLAGS += -g2 # for scripts/gdb-tasks.py
+
+# Optimizing a sanitizer's checks takes longer than running them.
+OPTIMIZE := $(if $(SAN),-Og,-O2)
 
 # -fPIC everywhere: the same objects serve the archive and the shared library.
 CELL_CPPFLAGS := -D_GNU_SOURCE -DCELL_VERSION='"$(VERSION)"' -Icore/include -I$(O)/gen
-CELL_CFLAGS := -std=gnu2x -O2 $(if $(FULL_DEBUG),-g2,-g1) -fPIC -fno-semantic-interposition -fno-common \
+CELL_CFLAGS := -std=gnu2x $(OPTIMIZE) $(if $(FULL_DEBUG),-g2,-g1) -fPIC -fno-semantic-interposition -fno-common \
 	-fstack-protector-strong $(WARNINGS)
 CELL_LDFLAGS := -Wl,--as-needed -Wl,-z,relro -Wl,-z,now
 
 ifneq ($(SAN),)
-CELL_CFLAGS += -fsanitize=$(SAN) -fno-omit-frame-pointer
-CELL_LDFLAGS += -fsanitize=$(SAN)
-ifeq ($(SAN),undefined)
+SANITIZE := $(addprefix -fsanitize=,$(subst -, ,$(SAN)))
+CELL_CFLAGS += $(SANITIZE) -fno-omit-frame-pointer
+CELL_LDFLAGS += $(SANITIZE)
+ifneq ($(findstring undefined,$(SAN)),)
 CELL_CFLAGS += -fno-sanitize-recover=undefined
 endif
 else ifneq ($(FUZZ),)
@@ -115,7 +123,8 @@ CELL_CPPFLAGS += -DTASK_UCONTEXT
 endif
 
 # Outside the recorded flags below: it must not make anything be built again.
-WERROR := $(if $(DEV),-Werror)
+# A sanitizer's checks cause false warnings, and gcc's manual advises against -Werror with them.
+WERROR := $(if $(SAN),,$(if $(DEV),-Werror))
 
 ifeq ($(V),)
 say = @printf '  %-5s %s\n' $(1) $(2);
@@ -200,7 +209,7 @@ $(sort $(filter-out $(BOOT_OBJECTS),$(ALL_OBJECTS))): | $(GENERATED_HEADERS)
 -include $(wildcard $(sort $(ALL_OBJECTS:.o=.d)))
 
 .PHONY: all clean help bench run-mesh stop-mesh fuzz lint check-docs check-layers coverage size soak \
-	check-etcd check-reproducible html dist install uninstall FORCE
+	check-reproducible html dist install uninstall FORCE
 all: $(LIBRARIES) $(PROGRAMS) $(O)/include/cell $(O)/share/cell/proto $(O)/share/cell/clients
 
 # A cell elsewhere is built against this folder as against what `make install` makes.
@@ -232,9 +241,6 @@ check-docs: all html
 
 check-layers: all
 	@O=$(O) sh scripts/check-layers.sh
-
-check-etcd:
-	@O=$(O) MAKE='$(MAKE)' sh scripts/check-etcd.sh $(T)
 
 check-reproducible: $(O)/bin/cell-sandbox
 	@O=$(O) sh scripts/check-reproducible.sh $(T)
@@ -322,7 +328,8 @@ help:
 	@sed -n 's/^#: \{0,1\}//p' Makefile
 
 #: make               build everything into build/ (programs in build/bin)
-#: make test          all tests; T=word runs those whose path has the word
+#: make test          the first tier of tests; T=word runs all whose path has the word
+#: make test-all      the second tier, and the unit tests and corpora under sanitizers
 #: make run-mesh      start three nodes on this machine, joined, and show them; NODES=n
 #: make stop-mesh     end them
 #: make bench         print the benchmark tables; tests/bench/README.md lists the parts
@@ -337,6 +344,7 @@ help:
 #: make check-docs    manual pages: correct, and one for every command
 #: make check-layers  who includes what, what cellcore links
 #: make check-packages  install each language's runtime and run its examples; T=word
+#: make check-real    all checks against heavy outside servers, such as the next one
 #: make check-etcd    build the newest etcd and run its stories against it; T=v3.6.5
 #: make check-deb     build and try the packages in a clean Debian 12; T=trixie for 13
 #: make check-reproducible  build every cell twice in the sandbox and compare; T='a b'
@@ -346,6 +354,6 @@ help:
 #: make soak T=word   repeat a test until it fails
 #:
 #: Variables: V=1 shows commands, DEV=1 turns warnings into errors, CC=clang,
-#: SAN=address|undefined|thread builds into build-address and so on, O=dir
-#: builds elsewhere, TASK=ucontext switches stacks without assembly,
+#: SAN=address|undefined|address-undefined|thread builds into build-address and so on,
+#: O=dir builds elsewhere, TASK=ucontext switches stacks without assembly,
 #: GDB=1 builds with full debug data, INSTALL_DEPS=no never calls apt.

@@ -6,7 +6,7 @@ usage() {
 	cat <<'TXT'
 usage: coverage.sh [-h] [WORD]
 
-Builds into build-coverage with gcc's counters, runs `make test` there (only tests
+Builds into build-coverage with gcc's counters, runs both tiers of tests there (only those
 with WORD in their path, if given), and prints the share of lines reached, file
 by file, the least covered first. Annotated sources: build-coverage/gcov/*.gcov
 TXT
@@ -21,7 +21,7 @@ if [ -d "$O" ]; then
 	find "$O" -name '*.gcda' -delete
 fi
 status=0
-make O="$O" CC=gcc CFLAGS='-O0 --coverage -fprofile-update=atomic' T="${1:-}" test || status=$?
+make O="$O" CC=gcc CFLAGS='-O0 --coverage -fprofile-update=atomic' T="${1:-tests}" test || status=$?
 
 rm -rf "$O/gcov"
 mkdir -p "$O/gcov"

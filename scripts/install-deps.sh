@@ -4,15 +4,16 @@ set -eu
 
 usage() {
 	cat <<'TXT'
-usage: install-deps.sh [-h] [-n] [run|test|bench|deb|check-deb]
+usage: install-deps.sh [-h] [-n] [run|test|test-all|bench|deb|check-deb]
 
 Installs the missing Debian packages, and says which:
   run     to build Cell and run a mesh (the default)
-  test    run, and what `make test` and `make lint` use
+  test    run, and what `make test` uses
+  test-all    test, and what `make test-all` and `make lint` use
   bench   run, and what `make bench` compares with
   deb     to build the packages, with `make deb`
   check-deb   to make the clean roots of `make check-deb`
-test and bench add the toolchains of Go, Node, Java and Rust where their commands are missing.
+test-all and bench add the toolchains of Go, Node, Java and Rust where their commands are missing.
 Does nothing, quickly, when all are there. Uses sudo when not root.
 
   -n      only print what is missing, one a line; exits 1 if something is
@@ -36,9 +37,10 @@ run='build-essential pkg-config libev-dev libprotobuf-c-dev protobuf-c-compiler
 	libseccomp-dev liblmdb-dev libncurses-dev libmicrohttpd-dev libpq-dev libclang-dev libclang1
 	libgnutls28-dev libngtcp2-dev libngtcp2-crypto-gnutls-dev bubblewrap mandoc man-db procps
 	libnghttp2-dev git openssh-client nettle-dev chrpath'
-test='check bats shellcheck clang clang-tidy clang-format cppcheck valgrind
-	libclang-rt-dev clang-19 clangd-19 libclang1-19 ccache python3 jq gojq iproute2 strace tmux gdb postgresql
-	etcd-server etcd-client openssl faketime git-lfs pgbouncer nftables btrfs-progs'
+test='check bats clang libclang-rt-dev clang-19 libclang1-19 python3 python3-protobuf jq gojq
+	protoc-gen-go iproute2 strace tmux gdb postgresql openssl faketime'
+test_all='shellcheck clang-tidy clang-format valgrind clangd-19 ccache etcd-server etcd-client
+	git-lfs pgbouncer nftables btrfs-progs'
 bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libnats-dev libgrpc++-dev
 	protobuf-compiler-grpc nats-server dbus-broker redis-server libhiredis-dev libsqlite3-dev
 	postgresql libpq-dev etcd-server etcd-client jq libopendht-dev'
@@ -74,7 +76,8 @@ build_depends() {
 
 case ${1:-run} in
 run) wanted=$run ;;
-test) wanted="$run $test $(languages)" ;;
+test) wanted="$run $test" ;;
+test-all) wanted="$run $test $test_all $(languages)" ;;
 bench) wanted="$run $bench $(languages)" ;;
 deb) wanted="build-essential git debhelper $(build_depends)" ;;
 check-deb) wanted="debootstrap debian-archive-keyring git" ;;

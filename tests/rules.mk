@@ -15,12 +15,13 @@ $(O)/obj/tests/%.o: private EXTRA = $(TEST_CFLAGS)
 
 # Test programs get no debug data unless someone will read it: copying it is half of a link.
 # gold links them twice as fast as the default linker.
-ifeq ($(FULL_DEBUG)$(filter -g% --coverage,$(CFLAGS)),)
+ifeq ($(FULL_DEBUG)$(SAN)$(filter -g% --coverage,$(CFLAGS)),)
 TEST_DEBUG := -g0
-TEST_LDFLAGS := -Wl,--strip-debug $(if $(shell command -v ld.gold),-fuse-ld=gold)
+TEST_LDFLAGS := -Wl,--strip-debug
 endif
+TEST_LDFLAGS += $(if $(FULL_DEBUG)$(filter -g% --coverage,$(CFLAGS)),,$(if $(shell command -v ld.gold),-fuse-ld=gold))
 # Assertions need not be fast. Helpers, simulations and the code under test keep -O2.
-TEST_OPTIMIZE := $(if $(FUZZ)$(filter -O%,$(CFLAGS)),,-O1)
+TEST_OPTIMIZE := $(if $(FUZZ)$(SAN)$(filter -O%,$(CFLAGS)),,-O1)
 test_objects = $(foreach folder,$(1),$(O)/obj/tests/$(folder)/%.o)
 $(call test_objects,unit fault fuzz): private EXTRA = $(TEST_CFLAGS) $(TEST_DEBUG) $(TEST_OPTIMIZE)
 $(call test_objects,lib linear raft dht sim): private EXTRA = $(TEST_CFLAGS) $(TEST_DEBUG)
@@ -116,31 +117,76 @@ chosen = $(if $(T),$(foreach t,$(1),$(if $(findstring $(T),$(t)),$(t))),$(1))
 
 include tests/clients/rules.mk
 
-TEST_RUN := $(call chosen,$(TEST_PROGRAMS))
-FUZZ_RUN := $(call chosen,$(FUZZ_PROGRAMS))
+# ---- What runs when. README.md describes the tiers. ----
+
 # variants,TAG,VARIANTS: FILE@VARIANT for each file that has stories with the tag
 variants = $(foreach f,$(shell grep -lE 'bats (file|test)_tags=.*$(1)' $(BATS_FILES) /dev/null),$(2:%=$(f)@%))
-STORY_RUN := $(call chosen,$(BATS_FILES) $(call variants,etcd,etcd) \
-	$(call variants,languages,$(HOSTED_LANGUAGES)) $(CLIENT_TESTS))
+ETCD_TESTS := $(call variants,etcd,etcd)
+LANGUAGE_TESTS := $(call variants,languages,$(HOSTED_LANGUAGES)) $(filter-out %@c,$(CLIENT_TESTS))
+MARKED_FILES := $(shell grep -lE '^(\#|/\*) second tier: ' $(BATS_FILES) $(TEST_SOURCES) /dev/null)
+
+SECOND_TIER := $(MARKED_FILES:%.c=$(O)/%) $(ETCD_TESTS) $(LANGUAGE_TESTS)
+FIRST_TIER := $(filter-out $(SECOND_TIER),$(BATS_FILES) $(CLIENT_TESTS) $(TEST_PROGRAMS) $(FUZZ_PROGRAMS))
+
+# The unit tests and the corpora again, from a build of their own.
+BOTH_SANITIZERS := address-undefined
+SANITIZED := $(if $(SAN),,$(patsubst $(O)/%,$(O)-$(BOTH_SANITIZERS)/%,\
+	$(call chosen,$(filter $(O)/tests/unit/%,$(TEST_PROGRAMS)) $(FUZZ_PROGRAMS))))
+
+test_RUN := $(call chosen,$(FIRST_TIER) $(if $(T),$(SECOND_TIER)))
+test-all_RUN := $(call chosen,$(SECOND_TIER)) $(SANITIZED)
+
+# A word may choose tests that need more packages.
+ifneq ($(and $(filter test,$(MAKECMDGOALS)),$(filter $(SECOND_TIER),$(test_RUN))),)
+include $(O)/deps-test-all.mk
+endif
 
 # Stories need only the product and the tools, so they run while the other tests are built.
-# Two stories must wait, because they run make on the build folder.
-EARLY_RUN := $(filter-out %/install.bats %/cell_new_tree.bats,$(filter tests/integration/%.bats %@etcd,$(STORY_RUN)))
+# So does a program that mostly waits. Two stories run make on the build folder, and come later.
+WAITING := %/libcell/call_test
+MAKING := %/install.bats %/cell_new_tree.bats
+early = $(filter $(O)/$(WAITING),$(1)) $(filter-out $(MAKING),$(filter tests/integration/%.bats %@etcd,$(1)))
 # The longest come first, so that all CPUs have work until the end.
-LONGEST := %/libcell/call_test %/install.bats %/cell_new_tree.bats $(O)/tests/fault/% $(O)/tests/sim/%
-LATE_RUN := $(filter-out $(EARLY_RUN),$(STORY_RUN) $(TEST_RUN) $(FUZZ_RUN))
-LATE_RUN := $(foreach t,$(LONGEST),$(filter $(t),$(LATE_RUN))) $(filter-out $(LONGEST),$(LATE_RUN))
+LONGEST := $(WAITING) $(MAKING) $(O)/tests/fault/% $(O)/tests/sim/%
+longest_first = $(foreach t,$(LONGEST),$(filter $(t),$(1))) $(filter-out $(LONGEST),$(1))
+late = $(call longest_first,$(filter-out $(call early,$(1)),$(1)))
+# builds,TESTS: the targets that they need in this build folder
+builds = $(call client_builds,$(1)) $(filter $(O)/%,$(1))
 
-.PHONY: tests test late-tests fuzzers
-fuzzers: $(FUZZ_RUN)
-tests: $(TEST_PROGRAMS) $(FUZZ_PROGRAMS) $(TEST_TOOLS)
-late-tests: $(call client_builds,$(STORY_RUN)) $(TEST_RUN) $(FUZZ_RUN)
-ifeq ($(T),)
+# What each target leaves to the other.
+test_NOTE = echo 'Left out; "make test-all" runs them:'; \
+	{ sed -n 's,^[\#/*]* second tier: \([^*]*[^* ]\).*,\1,p' $(MARKED_FILES); \
+	printf 'runs again on etcd%.0s\n' $(ETCD_TESTS); \
+	printf 'runs in another language%.0s\n' $(LANGUAGE_TESTS); \
+	$(if $(SANITIZED),printf 'runs again under sanitizers%.0s\n' $(SANITIZED);) \
+	} | sort | uniq -c | sed 's/[0-9] /&files: /'
+test-all_NOTE = echo 'Left out: the first tier ("make test"), and heavy servers ("make check-real").'
+
 # A recipe that names $(MAKE) itself would run even under `make -n`.
-MAKE_LATE_TESTS = $(MAKE) --no-print-directory O=$(GIVEN_O) late-tests
-test: all $(TEST_TOOLS)
-	@O=$(O) sh tests/run.sh -b '$(MAKE_LATE_TESTS)' $(EARLY_RUN) -- $(LATE_RUN)
-else
-test: all $(TEST_TOOLS) late-tests
-	@O=$(O) sh tests/run.sh $(EARLY_RUN) $(LATE_RUN)
-endif
+MAKE_AGAIN = $(MAKE) --no-print-directory O=$(GIVEN_O)
+test_BUILD = $(MAKE_AGAIN) build-for-test
+test-all_BUILD = $(MAKE_AGAIN) build-for-test-all \
+	$(if $(SANITIZED),&& $(MAKE_AGAIN) SAN=$(BOTH_SANITIZERS) build-for-sanitizers)
+
+.PHONY: tests test test-all fuzzers build-for-test build-for-test-all build-for-sanitizers
+fuzzers: $(call chosen,$(FUZZ_PROGRAMS))
+tests: $(TEST_PROGRAMS) $(FUZZ_PROGRAMS) $(TEST_TOOLS)
+build-for-test: $(call builds,$(test_RUN))
+build-for-test-all: $(call builds,$(test-all_RUN))
+# Some unit tests start a node, so they need the product.
+build-for-sanitizers: all $(TEST_TOOLS) $(call chosen,$(filter $(O)/tests/unit/%,$(TEST_PROGRAMS)) $(FUZZ_PROGRAMS))
+
+test: $(if $(T),build-for-test,$(filter $(O)/$(WAITING),$(test_RUN)))
+test-all: $(filter $(O)/$(WAITING),$(test-all_RUN)) | $(filter test,$(MAKECMDGOALS))
+test test-all: all $(TEST_TOOLS)
+	@O=$(O) sh tests/run.sh $(if $(T),,-m "$$($($@_NOTE))") \
+		$(if $(filter build-for-$@,$^),,-b '$($@_BUILD)') $(call early,$($@_RUN)) -- $(call late,$($@_RUN))
+
+# Heavy outside servers and outside conformance programs. Each check has a target of its own.
+REAL_CHECKS := check-etcd
+.PHONY: check-real $(REAL_CHECKS)
+check-real:
+	@for check in $(REAL_CHECKS); do $(MAKE) --no-print-directory T= $$check || exit; done
+
+check-etcd:
+	@O=$(O) MAKE='$(MAKE)' sh scripts/check-etcd.sh $(T)

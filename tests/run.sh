@@ -4,7 +4,7 @@ set -eu
 
 usage() {
 	cat <<'TXT'
-usage: O=BUILD tests/run.sh [-h] [-b COMMAND] TEST... [-- TEST...]
+usage: O=BUILD tests/run.sh [-h] [-b COMMAND] [-m TEXT] TEST... [-- TEST...]
 
 Runs each test and shows its output if it fails (VERBOSE=1: always), in the order given.
 Then lists again what failed, for a log that is cut in the middle. Ends with
@@ -21,6 +21,8 @@ Then lists again what failed, for a log that is cut in the middle. Ends with
                      with "SKIPPED: " is a skipped test
 
 -b COMMAND builds the tests after "--". It runs at a low priority beside those before.
+-m TEXT is printed after the last test.
+A program in BUILD/tests finds the commands of that BUILD, which need not be O.
 A test gets the word after "@" in TEST_VARIANT.
 Two CPUs run three tests at a time, and up to six while those leave the CPUs idle.
 JOBS=N always runs N. A test whose source has a comment "runs alone: REASON" runs before
@@ -32,11 +34,16 @@ machine cannot run counts as skipped; with NO_SKIPS=1 it counts as failed.
 TXT
 }
 
-case ${1:-} in
--h | --help) usage; exit 0 ;;
--b) build=$2; shift 2 ;;
-*) build= ;;
-esac
+build='' message=''
+while :; do
+	case ${1:-} in
+	-h | --help) usage; exit 0 ;;
+	-b) build=$2 ;;
+	-m) message=$2 ;;
+	*) break ;;
+	esac
+	shift 2
+done
 
 O=${O:-build}
 limit=${TEST_TIMEOUT:-300}
@@ -83,22 +90,25 @@ CK_DEFAULT_TIMEOUT=${CK_DEFAULT_TIMEOUT:-60}
 unset LANG LANGUAGE $(env | sed -n 's/^\(LC_[A-Z_]*\)=.*/\1/p')
 LC_CTYPE=C.UTF-8
 export O BATS_TEST_TIMEOUT CK_DEFAULT_TIMEOUT LC_CTYPE
-top=$(pwd)
-case $O in
-/*) out=$O ;;
-*) out=$top/$O ;;
-esac
-PATH=$out/bin:$out/tests/bin:$PATH
-CELL_TOP=$top
-CELL_BUILD=$out
-export PATH CELL_TOP CELL_BUILD
-# The nodes of tests must not see the packages that this user has installed.
-export XDG_DATA_HOME="$CELL_BUILD/tests/data"
+CELL_TOP=$(pwd)
+export CELL_TOP
 # Tests keep here what they make once for the whole run.
 export TEST_SHARED="$work/shared"
 mkdir "$TEST_SHARED"
 # A test that calls make starts one of its own, not a part of the one that runs us.
 unset MAKEFLAGS MFLAGS MAKELEVEL
+
+# use_build FOLDER: the test gets its commands and libraries from there
+use_build() {
+	O=$1
+	case $O in
+	/*) CELL_BUILD=$O ;;
+	*) CELL_BUILD=$CELL_TOP/$O ;;
+	esac
+	export CELL_BUILD PATH="$CELL_BUILD/bin:$CELL_BUILD/tests/bin:$PATH"
+	# The nodes of tests must not see the packages that this user has installed.
+	export XDG_DATA_HOME="$CELL_BUILD/tests/data"
+}
 
 # limited SECONDS COMMAND...: its output goes to $this.output, its exit status to $status
 limited() {
@@ -119,6 +129,10 @@ watched() {
 	ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}log_path=$CELL_REPORTS/report
 	TSAN_OPTIONS=${TSAN_OPTIONS:+$TSAN_OPTIONS:}log_path=$CELL_REPORTS/report
 	UBSAN_OPTIONS=${UBSAN_OPTIONS:+$UBSAN_OPTIONS:}log_path=$CELL_REPORTS/report
+	# gcc 12's search for leaks may crash on the thread-local data of a library from dlopen.
+	ASAN_OPTIONS=$ASAN_OPTIONS:intercept_tls_get_addr=0
+	# Beside ASan, gcc's UBSan reports to stderr. Only its summary reaches the file.
+	UBSAN_OPTIONS=$UBSAN_OPTIONS:print_summary=1
 	export CELL_REPORTS ASAN_OPTIONS TSAN_OPTIONS UBSAN_OPTIONS
 }
 
@@ -200,6 +214,11 @@ run() {
 	this=$work/$1 began=$(date +%s)
 	trap 'echo >&9' EXIT
 	watched
+	case $2 in
+	*.bats | *@* | *.sh) use_build "$O" ;;
+	*/tests/*) use_build "${2%/tests/*}" ;;
+	*) use_build "$O" ;;
+	esac
 	case ${2##*/} in
 	*@*) export TEST_VARIANT="${2##*@}" ;;
 	*) unset TEST_VARIANT ;;
@@ -259,9 +278,10 @@ start() {
 
 # runs_alone TEST: whether its source says so
 runs_alone() {
-	source=${1#"$O"/}
-	[ -e "$source" ] || source=$source.c
-	grep -qs 'runs alone: ' "$source"
+	case $1 in
+	*.bats) grep -qs 'runs alone: ' "$1" ;;
+	*) grep -qs 'runs alone: ' "tests/${1##*/tests/}.c" ;;
+	esac
 }
 
 # start_all TEST...: those that run alone first
@@ -311,6 +331,7 @@ esac
 await_all
 
 echo
+[ -z "$message" ] || printf '%s\n\n' "$message"
 if [ "$failed" -gt 0 ]; then
 	echo "What failed:"
 	for n in $(seq 0 "$started"); do

@@ -11,10 +11,11 @@ LINT_PROTOS := $(CONFORMANCE_PROTO) $(AWKWARD_PROTO) $(wildcard proto/*.proto)
 GENERATOR := $(O)/bin/cell-generate
 GENERATE := $(GENERATOR) -I proto
 
-.PHONY: check-packages $(LANGUAGES:%=clients-%) $(LANGUAGES:%=lint-%)
+.PHONY: check-packages lint-clients $(LANGUAGES:%=clients-%) $(LANGUAGES:%=lint-%)
 include $(LANGUAGES:%=tests/clients/%/rules.mk)
 
-lint: $(LANGUAGES:%=lint-%)
+lint: lint-clients
+lint-clients: $(LANGUAGES:%=lint-%)
 
 PACKAGE_TESTS := $(wildcard tests/clients/*/package.bats)
 CLIENT_TESTS := $(addprefix tests/clients/conformance@,$(LANGUAGES) pairs) \

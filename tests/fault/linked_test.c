@@ -71,16 +71,13 @@ static void write_file(const char *folder, const char *name, const char *text)
 static const char *flags(void)
 {
 	const char *top = env_or("CELL_TOP", "."), *o = env_or("CELL_BUILD", "build");
-	const char *sanitize = strstr(o, "-address")     ? "-fsanitize=address"
-			       : strstr(o, "-undefined") ? "-fsanitize=undefined"
-			       : strstr(o, "-thread")    ? "-fsanitize=thread"
-							 : "";
 	static char text[1024];
 
 	(void)snprintf(text, sizeof text,
-		       "-std=gnu2x -Wall -Wextra -Wpedantic -Werror -D_GNU_SOURCE %s "
+		       "-std=gnu2x -Wall -Wextra -Wpedantic -Werror -D_GNU_SOURCE "
+		       "$(grep -oE -e '-fsanitize=[a-z]+' '%s/flags') "
 		       "-I'%s/core/include' -I'%s/gen'",
-		       sanitize, top, o);
+		       o, top, o);
 	return text;
 }
 

@@ -41,7 +41,7 @@ sums() { find ./.clang* Makefile cells clients core man proto scripts tests -typ
 # built is as good as new, whatever it was built with
 made() {
 	local san=
-	case $build in *-address | *-undefined | *-thread) san=${build##*-} ;; esac
+	[[ ! $build =~ -((address-)?undefined|address|thread)$ ]] || san=${BASH_REMATCH[1]}
 	make -o "$build/flags" -o "$build/obj/tests/flags" O="${build%"${san:+-$san}"}" SAN="$san" DEV=1 \
 		CC="$(sed 's/ -D_GNU_SOURCE.*//' "$CELL_BUILD/flags")" "$@" >made 2>&1 3>&- || {
 		cat made

@@ -22,7 +22,7 @@ need_clangd() {
 	for clangd in clangd clangd-19 clangd-18 clangd-17 clangd-16; do
 		command -v "$clangd" >/dev/null && return
 	done
-	skip "CLANGD IS NOT INSTALLED: scripts/install-deps.sh test"
+	skip "CLANGD IS NOT INSTALLED: scripts/install-deps.sh test-all"
 }
 
 # bank: a table in a header, a body that is generated, with the scripted macro cell

@@ -10,7 +10,7 @@ nat_internet() {
 	mesh_switch
 	# On a busy machine TLS may overtake QUIC.
 	export CELL_GATEWAY_TRANSPORT=quic
-	command -v nft >/dev/null || { echo "no nft: scripts/install-deps.sh test"; return 1; }
+	command -v nft >/dev/null || { echo "no nft: scripts/install-deps.sh test-all"; return 1; }
 }
 
 # nat_router R kept|random: a home router. It lets in only answers, and has no hairpin. It keeps

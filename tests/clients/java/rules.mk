@@ -1,4 +1,4 @@
-# `make test` uses plain javac and Debian's jars. Maven only fetches the jars of `make lint`.
+# The tests use plain javac and Debian's jars. Maven only fetches the jars of `make lint`.
 
 JAVA_OUT := $(CLIENTS_OUT)/java
 JAVA_RUNTIME := $(wildcard clients/java/src/main/java/cell/*.java)
