@@ -109,8 +109,15 @@ static void put_types(struct gen_text *out, const struct gen_file *file)
 		gen_emit_struct(out, file->messages[i]);
 }
 
-static void put_codecs(struct gen_text *out, const struct gen_file *file)
+static void put_codecs(struct gen_text *out, const struct gen_model *model,
+		       const struct gen_file *file)
 {
+	const char *prefix;
+
+	if (!file->n_messages)
+		return;
+	prefix = gen_printf("%s_file_", gen_message_own(file->messages[0]));
+	gen_emit_schema(out, model, file, prefix);
 	for (size_t i = 0; i < file->n_messages; i++) {
 		struct gen_message *m = file->messages[i];
 
@@ -120,7 +127,9 @@ static void put_codecs(struct gen_text *out, const struct gen_file *file)
 		gen_emit_init(out, m);
 		gen_emit_merge(out, m);
 		if (!m->is_entry)
-			gen_emit_type(out, m, gen_emit_shape(out, m));
+			gen_emit_type(out, m,
+				      gen_printf("\t.schema = &%sdescribed,\n%s", prefix,
+						 gen_emit_shape(out, m)));
 	}
 }
 
@@ -163,7 +172,7 @@ static int emit(struct client *c, const struct gen_model *model)
 		const struct gen_file *file = &model->files[i];
 
 		if (file->is_needed)
-			put_codecs(&once, file);
+			put_codecs(&once, model, file);
 		for (size_t s = 0; gen_file_is_offered(file) && s < file->n_services; s++) {
 			gen_emit_client(&stubs, file, &file->services[s]);
 			gen_emit_client_methods(&once, file, &file->services[s]);

@@ -27,13 +27,13 @@ static source_info *info_strip(const source_info *info)
 	return stripped;
 }
 
-static file_proto *file_strip(const file_proto *proto)
+static file_proto *file_strip(const file_proto *proto, bool keeps_comments)
 {
 	file_proto *stripped = gen_take(sizeof *stripped);
 
 	*stripped = *proto;
 	/* What protobuf itself brings is documented elsewhere, at length. */
-	if (!strncmp(proto->name, "google/protobuf/", 16))
+	if (!keeps_comments || !strncmp(proto->name, "google/protobuf/", 16))
 		stripped->source_code_info = NULL;
 	else if (proto->source_code_info)
 		stripped->source_code_info = info_strip(proto->source_code_info);
@@ -55,7 +55,7 @@ static void mark(const struct gen_model *model, const char *name, bool *wanted)
 }
 
 void gen_emit_schema(struct gen_text *out, const struct gen_model *model,
-		     const struct gen_file *file)
+		     const struct gen_file *file, const char *prefix)
 {
 	Google__Protobuf__FileDescriptorSet set = GOOGLE__PROTOBUF__FILE_DESCRIPTOR_SET__INIT;
 	bool *wanted = gen_take(model->n_files * sizeof *wanted);
@@ -67,15 +67,20 @@ void gen_emit_schema(struct gen_text *out, const struct gen_model *model,
 	/* protoc gives them in an order in which imports come first; a set wants the same. */
 	for (size_t i = 0; i < model->n_files; i++)
 		if (wanted[i])
-			set.file[set.n_file++] = file_strip(model->files[i].proto);
+			set.file[set.n_file++] = file_strip(model->files[i].proto, !*prefix);
 
 	len = google__protobuf__file_descriptor_set__get_packed_size(&set);
 	bytes = gen_take(len);
 	(void)google__protobuf__file_descriptor_set__pack(&set, bytes);
 	gen_put(out,
 		"/* A google.protobuf.FileDescriptorSet: this file and what it imports. */\n");
-	gen_put(out, "static const uint8_t schema[%zu] = {", len);
+	gen_put(out, "static const uint8_t %sschema[%zu] = {", prefix, len);
 	for (size_t i = 0; i < len; i++)
 		gen_put(out, "%s%u,", i % BYTES_PER_LINE ? "" : "\n\t", bytes[i]);
 	gen_add(out, "\n};\n\n");
+	if (!file->n_messages)
+		return;
+	gen_put(out, "static const struct cell_message_schema %sdescribed = {\n", prefix);
+	gen_put(out, "\t.descriptor = %sschema,\n\t.descriptor_len = %zu,\n};\n\n", prefix,
+		len);
 }

@@ -85,7 +85,7 @@ struct cell_message_type {
 	int (*decode)(void *message, const uint8_t *bytes, size_t len, unsigned flags,
 		      struct cell_arena *arena, struct cell_error *err);
 
-	const struct cell_message_schema *schema; /* NULL: the service's own schema has it */
+	const struct cell_message_schema *schema; /* without docs: its .proto file's set */
 
 	/*
 	 * The same as bound() and encode(), without the bytes fields of CELL_CHUNK_MIN bytes

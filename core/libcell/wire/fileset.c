@@ -264,7 +264,7 @@ static int add_message(struct builder *b, const struct cell_message_type *type)
 		b->uses_common = true;
 		return 0;
 	}
-	if (!type->schema)
+	if (!type->schema || strchr(type->name, '.'))
 		return cell_fail(b->err, CELL_INVALID_ARGUMENT,
 				 "%s: message '%s' is not described in this program",
 				 b->service->full_name, type->name);

@@ -55,17 +55,21 @@ static int protoc(const char *to, const char *include, const char *files)
 
 /*
  * What is made of .proto files stays the same to the byte, whatever else the generator learns
- * to make code from. Who means to change it puts the new sums here. (Not of services.cell.c:
- * the schema in it is protoc's.)
+ * to make code from. Who means to change it puts the new sums here. (Without the schemas:
+ * their bytes are protoc's.)
  */
 START_TEST(text_is_the_same_to_the_byte)
 {
 	ck_assert_int_eq(protoc("same", "", "kinds_leaf.proto"), 0);
 	ck_assert_int_eq(protoc("same", "", "kinds.proto"), 0);
 	ck_assert_int_eq(protoc("same", "", "services.proto"), 0);
-	ck_assert_int_eq(run("cd '%s/same' && cat kinds_leaf.cell.h kinds.cell.h services.cell.h "
-			     "kinds_leaf.cell.c kinds.cell.c | cksum", folder), 0);
-	ck_assert_str_eq(output, "2550228443 93291\n");
+	ck_assert_int_eq(
+		run("cd '%s/same' && cat kinds_leaf.cell.h kinds.cell.h services.cell.h "
+		    "kinds_leaf.cell.c kinds.cell.c | "
+		    "sed '/^static const uint8_t schema/,/descriptor_len/d' | cksum",
+		    folder),
+		0);
+	ck_assert_str_eq(output, "875596361 93700\n");
 }
 END_TEST
 

@@ -429,9 +429,12 @@ void gen_emit_client_methods(struct gen_text *out, const struct gen_file *file,
 void gen_emit_service(struct gen_text *out, const struct gen_file *file,
 		      const struct gen_service *service);
 
-/* "static const uint8_t schema[N] = {...};" */
+/*
+ * FILE and its imports as the array PREFIXschema, and PREFIXdescribed, to which the types of
+ * its messages point. With a PREFIX the comments are left out.
+ */
 void gen_emit_schema(struct gen_text *out, const struct gen_model *model,
-		     const struct gen_file *file);
+		     const struct gen_file *file, const char *prefix);
 
 /* The tag of FIELD on the wire; packed if AS_PACKED. */
 uint32_t gen_field_tag(const struct gen_field *field, bool as_packed);
