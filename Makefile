@@ -270,7 +270,7 @@ CLIENT_PRODUCTS := node_modules target build dist __pycache__ '*.egg-info' '.*_c
 CLIENT_FILES := $(sort $(shell find clients $(CLIENT_PRODUCTS:%=-name % -prune -o) -type f -print))
 # Not empty if the loader searches LIBDIR by itself.
 SYSTEM_LIBDIR := $(filter $(foreach d,/lib /usr/lib,$(d) $(d)64 $(d)/%-linux-gnu $(d)/%-linux-gnueabihf),$(LIBDIR:%/=%))
-CONFIGURED := cell.pc $(if $(STORE_LIB),cellstore.pc) cellcore.service cellcore.socket
+CONFIGURED := cell.pc cell-json.pc $(if $(STORE_LIB),cellstore.pc) cellcore.service cellcore.socket
 
 $(O)/%: core/%.in $(O)/prefix
 	@sed 's,@PREFIX@,$(PREFIX),g; s,@VERSION@,$(VERSION),g' $< | \
@@ -286,7 +286,7 @@ $(O)/prefix: FORCE
 INSTALLED := \
 	$(foreach f,$(filter-out %.so,$(LIBRARIES)),library:$(f):LIBDIR/$(notdir $(f))) \
 	$(foreach f,$(filter %.so,$(LIBRARIES)),data:$(f):LIBDIR/$(notdir $(f))) \
-	$(foreach f,libcell.a libcell-main.a libcellstore.a $(notdir $(CLIENT_LIBS)),link:LIBDIR/$(f):lib/$(f)) \
+	$(foreach f,libcell.a libcell-main.a libcell-json.a libcellstore.a $(notdir $(CLIENT_LIBS)),link:LIBDIR/$(f):lib/$(f)) \
 	$(foreach f,$(if $(SYSTEM_LIBDIR),,$(SHARED)),link:LIBDIR/$(f):lib/cell/lib/$(f)) \
 	$(foreach f,$(filter $(O)/bin/%,$(PROGRAMS)),program:$(f):bin/$(notdir $(f))) \
 	$(foreach f,$(filter $(O)/cells/%.cell,$(PROGRAMS)),data:$(f):lib/cell/$(f:$(O)/%=%)) \
@@ -300,7 +300,7 @@ INSTALLED := \
 	data:core/cell/cli/completion.bash:share/bash-completion/completions/cell \
 	data:core/cell/cli/completion.zsh:share/zsh/site-functions/_cell \
 	data:core/cell/cli/completion.fish:share/fish/vendor_completions.d/cell.fish \
-	data:$(O)/cell.pc:LIBDIR/pkgconfig/cell.pc \
+	$(foreach p,cell cell-json,data:$(O)/$(p).pc:LIBDIR/pkgconfig/$(p).pc) \
 	$(if $(STORE_LIB),data:$(O)/cellstore.pc:LIBDIR/pkgconfig/cellstore.pc) \
 	$(foreach u,service socket,data:$(O)/cellcore.$(u):lib/systemd/system/cellcore.$(u)) \
 	data:core/systemd/cell.sysusers:lib/sysusers.d/cell.conf \

@@ -27,6 +27,20 @@ LIBRARIES += $(STORE_LIB)
 # ---- both as shared libraries; our programs link $(LIBCELL_TWIN) and $(STORE_SHARED) ----
 include core/symbols/rules.mk
 
+# ---- libcell-json: messages as JSON; our own programs get its objects from $(COMMAND_LIB) ----
+$(eval $(call generate,known,core/libcell-json))
+GENERATED_HEADERS += $(O)/gen/known.cell.h
+JSON_OBJECTS := $(call objects,$(wildcard core/libcell-json/*.c)) $(O)/obj/gen/known.cell.o
+# Users get one object, in which only the listed names can meet those of their programs.
+JSON_PARTS := $(JSON_OBJECTS) $(filter %/guess.o %/descriptor.pb-c.o,$(LIBCELL_OBJECTS) $(GOOGLE_OBJECTS))
+$(JSON_PARTS): private EXTRA += $(if $(findstring -flto,$(CFLAGS)),-fno-lto)
+$(SYMBOLS)/libcell-json.o: core/symbols/libcell-json.symbols $(JSON_PARTS)
+	@mkdir -p $(@D)
+	@$(CC) -r -nostdlib -o $@ $(JSON_PARTS)
+	@objcopy $$($(call listed,$<) | sed 's/^/--keep-global-symbol=/') $@
+$(eval $(call archive,$(O)/lib/libcell-json.a,$(SYMBOLS)/libcell-json.o))
+LIBRARIES += $(O)/lib/libcell-json.a
+
 # ---- table-server: what the cells that keep tables have in common; not installed ----
 TABLE_OBJECTS := $(call objects,$(wildcard core/table-server/*.c))
 TABLE_LIB := $(if $(TABLE_OBJECTS),$(O)/lib/libtable-server.a)
@@ -66,11 +80,9 @@ PROGRAMS += $(O)/bin/cell-host
 # ---- the `cell` command: main.c is `cell`, every other file with a main is one verb ----
 # libcell.so uses neither jansson nor protobuf-c, so each command may have its own copy.
 COMMAND_LIBS := $(foreach l,jansson protobuf-c,$(call linked_in,$(l))) $(call pkg_libs,ncursesw) $(BASE_LIBS)
-$(eval $(call generate,known,core/cell/schema))
-GENERATED_HEADERS += $(O)/gen/known.cell.h
-COMMAND_OBJECTS := $(call objects,$(wildcard core/cell/*/*.c)) $(O)/obj/gen/known.cell.o
+COMMAND_OBJECTS := $(call objects,$(wildcard core/cell/*/*.c)) $(JSON_OBJECTS)
 COMMAND_LIB := $(if $(COMMAND_OBJECTS),$(O)/lib/libcellcmd.a)
-COMMAND_ARCHIVES := $(COMMAND_LIB) $(PROTO_LIB) $(LIBCELL_TWIN) $(DESCRIPTOR_LIB)
+COMMAND_ARCHIVES := $(COMMAND_LIB) $(NET_LIB) $(PROTO_LIB) $(LIBCELL_TWIN) $(DESCRIPTOR_LIB)
 $(eval $(call archive,$(O)/lib/libcellcmd.a,$(COMMAND_OBJECTS)))
 
 VERBS := $(patsubst core/cell/%.c,%,$(filter-out core/cell/main.c,$(filter core/cell/%,$(MAIN_FILES))))

@@ -73,6 +73,7 @@ below() {
 	core/table-client) echo core/libcell core/leases ;;
 	core/linked) echo core/libcell core/table-client ;;
 	core/launch) echo core/libcell core/machine core/cellcore ;;
+	core/cell) echo core/libcell core/machine core/libcell-json ;;
 	core/table-server) echo core/libcell core/provider ;;
 	*) echo core/libcell core/machine ;;
 	esac

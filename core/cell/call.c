@@ -1,6 +1,6 @@
 /* cell call: one method of a running cell, by its live schema, with JSON. */
 #include "cli/input.h"
-#include "schema/json.h"
+#include "../libcell-json/json.h"
 #include "node/node.h"
 
 #include "ops.cell.h"
@@ -98,7 +98,7 @@ static int encode(struct job *job, struct cell_call *call, const char *text, siz
 	int r = json_parse(&value, text, len, name, err);
 
 	if (r == 0)
-		r = json_to_bytes(job->method->in, value, "request", cell_arena(call),
+		r = json_to_bytes(job->method->in, value, 0, "request", cell_arena(call),
 				  ret_bytes, ret_len, err);
 	json_decref(value);
 	return r;
@@ -107,7 +107,7 @@ static int encode(struct job *job, struct cell_call *call, const char *text, siz
 /* A reply, or one item of a stream, which is one line. */
 static int print(struct job *job, const uint8_t *bytes, size_t len, bool is_item)
 {
-	unsigned flags = job->options->emit_defaults ? JSON_EMIT_DEFAULTS : 0;
+	unsigned flags = job->options->emit_defaults ? CELL_JSON_DEFAULTS : 0;
 	json_t *value;
 	int r = json_from_bytes(job->method->out, bytes, len, flags, "reply", &value,
 				cell_error_slot(job->call));

@@ -1,7 +1,7 @@
 /* cell spy: the calls of a cell as they pass, decoded. */
 #include "node/node.h"
+#include "../libcell-json/text.h"
 #include "schema/tapped.h"
-#include "schema/text.h"
 
 #include "ops.cell.h"
 

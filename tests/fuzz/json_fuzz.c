@@ -5,7 +5,7 @@
  * FileDescriptorSet (u16 length) and a message's bytes for each type that it defines.
  * What was accepted once must survive the way there and back.
  */
-#include "cell/schema/json.h"
+#include "libcell-json/json.h"
 
 #include <cell/arena.h>
 #include <cell/cell.h>
@@ -179,7 +179,7 @@ static void bytes_there_and_back(const struct schema_message *type, const uint8_
 
 	cell_arena_init(&arena, 0);
 	if (json_from_bytes(type, bytes, len, 0, "fuzz", &first, &err) == 0) {
-		r = json_to_bytes(type, first, "fuzz", &arena, &again, &again_len, &err);
+		r = json_to_bytes(type, first, 0, "fuzz", &arena, &again, &again_len, &err);
 		/* Decoding may go deeper, as it counts the entries of maps. */
 		if (r == 0)
 			r = json_from_bytes(type, again, again_len, 0, "fuzz", &second, &err);
@@ -202,8 +202,8 @@ static void text_there_and_back(const char *text, size_t len)
 
 	cell_arena_init(&arena, 0);
 	if (json_parse(&value, text, len, "fuzz", &err) == 0 &&
-	    json_to_bytes(all, value, "fuzz", &arena, &bytes, &n, &err) == 0)
-		cell_assert(json_from_bytes(all, bytes, n, JSON_EMIT_DEFAULTS, "fuzz", &got,
+	    json_to_bytes(all, value, 0, "fuzz", &arena, &bytes, &n, &err) == 0)
+		cell_assert(json_from_bytes(all, bytes, n, CELL_JSON_DEFAULTS, "fuzz", &got,
 					    &err) == 0);
 	json_decref(value);
 	json_decref(got);

@@ -66,12 +66,6 @@ void out_locale_load(void)
 	is_loaded = true;
 }
 
-bool out_is_obeyed(uint32_t c)
-{
-	return c < 0x20 || (c >= 0x7f && c < 0xa0) || c == 0x061c || c == 0x200e ||
-	       c == 0x200f || (c >= 0x2028 && c <= 0x202e) || (c >= 0x2066 && c <= 0x2069);
-}
-
 /* A character as it is shown: itself, or how C writes it. */
 struct glyph {
 	char bytes[MB_LEN_MAX];

@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "../schema/schema.h"
+#include "../../libcell-json/schema.h"
 
 #include "core.cell.h"
 

@@ -1,6 +1,6 @@
 #include "tapped.h"
 
-#include "json.h"
+#include "../../libcell-json/json.h"
 
 #include <cell/cell.h>
 #include <cell/internal/frame.h>

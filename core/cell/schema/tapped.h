@@ -3,7 +3,7 @@
  */
 #pragma once
 
-#include "schema.h"
+#include "../../libcell-json/schema.h"
 
 #include <jansson.h>
 #include <ops.cell.h>

@@ -1,7 +1,7 @@
 /* The schema of tests/unit/cell/fixture.proto, as protoc gives it. */
 #pragma once
 
-#include "cell/schema/schema.h"
+#include "libcell-json/schema.h"
 
 #include <check.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-#include "cell/schema/json.h"
+#include "libcell-json/json.h"
 
 #include "fixture.h"
 
@@ -34,7 +34,8 @@ static int encode(const char *text, const uint8_t **ret_bytes, size_t *ret_len)
 	int r = json_parse(&value, text, strlen(text), "request", &err);
 
 	if (r == 0)
-		r = json_to_bytes(item, value, "request", &arena, ret_bytes, ret_len, &err);
+		r = json_to_bytes(item, value, 0, "request", &arena, ret_bytes, ret_len,
+				  &err);
 	json_decref(value);
 	return r;
 }
@@ -352,7 +353,7 @@ TEST(emits_defaults_when_asked)
 {
 	json_t *got = NULL;
 
-	ck_assert_int_eq(json_from_bytes(item, NULL, 0, JSON_EMIT_DEFAULTS, "reply", &got,
+	ck_assert_int_eq(json_from_bytes(item, NULL, 0, CELL_JSON_DEFAULTS, "reply", &got,
 					 &err),
 			 0);
 	ck_assert_str_eq(json_string_value(json_object_get(got, "name")), "");
@@ -446,8 +447,8 @@ TEST(examples_encode)
 
 	ck_assert_ptr_nonnull(example);
 	ck_assert_ptr_nonnull(json_object_get(example, "byName"));
-	ck_assert_msg(json_to_bytes(item, example, "request", &arena, &bytes, &len, &err) ==
-			      0,
+	ck_assert_msg(json_to_bytes(item, example, 0, "request", &arena, &bytes, &len,
+				    &err) == 0,
 		      "%s", err.text);
 	json_decref(example);
 }
@@ -483,7 +484,7 @@ static void oracle_line(char *line)
 	ck_assert_msg(r == 0, "%s: %s", text, err.text);
 	if (!json_equal(got, wanted))
 		ck_abort_msg("%s\ninstead of\n%s", json_dumps(got, 0), text);
-	r = json_to_bytes(item, wanted, "request", &arena, &bytes, &len, &err);
+	r = json_to_bytes(item, wanted, 0, "request", &arena, &bytes, &len, &err);
 	ck_assert_msg(r == 0, "%s: %s", text, err.text);
 	r = json_from_bytes(item, bytes, len, 0, "again", &again, &err);
 	ck_assert_msg(r == 0, "%s: %s", text, err.text);

@@ -1,6 +1,6 @@
 #include <cell/internal/out.h>
 
-#include "cell/schema/text.h"
+#include "libcell-json/text.h"
 
 #include <check.h>
 #include <math.h>

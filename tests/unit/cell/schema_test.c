@@ -1,4 +1,4 @@
-#include "cell/schema/schema.h"
+#include "libcell-json/schema.h"
 
 #include "fixture.h"
 

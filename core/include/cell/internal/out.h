@@ -55,7 +55,11 @@ size_t out_width(const char *text);
 char *out_plain(char *out, size_t size, const char *text);
 
 /* Whether a terminal obeys C instead of showing it: controls, and changes of direction. */
-bool out_is_obeyed(uint32_t c);
+static inline bool out_is_obeyed(uint32_t c)
+{
+	return c < 0x20 || (c >= 0x7f && c < 0xa0) || c == 0x061c || c == 0x200e ||
+	       c == 0x200f || (c >= 0x2028 && c <= 0x202e) || (c >= 0x2066 && c <= 0x2069);
+}
 
 /*
  * Load the user's character set, which takes 20 system calls. The functions here do that when

@@ -66,17 +66,17 @@ static bool path_to_camel(char *text)
 static const struct schema_message *any_type(const struct schema_message *any,
 					     const char *url)
 {
-	static struct schema *known;
+	const struct schema *known;
 	const char *name = strrchr(url, '/');
 	const struct schema_message *type;
 
 	if (!name)
 		return NULL;
 	type = schema_message(any->schema, name + 1);
-	if (!type && !known)
-		(void)schema_parse(&known, known_service.schema, known_service.schema_len,
-				   NULL, 0, NULL);
-	return type || !known ? type : schema_message(known, name + 1);
+	if (type ||
+	    json_schema_of(known_service.schema, known_service.schema_len, &known, NULL) < 0)
+		return type;
+	return schema_message(known, name + 1);
 }
 
 /* ---- from JSON to bytes ------------------------------------------------------------------

@@ -452,10 +452,10 @@ static int reference_fail(struct parser *p, const char *where, const char *what)
 			 what ? what : "");
 }
 
-/* protoc always writes references in full, with a dot in front. */
+/* protoc writes references in full, with a dot in front. Attributes leave the dot out. */
 static const char *reference_name(const char *name)
 {
-	return name && *name == '.' ? name + 1 : "";
+	return name ? name + (*name == '.') : "";
 }
 
 static bool is_map_key(const struct schema_field *key)

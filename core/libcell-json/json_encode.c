@@ -693,6 +693,8 @@ int json_put_message(struct json_encoder *e, const struct json_path *path, unsig
 		const struct json_path at = { .up = path, .name = name };
 		int r;
 
+		if (!field && (e->flags & CELL_JSON_SKIP_UNKNOWN))
+			continue;
 		if (!field)
 			return field_absent(e, path, type, name);
 		if (json_is_null(member) && (field->is_repeated || !json_takes_null(field)))
@@ -708,12 +710,12 @@ int json_put_message(struct json_encoder *e, const struct json_path *path, unsig
 	return 0;
 }
 
-int json_to_bytes(const struct schema_message *type, const json_t *value, const char *name,
-		  struct cell_arena *arena, const uint8_t **ret_bytes, size_t *ret_len,
-		  struct cell_error *err)
+int json_to_bytes(const struct schema_message *type, const json_t *value, unsigned flags,
+		  const char *name, struct cell_arena *arena, const uint8_t **ret_bytes,
+		  size_t *ret_len, struct cell_error *err)
 {
 	const struct json_path path = { .name = name };
-	struct json_encoder e = { .err = err };
+	struct json_encoder e = { .err = err, .flags = flags };
 	int r = json_put_message(&e, &path, 0, type, value);
 	uint8_t *bytes = r < 0 ? NULL : cell_arena_alloc(arena, e.len);
 

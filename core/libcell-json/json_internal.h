@@ -18,6 +18,7 @@ struct json_path {
 
 struct json_encoder {
 	struct cell_error *err;
+	unsigned flags;
 	uint8_t *bytes;
 	size_t len;
 	size_t size;

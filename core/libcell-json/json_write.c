@@ -1,7 +1,7 @@
-/* The part of out.h that needs jansson. */
+/* From JSON values to text: the part of out.h that needs jansson. */
 #include <cell/internal/out.h>
 
-#include "../schema/text.h"
+#include "text.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -417,7 +417,7 @@ static int slot_take(struct json_decoder *d, const struct schema_field *field,
 	if (slot->is_set && field->type == SCHEMA_MESSAGE && !field->is_repeated)
 		return json_take_message(d, field->message, depth + 1, slot->bytes,
 					 slot->bytes + slot->len, ret);
-	if (!(d->flags & JSON_EMIT_DEFAULTS) || field->has_presence)
+	if (!(d->flags & CELL_JSON_DEFAULTS) || field->has_presence)
 		return 0;
 	*ret = json_default(field);
 	return *ret ? 0 : no_memory(d->err, "%s", d->name);
@@ -426,13 +426,17 @@ static int slot_take(struct json_decoder *d, const struct schema_field *field,
 static int object_make(struct json_decoder *d, const struct schema_message *type,
 		       unsigned depth, struct slot *slots, json_t **ret)
 {
+	bool keeps_names = (d->flags & CELL_JSON_PROTO_NAMES) && !type->is_map_entry &&
+			   type->special == SCHEMA_ORDINARY;
 	json_t *object = json_object(), *value;
 	int r = object ? 0 : no_memory(d->err, "%s", d->name);
 
 	for (size_t i = 0; r == 0 && i < type->n_fields; i++) {
-		r = slot_take(d, &type->fields[i], &slots[i], depth, &value);
-		if (r == 0 && value &&
-		    json_object_set_new(object, type->fields[i].json_name, value) < 0)
+		const struct schema_field *field = &type->fields[i];
+		const char *key = keeps_names ? field->name : field->json_name;
+
+		r = slot_take(d, field, &slots[i], depth, &value);
+		if (r == 0 && value && json_object_set_new(object, key, value) < 0)
 			r = no_memory(d->err, "%s", d->name);
 	}
 	if (r < 0) {

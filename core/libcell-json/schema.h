@@ -203,7 +203,8 @@ int schema_find_any(const struct schema *schema, const char *text,
 		    struct cell_error *err);
 
 /* The message with this full name, or NULL. */
-const struct schema_message *schema_message(const struct schema *schema, const char *full_name);
+const struct schema_message *schema_message(const struct schema *schema,
+					    const char *full_name);
 
 /* The field with NUMBER, or NULL. */
 const struct schema_field *schema_field(const struct schema_message *message,
