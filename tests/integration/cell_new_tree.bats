@@ -52,7 +52,7 @@ made() {
 @test "answers, and has a page and a test" {
 	"$build/tests/unit/newcomer/rpc_test"
 	node_start
-	[ "$(cell newcomer)" = hello ]
+	[ "$(cell newcomer)" = $'NUMBER  TEXT\n     1  hello' ]
 	[ "$(cell newcomer --json hi)" = '{"text":"hi","number":2}' ]
 	[[ "$(cell describe newcomer)" == *"cell.newcomer.v1.Newcomer"* ]]
 	[[ "$(man man/cell-newcomer.8)" == *"newcomer is a cell that says back what it is told."* ]]
