@@ -3,8 +3,8 @@
  * found before there is any text, and who must be expanded before whom.
  *
  * Pure. Order never comes from how attributes are listed: providers are sorted by their
- * first namespace on the declaration, wrappers by phase, then by what they say of each
- * other, then by the project's order, else it is an error.
+ * first namespace on the declaration, wrappers by phase and rank, then by what they say of
+ * each other, then by the project's order, else it is an error.
  */
 #pragma once
 

@@ -1,7 +1,9 @@
-/* Who comes before whom: providers by what they need, wrappers by phase. */
+/* Who comes before whom: providers by what they need, wrappers by phase and rank. */
 #include "plan_internal.h"
 
+#include <cell/internal/macrocheck.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define BIT(n) (UINT64_C(1) << (n))
@@ -153,6 +155,19 @@ static const char *ns_of(const struct merge *m, const struct plan_wrap *wrap)
 	return attribute ? attribute->ns : m->parts[wrap->part].namespaces[0];
 }
 
+/* Phase and rank in one number; smaller is further outside. The entry has no rank. */
+static uint64_t depth_of(const struct plan_wrap *of)
+{
+	const struct macro_planned_wrap *wrap = of->wrap;
+	uint32_t rank = 0;
+
+	for (size_t i = 0; wrap->phase != MACRO_PHASE_ENTRY && i < wrap->n_after; i++)
+		if (strncmp(wrap->after[i], MACRO_RANK, strlen(MACRO_RANK)) == 0)
+			rank = (uint32_t)strtoul(wrap->after[i] + strlen(MACRO_RANK), NULL,
+						 10);
+	return (uint64_t)wrap->phase << 32 | rank;
+}
+
 /* Whether one of the two says that A is further outside than B. */
 static bool says_outside(const struct merge *m, const struct plan_wrap *a, const struct plan_wrap *b)
 {
@@ -192,7 +207,7 @@ static void refuse_order(struct merge *m, const struct plan_wrap *a, const struc
 				  ns_of(m, a), ns_of(m, b)));
 }
 
-/* Put WRAPS, N of one phase, in order from AT on. False if they have none. */
+/* Put WRAPS, N of one phase and rank, in order from AT on. False if they have none. */
 static bool order_phase(struct merge *m, struct plan_wrap *wraps, size_t n)
 {
 	for (size_t at = 0; at < n; at++) {
@@ -247,8 +262,8 @@ static struct plan_wrap *collect(struct merge *m, size_t *ret_n)
 			struct plan_wrap wrap = { p, &m->parts[p].plan->wraps[i] };
 			size_t at = (*ret_n)++;
 
-			/* By phase; within one, parts stay in their order for now. */
-			for (; at > 0 && wraps[at - 1].wrap->phase > wrap.wrap->phase; at--)
+			/* Within one depth, parts stay in their order for now. */
+			for (; at > 0 && depth_of(&wraps[at - 1]) > depth_of(&wrap); at--)
 				wraps[at] = wraps[at - 1];
 			wraps[at] = wrap;
 		}
@@ -269,7 +284,7 @@ void plan_order_wraps(struct merge *m)
 		return;
 	}
 	for (size_t i = 0, end; i < n; i = end) {
-		for (end = i + 1; end < n && wraps[end].wrap->phase == wraps[i].wrap->phase;)
+		for (end = i + 1; end < n && depth_of(&wraps[end]) == depth_of(&wraps[i]);)
 			end++;
 		if (end - i > 1 && wraps[i].wrap->phase == MACRO_PHASE_ENTRY) {
 			refuse_order(m, &wraps[i], &wraps[i + 1], ", which has one entry");

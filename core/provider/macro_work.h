@@ -37,6 +37,7 @@ struct cell_macro_work {
 	cell_macro_query_fn *query;
 	void *query_userdata;
 	const struct macro_attribute *asked;      /* whose macro plans or expands now; or NULL */
+	const struct kit_use *use;                /* while a kit's macro expands; or NULL */
 	bool is_out_of_memory;
 	int bug; /* CELL_INTERNAL once something is wrong with the provider itself */
 

@@ -1,6 +1,9 @@
 /* What every wrapper needs of the function it stands around. */
 #include "macro_work.h"
 
+#include <cell/internal/macrocheck.h>
+#include <cell/kit.h>
+#include <stdio.h>
 #include <string.h>
 
 bool cell_macro_is_fallible(const struct cell_macro_work *work)
@@ -19,6 +22,64 @@ bool cell_macro_is_fallible(const struct cell_macro_work *work)
 		return false;
 	call = cell_macro_plain_type(work, call->element);
 	return call && call->kind == MACRO_TYPE_KIND_STRUCT && strcmp(call->tag, "cell_call") == 0;
+}
+
+int cell_macro_need_call(struct cell_macro_work *work, const struct macro_attribute *mine)
+{
+	const char *name = cell_macro_declaration(work)->name;
+
+	if (cell_macro_is_fallible(work))
+		return 0;
+	(void)cell_macro_refuse(work, mine, NULL,
+				"'%s' must take a call first and return an error code", name);
+	cell_macro_note(work, "int %s(struct cell_call *call, …)", name);
+	return CELL_INVALID_ARGUMENT;
+}
+
+bool cell_macro_is_first(const struct cell_macro_work *work,
+			 const struct macro_attribute *mine)
+{
+	for (size_t i = 0; i < work->request->n_attributes; i++)
+		if (strcmp(work->request->attributes[i].ns, mine->ns) == 0)
+			return work->request->attributes[i].id == mine->id;
+	return false;
+}
+
+int cell_plan_order(struct cell_macro_work *work, const struct macro_attribute *mine,
+		    unsigned order)
+{
+	char rank[16];
+	const char *const after[] = { CELL_ORDER_RANK(order) ? rank : NULL, NULL };
+
+	(void)snprintf(rank, sizeof rank, MACRO_RANK "%u", CELL_ORDER_RANK(order));
+	return cell_plan_wrap(work, mine, CELL_ORDER_PHASE(order), NULL, after);
+}
+
+/* What parameter I points to, as an index of a type; 0 if it is no pointer. */
+static uint32_t target_of(const struct cell_macro_work *work, size_t i)
+{
+	const struct macro_declaration *function = cell_macro_declaration(work);
+	const struct macro_type *type =
+		cell_macro_plain_type(work, i < function->n_parameters
+						    ? function->parameters[i].type
+						    : 0);
+
+	return type && type->kind == MACRO_TYPE_KIND_POINTER ? type->element : 0;
+}
+
+const struct macro_type *cell_macro_pointee(const struct cell_macro_work *work, size_t i)
+{
+	const struct macro_type *type = cell_macro_plain_type(work, target_of(work, i));
+
+	return type && type->kind == MACRO_TYPE_KIND_STRUCT ? type : NULL;
+}
+
+bool cell_macro_is_output(const struct cell_macro_work *work, size_t i)
+{
+	const struct macro_type *plain = cell_macro_plain_type(work, target_of(work, i));
+
+	return plain && !plain->is_const &&
+	       !cell_macro_type(work, target_of(work, i))->is_const;
 }
 
 const char *cell_macro_parameter_name(struct cell_macro_work *work, size_t i)

@@ -473,6 +473,48 @@ static const char *own_part(const char *text)
 	return own;
 }
 
+static bool holds(const struct expansion_case *it, const struct expansion_result *got)
+{
+	if (it->said)
+		return strcmp(got->diagnostics, it->said) == 0;
+	if (it->refuses)
+		return strstr(got->diagnostics, it->refuses);
+	return it->gives && !*got->diagnostics &&
+	       (strstr(got->wrappers, it->gives) || strstr(own_part(got->text), it->gives));
+}
+
+void expansion_check(const struct cell_macro_provider *provider, void *self, const char *head,
+		     const struct expansion_case *cases, size_t n)
+{
+	if (!prologue)
+		expansion_prepare_types();
+	for (const struct expansion_case *it = cases; it < cases + n; it++) {
+		struct expansion_result got;
+		char *source;
+
+		ck_assert_int_ge(asprintf(&source, "%s%s", head, it->source), 0);
+		expansion_make(&got, provider, self, source);
+		ck_assert_msg(holds(it, &got),
+			      "case %td: %s\nsaid:\n%s\ngave:\n%.1000s%.1000s",
+			      it - cases + 1, it->source, got.diagnostics, got.wrappers,
+			      own_part(got.text));
+		expansion_free(&got);
+		free(source);
+	}
+}
+
+const struct cell_macro_provider *expansion_kit(const struct cell_kit *kit)
+{
+	static struct cell_call *call;
+	const struct cell_macro_provider *provider = NULL;
+
+	if (!call)
+		call = cell_open("kit");
+	ck_assert_msg(cell_kit_provider(call, kit, &provider) == 0, "%s",
+		      cell_error(call)->text);
+	return provider;
+}
+
 #define SANITIZERS "$(grep -oE -e '-fsanitize=[a-z]+' '%s/flags' | sort -u)"
 
 bool expansion_can_run(const char *compiler)

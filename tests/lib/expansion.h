@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include <cell/macro.h>
+#include <cell/kit.h>
 
 struct expansion_result {
 	/* The source with each piece behind (or before) its declaration, free of attributes. */
@@ -58,6 +58,30 @@ void expansion_make(struct expansion_result *ret, const struct cell_macro_provid
 void expansion_make_by(struct expansion_result *ret, const struct expansion_provider *providers,
 		       const struct expansion_project *project, const char *source);
 void expansion_free(struct expansion_result *result);
+
+/* A source, and one thing that must come of it. */
+struct expansion_case {
+	const char *source;
+	const char *said;    /* all diagnostics, exactly */
+	const char *refuses; /* a part of the diagnostics */
+	const char *gives;   /* a part of the generated code; nothing is said */
+};
+
+/* Fail the test unless all N CASES hold. HEAD stands before each source, on its line. */
+void expansion_check(const struct cell_macro_provider *provider, void *self, const char *head,
+		     const struct expansion_case *cases, size_t n);
+/* KIT as a provider. It lives until the process ends. */
+const struct cell_macro_provider *expansion_kit(const struct cell_kit *kit);
+
+/* A TEST() of test.h that is a table of cases. */
+#define TEST_EXPANSIONS(claim, provider, head, ...)                                          \
+	TEST(claim)                                                                          \
+	{                                                                                    \
+		static const struct expansion_case cases[] = { __VA_ARGS__ };                \
+                                                                                             \
+		expansion_check(provider, NULL, head, cases, sizeof cases / sizeof *cases);  \
+	}                                                                                    \
+	struct expansion_case
 
 /* Whether COMPILER is there, with what this build needs of it: not all have every sanitizer. */
 bool expansion_can_run(const char *compiler);

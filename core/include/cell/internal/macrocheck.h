@@ -12,6 +12,12 @@ extern "C" {
 #endif
 
 /*
+ * A wrapper's rank is an entry of PlannedWrap.after: "rank 100". No namespace has such a
+ * name. So a macro cell that knows no ranks asks for an order, and never picks a wrong one.
+ */
+#define MACRO_RANK "rank "
+
+/*
  * Whether CODE adds what PLAN says and nothing else, both of one provider for REQUEST: names
  * that its text declares are planned or start with cell_ or CELL_, each planned field, wrapper,
  * body and fact is there, states that it depends on were to be read.

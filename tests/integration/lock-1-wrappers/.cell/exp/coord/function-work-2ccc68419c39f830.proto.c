@@ -1,0 +1,1 @@
+int work(struct cell_call *call, const struct job *in);
