@@ -4,6 +4,7 @@
 #include "coord.cell.h"
 
 #include <cell/internal/hash.h>
+#include <cell/kit.h>
 
 struct coord {
 	struct cell_call *root;
@@ -15,7 +16,7 @@ struct coord {
 };
 
 extern const struct coord_handlers coord_handlers;
-extern const struct cell_macro_provider coord_provider;
+extern const struct cell_kit coord_kit;
 
 /* The methods of coord.proto, for requests that rpc.c has checked. */
 int hold_serve(struct cell_call *call, struct coord *coord,

@@ -14,7 +14,7 @@ int main(void)
 	int exit_code;
 
 	err = err ? err : cell_serve(call, &coord_service, &coord_handlers, &coord);
-	err = err ? err : cell_provide_macros(call, &coord_provider, &coord);
+	err = err ? err : cell_provide_kit(call, &coord_kit, &coord);
 	exit_code = cell_exit(call, err ? err : cell_loop_run(call));
 	admit_deinit(&coord);
 	hash_deinit(&coord.places_by_name);

@@ -8,6 +8,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/condition.h>
+#include <cell/kit.h>
 #include <ev.h>
 
 struct dht_doctor_handlers;
@@ -18,7 +19,7 @@ struct udp;
 
 extern const struct dht_handlers dht_handlers;
 extern const struct dht_doctor_handlers dht_doctor_handlers;
-extern const struct cell_macro_provider dht_macros;
+extern const struct cell_kit dht_kit;
 
 struct dht {
 	struct cell_call *call; /* the root */

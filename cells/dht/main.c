@@ -13,7 +13,7 @@ int main(void)
 
 	err = err ? err : cell_serve(call, &dht_service, &dht_handlers, &dht);
 	err = err ? err : cell_serve(call, &dht_doctor_service, &dht_doctor_handlers, &dht);
-	err = err ? err : cell_provide_macros(call, &dht_macros, NULL);
+	err = err ? err : cell_provide_kit(call, &dht_kit, NULL);
 	err = err ? err : cell_loop_run(call);
 	dht_stop(&dht);
 	err = cell_exit(call, err);

@@ -18,7 +18,7 @@ int main(void)
 	if (!err)
 		err = cell_serve(call, &telemetry_service, &telemetry_handlers, &telemetry);
 	if (!err)
-		err = cell_provide_macros(call, &telemetry_provider, &telemetry);
+		err = cell_provide_kit(call, &telemetry_kit, &telemetry);
 	if (!err) {
 		http = http_start(&telemetry, cell_loop_ev(call));
 		err = cell_loop_run(call);

@@ -4,7 +4,7 @@
 #include "metrics.h"
 #include "traces.h"
 
-#include <cell/macro.h>
+#include <cell/kit.h>
 
 struct telemetry_handlers;
 
@@ -16,4 +16,4 @@ struct telemetry {
 };
 
 extern const struct telemetry_handlers telemetry_handlers;
-extern const struct cell_macro_provider telemetry_provider;
+extern const struct cell_kit telemetry_kit;

@@ -9,31 +9,21 @@
 #include "rules.h"
 #include "validate.h"
 
+#include <cell/kit.h>
 #include <string.h>
-
-/* The attributes of this provider that stand on members: the struct's one function is planned
- * and written for the first of them. */
-static bool is_first(struct cell_macro_work *work, const struct macro_attribute *mine)
-{
-	const struct macro_plan_request *request = cell_macro_request(work);
-
-	for (size_t i = 0; i < request->n_attributes; i++)
-		if (strcmp(request->attributes[i].ns, "validate") == 0)
-			return request->attributes[i].id == mine->id;
-	return false;
-}
 
 static const struct macro_type *struct_of(struct cell_macro_work *work)
 {
 	return cell_macro_plain_type(work, cell_macro_declaration(work)->type);
 }
 
+/* The struct's one function is planned and written for its first guard. */
 static int plan_guard(struct cell_macro_work *work, const struct macro_attribute *mine)
 {
 	const char *tag = cell_macro_declaration(work)->name;
 	int err = rules_check(work, struct_of(work), mine);
 
-	if (err || !is_first(work, mine))
+	if (err || !cell_macro_is_first(work, mine))
 		return err;
 	if (!*tag)
 		return cell_macro_refuse(work, mine, NULL,
@@ -49,7 +39,7 @@ static int expand_guard(struct cell_macro_work *work, const struct macro_attribu
 	const char *tag = cell_macro_declaration(work)->name;
 	struct cell_piece *piece;
 
-	if (!is_first(work, mine))
+	if (!cell_macro_is_first(work, mine))
 		return 0;
 	piece = cell_piece(work, mine, MACRO_ANCHOR_AFTER, MACRO_PIECE_KIND_INLINE);
 	if (rules_want_email(struct_of(work)))
@@ -69,31 +59,20 @@ static int expand_guard(struct cell_macro_work *work, const struct macro_attribu
 /* The struct that parameter I points to, if its members, or what is in them, are guarded. */
 static const struct macro_type *guarded_parameter(struct cell_macro_work *work, size_t i)
 {
-	const struct macro_parameter *parameter = &cell_macro_declaration(work)->parameters[i];
-	const struct macro_type *type = cell_macro_plain_type(work, parameter->type);
+	const struct macro_type *type = cell_macro_pointee(work, i);
 
-	if (!type || type->kind != MACRO_TYPE_KIND_POINTER)
-		return NULL;
-	if (!cell_macro_type(work, type->element)->is_const)
-		return NULL; /* a result */
-	type = cell_macro_plain_type(work, type->element);
-	return type && type->kind == MACRO_TYPE_KIND_STRUCT && rules_are_below(work, type) ? type
-										       : NULL;
+	return type && !cell_macro_is_output(work, i) && rules_are_below(work, type) ? type
+										     : NULL;
 }
 
 static int plan_checked(struct cell_macro_work *work, const struct macro_attribute *mine)
 {
 	const struct macro_declaration *function = cell_macro_declaration(work);
 	bool is_any = false;
-	int err;
+	int err = cell_macro_need_call(work, mine);
 
-	if (!cell_macro_is_fallible(work)) {
-		(void)cell_macro_refuse(work, mine, NULL,
-					"'%s' cannot be checked: it cannot return an error",
-					function->name);
-		cell_macro_note(work, "int %s(struct cell_call *call, …)", function->name);
-		return CELL_INVALID_ARGUMENT;
-	}
+	if (err)
+		return err;
 	for (size_t i = 1; i < function->n_parameters; i++)
 		is_any |= guarded_parameter(work, i) != NULL;
 	if (!is_any) {
@@ -105,7 +84,7 @@ static int plan_checked(struct cell_macro_work *work, const struct macro_attribu
 				"TAG_check()");
 		return CELL_INVALID_ARGUMENT;
 	}
-	err = cell_plan_wrap(work, mine, MACRO_PHASE_VALIDATE, NULL, NULL);
+	err = cell_plan_order(work, mine, CELL_ORDER_VALIDATE);
 	return err ? err
 		   : cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "cell_40_%s",
 				      function->name);

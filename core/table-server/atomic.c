@@ -2,20 +2,8 @@
 #include "macros.h"
 
 #include <cell/cell.h>
+#include <cell/kit.h>
 #include <string.h>
-
-/* The struct that parameter I points to; NULL if it points to none. */
-static const struct macro_type *pointee(const struct cell_macro_work *work, size_t i)
-{
-	const struct macro_parameter *parameter =
-		&cell_macro_declaration(work)->parameters[i];
-	const struct macro_type *type = cell_macro_plain_type(work, parameter->type);
-
-	if (!type || type->kind != MACRO_TYPE_KIND_POINTER)
-		return NULL;
-	type = cell_macro_plain_type(work, type->element);
-	return type && type->kind == MACRO_TYPE_KIND_STRUCT ? type : NULL;
-}
 
 /* A stream of requests: what was taken from it does not come again. */
 static bool is_source(const struct macro_type *type)
@@ -28,7 +16,7 @@ static bool is_source(const struct macro_type *type)
 static bool has_source(const struct cell_macro_work *work)
 {
 	for (size_t i = 1; i < cell_macro_declaration(work)->n_parameters; i++)
-		if (pointee(work, i) && is_source(pointee(work, i)))
+		if (cell_macro_pointee(work, i) && is_source(cell_macro_pointee(work, i)))
 			return true;
 	return false;
 }
@@ -36,15 +24,10 @@ static bool has_source(const struct cell_macro_work *work)
 /* Whether parameter I is the reply of a handler: each run begins with an empty one. */
 static bool is_reply(const struct cell_macro_work *work, size_t i)
 {
-	const struct macro_declaration *function = cell_macro_declaration(work);
-	const struct macro_type *type = pointee(work, i);
+	const struct macro_type *type = cell_macro_pointee(work, i);
 
 	return cell_macro_has(work, "cell", "handler") && type && type->size &&
-	       !type->is_const &&
-	       !cell_macro_type(
-			work,
-			cell_macro_plain_type(work, function->parameters[i].type)->element)
-			->is_const &&
+	       cell_macro_is_output(work, i) &&
 	       !cell_macro_find(type->attributes, type->n_attributes, "cell", "service");
 }
 
@@ -52,17 +35,10 @@ int macro_atomic_plan(struct cell_macro_work *work, const struct macro_attribute
 {
 	const struct table_provider *provider = cell_macro_self(work);
 	const char *name = cell_macro_declaration(work)->name;
-	int r;
+	int r = cell_macro_need_call(work, mine);
 
-	if (!cell_macro_is_fallible(work)) {
-		(void)cell_macro_refuse(work, mine, NULL,
-					"'%s' cannot be atomic: it must take a call and "
-					"return an error code",
-					name);
-		cell_macro_note(work, "int %s(struct cell_call *call, …)", name);
-		return CELL_INVALID_ARGUMENT;
-	}
-	r = cell_plan_wrap(work, mine, MACRO_PHASE_TRANSACT, NULL, NULL);
+	if (r == 0)
+		r = cell_plan_order(work, mine, CELL_ORDER_TRANSACTION);
 	if (r == 0)
 		r = cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "cell_60_%s", name);
 	return r == 0 ? cell_plan_use(work, mine, provider->cell, "app") : r;

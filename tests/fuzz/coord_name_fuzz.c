@@ -26,12 +26,14 @@ static void plan(struct cell_call *call, struct macro_plan_request request, cons
 {
 	struct macro_attribute attribute = request.attributes[0];
 	struct macro_value value = attribute.values[0];
+	const struct cell_macro_provider *provider;
 	struct macro_plan result;
 
 	value.text = name;
 	attribute.values = &value;
 	request.attributes = &attribute;
-	cell_assert(cell_macro_plan(call, &coord_provider, NULL, &request, &result) == 0);
+	cell_assert(cell_kit_provider(call, &coord_kit, &provider) == 0);
+	cell_assert(cell_macro_plan(call, provider, NULL, &request, &result) == 0);
 	cell_assert(result.n_wraps == 1 || result.n_diagnostics);
 }
 

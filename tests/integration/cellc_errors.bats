@@ -121,7 +121,7 @@ handler() {
 		"x.c:2:3: error: cell::handler: handler 'f' belongs to no service [-Wcell=cell]" \
 		'write [[cell::service("bank")]]; once in the file, or cell::handler(service = "bank")'
 	says '[[telemetry::span]]\nstatic int f(int a)\n{ return 0; }' \
-		"x.c:2:3: error: telemetry::span: 'f' cannot be measured: it has no call to carry the trace [-Wcell=telemetry]"
+		"x.c:2:3: error: telemetry::span: 'f' must take a call first and return an error code [-Wcell=telemetry]"
 }
 
 @test "handlers that would replace libc's functions" {

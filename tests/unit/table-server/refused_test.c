@@ -7,7 +7,8 @@ static const struct refusal {
 	const char *source;
 	const char *said;
 } refusals[] = {
-	/* --- the table ------------------------------------------------------------------- */
+	/* --- the table -------------------------------------------------------------------
+	 */
 	{ "struct [[db::table]] t { uint64_t id; };",
 	  "1:10: error: 't' has no key\n"
 	  "note: put [[db::key]] on the member that names a row\n" },
@@ -42,11 +43,14 @@ static const struct refusal {
 	{ "struct [[db::table]] t { [[db::key, db::key]] uint64_t id; };",
 	  "1:37: error: is given twice\n" },
 
-	/* --- types ----------------------------------------------------------------------- */
-	{ HEAD "long x; };", "3:6: error: 'long' has no fixed size on the wire\nnote: use int64_t\n" },
+	/* --- types -----------------------------------------------------------------------
+	 */
+	{ HEAD "long x; };",
+	  "3:6: error: 'long' has no fixed size on the wire\nnote: use int64_t\n" },
 	{ HEAD "uint8_t x; };",
 	  "3:9: error: 'uint8_t' is smaller than any number on the wire\nnote: use uint32_t\n" },
-	{ HEAD "char *x; };", "3:7: error: 'char *' must point to const data\nnote: use const char *x\n" },
+	{ HEAD "char *x; };",
+	  "3:7: error: 'char *' must point to const data\nnote: use const char *x\n" },
 	{ HEAD "const uint32_t *tags; };",
 	  "3:17: error: 'tags' needs its count\nnote: put \"size_t n_tags;\" before it\n" },
 	{ HEAD "uint32_t x[4]; };",
@@ -72,10 +76,12 @@ static const struct refusal {
 	  "3:3: error: 'has_x' belongs to 'x': put db::index before that\n" },
 	{ HEAD "[[db::index]] size_t n_x; const uint8_t *x; };",
 	  "3:3: error: 'n_x' belongs to 'x': put db::index before that\n" },
-	{ HEAD "uint32_t abcdefghijklmnopqrstuvwxyzabcdefghijklmnopqrstuvwxyzabcdefghijkl; };",
+	{ HEAD
+	  "uint32_t abcdefghijklmnopqrstuvwxyzabcdefghijklmnopqrstuvwxyzabcdefghijkl; };",
 	  "3:10: error: 'abcdefghijklmnopqrstuvwxyzabcdefghijklmnopqrstuvwxyzabcdefghijkl' has more than 63 bytes\n" },
 
-	/* --- keys and indexes -------------------------------------------------------------- */
+	/* --- keys and indexes --------------------------------------------------------------
+	 */
 	{ "struct [[db::table]] t { bool has_id; [[db::key]] uint64_t id; };",
 	  "1:41: error: 'id' may be absent, but a key must always have a value\nnote: leave out 'has_id'\n" },
 	{ "struct [[db::table]] t { size_t n_id; [[db::primary_key]] const uint32_t *id; };",
@@ -95,7 +101,8 @@ static const struct refusal {
 	{ HEAD "[[db::index(\"p\")]] int32_t x; [[db::unique(\"p\")]] int32_t y; };",
 	  "3:44: error: 'p' is an index that is not unique elsewhere\n"
 	  "note: write db::index everywhere, or give one another name\n" },
-	{ HEAD "[[db::index(5)]] int32_t x; };", "3:13: error: the name of an index is a string\n" },
+	{ HEAD "[[db::index(5)]] int32_t x; };",
+	  "3:13: error: the name of an index is a string\n" },
 	{ HEAD "[[db::index(nam = \"x\")]] int32_t x; };",
 	  "3:13: error: no argument 'nam' (did you mean 'name'?)\n" },
 	{ HEAD "[[db::index(\"a b\")]] int32_t x; };",
@@ -114,7 +121,8 @@ static const struct refusal {
 	  "3:28: error: it makes 't_by_x_from', which another index makes, too\n"
 	  "note: give one of them another name: db::index(\"…\")\n" },
 
-	/* --- values ------------------------------------------------------------------------- */
+	/* --- values
+	   ------------------------------------------------------------------------- */
 	{ HEAD "[[db::default(x7)]] int32_t x; };", "3:15: error: 'x7' is not a number\n" },
 	{ HEAD "[[db::default(5000000000)]] int32_t x; };",
 	  "3:15: error: 5000000000 does not fit int32\n" },
@@ -137,11 +145,13 @@ static const struct refusal {
 	{ HEAD "[[db::default]] int32_t x; };", "3:3: error: needs an expression\n" },
 	{ HEAD "[[db::default(1), db::serial]] int32_t x; };",
 	  "3:3: error: 'x' is serial already\n" },
-	{ HEAD "[[db::serial]] const char *x; };", "3:3: error: 'x' is not an integer\nnote: use uint64_t\n" },
+	{ HEAD "[[db::serial]] const char *x; };",
+	  "3:3: error: 'x' is not an integer\nnote: use uint64_t\n" },
 	{ HEAD "bool has_x; [[db::serial]] int64_t x; };",
 	  "3:15: error: 'x' may be absent, but a serial column always has a value\nnote: leave out 'has_x'\n" },
 
-	/* --- expressions ----------------------------------------------------------------------- */
+	/* --- expressions
+	   ----------------------------------------------------------------------- */
 	{ HEAD "[[db::check(balence >= 0)]] int64_t balance; };",
 	  "3:13: error: no column 'balence' (did you mean 'balance'?)\n" },
 	{ HEAD "[[db::check(balance >= 0 && ownr)]] int64_t balance; bool owner; };",
@@ -158,7 +168,8 @@ static const struct refusal {
 	{ "struct [[db::table, db::check(x + 1)]] t { [[db::key]] uint64_t id; int32_t x; };",
 	  "1:31: error: a check is true or false, and this is an integer\n" },
 	{ HEAD "[[db::check]] int64_t x; };", "3:3: error: needs an expression\n" },
-	{ HEAD "[[db::check(x > 0, x < 5)]] int64_t x; };", "3:20: error: takes one expression\n" },
+	{ HEAD "[[db::check(x > 0, x < 5)]] int64_t x; };",
+	  "3:20: error: takes one expression\n" },
 	{ HEAD "[[db::computed(name)]] int64_t x; const char *name; };",
 	  "3:16: error: 'x' is int64, and this is text\n" },
 	{ HEAD "[[db::computed(id + 1)]] int64_t x; };",
@@ -172,7 +183,8 @@ static const struct refusal {
 	  "3:3: error: 'x' is serial, so it is neither nullable, encrypted nor computed, and has no "
 	  "default\n" },
 
-	/* --- references --------------------------------------------------------------------------- */
+	/* --- references
+	   --------------------------------------------------------------------------- */
 	{ HEAD "[[db::ref(\"a.b.c\")]] uint64_t x; };",
 	  "3:11: error: 'a.b.c' is neither a table nor a table.column\n" },
 	{ HEAD "[[db::ref(account)]] uint64_t x; };",
@@ -194,13 +206,15 @@ static const struct refusal {
 	{ HEAD "[[db::ref(\"t\"), db::foreign_key(\"u\")]] uint64_t x; };",
 	  "3:3: error: 'x' has two references\n" },
 
-	/* --- what became of columns ------------------------------------------------------------------ */
+	/* --- what became of columns
+	   ------------------------------------------------------------------ */
 	{ HEAD "[[db::renamed(from = \"id\")]] uint64_t x; };",
 	  "3:15: error: 'id' is still a member\n" },
 	{ HEAD "[[db::renamed]] uint64_t x; };", "3:3: error: needs 'from', a string\n" },
 	{ HEAD "[[db::renamed(from = \"a b\")]] uint64_t x; };",
 	  "3:15: error: 'a b' is not a valid column name\n" },
-	{ HEAD "[[db::renamed(from = \"o\")]] uint64_t x; [[db::renamed(from = \"o\")]] uint64_t y; };",
+	{ HEAD
+	  "[[db::renamed(from = \"o\")]] uint64_t x; [[db::renamed(from = \"o\")]] uint64_t y; };",
 	  "3:55: error: 'x' is renamed from the same column\n" },
 	{ "struct [[db::table, db::dropped(\"id\")]] t { [[db::key]] uint64_t id; };",
 	  "1:33: error: 'id' is still a member\n" },
@@ -212,7 +226,9 @@ static const struct refusal {
 	{ "struct [[db::table, db::dropped]] t { [[db::key]] uint64_t id; };",
 	  "1:21: error: it takes names of columns that are gone: dropped(\"nick\")\n" },
 
-	/* --- services ----------------------------------------------------------------------------------- */
+	/* --- services
+	   -----------------------------------------------------------------------------------
+	 */
 	{ "struct [[db::persist]] t { uint64_t n; };",
 	  "1:10: error: 't' is not the state of a service\n"
 	  "note: write: struct [[cell::service(\"bank\"), db::persist]] t {\n" },
@@ -232,10 +248,10 @@ static const struct refusal {
 	{ "struct [[cell::message, db::table, db::crud(\"S S\")]] t { [[db::key]] uint64_t n; };",
 	  "1:45: error: 'S S' is not a valid service name\n" },
 	{ "[[db::atomic]] static int f(int x) { return x; }\nint g(void); int g(void) { return f(1); }",
-	  "1:3: error: 'f' cannot be atomic: it must take a call and return an error code\n"
+	  "1:3: error: 'f' must take a call first and return an error code\n"
 	  "note: int f(struct cell_call *call, …)\n" },
 	{ "[[db::atomic]] static void f(struct cell_call *call) { (void)call; }",
-	  "1:3: error: 'f' cannot be atomic: it must take a call and return an error code\n"
+	  "1:3: error: 'f' must take a call first and return an error code\n"
 	  "note: int f(struct cell_call *call, …)\n" },
 };
 

@@ -45,7 +45,8 @@ static const struct refusal {
 	  "1:31: error: 'c' has room for 3 bytes\n" },
 	{ "struct s { [[validate::length(3, 2)]] const char *t; };",
 	  "1:34: error: no length can pass: the first bound is larger than the second\n" },
-	{ "struct s { [[validate::email]] int32_t n; };", "1:14: error: 'n' is not a string\n" },
+	{ "struct s { [[validate::email]] int32_t n; };",
+	  "1:14: error: 'n' is not a string\n" },
 	{ "struct s { [[validate::one_of]] const char *t; };",
 	  "1:14: error: validate::one_of lists nothing\n" },
 	{ "struct s { [[validate::one_of(\"a\", 2)]] const char *t; };",
@@ -63,7 +64,7 @@ static const struct refusal {
 	  "parameter; check items of a stream with their TAG_check()\n" },
 	{ "struct s { [[validate::range(1)]] int64_t n; };\n[[validate::checked]]\n"
 	  "static long f(struct cell_call *call, const struct s *in) { (void)call; (void)in; return 0; }\n",
-	  "2:3: error: 'f' cannot be checked: it cannot return an error\n"
+	  "2:3: error: 'f' must take a call first and return an error code\n"
 	  "note: int f(struct cell_call *call, …)\n" },
 };
 
