@@ -44,7 +44,7 @@ shows an attribute's arguments.
 TXT
 for namespace in $(cell macro list --json | jq -r '.[].namespaces[]' | LC_ALL=C sort); do
 	page=$namespace-macros.7
-	[ -e "man/$page" ] || page=cell-$namespace.8
+	[ -e "man/$page" ] || page=cell-$(echo "$namespace" | tr _ -).8
 	[ "$namespace" != dht ] || page=cell_announce.3
 	printf '.Ss %s\nSee\n.Xr %s %s .\n.Bl -tag -width Ds -compact\n' \
 		"$namespace" "${page%.*}" "${page##*.}"

@@ -16,9 +16,10 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Where the cells of Cell's own source tree are listed. */
+/* Where the cells and attributes of Cell's own source tree are listed. */
 #define TREE_CELLS     "cells/README.md"
-#define TREE_CELLS_MAX (64 * 1024)
+#define TREE_ATTRIBUTES "man/cell-attributes.7"
+#define TREE_LIST_MAX   (64 * 1024)
 
 struct options {
 	bool is_app;
@@ -53,7 +54,7 @@ static const struct opts_example examples[] = {
 	{ "cell run .", "then run it" },
 	{ "cell new --language python hello", "a cell in Python" },
 	{ "cell new --app shop && cd shop && cell build", "attributes instead of a schema" },
-	{ "cell new --provider shapes", "a cell that provides macros, [[shapes::hello]]" },
+	{ "cell new --provider shapes", "a cell that provides macros, [[shapes::slow]]" },
 	{ "cell new --in-tree hello && make && cell hello",
 	  "add a cell to Cell's source tree" },
 	{ 0 },
@@ -164,7 +165,8 @@ static int tree_path_check(struct command *command, const struct scaffold_cell *
 }
 
 /* A command, a page, a contract or a part of the kernel may have the name, too. */
-static int tree_check(struct command *command, const struct scaffold_cell *cell)
+static int tree_check(struct command *command, const struct scaffold *scaffold,
+		      const struct scaffold_cell *cell)
 {
 	int err;
 
@@ -176,26 +178,32 @@ static int tree_check(struct command *command, const struct scaffold_cell *cell)
 	err = err ? err : tree_path_check(command, cell, "core/@NAME@");
 	for (size_t i = 0; !err && i < scaffold_tree.n_files; i++)
 		err = tree_path_check(command, cell, scaffold_tree.files[i].path);
+	if (!err && scaffold->attributes)
+		err = tree_path_check(command, cell, "core/include/cell/@NAME@.h");
+	if (!err && scaffold->attributes)
+		err = tree_path_check(command, cell, "man/@ID@-macros.7");
 	return err;
 }
 
-/* Give the cell its line in the table of cells. */
-static int tree_list(struct command *command, const struct scaffold_cell *cell)
+/* Have ADD put the cell's ENTRY into the list in the file PATH. */
+static int tree_list(struct command *command, const struct scaffold_cell *cell,
+		     const char *path, const char *entry,
+		     char *(*add)(const char *text, const char *entry))
 {
-	static const char fresh[] = TREE_CELLS ".new";
-	static char old[TREE_CELLS_MAX];
-	ssize_t n = file_read(TREE_CELLS, old, sizeof old);
-	char *row = scaffold_fill(scaffold_row, cell), *text = NULL;
+	static char old[TREE_LIST_MAX];
+	ssize_t n = file_read(path, old, sizeof old);
+	char *filled = scaffold_fill(entry, cell), *text = NULL, fresh[PATH_MAX];
 	int r;
 
-	if (n > 0 && n < TREE_CELLS_MAX - 1 && row)
-		text = scaffold_row_add(old, row);
+	(void)snprintf(fresh, sizeof fresh, "%s.new", path);
+	if (n > 0 && n < TREE_LIST_MAX - 1 && filled)
+		text = add(old, filled);
 	r = text ? file_write(command, fresh, text, 0644)
 		 : command_fail(command, CELL_FAILED_PRECONDITION,
-				"%s has no table of cells that can be read", TREE_CELLS);
-	if (r == 0 && rename(fresh, TREE_CELLS) < 0)
-		r = command_fail(command, -errno, "%s: %s", TREE_CELLS, strerror(errno));
-	free(row);
+				"%s has no list that can be read", path);
+	if (r == 0 && rename(fresh, path) < 0)
+		r = command_fail(command, -errno, "%s: %s", path, strerror(errno));
+	free(filled);
 	free(text);
 	return r;
 }
@@ -204,7 +212,8 @@ static int tree_list(struct command *command, const struct scaffold_cell *cell)
 static void tree_format(const struct command *command, const char *name)
 {
 	const char *const argv[] = {
-		"sh", "-c", "clang-format -i cells/$0/*.[ch] tests/unit/$0/*.c", name, NULL,
+		"sh", "-c", "clang-format -i $(find cells/$0 tests/unit/$0 -name '*.[ch]')",
+		name, NULL,
 	};
 	char said[PROBE_MAX_BYTES];
 
@@ -221,6 +230,8 @@ static int report(struct command *command, const struct scaffold *scaffold, cons
 						       "folder", folder, "files", files));
 	if (scaffold == &scaffold_tree)
 		command_note(command, "made %s (next: make && cell %s)", folder, name);
+	else if (scaffold == &scaffold_tree_provider)
+		command_note(command, "made %s (next: make test T=%s)", folder, name);
 	else
 		command_note(command, "made %s (next: cd %s && %s)", folder, folder,
 			     scaffold == &scaffold_app ? "cell build" : "make && cell run .");
@@ -230,7 +241,7 @@ static int report(struct command *command, const struct scaffold *scaffold, cons
 static int make(struct command *command, const struct scaffold *scaffold, const char *name,
 		const char *dir)
 {
-	bool is_in_tree = scaffold == &scaffold_tree;
+	bool is_in_tree = scaffold->row;
 	time_t now = time(NULL);
 	char today[32];
 	const struct scaffold_cell cell = { .name = name,
@@ -241,13 +252,16 @@ static int make(struct command *command, const struct scaffold *scaffold, const 
 
 	(void)strftime(today, sizeof today, "%B %-d, %Y", localtime(&now));
 	if (!err)
-		err = is_in_tree ? tree_check(command, &cell)
+		err = is_in_tree ? tree_check(command, scaffold, &cell)
 				 : folder_new(command, name, dir);
 	for (size_t i = 0; !err && i < scaffold->n_files; i++)
 		err = file_make(command, &scaffold->files[i], &cell, is_in_tree ? "" : dir,
 				files);
 	if (!err && is_in_tree)
-		err = tree_list(command, &cell);
+		err = tree_list(command, &cell, TREE_CELLS, scaffold->row, scaffold_row_add);
+	if (!err && scaffold->attributes)
+		err = tree_list(command, &cell, TREE_ATTRIBUTES, scaffold->attributes,
+				scaffold_section_add);
 	if (!err && is_in_tree)
 		tree_format(command, name);
 	if (!err)
@@ -260,7 +274,7 @@ static int make_hosted(struct command *command, const char *language, const char
 		       const char *dir)
 {
 	struct cell_error why = { 0 };
-	struct scaffold scaffold;
+	struct scaffold scaffold = { 0 };
 	struct cell_arena arena;
 	int err;
 
@@ -285,9 +299,9 @@ int main(int argc, char **argv)
 	name = command_arg(&command, 0);
 	dir = command_arg(&command, 1);
 	is_hosted = o.language && strcmp(o.language, "c") != 0;
-	if (o.is_app + o.is_provider + o.is_in_tree > 1)
+	if (o.is_app && (o.is_provider || o.is_in_tree))
 		return command_usage(&command,
-				     "give only one of --app, --provider and --in-tree");
+				     "--app does not go with --provider or --in-tree");
 	if (is_hosted && (o.is_app || o.is_provider || o.is_in_tree))
 		return command_usage(&command, "--app, --provider and --in-tree are for C");
 	if (is_hosted)
@@ -296,13 +310,14 @@ int main(int argc, char **argv)
 	if (o.is_in_tree && dir)
 		return command_usage(&command, "--in-tree takes no folder");
 	(void)snprintf(in_tree, sizeof in_tree, "cells/%s", name);
+	if (o.is_in_tree)
+		return command_end(&command, make(&command,
+						  o.is_provider ? &scaffold_tree_provider
+								: &scaffold_tree,
+						  name, in_tree));
 	return command_end(&command, make(&command,
 					  o.is_app        ? &scaffold_app
 					  : o.is_provider ? &scaffold_provider
-					  : o.is_in_tree  ? &scaffold_tree
 							  : &scaffold_service,
-					  name,
-					  dir            ? dir
-					  : o.is_in_tree ? in_tree
-							 : name));
+					  name, dir ? dir : name));
 }

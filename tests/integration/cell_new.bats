@@ -81,19 +81,10 @@ teardown() {
 	cell -q new --provider two-shapes
 	cd two-shapes
 	make CFLAGS="-O1 -Werror $sanitizer" LDFLAGS="$sanitizer" >"$dir/made" 2>&1 || { cat "$dir/made"; false; }
-	[[ "$(make)" == *"up to date"* ]]
-	cell -q up
-	run cell run .
-	[ "$status" -eq 0 ]
-	[[ "$(cell macro list)" == *"two_shapes::hello"*"A function that says hello"* ]]
-	# What it makes is what a compiler takes.
-	macro_client expand "struct s" 'two_shapes::hello("Hi ?")' >x.c
-	printf 'struct s { int a; };\nint puts(const char *);\nint main(void) { return puts(s_hello()) < 0; }\n' >>x.c
-	read -ra cc <<<"${CC:-cc}"
-	"${cc[@]}" -std=gnu17 -Wall -Wextra -Werror -o x x.c
-	[ "$(./x)" = "Hi ?" ]
-	cell -q down
-	make test LDFLAGS="$sanitizer"
+	[[ "$(make)" == *"Nothing to be done"* ]]
+	make test CFLAGS="-O0 -Werror $sanitizer" LDFLAGS="-Wl,--strip-debug $sanitizer"
+	# All that its author keeps up, with the test, but for the Makefile.
+	[ "$(cat ./*.[ch] ./*.cell client/* test/* | wc -l)" -lt 200 ]
 }
 
 @test "leaves alone what is there, and refuses names that cannot be" {

@@ -2,6 +2,7 @@
 # A further cell of this source tree: in a copy of it, which shares what is built.
 # second tier: needs more servers or tools
 
+load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 
 setup_file() {
@@ -18,7 +19,9 @@ setup_file() {
 	cd "$tree" || return
 	sums >before
 	cell -q new --in-tree newcomer
-	made "$build"/{bin/cell-newcomer,cells/newcomer/newcomer,cells/newcomer/newcomer.cell,tests/unit/newcomer/rpc_test}
+	cell -q new --provider --in-tree new-macros
+	made "$build"/{bin/cell-newcomer,cells/newcomer/newcomer,cells/newcomer/newcomer.cell,tests/unit/newcomer/rpc_test} \
+		"$build"/{cells/new-macros/new-macros{,.cell},lib/libcell-new-macros.a,tests/unit/new-macros/macros_test}
 }
 
 teardown_file() {
@@ -58,23 +61,38 @@ made() {
 	[[ "$(man man/cell-newcomer.8)" == *"newcomer is a cell that says back what it is told."* ]]
 }
 
+@test "a provider's wrapper runs with its library" {
+	"$build/tests/unit/new-macros/macros_test"
+	compile_setup
+	node_start
+	cell -q run new-macros
+	cell -q new --provider new-macros "$dir/outside"
+	cd "$dir/outside"
+	cellc "-I$tree/$build/gen" $flags -o use test/use.c $libs
+	[[ $(./use 2>&1) == *"event=slow function=nap"* ]]
+}
+
 # All checks but that of the manual look at one file after the other: here they see the new ones.
 @test "passes every check as it is made" {
 	O=$build sh scripts/check-docs.sh
 	mkdir few
-	cp -a --parents .clang-* scripts core/include cells/newcomer tests/lib/test.h tests/unit/newcomer few
+	cp -a --parents .clang-* scripts core/include cells/new* tests/lib/{test,expansion}.h tests/unit/new* few
 	ln -s "../$build" "few/$build"
 	cd few
 	O=$build sh scripts/check-layers.sh -c
 	git init -q
 	git add cells tests
 	O=$build sh scripts/lint.sh
-	clang-format --dry-run -Werror cells/newcomer/*.[ch] tests/unit/newcomer/*.c
+	clang-format --dry-run -Werror cells/new*/*.[ch] cells/new*/client/* tests/unit/new*/*.c
 }
 
 @test "takes no name that the tree has" {
 	for name in greeter new table examples cellcore; do
 		run cell new --in-tree "$name"
+		[ "$status" -eq 7 ]
+	done
+	for name in db kit validate; do
+		run cell new --provider --in-tree "$name"
 		[ "$status" -eq 7 ]
 	done
 	run cell new --in-tree other elsewhere
@@ -87,6 +105,8 @@ made() {
 
 @test "leaves nothing when it is removed" {
 	rm -r cells/newcomer tests/unit/newcomer proto/newcomer.proto man/cell-newcomer.[18]
-	sed -i '/^| \[newcomer\]/d' cells/README.md
+	rm -r cells/new-macros tests/unit/new-macros man/cell-new-macros.8
+	sed -i '/^| \[new\(comer\|-macros\)\]/d' cells/README.md
+	sed -i '/^\.Ss new_macros/,/^\.El/d' man/cell-attributes.7
 	sums | diff before -
 }

@@ -85,7 +85,8 @@ key_shown() { cell macro list --json | jq -r --arg cell "$1" '.[] | select(.cell
 	become carol public
 	make -s -C "$source"
 	cell run "$source"
-	echo 'struct [[shout::hello]] account { int id; };' >x.c
+	cp "$source/test/use.c" x.c
+	export CPATH=$source/build/include:$CELL_BUILD/include:$CELL_BUILD/gen
 	cellc -c x.c
 	grep -q '^cell shout local ' .cell/shout.schema.lock
 

@@ -117,6 +117,12 @@ follow() {
 	[ "$(ls "$dir"/steps/*.printed | wc -l)" -ge 15 ]
 }
 
+@test "every command of the example of a provider prints what it says" {
+	compile_by_make
+	follow cell-providers.7 EXAMPLES
+	[ "$(ls "$dir"/steps/*.printed | wc -l)" -ge 10 ]
+}
+
 @test "every command of the tutorial on publishing prints what it says" {
 	load "$CELL_TOP/tests/lib/registry"
 	registry_start "$dir"

@@ -263,7 +263,7 @@ static const struct scaffold_file files[] = {
 	{ ".gitignore", gitignore, 0644 },
 };
 
-const struct scaffold scaffold_service = { files, sizeof files / sizeof files[0] };
+const struct scaffold scaffold_service = { files, .n_files = sizeof files / sizeof files[0] };
 
 bool scaffold_is_taken(const char *name)
 {

@@ -25,11 +25,15 @@ struct scaffold_file {
 struct scaffold {
 	const struct scaffold_file *files;
 	size_t n_files;
+	/* Of a cell of the tree, else NULL; with marks. */
+	const char *row;        /* its line in the table of cells/README.md */
+	const char *attributes; /* its section of cell-attributes(7) */
 };
 
 extern const struct scaffold scaffold_service;
 extern const struct scaffold scaffold_tree;
 extern const struct scaffold scaffold_provider;
+extern const struct scaffold scaffold_tree_provider;
 extern const struct scaffold scaffold_app;
 
 /* Texts that a cell of its own and one of the tree have in common. */
@@ -45,11 +49,10 @@ bool scaffold_is_taken(const char *name);
 /* TEXT, or a path, for CELL; the caller's, or NULL for no memory. */
 char *scaffold_fill(const char *text, const struct scaffold_cell *cell);
 
-/* The line of a cell of the tree in the table of cells/README.md; with marks. */
-extern const char scaffold_row[];
-
 /*
  * TEXT, which has a table of cells by name, with ROW in its place there; the caller's, or
  * NULL for no table or no memory.
  */
 char *scaffold_row_add(const char *text, const char *row);
+/* The same for a SECTION of a manual page whose sections are sorted. */
+char *scaffold_section_add(const char *text, const char *section);

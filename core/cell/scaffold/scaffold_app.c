@@ -281,4 +281,4 @@ static const struct scaffold_file files[] = {
 	{ ".gdbinit", gdbinit, 0644 },
 };
 
-const struct scaffold scaffold_app = { files, sizeof files / sizeof files[0] };
+const struct scaffold scaffold_app = { files, .n_files = sizeof files / sizeof files[0] };

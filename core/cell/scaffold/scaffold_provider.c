@@ -1,132 +1,98 @@
-/* The files of a new cell that provides macros. */
+/* The files of a new cell that provides macros: in its own folder, or in Cell's tree. */
 #include "scaffold.h"
 
-static const char main_c[] =
-	"/* @NAME@: provides macros; what they do is in macros.c. */\n"
-	"#include \"macros.h\"\n"
-	"\n"
-	"#include <cell/cell.h>\n"
-	"\n"
-	"int main(void)\n"
-	"{\n"
-	"\tstruct cell_call *call = cell_open(\"@NAME@\");\n"
-	"\tint err = cell_provide_macros(call, &@ID@_macros, NULL);\n"
-	"\n"
-	"\treturn cell_exit(call, err ? err : cell_loop_run(call));\n"
-	"}\n";
+static const char main_c[] = "/* @NAME@: provides macros; what they do is in macros.c. */\n"
+			     "#include \"macros.h\"\n"
+			     "\n"
+			     "#include <cell/cell.h>\n"
+			     "\n"
+			     "int main(void)\n"
+			     "{\n"
+			     "\tstruct cell_call *call = cell_open(\"@NAME@\");\n"
+			     "\tint err = cell_provide_kit(call, &@ID@_kit, NULL);\n"
+			     "\n"
+			     "\treturn cell_exit(call, err ? err : cell_loop_run(call));\n"
+			     "}\n";
 
-static const char macros_h[] =
-	"/* The macros of the namespace @ID@::, for main.c and the test. */\n"
-	"#pragma once\n"
-	"\n"
-	"#include <cell/macro.h>\n"
-	"\n"
-	"extern const struct cell_macro_provider @ID@_macros;\n";
+static const char macros_h[] = "/* The macros of the namespace @ID@::. */\n"
+			       "#pragma once\n"
+			       "\n"
+			       "#include <cell/kit.h>\n"
+			       "\n"
+			       "extern const struct cell_kit @ID@_kit;\n";
 
 static const char macros_c[] =
-	"/*\n"
-	" * struct [[@ID@::hello(\"Good morning\")]] account { … };\n"
-	" *\n"
-	" * gives the program a function account_hello(), which says it. Planning says what will be\n"
-	" * added, expanding writes it; what was not planned is refused. cell-providers(7) explains.\n"
-	" */\n"
+	"/* [[@ID@::slow(\"50ms\")]] on a function. See cell-providers(7). */\n"
 	"#include \"macros.h\"\n"
 	"\n"
-	"static int hello_plan(struct cell_macro_work *work, const struct macro_attribute *mine)\n"
-	"{\n"
-	"\tconst char *noun = cell_macro_declaration(work)->name;\n"
+	"static const struct cell_kit_argument slow_arguments[] = {\n"
+	"\t{ \"limit\", CELL_KIT_MILLISECONDS, .is_positional = true,\n"
+	"\t  .fallback = \"1s\", .min = 1, .doc = \"how long a call may take\" },\n"
+	"\t{ 0 },\n"
+	"};\n"
 	"\n"
-	"\tif (!*cell_macro_text(work, mine, \"text\", \"Hello\"))\n"
-	"\t\treturn cell_macro_refuse(work, mine, cell_macro_argument(work, mine, \"text\"),\n"
-	"\t\t\t\t\t \"there is nothing to say\");\n"
-	"\treturn cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, \"%s_hello\", noun);\n"
+	"static const struct cell_kit_macro macros[] = {\n"
+	"\t{ .name = \"slow\",\n"
+	"\t  .doc = \"Logs a warning for each slow call.\",\n"
+	"\t  .arguments = slow_arguments,\n"
+	"\t  .wrapper = { .order = CELL_ORDER_TRACE + 10,\n"
+	"\t\t       .state = \"struct @ID@_watch\",\n"
+	"\t\t       .before = \"@ID@_begin($STATE$, \\\"$NOUN$\\\")\",\n"
+	"\t\t       .after = \"@ID@_end($STATE$, $limit$, $RESULT$)\" } },\n"
+	"\t{ 0 },\n"
+	"};\n"
+	"\n"
+	"const struct cell_kit @ID@_kit = {\n"
+	"\t.ns = \"@ID@\",\n"
+	"\t.macros = macros,\n"
+	"\t.header = \"<cell/@NAME@.h>\",\n"
+	"\t.link = \"-lcell-@NAME@\",\n"
+	"};\n";
+
+static const char client_h[] =
+	"/* What the wrapper of @ID@::slow calls. */\n"
+	"#pragma once\n"
+	"\n"
+	"#include <stdint.h>\n"
+	"\n"
+	"struct @ID@_watch {\n"
+	"\tconst char *function;\n"
+	"\tint64_t began_ms;\n"
+	"};\n"
+	"\n"
+	"/* Returns 0. After an error the function would not run. */\n"
+	"int @ID@_begin(struct @ID@_watch *watch, const char *function);\n"
+	"/* ERR is the function's result. Returns it. */\n"
+	"int @ID@_end(const struct @ID@_watch *watch, int64_t limit_ms, int err);\n";
+
+static const char client_c[] =
+	"#include \"@NAME@.h\"\n"
+	"\n"
+	"#include <cell/log.h>\n"
+	"#include <time.h>\n"
+	"\n"
+	"static int64_t now_ms(void)\n"
+	"{\n"
+	"\tstruct timespec now;\n"
+	"\n"
+	"\t(void)clock_gettime(CLOCK_MONOTONIC, &now);\n"
+	"\treturn (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;\n"
 	"}\n"
 	"\n"
-	"static int hello_expand(struct cell_macro_work *work, const struct macro_attribute *mine)\n"
+	"int @ID@_begin(struct @ID@_watch *watch, const char *function)\n"
 	"{\n"
-	"\tstruct cell_piece *piece =\n"
-	"\t\tcell_piece(work, mine, MACRO_ANCHOR_AFTER, MACRO_PIECE_KIND_INLINE);\n"
-	"\n"
-	"\tcell_piece_template(piece,\n"
-	"\t\t\t    \"static inline const char *$noun$_hello(void)\\n\"\n"
-	"\t\t\t    \"{\\n\"\n"
-	"\t\t\t    \"\\treturn \",\n"
-	"\t\t\t    (const char *const[]){\n"
-	"\t\t\t\t    \"noun\", cell_macro_declaration(work)->name, NULL });\n"
-	"\t/* As a literal: whatever the user wrote, it cannot become code. */\n"
-	"\tcell_piece_literal(piece, cell_macro_text(work, mine, \"text\", \"Hello\"));\n"
-	"\tcell_piece_put(piece, \";\\n}\\n\");\n"
+	"\t*watch = (struct @ID@_watch){ function, now_ms() };\n"
 	"\treturn 0;\n"
 	"}\n"
 	"\n"
-	"static const struct cell_macro_argument hello_arguments[] = {\n"
-	"\t{ \"text\", MACRO_VALUE_KIND_STRING, .is_positional = true, .fallback = \"\\\"Hello\\\"\",\n"
-	"\t  .doc = \"What it says.\" },\n"
-	"\t{ 0 },\n"
-	"};\n"
-	"\n"
-	"static const struct cell_macro macros[] = {\n"
-	"\t{ \"hello\", .doc = \"A function that says hello: NAME_hello().\",\n"
-	"\t  .places = CELL_MACRO_BIT(MACRO_PLACE_STRUCT),\n"
-	"\t  .may = CELL_MACRO_BIT(MACRO_ADDITION_DECLARATIONS), .arguments = hello_arguments,\n"
-	"\t  .plan = hello_plan, .expand = hello_expand },\n"
-	"\t{ 0 },\n"
-	"};\n"
-	"\n"
-	"static const char *const namespaces[] = { \"@ID@\", NULL };\n"
-	"\n"
-	"const struct cell_macro_provider @ID@_macros = { .namespaces = namespaces, .macros = macros };\n";
-
-static const char check_c[] =
-	"/* The macros without a node: what they make of a declaration. */\n"
-	"#include \"../macros.h\"\n"
-	"\n"
-	"#include <cell/cell.h>\n"
-	"#include <stdio.h>\n"
-	"#include <string.h>\n"
-	"\n"
-	"static int failed;\n"
-	"\n"
-	"static void expect(const char *what, const char *got, const char *wanted)\n"
+	"int @ID@_end(const struct @ID@_watch *watch, int64_t limit_ms, int err)\n"
 	"{\n"
-	"\tif (strcmp(got, wanted) == 0)\n"
-	"\t\treturn;\n"
-	"\tfprintf(stderr, \"not ok: %s: got '%s', wanted '%s'\\n\", what, got, wanted);\n"
-	"\tfailed = 1;\n"
-	"}\n"
+	"\tlong long took_ms = now_ms() - watch->began_ms;\n"
 	"\n"
-	"int main(void)\n"
-	"{\n"
-	"\tstruct cell_call *call = cell_open(\"@NAME@-check\");\n"
-	"\tstruct macro_value value = { .kind = MACRO_VALUE_KIND_STRING, .name = \"\",\n"
-	"\t\t\t\t     .text = \"Say \\\"hi\\\"\" };\n"
-	"\tstruct macro_attribute attribute = { .id = 1, .ns = \"@ID@\", .name = \"hello\",\n"
-	"\t\t\t\t\t     .n_values = 1, .values = &value };\n"
-	"\tstruct macro_declaration declaration = { .place = MACRO_PLACE_STRUCT,\n"
-	"\t\t\t\t\t\t .name = \"account\" };\n"
-	"\tstruct macro_plan_request request = { .declaration = &declaration, .n_attributes = 1,\n"
-	"\t\t\t\t\t      .attributes = &attribute };\n"
-	"\tstruct macro_go go = { .request = &request };\n"
-	"\tstruct macro_generated_code code;\n"
-	"\tstruct macro_plan plan;\n"
-	"\n"
-	"\tif (cell_macro_plan(call, &@ID@_macros, NULL, &request, &plan) ||\n"
-	"\t    cell_macro_expand(call, &@ID@_macros, NULL, &go, NULL, NULL, &code))\n"
-	"\t\treturn cell_exit(call, cell_error(call)->code);\n"
-	"\texpect(\"the symbol\", plan.symbols[0].name, \"account_hello\");\n"
-	"\texpect(\"the text\", code.pieces[0].text,\n"
-	"\t       \"static inline const char *account_hello(void)\\n\"\n"
-	"\t       \"{\\n\"\n"
-	"\t       \"\\treturn \\\"Say \\\\\\\"hi\\\\\\\"\\\";\\n\"\n"
-	"\t       \"}\\n\");\n"
-	"\n"
-	"\tvalue.text = \"\";\n"
-	"\tif (cell_macro_plan(call, &@ID@_macros, NULL, &request, &plan))\n"
-	"\t\treturn cell_exit(call, cell_error(call)->code);\n"
-	"\texpect(\"nothing\", plan.n_diagnostics ? plan.diagnostics[0].text : \"\",\n"
-	"\t       \"there is nothing to say\");\n"
-	"\tcell_close(call);\n"
-	"\treturn failed;\n"
+	"\tif (took_ms > limit_ms)\n"
+	"\t\tcell_log(CELL_LOG_WARN, \"@ID@\", \"slow\", \"function=%s ms=%lld\",\n"
+	"\t\t\t watch->function, took_ms);\n"
+	"\treturn err;\n"
 	"}\n";
 
 static const char manifest[] = "; How @NAME@ is run: cell-manifest(5) has every key.\n"
@@ -142,6 +108,21 @@ static const char manifest[] = "; How @NAME@ is run: cell-manifest(5) has every 
 			       "; what stands before the :: of its attributes\n"
 			       "[macros]\n"
 			       "namespace = @ID@\n";
+
+static const char readme[] =
+	"# @NAME@: provides the macros of `@ID@::`\n"
+	"\n"
+	"`[[@ID@::slow(\"50ms\")]]` on a function logs its slow calls. Change it into what you need;\n"
+	"cell-providers(7) explains how.\n"
+	"\n"
+	"| file | what |\n"
+	"|---|---|\n"
+	"| `macros.c` | the macros: their arguments and wrappers |\n"
+	"| `client/` | the library and the header that the wrappers use |\n"
+	"| `main.c` | starts, serves, ends |\n"
+	"| `@NAME@.cell` | the manifest: the namespace, what it may use |\n";
+
+/* --- in its own folder ----------------------------------------------------------------- */
 
 static const char makefile[] =
 	"# make, make test, make clean. Cell is that of the `cell` in $PATH, be it installed or in\n"
@@ -161,30 +142,56 @@ static const char makefile[] =
 	"# The archive, so that the program does not depend on the libcell of a node.\n"
 	"CELL_LIBS := $(LDLIBS) $(CELL)/lib/libcell.a -lev \\\n"
 	"\t$(shell pkg-config --libs libprotobuf-c libsodium) -lm -lpthread\n"
-	"COMPILE = $(CC) -std=gnu2x -D_GNU_SOURCE $(WARNINGS) $(CFLAGS) $(CELL_CFLAGS) -MMD\n"
+	"FLAGS = -std=gnu2x -D_GNU_SOURCE $(WARNINGS) $(CFLAGS) -I$(O)/include $(CELL_CFLAGS)\n"
+	"\n"
+	".PHONY: all test clean\n"
+	"all: $(NAME) $(O)/libcell-$(NAME).a $(O)/include/cell/$(NAME).h\n"
 	"\n"
 	"$(NAME): $(O)/main.o $(O)/macros.o\n"
 	"\t$(CC) $(LDFLAGS) -o $@ $^ $(CELL_LIBS)\n"
 	"\n"
-	"$(O)/check: $(O)/test/check.o $(O)/macros.o\n"
-	"\t$(CC) $(LDFLAGS) -o $@ $^ $(CELL_LIBS)\n"
+	"# Programs that use the macros need this library and this header.\n"
+	"$(O)/libcell-$(NAME).a: $(patsubst %.c,$(O)/%.o,$(wildcard client/*.c))\n"
+	"\trm -f $@ && $(AR) rcs $@ $^\n"
+	"$(O)/include/cell/$(NAME).h: client/$(NAME).h\n"
+	"\tmkdir -p $(@D) && cp $< $@\n"
 	"\n"
 	"$(O)/%.o: %.c\n"
 	"\t@mkdir -p $(@D)\n"
-	"\t$(COMPILE) -c -o $@ $<\n"
+	"\t$(CC) $(FLAGS) -MMD -c -o $@ $<\n"
+	"-include $(wildcard $(O)/*.d $(O)/client/*.d)\n"
 	"\n"
-	"-include $(wildcard $(O)/*.d $(O)/test/*.d)\n"
+	"# The cell must run for this one.\n"
+	"$(O)/use: test/use.c all\n"
+	"\tcellc $(FLAGS) $(LDFLAGS) -L$(O) -o $@ $< $(CELL_LIBS)\n"
 	"\n"
-	".PHONY: test clean\n"
-	"test: $(NAME) $(O)/check\n"
-	"\t$(O)/check\n"
+	"test: all\n"
 	"\tsh ./test/test.sh\n"
 	"clean:\n"
 	"\trm -rf $(O) $(NAME)\n";
 
+static const char use_c[] = "/* A program that uses the macro. */\n"
+			    "#include <cell/cell.h>\n"
+			    "#include <cell/@NAME@.h>\n"
+			    "#include <unistd.h>\n"
+			    "\n"
+			    "[[@ID@::slow(\"5ms\")]]\n"
+			    "static int nap(struct cell_call *call, unsigned ms)\n"
+			    "{\n"
+			    "\t(void)call;\n"
+			    "\treturn usleep(ms * 1000);\n"
+			    "}\n"
+			    "\n"
+			    "int main(void)\n"
+			    "{\n"
+			    "\tstruct cell_call *call = cell_open(\"use\");\n"
+			    "\n"
+			    "\treturn cell_exit(call, nap(call, 20));\n"
+			    "}\n";
+
 static const char test_sh[] =
 	"#!/bin/sh\n"
-	"# Starts a node of its own, runs @NAME@ in it, and asks for its macros as cellc would.\n"
+	"# Runs @NAME@ in a node of its own, and builds and runs a program that uses its macro.\n"
 	"set -eu\n"
 	"cd \"$(dirname \"$0\")/..\"\n"
 	"\n"
@@ -194,42 +201,98 @@ static const char test_sh[] =
 	"\n"
 	"cell -q up\n"
 	"cell -q run .\n"
-	"for wanted in '@ID@::hello' 'A function that says hello' 'stands on: struct' 'What it says.'; do\n"
-	"\tcell macro info @ID@::hello | grep -qF \"$wanted\" || {\n"
-	"\t\techo \"not ok: cell macro info says nothing of: $wanted\" >&2\n"
-	"\t\texit 1\n"
-	"\t}\n"
-	"done\n"
-	"echo 'ok: @ID@::hello is provided'\n";
-
-static const char readme[] =
-	"# @NAME@\n"
-	"\n"
-	"A cell that provides macros: what `[[@ID@::hello]]` on a struct stands for. Change\n"
-	"`macros.c` into what you need; cell-providers(7) explains it.\n"
-	"\n"
-	"    make\n"
-	"    cell up\n"
-	"    cell run .\n"
-	"    cell macro info @ID@\n"
-	"    make test\n"
-	"\n"
-	"| file | what |\n"
-	"|---|---|\n"
-	"| `macros.c` | the table of macros, and for each what it plans and writes |\n"
-	"| `main.c` | starts, serves, ends |\n"
-	"| `@NAME@.cell` | the manifest: the namespace, what it may use |\n"
-	"| `test/check.c` | what the macros make, without a node |\n"
-	"| `test/test.sh` | runs it in a node of its own |\n";
-
-static const char gitignore[] = "/build/\n/.cell/state/\n/@NAME@\n";
+	"make -s build/use\n"
+	"if ! build/use 2>&1 | grep -q 'event=slow function=nap'; then\n"
+	"\techo 'not ok: the slow call was not logged' >&2\n"
+	"\texit 1\n"
+	"fi\n"
+	"echo 'ok: @ID@::slow logs a slow call'\n";
 
 static const struct scaffold_file files[] = {
-	{ "macros.h", macros_h, 0644 },    { "macros.c", macros_c, 0644 },
-	{ "main.c", main_c, 0644 },        { "@NAME@.cell", manifest, 0644 },
-	{ "Makefile", makefile, 0644 },    { "test/check.c", check_c, 0644 },
-	{ "test/test.sh", test_sh, 0755 }, { "README.md", readme, 0644 },
-	{ ".gitignore", gitignore, 0644 },
+	{ "macros.h", macros_h, 0644 },
+	{ "macros.c", macros_c, 0644 },
+	{ "main.c", main_c, 0644 },
+	{ "client/@NAME@.h", client_h, 0644 },
+	{ "client/@NAME@.c", client_c, 0644 },
+	{ "@NAME@.cell", manifest, 0644 },
+	{ "README.md", readme, 0644 },
+	{ "Makefile", makefile, 0644 },
+	{ "test/use.c", use_c, 0644 },
+	{ "test/test.sh", test_sh, 0755 },
+	{ ".gitignore", "/build/\n/.cell/\n/@NAME@\n", 0644 },
 };
 
-const struct scaffold scaffold_provider = { files, sizeof files / sizeof files[0] };
+const struct scaffold scaffold_provider = { files, .n_files = sizeof files / sizeof *files };
+
+/* --- in the tree ----------------------------------------------------------------------- */
+
+static const char test_c[] =
+	"/* What the @ID@:: attributes become, and what they refuse. */\n"
+	"#include \"@NAME@/macros.h\"\n"
+	"\n"
+	"#include \"expansion.h\"\n"
+	"#include \"test.h\"\n"
+	"\n"
+	"#define ON(attribute) \"[[\" attribute \"]] int f(struct cell_call *c) { return 0; }\"\n"
+	"\n"
+	"TEST_EXPANSIONS(slow_takes_a_duration, expansion_kit(&@ID@_kit), \"\",\n"
+	"\t{ ON(\"@ID@::slow(\\\"2s\\\")\"), .gives = \"_end(&cell_state, 2000, \" },\n"
+	"\t{ ON(\"@ID@::slow(\\\"soon\\\")\"), .refuses = \"whole milliseconds\" });\n";
+
+static const char page[] = ".Dd @TODAY@\n"
+			   ".Dt CELL-@TITLE@ 8\n"
+			   ".Os\n"
+			   ".Sh NAME\n"
+			   ".Nm cell-@NAME@\n"
+			   ".Nd log slow calls\n"
+			   ".Sh SYNOPSIS\n"
+			   ".Nm cell run @NAME@\n"
+			   ".Sh DESCRIPTION\n"
+			   "This cell provides one attribute for functions.\n"
+			   "Programs include\n"
+			   ".In cell/@NAME@.h .\n"
+			   ".Bl -tag -width Ds\n"
+			   ".It Ic @ID@::slow Ns Pq Ar limit\n"
+			   "Log a warning for each call that takes longer than\n"
+			   ".Ar limit ,\n"
+			   "by default 1s.\n"
+			   ".El\n"
+			   ".Sh EXIT STATUS\n"
+			   "0 after it was stopped, else 1.\n"
+			   ".Sh EXAMPLES\n"
+			   ".Bd -literal -offset indent\n"
+			   "[[@ID@::slow(\"50ms\")]]\n"
+			   "static int work(struct cell_call *call) { return 0; }\n"
+			   ".Ed\n"
+			   ".Sh SEE ALSO\n"
+			   ".Xr cell-providers 7\n";
+
+/* As scripts/attributes.sh would write it. */
+static const char attributes[] = ".Ss @ID@\n"
+				 "See\n"
+				 ".Xr cell-@NAME@ 8 .\n"
+				 ".Bl -tag -width Ds -compact\n"
+				 ".It Ic @ID@::slow\n"
+				 "Logs a warning for each slow call.\n"
+				 ".Pq function\n"
+				 ".El\n";
+
+static const struct scaffold_file tree_files[] = {
+	{ "cells/@NAME@/macros.h", macros_h, 0644 },
+	{ "cells/@NAME@/macros.c", macros_c, 0644 },
+	{ "cells/@NAME@/main.c", main_c, 0644 },
+	{ "cells/@NAME@/client/@NAME@.h", client_h, 0644 },
+	{ "cells/@NAME@/client/@NAME@.c", client_c, 0644 },
+	{ "cells/@NAME@/@NAME@.cell", manifest, 0644 },
+	{ "cells/@NAME@/README.md", readme, 0644 },
+	{ "man/cell-@NAME@.8", page, 0644 },
+	{ "tests/unit/@NAME@/macros_test.c", test_c, 0644 },
+};
+
+const struct scaffold scaffold_tree_provider = {
+	tree_files,
+	sizeof tree_files / sizeof *tree_files,
+	.row = "| [@NAME@](@NAME@/) | nothing; provides `@ID@::` | programs do not notice; "
+	       "builds use the answers in `.cell` |\n",
+	.attributes = attributes,
+};

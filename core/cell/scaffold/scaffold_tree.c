@@ -189,10 +189,12 @@ static const struct scaffold_file files[] = {
 	{ "tests/unit/@NAME@/rpc_test.c", test_c, 0644 },
 };
 
-const struct scaffold scaffold_tree = { files, sizeof files / sizeof files[0] };
-
-const char scaffold_row[] =
-	"| [@NAME@](@NAME@/) | nothing | calls in flight fail with UNAVAILABLE, idempotent ones go to the next instance; the next call starts one |\n";
+const struct scaffold scaffold_tree = {
+	files,
+	sizeof files / sizeof files[0],
+	.row = "| [@NAME@](@NAME@/) | nothing | calls in flight fail with UNAVAILABLE, idempotent "
+	       "ones go to the next instance; the next call starts one |\n",
+};
 
 char *scaffold_row_add(const char *text, const char *row)
 {
@@ -204,4 +206,18 @@ char *scaffold_row_add(const char *text, const char *row)
 	for (at++; strncmp(at, "| [", 3) == 0 && strcmp(at, row) < 0; at += *at == '\n')
 		at += strcspn(at, "\n");
 	return asprintf(&all, "%.*s%s%s", (int)(at - text), text, row, at) < 0 ? NULL : all;
+}
+
+char *scaffold_section_add(const char *text, const char *section)
+{
+	const char *at = strstr(text, "\n.Ss ");
+	char *all;
+
+	while (at && strncmp(at, "\n.Sh ", 5) != 0 &&
+	       (strncmp(at, "\n.Ss ", 5) != 0 || strcmp(at + 1, section) < 0))
+		at = strchr(at + 1, '\n');
+	if (!at++)
+		return NULL;
+	return asprintf(&all, "%.*s%s%s", (int)(at - text), text, section, at) < 0 ? NULL
+										   : all;
 }

@@ -90,6 +90,6 @@ int template_read(struct scaffold *ret, const char *language, struct cell_arena 
 	if (r == 0)
 		r = folder_add(&reader, language, err);
 	if (r == 0)
-		*ret = (struct scaffold){ reader.files, reader.n_files };
+		*ret = (struct scaffold){ reader.files, .n_files = reader.n_files };
 	return r;
 }

@@ -18,10 +18,12 @@ TEST(spells_the_name_as_each_place_wants)
 	free(text);
 }
 
-TEST(leaves_no_mark_behind, .times = 4)
+TEST(leaves_no_mark_behind, .times = 5)
 {
 	static const struct scaffold *const all[] = { &scaffold_service, &scaffold_tree,
-						      &scaffold_provider, &scaffold_app };
+						      &scaffold_provider,
+						      &scaffold_tree_provider,
+						      &scaffold_app };
 	static const char *const marks[] = { "@NAME@",  "@ID@", "@SERVICE@",
 					     "@TITLE@", "@IN@", "@TODAY@" };
 
