@@ -101,6 +101,7 @@ static const struct cell_kit_macro macros[] = {
 	{ 0 },
 };
 
+/* No `link`: libcell has the functions, and users' locks hold the macros' signatures. */
 const struct cell_kit coord_kit = {
 	.ns = "coord", .macros = macros, .calls = "coord", .hex = "cell_coord_hex"
 };

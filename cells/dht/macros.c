@@ -82,4 +82,5 @@ static const struct cell_kit_macro macros[] = {
 	{ 0 },
 };
 
+/* No `link`: libcell has the functions, and users' locks hold the macros' signatures. */
 const struct cell_kit dht_kit = { .ns = "dht", .macros = macros, .calls = "dht" };
