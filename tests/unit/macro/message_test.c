@@ -72,7 +72,7 @@ static const char compilers[][32] = { "gcc", "clang-14", "clang-19" };
 /* --- the source --------------------------------------------------------------------------- */
 
 static const char program[] =
-	"#include \"libcell/fileset.h\"\n"
+	"#include \"libcell/wire/fileset.h\"\n"
 	"#include <stdio.h>\n"
 	"#include <stdlib.h>\n"
 	"\n"
@@ -219,9 +219,11 @@ static void build(const char *compiler, const char *options)
 {
 	const char *top = env_or("CELL_TOP", "."), *o = env_or("CELL_BUILD", "build");
 
-	run("%s " FLAGS " %s -o program all.c '%s/lib/libcell.a' -lev -lprotobuf-c "
-	    "-lsodium -linih -lpthread -Wl,--strip-debug",
-	    compiler, top, top, o, options, o);
+	run("%s " FLAGS " %s -c all.c", compiler, top, top, o, options);
+	/* The library needs the sanitizers that it was built with. */
+	run("cc $(grep -oE -e '-fsanitize=[a-z]+' '%s/flags') -o program all.o "
+	    "'%s/lib/libcell.a' -lev -lprotobuf-c -lsodium -lpthread -Wl,--strip-debug",
+	    o, o);
 }
 
 START_TEST(every_kind_of_member_is_what_protoc_reads)
