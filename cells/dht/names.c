@@ -1,6 +1,7 @@
 #include "names.h"
 
 #include <cell/internal/address.h>
+#include <cell/internal/backoff.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/lookup.h>
 #include <cell/internal/node.h>
@@ -128,8 +129,8 @@ static void name_task(struct cell_call *call, void *userdata)
 static void name_start(struct name *name, struct cell_call *call, uint64_t now_us)
 {
 	name->asked_us = now_us;
-	name->backoff_us = name->is_new ? KAD_SECOND_US
-					: kad_sooner(2 * name->backoff_us, BACKOFF_MAX_US);
+	name->backoff_us = backoff_next(name->is_new ? 0 : name->backoff_us, KAD_SECOND_US,
+					BACKOFF_MAX_US);
 	name->is_busy = true;
 	name->names->n_busy++;
 	if (cell_spawn_task(call, name_task, name) == 0)

@@ -1,10 +1,14 @@
 #include "intake.h"
 
 #include <cell/codec.h>
+#include <cell/internal/bucket.h>
+#include <cell/internal/fnv.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define SECOND_NS UINT64_C(1000000000)
 
 void intake_init(struct intake *intake, uint64_t rate, uint64_t now_ns,
 		 struct intake_counts *counts, intake_line_fn *on_line, void *userdata)
@@ -14,8 +18,7 @@ void intake_init(struct intake *intake, uint64_t rate, uint64_t now_ns,
 	intake->userdata = userdata;
 	intake->counts = counts;
 	intake->rate = rate;
-	intake->tokens = (double)rate;
-	intake->filled_at_ns = now_ns;
+	intake->bucket_ns = now_ns;
 }
 
 /* ---- text ---------------------------------------------------------------------------- */
@@ -49,13 +52,11 @@ static void text_clean(char *text, size_t len)
 	}
 }
 
-/* FNV-1a; never 0. */
+/* Never 0. */
 static uint64_t text_hash(const char *text, size_t len)
 {
-	uint64_t hash = UINT64_C(14695981039346656037);
+	uint64_t hash = fnv64(FNV64_BASIS, text, len);
 
-	for (size_t i = 0; i < len; i++)
-		hash = (hash ^ (unsigned char)text[i]) * UINT64_C(1099511628211);
 	return hash ? hash : 1;
 }
 
@@ -112,18 +113,9 @@ static uint64_t lines_told(const char *text)
 /* A bucket that holds a second's worth of lines. */
 static bool may_pass(struct intake *intake, uint64_t now_ns)
 {
-	double rate = (double)intake->rate;
+	uint64_t cost_ns = intake->rate ? SECOND_NS / intake->rate : 0;
 
-	if (intake->rate == 0)
-		return true;
-	intake->tokens += (double)(now_ns - intake->filled_at_ns) / 1e9 * rate;
-	if (intake->tokens > rate)
-		intake->tokens = rate;
-	intake->filled_at_ns = now_ns;
-	if (intake->tokens < 1)
-		return false;
-	intake->tokens -= 1;
-	return true;
+	return bucket_take(&intake->bucket_ns, cost_ns, cost_ns * intake->rate, now_ns);
 }
 
 /* The line that is complete in the buffer. */

@@ -29,8 +29,7 @@ struct intake {
 	void *userdata;
 	struct intake_counts *counts; /* may be shared by many */
 	uint64_t rate;                /* lines a second; 0: all */
-	double tokens;
-	uint64_t filled_at_ns;
+	uint64_t bucket_ns;           /* for that rate */
 	uint64_t last_hash; /* of the last line handed out, 0 = none */
 	size_t last_len;
 	uint64_t repeats; /* held back */

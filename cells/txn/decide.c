@@ -1,5 +1,6 @@
 #include "decide.h"
 
+#include <cell/internal/backoff.h>
 #include <errno.h>
 #include <string.h>
 
@@ -314,9 +315,7 @@ static void judge(struct participant *participant, bool is_well, uint64_t now_ms
 	if (participant->wait_ms && now_ms < participant->retry_ms)
 		return;
 	participant->wait_ms =
-		participant->wait_ms ? participant->wait_ms * 2 : DECIDE_RETRY_MIN_MS;
-	if (participant->wait_ms > DECIDE_RETRY_MAX_MS)
-		participant->wait_ms = DECIDE_RETRY_MAX_MS;
+		backoff_next(participant->wait_ms, DECIDE_RETRY_MIN_MS, DECIDE_RETRY_MAX_MS);
 	participant->retry_ms = now_ms + participant->wait_ms;
 }
 

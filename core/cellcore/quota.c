@@ -1,6 +1,7 @@
 #include "quota.h"
 
 #include <cell/defaults.h>
+#include <cell/internal/bucket.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -86,18 +87,15 @@ void quota_release(struct quota *quota, enum quota_kind kind, uint64_t amount)
 	quota->used[kind] -= amount < quota->used[kind] ? amount : quota->used[kind];
 }
 
-/* A token bucket, stored as the time at which it is full again. It needs no refill. */
 int quota_activate(struct quota *quota, uint64_t now_ns, struct cell_error *err)
 {
 	uint32_t rate = quota->limits.activations_per_s;
-	uint64_t full_ns = quota->activations_ns > now_ns ? quota->activations_ns : now_ns;
 
-	if (rate == 0 || full_ns + SECOND / rate > now_ns + SECOND)
+	if (rate == 0 || !bucket_take(&quota->activations_ns, SECOND / rate, SECOND, now_ns))
 		return cell_fail(
 			err, CELL_RESOURCE_EXHAUSTED,
 			"%s starts cells faster than %u a second; node.conf: activations "
 			"under [quota %s]",
 			quota->owner, rate, quota_section(quota));
-	quota->activations_ns = full_ns + SECOND / rate;
 	return 0;
 }

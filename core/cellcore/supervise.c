@@ -1,5 +1,6 @@
 #include "supervise.h"
 
+#include <cell/internal/backoff.h>
 #include <string.h>
 
 #define MS UINT64_C(1000000)
@@ -29,12 +30,9 @@ static bool supervise_count(struct supervise *supervise, uint64_t now_ns)
 /* 100 ms, doubled for each end of the streak, at most 30 s, and up to a quarter more. */
 static uint64_t supervise_delay_ns(const struct supervise *supervise, uint32_t random)
 {
-	uint64_t delay_ms = CELL_RESTART_MIN_MS;
+	uint64_t delay_ms = backoff_nth(supervise->streak ? supervise->streak - 1 : 0,
+					CELL_RESTART_MIN_MS, CELL_RESTART_MAX_MS);
 
-	for (uint32_t i = 1; i < supervise->streak && delay_ms < CELL_RESTART_MAX_MS; i++)
-		delay_ms *= 2;
-	if (delay_ms > CELL_RESTART_MAX_MS)
-		delay_ms = CELL_RESTART_MAX_MS;
 	return delay_ms * MS + (delay_ms * MS / 4 * (random % 1024)) / 1024;
 }
 

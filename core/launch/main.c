@@ -4,6 +4,7 @@
 #include "resume.h"
 
 #include <cell/defaults.h>
+#include <cell/internal/backoff.h>
 #include <cell/internal/opts.h>
 #include <cell/internal/program.h>
 #include <cell/internal/xdg.h>
@@ -168,7 +169,7 @@ static void watch(void)
 		cell_log(CELL_LOG_ERR, "watch", "cellcore_crashed", "signal=%d again_in_ms=%u",
 			 WTERMSIG(status), pause_ms);
 		watch_pause(pause_ms);
-		pause_ms = 2 * pause_ms < CELL_RESTART_MAX_MS ? 2 * pause_ms : CELL_RESTART_MAX_MS;
+		pause_ms = backoff_next(pause_ms, CELL_RESTART_MIN_MS, CELL_RESTART_MAX_MS);
 	}
 }
 

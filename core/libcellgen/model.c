@@ -1,5 +1,6 @@
 #include <cell/internal/gen.h>
 
+#include <cell/internal/fnv.h>
 #include <cell/message.h>
 #include <string.h>
 
@@ -333,13 +334,11 @@ static void message_build(struct gen_model *model, struct gen_message *m)
 	gen_message_sort(m);
 }
 
-/* FNV-1a, as cell_method_hash() has it: this program is built before libcell is. */
+/* As cell_method_hash() has it: this program is built before libcell is. */
 static uint32_t method_hash(const char *full_name)
 {
-	uint32_t hash = 2166136261u;
+	uint32_t hash = fnv32_text(full_name);
 
-	for (; *full_name; full_name++)
-		hash = (hash ^ (uint8_t)*full_name) * 16777619u;
 	return hash ? hash : 1;
 }
 

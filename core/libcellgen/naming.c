@@ -5,6 +5,7 @@
  */
 #include "check.h"
 
+#include <cell/internal/fnv.h>
 #include <string.h>
 
 /* --- names from a beginning --------------------------------------------- */
@@ -64,12 +65,13 @@ struct gen_names {
 	size_t room; /* a power of two */
 };
 
+/* Not FNV's own basis. It sets the order of slots, and so which clash is reported first. */
+#define NAMES_BASIS UINT64_C(1469598103934665603)
+
 static struct gen_name *name_slot(const struct gen_names *names, char space, const char *name)
 {
-	uint64_t hash = 1469598103934665603u ^ (uint64_t)space;
+	uint64_t hash = fnv64(NAMES_BASIS ^ (uint64_t)space, name, strlen(name));
 
-	for (const char *at = name; *at; at++)
-		hash = (hash ^ (unsigned char)*at) * 1099511628211u;
 	for (size_t i = hash & (names->room - 1);; i = (i + 1) & (names->room - 1)) {
 		struct gen_name *slot = &names->slots[i];
 

@@ -4,6 +4,7 @@
 #include "tables.h"
 
 #include <cell/cell.h>
+#include <cell/internal/backoff.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -151,7 +152,7 @@ static int pause_before(struct cell_call *call, unsigned runs)
 {
 	uint64_t max = PAUSE_FIRST_MS << (runs - 2);
 
-	return cell_sleep_ms(call, max / 2 + clock_now_ns() % (max / 2 + 1));
+	return cell_sleep_ms(call, backoff_jitter(max, clock_now_ns()));
 }
 
 /* Whether to run again; then everything is as before the first run. */

@@ -1,6 +1,7 @@
 #include "draft.h"
 
 #include <cell/cell.h>
+#include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
 #include <string.h>
 
@@ -21,12 +22,7 @@ int draft_init(struct draft *draft, const struct view *view,
 static size_t bucket_of(const struct draft *draft, const struct catalog_table *table,
 			struct cell_store_bytes key)
 {
-	const uint8_t *at = key.at;
-	uint32_t hash = 0x811c9dc5 ^ table->id;
-
-	for (size_t i = 0; i < key.len; i++)
-		hash = (hash ^ at[i]) * 0x01000193;
-	return hash & (draft->n_buckets - 1);
+	return fnv32(FNV32_BASIS ^ table->id, key.at, key.len) & (draft->n_buckets - 1);
 }
 
 struct draft_row *draft_peek(const struct draft *draft, const struct catalog_table *table,

@@ -1,5 +1,6 @@
 #include "participant.h"
 
+#include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
 #include <errno.h>
 #include <stdio.h>
@@ -21,15 +22,9 @@ struct participants {
 	struct participant_lock *buckets[BUCKETS];
 };
 
-/* FNV-1a. */
 static uint32_t hash_of(struct cell_store_bytes key)
 {
-	const uint8_t *at = key.at;
-	uint32_t hash = 0x811c9dc5;
-
-	for (size_t i = 0; i < key.len; i++)
-		hash = (hash ^ at[i]) * 0x01000193;
-	return hash;
+	return fnv32(FNV32_BASIS, key.at, key.len);
 }
 
 struct participants *participants_new(void)

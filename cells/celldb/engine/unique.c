@@ -3,6 +3,7 @@
 #include "conflict.h"
 
 #include <cell/cell.h>
+#include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
 #include <string.h>
 
@@ -19,12 +20,7 @@ struct claims {
 
 static size_t claim_bucket(const struct claims *claims, struct cell_store_bytes key)
 {
-	const uint8_t *at = key.at;
-	uint32_t hash = 0x811c9dc5;
-
-	for (size_t i = 0; i < key.len; i++)
-		hash = (hash ^ at[i]) * 0x01000193;
-	return hash & (claims->n_buckets - 1);
+	return fnv32(FNV32_BASIS, key.at, key.len) & (claims->n_buckets - 1);
 }
 
 static int taken(struct draft *draft, const struct draft_row *row, size_t index,

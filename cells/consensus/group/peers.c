@@ -5,6 +5,7 @@
  */
 #include "peers.h"
 
+#include <cell/internal/backoff.h>
 #include <cell/internal/list.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
@@ -267,12 +268,8 @@ static int peer_attend(struct peer *peer, struct cell_call *call, struct packet 
 	} else if (*again_ms == 0 && !cell_call_is_cancelled(call)) {
 		log_trouble(peer, call, "member_unreachable");
 	}
-	if (peer->state == PEER_UP)
-		*again_ms = 0;
-	else
-		*again_ms = *again_ms ? *again_ms * 2 : AGAIN_MS;
-	if (*again_ms > AGAIN_MAX_MS)
-		*again_ms = AGAIN_MAX_MS;
+	*again_ms =
+		peer->state == PEER_UP ? 0 : backoff_next(*again_ms, AGAIN_MS, AGAIN_MAX_MS);
 	return err;
 }
 

@@ -1,5 +1,6 @@
 #include "limiter.h"
 
+#include <cell/internal/bucket.h>
 #include <errno.h>
 #include <stdlib.h>
 
@@ -20,25 +21,23 @@ static uint64_t *bucket_of(const struct kad_limiter *limiter, uint64_t source, u
 	return &limiter->full_ns[(uint32_t)(source >> (32 * which)) % limiter->n];
 }
 
-static uint64_t full_at_ns(const struct kad_limiter *limiter, uint64_t source,
-			   uint64_t now_ns)
+static uint64_t debt_ns(const struct kad_limiter *limiter, uint64_t source, uint64_t now_ns)
 {
 	uint64_t a = *bucket_of(limiter, source, 0), b = *bucket_of(limiter, source, 1);
-	uint64_t sooner = a < b ? a : b;
 
-	return sooner > now_ns ? sooner : now_ns;
+	return bucket_debt_ns(a < b ? a : b, now_ns);
 }
 
 bool kad_limiter_allows(const struct kad_limiter *limiter, uint64_t source, uint64_t burst_ns,
 			uint64_t now_ns)
 {
-	return full_at_ns(limiter, source, now_ns) - now_ns < burst_ns;
+	return debt_ns(limiter, source, now_ns) < burst_ns;
 }
 
 void kad_limiter_charge(struct kad_limiter *limiter, uint64_t source, uint64_t cost_ns,
 			uint64_t now_ns)
 {
-	uint64_t full_ns = full_at_ns(limiter, source, now_ns) + cost_ns;
+	uint64_t full_ns = now_ns + debt_ns(limiter, source, now_ns) + cost_ns;
 
 	for (unsigned i = 0; i < 2; i++)
 		if (*bucket_of(limiter, source, i) < full_ns)

@@ -3,6 +3,8 @@
 #include "node.h"
 #include "search.h"
 
+#include <cell/internal/backoff.h>
+
 #define BACKOFF_FIRST_US KAD_SECOND_US
 /* A node without peers is useless, so it keeps trying. */
 #define BACKOFF_ALONE_US (30 * KAD_SECOND_US)
@@ -82,7 +84,7 @@ static void retry(struct kad_node *node)
 	    (!routing->n_lost && (routing->n_good || !refresh->n_seeds)))
 		return;
 	refresh->retry_us = node->now_us + refresh->backoff_us;
-	refresh->backoff_us = kad_sooner(2 * refresh->backoff_us, most_us);
+	refresh->backoff_us = backoff_next(refresh->backoff_us, BACKOFF_FIRST_US, most_us);
 }
 
 /* When the DHT has doubled or halved, the samples and the buckets are out of date. */

@@ -1,5 +1,6 @@
 #include "inside.h"
 
+#include <cell/internal/fnv.h>
 #include <cell/internal/random.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -29,10 +30,8 @@ bool gossip_name_is_valid(const char *name, size_t size)
 
 static struct gossip_peer **bucket(const struct gossip *gossip, const char *name, size_t size)
 {
-	uint64_t hash = 0xcbf29ce484222325;
+	uint64_t hash = fnv64(FNV64_BASIS, name, size);
 
-	for (size_t i = 0; i < size; i++)
-		hash = (hash ^ (unsigned char)name[i]) * 0x100000001b3;
 	return &gossip->buckets[(hash ^ hash >> 32) & (gossip->size - 1)];
 }
 

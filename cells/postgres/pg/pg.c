@@ -7,6 +7,7 @@
 #include "inside.h"
 
 #include <cell/cell.h>
+#include <cell/internal/backoff.h>
 #include <cell/internal/clock.h>
 #include <poll.h>
 #include <stdio.h>
@@ -224,9 +225,7 @@ static void connect_failed(struct pg *pg, const struct cell_error *error)
 			 cell_log_quote(reason, sizeof reason, error->text));
 	(void)snprintf(pg->told.trouble, sizeof pg->told.trouble, "%.150s", error->text);
 	pg->told.failed++;
-	pg->backoff_ms = pg->backoff_ms ? pg->backoff_ms * 2 : BACKOFF_FIRST_MS;
-	if (pg->backoff_ms > BACKOFF_MAX_MS)
-		pg->backoff_ms = BACKOFF_MAX_MS;
+	pg->backoff_ms = backoff_next(pg->backoff_ms, BACKOFF_FIRST_MS, BACKOFF_MAX_MS);
 	pg->retry_at_ns = clock_ns(CLOCK_MONOTONIC) + (uint64_t)pg->backoff_ms * 1000000;
 }
 

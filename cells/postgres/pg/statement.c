@@ -2,6 +2,7 @@
 #include "inside.h"
 
 #include <cell/cell.h>
+#include <cell/internal/fnv.h>
 #include <endian.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,23 +12,10 @@
 
 /* ---- the statements that a connection knows ------------------------------------------------ */
 
-static uint32_t hash_of(const char *text)
-{
-	uint32_t hash = 2166136261u;
-
-	for (; *text; text++)
-		hash = (hash ^ (uint8_t)*text) * 16777619u;
-	return hash;
-}
-
 /* The types of the parameters as one number: equal texts of other types are other statements. */
 static uint64_t types_of(const Oid *oids, int n)
 {
-	uint64_t types = 14695981039346656037u;
-
-	for (int i = 0; i < n; i++)
-		types = (types ^ oids[i]) * 1099511628211u;
-	return types;
+	return fnv64(FNV64_BASIS, oids, (size_t)n * sizeof *oids);
 }
 
 static int statement_find(const struct pg_session *session, const char *text, uint32_t hash,
@@ -153,7 +141,7 @@ static int trip_begin(struct pg_session *session)
 static int send_with(struct pg_session *session, const char *text, const struct arguments *a,
 		     int n, bool is_once)
 {
-	uint32_t hash = hash_of(text);
+	uint32_t hash = fnv32_text(text);
 	uint64_t types = types_of(a->types, n);
 	struct pg_pending *pending = &session->pending[session->n_pending++];
 	char name[16];

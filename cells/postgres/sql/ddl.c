@@ -2,6 +2,7 @@
 
 #include "retype.h"
 
+#include <cell/internal/fnv.h>
 #include <cell/internal/table/expression.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -10,15 +11,6 @@
 /* Longer identifiers PostgreSQL cuts off. */
 #define IDENTIFIER_MAX 63
 
-static uint32_t hash_of(const char *text)
-{
-	uint32_t hash = 2166136261u;
-
-	for (; *text; text++)
-		hash = (hash ^ (uint8_t)*text) * 16777619u;
-	return hash;
-}
-
 /* "account_owner_key", quoted; one that is too long ends in a number that is made of it all. */
 static const char *object_name(const char *table, const char *what, const char *suffix,
 			       struct cell_arena *arena)
@@ -26,7 +18,8 @@ static const char *object_name(const char *table, const char *what, const char *
 	const char *name = cell_arena_printf(arena, "%s_%s%s%s", table, what, *what ? "_" : "", suffix);
 
 	if (name && strlen(name) > IDENTIFIER_MAX)
-		name = cell_arena_printf(arena, "%.50s_%08x_%.3s", name, hash_of(name), suffix);
+		name = cell_arena_printf(arena, "%.50s_%08x_%.3s", name, fnv32_text(name),
+					 suffix);
 	return name ? sql_name(name, arena) : NULL;
 }
 
@@ -34,7 +27,7 @@ static const char *check_name(const char *table, const char *text, struct cell_a
 {
 	char hash[12];
 
-	(void)snprintf(hash, sizeof hash, "%08x", hash_of(text));
+	(void)snprintf(hash, sizeof hash, "%08x", fnv32_text(text));
 	return object_name(table, hash, "check", arena);
 }
 

@@ -1,3 +1,4 @@
+#include <cell/internal/fnv.h>
 #include <cell/internal/hash.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -8,11 +9,8 @@
 /* FNV-1a, and the last steps of MurmurHash3, which spread it over all bits. */
 uint64_t hash_bytes(uint64_t seed, const void *bytes, size_t len)
 {
-	const uint8_t *at = bytes;
-	uint64_t value = seed ^ UINT64_C(0xcbf29ce484222325);
+	uint64_t value = fnv64(seed ^ FNV64_BASIS, bytes, len);
 
-	for (size_t i = 0; i < len; i++)
-		value = (value ^ at[i]) * UINT64_C(0x100000001b3);
 	value = (value ^ (value >> 33)) * UINT64_C(0xff51afd7ed558ccd);
 	value = (value ^ (value >> 33)) * UINT64_C(0xc4ceb9fe1a85ec53);
 	return value ^ (value >> 33);

@@ -7,6 +7,7 @@
 
 #include <cell/cell.h>
 #include <cell/defaults.h>
+#include <cell/internal/backoff.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -59,11 +60,8 @@ int pending_decode(struct cell_call *call, struct pending *pending, void *out)
 
 static uint64_t retry_pause_ms(unsigned attempt)
 {
-	uint64_t max = CELL_RETRY_MIN_MS << (attempt < 6 ? attempt : 6);
-
-	if (max > CELL_RETRY_MAX_MS)
-		max = CELL_RETRY_MAX_MS;
-	return max / 2 + clock_now_ns() % (max / 2 + 1); /* jitter: half to whole */
+	return backoff_jitter(backoff_nth(attempt, CELL_RETRY_MIN_MS, CELL_RETRY_MAX_MS),
+			      clock_now_ns());
 }
 
 bool pending_may_retry(const struct pending *pending, int status, struct repeats repeats)

@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/defaults.h>
+#include <cell/internal/backoff.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -70,9 +71,7 @@ static void member_rest(struct cell_pool *pool, size_t i)
 {
 	struct pool_member *member = &pool->members[i];
 
-	member->rest_ms = member->rest_ms ? 2 * member->rest_ms : CELL_RETRY_MIN_MS;
-	if (member->rest_ms > REST_MAX_MS)
-		member->rest_ms = REST_MAX_MS;
+	member->rest_ms = backoff_next(member->rest_ms, CELL_RETRY_MIN_MS, REST_MAX_MS);
 	member->rests_until_ns = clock_coarse_ns() + member->rest_ms * UINT64_C(1000000);
 	pool_order(pool);
 }

@@ -8,6 +8,7 @@
 
 #include <cell/cell.h>
 #include <cell/defaults.h>
+#include <cell/internal/backoff.h>
 #include <cell/internal/node.h>
 #include <nucleus.cell.h>
 #include <stdio.h>
@@ -110,9 +111,10 @@ static void watch(struct cell_call *call, void *userdata)
 		uint64_t began_ns = clock_now_ns();
 
 		follow(pool, call);
-		wait_ms = clock_now_ns() - began_ns > CELL_RETRY_MAX_MS * 1000000ull
-				  ? CELL_RETRY_MIN_MS
-				  : deadline_min(2 * wait_ms, CELL_RETRY_MAX_MS);
+		wait_ms =
+			clock_now_ns() - began_ns > CELL_RETRY_MAX_MS * 1000000ull
+				? CELL_RETRY_MIN_MS
+				: backoff_next(wait_ms, CELL_RETRY_MIN_MS, CELL_RETRY_MAX_MS);
 		/* Many pools lose one resolver at the same time. */
 		if (pool->watcher)
 			(void)cell_sleep_ms(call, wait_ms / 2 + clock_now_ns() % wait_ms);

@@ -1,5 +1,6 @@
 #include "server.h"
 
+#include <cell/internal/fnv.h>
 #include <stdlib.h>
 
 #include <core.cell.h>
@@ -86,8 +87,7 @@ int server_register(struct runtime *rt, const struct cell_service *service, cons
 	}
 	if (!is_control) {
 		rt->services[rt->n_services++] = service;
-		for (size_t i = 0; i < service->schema_len; i++)
-			rt->schema = (rt->schema ^ service->schema[i]) * 0x100000001b3ull;
+		rt->schema = fnv64(rt->schema, service->schema, service->schema_len);
 	}
 	return 0;
 }
