@@ -1,6 +1,7 @@
 /* The same in PostgreSQL's SQL. */
 #include <cell/internal/table/expression.h>
 
+#include <cell/internal/strbuf.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdarg.h>
@@ -9,67 +10,27 @@
 
 #include "expression_tree.h"
 
-/* Text that grows in an arena. */
-struct sql {
-	struct cell_arena *arena;
-	char *text;
-	size_t len, room;
-	bool failed;
-};
-
-static char *reserve(struct sql *sql, size_t more)
+static void put_word(struct strbuf *sql, const char *text)
 {
-	size_t room = sql->room ? sql->room : 128;
-	char *text;
-
-	while (room - sql->len < more + 1)
-		room *= 2;
-	if (room > sql->room) {
-		text = cell_arena_alloc(sql->arena, room);
-		if (!text) {
-			sql->failed = true;
-			return NULL;
-		}
-		if (sql->len)
-			memcpy(text, sql->text, sql->len);
-		sql->text = text;
-		sql->room = room;
-	}
-	return sql->text + sql->len;
-}
-
-static void put(struct sql *sql, const char *text, size_t len)
-{
-	char *at = sql->failed ? NULL : reserve(sql, len);
-
-	if (!at)
-		return;
-	memcpy(at, text, len);
-	sql->len += len;
-	at[len] = '\0';
-}
-
-static void put_word(struct sql *sql, const char *text)
-{
-	put(sql, text, strlen(text));
+	strbuf_add(sql, text, strlen(text));
 }
 
 /* Every QUOTE in it twice. */
-static void put_doubled(struct sql *sql, const char *text, size_t len, char quote)
+static void put_doubled(struct strbuf *sql, const char *text, size_t len, char quote)
 {
-	put(sql, &quote, 1);
+	strbuf_add(sql, &quote, 1);
 	for (size_t i = 0; i < len; i++) {
 		if (text[i] == quote)
-			put(sql, &quote, 1);
-		put(sql, &text[i], 1);
+			strbuf_add(sql, &quote, 1);
+		strbuf_add(sql, &text[i], 1);
 	}
-	put(sql, &quote, 1);
+	strbuf_add(sql, &quote, 1);
 }
 
 /* --- literals and columns ------------------------------------------------------------------------ */
 
 /* A backslash is one in E'', whatever standard_conforming_strings says. */
-static void put_text(struct sql *sql, const struct value *value)
+static void put_text(struct strbuf *sql, const struct value *value)
 {
 	const char *text = (const char *)value->bytes;
 
@@ -80,25 +41,25 @@ static void put_text(struct sql *sql, const struct value *value)
 	put_word(sql, "E'");
 	for (size_t i = 0; i < value->len; i++) {
 		if (text[i] == '\\' || text[i] == '\'')
-			put(sql, &text[i], 1);
-		put(sql, &text[i], 1);
+			strbuf_add(sql, &text[i], 1);
+		strbuf_add(sql, &text[i], 1);
 	}
 	put_word(sql, "'");
 }
 
-static void put_bytes(struct sql *sql, const struct value *value)
+static void put_bytes(struct strbuf *sql, const struct value *value)
 {
 	char digits[3];
 
 	put_word(sql, "'\\x");
 	for (size_t i = 0; i < value->len; i++) {
 		(void)snprintf(digits, sizeof digits, "%02x", value->bytes[i]);
-		put(sql, digits, 2);
+		strbuf_add(sql, digits, 2);
 	}
 	put_word(sql, "'::bytea");
 }
 
-static void put_literal(struct sql *sql, const struct expression *e)
+static void put_literal(struct strbuf *sql, const struct expression *e)
 {
 	char number[48];
 
@@ -123,7 +84,7 @@ static void put_literal(struct sql *sql, const struct expression *e)
 	put_word(sql, number);
 }
 
-static void put_name(struct sql *sql, const struct table_column *column)
+static void put_name(struct strbuf *sql, const struct table_column *column)
 {
 	put_doubled(sql, column->name, strlen(column->name), '"');
 }
@@ -144,7 +105,7 @@ static bool has_labels(const struct table_column *column)
 	return column->type == TABLE_COLUMN_TYPE_ENUM && column->native[0];
 }
 
-static void put_labels(struct sql *sql, const struct table_column *column)
+static void put_labels(struct strbuf *sql, const struct table_column *column)
 {
 	char number[24];
 
@@ -160,8 +121,8 @@ static void put_labels(struct sql *sql, const struct table_column *column)
 }
 
 /* PREFIX, the column's name, SUFFIX. */
-static void put_around(struct sql *sql, const char *prefix, const struct table_column *column,
-		       const char *suffix)
+static void put_around(struct strbuf *sql, const char *prefix,
+		       const struct table_column *column, const char *suffix)
 {
 	put_word(sql, prefix);
 	put_name(sql, column);
@@ -172,7 +133,7 @@ static void put_around(struct sql *sql, const char *prefix, const struct table_c
  * A column as the value that rows have of it. Differences of times rather than extract() of one:
  * that would depend on the time zone, and no index or generated column could be made of it.
  */
-static void put_column(struct sql *sql, const struct table_column *column)
+static void put_column(struct strbuf *sql, const struct table_column *column)
 {
 	const char *native = column->repeated ? "" : column->native;
 	bool is_text = begins(native, "text") || begins(native, "varchar") || begins(native, "char");
@@ -199,13 +160,13 @@ static void put_column(struct sql *sql, const struct table_column *column)
 
 /* --- operations ------------------------------------------------------------------------------------ */
 
-static void put_expression(struct sql *sql, const struct expression *e);
+static void put_expression(struct strbuf *sql, const struct expression *e);
 
 /*
  * An operand of arithmetic, in the type that we reckon in: 64 bits for a signed number, more
  * than that for an unsigned one, which PostgreSQL does not have.
  */
-static void put_operand(struct sql *sql, const struct expression *e, enum value_kind kind)
+static void put_operand(struct strbuf *sql, const struct expression *e, enum value_kind kind)
 {
 	bool is_column = e->operation == OPERATION_COLUMN;
 
@@ -218,7 +179,7 @@ static void put_operand(struct sql *sql, const struct expression *e, enum value_
 		put_word(sql, "::int8");
 }
 
-static void put_binary(struct sql *sql, const struct expression *e, const char *sign)
+static void put_binary(struct strbuf *sql, const struct expression *e, const char *sign)
 {
 	put_word(sql, "(");
 	put_operand(sql, e->of[0], e->operands);
@@ -228,7 +189,7 @@ static void put_binary(struct sql *sql, const struct expression *e, const char *
 }
 
 /* Numbers without a fraction: "/" of numerics has one. */
-static void put_division(struct sql *sql, const struct expression *e)
+static void put_division(struct strbuf *sql, const struct expression *e)
 {
 	if (e->operands != VALUE_UINT) {
 		put_binary(sql, e, " / ");
@@ -248,7 +209,7 @@ static const struct table_column *native_column(const struct expression *e)
 }
 
 /* What can be compared as the database has it, so that indexes help. False: nothing was put. */
-static bool put_natives(struct sql *sql, const struct expression *e, const char *sign)
+static bool put_natives(struct strbuf *sql, const struct expression *e, const char *sign)
 {
 	const struct table_column *a = native_column(e->of[0]), *b = native_column(e->of[1]);
 	bool is_equality = e->operation == OPERATION_EQUAL || e->operation == OPERATION_NOT_EQUAL;
@@ -275,7 +236,7 @@ static bool put_natives(struct sql *sql, const struct expression *e, const char 
 	return false;
 }
 
-static void put_comparison(struct sql *sql, const struct expression *e, const char *sign)
+static void put_comparison(struct strbuf *sql, const struct expression *e, const char *sign)
 {
 	bool is_real = e->operands == VALUE_REAL;
 
@@ -300,7 +261,7 @@ static void put_comparison(struct sql *sql, const struct expression *e, const ch
 }
 
 /* PREFIX the operands, with SEPARATOR between them, SUFFIX. */
-static void put_list(struct sql *sql, const struct expression *e, const char *prefix,
+static void put_list(struct strbuf *sql, const struct expression *e, const char *prefix,
 		     const char *separator, const char *suffix)
 {
 	put_word(sql, prefix);
@@ -312,7 +273,7 @@ static void put_list(struct sql *sql, const struct expression *e, const char *pr
 }
 
 /* Where the condition is NULL neither is chosen: the form with a value gives NULL then. */
-static void put_choice(struct sql *sql, const struct expression *e)
+static void put_choice(struct strbuf *sql, const struct expression *e)
 {
 	put_word(sql, "(CASE ");
 	put_expression(sql, e->of[0]);
@@ -323,7 +284,7 @@ static void put_choice(struct sql *sql, const struct expression *e)
 	put_word(sql, " END)");
 }
 
-static void put_expression(struct sql *sql, const struct expression *e)
+static void put_expression(struct strbuf *sql, const struct expression *e)
 {
 	switch (e->operation) {
 	case OPERATION_LITERAL: put_literal(sql, e); return;
@@ -357,8 +318,8 @@ static void put_expression(struct sql *sql, const struct expression *e)
 
 const char *expression_sql(const struct expression *expression, struct cell_arena *arena)
 {
-	struct sql sql = { .arena = arena };
+	struct strbuf sql = { .arena = arena };
 
 	put_expression(&sql, expression);
-	return sql.failed ? NULL : sql.text;
+	return strbuf_text(&sql);
 }

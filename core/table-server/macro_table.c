@@ -165,7 +165,7 @@ static int check_names(struct read *read, const struct text *functions)
 	if (!seen)
 		return -ENOMEM;
 	seen->read = read;
-	return ctext_declared(functions->bytes, on_name, seen, NULL, NULL);
+	return ctext_declared(functions->buf.text, on_name, seen, NULL, NULL);
 }
 
 int macro_table_plan(struct cell_macro_work *work, const struct macro_attribute *mine)
@@ -180,9 +180,9 @@ int macro_table_plan(struct cell_macro_work *work, const struct macro_attribute 
 	emit_functions(&functions, &read);
 	r = check_names(&read, &functions);
 	if (r == 0)
-		r = cell_plan_text(work, mine, MACRO_PIECE_KIND_DECL, declarations.bytes);
+		r = cell_plan_text(work, mine, MACRO_PIECE_KIND_DECL, declarations.buf.text);
 	if (r == 0)
-		r = cell_plan_text(work, mine, MACRO_PIECE_KIND_INLINE, functions.bytes);
+		r = cell_plan_text(work, mine, MACRO_PIECE_KIND_INLINE, functions.buf.text);
 	return r == 0 ? macro_plan_uses(&read) : r;
 }
 
@@ -238,6 +238,6 @@ void table_put_columns(struct cell_macro_work *work, struct cell_piece *piece,
 	for (size_t i = 0; i < n && i < read.n_columns; i++)
 		read.columns[i].column = columns[i];
 	emit_columns(&text, &read, name);
-	if (text.len)
-		cell_piece_put(piece, "%s", text.bytes);
+	if (text.buf.len)
+		cell_piece_put(piece, "%s", text.buf.text);
 }

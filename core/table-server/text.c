@@ -4,58 +4,28 @@
 
 #include <cell/cell.h>
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
-static void append(struct text *text, const char *bytes, size_t len)
+static struct strbuf *buf_of(struct text *text)
 {
-	if (text->room - text->len <= len) {
-		size_t room = text->room ? text->room : 1024;
-		char *grown;
-
-		while (room - text->len <= len)
-			room *= 2;
-		grown = cell_arena_alloc(cell_arena(cell_macro_call(text->work)), room);
-		if (!grown) {
-			text->work->is_out_of_memory = true;
-			return;
-		}
-		if (text->len)
-			memcpy(grown, text->bytes, text->len);
-		text->bytes = grown;
-		text->room = room;
-	}
-	memcpy(text->bytes + text->len, bytes, len);
-	text->len += len;
-	text->bytes[text->len] = '\0';
+	text->buf.arena = cell_arena(cell_macro_call(text->work));
+	return &text->buf;
 }
 
 void text_add(struct text *text, const char *bytes)
 {
-	append(text, bytes, strlen(bytes));
+	strbuf_add(buf_of(text), bytes, strlen(bytes));
+	text->work->is_out_of_memory |= text->buf.failed;
 }
 
 void text_put(struct text *text, const char *format, ...)
 {
-	va_list args, again;
-	char small[512], *all;
-	int len;
+	va_list args;
 
 	va_start(args, format);
-	va_copy(again, args);
-	len = vsnprintf(small, sizeof small, format, args);
+	strbuf_vput(buf_of(text), format, args);
 	va_end(args);
-	if (len >= (int)sizeof small) {
-		all = cell_arena_alloc(cell_arena(cell_macro_call(text->work)),
-				       (size_t)len + 1);
-		if (!all)
-			text->work->is_out_of_memory = true;
-		else if (vsnprintf(all, (size_t)len + 1, format, again) == len)
-			append(text, all, (size_t)len);
-	} else if (len > 0) {
-		append(text, small, (size_t)len);
-	}
-	va_end(again);
+	text->work->is_out_of_memory |= text->buf.failed;
 }
 
 static const char *word_value(const char *const *words, const char *name, size_t len)
@@ -73,7 +43,7 @@ void text_template(struct text *text, const char *format, const char *const *wor
 		const char *name = format + plain + 1, *value;
 		size_t len;
 
-		append(text, format, plain);
+		text_put(text, "%.*s", (int)plain, format);
 		if (!format[plain])
 			return;
 		len = strcspn(name, "$");
@@ -104,6 +74,7 @@ void text_literal(struct text *text, const char *value)
 void text_piece(const struct text *text, const struct macro_attribute *mine,
 		enum macro_anchor anchor, enum macro_piece_kind kind)
 {
-	if (text->len)
-		cell_piece_put(cell_piece(text->work, mine, anchor, kind), "%s", text->bytes);
+	if (text->buf.len)
+		cell_piece_put(cell_piece(text->work, mine, anchor, kind), "%s",
+			       text->buf.text);
 }

@@ -4,12 +4,12 @@
  */
 #pragma once
 
+#include <cell/internal/strbuf.h>
 #include <cell/macro.h>
 
 struct text {
 	struct cell_macro_work *work;
-	char *bytes; /* terminated; NULL = nothing yet */
-	size_t len, room;
+	struct strbuf buf; /* its text is NULL until something is added */
 };
 
 void text_add(struct text *text, const char *bytes);

@@ -29,7 +29,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	(void)outline_make(&outline, (const char *)data, size, &arena);
 	check_offsets(&outline, size);
 	if (tree_entry_take(&in, &outline, &tree)) {
-		struct writer out = writer_new(&arena);
+		struct strbuf out = writer_new(&arena);
 
 		cell_assert(tree_entry_put(&out, &tree, &outline));
 		in.reader = cell_reader(out.text, out.len);

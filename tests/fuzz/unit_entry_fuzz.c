@@ -23,13 +23,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct cell_arena arena;
 	const uint8_t *written;
 	struct unit_entry entry, again;
-	struct writer whole;
+	struct strbuf whole;
 	size_t n;
 
 	cell_arena_init(&arena, 0);
 	whole = entry_begin(&arena);
 	if (size)
-		writer_add(&whole, (const char *)data, size);
+		strbuf_add(&whole, (const char *)data, size);
 	entry_end(&whole);
 	if (unit_entry_decode(&entry, (const uint8_t *)whole.text, whole.len, text,
 			      sizeof text - 1, &arena)) {

@@ -45,13 +45,13 @@ static int read_labels(struct cell_call *call, struct pg_session *session,
 
 static const char *said(struct cell_call *call, const struct pg_result *result)
 {
-	struct sql sql = sql_begin(cell_arena(call));
+	struct strbuf sql = strbuf_new(cell_arena(call));
 
 	for (size_t i = 0; i < pg_rows(result) && i < 8; i++)
-		sql_put(&sql, "%s%s", i ? ", " : "", pg_text(result, i, 0));
+		strbuf_put(&sql, "%s%s", i ? ", " : "", pg_text(result, i, 0));
 	if (pg_rows(result) > 8)
-		sql_put(&sql, ", ...");
-	return sql_text(&sql);
+		strbuf_put(&sql, ", ...");
+	return strbuf_text(&sql);
 }
 
 /* A column before this one that gives the type its labels, and has others; NULL = none. */
@@ -78,14 +78,14 @@ static int look_at_twin(struct cell_call *call, const struct schema *schema, siz
 			struct labels *ret)
 {
 	const struct table_column *twin = twin_of(schema, i);
-	struct sql sql = sql_begin(cell_arena(call));
+	struct strbuf sql = strbuf_new(cell_arena(call));
 
 	if (!twin)
 		return 0;
 	for (size_t k = 0; k < twin->n_values && k < 8; k++)
-		sql_put(&sql, "%s%s", k ? ", " : "", twin->values[k].name);
+		strbuf_put(&sql, "%s%s", k ? ", " : "", twin->values[k].name);
 	ret->are_others = true;
-	ret->there = sql_text(&sql);
+	ret->there = strbuf_text(&sql);
 	return ret->there ? 0 : cell_refuse(call, -ENOMEM, "type %s", twin->native);
 }
 

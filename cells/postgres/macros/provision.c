@@ -135,11 +135,12 @@ static void wrong(struct provisioning *p, const char *text)
 /* "artist_id, name": the columns of KEY. */
 static const char *names_of(struct provisioning *p, const struct schema_key *key)
 {
-	struct sql sql = sql_begin(cell_arena(p->call));
+	struct strbuf sql = strbuf_new(cell_arena(p->call));
 
 	for (size_t i = 0; i < key->n; i++)
-		sql_put(&sql, "%s%s", i ? ", " : "", p->after->columns[key->columns[i]].told->name);
-	return sql_text(&sql);
+		strbuf_put(&sql, "%s%s", i ? ", " : "",
+			   p->after->columns[key->columns[i]].told->name);
+	return strbuf_text(&sql);
 }
 
 static void adopt_column(struct provisioning *p, const struct table_column *told,
@@ -183,18 +184,19 @@ static int has_unique_index(struct provisioning *p, const struct schema_key *key
 {
 	struct pg_value values[] = { pg_text_value(p->place.schema),
 				     pg_text_value(p->place.name), pg_text_value("") };
-	struct sql sql = sql_begin(cell_arena(p->call));
+	struct strbuf sql = strbuf_new(cell_arena(p->call));
 	const struct pg_result *result;
 	int r;
 
 	/* An array as text: names are words of C, without quotes or commas. */
-	sql_put(&sql, "{");
+	strbuf_put(&sql, "{");
 	for (size_t i = 0; i < key->n; i++)
-		sql_put(&sql, "%s%s", i ? "," : "", p->after->columns[key->columns[i]].told->name);
-	sql_put(&sql, "}");
-	if (!sql_text(&sql))
+		strbuf_put(&sql, "%s%s", i ? "," : "",
+			   p->after->columns[key->columns[i]].told->name);
+	strbuf_put(&sql, "}");
+	if (!strbuf_text(&sql))
 		return cell_refuse(p->call, -ENOMEM, "a statement");
-	values[2] = pg_text_value(sql_text(&sql));
+	values[2] = pg_text_value(strbuf_text(&sql));
 	r = pg_do(p->call, p->session,
 		  "SELECT EXISTS (SELECT 1 FROM pg_index i JOIN pg_class t ON t.oid = i.indrelid "
 		  "JOIN pg_namespace n ON n.oid = t.relnamespace "

@@ -146,7 +146,7 @@ static int add_read(struct committing *c, struct trip *trip, size_t index)
 	const struct schema_key *key = &view->schema->keys[0];
 	struct cell_arena *arena = cell_arena(c->call);
 	struct pg_value *values = cell_arena_calloc(arena, key->n + 2, sizeof *values);
-	struct sql sql = sql_begin(arena);
+	struct strbuf sql = strbuf_new(arena);
 	struct value *decoded;
 	uint8_t *xmin = cell_arena_alloc(arena, 4);
 	uint32_t big = __builtin_bswap32((uint32_t)read->version);
@@ -164,20 +164,22 @@ static int add_read(struct committing *c, struct trip *trip, size_t index)
 	memcpy(xmin, &big, 4);
 	values[key->n] = (struct pg_value){ .bytes = xmin, .len = 4, .oid = XID_OID };
 	if (read->version)
-		sql_put(&sql, "SELECT 1 / (count(*) FILTER (WHERE xmin = $%zu)) FROM %s WHERE ", key->n + 1,
-			read_source(c, view));
+		strbuf_put(&sql,
+			   "SELECT 1 / (count(*) FILTER (WHERE xmin = $%zu)) FROM %s WHERE ",
+			   key->n + 1, read_source(c, view));
 	else
-		sql_put(&sql, "SELECT 1 / (1 - count(*)) FROM %s WHERE ", view->relation);
+		strbuf_put(&sql, "SELECT 1 / (1 - count(*)) FROM %s WHERE ", view->relation);
 	if (!key->n)
-		sql_put(&sql, "true");
+		strbuf_put(&sql, "true");
 	for (size_t i = 0; i < key->n; i++)
-		sql_put(&sql, "%s%s = $%zu", i ? " AND " : "", view->columns[key->columns[i]].quoted,
-			i + 1);
-	if (r || !sql_text(&sql))
+		strbuf_put(&sql, "%s%s = $%zu", i ? " AND " : "",
+			   view->columns[key->columns[i]].quoted, i + 1);
+	if (r || !strbuf_text(&sql))
 		return r ? r
 			 : no_memory(cell_error_slot(c->call), "a commit of %zu writes",
 				     c->in->n_writes);
-	trip_add(c, trip, STEP_READ, index, sql_text(&sql), values, key->n + (read->version != 0));
+	trip_add(c, trip, STEP_READ, index, strbuf_text(&sql), values,
+		 key->n + (read->version != 0));
 	return 0;
 }
 

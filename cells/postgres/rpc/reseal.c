@@ -21,17 +21,18 @@ struct resealing {
 /* UPDATE of the columns that are sealed in one of the two, by the row's place. */
 static const char *update_text(const struct resealing *s)
 {
-	struct sql sql = sql_begin(cell_arena(s->call));
+	struct strbuf sql = strbuf_new(cell_arena(s->call));
 	size_t n = 0;
 
-	sql_put(&sql, "UPDATE %s", s->to->relation);
+	strbuf_put(&sql, "UPDATE %s", s->to->relation);
 	for (size_t i = 0; i < s->to->schema->n_columns; i++)
 		if (s->to->columns[i].told->encrypted || s->from->columns[i].told->encrypted) {
-			sql_put(&sql, "%s%s = $%zu", n ? ", " : " SET ", s->to->columns[i].quoted, n + 1);
+			strbuf_put(&sql, "%s%s = $%zu", n ? ", " : " SET ",
+				   s->to->columns[i].quoted, n + 1);
 			n++;
 		}
-	sql_put(&sql, " WHERE ctid = $%zu", n + 1);
-	return n ? sql_text(&sql) : "";
+	strbuf_put(&sql, " WHERE ctid = $%zu", n + 1);
+	return n ? strbuf_text(&sql) : "";
 }
 
 static int row_update(struct resealing *s, const char *text, const struct pg_result *result, size_t row)
@@ -62,7 +63,7 @@ static int row_update(struct resealing *s, const char *text, const struct pg_res
 static int rows_reseal(struct resealing *s)
 {
 	struct cell_arena_mark mark;
-	struct sql select = sql_begin(cell_arena(s->call));
+	struct strbuf select = strbuf_new(cell_arena(s->call));
 	const char *text = update_text(s);
 	const struct pg_result *result;
 	size_t n = 0;
@@ -70,13 +71,13 @@ static int rows_reseal(struct resealing *s)
 
 	if (!text || !*text)
 		return text ? 0 : cell_refuse(s->call, -ENOMEM, "a statement");
-	sql_put(&select, "DECLARE cell_reseal NO SCROLL CURSOR FOR SELECT ctid");
+	strbuf_put(&select, "DECLARE cell_reseal NO SCROLL CURSOR FOR SELECT ctid");
 	for (size_t i = 0; i < s->from->schema->n_columns; i++)
-		sql_put(&select, ", %s", s->from->columns[i].quoted);
-	sql_put(&select, " FROM %s", s->from->relation);
-	if (!sql_text(&select))
+		strbuf_put(&select, ", %s", s->from->columns[i].quoted);
+	strbuf_put(&select, " FROM %s", s->from->relation);
+	if (!strbuf_text(&select))
 		return cell_refuse(s->call, -ENOMEM, "a statement");
-	r = pg_do(s->call, s->session, sql_text(&select), NULL, 0, NULL);
+	r = pg_do(s->call, s->session, strbuf_text(&select), NULL, 0, NULL);
 	text = cell_arena_strdup(cell_arena(s->call), text);
 	mark = cell_mark(s->call);
 	do {

@@ -55,14 +55,14 @@ const char *ddl_enum_add(const struct table_column *column, size_t i,
 			 struct cell_arena *arena)
 {
 	const char *name = ddl_enum_name(column, arena);
-	struct sql sql = sql_begin(arena);
+	struct strbuf sql = strbuf_new(arena);
 
 	sql.failed |= !name;
-	sql_put(&sql, "ALTER TYPE %s ADD VALUE IF NOT EXISTS '%s'", name ? name : "",
-		column->values[i].name);
+	strbuf_put(&sql, "ALTER TYPE %s ADD VALUE IF NOT EXISTS '%s'", name ? name : "",
+		   column->values[i].name);
 	if (i)
-		sql_put(&sql, " AFTER '%s'", column->values[i - 1].name);
-	return sql_text(&sql);
+		strbuf_put(&sql, " AFTER '%s'", column->values[i - 1].name);
+	return strbuf_text(&sql);
 }
 
 /* The type of an enum that is to be there, with its labels: CREATE TYPE, if it is not there.
@@ -70,23 +70,23 @@ const char *ddl_enum_add(const struct table_column *column, size_t i,
 static const char *ddl_enum(const struct table_column *column, struct cell_arena *arena)
 {
 	const char *name = ddl_enum_name(column, arena);
-	struct sql sql = sql_begin(arena);
+	struct strbuf sql = strbuf_new(arena);
 
 	/* Inside a literal of a literal: names of C have no quotes. */
 	sql.failed |= !name;
-	sql_put(&sql, "DO $cell$ BEGIN CREATE TYPE %s AS ENUM (", name ? name : "");
+	strbuf_put(&sql, "DO $cell$ BEGIN CREATE TYPE %s AS ENUM (", name ? name : "");
 	for (size_t i = 0; i < column->n_values; i++)
-		sql_put(&sql, "%s'%s'", i ? ", " : "", column->values[i].name);
-	sql_put(&sql, "); EXCEPTION WHEN duplicate_object THEN NULL; END $cell$");
-	return sql_text(&sql);
+		strbuf_put(&sql, "%s'%s'", i ? ", " : "", column->values[i].name);
+	strbuf_put(&sql, "); EXCEPTION WHEN duplicate_object THEN NULL; END $cell$");
+	return strbuf_text(&sql);
 }
 
-static void put_bytes(struct sql *sql, const struct value *value)
+static void put_bytes(struct strbuf *sql, const struct value *value)
 {
-	sql_put(sql, "'\\x");
+	strbuf_put(sql, "'\\x");
 	for (size_t i = 0; i < value->len; i++)
-		sql_put(sql, "%02x", value->bytes[i]);
-	sql_put(sql, "'");
+		strbuf_put(sql, "%02x", value->bytes[i]);
+	strbuf_put(sql, "'");
 }
 
 static const char *label_of(const struct table_column *column, int64_t number)
@@ -97,39 +97,45 @@ static const char *label_of(const struct table_column *column, int64_t number)
 	return "";
 }
 
-static void put_integer(struct sql *sql, const struct table_column *column, int64_t n)
+static void put_integer(struct strbuf *sql, const struct table_column *column, int64_t n)
 {
 	if (ddl_is_enum(column))
-		sql_put(sql, "'%s'", label_of(column, n));
+		strbuf_put(sql, "'%s'", label_of(column, n));
 	else if (strcmp(column->native, "date") == 0)
-		sql_put(sql, "(DATE '1970-01-01' + (%" PRId64 "))", n);
+		strbuf_put(sql, "(DATE '1970-01-01' + (%" PRId64 "))", n);
 	else if (starts_with(column->native, "timestamptz"))
-		sql_put(sql, "(TIMESTAMPTZ '1970-01-01 00:00:00+00' + INTERVAL '%" PRId64 " microseconds')",
-			n);
+		strbuf_put(sql,
+			   "(TIMESTAMPTZ '1970-01-01 00:00:00+00' + INTERVAL '%" PRId64
+			   " microseconds')",
+			   n);
 	else if (starts_with(column->native, "timestamp"))
-		sql_put(sql, "(TIMESTAMP '1970-01-01 00:00:00' + INTERVAL '%" PRId64 " microseconds')", n);
+		strbuf_put(sql,
+			   "(TIMESTAMP '1970-01-01 00:00:00' + INTERVAL '%" PRId64
+			   " microseconds')",
+			   n);
 	else
-		sql_put(sql, "'%" PRId64 "'", n);
+		strbuf_put(sql, "'%" PRId64 "'", n);
 }
 
-static void put_value(struct sql *sql, const struct table_column *column, const struct value *value)
+static void put_value(struct strbuf *sql, const struct table_column *column,
+		      const struct value *value)
 {
 	const char *text;
 
 	switch (value->kind) {
-	case VALUE_BOOL: sql_put(sql, value->boolean ? "true" : "false"); break;
+	case VALUE_BOOL: strbuf_put(sql, value->boolean ? "true" : "false"); break;
 	case VALUE_INT: put_integer(sql, column, value->integer); break;
-	case VALUE_UINT: sql_put(sql, "'%" PRIu64 "'", value->natural); break;
-	case VALUE_REAL: sql_put(sql, "'%.17g'", value->real); break;
+	case VALUE_UINT: strbuf_put(sql, "'%" PRIu64 "'", value->natural); break;
+	case VALUE_REAL: strbuf_put(sql, "'%.17g'", value->real); break;
 	case VALUE_TEXT:
 		text = cell_arena_strndup(sql->arena, (const char *)value->bytes, value->len);
 		text = text ? sql_literal(text, sql->arena) : NULL;
 		sql->failed |= !text;
-		sql_put(sql, "%s", text ? text : "");
+		strbuf_put(sql, "%s", text ? text : "");
 		break;
 	case VALUE_BYTES: put_bytes(sql, value); break;
 	case VALUE_NULL:
-	case VALUE_LIST: sql_put(sql, "NULL"); break;
+	case VALUE_LIST: strbuf_put(sql, "NULL"); break;
 	}
 }
 
@@ -140,21 +146,23 @@ bool ddl_has_default(const struct schema_column *column)
 		 (column->value.kind == VALUE_LIST || column->value.kind == VALUE_NULL));
 }
 
-void ddl_put_default(struct sql *sql, const struct schema_column *column)
+void ddl_put_default(struct strbuf *sql, const struct schema_column *column)
 {
 	const struct table_column *told = column->told;
 
 	if (column->fallback == SCHEMA_FALLBACK_VALUE)
 		put_value(sql, told, &column->value);
 	else if (column->fallback == SCHEMA_FALLBACK_NOW)
-		sql_put(sql,
+		strbuf_put(
+			sql,
 			starts_with(told->native, "timestamptz") ? "clock_timestamp()"
 			: starts_with(told->native, "timestamp")
 				? "(clock_timestamp() AT TIME ZONE 'UTC')"
 				: "(extract(epoch FROM clock_timestamp()) * 1000000)::bigint");
 	else
-		sql_put(sql, strcmp(told->native, "uuid") == 0 ? "gen_random_uuid()"
-							       : "uuid_send(gen_random_uuid())");
+		strbuf_put(sql, strcmp(told->native, "uuid") == 0
+					? "gen_random_uuid()"
+					: "uuid_send(gen_random_uuid())");
 }
 
 static bool is_textual(const struct table_column *column)
@@ -165,57 +173,57 @@ static bool is_textual(const struct table_column *column)
 }
 
 /* The type, and for text the order of its bytes. */
-static void put_type(struct sql *sql, const struct table_column *column)
+static void put_type(struct strbuf *sql, const struct table_column *column)
 {
 	const char *type = type_declared(column, sql->arena);
 
 	sql->failed |= !type;
-	sql_put(sql, "%s%s", type ? type : "", is_textual(column) ? " COLLATE \"C\"" : "");
+	strbuf_put(sql, "%s%s", type ? type : "", is_textual(column) ? " COLLATE \"C\"" : "");
 }
 
-void ddl_put_name(struct sql *sql, const char *name)
+void ddl_put_name(struct strbuf *sql, const char *name)
 {
 	const char *quoted = sql_name(name, sql->arena);
 
 	sql->failed |= !quoted;
-	sql_put(sql, "%s", quoted ? quoted : "");
+	strbuf_put(sql, "%s", quoted ? quoted : "");
 }
 
-static void put_column(struct sql *sql, const struct schema_column *column)
+static void put_column(struct strbuf *sql, const struct schema_column *column)
 {
 	const struct table_column *told = column->told;
 	const char *computed;
 
 	ddl_put_name(sql, told->name);
-	sql_put(sql, " ");
+	strbuf_put(sql, " ");
 	put_type(sql, told);
 	if (column->computed) {
 		computed = expression_sql(column->computed, sql->arena);
 		sql->failed |= !computed;
-		sql_put(sql, " GENERATED ALWAYS AS (%s) STORED", computed ? computed : "");
+		strbuf_put(sql, " GENERATED ALWAYS AS (%s) STORED", computed ? computed : "");
 	} else if (told->serial && told->type != TABLE_COLUMN_TYPE_UINT64) {
-		sql_put(sql, " GENERATED BY DEFAULT AS IDENTITY");
+		strbuf_put(sql, " GENERATED BY DEFAULT AS IDENTITY");
 	} else if (ddl_has_default(column)) {
-		sql_put(sql, " DEFAULT ");
+		strbuf_put(sql, " DEFAULT ");
 		ddl_put_default(sql, column);
 	}
 	if (!told->nullable && !told->repeated)
-		sql_put(sql, " NOT NULL");
+		strbuf_put(sql, " NOT NULL");
 }
 
 /* ---- keys, checks, references -------------------------------------------------------------------- */
 
-void ddl_put_key_columns(struct sql *sql, const struct schema *schema, const struct schema_key *key,
-			 bool is_index)
+void ddl_put_key_columns(struct strbuf *sql, const struct schema *schema,
+			 const struct schema_key *key, bool is_index)
 {
 	for (size_t i = 0; i < key->n; i++) {
 		const struct table_column *column = schema->columns[key->columns[i]].told;
 
-		sql_put(sql, i ? ", " : "");
+		strbuf_put(sql, i ? ", " : "");
 		ddl_put_name(sql, column->name);
 		/* As scans read it: NULL comes first. */
 		if (is_index && column->nullable)
-			sql_put(sql, " NULLS FIRST");
+			strbuf_put(sql, " NULLS FIRST");
 	}
 }
 
@@ -227,28 +235,30 @@ const char *ddl_relation(const struct ddl_place *place, struct cell_arena *arena
 static const char *index_create(const struct schema *schema, const struct schema_key *key,
 				const struct ddl_place *place, struct cell_arena *arena)
 {
-	struct sql sql = sql_begin(arena);
+	struct strbuf sql = strbuf_new(arena);
 	const char *name = index_name(schema, key, place->name, arena);
 	const char *on = ddl_relation(place, arena);
 
 	if (!name || !on)
 		return NULL;
-	sql_put(&sql, "CREATE %sINDEX %s ON %s (", key->is_unique ? "UNIQUE " : "", name, on);
+	strbuf_put(&sql, "CREATE %sINDEX %s ON %s (", key->is_unique ? "UNIQUE " : "", name,
+		   on);
 	ddl_put_key_columns(&sql, schema, key, true);
-	sql_put(&sql, ")");
-	return sql_text(&sql);
+	strbuf_put(&sql, ")");
+	return strbuf_text(&sql);
 }
 
-static void put_check(struct sql *sql, const struct schema *schema, size_t i, const char *table)
+static void put_check(struct strbuf *sql, const struct schema *schema, size_t i,
+		      const char *table)
 {
 	const char *name = check_name(table, schema->told->checks[i].text, sql->arena);
 	const char *text = expression_sql(schema->checks[i], sql->arena);
 
 	sql->failed |= !name || !text;
-	sql_put(sql, "CONSTRAINT %s CHECK (%s)", name ? name : "", text ? text : "");
+	strbuf_put(sql, "CONSTRAINT %s CHECK (%s)", name ? name : "", text ? text : "");
 }
 
-static void put_reference(struct sql *sql, const struct schema *schema, size_t i,
+static void put_reference(struct strbuf *sql, const struct schema *schema, size_t i,
 			  const struct ddl_place *place)
 {
 	static const char *const actions[] = {
@@ -266,15 +276,15 @@ static void put_reference(struct sql *sql, const struct schema *schema, size_t i
 	}
 	name = object_name(place->name, schema->columns[column].told->name, "fkey", sql->arena);
 	sql->failed |= !name || !to;
-	sql_put(sql, "CONSTRAINT %s FOREIGN KEY (", name ? name : "");
+	strbuf_put(sql, "CONSTRAINT %s FOREIGN KEY (", name ? name : "");
 	ddl_put_name(sql, schema->columns[column].told->name);
-	sql_put(sql, ") REFERENCES %s", to ? to : "");
+	strbuf_put(sql, ") REFERENCES %s", to ? to : "");
 	if (*reference->ref_column) {
-		sql_put(sql, " (");
+		strbuf_put(sql, " (");
 		ddl_put_name(sql, reference->ref_column);
-		sql_put(sql, ")");
+		strbuf_put(sql, ")");
 	}
-	sql_put(sql, " ON DELETE %s", actions[reference->on_delete]);
+	strbuf_put(sql, " ON DELETE %s", actions[reference->on_delete]);
 }
 
 static bool has_sequence(const struct table_column *column)
@@ -309,7 +319,7 @@ bool ddl_create(const struct schema *schema, const struct ddl_place *place, stru
 		const char **texts, size_t *ret_n)
 {
 	const struct schema_key *key = &schema->keys[0];
-	struct sql sql = sql_begin(arena);
+	struct strbuf sql = strbuf_new(arena);
 	const char *quoted = sql_name(place->schema, arena), *on = ddl_relation(place, arena);
 	size_t n = 0;
 
@@ -320,26 +330,27 @@ bool ddl_create(const struct schema *schema, const struct ddl_place *place, stru
 	for (size_t i = 0; i < schema->n_columns; i++)
 		if (ddl_is_enum(schema->columns[i].told))
 			texts[n++] = ddl_enum(schema->columns[i].told, arena);
-	sql_put(&sql, "CREATE TABLE %s (", on);
+	strbuf_put(&sql, "CREATE TABLE %s (", on);
 	for (size_t i = 0; i < schema->n_columns; i++) {
-		sql_put(&sql, i ? ", " : "");
+		strbuf_put(&sql, i ? ", " : "");
 		put_column(&sql, &schema->columns[i]);
 	}
 	if (key->n) {
-		sql_put(&sql, ", CONSTRAINT %s PRIMARY KEY (", index_name(schema, key, place->name, arena));
+		strbuf_put(&sql, ", CONSTRAINT %s PRIMARY KEY (",
+			   index_name(schema, key, place->name, arena));
 		ddl_put_key_columns(&sql, schema, key, false);
-		sql_put(&sql, ")");
+		strbuf_put(&sql, ")");
 	}
 	for (size_t i = 0; i < schema->n_checks; i++) {
-		sql_put(&sql, ", ");
+		strbuf_put(&sql, ", ");
 		put_check(&sql, schema, i, place->name);
 	}
 	for (size_t i = 0; i < schema->told->n_references; i++) {
-		sql_put(&sql, ", ");
+		strbuf_put(&sql, ", ");
 		put_reference(&sql, schema, i, place);
 	}
-	sql_put(&sql, ")");
-	texts[n++] = sql_text(&sql);
+	strbuf_put(&sql, ")");
+	texts[n++] = strbuf_text(&sql);
 	/* The one row of a table without a key. */
 	if (!key->n)
 		texts[n++] = cell_arena_printf(arena, "CREATE UNIQUE INDEX %s ON %s ((true))",
@@ -389,13 +400,13 @@ static void add_alter(struct ddl *ddl, const struct ddl_place *place, const char
 static void add_column(struct ddl *ddl, const struct ddl_place *place,
 		       const struct schema_column *column, struct cell_arena *arena)
 {
-	struct sql sql = sql_begin(arena);
+	struct strbuf sql = strbuf_new(arena);
 
 	if (ddl_is_enum(column->told))
 		ddl_add(ddl, ddl_enum(column->told, arena));
-	sql_put(&sql, "ADD COLUMN ");
+	strbuf_put(&sql, "ADD COLUMN ");
 	put_column(&sql, column);
-	add_alter(ddl, place, sql_text(&sql), arena);
+	add_alter(ddl, place, strbuf_text(&sql), arena);
 	if (has_sequence(column->told))
 		ddl_add(ddl, sequence_create(column->told, place, arena));
 }
@@ -412,36 +423,36 @@ static void retype(struct ddl *ddl, const struct ddl_place *place, const struct 
 		   const struct schema_column *after, struct cell_arena *arena)
 {
 	const char *name = sql_name(after->told->name, arena);
-	struct sql sql = sql_begin(arena);
+	struct strbuf sql = strbuf_new(arena);
 
-	sql_put(&sql, "TYPE ");
+	strbuf_put(&sql, "TYPE ");
 	put_type(&sql, after->told);
-	sql_put(&sql, " USING ");
+	strbuf_put(&sql, " USING ");
 	sql.failed |= !name;
 	retype_put_value(&sql, before, after->told, name ? name : "");
 	/* A default of the old type may not become one of the new. */
 	add_alter_column(ddl, place, after, "DROP DEFAULT", arena);
-	add_alter_column(ddl, place, after, sql_text(&sql), arena);
+	add_alter_column(ddl, place, after, strbuf_text(&sql), arena);
 	if (ddl_has_default(after)) {
-		sql = sql_begin(arena);
-		sql_put(&sql, "SET DEFAULT ");
+		sql = strbuf_new(arena);
+		strbuf_put(&sql, "SET DEFAULT ");
 		ddl_put_default(&sql, after);
-		add_alter_column(ddl, place, after, sql_text(&sql), arena);
+		add_alter_column(ddl, place, after, strbuf_text(&sql), arena);
 	}
 }
 
 static void set_fallback(struct ddl *ddl, const struct ddl_place *place,
 			 const struct schema_column *after, struct cell_arena *arena)
 {
-	struct sql sql = sql_begin(arena);
+	struct strbuf sql = strbuf_new(arena);
 
 	if (!ddl_has_default(after)) {
 		add_alter_column(ddl, place, after, "DROP DEFAULT", arena);
 		return;
 	}
-	sql_put(&sql, "SET DEFAULT ");
+	strbuf_put(&sql, "SET DEFAULT ");
 	ddl_put_default(&sql, after);
-	add_alter_column(ddl, place, after, sql_text(&sql), arena);
+	add_alter_column(ddl, place, after, strbuf_text(&sql), arena);
 }
 
 static void drop_constraint(struct ddl *ddl, const struct ddl_place *place, const char *name,
@@ -468,7 +479,7 @@ static void change_key(struct ddl *ddl, const struct migration *m, const struct 
 	const struct schema_key *before = &m->before->keys[0], *after = &m->after->keys[0];
 	const char *old = index_name(m->before, before, place->name, arena);
 	const char *on = ddl_relation(place, arena), *schema = sql_name(place->schema, arena);
-	struct sql sql = sql_begin(arena);
+	struct strbuf sql = strbuf_new(arena);
 
 	if (!old || !on || !schema) {
 		ddl_add(ddl, NULL);
@@ -482,30 +493,30 @@ static void change_key(struct ddl *ddl, const struct migration *m, const struct 
 		ddl_add(ddl, cell_arena_printf(arena, "CREATE UNIQUE INDEX %s ON %s ((true))", old, on));
 		return;
 	}
-	sql_put(&sql, "ADD CONSTRAINT %s PRIMARY KEY (", old);
+	strbuf_put(&sql, "ADD CONSTRAINT %s PRIMARY KEY (", old);
 	ddl_put_key_columns(&sql, m->after, after, false);
-	sql_put(&sql, ")");
-	add_alter(ddl, place, sql_text(&sql), arena);
+	strbuf_put(&sql, ")");
+	add_alter(ddl, place, strbuf_text(&sql), arena);
 }
 
 static void add_check(struct ddl *ddl, const struct migration *m, size_t i,
 		      const struct ddl_place *place, struct cell_arena *arena)
 {
-	struct sql sql = sql_begin(arena);
+	struct strbuf sql = strbuf_new(arena);
 
-	sql_put(&sql, "ADD ");
+	strbuf_put(&sql, "ADD ");
 	put_check(&sql, m->after, i, place->name);
-	add_alter(ddl, place, sql_text(&sql), arena);
+	add_alter(ddl, place, strbuf_text(&sql), arena);
 }
 
 static void add_reference(struct ddl *ddl, const struct migration *m, size_t i,
 			  const struct ddl_place *place, struct cell_arena *arena)
 {
-	struct sql sql = sql_begin(arena);
+	struct strbuf sql = strbuf_new(arena);
 
-	sql_put(&sql, "ADD ");
+	strbuf_put(&sql, "ADD ");
 	put_reference(&sql, m->after, i, place);
-	add_alter(ddl, place, sql_text(&sql), arena);
+	add_alter(ddl, place, strbuf_text(&sql), arena);
 }
 
 static void drop_reference(struct ddl *ddl, const struct migration *m, size_t i,
@@ -528,32 +539,32 @@ static void drop_reference(struct ddl *ddl, const struct migration *m, size_t i,
  * Later steps find constraints, indexes and sequences by their names, which are made of the
  * table's and the column's. An adopted table lacks them. These are statements of a DO block.
  */
-static void put_rename(struct sql *sql, const char *what, const struct ddl_place *place,
+static void put_rename(struct strbuf *sql, const char *what, const struct ddl_place *place,
 		       const char *from, const char *to)
 {
 	const char *schema = sql_name(place->schema, sql->arena);
 
 	sql->failed |= !schema || !from || !to;
 	if (!sql->failed)
-		sql_put(sql, "ALTER %s IF EXISTS %s.%s RENAME TO %s; ", what, schema, from,
-			to);
+		strbuf_put(sql, "ALTER %s IF EXISTS %s.%s RENAME TO %s; ", what, schema, from,
+			   to);
 }
 
-static void put_rename_constraint(struct sql *sql, const struct ddl_place *place,
+static void put_rename_constraint(struct strbuf *sql, const struct ddl_place *place,
 				  const char *from, const char *to)
 {
 	const char *on = ddl_relation(place, sql->arena);
 
 	sql->failed |= !on || !from || !to;
 	if (!sql->failed)
-		sql_put(sql,
-			"BEGIN ALTER TABLE %s RENAME CONSTRAINT %s TO %s; "
-			"EXCEPTION WHEN undefined_object THEN NULL; END; ",
-			on, from, to);
+		strbuf_put(sql,
+			   "BEGIN ALTER TABLE %s RENAME CONSTRAINT %s TO %s; "
+			   "EXCEPTION WHEN undefined_object THEN NULL; END; ",
+			   on, from, to);
 }
 
 /* What is named after COLUMN of SCHEMA, which is NAME of the table at PLACE now. */
-static void put_column_names(struct sql *sql, const struct schema *schema,
+static void put_column_names(struct strbuf *sql, const struct schema *schema,
 			     const struct table_column *column, const struct ddl_place *place,
 			     const char *name)
 {
@@ -576,13 +587,13 @@ const char *ddl_rename(const struct schema *schema, const struct ddl_place *plac
 {
 	const struct table_table *told = schema->told;
 	const char *from = sql_relation(place->schema, told->name, arena);
-	struct sql sql = sql_begin(arena);
+	struct strbuf sql = strbuf_new(arena);
 
 	if (!from)
 		return NULL;
-	sql_put(&sql, "DO $cell$ BEGIN ALTER TABLE %s RENAME TO ", from);
+	strbuf_put(&sql, "DO $cell$ BEGIN ALTER TABLE %s RENAME TO ", from);
 	ddl_put_name(&sql, place->name);
-	sql_put(&sql, "; ");
+	strbuf_put(&sql, "; ");
 	for (size_t i = 0; i < schema->n_keys; i++)
 		put_rename(&sql, "INDEX", place,
 			   index_name(schema, &schema->keys[i], told->name, arena),
@@ -594,8 +605,8 @@ const char *ddl_rename(const struct schema *schema, const struct ddl_place *plac
 	for (size_t i = 0; i < told->n_columns; i++)
 		put_column_names(&sql, schema, &told->columns[i], place,
 				 told->columns[i].name);
-	sql_put(&sql, "END $cell$");
-	return sql_text(&sql);
+	strbuf_put(&sql, "END $cell$");
+	return strbuf_text(&sql);
 }
 
 static void rename_column(struct ddl *ddl, const struct migration *m, const struct migration_step *step,
@@ -604,14 +615,14 @@ static void rename_column(struct ddl *ddl, const struct migration *m, const stru
 	const struct table_column *before = ddl_before(m, step)->told;
 	const char *name = ddl_after(m, step)->told->name;
 	const char *from = sql_name(before->name, arena), *to = sql_name(name, arena);
-	struct sql sql = sql_begin(arena);
+	struct strbuf sql = strbuf_new(arena);
 
 	add_alter(ddl, place,
 		  from && to ? cell_arena_printf(arena, "RENAME COLUMN %s TO %s", from, to) : NULL, arena);
-	sql_put(&sql, "DO $cell$ BEGIN ");
+	strbuf_put(&sql, "DO $cell$ BEGIN ");
 	put_column_names(&sql, m->before, before, place, name);
-	sql_put(&sql, "END $cell$");
-	ddl_add(ddl, sql_text(&sql));
+	strbuf_put(&sql, "END $cell$");
+	ddl_add(ddl, strbuf_text(&sql));
 }
 
 /* ---- columns that are made anew

@@ -5,12 +5,12 @@
 
 bool ddl_has_default(const struct schema_column *column);
 /* What rows get that lack it, as an expression of SQL. */
-void ddl_put_default(struct sql *sql, const struct schema_column *column);
+void ddl_put_default(struct strbuf *sql, const struct schema_column *column);
 /* NAME in quotes. */
-void ddl_put_name(struct sql *sql, const char *name);
+void ddl_put_name(struct strbuf *sql, const char *name);
 /* The columns of KEY, with commas. */
-void ddl_put_key_columns(struct sql *sql, const struct schema *schema, const struct schema_key *key,
-			 bool is_index);
+void ddl_put_key_columns(struct strbuf *sql, const struct schema *schema,
+			 const struct schema_key *key, bool is_index);
 /* "schema"."table"; NULL without memory. */
 const char *ddl_relation(const struct ddl_place *place, struct cell_arena *arena);
 

@@ -91,7 +91,7 @@ enum retype retype_of(const struct table_column *before, const struct table_colu
 	return by_type(before, after);
 }
 
-static void put_range(struct sql *sql, const struct table_column *after, const char *name)
+static void put_range(struct strbuf *sql, const struct table_column *after, const char *name)
 {
 	const char *from = "0", *to = "18446744073709551615";
 
@@ -107,56 +107,56 @@ static void put_range(struct sql *sql, const struct table_column *after, const c
 	} else if (after->type == TABLE_COLUMN_TYPE_UINT32) {
 		to = "4294967295";
 	}
-	sql_put(sql, "%s NOT BETWEEN %s AND %s", name, from, to);
+	strbuf_put(sql, "%s NOT BETWEEN %s AND %s", name, from, to);
 }
 
-static void put_length(struct sql *sql, const struct table_column *after, const char *name)
+static void put_length(struct strbuf *sql, const struct table_column *after, const char *name)
 {
 	unsigned characters = characters_of(after->native);
 	const char *cast = after->type == TABLE_COLUMN_TYPE_TEXT ? "::text" : "";
 
-	sql_put(sql, "(false");
+	strbuf_put(sql, "(false");
 	if (after->length)
-		sql_put(sql, " OR octet_length(%s%s) %s %u", name, cast, after->fixed ? "<>" : ">",
-			after->length);
+		strbuf_put(sql, " OR octet_length(%s%s) %s %u", name, cast,
+			   after->fixed ? "<>" : ">", after->length);
 	if (characters)
-		sql_put(sql, " OR length(%s%s) > %u", name, cast, characters);
-	sql_put(sql, ")");
+		strbuf_put(sql, " OR length(%s%s) > %u", name, cast, characters);
+	strbuf_put(sql, ")");
 }
 
-void retype_put_unfit(struct sql *sql, const struct table_column *before,
+void retype_put_unfit(struct strbuf *sql, const struct table_column *before,
 		      const struct table_column *after, const char *name)
 {
 	switch (retype_of(before, after)) {
-	case RETYPE_ALWAYS: sql_put(sql, "false"); break;
+	case RETYPE_ALWAYS: strbuf_put(sql, "false"); break;
 	case RETYPE_LENGTH: put_length(sql, after, name); break;
 	case RETYPE_RANGE: put_range(sql, after, name); break;
 	case RETYPE_VALUES:
-		sql_put(sql, "%s NOT IN (", name);
+		strbuf_put(sql, "%s NOT IN (", name);
 		for (size_t i = 0; i < after->n_values; i++)
-			sql_put(sql, "%s%" PRId32, i ? ", " : "", after->values[i].number);
-		sql_put(sql, ")");
+			strbuf_put(sql, "%s%" PRId32, i ? ", " : "", after->values[i].number);
+		strbuf_put(sql, ")");
 		break;
 	case RETYPE_BYTES:
-		sql_put(sql, "(false");
+		strbuf_put(sql, "(false");
 		if (after->length)
-			sql_put(sql, " OR octet_length(%s) %s %u", name, after->fixed ? "<>" : ">",
-				after->length);
-		sql_put(sql, ")");
+			strbuf_put(sql, " OR octet_length(%s) %s %u", name,
+				   after->fixed ? "<>" : ">", after->length);
+		strbuf_put(sql, ")");
 		break;
-	case RETYPE_NEVER: sql_put(sql, "%s IS NOT NULL", name); break;
+	case RETYPE_NEVER: strbuf_put(sql, "%s IS NOT NULL", name); break;
 	}
 }
 
-void retype_put_value(struct sql *sql, const struct table_column *before,
+void retype_put_value(struct strbuf *sql, const struct table_column *before,
 		      const struct table_column *after, const char *name)
 {
 	const char *type = type_declared(after, sql->arena);
 
 	sql->failed |= !type;
 	switch (retype_of(before, after)) {
-	case RETYPE_NEVER: sql_put(sql, "NULL"); break;
-	case RETYPE_BYTES: sql_put(sql, "convert_to(%s, 'UTF8')", name); break;
-	default: sql_put(sql, "%s::%s", name, type ? type : "");
+	case RETYPE_NEVER: strbuf_put(sql, "NULL"); break;
+	case RETYPE_BYTES: strbuf_put(sql, "convert_to(%s, 'UTF8')", name); break;
+	default: strbuf_put(sql, "%s::%s", name, type ? type : "");
 	}
 }

@@ -15,8 +15,8 @@ enum retype {
 enum retype retype_of(const struct table_column *before, const struct table_column *after);
 
 /* The condition under which a value is lost, over the column called NAME (in quotes). */
-void retype_put_unfit(struct sql *sql, const struct table_column *before,
+void retype_put_unfit(struct strbuf *sql, const struct table_column *before,
 		      const struct table_column *after, const char *name);
 /* The value as it will be. */
-void retype_put_value(struct sql *sql, const struct table_column *before,
+void retype_put_value(struct strbuf *sql, const struct table_column *before,
 		      const struct table_column *after, const char *name);

@@ -7,20 +7,10 @@
 
 #include "view.h"
 
+#include <cell/internal/strbuf.h>
 #include <string.h>
 
 struct expression;
-
-/* Text that grows in an arena. Without memory it is kept, and sql_text() gives NULL. */
-struct sql {
-	struct cell_arena *arena;
-	char *text;
-	size_t len, room;
-	bool failed;
-};
-struct sql sql_begin(struct cell_arena *arena);
-void sql_put(struct sql *sql, const char *format, ...) __attribute__((format(printf, 2, 3)));
-const char *sql_text(const struct sql *sql);
 
 /* NAME in quotes; a string in quotes; schema and table. */
 const char *sql_name(const char *name, struct cell_arena *arena);

@@ -65,33 +65,33 @@ void entry_key_end(struct entry_key *key, uint8_t hash[CACHE_HASH_SIZE])
 
 /* ---- writing ---- */
 
-struct writer entry_begin(struct cell_arena *arena)
+struct strbuf entry_begin(struct cell_arena *arena)
 {
-	struct writer out = writer_new(arena);
+	struct strbuf out = writer_new(arena);
 
 	entry_put_number(&out, 0);
 	return out;
 }
 
-void entry_put_number(struct writer *out, uint64_t number)
+void entry_put_number(struct strbuf *out, uint64_t number)
 {
 	number = htole64(number);
-	writer_add(out, (const char *)&number, sizeof number);
+	strbuf_add(out, (const char *)&number, sizeof number);
 }
 
-void entry_put_bytes(struct writer *out, const void *bytes, size_t len)
+void entry_put_bytes(struct strbuf *out, const void *bytes, size_t len)
 {
 	entry_put_number(out, len);
-	writer_add(out, bytes, len);
+	strbuf_add(out, bytes, len);
 }
 
 /* With its NUL, so that the reader can use it in place. NULL has length 0. */
-void entry_put_text(struct writer *out, const char *text)
+void entry_put_text(struct strbuf *out, const char *text)
 {
 	entry_put_bytes(out, text ? text : "", text ? strlen(text) + 1 : 0);
 }
 
-void entry_put_stamp(struct writer *out, const struct file_stamp *stamp)
+void entry_put_stamp(struct strbuf *out, const struct file_stamp *stamp)
 {
 	entry_put_text(out, stamp->path);
 	entry_put_number(out, stamp->size);
@@ -99,7 +99,7 @@ void entry_put_stamp(struct writer *out, const struct file_stamp *stamp)
 	entry_put_number(out, stamp->inode);
 }
 
-void entry_end(struct writer *out)
+void entry_end(struct strbuf *out)
 {
 	uint64_t sum = XXH3_64bits(out->text + sizeof sum, out->len - sizeof sum);
 

@@ -29,14 +29,14 @@ void entry_key_end(struct entry_key *key, uint8_t hash[CACHE_HASH_SIZE]);
 
 /* ---- writing ---- */
 
-struct writer entry_begin(struct cell_arena *arena);
-void entry_put_number(struct writer *out, uint64_t number);
-void entry_put_bytes(struct writer *out, const void *bytes, size_t len);
+struct strbuf entry_begin(struct cell_arena *arena);
+void entry_put_number(struct strbuf *out, uint64_t number);
+void entry_put_bytes(struct strbuf *out, const void *bytes, size_t len);
 /* TEXT may be NULL. */
-void entry_put_text(struct writer *out, const char *text);
-void entry_put_stamp(struct writer *out, const struct file_stamp *stamp);
+void entry_put_text(struct strbuf *out, const char *text);
+void entry_put_stamp(struct strbuf *out, const struct file_stamp *stamp);
 /* Fill in the checksum. */
-void entry_end(struct writer *out);
+void entry_end(struct strbuf *out);
 
 /* ---- reading ---- */
 

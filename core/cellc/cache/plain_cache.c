@@ -111,7 +111,7 @@ static bool is_settled(const struct plain_cache *cache, const struct survey_stam
 	       cache->started_ns;
 }
 
-static void absent_put(struct writer *out, const struct survey_absent *absent)
+static void absent_put(struct strbuf *out, const struct survey_absent *absent)
 {
 	size_t len = 0;
 
@@ -119,12 +119,12 @@ static void absent_put(struct writer *out, const struct survey_absent *absent)
 		len += strlen(one->name) + 1;
 	entry_put_number(out, len);
 	for (const struct survey_absent *one = absent; one; one = one->next)
-		writer_add(out, one->name, strlen(one->name) + 1);
+		strbuf_add(out, one->name, strlen(one->name) + 1);
 }
 
 void plain_cache_store(const struct plain_cache *cache, const struct survey_path *paths)
 {
-	struct writer out = entry_begin(cache->arena);
+	struct strbuf out = entry_begin(cache->arena);
 
 	for (const struct survey_path *one = paths; one; one = one->next) {
 		struct survey_stamp stamp = one->stamp;
@@ -136,7 +136,7 @@ void plain_cache_store(const struct plain_cache *cache, const struct survey_path
 			stamp.ctime_ns = UINT64_MAX;
 		}
 		entry_put_text(&out, one->path);
-		writer_add(&out, (const char *)&stamp, sizeof stamp);
+		strbuf_add(&out, (const char *)&stamp, sizeof stamp);
 		entry_put_number(&out, one->is_folder);
 		absent_put(&out, one->absent);
 	}

@@ -53,7 +53,7 @@ bool tree_cache_lookup(struct tree_cache *cache, struct clang_tree *ret, const c
 void tree_cache_store(const struct tree_cache *cache, const struct clang_tree *tree)
 {
 	struct file_stamp library;
-	struct writer out;
+	struct strbuf out;
 
 	if (!cache->file.folder || cache->is_found || !tree->library ||
 	    !outline_fits(&cache->outline, tree))

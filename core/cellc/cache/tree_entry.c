@@ -20,7 +20,7 @@ struct array {
 };
 
 struct walk {
-	struct writer *out; /* one of these two is NULL */
+	struct strbuf *out; /* one of these two is NULL */
 	struct cell_reader *in;
 	struct cell_arena *arena;
 	const struct outline *outline;
@@ -48,7 +48,7 @@ static uint64_t walk_number(struct walk *walk, uint64_t value)
 	for (; rest >= 0x80; rest >>= 7)
 		bytes[n++] = (uint8_t)(rest | 0x80);
 	bytes[n++] = (uint8_t)rest;
-	writer_add(walk->out, (const char *)bytes, n);
+	strbuf_add(walk->out, (const char *)bytes, n);
 	return value;
 }
 
@@ -71,7 +71,7 @@ static void walk_text(struct walk *walk, const char **text)
 	size_t len = walk_number(walk, walk->out ? strlen(*text) + 1 : 0);
 
 	if (walk->out) {
-		writer_add(walk->out, *text, len);
+		strbuf_add(walk->out, *text, len);
 		return;
 	}
 	*text = (const char *)cell_read_bytes(walk->in, len);
@@ -212,7 +212,7 @@ static void walk_tree(struct walk *walk, struct clang_tree *tree)
 	POINTER(tree->target, on_target);
 }
 
-bool tree_entry_put(struct writer *out, const struct clang_tree *tree,
+bool tree_entry_put(struct strbuf *out, const struct clang_tree *tree,
 		    const struct outline *outline)
 {
 	struct walk walk = { .out = out, .arena = out->arena, .outline = outline };

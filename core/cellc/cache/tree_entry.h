@@ -8,7 +8,7 @@
 #include "entry.h"
 
 /* Append TREE to OUT. Returns false if one of its offsets has no place in OUTLINE. */
-bool tree_entry_put(struct writer *out, const struct clang_tree *tree,
+bool tree_entry_put(struct strbuf *out, const struct clang_tree *tree,
 		    const struct outline *outline);
 
 /* Read the rest of IN. The tree lives in its arena and its bytes. False if it is damaged. */

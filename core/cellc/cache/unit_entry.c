@@ -209,7 +209,7 @@ void unit_entry_context(uint8_t hash[UNIT_HASH_SIZE], const struct expansion_bas
 
 /* ---- writing ---- */
 
-static void put_place(struct writer *out, const struct place *place)
+static void put_place(struct strbuf *out, const struct place *place)
 {
 	entry_put_text(out, place->file);
 	entry_put_number(out, place->line);
@@ -218,14 +218,14 @@ static void put_place(struct writer *out, const struct place *place)
 }
 
 /* One step: copy N bytes of the preprocessed text at FROM, then insert BYTES. */
-static void put_step(struct writer *out, size_t from, size_t n, const char *bytes, size_t len)
+static void put_step(struct strbuf *out, size_t from, size_t n, const char *bytes, size_t len)
 {
 	entry_put_number(out, from);
 	entry_put_number(out, n);
 	entry_put_bytes(out, bytes, len);
 }
 
-static void put_result(struct writer *out, const struct unit_entry *entry, const char *text)
+static void put_result(struct strbuf *out, const struct unit_entry *entry, const char *text)
 {
 	size_t done = 0, from = 0, copied = 0;
 
@@ -259,7 +259,7 @@ static void put_result(struct writer *out, const struct unit_entry *entry, const
 	put_step(out, from, copied, entry->text + done, entry->text_len - done);
 }
 
-static void put_basis(struct writer *out, const struct expansion_basis *basis)
+static void put_basis(struct strbuf *out, const struct expansion_basis *basis)
 {
 	entry_put_number(out, basis->asks);
 	entry_put_text(out, basis->main_file);
@@ -283,7 +283,7 @@ static void put_basis(struct writer *out, const struct expansion_basis *basis)
 	}
 }
 
-static void put_site(struct writer *out, const struct expansion_site *site)
+static void put_site(struct strbuf *out, const struct expansion_site *site)
 {
 	entry_put_text(out, site->ns);
 	entry_put_text(out, site->name);
@@ -297,7 +297,7 @@ static void put_site(struct writer *out, const struct expansion_site *site)
 	}
 }
 
-static void put_rest(struct writer *out, const struct unit_entry *entry)
+static void put_rest(struct strbuf *out, const struct unit_entry *entry)
 {
 	entry_put_number(out, entry->n_messages);
 	for (size_t i = 0; i < entry->n_messages; i++) {
@@ -328,10 +328,10 @@ static void put_rest(struct writer *out, const struct unit_entry *entry)
 void unit_entry_encode(const struct unit_entry *entry, const char *text, size_t len,
 		       struct cell_arena *arena, const uint8_t **ret_bytes, size_t *ret_len)
 {
-	struct writer out = entry_begin(arena);
+	struct strbuf out = entry_begin(arena);
 
 	entry_put_number(&out, len);
-	writer_add(&out, (const char *)entry->context, UNIT_HASH_SIZE);
+	strbuf_add(&out, (const char *)entry->context, UNIT_HASH_SIZE);
 	entry_put_stamp(&out, &entry->libclang);
 	put_basis(&out, &entry->basis);
 	put_rest(&out, entry);

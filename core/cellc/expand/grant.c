@@ -101,14 +101,14 @@ const char *grant_missing(const struct cell_manifest *manifest, const char *cell
 			  const struct cell_channels *set, struct cell_arena *arena)
 {
 	struct cell_channels granted = cell_manifest_uses(manifest, cell, false);
-	struct writer out = writer_new(arena);
+	struct strbuf out = writer_new(arena);
 	char name[CELL_CHANNEL_NAME_MAX];
 
 	for (unsigned channel = 0; channel < 256; channel++)
 		if (cell_channels_has(set, (uint8_t)channel) &&
 		    !cell_channels_has(&granted, (uint8_t)channel) &&
 		    !cell_channels_has(&manifest->uses_any, (uint8_t)channel))
-			writer_put(&out, "%s%s", *out.text ? " " : "",
+			strbuf_put(&out, "%s%s", *out.text ? " " : "",
 				   cell_channel_name((uint8_t)channel, name));
 	return out.text;
 }

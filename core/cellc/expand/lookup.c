@@ -22,10 +22,10 @@ static const struct key_provider *providers_of(const struct work *w, const struc
 
 const char *lookup_features(const struct work *w)
 {
-	struct writer out = writer_new(w->arena);
+	struct strbuf out = writer_new(w->arena);
 
 	for (const char *const *off = w->project->features_off; off && *off; off++)
-		writer_put(&out, "%s\n", *off);
+		strbuf_put(&out, "%s\n", *off);
 	return key_hash(out.text, strlen(out.text), w->arena);
 }
 
@@ -58,13 +58,13 @@ const char *lookup_key(const struct work *w, const struct item *item,
 
 const char *lookup_question(const struct work *w, const struct item *item)
 {
-	struct writer out = writer_new(w->arena);
+	struct strbuf out = writer_new(w->arena);
 	bool is_other = false;
 
-	writer_put(&out, "%s\n", item->key);
+	strbuf_put(&out, "%s\n", item->key);
 	for (size_t i = 0; i < item->n_states; i++) {
 		is_other |= strcmp(item->states[i].digest, item->now[i].digest) != 0;
-		writer_put(&out, "%s %s\n", item->now[i].digest, item->now[i].id);
+		strbuf_put(&out, "%s %s\n", item->now[i].digest, item->now[i].id);
 	}
 	return is_other ? key_hash(out.text, out.len, w->arena) : item->key;
 }

@@ -54,14 +54,14 @@ const char *names_prefix(const char *cwd, const struct project *project,
 			 struct cell_arena *arena)
 {
 	size_t len = strlen(project->root);
-	struct writer out = writer_new(arena);
+	struct strbuf out = writer_new(arena);
 
 	if (strncmp(cwd, project->root, len) != 0 || (cwd[len] && cwd[len] != '/'))
 		return must_printf(arena, "%s/", project->folder);
 	for (const char *c = cwd + len; *c; c++)
 		if (*c == '/' && c[1])
-			writer_put(&out, "../");
-	writer_put(&out, ".cell/");
+			strbuf_put(&out, "../");
+	strbuf_put(&out, ".cell/");
 	return out.text;
 }
 

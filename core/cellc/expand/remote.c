@@ -21,14 +21,14 @@ static const char *report_text(const struct ops_schema_report *report,
 {
 	uint8_t *bytes = must_new(arena, uint8_t, ops_schema_report_type.bound(report));
 	size_t len = (size_t)(ops_schema_report_type.encode(report, bytes) - bytes);
-	struct writer out = writer_new(arena);
+	struct strbuf out = writer_new(arena);
 	char line[LINE_BYTES / 3 * 4 + 1];
 
-	writer_put(&out, "cell-schema 1 blake2b:%s\n", key_hash(bytes, len, arena));
+	strbuf_put(&out, "cell-schema 1 blake2b:%s\n", key_hash(bytes, len, arena));
 	for (size_t at = 0; at < len; at += LINE_BYTES) {
 		size_t n = len - at < LINE_BYTES ? len - at : LINE_BYTES;
 
-		writer_put(&out, "%s\n",
+		strbuf_put(&out, "%s\n",
 			   sodium_bin2base64(line, sizeof line, bytes + at, n,
 					     sodium_base64_VARIANT_ORIGINAL));
 	}

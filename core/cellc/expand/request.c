@@ -16,7 +16,7 @@ static const char *plain_path(const char *path, struct cell_arena *arena)
 {
 	char *copy = must_printf(arena, "%s", path), *save = NULL;
 	const char **parts = NULL;
-	struct writer out = writer_new(arena);
+	struct strbuf out = writer_new(arena);
 	size_t n = 0;
 
 	for (char *part = strtok_r(copy, "/", &save); part;
@@ -29,7 +29,7 @@ static const char *plain_path(const char *path, struct cell_arena *arena)
 			*must_add(arena, parts, n) = part;
 	}
 	for (size_t i = 0; i < n; i++)
-		writer_put(&out, "/%s", parts[i]);
+		strbuf_put(&out, "/%s", parts[i]);
 	return out.text;
 }
 

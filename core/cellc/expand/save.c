@@ -46,8 +46,8 @@ static struct lock change(const struct save *save, const struct provider *provid
 struct difference {
 	const char **sentences;
 	size_t n;
-	struct writer locks; /* their names */
-	struct writer text;  /* a diff of the generated code */
+	struct strbuf locks; /* their names */
+	struct strbuf text;  /* a diff of the generated code */
 };
 
 /* Several locks may report the same change. Keep the most detailed sentence. */
@@ -77,7 +77,7 @@ static void compare_lock(const struct save *save, const struct provider *provide
 	lock_change_say(&provider->lock, &lock, arena, &sentences, &n);
 	if (n == 0)
 		return;
-	writer_put(&all->locks, "%s%s", all->locks.len ? " and " : "", provider->lock_name);
+	strbuf_put(&all->locks, "%s%s", all->locks.len ? " and " : "", provider->lock_name);
 	for (size_t i = 0; i < n; i++)
 		add_sentence(all, sentences[i], arena);
 }
@@ -104,7 +104,7 @@ static void compare_file(const struct save *save, const struct save_file *file,
 	if (dot && strcmp(dot, ".plan") == 0)
 		return;
 	if (!old || strcmp(old, file->text) != 0)
-		writer_put(&all->text, "%s",
+		strbuf_put(&all->text, "%s",
 			   diff_unified(must_printf(arena, ".cell/%s", file->path), old,
 					file->text, arena));
 }

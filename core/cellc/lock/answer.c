@@ -34,18 +34,18 @@ const char *answer_stem(const char *ns, const char *declaration, const char *key
 static const char *piece_path(const struct macro_piece *piece, const char *stem, unsigned n,
 			      struct cell_arena *arena)
 {
-	struct writer out = writer_new(arena);
+	struct strbuf out = writer_new(arena);
 
-	writer_put(&out, "%s", stem);
+	strbuf_put(&out, "%s", stem);
 	if (piece->anchor != MACRO_ANCHOR_AFTER)
-		writer_put(&out, ".%s", anchors[piece->anchor]);
+		strbuf_put(&out, ".%s", anchors[piece->anchor]);
 	if (piece->anchor == MACRO_ANCHOR_WRAP)
-		writer_put(&out, ".%s", piece->symbol);
+		strbuf_put(&out, ".%s", piece->symbol);
 	if (piece->kind >= MACRO_PIECE_KIND_ONCE)
-		writer_put(&out, ".%s", kinds[piece->kind]);
+		strbuf_put(&out, ".%s", kinds[piece->kind]);
 	if (n)
-		writer_put(&out, ".%u", n + 1);
-	writer_put(&out, ".c");
+		strbuf_put(&out, ".%u", n + 1);
+	strbuf_put(&out, ".c");
 	return out.text;
 }
 
@@ -78,112 +78,112 @@ void answer_make(struct answer *ret, const struct macro_plan *plan,
 
 /* ---- writing ---- */
 
-static void put_word(struct writer *out, const char *word)
+static void put_word(struct strbuf *out, const char *word)
 {
-	writer_put(out, " ");
+	strbuf_put(out, " ");
 	if (*word)
 		writer_quote(out, word, "");
 	else
-		writer_put(out, "%%");
+		strbuf_put(out, "%%");
 }
 
-static void put_pieces(struct writer *out, const struct answer *answer)
+static void put_pieces(struct strbuf *out, const struct answer *answer)
 {
 	for (size_t i = 0; i < answer->code.n_pieces; i++) {
 		const struct macro_piece *piece = &answer->code.pieces[i];
 
-		writer_put(out, "piece %s %s %u %u", anchors[piece->anchor],
+		strbuf_put(out, "piece %s %s %u %u", anchors[piece->anchor],
 			   kinds[piece->kind], piece->attribute, piece->phase);
 		put_word(out, piece->symbol);
 		put_word(out, piece->ns);
 		put_word(out, answer->paths[i]);
-		writer_put(out, " blake2b:%s\n", answer->hashes[i]);
+		strbuf_put(out, " blake2b:%s\n", answer->hashes[i]);
 		for (size_t k = 0; k < piece->n_sources; k++) {
 			const struct macro_line_source *source = &piece->sources[k];
 
-			writer_put(out, "source %u %u %u", source->line, source->attribute,
+			strbuf_put(out, "source %u %u %u", source->line, source->attribute,
 				   source->value);
 			put_word(out, source->member);
-			writer_put(out, "\n");
+			strbuf_put(out, "\n");
 		}
 	}
 }
 
-static void put_diagnostics(struct writer *out, const struct macro_diagnostic *list, size_t n)
+static void put_diagnostics(struct strbuf *out, const struct macro_diagnostic *list, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
-		writer_put(out, "warning %u %u", list[i].attribute, list[i].value);
+		strbuf_put(out, "warning %u %u", list[i].attribute, list[i].value);
 		put_word(out, list[i].member);
 		put_word(out, list[i].ns);
 		put_word(out, list[i].text);
 		for (size_t k = 0; k < list[i].n_notes; k++)
 			put_word(out, list[i].notes[k]);
-		writer_put(out, "\n");
+		strbuf_put(out, "\n");
 	}
 }
 
-static void put_plan(struct writer *out, const struct macro_plan *plan)
+static void put_plan(struct strbuf *out, const struct macro_plan *plan)
 {
 	for (size_t i = 0; i < plan->n_fields; i++) {
-		writer_put(out, "field %u", plan->fields[i].attribute);
+		strbuf_put(out, "field %u", plan->fields[i].attribute);
 		put_word(out, plan->fields[i].name);
 		put_word(out, plan->fields[i].type);
-		writer_put(out, "\n");
+		strbuf_put(out, "\n");
 	}
 	for (size_t i = 0; i < plan->n_symbols; i++) {
 		const struct macro_planned_symbol *symbol = &plan->symbols[i];
 
-		writer_put(out, "symbol %s %s %u",
+		strbuf_put(out, "symbol %s %s %u",
 			   (unsigned)symbol->piece < N_KINDS ? kinds[symbol->piece]
 							     : kinds[0],
 			   symbol->is_type ? "tag" : "name", symbol->attribute);
 		put_word(out, symbol->name);
-		writer_put(out, "\n");
+		strbuf_put(out, "\n");
 	}
 	for (size_t i = 0; i < plan->n_uses; i++) {
-		writer_put(out, "use %u", plan->uses[i].attribute);
+		strbuf_put(out, "use %u", plan->uses[i].attribute);
 		put_word(out, plan->uses[i].cell);
 		put_word(out, plan->uses[i].channel);
-		writer_put(out, "\n");
+		strbuf_put(out, "\n");
 	}
 	for (size_t i = 0; i < plan->n_headers; i++) {
-		writer_put(out, "header");
+		strbuf_put(out, "header");
 		put_word(out, plan->headers[i]);
-		writer_put(out, "\n");
+		strbuf_put(out, "\n");
 	}
 	for (size_t i = 0; i < plan->n_link; i++) {
-		writer_put(out, "link");
+		strbuf_put(out, "link");
 		put_word(out, plan->link[i]);
-		writer_put(out, "\n");
+		strbuf_put(out, "\n");
 	}
 }
 
 const char *answer_text(const struct answer *answer, struct cell_arena *arena)
 {
 	const struct macro_generated_code *code = &answer->code;
-	struct writer out = writer_new(arena);
+	struct strbuf out = writer_new(arena);
 
-	writer_put(&out, "cell-expansion 1\n");
+	strbuf_put(&out, "cell-expansion 1\n");
 	put_plan(&out, &answer->plan);
 	if (*code->rename)
-		writer_put(&out, "rename %s\n", code->rename);
+		strbuf_put(&out, "rename %s\n", code->rename);
 	put_pieces(&out, answer);
 	for (size_t i = 0; i < code->n_declared; i++) {
 		const struct macro_declared *declared = &code->declared[i];
 
-		writer_put(&out, "declared %u", declared->attribute);
+		strbuf_put(&out, "declared %u", declared->attribute);
 		put_word(&out, declared->ns);
 		put_word(&out, declared->name);
 		put_word(&out, hex_of(arena, declared->digest, declared->n_digest));
 		put_word(&out, hex_of(arena, declared->body, declared->n_body));
-		writer_put(&out, "\n");
+		strbuf_put(&out, "\n");
 	}
 	for (size_t i = 0; i < code->n_files; i++) {
-		writer_put(&out, "file");
+		strbuf_put(&out, "file");
 		put_word(&out, code->files[i].path);
 		put_word(&out,
 			 hex_of(arena, code->files[i].content, code->files[i].n_content));
-		writer_put(&out, "\n");
+		strbuf_put(&out, "\n");
 	}
 	put_diagnostics(&out, answer->plan.diagnostics, answer->plan.n_diagnostics);
 	put_diagnostics(&out, code->diagnostics, code->n_diagnostics);

@@ -124,9 +124,9 @@ void lock_keep_uses(struct lock *lock, const char *file, const char *const *decl
 static const char *spell(const char *word, const char *id, const char *stop,
 			 struct cell_arena *arena)
 {
-	struct writer out = writer_new(arena);
+	struct strbuf out = writer_new(arena);
 
-	writer_put(&out, "%s", word);
+	strbuf_put(&out, "%s", word);
 	writer_quote(&out, id, stop);
 	return out.text;
 }

@@ -45,7 +45,7 @@ static bool has_kept(const struct lock *lock, const struct lock_kept *kept)
 /* ": field more = 2, field less = 3", what is kept about USE from now on. */
 static const char *kept_news(const struct saying *s, const struct lock_use *use)
 {
-	struct writer out = writer_new(s->arena);
+	struct strbuf out = writer_new(s->arena);
 
 	for (size_t i = 0; i < s->new->n_kept; i++) {
 		const struct lock_kept *kept = &s->new->kept[i];
@@ -53,7 +53,7 @@ static const char *kept_news(const struct saying *s, const struct lock_use *use)
 		if (strcmp(kept->file, use->file) == 0 &&
 		    strcmp(kept->declaration, use->declaration) == 0 &&
 		    !has_kept(s->old, kept))
-			writer_put(&out, "%s%s = %s", out.len ? ", " : ": ", kept->key,
+			strbuf_put(&out, "%s%s = %s", out.len ? ", " : ": ", kept->key,
 				   kept->value);
 	}
 	return out.text;

@@ -31,7 +31,7 @@ static const char **quoted(const char *const *names, size_t n, struct cell_arena
 	const char **list = must_new(arena, const char *, n);
 
 	for (size_t i = 0; i < n; i++) {
-		struct writer out = writer_new(arena);
+		struct strbuf out = writer_new(arena);
 
 		writer_quote(&out, names[i], "");
 		list[i] = out.text;

@@ -7,29 +7,29 @@
 
 /* ---- writing ---- */
 
-static void put_bits(struct writer *out, const char *word, uint32_t bits,
+static void put_bits(struct strbuf *out, const char *word, uint32_t bits,
 		     const char *const *names)
 {
 	const char *separator = "";
 
 	if (!bits)
 		return;
-	writer_put(out, " %s=", word);
+	strbuf_put(out, " %s=", word);
 	for (int i = 1; names[i]; i++)
 		if (bits >> i & 1) {
-			writer_put(out, "%s%s", separator, names[i]);
+			strbuf_put(out, "%s%s", separator, names[i]);
 			separator = ",";
 		}
 }
 
-static void put_strings(struct writer *out, const char *before, const char *const *list,
+static void put_strings(struct strbuf *out, const char *before, const char *const *list,
 			size_t n, char separator, const char *stop)
 {
 	for (size_t i = 0; i < n; i++) {
 		if (i == 0)
-			writer_put(out, "%s", before);
+			strbuf_put(out, "%s", before);
 		else
-			writer_add(out, &separator, 1);
+			strbuf_add(out, &separator, 1);
 		writer_quote(out, list[i], stop);
 	}
 }
@@ -39,21 +39,21 @@ static const char *kind_name(enum macro_value_kind kind)
 	return (unsigned)kind <= MACRO_VALUE_KIND_TOKENS ? lock_kinds[kind] : lock_kinds[0];
 }
 
-static void put_argument(struct writer *out, const struct macro_argument *argument)
+static void put_argument(struct strbuf *out, const struct macro_argument *argument)
 {
-	writer_put(out, "%s", argument->positional ? "*" : "");
+	strbuf_put(out, "%s", argument->positional ? "*" : "");
 	writer_quote(out, argument->name, LOCK_ARGUMENT_STOP);
-	writer_put(out, ":%s", kind_name(argument->kind));
+	strbuf_put(out, ":%s", kind_name(argument->kind));
 	if (argument->of)
-		writer_put(out, "<%s>", kind_name(argument->of));
+		strbuf_put(out, "<%s>", kind_name(argument->of));
 	if (argument->required)
-		writer_put(out, "!");
+		strbuf_put(out, "!");
 	put_strings(out, "{", argument->choices, argument->n_choices, '|',
 		    LOCK_ARGUMENT_STOP);
 	if (argument->n_choices)
-		writer_put(out, "}");
+		strbuf_put(out, "}");
 	if (*argument->fallback) {
-		writer_put(out, "=");
+		strbuf_put(out, "=");
 		writer_quote(out, argument->fallback, LOCK_ARGUMENT_STOP);
 	}
 }
@@ -61,15 +61,15 @@ static void put_argument(struct writer *out, const struct macro_argument *argume
 const char *lock_macro_text(const struct macro_macro_description *macro,
 			    struct cell_arena *arena)
 {
-	struct writer out = writer_new(arena);
+	struct strbuf out = writer_new(arena);
 
 	writer_quote(&out, macro->name, "");
 	put_bits(&out, "places", macro->places, lock_places);
 	put_bits(&out, "may", macro->may, lock_additions);
-	writer_put(&out, "%s%s%s", macro->repeatable ? " repeatable" : "",
+	strbuf_put(&out, "%s%s%s", macro->repeatable ? " repeatable" : "",
 		   macro->any_arguments ? " any" : "", macro->raw_argument ? " raw" : "");
 	for (size_t i = 0; i < macro->n_arguments; i++) {
-		writer_put(&out, i ? "," : " args=");
+		strbuf_put(&out, i ? "," : " args=");
 		put_argument(&out, &macro->arguments[i]);
 	}
 	put_strings(&out, " headers=", macro->headers, macro->n_headers, ',', ",");
@@ -79,45 +79,45 @@ const char *lock_macro_text(const struct macro_macro_description *macro,
 
 static const char *kept_text(const struct lock_kept *kept, struct cell_arena *arena)
 {
-	struct writer out = writer_new(arena);
+	struct strbuf out = writer_new(arena);
 
 	writer_quote(&out, kept->file, "");
-	writer_put(&out, " ");
+	strbuf_put(&out, " ");
 	writer_quote(&out, kept->declaration, "");
-	writer_put(&out, " ");
+	strbuf_put(&out, " ");
 	/* Blanks between words stay; those at the ends, or that would look like " = ", do
 	 * not. */
 	for (const char *c = kept->key; *c; c++) {
 		char one[2] = { *c, 0 };
 
 		if (*c == ' ' && c > kept->key && c[1] && c[1] != ' ')
-			writer_put(&out, " ");
+			strbuf_put(&out, " ");
 		else
 			writer_quote(&out, one, "=");
 	}
-	writer_put(&out, " = ");
+	strbuf_put(&out, " = ");
 	writer_quote(&out, kept->value, "=");
 	return out.text;
 }
 
 static const char *use_text(const struct lock_use *use, struct cell_arena *arena)
 {
-	struct writer out = writer_new(arena);
+	struct strbuf out = writer_new(arena);
 
 	writer_quote(&out, use->file, "");
-	writer_put(&out, " ");
+	strbuf_put(&out, " ");
 	writer_quote(&out, use->declaration, "");
-	writer_put(&out, " key=blake2b:%s plan=blake2b:%s", use->key, use->plan);
+	strbuf_put(&out, " key=blake2b:%s plan=blake2b:%s", use->key, use->plan);
 	put_strings(&out, " reads=", use->reads, use->n_reads, ',', ",");
 	return out.text;
 }
 
 static const char *state_text(const struct lock_state *state, struct cell_arena *arena)
 {
-	struct writer out = writer_new(arena);
+	struct strbuf out = writer_new(arena);
 
 	writer_quote(&out, state->id, "");
-	writer_put(&out, " blake2b:%s", state->digest);
+	strbuf_put(&out, " blake2b:%s", state->digest);
 	return out.text;
 }
 
@@ -186,7 +186,7 @@ static void groups_others(struct group groups[static N_WORDS], const struct lock
 }
 
 /* Both, each sorted, as one; equal lines once. */
-static void put_merged(struct writer *out, const struct group *a, const struct group *b)
+static void put_merged(struct strbuf *out, const struct group *a, const struct group *b)
 {
 	const struct lock_line *last = NULL;
 
@@ -199,8 +199,8 @@ static void put_merged(struct writer *out, const struct group *a, const struct g
 
 		if (last && lock_lines_order(last, next) == 0)
 			continue;
-		writer_add(out, next->text, next->len);
-		writer_add(out, "\n", 1);
+		strbuf_add(out, next->text, next->len);
+		strbuf_add(out, "\n", 1);
 		last = next;
 	}
 }
@@ -209,15 +209,15 @@ static const char *text_of(const struct lock *lock, bool with_others,
 			   struct cell_arena *arena)
 {
 	struct group own[N_WORDS], others[N_WORDS] = { { .n = 0 } };
-	struct writer out = writer_new(arena);
+	struct strbuf out = writer_new(arena);
 
-	writer_put(&out, LOCK_FIRST "\n");
+	strbuf_put(&out, LOCK_FIRST "\n");
 	if (lock->cell) {
-		writer_put(&out, "cell ");
+		strbuf_put(&out, "cell ");
 		writer_quote(&out, lock->cell, "");
-		writer_put(&out, " ");
+		strbuf_put(&out, " ");
 		writer_quote(&out, lock->key, "");
-		writer_put(&out, " catalog=blake2b:%s\n", lock->catalog);
+		strbuf_put(&out, " catalog=blake2b:%s\n", lock->catalog);
 	}
 	groups_own(own, lock, arena);
 	if (with_others)

@@ -72,7 +72,7 @@ int provenance_write(const char *path, const char *id, const char *const *keys, 
 {
 	struct provenance before, now = { .id = id };
 	struct cell_arena arena;
-	struct writer out;
+	struct strbuf out;
 	int r;
 
 	cell_arena_init(&arena, 0);
@@ -89,9 +89,9 @@ int provenance_write(const char *path, const char *id, const char *const *keys, 
 	if (now.n_keys)
 		qsort((void *)now.keys, now.n_keys, sizeof *now.keys, keys_order);
 	out = writer_new(&arena);
-	writer_put(&out, FIRST "%s\n", id);
+	strbuf_put(&out, FIRST "%s\n", id);
 	for (size_t i = 0; i < now.n_keys; i++)
-		writer_put(&out, "%s\n", now.keys[i]);
+		strbuf_put(&out, "%s\n", now.keys[i]);
 	r = fs_write(path, out.text, strlen(out.text), err);
 	cell_arena_deinit(&arena);
 	return r;

@@ -127,7 +127,7 @@ static const char *head(const struct assembly *a, const struct prepared *prepare
 	const struct declaration *d = prepared->declaration;
 	size_t end = d->open ? d->open : d->end;
 	const char *text = a->unit->text;
-	struct writer out = writer_new(a->arena);
+	struct strbuf out = writer_new(a->arena);
 	bool blank = true;
 
 	for (size_t i = d->start; i < end;) {
@@ -145,20 +145,20 @@ static const char *head(const struct assembly *a, const struct prepared *prepare
 		if (is_ours)
 			continue;
 		if (i == d->name) {
-			writer_put(&out, "%s", name);
+			strbuf_put(&out, "%s", name);
 			i += strlen(prepared->request.declaration->name);
 			blank = false;
 			continue;
 		}
 		next = skip_nothing(text + i, text + end);
 		if (next == text + i && text[i] != '\n' && text[i] != ';') {
-			writer_add(&out, text + i, 1);
+			strbuf_add(&out, text + i, 1);
 			blank = false;
 			i++;
 			continue;
 		}
 		if (!blank)
-			writer_put(&out, " ");
+			strbuf_put(&out, " ");
 		blank = true;
 		i = next == text + i ? i + 1 : (size_t)(next - text);
 		/* A line marker within it. */
@@ -190,13 +190,13 @@ static bool is_emitted(const struct assembly *a, const char *file)
 /* Everyone who includes the header defines it: the linker takes one. */
 static const char *weak_text(const struct assembly *a, const struct answer *answer)
 {
-	struct writer out = writer_new(a->arena);
+	struct strbuf out = writer_new(a->arena);
 
 	for (size_t i = 0; i < answer->plan.n_symbols; i++) {
 		const struct macro_planned_symbol *symbol = &answer->plan.symbols[i];
 
 		if (symbol->piece == MACRO_PIECE_KIND_ONCE && !symbol->is_type)
-			writer_put(&out, "#pragma weak %s\n", symbol->name);
+			strbuf_put(&out, "#pragma weak %s\n", symbol->name);
 	}
 	return out.text;
 }
@@ -287,17 +287,17 @@ static const char *provider_of(const struct prepared *prepared, const char *ns)
 }
 
 /* As a string: octal, as the digits of hexadecimal escapes do not end. */
-static void put_bytes(struct writer *out, const uint8_t *bytes, size_t n)
+static void put_bytes(struct strbuf *out, const uint8_t *bytes, size_t n)
 {
-	writer_put(out, "(const uint8_t *)\"");
+	strbuf_put(out, "(const uint8_t *)\"");
 	for (size_t i = 0; i < n; i++)
-		writer_put(out, "\\%03o", bytes[i]);
-	writer_put(out, "\"");
+		strbuf_put(out, "\\%03o", bytes[i]);
+	strbuf_put(out, "\"");
 }
 
-static void put_text(struct writer *out, const char *text)
+static void put_text(struct strbuf *out, const char *text)
 {
-	writer_put(out, "(const char *)");
+	strbuf_put(out, "(const char *)");
 	put_bytes(out, (const uint8_t *)text, strlen(text));
 }
 
@@ -331,7 +331,7 @@ static bool has_linked(const struct assembly *a)
 static const char *provisions(struct assembly *a, const struct prepared *prepared,
 			      const struct macro_generated_code *code)
 {
-	struct writer out = writer_new(a->arena);
+	struct strbuf out = writer_new(a->arena);
 
 	for (size_t i = 0; i < code->n_declared && has_linked(a); i++) {
 		const struct macro_declared *declared = &code->declared[i];
@@ -341,22 +341,22 @@ static const char *provisions(struct assembly *a, const struct prepared *prepare
 		if (!cell || declared->n_digest != 32 || is_provisioned(a, id))
 			continue;
 		*must_add(a->arena, a->provisioned, a->n_provisioned) = id;
-		writer_put(
+		strbuf_put(
 			&out,
 			"__attribute__((weak)) const struct cell_provision cell_provision_%s = {\n"
 			"\t.linked = { CELL_LINKED_PROVISION, sizeof(struct cell_provision) },\n"
 			"\t.ns = ",
 			id);
 		put_text(&out, declared->ns);
-		writer_put(&out, ",\n\t.cell = ");
+		strbuf_put(&out, ",\n\t.cell = ");
 		put_text(&out, cell);
-		writer_put(&out, ",\n\t.name = ");
+		strbuf_put(&out, ",\n\t.name = ");
 		put_text(&out, declared->name);
-		writer_put(&out, ",\n\t.digest = ");
+		strbuf_put(&out, ",\n\t.digest = ");
 		put_bytes(&out, declared->digest, declared->n_digest);
-		writer_put(&out, ",\n\t.body = ");
+		strbuf_put(&out, ",\n\t.body = ");
 		put_bytes(&out, declared->body, declared->n_body);
-		writer_put(&out,
+		strbuf_put(&out,
 			   ",\n\t.body_len = %zu,\n};\n"
 			   "static const struct cell_linked *const cell_provision_at_%s\n"
 			   "\t__attribute__((used, retain, section(\"cell_linked\"))) = "
@@ -456,9 +456,9 @@ static bool *find_grown(const struct macro_plan_request *request, const char *co
 	return is_grown;
 }
 
-static void put_layout(struct writer *out, const struct macro_type *type, const char *name)
+static void put_layout(struct strbuf *out, const struct macro_type *type, const char *name)
 {
-	writer_put(out,
+	strbuf_put(out,
 		   "_Static_assert(sizeof(%s) == %llu && _Alignof(%s) == %u, "
 		   "\"the compiler and cellc disagree on %s\");\n",
 		   name, (unsigned long long)type->size, name, type->align, name);
@@ -466,7 +466,7 @@ static void put_layout(struct writer *out, const struct macro_type *type, const 
 		const struct macro_member *member = &type->members[i];
 
 		if (*member->name && !member->bits && member->offset_bits % 8 == 0)
-			writer_put(out,
+			strbuf_put(out,
 				   "_Static_assert(__builtin_offsetof(%s, %s) == %llu, "
 				   "\"the compiler and cellc disagree on %s in %s\");\n",
 				   name, member->name,
@@ -480,7 +480,7 @@ const char *assemble_layout(const struct macro_plan_request *request,
 			    struct cell_arena *arena)
 {
 	const bool *is_grown = find_grown(request, grown, n_grown, arena);
-	struct writer out = writer_new(arena);
+	struct strbuf out = writer_new(arena);
 
 	for (size_t i = 0; i < request->n_types; i++) {
 		const struct macro_type *type = &request->types[i];

@@ -139,7 +139,7 @@ static void say_missing(const struct unit *unit, const struct expansion *expansi
 {
 	const struct unit_name *noun = noun_of(unit, name);
 	const struct declaration *declaration = noun ? declaration_of(unit, noun->name) : NULL;
-	struct writer list = writer_new(arena);
+	struct strbuf list = writer_new(arena);
 	size_t n = 0;
 
 	if (!noun)
@@ -153,7 +153,7 @@ static void say_missing(const struct unit *unit, const struct expansion *expansi
 		return;
 	for (size_t i = 0; i < expansion->n_functions; i++)
 		if (is_of(expansion->functions[i], noun->name) && n++ < NAMES_MAX)
-			writer_put(&list, "%s%s", n > 1 ? ", " : "", expansion->functions[i]);
+			strbuf_put(&list, "%s%s", n > 1 ? ", " : "", expansion->functions[i]);
 	diag_say(diag, SEVERITY_NOTE, &noun->at, NULL,
 		 "the attributes on '%s' declare no '%s'%s%s%s", noun->name, name,
 		 n ? ", but " : "", list.text, n > NAMES_MAX ? ", ..." : "");

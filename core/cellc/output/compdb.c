@@ -8,17 +8,17 @@
 #include <string.h>
 #include <unistd.h>
 
-static void put_string(struct writer *out, const char *text)
+static void put_string(struct strbuf *out, const char *text)
 {
-	writer_put(out, "\"");
+	strbuf_put(out, "\"");
 	for (const char *c = text; *c; c++)
 		if (*c == '"' || *c == '\\')
-			writer_put(out, "\\%c", *c);
+			strbuf_put(out, "\\%c", *c);
 		else if ((unsigned char)*c < ' ')
-			writer_put(out, "\\u%04x", (unsigned char)*c);
+			strbuf_put(out, "\\u%04x", (unsigned char)*c);
 		else
-			writer_add(out, c, 1);
-	writer_put(out, "\"");
+			strbuf_add(out, c, 1);
+	strbuf_put(out, "\"");
 }
 
 /* Whether word I of the command is a C source, but not INPUT. */
@@ -31,31 +31,31 @@ static bool is_other_source(const struct command_line *line,
 	return false;
 }
 
-static void put_words(struct writer *out, const struct command_line *line,
+static void put_words(struct strbuf *out, const struct command_line *line,
 		      const struct compiler *compiler, const struct command_input *input)
 {
 	put_string(out, compiler->inner);
 	for (size_t i = compiler->is_wrapped ? 2 : 1; i < compiler->n_words; i++) {
-		writer_put(out, ", ");
+		strbuf_put(out, ", ");
 		put_string(out, compiler->words[i]);
 	}
 	for (size_t i = 1; i < line->n_expanded; i++) {
 		if (is_other_source(line, input, i))
 			continue;
-		writer_put(out, ", ");
+		strbuf_put(out, ", ");
 		put_string(out, line->expanded[i]);
 	}
 }
 
 /* An editor does not have the build's environment, where `cell build` names the packages. */
-static void put_cpath(struct writer *out, struct cell_arena *arena)
+static void put_cpath(struct strbuf *out, struct cell_arena *arena)
 {
 	char *rest = must(cell_arena_strdup(arena, getenv("CPATH") ?: ""));
 
 	while (rest && *rest) {
 		const char *folder = strsep(&rest, ":");
 
-		writer_put(out, ", ");
+		strbuf_put(out, ", ");
 		put_string(out, must_printf(arena, "-I%s", *folder ? folder : "."));
 	}
 }
@@ -65,7 +65,7 @@ void compdb_record(const struct command_line *line, const struct compiler *compi
 		   struct cell_arena *arena)
 {
 	const char *output = line->output ? line->output : "", *name;
-	struct writer out = writer_new(arena);
+	struct strbuf out = writer_new(arena);
 	char *cwd = getcwd(NULL, 0);
 	struct cell_error err;
 
@@ -73,18 +73,18 @@ void compdb_record(const struct command_line *line, const struct compiler *compi
 	    (line->mode == COMMAND_ASSEMBLY || line->mode == COMMAND_OBJECT ||
 	     line->mode == COMMAND_LINK)) {
 		name = must_printf(arena, "%s\n%s\n%s", cwd, input->path, output);
-		writer_put(&out, "{ \"directory\": ");
+		strbuf_put(&out, "{ \"directory\": ");
 		put_string(&out, cwd);
-		writer_put(&out, ", \"file\": ");
+		strbuf_put(&out, ", \"file\": ");
 		put_string(&out, input->path);
 		if (*output) {
-			writer_put(&out, ", \"output\": ");
+			strbuf_put(&out, ", \"output\": ");
 			put_string(&out, output);
 		}
-		writer_put(&out, ", \"arguments\": [");
+		strbuf_put(&out, ", \"arguments\": [");
 		put_words(&out, line, compiler, input);
 		put_cpath(&out, arena);
-		writer_put(&out, "] },\n");
+		strbuf_put(&out, "] },\n");
 		(void)fs_write(must_printf(arena, "%s/%.32s.json", folder,
 					   key_hash(name, strlen(name), arena)),
 			       out.text, out.len, &err);

@@ -274,7 +274,7 @@ static bool is_wanted(const struct chunks *chunks, const char *text,
 }
 
 /* Tags in a prototype's parentheses would be the prototype's own. */
-static void put_tags(struct writer *out, struct chunks *chunks, const char *text,
+static void put_tags(struct strbuf *out, struct chunks *chunks, const char *text,
 		     const struct chunk *chunk)
 {
 	const char *keyword = NULL;
@@ -289,7 +289,7 @@ static void put_tags(struct writer *out, struct chunks *chunks, const char *text
 					    lex_text(&lexer, &token, chunks->arena));
 
 			if (!strstr(out->text, line))
-				writer_put(out, "%s", line);
+				strbuf_put(out, "%s", line);
 		}
 		keyword = lex_is(&lexer, &token, "struct")  ? "struct"
 			  : lex_is(&lexer, &token, "union") ? "union"
@@ -319,7 +319,7 @@ static bool is_left_out(struct lexer *lexer, const struct token *token)
 }
 
 /* A definition is not in sight, so nobody may ask for one. */
-static void put_prototype(struct writer *out, struct chunks *chunks, const char *text,
+static void put_prototype(struct strbuf *out, struct chunks *chunks, const char *text,
 			  const struct chunk *chunk)
 {
 	size_t end = chunk->body ? chunk->body : chunk->end, at = chunk->first;
@@ -327,25 +327,25 @@ static void put_prototype(struct writer *out, struct chunks *chunks, const char 
 	struct token token;
 
 	put_tags(out, chunks, text, chunk);
-	writer_add(out, text + chunk->start, chunk->first - chunk->start);
+	strbuf_add(out, text + chunk->start, chunk->first - chunk->start);
 	lex_init(&lexer, text, end, chunk->first);
 	while (lex_next(&lexer, &token) != TOKEN_END) {
 		if (!is_left_out(&lexer, &token))
 			continue;
-		writer_add(out, text + at, token.start - at);
+		strbuf_add(out, text + at, token.start - at);
 		at = lexer.at + (lexer.at < end && text[lexer.at] == ' ');
 	}
 	while (end > at && (text[end - 1] == ' ' || text[end - 1] == '\n'))
 		end--;
-	writer_add(out, text + at, end - at);
-	writer_put(out, "%s\n", chunk->body ? ";" : "");
+	strbuf_add(out, text + at, end - at);
+	strbuf_put(out, "%s\n", chunk->body ? ";" : "");
 }
 
 const char *ide_declarations(const struct unit *unit, const char *text, const char *file,
 			     struct cell_arena *arena)
 {
 	struct chunks chunks = { .unit = unit, .file = file, .arena = arena };
-	struct writer out = writer_new(arena);
+	struct strbuf out = writer_new(arena);
 	struct chunk chunk;
 
 	lex_init(&chunks.lexer, text, strlen(text), 0);
@@ -356,23 +356,23 @@ const char *ide_declarations(const struct unit *unit, const char *text, const ch
 		    needs_file(&chunks, text, &chunk)) {
 			if (chunk.kind == CHUNK_TYPE && *chunk.name &&
 			    strncmp(text + chunk.first, "struct", 6) == 0)
-				writer_put(&out, "struct %s { char cell_; };\n", chunk.name);
+				strbuf_put(&out, "struct %s { char cell_; };\n", chunk.name);
 			continue;
 		}
 		if (chunk.kind == CHUNK_FUNCTION) {
 			put_prototype(&out, &chunks, text, &chunk);
 			continue;
 		}
-		writer_add(&out, text + chunk.start, chunk.end - chunk.start);
+		strbuf_add(&out, text + chunk.start, chunk.end - chunk.start);
 		if (chunk.kind != CHUNK_DEFINE)
-			writer_put(&out, "\n");
+			strbuf_put(&out, "\n");
 	}
 	return out.text;
 }
 
 const char *ide_line(const char *text, struct cell_arena *arena)
 {
-	struct writer out = writer_new(arena);
+	struct strbuf out = writer_new(arena);
 	struct lexer lexer;
 	struct token token;
 	struct ranges comments = { 0 };
@@ -388,13 +388,13 @@ const char *ide_line(const char *text, struct cell_arena *arena)
 		bool is_comment = comment < comments.n && i >= comments.items[comment].start;
 
 		if (is_comment && i == comments.items[comment].start && text[i + 1] == '/') {
-			writer_put(&out, "/*");
+			strbuf_put(&out, "/*");
 			i++;
 			continue;
 		}
 		if (is_comment && i >= comments.items[comment].end) {
 			if (text[comments.items[comment].start + 1] == '/')
-				writer_put(&out, " */");
+				strbuf_put(&out, " */");
 			comment++;
 			i--;
 			continue;
@@ -407,10 +407,10 @@ const char *ide_line(const char *text, struct cell_arena *arena)
 		if (is_comment && text[comments.items[comment].start + 1] == '/' &&
 		    text[i] == '*' && text[i + 1] == '/')
 			continue;
-		writer_add(&out, text[i] == '\n' || text[i] == '\t' ? " " : text + i, 1);
+		strbuf_add(&out, text[i] == '\n' || text[i] == '\t' ? " " : text + i, 1);
 	}
 	if (comment < comments.n && text[comments.items[comment].start + 1] == '/')
-		writer_put(&out, " */");
+		strbuf_put(&out, " */");
 	while (out.len && out.text[out.len - 1] == ' ')
 		out.text[--out.len] = 0;
 	return out.text;
@@ -468,21 +468,21 @@ static size_t header_offset(const struct unit *unit, size_t at, const struct pla
 }
 
 /* TEXT at the end of OUT, on its line if that can be. */
-static void put_inserted(struct writer *out, const char *text, struct cell_arena *arena)
+static void put_inserted(struct strbuf *out, const char *text, struct cell_arena *arena)
 {
 	const char *line = ide_line(text, arena);
 
 	if (line)
-		writer_put(out, " %s ", line);
+		strbuf_put(out, " %s ", line);
 	else
-		writer_put(out, "\n%s\n", text);
+		strbuf_put(out, "\n%s\n", text);
 }
 
 const char *ide_header(const struct unit *unit, const struct splice *splice, const char *file,
 		       const char *header, bool *ret_any, struct cell_arena *arena)
 {
 	const struct insertion **list = in_order(splice, arena);
-	struct writer out = writer_new(arena);
+	struct strbuf out = writer_new(arena);
 	size_t done = 0;
 
 	*ret_any = false;
@@ -500,12 +500,12 @@ const char *ide_header(const struct unit *unit, const struct splice *splice, con
 			text = ide_declarations(unit, text, NULL, arena);
 		if (!*text)
 			continue;
-		writer_add(&out, header + done, at - done);
+		strbuf_add(&out, header + done, at - done);
 		put_inserted(&out, text, arena);
 		done = at;
 		*ret_any = true;
 	}
-	writer_add(&out, header + done, strlen(header + done));
+	strbuf_add(&out, header + done, strlen(header + done));
 	return out.text;
 }
 
@@ -513,7 +513,7 @@ const char *ide_header(const struct unit *unit, const struct splice *splice, con
  * Lines of TEXT that are directives, up to the last #include before byte TOP; what they open
  * is closed. ONLY_INCLUDES: a header's other ones are about itself.
  */
-static void put_directives(struct writer *out, const char *text, size_t top,
+static void put_directives(struct strbuf *out, const char *text, size_t top,
 			   bool only_includes)
 {
 	size_t depth = 0, last_len = 0, last_depth = 0;
@@ -539,7 +539,7 @@ static void put_directives(struct writer *out, const char *text, size_t top,
 			lex_skip_line(&lexer);
 		lexer.in_directive = false;
 		if (is_include || !only_includes)
-			writer_add(out, text + start, lexer.at - start);
+			strbuf_add(out, text + start, lexer.at - start);
 		if (is_include) {
 			last_len = out->len;
 			last_depth = only_includes ? 0 : depth;
@@ -548,9 +548,9 @@ static void put_directives(struct writer *out, const char *text, size_t top,
 	out->len = last_len;
 	out->text[last_len] = 0;
 	if (last_len && out->text[last_len - 1] != '\n')
-		writer_put(out, "\n");
+		strbuf_put(out, "\n");
 	for (size_t i = 0; i < last_depth; i++)
-		writer_put(out, "#endif\n");
+		strbuf_put(out, "#endif\n");
 }
 
 /* The first byte of TEXT that is code. */
@@ -574,7 +574,7 @@ const char *ide_before(const struct unit *unit, const struct splice *splice, con
 		       const char *text, struct cell_arena *arena)
 {
 	const struct insertion **list = in_order(splice, arena);
-	struct writer out = writer_new(arena);
+	struct strbuf out = writer_new(arena);
 
 	put_directives(&out, text, first_code(text), strcmp(file, main_name(unit)) != 0);
 	for (size_t i = 0; i < splice->n_insertions; i++) {
@@ -583,8 +583,7 @@ const char *ide_before(const struct unit *unit, const struct splice *splice, con
 		if ((place.file && strcmp(place.file, file) != 0) ||
 		    is_member(unit, list[i]->at))
 			continue;
-		writer_put(&out, "%s",
-			   ide_declarations(unit, list[i]->text, file, arena));
+		strbuf_put(&out, "%s", ide_declarations(unit, list[i]->text, file, arena));
 	}
 	return out.text;
 }

@@ -16,7 +16,7 @@ struct files {
 	struct unit unit;
 	struct expansion expansion;
 	struct cell_arena *arena;
-	struct writer list;
+	struct strbuf list;
 	struct cell_error err;
 };
 
@@ -69,7 +69,7 @@ static int write_before(struct files *files, const char *word, const char *file,
 				      files->arena));
 
 	if (r == 0)
-		writer_put(&files->list, "%s\t%s\t%s\n", word, path, place);
+		strbuf_put(&files->list, "%s\t%s\t%s\n", word, path, place);
 	return r;
 }
 
@@ -87,13 +87,13 @@ static int write_header(struct files *files, const char *file)
 			  files->arena);
 	if (!any) {
 		if (inside(files, path))
-			writer_put(&files->list, "header\t%s\n", path);
+			strbuf_put(&files->list, "header\t%s\n", path);
 		return 0;
 	}
 	place = place_of(files, "headers", path, "");
 	r = write_text(files, place, text);
 	if (r == 0)
-		writer_put(&files->list, "copy\t%s\t%s\n", path, place);
+		strbuf_put(&files->list, "copy\t%s\t%s\n", path, place);
 	if (r == 0 && inside(files, path))
 		r = write_before(files, "header", file, path, old);
 	return r;

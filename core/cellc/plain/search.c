@@ -166,7 +166,7 @@ static char **environment(struct cell_arena *arena)
 }
 
 /* Write the text between the first and the last quote of LINE, if it names a file. */
-static void quoted_put(struct writer *out, bool is_folder, char *line)
+static void quoted_put(struct strbuf *out, bool is_folder, char *line)
 {
 	char *open = strchr(line, '"'), *close = strrchr(line, '"');
 
@@ -180,7 +180,7 @@ static void quoted_put(struct writer *out, bool is_folder, char *line)
 }
 
 /* -v lists the folders with an indent, and quotes those that it ignores. */
-static void folders_put(struct writer *out, char *text)
+static void folders_put(struct strbuf *out, char *text)
 {
 	for (char *line; (line = strsep(&text, "\n"));) {
 		if (line[0] == ' ') {
@@ -193,7 +193,7 @@ static void folders_put(struct writer *out, char *text)
 }
 
 /* Line markers name the headers that an empty source reads, such as stdc-predef.h. */
-static void forced_put(struct writer *out, char *text)
+static void forced_put(struct strbuf *out, char *text)
 {
 	for (char *line; (line = strsep(&text, "\n"));)
 		if (strncmp(line, "# 1 \"", 5) == 0 && !strstr(line, "//\""))
@@ -212,7 +212,7 @@ static char *text_of(int fd, struct cell_arena *arena)
 
 /* Preprocess an empty source, and write the compiler's folders and headers to OUT. */
 static bool compiler_ask(const struct finder *finder, const struct compiler *compiler,
-			 struct writer *out)
+			 struct strbuf *out)
 {
 	static const char *const words[] = { "-E", "-dD",       "-Wp,-v", "-x",
 					     "c",  "/dev/null", NULL };
@@ -285,7 +285,7 @@ bool search_find(struct search *ret, const struct command_line *line,
 	entry_locate(&file, &finder, compiler, home);
 	if (!cache_file_read(&file, arena, &bytes, &len) ||
 	    !entry_open(&in, bytes, len, arena)) {
-		struct writer out = entry_begin(arena);
+		struct strbuf out = entry_begin(arena);
 
 		if (!compiler_ask(&finder, compiler, &out))
 			return false;

@@ -6,12 +6,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+static _Noreturn void on_no_memory(void)
+{
+	(void)fputs("cellc: out of memory\n", stderr);
+	exit(1);
+}
+
 void *must(void *pointer)
 {
-	if (!pointer) {
-		(void)fputs("cellc: out of memory\n", stderr);
-		exit(1);
-	}
+	if (!pointer)
+		on_no_memory();
 	return pointer;
 }
 
@@ -19,16 +23,11 @@ char *must_printf(struct cell_arena *arena, const char *format, ...)
 {
 	va_list args;
 	char *text;
-	int len;
 
 	va_start(args, format);
-	len = vsnprintf(NULL, 0, format, args);
+	text = cell_arena_vprintf(arena, format, args);
 	va_end(args);
-	text = must(cell_arena_alloc(arena, len < 0 ? 1 : (size_t)len + 1));
-	va_start(args, format);
-	(void)vsnprintf(text, len < 0 ? 1 : (size_t)len + 1, format, args);
-	va_end(args);
-	return text;
+	return must(text);
 }
 
 void *must_add_(struct cell_arena *arena, void *list, size_t *n, size_t size)
@@ -77,64 +76,23 @@ void strings_unite(struct cell_arena *arena, const char *const **list, size_t *n
 	*n = n_made;
 }
 
-struct writer writer_new(struct cell_arena *arena)
+struct strbuf writer_new(struct cell_arena *arena)
 {
-	struct writer writer = { .arena = arena, .room = 256 };
+	struct strbuf writer = { .arena = arena, .on_failure = on_no_memory };
 
-	writer.text = must(cell_arena_alloc(arena, writer.room));
-	writer.text[0] = 0;
+	strbuf_add(&writer, "", 0);
 	return writer;
 }
 
-static void reserve(struct writer *writer, size_t more)
-{
-	size_t room = writer->room;
-	char *grown;
-
-	while (room - writer->len <= more)
-		room *= 2;
-	if (room == writer->room)
-		return;
-	grown = must(cell_arena_alloc(writer->arena, room));
-	memcpy(grown, writer->text, writer->len + 1);
-	writer->text = grown;
-	writer->room = room;
-}
-
-void writer_add(struct writer *writer, const char *bytes, size_t len)
-{
-	reserve(writer, len);
-	memcpy(writer->text + writer->len, bytes, len);
-	writer->len += len;
-	writer->text[writer->len] = 0;
-}
-
-void writer_put(struct writer *writer, const char *format, ...)
-{
-	va_list args;
-	int len;
-
-	va_start(args, format);
-	len = vsnprintf(NULL, 0, format, args);
-	va_end(args);
-	if (len <= 0)
-		return;
-	reserve(writer, (size_t)len);
-	va_start(args, format);
-	(void)vsnprintf(writer->text + writer->len, (size_t)len + 1, format, args);
-	va_end(args);
-	writer->len += (size_t)len;
-}
-
-void writer_quote(struct writer *writer, const char *text, const char *stop)
+void writer_quote(struct strbuf *writer, const char *text, const char *stop)
 {
 	for (const char *c = text; *c; c++) {
 		unsigned char byte = (unsigned char)*c;
 
 		if (byte <= ' ' || byte == '%' || byte == 0x7f || strchr(stop, byte))
-			writer_put(writer, "%%%02X", byte);
+			strbuf_put(writer, "%%%02X", byte);
 		else
-			writer_add(writer, c, 1);
+			strbuf_add(writer, c, 1);
 	}
 }
 

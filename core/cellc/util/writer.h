@@ -4,26 +4,19 @@
 #pragma once
 
 #include <cell/arena.h>
+#include <cell/internal/strbuf.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-struct writer {
-	struct cell_arena *arena;
-	char *text; /* NUL-terminated; "" at first */
-	size_t len, room;
-};
-
-struct writer writer_new(struct cell_arena *arena);
-void writer_put(struct writer *writer, const char *format, ...)
-	__attribute__((format(printf, 2, 3)));
-void writer_add(struct writer *writer, const char *bytes, size_t len);
+/* An empty text that never fails. */
+struct strbuf writer_new(struct cell_arena *arena);
 
 /*
  * TEXT as one word: blanks, control characters, '%' and those of STOP become %XX. Decoding
  * is writer_unquote(): in place, -EINVAL for a '%' without two digits, or %00.
  */
-void writer_quote(struct writer *writer, const char *text, const char *stop);
+void writer_quote(struct strbuf *writer, const char *text, const char *stop);
 int writer_unquote(char *word);
 
 /* POINTER, which is not NULL. */

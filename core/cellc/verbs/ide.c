@@ -232,7 +232,7 @@ static int write_config(struct ide *ide)
 {
 	const char *path = must_printf(ide->arena, "%s/.clangd", ide->project->root);
 	const char *begin, *end;
-	struct writer out = writer_new(ide->arena);
+	struct strbuf out = writer_new(ide->arena);
 	struct cell_error err;
 	char *old = NULL;
 	size_t len;
@@ -252,10 +252,10 @@ static int write_config(struct ide *ide)
 		begin = end = old + strlen(old);
 	else
 		end += strlen(CONFIG_END "\n");
-	writer_add(&out, old, (size_t)(begin - old));
+	strbuf_add(&out, old, (size_t)(begin - old));
 	if (out.len && out.text[out.len - 1] != '\n')
-		writer_put(&out, "\n");
-	writer_put(&out, "%s%s", config, end);
+		strbuf_put(&out, "\n");
+	strbuf_put(&out, "%s%s", config, end);
 	return write_text(ide, path, out.text);
 }
 

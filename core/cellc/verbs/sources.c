@@ -158,7 +158,7 @@ static int load_record(struct sources *all, struct command *command,
 		       const struct project *project, struct cell_arena *arena)
 {
 	const char *folder = must_printf(arena, "%s/" COMPDB_FOLDER, project->folder);
-	struct writer list = writer_new(arena);
+	struct strbuf list = writer_new(arena);
 	struct cell_error err = { .code = 0 };
 	const char **names;
 	size_t n, len;
@@ -169,7 +169,7 @@ static int load_record(struct sources *all, struct command *command,
 		r = fs_read(must_printf(arena, "%s/%s", folder, names[i]), DATABASE_MAX,
 			    arena, &text, &len, &err);
 		if (r == 0)
-			writer_put(&list, "%s%s", i ? "" : "[", text);
+			strbuf_put(&list, "%s%s", i ? "" : "[", text);
 	}
 	if (r < 0)
 		return command_fail(command, r, "%s", err.text);
