@@ -8,6 +8,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/path.h>
 #include <cell/store.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -150,7 +151,7 @@ static int give_away(const struct restoring *r, const char *path)
 static int move(const struct restoring *r)
 {
 	char from[sizeof r->temporary + sizeof DATA], to[PATH_MAX + sizeof DATA + 1];
-	int fd, err;
+	int err;
 
 	(void)snprintf(from, sizeof from, "%s/" DATA, r->temporary);
 	err = give_away(r, from);
@@ -163,11 +164,7 @@ static int move(const struct restoring *r)
 					      "'%s' got a database during the restore",
 					      r->folder)
 			       : fail(r, "moving the copy to", to);
-	fd = open(r->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd < 0 || fsync(fd) < 0)
-		return fail(r, "syncing", r->folder);
-	(void)close(fd);
-	return 0;
+	return folder_flush(r->folder) < 0 ? fail(r, "syncing", r->folder) : 0;
 }
 
 /* What the copy and looking at it left. */

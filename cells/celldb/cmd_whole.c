@@ -3,10 +3,10 @@
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/path.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -123,22 +123,6 @@ static int copy_to(struct command *command, int fd, const char *name, uint64_t *
 	return r ? r : end;
 }
 
-/* What is renamed is there after a power cut. */
-static int folder_sync(struct command *command, const char *path)
-{
-	char *copy = strdup(path);
-	int fd = copy ? open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
-	int r = fd < 0 || fsync(fd) < 0
-			? command_fail(command, -errno, "syncing the folder of '%s': %s", path,
-				       strerror(errno))
-			: 0;
-
-	if (fd >= 0)
-		(void)close(fd);
-	free(copy);
-	return r;
-}
-
 /* Whole and durable at PATH, or not there. Nobody else reads what is in it. */
 static int copy_to_file(struct command *command, const char *path, bool force,
 			uint64_t *ret_bytes)
@@ -161,10 +145,11 @@ static int copy_to_file(struct command *command, const char *path, bool force,
 		r = command_fail(command, -errno, "writing '%s': %s", temporary, strerror(errno));
 	if (r == 0 && rename(temporary, path) < 0)
 		r = command_fail(command, -errno, "renaming '%s': %s", temporary, strerror(errno));
-	if (r == 0)
-		r = folder_sync(command, path);
-	else if (fd >= 0)
+	if (r < 0 && fd >= 0)
 		(void)unlink(temporary);
+	if (r == 0 && (r = folder_flush_above(path)) < 0)
+		r = command_fail(command, r, "syncing the folder of '%s': %s", path,
+				 strerror(-r));
 	free(temporary);
 	return r;
 }

@@ -3,8 +3,8 @@
 #include <cell/cell.h>
 #include <cell/internal/decoder.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/path.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <libgen.h>
 #include <limits.h>
 #include <signal.h>
@@ -24,34 +24,29 @@ int disk_fail(const char *path, struct cell_error *err)
 
 int disk_read(const char *path, struct blob *ret_content, struct cell_error *err)
 {
-	cell_cleanup(fd_close) int fd =
-		open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+	size_t size = 0;
+	cell_cleanup(fd_close) int fd = path_open(path, DISK_FILE_MAX_BYTES, &size, NULL);
 	struct stat status;
 	uint8_t *bytes;
-	size_t len = 0;
-	ssize_t n;
+	ssize_t len;
 
-	if (fd < 0 || fstat(fd, &status) < 0)
-		return disk_fail(path, err);
-	if (!S_ISREG(status.st_mode))
-		return cell_fail(err, -EINVAL, "%s is %s", path,
+	if (fd == -EINVAL && stat(path, &status) == 0)
+		return cell_fail(err, fd, "%s is %s", path,
 				 S_ISDIR(status.st_mode) ? "a folder, not a file"
 							 : "not a regular file");
-	if (status.st_size > DISK_FILE_MAX_BYTES)
-		return cell_fail(err, -EFBIG, "%s is larger than %u MiB", path,
+	if (fd == -EFBIG)
+		return cell_fail(err, fd, "%s is larger than %u MiB", path,
 				 DISK_FILE_MAX_BYTES >> 20);
-	bytes = gen_take((size_t)status.st_size + 1);
-	while ((n = read(fd, bytes + len, (size_t)status.st_size - len)) > 0)
-		len += (size_t)n;
-	if (n < 0)
-		return disk_fail(path, err);
-	*ret_content = (struct blob){ bytes, len };
+	bytes = gen_take(size + 1);
+	len = fd < 0 ? fd : fd_read_all(fd, bytes, size);
+	if (len < 0)
+		return cell_fail(err, (int)len, "%s: %s", path, strerror((int)-len));
+	*ret_content = (struct blob){ bytes, (size_t)len };
 	return 0;
 }
 
 int disk_read_text(const char *path, char **ret_text, struct cell_error *err)
 {
-	struct decoder decoder = { 0 };
 	struct blob content = { 0 };
 	char *text;
 	size_t len;
@@ -59,10 +54,8 @@ int disk_read_text(const char *path, char **ret_text, struct cell_error *err)
 
 	if (r < 0)
 		return r;
-	text = gen_take(DECODER_ROOM(content.len) + DECODER_ROOM(0) + 1);
-	len = decoder_take(&decoder, content.bytes, content.len, text);
-	len += decoder_end(&decoder, text + len);
-	text[len] = '\0';
+	text = gen_take(DECODER_WHOLE_ROOM(content.len));
+	len = decoder_whole(content.bytes, content.len, text);
 	if (strlen(text) < len)
 		return cell_fail(err, -EINVAL, "%s is not a text file: it has a zero byte",
 				 path);
@@ -70,22 +63,13 @@ int disk_read_text(const char *path, char **ret_text, struct cell_error *err)
 	return 0;
 }
 
-static int folders_make(char *path, struct cell_error *err)
-{
-	for (char *slash = path; (slash = strchr(slash + 1, '/')); *slash = '/') {
-		*slash = '\0';
-		if (mkdir(path, 0777) < 0 && errno != EEXIST)
-			return disk_fail(path, err);
-	}
-	return 0;
-}
-
 int disk_create(const char *path, struct blob content, struct cell_error *err)
 {
-	int fd, r = folders_make(gen_printf("%s", path), err);
+	char *folder = gen_printf("%s", path);
+	int fd, r = folder_create_above(folder, 0777);
 
 	if (r < 0)
-		return r;
+		return cell_fail(err, r, "%s: %s", folder, strerror(-r));
 	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
 	if (fd < 0)
 		return disk_fail(path, err);
@@ -101,20 +85,6 @@ int disk_create(const char *path, struct blob content, struct cell_error *err)
 const char *disk_folder(const char *path)
 {
 	return dirname(gen_printf("%s", path));
-}
-
-static int on_entry(const char *path, const struct stat *status, int type, struct FTW *walk)
-{
-	(void)status;
-	(void)type;
-	(void)walk;
-	(void)remove(path);
-	return 0;
-}
-
-void disk_remove(const char *path)
-{
-	(void)nftw(path, on_entry, 8, FTW_DEPTH | FTW_PHYS);
 }
 
 const char *disk_temporary(void)
@@ -150,7 +120,7 @@ int scratch_open(const char **ret_folder, struct cell_error *err)
 void scratch_close(void)
 {
 	if (*scratch)
-		disk_remove(scratch);
+		(void)path_remove(scratch, NULL);
 	*scratch = '\0';
 	disk_hold_signals(false);
 }

@@ -26,9 +26,6 @@ int disk_create(const char *path, struct blob content, struct cell_error *err);
 /* The folder part of PATH: "." if it has none. */
 const char *disk_folder(const char *path);
 
-/* Remove PATH and all below it. Does not follow links. Needs no gen_run(). */
-void disk_remove(const char *path);
-
 /* $TMPDIR, or /tmp. */
 const char *disk_temporary(void);
 

@@ -4,11 +4,13 @@
 #include "model/canonical.h"
 #include "disk.h"
 
+#include <cell/cell.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/path.h>
+#include <cell/internal/subprocess.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <fts.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -31,48 +33,35 @@ static int program_check(const char *program, const char *package, struct cell_e
 			 package);
 }
 
-/* Returns 0 or a positive errno. The child gets the signals that we hold. */
-static int spawn(const char *folder, const char *const *argv, pid_t *ret_pid)
+/* Returns 0 or -errno. The child gets the signals that we hold. */
+static int run(const char *folder, const char *const *argv, int *ret_status)
 {
-	posix_spawn_file_actions_t actions;
-	posix_spawnattr_t attributes;
+	struct subprocess program = SUBPROCESS(NULL, argv);
+	cell_cleanup(fd_close) int log =
+		open(gen_printf("%s/" LOG, folder), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	sigset_t none;
-	int r;
 
+	if (log < 0)
+		return -errno;
 	(void)sigemptyset(&none);
-	(void)posix_spawnattr_init(&attributes);
-	(void)posix_spawnattr_setsigmask(&attributes, &none);
-	(void)posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
-	(void)posix_spawn_file_actions_init(&actions);
-	r = posix_spawn_file_actions_addchdir_np(&actions, folder);
-	if (r == 0)
-		r = posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, LOG,
-						     O_WRONLY | O_CREAT, 0600);
-	if (r == 0)
-		r = posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO);
-	if (r == 0)
-		r = posix_spawnp(ret_pid, argv[0], &actions, &attributes, (char *const *)argv,
-				 environ);
-	(void)posix_spawn_file_actions_destroy(&actions);
-	(void)posix_spawnattr_destroy(&attributes);
-	return r;
+	program.blocked = &none;
+	program.folder = folder;
+	program.out = program.err = log;
+	return subprocess_run(&program, ret_status);
 }
 
 int protoc_run(const char *folder, const char *const *argv, char **ret_log,
 	       struct cell_error *err)
 {
-	int status, r = program_check("protoc", "protobuf-compiler", err);
-	pid_t pid;
+	int status = 0, r = program_check("protoc", "protobuf-compiler", err);
 
 	if (r < 0)
 		return r;
 	/* A parent that ignores this signal passes that on, and we would lose the status. */
 	(void)signal(SIGCHLD, SIG_DFL);
-	r = spawn(folder, argv, &pid);
-	if (r != 0)
-		return cell_fail(err, -r, "starting protoc: %s", strerror(r));
-	if (TEMP_FAILURE_RETRY(waitpid(pid, &status, 0)) < 0)
-		return disk_fail("protoc", err);
+	r = run(folder, argv, &status);
+	if (r < 0)
+		return cell_fail(err, r, "starting protoc: %s", strerror(-r));
 	if (status == 0)
 		return 0;
 	r = disk_read_text(gen_printf("%s/" LOG, folder), ret_log, err);
@@ -87,34 +76,24 @@ int protoc_run(const char *folder, const char *const *argv, char **ret_log,
 
 /* ---- stock generators ---- */
 
-static int entry_compare(const FTSENT **a, const FTSENT **b)
+struct collecting {
+	struct job *job;
+	const char *folder;
+	struct cell_error *err;
+};
+
+static int on_output(void *userdata, const char *path, const struct stat *status)
 {
-	return strcmp((*a)->fts_name, (*b)->fts_name);
-}
+	const struct collecting *to = userdata;
+	struct blob text;
+	int r;
 
-static int files_collect(struct job *job, char *folder, struct cell_error *err)
-{
-	FTS *tree = fts_open((char *[]){ folder, NULL }, FTS_PHYSICAL | FTS_NOCHDIR,
-			     entry_compare);
-	int r = 0;
-
-	if (!tree)
-		return disk_fail(folder, err);
-	for (const FTSENT *entry; r == 0 && (entry = fts_read(tree));) {
-		const char *path;
-		struct blob text;
-
-		if (entry->fts_info == FTS_D || entry->fts_info == FTS_DP)
-			continue;
-		path = gen_printf("%s", entry->fts_path);
-		r = disk_read(path, &text, err);
-		if (r == 0)
-			job_file(job, path + strlen(folder) + 1)->text =
-				(struct gen_text){ .bytes = (char *)text.bytes,
-						   .len = text.len,
-						   .room = text.len + 1 };
-	}
-	(void)fts_close(tree);
+	if (status && S_ISDIR(status->st_mode))
+		return 0;
+	r = disk_read(path, &text, to->err);
+	if (r == 0)
+		job_file(to->job, gen_printf("%s", path + strlen(to->folder) + 1))->text =
+			(struct gen_text){ (char *)text.bytes, text.len, text.len + 1 };
 	return r;
 }
 
@@ -147,7 +126,8 @@ static int stock_run(struct job *job, const struct stock *stock, const char *fol
 			err);
 	if (r == 0)
 		r = protoc_run(folder, stock_argv(stock), &log, err);
-	return r < 0 ? r : files_collect(job, output, err);
+	return r < 0 ? r
+		     : path_walk(output, on_output, &(struct collecting){ job, output, err });
 }
 
 int protoc_stock(struct job *job, const struct stock *stock, struct cell_error *err)

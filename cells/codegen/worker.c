@@ -10,9 +10,10 @@
 #include <cell/defaults.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/path.h>
+#include <cell/internal/subprocess.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <sys/wait.h>
 
@@ -117,26 +118,17 @@ static int request_write(struct cell_call *call, struct worker *worker,
 static int worker_start(struct worker *worker, struct cell_error *err)
 {
 	const char *const argv[] = { "codegen", WORKER_OPTION, worker->folder, NULL };
-	posix_spawn_file_actions_t actions;
-	posix_spawnattr_t attributes;
+	struct subprocess program = SUBPROCESS("/proc/self/exe", argv);
 	int ends[2], r;
 
 	if (pipe2(ends, O_CLOEXEC) < 0)
 		return disk_fail("making a pipe", err);
 	worker->fd = ends[0];
-	(void)posix_spawnattr_init(&attributes);
-	(void)posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
-	(void)posix_spawn_file_actions_init(&actions);
-	r = posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
-	if (r == 0)
-		r = posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
-	if (r == 0)
-		r = posix_spawn(&worker->pid, "/proc/self/exe", &actions, &attributes,
-				(char *const *)argv, environ);
-	(void)posix_spawn_file_actions_destroy(&actions);
-	(void)posix_spawnattr_destroy(&attributes);
+	program.out = ends[1];
+	program.closes_others = program.leads_group = true;
+	r = subprocess_start(&program, &worker->pid);
 	fd_close(&ends[1]);
-	return r ? cell_fail(err, -r, "starting a worker: %s", strerror(r)) : 0;
+	return r ? cell_fail(err, r, "starting a worker: %s", strerror(-r)) : 0;
 }
 
 /* A killed process ends at once, so the wait is short. */
@@ -148,7 +140,7 @@ static void worker_stop(struct worker *worker)
 	}
 	fd_close(&worker->fd);
 	if (worker->folder)
-		disk_remove(worker->folder);
+		(void)path_remove(worker->folder, NULL);
 }
 
 static int receive(struct cell_call *call, int fd, void *bytes, size_t len)

@@ -6,9 +6,9 @@
 
 #include <cell/internal/fd.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/path.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <libgen.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -106,14 +106,9 @@ static int backup_write(struct command *command, const struct options *options,
 /* Give TEMPORARY the name of FILE, durably. 0 or -errno. */
 static int file_publish(const struct file *file, const char *temporary)
 {
-	cell_cleanup(fd_close) int folder = -1;
-	char path[PATH_MAX];
-
 	if (fsync(file->fd) < 0 || rename(temporary, file->name) < 0)
 		return -errno;
-	(void)snprintf(path, sizeof path, "%s", file->name);
-	folder = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	return folder < 0 || fsync(folder) < 0 ? -errno : 0;
+	return folder_flush_above(file->name);
 }
 
 /* The file appears whole or not at all, and only its owner may read it. */

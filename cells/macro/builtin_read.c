@@ -22,16 +22,11 @@ __attribute__((format(printf, 3, 4))) static bool wrong(struct reading *reading,
 							const char *member, const char *format,
 							...)
 {
-	va_list args, again;
+	va_list args;
 	char *text;
-	int len;
 
 	va_start(args, format);
-	va_copy(again, args);
-	len = vsnprintf(NULL, 0, format, again);
-	va_end(again);
-	text = gen_take((size_t)(len < 0 ? 0 : len) + 1);
-	(void)vsnprintf(text, (size_t)(len < 0 ? 0 : len) + 1, format, args);
+	text = gen_vprintf(format, args);
 	va_end(args);
 	(void)cell_macro_refuse_member(reading->work, member, "%s", text);
 	reading->n_errors++;

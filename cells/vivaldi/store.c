@@ -2,10 +2,9 @@
 
 #include "parcel.h"
 
-#include <cell/internal/fd.h>
+#include <cell/internal/path.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -33,20 +32,9 @@ int store_load(const char *path, struct coordinate *ret, struct cell_error *err)
 int store_save(const char *path, const struct coordinate *coord, struct cell_error *err)
 {
 	uint8_t bytes[PARCEL_COORD_SIZE];
-	char new_path[4096 + 8];
-	int fd, r;
+	int r;
 
-	(void)snprintf(new_path, sizeof new_path, "%s.new", path);
 	parcel_write_coord(coord, bytes);
-	fd = open(new_path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	if (fd < 0)
-		return cell_fail(err, -errno, "%s: %s", new_path, strerror(errno));
-	r = fd_write_all(fd, bytes, sizeof bytes);
-	if (close(fd) < 0 && r == 0)
-		r = -errno;
-	if (r < 0)
-		return cell_fail(err, r, "%s: %s", new_path, strerror(-r));
-	return rename(new_path, path) < 0
-		       ? cell_fail(err, -errno, "%s: %s", path, strerror(errno))
-		       : 0;
+	r = path_put(path, bytes, sizeof bytes, 0600, PUT_ONLY_WRITER);
+	return r < 0 ? cell_fail(err, r, "%s: %s", path, strerror(-r)) : 0;
 }

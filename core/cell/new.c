@@ -7,6 +7,7 @@
 #include <cell/internal/command.h>
 #include <cell/internal/file.h>
 #include <cell/internal/manifest.h>
+#include <cell/internal/path.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -71,20 +72,6 @@ static const struct opts_command table = {
 	.has_json = true,
 };
 
-/* The folders above the file PATH. */
-static int folder_make(struct command *command, const char *path)
-{
-	char folder[PATH_MAX];
-
-	for (const char *slash = path; (slash = strchr(slash + 1, '/'));) {
-		(void)snprintf(folder, sizeof folder, "%.*s", (int)(slash - path), path);
-		if (mkdir(folder, 0755) < 0 && errno != EEXIST)
-			return command_fail(command, -errno, "%s: %s", folder,
-					    strerror(errno));
-	}
-	return 0;
-}
-
 static int file_write(struct command *command, const char *path, const char *text,
 		      mode_t mode)
 {
@@ -112,9 +99,9 @@ static int file_make(struct command *command, const struct scaffold_file *file,
 
 	if (below && text) {
 		(void)snprintf(path, sizeof path, "%s%s%s", top, *top ? "/" : "", below);
-		r = folder_make(command, path);
-		if (r == 0)
-			r = file_write(command, path, text, file->mode);
+		r = folder_create_above(path, 0755);
+		r = r < 0 ? command_fail(command, r, "%s: %s", path, strerror(-r))
+			  : file_write(command, path, text, file->mode);
 		(void)json_array_append_new(list, json_string(path));
 	}
 	free(below);

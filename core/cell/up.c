@@ -13,9 +13,9 @@
 #include <cell/internal/command.h>
 #include <cell/internal/optional.h>
 #include <cell/internal/packages.h>
+#include <cell/internal/subprocess.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <spawn.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -362,16 +362,12 @@ static int prepare(struct command *command)
 	char *program = verb_path("registry");
 	const char *argv[] = { "cell-registry", "prepare",
 			       command->opts.common.quiet ? "-q" : NULL, NULL };
-	int status = 0, r = ENOENT;
-	pid_t pid = 0;
+	const struct subprocess registry = SUBPROCESS(program, argv);
+	int status = 0, r = program ? subprocess_run(&registry, &status) : -ENOENT;
 
-	if (program)
-		r = posix_spawn(&pid, program, NULL, NULL, (char *const *)argv, environ);
 	free(program);
-	if (r == 0 && waitpid(pid, &status, 0) < 0)
-		r = errno;
-	if (r)
-		return command_fail(command, -r, "cell-registry: %s", strerror(r));
+	if (r < 0)
+		return command_fail(command, r, "cell-registry: %s", strerror(-r));
 	if (status == 0)
 		return 0;
 	command->exit_on_error = WIFEXITED(status) ? WEXITSTATUS(status) : 1;

@@ -354,7 +354,7 @@ static const char **compiler_words(struct job *job, bool only_looks)
 static int compiler_run(struct job *job, int messages)
 {
 	const char **argv = compiler_words(job, messages >= 0);
-	struct process process;
+	struct subprocess process;
 	int status, r;
 
 	if (!argv)
@@ -367,7 +367,7 @@ static int compiler_run(struct job *job, int messages)
 	 */
 	(void)setenv("CCACHE_NOCPP2", "1", 1);
 	(void)setenv("CCACHE_COMMENTS", "1", 1);
-	process = (struct process)PROCESS(job->compiler->path, argv);
+	process = (struct subprocess)SUBPROCESS(job->compiler->path, argv);
 	process.err = messages;
 	r = say(job, process_run(&process, &status, &job->err));
 	return r < 0 ? r : status;
@@ -412,7 +412,7 @@ static const char print_epilogue[] =
 /* Run -E on our text, to expand macros and drop #define. Returns as compiler_run(). */
 static int text_preprocess(struct job *job, int out)
 {
-	struct process process;
+	struct subprocess process;
 	const char **argv;
 	int status, r;
 
@@ -424,8 +424,8 @@ static int text_preprocess(struct job *job, int out)
 	if (!argv)
 		return -ENOMEM;
 	/* Skip ccache: it does not cache -E. */
-	process = (struct process)PROCESS(job->compiler->inner,
-					  argv + job->compiler->is_wrapped);
+	process = (struct subprocess)SUBPROCESS(job->compiler->inner,
+						argv + job->compiler->is_wrapped);
 	process.out = out;
 	r = say(job, process_run(&process, &status, &job->err));
 	return r < 0 ? r : status;
@@ -615,7 +615,7 @@ static int plain_run(struct job *job)
 	const struct command_line *line = job->line;
 	const char **words = cell_arena_calloc(job->arena, line->n_expanded, sizeof *words);
 	const char **argv;
-	struct process process;
+	struct subprocess process;
 	size_t n = 0;
 	int status, r;
 
@@ -631,7 +631,7 @@ static int plain_run(struct job *job)
 	argv = compiler_argv(job->compiler, job->arena, words, NULL);
 	if (!argv)
 		return 1;
-	process = (struct process)PROCESS(job->compiler->path, argv);
+	process = (struct subprocess)SUBPROCESS(job->compiler->path, argv);
 	r = say(job, process_run(&process, &status, &job->err));
 	return r < 0 ? 1 : status;
 }

@@ -3,6 +3,7 @@
 #include "../machine/writers.h"
 
 #include <cell/cell.h>
+#include <cell/internal/path.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -36,14 +37,8 @@ static int make_folders(const char *path, mode_t mode)
 	if (len >= sizeof part)
 		return -ENAMETOOLONG;
 	memcpy(part, path, len + 1);
-	for (char *at = part + 1; *at; at++) {
-		if (*at != '/')
-			continue;
-		*at = 0;
-		if (mkdir(part, 0755) < 0 && errno != EEXIST)
-			return -errno;
-		*at = '/';
-	}
+	if (folder_create_above(part, 0755) < 0)
+		return -errno;
 	return mkdir(part, mode) < 0 && errno != EEXIST ? -errno : 0;
 }
 

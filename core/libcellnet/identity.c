@@ -1,6 +1,7 @@
 #include <assert.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/identity.h>
+#include <cell/internal/path.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sodium.h>
@@ -67,21 +68,8 @@ static int seed_read(uint8_t ret_seed[IDENTITY_KEY_SIZE], const char *path,
 static int seed_write(const char *path, const uint8_t seed[IDENTITY_KEY_SIZE],
 		      struct cell_error *err)
 {
-	char temporary[4096];
-	int fd, r;
+	int r = path_put(path, seed, IDENTITY_KEY_SIZE, 0600, PUT_SYNC | PUT_NEW);
 
-	if (snprintf(temporary, sizeof temporary, "%s.XXXXXX", path) >= (int)sizeof temporary)
-		return cell_fail(err, -ENAMETOOLONG, "%s: too long", path);
-	fd = mkostemp(temporary, O_CLOEXEC);
-	if (fd < 0)
-		return cell_fail(err, -errno, "%s: %s", path, strerror(errno));
-	r = fd_write_all(fd, seed, IDENTITY_KEY_SIZE);
-	if (r == 0 && fsync(fd) < 0)
-		r = -errno;
-	if (r == 0 && link(temporary, path) < 0)
-		r = -errno;
-	(void)unlink(temporary);
-	(void)close(fd);
 	return r < 0 ? cell_fail(err, r, "%s: %s", path, strerror(-r)) : 0;
 }
 

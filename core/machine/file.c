@@ -2,6 +2,7 @@
 #include <cell/internal/decoder.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/file.h>
+#include <cell/internal/path.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -13,11 +14,8 @@
 
 static ssize_t piece_read(int fd, void *bytes, size_t size)
 {
-	ssize_t n;
+	ssize_t n = TEMP_FAILURE_RETRY(read(fd, bytes, size));
 
-	do
-		n = read(fd, bytes, size);
-	while (n < 0 && errno == EINTR);
 	return n < 0 ? -errno : n;
 }
 
@@ -133,34 +131,15 @@ FILE *file_text(int fd, bool keeps_ends)
 	return file;
 }
 
-static int file_write(int dir, const char *name, const char *text)
-{
-	int fd = openat(dir, name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-	int r = fd < 0 ? -errno : fd_write_all_at(fd, text, strlen(text), 0);
-
-	if (r == 0 && fsync(fd) < 0)
-		r = -errno;
-	if (fd >= 0 && close(fd) < 0 && r == 0)
-		r = -errno;
-	return r;
-}
-
 int file_replace(const char *dir, const char *name, const char *text, struct cell_error *err)
 {
-	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	char temporary[NAME_MAX + 1];
+	char path[PATH_MAX + NAME_MAX + 1];
 	int r;
 
-	if (fd < 0)
+	if (access(dir, F_OK) < 0)
 		return cell_fail(err, -errno, "the folder of %s: %s", name, strerror(errno));
-	(void)snprintf(temporary, sizeof temporary, "%s.new", name);
-	r = file_write(fd, temporary, text);
-	if (r == 0 && renameat(fd, temporary, fd, name) < 0)
-		r = -errno;
-	if (r < 0)
-		(void)unlinkat(fd, temporary, 0);
-	else if (fsync(fd) < 0)
-		r = -errno;
-	fd_close(&fd);
+	(void)snprintf(path, sizeof path, "%s/%s", dir, name);
+	r = path_put(path, text, strlen(text), 0600,
+		     PUT_ONLY_WRITER | PUT_SYNC | PUT_SYNC_NAME);
 	return r < 0 ? cell_fail(err, r, "%s: %s", name, strerror(-r)) : 0;
 }

@@ -1,50 +1,35 @@
 /* Finds the files with which a node's owner changes a manifest. */
 #include "manifest_parser.h"
 
+#include <cell/cell.h>
 #include <cell/internal/hash.h>
-#include <dirent.h>
+#include <cell/internal/path.h>
 #include <errno.h>
-#include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
-/* Editors leave hidden files and "x.conf~" behind. */
-static int is_override(const struct dirent *entry)
-{
-	return fnmatch("*.conf", entry->d_name, FNM_PERIOD) == 0;
-}
-
-/* Not alphasort(): the order must not depend on the locale. */
-static int by_name(const struct dirent **a, const struct dirent **b)
-{
-	return strcmp((*a)->d_name, (*b)->d_name);
-}
-
 int manifest_overrides_each(const char *overrides, const char *name,
 			    int (*apply)(void *userdata, const char *path), void *userdata,
 			    struct cell_error *err)
 {
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
 	char folder[PATH_MAX], path[PATH_MAX + NAME_MAX + 1];
-	struct dirent **entries;
-	int n, r = 0;
+	const char **names;
+	size_t n;
+	int r;
 
 	if (!overrides || !*overrides)
 		return 0;
 	(void)snprintf(folder, sizeof folder, "%s/%s.cell.d", overrides, name);
-	n = scandir(folder, &entries, is_override, by_name);
-	if (n < 0)
-		return errno == ENOENT ? 0
-				       : cell_fail(err, -errno, "reading '%s': %s", folder,
-						   strerror(errno));
-	for (int i = 0; i < n; i++) {
-		(void)snprintf(path, sizeof path, "%s/%s", folder, entries[i]->d_name);
-		if (r == 0)
-			r = apply(userdata, path);
-		free(entries[i]);
+	r = folder_list(folder, "[!.]*.conf", &arena, &names, &n, NULL);
+	if (r < 0)
+		return cell_fail(err, r, "reading '%s': %s", folder, strerror(-r));
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		(void)snprintf(path, sizeof path, "%s/%s", folder, names[i]);
+		r = apply(userdata, path);
 	}
-	free(entries);
 	return r;
 }
 

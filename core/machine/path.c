@@ -126,7 +126,7 @@ int path_put(const char *path, const void *bytes, size_t len, mode_t mode, unsig
 		  mode);
 	if (fd < 0)
 		return -errno;
-	r = fd_write_all(fd, bytes, len);
+	r = fd_write_all_at(fd, bytes, len, 0);
 	if (r == 0 && flags & PUT_EXACT_MODE && fchmod(fd, mode) < 0)
 		r = -errno;
 	if (r == 0 && flags & PUT_SAME_TIME && stat(path, &old) == 0)

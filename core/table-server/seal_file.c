@@ -4,6 +4,7 @@
  * keys that open nothing.
  */
 #include <cell/internal/memory.h>
+#include <cell/internal/path.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -156,52 +157,14 @@ static size_t print(const struct seal_keys *keys, char *text)
 	return len;
 }
 
-/* The folder of PATH, so that the new name is durable, too. */
-static int sync_folder(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-	char folder[4096];
-	int n = snprintf(folder, sizeof folder, "%.*s", slash ? (int)(slash - path) + 1 : 1,
-			 slash ? path : ".");
-	cell_cleanup(fd_close) int fd = -1;
-
-	if (n < 0 || (size_t)n >= sizeof folder)
-		return -ENAMETOOLONG;
-	fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	return fd < 0 || fsync(fd) < 0 ? -errno : 0;
-}
-
-static int replace(const char *path, const char *fresh, const char *text, size_t len)
-{
-	cell_cleanup(fd_close) int fd = -1;
-	int r;
-
-	/* What a crash left behind was never the key file. */
-	if (unlink(fresh) < 0 && errno != ENOENT)
-		return -errno;
-	fd = open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
-	if (fd < 0)
-		return -errno;
-	r = fd_write_all(fd, text, len);
-	if (r == 0 && fsync(fd) < 0)
-		r = -errno;
-	if (r == 0 && rename(fresh, path) < 0)
-		r = -errno;
-	if (r < 0)
-		(void)unlink(fresh);
-	return r < 0 ? r : sync_folder(path);
-}
-
 int seal_file_write(const struct seal_keys *keys, const char *path, struct cell_error *err)
 {
 	cell_cleanup(free_secret) char *text = sodium_malloc(KEY_FILE_MAX + 1);
-	char fresh[4096];
-	int r = snprintf(fresh, sizeof fresh, "%s.new", path);
+	int r;
 
-	if (r < 0 || (size_t)r >= sizeof fresh)
-		return cell_fail(err, -ENAMETOOLONG, "the key file '%.100s…'", path);
 	if (!text)
 		return no_memory(err, "the key file '%s'", path);
-	r = replace(path, fresh, text, print(keys, text));
+	r = path_put(path, text, print(keys, text), 0600,
+		     PUT_ONLY_WRITER | PUT_SECRET | PUT_SYNC | PUT_SYNC_NAME);
 	return r < 0 ? cell_fail(err, r, "writing the key file '%s': %s", path, strerror(-r)) : 0;
 }

@@ -27,7 +27,7 @@ enum trouble {
 static enum trouble trouble;
 static unsigned count, fails_at;
 
-/* Whether this call of write(), fsync() or rename() goes wrong. */
+/* Whether this call of pwrite(), fsync() or rename() goes wrong. */
 static bool goes_wrong(void)
 {
 	if (trouble == NONE || ++count != fails_at)
@@ -38,14 +38,14 @@ static bool goes_wrong(void)
 	return true;
 }
 
-ssize_t write(int fd, const void *bytes, size_t len)
+ssize_t pwrite(int fd, const void *bytes, size_t len, off_t at)
 {
 	if (goes_wrong()) {
 		if (trouble != CUTS || len < 2)
 			return -1;
 		len /= 2;
 	}
-	return syscall(SYS_write, fd, bytes, len);
+	return syscall(SYS_pwrite64, fd, bytes, len, at);
 }
 
 int fsync(int fd)

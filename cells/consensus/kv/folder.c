@@ -1,6 +1,7 @@
 #include "folder.h"
 
 #include <cell/internal/fd.h>
+#include <cell/internal/path.h>
 #include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -22,11 +23,9 @@ static const char *path_of(char path[PATH_MAX], const char *dir, uint64_t number
 	return path;
 }
 
-static int folder_sync(const char *path, struct cell_error *err)
+static int names_sync(const char *path, struct cell_error *err)
 {
-	cell_cleanup(fd_close) int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-	return fd < 0 || fsync(fd) < 0 ? fail(err, "syncing", path) : 0;
+	return folder_flush(path) < 0 ? fail(err, "syncing", path) : 0;
 }
 
 /* 0 = it is no number. */
@@ -56,7 +55,7 @@ int kv_folder_find(const char *dir, uint64_t *ret_number, struct cell_error *err
 	*ret_number = lowest ? lowest : 1;
 	/* A new DIR must be durable, and so must a rename by a process that was killed. */
 	(void)snprintf(parent, sizeof parent, "%s/..", dir);
-	return folder_sync(lowest ? dir : parent, err);
+	return names_sync(lowest ? dir : parent, err);
 }
 
 int kv_folder_open(struct kv_map **ret_map, const char *dir, uint64_t number,
@@ -73,18 +72,13 @@ int kv_folder_retire(const char *dir, uint64_t number, struct cell_error *err)
 
 	if (rename(path_of(from, dir, number), path_of(to, dir, 0)) < 0)
 		return fail(err, "renaming", from);
-	return folder_sync(dir, err);
+	return names_sync(dir, err);
 }
 
 int kv_folder_remove(const char *dir, uint64_t number, struct cell_error *err)
 {
 	char path[PATH_MAX];
-	DIR *folder = opendir(path_of(path, dir, number));
+	int r = path_remove(path_of(path, dir, number), NULL);
 
-	if (!folder)
-		return errno == ENOENT ? 0 : fail(err, "opening", path);
-	for (struct dirent *entry; (entry = readdir(folder));)
-		(void)unlinkat(dirfd(folder), entry->d_name, 0);
-	(void)closedir(folder);
-	return rmdir(path) < 0 ? fail(err, "removing", path) : 0;
+	return r < 0 ? cell_fail(err, r, "removing '%s': %s", path, strerror(-r)) : 0;
 }

@@ -5,8 +5,8 @@
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/program.h>
+#include <cell/internal/subprocess.h>
 #include <fcntl.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -55,16 +55,12 @@ static int spawn(const struct sandbox_job *job, bool is_verbose, int output_fd, 
 	char *const envp[] = { string_format("PATH=%s", getenv("PATH") ?: ""),
 			       string_format("CELL_LOG=%s", is_verbose ? "info" : "err"),
 			       NULL };
-	posix_spawn_file_actions_t actions;
-	int r = posix_spawn_file_actions_init(&actions);
+	struct subprocess program = SUBPROCESS(argv[0], (const char *const *)argv);
 
-	if (r)
-		return -r;
-	r = posix_spawn_file_actions_adddup2(&actions, output_fd, STDERR_FILENO);
-	r = r ?: posix_spawn_file_actions_adddup2(&actions, status_fd, status_fd);
-	r = r ?: posix_spawn(ret_pid, argv[0], &actions, NULL, argv, envp);
-	(void)posix_spawn_file_actions_destroy(&actions);
-	return -r;
+	program.environment = envp;
+	program.err = output_fd;
+	program.kept = status_fd;
+	return subprocess_start(&program, ret_pid);
 }
 
 static void line_print(struct command *command, char *line)

@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/subprocess.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -81,9 +82,8 @@ static int await(pid_t pid, const char *name, int errors, struct cell_error *err
 {
 	int status;
 
-	while (waitpid(pid, &status, 0) < 0)
-		if (errno != EINTR)
-			return cell_fail(err, -errno, "waiting for %s: %m", name);
+	if (subprocess_wait(pid, &status) < 0)
+		return cell_fail(err, -errno, "waiting for %s: %m", name);
 	if (WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM)
 		return cell_fail(err, CELL_DEADLINE_EXCEEDED, "%s did not finish within %d s",
 				 name, PROCESS_TIMEOUT_S);

@@ -3,6 +3,8 @@
 #include "../../libcell/base/rundir.h"
 
 #include <cell/internal/file.h>
+#include <cell/internal/path.h>
+#include <cell/internal/subprocess.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
@@ -11,7 +13,6 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 /* Bytes of a node's name, and of a node.conf that can be changed. */
@@ -223,43 +224,21 @@ int setup_find(struct setup *setup, const char *statedir, struct cell_error *err
 static int folders_make(const char *path, struct cell_error *err)
 {
 	char part[PATH_MAX];
+	int r;
 
 	(void)snprintf(part, sizeof part, "%s", path);
-	for (char *at = part + 1; *at; at++) {
-		if (*at != '/')
-			continue;
-		*at = '\0';
-		if (mkdir(part, 0755) < 0 && errno != EEXIST)
-			return cell_fail(err, -errno, "making '%s': %s", part,
-					 strerror(errno));
-		*at = '/';
-	}
-	if (mkdir(part, 0700) < 0 && errno != EEXIST)
-		return cell_fail(err, -errno, "making '%s': %s", part, strerror(errno));
-	return 0;
+	r = folder_create_above(part, 0755);
+	if (r == 0 && mkdir(part, 0700) < 0 && errno != EEXIST)
+		r = -errno;
+	return r < 0 ? cell_fail(err, r, "making '%s': %s", part, strerror(-r)) : 0;
 }
 
 /* The whole file appears at once, or not at all; one that is there stays, unless REPLACES. */
 static int conf_write(const char *path, const char *text, bool replaces, struct cell_error *err)
 {
-	char temporary[PATH_MAX + 32];
-	int r = 0;
-	FILE *file;
+	int r = path_put(path, text, strlen(text), 0666, PUT_SYNC | (replaces ? 0 : PUT_NEW));
 
-	(void)snprintf(temporary, sizeof temporary, "%s.%ld", path, (long)getpid());
-	file = fopen(temporary, "wxe");
-	if (!file)
-		return cell_fail(err, -errno, "%s: %s", temporary, strerror(errno));
-	if (fputs(text, file) < 0 || fflush(file) != 0 || fsync(fileno(file)) < 0)
-		r = -errno;
-	if (fclose(file) != 0 && r == 0)
-		r = -errno;
-	if (r == 0 && replaces && rename(temporary, path) < 0)
-		r = -errno;
-	if (r == 0 && !replaces && link(temporary, path) < 0 && errno != EEXIST)
-		r = -errno;
-	(void)unlink(temporary);
-	return r ? cell_fail(err, r, "%s: %s", path, strerror(-r)) : 0;
+	return r < 0 && r != -EEXIST ? cell_fail(err, r, "%s: %s", path, strerror(-r)) : 0;
 }
 
 static int conf_make(const char *path, const char *name, struct cell_error *err)
@@ -363,19 +342,13 @@ static bool move(const char *from, const char *to)
 	static const char copy[] =
 		"rm -rf \"$2.new\" && cp -a \"$1\" \"$2.new\" && sync -f \"$2.new\" &&"
 		"mv -T \"$2.new\" \"$2\" && rm -rf \"$1\"";
-	int status = -1;
-	pid_t pid;
+	const char *const argv[] = { "sh", "-c", copy, "sh", from, to, NULL };
+	const struct subprocess shell = SUBPROCESS("/bin/sh", argv);
+	int status;
 
 	if (rename(from, to) == 0)
 		return true;
-	if (errno != EXDEV)
-		return false;
-	pid = fork();
-	if (pid == 0) {
-		(void)execl("/bin/sh", "sh", "-c", copy, "sh", from, to, (char *)NULL);
-		_exit(127);
-	}
-	return pid > 0 && waitpid(pid, &status, 0) == pid && status == 0;
+	return errno == EXDEV && subprocess_run(&shell, &status) == 0 && status == 0;
 }
 
 static void state_move(struct setup *setup)

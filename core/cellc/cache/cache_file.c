@@ -4,6 +4,7 @@
 
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/path.h>
 #include <cell/internal/xdg.h>
 #include <dirent.h>
 #include <errno.h>
@@ -67,17 +68,6 @@ void cache_file_touch(const struct cache_file *file)
 	(void)utimensat(AT_FDCWD, file->path, NULL, 0);
 }
 
-/* Create PATH and its missing parents. */
-static bool folders_make(char *path)
-{
-	for (char *slash = path + 1; (slash = strchr(slash, '/')); slash++) {
-		*slash = '\0';
-		(void)mkdir(path, 0700);
-		*slash = '/';
-	}
-	return mkdir(path, 0700) == 0 || errno == EEXIST;
-}
-
 /* Remove the oldest file if the folder is over its limits. Returns whether it did. */
 static bool folder_trim(const struct cache_file *file)
 {
@@ -117,16 +107,15 @@ static bool folder_trim(const struct cache_file *file)
 
 void cache_file_write(const struct cache_file *file, const void *bytes, size_t len)
 {
-	char folder[PATH_MAX], temp[PATH_MAX + 16];
+	char temp[PATH_MAX + 16];
 	int fd, r;
 
 	if (!file->folder || len > file->limits.entry || strlen(file->folder) >= PATH_MAX)
 		return;
-	(void)snprintf(folder, sizeof folder, "%s", file->folder);
-	(void)snprintf(temp, sizeof temp, "%s/.new-XXXXXX", folder);
+	(void)snprintf(temp, sizeof temp, "%s/.new-XXXXXX", file->folder);
 	fd = mkostemp(temp, O_CLOEXEC);
-	if (fd < 0 && errno == ENOENT && folders_make(folder)) {
-		(void)snprintf(temp, sizeof temp, "%s/.new-XXXXXX", folder);
+	if (fd < 0 && errno == ENOENT && folder_create_above(temp, 0700) == 0) {
+		(void)snprintf(temp, sizeof temp, "%s/.new-XXXXXX", file->folder);
 		fd = mkostemp(temp, O_CLOEXEC);
 	}
 	if (fd < 0)

@@ -4,7 +4,7 @@
 #include <cell/internal/file.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/memory.h>
-#include <dirent.h>
+#include <cell/internal/path.h>
 #include <errno.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -384,29 +384,17 @@ static int settings_read(const char *path, struct cell_arena *arena, const char 
 /* The program is the cell whose manifest stands alone in ROOT. */
 static int manifest_find(struct project *project, struct cell_arena *arena)
 {
-	DIR *dir = opendir(project->root);
-	const char *program = NULL;
-	size_t n = 0;
+	const char **names;
+	size_t n;
+	int r = folder_list(project->root, "?*.cell", arena, &names, &n, NULL);
 
-	if (!dir)
-		return 0;
-	for (struct dirent *entry; (entry = readdir(dir));) {
-		const char *dot = strrchr(entry->d_name, '.');
-
-		if (!dot || dot == entry->d_name || strcmp(dot, ".cell") != 0)
-			continue;
-		n++;
-		program = cell_arena_strndup(arena, entry->d_name,
-					     (size_t)(dot - entry->d_name));
-	}
-	(void)closedir(dir);
-	if (n == 1 && program) {
-		project->manifest =
-			cell_arena_printf(arena, "%s/%s.cell", project->root, program);
-		if (!*project->program)
-			project->program = program;
-	}
-	return n == 1 && !project->manifest ? -ENOMEM : 0;
+	if (r < 0 || n != 1)
+		return r == -ENOMEM ? r : 0;
+	project->manifest = cell_arena_printf(arena, "%s/%s", project->root, names[0]);
+	if (!*project->program)
+		project->program = cell_arena_strndup(arena, names[0],
+						      strlen(names[0]) - strlen(".cell"));
+	return project->manifest && project->program ? 0 : -ENOMEM;
 }
 
 int project_find(struct project *ret, const char *source, const char *features,

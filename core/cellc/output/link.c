@@ -235,7 +235,7 @@ static int unit_compile(const struct link *link, const struct link_note *unit,
 	const char *own[] = { "-w", "-D_GNU_SOURCE", map, "-c", "-x", "c", source,
 			      "-o", object, NULL };
 	const char **words = words_of(&unit->note, arena), **argv = NULL;
-	struct process process;
+	struct subprocess process;
 	int r;
 
 	if (words && source && object && map)
@@ -245,7 +245,7 @@ static int unit_compile(const struct link *link, const struct link_note *unit,
 	r = file_write(source, unit->note.text);
 	if (r < 0)
 		return cell_fail(link->err, r, "writing '%s': %s", source, strerror(-r));
-	process = (struct process)PROCESS(compiler->path, argv);
+	process = (struct subprocess)SUBPROCESS(compiler->path, argv);
 	*ret_object = object;
 	return process_run(&process, ret_status, link->err);
 }
@@ -354,7 +354,7 @@ int link_run(const struct link *link, const struct command_line *line,
 	struct libraries all = { .words = must_new(arena, const char *,
 						   2 * link->n_libraries + 1) };
 	const char **words, **argv = NULL;
-	struct process process;
+	struct subprocess process;
 	int r = 0;
 
 	*ret_status = 0;
@@ -370,7 +370,7 @@ int link_run(const struct link *link, const struct command_line *line,
 		argv = compiler_argv(compiler, arena, units, words, all.words, NULL);
 	if (!argv)
 		return cell_fail(link->err, -ENOMEM, "linking");
-	process = (struct process)PROCESS(compiler->path, argv);
+	process = (struct subprocess)SUBPROCESS(compiler->path, argv);
 	r = process_run(&process, ret_status, link->err);
 	if (r == 0 && *ret_status != 0 && all.missing)
 		return cell_fail(

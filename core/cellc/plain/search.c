@@ -219,7 +219,7 @@ static bool compiler_ask(const struct finder *finder, const struct compiler *com
 	struct cell_arena *arena = finder->arena;
 	const char **argv =
 		must(compiler_argv(compiler, arena, finder->options.items, words, NULL));
-	struct process process = PROCESS(compiler->inner, argv + compiler->is_wrapped);
+	struct subprocess process = SUBPROCESS(compiler->inner, argv + compiler->is_wrapped);
 	cell_cleanup(fd_close) int text_fd = process_memory("text", NULL);
 	cell_cleanup(fd_close) int messages_fd = process_memory("messages", NULL);
 	char *text, *messages;

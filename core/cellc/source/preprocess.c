@@ -63,8 +63,8 @@ static int attempt_run(const struct attempt *attempt, struct cell_arena *arena,
 		compiler_argv(compiler, arena, attempt->flags, attempt->preprocess,
 			      attempt->dependencies, attempt->input, NULL);
 	/* A cache has nothing to gain from this step. */
-	struct process process =
-		PROCESS(compiler->inner, argv ? argv + compiler->is_wrapped : NULL);
+	struct subprocess process =
+		SUBPROCESS(compiler->inner, argv ? argv + compiler->is_wrapped : NULL);
 	int status, r;
 
 	if (!argv)

@@ -6,18 +6,16 @@
 
 #include "writer.h"
 
-#include <dirent.h>
+#include <cell/internal/path.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 static const int signals[] = { SIGINT, SIGTERM, SIGHUP, SIGQUIT };
@@ -34,28 +32,14 @@ static volatile sig_atomic_t n_folders;
 /* ---- temporary folders ---- */
 
 /*
- * Called from the handler as well: readdir() is not on the list of what may be, but cellc
- * waits in waitpid() or in a call to a cell then, and never while it walks a folder.
+ * Called from the handler as well. path_remove() allocates, which a handler should not do.
+ * But cellc mostly waits then: in waitpid(), or in a call to a cell.
  */
-static void folder_remove(const char *path)
-{
-	DIR *dir = opendir(path);
-
-	if (dir) {
-		for (struct dirent *entry; (entry = readdir(dir));)
-			if (strcmp(entry->d_name, ".") != 0 &&
-			    strcmp(entry->d_name, "..") != 0)
-				(void)unlinkat(dirfd(dir), entry->d_name, 0);
-		(void)closedir(dir);
-	}
-	(void)rmdir(path);
-}
-
 void process_clean(void)
 {
 	while (n_folders > 0) {
 		n_folders--;
-		folder_remove(folders[n_folders]);
+		(void)path_remove(folders[n_folders], NULL);
 	}
 }
 
@@ -142,52 +126,9 @@ char **process_environment(struct cell_arena *arena)
 	return copy;
 }
 
-static int actions_fill(posix_spawn_file_actions_t *actions, const struct process *process)
+int process_run(const struct subprocess *process, int *ret_status, struct cell_error *err)
 {
-	int r = 0;
-
-	if (process->in >= 0)
-		r = posix_spawn_file_actions_adddup2(actions, process->in, 0);
-	if (r == 0 && process->out >= 0)
-		r = posix_spawn_file_actions_adddup2(actions, process->out, 1);
-	if (r == 0 && process->err >= 0)
-		r = posix_spawn_file_actions_adddup2(actions, process->err, 2);
-	/* Onto itself: that takes away close-on-exec. */
-	if (r == 0 && process->kept >= 0)
-		r = posix_spawn_file_actions_adddup2(actions, process->kept, process->kept);
-	return r;
-}
-
-/* With the signals blocked, so that none falls between the start and `child`. */
-static int start(const struct process *process, const sigset_t *mask, pid_t *ret_pid)
-{
-	posix_spawn_file_actions_t actions;
-	posix_spawnattr_t attributes;
-	int r;
-
-	r = posix_spawn_file_actions_init(&actions);
-	if (r != 0)
-		return -r;
-	r = posix_spawnattr_init(&attributes);
-	if (r == 0) {
-		r = actions_fill(&actions, process);
-		if (r == 0)
-			r = posix_spawnattr_setsigmask(&attributes, mask);
-		if (r == 0)
-			r = posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
-		if (r == 0)
-			r = posix_spawn(ret_pid, process->path, &actions, &attributes,
-					(char *const *)process->argv,
-					process->environment ? process->environment
-							     : environ);
-		(void)posix_spawnattr_destroy(&attributes);
-	}
-	(void)posix_spawn_file_actions_destroy(&actions);
-	return -r;
-}
-
-int process_run(const struct process *process, int *ret_status, struct cell_error *err)
-{
+	struct subprocess program = *process;
 	sigset_t set, old;
 	int status = 0, r;
 	pid_t pid;
@@ -196,21 +137,22 @@ int process_run(const struct process *process, int *ret_status, struct cell_erro
 	(void)sigemptyset(&set);
 	for (size_t i = 0; i < N_SIGNALS; i++)
 		(void)sigaddset(&set, signals[i]);
+	/* So that no signal falls between the start and `child`. */
 	(void)sigprocmask(SIG_BLOCK, &set, &old);
-	r = start(process, &old, &pid);
+	program.blocked = &old;
+	r = subprocess_start(&program, &pid);
 	if (r == 0)
 		child = pid;
 	(void)sigprocmask(SIG_SETMASK, &old, NULL);
 	if (r < 0)
 		return cell_fail(err, r, "running '%s': %s", process->path, strerror(-r));
-	while (waitpid(pid, &status, 0) < 0)
-		if (errno != EINTR)
-			return cell_fail(err, -errno, "waiting for '%s': %s", process->path,
-					 strerror(errno));
+	r = subprocess_wait(pid, &status);
+	if (r < 0)
+		return cell_fail(err, r, "waiting for '%s': %s", process->path, strerror(-r));
 	child = 0;
 	if (signalled)
 		die((int)signalled);
-	*ret_status = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+	*ret_status = subprocess_code(status);
 	return 0;
 }
 
@@ -265,4 +207,3 @@ int process_text(int fd, const char **ret_text, size_t *ret_len, struct cell_err
 	*ret_len = (size_t)stat.st_size;
 	return 0;
 }
-

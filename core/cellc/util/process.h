@@ -6,23 +6,9 @@
 
 #include <cell/arena.h>
 #include <cell/error.h>
+#include <cell/internal/subprocess.h>
 #include <stdbool.h>
 #include <stddef.h>
-
-struct process {
-	const char *path;        /* the program's file */
-	const char *const *argv; /* NULL-terminated; argv[0] as it is to see it */
-	int in, out, err;        /* descriptors that it gets as 0, 1 and 2; -1 = ours */
-	int kept;           /* one more that it inherits under its own number; -1 = none */
-	char **environment; /* NULL = ours */
-};
-
-/* What `struct process` starts from. */
-#define PROCESS(program, words)                                                              \
-	{                                                                                    \
-		.path = (program), .argv = (words), .in = -1, .out = -1, .err = -1,          \
-		.kept = -1                                                                   \
-	}
 
 /* Our environment without the variables that make a compiler write dependency files. */
 char **process_environment(struct cell_arena *arena);
@@ -32,7 +18,7 @@ char **process_environment(struct cell_arena *arena);
  * signal that asks us to end is passed on; when the child has ended, our temporary files are
  * removed and we end by the same signal. Returns 0 or -errno if it could not be started.
  */
-int process_run(const struct process *process, int *ret_status, struct cell_error *err);
+int process_run(const struct subprocess *process, int *ret_status, struct cell_error *err);
 
 /* Become PATH. Returns only -errno. */
 int process_exec(const char *path, const char *const *argv, struct cell_error *err);

@@ -8,15 +8,15 @@
 #include "../util/writer.h"
 
 #include <cell/cell.h>
+#include <cell/internal/fd.h>
 #include <cell/internal/program.h>
+#include <cell/internal/subprocess.h>
 #include <fcntl.h>
 #include <jansson.h>
 #include <limits.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define DATABASE_MAX (64 * 1024 * 1024)
@@ -338,11 +338,12 @@ int sources_run(struct command *command, const struct source_file *source,
 		struct cell_arena *arena, int *ret_status)
 {
 	const char *program = compiler_path(arena);
-	posix_spawn_file_actions_t actions;
+	cell_cleanup(fd_close) int null =
+		is_quiet ? open("/dev/null", O_WRONLY | O_CLOEXEC) : -1;
+	struct subprocess compiler = SUBPROCESS(NULL, NULL);
 	const char **words = NULL;
 	size_t n = 0;
 	int status, r;
-	pid_t pid;
 
 	*must_add(arena, words, n) = program;
 	add_words(&words, &n, before, arena);
@@ -353,20 +354,12 @@ int sources_run(struct command *command, const struct source_file *source,
 		add_words(&words, &n, (const char *const[]){ "-x", "c", NULL }, arena);
 	*must_add(arena, words, n) = source->path;
 	*must_add(arena, words, n) = NULL;
-	(void)posix_spawn_file_actions_init(&actions);
-	(void)posix_spawn_file_actions_addchdir_np(&actions, source->folder);
-	if (is_quiet)
-		(void)posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null",
-						       O_WRONLY, 0);
-	r = posix_spawnp(&pid, program, &actions, NULL, (char *const *)(uintptr_t)words,
-			 environ);
-	(void)posix_spawn_file_actions_destroy(&actions);
-	if (r)
-		return command_fail(command, -r, "running %s: %s", program, strerror(r));
-	while (waitpid(pid, &status, 0) < 0)
-		if (errno != EINTR)
-			return command_fail(command, -errno, "%s: %s", program,
-					    strerror(errno));
-	*ret_status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+	compiler.argv = words;
+	compiler.folder = source->folder;
+	compiler.err = null;
+	r = subprocess_run(&compiler, &status);
+	if (r < 0)
+		return command_fail(command, r, "running %s: %s", program, strerror(-r));
+	*ret_status = subprocess_code(status);
 	return 0;
 }

@@ -86,7 +86,7 @@ void sources_from_make(struct sources *all, const struct project *project,
 		"env",  "-C",    project->root, "LC_ALL=C", "CELLC_FLAGS=--offline",
 		"make", "-nBkw", "CC=cellc",    NULL
 	};
-	struct process process = PROCESS("/usr/bin/env", words);
+	struct subprocess process = SUBPROCESS("/usr/bin/env", words);
 	struct reading r = { .all = all, .arena = arena };
 	struct cell_error err;
 	const char *text = "";

@@ -7,18 +7,17 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/packages.h>
 #include <cell/internal/program.h>
+#include <cell/internal/subprocess.h>
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 /* Signals are blocked and read from here, so that none comes between a look and a wait. */
@@ -66,20 +65,6 @@ int steps_signal(void)
 	return signals.seen;
 }
 
-static int spawn(const char *const *words, pid_t *ret_pid)
-{
-	posix_spawnattr_t attributes;
-	int r = posix_spawnattr_init(&attributes);
-
-	if (r)
-		return r;
-	r = posix_spawnattr_setsigmask(&attributes, &signals.before);
-	r = r ? r : posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
-	r = r ? r : posix_spawnp(ret_pid, words[0], NULL, &attributes, (char *const *)words, environ);
-	(void)posix_spawnattr_destroy(&attributes);
-	return r;
-}
-
 /* A terminal tells the whole group; whoever sent a signal to us alone meant the step, too. */
 static void pass_on(pid_t pid)
 {
@@ -95,19 +80,21 @@ int step_finally(const char *const *words, int *ret_status, struct cell_error *e
 {
 	struct pollfd fds[2] = { { .fd = -1, .events = POLLIN },
 				 { .fd = signals.fd, .events = POLLIN } };
+	struct subprocess program = SUBPROCESS(NULL, words);
+	int status = 0, r;
 	pid_t pid;
-	int status, r = spawn(words, &pid);
 
-	if (r)
-		return cell_fail(err, -r, "%s: %s", words[0], strerror(r));
+	program.blocked = &signals.before;
+	r = subprocess_start(&program, &pid);
+	if (r < 0)
+		return cell_fail(err, r, "%s: %s", words[0], strerror(-r));
 	fds[0].fd = (int)syscall(SYS_pidfd_open, pid, 0);
 	while (fds[0].fd >= 0 && poll(fds, 2, -1) > 0 && !fds[0].revents)
 		pass_on(pid);
 	if (fds[0].fd >= 0)
 		(void)close(fds[0].fd);
-	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-		;
-	*ret_status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+	(void)subprocess_wait(pid, &status);
+	*ret_status = subprocess_code(status);
 	return 0;
 }
 
