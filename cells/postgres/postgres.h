@@ -156,7 +156,7 @@ int reseal_renamed(struct cell_call *call, struct postgres *postgres,
 int reseal_all(struct cell_call *call, struct postgres *postgres, struct pg_session *session,
 	       uint64_t *ret_rows);
 
-/* --- macros/provision.c ----------------------------------------------------- */
+/* --- macros/provision.c and macros/live.c ----------------------------------- */
 
 int postgres_provision(struct cell_macro_work *work, const struct macro_declared *declared,
 		       bool only_check);

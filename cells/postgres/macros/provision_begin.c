@@ -1,0 +1,239 @@
+/* A table that the catalog lacks is created, or found to fit one that was there before us. */
+#include "provision.h"
+
+#include "../sql/sql.h"
+
+#include <cell/internal/table/migrate.h>
+
+static void wrong(struct provisioning *p, const char *text)
+{
+	wrong_at(p, "", "table", text);
+}
+
+/* "artist_id, name": the columns of KEY. */
+static const char *names_of(struct provisioning *p, const struct schema_key *key)
+{
+	struct strbuf sql = strbuf_new(cell_arena(p->call));
+
+	for (size_t i = 0; i < key->n; i++)
+		strbuf_put(&sql, "%s%s", i ? ", " : "",
+			   p->after->columns[key->columns[i]].told->name);
+	return strbuf_text(&sql);
+}
+
+static void adopt_column(struct provisioning *p, const struct table_column *told,
+			 const struct fact *fact)
+{
+	struct cell_arena *arena = cell_arena(p->call);
+
+	if (!fact)
+		wrong_at(p, told->name, "",
+			 cell_arena_printf(
+				 arena,
+				 "'%s': table %s.%s exists already, and has no such column",
+				 told->name, p->place.schema, p->place.name));
+	else if (!type_is(told, &fact->type))
+		wrong_at(p, told->name, "",
+			 cell_arena_printf(arena,
+					   "'%s' is %s in the struct, and %s in table %s.%s",
+					   told->name, type_member(told, arena),
+					   fact->type.name, p->place.schema, p->place.name));
+	else if (fact->is_nullable && !told->nullable && !told->repeated)
+		wrong_at(
+			p, told->name, "",
+			cell_arena_printf(
+				arena,
+				"'%s' may be NULL in table %s.%s: put \"bool has_%s;\" before it",
+				told->name, p->place.schema, p->place.name, told->name));
+}
+
+/* Columns that the struct lacks: an inserted row must be able to do without. */
+static void adopt_others(struct provisioning *p, const struct fact *facts, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (schema_column_by_name(p->after, facts[i].name) < 0 &&
+		    !facts[i].is_nullable && !facts[i].has_default)
+			wrong(p,
+			      cell_arena_printf(
+				      cell_arena(p->call),
+				      "table %s.%s has a column '%s' (%s), which the struct lacks; it "
+				      "can't be NULL and has no default",
+				      p->place.schema, p->place.name, facts[i].name,
+				      facts[i].type.name));
+}
+
+/* Whether an index that is unique and complete has just these columns, in any order. */
+static int has_unique_index(struct provisioning *p, const struct schema_key *key, bool *ret)
+{
+	struct pg_value values[] = { pg_text_value(p->place.schema),
+				     pg_text_value(p->place.name), pg_text_value("") };
+	struct strbuf sql = strbuf_new(cell_arena(p->call));
+	const struct pg_result *result;
+	int r;
+
+	/* An array as text: names are words of C, without quotes or commas. */
+	strbuf_put(&sql, "{");
+	for (size_t i = 0; i < key->n; i++)
+		strbuf_put(&sql, "%s%s", i ? "," : "",
+			   p->after->columns[key->columns[i]].told->name);
+	strbuf_put(&sql, "}");
+	if (!strbuf_text(&sql))
+		return cell_refuse(p->call, -ENOMEM, "a statement");
+	values[2] = pg_text_value(strbuf_text(&sql));
+	r = pg_do(
+		p->call, p->session,
+		"SELECT EXISTS (SELECT 1 FROM pg_index i JOIN pg_class t ON t.oid = i.indrelid "
+		"JOIN pg_namespace n ON n.oid = t.relnamespace "
+		"WHERE n.nspname = $1 AND t.relname = $2 AND i.indisunique AND i.indpred IS NULL "
+		"AND i.indexprs IS NULL AND (SELECT array_agg(a.attname::text ORDER BY a.attname::text) "
+		"FROM pg_attribute a WHERE a.attrelid = t.oid AND a.attnum = ANY (i.indkey)) = "
+		"(SELECT array_agg(c ORDER BY c) FROM unnest($3::text::text[]) AS c))",
+		values, 3, &result);
+	*ret = !r && pg_integer(result, 0, 0);
+	return r;
+}
+
+static int adopt_keys(struct provisioning *p)
+{
+	struct cell_arena *arena = cell_arena(p->call);
+	int r = 0;
+
+	for (size_t i = 0; !r && i < p->after->n_keys; i++) {
+		const struct schema_key *key = &p->after->keys[i];
+		bool has = true;
+
+		if (!key->n)
+			wrong(p,
+			      "an existing table cannot be used as a single row: it needs a key");
+		else if (key->is_unique || i == 0)
+			r = has_unique_index(p, key, &has);
+		if (!r && !has)
+			wrong(p, cell_arena_printf(arena, "table %s.%s has no %s on (%s)",
+						   p->place.schema, p->place.name,
+						   i ? "unique index"
+						     : "primary key or unique index",
+						   names_of(p, key)));
+	}
+	return r;
+}
+
+static int adopt_checks(struct provisioning *p)
+{
+	struct migration as_is = { .before = p->after, .after = p->after };
+	int r = 0;
+
+	for (size_t i = 0; !r && i < p->after->n_checks; i++) {
+		const struct migration_step step = { .kind = MIGRATION_ADD_CHECK,
+						     .before = -1,
+						     .after = (int)i,
+						     .count = MIGRATION_COUNT_VIOLATIONS };
+		const char *text =
+			ddl_count(&as_is, &step, &p->place, NULL, cell_arena(p->call));
+		const struct pg_result *result;
+		int64_t n;
+
+		r = text ? pg_do(p->call, p->session, text, NULL, 0, &result)
+			 : cell_refuse(p->call, -ENOMEM, "a statement");
+		n = r ? 0 : pg_integer(result, 0, 0);
+		if (n)
+			wrong_at(p, p->after->told->checks[i].column,
+				 cell_macro_printf(p->work, "check(%s)",
+						   p->after->told->checks[i].text),
+				 cell_arena_printf(cell_arena(p->call),
+						   "%lld row%s of table %s.%s violate%s %s",
+						   (long long)n, n == 1 ? "" : "s",
+						   p->place.schema, p->place.name,
+						   n == 1 ? "s" : "",
+						   p->after->told->checks[i].text));
+	}
+	return r;
+}
+
+static int adopt(struct provisioning *p, const struct fact *facts, size_t n_facts)
+{
+	int r;
+
+	for (size_t i = 0; i < p->after->n_columns; i++) {
+		const struct table_column *told = p->after->columns[i].told;
+
+		adopt_column(p, told, fact_find(facts, n_facts, told->name));
+	}
+	adopt_others(p, facts, n_facts);
+	if (p->refused)
+		return CELL_FAILED_PRECONDITION;
+	r = adopt_keys(p);
+	r = r || p->refused ? r : adopt_checks(p);
+	if (r)
+		return refuse(p, r);
+	if (p->refused)
+		return CELL_FAILED_PRECONDITION;
+	p->is_adopted = true;
+	return changed(p, cell_macro_printf(p->work, "adopted table %s.%s", p->place.schema,
+					    p->place.name));
+}
+
+/* ---- a new table
+ * ------------------------------------------------------------------------------------ */
+
+static int create(struct provisioning *p)
+{
+	struct cell_arena *arena = cell_arena(p->call);
+	const char **texts =
+		cell_arena_calloc(arena, ddl_create_bound(p->after), sizeof *texts);
+	size_t n = 0;
+	int r = texts && ddl_create(p->after, &p->place, arena, texts, &n)
+			? 0
+			: cell_refuse(p->call, -ENOMEM, "a statement");
+
+	for (size_t i = 0; !r && i < n; i++)
+		r = run_text(p, texts[i]);
+	if (r)
+		return refuse(p, r);
+	return changed(p, cell_macro_printf(p->work, "created table %s.%s", p->place.schema,
+					    p->place.name));
+}
+
+/*
+ * The same table in the same schema, made for another program: whoever was first has it. One
+ * that was there before us is everybody's.
+ */
+static int check_owner(struct provisioning *p)
+{
+	const struct pg_value values[] = { pg_text_value(p->place.schema),
+					   pg_text_value(p->place.name),
+					   pg_text_value(p->after->told->store) };
+	const struct pg_result *result;
+	int r = pg_do(
+		p->call, p->session,
+		"SELECT store FROM cell.tables WHERE schema = $1 AND name = $2 AND store <> $3 "
+		"AND NOT is_adopted LIMIT 1",
+		values, 3, &result);
+
+	if (r)
+		return refuse(p, r);
+	if (!pg_rows(result))
+		return 0;
+	p->refused = true;
+	r = cell_provision_refuse(p->work, p->declared, CELL_FAILED_PRECONDITION,
+				  "table %s.%s belongs to program '%s'", p->place.schema,
+				  p->place.name, pg_text(result, 0, 0));
+	cell_macro_note(p->work,
+			"write [[postgres::table(schema = \"%s\")]] for one of its own, or "
+			"shared = \"…\" in both programs",
+			p->after->told->store);
+	return r;
+}
+
+int provision_begin(struct provisioning *p)
+{
+	struct fact *facts;
+	size_t n;
+	int r = check_owner(p);
+
+	if (r)
+		return r;
+	r = catalog_facts(p->call, p->session, p->place.schema, p->place.name, &facts, &n);
+	if (r)
+		return refuse(p, r);
+	return n ? adopt(p, facts, n) : create(p);
+}

@@ -1,0 +1,115 @@
+/* A table is migrated: the rows in the way are counted, and then each step is taken. */
+#include "provision.h"
+
+#include "../sql/retype.h"
+
+#include <cell/internal/table/migrate.h>
+
+static void on_refused(void *userdata, const struct migration_step *step, const char *text,
+		       const char *note)
+{
+	struct provisioning *p = userdata;
+
+	p->refused = true;
+	(void)cell_provision_refuse_member(p->work, p->declared, CELL_FAILED_PRECONDITION,
+					   step->member, step->macro, "%s", text);
+	if (*note)
+		cell_macro_note(p->work, "%s", note);
+}
+
+static int ref_key(struct provisioning *p, const struct migration_step *step,
+		   const char **ret)
+{
+	const char *table = p->after->told->references[step->after].table;
+	const struct pg_value values[] = { pg_text_value(p->place.schema),
+					   pg_text_value(table) };
+	const struct pg_result *result;
+	int r = pg_do(
+		p->call, p->session,
+		"SELECT a.attname::text FROM pg_index i JOIN pg_class t ON t.oid = i.indrelid "
+		"JOIN pg_namespace n ON n.oid = t.relnamespace "
+		"JOIN pg_attribute a ON a.attrelid = t.oid AND a.attnum = i.indkey[0] "
+		"WHERE n.nspname = $1 AND t.relname = $2 AND i.indisprimary",
+		values, 2, &result);
+
+	if (!r && !pg_rows(result))
+		return cell_refuse(p->call, CELL_FAILED_PRECONDITION,
+				   "no table %s.%s with a primary key", p->place.schema,
+				   table);
+	if (!r)
+		*ret = cell_arena_strdup(cell_arena(p->call), pg_text(result, 0, 0));
+	return r;
+}
+
+/* What PostgreSQL's own types make of a change: varchar(n) is a length that the plan can't
+ * see. */
+static void count_kind(const struct migration *migration, struct migration_step *step)
+{
+	if (step->kind != MIGRATION_RETYPE_COLUMN)
+		return;
+	step->count = retype_of(migration->before->columns[step->before].told,
+				migration->after->columns[step->after].told) == RETYPE_NEVER
+			      ? MIGRATION_COUNT_HELD
+			      : MIGRATION_COUNT_UNFIT;
+}
+
+static int count_steps(struct provisioning *p, const struct migration *migration)
+{
+	for (size_t i = 0; i < migration->n_steps; i++) {
+		struct migration_step *step = &migration->steps[i];
+		const struct pg_result *result;
+		const char *text, *key = "";
+		int r = 0;
+
+		count_kind(migration, step);
+		if (step->count == MIGRATION_COUNT_NOTHING)
+			continue;
+		if (step->count == MIGRATION_COUNT_ORPHANS)
+			r = ref_key(p, step, &key);
+		text = ddl_count(migration, step, &p->place, key, cell_arena(p->call));
+		r = r      ? r
+		    : text ? pg_do(p->call, p->session, text, NULL, 0, &result)
+			   : cell_refuse(p->call, -ENOMEM, "a statement");
+		if (r)
+			return refuse(p, r);
+		step->n = (uint64_t)pg_integer(result, 0, 0);
+	}
+	return 0;
+}
+
+static int take_step(struct provisioning *p, const struct migration *migration,
+		     const struct migration_step *step)
+{
+	struct cell_arena *arena = cell_arena(p->call);
+	const char *said = migration_print(migration, step, arena);
+	struct ddl ddl;
+	int r = ddl_step(migration, step, &p->place, arena, &ddl)
+			? 0
+			: cell_refuse(p->call, -ENOMEM, "a statement");
+
+	for (size_t i = 0; !r && i < ddl.n; i++)
+		r = run_text(p, ddl.texts[i]);
+	if (!r && step->kind == MIGRATION_SET_ENCRYPTED)
+		r = reseal_column(p->call, p->postgres, p->session, p->place.schema,
+				  migration, step);
+	if (r) {
+		(void)cell_wrap(cell_error_slot(p->call), r, "%s", said ? said : "a change");
+		return refuse(p, r);
+	}
+	return changed(p, said);
+}
+
+int provision_change(struct provisioning *p)
+{
+	struct migration migration;
+	int r = migration_plan(&migration, p->before, p->after, &p->lineage,
+			       cell_arena(p->call));
+
+	if (r)
+		return r;
+	r = count_steps(p, &migration);
+	r = r ? r : migration_judge(&migration, "postgres", on_refused, p);
+	for (size_t i = 0; !r && i < migration.n_steps; i++)
+		r = take_step(p, &migration, &migration.steps[i]);
+	return r;
+}
