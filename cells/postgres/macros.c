@@ -6,20 +6,13 @@
 #define ON_MEMBER CELL_MACRO_BIT(MACRO_PLACE_MEMBER)
 
 static const struct cell_macro_argument table_arguments[] = {
-	{ .name = "name",
-	  .kind = MACRO_VALUE_KIND_STRING,
-	  .is_positional = true,
-	  .doc = "The table's name. Default: the struct's tag." },
+	TABLE_NAME_ARGUMENT,
 	{ .name = "schema",
 	  .kind = MACRO_VALUE_KIND_STRING,
 	  .is_positional = true,
 	  .doc = "Its PostgreSQL schema. Default: \"public\"." },
-	{ .name = "shared",
-	  .kind = MACRO_VALUE_KIND_STRING,
-	  .doc = "A store for all programs, such as \"global.config\". Default: the program's own." },
-	{ .name = "prefix",
-	  .kind = MACRO_VALUE_KIND_STRING,
-	  .doc = "The prefix of generated names. Default: the struct's tag." },
+	TABLE_SHARED_ARGUMENT,
+	TABLE_PREFIX_ARGUMENT,
 	{ 0 },
 };
 

@@ -10,17 +10,7 @@
 #define ON_STRUCT BIT(MACRO_PLACE_STRUCT)
 
 static const struct cell_macro_argument table_arguments[] = {
-	{ .name = "name",
-	  .kind = MACRO_VALUE_KIND_STRING,
-	  .is_positional = true,
-	  .doc = "The table's name. Default: the struct's tag." },
-	{ .name = "shared",
-	  .kind = MACRO_VALUE_KIND_STRING,
-	  .doc = "A store for all programs, such as \"global.config\". Default: the program's own." },
-	{ .name = "prefix",
-	  .kind = MACRO_VALUE_KIND_STRING,
-	  .doc = "The prefix of generated names. Default: the struct's tag." },
-	{ 0 }
+	TABLE_NAME_ARGUMENT, TABLE_SHARED_ARGUMENT, TABLE_PREFIX_ARGUMENT, { 0 }
 };
 static const struct cell_macro_argument ref_arguments[] = {
 	{ .name = "table",

@@ -48,6 +48,23 @@ struct table_provider {
  */
 const struct cell_macro *table_macros(const struct cell_macro *own);
 
+/* The arguments of `table`, for a database that puts its own between them. */
+#define TABLE_NAME_ARGUMENT                                                                  \
+	{                                                                                    \
+		.name = "name", .kind = MACRO_VALUE_KIND_STRING, .is_positional = true,      \
+		.doc = "The table's name. Default: the struct's tag."                        \
+	}
+#define TABLE_SHARED_ARGUMENT                                                                             \
+	{                                                                                                 \
+		.name = "shared", .kind = MACRO_VALUE_KIND_STRING,                                        \
+		.doc = "A store for all programs, such as \"global.config\". Default: the program's own." \
+	}
+#define TABLE_PREFIX_ARGUMENT                                                                \
+	{                                                                                    \
+		.name = "prefix", .kind = MACRO_VALUE_KIND_STRING,                           \
+		.doc = "The prefix of generated names. Default: the struct's tag."           \
+	}
+
 /* For cell_macro_provider.comes_before: a table comes before those that refer to it. */
 bool table_comes_before(struct cell_macro_work *work, const struct macro_declared *first,
 			const struct macro_declared *second);
