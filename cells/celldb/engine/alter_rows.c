@@ -1,5 +1,7 @@
 #include "alter_rows.h"
 
+#include "../storage/entries.h"
+
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/expression.h>
@@ -288,9 +290,8 @@ int alter_rows(struct alter *alter, struct cell_error *err)
 {
 	struct work work = { .alter = alter, .view = alter->engine->view };
 	bool is_needed = alter->has_new;
-	struct cell_store_bytes key, value;
-	struct cell_store_cursor cursor;
 	struct layout_key begin;
+	struct entries all = { .txn = &alter->engine->txn, .begin = &begin };
 	int r;
 
 	for (size_t i = 0; i < alter->migration.n_steps; i++) {
@@ -308,42 +309,25 @@ int alter_rows(struct alter *alter, struct cell_error *err)
 	layout_rows(&begin, alter->before->id);
 	r = work.rewrites || alter->has_new ? alter_rows_expect(alter->engine, alter->before, err)
 					    : 0;
-	if (r == 0)
-		r = cell_store_cursor_open(&alter->engine->txn, &cursor, err);
-	if (r < 0)
-		return r;
-	for (r = cell_store_seek(&cursor, layout_bytes(&begin), false, &key, &value, err);
-	     r == 0 && layout_begins(key, &begin);
-	     r = cell_store_next(&cursor, false, &key, &value, err)) {
+	while (entries_step(&all, &r, err)) {
 		struct cell_arena_mark mark = cell_arena_mark(alter->arena);
 
-		r = entry_alter(&work, key, value, err);
+		r = entry_alter(&work, all.key, all.value, err);
 		cell_arena_rewind(alter->arena, mark);
-		if (r < 0)
-			break;
 	}
-	cell_store_cursor_close(&cursor);
-	return r < 0 ? r : 0;
+	return r;
 }
 
 int alter_drop(struct engine *engine, const struct layout_key *begin, struct cell_error *err)
 {
-	struct cell_store_bytes key, value;
-	struct cell_store_cursor cursor;
-	int r = cell_store_cursor_open(&engine->txn, &cursor, err);
+	struct entries all = { .txn = &engine->txn, .begin = begin };
+	int r = 0;
 
-	if (r < 0)
-		return r;
-	for (r = cell_store_seek(&cursor, layout_bytes(begin), false, &key, &value, err);
-	     r == 0 && layout_begins(key, begin);
-	     r = cell_store_next(&cursor, false, &key, &value, err)) {
+	while (entries_step(&all, &r, err)) {
 		struct layout_key place = { .len = 0 };
 
-		(void)layout_append(&place, key.at, key.len);
+		(void)layout_append(&place, all.key.at, all.key.len);
 		r = cell_store_delete(&engine->txn, layout_bytes(&place), err);
-		if (r < 0)
-			break;
 	}
-	cell_store_cursor_close(&cursor);
-	return r < 0 ? r : 0;
+	return r;
 }

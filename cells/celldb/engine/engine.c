@@ -1,6 +1,7 @@
 #include "inside.h"
 
 #include "reply.h"
+#include "../storage/entries.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
@@ -70,21 +71,12 @@ typedef int entry_fn(struct engine *engine, struct cell_store_bytes key,
 static int each(struct engine *engine, const struct layout_key *begin, entry_fn *fn,
 		struct cell_error *err)
 {
-	struct cell_store_bytes key, value;
-	struct cell_store_cursor cursor;
-	int r = cell_store_cursor_open(&engine->txn, &cursor, err);
+	struct entries all = { .txn = &engine->txn, .begin = begin };
+	int r = 0;
 
-	if (r < 0)
-		return r;
-	for (r = cell_store_seek(&cursor, layout_bytes(begin), false, &key, &value, err);
-	     r == 0 && layout_begins(key, begin);
-	     r = cell_store_next(&cursor, false, &key, &value, err)) {
-		r = fn(engine, key, value, err);
-		if (r < 0)
-			break;
-	}
-	cell_store_cursor_close(&cursor);
-	return r < 0 ? r : 0;
+	while (entries_step(&all, &r, err))
+		r = fn(engine, all.key, all.value, err);
+	return r;
 }
 
 static int on_prepared(struct engine *engine, struct cell_store_bytes key,

@@ -1,5 +1,7 @@
 #include "reference.h"
 
+#include "../storage/entries.h"
+
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <string.h>
@@ -137,10 +139,9 @@ static int children(struct draft *draft, const struct catalog_reference *referen
 	const struct catalog_table *child = reference->child;
 	const struct catalog_index *index = &child->indexes[reference->child_index];
 	struct value *values = probe(draft, child, reference->column, value);
-	struct cell_store_bytes key, found;
-	struct cell_store_cursor cursor;
 	struct layout_key begin;
 	size_t len;
+	struct entries all = { .txn = draft->view->txn, .begin = &begin };
 	int r;
 
 	if (!values)
@@ -154,21 +155,15 @@ static int children(struct draft *draft, const struct catalog_reference *referen
 	if (r < 0)
 		return r;
 	begin.len += len;
-	r = cell_store_cursor_open(draft->view->txn, &cursor, err);
-	if (r < 0)
-		return r;
-	for (r = cell_store_seek(&cursor, layout_bytes(&begin), false, &key, &found, err);
-	     r == 0 && layout_begins(key, &begin);
-	     r = cell_store_next(&cursor, false, &key, &found, err)) {
+	while (entries_step(&all, &r, err)) {
 		if (reference->child_index == 0)
-			found = (struct cell_store_bytes){ (const uint8_t *)key.at + LAYOUT_ROWS_SIZE,
-							   key.len - LAYOUT_ROWS_SIZE };
-		r = keys_add(keys, found, draft->arena, err);
-		if (r < 0)
-			break;
+			all.value =
+				(struct cell_store_bytes){ (const uint8_t *)all.key.at +
+								   LAYOUT_ROWS_SIZE,
+							   all.key.len - LAYOUT_ROWS_SIZE };
+		r = keys_add(keys, all.value, draft->arena, err);
 	}
-	cell_store_cursor_close(&cursor);
-	return r < 0 ? r : 0;
+	return r;
 }
 
 static int refuse(struct draft *draft, const struct draft_row *row, const struct draft_row *child,

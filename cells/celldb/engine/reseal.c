@@ -1,6 +1,7 @@
 /* Encrypted columns, sealed anew with the newest key. */
 #include "alter_rows.h"
 #include "engine.h"
+#include "../storage/entries.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
@@ -41,30 +42,23 @@ static int row_reseal(struct engine *engine, const struct catalog_table *table,
 static int table_reseal(struct engine *engine, const struct catalog_table *table,
 			uint64_t *ret_rows, struct cell_arena *arena, struct cell_error *err)
 {
-	struct cell_store_bytes key, value;
-	struct cell_store_cursor cursor;
 	struct layout_key begin;
-	int r = cell_store_cursor_open(&engine->txn, &cursor, err);
+	struct entries all = { .txn = &engine->txn, .begin = &begin };
+	int r = 0;
 
-	if (r < 0)
-		return r;
 	layout_rows(&begin, table->id);
-	for (r = cell_store_seek(&cursor, layout_bytes(&begin), false, &key, &value, err);
-	     r == 0 && layout_begins(key, &begin);
-	     r = cell_store_next(&cursor, false, &key, &value, err)) {
+	while (entries_step(&all, &r, err)) {
 		struct cell_arena_mark mark = cell_arena_mark(arena);
 		uint8_t own[CELL_STORE_KEY_MAX];
-		size_t len = key.len - LAYOUT_ROWS_SIZE;
+		size_t len = all.key.len - LAYOUT_ROWS_SIZE;
 
-		memcpy(own, (const uint8_t *)key.at + LAYOUT_ROWS_SIZE, len);
-		r = row_reseal(engine, table, (struct cell_store_bytes){ own, len }, value, arena, err);
+		memcpy(own, (const uint8_t *)all.key.at + LAYOUT_ROWS_SIZE, len);
+		r = row_reseal(engine, table, (struct cell_store_bytes){ own, len },
+			       all.value, arena, err);
 		cell_arena_rewind(arena, mark);
-		if (r < 0)
-			break;
-		++*ret_rows;
+		*ret_rows += r >= 0;
 	}
-	cell_store_cursor_close(&cursor);
-	return r < 0 ? r : 0;
+	return r;
 }
 
 /* What the log has of TABLE is sealed with keys that will be forgotten. */

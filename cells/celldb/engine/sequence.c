@@ -1,6 +1,7 @@
 /* Numbers of serial columns. */
 #include "engine.h"
 #include "../storage/numbers.h"
+#include "../storage/entries.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
@@ -22,34 +23,25 @@ static int column_of(const struct catalog_table *table, uint32_t number, size_t 
 static int largest(struct engine *engine, const struct catalog_table *table, size_t column,
 		   int64_t *ret, struct cell_arena *arena, struct cell_error *err)
 {
-	struct cell_store_bytes key, value;
-	struct cell_store_cursor cursor;
 	struct layout_key begin;
-	int r;
+	struct entries all = { .txn = &engine->txn, .begin = &begin };
+	int r = 0;
 
 	*ret = 0;
 	layout_rows(&begin, table->id);
-	r = cell_store_cursor_open(&engine->txn, &cursor, err);
-	if (r < 0)
-		return r;
-	for (r = cell_store_seek(&cursor, layout_bytes(&begin), false, &key, &value, err);
-	     r == 0 && layout_begins(key, &begin);
-	     r = cell_store_next(&cursor, false, &key, &value, err)) {
+	while (entries_step(&all, &r, err)) {
 		struct cell_arena_mark mark = cell_arena_mark(arena);
 		struct value *values = rows_values(table, arena);
 		struct rows_row row = { 0 };
 
-		r = values ? rows_split(value, &row, err) : no_memory(err, "a row");
+		r = values ? rows_split(all.value, &row, err) : no_memory(err, "a row");
 		if (r == 0)
 			r = row_decode(table->stored, row.bytes.at, row.bytes.len, values, arena, err);
 		if (r == 0 && numbers_value(&values[column]) > *ret)
 			*ret = numbers_value(&values[column]);
 		cell_arena_rewind(arena, mark);
-		if (r < 0)
-			break;
 	}
-	cell_store_cursor_close(&cursor);
-	return r < 0 ? r : 0;
+	return r;
 }
 
 static int64_t limit_of(const struct table_column *column)

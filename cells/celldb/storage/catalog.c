@@ -1,6 +1,8 @@
 /* The set of tables, and how it follows the store. */
 #include "catalog_inside.h"
 
+#include "entries.h"
+
 #include <cell/internal/memory.h>
 #include <cell/internal/table/former.h>
 #include <stdlib.h>
@@ -125,27 +127,18 @@ static int table_read(struct catalog *catalog, struct cell_store_txn *txn, uint3
 static int tables_read(struct catalog *catalog, struct cell_store_txn *txn,
 		       struct cell_error *err)
 {
-	struct cell_store_bytes key, value;
-	struct cell_store_cursor cursor;
 	struct layout_key begin;
 	uint32_t id;
-	int r = cell_store_cursor_open(txn, &cursor, err);
+	struct entries all = { .txn = txn, .begin = &begin };
+	int r = 0;
 
-	if (r < 0)
-		return r;
 	layout_tables(&begin);
-	for (r = cell_store_seek(&cursor, layout_bytes(&begin), false, &key, &value, err);
-	     r == 0 && layout_begins(key, &begin);
-	     r = cell_store_next(&cursor, false, &key, &value, err)) {
-		r = layout_read_table(key, &id)
-			    ? table_read(catalog, txn, id, value, err)
+	while (entries_step(&all, &r, err))
+		r = layout_read_table(all.key, &id)
+			    ? table_read(catalog, txn, id, all.value, err)
 			    : cell_fail(err, CELL_DATA_LOSS,
 					"the store has a table without a number");
-		if (r < 0)
-			break;
-	}
-	cell_store_cursor_close(&cursor);
-	return r < 0 ? r : 0;
+	return r;
 }
 
 static int load(struct catalog *catalog, struct cell_store_txn *txn, struct cell_error *err)

@@ -2,6 +2,7 @@
 #include "catalog_inside.h"
 
 #include "record.h"
+#include "entries.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
@@ -203,23 +204,14 @@ static int version_add(struct catalog_entry *entry, struct cell_store_bytes key,
 static int versions_read(struct catalog_entry *entry, struct cell_store_txn *txn,
 			 struct cell_error *err)
 {
-	struct cell_store_bytes key, value;
-	struct cell_store_cursor cursor;
 	struct layout_key begin;
-	int r = cell_store_cursor_open(txn, &cursor, err);
+	struct entries all = { .txn = txn, .begin = &begin };
+	int r = 0;
 
-	if (r < 0)
-		return r;
 	layout_versions_of(&begin, entry->table.id);
-	for (r = cell_store_seek(&cursor, layout_bytes(&begin), false, &key, &value, err);
-	     r == 0 && layout_begins(key, &begin);
-	     r = cell_store_next(&cursor, false, &key, &value, err)) {
-		r = version_add(entry, key, err);
-		if (r < 0)
-			break;
-	}
-	cell_store_cursor_close(&cursor);
-	return r < 0 ? r : 0;
+	while (entries_step(&all, &r, err))
+		r = version_add(entry, all.key, err);
+	return r;
 }
 
 static int entry_fill(struct catalog_entry *entry, struct cell_store_txn *txn,
