@@ -17,6 +17,7 @@
 
 #include <cell/internal/fd.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/path.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -487,12 +488,10 @@ static int files_write(struct job *job)
 		if (!path)
 			return say(job,
 				   no_memory(&job->err, "'%s'", job->source->input->path));
-		for (char *slash = path + strlen(beside) + 1; (slash = strchr(slash, '/'));
-		     slash++) {
-			*slash = '\0';
-			(void)mkdir(path, 0777);
-			*slash = '/';
-		}
+		r = folder_create_above(path, 0777);
+		if (r < 0)
+			return say(job, cell_fail(&job->err, r, "writing '%s': %s", path,
+						  strerror(-r)));
 		r = file_replace(job, path, (const char *)file->content, file->n_content);
 		if (r < 0)
 			return say(job, r);

@@ -110,8 +110,7 @@ int seal_file_read(struct seal_keys *keys, const char *path, struct cell_error *
 	cell_cleanup(fd_close) int fd =
 		open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
 	cell_cleanup(free_secret) char *text = sodium_malloc(KEY_FILE_MAX + 1);
-	size_t len = 0;
-	ssize_t n = 1;
+	ssize_t len;
 	int r;
 
 	if (fd < 0)
@@ -121,19 +120,13 @@ int seal_file_read(struct seal_keys *keys, const char *path, struct cell_error *
 	r = check_mode(fd, path, err);
 	if (r < 0)
 		return r;
-	while (n > 0 && len < KEY_FILE_MAX) {
-		n = read(fd, text + len, KEY_FILE_MAX - len);
-		if (n < 0 && errno == EINTR)
-			n = 1;
-		else if (n < 0)
-			return cell_fail(err, -errno, "reading the key file '%s': %s", path,
-					 strerror(errno));
-		else
-			len += (size_t)n;
-	}
+	len = fd_read_all(fd, text, KEY_FILE_MAX);
+	if (len < 0)
+		return cell_fail(err, (int)len, "reading the key file '%s': %s", path,
+				 strerror((int)-len));
 	text[len] = '\0';
-	return strlen(text) == len ? parse(keys, text, path, err)
-				   : damaged(path, "has a NUL in it", err);
+	return strlen(text) == (size_t)len ? parse(keys, text, path, err)
+					   : damaged(path, "has a NUL in it", err);
 }
 
 /* --- writing --------------------------------------------------------------------------------------- */

@@ -11,21 +11,18 @@ static int read_fd(struct command *command, int fd, const char *name, size_t max
 		   const uint8_t **ret_bytes, size_t *ret_len)
 {
 	uint8_t *value = cell_arena_alloc(cell_arena(command_call(command)), max + 1);
-	size_t len = 0;
 	ssize_t n;
 
 	if (!value)
 		return no_memory(&command->error, "the value");
-	while ((n = TEMP_FAILURE_RETRY(read(fd, value + len, max + 1 - len))) > 0) {
-		len += (size_t)n;
-		if (len > max)
-			return command_fail(command, CELL_INVALID_ARGUMENT,
-					    "%s: a value has at most %zu bytes", name, max);
-	}
+	n = fd_read_all(fd, value, max + 1);
 	if (n < 0)
-		return command_fail(command, -errno, "%s: %s", name, strerror(errno));
+		return command_fail(command, (int)n, "%s: %s", name, strerror((int)-n));
+	if ((size_t)n > max)
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "%s: a value has at most %zu bytes", name, max);
 	*ret_bytes = value;
-	*ret_len = len;
+	*ret_len = (size_t)n;
 	return 0;
 }
 

@@ -7,6 +7,7 @@
 #include "link_runtime.h"
 
 #include <cell/internal/fd.h>
+#include <cell/internal/path.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -195,18 +196,6 @@ bool link_is_plain(const struct link *link)
 
 /* ---- linking ---- */
 
-static int file_write(const char *path, const char *text)
-{
-	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600), r;
-
-	if (fd < 0)
-		return -errno;
-	r = fd_write_all(fd, text, strlen(text));
-	if (close(fd) < 0 && r == 0)
-		r = -errno;
-	return r;
-}
-
 /* The words of a note, one a line, as a list. */
 static const char **words_of(const struct elf_note *note, struct cell_arena *arena)
 {
@@ -242,7 +231,7 @@ static int unit_compile(const struct link *link, const struct link_note *unit,
 		argv = compiler_argv(compiler, arena, words, own, NULL);
 	if (!argv)
 		return cell_fail(link->err, -ENOMEM, "compiling unit %s", unit->note.name);
-	r = file_write(source, unit->note.text);
+	r = path_put(source, unit->note.text, strlen(unit->note.text), 0600, 0);
 	if (r < 0)
 		return cell_fail(link->err, r, "writing '%s': %s", source, strerror(-r));
 	process = (struct subprocess)SUBPROCESS(compiler->path, argv);
