@@ -258,9 +258,9 @@ static int put_pieces(struct cell_macro_work *work, struct macro_generated_code 
 
 	for (struct cell_piece *piece = work->pieces; piece; piece = piece->next) {
 		/* Whole lines: what follows in the file starts on one of its own. */
-		if (piece->len && piece->text[piece->len - 1] != '\n')
+		if (piece->buf.len && piece->buf.text[piece->buf.len - 1] != '\n')
 			cell_piece_put(piece, "\n");
-		n += piece->len > 0;
+		n += piece->buf.len > 0;
 	}
 	pieces = cell_arena_calloc(cell_arena(work->call), n + 1, sizeof *pieces);
 	if (!pieces || work->is_out_of_memory)
@@ -268,13 +268,17 @@ static int put_pieces(struct cell_macro_work *work, struct macro_generated_code 
 				   "no memory for the expansion");
 	at = pieces;
 	for (struct cell_piece *piece = work->pieces; piece; piece = piece->next)
-		if (piece->len)
+		if (piece->buf.len)
 			*at++ = (struct macro_piece){
-				.anchor = piece->anchor, .kind = piece->kind,
-				.text = piece->text, .attribute = piece->mine->id,
-				.symbol = piece->symbol, .phase = (uint32_t)piece->phase,
+				.anchor = piece->anchor,
+				.kind = piece->kind,
+				.text = piece->buf.text,
+				.attribute = piece->mine->id,
+				.symbol = piece->symbol,
+				.phase = (uint32_t)piece->phase,
 				.ns = piece->mine->ns,
-				.n_sources = piece->sources.n, .sources = piece->sources.items,
+				.n_sources = piece->sources.n,
+				.sources = piece->sources.items,
 			};
 	code->n_pieces = n;
 	code->pieces = pieces;

@@ -70,29 +70,13 @@ static void piece_append(struct cell_piece *piece, const char *text, size_t len)
 {
 	if (piece == &no_piece)
 		return;
-	if (len > PIECE_MAX - piece->len) {
+	if (len > PIECE_MAX - piece->buf.len) {
 		(void)macro_bug(piece->work, piece->mine, "a piece of more than %u bytes", PIECE_MAX);
 		return;
 	}
-	if (piece->size - piece->len <= len) {
-		size_t size = piece->size ? piece->size : 512;
-		char *grown;
-
-		while (size - piece->len <= len)
-			size *= 2;
-		grown = cell_arena_alloc(cell_arena(piece->work->call), size);
-		if (!grown) {
-			piece->work->is_out_of_memory = true;
-			return;
-		}
-		if (piece->len)
-			memcpy(grown, piece->text, piece->len);
-		piece->text = grown;
-		piece->size = size;
-	}
-	memcpy(piece->text + piece->len, text, len);
-	piece->len += len;
-	piece->text[piece->len] = '\0';
+	piece->buf.arena = cell_arena(piece->work->call);
+	strbuf_add(&piece->buf, text, len);
+	piece->work->is_out_of_memory |= piece->buf.failed;
 	for (const char *at = text; (at = memchr(at, '\n', (size_t)(text + len - at))); at++)
 		piece->line++;
 }
@@ -107,11 +91,8 @@ void cell_piece_put(struct cell_piece *piece, const char *format, ...)
 	va_copy(again, args);
 	len = vsnprintf(small, sizeof small, format, args);
 	if (len >= (int)sizeof small && piece != &no_piece) {
-		text = cell_arena_alloc(cell_arena(piece->work->call), (size_t)len + 1);
-		if (text)
-			(void)vsnprintf(text, (size_t)len + 1, format, again);
-		else
-			piece->work->is_out_of_memory = true;
+		text = cell_arena_vprintf(cell_arena(piece->work->call), format, again);
+		piece->work->is_out_of_memory |= !text;
 	}
 	if (text && len > 0)
 		piece_append(piece, text, (size_t)len);

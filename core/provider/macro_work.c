@@ -182,21 +182,13 @@ bool cell_macro_has(const struct cell_macro_work *work, const char *ns, const ch
 
 const char *cell_macro_printf(struct cell_macro_work *work, const char *format, ...)
 {
-	va_list args, again;
-	char *text = NULL;
-	int len;
+	va_list args;
+	char *text;
 
 	va_start(args, format);
-	va_copy(again, args);
-	len = vsnprintf(NULL, 0, format, args);
-	if (len >= 0)
-		text = cell_arena_alloc(cell_arena(work->call), (size_t)len + 1);
-	if (text)
-		(void)vsnprintf(text, (size_t)len + 1, format, again);
-	else
-		work->is_out_of_memory = true;
-	va_end(again);
+	text = cell_arena_vprintf(cell_arena(work->call), format, args);
 	va_end(args);
+	work->is_out_of_memory |= !text;
 	return text;
 }
 

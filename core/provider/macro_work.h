@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include <cell/internal/strbuf.h>
 #include <cell/macro.h>
 
 #define MACRO_DIGEST_SIZE 32
@@ -21,8 +22,7 @@ struct cell_piece {
 	enum macro_piece_kind kind;
 	enum macro_phase phase;
 	const char *symbol;
-	char *text;
-	size_t len, size;
+	struct strbuf buf;
 	uint32_t line;             /* that comes next, from 1 */
 	struct macro_list sources; /* struct macro_line_source */
 	struct cell_piece *next;
