@@ -6,6 +6,7 @@
 #include "subscriber.h"
 #include "trunk.h"
 
+#include <cell/internal/backoff.h>
 #include <cell/internal/clock.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -86,11 +87,9 @@ static void on_dialled(void *userdata, struct trunk *trunk, const struct cell_er
 		peer->prefers_tls = link_transport(trunk->link) == LINK_TLS;
 		return;
 	}
-	peer->retry_ns = peer->retry_ns ? 2 * peer->retry_ns : PEER_RETRY_MIN_NS;
 	max_ns =
 		why->code == CELL_PERMISSION_DENIED ? PEER_REFUSED_MAX_NS : PEER_RETRY_MAX_NS;
-	if (peer->retry_ns > max_ns)
-		peer->retry_ns = max_ns;
+	peer->retry_ns = backoff_next(peer->retry_ns, PEER_RETRY_MIN_NS, max_ns);
 	peer->retry_at_ns = clock_ns(CLOCK_MONOTONIC) + peer->retry_ns;
 	why_set(peer, why->text);
 	if (peer->best)

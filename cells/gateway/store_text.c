@@ -3,11 +3,11 @@
 #include <assert.h>
 #include <cell/cell.h>
 #include <cell/internal/inifile.h>
+#include <cell/internal/strbuf.h>
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <sodium.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,44 +25,15 @@ static const char *const state_names[STATES] = { "member", "blocked", "removed",
 
 /* ---- writing -------------------------------------------------------------------- */
 
-#define STORE_HEAD_MAX 512
-#define STORE_LINE_MAX 1024
-
-/* Room for the longest text there can be. */
-struct text {
-	char *begin, *at, *end;
-};
-
-static struct text text_new(size_t lines)
-{
-	size_t size = STORE_HEAD_MAX + lines * STORE_LINE_MAX;
-	char *begin = malloc(size);
-
-	return (struct text){ begin, begin, begin ? begin + size : NULL };
-}
-
-__attribute__((format(printf, 2, 3))) static void put(struct text *text, const char *format,
-						      ...)
-{
-	size_t room = (size_t)(text->end - text->at);
-	va_list args;
-	int n;
-
-	va_start(args, format);
-	n = vsnprintf(text->at, room, format, args);
-	va_end(args);
-	cell_assert(n >= 0 && (size_t)n < room);
-	text->at += n;
-}
-
-static void put_signature(struct text *text, const uint8_t signature[64])
+static void put_signature(struct strbuf *text, const uint8_t signature[64])
 {
 	char word[SIGNATURE_TEXT_SIZE];
 
-	put(text, " %s", sodium_bin2base64(word, sizeof word, signature, 64, VARIANT));
+	strbuf_put(text, " %s", sodium_bin2base64(word, sizeof word, signature, 64, VARIANT));
 }
 
-static void put_line(struct text *text, const struct roster_member *member, enum state state)
+static void put_line(struct strbuf *text, const struct roster_member *member,
+		     enum state state)
 {
 	const struct roster_statement *statement = &member->statement;
 	const struct roster_addresses *addresses = &member->card.addresses;
@@ -70,20 +41,20 @@ static void put_line(struct text *text, const struct roster_member *member, enum
 
 	identity_print(key, member->key);
 	identity_print(by, statement->by);
-	put(text, "%s %s %s %s", member->name, state_names[state], key,
-	    addresses->n ? addresses->at[0] : "-");
+	strbuf_put(text, "%s %s %s %s", member->name, state_names[state], key,
+		   addresses->n ? addresses->at[0] : "-");
 	for (size_t i = 1; i < addresses->n; i++)
-		put(text, ",%s", addresses->at[i]);
-	put(text, " %" PRIu32 " %" PRIu64 " %s", statement->version, statement->changed_ms,
-	    by);
+		strbuf_put(text, ",%s", addresses->at[i]);
+	strbuf_put(text, " %" PRIu32 " %" PRIu64 " %s", statement->version,
+		   statement->changed_ms, by);
 	put_signature(text, statement->signature);
-	put(text, " %" PRIu64, member->card.version);
+	strbuf_put(text, " %" PRIu64, member->card.version);
 	if (member->card.version)
 		put_signature(text, member->card.signature);
-	put(text, "\n");
+	strbuf_put(text, "\n");
 }
 
-static void put_member(struct text *text, const struct roster_member *member)
+static void put_member(struct strbuf *text, const struct roster_member *member)
 {
 	enum state state = member->is_blocked ? STATE_BLOCKED : STATE_MEMBER;
 
@@ -97,18 +68,18 @@ static void put_member(struct text *text, const struct roster_member *member)
 
 char *store_print_roster(const struct roster *roster)
 {
-	struct text text = text_new(roster_count(roster) + roster_count_votes(roster));
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	struct strbuf text = strbuf_new(&arena);
 
-	if (!text.begin)
-		return NULL;
-	put(&text,
-	    "# The nodes of the mesh; `cell gateway trust` shows and changes them.\n"
-	    "# name, state, key, addresses, version, time, who says so, signature; time and\n"
-	    "# signature of the addresses\n%s",
-	    roster_is_joining(roster) ? "joining\n" : "");
+	strbuf_put(
+		&text,
+		"# The nodes of the mesh; `cell gateway trust` shows and changes them.\n"
+		"# name, state, key, addresses, version, time, who says so, signature; time and\n"
+		"# signature of the addresses\n%s",
+		roster_is_joining(roster) ? "joining\n" : "");
 	for (size_t i = 0; i < roster_count(roster); i++)
 		put_member(&text, roster_at(roster, i));
-	return text.begin;
+	return text.failed ? NULL : strdup(text.text);
 }
 
 static const char *const transport_names[] = {
@@ -119,20 +90,19 @@ char *store_print_settings(const struct store_settings *settings)
 {
 	const char *listen =
 		settings->is_listen_overridden ? settings->kept_listen : settings->listen;
-	struct text text = text_new(1);
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	struct strbuf text = strbuf_new(&arena);
 	char nat[NAT_SETTINGS_TEXT_SIZE];
 
-	if (!text.begin)
-		return NULL;
-	put(&text, "# Settings of the gateway; `cell gateway listen` changes them.\n");
+	strbuf_put(&text, "# Settings of the gateway; `cell gateway listen` changes them.\n");
 	if (*listen)
-		put(&text, "listen = %s\n", listen);
-	put(&text, "discoverable = %s\n", settings->is_discoverable ? "yes" : "no");
+		strbuf_put(&text, "listen = %s\n", listen);
+	strbuf_put(&text, "discoverable = %s\n", settings->is_discoverable ? "yes" : "no");
 	if (settings->transport)
-		put(&text, "transport = %s\n", transport_names[settings->transport]);
+		strbuf_put(&text, "transport = %s\n", transport_names[settings->transport]);
 	nat_settings_print(nat, &settings->nat);
-	put(&text, "%s", nat);
-	return text.begin;
+	strbuf_put(&text, "%s", nat);
+	return text.failed ? NULL : strdup(text.text);
 }
 
 /* ---- words ---------------------------------------------------------------------- */

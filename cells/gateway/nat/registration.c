@@ -1,5 +1,6 @@
 #include "registration.h"
 
+#include <cell/internal/backoff.h>
 #include <string.h>
 
 /* ---- requests ---------------------------------------------------------------------- */
@@ -21,15 +22,14 @@ static void request_send(const struct registration *registration)
 
 void registration_tick(struct registration *registration, uint64_t now_ns)
 {
-	uint64_t wait_ns = REGISTRATION_RETRY_NS << registration->n_unanswered;
+	uint64_t wait_ns = backoff_nth(registration->n_unanswered, REGISTRATION_RETRY_NS,
+				       registration->keep_alive_ns);
 
 	if (now_ns < registration->due_ns)
 		return;
 	if (registration->n_unanswered >= REGISTRATION_TRIES &&
 	    registration->state != REGISTRATION_REFUSED)
 		registration->state = REGISTRATION_SILENT;
-	if (wait_ns > registration->keep_alive_ns)
-		wait_ns = registration->keep_alive_ns;
 	if (REGISTRATION_RETRY_NS << registration->n_unanswered <
 	    NAT_KEEP_ALIVE_MAX_MS * NAT_MS)
 		registration->n_unanswered++;

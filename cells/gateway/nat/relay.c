@@ -1,8 +1,7 @@
 #include "relay.h"
 
-#include "bucket.h"
-
 #include <assert.h>
+#include <cell/internal/bucket.h>
 #include <stdlib.h>
 
 /* A small packet costs the relay as much work as one of this size. */

@@ -1,8 +1,7 @@
 #include "rendezvous.h"
 
-#include "bucket.h"
-
 #include <cell/bytes.h>
+#include <cell/internal/bucket.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 #include "field.h"
 #include "inside.h"
 
+#include <cell/internal/fnv.h>
 #include <errno.h>
 #include <string.h>
 
@@ -160,7 +161,6 @@ uint32_t statement_sum(const struct roster_member *member)
 {
 	uint8_t bytes[8 + ROSTER_NAME_SIZE + 2];
 	struct cell_writer writer = cell_writer(bytes, sizeof bytes);
-	uint32_t sum = 2166136261;
 
 	if (member->statement.is_removed)
 		return 0;
@@ -168,7 +168,5 @@ uint32_t statement_sum(const struct roster_member *member)
 	field_write_text(&writer, member->name);
 	cell_write_u8(&writer,
 		      memcmp(member->key, member->statement.by, sizeof member->key) == 0);
-	for (const uint8_t *at = bytes; at < writer.at; at++)
-		sum = (sum ^ *at) * 16777619;
-	return sum;
+	return fnv32(FNV32_BASIS, bytes, (size_t)(writer.at - bytes));
 }
