@@ -7,6 +7,7 @@
 #include "request.h"
 
 #include <cell/cell.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <stdlib.h>
 #include <string.h>
@@ -184,7 +185,7 @@ static int take_plan(struct cell_call *call, struct coordination *c, size_t part
 								   cell_error(call)->text));
 		return of->plan ? 0 : no_memory(cell_error_slot(call), "the expansion");
 	}
-	of->plan = message_copy(&c->arena, &macro_plan_type, plan);
+	of->plan = message_clone(&c->arena, &macro_plan_type, plan);
 	if (of->plan && plan_check(c->request, of, &err) < 0)
 		of->plan = failed_plan(c, part, err.text);
 	return of->plan ? 0 : no_memory(cell_error_slot(call), "the expansion");
@@ -244,7 +245,7 @@ int coordinate_plan(struct cell_call *call, struct coordination *c,
 
 	if (r < 0)
 		return r;
-	c->request = message_copy(&c->arena, &macro_plan_request_type, request);
+	c->request = message_clone(&c->arena, &macro_plan_request_type, request);
 	if (!c->request)
 		return no_memory(cell_error_slot(call), "the expansion");
 	r = providers_discover(call, &c->arena, builtin, self, &c->providers);
@@ -346,7 +347,7 @@ static void take_code(const struct job *job, int status, const struct macro_gene
 	struct coordination_part *state = &c->state[job->part];
 
 	if (status == 0) {
-		state->code = message_copy(&c->arena, &macro_generated_code_type, code);
+		state->code = message_clone(&c->arena, &macro_generated_code_type, code);
 		if (state->code)
 			check_code(job);
 		else

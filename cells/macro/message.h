@@ -1,5 +1,5 @@
 /*
- * Messages that outlive the call that brought them: copies, and digests of their bytes.
+ * The bytes of messages, and their digests.
  */
 #pragma once
 
@@ -9,10 +9,6 @@
 #include <stdint.h>
 
 #define MESSAGE_DIGEST_SIZE 32
-
-/* A copy of MESSAGE in ARENA; NULL if there is no memory. */
-void *message_copy(struct cell_arena *arena, const struct cell_message_type *type,
-		   const void *message);
 
 /* MESSAGE's bytes, with one spare byte behind them; NULL if there is no memory. */
 uint8_t *message_bytes(struct cell_arena *arena, const struct cell_message_type *type,

@@ -4,6 +4,7 @@
 #include "../libcell/call/callstate.h"
 
 #include <cell/cell.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/macrocheck.h>
 #include <stdlib.h>
 #include <string.h>
@@ -533,7 +534,8 @@ static int ask(void *userdata, const struct macro_query *query,
 				   "the expansion was cancelled during the query %s: %s",
 				   query->ns, query->key);
 	/* An item lives until the next one only. */
-	result = macro_copy(cell_arena(wire->call), &macro_query_result_type, item->result);
+	result =
+		message_clone(cell_arena(wire->call), &macro_query_result_type, item->result);
 	if (!result)
 		return cell_refuse(wire->call, CELL_RESOURCE_EXHAUSTED, "no memory for an answer");
 	*ret_result = *result;
@@ -553,7 +555,7 @@ static int on_expand(struct cell_call *call, void *self, struct macro_to_provide
 	if (!first || !first->go || !first->go->request)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "an expansion must begin with the message 'go'");
-	go = macro_copy(cell_arena(call), &macro_go_type, first->go);
+	go = message_clone(cell_arena(call), &macro_go_type, first->go);
 	if (!go)
 		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no memory for the request");
 	r = cell_macro_expand(call, served->provider, served->self, go, ask, &wire, &code);

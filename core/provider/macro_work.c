@@ -1,6 +1,7 @@
 #include "macro_work.h"
 
 #include <cell/cell.h>
+#include <cell/internal/encode.h>
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -53,44 +54,15 @@ int macro_list_add_text(struct cell_macro_work *work, struct macro_list *list, c
 	return 0;
 }
 
-/* MESSAGE's bytes, one spare byte behind them. NULL: no memory, or not encodable. */
-static uint8_t *encoded(struct cell_arena *arena, const struct cell_message_type *type,
-			const void *message, size_t *ret_len)
-{
-	size_t bound = type->bound(message), size;
-	uint8_t *bytes;
-
-	if (!cell_add(bound, 1, &size))
-		return NULL;
-	bytes = cell_arena_alloc(arena, size);
-	if (bytes)
-		*ret_len = (size_t)(type->encode(message, bytes) - bytes);
-	return bytes;
-}
-
-void *macro_copy(struct cell_arena *arena, const struct cell_message_type *type,
-		 const void *message)
-{
-	size_t len;
-	uint8_t *bytes = encoded(arena, type, message, &len);
-	void *copy = cell_arena_alloc(arena, type->size);
-
-	if (!bytes || !copy ||
-	    type->decode(copy, bytes, len, CELL_DECODE_IN_PLACE, arena, NULL) < 0)
-		return NULL;
-	return copy;
-}
-
 int macro_digest(struct cell_arena *arena, const struct cell_message_type *type,
 		 const void *message, uint8_t digest[static MACRO_DIGEST_SIZE])
 {
 	struct cell_arena_mark mark = cell_arena_mark(arena);
-	size_t len;
-	uint8_t *bytes = encoded(arena, type, message, &len);
+	struct cell_bytes bytes = message_encode(arena, type, message);
 
-	if (!bytes)
+	if (!bytes.at)
 		return -ENOMEM;
-	(void)crypto_generichash(digest, MACRO_DIGEST_SIZE, bytes, len, NULL, 0);
+	(void)crypto_generichash(digest, MACRO_DIGEST_SIZE, bytes.at, bytes.len, NULL, 0);
 	cell_arena_rewind(arena, mark);
 	return 0;
 }

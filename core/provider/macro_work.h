@@ -73,9 +73,6 @@ void *macro_list_add(struct cell_macro_work *work, struct macro_list *list, size
 /* Add a string, once. 0 or -ENOMEM. */
 int macro_list_add_text(struct cell_macro_work *work, struct macro_list *list, const char *text);
 
-/* A copy of MESSAGE in ARENA, with no NULL where text belongs. NULL: no memory, or not encodable. */
-void *macro_copy(struct cell_arena *arena, const struct cell_message_type *type,
-		 const void *message);
 /* BLAKE2b-256 of MESSAGE, encoded. 0 or -ENOMEM. */
 int macro_digest(struct cell_arena *arena, const struct cell_message_type *type,
 		 const void *message, uint8_t digest[static MACRO_DIGEST_SIZE]);

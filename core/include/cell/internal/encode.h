@@ -25,3 +25,18 @@ static inline int message_decode(struct cell_arena *arena, const struct cell_mes
 {
 	return type->decode(message, bytes.at, bytes.len, 0, arena, err);
 }
+
+/* A copy of MESSAGE in ARENA, with no NULL where text belongs. NULL as for message_encode().
+ */
+static inline void *message_clone(struct cell_arena *arena,
+				  const struct cell_message_type *type, const void *message)
+{
+	struct cell_bytes bytes = message_encode(arena, type, message);
+	void *copy = cell_arena_alloc(arena, type->size);
+
+	/* In place: the bytes are ours, and have a spare one behind them. */
+	if (!bytes.at || !copy ||
+	    type->decode(copy, bytes.at, bytes.len, CELL_DECODE_IN_PLACE, arena, NULL) < 0)
+		return NULL;
+	return copy;
+}
