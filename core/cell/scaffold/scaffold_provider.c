@@ -158,7 +158,7 @@ static const char makefile[] =
 	"\n"
 	"$(O)/%.o: %.c\n"
 	"\t@mkdir -p $(@D)\n"
-	"\t$(CC) $(FLAGS) -MMD -c -o $@ $<\n"
+	"\t$(CC) $(FLAGS) -fPIC -MMD -c -o $@ $<\n"
 	"-include $(wildcard $(O)/*.d $(O)/client/*.d)\n"
 	"\n"
 	"# The cell must run for this one.\n"
