@@ -9,8 +9,8 @@
  */
 #include "launch/launch.h"
 #include "scene.h"
+#include "test.h"
 
-#include <check.h>
 #include <errno.h>
 #include <ev.h>
 #include <fcntl.h>
@@ -280,7 +280,8 @@ static uint64_t one_failure(enum role victim, uint64_t n, char what[static 128])
 	return atomic_load(&faults->asked[victim]) - from;
 }
 
-START_TEST(whatever_fails_the_client_is_told_and_all_live)
+TEST(whatever_fails_the_client_is_told_and_all_live, .times = N_ROLES,
+     .before = setup, .after = teardown, .timeout_s = 100)
 {
 	enum role victim = (enum role)_i;
 	unsigned fds[N_ROLES], failed = 0;
@@ -316,29 +317,14 @@ START_TEST(whatever_fails_the_client_is_told_and_all_live)
 	printf("%s: each of %u failed\n", role_names[victim], failed);
 	ck_assert_uint_ge(failed, 5);
 }
-END_TEST
 
 int main(int argc, char **argv)
 {
 	const char *name = strrchr(argv[0], '/') ? strrchr(argv[0], '/') + 1 : argv[0];
-	Suite *suite;
-	SRunner *runner;
-	TCase *tc;
-	int failed;
 
 	if (argc > 2 && strcmp(name, role_names[ROLE_CORE]) == 0)
 		return be_cellcore(argv);
 	if (argc > 1 && strcmp(name, role_names[ROLE_CELL]) == 0)
 		return be_cell(argv);
-	suite = suite_create("introduce");
-	tc = tcase_create("introduce");
-	tcase_set_timeout(tc, 100);
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_loop_test(tc, whatever_fails_the_client_is_told_and_all_live, 0, N_ROLES);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
+	return test_run();
 }

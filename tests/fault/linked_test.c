@@ -12,7 +12,6 @@
 #include "scene.h"
 #include "source.h"
 
-#include <check.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -20,6 +19,8 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "test.h"
 
 static struct scene scene;
 static char output[65536];
@@ -136,7 +137,9 @@ static void teardown(void)
 
 /* --- serving -------------------------------------------------------------------------------- */
 
-START_TEST(program_of_handlers_is_a_cell)
+TEST_DEFAULTS(.before_all = bank_compile, .after_all = bank_remove, .before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(program_of_handlers_is_a_cell)
 {
 	struct bank_receipt receipt;
 	struct bank_list_cursor all;
@@ -159,9 +162,8 @@ START_TEST(program_of_handlers_is_a_cell)
 	ck_assert_int_eq(bank_list_end(&all), 0);
 	ck_assert_uint_eq(n, 1);
 }
-END_TEST
 
-START_TEST(node_describes_it_with_its_comments)
+TEST(node_describes_it_with_its_comments)
 {
 	bank("", "");
 	scene_start(&scene);
@@ -171,9 +173,8 @@ START_TEST(node_describes_it_with_its_comments)
 	ck_assert_int_eq(run("cell call bank deposit '{\"account\": 2, \"amount\": 7}'"), 0);
 	ck_assert_msg(strstr(output, "\"7\"") || strstr(output, " 7"), "%s", output);
 }
-END_TEST
 
-START_TEST(stop_function_runs_when_it_drains)
+TEST(stop_function_runs_when_it_drains)
 {
 	struct bank_receipt receipt;
 
@@ -186,9 +187,8 @@ START_TEST(stop_function_runs_when_it_drains)
 	ck_assert_int_eq(run("cat '%s/log/bank.log'", scene.node.rundir), 0);
 	ck_assert_msg(strstr(output, "bank: locked") != NULL, "%s", output);
 }
-END_TEST
 
-START_TEST(program_without_handlers_says_why)
+TEST(program_without_handlers_says_why)
 {
 	scene_start(&scene);
 	write_file(scene.node.folder, "none.c", "extern int nothing; int nothing;\n");
@@ -196,10 +196,9 @@ START_TEST(program_without_handlers_says_why)
 	ck_assert_int_eq(run("./none"), cell_status_exit_code(CELL_FAILED_PRECONDITION));
 	ck_assert_str_eq(output, "none: no handlers linked in; an archive needs --whole-archive\n");
 }
-END_TEST
 
 /* Handlers in an archive that nothing refers to: whole, they are found. */
-START_TEST(archive_of_handlers_is_linked_whole)
+TEST(archive_of_handlers_is_linked_whole)
 {
 	scene_start(&scene);
 	ck_assert_msg(run("ar rcs libbank.a %s", bank_object) == 0, "%s", output);
@@ -211,7 +210,6 @@ START_TEST(archive_of_handlers_is_linked_whole)
 	ck_assert_msg(strstr(output, "no node is running here") || strstr(output, "cell up"), "%s",
 		      output);
 }
-END_TEST
 
 /* --- clients -------------------------------------------------------------------------------- */
 
@@ -266,7 +264,7 @@ static const char *expand_remote(const char *attribute)
 	return text;
 }
 
-START_TEST(remote_makes_a_client_of_what_runs)
+TEST(remote_makes_a_client_of_what_runs, .times = sizeof compilers / sizeof *compilers)
 {
 	char *whole;
 
@@ -287,10 +285,9 @@ START_TEST(remote_makes_a_client_of_what_runs)
 	ck_assert_str_eq(output, "40 Ada 1\n42\n3\n5\n4 EUR\n"
 				 "client: cell.bank.v1.Bank/Odd returned 1\n");
 }
-END_TEST
 
 /* Of a cell that a .proto file describes, with what that imports; and two in one file. */
-START_TEST(remote_of_two_cells_does_not_clash)
+TEST(remote_of_two_cells_does_not_clash)
 {
 	char *whole;
 
@@ -305,9 +302,8 @@ START_TEST(remote_of_two_cells_does_not_clash)
 	free(whole);
 	build("gcc", "client", "client.c", "");
 }
-END_TEST
 
-START_TEST(schema_is_a_state)
+TEST(schema_is_a_state)
 {
 	struct builtin self = { .n_cells = 0 };
 	struct source *source = source_new("client");
@@ -331,7 +327,6 @@ START_TEST(schema_is_a_state)
 	ck_assert_str_eq(states[0].id, "schema bank");
 	ck_assert_uint_eq(states[0].n_digest, 32);
 }
-END_TEST
 
 /* --- provisioning --------------------------------------------------------------------------- */
 
@@ -367,7 +362,7 @@ static bool log_says(const char *text)
 	return strstr(output, text) != NULL;
 }
 
-START_TEST(declared_is_provisioned_before_ready)
+TEST(declared_is_provisioned_before_ready)
 {
 	struct bank_receipt receipt;
 	int r;
@@ -382,7 +377,6 @@ START_TEST(declared_is_provisioned_before_ready)
 	ck_assert_msg(r == 0, "%s", cell_error(scene.call)->text);
 	ck_assert_msg(log_says("made table account of 3 bytes"), "%s", output);
 }
-END_TEST
 
 static const struct {
 	const char *name, *uses, *said;
@@ -393,7 +387,7 @@ static const struct {
 	{ "table account", "[uses]\ndb = app\n", "(the manifest needs \"db = app macro\" under [uses])" },
 };
 
-START_TEST(refused_provisioning_ends_the_start)
+TEST(refused_provisioning_ends_the_start, .times = sizeof refusals / sizeof *refusals)
 {
 	struct bank_receipt receipt;
 
@@ -405,34 +399,4 @@ START_TEST(refused_provisioning_ends_the_start)
 	ck_assert_int_lt(bank_deposit(cell_within_ms(scene.call, 3000),
 				      &(struct bank_deposit){ 1, 5 }, &receipt), 0);
 	ck_assert_msg(log_says(refusals[_i].said), "%s", output);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("linked");
-	TCase *tcase = tcase_create("node");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_set_timeout(tcase, 60);
-	tcase_add_unchecked_fixture(tcase, bank_compile, bank_remove);
-	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_test(tcase, program_of_handlers_is_a_cell);
-	tcase_add_test(tcase, node_describes_it_with_its_comments);
-	tcase_add_test(tcase, stop_function_runs_when_it_drains);
-	tcase_add_test(tcase, program_without_handlers_says_why);
-	tcase_add_test(tcase, archive_of_handlers_is_linked_whole);
-	tcase_add_loop_test(tcase, remote_makes_a_client_of_what_runs, 0,
-			    sizeof compilers / sizeof *compilers);
-	tcase_add_test(tcase, remote_of_two_cells_does_not_clash);
-	tcase_add_test(tcase, schema_is_a_state);
-	tcase_add_test(tcase, declared_is_provisioned_before_ready);
-	tcase_add_loop_test(tcase, refused_provisioning_ends_the_start, 0,
-			    sizeof refusals / sizeof *refusals);
-	suite_add_tcase(suite, tcase);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed != 0;
 }

@@ -9,6 +9,8 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "test.h"
+
 /* Sanitizers bring an allocator of their own, and look for what is left behind. */
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 #define CAN_FAIL 0
@@ -93,8 +95,10 @@ static void teardown(void)
 	teardown_arena();
 }
 
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
 #if CAN_FAIL
-START_TEST(a_schema_without_memory_is_refused)
+TEST(a_schema_without_memory_is_refused)
 {
 	struct schema *schema = NULL;
 	unsigned at = 0;
@@ -110,10 +114,9 @@ START_TEST(a_schema_without_memory_is_refused)
 	ck_assert_uint_gt(at, 3);
 	schema_free(schema);
 }
-END_TEST
 
 /* What works in an arena that has no more to give. */
-START_TEST(a_migration_without_memory_is_refused)
+TEST(a_migration_without_memory_is_refused)
 {
 	struct schema *schema = NULL;
 	struct migration migration;
@@ -134,29 +137,12 @@ START_TEST(a_migration_without_memory_is_refused)
 	ck_assert_uint_lt(n_failed, 32);
 	schema_free(schema);
 }
-END_TEST
 #endif
 
-START_TEST(with_memory_it_works)
+TEST(with_memory_it_works)
 {
 	struct schema *schema = NULL;
 
 	ck_assert_int_eq(schema_new(&schema, bytes, len, &test_err), 0);
 	schema_free(schema);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("table");
-	TCase *tcase = tcase_create("table");
-
-	tcase_add_checked_fixture(tcase, setup, teardown);
-#if CAN_FAIL
-	tcase_add_test(tcase, a_schema_without_memory_is_refused);
-	tcase_add_test(tcase, a_migration_without_memory_is_refused);
-#endif
-	tcase_add_test(tcase, with_memory_it_works);
-	suite_add_tcase(suite, tcase);
-	return run_suite(suite);
 }

@@ -1,5 +1,6 @@
 #include "test.h"
 
+#include <stdbool.h>
 #include <stdlib.h>
 
 #define TESTS_MAX 1024
@@ -28,7 +29,12 @@ static TCase *case_new(const struct test *test, const struct test *defaults)
 	double timeout_s = test->timeout_s > 0 ? test->timeout_s : defaults->timeout_s;
 	int times = test->times ? test->times : 1;
 	TCase *one = tcase_create(test->check.name);
+	bool is_alone = getenv("CK_RUN_CASE");
+	bool is_first = is_alone || test == defaults + 1;
+	bool is_last = is_alone || test + 1 == tests + n_tests || !test[1].check.fn;
 
+	tcase_add_unchecked_fixture(one, is_first ? defaults->before_all : NULL,
+				    is_last ? defaults->after_all : NULL);
 	if (timeout_s > 0)
 		tcase_set_timeout(one, timeout_s);
 	tcase_add_checked_fixture(one, fixture->before, fixture->after);
@@ -36,7 +42,7 @@ static TCase *case_new(const struct test *test, const struct test *defaults)
 	return one;
 }
 
-int main(void)
+int test_run(void)
 {
 	const struct test *defaults = &(struct test){ .times = 0 };
 	Suite *suite = NULL;
@@ -57,4 +63,11 @@ int main(void)
 	failed = srunner_ntests_failed(runner);
 	srunner_free(runner);
 	return failed != 0;
+}
+
+int main(void) __attribute__((weak));
+
+int main(void)
+{
+	return test_run();
 }

@@ -24,10 +24,15 @@ struct test {
 	double timeout_s; /* 0 = CK_DEFAULT_TIMEOUT, which tests/run.sh sets */
 	void (*before)(void);
 	void (*after)(void); /* both in the test's process */
+	/* Only in TEST_DEFAULTS: once around all of its tests, in their parent process. */
+	void (*before_all)(void);
+	void (*after_all)(void);
 };
 
 /* Have main(), which test.c brings, run TEST. One without a function sets the defaults. */
 void test_add(const struct test *test);
+/* For a program with its own main(): run the tests. Returns the exit status. */
+int test_run(void);
 
 #define TEST(claim, ...)                                                                     \
 	static void claim(int);                                                              \

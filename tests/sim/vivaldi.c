@@ -4,10 +4,10 @@
  * larger ones too, and of those in files given (milliseconds with commas, a square).
  */
 #include "latency.h"
+#include "test.h"
 
 #include "vivaldi/place.h"
 
-#include <check.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -367,7 +367,9 @@ static void teardown(void)
 	latency_free(truth);
 }
 
-START_TEST(tells_round_trips_in_a_network_like_the_internet)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 30);
+
+TEST(tells_round_trips_in_a_network_like_the_internet)
 {
 	struct figures early = live(truth, &situations[0]),
 		       late = live(truth, &situations[2]);
@@ -378,9 +380,8 @@ START_TEST(tells_round_trips_in_a_network_like_the_internet)
 	ck_assert_double_le(late.pick_p50, 1.0);
 	ck_assert_double_le(late.chosen, 1.05);
 }
-END_TEST
 
-START_TEST(is_content_with_few_neighbours)
+TEST(is_content_with_few_neighbours)
 {
 	struct figures f = live(truth, &situations[3]);
 
@@ -388,63 +389,32 @@ START_TEST(is_content_with_few_neighbours)
 	ck_assert_double_le(f.p90, 0.40);
 	ck_assert_double_le(f.pick_p50, 1.1);
 }
-END_TEST
 
-START_TEST(sees_through_queues)
+TEST(sees_through_queues)
 {
 	struct figures f = live(truth, &situations[4]);
 
 	ck_assert_double_le(f.median, 0.10);
 	ck_assert_double_le(f.p90, 0.35);
 }
-END_TEST
 
-START_TEST(outvotes_nodes_that_lie)
+TEST(outvotes_nodes_that_lie)
 {
 	struct figures honest = live(truth, &situations[2]), f = live(truth, &situations[5]);
 
 	ck_assert_double_le(f.median, 1.2 * honest.median);
 }
-END_TEST
 
-START_TEST(stands_still_once_it_has_settled)
+TEST(stands_still_once_it_has_settled)
 {
 	ck_assert_double_le(live(truth, &situations[1]).moved, 0.01);
 	ck_assert_double_le(live(truth, &situations[2]).moved, 0.005);
-}
-END_TEST
-
-static Suite *suite(void)
-{
-	Suite *suite = suite_create("vivaldi");
-	TCase *internet = tcase_create("internet");
-
-	tcase_set_timeout(internet, 30);
-	tcase_add_checked_fixture(internet, setup, teardown);
-	tcase_add_test(internet, tells_round_trips_in_a_network_like_the_internet);
-	tcase_add_test(internet, is_content_with_few_neighbours);
-	tcase_add_test(internet, sees_through_queues);
-	tcase_add_test(internet, outvotes_nodes_that_lie);
-	tcase_add_test(internet, stands_still_once_it_has_settled);
-	suite_add_tcase(suite, internet);
-	return suite;
-}
-
-static int check_all(void)
-{
-	SRunner *runner = srunner_create(suite());
-	int failed;
-
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }
 
 int main(int argc, char **argv)
 {
 	if (argc == 1)
-		return check_all();
+		return test_run();
 	if (strcmp(argv[1], "--all") != 0) {
 		fputs("usage: vivaldi [--all [MATRIX.csv]...]\n", stderr);
 		return 2;

@@ -4,12 +4,12 @@
  * is lost. `vivaldi_mesh N MINUTES` prints what N of them come to.
  */
 #include "latency.h"
+#include "test.h"
 
 #include "vivaldi/parcel.h"
 #include "vivaldi/talk.h"
 
 #include <cell/cell.h>
-#include <check.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -201,7 +201,9 @@ static struct figures measure(const struct mesh *mesh)
 	return figures;
 }
 
-START_TEST(every_node_soon_knows_the_way_to_all_others)
+TEST_DEFAULTS(.timeout_s = 30);
+
+TEST(every_node_soon_knows_the_way_to_all_others)
 {
 	struct mesh mesh = mesh_new(40, 3);
 	struct figures figures;
@@ -213,9 +215,8 @@ START_TEST(every_node_soon_knows_the_way_to_all_others)
 	ck_assert_double_le(figures.guessed, 0.25);
 	mesh_free(&mesh);
 }
-END_TEST
 
-START_TEST(settled_it_says_little_and_sends_nobody_to_and_fro)
+TEST(settled_it_says_little_and_sends_nobody_to_and_fro)
 {
 	struct mesh mesh = mesh_new(40, 4);
 
@@ -228,31 +229,13 @@ START_TEST(settled_it_says_little_and_sends_nobody_to_and_fro)
 	ck_assert_uint_le(mesh.flips, mesh.updates / 100);
 	mesh_free(&mesh);
 }
-END_TEST
-
-static int check_all(void)
-{
-	Suite *suite = suite_create("vivaldi mesh");
-	TCase *tc = tcase_create("mesh");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_set_timeout(tc, 30);
-	tcase_add_test(tc, every_node_soon_knows_the_way_to_all_others);
-	tcase_add_test(tc, settled_it_says_little_and_sends_nobody_to_and_fro);
-	suite_add_tcase(suite, tc);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
-}
 
 int main(int argc, char **argv)
 {
 	struct mesh mesh;
 
 	if (argc != 3)
-		return check_all();
+		return test_run();
 	mesh = mesh_new(strtoul(argv[1], NULL, 10), 1);
 	printf("minute  known  linked  error  guessed  parcels/node/min  choices changed\n");
 	for (unsigned minute = 1; minute <= strtoul(argv[2], NULL, 10); minute++) {

@@ -2,10 +2,11 @@
 
 #include "libcell-json/text.h"
 
-#include <check.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 /* What printing TABLE on a terminal of WIDTH columns gives; the caller's. */
 static char *printed(const struct out_table *table, size_t width, bool is_colored)
@@ -28,7 +29,7 @@ static const struct out_column columns[] = {
 	{ 0 },
 };
 
-START_TEST(tables_line_up)
+TEST(tables_line_up)
 {
 	struct out_table *table = out_table_new(columns);
 	char *text;
@@ -48,9 +49,8 @@ START_TEST(tables_line_up)
 	free(text);
 	out_table_free(table);
 }
-END_TEST
 
-START_TEST(tables_fit_the_terminal)
+TEST(tables_fit_the_terminal)
 {
 	struct out_table *table = out_table_new(columns);
 	char *text;
@@ -68,9 +68,8 @@ START_TEST(tables_fit_the_terminal)
 	free(text);
 	out_table_free(table);
 }
-END_TEST
 
-START_TEST(columns_leave_in_their_order_for_a_narrow_terminal)
+TEST(columns_leave_in_their_order_for_a_narrow_terminal)
 {
 	static const struct out_column leaving[] = {
 		{ .title = "ID" },
@@ -99,9 +98,8 @@ START_TEST(columns_leave_in_their_order_for_a_narrow_terminal)
 	free(text);
 	out_table_free(table);
 }
-END_TEST
 
-START_TEST(foreign_text_cannot_steer_the_terminal)
+TEST(foreign_text_cannot_steer_the_terminal)
 {
 	char out[64], tiny[4];
 	struct out_table *table = out_table_new(columns);
@@ -125,7 +123,6 @@ START_TEST(foreign_text_cannot_steer_the_terminal)
 	free(text);
 	out_table_free(table);
 }
-END_TEST
 
 /* What out_print() makes of TEXT; the caller's. */
 static char *said(const char *text, bool is_terminal)
@@ -139,7 +136,7 @@ static char *said(const char *text, bool is_terminal)
 	return said;
 }
 
-START_TEST(who_reads_a_pipe_gets_the_bytes_as_they_were)
+TEST(who_reads_a_pipe_gets_the_bytes_as_they_were)
 {
 	static const char line[] = "cod\u202egpj\033]0;owned\a\xff";
 	char *text = said(line, true);
@@ -151,9 +148,8 @@ START_TEST(who_reads_a_pipe_gets_the_bytes_as_they_were)
 	ck_assert_mem_eq(text, line, strlen(line));
 	free(text);
 }
-END_TEST
 
-START_TEST(json_does_not_steer_the_terminal_and_stays_the_same)
+TEST(json_does_not_steer_the_terminal_and_stays_the_same)
 {
 	json_t *value = json_string("cod\u202egpj\x7f\xc2\x9b"
 				    "1m \U0001f600 \u4e16"),
@@ -167,9 +163,8 @@ START_TEST(json_does_not_steer_the_terminal_and_stays_the_same)
 	json_decref(value);
 	free(text);
 }
-END_TEST
 
-START_TEST(a_line_of_its_own_fits_the_terminal)
+TEST(a_line_of_its_own_fits_the_terminal)
 {
 	static const struct out_column line_columns[] = {
 		{ .title = "12345" },       { .title = "" }, { "", .may_shrink = true },
@@ -191,9 +186,8 @@ START_TEST(a_line_of_its_own_fits_the_terminal)
 	free(text);
 	out_table_free(table);
 }
-END_TEST
 
-START_TEST(colours_are_for_terminals_only)
+TEST(colours_are_for_terminals_only)
 {
 	struct out out;
 	FILE *file = tmpfile();
@@ -207,9 +201,8 @@ START_TEST(colours_are_for_terminals_only)
 	ck_assert(!out.is_colored);
 	fclose(file);
 }
-END_TEST
 
-START_TEST(json_is_short_and_exact)
+TEST(json_is_short_and_exact)
 {
 	json_t *value = json_loads(
 		"{\"a\":[1,-2,0.1,1e300,1.0,true,null,\"\\u00e4\\n\\u0000\"],\"e\":{},"
@@ -227,9 +220,8 @@ START_TEST(json_is_short_and_exact)
 	free(text);
 	json_decref(value);
 }
-END_TEST
 
-START_TEST(numbers_are_for_people)
+TEST(numbers_are_for_people)
 {
 	char out[OUT_NUMBER_SIZE];
 
@@ -249,9 +241,8 @@ START_TEST(numbers_are_for_people)
 	ck_assert_uint_lt(strlen(out_duration(out, UINT64_MAX)), OUT_NUMBER_SIZE);
 	ck_assert_uint_lt(strlen(out_bytes(out, UINT64_MAX)), OUT_NUMBER_SIZE);
 }
-END_TEST
 
-START_TEST(floats_take_few_digits)
+TEST(floats_take_few_digits)
 {
 	char out[TEXT_NUMBER_SIZE];
 	const double values[] = { 0.1,        1.0 / 3, 1e22, 5e-324, 1.7976931348623157e308,
@@ -266,9 +257,8 @@ START_TEST(floats_take_few_digits)
 	ck_assert(text_float_as_double(0.1f) == 0.1);
 	ck_assert(text_float_as_double(16777216.0f) == 16777216.0);
 }
-END_TEST
 
-START_TEST(base64_goes_there_and_back)
+TEST(base64_goes_there_and_back)
 {
 	uint8_t bytes[64], back[96];
 	char text[TEXT_BASE64_SIZE(sizeof bytes)];
@@ -288,9 +278,8 @@ START_TEST(base64_goes_there_and_back)
 	ck_assert(!text_base64_decode(back, &n, "abc=====", 8));
 	ck_assert(!text_base64_decode(back, &n, "ab c", 4));
 }
-END_TEST
 
-START_TEST(times_go_there_and_back)
+TEST(times_go_there_and_back)
 {
 	static const char *const good[] = {
 		"0001-01-01T00:00:00Z",
@@ -334,34 +323,8 @@ START_TEST(times_go_there_and_back)
 	ck_assert(!text_duration_read(&seconds, &nanos, "999999999999999999999s"));
 	ck_assert(!text_duration_read(&seconds, &nanos, "1.5"));
 }
-END_TEST
 
-int main(void)
+TEST_PREPARE
 {
-	Suite *suite = suite_create("cell/out");
-	TCase *tc = tcase_create("out");
-	SRunner *runner;
-	int failed;
-
-	if (setenv("LC_ALL", "C.UTF-8", 1) < 0)
-		return 1;
-	tcase_add_test(tc, tables_line_up);
-	tcase_add_test(tc, tables_fit_the_terminal);
-	tcase_add_test(tc, columns_leave_in_their_order_for_a_narrow_terminal);
-	tcase_add_test(tc, foreign_text_cannot_steer_the_terminal);
-	tcase_add_test(tc, who_reads_a_pipe_gets_the_bytes_as_they_were);
-	tcase_add_test(tc, json_does_not_steer_the_terminal_and_stays_the_same);
-	tcase_add_test(tc, a_line_of_its_own_fits_the_terminal);
-	tcase_add_test(tc, colours_are_for_terminals_only);
-	tcase_add_test(tc, json_is_short_and_exact);
-	tcase_add_test(tc, numbers_are_for_people);
-	tcase_add_test(tc, floats_take_few_digits);
-	tcase_add_test(tc, base64_goes_there_and_back);
-	tcase_add_test(tc, times_go_there_and_back);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
+	(void)setenv("LC_ALL", "C.UTF-8", 1);
 }

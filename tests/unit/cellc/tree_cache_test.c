@@ -1,11 +1,12 @@
 /* Which edits need libclang again. unit_test.c checks that an entry keeps every detail. */
 #include "cellc/cache/tree_cache.h"
 
-#include <check.h>
 #include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+
+#include "test.h"
 
 #define COUNT(array) ((int)(sizeof(array) / sizeof *(array)))
 
@@ -75,7 +76,9 @@ static const struct edit harmless[] = {
 	  "#ifdef NO\nint f(void) { 1; }\n#endif\nint b;" },
 };
 
-START_TEST(moves_the_declarations_after_a_harmless_edit)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(moves_the_declarations_after_a_harmless_edit, .times = COUNT(harmless))
 {
 	struct clang_tree got, wanted = parse(harmless[_i].after);
 
@@ -94,7 +97,6 @@ START_TEST(moves_the_declarations_after_a_harmless_edit)
 	for (size_t i = 0; i < got.n_skipped; i++)
 		ck_assert_mem_eq(&got.skipped[i], &wanted.skipped[i], sizeof *got.skipped);
 }
-END_TEST
 
 static const struct edit harmful[] = {
 	{ "struct s { int x; };", "struct s { long x; };" },
@@ -121,16 +123,15 @@ static const struct edit harmful[] = {
 	  "# 1 \"ab.c\"\nchar a[sizeof __BASE_FILE__];" },
 };
 
-START_TEST(misses_after_an_edit_that_changes_a_declaration)
+TEST(misses_after_an_edit_that_changes_a_declaration, .times = COUNT(harmful))
 {
 	struct clang_tree tree;
 
 	store(harmful[_i].before);
 	ck_assert_msg(!lookup(harmful[_i].after, &options, &tree), "%s", harmful[_i].after);
 }
-END_TEST
 
-START_TEST(misses_with_other_options_or_another_library)
+TEST(misses_with_other_options_or_another_library)
 {
 	static const char *const others[] = { "-x", "c", "-fshort-enums", NULL };
 	struct clang_options how = options;
@@ -147,30 +148,13 @@ START_TEST(misses_with_other_options_or_another_library)
 	ck_assert_int_eq(unlink(library), 0);
 	ck_assert(!lookup("int a;", &options, &found));
 }
-END_TEST
 
-int main(void)
+/* Load libclang once here, or the process of each test does. */
+TEST_PREPARE
 {
-	Suite *suite = suite_create("tree_cache");
-	TCase *t = tcase_create("tree_cache");
-	SRunner *runner = srunner_create(suite);
 	struct clang_tree tree;
-	int failed;
 
-	/* Load libclang once here, or the process of each test does. */
 	cell_arena_init(&arena, 0);
 	(void)clang_parse(&tree, "", 0, &options, &arena, NULL);
 	cell_arena_deinit(&arena);
-	tcase_set_timeout(t, 60);
-	tcase_add_checked_fixture(t, setup, teardown);
-	tcase_add_loop_test(t, moves_the_declarations_after_a_harmless_edit, 0,
-			    COUNT(harmless));
-	tcase_add_loop_test(t, misses_after_an_edit_that_changes_a_declaration, 0,
-			    COUNT(harmful));
-	tcase_add_test(t, misses_with_other_options_or_another_library);
-	suite_add_tcase(suite, t);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed != 0;
 }

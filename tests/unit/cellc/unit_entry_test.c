@@ -1,12 +1,12 @@
 #include "cellc/cache/unit_entry.h"
 
 #include <cell/bytes.h>
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "help.h"
+#include "test.h"
 
 static struct cell_arena arena;
 
@@ -60,7 +60,19 @@ static bool key_is(const uint8_t other[UNIT_HASH_SIZE])
 	return memcmp(now, other, sizeof now) == 0;
 }
 
-START_TEST(every_ingredient_of_the_key_counts)
+static void setup(void)
+{
+	cell_arena_init(&arena, 0);
+}
+
+static void teardown(void)
+{
+	cell_arena_deinit(&arena);
+}
+
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(every_ingredient_of_the_key_counts)
 {
 	uint8_t key[UNIT_HASH_SIZE];
 
@@ -115,9 +127,8 @@ START_TEST(every_ingredient_of_the_key_counts)
 	/* A word more in one list is none more in the next. */
 	DIFFERS((preprocess.list[1] = "a", compile.list[0] = NULL));
 }
-END_TEST
 
-START_TEST(where_the_output_goes_is_not_in_the_key)
+TEST(where_the_output_goes_is_not_in_the_key)
 {
 	uint8_t key[UNIT_HASH_SIZE];
 
@@ -127,7 +138,6 @@ START_TEST(where_the_output_goes_is_not_in_the_key)
 	line.depfile = "b.d";
 	ck_assert(key_is(key));
 }
-END_TEST
 
 /* --- circumstances ------------------------------------------------------------------------ */
 
@@ -212,7 +222,7 @@ static bool circumstances_are(const uint8_t other[UNIT_HASH_SIZE],
 		ck_assert_msg(circumstances_are(hash, answer), "%s", #change); \
 	} while (0)
 
-START_TEST(what_the_cells_say_counts)
+TEST(what_the_cells_say_counts)
 {
 	uint8_t hash[UNIT_HASH_SIZE];
 
@@ -230,9 +240,8 @@ START_TEST(what_the_cells_say_counts)
 	/* The program of a provider that the unit does not use is nothing to it. */
 	LEAVES(&macros, (catalogs[1].program = (const uint8_t *)"p", catalogs[1].n_program = 1));
 }
-END_TEST
 
-START_TEST(states_that_were_looked_at_count)
+TEST(states_that_were_looked_at_count)
 {
 	static const struct lock_state forgotten[] = { { "table:gone", "" } };
 
@@ -259,9 +268,8 @@ START_TEST(states_that_were_looked_at_count)
 	ck_assert(!unit_entry_states_hold(&basis, &macros, &arena));
 	ck_assert(unit_entry_states_hold(&basis, NULL, &arena));
 }
-END_TEST
 
-START_TEST(why_nobody_answers_counts)
+TEST(why_nobody_answers_counts)
 {
 	uint8_t hash[UNIT_HASH_SIZE];
 
@@ -269,9 +277,8 @@ START_TEST(why_nobody_answers_counts)
 	context(hash, NULL);
 	CHANGES(NULL, trouble = "no node");
 }
-END_TEST
 
-START_TEST(lines_of_the_lock_about_the_unit_count)
+TEST(lines_of_the_lock_about_the_unit_count)
 {
 	uint8_t hash[UNIT_HASH_SIZE];
 
@@ -297,9 +304,8 @@ START_TEST(lines_of_the_lock_about_the_unit_count)
 	/* A namespace that the unit does not use any more. */
 	CHANGES(NULL, (locks[1].uses = &uses[2], locks[1].n_uses = 1));
 }
-END_TEST
 
-START_TEST(lines_of_the_lock_about_other_units_do_not)
+TEST(lines_of_the_lock_about_other_units_do_not)
 {
 	uint8_t hash[UNIT_HASH_SIZE];
 
@@ -313,9 +319,8 @@ START_TEST(lines_of_the_lock_about_other_units_do_not)
 	LEAVES(NULL, locks[1].key = "ed25519:00");
 	LEAVES(NULL, locks[1].cell = NULL);
 }
-END_TEST
 
-START_TEST(file_that_a_declaration_may_have_left_counts)
+TEST(file_that_a_declaration_may_have_left_counts)
 {
 	uint8_t there[UNIT_HASH_SIZE];
 	char path[64];
@@ -335,7 +340,6 @@ START_TEST(file_that_a_declaration_may_have_left_counts)
 	ck_assert(!circumstances_are(there, NULL));
 	ck_assert_int_eq(rmdir(root), 0);
 }
-END_TEST
 
 /* --- bytes -------------------------------------------------------------------------------- */
 
@@ -403,7 +407,7 @@ static void encode(const uint8_t **bytes, size_t *n)
 	unit_entry_encode(&entry, BEFORE, sizeof BEFORE - 1, &arena, bytes, n);
 }
 
-START_TEST(what_is_kept_comes_back)
+TEST(what_is_kept_comes_back)
 {
 	const uint8_t *bytes;
 	struct unit_entry entry;
@@ -446,9 +450,8 @@ START_TEST(what_is_kept_comes_back)
 	ck_assert_uint_eq(entry.n_files, 1);
 	ck_assert_str_eq(entry.files[0].path, "a.txt");
 }
-END_TEST
 
-START_TEST(text_of_the_user_is_not_stored)
+TEST(text_of_the_user_is_not_stored)
 {
 	const uint8_t *bytes;
 	size_t n;
@@ -457,9 +460,8 @@ START_TEST(text_of_the_user_is_not_stored)
 	ck_assert_ptr_null(memmem(bytes, n, "worth a copy", 12));
 	ck_assert_ptr_nonnull(memmem(bytes, n, "INSERTED", 8));
 }
-END_TEST
 
-START_TEST(damaged_entry_is_a_miss)
+TEST(damaged_entry_is_a_miss)
 {
 	const uint8_t *bytes;
 	uint8_t *copy;
@@ -480,41 +482,4 @@ START_TEST(damaged_entry_is_a_miss)
 	}
 	free(copy);
 	ck_assert(!unit_entry_decode(&entry, bytes, n, BEFORE, sizeof BEFORE - 2, &arena));
-}
-END_TEST
-
-static void setup(void)
-{
-	cell_arena_init(&arena, 0);
-}
-
-static void teardown(void)
-{
-	cell_arena_deinit(&arena);
-}
-
-int main(void)
-{
-	Suite *suite = suite_create("unit_entry");
-	TCase *tcase = tcase_create("unit_entry");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_test(tcase, every_ingredient_of_the_key_counts);
-	tcase_add_test(tcase, where_the_output_goes_is_not_in_the_key);
-	tcase_add_test(tcase, what_the_cells_say_counts);
-	tcase_add_test(tcase, states_that_were_looked_at_count);
-	tcase_add_test(tcase, why_nobody_answers_counts);
-	tcase_add_test(tcase, lines_of_the_lock_about_the_unit_count);
-	tcase_add_test(tcase, lines_of_the_lock_about_other_units_do_not);
-	tcase_add_test(tcase, file_that_a_declaration_may_have_left_counts);
-	tcase_add_test(tcase, what_is_kept_comes_back);
-	tcase_add_test(tcase, text_of_the_user_is_not_stored);
-	tcase_add_test(tcase, damaged_entry_is_a_miss);
-	suite_add_tcase(suite, tcase);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

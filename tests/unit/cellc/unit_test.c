@@ -7,6 +7,8 @@
 #include <cell/cell.h>
 #include <dlfcn.h>
 
+#include "test.h"
+
 /* Those that are here are all tried: the answers must be the same. */
 static const char *const libraries[] = {
 	"libclang-14.so.1", "libclang-15.so.1", "libclang-16.so.1", "libclang-17.so.1",
@@ -250,11 +252,12 @@ static void check_row(int row, const char *library)
 	parsed_free(&parsed);
 }
 
-START_TEST(finds_what_an_attribute_stands_on)
+TEST_DEFAULTS(.timeout_s = 60);
+
+TEST(finds_what_an_attribute_stands_on, .times = COUNT(rows))
 {
 	library_each(check_row, _i);
 }
-END_TEST
 
 static const struct {
 	const char *source;
@@ -317,11 +320,10 @@ static void check_wrong(int row, const char *library)
 	parsed_free(&parsed);
 }
 
-START_TEST(says_where_it_belongs)
+TEST(says_where_it_belongs, .times = COUNT(wrong))
 {
 	library_each(check_wrong, _i);
 }
-END_TEST
 
 static const char types_source[] =
 	"typedef unsigned long size_t; typedef _Bool bool;\n"
@@ -456,11 +458,10 @@ static void check_types(int row, const char *library)
 	parsed_free(&parsed);
 }
 
-START_TEST(tells_every_type)
+TEST(tells_every_type)
 {
 	library_each(check_types, 0);
 }
-END_TEST
 
 static const char handler_source[] =
 	"[[cell::remote(a = \"b\")]];\n[[other::x]];\n"
@@ -536,12 +537,11 @@ static void check_handler(int row, const char *library)
 	parsed_free(&parsed);
 }
 
-START_TEST(tells_a_function_with_all_around_it)
+TEST(tells_a_function_with_all_around_it)
 {
 	library_each(check_handler, 0);
 	library_each(check_handler, 0);
 }
-END_TEST
 
 static const struct {
 	const char *source;
@@ -589,11 +589,10 @@ static void check_context(int row, const char *library)
 	parsed_free(&parsed);
 }
 
-START_TEST(a_declaration_is_sent_with_what_is_around_it)
+TEST(a_declaration_is_sent_with_what_is_around_it, .times = COUNT(contexts))
 {
 	library_each(check_context, _i);
 }
-END_TEST
 
 static void check_names(int row, const char *library)
 {
@@ -666,11 +665,10 @@ static void check_standard(int row, const char *library)
 	parsed_free(&parsed);
 }
 
-START_TEST(reads_the_c_of_each_compiler)
+TEST(reads_the_c_of_each_compiler, .times = COUNT(standards))
 {
 	library_each(check_standard, _i);
 }
-END_TEST
 
 /* Comments may be of any encoding; what cells get is UTF-8. */
 static void check_comment(int row, const char *library)
@@ -691,19 +689,17 @@ static void check_comment(int row, const char *library)
 	parsed_free(&parsed);
 }
 
-START_TEST(comments_reach_cells_as_utf8)
+TEST(comments_reach_cells_as_utf8)
 {
 	library_each(check_comment, 0);
 }
-END_TEST
 
-START_TEST(knows_the_names_of_the_file)
+TEST(knows_the_names_of_the_file)
 {
 	library_each(check_names, 0);
 }
-END_TEST
 
-START_TEST(says_what_to_install)
+TEST(says_what_to_install)
 {
 	static const struct diag_options options = { 0 };
 	struct unit_options how = { .main_file = "a.c",
@@ -723,39 +719,27 @@ START_TEST(says_what_to_install)
 	ck_assert_str_eq(caught_close(&caught), "");
 	cell_arena_deinit(&arena);
 }
-END_TEST
 
-int main(void)
+TEST_DEFAULTS(.before = cache_make, .after = cache_remove, .timeout_s = 60);
+
+TEST(tells_every_type_with_a_cache)
 {
-	Suite *suite = suite_create("cellc/unit");
-	TCase *tc = tcase_create("unit"), *cached = tcase_create("cached");
-	SRunner *runner;
-	int failed;
+	tells_every_type(0);
+}
 
-	/* Load them once here, or the process of each test does. */
+TEST(tells_a_function_with_all_around_it_with_a_cache)
+{
+	tells_a_function_with_all_around_it(0);
+}
+
+TEST(knows_the_names_of_the_file_with_a_cache)
+{
+	knows_the_names_of_the_file(0);
+}
+
+/* Load them once here, or the process of each test does. */
+TEST_PREPARE
+{
 	for (size_t i = 0; i < COUNT(libraries); i++)
 		(void)dlopen(libraries[i], RTLD_NOW | RTLD_LOCAL);
-	tcase_set_timeout(tc, 60);
-	tcase_add_loop_test(tc, finds_what_an_attribute_stands_on, 0, COUNT(rows));
-	tcase_add_loop_test(tc, says_where_it_belongs, 0, COUNT(wrong));
-	tcase_add_test(tc, tells_every_type);
-	tcase_add_test(tc, tells_a_function_with_all_around_it);
-	tcase_add_loop_test(tc, a_declaration_is_sent_with_what_is_around_it, 0,
-			    COUNT(contexts));
-	tcase_add_loop_test(tc, reads_the_c_of_each_compiler, 0, COUNT(standards));
-	tcase_add_test(tc, comments_reach_cells_as_utf8);
-	tcase_add_test(tc, knows_the_names_of_the_file);
-	tcase_add_test(tc, says_what_to_install);
-	suite_add_tcase(suite, tc);
-	tcase_set_timeout(cached, 60);
-	tcase_add_checked_fixture(cached, cache_make, cache_remove);
-	tcase_add_test(cached, tells_every_type);
-	tcase_add_test(cached, tells_a_function_with_all_around_it);
-	tcase_add_test(cached, knows_the_names_of_the_file);
-	suite_add_tcase(suite, cached);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? 1 : 0;
 }

@@ -12,10 +12,11 @@
 
 #include <cell/defaults.h>
 #include <cell/message.h>
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 #define SECOND (1000 * MS)
 
@@ -238,7 +239,9 @@ static void pass(uint64_t ns)
 /* ---- connecting -------------------------------------------------------------------------
  */
 
-START_TEST(a_connect_starts_what_does_not_run)
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+TEST(a_connect_starts_what_does_not_run)
 {
 	struct kernel_request *request;
 	struct kernel_instance *instance;
@@ -257,9 +260,8 @@ START_TEST(a_connect_starts_what_does_not_run)
 	ck_assert_uint_eq(owner.quota->used[QUOTA_CONNECTIONS], 0);
 	ck_assert_uint_eq(owner.quota->used[QUOTA_RING_BYTES], 0);
 }
-END_TEST
 
-START_TEST(what_has_come_is_not_due_any_more)
+TEST(what_has_come_is_not_due_any_more)
 {
 	struct kernel_request *request;
 	struct kernel_instance *instance;
@@ -288,9 +290,8 @@ START_TEST(what_has_come_is_not_due_any_more)
 	expect_refused(request, CELL_CANCELLED, "gone");
 	all_end();
 }
-END_TEST
 
-START_TEST(those_who_wait_for_one_start_start_no_other)
+TEST(those_who_wait_for_one_start_start_no_other)
 {
 	struct kernel_request *requests[10];
 
@@ -303,9 +304,8 @@ START_TEST(those_who_wait_for_one_start_start_no_other)
 		expect_granted(requests[i]);
 	all_end();
 }
-END_TEST
 
-START_TEST(the_one_with_the_fewest_connections_is_chosen)
+TEST(the_one_with_the_fewest_connections_is_chosen)
 {
 	uint64_t first, second;
 
@@ -319,9 +319,8 @@ START_TEST(the_one_with_the_fewest_connections_is_chosen)
 	ck_assert_uint_eq(expect_granted(connect_to(&owner, "greeter")), second);
 	all_end();
 }
-END_TEST
 
-START_TEST(what_said_goaway_is_left_out)
+TEST(what_said_goaway_is_left_out)
 {
 	struct kernel_instance *first, *second;
 	struct kernel_request *request;
@@ -348,9 +347,8 @@ START_TEST(what_said_goaway_is_left_out)
 	ck_assert_uint_eq(expect_granted(request), first->id);
 	all_end();
 }
-END_TEST
 
-START_TEST(a_certain_instance_can_be_asked_for)
+TEST(a_certain_instance_can_be_asked_for)
 {
 	struct kernel_instance *first, *second;
 	struct kernel_request *request;
@@ -373,9 +371,8 @@ START_TEST(a_certain_instance_can_be_asked_for)
 	expect_refused(request, CELL_UNAVAILABLE, "ending");
 	all_end();
 }
-END_TEST
 
-START_TEST(no_spawn_starts_nothing)
+TEST(no_spawn_starts_nothing)
 {
 	struct kernel_request *request;
 
@@ -386,9 +383,8 @@ START_TEST(no_spawn_starts_nothing)
 	expect_refused(request, CELL_UNAVAILABLE, "greeter is not running");
 	no_work();
 }
-END_TEST
 
-START_TEST(names_are_checked_and_guessed)
+TEST(names_are_checked_and_guessed)
 {
 	cell("greeter", "");
 	expect_refused(connect_to(&owner, "Greeter!"), CELL_INVALID_ARGUMENT,
@@ -399,9 +395,8 @@ START_TEST(names_are_checked_and_guessed)
 	expect_refused(connect_to(&owner, "bank"), CELL_NOT_FOUND,
 		       "`cell new bank` makes one, and `cell registry search bank`");
 }
-END_TEST
 
-START_TEST(a_wrong_manifest_is_the_reason)
+TEST(a_wrong_manifest_is_the_reason)
 {
 	struct kernel_cell *broken = kernel_cell_add(&kernel, "broken");
 
@@ -412,12 +407,11 @@ START_TEST(a_wrong_manifest_is_the_reason)
 	expect_refused(ordered(&owner, KERNEL_SPAWN, "broken"), CELL_FAILED_PRECONDITION,
 		       "exce");
 }
-END_TEST
 
 /* ---- who may
  * ------------------------------------------------------------------------------- */
 
-START_TEST(a_cell_connects_only_to_what_it_uses)
+TEST(a_cell_connects_only_to_what_it_uses)
 {
 	struct kernel_instance *greeter;
 	struct kernel_request *request;
@@ -437,9 +431,8 @@ START_TEST(a_cell_connects_only_to_what_it_uses)
 	ck_assert_uint_eq(kernel.refused, 1);
 	all_end();
 }
-END_TEST
 
-START_TEST(a_star_counts_only_for_the_trusted)
+TEST(a_star_counts_only_for_the_trusted)
 {
 	struct kernel_instance *spy;
 
@@ -453,9 +446,8 @@ START_TEST(a_star_counts_only_for_the_trusted)
 	done(broker_next_outcome(&kernel));
 	all_end();
 }
-END_TEST
 
-START_TEST(the_macro_cell_reaches_providers_and_nothing_else)
+TEST(the_macro_cell_reaches_providers_and_nothing_else)
 {
 	struct kernel_instance *macro;
 	struct kernel_request *request;
@@ -477,9 +469,8 @@ START_TEST(the_macro_cell_reaches_providers_and_nothing_else)
 		       "[uses] bank");
 	all_end();
 }
-END_TEST
 
-START_TEST(only_the_owner_has_every_channel)
+TEST(only_the_owner_has_every_channel)
 {
 	struct kernel_asker other = { .uid = 1001 };
 	struct kernel_request *request;
@@ -507,7 +498,6 @@ START_TEST(only_the_owner_has_every_channel)
 	quota_unref(other.quota);
 	all_end();
 }
-END_TEST
 
 static struct kernel_request *connect_as(struct kernel_asker *asker, const char *node,
 					 const char *as, const char *name)
@@ -520,7 +510,7 @@ static struct kernel_request *connect_as(struct kernel_asker *asker, const char 
 	return request;
 }
 
-START_TEST(only_the_gateway_connects_as_others_and_only_where_they_are_served)
+TEST(only_the_gateway_connects_as_others_and_only_where_they_are_served)
 {
 	struct kernel_instance *gateway, *greeter;
 	struct kernel_request *request;
@@ -550,9 +540,8 @@ START_TEST(only_the_gateway_connects_as_others_and_only_where_they_are_served)
 	done(request);
 	all_end();
 }
-END_TEST
 
-START_TEST(who_asks_from_elsewhere_is_told_how_a_passive_cell_starts_here)
+TEST(who_asks_from_elsewhere_is_told_how_a_passive_cell_starts_here)
 {
 	struct kernel_instance *gateway;
 
@@ -565,7 +554,6 @@ START_TEST(who_asks_from_elsewhere_is_told_how_a_passive_cell_starts_here)
 		       CELL_UNAVAILABLE, "`cell deploy bank --node n1`");
 	all_end();
 }
-END_TEST
 
 /* IS_OWNER: of the node that asks. */
 static struct kernel_request *look_from(struct kernel_asker *gateway, const char *node,
@@ -590,7 +578,7 @@ static void expect_channels(struct kernel_request *request, uint64_t channels,
 	done(request);
 }
 
-START_TEST(the_owner_of_an_observer_sees_what_cells_do_and_calls_only_those_that_serve_him)
+TEST(the_owner_of_an_observer_sees_what_cells_do_and_calls_only_those_that_serve_him)
 {
 	struct kernel_asker *gateway;
 
@@ -620,9 +608,8 @@ START_TEST(the_owner_of_an_observer_sees_what_cells_do_and_calls_only_those_that
 		       "add \"observers = node3\" to its node.conf");
 	all_end();
 }
-END_TEST
 
-START_TEST(one_node_does_not_use_up_what_others_may_have)
+TEST(one_node_does_not_use_up_what_others_may_have)
 {
 	struct kernel_instance *gateway;
 	struct kernel_request *request;
@@ -646,9 +633,8 @@ START_TEST(one_node_does_not_use_up_what_others_may_have)
 	ck_assert_uint_eq(gateway->asker->quota->used[QUOTA_CONNECTIONS], 0);
 	all_end();
 }
-END_TEST
 
-START_TEST(a_cell_that_node_conf_names_may_spawn_and_retire)
+TEST(a_cell_that_node_conf_names_may_spawn_and_retire)
 {
 	struct kernel_instance *scaler, *bank;
 	struct kernel_request *request;
@@ -668,12 +654,11 @@ START_TEST(a_cell_that_node_conf_names_may_spawn_and_retire)
 		       CELL_PERMISSION_DENIED, "bank may not spawn");
 	all_end();
 }
-END_TEST
 
 /* ---- quotas
  * ---------------------------------------------------------------------------------- */
 
-START_TEST(connections_are_charged_until_the_server_says_closed)
+TEST(connections_are_charged_until_the_server_says_closed)
 {
 	struct kernel_instance *bank;
 	struct kernel_request *request;
@@ -698,9 +683,8 @@ START_TEST(connections_are_charged_until_the_server_says_closed)
 	expect_granted(connect_to(&owner, "bank"));
 	all_end();
 }
-END_TEST
 
-START_TEST(nobody_closes_what_is_anothers)
+TEST(nobody_closes_what_is_anothers)
 {
 	struct kernel_instance *bank, *shop;
 	struct kernel_request *request;
@@ -717,9 +701,8 @@ START_TEST(nobody_closes_what_is_anothers)
 	ck_assert_uint_eq(bank->n_held, 1);
 	all_end();
 }
-END_TEST
 
-START_TEST(the_end_of_a_server_frees_its_clients_quota)
+TEST(the_end_of_a_server_frees_its_clients_quota)
 {
 	struct kernel_instance *bank;
 
@@ -734,9 +717,8 @@ START_TEST(the_end_of_a_server_frees_its_clients_quota)
 	ck_assert_uint_eq(owner.quota->used[QUOTA_RING_BYTES], 0);
 	ck_assert_uint_eq(kernel.links.n, 0);
 }
-END_TEST
 
-START_TEST(the_end_of_a_client_frees_nothing_yet)
+TEST(the_end_of_a_client_frees_nothing_yet)
 {
 	struct kernel_instance *bank, *greeter;
 	struct kernel_request *request;
@@ -760,9 +742,8 @@ START_TEST(the_end_of_a_client_frees_nothing_yet)
 	quota_unref(quota);
 	all_end();
 }
-END_TEST
 
-START_TEST(so_many_wait_and_no_more)
+TEST(so_many_wait_and_no_more)
 {
 	struct kernel_request *requests[5];
 
@@ -776,9 +757,8 @@ START_TEST(so_many_wait_and_no_more)
 		expect_granted(requests[i]);
 	all_end();
 }
-END_TEST
 
-START_TEST(starts_on_demand_are_rationed)
+TEST(starts_on_demand_are_rationed)
 {
 	struct kernel_request *request;
 
@@ -795,9 +775,8 @@ START_TEST(starts_on_demand_are_rationed)
 	expect_refused(request, CELL_RESOURCE_EXHAUSTED,
 		       "starts cells faster than 2 a second");
 }
-END_TEST
 
-START_TEST(a_full_instance_takes_no_more)
+TEST(a_full_instance_takes_no_more)
 {
 	cell("bank", "max-instances = 1\n[limits]\nconnections = 2\n");
 	running("bank");
@@ -806,12 +785,11 @@ START_TEST(a_full_instance_takes_no_more)
 	expect_refused(connect_to(&owner, "bank"), CELL_RESOURCE_EXHAUSTED, "none takes");
 	all_end();
 }
-END_TEST
 
 /* ---- supervision
  * ------------------------------------------------------------------------------- */
 
-START_TEST(a_crash_is_restarted_after_a_while)
+TEST(a_crash_is_restarted_after_a_while)
 {
 	struct kernel_instance *bank, *again;
 	uint64_t first;
@@ -832,9 +810,8 @@ START_TEST(a_crash_is_restarted_after_a_while)
 	ready(again);
 	all_end();
 }
-END_TEST
 
-START_TEST(connects_wait_for_a_restart)
+TEST(connects_wait_for_a_restart)
 {
 	struct kernel_request *request;
 
@@ -847,9 +824,8 @@ START_TEST(connects_wait_for_a_restart)
 	expect_granted(request);
 	all_end();
 }
-END_TEST
 
-START_TEST(who_waits_for_a_start_that_fails_is_told_why)
+TEST(who_waits_for_a_start_that_fails_is_told_why)
 {
 	struct kernel_request *connect, *spawn;
 
@@ -865,9 +841,8 @@ START_TEST(who_waits_for_a_start_that_fails_is_told_why)
 	expect_refused(spawn, CELL_UNAVAILABLE, "before it was ready");
 	all_end();
 }
-END_TEST
 
-START_TEST(a_start_that_fails_during_an_upgrade_is_retried_and_callers_wait)
+TEST(a_start_that_fails_during_an_upgrade_is_retried_and_callers_wait)
 {
 	struct kernel_request *connect;
 
@@ -884,9 +859,8 @@ START_TEST(a_start_that_fails_during_an_upgrade_is_retried_and_callers_wait)
 	expect_granted(connect);
 	all_end();
 }
-END_TEST
 
-START_TEST(a_spawn_waits_for_the_place_of_an_instance_that_ends)
+TEST(a_spawn_waits_for_the_place_of_an_instance_that_ends)
 {
 	struct kernel_request *spawns[2];
 	struct kernel_instance *old, *next;
@@ -913,9 +887,8 @@ START_TEST(a_spawn_waits_for_the_place_of_an_instance_that_ends)
 	ck_assert_ptr_null(kernel_cell_in_state(next->cell, KERNEL_BACKOFF));
 	all_end();
 }
-END_TEST
 
-START_TEST(who_is_told_to_end_while_it_starts_hears_it_when_it_is_ready)
+TEST(who_is_told_to_end_while_it_starts_hears_it_when_it_is_ready)
 {
 	struct kernel_instance *bank;
 
@@ -931,9 +904,8 @@ START_TEST(who_is_told_to_end_while_it_starts_hears_it_when_it_is_ready)
 	done(broker_next_outcome(&kernel));
 	all_end();
 }
-END_TEST
 
-START_TEST(not_ready_in_time_is_an_end)
+TEST(not_ready_in_time_is_an_end)
 {
 	struct kernel_instance *bank;
 	struct kernel_request *request;
@@ -957,7 +929,6 @@ START_TEST(not_ready_in_time_is_an_end)
 	ck_assert_int_eq(bank->state, KERNEL_BACKOFF);
 	ck_assert_str_eq(bank->reason, "not ready within 3000 ms");
 }
-END_TEST
 
 static void fail_five_times(void)
 {
@@ -972,7 +943,7 @@ static void fail_five_times(void)
 	no_work();
 }
 
-START_TEST(a_failed_cell_stays_down_until_it_is_spawned)
+TEST(a_failed_cell_stays_down_until_it_is_spawned)
 {
 	struct kernel_cell *bank = cell("bank", "");
 
@@ -985,9 +956,8 @@ START_TEST(a_failed_cell_stays_down_until_it_is_spawned)
 	expect_granted(connect_to(&owner, "bank"));
 	all_end();
 }
-END_TEST
 
-START_TEST(a_cell_that_had_been_ready_is_never_given_up)
+TEST(a_cell_that_had_been_ready_is_never_given_up)
 {
 	struct kernel_cell *bank = cell("bank", "");
 	struct kernel_request *request;
@@ -1008,9 +978,8 @@ START_TEST(a_cell_that_had_been_ready_is_never_given_up)
 	expect_granted(request);
 	all_end();
 }
-END_TEST
 
-START_TEST(one_that_never_restarts_takes_callers_again_after_a_pause)
+TEST(one_that_never_restarts_takes_callers_again_after_a_pause)
 {
 	cell("bank", "restart = never\n");
 	for (int i = 0; i <= CELL_RESTARTS_MAX; i++) {
@@ -1030,9 +999,8 @@ START_TEST(one_that_never_restarts_takes_callers_again_after_a_pause)
 		ended(bank, false);
 	}
 }
-END_TEST
 
-START_TEST(a_fresh_instance_tells_of_a_crash_but_not_of_a_retirement)
+TEST(a_fresh_instance_tells_of_a_crash_but_not_of_a_retirement)
 {
 	struct kernel_instance *bank;
 	struct kernel_request *request;
@@ -1049,9 +1017,8 @@ START_TEST(a_fresh_instance_tells_of_a_crash_but_not_of_a_retirement)
 	ck_assert_str_eq(kernel_instance_reason(running("bank")), "");
 	all_end();
 }
-END_TEST
 
-START_TEST(a_changed_manifest_forgives_a_failure)
+TEST(a_changed_manifest_forgives_a_failure)
 {
 	struct kernel_cell *bank = cell("bank", "");
 
@@ -1062,9 +1029,8 @@ START_TEST(a_changed_manifest_forgives_a_failure)
 	done(broker_next_outcome(&kernel));
 	all_end();
 }
-END_TEST
 
-START_TEST(a_part_of_the_node_always_comes_back)
+TEST(a_part_of_the_node_always_comes_back)
 {
 	struct kernel_cell *log = cell("log", "restart = never\n");
 	struct cell_manifest *manifest = log->manifest ? manifests[n_manifests - 1] : NULL;
@@ -1106,9 +1072,8 @@ START_TEST(a_part_of_the_node_always_comes_back)
 	ready(spawned());
 	all_end();
 }
-END_TEST
 
-START_TEST(who_gives_no_sign_of_life_is_killed_and_started_again)
+TEST(who_gives_no_sign_of_life_is_killed_and_started_again)
 {
 	struct kernel_instance *bank, *other;
 
@@ -1145,9 +1110,8 @@ START_TEST(who_gives_no_sign_of_life_is_killed_and_started_again)
 			 "hung: gave no sign of life for 103 s ([cell] watchdog)");
 	all_end();
 }
-END_TEST
 
-START_TEST(who_has_no_pulse_or_may_hang_is_asked_nothing)
+TEST(who_has_no_pulse_or_may_hang_is_asked_nothing)
 {
 	struct kernel_instance *bank, *batch;
 
@@ -1163,10 +1127,9 @@ START_TEST(who_has_no_pulse_or_may_hang_is_asked_nothing)
 	ck_assert_int_eq(bank->state, KERNEL_READY);
 	all_end();
 }
-END_TEST
 
 /* The kernel notices the death first; and then a caller does. */
-START_TEST(one_death_has_one_successor)
+TEST(one_death_has_one_successor, .times = 2)
 {
 	struct kernel_cell *bank = cell("bank", "");
 	struct kernel_instance *dying = running("bank");
@@ -1185,9 +1148,8 @@ START_TEST(one_death_has_one_successor)
 	ck_assert_uint_eq(kernel_cell_running(bank), 1);
 	all_end();
 }
-END_TEST
 
-START_TEST(a_dying_instance_counts_as_waiting_if_it_may_come_back)
+TEST(a_dying_instance_counts_as_waiting_if_it_may_come_back, .times = 3)
 {
 	static const struct {
 		const char *manifest;
@@ -1209,9 +1171,8 @@ START_TEST(a_dying_instance_counts_as_waiting_if_it_may_come_back)
 	ck_assert_int_eq(kernel_instance_outlook(&kernel, dying), cases[_i].outlook);
 	all_end();
 }
-END_TEST
 
-START_TEST(demand_starts_of_what_always_fails_end_too)
+TEST(demand_starts_of_what_always_fails_end_too)
 {
 	cell("bank", "restart = never\n");
 	for (int i = 0; i < 5; i++) {
@@ -1223,9 +1184,8 @@ START_TEST(demand_starts_of_what_always_fails_end_too)
 	}
 	expect_refused(connect_to(&owner, "bank"), CELL_UNAVAILABLE, "bank has failed");
 }
-END_TEST
 
-START_TEST(a_lost_control_connection_takes_no_more_clients_and_ends_the_process)
+TEST(a_lost_control_connection_takes_no_more_clients_and_ends_the_process)
 {
 	struct kernel_instance *bank;
 
@@ -1239,12 +1199,11 @@ START_TEST(a_lost_control_connection_takes_no_more_clients_and_ends_the_process)
 	ended(bank, false);
 	ck_assert_str_eq(bank->reason, "exited with status 1");
 }
-END_TEST
 
 /* ---- retiring
  * ------------------------------------------------------------------------------------ */
 
-START_TEST(retire_drains_then_terms_then_kills)
+TEST(retire_drains_then_terms_then_kills)
 {
 	struct kernel_instance *bank;
 	struct kernel_request *request;
@@ -1269,9 +1228,8 @@ START_TEST(retire_drains_then_terms_then_kills)
 	pass(100 * SECOND);
 	no_work();
 }
-END_TEST
 
-START_TEST(retire_with_kill_waits_for_nothing)
+TEST(retire_with_kill_waits_for_nothing)
 {
 	struct kernel_instance *bank;
 	struct kernel_request *request;
@@ -1286,9 +1244,8 @@ START_TEST(retire_with_kill_waits_for_nothing)
 	expect(request, KERNEL_DONE);
 	done(request);
 }
-END_TEST
 
-START_TEST(retiring_all_waits_for_all)
+TEST(retiring_all_waits_for_all)
 {
 	struct kernel_instance *first, *second;
 	struct kernel_request *request;
@@ -1305,9 +1262,8 @@ START_TEST(retiring_all_waits_for_all)
 	expect_refused(ordered(&owner, KERNEL_RETIRE, "bank"), CELL_NOT_FOUND,
 		       "bank is not running");
 }
-END_TEST
 
-START_TEST(retiring_what_waits_for_a_restart_is_quick)
+TEST(retiring_what_waits_for_a_restart_is_quick)
 {
 	struct kernel_request *request;
 
@@ -1319,9 +1275,8 @@ START_TEST(retiring_what_waits_for_a_restart_is_quick)
 	pass(10 * SECOND);
 	no_work();
 }
-END_TEST
 
-START_TEST(retiring_what_was_not_spawned_yet_spawns_nothing)
+TEST(retiring_what_was_not_spawned_yet_spawns_nothing)
 {
 	struct kernel_request *spawn, *retire;
 
@@ -1333,9 +1288,8 @@ START_TEST(retiring_what_was_not_spawned_yet_spawns_nothing)
 	expect(retire, KERNEL_DONE);
 	done(retire);
 }
-END_TEST
 
-START_TEST(a_connect_while_the_only_one_drains_gets_its_successor)
+TEST(a_connect_while_the_only_one_drains_gets_its_successor)
 {
 	struct kernel_instance *bank;
 	struct kernel_request *request;
@@ -1352,7 +1306,6 @@ START_TEST(a_connect_while_the_only_one_drains_gets_its_successor)
 	expect_granted(request);
 	all_end();
 }
-END_TEST
 
 /* ---- the resolver
  * --------------------------------------------------------------------------------- */
@@ -1368,7 +1321,7 @@ static struct kernel_instance *resolver_node(void)
 	return running("nucleus");
 }
 
-START_TEST(unknown_names_go_up_and_lead_to_the_gateway)
+TEST(unknown_names_go_up_and_lead_to_the_gateway)
 {
 	struct kernel_remote remote = { .is_set = true, .node = "node2" };
 	struct kernel_request *request;
@@ -1387,7 +1340,6 @@ START_TEST(unknown_names_go_up_and_lead_to_the_gateway)
 	broker_resolved(&kernel, 42, &remote, NULL, now); /* late */
 	all_end();
 }
-END_TEST
 
 static struct kernel_request *connect_at(const char *name, const char *place)
 {
@@ -1412,7 +1364,7 @@ static struct kernel_request *resolved_in_acme(const char *node, int code)
 	return request;
 }
 
-START_TEST(a_cell_of_another_mesh_is_there_or_nowhere)
+TEST(a_cell_of_another_mesh_is_there_or_nowhere)
 {
 	struct kernel_request *request;
 
@@ -1431,9 +1383,8 @@ START_TEST(a_cell_of_another_mesh_is_there_or_nowhere)
 		       "not a node of");
 	all_end();
 }
-END_TEST
 
-START_TEST(only_a_line_for_other_meshes_serves_them)
+TEST(only_a_line_for_other_meshes_serves_them)
 {
 	static const char *const closed[] = { "open", "nucleus", "teller", "missing" };
 	struct kernel_asker *gateway;
@@ -1462,9 +1413,8 @@ START_TEST(only_a_line_for_other_meshes_serves_them)
 		       CELL_PERMISSION_DENIED, "does not serve");
 	all_end();
 }
-END_TEST
 
-START_TEST(nobody_knows_is_not_found)
+TEST(nobody_knows_is_not_found)
 {
 	struct cell_error why = { .code = CELL_NOT_FOUND };
 	struct kernel_request *request;
@@ -1477,9 +1427,8 @@ START_TEST(nobody_knows_is_not_found)
 	expect_refused(request, CELL_NOT_FOUND, "did you mean 'bank'?");
 	all_end();
 }
-END_TEST
 
-START_TEST(a_named_node_needs_no_resolver)
+TEST(a_named_node_needs_no_resolver)
 {
 	struct kernel_instance *nucleus = resolver_node();
 	struct kernel_request *request = order(nucleus->asker, KERNEL_CONNECT, "far");
@@ -1500,9 +1449,8 @@ START_TEST(a_named_node_needs_no_resolver)
 	expect_refused(request, CELL_NOT_FOUND, "no cell 'far' here");
 	all_end();
 }
-END_TEST
 
-START_TEST(a_singleton_starts_where_it_runs_nowhere_else)
+TEST(a_singleton_starts_where_it_runs_nowhere_else)
 {
 	struct kernel_remote remote = { .is_set = true, .node = "node2" };
 	struct cell_error why = { .code = CELL_NOT_FOUND };
@@ -1525,9 +1473,8 @@ START_TEST(a_singleton_starts_where_it_runs_nowhere_else)
 	expect_granted(request);
 	all_end();
 }
-END_TEST
 
-START_TEST(a_passive_cell_starts_only_when_told_to)
+TEST(a_passive_cell_starts_only_when_told_to)
 {
 	struct kernel_remote remote = { .is_set = true, .node = "node2" };
 	struct cell_error why = { .code = CELL_NOT_FOUND };
@@ -1559,9 +1506,8 @@ START_TEST(a_passive_cell_starts_only_when_told_to)
 	expect_granted(connect_to(&owner, "bank"));
 	all_end();
 }
-END_TEST
 
-START_TEST(a_disabled_cell_starts_for_nobody)
+TEST(a_disabled_cell_starts_for_nobody)
 {
 	struct kernel_cell *bank = cell("bank", "start = boot\nrestart = always\n");
 	struct kernel_instance *instance;
@@ -1582,9 +1528,8 @@ START_TEST(a_disabled_cell_starts_for_nobody)
 	no_work();
 	all_end();
 }
-END_TEST
 
-START_TEST(nothing_starts_of_a_cell_that_is_gone_while_it_runs)
+TEST(nothing_starts_of_a_cell_that_is_gone_while_it_runs)
 {
 	struct kernel_request *retire, *request;
 	struct kernel_instance *instance;
@@ -1605,9 +1550,8 @@ START_TEST(nothing_starts_of_a_cell_that_is_gone_while_it_runs)
 	no_work();
 	all_end();
 }
-END_TEST
 
-START_TEST(local_names_and_those_of_the_resolver_never_go_up)
+TEST(local_names_and_those_of_the_resolver_never_go_up)
 {
 	struct kernel_instance *nucleus = resolver_node();
 
@@ -1618,9 +1562,8 @@ START_TEST(local_names_and_those_of_the_resolver_never_go_up)
 	done(broker_next_outcome(&kernel));
 	all_end();
 }
-END_TEST
 
-START_TEST(a_slow_resolver_is_unavailable_after_two_seconds)
+TEST(a_slow_resolver_is_unavailable_after_two_seconds)
 {
 	struct kernel_request *request;
 
@@ -1633,7 +1576,6 @@ START_TEST(a_slow_resolver_is_unavailable_after_two_seconds)
 	expect_refused(request, CELL_UNAVAILABLE, "nucleus did not say within 2000 ms");
 	all_end();
 }
-END_TEST
 
 /* Its record waits for the restart: done. */
 static void back(const char *name)
@@ -1646,7 +1588,7 @@ static void back(const char *name)
 	ready(instance);
 }
 
-START_TEST(who_needs_a_resolver_that_comes_back_waits_for_it)
+TEST(who_needs_a_resolver_that_comes_back_waits_for_it)
 {
 	struct kernel_remote remote = { .is_set = true, .node = "node2" };
 	struct kernel_instance *nucleus = resolver_node();
@@ -1671,9 +1613,8 @@ START_TEST(who_needs_a_resolver_that_comes_back_waits_for_it)
 	expect_granted(later);
 	all_end();
 }
-END_TEST
 
-START_TEST(who_needs_a_gateway_that_comes_back_waits_for_it)
+TEST(who_needs_a_gateway_that_comes_back_waits_for_it)
 {
 	struct kernel_request *request;
 
@@ -1689,9 +1630,8 @@ START_TEST(who_needs_a_gateway_that_comes_back_waits_for_it)
 	done(request);
 	all_end();
 }
-END_TEST
 
-START_TEST(a_resolver_that_does_not_come_is_not_waited_for_without_end)
+TEST(a_resolver_that_does_not_come_is_not_waited_for_without_end)
 {
 	struct kernel_instance *nucleus = resolver_node();
 	struct kernel_request *request;
@@ -1707,9 +1647,8 @@ START_TEST(a_resolver_that_does_not_come_is_not_waited_for_without_end)
 		       "nobody, which knows the others");
 	all_end();
 }
-END_TEST
 
-START_TEST(a_resolver_that_has_not_heard_all_is_asked_again)
+TEST(a_resolver_that_has_not_heard_all_is_asked_again)
 {
 	struct cell_error why = { .code = CELL_DEADLINE_EXCEEDED, .text = "not heard yet" };
 	struct kernel_request *request;
@@ -1731,12 +1670,11 @@ START_TEST(a_resolver_that_has_not_heard_all_is_asked_again)
 	expect_refused(request, CELL_UNAVAILABLE, "nucleus did not say");
 	all_end();
 }
-END_TEST
 
 /* ---- askers that go
  * ----------------------------------------------------------------------------------- */
 
-START_TEST(an_asker_that_goes_wants_nothing_any_more)
+TEST(an_asker_that_goes_wants_nothing_any_more)
 {
 	struct kernel_request *request;
 	struct kernel_asker client = { .is_owner = true };
@@ -1755,9 +1693,8 @@ START_TEST(an_asker_that_goes_wants_nothing_any_more)
 	quota_unref(client.quota);
 	all_end();
 }
-END_TEST
 
-START_TEST(an_order_can_be_cancelled)
+TEST(an_order_can_be_cancelled)
 {
 	struct kernel_request *request;
 
@@ -1771,9 +1708,8 @@ START_TEST(an_order_can_be_cancelled)
 	expect_refused(request, CELL_CANCELLED, "cancelled");
 	all_end();
 }
-END_TEST
 
-START_TEST(an_asker_s_own_deadline_counts)
+TEST(an_asker_s_own_deadline_counts)
 {
 	struct kernel_request *request;
 
@@ -1786,13 +1722,12 @@ START_TEST(an_asker_s_own_deadline_counts)
 	expect_refused(request, CELL_DEADLINE_EXCEEDED, "did not become ready in time");
 	all_end();
 }
-END_TEST
 
 /* ---- the node
  * -----------------------------------------------------------------------------------------
  */
 
-START_TEST(boot_starts_log_resolver_gateway_and_then_the_rest)
+TEST(boot_starts_log_resolver_gateway_and_then_the_rest)
 {
 	struct kernel_instance *at;
 
@@ -1822,9 +1757,8 @@ START_TEST(boot_starts_log_resolver_gateway_and_then_the_rest)
 	no_work();
 	all_end();
 }
-END_TEST
 
-START_TEST(boot_cells_start_so_many_at_a_time)
+TEST(boot_cells_start_so_many_at_a_time)
 {
 	unsigned work, spawns = 0, total = 0;
 	struct kernel_instance *instance;
@@ -1849,7 +1783,6 @@ START_TEST(boot_cells_start_so_many_at_a_time)
 	ck_assert_uint_gt(total, BOOT_AT_ONCE);
 	all_end();
 }
-END_TEST
 
 /* The names that are told to drain now, in one string. */
 static void drains(char *out)
@@ -1864,7 +1797,7 @@ static void drains(char *out)
 	}
 }
 
-START_TEST(shutdown_ends_consumers_before_providers_and_the_log_last)
+TEST(shutdown_ends_consumers_before_providers_and_the_log_last)
 {
 	struct kernel_instance *shop, *bank, *db, *log;
 	char names[256];
@@ -1896,9 +1829,8 @@ START_TEST(shutdown_ends_consumers_before_providers_and_the_log_last)
 	ended(log, true);
 	ck_assert(kernel_is_empty(&kernel));
 }
-END_TEST
 
-START_TEST(cells_that_use_each_other_end_together)
+TEST(cells_that_use_each_other_end_together)
 {
 	char names[256];
 
@@ -1911,9 +1843,8 @@ START_TEST(cells_that_use_each_other_end_together)
 	ck_assert_str_eq(names, "a b ");
 	all_end();
 }
-END_TEST
 
-START_TEST(shutdown_is_over_when_its_time_is)
+TEST(shutdown_is_over_when_its_time_is)
 {
 	struct kernel_instance *shop, *bank;
 	char names[256];
@@ -1941,9 +1872,8 @@ START_TEST(shutdown_is_over_when_its_time_is)
 	ck_assert(kernel_is_empty(&kernel));
 	no_work();
 }
-END_TEST
 
-START_TEST(who_waits_is_told_that_the_node_stops)
+TEST(who_waits_is_told_that_the_node_stops)
 {
 	struct kernel_request *request;
 
@@ -1954,9 +1884,8 @@ START_TEST(who_waits_is_told_that_the_node_stops)
 	expect_refused(request, CELL_UNAVAILABLE, "the node stops");
 	all_end();
 }
-END_TEST
 
-START_TEST(ends_are_remembered_until_everybody_knows)
+TEST(ends_are_remembered_until_everybody_knows)
 {
 	struct kernel_instance *bank;
 	uint64_t change;
@@ -1971,9 +1900,8 @@ START_TEST(ends_are_remembered_until_everybody_knows)
 	ck_assert_uint_eq(kernel.n_gone, 0);
 	ck_assert(list_is_empty(&kernel.instances));
 }
-END_TEST
 
-START_TEST(many_connections_are_found_again)
+TEST(many_connections_are_found_again)
 {
 	struct kernel_instance *bank;
 	static uint64_t ids[2000];
@@ -1997,9 +1925,8 @@ START_TEST(many_connections_are_found_again)
 	ck_assert_uint_eq(owner.quota->used[QUOTA_CONNECTIONS], 0);
 	all_end();
 }
-END_TEST
 
-START_TEST(streams_go_only_to_who_takes_them)
+TEST(streams_go_only_to_who_takes_them)
 {
 	struct kernel_asker stream = { .is_owner = true, .is_stream = true };
 	struct kernel_instance *bank;
@@ -2025,102 +1952,4 @@ START_TEST(streams_go_only_to_who_takes_them)
 	done(request);
 	all_end();
 	ck_assert_uint_eq(owner.quota->used[QUOTA_CONNECTIONS], 0);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("kernel");
-	TCase *tc = tcase_create("kernel");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, a_connect_starts_what_does_not_run);
-	tcase_add_test(tc, what_has_come_is_not_due_any_more);
-	tcase_add_test(tc, those_who_wait_for_one_start_start_no_other);
-	tcase_add_test(tc, the_one_with_the_fewest_connections_is_chosen);
-	tcase_add_test(tc, what_said_goaway_is_left_out);
-	tcase_add_test(tc, a_certain_instance_can_be_asked_for);
-	tcase_add_test(tc, no_spawn_starts_nothing);
-	tcase_add_test(tc, names_are_checked_and_guessed);
-	tcase_add_test(tc, a_wrong_manifest_is_the_reason);
-	tcase_add_test(tc, a_cell_connects_only_to_what_it_uses);
-	tcase_add_test(tc, a_star_counts_only_for_the_trusted);
-	tcase_add_test(tc, the_macro_cell_reaches_providers_and_nothing_else);
-	tcase_add_test(tc, only_the_owner_has_every_channel);
-	tcase_add_test(tc,
-		       only_the_gateway_connects_as_others_and_only_where_they_are_served);
-	tcase_add_test(tc, who_asks_from_elsewhere_is_told_how_a_passive_cell_starts_here);
-	tcase_add_test(
-		tc,
-		the_owner_of_an_observer_sees_what_cells_do_and_calls_only_those_that_serve_him);
-	tcase_add_test(tc, one_node_does_not_use_up_what_others_may_have);
-	tcase_add_test(tc, a_cell_that_node_conf_names_may_spawn_and_retire);
-	tcase_add_test(tc, connections_are_charged_until_the_server_says_closed);
-	tcase_add_test(tc, nobody_closes_what_is_anothers);
-	tcase_add_test(tc, the_end_of_a_server_frees_its_clients_quota);
-	tcase_add_test(tc, the_end_of_a_client_frees_nothing_yet);
-	tcase_add_test(tc, so_many_wait_and_no_more);
-	tcase_add_test(tc, starts_on_demand_are_rationed);
-	tcase_add_test(tc, a_full_instance_takes_no_more);
-	tcase_add_test(tc, a_crash_is_restarted_after_a_while);
-	tcase_add_test(tc, connects_wait_for_a_restart);
-	tcase_add_test(tc, who_waits_for_a_start_that_fails_is_told_why);
-	tcase_add_test(tc, a_start_that_fails_during_an_upgrade_is_retried_and_callers_wait);
-	tcase_add_test(tc, a_spawn_waits_for_the_place_of_an_instance_that_ends);
-	tcase_add_test(tc, who_is_told_to_end_while_it_starts_hears_it_when_it_is_ready);
-	tcase_add_test(tc, not_ready_in_time_is_an_end);
-	tcase_add_test(tc, a_failed_cell_stays_down_until_it_is_spawned);
-	tcase_add_test(tc, a_cell_that_had_been_ready_is_never_given_up);
-	tcase_add_test(tc, one_that_never_restarts_takes_callers_again_after_a_pause);
-	tcase_add_test(tc, a_fresh_instance_tells_of_a_crash_but_not_of_a_retirement);
-	tcase_add_test(tc, a_changed_manifest_forgives_a_failure);
-	tcase_add_test(tc, a_part_of_the_node_always_comes_back);
-	tcase_add_test(tc, who_gives_no_sign_of_life_is_killed_and_started_again);
-	tcase_add_test(tc, who_has_no_pulse_or_may_hang_is_asked_nothing);
-	tcase_add_loop_test(tc, one_death_has_one_successor, 0, 2);
-	tcase_add_loop_test(tc, a_dying_instance_counts_as_waiting_if_it_may_come_back, 0, 3);
-	tcase_add_test(tc, demand_starts_of_what_always_fails_end_too);
-	tcase_add_test(tc,
-		       a_lost_control_connection_takes_no_more_clients_and_ends_the_process);
-	tcase_add_test(tc, retire_drains_then_terms_then_kills);
-	tcase_add_test(tc, retire_with_kill_waits_for_nothing);
-	tcase_add_test(tc, retiring_all_waits_for_all);
-	tcase_add_test(tc, retiring_what_waits_for_a_restart_is_quick);
-	tcase_add_test(tc, retiring_what_was_not_spawned_yet_spawns_nothing);
-	tcase_add_test(tc, a_connect_while_the_only_one_drains_gets_its_successor);
-	tcase_add_test(tc, unknown_names_go_up_and_lead_to_the_gateway);
-	tcase_add_test(tc, a_cell_of_another_mesh_is_there_or_nowhere);
-	tcase_add_test(tc, only_a_line_for_other_meshes_serves_them);
-	tcase_add_test(tc, nobody_knows_is_not_found);
-	tcase_add_test(tc, a_named_node_needs_no_resolver);
-	tcase_add_test(tc, a_singleton_starts_where_it_runs_nowhere_else);
-	tcase_add_test(tc, a_passive_cell_starts_only_when_told_to);
-	tcase_add_test(tc, a_disabled_cell_starts_for_nobody);
-	tcase_add_test(tc, nothing_starts_of_a_cell_that_is_gone_while_it_runs);
-	tcase_add_test(tc, local_names_and_those_of_the_resolver_never_go_up);
-	tcase_add_test(tc, a_slow_resolver_is_unavailable_after_two_seconds);
-	tcase_add_test(tc, who_needs_a_resolver_that_comes_back_waits_for_it);
-	tcase_add_test(tc, who_needs_a_gateway_that_comes_back_waits_for_it);
-	tcase_add_test(tc, a_resolver_that_does_not_come_is_not_waited_for_without_end);
-	tcase_add_test(tc, a_resolver_that_has_not_heard_all_is_asked_again);
-	tcase_add_test(tc, an_asker_that_goes_wants_nothing_any_more);
-	tcase_add_test(tc, an_order_can_be_cancelled);
-	tcase_add_test(tc, an_asker_s_own_deadline_counts);
-	tcase_add_test(tc, boot_starts_log_resolver_gateway_and_then_the_rest);
-	tcase_add_test(tc, boot_cells_start_so_many_at_a_time);
-	tcase_add_test(tc, shutdown_ends_consumers_before_providers_and_the_log_last);
-	tcase_add_test(tc, cells_that_use_each_other_end_together);
-	tcase_add_test(tc, shutdown_is_over_when_its_time_is);
-	tcase_add_test(tc, who_waits_is_told_that_the_node_stops);
-	tcase_add_test(tc, ends_are_remembered_until_everybody_knows);
-	tcase_add_test(tc, many_connections_are_found_again);
-	tcase_add_test(tc, streams_go_only_to_who_takes_them);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

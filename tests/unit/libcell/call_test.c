@@ -11,7 +11,6 @@
 #include <cell/internal/clock.h>
 #include <cell/pool.h>
 #include <cell/server.h>
-#include <check.h>
 #include <ev.h>
 #include <fcntl.h>
 #include <ops.cell.h>
@@ -21,6 +20,8 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "test.h"
 
 /* gcc's thread sanitizer takes 0.8 MiB for each. */
 #ifdef __SANITIZE_THREAD__
@@ -49,7 +50,9 @@ static uint8_t *pattern(struct cell_call *call, size_t len)
 	return bytes;
 }
 
-START_TEST(bodies_of_all_sizes_arrive_intact)
+TEST_DEFAULTS(.timeout_s = 60);
+
+TEST(bodies_of_all_sizes_arrive_intact, .times = N_LINKS)
 {
 	static const size_t sizes[] = { 0, 1, 7, 8, 30 * 1024 - 8, 30 * 1024, 30 * 1024 + 1,
 					64 * 1024, 1024 * 1024, 16 * 1024 * 1024 - 16 };
@@ -70,9 +73,8 @@ START_TEST(bodies_of_all_sizes_arrive_intact)
 	}
 	stop_well(&duo);
 }
-END_TEST
 
-START_TEST(body_over_the_limit_is_refused_and_the_connection_lives)
+TEST(body_over_the_limit_is_refused_and_the_connection_lives, .times = N_LINKS)
 {
 	size_t len = 16 * 1024 * 1024 + 1;
 	struct trial_blob out;
@@ -87,9 +89,8 @@ START_TEST(body_over_the_limit_is_refused_and_the_connection_lives)
 	ck_assert_int_eq(trial_echo(duo.client, &(struct trial_blob){ 0 }, &out), 0);
 	stop_well(&duo);
 }
-END_TEST
 
-START_TEST(error_keeps_its_status_and_text)
+TEST(error_keeps_its_status_and_text, .times = N_LINKS)
 {
 	struct duo duo;
 
@@ -103,9 +104,8 @@ START_TEST(error_keeps_its_status_and_text)
 	}
 	stop_well(&duo);
 }
-END_TEST
 
-START_TEST(every_reply_reaches_its_caller)
+TEST(every_reply_reaches_its_caller, .times = N_LINKS)
 {
 	enum { N = 100 };
 	struct cell_future futures[N];
@@ -131,7 +131,6 @@ START_TEST(every_reply_reaches_its_caller)
 	}
 	stop_well(&duo);
 }
-END_TEST
 
 /* Returns how long a call with a deadline of 50 ms took. */
 static uint64_t exceed_deadline(enum duo_link link)
@@ -158,7 +157,7 @@ static uint64_t exceed_deadline(enum duo_link link)
 	return took_ms;
 }
 
-START_TEST(deadline_ends_the_call_and_its_handler)
+TEST(deadline_ends_the_call_and_its_handler, .times = N_LINKS)
 {
 	/*
 	 * A gateway takes half of its link's round trip off the deadline. On a busy machine a
@@ -173,9 +172,8 @@ START_TEST(deadline_ends_the_call_and_its_handler)
 	while (took_ms < 50 && --tries > 0);
 	ck_assert_uint_ge(took_ms, 50);
 }
-END_TEST
 
-START_TEST(late_reply_is_dropped_and_counted_once)
+TEST(late_reply_is_dropped_and_counted_once, .times = N_LINKS)
 {
 	struct ops_stats_report stats;
 	const struct runtime *rt;
@@ -207,9 +205,8 @@ START_TEST(late_reply_is_dropped_and_counted_once)
 	ck_assert_uint_eq(rt->stats.broken_peers, 0);
 	stop_well(&duo);
 }
-END_TEST
 
-START_TEST(default_deadline_is_thirty_seconds)
+TEST(default_deadline_is_thirty_seconds, .times = N_LINKS)
 {
 	struct trial_slept out;
 	struct duo duo;
@@ -220,9 +217,8 @@ START_TEST(default_deadline_is_thirty_seconds)
 	ck_assert_uint_le(out.left_ms, 30010);
 	stop_well(&duo);
 }
-END_TEST
 
-START_TEST(one_way_calls_are_counted)
+TEST(one_way_calls_are_counted, .times = N_LINKS)
 {
 	struct trial_count count = { 0 };
 	struct duo duo;
@@ -234,7 +230,6 @@ START_TEST(one_way_calls_are_counted)
 	ck_assert_uint_eq(count.items, 500);
 	stop_well(&duo);
 }
-END_TEST
 
 /* What was posted has been taken: at the latest when all of it was read. */
 static void await_notes(const struct duo *duo, uint64_t n)
@@ -259,7 +254,7 @@ static void post_and_close(struct duo *duo, int n)
 	duo->client = NULL;
 }
 
-START_TEST(closing_hands_over_what_was_posted)
+TEST(closing_hands_over_what_was_posted, .times = N_LINKS)
 {
 	struct duo duo;
 
@@ -268,10 +263,9 @@ START_TEST(closing_hands_over_what_was_posted)
 	await_notes(&duo, 1000);
 	stop_well(&duo);
 }
-END_TEST
 
 /* The server reads nothing at first, so most of it has to wait for room. */
-START_TEST(closing_waits_for_room_for_what_was_posted)
+TEST(closing_waits_for_room_for_what_was_posted, .times = N_LINKS)
 {
 	struct duo duo;
 	pid_t helper;
@@ -291,9 +285,8 @@ START_TEST(closing_waits_for_room_for_what_was_posted)
 	await_notes(&duo, 1000);
 	stop_well(&duo);
 }
-END_TEST
 
-START_TEST(closing_gives_up_on_a_server_that_reads_nothing)
+TEST(closing_gives_up_on_a_server_that_reads_nothing, .times = N_LINKS)
 {
 	struct trial_blob out;
 	struct duo duo;
@@ -310,7 +303,6 @@ START_TEST(closing_gives_up_on_a_server_that_reads_nothing)
 	ck_assert_int_eq(kill(duo.server_pid, SIGCONT), 0);
 	stop_well(&duo);
 }
-END_TEST
 
 struct long_task {
 	int status;
@@ -331,7 +323,7 @@ static void long_task(struct cell_call *call, void *userdata)
 	task->has_ended = true;
 }
 
-START_TEST(closing_ends_the_tasks_that_wait)
+TEST(closing_ends_the_tasks_that_wait, .times = N_LINKS)
 {
 	struct long_task waits[3] = { 0 }, never_ran = { 0 };
 	struct trial_blob out;
@@ -351,7 +343,6 @@ START_TEST(closing_ends_the_tasks_that_wait)
 	}
 	ck_assert(never_ran.has_begun == never_ran.has_ended);
 }
-END_TEST
 
 static void closing_task(struct cell_call *call, void *userdata)
 {
@@ -360,7 +351,7 @@ static void closing_task(struct cell_call *call, void *userdata)
 }
 
 /* It stands on what would be freed. */
-START_TEST(closing_in_a_task_leaves_the_freeing_to_who_opened)
+TEST(closing_in_a_task_leaves_the_freeing_to_who_opened, .times = N_LINKS)
 {
 	struct long_task waits = { 0 };
 	struct trial_blob out;
@@ -375,7 +366,6 @@ START_TEST(closing_in_a_task_leaves_the_freeing_to_who_opened)
 	stop_well(&duo);
 	ck_assert(waits.has_ended);
 }
-END_TEST
 
 struct meeting {
 	struct cell_event came, answered;
@@ -394,7 +384,7 @@ static void answering_task(struct cell_call *call, void *userdata)
 	}
 }
 
-START_TEST(event_wakes_who_waits_and_is_remembered_for_who_does_not_yet)
+TEST(event_wakes_who_waits_and_is_remembered_for_who_does_not_yet, .times = N_LINKS)
 {
 	struct meeting meeting = { .status = 0 };
 	struct duo duo;
@@ -416,7 +406,6 @@ START_TEST(event_wakes_who_waits_and_is_remembered_for_who_does_not_yet)
 	ck_assert_int_eq(cell_event_wait(cell_within_ms(duo.client, 1), &meeting.answered), 0);
 	stop_well(&duo);
 }
-END_TEST
 
 struct crowd {
 	struct cell_event ends[CELL_WAITING_HANDLERS_MAX + 3];
@@ -437,7 +426,8 @@ static void crowd_task(struct cell_call *call, void *userdata)
 	}
 }
 
-START_TEST(who_would_wait_past_the_limit_is_told_it)
+#if !STACKS_ARE_LARGE
+TEST(who_would_wait_past_the_limit_is_told_it)
 {
 	static struct crowd crowd;
 	const unsigned n = CELL_WAITING_HANDLERS_MAX + 3;
@@ -455,9 +445,9 @@ START_TEST(who_would_wait_past_the_limit_is_told_it)
 		ck_assert_int_eq(cell_sleep_ms(duo.client, 1), 0);
 	stop_well(&duo);
 }
-END_TEST
+#endif
 
-START_TEST(killed_server_fails_calls_in_flight_at_once)
+TEST(killed_server_fails_calls_in_flight_at_once, .times = N_LINKS)
 {
 	struct trial_slept out;
 	struct duo duo;
@@ -473,10 +463,9 @@ START_TEST(killed_server_fails_calls_in_flight_at_once)
 	(void)waitpid(duo.server_pid, &status, 0);
 	ck_assert(WIFSIGNALED(status));
 }
-END_TEST
 
 /* Its goaway comes before the last replies, and these before its end. */
-START_TEST(server_that_ends_answers_what_it_began)
+TEST(server_that_ends_answers_what_it_began, .times = N_LINKS)
 {
 	static struct cell_ref ref = CELL_REF("trial");
 	struct cell_future future;
@@ -501,7 +490,6 @@ START_TEST(server_that_ends_answers_what_it_began)
 				    &out), 0);
 	cell_close(duo.client);
 }
-END_TEST
 
 static const struct cell_method *method_named(const char *name)
 {
@@ -512,7 +500,7 @@ static const struct cell_method *method_named(const char *name)
 	return &trial_methods[i];
 }
 
-START_TEST(payload_for_a_message_without_bytes_is_refused)
+TEST(payload_for_a_message_without_bytes_is_refused, .times = N_LINKS)
 {
 	static struct cell_ref ref = CELL_REF("trial");
 	struct cell_payload *payload;
@@ -538,9 +526,8 @@ START_TEST(payload_for_a_message_without_bytes_is_refused)
 	ck_assert_uint_eq(count.items, 1);
 	stop_well(&duo);
 }
-END_TEST
 
-START_TEST(rewinding_cancels_the_futures_behind_the_mark)
+TEST(rewinding_cancels_the_futures_behind_the_mark, .times = N_LINKS)
 {
 	struct trial_sleep_future futures[4];
 	struct trial_slept slept;
@@ -561,9 +548,8 @@ START_TEST(rewinding_cancels_the_futures_behind_the_mark)
 	}
 	stop_well(&duo);
 }
-END_TEST
 
-START_TEST(rewinding_keeps_what_came_for_an_older_future)
+TEST(rewinding_keeps_what_came_for_an_older_future, .times = N_LINKS)
 {
 	static const uint8_t data[100000] = { 1, 2, 3 };
 	struct trial_echo_future small, large;
@@ -600,9 +586,8 @@ START_TEST(rewinding_keeps_what_came_for_an_older_future)
 	ck_assert_str_eq(cell_error(duo.client)->text, "too far");
 	stop_well(&duo);
 }
-END_TEST
 
-START_TEST(server_stream_delivers_all_items_in_order)
+TEST(server_stream_delivers_all_items_in_order, .times = N_LINKS)
 {
 	static const uint64_t counts[] = { 0, 1, 1000, 20000 };
 	struct duo duo;
@@ -625,9 +610,8 @@ START_TEST(server_stream_delivers_all_items_in_order)
 	}
 	stop_well(&duo);
 }
-END_TEST
 
-START_TEST(items_larger_than_the_window_pass)
+TEST(items_larger_than_the_window_pass, .times = N_LINKS)
 {
 	struct duo duo;
 	struct trial_many_cursor c;
@@ -641,9 +625,8 @@ START_TEST(items_larger_than_the_window_pass)
 	ck_assert_uint_eq(n, 5);
 	stop_well(&duo);
 }
-END_TEST
 
-START_TEST(reader_that_stops_early_ends_the_stream)
+TEST(reader_that_stops_early_ends_the_stream, .times = N_LINKS)
 {
 	struct trial_many_cursor c;
 	struct trial_count count;
@@ -657,9 +640,8 @@ START_TEST(reader_that_stops_early_ends_the_stream)
 	ck_assert_int_eq(trial_notes(duo.client, &count), 0);
 	stop_well(&duo);
 }
-END_TEST
 
-START_TEST(client_stream_is_summed)
+TEST(client_stream_is_summed, .times = N_LINKS)
 {
 	struct trial_sum_stream s;
 	struct trial_count count;
@@ -677,9 +659,8 @@ START_TEST(client_stream_is_summed)
 	ck_assert_uint_eq(count.bytes, 500000);
 	stop_well(&duo);
 }
-END_TEST
 
-START_TEST(both_sides_stream)
+TEST(both_sides_stream, .times = N_LINKS)
 {
 	struct trial_chat_stream s;
 	struct duo duo;
@@ -699,9 +680,8 @@ START_TEST(both_sides_stream)
 	ck_assert_int_eq(trial_chat_close(&s), 0);
 	stop_well(&duo);
 }
-END_TEST
 
-START_TEST(an_item_stays_while_the_next_one_arrives)
+TEST(an_item_stays_while_the_next_one_arrives, .times = N_LINKS)
 {
 	struct trial_blob first = { .n_data = 3, .data = (const uint8_t *)"one" };
 	struct trial_blob second = { .n_data = 3, .data = (const uint8_t *)"two" };
@@ -723,9 +703,8 @@ START_TEST(an_item_stays_while_the_next_one_arrives)
 	ck_assert_int_eq(trial_chat_close(&s), 0);
 	stop_well(&duo);
 }
-END_TEST
 
-START_TEST(unknown_methods_and_channels_get_typed_errors)
+TEST(unknown_methods_and_channels_get_typed_errors, .times = N_LINKS)
 {
 	static struct cell_ref ref = CELL_REF("trial");
 	static const uint8_t reserved[] = { 0x04, 0x7f };
@@ -748,9 +727,8 @@ START_TEST(unknown_methods_and_channels_get_typed_errors)
 	}
 	stop_well(&duo);
 }
-END_TEST
 
-START_TEST(payload_memfd_arrives_in_place)
+TEST(payload_memfd_arrives_in_place)
 {
 	struct cell_payload *payload;
 	struct trial_count count;
@@ -782,10 +760,9 @@ START_TEST(payload_memfd_arrives_in_place)
 	ck_assert_uint_eq(blob.data[blob.n_data - 1], 0x5a);
 	stop_well(&duo);
 }
-END_TEST
 
 /* Of those that are timed, the first come often. */
-START_TEST(calls_are_counted_and_timed_by_what_carries_them)
+TEST(calls_are_counted_and_timed_by_what_carries_them, .times = N_LINKS)
 {
 	enum { CALLS = 3 * TRANSPORT_TIMED };
 	static const char *const names[] = { "ring", "stream", "gateway", "gateway" };
@@ -815,14 +792,13 @@ START_TEST(calls_are_counted_and_timed_by_what_carries_them)
 	ck_assert_uint_eq(transport->errors, 2);
 	stop_well(&duo);
 }
-END_TEST
 
 static void on_ready(void *userdata)
 {
 	(*(int *)userdata)++;
 }
 
-START_TEST(future_tells_when_it_is_ready)
+TEST(future_tells_when_it_is_ready, .times = N_LINKS)
 {
 	static struct cell_ref ref = CELL_REF("trial");
 	struct cell_future future;
@@ -842,7 +818,6 @@ START_TEST(future_tells_when_it_is_ready)
 	ck_assert_int_eq(cell_invoke_wait(&future, &out), 0);
 	stop_well(&duo);
 }
-END_TEST
 
 static void on_tick(struct ev_loop *ev, ev_timer *timer, int events)
 {
@@ -852,7 +827,7 @@ static void on_tick(struct ev_loop *ev, ev_timer *timer, int events)
 }
 
 /* Timers of which libcell knows nothing: it must sleep where libev does. */
-START_TEST(timers_of_the_program_fire_while_it_waits)
+TEST(timers_of_the_program_fire_while_it_waits, .times = N_LINKS)
 {
 	struct trial_slept out;
 	struct ev_loop *ev;
@@ -879,10 +854,9 @@ START_TEST(timers_of_the_program_fire_while_it_waits)
 		ck_assert_int_eq(trial_sleep(duo.client, &(struct trial_delay){ .ms = 0 }, &out), 0);
 	stop_well(&duo);
 }
-END_TEST
 
 /* Who never reads its bell must still be woken each time. */
-START_TEST(each_of_many_sleeps_ends)
+TEST(each_of_many_sleeps_ends, .times = N_LINKS)
 {
 	struct trial_blob out;
 	struct duo duo;
@@ -898,10 +872,9 @@ START_TEST(each_of_many_sleeps_ends)
 	(void)unsetenv("CELL_WAKE");
 	stop_well(&duo);
 }
-END_TEST
 
 /* Again and again, so that it also comes just before the server sleeps. */
-START_TEST(term_ends_a_server_at_any_moment)
+TEST(term_ends_a_server_at_any_moment, .times = N_LINKS)
 {
 	struct trial_blob out;
 
@@ -919,13 +892,12 @@ START_TEST(term_ends_a_server_at_any_moment)
 	}
 	(void)unsetenv("CELL_WAKE");
 }
-END_TEST
 
 /*
  * libev then makes its epoll set anew, which must be waited for in place of the old one: it
  * has the socket and the lifeline.
  */
-START_TEST(event_of_a_closed_descriptor_does_no_harm)
+TEST(event_of_a_closed_descriptor_does_no_harm, .times = N_LINKS)
 {
 	struct trial_sleep_future future;
 	struct trial_blob out;
@@ -956,9 +928,8 @@ START_TEST(event_of_a_closed_descriptor_does_no_harm)
 	(void)close(ends[1]);
 	(void)duo_stop(&duo);
 }
-END_TEST
 
-START_TEST(waits_for_room_or_for_what_the_other_end_says)
+TEST(waits_for_room_or_for_what_the_other_end_says, .times = N_LINKS)
 {
 	char bytes[4096] = { 0 };
 	struct trial_blob out;
@@ -984,57 +955,8 @@ START_TEST(waits_for_room_or_for_what_the_other_end_says)
 	(void)close(ends[1]);
 	(void)duo_stop(&duo);
 }
-END_TEST
 
-int main(void)
+TEST_PREPARE
 {
-	Suite *suite = suite_create("call");
-	TCase *tc = tcase_create("rules");
-	SRunner *runner;
-	int failed;
-
 	duo_gateways = gateways_start;
-	tcase_set_timeout(tc, 60);
-	tcase_add_loop_test(tc, bodies_of_all_sizes_arrive_intact, 0, N_LINKS);
-	tcase_add_loop_test(tc, body_over_the_limit_is_refused_and_the_connection_lives, 0, N_LINKS);
-	tcase_add_loop_test(tc, error_keeps_its_status_and_text, 0, N_LINKS);
-	tcase_add_loop_test(tc, every_reply_reaches_its_caller, 0, N_LINKS);
-	tcase_add_loop_test(tc, deadline_ends_the_call_and_its_handler, 0, N_LINKS);
-	tcase_add_loop_test(tc, late_reply_is_dropped_and_counted_once, 0, N_LINKS);
-	tcase_add_loop_test(tc, default_deadline_is_thirty_seconds, 0, N_LINKS);
-	tcase_add_loop_test(tc, one_way_calls_are_counted, 0, N_LINKS);
-	tcase_add_loop_test(tc, closing_hands_over_what_was_posted, 0, N_LINKS);
-	tcase_add_loop_test(tc, closing_waits_for_room_for_what_was_posted, 0, N_LINKS);
-	tcase_add_loop_test(tc, closing_gives_up_on_a_server_that_reads_nothing, 0, N_LINKS);
-	tcase_add_loop_test(tc, closing_in_a_task_leaves_the_freeing_to_who_opened, 0, N_LINKS);
-	tcase_add_loop_test(tc, event_wakes_who_waits_and_is_remembered_for_who_does_not_yet, 0, N_LINKS);
-	tcase_add_loop_test(tc, closing_ends_the_tasks_that_wait, 0, N_LINKS);
-	if (!STACKS_ARE_LARGE)
-		tcase_add_test(tc, who_would_wait_past_the_limit_is_told_it);
-	tcase_add_loop_test(tc, killed_server_fails_calls_in_flight_at_once, 0, N_LINKS);
-	tcase_add_loop_test(tc, server_that_ends_answers_what_it_began, 0, N_LINKS);
-	tcase_add_loop_test(tc, payload_for_a_message_without_bytes_is_refused, 0, N_LINKS);
-	tcase_add_loop_test(tc, rewinding_cancels_the_futures_behind_the_mark, 0, N_LINKS);
-	tcase_add_loop_test(tc, rewinding_keeps_what_came_for_an_older_future, 0, N_LINKS);
-	tcase_add_loop_test(tc, server_stream_delivers_all_items_in_order, 0, N_LINKS);
-	tcase_add_loop_test(tc, items_larger_than_the_window_pass, 0, N_LINKS);
-	tcase_add_loop_test(tc, reader_that_stops_early_ends_the_stream, 0, N_LINKS);
-	tcase_add_loop_test(tc, client_stream_is_summed, 0, N_LINKS);
-	tcase_add_loop_test(tc, both_sides_stream, 0, N_LINKS);
-	tcase_add_loop_test(tc, an_item_stays_while_the_next_one_arrives, 0, N_LINKS);
-	tcase_add_loop_test(tc, unknown_methods_and_channels_get_typed_errors, 0, N_LINKS);
-	tcase_add_test(tc, payload_memfd_arrives_in_place);
-	tcase_add_loop_test(tc, calls_are_counted_and_timed_by_what_carries_them, 0, N_LINKS);
-	tcase_add_loop_test(tc, future_tells_when_it_is_ready, 0, N_LINKS);
-	tcase_add_loop_test(tc, timers_of_the_program_fire_while_it_waits, 0, N_LINKS);
-	tcase_add_loop_test(tc, each_of_many_sleeps_ends, 0, N_LINKS);
-	tcase_add_loop_test(tc, event_of_a_closed_descriptor_does_no_harm, 0, N_LINKS);
-	tcase_add_loop_test(tc, waits_for_room_or_for_what_the_other_end_says, 0, N_LINKS);
-	tcase_add_loop_test(tc, term_ends_a_server_at_any_moment, 0, N_LINKS);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

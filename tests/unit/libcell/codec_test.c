@@ -9,6 +9,7 @@
 #include "kinds.pb-c.h"
 #include "kinds_leaf.pb-c.h"
 #include "kinds_optional.cell.h"
+#include "test.h"
 
 #define LITERAL(text) (text), sizeof(text) - 1
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
@@ -88,16 +89,17 @@ static Cell__Kinds__V1__Scalars scalars_c(const struct kinds_scalars *s)
 	return c;
 }
 
-START_TEST(scalars_are_as_protobuf_has_them)
+TEST_DEFAULTS(.before = help_setup, .after = help_teardown, .timeout_s = 60);
+
+TEST(scalars_are_as_protobuf_has_them, .times = 48)
 {
 	const struct kinds_scalars ours = scalars_at((size_t)_i);
 	const Cell__Kinds__V1__Scalars theirs = scalars_c(&ours);
 
 	agree(&kinds_scalars_type, &ours, &theirs.base);
 }
-END_TEST
 
-START_TEST(scalars_come_back)
+TEST(scalars_come_back, .times = 48)
 {
 	const struct kinds_scalars sent = scalars_at((size_t)_i);
 	struct kinds_scalars got;
@@ -124,9 +126,8 @@ START_TEST(scalars_come_back)
 			ck_assert_mem_eq(got.data, sent.data, sent.n_data);
 	}
 }
-END_TEST
 
-START_TEST(defaults_are_not_written)
+TEST(defaults_are_not_written)
 {
 	const struct kinds_scalars nothing = { .text = NULL };
 	struct kinds_scalars got;
@@ -137,9 +138,8 @@ START_TEST(defaults_are_not_written)
 	ck_assert_int_eq(got.i32, 0);
 	ck_assert_uint_eq(got.n_data, 0);
 }
-END_TEST
 
-START_TEST(negative_zero_and_nan_are_written)
+TEST(negative_zero_and_nan_are_written)
 {
 	const struct kinds_scalars zero = { .real = -0.0f, .precise = -0.0 };
 
@@ -148,9 +148,8 @@ START_TEST(negative_zero_and_nan_are_written)
 	round_trips(&kinds_scalars_type,
 		    LITERAL("\x5d\0\0\xc0\x7f\x61\0\0\0\0\0\0\xf0\xff"));
 }
-END_TEST
 
-START_TEST(texts_of_every_length_come_back)
+TEST(texts_of_every_length_come_back, .times = 140)
 {
 	struct kinds_scalars got, sent = { .text = long_text((size_t)_i) };
 	struct packed packed = pack(&kinds_scalars_type, &sent);
@@ -160,9 +159,8 @@ START_TEST(texts_of_every_length_come_back)
 		ck_assert_str_eq(got.text, sent.text);
 	}
 }
-END_TEST
 
-START_TEST(presence_is_kept)
+TEST(presence_is_kept)
 {
 	static const char bytes[] =
 		"\x08\x00\x10\x00\x18\x00\x20\x00\x28\x00\x30\x00\x3d\x00\x00\x00\x00\x41\x00\x00"
@@ -183,15 +181,13 @@ START_TEST(presence_is_kept)
 	ck_assert(!got.has_i32 && !got.has_text && !got.has_data && !got.scalars);
 	ck_assert_str_eq(got.text, "");
 }
-END_TEST
 
-START_TEST(unset_strings_that_are_present_are_empty)
+TEST(unset_strings_that_are_present_are_empty)
 {
 	const struct optional_optionals sent = { .has_text = true, .has_data = true };
 
 	same_bytes(pack(&optional_optionals_type, &sent), LITERAL("\x7a\0\x82\1\0"));
 }
-END_TEST
 
 /* --- lists -------------------------------------------------------------- */
 
@@ -255,9 +251,10 @@ static protobuf_c_boolean *flags_c(const bool *flags, size_t n)
 	return copy;
 }
 
-START_TEST(lists_are_packed_as_protobuf_has_them)
+TEST(lists_are_packed_as_protobuf_has_them, .times = 44)
 {
-	const struct kinds_lists ours = lists_of((size_t)_i);
+	/* 0 to 39 items, and 126 to 129: there a length gets its second byte. */
+	const struct kinds_lists ours = lists_of((size_t)(_i < 40 ? _i : _i + 86));
 	Cell__Kinds__V1__Lists theirs = CELL__KINDS__V1__LISTS__INIT;
 
 	COPY_LISTS(&theirs, &ours);
@@ -270,7 +267,6 @@ START_TEST(lists_are_packed_as_protobuf_has_them)
 							(uint8_t *)ours.data[i].at };
 	agree(&kinds_lists_type, &ours, &theirs.base);
 }
-END_TEST
 
 /* The same numbers, not packed. */
 static struct kinds_unpacked unpacked_of(const struct kinds_lists *l)
@@ -287,7 +283,7 @@ static struct kinds_unpacked unpacked_of(const struct kinds_lists *l)
 	};
 }
 
-START_TEST(lists_may_be_unpacked)
+TEST(lists_may_be_unpacked, .times = 20)
 {
 	const struct kinds_lists lists = lists_of((size_t)_i);
 	const struct kinds_unpacked ours = unpacked_of(&lists);
@@ -296,9 +292,8 @@ START_TEST(lists_may_be_unpacked)
 	COPY_LISTS(&theirs, &lists);
 	agree(&kinds_unpacked_type, &ours, &theirs.base);
 }
-END_TEST
 
-START_TEST(packed_and_unpacked_are_both_read)
+TEST(packed_and_unpacked_are_both_read, .times = 20)
 {
 	struct kinds_lists lists = lists_of((size_t)_i);
 	struct kinds_unpacked unpacked, sent = unpacked_of(&lists);
@@ -314,9 +309,8 @@ START_TEST(packed_and_unpacked_are_both_read)
 	same_bytes(pack(&kinds_unpacked_type, &unpacked), pack(&kinds_unpacked_type, &sent).bytes,
 		   pack(&kinds_unpacked_type, &sent).len);
 }
-END_TEST
 
-START_TEST(lists_in_pieces_are_joined)
+TEST(lists_in_pieces_are_joined)
 {
 	struct kinds_lists got;
 
@@ -332,7 +326,6 @@ START_TEST(lists_in_pieces_are_joined)
 	ck_assert_str_eq(got.text[0], "a");
 	ck_assert_str_eq(got.text[1], "b");
 }
-END_TEST
 
 /* --- messages in messages ----------------------------------------------- */
 
@@ -360,7 +353,7 @@ static void tree_agrees(const char *label, size_t n_data)
 	agree(&kinds_tree_type, &tree, &t.base);
 }
 
-START_TEST(nested_messages_have_the_right_lengths)
+TEST(nested_messages_have_the_right_lengths)
 {
 	/* Around each size at which a length takes one byte more. */
 	static const size_t sizes[] = { 0, 1, 40, 100, 115, 118, 119, 120, 121, 122, 123, 124, 125,
@@ -372,9 +365,8 @@ START_TEST(nested_messages_have_the_right_lengths)
 		tree_agrees(long_text(sizes[i]), 3);
 	}
 }
-END_TEST
 
-START_TEST(absent_messages_are_null)
+TEST(absent_messages_are_null)
 {
 	struct kinds_tree got;
 	struct kinds_tree_branch empty = { .name = NULL };
@@ -387,9 +379,8 @@ START_TEST(absent_messages_are_null)
 	ck_assert_ptr_nonnull(got.trunk);
 	ck_assert_str_eq(got.trunk->name, "");
 }
-END_TEST
 
-START_TEST(a_message_that_comes_twice_is_merged)
+TEST(a_message_that_comes_twice_is_merged)
 {
 	struct leaf_leaf leaf[] = { { .label = "one" }, { .label = "two" } };
 	struct kinds_tree_branch first = { .name = "first", .n_leaves = 1, .leaves = &leaf[0],
@@ -415,9 +406,8 @@ START_TEST(a_message_that_comes_twice_is_merged)
 		ck_assert_uint_eq(got.age, 9);
 	}
 }
-END_TEST
 
-START_TEST(of_scalars_that_come_twice_the_last_counts)
+TEST(of_scalars_that_come_twice_the_last_counts)
 {
 	struct kinds_scalars got;
 
@@ -431,9 +421,8 @@ START_TEST(of_scalars_that_come_twice_the_last_counts)
 		ck_assert_uint_eq(got.n_data, 0);
 	}
 }
-END_TEST
 
-START_TEST(fields_come_in_any_order)
+TEST(fields_come_in_any_order)
 {
 	struct kinds_wide got;
 
@@ -452,9 +441,8 @@ START_TEST(fields_come_in_any_order)
 	ck_assert_uint_eq(got.number, 5);
 	ck_assert_mem_eq(got.data, "xy", 2);
 }
-END_TEST
 
-START_TEST(long_tags_are_as_protobuf_has_them)
+TEST(long_tags_are_as_protobuf_has_them)
 {
 	const char *words[] = { "x", "", "yy" };
 	const uint32_t numbers[] = { 1, 300, 70000 };
@@ -471,9 +459,8 @@ START_TEST(long_tags_are_as_protobuf_has_them)
 	theirs.data.len = 2, theirs.data.data = (uint8_t *)"\0\0";
 	agree(&kinds_wide_type, &ours, &theirs.base);
 }
-END_TEST
 
-START_TEST(names_that_c_took_get_an_underscore)
+TEST(names_that_c_took_get_an_underscore)
 {
 	const int32_t ints[] = { -1 };
 	const struct optional_words sent = { .default_ = 1, .class_ = "c", .n_int = 1, .int_ = ints,
@@ -486,11 +473,10 @@ START_TEST(names_that_c_took_get_an_underscore)
 	ck_assert(got.linux_->new_);
 	ck_assert_str_eq(optional_words_type.name, "cell.kinds.optional.v1.Words");
 }
-END_TEST
 
 /* --- oneofs and maps ---------------------------------------------------- */
 
-START_TEST(a_choice_is_as_protobuf_has_it)
+TEST(a_choice_is_as_protobuf_has_it)
 {
 	struct kinds_scalars scalars = scalars_at(3);
 	Cell__Kinds__V1__Scalars scalars_pb = scalars_c(&scalars);
@@ -531,9 +517,8 @@ START_TEST(a_choice_is_as_protobuf_has_it)
 		agree(&kinds_choice_type, ours, &theirs.base);
 	}
 }
-END_TEST
 
-START_TEST(the_last_choice_clears_the_others)
+TEST(the_last_choice_clears_the_others)
 {
 	struct kinds_choice got;
 
@@ -555,9 +540,8 @@ START_TEST(the_last_choice_clears_the_others)
 	ck_assert_int_eq(got.scalars->i32, 0);
 	ck_assert_uint_eq(got.scalars->u32, 2);
 }
-END_TEST
 
-START_TEST(maps_are_lists_of_entries)
+TEST(maps_are_lists_of_entries)
 {
 	static const char bytes[] =
 		"\x0a\x05\x0a\x01\x61\x10\x01\x0a\x06\x0a\x01\x62\x10\xac\x02\x12\x10\x08\xff\xff\xff"
@@ -592,12 +576,11 @@ START_TEST(maps_are_lists_of_entries)
 	ck_assert_ptr_null(got.leaves[0].value);
 	ck_assert_str_eq(got.words[0].value, "");
 }
-END_TEST
 
 /* --- what it does not know ---------------------------------------------- */
 
 /* pack() compares the pieces with the whole. */
-START_TEST(large_bytes_may_be_sent_from_where_they_are)
+TEST(large_bytes_may_be_sent_from_where_they_are, .times = 6)
 {
 	static const size_t sizes[] = { 0, 1, CELL_CHUNK_MIN - 1, CELL_CHUNK_MIN, 5000, 1 << 20 };
 	size_t size = sizes[_i];
@@ -622,9 +605,8 @@ START_TEST(large_bytes_may_be_sent_from_where_they_are)
 	choice.has_data = false;
 	(void)pack(&kinds_choice_type, &choice);
 }
-END_TEST
 
-START_TEST(unknown_fields_are_skipped)
+TEST(unknown_fields_are_skipped, .times = 16)
 {
 	const struct kinds_scalars sent = scalars_at((size_t)_i);
 	struct packed packed = pack(&kinds_scalars_type, &sent);
@@ -640,56 +622,12 @@ START_TEST(unknown_fields_are_skipped)
 			 0);
 	ck_assert_int_eq(narrow.i32, 7);
 }
-END_TEST
 
-START_TEST(unknown_enum_values_are_kept)
+TEST(unknown_enum_values_are_kept)
 {
 	struct kinds_scalars got;
 
 	ck_assert_int_eq(unpack_with(&kinds_scalars_type, &got, LITERAL("\x70\xb9\x60"), 0), 0);
 	ck_assert_int_eq((int32_t)got.color, 12345);
 	same_bytes(pack(&kinds_scalars_type, &got), LITERAL("\x70\xb9\x60"));
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("codec");
-	TCase *tc = tcase_create("codec");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, help_setup, help_teardown);
-	tcase_set_timeout(tc, 60);
-	tcase_add_loop_test(tc, scalars_are_as_protobuf_has_them, 0, 48);
-	tcase_add_loop_test(tc, scalars_come_back, 0, 48);
-	tcase_add_test(tc, defaults_are_not_written);
-	tcase_add_test(tc, negative_zero_and_nan_are_written);
-	tcase_add_loop_test(tc, texts_of_every_length_come_back, 0, 140);
-	tcase_add_test(tc, presence_is_kept);
-	tcase_add_test(tc, unset_strings_that_are_present_are_empty);
-	tcase_add_loop_test(tc, lists_are_packed_as_protobuf_has_them, 0, 40);
-	tcase_add_loop_test(tc, lists_are_packed_as_protobuf_has_them, 126, 130);
-	tcase_add_loop_test(tc, lists_may_be_unpacked, 0, 20);
-	tcase_add_loop_test(tc, packed_and_unpacked_are_both_read, 0, 20);
-	tcase_add_test(tc, lists_in_pieces_are_joined);
-	tcase_add_test(tc, nested_messages_have_the_right_lengths);
-	tcase_add_test(tc, absent_messages_are_null);
-	tcase_add_test(tc, a_message_that_comes_twice_is_merged);
-	tcase_add_test(tc, of_scalars_that_come_twice_the_last_counts);
-	tcase_add_test(tc, fields_come_in_any_order);
-	tcase_add_test(tc, long_tags_are_as_protobuf_has_them);
-	tcase_add_test(tc, names_that_c_took_get_an_underscore);
-	tcase_add_test(tc, a_choice_is_as_protobuf_has_it);
-	tcase_add_test(tc, the_last_choice_clears_the_others);
-	tcase_add_test(tc, maps_are_lists_of_entries);
-	tcase_add_loop_test(tc, large_bytes_may_be_sent_from_where_they_are, 0, 6);
-	tcase_add_loop_test(tc, unknown_fields_are_skipped, 0, 16);
-	tcase_add_test(tc, unknown_enum_values_are_kept);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

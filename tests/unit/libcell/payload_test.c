@@ -11,7 +11,6 @@
 
 #include <cell/bytes.h>
 #include <cell/internal/frame.h>
-#include <check.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -26,6 +25,8 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "test.h"
 
 #define SIZE 65536u
 #define ALL_SEALS (F_SEAL_WRITE | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL)
@@ -158,7 +159,9 @@ static void must_be_refused(int fd, uint64_t size)
 	ck_assert_int_eq(answer(), 0);
 }
 
-START_TEST(sealed_payload_is_taken)
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 30);
+
+TEST(sealed_payload_is_taken)
 {
 	int fd = memfd_new();
 
@@ -168,15 +171,13 @@ START_TEST(sealed_payload_is_taken)
 	request(1);
 	ck_assert_int_eq(answer(), FRAME_REPLY);
 }
-END_TEST
 
-START_TEST(unsealed_payload_is_refused)
+TEST(unsealed_payload_is_refused)
 {
 	must_be_refused(memfd_new(), SIZE);
 }
-END_TEST
 
-START_TEST(payload_that_lacks_any_seal_is_refused)
+TEST(payload_that_lacks_any_seal_is_refused, .times = 4)
 {
 	static const int seals[] = { F_SEAL_WRITE, F_SEAL_SHRINK, F_SEAL_GROW, F_SEAL_SEAL };
 	int fd = memfd_new();
@@ -184,9 +185,8 @@ START_TEST(payload_that_lacks_any_seal_is_refused)
 	seal(fd, ALL_SEALS & ~seals[_i]);
 	must_be_refused(fd, SIZE);
 }
-END_TEST
 
-START_TEST(future_write_seal_is_not_enough)
+TEST(future_write_seal_is_not_enough)
 {
 	int fd = memfd_new();
 	char *map = mmap(NULL, SIZE, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
@@ -197,9 +197,8 @@ START_TEST(future_write_seal_is_not_enough)
 	must_be_refused(fd, SIZE);
 	(void)munmap(map, SIZE);
 }
-END_TEST
 
-START_TEST(sparse_payload_is_refused)
+TEST(sparse_payload_is_refused)
 {
 	int fd = memfd_create("payload", MFD_CLOEXEC | MFD_ALLOW_SEALING);
 
@@ -209,9 +208,8 @@ START_TEST(sparse_payload_is_refused)
 	seal(fd, ALL_SEALS);
 	must_be_refused(fd, 512 << 20);
 }
-END_TEST
 
-START_TEST(payload_of_another_size_is_refused)
+TEST(payload_of_another_size_is_refused, .times = 6)
 {
 	static const uint64_t said[] = { 0, 1, SIZE - 1, SIZE + 1, 2 * SIZE, UINT64_MAX };
 	int fd = memfd_new();
@@ -219,9 +217,8 @@ START_TEST(payload_of_another_size_is_refused)
 	seal(fd, ALL_SEALS);
 	must_be_refused(fd, said[_i]);
 }
-END_TEST
 
-START_TEST(what_is_no_memfd_is_refused)
+TEST(what_is_no_memfd_is_refused)
 {
 	int ends[2];
 
@@ -229,23 +226,20 @@ START_TEST(what_is_no_memfd_is_refused)
 	close(ends[1]);
 	must_be_refused(ends[0], SIZE);
 }
-END_TEST
 
-START_TEST(frame_without_its_payload_is_refused)
+TEST(frame_without_its_payload_is_refused)
 {
 	request(1);
 	ck_assert_int_eq(answer(), 0);
 }
-END_TEST
 
-START_TEST(note_without_a_descriptor_is_refused)
+TEST(note_without_a_descriptor_is_refused)
 {
 	note(1, SIZE, -1);
 	ck_assert_int_eq(answer(), 0);
 }
-END_TEST
 
-START_TEST(so_many_payloads_may_wait_for_their_frames)
+TEST(so_many_payloads_may_wait_for_their_frames)
 {
 	for (int i = 0; i < 9; i++) {
 		int fd = memfd_new();
@@ -256,10 +250,9 @@ START_TEST(so_many_payloads_may_wait_for_their_frames)
 	}
 	ck_assert_int_eq(answer(), 0);
 }
-END_TEST
 
 /* Sealed and of the right size, but no message: that is the caller's error, and no breach. */
-START_TEST(payload_that_is_no_message_costs_the_call_only)
+TEST(payload_that_is_no_message_costs_the_call_only)
 {
 	int fd = memfd_new();
 
@@ -276,10 +269,9 @@ START_TEST(payload_that_is_no_message_costs_the_call_only)
 	request(2);
 	ck_assert_int_eq(answer(), FRAME_REPLY);
 }
-END_TEST
 
 /* A payload in frames is the stream's way. */
-START_TEST(payload_in_frames_is_refused_on_a_ring)
+TEST(payload_in_frames_is_refused_on_a_ring, .times = 2)
 {
 	static const uint8_t bytes[64];
 	int fd = memfd_new();
@@ -292,7 +284,6 @@ START_TEST(payload_in_frames_is_refused_on_a_ring)
 				   .length = sizeof bytes, .total = _i ? SIZE : sizeof bytes }, bytes);
 	ck_assert_int_eq(answer(), 0);
 }
-END_TEST
 
 /* --- in frames, on a stream ---------------------------------------------------------- */
 
@@ -352,32 +343,21 @@ static struct frame hear(void)
 	return frame;
 }
 
-static void setup_frames(enum duo_link link)
+#define N_FRAMED 3
+
+/* Over the Nth of the links that carry payloads in frames. */
+static void setup_frames(int n)
 {
+	static const enum duo_link links[N_FRAMED] = { DUO_STREAM, DUO_TLS, DUO_QUIC };
 	uint8_t hello[FRAME_HELLO_SIZE];
 
 	(void)setenv("CELL_LOG", "err", 1);
-	duo_start_raw(&raw, link);
+	duo_start_raw(&raw, links[n]);
 	frame_hello_encode(&(struct frame_hello){ .version = FRAME_VERSION, .message_max = 1 << 20,
 						  .calls_max = 16, .window = 1 << 16,
 						  .payload_max = GIB }, hello);
 	say(&(struct frame){ .kind = FRAME_HELLO, .length = sizeof hello, .total = sizeof hello },
 	    hello);
-}
-
-static void setup_stream(void)
-{
-	setup_frames(DUO_STREAM);
-}
-
-static void setup_tls(void)
-{
-	setup_frames(DUO_TLS);
-}
-
-static void setup_quic(void)
-{
-	setup_frames(DUO_QUIC);
 }
 
 static void teardown_frames(void)
@@ -445,7 +425,9 @@ static void must_hold_nothing(void)
 	ck_assert_uint_eq(held(&bytes), 0);
 }
 
-START_TEST(payload_over_a_stream_is_a_payload)
+TEST_DEFAULTS(.timeout_s = 60);
+
+TEST(payload_over_a_stream_is_a_payload, .from = DUO_STREAM, .to = DUO_QUIC + 1)
 {
 	const char *largest = getenv("PAYLOAD_MIB");
 	const size_t sizes[] = { 1, 20, FRAME_BODY_MAX - 8, FRAME_BODY_MAX - 7, 100000,
@@ -483,25 +465,27 @@ START_TEST(payload_over_a_stream_is_a_payload)
 	}
 	ck_assert_int_eq(duo_stop(&duo), 0);
 }
-END_TEST
+
+TEST_DEFAULTS(.after = teardown_frames, .timeout_s = 60);
 
 /* What is announced is charged, what has come is held. */
-START_TEST(announced_payload_holds_what_has_come)
+TEST(announced_payload_holds_what_has_come, .times = N_FRAMED)
 {
 	uint64_t bytes;
 
+	setup_frames(_i);
 	announce(1, GIB);
 	sync_with_server(2);
 	ck_assert_uint_eq(held(&bytes), 1);
 	ck_assert_uint_le(bytes, FRAME_BODY_MAX + 4096);
 }
-END_TEST
 
-START_TEST(so_many_bytes_of_payloads_may_arrive)
+TEST(so_many_bytes_of_payloads_may_arrive, .times = N_FRAMED)
 {
 	struct frame frame;
 	uint64_t bytes;
 
+	setup_frames(_i);
 	announce(1, GIB / 2);
 	announce(2, GIB / 2);
 	announce(3, MIB);
@@ -515,13 +499,13 @@ START_TEST(so_many_bytes_of_payloads_may_arrive)
 	sync_with_server(4);
 	ck_assert_uint_eq(held(&bytes), 2);
 }
-END_TEST
 
-START_TEST(so_many_payloads_may_arrive)
+TEST(so_many_payloads_may_arrive, .times = N_FRAMED)
 {
 	struct frame frame;
 	uint64_t bytes;
 
+	setup_frames(_i);
 	for (uint64_t i = 1; i <= 9; i++)
 		announce(i, MIB);
 	frame = hear();
@@ -531,12 +515,12 @@ START_TEST(so_many_payloads_may_arrive)
 	ck_assert_uint_eq(held(&bytes), 8);
 	ck_assert_uint_le(bytes, 8 * (FRAME_BODY_MAX + 4096));
 }
-END_TEST
 
-START_TEST(half_a_payload_ends_with_its_sender)
+TEST(half_a_payload_ends_with_its_sender, .times = N_FRAMED)
 {
 	uint64_t bytes;
 
+	setup_frames(_i);
 	for (uint64_t i = 1; i <= 8; i++)
 		announce(i, 64 * MIB);
 	sync_with_server(9);
@@ -545,13 +529,13 @@ START_TEST(half_a_payload_ends_with_its_sender)
 	ck_assert_uint_eq(hear().kind, 0);
 	must_hold_nothing();
 }
-END_TEST
 
-START_TEST(half_a_payload_ends_with_its_call)
+TEST(half_a_payload_ends_with_its_call, .times = N_FRAMED)
 {
 	struct frame frame;
 	uint64_t bytes;
 
+	setup_frames(_i);
 	announce(1, 64 * MIB);
 	say(&(struct frame){ .kind = FRAME_CANCEL, .call_id = 1 }, NULL);
 	frame = hear();
@@ -560,16 +544,16 @@ START_TEST(half_a_payload_ends_with_its_call)
 	ck_assert_uint_eq(held(&bytes), 0);
 	sync_with_server(2);
 }
-END_TEST
 
-START_TEST(fragments_of_a_payload_must_add_up)
+TEST(fragments_of_a_payload_must_add_up, .times = 4 * N_FRAMED)
 {
 	static const uint8_t body[FRAME_BODY_MAX];
 	struct frame rest = { .kind = FRAME_REQUEST, .call_id = 1, .code = digest_hash() };
 	uint64_t bytes;
 
+	setup_frames(_i / 4);
 	announce(1, FRAME_BODY_MAX + 100);
-	switch (_i) {
+	switch (_i % 4) {
 	case 0: rest.length = 99; break;                                    /* too little */
 	case 1: rest.length = 101; break;                                   /* too much */
 	case 2: rest.length = 100, rest.flags = FRAME_FLAG_MORE; break;      /* and more to come */
@@ -579,18 +563,19 @@ START_TEST(fragments_of_a_payload_must_add_up)
 	ck_assert_uint_eq(hear().kind, 0);
 	ck_assert_uint_eq(held(&bytes), 0);
 }
-END_TEST
 
-START_TEST(payload_in_frames_without_bytes_is_refused)
+TEST(payload_in_frames_without_bytes_is_refused, .times = N_FRAMED)
 {
+	setup_frames(_i);
 	say(&(struct frame){ .kind = FRAME_REQUEST, .flags = FRAME_FLAG_MEMFD, .call_id = 1,
 			     .code = digest_hash() }, NULL);
 	ck_assert_uint_eq(hear().kind, 0);
 }
-END_TEST
+
+TEST_DEFAULTS(.timeout_s = 60);
 
 /* A file size limit stands for memory that cannot be had: the memfd takes no more. */
-START_TEST(payload_that_finds_no_memory_costs_the_call_only)
+TEST(payload_that_finds_no_memory_costs_the_call_only)
 {
 	static const uint8_t body[FRAME_BODY_MAX];
 	struct frame more = { .kind = FRAME_REQUEST, .call_id = 1, .code = digest_hash(),
@@ -599,7 +584,7 @@ START_TEST(payload_that_finds_no_memory_costs_the_call_only)
 
 	ck_assert(signal(SIGXFSZ, SIG_IGN) != SIG_ERR);
 	ck_assert_int_eq(setrlimit(RLIMIT_FSIZE, &(struct rlimit){ MIB, MIB }), 0);
-	setup_stream();
+	setup_frames(0);
 	announce(1, 4 * MIB);
 	for (int i = 0; i < 40; i++)
 		say(&more, body);
@@ -611,7 +596,6 @@ START_TEST(payload_that_finds_no_memory_costs_the_call_only)
 	sync_with_server(2);
 	teardown_frames();
 }
-END_TEST
 
 static void ask_for(uint64_t call_id, uint64_t size)
 {
@@ -623,11 +607,14 @@ static void ask_for(uint64_t call_id, uint64_t size)
 		.length = (uint32_t)(trial_many_request_type.encode(&request, body) - body) }, body);
 }
 
-START_TEST(small_calls_pass_a_payload)
+TEST_DEFAULTS(.after = teardown_frames, .timeout_s = 60);
+
+TEST(small_calls_pass_a_payload, .times = N_FRAMED)
 {
 	bool has_passed = false;
 	struct frame frame;
 
+	setup_frames(_i);
 	ask_for(1, 64 * MIB);
 	frame = hear();
 	ck_assert_uint_eq(frame.flags, FRAME_FLAG_MEMFD | FRAME_FLAG_MORE);
@@ -646,14 +633,14 @@ START_TEST(small_calls_pass_a_payload)
 	}
 	ck_assert(has_passed);
 }
-END_TEST
 
-START_TEST(payload_that_nobody_wants_is_not_sent_to_its_end)
+TEST(payload_that_nobody_wants_is_not_sent_to_its_end, .times = N_FRAMED)
 {
 	size_t have = 0;
 	struct frame frame;
 	uint64_t bytes;
 
+	setup_frames(_i);
 	ask_for(1, 256 * MIB);
 	ck_assert_uint_eq(hear().kind, FRAME_REPLY);
 	say(&(struct frame){ .kind = FRAME_CANCEL, .call_id = 1 }, NULL);
@@ -664,60 +651,8 @@ START_TEST(payload_that_nobody_wants_is_not_sent_to_its_end)
 	ck_assert_uint_lt(have, 256 * MIB);
 	ck_assert_uint_eq(held(&bytes), 0);
 }
-END_TEST
 
-static TCase *received_in_frames(const char *name, void (*setup_one)(void))
+TEST_PREPARE
 {
-	TCase *tc = tcase_create(name);
-
-	tcase_set_timeout(tc, 60);
-	tcase_add_checked_fixture(tc, setup_one, teardown_frames);
-	tcase_add_test(tc, announced_payload_holds_what_has_come);
-	tcase_add_test(tc, so_many_bytes_of_payloads_may_arrive);
-	tcase_add_test(tc, so_many_payloads_may_arrive);
-	tcase_add_test(tc, half_a_payload_ends_with_its_sender);
-	tcase_add_test(tc, half_a_payload_ends_with_its_call);
-	tcase_add_loop_test(tc, fragments_of_a_payload_must_add_up, 0, 4);
-	tcase_add_test(tc, payload_in_frames_without_bytes_is_refused);
-	tcase_add_test(tc, small_calls_pass_a_payload);
-	tcase_add_test(tc, payload_that_nobody_wants_is_not_sent_to_its_end);
-	return tc;
-}
-
-int main(void)
-{
-	Suite *suite = suite_create("payload");
-	TCase *tc = tcase_create("received");
-	SRunner *runner;
-	int failed;
-
 	duo_gateways = gateways_start;
-	tcase_set_timeout(tc, 30);
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_add_test(tc, sealed_payload_is_taken);
-	tcase_add_test(tc, unsealed_payload_is_refused);
-	tcase_add_loop_test(tc, payload_that_lacks_any_seal_is_refused, 0, 4);
-	tcase_add_test(tc, future_write_seal_is_not_enough);
-	tcase_add_test(tc, sparse_payload_is_refused);
-	tcase_add_loop_test(tc, payload_of_another_size_is_refused, 0, 6);
-	tcase_add_test(tc, what_is_no_memfd_is_refused);
-	tcase_add_test(tc, frame_without_its_payload_is_refused);
-	tcase_add_test(tc, note_without_a_descriptor_is_refused);
-	tcase_add_test(tc, so_many_payloads_may_wait_for_their_frames);
-	tcase_add_test(tc, payload_that_is_no_message_costs_the_call_only);
-	tcase_add_loop_test(tc, payload_in_frames_is_refused_on_a_ring, 0, 2);
-	suite_add_tcase(suite, tc);
-	tc = tcase_create("in frames");
-	tcase_set_timeout(tc, 60);
-	tcase_add_loop_test(tc, payload_over_a_stream_is_a_payload, DUO_STREAM, DUO_QUIC + 1);
-	tcase_add_test(tc, payload_that_finds_no_memory_costs_the_call_only);
-	suite_add_tcase(suite, tc);
-	suite_add_tcase(suite, received_in_frames("received in frames", setup_stream));
-	suite_add_tcase(suite, received_in_frames("received over TLS", setup_tls));
-	suite_add_tcase(suite, received_in_frames("received over QUIC", setup_quic));
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }

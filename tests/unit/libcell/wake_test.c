@@ -4,6 +4,8 @@
 #include <sched.h>
 #include <stdlib.h>
 
+#include "test.h"
+
 #define US 1000u
 
 /* One CPU for us, one for the peer. */
@@ -48,16 +50,18 @@ static unsigned wait_for(unsigned n, uint32_t peer_cpu, uint64_t answer_ns, uint
 	return n_slept;
 }
 
-START_TEST(sleeps_at_once_when_both_share_a_cpu)
+/* Some count through millions of waits. */
+TEST_DEFAULTS(.before = setup, .timeout_s = 60);
+
+TEST(sleeps_at_once_when_both_share_a_cpu)
 {
 	slept(100, 3 * US);
 	ck_assert_uint_eq(spin_ns(HERE), 0);
 	ck_assert_uint_gt(spin_ns(THERE), 0);
 	ck_assert_uint_gt(spin_ns(WAKE_CPU_UNKNOWN), 0);
 }
-END_TEST
 
-START_TEST(spins_for_twice_the_average_within_limits)
+TEST(spins_for_twice_the_average_within_limits)
 {
 	slept(200, 6 * US);
 	ck_assert_uint_ge(spin_ns(THERE), 11 * US);
@@ -67,10 +71,9 @@ START_TEST(spins_for_twice_the_average_within_limits)
 	slept(200, 50 * US);
 	ck_assert_uint_eq(spin_ns(THERE), 60 * US);
 }
-END_TEST
 
 /* Two sleepers each find the other asleep: without trying they would do so for ever. */
-START_TEST(two_sleepers_come_to_spin)
+TEST(two_sleepers_come_to_spin)
 {
 	ck_assert_uint_le(wait_for(100, THERE, 3 * US, 14 * US), 1);
 	setup();
@@ -78,10 +81,9 @@ START_TEST(two_sleepers_come_to_spin)
 	ck_assert_uint_le(wait_for(100, THERE, 3 * US, 14 * US), 1);
 	ck_assert_uint_le(spin_ns(THERE), 8 * US);
 }
-END_TEST
 
 /* One interrupt makes a side sleep. Its wake-up takes far longer than the usual wait. */
-START_TEST(polls_through_the_wake_up_of_a_quick_peer)
+TEST(polls_through_the_wake_up_of_a_quick_peer)
 {
 	wait_for(200, THERE, 1 * US, 14 * US);
 	ck_assert_uint_lt(spin_ns(THERE), 3 * US);
@@ -94,9 +96,8 @@ START_TEST(polls_through_the_wake_up_of_a_quick_peer)
 	slept(100, 1000 * US);
 	ck_assert_uint_eq(wake_spin_ns(&wake, HERE, THERE, true), 0);
 }
-END_TEST
 
-START_TEST(does_not_poll_through_wake_ups_soon_after_a_long_wait)
+TEST(does_not_poll_through_wake_ups_soon_after_a_long_wait)
 {
 	slept(1, 1000 * US);
 	wait_for(4000, THERE, 1 * US, 14 * US);
@@ -104,9 +105,8 @@ START_TEST(does_not_poll_through_wake_ups_soon_after_a_long_wait)
 	wait_for(100, THERE, 1 * US, 14 * US);
 	ck_assert_uint_eq(wake_spin_ns(&wake, HERE, THERE, true), 60 * US);
 }
-END_TEST
 
-START_TEST(rare_calls_are_waited_for_asleep_but_for_a_probe)
+TEST(rare_calls_are_waited_for_asleep_but_for_a_probe)
 {
 	unsigned probes = 0;
 
@@ -117,10 +117,9 @@ START_TEST(rare_calls_are_waited_for_asleep_but_for_a_probe)
 	}
 	ck_assert_uint_eq(probes, 10);
 }
-END_TEST
 
 /* A client that paused: its next calls are not slept for long. */
-START_TEST(a_burst_after_a_pause_is_noticed_soon)
+TEST(a_burst_after_a_pause_is_noticed_soon)
 {
 	unsigned n = 0;
 
@@ -130,15 +129,13 @@ START_TEST(a_burst_after_a_pause_is_noticed_soon)
 		ck_assert_uint_lt(++n, 20);
 	}
 }
-END_TEST
 
-START_TEST(one_long_wait_does_not_end_spinning)
+TEST(one_long_wait_does_not_end_spinning)
 {
 	wait_for(200, THERE, 2 * US, 14 * US);
 	slept(1, 5000000 * US);
 	ck_assert_uint_gt(spin_ns(THERE), 0);
 }
-END_TEST
 
 /* Waits that a spin asked for now would have to be skipped before. */
 static unsigned skipped(void)
@@ -150,7 +147,7 @@ static unsigned skipped(void)
 	return n;
 }
 
-START_TEST(vain_spins_are_skipped_for_longer_and_longer)
+TEST(vain_spins_are_skipped_for_longer_and_longer)
 {
 	unsigned expected = 16;
 
@@ -164,9 +161,8 @@ START_TEST(vain_spins_are_skipped_for_longer_and_longer)
 		expected = expected < 4096 ? 2 * expected : 4096;
 	}
 }
-END_TEST
 
-START_TEST(a_hit_ends_the_skipping)
+TEST(a_hit_ends_the_skipping)
 {
 	for (unsigned i = 0; i < 6; i++)
 		wake_miss(&wake);
@@ -178,10 +174,9 @@ START_TEST(a_hit_ends_the_skipping)
 	wake_miss(&wake);
 	ck_assert_uint_eq(skipped(), 16);
 }
-END_TEST
 
 /* A peer that always answers later than we would spin costs next to nothing. */
-START_TEST(a_slow_peer_costs_few_spins)
+TEST(a_slow_peer_costs_few_spins)
 {
 	unsigned spins = 0;
 
@@ -196,10 +191,9 @@ START_TEST(a_slow_peer_costs_few_spins)
 	}
 	ck_assert_uint_le(spins, 40);
 }
-END_TEST
 
 /* The next fragment is on its way: had both slept once, long waits would keep them asleep. */
-START_TEST(bulk_waits_are_polled_however_long_the_last_ones_were)
+TEST(bulk_waits_are_polled_however_long_the_last_ones_were)
 {
 	wake_init_bulk(&wake, WAKE_MODE_ADAPTIVE);
 	slept(1000, 200 * US);
@@ -209,9 +203,8 @@ START_TEST(bulk_waits_are_polled_however_long_the_last_ones_were)
 	wake_init_bulk(&wake, WAKE_MODE_SLEEP);
 	ck_assert_uint_eq(spin_ns(THERE), 0);
 }
-END_TEST
 
-START_TEST(bulk_waits_in_vain_are_skipped_too)
+TEST(bulk_waits_in_vain_are_skipped_too)
 {
 	wake_init_bulk(&wake, WAKE_MODE_ADAPTIVE);
 	for (unsigned i = 0; i < 4; i++)
@@ -220,7 +213,6 @@ START_TEST(bulk_waits_in_vain_are_skipped_too)
 	wake_hit(&wake, 3 * US);
 	ck_assert_uint_eq(skipped(), 0);
 }
-END_TEST
 
 /* Bulk waits that would yield, of N on one CPU where each yield takes TOOK_NS. */
 static unsigned yields(unsigned n, uint64_t took_ns)
@@ -237,7 +229,7 @@ static unsigned yields(unsigned n, uint64_t took_ns)
 	return n_yields;
 }
 
-START_TEST(bulk_waits_on_one_cpu_yield)
+TEST(bulk_waits_on_one_cpu_yield)
 {
 	wake_init_bulk(&wake, WAKE_MODE_ADAPTIVE);
 	ck_assert_uint_eq(yields(1000, 10 * US), 1000);
@@ -248,19 +240,17 @@ START_TEST(bulk_waits_on_one_cpu_yield)
 	wake_init(&wake, WAKE_MODE_ADAPTIVE);
 	ck_assert_uint_eq(yields(100, 10 * US), 0);
 }
-END_TEST
 
 /* Somebody else has the CPU: each yield gives away a time slice. */
-START_TEST(slow_yields_become_rare_and_come_back)
+TEST(slow_yields_become_rare_and_come_back)
 {
 	wake_init_bulk(&wake, WAKE_MODE_ADAPTIVE);
 	ck_assert_uint_le(yields(100000, 3000 * US), 12);
 	ck_assert_uint_le(yields(16384, 10 * US), 16384);
 	ck_assert_uint_eq(yields(1000, 10 * US), 1000);
 }
-END_TEST
 
-START_TEST(quick_yields_lead_to_a_nudge)
+TEST(quick_yields_lead_to_a_nudge)
 {
 	wake_init_bulk(&wake, WAKE_MODE_ADAPTIVE);
 	(void)yields(255, 10 * US);
@@ -268,9 +258,8 @@ START_TEST(quick_yields_lead_to_a_nudge)
 	(void)yields(1, 10 * US);
 	ck_assert(wake_should_nudge(&wake));
 }
-END_TEST
 
-START_TEST(the_modes_for_measuring_do_not_adapt)
+TEST(the_modes_for_measuring_do_not_adapt)
 {
 	wake_init(&wake, WAKE_MODE_SLEEP);
 	ck_assert_uint_eq(spin_ns(THERE), 0);
@@ -281,7 +270,6 @@ START_TEST(the_modes_for_measuring_do_not_adapt)
 	ck_assert_uint_gt(spin_ns(THERE), 1000 * US);
 	ck_assert_uint_gt(spin_ns(HERE), 1000 * US);
 }
-END_TEST
 
 /* Waits on one CPU until a nudge is asked for; 0 if not within MAX. */
 static unsigned nudge_after(unsigned max, uint64_t waited_ns)
@@ -295,56 +283,50 @@ static unsigned nudge_after(unsigned max, uint64_t waited_ns)
 	return 0;
 }
 
-START_TEST(nudges_after_many_quick_waits_on_one_cpu)
+TEST(nudges_after_many_quick_waits_on_one_cpu)
 {
 	ck_assert_uint_eq(nudge_after(100000, 4 * US), 256);
 }
-END_TEST
 
 /* Some machines interrupt one wait in a few hundred. */
-START_TEST(a_slow_wait_does_not_put_the_nudge_off)
+TEST(a_slow_wait_does_not_put_the_nudge_off)
 {
 	ck_assert_uint_eq(nudge_after(250, 4 * US), 0);
 	slept(1, 100 * US);
 	ck_assert_uint_eq(nudge_after(1000, 4 * US), 6);
 }
-END_TEST
 
-START_TEST(another_cpu_begins_the_count_again)
+TEST(another_cpu_begins_the_count_again)
 {
 	ck_assert_uint_eq(nudge_after(250, 4 * US), 0);
 	ck_assert_uint_gt(spin_ns(THERE), 0);
 	wake_hit(&wake, 4 * US);
 	ck_assert_uint_eq(nudge_after(1000, 4 * US), 256);
 }
-END_TEST
 
-START_TEST(nudges_in_vain_become_rare)
+TEST(nudges_in_vain_become_rare)
 {
 	for (unsigned expected = 256; expected <= 1024 * 1024; expected *= 4)
 		ck_assert_uint_eq(nudge_after(10000000, 4 * US), expected);
 	ck_assert_uint_eq(nudge_after(10000000, 4 * US), 1024 * 1024);
 }
-END_TEST
 
-START_TEST(a_nudge_that_helped_may_come_again_soon)
+TEST(a_nudge_that_helped_may_come_again_soon)
 {
 	ck_assert_uint_eq(nudge_after(100000, 4 * US), 256);
 	wait_for(255, THERE, 1 * US, 14 * US);
 	slept(1, 1000 * US); /* one long wait does not spoil the verdict */
 	ck_assert_uint_eq(nudge_after(100000, 4 * US), 256);
 }
-END_TEST
 
-START_TEST(knows_its_cpu)
+TEST(knows_its_cpu)
 {
 	uint32_t cpu = wake_own_cpu();
 
 	ck_assert_uint_lt(cpu, CPU_SETSIZE);
 }
-END_TEST
 
-START_TEST(a_nudge_leaves_the_mask_as_it_was)
+TEST(a_nudge_leaves_the_mask_as_it_was)
 {
 	cpu_set_t before, after;
 
@@ -356,46 +338,4 @@ START_TEST(a_nudge_leaves_the_mask_as_it_was)
 	wake_nudge();
 	ck_assert_int_eq(sched_getaffinity(0, sizeof after, &after), 0);
 	ck_assert(CPU_EQUAL(&before, &after));
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("wake");
-	TCase *tc = tcase_create("wake");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 60); /* some count through millions of waits */
-	tcase_add_checked_fixture(tc, setup, NULL);
-	tcase_add_test(tc, sleeps_at_once_when_both_share_a_cpu);
-	tcase_add_test(tc, spins_for_twice_the_average_within_limits);
-	tcase_add_test(tc, two_sleepers_come_to_spin);
-	tcase_add_test(tc, polls_through_the_wake_up_of_a_quick_peer);
-	tcase_add_test(tc, does_not_poll_through_wake_ups_soon_after_a_long_wait);
-	tcase_add_test(tc, rare_calls_are_waited_for_asleep_but_for_a_probe);
-	tcase_add_test(tc, a_burst_after_a_pause_is_noticed_soon);
-	tcase_add_test(tc, one_long_wait_does_not_end_spinning);
-	tcase_add_test(tc, vain_spins_are_skipped_for_longer_and_longer);
-	tcase_add_test(tc, a_hit_ends_the_skipping);
-	tcase_add_test(tc, a_slow_peer_costs_few_spins);
-	tcase_add_test(tc, bulk_waits_are_polled_however_long_the_last_ones_were);
-	tcase_add_test(tc, bulk_waits_in_vain_are_skipped_too);
-	tcase_add_test(tc, bulk_waits_on_one_cpu_yield);
-	tcase_add_test(tc, slow_yields_become_rare_and_come_back);
-	tcase_add_test(tc, quick_yields_lead_to_a_nudge);
-	tcase_add_test(tc, the_modes_for_measuring_do_not_adapt);
-	tcase_add_test(tc, nudges_after_many_quick_waits_on_one_cpu);
-	tcase_add_test(tc, a_slow_wait_does_not_put_the_nudge_off);
-	tcase_add_test(tc, another_cpu_begins_the_count_again);
-	tcase_add_test(tc, nudges_in_vain_become_rare);
-	tcase_add_test(tc, a_nudge_that_helped_may_come_again_soon);
-	tcase_add_test(tc, knows_its_cpu);
-	tcase_add_test(tc, a_nudge_leaves_the_mask_as_it_was);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -10,13 +10,14 @@
 #include "source.h"
 
 #include <cell/cell.h>
-#include <check.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "test.h"
 
 static struct cell_call *call;
 static struct builtin self;
@@ -226,7 +227,40 @@ static void build(const char *compiler, const char *options)
 	    o, o);
 }
 
-START_TEST(every_kind_of_member_is_what_protoc_reads)
+static void setup(void)
+{
+	(void)setenv("CELL_RUNDIR", "/nonexistent", 1);
+	call = cell_open("macro-test");
+	(void)strcpy(folder, "/tmp/message_test.XXXXXX");
+	ck_assert_ptr_nonnull(mkdtemp(folder));
+}
+
+static void teardown(void)
+{
+	cell_close(call);
+	run("rm -rf '%s'", folder);
+}
+
+/* gcc's program, for all tests that only run it. */
+static void program_make(void)
+{
+	setup();
+	write_all();
+	build("gcc", "-std=gnu2x");
+	cell_close(call);
+	(void)strcpy(kept, folder);
+}
+
+static void program_remove(void)
+{
+	(void)strcpy(folder, kept);
+	run("rm -rf '%s'", folder);
+}
+
+TEST_DEFAULTS(.before_all = program_make, .after_all = program_remove, .before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(every_kind_of_member_is_what_protoc_reads,
+     .times = sizeof compilers / sizeof *compilers)
 {
 	const char *compiler = compilers[_i];
 
@@ -258,10 +292,9 @@ START_TEST(every_kind_of_member_is_what_protoc_reads)
 	run("protoc --descriptor_set_in=set --decode=cell.t.v1.All <none");
 	ck_assert_str_eq(output, "at {\n}\ncorner {\n  at {\n  }\n}\n");
 }
-END_TEST
 
 /* The comments of the struct are those of the schema. */
-START_TEST(comments_are_in_the_schema)
+TEST(comments_are_in_the_schema)
 {
 	write_all();
 	build("gcc", "-std=gnu17 -O0");
@@ -273,7 +306,6 @@ START_TEST(comments_are_in_the_schema)
 	ck_assert_ptr_nonnull(strstr(output, "\" A place.\\n\""));
 	ck_assert_ptr_nonnull(strstr(output, "\" The T.\\n\""));
 }
-END_TEST
 
 static const struct {
 	const char *text, *why;
@@ -284,7 +316,7 @@ static const struct {
 	{ "rgb: [1, 2, 3, 4]", "All.rgb: not as many values as the array has" },
 };
 
-START_TEST(arrays_take_what_they_have_room_for)
+TEST(arrays_take_what_they_have_room_for, .times = sizeof bad / sizeof *bad)
 {
 	run("ln -s '%s/program' . && ./program", kept);
 	run("printf '%%s' '%s' | protoc --descriptor_set_in=set --encode=cell.t.v1.All >theirs; "
@@ -292,9 +324,8 @@ START_TEST(arrays_take_what_they_have_room_for)
 	    bad[_i].text);
 	ck_assert_ptr_nonnull(strstr(output, bad[_i].why));
 }
-END_TEST
 
-START_TEST(array_also_comes_unpacked)
+TEST(array_also_comes_unpacked)
 {
 	run("ln -s '%s/program' . && ./program", kept);
 	/* field 21, not packed: tag 0xa8 0x01 */
@@ -302,9 +333,8 @@ START_TEST(array_also_comes_unpacked)
 	    "protoc --descriptor_set_in=set --decode=cell.t.v1.All <again");
 	ck_assert_ptr_nonnull(strstr(output, "rgb: 1\nrgb: 2\nrgb: 3\n"));
 }
-END_TEST
 
-START_TEST(prefix_renames_what_is_made)
+TEST(prefix_renames_what_is_made)
 {
 	struct source *source = source_new("t");
 	const char *units, *text;
@@ -323,10 +353,9 @@ START_TEST(prefix_renames_what_is_made)
 	run("gcc -std=gnu2x " FLAGS " -c alarm.c", env_or("CELL_TOP", "."), env_or("CELL_TOP", "."),
 	    env_or("CELL_BUILD", "build"));
 }
-END_TEST
 
 /* Else each file that includes a header of a hundred messages has the code of all of them. */
-START_TEST(what_nobody_uses_leaves_no_code)
+TEST(what_nobody_uses_leaves_no_code)
 {
 	const char *units;
 
@@ -334,10 +363,9 @@ START_TEST(what_nobody_uses_leaves_no_code)
 	run("gcc -std=gnu2x " FLAGS " -c unused.c && ! nm unused.o | grep cell_",
 	    env_or("CELL_TOP", "."), env_or("CELL_TOP", "."), env_or("CELL_BUILD", "build"));
 }
-END_TEST
 
 /* A compiler that lays it out otherwise is told, in words. */
-START_TEST(other_layout_does_not_compile)
+TEST(other_layout_does_not_compile)
 {
 	struct source *source = source_new("t");
 	const char *units, *text;
@@ -350,7 +378,6 @@ START_TEST(other_layout_does_not_compile)
 	    env_or("CELL_BUILD", "build"));
 	ck_assert_ptr_nonnull(strstr(output, "struct odd is laid out otherwise than cellc saw it"));
 }
-END_TEST
 
 static const struct {
 	const char *compiler, *text;
@@ -365,7 +392,7 @@ static const struct {
 };
 
 /* A plain compiler reads the source as if the attributes were not there. */
-START_TEST(attributes_pass_in_silence)
+TEST(attributes_pass_in_silence, .times = sizeof silent / sizeof *silent)
 {
 	char text[512];
 
@@ -383,71 +410,12 @@ START_TEST(attributes_pass_in_silence)
 	run("%s -Wall -Wextra -Wpedantic -Werror -I'%s/core/include' -c silent.c",
 	    silent[_i].compiler, env_or("CELL_TOP", "."));
 }
-END_TEST
 
-START_TEST(equal_requests_give_equal_text)
+TEST(equal_requests_give_equal_text)
 {
 	const char *units, *again;
 	const char *a = expanded(every_kind(), &units), *b = expanded(every_kind(), &again);
 
 	ck_assert_str_eq(a, b);
 	ck_assert_str_eq(units, again);
-}
-END_TEST
-
-static void setup(void)
-{
-	(void)setenv("CELL_RUNDIR", "/nonexistent", 1);
-	call = cell_open("macro-test");
-	(void)strcpy(folder, "/tmp/message_test.XXXXXX");
-	ck_assert_ptr_nonnull(mkdtemp(folder));
-}
-
-static void teardown(void)
-{
-	cell_close(call);
-	run("rm -rf '%s'", folder);
-}
-
-/* gcc's program, for all tests that only run it. */
-static void program_make(void)
-{
-	setup();
-	write_all();
-	build("gcc", "-std=gnu2x");
-	cell_close(call);
-	(void)strcpy(kept, folder);
-}
-
-static void program_remove(void)
-{
-	(void)strcpy(folder, kept);
-	run("rm -rf '%s'", folder);
-}
-
-int main(void)
-{
-	Suite *suite = suite_create("message");
-	TCase *tcase = tcase_create("message");
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	tcase_set_timeout(tcase, 60);
-	tcase_add_unchecked_fixture(tcase, program_make, program_remove);
-	tcase_add_checked_fixture(tcase, setup, teardown);
-	tcase_add_loop_test(tcase, every_kind_of_member_is_what_protoc_reads, 0,
-			    sizeof compilers / sizeof *compilers);
-	tcase_add_test(tcase, comments_are_in_the_schema);
-	tcase_add_loop_test(tcase, arrays_take_what_they_have_room_for, 0, sizeof bad / sizeof *bad);
-	tcase_add_test(tcase, array_also_comes_unpacked);
-	tcase_add_test(tcase, prefix_renames_what_is_made);
-	tcase_add_test(tcase, what_nobody_uses_leaves_no_code);
-	tcase_add_test(tcase, other_layout_does_not_compile);
-	tcase_add_loop_test(tcase, attributes_pass_in_silence, 0, sizeof silent / sizeof *silent);
-	tcase_add_test(tcase, equal_requests_give_equal_text);
-	suite_add_tcase(suite, tcase);
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed != 0;
 }

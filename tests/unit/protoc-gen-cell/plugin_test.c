@@ -4,13 +4,14 @@
  *
  * $CELL_TOP and $CELL_BUILD say where the tree and its build folder are.
  */
-#include <check.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "test.h"
 
 static char folder[] = "/tmp/plugin_test.XXXXXX";
 static char output[16384];
@@ -53,12 +54,24 @@ static int protoc(const char *to, const char *include, const char *files)
 		   folder, to, env_or("CELL_BUILD", "build"), folder, to, include, files);
 }
 
+static void setup(void)
+{
+	ck_assert_ptr_nonnull(mkdtemp(folder));
+}
+
+static void teardown(void)
+{
+	(void)run("rm -rf '%s'", folder);
+}
+
+TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 100);
+
 /*
  * What is made of .proto files stays the same to the byte, whatever else the generator learns
  * to make code from. Who means to change it puts the new sums here. (Without the schemas:
  * their bytes are protoc's.)
  */
-START_TEST(text_is_the_same_to_the_byte)
+TEST(text_is_the_same_to_the_byte)
 {
 	ck_assert_int_eq(protoc("same", "", "kinds_leaf.proto"), 0);
 	ck_assert_int_eq(protoc("same", "", "kinds.proto"), 0);
@@ -70,17 +83,6 @@ START_TEST(text_is_the_same_to_the_byte)
 		    folder),
 		0);
 	ck_assert_str_eq(output, "875596361 93700\n");
-}
-END_TEST
-
-static void setup(void)
-{
-	ck_assert_ptr_nonnull(mkdtemp(folder));
-}
-
-static void teardown(void)
-{
-	(void)run("rm -rf '%s'", folder);
 }
 
 static const struct refusal {
@@ -104,7 +106,7 @@ static const struct refusal {
 			"the same hash as 'cell.refused.v1.Refused/AddLoadJoinLeave'" },
 };
 
-START_TEST(refuses_and_says_where)
+TEST(refuses_and_says_where, .times = sizeof refusals / sizeof refusals[0])
 {
 	const struct refusal *row = &refusals[_i];
 	char file[128];
@@ -116,10 +118,9 @@ START_TEST(refuses_and_says_where)
 	ck_assert_int_eq(run("ls '%s/refused'", folder), 0);
 	ck_assert_str_eq(output, "");
 }
-END_TEST
 
 /* Names of one package change, and for all that is made with the same option. */
-START_TEST(a_package_may_be_called_otherwise)
+TEST(a_package_may_be_called_otherwise)
 {
 	static const char files[] = "-I tests/unit/proto/refused --cell_opt=prefix=other.refused.v1=other";
 
@@ -136,19 +137,17 @@ START_TEST(a_package_may_be_called_otherwise)
 	ck_assert_int_ne(protoc("called", "--cell_opt=prefix=cell.kinds.v1=K", "kinds.proto"), 0);
 	ck_assert_msg(strstr(output, "write prefix=PACKAGE=NAME"), "%s", output);
 }
-END_TEST
 
 /* Two versions in one C file: who uses the other is named by its whole package. */
-START_TEST(versions_of_a_package_keep_apart)
+TEST(versions_of_a_package_keep_apart)
 {
 	ck_assert_msg(protoc("versions", "", "versions_one.proto versions_two.proto") == 0, "%s",
 		      output);
 	ck_assert_int_eq(run("grep -h '^struct.*item {' '%s'/versions/*.h", folder), 0);
 	ck_assert_str_eq(output, "struct versions_item {\nstruct cell_versions_v2_item {\n");
 }
-END_TEST
 
-START_TEST(says_the_same_twice)
+TEST(says_the_same_twice)
 {
 	static const char files[] = "tests/unit/proto/*.proto proto/*.proto";
 
@@ -156,9 +155,8 @@ START_TEST(says_the_same_twice)
 	ck_assert_msg(protoc("two", "", files) == 0, "%s", output);
 	ck_assert_msg(run("diff -r '%s/one' '%s/two'", folder, folder) == 0, "%s", output);
 }
-END_TEST
 
-START_TEST(one_file_alone_or_with_others_is_the_same)
+TEST(one_file_alone_or_with_others_is_the_same)
 {
 	ck_assert_msg(protoc("all", "", "tests/unit/proto/*.proto") == 0, "%s", output);
 	ck_assert_msg(protoc("alone", "", "tests/unit/proto/kinds.proto") == 0, "%s", output);
@@ -166,7 +164,6 @@ START_TEST(one_file_alone_or_with_others_is_the_same)
 			  "cmp '%s/all/kinds.cell.h' '%s/alone/kinds.cell.h'",
 			  folder, folder, folder, folder) == 0, "%s", output);
 }
-END_TEST
 
 static const char *const compilers[] = {
 	"gcc -std=c11 -x c",   "gcc -std=gnu2x -x c",     "clang -std=c11 -x c",
@@ -175,7 +172,9 @@ static const char *const compilers[] = {
 };
 #define N_C_COMPILERS 4
 
-START_TEST(headers_stand_alone_without_a_warning)
+/* Each source includes its header first, so the next test does this for C. */
+TEST(headers_stand_alone_without_a_warning,
+     .from = N_C_COMPILERS, .to = (int)(sizeof compilers / sizeof compilers[0]))
 {
 	const char *compiler = compilers[_i];
 	char program[16];
@@ -189,9 +188,8 @@ START_TEST(headers_stand_alone_without_a_warning)
 			  "-fsyntax-only -Icore/include -I'%s/headers' -include \"$h\" /dev/null || "
 			  "exit 1; done", folder, compiler, folder) == 0, "%s", output);
 }
-END_TEST
 
-START_TEST(sources_compile_without_a_warning)
+TEST(sources_compile_without_a_warning, .times = N_C_COMPILERS)
 {
 	const char *compiler = compilers[_i];
 	char program[16];
@@ -206,43 +204,12 @@ START_TEST(sources_compile_without_a_warning)
 			  "-Icore/include -I'%s/sources' \"$c\" || exit 1; done",
 			  folder, compiler, folder) == 0, "%s", output);
 }
-END_TEST
 
-START_TEST(bytes_that_are_no_request_are_refused)
+TEST(bytes_that_are_no_request_are_refused)
 {
 	ck_assert_int_eq(run("printf '\\377\\377' | ASAN_OPTIONS=detect_leaks=0 '%s/bin/protoc-gen-cell'",
 			     env_or("CELL_BUILD", "build")), 1);
 	ck_assert_msg(strstr(output, "standard input is not a CodeGeneratorRequest"), "%s", output);
 	ck_assert_int_eq(run("'%s/bin/protoc-gen-cell' file.proto </dev/null",
 			     env_or("CELL_BUILD", "build")), 2);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("plugin");
-	TCase *tc = tcase_create("plugin");
-	SRunner *runner;
-	int failed;
-
-	tcase_add_checked_fixture(tc, setup, teardown);
-	tcase_set_timeout(tc, 100);
-	tcase_add_loop_test(tc, refuses_and_says_where, 0,
-			    (int)(sizeof refusals / sizeof refusals[0]));
-	tcase_add_test(tc, text_is_the_same_to_the_byte);
-	tcase_add_test(tc, a_package_may_be_called_otherwise);
-	tcase_add_test(tc, versions_of_a_package_keep_apart);
-	tcase_add_test(tc, says_the_same_twice);
-	tcase_add_test(tc, one_file_alone_or_with_others_is_the_same);
-	/* Each source includes its header first, so the next test does this for C. */
-	tcase_add_loop_test(tc, headers_stand_alone_without_a_warning, N_C_COMPILERS,
-			    (int)(sizeof compilers / sizeof compilers[0]));
-	tcase_add_loop_test(tc, sources_compile_without_a_warning, 0, N_C_COMPILERS);
-	tcase_add_test(tc, bytes_that_are_no_request_are_refused);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

@@ -1,7 +1,6 @@
 /* The filter, loaded into children: what it stops, what it lets through, and how. */
 #include "sandbox/seccomp.h"
 
-#include <check.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/filter.h>
@@ -25,6 +24,7 @@
 #include <unistd.h>
 
 #include "libcell/base/sigsys.h"
+#include "test.h"
 
 /* A child's verdict, as exit status. */
 enum { ALLOWED = 0, NO_FILTER = 99 };
@@ -78,7 +78,18 @@ static long call_number(void)
 	return syscall(number_now, -1L, -1L, -1L, -1L, -1L, -1L);
 }
 
-START_TEST(refuses_every_call_of_its_list)
+static void need_reports(void)
+{
+	if (cell_sigsys_is_supported())
+		return;
+	(void)fprintf(stderr, "SKIPPED: %s: this CPU has no reports of refused calls\n",
+		      tcase_name());
+	_exit(0);
+}
+
+TEST_DEFAULTS(.timeout_s = 60);
+
+TEST(refuses_every_call_of_its_list)
 {
 	int n = 0;
 
@@ -91,9 +102,8 @@ START_TEST(refuses_every_call_of_its_list)
 	}
 	ck_assert_int_gt(n, 40);
 }
-END_TEST
 
-START_TEST(every_refused_call_has_a_name_in_the_log)
+TEST(every_refused_call_has_a_name_in_the_log)
 {
 	static const char *const by_argument[] = { "clone", "ioctl", "personality",
 						   "socket" };
@@ -114,7 +124,6 @@ START_TEST(every_refused_call_has_a_name_in_the_log)
 					 seccomp_syscall_resolve_name(by_argument[i])),
 				 by_argument[i]);
 }
-END_TEST
 
 static long call_fork(void)
 {
@@ -140,7 +149,7 @@ static long call_clone3(void)
 	return syscall(SYS_clone3, NULL, 0);
 }
 
-START_TEST(children_yes_namespaces_no)
+TEST(children_yes_namespaces_no)
 {
 	ck_assert_int_eq(under(&quiet, call_fork), ALLOWED);
 	ck_assert_int_eq(under(&quiet, call_newuser), EPERM);
@@ -149,7 +158,6 @@ START_TEST(children_yes_namespaces_no)
 	/* libc takes this answer for an old kernel; it must not be a signal. */
 	ck_assert_int_eq(under(&report, call_clone3), ENOSYS);
 }
-END_TEST
 
 static int family_now;
 
@@ -171,7 +179,7 @@ static long call_socketpair(void)
 	return socketpair(AF_UNIX, SOCK_SEQPACKET, 0, ends);
 }
 
-START_TEST(sockets_only_with_network)
+TEST(sockets_only_with_network)
 {
 	static const int families[] = { AF_UNIX, AF_INET, AF_INET6 };
 	static const int never[] = { AF_AX25, AF_ALG, AF_VSOCK, AF_PACKET, AF_TIPC, AF_XDP };
@@ -188,7 +196,6 @@ START_TEST(sockets_only_with_network)
 	ck_assert_int_eq(under(&network, call_socket_high), EPERM);
 	ck_assert_int_eq(under(&quiet, call_socketpair), ALLOWED);
 }
-END_TEST
 
 static long call_tiocsti(void)
 {
@@ -207,13 +214,12 @@ static long call_fionread(void)
 	return pipe(ends) < 0 ? -1 : ioctl(ends[0], FIONREAD, &n);
 }
 
-START_TEST(nothing_is_typed_into_a_terminal)
+TEST(nothing_is_typed_into_a_terminal)
 {
 	ck_assert_int_eq(under(&quiet, call_tiocsti), EPERM);
 	ck_assert_int_eq(under(&quiet, call_tiocsti_high), EPERM);
 	ck_assert_int_eq(under(&quiet, call_fionread), ALLOWED);
 }
-END_TEST
 
 static long call_ask_personality(void)
 {
@@ -235,14 +241,13 @@ static long call_old_personality(void)
 	return personality(PER_SVR4);
 }
 
-START_TEST(personalities_may_be_asked_for_only)
+TEST(personalities_may_be_asked_for_only)
 {
 	ck_assert_int_eq(under(&quiet, call_ask_personality), ALLOWED);
 	ck_assert_int_eq(under(&quiet, call_no_personality), ALLOWED);
 	ck_assert_int_eq(under(&quiet, call_exec_personality), EPERM);
 	ck_assert_int_eq(under(&quiet, call_old_personality), EPERM);
 }
-END_TEST
 
 static long call_ptrace(void)
 {
@@ -254,7 +259,7 @@ static long call_attach(void)
 	return ptrace(PTRACE_ATTACH, getpid(), NULL, NULL);
 }
 
-START_TEST(only_a_search_for_leaks_may_trace)
+TEST(only_a_search_for_leaks_may_trace, .before = need_reports)
 {
 	static const struct seccomp_options leaks = { .leaks = true, .report = true };
 	static const struct seccomp_options none = { .report = true };
@@ -264,7 +269,6 @@ START_TEST(only_a_search_for_leaks_may_trace)
 	ck_assert_int_eq(under(&leaks, call_ptrace), 1000 + SIGSYS);
 	ck_assert_int_eq(under(&none, call_attach), 1000 + SIGSYS);
 }
-END_TEST
 
 static long call_ordinary(void)
 {
@@ -280,18 +284,16 @@ static long call_ordinary(void)
 		       : 0;
 }
 
-START_TEST(ordinary_work_is_not_touched)
+TEST(ordinary_work_is_not_touched)
 {
 	ck_assert_int_eq(under(&quiet, call_ordinary), ALLOWED);
 	ck_assert_int_eq(under(&report, call_ordinary), ALLOWED);
 }
-END_TEST
 
-START_TEST(without_a_handler_a_reported_call_ends_the_process)
+TEST(without_a_handler_a_reported_call_ends_the_process, .before = need_reports)
 {
 	ck_assert_int_eq(under(&report, call_ptrace), 1000 + SIGSYS);
 }
-END_TEST
 
 static long call_ptrace_handled(void)
 {
@@ -335,7 +337,7 @@ static int under_reading(long (*call)(void), char *text, size_t size)
 	return r;
 }
 
-START_TEST(a_handled_call_fails_and_is_logged)
+TEST(a_handled_call_fails_and_is_logged, .before = need_reports)
 {
 	char text[4096], wanted[128];
 
@@ -348,9 +350,8 @@ START_TEST(a_handled_call_fails_and_is_logged)
 	ck_assert_str_eq(text, wanted);
 	ck_assert_int_eq(under_reading(call_after_refusal, text, sizeof text), ALLOWED);
 }
-END_TEST
 
-START_TEST(many_refusals_are_few_lines)
+TEST(many_refusals_are_few_lines, .before = need_reports)
 {
 	char text[4096];
 	int lines = 0;
@@ -362,7 +363,6 @@ START_TEST(many_refusals_are_few_lines)
 	ck_assert_int_eq(lines, 10);
 	ck_assert_ptr_nonnull(strstr(text, "times=512\n"));
 }
-END_TEST
 
 static long call_with_full_stderr(void)
 {
@@ -380,11 +380,10 @@ static long call_with_full_stderr(void)
 	return call_ptrace();
 }
 
-START_TEST(a_full_pipe_does_not_stop_the_cell)
+TEST(a_full_pipe_does_not_stop_the_cell, .before = need_reports)
 {
 	ck_assert_int_eq(under(&report, call_with_full_stderr), EPERM);
 }
-END_TEST
 
 static long call_sigsys_by_hand(void)
 {
@@ -392,51 +391,15 @@ static long call_sigsys_by_hand(void)
 	return raise(SIGSYS);
 }
 
-START_TEST(a_signal_sent_by_hand_changes_nothing)
+TEST(a_signal_sent_by_hand_changes_nothing, .before = need_reports)
 {
 	ck_assert_int_eq(under(&report, call_sigsys_by_hand), ALLOWED);
 }
-END_TEST
 
-START_TEST(names_only_what_may_be_refused)
+TEST(names_only_what_may_be_refused)
 {
 	ck_assert_ptr_null(cell_sigsys_name(SYS_read));
 	ck_assert_ptr_null(cell_sigsys_name(-1));
 	ck_assert_ptr_null(cell_sigsys_name(1 << 20));
 	ck_assert_str_eq(cell_sigsys_name(SYS_mount), "mount");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("seccomp");
-	TCase *tc = tcase_create("seccomp"), *reported = tcase_create("reported");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 60);
-	tcase_add_test(tc, refuses_every_call_of_its_list);
-	tcase_add_test(tc, every_refused_call_has_a_name_in_the_log);
-	tcase_add_test(tc, children_yes_namespaces_no);
-	tcase_add_test(tc, sockets_only_with_network);
-	tcase_add_test(tc, nothing_is_typed_into_a_terminal);
-	tcase_add_test(tc, personalities_may_be_asked_for_only);
-	tcase_add_test(tc, ordinary_work_is_not_touched);
-	tcase_add_test(tc, names_only_what_may_be_refused);
-	suite_add_tcase(suite, tc);
-	if (cell_sigsys_is_supported()) {
-		tcase_set_timeout(reported, 60);
-		tcase_add_test(reported, without_a_handler_a_reported_call_ends_the_process);
-		tcase_add_test(reported, only_a_search_for_leaks_may_trace);
-		tcase_add_test(reported, a_handled_call_fails_and_is_logged);
-		tcase_add_test(reported, many_refusals_are_few_lines);
-		tcase_add_test(reported, a_full_pipe_does_not_stop_the_cell);
-		tcase_add_test(reported, a_signal_sent_by_hand_changes_nothing);
-		suite_add_tcase(suite, reported);
-	}
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }

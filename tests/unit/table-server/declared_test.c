@@ -4,6 +4,8 @@
 #include <cell/internal/table/schema.h>
 #include <sodium.h>
 
+#include "test.h"
+
 static struct cell_call *call; /* what was decoded lives in it */
 static struct table_table table;
 
@@ -40,7 +42,9 @@ static const struct table_column *column(const char *name)
 	ck_abort_msg("no column %s", name);
 }
 
-START_TEST(columns_say_what_their_members_are)
+TEST_DEFAULTS(.before_all = expansion_prepare, .before = setup, .after = teardown, .timeout_s = 60);
+
+TEST(columns_say_what_their_members_are)
 {
 	declare("enum kind { PLAIN = 0, FANCY = 3 };\n"
 		"/* Things.\n   More of them. */\n"
@@ -79,9 +83,8 @@ START_TEST(columns_say_what_their_members_are)
 	ck_assert_str_eq(column("made_us")->fallback, "now()");
 	ck_assert_str_eq(column("twice")->computed, "number * 2 + length(text)");
 }
-END_TEST
 
-START_TEST(keys_indexes_checks_and_references)
+TEST(keys_indexes_checks_and_references)
 {
 	declare("struct [[db::table, db::index(city, age, name = \"where\"), db::check(age < 200 || id == 1), "
 		"db::dropped(\"nick\", \"note\")]] person {\n"
@@ -123,9 +126,8 @@ START_TEST(keys_indexes_checks_and_references)
 	ck_assert_uint_eq(table.n_dropped, 2);
 	ck_assert_str_eq(table.dropped[1], "note");
 }
-END_TEST
 
-START_TEST(the_descriptor_has_the_declarations_version)
+TEST(the_descriptor_has_the_declarations_version)
 {
 	uint8_t digest[32];
 	uint64_t version = 0;
@@ -140,29 +142,11 @@ START_TEST(the_descriptor_has_the_declarations_version)
 	(void)snprintf(text, sizeof text, "0x%016llxu", (unsigned long long)version);
 	ck_assert_ptr_nonnull(strstr(fixture.result.text, text));
 }
-END_TEST
 
-START_TEST(a_state_has_no_key)
+TEST(a_state_has_no_key)
 {
 	declare("struct [[cell::service(\"bank\"), db::persist(\"vault\")]] bank { [[db::check(n < 5)]] uint64_t n; };");
 	ck_assert_str_eq(table.name, "vault");
 	ck_assert_uint_eq(table.key ? table.key->n_columns : 0, 0);
 	ck_assert_uint_eq(table.n_checks, 1);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("declared");
-	TCase *declared = tcase_create("declared");
-
-	tcase_add_unchecked_fixture(declared, expansion_prepare, NULL);
-	tcase_add_checked_fixture(declared, setup, teardown);
-	tcase_add_test(declared, columns_say_what_their_members_are);
-	tcase_add_test(declared, keys_indexes_checks_and_references);
-	tcase_add_test(declared, the_descriptor_has_the_declarations_version);
-	tcase_add_test(declared, a_state_has_no_key);
-	tcase_set_timeout(declared, 60);
-	suite_add_tcase(suite, declared);
-	return fixture_run(suite);
 }

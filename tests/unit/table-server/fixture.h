@@ -63,14 +63,3 @@ static inline void fixture_expand(const char *source)
 {
 	fixture_expand_in(NULL, source);
 }
-
-static inline int fixture_run(Suite *suite)
-{
-	SRunner *runner = srunner_create(suite);
-	int failed;
-
-	srunner_run_all(runner, CK_NORMAL);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed ? EXIT_FAILURE : EXIT_SUCCESS;
-}

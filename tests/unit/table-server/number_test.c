@@ -1,5 +1,6 @@
 /* Which number a column gets, what the lock keeps of it, and the state that it depends on. */
 #include "fixture.h"
+#include "test.h"
 
 #define SOURCE                                                                                     \
 	"struct [[db::table]] t { [[db::key]] uint64_t id; int64_t a; "                            \
@@ -16,7 +17,9 @@ static void with_lock(const struct macro_kept *kept, size_t n)
 	fixture_expand_in(&project, SOURCE);
 }
 
-START_TEST(a_new_table_counts_from_1)
+TEST_DEFAULTS(.before_all = expansion_prepare, .before = fixture_setup, .after = fixture_teardown, .timeout_s = 60);
+
+TEST(a_new_table_counts_from_1)
 {
 	fixture_expand(SOURCE);
 	ck_assert_str_eq(fixture.result.kept, "column a = 2\ncolumn b = 3\ncolumn id = 1\n");
@@ -24,9 +27,8 @@ START_TEST(a_new_table_counts_from_1)
 	ck_assert_ptr_nonnull(strstr(fixture.result.planned, "reads table default/t\n"));
 	ck_assert_str_eq(fixture.asked, "default/t");
 }
-END_TEST
 
-START_TEST(the_program_names_the_store)
+TEST(the_program_names_the_store)
 {
 	with_lock(NULL, 0);
 	ck_assert_str_eq(fixture.asked, "bank/t");
@@ -35,9 +37,8 @@ START_TEST(the_program_names_the_store)
 	ck_assert_str_eq(fixture.asked, "global.config/rows");
 	ck_assert_str_eq(fixture.result.declared_name, "table rows");
 }
-END_TEST
 
-START_TEST(the_lock_is_followed_and_gone_columns_stay_reserved)
+TEST(the_lock_is_followed_and_gone_columns_stay_reserved)
 {
 	static const struct macro_kept kept[] = {
 		{ "column a", "7" }, { "column gone", "2" }, { "column id", "1" },
@@ -49,9 +50,8 @@ START_TEST(the_lock_is_followed_and_gone_columns_stay_reserved)
 	ck_assert_str_eq(fixture.result.kept, "column a = 7\ncolumn b = 5\ncolumn id = 1\n"
 					      "reserved 2 = gone\nreserved 3 = older\n");
 }
-END_TEST
 
-START_TEST(the_next_number_is_one_that_nobody_had)
+TEST(the_next_number_is_one_that_nobody_had)
 {
 	static const struct macro_kept kept[] = { { "column gone", "2" }, { "column id", "1" },
 						  { "reserved 4", "older" } };
@@ -60,9 +60,8 @@ START_TEST(the_next_number_is_one_that_nobody_had)
 	ck_assert_str_eq(fixture.result.kept, "column a = 3\ncolumn b = 5\ncolumn id = 1\n"
 					      "reserved 2 = gone\nreserved 4 = older\n");
 }
-END_TEST
 
-START_TEST(the_live_table_knows_better_than_the_lock)
+TEST(the_live_table_knows_better_than_the_lock)
 {
 	static const struct table_column columns[] = {
 		{ .number = 4, .name = "id", .type = TABLE_COLUMN_TYPE_UINT64, .fallback = "",
@@ -91,9 +90,8 @@ START_TEST(the_live_table_knows_better_than_the_lock)
 		"struct [[db::table, db::dropped(\"others\")]] t { [[db::key]] uint64_t id; };");
 	ck_assert_str_eq(fixture.result.kept, "column id = 4\nreserved 7 = others\n");
 }
-END_TEST
 
-START_TEST(two_branches_that_gave_one_number_are_told)
+TEST(two_branches_that_gave_one_number_are_told)
 {
 	static const struct macro_kept one[] = { { "column nick", "4" }, { "column note", "4" } };
 	static const struct macro_kept two[] = { { "column nick", "4" }, { "column nick", "5" } };
@@ -111,18 +109,16 @@ START_TEST(two_branches_that_gave_one_number_are_told)
 	ck_assert_str_eq(fixture.result.diagnostics,
 			 "1:10: error: 'column nick = four' in .cell/db.schema.lock is not a column number\n");
 }
-END_TEST
 
-START_TEST(a_database_that_cannot_say_is_said)
+TEST(a_database_that_cannot_say_is_said)
 {
 	fixture.trouble = "the store is damaged";
 	fixture_expand(SOURCE);
 	ck_assert_str_eq(fixture.result.diagnostics,
 			 "1:10: error: table default/t cannot be inspected: the store is damaged\n");
 }
-END_TEST
 
-START_TEST(equal_source_gives_equal_text_and_a_new_column_another_version)
+TEST(equal_source_gives_equal_text_and_a_new_column_another_version)
 {
 	char *first, version[sizeof ".version = 0x0123456789abcdefu"];
 
@@ -136,25 +132,4 @@ START_TEST(equal_source_gives_equal_text_and_a_new_column_another_version)
 	ck_assert(strstr(fixture.result.text, ".version = ") != NULL);
 	ck_assert(strstr(fixture.result.text, version) == NULL);
 	free(first);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("number");
-	TCase *number = tcase_create("number");
-
-	tcase_add_unchecked_fixture(number, expansion_prepare, NULL);
-	tcase_add_checked_fixture(number, fixture_setup, fixture_teardown);
-	tcase_add_test(number, a_new_table_counts_from_1);
-	tcase_add_test(number, the_program_names_the_store);
-	tcase_add_test(number, the_lock_is_followed_and_gone_columns_stay_reserved);
-	tcase_add_test(number, the_next_number_is_one_that_nobody_had);
-	tcase_add_test(number, the_live_table_knows_better_than_the_lock);
-	tcase_add_test(number, two_branches_that_gave_one_number_are_told);
-	tcase_add_test(number, a_database_that_cannot_say_is_said);
-	tcase_add_test(number, equal_source_gives_equal_text_and_a_new_column_another_version);
-	tcase_set_timeout(number, 60);
-	suite_add_tcase(suite, number);
-	return fixture_run(suite);
 }

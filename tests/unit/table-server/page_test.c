@@ -2,6 +2,7 @@
 #include "fixture.h"
 
 #include "macro/builtin.h"
+#include "test.h"
 
 #define MARK ".\\\" compiles\n"
 
@@ -44,7 +45,9 @@ static char *example(const char *at)
 	return text;
 }
 
-START_TEST(every_example_compiles)
+TEST_DEFAULTS(.before_all = expansion_prepare, .before = fixture_setup, .after = fixture_teardown, .timeout_s = 120);
+
+TEST(every_example_compiles)
 {
 	static char output[1 << 14];
 	const struct expansion_provider providers[] = {
@@ -67,18 +70,8 @@ START_TEST(every_example_compiles)
 	}
 	ck_assert_uint_ge(n, 5);
 }
-END_TEST
 
-int main(void)
+TEST_PREPARE
 {
-	Suite *suite = suite_create("page");
-	TCase *examples = tcase_create("page");
-
 	(void)setenv("CELL_RUNDIR", "/nonexistent", 1);
-	tcase_add_unchecked_fixture(examples, expansion_prepare, NULL);
-	tcase_add_checked_fixture(examples, fixture_setup, fixture_teardown);
-	tcase_add_test(examples, every_example_compiles);
-	tcase_set_timeout(examples, 120);
-	suite_add_tcase(suite, examples);
-	return fixture_run(suite);
 }

@@ -1,5 +1,6 @@
 /* What the macros of tables refuse, where, and the remedy that they name. */
 #include "fixture.h"
+#include "test.h"
 
 #define HEAD "struct [[db::table]] t {\n[[db::key]] uint64_t id;\n"
 
@@ -255,7 +256,9 @@ static const struct refusal {
 	  "note: int f(struct cell_call *call, …)\n" },
 };
 
-START_TEST(a_mistake_is_said_where_it_stands)
+TEST_DEFAULTS(.before_all = expansion_prepare_types, .before = fixture_setup, .after = fixture_teardown, .timeout_s = 60);
+
+TEST(a_mistake_is_said_where_it_stands, .times = sizeof refusals / sizeof *refusals)
 {
 	const struct refusal *refusal = &refusals[_i];
 
@@ -264,7 +267,6 @@ START_TEST(a_mistake_is_said_where_it_stands)
 		      "%s\nsaid:\n%swanted:\n%s", refusal->source, fixture.result.diagnostics,
 		      refusal->said);
 }
-END_TEST
 
 /* --- limits -------------------------------------------------------------------------- */
 
@@ -282,7 +284,7 @@ static void expand_many(const char *attribute, int n)
 	fixture_expand(source);
 }
 
-START_TEST(what_is_too_much_is_said)
+TEST(what_is_too_much_is_said)
 {
 	expand_many("key", 16);
 	ck_assert_str_eq(fixture.result.diagnostics, "");
@@ -296,20 +298,4 @@ START_TEST(what_is_too_much_is_said)
 	ck_assert_str_eq(fixture.result.diagnostics, "");
 	expand_many("", 512);
 	ck_assert_str_eq(fixture.result.diagnostics, "1:10: error: 513 columns, limit 512\n");
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("refused");
-	TCase *refused = tcase_create("refused");
-
-	tcase_add_unchecked_fixture(refused, expansion_prepare_types, NULL);
-	tcase_add_checked_fixture(refused, fixture_setup, fixture_teardown);
-	tcase_add_loop_test(refused, a_mistake_is_said_where_it_stands, 0,
-			    sizeof refusals / sizeof *refusals);
-	tcase_add_test(refused, what_is_too_much_is_said);
-	tcase_set_timeout(refused, 60);
-	suite_add_tcase(suite, refused);
-	return fixture_run(suite);
 }

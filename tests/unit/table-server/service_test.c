@@ -5,6 +5,7 @@
 #include "fixture.h"
 
 #include "macro/builtin.h"
+#include "test.h"
 
 static struct builtin builtin_self;
 
@@ -107,13 +108,14 @@ static const char atomic[] =
 	"	return 0;\n"
 	"}\n";
 
-START_TEST(an_atomic_function_runs_again_with_an_empty_reply)
+TEST_DEFAULTS(.before_all = expansion_prepare, .before = fixture_setup, .after = fixture_teardown, .timeout_s = 120);
+
+TEST(an_atomic_function_runs_again_with_an_empty_reply, .times = N_COMPILERS)
 {
 	runs(compilers[_i], atomic);
 }
-END_TEST
 
-START_TEST(what_a_stream_of_requests_has_taken_does_not_come_again)
+TEST(what_a_stream_of_requests_has_taken_does_not_come_again)
 {
 	expand(atomic);
 	ck_assert_ptr_nonnull(strstr(fixture.result.text,
@@ -122,7 +124,6 @@ START_TEST(what_a_stream_of_requests_has_taken_does_not_come_again)
 				     "\t\tcell_err = cell_txn_end(call, each(call, in, out));\n"
 				     "\treturn cell_err;\n"));
 }
-END_TEST
 
 /* --- crud ---------------------------------------------------------------------------- */
 
@@ -218,13 +219,12 @@ static const char crud[] =
 	"	return failed;\n"
 	"}\n";
 
-START_TEST(crud_adds_five_methods)
+TEST(crud_adds_five_methods, .times = N_COMPILERS)
 {
 	runs(compilers[_i], crud);
 }
-END_TEST
 
-START_TEST(crud_takes_the_service_of_the_file)
+TEST(crud_takes_the_service_of_the_file)
 {
 	expand("[[cell::service(\"branch-office\")]];\n"
 	       "struct [[cell::message(prefix = \"m\"), db::table(prefix = \"acc\"), db::crud]] account { [[db::key]] uint64_t id; };\n");
@@ -232,7 +232,6 @@ START_TEST(crud_takes_the_service_of_the_file)
 	ck_assert_ptr_nonnull(strstr(fixture.result.text, "\"cell.branch_office.v1.BranchOffice/CreateAcc\""));
 	ck_assert_ptr_nonnull(strstr(fixture.result.text, ".in = &cell_m_type, .out = &cell_m_type"));
 }
-END_TEST
 
 /* --- persist ------------------------------------------------------------------------- */
 
@@ -267,27 +266,13 @@ static const char persisted[] =
 	"	return 0;\n"
 	"}\n";
 
-START_TEST(the_state_of_a_service_is_a_table_of_one_row)
+TEST(the_state_of_a_service_is_a_table_of_one_row, .times = N_COMPILERS)
 {
 	runs(compilers[_i], persisted);
 	ck_assert_str_eq(fixture.result.declared_name, "table bank");
 }
-END_TEST
 
-int main(void)
+TEST_PREPARE
 {
-	Suite *suite = suite_create("service");
-	TCase *service = tcase_create("service");
-
 	(void)setenv("CELL_RUNDIR", "/nonexistent", 1);
-	tcase_add_unchecked_fixture(service, expansion_prepare, NULL);
-	tcase_add_checked_fixture(service, fixture_setup, fixture_teardown);
-	tcase_add_loop_test(service, an_atomic_function_runs_again_with_an_empty_reply, 0, N_COMPILERS);
-	tcase_add_test(service, what_a_stream_of_requests_has_taken_does_not_come_again);
-	tcase_add_loop_test(service, crud_adds_five_methods, 0, N_COMPILERS);
-	tcase_add_test(service, crud_takes_the_service_of_the_file);
-	tcase_add_loop_test(service, the_state_of_a_service_is_a_table_of_one_row, 0, N_COMPILERS);
-	tcase_set_timeout(service, 120);
-	suite_add_tcase(suite, service);
-	return fixture_run(suite);
 }

@@ -4,6 +4,7 @@
  * what it was called with.
  */
 #include "fixture.h"
+#include "test.h"
 
 static const char *const compilers[] = { "gcc", "clang-14", "clang-19" };
 #define N_COMPILERS ((int)(sizeof compilers / sizeof *compilers))
@@ -164,11 +165,12 @@ static const char bank[] =
 	"	return failed;\n"
 	"}\n";
 
-START_TEST(the_bank_does_what_it_says)
+TEST_DEFAULTS(.before_all = expansion_prepare, .before = fixture_setup, .after = fixture_teardown, .timeout_s = 120);
+
+TEST(the_bank_does_what_it_says, .times = N_COMPILERS)
 {
 	runs(compilers[_i], bank);
 }
-END_TEST
 
 /* --- every kind ---------------------------------------------------------------------- */
 
@@ -278,15 +280,14 @@ static const char wide[] =
 	"	return failed;\n"
 	"}\n";
 
-START_TEST(every_kind_of_column_is_taken)
+TEST(every_kind_of_column_is_taken, .times = N_COMPILERS)
 {
 	runs(compilers[_i], wide);
 }
-END_TEST
 
 /* --- names --------------------------------------------------------------------------- */
 
-START_TEST(what_libc_has_is_planned_so_that_the_clash_is_seen)
+TEST(what_libc_has_is_planned_so_that_the_clash_is_seen)
 {
 	fixture_expand("struct [[db::table]] timer { [[db::key]] int64_t id; };");
 	ck_assert_ptr_nonnull(strstr(fixture.result.planned, "symbol timer_delete\n"));
@@ -295,9 +296,8 @@ START_TEST(what_libc_has_is_planned_so_that_the_clash_is_seen)
 	ck_assert_ptr_nonnull(strstr(fixture.result.planned, "symbol alarm_delete\n"));
 	ck_assert_ptr_nonnull(strstr(fixture.result.text, ".name = \"timer\""));
 }
-END_TEST
 
-START_TEST(every_function_is_documented)
+TEST(every_function_is_documented)
 {
 	const char *text, *at;
 	size_t n = 0;
@@ -315,30 +315,11 @@ START_TEST(every_function_is_documented)
 	}
 	ck_assert_uint_ge(n, 40);
 }
-END_TEST
 
-START_TEST(the_cell_that_is_called_is_announced)
+TEST(the_cell_that_is_called_is_announced)
 {
 	fixture_expand("struct [[db::table]] t { [[db::key]] int64_t id; };");
 	ck_assert_ptr_nonnull(strstr(fixture.result.planned, "use celldb app\n"));
 	ck_assert_ptr_nonnull(strstr(fixture.result.planned, "use celldb macro\n"));
 	ck_assert_ptr_nonnull(strstr(fixture.result.text, "CELL_REF(\"celldb\")"));
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("text");
-	TCase *text = tcase_create("text");
-
-	tcase_add_unchecked_fixture(text, expansion_prepare, NULL);
-	tcase_add_checked_fixture(text, fixture_setup, fixture_teardown);
-	tcase_add_loop_test(text, the_bank_does_what_it_says, 0, N_COMPILERS);
-	tcase_add_loop_test(text, every_kind_of_column_is_taken, 0, N_COMPILERS);
-	tcase_add_test(text, what_libc_has_is_planned_so_that_the_clash_is_seen);
-	tcase_add_test(text, every_function_is_documented);
-	tcase_add_test(text, the_cell_that_is_called_is_announced);
-	tcase_set_timeout(text, 120);
-	suite_add_tcase(suite, text);
-	return fixture_run(suite);
 }

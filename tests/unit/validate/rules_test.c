@@ -2,10 +2,11 @@
 #include "expansion.h"
 #include "validate/validate.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "test.h"
 
 static struct expansion_result result;
 
@@ -68,7 +69,10 @@ static const struct refusal {
 	  "note: int f(struct cell_call *call, …)\n" },
 };
 
-START_TEST(a_guard_that_cannot_be_is_refused_where_it_stands)
+TEST_DEFAULTS(.before_all = expansion_prepare, .after = teardown, .timeout_s = 60);
+
+TEST(a_guard_that_cannot_be_is_refused_where_it_stands,
+     .times = sizeof refusals / sizeof refusals[0])
 {
 	const struct refusal *refusal = &refusals[_i];
 
@@ -78,7 +82,6 @@ START_TEST(a_guard_that_cannot_be_is_refused_where_it_stands)
 	else
 		ck_assert_ptr_nonnull(strstr(result.diagnostics, "error"));
 }
-END_TEST
 
 /* ---- what passes ---------------------------------------------------------------------------- */
 
@@ -166,7 +169,7 @@ static const struct passing {
 	{ "it.outer.plain.digit = 0", "digit: 0 is not within 1 and 9" },
 };
 
-START_TEST(guards_let_pass_what_they_say_and_name_what_they_do_not)
+TEST(guards_let_pass_what_they_say_and_name_what_they_do_not)
 {
 	char output[4096], *program;
 	size_t len;
@@ -189,9 +192,8 @@ START_TEST(guards_let_pass_what_they_say_and_name_what_they_do_not)
 	ck_assert_msg(status == 0, "%d: %s", status, output);
 	free(program);
 }
-END_TEST
 
-START_TEST(a_checked_function_is_wrapped_in_its_own_shape)
+TEST(a_checked_function_is_wrapped_in_its_own_shape)
 {
 	expand("struct s { [[validate::range(1, 2)]] int32_t n; };\n"
 	       "struct r { int32_t n; };\n"
@@ -211,10 +213,9 @@ START_TEST(a_checked_function_is_wrapped_in_its_own_shape)
 		"\treturn $next$(c, in, out, cb);\n"
 		"}\n");
 }
-END_TEST
 
 /* Guards deep inside count for who takes what has none of its own; items within items, too. */
-START_TEST(checks_what_is_only_guarded_below)
+TEST(checks_what_is_only_guarded_below)
 {
 	char output[4096], *program;
 	size_t len;
@@ -245,28 +246,4 @@ START_TEST(checks_what_is_only_guarded_below)
 	ck_assert_msg(status == 0, "%d: %s", status, output);
 	ck_assert_ptr_nonnull(strstr(result.wrappers, "cell_err = cell_check_f_1(c, in);"));
 	free(program);
-}
-END_TEST
-
-int main(void)
-{
-	Suite *suite = suite_create("rules");
-	TCase *tc = tcase_create("rules");
-	SRunner *runner;
-	int failed;
-
-	tcase_set_timeout(tc, 60);
-	tcase_add_unchecked_fixture(tc, expansion_prepare, NULL);
-	tcase_add_checked_fixture(tc, NULL, teardown);
-	tcase_add_loop_test(tc, a_guard_that_cannot_be_is_refused_where_it_stands, 0,
-			    sizeof refusals / sizeof refusals[0]);
-	tcase_add_test(tc, guards_let_pass_what_they_say_and_name_what_they_do_not);
-	tcase_add_test(tc, checks_what_is_only_guarded_below);
-	tcase_add_test(tc, a_checked_function_is_wrapped_in_its_own_shape);
-	suite_add_tcase(suite, tc);
-	runner = srunner_create(suite);
-	srunner_run_all(runner, CK_ENV);
-	failed = srunner_ntests_failed(runner);
-	srunner_free(runner);
-	return failed > 0;
 }
