@@ -17,9 +17,9 @@ static void contacts_make_up(struct net_node *node, const struct kad_id *target,
 	for (unsigned i = 0; i < KAD_K; i++) {
 		uint8_t ip[4] = { 99, 0, 0, 2 };
 
-		net_fill(node->net, ip + 1, 2);
+		draw_bytes(ip + 1, 2);
 		reply->contacts[reply->n_contacts++] = (struct kad_contact){
-			.id = kad_id_at(target, 1 + net_below(node->net, 1 << 20)),
+			.id = kad_id_at(target, 1 + draw(1 << 20)),
 			.at = node->role == NAMES_ITSELF ? node->at : endpoint_v4(ip, 7511),
 		};
 	}

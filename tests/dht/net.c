@@ -16,64 +16,15 @@ struct datagram {
 	uint8_t bytes[];
 };
 
-struct net_event {
-	uint64_t at_us;
-	unsigned node;
-	struct datagram *datagram; /* NULL: the node's timer */
-};
-
 static void *must(void *memory)
 {
 	cell_assert(memory);
 	return memory;
 }
 
-uint64_t net_below(struct net *net, uint64_t n)
+uint64_t net_wall_ms(void)
 {
-	return (uint64_t)(chance(&net->random) * (double)n);
-}
-
-void net_fill(struct net *net, void *bytes, size_t len)
-{
-	for (size_t i = 0; i < len; i++)
-		((uint8_t *)bytes)[i] = (uint8_t)net_below(net, 256);
-}
-
-uint64_t net_wall_ms(const struct net *net)
-{
-	return WALL_AT_START_MS + net->now_us / 1000;
-}
-
-/* ---- events: a heap ---- */
-
-static void push(struct net *net, struct net_event event)
-{
-	size_t i = net->n_events++;
-
-	if (i == net->events_max) {
-		net->events_max = 2 * i + 64;
-		net->events = must(reallocarray(net->events, net->events_max, sizeof event));
-	}
-	for (; i > 0 && net->events[(i - 1) / 2].at_us > event.at_us; i = (i - 1) / 2)
-		net->events[i] = net->events[(i - 1) / 2];
-	net->events[i] = event;
-}
-
-static struct net_event pop(struct net *net)
-{
-	struct net_event *events = net->events, first = events[0],
-			 last = events[--net->n_events];
-	size_t i = 0;
-
-	for (size_t child; (child = 2 * i + 1) < net->n_events; i = child) {
-		child += child + 1 < net->n_events &&
-			 events[child + 1].at_us < events[child].at_us;
-		if (events[child].at_us >= last.at_us)
-			break;
-		events[i] = events[child];
-	}
-	events[i] = last;
-	return first;
+	return WALL_AT_START_MS + sim.now / 1000;
 }
 
 /* ---- packets ---- */
@@ -94,15 +45,15 @@ void net_send(struct net *net, const struct endpoint *from, const struct endpoin
 	struct datagram *datagram;
 	double ms;
 
-	if (!b || (a && a->side != b->side) ||
-	    (net->loss > 0 && chance(&net->random) < net->loss))
+	if (!b || (a && sim_side(a->number) != sim_side(b->number)) ||
+	    (sim.weather.loss_percent > 0 && draw_percent(sim.weather.loss_percent)))
 		return;
 	ms = a ? latency_ms(net->latency, a->site, b->site) / 2 : 0;
 	datagram = must(malloc(sizeof *datagram + len));
 	*datagram = (struct datagram){ *from, len };
 	memcpy(datagram->bytes, bytes, len);
-	push(net, (struct net_event){ net->now_us + 100 + (uint64_t)(ms * 1000), b->number,
-				      datagram });
+	sim_post((struct sim_event){ sim.now + 100 + (uint64_t)(ms * 1000), .to = b->number,
+				     .data = datagram });
 }
 
 static void on_send(struct kad_io *io, const struct endpoint *to, const uint8_t *bytes,
@@ -127,8 +78,7 @@ static enum kad_agreement on_agree(struct kad_io *io, const uint8_t peer[KAD_KEY
 
 static struct kad_node *enter(struct net_node *node)
 {
-	kad_node_set_time(&node->kad, node->net->now_us,
-			  net_wall_ms(node->net) + (uint64_t)node->ahead_ms);
+	kad_node_set_time(&node->kad, sim.now, net_wall_ms() + (uint64_t)node->ahead_ms);
 	return &node->kad;
 }
 
@@ -139,7 +89,7 @@ static void leave(struct net_node *node)
 	if (due_us >= node->due_us)
 		return;
 	node->due_us = due_us;
-	push(node->net, (struct net_event){ due_us, node->number, NULL });
+	sim_post((struct sim_event){ due_us, .to = node->number });
 }
 
 static void deliver(struct net_node *node, const struct datagram *datagram)
@@ -157,40 +107,41 @@ static void deliver(struct net_node *node, const struct datagram *datagram)
 				 datagram->len);
 }
 
-static void step(struct net *net)
+/* An event without data is the node's timer. False if none is due by UNTIL_US. */
+static bool step(struct net *net, uint64_t until_us)
 {
-	struct net_event event = pop(net);
-	struct net_node *node = net->all[event.node];
+	struct sim_event event;
+	struct net_node *node;
 
-	net->now_us = event.at_us;
-	if (node && (event.datagram || event.at_us == node->due_us)) {
+	if (!sim_next(until_us, &event))
+		return false;
+	node = net->all[event.to];
+	if (node && (event.data || event.at == node->due_us)) {
 		(void)enter(node);
-		if (event.datagram)
-			deliver(node, event.datagram);
+		if (event.data)
+			deliver(node, event.data);
 		else
 			node->due_us = KAD_NEVER;
 		leave(node);
 	}
-	free(event.datagram);
+	free(event.data);
+	return true;
 }
 
 void net_run(struct net *net, uint64_t for_us)
 {
-	uint64_t until_us = net->now_us + for_us;
+	uint64_t until_us = sim.now + for_us;
 
-	while (net->n_events && net->events[0].at_us <= until_us)
-		step(net);
-	net->now_us = until_us;
+	while (step(net, until_us))
+		continue;
 }
 
 void net_finish(struct net *net)
 {
-	uint64_t until_us = net->now_us + 2 * MINUTE_US;
+	uint64_t until_us = sim.now + 2 * MINUTE_US;
 
-	while (net->n_busy) {
-		cell_assert(net->n_events && net->now_us < until_us);
-		step(net);
-	}
+	while (net->n_busy)
+		claim(step(net, until_us), "gets and puts end within two minutes");
 }
 
 /* ---- nodes ---- */
@@ -200,9 +151,9 @@ struct net *net_new(uint64_t seed, const struct latency *latency)
 	struct net *net = must(calloc(1, sizeof *net));
 
 	cell_assert(sodium_init() >= 0);
-	*net = (struct net){ .random = seed,
-			     .config = kad_config_default(),
-			     .latency = latency };
+	sim_begin(seed);
+	sim.mixes_ties = true;
+	*net = (struct net){ .config = kad_config_default(), .latency = latency };
 	net->config.limiter_buckets = 64;
 	return net;
 }
@@ -211,9 +162,6 @@ void net_free(struct net *net)
 {
 	while (net->n_live)
 		net_kill(net->live[0]);
-	while (net->n_events)
-		free(pop(net).datagram);
-	free(net->events);
 	free(net->misleaders);
 	free(net->all);
 	free(net->live);
@@ -237,11 +185,11 @@ struct net_node *net_add(struct net *net, const uint8_t *key)
 				   .at = endpoint_v4(ip, 7511),
 				   .number = n,
 				   .place = net->n_live++,
-				   .site = (unsigned)net_below(net, net->latency->n),
+				   .site = (unsigned)draw(net->latency->n),
 				   .due_us = KAD_NEVER };
 	net->all[n] = net->live[node->place] = node;
-	net_fill(net, config.key, sizeof config.key);
-	net_fill(net, config.seed, sizeof config.seed);
+	draw_bytes(config.key, sizeof config.key);
+	draw_bytes(config.seed, sizeof config.seed);
 	if (key)
 		memcpy(config.key, key, sizeof config.key);
 	kad_memtable_init(&node->table);
@@ -278,7 +226,7 @@ void net_kill(struct net_node *node)
 struct net_node *net_pick(struct net *net)
 {
 	for (;;) {
-		struct net_node *node = net->live[net_below(net, net->n_live)];
+		struct net_node *node = net->live[draw(net->n_live)];
 
 		if (node->role == HONEST)
 			return node;
@@ -346,7 +294,7 @@ uint64_t net_holds(struct net_node *node, const struct kad_id *key)
 	struct kad_record record;
 
 	return kad_storage_get(&node->table.map, &(struct kad_slot){ .key = *key },
-			       net_wall_ms(node->net), &record)
+			       net_wall_ms(), &record)
 		       ? record.sequence
 		       : 0;
 }
@@ -379,9 +327,9 @@ static void on_got(struct kad_search *search, void *userdata)
 
 	for (size_t i = 0; kad_search_record(search, i, &record); i++) {
 		get->sequence = record.sequence;
-		get->n_visible += kad_record_is_visible(&record, net_wall_ms(net));
+		get->n_visible += kad_record_is_visible(&record, net_wall_ms());
 	}
-	get->took_us = net->now_us - get->began_us;
+	get->took_us = sim.now - get->began_us;
 	get->hops = search->hops;
 	get->n_requests = search->n_requests;
 	if (search->mode == KAD_SEARCH_NODES)
@@ -393,7 +341,7 @@ static void on_got(struct kad_search *search, void *userdata)
 void net_get(struct net_get *get, struct net_node *node, const struct kad_id *key,
 	     enum kad_search_mode mode)
 {
-	*get = (struct net_get){ .node = node, .began_us = node->net->now_us };
+	*get = (struct net_get){ .node = node, .began_us = sim.now };
 	busy_add(node, 1);
 	(void)must(kad_search_start(enter(node), key, mode, on_got, get));
 	leave(node);
@@ -429,12 +377,11 @@ void net_value_init(struct net_value *value, unsigned number)
 	value->key = kad_key_of_mutable(value->owner, value->salt.bytes);
 }
 
-struct kad_put_options net_value_next(struct net_value *value, const struct net *net,
-				      uint64_t ttl_ms)
+struct kad_put_options net_value_next(struct net_value *value, uint64_t ttl_ms)
 {
 	value->fields = (struct kad_record){
 		.kind = KAD_MUTABLE,
-		.expires_ms = ttl_ms ? net_wall_ms(net) + ttl_ms : 0,
+		.expires_ms = ttl_ms ? net_wall_ms() + ttl_ms : 0,
 		.owner = value->owner,
 		.salt = value->salt.bytes,
 		.value = value->key.bytes,

@@ -1,12 +1,14 @@
 /*
  * Nodes of the DHT in one process, with a virtual clock. They run the cell's own code on real
  * packets. Only the key agreement is replaced, by an XOR: X25519 would take most of the time.
+ * sim.now counts microseconds, and a node is known to sim_set_side() by its number.
  */
 #pragma once
 
 #include "dht/kad/node.h"
 #include "dht/kad/put.h"
 #include "latency.h"
+#include "sim.h"
 
 #define MINUTE_US (60 * KAD_SECOND_US)
 #define HOUR_US   (60 * MINUTE_US)
@@ -23,14 +25,11 @@ struct net_node {
 	struct endpoint at;
 	unsigned number, place; /* among all that ever were, and in `live` */
 	unsigned site;          /* its row of the latencies */
-	unsigned side;          /* of a partition */
 	enum role role;
 	int64_t ahead_ms; /* its clock, of the true time */
 	uint64_t due_us;
 	unsigned n_busy; /* gets and puts that run on it */
 };
-
-struct net_event;
 
 /* Kept side by side, as liars search them all for each answer. */
 struct net_id {
@@ -39,16 +38,12 @@ struct net_id {
 };
 
 struct net {
-	uint64_t random, now_us;
 	struct kad_config config; /* of new nodes */
 	const struct latency *latency;
-	double loss;
 	struct net_node **all, **live; /* a dead node is NULL in `all` */
 	unsigned n_all, n_live;
 	struct net_id *misleaders;
 	unsigned n_misleaders;
-	struct net_event *events;
-	size_t n_events, events_max;
 	unsigned n_busy;
 	const struct kad_record *old; /* the version that liars replay */
 	/* Sees each packet that arrives, or NULL. */
@@ -60,9 +55,7 @@ struct net {
 struct net *net_new(uint64_t seed, const struct latency *latency);
 void net_free(struct net *net);
 
-uint64_t net_below(struct net *net, uint64_t n);
-void net_fill(struct net *net, void *bytes, size_t len);
-uint64_t net_wall_ms(const struct net *net);
+uint64_t net_wall_ms(void);
 
 /* A node in a /24 of its own. It joins through the first node. KEY may be NULL. */
 struct net_node *net_add(struct net *net, const uint8_t *key);
@@ -121,8 +114,7 @@ struct net_value {
 
 void net_value_init(struct net_value *value, unsigned number);
 /* Options that write its next version. A TTL_MS of 0 deletes it. */
-struct kad_put_options net_value_next(struct net_value *value, const struct net *net,
-				      uint64_t ttl_ms);
+struct kad_put_options net_value_next(struct net_value *value, uint64_t ttl_ms);
 
 /* In liar.c: NODE, which is not honest, answers a request. */
 void liar_answer(struct net_node *node, const struct endpoint *from,

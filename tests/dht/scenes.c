@@ -69,12 +69,12 @@ static void values_put(struct stage *stage, unsigned first, unsigned n, uint64_t
 
 	for (unsigned i = 0; i < n; i++) {
 		struct kad_put_options options =
-			net_value_next(&stage->values[first + i], stage->net, ttl_ms);
+			net_value_next(&stage->values[first + i], ttl_ms);
 		struct net_node *node;
 
 		do
 			node = net_pick(stage->net);
-		while (side >= 0 && node->side != (unsigned)side);
+		while (side >= 0 && sim_side(node->number) != (unsigned)side);
 		net_put(&puts[i], node, &options);
 		net_run(stage->net, 1000);
 	}
@@ -137,7 +137,7 @@ static double recall(struct stage *stage, unsigned n)
 	for (unsigned i = 0; i < n; i++) {
 		struct kad_id key;
 
-		net_fill(stage->net, &key, sizeof key);
+		draw_bytes(&key, sizeof key);
 		net_get(&gets[i], net_pick(stage->net), &key, KAD_SEARCH_NODES);
 		net_run(stage->net, 1000);
 	}
@@ -284,7 +284,7 @@ static void missing(struct stage *stage)
 	for (unsigned i = 0; i < n; i++) {
 		struct kad_id key;
 
-		net_fill(stage->net, &key, sizeof key);
+		draw_bytes(&key, sizeof key);
 		net_get(&gets[i], net_pick(stage->net), &key, KAD_SEARCH_QUICK);
 		net_run(stage->net, 1000);
 	}
@@ -299,8 +299,8 @@ static void missing(struct stage *stage)
 
 static void expiry(struct stage *stage)
 {
-	struct kad_put_options options = net_value_next(&stage->values[0], stage->net, 60000);
-	uint64_t expires_us = stage->net->now_us + 60 * KAD_SECOND_US;
+	struct kad_put_options options = net_value_next(&stage->values[0], 60000);
+	uint64_t expires_us = sim.now + 60 * KAD_SECOND_US;
 	struct net_get get;
 	struct net_put put;
 
@@ -327,8 +327,7 @@ static void cas(struct stage *stage)
 		unsigned winners = 0, losers = 0;
 
 		for (unsigned i = 0; i < WRITERS; i++) {
-			struct kad_put_options options =
-				net_value_next(value, stage->net, HOUR_MS);
+			struct kad_put_options options = net_value_next(value, HOUR_MS);
 
 			/* All write the same bytes in the same millisecond. */
 			options.compares = true;
@@ -357,7 +356,7 @@ static void table(struct stage *stage)
 
 	kad_routing_init(&routing, &stage->values[0].key);
 	for (unsigned i = 0; i < CONTACTS; i++) {
-		net_fill(stage->net, &contacts[i].id, sizeof contacts[i].id);
+		draw_bytes(&contacts[i].id, sizeof contacts[i].id);
 		contacts[i].at =
 			endpoint_v4((uint8_t[]){ 20, (uint8_t)(i >> 8), (uint8_t)i, 1 }, 1);
 		(void)kad_routing_heard(&routing, &contacts[i], true, 0);
@@ -395,10 +394,10 @@ static void death_20(struct stage *stage)
 
 static void death_50(struct stage *stage)
 {
-	uint64_t died_us = stage->net->now_us;
+	uint64_t died_us = sim.now;
 
 	death(stage, 50, 99.9);
-	net_run(stage->net, died_us + stage->net->config.republish_us - stage->net->now_us);
+	net_run(stage->net, died_us + stage->net->config.republish_us - sim.now);
 	figure(stage, "a republish interval later: copies on the 20 closest, p50",
 	       copies(stage, stage->n_values, 0.5), AT_LEAST, KAD_K);
 	figure(stage, "a republish interval later: copies on the 20 closest, p1",
@@ -413,17 +412,16 @@ static void death_70(struct stage *stage)
 /* One node in the mean session goes, and a new one comes. The first node is the way in. */
 static void churn_for(struct net *net, uint64_t for_us)
 {
-	uint64_t until_us = net->now_us + for_us;
+	uint64_t until_us = sim.now + for_us;
 
-	while (net->now_us < until_us) {
+	while (sim.now < until_us) {
 		struct net_node *node = net_pick(net);
 
 		if (node->number != 0) {
 			net_kill(node);
 			(void)net_add(net, NULL);
 		}
-		net_run(net,
-			(uint64_t)(chance_wait(&net->random) * SESSION_US / net->n_live));
+		net_run(net, (uint64_t)(chance_wait(&draw_state) * SESSION_US / net->n_live));
 	}
 }
 
@@ -474,7 +472,7 @@ static void partition(struct stage *stage)
 	struct net *net = stage->net;
 
 	for (unsigned i = 0; i < net->n_live; i++)
-		net->live[i]->side = i % 2;
+		sim_set_side(net->live[i]->number, i % 2);
 	net_run(net, HOUR_US / 2);
 	values_put(stage, 0, quarter, VALUE_TTL_MS, 0);
 	values_put(stage, 0, quarter, VALUE_TTL_MS, 1);
@@ -482,7 +480,7 @@ static void partition(struct stage *stage)
 	net_run(net, HOUR_US / 2);
 	figure(stage, "parted: gets that succeed, %", all_get(stage, 1).found, NO_BOUND, 0);
 	for (unsigned i = 0; i < net->n_live; i++)
-		net->live[i]->side = 0;
+		sim_set_side(net->live[i]->number, 0);
 	net_run(net, 2 * net->config.refresh_us);
 	figure(stage, "two refreshes after the end: gets that give the newest, %",
 	       values_get(stage, stage->n_gets / 4, 0, quarter, 3, KAD_SEARCH_QUICK).found,
@@ -523,7 +521,7 @@ static void sybils_add(struct net *net, const struct kad_id *key)
 		uint8_t candidate[KAD_KEY_SIZE] = { 0 };
 		struct kad_id id;
 
-		net_fill(net, candidate, 8);
+		draw_bytes(candidate, 8);
 		id = kad_id_of_node(candidate);
 		if (kad_distance(&id, key) >= within)
 			continue;

@@ -22,6 +22,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "chance.h"
 #include "test.h"
 
 #define MS 1000000ull
@@ -63,11 +64,10 @@ TEST(a_hundred_replies_reach_their_callers)
 	static struct cell_ref ref = CELL_REF("trial");
 	struct cell_future futures[N];
 
-	srand(11);
 	for (uint32_t i = 0; i < N; i++)
-		futures[i] = cell_invoke_start(scene.call, &ref, method_named("Sleep"),
-					       &(struct trial_delay){ .ms = (uint64_t)(rand() % 100),
-								      .tag = i });
+		futures[i] =
+			cell_invoke_start(scene.call, &ref, method_named("Sleep"),
+					  &(struct trial_delay){ .ms = draw(100), .tag = i });
 	for (uint32_t i = 0; i < N; i++) {
 		struct trial_slept out;
 
@@ -189,11 +189,11 @@ static uint64_t sum_of(const uint8_t *bytes, size_t len)
 
 static void fill(uint8_t *bytes, size_t len)
 {
-	uint64_t word = 0x9e3779b97f4a7c15u;
+	uint64_t state = 0, word = 0;
 
 	for (size_t i = 0; i < len; i++) {
 		if (i % 8 == 0)
-			word = word * 6364136223846793005u + 1442695040888963407u;
+			word = chance_bits(&state);
 		bytes[i] = (uint8_t)(word >> (i % 8 * 8));
 	}
 }

@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chance.h"
 #include "test.h"
 
 static struct scene scene;
@@ -82,10 +83,7 @@ static void committer(struct cell_call *call, int out, void *userdata)
 /* A moment that is another one each time, within so many microseconds. */
 static void wait_some(unsigned most_us)
 {
-	static unsigned seed = 12345;
-
-	seed = seed * 1103515245 + 12345;
-	(void)usleep(1000 + seed / 65536 * 37 % most_us);
+	(void)usleep(1000 + (unsigned)draw(most_us));
 }
 
 /* A call is repeated only once. So no kill may come while one is being repeated. */

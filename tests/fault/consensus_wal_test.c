@@ -87,7 +87,7 @@ WAL_TEST(keeps_durable_changes_through_power_losses)
 		}
 		ck_assert(wait(&status) > 0 && WIFSIGNALED(status) &&
 			  WTERMSIG(status) == SIGKILL);
-		sectors += volume_lose_power(seed);
+		sectors += volume_lose_power((unsigned)draw(UINT32_MAX));
 		recover();
 	}
 	ck_assert_uint_gt(sectors, 200);

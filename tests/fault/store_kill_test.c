@@ -15,6 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chance.h"
 #include "test.h"
 
 static struct stored s;
@@ -257,13 +258,13 @@ TEST(power_is_lost_at_each_write_and_sync, .times = 3)
 TEST(is_killed_at_any_moment, .times = 2)
 {
 	struct disk none = { 0 };
-	unsigned seed = 7 + (unsigned)_i;
+	uint64_t seed = 7 + (uint64_t)_i;
 	struct said said = { 0 };
 
 	writer_has_journal = _i % 2 == 1;
 	for (unsigned round = 0; round < 50; round++) {
-		unsigned words = (unsigned)rand_r(&seed) % 60,
-			 spins = (unsigned)rand_r(&seed) % 50000;
+		unsigned words = (unsigned)chance_below(&seed, 60),
+			 spins = (unsigned)chance_below(&seed, 50000);
 		volatile unsigned spun = 0;
 		int pipe;
 		pid_t child = start_writer(1000000, &pipe, &none);

@@ -21,6 +21,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chance.h"
 #include "test.h"
 
 static struct stored s;
@@ -411,7 +412,8 @@ TEST(it_is_something_else)
 /* In every page in turn, bytes that were thrown: after a crash, and while it was closed. */
 TEST(bytes_were_changed_in_any_page, .times = 4)
 {
-	unsigned seed = 1 + (unsigned)_i, found = 0, tried = 0;
+	uint64_t seed = 1 + (uint64_t)_i;
+	unsigned found = 0, tried = 0;
 	char *whole, *now;
 	off_t size;
 	int fd;
@@ -431,9 +433,10 @@ TEST(bytes_were_changed_in_any_page, .times = 4)
 		overwrite(fd, 0, whole, (size_t)size);
 		/* Its header in the first round, anything in the others. */
 		for (unsigned i = 0; i < 4; i++) {
-			unsigned char byte = (unsigned char)rand_r(&seed);
+			unsigned char byte = (unsigned char)chance_bits(&seed);
 
-			overwrite(fd, at + rand_r(&seed) % (_i == 0 ? 16 : 4096), &byte, 1);
+			overwrite(fd, at + (off_t)chance_below(&seed, _i == 0 ? 16 : 4096),
+				  &byte, 1);
 		}
 		ck_assert_int_eq(ftruncate(fd, size), 0);
 		tried++;

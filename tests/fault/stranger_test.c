@@ -18,6 +18,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "chance.h"
 #include "test.h"
 
 #define MS 1000000ull
@@ -92,16 +93,6 @@ static void hello_put(uint8_t out[static FRAME_HEADER_SIZE + FRAME_HELLO_SIZE])
 			   out + FRAME_HEADER_SIZE);
 }
 
-static void bytes_put(uint8_t *bytes, size_t len)
-{
-	uint64_t state = 0x9e3779b97f4a7c15u;
-
-	for (size_t i = 0; i < len; i++) {
-		state = state * 6364136223846793005u + 1442695040888963407u;
-		bytes[i] = (uint8_t)(state >> 56);
-	}
-}
-
 TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
 
 TEST(silence_is_ended_by_a_timeout)
@@ -122,7 +113,7 @@ TEST(garbage_on_every_socket)
 	uint8_t bytes[4096], hello[FRAME_HEADER_SIZE + FRAME_HELLO_SIZE];
 
 	hello_put(hello);
-	bytes_put(bytes, sizeof bytes);
+	draw_bytes(bytes, sizeof bytes);
 	for (size_t len = 1; len <= sizeof bytes; len = len * 2 + 31) {
 		int fd = stranger("core.sock", SOCK_SEQPACKET);
 

@@ -68,7 +68,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	input_len = size < sizeof input ? size : sizeof input;
 	memcpy(input, data, input_len);
 	net->on_packet = on_packet;
-	options = net_value_next(&value, net, HOUR_MS);
+	options = net_value_next(&value, HOUR_MS);
 	net_put(&put, node, &options);
 	net_finish(net);
 	cell_assert(put.result != KAD_PUT_DONE || put.copies >= 3);

@@ -1,4 +1,5 @@
 #include "disk.h"
+#include "chance.h"
 
 #include <dlfcn.h>
 #include <errno.h>
@@ -128,7 +129,7 @@ static void settle(bool all)
 	while (pending) {
 		struct pending *page = pending;
 
-		if (all || rand_r(&disk.seed) % 2)
+		if (all || chance_below(&disk.seed, 2))
 			image_write(image, page->bytes, page->len, page->at);
 		pending = page->next;
 		free(page);
@@ -147,7 +148,7 @@ static _Noreturn void lose_power(int fd, struct piece piece)
 	while (!is_data(fd) && piece.len) {
 		struct piece page = page_take(&piece);
 
-		if (rand_r(&disk.seed) % 2)
+		if (chance_below(&disk.seed, 2))
 			(void)syscall(SYS_pwrite64, fd, page.bytes, page.len, page.at);
 	}
 	settle(false);

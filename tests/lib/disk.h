@@ -6,6 +6,7 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "volume.h"
 
@@ -31,7 +32,7 @@ struct disk {
 	unsigned at;           /* 0 = all goes well */
 	int error;
 	bool stays; /* all from the AT-th on */
-	unsigned seed;
+	uint64_t seed;
 
 	unsigned count;
 	bool happened;

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "consensus/kv/inside.h"
+#include "chance.h"
 
 #define STEPS_MAX 12
 #define COUNT_MAX 100000
@@ -39,34 +40,29 @@ static _Noreturn void fail(const char *claim)
 	exit(1);
 }
 
-static unsigned below(uint64_t n)
-{
-	return (unsigned)((uint64_t)random() % n);
-}
-
 /* Few enough to collide, and more than the first page of a read has. */
 static const uint8_t *word_pick(size_t len, size_t *ret_len)
 {
 	uint8_t *word = cell_arena_alloc(cell_arena(call), len);
 
 	for (size_t i = 0; i < len; i++)
-		word[i] = (uint8_t) "\0/0a\xff"[below(5)];
+		word[i] = (uint8_t) "\0/0a\xff"[draw(5)];
 	*ret_len = len;
 	return word;
 }
 
 static struct kv_operation operation_pick(void)
 {
-	struct kv_operation op = { .action = below(8) ? below(2) : KV_ACTION_DELETE,
-				   .previous = below(2) };
-	unsigned shape = op.action == KV_ACTION_PUT ? 0 : below(3);
+	struct kv_operation op = { .action = draw(8) ? draw(2) : KV_ACTION_DELETE,
+				   .previous = draw(2) };
+	unsigned shape = op.action == KV_ACTION_PUT ? 0 : draw(3);
 
-	op.key = word_pick(below(3) + (!shape || op.action == KV_ACTION_DELETE), &op.n_key);
-	op.value = word_pick(below(2), &op.n_value);
+	op.key = word_pick(draw(3) + (!shape || op.action == KV_ACTION_DELETE), &op.n_key);
+	op.value = word_pick(draw(2), &op.n_value);
 	op.prefix = shape == 1;
 	if (shape == 2)
-		op.end = word_pick(1 + below(2), &op.n_end);
-	op.limit = below(op.action == KV_ACTION_GET && below(2) ? 50 : 5);
+		op.end = word_pick(1 + draw(2), &op.n_end);
+	op.limit = draw(op.action == KV_ACTION_GET && draw(2) ? 50 : 5);
 	return op;
 }
 
@@ -83,7 +79,7 @@ static bool clashes(const struct kv_operation *put, const struct kv_operation *o
 
 static size_t branch_pick(struct sample *sample, struct kv_operation *ops)
 {
-	size_t n = below(STEPS_MAX + 1);
+	size_t n = draw(STEPS_MAX + 1);
 
 	for (size_t i = 0; i < n; i++) {
 		ops[i] = operation_pick();
@@ -132,20 +128,20 @@ static void sample_pick(struct sample *sample, const struct sample *last)
 		sweep_pick(sample, last);
 		return;
 	}
-	in->n_comparisons = below(3);
+	in->n_comparisons = draw(3);
 	in->n_then = branch_pick(sample, sample->then);
 	in->n_otherwise = branch_pick(sample, sample->otherwise);
 	for (size_t i = 0; i < in->n_comparisons; i++) {
 		struct kv_comparison *comparison = &sample->comparisons[i];
 
-		comparison->key = word_pick(1 + below(2), &comparison->n_key);
-		comparison->value = word_pick(below(2), &comparison->n_value);
-		comparison->field = below(KV_FIELD_LEASE + 1);
-		comparison->relation = below(KV_RELATION_GREATER + 1);
-		comparison->number = below(3);
+		comparison->key = word_pick(1 + draw(2), &comparison->n_key);
+		comparison->value = word_pick(draw(2), &comparison->n_value);
+		comparison->field = draw(KV_FIELD_LEASE + 1);
+		comparison->relation = draw(KV_RELATION_GREATER + 1);
+		comparison->number = draw(3);
 		if (is_of_revision(comparison) && comparison->number)
 			comparison->number =
-				kv_revision(model) - below(8) % kv_revision(model);
+				kv_revision(model) - draw(8) % kv_revision(model);
 	}
 }
 
@@ -213,7 +209,7 @@ int main(int argc, char **argv)
 	}
 	call = cell_open("kv_mirror");
 	seed = strtoul(argv[2], NULL, 10);
-	srandom((unsigned)seed);
+	draw_state = seed;
 	expect(kv_open(&model, argv[1], &(struct kv_options){ 0 }, cell_error_slot(call)) ==
 	       0);
 	for (turn = 1; turn <= count; turn++) {

@@ -87,30 +87,6 @@ struct latency *latency_circle(size_t n, double radius_ms)
 	return latency;
 }
 
-/* ---- what is random ---------------------------------------------------------------------
- */
-
-double chance(uint64_t *random)
-{
-	uint64_t it = *random += UINT64_C(0x9e3779b97f4a7c15);
-
-	it = (it ^ (it >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
-	it = (it ^ (it >> 27)) * UINT64_C(0x94d049bb133111eb);
-	return (double)((it ^ (it >> 31)) >> 11) * 0x1p-53;
-}
-
-double chance_wait(uint64_t *random)
-{
-	return -log(1 - chance(random));
-}
-
-double chance_normal(uint64_t *random)
-{
-	double size = sqrt(2 * chance_wait(random));
-
-	return size * cos(2 * M_PI * chance(random));
-}
-
 struct latency *latency_random(size_t n, double mean_ms, double deviation_ms, uint64_t seed)
 {
 	struct latency *latency = latency_new(n);

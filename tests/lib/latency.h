@@ -4,8 +4,7 @@
  */
 #pragma once
 
-#include <stddef.h>
-#include <stdint.h>
+#include "chance.h"
 
 struct latency {
 	size_t n;
@@ -37,12 +36,3 @@ struct latency *latency_detours(size_t n, uint64_t seed);
 /* A square of comma-separated milliseconds, one row a line. NULL: PATH is none, errno says
  * why. */
 struct latency *latency_load(const char *path);
-
-/* ---- what is random ------------------------------------------------------------------- */
-
-/* Below 1. */
-double chance(uint64_t *random);
-/* Of mean 0 and deviation 1. */
-double chance_normal(uint64_t *random);
-/* Of mean 1, as waiting times are. */
-double chance_wait(uint64_t *random);

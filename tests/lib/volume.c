@@ -1,4 +1,5 @@
 #include "volume.h"
+#include "chance.h"
 
 #include <cell/internal/fd.h>
 #include <fcntl.h>
@@ -23,7 +24,8 @@ struct undo {
 };
 
 static char root[PATH_MAX];
-static unsigned coin, percent_lost, n_lost;
+static uint64_t coin;
+static unsigned percent_lost, n_lost;
 
 void volume_mount(const char *dir)
 {
@@ -142,7 +144,7 @@ static void file_undo(int file, int undos, off_t n)
 	struct undo undo;
 
 	while (n-- > 0) {
-		if ((unsigned)rand_r(&coin) % 100 >= percent_lost)
+		if (chance_below(&coin, 100) >= percent_lost)
 			continue;
 		cell_assert(pread(undos, &undo, sizeof undo, n * (off_t)sizeof undo) ==
 			    sizeof undo);
@@ -173,7 +175,7 @@ unsigned volume_lose_power(unsigned seed)
 	static const unsigned percents[] = { 10, 50, 100 };
 
 	coin = seed;
-	percent_lost = percents[rand_r(&coin) % 3];
+	percent_lost = percents[chance_below(&coin, 3)];
 	n_lost = 0;
 	cell_assert(ftw(root, on_file, 8) == 0);
 	return n_lost;

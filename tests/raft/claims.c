@@ -1,12 +1,9 @@
 #include "claims.h"
 
 #include <cell/internal/hash.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <unistd.h>
 
 #define TERMS_MAX   1024
 #define ENTRIES_MAX 8192
@@ -58,14 +55,6 @@ static struct read {
 	uint64_t step;
 	uint64_t commit;
 } reads[CLUSTER_MAX + 1][READS_MAX];
-
-void claims_fail(const char *text)
-{
-	(void)fflush(stdout);
-	(void)fprintf(stderr, "SIM_SEED=%" PRIu64 " step %" PRIu64 ": violated: %s\n",
-		      cluster.seed, cluster.n_steps, text);
-	_exit(1);
-}
 
 void claims_reset(void)
 {
@@ -289,7 +278,7 @@ static void check_reads(struct member *member, struct watch *watch)
 
 	while (watch->reads_asked < out->reads_asked)
 		own[watch->reads_asked++ % READS_MAX] =
-			(struct read){ cluster.n_steps, seen.commit };
+			(struct read){ sim.step, seen.commit };
 	for (; watch->reads_done < out->reads_ready; member->reads_served++)
 		check_read(member, &own[watch->reads_done++ % READS_MAX]);
 	for (; watch->reads_done < out->reads_failed; member->reads_failed++)
@@ -338,7 +327,7 @@ void claims_on_send(const struct member *member, const struct consensus_message 
 		return;
 	claim(seen.disks[member->id].hard.term >= message->term,
 	      "a term is durable before it is used");
-	seen.watches[message->to].told_at[member->id] = cluster.n_steps;
+	seen.watches[message->to].told_at[member->id] = sim.step;
 	term->has_spoken |= term->leader == member->id;
 	if (message->kind == CONSENSUS_MESSAGE_KIND_VOTE)
 		check_vote(member, message->term, member->id);

@@ -6,9 +6,6 @@
 
 #include "cluster.h"
 
-#define claim(condition, text) ((condition) ? (void)0 : claims_fail(text))
-__attribute__((noreturn)) void claims_fail(const char *text);
-
 void claims_reset(void);
 /* The last entry that any member has committed. */
 uint64_t claims_committed(void);

@@ -3,7 +3,6 @@
 
 #include "claims.h"
 #include "inside.h"
-#include "latency.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -11,21 +10,18 @@
 
 struct cluster cluster;
 
-uint64_t cluster_draw(uint64_t n)
+void cluster_calm(void)
 {
-	return (uint64_t)(chance(&cluster.random) * (double)n);
-}
-
-bool cluster_chance(unsigned percent)
-{
-	return cluster_draw(100) < percent;
+	sim.weather = (struct sim_weather){ .latency = LATENCY_NS, .straggle = 3000 * MS };
+	cluster.batch_percent = 0;
+	cluster.disk_ns = 0;
 }
 
 void cluster_init(uint64_t seed, unsigned n, unsigned voters)
 {
+	sim_begin(seed);
+	draw_state = (seed * UINT64_C(0x9e3779b97f4a7c15)) | 1;
 	cluster = (struct cluster){
-		.seed = seed,
-		.random = (seed * UINT64_C(0x9e3779b97f4a7c15)) | 1,
 		.is_traced = getenv("SIM_TRACE") != NULL,
 		.n_members = n,
 		.config = { .group = 1,
@@ -36,6 +32,7 @@ void cluster_init(uint64_t seed, unsigned n, unsigned voters)
 			    .batch_bytes = 1024,
 			    .uncommitted_bytes = 65536 },
 	};
+	cluster_calm();
 	for (unsigned id = 1; id <= n; id++)
 		member_init(&cluster.members[id], id, voters);
 }
@@ -46,7 +43,6 @@ void cluster_deinit(void)
 		member_crash(member, 0);
 		raft_memory_free(member->memory);
 	}
-	packets_free(cluster.packets);
 	claims_reset();
 }
 
@@ -99,21 +95,7 @@ void packets_free(struct packet *packets)
 
 static void enqueue(struct packet *packet, uint64_t due_ns)
 {
-	struct packet **at = &cluster.packets;
-
-	while (*at && (*at)->due_ns <= due_ns)
-		at = &(*at)->next;
-	packet->due_ns = due_ns;
-	packet->next = *at;
-	*at = packet;
-}
-
-static uint64_t draw_arrival_ns(void)
-{
-	bool straggles = cluster_chance(cluster.weather.straggle_percent);
-
-	return cluster.now_ns + LATENCY_NS +
-	       cluster_draw(straggles ? 3000 * MS : cluster.weather.delay_ns);
+	sim_post((struct sim_event){ .at = due_ns, .data = packet });
 }
 
 void packet_send(struct packet *packet)
@@ -123,10 +105,10 @@ void packet_send(struct packet *packet)
 	if (packet->kind == PACKET_MESSAGE) {
 		claims_on_send(&cluster.members[message->from], message);
 		cluster.members[message->to].n_messages[message->kind]++;
-		if (cluster_chance(cluster.weather.repeat_percent))
-			enqueue(packet_new(PACKET_MESSAGE, message), draw_arrival_ns());
+		if (draw_percent(sim.weather.repeat_percent))
+			enqueue(packet_new(PACKET_MESSAGE, message), sim_arrival());
 	}
-	enqueue(packet, draw_arrival_ns());
+	enqueue(packet, sim_arrival());
 }
 
 /* The sender always learns the end of a snapshot. It may see a failure where there was none.
@@ -136,23 +118,20 @@ static void deliver_snapshot(struct member *to, const struct packet *packet, boo
 	struct consensus_message result = { .from = to->id, .to = packet->message.from };
 
 	to->n_snapshots++;
-	if (!is_lost && member_install(to, packet) &&
-	    !cluster_chance(cluster.weather.loss_percent))
+	if (!is_lost && member_install(to, packet) && !draw_percent(sim.weather.loss_percent))
 		result.index = packet->message.index;
 	packet_send(packet_new(PACKET_SNAPSHOT_RESULT, &result));
 }
 
 /* Returns the member that took a step, if any. */
-static struct member *deliver(void)
+static struct member *deliver(struct packet *packet)
 {
-	struct packet *packet = cluster.packets;
 	const struct consensus_message *message = &packet->message;
 	struct member *to = &cluster.members[message->to];
 	bool is_lost = !to->raft || (to->deaf_to & ONLY(message->from)) ||
-		       cluster_chance(cluster.weather.loss_percent);
+		       draw_percent(sim.weather.loss_percent);
 
-	cluster.packets = packet->next;
-	if (to->paused_until_ns > cluster.now_ns) {
+	if (to->paused_until_ns > sim.now) {
 		enqueue(packet, to->paused_until_ns);
 		return NULL;
 	}
@@ -206,7 +185,7 @@ static void consider(struct next *next, struct member *member, uint64_t at_ns,
 
 static struct next find_next(void)
 {
-	struct next next = { .at_ns = cluster.packets ? cluster.packets->due_ns : NEVER };
+	struct next next = { .at_ns = sim_due() };
 
 	cluster_each(member) {
 		if (!member->raft)
@@ -223,24 +202,25 @@ static struct next find_next(void)
 
 struct member *cluster_step(uint64_t until_ns)
 {
+	struct sim_event event;
 	struct next next;
 
 	do {
 		next = find_next();
-		cluster.now_ns = MAX(cluster.now_ns, MIN(next.at_ns, until_ns));
+		sim.now = MAX(sim.now, MIN(next.at_ns, until_ns));
 		if (next.at_ns > until_ns)
 			return NULL;
 		if (next.member)
 			next.run(next.member);
-		else if (cluster.packets)
-			next.member = deliver();
+		else if (sim_next(sim.now, &event))
+			next.member = deliver(event.data);
 	} while (!next.member);
 	return next.member;
 }
 
 void cluster_run(uint64_t ns)
 {
-	uint64_t until_ns = cluster.now_ns + ns;
+	uint64_t until_ns = sim.now + ns;
 
 	while (cluster_step(until_ns))
 		continue;

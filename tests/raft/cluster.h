@@ -1,10 +1,12 @@
 /*
  * A Raft group in one process: the real core with simulated clocks, disks and network. The
  * invariants of claims.h are checked after every step. There is one cluster at a time.
+ * sim.now counts nanoseconds.
  */
 #pragma once
 
 #include "raft_memory.h"
+#include "sim.h"
 
 #define MS           UINT64_C(1000000)
 #define HEARTBEAT_NS (50 * MS)
@@ -16,7 +18,6 @@
 #define ONLY(id)    (1u << (id))
 #define UP_TO(id)   ((2u << (id)) - 2)
 
-struct packet;
 struct write;
 
 struct member {
@@ -49,26 +50,12 @@ struct member {
 	unsigned n_snapshots;
 };
 
-/* Zero is a perfect world, in which a message and a write take 0.1 ms each. */
-struct weather {
-	unsigned loss_percent;
-	unsigned repeat_percent;
-	unsigned straggle_percent; /* messages that take up to three seconds */
-	unsigned batch_percent;    /* events after which the turn goes on */
-	uint64_t delay_ns;         /* of a message, at most */
-	uint64_t disk_ns;          /* of a write, at most */
-};
-
 extern struct cluster {
-	uint64_t seed;
-	uint64_t random;
-	uint64_t now_ns;
-	uint64_t n_steps;
 	uint64_t n_proposals;
 	bool is_traced;            /* SIM_TRACE is set: print every event */
 	struct raft_config config; /* for members that start from now on */
-	struct weather weather;
-	struct packet *packets;
+	unsigned batch_percent;    /* events after which the turn goes on */
+	uint64_t disk_ns;          /* of a write, at most */
 	unsigned n_members;
 	struct member members[CLUSTER_MAX + 1]; /* by id */
 } cluster;
@@ -81,9 +68,8 @@ extern struct cluster {
  */
 void cluster_init(uint64_t seed, unsigned n, unsigned voters);
 void cluster_deinit(void);
-/* A seeded random number below N; 0 for 0. */
-uint64_t cluster_draw(uint64_t n);
-bool cluster_chance(unsigned percent);
+/* A perfect world, as at the start: a message and a write take 0.1 ms each. */
+void cluster_calm(void);
 /*
  * Run the next event: a message, a write, a timer or the end of a turn. Returns its member,
  * or NULL if time reached UNTIL_NS first.

@@ -8,7 +8,6 @@ enum packet_kind { PACKET_MESSAGE, PACKET_SNAPSHOT, PACKET_SNAPSHOT_RESULT };
 struct packet {
 	struct packet *next;
 	enum packet_kind kind;
-	uint64_t due_ns;
 	struct consensus_message message; /* of a snapshot: from, to, index and index_term */
 	uint64_t state;
 	size_t n_members;

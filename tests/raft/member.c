@@ -8,7 +8,7 @@
 
 uint64_t member_now_ns(const struct member *member)
 {
-	return member->clock_offset_ns + cluster.now_ns * member->clock_percent / 100;
+	return member->clock_offset_ns + sim.now * member->clock_percent / 100;
 }
 
 uint64_t member_last(const struct member *member)
@@ -73,9 +73,8 @@ static void trace(const struct member *member, const char *what,
 	sets = member_sets(&status->members);
 	printf("%9.3f ms %u %c term=%" PRIu64 " last=%" PRIu64 " commit=%" PRIu64
 	       " voters=%x/%x after %s",
-	       (double)cluster.now_ns / MS, member->id, "FPCL"[status->role],
-	       status -> hard.term, member_last(member), status->commit, sets.voters,
-	       sets.outgoing, what);
+	       (double)sim.now / MS, member->id, "FPCL"[status->role], status -> hard.term,
+	       member_last(member), status->commit, sets.voters, sets.outgoing, what);
 	if (message)
 		printf(" kind=%d from=%" PRIu64 " term=%" PRIu64 " index=%" PRIu64 "+%zu%s",
 		       message->kind, message->from, message->term, message->index,
@@ -99,13 +98,14 @@ void member_start(struct member *member)
 	if (member->raft)
 		return;
 	config.id = member->id;
-	config.seed = cluster_draw(UINT32_MAX);
+	config.seed = draw(UINT32_MAX);
 	config.log = claims_watch_log(member);
 	config.hard = raft_memory_hard(member->memory);
 	config.applied = member->applied = member->saved;
 	member->state = member->saved_state;
 	member->flush_at_ns = NEVER;
-	claim(raft_new(&member->raft, &config, member_now_ns(member), &err) == 0, err.text);
+	claim(raft_new(&member->raft, &config, member_now_ns(member), &err) == 0, "%s",
+	      err.text);
 	observe(member, "start", NULL);
 }
 
@@ -136,7 +136,7 @@ static void start_write(struct member *member)
 		raft_memory_set_hard(member->memory, &member->out.hard);
 	write->number = raft_memory_write(member->memory);
 	write->mark = member->out.mark;
-	write->due_ns = cluster.now_ns + LATENCY_NS + cluster_draw(cluster.weather.disk_ns);
+	write->due_ns = sim.now + LATENCY_NS + draw(cluster.disk_ns);
 	while (*at)
 		at = &(*at)->next;
 	*at = write;
@@ -234,12 +234,12 @@ int member_step(struct member *member, const struct raft_event *event)
 					     "sent",    "installed",    "announce" };
 	int r = raft_step(member->raft, event, member_now_ns(member), &member->out);
 
-	cluster.n_steps++;
+	sim.step++;
 	observe(member, names[event->kind], event->message);
-	if (!cluster_chance(cluster.weather.batch_percent))
+	if (!draw_percent(cluster.batch_percent))
 		member_end_turn(member);
 	else if (member->flush_at_ns == NEVER)
-		member->flush_at_ns = cluster.now_ns + cluster_draw(cluster.weather.delay_ns);
+		member->flush_at_ns = sim.now + draw(sim.weather.delay);
 	return r;
 }
 

@@ -15,6 +15,7 @@
 #include "cellcore/remote.h"
 #include "cellcore/shutdown.h"
 #include "cellcore/step.h"
+#include "sim.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -25,40 +26,12 @@
 #define CELLS 8
 #define CLIENTS 6
 
-static uint64_t seed, step;
-
-#define claim(condition)                                                              \
-	do {                                                                          \
-		if (!(condition)) {                                                   \
-			fprintf(stderr, "seed %" PRIu64 ", step %" PRIu64 ": %s:%d: not so: %s\n", \
-				seed, step, __FILE__, __LINE__, #condition);          \
-			exit(1);                                                      \
-		}                                                                     \
-	} while (0)
-
 /* One run's world. Outside clients are askers 0 … CLIENTS - 1. */
 static struct settings conf;
 static struct kernel kernel;
 static struct kernel_asker clients[CLIENTS];
 static struct cell_manifest *manifests[CELLS];
-static uint64_t now, draws;
 static size_t submitted, answered;
-
-/* SplitMix64: any seed is a good one. */
-static uint64_t draw(uint64_t below)
-{
-	uint64_t z = (seed * UINT64_C(0xbf58476d1ce4e5b9)) +
-		     ++draws * UINT64_C(0x9e3779b97f4a7c15);
-
-	z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
-	return (z ^ z >> 31) % below;
-}
-
-static bool chance(unsigned percent)
-{
-	return draw(100) < percent;
-}
 
 static const char *name_of(uint64_t i)
 {
@@ -81,11 +54,12 @@ static struct cell_manifest *manifest_make(uint64_t i)
 			 "[cell]\nname = %s\nexec = /bin/true\nstart = %s\nrestart = %s\n"
 			 "instances = %u\nmax-instances = %u\nready-timeout = %us\n"
 			 "drain-timeout = %us\n[uses]\n",
-			 name_of(i), chance(30) ? "boot" : "demand", restarts[draw(3)], instances,
-			 instances + (unsigned)draw(4), 1 + (unsigned)draw(10), (unsigned)draw(10));
+			 name_of(i), draw_percent(30) ? "boot" : "demand", restarts[draw(3)],
+			 instances, instances + (unsigned)draw(4), 1 + (unsigned)draw(10),
+			 (unsigned)draw(10));
 
 	for (uint64_t to = 0; to < CELLS; to++)
-		if (to != i && chance(30))
+		if (to != i && draw_percent(30))
 			n += snprintf(text + n, sizeof text - (size_t)n, "%s = app\n", name_of(to));
 	claim(cell_manifest_parse(&manifest, text, (size_t)n, "sim", &err) == 0);
 	return manifest;
@@ -98,10 +72,10 @@ static void world_new(void)
 	strcpy(conf.resolver, "nucleus");
 	conf.limits_owner.max[QUOTA_CONNECTIONS] = 20;
 	conf.limits_owner.max[QUOTA_PENDING] = 10;
-	now = 1000 * SECOND;
-	draws = submitted = answered = 0;
+	sim.now = 1000 * SECOND;
+	submitted = answered = 0;
 	kernel_init(&kernel, &conf, NULL, NULL);
-	kernel.random = (uint32_t)seed;
+	kernel.random = (uint32_t)sim.seed;
 	for (uint64_t i = 0; i < CELLS; i++) {
 		manifests[i] = manifest_make(i);
 		kernel_cell_add(&kernel, name_of(i))->manifest = manifests[i];
@@ -113,7 +87,7 @@ static void world_new(void)
 		clients[i].uid = i % 2;
 		clients[i].quota = kernel_quota_uid(&kernel, i % 2, true);
 	}
-	boot_begin(&kernel, now);
+	boot_begin(&kernel, sim.now);
 }
 
 static struct kernel_instance *any_instance(void)
@@ -130,7 +104,7 @@ static struct kernel_instance *any_instance(void)
 
 static struct kernel_asker *any_asker(void)
 {
-	struct kernel_instance *instance = chance(50) ? any_instance() : NULL;
+	struct kernel_instance *instance = draw_percent(50) ? any_instance() : NULL;
 
 	return instance && instance->asker ? instance->asker : &clients[draw(CLIENTS)];
 }
@@ -162,16 +136,16 @@ static void instance_ends(struct kernel_instance *instance, bool is_clean)
 	struct kernel_end end = { .is_clean = is_clean, .reason = "as it pleased" };
 
 	control_gone(instance);
-	step_ended(&kernel, instance, &end, now);
+	step_ended(&kernel, instance, &end, sim.now);
 	claim(list_is_empty(&instance->served));
 	claim(instance->n_held == 0 && instance->n_links == 0);
 	claim(instance->state == KERNEL_BACKOFF || instance->state == KERNEL_FAILED ||
 	      instance->state == KERNEL_GONE);
 	if (instance->state == KERNEL_BACKOFF) {
-		claim(instance->deadline_ns >= now + 100 * MS ||
+		claim(instance->deadline_ns >= sim.now + 100 * MS ||
 		      (instance->was_asked_to_end && comes_back &&
-		       instance->deadline_ns == now));
-		claim(instance->deadline_ns <= now + 37500 * MS);
+		       instance->deadline_ns == sim.now));
+		claim(instance->deadline_ns <= sim.now + 37500 * MS);
 	}
 	if (instance->was_asked_to_end)
 		claim(instance->state == KERNEL_GONE || comes_back);
@@ -190,17 +164,18 @@ static void do_submit(void)
 	request->stream = -1;
 	request->call_id = draw(20) + 1;
 	snprintf(request->cell_name, sizeof request->cell_name, "%s", name_of(draw(CELLS + 1)));
-	if (chance(20))
+	if (draw_percent(20))
 		request->instance_id = draw(kernel.next_instance) + 1;
-	if (chance(30))
-		request->deadline_ns = now + draw(5 * SECOND) + 1;
-	request->no_spawn = chance(10);
-	request->only_if_none = chance(50);
-	request->kill = chance(20);
-	for (; request->n_excluded < KERNEL_EXCLUDED_MAX && chance(20); request->n_excluded++)
+	if (draw_percent(30))
+		request->deadline_ns = sim.now + draw(5 * SECOND) + 1;
+	request->no_spawn = draw_percent(10);
+	request->only_if_none = draw_percent(50);
+	request->kill = draw_percent(20);
+	for (; request->n_excluded < KERNEL_EXCLUDED_MAX && draw_percent(20);
+	     request->n_excluded++)
 		request->excluded[request->n_excluded] = draw(kernel.next_instance) + 1;
 	submitted++;
-	broker_submit(&kernel, request, now);
+	broker_submit(&kernel, request, sim.now);
 }
 
 static void do_ready(void)
@@ -213,8 +188,8 @@ static void do_ready(void)
 	broker_asker_init(instance->asker);
 	instance->asker->instance = instance;
 	instance->asker->quota = kernel_quota_cell(&kernel, instance->cell);
-	instance->has_pulse = chance(70);
-	step_ready(&kernel, instance, now);
+	instance->has_pulse = draw_percent(70);
+	step_ready(&kernel, instance, sim.now);
 	claim(instance->state == KERNEL_READY);
 }
 
@@ -224,12 +199,12 @@ static void do_end(void)
 
 	if (!instance)
 		return;
-	if (chance(30)) {
+	if (draw_percent(30)) {
 		control_gone(instance);
-		kernel_instance_lost(&kernel, instance, now);
+		kernel_instance_lost(&kernel, instance, sim.now);
 		claim(instance->state != KERNEL_READY && instance->state != KERNEL_STARTING);
 	} else {
-		instance_ends(instance, chance(40));
+		instance_ends(instance, draw_percent(40));
 	}
 }
 
@@ -245,9 +220,9 @@ static void do_close(void)
 	link = list_first(&instance->served, struct kernel_link, in_server);
 	id = link->id;
 	/* Who is connected to itself says so for both sides. */
-	if (link->client && link->client != instance->asker && chance(50))
+	if (link->client && link->client != instance->asker && draw_percent(50))
 		claim(link_closed(&kernel, link->client, id));
-	if (instance->asker && chance(70)) {
+	if (instance->asker && draw_percent(70)) {
 		claim(link_closed(&kernel, instance->asker, id));
 		claim(!link_closed(&kernel, instance->asker, id));
 	}
@@ -265,9 +240,9 @@ static void do_pass(void)
 {
 	static const uint64_t steps[] = { MS, 20 * MS, 150 * MS, SECOND, 5 * SECOND, 90 * SECOND };
 
-	now += draw(steps[draw(6)]) + 1;
-	step_tick(&kernel, now);
-	claim(kernel.deadline_ns == 0 || kernel.deadline_ns > now);
+	sim.now += draw(steps[draw(6)]) + 1;
+	step_tick(&kernel, sim.now);
+	claim(kernel.deadline_ns == 0 || kernel.deadline_ns > sim.now);
 }
 
 static void do_resolve(void)
@@ -275,7 +250,7 @@ static void do_resolve(void)
 	static const int codes[] = { CELL_NOT_FOUND, CELL_INTERNAL, CELL_DEADLINE_EXCEEDED };
 	struct cell_error why = { .code = codes[draw(3)] };
 
-	broker_resolved(&kernel, draw(submitted + 1), NULL, &why, now);
+	broker_resolved(&kernel, draw(submitted + 1), NULL, &why, sim.now);
 }
 
 /* ---- what the daemon would do ------------------------------------------------------------------- */
@@ -322,30 +297,31 @@ static void settle(void)
 			broker_request_deinit(request);
 			free(request);
 		}
-		instance = step_next_work(&kernel, now, &work);
+		instance = step_next_work(&kernel, sim.now, &work);
 		if (!instance)
 			continue;
 		claim(instance->has_process);
 		if (work & KERNEL_WORK_SPAWN) {
 			claim(!kernel.is_stopping);
-			if (chance(5))
+			if (draw_percent(5))
 				instance_ends(instance, false);
 			else
-				kernel_instance_spawned(&kernel, instance, now);
+				kernel_instance_spawned(&kernel, instance, sim.now);
 		} else if (work & KERNEL_WORK_KILL) {
-			if (chance(90))
+			if (draw_percent(90))
 				instance_ends(instance, false);
 		} else if (work == KERNEL_WORK_ASK) {
-			if (chance(80))
+			if (draw_percent(80))
 				pulse_heard(&kernel, instance);
 		} else {
 			if (kernel.is_stopping && (work & KERNEL_WORK_DRAIN))
 				claim_consumers_first(instance->cell);
-			if (chance(60))
+			if (draw_percent(60))
 				instance_ends(instance, true);
 		}
 	} while (instance || !list_is_empty(&kernel.outcomes));
-	kernel_forget(&kernel, chance(50) ? kernel.next_change : draw(kernel.next_change + 1));
+	kernel_forget(&kernel,
+		      draw_percent(50) ? kernel.next_change : draw(kernel.next_change + 1));
 }
 
 /* ---- what must hold ------------------------------------------------------------------------------ */
@@ -357,8 +333,8 @@ static size_t waiting_count(const struct list *list)
 
 	list_walk(request, list, struct kernel_request, in_wait) {
 		claim(request->is_pending && request->asker);
-		claim(!request->deadline_ns || request->deadline_ns > now || !kernel.deadline_ns ||
-		      kernel.deadline_ns <= request->deadline_ns);
+		claim(!request->deadline_ns || request->deadline_ns > sim.now ||
+		      !kernel.deadline_ns || kernel.deadline_ns <= request->deadline_ns);
 		n++;
 	}
 	return n;
@@ -457,7 +433,7 @@ static void claim_all(void)
 	claim(submitted == answered + waiting);
 	claim_quotas(waiting);
 	claim_instances();
-	if (chance(30))
+	if (draw_percent(30))
 		claim_due();
 }
 
@@ -474,7 +450,7 @@ static void world_step(void)
 	case 5: do_end(); break;
 	case 6:
 	case 7: do_close(); break;
-	case 8: chance(20) ? do_leave() : do_submit(); break;
+	case 8: draw_percent(20) ? do_leave() : do_submit(); break;
 	case 9: (void)broker_cancel(&kernel, any_asker(), draw(20) + 1); break;
 	case 10: do_resolve(); break;
 	default: do_pass(); break;
@@ -486,20 +462,20 @@ static void world_step(void)
 /* A shutdown ends, however its cells behave, and leaves the books at zero. */
 static void world_free(void)
 {
-	uint64_t began = now;
+	uint64_t began = sim.now;
 
-	shutdown_begin(&kernel, 5 * SECOND, now);
+	shutdown_begin(&kernel, 5 * SECOND, sim.now);
 	settle();
-	for (step = 0; !kernel_is_empty(&kernel); step++) {
-		claim(step < 10000);
-		if (chance(30))
+	for (sim.step = 0; !kernel_is_empty(&kernel); sim.step++) {
+		claim(sim.step < 10000);
+		if (draw_percent(30))
 			do_end();
 		else
 			do_pass();
 		settle();
 		claim_all();
 	}
-	claim(now - began < 3600 * SECOND);
+	claim(sim.now - began < 3600 * SECOND);
 	for (int i = 0; i < CLIENTS; i++) {
 		broker_asker_deinit(&kernel, &clients[i]);
 		settle();
@@ -513,22 +489,16 @@ static void world_free(void)
 		cell_manifest_free(manifests[i]);
 }
 
-static uint64_t from_environment(const char *name, uint64_t otherwise)
-{
-	const char *value = getenv(name);
-
-	return value ? strtoull(value, NULL, 10) : otherwise;
-}
-
 int main(void)
 {
-	uint64_t first = from_environment("SIM_SEED", 1);
-	uint64_t n = getenv("SIM_SEED") ? 1 : from_environment("SIM_SEEDS", 200);
-	uint64_t steps = from_environment("SIM_STEPS", 2000), orders = 0;
+	uint64_t steps = sim_setting("SIM_STEPS", 2000), orders = 0, n = 0;
 
-	for (seed = first; seed < first + n; seed++) {
+	sim_each_seed(seed, 200)
+	{
+		n++;
+		sim_begin(seed);
 		world_new();
-		for (step = 0; step < steps; step++)
+		for (; sim.step < steps; sim.step++)
 			world_step();
 		world_free();
 		orders += submitted;

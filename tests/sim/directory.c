@@ -4,6 +4,7 @@
  * took; without, it only checks, with fewer of them, that nobody is sent to the wrong place.
  */
 #include "nucleus/directory/exchange.h"
+#include "chance.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
@@ -16,13 +17,6 @@
 
 static struct directory *nodes[NODES];
 static char names[NODES][8];
-static uint64_t random_state = 1;
-
-static unsigned chance(unsigned of)
-{
-	random_state = random_state * UINT64_C(6364136223846793005) + 1442695040888963407;
-	return (unsigned)(random_state >> 33) % of;
-}
 
 static void put(unsigned node, uint64_t id, uint32_t connections)
 {
@@ -114,7 +108,7 @@ static void lookups(unsigned instances, unsigned n, bool is_told)
 	cell_assert(took);
 	cell_arena_init(&arena, 0);
 	for (unsigned i = 0; i < n; i++) {
-		unsigned kind = chance(KINDS + 10);
+		unsigned kind = (unsigned)draw(KINDS + 10);
 		uint64_t before = clock_ns(CLOCK_MONOTONIC);
 		char cell[16];
 
@@ -140,9 +134,9 @@ static void changes(unsigned instances, unsigned n, bool is_told)
 		uint64_t start_ns = clock_ns(CLOCK_PROCESS_CPUTIME_ID);
 
 		for (unsigned i = 0; i < 50; i++, done++) {
-			uint64_t id = 1 + chance(instances);
+			uint64_t id = 1 + draw(instances);
 
-			if (chance(4) == 0)
+			if (draw(4) == 0)
 				directory_remove(nodes[1 + id % (NODES - 1)], id);
 			put(1 + id % (NODES - 1), id, done % 64);
 		}

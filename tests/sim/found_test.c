@@ -6,15 +6,12 @@
  * SIM_SEEDS=100000 runs so many seeds; SIM_SEED=7 replays one.
  */
 #include "consensus/member/found.h"
-#include "latency.h"
+#include "sim.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define NODES_MAX   7
-#define CALLS_MAX   256
 #define TICK_MS     10
 #define ANSWER_MS   1000
 #define FAULTS_MS   10000
@@ -25,14 +22,12 @@ struct node {
 	struct found_record disk;
 	bool is_up;
 	bool is_wanted;
-	bool side; /* of the partition */
 	uint64_t wake_ms;
 	uint64_t round; /* whose answers it waits for; 0 = none */
 	size_t n_awaited;
 };
 
 struct call {
-	uint64_t due_ms;
 	uint64_t round;
 	struct node *caller, *callee;
 	struct found_step step; /* FOUND_JOINED stands for an invitation */
@@ -42,22 +37,8 @@ struct call {
 
 static const char *const names[NODES_MAX] = { "a", "b", "c", "d", "e", "f", "g" };
 static struct node nodes[NODES_MAX];
-static struct call calls[CALLS_MAX];
-static size_t n_nodes, n_calls;
-static uint64_t seed, dice, now_ms, n_rounds, loss_percent, crash_percent, delay_ms;
-
-static void claim(bool holds, const char *text)
-{
-	if (holds)
-		return;
-	(void)fprintf(stderr, "SIM_SEED=%" PRIu64 ": violated: %s\n", seed, text);
-	exit(1);
-}
-
-static uint64_t draw(uint64_t n)
-{
-	return (uint64_t)(chance(&dice) * (double)n);
-}
+static size_t n_nodes;
+static uint64_t n_rounds, crash_percent;
 
 static void start(struct node *node)
 {
@@ -92,12 +73,8 @@ static bool save(struct node *node)
 
 static void post(const struct call *call)
 {
-	if (call->caller->side != call->callee->side || draw(100) < loss_percent ||
-	    n_calls == CALLS_MAX)
-		return;
-	calls[n_calls] = *call;
-	calls[n_calls++].due_ms =
-		now_ms + 1 + draw(draw(100) < loss_percent ? 5000 : delay_ms);
+	sim_send((unsigned)(call->caller - nodes), (unsigned)(call->callee - nodes), call,
+		 sizeof *call);
 }
 
 /* As members.c does, it learns the mesh only right before a round, and that can fail. */
@@ -109,8 +86,8 @@ static void act(struct node *node)
 	node->wake_ms = UINT64_MAX;
 	if (!save(node) || step.order == FOUND_JOINED || step.wait_ms == UINT64_MAX)
 		return;
-	node->wake_ms = now_ms + (step.order == FOUND_WAIT ? step.wait_ms : ANSWER_MS);
-	if (step.order == FOUND_WAIT || draw(100) < loss_percent)
+	node->wake_ms = sim.now + (step.order == FOUND_WAIT ? step.wait_ms : ANSWER_MS);
+	if (step.order == FOUND_WAIT || draw_percent(sim.weather.loss_percent))
 		return;
 	claim(found_set_nodes(&node->found, names, n_nodes) == 0, "the test has memory");
 	node->round = ++n_rounds;
@@ -136,7 +113,7 @@ static void serve(struct call *call)
 	const struct consensus_founding founding = { 16, call->step.cluster, "" };
 	struct node *node = call->callee;
 
-	if (draw(100) < loss_percent)
+	if (draw_percent(sim.weather.loss_percent))
 		post(call);
 	if (call->step.order == FOUND_PROMISE)
 		found_serve_promise(&node->found, call->caller->found.name, &founding);
@@ -150,7 +127,7 @@ static void serve(struct call *call)
 	if (!save(node))
 		return;
 	if (call->step.order != FOUND_ASK && !node->round)
-		node->wake_ms = now_ms;
+		node->wake_ms = sim.now;
 	call->is_answer = true;
 	call->answer = node->found.record;
 	post(call);
@@ -167,26 +144,22 @@ static void hear(const struct call *call)
 	found_standing(&callee, &standing);
 	found_hear(&node->found, call->callee->found.name, &standing);
 	if (--node->n_awaited == 0)
-		node->wake_ms = now_ms;
+		node->wake_ms = sim.now;
 }
 
 static void tick(void)
 {
-	now_ms += TICK_MS;
-	for (size_t i = n_calls; i-- > 0;) {
-		struct call call;
+	sim.now += TICK_MS;
+	for (struct sim_event event; sim_next(sim.now, &event); free(event.data)) {
+		struct call *call = event.data;
 
-		if (calls[i].due_ms > now_ms)
-			continue;
-		call = calls[i];
-		calls[i] = calls[--n_calls];
-		if (call.is_answer)
-			hear(&call);
-		else if (call.callee->is_up)
-			serve(&call);
+		if (call->is_answer)
+			hear(call);
+		else if (call->callee->is_up)
+			serve(call);
 	}
 	for (struct node *node = nodes; node < nodes + n_nodes; node++)
-		if (node->is_up && node->wake_ms <= now_ms)
+		if (node->is_up && node->wake_ms <= sim.now)
 			act(node);
 }
 
@@ -200,8 +173,7 @@ static bool have_all_joined(void)
 
 static void make_mesh(void)
 {
-	n_nodes = 1 + seed % NODES_MAX;
-	n_calls = now_ms = 0;
+	n_nodes = 1 + sim.seed % NODES_MAX;
 	for (size_t i = 0; i < n_nodes; i++) {
 		found_deinit(&nodes[i].found);
 		nodes[i] = (struct node){ .disk = { .member = i + 1,
@@ -214,40 +186,36 @@ static void make_mesh(void)
 			start(&nodes[i]);
 }
 
-static void run_seed(void)
+static void run_seed(uint64_t seed)
 {
-	dice = (seed * UINT64_C(0x9e3779b97f4a7c15)) | 1;
+	sim_begin(seed);
 	make_mesh();
-	loss_percent = draw(50);
+	sim.weather = (struct sim_weather){ .latency = 1, .straggle = 5000 };
+	sim.weather.loss_percent = sim.weather.straggle_percent = (double)draw(50);
 	crash_percent = draw(40);
-	delay_ms = draw(300);
-	for (uint64_t until_ms = draw(FAULTS_MS); now_ms < until_ms; tick()) {
+	sim.weather.delay = draw(300);
+	for (uint64_t until_ms = draw(FAULTS_MS); sim.now < until_ms; tick()) {
 		struct node *node = &nodes[draw(n_nodes)];
 
 		if (!draw(node->is_up ? 200 : 10))
 			start(node);
 		if (!draw(100))
-			node->side = !node->side;
+			sim_set_side((size_t)(node - nodes),
+				     !sim_side((size_t)(node - nodes)));
 	}
-	loss_percent = crash_percent = 0;
+	sim.weather.loss_percent = sim.weather.straggle_percent = 0;
+	crash_percent = 0;
 	for (struct node *node = nodes; node < nodes + n_nodes; node++) {
-		node->side = false;
+		sim_set_side((size_t)(node - nodes), 0);
 		if (!node->is_up)
 			start(node);
 	}
-	for (uint64_t until_ms = now_ms + PROGRESS_MS; !have_all_joined(); tick())
-		claim(now_ms < until_ms, "all join once the faults end");
+	for (uint64_t until_ms = sim.now + PROGRESS_MS; !have_all_joined(); tick())
+		claim(sim.now < until_ms, "all join once the faults end");
 }
 
 int main(void)
 {
-	const char *only = getenv("SIM_SEED"), *many = getenv("SIM_SEEDS");
-	uint64_t last = many ? strtoull(many, NULL, 10) : 5000;
-
-	seed = 1;
-	if (only)
-		seed = last = strtoull(only, NULL, 10);
-	for (; seed <= last; seed++)
-		run_seed();
+	sim_each_seed(seed, 5000) run_seed(seed);
 	return 0;
 }

@@ -13,6 +13,7 @@
  * A run that fails prints its seed, step and the claim that did not hold.
  */
 #include "gateway/mux/mux.h"
+#include "sim.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -25,29 +26,9 @@
 #define FLOWS_MAX 4000
 #define PARCEL_MAX 3000
 
-static uint64_t seed, step;
-
-#define claim(condition)                                                              \
-	do {                                                                          \
-		if (!(condition)) {                                                   \
-			fprintf(stderr, "seed %" PRIu64 ", step %" PRIu64 ": %s:%d: not so: %s\n", \
-				seed, step, __FILE__, __LINE__, #condition);          \
-			exit(1);                                                      \
-		}                                                                     \
-	} while (0)
-
-/* What left in one step on a lane. */
-struct parcel_of_bytes {
-	struct parcel_of_bytes *next;
-	uint64_t due;
-	size_t len;
-	uint8_t bytes[];
-};
-
 struct wire {
 	uint8_t *waiting; /* handed over, not sent yet */
 	size_t n_waiting, size;
-	struct parcel_of_bytes *first, *last; /* under way */
 	uint64_t last_due;
 };
 
@@ -79,23 +60,7 @@ struct flow {
 static struct side sides[2];
 static struct flow flows[FLOWS_MAX];
 static size_t n_flows, n_opened;
-static uint64_t now, draws, delay, per_step, queue_max;
-
-/* SplitMix64: any seed is a good one. */
-static uint64_t draw(uint64_t below)
-{
-	uint64_t z = (seed * UINT64_C(0xbf58476d1ce4e5b9)) +
-		     ++draws * UINT64_C(0x9e3779b97f4a7c15);
-
-	z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
-	return (z ^ z >> 31) % below;
-}
-
-static bool chance(unsigned percent)
-{
-	return draw(100) < percent;
-}
+static uint64_t delay, per_step, queue_max;
 
 /* ---- what is sent: each byte says where it belongs ------------------------------------ */
 
@@ -143,23 +108,14 @@ static size_t on_room(void *userdata)
 static void depart(struct side *side, unsigned lane, size_t len)
 {
 	struct wire *wire = &side->wires[lane];
-	struct parcel_of_bytes *parcel = malloc(sizeof *parcel + len);
-	uint64_t due = now + delay + draw(delay / 2 + 1);
+	uint64_t due = sim.now + delay + draw(delay / 2 + 1);
 
-	claim(parcel);
-	memcpy(parcel->bytes, wire->waiting, len);
+	/* A lane keeps its order. */
+	wire->last_due = due > wire->last_due ? due : wire->last_due;
+	sim_post_copy(wire->last_due, lane, side == &sides[0], wire->waiting, len);
 	wire->n_waiting -= len;
 	side->queued -= len;
 	memmove(wire->waiting, wire->waiting + len, wire->n_waiting);
-	wire->last_due = due > wire->last_due ? due : wire->last_due;
-	parcel->next = NULL;
-	parcel->due = wire->last_due;
-	parcel->len = len;
-	if (wire->last)
-		wire->last->next = parcel;
-	else
-		wire->first = parcel;
-	wire->last = parcel;
 }
 
 static void transmit(struct side *side)
@@ -174,39 +130,24 @@ static void transmit(struct side *side)
 		if (len == 0)
 			continue;
 		len = len < left ? len : left;
-		if (chance(30))
+		if (draw_percent(30))
 			len = 1 + draw(len);
 		depart(side, lane, len);
 		left -= len;
 	}
 }
 
-static void arrive(struct side *from, struct side *to)
+/* PARCEL comes from a lane, and goes to a side. */
+static void arrive(const struct sim_event *parcel)
 {
-	for (unsigned lane = 0; lane < MUX_LANES; lane++) {
-		struct wire *wire = &from->wires[lane];
+	for (size_t at = 0, n; at < parcel->len; at += n) {
+		struct cell_error err = { .text = "" };
+		int r;
 
-		while (wire->first && wire->first->due <= now) {
-			struct parcel_of_bytes *parcel = wire->first;
-			size_t at = 0;
-
-			while (at < parcel->len) {
-				size_t n = chance(50) ? parcel->len - at
-						      : 1 + draw(parcel->len - at);
-				struct cell_error err = { .text = "" };
-				int r = mux_take(to->mux, lane, parcel->bytes + at, n, &n,
-						 now, &err);
-
-				if (r < 0)
-					fprintf(stderr, "mux_take: %s\n", err.text);
-				claim(r >= 0);
-				at += n;
-			}
-			wire->first = parcel->next;
-			if (!wire->first)
-				wire->last = NULL;
-			free(parcel);
-		}
+		n = draw_percent(50) ? parcel->len - at : 1 + draw(parcel->len - at);
+		r = mux_take(sides[parcel->to].mux, parcel->from,
+			     (uint8_t *)parcel->data + at, n, &n, sim.now, &err);
+		claim(r >= 0, "mux_take: %s", err.text);
 	}
 }
 
@@ -224,7 +165,7 @@ static void on_hello(void *userdata, const char *node, uint64_t capabilities)
 static void begin(struct end *end)
 {
 	if (end->sent < end->total)
-		mux_ready(end->side->mux, end->session, now);
+		mux_ready(end->side->mux, end->session, sim.now);
 }
 
 static void on_open(void *userdata, struct mux_session *session, const struct mux_request *request)
@@ -241,7 +182,7 @@ static void on_open(void *userdata, struct mux_session *session, const struct mu
 	}
 	end->session = session;
 	session->owner = end;
-	if (chance(50)) /* before or after it is accepted */
+	if (draw_percent(50)) /* before or after it is accepted */
 		begin(end);
 	mux_accept(end->side->mux, session);
 	begin(end);
@@ -340,7 +281,7 @@ static void open_flow(void)
 				       .channels = { 0, 0, 0, i } };
 	struct cell_error err;
 
-	if (mux_open(end->side->mux, &request, end, now, &end->session, &err) < 0) {
+	if (mux_open(end->side->mux, &request, end, sim.now, &end->session, &err) < 0) {
 		claim(err.code == -1008); /* too many at once: later */
 		n_opened--;
 		return;
@@ -353,14 +294,14 @@ static void send_some(struct side *side)
 	uint8_t buffer[MUX_CHUNK_MAX];
 	struct mux_turn turn;
 
-	while (mux_next(side->mux, now, &turn)) {
+	while (mux_next(side->mux, sim.now, &turn)) {
 		struct end *end = turn.session->owner;
 		size_t flow = (size_t)(flow_of(end) - flows), n = end->total - end->sent;
 
 		claim(turn.max >= 4096 && turn.max <= MUX_CHUNK_MAX && end->side == side);
 		claim(mux_is_waiting(turn.session) && end->sent < end->total);
 		n = n < turn.max ? n : turn.max;
-		if (chance(20))
+		if (draw_percent(20))
 			n = draw(n + 1);
 		for (size_t i = 0; i < n; i++)
 			buffer[i] = byte_at(flow, index_of(end), end->sent + i);
@@ -400,10 +341,10 @@ static void live(struct flow *flow)
 	for (unsigned i = 0; i < 2; i++) {
 		struct end *end = &flow->ends[i];
 
-		if (end->reader == SLOW && end->untaken > 0 && chance(30))
+		if (end->reader == SLOW && end->untaken > 0 && draw_percent(30))
 			take(end, 1 + draw(end->untaken));
 	}
-	if (flow->was_accepted && (has_all(flow) || (flow->is_cut && chance(2)))) {
+	if (flow->was_accepted && (has_all(flow) || (flow->is_cut && draw_percent(2)))) {
 		struct end *end = &flow->ends[draw(2)];
 
 		if (end->session && !flow->ends[0].is_over && !flow->ends[1].is_over)
@@ -420,8 +361,8 @@ static void world_new(size_t n)
 	memset(sides, 0, sizeof sides);
 	memset(flows, 0, sizeof flows);
 	n_flows = n;
-	n_opened = draws = 0;
-	now = 5 * SECOND;
+	n_opened = 0;
+	sim.now = 5 * SECOND;
 	delay = (uint64_t[]){ 20000, 200000, 5 * MS, 80 * MS }[draw(4)];
 	per_step = 500 + draw(200000);
 	queue_max = 1000 + draw(1000000);
@@ -429,17 +370,17 @@ static void world_new(size_t n)
 		struct flow *flow = &flows[i];
 		unsigned opener = (unsigned)draw(2);
 
-		flow->is_refused = chance(10);
-		flow->is_cut = chance(10);
+		flow->is_refused = draw_percent(10);
+		flow->is_cut = draw_percent(10);
 		for (unsigned k = 0; k < 2; k++)
 			flow->ends[k] = (struct end){
 				.side = &sides[k == opener],
 				.total = draw(totals[draw(5)] + 1),
-				.reader = chance(10) ? STALLED : (enum reader)draw(2),
+				.reader = draw_percent(10) ? STALLED : (enum reader)draw(2),
 			};
 	}
-	sides[0].mux = mux_new("a", 7, true, &events, &sides[0], now);
-	sides[1].mux = mux_new("b", 7, false, &events, &sides[1], now);
+	sides[0].mux = mux_new("a", 7, true, &events, &sides[0], sim.now);
+	sides[1].mux = mux_new("b", 7, false, &events, &sides[1], sim.now);
 	claim(sides[0].mux && sides[1].mux);
 }
 
@@ -453,17 +394,8 @@ static void world_free(void)
 		claim(mux_stats(side->mux)->sessions == 0);
 		mux_break(side->mux, &why);
 		mux_free(side->mux);
-		for (unsigned lane = 0; lane < MUX_LANES; lane++) {
-			struct wire *wire = &side->wires[lane];
-
-			while (wire->first) {
-				struct parcel_of_bytes *next = wire->first->next;
-
-				free(wire->first);
-				wire->first = next;
-			}
-			free(wire->waiting);
-		}
+		for (unsigned lane = 0; lane < MUX_LANES; lane++)
+			free(side->wires[lane].waiting);
 	}
 }
 
@@ -491,20 +423,20 @@ static void world_step(void)
 	static uint64_t ticked_at;
 	struct cell_error err;
 
-	now += delay / 4 + 1000;
-	step++;
-	for (unsigned i = 0; i < 2; i++) {
+	sim.now += delay / 4 + 1000;
+	sim.step++;
+	for (unsigned i = 0; i < 2; i++)
 		transmit(&sides[i]);
-		arrive(&sides[i], &sides[!i]);
-	}
-	if (now - ticked_at >= MUX_TICK_NS || now < ticked_at) {
-		ticked_at = now;
+	for (struct sim_event parcel; sim_next(sim.now, &parcel); free(parcel.data))
+		arrive(&parcel);
+	if (sim.now - ticked_at >= MUX_TICK_NS || sim.now < ticked_at) {
+		ticked_at = sim.now;
 		for (unsigned i = 0; i < 2; i++)
-			claim(mux_tick(sides[i].mux, now, &err) == 0);
+			claim(mux_tick(sides[i].mux, sim.now, &err) == 0);
 	}
-	if (n_opened < n_flows && chance(20))
+	if (n_opened < n_flows && draw_percent(20))
 		open_flow();
-	if (chance(5))
+	if (draw_percent(5))
 		send_parcel(&sides[draw(2)]);
 	for (size_t i = 0; i < n_opened; i++)
 		live(&flows[i]);
@@ -515,10 +447,10 @@ static void world_step(void)
 /* As long as it takes for everybody who reads to have everything. */
 static void run_until_done(void)
 {
-	uint64_t last = step + 2000000;
+	uint64_t last = sim.step + 2000000;
 
 	while (!all_done()) {
-		claim(step < last);
+		claim(sim.step < last);
 		world_step();
 	}
 }
@@ -551,21 +483,14 @@ static void check_end(void)
 	}
 }
 
-static uint64_t from_environment(const char *name, uint64_t otherwise)
-{
-	const char *text = getenv(name);
-
-	return text && *text ? strtoull(text, NULL, 10) : otherwise;
-}
-
 int main(void)
 {
-	uint64_t first = from_environment("SIM_SEED", 1);
-	uint64_t n = getenv("SIM_SEED") ? 1 : from_environment("SIM_SEEDS", 25);
-	uint64_t n_sessions = from_environment("SIM_FLOWS", 40), bytes = 0;
+	uint64_t n_sessions = sim_setting("SIM_FLOWS", 40), bytes = 0, n = 0;
 
-	for (seed = first; seed < first + n; seed++) {
-		step = 0;
+	sim_each_seed(seed, 25)
+	{
+		n++;
+		sim_begin(seed);
 		world_new(n_sessions < FLOWS_MAX ? n_sessions : FLOWS_MAX);
 		run_until_done();
 		wake_readers();

@@ -10,9 +10,10 @@
 #include "gateway/nat/registration.h"
 #include "gateway/nat/rendezvous.h"
 
+#include "sim.h"
 #include "test.h"
 
-#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -48,36 +49,19 @@ struct host {
 };
 
 struct flight {
-	uint64_t arrives_ns; /* 0: a free place */
 	struct endpoint from, to;
 	uint8_t bytes[DATAGRAM_SIZE_MAX];
 	size_t len;
 };
 
 static struct {
-	uint64_t seed, random, now_ns;
-	unsigned loss_percent;
 	struct host hosts[HOSTS];
 	struct router routers[2];
-	struct flight flights[FLIGHTS];
-	size_t n_flights;
 	struct nat_options options;
 	struct rendezvous *rendezvous;
 	struct registration registration;
 	struct punch punch;
 } world;
-
-#define CLAIM(condition)                                                                     \
-	ck_assert_msg(condition, "SIM_SEED=%" PRIu64 ": NAT types %d and %d: %s",            \
-		      world.seed, world.routers[0].type, world.routers[1].type, #condition)
-
-static uint64_t dice(uint64_t n)
-{
-	world.random ^= world.random << 13;
-	world.random ^= world.random >> 7;
-	world.random ^= world.random << 17;
-	return world.random % n;
-}
 
 static struct endpoint v4(uint8_t a, uint8_t c, uint8_t d)
 {
@@ -88,7 +72,7 @@ static struct endpoint v4(uint8_t a, uint8_t c, uint8_t d)
 
 static bool is_live(const struct mapping *mapping)
 {
-	return world.now_ns < mapping->until_ns;
+	return sim.now < mapping->until_ns;
 }
 
 /* The source that a datagram from INNER to REMOTE has outside. */
@@ -98,7 +82,7 @@ static struct endpoint router_out(struct router *router, const struct endpoint *
 	struct mapping *place = NULL;
 	struct endpoint outer = router->outer;
 
-	outer.port = (uint16_t)(1024 + dice(60000));
+	outer.port = (uint16_t)(1024 + draw(60000));
 	for (struct mapping *at = router->mappings; at < router->mappings + MAPPINGS; at++) {
 		bool is_ours = is_live(at) && endpoint_is_equal(&at->inner, inner);
 		bool is_same = is_ours && endpoint_is_equal(&at->remote, remote);
@@ -110,7 +94,7 @@ static struct endpoint router_out(struct router *router, const struct endpoint *
 	}
 	if (!place)
 		abort();
-	*place = (struct mapping){ *inner, *remote, outer.port, world.now_ns + MAPPING_NS };
+	*place = (struct mapping){ *inner, *remote, outer.port, sim.now + MAPPING_NS };
 	return outer;
 }
 
@@ -149,7 +133,6 @@ static void on_send(void *userdata, const struct endpoint_pair *pair, const uint
 	struct host *host = userdata;
 	bool is_lan = memcmp(pair->remote.ip, host->at.ip, 15) == 0;
 	struct flight flight = {
-		.arrives_ns = world.now_ns + (is_lan ? 1 : 1 + dice(80)) * NAT_MS,
 		.from = host->router && !is_lan
 				? router_out(host->router, &host->at, &pair->remote)
 				: host->at,
@@ -158,9 +141,9 @@ static void on_send(void *userdata, const struct endpoint_pair *pair, const uint
 	};
 
 	memcpy(flight.bytes, bytes, len);
-	CLAIM(world.n_flights < FLIGHTS);
-	if (dice(100) >= world.loss_percent)
-		world.flights[world.n_flights++] = flight;
+	claim(sim.n_events < FLIGHTS);
+	sim.weather.delay = is_lan ? 0 : 80 * NAT_MS;
+	sim_send(0, 0, &flight, sizeof flight); /* the routers decide whom it reaches */
 }
 
 static struct datagram_sender sender_of(int host)
@@ -173,34 +156,27 @@ static void deliver(const struct flight *flight, int to)
 	const struct endpoint_pair pair = { world.hosts[to].at, flight->from };
 	struct datagram datagram;
 
-	CLAIM(datagram_decode(&datagram, flight->bytes, flight->len));
+	claim(datagram_decode(&datagram, flight->bytes, flight->len));
 	if (to == HUB)
-		(void)rendezvous_take(world.rendezvous, &pair, &datagram, world.now_ns);
+		(void)rendezvous_take(world.rendezvous, &pair, &datagram, sim.now);
 	else if (datagram.type == DATAGRAM_RELAYED)
 		world.hosts[to].n_relayed++;
 	else if (to == NODE)
-		(void)registration_take(&world.registration, &pair, &datagram, world.now_ns);
+		(void)registration_take(&world.registration, &pair, &datagram, sim.now);
 	else
 		(void)punch_take(&world.punch, &pair, &datagram);
 }
 
 static void step(void)
 {
-	world.now_ns += STEP_NS;
-	registration_tick(&world.registration, world.now_ns);
+	sim.now += STEP_NS;
+	registration_tick(&world.registration, sim.now);
 	if (world.punch.id)
-		punch_tick(&world.punch, world.now_ns);
-	for (size_t i = world.n_flights; i > 0; i--) {
-		struct flight flight;
-
-		if (world.flights[i - 1].arrives_ns > world.now_ns)
-			continue;
-		flight = world.flights[i - 1];
-		world.flights[i - 1] = world.flights[--world.n_flights];
+		punch_tick(&world.punch, sim.now);
+	for (struct sim_event event; sim_next(sim.now, &event); free(event.data))
 		for (int to = 0; to < HOSTS; to++)
-			if (reaches(&flight, &world.hosts[to]))
-				deliver(&flight, to);
-	}
+			if (reaches(event.data, &world.hosts[to]))
+				deliver(event.data, to);
 }
 
 static void pass(uint64_t time_ns)
@@ -219,8 +195,8 @@ static bool everybody(void *userdata, const uint8_t key[IDENTITY_KEY_SIZE])
 
 static void hub_start(void)
 {
-	const uint8_t secret[RENDEZVOUS_SECRET_SIZE] = { (uint8_t)dice(256),
-							 (uint8_t)dice(256) };
+	const uint8_t secret[RENDEZVOUS_SECRET_SIZE] = { (uint8_t)draw(256),
+							 (uint8_t)draw(256) };
 
 	rendezvous_free(world.rendezvous);
 	world.rendezvous =
@@ -245,9 +221,12 @@ static void world_end(void)
 static void world_begin(uint64_t seed, int caller_nat, int node_nat)
 {
 	world_end();
-	world.seed = seed;
-	world.random =
-		(seed * 25 + (uint64_t)(caller_nat * 5 + node_nat)) * 0x9e3779b97f4a7c15u | 1;
+	sim_begin(seed);
+	draw_state =
+		seed * (uint64_t)NAT_PAIRS + (uint64_t)(caller_nat * NAT_TYPES + node_nat);
+	sim.weather.latency = NAT_MS;
+	(void)snprintf(sim.scene, sizeof sim.scene, "NAT types %d and %d", caller_nat,
+		       node_nat);
 	world.options = nat_options_effective(&(struct nat_options){ .relay = NAT_MEMBERS });
 	for (int i = 0; i < HOSTS; i++)
 		identity_from_seed(&world.hosts[i].identity,
@@ -277,13 +256,13 @@ static enum punch_state call(void)
 		.identity = &world.hosts[CALLER].identity,
 		.sender = sender_of(CALLER),
 		.rendezvous = world.hosts[HUB].at,
-		.id = 2 + dice(UINT32_MAX),
+		.id = 2 + draw(UINT32_MAX),
 	};
 	memcpy(world.punch.key, world.hosts[NODE].identity.key, IDENTITY_KEY_SIZE);
 	while (punch_is_busy(&world.punch)) {
 		step();
 		if (world.punch.state == PUNCH_NO_HOLE)
-			punch_relay(&world.punch, world.now_ns);
+			punch_relay(&world.punch, sim.now);
 	}
 	return world.punch.state;
 }
@@ -309,23 +288,6 @@ static bool has_hole(int a, int b)
 	       (a != SYMMETRIC && b != SYMMETRIC);
 }
 
-static uint64_t setting(const char *name, uint64_t otherwise)
-{
-	const char *text = getenv(name);
-
-	return text ? strtoull(text, NULL, 10) : otherwise;
-}
-
-static uint64_t first_seed(void)
-{
-	return setting("SIM_SEED", 1);
-}
-
-static uint64_t last_seed(void)
-{
-	return setting("SIM_SEED", setting("SIM_SEEDS", 4));
-}
-
 #define SCENE(claim, n) TEST(claim, .times = (n), .timeout_s = 100, .after = world_end)
 
 /* ---- claims ------------------------------------------------------------------------ */
@@ -334,20 +296,21 @@ SCENE(a_hole_opens_wherever_it_can_and_else_a_circuit, NAT_PAIRS)
 {
 	int caller_nat = _i / NAT_TYPES, node_nat = _i % NAT_TYPES;
 
-	for (uint64_t seed = first_seed(); seed <= last_seed(); seed++) {
+	sim_each_seed(seed, 4)
+	{
 		world_begin(seed, caller_nat, node_nat);
 		/* Longer than a mapping or a registration lasts without keep-alives. */
-		pass(70 * NAT_S + dice(15000) * NAT_MS);
-		CLAIM(world.registration.state == REGISTRATION_DONE);
-		CLAIM(endpoint_is_same_ip(&world.registration.observed,
+		pass(70 * NAT_S + draw(15000) * NAT_MS);
+		claim(world.registration.state == REGISTRATION_DONE);
+		claim(endpoint_is_same_ip(&world.registration.observed,
 					  node_nat ? &world.routers[1].outer
 						   : &world.hosts[NODE].at));
 		if (has_hole(caller_nat, node_nat)) {
-			CLAIM(call() == PUNCH_OPEN);
-			CLAIM(rendezvous_sweep(world.rendezvous, world.now_ns).circuits == 0);
+			claim(call() == PUNCH_OPEN);
+			claim(rendezvous_sweep(world.rendezvous, sim.now).circuits == 0);
 		} else {
-			CLAIM(call() == PUNCH_RELAYED);
-			CLAIM(circuit_works());
+			claim(call() == PUNCH_RELAYED);
+			claim(circuit_works());
 		}
 	}
 }
@@ -357,34 +320,37 @@ SCENE(a_fifth_of_all_datagrams_may_be_lost, 2)
 	int type = _i ? SYMMETRIC : PORT_RESTRICTED;
 	enum punch_state wanted = _i ? PUNCH_RELAYED : PUNCH_OPEN;
 
-	for (uint64_t seed = first_seed(); seed <= last_seed(); seed++) {
+	sim_each_seed(seed, 4)
+	{
 		unsigned n_calls = 1;
 
 		world_begin(seed, type, type);
-		world.loss_percent = 20;
+		sim.weather.loss_percent = 20;
 		pass(70 * NAT_S);
 		for (; n_calls <= CALLS_MAX && call() != wanted; n_calls++)
 			pass(10 * NAT_S);
-		CLAIM(n_calls <= CALLS_MAX);
+		claim(n_calls <= CALLS_MAX);
 	}
 }
 
 SCENE(nodes_behind_one_router_meet_within_their_network, NAT_TYPES - 1)
 {
-	for (uint64_t seed = first_seed(); seed <= last_seed(); seed++) {
+	sim_each_seed(seed, 4)
+	{
 		world_begin(seed, _i + 1, _i + 1);
 		host_place(CALLER, 1);
 		pass(NAT_S);
-		CLAIM(call() == PUNCH_LOCAL);
-		CLAIM(endpoint_is_equal(&world.punch.pair.remote, &world.hosts[NODE].at));
-		CLAIM(!registration_is_punched(&world.registration, &world.hosts[CALLER].at,
-					       world.now_ns));
+		claim(call() == PUNCH_LOCAL);
+		claim(endpoint_is_equal(&world.punch.pair.remote, &world.hosts[NODE].at));
+		claim(!registration_is_punched(&world.registration, &world.hosts[CALLER].at,
+					       sim.now));
 	}
 }
 
 SCENE(a_restart_of_router_or_rendezvous_costs_one_keep_alive, 2)
 {
-	for (uint64_t seed = first_seed(); seed <= last_seed(); seed++) {
+	sim_each_seed(seed, 4)
+	{
 		world_begin(seed, PORT_RESTRICTED, PORT_RESTRICTED);
 		pass(2 * NAT_S);
 		if (_i)
@@ -392,9 +358,9 @@ SCENE(a_restart_of_router_or_rendezvous_costs_one_keep_alive, 2)
 		else
 			memset(world.routers[1].mappings, 0,
 			       sizeof world.routers[1].mappings);
-		CLAIM(call() != PUNCH_OPEN);
+		claim(call() != PUNCH_OPEN);
 		pass(NAT_KEEP_ALIVE_MS * NAT_MS);
-		CLAIM(call() == PUNCH_OPEN);
+		claim(call() == PUNCH_OPEN);
 	}
 }
 
@@ -402,11 +368,11 @@ SCENE(a_rendezvous_that_is_cut_off_is_called_silent, 1)
 {
 	world_begin(1, PORT_RESTRICTED, PORT_RESTRICTED);
 	pass(NAT_S);
-	world.loss_percent = 100;
-	CLAIM(call() == PUNCH_SILENT);
+	sim.weather.loss_percent = 100;
+	claim(call() == PUNCH_SILENT);
 	pass(100 * NAT_S);
-	CLAIM(world.registration.state == REGISTRATION_SILENT);
-	world.loss_percent = 0;
+	claim(world.registration.state == REGISTRATION_SILENT);
+	sim.weather.loss_percent = 0;
 	pass(NAT_KEEP_ALIVE_MS * NAT_MS + NAT_S);
-	CLAIM(world.registration.state == REGISTRATION_DONE);
+	claim(world.registration.state == REGISTRATION_DONE);
 }

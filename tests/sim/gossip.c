@@ -38,7 +38,7 @@ static void open_settled(uint64_t seed, size_t n)
 	net_open(seed, n);
 	net.on_member = count;
 	net_settle(10 * SECOND);
-	CLAIM(net_agrees(), "%zu nodes do not find each other", n);
+	claim(net_agrees(), "%zu nodes do not find each other", n);
 	net_run(10 * SECOND);
 	forget_changes();
 }
@@ -50,7 +50,7 @@ static void quiet_mesh_is_quiet(uint64_t seed, size_t n)
 {
 	open_settled(seed, n);
 	net_run(60 * SECOND);
-	CLAIM(!n_changes[GOSSIP_SUSPECTED] && !n_changes[GOSSIP_DEAD], "%u suspicions",
+	claim(!n_changes[GOSSIP_SUSPECTED] && !n_changes[GOSSIP_DEAD], "%u suspicions",
 	      n_changes[GOSSIP_SUSPECTED]);
 	net_close();
 }
@@ -58,7 +58,7 @@ static void quiet_mesh_is_quiet(uint64_t seed, size_t n)
 static void cut(size_t first, unsigned side)
 {
 	for (size_t i = 0; i < first; i++)
-		net.nodes[i].side = side;
+		sim_set_side(i, side);
 }
 
 /* What the gateways find out some time after a cut: links between the sides are silent. */
@@ -66,9 +66,9 @@ static void lose_links(void)
 {
 	for (size_t i = 0; i < net.n_nodes; i++) {
 		for (size_t k = 0; k < net.n_nodes; k++)
-			if (net.nodes[i].side != net.nodes[k].side)
+			if (sim_side(i) != sim_side(k))
 				gossip_reachable(net.nodes[i].gossip, net.nodes[k].name,
-						 false, net.now);
+						 false, sim.now);
 		net_arm(&net.nodes[i]);
 	}
 }
@@ -89,20 +89,19 @@ static void partition_heals(uint64_t seed, size_t n, size_t first)
 	net_run(27 * SECOND);
 	for (size_t i = 0; i < n; i++)
 		for (size_t k = 0; k < n; k++)
-			CLAIM(i == k || (net_view(&net.nodes[i], &net.nodes[k]) ==
-					 GOSSIP_ALIVE) ==
-						(net.nodes[i].side == net.nodes[k].side),
+			claim(i == k || (net_view(&net.nodes[i], &net.nodes[k]) ==
+					 GOSSIP_ALIVE) == (sim_side(i) == sim_side(k)),
 			      "node%zu has a wrong view of node%zu", i, k);
-	CLAIM(n_changes[GOSSIP_SUSPECTED] == n_across && !n_changes[GOSSIP_ALIVE],
+	claim(n_changes[GOSSIP_SUSPECTED] == n_across && !n_changes[GOSSIP_ALIVE],
 	      "%u suspicions, %u returns", n_changes[GOSSIP_SUSPECTED],
 	      n_changes[GOSSIP_ALIVE]);
 
 	forget_changes();
 	cut(first, 0);
 	ms = net_settle(5 * SECOND);
-	CLAIM(net_agrees(), "%zu and %zu nodes do not agree after 5 s", first, n - first);
+	claim(net_agrees(), "%zu and %zu nodes do not agree after 5 s", first, n - first);
 	net_run(30 * SECOND);
-	CLAIM(!n_changes[GOSSIP_SUSPECTED] && !n_changes[GOSSIP_DEAD] &&
+	claim(!n_changes[GOSSIP_SUSPECTED] && !n_changes[GOSSIP_DEAD] &&
 		      n_changes[GOSSIP_ALIVE] == n_across,
 	      "flapping after %" PRIu64 " ms: %u alive, %u suspected, %u dead", ms,
 	      n_changes[GOSSIP_ALIVE], n_changes[GOSSIP_SUSPECTED], n_changes[GOSSIP_DEAD]);
@@ -117,10 +116,10 @@ static void stopped_node_stays(uint64_t seed, size_t n)
 	for (int i = 0; i < 5; i++) {
 		net_stop(&net.nodes[n / 2], 2 * SECOND);
 		net_run(2 * SECOND + 3 * SECOND);
-		CLAIM(net_agrees(), "not all is well 3 s later");
+		claim(net_agrees(), "not all is well 3 s later");
 	}
-	CLAIM(!n_changes[GOSSIP_DEAD], "%u times dead", n_changes[GOSSIP_DEAD]);
-	CLAIM(n_changes[GOSSIP_SUSPECTED] == n_watched[GOSSIP_SUSPECTED],
+	claim(!n_changes[GOSSIP_DEAD], "%u times dead", n_changes[GOSSIP_DEAD]);
+	claim(n_changes[GOSSIP_SUSPECTED] == n_watched[GOSSIP_SUSPECTED],
 	      "others than it were suspected");
 	watched = NULL;
 	net_close();
@@ -135,18 +134,18 @@ static void killed_node_is_seen(uint64_t seed, size_t n)
 	net.has_links = true;
 	net_kill(&net.nodes[0]);
 	ms = net_settle(2 * SECOND);
-	CLAIM(net_agrees(), "somebody counts on it after %" PRIu64 " ms", ms);
+	claim(net_agrees(), "somebody counts on it after %" PRIu64 " ms", ms);
 	net_run(60 * SECOND);
 	for (size_t i = 1; i < n; i++)
-		CLAIM(net_view(&net.nodes[i], &net.nodes[0]) == GOSSIP_DEAD,
+		claim(net_view(&net.nodes[i], &net.nodes[0]) == GOSSIP_DEAD,
 		      "node%zu does not take it for dead", i);
-	CLAIM(n_changes[GOSSIP_SUSPECTED] == n - 1, "others than it were suspected");
+	claim(n_changes[GOSSIP_SUSPECTED] == n - 1, "others than it were suspected");
 
 	/* Its new self replaces the old one. */
 	forget_changes();
 	net_start(&net.nodes[0]);
 	net_settle(2 * SECOND);
-	CLAIM(net_agrees(), "it is not back after 2 s");
+	claim(net_agrees(), "it is not back after 2 s");
 	net_close();
 }
 
@@ -168,25 +167,25 @@ static void restart_is_seen(uint64_t seed, size_t n)
 	net_run(50);
 	net_start(&net.nodes[0]);
 	net_run(3 * SECOND);
-	CLAIM(n_new == n - 1 && net_agrees(), "%u nodes know that it is a new one", n_new);
+	claim(n_new == n - 1 && net_agrees(), "%u nodes know that it is a new one", n_new);
 	net_close();
 }
 
 static void goodbye_is_believed(uint64_t seed, size_t n)
 {
 	open_settled(seed, n);
-	gossip_leave(net.nodes[0].gossip, net.now);
+	gossip_leave(net.nodes[0].gossip, sim.now);
 	net_arm(&net.nodes[0]);
 	net_run(SECOND);
 	for (size_t i = 1; i < n; i++)
-		CLAIM(net_view(&net.nodes[i], &net.nodes[0]) == GOSSIP_LEFT,
+		claim(net_view(&net.nodes[i], &net.nodes[0]) == GOSSIP_LEFT,
 		      "node%zu does not know that it left", i);
-	CLAIM(!n_changes[GOSSIP_SUSPECTED], "it was suspected");
+	claim(!n_changes[GOSSIP_SUSPECTED], "it was suspected");
 	net_kill(&net.nodes[0]);
 	net_run(10 * SECOND);
 	net_start(&net.nodes[0]);
 	net_settle(2 * SECOND);
-	CLAIM(net_agrees(), "it is not back after 2 s");
+	claim(net_agrees(), "it is not back after 2 s");
 	net_close();
 }
 
@@ -197,12 +196,12 @@ static void vanished_mesh_is_kept(uint64_t seed, size_t n, size_t n_left)
 	for (size_t i = n_left; i < n; i++)
 		net_kill(&net.nodes[i]);
 	net_run(10 * 60 * SECOND);
-	CLAIM(!n_changes[GOSSIP_DEAD], "%u were given up", n_changes[GOSSIP_DEAD]);
+	claim(!n_changes[GOSSIP_DEAD], "%u were given up", n_changes[GOSSIP_DEAD]);
 	for (size_t i = 0; i < n_left; i++)
-		CLAIM(gossip_is_preserving(net.nodes[i].gossip), "node%zu does not say so",
+		claim(gossip_is_preserving(net.nodes[i].gossip), "node%zu does not say so",
 		      i);
 	net_run(55 * 60 * SECOND);
-	CLAIM(n_changes[GOSSIP_DEAD] == n_left * (n - n_left), "%u are kept forever",
+	claim(n_changes[GOSSIP_DEAD] == n_left * (n - n_left), "%u are kept forever",
 	      (unsigned)(n_left * (n - n_left)) - n_changes[GOSSIP_DEAD]);
 	net_close();
 }
@@ -215,7 +214,7 @@ static uint64_t heard[1000];
 
 static uint64_t hear(struct net_node *node, const uint8_t *bytes, size_t size)
 {
-	CLAIM(size >= 2 && bytes[size - 1] == 0xee, "a rumour of %zu bytes is damaged", size);
+	claim(size >= 2 && bytes[size - 1] == 0xee, "a rumour of %zu bytes is damaged", size);
 	if (heard[node->index] & UINT64_C(1) << bytes[0])
 		return 0;
 	heard[node->index] |= UINT64_C(1) << bytes[0];
@@ -230,21 +229,21 @@ static void rumours_reach_all(uint64_t seed, size_t n)
 	open_settled(seed, n);
 	memset(heard, 0, sizeof heard);
 	net.on_rumour = hear;
-	net.loss = 50;
+	sim.weather.loss_percent = 5;
 	for (unsigned i = 0; i < RUMOURS; i++) {
-		struct net_node *node = &net.nodes[net_random(n)];
-		size_t size = i % 16 ? 2 + net_random(200) : GOSSIP_RUMOUR_MAX;
+		struct net_node *node = &net.nodes[draw(n)];
+		size_t size = i % 16 ? 2 + draw(200) : GOSSIP_RUMOUR_MAX;
 
 		bytes[0] = (uint8_t)i;
 		bytes[size - 1] = 0xee;
 		hear(node, bytes, size);
-		CLAIM(gossip_rumour(node->gossip, 1 + i, bytes, size) == 0, "it is refused");
+		claim(gossip_rumour(node->gossip, 1 + i, bytes, size) == 0, "it is refused");
 		bytes[size - 1] = 0;
 		net_arm(node);
 	}
 	net_run(3 * SECOND);
 	for (size_t i = 0; i < n; i++)
-		CLAIM(heard[i] == UINT64_MAX, "of %zu nodes, node%zu has not heard %" PRIx64,
+		claim(heard[i] == UINT64_MAX, "of %zu nodes, node%zu has not heard %" PRIx64,
 		      n, i, ~heard[i]);
 	net_close();
 }
@@ -253,9 +252,9 @@ static void rumours_reach_all(uint64_t seed, size_t n)
 
 static void do_something(void)
 {
-	struct net_node *node = &net.nodes[net_random(net.n_nodes)];
+	struct net_node *node = &net.nodes[draw(net.n_nodes)];
 
-	switch (net_random(8)) {
+	switch (draw(8)) {
 	case 0:
 	case 1:
 		if (node->gossip)
@@ -267,8 +266,8 @@ static void do_something(void)
 		if (!node->gossip)
 			net_start(node);
 		break;
-	case 5: net_stop(node, net_random(20 * SECOND)); break;
-	case 6: cut(net_random(net.n_nodes), 1 + (unsigned)net_random(3)); break;
+	case 5: net_stop(node, draw(20 * SECOND)); break;
+	case 6: cut(draw(net.n_nodes), 1 + (unsigned)draw(3)); break;
 	case 7: cut(net.n_nodes, 0); break;
 	}
 }
@@ -283,34 +282,27 @@ static void anything_ends_well(uint64_t seed, size_t n)
 
 	net_open(seed, n);
 	net.on_member = count;
-	net.loss = 50;
-	net.delay_ms = 100;
+	sim.weather.loss_percent = 5;
+	sim.weather.delay = 100;
 	net.has_links = seed % 2;
 	for (int i = 0; i < 60; i++) {
 		do_something();
-		net_run(net_random(5 * SECOND));
+		net_run(draw(5 * SECOND));
 	}
 	cut(n, 0);
-	net.loss = 0;
+	sim.weather.loss_percent = 0;
 	net_run(20 * SECOND); /* those stopped go on */
 	ms = net_settle(60 * SECOND);
-	CLAIM(net_agrees(), "they do not agree after %" PRIu64 " ms", ms);
+	claim(net_agrees(), "they do not agree after %" PRIu64 " ms", ms);
 	net_run(10 * SECOND);
 	forget_changes();
 	net_run(60 * SECOND);
-	CLAIM(!n_changes[GOSSIP_ALIVE] && !n_changes[GOSSIP_SUSPECTED],
+	claim(!n_changes[GOSSIP_ALIVE] && !n_changes[GOSSIP_SUSPECTED],
 	      "they change their minds without a reason");
 	net_close();
 }
 
 /* ---- all ---------------------------------------------------------------------------- */
-
-static uint64_t setting(const char *name, uint64_t otherwise)
-{
-	const char *value = getenv(name);
-
-	return value ? strtoull(value, NULL, 10) : otherwise;
-}
 
 static void small_stories(uint64_t seed, size_t n)
 {
@@ -324,9 +316,9 @@ static void small_stories(uint64_t seed, size_t n)
 
 int main(void)
 {
-	uint64_t seed = setting("SIM_SEED", 0), n_seeds = setting("SIM_SEEDS", 3);
+	uint64_t seed = sim_setting("SIM_SEED", 0), n_seeds = sim_setting("SIM_SEEDS", 3);
 
-	n_large = setting("SIM_NODES", n_large);
+	n_large = sim_setting("SIM_NODES", n_large);
 	small_stories(seed, 2);
 	small_stories(seed, 3);
 	small_stories(seed, 10);

@@ -42,16 +42,16 @@ static void on_member(struct net_node *node, const struct gossip_member *member,
 	(void)is_new;
 	cell_assert(directory_node_state(world->directory, member->name,
 					 (enum nucleus_node_state)member->state,
-					 net.now) == 0);
+					 sim.now) == 0);
 	if (member->state != GOSSIP_ALIVE)
 		return;
-	if (net_random(net.n_nodes) < EXCHANGE_TELL_MAX)
+	if (draw(net.n_nodes) < EXCHANGE_TELL_MAX)
 		exchange_compare(world->directory, member->name, &out);
-	if (world->repair_due > net.now + SECOND)
-		world->repair_due = net.now + SECOND;
-	if (world->compare_due > net.now + SECOND)
-		world->compare_due = net.now + SECOND;
-	world->unrest_until = net.now + EXCHANGE_INTERVAL_MS;
+	if (world->repair_due > sim.now + SECOND)
+		world->repair_due = sim.now + SECOND;
+	if (world->compare_due > sim.now + SECOND)
+		world->compare_due = sim.now + SECOND;
+	world->unrest_until = sim.now + EXCHANGE_INTERVAL_MS;
 }
 
 static uint64_t on_rumour(struct net_node *node, const uint8_t *bytes, size_t size)
@@ -61,7 +61,7 @@ static uint64_t on_rumour(struct net_node *node, const uint8_t *bytes, size_t si
 	uint64_t key = exchange_hear(world->directory, bytes, size, &is_behind);
 
 	if (is_behind && world->repair_due == UINT64_MAX)
-		world->repair_due = net.now + net_random(20 * net.n_nodes);
+		world->repair_due = sim.now + draw(20 * net.n_nodes);
 	return key;
 }
 
@@ -71,7 +71,7 @@ static void on_parcel(struct net_node *node, const struct net_node *from,
 	const struct exchange_out out = out_of(node);
 	struct cell_error err = { 0 };
 
-	CLAIM(exchange_take(worlds[node->index].directory, from->name, bytes, size, &out,
+	claim(exchange_take(worlds[node->index].directory, from->name, bytes, size, &out,
 			    &err) == 0,
 	      "%s refuses a parcel of %s: %s", node->name, from->name, err.text);
 }
@@ -81,7 +81,7 @@ static void tell_rumour(struct net_node *node)
 	const struct exchange_out out = out_of(node);
 	struct directory *directory = worlds[node->index].directory;
 	uint8_t rumour[GOSSIP_RUMOUR_MAX];
-	size_t size = exchange_rumour(directory, net.now, rumour, sizeof rumour);
+	size_t size = exchange_rumour(directory, sim.now, rumour, sizeof rumour);
 
 	if (!size)
 		return;
@@ -101,18 +101,18 @@ static void do_due(struct net_node *node)
 		world->seen_version = directory_version(world->directory);
 		tell_rumour(node);
 	}
-	if (world->repair_due <= net.now) {
-		world->repair_due = exchange_repair(world->directory, &out) ? net.now + SECOND
+	if (world->repair_due <= sim.now) {
+		world->repair_due = exchange_repair(world->directory, &out) ? sim.now + SECOND
 									    : UINT64_MAX;
 	}
-	if (world->compare_due <= net.now) {
-		interval /= net.now < world->unrest_until ? 5 : 1;
-		world->compare_due = net.now + interval * 3 / 4 + net_random(interval / 2);
+	if (world->compare_due <= sim.now) {
+		interval /= sim.now < world->unrest_until ? 5 : 1;
+		world->compare_due = sim.now + interval * 3 / 4 + draw(interval / 2);
 		member = gossip_pick(node->gossip);
 		if (member)
 			exchange_compare(world->directory, member->name, &out);
 	}
-	(void)directory_tick(world->directory, net.now, gossip_is_preserving(node->gossip));
+	(void)directory_tick(world->directory, sim.now, gossip_is_preserving(node->gossip));
 }
 
 /* ---- what happens ------------------------------------------------------------------- */
@@ -121,17 +121,17 @@ static void change_something(struct net_node *node)
 {
 	static const char *const cells[] = { "greeter", "bank", "shop", "log" };
 	struct world *world = &worlds[node->index];
-	uint64_t id = 1 + net_random(INSTANCES);
+	uint64_t id = 1 + draw(INSTANCES);
 
-	if (net_random(3) == 0)
+	if (draw(3) == 0)
 		directory_remove(world->directory, id);
 	else
 		cell_assert(directory_put(world->directory,
 					  &(struct directory_instance){
-						  .cell = cells[net_random(4)],
+						  .cell = cells[draw(4)],
 						  .instance = id,
 						  .health = NUCLEUS_HEALTH_PASSING,
-						  .connections = (uint32_t)net_random(100),
+						  .connections = (uint32_t)draw(100),
 						  .reason = "" }) == 0);
 }
 
@@ -141,16 +141,16 @@ static void begin(struct net_node *node)
 
 	directory_free(world->directory);
 	*world = (struct world){
-		.directory = directory_new(node->name, 1000 + net.now, 1, net.now),
+		.directory = directory_new(node->name, 1000 + sim.now, 1, sim.now),
 		.repair_due = UINT64_MAX,
-		.compare_due = net.now + net_random(EXCHANGE_INTERVAL_MS),
+		.compare_due = sim.now + draw(EXCHANGE_INTERVAL_MS),
 	};
 	cell_assert(world->directory);
 	for (size_t i = 0; i < net.n_nodes; i++)
 		if (i != node->index)
 			cell_assert(directory_node_state(world->directory, net.nodes[i].name,
 							 NUCLEUS_NODE_STATE_SUSPECTED,
-							 net.now) == 0);
+							 sim.now) == 0);
 	directory_refill_begin(world->directory);
 	for (int i = 0; i < INSTANCES / 2; i++)
 		change_something(node);
@@ -160,9 +160,9 @@ static void begin(struct net_node *node)
 /* For MS; each second so many things change somewhere. */
 static void live(uint64_t ms, unsigned changes)
 {
-	for (uint64_t until = net.now + ms; net.now < until;) {
-		if (net_random(SECOND) < changes * STEP)
-			change_something(&net.nodes[net_random(net.n_nodes)]);
+	for (uint64_t until = sim.now + ms; sim.now < until;) {
+		if (draw(SECOND) < changes * STEP)
+			change_something(&net.nodes[draw(net.n_nodes)]);
 		for (size_t i = 0; i < net.n_nodes; i++)
 			do_due(&net.nodes[i]);
 		net_run(STEP);
@@ -208,13 +208,13 @@ static const struct net_node *who_is_wrong(void)
 
 static uint64_t become_equal(uint64_t ms)
 {
-	uint64_t start = net.now;
+	uint64_t start = sim.now;
 
-	while (who_is_wrong() && net.now < start + ms)
+	while (who_is_wrong() && sim.now < start + ms)
 		live(5 * STEP, 0);
-	CLAIM(!who_is_wrong(), "%s of %zu is wrong after %" PRIu64 " ms",
-	      who_is_wrong()->name, net.n_nodes, net.now - start);
-	return net.now - start;
+	claim(!who_is_wrong(), "%s of %zu is wrong after %" PRIu64 " ms",
+	      who_is_wrong()->name, net.n_nodes, sim.now - start);
+	return sim.now - start;
 }
 
 /* What all have sent about it, in KiB for each node. */
@@ -233,7 +233,7 @@ static void halves_become_whole(uint64_t seed, size_t n)
 	uint64_t ms[3], kib[3]; /* of the start, changes, and the cut */
 
 	net_open(seed, n);
-	net.loss = seed % 2 * 20;
+	sim.weather.loss_percent = seed % 2 ? 2 : 0;
 	net.on_member = on_member;
 	net.on_rumour = on_rumour;
 	net.on_parcel = on_parcel;
@@ -245,13 +245,13 @@ static void halves_become_whole(uint64_t seed, size_t n)
 
 	live(5 * SECOND, 50);
 	/* Who missed the last word finds out when he compares. */
-	ms[1] = become_equal(net.loss ? 10 * SECOND : 2 * SECOND);
+	ms[1] = become_equal(sim.weather.loss_percent > 0 ? 10 * SECOND : 2 * SECOND);
 
 	for (size_t i = 0; i < first; i++)
-		net.nodes[i].side = 1;
+		sim_set_side(i, 1);
 	live(30 * SECOND, 10);
 	for (size_t i = 0; i < first; i++)
-		net.nodes[i].side = 0;
+		sim_set_side(i, 0);
 	kib[1] = sent_kib();
 	ms[2] = become_equal(5 * SECOND);
 	kib[2] = sent_kib() - kib[1];
@@ -268,21 +268,14 @@ static void halves_become_whole(uint64_t seed, size_t n)
 	}
 }
 
-static uint64_t setting(const char *name, uint64_t otherwise)
-{
-	const char *value = getenv(name);
-
-	return value ? strtoull(value, NULL, 10) : otherwise;
-}
-
 int main(void)
 {
-	uint64_t first = setting("SIM_SEED", 0);
-	uint64_t n_seeds = setting("SIM_SEEDS", getenv("SIM_SEED") ? 1 : 4);
+	uint64_t first = sim_setting("SIM_SEED", 0);
+	uint64_t n_seeds = sim_setting("SIM_SEEDS", getenv("SIM_SEED") ? 1 : 4);
 
 	cell_arena_init(&arena, 0);
 	for (uint64_t seed = first; seed < first + n_seeds; seed++)
-		halves_become_whole(seed, setting("SIM_NODES", 3 + seed % 4 * 5));
+		halves_become_whole(seed, sim_setting("SIM_NODES", 3 + seed % 4 * 5));
 	cell_arena_deinit(&arena);
 	return 0;
 }

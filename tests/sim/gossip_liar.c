@@ -19,14 +19,14 @@ static void count(struct net_node *node, const struct gossip_member *member, boo
 /* Of anybody: of his incarnation, of one that he has not, or of one that nobody can have. */
 static struct gossip_item lie(const struct net_node *liar)
 {
-	const struct net_node *victim = &net.nodes[net_random(net.n_nodes)];
-	const struct net_node *accuser = &net.nodes[net_random(net.n_nodes)];
+	const struct net_node *victim = &net.nodes[draw(net.n_nodes)];
+	const struct net_node *accuser = &net.nodes[draw(net.n_nodes)];
 	uint64_t incarnation = gossip_find(liar->gossip, victim->name)->incarnation;
 	uint64_t more[] = { 0, 0, 1, 1 << 20, INCARNATION_MAX - 1 - incarnation };
 
 	return (struct gossip_item){
-		.kind = (int)net_random(ITEM_QUESTION + 1),
-		.incarnation = incarnation + more[net_random(5)],
+		.kind = (int)draw(ITEM_QUESTION + 1),
+		.incarnation = incarnation + more[draw(5)],
 		.name = victim->name,
 		.name_size = strlen(victim->name),
 		.accuser = accuser->name,
@@ -36,16 +36,16 @@ static struct gossip_item lie(const struct net_node *liar)
 
 static void send_lies(struct net_node *liar)
 {
-	struct net_node *to = &net.nodes[net_random(net.n_nodes - 1)];
+	struct net_node *to = &net.nodes[draw(net.n_nodes - 1)];
 	uint64_t incarnation = gossip_find(liar->gossip, to->name)->incarnation;
 	uint8_t bytes[GOSSIP_PARCEL_MAX];
 	struct gossip_writer writer = { .bytes = bytes, .max = sizeof bytes };
 	struct gossip_parcel parcel = {
-		.kind = (int)net_random(PARCEL_GOODBYE),
-		.number = (uint32_t)net_random(UINT32_MAX),
+		.kind = (int)draw(PARCEL_GOODBYE),
+		.number = (uint32_t)draw(UINT32_MAX),
 		.incarnation = gossip_find(liar->gossip, liar->name)->incarnation,
-		.state = (enum gossip_state)net_random(4),
-		.your_incarnation = incarnation + net_random(3),
+		.state = (enum gossip_state)draw(4),
+		.your_incarnation = incarnation + draw(3),
 	};
 	struct gossip_item item;
 
@@ -68,24 +68,23 @@ static void liar_harms_nobody(uint64_t seed, size_t n)
 		send_lies(&net.nodes[n - 1]);
 		net_run(50);
 		for (size_t k = 0; k + 1 < n; k++) {
-			const struct net_node *who = &net.nodes[net_random(n - 1)];
+			const struct net_node *who = &net.nodes[draw(n - 1)];
 
 			n_wrong += net_view(who, &net.nodes[k]) != GOSSIP_ALIVE;
 			n_views++;
 		}
 	}
-	CLAIM(!n_changes[GOSSIP_DEAD] && !n_changes[GOSSIP_LEFT], "%u dead, %u gone",
+	claim(!n_changes[GOSSIP_DEAD] && !n_changes[GOSSIP_LEFT], "%u dead, %u gone",
 	      n_changes[GOSSIP_DEAD], n_changes[GOSSIP_LEFT]);
-	CLAIM(n_wrong <= n_views / 50, "%zu of %zu views were wrong", n_wrong, n_views);
+	claim(n_wrong <= n_views / 50, "%zu of %zu views were wrong", n_wrong, n_views);
 	net_settle(SECOND);
-	CLAIM(net_agrees(), "it has a lasting effect");
+	claim(net_agrees(), "it has a lasting effect");
 	net_close();
 }
 
 int main(void)
 {
-	const char *value = getenv("SIM_SEED");
-	uint64_t seed = value ? strtoull(value, NULL, 10) : 0;
+	uint64_t seed = sim_setting("SIM_SEED", 0);
 
 	liar_harms_nobody(seed, 3);
 	liar_harms_nobody(seed, 10);

@@ -37,13 +37,13 @@ static void check_death(size_t who)
 	if (!death)
 		return;
 	if (n_away[who] && !death->first)
-		death->first = net.now - death->at;
+		death->first = sim.now - death->at;
 	if (n_away[who] == n_up && !death->all)
-		death->all = net.now - death->at;
+		death->all = sim.now - death->at;
 	if (n_dead[who] && !death->first_dead)
-		death->first_dead = net.now - death->at;
+		death->first_dead = sim.now - death->at;
 	if (n_dead[who] == n_up && !death->all_dead)
-		death->all_dead = net.now - death->at;
+		death->all_dead = sim.now - death->at;
 }
 
 static void set_view(const struct net_node *node, size_t who, enum gossip_state state)
@@ -71,7 +71,7 @@ static void die(struct net_node *node)
 {
 	struct death *death = &deaths[n_deaths++];
 
-	*death = (struct death){ .who = node->index, .at = net.now };
+	*death = (struct death){ .who = node->index, .at = sim.now };
 	net_kill(node);
 	n_up--;
 	for (size_t i = 0; i < net.n_nodes; i++)
@@ -83,9 +83,9 @@ static void die(struct net_node *node)
 static void let_die(size_t n)
 {
 	while (n > 0) {
-		struct net_node *node = &net.nodes[net_random(net.n_nodes)];
+		struct net_node *node = &net.nodes[draw(net.n_nodes)];
 
-		net_run(500 + net_random(SECOND));
+		net_run(500 + draw(SECOND));
 		if (!node->gossip || n_away[node->index])
 			continue;
 		die(node);
@@ -119,7 +119,7 @@ static struct times times(size_t offset, size_t from)
 		const char *death = (const char *)&deaths[i];
 
 		all[i] = *(const uint64_t *)(death + offset);
-		CLAIM(all[i], "the death of node%zu is not known to all", deaths[i].who);
+		claim(all[i], "the death of node%zu is not known to all", deaths[i].who);
 		if (from)
 			all[i] -= *(const uint64_t *)(death + from);
 		times.mean += (double)all[i] / SECOND / (double)n_deaths;
@@ -138,7 +138,7 @@ static void row(const char *what, const char *measured, double value, const char
 {
 	if (is_table)
 		printf("| %-38s | %-28s | %-32s |\n", what, measured, bound);
-	CLAIM(value <= most, "%s: %s, not within %s", what, measured, bound);
+	claim(value <= most, "%s: %s, not within %s", what, measured, bound);
 }
 
 static void row_times(const char *what, struct times times, double value, const char *bound,
@@ -181,7 +181,7 @@ static void print_times(void)
 static void print_load(uint64_t n_sent, uint64_t n_bytes)
 {
 	double node_seconds = (double)net.n_nodes * QUIET / SECOND;
-	double ok = 1 - net.loss / 1000.0;
+	double ok = 1 - sim.weather.loss_percent / 100;
 	/* That neither the ping nor any of three helpers gets through (section 5.2). */
 	double mistake = (1 - pow(ok, 2)) * pow(1 - pow(ok, 4), 3) * M_E / (M_E - 1);
 
@@ -205,16 +205,9 @@ static void sum(uint64_t *ret_sent, uint64_t *ret_bytes)
 	}
 }
 
-static uint64_t setting(const char *name, uint64_t otherwise)
-{
-	const char *value = getenv(name);
-
-	return value ? strtoull(value, NULL, 10) : otherwise;
-}
-
 int main(void)
 {
-	size_t n = setting("SIM_NODES", 100), n_die = n < 1000 ? n / 4 : 100;
+	size_t n = sim_setting("SIM_NODES", 100), n_die = n < 1000 ? n / 4 : 100;
 	uint64_t sent, bytes, sent_before, bytes_before;
 
 	is_table = getenv("SIM_NODES") != NULL;
@@ -226,9 +219,9 @@ int main(void)
 	if (!deaths || !death_of || !views || !n_away || !n_dead)
 		abort();
 
-	net_open(setting("SIM_SEED", 1), n);
+	net_open(sim_setting("SIM_SEED", 1), n);
 	n_up = n;
-	net.loss = (unsigned)setting("SIM_LOSS", 50);
+	sim.weather.loss_percent = (double)sim_setting("SIM_LOSS", 50) / 10;
 	net_settle(20 * SECOND);
 	net_run(10 * SECOND);
 	for (size_t i = 0; i < n; i++)
@@ -244,7 +237,7 @@ int main(void)
 	if (is_table)
 		printf("%zu nodes, %.1f %% loss, delays up to %u ms, seed %" PRIu64
 		       "\n\n| %-38s | %-28s | %-32s |\n|---|---|---|\n",
-		       n, net.loss / 10.0, net.delay_ms, net.seed, "",
+		       n, sim.weather.loss_percent, (unsigned)sim.weather.delay, sim.seed, "",
 		       "measured (mean median p99)", "published");
 	print_load(sent - sent_before, bytes - bytes_before);
 	let_die(n_die);

@@ -24,17 +24,17 @@ static struct {
 
 static struct member *any_member(void)
 {
-	return &cluster.members[1 + cluster_draw(cluster.n_members)];
+	return &cluster.members[1 + draw(cluster.n_members)];
 }
 
 static unsigned any_set(void)
 {
-	return (unsigned)cluster_draw(ONLY(cluster.n_members)) << 1;
+	return (unsigned)draw(ONLY(cluster.n_members)) << 1;
 }
 
 static uint64_t one_of(uint64_t a, uint64_t b, uint64_t c)
 {
-	return (const uint64_t[]){ a, b, c }[cluster_draw(3)];
+	return (const uint64_t[]){ a, b, c }[draw(3)];
 }
 
 /* Deposed leaders that do not know it yet are chosen too. */
@@ -44,19 +44,19 @@ static struct member *any_leader(void)
 	unsigned n = 0;
 
 	cluster_each(member)
-		if (member->status.role == RAFT_LEADER && !cluster_draw(++n))
+		if (member->status.role == RAFT_LEADER && !draw(++n))
 			chosen = member;
 	return chosen;
 }
 
 static bool is_running(const struct member *member)
 {
-	return member->raft && member->paused_until_ns <= cluster.now_ns;
+	return member->raft && member->paused_until_ns <= sim.now;
 }
 
 static void crash(struct member *member)
 {
-	size_t n = raft_memory_n_torn(member->memory), n_kept = one_of(0, cluster_draw(n), n);
+	size_t n = raft_memory_n_torn(member->memory), n_kept = one_of(0, draw(n), n);
 
 	total.torn_writes += n_kept && n_kept < n;
 	member_crash(member, n_kept);
@@ -71,7 +71,7 @@ static void reboot(struct member *member)
 static void lose_power(struct member *member)
 {
 	cluster_each(other)
-		if (other == member || cluster_chance(80))
+		if (other == member || draw_percent(80))
 			reboot(other);
 }
 
@@ -87,24 +87,24 @@ static void split(struct member *member)
 
 static void deafen(struct member *member)
 {
-	member->deaf_to = cluster_chance(50) ? ~0u : any_set();
+	member->deaf_to = draw_percent(50) ? ~0u : any_set();
 }
 
 static void mute(struct member *member)
 {
 	cluster_each(other)
-		if (cluster_chance(70))
+		if (draw_percent(70))
 			other->deaf_to |= ONLY(member->id);
 }
 
 static void suspend(struct member *member)
 {
-	member->paused_until_ns = cluster.now_ns + cluster_draw(4 * ELECTION_NS);
+	member->paused_until_ns = sim.now + draw(4 * ELECTION_NS);
 }
 
 static void stall_disk(struct member *member)
 {
-	member->disk_stalled_until_ns = cluster.now_ns + cluster_draw(4 * ELECTION_NS);
+	member->disk_stalled_until_ns = sim.now + draw(4 * ELECTION_NS);
 }
 
 static void refuse_appends(struct member *member)
@@ -125,20 +125,19 @@ static void lose_stream(struct member *member)
 
 static void compact(struct member *member)
 {
-	member_compact(member,
-		       cluster_chance(50) ? member->applied : cluster_draw(member->applied));
+	member_compact(member, draw_percent(50) ? member->applied : draw(member->applied));
 }
 
 static void transfer(struct member *member)
 {
-	(void)member_transfer(member, cluster_draw(cluster.n_members + 1));
+	(void)member_transfer(member, draw(cluster.n_members + 1));
 }
 
 static void change(struct member *member)
 {
 	unsigned voters = member_sets(&member->status.members).voters;
 
-	voters = cluster_chance(70) ? voters ^ ONLY(any_member()->id) : any_set();
+	voters = draw_percent(70) ? voters ^ ONLY(any_member()->id) : any_set();
 	if (member_change(member, voters, any_set()) < 0)
 		return;
 	total.changes++;
@@ -175,7 +174,7 @@ static void inject(const struct plan *plan, struct member *member)
 	uint64_t i;
 
 	do
-		i = cluster_draw(N_FAULTS);
+		i = draw(N_FAULTS);
 	while (!(plan->faults >> i & 1));
 	if (is_running(member))
 		faults[i](member);
@@ -185,13 +184,13 @@ static void request(const struct plan *plan, struct member *member)
 {
 	if (!is_running(member))
 		return;
-	if (cluster_draw(100) < plan->compact_percent)
+	if (draw(100) < plan->compact_percent)
 		compact(member);
-	if (cluster_draw(100) < plan->change_percent)
+	if (draw(100) < plan->change_percent)
 		change(member);
-	else if (cluster_chance(55))
+	else if (draw_percent(55))
 		(void)member_propose(member);
-	else if (cluster_chance(85))
+	else if (draw_percent(85))
 		(void)member_read(member);
 	else
 		(void)member_step(member, &(struct raft_event){ .kind = RAFT_ANNOUNCE });
@@ -199,10 +198,10 @@ static void request(const struct plan *plan, struct member *member)
 
 static void repair(unsigned percent)
 {
-	if (cluster_chance(percent))
+	if (draw_percent(percent))
 		cluster_split(0);
 	cluster_each(member) {
-		if (!cluster_chance(percent))
+		if (!draw_percent(percent))
 			continue;
 		raft_memory_refuse(member->memory, 0);
 		if (member->has_failed)
@@ -213,7 +212,7 @@ static void repair(unsigned percent)
 
 static void draw_plan(struct plan *plan)
 {
-	plan->faults = 1 + cluster_draw((1u << N_FAULTS) - 1);
+	plan->faults = 1 + draw((1u << N_FAULTS) - 1);
 	plan->fault_per_mille = one_of(3, 10, 30);
 	plan->ambush_percent = one_of(0, 40, 80);
 	plan->change_percent = one_of(0, 5, 60);
@@ -224,22 +223,22 @@ static void draw_plan(struct plan *plan)
 
 static void draw_world(void)
 {
-	bool is_skewed = cluster_chance(50);
+	bool is_skewed = draw_percent(50);
 
-	cluster.weather.loss_percent = (unsigned)one_of(0, 3, 20);
-	cluster.weather.repeat_percent = (unsigned)one_of(0, 3, 15);
-	cluster.weather.straggle_percent = (unsigned)one_of(0, 1, 10);
-	cluster.weather.batch_percent = (unsigned)one_of(0, 30, 90);
-	cluster.weather.delay_ns = one_of(1, 10, 60) * MS;
-	cluster.weather.disk_ns = one_of(1, 10, 100) * MS;
+	sim.weather.loss_percent = (double)one_of(0, 3, 20);
+	sim.weather.repeat_percent = (double)one_of(0, 3, 15);
+	sim.weather.straggle_percent = (double)one_of(0, 1, 10);
+	cluster.batch_percent = (unsigned)one_of(0, 30, 90);
+	sim.weather.delay = one_of(1, 10, 60) * MS;
+	cluster.disk_ns = one_of(1, 10, 100) * MS;
 	cluster.config.batch_bytes = one_of(1, 24, 1024);
 	cluster.config.batch_ns = one_of(0, 4, 40) * MS;
 	cluster.config.window_bytes = one_of(16, 128, 4096);
 	cluster.config.window_messages = one_of(1, 4, 64);
 	cluster.config.uncommitted_bytes = one_of(64, 512, 65536);
 	cluster_each(member) {
-		member->clock_offset_ns = cluster_draw(100000 * MS);
-		member->clock_percent = is_skewed ? 50 + (unsigned)cluster_draw(100) : 100;
+		member->clock_offset_ns = draw(100000 * MS);
+		member->clock_percent = is_skewed ? 50 + (unsigned)draw(100) : 100;
 		member_start(member);
 	}
 }
@@ -248,30 +247,29 @@ static void run_faults(const struct plan *plan)
 {
 	uint64_t request_at_ns = 0, repair_at_ns = 0, ambush_at = NEVER, term = 0;
 
-	while (cluster.n_steps < STEPS) {
+	while (sim.step < STEPS) {
 		struct member *member = cluster_step(request_at_ns);
 
 		if (!member) {
 			request(plan, any_leader());
 			/* Without a leader, refused requests would use up the steps. */
-			request_at_ns +=
-				cluster_draw(cluster_leader() ? plan->request_ns : 200 * MS);
+			request_at_ns += draw(cluster_leader() ? plan->request_ns : 200 * MS);
 		} else if (member->status.role == RAFT_LEADER &&
 			   member->status.hard.term > term) {
 			term = member->status.hard.term;
 			request(plan, member);
-			if (cluster_draw(100) < plan->ambush_percent)
-				ambush_at = cluster.n_steps + cluster_draw(one_of(2, 15, 60));
-		} else if (cluster_draw(1000) < plan->fault_per_mille) {
-			inject(plan, cluster_chance(70) ? member : any_member());
+			if (draw(100) < plan->ambush_percent)
+				ambush_at = sim.step + draw(one_of(2, 15, 60));
+		} else if (draw(1000) < plan->fault_per_mille) {
+			inject(plan, draw_percent(70) ? member : any_member());
 		}
-		if (cluster.n_steps >= ambush_at) {
+		if (sim.step >= ambush_at) {
 			inject(plan, any_leader());
 			ambush_at = NEVER;
 		}
-		if (cluster.now_ns >= repair_at_ns) {
+		if (sim.now >= repair_at_ns) {
 			repair(50);
-			repair_at_ns = cluster.now_ns + cluster_draw(plan->repair_ns);
+			repair_at_ns = sim.now + draw(plan->repair_ns);
 		}
 	}
 }
@@ -295,14 +293,14 @@ static bool serves(struct member *leader)
 
 static struct member *await_progress(const char *text)
 {
-	uint64_t until_ns = cluster.now_ns + PROGRESS_NS;
+	uint64_t until_ns = sim.now + PROGRESS_NS;
 
 	for (;;) {
 		struct member *leader = cluster_leader();
 
 		if (leader && is_running(leader) && serves(leader))
 			return leader;
-		claim(cluster.now_ns < until_ns, text);
+		claim(sim.now < until_ns, "%s", text);
 		cluster_run(HEARTBEAT_NS);
 	}
 }
@@ -312,7 +310,7 @@ static void check_progress(void)
 	struct member *victim;
 	unsigned voters;
 
-	cluster.weather = (struct weather){ 0 };
+	cluster_calm();
 	repair(100);
 	victim = await_progress("progress once the faults end");
 	voters = member_sets(&victim->status.members).voters;
@@ -346,16 +344,12 @@ static void run_seed(uint64_t seed)
 
 int main(void)
 {
-	const char *only = getenv("SIM_SEED"), *many = getenv("SIM_SEEDS");
-	uint64_t seeds = many ? strtoull(many, NULL, 10) : 300;
+	uint64_t seeds = sim_setting("SIM_SEEDS", 300);
 
-	if (only) {
-		run_seed(strtoull(only, NULL, 10));
+	sim_each_seed(seed, seeds) run_seed(seed);
+	if (getenv("SIM_SEED"))
 		return 0;
-	}
-	for (uint64_t seed = 1; seed <= seeds; seed++)
-		run_seed(seed);
-	if (many)
+	if (getenv("SIM_SEEDS"))
 		printf("%" PRIu64 " seeds of %d steps: %" PRIu64 " leaders, %" PRIu64
 		       " entries, %" PRIu64 " reads, %" PRIu64 " snapshots, %" PRIu64
 		       " changes (%" PRIu64 " joint), %" PRIu64 " torn writes\n",

@@ -11,6 +11,7 @@
  */
 #include "gateway/roster/roster.h"
 #include "gateway/roster/inside.h"
+#include "sim.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,35 +23,15 @@
 #define WAITS_MAX 512
 #define QUIET_MAX 40
 
-struct message {
-	int from, to;
-	size_t len;
-	uint8_t *bytes;
-};
-
 struct world {
-	uint64_t seed, random;
 	uint64_t now_ms;
 	struct identity identity[NODES + FRIENDS];
 	struct roster *roster[NODES];
 	bool is_cut[NODES][NODES];
-	struct message waits[WAITS_MAX];
-	size_t n_waits;
-	int step;
 };
 
-static uint64_t dice(struct world *world, uint64_t n)
+static void fail(const struct world *world, const char *text, int a, int b)
 {
-	world->random ^= world->random << 13;
-	world->random ^= world->random >> 7;
-	world->random ^= world->random << 17;
-	return world->random % n;
-}
-
-static void fail(const struct world *world, const char *claim, int a, int b)
-{
-	printf("SIM_SEED=%llu: step %d: %s (nodes %d and %d)\n",
-	       (unsigned long long)world->seed, world->step, claim, a, b);
 	for (int node = 0; node < NODES; node++)
 		for (size_t i = 0; i < roster_count(world->roster[node]); i++) {
 			const struct roster_member *it = roster_at(world->roster[node], i);
@@ -60,7 +41,7 @@ static void fail(const struct world *world, const char *claim, int a, int b)
 			       it->statement.is_removed ? "removed" : "member",
 			       it->statement.by[0], (unsigned long long)it->card.version);
 		}
-	exit(1);
+	claim(false, "%s (nodes %d and %d)", text, a, b);
 }
 
 static void name_of(char out[8], int node)
@@ -68,12 +49,12 @@ static void name_of(char out[8], int node)
 	(void)snprintf(out, 8, "node%d", node);
 }
 
-static struct roster_addresses addresses_of(struct world *world)
+static struct roster_addresses any_addresses(void)
 {
 	struct roster_addresses addresses = { .n = 1 };
 
 	(void)snprintf(addresses.at[0], sizeof addresses.at[0], "10.0.0.%u:7411",
-		       (unsigned)dice(world, 250));
+		       (unsigned)draw(250));
 	return addresses;
 }
 
@@ -91,17 +72,14 @@ struct sender {
 	int from, to;
 };
 
+/* With such waits, each message under way is as likely as any other to come next. */
 static void on_send(void *userdata, const uint8_t *bytes, size_t len)
 {
-	struct sender *sender = userdata;
-	struct world *world = sender->world;
-	struct message *message;
+	const struct sender *sender = userdata;
 
-	if (world->n_waits == WAITS_MAX)
-		return;
-	message = &world->waits[world->n_waits++];
-	*message = (struct message){ sender->from, sender->to, len, malloc(len) };
-	memcpy(message->bytes, bytes, len);
+	if (sim.n_events < WAITS_MAX)
+		sim_post_copy(sim.now + (uint64_t)(chance_wait(&draw_state) * 1e6),
+			      (unsigned)sender->from, (unsigned)sender->to, bytes, len);
 }
 
 static void greet(struct world *world, int from, int to)
@@ -116,22 +94,20 @@ static void greet(struct world *world, int from, int to)
 /* One of those under way, whichever; perhaps it comes again. */
 static void deliver(struct world *world, bool may_repeat)
 {
-	size_t i = dice(world, world->n_waits);
-	struct message message = world->waits[i];
-	struct sender back = { world, message.to, message.from };
+	struct sim_event message;
+	struct sender back;
 	struct cell_error err;
 
-	if (may_repeat && dice(world, 8) == 0) {
-		world->waits[i].bytes = malloc(message.len);
-		memcpy(world->waits[i].bytes, message.bytes, message.len);
-	} else {
-		world->waits[i] = world->waits[--world->n_waits];
-	}
-	if (are_linked(world, message.from, message.to) &&
-	    roster_take(world->roster[message.to], message.bytes, message.len, world->now_ms,
+	claim(sim_next(SIM_NEVER, &message));
+	back = (struct sender){ world, (int)message.to, (int)message.from };
+	if (may_repeat && draw(8) == 0)
+		on_send(&(struct sender){ world, back.to, back.from }, message.data,
+			message.len);
+	if (are_linked(world, back.to, back.from) &&
+	    roster_take(world->roster[back.from], message.data, message.len, world->now_ms,
 			on_send, &back, &err) < 0)
-		fail(world, err.text, message.from, message.to);
-	free(message.bytes);
+		fail(world, err.text, back.to, back.from);
+	free(message.data);
 }
 
 /* ---- what owners do ------------------------------------------------------------- */
@@ -139,7 +115,7 @@ static void deliver(struct world *world, bool may_repeat)
 static void let_in(struct world *world, int host, int guest)
 {
 	static uint8_t bytes[ROSTER_RECORD_MAX];
-	struct roster_addresses addresses = addresses_of(world);
+	struct roster_addresses addresses = any_addresses();
 	struct cell_error err;
 	char name[8];
 	size_t len;
@@ -174,26 +150,26 @@ static void leave(struct world *world, int node)
 
 static void owner_step(struct world *world)
 {
-	int a = (int)dice(world, NODES), b = (int)dice(world, NODES);
-	struct roster_addresses addresses = addresses_of(world);
+	int a = (int)draw(NODES), b = (int)draw(NODES);
+	struct roster_addresses addresses = any_addresses();
 	char name[8];
 
 	name_of(name, b);
-	switch (dice(world, 12)) {
+	switch (draw(12)) {
 	case 0:
 		if (!roster_trusts(world->roster[a], world->identity[b].key))
 			let_in(world, a, b);
 		break;
 	case 1:
 		for (int i = 0; i < NODES; i++)
-			if (dice(world, 3) == 0)
+			if (draw(3) == 0)
 				(void)roster_remove(world->roster[i], name, world->now_ms,
 						    NULL, NULL);
 		break;
 	case 2: (void)roster_move(world->roster[a], &addresses, world->now_ms, NULL); break;
-	case 3: world->is_cut[a][b] = world->is_cut[b][a] = dice(world, 2); break;
+	case 3: world->is_cut[a][b] = world->is_cut[b][a] = draw(2); break;
 	case 4:
-		if (dice(world, 4) == 0)
+		if (draw(4) == 0)
 			leave(world, a);
 		break;
 	case 5: (void)roster_keep(world->roster[a], name, NULL, NULL); break;
@@ -223,7 +199,7 @@ static void settle(struct world *world)
 		for (int a = 0; a < NODES; a++)
 			for (int b = 0; b < NODES; b++)
 				greet(world, a, b);
-		while (world->n_waits)
+		while (sim.n_events)
 			deliver(world, false);
 		if (rounds++ == QUIET_MAX)
 			fail(world, "it never gets quiet", 0, 0);
@@ -263,20 +239,19 @@ static void check_all(const struct world *world)
 static void begin(struct world *world, uint64_t seed)
 {
 	memset(world, 0, sizeof *world);
-	world->seed = seed;
-	world->random = seed * 0x9e3779b97f4a7c15 + 1;
+	sim_begin(seed);
 	world->now_ms = 1000;
 	for (int i = 0; i < NODES + FRIENDS; i++) {
 		uint8_t secret[IDENTITY_KEY_SIZE] = { 0 };
 
 		/* Also the order of the keys differs from run to run. */
 		for (int j = 0; j < 8; j++)
-			secret[j] = (uint8_t)dice(world, 256);
+			secret[j] = (uint8_t)draw(256);
 		secret[8] = (uint8_t)i;
 		identity_from_seed(&world->identity[i], secret);
 	}
 	for (int i = 0; i < NODES; i++) {
-		struct roster_addresses addresses = addresses_of(world);
+		struct roster_addresses addresses = any_addresses();
 		char name[8];
 
 		name_of(name, i);
@@ -289,8 +264,6 @@ static void begin(struct world *world, uint64_t seed)
 
 static void end(struct world *world)
 {
-	while (world->n_waits)
-		free(world->waits[--world->n_waits].bytes);
 	for (int i = 0; i < NODES; i++)
 		roster_free(world->roster[i]);
 }
@@ -311,11 +284,11 @@ static void run_owners(struct world *world, uint64_t seed)
 {
 	begin(world, seed);
 	for (int i = 1; i < NODES; i++)
-		let_in(world, (int)dice(world, (uint64_t)i), i);
-	for (world->step = 0; world->step < STEPS; world->step++) {
-		world->now_ms += dice(world, 50);
+		let_in(world, (int)draw((uint64_t)i), i);
+	for (sim.step = 0; sim.step < STEPS; sim.step++) {
+		world->now_ms += draw(50);
 		owner_step(world);
-		if (world->n_waits && dice(world, 2))
+		if (sim.n_events && draw(2))
 			deliver(world, true);
 	}
 	settle(world);
@@ -344,10 +317,10 @@ static void tell(struct world *world, int to, struct roster_member *said,
 /* Node 0 is removed, and has the keys of its friends. One of them says that one belongs. */
 static void intrigue(struct world *world, int victim)
 {
-	int who = (int)dice(world, FRIENDS + 1), whom = (int)dice(world, FRIENDS + 1);
+	int who = (int)draw(FRIENDS + 1), whom = (int)draw(FRIENDS + 1);
 	const struct identity *by = &world->identity[who ? NODES + who - 1 : 0];
-	struct roster_member said = { .statement = { .version = 1 + (uint32_t)dice(world, 6),
-						     .changed_ms = dice(world, 2000) } };
+	struct roster_member said = { .statement = { .version = 1 + (uint32_t)draw(6),
+						     .changed_ms = draw(2000) } };
 
 	if (!roster_trusts(world->roster[victim], by->key))
 		return;
@@ -360,17 +333,17 @@ static void run_intrigue(struct world *world, uint64_t seed)
 {
 	begin(world, seed);
 	for (int i = 1; i < NODES; i++)
-		let_in(world, (int)dice(world, (uint64_t)i), i);
+		let_in(world, (int)draw((uint64_t)i), i);
 	settle(world);
 	for (int i = 1; i < NODES - 1; i++)
 		(void)roster_remove(world->roster[i], "node0", world->now_ms, NULL, NULL);
-	for (world->step = 0; world->step < STEPS; world->step++) {
-		int a = 1 + (int)dice(world, NODES - 1), b = 1 + (int)dice(world, NODES - 1);
+	for (sim.step = 0; sim.step < STEPS; sim.step++) {
+		int a = 1 + (int)draw(NODES - 1), b = 1 + (int)draw(NODES - 1);
 
-		intrigue(world, 2 + (int)dice(world, NODES - 2));
-		if (dice(world, 30) == 0)
+		intrigue(world, 2 + (int)draw(NODES - 2));
+		if (draw(30) == 0)
 			greet(world, a, b);
-		if (world->n_waits && dice(world, 4) == 0)
+		if (sim.n_events && draw(4) == 0)
 			deliver(world, true);
 	}
 	settle(world);
@@ -396,25 +369,23 @@ static void run_intrigue(struct world *world, uint64_t seed)
 /* Node 0 or 1 removes one of the others, renames it, or gives its name to a friend. */
 static void slander(struct world *world)
 {
-	struct roster_member said = { .statement = { .version =
-							     1 + (uint32_t)dice(world, 9) } };
-	int whom = 2 + (int)dice(world, NODES + FRIENDS - 2),
-	    to = 2 + (int)dice(world, NODES - 2);
+	struct roster_member said = { .statement = { .version = 1 + (uint32_t)draw(9) } };
+	int whom = 2 + (int)draw(NODES + FRIENDS - 2), to = 2 + (int)draw(NODES - 2);
 
-	said.statement.is_removed = dice(world, 2);
-	said.statement.changed_ms = dice(world, 2000);
+	said.statement.is_removed = draw(2);
+	said.statement.changed_ms = draw(2000);
 	memcpy(said.key, world->identity[whom].key, sizeof said.key);
-	name_of(said.name, (int)dice(world, NODES + 1));
-	tell(world, to, &said, &world->identity[dice(world, 2)]);
+	name_of(said.name, (int)draw(NODES + 1));
+	tell(world, to, &said, &world->identity[draw(2)]);
 }
 
 static void run_minority(struct world *world, uint64_t seed)
 {
 	begin(world, seed);
 	for (int i = 1; i < NODES; i++)
-		let_in(world, (int)dice(world, (uint64_t)i), i);
+		let_in(world, (int)draw((uint64_t)i), i);
 	settle(world);
-	for (world->step = 0; world->step < STEPS / 4; world->step++)
+	for (sim.step = 0; sim.step < STEPS / 4; sim.step++)
 		slander(world);
 	settle(world);
 	for (int a = 2; a < NODES; a++)
@@ -431,12 +402,10 @@ static void run_minority(struct world *world, uint64_t seed)
 
 int main(void)
 {
-	const char *seeds = getenv("SIM_SEEDS"), *only = getenv("SIM_SEED");
-	uint64_t first = only ? strtoull(only, NULL, 10) : 1;
-	uint64_t n = only ? 1 : seeds ? strtoull(seeds, NULL, 10) : 50;
 	static struct world world;
 
-	for (uint64_t seed = first; seed < first + n; seed++) {
+	sim_each_seed(seed, 50)
+	{
 		run_owners(&world, seed);
 		run_intrigue(&world, seed);
 		run_minority(&world, seed);

@@ -11,6 +11,7 @@
  * no throw of dice: in a quiet world, each party crashes behind each step.
  */
 #include "txn/decide.h"
+#include "sim.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -55,8 +56,6 @@ enum kind {
 };
 
 struct event {
-	uint64_t at;
-	uint64_t order; /* of those at the same time */
 	enum kind kind;
 	int from, to;
 	unsigned life; /* of TO, for what goes when it crashes */
@@ -105,11 +104,9 @@ struct tell {
 /* ---- The world of one run
  * ------------------------------------------------------------------ */
 
-static uint64_t seed, step, draws, now, orders, tags;
-static unsigned loss, repeats, crashes; /* percent; per mille */
-static int crash_at, crash_whom;        /* the one crash of a quiet world; -1 = none */
-static struct event events[EVENTS_MAX];
-static size_t n_events;
+static uint64_t tags;
+static unsigned crashes;         /* per mille */
+static int crash_at, crash_whom; /* the one crash of a quiet world; -1 = none */
 static struct txn txns[TXNS_MAX];
 static int n_txns;
 static bool is_up[NODES];
@@ -132,66 +129,28 @@ static bool logged[TXNS_MAX];
 
 static uint64_t n_committed, n_refused, n_unknown, n_in_doubt, n_recovered;
 
-#define claim(condition)                                                                     \
-	do {                                                                                 \
-		if (!(condition)) {                                                          \
-			fprintf(stderr,                                                      \
-				"seed %" PRIu64 ", step %" PRIu64 ", at %" PRIu64            \
-				" ms (crash of %d at %d): %s:%d: not so: %s\n",              \
-				seed, step, now, crash_whom, crash_at, __FILE__, __LINE__,   \
-				#condition);                                                 \
-			exit(1);                                                             \
-		}                                                                            \
-	} while (0)
-
-/* SplitMix64: any seed is a good one. */
-static uint64_t draw(uint64_t below)
-{
-	uint64_t z = (seed * UINT64_C(0xbf58476d1ce4e5b9)) +
-		     ++draws * UINT64_C(0x9e3779b97f4a7c15);
-
-	z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-	z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
-	return (z ^ z >> 31) % below;
-}
-
-static bool chance(unsigned per_mille)
-{
-	return draw(1000) < per_mille;
-}
-
 static void post(struct event event, uint64_t in_ms)
 {
-	claim(n_events < EVENTS_MAX);
-	event.at = now + in_ms;
-	event.order = ++orders;
+	claim(sim.n_events < EVENTS_MAX);
 	event.life = lives[event.to];
-	events[n_events++] = event;
+	sim_post_copy(sim.now + in_ms, 0, 0, &event, sizeof event);
 }
 
 /* Over the network: lost, late, twice. */
 static void post_message(struct event event)
 {
-	if (chance(loss * 10))
-		return;
-	post(event, 1 + draw(loss ? 300 : 5));
-	if (chance(repeats * 10))
-		post(event, 1 + draw(2000));
+	sim_send((unsigned)event.from, (unsigned)event.to, &event, sizeof event);
 }
 
-static struct event take(void)
+static void set_faults(uint64_t loss_percent, uint64_t repeat_percent,
+		       uint64_t crash_per_mille)
 {
-	size_t first = 0;
-	struct event event;
-
-	for (size_t i = 1; i < n_events; i++)
-		if (events[i].at < events[first].at ||
-		    (events[i].at == events[first].at &&
-		     events[i].order < events[first].order))
-			first = i;
-	event = events[first];
-	events[first] = events[--n_events];
-	return event;
+	sim.weather = (struct sim_weather){ .loss_percent = (double)loss_percent,
+					    .repeat_percent = (double)repeat_percent,
+					    .latency = 1,
+					    .delay = loss_percent ? 300 : 5,
+					    .straggle = 2000 };
+	crashes = (unsigned)crash_per_mille;
 }
 
 static int txn_by_id(const uint8_t *id)
@@ -290,14 +249,14 @@ static void coordinator_timer(void)
 		return;
 	timer_at = due;
 	post((struct event){ .kind = COORDINATOR_TIMER, .to = COORDINATOR, .txn = -1 },
-	     due > now ? due - now : 0);
+	     due > sim.now ? due - sim.now : 0);
 }
 
 static int feed(const struct decide_event *event)
 {
 	struct decide_effects effects;
 	struct cell_error err = { 0 };
-	int r = decide_step(decide, event, now, &effects, &err);
+	int r = decide_step(decide, event, sim.now, &effects, &err);
 
 	claim(r == 0 || (r == err.code && err.text[0]));
 	claim(r == 0 || effects.n == 0);
@@ -332,8 +291,10 @@ static void carry_out(const struct decide_effects *effects)
 			post((struct event){ .kind = LOG_DONE,
 					     .to = COORDINATOR,
 					     .txn = txn,
-					     .code = chance(loss) ? CELL_RESOURCE_EXHAUSTED
-								  : 0 },
+					     .code = draw_percent(sim.weather.loss_percent /
+								  10)
+							     ? CELL_RESOURCE_EXHAUSTED
+							     : 0 },
 			     draw(20));
 			break;
 		case DECIDE_FORGET: logged[txn] = false; break;
@@ -467,7 +428,7 @@ static void coordinator_crashes(void)
 {
 	/* What was being written is on the disk, or not. */
 	while (n_logging)
-		if (chance(500))
+		if (draw_percent(50))
 			logged[logging[--n_logging]] = true;
 		else
 			n_logging--;
@@ -550,12 +511,12 @@ static void on_client_timer(const struct event *in)
 		if (is_winding_down)
 			return;
 		client->phase = BEGINNING;
-		client->until = now + 2 * SECOND;
+		client->until = sim.now + 2 * SECOND;
 		client_timer(in->to, 500);
 		client_sends(in->to, BEGIN, COORDINATOR);
 		return;
 	}
-	if (now >= client->until) {
+	if (sim.now >= client->until) {
 		n_unknown += client->phase == COMMITTING;
 		if (client->phase == PREPARING)
 			client_sends(in->to, ABORT, COORDINATOR);
@@ -579,7 +540,7 @@ static void on_begun(const struct event *in)
 		return;
 	*client = (struct client){ .phase = PREPARING,
 				   .txn = in->txn,
-				   .until = now + 2 * SECOND };
+				   .until = sim.now + 2 * SECOND };
 	client_timer(in->to, 500);
 	client_prepares(in->to);
 }
@@ -599,7 +560,7 @@ static void on_prepared(const struct event *in)
 	if (!client->is_prepared[0] || !client->is_prepared[1])
 		return;
 	client->phase = COMMITTING;
-	client->until = now + 6 * SECOND;
+	client->until = sim.now + 6 * SECOND;
 	client_timer(in->to, 1500);
 	client_sends(in->to, COMMIT, COORDINATOR);
 }
@@ -690,27 +651,21 @@ static void handle(const struct event *in)
 
 static void run_until(uint64_t until)
 {
-	while (n_events) {
-		struct event event = take();
+	for (struct sim_event next; sim_next(until, &next); free(next.data)) {
+		const struct event event = *(const struct event *)next.data;
 
-		if (event.at > until) {
-			events[n_events++] = event;
-			break;
-		}
-		now = event.at;
-		step++;
+		sim.step++;
 		/* Nobody is there to hear it, or it was meant for a former life. */
 		if (event.kind != RESTART && !is_up[event.to])
 			continue;
 		if (event.kind >= CLIENT_TIMER && event.life != lives[event.to])
 			continue;
 		handle(&event);
-		if (crash_at >= 0 && step == (uint64_t)crash_at)
+		if (crash_at >= 0 && sim.step == (uint64_t)crash_at)
 			crash(crash_whom);
-		if (chance(crashes))
+		if (draw(1000) < crashes)
 			crash((int)draw(NODES));
 	}
-	now = until;
 }
 
 /* All are back and the network is good: 5 s later nothing is in doubt. */
@@ -718,17 +673,17 @@ static void settle(void)
 {
 	int64_t sum = 0;
 
-	loss = repeats = crashes = 0;
-	for (int i = 0; i < NODES; i++)
-		if (!is_up[i])
-			restart(i);
-	for (size_t i = 0; i < n_events; i++)
-		if (events[i].kind == RESTART)
-			events[i--] = events[--n_events];
+	set_faults(0, 0, 0);
+	for (int i = 0; i < NODES; i++) {
+		if (is_up[i])
+			continue;
+		lives[i]++; /* the RESTART that waits is void */
+		restart(i);
+	}
 	is_winding_down = true;
 	/* Whoever prepares now is decided 3 s later, and then comes what was promised. */
-	run_until(now + 3 * SECOND);
-	run_until(now + 5 * SECOND);
+	run_until(sim.now + 3 * SECOND);
+	run_until(sim.now + 5 * SECOND);
 	for (int i = 0; i < PARTICIPANTS; i++) {
 		claim(participants[i].prepared < 0);
 		sum += participants[i].balance;
@@ -747,11 +702,11 @@ static void settle(void)
 			client_timer(i, draw(300));
 }
 
-static void begin_world(uint64_t the_seed)
+static void begin_world(uint64_t seed)
 {
-	seed = the_seed;
-	step = draws = now = orders = tags = 0;
-	n_events = n_waiters = n_tells = n_logging = 0;
+	sim_begin(seed);
+	set_faults(0, 0, 0);
+	tags = n_waiters = n_tells = n_logging = 0;
 	n_txns = 0;
 	memset(logged, 0, sizeof logged);
 	memset(clients, 0, sizeof clients);
@@ -771,7 +726,7 @@ static void end_world(void)
 	settle();
 	/* And what all know is forgotten, on the disk, too. */
 	is_winding_down = true;
-	run_until(now + 2 * DECIDE_KEEP_MS);
+	run_until(sim.now + 2 * DECIDE_KEEP_MS);
 	claim(decide_counts(decide).known == 0);
 	for (int i = 0; i < n_txns; i++)
 		claim(!logged[i]);
@@ -785,7 +740,8 @@ static void crash_each_at_each_step(void)
 	for (int whom = 0; whom < FIRST_CLIENT + 1; whom++)
 		for (int at = 1; at < 200; at++) {
 			begin_world(1);
-			loss = repeats = crashes = 0;
+			(void)snprintf(sim.scene, sizeof sim.scene, "crash of %d at %d", whom,
+				       at);
 			crash_at = at;
 			crash_whom = whom;
 			run_until(4 * SECOND);
@@ -793,14 +749,14 @@ static void crash_each_at_each_step(void)
 		}
 }
 
-static void one_world(uint64_t the_seed)
+static void one_world(uint64_t seed)
 {
-	begin_world(the_seed);
+	begin_world(seed);
 	for (int round = 0; round < 3; round++) {
-		loss = (unsigned)draw(15);
-		repeats = (unsigned)draw(15);
-		crashes = (unsigned)draw(12);
-		run_until(now + 10 * SECOND + draw(20 * SECOND));
+		uint64_t loss = draw(15), repeats = draw(15);
+
+		set_faults(loss, repeats, draw(12));
+		run_until(sim.now + 10 * SECOND + draw(20 * SECOND));
 		settle();
 	}
 	end_world();
@@ -808,17 +764,13 @@ static void one_world(uint64_t the_seed)
 
 int main(void)
 {
-	const char *only = getenv("SIM_SEED"), *many = getenv("SIM_SEEDS");
-	uint64_t seeds = many ? strtoull(many, NULL, 10) : 300;
+	uint64_t seeds = sim_setting("SIM_SEEDS", 300);
 
-	if (only) {
-		one_world(strtoull(only, NULL, 10));
+	sim_each_seed(seed, seeds) one_world(seed);
+	if (getenv("SIM_SEED"))
 		return 0;
-	}
 	crash_each_at_each_step();
-	for (uint64_t i = 1; i <= seeds; i++)
-		one_world(i);
-	if (many)
+	if (getenv("SIM_SEEDS"))
 		printf("%" PRIu64 " committed, %" PRIu64 " refused, %" PRIu64 " never heard, "
 		       "%" PRIu64 " questions in doubt, %" PRIu64 " recovered\n",
 		       n_committed, n_refused, n_unknown, n_in_doubt, n_recovered);

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "chance.h"
 #include "test.h"
 
 #define NAMES     12
@@ -147,23 +148,13 @@ static void assert_as_loaded(struct catalog *catalog)
 	catalog_free(loaded);
 }
 
-static uint32_t random_below(uint32_t n)
-{
-	static uint64_t state = 88172645463325252u;
-
-	state ^= state << 13;
-	state ^= state >> 7;
-	state ^= state << 17;
-	return (uint32_t)(state % n);
-}
-
 static int change_at_random(unsigned revision)
 {
-	uint32_t number = random_below(NAMES);
+	uint32_t number = draw(NAMES);
 
-	if (random_below(3) == 0)
+	if (draw(3) == 0)
 		return drop(number);
-	return declare(number, random_below(2) ? random_below(NAMES) : NO_PARENT, revision);
+	return declare(number, draw(2) ? draw(NAMES) : NO_PARENT, revision);
 }
 
 TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
@@ -176,9 +167,9 @@ TEST(follows_changes_drops_and_undone_transactions)
 		int r = 0;
 
 		base_begin(&base);
-		for (uint32_t n = 1 + random_below(3); r == 0 && n; n--)
+		for (uint32_t n = 1 + draw(3); r == 0 && n; n--)
 			r = change_at_random(step);
-		if (r == 0 && random_below(4)) {
+		if (r == 0 && draw(4)) {
 			base_end(&base);
 			committed++;
 		} else {
@@ -186,7 +177,7 @@ TEST(follows_changes_drops_and_undone_transactions)
 			engine_abort(base.engine);
 		}
 		assert_as_loaded(base.engine->view.catalog);
-		if (random_below(8) == 0)
+		if (draw(8) == 0)
 			assert_as_loaded(follower);
 	}
 	ck_assert_uint_gt(committed, 100);

@@ -3,6 +3,7 @@
  * other is written, reopened and replaced by snapshots at random. All three must agree.
  */
 #include "quick_check.h"
+#include "chance.h"
 #include "test.h"
 
 #include "keys.h"
@@ -38,12 +39,6 @@ struct request {
 static struct request requests[64];
 static struct keys steady, restless;
 static uint8_t values[4096];
-static unsigned seed;
-
-static unsigned draw(uint64_t n)
-{
-	return (unsigned)((uint64_t)rand_r(&seed) % n);
-}
 
 /* ---- The model ---- */
 
@@ -317,7 +312,7 @@ TEST(two_stores_follow_the_model, .times = 2, .timeout_s = 100)
 {
 	const char *text = getenv("SEED");
 
-	seed = (unsigned)_i + (text ? 1000 * (unsigned)strtoul(text, NULL, 10) : 0);
+	draw_state = (unsigned)_i + (text ? 1000 * (unsigned)strtoul(text, NULL, 10) : 0);
 	for (size_t i = 0; i < sizeof values; i++)
 		values[i] = (uint8_t)draw(256);
 	keys_init(&steady);

@@ -26,7 +26,7 @@ SCENE(a_commit_costs_no_message_unless_it_is_announced)
 SCENE(the_proposals_of_a_turn_share_a_message)
 {
 	begin(3, 3);
-	cluster.weather.batch_percent = 100;
+	cluster.batch_percent = 100;
 	propose(1, 100);
 	ck_assert_uint_eq(M(1)->applied, 101);
 	ck_assert_uint_eq(N_SENT(2, APPEND), 1);
@@ -252,7 +252,7 @@ SCENE(busy_turns_reuse_their_memory)
 	cluster_init(1, 5, UP_TO(5));
 	cluster.config.batch_bytes = 4096;
 	start();
-	cluster.weather.batch_percent = 100;
+	cluster.batch_percent = 100;
 	for (int i = 0; i < 3; i++)
 		propose(1, 256);
 	room = out->entries_room;

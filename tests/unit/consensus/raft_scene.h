@@ -40,7 +40,7 @@ static inline void campaign(unsigned id)
 /* Returns at the moment of the victory, with the first entry on its way. */
 static inline void win(unsigned id)
 {
-	uint64_t until_ns = cluster.now_ns + 2 * MS;
+	uint64_t until_ns = sim.now + 2 * MS;
 
 	cluster_each(member)
 		if (!leads(member->id))

@@ -10,6 +10,7 @@
 
 #include "consensus/wal/wal.h"
 #include "quick_check.h"
+#include "chance.h"
 #include "test.h"
 
 #define FILE_BYTES 65536
@@ -41,12 +42,6 @@ static struct wal *wal;
 static struct wal_options options = { .file_bytes = FILE_BYTES, .cache_bytes = 1 };
 static struct model models[GROUPS]; /* of the groups 1, 2, ... */
 static struct cell_error err;
-static unsigned seed;
-
-static inline unsigned draw(uint64_t n)
-{
-	return (unsigned)((uint64_t)rand_r(&seed) % n);
-}
 
 static inline int reopen(void)
 {
@@ -256,5 +251,5 @@ static inline void seed_set(int run)
 {
 	const char *text = getenv("SEED");
 
-	seed = (unsigned)run + (text ? 1000 * (unsigned)strtoul(text, NULL, 10) : 0);
+	draw_state = (unsigned)run + (text ? 1000 * (unsigned)strtoul(text, NULL, 10) : 0);
 }

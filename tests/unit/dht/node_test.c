@@ -37,7 +37,7 @@ static struct net_put *put_now(struct net_node *node, struct kad_put_options opt
 
 static struct net_put *put_next(struct net_node *node)
 {
-	return put_now(node, net_value_next(&value, net, HOUR_MS));
+	return put_now(node, net_value_next(&value, HOUR_MS));
 }
 
 static struct net_get get_now(struct net_node *node, const struct kad_id *key,
@@ -74,7 +74,7 @@ NODE_TEST(the_largest_value_leaves_no_room_for_contacts_and_is_still_replaced)
 
 	net_grow(net, 150);
 	for (unsigned i = 1; i <= 5; i++) {
-		struct kad_put_options options = net_value_next(&value, net, HOUR_MS);
+		struct kad_put_options options = net_value_next(&value, HOUR_MS);
 		struct net_node *closest[KAD_K];
 
 		value.fields.value = large;
@@ -126,7 +126,7 @@ NODE_TEST(a_holder_with_announcers_of_its_own_hides_no_other)
 		(void)kad_storage_offer(&closest[0]->table.map,
 					&(struct kad_offer){ .record = &made.record,
 							     .slot = &made.slot },
-					net_wall_ms(net), &winner);
+					net_wall_ms(), &winner);
 	}
 	ck_assert_uint_eq(get_now(closest[0], &made.slot.key, KAD_SEARCH_FULL).n_visible,
 			  KAD_PROVIDERS_MAX + 1);
@@ -135,7 +135,7 @@ NODE_TEST(a_holder_with_announcers_of_its_own_hides_no_other)
 NODE_TEST(a_tenth_of_the_packets_may_be_lost)
 {
 	net_grow(net, 100);
-	net->loss = 0.1;
+	sim.weather.loss_percent = 10;
 	for (unsigned i = 1; i <= 30; i++) {
 		ck_assert_uint_ge(put_next(net_pick(net))->copies, 15);
 		ck_assert_uint_eq(
@@ -149,11 +149,11 @@ NODE_TEST(an_idle_node_notices_that_its_peers_are_gone_and_that_they_are_back)
 
 	net_grow(net, 50);
 	node = net->live[7];
-	node->side = 1;
+	sim_set_side(node->number, 1);
 	net_run(net, 40 * KAD_SECOND_US);
 	ck_assert_uint_eq(node->kad.routing.n_good, 0);
 	net_run(net, HOUR_US);
-	node->side = 0;
+	sim_set_side(node->number, 0);
 	net_run(net, 40 * KAD_SECOND_US);
 	ck_assert_uint_ge(node->kad.routing.n_good, KAD_K);
 }
@@ -177,7 +177,7 @@ NODE_TEST(a_private_value_reaches_no_public_node)
 	struct kad_put_options options;
 
 	net_grow(net, 10);
-	options = net_value_next(&value, net, 2 * HOUR_MS);
+	options = net_value_next(&value, 2 * HOUR_MS);
 	value.fields.scope = ENDPOINT_PRIVATE;
 	ck_assert_uint_eq(put_now(net->live[0], options)->copies, 1);
 	net_grow(net, 5);
@@ -204,7 +204,7 @@ NODE_TEST(a_liar_costs_only_itself, .times = ROLES - 1)
 	for (unsigned i = 0; i < (_i + 1 == REPLAYS ? 2 : 3); i++)
 		net_corrupt(closest[5 * i], (enum role)(_i + 1));
 	for (uint64_t sequence = 1; sequence < 4; sequence++) {
-		struct kad_put_options options = net_value_next(&value, net, HOUR_MS);
+		struct kad_put_options options = net_value_next(&value, HOUR_MS);
 
 		options.compares = true;
 		options.expected = sequence;
@@ -405,7 +405,7 @@ NODE_TEST(names_no_private_peer_to_a_public_asker)
 	net_grow(net, 3);
 	stranger_add();
 	ck_assert_int_eq(kad_routing_heard(&net->live[0]->kad.routing, &private, true,
-					   net->now_us),
+					   sim.now),
 			 KAD_ADDED);
 	kad_packet_init(&request, KAD_FIND, KAD_FAMILIES);
 	stranger_ask(net->live[0], &request);

@@ -38,7 +38,7 @@ static struct net_node *join_with(int64_t ahead_ms)
 /* The next version, for an hour by the clock of NODE. */
 static enum kad_put_result put_at(struct net_node *node)
 {
-	struct kad_put_options options = net_value_next(&value, net, HOUR_MS);
+	struct kad_put_options options = net_value_next(&value, HOUR_MS);
 	struct net_put put;
 
 	value.fields.expires_ms += (uint64_t)node->ahead_ms;
@@ -141,7 +141,7 @@ SKEW_TEST(older_peers_take_a_shorter_life_from_a_right_clock)
 
 	net->config.tells_time = false;
 	net_grow(net, 5);
-	options = net_value_next(&value, net, 5 * HOUR_MS);
+	options = net_value_next(&value, 5 * HOUR_MS);
 	net_put(&put, net->live[0], &options);
 	net_finish(net);
 	ck_assert_int_eq(put_at(net->live[1]), KAD_PUT_DONE);

@@ -15,18 +15,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chance.h"
 #include "test.h"
 
 static struct cell_error err;
-static uint64_t seed = 88172645463325252u;
-
-static uint64_t draw(uint64_t below)
-{
-	seed ^= seed << 13;
-	seed ^= seed >> 7;
-	seed ^= seed << 17;
-	return seed % below;
-}
 
 /* A frame of LENGTH bytes at AT; where the next one goes. */
 static uint8_t *put(uint8_t *at, struct frame frame)

@@ -14,6 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "chance.h"
 #include "test.h"
 
 /* ---- a clock that tests turn ----------------------------------------------------------- */
@@ -135,13 +136,11 @@ TEST(garbage_costs_its_sender_the_connection)
 			memcpy(bytes, "\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", 11);
 		ck_assert_int_eq(send(fds[i], bytes, sizeof bytes, 0), sizeof bytes);
 	}
-	srand(7);
 	for (int i = 0; i < 2000; i++) {
-		for (size_t j = 0; j < sizeof bytes; j++)
-			bytes[j] = (uint8_t)rand();
+		draw_bytes(bytes, sizeof bytes);
 		if (i & 1) /* begins as a first packet of QUIC does, with ids of 16 bytes */
 			memcpy(bytes, "\xc3\x00\x00\x00\x01\x10", 6);
-		(void)!send(udp, bytes, i & 2 ? sizeof bytes : (size_t)rand() % 1400, 0);
+		(void)!send(udp, bytes, i & 2 ? sizeof bytes : draw(1400), 0);
 		if (i % 50 == 0)
 			ev_run(loop, EVRUN_NOWAIT);
 	}

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "chance.h"
 #include "test.h"
 
 /* ---- lanes ------------------------------------------------------------------------------
@@ -73,12 +74,11 @@ TEST(bytes_leave_in_order_and_are_kept_until_they_are_done)
 {
 	size_t n_sent = 0, n_done = 0;
 
-	srand(1);
 	for (int i = 0; i < 3000; i++) {
-		append(1 + (size_t)rand() % 9000);
-		n_sent += send_some((size_t)rand() % 12000);
+		append(1 + draw(9000));
+		n_sent += send_some(draw(12000));
 		if (n_sent > n_done) {
-			size_t n = (size_t)rand() % (n_sent - n_done + 1);
+			size_t n = draw(n_sent - n_done + 1);
 
 			lane_done(&lane, &spare, n);
 			n_done += n;

@@ -3,19 +3,11 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "chance.h"
 #include "test.h"
 
 static struct cell_error err;
 static struct record_reader reader;
-static uint64_t seed;
-
-static uint64_t draw(uint64_t below)
-{
-	seed ^= seed << 13;
-	seed ^= seed >> 7;
-	seed ^= seed << 17;
-	return seed % below;
-}
 
 static bool is_all(const uint8_t *bytes, size_t len, uint8_t value)
 {
@@ -27,7 +19,6 @@ static bool is_all(const uint8_t *bytes, size_t len, uint8_t value)
 
 static void setup(void)
 {
-	seed = 88172645463325252u;
 	memset(&reader, 0, sizeof reader);
 }
 

@@ -18,6 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chance.h"
 #include "test.h"
 
 static struct test_node node;
@@ -588,15 +589,14 @@ TEST(nonsense_costs_its_sender_the_connection_only)
 	struct sock_packet packet;
 	struct core_node_status status;
 	struct common_empty empty = { 0 };
-	unsigned seed = 7;
 
 	test_node_start(&node);
 	for (int i = 0; i < 300; i++) {
-		struct iovec part = { bytes, (size_t)rand_r(&seed) % sizeof bytes + 1 };
+		struct iovec part = { bytes, draw(sizeof bytes) + 1 };
 		struct control_client client;
 
 		for (size_t b = 0; b < sizeof bytes; b++)
-			bytes[b] = (uint8_t)rand_r(&seed);
+			bytes[b] = (uint8_t)draw(256);
 		ck_assert_int_eq(stranger(&client), 0);
 		(void)sock_send(client.fd, &part, 1, &client.fd, 1, &err);
 		while (sock_recv(client.fd, bytes, sizeof bytes, &packet, &err) == SOCK_WAIT)

@@ -21,6 +21,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chance.h"
 #include "test.h"
 
 /* gcc's thread sanitizer takes 0.8 MiB for each. */
@@ -117,11 +118,10 @@ TEST(every_reply_reaches_its_caller, .times = N_LINKS)
 		if (strcmp(trial_service.methods[i].name, "Sleep") == 0)
 			sleep_method = &trial_service.methods[i];
 	duo_start(&duo, links[_i]);
-	srand(7);
 	for (uint32_t i = 0; i < N; i++)
-		futures[i] = cell_invoke_start(duo.client, &ref.ref, sleep_method,
-					       &(struct trial_delay){ .ms = (uint64_t)(rand() % 60),
-								      .tag = i });
+		futures[i] =
+			cell_invoke_start(duo.client, &ref.ref, sleep_method,
+					  &(struct trial_delay){ .ms = draw(60), .tag = i });
 	for (uint32_t i = 0; i < N; i++) {
 		struct trial_slept out;
 

@@ -2,22 +2,13 @@
 #include <errno.h>
 #include <string.h>
 
+#include "chance.h"
 #include "test.h"
 
 static struct cell_error err;
-static uint64_t seed;
-
-static uint64_t draw(void)
-{
-	seed ^= seed << 13;
-	seed ^= seed >> 7;
-	seed ^= seed << 17;
-	return seed;
-}
 
 static void setup(void)
 {
-	seed = 88172645463325252u;
 	memset(&err, 0, sizeof err);
 }
 
@@ -149,14 +140,15 @@ TEST(the_short_check_agrees_with_the_long_one)
 {
 	for (unsigned i = 0; i < 2000000; i++) {
 		struct frame header = {
-			.length = (uint32_t)(draw() % (draw() % 2 ? 4 : FRAME_BODY_MAX + 3)),
-			.kind = (uint8_t)(draw() % 64 ? draw() % 12 : draw()),
-			.flags = (uint16_t)(draw() % 64 ? draw() % 16 : draw()),
-			.call_id = draw() % 4,
-			.code = draw() % 2,
+			.length =
+				(uint32_t)(draw_bits() % (draw(2) ? 4 : FRAME_BODY_MAX + 3)),
+			.kind = (uint8_t)(draw(64) ? draw(12) : draw_bits()),
+			.flags = (uint16_t)(draw(64) ? draw(16) : draw_bits()),
+			.call_id = draw(4),
+			.code = draw(2),
 		};
 
-		header.total = draw() % 2 ? header.length + (uint32_t)(draw() % 3) - 1 : 0;
+		header.total = draw(2) ? header.length + (uint32_t)(draw(3)) - 1 : 0;
 		if (frame_check(&header, NULL) != frame_check_all(&header, NULL))
 			ck_abort_msg("kind %u flags %u length %u total %u", header.kind,
 				     header.flags, header.length, header.total);

@@ -18,21 +18,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chance.h"
 #include "test.h"
 
-#define SEED 0x5eed0fce11u
 #define SCRIPTS 12000
 #define STEPS_MAX 32
-
-static uint64_t state = SEED;
-
-static uint64_t draw(void)
-{
-	state ^= state >> 12;
-	state ^= state << 25;
-	state ^= state >> 27;
-	return state * 0x2545f4914f6cdd1dull;
-}
 
 struct script {
 	uint8_t bytes[LIAR_SCRIPT_MAX];
@@ -49,7 +39,8 @@ static void put_value(struct script *script)
 {
 	static const uint64_t telling[] = { 0, 1, 7, 8, 32, 65535, 65536, 65544, 1u << 31, UINT32_MAX,
 					    1ull << 63, UINT64_MAX, UINT64_MAX - 7 };
-	uint64_t value = draw() % 4 ? telling[draw() % (sizeof telling / sizeof *telling)] : draw();
+	uint64_t value = draw(4) ? telling[draw_bits() % (sizeof telling / sizeof *telling)]
+				 : draw_bits();
 
 	for (unsigned i = 0; i < 8; i++)
 		put(script, value >> (8 * i));
@@ -57,43 +48,45 @@ static void put_value(struct script *script)
 
 static void put_step(struct script *script)
 {
-	enum liar_step step = draw() % LIAR_N_STEPS;
+	enum liar_step step = draw(LIAR_N_STEPS);
 	uint64_t n;
 
 	put(script, step);
 	switch (step) {
 	case LIAR_FRAME:
-		put(script, draw() % 4 ? 0 : draw()); /* channel */
-		put(script, draw() % 12);           /* kind */
-		put(script, draw() % 3 ? 0 : draw()); /* flags */
-		put(script, draw() % 8);            /* call id */
-		put(script, draw() % 20);           /* method */
-		n = draw() % 4 ? 5 : draw() % 200;
+		put(script, draw(4) ? 0 : draw_bits()); /* channel */
+		put(script, draw(12));                  /* kind */
+		put(script, draw(3) ? 0 : draw_bits()); /* flags */
+		put(script, draw(8));                   /* call id */
+		put(script, draw(20));                  /* method */
+		n = draw(4) ? 5 : draw(200);
 		put(script, n);
-		put(script, draw());                /* total, if there is more; else a byte of body */
+		put(script, draw_bits()); /* total, if there is more; else a byte of body */
 		for (uint64_t i = 0; i < n; i++)
-			put(script, n == 5 ? (uint8_t)"\x0a\x03" "abc"[i] : draw());
+			put(script, n == 5 ? (uint8_t) "\x0a\x03"
+						       "abc"[i]
+					   : draw_bits());
 		break;
 	case LIAR_RAW:
-		n = draw() % 80;
+		n = draw(80);
 		put(script, n);
 		for (uint64_t i = 0; i < n; i++)
-			put(script, draw() % 3 ? 0 : draw());
+			put(script, draw(3) ? 0 : draw_bits());
 		break;
 	case LIAR_POKE:
 		/* Near the beginning, where the first frames are, or anywhere. */
-		n = draw() % 2 ? draw() % 512 : draw();
+		n = draw(2) ? draw(512) : draw_bits();
 		for (unsigned i = 0; i < 8; i++)
 			put(script, n >> (8 * i));
-		put(script, draw());
+		put(script, draw_bits());
 		break;
 	case LIAR_INDEX:
-		put(script, draw());
+		put(script, draw_bits());
 		put_value(script);
 		break;
 	case LIAR_LIFELINE:
 		for (unsigned i = 0; i < 17; i++)
-			put(script, draw() % 2 ? draw() % 16 : 0);
+			put(script, draw(2) ? draw(16) : 0);
 		break;
 	default:
 		break;
@@ -109,10 +102,10 @@ TEST(lies_cost_only_the_liar)
 
 	for (uint64_t i = 0; i < scripts; i++) {
 		struct script script = { .len = 0 };
-		unsigned n = 1 + (unsigned)(draw() % STEPS_MAX);
+		unsigned n = 1 + (unsigned)(draw(STEPS_MAX));
 
-		put(&script, (draw() % 4 ? LIAR_ON_RING : 0) | (draw() % 8 ? LIAR_SAYS_HELLO : 0) |
-				     (draw() % 3 ? 0 : LIAR_IS_SERVER));
+		put(&script, (draw(4) ? LIAR_ON_RING : 0) | (draw(8) ? LIAR_SAYS_HELLO : 0) |
+				     (draw(3) ? 0 : LIAR_IS_SERVER));
 		for (unsigned k = 0; k < n; k++)
 			put_step(&script);
 		put(&script, LIAR_TURN);
@@ -234,7 +227,7 @@ TEST(garbage_is_hung_up_on, .times = N_STREAMS)
 
 	for (unsigned round = 0; round < 20; round++) {
 		for (size_t i = 0; i < sizeof garbage; i++)
-			garbage[i] = (uint8_t)draw();
+			garbage[i] = (uint8_t)draw_bits();
 		say_and_lose(streams[_i], garbage, sizeof garbage, round % 2);
 	}
 	say_and_lose(streams[_i], "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n", 35, false);

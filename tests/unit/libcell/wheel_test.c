@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "chance.h"
 #include "test.h"
 
 #define N_TIMERS 300
@@ -21,20 +22,11 @@ static struct timer {
 	bool is_armed;
 	unsigned long fired;
 } timers[N_TIMERS];
-static uint64_t seed;
-
-static uint64_t draw(void)
-{
-	seed ^= seed << 13;
-	seed ^= seed >> 7;
-	seed ^= seed << 17;
-	return seed;
-}
 
 /* Of any magnitude: nanoseconds to days. */
 static uint64_t draw_ns(void)
 {
-	return draw() >> (16 + draw() % 48);
+	return draw_bits() >> (16 + draw(48));
 }
 
 static void setup(void)
@@ -42,7 +34,6 @@ static void setup(void)
 	now_ns = 123456789;
 	n_fired = 0;
 	last_fired = NULL;
-	seed = 88172645463325252u;
 	memset(timers, 0, sizeof timers);
 	wheel_init(&wheel, now_ns);
 }
@@ -223,7 +214,7 @@ static void model_arm(struct timer *timer)
 {
 	uint64_t expires_ns = now_ns + draw_ns();
 
-	wheel_arm(&wheel, &timer->timer, draw() % 16 ? expires_ns : now_ns - draw() % now_ns);
+	wheel_arm(&wheel, &timer->timer, draw(16) ? expires_ns : now_ns - draw(now_ns));
 	timer->is_armed = true;
 }
 
@@ -242,12 +233,12 @@ static void on_due_model(struct wheel_timer *due)
 	ck_assert(due->expires_ns <= now_ns);
 	timer->is_armed = false;
 	timer->fired++;
-	if (draw() % 4 == 0)
+	if (draw(4) == 0)
 		model_arm(timer);
-	if (draw() % 8 == 0)
-		model_disarm(&timers[draw() % N_TIMERS]);
-	if (draw() % 8 == 0)
-		model_arm(&timers[draw() % N_TIMERS]);
+	if (draw(8) == 0)
+		model_disarm(&timers[draw(N_TIMERS)]);
+	if (draw(8) == 0)
+		model_arm(&timers[draw(N_TIMERS)]);
 }
 
 static void model_check(uint64_t overdue_since_ns)
@@ -278,19 +269,19 @@ static void model_check(uint64_t overdue_since_ns)
 TEST(does_what_a_plain_list_would_do)
 {
 	for (unsigned step = 0; step < N_STEPS; step++) {
-		struct timer *timer = &timers[draw() % N_TIMERS];
+		struct timer *timer = &timers[draw(N_TIMERS)];
 		uint64_t next;
 
-		switch (draw() % 4) {
+		switch (draw(4)) {
 		case 0:
 		case 1: model_arm(timer); break;
 		case 2: model_disarm(timer); break;
 		default:
 			/* Mostly as a loop does, sometimes late, sometimes by very much. */
-			if (draw() % 2 && wheel_next(&wheel, &next) && next > now_ns)
+			if (draw(2) && wheel_next(&wheel, &next) && next > now_ns)
 				now_ns = next;
 			else
-				now_ns += draw() % 64 ? draw() % (200 * MS) : draw_ns();
+				now_ns += draw(64) ? draw_bits() % (200 * MS) : draw_ns();
 			wheel_advance(&wheel, now_ns, on_due_model);
 		}
 		model_check(now_ns);
@@ -312,7 +303,7 @@ TEST(no_due_timer_is_left_behind)
 		unsigned due = 0;
 
 		setup();
-		seed += round * 2654435761u;
+		draw_state = round;
 		for (unsigned i = 0; i < 40; i++) {
 			uint64_t expires_ns = now_ns + draw_ns();
 

@@ -15,6 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chance.h"
 #include "test.h"
 
 static struct stored s;
@@ -42,16 +43,7 @@ static void teardown(void)
 
 struct model {
 	char values[MODEL_KEYS][32]; /* "" = not there */
-	uint64_t random;
 };
-
-static uint64_t draw(struct model *model, uint64_t below)
-{
-	model->random ^= model->random << 13;
-	model->random ^= model->random >> 7;
-	model->random ^= model->random << 17;
-	return model->random % below;
-}
 
 static struct cell_store_bytes model_key(unsigned i)
 {
@@ -63,17 +55,17 @@ static struct cell_store_bytes model_key(unsigned i)
 
 static void model_change(struct model *model, struct cell_store_txn *txn)
 {
-	unsigned i = (unsigned)draw(model, MODEL_KEYS);
+	unsigned i = (unsigned)draw(MODEL_KEYS);
 	bool was_there = model->values[i][0] != '\0';
 
-	if (draw(model, 3) == 0) {
+	if (draw(3) == 0) {
 		int r = cell_store_delete(txn, model_key(i), &s.err);
 
 		ck_assert_int_eq(r, was_there ? 0 : CELL_STORE_ABSENT);
 		model->values[i][0] = '\0';
 	} else {
 		snprintf(model->values[i], sizeof model->values[i], "%llu",
-			 (unsigned long long)draw(model, UINT64_MAX));
+			 (unsigned long long)draw(UINT64_MAX));
 		ck_ok(cell_store_put(txn, model_key(i), stored_text(model->values[i]), &s.err));
 	}
 }
@@ -125,15 +117,15 @@ static void model_check(struct model *model, struct cell_store_txn *txn)
 	}
 	ck_ok(cell_store_cursor_open(txn, &cursor, &s.err));
 	for (int i = 0; i < 50; i++) {
-		int to = (int)draw(model, MODEL_KEYS);
-		bool backwards = draw(model, 2) == 0;
+		int to = (int)draw(MODEL_KEYS);
+		bool backwards = draw(2) == 0;
 
 		at = model->values[to][0] ? to : model_next(model, to, backwards ? -1 : 1);
 		r = cell_store_seek(&cursor, model_key((unsigned)to), backwards, &key, &value,
 				    &s.err);
 		expect(model, at, r, key, value);
-		while (at >= 0 && draw(model, 8) > 0) {
-			backwards = draw(model, 2) == 0;
+		while (at >= 0 && draw(8) > 0) {
+			backwards = draw(2) == 0;
 			at = model_next(model, at, backwards ? -1 : 1);
 			r = cell_store_next(&cursor, backwards, &key, &value, &s.err);
 			expect(model, at, r, key, value);
@@ -151,25 +143,22 @@ TEST(all_is_as_in_a_model, .times = 4)
 	struct cell_store_txn txn, reader = { 0 };
 
 	memset(&model, 0, sizeof model);
-	model.random = 88172645463325252u + (uint64_t)_i;
+	draw_state = (uint64_t)_i;
 	for (unsigned round = 0; round < 150; round++) {
 		before = model;
 		ck_ok(cell_store_write(s.store, &txn, &s.err));
-		for (uint64_t n = draw(&model, 40); n > 0; n--)
+		for (uint64_t n = draw(40); n > 0; n--)
 			model_change(&model, &txn);
 		if (round % 7 == 0) {
 			ck_ok(cell_store_make_direct(&txn, &s.err));
-			for (uint64_t n = draw(&model, 40); n > 0; n--)
+			for (uint64_t n = draw(40); n > 0; n--)
 				model_change(&model, &txn);
 		}
 		if (round % 10 == 0)
 			model_check(&model, &txn);
-		if (draw(&model, 4) == 0) {
-			uint64_t random = model.random;
-
+		if (draw(4) == 0) {
 			cell_store_abort(&txn);
 			model = before;
-			model.random = random;
 		} else {
 			ck_ok(cell_store_commit(&txn, &s.err));
 		}
@@ -178,7 +167,7 @@ TEST(all_is_as_in_a_model, .times = 4)
 			old = model;
 			ck_ok(cell_store_read(s.store, &reader, &s.err));
 		}
-		if (draw(&model, 12) == 0) {
+		if (draw(12) == 0) {
 			int fd = open("/dev/null", O_WRONLY | O_CLOEXEC);
 
 			ck_ok(cell_store_backup(s.store, fd, &s.err));

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "chance.h"
 #include "test.h"
 
 #define NODES 4
@@ -14,7 +15,7 @@
 static const char *const names[NODES] = { "a", "b", "c", "d" };
 static struct directory *nodes[NODES];
 static struct cell_arena arena;
-static uint64_t now_ms, random_state;
+static uint64_t now_ms;
 static size_t bytes_sent, largest;
 static unsigned loss; /* of 100 */
 
@@ -25,12 +26,6 @@ struct parcel {
 	uint8_t bytes[];
 };
 static struct parcel *first, **last = &first;
-
-static unsigned chance(unsigned of)
-{
-	random_state = random_state * UINT64_C(6364136223846793005) + 1442695040888963407;
-	return (unsigned)(random_state >> 33) % of;
-}
 
 static unsigned number_of(const char *name)
 {
@@ -65,7 +60,7 @@ static void deliver(void)
 
 		first = parcel->next;
 		last = first ? last : &first;
-		if (chance(100) >= loss)
+		if (draw(100) >= loss)
 			ck_assert_msg(exchange_take(nodes[parcel->to], names[parcel->from],
 						    parcel->bytes, parcel->len, &out,
 						    &err) == 0,
@@ -88,7 +83,7 @@ static void node_start(unsigned i, uint64_t incarnation)
 
 static void setup(void)
 {
-	random_state = 1;
+	draw_state = 1;
 	loss = 0;
 	bytes_sent = largest = 0;
 	now_ms = 10000;
@@ -130,7 +125,7 @@ static void gossip(void)
 		bool is_behind;
 
 		for (unsigned k = 0; len && k < NODES; k++)
-			if (k != i && chance(100) >= loss)
+			if (k != i && draw(100) >= loss)
 				(void)exchange_hear(nodes[k], rumour, len, &is_behind);
 	}
 }
@@ -346,28 +341,28 @@ TEST(the_last_word_on_a_table_is_its_owners)
 TEST(whatever_gets_lost_all_are_equal_in_the_end)
 {
 	for (unsigned seed = 1; seed <= 30; seed++) {
-		random_state = seed;
+		draw_state = seed;
 		loss = 40;
 		for (unsigned step = 0; step < 300; step++) {
-			unsigned i = chance(NODES);
+			unsigned i = draw(NODES);
 
 			now_ms += 200;
-			if (chance(3))
-				put(i, 1 + chance(40), chance(50));
+			if (draw(3))
+				put(i, 1 + draw(40), draw(50));
 			else
-				directory_remove(nodes[i], 1 + chance(40));
-			if (chance(4) == 0)
+				directory_remove(nodes[i], 1 + draw(40));
+			if (draw(4) == 0)
 				gossip();
-			if (chance(20) == 0) {
+			if (draw(20) == 0) {
 				struct exchange_out out = out_of(i);
 
 				exchange_repair(nodes[i], &out);
 				exchange_compare(nodes[i],
-						 names[(i + 1 + chance(NODES - 1)) % NODES],
+						 names[(i + 1 + draw(NODES - 1)) % NODES],
 						 &out);
 				deliver();
 			}
-			if (chance(150) == 0)
+			if (draw(150) == 0)
 				node_start(i, 1000 + now_ms);
 		}
 		loss = 0;
@@ -481,8 +476,8 @@ TEST(routes_do_not_change_for_a_tenth)
 	put(1, 7, 0);
 	compare_all();
 	for (unsigned i = 0; i < 1000; i++) {
-		directory_node_rtt(nodes[2], "a", 10000 + chance(900));
-		directory_node_rtt(nodes[2], "b", 10000 + chance(900));
+		directory_node_rtt(nodes[2], "a", 10000 + draw(900));
+		directory_node_rtt(nodes[2], "b", 10000 + draw(900));
 		ck_assert_int_eq(directory_resolve(nodes[2], "cell0", &node, NULL), 0);
 		n_changes += i && (node[0] == 'b') != is_b;
 		is_b = node[0] == 'b';
@@ -700,7 +695,7 @@ TEST(damaged_parcels_change_nothing_that_is_ones_own)
 	for (unsigned i = 0; i < 20000; i++) {
 		memcpy(damaged, rumour, len);
 		for (unsigned k = 0; k < 1 + i % 3; k++)
-			damaged[chance((unsigned)len)] = (uint8_t)chance(256);
+			damaged[draw((unsigned)len)] = (uint8_t)draw(256);
 		(void)exchange_hear(nodes[1], damaged, len, &is_behind);
 	}
 	ck_assert(directory_has(nodes[1], 9));

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <table.cell.h>
 
+#include "chance.h"
 #include "test.h"
 
 /* All kinds, never NULL and nullable, and lists. Numbers are not in the order of members. */
@@ -346,13 +347,12 @@ TEST(rows_that_are_cut_anywhere_do_no_harm)
 			  (r == CELL_INTERNAL && strncmp(err.text, "all.", 4) == 0));
 		free(cut);
 	}
-	srand(11);
 	for (int i = 0; i < 20000; i++) {
 		cut = malloc(len + 1);
 		ck_assert_ptr_nonnull(cut);
 		memcpy(cut, bytes, len);
 		for (int k = 0; k < 3; k++)
-			cut[(size_t)rand() % len] = (uint8_t)rand();
+			cut[draw(len)] = (uint8_t)draw(256);
 		(void)table_row_decode(&type, &row, cut, len, ways[i % 3], &arena, &err);
 		free(cut);
 		cell_arena_reset(&arena);

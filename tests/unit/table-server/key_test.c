@@ -6,26 +6,10 @@
 
 #include <math.h>
 
+#include "chance.h"
 #include "test.h"
 
 #define ROUNDS 20000
-
-/* --- chance (xorshift64*) --------------------------------------------------------------------------- */
-
-static uint64_t state;
-
-static uint64_t chance(void)
-{
-	state ^= state >> 12;
-	state ^= state << 25;
-	state ^= state >> 27;
-	return state * 0x2545f4914f6cdd1d;
-}
-
-static uint64_t below(uint64_t n)
-{
-	return chance() % n;
-}
 
 /* Mostly near the values where something changes. */
 static uint64_t some_number(void)
@@ -34,7 +18,7 @@ static uint64_t some_number(void)
 					  1ull << 31, UINT32_MAX, 1ull << 32, INT64_MAX, 1ull << 63,
 					  UINT64_MAX };
 
-	return below(3) ? edges[below(COUNT(edges))] + below(3) - 1 : chance() >> below(64);
+	return draw(3) ? edges[draw(COUNT(edges))] + draw(3) - 1 : draw_bits() >> draw(64);
 }
 
 static double some_real(void)
@@ -42,10 +26,10 @@ static double some_real(void)
 	static const double edges[] = { 0.0, -0.0, 1, -1, 0.5, INFINITY, -INFINITY, NAN, 5e-324,
 					-5e-324, 1.7976931348623157e308, 2.2250738585072014e-308 };
 	double real;
-	uint64_t bits = chance();
+	uint64_t bits = draw_bits();
 
-	if (below(2))
-		return edges[below(COUNT(edges))];
+	if (draw(2))
+		return edges[draw(COUNT(edges))];
 	memcpy(&real, &bits, sizeof real);
 	return real;
 }
@@ -54,20 +38,20 @@ static double some_real(void)
 static struct value some_bytes(enum value_kind kind)
 {
 	static const uint8_t few[] = { 0, 1, 0xff, 'a' };
-	size_t len = below(6);
+	size_t len = draw(6);
 	uint8_t *bytes = cell_arena_alloc(&test_arena, len);
 
 	for (size_t i = 0; i < len; i++)
-		bytes[i] = kind == VALUE_TEXT ? "ab\x01z"[below(4)] : few[below(COUNT(few))];
+		bytes[i] = kind == VALUE_TEXT ? "ab\x01z"[draw(4)] : few[draw(COUNT(few))];
 	return (struct value){ .kind = kind, .bytes = bytes, .len = len };
 }
 
 static struct value some_value(enum table_column_type type, bool nullable)
 {
-	if (nullable && below(5) == 0)
+	if (nullable && draw(5) == 0)
 		return (struct value){ .kind = VALUE_NULL };
 	switch ((int)type) {
-	case TABLE_COLUMN_TYPE_BOOL: return bool_value(below(2));
+	case TABLE_COLUMN_TYPE_BOOL: return bool_value(draw(2));
 	case TABLE_COLUMN_TYPE_INT32:
 	case TABLE_COLUMN_TYPE_ENUM: return int_value((int32_t)some_number());
 	case TABLE_COLUMN_TYPE_INT64: return int_value((int64_t)some_number());
@@ -120,7 +104,6 @@ static struct schema *schema, *list_schema;
 static void setup(void)
 {
 	setup_arena();
-	state = 0x9e3779b97f4a7c15;
 	schema = of_every_type(columns, false);
 	list_schema = of_every_type(lists, true);
 }
@@ -182,7 +165,7 @@ TEST(keys_of_one_column_are_ordered_as_its_values, .times = 10)
 	struct value a[11], b[11];
 
 	for (int round = 0; round < ROUNDS; round++) {
-		uint64_t seed = state;
+		uint64_t seed = draw_state;
 		struct key of_a, of_b;
 
 		a[column] = some_value(columns[column].type, true);
@@ -204,13 +187,13 @@ TEST(keys_of_several_columns_are_ordered_column_by_column)
 	struct value a[11], b[11];
 
 	for (int round = 0; round < ROUNDS; round++) {
-		uint64_t seed = state;
-		size_t n = 1 + below(key->n);
+		uint64_t seed = draw_state;
+		size_t n = 1 + draw(key->n);
 		struct key of_a, of_b;
 
 		for (size_t i = 0; i < 11; i++) {
 			a[i] = some_value(columns[i].type, true);
-			b[i] = below(3) ? a[i] : some_value(columns[i].type, true);
+			b[i] = draw(3) ? a[i] : some_value(columns[i].type, true);
 		}
 		of_a = key_of(key, a, n, false);
 		of_b = key_of(key, b, n, false);
@@ -228,13 +211,13 @@ TEST(a_prefix_is_the_beginning_of_those_that_have_it)
 	struct value a[11], b[11];
 
 	for (int round = 0; round < ROUNDS; round++) {
-		uint64_t seed = state;
+		uint64_t seed = draw_state;
 		struct key part, whole;
 		bool begins;
 
 		for (size_t i = 0; i < 11; i++) {
 			a[i] = some_value(columns[i].type, false);
-			b[i] = below(3) ? a[i] : some_value(columns[i].type, false);
+			b[i] = draw(3) ? a[i] : some_value(columns[i].type, false);
 		}
 		/* The second column of the key is of bytes. */
 		part = key_of(key, a, 2, true);
@@ -285,7 +268,7 @@ static struct value some_list(enum table_column_type type)
 {
 	uint8_t *bytes = cell_arena_alloc(&test_arena, 256), *out = bytes;
 
-	for (size_t n = below(8); n--;) {
+	for (size_t n = draw(8); n--;) {
 		struct value item = some_value(type, false);
 
 		switch (item.kind) {
@@ -361,10 +344,11 @@ TEST(made_up_bytes_do_no_harm)
 	uint8_t bytes[64];
 
 	for (int round = 0; round < 10 * ROUNDS; round++) {
-		size_t len = below(sizeof bytes);
+		size_t len = draw(sizeof bytes);
 
 		for (size_t i = 0; i < len; i++)
-			bytes[i] = below(2) ? (uint8_t)(chance() & 0x7b) : (uint8_t)chance();
+			bytes[i] = draw(2) ? (uint8_t)(draw_bits() & 0x7b)
+					   : (uint8_t)draw_bits();
 		survives(schema, bytes, len);
 		survives(list_schema, bytes, len);
 		if (round % 256 == 0)
@@ -387,10 +371,10 @@ TEST(rows_with_a_byte_changed_do_no_harm)
 					      : some_value(columns[i].type, true);
 		ck_assert_uint_le(row_bound(of, values), sizeof bytes);
 		len = (size_t)(row_encode(of, values, bytes) - bytes);
-		if (len && below(3))
-			bytes[below(len)] ^= (uint8_t)(1 << below(8));
+		if (len && draw(3))
+			bytes[draw(len)] ^= (uint8_t)(1 << draw(8));
 		else if (len)
-			len = below(len);
+			len = draw(len);
 		survives(of, bytes, len);
 		if (round % 256 == 0)
 			cell_arena_reset(&test_arena);

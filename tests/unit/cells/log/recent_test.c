@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "chance.h"
 #include "test.h"
 
 static uint64_t add(struct recent *recent, const char *cell, uint64_t instance,
@@ -24,10 +25,9 @@ TEST(keeps_the_last_lines_whatever_their_size)
 {
 	struct recent *recent = recent_new(65536, 300);
 	static char text[4096];
-	unsigned seed = 7;
 
 	for (uint64_t i = 1; i <= 20000; i++) {
-		size_t len = (seed = seed * 1103515245 + 12345) >> 16 & 0xfff;
+		size_t len = draw(sizeof text);
 		const struct recent_line *line;
 
 		/* A line whose length and content tell its number. */
