@@ -13,48 +13,18 @@
 #include "source.h"
 
 #include <errno.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "shell.h"
 #include "test.h"
 
 static struct scene scene;
-static char output[65536];
-
-static const char *env_or(const char *name, const char *otherwise)
-{
-	const char *value = getenv(name);
-
-	return value && *value ? value : otherwise;
-}
 
 /* Run a command line in the node's folder, keep what it prints. Returns its exit status. */
-__attribute__((format(printf, 1, 2))) static int run(const char *format, ...)
-{
-	char command[8192];
-	va_list args;
-	size_t len;
-	FILE *pipe;
-	int n, status;
-
-	n = snprintf(command, sizeof command, "cd '%s' && exec 2>&1; ",
-		     *scene.node.folder ? scene.node.folder : ".");
-	va_start(args, format);
-	n += vsnprintf(command + n, sizeof command - (size_t)n, format, args);
-	va_end(args);
-	ck_assert_int_lt(n, (int)sizeof command);
-	pipe = popen(command, "re");
-	ck_assert_ptr_nonnull(pipe);
-	len = fread(output, 1, sizeof output - 1, pipe);
-	output[len] = '\0';
-	status = pclose(pipe);
-	ck_assert(WIFEXITED(status));
-	return WEXITSTATUS(status);
-}
+#define run(...) shell_run(*scene.node.folder ? scene.node.folder : ".", __VA_ARGS__)
 
 static void write_file(const char *folder, const char *name, const char *text)
 {

@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "failing_malloc.h"
 #include "test.h"
 
 #define WARM_UP 2000
@@ -28,17 +29,8 @@ struct counts {
 static struct counts *counts;
 static pid_t first_pid;
 
-extern void *__libc_malloc(size_t size);
-extern void *__libc_calloc(size_t n, size_t size);
-extern void *__libc_realloc(void *old, size_t size);
-
-/* Sanitizers bring an allocator of their own: then the count is for those without. */
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-#define IS_COUNTED 0
-#else
-#define IS_COUNTED 1
-
-static bool may_allocate(void)
+#if IS_COUNTED
+bool may_allocate(void)
 {
 	uint64_t n;
 	int side;
@@ -51,30 +43,6 @@ static bool may_allocate(void)
 		return true;
 	errno = ENOMEM;
 	return false;
-}
-
-/* libev knows no failure: it ends the process, and cellcore starts the cell again. */
-static void *allocate_for_ev(void *old, long size)
-{
-	if (size)
-		return __libc_realloc(old, (size_t)size);
-	free(old);
-	return NULL;
-}
-
-void *malloc(size_t size)
-{
-	return may_allocate() ? __libc_malloc(size) : NULL;
-}
-
-void *calloc(size_t n, size_t size)
-{
-	return may_allocate() ? __libc_calloc(n, size) : NULL;
-}
-
-void *realloc(void *old, size_t size)
-{
-	return may_allocate() ? __libc_realloc(old, size) : NULL;
 }
 #endif
 

@@ -10,48 +10,21 @@
 #include "source.h"
 
 #include <cell/cell.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "shell.h"
 #include "test.h"
 
 static struct cell_call *call;
 static struct builtin self;
 static char folder[32], kept[32]; /* of one test; for all of them */
-static char output[65536];
-
-static const char *env_or(const char *name, const char *otherwise)
-{
-	const char *value = getenv(name);
-
-	return value && *value ? value : otherwise;
-}
 
 /* Run a command line in the test's folder, keep what it prints. Fails the test if it fails. */
-__attribute__((format(printf, 1, 2))) static void run(const char *format, ...)
-{
-	char command[8192];
-	va_list args;
-	size_t len;
-	FILE *pipe;
-	int n, status;
-
-	n = snprintf(command, sizeof command, "cd '%s' && exec 2>&1; ", folder);
-	va_start(args, format);
-	n += vsnprintf(command + n, sizeof command - (size_t)n, format, args);
-	va_end(args);
-	ck_assert_int_lt(n, (int)sizeof command);
-	pipe = popen(command, "r");
-	ck_assert_ptr_nonnull(pipe);
-	len = fread(output, 1, sizeof output - 1, pipe);
-	output[len] = '\0';
-	status = pclose(pipe);
-	ck_assert_msg(WIFEXITED(status) && WEXITSTATUS(status) == 0, "%s\n%s", command, output);
-}
+#define run(...)                                                                             \
+	ck_assert_msg(shell_run(folder, __VA_ARGS__) == 0, "%s\n%s", #__VA_ARGS__, output)
 
 static void write_file(const char *name, const char *text)
 {

@@ -4,47 +4,18 @@
  *
  * $CELL_TOP and $CELL_BUILD say where the tree and its build folder are.
  */
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "shell.h"
 #include "test.h"
 
 static char folder[] = "/tmp/plugin_test.XXXXXX";
-static char output[16384];
-
-static const char *env_or(const char *name, const char *otherwise)
-{
-	const char *value = getenv(name);
-
-	return value && *value ? value : otherwise;
-}
 
 /* Run a command line in the tree, keep what it prints. Returns its exit status. */
-__attribute__((format(printf, 1, 2))) static int run(const char *format, ...)
-{
-	char command[4096];
-	size_t len;
-	va_list args;
-	FILE *pipe;
-	int n, status;
-
-	n = snprintf(command, sizeof command, "cd '%s' && exec 2>&1; ", env_or("CELL_TOP", "."));
-	va_start(args, format);
-	n += vsnprintf(command + n, sizeof command - (size_t)n, format, args);
-	va_end(args);
-	ck_assert_int_lt(n, (int)sizeof command);
-	pipe = popen(command, "r");
-	ck_assert_ptr_nonnull(pipe);
-	len = fread(output, 1, sizeof output - 1, pipe);
-	output[len] = '\0';
-	status = pclose(pipe);
-	ck_assert(WIFEXITED(status));
-	return WEXITSTATUS(status);
-}
+#define run(...) shell_run(env_or("CELL_TOP", "."), __VA_ARGS__)
 
 static int protoc(const char *to, const char *include, const char *files)
 {

@@ -13,51 +13,19 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "failing_malloc.h"
 #include "test.h"
 
 static uint64_t n_allocations, fail_at; /* of this process; 0 = none fails */
 static pid_t counted_pid;
 
-extern void *__libc_malloc(size_t size);
-extern void *__libc_calloc(size_t n, size_t size);
-extern void *__libc_realloc(void *old, size_t size);
-
-/* Sanitizers bring an allocator of their own. */
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-#define IS_COUNTED 0
-#else
-#define IS_COUNTED 1
-
-static bool may_allocate(void)
+#if IS_COUNTED
+bool may_allocate(void)
 {
 	if (!fail_at || getpid() != counted_pid || ++n_allocations != fail_at)
 		return true;
 	errno = ENOMEM;
 	return false;
-}
-
-/* libev knows no failure. */
-static void *allocate_for_ev(void *old, long size)
-{
-	if (size)
-		return __libc_realloc(old, (size_t)size);
-	free(old);
-	return NULL;
-}
-
-void *malloc(size_t size)
-{
-	return may_allocate() ? __libc_malloc(size) : NULL;
-}
-
-void *calloc(size_t n, size_t size)
-{
-	return may_allocate() ? __libc_calloc(n, size) : NULL;
-}
-
-void *realloc(void *old, size_t size)
-{
-	return may_allocate() ? __libc_realloc(old, size) : NULL;
 }
 #endif
 
