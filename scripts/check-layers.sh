@@ -53,8 +53,8 @@ core_pure='core/libcellgen/check.c core/libcellgen/decode.c core/libcellgen/enco
 	core/table-server/migrate_judge.c core/table-server/migrate_print.c
 	core/table-server/migrate_coexists.c core/table-server/rename.c'
 # The pure files of core/cellcore. Each may use only those before it.
-kernel_pure='quota supervise settings kernel link instance pulse rights request remote route
-	broker permit boot shutdown step'
+kernel_pure='quota supervise settings kernel link instance pulse rights request choice remote
+	route broker deployment permit boot shutdown step'
 reading_headers='dirent|ftw|fts|glob|ini|sys/inotify|cell/internal/file'
 reading_calls='(fd)?opendir|readdir.*|scandir.*|getdents.*|n?ftw.*|fts_.*|glob.*|inotify_.*|ini_.*|fopen.*|file_read.*|file_text|cell_manifest_(read|parse)'
 io_headers='sys/socket|sys/un|sys/epoll|sys/eventfd|sys/signalfd|sys/timerfd|sys/mman|sys/stat|sys/wait|sys/random|sys/time|netinet/.*|arpa/.*|netdb|net/.*|poll|unistd|fcntl|dirent|signal|time|spawn|pthread|threads|ev|lmdb|curl/.*|gnutls/.*|ngtcp2/.*'

@@ -55,7 +55,7 @@ node_up() {
 		on "$1" -q init --name "node$1"
 		[ "$1" -eq "$NODES" ] || echo 'passive = greeter' >>"$conf"
 		# Whoever tries this owns them all, and sits on the first.
-		[ "$1" -eq 1 ] || echo 'observers = node1' >>"$conf"
+		[ "$1" -eq 1 ] || printf '%s = node1\n' observers deployers >>"$conf"
 	fi
 	on "$1" -q up
 }

@@ -72,10 +72,79 @@ static bool spawn_awaits_room(const struct kernel_request *request,
 	       kernel_cell_in_state(cell, KERNEL_DRAINING);
 }
 
+/* Whether the node starts an instance of CELL now. If not, REQUEST is refused. */
+static bool spawn_is_allowed(struct kernel *kernel, struct kernel_request *request,
+			     const struct kernel_cell *cell)
+{
+	if (kernel->is_stopping)
+		request_refuse(kernel, request, CELL_UNAVAILABLE, "the node stops");
+	else if (cell->is_disabled)
+		route_refuse_disabled(kernel, request, cell, CELL_FAILED_PRECONDITION);
+	return !kernel->is_stopping && !cell->is_disabled;
+}
+
+/* The same for the limit of MANIFEST. */
+static bool spawn_has_room(struct kernel *kernel, struct kernel_request *request,
+			   const struct kernel_cell *cell,
+			   const struct cell_manifest *manifest)
+{
+	if (kernel_cell_running(cell) < manifest->max_instances)
+		return true;
+	request_refuse(kernel, request, CELL_RESOURCE_EXHAUSTED,
+		       "%s has reached its limit of instances: max-instances is %" PRIu32,
+		       cell->name, manifest->max_instances);
+	return false;
+}
+
+static struct kernel_revision *revision_find(const struct kernel_cell *cell, uint64_t number)
+{
+	struct kernel_revision *revision;
+
+	list_walk(revision, &cell->revisions, struct kernel_revision, in_cell)
+		if (revision->is_listed && revision->number == number && revision->manifest)
+			return revision;
+	return NULL;
+}
+
+static void spawn_revision(struct kernel *kernel, struct kernel_request *request,
+			   struct kernel_cell *cell, uint64_t now_ns)
+{
+	struct kernel_revision *revision =
+		cell ? revision_find(cell, request->revision) : NULL;
+	struct kernel_instance *instance;
+
+	if (!revision) {
+		request_refuse(kernel, request, CELL_NOT_FOUND,
+			       "%s has no revision %" PRIu64 " on %s", request->cell_name,
+			       request->revision, kernel->conf->node);
+		return;
+	}
+	if (!spawn_is_allowed(kernel, request, cell) ||
+	    !spawn_has_room(kernel, request, cell, revision->manifest))
+		return;
+	list_walk(instance, &cell->instances, struct kernel_instance, in_cell)
+		if (instance->revision == revision && instance->state == KERNEL_FAILED)
+			kernel_instance_set(kernel, instance, KERNEL_GONE);
+	request->instance = kernel_revision_start(kernel, cell, revision, NULL, now_ns);
+	if (!request->instance) {
+		request_refuse(kernel, request, -ENOMEM, "no memory to start %s", cell->name);
+		return;
+	}
+	request->instance->permit.is_for_caller = true;
+	request_wait(kernel, request, &cell->waiting, 0);
+}
+
 /* A request that waits without an instance comes here again when one has ended. */
 static void spawn_try(struct kernel *kernel, struct kernel_request *request,
 		      struct kernel_cell *cell, uint64_t now_ns)
 {
+	if (cell && cell->has_deployment) {
+		request_refuse(
+			kernel, request, CELL_FAILED_PRECONDITION,
+			"%s is deployed; `cell scale %s N` sets how many instances run",
+			cell->name, cell->name);
+		return;
+	}
 	if (!cell || ((!cell->manifest || cell->is_gone) && cell->broken.code == 0)) {
 		(void)route_unknown(kernel, request->cell_name, &request->err);
 		request_fail(kernel, request);
@@ -86,14 +155,8 @@ static void spawn_try(struct kernel *kernel, struct kernel_request *request,
 			       cell->broken.text);
 		return;
 	}
-	if (kernel->is_stopping) {
-		request_refuse(kernel, request, CELL_UNAVAILABLE, "the node stops");
+	if (!spawn_is_allowed(kernel, request, cell))
 		return;
-	}
-	if (cell->is_disabled) {
-		route_refuse_disabled(kernel, request, cell, CELL_FAILED_PRECONDITION);
-		return;
-	}
 	if (request->only_if_none) {
 		request->instance = kernel_cell_in_state(cell, KERNEL_READY);
 		if (request->instance) {
@@ -104,13 +167,8 @@ static void spawn_try(struct kernel *kernel, struct kernel_request *request,
 	}
 	if (!request->instance && !spawn_awaits_room(request, cell)) {
 		kernel_cell_reset(kernel, cell);
-		if (kernel_cell_running(cell) >= cell->manifest->max_instances) {
-			request_refuse(
-				kernel, request, CELL_RESOURCE_EXHAUSTED,
-				"%s has reached its limit of instances: max-instances is %" PRIu32,
-				cell->name, cell->manifest->max_instances);
+		if (!spawn_has_room(kernel, request, cell, cell->manifest))
 			return;
-		}
 		request->instance = kernel_cell_start(kernel, cell, NULL, now_ns);
 		if (!request->instance) {
 			request_refuse(kernel, request, -ENOMEM, "no memory to start %s",
@@ -144,8 +202,7 @@ static bool retire_is_done(const struct kernel_request *request,
 	return true;
 }
 
-/* These connects waited for a restart that was cancelled. */
-static void connects_retry(struct kernel *kernel, struct kernel_cell *cell, uint64_t now_ns)
+void broker_cell_retry(struct kernel *kernel, struct kernel_cell *cell, uint64_t now_ns)
 {
 	struct kernel_request *request;
 
@@ -180,7 +237,7 @@ static void retire_submit(struct kernel *kernel, struct kernel_request *request,
 	else
 		request_wait(kernel, request, &cell->waiting, 0);
 	if (cell)
-		connects_retry(kernel, cell, now_ns);
+		broker_cell_retry(kernel, cell, now_ns);
 }
 
 /* A client of another node is charged to that node, so one node cannot starve the others. */
@@ -216,6 +273,10 @@ void broker_submit(struct kernel *kernel, struct kernel_request *request, uint64
 			request->cell_name, CELL_NAME_MAX);
 	} else if (request->order == KERNEL_CONNECT) {
 		route_submit(kernel, request, now_ns);
+	} else if (request->revision) {
+		kernel_look_up(kernel, request->cell_name);
+		spawn_revision(kernel, request, kernel_cell_find(kernel, request->cell_name),
+			       now_ns);
 	} else if (!rights_spawn(kernel, request->asker)) {
 		request_refuse(
 			kernel, request, CELL_PERMISSION_DENIED,

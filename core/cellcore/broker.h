@@ -39,6 +39,8 @@ void broker_cell_ready(struct kernel *kernel, struct kernel_instance *instance,
 		       uint64_t now_ns);
 void broker_cell_ended(struct kernel *kernel, struct kernel_instance *instance,
 		       uint64_t now_ns);
+/* Route CELL's connects again: they may wait for a restart that was cancelled. */
+void broker_cell_retry(struct kernel *kernel, struct kernel_cell *cell, uint64_t now_ns);
 /* A singleton has no permit. Its callers are refused, or sent to the node where it runs. */
 void broker_cell_denied(struct kernel *kernel, struct kernel_cell *cell,
 			const struct cell_error *why);

@@ -7,6 +7,7 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/foreign.h>
+#include <cell/internal/node.h>
 #include <core.cell.h>
 #include <errno.h>
 #include <stdio.h>
@@ -71,7 +72,8 @@ static struct core_peer client_peer(const struct daemon *daemon,
 {
 	const struct kernel_asker *asker = request->asker;
 	const struct kernel_instance *instance = asker->instance;
-	const struct cell_manifest *manifest = instance ? instance->cell->manifest : NULL;
+	const struct cell_manifest *manifest =
+		instance ? kernel_instance_manifest(instance) : NULL;
 
 	/* A remote cell has no instance here, and gets a uid that no user has. */
 	if (request->as_node[0])
@@ -96,8 +98,10 @@ static struct core_peer server_peer(const struct daemon *daemon,
 	const struct kernel_instance *server = request->link->server;
 
 	if (request->remote.is_set)
-		return (struct core_peer){ .cell = request->cell_name, .node = request->remote.node,
-					   .instance = request->remote.instance,
+		return (struct core_peer){ .cell = request->cell_name,
+					   .node = request->remote.node,
+					   .instance = request->remote.instance &
+						       ~CELL_PLACE_PREFERRED,
 					   .uid = UINT32_MAX };
 	return (struct core_peer){ .cell = server->cell->name, .instance = server->id,
 				   .node = daemon->conf.node, .uid = server->uid };
@@ -106,6 +110,14 @@ static struct core_peer server_peer(const struct daemon *daemon,
 static struct core_resolve_answer remote_answer(const struct kernel_remote *remote)
 {
 	return (struct core_resolve_answer){ .node = remote->node, .instance = remote->instance };
+}
+
+/* The client will be placed anew if it connects again. */
+static bool is_movable(const struct kernel_request *request)
+{
+	if (request->as_node[0])
+		return request->instance_id & CELL_PLACE_PREFERRED;
+	return !request->node[0] && !request->instance_id;
 }
 
 static int introduce(struct daemon *daemon, struct kernel_request *request, const int *fds,
@@ -121,6 +133,7 @@ static int introduce(struct daemon *daemon, struct kernel_request *request, cons
 		.n_channels = 4,
 		.channels = request->channels.bits,
 		.stream = request->link->is_stream,
+		.movable = is_movable(request),
 		.cell = request->remote.is_set ? request->cell_name : "",
 		.remote = request->remote.is_set ? &remote : NULL,
 	};
@@ -150,6 +163,7 @@ static void tell_client(struct daemon *daemon, struct kernel_request *request,
 		.remote = request->remote.is_set ? &remote : NULL,
 	};
 
+	remote.instance &= ~CELL_PLACE_PREFERRED;
 	process_reply(process_of(request->asker), request->call_id, &core_connection_type,
 		      &connection, is_stream ? &ends->life[0] : ring, is_stream ? 1 : 4);
 }

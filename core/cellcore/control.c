@@ -1,5 +1,6 @@
 #include "control.h"
 
+#include "choice.h"
 #include "connect.h"
 #include "info.h"
 #include "pulse.h"
@@ -126,7 +127,7 @@ static bool remote_take(struct kernel_remote *remote,
 static void take_reason(struct kernel_instance *instance, const struct frame *frame,
 			const uint8_t *body, size_t len)
 {
-	const struct cell_manifest *manifest = instance->cell->manifest;
+	const struct cell_manifest *manifest = kernel_instance_manifest(instance);
 	bool is_of_host =
 		frame->call_id == UINT64_MAX && manifest && cell_manifest_is_hosted(manifest);
 	char text[sizeof instance->reason];
@@ -200,6 +201,8 @@ static void ask_resolver(struct daemon *daemon, struct kernel_request *request)
 	if (resolver && resolver->asker &&
 	    process_order(process_of(resolver->asker), FRAME_REQUEST, "Resolve", &question,
 			  NULL, 0, &request->resolve_id, &err) == 0)
+		return;
+	if (choice_stand_in(&daemon->kernel, request, clock_ns(CLOCK_MONOTONIC)))
 		return;
 	request_refuse(&daemon->kernel, request, CELL_UNAVAILABLE,
 		       "%s could not be asked where '%s' is: %s", daemon->conf.resolver,

@@ -41,6 +41,8 @@ static struct cell_cgroup_usage usage_read(struct spawn *spawn, uint64_t now_ns)
 void info_of_instance(struct daemon *daemon, const struct kernel_instance *instance,
 		      bool usage, struct core_instance_info *ret)
 {
+	const struct cell_manifest *manifest = kernel_instance_manifest(instance);
+	const struct kernel_revision *revision = instance->revision;
 	uint64_t now_ns = clock_ns(CLOCK_MONOTONIC);
 	/* An instance without a process shows the sandbox that it would get. */
 	struct cell_cgroup_usage used = { .controllers = daemon->cgroups.controllers };
@@ -57,7 +59,7 @@ void info_of_instance(struct daemon *daemon, const struct kernel_instance *insta
 					  ? (now_ns - instance->started_ns) / MS
 					  : 0,
 		.connections = instance->n_links,
-		.restarts = instance->cell->restarts,
+		.restarts = revision ? revision->restarts : instance->cell->restarts,
 		.reason = kernel_instance_reason(instance),
 		.sandbox = !daemon->conf.is_sandboxed   ? "none"
 			   : usage && !used.controllers ? "bwrap, rlimits only"
@@ -68,11 +70,15 @@ void info_of_instance(struct daemon *daemon, const struct kernel_instance *insta
 		.unanswered = instance->unanswered,
 		.awaits_permit = instance->permit.is_awaited,
 	};
-	if (!instance->cell->manifest)
-		return;
-	ret->n_labels = instance->cell->manifest->n_labels;
-	ret->labels = instance->cell->manifest->labels;
-	ret->n_capabilities = instance->cell->manifest->n_capabilities;
-	ret->capabilities = instance->cell->manifest->capabilities;
-	ret->singleton = instance->cell->manifest->is_singleton;
+	if (manifest) {
+		ret->n_labels = manifest->n_labels;
+		ret->labels = manifest->labels;
+		ret->n_capabilities = manifest->n_capabilities;
+		ret->capabilities = manifest->capabilities;
+		ret->singleton = manifest->is_singleton;
+	}
+	if (revision) {
+		ret->n_labels = revision->n_labels;
+		ret->labels = revision->labels;
+	}
 }

@@ -16,13 +16,13 @@ static void instance_reason(struct kernel_instance *instance, const char *reason
 }
 
 /* A resolver that is not ready yet may turn out to give permits. */
-static bool needs_permit(const struct kernel *kernel, const struct kernel_cell *cell)
+static bool needs_permit(const struct kernel *kernel, const struct kernel_instance *instance)
 {
+	const struct cell_manifest *manifest = kernel_instance_manifest(instance);
 	const struct kernel_instance *ready;
 	const struct kernel_cell *resolver;
 
-	if (!cell->manifest || !cell->manifest->is_singleton ||
-	    kernel_cell_part(kernel, cell))
+	if (!manifest || !manifest->is_singleton || kernel_cell_part(kernel, instance->cell))
 		return false;
 	resolver = kernel_cell_find(kernel, kernel->conf->resolver);
 	if (!resolver || !kernel_cell_is_known(resolver))
@@ -35,19 +35,28 @@ struct kernel_instance *kernel_instance_start(struct kernel *kernel, struct kern
 					      const struct supervise *supervise,
 					      uint64_t now_ns)
 {
+	return kernel_revision_start(kernel, cell, NULL, supervise, now_ns);
+}
+
+struct kernel_instance *kernel_revision_start(struct kernel *kernel, struct kernel_cell *cell,
+					      struct kernel_revision *revision,
+					      const struct supervise *supervise,
+					      uint64_t now_ns)
+{
 	struct kernel_instance *instance =
 		kernel_instance_add(kernel, cell, kernel->next_instance);
 
 	if (!instance)
 		return NULL;
 	kernel->next_instance++;
+	instance->revision = revision;
 	instance->state = KERNEL_STARTING;
 	instance->has_process = true;
 	instance->started_ns = now_ns;
 	if (supervise)
 		instance->supervise = *supervise;
 	kernel_instance_touch(kernel, instance);
-	instance->permit.is_awaited = needs_permit(kernel, cell);
+	instance->permit.is_awaited = needs_permit(kernel, instance);
 	if (instance->permit.is_awaited)
 		instance->permit.due_ns = now_ns + PERMIT_WAIT_NS;
 	else
@@ -94,11 +103,11 @@ void kernel_cell_reset(struct kernel *kernel, struct kernel_cell *cell)
 void kernel_instance_spawned(struct kernel *kernel, struct kernel_instance *instance,
 			     uint64_t now_ns)
 {
+	uint64_t timeout_ns = kernel_ready_timeout_ns(kernel_instance_manifest(instance));
+
 	instance->started_ns = now_ns;
 	if (instance->ending == KERNEL_NOT_ENDING)
-		kernel_instance_deadline(kernel, instance,
-					 now_ns + kernel_cell_ready_timeout_ns(
-							  instance->cell));
+		kernel_instance_deadline(kernel, instance, now_ns + timeout_ns);
 }
 
 bool kernel_instance_ready(struct kernel *kernel, struct kernel_instance *instance,
@@ -112,13 +121,15 @@ bool kernel_instance_ready(struct kernel *kernel, struct kernel_instance *instan
 	instance->ready_ns = now_ns;
 	kernel_instance_deadline(kernel, instance, 0);
 	kernel_instance_set(kernel, instance, KERNEL_READY);
+	if (instance->cell->has_deployment)
+		kernel_instance_work(kernel, instance, KERNEL_WORK_TELL);
 	return true;
 }
 
 static uint64_t stop_timeout_ns(const struct kernel *kernel,
 				const struct kernel_instance *instance)
 {
-	const struct cell_manifest *manifest = instance->cell->manifest;
+	const struct cell_manifest *manifest = kernel_instance_manifest(instance);
 
 	if (kernel->is_stopping || !manifest)
 		return CELL_KILL_AFTER_MS * MS;
@@ -170,7 +181,7 @@ void kernel_instance_stop(struct kernel *kernel, struct kernel_instance *instanc
 void kernel_instance_retire(struct kernel *kernel, struct kernel_instance *instance,
 			    uint64_t drain_ns, bool kill, const char *reason, uint64_t now_ns)
 {
-	const struct cell_manifest *manifest = instance->cell->manifest;
+	const struct cell_manifest *manifest = kernel_instance_manifest(instance);
 	bool was_ready = instance->state == KERNEL_READY;
 
 	instance->was_asked_to_end = true;
@@ -233,25 +244,47 @@ static enum supervise_verdict part_verdict(const struct kernel_cell *cell,
 	return SUPERVISE_RESTART;
 }
 
+/* Whether a successor of INSTANCE would have a manifest to start from. */
+static bool instance_is_current(const struct kernel_instance *instance)
+{
+	return kernel_instance_manifest(instance) &&
+	       (!instance->revision || instance->revision->is_listed);
+}
+
+/* No other instance of its revision, or of its cell, runs or is about to. */
+static bool instance_is_last(const struct kernel_instance *instance)
+{
+	const struct kernel_instance *other;
+
+	list_walk(other, &instance->cell->instances, struct kernel_instance, in_cell)
+		if (other->revision == instance->revision &&
+		    (other->has_process || other->state == KERNEL_BACKOFF))
+			return false;
+	return true;
+}
+
 static bool instance_was_asked(const struct kernel *kernel,
 			       const struct kernel_instance *instance)
 {
-	return instance->was_asked_to_end || kernel->is_stopping || !instance->cell->manifest;
+	return instance->was_asked_to_end || kernel->is_stopping ||
+	       !instance_is_current(instance);
 }
 
-static enum cell_restart cell_policy(const struct kernel *kernel,
-				     const struct kernel_cell *cell)
+static enum cell_restart instance_policy(const struct kernel *kernel,
+					 const struct kernel_instance *instance)
 {
-	if (kernel_cell_part(kernel, cell) && !kernel->is_stopping)
+	const struct cell_manifest *manifest = kernel_instance_manifest(instance);
+
+	if (kernel_cell_part(kernel, instance->cell) && !kernel->is_stopping)
 		return CELL_RESTART_ALWAYS;
-	return cell->manifest ? cell->manifest->restart : CELL_RESTART_NEVER;
+	return manifest ? manifest->restart : CELL_RESTART_NEVER;
 }
 
 enum kernel_state kernel_instance_outlook(const struct kernel *kernel,
 					  const struct kernel_instance *instance)
 {
 	if (instance->state == KERNEL_DRAINING && !instance_was_asked(kernel, instance) &&
-	    cell_policy(kernel, instance->cell) != CELL_RESTART_NEVER)
+	    instance_policy(kernel, instance) != CELL_RESTART_NEVER)
 		return KERNEL_BACKOFF;
 	return instance->state;
 }
@@ -268,7 +301,7 @@ static void instance_verdict(struct kernel *kernel, struct kernel_instance *inst
 		.ready_ns = instance->ready_ns ? now_ns - instance->ready_ns : 0,
 	};
 	bool has_part = kernel_cell_part(kernel, cell) && !kernel->is_stopping;
-	enum cell_restart policy = cell_policy(kernel, cell);
+	enum cell_restart policy = instance_policy(kernel, instance);
 	enum supervise_verdict verdict;
 	uint64_t restart_ns = 0;
 	bool is_replaced;
@@ -282,21 +315,20 @@ static void instance_verdict(struct kernel *kernel, struct kernel_instance *inst
 		verdict = supervise_ended(&instance->supervise, policy, &fate, now_ns,
 					  kernel->random >> 16, &restart_ns);
 	}
-	cell->supervise = instance->supervise;
+	if (!instance->revision)
+		cell->supervise = instance->supervise;
 	if (has_part)
 		verdict = part_verdict(cell, verdict, now_ns, &restart_ns);
 	if (instance->permit.retries && !kernel->is_stopping) {
 		verdict = SUPERVISE_RESTART;
 		restart_ns = now_ns + PERMIT_RETRY_NS;
 	}
-	is_replaced = instance->is_replaced && (kernel_cell_running(cell) > 0 ||
-						kernel_cell_in_state(cell, KERNEL_BACKOFF));
+	is_replaced = instance->is_replaced && !instance_is_last(instance);
 	if (verdict == SUPERVISE_RESTART && !is_replaced) {
 		kernel_instance_set(kernel, instance, KERNEL_BACKOFF);
 		kernel_instance_deadline(kernel, instance, restart_ns);
 	} else if ((verdict == SUPERVISE_FAILED || verdict == SUPERVISE_PAUSE) &&
-		   kernel_cell_running(cell) == 0 &&
-		   !kernel_cell_in_state(cell, KERNEL_BACKOFF)) {
+		   instance_is_last(instance)) {
 		kernel_instance_set(kernel, instance, KERNEL_FAILED);
 		kernel_instance_deadline(kernel, instance, restart_ns);
 	} else {
@@ -320,6 +352,7 @@ void kernel_instance_ended(struct kernel *kernel, struct kernel_instance *instan
 	(void)snprintf(instance->cell->reason, sizeof instance->cell->reason, "%s",
 		       instance->reason);
 	instance->cell->ended_ns = now_ns;
+	instance->cell->ended_revision = instance->revision ? instance->revision->number : 0;
 	instance->cell->was_retired = instance->was_asked_to_end && !instance->permit.retries;
 	list_walk(link, &instance->served, struct kernel_link, in_server)
 		link_drop(kernel, link);
@@ -340,16 +373,19 @@ static bool instance_restart(struct kernel *kernel, struct kernel_instance *inst
 		return false;
 	}
 	/* Others may have started meanwhile, or the manifest now allows fewer. */
-	if (!cell->manifest || cell->is_gone || cell->is_disabled ||
-	    kernel_cell_running(cell) >= cell->manifest->max_instances) {
+	if (!instance_is_current(instance) || cell->is_gone || cell->is_disabled ||
+	    kernel_cell_running(cell) >= kernel_instance_manifest(instance)->max_instances) {
 		kernel_instance_set(kernel, instance, KERNEL_GONE);
 		return true;
 	}
-	if (!kernel_instance_start(kernel, cell, &instance->supervise, now_ns)) {
+	if (!kernel_revision_start(kernel, cell, instance->revision, &instance->supervise,
+				   now_ns)) {
 		kernel_instance_deadline(kernel, instance, now_ns + CELL_RESTART_MIN_MS * MS);
 		return false;
 	}
 	cell->restarts++;
+	if (instance->revision)
+		instance->revision->restarts++;
 	kernel_instance_set(kernel, instance, KERNEL_GONE);
 	return false;
 }

@@ -17,6 +17,11 @@ struct kernel_end {
 struct kernel_instance *kernel_instance_start(struct kernel *kernel, struct kernel_cell *cell,
 					      const struct supervise *supervise,
 					      uint64_t now_ns);
+/* The same, of REVISION unless that is NULL. */
+struct kernel_instance *kernel_revision_start(struct kernel *kernel, struct kernel_cell *cell,
+					      struct kernel_revision *revision,
+					      const struct supervise *supervise,
+					      uint64_t now_ns);
 /* For a caller: one more, or as many as the manifest wants. Returns the first, or NULL. */
 struct kernel_instance *kernel_cell_start(struct kernel *kernel, struct kernel_cell *cell,
 					  const struct supervise *supervise, uint64_t now_ns);

@@ -133,6 +133,7 @@ struct kernel_cell *kernel_cell_add(struct kernel *kernel, const char *name)
 	(void)snprintf(cell->name, sizeof cell->name, "%s", name);
 	list_init(&cell->instances);
 	list_init(&cell->waiting);
+	list_init(&cell->revisions);
 	memmove(kernel->cells + place + 1, kernel->cells + place,
 		(kernel->n_cells - place) * sizeof(*kernel->cells));
 	kernel->cells[place] = cell;
@@ -142,25 +143,26 @@ struct kernel_cell *kernel_cell_add(struct kernel *kernel, const char *name)
 
 bool kernel_cell_is_known(const struct kernel_cell *cell)
 {
-	return cell->manifest || cell->broken.code < 0 || kernel_cell_running(cell) > 0;
+	return cell->manifest || cell->broken.code < 0 || cell->has_deployment ||
+	       kernel_cell_running(cell) > 0;
 }
 
 bool kernel_cell_starts_with_node(const struct kernel_cell *cell)
 {
-	return cell->manifest &&
+	return cell->manifest && !cell->has_deployment &&
 	       (cell->manifest->start == CELL_START_BOOT || cell->is_deployed);
 }
 
 bool kernel_cell_is_passive(const struct kernel *kernel, const struct kernel_cell *cell)
 {
-	return cell->is_disabled || settings_list_has(kernel->conf->passive, cell->name);
+	return cell->is_disabled || cell->has_deployment ||
+	       settings_list_has(kernel->conf->passive, cell->name);
 }
 
-uint64_t kernel_cell_ready_timeout_ns(const struct kernel_cell *cell)
+uint64_t kernel_ready_timeout_ns(const struct cell_manifest *manifest)
 {
-	return cell->manifest && cell->manifest->ready_timeout_ns
-		       ? cell->manifest->ready_timeout_ns
-		       : CELL_READY_TIMEOUT_MS * MS;
+	return manifest && manifest->ready_timeout_ns ? manifest->ready_timeout_ns
+						      : CELL_READY_TIMEOUT_MS * MS;
 }
 
 unsigned kernel_cell_running(const struct kernel_cell *cell)
@@ -203,7 +205,8 @@ const char *kernel_cell_part(const struct kernel *kernel, const struct kernel_ce
 
 struct quota *kernel_quota_cell(struct kernel *kernel, const struct kernel_cell *cell)
 {
-	bool is_boot = (cell->manifest && cell->manifest->start == CELL_START_BOOT) ||
+	bool is_boot = (kernel_cell_starts_with_node(cell) &&
+			cell->manifest->start == CELL_START_BOOT) ||
 		       kernel_cell_part(kernel, cell);
 
 	return quota_ref(&kernel->quotas, cell->name,
@@ -276,7 +279,9 @@ const char *kernel_instance_name(const struct kernel_instance *instance,
 const char *kernel_instance_reason(const struct kernel_instance *instance)
 {
 	const struct kernel_cell *cell = instance->cell;
-	bool is_successor = !cell->was_retired && instance->started_ns >= cell->ended_ns;
+	uint64_t revision = instance->revision ? instance->revision->number : 0;
+	bool is_successor = !cell->was_retired && instance->started_ns >= cell->ended_ns &&
+			    revision == cell->ended_revision;
 
 	return is_successor && !instance->reason[0] ? cell->reason : instance->reason;
 }

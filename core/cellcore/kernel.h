@@ -45,7 +45,8 @@ enum kernel_work {
 	KERNEL_WORK_DRAIN = 2, /* tell it to drain within drain_ns */
 	KERNEL_WORK_TERM = 4,
 	KERNEL_WORK_KILL = 8,
-	KERNEL_WORK_ASK = 16 /* ask for a sign of life */
+	KERNEL_WORK_ASK = 16, /* ask for a sign of life */
+	KERNEL_WORK_TELL = 32 /* tell it its cell's shed_ms; done beside any other work */
 };
 
 /* The stage of an instance's liveness check: pulse.h. */
@@ -53,6 +54,18 @@ enum kernel_pulse { PULSE_QUIET, PULSE_EXPECTED, PULSE_ASKED, PULSE_ASKED_LAST }
 
 /* The stage of ending a process. */
 enum kernel_ending { KERNEL_NOT_ENDING, KERNEL_DRAIN, KERNEL_TERM, KERNEL_KILL };
+
+/* One version of a deployed cell: deployment.h. The program around the kernel owns it. */
+struct kernel_revision {
+	struct list in_cell;
+	uint64_t number; /* 0: what ran under that name before the deployment */
+	const struct cell_manifest *manifest; /* NULL: it was gone after an upgrade */
+	const char *path;
+	const char **labels; /* its number, and those of the manifest */
+	size_t n_labels;
+	uint32_t restarts;
+	bool is_listed; /* else no instance of it starts */
+};
 
 struct kernel_cell {
 	char name[CELL_NAME_MAX + 1];
@@ -70,6 +83,11 @@ struct kernel_cell {
 	bool is_gone;     /* the file is gone; MANIFEST stays for the instances that run */
 	bool is_disabled; /* starts for nobody */
 	bool is_deployed; /* it has `start = deployed`, and was deployed here */
+	/* The resolver has deployed it. MANIFEST and PATH are the newest revision's. */
+	bool has_deployment;
+	uint32_t shed_ms;
+	struct list revisions;   /* of struct kernel_revision; some are no longer listed */
+	uint64_t ended_revision; /* of the instance that ended last */
 	unsigned n_users; /* while stopping: running cells that use it */
 	void *userdata;   /* of the program around the kernel */
 };
@@ -87,6 +105,7 @@ struct kernel_permit {
 struct kernel_instance {
 	uint64_t id; /* from 1, never reused */
 	struct kernel_cell *cell;
+	struct kernel_revision *revision; /* NULL: it runs from its cell's manifest */
 	struct list in_cell, in_all, in_changed, in_work;
 	enum kernel_state state;
 	enum kernel_ending ending;
@@ -186,6 +205,7 @@ struct kernel_request {
 	int stream;                          /* an accepted socket, or -1 */
 	/* spawn */
 	bool only_if_none;
+	uint64_t revision; /* 0: the cell is not deployed */
 	/* retire */
 	uint64_t drain_ns;
 	bool kill;
@@ -198,12 +218,26 @@ struct kernel_request {
 	struct kernel_instance *instance; /* of a spawn or retire */
 	struct cell_error err;
 	bool is_pending; /* charged as such */
+	bool is_paused;  /* the resolver is asked again at its deadline */
 	struct list in_wait, in_asker, in_outcomes;
 };
 
 static inline const char *kernel_cell_path(const struct kernel_cell *cell)
 {
 	return cell->path ? cell->path : "";
+}
+
+/* The manifest that gives INSTANCE its rights and limits, or NULL. */
+static inline const struct cell_manifest *kernel_instance_manifest(
+	const struct kernel_instance *instance)
+{
+	return instance->revision ? instance->revision->manifest : instance->cell->manifest;
+}
+
+/* The path of that manifest; NULL: there is no file. */
+static inline const char *kernel_instance_path(const struct kernel_instance *instance)
+{
+	return instance->revision ? instance->revision->path : instance->cell->path;
 }
 
 /* Whether REQUEST connects cells of different nodes. They get a stream, not rings. */
@@ -270,12 +304,13 @@ struct kernel_cell *kernel_cell_find(const struct kernel *kernel, const char *na
 struct kernel_cell *kernel_cell_add(struct kernel *kernel, const char *name);
 /* The part that CELL plays for the node: "log", "resolver", "gateway", or NULL. */
 const char *kernel_cell_part(const struct kernel *kernel, const struct kernel_cell *cell);
-/* It has a manifest, good or broken, or it still runs. */
+/* It has a manifest, good or broken, or is deployed, or it still runs. */
 bool kernel_cell_is_known(const struct kernel_cell *cell);
 bool kernel_cell_starts_with_node(const struct kernel_cell *cell);
 /* A caller does not start it on this node. */
 bool kernel_cell_is_passive(const struct kernel *kernel, const struct kernel_cell *cell);
-uint64_t kernel_cell_ready_timeout_ns(const struct kernel_cell *cell);
+/* MANIFEST may be NULL. */
+uint64_t kernel_ready_timeout_ns(const struct cell_manifest *manifest);
 /* How many of its instances have a process. */
 unsigned kernel_cell_running(const struct kernel_cell *cell);
 /* An instance in STATE, or NULL. */

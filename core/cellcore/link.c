@@ -80,7 +80,7 @@ bool link_closed(struct kernel *kernel, struct kernel_asker *asker, uint64_t id)
 
 bool link_has_room(const struct kernel_instance *instance)
 {
-	const struct cell_manifest *manifest = instance->cell->manifest;
+	const struct cell_manifest *manifest = kernel_instance_manifest(instance);
 	uint32_t max = manifest && manifest->connections ? manifest->connections
 							 : CELL_CONNECTIONS_MAX;
 

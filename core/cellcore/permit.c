@@ -42,7 +42,7 @@ void permit_grant(struct kernel *kernel, struct kernel_instance *instance, uint6
 /* The instance ends through no fault of its own, so this does not count as a failure. */
 static void excuse(struct kernel_instance *instance, bool may_retry)
 {
-	const struct cell_manifest *manifest = instance->cell->manifest;
+	const struct cell_manifest *manifest = kernel_instance_manifest(instance);
 	struct kernel_permit *permit = &instance->permit;
 	bool is_wanted = permit->is_awaited
 				 ? !permit->is_for_caller

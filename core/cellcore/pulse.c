@@ -12,7 +12,9 @@
 
 static uint64_t allowed_ns(const struct kernel_instance *instance)
 {
-	return instance->cell->manifest ? instance->cell->manifest->watchdog_ns : 0;
+	const struct cell_manifest *manifest = kernel_instance_manifest(instance);
+
+	return manifest ? manifest->watchdog_ns : 0;
 }
 
 void pulse_expect(struct kernel *kernel, struct kernel_instance *instance, uint64_t now_ns)

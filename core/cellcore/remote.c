@@ -1,13 +1,17 @@
 #include "remote.h"
 
+#include "choice.h"
 #include "link.h"
 #include "request.h"
 
 #include <cell/internal/foreign.h>
+#include <cell/internal/node.h>
 #include <string.h>
 
 /* A part of the node restarts in less time, unless it is broken. */
 #define PART_WAIT_MS 5000
+/* The resolver named an instance here that has ended. It hears of that in this time. */
+#define ASK_AGAIN_MS 20
 
 /* The resolver and the gateway answer such questions. If they asked, they would deadlock. */
 static bool has_resolver(const struct kernel *kernel, const struct kernel_request *request)
@@ -50,12 +54,13 @@ static bool part_comes(struct kernel *kernel, const char *part)
 }
 
 /* Wait until remote_part_ready(). */
-static void part_wait(struct kernel *kernel, struct kernel_request *request, uint64_t now_ns)
+static void part_wait(struct kernel *kernel, struct kernel_request *request,
+		      uint64_t until_ns)
 {
 	request->outcome = KERNEL_WAITS;
 	request->resolve_id = 0;
 	request->deadline_after_ns = request->deadline_ns;
-	request_wait(kernel, request, &kernel->resolving, now_ns + PART_WAIT_MS * MS);
+	request_wait(kernel, request, &kernel->resolving, until_ns);
 }
 
 /* Stop waiting. The asker's own deadline applies again. */
@@ -63,14 +68,21 @@ static void resolving_end(struct kernel *kernel, struct kernel_request *request)
 {
 	list_unlink(&request->in_wait);
 	kernel_not_due(kernel, request->deadline_ns);
+	request->is_paused = false;
 	request->deadline_ns = request->deadline_after_ns;
 }
 
 void remote_ask(struct kernel *kernel, struct kernel_request *request, uint64_t now_ns)
 {
-	if (!kernel_ready(kernel, kernel->conf->resolver)) {
+	bool is_ready = kernel_ready(kernel, kernel->conf->resolver);
+	bool may_wait = request->is_pending ||
+			quota_check(request->quota, QUOTA_PENDING, 1, NULL) == 0;
+
+	if ((!is_ready || !may_wait) && choice_stand_in(kernel, request, now_ns))
+		return;
+	if (!is_ready) {
 		if (part_comes(kernel, kernel->conf->resolver))
-			part_wait(kernel, request, now_ns);
+			part_wait(kernel, request, now_ns + PART_WAIT_MS * MS);
 		else
 			request_refuse(
 				kernel, request, CELL_UNAVAILABLE,
@@ -96,8 +108,10 @@ static void connect_remote(struct kernel *kernel, struct kernel_request *request
 	request->remote = *remote;
 	if (gateway && gateway->asker && link_has_room(gateway))
 		request_grant(kernel, request, gateway, now_ns);
+	else if (choice_stand_in(kernel, request, now_ns))
+		return;
 	else if (!gateway && part_comes(kernel, kernel->conf->gateway))
-		part_wait(kernel, request, now_ns);
+		part_wait(kernel, request, now_ns + PART_WAIT_MS * MS);
 	else
 		request_refuse(kernel, request, CELL_UNAVAILABLE,
 			       "cell '%s' is on node %s, and %s", request->cell_name,
@@ -119,6 +133,8 @@ static struct kernel_remote pinned_place(const struct kernel_request *request)
 /* The table of an upgrade does not say which part it waited for. */
 void remote_restore(struct kernel *kernel, struct kernel_request *request)
 {
+	if (request->is_paused)
+		return;
 	if (request->node[0] && !foreign_is_mesh(request->node)) {
 		request->remote = pinned_place(request);
 	} else if (kernel_ready(kernel, kernel->conf->resolver)) {
@@ -158,6 +174,25 @@ static void mesh_resolved(struct kernel *kernel, struct kernel_request *request,
 			       "%s", why->text);
 }
 
+/* The resolver prefers an instance of this node. If none takes REQUEST, it is asked again. */
+static void connect_preferred(struct kernel *kernel, struct kernel_request *request,
+			      uint64_t preferred, uint64_t now_ns)
+{
+	if (choice_grant(kernel, request, preferred, now_ns))
+		return;
+	if (!request->deadline_ns)
+		request->deadline_ns = now_ns + CELL_CONNECT_TIMEOUT_MS * MS;
+	if (request_is_due(request, now_ns + ASK_AGAIN_MS * MS)) {
+		request_refuse(
+			kernel, request, CELL_UNAVAILABLE,
+			"%s sends %s's clients to this node, but no instance takes them",
+			kernel->conf->resolver, request->cell_name);
+		return;
+	}
+	request->is_paused = true;
+	part_wait(kernel, request, now_ns + ASK_AGAIN_MS * MS);
+}
+
 struct kernel_request *remote_resolved(struct kernel *kernel, uint64_t id,
 				       const struct kernel_remote *remote,
 				       const struct cell_error *why, uint64_t now_ns)
@@ -171,11 +206,13 @@ struct kernel_request *remote_resolved(struct kernel *kernel, uint64_t id,
 		mesh_resolved(kernel, request, remote, why, now_ns);
 	else if (remote && strcmp(remote->node, kernel->conf->node) != 0)
 		connect_remote(kernel, request, remote, now_ns);
+	else if (remote && remote->instance & CELL_PLACE_PREFERRED)
+		connect_preferred(kernel, request, remote->instance, now_ns);
 	else if (remote || why->code == CELL_NOT_FOUND)
 		return request;
 	else if (why->code == CELL_DEADLINE_EXCEEDED && !request_is_due(request, now_ns))
 		remote_ask(kernel, request, now_ns);
-	else
+	else if (!choice_stand_in(kernel, request, now_ns))
 		request_refuse(kernel, request, CELL_UNAVAILABLE, "%s: looking for '%s': %s",
 			       kernel->conf->resolver, request->cell_name, why->text);
 	return NULL;
@@ -250,10 +287,18 @@ void remote_stop(struct kernel *kernel)
 			request_refuse(kernel, request, CELL_UNAVAILABLE, "the node stops");
 }
 
-static void resolving_timeout(struct kernel *kernel, struct kernel_request *request)
+static void resolving_timeout(struct kernel *kernel, struct kernel_request *request,
+			      uint64_t now_ns)
 {
 	const char *part = awaited_part(kernel, request);
 
+	if (request->is_paused) {
+		resolving_end(kernel, request);
+		remote_ask(kernel, request, now_ns);
+		return;
+	}
+	if (choice_stand_in(kernel, request, now_ns))
+		return;
 	if (part)
 		request_refuse(
 			kernel, request, CELL_UNAVAILABLE,
@@ -273,5 +318,5 @@ void remote_tick(struct kernel *kernel, uint64_t now_ns)
 
 	list_walk(request, &kernel->resolving, struct kernel_request, in_wait)
 		if (request_is_due(request, now_ns))
-			resolving_timeout(kernel, request);
+			resolving_timeout(kernel, request, now_ns);
 }

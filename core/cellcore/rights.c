@@ -12,11 +12,41 @@ bool rights_spawn(const struct kernel *kernel, const struct kernel_asker *asker)
 		settings_list_has(kernel->conf->spawn, asker->instance->cell->name));
 }
 
-static const struct cell_manifest *manifest_of(const struct kernel *kernel, const char *name)
+/* Whether [serves] of MANIFEST, which may be NULL, lets REQUEST's client in. */
+static bool serves(const struct cell_manifest *manifest, const struct kernel_request *request)
 {
-	const struct kernel_cell *cell = kernel_cell_find(kernel, name);
+	const struct kernel_asker *asker = request->asker;
 
-	return cell ? cell->manifest : NULL;
+	if (request->as_node[0])
+		return manifest && cell_manifest_serves_remote(manifest, request->as_node,
+							       request->as_cell);
+	return asker->instance || asker->is_owner ||
+	       (manifest && cell_manifest_serves_uid(manifest, asker->uid));
+}
+
+/* The manifest of the cell that REQUEST wants. Of several revisions, one that serves it. */
+static const struct cell_manifest *manifest_of(const struct kernel *kernel,
+					       const struct kernel_request *request)
+{
+	const struct kernel_cell *cell = kernel_cell_find(kernel, request->cell_name);
+	const struct kernel_instance *instance;
+
+	if (!cell)
+		return NULL;
+	list_walk(instance, &cell->instances, struct kernel_instance, in_cell)
+		if (instance->revision && serves(instance->revision->manifest, request))
+			return instance->revision->manifest;
+	return cell->manifest;
+}
+
+bool rights_admit(const struct kernel_instance *instance,
+		  const struct kernel_request *request)
+{
+	bool only_looks = request->is_observer &&
+			  !cell_channels_has(&request->channels, CELL_CHANNEL_APP);
+
+	return list_is_empty(&instance->cell->revisions) || only_looks ||
+	       serves(kernel_instance_manifest(instance), request);
 }
 
 /* Everybody but the owner gets all channels except the reserved ones. */
@@ -89,7 +119,7 @@ static int may_connect_as_mesh(const struct kernel *kernel, struct kernel_reques
 static int may_connect_as(struct kernel *kernel, struct kernel_request *request)
 {
 	const struct kernel_asker *asker = request->asker;
-	const struct cell_manifest *target = manifest_of(kernel, request->cell_name);
+	const struct cell_manifest *target = manifest_of(kernel, request);
 	bool may_look;
 
 	if (!asker->instance || strcmp(asker->instance->cell->name, kernel->conf->gateway) != 0)
@@ -102,7 +132,7 @@ static int may_connect_as(struct kernel *kernel, struct kernel_request *request)
 	if (foreign_has_prefix(request->as_node))
 		return may_connect_as_mesh(kernel, request);
 	may_look = may_observe(kernel, request);
-	if (!target || cell_manifest_serves_remote(target, request->as_node, request->as_cell))
+	if (!target || serves(target, request))
 		request->channels = CHANNELS_FOREIGN;
 	else if (!may_look)
 		return refuse_as(kernel, request);
@@ -111,10 +141,9 @@ static int may_connect_as(struct kernel *kernel, struct kernel_request *request)
 
 static int may_connect_outside(struct kernel *kernel, struct kernel_request *request)
 {
-	const struct cell_manifest *target = manifest_of(kernel, request->cell_name);
 	uint32_t uid = request->asker->uid;
 
-	if (!request->asker->is_owner && !(target && cell_manifest_serves_uid(target, uid)))
+	if (!serves(manifest_of(kernel, request), request))
 		return cell_fail(&request->err, CELL_PERMISSION_DENIED,
 				 "%s.cell does not serve uid %" PRIu32
 				 "; add \"uid = %" PRIu32 "\" under [serves]",
@@ -154,7 +183,7 @@ int rights_connect(struct kernel *kernel, struct kernel_request *request)
 	if (!asker)
 		return may_connect_outside(kernel, request);
 	kernel_look_up(kernel, asker->cell->name);
-	manifest = asker->cell->manifest;
+	manifest = kernel_instance_manifest(asker);
 	if (manifest)
 		request->channels = cell_channels_union(
 			cell_manifest_uses(manifest, request->cell_name, false),

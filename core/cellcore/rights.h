@@ -19,3 +19,7 @@ bool rights_exports(const struct kernel *kernel, const char *name, const char *m
 
 /* May ASKER spawn and retire? The node's owner may, and cells that node.conf names. */
 bool rights_spawn(const struct kernel *kernel, const struct kernel_asker *asker);
+
+/* After rights_connect(): whether INSTANCE's own revision lets the client in, too. */
+bool rights_admit(const struct kernel_instance *instance,
+		  const struct kernel_request *request);

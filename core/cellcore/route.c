@@ -1,51 +1,17 @@
 #include "route.h"
 
+#include "choice.h"
 #include "instance.h"
-#include "link.h"
-#include "pulse.h"
 #include "remote.h"
 #include "request.h"
 #include "rights.h"
 
 #include <cell/internal/guess.h>
+#include <cell/internal/node.h>
 #include <cell/internal/optional.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
-
-static bool request_excludes(const struct kernel_request *request, uint64_t id)
-{
-	for (size_t i = 0; i < request->n_excluded; i++)
-		if (request->excluded[i] == id)
-			return true;
-	return false;
-}
-
-/* Prefer an instance that answers, then fewer connections, then the longest wait for one. */
-static bool is_better(const struct kernel_instance *a, const struct kernel_instance *b)
-{
-	if (pulse_is_missing(a) != pulse_is_missing(b))
-		return pulse_is_missing(b);
-	return a->n_links < b->n_links ||
-	       (a->n_links == b->n_links && a->granted < b->granted);
-}
-
-static struct kernel_instance *choose(const struct kernel_cell *cell,
-				      const struct kernel_request *request)
-{
-	struct kernel_instance *best = NULL, *instance;
-
-	list_walk(instance, &cell->instances, struct kernel_instance, in_cell) {
-		if (instance->state != KERNEL_READY || !instance->asker ||
-		    request_excludes(request, instance->id) || !link_has_room(instance) ||
-		    (request_wants_stream(request) && !instance->takes_streams) ||
-		    (request->instance_id && request->instance_id != instance->id))
-			continue;
-		if (!best || is_better(instance, best))
-			best = instance;
-	}
-	return best;
-}
 
 static void connect_wait(struct kernel *kernel, struct kernel_request *request,
 			 struct kernel_cell *cell, uint64_t now_ns)
@@ -54,7 +20,7 @@ static void connect_wait(struct kernel *kernel, struct kernel_request *request,
 	if (request->is_pending && !list_is_empty(&request->in_wait))
 		return;
 	request_wait(kernel, request, &cell->waiting,
-		     now_ns + kernel_cell_ready_timeout_ns(cell));
+		     now_ns + kernel_ready_timeout_ns(cell->manifest));
 }
 
 /* The client asked for a specific instance, which cannot take it now. */
@@ -73,6 +39,10 @@ static void connect_certain(struct kernel *kernel, struct kernel_request *reques
 	else if (instance->state == KERNEL_DRAINING)
 		request_refuse(kernel, request, CELL_UNAVAILABLE, "%s/%" PRIu64 " is ending",
 			       cell->name, request->instance_id);
+	else if (!rights_admit(instance, request))
+		request_refuse(kernel, request, CELL_PERMISSION_DENIED,
+			       "[serves] of %s/%" PRIu64 " does not name this caller",
+			       cell->name, request->instance_id);
 	else if (request_wants_stream(request) && !instance->takes_streams)
 		request_refuse(kernel, request, CELL_FAILED_PRECONDITION,
 			       "%s takes no Unix streams", cell->name);
@@ -87,7 +57,7 @@ static bool is_dying(const struct kernel_instance *instance,
 		     const struct kernel_request *request)
 {
 	return instance->state == KERNEL_DRAINING ||
-	       (instance->state == KERNEL_READY && request_excludes(request, instance->id));
+	       (instance->state == KERNEL_READY && choice_excludes(request, instance));
 }
 
 /* The new instance replaces a dying one, whose end must then start no other. */
@@ -152,6 +122,21 @@ static void refuse_paused(struct kernel *kernel, struct kernel_request *request,
 		       paused->cell->name);
 }
 
+/* A caller never starts a deployed cell. */
+static void connect_deployed(struct kernel *kernel, struct kernel_request *request,
+			     struct kernel_cell *cell, uint64_t now_ns)
+{
+	if (remote_may_ask(kernel, request))
+		remote_ask(kernel, request, now_ns);
+	else if (next_restart(cell) || kernel_cell_in_state(cell, KERNEL_STARTING))
+		connect_wait(kernel, request, cell, now_ns);
+	else
+		request_refuse(kernel, request, CELL_UNAVAILABLE,
+			       "%s is deployed, but no instance on %s takes this connection; "
+			       "`cell ps --mesh` shows where it runs",
+			       cell->name, kernel->conf->node);
+}
+
 /* No instance can take the request now: wait for one, start one, or refuse. */
 static void connect_later(struct kernel *kernel, struct kernel_request *request,
 			  struct kernel_cell *cell, uint64_t now_ns)
@@ -168,6 +153,8 @@ static void connect_later(struct kernel *kernel, struct kernel_request *request,
 	else if (kernel->is_stopping)
 		request_refuse(kernel, request, CELL_UNAVAILABLE,
 			       "%s is not available: the node stops", cell->name);
+	else if (cell->has_deployment)
+		connect_deployed(kernel, request, cell, now_ns);
 	else if (next && next->deadline_ns > now_ns + CELL_CONNECT_TIMEOUT_MS * MS &&
 		 kernel_cell_running(cell) == 0)
 		refuse_paused(kernel, request, next, now_ns); /* no caller waits so long */
@@ -208,7 +195,7 @@ static void connect_later(struct kernel *kernel, struct kernel_request *request,
 	else if (kernel_cell_running(cell) < cell->manifest->max_instances)
 		connect_start(kernel, request, cell, now_ns);
 	else if (kernel_cell_in_state(cell, KERNEL_DRAINING) ||
-		 (ready && request_excludes(request, ready->id))) /* it drains on a signal */
+		 (ready && choice_excludes(request, ready))) /* it drains on a signal */
 		connect_wait(kernel, request, cell, now_ns);
 	else
 		request_refuse(kernel, request, CELL_RESOURCE_EXHAUSTED,
@@ -221,7 +208,7 @@ static void connect_later(struct kernel *kernel, struct kernel_request *request,
 void route_local(struct kernel *kernel, struct kernel_request *request,
 		 struct kernel_cell *cell, uint64_t now_ns)
 {
-	struct kernel_instance *server = choose(cell, request);
+	struct kernel_instance *server = choice_best(cell, request);
 
 	if (server)
 		request_grant(kernel, request, server, now_ns);
@@ -253,11 +240,18 @@ int route_unknown(const struct kernel *kernel, const char *name, struct cell_err
 void route_by_name(struct kernel *kernel, struct kernel_request *request, uint64_t now_ns)
 {
 	struct kernel_cell *cell = kernel_cell_find(kernel, request->cell_name);
+	bool is_known = cell && kernel_cell_is_known(cell);
 
-	if (cell && kernel_cell_is_known(cell)) {
-		route_local(kernel, request, cell, now_ns);
-	} else if (remote_may_ask(kernel, request)) {
+	if (request->instance_id & CELL_PLACE_PREFERRED) {
+		/* The client's gateway has it connect again. */
+		if (!choice_grant(kernel, request, request->instance_id, now_ns))
+			request_refuse(kernel, request, CELL_UNAVAILABLE,
+				       "no instance of %s on %s takes this connection",
+				       request->cell_name, kernel->conf->node);
+	} else if ((!is_known || cell->has_deployment) && remote_may_ask(kernel, request)) {
 		remote_ask(kernel, request, now_ns);
+	} else if (is_known) {
+		route_local(kernel, request, cell, now_ns);
 	} else {
 		(void)route_unknown(kernel, request->cell_name, &request->err);
 		request_fail(kernel, request);

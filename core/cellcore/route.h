@@ -8,7 +8,7 @@ void route_submit(struct kernel *kernel, struct kernel_request *request, uint64_
 /* Route it to CELL of this node: grant it, let it wait, or refuse it. */
 void route_local(struct kernel *kernel, struct kernel_request *request,
 		 struct kernel_cell *cell, uint64_t now_ns);
-/* The same for the cell that it names. The resolver is asked for an unknown one. */
+/* The same for the cell that it names. The resolver places an unknown or deployed one. */
 void route_by_name(struct kernel *kernel, struct kernel_request *request, uint64_t now_ns);
 
 void route_refuse_disabled(struct kernel *kernel, struct kernel_request *request,

@@ -26,7 +26,7 @@
 static void welcome_cell(const struct process *process, struct core_welcome *welcome)
 {
 	const struct kernel_instance *instance = process->asker.instance;
-	const struct cell_manifest *manifest = instance->cell->manifest;
+	const struct cell_manifest *manifest = kernel_instance_manifest(instance);
 	struct core_limits *limits;
 
 	welcome->cell = instance->cell->name;
@@ -334,6 +334,20 @@ int rpc_spawn(struct order_call *call, const char *cell, bool only_if_none)
 	return submit(call, request);
 }
 
+static int order_spawn_revision(struct order_call *call)
+{
+	const struct core_spawn_revision_request *spawn = call->in;
+	struct kernel_request *request;
+
+	if (spawn->revision == 0)
+		return cell_fail(call->err, CELL_INVALID_ARGUMENT, "revisions count from 1");
+	request = request_new(call, KERNEL_SPAWN, spawn->cell);
+	if (!request)
+		return -ENOMEM;
+	request->revision = spawn->revision;
+	return submit(call, request);
+}
+
 static int order_retire(struct order_call *call)
 {
 	const struct core_retire_request *retire = call->in;
@@ -438,6 +452,7 @@ const struct order kernel_orders[] = {
 	{ "Watch", order_watch, ORDER_WELCOME },
 	{ "Unwatch", order_unwatch, ORDER_WELCOME },
 	{ "Retire", order_retire, ORDER_WELCOME },
+	{ "SpawnRevision", order_spawn_revision, ORDER_RESOLVER },
 	{ "RequirePermits", order_require_permits, ORDER_RESOLVER },
 	{ "GetPermit", order_get_permit, ORDER_RESOLVER },
 	{ "GrantPermit", order_grant_permit, ORDER_RESOLVER },

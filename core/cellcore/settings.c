@@ -36,8 +36,8 @@ bool settings_list_has(const char *list, const char *word)
 	for (;;) {
 		size_t n;
 
-		list += strspn(list, " \t,");
-		n = strcspn(list, " \t,");
+		list += strspn(list, SETTINGS_BLANKS);
+		n = strcspn(list, SETTINGS_BLANKS);
 		if (n == 0)
 			return false;
 		if ((n == len && memcmp(list, word, n) == 0) || (n == 1 && *list == '*'))

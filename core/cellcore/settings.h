@@ -14,6 +14,8 @@
 #define SETTINGS_QUOTAS_MAX 64
 /* Bytes of a list of words. */
 #define SETTINGS_LIST_MAX 1024
+/* What stands between its words. */
+#define SETTINGS_BLANKS " \t,"
 /* A node's name: letters, digits, '.', '_' and '-'. It is part of a cgroup's path. */
 #define SETTINGS_NODE_MAX 63
 
@@ -32,6 +34,7 @@ struct settings {
 	char trusted[SETTINGS_LIST_MAX];   /* cells whose `[uses] *` counts in full */
 	char passive[SETTINGS_LIST_MAX];   /* cells that only the owner starts here */
 	char observers[SETTINGS_LIST_MAX]; /* nodes that may read logs and watch calls */
+	char deployers[SETTINGS_LIST_MAX]; /* nodes whose bundles run here; "" = this one */
 	char labels[SETTINGS_LIST_MAX];    /* KEY=VALUE words, for placing cells */
 	char cells[8 * SETTINGS_LIST_MAX]; /* folders of manifests, colon-separated */
 	char overrides[SETTINGS_LIST_MAX]; /* the folder of node.conf, with NAME.cell.d */

@@ -103,7 +103,7 @@ static int child_argv(struct daemon *daemon, const struct kernel_instance *insta
 	argv[n++] = cell_arena_printf(arena, "%d", CHILD_STATUS_FD);
 	if (!daemon->conf.is_sandboxed)
 		argv[n++] = "--no-sandbox";
-	argv[n++] = instance->cell->path;
+	argv[n++] = kernel_instance_path(instance);
 	for (size_t i = 0; i < n; i++)
 		if (!argv[i])
 			return cell_fail(err, -ENOMEM, "starting %s", name);
@@ -172,8 +172,8 @@ static int child_prepare(struct daemon *daemon, const struct kernel_instance *in
 
 	*child = (struct child){ .control = { -1, -1 }, .log = { -1, -1 },
 				   .status = { -1, -1 }, .parent = getpid() };
-	child->metered_bytes = metered_bytes(daemon, instance->cell->manifest);
-	if (!instance->cell->path)
+	child->metered_bytes = metered_bytes(daemon, kernel_instance_manifest(instance));
+	if (!kernel_instance_path(instance))
 		return cell_fail(err, -ENOENT, "its manifest is gone");
 	r = sock_pair(child->control, SOCK_SEQPACKET, err);
 	if (r == 0)
@@ -237,9 +237,9 @@ struct spawn *spawn_add(struct daemon *daemon, struct kernel_instance *instance)
 	spawn->pidfd = spawn->cell_pidfd = spawn->log = spawn->log_end = spawn->status = -1;
 	if (instance)
 		instance->userdata = spawn;
-	if (instance && instance->cell->manifest) {
-		spawn->log_rate = instance->cell->manifest->log_rate;
-		spawn->log_size_bytes = instance->cell->manifest->log_size_bytes;
+	if (instance && kernel_instance_manifest(instance)) {
+		spawn->log_rate = kernel_instance_manifest(instance)->log_rate;
+		spawn->log_size_bytes = kernel_instance_manifest(instance)->log_size_bytes;
 	}
 	list_append(&daemon->spawns, &spawn->in_daemon);
 	return spawn;
@@ -415,8 +415,11 @@ static void spawn_tell(const struct kernel_instance *instance, enum frame_kind k
 void spawn_work(struct daemon *daemon, struct kernel_instance *instance, unsigned work)
 {
 	const struct core_drain_order drain = { .timeout_ms = instance->drain_ns / MS };
+	const struct core_deployed_note deployed = { .shed_ms = instance->cell->shed_ms };
 	struct spawn *spawn = instance->userdata;
 
+	if (work & KERNEL_WORK_TELL)
+		spawn_tell(instance, FRAME_ONE_WAY, "Deployed", &deployed);
 	if (work & KERNEL_WORK_SPAWN)
 		spawn_start(daemon, instance);
 	else if (!spawn)
@@ -485,7 +488,7 @@ static void on_status(struct ev_loop *loop, ev_io *io, int)
 static bool end_reason(const struct spawn *spawn, const siginfo_t *info, char *out,
 		       size_t size)
 {
-	const struct cell_manifest *manifest = spawn->instance->cell->manifest;
+	const struct cell_manifest *manifest = kernel_instance_manifest(spawn->instance);
 	struct cell_cgroup_usage usage = { 0 };
 	int status = info->si_status;
 	bool is_signal = info->si_code != CLD_EXITED;

@@ -75,12 +75,22 @@ static void on_again(struct ev_loop *loop, ev_timer *timer, int)
 	ev_io_start(loop, &activation->on_client);
 }
 
+static bool serves_others(const struct cell_manifest *manifest)
+{
+	return manifest && (manifest->serves_any_uid || manifest->n_serves_uids > 0);
+}
+
 /* Only a cell that serves other users gets a public socket. Every uid is checked anyway. */
 static mode_t activation_mode(const struct kernel_cell *cell)
 {
+	const struct kernel_revision *revision;
+
 	if (!cell)
 		return 0600;
-	return cell->manifest->serves_any_uid || cell->manifest->n_serves_uids > 0 ? 0666 : 0600;
+	list_walk(revision, &cell->revisions, struct kernel_revision, in_cell)
+		if (serves_others(revision->manifest))
+			return 0666;
+	return serves_others(cell->manifest) ? 0666 : 0600;
 }
 
 static struct activation *activation_new(struct launch *launch, struct kernel_cell *cell,

@@ -4,7 +4,9 @@
 #include "../cellcore/watch.h"
 #include "activate.h"
 #include "marks.h"
+#include "revisions.h"
 
+#include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
 #include <cell/log.h>
@@ -135,6 +137,14 @@ static void known_forget(struct launch *launch, struct kernel_cell *cell, struct
 	known->manifest = NULL;
 }
 
+static void known_listen(struct launch *launch, struct kernel_cell *cell, struct known *known)
+{
+	if (known->activation)
+		activate_update(known->activation);
+	else if (!launch->is_resuming)
+		known->activation = activate_open(launch, cell, -1);
+}
+
 static void known_take(struct launch *launch, struct kernel_cell *cell, struct known *known,
 		       struct cell_manifest *manifest)
 {
@@ -154,10 +164,7 @@ static void known_take(struct launch *launch, struct kernel_cell *cell, struct k
 	/* The resolver offers the cell to other nodes. */
 	watch_reloaded(&launch->daemon);
 	inifile_log(&manifest->warning);
-	if (known->activation)
-		activate_update(known->activation);
-	else if (!launch->is_resuming)
-		known->activation = activate_open(launch, cell, -1);
+	known_listen(launch, cell, known);
 }
 
 /* Read the manifest at PATH. CELL takes over PATH. */
@@ -204,7 +211,9 @@ void catalog_lookup(void *userdata, const char *name)
 	if (!cell_name_is_valid(name))
 		return;
 	cell = kernel_cell_find(&launch->daemon.kernel, name);
-	if (cell && known_is_current(launch, cell))
+	if (cell)
+		revisions_refresh(launch, cell);
+	if (cell && (cell->has_deployment || known_is_current(launch, cell)))
 		return;
 	path = find_manifest(launch, name);
 	is_installed = !path;
@@ -282,7 +291,9 @@ void catalog_reload(struct launch *launch)
 	for (size_t i = 0; i < launch->daemon.kernel.n_cells; i++) {
 		struct kernel_cell *cell = launch->daemon.kernel.cells[i];
 		struct known *known = cell->userdata;
-		char *path = known && cell->path ? find_manifest(launch, cell->name) : NULL;
+		char *path = known && cell->path && !cell->has_deployment
+				     ? find_manifest(launch, cell->name)
+				     : NULL;
 
 		if (path && strcmp(path, cell->path) != 0) {
 			known->is_installed = false;
@@ -346,6 +357,10 @@ static int load_real(struct launch *launch, const char *real, const char *name,
 
 	catalog_lookup(&launch->daemon, name);
 	cell = kernel_cell_find(&launch->daemon.kernel, name);
+	if (cell && cell->has_deployment)
+		return cell_fail(err, CELL_ALREADY_EXISTS,
+				 "%s is deployed; `cell deploy %.*s` rolls out this version",
+				 name, (int)(strrchr(real, '/') - real) ?: 1, real);
 	if (cell && known_gives_way(cell, real))
 		known_forget(launch, cell, cell->userdata);
 	if (cell && cell->path && strcmp(cell->path, real) != 0)
@@ -397,6 +412,10 @@ int catalog_unload(struct launch *launch, struct kernel_cell *cell, const char *
 
 	if (!real)
 		return cell_fail(err, -ENOMEM, "forgetting %s", cell->name);
+	if (cell->has_deployment)
+		return cell_fail(err, CELL_FAILED_PRECONDITION,
+				 "%s is deployed, and only %s can end that", cell->name,
+				 launch->daemon.conf.resolver);
 	if (unlink(rundir_path(&launch->rundir, path, "manifests/%s.cell", cell->name)) < 0)
 		return errno == ENOENT
 			       ? cell_fail(
@@ -412,11 +431,66 @@ int catalog_unload(struct launch *launch, struct kernel_cell *cell, const char *
 	return 0;
 }
 
+/* Whether CELL is known only by the link LINK, which leads to REAL. */
+static bool is_loaded_from(const struct kernel_cell *cell, const char *link, const char *real)
+{
+	char *target = file_at(link);
+	bool is = target && strcmp(target, real) == 0 && strcmp(cell->path, real) == 0;
+
+	free(target);
+	return is;
+}
+
+int catalog_give_up(struct launch *launch, struct kernel_cell *cell, const char *replaces,
+		    struct cell_manifest **ret_manifest, struct cell_error *err)
+{
+	const char *part = kernel_cell_part(&launch->daemon.kernel, cell);
+	struct known *known = known_ensure(cell);
+	char link[RUNDIR_PATH_MAX];
+
+	if (!known)
+		return cell_fail(err, -ENOMEM, "deploying %s", cell->name);
+	(void)rundir_path(&launch->rundir, link, "manifests/%s.cell", cell->name);
+	if (cell->path && (part || !is_loaded_from(cell, link, replaces)))
+		return cell_fail(err, CELL_ALREADY_EXISTS,
+				 "%s knows %s already, from %s; give your cell another name",
+				 launch->daemon.conf.node, cell->name, cell->path);
+	if (part)
+		return cell_fail(err, CELL_ALREADY_EXISTS,
+				 "%s is the node's %s; give your cell another name",
+				 cell->name, part);
+	if (unlink(link) < 0 && errno != ENOENT)
+		return cell_fail(err, -errno, "%s: %s", link, strerror(errno));
+	*ret_manifest = cell_steal(&known->manifest);
+	return 0;
+}
+
+void catalog_deployed(struct launch *launch, struct kernel_cell *cell)
+{
+	const struct kernel_revision *revision, *newest = NULL;
+	struct known *known = known_ensure(cell);
+
+	list_walk(revision, &cell->revisions, struct kernel_revision, in_cell)
+		if (revision->is_listed && (!newest || revision->number > newest->number))
+			newest = revision;
+	free(cell->path);
+	cell->path = newest ? strdup(newest->path) : NULL;
+	cell->manifest = newest ? newest->manifest : NULL;
+	cell->broken.code = 0;
+	cell->is_gone = cell->is_deployed = false;
+	cell->is_disabled = disabled_has(launch, cell->name);
+	watch_reloaded(&launch->daemon);
+	if (!cell->has_deployment)
+		catalog_lookup(&launch->daemon, cell->name);
+	else if (known)
+		known_listen(launch, cell, known);
+}
+
 void catalog_adopt_listener(struct launch *launch, struct kernel_cell *cell, int listener)
 {
 	struct known *known = cell->userdata;
 
-	if (known && cell->manifest && !known->activation)
+	if (known && (cell->manifest || cell->has_deployment) && !known->activation)
 		known->activation = activate_open(launch, cell, listener);
 	else
 		fd_close(&listener);

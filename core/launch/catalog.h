@@ -5,6 +5,7 @@
  * NAME is looked for as DIR/NAME.cell and DIR/NAME/NAME.cell in each folder of node.conf's
  * `cells`, then as RUNDIR/manifests/NAME.cell. Load makes that link, so a loaded cell is
  * still known after a restart. The cells of installed packages come last.
+ * A deployed name is not looked for: revisions.h.
  */
 #pragma once
 
@@ -34,7 +35,17 @@ int catalog_load(struct launch *launch, const char *path, struct kernel_cell **r
 int catalog_unload(struct launch *launch, struct kernel_cell *cell, const char **ret_path,
 		   struct cell_error *err);
 
-/* After an upgrade: LISTENER becomes CELL's socket, or is closed if CELL has no manifest. */
+/*
+ * Give CELL's name to a deployment. CELL_ALREADY_EXISTS if a manifest has it, unless that was
+ * loaded from REPLACES. The caller frees *RET_MANIFEST, which running instances need, or
+ * NULL.
+ */
+int catalog_give_up(struct launch *launch, struct kernel_cell *cell, const char *replaces,
+		    struct cell_manifest **ret_manifest, struct cell_error *err);
+/* CELL's deployment has begun, changed or ended. */
+void catalog_deployed(struct launch *launch, struct kernel_cell *cell);
+
+/* After an upgrade: LISTENER becomes CELL's socket, or is closed if CELL is not known. */
 void catalog_adopt_listener(struct launch *launch, struct kernel_cell *cell, int listener);
 
 /* Free all manifests. */

@@ -76,6 +76,20 @@ static int set_labels(struct parse *parse, void *member, const char *value)
 	return set_list(parse, member, value);
 }
 
+static int set_nodes(struct parse *parse, void *member, const char *value)
+{
+	for (const char *at = value; *(at += strspn(at, SETTINGS_BLANKS));) {
+		int len = (int)strcspn(at, SETTINGS_BLANKS);
+		char word[SETTINGS_NODE_MAX + 2], node[SETTINGS_NODE_MAX + 1];
+
+		(void)snprintf(word, sizeof word, "%.*s", len, at);
+		if (set_node(parse, node, word) < 0)
+			return CELL_INVALID_ARGUMENT;
+		at += len;
+	}
+	return set_list(parse, member, value);
+}
+
 static int set_folders(struct parse *parse, void *member, const char *value)
 {
 	if (strlen(value) >= sizeof parse->conf->cells)
@@ -147,6 +161,7 @@ static const struct key node_keys[] = {
 	{ "trusted", offsetof(struct settings, trusted), set_list },
 	{ "passive", offsetof(struct settings, passive), set_list },
 	{ "observers", offsetof(struct settings, observers), set_list },
+	{ "deployers", offsetof(struct settings, deployers), set_nodes },
 	{ "labels", offsetof(struct settings, labels), set_labels },
 	{ "sandbox", offsetof(struct settings, is_sandboxed), set_sandbox },
 };
@@ -244,7 +259,9 @@ static bool is_list(const char *name)
 {
 	for (size_t i = 0; i < sizeof node_keys / sizeof node_keys[0]; i++)
 		if (strcmp(node_keys[i].name, name) == 0)
-			return node_keys[i].set == set_list || node_keys[i].set == set_labels;
+			return node_keys[i].set == set_list ||
+			       node_keys[i].set == set_labels ||
+			       node_keys[i].set == set_nodes;
 	return false;
 }
 

@@ -10,6 +10,7 @@
 #include "notify.h"
 #include "orphans.h"
 #include "resume.h"
+#include "revisions.h"
 #include "rpc.h"
 #include "upgrade.h"
 
@@ -51,13 +52,17 @@ static void overrides_find(struct settings *conf, const char *path)
 			       (int)(slash - path), path);
 }
 
+const char *launch_conf_path(const struct launch *launch, char usual[static RUNDIR_PATH_MAX])
+{
+	return launch->conf_path ? launch->conf_path
+				 : rundir_path(&launch->rundir, usual, "node.conf");
+}
+
 int launch_conf_read(const struct launch *launch, struct settings *ret_conf,
 		     struct inifile_warning *ret_warning, struct cell_error *err)
 {
 	char usual[RUNDIR_PATH_MAX];
-	const char *path = launch->conf_path
-				   ? launch->conf_path
-				   : rundir_path(&launch->rundir, usual, "node.conf");
+	const char *path = launch_conf_path(launch, usual);
 	int r;
 
 	conf_init(ret_conf);
@@ -360,6 +365,7 @@ static void launch_end(struct launch *launch)
 	daemon_close(&launch->daemon);
 	orphans_end_all();
 	catalog_close(launch);
+	revisions_close(launch);
 	dialer_free_all(launch);
 	if (launch->by_name)
 		activate_close(launch->by_name);

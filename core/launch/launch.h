@@ -52,6 +52,8 @@ void launch_init(struct launch *launch);
  */
 void launch_signals_hold(bool hold);
 
+/* The path of node.conf. It may be written to USUAL. */
+const char *launch_conf_path(const struct launch *launch, char usual[static RUNDIR_PATH_MAX]);
 /* What node.conf says now; it is not applied. Returns as conf_read(). */
 int launch_conf_read(const struct launch *launch, struct settings *ret_conf,
 		     struct inifile_warning *ret_warning, struct cell_error *err);

@@ -7,11 +7,13 @@
 #include "activate.h"
 #include "catalog.h"
 #include "dialer.h"
+#include "revisions.h"
 
 #include <cell/bytes.h>
 #include <cell/internal/fd.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -19,7 +21,9 @@
 
 /* Raise the version with every change of what is written below. */
 #define TABLE_MAGIC   0x6c6c6543u
-#define TABLE_VERSION 7
+#define TABLE_VERSION 8
+/* The first with deployments. */
+#define TABLE_VERSION_REVISIONS 8
 /* The first with what cellcore remembers of ends, and with threads and memory limits. */
 #define TABLE_VERSION_ENDS 7
 /* The first with `no_rings` and connect.sock. */
@@ -185,6 +189,51 @@ static void table_supervise(struct table *table, struct supervise *supervise)
 		FIELDS(table, F(supervise->was_ready));
 }
 
+static void table_revision(struct table *table, struct kernel_cell *cell,
+			   struct kernel_revision *revision)
+{
+	uint64_t number = revision ? revision->number : 0;
+	char path[PATH_MAX] = "";
+
+	if (revision)
+		(void)snprintf(path, sizeof path, "%s", revision->path);
+	FIELDS(table, F(number), TEXT(path));
+	if (!table->is_writing && !table->failed)
+		revision = revisions_restore(table->launch, cell, number, path);
+	table->failed |= !revision;
+	if (revision)
+		FIELDS(table, F(revision->restarts), F(revision->is_listed));
+}
+
+static void table_deployment(struct table *table, struct kernel_cell *cell)
+{
+	struct kernel_revision *revision;
+
+	FIELDS(table, F(cell->has_deployment), F(cell->shed_ms), F(cell->ended_revision));
+	RECORDS(table, revision, &cell->revisions, struct kernel_revision, in_cell, true,
+		table_revision(table, cell, revision));
+	if (!table->is_writing && cell->has_deployment)
+		catalog_deployed(table->launch, cell);
+}
+
+/* INSTANCE's revision, by its place in the cell's list, from 1. */
+static void field_revision(struct table *table, struct kernel_instance *instance)
+{
+	struct kernel_revision *revision;
+	uint32_t place = 0, n = 0;
+
+	list_walk(revision, &instance->cell->revisions, struct kernel_revision, in_cell) {
+		n++;
+		if (revision == instance->revision)
+			place = n;
+	}
+	FIELDS(table, F(place));
+	table->failed |= place > n;
+	list_walk(revision, &instance->cell->revisions, struct kernel_revision, in_cell)
+		if (place > 0 && --place == 0)
+			instance->revision = revision;
+}
+
 static void table_cell(struct table *table, struct kernel_cell *cell)
 {
 	char name[CELL_NAME_MAX + 1] = "";
@@ -208,6 +257,8 @@ static void table_cell(struct table *table, struct kernel_cell *cell)
 	FIELDS(table, TEXT(cell->reason), F(cell->restarts), F(cell->was_booted));
 	if (table->version >= TABLE_VERSION_ENDS)
 		FIELDS(table, F(cell->was_retired));
+	if (table->version >= TABLE_VERSION_REVISIONS)
+		table_deployment(table, cell);
 	if (!table->is_writing)
 		catalog_adopt_listener(table->launch, cell, listener);
 }
@@ -275,6 +326,8 @@ static void table_instance(struct table *table, struct kernel_instance *instance
 		FIELDS(table, F(instance->permit), F(instance->gives_permits));
 	if (table->version >= TABLE_VERSION_STREAMS)
 		FIELDS(table, F(instance->no_rings));
+	if (table->version >= TABLE_VERSION_REVISIONS)
+		field_revision(table, instance);
 	if (has_spawn)
 		table_spawn(table, table->is_writing ? instance->userdata : NULL, instance);
 	instance->has_pulse = work & KERNEL_WORK_ASK;
@@ -481,6 +534,8 @@ static void table_request(struct table *table, struct kernel_request *request,
 	       F(request->drain_ns), F(request->kill), F(request->channels));
 	if (table->version >= TABLE_VERSION_STREAMS)
 		FIELDS(table, F(request->no_rings));
+	if (table->version >= TABLE_VERSION_REVISIONS)
+		FIELDS(table, F(request->is_paused));
 	instance =
 		field_instance(table, request->order == KERNEL_CONNECT || request->instance_id
 					      ? NULL

@@ -6,11 +6,14 @@
 #include "../cellcore/watch.h"
 #include "catalog.h"
 #include "marks.h"
+#include "revisions.h"
 #include "upgrade.h"
 
 #include <cell/internal/clock.h>
+#include <cell/internal/file.h>
 #include <core.cell.h>
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -207,7 +210,8 @@ static struct kernel_cell *cell_to_deploy(struct order_call *call, const char *n
 	catalog_lookup(call->daemon, name);
 	cell = kernel_cell_find(kernel, name);
 	if (!cell || !cell->manifest || cell->manifest->start != CELL_START_DEPLOYED ||
-	    cell->is_disabled || deployed_has(launch_of(call->daemon), name))
+	    cell->is_disabled || cell->has_deployment ||
+	    deployed_has(launch_of(call->daemon), name))
 		return NULL;
 	return cell;
 }
@@ -301,6 +305,50 @@ static int order_disable(struct order_call *call)
 	return 0;
 }
 
+static int order_set_deployment(struct order_call *call)
+{
+	return revisions_set(launch_of(call->daemon), call->in, call->err);
+}
+
+static int order_get_deployment(struct order_call *call)
+{
+	const struct core_deployment_request *request = call->in;
+
+	return revisions_get(launch_of(call->daemon), request->cell, call->out, call->err);
+}
+
+static uint64_t memory_free_bytes(void)
+{
+	static const char key[] = "MemAvailable:";
+	char text[512];
+	const char *at =
+		file_read("/proc/meminfo", text, sizeof text) > 0 ? strstr(text, key) : NULL;
+
+	return at ? strtoull(at + strlen(key), NULL, 10) * 1024 : 0;
+}
+
+static int order_get_deployers(struct order_call *call)
+{
+	struct cell_arena *arena = &call->daemon->arena;
+	const struct settings *conf = &call->daemon->conf;
+	const char **nodes = cell_arena_calloc(arena, SETTINGS_LIST_MAX / 2, sizeof *nodes);
+	char *rest = cell_arena_strdup(arena, conf->deployers), *word;
+	char *usual = cell_arena_alloc(arena, RUNDIR_PATH_MAX);
+	struct core_deployers *out = call->out;
+
+	if (!nodes || !rest || !usual)
+		return cell_fail(call->err, -ENOMEM, "listing deployers");
+	while ((word = strsep(&rest, SETTINGS_BLANKS)))
+		if (*word)
+			nodes[out->n_nodes++] = word;
+	if (out->n_nodes == 0)
+		nodes[out->n_nodes++] = conf->node;
+	out->nodes = nodes;
+	out->conf = launch_conf_path(launch_of(call->daemon), usual);
+	out->memory_free_bytes = memory_free_bytes();
+	return 0;
+}
+
 static void status_fill(struct daemon *daemon, struct core_node_status *status)
 {
 	const struct launch *launch = launch_of(daemon);
@@ -360,6 +408,9 @@ const struct order launch_orders[] = {
 	{ "Load", order_load, ORDER_OWNER },
 	{ "Forget", order_forget, ORDER_OWNER },
 	{ "Disable", order_disable, ORDER_OWNER },
+	{ "SetDeployment", order_set_deployment, ORDER_RESOLVER },
+	{ "GetDeployment", order_get_deployment, ORDER_WELCOME },
+	{ "GetDeployers", order_get_deployers, ORDER_WELCOME },
 	{ "Status", order_status, ORDER_WELCOME },
 	{ "Upgrade", order_upgrade, ORDER_OWNER },
 	{ .name = NULL },

@@ -12,6 +12,9 @@
 
 #include "language.h"
 
+/* In the node's state folder: each deployed version of a cell has a folder below it. */
+#define BUNDLES "registry/bundles"
+
 struct search {
 	struct mounts *mounts;
 	const struct cell_manifest *manifest;
@@ -47,10 +50,24 @@ static const char *foreign_refusal(const struct search *search, const char *reso
 							  : why;
 }
 
+/* Whether the manifest lies in one of the node's bundles, and RESOLVED in the same one. */
+static bool is_in_own_bundle(const struct search *search, const char *resolved)
+{
+	const char *folder = search->mounts->folder;
+	char bundles[PATH_MAX + sizeof "/" BUNDLES "/"];
+	size_t len =
+		(size_t)snprintf(bundles, sizeof bundles, "%s/" BUNDLES "/", search->state);
+
+	return search->state[0] && strncmp(folder, bundles, len) == 0 &&
+	       cell_path_is_below(resolved, folder);
+}
+
 static const char *own_refusal(const struct search *search, const char *resolved)
 {
 	char as_home[PATH_MAX + sizeof "/home"];
 
+	if (is_in_own_bundle(search, resolved))
+		return NULL;
 	if (overlaps(resolved, search->rundir))
 		return "overlaps the node's run directory";
 	if (overlaps(resolved, search->state))

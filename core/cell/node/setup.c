@@ -41,6 +41,8 @@ static const char conf_text[] =
 	"; passive = greeter\n"
 	"; nodes of the mesh whose owners may read what cells log here, and watch their calls\n"
 	"; observers = node2\n"
+	"; nodes whose `cell deploy` may put programs on this node; without it, only this one\n"
+	"; deployers = node1\n"
 	"; what to say of this node to those who place cells\n"
 	"; labels = zone=a disk=fast\n"
 	"; bwrap, or none: cells then run without protection from them\n"

@@ -75,6 +75,14 @@ TEST(names_the_line_and_what_was_meant)
 			 "node.conf:3:1: unknown key 'resolvr'; did you mean 'resolver'?");
 }
 
+TEST(deployers_are_names_of_nodes)
+{
+	ck_assert_int_eq(parse("[node]\ndeployers = n1, n2\n  n3\n"), 0);
+	ck_assert_str_eq(conf.deployers, "n1, n2 n3");
+	ck_assert_int_eq(parse("[node]\ndeployers = n1 *\n"), CELL_INVALID_ARGUMENT);
+	ck_assert_ptr_nonnull(strstr(err.text, "'*' is not a valid node name"));
+}
+
 TEST(a_name_in_a_comment_is_no_observer)
 {
 	ck_assert_int_eq(
