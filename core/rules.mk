@@ -8,8 +8,10 @@ linked_in = $(if $(filter /%,$(shell $(CC) -print-file-name=lib$(1).a 2>/dev/nul
 BASE_LINKED_IN := $(foreach l,ev protobuf-c sodium,$(call linked_in,$(l))) -lm -lpthread
 
 # ---- libcell: one library of several folders ----
-LIBCELL_FOLDERS := $(addprefix libcell/,base wire transport call) machine leases linked provider table-client
-LIBCELL_OBJECTS := $(call objects,$(wildcard $(LIBCELL_FOLDERS:%=core/%/*.c))) $(LIBCELL_GEN_OBJECTS)
+LIBCELL_FOLDERS := $(addprefix libcell/,base wire transport call) machine linked provider table-client
+# Releases had these run-time libraries in libcell, so it keeps a copy. This list never grows.
+RELEASED_CLIENTS := $(wildcard cells/coord/client/*.c cells/dht/client/*.c)
+LIBCELL_OBJECTS := $(call objects,$(wildcard $(LIBCELL_FOLDERS:%=core/%/*.c)) $(RELEASED_CLIENTS)) $(LIBCELL_GEN_OBJECTS)
 LIBCELL := $(if $(strip $(LIBCELL_OBJECTS)),$(O)/lib/libcell.a)
 $(eval $(call archive,$(O)/lib/libcell.a,$(LIBCELL_OBJECTS)))
 LIBRARIES += $(LIBCELL)

@@ -16,6 +16,8 @@ for each breach; exits 1 if there is one.
     macros and those that NAME_IMPURE in cells/NAME/rules.mk lists; in core the list below
   - core/libcell uses the other folders of its library only through hooks, and
     its folders base, wire and transport use nothing of call
+  - the folders of core that make libcell name no provider, but for the cell macro
+  - cells/NAME/client uses only its own files, public headers and stable symbols
   - core/cellcore uses nothing of core/launch, and no function that reads a
     configuration, a manifest or a folder; its pure files call each other one way only
   - the gateway's files call each other in no circle, and use only federation.h of federation
@@ -69,8 +71,7 @@ fault() {
 below() {
 	case $1 in
 	core/libcell | core/libcellstore | cells/*) ;;
-	core/machine | core/leases | core/provider) echo core/libcell ;;
-	core/table-client) echo core/libcell core/leases ;;
+	core/machine | core/provider | core/table-client) echo core/libcell ;;
 	core/linked) echo core/libcell core/table-client ;;
 	core/launch) echo core/libcell core/machine core/cellcore ;;
 	core/cell) echo core/libcell core/machine core/libcell-json ;;
@@ -153,10 +154,33 @@ check_calls() {
 		sed "s,.*,$1: uses & ($3)," >>"$faults" || true
 }
 
-optional_symbols=$(symbols --defined-only core/machine/*.c core/leases/*.c core/linked/*.c \
+optional_symbols=$(symbols --defined-only core/machine/*.c core/linked/*.c \
 	core/provider/*.c core/table-client/*.c | grep -v '_hook$' || true)
 for file in core/libcell/*/*.c; do
 	check_calls "$file" "$optional_symbols" 'calls reach the other parts only through hooks.h'
+done
+
+# A provider with an ordinary word for a name is found only where that word is a name.
+ordinary_words='validate'
+for manifest in cells/*/*.cell; do
+	name=$(basename "$manifest" .cell)
+	grep -qx '\[macros\]' "$manifest" || continue
+	pattern="(^|[^a-z])$name([^a-z]|\$)"
+	case " $ordinary_words " in
+	*" $name "*) pattern="$name::|cell[-_/]$name|$name\\.cell" ;;
+	esac
+	# libcell speaks macro's protocol. A fence needs the namespace of the default database.
+	[ "$name" = macro ] || grep -rniE "$pattern" core/libcell core/linked core/machine \
+		core/provider core/table-client | grep -vF '"celldb") == 0 ? "db"' |
+		sed "s,\$,    (that belongs in cells/$name/client)," >>"$faults" || true
+done
+
+private_symbols=$(symbols --defined-only core/libcell/*/*.c | grep -vxF -e "$(sed -n \
+	's/^ \(.*\)@.*/\1/p' core/symbols/libcell.symbols)" || true)
+for file in cells/*/client/*.[ch]; do
+	grep -HnE '^#include (<cell/internal/|"\.\./)' "$file" |
+		sed 's,$,    (a client has only public headers),' >>"$faults" || true
+	check_calls "$file" "$private_symbols" 'that is private to libcell'
 done
 
 calls_symbols=$(symbols --defined-only core/libcell/call/*.c)

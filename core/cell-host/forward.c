@@ -99,7 +99,7 @@ static int forward_unary(const struct request *request, struct cell_call *call,
 static int forward_post(const struct request *request, struct cell_call *call)
 {
 	struct cell_raw reply;
-	struct call_root root;
+	struct call_root root = { 0 };
 	int r;
 
 	cell_arena_init(&root.arena, 0);

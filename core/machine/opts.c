@@ -478,7 +478,7 @@ void opts_help(FILE *file, const struct opts_command *parent,
 	fputs("\nEverywhere: -h, --help; --version; --rundir DIR; --color WHEN; -q, --quiet; -v,\n"
 	      "--verbose. ",
 	      file);
-	/* "cell dht" is described in cell-dht(1). */
+	/* "cell ps" is described in cell-ps(1). */
 	fputs("Manual: man ", file);
 	for (; *page; page++)
 		fputc(*page == ' ' ? '-' : *page, file);

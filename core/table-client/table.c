@@ -1,4 +1,4 @@
-#include "coord_guard.h"
+#include "table_fence.h"
 #include "tables.h"
 
 #include <cell/cell.h>

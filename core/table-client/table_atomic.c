@@ -1,6 +1,5 @@
 #include "../libcell/call/client.h"
 #include "../libcell/base/clock.h"
-#include "coord_guard.h"
 #include "tables.h"
 
 #include <cell/cell.h>
@@ -166,8 +165,7 @@ static bool prepare_again(struct cell_atomic *atomic, int *err)
 		return false;
 	if (!tables->n_turns)
 		hot = hot_rows(call);
-	if (call_is_guarded(call))
-		guards_level_end(call, *err);
+	txn_tell_level_end(call, *err);
 	table_txn_clear(tables);
 	cell_rewind(call, atomic->mark);
 	if (atomic->runs >= 2 && pause_before(call, atomic->runs) < 0)
@@ -205,8 +203,7 @@ bool cell_atomic_again(struct cell_atomic *atomic, int *err)
 		return true;
 	table_txn_clear(call->root->tables);
 	table_turns_leave(call->root);
-	if (call_is_guarded(call))
-		*err = guards_txn_end(call, *err);
+	*err = txn_tell_end(call, *err);
 	return false;
 }
 

@@ -1,6 +1,4 @@
-#include "coord_guard.h"
-#include "../leases/coord_lock.h"
-#include "tables.h"
+#include "table_fence.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
@@ -51,6 +49,7 @@ struct call_tables *call_tables_make(struct cell_call *call)
 	}
 	list_init(&tables->cursors);
 	root->tables = tables;
+	root->has_extras = true;
 	return tables;
 }
 
@@ -70,8 +69,8 @@ static void call_tables_end(struct call_root *root)
 		root->tables = NULL;
 		return;
 	}
-	if (CELL_UNLIKELY(tables->guards != NULL))
-		guards_drop(tables);
+	while (call_is_fenced(&root->call))
+		cell_table_fence_leave(&root->call, tables->fenced->fence);
 	table_cursors_free(tables);
 	table_txn_clear(tables);
 	table_turns_leave(root);
@@ -103,7 +102,6 @@ static void tables_free(struct runtime *rt)
 		all->serials = serial->next;
 		free(serial);
 	}
-	coord_lock_unref(all->leader);
 	free(all);
 	rt->tables = NULL;
 }

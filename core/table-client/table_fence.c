@@ -8,8 +8,7 @@
  * Both databases keep the row from changing under a commit that is prepared or under way. So
  * the next holder reads nothing before the last one's commits are decided.
  */
-#include "coord_guard.h"
-#include "../leases/coord_lock.h"
+#include "table_fence.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
@@ -22,9 +21,23 @@
 /* An undecided transaction of the last holder keeps the row until txn gives it up. */
 #define CLAIM_TIMEOUT_MS 30000
 #define CLAIM_RETRY_MS   20
-#define ROW_NAME_SIZE    (sizeof "leader/" + CELL_COORD_NAME_MAX)
-/* Tokens count microseconds. Only a restore of the cluster lets them leap by decades. */
+/* Tokens that count microseconds do not leap by decades of their own accord. */
 #define TOKEN_LEAP (UINT64_C(1) << 50)
+
+/* A database cell that has been told a fence's token. */
+struct fence_claim {
+	struct fence_claim *next;
+	uint64_t version; /* of the row that has the token there */
+	char cell[];
+};
+
+struct cell_table_fence {
+	const struct cell_table_fence_kind *kind;
+	const void *lock;
+	uint64_t token;
+	struct fence_claim *claims;
+	char row_name[];
+};
 
 struct fence_row {
 	const char *name;
@@ -61,23 +74,15 @@ static const struct table_index declared_key = {
 	.columns = (const uint32_t[]){ 1 },
 	.unique = true,
 };
-static const struct table_table declaration = {
-	.store = "coord",
-	.name = "cell_fence",
-	.schema = "cell",
-	.shared = true,
-	.n_columns = 2,
-	.columns = declared_columns,
-	.key = &declared_key,
-};
+#define TABLE_NAME "cell_fence"
 
 /* Version 0: the table as the database has it. */
-static struct cell_table table_at(struct cell_ref *ref)
+static struct cell_table table_at(struct cell_ref *ref, const struct cell_table_fence *fence)
 {
 	return (struct cell_table){
 		.ref = ref,
-		.store = declaration.store,
-		.name = declaration.name,
+		.store = fence->kind->store,
+		.name = TABLE_NAME,
 		.row_size = sizeof(struct fence_row),
 		.columns = columns,
 		.n_columns = 2,
@@ -91,49 +96,47 @@ static const char *cell_of(const struct cell_call *call, const struct cell_ref *
 	return call->to_cell ? call->to_cell : ref->cell;
 }
 
-static struct fence_row row_of(const struct cell_lock *lock, char name[static ROW_NAME_SIZE])
+static struct fence_row row_of(const struct cell_table_fence *fence)
 {
-	static const char *const kinds[] = {
-		[COORD_KIND_MUTEX] = "mutex",
-		[COORD_KIND_LEADER] = "leader",
-		[COORD_KIND_ONCE] = "once",
-	};
-
-	(void)snprintf(name, ROW_NAME_SIZE, "%s/%s", kinds[lock->request.kind], lock->name);
-	return (struct fence_row){ .name = name, .token = lock->fence.token };
+	return (struct fence_row){ .name = fence->row_name, .token = fence->token };
 }
 
-static int read_of(struct cell_call *call, const struct fence_row *row,
-		   struct table_row_read *ret)
+static bool is_held(const struct cell_table_fence *fence)
 {
-	const struct cell_table table = table_at(NULL);
+	return fence->kind->is_held(fence->lock);
+}
+
+static int read_of(struct cell_call *call, const struct cell_table_fence *fence,
+		   const struct fence_row *row, struct table_row_read *ret)
+{
+	const struct cell_table table = table_at(NULL, fence);
 
 	*ret = (struct table_row_read){ .version = row->version };
 	return table_key_bytes(call, &table, 0, 1, row, cell_arena(call), &ret->key,
 			       &ret->n_key);
 }
 
-static struct fence_claim *claim_find(const struct cell_lock *lock, const char *cell)
+static struct fence_claim *claim_find(const struct cell_table_fence *fence, const char *cell)
 {
-	struct fence_claim *claim = lock->claims;
+	struct fence_claim *claim = fence->claims;
 
 	while (claim && strcmp(claim->cell, cell) != 0)
 		claim = claim->next;
 	return claim;
 }
 
-static int claim_note(struct cell_call *call, struct cell_lock *lock, const char *cell,
-		      uint64_t version)
+static int claim_note(struct cell_call *call, struct cell_table_fence *fence,
+		      const char *cell, uint64_t version)
 {
-	struct fence_claim *claim = claim_find(lock, cell);
+	struct fence_claim *claim = claim_find(fence, cell);
 
 	if (!claim) {
 		claim = malloc(sizeof *claim + strlen(cell) + 1);
 		if (!claim)
 			return no_memory(cell_error_slot(call), "a fence");
 		memcpy(claim->cell, cell, strlen(cell) + 1);
-		claim->next = lock->claims;
-		lock->claims = claim;
+		claim->next = fence->claims;
+		fence->claims = claim;
 	}
 	claim->version = version;
 	return 0;
@@ -141,27 +144,35 @@ static int claim_note(struct cell_call *call, struct cell_lock *lock, const char
 
 /* Running the transaction again under the same lock would not help. */
 static int refuse(struct cell_call *call, const struct cell_ref *ref,
-		  const struct fence_row *ours, uint64_t newest)
+		  const struct cell_table_fence *fence, uint64_t newest)
 {
 	tables_hook.spoil(call->root);
 	return cell_refuse(call, CELL_ABORTED,
 			   "fenced off: the lock '%s' is lost; %s has token %" PRIu64
 			   ", this call has %" PRIu64 "%s",
-			   ours->name, cell_of(call, ref), newest, ours->token,
-			   newest > ours->token + TOKEN_LEAP
-				   ? "; a restore let tokens leap: see cell-coord(8)"
-				   : "");
+			   fence->row_name, cell_of(call, ref), newest, fence->token,
+			   newest > fence->token + TOKEN_LEAP ? fence->kind->leap_advice
+							      : "");
 }
 
-/* --- the table itself: these run with the call's guards set aside ---------------------- */
+/* --- the table itself: these run with the call's fences set aside ---------------------- */
 
-static int create(struct cell_call *call, const struct cell_ref *ref)
+static int create(struct cell_call *call, const struct cell_ref *ref, const char *store)
 {
+	const struct table_table declaration = {
+		.store = store,
+		.name = TABLE_NAME,
+		.schema = "cell",
+		.shared = true,
+		.n_columns = 2,
+		.columns = declared_columns,
+		.key = &declared_key,
+	};
 	uint8_t *body =
 		cell_arena_alloc(cell_arena(call), table_table_type.bound(&declaration));
 	uint8_t digest[32];
 	struct macro_declared declared = {
-		.name = "table cell_fence",
+		.name = "table " TABLE_NAME,
 		.n_digest = sizeof digest,
 		.digest = digest,
 		.body = body,
@@ -189,14 +200,15 @@ static int create(struct cell_call *call, const struct cell_ref *ref)
 }
 
 /* Fill ROW by its name; with zeros if there is none. */
-static int row_read(struct cell_call *call, struct cell_ref *ref, struct fence_row *row)
+static int row_read(struct cell_call *call, struct cell_ref *ref,
+		    const struct cell_table_fence *fence, struct fence_row *row)
 {
-	const struct cell_table table = table_at(ref);
+	const struct cell_table table = table_at(ref, fence);
 	struct table_fetched fetched;
 	int r = table_fetch(call, &table, 0, row, &fetched);
 
 	if (r == CELL_NOT_FOUND) {
-		r = create(call, ref);
+		r = create(call, ref, fence->kind->store);
 		r = r ? r : table_fetch(call, &table, 0, row, &fetched);
 	}
 	if (r < 0)
@@ -207,9 +219,10 @@ static int row_read(struct cell_call *call, struct cell_ref *ref, struct fence_r
 }
 
 /* Put ROW if the stored one has its version, and give it the new version. */
-static int row_swap(struct cell_call *call, struct cell_ref *ref, struct fence_row *row)
+static int row_swap(struct cell_call *call, struct cell_ref *ref,
+		    const struct cell_table_fence *fence, struct fence_row *row)
 {
-	const struct cell_table table = table_at(ref);
+	const struct cell_table table = table_at(ref, fence);
 	const struct table_table_ref table_ref = table_ref_of(&table);
 	struct table_write write = { .kind = TABLE_WRITE_KIND_PUT };
 	struct table_row_read read;
@@ -222,7 +235,7 @@ static int row_swap(struct cell_call *call, struct cell_ref *ref, struct fence_r
 		.writes = &write,
 	};
 	struct table_committed committed;
-	int r = read_of(call, row, &read);
+	int r = read_of(call, fence, row, &read);
 
 	r = r ? r
 	      : table_row_bytes(call, &table, row, cell_arena(call), &write.row,
@@ -233,61 +246,63 @@ static int row_swap(struct cell_call *call, struct cell_ref *ref, struct fence_r
 	return r;
 }
 
-/* Make the database's token LOCK's, unless it is newer, and note the row's version. */
-static int claim_anew(struct cell_call *caller, struct cell_ref *ref, struct cell_lock *lock)
+/* Make the database's token FENCE's, unless it is newer, and note the row's version. */
+static int claim_anew(struct cell_call *caller, struct cell_ref *ref,
+		      struct cell_table_fence *fence)
 {
 	struct cell_call *call = cell_within_ms(caller, CLAIM_TIMEOUT_MS);
-	char name[ROW_NAME_SIZE];
-	struct fence_row ours = row_of(lock, name), theirs = ours;
+	struct fence_row ours = row_of(fence), theirs = ours;
 	int r;
 
 	do {
-		r = row_read(call, ref, &theirs);
+		r = row_read(call, ref, fence, &theirs);
 		if (r < 0)
 			return r;
 		/* Without a row, that of a newer holder may have been deleted. */
-		if (theirs.token > ours.token || (!theirs.token && !cell_lock_is_held(lock)))
-			return refuse(call, ref, &ours, theirs.token);
+		if (theirs.token > ours.token || (!theirs.token && !is_held(fence)))
+			return refuse(call, ref, fence, theirs.token);
 		ours.version = theirs.version;
-		r = theirs.token < ours.token ? row_swap(call, ref, &ours) : 0;
+		r = theirs.token < ours.token ? row_swap(call, ref, fence, &ours) : 0;
 		if (r != CELL_ABORTED)
 			return r ? r
-				 : claim_note(call, lock, cell_of(call, ref), ours.version);
+				 : claim_note(call, fence, cell_of(call, ref), ours.version);
 		r = cell_sleep_ms(call, CLAIM_RETRY_MS);
 	} while (r == 0);
 	return cell_refuse(call, r,
 			   "%s has an undecided transaction of the last holder of '%s'",
-			   cell_of(call, ref), name);
+			   cell_of(call, ref), ours.name);
 }
 
-static int claim_once(struct cell_call *call, struct cell_ref *ref, struct cell_lock *lock)
+static int claim_once(struct cell_call *call, struct cell_ref *ref,
+		      struct cell_table_fence *fence)
 {
-	return claim_find(lock, cell_of(call, ref)) ? 0 : claim_anew(call, ref, lock);
+	return claim_find(fence, cell_of(call, ref)) ? 0 : claim_anew(call, ref, fence);
 }
 
 /* Keeps CALL's error if all succeed. */
-static int each_lock(struct cell_call *call, struct cell_ref *ref,
-		     int (*fn)(struct cell_call *, struct cell_ref *, struct cell_lock *))
+static int each_fence(struct cell_call *call, struct cell_ref *ref,
+		      int (*fn)(struct cell_call *, struct cell_ref *,
+				struct cell_table_fence *))
 {
-	struct guard *guards = cell_steal(&call->root->tables->guards);
+	struct fenced *all = cell_steal(&call->root->tables->fenced);
 	struct cell_arena_mark mark = cell_mark(call);
 	struct cell_error error = *cell_error(call);
 	int r = 0;
 
-	for (const struct guard *guard = guards; guard && r == 0; guard = guard->next)
-		r = fn(call, ref, guard->lock);
-	call->root->tables->guards = guards;
+	for (const struct fenced *at = all; at && r == 0; at = at->next)
+		r = fn(call, ref, at->fence);
+	call->root->tables->fenced = all;
 	cell_rewind(call, mark);
 	if (r == 0)
 		*cell_error_slot(call) = error;
 	return r;
 }
 
-/* --- the reads and writes of a guarded call -------------------------------------------- */
+/* --- the reads and writes of a fenced call --------------------------------------------- */
 
 int fence_claim(struct cell_call *call, struct cell_ref *ref)
 {
-	return each_lock(call, ref, claim_once);
+	return each_fence(call, ref, claim_once);
 }
 
 /* A copy of N ITEMS with room for MORE, or NULL. */
@@ -302,30 +317,34 @@ static void *grown(struct cell_call *call, const void *items, size_t n, size_t m
 int fence_add(struct cell_call *call, struct cell_ref *ref,
 	      struct table_commit_request *request)
 {
-	const struct guard *guards = call->root->tables->guards;
+	const struct fenced *all = call->root->tables->fenced;
+	size_t n = 0, first = request->n_tables;
 	struct table_table_ref *tables;
 	struct table_row_read *reads;
-	size_t n = 0;
 	int r = fence_claim(call, ref);
 
 	if (r < 0)
 		return r;
-	for (const struct guard *guard = guards; guard; guard = guard->next)
+	for (const struct fenced *at = all; at; at = at->next)
 		n++;
-	tables = grown(call, request->tables, request->n_tables, 1, sizeof *tables);
+	tables = grown(call, request->tables, request->n_tables, n, sizeof *tables);
 	reads = grown(call, request->reads, request->n_reads, n, sizeof *reads);
 	if (!tables || !reads)
 		return no_memory(cell_error_slot(call), "a fenced commit");
-	for (const struct guard *guard = guards; guard && r == 0; guard = guard->next) {
-		char name[ROW_NAME_SIZE];
-		struct fence_row row = row_of(guard->lock, name);
+	for (const struct fenced *at = all; at && r == 0; at = at->next) {
+		const char *store = at->fence->kind->store;
+		struct fence_row row = row_of(at->fence);
+		size_t i = first;
 
-		row.version = claim_find(guard->lock, cell_of(call, ref))->version;
-		r = read_of(call, &row, &reads[request->n_reads]);
-		reads[request->n_reads++].table = (uint32_t)request->n_tables;
+		while (i < request->n_tables && strcmp(tables[i].store, store) != 0)
+			i++;
+		if (i == request->n_tables)
+			tables[request->n_tables++] =
+				(struct table_table_ref){ store, TABLE_NAME, 0 };
+		row.version = claim_find(at->fence, cell_of(call, ref))->version;
+		r = read_of(call, at->fence, &row, &reads[request->n_reads]);
+		reads[request->n_reads++].table = (uint32_t)i;
 	}
-	tables[request->n_tables++] =
-		(struct table_table_ref){ declaration.store, declaration.name, 0 };
 	request->tables = tables;
 	request->reads = reads;
 	return r;
@@ -334,7 +353,7 @@ int fence_add(struct cell_call *call, struct cell_ref *ref,
 /* If only the row's version has changed, as after a restore, the next commit will pass. */
 int fence_explain(struct cell_call *call, struct cell_ref *ref, int err)
 {
-	int r = err == CELL_ABORTED ? each_lock(call, ref, claim_anew) : 0;
+	int r = err == CELL_ABORTED ? each_fence(call, ref, claim_anew) : 0;
 
 	return r ? r : err;
 }
@@ -358,10 +377,60 @@ int fence_before_query(struct cell_call *call, struct cell_ref *ref)
 	/* A program with queries and no tables need not be allowed to create one. */
 	if (r < 0 && r != CELL_PERMISSION_DENIED)
 		return r;
-	for (const struct guard *guard = call->root->tables->guards; guard;
-	     guard = guard->next)
-		if (!cell_lock_is_held(guard->lock))
+	for (const struct fenced *at = call->root->tables->fenced; at; at = at->next)
+		if (!is_held(at->fence))
 			return cell_refuse(call, CELL_ABORTED, "the lock '%s' is lost",
-					   guard->lock->name);
+					   at->fence->row_name +
+						   strlen(at->fence->kind->name) + 1);
 	return 0;
+}
+
+/* --- what the owner of a lock calls ---------------------------------------------------- */
+
+struct cell_table_fence *cell_table_fence_new(struct cell_call *call,
+					      const struct cell_table_fence_kind *kind,
+					      const void *lock, const char *name,
+					      uint64_t token)
+{
+	size_t size = strlen(kind->name) + strlen(name) + sizeof "/";
+	struct cell_table_fence *fence = malloc(sizeof *fence + size);
+
+	if (!fence) {
+		(void)no_memory(cell_error_slot(call), "a fence");
+		return NULL;
+	}
+	*fence = (struct cell_table_fence){ .kind = kind, .lock = lock, .token = token };
+	(void)snprintf(fence->row_name, size, "%s/%s", kind->name, name);
+	return fence;
+}
+
+void cell_table_fence_free(struct cell_table_fence *fence)
+{
+	for (struct fence_claim *claim; fence && (claim = fence->claims); free(claim))
+		fence->claims = claim->next;
+	free(fence);
+}
+
+int cell_table_fence_enter(struct cell_call *call, struct cell_table_fence *fence)
+{
+	struct call_tables *tables = call_tables_get(call);
+	struct fenced *fenced = tables ? malloc(sizeof *fenced) : NULL;
+
+	if (!fenced)
+		return no_memory(cell_error_slot(call), "a fence");
+	*fenced = (struct fenced){ .next = tables->fenced, .fence = fence };
+	tables->fenced = fenced;
+	return 0;
+}
+
+void cell_table_fence_leave(struct cell_call *call, const struct cell_table_fence *fence)
+{
+	struct fenced **at = &call->root->tables->fenced, *fenced;
+
+	while (*at && (*at)->fence != fence)
+		at = &(*at)->next;
+	fenced = *at;
+	cell_assert(fenced);
+	*at = fenced->next;
+	free(fenced);
 }

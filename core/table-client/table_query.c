@@ -1,4 +1,4 @@
-#include "coord_guard.h"
+#include "table_fence.h"
 #include "tables.h"
 
 #include <cell/stream.h>
@@ -177,7 +177,7 @@ static struct cell_cursor query_begin(struct cell_call *call, const struct cell_
 	cell_arena_init(&query->arena, 0);
 	cell_arena_init(&query->row_arena, 0);
 	r = request_make(query, parameters, limit, &request);
-	if (r == 0 && call_is_guarded(call))
+	if (r == 0 && call_is_fenced(call))
 		r = fence_before_query(call, told->ref);
 	if (r < 0) {
 		cell_arena_deinit(&query->arena);

@@ -9,6 +9,7 @@
 #pragma once
 
 #include "../libcell/call/hooks.h"
+#include "../libcell/call/slot.h"
 #include "table_row.h"
 
 #include <cell/table.h>
@@ -154,7 +155,7 @@ struct call_tables {
 	struct list cursors;
 	struct turn turns[TABLE_TURNS_HELD_MAX];
 	unsigned n_turns;
-	struct guard *guards; /* coord_guard.h: the locks it is under, innermost first */
+	struct fenced *fenced; /* table_fence.h: innermost first */
 	bool is_broken; /* there was no memory for one: everything fails */
 };
 
@@ -175,7 +176,6 @@ struct tables {
 	struct call_tables *spare;
 	unsigned n_spare;
 	struct serial *serials;
-	struct cell_lock *leader; /* of coord::leader_only: held, lost or being taken */
 	struct list turns[TABLE_TURNS];
 	uint8_t ids[16][TABLE_ID_BYTES]; /* random, drawn with one system call */
 	unsigned n_ids;
@@ -272,6 +272,29 @@ int table_not_found(struct cell_call *call, const struct cell_table *table, unsi
 static inline struct txn *call_txn(const struct cell_call *call)
 {
 	return &call->root->tables->txn;
+}
+
+/* The innermost transaction is about to end inside another, or to run again. */
+static inline void txn_tell_level_end(struct cell_call *call, int err)
+{
+	for (struct slot *slot = call->root->slots; slot; slot = slot->next)
+		if (slot->kind->on_level_end)
+			slot->kind->on_level_end(slot->state, cell_txn_depth(call), err);
+}
+
+/* The outermost one has ended. Returns what its caller gets. */
+static inline int txn_tell_end(struct cell_call *call, int err)
+{
+	int result = err;
+
+	for (struct slot *slot = call->root->slots; slot; slot = slot->next) {
+		int r = slot->kind->on_txn_end
+				? slot->kind->on_txn_end(call, slot->state, err)
+				: 0;
+
+		result = r ? r : result;
+	}
+	return result;
 }
 
 /* Refuse: it holds what it may hold; or there never was memory for it. */

@@ -1,4 +1,3 @@
-#include "coord_guard.h"
 #include "tables.h"
 
 #include <cell/cell.h>
@@ -385,8 +384,7 @@ int table_txn_leave(struct cell_call *call, int err)
 
 	if (err)
 		take_back(txn, level->last);
-	if (call_is_guarded(call))
-		guards_level_end(call, err);
+	txn_tell_level_end(call, err);
 	txn->level = level->outer;
 	txn->frozen = txn->n_writes;
 	return err;
@@ -403,12 +401,39 @@ int cell_txn_end(struct cell_call *call, int err)
 					 "there is no transaction to end");
 	if (tables->is_broken) {
 		call->root->tables = NULL;
-		return err ? err : table_txn_broken(call);
+		return txn_tell_end(call, err ? err : table_txn_broken(call));
 	}
 	if (tables->txn.level->outer)
 		return table_txn_leave(call, err);
 	r = table_txn_commit(call, err);
 	table_txn_clear(tables);
 	table_turns_leave(call->root);
-	return call_is_guarded(call) ? guards_txn_end(call, r) : r;
+	return txn_tell_end(call, r);
+}
+
+unsigned cell_txn_depth(const struct cell_call *call)
+{
+	const struct txn_level *level = call_has_txn(call) ? call_txn(call)->level : NULL;
+	unsigned depth = 0;
+
+	for (; level; level = level->outer)
+		depth++;
+	return depth;
+}
+
+bool cell_txn_is_repeatable(const struct cell_call *call)
+{
+	return call_has_txn(call) && call_txn(call)->is_repeatable;
+}
+
+void cell_txn_allow_repeat(struct cell_call *call)
+{
+	if (call_has_txn(call) && !call->root->tables->is_broken)
+		call_txn(call)->is_repeatable = true;
+}
+
+void cell_txn_give_way(struct cell_call *call)
+{
+	if (call->root->tables)
+		table_turns_leave(call->root);
 }

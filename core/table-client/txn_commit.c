@@ -1,4 +1,4 @@
-#include "coord_guard.h"
+#include "table_fence.h"
 #include "tables.h"
 
 #include <cell/bytes.h>
@@ -90,7 +90,7 @@ int table_txn_send(struct cell_call *call, struct cell_ref *ref,
 		return r;
 	request->n_id = sizeof id;
 	request->id = id;
-	if (call_is_guarded(call))
+	if (call_is_fenced(call))
 		return fence_commit(call, ref, request, ret);
 	return table_txn_invoke(call, ref, request, ret);
 }
@@ -207,7 +207,7 @@ static int prepare_start(struct cell_call *call, struct prepare *prepare,
 	if (r < 0)
 		return r;
 	prepare->call = call_to(call, party);
-	if (call_is_guarded(call))
+	if (call_is_fenced(call))
 		r = fence_add(&prepare->call, party->ref, &prepare->commit);
 	if (r < 0)
 		return r;
@@ -234,7 +234,7 @@ static int prepare_wait(struct prepare *prepare)
 
 	if (r == CELL_UNAVAILABLE || should_repeat(&prepare->call, ref, &prepare->commit, r))
 		r = cell_invoke(&prepare->call, ref, method, &prepare->request, &prepared);
-	if (r < 0 && call_is_guarded(&prepare->call))
+	if (r < 0 && call_is_fenced(&prepare->call))
 		r = fence_explain(&prepare->call, ref, r);
 	return r;
 }

@@ -3,6 +3,7 @@
 #include "hooks.h"
 #include "invoke.h"
 #include "payload.h"
+#include "slot.h"
 #include "stream.h"
 
 #include <cell/cell.h>
@@ -16,6 +17,9 @@ void call_root_end_children(struct call_root *root)
 {
 	if (root->tables)
 		tables_hook.end(root);
+	if (root->slots)
+		slots_end(&root->slots);
+	root->has_extras = false;
 	while (!list_is_empty(&root->pendings))
 		pending_drop(list_entry(root->pendings.next, struct pending, in_root), true);
 	streams_free(root);
@@ -142,6 +146,16 @@ struct cell_call *cell_to(struct cell_call *call, const char *cell, uint64_t ins
 	copy->to_cell = cell_arena_strdup(&call->root->arena, cell);
 	copy->to_instance = instance;
 	copy->pool = NULL;
+	return copy;
+}
+
+struct cell_call *cell_to_default(struct cell_call *call)
+{
+	struct cell_call *copy = call->to_cell || call->pool ? derive(call) : call;
+
+	if (copy != call)
+		*copy = (struct cell_call){ .root = call->root,
+					    .deadline_ns = call->deadline_ns };
 	return copy;
 }
 

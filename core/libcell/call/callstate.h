@@ -40,6 +40,10 @@ struct call_root {
 	size_t idempotency_key_len;
 	const struct cell_undecoded *raw; /* the request of a CELL_METHOD_RAW method */
 	struct call_tables *tables;       /* tables.h; NULL = it uses none */
+	/* call_root_init() leaves these alone, so a root starts as zeros. */
+	struct slot *slots;
+	bool has_extras; /* tables or slots: one test for both */
+	bool is_served;  /* it is the root of a struct served */
 };
 
 /* Start ROOT for a new call of RT. */
@@ -68,7 +72,7 @@ void call_root_end_children(struct call_root *root);
 static inline void call_root_reset(struct call_root *root)
 {
 	if (!list_is_empty(&root->pendings) || !list_is_empty(&root->streams) ||
-	    !list_is_empty(&root->payloads) || root->tables)
+	    !list_is_empty(&root->payloads) || root->has_extras)
 		call_root_end_children(root);
 	cell_arena_reset(&root->arena);
 }

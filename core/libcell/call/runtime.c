@@ -7,6 +7,7 @@
 #include "large.h"
 #include "loop.h"
 #include "server.h"
+#include "slot.h"
 #include "../transport/wake.h"
 
 #include <cell/cell.h>
@@ -652,6 +653,7 @@ void runtime_free(struct runtime *rt)
 	server_free(rt);
 	if (rt->linked)
 		linked_hook.free(rt);
+	slots_end(&rt->slots);
 	if (rt->tables)
 		tables_hook.free(rt);
 	free(rt->spare_outgoing);

@@ -102,7 +102,7 @@ struct runtime {
 	struct linked *linked; /* NULL: not looked at */
 	struct tables *tables; /* what calls share that use tables; NULL: none did */
 	struct transport *transports;
-	unsigned n_locks; /* of coord, held or waited for */
+	struct slot *slots; /* the shared ones */
 
 	/* server side */
 	struct method_entry **methods; /* open addressing, by hash */

@@ -68,6 +68,7 @@ static struct served *served_new(struct connection *conn, const struct frame *fr
 		if (!served)
 			return NULL;
 		cell_arena_init(&served->root.arena, 0);
+		served->root.is_served = true;
 	}
 	call_root_init(&served->root, rt, &conn->peer, UINT64_MAX);
 	if (frame->timeout_ns && frame->timeout_ns < UINT64_MAX / 4)

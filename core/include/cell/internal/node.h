@@ -4,18 +4,11 @@
  */
 #pragma once
 
-#include <cell/call.h>
+#include <cell/extend.h>
 
 #ifdef __cplusplus
 extern "C" {
 #endif
-
-/*
- * Between the two, this handler or task only waits for what others may say: draining does not
- * wait for it, and cell_close() cancels it. For streams that go on as long as the node does.
- */
-void cell_idle_begin(struct cell_call *call);
-void cell_idle_end(struct cell_call *call);
 
 /*
  * When the process is told to stop, FN runs as a task. The process serves as before until FN

@@ -3,13 +3,8 @@
  * process die, and renews the lease, so that the lease ends when this process stops. A timer
  * ends the lock here a little before the lease can end in the cluster.
  */
-#include "coord_lock.h"
+#include "lock.h"
 
-#include "../libcell/base/clock.h"
-
-#include <cell/cell.h>
-#include <cell/internal/memory.h>
-#include <cell/internal/node.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
@@ -25,9 +20,25 @@
 #define LOCKS_MAX 500
 
 struct lock_waiter {
-	struct list node;
+	struct lock_waiter *next;
 	struct cell_event event;
 };
+
+static void on_close(void *state)
+{
+	struct coord_shared *shared = state;
+
+	coord_lock_unref(shared->leader);
+}
+
+struct coord_shared *coord_shared_get(struct cell_call *call)
+{
+	static const struct cell_slot slot = { .size = sizeof(struct coord_shared),
+					       .is_shared = true,
+					       .on_end = on_close };
+
+	return cell_slot_get(call, &slot);
+}
 
 static uint64_t lease_ns(const struct cell_lock *lock)
 {
@@ -42,30 +53,28 @@ static uint64_t expires_ns(const struct cell_lock *lock)
 
 static void set_state(struct cell_lock *lock, enum coord_lock_state state)
 {
-	struct lock_waiter *waiter;
-
 	lock->state = state;
-	list_walk(waiter, &lock->waiters, struct lock_waiter, node)
+	for (struct lock_waiter *waiter = lock->waiters; waiter; waiter = waiter->next)
 		cell_event_set(&waiter->event);
 }
 
 static void end(struct cell_lock *lock, int code, const char *why)
 {
 	/* A taker that has not yet seen the grant gets an error instead. */
-	bool is_lost = lock->state == COORD_LOCK_HELD && list_is_empty(&lock->waiters);
+	bool is_lost = lock->state == COORD_LOCK_HELD && !lock->waiters;
 
 	if (lock->state == COORD_LOCK_ENDED)
 		return;
 	(void)cell_fail(&lock->error, code, "%s", why);
-	wheel_disarm(&lock->rt->wheel, &lock->expiry);
+	cell_timer_set(lock->expiry, UINT64_MAX);
 	set_state(lock, COORD_LOCK_ENDED);
 	if (is_lost && code != CELL_CANCELLED && lock->options.on_lost)
 		lock->options.on_lost(lock->options.userdata);
 }
 
-static void on_expiry(struct wheel_timer *timer)
+static void on_expiry(void *userdata)
 {
-	struct cell_lock *lock = cell_container_of(timer, struct cell_lock, expiry);
+	struct cell_lock *lock = userdata;
 
 	if (lock->request.resumes)
 		end(lock, CELL_ABORTED, "the lease was not renewed in time");
@@ -77,12 +86,8 @@ static void free_if_unused(struct cell_lock *lock)
 {
 	if (lock->n_users || lock->has_task)
 		return;
-	while (lock->claims) {
-		struct fence_claim *claim = lock->claims;
-
-		lock->claims = claim->next;
-		free(claim);
-	}
+	cell_table_fence_free(lock->table_fence);
+	cell_timer_free(lock->expiry);
 	free(lock);
 }
 
@@ -95,7 +100,7 @@ static void renew(struct cell_call *call, struct cell_lock *lock)
 
 	while (lock->state != COORD_LOCK_ENDED) {
 		struct cell_arena_mark mark = cell_mark(call);
-		uint64_t sent_ns = clock_now_ns();
+		uint64_t sent_ns = cell_now_ns();
 		int r = coord_keep(call, &ticket, &(struct coord_done){ 0 });
 
 		cell_rewind(call, mark);
@@ -124,11 +129,11 @@ static void take_standing(struct cell_call *call, struct cell_lock *lock,
 		lock->fence.created = standing->created;
 		lock->request.resumes = true;
 	}
-	if (clock_now_ns() - lock->renewed_ns > lease_ns(lock) / 8)
+	if (cell_now_ns() - lock->renewed_ns > lease_ns(lock) / 8)
 		renew(call, lock);
 	if (lock->state == COORD_LOCK_ENDED)
 		return;
-	wheel_arm(&lock->rt->wheel, &lock->expiry, expires_ns(lock));
+	cell_timer_set(lock->expiry, expires_ns(lock));
 	if (standing->held)
 		set_state(lock, COORD_LOCK_HELD);
 }
@@ -153,7 +158,7 @@ static void keep(struct cell_call *call, void *userdata)
 	struct cell_arena_mark mark = cell_mark(call);
 	struct cell_lock *lock = userdata;
 
-	lock->task = call->root;
+	lock->task = call;
 	cell_idle_begin(call);
 	while (lock->state != COORD_LOCK_ENDED) {
 		hold(call, lock);
@@ -162,7 +167,7 @@ static void keep(struct cell_call *call, void *userdata)
 	cell_idle_end(call);
 	lock->task = NULL;
 	lock->has_task = false;
-	lock->rt->n_locks--;
+	lock->shared->n_locks--;
 	free_if_unused(lock);
 }
 
@@ -178,7 +183,7 @@ static int start(struct cell_call *call, struct cell_lock *lock, enum coord_kind
 	if (len > CELL_COORD_NAME_MAX)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "a name of %zu bytes, limit %d", len, CELL_COORD_NAME_MAX);
-	if (lock->rt->n_locks >= LOCKS_MAX)
+	if (lock->shared->n_locks >= LOCKS_MAX)
 		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
 				   "this process holds or waits for %d locks already",
 				   LOCKS_MAX);
@@ -192,42 +197,51 @@ static int start(struct cell_call *call, struct cell_lock *lock, enum coord_kind
 		.ticket = ticket >> 1 | 1,
 		.lease_s = lock->options.lease_s ? lock->options.lease_s : LEASE_DEFAULT_S,
 		.no_wait = lock->options.no_wait,
-		.program = lock->rt->program,
+		.program = cell_program_name(call),
 		.pid = (uint32_t)getpid(),
 	};
 	r = cell_spawn_task(call, keep, lock);
 	if (r < 0)
 		return cell_refuse(call, r, "no task to keep the lock '%s'", name);
 	lock->has_task = true;
-	lock->rt->n_locks++;
-	lock->renewed_ns = clock_now_ns();
-	wheel_arm(&lock->rt->wheel, &lock->expiry,
-		  lock->renewed_ns + FIRST_ANSWER_S * SECOND_NS);
+	lock->shared->n_locks++;
+	lock->renewed_ns = cell_now_ns();
+	cell_timer_set(lock->expiry, lock->renewed_ns + FIRST_ANSWER_S * SECOND_NS);
 	return 0;
 }
 
 struct cell_lock *coord_lock_new(struct cell_call *call, enum coord_kind kind,
 				 const char *name, const struct cell_lock_options *options)
 {
+	struct coord_shared *shared = coord_shared_get(call);
 	struct cell_lock *lock;
 
-	if (!call->root->rt)
+	if (!shared)
 		return NULL;
 	lock = malloc(sizeof *lock);
 	if (!lock) {
-		(void)no_memory(cell_error_slot(call), "a lock");
+		(void)cell_refuse(call, -ENOMEM, "no memory for a lock");
 		return NULL;
 	}
-	*lock = (struct cell_lock){ .rt = call->root->rt,
-				    .expiry.on_due = on_expiry,
-				    .n_users = 1 };
-	list_init(&lock->waiters);
+	*lock = (struct cell_lock){ .shared = shared, .n_users = 1 };
 	if (options)
 		lock->options = *options;
-	if (start(call, lock, kind, name) == 0)
+	lock->expiry = cell_timer_new(call, on_expiry, lock);
+	if (lock->expiry && start(call, lock, kind, name) == 0)
 		return lock;
+	cell_timer_free(lock->expiry);
 	free(lock);
 	return NULL;
+}
+
+/* The place in LOCK's queue that points to WAITER; for NULL, its end. */
+static struct lock_waiter **place_of(struct cell_lock *lock, const struct lock_waiter *waiter)
+{
+	struct lock_waiter **at = &lock->waiters;
+
+	while (*at != waiter)
+		at = &(*at)->next;
+	return at;
 }
 
 int coord_lock_wait(struct cell_call *call, struct cell_lock *lock)
@@ -235,15 +249,17 @@ int coord_lock_wait(struct cell_call *call, struct cell_lock *lock)
 	struct lock_waiter waiter = { 0 };
 	int r = 0;
 
-	list_append(&lock->waiters, &waiter.node);
+	*place_of(lock, NULL) = &waiter;
 	while (r == 0 && lock->state == COORD_LOCK_WAITING)
 		r = cell_event_wait(call, &waiter.event);
 	if (r == 0 && !cell_lock_is_held(lock))
-		on_expiry(&lock->expiry);
-	list_unlink(&waiter.node);
+		on_expiry(lock);
+	*place_of(lock, &waiter) = waiter.next;
+	if (r == CELL_RESOURCE_EXHAUSTED)
+		return cell_wrap(cell_error_slot(call), r, "the lock '%s'", lock->name);
 	if (r < 0)
 		return cell_refuse(call, r, "waiting for the lock '%s': %s", lock->name,
-				   runtime_why(r));
+				   cell_status_name(r));
 	if (lock->state == COORD_LOCK_ENDED)
 		*cell_error_slot(call) = lock->error;
 	return lock->error.code;
@@ -288,7 +304,7 @@ const struct cell_fence *cell_lock_fence(const struct cell_lock *lock)
 
 uint64_t cell_lock_left_ns(const struct cell_lock *lock)
 {
-	uint64_t now_ns = clock_now_ns(), end_ns = expires_ns(lock);
+	uint64_t now_ns = cell_now_ns(), end_ns = expires_ns(lock);
 
 	return lock->state == COORD_LOCK_HELD && now_ns < end_ns ? end_ns - now_ns : 0;
 }
@@ -310,7 +326,7 @@ void coord_lock_unref(struct cell_lock *lock)
 		return;
 	end(lock, CELL_CANCELLED, "released");
 	if (lock->task)
-		call_root_cancel(lock->task, CELL_CANCELLED);
+		cell_task_cancel(lock->task);
 	free_if_unused(lock);
 }
 
@@ -320,11 +336,10 @@ static void say_release(struct cell_call *call, struct cell_lock *lock)
 	const struct coord_ticket ticket = { .ticket = lock->request.ticket };
 	struct cell_arena_mark mark = cell_mark(call);
 	struct cell_error error = *cell_error(call);
-	struct cell_call own = coord_call(call);
 
 	end(lock, CELL_CANCELLED, "released");
-	(void)coord_release(cell_within_ms(&own, RELEASE_TIMEOUT_MS), &ticket,
-			    &(struct coord_done){ 0 });
+	(void)coord_release(cell_within_ms(cell_to_default(call), RELEASE_TIMEOUT_MS),
+			    &ticket, &(struct coord_done){ 0 });
 	cell_rewind(call, mark);
 	*cell_error_slot(call) = error;
 }

@@ -1,9 +1,8 @@
 /* A place in the queue of a lock, and the task that keeps it. */
 #pragma once
 
-#include "../libcell/call/callstate.h"
-
-#include <cell/coord.h>
+#include <cell/cell.h>
+#include <cell/extend.h>
 #include <coord.cell.h>
 
 /* The longest key of the key-value store. */
@@ -11,36 +10,32 @@
 
 enum coord_lock_state { COORD_LOCK_WAITING, COORD_LOCK_HELD, COORD_LOCK_ENDED };
 
-/* A database cell that has been told a lock's token. */
-struct fence_claim {
-	struct fence_claim *next;
-	uint64_t version; /* of the row that has the token there */
-	char cell[];
+/* What all calls of a cell_open() share. */
+struct coord_shared {
+	unsigned n_locks;         /* held or waited for */
+	struct cell_lock *leader; /* of coord::leader_only: held, lost or being taken */
 };
 
 struct cell_lock {
-	struct runtime *rt;
+	struct coord_shared *shared;
 	struct coord_hold_request request;
 	struct cell_lock_options options;
 	struct cell_fence fence;
 	enum coord_lock_state state;
 	struct cell_error error; /* why it ended */
 	uint64_t renewed_ns;     /* when the last renewal that succeeded was sent */
-	struct wheel_timer expiry;
-	struct list waiters; /* for the end of COORD_LOCK_WAITING */
-	unsigned n_users;    /* it is freed when it has no user and no task */
+	struct cell_timer *expiry;
+	struct lock_waiter *waiters; /* for the end of COORD_LOCK_WAITING */
+	unsigned n_users;            /* it is freed when it has no user and no task */
 	bool has_task;
-	struct call_root *task; /* NULL unless it runs */
-	struct fence_claim *claims;
+	struct cell_call *task;               /* NULL unless it runs */
+	struct cell_table_fence *table_fence; /* NULL until an attribute has it */
 	char name[CELL_COORD_NAME_MAX + 1];
 	uint8_t key[COORD_KEY_MAX];
 };
 
-/* CALL without what cell_to() or a pool did to it. */
-static inline struct cell_call coord_call(const struct cell_call *call)
-{
-	return (struct cell_call){ .root = call->root, .deadline_ns = call->deadline_ns };
-}
+/* NULL: the error is in CALL. */
+struct coord_shared *coord_shared_get(struct cell_call *call);
 
 /* Ask for a lock, without waiting. It has one user. NULL: the error is in CALL. */
 struct cell_lock *coord_lock_new(struct cell_call *call, enum coord_kind kind,

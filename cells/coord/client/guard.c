@@ -4,15 +4,9 @@
  * A function that returns inside a transaction has written nothing yet. So its guard stays
  * until the transaction ends: the commit is fenced, and a once mark follows the commit.
  */
-#include "coord_guard.h"
+#include "lock.h"
 
-#include "../libcell/base/clock.h"
-#include "../leases/coord_lock.h"
-#include "../libcell/call/server.h"
-
-#include <cell/cell.h>
-#include <cell/internal/memory.h>
-#include <sodium.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,25 +14,59 @@
 #define NAME_SIZE     (CELL_COORD_NAME_MAX + 1)
 #define MARK_RETRY_MS 50
 
+/* One attribute around a function that runs, or that has run in the open transaction. */
+struct guard {
+	struct guard *next;
+	struct cell_lock *lock;
+	bool is_left;       /* the function has returned */
+	unsigned depth;     /* then: of the transaction that has its writes */
+	bool has_succeeded; /* and they were not taken back */
+	const void *reply;  /* of a handler under coord::once, or NULL */
+};
+
+/* A call's, innermost first. */
+struct guards {
+	struct guard *first;
+};
+
+static void on_end(void *state);
+static void on_level_end(void *state, unsigned depth, int err);
+static int on_txn_end(struct cell_call *call, void *state, int err);
+
+static const struct cell_slot slot = { .size = sizeof(struct guards),
+				       .on_end = on_end,
+				       .on_level_end = on_level_end,
+				       .on_txn_end = on_txn_end };
+
+static bool is_held(const void *lock)
+{
+	return cell_lock_is_held(lock);
+}
+
+/* Databases keep these names. */
+#define FENCE_KIND(name)                                                                     \
+	{                                                                                    \
+		"coord", name, "; a restore let tokens leap: see cell-coord(8)", is_held     \
+	}
+static const struct cell_table_fence_kind fence_kinds[] = {
+	[COORD_KIND_MUTEX] = FENCE_KIND("mutex"),
+	[COORD_KIND_LEADER] = FENCE_KIND("leader"),
+	[COORD_KIND_ONCE] = FENCE_KIND("once"),
+};
+
 /* --- names ----------------------------------------------------------------------------- */
 
 const char *cell_coord_program(struct cell_call *call)
 {
-	struct runtime *rt = call->root->rt;
-	struct connection *control;
-
-	if (!rt)
-		return "";
-	/* cellcore tells a cell its name. If it cannot be reached, neither can coord. */
-	if (!rt->control)
-		(void)runtime_control(rt, call, clock_coarse_ns() + rt->call_timeout_ns,
-				      &control);
-	return *rt->cell ? rt->cell : rt->program;
+	return cell_own_name(call);
 }
 
 const char *cell_coord_hex(char *out, const uint8_t *bytes, size_t n)
 {
-	return sodium_bin2hex(out, 2 * n + 1, bytes, n);
+	for (size_t i = 0; i < 2 * n; i++)
+		out[i] = "0123456789abcdef"[i % 2 ? bytes[i / 2] & 15 : bytes[i / 2] >> 4];
+	out[2 * n] = '\0';
+	return out;
 }
 
 __attribute__((format(printf, 3, 0))) static int name_print(struct cell_call *call,
@@ -56,10 +84,17 @@ __attribute__((format(printf, 3, 0))) static int name_print(struct cell_call *ca
 
 /* --- entering -------------------------------------------------------------------------- */
 
+static struct guard *guard_first(const struct cell_call *call)
+{
+	const struct guards *guards = cell_slot_find(call, &slot);
+
+	return guards ? guards->first : NULL;
+}
+
 static struct guard *guard_find(const struct cell_call *call, enum coord_kind kind,
 				const char *name)
 {
-	struct guard *guard = call->root->tables ? call->root->tables->guards : NULL;
+	struct guard *guard = guard_first(call);
 
 	while (guard &&
 	       (guard->lock->request.kind != kind || strcmp(guard->lock->name, name) != 0))
@@ -69,25 +104,35 @@ static struct guard *guard_find(const struct cell_call *call, enum coord_kind ki
 
 static struct guard *guard_running(const struct cell_call *call)
 {
-	struct guard *guard = call->root->tables ? call->root->tables->guards : NULL;
+	struct guard *guard = guard_first(call);
 
 	while (guard && guard->is_left)
 		guard = guard->next;
 	return guard;
 }
 
+static int fence_enter(struct cell_call *call, struct cell_lock *lock)
+{
+	if (!lock->table_fence)
+		lock->table_fence =
+			cell_table_fence_new(call, &fence_kinds[lock->request.kind], lock,
+					     lock->name, lock->fence.token);
+	return lock->table_fence ? cell_table_fence_enter(call, lock->table_fence) : -ENOMEM;
+}
+
 /* Takes LOCK over, also if it fails. */
 static int guard_push(struct cell_call *call, struct cell_lock *lock, const void *reply)
 {
-	struct call_tables *tables = call->root->tables;
+	struct guards *guards = cell_slot_get(call, &slot);
 	struct guard *guard = malloc(sizeof *guard);
 
-	if (!guard) {
+	if (!guards || !guard || fence_enter(call, lock) < 0) {
+		free(guard);
 		cell_lock_release(call, lock);
-		return no_memory(cell_error_slot(call), "a lock");
+		return cell_refuse(call, -ENOMEM, "no memory for a lock");
 	}
-	*guard = (struct guard){ .next = tables->guards, .lock = lock, .reply = reply };
-	tables->guards = guard;
+	*guard = (struct guard){ .next = guards->first, .lock = lock, .reply = reply };
+	guards->first = guard;
 	return 0;
 }
 
@@ -101,10 +146,7 @@ static int guard_take(struct cell_call *call, enum coord_kind kind, const char *
 		*ret_lock = coord_lock_ref(same->lock);
 		return 0;
 	}
-	if (!call_tables_get(call))
-		return -ENOMEM;
-	/* The holder may be waiting for our turn at a row. */
-	table_turns_leave(call->root);
+	cell_txn_give_way(call);
 	return coord_lock_take(call, kind, name, options, ret_lock);
 }
 
@@ -134,10 +176,9 @@ const struct cell_lock *cell_call_lock(const struct cell_call *call)
 /* --- the leader ------------------------------------------------------------------------ */
 
 /* All calls of the process share one request, and the process keeps the lock it gets. */
-static int lead(struct cell_call *call, uint32_t lease_s)
+static int lead(struct cell_call *call, struct cell_lock **shared, uint32_t lease_s)
 {
 	const struct cell_lock_options options = { .lease_s = lease_s, .no_wait = true };
-	struct cell_lock **shared = &call->root->rt->tables->leader;
 	struct cell_lock *lock;
 	int r;
 
@@ -159,15 +200,16 @@ static int lead(struct cell_call *call, uint32_t lease_s)
 int cell_guard_leader(struct cell_call *call, uint32_t lease_s)
 {
 	struct guard *same = guard_find(call, COORD_KIND_LEADER, cell_coord_program(call));
+	struct coord_shared *shared = coord_shared_get(call);
 	unsigned failures = 0;
 	int r;
 
 	if (same)
 		return guard_push(call, coord_lock_ref(same->lock), NULL);
-	if (!call_tables_get(call))
-		return -ENOMEM;
+	if (!shared)
+		return cell_error(call)->code;
 	do
-		r = lead(call, lease_s);
+		r = lead(call, &shared->leader, lease_s);
 	while (coord_lock_may_retry(r, &failures));
 	/* Followers ignore FAILED_PRECONDITION, so it must not hide a missing cluster. */
 	if (r == CELL_FAILED_PRECONDITION)
@@ -181,8 +223,7 @@ int cell_guard_leader(struct cell_call *call, uint32_t lease_s)
 int cell_to_leader(struct cell_call *call, const char *cell, struct cell_call **ret_call)
 {
 	const struct coord_list_request request = { .kind = COORD_KIND_LEADER, .name = cell };
-	struct cell_call own = coord_call(call);
-	struct coord_list_cursor cursor = coord_list(&own, &request);
+	struct coord_list_cursor cursor = coord_list(cell_to_default(call), &request);
 	const struct coord_entry *entry = coord_list_next(&cursor);
 	uint64_t instance = entry && entry->holder ? entry->holder->instance : 0;
 	int r;
@@ -194,7 +235,7 @@ int cell_to_leader(struct cell_call *call, const char *cell, struct cell_call **
 	if (r < 0)
 		return r;
 	if (!cell)
-		return no_memory(cell_error_slot(call), "the leader's name");
+		return cell_refuse(call, -ENOMEM, "no memory for the leader's name");
 	*ret_call = cell_to(call, cell, instance);
 	return 0;
 }
@@ -204,14 +245,14 @@ int cell_to_leader(struct cell_call *call, const char *cell, struct cell_call **
 /* CALL is a handler's. */
 static const struct cell_message_type *reply_type(const struct cell_call *call)
 {
-	return cell_container_of(call->root, struct served, root)->entry->method->out;
+	return cell_call_method(call)->out;
 }
 
 static int mark_get(struct cell_call *call, const char *name, void *reply, bool *ret_is_done)
 {
-	struct cell_call own = coord_call(call);
 	struct coord_mark mark;
-	int r = coord_get_mark(&own, &(struct coord_mark_name){ .name = name }, &mark);
+	int r = coord_get_mark(cell_to_default(call),
+			       &(struct coord_mark_name){ .name = name }, &mark);
 
 	if (r == 0 && mark.done && reply)
 		r = reply_type(call)->decode(reply, mark.reply, mark.n_reply, 0,
@@ -221,30 +262,33 @@ static int mark_get(struct cell_call *call, const char *name, void *reply, bool 
 	return r;
 }
 
-/* The work is done, so the mark is set even if the caller has given up meanwhile. */
-static int mark_send(struct cell_call *call, const struct cell_lock *lock,
-		     const struct coord_set_mark_request *request)
+struct marking {
+	const struct cell_lock *lock;
+	struct coord_set_mark_request request;
+};
+
+static int mark_send(struct cell_call *call, void *userdata)
 {
-	struct call_root root = { 0 };
+	const struct marking *marking = userdata;
 	int r;
 
-	cell_arena_init(&root.arena, 0);
-	call_root_init(&root, lock->rt, call->root->peer, UINT64_MAX);
 	do
-		r = coord_set_mark(&root.call, request, &(struct coord_done){ 0 });
-	while (r == CELL_UNAVAILABLE && cell_lock_is_held(lock) &&
-	       cell_sleep_ms(&root.call, MARK_RETRY_MS) == 0);
+		r = coord_set_mark(call, &marking->request, &(struct coord_done){ 0 });
+	while (r == CELL_UNAVAILABLE && cell_lock_is_held(marking->lock) &&
+	       cell_sleep_ms(call, MARK_RETRY_MS) == 0);
 	if (r < 0)
-		(void)cell_refuse(call, r, "'%s' has run, but may run again: %s", lock->name,
-				  root.error.text);
-	call_root_deinit(&root);
-	return r;
+		return cell_wrap(cell_error_slot(call), r, "'%s' has run, but may run again",
+				 marking->lock->name);
+	return 0;
 }
 
 static int mark_set(struct cell_call *call, const struct guard *guard)
 {
-	struct coord_set_mark_request request = { .name = guard->lock->name,
-						  .ticket = guard->lock->request.ticket };
+	struct marking marking = {
+		.lock = guard->lock,
+		.request = { .name = guard->lock->name,
+			     .ticket = guard->lock->request.ticket },
+	};
 
 	if (guard->reply) {
 		const struct cell_message_type *type = reply_type(call);
@@ -252,12 +296,13 @@ static int mark_set(struct cell_call *call, const struct guard *guard)
 			cell_arena_alloc(cell_arena(call), type->bound(guard->reply));
 
 		if (!bytes)
-			return no_memory(cell_error_slot(call), "the reply of '%s'",
-					 request.name);
-		request.reply = bytes;
-		request.n_reply = (size_t)(type->encode(guard->reply, bytes) - bytes);
+			return cell_refuse(call, -ENOMEM, "no memory for the reply of '%s'",
+					   guard->lock->name);
+		marking.request.reply = bytes;
+		marking.request.n_reply = (size_t)(type->encode(guard->reply, bytes) - bytes);
 	}
-	return mark_send(call, guard->lock, &request);
+	/* The work is done, so the mark is set even if the caller has given up meanwhile. */
+	return cell_call_apart(call, mark_send, &marking);
 }
 
 static int once_enter(struct cell_call *call, const char *name, uint32_t lease_s, void *reply,
@@ -306,26 +351,27 @@ int cell_guard_leave(struct cell_call *call, int err)
 	cell_assert(guard);
 	guard->is_left = true;
 	guard->has_succeeded = err == 0;
-	guard->level = call_txn(call)->level;
-	return guard->level ? err : guards_txn_end(call, err);
+	guard->depth = cell_txn_depth(call);
+	return guard->depth ? err : on_txn_end(call, cell_slot_find(call, &slot), err);
 }
 
-void guards_level_end(struct cell_call *call, int err)
+static void on_level_end(void *state, unsigned depth, int err)
 {
-	const struct txn_level *level = call_txn(call)->level;
+	const struct guards *guards = state;
 
-	for (struct guard *guard = call->root->tables->guards; guard; guard = guard->next)
-		if (guard->level == level) {
-			guard->level = level->outer;
+	for (struct guard *guard = guards->first; guard; guard = guard->next)
+		if (guard->depth == depth) {
+			guard->depth--;
 			guard->has_succeeded &= err == 0;
 		}
 }
 
-int guards_txn_end(struct cell_call *call, int err)
+static int on_txn_end(struct cell_call *call, void *state, int err)
 {
+	struct guards *guards = state;
 	int result = err;
 
-	for (struct guard **at = &call->root->tables->guards, *guard; (guard = *at);) {
+	for (struct guard **at = &guards->first, *guard; (guard = *at);) {
 		if (!guard->is_left) {
 			at = &guard->next;
 			continue;
@@ -337,20 +383,20 @@ int guards_txn_end(struct cell_call *call, int err)
 			result = r < 0 ? r : result;
 		}
 		*at = guard->next;
+		cell_table_fence_leave(call, guard->lock->table_fence);
 		cell_lock_release(call, guard->lock);
 		free(guard);
 	}
 	return result;
 }
 
-void guards_drop(struct call_tables *tables)
+static void on_end(void *state)
 {
-	while (tables->guards) {
-		struct guard *guard = tables->guards;
+	struct guards *guards = state;
 
-		tables->guards = guard->next;
+	for (struct guard *guard; (guard = guards->first); free(guard)) {
+		guards->first = guard->next;
 		coord_lock_unref(guard->lock);
-		free(guard);
 	}
 }
 
@@ -363,19 +409,18 @@ int cell_coord_admit(struct cell_call *call, uint32_t limit, uint32_t period_ms,
 	struct coord_admit_request request = { .name = name,
 					       .limit = limit,
 					       .period_ms = period_ms };
-	bool was_repeatable = call_has_txn(call) && call_txn(call)->is_repeatable;
+	bool was_repeatable = cell_txn_is_repeatable(call);
 	struct cell_arena_mark mark = cell_mark(call);
-	struct cell_call own = coord_call(call);
 	va_list args;
 	int r;
 
 	va_start(args, format);
 	r = name_print(call, name, format, args);
 	va_end(args);
-	r = r ? r : coord_admit(&own, &request, &(struct coord_done){ 0 });
+	r = r ? r : coord_admit(cell_to_default(call), &request, &(struct coord_done){ 0 });
 	cell_rewind(call, mark);
 	/* A transaction may still run again: that run counts, too. */
 	if (was_repeatable)
-		call_txn(call)->is_repeatable = true;
+		cell_txn_allow_repeat(call);
 	return r;
 }

@@ -2,14 +2,10 @@
  * The announcer's side. One task follows the program's health. While that is good, a second
  * one keeps an Announce stream open. The cell dht does the rest.
  */
-#include "../libcell/call/callstate.h"
-#include "../libcell/call/runtime.h"
-
 #include "dht.cell.h"
 
 #include <cell/cell.h>
-#include <cell/internal/memory.h>
-#include <cell/internal/node.h>
+#include <cell/extend.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,8 +14,8 @@
 
 struct announcer {
 	struct dht_announce_request request;
-	unsigned n_tasks;
-	struct call_root *holder; /* the second task, once it runs */
+	bool has_follower, has_holder;
+	struct cell_call *holder; /* the second task, once it runs */
 	char name[CELL_ANNOUNCE_NAME_MAX + 1];
 	uint8_t data[CELL_ANNOUNCE_DATA_MAX];
 };
@@ -42,15 +38,21 @@ static bool stream_hold(struct cell_call *call, const struct announcer *announce
 	return has_answered;
 }
 
-static bool is_healthy(const struct runtime *rt)
+static void hold(struct cell_call *call, void *userdata);
+
+/* Start or stop the second task, as the program's health says. */
+static void adjust(struct cell_call *call, struct announcer *announcer)
 {
-	return rt->health[0] == '\0' && !rt->is_draining;
+	if (cell_is_healthy(call) && !announcer->has_holder)
+		announcer->has_holder = cell_spawn_task(call, hold, announcer) == 0;
+	else if (!cell_is_healthy(call) && announcer->holder)
+		cell_task_cancel(announcer->holder);
 }
 
 static void task_end(struct cell_call *call, struct announcer *announcer)
 {
 	cell_idle_end(call);
-	if (--announcer->n_tasks == 0)
+	if (!announcer->has_follower && !announcer->has_holder)
 		free(announcer);
 }
 
@@ -58,12 +60,11 @@ static void hold(struct cell_call *call, void *userdata)
 {
 	struct cell_arena_mark mark = cell_mark(call);
 	struct announcer *announcer = userdata;
-	struct runtime *rt = call->root->rt;
 	uint64_t pause_ms = RETRY_FIRST_MS;
 
 	cell_idle_begin(call);
-	announcer->holder = call->root;
-	while (is_healthy(rt)) {
+	announcer->holder = call;
+	while (cell_is_healthy(call)) {
 		if (stream_hold(call, announcer, pause_ms > RETRY_FIRST_MS))
 			pause_ms = RETRY_FIRST_MS;
 		cell_rewind(call, mark);
@@ -72,23 +73,22 @@ static void hold(struct cell_call *call, void *userdata)
 		pause_ms = 2 * pause_ms < RETRY_MAX_MS ? 2 * pause_ms : RETRY_MAX_MS;
 	}
 	announcer->holder = NULL;
+	announcer->has_holder = false;
 	/* The program may be healthy again by now. */
-	condition_wake(&rt->health_changed);
+	if (announcer->has_follower)
+		adjust(call, announcer);
 	task_end(call, announcer);
 }
 
 static void follow(struct cell_call *call, void *userdata)
 {
 	struct announcer *announcer = userdata;
-	struct runtime *rt = call->root->rt;
 
 	cell_idle_begin(call);
-	do {
-		if (is_healthy(rt) && announcer->n_tasks == 1)
-			announcer->n_tasks += cell_spawn_task(call, hold, announcer) == 0;
-		else if (!is_healthy(rt) && announcer->holder)
-			call_root_cancel(announcer->holder, CELL_CANCELLED);
-	} while (condition_wait(&rt->health_changed, call) == 0);
+	do
+		adjust(call, announcer);
+	while (cell_health_wait(call) == 0);
+	announcer->has_follower = false;
 	task_end(call, announcer);
 }
 
@@ -109,7 +109,7 @@ int cell_announce(struct cell_call *call, const char *name, const void *data, si
 				   CELL_ANNOUNCE_TTL_MIN_S, ttl_s);
 	announcer = calloc(1, sizeof *announcer);
 	if (!announcer)
-		return no_memory(cell_error_slot(call), "an announcement");
+		return cell_refuse(call, -ENOMEM, "no memory for an announcement");
 	memcpy(announcer->name, name, strlen(name));
 	if (len)
 		memcpy(announcer->data, data, len);
@@ -117,7 +117,7 @@ int cell_announce(struct cell_call *call, const char *name, const void *data, si
 							    .n_data = len,
 							    .data = announcer->data,
 							    .ttl_s = ttl_s };
-	announcer->n_tasks = 1;
+	announcer->has_follower = true;
 	r = cell_spawn_task(call, follow, announcer);
 	if (r == 0)
 		return 0;
