@@ -10,7 +10,7 @@
 
 #include "celldb.cell.h"
 
-#include <cell/internal/command.h>
+#include <cell/internal/show.h>
 #include <cell/internal/table/schema.h>
 
 struct options {

@@ -122,13 +122,14 @@ static const char *version_text(char out[17], uint64_t version)
 
 static json_t *info_json(const struct celldb_table_info *info)
 {
+	json_t *value =
+		show_value(&celldb_table_info_type, info,
+			   "store name shared rows columns indexes versions version doc");
 	char version[17];
 
-	return json_pack("{s:s, s:s, s:b, s:I, s:I, s:I, s:I, s:s, s:s}", "store", info->store,
-			 "name", info->name, "shared", (int)info->shared, "rows",
-			 (json_int_t)info->rows, "columns", (json_int_t)info->columns, "indexes",
-			 (json_int_t)info->indexes, "versions", (json_int_t)info->versions,
-			 "version", version_text(version, info->version), "doc", info->doc);
+	(void)json_object_set_new(value, "version",
+				  json_string(version_text(version, info->version)));
+	return value;
 }
 
 int db_list(struct command *command, const struct options *options)

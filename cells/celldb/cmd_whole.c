@@ -15,20 +15,11 @@
 
 static json_t *stats_json(const struct celldb_database_stats *s)
 {
-	return json_pack(
-		"{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, "
-		"s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s}",
-		"tables", (json_int_t)s->tables, "versions", (json_int_t)s->versions, "rows",
-		(json_int_t)s->rows, "file_bytes", (json_int_t)s->file_bytes, "max_bytes",
-		(json_int_t)s->max_bytes, "free_bytes", (json_int_t)s->free_bytes, "entries",
-		(json_int_t)s->entries, "version", (json_int_t)s->version, "changes",
-		(json_int_t)s->changes, "changes_from", (json_int_t)s->changes_from, "commits",
-		(json_int_t)s->commits, "refused", (json_int_t)s->refused, "batches",
-		(json_int_t)s->batches, "sync_ns", (json_int_t)s->sync_ns, "gets",
-		(json_int_t)s->gets, "scans", (json_int_t)s->scans, "queued", (json_int_t)s->queued,
-		"prepared", (json_int_t)s->prepared, "watches", (json_int_t)s->watches, "readers",
-		(json_int_t)s->readers, "oldest_reader", (json_int_t)s->oldest_reader,
-		"encrypted", (json_int_t)s->encrypted, "key", (json_int_t)s->key, "uptime_us", (json_int_t)s->uptime_us, "trouble", s->trouble);
+	return show_value(&celldb_database_stats_type, s,
+			  "tables versions rows file_bytes max_bytes free_bytes "
+			  "entries version changes changes_from commits refused "
+			  "batches sync_ns gets scans queued prepared watches "
+			  "readers oldest_reader encrypted key uptime_us trouble");
 }
 
 static void stats_print(const struct command *command, const struct celldb_database_stats *s)

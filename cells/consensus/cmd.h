@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/blob.h>
+#include <cell/internal/show.h>
 
 #include "kv.cell.h"
 

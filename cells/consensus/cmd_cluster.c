@@ -9,6 +9,7 @@
 #define CLUSTER_BYTES     16
 #define CLUSTER_TEXT_SIZE (2 * CLUSTER_BYTES + 1)
 #define EXIT_UNHEALTHY    8
+#define MEMBER_KEYS       "members(node id:text votes leads answers match)"
 
 typedef int member_fn(struct cell_call *call, const struct kv_member_request *request,
 		      struct kv_cluster_status *ret_status);
@@ -21,34 +22,14 @@ static char *cluster_text(const struct kv_cluster_status *status,
 	return sodium_bin2hex(text, CLUSTER_TEXT_SIZE, status->cluster, len);
 }
 
-static json_t *members_json(const struct kv_cluster_status *status)
-{
-	json_t *members = json_array();
-
-	for (size_t i = 0; i < status->n_members; i++) {
-		const struct kv_member_status *it = &status->members[i];
-		json_t *member =
-			json_pack("{s:s, s:o, s:b, s:b, s:b, s:I}", "node", it->node, "id",
-				  id_json(it->id), "votes", it->votes, "leads", it->leads,
-				  "answers", it->answers, "match", (json_int_t)it->match);
-
-		(void)json_array_append_new(members, member);
-	}
-	return members;
-}
-
 static json_t *status_json(const struct kv_cluster_status *status)
 {
-	char cluster[CLUSTER_TEXT_SIZE];
+	json_t *value = show_value(&kv_cluster_status_type, status,
+				   "cluster member leader term committed applied revision "
+				   "keys store_bytes trouble " MEMBER_KEYS);
 
-	return json_pack("{s:s, s:o, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:s, s:o}", "cluster",
-			 cluster_text(status, cluster), "member", id_json(status->member),
-			 "leader", status->leader, "term", (json_int_t)status->term,
-			 "committed", (json_int_t)status->committed, "applied",
-			 (json_int_t)status->applied, "revision",
-			 (json_int_t)status->revision, "keys", (json_int_t)status->keys,
-			 "store_bytes", (json_int_t)status->store_bytes, "trouble",
-			 status->trouble, "members", members_json(status));
+	(void)json_object_set_new(value, "member", id_json(status->member));
+	return value;
 }
 
 static int member_order(const void *a, const void *b)
@@ -156,8 +137,8 @@ int status_show(struct command *command, const struct options *options)
 static int members_show(struct command *command, const struct kv_cluster_status *status)
 {
 	if (command->is_json)
-		return command_json(command, json_pack("{s:s, s:o}", "leader", status->leader,
-						       "members", members_json(status)));
+		return command_json(command, show_value(&kv_cluster_status_type, status,
+							"leader " MEMBER_KEYS));
 	members_print(command, status);
 	return 0;
 }

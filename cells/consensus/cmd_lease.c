@@ -4,12 +4,7 @@
 #include <inttypes.h>
 #include <sodium.h>
 
-static json_t *lease_json(const struct kv_lease *lease)
-{
-	return json_pack("{s:o, s:I, s:I, s:I}", "lease", id_json(lease->lease), "ttl_ms",
-			 (json_int_t)lease->ttl_ms, "left_ms", (json_int_t)lease->left_ms,
-			 "keys", (json_int_t)lease->keys);
-}
+#define LEASE_KEYS "lease:text ttl_ms left_ms keys"
 
 int cmd_grant(struct command *command, const struct options *options)
 {
@@ -25,7 +20,7 @@ int cmd_grant(struct command *command, const struct options *options)
 	if (tries.err)
 		return tries_end(&tries);
 	if (command->is_json)
-		return command_json(command, lease_json(&lease));
+		return command_json(command, show_value(&kv_lease_type, &lease, LEASE_KEYS));
 	printf("%" PRIu64 "\n", lease.lease);
 	return 0;
 }
@@ -61,7 +56,7 @@ int cmd_keep(struct command *command, const struct options *options)
 		tries.err = kv_key_value_keep(tries.call, &request, &lease);
 	err = tries_end(&tries);
 	if (!err && command->is_json)
-		err = command_json(command, lease_json(&lease));
+		err = command_json(command, show_value(&kv_lease_type, &lease, LEASE_KEYS));
 	if (err || options->once)
 		return err;
 	(void)fflush(stdout);
@@ -87,49 +82,16 @@ int cmd_revoke(struct command *command, const struct options *options)
 	return command_json(command, json_pack("{s:o}", "revoked", id_json(request.lease)));
 }
 
-static void leases_print(struct command *command, const struct kv_lease_list *list)
-{
-	static const struct out_column columns[] = {
-		{ .title = "LEASE" },
-		{ "TTL", .is_right = true },
-		{ "LEFT", .is_right = true },
-		{ "KEYS", .is_right = true },
-		{ 0 },
-	};
-	struct out_table *rows = out_table_new(columns);
-	char time[OUT_NUMBER_SIZE];
-
-	for (size_t i = 0; i < list->n_leases; i++) {
-		const struct kv_lease *lease = &list->leases[i];
-
-		out_cell(rows, OUT_PLAIN, "%" PRIu64, lease->lease);
-		out_cell(rows, OUT_PLAIN, "%s",
-			 out_duration(time, lease->ttl_ms * NS_PER_MS));
-		out_cell(rows, OUT_PLAIN, "%s",
-			 out_duration(time, lease->left_ms * NS_PER_MS));
-		out_cell(rows, OUT_PLAIN, "%" PRIu64, lease->keys);
-	}
-	out_table_print(rows, &command->out);
-	out_table_free(rows);
-}
-
 int cmd_leases(struct command *command, const struct options *options)
 {
 	struct tries tries = tries_of_read(command, options);
 	const struct kv_leases_request request = { 0 };
 	struct kv_lease_list list = { 0 };
-	json_t *leases;
+	const struct show listing = { "leases", .keys = "leases(" LEASE_KEYS ")" };
 
 	while (tries_next(&tries))
 		tries.err = kv_key_value_leases(tries.call, &request, &list);
 	if (tries.err)
 		return tries_end(&tries);
-	if (!command->is_json) {
-		leases_print(command, &list);
-		return 0;
-	}
-	leases = json_array();
-	for (size_t i = 0; i < list.n_leases; i++)
-		(void)json_array_append_new(leases, lease_json(&list.leases[i]));
-	return command_json(command, json_pack("{s:o}", "leases", leases));
+	return show_reply(command, &kv_lease_list_type, &list, &listing);
 }

@@ -2,8 +2,7 @@
 #include "coord.cell.h"
 
 #include <cell/cell.h>
-#include <cell/internal/clock.h>
-#include <cell/internal/command.h>
+#include <cell/internal/show.h>
 
 #define TIMEOUT_MS 30000
 
@@ -65,17 +64,32 @@ static const struct opts_command table = {
 	.has_json = true,
 };
 
-static const struct out_column holder_columns[] = {
-	{ "NAME", .may_shrink = true },  { "BY", .may_shrink = true },
-	{ .title = "PROCESS" },          { "AGE", .is_right = true },
-	{ "WAITING", .is_right = true }, { 0 },
+static void by_put(struct out_table *rows, const json_t *row)
+{
+	out_cell(rows, OUT_PLAIN, "%s@%s", show_text(row, "program"), show_text(row, "node"));
+}
+
+static void process_put(struct out_table *rows, const json_t *row)
+{
+	const char *key = show_number(row, "instance") ? "instance" : "pid";
+
+	out_cell(rows, OUT_PLAIN, "%s %" PRIu64, key, show_number(row, key));
+}
+
+static const struct show holders = {
+	.columns = { { "name", .may_shrink = true },
+		     { "by", .may_shrink = true, .put = by_put },
+		     { "process", .put = process_put },
+		     { "since_ms", "AGE", .as = SHOW_AGE },
+		     { .key = "waiting" } },
+	.none = "none",
 };
-static const struct out_column limit_columns[] = {
-	{ "NAME", .may_shrink = true },
-	{ "TAKEN", .is_right = true },
-	{ "LIMIT", .is_right = true },
-	{ "PER", .is_right = true },
-	{ 0 },
+static const struct show limits = {
+	.columns = { { "name", .may_shrink = true },
+		     { .key = "taken" },
+		     { .key = "limit" },
+		     { "period_ms", .title = "PER" } },
+	.none = "none",
 };
 
 static json_t *to_json(const struct coord_entry *entry)
@@ -94,57 +108,25 @@ static json_t *to_json(const struct coord_entry *entry)
 			 (json_int_t)by->since_ms, "waiting", (json_int_t)entry->waiting);
 }
 
-static void add_row(struct out_table *rows, const struct coord_entry *entry)
-{
-	const struct coord_holder *by = entry->holder;
-	uint64_t now_ms = clock_ms(CLOCK_REALTIME);
-	char time[OUT_NUMBER_SIZE];
-
-	out_cell(rows, OUT_PLAIN, "%s", entry->name);
-	if (entry->window) {
-		out_cell(rows, OUT_PLAIN, "%u", entry->window->taken);
-		out_cell(rows, OUT_PLAIN, "%u", entry->window->limit);
-		out_cell(rows, OUT_PLAIN, "%s",
-			 out_duration(time, entry->window->period_ms * 1000000ull));
-		return;
-	}
-	out_cell(rows, OUT_PLAIN, "%s@%s", by->program, by->node);
-	out_cell(rows, OUT_PLAIN, "%s %" PRIu64, by->instance ? "instance" : "pid",
-		 by->instance ? by->instance : by->pid);
-	out_cell(rows, OUT_PLAIN, "%s",
-		 out_duration(time,
-			      now_ms > by->since_ms ? (now_ms - by->since_ms) * 1000000 : 0));
-	out_cell(rows, OUT_PLAIN, "%u", entry->waiting);
-}
-
 static int list(struct command *command, enum coord_kind kind)
 {
 	const struct coord_list_request request = { .kind = kind,
 						    .name = command_arg(command, 0) };
 	struct coord_list_cursor cursor =
 		coord_list(cell_within_ms(command_call(command), TIMEOUT_MS), &request);
-	struct out_table *rows =
-		out_table_new(kind == COORD_KIND_LIMIT ? limit_columns : holder_columns);
+	struct show how = kind == COORD_KIND_LIMIT ? limits : holders;
 	json_t *all = json_array();
-	size_t n = 0;
 	int err;
 
-	for (const struct coord_entry *entry; (entry = coord_list_next(&cursor)); n++)
-		if (command->is_json)
-			(void)json_array_append_new(all, to_json(entry));
-		else
-			add_row(rows, entry);
+	for (const struct coord_entry *entry; (entry = coord_list_next(&cursor));)
+		(void)json_array_append_new(all, to_json(entry));
 	err = coord_list_end(&cursor);
-	if (!err && !n && request.name)
+	how.rows = listings[kind].name;
+	if (!err && !json_array_size(all) && request.name)
 		err = command_fail(command, CELL_NOT_FOUND, "'%s' is not among the %s",
-				   request.name, listings[kind].name);
-	else if (!err && command->is_json)
-		err = command_json(command, json_pack("{s:O}", listings[kind].name, all));
-	else if (!err && !n)
-		command_note(command, "none");
+				   request.name, how.rows);
 	else if (!err)
-		out_table_print(rows, &command->out);
-	out_table_free(rows);
+		err = show_json(command, json_pack("{s:O}", how.rows, all), &how);
 	json_decref(all);
 	return err;
 }

@@ -6,6 +6,7 @@
 #include <cell/cell.h>
 #include <cell/internal/blob.h>
 #include <cell/internal/identity.h>
+#include <cell/internal/show.h>
 
 /* The limits that proto/dht.proto states. */
 #define VALUE_MAX 1000

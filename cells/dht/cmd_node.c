@@ -82,34 +82,10 @@ static int addresses_add(struct command *command, struct addresses *addresses,
 
 static json_t *stats_json(const struct dht_dht_stats *stats)
 {
-	const struct {
-		const char *name;
-		uint64_t value;
-	} numbers[] = {
-		{ "peers", stats->peers },
-		{ "lost_peers", stats->lost_peers },
-		{ "nodes", stats->nodes },
-		{ "values", stats->values },
-		{ "store_bytes", stats->store_bytes },
-		{ "lookups", stats->lookups },
-		{ "requests_sent", stats->requests_sent },
-		{ "requests_served", stats->requests_served },
-		{ "timeouts", stats->timeouts },
-		{ "limited", stats->limited },
-		{ "rejected", stats->rejected },
-		{ "cache_hits", stats->cache_hits },
-		{ "bytes_in", stats->bytes_in },
-		{ "bytes_out", stats->bytes_out },
-	};
-	char id[2 * HASH_SIZE + 1], key[IDENTITY_TEXT_SIZE];
-	json_t *object =
-		json_pack("{s:s, s:s, s:s}", "id", id_text(id, stats->id, stats->n_id), "key",
-			  key_text(key, stats->key, stats->n_key), "address", stats->address);
-
-	for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
-		(void)json_object_set_new(object, numbers[i].name,
-					  json_integer((json_int_t)numbers[i].value));
-	return object;
+	return show_value(&dht_dht_stats_type, stats,
+			  "id key:key address peers lost_peers nodes values store_bytes "
+			  "lookups requests_sent requests_served timeouts limited rejected "
+			  "cache_hits bytes_in bytes_out");
 }
 
 int cmd_stats(struct command *command, const struct options *options)
@@ -146,59 +122,24 @@ int cmd_stats(struct command *command, const struct options *options)
 
 /* ---- peers ---- */
 
-static json_t *peer_json(const struct dht_peer *peer)
-{
-	char id[2 * HASH_SIZE + 1];
-
-	return json_pack("{s:s, s:s, s:I, s:I, s:b}", "id", id_text(id, peer->id, peer->n_id),
-			 "address", peer->address, "rtt_us", (json_int_t)peer->rtt_us,
-			 "silent_ms", (json_int_t)peer->silent_ms, "lost", peer->lost);
-}
-
-static void peers_print(struct command *command, const struct dht_peer_list *list)
-{
-	static const struct out_column columns[] = {
-		{ "ID", .may_shrink = true }, { .title = "ADDRESS" },
-		{ "RTT", .is_right = true },  { "SILENT", .is_right = true },
-		{ .title = "STATE" },         { 0 },
-	};
-	struct out_table *rows = out_table_new(columns);
-	char id[2 * HASH_SIZE + 1], number[OUT_NUMBER_SIZE];
-
-	for (size_t i = 0; i < list->n_peers; i++) {
-		const struct dht_peer *peer = &list->peers[i];
-
-		out_cell(rows, OUT_PLAIN, "%s", id_text(id, peer->id, peer->n_id));
-		out_cell(rows, OUT_PLAIN, "%s", peer->address);
-		out_cell(rows, OUT_PLAIN, "%s",
-			 out_duration(number, peer->rtt_us * UINT64_C(1000)));
-		out_cell(rows, OUT_PLAIN, "%s",
-			 out_duration(number, peer->silent_ms * 1000000));
-		out_cell(rows, peer->lost ? OUT_BAD : OUT_GOOD, peer->lost ? "lost" : "good");
-	}
-	out_table_print(rows, &command->out);
-	out_table_free(rows);
-}
+#define PEER_KEYS "id address rtt_us silent_ms lost"
 
 int cmd_peers(struct command *command, const struct options *options)
 {
-	struct dht_peer_list list;
-	int err = dht_peers(command_call(command), &list);
-	json_t *rows;
+	static const struct show listing = {
+		.rows = "peers",
+		.keys = "peers(" PEER_KEYS ")",
+		.columns = { { "id", .may_shrink = true },
+			     { .key = "address" },
+			     { .key = "rtt_us" },
+			     { .key = "silent_ms" },
+			     { "lost", "STATE", .words = "lost|good", .style = OUT_GOOD,
+			       .style_if_set = OUT_BAD } },
+		.none = "no peers (to join a DHT: cell dht bootstrap ADDRESS)",
+	};
 
 	(void)options;
-	if (err)
-		return err;
-	if (command->is_json) {
-		rows = json_array();
-		for (size_t i = 0; i < list.n_peers; i++)
-			(void)json_array_append_new(rows, peer_json(&list.peers[i]));
-		return command_json(command, json_pack("{s:o}", "peers", rows));
-	}
-	if (list.n_peers == 0)
-		command_note(command, "no peers (to join a DHT: cell dht bootstrap ADDRESS)");
-	peers_print(command, &list);
-	return 0;
+	return show_method(command, &dht_ref, &dht_service, "Peers", NULL, &listing);
 }
 
 int cmd_ping(struct command *command, const struct options *options)
@@ -216,7 +157,9 @@ int cmd_ping(struct command *command, const struct options *options)
 		err = dht_ping(command_call(command),
 			       &(struct dht_ping_request){ addresses.texts[i] }, &peer);
 	if (err || command->is_json)
-		return err ? err : command_json(command, peer_json(&peer));
+		return err ? err
+			   : command_json(command,
+					  show_value(&dht_peer_type, &peer, PEER_KEYS));
 	out_print(&command->out, OUT_PLAIN, "%s at %s answers in %s\n",
 		  id_text(id, peer.id, peer.n_id), peer.address,
 		  out_duration(rtt, peer.rtt_us * UINT64_C(1000)));

@@ -3,7 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
-#include <cell/internal/command.h>
+#include <cell/internal/show.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -108,76 +108,27 @@ static const struct opts_example examples[] = {
 
 /* ---- printing -------------------------------------------------------------- */
 
-static json_t *partners_json(const struct mesh_state *state)
-{
-	json_t *all = json_array();
-
-	for (size_t i = 0; i < state->n_partners; i++) {
-		const struct mesh_partner *partner = &state->partners[i];
-
-		(void)json_array_append_new(
-			all,
-			json_pack("{s:s, s:s, s:I, s:I, s:I, s:s}", "name", partner->name,
-				  "key", partner->key, "nodes", (json_int_t)partner->nodes,
-				  "links_out", (json_int_t)partner->links_out, "links_in",
-				  (json_int_t)partner->links_in, "problem",
-				  partner->problem));
-	}
-	return all;
-}
-
-static json_t *listing_json(const struct mesh_publication *listing)
-{
-	json_t *nodes;
-
-	if (!listing)
-		return json_null();
-	nodes = json_array();
-	for (size_t i = 0; i < listing->n_nodes; i++)
-		(void)json_array_append_new(nodes, json_string(listing->nodes[i]));
-	return json_pack("{s:o, s:I, s:I, s:s}", "nodes", nodes, "members",
-			 (json_int_t)listing->members, "copies", (json_int_t)listing->copies,
-			 "problem", listing->problem);
-}
+static const struct show partners = {
+	.rows = "accepted",
+	.keys = "key holder expires_ms listing=publication(nodes members copies problem) "
+		"accepted=partners(name key nodes links_out links_in problem)",
+	.columns = { { "name", "MESH", .style = OUT_BOLD },
+		     { .key = "nodes" },
+		     { "links_out", .title = "OUT" },
+		     { "links_in", .title = "IN" },
+		     { .key = "key" } },
+	.none = "no mesh is accepted; `cell mesh accept KEY as NAME` adds one",
+	.is_bare = true,
+};
 
 static int print_json(struct command *command, const struct mesh_state *state)
 {
-	return command_json(command, json_pack("{s:s, s:s, s:I, s:o, s:o}", "key", state->key,
-					       "holder", state->holder, "expires_ms",
-					       (json_int_t)state->expires_ms, "listing",
-					       listing_json(state->publication), "accepted",
-					       partners_json(state)));
+	return command_json(command, show_value(&mesh_state_type, state, partners.keys));
 }
 
 static void print_partners(struct command *command, const struct mesh_state *state)
 {
-	static const struct out_column columns[] = {
-		{ .title = "MESH" },
-		{ .title = "NODES", .is_right = true },
-		{ .title = "OUT", .is_right = true },
-		{ .title = "IN", .is_right = true },
-		{ .title = "KEY" },
-		{ 0 },
-	};
-	struct out_table *rows;
-
-	if (!state->n_partners) {
-		command_note(command,
-			     "no mesh is accepted; `cell mesh accept KEY as NAME` adds one");
-		return;
-	}
-	rows = out_table_new(columns);
-	for (size_t i = 0; i < state->n_partners; i++) {
-		const struct mesh_partner *partner = &state->partners[i];
-
-		out_cell(rows, OUT_BOLD, "%s", partner->name);
-		out_cell(rows, OUT_PLAIN, "%" PRIu32, partner->nodes);
-		out_cell(rows, OUT_PLAIN, "%" PRIu32, partner->links_out);
-		out_cell(rows, OUT_PLAIN, "%" PRIu32, partner->links_in);
-		out_cell(rows, OUT_PLAIN, "%s", partner->key);
-	}
-	out_table_print(rows, &command->out);
-	out_table_free(rows);
+	(void)show_reply(command, &mesh_state_type, state, &partners);
 	for (size_t i = 0; i < state->n_partners; i++)
 		if (*state->partners[i].problem)
 			out_print(&command->out, OUT_WARN, "%s: %s\n",
@@ -244,7 +195,7 @@ static int list(struct command *command)
 	int err = mesh_show(command_call(command), &state);
 
 	if (err || command->is_json)
-		return err ? err : command_json(command, partners_json(&state));
+		return err ? err : show_reply(command, &mesh_state_type, &state, &partners);
 	print_partners(command, &state);
 	return 0;
 }

@@ -169,15 +169,6 @@ char *cmd_addresses(char *out, size_t size, const char *const *addresses, size_t
 	return out;
 }
 
-json_t *cmd_strings_json(const char *const *strings, size_t n)
-{
-	json_t *all = json_array();
-
-	for (size_t i = 0; i < n; i++)
-		(void)json_array_append_new(all, json_string(strings[i]));
-	return all;
-}
-
 char *cmd_key(char out[static IDENTITY_TEXT_SIZE], const uint8_t *key, size_t n_key)
 {
 	out[0] = '\0';
@@ -209,118 +200,46 @@ void cmd_note_reach(const struct command *command, const char *const *addresses,
 
 /* ---- status --------------------------------------------------------------------- */
 
-static const char *transport_name(enum gateway_transport transport)
+static json_t *status_json(const struct gateway_gateway_status *status)
 {
-	switch (transport) {
-	case GATEWAY_TRANSPORT_QUIC: return "quic";
-	case GATEWAY_TRANSPORT_TLS: return "tls";
-	default: return "-";
-	}
+	json_t *value = show_value(
+		&gateway_gateway_status_type, status,
+		"node key:key addresses not_listening discoverable members invitations "
+		"refused ignored links(node transport address outgoing since_ms rtt_us "
+		"sessions bytes_in bytes_out frames_in frames_out path) unreached(node reason)");
+
+	(void)json_object_set_new(value, "observed", cmd_observed_json(status->nat));
+	(void)json_object_set_new(value, "nat", cmd_nat_json(status->nat));
+	return value;
 }
 
-static const char *path_name(enum gateway_path path)
+static const struct show_column link_columns[] = {
+	{ "node", "LINK TO", .may_shrink = true },
+	{ "transport", .title = "OVER" },
+	{ "address", .none = "", .may_shrink = true },
+	{ "since_ms", .title = "UP" },
+	{ "rtt_us", "ROUND TRIP", .none = "-" },
+	{ .key = "sessions" },
+	{ "bytes_in", .title = "IN" },
+	{ "bytes_out", .title = "OUT" },
+	{ .key = "path" },
+	{ 0 },
+};
+static const struct show_column unreached_columns[] = {
+	{ "node", .title = "NO LINK TO" },
+	{ "reason", "WHY", .none = "", .style = OUT_WARN, .may_shrink = true },
+	{ 0 },
+};
+
+static void print_links(const struct out *out, const struct gateway_gateway_status *status)
 {
-	switch (path) {
-	case GATEWAY_PATH_DIRECT: return "direct";
-	case GATEWAY_PATH_PUNCHED: return "punched";
-	case GATEWAY_PATH_RELAYED: return "relayed";
-	default: return "-";
-	}
-}
+	json_t *value = status_json(status);
 
-static json_t *link_json(const struct gateway_link_status *link)
-{
-	return json_pack("{s:s, s:s, s:s, s:b, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s}",
-			 "node", link->node, "transport", transport_name(link->transport),
-			 "address", link->address, "outgoing", link->outgoing, "since_ms",
-			 (json_int_t)link->since_ms, "rtt_us", (json_int_t)link->rtt_us,
-			 "sessions", (json_int_t)link->sessions, "bytes_in",
-			 (json_int_t)link->bytes_in, "bytes_out", (json_int_t)link->bytes_out,
-			 "frames_in", (json_int_t)link->frames_in, "frames_out",
-			 (json_int_t)link->frames_out, "path", path_name(link->path));
-}
-
-static int status_json(struct command *command, const struct gateway_gateway_status *status)
-{
-	char key[IDENTITY_TEXT_SIZE];
-	json_t *links = json_array(), *unreached = json_array();
-
-	for (size_t i = 0; i < status->n_links; i++)
-		(void)json_array_append_new(links, link_json(&status->links[i]));
-	for (size_t i = 0; i < status->n_unreached; i++)
-		(void)json_array_append_new(unreached,
-					    json_pack("{s:s, s:s}", "node",
-						      status->unreached[i].node, "reason",
-						      status->unreached[i].reason));
-	return command_json(
-		command,
-		json_pack("{s:s, s:s, s:o, s:s, s:b, s:I, s:I, s:I, s:I, s:o, s:o, s:o, s:o}",
-			  "node", status->node, "key",
-			  cmd_key(key, status->key, status->n_key), "addresses",
-			  cmd_strings_json(status->addresses, status->n_addresses),
-			  "not_listening", status->not_listening, "discoverable",
-			  status->discoverable, "members", (json_int_t)status->members,
-			  "invitations", (json_int_t)status->invitations, "refused",
-			  (json_int_t)status->refused, "ignored", (json_int_t)status->ignored,
-			  "links", links, "unreached", unreached, "observed",
-			  cmd_observed_json(status->nat), "nat", cmd_nat_json(status->nat)));
-}
-
-static void print_links(struct command *command, const struct gateway_gateway_status *status)
-{
-	static const struct out_column columns[] = {
-		{ "LINK TO", .may_shrink = true },
-		{ .title = "OVER" },
-		{ "ADDRESS", .may_shrink = true },
-		{ "UP", .is_right = true },
-		{ "ROUND TRIP", .is_right = true },
-		{ "SESSIONS", .is_right = true },
-		{ "IN", .is_right = true },
-		{ "OUT", .is_right = true },
-		{ .title = "PATH" },
-		{ 0 },
-	};
-	struct out_table *rows = out_table_new(columns);
-
-	for (size_t i = 0; i < status->n_links; i++) {
-		const struct gateway_link_status *link = &status->links[i];
-		char up[OUT_NUMBER_SIZE], rtt[OUT_NUMBER_SIZE], in[OUT_NUMBER_SIZE],
-			out[OUT_NUMBER_SIZE];
-
-		out_cell(rows, OUT_PLAIN, "%s", link->node);
-		out_cell(rows, OUT_PLAIN, "%s", transport_name(link->transport));
-		out_cell(rows, OUT_PLAIN, "%s", link->address);
-		out_cell(rows, OUT_PLAIN, "%s", out_duration(up, link->since_ms * 1000000));
-		out_cell(rows, OUT_PLAIN, "%s",
-			 link->rtt_us ? out_duration(rtt, link->rtt_us * UINT64_C(1000))
-				      : "-");
-		out_cell(rows, OUT_PLAIN, "%" PRIu32, link->sessions);
-		out_cell(rows, OUT_PLAIN, "%s", out_bytes(in, link->bytes_in));
-		out_cell(rows, OUT_PLAIN, "%s", out_bytes(out, link->bytes_out));
-		out_cell(rows, OUT_PLAIN, "%s", path_name(link->path));
-	}
-	if (status->n_links)
-		(void)fputc('\n', command->out.file);
-	out_table_print(rows, &command->out);
-	out_table_free(rows);
-}
-
-static void print_unreached(struct command *command,
-			    const struct gateway_gateway_status *status)
-{
-	static const struct out_column columns[] = { { .title = "NO LINK TO" },
-						     { "WHY", .may_shrink = true },
-						     { 0 } };
-	struct out_table *rows = out_table_new(columns);
-
-	for (size_t i = 0; i < status->n_unreached; i++) {
-		out_cell(rows, OUT_PLAIN, "%s", status->unreached[i].node);
-		out_cell(rows, OUT_WARN, "%s", status->unreached[i].reason);
-	}
-	if (status->n_unreached)
-		(void)fputc('\n', command->out.file);
-	out_table_print(rows, &command->out);
-	out_table_free(rows);
+	fputs(status->n_links ? "\n" : "", out->file);
+	show_table(out, json_object_get(value, "links"), link_columns);
+	fputs(status->n_unreached ? "\n" : "", out->file);
+	show_table(out, json_object_get(value, "unreached"), unreached_columns);
+	json_decref(value);
 }
 
 static int show_status(struct command *command)
@@ -331,7 +250,7 @@ static int show_status(struct command *command)
 	int err = gateway_status(command_call(command), &status);
 
 	if (err || command->is_json)
-		return err ? err : status_json(command, &status);
+		return err ? err : command_json(command, status_json(&status));
 	listens = *status.not_listening ? status.not_listening
 					: cmd_addresses(addresses, sizeof addresses,
 							status.addresses, status.n_addresses);
@@ -347,8 +266,7 @@ static int show_status(struct command *command)
 	if (status.refused)
 		out_print(&command->out, OUT_WARN, "refused    %" PRIu64 "\n",
 			  status.refused);
-	print_links(command, &status);
-	print_unreached(command, &status);
+	print_links(&command->out, &status);
 	if (!*status.not_listening)
 		cmd_note_reach(command, status.addresses, status.n_addresses);
 	return 0;

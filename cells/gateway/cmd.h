@@ -3,7 +3,7 @@
 
 #include "gateway.cell.h"
 
-#include <cell/internal/command.h>
+#include <cell/internal/show.h>
 
 /* Who does not say a port means this one. */
 #define CMD_PORT "7411"
@@ -49,7 +49,6 @@ int cmd_resolve(struct command *command, const char *text,
 
 /* "10.0.0.1:7411, [::1]:7411", cut to SIZE; "-" if there is none. */
 char *cmd_addresses(char *out, size_t size, const char *const *addresses, size_t n);
-json_t *cmd_strings_json(const char *const *strings, size_t n);
 /* "ed25519:…", or "" if it is no key. */
 char *cmd_key(char out[static 52], const uint8_t *key, size_t n_key);
 /* Tells people if nobody but this machine gets through to ADDRESSES. */

@@ -123,9 +123,8 @@ int cmd_listen(struct command *command, const struct options *options)
 	if (err)
 		return err;
 	if (command->is_json)
-		return command_json(command, json_pack("{s:o}", "addresses",
-						       cmd_strings_json(status.addresses,
-									status.n_addresses)));
+		return command_json(command, show_value(&gateway_gateway_status_type, &status,
+							"addresses"));
 	command_note(command, "%s listens at %s", status.node,
 		     cmd_addresses(all, sizeof all, status.addresses, status.n_addresses));
 	if (!wanted)
@@ -157,12 +156,8 @@ int cmd_invite(struct command *command, const struct options *options)
 	if (err)
 		return err;
 	if (command->is_json)
-		return command_json(command,
-				    json_pack("{s:s, s:o, s:I}", "token", invitation.token,
-					      "addresses",
-					      cmd_strings_json(invitation.addresses,
-							       invitation.n_addresses),
-					      "valid_ms", (json_int_t)invitation.valid_ms));
+		return command_json(command, show_value(&gateway_invitation_type, &invitation,
+							"token addresses valid_ms"));
 	if (!invitation.n_addresses)
 		return command_fail(
 			command, CELL_FAILED_PRECONDITION,

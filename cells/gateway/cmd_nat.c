@@ -33,38 +33,22 @@ static enum gateway_audience audience_of(const char *name)
 
 /* ---- JSON --------------------------------------------------------------------------- */
 
-static json_t *rendezvous_json(const struct gateway_nat_status *nat)
-{
-	json_t *all = json_array();
-	char key[IDENTITY_TEXT_SIZE];
-
-	for (size_t i = 0; i < nat->n_rendezvous; i++) {
-		const struct gateway_rendezvous_status *one = &nat->rendezvous[i];
-
-		(void)json_array_append_new(all, json_pack("{s:s, s:s, s:s, s:s, s:s}",
-							   "node", one->node, "key",
-							   cmd_key(key, one->key, one->n_key),
-							   "address", one->address,
-							   "observed", one->observed,
-							   "problem", one->problem));
-	}
-	return all;
-}
+#define RENDEZVOUS_KEYS "rendezvous(node key:key address observed problem)"
 
 json_t *cmd_nat_json(const struct gateway_nat_status *nat)
 {
+	json_t *value;
+
 	if (!nat || !nat->options)
 		return json_null();
-	return json_pack("{s:o, s:I, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I}", "rendezvous",
-			 rendezvous_json(nat), "keep_alive_ms",
-			 (json_int_t)nat->options->keep_alive_ms, "introduce",
-			 audience_name(nat->options->introduce), "relay",
-			 audience_name(nat->options->relay), "relay_rate",
-			 (json_int_t)nat->options->relay_rate, "relay_circuits",
-			 (json_int_t)nat->options->relay_circuits, "registered",
-			 (json_int_t)nat->registered, "circuits", (json_int_t)nat->circuits,
-			 "relayed_bytes", (json_int_t)nat->relayed_bytes, "dropped_bytes",
-			 (json_int_t)nat->dropped_bytes);
+	value = show_value(&gateway_nat_status_type, nat, RENDEZVOUS_KEYS);
+	(void)json_object_update_new(
+		value, show_value(&gateway_nat_options_type, nat->options,
+				  "keep_alive_ms introduce relay relay_rate relay_circuits"));
+	(void)json_object_update_new(
+		value, show_value(&gateway_nat_status_type, nat,
+				  "registered circuits relayed_bytes dropped_bytes"));
+	return value;
 }
 
 /* Whether no rendezvous before the Ith sees this node at the same address. */
@@ -109,31 +93,23 @@ void cmd_nat_summary(struct command *command, const struct gateway_nat_status *n
 			  nat->circuits, nat->circuits == 1 ? "circuit" : "circuits");
 }
 
-static void print_rendezvous(struct command *command, const struct gateway_nat_status *nat)
+static void name_put(struct out_table *rows, const json_t *row)
 {
-	static const struct out_column columns[] = {
-		{ "RENDEZVOUS", .may_shrink = true },
-		{ .title = "ADDRESS" },
-		{ .title = "OBSERVED" },
-		{ "STATE", .may_shrink = true },
-		{ 0 },
-	};
-	struct out_table *rows = out_table_new(columns);
-	char key[IDENTITY_TEXT_SIZE];
-
-	for (size_t i = 0; i < nat->n_rendezvous; i++) {
-		const struct gateway_rendezvous_status *one = &nat->rendezvous[i];
-
-		out_cell(rows, OUT_PLAIN, "%s",
-			 *one->node ? one->node : cmd_key(key, one->key, one->n_key));
-		out_cell(rows, OUT_PLAIN, "%s", one->address);
-		out_cell(rows, OUT_PLAIN, "%s", *one->observed ? one->observed : "-");
-		out_cell(rows, *one->problem ? OUT_WARN : OUT_GOOD, "%s",
-			 *one->problem ? one->problem : "registered");
-	}
-	out_table_print(rows, &command->out);
-	out_table_free(rows);
+	out_cell(rows, OUT_PLAIN, "%s",
+		 show_text(row, *show_text(row, "node") ? "node" : "key"));
 }
+
+static const struct show listing = {
+	.rows = "rendezvous",
+	.keys = RENDEZVOUS_KEYS,
+	.columns = { { "rendezvous", .may_shrink = true, .put = name_put },
+		     { "address", .none = "" },
+		     { .key = "observed" },
+		     { "problem", "STATE", .none = "registered", .style = OUT_GOOD,
+		       .style_if_set = OUT_WARN, .may_shrink = true } },
+	.none = "this node has no rendezvous",
+	.is_bare = true,
+};
 
 static void print_options(struct command *command, const struct gateway_nat_status *nat)
 {
@@ -243,11 +219,5 @@ int cmd_rendezvous(struct command *command)
 		err = command_fail(command, CELL_INVALID_ARGUMENT, "list takes no NODE");
 	else
 		err = status_get(command, &nat);
-	if (err || command->is_json)
-		return err ? err : command_json(command, rendezvous_json(&nat));
-	if (nat.n_rendezvous)
-		print_rendezvous(command, &nat);
-	else
-		command_note(command, "this node has no rendezvous");
-	return 0;
+	return err ? err : show_reply(command, &gateway_nat_status_type, &nat, &listing);
 }

@@ -19,15 +19,12 @@ static const char *state_name(const struct gateway_member *member)
 
 static json_t *member_json(const struct gateway_member *member)
 {
-	char key[IDENTITY_TEXT_SIZE];
+	json_t *value = show_value(&gateway_member_type, member,
+				   "node state=removed key:key addresses by=added_by "
+				   "changed_ms signers missing");
 
-	return json_pack("{s:s, s:s, s:s, s:o, s:s, s:I, s:o, s:I}", "node", member->node,
-			 "state", state_name(member), "key",
-			 cmd_key(key, member->key, member->n_key), "addresses",
-			 cmd_strings_json(member->addresses, member->n_addresses), "by",
-			 member->added_by, "changed_ms", (json_int_t)member->changed_ms,
-			 "signers", cmd_strings_json(member->signers, member->n_signers),
-			 "missing", (json_int_t)member->missing);
+	(void)json_object_set_new(value, "state", json_string(state_name(member)));
+	return value;
 }
 
 static char *day_text(char out[static 24], uint64_t at_ms)

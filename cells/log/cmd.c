@@ -133,14 +133,9 @@ static int show_stats(struct command *command, const struct place *place)
 	if (command->is_json)
 		return command_json(
 			command,
-			json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}",
-				  "lines", (json_int_t)s.lines, "bytes", (json_int_t)s.bytes,
-				  "dropped", (json_int_t)s.dropped, "repeated",
-				  (json_int_t)s.repeated, "cut", (json_int_t)s.cut,
-				  "write_errors", (json_int_t)s.write_errors, "sources",
-				  (json_int_t)s.sources, "followers", (json_int_t)s.followers,
-				  "memory_lines", (json_int_t)s.memory_lines, "memory_bytes",
-				  (json_int_t)s.memory_bytes));
+			show_value(&log_log_stats_type, &s,
+				   "lines bytes dropped repeated cut write_errors sources "
+				   "followers memory_lines memory_bytes"));
 	printf("%" PRIu64 " lines taken (%" PRIu64 " bytes) from %u instances\n"
 	       "%" PRIu64 " dropped for their rate, %" PRIu64 " repeated, %" PRIu64
 	       " cut, %" PRIu64 " not written\n"

@@ -4,7 +4,7 @@
 #include "log.cell.h"
 
 #include <cell/cell.h>
-#include <cell/internal/command.h>
+#include <cell/internal/show.h>
 #include <cell/internal/place.h>
 
 #define SECOND_NS UINT64_C(1000000000)

@@ -2,10 +2,8 @@
 #include "postgres.cell.h"
 
 #include <cell/cell.h>
-#include <cell/internal/command.h>
+#include <cell/internal/show.h>
 #include <string.h>
-
-static const struct opts_option options[] = { { 0 } };
 
 static const struct opts_argument arguments[] = {
 	{ "ACTION", .choices = "status|rotate-key", .is_optional = true,
@@ -26,7 +24,6 @@ static const struct opts_command table = {
 	.text = "Tables come from postgres:: attributes; see postgres-macros(7). The server's address "
 		"and password are in postgres.conf of the cell's state folder: see cell-postgres(8).",
 	.examples = examples,
-	.options = options,
 	.arguments = arguments,
 	.has_json = true,
 };
@@ -37,53 +34,21 @@ static void txn_print(char text[33], const struct postgres_in_doubt *one)
 		(void)snprintf(text + 2 * i, 3, "%02x", one->txn[i]);
 }
 
-static json_t *status_json(const struct postgres_status_report *s)
+static void name_put(struct out_table *rows, const json_t *row)
 {
-	json_t *tables = json_array(), *in_doubt = json_array();
-
-	for (size_t i = 0; i < s->n_tables; i++)
-		(void)json_array_append_new(
-			tables, json_pack("{s:s, s:s, s:s, s:b, s:i}", "store", s->tables[i].store, "name",
-					  s->tables[i].name, "schema", s->tables[i].schema, "adopted",
-					  (int)s->tables[i].adopted, "versions",
-					  (int)s->tables[i].versions));
-	for (size_t i = 0; i < s->n_in_doubt; i++) {
-		char txn[33] = "";
-
-		txn_print(txn, &s->in_doubt[i]);
-		(void)json_array_append_new(
-			in_doubt, json_pack("{s:s, s:s, s:I}", "txn", txn, "coordinator",
-					    s->in_doubt[i].coordinator, "age_ms",
-					    (json_int_t)s->in_doubt[i].age_ms));
-	}
-	return json_pack("{s:s, s:i, s:s, s:i, s:i, s:i, s:i, s:I, s:I, s:I, s:I, s:I, s:i, s:o, s:o}",
-			 "server", s->server, "version", (int)s->server_version, "trouble", s->trouble,
-			 "connections", (int)s->connections, "idle", (int)s->connections_idle, "limit",
-			 (int)s->connections_max, "waiting", (int)s->waiting, "connected",
-			 (json_int_t)s->connected, "failed", (json_int_t)s->failed, "lost",
-			 (json_int_t)s->lost, "commits", (json_int_t)s->commits, "conflicts",
-			 (json_int_t)s->conflicts, "key", (int)s->key, "tables", tables, "in_doubt",
-			 in_doubt);
+	out_cell(rows, OUT_PLAIN, "%s.%s", show_text(row, "schema"), show_text(row, "name"));
 }
 
-static void tables_print(const struct command *command, const struct postgres_status_report *s)
-{
-	static const struct out_column columns[] = {
-		{ "TABLE", .may_shrink = true }, { "STORE", .may_shrink = true },
-		{ .title = "ORIGIN" },		 { "VERSIONS", .is_right = true },
-		{ 0 },
-	};
-	struct out_table *rows = out_table_new(columns);
-
-	for (size_t i = 0; i < s->n_tables; i++) {
-		out_cell(rows, OUT_PLAIN, "%s.%s", s->tables[i].schema, s->tables[i].name);
-		out_cell(rows, OUT_PLAIN, "%s", s->tables[i].store);
-		out_cell(rows, OUT_PLAIN, "%s", s->tables[i].adopted ? "adopted" : "created");
-		out_cell(rows, OUT_PLAIN, "%u", s->tables[i].versions);
-	}
-	out_table_print(rows, &command->out);
-	out_table_free(rows);
-}
+static const struct show listing = {
+	.rows = "tables",
+	.keys = "server version=server_version trouble connections idle=connections_idle "
+		"limit=connections_max waiting connected failed lost commits conflicts key "
+		"tables(store name schema adopted versions) in_doubt(txn coordinator age_ms)",
+	.columns = { { "table", .may_shrink = true, .put = name_put },
+		     { "store", .may_shrink = true },
+		     { "adopted", "ORIGIN", .words = "adopted|created" },
+		     { .key = "versions" } },
+};
 
 static int status(struct command *command)
 {
@@ -95,7 +60,7 @@ static int status(struct command *command)
 	if (err)
 		return err;
 	if (command->is_json)
-		return command_json(command, status_json(&s));
+		return show_reply(command, &postgres_status_report_type, &s, &listing);
 	out_print(out, OUT_PLAIN, "server       %s\n",
 		  *s.server ? out_plain(text, sizeof text, s.server) : "never reached");
 	if (*s.trouble)
@@ -115,9 +80,7 @@ static int status(struct command *command)
 			  out_plain(text, sizeof text, s.in_doubt[i].coordinator),
 			  (unsigned long long)s.in_doubt[i].age_ms);
 	}
-	if (s.n_tables)
-		tables_print(command, &s);
-	return 0;
+	return show_reply(command, &postgres_status_report_type, &s, &listing);
 }
 
 static int rotate_key(struct command *command)
@@ -139,11 +102,10 @@ static int rotate_key(struct command *command)
 int main(int argc, char **argv)
 {
 	struct command command;
-	struct { int none; } into;
 	const char *action;
 	int err;
 
-	if (!command_begin(&command, &table, argc, argv, &into))
+	if (!command_begin(&command, &table, argc, argv, NULL))
 		return command.exit_code;
 	action = command_arg(&command, 0);
 	err = action && strcmp(action, "rotate-key") == 0 ? rotate_key(&command) : status(&command);

@@ -2,7 +2,7 @@
 #include "telemetry.cell.h"
 
 #include <cell/cell.h>
-#include <cell/internal/command.h>
+#include <cell/internal/show.h>
 #include <sodium.h>
 #include <string.h>
 #include <time.h>
@@ -170,14 +170,9 @@ static int show_counts(struct command *command)
 	if (command->is_json)
 		return command_json(
 			command,
-			json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s}", "spans",
-				  (json_int_t)c.spans, "samples", (json_int_t)c.samples,
-				  "dropped_by_programs", (json_int_t)c.dropped_by_programs,
-				  "refused", (json_int_t)c.refused, "no_room",
-				  (json_int_t)c.no_room, "series", (json_int_t)c.series,
-				  "series_max", (json_int_t)c.series_max, "kept_spans",
-				  (json_int_t)c.kept_spans, "kept_spans_max",
-				  (json_int_t)c.kept_spans_max, "http", c.http));
+			show_value(&telemetry_counts_report_type, &c,
+				   "spans samples dropped_by_programs refused no_room series "
+				   "series_max kept_spans kept_spans_max http"));
 	printf("%" PRIu64 " spans and %" PRIu64 " samples taken\n"
 	       "%" PRIu64 " dropped by programs, %" PRIu64 " refused, %" PRIu64 " without room\n"
 	       "%u of %u series, %u of %u spans kept\n"
@@ -222,73 +217,44 @@ static const struct opts_command trace_table = {
 	.has_json = true,
 };
 
-static const char *clock_text(char out[32], uint64_t ns)
+static void began_put(struct out_table *rows, const json_t *row)
 {
+	uint64_t ns = show_number(row, "start_ns");
 	time_t s = (time_t)(ns / 1000000000);
 	struct tm tm;
 	char text[16];
 
 	(void)localtime_r(&s, &tm);
 	(void)strftime(text, sizeof text, "%H:%M:%S", &tm);
-	(void)snprintf(out, 32, "%s.%03u", text, (unsigned)(ns / 1000000 % 1000));
-	return out;
+	out_cell(rows, OUT_PLAIN, "%s.%03u", text, (unsigned)(ns / 1000000 % 1000));
+}
+
+static void trace_put(struct out_table *rows, const json_t *row)
+{
+	out_cell(rows, OUT_BOLD, "%.8s", show_text(row, "trace"));
 }
 
 static int show_traces(struct command *command, const struct options *o)
 {
-	static const struct out_column columns[] = {
-		{ .title = "TRACE" },
-		{ .title = "BEGAN" },
-		{ "FIRST", .may_shrink = true },
-		{ "CELL", .may_shrink = true },
-		{ "SPANS", .is_right = true },
-		{ "FAILED", .is_right = true },
-		{ "TOOK", .is_right = true },
-		{ 0 },
+	static const struct show listing = {
+		.rows = "traces",
+		.keys = "traces(trace=trace_id name cell start_ns duration_ns spans failed)",
+		.columns = { { "trace", .put = trace_put },
+			     { "began", .put = began_put },
+			     { "name", "FIRST", .none = "", .may_shrink = true },
+			     { "cell", .may_shrink = true },
+			     { .key = "spans" },
+			     { "failed", .style_if_set = OUT_BAD },
+			     { "duration_ns", .title = "TOOK" } },
+		.none = "no stored trace matches",
+		.is_bare = true,
 	};
 	const struct telemetry_traces_query in = { .limit = (uint32_t)o->limit,
-						   .cell = o->cell ? o->cell : "",
+						   .cell = o->cell,
 						   .failed = o->failed };
-	struct telemetry_traces_report report;
-	struct out_table *table;
-	json_t *all = command->is_json ? json_array() : NULL;
-	int err = telemetry_traces(command_call(command), &in, &report);
 
-	if (err) {
-		json_decref(all);
-		return err;
-	}
-	table = out_table_new(columns);
-	for (size_t i = 0; i < report.n_traces; i++) {
-		const struct telemetry_trace_summary *t = &report.traces[i];
-		char id[2 * ID_SIZE + 1] = "", began[32], took[OUT_NUMBER_SIZE];
-
-		if (t->n_trace_id == ID_SIZE)
-			(void)sodium_bin2hex(id, sizeof id, t->trace_id, ID_SIZE);
-		if (all) {
-			(void)json_array_append_new(
-				all, json_pack("{s:s, s:s, s:s, s:I, s:I, s:I, s:I}", "trace", id,
-					       "name", t->name, "cell", t->cell, "start_ns",
-					       (json_int_t)t->start_ns, "duration_ns",
-					       (json_int_t)t->duration_ns, "spans",
-					       (json_int_t)t->spans, "failed",
-					       (json_int_t)t->failed));
-			continue;
-		}
-		out_cell(table, OUT_BOLD, "%.8s", id);
-		out_cell(table, OUT_PLAIN, "%s", clock_text(began, t->start_ns));
-		out_cell(table, OUT_PLAIN, "%s", t->name);
-		out_cell(table, OUT_PLAIN, "%s", *t->cell ? t->cell : "-");
-		out_cell(table, OUT_PLAIN, "%u", t->spans);
-		out_cell(table, t->failed ? OUT_BAD : OUT_PLAIN, "%u", t->failed);
-		out_cell(table, OUT_PLAIN, "%s", out_duration(took, t->duration_ns));
-	}
-	if (!all && out_table_rows(table))
-		out_table_print(table, &command->out);
-	else if (!all)
-		command_note(command, "no stored trace matches");
-	out_table_free(table);
-	return all ? command_json(command, all) : 0;
+	return show_method(command, &telemetry_ref, &telemetry_service, "Traces", &in,
+			   &listing);
 }
 
 static json_t *span_json(const struct telemetry_placed_span *placed)

@@ -1,14 +1,16 @@
 /* cell txn: transactions over several cells. See cell-txn(1). */
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
 #include <cell/cell.h>
-#include <cell/internal/command.h>
+#include <cell/internal/show.h>
 
 #include "txn.cell.h"
 
 #define ID_BYTES  16
 #define ID_DIGITS (2 * ID_BYTES)
+#define KEYS      "txn state owner waiting age_ms"
 
 static const struct opts_argument id_argument[] = {
 	{ "ID", .help = "the transaction's id, or its first digits" },
@@ -20,7 +22,7 @@ static const struct opts_command list_table = {
 	.summary = "show open transactions, and decisions that a participant has not "
 		   "confirmed",
 };
-static const struct opts_command show_table = {
+static const struct opts_command one_table = {
 	.name = "show",
 	.summary = "show one transaction",
 	.arguments = id_argument,
@@ -30,7 +32,7 @@ static const struct opts_command abort_table = {
 	.summary = "abort a transaction that is not decided",
 	.arguments = id_argument,
 };
-static const struct opts_command *const commands[] = { &list_table, &show_table, &abort_table,
+static const struct opts_command *const commands[] = { &list_table, &one_table, &abort_table,
 						       NULL };
 
 static const struct opts_example examples[] = {
@@ -61,22 +63,8 @@ static const char *state_name(enum txn_state state)
 
 static const char *id_text(const struct txn_transaction *it, char out[static ID_DIGITS + 1])
 {
-	out[0] = '\0';
-	for (size_t i = 0; i < it->n_txn && i < ID_BYTES; i++)
-		(void)snprintf(out + 2 * i, 3, "%02x", it->txn[i]);
-	return out;
-}
-
-static json_t *to_json(const struct txn_transaction *it)
-{
-	char id[ID_DIGITS + 1];
-	json_t *waiting = json_array();
-
-	for (size_t i = 0; i < it->n_waiting; i++)
-		(void)json_array_append_new(waiting, json_string(it->waiting[i]));
-	return json_pack("{s:s, s:s, s:s, s:o, s:I}", "txn", id_text(it, id), "state",
-			 state_name(it->state), "owner", it->owner, "waiting", waiting,
-			 "age_ms", (json_int_t)it->age_ms);
+	return sodium_bin2hex(out, ID_DIGITS + 1, it->txn,
+			      it->n_txn == ID_BYTES ? ID_BYTES : 0);
 }
 
 static void waiting_text(const struct txn_transaction *it, char *out, size_t size)
@@ -90,52 +78,31 @@ static void waiting_text(const struct txn_transaction *it, char *out, size_t siz
 /* ---- list ---------------------------------------------------------------------------------
  */
 
-static void print_rows(struct command *command, const struct txn_listed *all)
+static void state_put(struct out_table *rows, const json_t *row)
 {
-	static const struct out_column columns[] = {
-		{ .title = "TXN" },
-		{ .title = "STATE" },
-		{ "OWNER", .may_shrink = true },
-		{ "AGE", .is_right = true },
-		{ "WAITS FOR", .may_shrink = true },
-		{ 0 },
-	};
-	struct out_table *rows = out_table_new(columns);
+	const char *state = show_text(row, "state");
 
-	for (size_t i = 0; i < all->n_transactions; i++) {
-		const struct txn_transaction *it = &all->transactions[i];
-		char id[ID_DIGITS + 1], age[OUT_NUMBER_SIZE], waiting[1200];
-
-		waiting_text(it, waiting, sizeof waiting);
-		out_cell(rows, OUT_PLAIN, "%s", id_text(it, id));
-		out_cell(rows, it->state == TXN_STATE_COMMITTED ? OUT_WARN : OUT_PLAIN, "%s",
-			 state_name(it->state));
-		out_cell(rows, OUT_PLAIN, "%s", *it->owner ? it->owner : "-");
-		out_cell(rows, OUT_PLAIN, "%s", out_duration(age, it->age_ms * 1000000));
-		out_cell(rows, OUT_PLAIN, "%s", waiting);
-	}
-	out_table_print(rows, &command->out);
-	out_table_free(rows);
+	out_cell(rows, strcmp(state, "committed") == 0 ? OUT_WARN : OUT_PLAIN, "%s", state);
 }
+
+static const struct show listing = {
+	.rows = "transactions",
+	.keys = "transactions(" KEYS ") committed aborted",
+	.columns = { { .key = "txn" },
+		     { "state", .put = state_put },
+		     { "owner", .may_shrink = true },
+		     { .key = "age_ms" },
+		     { "waiting", "WAITS FOR", .none = "", .may_shrink = true } },
+};
 
 static int list(struct command *command)
 {
 	struct txn_listed all;
 	int err = txn_list(command_call(command), &(struct txn_list_request){ 0 }, &all);
-	json_t *rows;
 
-	if (err)
+	err = err ? err : show_reply(command, &txn_listed_type, &all, &listing);
+	if (err || command->is_json)
 		return err;
-	if (command->is_json) {
-		rows = json_array();
-		for (size_t i = 0; i < all.n_transactions; i++)
-			(void)json_array_append_new(rows, to_json(&all.transactions[i]));
-		return command_json(command,
-				    json_pack("{s:o, s:I, s:I}", "transactions", rows,
-					      "committed", (json_int_t)all.committed,
-					      "aborted", (json_int_t)all.aborted));
-	}
-	print_rows(command, &all);
 	command_note(command,
 		     "%zu under way; since it started %" PRIu64 " committed, %" PRIu64
 		     " aborted",
@@ -188,7 +155,7 @@ static int show(struct command *command)
 	if (err)
 		return err;
 	if (command->is_json)
-		return command_json(command, to_json(&it));
+		return command_json(command, show_value(&txn_transaction_type, &it, KEYS));
 	waiting_text(&it, waiting, sizeof waiting);
 	printf("txn      %s\nstate    %s\nowner    %s\nage      %s\n%s  %s\n",
 	       id_text(&it, id), state_name(it.state),
@@ -224,7 +191,7 @@ int main(int argc, char **argv)
 
 	if (!command_begin(&command, &table, argc, argv, NULL))
 		return command.exit_code;
-	if (command.opts.command == &show_table)
+	if (command.opts.command == &one_table)
 		return command_end(&command, show(&command));
 	if (command.opts.command == &abort_table)
 		return command_end(&command, give_up(&command));
