@@ -23,64 +23,55 @@ static void teardown(void)
 
 /* ---- refusals -------------------------------------------------------------------------------- */
 
-static const struct refusal {
-	const char *source;
-	const char *said;
-} refusals[] = {
+static const struct expansion_case refusals[] = {
 	{ "struct s { [[validate::range(1, 2)]] const char *name; };",
-	  "1:14: error: 'name' is not a number\n"
-	  "note: strings and repeated members have validate::length\n" },
+	  .said = "1:14: error: 'name' is not a number\n"
+		  "note: strings and repeated members have validate::length\n" },
 	{ "struct s { [[validate::range]] int32_t n; };",
-	  "1:14: error: validate::range without a bound\n" },
+	  .said = "1:14: error: validate::range without a bound\n" },
 	{ "struct s { [[validate::range(5, 2)]] int32_t n; };",
-	  "1:33: error: the range is empty: the first bound is larger than the second\n" },
+	  .said = "1:33: error: the range is empty: the first bound is larger than the second\n" },
 	{ "struct s { [[validate::range(-1, 2)]] uint32_t n; };",
-	  "1:30: error: 'n' is never negative\n" },
+	  .said = "1:30: error: 'n' is never negative\n" },
 	{ "struct s { [[validate::range(1.5)]] int32_t n; };",
-	  "1:30: error: 'n' is an integer, so its bounds must be integers\n" },
+	  .said = "1:30: error: 'n' is an integer, so its bounds must be integers\n" },
 	{ "struct s { [[validate::range(\"a\")]] int32_t n; };",
-	  "1:30: error: a bound is a number, or null\n" },
+	  .said = "1:30: error: a bound is a number, or null\n" },
 	{ "struct s { [[validate::length(1, 2)]] double d; };",
-	  "1:14: error: 'd' has no length\nnote: numbers have validate::range\n" },
+	  .said = "1:14: error: 'd' has no length\nnote: numbers have validate::range\n" },
 	{ "struct s { [[validate::length(5)]] char c[3]; };",
-	  "1:31: error: 'c' has room for 3 bytes\n" },
+	  .said = "1:31: error: 'c' has room for 3 bytes\n" },
 	{ "struct s { [[validate::length(3, 2)]] const char *t; };",
-	  "1:34: error: no length can pass: the first bound is larger than the second\n" },
+	  .said = "1:34: error: no length can pass: the first bound is larger than the second\n" },
 	{ "struct s { [[validate::email]] int32_t n; };",
-	  "1:14: error: 'n' is not a string\n" },
+	  .said = "1:14: error: 'n' is not a string\n" },
 	{ "struct s { [[validate::one_of]] const char *t; };",
-	  "1:14: error: validate::one_of lists nothing\n" },
+	  .said = "1:14: error: validate::one_of lists nothing\n" },
 	{ "struct s { [[validate::one_of(\"a\", 2)]] const char *t; };",
-	  "1:36: error: 't' is a string, this is not\n" },
+	  .said = "1:36: error: 't' is a string, this is not\n" },
 	{ "enum e { RED, GREEN }; struct s { [[validate::one_of(RED, BLUE)]] enum e e; };",
-	  "1:59: error: enum e has no 'BLUE'\n" },
+	  .said = "1:59: error: enum e has no 'BLUE'\n" },
 	{ "struct s { [[validate::range(1)]] int64_t n; };\n"
 	  "[[validate::checked]] void f(struct cell_call *call, const struct s *in);\n"
 	  "void f(struct cell_call *call, const struct s *in) { (void)call; (void)in; }\n",
-	  NULL },
+	  .refuses = "does not belong on a function without a body" },
 	{ "struct s { int64_t n; };\n[[validate::checked]]\n"
 	  "static int f(struct cell_call *call, const struct s *in) { (void)call; (void)in; return 0; }\n",
-	  "2:3: error: no parameter of 'f' has a guard\n"
-	  "note: put a guard such as [[validate::range(1, 10)]] on a member of a "
-	  "parameter; check items of a stream with their TAG_check()\n" },
+	  .said = "2:3: error: no parameter of 'f' has a guard\n"
+		  "note: put a guard such as [[validate::range(1, 10)]] on a member of a "
+		  "parameter; check items of a stream with their TAG_check()\n" },
 	{ "struct s { [[validate::range(1)]] int64_t n; };\n[[validate::checked]]\n"
 	  "static long f(struct cell_call *call, const struct s *in) { (void)call; (void)in; return 0; }\n",
-	  "2:3: error: 'f' must take a call first and return an error code\n"
-	  "note: int f(struct cell_call *call, …)\n" },
+	  .said = "2:3: error: 'f' must take a call first and return an error code\n"
+		  "note: int f(struct cell_call *call, …)\n" },
 };
 
 TEST_DEFAULTS(.before_all = expansion_prepare, .after = teardown, .timeout_s = 60);
 
-TEST(a_guard_that_cannot_be_is_refused_where_it_stands,
-     .times = sizeof refusals / sizeof refusals[0])
+TEST(a_guard_that_cannot_be_is_refused_where_it_stands)
 {
-	const struct refusal *refusal = &refusals[_i];
-
-	expand(refusal->source);
-	if (refusal->said)
-		ck_assert_str_eq(result.diagnostics, refusal->said);
-	else
-		ck_assert_ptr_nonnull(strstr(result.diagnostics, "error"));
+	expansion_check(&validate_provider, NULL, "", refusals,
+			sizeof refusals / sizeof *refusals);
 }
 
 /* ---- what passes ---------------------------------------------------------------------------- */
