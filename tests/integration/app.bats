@@ -135,23 +135,14 @@ waits_beside_ready() {
 	compile_by_make
 	cell build --watch >"$dir/watched" 2>&1 3>&- &
 	watch=$!
-	until [ "$(grep -c 'waiting for a change' "$dir/watched")" -eq 1 ]; do
-		kill -0 "$watch"
-		sleep 0.05
-	done
+	until_so 60 prints 1 grep -c 'waiting for a change' "$dir/watched"
 	[ "$(build/client ada 5)" = "ada has 5" ]
 	sed -i 's/+= in->amount/+= 3 * in->amount/' shop.c
-	until [ "$(grep -c 'waiting for a change' "$dir/watched")" -eq 2 ]; do
-		kill -0 "$watch"
-		sleep 0.05
-	done
+	until_so 60 prints 2 grep -c 'waiting for a change' "$dir/watched"
 	[ "$(build/client ada 5)" = "ada has 15" ]
 	# A mistake is said, and waited over.
 	sed -i 's/range(1, /rang(1, /' shop.h
-	until [ "$(grep -c 'waiting for a change' "$dir/watched")" -eq 3 ]; do
-		kill -0 "$watch"
-		sleep 0.05
-	done
+	until_so 60 prints 3 grep -c 'waiting for a change' "$dir/watched"
 	grep -q "validate::rang: cell 'validate' provides no such macro (did you mean 'range'?)" "$dir/watched"
 	kill -INT "$watch"
 	status=0

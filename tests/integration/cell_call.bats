@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Calling, describing and watching a cell that one knows only by its live schema.
 
-load "$CELL_TOP/tests/lib/untraced"
+load "$CELL_TOP/tests/lib/until"
 load "$CELL_TOP/tests/lib/greeter"
 load "$CELL_TOP/tests/lib/json"
 
@@ -106,10 +106,7 @@ number_of() { jq -r .number; }
 	cell call greeter greet_each <"$dir/fifo" >"$dir/replies" 2>"$dir/error" &
 	exec 9>"$dir/fifo"
 	echo '{"name":"first"}' >&9
-	until grep -q first "$dir/replies"; do
-		[ "$((tries++))" -lt 500 ]
-		sleep 0.01
-	done
+	until_so 60 grep -q first "$dir/replies"
 	# The cell ends the call while we still could send.
 	echo '{"name":""}' >&9
 	wait $! || status=$?
@@ -241,10 +238,7 @@ spied() {
 	tmux -f /dev/null new-session -d -x 80 -y 24 "cell top -n 60s greeter; echo ended with \$?; read -r _"
 	shown() { tmux capture-pane -p | grep -q -- "$1"; }
 	seen() {
-		until shown "$1"; do
-			[ "$((tries++))" -lt 500 ]
-			sleep 0.02
-		done
+		until_so 60 shown "$1"
 	}
 	seen greeter
 	seen '  CPU%    MEM$'

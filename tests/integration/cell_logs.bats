@@ -131,10 +131,7 @@ chatty() {
 	cell logs -f -n 0 >"$dir/followed" 2>&1 &
 	follow=$!
 	cell -q run greeter
-	until grep -q 'greeter/.*event=ready' "$dir/followed"; do
-		[ "$((tries++))" -lt 500 ]
-		sleep 0.02
-	done
+	until_so 60 grep -q 'greeter/.*event=ready' "$dir/followed"
 	kill -9 "$(cell ps log --json | jq '.instances[0].pid')"
 	cell -q run --new greeter
 	until [ "$(grep -c 'greeter/.*event=ready' "$dir/followed")" -eq 2 ]; do

@@ -83,7 +83,7 @@ s.bind(sys.argv[1])
 s.settimeout(30)
 for _ in range(4): print(s.recv(99).decode())' "$dir/notify" >"$dir/heard" 3>&- &
 	listener=$!
-	until [ -S "$dir/notify" ]; do kill -0 "$listener"; sleep 0.02; done
+	until_so 60 test -S "$dir/notify"
 	NOTIFY_SOCKET=$dir/notify WATCHDOG_USEC=600000000 node_run
 	cell -q upgrade
 	wait "$listener"

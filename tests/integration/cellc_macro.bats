@@ -140,7 +140,7 @@ refused() {
 	refused 'struct [[alpha::bad("sleep")]] t { int a; };' "x.c:1:10: error: alpha::bad: cell 'alpha' did not answer within 2000 ms"
 	refused 'struct [[alpha::bad("die")]] t { int a; };' "x.c:1:10: error: alpha::bad: cell 'alpha' ended before it had answered"
 	# From outside, while it works.
-	until cell -q run "$dir/alpha.cell"; do sleep 0.1; done
+	until_so 60 cell -q run "$dir/alpha.cell"
 	pid=$(node_pids alpha)
 	printf 'struct [[alpha::bad("sleep")]] t { int a; };\n' >x.c
 	cellc -c x.c >said 2>&1 3>&- &

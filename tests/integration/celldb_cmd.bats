@@ -232,9 +232,9 @@ delete city="Oslo" number=1' ]
 		'["insert",null,"a"] ["update","a","b"] ["delete","b",null] ' ]
 	cell db watch place -n 2 --json >live 2>note 3>&- &
 	watcher=$!
-	until grep -q 'watching place after version' note; do sleep 0.02; done
+	until_so 60 grep -q 'watching place after version' note
 	cell -q db put place city=Rome number=1 who=c >/dev/null
-	until [ -s live ]; do sleep 0.02; done
+	until_so 60 test -s live
 	node_kill celldb
 	until cell -q db put place city=Rome number=2 who=d >/dev/null 2>&1; do sleep 0.05; done
 	wait "$watcher"

@@ -183,7 +183,7 @@ said() {
 	cell -q db put toy name=ball >/dev/null
 	cell db watch toy 2>note 3>&- &
 	watcher=$!
-	until grep -q 'watching toy' note; do sleep 0.02; done
+	until_so 60 grep -q 'watching toy' note
 	said 1 "table 'toy' has 1 row" drop toy
 	[ "$(cell db drop toy --force --json)" = '{"rows":1}' ]
 	run wait "$watcher"

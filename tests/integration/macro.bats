@@ -1,18 +1,12 @@
 #!/usr/bin/env bats
 # Macros, coordinated: real providers of all manners, asked by a client that stands for cellc.
 
-load "$CELL_TOP/tests/lib/until"
-load "$CELL_TOP/tests/lib/untraced"
+load "$CELL_TOP/tests/lib/node"
 
 setup() {
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-macro.XXXXXX")
 	export CELL_RUNDIR=$dir/run CELL_STATEDIR=$dir/state
-	cellcore --rundir "$CELL_RUNDIR" --statedir "$CELL_STATEDIR" >"$dir/log" 2>&1 3>&- &
-	core=$!
-	until cell ps >/dev/null 2>&1; do
-		kill -0 "$core" || { cat "$dir/log"; return 1; }
-		sleep 0.02
-	done
+	node_run
 }
 
 teardown() {

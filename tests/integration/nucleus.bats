@@ -95,7 +95,7 @@ greeting:short" ]
 	cell discover greeter --watch --json >"$dir/seen" 2>&1 3>&- &
 	watcher=$!
 	cell -q run greeter
-	until grep -q '"health":"passing"' "$dir/seen"; do kill -0 "$watcher"; sleep 0.02; done
+	until_so 60 grep -q '"health":"passing"' "$dir/seen"
 	before=$(node_pids greeter)
 	node_kill nucleus
 	until [ "$(cell discover greeter --json 2>/dev/null | jq -r '.instances[].health')" = passing ]; do
@@ -104,14 +104,14 @@ greeting:short" ]
 	done
 	[ "$(node_pids greeter)" = "$before" ]
 	cell -q retire greeter
-	until grep -q '"gone":true' "$dir/seen"; do kill -0 "$watcher"; sleep 0.02; done
+	until_so 60 grep -q '"gone":true' "$dir/seen"
 
 	# Also what goes while there is no nucleus that would tell.
 	cell -q run greeter
 	until tail -n 1 "$dir/seen" | grep -q '"health":"passing"'; do kill -0 "$watcher"; sleep 0.02; done
 	node_kill nucleus
 	cell -q retire greeter
-	until [ "$(grep -c '"gone":true' "$dir/seen")" -eq 2 ]; do kill -0 "$watcher"; sleep 0.02; done
+	until_so 60 prints 2 grep -c '"gone":true' "$dir/seen"
 	kill "$watcher"
 	wait "$watcher" || true
 }

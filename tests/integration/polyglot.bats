@@ -1,17 +1,12 @@
 #!/usr/bin/env bats
 # The wire is open: programs of others speak it as cell-protocol(7) says, byte by byte.
 
-load "$CELL_TOP/tests/lib/untraced"
+load "$CELL_TOP/tests/lib/node"
 
 setup() {
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-polyglot.XXXXXX")
 	export CELL_RUNDIR=$dir/run CELL_STATEDIR=$dir/state
-	cellcore --rundir "$CELL_RUNDIR" --statedir "$CELL_STATEDIR" >"$dir/log" 2>&1 3>&- &
-	core=$!
-	until cell ps >/dev/null 2>&1; do
-		kill -0 "$core" || { cat "$dir/log"; return 1; }
-		sleep 0.02
-	done
+	node_run
 }
 
 teardown() {

@@ -161,8 +161,8 @@ fails() {
 	./ledger read <line >out 2>err &
 	reader=$!
 	exec 7>line
-	until grep -q first out; do kill -0 $reader; sleep 0.02; done
-	until [ "$(sql "SELECT count(*) FROM pg_stat_activity WHERE state = 'idle in transaction'")" -eq 0 ]; do sleep 0.05; done
+	until_so 60 grep -q first out
+	until_so 60 prints 0 sql "SELECT count(*) FROM pg_stat_activity WHERE state = 'idle in transaction'"
 	exec 7>&-
 	status=0
 	wait $reader || status=$?

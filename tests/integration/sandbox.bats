@@ -2,7 +2,7 @@
 # What a hostile program gets to do in cell-sandbox. Every test runs for who runs the tests
 # and, if that is root, for an ordinary user as well.
 
-load "$CELL_TOP/tests/lib/untraced"
+load "$CELL_TOP/tests/lib/until"
 
 setup() {
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-sandbox.XXXXXX")
@@ -167,7 +167,7 @@ init = yes'
 @test "no network, unless the manifest says so" {
 	"$probe" listen >"$dir/port" 3>&- &
 	listener=$!
-	until [ -s "$dir/port" ]; do sleep 0.01; done
+	until_so 60 test -s "$dir/port"
 	refused "socket: EPERM" connect "$(cat "$dir/port")"
 	manifest probe '[sandbox]
 network = host'
@@ -179,12 +179,12 @@ network = host'
 	name=cell-test-$$-$BATS_TEST_NUMBER
 	"$probe" listen "@$name" >"$dir/port" 3>&- &
 	listener=$!
-	until [ -s "$dir/port" ]; do sleep 0.01; done
+	until_so 60 test -s "$dir/port"
 	"$probe" abstract "$name"
 	wait "$listener"
 	"$probe" listen "@$name" >"$dir/again" 3>&- &
 	listener=$!
-	until [ -s "$dir/again" ]; do sleep 0.01; done
+	until_so 60 test -s "$dir/again"
 	manifest probe '[sandbox]
 network = host'
 	run "$dir/cell-sandbox" --node "$node" "$dir/probe.cell" -- abstract "$name"

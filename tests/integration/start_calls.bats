@@ -52,7 +52,7 @@ user_namespaces() { count 'clone.*CLONE_NEWUSER' "$trace.start"; }
 	traced_node
 	start_traced
 	kill -HUP "$core"
-	until grep -q 'event=reloaded' "$dir/log"; do sleep 0.02; done
+	until_so 60 grep -q 'event=reloaded' "$dir/log"
 	start_traced
 	[ "$(user_namespaces)" -eq 2 ]
 	run cell run quitter

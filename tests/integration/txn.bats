@@ -43,7 +43,7 @@ outcome() {
 # await FILE...: until they are there
 await() {
 	for file in "$@"; do
-		until [ -e "$file" ]; do kill -0 "$core"; sleep 0.02; done
+		until_so 60 test -e "$file"
 	done
 }
 
@@ -84,7 +84,7 @@ celldb postgres" ]
 	[ "$status" -eq 7 ]
 	[[ "$output" == *"was aborted"* ]]
 	begin
-	until [ "$(outcome)" = STATE_ABORTED ]; do kill -0 "$core"; sleep 0.02; done
+	until_so 60 prints STATE_ABORTED outcome
 	until [ ! -e "$CELL_STATEDIR/celldb/$id.prepared" ]; do kill -0 "$core"; sleep 0.02; done
 	run commit
 	[ "$status" -eq 7 ]
@@ -103,7 +103,7 @@ celldb postgres" ]
 	[[ "$output" == *"is committed, which cannot be undone"* ]]
 	# It is killed, and everything with it; what was decided stays decided.
 	node_kill txn postgres
-	until [ "$(outcome)" = STATE_COMMITTED ]; do kill -0 "$core"; sleep 0.02; done
+	until_so 60 prints STATE_COMMITTED outcome
 	[ ! -e "$CELL_STATEDIR/postgres/$id.commit" ]
 	[ "$(cell txn list --json | jq -r '.transactions[0].waiting | index("postgres") >= 0')" = true ]
 	rm "$CELL_STATEDIR/postgres/deaf"

@@ -8,7 +8,7 @@
 # it, or in $NODE_STATE.
 
 load "$CELL_TOP/tests/lib/greeter"
-load "$CELL_TOP/tests/lib/untraced"
+load "$CELL_TOP/tests/lib/until"
 
 # node_start [CONF-LINE ...]: a node in a fresh run directory, with the lines below [node]
 node_start() {

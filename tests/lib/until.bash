@@ -15,3 +15,6 @@ until_so() {
 		sleep "$((pause_us < left_us ? pause_us : left_us))e-6"
 	done
 }
+
+# prints TEXT COMMAND...: whether that is all of its output; for until_so
+prints() { [ "$("${@:2}")" = "$1" ]; }
