@@ -4,7 +4,7 @@
  */
 /* second tier: injects many faults */
 #include "libcell/call/callstate.h"
-#include "scene.h"
+#include "scene_fixture.h"
 
 #include "libcell/call/callstate.h"
 
@@ -28,8 +28,6 @@
 #define MS 1000000ull
 #define MIB (1024ull * 1024)
 
-static struct scene scene;
-
 /* Two cells that may call each other. */
 static void setup(void)
 {
@@ -38,11 +36,6 @@ static void setup(void)
 	scene_cell(&scene, "other", "trial", "[uses]\ntrial = app\n");
 	scene_start(&scene);
 	scene_join(&scene);
-}
-
-static void teardown(void)
-{
-	scene_deinit(&scene);
 }
 
 static const struct cell_method *method_named(const char *name)
@@ -56,7 +49,7 @@ static const struct cell_method *method_named(const char *name)
 
 #define must(r) ck_assert_msg((r) == 0, "%s", cell_error(scene.call)->text)
 
-TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+TEST_DEFAULTS(.before = setup, .after = scene_teardown, .timeout_s = 60);
 
 TEST(a_hundred_replies_reach_their_callers)
 {

@@ -15,9 +15,8 @@
 #include <unistd.h>
 
 #include "chance.h"
+#include "scene_fixture.h"
 #include "test.h"
-
-static struct scene scene;
 
 static void setup(void)
 {
@@ -28,11 +27,6 @@ static void setup(void)
 	scene_start(&scene);
 	scene_join(&scene);
 	database_provision_accounts(scene.call);
-}
-
-static void teardown(void)
-{
-	scene_deinit(&scene);
 }
 
 #define OK(r) ck_assert_msg((r) == 0, "%s", cell_error(scene.call)->text)
@@ -98,7 +92,7 @@ static void progress_await(uint64_t id)
 	} while (now.balance < then.balance + 2 && now.balance < 400);
 }
 
-TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 100);
+TEST_DEFAULTS(.before = setup, .after = scene_teardown, .timeout_s = 100);
 
 TEST(acknowledged_commits_survive_kills_and_none_happens_twice)
 {

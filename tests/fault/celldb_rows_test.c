@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "scene_fixture.h"
 #include "test.h"
 
 #define CLIENTS   24
@@ -19,8 +20,6 @@
 #define MEMORY_MAX (1024ull * 1024 * 1024)
 #define PATIENCE   100000 /* ms, for what waits for all others */
 
-static struct scene scene;
-
 static void setup(void)
 {
 	scene_init(&scene);
@@ -28,11 +27,6 @@ static void setup(void)
 	scene_start(&scene);
 	scene_join(&scene);
 	database_provision_accounts(scene.call);
-}
-
-static void teardown(void)
-{
-	scene_deinit(&scene);
 }
 
 /* Memory that is nobody else's, in bytes. */
@@ -88,7 +82,7 @@ static void write_and_read(struct cell_call *call, int out, void *userdata)
 	(void)!write(out, &told, sizeof told);
 }
 
-TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 110);
+TEST_DEFAULTS(.before = setup, .after = scene_teardown, .timeout_s = 110);
 
 TEST(large_rows_wait_for_room)
 {

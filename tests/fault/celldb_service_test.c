@@ -10,9 +10,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "scene_fixture.h"
 #include "test.h"
-
-static struct scene scene;
 
 static void start(const char *env)
 {
@@ -27,11 +26,6 @@ static void start(const char *env)
 static void setup(void)
 {
 	start("");
-}
-
-static void teardown(void)
-{
-	scene_deinit(&scene);
 }
 
 #define OK(r) ck_assert_msg((r) == 0, "%s", cell_error(scene.call)->text)
@@ -64,7 +58,7 @@ static unsigned sum(const struct cell_scan *scan, int64_t *ret_sum)
 	return n;
 }
 
-TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+TEST_DEFAULTS(.before = setup, .after = scene_teardown, .timeout_s = 60);
 
 TEST(rows_are_put_got_and_scanned)
 {

@@ -14,6 +14,7 @@
 #include <txn.cell.h>
 #include <unistd.h>
 
+#include "scene_fixture.h"
 #include "test.h"
 
 #define MONEY    1000
@@ -26,7 +27,6 @@ static const char *const step_names[] = { "begun", "one prepared", "all prepared
 					  "one told" };
 static const char *const cells[] = { "program", "celldb", "postgres", "txn" };
 
-static struct scene scene;
 static pid_t pids[PARTIES];
 
 static void setup(void)
@@ -47,11 +47,6 @@ static void setup(void)
 	ck_assert_int_eq(cell_table_put(scene.call, &far_account_table, &account), 0);
 	/* Started when it is first asked. */
 	ck_assert_int_eq(txn_list(cell_to(scene.call, "txn", 0), &all, &listed), 0);
-}
-
-static void teardown(void)
-{
-	scene_deinit(&scene);
 }
 
 #define OK(r) ck_assert_msg((r) == 0, "%s", cell_error(scene.call)->text)
@@ -256,7 +251,7 @@ static void kill_at(enum step step, enum party victim)
 		ck_assert_int_eq(after, before - 5);
 }
 
-TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+TEST_DEFAULTS(.before = setup, .after = scene_teardown, .timeout_s = 60);
 
 TEST(whoever_is_killed_money_is_conserved, .times = STEPS)
 {

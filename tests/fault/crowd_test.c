@@ -1,5 +1,5 @@
 /* Many clients leave a cell while many others come. The cell and cellcore tell each other. */
-#include "scene.h"
+#include "scene_fixture.h"
 #include "test.h"
 
 #include <signal.h>
@@ -9,8 +9,6 @@
 /* Both fill the control socket, and make long queues behind it. */
 #define LEAVING 2800
 #define COMING  1200
-
-static struct scene scene;
 
 static void setup(void)
 {
@@ -26,11 +24,6 @@ static void setup(void)
 	scene_join(&scene);
 }
 
-static void teardown(void)
-{
-	scene_deinit(&scene);
-}
-
 static int connect_one(void)
 {
 	struct cell_error err = { 0 };
@@ -41,7 +34,7 @@ static int connect_one(void)
 	return life;
 }
 
-TEST(neither_waits_for_the_other_to_read, .before = setup, .after = teardown,
+TEST(neither_waits_for_the_other_to_read, .before = setup, .after = scene_teardown,
      .timeout_s = 100)
 {
 	static int lives[LEAVING];

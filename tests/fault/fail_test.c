@@ -3,7 +3,7 @@
  * everybody else goes on.
  */
 /* second tier: injects many faults */
-#include "scene.h"
+#include "scene_fixture.h"
 
 #include <cell/internal/clock.h>
 #include <stdio.h>
@@ -14,17 +14,10 @@
 
 #define MS 1000000ull
 
-static struct scene scene;
-
 static void setup(void)
 {
 	scene_init(&scene);
 	scene_cell(&scene, "trial", "trial", "");
-}
-
-static void teardown(void)
-{
-	scene_deinit(&scene);
 }
 
 static void bystander_is_well(void)
@@ -56,7 +49,7 @@ static int start(const char *cell, struct cell_error *err)
 	return control_call(&scene.node.client, "Spawn", &in, &info, NULL, err);
 }
 
-TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+TEST_DEFAULTS(.before = setup, .after = scene_teardown, .timeout_s = 60);
 
 TEST(a_crash_loop_backs_off_and_ends_as_failed)
 {

@@ -4,7 +4,7 @@
 /* second tier: takes long */
 #include "libcell/base/task.h"
 #include "core.cell.h"
-#include "scene.h"
+#include "scene_fixture.h"
 
 #include <cell/internal/clock.h>
 #include <stdio.h>
@@ -16,18 +16,6 @@
 
 #define MS 1000000ull
 #define CELLS 20
-
-static struct scene scene;
-
-static void setup(void)
-{
-	scene_init(&scene);
-}
-
-static void teardown(void)
-{
-	scene_deinit(&scene);
-}
 
 static int echo(struct cell_call *call, const char *cell)
 {
@@ -41,7 +29,7 @@ static int echo(struct cell_call *call, const char *cell)
 
 #define must(r) ck_assert_msg((r) == 0, "%s", cell_error(scene.call)->text)
 
-TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+TEST_DEFAULTS(.before = scene_setup, .after = scene_teardown, .timeout_s = 60);
 
 TEST(twenty_idle_cells_are_never_woken)
 {

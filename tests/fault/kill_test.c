@@ -3,7 +3,7 @@
  * between two stores to its ring.
  */
 /* second tier: injects many faults */
-#include "scene.h"
+#include "scene_fixture.h"
 
 #include "libcell/call/callstate.h"
 #include "libcell/transport/ring.h"
@@ -19,18 +19,6 @@
 #include "test.h"
 
 #define MS 1000000ull
-
-static struct scene scene;
-
-static void setup(void)
-{
-	scene_init(&scene);
-}
-
-static void teardown(void)
-{
-	scene_deinit(&scene);
-}
 
 /* ---- a cell dies under three clients ----------------------------------------------------- */
 
@@ -87,7 +75,7 @@ static void kill_under_clients(void)
 	ck_assert_uint_ne(scene_instance(&scene, "trial").instance, instance.instance);
 }
 
-TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+TEST_DEFAULTS(.before = scene_setup, .after = scene_teardown, .timeout_s = 60);
 
 TEST(killed_cell_fails_its_calls_at_once_and_is_back)
 {

@@ -9,7 +9,7 @@
 #include "bank.cell.h"
 #include "compilers.h"
 #include "macro/builtin.h"
-#include "scene.h"
+#include "scene_fixture.h"
 #include "source.h"
 
 #include <errno.h>
@@ -20,8 +20,6 @@
 
 #include "shell.h"
 #include "test.h"
-
-static struct scene scene;
 
 /* Run a command line in the node's folder, keep what it prints. Returns its exit status. */
 #define run(...) shell_run(*scene.node.folder ? scene.node.folder : ".", __VA_ARGS__)
@@ -95,19 +93,10 @@ static void bank(const char *more_sources, const char *uses)
 	write_file(scene.node.cells, "bank.cell", manifest);
 }
 
-static void setup(void)
-{
-	scene_init(&scene);
-}
-
-static void teardown(void)
-{
-	scene_deinit(&scene);
-}
-
 /* --- serving -------------------------------------------------------------------------------- */
 
-TEST_DEFAULTS(.before_all = bank_compile, .after_all = bank_remove, .before = setup, .after = teardown, .timeout_s = 60);
+TEST_DEFAULTS(.before_all = bank_compile, .after_all = bank_remove, .before = scene_setup,
+	      .after = scene_teardown, .timeout_s = 60);
 
 TEST(program_of_handlers_is_a_cell)
 {

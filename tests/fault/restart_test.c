@@ -3,7 +3,7 @@
  * is down or slow. What goes on must go on.
  */
 /* second tier: injects many faults */
-#include "scene.h"
+#include "scene_fixture.h"
 
 #include "libcell/call/callstate.h"
 
@@ -22,18 +22,6 @@
 
 #define MS 1000000ull
 #define CLIENTS 3
-
-static struct scene scene;
-
-static void setup(void)
-{
-	scene_init(&scene);
-}
-
-static void teardown(void)
-{
-	scene_deinit(&scene);
-}
 
 /* ---- kill -9 of cellcore ------------------------------------------------------------------- */
 
@@ -127,7 +115,7 @@ static void kill_cellcore(void)
 	rejoin();
 }
 
-TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+TEST_DEFAULTS(.before = scene_setup, .after = scene_teardown, .timeout_s = 60);
 
 TEST(killed_cellcore_takes_all_with_it_and_is_back)
 {

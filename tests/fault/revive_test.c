@@ -1,7 +1,7 @@
 /* Cells come back for their callers: after a request that kills them, and after a retirement.
  */
 /* second tier: injects many faults */
-#include "scene.h"
+#include "scene_fixture.h"
 #include "test.h"
 
 #include <cell/pool.h>
@@ -12,7 +12,6 @@
 static const struct trial_blob empty,
 	poison = { .n_data = 5, .data = (const uint8_t *)"crash" };
 static struct trial_blob reply;
-static struct scene scene;
 
 static void start(void)
 {
@@ -20,11 +19,6 @@ static void start(void)
 	scene_cell(&scene, "trial", "trial", "");
 	scene_start(&scene);
 	scene_join(&scene);
-}
-
-static void stop(void)
-{
-	scene_deinit(&scene);
 }
 
 static struct cell_pool *pool_open(void)
@@ -44,7 +38,7 @@ static struct cell_call *next_of(struct cell_pool *pool)
 }
 
 TEST(a_bad_request_kills_two_instances_and_no_more, .times = 3, .before = start,
-     .after = stop)
+     .after = scene_teardown)
 {
 	struct cell_pool *pool = _i == 2 ? pool_open() : NULL;
 	struct trial_echo_future future;
@@ -62,7 +56,7 @@ TEST(a_bad_request_kills_two_instances_and_no_more, .times = 3, .before = start,
 	cell_pool_close(pool);
 }
 
-TEST(a_cell_serves_again_after_many_bad_requests, .before = start, .after = stop)
+TEST(a_cell_serves_again_after_many_bad_requests, .before = start, .after = scene_teardown)
 {
 	for (int i = 0; i < 5; i++)
 		ck_assert_int_lt(trial_crash(scene.call), 0);
@@ -79,7 +73,7 @@ static void retire(struct cell_pool *pool)
 		must(cell_sleep_ms(scene.call, 5));
 }
 
-TEST(a_pool_starts_its_retired_cell_again, .before = start, .after = stop)
+TEST(a_pool_starts_its_retired_cell_again, .before = start, .after = scene_teardown)
 {
 	struct cell_pool *pool = pool_open();
 	struct cell_call *early = next_of(pool);

@@ -1,12 +1,10 @@
 /* Further threads of a cell make calls of their own. */
-#include "scene.h"
+#include "scene_fixture.h"
 #include "test.h"
 
 #include <string.h>
 
 #define must(r) ck_assert_msg((r) == 0, "%s", cell_error(scene.call)->text)
-
-static struct scene scene;
 
 /* The threads of "front" call "trial". MORE is for front's manifest, CONF for node.conf. */
 static void start(bool is_sandboxed, const char *more, const char *conf)
@@ -20,11 +18,6 @@ static void start(bool is_sandboxed, const char *more, const char *conf)
 	scene_join(&scene);
 }
 
-static void stop(void)
-{
-	scene_deinit(&scene);
-}
-
 static int tell(const char *text)
 {
 	struct trial_blob in = { .n_data = strlen(text), .data = (const uint8_t *)text }, out;
@@ -32,7 +25,7 @@ static int tell(const char *text)
 	return trial_echo(cell_to(scene.call, "front", 0), &in, &out);
 }
 
-TEST(threads_come_and_go_while_the_main_one_is_blocked, .times = 2, .after = stop)
+TEST(threads_come_and_go_while_the_main_one_is_blocked, .times = 2, .after = scene_teardown)
 {
 	/* Each thread gives its part of the quota back. */
 	start(_i, "[uses]\ntrial = app\n", "[quota front]\nconnections = 16\n");
@@ -41,7 +34,7 @@ TEST(threads_come_and_go_while_the_main_one_is_blocked, .times = 2, .after = sto
 	ck_assert_uint_eq(scene_instance(&scene, "front").restarts, 0);
 }
 
-TEST(a_thread_has_only_the_rights_of_its_cell, .after = stop)
+TEST(a_thread_has_only_the_rights_of_its_cell, .after = scene_teardown)
 {
 	start(false, "", "");
 	ck_assert_int_eq(tell("thread"), CELL_PERMISSION_DENIED);
@@ -49,13 +42,13 @@ TEST(a_thread_has_only_the_rights_of_its_cell, .after = stop)
 		strstr(cell_error(scene.call)->text, "front.cell has no [uses] trial"));
 }
 
-TEST(a_thread_counts_in_the_quota, .after = stop)
+TEST(a_thread_counts_in_the_quota, .after = scene_teardown)
 {
 	start(false, "[uses]\ntrial = app\n", "[quota front]\nconnections = 1\n");
 	ck_assert_int_eq(tell("thread"), CELL_RESOURCE_EXHAUSTED);
 }
 
-TEST(a_thread_outlasts_an_upgrade_and_gets_no_orders, .after = stop)
+TEST(a_thread_outlasts_an_upgrade_and_gets_no_orders, .after = scene_teardown)
 {
 	const struct core_retire_request front = { .cell = "front" };
 	const struct core_upgrade_request same = { .path = "" };

@@ -5,20 +5,15 @@
 
 #include <stdlib.h>
 
+#include "arena_fixture.h"
 #include "test.h"
 
-static struct cell_arena arena;
 static struct cell_error err;
 
 static void setup(void)
 {
 	cell_arena_init(&arena, 0);
 	memset(&err, 0, sizeof err);
-}
-
-static void teardown(void)
-{
-	cell_arena_deinit(&arena);
 }
 
 #define KEY "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
@@ -71,7 +66,7 @@ static struct answer make(void)
 	return answer;
 }
 
-TEST_DEFAULTS(.before = setup, .after = teardown);
+TEST_DEFAULTS(.before = setup, .after = arena_teardown);
 
 TEST(each_piece_has_a_file_of_its_own)
 {

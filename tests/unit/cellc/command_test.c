@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "arena_fixture.h"
 #include "test.h"
 
-static struct cell_arena arena;
 static struct command_line line;
 static struct cell_error err;
 
@@ -14,11 +14,6 @@ static void setup(void)
 {
 	cell_arena_init(&arena, 0);
 	memset(&err, 0, sizeof err);
-}
-
-static void teardown(void)
-{
-	cell_arena_deinit(&arena);
 }
 
 /* @files that the tests name. */
@@ -120,7 +115,7 @@ static const struct {
 	{ "-c -- -odd.c", COMMAND_OBJECT, 1 },
 };
 
-TEST_DEFAULTS(.before = setup, .after = teardown);
+TEST_DEFAULTS(.before = setup, .after = arena_teardown);
 
 TEST(knows_what_is_wanted, .times = sizeof modes / sizeof *modes)
 {

@@ -2,19 +2,8 @@
 
 #include <stdlib.h>
 
+#include "arena_fixture.h"
 #include "test.h"
-
-static struct cell_arena arena;
-
-static void setup(void)
-{
-	cell_arena_init(&arena, 0);
-}
-
-static void teardown(void)
-{
-	cell_arena_deinit(&arena);
-}
 
 static const struct {
 	const char *old, *cell, *channels, *new;
@@ -39,7 +28,7 @@ static const struct {
 	  "[cell]\nauth = no\n[uses]\nauth2 = app\nauth = app\n; auth = app\n" },
 };
 
-TEST_DEFAULTS(.before = setup, .after = teardown);
+TEST_DEFAULTS(.before = arena_setup, .after = arena_teardown);
 
 TEST(adds_and_leaves_the_rest, .times = sizeof grants / sizeof *grants)
 {

@@ -4,19 +4,8 @@
 
 #include <stdlib.h>
 
+#include "arena_fixture.h"
 #include "test.h"
-
-static struct cell_arena arena;
-
-static void setup(void)
-{
-	cell_arena_init(&arena, 0);
-}
-
-static void teardown(void)
-{
-	cell_arena_deinit(&arena);
-}
 
 /* A request, two providers and two states, any of which a test changes. */
 struct parts {
@@ -55,7 +44,7 @@ static const char *key(struct parts *p)
 	return key_make(&p->request, p->providers, 2, p->states, 2, &arena);
 }
 
-TEST_DEFAULTS(.before = setup, .after = teardown);
+TEST_DEFAULTS(.before = arena_setup, .after = arena_teardown);
 
 TEST(equal_parts_give_equal_keys)
 {

@@ -6,9 +6,8 @@
 #include <unistd.h>
 
 #include "help.h"
+#include "arena_fixture.h"
 #include "test.h"
-
-static struct cell_arena arena;
 
 /* --- the key ------------------------------------------------------------------------------ */
 
@@ -60,17 +59,7 @@ static bool key_is(const uint8_t other[UNIT_HASH_SIZE])
 	return memcmp(now, other, sizeof now) == 0;
 }
 
-static void setup(void)
-{
-	cell_arena_init(&arena, 0);
-}
-
-static void teardown(void)
-{
-	cell_arena_deinit(&arena);
-}
-
-TEST_DEFAULTS(.before = setup, .after = teardown);
+TEST_DEFAULTS(.before = arena_setup, .after = arena_teardown);
 
 TEST(every_ingredient_of_the_key_counts)
 {

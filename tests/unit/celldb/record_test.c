@@ -3,20 +3,10 @@
 
 #include "celldb/engine/participant.h"
 #include "celldb/storage/record.h"
+#include "arena_fixture.h"
 #include "test.h"
 
-static struct cell_arena arena;
 static struct cell_error err;
-
-static void setup(void)
-{
-	cell_arena_init(&arena, 0);
-}
-
-static void teardown(void)
-{
-	cell_arena_deinit(&arena);
-}
 
 static struct cell_store_bytes text(const char *bytes)
 {
@@ -42,7 +32,7 @@ static struct cell_store_bytes prepared_bytes(void)
 	return record_prepared_encode(&prepared, &arena);
 }
 
-TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+TEST_DEFAULTS(.before = arena_setup, .after = arena_teardown, .timeout_s = 60);
 
 TEST(records_are_read_as_they_were_written)
 {

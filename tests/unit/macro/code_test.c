@@ -14,19 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "arena_fixture.h"
 #include "test.h"
-
-static struct cell_arena arena;
-
-static void setup(void)
-{
-	cell_arena_init(&arena, 0);
-}
-
-static void teardown(void)
-{
-	cell_arena_deinit(&arena);
-}
 
 /* --- text -------------------------------------------------------------------------------- */
 
@@ -79,7 +68,7 @@ static const struct {
 	{ "int a;", MACRO_TEXT_REFUSED, "a line that is not ended", 1 },
 };
 
-TEST_DEFAULTS(.before = setup, .after = teardown);
+TEST_DEFAULTS(.before = arena_setup, .after = arena_teardown);
 
 TEST(dangerous_text_is_refused, .times = sizeof texts / sizeof *texts)
 {

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "arena_fixture.h"
 #include "test.h"
 
-static struct cell_arena arena;
 static struct macro_attribute attributes[8];
 static struct macro_declaration declaration;
 static struct macro_member members[2];
@@ -34,11 +34,6 @@ static void setup(void)
 	request = (struct macro_plan_request){ .declaration = &declaration,
 					       .attributes = attributes };
 	world = (struct plan_world){ .running = running };
-}
-
-static void teardown(void)
-{
-	cell_arena_deinit(&arena);
 }
 
 /* One provider NS, whose macro is on the declaration; its plan. */
@@ -95,7 +90,7 @@ static struct macro_want want(const char *ns, const char *key, bool optional, ui
 
 /* --- conflicts ----------------------------------------------------------------------------- */
 
-TEST_DEFAULTS(.before = setup, .after = teardown);
+TEST_DEFAULTS(.before = setup, .after = arena_teardown);
 
 TEST(two_bodies_are_one_too_many)
 {

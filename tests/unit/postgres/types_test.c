@@ -4,20 +4,10 @@
 
 #include <string.h>
 
+#include "arena_fixture.h"
 #include "test.h"
 
-static struct cell_arena arena;
 static struct cell_error err;
-
-static void setup(void)
-{
-	cell_arena_init(&arena, 0);
-}
-
-static void teardown(void)
-{
-	cell_arena_deinit(&arena);
-}
 
 static struct table_column column_of(enum table_column_type type, const char *native)
 {
@@ -53,7 +43,7 @@ static void both_ways(const struct table_column *column, uint32_t oid, struct va
 #define INT(n) ((struct value){ .kind = VALUE_INT, .integer = (n) })
 #define BYTES(literal) (literal), sizeof(literal) - 1
 
-TEST_DEFAULTS(.before = setup, .after = teardown);
+TEST_DEFAULTS(.before = arena_setup, .after = arena_teardown);
 
 TEST(numbers_are_big_endian)
 {

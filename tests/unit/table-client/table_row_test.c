@@ -13,6 +13,7 @@
 #include <table.cell.h>
 
 #include "chance.h"
+#include "arena_fixture.h"
 #include "test.h"
 
 /* All kinds, never NULL and nullable, and lists. Numbers are not in the order of members. */
@@ -103,18 +104,12 @@ static const struct cell_column columns[] = {
 #define N_COLUMNS (sizeof columns / sizeof *columns)
 
 static const struct table_row_type type = { "all", columns, N_COLUMNS, sizeof(struct all) };
-static struct cell_arena arena;
 static struct cell_error err;
 
 static void setup(void)
 {
 	cell_arena_init(&arena, 0);
 	err = (struct cell_error){ 0 };
-}
-
-static void teardown(void)
-{
-	cell_arena_deinit(&arena);
 }
 
 /* The bytes of ROW, one spare one behind them, in memory of exactly that size. */
@@ -206,7 +201,7 @@ static void is_full(const struct all *row)
 
 static const unsigned ways[] = { 0, CELL_DECODE_IN_PLACE, CELL_DECODE_BYTES_STAY };
 
-TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+TEST_DEFAULTS(.before = setup, .after = arena_teardown, .timeout_s = 60);
 
 TEST(every_kind_comes_back, .times = 3)
 {
