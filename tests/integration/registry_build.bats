@@ -49,6 +49,14 @@ project() {
 	[[ $output == *"| fine"* ]]
 }
 
+@test "a build finds the header and the run-time library of a provider" {
+	scripted 'echo "int main(void) { cell_telemetry_begin(0, 0); }" |
+		cc -I/cell/include -I/cell/include/cell/proto -include cell/telemetry.h -xc -c -o a.o -
+		cc -r -o b.o a.o /cell/lib/libcell-telemetry.a
+		nm b.o | grep -q "T cell_telemetry_begin"' 'inputs = build.sh'
+	package_publish job
+}
+
 @test "a build that wants the network is refused, even if it hides the attempt" {
 	scripted "/usr/bin/python3 -c 'from socket import *
 server = create_server((\"127.0.0.1\", 4242))
