@@ -19,6 +19,15 @@ static const json_t *member(const json_t *row, const char *key)
 	return json_object_get(row, key);
 }
 
+/* A mistyped key would look like a column without values. */
+static void key_check(const json_t *object, const char *key)
+{
+	if (json_object_getn(object, key, strcspn(key, ".")))
+		return;
+	fprintf(stderr, "the result has no member '%s'\n", key);
+	abort();
+}
+
 const char *show_text(const json_t *row, const char *key)
 {
 	return json_string_value(member(row, key)) ?: "";
@@ -151,10 +160,12 @@ void show_table(const struct out *out, const json_t *rows, const struct show_col
 		const struct show_column *column = &columns[i % n];
 		const json_t *row = json_array_get(rows, i / n);
 
-		if (column->put)
+		if (column->put) {
 			column->put(table, row);
-		else
-			column_put(table, column, member(row, column->key));
+			continue;
+		}
+		key_check(row, column->key);
+		column_put(table, column, member(row, column->key));
 	}
 	out_table_print(table, out);
 	out_table_free(table);
@@ -168,6 +179,8 @@ int show_json(struct command *command, json_t *value, const struct show *how)
 				 : json_pack("[O]", value);
 	int r = 0;
 
+	if (value && how->rows)
+		key_check(value, how->rows);
 	if (!value || !rows)
 		r = no_memory(&command->error, "the result");
 	else if (command->is_json)

@@ -4,7 +4,11 @@
 #include "test.h"
 #include "txn.cell.h"
 
+#include <signal.h>
 #include <stdlib.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 static const struct txn_transaction transactions[] = {
 	{ .n_txn = 2,
@@ -85,4 +89,19 @@ TEST(a_reply_without_a_list_is_one_row)
 {
 	shows(&listed, &(struct show){ .columns = { { .key = "committed" } } },
 	      "COMMITTED\n        7\n");
+}
+
+TEST(a_mistyped_column_is_a_bug)
+{
+	const struct show how = { .columns = { { .key = "comitted" } } };
+	struct command command = { .out = out_open(stdout, "never") };
+	pid_t pid = fork();
+	int status;
+
+	if (pid == 0) {
+		(void)prctl(PR_SET_DUMPABLE, 0);
+		_exit(show_reply(&command, &txn_listed_type, &listed, &how));
+	}
+	ck_assert_int_eq(waitpid(pid, &status, 0), pid);
+	ck_assert(WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT);
 }
