@@ -5,6 +5,7 @@
 #include "nat/rpc.h"
 #include "nearby.h"
 #include "peer_link.h"
+#include "signature.h"
 #include "trunk.h"
 
 #include <cell/internal/clock.h>
@@ -502,6 +503,20 @@ static int set_nat_options(struct cell_call *call, void *self,
 	return err ? err : nat_rpc_status(call, self, out);
 }
 
+static int sign(struct cell_call *call, void *self, const struct gateway_signed *in,
+		struct gateway_signed *out)
+{
+	int err = owner_only(call, "signing");
+
+	return err ? err : signature_make(call, self, in, out);
+}
+
+static int verify(struct cell_call *call, void *self, const struct gateway_signed *in,
+		  struct gateway_member_name *out)
+{
+	return signature_check(call, self, in, &out->node);
+}
+
 const struct gateway_handlers gateway_handlers = {
 	.attend = attend,
 	.send = send_parcel,
@@ -519,4 +534,6 @@ const struct gateway_handlers gateway_handlers = {
 	.add_rendezvous = add_rendezvous,
 	.remove_rendezvous = remove_rendezvous,
 	.set_nat_options = set_nat_options,
+	.sign = sign,
+	.verify = verify,
 };
