@@ -2,6 +2,7 @@
 
 #include <sodium.h>
 
+#include "../rpc/reserved.h"
 #include "logs.cell.h"
 #include "methods.h"
 
@@ -60,7 +61,9 @@ static int on_range(struct cell_call *call, void *self, const struct kv_range_re
 static int on_commit(struct cell_call *call, void *self, const struct kv_transaction *in,
 		     struct kv_outcome *out)
 {
-	return RUN(etcd_commit, call, self, in, out);
+	int r = reserved_check(cell_call_peer(call), in, cell_error_slot(call));
+
+	return r ? r : RUN(etcd_commit, call, self, in, out);
 }
 
 static int on_watch(struct cell_call *call, void *self, const struct kv_watch_request *in,

@@ -1,4 +1,5 @@
 /* The service KeyValue. Each method has a handler, and a function that runs on the leader. */
+#include "reserved.h"
 #include "route.h"
 #include "rpc.h"
 
@@ -48,7 +49,10 @@ static int commit(struct cell_call *call, void *self, const struct kv_transactio
 {
 	struct kv_transaction named = *in;
 	uint8_t id[UUID_BYTES];
+	int err = reserved_check(cell_call_peer(call), in, cell_error_slot(call));
 
+	if (err)
+		return err;
 	if (!in->n_request) {
 		uuid_make(id);
 		named.n_request = sizeof id;

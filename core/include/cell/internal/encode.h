@@ -3,6 +3,7 @@
 
 #include <cell/arena.h>
 #include <cell/codec.h>
+#include <cell/internal/memory.h>
 #include <cell/message.h>
 
 /* MESSAGE, encoded. `at` is NULL without memory, or if it cannot be encoded. */
@@ -39,4 +40,14 @@ static inline void *message_clone(struct cell_arena *arena,
 	    type->decode(copy, bytes.at, bytes.len, CELL_DECODE_IN_PLACE, arena, NULL) < 0)
 		return NULL;
 	return copy;
+}
+
+/* Make TO a copy of FROM, with all that it points to in ARENA. Errors as above. */
+static inline int message_copy(struct cell_arena *arena, const struct cell_message_type *type,
+			       const void *from, void *to, struct cell_error *err)
+{
+	struct cell_bytes bytes = message_encode(arena, type, from);
+
+	return bytes.at ? message_decode(arena, type, bytes, to, err)
+			: no_memory(err, "a %s", type->name);
 }

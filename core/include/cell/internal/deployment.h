@@ -1,0 +1,94 @@
+/* What the autoscaler, nucleus and the commands all read from proto/deploy.proto. Pure. */
+#pragma once
+
+#include <cell/internal/encode.h>
+#include <deploy.cell.h>
+#include <string.h>
+
+/* Revisions of a cell that run at one time. */
+#define DEPLOYMENT_REVISIONS_MAX 4
+#define DEPLOYMENT_COUNT_MAX     100000
+#define DEPLOYMENT_STEPS_MAX     16
+#define DEPLOYMENT_PERIOD_MIN_MS 1000
+
+/* The keys of the wanted state in consensus. No cell but the autoscaler may write them. */
+#define DEPLOYMENT_PREFIX "cell.autoscaler/"
+
+/* The purpose of a release's signature: see Gateway.Sign. */
+#define DEPLOYMENT_PURPOSE "deploy 1"
+
+/* The revision NUMBER of DEPLOYMENT, or NULL. */
+static inline const struct deploy_revision *deployment_revision(
+	const struct deploy_deployment *deployment, uint64_t number)
+{
+	for (size_t i = 0; i < deployment->n_revisions; i++)
+		if (deployment->revisions[i].number == number)
+			return &deployment->revisions[i];
+	return NULL;
+}
+
+/* NODE's share of REVISION, or NULL. */
+static inline const struct deploy_share *deployment_find_share(
+	const struct deploy_revision *revision, const char *node)
+{
+	for (size_t low = 0, high = revision->n_shares; low < high;) {
+		size_t middle = low + (high - low) / 2;
+		int order = strcmp(node, revision->shares[middle].node);
+
+		if (order == 0)
+			return &revision->shares[middle];
+		if (order < 0)
+			high = middle;
+		else
+			low = middle + 1;
+	}
+	return NULL;
+}
+
+/* How many instances of REVISION NODE should run. */
+static inline uint32_t deployment_share(const struct deploy_revision *revision,
+					const char *node)
+{
+	const struct deploy_share *share = deployment_find_share(revision, node);
+
+	return share ? share->count : 0;
+}
+
+/* What RELEASE grants, in ARENA; it names a bundle. This does not check the signature. */
+static inline int deployment_grant(const struct deploy_release *release,
+				   struct cell_arena *arena, struct deploy_grant *ret_grant,
+				   struct cell_error *err)
+{
+	int r = message_decode(arena, &deploy_grant_type,
+			       (struct cell_bytes){ release->n_grant, release->grant },
+			       ret_grant, err);
+
+	if (r == 0 && ret_grant->n_bundles == 0)
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "the release names no bundle");
+	return r;
+}
+
+static inline bool deployment_has_right(const struct deploy_allowed *allowed,
+					const char *right)
+{
+	for (size_t i = 0; i < allowed->n_rights; i++)
+		if (strcmp(allowed->rights[i], right) == 0)
+			return true;
+	return false;
+}
+
+static inline int deployment_unknown(const char *cell, struct cell_error *err)
+{
+	return cell_fail(err, CELL_NOT_FOUND,
+			 "'%.63s' is not deployed; `cell deploy PATH` deploys a folder, and "
+			 "`cell autoscaler` lists what is deployed",
+			 cell);
+}
+
+static inline int deployment_needs_cluster(struct cell_error *err)
+{
+	return cell_fail(
+		err, CELL_FAILED_PRECONDITION,
+		"a mesh keeps its deployments in a consensus cluster, and this one has "
+		"none; `cell deploy consensus --instances 3` founds one");
+}
