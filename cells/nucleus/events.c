@@ -1,5 +1,7 @@
 #include "events.h"
 
+#include "agent/match.h"
+#include "agent/summon.h"
 #include "deploy.h"
 #include "peers.h"
 
@@ -13,11 +15,13 @@ static void on_change(struct nucleus *nucleus)
 	/* With a cluster, the lock decides which singleton runs, not the age. */
 	if (!nucleus->cluster.is_known || !nucleus->singletons.has_permits)
 		deploy_check_singletons(nucleus);
+	summon_check(nucleus);
 	peers_changed(nucleus);
 }
 
 static void on_instance(struct nucleus *nucleus, const struct core_instance_info *info)
 {
+	match_instance(nucleus, info);
 	if (info)
 		singletons_take(nucleus, info);
 	else

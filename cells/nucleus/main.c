@@ -3,6 +3,7 @@
  *
  * cellcore reports the instances of this node. Other nuclei report theirs.
  */
+#include "agent/rpc.h"
 #include "events.h"
 #include "local.h"
 #include "nucleus.h"
@@ -35,6 +36,8 @@ static int start(struct nucleus *nucleus, struct cell_call *call)
 	err = singletons_start(nucleus, call);
 	if (!err)
 		err = cell_serve(call, &nucleus_service, &nucleus_handlers, nucleus);
+	if (!err)
+		err = agent_start(nucleus, call);
 	cell_on_resolve(call, resolve_cell, nucleus);
 	if (!err)
 		err = peers_start(nucleus, call);
@@ -47,14 +50,17 @@ int main(void)
 				   .events = &nucleus_events,
 				   .forget_due_ms = UINT64_MAX,
 				   .lease_due_ms = UINT64_MAX };
-	int err = start(&nucleus, nucleus.call);
+	int err;
 
+	list_init(&nucleus.agent.holdings);
+	err = start(&nucleus, nucleus.call);
 	if (!err)
 		err = cell_loop_run(nucleus.call);
 	peers_leave(&nucleus);
 	err = cell_exit(nucleus.call, err);
 	peers_free(&nucleus);
 	local_deinit(&nucleus);
+	agent_deinit(&nucleus.agent);
 	directory_free(nucleus.directory);
 	return err;
 }

@@ -1,10 +1,12 @@
 /*
  * The running nucleus. local.c follows this node's instances, peers.c talks to other nuclei,
- * deploy.c starts and stops instances, and rpc.c answers calls. A part reports what has
+ * deploy.c starts and stops instances, agent/ runs deployments, and rpc.c answers calls.
+ * A part reports what has
  * happened through `events`, and events.c passes that on.
  */
 #pragma once
 
+#include "agent/agent.h"
 #include "cluster.h"
 #include "directory/directory.h"
 #include "singleton.h"
@@ -53,6 +55,7 @@ struct nucleus {
 	struct watchers watchers;
 	uint64_t seen; /* index of the last change that watchers were woken for */
 
+	struct agent agent;
 	struct cluster cluster;
 	struct singletons singletons;
 	struct peers *peers;

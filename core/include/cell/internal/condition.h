@@ -59,3 +59,26 @@ static inline void condition_wake(struct condition *condition)
 		cell_event_set(&waiter->event);
 	}
 }
+
+/* A lock that a handler or task holds across its waits. A zeroed one is free. */
+struct task_lock {
+	bool is_held;
+	struct condition released;
+};
+
+/* Returns 0, or what cell_event_wait() does: then it is not taken. */
+static inline int task_lock_take(struct task_lock *lock, struct cell_call *call)
+{
+	int err = 0;
+
+	while (!err && lock->is_held)
+		err = condition_wait(&lock->released, call);
+	lock->is_held |= !err;
+	return err;
+}
+
+static inline void task_lock_release(struct task_lock *lock)
+{
+	lock->is_held = false;
+	condition_wake(&lock->released);
+}

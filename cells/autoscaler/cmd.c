@@ -1,0 +1,229 @@
+/*
+ * cell autoscaler, and the verbs of deploying: cell deploy, swap, restart, scale, rollout and
+ * drain. One program under seven names; see their pages.
+ */
+#include "cmd.h"
+
+#include <cell/internal/entries.h>
+#include <cell/internal/show.h>
+#include <stdlib.h>
+
+/* A dead autoscaler's successor runs within this time. */
+#define ASK_MS 20000
+
+/* ---- what all of them need ---- */
+
+const struct opts_argument deployed_cell[] = {
+	{ "CELL", .help = "a deployed cell", .words = OPTS_CELL },
+	{ 0 },
+};
+
+void *command_alloc(struct command *command, size_t size)
+{
+	void *memory = cell_arena_calloc(cell_arena(command_call(command)), 1, size + 1);
+
+	if (!memory)
+		exit(command_end(command, command_fail(command, -ENOMEM, "out of memory")));
+	return memory;
+}
+
+int status_get(struct command *command, const char *cell,
+	       struct autoscaler_status *ret_status)
+{
+	struct cell_call *call = cell_within_ms(command_call(command), ASK_MS);
+
+	return autoscaler_get(call, &(struct autoscaler_cell_name){ cell }, ret_status);
+}
+
+int wanted_get(struct command *command, const char *cell,
+	       const struct deploy_deployment **ret_wanted)
+{
+	struct autoscaler_status status;
+	int err = status_get(command, cell, &status);
+
+	if (!err && status.deployment->ended)
+		return deployment_unknown(cell, &command->error);
+	if (!err)
+		*ret_wanted = status.deployment;
+	return err;
+}
+
+const struct deploy_revision *revision_wanted(const struct deploy_deployment *wanted)
+{
+	const struct deploy_rollout *rollout = wanted->rollout;
+
+	return deployment_revision(wanted,
+				   rollout && rollout->phase != DEPLOY_PHASE_ROLLING_BACK
+					   ? rollout->to
+					   : wanted->stable);
+}
+
+bool is_deployed(struct command *command, const char *cell)
+{
+	struct deploy_copies copies = { 0 };
+
+	(void)deploy_agent_list(cell_within_ms(command_call(command), ASK_MS), &copies);
+	for (size_t i = 0; i < copies.n_deployments; i++)
+		if (strcmp(copies.deployments[i].cell, cell) == 0)
+			return !copies.deployments[i].ended;
+	return false;
+}
+
+int order_submit(struct command *command, const struct deploy_order *order,
+		 struct deploy_deployment *ret_wanted)
+{
+	struct cell_call *call = cell_within_ms(command_call(command), ASK_MS);
+
+	return explain(command, deploy_agent_submit(call, order, ret_wanted));
+}
+
+/* ---- cell autoscaler ---- */
+
+static const struct opts_command explain_table = {
+	.name = "explain",
+	.summary = "show the inputs and the reason of the last decision",
+	.arguments = deployed_cell,
+};
+
+static const struct opts_example examples[] = {
+	{ "cell autoscaler", "what is deployed, and how many instances are ready" },
+	{ "cell autoscaler explain shop", "why does it have this many?" },
+	{ 0 },
+};
+
+static const struct opts_command table = {
+	.name = "cell autoscaler",
+	.summary = "list the deployments, and explain their counts",
+	.examples = examples,
+	.commands = (const struct opts_command *const[]){ &explain_table, NULL },
+	.stands_alone = true,
+	.has_json = true,
+};
+
+static int list(struct command *command)
+{
+	static const struct show listing = {
+		.rows = "deployments",
+		.columns = { { "cell", .style = OUT_BOLD },
+			     { .key = "revision" },
+			     { .key = "ready" },
+			     { .key = "count" },
+			     { .key = "scaling" },
+			     { "state", .may_shrink = true } },
+		.none = "nothing is deployed; `cell deploy PATH` deploys a folder",
+	};
+	struct autoscaler_list_cursor cursor =
+		autoscaler_list(cell_within_ms(command_call(command), ASK_MS));
+	const struct autoscaler_status *status;
+	json_t *rows = json_array();
+	int err;
+
+	while ((status = autoscaler_list_next(&cursor)))
+		(void)json_array_append_new(rows, status_json(status));
+	err = autoscaler_list_end(&cursor);
+	err = err ? err
+		  : show_json(command, json_pack("{s:O}", "deployments", rows), &listing);
+	json_decref(rows);
+	return err;
+}
+
+/* A value or a target of INPUT, for people. */
+static const char *input_text(const struct autoscaler_input *input, double value,
+			      char out[static OUT_NUMBER_SIZE])
+{
+	if (strcmp(input->name, "memory") == 0)
+		return out_bytes(out, (uint64_t)value);
+	if (strcmp(input->name, "p99") == 0)
+		return out_duration(out, (uint64_t)(value * 1000));
+	(void)snprintf(out, OUT_NUMBER_SIZE,
+		       strcmp(input->name, "cpu") == 0 ? "%.0f %%" : "%.4g", value);
+	return out;
+}
+
+static void decision_print(const struct out *out, const struct autoscaler_decision *decision)
+{
+	static const struct out_column columns[] = {
+		{ .title = "INPUT" },
+		{ .title = "EACH", .is_right = true },
+		{ .title = "TARGET", .is_right = true },
+		{ .title = "WANTS", .is_right = true },
+		{ 0 },
+	};
+	struct out_table *rows = out_table_new(columns);
+	char text[OUT_NUMBER_SIZE];
+
+	for (size_t i = 0; i < decision->n_inputs; i++) {
+		const struct autoscaler_input *input = &decision->inputs[i];
+
+		out_cell(rows, OUT_BOLD, "%s", input->name);
+		out_cell(rows, OUT_PLAIN, "%s",
+			 input->missing ? "missing" : input_text(input, input->value, text));
+		out_cell(rows, OUT_PLAIN, "%s", input_text(input, input->target, text));
+		out_cell(rows, OUT_PLAIN, input->missing ? "-" : "%u", input->wanted);
+	}
+	out_table_print(rows, out);
+	out_table_free(rows);
+	out_print(out, OUT_PLAIN,
+		  "\n%" PRIu64 " s ago, with %u of %u instances ready, it chose %u: %s\n",
+		  decision->age_ms / 1000, decision->measured, decision->count,
+		  decision->result, decision->reason);
+}
+
+static int explain_count(struct command *command, const char *cell)
+{
+	const struct deploy_deployment *wanted;
+	struct autoscaler_status status;
+	int err = status_get(command, cell, &status);
+
+	if (err || status.deployment->ended)
+		return err ? err : deployment_unknown(cell, &command->error);
+	wanted = status.deployment;
+	if (command->is_json)
+		return command_json(command, status_json(&status));
+	if (!wanted->scaling)
+		out_print(&command->out, OUT_PLAIN,
+			  "%s has a fixed count of %u; `cell scale %s auto` autoscales it\n",
+			  cell, wanted->count, cell);
+	else if (wanted->count == 0)
+		out_print(
+			&command->out, OUT_PLAIN,
+			"%s has no instance, because nobody calls it; the next call starts one\n",
+			cell);
+	else if (!status.decision)
+		out_print(&command->out, OUT_PLAIN,
+			  "%s has %u instances; its first period is not over\n", cell,
+			  wanted->count);
+	else
+		decision_print(&command->out, status.decision);
+	return 0;
+}
+
+static int run(struct command *command, const struct options *)
+{
+	return command->opts.command == &explain_table
+		       ? explain_count(command, command_arg(command, 0))
+		       : list(command);
+}
+
+/* ---- which ---- */
+
+int main(int argc, char **argv)
+{
+	static const struct verb own = { &table, run };
+	const struct verb *const verbs[] = { &deploy_verb, &swap_verb,    &restart_verb,
+					     &scale_verb,  &rollout_verb, &drain_verb };
+	struct options o = { .instances = UNSET, .min = UNSET, .max = UNSET };
+	const char *name = strrchr(argv[0], '-');
+	const struct verb *verb = &own;
+	struct command command;
+	int err;
+
+	for (size_t i = 0; name && i < sizeof verbs / sizeof verbs[0]; i++)
+		if (strcmp(name + 1, verbs[i]->table->name + strlen("cell ")) == 0)
+			verb = verbs[i];
+	if (!command_begin(&command, verb->table, argc, argv, &o))
+		return command.exit_code;
+	err = verb->run(&command, &o);
+	/* A usage error has been printed. */
+	return err > 0 ? err : command_end(&command, err);
+}

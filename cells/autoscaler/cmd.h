@@ -1,0 +1,164 @@
+/* The commands of deploying: one program under several names. */
+#pragma once
+
+#include "autoscaler.cell.h"
+#include "registry.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/command.h>
+#include <cell/internal/deployment.h>
+
+/* Of a number that was not given. */
+#define UNSET UINT64_MAX
+
+/* The options of all verbs. Texts are NULL, and other values 0, if they were not given. */
+struct options {
+	uint64_t instances; /* or UNSET */
+	const char *node, *near, *label, *region, *package;
+	bool separate_tables;
+
+	const char *strategy, *steps;
+	uint64_t wait_ns;
+	uint64_t to;
+	bool grant, force, detach, follows, undo;
+
+	uint64_t min, max; /* or UNSET */
+	uint64_t cpu, memory_bytes, p99_ns, calls, period_ns, cooldown_ns;
+	const char *metric;
+};
+
+#define OPTION(member) offsetof(struct options, member)
+#define OPTION_DETACH                                                                        \
+	{                                                                                    \
+		'd', "detach", OPTS_FLAG, OPTION(detach),                                    \
+			.help = "do not wait for the result"                                 \
+	}
+/* Of each verb that starts a rollout. */
+#define OPTIONS_PACE                                                                         \
+	{ 's',                                                                               \
+	  "strategy",                                                                        \
+	  OPTS_TEXT,                                                                         \
+	  OPTION(strategy),                                                                  \
+	  .value = "STRATEGY",                                                               \
+	  .choices = "rolling|canary|blue-green",                                            \
+	  .help = "how the new version replaces the old one (rolling)" },                    \
+		{ 0,                                                                         \
+		  "steps",                                                                   \
+		  OPTS_TEXT,                                                                 \
+		  OPTION(steps),                                                             \
+		  .value = "PERCENTS",                                                       \
+		  .help = "the new version's part in each step: 10%,50%,100%" },             \
+		{ 0,                                                                         \
+		  "wait",                                                                    \
+		  OPTS_DURATION,                                                             \
+		  OPTION(wait_ns),                                                           \
+		  .value = "DURATION",                                                       \
+		  .help = "how long the gate watches each step" },                           \
+		OPTION_DETACH
+/* Of each verb that may bring new files. */
+#define OPTIONS_CONSENT                                                                      \
+	{ 0, "grant", OPTS_FLAG, OPTION(grant),                                              \
+	  .help = "allow rights that the running version does not have" },                   \
+	{                                                                                    \
+		'f', "force", OPTS_FLAG, OPTION(force),                                      \
+			.help = "go on although old callers or the old version would break"  \
+	}
+
+struct verb {
+	const struct opts_command *table;
+	int (*run)(struct command *command, const struct options *o);
+};
+
+extern const struct verb deploy_verb, swap_verb, restart_verb, scale_verb, rollout_verb,
+	drain_verb;
+
+extern const struct opts_argument deployed_cell[];
+
+/*
+ * Each function leaves an error's text in the command or in its call. A verb returns what
+ * command_usage() does, too.
+ */
+
+/* ---- cmd.c ---- */
+
+/* The status of CELL, also if its deployment has ended. CELL_NOT_FOUND: it never had one. */
+int status_get(struct command *command, const char *cell,
+	       struct autoscaler_status *ret_status);
+
+/* The deployment of CELL, which has not ended. */
+int wanted_get(struct command *command, const char *cell,
+	       const struct deploy_deployment **ret_wanted);
+
+/* The revision that WANTED, which has not ended, runs or is on its way to. */
+const struct deploy_revision *revision_wanted(const struct deploy_deployment *wanted);
+
+/* Whether this node has heard of a deployment of CELL. It starts no autoscaler. */
+bool is_deployed(struct command *command, const char *cell);
+
+int order_submit(struct command *command, const struct deploy_order *order,
+		 struct deploy_deployment *ret_wanted);
+
+/* SIZE zeroed bytes in the command's call. Without memory the command ends. */
+void *command_alloc(struct command *command, size_t size);
+
+/* ---- cmd_add.c ---- */
+
+int add_instances(struct command *command, const struct options *o, const char *cell);
+
+/* ---- cmd_place.c ---- */
+
+/* --label and --region as one list with commas; NULL if neither was given. */
+const char *labels_given(struct command *command, const struct options *o);
+
+/*
+ * The placement of ORDER: that of WANTED (NULL: there is none yet), changed by O. Refuses to
+ * spread the tables of a version that HAS_TABLES.
+ */
+int placement_choose(struct command *command, const struct options *o,
+		     const struct deploy_deployment *wanted, bool has_tables,
+		     struct deploy_order *order);
+
+/* ---- cmd_version.c ---- */
+
+/* A bundle of this node, and what it says of itself. */
+struct version {
+	struct registry_bundle bundle;
+	const char *source; /* as in struct deploy_revision */
+	struct deploy_policy policy;
+	bool has_tables; /* in its node's own celldb */
+};
+
+/* Pack the manifest or folder PATH, or else the PACKAGE. */
+int version_pack(struct command *command, const char *path, const char *package,
+		 struct version *ret_version);
+
+/* The version of REVISION, which is fetched from other nodes if need be. */
+int version_fetch(struct command *command, const struct deploy_revision *revision,
+		  struct version *ret_version);
+
+/* ---- cmd_release.c ---- */
+
+/*
+ * Make VERSION the wanted one, apply O, and follow the result. IS_AGAIN: roll it out even if
+ * it runs already.
+ */
+int release(struct command *command, const struct options *o, const struct version *version,
+	    bool is_again);
+
+/* The steps that TEXT names, in the call. */
+int steps_parse(struct command *command, const char *text, struct deploy_pace *pace);
+
+/* ---- cmd_follow.c ---- */
+
+/*
+ * Unless O says --detach, wait until WANTED's cell has settled, and show the way there. Fails
+ * if the rollout to the revision NUMBER (0: none) does, or if instances are missing.
+ */
+int follow(struct command *command, const struct options *o,
+	   const struct deploy_deployment *wanted, uint64_t number);
+
+/* STATUS for --json, and for a row of a listing. */
+json_t *status_json(const struct autoscaler_status *status);
+
+/* "as wanted", or "revision 2, canary, step 2 of 3, 50 % of calls: …", in OUT. */
+const char *state_text(const struct autoscaler_status *status, char *out, size_t size);

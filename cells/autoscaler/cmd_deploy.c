@@ -1,0 +1,207 @@
+/* cell deploy, cell swap and cell restart: the verbs that bring a version. */
+#include "cmd.h"
+
+#include "core.cell.h"
+
+#include <cell/internal/path.h>
+#include <cell/internal/place.h>
+
+static int deploy_files(struct command *command, const struct options *o, const char *path)
+{
+	struct version version;
+	int err = version_pack(command, path, o->package, &version);
+
+	return err ? err : release(command, o, &version, false);
+}
+
+/* ---- cell deploy ---- */
+
+static const struct opts_option deploy_options[] = {
+	{ 'i', "instances", OPTS_NUMBER, OPTION(instances), .value = "N",
+	  .help = "for a PATH and for consensus, the number in all; else, how many to add (1)",
+	  .max = DEPLOYMENT_COUNT_MAX },
+	{ 'n', "node", OPTS_TEXT, OPTION(node), .value = "NODE",
+	  .help = "only on this node" },
+	{ 0, "near", OPTS_TEXT, OPTION(near), .value = "NODE",
+	  .help = "as near to this node as possible" },
+	{ 'l', "label", OPTS_TEXT, OPTION(label), .value = "KEY=VALUE",
+	  .help = "only on nodes with this label; separate several with ','" },
+	{ 'r', "region", OPTS_TEXT, OPTION(region), .value = "REGION",
+	  .help = "only on nodes with the label region=REGION" },
+	{ 'p', "package", OPTS_TEXT, OPTION(package), .value = "NAME[@VERSION]",
+	  .help = "deploy a published package" },
+	{ 0, "separate-tables", OPTS_FLAG, OPTION(separate_tables),
+	  .help = "accept that each node has its own rows of the program's tables" },
+	OPTIONS_PACE,
+	OPTIONS_CONSENT,
+	{ 0 },
+};
+
+static const struct opts_argument deploy_arguments[] = {
+	{ "PATH|CELL",
+	  .help = "a folder or a manifest (it has a '/', or is '.'), or a cell that the nodes "
+		  "know; CELL@NODE: on that node",
+	  .words = OPTS_CELL, .may_be_path = true, .may_have_node = true,
+	  .is_optional = true },
+	{ 0 },
+};
+
+static const struct opts_example deploy_examples[] = {
+	{ "cell deploy ./shop --instances 3",
+	  "copy it to the nodes, and keep three running" },
+	{ "cell deploy ./shop --strategy canary",
+	  "replace it, trying a tenth of the calls first" },
+	{ "cell deploy greeter -i 3 -l zone=a",
+	  "three more of a known cell, on nodes of zone a" },
+	{ 0 },
+};
+
+static const struct opts_command deploy_table = {
+	.name = "cell deploy",
+	.summary = "run a program on the nodes of the mesh, or replace it",
+	.text = "Waits until the instances are ready, or reports why one is not.",
+	.examples = deploy_examples,
+	.options = deploy_options,
+	.arguments = deploy_arguments,
+	.has_json = true,
+};
+
+/* A deployed cell gets more instances by a higher count. */
+static int add_to_count(struct command *command, const struct options *given,
+			const char *cell)
+{
+	const struct deploy_deployment *wanted;
+	struct options o = *given;
+	struct version version;
+	int err = wanted_get(command, cell, &wanted);
+
+	if (!err && (o.node || o.near || o.label || o.region))
+		return command_fail(
+			command, CELL_INVALID_ARGUMENT,
+			"%s is deployed, so all of its instances have one placement; "
+			"`cell deploy PATH` changes it",
+			cell);
+	err = err ? err : version_fetch(command, revision_wanted(wanted), &version);
+	if (err)
+		return err;
+	o.instances = wanted->count + (o.instances == UNSET ? 1 : o.instances);
+	return release(command, &o, &version, false);
+}
+
+static int deploy_name(struct command *command, const struct options *o, const char *cell)
+{
+	const char *manifest =
+		cell_arena_printf(cell_arena(command_call(command)), "./%s.cell", cell);
+	bool has_file = manifest && path_exists(manifest);
+	int err;
+
+	if (is_deployed(command, cell))
+		return add_to_count(command, o, cell);
+	if (o->strategy || o->steps || o->wait_ns)
+		return command_usage(command, "a rollout needs a path: cell deploy ./FOLDER");
+	if (has_file && place_check_cell(command_call(command), cell) == CELL_NOT_FOUND)
+		return deploy_files(command, o, manifest);
+	err = add_instances(command, o, cell);
+	if (!err && has_file)
+		command_note(
+			command,
+			"the node knew %s already, so no file was copied; `cell deploy .` copies it",
+			cell);
+	return err;
+}
+
+static int deploy(struct command *command, const struct options *given)
+{
+	const char *word = command_arg(command, 0);
+	bool is_path = word && (strchr(word, '/') || word[0] == '.' || strstr(word, ".cell"));
+	struct place place = place_of(is_path ? NULL : word);
+	struct options o = *given;
+
+	if (!word == !o.package)
+		return command_usage(command,
+				     word ? "'%s' or --package: which?"
+					  : "missing PATH or CELL",
+				     word);
+	if (place.node && o.node)
+		return command_usage(command, "'%s' and --node: which node?", word);
+	o.node = place.node ? place.node : o.node;
+	if (o.node && o.near)
+		return command_usage(command, "on '%s', or near '%s'?", o.node, o.near);
+	if (!is_path && word && o.instances == 0)
+		return command_usage(
+			command,
+			"--instances must be 1 or more; `cell scale %s 0` stops a deployed cell",
+			place.cell);
+	return is_path || !word ? deploy_files(command, &o, word)
+				: deploy_name(command, &o, place.cell);
+}
+
+const struct verb deploy_verb = { &deploy_table, deploy };
+
+/* ---- cell swap ---- */
+
+static const struct opts_command swap_table = {
+	.name = "cell swap",
+	.summary = "deploy a cell again from its last folder",
+	.examples = (const struct opts_example[]){ { "cell build && cell swap shop",
+						     "roll out what was just built" },
+						   { 0 } },
+	.options = (const struct opts_option[]){ OPTIONS_PACE, OPTIONS_CONSENT, { 0 } },
+	.arguments = deployed_cell,
+	.has_json = true,
+};
+
+static int swap(struct command *command, const struct options *o)
+{
+	const struct deploy_deployment *wanted;
+	const struct deploy_revision *last;
+	struct core_node_status own;
+	struct version version;
+	int err = wanted_get(command, command_arg(command, 0), &wanted);
+
+	err = err ? err : core_status(command_call(command), &own);
+	if (err)
+		return err;
+	last = wanted->history[0].revision;
+	if (!last->source[0])
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"this node knows no folder of %s; name one with `cell deploy PATH`, "
+			"or use `cell deploy --package NAME`",
+			wanted->cell);
+	if (strcmp(last->deployer, own.node) != 0)
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"the folder of %s is on %s; swap it there, or use `cell deploy PATH`",
+			wanted->cell, last->deployer);
+	err = version_pack(command, last->source, NULL, &version);
+	return err ? err : release(command, o, &version, false);
+}
+
+const struct verb swap_verb = { &swap_table, swap };
+
+/* ---- cell restart ---- */
+
+static const struct opts_command restart_table = {
+	.name = "cell restart",
+	.summary = "replace each instance of a deployed cell by a new one",
+	.text = "The version stays, and no call is lost.",
+	.examples =
+		(const struct opts_example[]){
+			{ "cell restart shop", "after a change of its overrides" }, { 0 } },
+	.options = (const struct opts_option[]){ OPTIONS_PACE, { 0 } },
+	.arguments = deployed_cell,
+	.has_json = true,
+};
+
+static int restart(struct command *command, const struct options *o)
+{
+	const struct deploy_deployment *wanted;
+	struct version version;
+	int err = wanted_get(command, command_arg(command, 0), &wanted);
+
+	err = err ? err : version_fetch(command, revision_wanted(wanted), &version);
+	return err ? err : release(command, o, &version, true);
+}
+
+const struct verb restart_verb = { &restart_table, restart };

@@ -1,0 +1,142 @@
+/* Where a deployment may run, by the options of its deploys. */
+#include "cmd.h"
+
+#include <cell/internal/entries.h>
+#include <cell/internal/place.h>
+#include <stdlib.h>
+
+/* Placement tells only so many nodes apart by nearness. */
+#define NEAREST_MAX 32
+
+const char *labels_given(struct command *command, const struct options *o)
+{
+	if (!o->region)
+		return o->label;
+	return cell_arena_printf(cell_arena(command_call(command)), "region=%s%s%s",
+				 o->region, o->label && *o->label ? "," : "", o->label ?: "");
+}
+
+static int labels_set(struct command *command, const char *text,
+		      struct deploy_placement *placement)
+{
+	const struct nucleus_label *labels;
+	int err = labels_parse(command, text, &labels, &placement->n_labels);
+	const char **words = command_alloc(command, placement->n_labels * sizeof *words);
+
+	for (size_t i = 0; !err && i < placement->n_labels; i++)
+		words[i] = cell_arena_printf(cell_arena(command_call(command)), "%s=%s",
+					     labels[i].key, labels[i].value);
+	placement->labels = words;
+	return err;
+}
+
+static int nearest_first(const void *a, const void *b)
+{
+	const struct nucleus_distance *x = a, *y = b;
+
+	return x->rtt_us < y->rtt_us ? -1 : x->rtt_us > y->rtt_us;
+}
+
+/* Order the nodes by their distance from NEAR, or (NULL) from the first of MESH: this one. */
+static int nearest_set(struct command *command, const struct nucleus_node_list *mesh,
+		       const char *near, struct deploy_placement *placement)
+{
+	struct nucleus_distance *ways = command_alloc(command, mesh->n_nodes * sizeof *ways);
+	const char **names = command_alloc(command, NEAREST_MAX * sizeof *names);
+	struct nucleus_distance_list all = { 0 };
+	size_t n = 0;
+	int err = near ? place_check_node(command_call(command), near) : 0;
+
+	if (!err && near)
+		err = nucleus_distances(command_call(command), &all);
+	for (size_t i = 0; i < all.n_distances && n < mesh->n_nodes; i++)
+		if (strcmp(all.distances[i].from, near) == 0)
+			ways[n++] = all.distances[i];
+	for (size_t i = 1; !near && i < mesh->n_nodes; i++)
+		ways[n++] = (struct nucleus_distance){ .to = mesh->nodes[i].name,
+						       .rtt_us = mesh->nodes[i].rtt_us
+									 ?: UINT32_MAX };
+	qsort(ways, n, sizeof *ways, nearest_first);
+	names[0] = near ? near : mesh->nodes[0].name;
+	for (placement->n_nearest = 1;
+	     placement->n_nearest <= n && placement->n_nearest < NEAREST_MAX;
+	     placement->n_nearest++)
+		names[placement->n_nearest] = ways[placement->n_nearest - 1].to;
+	placement->nearest = names;
+	placement->is_near = near;
+	return err;
+}
+
+/* The only node on which WANTED runs; "" if it runs on none, NULL if on several. */
+static const char *only_node(const struct deploy_deployment *wanted)
+{
+	const char *node = "";
+
+	for (size_t r = 0; wanted && r < wanted->n_revisions; r++)
+		for (size_t i = 0; i < wanted->revisions[r].n_shares; i++) {
+			const struct deploy_share *share = &wanted->revisions[r].shares[i];
+
+			if (share->count && node[0] && strcmp(node, share->node) != 0)
+				return NULL;
+			node = share->count ? share->node : node;
+		}
+	return node;
+}
+
+/* Tables stay on one node, so the deployment is tied to it. */
+static int tie(struct command *command, const struct options *o,
+	       const struct deploy_deployment *wanted, const struct nucleus_node_list *mesh,
+	       struct deploy_order *order, struct deploy_placement *placement)
+{
+	const char *tied = wanted ? wanted->placement->node : "";
+	const char *home = tied[0] ? tied : only_node(wanted);
+	bool asks_for_several =
+		mesh->n_nodes > 1 && (placement->n_labels || order->count > 1);
+
+	if (tied[0] && strcmp(tied, placement->node) != 0)
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"the rows of %s are in the celldb of %s, and would stay there; "
+			"--separate-tables accepts that",
+			order->cell, tied);
+	if (placement->node[0])
+		return 0;
+	if (!home || (!home[0] && asks_for_several) || (o->node && !o->node[0]))
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"%s keeps its tables in its node's celldb, so each node would have "
+			"its own rows; --node %s runs all instances on one node, and "
+			"--separate-tables accepts several",
+			order->cell, mesh->nodes[0].name);
+	placement->node = home[0] ? home : mesh->nodes[0].name;
+	if (mesh->n_nodes > 1)
+		command_note(command,
+			     "%s runs only on %s, where its tables are; see db-macros(7)",
+			     order->cell, placement->node);
+	return 0;
+}
+
+int placement_choose(struct command *command, const struct options *o,
+		     const struct deploy_deployment *wanted, bool has_tables,
+		     struct deploy_order *order)
+{
+	struct deploy_placement *placement = command_alloc(command, sizeof *placement);
+	const char *labels = labels_given(command, o);
+	struct nucleus_node_list mesh;
+	int err = explain(command, nucleus_nodes(command_call(command), &mesh));
+
+	*placement = wanted ? *wanted->placement : (struct deploy_placement){ .node = "" };
+	order->placement = placement;
+	if (o->separate_tables && !placement->separate_tables && has_tables)
+		placement->node = "";
+	placement->separate_tables |= o->separate_tables;
+	if (o->node)
+		placement->node = o->node;
+	if (!err && labels)
+		err = labels_set(command, labels, placement);
+	if (!err && (!wanted || o->near))
+		err = nearest_set(command, &mesh, o->near, placement);
+	if (!err && has_tables && !placement->separate_tables)
+		err = tie(command, o, wanted, &mesh, order, placement);
+	return err;
+}

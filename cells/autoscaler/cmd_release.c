@@ -1,0 +1,199 @@
+/* From a version to an order: the checks that come first, and the signature. */
+#include "cmd.h"
+
+#include "core.cell.h"
+#include "gateway.cell.h"
+#include "nucleus.cell.h"
+
+#include <cell/internal/clock.h>
+#include <cell/internal/strbuf.h>
+#include <stdlib.h>
+
+/* ---- the pace ---- */
+
+int steps_parse(struct command *command, const char *text, struct deploy_pace *pace)
+{
+	uint32_t *steps = command_alloc(command, DEPLOYMENT_STEPS_MAX * sizeof *steps);
+	const char *at = text;
+	size_t n = 0;
+
+	while (n < DEPLOYMENT_STEPS_MAX && *(at += strspn(at, " ,")) >= '1' && *at <= '9') {
+		char *end;
+		unsigned long percent = strtoul(at, &end, 10);
+
+		if (percent > 100 || (n && percent <= steps[n - 1]))
+			break;
+		steps[n++] = (uint32_t)percent;
+		at = end + strspn(end, " %");
+	}
+	if (*at || n == 0 || steps[n - 1] != 100)
+		return command_fail(
+			command, CELL_INVALID_ARGUMENT,
+			"--steps '%.40s' must be at most %d rising percentages that end "
+			"with 100, such as 10%%,50%%,100%%",
+			text, DEPLOYMENT_STEPS_MAX);
+	pace->n_steps = n;
+	pace->steps = steps;
+	return 0;
+}
+
+/* The version's own pace, changed by O. */
+static int pace_choose(struct command *command, const struct options *o,
+		       const struct version *version, struct deploy_order *order)
+{
+	struct deploy_pace *pace = command_alloc(command, sizeof *pace);
+	enum deploy_strategy strategy;
+
+	order->pace = pace;
+	if (version->policy.pace)
+		*pace = *version->policy.pace;
+	strategy = !o->strategy            ? pace->strategy
+		   : o->strategy[0] == 'c' ? DEPLOY_STRATEGY_CANARY
+		   : o->strategy[0] == 'b' ? DEPLOY_STRATEGY_BLUE_GREEN
+					   : DEPLOY_STRATEGY_ROLLING;
+	if (strategy != pace->strategy)
+		*pace = (struct deploy_pace){ .strategy = strategy };
+	if (o->wait_ns)
+		pace->wait_ms = o->wait_ns / 1000000;
+	if (o->steps && strategy == DEPLOY_STRATEGY_BLUE_GREEN)
+		return command_usage(
+			command, "blue-green has no --steps: it switches all calls at once");
+	return o->steps ? steps_parse(command, o->steps, pace) : 0;
+}
+
+/* ---- the release ---- */
+
+/* What GRANT allows the stable revision of WANTED; NULL if there is none. */
+static const struct deploy_allowed *stable_allowed(const struct deploy_deployment *wanted,
+						   const struct deploy_grant *grant)
+{
+	const struct deploy_revision *stable = deployment_revision(wanted, wanted->stable);
+
+	for (size_t i = 0; stable && i < grant->n_bundles; i++)
+		if (strcmp(grant->bundles[i].bundle, stable->bundle) == 0)
+			return &grant->bundles[i];
+	return NULL;
+}
+
+static int check_rights(struct command *command, const struct registry_bundle *bundle,
+			const struct deploy_allowed *before)
+{
+	struct strbuf more = strbuf_new(cell_arena(command_call(command)));
+
+	for (size_t i = 0; i < bundle->n_rights; i++)
+		if (!deployment_has_right(before, bundle->rights[i]))
+			strbuf_put(&more, "%s%s", more.len ? "; " : "", bundle->rights[i]);
+	if (more.len == 0 && !more.failed)
+		return 0;
+	out_print(&command->err, OUT_WARN, "  %s asks for more: %s\n", bundle->cell,
+		  more.text);
+	return command_fail(command, CELL_PERMISSION_DENIED,
+			    "nothing was changed; to allow the new rights, add --grant");
+}
+
+static int sign(struct command *command, const struct deploy_grant *grant,
+		struct deploy_release *ret_release)
+{
+	struct cell_call *call = command_call(command);
+	struct cell_bytes bytes = message_encode(cell_arena(call), &deploy_grant_type, grant);
+	struct gateway_signed in = { DEPLOYMENT_PURPOSE, .n_data = bytes.len,
+				     .data = bytes.at },
+			      out;
+	int err = bytes.at ? gateway_sign(call, &in, &out)
+			   : no_memory(&command->error, "a release");
+
+	if (!err)
+		*ret_release =
+			(struct deploy_release){ bytes.len, bytes.at,        out.n_key,
+						 out.key,   out.n_signature, out.signature };
+	return err;
+}
+
+/* Add a release of VERSION to ORDER. LAST is the cell's deployment, ended or not; or NULL. */
+static int release_add(struct command *command, const struct options *o,
+		       const struct deploy_deployment *last, const struct version *version,
+		       struct deploy_order *order)
+{
+	struct deploy_revision *revision = command_alloc(command, sizeof *revision);
+	struct deploy_release *release = command_alloc(command, sizeof *release);
+	const struct registry_bundle *bundle = &version->bundle;
+	struct deploy_allowed bundles[2] = { { bundle->hash, bundle->n_rights,
+					       bundle->rights } };
+	struct deploy_grant grant = { bundle->cell, clock_ms(CLOCK_REALTIME), 1, bundles,
+				      version->source };
+	struct cell_call *call = command_call(command);
+	const struct deploy_allowed *stable = NULL;
+	struct deploy_grant before = { 0 };
+	struct core_node_status own;
+	int err = core_status(call, &own);
+
+	if (!err && last)
+		err = deployment_grant(last->release, cell_arena(call), &before,
+				       &command->error);
+	if (!err && last && (stable = stable_allowed(last, &before)) && !o->grant)
+		err = check_rights(command, bundle, stable);
+	if (err)
+		return err;
+	if (stable)
+		bundles[grant.n_bundles++] = *stable;
+	if (grant.serial <= before.serial)
+		grant.serial = before.serial + 1;
+	*revision = (struct deploy_revision){ .bundle = bundle->hash,
+					      .deployer = own.node,
+					      .source = version->source,
+					      .policy = &version->policy };
+	order->revision = revision;
+	order->release = release;
+	order->stable = last ? last->stable : 0;
+	err = pace_choose(command, o, version, order);
+	return err ? err : sign(command, &grant, release);
+}
+
+/* ---- the order ---- */
+
+static void warn_of_callers(struct command *command, const struct version *version,
+			    const struct deploy_order *order)
+{
+	struct nucleus_node_list mesh = { 0 };
+
+	(void)nucleus_nodes(command_call(command), &mesh);
+	if (!version->policy.serves_mesh && mesh.n_nodes > 1 && order->release)
+		command_note(
+			command,
+			"warning: %s does not serve all nodes, so callers on a node without an "
+			"instance may be refused; add \"remote = */*\" under [serves]",
+			order->cell);
+}
+
+int release(struct command *command, const struct options *o, const struct version *version,
+	    bool is_again)
+{
+	struct deploy_order order = { .cell = version->bundle.cell,
+				      .has_count = o->instances != UNSET,
+				      .count = o->instances != UNSET ? (uint32_t)o->instances
+								     : 0 };
+	struct autoscaler_status status = { 0 };
+	const struct deploy_deployment *wanted;
+	struct deploy_deployment result;
+	int err = status_get(command, order.cell, &status);
+
+	if (err && err != CELL_NOT_FOUND)
+		return err;
+	wanted = err || status.deployment->ended ? NULL : status.deployment;
+	err = placement_choose(command, o, wanted, version->has_tables, &order);
+	if (!err && (is_again || !wanted ||
+		     strcmp(revision_wanted(wanted)->bundle, version->bundle.hash) != 0))
+		err = release_add(command, o, status.deployment, version, &order);
+	err = err ? err : order_submit(command, &order, &result);
+	if (err)
+		return err;
+	warn_of_callers(command, version, &order);
+	if (order.has_count && (version->policy.scaling || (wanted && wanted->scaling)))
+		command_note(command,
+			     "%s has a fixed count now; `cell scale %s auto` autoscales it",
+			     order.cell, order.cell);
+	/* The same deploy again joins the rollout that runs. */
+	if (order.release || revision_wanted(&result)->number != result.stable)
+		return follow(command, o, &result, result.history[0].revision->number);
+	return follow(command, o, &result, 0);
+}

@@ -1,0 +1,231 @@
+/* cell scale and cell drain: the verbs that change only how many instances run where. */
+#include "cmd.h"
+
+#include <cell/internal/show.h>
+#include <math.h>
+#include <stdlib.h>
+
+/* Of `auto`, if neither the options nor the version say otherwise. */
+#define MAX_DEFAULT 10
+#define CPU_DEFAULT 70
+
+/* ---- cell scale ---- */
+
+static const struct opts_option scale_options[] = {
+	{ 0, "min", OPTS_NUMBER, OPTION(min), .value = "N",
+	  .help = "the fewest instances; with 0, the first call starts one (1)",
+	  .max = DEPLOYMENT_COUNT_MAX },
+	{ 0, "max", OPTS_NUMBER, OPTION(max), .value = "N", .help = "the most instances (10)",
+	  .min = 1, .max = DEPLOYMENT_COUNT_MAX },
+	{ 0, "cpu", OPTS_NUMBER, OPTION(cpu), .value = "PERCENT",
+	  .help = "target: an instance's use of one CPU (70, without another target)",
+	  .min = 1, .max = 100000 },
+	{ 0, "memory", OPTS_SIZE, OPTION(memory_bytes), .value = "SIZE",
+	  .help = "target: an instance's memory" },
+	{ 0, "p99", OPTS_DURATION, OPTION(p99_ns), .value = "DURATION",
+	  .help = "target: the time within which 99 % of the calls are answered" },
+	{ 0, "calls", OPTS_NUMBER, OPTION(calls), .value = "N",
+	  .help = "target: an instance's calls in flight", .min = 1, .max = 1000000 },
+	{ 0, "metric", OPTS_TEXT, OPTION(metric), .value = "NAME=RATE",
+	  .help = "target: how fast a metric of telemetry rises, a second and an instance" },
+	{ 0, "period", OPTS_DURATION, OPTION(period_ns), .value = "DURATION",
+	  .help = "the time between two decisions (15s)" },
+	{ 0, "cooldown", OPTS_DURATION, OPTION(cooldown_ns), .value = "DURATION",
+	  .help = "shrink only after so long with too many (5m)" },
+	OPTION_DETACH,
+	{ 0 },
+};
+
+static const struct opts_command scale_table = {
+	.name = "cell scale",
+	.summary = "set how many instances a deployed cell has",
+	.examples =
+		(const struct opts_example[]){
+			{ "cell scale shop 10", "ten, until you say otherwise" },
+			{ "cell scale shop auto --min 2 --max 20 --cpu 70",
+			  "as many as its load needs" },
+			{ 0 } },
+	.options = scale_options,
+	.arguments =
+		(const struct opts_argument[]){
+			{ "CELL", .help = "a deployed cell", .words = OPTS_CELL },
+			{ "N|auto", .help = "a count, or autoscaling" },
+			{ 0 } },
+	.has_json = true,
+};
+
+static bool has_target(const struct options *o)
+{
+	return o->cpu || o->memory_bytes || o->p99_ns || o->calls || o->metric;
+}
+
+static int metric_parse(struct command *command, const char *text,
+			struct deploy_scaling *scaling)
+{
+	size_t len = strcspn(text, "=");
+	char *end = NULL;
+
+	scaling->metric = cell_arena_strndup(cell_arena(command_call(command)), text, len);
+	scaling->metric_target = text[len] ? strtod(text + len + 1, &end) : 0;
+	if (len && end && !*end && scaling->metric_target > 0 &&
+	    isfinite(scaling->metric_target))
+		return 0;
+	return command_usage(command,
+			     "--metric '%s' is not NAME=RATE, such as orders_total=50", text);
+}
+
+/* The policy that applies now, or else the version's, changed by O. */
+static int scaling_choose(struct command *command, const struct options *o,
+			  const struct deploy_deployment *wanted, struct deploy_scaling *ret)
+{
+	const struct deploy_policy *policy = revision_wanted(wanted)->policy;
+	const struct deploy_scaling *base = wanted->scaling ?: policy->scaling;
+
+	*ret = base ? *base
+		    : (struct deploy_scaling){ .min = 1,
+					       .max = policy->singleton ? 1 : MAX_DEFAULT,
+					       .cpu_percent = CPU_DEFAULT };
+	if (has_target(o))
+		*ret = (struct deploy_scaling){ ret->min,
+						ret->max,
+						(uint32_t)o->cpu,
+						o->memory_bytes,
+						o->p99_ns / 1000,
+						(uint32_t)o->calls,
+						.period_ms = ret->period_ms,
+						.cooldown_ms = ret->cooldown_ms };
+	ret->min = o->min != UNSET ? (uint32_t)o->min : ret->min;
+	ret->max = o->max != UNSET       ? (uint32_t)o->max
+		   : ret->max > ret->min ? ret->max
+					 : ret->min;
+	ret->period_ms = o->period_ns ? o->period_ns / 1000000 ?: 1 : ret->period_ms;
+	ret->cooldown_ms = o->cooldown_ns ? o->cooldown_ns / 1000000 ?: 1 : ret->cooldown_ms;
+	return o->metric ? metric_parse(command, o->metric, ret) : 0;
+}
+
+static int scale(struct command *command, const struct options *o)
+{
+	struct deploy_order order = { .cell = command_arg(command, 0) };
+	const char *word = command_arg(command, 1);
+	const struct deploy_deployment *wanted;
+	struct deploy_deployment result;
+	struct deploy_scaling scaling;
+	int err = 0;
+
+	order.has_count = strcmp(word, "auto") != 0;
+	if (order.has_count &&
+	    (!word[0] || word[strspn(word, "0123456789")] || strlen(word) > 9))
+		return command_usage(command, "'%s' is neither a count nor 'auto'", word);
+	if (order.has_count && (has_target(o) || o->min != UNSET || o->max != UNSET ||
+				o->period_ns || o->cooldown_ns))
+		return command_usage(command,
+				     "limits and targets are for `cell scale %s auto`",
+				     order.cell);
+	if (order.has_count) {
+		order.count = (uint32_t)strtoul(word, NULL, 10);
+	} else {
+		err = wanted_get(command, order.cell, &wanted);
+		err = err ? err : scaling_choose(command, o, wanted, &scaling);
+		order.scaling = &scaling;
+	}
+	err = err ? err : order_submit(command, &order, &result);
+	if (!err && result.scaling)
+		command_note(
+			command,
+			"%s is autoscaled from %u to %u; `cell autoscaler explain %s` shows how",
+			order.cell, result.scaling->min, result.scaling->max, order.cell);
+	return err ? err : follow(command, o, &result, 0);
+}
+
+const struct verb scale_verb = { &scale_table, scale };
+
+/* ---- cell drain ---- */
+
+#define LOOK_MS 100
+
+static const struct opts_command drain_table = {
+	.name = "cell drain",
+	.summary = "move the deployed cells off a node",
+	.text = "New instances start elsewhere first. The node takes none until --undo.",
+	.examples =
+		(const struct opts_example[]){
+			{ "cell drain node2", "before work on that machine" },
+			{ "cell drain node2 --undo", "and after it" },
+			{ 0 } },
+	.options =
+		(const struct opts_option[]){ { 'u', "undo", OPTS_FLAG, OPTION(undo),
+						.help = "let the node take instances again" },
+					      OPTION_DETACH,
+					      { 0 } },
+	.arguments = (const struct opts_argument[]){ { "NODE", .help = "a node of the mesh" },
+						     { 0 } },
+	.has_json = true,
+};
+
+/* Add the cells that run on NODE to STAYING. *RET_IS_MOVING: one may still leave. */
+static int look(struct command *command, const char *node, json_t *staying,
+		bool *ret_is_moving)
+{
+	struct autoscaler_list_cursor cursor = autoscaler_list(command_call(command));
+	const struct autoscaler_status *status;
+
+	*ret_is_moving = false;
+	while ((status = autoscaler_list_next(&cursor))) {
+		uint32_t n = 0;
+
+		for (size_t i = 0; i < status->n_seats; i++)
+			if (strcmp(status->seats[i].node, node) == 0)
+				n += status->seats[i].instances + status->seats[i].count;
+		if (n == 0)
+			continue;
+		(void)json_array_append_new(staying, json_string(status->deployment->cell));
+		*ret_is_moving |=
+			!status->settled && !status->deployment->trouble[0] &&
+			!status->lacks_calls &&
+			!(status->deployment->rollout && status->deployment->rollout->paused);
+	}
+	return autoscaler_list_end(&cursor);
+}
+
+static int drain(struct command *command, const struct options *o)
+{
+	const struct deploy_order order = { .verb = o->undo ? DEPLOY_VERB_UNDRAIN
+							    : DEPLOY_VERB_DRAIN,
+					    .node = command_arg(command, 0) };
+	struct out_progress progress = { .out = &command->err };
+	json_t *staying = json_array();
+	bool is_moving = !o->undo && !o->detach;
+	int err = order_submit(command, &order, &(struct deploy_deployment){ 0 });
+
+	while (!err && is_moving) {
+		(void)json_array_clear(staying);
+		err = look(command, order.node, staying, &is_moving);
+		out_progress(&progress, "%zu cells are leaving %s", json_array_size(staying),
+			     order.node);
+		(void)cell_sleep_ms(command_call(command), is_moving ? LOOK_MS : 0);
+	}
+	out_progress_end(&progress);
+	if (!err && command->is_json)
+		err = command_json(command,
+				   json_pack("{s:s, s:b, s:O}", "node", order.node, "drained",
+					     !o->undo, "staying", staying));
+	for (size_t i = 0; !err && i < json_array_size(staying); i++)
+		command_note(
+			command,
+			"%s stays on %s: no other node can take it; see `cell rollout status %s`",
+			json_string_value(json_array_get(staying, i)), order.node,
+			json_string_value(json_array_get(staying, i)));
+	if (!err && json_array_size(staying))
+		err = command_fail(command, CELL_FAILED_PRECONDITION, "%s is not empty",
+				   order.node);
+	else if (!err)
+		command_note(command,
+			     o->undo     ? "%s takes instances again"
+			     : o->detach ? "%s is being drained"
+					 : "%s runs no deployed cell",
+			     order.node);
+	json_decref(staying);
+	return err;
+}
+
+const struct verb drain_verb = { &drain_table, drain };

@@ -1,0 +1,142 @@
+/* A version for a release: its bundle in this node's registry, and its policy. */
+#include "cmd.h"
+
+#include "core.cell.h"
+#include "nucleus.cell.h"
+
+#include <cell/internal/fd.h>
+#include <cell/internal/manifest.h>
+#include <cell/internal/program.h>
+#include <cell/internal/subprocess.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+
+#define FETCH_MS    (3600 * 1000)
+#define SOURCES_MAX 8
+/* Each node has its own. */
+#define DATABASE "celldb"
+
+static bool serves_mesh(const struct cell_manifest *manifest)
+{
+	for (size_t i = 0; i < manifest->n_serves_remotes; i++)
+		if (strcmp(manifest->serves_remotes[i].node, "*") == 0 &&
+		    strcmp(manifest->serves_remotes[i].cell, "*") == 0)
+			return true;
+	return false;
+}
+
+/* Whether MANIFEST's tables are in a database that only its node has. */
+static bool has_tables(struct cell_call *call, const struct cell_manifest *manifest)
+{
+	struct cell_channels channels = cell_manifest_uses(manifest, DATABASE, false);
+	struct core_cell_page page = { 0 };
+
+	if (!cell_channels_is_empty(&channels))
+		(void)core_list_cells(call, &(struct core_list_request){ .cell = DATABASE },
+				      &page);
+	return page.n_cells && !page.cells[0].passive;
+}
+
+static int version_read(struct command *command, const char *hash, struct version *version)
+{
+	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
+	struct cell_call *call = command_call(command);
+	const struct registry_bundle *bundle = &version->bundle;
+	int err = registry_get_bundle(call, &(struct registry_bundle_name){ hash },
+				      &version->bundle);
+
+	err = err ? err
+		  : cell_manifest_parse(&manifest, bundle->manifest_text,
+					strlen(bundle->manifest_text), bundle->manifest,
+					&command->error);
+	if (err)
+		return err;
+	version->policy = (struct deploy_policy){ .node_max = manifest->max_instances,
+						  .singleton = manifest->is_singleton,
+						  .serves_mesh = serves_mesh(manifest) };
+	version->has_tables = has_tables(call, manifest);
+	return 0;
+}
+
+/* Run `cell registry bundle`. It reports its own errors, and this command then ends as it
+ * did. */
+static int pack(struct command *command, const char *path, const char *package, int out)
+{
+	char *program = program_beside("cell-registry");
+	const char *argv[] = { "cell-registry",
+			       "bundle",
+			       "--json",
+			       command->opts.common.quiet ? "--quiet" : "--color=auto",
+			       package ? "--package" : "--",
+			       package ? package : path,
+			       NULL };
+	struct subprocess child = SUBPROCESS(program, argv);
+	int status, r;
+
+	child.out = out;
+	r = subprocess_run(&child, &status);
+	free(program);
+	if (r < 0)
+		return command_fail(command, r, "cannot run cell-registry: %s", strerror(-r));
+	if (status != 0)
+		exit(subprocess_code(status));
+	return 0;
+}
+
+int version_pack(struct command *command, const char *path, const char *package,
+		 struct version *ret_version)
+{
+	cell_cleanup(fd_close) int out = memfd_create("bundle", MFD_CLOEXEC);
+	struct cell_arena *arena = cell_arena(command_call(command));
+	const char *hash = NULL, *source = NULL;
+	json_t *result;
+	int err = out < 0 ? command_fail(command, -errno, "memfd_create: %s", strerror(errno))
+			  : pack(command, path, package, out);
+
+	if (err)
+		return err;
+	(void)lseek(out, 0, SEEK_SET);
+	result = json_loadfd(out, 0, NULL);
+	if (json_unpack(result, "{s:s, s:s}", "hash", &hash, "manifest", &source) == 0) {
+		hash = cell_arena_strdup(arena, hash);
+		source = cell_arena_strdup(arena, source);
+	}
+	json_decref(result);
+	if (!hash || !source)
+		return command_fail(command, CELL_INTERNAL,
+				    "cell-registry has named no bundle");
+	ret_version->source = source;
+	return version_read(command, hash, ret_version);
+}
+
+int version_fetch(struct command *command, const struct deploy_revision *revision,
+		  struct version *ret_version)
+{
+	struct cell_call *call = cell_within_ms(command_call(command), FETCH_MS);
+	const char *nodes[SOURCES_MAX] = { revision->deployer };
+	struct registry_fetch_request request = { revision->bundle, 1, nodes };
+	struct registry_fetch_cursor cursor;
+	struct nucleus_node_list mesh = { 0 };
+	struct core_node_status own;
+	int err = core_status(call, &own);
+
+	if (err)
+		return err;
+	ret_version->source =
+		strcmp(revision->deployer, own.node) == 0 ? revision->source : "";
+	if (version_read(command, revision->bundle, ret_version) == 0)
+		return 0;
+	/* A revision of the history has no shares: any node may have kept it. */
+	(void)nucleus_nodes(call, &mesh);
+	for (size_t i = 0; i < revision->n_shares && request.n_nodes < SOURCES_MAX; i++)
+		nodes[request.n_nodes++] = revision->shares[i].node;
+	for (size_t i = 1;
+	     !revision->n_shares && i < mesh.n_nodes && request.n_nodes < SOURCES_MAX; i++)
+		nodes[request.n_nodes++] = mesh.nodes[i].name;
+	cursor = registry_fetch(call, &request);
+	while (registry_fetch_next(&cursor))
+		;
+	err = registry_fetch_end(&cursor);
+	return err ? err : version_read(command, revision->bundle, ret_version);
+}

@@ -1,0 +1,140 @@
+#include "decide.h"
+
+#include "place.h"
+#include "tally.h"
+
+#include <errno.h>
+
+/* A period has so many measurements. */
+#define SAMPLES 3
+
+uint64_t decide_measure_ms(const struct deploy_deployment *wanted)
+{
+	if (wanted->rollout && wanted->rollout->phase <= DEPLOY_PHASE_WATCHING)
+		return ROLLOUT_TURN_MS;
+	return wanted->scaling && wanted->count ? scale_period_ms(wanted->scaling) / SAMPLES
+						: 0;
+}
+
+/* The ready instances that get calls. *RET_IS_BUSY: more are on their way. */
+static uint32_t count_ready(const struct record *record, const struct mesh *mesh,
+			    bool *ret_is_busy)
+{
+	uint32_t ready = 0;
+
+	*ret_is_busy = false;
+	for (size_t r = 0; r < record->wanted.n_revisions; r++) {
+		struct tally tally = tally_take(record, &record->revisions[r], mesh);
+
+		ready += record->revisions[r].weight ? tally.ready : 0;
+		*ret_is_busy |= tally.ready < tally.placed;
+	}
+	return ready;
+}
+
+static void autoscale(struct record *record, struct tracker *tracker, const struct mesh *mesh,
+		      bool is_busy, uint64_t now_ms)
+{
+	struct deploy_deployment *wanted = &record->wanted;
+	struct scale_sample sample = { .count = wanted->count,
+				       .ready = tracker->ready,
+				       .period_ms = now_ms - tracker->window_ms,
+				       .load = &tracker->window,
+				       .is_rolling = wanted->rollout };
+	uint64_t period_ms = scale_period_ms(wanted->scaling);
+
+	tally_load(record, 0, mesh, &tracker->window);
+	/* A period begins when the last change has taken effect, or will not. */
+	if (tracker->window_ms && !(is_busy && now_ms - tracker->scaled_ms < period_ms)) {
+		if (sample.period_ms < period_ms - period_ms / SAMPLES / 2)
+			return;
+		tracker->decision =
+			scale_decide(&tracker->memory, wanted->scaling, &sample, now_ms);
+		tracker->decided_ms = now_ms;
+		if (tracker->decision.result != wanted->count)
+			tracker->scaled_ms = now_ms;
+		wanted->count = tracker->decision.result;
+	}
+	tracker->window = (struct load){ 0 };
+	tracker->window_ms = now_ms;
+}
+
+static int aim_and_place(struct record *record, struct mesh *mesh, uint32_t *ret_room,
+			 struct cell_arena *arena)
+{
+	uint32_t wanted[DEPLOYMENT_REVISIONS_MAX];
+
+	rollout_aim(record, wanted);
+	return place(record, mesh, wanted, ret_room, arena);
+}
+
+/* A revision that is not in use stays listed until its last instance is gone. */
+static void prune(struct record *record)
+{
+	for (size_t r = record->wanted.n_revisions; r-- > 0;) {
+		uint64_t number = record->revisions[r].number;
+
+		if (number != record->wanted.stable && record->revisions[r].n_shares == 0 &&
+		    !(record->wanted.rollout && record->rollout.to == number))
+			record_remove(record, r);
+	}
+}
+
+static int note_trouble(struct record *record, struct tracker *tracker,
+			const struct mesh *mesh, uint64_t now_ms, struct cell_arena *arena)
+{
+	struct deploy_deployment *wanted = &record->wanted;
+	const struct deploy_revision *stable = record_revision(record, wanted->stable);
+	struct remark why;
+	struct tally tally;
+
+	if (!stable || wanted->rollout || tracker->ready >= wanted->count) {
+		tracker->short_since_ms = 0;
+		wanted->trouble = "";
+		return 0;
+	}
+	if (!tracker->short_since_ms)
+		tracker->short_since_ms = now_ms;
+	if (now_ms - tracker->short_since_ms < TROUBLE_AFTER_MS)
+		return 0;
+	tracker->short_since_ms = now_ms; /* the text is stored, so it changes rarely */
+	tally = tally_take(record, stable, mesh);
+	why = tally.ready < tally.placed ? tally.reason : tally.refusal;
+	wanted->trouble =
+		cell_arena_printf(arena, "%u of %u instances are ready: %s%s%s",
+				  tracker->ready, wanted->count, why.node ? why.node : "",
+				  why.node ? ": " : "",
+				  why.node ? why.text
+				  : tally.ready < tally.placed
+					  ? "a node does not answer"
+					  : "no node that answers has room for more");
+	return wanted->trouble ? 0 : -ENOMEM;
+}
+
+int decide(struct record *record, struct tracker *tracker, struct mesh *mesh, uint64_t now_ms,
+	   struct cell_arena *arena)
+{
+	uint32_t room[DEPLOYMENT_REVISIONS_MAX];
+	bool is_busy;
+	int err;
+
+	if (record->wanted.ended) {
+		*tracker = (struct tracker){ 0 };
+		return 0;
+	}
+	tracker->ready = count_ready(record, mesh, &is_busy);
+	if (record->wanted.scaling && record->wanted.count && record->wanted.stable) {
+		autoscale(record, tracker, mesh, is_busy, now_ms);
+	} else {
+		tracker->window_ms = 0;
+		tracker->memory.n = 0;
+	}
+	err = aim_and_place(record, mesh, room, arena);
+	if (!err && record->wanted.rollout &&
+	    rollout_step(record, &tracker->rollout, mesh, room, now_ms, arena))
+		err = aim_and_place(record, mesh, room, arena);
+	if (err)
+		return err;
+	prune(record);
+	return note_trouble(record, tracker, mesh, now_ms, arena);
+}

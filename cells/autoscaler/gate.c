@@ -1,0 +1,120 @@
+#include "gate.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+/* A version that nobody calls passes after it has stayed healthy so long. */
+#define IDLE_MS 1000
+/* A version with a few calls waits so much longer for more. */
+#define PATIENCE_MS 8000
+
+/*
+ * Latency is compared at the third quartile: refused requests are fast, and move the median;
+ * a busy machine moves the tail. Below the floor, cold caches alone make such a difference.
+ */
+#define SLOW_QUANTILE 0.75
+#define SLOW_FACTOR   2
+#define SLOW_FLOOR_NS 50000
+#define SLOW_FOR_MS   3000
+
+/* The share of faults must be higher by so much, and by so many standard errors. */
+#define FAULTS_MIN       3
+#define FAULT_SHARE_MORE 0.02
+#define FAULT_ERRORS     4
+/* An old version of which nothing is known counts as so many good calls. */
+#define ASSUMED_CALLS 100
+
+#define SAY(verdict, ...) ((void)snprintf(why, CELL_ERROR_TEXT_MAX, __VA_ARGS__), (verdict))
+
+void gate_open(struct gate *gate, uint64_t now_ms)
+{
+	if (gate->old.calls >= GATE_CALLS_MIN || gate->old.calls > gate->earlier.calls)
+		gate->earlier = gate->old;
+	gate->old = gate->new = (struct load){ 0 };
+	gate->opened_ms = now_ms;
+	gate->slow_since_ms = 0;
+}
+
+/* A test of two proportions. */
+static bool has_more_faults(const struct load *new, const struct load *old)
+{
+	double n_new = (double)new->calls;
+	double n_old = old->calls ? (double)old->calls : ASSUMED_CALLS;
+	double pooled, more;
+
+	if (new->faults < FAULTS_MIN)
+		return false;
+	pooled = (double)(new->faults + old->faults) / (n_new + n_old);
+	more = (double)new->faults / n_new - (double)old->faults / n_old;
+	return more > FAULT_SHARE_MORE && more * more > FAULT_ERRORS * FAULT_ERRORS * pooled *
+								(1 - pooled) *
+								(1 / n_new + 1 / n_old);
+}
+
+/* Long calls may be the cell's nature, so the old version's count against them. */
+static bool is_stuck(const struct gate *gate, const struct load *old, uint64_t for_ms)
+{
+	uint64_t usual_ms = latency_quantile(&old->handler, 0.999) / 1000000;
+
+	if (gate->old.stuck_ms > usual_ms)
+		usual_ms = gate->old.stuck_ms;
+	return gate->new.stuck_ms >= for_ms && gate->new.stuck_ms > 3 * usual_ms;
+}
+
+static enum gate_verdict judge_latency(struct gate *gate, const struct load *old,
+				       uint64_t now_ms, char why[static CELL_ERROR_TEXT_MAX])
+{
+	uint64_t new_ns = latency_quantile(&gate->new.handler, SLOW_QUANTILE);
+	uint64_t old_ns = latency_quantile(&old->handler, SLOW_QUANTILE);
+
+	if (gate->new.calls < GATE_CALLS_MIN || old->calls < GATE_CALLS_MIN ||
+	    new_ns <= SLOW_FACTOR * old_ns || new_ns < old_ns + SLOW_FLOOR_NS) {
+		gate->slow_since_ms = 0;
+		return GATE_PASSES;
+	}
+	if (!gate->slow_since_ms)
+		gate->slow_since_ms = now_ms;
+	return SAY(
+		now_ms - gate->slow_since_ms < SLOW_FOR_MS ? GATE_WAITS : GATE_FAILS,
+		"it is slower: a quarter of its calls take %.3g ms or more, against %.3g ms",
+		(double)new_ns / 1e6, (double)old_ns / 1e6);
+}
+
+enum gate_verdict gate_judge(struct gate *gate, struct gate_rule rule, uint64_t now_ms,
+			     char why[static CELL_ERROR_TEXT_MAX])
+{
+	const struct load *new = &gate->new;
+	const struct load *old =
+		gate->old.calls >= GATE_CALLS_MIN || gate->old.calls >= gate->earlier.calls
+			? &gate->old
+			: &gate->earlier;
+	uint64_t age_ms = now_ms - gate->opened_ms;
+	bool is_idle = !new->calls && !gate->old.calls && !new->stuck_ms;
+	enum gate_verdict latency;
+
+	if (is_stuck(gate, old, GATE_HANG_MS))
+		return SAY(GATE_FAILS, "it hangs: no answer for %" PRIu64 " s",
+			   new->stuck_ms / 1000);
+	if (has_more_faults(new, old))
+		return SAY(GATE_FAILS,
+			   "it failed %" PRIu64 " of %" PRIu64
+			   " calls, the old version %" PRIu64 " of %" PRIu64,
+			   new->faults, new->calls, old->faults, old->calls);
+	latency = judge_latency(gate, old, now_ms, why);
+	if (latency != GATE_PASSES)
+		return latency;
+	if (is_stuck(gate, old, IDLE_MS))
+		return SAY(GATE_WAITS, "an answer is late");
+	if (is_idle && !rule.needs_calls && age_ms >= IDLE_MS)
+		return SAY(GATE_PASSES, "it is healthy, and gets no calls");
+	if (age_ms < rule.wait_ms)
+		return SAY(GATE_WAITS,
+			   "watching for %" PRIu64 " s more; %" PRIu64 " calls so far",
+			   (rule.wait_ms - age_ms + 999) / 1000, new->calls);
+	if (new->calls >= GATE_CALLS_MIN || rule.is_standby ||
+	    (!rule.needs_calls && age_ms >= rule.wait_ms + PATIENCE_MS))
+		return SAY(GATE_PASSES, "%" PRIu64 " calls went well", new->calls);
+	return SAY(rule.needs_calls ? GATE_LACKS_CALLS : GATE_WAITS,
+		   "it has had %" PRIu64 " of the %d calls that the gate needs", new->calls,
+		   GATE_CALLS_MIN);
+}

@@ -1,0 +1,37 @@
+/*
+ * The gate between two steps of a rollout. It compares the new version's errors and latency
+ * with those of the old one over the same time. Pure.
+ */
+#pragma once
+
+#include "load.h"
+
+#include <cell/error.h>
+
+/* Fewer calls say nothing of a version's latency. */
+#define GATE_CALLS_MIN 50
+/* A version hangs if a call, or a question to an instance, has waited so long. */
+#define GATE_HANG_MS 5000
+
+enum gate_verdict { GATE_WAITS, GATE_LACKS_CALLS, GATE_PASSES, GATE_FAILS };
+
+struct gate_rule {
+	uint64_t wait_ms; /* it watches at least so long, if there are calls */
+	bool needs_calls; /* without them it never passes */
+	bool is_standby;  /* the new version gets none */
+};
+
+/* A zeroed one knows nothing. */
+struct gate {
+	uint64_t opened_ms;
+	uint64_t slow_since_ms; /* 0: the new version is not slower now */
+	struct load old, new;   /* since it was opened */
+	struct load earlier; /* of the old version, for a step in which that gets no calls */
+};
+
+/* Begin a new comparison. */
+void gate_open(struct gate *gate, uint64_t now_ms);
+
+/* Judge what has been added to `old` and `new`. WHY gets the reason of every verdict. */
+enum gate_verdict gate_judge(struct gate *gate, struct gate_rule rule, uint64_t now_ms,
+			     char why[static CELL_ERROR_TEXT_MAX]);

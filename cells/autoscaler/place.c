@@ -1,0 +1,288 @@
+#include "place.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define MIN(a, b) ((a) < (b) ? (a) : (b))
+
+/* One revision on one node. */
+struct seat {
+	uint32_t share, target;
+	uint32_t ready;  /* of its share */
+	uint32_t room;   /* the most that it may have */
+	bool is_listed;  /* it has a share, be it 0 */
+	bool keeps_copy; /* of the bundle */
+	bool has_instances;
+};
+
+/* One node. The members from `current` on order the nodes, the most important first. */
+struct row {
+	struct node *node;
+	struct seat seats[DEPLOYMENT_REVISIONS_MAX];
+	uint32_t taken; /* the targets that are set so far */
+
+	int64_t current; /* more is better: its share of the revision, and whether it has one
+			  */
+	int64_t replacing; /* more is better: older instances, less newer ones */
+	uint32_t nearness; /* less is better, as for the rest; only if that counts most */
+	uint32_t scarcity; /* of memory, in powers of two */
+	uint32_t busy;
+	uint32_t distance;
+};
+
+const char *place_refusal(const struct record *record, const struct deploy_revision *revision,
+			  const struct node *node)
+{
+	const struct deploy_placement *placement = record->wanted.placement;
+	const struct deploy_revision_report *report =
+		report_revision(node_cell(node, record->wanted.cell), revision->number);
+
+	if (placement->node[0] && strcmp(placement->node, node->name) != 0)
+		return "the deployment is tied to another node";
+	if (!node_has_labels(node, placement->labels, placement->n_labels) ||
+	    !node_has_labels(node, revision->policy->labels, revision->policy->n_labels))
+		return "it lacks the labels (node.conf: labels = KEY=VALUE)";
+	if (node->report->drained)
+		return "it is drained (`cell drain --undo` ends that)";
+	if (!report)
+		return "it has not heard of the revision yet";
+	return report->refusal[0] ? report->refusal : NULL;
+}
+
+/* ---- what is ---- */
+
+static void seat_read(struct seat *seat, const struct record *record,
+		      const struct deploy_revision *revision, const struct node *node)
+{
+	const struct deploy_revision_report *report =
+		report_revision(node_cell(node, record->wanted.cell), revision->number);
+
+	if (node->state == NODE_GONE) {
+		*seat = (struct seat){ 0 };
+	} else if (node->state == NODE_SILENT) {
+		seat->room = seat->share;
+		seat->has_instances = seat->is_listed;
+	} else if (!place_refusal(record, revision, node)) {
+		seat->room = node->report->memory_free_bytes < PLACE_FREE_MIN_BYTES
+				     ? seat->share
+				     : revision->policy->node_max;
+	}
+	if (report) {
+		seat->ready = MIN(report->ready, seat->share);
+		seat->has_instances = report->instances > 0;
+	}
+}
+
+static void row_rank(struct row *row, const struct deploy_placement *placement)
+{
+	const struct deploy_report *report = row->node->report;
+
+	while (row->distance < placement->n_nearest &&
+	       strcmp(placement->nearest[row->distance], row->node->name) != 0)
+		row->distance++;
+	row->nearness = placement->is_near ? row->distance : 0;
+	row->scarcity = (uint32_t)__builtin_clzll(report ? report->memory_free_bytes | 1 : 1);
+	row->busy = row->node->instances;
+}
+
+static void rows_read(struct row *rows, const struct record *record, struct mesh *mesh)
+{
+	for (size_t r = 0; r < record->wanted.n_revisions; r++) {
+		const struct deploy_revision *revision = &record->revisions[r];
+
+		for (size_t i = 0; i < revision->n_shares; i++) {
+			struct node *node = mesh_find(mesh, revision->shares[i].node);
+
+			if (!node)
+				continue;
+			rows[node - mesh->nodes].seats[r] =
+				(struct seat){ .share = revision->shares[i].count,
+					       .is_listed = true };
+			node->instances -= MIN(node->instances, revision->shares[i].count);
+		}
+	}
+	for (size_t i = 0; i < mesh->n; i++) {
+		rows[i].node = &mesh->nodes[i];
+		row_rank(&rows[i], record->wanted.placement);
+		for (size_t r = 0; r < record->wanted.n_revisions; r++)
+			seat_read(&rows[i].seats[r], record, &record->revisions[r],
+				  rows[i].node);
+	}
+}
+
+/* ---- what should be ---- */
+
+static int best_first(const void *left, const void *right)
+{
+	const struct row *a = *(struct row *const *)left, *b = *(struct row *const *)right;
+
+	if (a->current != b->current)
+		return a->current > b->current ? -1 : 1;
+	if (a->replacing != b->replacing)
+		return a->replacing > b->replacing ? -1 : 1;
+	if (a->nearness != b->nearness)
+		return a->nearness < b->nearness ? -1 : 1;
+	if (a->scarcity != b->scarcity)
+		return a->scarcity < b->scarcity ? -1 : 1;
+	if (a->busy != b->busy)
+		return a->busy < b->busy ? -1 : 1;
+	if (a->distance != b->distance)
+		return a->distance < b->distance ? -1 : 1;
+	return a < b ? -1 : 1;
+}
+
+/* The rows with room for revision R, the best first, in ORDER. Returns how many. */
+static size_t rows_order(struct row *rows, size_t n_rows, size_t r, struct row **order)
+{
+	size_t n = 0;
+
+	for (struct row *row = rows; row < rows + n_rows; row++) {
+		if (row->seats[r].room == 0)
+			continue;
+		row->current = 2 * (int64_t)row->seats[r].share + row->seats[r].is_listed;
+		row->replacing = -(int64_t)row->taken;
+		for (size_t older = r + 1; older < DEPLOYMENT_REVISIONS_MAX; older++)
+			row->replacing += row->seats[older].share;
+		order[n++] = row;
+	}
+	qsort(order, n, sizeof(struct row *), best_first);
+	return n;
+}
+
+/* Deal WANTED instances of revision R to the N rows of ORDER, one round after the other. */
+static void deal(struct row **order, size_t n, size_t r, uint32_t wanted, uint32_t node_max)
+{
+	for (bool has_room = true; has_room && wanted > 0;) {
+		has_room = false;
+		for (size_t i = 0; i < n && wanted > 0; i++) {
+			struct seat *seat = &order[i]->seats[r];
+
+			if (seat->target == seat->room || order[i]->taken >= node_max)
+				continue;
+			seat->target++;
+			order[i]->taken++;
+			wanted--;
+			has_room = true;
+		}
+	}
+}
+
+static bool is_in_use(const struct record *record, size_t r)
+{
+	const struct deploy_rollout *rollout = record->wanted.rollout;
+	uint64_t number = record->revisions[r].number;
+
+	return number == record->wanted.stable ||
+	       (rollout && rollout->to == number &&
+		rollout->phase != DEPLOY_PHASE_ROLLING_BACK);
+}
+
+/* ---- the way there ---- */
+
+/* Raise ROW's shares. Where the node is full, surplus instances go first: in place. */
+static void row_raise(struct row *row, size_t n_revisions, uint32_t node_max)
+{
+	uint32_t sum = 0;
+
+	for (struct seat *seat = row->seats; seat < row->seats + n_revisions; seat++) {
+		if (seat->share < seat->target)
+			seat->share = seat->target;
+		sum += seat->share;
+	}
+	for (struct seat *seat = row->seats; seat < row->seats + n_revisions; seat++) {
+		uint32_t over =
+			sum > node_max ? MIN(sum - node_max, seat->share - seat->target) : 0;
+
+		seat->share -= over;
+		seat->ready = MIN(seat->ready, seat->share);
+		sum -= over;
+	}
+}
+
+/* Retire what is not ready, and up to *SPARE ready ones. */
+static void seat_lower(struct seat *seat, uint32_t *spare)
+{
+	uint32_t surplus = seat->ready > seat->target ? seat->ready - seat->target : 0;
+	uint32_t retired = MIN(surplus, *spare);
+
+	*spare -= retired;
+	seat->share = seat->target + surplus - retired;
+}
+
+static void rows_lower(struct row *rows, size_t n_rows, const struct record *record,
+		       const uint32_t *wanted)
+{
+	size_t n_revisions = record->wanted.n_revisions;
+	uint32_t ready = 0, spare, all = UINT32_MAX;
+	bool is_unused[DEPLOYMENT_REVISIONS_MAX];
+
+	for (size_t r = 0; r < n_revisions; r++) {
+		is_unused[r] = wanted[r] == 0 && record->revisions[r].weight == 0;
+		for (size_t i = 0; !is_unused[r] && i < n_rows; i++)
+			ready += rows[i].seats[r].ready;
+	}
+	spare = ready > record->wanted.count ? ready - record->wanted.count : 0;
+	for (size_t r = n_revisions; r-- > 0;) {
+		/* A revision without weight gets calls only while no other is ready. */
+		bool is_free = is_unused[r] && (ready > 0 || record->wanted.count == 0);
+
+		for (size_t i = 0; i < n_rows; i++)
+			seat_lower(&rows[i].seats[r], is_free ? &all : &spare);
+	}
+}
+
+static int shares_write(struct deploy_revision *revision, const struct row *rows,
+			size_t n_rows, size_t r, struct cell_arena *arena)
+{
+	struct deploy_share *shares = cell_arena_alloc(arena, n_rows * sizeof *shares);
+
+	if (!shares)
+		return -ENOMEM;
+	revision->shares = shares;
+	revision->n_shares = 0;
+	for (const struct row *row = rows; row < rows + n_rows; row++) {
+		const struct seat *seat = &row->seats[r];
+
+		if (seat->share || seat->keeps_copy ||
+		    (seat->is_listed && seat->has_instances))
+			shares[revision->n_shares++] =
+				(struct deploy_share){ row->node->name, seat->share };
+		row->node->instances += seat->share;
+	}
+	return 0;
+}
+
+int place(struct record *record, struct mesh *mesh, const uint32_t *wanted,
+	  uint32_t *ret_room, struct cell_arena *arena)
+{
+	struct row *rows = cell_arena_calloc(arena, mesh->n + 1, sizeof *rows);
+	struct row **order = cell_arena_alloc(arena, (mesh->n + 1) * sizeof(struct row *));
+	size_t n_revisions = record->wanted.n_revisions;
+	uint32_t node_max = UINT32_MAX;
+	int err = 0;
+
+	if (!rows || !order)
+		return -ENOMEM;
+	rows_read(rows, record, mesh);
+	for (size_t r = 0; r < n_revisions; r++)
+		if (wanted[r] > 0)
+			node_max = MIN(node_max, record->revisions[r].policy->node_max);
+	for (size_t r = 0; r < n_revisions; r++) {
+		size_t n = rows_order(rows, mesh->n, r, order);
+
+		deal(order, n, r, wanted[r], node_max);
+		ret_room[r] = 0;
+		for (size_t i = 0; i < n; i++) {
+			ret_room[r] += order[i]->seats[r].room;
+			order[i]->seats[r].keeps_copy =
+				i < PLACE_COPIES && is_in_use(record, r);
+		}
+	}
+	for (size_t i = 0; i < mesh->n; i++)
+		row_raise(&rows[i], n_revisions, node_max);
+	rows_lower(rows, mesh->n, record, wanted);
+	for (size_t r = 0; !err && r < n_revisions; r++)
+		err = shares_write(&record->revisions[r], rows, mesh->n, r, arena);
+	return err;
+}

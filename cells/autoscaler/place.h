@@ -1,0 +1,30 @@
+/*
+ * Placement: how many instances of each revision each node runs. Pure.
+ *
+ * Instances spread evenly over the nodes that may run them, and stay where they are if that
+ * is as good. A share rises at once. It falls only as far as ready instances elsewhere keep
+ * the count whole, so a move takes two turns: start there, then retire here.
+ */
+#pragma once
+
+#include "mesh.h"
+#include "record.h"
+
+#include <cell/arena.h>
+
+/* So many nodes keep a bundle, so that it outlives the nodes that run it. */
+#define PLACE_COPIES 3
+/* A node with less free memory gets no further instance. */
+#define PLACE_FREE_MIN_BYTES (UINT64_C(64) << 20)
+
+/* Why NODE, which answers, may not run REVISION of RECORD; NULL if it may. */
+const char *place_refusal(const struct record *record, const struct deploy_revision *revision,
+			  const struct node *node);
+
+/*
+ * Set the shares of RECORD's revisions, with new lists in ARENA. Revision I should have
+ * WANTED[I] instances; RET_ROOM[I] says how many the mesh could run. Keeps the nodes'
+ * `instances` up to date. 0 or -ENOMEM.
+ */
+int place(struct record *record, struct mesh *mesh, const uint32_t *wanted,
+	  uint32_t *ret_room, struct cell_arena *arena);

@@ -1,0 +1,4 @@
+# The places where the loop, the clock and other cells are.
+autoscaler_IMPURE := survey turn
+autoscaler_VERBS := deploy scale swap restart rollout drain
+autoscaler_LIBS := -lm

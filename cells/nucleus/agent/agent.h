@@ -1,0 +1,68 @@
+/*
+ * The agent makes this node run its share of each deployment (proto/deploy.proto). It keeps a
+ * copy of each on disk, so it needs the autoscaler only for changes.
+ */
+#pragma once
+
+#include "pick.h"
+
+#include <cell/cell.h>
+#include <cell/internal/condition.h>
+#include <cell/internal/deployment.h>
+#include <cell/internal/list.h>
+#include <cell/internal/manifest.h>
+
+#define AGENT_HASH_SIZE 80
+#define AGENT_PATH_SIZE 256
+
+/* One revision on this node. It is free if its number is 0. */
+struct slot {
+	uint64_t number;
+	char bundle[AGENT_HASH_SIZE];
+	char manifest[AGENT_PATH_SIZE]; /* "": the bundle is not here and checked */
+	bool is_fetching;
+	uint32_t fetched_percent;
+	unsigned n_spawning;
+	bool is_retiring; /* a spawn may fail because we have retired its instance */
+	uint32_t failures;
+	uint64_t last_failed;              /* that instance */
+	uint64_t pause_ms, retry_ms;       /* after a failure: how long, and until when */
+	char reason[CELL_ERROR_TEXT_MAX];  /* of the last failure */
+	char refusal[CELL_ERROR_TEXT_MAX]; /* it lasts until the next order */
+};
+
+/* This node's part in one deployment. It is never freed while the nucleus runs. */
+struct holding {
+	struct list in_agent; /* ordered by name */
+	struct nucleus *nucleus;
+	char cell[CELL_NAME_MAX + 1];
+
+	struct cell_arena arena; /* of the next three, which each change replaces */
+	struct deploy_kept kept; /* without `loaded`, which the slots have */
+	struct deploy_deployment wanted;
+	struct deploy_grant grant; /* of kept.accepted; no bundles if there is none */
+
+	struct slot slots[DEPLOYMENT_REVISIONS_MAX];
+	struct cell_error
+		unaccepted;         /* why the newest release is refused; code 0: it is not */
+	struct cell_error untold;   /* why cellcore refuses the deployment */
+	struct cell_error unstored; /* why the file is not up to date */
+	bool is_told;               /* cellcore knows it as deployed */
+	/* These have not heard of the last change: cellcore, the file, the registry. */
+	bool must_tell, must_store, must_keep;
+
+	bool is_matching; /* match.c has a task for it */
+	struct cell_event changed;
+	struct list samples; /* meter.c's */
+	bool has_metric;
+	double metric;
+	struct picker picker;
+};
+
+struct agent {
+	struct list holdings;
+	struct task_lock lock; /* for all that waits while it uses a holding */
+	bool is_drained;
+	bool is_summoning;          /* a task starts the autoscaler */
+	struct cell_error headless; /* why that fails; code 0: it does not */
+};

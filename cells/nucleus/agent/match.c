@@ -1,0 +1,278 @@
+#include "match.h"
+
+#include "admit.h"
+#include "holding.h"
+#include "instances.h"
+
+#include "registry.cell.h"
+
+#include <cell/internal/backoff.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/node.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* Started at the same time, of one revision. */
+#define SPAWNS_AT_ONCE 16
+/* Pauses after starts that fail. */
+#define PAUSE_MIN_MS 250
+#define PAUSE_MAX_MS 30000
+/* A start or an end takes as long as the manifest allows: an hour at most, twice. */
+#define ORDER_MS (3 * 3600 * 1000)
+#define NEVER    UINT64_MAX
+
+/* ---- work that takes long runs in tasks of its own ---- */
+
+struct job {
+	struct holding *holding;
+	uint64_t number; /* of a revision or an instance */
+	void (*run)(struct holding *holding, struct cell_call *call, uint64_t number);
+};
+
+static void job_task(struct cell_call *call, void *userdata)
+{
+	struct job *job = userdata;
+
+	cell_idle_begin(call);
+	job->run(job->holding, cell_within_ms(call, ORDER_MS), job->number);
+	if (!cell_call_is_cancelled(call))
+		match_wake(job->holding);
+	cell_idle_end(call);
+	free(job);
+}
+
+static bool job_start(struct job job)
+{
+	struct job *copy = malloc(sizeof *copy);
+
+	if (copy)
+		*copy = job;
+	if (copy && cell_spawn_task(job.holding->nucleus->call, job_task, copy) == 0)
+		return true;
+	free(copy);
+	return false;
+}
+
+static void fetch(struct holding *holding, struct cell_call *call, uint64_t number)
+{
+	struct slot *slot;
+
+	admit_fetch(holding, call, number);
+	if ((slot = holding_slot(holding, number)))
+		slot->is_fetching = false;
+}
+
+static void note_failure(struct slot *slot, const char *reason)
+{
+	slot->failures++;
+	(void)snprintf(slot->reason, sizeof slot->reason, "%s", reason);
+	slot->pause_ms = backoff_next(slot->pause_ms, PAUSE_MIN_MS, PAUSE_MAX_MS);
+	slot->retry_ms = clock_ms(CLOCK_MONOTONIC) + slot->pause_ms;
+}
+
+static void spawn(struct holding *holding, struct cell_call *call, uint64_t number)
+{
+	const struct core_spawn_revision_request request = { holding->cell, number };
+	struct core_instance_info info;
+	int err = core_spawn_revision(call, &request, &info);
+	struct slot *slot = holding_slot(holding, number);
+
+	if (!slot)
+		return;
+	slot->n_spawning -= slot->n_spawning > 0;
+	/* Those that retire still take up room. Their end wakes us, but may have come
+	 * already. */
+	if (err == CELL_RESOURCE_EXHAUSTED) {
+		(void)snprintf(slot->reason, sizeof slot->reason, "%s",
+			       cell_error(call)->text);
+		slot->retry_ms = clock_ms(CLOCK_MONOTONIC) + PAUSE_MIN_MS;
+	} else if (err == CELL_FAILED_PRECONDITION) {
+		(void)snprintf(slot->refusal, sizeof slot->refusal, "%s",
+			       cell_error(call)->text);
+	} else if (err && !slot->is_retiring) {
+		note_failure(slot, cell_error(call)->text);
+	}
+}
+
+static void retire(struct holding *holding, struct cell_call *call, uint64_t instance)
+{
+	const struct core_retire_request request = { .cell = holding->cell,
+						     .instance = instance };
+
+	(void)core_retire(call, &request, &(struct core_instance_info){ 0 });
+}
+
+static void keep(struct holding *holding, struct cell_call *call, uint64_t unused)
+{
+	char bundles[DEPLOYMENT_REVISIONS_MAX][AGENT_HASH_SIZE];
+	const char *hashes[DEPLOYMENT_REVISIONS_MAX];
+	struct registry_keep_request request = { holding->cell, holding->wanted.n_revisions,
+						 hashes };
+
+	(void)unused;
+	for (size_t i = 0; i < request.n_hashes; i++)
+		hashes[i] = strcpy(bundles[i], holding->slots[i].bundle);
+	(void)registry_keep(call, &request);
+}
+
+/* ---- one turn ---- */
+
+struct turn {
+	struct holding *holding;
+	struct instances instances;
+	uint64_t now_ms, due_ms;
+};
+
+/* Retire the youngest instances of revision NUMBER that have STATE, until SHARE are left. */
+static void retire_surplus(struct turn *turn, uint64_t number, enum core_instance_state state,
+			   uint32_t *n, uint32_t share)
+{
+	for (size_t i = turn->instances.n; i-- > 0 && *n > share;) {
+		const struct core_instance_info *info = &turn->instances.all[i];
+
+		if (instance_revision(info) == number && info->state == state)
+			*n -= job_start(
+				(struct job){ turn->holding, info->instance, retire });
+	}
+}
+
+static bool is_due(struct turn *turn, const struct slot *slot)
+{
+	if (slot->retry_ms > turn->now_ms && slot->retry_ms < turn->due_ms)
+		turn->due_ms = slot->retry_ms;
+	return slot->retry_ms <= turn->now_ms;
+}
+
+static void match_slot(struct turn *turn, struct slot *slot, const struct deploy_share *share)
+{
+	static const enum core_instance_state least_missed[] = { CORE_INSTANCE_STATE_FAILED,
+								 CORE_INSTANCE_STATE_BACKOFF,
+								 CORE_INSTANCE_STATE_STARTING,
+								 CORE_INSTANCE_STATE_READY };
+	struct holding *holding = turn->holding;
+	uint32_t wanted = share ? share->count : 0, n = 0, n_failed = 0;
+
+	for (size_t i = 0; i < turn->instances.n; i++) {
+		const struct core_instance_info *info = &turn->instances.all[i];
+
+		if (instance_revision(info) != slot->number)
+			continue;
+		n += info->state != CORE_INSTANCE_STATE_DRAINING;
+		n_failed += info->state == CORE_INSTANCE_STATE_FAILED;
+	}
+	slot->is_retiring = n > wanted || (slot->is_retiring && slot->n_spawning);
+	for (size_t i = 0; i < sizeof least_missed / sizeof *least_missed; i++)
+		retire_surplus(turn, slot->number, least_missed[i], &n, wanted);
+	if (!share || holding_refusal(holding, slot))
+		return;
+	if (!slot->manifest[0] && !slot->is_fetching && is_due(turn, slot))
+		slot->is_fetching = job_start((struct job){ holding, slot->number, fetch });
+	/* An instance that is being spawned may or may not be in the list. */
+	if (!slot->manifest[0] || slot->n_spawning || n >= wanted + n_failed ||
+	    !is_due(turn, slot))
+		return;
+	while (n + slot->n_spawning < wanted + n_failed &&
+	       slot->n_spawning < SPAWNS_AT_ONCE &&
+	       job_start((struct job){ holding, slot->number, spawn }))
+		slot->n_spawning++;
+}
+
+/* Instances that `cell run` started before the deploy serve until its rollout is over. */
+static bool is_stray(const struct turn *turn, const struct core_instance_info *info)
+{
+	const struct deploy_deployment *wanted = &turn->holding->wanted;
+	uint64_t number = instance_revision(info);
+
+	if (info->state == CORE_INSTANCE_STATE_DRAINING)
+		return false;
+	if (number)
+		return !deployment_revision(wanted, number);
+	return turn->holding->is_told &&
+	       (wanted->stable || wanted->revisions[0].policy->node_max == 1);
+}
+
+static void match(struct turn *turn, struct cell_call *call)
+{
+	struct holding *holding = turn->holding;
+	unsigned n_spawning[DEPLOYMENT_REVISIONS_MAX];
+
+	admit_tell(holding, call);
+	for (size_t i = 0; i < DEPLOYMENT_REVISIONS_MAX; i++)
+		n_spawning[i] = holding->slots[i].n_spawning;
+	if (instances_list(call, holding->cell, &turn->instances)) {
+		turn->due_ms = turn->now_ms + PAUSE_MIN_MS;
+		return;
+	}
+	for (size_t i = 0; i < holding->wanted.n_revisions; i++)
+		/* A spawn that ended meanwhile makes another turn, with a list that has it.
+		 */
+		if (holding->slots[i].n_spawning == n_spawning[i])
+			match_slot(turn, &holding->slots[i],
+				   deployment_find_share(&holding->wanted.revisions[i],
+							 holding->nucleus->node));
+	for (size_t i = 0; i < turn->instances.n; i++)
+		if (is_stray(turn, &turn->instances.all[i]))
+			(void)job_start((struct job){
+				holding, turn->instances.all[i].instance, retire });
+	if (holding->must_keep && holding->wanted.n_revisions == 1 &&
+	    holding->slots[0].manifest[0])
+		holding->must_keep = !job_start((struct job){ holding, 0, keep });
+}
+
+static void match_task(struct cell_call *call, void *userdata)
+{
+	struct cell_arena_mark mark = cell_mark(call);
+	struct holding *holding = userdata;
+	struct task_lock *lock = &holding->nucleus->agent.lock;
+
+	cell_idle_begin(call);
+	while (!cell_call_is_cancelled(call) && !task_lock_take(lock, call)) {
+		struct turn turn = { holding, .now_ms = clock_ms(CLOCK_MONOTONIC),
+				     .due_ms = NEVER };
+
+		holding->changed.has_happened = false;
+		match(&turn, call);
+		task_lock_release(lock);
+		if (turn.due_ms == NEVER && !holding->changed.has_happened)
+			break;
+		(void)cell_event_wait(cell_within_ms(call,
+						     turn.due_ms == NEVER
+							     ? PAUSE_MIN_MS
+							     : turn.due_ms - turn.now_ms),
+				      &holding->changed);
+		cell_rewind(call, mark);
+	}
+	cell_idle_end(call);
+	holding->is_matching = false;
+}
+
+void match_wake(struct holding *holding)
+{
+	cell_event_set(&holding->changed);
+	if (holding->is_matching)
+		return;
+	holding->is_matching = true;
+	if (cell_spawn_task(holding->nucleus->call, match_task, holding))
+		holding->is_matching = false;
+}
+
+void match_instance(struct nucleus *nucleus, const struct core_instance_info *info)
+{
+	struct holding *holding;
+
+	list_walk(holding, &nucleus->agent.holdings, struct holding, in_agent) {
+		struct slot *slot;
+
+		if (info && strcmp(info->cell, holding->cell) != 0)
+			continue;
+		slot = info ? holding_slot(holding, instance_revision(info)) : NULL;
+		if (slot && info->instance > slot->last_failed &&
+		    (info->state == CORE_INSTANCE_STATE_BACKOFF ||
+		     info->state == CORE_INSTANCE_STATE_FAILED)) {
+			slot->last_failed = info->instance;
+			note_failure(slot, info->reason);
+		}
+		if (slot || holding->is_told)
+			match_wake(holding);
+	}
+}
