@@ -22,6 +22,10 @@ static const struct opts_command *const verbs[] = {
 	&yank_verb.table,
 	&key_verb.table,
 
+	/* Deploy */
+	&bundle_verb.table,
+	&bundles_verb.table,
+
 	/* Configure */
 	&index_verb.table,
 	&trust_verb.table,

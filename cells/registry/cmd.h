@@ -12,6 +12,7 @@ struct options {
 	bool grants;
 	const char *index;
 	const char *name;
+	const char *package;
 	const char *key;
 	const char *address;
 	const char *push_address;
@@ -35,7 +36,7 @@ extern const struct registry_verb search_verb, show_verb, index_verb;
 extern const struct registry_verb install_verb, update_verb, remove_verb, list_verb;
 extern const struct registry_verb why_verb, prepare_verb, vendor_verb, verify_verb;
 extern const struct registry_verb init_verb, publish_verb, yank_verb, key_verb;
-extern const struct registry_verb trust_verb;
+extern const struct registry_verb trust_verb, bundle_verb, bundles_verb;
 
 /* Completes the first argument of `trust`. */
 opts_offer_fn trust_offer;

@@ -2,89 +2,21 @@
 #include "cmd_workspace.h"
 
 #include "base/disk.h"
+#include "package/rights.h"
 #include "store/installed.h"
 
 #include <cell/internal/manifest.h>
-
-static void append(json_t *array, const char *text)
-{
-	(void)json_array_append_new(array, json_string(text));
-}
-
-static json_t *words_of(const char *const *words, size_t n)
-{
-	return strings_to_json(&(struct strings){ (const char **)words, n });
-}
-
-static json_t *uses_of(const struct cell_manifest *manifest)
-{
-	json_t *uses = json_array();
-
-	for (size_t i = 0; i < manifest->n_uses; i++)
-		append(uses, manifest->uses[i].cell);
-	if (!cell_channels_is_empty(&manifest->uses_any))
-		append(uses, "*");
-	return uses;
-}
-
-static json_t *callers_of(const struct cell_manifest *manifest)
-{
-	json_t *callers = json_array();
-
-	if (manifest->serves_any_uid)
-		append(callers, "uid any");
-	for (size_t i = 0; i < manifest->n_serves_uids; i++)
-		append(callers, string_format("uid %u", manifest->serves_uids[i]));
-	for (size_t i = 0; i < manifest->n_serves_remotes; i++)
-		append(callers, string_format("%s/%s", manifest->serves_remotes[i].node,
-					      manifest->serves_remotes[i].cell));
-	return callers;
-}
-
-/* Each member is a text or a list of them, under the manifest's key. */
-static json_t *rights_of(const struct cell_manifest *manifest)
-{
-	return json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:s*, s:s*, s:s*}", "network",
-			 manifest->network == CELL_NETWORK_HOST ? "host" : "none",
-			 "read-only", words_of(manifest->read_only, manifest->n_read_only),
-			 "uses", uses_of(manifest), "serves", callers_of(manifest), "env",
-			 words_of(manifest->env, manifest->n_env), "macros",
-			 words_of(manifest->namespaces, manifest->n_namespaces), "user",
-			 manifest->user, "speaks-for",
-			 manifest->speaks_for_remote ? "remote" : NULL, "start",
-			 manifest->start == CELL_START_BOOT ? "boot" : NULL);
-}
-
-static struct strings words_in(const json_t *value)
-{
-	struct strings words = { 0 };
-
-	if (json_is_string(value))
-		strings_add(&words, json_string_value(value));
-	for (size_t i = 0; i < json_array_size(value); i++)
-		strings_add(&words, json_string_value(json_array_get(value, i)));
-	return words;
-}
 
 /* Add each right of CELL to LIST, if GENERATION has the cell. */
 static int list_rights(const char *generation, const char *cell, struct strings *list,
 		       struct cell_error *err)
 {
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
-	const char *path = generation_manifest(generation, cell), *key;
+	const char *path = generation_manifest(generation, cell);
 	int r = path ? cell_manifest_read(&manifest, path, err) : 0;
-	json_auto_t *rights = manifest ? rights_of(manifest) : json_object();
-	json_t *value;
 
-	json_object_foreach(rights, key, value)
-	{
-		const struct strings words = words_in(value);
-
-		/* "env NAME=VALUE" takes nothing from the node. */
-		for (size_t i = 0; i < words.n; i++)
-			if (strcmp(key, "env") != 0 || !strchr(words.items[i], '='))
-				strings_add(list, string_concat(key, " ", words.items[i]));
-	}
+	if (manifest)
+		rights_list(manifest, list);
 	return r;
 }
 
@@ -112,7 +44,7 @@ static void print_rights(const struct out *out, const char *cell, json_t *rights
 
 	json_object_foreach(rights, key, value)
 	{
-		const struct strings words = words_in(value);
+		const struct strings words = rights_words(value);
 
 		if (words.n)
 			strings_add(&parts,

@@ -1,3 +1,5 @@
+registry_SHARED := yes
+
 # These files touch the disk or start processes.
 registry_IMPURE := base/disk base/home
 registry_IMPURE += store/audit store/digest store/installed store/rollout store/source store/uses
@@ -6,3 +8,5 @@ registry_IMPURE += git/git git/process index/config index/index index/mirror ind
 registry_IMPURE += release/checklist release/date release/draft release/fetch release/files release/sign
 registry_IMPURE += build/build build/copy build/language build/products build/project
 registry_IMPURE += build/recipe build/sandbox build/sdk build/toolchain
+registry_IMPURE += bundle/elf bundle/incoming bundle/needs bundle/pack bundle/pieces bundle/shelf
+registry_IMPURE += serve/fetch serve/keep serve/transfer serve/work

@@ -9,15 +9,13 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/command.h>
 #include <cell/internal/last_words.h>
+#include <cell/internal/manifest_path.h>
 #include <cell/internal/replace.h>
-#include <dirent.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#define SUFFIX ".cell"
 /* The answer to "are you well?" of a cell that has just said that it is ready. */
 #define HEALTH_TIMEOUT_MS 2000
 #define EXIT_UNHEALTHY    8
@@ -65,71 +63,6 @@ static const struct opts_command table = {
 	.arguments = arguments,
 	.has_json = true,
 };
-
-/* ---- manifests ---------------------------------------------------------------------------
- */
-
-static bool has_suffix(const char *name)
-{
-	size_t len = strlen(name);
-
-	return len > strlen(SUFFIX) && strcmp(name + len - strlen(SUFFIX), SUFFIX) == 0;
-}
-
-/* The only manifest in FOLDER, in PATH. */
-static int manifest_in(struct command *command, const char *folder,
-		       char path[static PATH_MAX])
-{
-	DIR *dir = opendir(folder);
-	struct dirent *entry;
-	size_t n = 0;
-	int len;
-
-	if (!dir)
-		return command_fail(command, -errno, "%s: %s", folder, strerror(errno));
-	while ((entry = readdir(dir))) {
-		if (entry->d_name[0] == '.' || !has_suffix(entry->d_name))
-			continue;
-		n++;
-		len = snprintf(path, PATH_MAX, "%s/%s", folder, entry->d_name);
-		if (len < 0 || len >= PATH_MAX)
-			n = 0;
-	}
-	(void)closedir(dir);
-	if (n == 1)
-		return 0;
-	return n ? command_fail(command, CELL_INVALID_ARGUMENT,
-				"%s holds %zu manifests; which one?", folder, n)
-		 : command_fail(command, CELL_NOT_FOUND, "%s holds no manifest (*" SUFFIX ")",
-				folder);
-}
-
-/* Whether WHAT means a file rather than a name: it has a slash, or is one. */
-static bool is_path(const char *what)
-{
-	struct stat st;
-
-	return strchr(what, '/') || *what == '.' ||
-	       (has_suffix(what) && stat(what, &st) == 0);
-}
-
-static int manifest_find(struct command *command, const char *what,
-			 char path[static PATH_MAX])
-{
-	char found[PATH_MAX];
-	struct stat st;
-	int err;
-
-	if (stat(what, &st) < 0)
-		return command_fail(command, -errno, "%s: %s", what, strerror(errno));
-	(void)snprintf(found, sizeof found, "%s", what);
-	err = S_ISDIR(st.st_mode) ? manifest_in(command, what, found) : 0;
-	if (err)
-		return err;
-	if (!realpath(found, path))
-		return command_fail(command, -errno, "%s: %s", found, strerror(errno));
-	return 0;
-}
 
 /* ---- starting
  * ------------------------------------------------------------------------------ */
@@ -343,11 +276,11 @@ static int run(struct command *command, const struct options *o, const char *wha
 {
 	char path[PATH_MAX];
 	uint64_t began_ns = clock_ns(CLOCK_REALTIME);
-	bool by_path = is_path(what);
+	bool by_path = manifest_path_is_meant(what);
 	int err = 0;
 
 	if (by_path) {
-		err = manifest_find(command, what, path);
+		err = manifest_path_find(command, what, path);
 		if (err == 0)
 			err = load(command, path, &what);
 	} else if (strchr(what, '@')) {

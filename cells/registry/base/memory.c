@@ -8,7 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-static struct cell_arena arena;
+static struct cell_arena lasting;
+static _Thread_local struct cell_arena *arena = &lasting;
 
 static void *must(void *bytes, size_t size)
 {
@@ -21,17 +22,22 @@ static void *must(void *bytes, size_t size)
 
 void *memory_alloc(size_t size)
 {
-	return must(cell_arena_calloc(&arena, 1, size ? size : 1), size);
+	return must(cell_arena_calloc(arena, 1, size ? size : 1), size);
 }
 
 struct cell_arena *memory_arena(void)
 {
-	return &arena;
+	return arena;
+}
+
+void memory_use(struct cell_arena *other)
+{
+	arena = other ?: &lasting;
 }
 
 void memory_release(void)
 {
-	cell_arena_deinit(&arena);
+	cell_arena_deinit(arena);
 }
 
 void *memory_grow(void *items, size_t n, size_t size)
@@ -66,7 +72,7 @@ char *string_format(const char *format, ...)
 	char *text;
 
 	va_start(args, format);
-	text = cell_arena_vprintf(&arena, format, args);
+	text = cell_arena_vprintf(arena, format, args);
 	va_end(args);
 	return must(text, strlen(format));
 }

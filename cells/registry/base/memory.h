@@ -14,6 +14,9 @@ void *memory_alloc(size_t size) __attribute__((returns_nonnull));
 /* For functions that take an arena. They report a lack of memory themselves. */
 struct cell_arena *memory_arena(void);
 
+/* Let this thread take its memory from OTHER, until NULL is given. For the cell's jobs. */
+void memory_use(struct cell_arena *other);
+
 /* Free everything. For fuzzers, after each input. */
 void memory_release(void);
 

@@ -210,7 +210,7 @@ int tree_check(const struct tree *tree, struct cell_error *err)
  * A target may go up first, and then only down. The way up passes real folders, so counting
  * is enough. A ".." behind a name could start from wherever another link leads.
  */
-static const char *link_fault(const struct tree_entry *link)
+const char *tree_link_fault(const struct tree_entry *link)
 {
 	char *rest = string_copy(link->content);
 	const char *slash = strchr(link->path, '/');
@@ -237,7 +237,7 @@ int tree_check_links(const struct tree *tree, struct cell_error *err)
 {
 	for (size_t i = 0; i < tree->n; i++) {
 		const struct tree_entry *entry = &tree->entries[i];
-		const char *why = entry->kind == TREE_LINK ? link_fault(entry) : NULL;
+		const char *why = entry->kind == TREE_LINK ? tree_link_fault(entry) : NULL;
 
 		if (why)
 			return refuse(err, "the link '%s' %s: %s", shown(entry->path), why,

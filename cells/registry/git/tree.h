@@ -51,6 +51,9 @@ int tree_parse(const char *bytes, size_t len, struct tree *ret_tree, struct cell
 /* Check paths, kinds and sizes, before any content is read. 0 or CELL_PERMISSION_DENIED. */
 int tree_check(const struct tree *tree, struct cell_error *err);
 
+/* Why LINK, which has its content, may lead out of its tree; NULL if it cannot. */
+const char *tree_link_fault(const struct tree_entry *link);
+
 /*
  * Check that no link leads out of TREE, which has its content. 0 or CELL_PERMISSION_DENIED.
  */

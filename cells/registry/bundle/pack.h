@@ -1,0 +1,14 @@
+/* Makes the inventory of a cell's folder. Blocks. */
+#pragma once
+
+#include "inventory.h"
+
+typedef void pack_progress_fn(void *userdata, uint64_t done_bytes);
+
+/*
+ * Read the manifest at the real path MANIFEST, its program and its files. ON_PROGRESS is
+ * called after each piece. Returns 0, CELL_ABORTED if a file changed meanwhile, or another
+ * error.
+ */
+int pack_cell(const char *manifest, pack_progress_fn *on_progress, void *userdata,
+	      struct inventory *ret_inventory, struct cell_error *err);

@@ -1,0 +1,44 @@
+/* The state of the cell, and the threads that do its work on the disk. */
+#pragma once
+
+#include "registry.cell.h"
+
+#include <cell/internal/condition.h>
+
+#define NODE_NAME_MAX 63
+
+struct registry {
+	const char *state; /* its folder */
+	const char *node;
+	struct list transfers;
+	uint64_t n_ended;         /* transfers, since the start */
+	struct condition changed; /* a transfer has */
+	unsigned n_jobs;
+	struct condition job_ended;
+};
+
+extern const struct registry_handlers registry_handlers;
+
+/* ---- work.c ---- */
+
+typedef int work_fn(void *userdata, struct cell_error *err);
+
+/*
+ * Run FN on a thread, whose memory.h takes from ARENA. Only CALL waits, and gets the error.
+ * If CALL is cancelled, the loop waits for FN: so long work belongs in a task.
+ */
+int work_run(struct registry *registry, struct cell_call *call, struct cell_arena *arena,
+	     work_fn *fn, void *userdata);
+
+/* ---- fetch.c: the methods Fetch and Upload ---- */
+
+int fetch_run(struct registry *registry, struct cell_call *call,
+	      const struct registry_fetch_request *request,
+	      struct registry_progress_sink *out);
+int upload_run(struct registry *registry, struct cell_call *call,
+	       struct registry_data_source *in, struct registry_wanted_sink *out);
+
+/* ---- keep.c ---- */
+
+int keep_run(struct registry *registry, struct cell_call *call,
+	     const struct registry_keep_request *request);
