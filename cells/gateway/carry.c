@@ -192,6 +192,14 @@ static void refused_readable(struct carried *carried)
 		refused_end(carried);
 }
 
+/* The resolver only preferred this place, and it is gone. That is usual in a rollout. */
+static bool may_go_elsewhere(const struct carried *carried, int code)
+{
+	return carried->instance & CELL_PLACE_PREFERRED &&
+	       (code == CELL_UNAVAILABLE || code == CELL_DEADLINE_EXCEEDED ||
+		code == CELL_NOT_FOUND);
+}
+
 static void refuse(struct carried *carried, const struct cell_error *why)
 {
 	char text[CELL_ERROR_TEXT_MAX];
@@ -200,8 +208,10 @@ static void refuse(struct carried *carried, const struct cell_error *why)
 	if (!carried->why.code)
 		carried->why.code = CELL_UNAVAILABLE;
 	carried->state = CARRY_REFUSED;
-	cell_log(CELL_LOG_WARN, "carry", "refused", "node=%s cell=%s client=%s reason=\"%s\"",
-		 carried->node, carried->cell, carried->as_cell,
+	carried->refusal.sends_elsewhere = may_go_elsewhere(carried, carried->why.code);
+	cell_log(carried->refusal.sends_elsewhere ? CELL_LOG_DEBUG : CELL_LOG_WARN, "carry",
+		 "refused", "node=%s cell=%s client=%s reason=\"%s\"", carried->node,
+		 carried->cell, carried->as_cell,
 		 cell_log_quote(text, sizeof text, carried->why.text));
 	ev_io_start(carried->gateway->loop, &carried->readable);
 }
@@ -392,9 +402,9 @@ static void refuse_session(struct carried *carried, int code, const char *reason
 	char text[CELL_ERROR_TEXT_MAX];
 
 	carried->gateway->refused++;
-	cell_log(CELL_LOG_WARN, "carry", "not_served",
-		 "node=%s client=%s cell=%s reason=\"%s\"", carried->node, carried->as_cell,
-		 carried->cell, cell_log_quote(text, sizeof text, reason));
+	cell_log(may_go_elsewhere(carried, code) ? CELL_LOG_DEBUG : CELL_LOG_WARN, "carry",
+		 "not_served", "node=%s client=%s cell=%s reason=\"%s\"", carried->node,
+		 carried->as_cell, carried->cell, cell_log_quote(text, sizeof text, reason));
 	/* cellcore's other reasons name this node, its files and its limits. */
 	if (foreign_has_prefix(carried->node) && code != CELL_PERMISSION_DENIED) {
 		(void)snprintf(text, sizeof text, "the other mesh cannot connect to %s: %s",

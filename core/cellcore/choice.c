@@ -73,7 +73,7 @@ bool choice_grant(struct kernel *kernel, struct kernel_request *request, uint64_
 		  uint64_t now_ns)
 {
 	const struct kernel_cell *cell = kernel_cell_find(kernel, request->cell_name);
-	uint64_t id = preferred & ~CELL_PLACE_PREFERRED;
+	uint64_t id = preferred & ~(CELL_PLACE_PREFERRED | KERNEL_PLACE_STAYS);
 	struct kernel_instance *server;
 
 	if (!cell)

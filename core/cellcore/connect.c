@@ -112,11 +112,17 @@ static struct core_resolve_answer remote_answer(const struct kernel_remote *remo
 	return (struct core_resolve_answer){ .node = remote->node, .instance = remote->instance };
 }
 
-/* The client will be placed anew if it connects again. */
+/*
+ * The client will be placed anew if it connects again. A shed connection stays open for its
+ * streams, so shedding stops before it can use up a client's quota.
+ */
 static bool is_movable(const struct kernel_request *request)
 {
+	if (quota_is_tight(request->quota))
+		return false;
 	if (request->as_node[0])
-		return request->instance_id & CELL_PLACE_PREFERRED;
+		return request->instance_id & CELL_PLACE_PREFERRED &&
+		       !(request->instance_id & KERNEL_PLACE_STAYS);
 	return !request->node[0] && !request->instance_id;
 }
 
@@ -138,6 +144,8 @@ static int introduce(struct daemon *daemon, struct kernel_request *request, cons
 		.remote = request->remote.is_set ? &remote : NULL,
 	};
 
+	if (remote.instance & CELL_PLACE_PREFERRED && !introduction.movable)
+		remote.instance |= KERNEL_PLACE_STAYS;
 	if (!server)
 		return cell_fail(err, CELL_UNAVAILABLE, "%s has just ended",
 				 request->link->server->cell->name);

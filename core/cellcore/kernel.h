@@ -22,6 +22,9 @@
 #define MS UINT64_C(1000000)
 /* Instances that a connect may leave out. */
 #define KERNEL_EXCLUDED_MAX 8
+/* A bit beside CELL_PLACE_PREFERRED, from one cellcore to another: do not shed this client.
+ */
+#define KERNEL_PLACE_STAYS (UINT64_C(1) << 62)
 /* Ended instances kept for watchers that have not been told yet. */
 #define KERNEL_GONE_MAX 1024
 /* An instance waits this long for its permit. */

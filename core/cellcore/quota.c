@@ -72,6 +72,15 @@ int quota_check(const struct quota *quota, enum quota_kind kind, uint64_t amount
 	return 0;
 }
 
+bool quota_is_tight(const struct quota *quota)
+{
+	const uint64_t *max = quota->limits.max, *used = quota->used;
+
+	return used[QUOTA_CONNECTIONS] >
+		       max[QUOTA_CONNECTIONS] - max[QUOTA_CONNECTIONS] / 4 ||
+	       used[QUOTA_RING_BYTES] > max[QUOTA_RING_BYTES] - max[QUOTA_RING_BYTES] / 4;
+}
+
 int quota_charge(struct quota *quota, enum quota_kind kind, uint64_t amount,
 		 struct cell_error *err)
 {

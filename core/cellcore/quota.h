@@ -9,6 +9,7 @@
 
 #include <cell/error.h>
 #include <cell/internal/list.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 enum quota_kind {
@@ -53,3 +54,6 @@ void quota_release(struct quota *quota, enum quota_kind kind, uint64_t amount);
 
 /* Charge one start on demand. A burst may use one second's worth. Errors as above. */
 int quota_activate(struct quota *quota, uint64_t now_ns, struct cell_error *err);
+
+/* More than three quarters of its connections, or of their memory, are in use. */
+bool quota_is_tight(const struct quota *quota);

@@ -107,6 +107,10 @@ static void answer(struct refusal *refusal, const struct frame *asked,
 {
 	if (!begins_call(asked) || asked->call_id <= refusal->last_id)
 		return;
+	if (refusal->sends_elsewhere) {
+		refusal->is_answered = true;
+		return;
+	}
 	refusal->last_id = asked->call_id;
 	if (asked->kind == FRAME_ONE_WAY)
 		return;
@@ -211,7 +215,8 @@ void refusal_end(struct refusal *refusal, const struct cell_error *why,
 	struct frame goaway = { .kind = FRAME_GOAWAY, .call_id = refusal->last_id };
 
 	greet(refusal, &writer);
-	if (!refusal->last_id) { /* then it is the refusal itself */
+	if (!refusal->last_id &&
+	    !refusal->sends_elsewhere) { /* then it is the refusal itself */
 		goaway.code = cell_status_to_wire(why->code);
 		goaway.length = (uint32_t)strnlen(why->text, CELL_ERROR_TEXT_MAX - 1);
 	}

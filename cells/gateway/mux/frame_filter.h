@@ -74,6 +74,8 @@ size_t filter_cut(const struct frame_filter *filter, const struct cell_error *wh
 struct refusal {
 	struct frame_filter filter;
 	uint64_t last_id; /* of the calls answered */
+	/* Calls get no error. A goaway accepts none, so the client repeats them all. */
+	bool sends_elsewhere;
 	bool has_greeted;
 	bool is_answered; /* at least one call got its error: refusal_end() may follow */
 };
