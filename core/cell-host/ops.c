@@ -12,6 +12,9 @@
 
 #define OPS "cell.ops.v1.Ops/"
 
+/* Load waits so long for the program's health. A program that hangs still has figures. */
+#define LOAD_HEALTH_MS 200
+
 static const struct common_empty nothing;
 
 static struct method_entry *entry_of(struct host *host, uint8_t channel, const char *name)
@@ -59,21 +62,42 @@ static int ping(struct cell_call *call, void *self, const struct ops_ping_messag
 	return r < 0 ? r : forward_result(host, call, ask(host, call, OPS "Ping", in, out));
 }
 
+static const char *reason_of(const struct ops_health_report *report)
+{
+	if (report->healthy)
+		return NULL;
+	return *report->reason ? report->reason : "the program gives no reason";
+}
+
 static int health(struct cell_call *call, void *self, struct ops_health_report *out)
 {
 	struct ops_health_report theirs;
 	struct host *host = self;
-	const char *reason;
 	int r = ask(host, call, OPS "Health", &nothing, &theirs);
 
 	if (r < 0)
 		return forward_result(host, call, r);
-	reason = *theirs.reason ? theirs.reason : "the program gives no reason";
-	cell_set_health(call, theirs.healthy ? NULL : reason);
+	cell_set_health(call, reason_of(&theirs));
 	r = ops_handlers.health(call, host->rt, out);
 	/* libcell's copy may be cut, even within a character. */
 	if (!theirs.healthy)
-		out->reason = reason;
+		out->reason = reason_of(&theirs);
+	return r;
+}
+
+static int load(struct cell_call *call, void *self, struct ops_load_report *out)
+{
+	struct cell_call *briefly = cell_within_ms(call, LOAD_HEALTH_MS);
+	struct ops_health_report theirs;
+	struct host *host = self;
+	bool has_answered = ask(host, briefly, OPS "Health", &nothing, &theirs) == 0;
+	int r;
+
+	if (has_answered)
+		cell_set_health(call, reason_of(&theirs));
+	r = ops_handlers.load(call, host->rt, out);
+	if (has_answered && !theirs.healthy)
+		out->reason = reason_of(&theirs);
 	return r;
 }
 
@@ -105,10 +129,12 @@ void ops_take_over(struct host *host)
 		.ping = ping,
 		.health = health,
 		.set_log_level = set_log_level,
+		.load = load,
 	};
 
 	replace(host, CELL_CHANNEL_OPS, OPS "Ping", &ops);
 	replace(host, CELL_CHANNEL_OPS, OPS "Health", &ops);
 	replace(host, CELL_CHANNEL_OPS, OPS "SetLogLevel", &ops);
+	replace(host, CELL_CHANNEL_OPS, OPS "Load", &ops);
 	replace(host, CELL_CHANNEL_APP, "cell.core.v1.Instance/Pulse", &control);
 }

@@ -8,8 +8,6 @@ load "$CELL_TOP/tests/lib/placer"
 setup() { placer_start; }
 teardown() { node_stop; }
 
-# tally N [LINE...]: revision N answers with the label vN
-tally() { bundle "$1" tally_cell "${@:2}" "[sandbox]" "state = yes" "env = LABEL=v$1"; }
 label() { cell call "$@" hello Add | jq -r .label; }
 
 # instances: "STATE LABELS" of each, oldest first, between commas
@@ -18,7 +16,6 @@ instances() {
 		jq -r '[.instances[]? | [.state // "STARTING"] + (.labels // []) | join(" ")] | join(",")'
 }
 are() { [ "$(instances)" = "$1" ]; }
-pid_of() { cell ps --json hello | jq ".instances[] | select(.instance == $1) | .pid"; }
 
 @test "each instance runs and restarts from its own revision, while that is listed" {
 	tally 1 "labels = tier=old" "start = boot" "instances = 2" "max-instances = 3"
@@ -140,13 +137,8 @@ pid_of() { cell ps --json hello | jq ".instances[] | select(.instance == $1) | .
 }
 
 @test "the sandbox shows a bundle its own files, and nothing else of the state folder" {
-	bundle=$CELL_STATEDIR/registry/bundles/ab1
-	bundle 1 true "language = python" "[sandbox]" "files = frames.py program.py schema usr"
-	sed -i 's|^exec = .*|exec = /usr/bin/python3 -S program.py|' "$bundle/hello.cell"
-	cp "$BATS_TEST_DIRNAME"/host/{frames,program}.py "$bundle"
-	protoc -I "$CELL_TOP/proto" -I "$BATS_TEST_DIRNAME/host" --include_imports -o "$bundle/schema" script.proto
-	ln -s /usr/bin/python3 "$bundle/usr"
-	chmod -R a+rX "$bundle"
+	script_bundle 1 "files = usr"
+	ln -s /usr/bin/python3 "$CELL_STATEDIR/registry/bundles/ab1/usr"
 	deploy "" 1
 	one=$(spawn 1)
 	[ "$(cell call hello Echo '{"text": "hi"}' | jq -r .text)" = hi ]

@@ -8,6 +8,7 @@
  *
  * Echo of "crash" crashes, and Echo of "crash other" sends that to OTHER. Echo of "thread"
  * waits for a new thread that calls OTHER, and Echo of "same thread" for one that stays.
+ * Echo of "compute" keeps the thread for 2 ms.
  */
 #include "trial.h"
 
@@ -17,6 +18,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 static const char *other = "trial";
 
@@ -117,6 +119,8 @@ static int echo(struct cell_call *call, void *self, const struct trial_blob *in,
 {
 	if (says(in, "crash"))
 		return crash(call, self);
+	if (says(in, "compute"))
+		(void)usleep(2000);
 	if (says(in, "crash other"))
 		return trial_echo(cell_to(call, other, 0),
 				  &(struct trial_blob){ .n_data = 5, .data = in->data }, out);

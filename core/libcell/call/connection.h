@@ -125,6 +125,9 @@ struct connection {
 	struct method_entry *last_method; /* that a request was for; NULL = look it up */
 	uint64_t goaway_end; /* in the ring; UINT64_MAX = not known, 0 = none was sent */
 	bool refuses_calls;  /* the last goaway was sent */
+	bool is_movable;     /* deployed.c may shed it, some time after FRESH_NS */
+	uint64_t fresh_ns;
+	uint64_t waiting_id, waiting_ns; /* the requests up to this one were there by then */
 
 	/* what waits for room */
 	struct list outgoing;

@@ -2,6 +2,7 @@
 #include "callstate.h"
 #include "client.h"
 #include "../base/clock.h"
+#include "deployed.h"
 #include "hooks.h"
 #include "inherited.h"
 #include "loop.h"
@@ -676,6 +677,8 @@ static int introduce(struct cell_call *call, void *self, const struct core_intro
 		return r;
 	}
 	conn->speaks_for = in->peer && in->peer->speaks_for;
+	conn->is_movable = in->movable;
+	conn->fresh_ns = clock_fast_ns();
 	if (rt->is_draining)
 		runtime_say_goaway(rt);
 	return 0;
@@ -735,4 +738,5 @@ const struct core_instance_handlers control_handlers = {
 	.event = event,
 	.log_source = log_source,
 	.resolve = node_resolve,
+	.deployed = deployed_note,
 };

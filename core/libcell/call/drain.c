@@ -19,7 +19,7 @@
 /* How often we look who has read the first one. */
 #define LOOK_AGAIN_MS 5
 
-static void say_goaway(struct connection *conn, uint64_t last_id)
+void connection_say_goaway(struct connection *conn, uint64_t last_id)
 {
 	struct frame frame = { .kind = FRAME_GOAWAY, .call_id = last_id };
 
@@ -41,9 +41,9 @@ void runtime_say_goaway(struct runtime *rt)
 			continue;
 		if (rt->refuses_calls) {
 			conn->refuses_calls = true;
-			say_goaway(conn, conn->last_request_id);
+			connection_say_goaway(conn, conn->last_request_id);
 		} else if (!conn->goaway_end) {
-			say_goaway(conn, UINT64_MAX);
+			connection_say_goaway(conn, UINT64_MAX);
 		}
 	}
 }

@@ -17,3 +17,5 @@ struct spawned {
 int runtime_run(struct runtime *rt, struct call_root *root);
 /* Tell all clients to take their next calls elsewhere. */
 void runtime_say_goaway(struct runtime *rt);
+/* Tell one client so. Its calls up to LAST_ID are served. */
+void connection_say_goaway(struct connection *conn, uint64_t last_id);

@@ -1,6 +1,7 @@
 #include "callstate.h"
 #include "../base/clock.h"
 #include "../wire/fileset.h"
+#include "load.h"
 #include "server.h"
 
 #include <cell/cell.h>
@@ -58,7 +59,9 @@ static void method_stats(struct ops_method_stats *out, const struct method_entry
 
 	*out = (struct ops_method_stats){
 		.method = entry->method->full_name,
-		.calls = stats->calls, .errors = stats->errors, .in_flight = stats->in_flight,
+		.calls = stats->calls,
+		.errors = stats->errors,
+		.in_flight = load_in_flight(stats),
 		.p50_ns = latency_quantile(&stats->latency, 0.5),
 		.p99_ns = latency_quantile(&stats->latency, 0.99),
 		.p999_ns = latency_quantile(&stats->latency, 0.999),
@@ -100,17 +103,28 @@ static int transport_stats(struct cell_call *call, const struct runtime *rt,
 	return 0;
 }
 
+/* They name members, and count the calls of other clients. */
+int ops_may_read_figures(struct cell_call *call)
+{
+	if (foreign_has_prefix(cell_call_peer(call)->node))
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "another mesh may not read a cell's statistics");
+	return 0;
+}
+
 static int stats(struct cell_call *call, void *self, struct ops_stats_report *out)
 {
+	struct full_stats *full = cell_container_of(out, struct full_stats, report);
 	struct runtime *rt = self;
 	struct ops_method_stats *methods;
 	struct ops_histogram *histograms;
 	size_t n = 0;
+	int r = ops_may_read_figures(call);
 
-	/* They name members, and count the calls of other clients. */
-	if (foreign_has_prefix(cell_call_peer(call)->node))
-		return cell_refuse(call, CELL_PERMISSION_DENIED,
-				   "another mesh may not read a cell's statistics");
+	if (r == 0)
+		r = load_by_status(call, rt, &full->by_status);
+	if (r < 0)
+		return r;
 	methods = cell_arena_calloc(cell_arena(call), rt->n_methods, sizeof *methods);
 	histograms = cell_arena_calloc(cell_arena(call), rt->n_methods, sizeof *histograms);
 	if (!methods || !histograms)
@@ -371,4 +385,5 @@ const struct ops_handlers ops_handlers = {
 	.schema = schema,
 	.set_log_level = set_log_level,
 	.tap = tap,
+	.load = load_report,
 };

@@ -23,6 +23,7 @@
 struct call_root;
 struct cell_linked;
 struct connection;
+struct deployed;
 struct linked;
 struct method_entry;
 struct served;
@@ -43,6 +44,9 @@ struct transport;
 /* Ended calls whose memory is kept for the next ones. */
 #define RUNTIME_SERVED_KEPT 64
 
+/* Statuses on the wire, with OK. */
+#define WIRE_STATUSES 17
+
 /* A function that a program registered, of the type that its user knows. */
 struct runtime_hook {
 	void (*fn)(void);
@@ -52,6 +56,7 @@ struct runtime_hook {
 struct runtime_stats {
 	uint64_t frames_in, frames_out, bytes_in, bytes_out;
 	uint64_t refused, unknown, late, broken_peers, schema_differs, wakeups;
+	uint64_t turned_away[WIRE_STATUSES]; /* calls that ended before their handler began */
 	uint64_t vain_polls; /* nothing came: what followed was a sleep, or late */
 };
 
@@ -129,6 +134,8 @@ struct runtime {
 	uint64_t late_ahead_ns;        /* of clock_now_ns() and a tick before clock_fast_ns() */
 	uint64_t late_read_ns;         /* when that was read, by clock_fast_ns() */
 	struct list taps;
+	struct deployed *deployed;       /* NULL: the cell is not deployed */
+	struct cell_method stats_method; /* Ops.Stats with the reply of load.h */
 	cell_log_source_fn *on_log_source;
 	void *log_source_userdata;
 	struct {

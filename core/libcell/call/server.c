@@ -2,6 +2,7 @@
 
 #include "../base/clock.h"
 #include "large.h"
+#include "load.h"
 #include "payload.h"
 #include "stream.h"
 
@@ -140,15 +141,14 @@ void server_free(struct runtime *rt)
 		free(served);
 	}
 	server_methods_free(rt);
+	free(rt->deployed);
 }
 
-static void count_end(struct method_entry *entry, uint64_t took_ns, int status)
+/* Count a request whose handler never begins. */
+static void count_turned_away(const struct connection *conn, uint8_t channel, int code)
 {
-	struct method_stats *stats = &entry->stats;
-
-	stats->in_flight--;
-	stats->errors += status < 0;
-	latency_add(&stats->latency, took_ns);
+	if (conn->role == CONNECTION_SERVER && channel != CELL_CHANNEL_OPS)
+		conn->rt->stats.turned_away[cell_status_to_wire(code)]++;
 }
 
 /* End a request whose handler has not begun. */
@@ -159,6 +159,7 @@ static void refuse(struct served *served, int code, const char *text)
 	uint8_t channel = served->channel;
 	uint64_t id = served->id;
 
+	count_turned_away(conn, channel, code);
 	/* What is sent may break the connection, and that ends those that are left. */
 	connection_ref(conn);
 	served_free(served);
@@ -288,14 +289,17 @@ static void run_handler(struct served *served)
 	served->is_running = true;
 	served->started_ns = batch_fast_ns(rt);
 	entry->stats.calls++;
-	entry->stats.in_flight++;
 	rt->n_serving++;
 	status = handle(served, &out);
 	rt->batch_ns = clock_fast_ns();
-	count_end(entry, rt->batch_ns - served->started_ns, status);
-	if (!served->is_one_way && !conn->is_broken) {
+	latency_add(&entry->stats.latency, rt->batch_ns - served->started_ns);
+	if (CELL_UNLIKELY(status < 0 || served->root.is_cancelled ||
+			  rt->batch_ns + rt->late_ahead_ns > served->root.call.deadline_ns)) {
+		load_count_trouble(served, status);
 		if (status == 0 && served->root.is_cancelled)
 			status = served->root.cancel_status;
+	}
+	if (!served->is_one_way && !conn->is_broken) {
 		if (status < 0 || entry->method->flags & CELL_METHOD_SERVER_STREAM)
 			send_end(served, status);
 		else
@@ -460,6 +464,8 @@ static struct served *begin_request(struct connection *conn, const struct frame 
 	code = why_refused(conn, frame, entry, &why);
 	served = code ? NULL : served_new(conn, frame);
 	if (!served) {
+		count_turned_away(conn, frame->channel,
+				  code ? code : CELL_RESOURCE_EXHAUSTED);
 		/* First: what is sent may break the connection. */
 		connection_consume(conn, frame);
 		if (frame->kind == FRAME_REQUEST)

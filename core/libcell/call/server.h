@@ -9,20 +9,28 @@
 
 /* A method that is served, and how it goes. */
 struct method_stats {
-	uint64_t calls, errors, in_flight;
-	struct latency latency;
+	uint64_t calls, errors;
+	uint64_t failed[WIRE_STATUSES]; /* by the status that the caller sees */
+	struct latency latency;         /* of the calls that have ended */
 };
 
 struct method_entry {
 	const struct cell_service *service;
 	const struct cell_method *method;
 	cell_invoke_fn *invoke;
+	cell_invoke_fn *plain_invoke; /* once deployed.c has wrapped it */
 	const void *handlers;
 	void *self;
 	bool is_control; /* only on the control connection */
 	bool is_first;   /* of its service: the array is freed through it */
 	struct method_stats stats;
 };
+
+/* Whether ENTRY, which may be NULL, is part of the cell's own work. */
+static inline bool method_is_load(const struct method_entry *entry)
+{
+	return entry && !entry->is_control && entry->method->channel != CELL_CHANNEL_OPS;
+}
 
 /* A request being received or handled. */
 struct served {
@@ -60,6 +68,8 @@ int server_register(struct runtime *rt, const struct cell_service *service, cons
 /* OPS (ops.c) and Instance (control.c), which every process serves. */
 int server_register_builtin(struct runtime *rt, struct cell_error *err);
 extern const struct ops_handlers ops_handlers;
+/* 0, or CELL_PERMISSION_DENIED for a caller from another mesh. */
+int ops_may_read_figures(struct cell_call *call);
 extern const struct core_instance_handlers control_handlers;
 void server_methods_free(struct runtime *rt);
 

@@ -1,5 +1,7 @@
 #include "server.h"
 
+#include "load.h"
+
 #include <cell/internal/fnv.h>
 #include <stdlib.h>
 
@@ -95,10 +97,17 @@ int server_register(struct runtime *rt, const struct cell_service *service, cons
 int server_register_builtin(struct runtime *rt, struct cell_error *err)
 {
 	int r = server_register(rt, &core_instance_service, &control_handlers, rt, true, err);
+	struct method_entry *stats;
 
 	if (r == 0)
 		r = server_register(rt, &ops_service, &ops_handlers, rt, false, err);
-	return r;
+	if (r < 0)
+		return r;
+	stats = server_find(rt, CELL_CHANNEL_OPS, cell_method_hash("cell.ops.v1.Ops/Stats"));
+	rt->stats_method = *stats->method;
+	rt->stats_method.out = &full_stats_type;
+	stats->method = &rt->stats_method;
+	return 0;
 }
 
 int cell_serve(struct cell_call *call, const struct cell_service *service, const void *handlers,

@@ -1,5 +1,6 @@
 #include "carrier.h"
 
+#include <cell/message.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -258,4 +259,60 @@ int carrier_socket_peek(struct carrier *carrier, struct frame *ret_header, const
 {
 	return carrier->kind == CARRIER_STREAM ? stream_peek(carrier, ret_header, ret_body, err)
 					 : packet_peek(carrier, ret_header, ret_body, err);
+}
+
+/* A request's further fragments have its id. */
+static bool is_next_request(const struct frame *frame, uint64_t *last_id)
+{
+	if ((frame->kind != FRAME_REQUEST && frame->kind != FRAME_ONE_WAY) ||
+	    frame->channel == CELL_CHANNEL_OPS || frame->call_id <= *last_id)
+		return false;
+	*last_id = frame->call_id;
+	return true;
+}
+
+/* RING is a copy, so the peer sees nothing of this. */
+static unsigned ring_count_requests(struct ring ring, uint64_t *last_id)
+{
+	const uint64_t end = ring.rx_head + RING_SIZE;
+	const uint8_t *body;
+	struct frame frame;
+	unsigned n = 0;
+
+	while (ring.rx_head < end && ring_peek(&ring, &frame, &body, NULL) == 0) {
+		n += is_next_request(&frame, last_id);
+		ring_consume(&ring, &frame);
+	}
+	return n;
+}
+
+/* The socket's bytes are copied behind those of the buffer, and stay in the socket. */
+static unsigned stream_count_requests(struct carrier *carrier, uint64_t *last_id)
+{
+	ssize_t more = recv(carrier->fd, carrier->rx + carrier->rx_end,
+			    CARRIER_BUFFER_SIZE - carrier->rx_end, MSG_PEEK | MSG_DONTWAIT);
+	size_t at = carrier->rx_at, end = carrier->rx_end + (more > 0 ? (size_t)more : 0);
+	struct frame frame;
+	unsigned n = 0;
+
+	while (at + FRAME_HEADER_SIZE <= end) {
+		frame_decode(&frame, carrier->rx + at);
+		if (frame_check(&frame, NULL) < 0)
+			break;
+		n += is_next_request(&frame, last_id);
+		at += FRAME_HEADER_SIZE + frame.length;
+	}
+	return n;
+}
+
+unsigned carrier_count_requests(struct carrier *carrier, uint64_t after_id,
+				uint64_t *ret_last_id)
+{
+	unsigned n = carrier->kind == CARRIER_RING
+			     ? ring_count_requests(carrier->ring, &after_id)
+			     : stream_count_requests(carrier, &after_id);
+
+	if (n > 0)
+		*ret_last_id = after_id;
+	return n;
 }

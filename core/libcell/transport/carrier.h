@@ -122,6 +122,13 @@ static inline void carrier_consume(struct carrier *carrier, const struct frame *
 		carrier->rx_at += FRAME_HEADER_SIZE + header->length;
 }
 
+/*
+ * How many requests with an id above AFTER_ID lie unread, outside the ops channel. Nothing is
+ * consumed. If there are any, *ret_last_id is the newest. A socket takes one system call.
+ */
+unsigned carrier_count_requests(struct carrier *carrier, uint64_t after_id,
+				uint64_t *ret_last_id);
+
 /* After a batch: give the room back to the peer. */
 static inline void carrier_release(struct carrier *carrier)
 {
