@@ -17,6 +17,7 @@ p99_ms() {
 		END { for (i = 0; (seen += n[i]) < all * 0.99; i++); print int(2 ^ (i / 4) / 1e6) }'
 }
 is_in_flight() { [ "$(load_of "$1" .inFlight)" -ge "$2" ]; }
+has_old_call() { [ "$(load_of "$1" .oldestMs)" -ge 150 ]; }
 statuses_are() { [ "$(load_of "$1" '.calls | join(" ")')" = "$2" ]; }
 
 @test "connected clients move to new instances; no call is lost, and nothing leaks or is logged" {
@@ -95,13 +96,12 @@ statuses_are() { [ "$(load_of "$1" '.calls | join(" ")')" = "$2" ]; }
 	cell call hello Once
 	run ! cell call hello Fail '{"status": -1003}'
 	run ! cell call hello Fail '{"status": -1013}'
-	run ! cell call -t 300ms hello Sleep '{"ms": 60000}'
+	run ! cell call -t 2s hello Sleep '{"ms": 60000}'
 	run ! steady_caller hello no.Such/Method "" 1 0 "$dir/never"
 	until_so 10 statuses_are "$one" "1 0 0 1 1 0 0 0 0 0 0 0 1 1 0 0 0"
 
 	cell call hello Sleep '{"ms": 60000}' 3>&- &
-	is_old() { [ "$(load_of "$one" .oldestMs)" -ge 100 ]; }
-	until_so 20 is_old
+	until_so 20 has_old_call "$one"
 	[ "$(load_of "$one" '"\(.inFlight) \(.healthy)"')" = "1 true" ]
 	kill $!
 	until_so 10 statuses_are "$one" "1 1 0 1 1 0 0 0 0 0 0 0 1 1 0 0 0"
@@ -135,11 +135,12 @@ statuses_are() { [ "$(load_of "$1" '.calls | join(" ")')" = "$2" ]; }
 	deploy "" 1
 	one=$(spawn 1)
 	cell call hello Do '{"text": "set ill no disk"}'
-	[ "$(load_of "$one" '"\(.calls[0]) \(.healthy) \(.reason)"')" = "1 false no disk" ]
+	is_ill() { [ "$(load_of "$one" '"\(.calls[0]) \(.healthy) \(.reason)"')" = "1 false no disk" ]; }
+	until_so 20 is_ill
 	program=$(pgrep -P "$(pid_of "$one")")
 	kill -STOP "$program"
 	cell call hello Echo 3>&- &
-	until_so 20 is_in_flight "$one" 1
+	until_so 20 has_old_call "$one"
 	kill -CONT "$program"
 	wait $!
 	[ "$(p99_ms "$one" response)" -ge 100 ]

@@ -72,6 +72,7 @@ async def rules(node: str) -> None:
     poster.send(Frame(frames.ONE_WAY, 2, b"", frames.method_hash(TRIAL + "Note")))
     assert not await is_shed_by(poster, 3) or time.monotonic() - began > 0.01
 
+    await asyncio.sleep(OLD_S)
     began = time.monotonic()
     n_shed = sum(await asyncio.gather(*(is_shed_by(peer, 1) for peer in crowd)))
     assert 1 <= n_shed <= 1 + (time.monotonic() - began) * 200, n_shed

@@ -7,8 +7,8 @@
 
 /* The caller's time runs out before ours: by the way of its request, and the clock's tick. */
 #define CALLER_AHEAD_NS 10000000u
-/* Or by one part in so many of the call's time, if that is more. */
-#define CALLER_AHEAD_PARTS 10
+/* And by its wait for the handler: we allow one part in so many of the handler's time. */
+#define CALLER_AHEAD_PARTS 3
 
 /* A caller whose deadline passes cancels its call, and that may come first. */
 static bool has_timed_out(const struct served *served)
