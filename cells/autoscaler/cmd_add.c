@@ -61,7 +61,28 @@ static int members_fit(struct command *command, uint64_t *instances)
 	return 0;
 }
 
-static int add(struct command *command, const struct options *o, const char *cell)
+/* Whether CELL runs, and no node has two: it may be one that a node has only once. */
+static bool runs_singly(struct cell_call *call, const char *cell, const char *node)
+{
+	const struct cell_error error = *cell_error(call);
+	struct nucleus_discover_cursor cursor =
+		nucleus_discover(call, &(struct nucleus_query){ .cell = cell, .node = node });
+	const struct nucleus_entry *entry;
+	json_t *nodes = json_object();
+	size_t n = 0;
+	bool is_so;
+
+	for (; (entry = nucleus_discover_next(&cursor)); n++)
+		(void)json_object_set_new(nodes, entry->node, json_true());
+	is_so = nucleus_discover_end(&cursor) == 0 && n > 0 && json_object_size(nodes) == n;
+	json_decref(nodes);
+	*cell_error_slot(call) = error;
+	return is_so;
+}
+
+/* Without a number (IS_ANY), a cell that runs wherever it can is as wanted. */
+static int add(struct command *command, const struct options *o, const char *cell,
+	       bool is_any)
 {
 	struct nucleus_deploy_request in = { .cell = cell,
 					     .instances = (uint32_t)o->instances,
@@ -89,6 +110,11 @@ static int add(struct command *command, const struct options *o, const char *cel
 				     entry->node, entry->reason);
 	}
 	err = explain(command, nucleus_deploy_end(&started));
+	if (is_any && (err == CELL_RESOURCE_EXHAUSTED || err == CELL_ALREADY_EXISTS) &&
+	    runs_singly(call, cell, in.node)) {
+		command_note(command, "%s runs already, wherever it can", cell);
+		err = 0;
+	}
 	/* Those that are there stay: whoever reads the result knows them. */
 	if (command->is_json && (n || !err)) {
 		int r = command_json(command, json_pack("{s:O}", "instances", all));
@@ -117,7 +143,7 @@ int add_instances(struct command *command, const struct options *given, const ch
 	if (strcmp(cell, "consensus") == 0 && o.instances > 1)
 		err = members_fit(command, &o.instances);
 	if (!err && o.instances)
-		return add(command, &o, cell);
+		return add(command, &o, cell, given->instances == UNSET);
 	return !err && command->is_json
 		       ? command_json(command, json_pack("{s:[]}", "instances"))
 		       : err;

@@ -222,10 +222,7 @@ static int judge(struct command *command, const struct autoscaler_status *status
 
 	if (past && past->outcome > DEPLOY_OUTCOME_DONE) {
 		out_print(&command->err, OUT_BAD, "  %s\n", past->reason);
-		return command_fail(command,
-				    past->outcome == DEPLOY_OUTCOME_REPLACED
-					    ? CELL_ABORTED
-					    : CELL_FAILED_PRECONDITION,
+		return command_fail(command, CELL_ABORTED,
 				    "revision %" PRIu64 " of %s was %s", number, wanted->cell,
 				    past->outcome == DEPLOY_OUTCOME_REPLACED ? "not finished"
 				    : wanted->ended                          ? "not deployed"
@@ -268,5 +265,8 @@ int follow(struct command *command, const struct options *o,
 	if (!err && o->detach)
 		command_note(command, "`cell rollout status %s --wait` follows it",
 			     wanted->cell);
-	return err || o->detach ? err : judge(command, &status, number);
+	if (err || o->detach)
+		return err;
+	command->exit_on_error = EXIT_UNHEALTHY;
+	return judge(command, &status, number);
 }

@@ -1,13 +1,17 @@
 /* cell scale and cell drain: the verbs that change only how many instances run where. */
 #include "cmd.h"
 
-#include <cell/internal/show.h>
+#include "core.cell.h"
+
+#include <cell/internal/path.h>
 #include <math.h>
 #include <stdlib.h>
 
 /* Of `auto`, if neither the options nor the version say otherwise. */
 #define MAX_DEFAULT 10
 #define CPU_DEFAULT 70
+
+enum { ADOPTED = 1 };
 
 /* ---- cell scale ---- */
 
@@ -103,6 +107,38 @@ static int scaling_choose(struct command *command, const struct options *o,
 	return o->metric ? metric_parse(command, o->metric, ret) : 0;
 }
 
+/* Deploy a cell that `cell run` or `cell build` has made known. 0 if there is none. */
+static int adopt(struct command *command, const struct options *given,
+		 const struct deploy_order *order)
+{
+	struct cell_call *call = command_call(command);
+	struct core_cell_page page = { 0 };
+	struct core_node_status own;
+	struct options o = *given;
+	struct version version;
+	const char *link;
+	int err = core_status(call, &own);
+
+	err = err ? err
+		  : core_list_cells(call, &(struct core_list_request){ .cell = order->cell },
+				    &page);
+	if (err || !page.n_cells)
+		return err;
+	link = cell_arena_printf(cell_arena(call), "%s/manifests/%s.cell", own.rundir,
+				 order->cell);
+	if (!link || !path_exists(link))
+		return command_fail(
+			command, CELL_NOT_FOUND,
+			"%s is not deployed, so it has no count; `cell deploy %s --instances N` adds instances, and `cell retire` ends them",
+			order->cell, order->cell);
+	command_note(command, "%s was not deployed yet; deploying %s", order->cell,
+		     page.cells[0].manifest);
+	o.instances = order->has_count ? order->count : UNSET;
+	err = version_pack(command, page.cells[0].manifest, NULL, &version);
+	err = err ? err : release(command, &o, &version, false);
+	return err ? err : ADOPTED;
+}
+
 static int scale(struct command *command, const struct options *o)
 {
 	struct deploy_order order = { .cell = command_arg(command, 0) };
@@ -121,9 +157,13 @@ static int scale(struct command *command, const struct options *o)
 		return command_usage(command,
 				     "limits and targets are for `cell scale %s auto`",
 				     order.cell);
-	if (order.has_count) {
-		order.count = (uint32_t)strtoul(word, NULL, 10);
-	} else {
+	order.count = (uint32_t)strtoul(word, NULL, 10);
+	if (!is_deployed(command, order.cell))
+		err = adopt(command, o, &order);
+	if (err < 0 || (err == ADOPTED && order.has_count))
+		return err < 0 ? err : 0;
+	err = 0;
+	if (!order.has_count) {
 		err = wanted_get(command, order.cell, &wanted);
 		err = err ? err : scaling_choose(command, o, wanted, &scaling);
 		order.scaling = &scaling;
@@ -215,6 +255,7 @@ static int drain(struct command *command, const struct options *o)
 			"%s stays on %s: no other node can take it; see `cell rollout status %s`",
 			json_string_value(json_array_get(staying, i)), order.node,
 			json_string_value(json_array_get(staying, i)));
+	command->exit_on_error = err ? 0 : EXIT_UNHEALTHY;
 	if (!err && json_array_size(staying))
 		err = command_fail(command, CELL_FAILED_PRECONDITION, "%s is not empty",
 				   order.node);

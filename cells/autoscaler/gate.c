@@ -1,5 +1,6 @@
 #include "gate.h"
 
+#include <cell/internal/deployment.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -14,7 +15,7 @@
  */
 #define SLOW_QUANTILE 0.75
 #define SLOW_FACTOR   2
-#define SLOW_FLOOR_NS 50000
+#define SLOW_FLOOR_NS 100000
 #define SLOW_FOR_MS   3000
 
 /* The share of faults must be higher by so much, and by so many standard errors. */
@@ -92,7 +93,7 @@ enum gate_verdict gate_judge(struct gate *gate, struct gate_rule rule, uint64_t 
 	bool is_idle = !new->calls && !gate->old.calls && !new->stuck_ms;
 	enum gate_verdict latency;
 
-	if (is_stuck(gate, old, GATE_HANG_MS))
+	if (is_stuck(gate, old, DEPLOYMENT_HANG_MS))
 		return SAY(GATE_FAILS, "it hangs: no answer for %" PRIu64 " s",
 			   new->stuck_ms / 1000);
 	if (has_more_faults(new, old))

@@ -10,8 +10,6 @@
 
 /* Fewer calls say nothing of a version's latency. */
 #define GATE_CALLS_MIN 50
-/* A version hangs if a call, or a question to an instance, has waited so long. */
-#define GATE_HANG_MS 5000
 
 enum gate_verdict { GATE_WAITS, GATE_LACKS_CALLS, GATE_PASSES, GATE_FAILS };
 

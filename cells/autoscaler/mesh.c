@@ -42,8 +42,7 @@ const struct deploy_revision_report *report_revision(const struct deploy_cell_re
 bool node_obeys(const struct node *node, const char *sender)
 {
 	for (size_t i = 0; i < node->report->n_deployers; i++)
-		if (strcmp(node->report->deployers[i], sender) == 0 ||
-		    strcmp(node->report->deployers[i], "*") == 0)
+		if (strcmp(node->report->deployers[i], sender) == 0)
 			return true;
 	return strcmp(node->name, sender) == 0;
 }

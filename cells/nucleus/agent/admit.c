@@ -68,8 +68,7 @@ static int check_signer(const struct holding *holding, struct cell_call *call,
 	if (strcmp(signer.node, holding->nucleus->node) == 0)
 		return 0;
 	for (size_t i = 0; i < deployers->n_nodes; i++)
-		if (strcmp(deployers->nodes[i], signer.node) == 0 ||
-		    strcmp(deployers->nodes[i], "*") == 0)
+		if (strcmp(deployers->nodes[i], signer.node) == 0)
 			return 0;
 	return cell_fail(
 		err, CELL_PERMISSION_DENIED,

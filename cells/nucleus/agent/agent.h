@@ -24,6 +24,7 @@ struct slot {
 	uint32_t fetched_percent;
 	unsigned n_spawning;
 	bool is_retiring; /* a spawn may fail because we have retired its instance */
+	uint64_t stuck_ms; /* as last measured */
 	uint32_t failures;
 	uint64_t last_failed;              /* that instance */
 	uint64_t pause_ms, retry_ms;       /* after a failure: how long, and until when */

@@ -19,6 +19,7 @@
 #define PAUSE_MAX_MS 30000
 /* A start or an end takes as long as the manifest allows: an hour at most, twice. */
 #define ORDER_MS (3 * 3600 * 1000)
+#define HUNG_DRAIN_MS 1000
 #define NEVER    UINT64_MAX
 
 /* ---- work that takes long runs in tasks of its own ---- */
@@ -94,10 +95,19 @@ static void spawn(struct holding *holding, struct cell_call *call, uint64_t numb
 	}
 }
 
+/* A version that was rolled back because it hangs would never finish its calls. */
 static void retire(struct holding *holding, struct cell_call *call, uint64_t instance)
 {
-	const struct core_retire_request request = { .cell = holding->cell,
-						     .instance = instance };
+	const struct deploy_rollout *rollout = holding->wanted.rollout;
+	const struct slot *failed = rollout && rollout->phase == DEPLOY_PHASE_ROLLING_BACK
+					    ? holding_slot(holding, rollout->to)
+					    : NULL;
+	const struct core_retire_request request = {
+		.cell = holding->cell,
+		.instance = instance,
+		.drain_ms =
+			failed && failed->stuck_ms >= DEPLOYMENT_HANG_MS ? HUNG_DRAIN_MS : 0,
+	};
 
 	(void)core_retire(call, &request, &(struct core_instance_info){ 0 });
 }

@@ -207,8 +207,8 @@ static void count_instance(struct reading *reading, size_t i,
 		report->reason = told.reason;
 }
 
-static int report_slot(struct reading *reading, struct cell_call *call,
-		       const struct slot *live, struct deploy_revision_report *report)
+static int report_slot(struct reading *reading, struct cell_call *call, struct slot *live,
+		       struct deploy_revision_report *report)
 {
 	struct slot *slot = cell_arena_alloc(cell_arena(call), sizeof *slot);
 	struct sum *sum = cell_arena_calloc(cell_arena(call), 1, sizeof *sum);
@@ -235,6 +235,7 @@ static int report_slot(struct reading *reading, struct cell_call *call,
 	sum->load.handler = sum->handler;
 	sum->load.response = sum->response;
 	report->load = &sum->load;
+	live->stuck_ms = sum->load.stuck_ms;
 	if (reading->measure->metric[0] && !reading->has_metric)
 		add_metric(reading, call, &sum->load);
 	reading->has_metric = true;

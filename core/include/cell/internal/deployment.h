@@ -10,6 +10,8 @@
 #define DEPLOYMENT_COUNT_MAX     100000
 #define DEPLOYMENT_STEPS_MAX     16
 #define DEPLOYMENT_PERIOD_MIN_MS 1000
+/* A version hangs if a call, or a question to an instance, has waited so long. */
+#define DEPLOYMENT_HANG_MS 5000
 
 /* The keys of the wanted state in consensus. No cell but the autoscaler may write them. */
 #define DEPLOYMENT_PREFIX "cell.autoscaler/"
