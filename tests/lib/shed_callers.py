@@ -25,7 +25,7 @@ def steady(stop: str) -> None:
 
     add = cell.Method("cell.tally.v1.Tally/Add", Empty, Empty)
     answered = 0
-    with cell.Client("hello") as client:
+    with cell.Client(os.environ.get("CALLED", "hello")) as client:
         while not os.path.exists(stop):
             client._unary(add, Empty(), {}, None, None)
             answered += 1

@@ -1,6 +1,7 @@
 /*
  * Calls a method as one that is not idempotent, until the file STOP exists. CALLERS tasks
- *share one connection. Prints how many calls were answered; the first failure ends it.
+ * share one connection. Prints how many calls were answered. The first failure ends it,
+ * unless $MAY_FAIL is set.
  *
  *	steady_caller CELL FULL_METHOD ENCODED_REQUEST CALLERS PAUSE_MS STOP
  */
@@ -21,13 +22,17 @@ static void call_steadily(struct cell_call *call, void *)
 	size_t len;
 
 	while (access(args[6], F_OK) < 0) {
-		if (cell_invoke_bytes(call, &ref, CELL_CHANNEL_APP, args[2],
-				      (const uint8_t *)args[3], strlen(args[3]), &reply,
-				      &len) < 0) {
+		struct cell_arena_mark mark = cell_mark(call);
+		int err = cell_invoke_bytes(call, &ref, CELL_CHANNEL_APP, args[2],
+					    (const uint8_t *)args[3], strlen(args[3]), &reply,
+					    &len);
+
+		if (err && !getenv("MAY_FAIL")) {
 			fprintf(stderr, "steady_caller: %s\n", cell_error(call)->text);
 			_exit(1);
 		}
-		n_answered++;
+		n_answered += !err;
+		cell_rewind(call, mark);
 		if (strcmp(args[5], "0") != 0)
 			(void)cell_sleep_ms(call, strtoul(args[5], NULL, 10));
 	}

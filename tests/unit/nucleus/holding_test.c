@@ -1,0 +1,122 @@
+#include "nucleus/agent/holding.h"
+
+#include "arena_fixture.h"
+#include "test.h"
+
+static struct agent agent;
+static struct holding *holding;
+static struct cell_error err;
+
+static void setup(void)
+{
+	arena_setup();
+	list_init(&agent.holdings);
+}
+
+static void teardown(void)
+{
+	holdings_free(&agent);
+	arena_teardown();
+}
+
+TEST_DEFAULTS(.before = setup, .after = teardown);
+
+/* The autoscaler sends a rollout from the bundle FROM to TO, in PHASE. */
+static int send(const char *cell, uint64_t serial, const char *from, const char *to,
+		enum deploy_phase phase)
+{
+	const struct deploy_allowed bundles[] = { { .bundle = to }, { .bundle = from } };
+	struct cell_bytes grant =
+		message_encode(&arena, &deploy_grant_type,
+			       &(struct deploy_grant){ cell, serial, 2, bundles, "" });
+	const struct deploy_policy policy = { .node_max = 1 };
+	const struct deploy_revision revisions[] = { { 2, to, .policy = &policy },
+						     { 1, from, .policy = &policy } };
+	const struct deploy_deployment wanted = {
+		.cell = "shop",
+		.release =
+			&(struct deploy_release){ .n_grant = grant.len, .grant = grant.at },
+		.stable = phase == DEPLOY_PHASE_FINISHING ? 2 : 1,
+		.n_revisions = 2,
+		.revisions = revisions,
+		.rollout = &(struct deploy_rollout){ 1, 2, .phase = phase },
+	};
+	struct cell_bytes bytes = message_encode(&arena, &deploy_deployment_type, &wanted);
+	struct deploy_kept kept = holding ? holding->kept : (struct deploy_kept){ 0 };
+
+	kept.n_deployment = bytes.len;
+	kept.deployment = bytes.at;
+	ck_assert_int_eq(holding_put(&agent, &kept, &holding, &err), 0);
+	kept = holding->kept;
+	if (!holding_is_accepted(holding)) {
+		if (holding_check_release(holding, &arena, &err))
+			return err.code;
+		kept.accepted = holding->wanted.release;
+		kept.settled = "";
+		ck_assert_int_eq(holding_put(&agent, &kept, &holding, &err), 0);
+	}
+	kept = holding->kept;
+	kept.settled = holding_settled(holding);
+	return holding_put(&agent, &kept, &holding, &err);
+}
+
+TEST(the_old_version_may_return_only_until_the_rollout_is_over)
+{
+	ck_assert_int_eq(send("shop", 5, "old", "new", DEPLOY_PHASE_WATCHING), 0);
+	ck_assert(holding_allowed(holding, "old") && holding_allowed(holding, "new"));
+	ck_assert_ptr_null(holding_allowed(holding, "other"));
+	ck_assert_int_eq(send("shop", 5, "old", "new", DEPLOY_PHASE_FINISHING), 0);
+	ck_assert_int_eq(send("shop", 5, "old", "new", DEPLOY_PHASE_ROLLING_BACK), 0);
+	ck_assert(!holding_allowed(holding, "old") && holding_allowed(holding, "new"));
+}
+
+TEST(refuses_an_earlier_serial_and_another_cells_release)
+{
+	ck_assert_int_eq(send("shop", 5, "old", "new", DEPLOY_PHASE_FINISHING), 0);
+	ck_assert_int_eq(send("shop", 4, "older", "old", DEPLOY_PHASE_FINISHING),
+			 CELL_PERMISSION_DENIED);
+	ck_assert_str_eq(err.text,
+			 "the release has the serial 4, and the node has run 5 already");
+	ck_assert_int_eq(send("bank", 6, "new", "old", DEPLOY_PHASE_FINISHING),
+			 CELL_PERMISSION_DENIED);
+	ck_assert_ptr_null(holding_allowed(holding, "old"));
+}
+
+TEST(a_revision_with_another_bundle_is_not_loaded_any_more)
+{
+	ck_assert_int_eq(send("shop", 5, "old", "new", DEPLOY_PHASE_WATCHING), 0);
+	strcpy(holding_slot(holding, 1)->manifest, "old/shop.cell");
+	strcpy(holding_slot(holding, 2)->manifest, "new/shop.cell");
+	ck_assert_int_eq(send("shop", 6, "new", "new", DEPLOY_PHASE_WATCHING), 0);
+	ck_assert_str_eq(holding_slot(holding, 1)->manifest, "");
+	ck_assert_str_eq(holding_slot(holding, 2)->manifest, "new/shop.cell");
+}
+
+/* Version 1 of a node's file. The record inside is also what consensus has. */
+static const char version_1[] =
+	"cell deployment 1\012\012\272\001\012\004shop\020\304\265\226\240\2534\032<"
+	"\012*\012\004shop\020\345\263\226\240\2534\032\013\012\011sha256:ab\042\016"
+	"/src/shop.cell\022\003key\032\011signature(\003:\004\032\002n1@\001J/\010\001"
+	"\022\011sha256:ab\032\002n1\042\016/src/shop.cell*\002 \0200d:\006\012\002n"
+	"1\020\003Z0\012%\010\001\022\011sha256:ab\032\002n1\042\016/src/shop.cell*\002"
+	" \020\030\361\263\226\240\2534 \001`\001\022<\012*\012\004shop\020\345\263\226"
+	"\240\2534\032\013\012\011sha256:ab\042\016/src/shop.cell\022\003key\032\011"
+	"signature\032\011sha256:ab\042,\010\001\022\011sha256:ab\032\035registry/bu"
+	"ndles/ab/shop.cell";
+
+TEST(reads_version_1_and_writes_it_again)
+{
+	struct cell_bytes file = { sizeof version_1 - 1, (const uint8_t *)version_1 }, again;
+
+	ck_assert_int_eq(holding_decode(&agent, file, &holding, &err), 0);
+	ck_assert_str_eq(holding->cell, "shop");
+	ck_assert_uint_eq(holding->wanted.count, 3);
+	ck_assert_uint_eq(deployment_share(&holding->wanted.revisions[0], "n1"), 3);
+	ck_assert_ptr_nonnull(strstr(holding->slots[0].manifest, "/shop.cell"));
+	ck_assert_ptr_null(holding_refusal(holding, &holding->slots[0]));
+	again = holding_encode(holding, &arena);
+	ck_assert_uint_eq(again.len, file.len);
+	ck_assert_mem_eq(again.at, file.at, file.len);
+	for (file.len = 0; file.len < 100; file.len++)
+		ck_assert_int_lt(holding_decode(&agent, file, &holding, &err), 0);
+}
