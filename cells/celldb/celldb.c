@@ -54,10 +54,8 @@ static void tell_watchers(struct celldb *db);
 
 /* ---- opening ------------------------------------------------------------------------------ */
 
-static void on_watch_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_watch_timer(struct ev_loop *, ev_timer *timer, int)
 {
-	(void)loop;
-	(void)events;
 	tell_watchers(timer->data);
 }
 
@@ -118,12 +116,10 @@ static int parts_open(struct celldb *db, struct cell_call *call)
 	return r;
 }
 
-static void on_doubt_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_doubt_timer(struct ev_loop *, ev_timer *timer, int)
 {
 	struct celldb *db = timer->data;
 
-	(void)loop;
-	(void)events;
 	doubt_ask(db, db->call);
 }
 

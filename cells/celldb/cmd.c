@@ -201,14 +201,12 @@ static bool is_running(struct cell_call *call)
 	return false;
 }
 
-static void offer_tables(void *userdata, enum opts_words words, char **args, size_t n_args,
-			 FILE *file)
+static void offer_tables(void *, enum opts_words, char **, size_t, FILE *file)
 {
 	struct cell_call *root = cell_open("cell-complete");
 	struct cell_call *call = cell_within_ms(root, OFFER_MS);
 	struct celldb_table_list list;
 
-	(void)userdata, (void)words, (void)args, (void)n_args;
 	if (is_running(call) &&
 	    celldb_admin_list_tables(call, &(struct celldb_tables_query){ .store = "" }, &list) == 0)
 		for (size_t i = 0; i < list.n_tables; i++) {

@@ -31,12 +31,11 @@ static bool skip(struct db_documents *documents, int c)
 }
 
 /* One byte at a time: jansson must not take what follows the object. */
-static size_t on_read(void *buffer, size_t size, void *userdata)
+static size_t on_read(void *buffer, size_t, void *userdata)
 {
 	struct db_documents *documents = userdata;
 	int c = documents->row_bytes++ < ROW_BYTES_MAX ? take(documents) : EOF;
 
-	(void)size;
 	*(char *)buffer = (char)c;
 	return c != EOF;
 }

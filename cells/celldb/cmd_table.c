@@ -132,7 +132,7 @@ static json_t *info_json(const struct celldb_table_info *info)
 	return value;
 }
 
-int db_list(struct command *command, const struct options *options)
+int db_list(struct command *command, const struct options *)
 {
 	static const struct out_column columns[] = {
 		{ .title = "STORE" },
@@ -150,7 +150,6 @@ int db_list(struct command *command, const struct options *options)
 	struct out_table *table;
 	int r = celldb_admin_list_tables(db_call(command, false), &query, &list);
 
-	(void)options;
 	if (r < 0) {
 		json_decref(all);
 		return r;
@@ -367,13 +366,12 @@ static void rules_print(const struct db_table *table)
 	}
 }
 
-int db_describe(struct command *command, const struct options *options)
+int db_describe(struct command *command, const struct options *)
 {
 	struct db_table table;
 	char version[17];
 	int r = db_table_find(&table, command);
 
-	(void)options;
 	if (r < 0)
 		return r;
 	if (command->is_json) {

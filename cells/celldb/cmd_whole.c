@@ -49,12 +49,11 @@ static void stats_print(const struct command *command, const struct celldb_datab
 			  out_plain(trouble, sizeof trouble, s->trouble));
 }
 
-int db_stats(struct command *command, const struct options *options)
+int db_stats(struct command *command, const struct options *)
 {
 	struct celldb_database_stats stats;
 	int r = celldb_admin_stats(db_call(command, false), &stats);
 
-	(void)options;
 	if (r < 0)
 		return r;
 	if (command->is_json)
@@ -63,12 +62,11 @@ int db_stats(struct command *command, const struct options *options)
 	return 0;
 }
 
-int db_verify(struct command *command, const struct options *options)
+int db_verify(struct command *command, const struct options *)
 {
 	struct celldb_verified verified;
 	int r = celldb_admin_verify(db_call(command, true), &verified);
 
-	(void)options;
 	if (r < 0)
 		return r;
 	if (command->is_json)
@@ -78,12 +76,11 @@ int db_verify(struct command *command, const struct options *options)
 	return 0;
 }
 
-int db_rotate_key(struct command *command, const struct options *options)
+int db_rotate_key(struct command *command, const struct options *)
 {
 	struct celldb_rotated rotated;
 	int r = celldb_admin_rotate_key(db_call(command, true), &rotated);
 
-	(void)options;
 	if (r < 0)
 		return r;
 	if (command->is_json)

@@ -3,12 +3,9 @@
 
 #include <cell/cell.h>
 
-static int query(struct cell_call *call, void *self, const struct table_query_request *in,
-		 struct table_query_rows_sink *out)
+static int query(struct cell_call *call, void *, const struct table_query_request *,
+		 struct table_query_rows_sink *)
 {
-	(void)self;
-	(void)in;
-	(void)out;
 	return cell_refuse(call, CELL_UNIMPLEMENTED,
 			   "celldb has no query language: use tables and their functions");
 }

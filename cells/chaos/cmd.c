@@ -244,10 +244,8 @@ static void announce(const struct command *command, const struct chaos *chaos)
 	(void)fflush(stdout);
 }
 
-static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
+static void on_signal(struct ev_loop *loop, ev_signal *, int)
 {
-	(void)signal;
-	(void)events;
 	ev_break(loop, EVBREAK_ALL);
 }
 

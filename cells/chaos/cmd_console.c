@@ -54,13 +54,11 @@ static void answer(struct talker *talker, const char *line)
 	(void)!write(talker->answers, out, (size_t)n);
 }
 
-static void on_talk(struct ev_loop *loop, ev_io *io, int events)
+static void on_talk(struct ev_loop *, ev_io *io, int)
 {
 	struct talker *talker = io->data;
 	ssize_t n = read(io->fd, talker->line + talker->len, LINE_SIZE - 1 - talker->len);
 
-	(void)loop;
-	(void)events;
 	if (n <= 0) {
 		if (n == 0 || errno != EAGAIN)
 			talker_stop(talker);
@@ -90,13 +88,11 @@ static void talker_start(struct console *console, struct talker *talker, int fd,
 	ev_io_start(console->chaos->loop, &talker->io);
 }
 
-static void on_talker(struct ev_loop *loop, ev_io *io, int events)
+static void on_talker(struct ev_loop *, ev_io *io, int)
 {
 	struct console *console = io->data;
 	int fd = accept4(io->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
-	(void)loop;
-	(void)events;
 	for (size_t i = 1; fd >= 0 && i < TALKERS_MAX; i++) {
 		if (!ev_is_active(&console->talkers[i].io)) {
 			talker_start(console, &console->talkers[i], fd, fd);

@@ -100,12 +100,10 @@ static void connection_end(struct connection *connection, bool is_reset)
 	}
 }
 
-static void on_sweep(struct ev_loop *loop, ev_prepare *prepare, int events)
+static void on_sweep(struct ev_loop *, ev_prepare *prepare, int)
 {
 	struct tcp *tcp = container(prepare, struct tcp, sweep);
 
-	(void)loop;
-	(void)events;
 	for (struct connection **at = &tcp->connections, *connection; (connection = *at);) {
 		if (!connection->is_over) {
 			at = &connection->next;
@@ -243,23 +241,19 @@ static void pipe_run(struct pipe *pipe)
 		      (pipe->is_in || connection->is_connected));
 }
 
-static void on_time(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_time(struct ev_loop *, ev_timer *timer, int)
 {
-	(void)loop;
-	(void)events;
 	pipe_run(container(timer, struct pipe, timer));
 }
 
 /* The first time, the target has answered; from then on it has room again. */
-static void on_writable(struct ev_loop *loop, ev_io *io, int events)
+static void on_writable(struct ev_loop *, ev_io *io, int)
 {
 	struct pipe *pipe = container(io, struct pipe, writable);
 	struct connection *connection = pipe->connection;
 	socklen_t size = sizeof(int);
 	int error = 0;
 
-	(void)loop;
-	(void)events;
 	if (connection->is_connecting && pipe->is_in) {
 		(void)getsockopt(pipe->to, SOL_SOCKET, SO_ERROR, &error, &size);
 		if (error) {
@@ -293,15 +287,13 @@ static void bytes_came(struct pipe *pipe, size_t len)
 		piece_add(pipe, PIECE_BYTES, leaves_ns, tcp->buffer + sent, len - sent);
 }
 
-static void on_readable(struct ev_loop *loop, ev_io *io, int events)
+static void on_readable(struct ev_loop *, ev_io *io, int)
 {
 	struct pipe *pipe = container(io, struct pipe, readable);
 	struct path *path = pipe_path(pipe);
 	ssize_t n = recv(pipe->from, pipe->connection->tcp->buffer,
 			 path_chunk(path, READ_SIZE), 0);
 
-	(void)loop;
-	(void)events;
 	if (n < 0 && errno == EAGAIN)
 		return;
 	if (n > 0) {
@@ -362,15 +354,13 @@ static void connection_new(struct tcp *tcp, int client, const union address *add
 		pipe_run(in);
 }
 
-static void on_client(struct ev_loop *loop, ev_io *io, int events)
+static void on_client(struct ev_loop *, ev_io *io, int)
 {
 	struct tcp *tcp = container(io, struct tcp, io);
 	union address address = { 0 };
 	socklen_t size = sizeof address;
 	int fd = accept4(io->fd, &address.any, &size, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
-	(void)loop;
-	(void)events;
 	if (fd >= 0)
 		connection_new(tcp, fd, &address);
 }

@@ -64,12 +64,11 @@ static void pass(struct flow *flow, bool is_in, const uint8_t *bytes, size_t len
 			      address_size(&flow->client));
 }
 
-static void on_time(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_time(struct ev_loop *loop, ev_timer *timer, int)
 {
 	struct udp *udp = container(timer, struct udp, timer);
 	struct held_packet *packet;
 
-	(void)events;
 	for (int i = 0;
 	     i < ROUND && (packet = held_take(&udp->held, clock_ns(CLOCK_MONOTONIC))); i++) {
 		if (packet->flow)
@@ -116,12 +115,10 @@ static void flow_free(struct flow *flow)
 }
 
 /* An answer of the target. */
-static void on_answer(struct ev_loop *loop, ev_io *io, int events)
+static void on_answer(struct ev_loop *, ev_io *io, int)
 {
 	struct flow *flow = container(io, struct flow, io);
 
-	(void)loop;
-	(void)events;
 	for (int i = 0; i < ROUND; i++) {
 		ssize_t n = recv(io->fd, flow->udp->buffer, DATAGRAM_SIZE, 0);
 
@@ -178,12 +175,10 @@ static struct flow *flow_of(struct udp *udp, const union address *client)
 	return flow;
 }
 
-static void on_client(struct ev_loop *loop, ev_io *io, int events)
+static void on_client(struct ev_loop *, ev_io *io, int)
 {
 	struct udp *udp = container(io, struct udp, io);
 
-	(void)loop;
-	(void)events;
 	for (int i = 0; i < ROUND; i++) {
 		union address client = { 0 };
 		socklen_t size = sizeof client;

@@ -19,21 +19,19 @@ static uint64_t log_durable(void *self)
 }
 
 /* The snapshot has no data: it only says how far the owner there must get. */
-static int log_ship(void *self, struct cell_call *call, struct shipment *shipment)
+static int log_ship(void *self, struct cell_call *, struct shipment *shipment)
 {
 	const struct raft_log *log = group_log(((struct named_log *)self)->group);
 
-	(void)call;
 	return shipment_begin(shipment, log->first(log->self) - 1);
 }
 
 static int log_install(void *self, struct cell_call *call, uint64_t index,
-		       struct consensus_chunk_source *chunks)
+		       struct consensus_chunk_source *)
 {
 	struct named_log *log = self;
 	int err = 0;
 
-	(void)chunks;
 	log->n_installs++;
 	log->needed = index;
 	condition_wake(group_news(log->group));
@@ -93,7 +91,7 @@ static int list_log(struct catalog *catalog, uint64_t index,
 	return 0;
 }
 
-static int apply(void *self, const struct consensus_entry *entry, void *asker,
+static int apply(void *self, const struct consensus_entry *entry, void *,
 		 struct cell_error *err)
 {
 	struct catalog *catalog = self;
@@ -101,7 +99,6 @@ static int apply(void *self, const struct consensus_entry *entry, void *asker,
 	struct named_log *dropped;
 	int r;
 
-	(void)asker;
 	if (entry->kind != CONSENSUS_ENTRY_KIND_DATA)
 		return 0;
 	r = consensus_listing_type.decode(&listing, entry->data, entry->n_data, 0,

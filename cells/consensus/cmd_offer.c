@@ -21,7 +21,7 @@ static bool key_is_plain(const struct kv_pair *pair)
 	return true;
 }
 
-void offer_keys(void *userdata, enum opts_words words, char **args, size_t n_args, FILE *file)
+void offer_keys(void *, enum opts_words, char **args, size_t n_args, FILE *file)
 {
 	const char *typed = args[n_args] ? args[n_args] : "";
 	const struct kv_range_request request = {
@@ -35,7 +35,6 @@ void offer_keys(void *userdata, enum opts_words words, char **args, size_t n_arg
 	struct cell_call *root = cell_open("cell-complete");
 	struct kv_range_reply reply = { 0 };
 
-	(void)userdata, (void)words;
 	(void)kv_key_value_range(cell_within_ms(root, OFFER_MS), &request, &reply);
 	for (size_t i = 0; i < reply.n_pairs; i++)
 		if (key_is_plain(&reply.pairs[i]))
@@ -44,13 +43,11 @@ void offer_keys(void *userdata, enum opts_words words, char **args, size_t n_arg
 	cell_close(root);
 }
 
-void offer_nodes(void *userdata, enum opts_words words, char **args, size_t n_args,
-		 FILE *file)
+void offer_nodes(void *, enum opts_words, char **, size_t, FILE *file)
 {
 	struct cell_call *root = cell_open("cell-complete");
 	struct gateway_member_list list = { 0 };
 
-	(void)userdata, (void)words, (void)args, (void)n_args;
 	(void)gateway_list_members(cell_within_ms(root, OFFER_MS), &list);
 	for (size_t i = 0; i < list.n_members; i++)
 		if (!list.members[i].removed)

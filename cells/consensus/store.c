@@ -94,7 +94,7 @@ static void expiry_arm(struct store *store)
 }
 
 /* An expiry that is refused comes up again by itself. */
-static void on_expiry(struct ev_loop *ev, ev_timer *timer, int events)
+static void on_expiry(struct ev_loop *ev, ev_timer *timer, int)
 {
 	struct store *store = cell_container_of(timer, struct store, expiry);
 	uint64_t now_ns = clock_ns(CLOCK_MONOTONIC);
@@ -103,7 +103,6 @@ static void on_expiry(struct ev_loop *ev, ev_timer *timer, int events)
 	struct cell_arena arena;
 	struct cell_bytes data;
 
-	(void)events;
 	/* Holders cannot renew while they wait for this leader's disk. */
 	if (group_leads(store->group) && group_was_stalled(store->group)) {
 		ev_timer_set(timer, STALL_PAUSE_S, 0.);

@@ -177,12 +177,11 @@ static bool gate_start(struct gate *gate)
 	return gate->has_task;
 }
 
-static void on_idle(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_idle(struct ev_loop *loop, ev_timer *timer, int)
 {
 	struct gate *gate = cell_container_of(timer, struct gate, idle);
 	uint64_t left_ms = limit_left_ms(&gate->limit, now_ms());
 
-	(void)events;
 	if (gate->has_task || (left_ms && gate->limit.permits)) {
 		(void)gate_start(gate);
 	} else if (timer->repeat < LINGER_MS / 1e3 && gate->coord->gates.n <= GATES_KEPT) {

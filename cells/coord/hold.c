@@ -254,9 +254,8 @@ static int join(struct cell_call *call, struct coord *coord, struct place *place
 
 /* --- standing in it -------------------------------------------------------------------- */
 
-static int add_to_queue(struct cell_call *call, const struct kv_pair *pair, void *queue)
+static int add_to_queue(struct cell_call *, const struct kv_pair *pair, void *queue)
 {
-	(void)call;
 	queue_add(queue, pair->key, pair->n_key, pair->created);
 	return 0;
 }

@@ -10,13 +10,11 @@ struct named {
 };
 
 /* Without a name it is CELL.FUNCTION. */
-static int name_check(struct cell_macro_work *work, const struct macro_attribute *mine,
-		      void *arguments, struct cell_wrapper *wrapper)
+static int name_check(struct cell_macro_work *work, const struct macro_attribute *,
+		      void *arguments, struct cell_wrapper *)
 {
 	struct cell_pattern *name = &((struct named *)arguments)->name;
 
-	(void)mine;
-	(void)wrapper;
 	if (name->format)
 		return 0;
 	name->format = cell_macro_printf(work, "%%s.%s", cell_macro_declaration(work)->name);

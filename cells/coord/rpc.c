@@ -43,13 +43,11 @@ static int hold(struct cell_call *call, void *self, const struct coord_hold_requ
 	return r ? r : hold_serve(call, self, in, out);
 }
 
-static int keep(struct cell_call *call, void *self, const struct coord_ticket *in,
-		struct coord_done *out)
+static int keep(struct cell_call *call, void *, const struct coord_ticket *in,
+		struct coord_done *)
 {
 	int r = check_ticket(call, in->ticket);
 
-	(void)self;
-	(void)out;
 	r = r ? r : store_keep(call, in->ticket);
 	return r == CELL_NOT_FOUND
 		       ? cell_refuse(call, CELL_ABORTED, "the lock's lease has ended")
@@ -57,20 +55,18 @@ static int keep(struct cell_call *call, void *self, const struct coord_ticket *i
 }
 
 static int release(struct cell_call *call, void *self, const struct coord_ticket *in,
-		   struct coord_done *out)
+		   struct coord_done *)
 {
 	int r = check_ticket(call, in->ticket);
 
-	(void)out;
 	return r ? r : hold_release(call, self, in->ticket);
 }
 
 static int admit(struct cell_call *call, void *self, const struct coord_admit_request *in,
-		 struct coord_done *out)
+		 struct coord_done *)
 {
 	int r = check_name(call, in->name);
 
-	(void)out;
 	r = r ? r : check(call, "limit", in->limit, 1, UINT32_MAX);
 	r = r ? r
 	      : check(call, "period_ms", in->period_ms, PERIOD_MIN_MS,
@@ -78,14 +74,13 @@ static int admit(struct cell_call *call, void *self, const struct coord_admit_re
 	return r ? r : admit_serve(call, self, in);
 }
 
-static int get_mark(struct cell_call *call, void *self, const struct coord_mark_name *in,
+static int get_mark(struct cell_call *call, void *, const struct coord_mark_name *in,
 		    struct coord_mark *out)
 {
 	struct kv_pair pair;
 	struct key key;
 	int r = check_name(call, in->name);
 
-	(void)self;
 	if (r < 0)
 		return r;
 	key = key_of_name(COORD_KIND_MARK, in->name);
@@ -123,13 +118,11 @@ static int put_mark(struct cell_call *call, const struct coord_set_mark_request 
 	return r;
 }
 
-static int set_mark(struct cell_call *call, void *self,
-		    const struct coord_set_mark_request *in, struct coord_done *out)
+static int set_mark(struct cell_call *call, void *, const struct coord_set_mark_request *in,
+		    struct coord_done *)
 {
 	int r = check_name(call, in->name);
 
-	(void)self;
-	(void)out;
 	r = r ? r : check_ticket(call, in->ticket);
 	r = r ? r : check(call, "the size of the reply", in->n_reply, 0, REPLY_MAX_BYTES);
 	return r ? r : put_mark(call, in);
@@ -151,25 +144,22 @@ static int delete_mark(struct cell_call *call, const char *name)
 	return r;
 }
 
-static int reset_mark(struct cell_call *call, void *self, const struct coord_mark_name *in,
-		      struct coord_done *out)
+static int reset_mark(struct cell_call *call, void *, const struct coord_mark_name *in,
+		      struct coord_done *)
 {
 	int r = check_name(call, in->name);
 
-	(void)self;
-	(void)out;
 	if (!cell_call_peer(call)->is_owner)
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
 				   "only the node's owner may reset a once mark");
 	return r ? r : delete_mark(call, in->name);
 }
 
-static int list(struct cell_call *call, void *self, const struct coord_list_request *in,
+static int list(struct cell_call *call, void *, const struct coord_list_request *in,
 		struct coord_entry_sink *out)
 {
 	int r = *in->name ? check_name(call, in->name) : 0;
 
-	(void)self;
 	r = r ? r : check(call, "kind", in->kind, COORD_KIND_MUTEX, COORD_KIND_LIMIT);
 	return r ? r : list_serve(call, in, out);
 }

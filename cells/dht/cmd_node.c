@@ -88,14 +88,13 @@ static json_t *stats_json(const struct dht_dht_stats *stats)
 			  "cache_hits bytes_in bytes_out");
 }
 
-int cmd_stats(struct command *command, const struct options *options)
+int cmd_stats(struct command *command, const struct options *)
 {
 	char id[2 * HASH_SIZE + 1], key[IDENTITY_TEXT_SIZE], a[OUT_NUMBER_SIZE],
 		b[OUT_NUMBER_SIZE];
 	struct dht_dht_stats stats;
 	int err = dht_stats(command_call(command), &stats);
 
-	(void)options;
 	if (err || command->is_json)
 		return err ? err : command_json(command, stats_json(&stats));
 	printf("id        %s\n", id_text(id, stats.id, stats.n_id));
@@ -124,7 +123,7 @@ int cmd_stats(struct command *command, const struct options *options)
 
 #define PEER_KEYS "id address rtt_us silent_ms lost"
 
-int cmd_peers(struct command *command, const struct options *options)
+int cmd_peers(struct command *command, const struct options *)
 {
 	static const struct show listing = {
 		.rows = "peers",
@@ -138,18 +137,16 @@ int cmd_peers(struct command *command, const struct options *options)
 		.none = "no peers (to join a DHT: cell dht bootstrap ADDRESS)",
 	};
 
-	(void)options;
 	return show_method(command, &dht_ref, &dht_service, "Peers", NULL, &listing);
 }
 
-int cmd_ping(struct command *command, const struct options *options)
+int cmd_ping(struct command *command, const struct options *)
 {
 	char id[2 * HASH_SIZE + 1], rtt[OUT_NUMBER_SIZE];
 	struct addresses addresses = { 0 };
 	struct dht_peer peer = { 0 };
 	int err = addresses_add(command, &addresses, command_arg(command, 0));
 
-	(void)options;
 	if (err)
 		return err;
 	err = CELL_UNAVAILABLE;
@@ -217,12 +214,11 @@ int cmd_bootstrap(struct command *command, const struct options *options)
 	return 0;
 }
 
-int cmd_leave(struct command *command, const struct options *options)
+int cmd_leave(struct command *command, const struct options *)
 {
 	struct dht_dht_stats stats;
 	int err = dht_leave(command_call(command), &stats);
 
-	(void)options;
 	if (err || command->is_json)
 		return err ? err : command_json(command, stats_json(&stats));
 	command_note(command, "this node is in no DHT now");

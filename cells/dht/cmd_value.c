@@ -322,14 +322,13 @@ static void providers_print(struct command *command, const struct dht_providers 
 	out_table_free(rows);
 }
 
-int cmd_find(struct command *command, const struct options *options)
+int cmd_find(struct command *command, const struct options *)
 {
 	const struct dht_find_request request = { command_arg(command, 0) };
 	struct dht_providers found;
 	int err = dht_find(command_call(command), &request, &found);
 	json_t *list;
 
-	(void)options;
 	if (err)
 		return err;
 	if (command->is_json) {

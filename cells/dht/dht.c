@@ -81,10 +81,8 @@ static void health_tell(struct dht *dht)
 	cell_set_health(dht->call, trouble);
 }
 
-static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_timer(struct ev_loop *, ev_timer *timer, int)
 {
-	(void)loop;
-	(void)events;
 	cell_container_of(timer, struct dht, timer)->due_us = KAD_NEVER;
 }
 
@@ -133,9 +131,8 @@ enum endpoint_scope dht_scope(const struct dht *dht)
 
 /* ---- waiting for the node ---- */
 
-static void on_searched(struct kad_search *search, void *event)
+static void on_searched(struct kad_search *, void *event)
 {
-	(void)search;
 	cell_event_set(event);
 }
 
@@ -157,9 +154,8 @@ int dht_search_run(struct dht *dht, struct cell_call *call, const struct kad_id 
 	return err;
 }
 
-static void on_put(struct kad_put *put, void *event)
+static void on_put(struct kad_put *, void *event)
 {
-	(void)put;
 	cell_event_set(event);
 }
 
@@ -196,11 +192,10 @@ struct pings {
 };
 
 static void on_pong(struct kad_asker *asker, unsigned tag, enum kad_outcome outcome,
-		    const struct kad_contact *from, const struct kad_packet *reply)
+		    const struct kad_contact *from, const struct kad_packet *)
 {
 	struct pings *pings = cell_container_of(asker, struct pings, asker);
 
-	(void)reply;
 	if (from)
 		pings->contacts[tag] = *from;
 	if (outcome != KAD_IS_SLOW && --pings->n_waiting == 0)

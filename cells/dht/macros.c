@@ -8,7 +8,7 @@ struct announced {
 };
 
 static int check(struct cell_macro_work *work, const struct macro_attribute *mine,
-		 void *arguments, struct cell_wrapper *wrapper)
+		 void *arguments, struct cell_wrapper *)
 {
 	const struct macro_declaration *declaration = cell_macro_declaration(work);
 	const struct macro_type *type = cell_macro_type(work, declaration->type);
@@ -18,7 +18,6 @@ static int check(struct cell_macro_work *work, const struct macro_attribute *min
 		     : NULL;
 	struct announced *it = arguments;
 
-	(void)wrapper;
 	if (!service) {
 		(void)cell_macro_refuse(work, mine, NULL, "only a service can be announced");
 		cell_macro_note(work, "write: struct [[cell::service, dht::announce]] %s",

@@ -226,14 +226,13 @@ static void retry_stop(struct dht *dht)
 }
 
 /* The address may come later than the node starts, and another program may free the port. */
-static void on_listen_again(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_listen_again(struct ev_loop *loop, ev_timer *timer, int)
 {
 	struct dht *dht = cell_container_of(timer, struct dht, listen_again);
 	const struct conf_endpoints *listen =
 		dht->conf.listen.n ? &dht->conf.listen : &dht->joined.listen;
 	struct seeds seeds = { 0 };
 
-	(void)events;
 	ev_timer_again(loop, timer);
 	seeds_add(&seeds, dht, &dht->conf.bootstrap);
 	if (dht->is_changing ||

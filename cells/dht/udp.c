@@ -118,10 +118,8 @@ static void receive(struct udp *udp, unsigned batches)
 	}
 }
 
-static void on_readable(struct ev_loop *loop, ev_io *readable, int events)
+static void on_readable(struct ev_loop *, ev_io *readable, int)
 {
-	(void)loop;
-	(void)events;
 	receive(cell_container_of(readable, struct udp, readable), TURN_BATCHES);
 }
 

@@ -310,13 +310,11 @@ static int delete_key(struct command *command, const struct options *options)
 
 /* ---- main ------------------------------------------------------------------ */
 
-static void offer_meshes(void *userdata, enum opts_words words, char **args, size_t n_args,
-			 FILE *file)
+static void offer_meshes(void *, enum opts_words, char **, size_t, FILE *file)
 {
 	struct cell_call *root = cell_open("cell-complete");
 	struct mesh_state state;
 
-	(void)userdata, (void)words, (void)args, (void)n_args;
 	if (mesh_show(cell_within_ms(root, OFFER_MS), &state) == 0)
 		for (size_t i = 0; i < state.n_partners; i++)
 			fprintf(file, "%s\tan accepted mesh\n", state.partners[i].name);

@@ -274,13 +274,11 @@ static int show_status(struct command *command)
 
 /* ---- main ----------------------------------------------------------------------- */
 
-static void offer_nodes(void *userdata, enum opts_words words, char **args, size_t n_args,
-			FILE *file)
+static void offer_nodes(void *, enum opts_words, char **, size_t, FILE *file)
 {
 	struct cell_call *root = cell_open("cell-complete");
 	struct gateway_member_list list;
 
-	(void)userdata, (void)words, (void)args, (void)n_args;
 	if (gateway_list_members(cell_within_ms(root, OFFER_MS), &list) == 0)
 		for (size_t i = 0; i < list.n_members; i++)
 			if (!list.members[i].removed)

@@ -140,11 +140,10 @@ static int find(struct cell_call *call, void *self, const struct log_query *in,
 	return send_from(call, log, &query, &at, out);
 }
 
-static int stats(struct cell_call *call, void *self, struct log_log_stats *out)
+static int stats(struct cell_call *, void *self, struct log_log_stats *out)
 {
 	const struct log *log = self;
 
-	(void)call;
 	*out = (struct log_log_stats){
 		.lines = log->counts.lines,
 		.bytes = log->counts.bytes,

@@ -87,13 +87,11 @@ static void tick_arm(struct log *log)
 	timer_start_at(log->loop, &log->tick, due);
 }
 
-static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_tick(struct ev_loop *, ev_timer *timer, int)
 {
 	struct log *log = cell_container_of(timer, struct log, tick);
 	uint64_t now = clock_ns(CLOCK_MONOTONIC);
 
-	(void)loop;
-	(void)events;
 	for (struct source *source = log->sources; source; source = source->next)
 		intake_tick(&source->intake, now);
 	lines_done(log);
@@ -113,7 +111,7 @@ static void source_drop(struct source *source)
 	free(source);
 }
 
-static void on_readable(struct ev_loop *loop, ev_io *readable, int events)
+static void on_readable(struct ev_loop *, ev_io *readable, int)
 {
 	struct source *source = cell_container_of(readable, struct source, readable);
 	struct log *log = source->log;
@@ -121,8 +119,6 @@ static void on_readable(struct ev_loop *loop, ev_io *readable, int events)
 	static char bytes[READ_SIZE];
 	ssize_t n = read(readable->fd, bytes, sizeof bytes);
 
-	(void)loop;
-	(void)events;
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
 		return;
 	if (n > 0) {

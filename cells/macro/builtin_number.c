@@ -35,16 +35,13 @@ static const struct macro_kept_of *kept_locked(const struct cell_macro_work *wor
 
 /* --- the live schema -------------------------------------------------------------------- */
 
-static void *on_alloc(void *userdata, size_t size)
+static void *on_alloc(void *, size_t size)
 {
-	(void)userdata;
 	return gen_take(size);
 }
 
-static void on_free(void *userdata, void *pointer)
+static void on_free(void *, void *)
 {
-	(void)userdata;
-	(void)pointer;
 }
 
 /* The message called NAME in PACKAGE, or NULL. */

@@ -70,7 +70,7 @@ static int in_doubt_told(struct cell_call *call, struct pg_session *session,
 	return 0;
 }
 
-static int status(struct cell_call *call, void *self, const struct postgres_status_request *in,
+static int status(struct cell_call *call, void *self, const struct postgres_status_request *,
 		  struct postgres_status_report *out)
 {
 	struct postgres *postgres = self;
@@ -78,7 +78,6 @@ static int status(struct cell_call *call, void *self, const struct postgres_stat
 	struct pg_status told;
 	int r = pg_take(call, postgres->pg, false, &session);
 
-	(void)in;
 	if (!r) {
 		r = catalog_make(call, postgres, session);
 		r = r ? r : tables_told(call, session, out);
@@ -105,15 +104,14 @@ static int status(struct cell_call *call, void *self, const struct postgres_stat
 }
 
 /* Writes what every reader of an encrypted column depends on: not for every cell. */
-static int rotate_key(struct cell_call *call, void *self, const struct postgres_rotate_request *in,
-		      struct postgres_rotated *out)
+static int rotate_key(struct cell_call *call, void *self,
+		      const struct postgres_rotate_request *, struct postgres_rotated *out)
 {
 	const struct cell_peer *peer = cell_call_peer(call);
 	struct postgres *postgres = self;
 	struct pg_session *session;
 	int r;
 
-	(void)in;
 	if (!peer->is_outside && *peer->cell)
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
 				   "only a user may rotate the key, not cell '%s'",

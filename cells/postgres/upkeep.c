@@ -16,12 +16,10 @@ static void job_task(struct cell_call *call, void *userdata)
 	job->is_running = false;
 }
 
-static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_timer(struct ev_loop *, ev_timer *timer, int)
 {
 	struct upkeep_job *job = cell_container_of(timer, struct upkeep_job, timer);
 
-	(void)loop;
-	(void)events;
 	if (!job->is_running)
 		job->is_running = cell_spawn_task(job->postgres->call, job_task, job) == 0;
 }

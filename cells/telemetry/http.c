@@ -63,16 +63,13 @@ static enum MHD_Result say(struct MHD_Connection *connection, unsigned status, c
 }
 
 static enum MHD_Result on_request(void *userdata, struct MHD_Connection *connection,
-				  const char *url, const char *method, const char *version,
-				  const char *upload, size_t *upload_size, void **state)
+				  const char *url, const char *method, const char *,
+				  const char *, size_t *upload_size, void **)
 {
 	struct http *http = userdata;
 	char *text;
 	size_t len;
 
-	(void)version;
-	(void)upload;
-	(void)state;
 	*upload_size = 0;
 	if (strcmp(method, MHD_HTTP_METHOD_GET) != 0 && strcmp(method, MHD_HTTP_METHOD_HEAD) != 0)
 		return say(connection, MHD_HTTP_METHOD_NOT_ALLOWED, "only GET and HEAD\n");
@@ -99,17 +96,13 @@ static void turn(struct http *http)
 	}
 }
 
-static void on_io(struct ev_loop *loop, ev_io *io, int events)
+static void on_io(struct ev_loop *, ev_io *io, int)
 {
-	(void)loop;
-	(void)events;
 	turn(cell_container_of(io, struct http, io));
 }
 
-static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_timer(struct ev_loop *, ev_timer *timer, int)
 {
-	(void)loop;
-	(void)events;
 	turn(cell_container_of(timer, struct http, timer));
 }
 

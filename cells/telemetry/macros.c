@@ -5,21 +5,19 @@
 #include <string.h>
 
 static int span_check(struct cell_macro_work *work, const struct macro_attribute *mine,
-		      void *arguments, struct cell_wrapper *wrapper)
+		      void *arguments, struct cell_wrapper *)
 {
 	struct telemetry_span *span = arguments;
 
-	(void)wrapper;
 	span->name = cell_macro_text(work, mine, "name", cell_macro_declaration(work)->name);
 	return 0;
 }
 
 static int metric_check(struct cell_macro_work *work, const struct macro_attribute *mine,
-			void *arguments, struct cell_wrapper *wrapper)
+			void *arguments, struct cell_wrapper *)
 {
 	struct telemetry_metric *metric = arguments;
 
-	(void)wrapper;
 	metric->kind = strcmp(mine->name, "counter") == 0 ? TELEMETRY_KIND_COUNTER
 							  : TELEMETRY_KIND_HISTOGRAM;
 	if (metric_name_is_valid(metric->name))

@@ -243,13 +243,12 @@ static int trace(struct cell_call *call, void *self, const struct telemetry_trac
 	return 0;
 }
 
-static int counts(struct cell_call *call, void *self, struct telemetry_counts_report *out)
+static int counts(struct cell_call *, void *self, struct telemetry_counts_report *out)
 {
 	struct telemetry *telemetry = self;
 	const struct metrics_counts *counts = metrics_counts(telemetry->metrics);
 	const struct series *const *all;
 
-	(void)call;
 	*out = (struct telemetry_counts_report){
 		.spans = telemetry->spans,
 		.samples = counts->samples,

@@ -133,14 +133,12 @@ static void write_record(struct txn *txn, const uint8_t *id)
  * A full disk has not taken it, for sure. After any other error nobody knows whether it is on
  * the disk; who starts again and reads the log does.
  */
-static void on_written(struct ev_loop *loop, ev_io *readable, int events)
+static void on_written(struct ev_loop *, ev_io *readable, int)
 {
 	struct txn *txn = cell_container_of(readable, struct txn, written);
 	struct written written;
 	eventfd_t ignored;
 
-	(void)loop;
-	(void)events;
 	(void)eventfd_read(readable->fd, &ignored);
 	while (store_take(txn->store, &written)) {
 		char quoted[CELL_ERROR_TEXT_MAX * 2];
@@ -179,13 +177,11 @@ static void timer_arm(struct txn *txn)
 				  decide_due_ms(txn->decide));
 }
 
-static void on_due(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_due(struct ev_loop *, ev_timer *timer, int)
 {
 	struct txn *txn = cell_container_of(timer, struct txn, due);
 	const struct decide_event event = { .kind = DECIDE_TIME };
 
-	(void)loop;
-	(void)events;
 	(void)txn_step(txn, NULL, &event);
 }
 

@@ -74,7 +74,7 @@ static int commit(struct cell_call *call, void *self, const struct txn_commit_re
 }
 
 static int abort_(struct cell_call *call, void *self, const struct txn_abort_request *in,
-		  struct txn_aborted *out)
+		  struct txn_aborted *)
 {
 	const struct cell_peer *peer = cell_call_peer(call);
 	const struct decide_event event = { .kind = DECIDE_ABORT,
@@ -83,7 +83,6 @@ static int abort_(struct cell_call *call, void *self, const struct txn_abort_req
 					    .is_operator = peer->is_outside };
 	int err = check_id(call, in->n_txn);
 
-	(void)out;
 	return err ? err : txn_step(self, call, &event);
 }
 
@@ -135,7 +134,7 @@ static int list_one(struct cell_call *call, const struct decide_view *view,
 	return 0;
 }
 
-static int list(struct cell_call *call, void *self, const struct txn_list_request *in,
+static int list(struct cell_call *call, void *self, const struct txn_list_request *,
 		struct txn_listed *out)
 {
 	const struct txn *txn = self;
@@ -146,7 +145,6 @@ static int list(struct cell_call *call, void *self, const struct txn_list_reques
 	size_t most = counts.known < LIST_MAX ? counts.known : LIST_MAX;
 	int err = 0;
 
-	(void)in;
 	transactions = cell_arena_calloc(cell_arena(call), most, sizeof *transactions);
 	if (!transactions)
 		return no_memory(cell_error_slot(call), "the list");

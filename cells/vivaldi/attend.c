@@ -100,12 +100,10 @@ static void talk_task(struct cell_call *call, void *userdata)
 	arm(vivaldi);
 }
 
-static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_timer(struct ev_loop *, ev_timer *timer, int)
 {
 	struct vivaldi *vivaldi = timer->data;
 
-	(void)loop;
-	(void)events;
 	if (cell_spawn_task(vivaldi->call, talk_task, vivaldi))
 		arm(vivaldi);
 }
@@ -218,12 +216,10 @@ static void attend_task(struct cell_call *call, void *userdata)
 	cell_idle_end(call);
 }
 
-static void on_instance(void *userdata, const struct core_instance_info *info,
-			const char *cell)
+static void on_instance(void *userdata, const struct core_instance_info *info, const char *)
 {
 	struct vivaldi *vivaldi = userdata;
 
-	(void)cell;
 	if (!vivaldi->is_attending && (!info || info->state == CORE_INSTANCE_STATE_READY))
 		vivaldi->is_attending =
 			cell_spawn_task(vivaldi->call, attend_task, vivaldi) == 0;

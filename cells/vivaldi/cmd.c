@@ -221,13 +221,11 @@ static int show_route(struct command *command)
 /* ---- main
  * -------------------------------------------------------------------------------------- */
 
-static void offer_nodes(void *userdata, enum opts_words words, char **args, size_t n_args,
-			FILE *file)
+static void offer_nodes(void *, enum opts_words, char **, size_t, FILE *file)
 {
 	struct cell_call *root = cell_open("cell-complete");
 	struct vivaldi_vivaldi_status status;
 
-	(void)userdata, (void)words, (void)args, (void)n_args;
 	if (vivaldi_status(cell_within_ms(root, OFFER_MS), &status) == 0)
 		for (size_t i = 0; i < status.n_nodes; i++)
 			fprintf(file, "%s\ta node of the mesh\n", status.nodes[i].node);

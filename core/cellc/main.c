@@ -68,13 +68,12 @@ static void tell(const struct driver *driver, const char *what, const char *why)
 }
 
 /* An @file, for command_parse(). */
-static int on_read(void *userdata, const char *path, struct cell_arena *arena,
-		   const char **ret_text, size_t *ret_len)
+static int on_read(void *, const char *path, struct cell_arena *arena, const char **ret_text,
+		   size_t *ret_len)
 {
 	char *text;
 	int r = fs_read(path, SIZE_MAX, arena, &text, ret_len, NULL);
 
-	(void)userdata;
 	if (r < 0)
 		return r;
 	*ret_text = text;

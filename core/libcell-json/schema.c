@@ -52,10 +52,8 @@ static void *on_alloc(void *userdata, size_t size)
 	return cell_arena_alloc(userdata, size);
 }
 
-static void on_free(void *userdata, void *pointer)
+static void on_free(void *, void *)
 {
-	(void)userdata;
-	(void)pointer;
 }
 
 static int schema_no_memory(struct parser *p)

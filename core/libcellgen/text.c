@@ -66,16 +66,13 @@ void *gen_take(size_t size)
 	exit(1);
 }
 
-static void *on_alloc(void *userdata, size_t size)
+static void *on_alloc(void *, size_t size)
 {
-	(void)userdata;
 	return gen_take(size);
 }
 
-static void on_free(void *userdata, void *pointer)
+static void on_free(void *, void *)
 {
-	(void)userdata;
-	(void)pointer;
 }
 
 ProtobufCAllocator gen_allocator = { .alloc = on_alloc, .free = on_free };

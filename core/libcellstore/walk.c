@@ -243,13 +243,12 @@ static int walk_page(struct walk *walk, uint64_t from, uint64_t page, unsigned l
 }
 
 /* A list of pages that are free: how many, then their numbers, falling. */
-static int on_free_entry(struct walk *walk, uint64_t page, struct cell_store_bytes key,
+static int on_free_entry(struct walk *walk, uint64_t page, struct cell_store_bytes,
 			 struct cell_store_bytes value, struct cell_error *err)
 {
 	uint64_t n, number, last = UINT64_MAX;
 	int r = 0;
 
-	(void)key;
 	n = value.len < sizeof n ? 0 : number_at(value.at);
 	if (value.len < sizeof n || n > value.len / sizeof n - 1)
 		return damaged(walk, page, "a list of free pages is longer than its place",

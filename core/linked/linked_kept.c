@@ -94,15 +94,14 @@ static int kept_stream(struct cell_call *call, const struct kept_method *method,
 }
 
 /* Decoding in place spoils the bytes for the next run. */
-static int kept_invoke(const void *handlers, struct cell_call *call, void *self,
-		       const void *in, void *out)
+static int kept_invoke(const void *handlers, struct cell_call *call, void *, const void *in,
+		       void *out)
 {
 	const struct kept_method *method = handlers;
 	struct cell_undecoded bytes;
 	struct cell_atomic atomic;
 	int r;
 
-	(void)self;
 	if (method->is_stream)
 		return kept_stream(call, method, in, out);
 	if (method->record->method.flags & CELL_METHOD_UNDECODED) {

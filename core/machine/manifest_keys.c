@@ -215,9 +215,8 @@ static int add_exec(struct parser *parser, char *word, size_t column)
 	return parser->file.failed;
 }
 
-static int set_exec(struct parser *parser, const struct key *key, char *value)
+static int set_exec(struct parser *parser, const struct key *, char *value)
 {
-	(void)key;
 	return words_each(parser, value, false, add_exec);
 }
 
@@ -245,9 +244,8 @@ static int add_uid(struct parser *parser, char *word, size_t column)
 	return parser->file.failed;
 }
 
-static int set_uid(struct parser *parser, const struct key *key, char *value)
+static int set_uid(struct parser *parser, const struct key *, char *value)
 {
-	(void)key;
 	return words_each(parser, value, true, add_uid);
 }
 
@@ -288,9 +286,8 @@ static int add_remote(struct parser *parser, char *word, size_t column)
 	return parser->file.failed;
 }
 
-static int set_remote(struct parser *parser, const struct key *key, char *value)
+static int set_remote(struct parser *parser, const struct key *, char *value)
 {
-	(void)key;
 	return words_each(parser, value, true, add_remote);
 }
 
@@ -309,9 +306,8 @@ static int add_read_only(struct parser *parser, char *word, size_t column)
 	return parser->file.failed;
 }
 
-static int set_read_only(struct parser *parser, const struct key *key, char *value)
+static int set_read_only(struct parser *parser, const struct key *, char *value)
 {
-	(void)key;
 	return words_each(parser, value, false, add_read_only);
 }
 
@@ -335,9 +331,8 @@ static int add_own_file(struct parser *parser, char *word, size_t column)
 	return parser->file.failed;
 }
 
-static int set_own_files(struct parser *parser, const struct key *key, char *value)
+static int set_own_files(struct parser *parser, const struct key *, char *value)
 {
-	(void)key;
 	return words_each(parser, value, false, add_own_file);
 }
 
@@ -371,9 +366,8 @@ static int add_env(struct parser *parser, char *word, size_t column)
 	return parser->file.failed;
 }
 
-static int set_env(struct parser *parser, const struct key *key, char *value)
+static int set_env(struct parser *parser, const struct key *, char *value)
 {
-	(void)key;
 	return words_each(parser, value, false, add_env);
 }
 
@@ -399,9 +393,8 @@ static int add_namespace(struct parser *parser, char *word, size_t column)
 	return parser->file.failed;
 }
 
-static int set_namespace(struct parser *parser, const struct key *key, char *value)
+static int set_namespace(struct parser *parser, const struct key *, char *value)
 {
-	(void)key;
 	return words_each(parser, value, true, add_namespace);
 }
 
@@ -430,9 +423,8 @@ static int add_label(struct parser *parser, char *word, size_t column)
 	return add_tag(parser, word, column, &parser->labels, &parser->manifest->n_labels);
 }
 
-static int set_labels(struct parser *parser, const struct key *key, char *value)
+static int set_labels(struct parser *parser, const struct key *, char *value)
 {
-	(void)key;
 	return words_each(parser, value, true, add_label);
 }
 
@@ -448,9 +440,8 @@ static int add_capability(struct parser *parser, char *word, size_t column)
 		       &parser->manifest->n_capabilities);
 }
 
-static int set_capabilities(struct parser *parser, const struct key *key, char *value)
+static int set_capabilities(struct parser *parser, const struct key *, char *value)
 {
-	(void)key;
 	return words_each(parser, value, true, add_capability);
 }
 
@@ -490,9 +481,8 @@ static const char *const restart_choices[] = { "on-failure", "always", "never", 
 static const char *const network_choices[] = { "none", "host", NULL };
 
 /* Two words for a bool, so that there is room for a third. */
-static int set_speaks_for(struct parser *parser, const struct key *key, char *value)
+static int set_speaks_for(struct parser *parser, const struct key *, char *value)
 {
-	(void)key;
 	parser->manifest->speaks_for_remote = strcmp(value, "remote") == 0;
 	if (!parser->manifest->speaks_for_remote && strcmp(value, "none") != 0)
 		return value_fail(parser, "'%s' is not none or remote",

@@ -78,9 +78,8 @@ int path_walk(const char *path, path_walk_fn *fn, void *userdata)
 	return r;
 }
 
-static int on_size(void *userdata, const char *path, const struct stat *status)
+static int on_size(void *userdata, const char *, const struct stat *status)
 {
-	(void)path;
 	if (status && S_ISREG(status->st_mode))
 		*(size_t *)userdata += (size_t)status->st_size;
 	return 0;

@@ -199,9 +199,8 @@ static int check_piece(struct checked *checked)
 }
 
 static int find_declared(void *userdata, enum ctext_role role, const char *name, size_t len,
-			 unsigned line)
+			 unsigned)
 {
-	(void)line;
 	return role == CTEXT_ORDINARY && same(userdata, name, len);
 }
 

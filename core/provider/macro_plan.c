@@ -141,11 +141,10 @@ struct planning {
 };
 
 static int on_declared(void *userdata, enum ctext_role role, const char *name, size_t len,
-		       unsigned line)
+		       unsigned)
 {
 	const struct planning *p = userdata;
 
-	(void)line;
 	if (role == CTEXT_MACRO || (len > 5 && strncmp(name, "cell_", 5) == 0) ||
 	    (len > 5 && strncmp(name, "CELL_", 5) == 0))
 		return 0;

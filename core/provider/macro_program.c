@@ -63,11 +63,10 @@ struct search {
 };
 
 /* The first object is the program itself; the others are its libraries. */
-static int on_object(struct dl_phdr_info *info, size_t size, void *userdata)
+static int on_object(struct dl_phdr_info *info, size_t, void *userdata)
 {
 	struct search *search = userdata;
 
-	(void)size;
 	if (search->n_seen++ == 0)
 		search->program = build_id_of(info);
 	else if (strstr(info->dlpi_name, "/libcell.so."))

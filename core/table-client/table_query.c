@@ -150,11 +150,10 @@ static void *query_next(struct cursor *cursor, int *err)
 	return *err ? NULL : query->row;
 }
 
-static int query_stop(struct cursor *cursor, bool counts)
+static int query_stop(struct cursor *cursor, bool)
 {
 	struct query *query = cell_container_of(cursor, struct query, cursor);
 
-	(void)counts;
 	if (query->stream)
 		(void)table_cursor_end_stream(cursor, query->stream);
 	cell_arena_deinit(&query->arena);

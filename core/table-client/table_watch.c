@@ -92,11 +92,10 @@ static void *watch_next(struct cursor *cursor, int *err)
 	return NULL;
 }
 
-static int watch_stop(struct cursor *cursor, bool counts)
+static int watch_stop(struct cursor *cursor, bool)
 {
 	struct watch *watch = cell_container_of(cursor, struct watch, cursor);
 
-	(void)counts;
 	if (watch->stream)
 		(void)table_cursor_end_stream(cursor, watch->stream);
 	cell_arena_deinit(&watch->arena);

@@ -134,13 +134,12 @@ static const struct macro_attribute *index_of(const struct read *read, const cha
 }
 
 static int on_name(void *userdata, enum ctext_role role, const char *name, size_t len,
-		   unsigned line)
+		   unsigned)
 {
 	struct seen *seen = userdata;
 	struct read *read = seen->read;
 	const char *own = cell_macro_printf(read->work, "%.*s", (int)len, name);
 
-	(void)line;
 	if (role != CTEXT_ORDINARY || !own)
 		return 0;
 	for (size_t i = 0; i < seen->n; i++)

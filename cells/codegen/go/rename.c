@@ -34,9 +34,8 @@ static void top_level_visit(struct plan *plan, visit_fn *visit)
 }
 
 static void clash_find(struct plan *plan, const char *name, const char *full_name,
-		       const char *flat_name)
+		       const char *)
 {
-	(void)flat_name;
 	if (scope_has(&plan->scope, name))
 		(void)map_put(&plan->clashing, name, full_name);
 	scope_reserve(&plan->scope, name);

@@ -6,15 +6,13 @@
 /* Reads or writes in one callback, so that callers get their turn. */
 #define SHARE 16
 
-static void on_readable(struct ev_loop *loop, ev_io *io, int events)
+static void on_readable(struct ev_loop *, ev_io *io, int)
 {
 	struct channel *channel = cell_container_of(io, struct channel, reader);
 	uint8_t bytes[TRANSPORT_READ_BYTES];
 	struct cell_error err;
 	ssize_t n = 1;
 
-	(void)loop;
-	(void)events;
 	for (int i = 0; n > 0 && i < SHARE; i++) {
 		n = transport_read(&channel->transport, bytes, sizeof bytes, &err);
 		if (n > 0 && grpc_input(&channel->grpc, bytes, (size_t)n, &err) < 0)

@@ -141,13 +141,11 @@ static void stream_pace(struct grpc_stream *stream)
 }
 
 static ssize_t on_body(nghttp2_session *session, int32_t id, uint8_t *to, size_t room,
-		       uint32_t *flags, nghttp2_data_source *source, void *userdata)
+		       uint32_t *flags, nghttp2_data_source *, void *)
 {
 	struct grpc_stream *stream = nghttp2_session_get_stream_user_data(session, id);
 	size_t len = stream ? buffer_len(&stream->out) : 0;
 
-	(void)source;
-	(void)userdata;
 	if (!len)
 		return NGHTTP2_ERR_DEFERRED;
 	if (len > room)
@@ -269,15 +267,12 @@ static void status_text_set(struct cell_error *status, const uint8_t *text, size
 
 /* nghttp2 ends NAME and VALUE with a NUL. */
 static int on_header(nghttp2_session *session, const nghttp2_frame *frame,
-		     const uint8_t *name, size_t name_len, const uint8_t *value,
-		     size_t value_len, uint8_t flags, void *userdata)
+		     const uint8_t *name, size_t, const uint8_t *value, size_t value_len,
+		     uint8_t, void *)
 {
 	struct grpc_stream *stream =
 		nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
 
-	(void)name_len;
-	(void)flags;
-	(void)userdata;
 	if (!stream || !value_len)
 		return 0;
 	if (strcmp((const char *)name, "grpc-message") == 0)
@@ -291,14 +286,12 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame,
 	return 0;
 }
 
-static int on_data(nghttp2_session *session, uint8_t flags, int32_t id, const uint8_t *bytes,
-		   size_t len, void *userdata)
+static int on_data(nghttp2_session *session, uint8_t, int32_t id, const uint8_t *bytes,
+		   size_t len, void *)
 {
 	struct grpc_stream *stream = nghttp2_session_get_stream_user_data(session, id);
 	uint8_t *to;
 
-	(void)flags;
-	(void)userdata;
 	(void)nghttp2_session_consume_connection(session, len);
 	if (!stream || !len)
 		return 0;
@@ -314,13 +307,10 @@ static int on_data(nghttp2_session *session, uint8_t flags, int32_t id, const ui
 	return 0;
 }
 
-static int on_stream_close(nghttp2_session *session, int32_t id, uint32_t code,
-			   void *userdata)
+static int on_stream_close(nghttp2_session *session, int32_t id, uint32_t, void *)
 {
 	struct grpc_stream *stream = nghttp2_session_get_stream_user_data(session, id);
 
-	(void)code;
-	(void)userdata;
 	if (stream)
 		stream_detach(stream);
 	return 0;

@@ -218,8 +218,7 @@ int etcd_revoke(struct job *job, const struct kv_lease_request *in, struct kv_le
 	return r;
 }
 
-int etcd_leases(struct job *job, const struct kv_leases_request *in,
-		struct kv_lease_list *out)
+int etcd_leases(struct job *job, const struct kv_leases_request *, struct kv_lease_list *out)
 {
 	cell_cleanup(scan_deinit) struct scan scan = { .job = job };
 	struct etcd_range_reply all;
@@ -227,7 +226,6 @@ int etcd_leases(struct job *job, const struct kv_leases_request *in,
 	size_t n = 0;
 	int r;
 
-	(void)in;
 	job_area(job, ETCD_LEASES, &scan.span);
 	r = job_read(job, &(struct etcd_range){ ETCD_SPAN(&scan.span), .count_only = true },
 		     NULL, &all);

@@ -121,12 +121,11 @@ static int raft_read(struct job *job, struct kv_cluster_status *out)
 	return members_read(job, status.leader, out);
 }
 
-int etcd_status(struct job *job, const struct kv_status_request *in,
+int etcd_status(struct job *job, const struct kv_status_request *,
 		struct kv_cluster_status *out)
 {
 	int r = store_read(job, out);
 
-	(void)in;
 	if (r == -ESTALE)
 		return r;
 	r = r ? r : raft_read(job, out);

@@ -165,15 +165,13 @@ static bool has_duty(const struct groups *groups)
 	return false;
 }
 
-static void on_tick(struct ev_loop *ev, ev_timer *timer, int events)
+static void on_tick(struct ev_loop *, ev_timer *timer, int)
 {
 	struct groups *groups = cell_container_of(timer, struct groups, tick);
 	uint64_t heartbeat_ns = groups->config.heartbeat_ms * NS_PER_MS;
 	uint64_t now_ns = clock_ns(CLOCK_MONOTONIC), next_ns;
 	struct group *group;
 
-	(void)ev;
-	(void)events;
 	if (groups->is_halted || (groups->is_dormant && !has_duty(groups)))
 		return;
 	if (now_ns >= groups->beat_ns) {

@@ -65,7 +65,7 @@ static void release_held(struct groups *groups)
 	memmove(groups->held, groups->held + n, groups->n_held * sizeof *groups->held);
 }
 
-static void on_disk(struct ev_loop *ev, ev_io *io, int events)
+static void on_disk(struct ev_loop *ev, ev_io *io, int)
 {
 	struct groups *groups = cell_container_of(io, struct groups, disk);
 	struct trouble *trouble = groups->config.trouble;
@@ -73,7 +73,6 @@ static void on_disk(struct ev_loop *ev, ev_io *io, int events)
 	struct group *group;
 	int failed;
 
-	(void)events;
 	groups->written =
 		wal_written(groups->config.wal, &failed, &groups->is_disk_full, &err);
 	release_held(groups);
@@ -181,12 +180,11 @@ bool groups_end_turn(struct groups *groups)
 	return !list_is_empty(&groups->touched);
 }
 
-static void on_announce(struct ev_loop *ev, ev_timer *timer, int events)
+static void on_announce(struct ev_loop *ev, ev_timer *timer, int)
 {
 	struct groups *groups = cell_container_of(timer, struct groups, announce);
 	struct group *group;
 
-	(void)events;
 	ev_timer_stop(ev, timer);
 	list_walk(group, &groups->all, struct group, in_all) {
 		if (group->must_announce)

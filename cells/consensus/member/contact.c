@@ -15,11 +15,10 @@
 /* An election, or a member that is just being added, is no trouble yet. */
 #define PATIENCE_MS EVERY_MS
 
-void contact_hear(void *userdata, const char *node, const struct consensus_standing *standing)
+void contact_hear(void *userdata, const char *, const struct consensus_standing *standing)
 {
 	struct members *members = userdata;
 
-	(void)node;
 	if (standing->role != CONSENSUS_ROLE_MEMBER || standing->n_cluster != 16)
 		return;
 	found_hear_cluster(&members->found, standing->cluster);

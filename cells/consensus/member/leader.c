@@ -50,12 +50,11 @@ static void follow(struct members *members, struct hint told)
 	condition_wake(members->config.news);
 }
 
-static void hear(void *userdata, const char *node, const struct consensus_standing *standing)
+static void hear(void *userdata, const char *, const struct consensus_standing *standing)
 {
 	struct search *search = userdata;
 	struct hint *hint = &search->members->hint;
 
-	(void)node;
 	search->has_cluster |= standing->role != CONSENSUS_ROLE_NO_MEMBER;
 	search->has_member |= standing->role == CONSENSUS_ROLE_MEMBER;
 	search->has_voter |= standing->term != 0;

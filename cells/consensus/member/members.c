@@ -57,11 +57,8 @@ int members_set_wanted(struct members *members, bool is_wanted, struct cell_erro
 	return 0;
 }
 
-static void on_instance(void *userdata, const struct core_instance_info *info,
-			const char *cell)
+static void on_instance(void *userdata, const struct core_instance_info *, const char *)
 {
-	(void)info;
-	(void)cell;
 	members_check_wanted(userdata);
 }
 

@@ -28,13 +28,12 @@ static int check_member(const struct members *members, struct cell_call *call)
 }
 
 static int exchange(struct cell_call *call, void *self, struct consensus_packet_source *in,
-		    struct consensus_exchanged *out)
+		    struct consensus_exchanged *)
 {
 	struct members *members = self;
 	const struct consensus_packet *packet;
 	int err = check_member(members, call);
 
-	(void)out;
 	cell_idle_begin(call);
 	while (!err && (packet = consensus_packet_recv(in)))
 		err = groups_receive(members->groups, call, packet);
@@ -43,13 +42,12 @@ static int exchange(struct cell_call *call, void *self, struct consensus_packet_
 }
 
 static int install(struct cell_call *call, void *self, struct consensus_chunk_source *in,
-		   struct consensus_installed *out)
+		   struct consensus_installed *)
 {
 	struct members *members = self;
 	const struct consensus_chunk *first;
 	int err = check_member(members, call);
 
-	(void)out;
 	if (err)
 		return err;
 	cell_idle_begin(call);
@@ -107,7 +105,7 @@ static int ask(struct cell_call *call, void *self, const struct consensus_questi
 	return answer(members, call, out);
 }
 
-static int survey(struct cell_call *call, void *self, const struct consensus_question *in,
+static int survey(struct cell_call *call, void *self, const struct consensus_question *,
 		  struct consensus_answers *out)
 {
 	struct members *members = self;
@@ -115,7 +113,6 @@ static int survey(struct cell_call *call, void *self, const struct consensus_que
 	size_t n;
 	int err;
 
-	(void)in;
 	if (!cell_call_peer(call)->is_owner)
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
 				   "only the owner of a node may do this");

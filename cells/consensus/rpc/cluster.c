@@ -63,7 +63,7 @@ static const char *silent_trouble(struct cell_call *call,
 		silent, n_heard, n_voters, silent);
 }
 
-static int own_status(struct consensus *consensus, struct cell_call *call, const void *in,
+static int own_status(struct consensus *consensus, struct cell_call *call, const void *,
 		      void *out)
 {
 	struct raft_status status = group_status(consensus->store.group);
@@ -73,7 +73,6 @@ static int own_status(struct consensus *consensus, struct cell_call *call, const
 	struct kv_stat stat;
 	int err;
 
-	(void)in;
 	audit_look(consensus);
 	trouble = trouble_text(&consensus->trouble);
 	kv_get_stat(kv, &stat);
@@ -152,32 +151,29 @@ static int status(struct cell_call *call, void *self, const struct kv_status_req
 /* ---- changes ---- */
 
 static int lead_add(struct consensus *consensus, struct cell_call *call, const void *in,
-		    void *out)
+		    void *)
 {
 	const struct kv_member_request *request = in;
 
-	(void)out;
 	return members_add(consensus->members, call, request->node, request->replaces);
 }
 
 static int lead_remove(struct consensus *consensus, struct cell_call *call, const void *in,
-		       void *out)
+		       void *)
 {
 	const struct kv_member_request *request = in;
 
-	(void)out;
 	return members_remove(consensus->members, call, request->node);
 }
 
 static int lead_transfer(struct consensus *consensus, struct cell_call *call, const void *in,
-			 void *out)
+			 void *)
 {
 	const char *node = ((const struct kv_member_request *)in)->node;
 	struct group *group = consensus->store.group;
 	struct consensus_members members = group_status(group).members;
 	uint64_t member = 0;
 
-	(void)out;
 	if (strcmp(node, consensus->node) == 0)
 		return 0;
 	for (size_t i = 0; i < members.n_members; i++)

@@ -106,12 +106,11 @@ static int open_log(struct cell_call *call, void *self, const struct logs_name *
 }
 
 static int drop(struct cell_call *call, void *self, const struct logs_log *in,
-		struct logs_done *out)
+		struct logs_done *)
 {
 	struct named_log *log;
 	int err = rpc_find_log(self, call, in->log, cell_call_peer(call)->is_owner, &log);
 
-	(void)out;
 	return err ? err : update_catalog(self, call, "", in->log);
 }
 
@@ -132,7 +131,7 @@ static struct logs_log_status status_of(const struct named_log *log)
 	return status;
 }
 
-static int list(struct cell_call *call, void *self, const struct logs_list_request *in,
+static int list(struct cell_call *call, void *self, const struct logs_list_request *,
 		struct logs_log_list *out)
 {
 	const struct catalog *catalog = &((struct consensus *)self)->catalog;
@@ -140,7 +139,6 @@ static int list(struct cell_call *call, void *self, const struct logs_list_reque
 	struct logs_log_status *logs;
 	int err = update_catalog(self, call, "", 0);
 
-	(void)in;
 	if (err && (err != CELL_ABORTED || !catalog->settled))
 		return err;
 	logs = cell_arena_calloc(cell_arena(call), catalog->by_number.n + 1, sizeof *logs);
@@ -157,12 +155,11 @@ static int list(struct cell_call *call, void *self, const struct logs_list_reque
 /* ---- leading ---- */
 
 static int lead_yield(struct consensus *consensus, struct cell_call *call, const void *in,
-		      void *out)
+		      void *)
 {
 	const struct consensus_claim *claim = in;
 	const struct named_log *log = catalog_find(&consensus->catalog, claim->group);
 
-	(void)out;
 	/* If the transfer fails, the caller hears who leads, and may ask again. */
 	if (log && !log->n_followers && claim->member != consensus->record->member)
 		(void)group_transfer(log->group, call, claim->member);
@@ -182,12 +179,11 @@ static int route_yield(struct consensus *consensus, struct cell_call *call,
 }
 
 int rpc_yield(struct cell_call *call, void *self, const struct consensus_claim *in,
-	      struct consensus_yielded *out)
+	      struct consensus_yielded *)
 {
 	struct named_log *log;
 	int err = members_check_fellow(call);
 
-	(void)out;
 	if (!err)
 		err = rpc_find_log(self, call, in->group, true, &log);
 	return err ? err : route_yield(self, call, log, in->member);
@@ -287,12 +283,11 @@ static int barrier(struct cell_call *call, void *self, const struct logs_log *in
 }
 
 static int release(struct cell_call *call, void *self, const struct logs_position *in,
-		   struct logs_done *out)
+		   struct logs_done *)
 {
 	struct named_log *log;
 	int err = rpc_find_log(self, call, in->log, false, &log);
 
-	(void)out;
 	if (err)
 		return err;
 	log->released = in->index;

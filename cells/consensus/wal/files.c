@@ -280,13 +280,12 @@ static void dir_closep(DIR **dir)
 		(void)closedir(*dir);
 }
 
-static int slot_renew(struct wal_files *files, unsigned number, uint8_t *block,
+static int slot_renew(struct wal_files *files, unsigned number, uint8_t *,
 		      struct cell_error *err)
 {
 	char name[NAME_MAX_BYTES];
 	int r;
 
-	(void)block;
 	name_of(name, number);
 	r = inplace_file(files->dir_fd, name);
 	return r < 0 ? cell_fail(err, r, "syncing '%s': %s", files->dir, strerror(-r)) : 0;

@@ -52,14 +52,12 @@ static int on_confirmed(ngtcp2_conn *, void *userdata)
 	return agree(userdata);
 }
 
-static int on_stream_data(ngtcp2_conn *conn, uint32_t flags, int64_t stream, uint64_t offset,
-			  const uint8_t *bytes, size_t len, void *userdata,
-			  void *stream_userdata)
+static int on_stream_data(ngtcp2_conn *, uint32_t, int64_t stream, uint64_t,
+			  const uint8_t *bytes, size_t len, void *userdata, void *)
 {
 	struct quic *quic = userdata;
 	int r = agree(quic); /* what confirms the handshake may be late, or lost */
 
-	(void)conn, (void)flags, (void)offset, (void)stream_userdata;
 	if (r != 0)
 		return r;
 	quic->active_at = quic->received_at;
@@ -68,20 +66,17 @@ static int on_stream_data(ngtcp2_conn *conn, uint32_t flags, int64_t stream, uin
 	return 0;
 }
 
-static int on_acked(ngtcp2_conn *conn, int64_t stream, uint64_t offset, uint64_t len,
-		    void *userdata, void *stream_userdata)
+static int on_acked(ngtcp2_conn *, int64_t stream, uint64_t, uint64_t len, void *userdata,
+		    void *)
 {
 	struct quic *quic = userdata;
 
-	(void)conn, (void)offset, (void)stream_userdata;
 	link_lane_done(&quic->link, (unsigned)(stream >> 2), len);
 	return 0;
 }
 
-static int on_reset(ngtcp2_conn *conn, const ngtcp2_pkt_stateless_reset *reset,
-		    void *userdata)
+static int on_reset(ngtcp2_conn *, const ngtcp2_pkt_stateless_reset *, void *userdata)
 {
-	(void)conn, (void)reset;
 	quic_was_reset(userdata);
 	return 0;
 }

@@ -74,11 +74,10 @@ int pg_settings(const char *path, struct conf *ret, struct cell_error *err)
 
 /* ---- one connection ------------------------------------------------------------------------ */
 
-static void on_notice(void *userdata, const char *message)
+static void on_notice(void *, const char *message)
 {
 	char text[256];
 
-	(void)userdata;
 	cell_log(CELL_LOG_DEBUG, "pg", "notice", "text=\"%s\"",
 		 cell_log_quote(text, sizeof text, message));
 }

@@ -54,7 +54,7 @@ bool type_by_oid(uint32_t oid, struct type *ret)
 
 /* ---- which stands for which ------------------------------------------------------------------ */
 
-static const char *scalar_declared(const struct table_column *column, struct cell_arena *arena)
+static const char *scalar_declared(const struct table_column *column, struct cell_arena *)
 {
 	switch (column->type) {
 	case TABLE_COLUMN_TYPE_BOOL: return "boolean";
@@ -72,7 +72,6 @@ static const char *scalar_declared(const struct table_column *column, struct cel
 	case TABLE_COLUMN_TYPE_MESSAGE:
 	case TABLE_COLUMN_TYPE_UNSPECIFIED: break;
 	}
-	(void)arena;
 	return "bytea";
 }
 

@@ -46,12 +46,12 @@ static int out_of_range(const struct encoding *e, const char *what)
 			 what, e->type->name);
 }
 
-static int put_bytes(struct pg_value *ret, const struct encoding *e, const void *bytes, size_t len)
+static int put_bytes(struct pg_value *ret, const struct encoding *, const void *bytes,
+		     size_t len)
 {
 	/* A parameter with a NULL pointer is NULL. */
 	ret->bytes = bytes ? bytes : "";
 	ret->len = len;
-	(void)e;
 	return 0;
 }
 

@@ -50,9 +50,8 @@ static void notes_search(const char *notes, size_t len, size_t align,
 }
 
 /* The first is the program itself. */
-static int on_object(struct dl_phdr_info *info, size_t size, void *userdata)
+static int on_object(struct dl_phdr_info *info, size_t, void *userdata)
 {
-	(void)size;
 	for (size_t i = 0; i < info->dlpi_phnum; i++)
 		if (info->dlpi_phdr[i].p_type == PT_NOTE)
 			notes_search((const char *)info->dlpi_addr +

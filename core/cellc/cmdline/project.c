@@ -146,11 +146,10 @@ static int feature_set(struct parser *parser, const char *name, bool is_off)
 	return is_off ? list_add(parser, list, name) : 0;
 }
 
-static int set_feature(struct parser *parser, const struct key *key, char *value)
+static int set_feature(struct parser *parser, const struct key *, char *value)
 {
 	bool is_off = strcmp(value, "off") == 0;
 
-	(void)key;
 	if (!is_off && strcmp(value, "on") != 0)
 		return fail_at(parser, parser->file.value_column,
 			       "'%s' must be on or off, not '%s'", parser->name, value);

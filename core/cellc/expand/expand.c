@@ -185,11 +185,10 @@ static void run(struct work *w, struct expansion *e)
 }
 
 /* Saves nothing: expand_unit() repeats the requests. */
-static void run_types(struct work *w, struct expansion *e)
+static void run_types(struct work *w, struct expansion *)
 {
 	struct attribute *all = w->unit->scan.attributes;
 
-	(void)e;
 	look(w);
 	if (w->err == 0)
 		ask_missing(w);

@@ -209,13 +209,12 @@ struct marks {
 	VECTOR(struct clang_mark) all;
 };
 
-static enum CXChildVisitResult on_mark(CXCursor cursor, CXCursor parent, CXClientData data)
+static enum CXChildVisitResult on_mark(CXCursor cursor, CXCursor, CXClientData data)
 {
 	struct marks *marks = data;
 	const char *text;
 	CXString string;
 
-	(void)parent;
 	if (cursor.kind != CXCursor_AnnotateAttr)
 		return CXChildVisit_Continue;
 	string = lib.getCursorSpelling(cursor);
@@ -469,11 +468,10 @@ struct parts {
 	VECTOR(CXCursor) cursors;
 };
 
-static enum CXChildVisitResult on_part(CXCursor cursor, CXCursor parent, CXClientData data)
+static enum CXChildVisitResult on_part(CXCursor cursor, CXCursor, CXClientData data)
 {
 	struct parts *parts = data;
 
-	(void)parent;
 	if (cursor.kind == CXCursor_EnumConstantDecl)
 		*VECTOR_ADD(parts->reader->arena, &parts->cursors) = cursor;
 	return CXChildVisit_Continue;
@@ -548,11 +546,10 @@ static const struct clang_declaration *record_read(struct reader *reader, CXCurs
 }
 
 /* Whether there is a mark on it or in it. */
-static enum CXChildVisitResult on_search(CXCursor cursor, CXCursor parent, CXClientData data)
+static enum CXChildVisitResult on_search(CXCursor cursor, CXCursor, CXClientData data)
 {
 	bool *found = data;
 
-	(void)parent;
 	if (cursor.kind == CXCursor_AnnotateAttr) {
 		*found = true;
 		return CXChildVisit_Break;
@@ -591,26 +588,22 @@ static void marked_read(struct reader *reader, CXCursor cursor, struct clang_dec
 	}
 }
 
-static enum CXChildVisitResult on_enumerator(CXCursor cursor, CXCursor parent,
-					     CXClientData data)
+static enum CXChildVisitResult on_enumerator(CXCursor cursor, CXCursor, CXClientData data)
 {
 	struct reader *reader = data;
 
-	(void)parent;
 	if (cursor.kind == CXCursor_EnumConstantDecl)
 		declaration_read(reader, cursor,
 				 VECTOR_ADD(reader->arena, &reader->declarations));
 	return CXChildVisit_Continue;
 }
 
-static enum CXChildVisitResult on_declaration(CXCursor cursor, CXCursor parent,
-					      CXClientData data)
+static enum CXChildVisitResult on_declaration(CXCursor cursor, CXCursor, CXClientData data)
 {
 	struct reader *reader = data;
 	struct clang_declaration one = { 0 };
 	bool is_marked = false;
 
-	(void)parent;
 	if (place_of(cursor) == MACRO_PLACE_UNSPECIFIED)
 		return CXChildVisit_Continue;
 	declaration_read(reader, cursor, &one);

@@ -142,9 +142,8 @@ uint64_t logpipe_dropped(void)
 
 #ifdef __GLIBC__
 /* What could not be written is no failure of the program's. */
-static ssize_t on_write(void *cookie, const char *text, size_t len)
+static ssize_t on_write(void *, const char *text, size_t len)
 {
-	(void)cookie;
 	logpipe_write(text, len);
 	return (ssize_t)len;
 }

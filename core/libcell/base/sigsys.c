@@ -331,9 +331,8 @@ __attribute__((constructor)) static void install_early(void)
 
 #else
 
-void cell_sigsys_install(const char *cell)
+void cell_sigsys_install(const char *)
 {
-	(void)cell;
 }
 
 #endif
