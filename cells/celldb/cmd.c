@@ -4,7 +4,6 @@
 #include "core.cell.h"
 
 #include <cell/cell.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

@@ -2,7 +2,6 @@
 #include "cmd.h"
 
 #include <cell/cell.h>
-#include <inttypes.h>
 #include <string.h>
 
 struct many {

@@ -4,7 +4,6 @@
 #include <cell/cell.h>
 #include <cell/internal/table/row.h>
 #include <errno.h>
-#include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,6 @@
 #include "cmd.h"
 
 #include <cell/cell.h>
-#include <cell/internal/table/row.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>

@@ -10,7 +10,6 @@
 
 #include <cell/cell.h>
 #include <cell/internal/state.h>
-#include <stdlib.h>
 
 int main(void)
 {

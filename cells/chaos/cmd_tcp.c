@@ -7,7 +7,6 @@
 
 #include <cell/internal/clock.h>
 #include <cell/internal/timer.h>
-#include <cell/log.h>
 #include <errno.h>
 #include <netinet/tcp.h>
 #include <stddef.h>

@@ -15,7 +15,6 @@
 #include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 /* ---- the node and the loop ---- */
 

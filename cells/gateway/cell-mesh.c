@@ -6,7 +6,6 @@
 #include <cell/internal/show.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 #include <time.h>
 
 /* Completion does not wait for a node that hangs. */

@@ -2,9 +2,7 @@
 #include "cmd.h"
 
 #include <cell/cell.h>
-#include <cell/internal/identity.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 static const char *const audience_names[] = {

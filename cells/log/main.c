@@ -8,7 +8,6 @@
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/state.h>
-#include <stdlib.h>
 #include <string.h>
 
 static int start(struct log *log)

@@ -1,7 +1,6 @@
 #include "builtin_part.h"
 
 #include <cell/cell.h>
-#include <string.h>
 
 #define BIT CELL_MACRO_BIT
 

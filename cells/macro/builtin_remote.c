@@ -4,7 +4,6 @@
 #include <cell/cell.h>
 #include <cell/internal/guess.h>
 #include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include <core.cell.h>

@@ -7,7 +7,6 @@
 #include <cell/internal/trust.h>
 #include <cell/macro.h>
 #include <errno.h>
-#include <limits.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>

@@ -3,7 +3,6 @@
 #include "broker.h"
 #include "code.h"
 #include "event.h"
-#include "message.h"
 #include "request.h"
 
 #include <cell/cell.h>

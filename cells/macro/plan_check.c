@@ -4,7 +4,6 @@
 #include "message.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* Longer ones are nobody's, and errors must be readable. */

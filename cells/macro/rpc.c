@@ -4,7 +4,6 @@
 #include "macro.h"
 
 #include <cell/cell.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* Providers at a time in one list; a node has a dozen. */

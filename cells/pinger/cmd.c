@@ -10,7 +10,6 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/signalfd.h>
-#include <unistd.h>
 
 #define NS_PER_MS 1000000ull
 #define DURATION_NS (10 * 1000 * NS_PER_MS)

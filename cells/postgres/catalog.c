@@ -1,7 +1,6 @@
 #include "catalog.h"
 
 #include "postgres.h"
-#include "sql/sql.h"
 
 #include <cell/cell.h>
 #include <stdlib.h>

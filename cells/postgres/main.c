@@ -13,7 +13,6 @@
 #include <cell/internal/state.h>
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 static int open_files(struct postgres *postgres)
 {

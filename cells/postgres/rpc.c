@@ -4,7 +4,6 @@
 #include "rpc/twophase.h"
 
 #include <cell/cell.h>
-#include <string.h>
 
 const struct table_tables_handlers postgres_tables = {
 	.get = tables_get,

@@ -1,7 +1,6 @@
 #include "exposition.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 /* In HELP backslash and newline are escaped; in label values the quote, too. */
 static void put_escaped(FILE *out, const char *text, bool is_label)

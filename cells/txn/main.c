@@ -1,7 +1,6 @@
 /* txn: the coordinator of transactions over several cells (cell-txn(8)). */
 #include <cell/internal/state.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include <cell/cell.h>
 

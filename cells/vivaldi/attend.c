@@ -12,7 +12,6 @@
 #include <cell/internal/state.h>
 #include <cell/internal/timer.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 /* A gateway that ends the stream and still runs is asked again. */
 #define AGAIN_MS 200

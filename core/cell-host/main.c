@@ -12,7 +12,6 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 static const char usage[] =
 	"usage: cell-host PROGRAM [ARG]...\n"

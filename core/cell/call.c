@@ -7,7 +7,6 @@
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

@@ -4,7 +4,6 @@
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
-#include <string.h>
 
 struct options {
 	uint64_t instance;

@@ -7,7 +7,6 @@
 #include <cell/internal/command.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/place.h>
-#include <errno.h>
 #include <string.h>
 
 struct options {

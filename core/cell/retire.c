@@ -7,7 +7,6 @@
 #include <cell/cell.h>
 #include <cell/internal/command.h>
 #include <cell/internal/place.h>
-#include <string.h>
 
 /* Added to how long the instance may drain: TERM, KILL and the answer. */
 #define MARGIN_MS 10000

@@ -13,7 +13,6 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <time.h>
-#include <unistd.h>
 
 /* Bodies are decoded whole or not at all, so as much as a tap gives. */
 #define BODY_MAX_BYTES (64 * 1024)

@@ -9,7 +9,6 @@
 #include <cell/internal/place.h>
 #include <curses.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/ioctl.h>

@@ -8,7 +8,6 @@
 
 #include <cell/internal/memory.h>
 #include <ctype.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -5,7 +5,6 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
 static void json_put(FILE *file, const json_t *value, bool is_pretty, int depth);
 

@@ -7,7 +7,6 @@
 #include <cell/internal/memory.h>
 #include <ctype.h>
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -5,7 +5,6 @@
 
 #include <cell/internal/guess.h>
 #include <ctype.h>
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 

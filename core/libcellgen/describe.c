@@ -3,7 +3,6 @@
  * program and becomes part of its services' schema (core/libcell/wire/fileset.c).
  */
 #include <cell/internal/gen.h>
-#include <string.h>
 
 #include "google/protobuf/descriptor.pb-c.h"
 

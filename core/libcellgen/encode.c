@@ -1,4 +1,3 @@
-#include <string.h>
 
 #include <cell/internal/gen.h>
 #include <cell/message.h>

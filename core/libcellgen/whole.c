@@ -5,7 +5,6 @@
  */
 #include "check.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #define NAME_MAX_BYTES 200

@@ -1,11 +1,9 @@
 #include <assert.h>
-#include <cell/internal/fd.h>
 #include <cell/internal/identity.h>
 #include <cell/internal/path.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sodium.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>

@@ -1,13 +1,10 @@
 #include "inside.h"
 
 #include <errno.h>
-#include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
-
-#include <cell/log.h>
 
 /* With less than this on the disk a write that was cut short has met its end. */
 #define DISK_FULL_BYTES (1024 * 1024)

@@ -1,6 +1,5 @@
 #include <cell/internal/clock.h>
 #include <errno.h>
-#include <string.h>
 #include <sys/statvfs.h>
 
 #include <cell/cell.h>

@@ -6,7 +6,6 @@
 #include <cell/cell.h>
 
 #include "checksum.h"
-#include "recent.h"
 #include "room.h"
 #include "settle.h"
 #include "snapshot.h"

@@ -2,7 +2,6 @@
 #include "linked.h"
 
 #include "../libcell/call/inherited.h"
-#include "../libcell/call/loop.h"
 #include "../libcell/transport/sock.h"
 
 #include <cell/cell.h>

@@ -4,10 +4,8 @@
 #include <cell/cell.h>
 #include <cell/internal/hash.h>
 #include <cell/internal/path.h>
-#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 
 int manifest_overrides_each(const char *overrides, const char *name,

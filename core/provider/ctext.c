@@ -1,7 +1,6 @@
 #include <cell/internal/ctext.h>
 
 #include <errno.h>
-#include <stdint.h>
 #include <string.h>
 
 /* --- tokens ---------------------------------------------------------------------------- */

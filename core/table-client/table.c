@@ -3,8 +3,6 @@
 
 #include <cell/cell.h>
 #include <errno.h>
-#include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* --- requests

@@ -1,10 +1,8 @@
-#include "../libcell/call/client.h"
 #include "../libcell/base/clock.h"
 #include "tables.h"
 
 #include <cell/cell.h>
 #include <cell/internal/backoff.h>
-#include <stdlib.h>
 #include <string.h>
 
 /*

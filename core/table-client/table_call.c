@@ -2,7 +2,6 @@
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
-#include <errno.h>
 #include <stdlib.h>
 
 /* Spare ones that a process keeps: as many as calls whose memory it keeps. */

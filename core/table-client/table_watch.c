@@ -2,7 +2,6 @@
 
 #include <cell/stream.h>
 #include <errno.h>
-#include <string.h>
 
 /* A cursor of changes: those of one commit come in one item, and are given one by one. */
 struct watch {

@@ -3,7 +3,6 @@
 #include <cell/internal/table/expression.h>
 
 #include <cell/internal/guess.h>
-#include <errno.h>
 #include <string.h>
 
 #include "expression_tree.h"

@@ -3,8 +3,6 @@
 
 #include <cell/internal/strbuf.h>
 #include <inttypes.h>
-#include <math.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -2,7 +2,6 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/table/expression.h>
 
-#include <errno.h>
 #include <math.h>
 #include <string.h>
 

@@ -2,7 +2,6 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/table/row.h>
 
-#include <errno.h>
 #include <string.h>
 
 #include <cell/codec.h>

@@ -1,12 +1,11 @@
+#include <cell/bytes.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/schema.h>
 
-#include <errno.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cell/bytes.h>
 #include <cell/internal/table/expression.h>
 
 #include "schema_check.h"

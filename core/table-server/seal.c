@@ -1,13 +1,13 @@
 #include "seal.h"
 
 #include <assert.h>
+#include <cell/bytes.h>
 #include <cell/internal/memory.h>
 #include <errno.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cell/bytes.h>
 #include <cell/codec.h>
 
 static_assert(SEAL_KEY_BYTES == crypto_aead_xchacha20poly1305_ietf_KEYBYTES, "libsodium's");

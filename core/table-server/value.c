@@ -1,6 +1,5 @@
 #include <cell/internal/table/value.h>
 
-#include <errno.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>

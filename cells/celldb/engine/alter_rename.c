@@ -2,7 +2,6 @@
 
 #include <cell/cell.h>
 #include <cell/internal/table/former.h>
-#include <string.h>
 
 const struct catalog_table *alter_former(const struct alter *alter)
 {

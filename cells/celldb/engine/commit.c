@@ -6,7 +6,6 @@
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
-#include <string.h>
 
 static int version_of(const struct commit *commit, uint32_t i, const struct catalog_version **ret,
 		      struct cell_error *err)

@@ -2,7 +2,6 @@
 
 #include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,6 @@
 #include "reply.h"
 
 #include <cell/internal/memory.h>
-#include <errno.h>
 #include <string.h>
 
 /* Before what is sealed: no message begins with it, as no field has number 0. */

@@ -5,7 +5,6 @@
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
-#include <string.h>
 
 static int column_of(const struct catalog_table *table, uint32_t number, size_t *ret,
 		     struct cell_error *err)

@@ -4,7 +4,6 @@
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
-#include <string.h>
 
 /* Items are small, so that the client decodes one while we fill the next. */
 #define ITEM_BYTES    4096

@@ -4,7 +4,6 @@
 
 #include <cell/cell.h>
 #include <stdlib.h>
-#include <string.h>
 
 /* For the places of 65,536 rows. */
 #define CACHE_BYTES ((size_t)1 << 20)

@@ -2,7 +2,6 @@
 
 #include <cell/bytes.h>
 #include <cell/internal/memory.h>
-#include <errno.h>
 #include <string.h>
 
 #define ABSENT UINT32_MAX /* the length of bytes that are not there */

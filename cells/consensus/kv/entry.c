@@ -4,7 +4,6 @@
  */
 #include <cell/bytes.h>
 #include <cell/internal/memory.h>
-#include <string.h>
 
 #include <cell/cell.h>
 

@@ -1,9 +1,7 @@
 #include "folder.h"
 
-#include <cell/internal/fd.h>
 #include <cell/internal/path.h>
 #include <dirent.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,7 +4,6 @@
 
 #include <cell/internal/clock.h>
 #include <cell/internal/node.h>
-#include <stdio.h>
 #include <string.h>
 
 /* While a majority is in reach, a call waits for so many election time-outs. */

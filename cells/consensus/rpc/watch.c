@@ -1,5 +1,4 @@
 /* Watches. A member serves them from its own store; any other node relays a member's. */
-#include "route.h"
 #include "rpc.h"
 
 #include <cell/defaults.h>

@@ -8,7 +8,6 @@
 
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
-#include <errno.h>
 #include <stdlib.h>
 
 /* Certificates are renewed so often in their life. The holder may be down for the rest. */

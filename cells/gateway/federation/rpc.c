@@ -7,7 +7,6 @@
 #include "state.h"
 
 #include <cell/internal/memory.h>
-#include <errno.h>
 #include <sodium.h>
 
 /* ---- the state ------------------------------------------------------------- */

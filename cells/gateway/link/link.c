@@ -5,7 +5,6 @@
 #include <cell/cell.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 /* ---- the end of a turn ------------------------------------------------------------- */
 

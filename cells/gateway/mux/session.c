@@ -1,7 +1,6 @@
 #include "inside.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #define OPEN_BODY_MAX  (4 + 8 + 32 + 2 * (1 + MUX_NAME_MAX))

@@ -4,7 +4,6 @@
 #include <cell/internal/units.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 static const char *const audience_names[] = {

@@ -24,7 +24,6 @@
 #include "inside.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 static bool speaks_of_itself(const struct roster_member *member)

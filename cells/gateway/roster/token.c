@@ -6,7 +6,6 @@
 #include <assert.h>
 #include <errno.h>
 #include <sodium.h>
-#include <stdio.h>
 #include <string.h>
 
 /* For a '-' at the beginning: commands would take the token for an option. */

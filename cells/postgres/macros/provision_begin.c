@@ -1,8 +1,6 @@
 /* A table that the catalog lacks is created, or found to fit one that was there before us. */
 #include "provision.h"
 
-#include "../sql/sql.h"
-
 #include <cell/internal/table/migrate.h>
 
 static void wrong(struct provisioning *p, const char *text)

@@ -14,9 +14,7 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/row.h>
-#include <inttypes.h>
 #include <sodium.h>
-#include <stdio.h>
 #include <string.h>
 
 #define ID_SIZE	    16

@@ -6,7 +6,6 @@
 #include "query_declared.h"
 
 #include "../postgres.h"
-#include "../sql/sql.h"
 #include "../sql/statement.h"
 
 #include <cell/cell.h>

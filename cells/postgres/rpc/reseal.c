@@ -2,7 +2,6 @@
  * Encrypted columns of a whole table: sealed, opened, or sealed with another key. A batch of rows
  * at a time, in the transaction that the session is in.
  */
-#include "../sql/ddl.h"
 #include "../postgres.h"
 #include "../sql/sql.h"
 

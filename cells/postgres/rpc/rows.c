@@ -3,7 +3,6 @@
 
 #include <cell/cell.h>
 #include <cell/internal/table/row.h>
-#include <string.h>
 
 /* A key of a table that has encrypted columns; longer ones are refused. */
 #define SEALED_KEY_MAX 2048

@@ -4,7 +4,6 @@
  * so PostgreSQL alone remembers it. Every second those that are older than that are asked for.
  */
 #include "../postgres.h"
-#include "../sql/sql.h"
 #include "twophase.h"
 #include "watch.h"
 

@@ -18,7 +18,6 @@
 #include <cell/cell.h>
 #include <cell/internal/node.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define BATCH_CHANGES 256

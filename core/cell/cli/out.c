@@ -1,7 +1,6 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/out.h>
 
-#include <errno.h>
 #include <limits.h>
 #include <locale.h>
 #include <stdarg.h>

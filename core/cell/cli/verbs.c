@@ -2,7 +2,6 @@
 
 #include <cell/internal/program.h>
 #include <dirent.h>
-#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>

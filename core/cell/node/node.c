@@ -6,7 +6,6 @@
 #include <cell/internal/guess.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/place.h>
-#include <errno.h>
 #include <string.h>
 
 /* A list in a call's arena that grows by pages. */

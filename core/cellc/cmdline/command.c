@@ -3,8 +3,6 @@
 #include "option.h"
 
 #include <cell/internal/memory.h>
-#include <errno.h>
-#include <stdint.h>
 #include <string.h>
 
 /* ---- the compiler's options ---- */

@@ -2,7 +2,6 @@
 
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
-#include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,6 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
 #include <errno.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

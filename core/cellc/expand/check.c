@@ -2,7 +2,6 @@
 
 #include <cell/internal/guess.h>
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -2,7 +2,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 /* As make reads it back: blanks and '#' behind a backslash, '$' twice. */
 static void write_name(FILE *out, const char *name)

@@ -5,7 +5,6 @@
 #include "../lock/key.h"
 #include "../util/writer.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 

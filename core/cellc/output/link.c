@@ -6,12 +6,10 @@
 #include "../util/writer.h"
 #include "link_runtime.h"
 
-#include <cell/internal/fd.h>
 #include <cell/internal/path.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>

@@ -4,7 +4,6 @@
 
 #include <ctype.h>
 #include <errno.h>
-#include <stdio.h>
 
 /* Tokens from START to END of the attribute's. */
 struct slice {

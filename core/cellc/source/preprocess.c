@@ -4,7 +4,6 @@
 
 #include <cell/internal/memory.h>
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

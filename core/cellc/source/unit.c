@@ -7,7 +7,6 @@
 #include "../util/vector.h"
 
 #include <errno.h>
-#include <stdio.h>
 
 /* ---- attributes that nothing can be made of ---- */
 

@@ -2,7 +2,6 @@
  * cell check: compare the sources and the running cells with the locks.
  */
 #include "sources.h"
-#include "../util/writer.h"
 
 #include <cell/cell.h>
 

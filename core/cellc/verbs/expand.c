@@ -2,7 +2,6 @@
  * cell expand: print the text that the compiler gets.
  */
 #include "sources.h"
-#include "../util/writer.h"
 
 #include <cell/cell.h>
 

@@ -2,7 +2,6 @@
  * cell fetch: update .cell from the sources and the running cells.
  */
 #include "sources.h"
-#include "../util/writer.h"
 
 #include <cell/cell.h>
 

@@ -1,6 +1,5 @@
 #include <cell/cell.h>
 
-#include <stdio.h>
 #include <stdlib.h>
 
 void cell_assert_failed(const char *condition, const char *file, int line)
