@@ -2,7 +2,7 @@
 #include "cmd.h"
 
 #include <cell/cell.h>
-#include <string.h>
+#include <cell/internal/array.h>
 
 struct many {
 	const struct db_table *table;
@@ -10,7 +10,7 @@ struct many {
 	struct table_scan_request scan;
 	struct value *row;
 	struct table_write *writes;
-	size_t n, max;
+	size_t n;
 	const uint8_t *mark; /* of the last item */
 	size_t n_mark;
 };
@@ -21,20 +21,9 @@ static int take_row(struct many *many, const uint8_t *bytes, size_t len)
 	struct table_write *write;
 	int r = db_row_decode(table, bytes, len, many->row);
 
-	if (many->n == many->max) {
-		size_t max = many->max ? 2 * many->max : 256;
-		struct table_write *writes =
-			cell_arena_alloc(cell_arena(table->call), max * sizeof *writes);
-
-		if (!writes)
-			return command_fail(table->command, -ENOMEM,
-					    "no memory for so many rows");
-		if (many->n)
-			memcpy(writes, many->writes, many->n * sizeof *writes);
-		many->writes = writes;
-		many->max = max;
-	}
-	write = &many->writes[many->n++];
+	write = array_push(cell_arena(table->call), many->writes, many->n);
+	if (!write)
+		return command_fail(table->command, -ENOMEM, "no memory for so many rows");
 	*write = (struct table_write){ .kind = many->given ? TABLE_WRITE_KIND_UPDATE
 							   : TABLE_WRITE_KIND_DELETE };
 	for (size_t i = 0; many->given && i < table->schema->n_columns; i++)
@@ -55,16 +44,12 @@ static int take_rows(struct many *many)
 	const struct table_rows *items;
 	int r = 0, end;
 
-	many->n = many->max = 0;
+	many->n = 0;
 	while (r == 0 && (items = table_tables_scan_next(&cursor))) {
-		uint8_t *mark = cell_arena_alloc(cell_arena(call), items->n_mark + 1);
-
-		if (!mark)
+		many->mark = arena_copy(cell_arena(call), items->mark, items->n_mark);
+		if (!many->mark)
 			r = command_fail(many->table->command, -ENOMEM,
 					 "no memory for so many rows");
-		else if (items->n_mark)
-			memcpy(mark, items->mark, items->n_mark);
-		many->mark = mark;
 		many->n_mark = items->n_mark;
 		for (size_t i = 0; r == 0 && i < items->n_rows; i++)
 			r = take_row(many, items->rows[i].at, items->rows[i].len);

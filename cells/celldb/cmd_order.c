@@ -2,6 +2,7 @@
 #include "cmd.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -89,18 +90,9 @@ static int hold(void *userdata, const uint8_t *bytes, size_t len)
 	struct held *held = calloc(1, sizeof *held + order->n_by * sizeof *held->by);
 	int r;
 
-	if (order->n == order->max) {
-		size_t max = order->max ? 2 * order->max : SLACK;
-		struct held **rows = reallocarray(order->rows, max, sizeof *rows);
-
-		if (rows) {
-			order->rows = rows;
-			order->max = max;
-		}
-	}
 	if (held)
 		held->bytes = malloc(len + 1);
-	if (!held || !held->bytes || order->n == order->max) {
+	if (!held || !held->bytes || !array_reserve(order->rows, order->max, order->n + 1)) {
 		free(held);
 		return command_fail(order->table->command, -ENOMEM, "no memory to sort so many rows");
 	}

@@ -1,5 +1,6 @@
 #include "held.h"
 
+#include <cell/internal/array.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -49,19 +50,8 @@ void held_deinit(struct held *held)
 
 static bool make_room(struct held *held, size_t len)
 {
-	size_t capacity = held->capacity ? 2 * held->capacity : 256;
-	struct held_packet **heap;
-
-	if (held->n == HELD_MAX || held->bytes + len > HELD_BYTES_MAX)
-		return false;
-	if (held->n < held->capacity)
-		return true;
-	heap = realloc(held->heap, capacity * sizeof *heap);
-	if (!heap)
-		return false;
-	held->heap = heap;
-	held->capacity = capacity;
-	return true;
+	return held->n != HELD_MAX && held->bytes + len <= HELD_BYTES_MAX &&
+	       array_reserve(held->heap, held->capacity, held->n + 1);
 }
 
 bool held_add(struct held *held, void *flow, bool is_in, const uint8_t *bytes, size_t len,

@@ -4,6 +4,7 @@
 #include "core.cell.h"
 #include "nucleus.cell.h"
 
+#include <cell/internal/array.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 #include <errno.h>
@@ -179,15 +180,8 @@ static int keep(struct kept *kept, const char *node, const struct log_line *line
 {
 	struct kept_line *copy;
 
-	if (kept->n == kept->size) {
-		size_t size = kept->size ? 2 * kept->size : 256;
-		struct kept_line *lines = reallocarray(kept->lines, size, sizeof *lines);
-
-		if (!lines)
-			return -ENOMEM;
-		kept->lines = lines;
-		kept->size = size;
-	}
+	if (!array_reserve(kept->lines, kept->size, kept->n + 1))
+		return -ENOMEM;
 	copy = &kept->lines[kept->n];
 	*copy = (struct kept_line){ *line, node };
 	copy->line.cell = strdup(line->cell);

@@ -3,6 +3,7 @@
 #include "plan_internal.h"
 #include "wrap.h"
 
+#include <cell/internal/array.h>
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/macrotext.h>
 #include <errno.h>
@@ -175,14 +176,13 @@ static const char *ns_of(const struct assembly *a, uint32_t attribute)
 /* Append SIZE bytes at ITEM to a growing array; NULL if there is no memory. */
 static void *append(struct assembly *a, void *items, size_t *n, const void *item, size_t size)
 {
-	char *grown = plan_grow(a->arena, items, *n, size);
+	void *added = array_push_(a->arena, &items, n, size);
 
-	if (!grown) {
+	if (added)
+		memcpy(added, item, size);
+	else
 		a->is_out_of_memory = true;
-		return items;
-	}
-	memcpy(grown + (*n)++ * size, item, size);
-	return grown;
+	return items;
 }
 
 #define APPEND(a, member, item)                                                              \

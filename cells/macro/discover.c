@@ -3,6 +3,7 @@
 #include "core.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <cell/internal/optional.h>
 #include <cell/internal/trust.h>
 #include <errno.h>
@@ -13,22 +14,6 @@
 #define BUILTIN_CELL "macro"
 /* A node has hundreds of cells at most; one that says more is not listened to for ever. */
 #define PAGES_MAX 1024
-
-static struct provider *add(struct cell_arena *arena, struct providers *providers)
-{
-	struct provider *items = providers->items;
-
-	if ((providers->n & (providers->n - 1)) == 0) {
-		items = cell_arena_calloc(arena, providers->n ? 2 * providers->n : 1,
-					  sizeof *items);
-		if (!items)
-			return NULL;
-		if (providers->n)
-			memcpy(items, providers->items, providers->n * sizeof *items);
-		providers->items = items;
-	}
-	return &items[providers->n++];
-}
 
 /* "db auth" as a list. */
 static int split(struct cell_arena *arena, const char *text, struct provider *provider)
@@ -58,7 +43,7 @@ int providers_add(struct cell_arena *arena, struct providers *providers,
 
 	if (!*info->macros)
 		return 0;
-	provider = add(arena, providers);
+	provider = array_push(arena, providers->items, providers->n);
 	if (!provider)
 		return -ENOMEM;
 	*provider = (struct provider){
@@ -74,7 +59,7 @@ int providers_add(struct cell_arena *arena, struct providers *providers,
 int providers_add_builtin(struct cell_arena *arena, struct providers *providers,
 			  const struct cell_macro_provider *builtin, void *self)
 {
-	struct provider *provider = add(arena, providers);
+	struct provider *provider = array_push(arena, providers->items, providers->n);
 
 	if (!provider)
 		return -ENOMEM;

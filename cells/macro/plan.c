@@ -2,6 +2,7 @@
 
 #include "plan_internal.h"
 
+#include <cell/internal/array.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -57,37 +58,29 @@ const struct macro_attribute *plan_attribute(const struct macro_plan_request *re
 
 /* --- diagnostics --------------------------------------------------------------------------- */
 
-void *plan_grow(struct cell_arena *arena, void *items, size_t n, size_t size)
-{
-	char *grown;
-
-	if (n & (n - 1))
-		return items;
-	grown = cell_arena_calloc(arena, n ? 2 * n : 1, size);
-	if (grown && n)
-		memcpy(grown, items, n * size);
-	return grown;
-}
-
 struct macro_diagnostic *plan_diagnose(struct cell_arena *arena, struct macro_diagnostic **at,
 				       size_t *n, enum macro_diagnostic_severity severity,
 				       const char *ns, uint32_t attribute, const char *format, ...)
 {
-	struct macro_diagnostic *grown = plan_grow(arena, *at, *n, sizeof *grown);
-	char text[1024];
+	struct macro_diagnostic *added;
+	char text[1024], *kept;
 	va_list args;
 
-	if (!grown)
-		return NULL;
-	*at = grown;
 	va_start(args, format);
 	(void)vsnprintf(text, sizeof text, format, args);
 	va_end(args);
-	grown[*n] = (struct macro_diagnostic){
-		.severity = severity, .attribute = attribute, .member = "", .macro = "", .ns = ns,
-		.text = cell_arena_strdup(arena, text),
-	};
-	return grown[*n].text ? &grown[(*n)++] : NULL;
+	kept = cell_arena_strdup(arena, text);
+	added = kept ? array_push(arena, *at, *n) : NULL;
+	if (added)
+		*added = (struct macro_diagnostic){
+			.severity = severity,
+			.attribute = attribute,
+			.member = "",
+			.macro = "",
+			.ns = ns,
+			.text = kept,
+		};
+	return added;
 }
 
 void plan_note(struct cell_arena *arena, struct macro_diagnostic *diagnostic, const char *note)
@@ -96,11 +89,9 @@ void plan_note(struct cell_arena *arena, struct macro_diagnostic *diagnostic, co
 
 	if (!diagnostic || !note)
 		return;
-	notes = cell_arena_calloc(arena, diagnostic->n_notes + 1, sizeof *notes);
+	notes = array_copy(arena, diagnostic->notes, diagnostic->n_notes, 1, sizeof *notes);
 	if (!notes)
 		return;
-	if (diagnostic->n_notes)
-		memcpy(notes, diagnostic->notes, diagnostic->n_notes * sizeof *notes);
 	notes[diagnostic->n_notes++] = note;
 	diagnostic->notes = notes;
 }

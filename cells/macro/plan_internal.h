@@ -17,9 +17,8 @@ struct merge {
 	bool is_out_of_memory;
 };
 
-const struct macro_attribute *plan_attribute(const struct macro_plan_request *request, uint32_t id);
-/* Room for one more item behind N of SIZE bytes: ITEMS, or a copy twice as large; NULL. */
-void *plan_grow(struct cell_arena *arena, void *items, size_t n, size_t size);
+const struct macro_attribute *plan_attribute(const struct macro_plan_request *request,
+					     uint32_t id);
 /* An error at an attribute; NULL TEXT is no memory. */
 struct macro_diagnostic *plan_error(struct merge *m, uint32_t attribute, const char *text);
 

@@ -4,6 +4,7 @@
 #include "macro.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <string.h>
 
 /* Providers at a time in one list; a node has a dozen. */
@@ -332,10 +333,8 @@ static int share_of(struct cell_call *call, const struct macro_provision_request
 static void *join(struct cell_arena *arena, const void *a, size_t n, const void *b, size_t m,
 		  size_t size)
 {
-	char *all = cell_arena_calloc(arena, n + m + 1, size);
+	char *all = array_copy(arena, a, n, m + 1, size);
 
-	if (all && n)
-		memcpy(all, a, n * size);
 	if (all && m)
 		memcpy(all + n * size, b, m * size);
 	return all;

@@ -1,5 +1,6 @@
 #include "nodes.h"
 
+#include <cell/internal/array.h>
 #include <errno.h>
 #include <math.h>
 #include <stdlib.h>
@@ -54,17 +55,7 @@ struct node *nodes_find(const struct nodes *nodes, const char *name)
 
 static bool has_room(struct nodes *nodes)
 {
-	size_t room = nodes->room ? 2 * nodes->room : 16;
-	struct node **items;
-
-	if (nodes->n < nodes->room)
-		return true;
-	items = nodes->n < NODES_MAX ? reallocarray(nodes->items, room, sizeof *items) : NULL;
-	if (!items)
-		return false;
-	nodes->items = items;
-	nodes->room = room;
-	return true;
+	return nodes->n < NODES_MAX && array_reserve(nodes->items, nodes->room, nodes->n + 1);
 }
 
 static struct node *insert(struct nodes *nodes, const char *name)

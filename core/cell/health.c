@@ -6,6 +6,7 @@
 #include "ops.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <cell/internal/command.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/place.h>
@@ -216,13 +217,11 @@ static int mistakes_add(struct cell_call *call, const char *only,
 			const struct core_instance_info **instances, size_t *n)
 {
 	struct core_mistake_list list = node_mistakes(call);
-	struct core_instance_info *all =
-		cell_arena_calloc(cell_arena(call), *n + list.n_mistakes + 1, sizeof *all);
+	struct core_instance_info *all = array_copy(cell_arena(call), *instances, *n,
+						    list.n_mistakes + 1, sizeof *all);
 
 	if (!all)
 		return no_memory(cell_error_slot(call), "%zu instances", *n);
-	if (*n)
-		memcpy(all, *instances, *n * sizeof *all);
 	for (size_t i = 0; i < list.n_mistakes; i++) {
 		const struct core_mistake *mistake = &list.mistakes[i];
 

@@ -4,6 +4,7 @@
 #include "text.h"
 
 #include <cell/codec.h>
+#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -199,18 +200,10 @@ static int text_value(struct json_decoder *d, const struct schema_message *type,
 static int slot_merge(struct json_decoder *d, struct slot *slot, const uint8_t *at,
 		      size_t len)
 {
-	size_t wanted = slot->len + len, size = slot->size ? slot->size : 64;
+	size_t wanted = slot->len + len;
 
-	while (size < wanted)
-		size *= 2;
-	if (size != slot->size) {
-		uint8_t *bytes = realloc(slot->bytes, size);
-
-		if (!bytes)
-			return no_memory(d->err, "%s", d->name);
-		slot->bytes = bytes;
-		slot->size = size;
-	}
+	if (!array_reserve(slot->bytes, slot->size, wanted))
+		return no_memory(d->err, "%s", d->name);
 	if (len)
 		memcpy(slot->bytes + slot->len, at, len);
 	slot->len = wanted;

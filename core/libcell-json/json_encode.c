@@ -4,6 +4,7 @@
 #include "text.h"
 
 #include <cell/codec.h>
+#include <cell/internal/array.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/memory.h>
 #include <errno.h>
@@ -146,21 +147,11 @@ int json_kind_fail(struct json_encoder *e, const struct json_path *path, const c
 
 static uint8_t *room(struct json_encoder *e, size_t n)
 {
-	size_t wanted, size = e->size ? e->size : 256;
-	uint8_t *bytes;
+	size_t wanted;
 
-	if (__builtin_add_overflow(e->len, n, &wanted))
+	if (__builtin_add_overflow(e->len, n, &wanted) ||
+	    !array_reserve(e->bytes, e->size, wanted))
 		return NULL;
-	while (size < wanted)
-		if (__builtin_mul_overflow(size, (size_t)2, &size))
-			return NULL;
-	if (size != e->size) {
-		bytes = realloc(e->bytes, size);
-		if (!bytes)
-			return NULL;
-		e->bytes = bytes;
-		e->size = size;
-	}
 	return e->bytes + e->len;
 }
 

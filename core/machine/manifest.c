@@ -1,4 +1,5 @@
 /* A manifest's sections, defaults and final checks. manifest_keys.c has the table of keys. */
+#include <cell/internal/array.h>
 #include <cell/internal/file.h>
 #include <cell/internal/manifest.h>
 
@@ -49,14 +50,12 @@ void *manifest_list_push(struct parser *parser, void *array, size_t *n, size_t s
 		return NULL;
 	}
 	if ((*n & (*n - 1)) == 0) {
-		items = cell_arena_calloc(&parser->manifest->arena, (*n ? 2 * *n : 1) + 1,
-					  size);
+		items = array_copy(&parser->manifest->arena, old, *n, (*n ? *n : 1) + 1,
+				   size);
 		if (!items) {
 			(void)manifest_no_memory(parser);
 			return NULL;
 		}
-		if (*n)
-			memcpy(items, old, *n * size);
 		memcpy(array, &items, sizeof items);
 		old = items;
 	}

@@ -2,6 +2,7 @@
 #include "macro_work.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -196,12 +197,10 @@ void cell_piece_from_value(struct cell_piece *piece, const struct macro_attribut
 
 static const uint8_t *keep_bytes(struct cell_macro_work *work, const void *bytes, size_t len)
 {
-	uint8_t *copy = cell_arena_alloc(cell_arena(work->call), len);
+	uint8_t *copy = arena_copy(cell_arena(work->call), bytes, len);
 
 	if (!copy)
 		work->is_out_of_memory = true;
-	else if (len)
-		memcpy(copy, bytes, len);
 	return copy;
 }
 

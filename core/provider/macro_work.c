@@ -1,6 +1,7 @@
 #include "macro_work.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <sodium.h>
 #include <stdarg.h>
@@ -19,22 +20,11 @@ void macro_work_init(struct cell_macro_work *work, struct cell_call *call,
 
 void *macro_list_add(struct cell_macro_work *work, struct macro_list *list, size_t size)
 {
-	char *items = list->items;
+	void *item = array_push_(cell_arena(work->call), &list->items, &list->n, size);
 
-	/* Doubled whenever the count is a power of two; the arena keeps the old ones. */
-	if ((list->n & (list->n - 1)) == 0) {
-		size_t room = list->n ? 2 * list->n : 1;
-
-		items = cell_arena_calloc(cell_arena(work->call), room, size);
-		if (!items) {
-			work->is_out_of_memory = true;
-			return NULL;
-		}
-		if (list->n)
-			memcpy(items, list->items, list->n * size);
-		list->items = items;
-	}
-	return memset(items + list->n++ * size, 0, size);
+	if (!item)
+		work->is_out_of_memory = true;
+	return item;
 }
 
 int macro_list_add_text(struct cell_macro_work *work, struct macro_list *list, const char *text)

@@ -11,6 +11,7 @@
 #include "table_fence.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <macro.cell.h>
 #include <sodium.h>
@@ -305,15 +306,6 @@ int fence_claim(struct cell_call *call, struct cell_ref *ref)
 	return each_fence(call, ref, claim_once);
 }
 
-/* A copy of N ITEMS with room for MORE, or NULL. */
-static void *grown(struct cell_call *call, const void *items, size_t n, size_t more,
-		   size_t size)
-{
-	void *copy = cell_arena_calloc(cell_arena(call), n + more, size);
-
-	return copy && n ? memcpy(copy, items, n * size) : copy;
-}
-
 int fence_add(struct cell_call *call, struct cell_ref *ref,
 	      struct table_commit_request *request)
 {
@@ -327,8 +319,10 @@ int fence_add(struct cell_call *call, struct cell_ref *ref,
 		return r;
 	for (const struct fenced *at = all; at; at = at->next)
 		n++;
-	tables = grown(call, request->tables, request->n_tables, n, sizeof *tables);
-	reads = grown(call, request->reads, request->n_reads, n, sizeof *reads);
+	tables = array_copy(cell_arena(call), request->tables, request->n_tables, n,
+			    sizeof *tables);
+	reads = array_copy(cell_arena(call), request->reads, request->n_reads, n,
+			   sizeof *reads);
 	if (!tables || !reads)
 		return no_memory(cell_error_slot(call), "a fenced commit");
 	for (const struct fenced *at = all; at && r == 0; at = at->next) {

@@ -1,3 +1,4 @@
+#include <cell/internal/array.h>
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/rename.h>
 
@@ -50,17 +51,6 @@ bool rename_joins_values(const struct table_table *table, const struct lineage *
 	return renames_value(table, a, b) || renames_value(table, b, a);
 }
 
-/* A copy of the N items at LIST, with room for MORE. */
-static void *list_copy(const void *list, size_t n, size_t more, size_t size,
-		       struct cell_arena *arena)
-{
-	void *copy = cell_arena_calloc(arena, n + more + 1, size);
-
-	if (copy && n)
-		memcpy(copy, list, n * size);
-	return copy;
-}
-
 static int derive(struct derived *ret, const struct table_table *table,
 		  struct cell_arena *arena, struct cell_error *err)
 {
@@ -79,8 +69,9 @@ int rename_derive(struct derived *ret, const struct table_table *table, const ch
 		  const char *to, struct cell_arena *arena, struct cell_error *err)
 {
 	struct table_table copy = *table;
-	struct table_reference *references = list_copy(table->references, table->n_references,
-						       0, sizeof *references, arena);
+	struct table_reference *references =
+		array_copy(arena, table->references, table->n_references, 1,
+			   sizeof *references);
 
 	if (!references)
 		return no_memory(err, "table %s", table->name);
@@ -128,15 +119,15 @@ static bool later_add(struct table_table *table, const struct migration *m,
 		      struct cell_arena *arena)
 {
 	const struct table_table *now = m->before->told;
-	struct table_column *columns = list_copy(table->columns, table->n_columns,
-						 now->n_columns, sizeof *columns, arena);
-	struct table_index *indexes = list_copy(table->indexes, table->n_indexes,
-						now->n_indexes, sizeof *indexes, arena);
-	struct table_check *checks = list_copy(table->checks, table->n_checks, now->n_checks,
-					       sizeof *checks, arena);
+	struct table_column *columns = array_copy(arena, table->columns, table->n_columns,
+						  now->n_columns + 1, sizeof *columns);
+	struct table_index *indexes = array_copy(arena, table->indexes, table->n_indexes,
+						 now->n_indexes + 1, sizeof *indexes);
+	struct table_check *checks = array_copy(arena, table->checks, table->n_checks,
+						now->n_checks + 1, sizeof *checks);
 	struct table_reference *references =
-		list_copy(table->references, table->n_references, now->n_references,
-			  sizeof *references, arena);
+		array_copy(arena, table->references, table->n_references,
+			   now->n_references + 1, sizeof *references);
 
 	if (!columns || !indexes || !checks || !references)
 		return false;

@@ -3,6 +3,7 @@
 #include "../storage/entries.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/expression.h>
 #include <string.h>
@@ -251,14 +252,8 @@ static int row_alter(struct work *work, struct cell_error *err)
 static int copy(struct cell_arena *arena, struct cell_store_bytes from, struct cell_store_bytes *ret,
 		struct cell_error *err)
 {
-	uint8_t *at = cell_arena_alloc(arena, from.len);
-
-	if (!at)
-		return no_memory(err, "a change of a table");
-	if (from.len)
-		memcpy(at, from.at, from.len);
-	*ret = (struct cell_store_bytes){ at, from.len };
-	return 0;
+	*ret = (struct cell_store_bytes){ arena_copy(arena, from.at, from.len), from.len };
+	return ret->at ? 0 : no_memory(err, "a change of a table");
 }
 
 static int entry_alter(struct work *work, struct cell_store_bytes key, struct cell_store_bytes value,

@@ -3,6 +3,7 @@
 #include "../storage/record.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <string.h>
 
@@ -103,13 +104,11 @@ int conflict_range(struct draft *draft, const struct range *range, struct cell_e
 int conflict_lock_range(struct draft *draft, const struct range *range, struct cell_error *err)
 {
 	struct record_range *to = &draft->ranges[draft->n_ranges];
-	uint8_t *low = cell_arena_alloc(draft->arena, range->low.len);
-	uint8_t *high = cell_arena_alloc(draft->arena, range->high.len);
+	uint8_t *low = arena_copy(draft->arena, range->low.bytes, range->low.len);
+	uint8_t *high = arena_copy(draft->arena, range->high.bytes, range->high.len);
 
 	if (!low || !high)
 		return no_memory(err, "a commit");
-	memcpy(low, range->low.bytes, range->low.len);
-	memcpy(high, range->high.bytes, range->high.len);
 	*to = (struct record_range){ .table = range->table->id,
 				     .index = range->table->indexes[range->index].id,
 				     .low = { low, range->low.len },

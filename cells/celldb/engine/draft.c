@@ -1,6 +1,7 @@
 #include "draft.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
 #include <string.h>
@@ -57,14 +58,9 @@ static int grow(struct draft *draft, struct cell_error *err)
 static int copy(struct draft *draft, struct cell_store_bytes from, struct cell_store_bytes *ret,
 		struct cell_error *err)
 {
-	uint8_t *at = cell_arena_alloc(draft->arena, from.len);
-
-	if (!at)
-		return no_memory(err, "a commit");
-	if (from.len)
-		memcpy(at, from.at, from.len);
-	*ret = (struct cell_store_bytes){ at, from.len };
-	return 0;
+	*ret = (struct cell_store_bytes){ arena_copy(draft->arena, from.at, from.len),
+					  from.len };
+	return ret->at ? 0 : no_memory(err, "a commit");
 }
 
 /* What the store has of ROW. It is copied: writing moves what is in the store. */
@@ -203,23 +199,14 @@ struct draft_row *draft_next_changed(struct draft *draft)
 static int lock_add(struct draft *draft, struct cell_store_bytes key, bool is_read,
 		    struct cell_error *err)
 {
-	struct draft_locks *locks = &draft->locks;
+	struct record_lock *lock;
 
-	if (locks->n == locks->room) {
-		size_t room = locks->room ? 2 * locks->room : 16;
-		struct record_lock *items = cell_arena_calloc(draft->arena, room, sizeof *items);
-
-		if (!items)
-			return no_memory(err, "a commit");
-		if (locks->n)
-			memcpy(items, locks->items, locks->n * sizeof *items);
-		locks->items = items;
-		locks->room = room;
-	}
-	locks->items[locks->n].is_read = is_read;
-	if (copy(draft, key, &locks->items[locks->n].key, err) < 0)
+	if (copy(draft, key, &key, err) < 0)
 		return -ENOMEM;
-	locks->n++;
+	lock = array_push(draft->arena, draft->locks.items, draft->locks.n);
+	if (!lock)
+		return no_memory(err, "a commit");
+	*lock = (struct record_lock){ .key = key, .is_read = is_read };
 	return 0;
 }
 

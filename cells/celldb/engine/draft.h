@@ -32,7 +32,7 @@ struct draft_moment {
 };
 
 struct draft_locks {
-	size_t n, room;
+	size_t n;
 	struct record_lock *items;
 };
 

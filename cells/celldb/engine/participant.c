@@ -1,5 +1,6 @@
 #include "participant.h"
 
+#include <cell/internal/array.h>
 #include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
 #include <stdio.h>
@@ -93,9 +94,7 @@ int participants_add(struct participants *all, const uint8_t txn[static LAYOUT_I
 		return no_memory(err, "a prepared transaction");
 	cell_arena_init(&participant->arena, 0);
 	memcpy(participant->txn, txn, LAYOUT_ID);
-	copy = cell_arena_alloc(&participant->arena, record.len);
-	if (copy)
-		memcpy(copy, record.at, record.len);
+	copy = arena_copy(&participant->arena, record.at, record.len);
 	r = copy ? record_prepared_decode(&participant->record,
 					  (struct cell_store_bytes){ copy, record.len },
 					  &participant->arena, err)

@@ -3,6 +3,7 @@
 #include "../storage/entries.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <string.h>
 
@@ -101,34 +102,23 @@ static int parents_check(struct draft *draft, const struct draft_row *row, struc
 /* ---- who refers to a row ------------------------------------------------------------------ */
 
 struct keys {
-	size_t n, room;
+	size_t n;
 	struct cell_store_bytes *items;
 };
 
 static int keys_add(struct keys *keys, struct cell_store_bytes key, struct cell_arena *arena,
 		    struct cell_error *err)
 {
-	uint8_t *copy = cell_arena_alloc(arena, key.len);
+	struct cell_store_bytes *item;
 
-	if (keys->n == keys->room) {
-		size_t room = keys->room ? 2 * keys->room : 16;
-		struct cell_store_bytes *items = cell_arena_calloc(arena, room, sizeof *items);
-
-		if (!items)
-			return no_memory(err, "references");
-		if (keys->n)
-			memcpy(items, keys->items, keys->n * sizeof *items);
-		keys->items = items;
-		keys->room = room;
-	}
-	if (!copy)
-		return no_memory(err, "references");
 	if (keys->n >= DRAFT_ROWS_MAX)
 		return cell_fail(err, CELL_RESOURCE_EXHAUSTED,
 				 "more than %d rows refer to one row", DRAFT_ROWS_MAX);
-	if (key.len)
-		memcpy(copy, key.at, key.len);
-	keys->items[keys->n++] = (struct cell_store_bytes){ copy, key.len };
+	key.at = arena_copy(arena, key.at, key.len);
+	item = key.at ? array_push(arena, keys->items, keys->n) : NULL;
+	if (!item)
+		return no_memory(err, "references");
+	*item = key;
 	return 0;
 }
 

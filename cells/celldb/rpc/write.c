@@ -4,8 +4,8 @@
 #include "serve.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
-#include <string.h>
 
 /* Numbers that are taken from the store at once, so that one insert in so many waits for it. */
 #define NUMBERS_PER_BLOCK 100
@@ -19,12 +19,10 @@ static int rows_keep(struct cell_arena *arena, const struct cell_bytes **rows, s
 
 	for (size_t i = 0; copy && i < n; i++) {
 		const struct cell_bytes *row = &(*rows)[i];
-		uint8_t *at = cell_arena_alloc(arena, row->len);
+		uint8_t *at = arena_copy(arena, row->at, row->len);
 
 		if (!at)
 			return no_memory(err, "an answer");
-		if (row->len)
-			memcpy(at, row->at, row->len);
 		copy[i] = (struct cell_bytes){ .len = row->len, .at = at };
 	}
 	if (!copy)

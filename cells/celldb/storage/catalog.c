@@ -3,6 +3,7 @@
 
 #include "entries.h"
 
+#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/former.h>
 #include <stdlib.h>
@@ -18,27 +19,14 @@ static struct catalog_entry *entry_by_id(const struct hash_link *link)
 	return cell_container_of(link, struct catalog_entry, by_id);
 }
 
-static int sorted_reserve(struct catalog *catalog)
-{
-	size_t max = catalog->sorted_max ? 2 * catalog->sorted_max : 16;
-	struct catalog_table **more;
-
-	if (catalog->by_id.n < catalog->sorted_max)
-		return 0;
-	more = reallocarray(catalog->sorted, max, sizeof(void *));
-	if (!more)
-		return -ENOMEM;
-	catalog->sorted = more;
-	catalog->sorted_max = max;
-	return 0;
-}
-
 /* Takes ENTRY. After an error the catalog is good for clear() alone. */
 static int entry_add(struct catalog *catalog, struct catalog_entry *entry)
 {
 	const struct catalog_table *table = &entry->table;
 	const char *former = former_name(table->schema->told);
-	int r = sorted_reserve(catalog);
+	int r = array_reserve(catalog->sorted, catalog->sorted_max, catalog->by_id.n + 1)
+			? 0
+			: -ENOMEM;
 
 	if (r == 0)
 		r = hash_add(&catalog->by_id, &entry->by_id, table->id);

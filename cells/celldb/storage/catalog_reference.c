@@ -1,8 +1,8 @@
 /* The references between the tables of a catalog. */
 #include "catalog_inside.h"
 
+#include <cell/internal/array.h>
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 static uint16_t index_of(const struct catalog_table *table, int column, bool must_be_unique)
@@ -52,16 +52,8 @@ static int referrer_add(struct catalog_reference *reference)
 	struct catalog_entry *entry = catalog_entry_of(parent);
 	size_t at = parent->n_referrers;
 
-	if (at == entry->referrers_max) {
-		size_t max = at ? 2 * at : 4;
-		struct catalog_reference **more =
-			reallocarray(parent->referrers, max, sizeof(void *));
-
-		if (!more)
-			return -ENOMEM;
-		parent->referrers = more;
-		entry->referrers_max = max;
-	}
+	if (!array_reserve(parent->referrers, entry->referrers_max, at + 1))
+		return -ENOMEM;
 	for (; at && parent->referrers[at - 1]->child->id > reference->child->id; at--)
 		parent->referrers[at] = parent->referrers[at - 1];
 	parent->referrers[at] = reference;

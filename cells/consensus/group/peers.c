@@ -5,6 +5,7 @@
  */
 #include "peers.h"
 
+#include <cell/internal/array.h>
 #include <cell/internal/backoff.h>
 #include <cell/internal/list.h>
 #include <cell/internal/memory.h>
@@ -79,19 +80,10 @@ static void make_head(struct peer *peer)
 
 static bool packet_reserve(struct packet *packet, size_t n)
 {
-	size_t size = packet->size ? packet->size : 4096;
-	uint8_t *bytes;
+	size_t size;
 
-	if (n <= packet->size - packet->len)
-		return true;
-	while (size - packet->len < n)
-		size *= 2;
-	bytes = realloc(packet->bytes, size);
-	if (!bytes)
-		return false;
-	packet->bytes = bytes;
-	packet->size = size;
-	return true;
+	return !__builtin_add_overflow(packet->len, n, &size) &&
+	       array_reserve(packet->bytes, packet->size, size);
 }
 
 /* The length of a message stands before it: leave as much room for it as it will take. */

@@ -1,9 +1,9 @@
 /* The end of a turn of the loop: all groups share a packet to each member, and a sync. */
 #include "inside.h"
 
+#include <cell/internal/array.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* Messages that wait for a stalled disk. More are dropped: Raft asks again. */
@@ -29,18 +29,12 @@ int turn_step(struct group *group, const struct raft_event *event)
 
 static void hold(struct groups *groups, const struct held *held)
 {
-	if (groups->n_held == groups->held_room) {
-		size_t room = groups->held_room ? 2 * groups->held_room : 16;
-		struct held *grown = reallocarray(groups->held, room, sizeof *grown);
+	if (!array_reserve(groups->held, groups->held_room, groups->n_held + 1)) {
 		struct cell_error err;
 
-		if (!grown) {
-			(void)no_memory(&err, "%zu writes of the log", room);
-			trouble_fail(groups->config.trouble, &err);
-			return;
-		}
-		groups->held = grown;
-		groups->held_room = room;
+		(void)no_memory(&err, "%zu writes of the log", groups->n_held + 1);
+		trouble_fail(groups->config.trouble, &err);
+		return;
 	}
 	groups->held[groups->n_held++] = *held;
 }

@@ -1,5 +1,6 @@
 #include "buffer.h"
 
+#include <cell/internal/array.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,15 +8,8 @@ bool kv_buffer_add(struct kv_buffer *buffer, const void *bytes, size_t len)
 {
 	size_t used = buffer->used + len;
 
-	if (used > buffer->room) {
-		size_t room = used > 2 * buffer->room ? used : 2 * buffer->room;
-		uint8_t *grown = realloc(buffer->bytes, room);
-
-		if (!grown)
-			return false;
-		buffer->bytes = grown;
-		buffer->room = room;
-	}
+	if (!array_reserve(buffer->bytes, buffer->room, used))
+		return false;
 	if (len)
 		memcpy(buffer->bytes + buffer->used, bytes, len);
 	buffer->used = used;

@@ -1,5 +1,6 @@
 #include "lease_clock.h"
 
+#include <cell/internal/array.h>
 #include <errno.h>
 #include <stdlib.h>
 
@@ -56,15 +57,8 @@ static struct lease_timer *timer_new(struct lease_clock *clock, uint64_t id)
 {
 	struct lease_timer *timer;
 
-	if (clock->n == clock->room) {
-		size_t room = clock->room ? 2 * clock->room : 16;
-		void *heap = realloc(clock->heap, room * sizeof *clock->heap);
-
-		if (!heap)
-			return NULL;
-		clock->heap = heap;
-		clock->room = room;
-	}
+	if (!array_reserve(clock->heap, clock->room, clock->n + 1))
+		return NULL;
 	timer = calloc(1, sizeof *timer);
 	if (!timer || hash_add(&clock->ids, &timer->link, hash_of(id)) < 0) {
 		free(timer);

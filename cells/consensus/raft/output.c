@@ -1,6 +1,7 @@
 /* The memory of a turn's output. It is kept, so steady traffic allocates nothing. */
 #include "inside.h"
 
+#include <cell/internal/array.h>
 #include <stdlib.h>
 
 /* A turn that needs more, as when a member catches up, takes the rest from the arena. */
@@ -8,15 +9,8 @@
 
 struct raft_send *raft_output_send(struct raft_output *out)
 {
-	if (out->n_sends == out->sends_room) {
-		size_t room = 2 * out->sends_room + 8;
-		struct raft_send *sends = realloc(out->sends, room * sizeof *sends);
-
-		if (!sends)
-			return NULL;
-		out->sends = sends;
-		out->sends_room = room;
-	}
+	if (!array_reserve(out->sends, out->sends_room, out->n_sends + 1))
+		return NULL;
 	return &out->sends[out->n_sends++];
 }
 

@@ -1,5 +1,6 @@
 #include "index.h"
 
+#include <cell/internal/array.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,32 +15,10 @@ void wal_index_deinit(struct wal_index *index)
 	*index = (struct wal_index){ 0 };
 }
 
-/* Make room for MORE items after the N that are there. */
-static int reserve(void **items, size_t *room, size_t n, size_t more, size_t size)
+static bool reserve_more(struct wal_index *index)
 {
-	size_t wanted = *room ? *room : 8;
-	void *grown;
-
-	while (wanted < n + more)
-		wanted *= 2;
-	if (wanted == *room)
-		return 0;
-	grown = realloc(*items, wanted * size);
-	if (!grown)
-		return -ENOMEM;
-	*items = grown;
-	*room = wanted;
-	return 0;
-}
-
-static int reserve_more(struct wal_index *index)
-{
-	int r = reserve((void **)&index->runs, &index->room_runs, index->n_runs, 2,
-			sizeof *index->runs);
-
-	return r < 0 ? r
-		     : reserve((void **)&index->terms, &index->room_terms, index->n_terms, 1,
-			       sizeof *index->terms);
+	return array_reserve(index->runs, index->room_runs, index->n_runs + 2) &&
+	       array_reserve(index->terms, index->room_terms, index->n_terms + 1);
 }
 
 /* How many runs begin at or before ENTRY. */
@@ -139,7 +118,7 @@ static void drop_runs(struct wal_index *index, size_t at, size_t n)
 
 int wal_index_add(struct wal_index *index, uint64_t term, struct wal_spot spot)
 {
-	if (reserve_more(index) < 0)
+	if (!reserve_more(index))
 		return -ENOMEM;
 	index->last++;
 	put_term(index, index->last, term);
@@ -170,7 +149,7 @@ static void take_out(struct wal_index *index, uint64_t entry)
 int wal_index_carry(struct wal_index *index, uint64_t entry, uint64_t term,
 		    struct wal_spot spot)
 {
-	if (reserve_more(index) < 0)
+	if (!reserve_more(index))
 		return -ENOMEM;
 	put_term(index, entry, term);
 	take_out(index, entry);

@@ -1,5 +1,6 @@
 #include "members.h"
 
+#include <cell/internal/array.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,11 +12,9 @@ static int read_members(struct wal_members *members, const uint8_t *bytes, size_
 
 	*members = (struct wal_members){ 0 };
 	cell_arena_init(&members->arena, 0);
-	copy = cell_arena_alloc(&members->arena, len);
+	copy = arena_copy(&members->arena, bytes, len);
 	if (!copy)
 		return -ENOMEM;
-	if (len)
-		memcpy(copy, bytes, len);
 	members->bytes = copy;
 	members->len = len;
 	r = consensus_members_type.decode(&members->members, copy, len,
@@ -49,15 +48,8 @@ int wal_changes_set(struct wal_changes *changes, uint64_t index, const uint8_t *
 	size_t at = changes->n;
 	int r;
 
-	if (changes->n == changes->room) {
-		size_t room = changes->room ? 2 * changes->room : 2;
-		struct wal_members *grown = realloc(changes->items, room * sizeof *grown);
-
-		if (!grown)
-			return -ENOMEM;
-		changes->items = grown;
-		changes->room = room;
-	}
+	if (!array_reserve(changes->items, changes->room, changes->n + 1))
+		return -ENOMEM;
 	r = read_members(&added, bytes, len);
 	if (r < 0)
 		return r;

@@ -1,6 +1,7 @@
 #include "memtable.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <stdlib.h>
 
 struct kad_item {
@@ -46,25 +47,13 @@ static bool seek(struct kad_map *map, const struct kad_slot *from,
 	return true;
 }
 
-static bool grow(struct kad_memtable *table)
-{
-	size_t capacity = table->capacity ? 2 * table->capacity : 8;
-	struct kad_item **items = reallocarray(table->items, capacity, sizeof *items);
-
-	if (!items)
-		return false;
-	table->items = items;
-	table->capacity = capacity;
-	return true;
-}
-
 static bool put(struct kad_map *map, const struct kad_entry *entry)
 {
 	struct kad_memtable *table = table_of(map);
 	size_t i = find(table, &entry->slot);
 	struct kad_item *item;
 
-	if (table->n == table->capacity && !grow(table))
+	if (!array_reserve(table->items, table->capacity, table->n + 1))
 		return false;
 	item = malloc(sizeof *item + entry->len);
 	if (!item)

@@ -10,6 +10,7 @@
 #include "state.h"
 #include "partner.h"
 
+#include <cell/internal/array.h>
 #include <cell/internal/clock.h>
 #include <stdlib.h>
 
@@ -42,7 +43,7 @@ struct search {
 	uint64_t began_ns, end_ns;
 	struct ask *asks;
 	struct mesh_offer *offers;
-	size_t n_offers, room;
+	size_t n_offers;
 	/* Of the last step: */
 	uint64_t now_ns;
 	uint64_t due_ns; /* a pause ends then */
@@ -90,20 +91,6 @@ static struct ask *ask_find(const struct search *search, uint64_t serial)
 	return ask;
 }
 
-static bool offers_grow(struct search *search)
-{
-	size_t room = search->room ? 2 * search->room : 16;
-	struct mesh_offer *offers = cell_arena_calloc(search->arena, room, sizeof *offers);
-
-	if (!offers)
-		return false;
-	if (search->n_offers)
-		memcpy(offers, search->offers, search->n_offers * sizeof *offers);
-	search->offers = offers;
-	search->room = room;
-	return true;
-}
-
 /* This node fills in the place and the round trip. False without memory. */
 static bool offer_add(struct search *search, const struct trunk *trunk,
 		      struct mesh_offer offer)
@@ -115,9 +102,9 @@ static bool offer_add(struct search *search, const struct trunk *trunk,
 		rtt_us = link_rtt_us(trunk->link);
 	offer.rtt_us = rtt_us ? (uint32_t)rtt_us : 1;
 	if (!offer.node || !envelope_keep_offer(&offer, search->arena) ||
-	    (search->n_offers == search->room && !offers_grow(search)))
+	    !array_push(search->arena, search->offers, search->n_offers))
 		return false;
-	search->offers[search->n_offers++] = offer;
+	search->offers[search->n_offers - 1] = offer;
 	return true;
 }
 

@@ -1,5 +1,6 @@
 #include "inside.h"
 
+#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <errno.h>
 #include <stdio.h>
@@ -60,21 +61,6 @@ struct roster_member *roster_entry(const struct roster *roster,
 		       : NULL;
 }
 
-static bool make_room(struct roster *roster)
-{
-	size_t capacity = roster->capacity ? 2 * roster->capacity : 8;
-	struct roster_member **members;
-
-	if (roster->n < roster->capacity)
-		return true;
-	members = reallocarray(roster->members, capacity, sizeof *members);
-	if (!members)
-		return false;
-	roster->members = members;
-	roster->capacity = capacity;
-	return true;
-}
-
 struct roster_member *roster_get(struct roster *roster, const uint8_t key[IDENTITY_KEY_SIZE],
 				 struct cell_error *err)
 {
@@ -93,7 +79,7 @@ struct roster_member *roster_get(struct roster *roster, const uint8_t key[IDENTI
 		return NULL;
 	}
 	member = calloc(1, sizeof *member);
-	if (!member || !make_room(roster)) {
+	if (!member || !array_reserve(roster->members, roster->capacity, roster->n + 1)) {
 		free(member);
 		(void)no_memory(err, "another node");
 		return NULL;

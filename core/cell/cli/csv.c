@@ -1,3 +1,4 @@
+#include <cell/internal/array.h>
 #include <cell/internal/csv.h>
 
 #include <stdlib.h>
@@ -47,17 +48,8 @@ struct csv_field csv_trim(struct csv_field field)
 
 static bool put(struct csv *csv, char c)
 {
-	if (csv->len == CSV_ROW_MAX)
+	if (csv->len == CSV_ROW_MAX || !array_reserve(csv->text, csv->size, csv->len + 1))
 		return false;
-	if (csv->len == csv->size) {
-		size_t size = csv->size ? 2 * csv->size : 4096;
-		char *text = realloc(csv->text, size);
-
-		if (!text)
-			return false;
-		csv->text = text;
-		csv->size = size;
-	}
 	csv->text[csv->len++] = c;
 	return true;
 }
@@ -65,17 +57,9 @@ static bool put(struct csv *csv, char c)
 /* The field that began at START of the text; where that is, is known when all is there. */
 static bool field_add(struct csv *csv, size_t start, bool is_quoted)
 {
-	if (csv->n_fields == CSV_FIELDS_MAX)
+	if (csv->n_fields == CSV_FIELDS_MAX ||
+	    !array_reserve(csv->fields, csv->max_fields, csv->n_fields + 1))
 		return false;
-	if (csv->n_fields == csv->max_fields) {
-		size_t max = csv->max_fields ? 2 * csv->max_fields : 16;
-		struct csv_field *fields = realloc(csv->fields, max * sizeof *fields);
-
-		if (!fields)
-			return false;
-		csv->fields = fields;
-		csv->max_fields = max;
-	}
 	csv->fields[csv->n_fields++] =
 		(struct csv_field){ .len = csv->len - start, .is_quoted = is_quoted };
 	return put(csv, '\0');

@@ -1,6 +1,7 @@
 #include "input.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <ctype.h>
 #include <errno.h>
@@ -52,15 +53,8 @@ static int read_more(struct input *input, struct cell_call *call)
 	ssize_t n;
 	int err;
 
-	if (room > input->size) {
-		size_t size = room > 2 * input->size ? room : 2 * input->size;
-		char *text = realloc(input->text, size);
-
-		if (!text)
-			return no_memory(cell_error_slot(call), "the request");
-		input->text = text;
-		input->size = size;
-	}
+	if (!array_reserve(input->text, input->size, room))
+		return no_memory(cell_error_slot(call), "the request");
 	/* Readable means that reading does not block, so the descriptor need not be changed.
 	 */
 	err = cell_wait_readable(call, input->fd);

@@ -3,6 +3,7 @@
 #include "ops.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/place.h>
@@ -21,12 +22,11 @@ static int pages_append(struct cell_call *call, struct pages *pages, const void 
 {
 	if (pages->n + n > pages->size) {
 		size_t size = 2 * (pages->n + n);
-		void *bigger = cell_arena_calloc(cell_arena(call), size, item_size);
+		void *bigger = array_copy(cell_arena(call), pages->items, pages->n,
+					  size - pages->n, item_size);
 
 		if (!bigger)
 			return no_memory(cell_error_slot(call), "%zu items", size);
-		if (pages->n)
-			memcpy(bigger, pages->items, pages->n * item_size);
 		pages->items = bigger;
 		pages->size = size;
 	}

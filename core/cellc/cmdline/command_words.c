@@ -1,5 +1,6 @@
 #include "command_internal.h"
 
+#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <errno.h>
 #include <string.h>
@@ -66,11 +67,10 @@ static int words_grow(struct parser *parser, size_t more)
 	if (parser->n_words + more > COMMAND_WORDS_MAX)
 		return cell_fail(parser->err, CELL_INVALID_ARGUMENT,
 				 "more than %d words on the command line", COMMAND_WORDS_MAX);
-	words = cell_arena_calloc(parser->arena, parser->n_words + more + 1, sizeof *words);
+	words = array_copy(parser->arena, parser->words, parser->n_words, more + 1,
+			   sizeof *words);
 	if (!words)
 		return no_memory(parser->err, "the command line");
-	if (parser->n_words)
-		memcpy(words, parser->words, parser->n_words * sizeof *words);
 	parser->words = words;
 	return 0;
 }

@@ -6,6 +6,7 @@
 #include "../util/writer.h"
 #include "link_runtime.h"
 
+#include <cell/internal/array.h>
 #include <cell/internal/path.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -58,18 +59,10 @@ static int on_note(void *userdata, const struct elf_note *note)
 		return memcmp(known->note.digest, note->digest, ELF_NOTE_DIGEST_SIZE) == 0
 			       ? 0
 			       : disagreement(link, known, note);
-	if (link->n_notes == link->room) {
-		size_t room = link->room ? 2 * link->room : 32;
-		struct link_note *notes = cell_arena_calloc(link->arena, room, sizeof *notes);
-
-		if (!notes)
-			return cell_fail(link->err, -ENOMEM, "reading notes");
-		if (link->n_notes)
-			memcpy(notes, link->notes, link->n_notes * sizeof *notes);
-		link->notes = notes;
-		link->room = room;
-	}
-	link->notes[link->n_notes++] = (struct link_note){ *note, where(link) };
+	known = array_push(link->arena, link->notes, link->n_notes);
+	if (!known)
+		return cell_fail(link->err, -ENOMEM, "reading notes");
+	*known = (struct link_note){ *note, where(link) };
 	link->n_units += note->kind == ELF_NOTE_UNIT;
 	link->n_libraries += note->kind == ELF_NOTE_LINK;
 	return 0;

@@ -30,23 +30,6 @@ char *must_printf(struct cell_arena *arena, const char *format, ...)
 	return must(text);
 }
 
-void *must_add_(struct cell_arena *arena, void *list, size_t *n, size_t size)
-{
-	void *old;
-
-	memcpy(&old, list, sizeof old);
-	if ((*n & (*n - 1)) == 0) {
-		size_t room = *n ? *n * 2 : 1;
-		void *grown = must(cell_arena_calloc(arena, room, size));
-
-		if (*n)
-			memcpy(grown, old, *n * size);
-		memcpy(list, &grown, sizeof grown);
-		old = grown;
-	}
-	return (char *)old + (*n)++ * size;
-}
-
 size_t strings_count(const char *const *list)
 {
 	size_t n = 0;

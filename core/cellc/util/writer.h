@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cell/arena.h>
+#include <cell/internal/array.h>
 #include <cell/internal/strbuf.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -32,9 +33,7 @@ char *must_printf(struct cell_arena *arena, const char *format, ...)
  * Room for one more at the end of LIST, which has N; a pointer to it, zeroed. LIST grows by
  * doubling: N must count all that this function added.
  */
-#define must_add(arena, list, n)                                                             \
-	((__typeof__(list))must_add_((arena), (void *)&(list), &(n), sizeof *(list)))
-void *must_add_(struct cell_arena *arena, void *list, size_t *n, size_t size);
+#define must_add(arena, list, n) ((__typeof__(list))must((void *)array_push(arena, list, n)))
 
 /* The length of a NULL-terminated LIST, which may be NULL. */
 size_t strings_count(const char *const *list);

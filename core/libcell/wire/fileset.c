@@ -1,6 +1,7 @@
 #include "fileset.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -38,17 +39,8 @@ struct bytes {
 
 static uint8_t *bytes_room(struct bytes *bytes, size_t more)
 {
-	if (!bytes->failed && bytes->room - bytes->len < more) {
-		size_t room = 2 * (bytes->len + more) + 256;
-		uint8_t *grown = realloc(bytes->at, room);
-
-		if (grown) {
-			bytes->at = grown;
-			bytes->room = room;
-		} else {
-			bytes->failed = true;
-		}
-	}
+	if (!bytes->failed && !array_reserve(bytes->at, bytes->room, bytes->len + more))
+		bytes->failed = true;
 	return bytes->failed ? NULL : bytes->at + bytes->len;
 }
 
