@@ -6,6 +6,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/identity.h>
+#include <cell/internal/text.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -298,17 +299,10 @@ static const struct opts_command gateway_table = {
 	.offer = offer_nodes,
 };
 
-static bool is_called_join(const char *program)
-{
-	const char *name = strrchr(program, '/');
-
-	return strcmp(name ? name + 1 : program, "cell-join") == 0;
-}
-
 int main(int argc, char **argv)
 {
 	const struct opts_command *table =
-		is_called_join(argv[0]) ? &join_table : &gateway_table;
+		strcmp(base_name(argv[0]), "cell-join") == 0 ? &join_table : &gateway_table;
 	struct options options = { .valid_ns = TOKEN_VALID_DEFAULT_MS * UINT64_C(1000000),
 				   .keep_alive_ns = CMD_NOT_GIVEN,
 				   .relay_rate = CMD_NOT_GIVEN };

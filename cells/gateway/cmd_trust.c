@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/identity.h>
+#include <cell/internal/text.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -102,14 +103,6 @@ static void names_add(char names[static NAMES_SIZE], const char *name)
 		memcpy(names + NAMES_SIZE - sizeof "...", "...", sizeof "...");
 }
 
-static bool has_signed(const struct gateway_member *target, const char *node)
-{
-	for (size_t i = 0; i < target->n_signers; i++)
-		if (strcmp(target->signers[i], node) == 0)
-			return true;
-	return false;
-}
-
 /* The other members that have signed TARGET's removal, or those that have not. */
 static const char *voters(char names[static NAMES_SIZE],
 			  const struct gateway_member_list *list,
@@ -120,7 +113,8 @@ static const char *voters(char names[static NAMES_SIZE],
 		const struct gateway_member *member = &list->members[i];
 
 		if (!member->removed && strcmp(member->node, target->node) != 0 &&
-		    has_signed(target, member->node) == are_signers)
+		    strings_have(target->signers, target->n_signers, member->node) ==
+			    are_signers)
 			names_add(names, member->node);
 	}
 	return names;

@@ -3,6 +3,7 @@
 #include <cell/codec.h>
 #include <cell/internal/bucket.h>
 #include <cell/internal/fnv.h>
+#include <cell/internal/text.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,10 +27,7 @@ void intake_init(struct intake *intake, uint64_t rate, uint64_t now_ns,
 /* Bytes of the UTF-8 sequence at AT; 0 if it is none. */
 static size_t sequence_length(const char *at, size_t left)
 {
-	unsigned char c = (unsigned char)*at;
-	size_t n = c < 0x80 ? 1 : c < 0xe0 ? 2 : c < 0xf0 ? 3 : 4;
-
-	return c && n <= left && cell_text_is_valid((const uint8_t *)at, n) ? n : 0;
+	return *at ? utf8_read(at, left, NULL) : 0;
 }
 
 /* Nothing that is kept may steer a terminal or break a reader: '?' for each such byte. */

@@ -1,5 +1,6 @@
 #include "rotate.h"
 
+#include <cell/internal/text.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -28,12 +29,12 @@ bool rotate_name(char *out, size_t size, const char *cell, unsigned n)
 
 bool rotate_cell_of(char *out, size_t size, const char *name)
 {
-	size_t len = strlen(name), suffix = strlen(SUFFIX);
+	size_t len = len_before(name, SUFFIX);
 
-	if (len <= suffix || len - suffix >= size || strcmp(name + len - suffix, SUFFIX) != 0)
+	if (!len || len >= size)
 		return false;
-	memcpy(out, name, len - suffix);
-	out[len - suffix] = '\0';
+	memcpy(out, name, len);
+	out[len] = '\0';
 	return true;
 }
 

@@ -1,6 +1,7 @@
 #include "broker.h"
 
 #include <cell/cell.h>
+#include <cell/internal/text.h>
 #include <string.h>
 
 /* A question that led to others, with what has been found out for it. */
@@ -22,7 +23,8 @@ static int ask_once(struct cell_call *call, const struct coordination *c,
 	int r;
 
 	*ret = (struct macro_query_result){ .outcome = MACRO_QUERY_RESULT_OUTCOME_OFFLINE };
-	if (plan_list_has(c->request->features_off, c->request->n_features_off, question->ns)) {
+	if (strings_have(c->request->features_off, c->request->n_features_off,
+			 question->ns)) {
 		ret->outcome = MACRO_QUERY_RESULT_OUTCOME_FEATURE_OFF;
 		return 0;
 	}

@@ -1,6 +1,7 @@
 #include "builtin_part.h"
 
 #include <cell/cell.h>
+#include <cell/internal/text.h>
 #include <dlfcn.h>
 #include <string.h>
 
@@ -58,11 +59,9 @@ static bool returns_int(struct cell_macro_work *work)
 /* "entry" of "entry_sink"; NULL if the tag ends otherwise. */
 static const char *without(struct cell_macro_work *work, const char *tag, const char *ending)
 {
-	size_t len = strlen(tag), end = strlen(ending);
+	size_t len = len_before(tag, ending);
 
-	if (len <= end || strcmp(tag + len - end, ending) != 0)
-		return NULL;
-	return cell_macro_printf(work, "%.*s", (int)(len - end), tag);
+	return len ? cell_macro_printf(work, "%.*s", (int)len, tag) : NULL;
 }
 
 enum role { ROLE_STATE, ROLE_REQUEST, ROLE_REPLY, ROLE_SOURCE, ROLE_SINK, ROLE_OTHER };

@@ -1,6 +1,7 @@
 #include "builtin_part.h"
 
 #include <cell/cell.h>
+#include <cell/internal/text.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -119,20 +120,13 @@ static uint32_t number_of(const char *text)
 	return *end || end == text || value > NUMBER_MAX ? 0 : (uint32_t)value;
 }
 
-static const char *after(const char *key, const char *word)
-{
-	size_t len = strlen(word);
-
-	return strncmp(key, word, len) == 0 ? key + len : NULL;
-}
-
 /* The name that the lock gives NUMBER to, beside EXCEPT; NULL if there is none. */
 static const char *kept_name(const struct macro_kept_of *kept, uint32_t number,
 			     const char *except)
 {
 	for (size_t i = 0; kept && i < kept->n_kept; i++) {
-		const char *name = after(kept->kept[i].key, "field ");
-		const char *gone = after(kept->kept[i].key, "reserved ");
+		const char *name = text_after(kept->kept[i].key, "field ");
+		const char *gone = text_after(kept->kept[i].key, "reserved ");
 
 		if (name && number_of(kept->kept[i].value) == number &&
 		    (!except || strcmp(name, except) != 0))
@@ -148,7 +142,7 @@ static const char *kept_name(const struct macro_kept_of *kept, uint32_t number,
 static const char *kept_field(const struct macro_kept_of *kept, const char *field)
 {
 	for (size_t i = 0; kept && i < kept->n_kept; i++) {
-		const char *name = after(kept->kept[i].key, "field ");
+		const char *name = text_after(kept->kept[i].key, "field ");
 
 		if (name && strcmp(name, field) == 0)
 			return kept->kept[i].value;
@@ -163,7 +157,7 @@ static uint32_t kept_reserved(const struct macro_kept_of *kept, const char *name
 	uint32_t last = 0;
 
 	for (size_t i = 0; kept && i < kept->n_kept; i++) {
-		const char *number = after(kept->kept[i].key, "reserved ");
+		const char *number = text_after(kept->kept[i].key, "reserved ");
 
 		if (number && strcmp(kept->kept[i].value, name) == 0 &&
 		    number_of(number) > last)
@@ -186,7 +180,7 @@ static int lock_check(const struct numbering *numbering, const struct gen_messag
 	struct cell_macro_work *work = numbering->work;
 
 	for (size_t i = 0; kept && i < kept->n_kept; i++) {
-		const char *name = after(kept->kept[i].key, "field ");
+		const char *name = text_after(kept->kept[i].key, "field ");
 		uint32_t number = name ? number_of(kept->kept[i].value) : 0;
 
 		if (name && !number) {
@@ -197,7 +191,7 @@ static int lock_check(const struct numbering *numbering, const struct gen_messag
 			return CELL_INVALID_ARGUMENT;
 		}
 		for (size_t j = 0; name && j < i; j++) {
-			const char *other = after(kept->kept[j].key, "field ");
+			const char *other = text_after(kept->kept[j].key, "field ");
 
 			/* A merge may leave the lines of both names. */
 			if (!other || strcmp(former_name(work, name), other) == 0 ||
@@ -315,7 +309,7 @@ static const char *vanished(const struct numbering *numbering, const struct gen_
 	const struct macro_kept_of *kept = numbering->kept;
 
 	for (size_t i = 0; kept && i < kept->n_kept; i++) {
-		const char *name = after(kept->kept[i].key, "field ");
+		const char *name = text_after(kept->kept[i].key, "field ");
 		bool is_there = !name || message_has(m, name) ||
 				member_is_dropped(numbering->work, name);
 
@@ -372,8 +366,8 @@ static void remember(const struct numbering *numbering, const struct gen_message
 		(void)cell_macro_keep(work, gen_printf("field %s", m->fields[i].name),
 				      gen_printf("%u", m->fields[i].number));
 	for (size_t i = 0; kept && i < kept->n_kept; i++) {
-		const char *name = after(kept->kept[i].key, "field ");
-		const char *number = after(kept->kept[i].key, "reserved ");
+		const char *name = text_after(kept->kept[i].key, "field ");
+		const char *number = text_after(kept->kept[i].key, "reserved ");
 		bool used = false;
 
 		number = name ? kept->kept[i].value : number;

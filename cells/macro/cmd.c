@@ -4,6 +4,7 @@
 #include <cell/cell.h>
 #include <cell/internal/command.h>
 #include <cell/internal/program.h>
+#include <cell/internal/text.h>
 #include <cell/internal/trust.h>
 #include <cell/macro.h>
 #include <errno.h>
@@ -261,14 +262,6 @@ static int info(struct command *command, const char *name)
 
 /* --- trust ------------------------------------------------------------------------------------------ */
 
-static bool provides(const struct macro_catalog *catalog, const char *ns)
-{
-	for (size_t i = 0; i < catalog->n_namespaces; i++)
-		if (strcmp(catalog->namespaces[i], ns) == 0)
-			return true;
-	return false;
-}
-
 /* cellc writes locks: the one beside this program, else that of $PATH. Returns negative. */
 static int trust_write(struct command *command, const char *ns, const char *cell, const char *key)
 {
@@ -291,7 +284,8 @@ static int trust(struct command *command, const char *ns, const char *wanted)
 	if (err)
 		return err;
 	for (size_t i = 0; i < all.n_catalogs && !found; i++)
-		if (provides(&all.catalogs[i], ns))
+		if (strings_have(all.catalogs[i].namespaces, all.catalogs[i].n_namespaces,
+				 ns))
 			found = &all.catalogs[i];
 	if (!found)
 		return command_fail(command, CELL_NOT_FOUND,

@@ -6,6 +6,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/macrotext.h>
+#include <cell/internal/text.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +15,7 @@
 
 static bool is_own_ns(const struct plan_part *part, const char *ns)
 {
-	return plan_list_has(part->namespaces, part->n_namespaces, ns);
+	return strings_have(part->namespaces, part->n_namespaces, ns);
 }
 
 static const struct macro_attribute *own_attribute(const struct macro_plan_request *request,

@@ -8,6 +8,7 @@
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/text.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -90,7 +91,7 @@ static int add_part(struct cell_call *call, struct coordination *c, const char *
 	const struct provider *provider;
 	int r;
 
-	if (plan_list_has(c->request->features_off, c->request->n_features_off, ns))
+	if (strings_have(c->request->features_off, c->request->n_features_off, ns))
 		return 0;
 	r = providers_find(&c->providers, ns, &provider, cell_error_slot(call));
 	if (r < 0 || has_provider(c, provider))
@@ -151,8 +152,8 @@ static int find_parts(struct cell_call *call, struct coordination *c)
 static uint32_t first_attribute(const struct coordination *c, size_t part)
 {
 	for (size_t i = 0; i < c->request->n_attributes; i++)
-		if (plan_list_has(c->parts[part].namespaces, c->parts[part].n_namespaces,
-				  c->request->attributes[i].ns))
+		if (strings_have(c->parts[part].namespaces, c->parts[part].n_namespaces,
+				 c->request->attributes[i].ns))
 			return c->request->attributes[i].id;
 	return 0;
 }

@@ -5,6 +5,7 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/optional.h>
+#include <cell/internal/text.h>
 #include <cell/internal/trust.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -84,10 +85,7 @@ void providers_sort(struct providers *providers)
 
 static bool announces(const struct provider *provider, const char *ns)
 {
-	for (size_t i = 0; i < provider->n_namespaces; i++)
-		if (strcmp(provider->namespaces[i], ns) == 0)
-			return true;
-	return false;
+	return strings_have(provider->namespaces, provider->n_namespaces, ns);
 }
 
 const struct provider *providers_rival(const struct providers *providers,

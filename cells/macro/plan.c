@@ -3,6 +3,7 @@
 #include "plan_internal.h"
 
 #include <cell/internal/array.h>
+#include <cell/internal/text.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,18 +11,10 @@
 
 /* --- parts ------------------------------------------------------------------------------- */
 
-bool plan_list_has(const char *const *list, size_t n, const char *word)
-{
-	for (size_t i = 0; i < n; i++)
-		if (strcmp(list[i], word) == 0)
-			return true;
-	return false;
-}
-
 size_t plan_part_of(const struct plan_part *parts, size_t n_parts, const char *ns)
 {
 	for (size_t i = 0; i < n_parts; i++)
-		if (plan_list_has(parts[i].namespaces, parts[i].n_namespaces, ns))
+		if (strings_have(parts[i].namespaces, parts[i].n_namespaces, ns))
 			return i;
 	return n_parts;
 }
@@ -289,16 +282,16 @@ enum plan_want plan_want(const struct macro_plan_request *request, const struct 
 	size_t from = plan_part_of(parts, n_parts, want->ns);
 
 	*ret_part = from;
-	if (plan_list_has(request->features_off, request->n_features_off, want->ns))
+	if (strings_have(request->features_off, request->n_features_off, want->ns))
 		return PLAN_WANT_OFF;
 	if (from < n_parts && merged->cut[part] & UINT64_C(1) << from &&
-	    plan_list_has(parts[from].plan->provides, parts[from].plan->n_provides, want->key))
+	    strings_have(parts[from].plan->provides, parts[from].plan->n_provides, want->key))
 		return PLAN_WANT_CUT;
 	if (from < n_parts && from != part &&
-	    plan_list_has(parts[from].plan->provides, parts[from].plan->n_provides, want->key))
+	    strings_have(parts[from].plan->provides, parts[from].plan->n_provides, want->key))
 		return PLAN_WANT_FACT;
-	return plan_list_has(world->running, world->n_running, want->ns) ? PLAN_WANT_ASK
-									  : PLAN_WANT_NOBODY;
+	return strings_have(world->running, world->n_running, want->ns) ? PLAN_WANT_ASK
+									: PLAN_WANT_NOBODY;
 }
 
 /* --- one plan of all ---------------------------------------------------------------------------- */
@@ -335,18 +328,12 @@ static void *concatenate(struct merge *m, size_t items_at, size_t count_at, size
 			     offsetof(struct macro_plan, n_##member),                        \
 			     sizeof *(m)->merged->plan.member, &(m)->merged->plan.n_##member))
 
-static int by_text(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 static void sort_once(const char *const **list, size_t *n)
 {
 	const char **items = (const char **)(uintptr_t)*list;
 	size_t kept = 0;
 
-	if (*n)
-		qsort(items, *n, sizeof *items, by_text);
+	strings_sort(items, *n);
 	for (size_t i = 0; i < *n; i++)
 		if (i == 0 || strcmp(items[kept - 1], items[i]) != 0)
 			items[kept++] = items[i];

@@ -98,6 +98,5 @@ struct macro_diagnostic *plan_diagnose(struct cell_arena *arena, struct macro_di
 void plan_note(struct cell_arena *arena, struct macro_diagnostic *diagnostic, const char *note);
 
 /* "db::table" of the attribute with that id; "" if there is none. In ARENA. */
-const char *plan_attribute_name(struct cell_arena *arena, const struct macro_plan_request *request,
-				uint32_t id);
-bool plan_list_has(const char *const *list, size_t n, const char *word);
+const char *plan_attribute_name(struct cell_arena *arena,
+				const struct macro_plan_request *request, uint32_t id);

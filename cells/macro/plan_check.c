@@ -3,6 +3,7 @@
 
 #include "message.h"
 
+#include <cell/internal/text.h>
 #include <errno.h>
 #include <string.h>
 
@@ -30,7 +31,7 @@ static bool is_own(const struct macro_plan_request *request, const struct plan_p
 {
 	const struct macro_attribute *at = plan_attribute(request, attribute);
 
-	return at && plan_list_has(part->namespaces, part->n_namespaces, at->ns);
+	return at && strings_have(part->namespaces, part->n_namespaces, at->ns);
 }
 
 static int garbage(const struct plan_part *part, struct cell_error *err, const char *what,

@@ -2,6 +2,7 @@
 #include "plan_internal.h"
 
 #include <cell/internal/macrocheck.h>
+#include <cell/internal/text.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,8 +23,8 @@ static void find_edges(const struct merge *m, uint64_t edges[static PLAN_PARTS_M
 			size_t from = plan_part_of(m->parts, m->n_parts, want->ns);
 
 			if (from < m->n_parts && from != p &&
-			    plan_list_has(m->parts[from].plan->provides,
-					  m->parts[from].plan->n_provides, want->key))
+			    strings_have(m->parts[from].plan->provides,
+					 m->parts[from].plan->n_provides, want->key))
 				edges[p] |= BIT(from);
 		}
 	}
@@ -171,8 +172,8 @@ static uint64_t depth_of(const struct plan_wrap *of)
 /* Whether one of the two says that A is further outside than B. */
 static bool says_outside(const struct merge *m, const struct plan_wrap *a, const struct plan_wrap *b)
 {
-	return plan_list_has(a->wrap->before, a->wrap->n_before, ns_of(m, b)) ||
-	       plan_list_has(b->wrap->after, b->wrap->n_after, ns_of(m, a));
+	return strings_have(a->wrap->before, a->wrap->n_before, ns_of(m, b)) ||
+	       strings_have(b->wrap->after, b->wrap->n_after, ns_of(m, a));
 }
 
 static bool project_says(const struct merge *m, const struct plan_wrap *a, const struct plan_wrap *b)

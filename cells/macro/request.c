@@ -1,5 +1,6 @@
 #include "request.h"
 
+#include <cell/internal/text.h>
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -59,7 +60,7 @@ int request_check(const struct macro_plan_request *request, struct cell_error *e
 
 static bool is_own(const struct plan_part *part, const char *ns)
 {
-	return plan_list_has(part->namespaces, part->n_namespaces, ns);
+	return strings_have(part->namespaces, part->n_namespaces, ns);
 }
 
 /* What cell::service and cell::handler say is what providers have in common. */

@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/text.h>
 #include <string.h>
 
 /* Providers at a time in one list; a node has a dozen. */
@@ -55,8 +56,8 @@ static const char *why_not(struct cell_arena *arena, const struct providers *pro
 	if (!provider->is_running)
 		return cell_arena_printf(arena, "not running; run: cell run %s", provider->cell);
 	for (size_t i = 0; i < provider->n_namespaces; i++)
-		off += plan_list_has(hello->features_off, hello->n_features_off,
-				     provider->namespaces[i]);
+		off += strings_have(hello->features_off, hello->n_features_off,
+				    provider->namespaces[i]);
 	return off == provider->n_namespaces ? "switched off" : NULL;
 }
 
@@ -211,8 +212,9 @@ static int info_of_all(struct cell_call *call, const struct providers *providers
 	/* A provider describes only its own namespaces: trust is given for each. */
 	for (size_t i = 0; i < providers->n; i++)
 		for (size_t k = 0; k < infos[i].n_macros; k++)
-			if (plan_list_has(providers->items[i].namespaces,
-					  providers->items[i].n_namespaces, infos[i].macros[k].ns))
+			if (strings_have(providers->items[i].namespaces,
+					 providers->items[i].n_namespaces,
+					 infos[i].macros[k].ns))
 				macros[at++] = infos[i].macros[k];
 	*out = (struct macro_macro_info){ .n_macros = at, .macros = macros };
 	return 0;
@@ -324,8 +326,8 @@ static int share_of(struct cell_call *call, const struct macro_provision_request
 	ret->declared = declared;
 	ret->n_declared = 0;
 	for (size_t i = 0; i < in->n_declared; i++)
-		if (plan_list_has(provider->namespaces, provider->n_namespaces,
-				  in->declared[i].ns))
+		if (strings_have(provider->namespaces, provider->n_namespaces,
+				 in->declared[i].ns))
 			declared[ret->n_declared++] = in->declared[i];
 	return 0;
 }

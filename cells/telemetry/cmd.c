@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/show.h>
+#include <cell/internal/text.h>
 #include <sodium.h>
 #include <string.h>
 #include <time.h>
@@ -352,16 +353,9 @@ static int show_trace(struct command *command, const char *id)
 
 /* ---- both ---------------------------------------------------------------------------------------- */
 
-static bool is_called_trace(const char *program)
-{
-	const char *name = strrchr(program, '/');
-
-	return strcmp(name ? name + 1 : program, "cell-trace") == 0;
-}
-
 int main(int argc, char **argv)
 {
-	bool is_trace = is_called_trace(argv[0]);
+	bool is_trace = strcmp(base_name(argv[0]), "cell-trace") == 0;
 	struct options o = { .limit = 20 };
 	struct command command;
 	const char *argument;

@@ -1,5 +1,6 @@
 #include "traces.h"
 
+#include <cell/internal/text.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -125,18 +126,10 @@ size_t traces_list(const struct traces *traces, const char *cell, bool only_fail
 
 /* ---- one trace ------------------------------------------------------------------------- */
 
-static int digit_of(char c)
-{
-	return c >= '0' && c <= '9'   ? c - '0'
-	       : c >= 'a' && c <= 'f' ? c - 'a' + 10
-	       : c >= 'A' && c <= 'F' ? c - 'A' + 10
-				      : -1;
-}
-
 static bool begins_with(const uint8_t id[TRACE_ID_SIZE], const char *digits, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
-		if (digit_of(digits[i]) != (i % 2 ? id[i / 2] & 15 : id[i / 2] >> 4))
+		if (hex_digit(digits[i]) != (i % 2 ? id[i / 2] & 15 : id[i / 2] >> 4))
 			return false;
 	return true;
 }

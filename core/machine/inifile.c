@@ -2,6 +2,7 @@
 
 #include <cell/internal/decoder.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/text.h>
 #include <cell/log.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -41,35 +42,12 @@ static void cut_at(const char *text, char *end)
 /* Offset of the first byte that is no UTF-8 text, or LEN. */
 static size_t text_check(const char *text, size_t len)
 {
-	const uint8_t *s = (const uint8_t *)text;
-	size_t i = 0;
+	for (size_t i = 0, n; i < len; i += n) {
+		uint32_t c;
 
-	while (i < len) {
-		size_t more = 0;
-		uint32_t c = s[i], least = 0;
-
-		if (c < 0x80) {
-			if ((c < 0x20 && c != '\t') || c == 0x7f)
-				return i;
-		} else if (c >= 0xc2 && c < 0xe0) {
-			more = 1, c &= 0x1f, least = 0x80;
-		} else if (c >= 0xe0 && c < 0xf0) {
-			more = 2, c &= 0x0f, least = 0x800;
-		} else if (c >= 0xf0 && c < 0xf5) {
-			more = 3, c &= 0x07, least = 0x10000;
-		} else {
+		n = utf8_read(text + i, len - i, &c);
+		if (!n || (c < 0x20 && c != '\t') || c == 0x7f)
 			return i;
-		}
-		if (more >= len - i && more)
-			return i;
-		for (size_t k = 1; k <= more; k++) {
-			if ((s[i + k] & 0xc0) != 0x80)
-				return i;
-			c = c << 6 | (s[i + k] & 0x3f);
-		}
-		if (more && (c < least || c > 0x10ffff || (c >= 0xd800 && c < 0xe000)))
-			return i;
-		i += more + 1;
 	}
 	return len;
 }

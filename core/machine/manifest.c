@@ -7,6 +7,7 @@
 #include <cell/internal/foreign.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/text.h>
 #include <cell/internal/trust.h>
 #include <errno.h>
 #include <stdio.h>
@@ -172,13 +173,10 @@ static unsigned blame(struct parser *parser, const char *section, const char *na
 /* The name in "folder/NAME.cell"; NULL if PATH does not end in ".cell". */
 static const char *name_from_path(struct parser *parser)
 {
-	const char *slash = strrchr(parser->file.path, '/');
-	const char *base = slash ? slash + 1 : parser->file.path;
-	size_t len = strlen(base);
+	const char *base = base_name(parser->file.path);
+	size_t len = len_before(base, ".cell");
 
-	if (len <= 5 || strcmp(base + len - 5, ".cell") != 0)
-		return NULL;
-	return cell_arena_strndup(&parser->manifest->arena, base, len - 5);
+	return len ? cell_arena_strndup(&parser->manifest->arena, base, len) : NULL;
 }
 
 static int finish_name(struct parser *parser)

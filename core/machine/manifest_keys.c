@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <cell/internal/foreign.h>
 #include <cell/internal/guess.h>
+#include <cell/internal/text.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdarg.h>
@@ -382,10 +383,9 @@ static int add_namespace(struct parser *parser, char *word, size_t column)
 			"namespace: '%s' is not a valid name: letters, digits and '_', "
 			"lower case",
 			inifile_show(word).text);
-	for (size_t i = 0; i < sizeof compilers / sizeof compilers[0]; i++)
-		if (strcmp(word, compilers[i]) == 0)
-			return inifile_fail(&parser->file, column,
-					    "namespace: '%s' belongs to a compiler", word);
+	if (strings_have(compilers, sizeof compilers / sizeof compilers[0], word))
+		return inifile_fail(&parser->file, column,
+				    "namespace: '%s' belongs to a compiler", word);
 	slot = manifest_list_push(parser, &parser->namespaces,
 				  &parser->manifest->n_namespaces, sizeof *slot);
 	if (slot)

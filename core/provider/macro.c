@@ -6,6 +6,7 @@
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/macrocheck.h>
+#include <cell/internal/text.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,11 +18,6 @@ static int by_name(const void *a, const void *b)
 	int order = strcmp(left->ns, right->ns);
 
 	return order ? order : strcmp(left->name, right->name);
-}
-
-static int by_text(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
 static const char *const *list_of(const char *const *texts, size_t *ret_n)
@@ -178,7 +174,7 @@ int cell_macro_catalog(struct cell_call *call, const struct cell_macro_provider 
 	    macro_program(arena, &catalog.program, &catalog.n_program) < 0)
 		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no memory for the catalogue");
 	memcpy(namespaces, provider->namespaces, catalog.n_namespaces * sizeof *namespaces);
-	qsort(namespaces, catalog.n_namespaces, sizeof *namespaces, by_text);
+	strings_sort(namespaces, catalog.n_namespaces);
 	catalog.namespaces = namespaces;
 	catalog.digest = digest;
 	catalog.n_digest = MACRO_DIGEST_SIZE;

@@ -2,6 +2,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/ctext.h>
+#include <cell/internal/text.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -249,14 +250,6 @@ static int check_promises(const struct checked *checked)
 	return 0;
 }
 
-static bool list_has(const char *const *list, size_t n, const char *word)
-{
-	for (size_t i = 0; i < n; i++)
-		if (strcmp(list[i], word) == 0)
-			return true;
-	return false;
-}
-
 static bool has_fact(const struct macro_generated_code *code, const char *key)
 {
 	for (size_t i = 0; i < code->n_facts; i++)
@@ -271,7 +264,7 @@ static int check_facts(const struct checked *checked)
 	const struct macro_plan *plan = checked->plan;
 
 	for (size_t i = 0; i < code->n_facts; i++)
-		if (!list_has(plan->provides, plan->n_provides, code->facts[i].key))
+		if (!strings_have(plan->provides, plan->n_provides, code->facts[i].key))
 			return bug(checked, 0, "%s: gives the fact '%s', which it did not plan",
 				   code->facts[i].ns, code->facts[i].key);
 	for (size_t i = 0; i < plan->n_provides; i++)
@@ -279,7 +272,7 @@ static int check_facts(const struct checked *checked)
 			return bug(checked, 0, "plans the fact '%s' and does not give it",
 				   plan->provides[i]);
 	for (size_t i = 0; i < code->n_states; i++)
-		if (!list_has(plan->reads, plan->n_reads, code->states[i].id))
+		if (!strings_have(plan->reads, plan->n_reads, code->states[i].id))
 			return bug(checked, 0,
 				   "depends on the state '%s', which it did not plan to read",
 				   code->states[i].id);

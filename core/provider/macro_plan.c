@@ -3,9 +3,9 @@
 
 #include <cell/cell.h>
 #include <cell/internal/ctext.h>
+#include <cell/internal/text.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 static const char *keep_text(struct cell_macro_work *work, const char *text)
@@ -246,15 +246,9 @@ int macro_plan_make(struct cell_macro_work *work)
 	return work->bug;
 }
 
-static int by_text(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 static const char *const *sorted(struct macro_list *list, size_t *ret_n)
 {
-	if (list->n)
-		qsort(list->items, list->n, sizeof(char *), by_text);
+	strings_sort(list->items, list->n);
 	*ret_n = list->n;
 	return list->items;
 }

@@ -3,6 +3,7 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/text.h>
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -31,9 +32,8 @@ int macro_list_add_text(struct cell_macro_work *work, struct macro_list *list, c
 {
 	const char **item, *const *items = list->items;
 
-	for (size_t i = 0; i < list->n; i++)
-		if (strcmp(items[i], text) == 0)
-			return 0;
+	if (strings_have(items, list->n, text))
+		return 0;
 	text = cell_arena_strdup(cell_arena(work->call), text);
 	item = text ? macro_list_add(work, list, sizeof *item) : NULL;
 	if (!item) {
@@ -64,10 +64,7 @@ const char *macro_ns(const struct cell_macro_provider *provider, const struct ce
 
 bool macro_owns(const struct cell_macro_provider *provider, const char *ns)
 {
-	for (const char *const *own = provider->namespaces; *own; own++)
-		if (strcmp(*own, ns) == 0)
-			return true;
-	return false;
+	return strings_have(provider->namespaces, strings_count(provider->namespaces), ns);
 }
 
 const struct cell_macro *macro_of(const struct cell_macro_provider *provider,

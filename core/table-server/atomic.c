@@ -2,15 +2,13 @@
 #include "macros.h"
 
 #include <cell/cell.h>
+#include <cell/internal/text.h>
 #include <cell/kit.h>
-#include <string.h>
 
 /* A stream of requests: what was taken from it does not come again. */
 static bool is_source(const struct macro_type *type)
 {
-	size_t len = strlen(type->tag);
-
-	return !type->size && len > 7 && strcmp(type->tag + len - 7, "_source") == 0;
+	return !type->size && len_before(type->tag, "_source");
 }
 
 static bool has_source(const struct cell_macro_work *work)

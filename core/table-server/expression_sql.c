@@ -2,6 +2,7 @@
 #include <cell/internal/table/expression.h>
 
 #include <cell/internal/strbuf.h>
+#include <cell/internal/text.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -87,19 +88,13 @@ static void put_name(struct strbuf *sql, const struct table_column *column)
 	put_doubled(sql, column->name, strlen(column->name), '"');
 }
 
-static bool begins(const char *text, const char *with)
-{
-	return strncmp(text, with, strlen(with)) == 0;
-}
-
 /* COLUMN is of an enum of the database's own, which has names and no numbers. */
 static bool has_labels(const struct table_column *column)
 {
 	static const char *const numbers[] = { "smallint", "integer", "bigint", "int2", "int4", "int8" };
 
-	for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
-		if (strcmp(column->native, numbers[i]) == 0)
-			return false;
+	if (strings_have(numbers, sizeof numbers / sizeof *numbers, column->native))
+		return false;
 	return column->type == TABLE_COLUMN_TYPE_ENUM && column->native[0];
 }
 
@@ -134,14 +129,16 @@ static void put_around(struct strbuf *sql, const char *prefix,
 static void put_column(struct strbuf *sql, const struct table_column *column)
 {
 	const char *native = column->repeated ? "" : column->native;
-	bool is_text = begins(native, "text") || begins(native, "varchar") || begins(native, "char");
+	bool is_text = starts_with(native, "text") || starts_with(native, "varchar") ||
+		       starts_with(native, "char");
 
 	if (!native[0] || column->encrypted)
 		put_name(sql, column);
-	else if (begins(native, "timestamptz") || begins(native, "timestamp with time zone"))
+	else if (starts_with(native, "timestamptz") ||
+		 starts_with(native, "timestamp with time zone"))
 		put_around(sql, "(extract(epoch FROM ", column,
 			   " - '1970-01-01 00:00:00+00'::timestamptz) * 1000000)::int8");
-	else if (begins(native, "timestamp"))
+	else if (starts_with(native, "timestamp"))
 		put_around(sql, "(extract(epoch FROM ", column,
 			   " - '1970-01-01 00:00:00'::timestamp) * 1000000)::int8");
 	else if (strcmp(native, "date") == 0)

@@ -1,5 +1,6 @@
 #include "literal.h"
 
+#include <cell/internal/text.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,15 +10,6 @@
 static bool is_digit(char c)
 {
 	return c >= '0' && c <= '9';
-}
-
-static int hex_digit(char c)
-{
-	if (is_digit(c))
-		return c - '0';
-	if (c >= 'a' && c <= 'f')
-		return c - 'a' + 10;
-	return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
 }
 
 static bool is_word(char c)
@@ -111,27 +103,6 @@ const char *literal_number(const char *at, struct value *ret, const char **ret_w
 
 static const char escapes[] = "a\ab\bf\fn\nr\rt\tv\v\\\\\"\"''??";
 
-static uint8_t *put_utf8(uint8_t *out, uint32_t code)
-{
-	if (code < 0x80) {
-		*out++ = (uint8_t)code;
-		return out;
-	}
-	if (code >= 0x10000) {
-		*out++ = (uint8_t)(0xf0 | code >> 18);
-		*out++ = (uint8_t)(0x80 | (code >> 12 & 0x3f));
-	} else if (code >= 0x800) {
-		*out++ = (uint8_t)(0xe0 | code >> 12);
-	} else {
-		*out++ = (uint8_t)(0xc0 | code >> 6);
-		*out++ = (uint8_t)(0x80 | (code & 0x3f));
-		return out;
-	}
-	*out++ = (uint8_t)(0x80 | (code >> 6 & 0x3f));
-	*out++ = (uint8_t)(0x80 | (code & 0x3f));
-	return out;
-}
-
 /* The escape behind the backslash at AT; what it stands for is never longer. */
 static const char *escape(const char *at, uint8_t **out)
 {
@@ -155,7 +126,7 @@ static const char *escape(const char *at, uint8_t **out)
 		if (c == 'x')
 			*(*out)++ = (uint8_t)code;
 		else
-			*out = put_utf8(*out, code);
+			*out += utf8_put((char *)*out, code);
 		return at;
 	}
 	for (const char *e = escapes; *e; e += 2)

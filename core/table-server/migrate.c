@@ -1,5 +1,6 @@
 /* What would have to be done. */
 #include <cell/internal/table/migrate.h>
+#include <cell/internal/text.h>
 
 #include <errno.h>
 #include <string.h>
@@ -71,10 +72,7 @@ static bool is_dropped(const struct planning *p, const char *name)
 {
 	const struct table_table *told = p->after->told;
 
-	for (size_t i = 0; i < told->n_dropped; i++)
-		if (strcmp(told->dropped[i], name) == 0)
-			return true;
-	return false;
+	return strings_have(told->dropped, told->n_dropped, name);
 }
 
 /* The columns that AFTER knows by the name that they had before a rename. */

@@ -8,6 +8,7 @@
 
 #include <assert.h>
 #include <cell/cell.h>
+#include <cell/internal/text.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,13 +21,6 @@ struct numbering {
 	const struct macro_kept *kept;  /* of the lock */
 	size_t n_kept;
 };
-
-static const char *after(const char *key, const char *word)
-{
-	size_t len = strlen(word);
-
-	return strncmp(key, word, len) == 0 ? key + len : NULL;
-}
 
 static uint32_t number_of(const char *text)
 {
@@ -53,7 +47,7 @@ static void kept_find(struct numbering *n)
 static uint32_t kept_number(const struct numbering *n, const char *column)
 {
 	for (size_t i = 0; *column && i < n->n_kept; i++) {
-		const char *name = after(n->kept[i].key, "column ");
+		const char *name = text_after(n->kept[i].key, "column ");
 
 		if (name && strcmp(name, column) == 0)
 			return number_of(n->kept[i].value);
@@ -64,8 +58,8 @@ static uint32_t kept_number(const struct numbering *n, const char *column)
 /* The number and name of entry I, whichever kind it is of; 0 if it is neither. */
 static uint32_t kept_entry(const struct numbering *n, size_t i, const char **ret_name)
 {
-	const char *name = after(n->kept[i].key, "column ");
-	const char *number = after(n->kept[i].key, "reserved ");
+	const char *name = text_after(n->kept[i].key, "column ");
+	const char *number = text_after(n->kept[i].key, "reserved ");
 
 	*ret_name = name ? name : n->kept[i].value;
 	return name ? number_of(n->kept[i].value) : number ? number_of(number) : 0;
@@ -145,14 +139,6 @@ static bool is_taken(const struct numbering *n, uint32_t number)
 	return is_given(n, number) || is_live(n, number);
 }
 
-static bool is_given_up(const struct read *read, const char *column)
-{
-	for (size_t i = 0; i < read->n_dropped; i++)
-		if (strcmp(read->dropped[i], column) == 0)
-			return true;
-	return false;
-}
-
 static void give_live(const struct numbering *n)
 {
 	for (size_t i = 0; i < n->read->n_columns; i++) {
@@ -182,7 +168,8 @@ static int give_former(struct numbering *n)
 	for (size_t k = 0; n->live && k < n->live->n_columns; k++) {
 		const struct table_column *live = &n->live->columns[k];
 
-		if (is_given_up(read, live->name))
+		if (strings_have((const char *const *)read->dropped, read->n_dropped,
+				 live->name))
 			continue;
 		for (size_t i = 0; i < read->n_columns && !is_given(n, live->number); i++) {
 			struct table_column *c = &read->columns[i].column;
@@ -257,7 +244,8 @@ static void keep(const struct numbering *n)
 		reserve(n, number, name);
 	}
 	for (size_t i = 0; n->live && i < n->live->n_columns; i++)
-		if (is_given_up(read, n->live->columns[i].name))
+		if (strings_have((const char *const *)read->dropped, read->n_dropped,
+				 n->live->columns[i].name))
 			reserve(n, n->live->columns[i].number, n->live->columns[i].name);
 }
 

@@ -1,8 +1,7 @@
 #include "go.h"
 
+#include <cell/internal/text.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #define KEYWORDS                                                                             \
 	"break case chan const continue default defer else fallthrough for func go goto if " \
@@ -24,11 +23,6 @@ static bool file_calls_with(const struct model_file *file, const struct model_fi
 	return false;
 }
 
-static int path_compare(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 static void imports_emit(struct code *code, const struct model *model,
 			 const struct model_file *file)
 {
@@ -44,7 +38,7 @@ static void imports_emit(struct code *code, const struct model *model,
 		if (model->files[i].is_well_known)
 			paths[n++] = go_import_path(&model->files[i]);
 	}
-	qsort(paths, n, sizeof *paths, path_compare);
+	strings_sort(paths, n);
 
 	code_blank(code, 1);
 	code_open(code, "import (");

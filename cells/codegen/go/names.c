@@ -1,5 +1,6 @@
 #include "go.h"
 
+#include <cell/internal/text.h>
 #include <string.h>
 
 #define TYPES_PATH "google.golang.org/protobuf/types/"
@@ -31,13 +32,6 @@ const char *go_name(const char *name)
 	}
 	*to = '\0';
 	return result;
-}
-
-static const char *base_name(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return slash ? slash + 1 : path;
 }
 
 const char *go_import_path(const struct model_file *file)

@@ -4,6 +4,7 @@
 #include "../base/code.h"
 
 #include <cell/codec.h>
+#include <cell/internal/text.h>
 #include <stdlib.h>
 
 #define TAB "    "
@@ -11,20 +12,6 @@
 #define PATH_STEPS_MAX 80
 
 typedef Google__Protobuf__SourceCodeInfo__Location location_proto;
-
-/* The length of the UTF-8 character at AT, or 0 if there is none. */
-static size_t character_read(const char *at, uint32_t *ret_code)
-{
-	const uint8_t *bytes = (const uint8_t *)at;
-	size_t len = *bytes < 0x80 ? 1 : *bytes < 0xe0 ? 2 : *bytes < 0xf0 ? 3 : 4;
-
-	if (strnlen(at, len) < len || !cell_text_is_valid(bytes, len))
-		return 0;
-	*ret_code = len == 1 ? *bytes : *bytes & (0x7fu >> len);
-	for (size_t i = 1; i < len; i++)
-		*ret_code = *ret_code << 6 | (bytes[i] & 0x3f);
-	return len;
-}
 
 /* Controls, unusual spaces and line ends, and marks that reorder the text on the screen. */
 static bool is_invisible(uint32_t code)
@@ -41,15 +28,14 @@ static char *characters_clean(const char *text)
 
 	while (*text) {
 		uint32_t code = (uint8_t)*text;
-		size_t len = character_read(text, &code);
+		size_t len = utf8_read(text, strnlen(text, 4), &code);
 
 		if (is_invisible(code)) {
 			to = stpcpy(to, code == '\t' ? TAB : " ");
 		} else if (len) {
 			to = mempcpy(to, text, len);
 		} else {
-			*to++ = (char)(0xc0 | code >> 6);
-			*to++ = (char)(0x80 | (code & 0x3f));
+			to += utf8_put(to, code);
 		}
 		text += len ? len : 1;
 	}

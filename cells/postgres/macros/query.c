@@ -10,10 +10,10 @@
  */
 #include "../macros.h"
 #include "../rpc/query_declared.h"
-#include "../sql/sql.h"
 #include "../sql/statement.h"
 
 #include <cell/cell.h>
+#include <cell/internal/text.h>
 #include <sodium.h>
 #include <string.h>
 

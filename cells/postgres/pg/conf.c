@@ -1,5 +1,6 @@
 #include "conf.h"
 
+#include <cell/internal/text.h>
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -74,9 +75,8 @@ static bool is_text(void *, const char *key)
 					     "connect_timeout",
 					     "target_session_attrs" };
 
-	for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
-		if (strcmp(key, plain[i]) == 0)
-			return false;
+	if (strings_have(plain, sizeof plain / sizeof *plain, key))
+		return false;
 	return true;
 }
 

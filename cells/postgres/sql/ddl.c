@@ -4,6 +4,7 @@
 
 #include <cell/internal/fnv.h>
 #include <cell/internal/table/expression.h>
+#include <cell/internal/text.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,6 @@
 #include "retype.h"
 
+#include <cell/internal/text.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

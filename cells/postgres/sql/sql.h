@@ -52,8 +52,3 @@ const char *sql_delete_row(const struct view *view, const struct view *now, stru
 
 /* Whether libcell declared it for the fencing tokens of coord-macros(7). */
 bool sql_is_fence_table(const struct table_table *told);
-
-static inline bool starts_with(const char *text, const char *with)
-{
-	return strncmp(text, with, strlen(with)) == 0;
-}

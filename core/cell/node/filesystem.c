@@ -1,5 +1,6 @@
 #include "filesystem.h"
 
+#include <cell/internal/text.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,12 +17,10 @@ static bool type_is_remote(const char *type)
 	static const char *const local[] = { "fuse.ntfs", "fuse.fuse-overlayfs",
 					     "fuse.ext2" };
 
-	for (size_t i = 0; i < sizeof types / sizeof types[0]; i++)
-		if (strcmp(type, types[i]) == 0)
-			return true;
-	for (size_t i = 0; i < sizeof local / sizeof local[0]; i++)
-		if (strcmp(type, local[i]) == 0)
-			return false;
+	if (strings_have(types, sizeof types / sizeof types[0], type))
+		return true;
+	if (strings_have(local, sizeof local / sizeof local[0], type))
+		return false;
 	return strncmp(type, "fuse.", 5) == 0;
 }
 

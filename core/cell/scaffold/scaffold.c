@@ -1,5 +1,6 @@
 #include "scaffold.h"
 
+#include <cell/internal/text.h>
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -276,10 +277,7 @@ bool scaffold_is_taken(const char *name)
 		"typedef", "typeof",   "union",  "unsigned", "void",     "volatile", "while",
 	};
 
-	for (size_t i = 0; i < sizeof words / sizeof words[0]; i++)
-		if (strcmp(words[i], name) == 0)
-			return true;
-	return false;
+	return strings_have(words, sizeof words / sizeof words[0], name);
 }
 
 enum mark { NAME, ID, SERVICE, TITLE, IN, TODAY, MARKS };

@@ -1,5 +1,6 @@
 #include "entry.h"
 
+#include <cell/internal/text.h>
 #include <endian.h>
 #include <string.h>
 

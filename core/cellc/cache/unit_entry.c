@@ -2,6 +2,7 @@
 
 #include "entry.h"
 
+#include <cell/internal/text.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -60,14 +61,6 @@ void unit_entry_key(uint8_t hash[UNIT_HASH_SIZE], const struct unit_key *source)
 
 /* ---- context ---- */
 
-static bool is_used(const struct expansion_basis *basis, const char *ns)
-{
-	for (size_t i = 0; i < basis->n_namespaces; i++)
-		if (strcmp(basis->namespaces[i], ns) == 0)
-			return true;
-	return false;
-}
-
 static bool is_declared(const struct expansion_basis *basis, const char *file,
 			const char *declaration)
 {
@@ -124,7 +117,8 @@ static void add_locks(struct entry_key *key, const struct expansion_basis *basis
 		if (!sorted[i]->cell)
 			continue;
 		narrow = lock_narrow(basis, sorted[i], arena);
-		if (!is_used(basis, narrow.ns) && narrow.n_uses == 0 && narrow.n_kept == 0)
+		if (!strings_have(basis->namespaces, basis->n_namespaces, narrow.ns) &&
+		    narrow.n_uses == 0 && narrow.n_kept == 0)
 			continue;
 		entry_key_text(key, narrow.ns);
 		entry_key_text(key, lock_text(&narrow, arena));
@@ -162,7 +156,8 @@ bool unit_entry_states_hold(const struct expansion_basis *basis,
 bool unit_entry_uses(const struct expansion_basis *basis, const struct macro_catalog *catalog)
 {
 	for (size_t i = 0; i < catalog->n_namespaces; i++)
-		if (is_used(basis, catalog->namespaces[i]))
+		if (strings_have(basis->namespaces, basis->n_namespaces,
+				 catalog->namespaces[i]))
 			return true;
 	return false;
 }

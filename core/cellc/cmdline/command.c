@@ -3,6 +3,7 @@
 #include "option.h"
 
 #include <cell/internal/memory.h>
+#include <cell/internal/text.h>
 #include <string.h>
 
 /* ---- the compiler's options ---- */
@@ -171,7 +172,7 @@ static int option_apply(struct parser *parser, const struct option *option,
 		line->color = false;
 		line->color_is_set = true;
 		break;
-	case DO_FORMAT: line->json_diagnostics = begins(argument, "json"); break;
+	case DO_FORMAT: line->json_diagnostics = starts_with(argument, "json"); break;
 	case DO_WERROR: line->warnings_are_errors = true; break;
 	case DO_NO_WERROR: line->warnings_are_errors = false; break;
 	case DO_NO_WARNINGS: line->no_warnings = true; break;
@@ -225,7 +226,7 @@ static int word_own(struct parser *parser, size_t *at, bool *ret_is_ours)
 
 	*ret_is_ours = false;
 	/* The @file that it stood in would still have it when the compiler reads that. */
-	if (word->is_from_file || !begins(word->text, "--"))
+	if (word->is_from_file || !starts_with(word->text, "--"))
 		return 0;
 	r = own_option(parser, word->text, next, &used);
 	if (r < 0 || used == 0)
@@ -296,7 +297,7 @@ static int lists_make(struct parser *parser)
 
 	/* -Wp,-MT,x,-MT,y makes two targets of one word. */
 	for (size_t i = 0; i < parser->n_words; i++)
-		if (begins(parser->words[i].text, "-Wp,"))
+		if (starts_with(parser->words[i].text, "-Wp,"))
 			n += strlen(parser->words[i].text);
 	line->preprocess = cell_arena_calloc(arena, n, sizeof *line->preprocess);
 	line->compile = cell_arena_calloc(arena, n, sizeof *line->compile);

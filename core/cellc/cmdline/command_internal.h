@@ -30,19 +30,6 @@ struct parser {
 	size_t n_preprocess, n_compile, n_defines, n_directories, n_targets, n_target_flags;
 };
 
-static inline bool begins(const char *text, const char *with)
-{
-	return strncmp(text, with, strlen(with)) == 0;
-}
-
-/* What is behind the last slash of PATH. */
-static inline const char *base_name(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return slash ? slash + 1 : path;
-}
-
 /* ---- command_words.c: arguments and @files ---- */
 
 /*

@@ -1,6 +1,7 @@
 /* What compilers are called, and what they would have called their files. */
 #include "command_internal.h"
 
+#include <cell/internal/text.h>
 #include <string.h>
 
 /* ---- compilers ---- */
@@ -16,10 +17,7 @@ bool command_is_wrapper(const char *name)
 						"icecc",  "pump",    NULL };
 	const char *base = base_name(name);
 
-	for (size_t i = 0; wrappers[i]; i++)
-		if (strcmp(base, wrappers[i]) == 0)
-			return true;
-	return false;
+	return strings_have(wrappers, strings_count(wrappers), base);
 }
 
 /* ---- names of files ---- */

@@ -2,6 +2,7 @@
 
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/text.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -134,15 +135,6 @@ int compiler_find(struct compiler *ret, const char *words, struct cell_arena *ar
 	return path_leave(name, arena, err);
 }
 
-static size_t list_len(const char *const *list)
-{
-	size_t n = 0;
-
-	while (list[n])
-		n++;
-	return n;
-}
-
 const char **compiler_argv(const struct compiler *compiler, struct cell_arena *arena,
 			   const char *const *list, ...)
 {
@@ -152,7 +144,7 @@ const char **compiler_argv(const struct compiler *compiler, struct cell_arena *a
 
 	va_start(args, list);
 	for (const char *const *l = list; l; l = va_arg(args, const char *const *))
-		n += list_len(l);
+		n += strings_count(l);
 	va_end(args);
 	at = argv = cell_arena_calloc(arena, n + 1, sizeof *argv);
 	if (!argv)
@@ -162,7 +154,7 @@ const char **compiler_argv(const struct compiler *compiler, struct cell_arena *a
 	at += compiler->n_words;
 	va_start(args, list);
 	for (const char *const *l = list; l; l = va_arg(args, const char *const *)) {
-		size_t len = list_len(l);
+		size_t len = strings_count(l);
 
 		memcpy(at, l, len * sizeof *at);
 		at += len;

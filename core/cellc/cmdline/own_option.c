@@ -1,6 +1,7 @@
 #include "command_internal.h"
 
 #include <cell/internal/memory.h>
+#include <cell/internal/text.h>
 #include <string.h>
 
 static int features_add(struct parser *parser, const char *features)
@@ -41,7 +42,7 @@ int own_option(struct parser *parser, const char *word, const char *next, size_t
 	} else if (strcmp(word, "--features") == 0) {
 		*ret_n = 2;
 		return features_add(parser, next);
-	} else if (begins(word, "--features=")) {
+	} else if (starts_with(word, "--features=")) {
 		return features_add(parser, word + strlen("--features="));
 	} else {
 		*ret_n = 0;

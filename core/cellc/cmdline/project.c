@@ -5,6 +5,7 @@
 #include <cell/internal/guess.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
+#include <cell/internal/text.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -124,10 +125,9 @@ static int set_word(struct parser *parser, const struct key *key, char *value)
 	if (!is_name(value))
 		return fail_at(parser, parser->file.value_column, "'%s' is not a valid name",
 			       value);
-	for (size_t i = 0; i < list->n; i++)
-		if (strcmp(list->words[i], value) == 0)
-			return fail_at(parser, parser->file.value_column,
-				       "'%s' is listed twice", value);
+	if (strings_have(list->words, list->n, value))
+		return fail_at(parser, parser->file.value_column, "'%s' is listed twice",
+			       value);
 	return list_add(parser, list, value);
 }
 

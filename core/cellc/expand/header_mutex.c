@@ -3,9 +3,9 @@
 #include "../util/writer.h"
 
 #include <cell/cell.h>
+#include <cell/internal/text.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <time.h>
@@ -14,11 +14,6 @@
 /* Longer than a whole file's expansion may take. */
 #define WAIT_MAX_MS 35000
 #define POLL_MS     3
-
-static int order(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
 
 /* Poll: flock() has no timeout, and an alarm signal would affect the whole process. */
 static void wait_for(int fd, unsigned *left_ms)
@@ -39,8 +34,7 @@ void header_mutex_lock(struct header_mutex *ret, const char **paths, size_t n,
 
 	*ret = (struct header_mutex){ .fds = must_new(arena, int, n) };
 	/* A fixed order prevents deadlock. */
-	if (n)
-		qsort(paths, n, sizeof *paths, order);
+	strings_sort(paths, n);
 	for (size_t i = 0; i < n; i++) {
 		int fd;
 

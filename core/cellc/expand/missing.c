@@ -4,6 +4,7 @@
 #include "request.h"
 
 #include <cell/internal/optional.h>
+#include <cell/internal/text.h>
 #include <string.h>
 
 #define NOTE(m, ...) diag_say((m)->diag, SEVERITY_NOTE, NULL, (m)->attribute->ns, __VA_ARGS__)
@@ -13,9 +14,8 @@ static bool is_first(const struct missing *m, const char *name)
 {
 	struct providers *providers = m->providers;
 
-	for (size_t i = 0; i < providers->n_reported; i++)
-		if (strcmp(providers->reported[i], name) == 0)
-			return false;
+	if (strings_have(providers->reported, providers->n_reported, name))
+		return false;
 	*must_add(m->arena, providers->reported, providers->n_reported) = name;
 	return true;
 }

@@ -3,6 +3,7 @@
 #include "save.h"
 #include "../lock/key.h"
 
+#include <cell/internal/text.h>
 #include <errno.h>
 #include <string.h>
 
@@ -54,9 +55,8 @@ void outcome_assemble(struct work *w, struct assembly *a)
 
 static void depend(struct work *w, struct expansion *e, const char *path)
 {
-	for (size_t i = 0; i < e->n_depends; i++)
-		if (strcmp(e->depends[i], path) == 0)
-			return;
+	if (strings_have(e->depends, e->n_depends, path))
+		return;
 	*must_add(w->arena, e->depends, e->n_depends) = path;
 }
 

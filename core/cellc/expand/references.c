@@ -6,6 +6,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/table/former.h>
+#include <cell/internal/text.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -157,9 +158,8 @@ static bool file_declares(const struct search *s, const char *file, const char *
 
 	if (!dot || (strcmp(dot, ".c") != 0 && strcmp(dot, ".h") != 0))
 		return false;
-	for (size_t i = 0; i < s->n_except; i++)
-		if (strcmp(s->except[i], file) == 0)
-			return false;
+	if (strings_have(s->except, s->n_except, file))
+		return false;
 	declares = fs_read(path, SOURCE_MAX, s->arena, &text, &len, NULL) == 0 &&
 		   strstr(text, s->name) && text_declares(s, text, len);
 	cell_arena_rewind(s->arena, mark);

@@ -4,6 +4,7 @@
 #include "missing.h"
 
 #include <cell/cell.h>
+#include <cell/internal/text.h>
 #include <cell/internal/trust.h>
 #include <stdlib.h>
 #include <string.h>
@@ -52,10 +53,7 @@ const char *request_path(const char *place_file, const char *cwd, const char *ro
 
 bool request_is_off(const struct project *project, const char *ns)
 {
-	for (const char *const *off = project->features_off; off && *off; off++)
-		if (strcmp(*off, ns) == 0)
-			return true;
-	return false;
+	return strings_have(project->features_off, strings_count(project->features_off), ns);
 }
 
 bool request_is_emit(const char *ns, const char *name)

@@ -6,6 +6,7 @@
 #include "ops.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/text.h>
 #include <stdlib.h>
 #include <string.h>
 

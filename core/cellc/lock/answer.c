@@ -5,6 +5,7 @@
 #include "../util/writer.h"
 
 #include <cell/cell.h>
+#include <cell/internal/text.h>
 #include <stdlib.h>
 #include <stdio.h>
 #include <string.h>
@@ -49,14 +50,6 @@ static const char *piece_path(const struct macro_piece *piece, const char *stem,
 	return out.text;
 }
 
-static bool is_taken(const struct answer *answer, size_t n, const char *path)
-{
-	for (size_t i = 0; i < n; i++)
-		if (strcmp(answer->paths[i], path) == 0)
-			return true;
-	return false;
-}
-
 void answer_make(struct answer *ret, const struct macro_plan *plan,
 		 const struct macro_generated_code *code, const char *declaration,
 		 const char *key, struct cell_arena *arena)
@@ -71,7 +64,7 @@ void answer_make(struct answer *ret, const struct macro_plan *plan,
 
 		do
 			ret->paths[i] = piece_path(piece, stem, n, arena);
-		while (is_taken(ret, i, ret->paths[i]) && ++n);
+		while (strings_have(ret->paths, i, ret->paths[i]) && ++n);
 		ret->hashes[i] = key_hash(piece->text, strlen(piece->text), arena);
 	}
 }

@@ -2,6 +2,7 @@
 
 #include "../util/writer.h"
 
+#include <cell/internal/text.h>
 #include <string.h>
 
 bool lock_namespace_is_valid(const char *name)
@@ -104,20 +105,12 @@ void lock_set_use(struct lock *lock, const struct lock_use *use, struct cell_are
 	*must_add(arena, lock->uses, lock->n_uses) = *use;
 }
 
-static bool is_named(const char *name, const char *const *names, size_t n)
-{
-	for (size_t i = 0; i < n; i++)
-		if (strcmp(names[i], name) == 0)
-			return true;
-	return false;
-}
-
 void lock_keep_uses(struct lock *lock, const char *file, const char *const *declarations,
 		    size_t n)
 {
 	FILTER(lock->uses, lock->n_uses,
 	       strcmp(lock->uses[i].file, file) != 0 ||
-		       is_named(lock->uses[i].declaration, declarations, n));
+		       strings_have(declarations, n, lock->uses[i].declaration));
 }
 
 /* ID as lines have it, with WORD before it. */
@@ -167,7 +160,7 @@ void lock_set_state(struct lock *lock, const char *id, const char *digest,
 static bool is_read(const struct lock *lock, const char *id)
 {
 	for (size_t i = 0; i < lock->n_uses; i++)
-		if (is_named(id, lock->uses[i].reads, lock->uses[i].n_reads))
+		if (strings_have(lock->uses[i].reads, lock->uses[i].n_reads, id))
 			return true;
 	return false;
 }

@@ -3,8 +3,8 @@
 #include "../util/writer.h"
 
 #include <cell/cell.h>
+#include <cell/internal/text.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 const char *const lock_places[] = {
@@ -328,11 +328,6 @@ static int parse_kept(struct lock_parser *p, char *rest)
 	return 0;
 }
 
-static int strings_order(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 static int parse_use(struct lock_parser *p, char *rest)
 {
 	struct lock_use *use = must_add(p->arena, p->lock->uses, p->lock->n_uses);
@@ -352,7 +347,7 @@ static int parse_use(struct lock_parser *p, char *rest)
 	r = parse_strings(p, rest + 6, ',', &reads, &use->n_reads);
 	use->reads = (const char **)(uintptr_t)reads;
 	if (r == 0)
-		qsort((void *)use->reads, use->n_reads, sizeof *use->reads, strings_order);
+		strings_sort((const char **)use->reads, use->n_reads);
 	return r;
 }
 

@@ -3,15 +3,11 @@
 
 #include "../util/writer.h"
 
+#include <cell/internal/text.h>
 #include <stdlib.h>
 #include <string.h>
 
 /* ---- the key ---- */
-
-static int names_order(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
 
 static int line_name_order(const void *line, const void *name)
 {
@@ -36,7 +32,7 @@ static const char **quoted(const char *const *names, size_t n, struct cell_arena
 		writer_quote(&out, names[i], "");
 		list[i] = out.text;
 	}
-	qsort((void *)list, n, sizeof *list, names_order);
+	strings_sort(list, n);
 	return list;
 }
 

@@ -4,7 +4,7 @@
 #include "../util/writer.h"
 
 #include <cell/cell.h>
-#include <stdlib.h>
+#include <cell/internal/text.h>
 #include <string.h>
 
 #define FIRST          "program "
@@ -48,23 +48,10 @@ struct provenance provenance_read(const char *path, struct cell_arena *arena)
 	return provenance;
 }
 
-static bool is_among(const char *key, const char *const *keys, size_t n)
-{
-	for (size_t i = 0; i < n; i++)
-		if (strcmp(keys[i], key) == 0)
-			return true;
-	return false;
-}
-
 bool provenance_has(const struct provenance *provenance, const char *id, const char *key)
 {
 	return strcmp(provenance->id, id) == 0 &&
-	       is_among(key, provenance->keys, provenance->n_keys);
-}
-
-static int keys_order(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
+	       strings_have(provenance->keys, provenance->n_keys, key);
 }
 
 int provenance_write(const char *path, const char *id, const char *const *keys, size_t n_keys,
@@ -80,14 +67,13 @@ int provenance_write(const char *path, const char *id, const char *const *keys, 
 	if (strcmp(before.id, id) != 0 || before.n_keys + n_keys > PROVENANCE_KEYS_MAX)
 		before.n_keys = 0;
 	for (size_t i = 0; i < before.n_keys; i++)
-		if (!is_among(before.keys[i], old, n_old) &&
-		    !is_among(before.keys[i], keys, n_keys))
+		if (!strings_have(old, n_old, before.keys[i]) &&
+		    !strings_have(keys, n_keys, before.keys[i]))
 			*must_add(&arena, now.keys, now.n_keys) = before.keys[i];
 	for (size_t i = 0; i < n_keys; i++)
-		if (!is_among(keys[i], keys, i))
+		if (!strings_have(keys, i, keys[i]))
 			*must_add(&arena, now.keys, now.n_keys) = keys[i];
-	if (now.n_keys)
-		qsort((void *)now.keys, now.n_keys, sizeof *now.keys, keys_order);
+	strings_sort(now.keys, now.n_keys);
 	out = writer_new(&arena);
 	strbuf_put(&out, FIRST "%s\n", id);
 	for (size_t i = 0; i < now.n_keys; i++)

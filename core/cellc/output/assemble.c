@@ -4,6 +4,7 @@
 #include "../util/writer.h"
 
 #include <cell/cell.h>
+#include <cell/internal/text.h>
 #include <string.h>
 
 /* ---- places ---- */
@@ -181,10 +182,7 @@ static bool is_emitted(const struct assembly *a, const char *file)
 		else if (!((*c >= 'a' && *c <= 'z') || (*c >= 'A' && *c <= 'Z') ||
 			   (*c >= '0' && *c <= '9')))
 			*c = '_';
-	for (size_t i = 0; i < a->n_emitted; i++)
-		if (strcmp(a->emitted[i], name) == 0)
-			return true;
-	return false;
+	return strings_have(a->emitted, a->n_emitted, name);
 }
 
 /* Everyone who includes the header defines it: the linker takes one. */
@@ -311,14 +309,6 @@ static const char *provision_id(const struct macro_declared *declared,
 	return must_printf(arena, "%.16s", key_hash(all, strlen(all), arena));
 }
 
-static bool is_provisioned(const struct assembly *a, const char *id)
-{
-	for (size_t i = 0; i < a->n_provisioned; i++)
-		if (strcmp(a->provisioned[i], id) == 0)
-			return true;
-	return false;
-}
-
 /* Whether the unit has the type of the records: who has not cannot serve anything. */
 static bool has_linked(const struct assembly *a)
 {
@@ -338,7 +328,8 @@ static const char *provisions(struct assembly *a, const struct prepared *prepare
 		const char *id = provision_id(declared, a->arena);
 		const char *cell = provider_of(prepared, declared->ns);
 
-		if (!cell || declared->n_digest != 32 || is_provisioned(a, id))
+		if (!cell || declared->n_digest != 32 ||
+		    strings_have(a->provisioned, a->n_provisioned, id))
 			continue;
 		*must_add(a->arena, a->provisioned, a->n_provisioned) = id;
 		strbuf_put(

@@ -3,6 +3,7 @@
 #include "../source/lex.h"
 #include "../util/vector.h"
 
+#include <cell/internal/text.h>
 #include <errno.h>
 #include <stdio.h>
 
@@ -63,10 +64,8 @@ static bool is_blanked(const struct splice *splice, const struct attribute *attr
 {
 	if (!splice->blank_namespaces)
 		return true;
-	for (size_t i = 0; i < splice->n_blank_namespaces; i++)
-		if (strcmp(splice->blank_namespaces[i], attribute->ns) == 0)
-			return true;
-	return false;
+	return strings_have(splice->blank_namespaces, splice->n_blank_namespaces,
+			    attribute->ns);
 }
 
 /* Those of one list: all of ours, or each with what it leaves valid. */

@@ -2,6 +2,7 @@
 
 #include "../util/vector.h"
 
+#include <cell/internal/text.h>
 #include <ctype.h>
 #include <errno.h>
 
@@ -63,25 +64,9 @@ static size_t skip_bracket(const struct parser *parser, size_t at)
 
 static bool is_utf8(const char *text, size_t len)
 {
-	const uint8_t *at = (const uint8_t *)text, *end = at + len;
-
-	while (at < end) {
-		uint32_t code = *at, least;
-		int more;
-
-		if (*at++ < 0x80)
-			continue;
-		more = code >= 0xf0 ? 3 : code >= 0xe0 ? 2 : 1;
-		least = more == 3 ? 0x10000 : more == 2 ? 0x800 : 0x80;
-		if (code < 0xc2 || code > 0xf4 || end - at < more)
-			return false;
-		code &= 0x3fu >> more;
-		for (int i = 0; i < more; i++, at++) {
-			if ((*at & 0xc0) != 0x80)
-				return false;
-			code = code << 6 | (*at & 0x3f);
-		}
-		if (code < least || code > 0x10ffff || (code >= 0xd800 && code < 0xe000))
+	for (size_t n; len; text += n, len -= n) {
+		n = utf8_read(text, len, NULL);
+		if (!n)
 			return false;
 	}
 	return true;
@@ -175,10 +160,7 @@ static bool is_integer_suffix(const char *text)
 		return false;
 	for (size_t i = 0; text[i]; i++)
 		lower[i] = (char)(text[i] | 0x20);
-	for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++)
-		if (strcmp(lower, suffixes[i]) == 0)
-			return true;
-	return false;
+	return strings_have(suffixes, sizeof suffixes / sizeof *suffixes, lower);
 }
 
 /* A floating constant without its suffix; false if DIGITS is none. */

@@ -2,7 +2,7 @@
 #include "declare.h"
 #include "../util/vector.h"
 
-#include <cell/codec.h>
+#include <cell/internal/text.h>
 
 static bool is_blank(char byte)
 {
@@ -67,10 +67,8 @@ static char *put_text(char *out, const char *text, size_t n)
 	static const char unknown[] = "\xef\xbf\xbd"; /* U+FFFD */
 
 	for (size_t len; n; text += len, n -= len) {
-		len = 1;
-		while (len < n && len < 4 && !cell_text_is_valid((const uint8_t *)text, len))
-			len++;
-		if (cell_text_is_valid((const uint8_t *)text, len)) {
+		len = *text ? utf8_read(text, n, NULL) : 0;
+		if (len) {
 			out = mempcpy(out, text, len);
 		} else {
 			out = mempcpy(out, unknown, strlen(unknown));

@@ -2,6 +2,8 @@
 
 #include "../util/vector.h"
 
+#include <cell/internal/text.h>
+
 /* Classes of bytes. What is 0 is stray. */
 enum byte_class {
 	BYTE_STRAY,
@@ -421,41 +423,6 @@ const char *lex_text(const struct lexer *lexer, const struct token *token,
 	return text;
 }
 
-static size_t utf8_put(char *at, uint32_t code)
-{
-	if (code < 0x80) {
-		at[0] = (char)code;
-		return 1;
-	}
-	if (code < 0x800) {
-		at[0] = (char)(0xc0 | code >> 6);
-		at[1] = (char)(0x80 | (code & 0x3f));
-		return 2;
-	}
-	if (code < 0x10000) {
-		at[0] = (char)(0xe0 | code >> 12);
-		at[1] = (char)(0x80 | (code >> 6 & 0x3f));
-		at[2] = (char)(0x80 | (code & 0x3f));
-		return 3;
-	}
-	at[0] = (char)(0xf0 | code >> 18);
-	at[1] = (char)(0x80 | (code >> 12 & 0x3f));
-	at[2] = (char)(0x80 | (code >> 6 & 0x3f));
-	at[3] = (char)(0x80 | (code & 0x3f));
-	return 4;
-}
-
-static int digit_value(char byte)
-{
-	if (byte >= '0' && byte <= '9')
-		return byte - '0';
-	if (byte >= 'a' && byte <= 'f')
-		return byte - 'a' + 10;
-	if (byte >= 'A' && byte <= 'F')
-		return byte - 'A' + 10;
-	return 16;
-}
-
 /* Up to N digits at *AT. False if there are none, or N are wanted and there are fewer. */
 static bool read_digits(const char **at, const char *end, int base, int n, bool all,
 			uint32_t *ret_value)
@@ -463,10 +430,11 @@ static bool read_digits(const char **at, const char *end, int base, int n, bool 
 	uint32_t value = 0;
 	int k = 0;
 
-	for (; k < n && *at < end && digit_value(**at) < base; k++, (*at)++) {
+	for (; k < n && *at < end && hex_digit(**at) >= 0 && hex_digit(**at) < base;
+	     k++, (*at)++) {
 		if (value >> 28)
 			return false;
-		value = value * (uint32_t)base + (uint32_t)digit_value(**at);
+		value = value * (uint32_t)base + (uint32_t)hex_digit(**at);
 	}
 	*ret_value = value;
 	return all ? k == n : k > 0;

@@ -6,6 +6,7 @@
 #include "../cache/tree_cache.h"
 #include "../util/vector.h"
 
+#include <cell/internal/text.h>
 #include <errno.h>
 
 /* ---- attributes that nothing can be made of ---- */
@@ -273,9 +274,8 @@ static bool was_unknown(struct filler *filler, const char *text)
 
 	if (strncmp(text, unknown, sizeof unknown - 1) != 0)
 		return false;
-	for (size_t i = 0; i < filler->unknown.n; i++)
-		if (strcmp(filler->unknown.items[i], text) == 0)
-			return true;
+	if (strings_have(filler->unknown.items, filler->unknown.n, text))
+		return true;
 	*VECTOR_ADD(filler->arena, &filler->unknown) = text;
 	return false;
 }

@@ -1,5 +1,6 @@
 #include "writer.h"
 
+#include <cell/internal/text.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -28,15 +29,6 @@ char *must_printf(struct cell_arena *arena, const char *format, ...)
 	text = cell_arena_vprintf(arena, format, args);
 	va_end(args);
 	return must(text);
-}
-
-size_t strings_count(const char *const *list)
-{
-	size_t n = 0;
-
-	while (list && list[n])
-		n++;
-	return n;
 }
 
 void strings_unite(struct cell_arena *arena, const char *const **list, size_t *n,
@@ -79,17 +71,6 @@ void writer_quote(struct strbuf *writer, const char *text, const char *stop)
 	}
 }
 
-static int digit(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	if (c >= 'a' && c <= 'f')
-		return c - 'a' + 10;
-	if (c >= 'A' && c <= 'F')
-		return c - 'A' + 10;
-	return -1;
-}
-
 int writer_unquote(char *word)
 {
 	char *out = word;
@@ -99,9 +80,10 @@ int writer_unquote(char *word)
 			*out++ = *c;
 			continue;
 		}
-		if (digit(c[1]) < 0 || digit(c[2]) < 0 || digit(c[1]) * 16 + digit(c[2]) == 0)
+		if (hex_digit(c[1]) < 0 || hex_digit(c[2]) < 0 ||
+		    hex_digit(c[1]) * 16 + hex_digit(c[2]) == 0)
 			return -EINVAL;
-		*out++ = (char)(digit(c[1]) * 16 + digit(c[2]));
+		*out++ = (char)(hex_digit(c[1]) * 16 + hex_digit(c[2]));
 		c += 2;
 	}
 	*out = 0;
@@ -129,7 +111,7 @@ int hex_parse(struct cell_arena *arena, const char *text, uint8_t **ret_bytes, s
 		return -EINVAL;
 	bytes = must(cell_arena_alloc(arena, len / 2 + 1));
 	for (size_t i = 0; i < len / 2; i++) {
-		int high = digit(text[2 * i]), low = digit(text[2 * i + 1]);
+		int high = hex_digit(text[2 * i]), low = hex_digit(text[2 * i + 1]);
 
 		if (high < 0 || low < 0)
 			return -EINVAL;

@@ -35,9 +35,6 @@ char *must_printf(struct cell_arena *arena, const char *format, ...)
  */
 #define must_add(arena, list, n) ((__typeof__(list))must((void *)array_push(arena, list, n)))
 
-/* The length of a NULL-terminated LIST, which may be NULL. */
-size_t strings_count(const char *const *list);
-
 /*
  * Put those of MORE (N_MORE) that are not there yet behind the *N strings of *LIST, which
  * becomes another array, in ARENA. The strings are not copied.

@@ -11,6 +11,7 @@
 #include <cell/internal/fd.h>
 #include <cell/internal/program.h>
 #include <cell/internal/subprocess.h>
+#include <cell/internal/text.h>
 #include <fcntl.h>
 #include <jansson.h>
 #include <stdlib.h>
@@ -93,9 +94,7 @@ static void read_words(struct source_file *source, json_t *entry, struct cell_ar
 
 static bool is_c(const char *path)
 {
-	size_t len = strlen(path);
-
-	return len > 2 && strcmp(path + len - 2, ".c") == 0;
+	return len_before(path, ".c") > 0;
 }
 
 void sources_take(struct sources *all, const char *folder, char **words, size_t n,

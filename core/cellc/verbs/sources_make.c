@@ -5,6 +5,7 @@
 #include "../util/writer.h"
 
 #include <cell/cell.h>
+#include <cell/internal/text.h>
 #include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
@@ -23,13 +24,6 @@ static bool ends_command(const char *word)
 {
 	return strcmp(word, ";") == 0 || strcmp(word, "&&") == 0 || strcmp(word, "||") == 0 ||
 	       strcmp(word, "|") == 0 || strcmp(word, "&") == 0;
-}
-
-static bool is_cellc(const char *word)
-{
-	const char *name = strrchr(word, '/');
-
-	return strcmp(name ? name + 1 : word, "cellc") == 0;
 }
 
 /* "make[1]: Entering directory '/home/ada/bank/src'" and "Leaving": whether LINE is one. */
@@ -70,7 +64,7 @@ static void take_line(struct reading *r, const char *line)
 					 : must_printf(r->arena, "%s/%s", folder,
 						       words[from + 1]);
 		/* The compiler may have ccache or an assignment before it. */
-		while (from < i && !is_cellc(words[from]))
+		while (from < i && strcmp(base_name(words[from]), "cellc") != 0)
 			from++;
 		if (from < i)
 			sources_take(r->all, folder, words + from, i - from, r->arena);

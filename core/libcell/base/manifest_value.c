@@ -1,6 +1,7 @@
 /* What a single word of a manifest may look like: names, channels, sizes, times, paths. */
 #include "manifest_value.h"
 
+#include <cell/internal/text.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
@@ -168,9 +169,8 @@ const char *cell_mount_refusal(const char *path)
 		if (at && (at[strlen(private[i])] == '/' || at[strlen(private[i])] == '\0'))
 			return "holds secrets";
 	}
-	for (size_t i = 0; i < sizeof too_wide / sizeof too_wide[0]; i++)
-		if (strcmp(path, too_wide[i]) == 0)
-			return "is too broad; name the folders below it that are needed";
+	if (strings_have(too_wide, sizeof too_wide / sizeof too_wide[0], path))
+		return "is too broad; name the folders below it that are needed";
 	if (strncmp(path, "/home/", 6) == 0 && !strchr(path + 6, '/'))
 		return "is a whole home directory; name the folders below it that are needed";
 	return NULL;

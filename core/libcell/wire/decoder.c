@@ -1,4 +1,5 @@
 #include <cell/internal/decoder.h>
+#include <cell/internal/text.h>
 
 #include <string.h>
 
@@ -41,15 +42,10 @@ static size_t put_byte(struct decoder *decoder, uint8_t byte, char *out)
 
 static size_t put_char(struct decoder *decoder, uint32_t c, char *out)
 {
-	size_t n = c < 0x800 ? 2 : c < 0x10000 ? 3 : 4;
-
 	if (c < 0x80)
 		return put_byte(decoder, (uint8_t)c, out);
 	decoder->is_after_cr = false;
-	for (size_t i = n - 1; i > 0; i--, c >>= 6)
-		out[i] = (char)(0x80 | (c & 0x3f));
-	out[0] = (char)(c | (0xf00u >> n & 0xff));
-	return n;
+	return utf8_put(out, c);
 }
 
 /* The next 16 bits of UTF-16. */
