@@ -2,6 +2,7 @@
 #include "cmd.h"
 
 #include <cell/cell.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/guess.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -13,15 +14,14 @@
 /* The declaration once more as bytes, since that is what a schema is made of. */
 static int schema_make(struct db_table *table, const struct table_table *told)
 {
-	size_t bound = table_table_type.bound(told), len;
-	uint8_t *bytes = cell_arena_alloc(cell_arena(table->call), bound);
+	struct cell_bytes body =
+		message_encode(cell_arena(table->call), &table_table_type, told);
 	struct cell_error err = { .code = 0 };
 	int r;
 
-	if (!bytes)
+	if (!body.at)
 		return command_fail(table->command, -ENOMEM, "no memory for a table");
-	len = (size_t)(table_table_type.encode(told, bytes) - bytes);
-	r = schema_new(&table->schema, bytes, len, &err);
+	r = schema_new(&table->schema, body.at, body.len, &err);
 	/* It is the database's word, not something that was typed. */
 	return r < 0 ? command_fail(table->command, r == -ENOMEM ? r : CELL_INTERNAL,
 				    "celldb sent an invalid table description: %s", err.text)

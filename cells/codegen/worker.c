@@ -8,6 +8,7 @@
 
 #include <cell/cell.h>
 #include <cell/defaults.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
@@ -28,12 +29,10 @@ struct answer {
 static int encode(const struct cell_message_type *type, const void *message,
 		  struct cell_arena *arena, struct blob *ret_blob, struct cell_error *err)
 {
-	uint8_t *bytes = cell_arena_alloc(arena, type->bound(message));
+	struct cell_bytes bytes = message_encode(arena, type, message);
 
-	if (!bytes)
-		return no_memory(err, "a %s", type->name);
-	*ret_blob = (struct blob){ bytes, (size_t)(type->encode(message, bytes) - bytes) };
-	return 0;
+	*ret_blob = (struct blob){ bytes.at, bytes.len };
+	return bytes.at ? 0 : no_memory(err, "a %s", type->name);
 }
 
 /* ---- in the worker ---- */

@@ -2,6 +2,7 @@
 
 #include "group/shipment.h"
 
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <string.h>
 
@@ -165,14 +166,12 @@ int catalog_check_name(const char *name, struct cell_error *err)
 static int propose(struct catalog *catalog, struct cell_call *call,
 		   const struct consensus_listing *listing)
 {
-	uint8_t *data =
-		cell_arena_alloc(cell_arena(call), consensus_listing_type.bound(listing));
+	struct cell_bytes data =
+		message_encode(cell_arena(call), &consensus_listing_type, listing);
 
-	if (!data)
+	if (!data.at)
 		return no_memory(cell_error_slot(call), "an entry");
-	return group_propose(catalog->group, call, data,
-			     (size_t)(consensus_listing_type.encode(listing, data) - data),
-			     NULL);
+	return group_propose(catalog->group, call, data.at, data.len, NULL);
 }
 
 static int create(struct catalog *catalog, struct cell_call *call,

@@ -2,8 +2,9 @@
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
-#include <sodium.h>
+#include <cell/internal/uuid.h>
 #include <string.h>
 
 #define TIMEOUT_MS 5000
@@ -101,23 +102,13 @@ int store_each(struct cell_call *call, const struct key *prefix, bool keys_only,
 	return r;
 }
 
-/* The time first, as the store finds such ids fastest. */
-static void request_id(uint8_t id[static 16])
-{
-	uint64_t now_ms = clock_ms(CLOCK_REALTIME);
-
-	for (int i = 0; i < 6; i++)
-		id[i] = (uint8_t)(now_ms >> (40 - 8 * i));
-	randombytes_buf(id + 6, 10);
-}
-
 int store_commit(struct cell_call *call, struct kv_transaction transaction,
 		 struct kv_outcome *ret_outcome)
 {
 	struct attempt attempt = attempt_begin(call);
 	uint8_t id[16];
 
-	request_id(id);
+	uuid_make(id);
 	transaction.request = id;
 	transaction.n_request = sizeof id;
 	do
@@ -181,16 +172,16 @@ int store_put(struct cell_call *call, const struct key *key,
 	      const struct cell_message_type *type, const void *message, uint64_t lease,
 	      struct kv_operation *ret_put)
 {
-	uint8_t *bytes = cell_arena_alloc(cell_arena(call), type->bound(message));
+	struct cell_bytes value = message_encode(cell_arena(call), type, message);
 
-	if (!bytes)
+	if (!value.at)
 		return no_memory(cell_error_slot(call), "a %s", type->name);
 	*ret_put = (struct kv_operation){
 		.action = KV_ACTION_PUT,
 		.n_key = key->len,
 		.key = key->bytes,
-		.n_value = (size_t)(type->encode(message, bytes) - bytes),
-		.value = bytes,
+		.n_value = value.len,
+		.value = value.at,
 		.lease = lease,
 	};
 	return 0;

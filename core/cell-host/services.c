@@ -2,6 +2,7 @@
 
 #include "../libcell/call/raw.h"
 
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <string.h>
 
@@ -163,28 +164,28 @@ int services_build(struct services *ret_services, const struct ops_schema_report
 	struct builder b = { .arena = arena, .err = err, .invoke = invoke };
 	struct outline_set set = { 0 };
 	struct cell_service *all;
-	uint8_t *schema;
+	struct cell_bytes schema;
 	size_t n = 0;
 	int r = read_files(&b, report, &set);
 
 	if (r < 0)
 		return r;
 	all = cell_arena_calloc(arena, report->n_services + 1, sizeof *all);
-	schema = cell_arena_alloc(arena, outline_set_type.bound(&set) + 1);
-	if (!all || !schema)
+	schema = message_encode(arena, &outline_set_type, &set);
+	if (!all || !schema.at)
 		return no_memory(err, "%zu services", report->n_services);
 	for (size_t i = 0; i < report->n_services; i++) {
 		if (strcmp(report->services[i], ops_service.name) == 0)
 			continue;
 		all[n] = (struct cell_service){ .name = report->services[i],
-						.schema = schema };
+						.schema = schema.at };
 		r = find_methods(&b, &all[n++]);
 		if (r < 0)
 			return r;
 	}
 	/* libcell joins the schemas of all services, so the first one can carry every file.
 	 */
-	all[0].schema_len = (size_t)(outline_set_type.encode(&set, schema) - schema);
+	all[0].schema_len = schema.len;
 	*ret_services = (struct services){ .all = all, .n = n };
 	return 0;
 }

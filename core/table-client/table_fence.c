@@ -12,6 +12,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <macro.cell.h>
 #include <sodium.h>
@@ -169,24 +170,24 @@ static int create(struct cell_call *call, const struct cell_ref *ref, const char
 		.columns = declared_columns,
 		.key = &declared_key,
 	};
-	uint8_t *body =
-		cell_arena_alloc(cell_arena(call), table_table_type.bound(&declaration));
+	struct cell_bytes body =
+		message_encode(cell_arena(call), &table_table_type, &declaration);
 	uint8_t digest[32];
 	struct macro_declared declared = {
 		.name = "table " TABLE_NAME,
 		.n_digest = sizeof digest,
 		.digest = digest,
-		.body = body,
+		.n_body = body.len,
+		.body = body.at,
 	};
 	struct macro_provision_request request = { .n_declared = 1, .declared = &declared };
 	struct macro_provisioned answer;
 	int r;
 
-	if (!body)
+	if (!body.at)
 		return no_memory(cell_error_slot(call), "the table of fencing tokens");
 	declared.ns = strcmp(ref->cell, "celldb") == 0 ? "db" : ref->cell;
-	declared.n_body = (size_t)(table_table_type.encode(&declaration, body) - body);
-	(void)crypto_generichash(digest, sizeof digest, body, declared.n_body, NULL, 0);
+	(void)crypto_generichash(digest, sizeof digest, body.at, body.len, NULL, 0);
 	r = macro_provider_provision(cell_to(call, cell_of(call, ref), call->to_instance),
 				     &request, &answer);
 	if (r == 0 && answer.status)

@@ -1,4 +1,5 @@
 #include <cell/internal/array.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/rename.h>
 
@@ -54,15 +55,12 @@ bool rename_joins_values(const struct table_table *table, const struct lineage *
 static int derive(struct derived *ret, const struct table_table *table,
 		  struct cell_arena *arena, struct cell_error *err)
 {
-	uint8_t *body = cell_arena_alloc(arena, table_table_type.bound(table));
+	struct cell_bytes body = message_encode(arena, &table_table_type, table);
 
-	if (!body)
+	if (!body.at)
 		return no_memory(err, "table %s", table->name);
-	*ret = (struct derived){
-		.body = body,
-		.len = (size_t)(table_table_type.encode(table, body) - body),
-	};
-	return schema_new(&ret->schema, body, ret->len, err);
+	*ret = (struct derived){ .body = body.at, .len = body.len };
+	return schema_new(&ret->schema, body.at, body.len, err);
 }
 
 int rename_derive(struct derived *ret, const struct table_table *table, const char *from,

@@ -4,6 +4,7 @@
 #include "../storage/entries.h"
 
 #include <cell/cell.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <stdlib.h>
 #include <string.h>
@@ -386,16 +387,14 @@ static int answer_write(struct engine *engine, const struct commit *commit,
 			struct cell_error *err)
 {
 	struct record_answer answer = { .at_us = (uint64_t)engine->now_us };
-	uint8_t *reply = cell_arena_alloc(arena, table_committed_type.bound(out));
+	struct cell_bytes reply = message_encode(arena, &table_committed_type, out);
 	struct cell_store_bytes bytes;
 	struct layout_key key;
 	int r;
 
-	if (!reply)
+	if (!reply.at)
 		return no_memory(err, "the database");
-	answer.reply = (struct cell_store_bytes){
-		reply, (size_t)(table_committed_type.encode(out, reply) - reply)
-	};
+	answer.reply = (struct cell_store_bytes){ reply.at, reply.len };
 	memcpy(answer.id, commit->in->id, LAYOUT_ID);
 	r = reply_keep(commit, engine->seal, answer.id, answer.reply, &answer.reply, arena, err);
 	if (r < 0)

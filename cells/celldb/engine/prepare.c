@@ -4,6 +4,7 @@
 #include "reply.h"
 
 #include <cell/cell.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <string.h>
 
@@ -25,19 +26,17 @@ static int prepared_write(struct engine *engine, const struct table_prepare_requ
 			  const struct table_prepared *out, struct cell_arena *arena,
 			  struct cell_error *err)
 {
-	uint8_t *reply = cell_arena_alloc(arena, table_prepared_type.bound(out));
+	struct cell_bytes reply = message_encode(arena, &table_prepared_type, out);
 	const struct draft *draft = &commit->draft;
 	struct cell_store_bytes bytes;
 	struct layout_key key;
 	int r;
 
-	if (!reply)
+	if (!reply.at)
 		return no_memory(err, "a prepared transaction");
 	record->coordinator = in->coordinator;
 	record->at_us = (uint64_t)engine->now_us;
-	record->reply = (struct cell_store_bytes){
-		reply, (size_t)(table_prepared_type.encode(out, reply) - reply)
-	};
+	record->reply = (struct cell_store_bytes){ reply.at, reply.len };
 	r = reply_keep(commit, engine->seal, in->txn, record->reply, &record->reply, arena, err);
 	if (r < 0)
 		return r;

@@ -4,6 +4,7 @@
 #include "serve.h"
 
 #include <cell/cell.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/thread.h>
 #include <errno.h>
@@ -18,22 +19,10 @@
 int tools_copy(struct cell_call *call, const struct catalog_table *table,
 	       const struct table_table **ret)
 {
-	struct cell_arena *arena = cell_arena(call);
-	const struct table_table *told = table->schema->told;
-	size_t size = table_table_type.bound(told);
-	uint8_t *bytes = cell_arena_alloc(arena, size + 1);
-	struct table_table *copy = cell_arena_alloc(arena, sizeof *copy);
-	int r;
-
-	if (!bytes || !copy)
-		return no_memory(cell_error_slot(call), "the declaration of '%s'",
-				 table->name);
-	size = (size_t)(table_table_type.encode(told, bytes) - bytes);
-	r = table_table_type.decode(copy, bytes, size, CELL_DECODE_IN_PLACE, arena,
-				    cell_error_slot(call));
-	if (r == 0)
-		*ret = copy;
-	return r;
+	*ret = message_clone(cell_arena(call), &table_table_type, table->schema->told);
+	return *ret ? 0
+		    : no_memory(cell_error_slot(call), "the declaration of '%s'",
+				table->name);
 }
 
 static int table_tell(struct cell_call *call, const struct view *view,

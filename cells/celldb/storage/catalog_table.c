@@ -5,6 +5,7 @@
 #include "entries.h"
 
 #include <cell/cell.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <stdlib.h>
 #include <string.h>
@@ -63,23 +64,19 @@ int catalog_stored_schema(struct schema **ret, const struct schema *schema,
 			  struct cell_error *err)
 {
 	struct table_table told = *schema->told;
-	struct cell_arena arena;
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
 	struct table_column *columns;
-	uint8_t *bytes, *end;
+	struct cell_bytes body;
 	bool has_sealed = false;
-	int r;
 
 	for (size_t i = 0; i < schema->n_columns; i++)
 		has_sealed = has_sealed || told.columns[i].encrypted;
 	*ret = NULL;
 	if (!has_sealed)
 		return 0;
-	cell_arena_init(&arena, 0);
 	columns = cell_arena_calloc(&arena, told.n_columns, sizeof *columns);
-	if (!columns) {
-		cell_arena_deinit(&arena);
+	if (!columns)
 		return no_memory(err, "the catalog");
-	}
 	for (size_t i = 0; i < told.n_columns; i++) {
 		columns[i] = told.columns[i];
 		columns[i].computed = columns[i].fallback = "";
@@ -97,12 +94,9 @@ int catalog_stored_schema(struct schema **ret, const struct schema *schema,
 	}
 	told.columns = columns;
 	told.n_checks = told.n_references = 0;
-	bytes = cell_arena_alloc(&arena, table_table_type.bound(&told));
-	end = bytes ? table_table_type.encode(&told, bytes) : NULL;
-	r = bytes ? schema_new(ret, bytes, (size_t)(end - bytes), err)
-		  : no_memory(err, "the catalog");
-	cell_arena_deinit(&arena);
-	return r;
+	body = message_encode(&arena, &table_table_type, &told);
+	return body.at ? schema_new(ret, body.at, body.len, err)
+		       : no_memory(err, "the catalog");
 }
 
 /* ---- indexes ------------------------------------------------------------------------------

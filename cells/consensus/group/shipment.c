@@ -3,6 +3,7 @@
 
 #include "inside.h"
 
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
 #include <stdlib.h>
@@ -28,15 +29,13 @@ static int send_first(struct shipment *shipment, const struct consensus_chunk *f
 {
 	struct cell_call *call = shipment->call;
 	const char *node = peers_node(shipment->group->groups->peers, shipment->to);
-	uint8_t *bytes =
-		cell_arena_alloc(cell_arena(call), consensus_chunk_type.bound(first));
-	size_t len;
+	struct cell_bytes bytes =
+		message_encode(cell_arena(call), &consensus_chunk_type, first);
 
-	if (!bytes)
+	if (!bytes.at)
 		return no_memory(cell_error_slot(call), "a snapshot");
-	len = (size_t)(consensus_chunk_type.encode(first, bytes) - bytes);
 	shipment->stream = consensus_install_open(peers_call(call, node));
-	return cell_stream_send_bytes(shipment->stream.stream, bytes, len);
+	return cell_stream_send_bytes(shipment->stream.stream, bytes.at, bytes.len);
 }
 
 int shipment_begin(struct shipment *shipment, uint64_t index)
@@ -148,13 +147,13 @@ void shipment_start(struct group *group, uint64_t member)
 static int keep_first(struct cell_call *call, const struct consensus_chunk *first,
 		      struct consensus_chunk *ret_first)
 {
-	const struct cell_message_type *type = &consensus_chunk_type;
-	uint8_t *bytes = cell_arena_alloc(cell_arena(call), type->bound(first));
+	struct cell_bytes bytes =
+		message_encode(cell_arena(call), &consensus_chunk_type, first);
 
-	if (!bytes)
+	if (!bytes.at)
 		return no_memory(cell_error_slot(call), "a snapshot");
-	return type->decode(ret_first, bytes, (size_t)(type->encode(first, bytes) - bytes), 0,
-			    cell_arena(call), cell_error_slot(call));
+	return message_decode(cell_arena(call), &consensus_chunk_type, bytes, ret_first,
+			      cell_error_slot(call));
 }
 
 static bool is_needed(const struct group *group, const struct consensus_chunk *first)

@@ -12,6 +12,7 @@
 #include "../wal/wal.h"
 
 #include <cell/internal/clock.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <limits.h>
 #include <poll.h>
@@ -101,20 +102,21 @@ static int logs_create(struct recovery *recovery)
 
 static int log_take_over(struct recovery *recovery, uint64_t number)
 {
-	uint8_t *data = cell_arena_alloc(&recovery->arena,
-					 consensus_members_type.bound(&recovery->alone));
-	struct consensus_entry entry = { .kind = CONSENSUS_ENTRY_KIND_MEMBERS, .data = data };
+	struct cell_bytes data =
+		message_encode(&recovery->arena, &consensus_members_type, &recovery->alone);
+	struct consensus_entry entry = { .kind = CONSENSUS_ENTRY_KIND_MEMBERS,
+					 .n_data = data.len,
+					 .data = data.at };
 	struct wal_group *group;
 	struct raft_log log;
-	int r = data ? wal_get_group(recovery->wal, number, &group, recovery->err)
-		     : no_memory(recovery->err, "the members");
+	int r = data.at ? wal_get_group(recovery->wal, number, &group, recovery->err)
+			: no_memory(recovery->err, "the members");
 
 	if (r < 0)
 		return r;
 	log = wal_group_log(group);
 	entry.index = log.last(log.self) + 1;
 	entry.term = term_leap(group);
-	entry.n_data = (size_t)(consensus_members_type.encode(&recovery->alone, data) - data);
 	r = log.append(log.self, &entry, 1);
 	return r < 0 ? cell_wrap(recovery->err, r, "changing the members of log %" PRIu64,
 				 number)

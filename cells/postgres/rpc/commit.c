@@ -12,6 +12,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/row.h>
 #include <sodium.h>
@@ -491,17 +492,14 @@ static int reply_keep(struct committing *c, const struct table_committed *out)
 {
 	struct cell_arena *arena = cell_arena(c->call);
 	struct pg_value *values = cell_arena_calloc(arena, 3, sizeof *values);
-	uint8_t *bytes = cell_arena_alloc(arena, table_committed_type.bound(out));
+	struct cell_bytes reply = message_encode(arena, &table_committed_type, out);
 
-	if (!values || !bytes)
+	if (!values || !reply.at)
 		return no_memory(cell_error_slot(c->call), "a commit of %zu writes",
 				 c->in->n_writes);
 	values[0] = (struct pg_value){ .bytes = c->in->id, .len = ID_SIZE, .oid = BYTEA_OID };
-	values[1] = (struct pg_value){
-		.bytes = bytes,
-		.len = (size_t)(table_committed_type.encode(out, bytes) - bytes),
-		.oid = BYTEA_OID,
-	};
+	values[1] =
+		(struct pg_value){ .bytes = reply.at, .len = reply.len, .oid = BYTEA_OID };
 	values[2] = base_value(c);
 	pg_add(c->session,
 	       "INSERT INTO cell.commits (id, version, reply) "

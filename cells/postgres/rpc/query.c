@@ -10,6 +10,7 @@
 
 #include <cell/cell.h>
 #include <cell/codec.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/table/row.h>
 #include <string.h>
 #include <strings.h>
@@ -29,7 +30,7 @@ static int schema_of(struct cell_call *call, const struct table_column *columns,
 	const struct table_index key = { .name = "" };
 	const struct table_table table = { .store = "query", .name = "query", .columns = loose,
 					   .n_columns = n, .key = &key, .doc = "", .schema = "" };
-	uint8_t *body;
+	struct cell_bytes body;
 
 	*ret = NULL;
 	if (!n)
@@ -56,11 +57,10 @@ static int schema_of(struct cell_call *call, const struct table_column *columns,
 		if (!loose[i].name)
 			return cell_refuse(call, -ENOMEM, "a query");
 	}
-	body = cell_arena_alloc(arena, table_table_type.bound(&table));
-	if (!body)
+	body = message_encode(arena, &table_table_type, &table);
+	if (!body.at)
 		return cell_refuse(call, -ENOMEM, "a query");
-	return schema_new(ret, body, (size_t)(table_table_type.encode(&table, body) - body),
-			  cell_error_slot(call));
+	return schema_new(ret, body.at, body.len, cell_error_slot(call));
 }
 
 static size_t count(const struct schema *schema)

@@ -6,7 +6,10 @@
 #include "../sql/sql.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/table/former.h>
+#include <cell/internal/table/migrate.h>
 #include <string.h>
 
 struct resealing {
@@ -99,23 +102,22 @@ static int schema_with(struct cell_call *call, const struct table_table *told, s
 		       const struct table_column *was, struct schema **ret)
 {
 	struct cell_arena *arena = cell_arena(call);
-	struct table_column *columns = cell_arena_calloc(arena, told->n_columns, sizeof *columns);
+	struct table_column *columns =
+		arena_copy(arena, told->columns, told->n_columns * sizeof *columns);
 	struct table_table copy = *told;
-	uint8_t *body;
+	struct cell_bytes body;
 
 	if (!columns)
 		return cell_refuse(call, -ENOMEM, "table %s", told->name);
-	memcpy(columns, told->columns, told->n_columns * sizeof *columns);
 	columns[i].encrypted = was->encrypted;
 	columns[i].native = was->native;
 	copy.columns = columns;
 	/* Rules of the new version may not hold for it, and are nobody's business here. */
 	copy.n_checks = copy.n_indexes = copy.n_references = 0;
-	body = cell_arena_alloc(arena, table_table_type.bound(&copy));
-	if (!body)
+	body = message_encode(arena, &table_table_type, &copy);
+	if (!body.at)
 		return cell_refuse(call, -ENOMEM, "table %s", told->name);
-	return schema_new(ret, body, (size_t)(table_table_type.encode(&copy, body) - body),
-			  cell_error_slot(call));
+	return schema_new(ret, body.at, body.len, cell_error_slot(call));
 }
 
 #define OLD_NAME "cell_was"

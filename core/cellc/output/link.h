@@ -19,7 +19,7 @@ struct link {
 		struct elf_note note;
 		const char *where; /* "libbank.a(deposit.o)" */
 	} * notes;                 /* one of each kind and name */
-	size_t n_notes, room;
+	size_t n_notes;
 	size_t n_units, n_libraries;
 	struct cell_error *err;
 	const char *file, *member; /* that is read now */
