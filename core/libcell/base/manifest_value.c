@@ -79,6 +79,7 @@ int cell_duration_parse(const char *text, uint64_t *ret_ns)
 		{ "m", 60 * NS_PER_S },
 		{ "min", 60 * NS_PER_S },
 		{ "h", 3600 * NS_PER_S },
+		{ "d", 86400 * NS_PER_S },
 	};
 	uint64_t whole, billionths;
 	const char *rest;

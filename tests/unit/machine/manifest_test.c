@@ -684,8 +684,10 @@ TEST(times_need_a_unit)
 		      { "1.5s", 1500000000 },
 		      { "2m", 120000000000 },
 		      { "2min", 120000000000 },
-		      { "1h", 3600000000000 } };
-	static const char *const none[] = { "", "s", "10", "1.5", "-1s", "1 s", "1d", "1ss" };
+		      { "1h", 3600000000000 },
+		      { "7d", 604800000000000 },
+		      { "0.5d", 43200000000000 } };
+	static const char *const none[] = { "", "s", "10", "1.5", "-1s", "1 s", "1w", "1ss" };
 	uint64_t ns;
 
 	for (size_t i = 0; i < sizeof right / sizeof right[0]; i++) {

@@ -14,7 +14,7 @@ extern "C" {
 int cell_size_parse(const char *text, uint64_t *ret_bytes);
 
 /*
- * "250ms", "10s", "1.5s", "2m", "1h": a unit is required, except for "0".
+ * "250ms", "10s", "1.5s", "2m", "1h", "7d" (of 24 hours): a unit is required, except for "0".
  * Returns 0, -EINVAL or -ERANGE.
  */
 int cell_duration_parse(const char *text, uint64_t *ret_ns);
