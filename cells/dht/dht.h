@@ -13,7 +13,6 @@
 
 struct dht_doctor_handlers;
 struct dht_handlers;
-struct cell_macro_provider;
 struct store;
 struct udp;
 

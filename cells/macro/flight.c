@@ -106,7 +106,6 @@ static void take_off(struct cell_call *call, struct flights *flights)
 		flight->refs++;
 		flight->is_flying = true;
 		flights->n_flying++;
-		flights->started++;
 	}
 }
 
@@ -189,7 +188,6 @@ int flight_join(struct cell_call *call, struct flights *flights, const struct fl
 	flight = *at;
 	if (flight) {
 		flight->refs++;
-		flights->joined++;
 	} else {
 		flight = flight_new(kind, userdata, key, bytes, len);
 		if (!flight)

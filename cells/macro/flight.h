@@ -21,8 +21,6 @@ struct flight;
 struct flights {
 	struct flight *first; /* in the order they were asked for */
 	unsigned n_flying;
-	uint64_t started; /* since the process began: for tests and statistics */
-	uint64_t joined;  /* that found theirs under way */
 };
 
 /* One kind of request. */

@@ -742,9 +742,3 @@ void schema_release(struct schema *schema)
 	cell_arena_deinit(&schema->private->arena);
 	free(schema);
 }
-
-void schema_releasep(struct schema **schema)
-{
-	schema_release(*schema);
-	*schema = NULL;
-}

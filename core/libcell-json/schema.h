@@ -161,7 +161,6 @@ int schema_parse(struct schema **ret_schema, const uint8_t *bytes, size_t len,
 
 /* Accepts NULL. */
 void schema_release(struct schema *schema);
-void schema_releasep(struct schema **schema);
 
 /*
  * The method that TEXT names, among the services that are served: "GreetMany",

@@ -215,7 +215,6 @@ bool raft_get_progress(const struct raft *raft, uint64_t member,
 		*ret_progress = (struct raft_progress){
 			.match = is_self ? raft->durable_index : peer->replica.match,
 			.heard_ns = is_self ? raft->now_ns : peer->replica.heard_ns,
-			.is_snapshotting = peer->replica.flow == RAFT_SNAPSHOTTING,
 		};
 		return true;
 	}

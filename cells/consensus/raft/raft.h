@@ -154,7 +154,6 @@ enum raft_role { RAFT_FOLLOWER, RAFT_PRECANDIDATE, RAFT_CANDIDATE, RAFT_LEADER }
 struct raft_progress {
 	uint64_t match;    /* its log is ours up to here */
 	uint64_t heard_ns; /* when it last answered this leader; 0 = never */
-	bool is_snapshotting;
 };
 
 /* What there is to see; also what the simulator checks its claims on. */

@@ -236,7 +236,6 @@ static void row_take(struct sample_row *row, const struct core_instance_info *in
 		.instance = instance->instance,
 		.state = instance->state,
 		.pid = instance->pid,
-		.up_ms = instance->started_ms_ago,
 		.connections = instance->connections,
 		.memory_bytes = instance->memory_bytes,
 		.cpu_percent = (double)risen(now->cpu_us, before ? before->cpu_us : 0) /

@@ -31,7 +31,6 @@ struct sample_row {
 	char cell[64];
 	enum core_instance_state state;
 	uint32_t pid;
-	uint64_t up_ms;
 	uint32_t connections;
 	uint64_t memory_bytes;
 	double cpu_percent; /* of one CPU */
