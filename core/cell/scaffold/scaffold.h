@@ -40,6 +40,20 @@ extern const struct scaffold scaffold_app;
 extern const char scaffold_proto[], scaffold_header[], scaffold_main_c[], scaffold_rpc_c[],
 	scaffold_manifest[];
 
+/* What follows the first comment of each Makefile: the name, the flags, and where Cell is. */
+#define SCAFFOLD_MAKE_SETTINGS                                                               \
+	"NAME := @NAME@\n"                                                                   \
+	"O := build\n"                                                                       \
+	"CFLAGS ?= -O2 -g\n"                                                                 \
+	"WARNINGS := -Wall -Wextra\n"                                                        \
+	"\n"                                                                                 \
+	"CELL_BIN := $(patsubst %/,%,$(dir $(realpath $(shell command -v cell))))\n"         \
+	"ifeq ($(CELL_BIN),)\n"                                                              \
+	"$(error $$PATH knows no `cell`: add the folder where it is)\n"                      \
+	"endif\n"                                                                            \
+	"CELL := $(abspath $(CELL_BIN)/..)\n"                                                \
+	"CELL_CFLAGS := $(addprefix -I,$(wildcard $(CELL)/include $(CELL)/include/cell/proto $(CELL)/gen))\n"
+
 /*
  * Whether NAME cannot be that of structs and functions in C: a keyword, or a prefix of
  * libcell's own.

@@ -157,18 +157,7 @@ static const char project[] =
 
 static const char makefile[] =
 	"# `cell build` starts what is needed and calls this. Cell is that of the `cell` in $PATH.\n"
-	"\n"
-	"NAME := @NAME@\n"
-	"O := build\n"
-	"CFLAGS ?= -O2 -g\n"
-	"WARNINGS := -Wall -Wextra\n"
-	"\n"
-	"CELL_BIN := $(patsubst %/,%,$(dir $(realpath $(shell command -v cell))))\n"
-	"ifeq ($(CELL_BIN),)\n"
-	"$(error $$PATH knows no `cell`: add the folder where it is)\n"
-	"endif\n"
-	"CELL := $(abspath $(CELL_BIN)/..)\n"
-	"CELL_CFLAGS := $(addprefix -I,$(wildcard $(CELL)/include $(CELL)/include/cell/proto $(CELL)/gen))\n"
+	"\n" SCAFFOLD_MAKE_SETTINGS
 	"CELL_LIBS := $(LDLIBS) $(wildcard $(CELL)/lib/libcell-json.a) $(CELL)/lib/libcell.a -Wl,--as-needed \\\n"
 	"\t-lev -ljansson $(shell pkg-config --libs libprotobuf-c libsodium) -lm -lpthread\n"
 	"\n"
