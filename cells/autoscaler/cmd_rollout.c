@@ -96,7 +96,7 @@ static int history(struct command *command, const struct deploy_deployment *want
 	static const struct show listing = {
 		.rows = "history",
 		.columns = { { .key = "revision" },
-			     { "at_ms", "WHEN", SHOW_DAY },
+			     { "at_ms", "WHEN", .as = SHOW_DAY },
 			     { "bundle", .put = put_bundle },
 			     { .key = "deployer" },
 			     { .key = "outcome" },

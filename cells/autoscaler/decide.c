@@ -111,6 +111,23 @@ static int note_trouble(struct record *record, struct tracker *tracker,
 	return wanted->trouble ? 0 : -ENOMEM;
 }
 
+/* A deployment that is tied to a node follows it to its new name. */
+static int follow_renames(struct record *record, const struct mesh *mesh,
+			  struct cell_arena *arena)
+{
+	int err = 0;
+
+	for (const struct node *node = mesh->nodes; !err && node < mesh->nodes + mesh->n;
+	     node++) {
+		const struct deploy_cell_report *report =
+			node_cell(node, record->wanted.cell);
+
+		if (report && report->former_node[0] && !mesh_find(mesh, report->former_node))
+			err = record_rename(record, report->former_node, node->name, arena);
+	}
+	return err;
+}
+
 int decide(struct record *record, struct tracker *tracker, struct mesh *mesh, uint64_t now_ms,
 	   struct cell_arena *arena)
 {
@@ -129,7 +146,8 @@ int decide(struct record *record, struct tracker *tracker, struct mesh *mesh, ui
 		tracker->window_ms = 0;
 		tracker->memory.n = 0;
 	}
-	err = aim_and_place(record, mesh, room, arena);
+	err = follow_renames(record, mesh, arena);
+	err = err ? err : aim_and_place(record, mesh, room, arena);
 	if (!err && record->wanted.rollout &&
 	    rollout_step(record, &tracker->rollout, mesh, room, now_ms, arena))
 		err = aim_and_place(record, mesh, room, arena);

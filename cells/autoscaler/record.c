@@ -3,30 +3,23 @@
 #include <string.h>
 
 static const struct deploy_placement anywhere = { .node = "" };
-static const struct deploy_policy no_policy = { .node_max = 1 };
 
 void record_open(struct record *record, const struct deploy_deployment *from)
 {
 	struct deploy_deployment *wanted = &record->wanted;
 
 	*wanted = *from;
-	if (wanted->n_revisions > DEPLOYMENT_REVISIONS_MAX)
-		wanted->n_revisions = DEPLOYMENT_REVISIONS_MAX;
 	if (wanted->n_history > HISTORY_MAX)
 		wanted->n_history = HISTORY_MAX;
-	for (size_t i = 0; i < wanted->n_revisions; i++) {
+	for (size_t i = 0; i < wanted->n_revisions; i++)
 		record->revisions[i] = from->revisions[i];
-		if (!from->revisions[i].policy)
-			record->revisions[i].policy = &no_policy;
-	}
 	for (size_t i = 0; i < wanted->n_history; i++)
 		record->history[i] = from->history[i];
 	wanted->revisions = record->revisions;
 	wanted->history = record->history;
 	if (!wanted->placement)
 		wanted->placement = &anywhere;
-	wanted->rollout = NULL;
-	if (from->rollout && record_revision(record, from->rollout->to)) {
+	if (from->rollout) {
 		record->rollout = *from->rollout;
 		wanted->rollout = &record->rollout;
 	}
@@ -86,7 +79,7 @@ void record_conclude(struct record *record, uint64_t number, enum deploy_outcome
 	for (size_t i = 0; i < record->wanted.n_history; i++) {
 		struct deploy_past *past = &record->history[i];
 
-		if (!past->revision || past->revision->number != number ||
+		if (past->revision->number != number ||
 		    past->outcome != DEPLOY_OUTCOME_RUNNING)
 			continue;
 		past->outcome = outcome;
@@ -103,6 +96,25 @@ void record_set_scaling(struct record *record, const struct deploy_scaling *scal
 		wanted->count = scaling->min;
 	if (wanted->scaling && wanted->count > scaling->max)
 		wanted->count = scaling->max;
+}
+
+int record_rename(struct record *record, const char *from, const char *to,
+		  struct cell_arena *arena)
+{
+	struct deploy_placement *placement;
+
+	for (size_t i = 0; i < record->wanted.n_revisions; i++)
+		if (strcmp(record->revisions[i].deployer, from) == 0)
+			record->revisions[i].deployer = to;
+	if (strcmp(record->wanted.placement->node, from) != 0)
+		return 0;
+	placement = cell_arena_alloc(arena, sizeof *placement);
+	if (!placement)
+		return -ENOMEM;
+	*placement = *record->wanted.placement;
+	placement->node = to;
+	record->wanted.placement = placement;
+	return 0;
 }
 
 void record_end(struct record *record)

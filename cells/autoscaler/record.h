@@ -10,7 +10,7 @@
 
 #define HISTORY_MAX 10
 
-/* It points into itself: do not copy it. Placement and policies are never NULL. */
+/* It points into itself: do not copy it. */
 struct record {
 	struct deploy_deployment wanted;
 	struct deploy_revision revisions[DEPLOYMENT_REVISIONS_MAX];
@@ -19,6 +19,7 @@ struct record {
 	struct deploy_revision added; /* for the history: record_add() may be called once */
 };
 
+/* FROM has passed deployment_check(), or has ended and has nothing. */
 void record_open(struct record *record, const struct deploy_deployment *from);
 
 /* The revision NUMBER, or NULL. */
@@ -35,6 +36,10 @@ void record_conclude(struct record *record, uint64_t number, enum deploy_outcome
 
 /* Autoscale by SCALING, and bring the count within its limits. NULL ends autoscaling. */
 void record_set_scaling(struct record *record, const struct deploy_scaling *scaling);
+
+/* The node FROM is called TO now. 0 or -ENOMEM. */
+int record_rename(struct record *record, const char *from, const char *to,
+		  struct cell_arena *arena);
 
 /* Nothing runs any more. The history stays. */
 void record_end(struct record *record);

@@ -20,7 +20,7 @@ static uint32_t part_of(uint32_t count, uint32_t percent)
 
 static uint32_t percent_of(uint32_t part, uint32_t whole)
 {
-	uint32_t percent = (uint32_t)((UINT64_C(100) * part + whole / 2) / whole);
+	uint32_t percent = whole ? (uint32_t)((UINT64_C(100) * part + whole / 2) / whole) : 0;
 
 	return percent || !part ? percent : 1;
 }
@@ -54,8 +54,7 @@ size_t steps_make(struct step steps[static DEPLOYMENT_STEPS_MAX],
 			continue;
 		/* There, each instance gets the same part of the calls. */
 		if (kind == DEPLOY_STRATEGY_ROLLING) {
-			step.weight_before =
-				proven ? percent_of(proven, proven + step.old) : 0;
+			step.weight_before = percent_of(proven, proven + step.old);
 			step.weight = percent_of(step.new, step.new + step.old);
 		}
 		if (percent == 0)

@@ -53,8 +53,7 @@ static int remember(struct store *store, struct cell_bytes bytes, uint64_t modif
 		    struct cell_error *err)
 {
 	struct deployment fresh = { .bytes.len = bytes.len }, *deployment = NULL;
-	int r = message_decode(&fresh.arena, &deploy_deployment_type, bytes, &fresh.wanted,
-			       err);
+	int r = deployment_decode(&fresh.arena, bytes, &fresh.wanted, err);
 
 	if (r == 0)
 		fresh.bytes.at = (const uint8_t *)cell_arena_strndup(&fresh.arena,
@@ -175,6 +174,8 @@ int store_put(struct store *store, struct cell_call *call,
 	if (old && bytes.at && (modified || store->kind != STORE_CONSENSUS) &&
 	    old->bytes.len == bytes.len && memcmp(old->bytes.at, bytes.at, bytes.len) == 0)
 		return 0;
+	if (deployment_check(wanted, cell_error_slot(call)))
+		return cell_error(call)->code;
 	if (store->kind == STORE_NONE)
 		return deployment_needs_cluster(cell_error_slot(call));
 	/* By the clock, so that two lone nodes that join never have the same one. */

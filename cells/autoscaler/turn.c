@@ -55,8 +55,7 @@ static int import(struct autoscaler *autoscaler, struct cell_call *call,
 	const struct deploy_cell_report *report;
 	const struct deployment *known;
 
-	if (message_decode(cell_arena(call), &deploy_deployment_type, bytes, &copy,
-			   cell_error_slot(call)))
+	if (deployment_decode(cell_arena(call), bytes, &copy, cell_error_slot(call)))
 		return 0;
 	report = node_cell(node, copy.cell);
 	if (!report || report->generation != copy.generation ||
@@ -107,8 +106,7 @@ static void log_changes(const struct deploy_deployment *was, const struct record
 			 "deployment=%s from=%u to=%u reason=\"%s\"", is->cell, was->count,
 			 is->count,
 			 cell_log_quote(quoted, sizeof quoted, tracker->decision.reason));
-	if (is->n_history && is->history[0].revision &&
-	    is->history[0].outcome != was->history[0].outcome)
+	if (is->history[0].outcome != was->history[0].outcome)
 		cell_log(is->history[0].outcome == DEPLOY_OUTCOME_DONE ? CELL_LOG_INFO
 								       : CELL_LOG_WARN,
 			 "rollout", outcomes[is->history[0].outcome],

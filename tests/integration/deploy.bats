@@ -80,6 +80,9 @@ node_pids_exist() { [ -n "$(node_pids "$1")" ]; }
 	shop_version bad FAULT=start
 	run -8 cell deploy "$shop"
 	[[ "$output" = *'no licence'*'revision 3 of shop was rolled back' ]]
+	shop_version bad FAULT=quit
+	run -8 cell deploy "$shop"
+	[[ "$output" = *'status 0'*'revision 4 of shop was rolled back' ]]
 	[ "$(shop_label)" = one ]
 	cell health
 }
@@ -119,6 +122,15 @@ node_pids_exist() { [ -n "$(node_pids "$1")" ]; }
 	[ "$(node_pids shop | wc -l)" -eq 2 ]
 	run -3 cell scale greeter 2
 	[[ "$output" = *'`cell deploy greeter --instances N` adds instances'* ]]
+}
+
+@test "a deployment that is tied to its node follows a rename" {
+	cell deploy "$shop" --node "${name[1]}"
+	mesh_down 1
+	cell -q init --name "other-$$"
+	mesh_again 1
+	[ "$(shop_label)" = one ]
+	cell scale shop 2
 }
 
 @test "a later cluster imports the deployment" {

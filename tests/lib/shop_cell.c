@@ -1,7 +1,7 @@
 /*
  * The method Add of tally.proto, for deploying. Each call adds a byte to the file
  * /state/LABEL-INSTANCE. It computes for $WORK_US and waits for $WAIT_MS. $FAULT makes it
- * crash, hang or fail.
+ * crash, hang, fail, quit, or refuse to start.
  */
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
@@ -49,5 +49,7 @@ int main(void)
 			  ? cell_refuse(call, CELL_FAILED_PRECONDITION, "no licence")
 			  : cell_serve(call, &tally_service, &handlers, &fd);
 
+	if (has_fault("quit"))
+		return 0;
 	return cell_exit(call, err ? err : cell_loop_run(call));
 }

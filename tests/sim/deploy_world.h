@@ -195,9 +195,10 @@ static inline const struct deploy_report *report_make(const struct machine *mach
 	struct deploy_report *report = scratch(1, sizeof *report);
 	static const char *const deployers[] = { "n0000" };
 
-	*cell = (struct deploy_cell_report){ "shop", machine->generation,
-					     world.wanted.n_revisions, reports,
-					     (uint32_t)machine->n };
+	*cell = (struct deploy_cell_report){
+		"shop",  machine->generation,  world.wanted.n_revisions,
+		reports, (uint32_t)machine->n, ""
+	};
 	for (size_t r = 0; r < world.wanted.n_revisions; r++) {
 		struct deploy_load *load = scratch(1, sizeof *load);
 		uint64_t number = world.wanted.revisions[r].number;

@@ -25,19 +25,28 @@
 
 /* ---- releases ---- */
 
+static bool names_node(const struct deploy_deployment *wanted, const char *node)
+{
+	for (size_t i = 0; i < wanted->n_revisions; i++)
+		if (strcmp(wanted->revisions[i].deployer, node) == 0)
+			return true;
+	return node[0] && strcmp(wanted->placement->node, node) == 0;
+}
+
 int admit_deployment(struct nucleus *nucleus, struct cell_call *call, struct cell_bytes bytes)
 {
 	struct deploy_kept kept = { .settled = "" };
 	struct deploy_deployment wanted;
 	struct holding *holding;
-	int err = message_decode(cell_arena(call), &deploy_deployment_type, bytes, &wanted,
-				 cell_error_slot(call));
+	int err = deployment_decode(cell_arena(call), bytes, &wanted, cell_error_slot(call));
 
 	holding = err ? NULL : holding_find(&nucleus->agent, wanted.cell);
 	if (err || (holding && holding->wanted.generation >= wanted.generation))
 		return err;
 	if (holding)
 		kept = holding->kept;
+	if (!holding || !names_node(&wanted, kept.node))
+		kept.node = nucleus->node;
 	kept.n_deployment = bytes.len;
 	kept.deployment = bytes.at;
 	err = holding_put(&nucleus->agent, &kept, &holding, cell_error_slot(call));

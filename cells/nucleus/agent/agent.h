@@ -12,21 +12,22 @@
 #include <cell/internal/list.h>
 #include <cell/internal/manifest.h>
 
-#define AGENT_HASH_SIZE 80
 #define AGENT_PATH_SIZE 256
+#define AGENT_RETIRED_MAX 64
 
 /* One revision on this node. It is free if its number is 0. */
 struct slot {
 	uint64_t number;
-	char bundle[AGENT_HASH_SIZE];
+	char bundle[DEPLOYMENT_HASH_SIZE];
 	char manifest[AGENT_PATH_SIZE]; /* "": the bundle is not here and checked */
 	bool is_fetching;
 	uint32_t fetched_percent;
 	unsigned n_spawning;
-	bool is_retiring; /* a spawn may fail because we have retired its instance */
 	uint64_t stuck_ms; /* as last measured */
 	uint32_t failures;
-	uint64_t last_failed;              /* that instance */
+	uint64_t last_seen, last_failed; /* instances */
+	uint64_t
+		suspect_above; /* instances above it replace one that ended by itself; or 0 */
 	uint64_t pause_ms, retry_ms;       /* after a failure: how long, and until when */
 	char reason[CELL_ERROR_TEXT_MAX];  /* of the last failure */
 	char refusal[CELL_ERROR_TEXT_MAX]; /* it lasts until the next order */
@@ -54,6 +55,8 @@ struct holding {
 
 	bool is_matching; /* match.c has a task for it */
 	struct cell_event changed;
+	uint64_t retired[AGENT_RETIRED_MAX]; /* the last instances that it has retired */
+	size_t n_retired;
 	struct list samples; /* meter.c's */
 	bool has_metric;
 	double metric;

@@ -65,21 +65,6 @@ static void slots_follow(struct holding *holding, bool is_new_attempt)
 	memcpy(holding->slots, slots, sizeof slots);
 }
 
-static int check(const struct deploy_deployment *wanted, struct cell_error *err)
-{
-	bool is_valid = cell_name_is_valid(wanted->cell) && wanted->release &&
-			wanted->n_revisions <= DEPLOYMENT_REVISIONS_MAX;
-
-	for (size_t i = 0; is_valid && i < wanted->n_revisions; i++)
-		is_valid = wanted->revisions[i].number && wanted->revisions[i].policy &&
-			   deployment_revision(wanted, wanted->revisions[i].number) ==
-				   &wanted->revisions[i] &&
-			   strlen(wanted->revisions[i].bundle) < AGENT_HASH_SIZE;
-	return is_valid ? 0
-			: cell_fail(err, CELL_INVALID_ARGUMENT,
-				    "the deployment of '%.63s' makes no sense", wanted->cell);
-}
-
 /* Read the encoded Kept BYTES into the zeroed FRESH. */
 static int parse(struct holding *fresh, struct cell_bytes bytes, struct cell_error *err)
 {
@@ -87,10 +72,9 @@ static int parse(struct holding *fresh, struct cell_bytes bytes, struct cell_err
 	int r = message_decode(&fresh->arena, &deploy_kept_type, bytes, &fresh->kept, err);
 
 	r = r ? r
-	      : message_decode(&fresh->arena, &deploy_deployment_type,
-			       (struct cell_bytes){ kept->n_deployment, kept->deployment },
-			       &fresh->wanted, err);
-	r = r ? r : check(&fresh->wanted, err);
+	      : deployment_decode(&fresh->arena,
+				  (struct cell_bytes){ kept->n_deployment, kept->deployment },
+				  &fresh->wanted, err);
 	return r || !kept->accepted
 		       ? r
 		       : deployment_grant(kept->accepted, &fresh->arena, &fresh->grant, err);

@@ -63,12 +63,25 @@ static void fetch(struct holding *holding, struct cell_call *call, uint64_t numb
 		slot->is_fetching = false;
 }
 
-static void note_failure(struct slot *slot, const char *reason)
+static void hold_back(struct slot *slot, const char *reason)
 {
-	slot->failures++;
+	uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+
 	(void)snprintf(slot->reason, sizeof slot->reason, "%s", reason);
+	if (now_ms < slot->retry_ms)
+		return;
+	if (now_ms - slot->retry_ms > PAUSE_MAX_MS)
+		slot->pause_ms = 0;
 	slot->pause_ms = backoff_next(slot->pause_ms, PAUSE_MIN_MS, PAUSE_MAX_MS);
-	slot->retry_ms = clock_ms(CLOCK_MONOTONIC) + slot->pause_ms;
+	slot->retry_ms = now_ms + slot->pause_ms;
+}
+
+static bool was_retired(const struct holding *holding, uint64_t instance)
+{
+	for (size_t i = 0; i < AGENT_RETIRED_MAX; i++)
+		if (holding->retired[i] == instance)
+			return true;
+	return false;
 }
 
 static void spawn(struct holding *holding, struct cell_call *call, uint64_t number)
@@ -90,8 +103,8 @@ static void spawn(struct holding *holding, struct cell_call *call, uint64_t numb
 	} else if (err == CELL_FAILED_PRECONDITION) {
 		(void)snprintf(slot->refusal, sizeof slot->refusal, "%s",
 			       cell_error(call)->text);
-	} else if (err && !slot->is_retiring) {
-		note_failure(slot, cell_error(call)->text);
+	} else if (err) {
+		hold_back(slot, cell_error(call)->text);
 	}
 }
 
@@ -109,12 +122,13 @@ static void retire(struct holding *holding, struct cell_call *call, uint64_t ins
 			failed && failed->stuck_ms >= DEPLOYMENT_HANG_MS ? HUNG_DRAIN_MS : 0,
 	};
 
+	holding->retired[holding->n_retired++ % AGENT_RETIRED_MAX] = instance;
 	(void)core_retire(call, &request, &(struct core_instance_info){ 0 });
 }
 
 static void keep(struct holding *holding, struct cell_call *call, uint64_t unused)
 {
-	char bundles[DEPLOYMENT_REVISIONS_MAX][AGENT_HASH_SIZE];
+	char bundles[DEPLOYMENT_REVISIONS_MAX][DEPLOYMENT_HASH_SIZE];
 	const char *hashes[DEPLOYMENT_REVISIONS_MAX];
 	struct registry_keep_request request = { holding->cell, holding->wanted.n_revisions,
 						 hashes };
@@ -170,7 +184,6 @@ static void match_slot(struct turn *turn, struct slot *slot, const struct deploy
 		n += info->state != CORE_INSTANCE_STATE_DRAINING;
 		n_failed += info->state == CORE_INSTANCE_STATE_FAILED;
 	}
-	slot->is_retiring = n > wanted || (slot->is_retiring && slot->n_spawning);
 	for (size_t i = 0; i < sizeof least_missed / sizeof *least_missed; i++)
 		retire_surplus(turn, slot->number, least_missed[i], &n, wanted);
 	if (!share || holding_refusal(holding, slot))
@@ -266,6 +279,29 @@ void match_wake(struct holding *holding)
 		holding->is_matching = false;
 }
 
+/*
+ * A crash is the version's failure. Another end that we did not order may be the owner's
+ * doing, or the node stops. It counts only if it happens to the successor, too.
+ */
+static void note_end(const struct holding *holding, struct slot *slot,
+		     const struct core_instance_info *info)
+{
+	bool has_crashed = info->state == CORE_INSTANCE_STATE_BACKOFF ||
+			   info->state == CORE_INSTANCE_STATE_FAILED;
+
+	if (info->instance > slot->last_seen)
+		slot->last_seen = info->instance;
+	if ((!has_crashed && info->state != CORE_INSTANCE_STATE_GONE) ||
+	    info->instance <= slot->last_failed || was_retired(holding, info->instance))
+		return;
+	if (has_crashed || (slot->suspect_above && info->instance > slot->suspect_above))
+		slot->failures++;
+	if (has_crashed)
+		slot->last_failed = info->instance;
+	slot->suspect_above = slot->last_seen;
+	hold_back(slot, info->reason);
+}
+
 void match_instance(struct nucleus *nucleus, const struct core_instance_info *info)
 {
 	struct holding *holding;
@@ -276,12 +312,8 @@ void match_instance(struct nucleus *nucleus, const struct core_instance_info *in
 		if (info && strcmp(info->cell, holding->cell) != 0)
 			continue;
 		slot = info ? holding_slot(holding, instance_revision(info)) : NULL;
-		if (slot && info->instance > slot->last_failed &&
-		    (info->state == CORE_INSTANCE_STATE_BACKOFF ||
-		     info->state == CORE_INSTANCE_STATE_FAILED)) {
-			slot->last_failed = info->instance;
-			note_failure(slot, info->reason);
-		}
+		if (slot)
+			note_end(holding, slot, info);
 		if (slot || holding->is_told)
 			match_wake(holding);
 	}

@@ -255,6 +255,9 @@ int meter_end(struct reading *reading, struct cell_call *call,
 						   .generation = holding->wanted.generation,
 						   .n_revisions = n,
 						   .revisions = reports };
+	if (strcmp(holding->kept.node, holding->nucleus->node) != 0)
+		ret_report->former_node =
+			cell_arena_strdup(cell_arena(call), holding->kept.node);
 	for (size_t i = 0; !err && i < n; i++)
 		err = report_slot(reading, call, &holding->slots[i], &reports[i]);
 	for (size_t i = 0; i < reading->instances.n; i++) {

@@ -3,6 +3,9 @@
 #include "arena_fixture.h"
 #include "test.h"
 
+#include <cell/internal/path.h>
+#include <stdlib.h>
+
 static struct agent agent;
 static struct holding *holding;
 static struct cell_error err;
@@ -37,6 +40,9 @@ static int send(const char *cell, uint64_t serial, const char *from, const char 
 		.release =
 			&(struct deploy_release){ .n_grant = grant.len, .grant = grant.at },
 		.stable = phase == DEPLOY_PHASE_FINISHING ? 2 : 1,
+		.placement = &(struct deploy_placement){ 0 },
+		.n_history = 1,
+		.history = &(struct deploy_past){ .revision = revisions },
 		.n_revisions = 2,
 		.revisions = revisions,
 		.rollout = &(struct deploy_rollout){ 1, 2, .phase = phase },
@@ -92,22 +98,17 @@ TEST(a_revision_with_another_bundle_is_not_loaded_any_more)
 	ck_assert_str_eq(holding_slot(holding, 2)->manifest, "new/shop.cell");
 }
 
-/* Version 1 of a node's file. The record inside is also what consensus has. */
-static const char version_1[] =
-	"cell deployment 1\012\012\272\001\012\004shop\020\304\265\226\240\2534\032<"
-	"\012*\012\004shop\020\345\263\226\240\2534\032\013\012\011sha256:ab\042\016"
-	"/src/shop.cell\022\003key\032\011signature(\003:\004\032\002n1@\001J/\010\001"
-	"\022\011sha256:ab\032\002n1\042\016/src/shop.cell*\002 \0200d:\006\012\002n"
-	"1\020\003Z0\012%\010\001\022\011sha256:ab\032\002n1\042\016/src/shop.cell*\002"
-	" \020\030\361\263\226\240\2534 \001`\001\022<\012*\012\004shop\020\345\263\226"
-	"\240\2534\032\013\012\011sha256:ab\042\016/src/shop.cell\022\003key\032\011"
-	"signature\032\011sha256:ab\042,\010\001\022\011sha256:ab\032\035registry/bu"
-	"ndles/ab/shop.cell";
-
+/* The record inside the file is also what consensus has. */
 TEST(reads_version_1_and_writes_it_again)
 {
-	struct cell_bytes file = { sizeof version_1 - 1, (const uint8_t *)version_1 }, again;
+	struct cell_bytes file, again;
+	const char *path =
+		cell_arena_printf(&arena, "%s/tests/fuzz/corpus/deployment_fuzz/version-1",
+				  getenv("CELL_TOP") ?: ".");
+	char *bytes;
 
+	ck_assert_int_eq(path_read(path, 4096, &arena, &bytes, &file.len, &err), 0);
+	file.at = (const uint8_t *)bytes;
 	ck_assert_int_eq(holding_decode(&agent, file, &holding, &err), 0);
 	ck_assert_str_eq(holding->cell, "shop");
 	ck_assert_uint_eq(holding->wanted.count, 3);

@@ -2,12 +2,14 @@
 #pragma once
 
 #include <cell/internal/encode.h>
+#include <cell/internal/manifest.h>
 #include <deploy.cell.h>
 #include <string.h>
 
 /* Revisions of a cell that run at one time. */
 #define DEPLOYMENT_REVISIONS_MAX 4
 #define DEPLOYMENT_COUNT_MAX     100000
+#define DEPLOYMENT_HASH_SIZE     80
 #define DEPLOYMENT_STEPS_MAX     16
 #define DEPLOYMENT_PERIOD_MIN_MS 1000
 /* A version hangs if a call, or a question to an instance, has waited so long. */
@@ -54,6 +56,46 @@ static inline uint32_t deployment_share(const struct deploy_revision *revision,
 	const struct deploy_share *share = deployment_find_share(revision, node);
 
 	return share ? share->count : 0;
+}
+
+/* 0, or CELL_INVALID_ARGUMENT: it lacks a part that all readers rely on. */
+static inline int deployment_check(const struct deploy_deployment *it, struct cell_error *err)
+{
+	const struct deploy_rollout *rollout = it->rollout;
+	bool is_valid =
+		cell_name_is_valid(it->cell) && it->release && it->placement &&
+		it->count <= DEPLOYMENT_COUNT_MAX &&
+		(!it->scaling || (it->scaling->min <= it->scaling->max &&
+				  it->scaling->max <= DEPLOYMENT_COUNT_MAX)) &&
+		it->n_revisions <= DEPLOYMENT_REVISIONS_MAX && it->n_history > 0 &&
+		(!rollout || (deployment_revision(it, rollout->to) &&
+			      (unsigned)rollout->phase <= DEPLOY_PHASE_ROLLING_BACK)) &&
+		(it->ended || deployment_revision(it, it->stable) ||
+		 (!it->stable && rollout && rollout->phase == DEPLOY_PHASE_STARTING));
+
+	for (size_t i = 0; is_valid && i < it->n_revisions; i++) {
+		const struct deploy_revision *revision = &it->revisions[i];
+
+		is_valid = revision->number && revision->policy &&
+			   deployment_revision(it, revision->number) == revision &&
+			   strlen(revision->bundle) < DEPLOYMENT_HASH_SIZE;
+	}
+	for (size_t i = 0; is_valid && i < it->n_history; i++)
+		is_valid = it->history[i].revision &&
+			   (unsigned)it->history[i].outcome <= DEPLOY_OUTCOME_REPLACED;
+	return is_valid ? 0
+			: cell_fail(err, CELL_INVALID_ARGUMENT,
+				    "the deployment of '%.63s' makes no sense", it->cell);
+}
+
+/* Decode BYTES into ARENA, and check them. */
+static inline int deployment_decode(struct cell_arena *arena, struct cell_bytes bytes,
+				    struct deploy_deployment *ret_deployment,
+				    struct cell_error *err)
+{
+	int r = message_decode(arena, &deploy_deployment_type, bytes, ret_deployment, err);
+
+	return r ? r : deployment_check(ret_deployment, err);
 }
 
 /* What RELEASE grants, in ARENA; it names a bundle. This does not check the signature. */
