@@ -25,6 +25,7 @@ static const struct opts_command *const verbs[] = {
 	/* Deploy */
 	&bundle_verb.table,
 	&bundles_verb.table,
+	&share_verb.table,
 
 	/* Configure */
 	&index_verb.table,

@@ -13,6 +13,7 @@ struct options {
 	const char *index;
 	const char *name;
 	const char *package;
+	const char *node;
 	const char *key;
 	const char *address;
 	const char *push_address;
@@ -36,7 +37,7 @@ extern const struct registry_verb search_verb, show_verb, index_verb;
 extern const struct registry_verb install_verb, update_verb, remove_verb, list_verb;
 extern const struct registry_verb why_verb, prepare_verb, vendor_verb, verify_verb;
 extern const struct registry_verb init_verb, publish_verb, yank_verb, key_verb;
-extern const struct registry_verb trust_verb, bundle_verb, bundles_verb;
+extern const struct registry_verb trust_verb, bundle_verb, bundles_verb, share_verb;
 
 /* Completes the first argument of `trust`. */
 opts_offer_fn trust_offer;
@@ -57,6 +58,12 @@ opts_offer_fn trust_offer;
 	{                                                                                    \
 		0, "index", OPTS_TEXT, offsetof(struct options, index), "NAME",              \
 			.help = "use only this index"                                        \
+	}
+
+#define OPTION_NODE                                                                          \
+	{                                                                                    \
+		0, "node", OPTS_TEXT, offsetof(struct options, node), "NODE",                \
+			.help = "use what this node shares, and no index of your own"        \
 	}
 
 #define OPTION_KEY                                                                           \

@@ -1,9 +1,11 @@
 /* cell registry bundle and bundles: give the node a version of a cell, and list them. */
-#include "cmd.h"
+#include "cmd_workspace.h"
 
 #include "base/disk.h"
+#include "build/build.h"
 #include "bundle/pack.h"
 #include "bundle/pieces.h"
+#include "store/lent.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
@@ -94,33 +96,97 @@ static int bundle(struct command *command, const char *path, const char *source)
 	return 0;
 }
 
+/* The cell called WANTED; without that, the package's only one, or the one of its name. */
+static int choose_cell(struct command *command, const struct pin *pin, const char *wanted,
+		       const char **ret_cell)
+{
+	struct strings cells = { 0 };
+
+	for (size_t i = 0; i < pin->package.cells.n; i++)
+		strings_add(&cells, package_cell_name(pin->package.cells.items[i]));
+	if (!cells.n)
+		return command_fail(command, CELL_FAILED_PRECONDITION, "%s provides no cell",
+				    pin_label(pin));
+	*ret_cell = wanted ?: cells.n == 1 ? cells.items[0] : pin->release.name;
+	if (strings_has(&cells, *ret_cell))
+		return 0;
+	return command_fail(command, CELL_INVALID_ARGUMENT,
+			    "%s provides the cells %s; choose one with --cell",
+			    pin_label(pin), strings_join(&cells, ", "));
+}
+
+static int bundle_package(struct command *command, const struct options *options)
+{
+	struct workspace workspace = { .command = command,
+				       .is_offline = options->is_offline };
+	const char *cell = NULL, *products;
+	struct pin *pin;
+	int r = options->node ? lent_indexes(command, options->node, &workspace.indexes) : 0;
+
+	if (r == 0)
+		r = target_select(&workspace, options->package, options->index, &pin);
+	for (size_t i = 0; r == 0 && options->node && i < workspace.lock.n; i++)
+		r = lent_source(command, options->node, workspace.lock.pins[i]);
+	if (r == 0)
+		r = workspace_fetch(&workspace);
+	if (r == 0)
+		r = choose_cell(command, pin, options->name, &cell);
+	if (r == 0)
+		r = build_pin(command, pin, &products);
+	if (r != 0)
+		return r;
+	return bundle(command, string_format("%s/cells/%s/%s.cell", products, cell, cell),
+		      "");
+}
+
 static int run_bundle(struct command *command, const struct options *options)
 {
+	const char *what = command_arg(command, 0);
 	char path[PATH_MAX];
 
-	(void)options;
+	if (!what == !options->package)
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "name a cell's folder or --package NAME, but not both");
+	if (what && (options->name || options->index || options->node || options->is_offline))
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "--cell, --index, --node and --offline need --package");
 	if (sodium_init() < 0)
 		return command_fail(command, CELL_INTERNAL, "libsodium does not start");
-	return manifest_path_find(command, command_arg(command, 0), path)
-		       ?: bundle(command, path, path);
+	if (options->package)
+		return bundle_package(command, options);
+	return manifest_path_find(command, what, path) ?: bundle(command, path, path);
 }
+
+static const struct opts_option bundle_options[] = {
+	{ 'p', "package", OPTS_TEXT, offsetof(struct options, package), "NAME[@VERSION]",
+	  .help = "build a published package, and do not install it" },
+	{ 0, "cell", OPTS_TEXT, offsetof(struct options, name), "NAME",
+	  .help = "which of its cells, if it has several" },
+	OPTION_ONLY_INDEX,
+	OPTION_OFFLINE,
+	OPTION_NODE,
+	{ 0 },
+};
+
+static const struct opts_argument bundle_arguments[] = {
+	{ "PATH", .help = "a manifest, or its folder", .words = OPTS_FILE,
+	  .is_optional = true },
+	{ 0 },
+};
+
+static const struct opts_example bundle_examples[] = {
+	{ "cell registry bundle ./hello", "the cell in this folder" },
+	{ "cell registry bundle --package weather", "the latest release" },
+	{ 0 },
+};
 
 const struct registry_verb bundle_verb = {
 	.table = { .name = "bundle",
 		   .summary = "store a version of a cell on your node, and print its hash",
 		   .text = "It starts nothing. `cell deploy` does this step by itself.",
-		   .examples =
-			   (const struct opts_example[]){
-				   { "cell registry bundle ./hello",
-				     "the cell in this folder" },
-				   { 0 },
-			   },
-		   .arguments =
-			   (const struct opts_argument[]){
-				   { "PATH", .help = "a manifest, or its folder",
-				     .words = OPTS_FILE },
-				   { 0 },
-			   },
+		   .examples = bundle_examples,
+		   .options = bundle_options,
+		   .arguments = bundle_arguments,
 		   .has_json = true },
 	.run = run_bundle,
 };
@@ -130,7 +196,7 @@ static int run_bundles(struct command *command, const struct options *options)
 	static const struct show listing = {
 		.rows = "bundles",
 		.columns = { { .key = "cell" },
-			     { .key = "size_bytes" },
+			     { .key = "size_bytes", .title = "SIZE" },
 			     { .key = "used_ms", .as = SHOW_AGE },
 			     { .key = "hash", .may_shrink = true } },
 		.none = "this node has no bundles",

@@ -30,28 +30,12 @@ static int find_version(struct workspace *workspace, const char *index,
 	struct listing listing;
 	int r = workspace_lookup(workspace, index, wanted->name, &index, &listing);
 
-	if (r < 0)
-		return r;
-	release = wanted->version ? listing_release(&listing, wanted->version)
-				  : listing_latest(&listing);
-	/* If none is offered, the last one says why. */
-	if (!release && !wanted->version && listing.n_releases)
-		release = &listing.releases[listing.n_releases - 1];
-	if (!release)
-		return command_fail(workspace->command, CELL_NOT_FOUND,
-				    "%s has no release %s (see: cell registry show %s)",
-				    wanted->name, wanted->version ? wanted->version : "yet",
-				    wanted->name);
-	if (release_is_revoked(release))
-		return command_fail(workspace->command, CELL_PERMISSION_DENIED,
-				    "%s %s is revoked: its key had expired", release->name,
-				    release->version);
-	if (release->is_yanked)
-		return command_fail(workspace->command, CELL_NOT_FOUND, "%s %s is yanked%s%s",
-				    release->name, release->version,
-				    *release->yank_reason ? ": " : "", release->yank_reason);
-	wanted->version = release->version;
-	return 0;
+	if (r == 0)
+		r = listing_choose(&listing, wanted->version, &release,
+				   &workspace->command->error);
+	if (r == 0)
+		wanted->version = release->version;
+	return r;
 }
 
 static int add(struct workspace *workspace, struct dependency wanted, struct goal *goal)
@@ -113,6 +97,26 @@ static int check_options(const struct workspace *workspace, const struct options
 	else if (!workspace->project && !command->opts.n_args && !workspace->before.n)
 		why = "name a package: nothing is installed, and there is no " PACKAGE_FILE;
 	return why ? command_fail(command, CELL_INVALID_ARGUMENT, "%s", why) : 0;
+}
+
+int target_select(struct workspace *workspace, const char *argument, const char *index,
+		  struct pin **ret_pin)
+{
+	struct dependency wanted = { 0 };
+	struct goal goal = { 0 };
+	int r = parse_argument(workspace->command, argument, &wanted);
+
+	wanted.index = index;
+	workspace->package = (struct package){ .text = "" };
+	if (r == 0)
+		r = add(workspace, wanted, &goal);
+	if (r == 0)
+		r = workspace_resolve(workspace, &goal);
+	if (r == 0)
+		*ret_pin = lock_find(
+			&workspace->lock, wanted.name,
+			package_dependency(&workspace->package, wanted.name)->version);
+	return r == 0 && wanted.version ? check_exact(workspace, wanted.name) : r;
 }
 
 static int run(struct command *command, const struct options *options)

@@ -1,22 +1,9 @@
 /* cell registry search: find packages by words. */
 #include "cmd.h"
 
-#include "index/index.h"
-#include "index/snapshot.h"
-
-#include <stdlib.h>
-#include <string.h>
-
-struct hit {
-	struct snapshot_row row;
-	const char *index;
-	unsigned score;
-};
-
-struct hits {
-	struct hit *items;
-	size_t n;
-};
+#include "index/config.h"
+#include "index/search.h"
+#include "store/lent.h"
 
 static struct strings split_words(const struct command *command)
 {
@@ -25,42 +12,6 @@ static struct strings split_words(const struct command *command)
 	for (size_t i = 0; command_arg(command, i); i++)
 		text_add_words(&words, command_arg(command, i));
 	return words;
-}
-
-static unsigned score_of(const struct snapshot_row *row, const struct strings *words)
-{
-	unsigned score = 0;
-
-	for (size_t i = 0; i < words->n; i++)
-		if (!strcasecmp(row->name, words->items[i]))
-			score += 4;
-		else if (strcasestr(row->name, words->items[i]))
-			score += 2;
-		else if (strcasestr(row->keywords, words->items[i]))
-			score += 1;
-	return score;
-}
-
-static int best_first(const void *a, const void *b)
-{
-	const struct hit *left = a, *right = b;
-
-	if (left->score != right->score)
-		return left->score > right->score ? -1 : 1;
-	return strcmp(left->row.name, right->row.name) ?: strcmp(left->index, right->index);
-}
-
-static void hits_add(struct hits *hits, const struct index *index,
-		     const struct strings *words)
-{
-	size_t n;
-	const struct snapshot_row *rows = snapshot_search(index->snapshot, words, &n);
-
-	for (size_t i = 0; i < n; i++)
-		if (rows[i].version[0])
-			array_add(hits->items, hits->n,
-				  (struct hit){ rows[i], index->name,
-						score_of(&rows[i], words) });
 }
 
 static json_t *hits_json(const struct hits *hits)
@@ -106,6 +57,10 @@ int verb_open_indexes(struct command *command, const struct options *options,
 	enum index_freshness online = options->refreshes ? INDEX_FRESH : INDEX_RECENT;
 	int r;
 
+	if (options->node)
+		return lent_indexes(command, options->node, ret_indexes)
+			       ?: indexes_select(ret_indexes, options->index,
+						 &command->error);
 	if (options->is_offline && options->refreshes)
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "choose --offline or --refresh");
@@ -121,15 +76,12 @@ static int run(struct command *command, const struct options *options)
 {
 	struct strings words = split_words(command);
 	struct indexes indexes = { 0 };
-	struct hits hits = { 0 };
+	struct hits hits;
 	int r = verb_open_indexes(command, options, &indexes);
 
 	if (r < 0)
 		return r;
-	for (size_t i = 0; i < indexes.n; i++)
-		hits_add(&hits, &indexes.items[i], &words);
-	if (hits.n)
-		qsort(hits.items, hits.n, sizeof *hits.items, best_first);
+	hits = indexes_search(&indexes, &words);
 	if (command->is_json)
 		return command_json(command, hits_json(&hits));
 	if (!hits.n)
@@ -139,10 +91,7 @@ static int run(struct command *command, const struct options *options)
 }
 
 static const struct opts_option options[] = {
-	OPTION_ONLY_INDEX,
-	OPTION_OFFLINE,
-	OPTION_REFRESH,
-	{ 0 },
+	OPTION_ONLY_INDEX, OPTION_OFFLINE, OPTION_REFRESH, OPTION_NODE, { 0 },
 };
 
 static const struct opts_argument arguments[] = {

@@ -143,10 +143,7 @@ static int run(struct command *command, const struct options *options)
 }
 
 static const struct opts_option options[] = {
-	OPTION_ONLY_INDEX,
-	OPTION_OFFLINE,
-	OPTION_REFRESH,
-	{ 0 },
+	OPTION_ONLY_INDEX, OPTION_OFFLINE, OPTION_REFRESH, OPTION_NODE, { 0 },
 };
 
 static const struct opts_argument arguments[] = {

@@ -48,6 +48,12 @@ int target_json(const struct workspace *workspace, const char *key, json_t *item
 
 json_t *strings_to_json(const struct strings *strings);
 
+/* ---- cmd_install.c ---- */
+
+/* Resolve ARGUMENT, NAME[@VERSION], alone. WORKSPACE is not open, and no file changes. */
+int target_select(struct workspace *workspace, const char *argument, const char *index,
+		  struct pin **ret_pin);
+
 /* ---- cmd_apply.c ---- */
 
 /* Carry out the resolved change, and report it. REBUILDS_ALL: also of unchanged packages. */

@@ -7,6 +7,9 @@
 #include <cell/internal/state.h>
 #include <sodium.h>
 
+/* Large messages of all callers together: inventories, pieces, indexes and sources. */
+#define LARGE_MAX_BYTES ((size_t)64 << 20)
+
 static int folders_create(const char *state, struct cell_error *err)
 {
 	static const char *const parts[] = { SHELF_INVENTORIES, SHELF_INCOMING, SHELF_BUNDLES,
@@ -33,6 +36,7 @@ int main(void)
 			  ? cell_refuse(call, CELL_INTERNAL, "libsodium does not start")
 			  : folders_create(registry.state, cell_error_slot(call));
 
+	cell_limit_large(call, LARGE_MAX_BYTES);
 	list_init(&registry.transfers);
 	err = err ?: cell_serve(call, &registry_service, &registry_handlers, &registry);
 	return cell_exit(call, err ?: cell_loop_run(call));

@@ -130,6 +130,10 @@ static int job_list(void *userdata, struct cell_error *err)
 
 static int list_bundles(struct cell_call *call, void *self, struct registry_bundles *out)
 {
+	if (!cell_call_peer(call)->is_owner && !cell_call_peer(call)->is_observer)
+		return cell_refuse(
+			call, CELL_PERMISSION_DENIED,
+			"only this node's owner and observers may list its bundles");
 	return errand_run(call, self, job_list, NULL, NULL, out);
 }
 
@@ -180,6 +184,43 @@ static int read_pieces(struct cell_call *call, void *self, const struct registry
 		       ?: errand_run(call, self, job_read_pieces, in->hash, in, out);
 }
 
+static int share(struct cell_call *call, void *self, struct registry_shared_source *in)
+{
+	if (!cell_call_peer(call)->is_owner)
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "only this node's owner may share packages");
+	return packages_share(self, call, in);
+}
+
+static int get_indexes(struct cell_call *call, void *self, struct registry_indexes *out)
+{
+	return packages_ask(self, call, ASK_INDEXES, NULL, out);
+}
+
+static int search(struct cell_call *call, void *self,
+		  const struct registry_search_request *in, struct registry_packages *out)
+{
+	return packages_ask(self, call, ASK_SEARCH, in, out);
+}
+
+static int show(struct cell_call *call, void *self, const struct registry_package_name *in,
+		struct registry_package *out)
+{
+	return packages_ask(self, call, ASK_SHOW, in, out);
+}
+
+static int resolve(struct cell_call *call, void *self, const struct registry_package_name *in,
+		   struct registry_releases *out)
+{
+	return packages_ask(self, call, ASK_RESOLVE, in, out);
+}
+
+static int get_source(struct cell_call *call, void *self,
+		      const struct registry_package_name *in, struct registry_source *out)
+{
+	return packages_ask(self, call, ASK_SOURCE, in, out);
+}
+
 const struct registry_handlers registry_handlers = {
 	.get_bundle = get_bundle,
 	.fetch = fetch,
@@ -188,4 +229,10 @@ const struct registry_handlers registry_handlers = {
 	.upload = upload,
 	.read_inventory = read_inventory,
 	.read_pieces = read_pieces,
+	.share = share,
+	.get_indexes = get_indexes,
+	.search = search,
+	.show = show,
+	.resolve = resolve,
+	.get_source = get_source,
 };

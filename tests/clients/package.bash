@@ -55,6 +55,18 @@ package_released() {
 	cell call "$1" echo '{"text": "ab", "count": 2}' | grep abab
 }
 
+# package_bundled NAME ARGUMENT...: bundle it, move this folder away, and call the bundle's cell
+package_bundled() {
+	local hash folder=$PWD
+	hash=$(cell registry bundle "${@:2}")
+	cd ..
+	mv "$folder" "$folder.gone"
+	cell call registry fetch "{\"hash\": \"$hash\"}" >/dev/null
+	cell -q retire "$1"
+	cell run "$CELL_STATEDIR/registry/bundles/${hash#sha256:}"
+	cell call "$1" echo '{"text": "ab", "count": 2}' | grep -i abab
+}
+
 # package_example PAGE N: print the Nth literal display of an installed page, such as cell-go.7
 package_example() {
 	local text

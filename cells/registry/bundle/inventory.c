@@ -8,7 +8,6 @@
 #include <limits.h>
 #include <sodium.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 
 /* A few bytes can stand for a large struct. */
 #define DECODED_MAX_BYTES ((size_t)96 << 20)
@@ -79,7 +78,7 @@ int entry_check(const struct registry_entry *entry, struct cell_error *err)
 
 	if (!is_text(entry->path))
 		return invalid(err,
-			       "the path %s is too long, or has a control character or "
+			       "the path '%s' is too long, or has a control character or "
 			       "invalid UTF-8",
 			       cell_log_quote(shown, sizeof shown, entry->path));
 	if (!leads_down(entry->path))
@@ -230,8 +229,8 @@ int inventory_parse(struct cell_bytes bytes, struct inventory *ret_inventory,
 	arena->limit_bytes = arena->held_bytes + DECODED_MAX_BYTES;
 	r = message_decode(arena, &registry_inventory_type, bytes, &inventory.content, NULL);
 	arena->limit_bytes = limit_bytes;
-	r = r < 0 ? invalid(err, "the bundle's inventory is damaged")
-		  : check_head(content, err);
+	r = r < 0 || !content->format ? invalid(err, "the bundle's inventory is damaged")
+				      : check_head(content, err);
 	for (size_t i = 0; r == 0 && i < content->n_entries; i++) {
 		r = entry_check(&content->entries[i], err);
 		if (r == 0)

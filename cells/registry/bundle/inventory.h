@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "../base/memory.h"
 #include "../git/tree.h"
 
 #include "registry.cell.h"

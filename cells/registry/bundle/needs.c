@@ -230,7 +230,7 @@ static const char *script_interpreter(const char *path)
 /* ---- both ---- */
 
 int needs_record(struct registry_inventory *content, const char *folder, const char *program,
-		 struct cell_error *err)
+		 bool is_python, struct cell_error *err)
 {
 	struct recorder recorder = { .machine = machine_read() };
 	const struct registry_entry *own = inventory_find(content, program);
@@ -254,6 +254,9 @@ int needs_record(struct registry_inventory *content, const char *folder, const c
 	content->n_libraries = recorder.n;
 	content->interpreter =
 		own ? script_interpreter(string_concat(folder, "/", program)) : program;
+	/* A published package cannot link to Python, so a script stands in for it. */
+	if (is_python && own && strcmp(content->interpreter, "/bin/sh") == 0)
+		content->interpreter = "/usr/bin/python3";
 	if (!content->interpreter[0])
 		return 0;
 	path = command_find(content->interpreter);

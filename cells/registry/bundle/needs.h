@@ -8,7 +8,7 @@
  * path in /usr, or a command's name. Returns 0 or CELL_FAILED_PRECONDITION.
  */
 int needs_record(struct registry_inventory *content, const char *folder, const char *program,
-		 struct cell_error *err);
+		 bool is_python, struct cell_error *err);
 
 /* Whether this machine meets them: 0, or CELL_FAILED_PRECONDITION with what to install. */
 int needs_check(const struct registry_inventory *content, struct cell_error *err);

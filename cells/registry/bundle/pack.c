@@ -104,6 +104,22 @@ static int add_entry(void *userdata, const char *path, const struct stat *status
 	return r < 0 ? r : entry_check(&entry, packer->err);
 }
 
+/* The sandbox shows the end of that way, and some links in /usr lead on to /etc. */
+static int check_system(const struct packer *packer, const char *name, const char *path)
+{
+	char real[PATH_MAX];
+
+	if (!realpath(path, real))
+		return cell_fail(packer->err, -errno, "'%.80s' leads to '%.100s': %s", name,
+				 path, strerror(errno));
+	if (path_is_system(real))
+		return 0;
+	return cell_fail(
+		packer->err, CELL_PERMISSION_DENIED,
+		"'%.70s' leads to '%.70s', outside /usr; name that in [sandbox] read-only",
+		name, real);
+}
+
 /*
  * Add NAME with all below it, and the folders and links on the way there: the sandbox follows
  * those. *ret_real is where that way ends: at an entry, or in /usr.
@@ -144,7 +160,7 @@ static int add_named(struct packer *packer, const char *name, const char **ret_r
 		rest = rest ? string_concat(target, "/", rest) : string_copy(target);
 		*ret_real = rest;
 		if (rest[0] == '/')
-			return 0;
+			return check_system(packer, name, rest);
 		if (++links > LINKS_MAX)
 			return path_fail(packer->err, -ELOOP, "read", path);
 	}
@@ -235,7 +251,8 @@ int pack_cell(const char *path, pack_progress_fn *on_progress, void *userdata,
 	content.n_entries = packer.n;
 	/* inventory_parse() refuses any other absolute path. */
 	if (program[0] != '/' || path_is_system(program))
-		r = needs_record(&content, packer.folder, program, err);
+		r = needs_record(&content, packer.folder, program,
+				 manifest->language == CELL_LANGUAGE_PYTHON, err);
 	if (r == 0)
 		r = check_unchanged(&packer);
 	if (r < 0)

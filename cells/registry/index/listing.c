@@ -154,3 +154,28 @@ int listing_parse(const char *text, size_t len, struct listing *ret_listing,
 	*ret_listing = listing;
 	return 0;
 }
+
+int listing_choose(const struct listing *listing, const char *version,
+		   const struct release **ret_release, struct cell_error *err)
+{
+	const struct release *release =
+		version ? listing_release(listing, version) : listing_latest(listing);
+
+	/* If none is offered, the last one says why. */
+	if (!release && !version && listing->n_releases)
+		release = &listing->releases[listing->n_releases - 1];
+	if (!release)
+		return cell_fail(err, CELL_NOT_FOUND,
+				 "%s has no release %s (see: cell registry show %s)",
+				 listing->name, version ?: "yet", listing->name);
+	if (release_is_revoked(release))
+		return cell_fail(err, CELL_PERMISSION_DENIED,
+				 "%s %s is revoked: its key had expired", release->name,
+				 release->version);
+	if (release->is_yanked)
+		return cell_fail(err, CELL_NOT_FOUND, "%s %s is yanked%s%s", release->name,
+				 release->version, *release->yank_reason ? ": " : "",
+				 release->yank_reason);
+	*ret_release = release;
+	return 0;
+}

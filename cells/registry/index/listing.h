@@ -31,6 +31,13 @@ struct release *listing_release(const struct listing *listing, const char *versi
 /* The highest release that is offered. A pre-release counts only if there is no other. */
 const struct release *listing_latest(const struct listing *listing);
 
+/*
+ * The release VERSION, or for NULL the latest, if it is offered.
+ * Returns 0, CELL_NOT_FOUND, or CELL_PERMISSION_DENIED if it is revoked.
+ */
+int listing_choose(const struct listing *listing, const char *version,
+		   const struct release **ret_release, struct cell_error *err);
+
 const char *listing_format(const struct listing *listing);
 
 /* Returns 0 or CELL_DATA_LOSS. */

@@ -53,6 +53,7 @@ const struct snapshot *snapshot_parse(const char *bytes, size_t len)
 	listings_len = fields_number(&fields, "listings", false);
 	if (!fields_skip(&fields, "") || rows_len + listings_len != fields.end - fields.at)
 		return NULL;
+	snapshot->start = bytes;
 	snapshot->rows = fields.at;
 	snapshot->listings = fields.at + rows_len;
 	snapshot->end = fields.end;

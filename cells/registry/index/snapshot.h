@@ -8,6 +8,7 @@
 #include "ledger.h"
 
 struct snapshot {
+	const char *start;
 	const char *commit; /* "" for a repository without commits */
 	const char *hash;   /* of the log's last entry; "" if it has none */
 	const char *rows;

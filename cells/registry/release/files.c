@@ -104,7 +104,7 @@ static int read_content(struct tree_entry *entry, const char *top, struct cell_e
 	return r;
 }
 
-int release_hash_folder(const char *folder, const char **ret_hash, struct cell_error *err)
+int files_read_folder(const char *folder, struct tree *ret_tree, struct cell_error *err)
 {
 	struct tree tree = { 0 };
 	int r = list_folder(&tree, folder, "", err);
@@ -119,6 +119,16 @@ int release_hash_folder(const char *folder, const char **ret_hash, struct cell_e
 		r = read_content(&tree.entries[i], folder, err);
 	if (r == 0)
 		r = tree_check_links(&tree, err);
+	if (r == 0)
+		*ret_tree = tree;
+	return r;
+}
+
+int release_hash_folder(const char *folder, const char **ret_hash, struct cell_error *err)
+{
+	struct tree tree;
+	int r = files_read_folder(folder, &tree, err);
+
 	if (r == 0)
 		*ret_hash = tree_hash(&tree);
 	return r;

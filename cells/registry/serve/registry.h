@@ -13,6 +13,7 @@ struct registry {
 	struct list transfers;
 	uint64_t n_ended;         /* transfers, since the start */
 	struct condition changed; /* a transfer has */
+	bool is_sharing;
 	unsigned n_jobs;
 	struct condition job_ended;
 };
@@ -42,3 +43,13 @@ int upload_run(struct registry *registry, struct cell_call *call,
 
 int keep_run(struct registry *registry, struct cell_call *call,
 	     const struct registry_keep_request *request);
+
+/* ---- packages.c: the methods about packages; the caller checks rights ---- */
+
+enum question { ASK_INDEXES, ASK_SEARCH, ASK_SHOW, ASK_RESOLVE, ASK_SOURCE };
+
+/* IN and OUT are the messages of that method. */
+int packages_ask(struct registry *registry, struct cell_call *call, enum question question,
+		 const void *in, void *out);
+int packages_share(struct registry *registry, struct cell_call *call,
+		   struct registry_shared_source *in);

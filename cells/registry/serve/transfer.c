@@ -59,9 +59,9 @@ static int job_load(void *userdata, struct cell_error *err)
 
 static int job_parse(void *userdata, struct cell_error *err)
 {
-	struct inventory *inventory = &((struct transfer *)userdata)->incoming.inventory;
+	struct transfer *transfer = userdata;
 
-	return inventory_parse(inventory->bytes, inventory, err);
+	return inventory_parse(transfer->received, &transfer->incoming.inventory, err);
 }
 
 static int job_open(void *userdata, struct cell_error *err)
@@ -115,7 +115,7 @@ static int learn(struct transfer *transfer, struct cell_call *call)
 	if (run(transfer, call, job_load) == 0)
 		return 0;
 	enter(transfer, TRANSFER_SEEKING);
-	while (!err && !transfer->incoming.inventory.bytes.at)
+	while (!err && !transfer->received.at)
 		err = await_change(transfer, call, true);
 	return err ?: run(transfer, call, job_parse);
 }
@@ -158,8 +158,8 @@ static void transfer_task(struct cell_call *call, void *userdata)
 		err = condition_wait(&transfer->registry->changed, call);
 	(void)note_failure(transfer, call, err ?: run(transfer, call, job_close));
 	if (transfer->error.code)
-		cell_log(CELL_LOG_WARN, "bundle", "bundle_failed", "hash=%s reason=%s",
-			 transfer->hash,
+		cell_log(transfer->n_callers ? CELL_LOG_WARN : CELL_LOG_INFO, "bundle",
+			 "bundle_failed", "hash=%s reason=\"%s\"", transfer->hash,
 			 cell_log_quote(why, sizeof why, transfer->error.text));
 	else if (!transfer->incoming.is_durable)
 		cell_log(CELL_LOG_INFO, "bundle", "bundle_stored",
@@ -297,7 +297,7 @@ static bool is_due(uint64_t asked_ms, uint64_t now_ms)
 static int feed_inventory(struct feeder *feeder, struct cell_call *call)
 {
 	struct transfer *transfer = feeder->transfer;
-	struct cell_bytes bytes, *own = &transfer->incoming.inventory.bytes;
+	struct cell_bytes bytes, *own = &transfer->received;
 	int err;
 
 	transfer->inventory_asked_ms = clock_ms(CLOCK_MONOTONIC);
@@ -310,7 +310,7 @@ static int feed_inventory(struct feeder *feeder, struct cell_call *call)
 		return cell_refuse(call, CELL_DATA_LOSS, "node %s sent a damaged inventory",
 				   feeder->source->node);
 	own->len = bytes.len;
-	own->at = (uint8_t *)cell_arena_alloc(&transfer->arena, bytes.len);
+	own->at = (uint8_t *)cell_arena_alloc(&transfer->arena, bytes.len + 1);
 	if (!own->at)
 		return cell_refuse(call, -ENOMEM, "no memory for an inventory");
 	if (bytes.len)
@@ -420,7 +420,7 @@ static int feeder_step(struct feeder *feeder, struct cell_call *call)
 	const struct inventory *inventory = &transfer->incoming.inventory;
 	uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
 
-	if (transfer->phase == TRANSFER_SEEKING && !inventory->bytes.at &&
+	if (transfer->phase == TRANSFER_SEEKING && !transfer->received.at &&
 	    is_due(transfer->inventory_asked_ms, now_ms))
 		return feed_inventory(feeder, call);
 	if (transfer->phase == TRANSFER_FILLING && transfer->n_reading < READING_MAX) {

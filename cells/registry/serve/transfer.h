@@ -28,6 +28,7 @@ struct transfer {
 	char hash[HASH_SIZE];
 	enum transfer_phase phase;
 	struct cell_arena arena;
+	struct cell_bytes received; /* the inventory, as a source has sent it */
 	struct incoming incoming; /* its inventory is there from TRANSFER_KNOWN on */
 	bool has_inventory;
 	bool is_approved; /* a caller wants its files */

@@ -2,6 +2,7 @@
 
 #include "../base/disk.h"
 #include "../base/home.h"
+#include "../release/files.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
@@ -98,11 +99,33 @@ static int fetch_entry(const struct pin *pin, const char *entry, struct cell_err
 	return r < 0 ? r : replace_entry(staged, entry, err);
 }
 
+static const char *cache_entry(const struct pin *pin)
+{
+	return home_cache(string_format("sources/%s-%.16s", pin_file_name(pin),
+					pin->release.tag_hash + strlen("sha256:")));
+}
+
+int source_put(const struct pin *pin, const char *tag, const struct tree *tree,
+	       struct cell_error *err)
+{
+	const char *entry = cache_entry(pin), *staged = string_concat(entry, ".new");
+	cell_cleanup(fd_close) int lock_fd = -1;
+	struct pin copy = *pin;
+	int r = path_lock(string_concat(entry, ".lock"), &lock_fd, err);
+
+	if (r < 0 || open_entry(&copy, entry, &(struct cell_error){ 0 }) == 0)
+		return r;
+	r = path_remove(staged, err);
+	if (r == 0)
+		r = files_write(tree, string_concat(staged, "/tree"), err);
+	if (r == 0)
+		r = path_write(string_concat(staged, "/tag"), tag, strlen(tag), err);
+	return r < 0 ? r : replace_entry(staged, entry, err);
+}
+
 static int open_cached(struct pin *pin, bool is_offline, struct cell_error *err)
 {
-	const char *entry =
-		home_cache(string_format("sources/%s-%.16s", pin_file_name(pin),
-					 pin->release.tag_hash + strlen("sha256:")));
+	const char *entry = cache_entry(pin);
 	cell_cleanup(fd_close) int lock_fd = -1;
 	int r;
 

@@ -18,6 +18,11 @@
 int source_open(struct pin *pin, const char *project, bool is_offline,
 		struct cell_error *err);
 
+/* Put PIN's verified TAG and TREE into the cache, unless it has them. 0 or -errno. */
+struct tree;
+int source_put(const struct pin *pin, const char *tag, const struct tree *tree,
+	       struct cell_error *err);
+
 /* Fetch PIN again, to see that its repository still has the same release. */
 int source_check_remote(const struct pin *pin, struct cell_error *err);
 

@@ -78,6 +78,7 @@ examples_work() {
 	[ "$(.venv/bin/python -c "$call")" = HO ]
 	run .venv/bin/mypy --strict -c "${call/text=/count=}; MyServiceClient().echo().txet"
 	[[ $output == *'[arg-type]'*'[attr-defined]'* ]]
+	package_bundled my-service .
 }
 
 @test "a new project is published, installed and called" {
@@ -95,4 +96,5 @@ examples_work() {
 	cd parrot
 	package_released parrot
 	cell registry verify --global --rebuild | grep 'parrot 0.1.0: equal'
+	package_bundled parrot --package parrot
 }

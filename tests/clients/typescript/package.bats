@@ -80,6 +80,7 @@ example() { package_example cell-typescript.7 "$1"; }
 	make test
 	cell run .
 	cell call my-echo echo '{"text": "hi", "count": 2}' | grep hihi
+	package_bundled my-echo .
 }
 
 @test "a new project is published, installed and called" {
