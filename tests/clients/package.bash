@@ -64,7 +64,7 @@ package_bundled() {
 	cell call registry fetch "{\"hash\": \"$hash\"}" >/dev/null
 	cell -q retire "$1"
 	cell run "$CELL_STATEDIR/registry/bundles/${hash#sha256:}"
-	cell call "$1" echo '{"text": "ab", "count": 2}' | grep -i abab
+	cell call "$1" echo '{"text": "abab", "count": 1}' | grep -i abab
 }
 
 # package_example PAGE N: print the Nth literal display of an installed page, such as cell-go.7

@@ -568,11 +568,11 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 
 @test "a command's name in place of a cell leads to the command" {
 	cell -q up
-	for words in "deploy registry" "run registry" "call registry search" "logs registry"; do
+	for words in "deploy chaos" "run chaos" "call chaos tell" "logs chaos"; do
 		# shellcheck disable=SC2086 # words
 		run cell $words
 		[ "$status" -eq 3 ]
-		[[ $output == *"'registry' is a command (run: cell registry --help)"* ]]
+		[[ $output == *"'chaos' is a command (run: cell chaos --help)"* ]]
 	done
 	# The greeter is both.
 	run cell describe greeter nothing
