@@ -18,48 +18,52 @@
 /* ---- text to values -------------------------------------------------------------- */
 
 /*
- * What stands for an integer that jansson's 63 bits cannot hold: a string of this mark and
- * its digits. No sane text has a NUL in a string followed by a number of 19 digits.
+ * What stands for a number that jansson would refuse or change: a string of this mark and the
+ * number, with leading zeros up to 19 bytes. No sane text has that in a string.
  */
 #define BIG_MARK      '\0'
 #define BIG_MARK_JSON "\\u0000"
+#define BIG_MIN       19
+
+static bool is_big(const json_t *value);
+static int is_rounded(const char *number, size_t len);
 
 /*
- * A copy of TEXT in which integers of 19 digits and more are such strings. *RET_LEN bytes,
- * the caller's; NULL if there is no memory.
+ * Copy TEXT to OUT, with such strings. Long integers become one only if HAS_OVERFLOW. Returns
+ * how many there are, or -ENOMEM. OUT may be NULL.
  */
-static char *bigs_quote(const char *text, size_t len, size_t *ret_len)
+static int bigs_quote(FILE *out, const char *text, size_t len, bool has_overflow)
 {
-	/* 19 digits become 19 + 8 bytes: less than twice as much. */
-	char *out = malloc(2 * len + 1), *to = out;
 	bool is_quoted = false;
+	int n_bigs = 0;
 
-	for (size_t i = 0; out && i < len;) {
-		size_t n = 0;
+	for (size_t i = 0, n; i < len; i += n) {
+		bool is_real = false, is_negative = text[i] == '-';
+		int r = 0;
 
-		if (text[i] == '"')
-			is_quoted = !is_quoted;
-		if (is_quoted && text[i] == '\\' && i + 1 < len)
-			*to++ = text[i++];
-		if (!is_quoted && (text[i] == '-' || (text[i] >= '0' && text[i] <= '9')))
-			while (i + n < len && text[i + n] &&
-			       strchr("0123456789+-.eE", text[i + n]))
-				n++;
-		if (n >= 19 && !memchr(text + i, '.', n) && !memchr(text + i, 'e', n) &&
-		    !memchr(text + i, 'E', n)) {
-			to += sprintf(to, "\"" BIG_MARK_JSON);
-			memcpy(to, text + i, n);
-			to += n;
-			*to++ = '"';
-		} else {
-			n = n ? n : 1;
-			memcpy(to, text + i, n);
-			to += n;
+		is_quoted ^= text[i] == '"';
+		n = 1 + (is_quoted && text[i] == '\\' && i + 1 < len);
+		if (!is_quoted && (is_negative || (text[i] >= '0' && text[i] <= '9'))) {
+			for (; i + n < len && text[i + n] &&
+			       strchr("0123456789+-.eE", text[i + n]);
+			     n++)
+				is_real |= strchr(".eE", text[i + n]) != NULL;
+			/* An integer has no negative zero. */
+			r = is_real ? is_rounded(text + i, n)
+				    : (has_overflow && n >= BIG_MIN) ||
+					      (n == 2 && memcmp(text + i, "-0", 2) == 0);
 		}
-		i += n;
+		if (r < 0)
+			return r;
+		n_bigs += r;
+		if (out && r)
+			(void)fprintf(out, "\"" BIG_MARK_JSON "%.*s%.*d%.*s\"", is_negative,
+				      "-", n < BIG_MIN ? BIG_MIN - (int)n : 0, 0,
+				      (int)n - is_negative, text + i + is_negative);
+		else if (out)
+			(void)fwrite(text + i, 1, n, out);
 	}
-	*ret_len = out ? (size_t)(to - out) : 0;
-	return out;
+	return n_bigs;
 }
 
 int json_parse(json_t **ret_value, const char *text, size_t len, const char *name,
@@ -68,15 +72,21 @@ int json_parse(json_t **ret_value, const char *text, size_t len, const char *nam
 	const size_t flags = JSON_REJECT_DUPLICATES | JSON_DECODE_ANY | JSON_ALLOW_NUL;
 	json_error_t error;
 	json_t *value = json_loadb(text, len, flags, &error);
+	bool has_overflow = !value && json_error_code(&error) == json_error_numeric_overflow;
 
-	if (!value && json_error_code(&error) == json_error_numeric_overflow) {
+	if (has_overflow || (value && bigs_quote(NULL, text, len, false) != 0)) {
+		char *quoted = NULL;
 		size_t quoted_len;
-		char *quoted = bigs_quote(text, len, &quoted_len);
+		FILE *out = open_memstream(&quoted, &quoted_len);
+		int r = out ? bigs_quote(out, text, len, has_overflow) : -ENOMEM;
 
-		if (!quoted)
-			return cell_fail(err, -ENOMEM, "%s: no memory", name);
-		value = json_loadb(quoted, quoted_len, flags, &error);
+		json_decref(value);
+		if (out && (ferror(out) | fclose(out)))
+			r = -ENOMEM;
+		value = r < 0 ? NULL : json_loadb(quoted, quoted_len, flags, &error);
 		free(quoted);
+		if (r < 0)
+			return cell_fail(err, -ENOMEM, "%s: no memory", name);
 	}
 	if (!value)
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s:%d:%d: %s", name, error.line,
@@ -128,7 +138,7 @@ static const char *kind_name(const json_t *value)
 	switch (json_typeof(value)) {
 	case JSON_OBJECT: return "an object";
 	case JSON_ARRAY: return "a list";
-	case JSON_STRING: return "a string";
+	case JSON_STRING: return is_big(value) ? "a number" : "a string";
 	case JSON_INTEGER:
 	case JSON_REAL: return "a number";
 	case JSON_NULL: return "null";
@@ -294,11 +304,29 @@ static int decimal_parse(const char *text, struct integer *ret)
 	return 1;
 }
 
+/* 1 if the double of NUMBER is an integer of 64 bits that NUMBER is not; or 0, or -ENOMEM. */
+static int is_rounded(const char *number, size_t len)
+{
+	char *text = strndup(number, len);
+	double magnitude = text ? fabs(strtod(text, NULL)) : 0;
+	struct integer exact;
+	int r = text ? 0 : -ENOMEM;
+
+	/* The largest integers round to 2^64. */
+	if (text && magnitude == 0x1p64)
+		r = 1;
+	else if (text && magnitude < 0x1p64 && (double)(uint64_t)magnitude == magnitude)
+		r = decimal_parse(text, &exact) != 1 ||
+		    exact.magnitude != (uint64_t)magnitude;
+	free(text);
+	return r;
+}
+
 static bool is_big(const json_t *value)
 {
 	const char *text = json_string_value(value);
 
-	return text && json_string_length(value) >= 20 && text[0] == BIG_MARK &&
+	return text && json_string_length(value) > BIG_MIN && text[0] == BIG_MARK &&
 	       (text[1] == '-' || (text[1] >= '0' && text[1] <= '9'));
 }
 
@@ -350,7 +378,8 @@ static int integer_value(struct json_encoder *e, const struct json_path *path,
 
 	if (r == 0 && json_is_string(value))
 		return json_path_fail(e, path, CELL_INVALID_ARGUMENT,
-				      "'%.60s' is not an integer", json_string_value(value));
+				      "'%.60s' is not an integer",
+				      json_string_value(value) + is_big(value));
 	if (r == 0 && json_is_real(value))
 		return json_path_fail(e, path, CELL_INVALID_ARGUMENT, "%g is not an integer",
 				      json_real_value(value));
@@ -442,6 +471,22 @@ static int enum_value(struct json_encoder *e, const struct json_path *path,
 			      type->short_name, text);
 }
 
+/* Whether VALUE is a name that FIELD's enum does not have, and is to be read past. */
+static bool is_skipped(const struct json_encoder *e, const struct schema_field *field,
+		       const json_t *value)
+{
+	const char *text = json_string_value(value);
+	struct integer n;
+
+	if (!(e->flags & CELL_JSON_SKIP_UNKNOWN) || field->type != SCHEMA_ENUM ||
+	    !json_is_text(value) || integer_parse(text, strlen(text), &n))
+		return false;
+	for (size_t i = 0; i < field->enumeration->n_values; i++)
+		if (strcmp(field->enumeration->values[i].name, text) == 0)
+			return false;
+	return true;
+}
+
 int json_put_base64(struct json_encoder *e, const struct json_path *path, const json_t *value)
 {
 	size_t len = json_string_length(value), n = 0;
@@ -511,14 +556,11 @@ static int put_scalar(struct json_encoder *e, const struct json_path *path,
 			return json_kind_fail(e, path, "true or false", value);
 		return json_put_varint(e, json_is_true(value));
 	case SCHEMA_STRING:
-		if (!json_is_string(value) || is_big(value))
-			return is_big(value)
-				       ? json_path_fail(e, path, CELL_INVALID_ARGUMENT,
-							"expected a string, got a number")
-				       : json_kind_fail(e, path, "a string", value);
+		if (!json_is_text(value))
+			return json_kind_fail(e, path, "a string", value);
 		return json_put_bytes(e, json_string_value(value), json_string_length(value));
 	case SCHEMA_BYTES:
-		if (!json_is_string(value))
+		if (!json_is_text(value))
 			return json_kind_fail(e, path, "a string of base64", value);
 		return json_put_base64(e, path, value);
 	case SCHEMA_ENUM:
@@ -561,6 +603,8 @@ int json_put_list(struct json_encoder *e, const struct json_path *path, unsigned
 		if (json_is_null(value) && !json_takes_null(field))
 			return json_path_fail(e, &item, CELL_INVALID_ARGUMENT,
 					      "null cannot be in a list");
+		if (is_skipped(e, field, value))
+			continue;
 		r = field->is_packed ? put_scalar(e, &item, field, value)
 				     : json_put_one(e, &item, depth, field, value);
 	}
@@ -602,8 +646,11 @@ int json_put_map(struct json_encoder *e, const struct json_path *path, unsigned 
 	{
 		const struct json_path at = { .up = path, .key = key };
 		size_t start;
-		int r = json_put_tag(e, field->number, 2);
+		int r;
 
+		if (is_skipped(e, entry->by_number[1], value))
+			continue;
+		r = json_put_tag(e, field->number, 2);
 		if (json_is_null(value) && !json_takes_null(entry->by_number[1]))
 			return json_path_fail(e, &at, CELL_INVALID_ARGUMENT,
 					      "null cannot be in a map");
@@ -656,7 +703,7 @@ static int field_is_free(struct json_encoder *e, const struct json_path *path,
 			continue;
 		value = json_object_get(object, rival->name)
 				?: json_object_get(object, rival->json_name);
-		if (value && !json_is_null(value))
+		if (value && !json_is_null(value) && !is_skipped(e, rival, value))
 			return json_path_fail(
 				e, path, CELL_INVALID_ARGUMENT,
 				"only one of '%s' and '%s' may be set (oneof %s)",
@@ -689,6 +736,8 @@ int json_put_message(struct json_encoder *e, const struct json_path *path, unsig
 		if (!field)
 			return field_absent(e, path, type, name);
 		if (json_is_null(member) && (field->is_repeated || !json_takes_null(field)))
+			continue;
+		if (!field->is_repeated && is_skipped(e, field, member))
 			continue;
 		r = field_is_free(e, &at, type, field, value, name);
 		if (r == 0)

@@ -1,6 +1,7 @@
 #include "text.h"
 
 #include <float.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
@@ -237,6 +238,11 @@ bool text_duration_read(int64_t *ret_seconds, int32_t *ret_nanos, const char *te
 
 void text_double_write(char out[TEXT_NUMBER_SIZE], double value)
 {
+	/* Many readers take "-0" for the integer 0. */
+	if (value == 0 && signbit(value)) {
+		(void)snprintf(out, TEXT_NUMBER_SIZE, "-0.0");
+		return;
+	}
 	/* 15 digits always survive, 17 always suffice. */
 	for (int digits = DBL_DIG; digits <= 17; digits++) {
 		(void)snprintf(out, TEXT_NUMBER_SIZE, "%.*g", digits, value);

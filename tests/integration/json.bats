@@ -28,7 +28,7 @@ example() {
 			"$CELL_TOP/core/$name.pc.in" >"pkgconfig/$name.pc"
 	done
 	example 2 | sed -n 's/^\$ //p' >typed
-	PKG_CONFIG_PATH=$PWD/pkgconfig LD_LIBRARY_PATH=$CELL_BUILD/lib run -2 sh typed
+	PKG_CONFIG_PATH=$PWD/pkgconfig run -2 env -u LD_LIBRARY_PATH sh typed
 	diff <(example 2 | grep -v '^\$ ') - <<<"$output"
 }
 

@@ -19,7 +19,7 @@ enum cell_json_flag {
 	CELL_JSON_DEFAULTS = 1,    /* write fields that hold their default, too */
 	CELL_JSON_PROTO_NAMES = 2, /* write "user_id", not "userId" */
 	CELL_JSON_PRETTY = 4,      /* write indented lines */
-	CELL_JSON_SKIP_UNKNOWN = 8 /* read past members that the message does not have */
+	CELL_JSON_SKIP_UNKNOWN = 8 /* read past unknown members and enum names */
 };
 
 /*

@@ -54,6 +54,16 @@ TEST(flags_change_the_text)
 	ck_assert_uint_eq(listed.aborted, 2);
 }
 
+TEST(unknown_enum_names_are_skipped_on_request)
+{
+	const char *text = "{\"transactions\": [{\"state\": \"STATE_LATER\", \"ageMs\": 5}]}";
+
+	ck_assert_int_eq(read_listed(text, 0), CELL_INVALID_ARGUMENT);
+	ck_assert_int_eq(read_listed(text, CELL_JSON_SKIP_UNKNOWN), 0);
+	ck_assert_str_eq(written(&txn_listed_type, &listed, 0),
+			 "{\"transactions\":[{\"ageMs\":\"5\"}]}");
+}
+
 TEST(a_file_without_a_service_has_a_description)
 {
 	const struct protobuf_timestamp time = { .seconds = 86400 };

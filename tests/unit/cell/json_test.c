@@ -91,6 +91,33 @@ static void breaks(const char *bytes, size_t len, const char *why)
 
 TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
 
+TEST(numbers_are_exact_or_refused)
+{
+	ENCODES("{\"large\":9007199254740993.0}", "\x18\x81\x80\x80\x80\x80\x80\x80\x10");
+	ENCODES("{\"id\":1.8446744073709551615e19}",
+		"\x28\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01");
+	REFUSES("{\"small\":1.00000000000000000001}",
+		"request.small: '1.00000000000000000001' is not an integer");
+	ENCODES("{\"exact\":9007199254740993.0}", "\x69\0\0\0\0\0\0\x40\x43");
+	ENCODES("{\"exact\":-0}", "\x69\0\0\0\0\0\0\0\x80");
+	ENCODES("{\"count\":-0,\"name\":\"\\\"-0\"}", "\x20\0\x0a\x03\"-0");
+	REFUSES("{\"name\":-0}", "request.name: expected a string, got a number");
+}
+
+TEST(lists_and_maps_lose_skipped_enum_names)
+{
+	json_t *value = json_loads("{\"colors\":[\"NEW\",1],\"byTruth\":{\"true\":\"NEW\"}}",
+				   0, NULL);
+	const uint8_t *bytes;
+	size_t len;
+
+	ck_assert_int_eq(json_to_bytes(item, value, CELL_JSON_SKIP_UNKNOWN, "request", &arena,
+				       &bytes, &len, &err),
+			 0);
+	decodes_to((const char *)bytes, len, 0, "{\"colors\":[\"COLOR_RED\"]}");
+	json_decref(value);
+}
+
 TEST(encodes_each_kind_of_field)
 {
 	ENCODES("{}", "");
@@ -470,21 +497,22 @@ static void hex_read(char *hex, size_t *ret_len)
 static void oracle_line(char *line)
 {
 	char *text = strchr(line, '\t');
-	json_t *wanted = NULL, *got = NULL, *again = NULL;
+	json_t *wanted, *parsed = NULL, *got = NULL, *again = NULL;
 	const uint8_t *bytes;
 	size_t len;
 	int r;
 
 	ck_assert_ptr_nonnull(text);
 	*text++ = '\0';
-	r = json_parse(&wanted, text, strlen(text), "oracle", &err);
+	wanted = json_loads(text, JSON_ALLOW_NUL, NULL);
+	r = json_parse(&parsed, text, strlen(text), "oracle", &err);
 	ck_assert_msg(r == 0, "%s: %s", text, err.text);
 	hex_read(line, &len);
 	r = json_from_bytes(item, (uint8_t *)line, len, 0, "reply", &got, &err);
 	ck_assert_msg(r == 0, "%s: %s", text, err.text);
 	if (!json_equal(got, wanted))
 		ck_abort_msg("%s\ninstead of\n%s", json_dumps(got, 0), text);
-	r = json_to_bytes(item, wanted, 0, "request", &arena, &bytes, &len, &err);
+	r = json_to_bytes(item, parsed, 0, "request", &arena, &bytes, &len, &err);
 	ck_assert_msg(r == 0, "%s: %s", text, err.text);
 	r = json_from_bytes(item, bytes, len, 0, "again", &again, &err);
 	ck_assert_msg(r == 0, "%s: %s", text, err.text);
@@ -492,6 +520,7 @@ static void oracle_line(char *line)
 	json_decref(wanted);
 	json_decref(got);
 	json_decref(again);
+	json_decref(parsed);
 }
 
 TEST(agrees_with_another_implementation)

@@ -252,6 +252,8 @@ TEST(floats_take_few_digits)
 		text_double_write(out, values[i]);
 		ck_assert(strtod(out, NULL) == values[i]);
 	}
+	text_double_write(out, -0.0);
+	ck_assert_str_eq(out, "-0.0");
 	text_double_write(out, 0.1);
 	ck_assert_str_eq(out, "0.1");
 	ck_assert(text_float_as_double(0.1f) == 0.1);
