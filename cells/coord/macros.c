@@ -101,5 +101,9 @@ static const struct cell_kit_macro macros[] = {
 
 /* No `link`: libcell has the functions, and users' locks hold the macros' signatures. */
 const struct cell_kit coord_kit = {
-	.ns = "coord", .macros = macros, .calls = "coord", .hex = "cell_coord_hex"
+	.ns = "coord",
+	.macros = macros,
+	.calls = "coord",
+	.hex = "cell_coord_hex",
+	.has_unguarded_patterns = true,
 };

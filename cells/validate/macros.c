@@ -9,6 +9,7 @@
 #include "rules.h"
 #include "validate.h"
 
+#include <cell/internal/macrocheck.h>
 #include <cell/kit.h>
 #include <string.h>
 
@@ -71,6 +72,8 @@ static int plan_checked(struct cell_macro_work *work, const struct macro_attribu
 	bool is_any = false;
 	int err = cell_macro_need_call(work, mine);
 
+	if (!err)
+		err = macro_need_name(work, mine, "cell_err");
 	if (err)
 		return err;
 	for (size_t i = 1; i < function->n_parameters; i++)

@@ -128,6 +128,18 @@ static const char *spell(struct cell_macro_work *work, const struct kind *kind,
 	return text ? text : "";
 }
 
+/* Why TEXT is no duration, if it is for want of a unit or for several; else NULL. */
+static const char *units_mistake(const char *text)
+{
+	const char *unit = text + strspn(text, "0123456789.");
+
+	if (unit == text)
+		return NULL;
+	if (!*unit)
+		return strtod(text, NULL) > 0 ? "needs a number with a unit" : NULL;
+	return strpbrk(unit, "0123456789") ? "takes one number and one unit" : NULL;
+}
+
 static int refuse(const struct kit_use *use, const struct cell_kit_argument *argument,
 		  const struct macro_value *value, int64_t number)
 {
@@ -136,6 +148,9 @@ static int refuse(const struct kit_use *use, const struct cell_kit_argument *arg
 	const char *min = spell(work, kind, argument->min);
 	const char *to = argument->max ? " to " : " or more";
 	const char *max = argument->max ? spell(work, kind, argument->max) : "";
+	bool is_duration =
+		argument->kind == CELL_KIT_SECONDS || argument->kind == CELL_KIT_MILLISECONDS;
+	const char *mistake = is_duration ? units_mistake(value->text) : NULL;
 
 	if (!kind->what)
 		return cell_macro_refuse(work, use->mine, value,
@@ -145,9 +160,14 @@ static int refuse(const struct kit_use *use, const struct cell_kit_argument *arg
 		return cell_macro_refuse(work, use->mine, value,
 					 "%s must be %s%s%s, not %" PRId64, argument->name,
 					 min, to, max, number);
-	(void)cell_macro_refuse(work, use->mine, value, "%s must be %s%s%s%s%s, not \"%s\"",
-				argument->name, kind->what, argument->max ? " from " : ", ",
-				min, to, max, value->text);
+	if (mistake)
+		(void)cell_macro_refuse(work, use->mine, value, "%s %s, not \"%s\"",
+					argument->name, mistake, value->text);
+	else
+		(void)cell_macro_refuse(work, use->mine, value,
+					"%s must be %s%s%s%s%s, not \"%s\"", argument->name,
+					kind->what, argument->max ? " from " : ", ", min, to,
+					max, value->text);
 	cell_macro_note(work, "it is written like %s", kind->examples);
 	return CELL_INVALID_ARGUMENT;
 }

@@ -15,6 +15,7 @@ struct compiler {
 	const struct macro_value *value;
 	size_t at; /* in the value's text */
 	const char *hex;
+	bool is_unguarded;
 	struct cell_pattern pattern;
 };
 
@@ -24,6 +25,7 @@ struct operand {
 	uint32_t type;
 	const struct macro_type *members; /* the struct that it leads to, or NULL */
 	const char *selector;             /* "->" or "." */
+	const char *guard;                /* C: whether it is there; NULL if it always is */
 };
 
 /* The search for one word of a placeholder. */
@@ -57,7 +59,24 @@ static struct operand parameter(const struct compiler *c, size_t i)
 
 	return (struct operand){ cell_macro_parameter_name(c->work, i), it->type,
 				 pointee ? pointee : as_struct(c->work, it->type),
-				 pointee ? "->" : "." };
+				 pointee ? "->" : ".", NULL };
+}
+
+/* Member I of OUTER is absent behind a NULL pointer, or if its has_x says so. */
+static const char *guard_of(struct compiler *c, const struct operand *outer, size_t i)
+{
+	const struct macro_member *members = outer->members->members;
+	const struct macro_type *before =
+		i ? cell_macro_plain_type(c->work, members[i - 1].type) : NULL;
+	const char *guard = *outer->selector == '-' ? outer->code : outer->guard;
+
+	if (c->is_unguarded)
+		return NULL;
+	if (!before || before->kind != MACRO_TYPE_KIND_BOOL ||
+	    strcmp(members[i - 1].name, print(c, "has_%s", members[i].name)) != 0)
+		return guard;
+	return print(c, "%s%s%s%s%s", guard ? guard : "", guard ? " && " : "", outer->code,
+		     outer->selector, members[i - 1].name);
 }
 
 /* A member that is a pointer leads nowhere: it may be NULL. */
@@ -71,10 +90,11 @@ static void find_member(struct compiler *c, const struct operand *outer,
 		if (!*member->name || strcmp(member->name, lookup->guess.word) != 0)
 			continue;
 		lookup->n_found++;
-		lookup->found = (struct operand){
-			print(c, "%s%s%s", outer->code, outer->selector, member->name),
-			member->type, as_struct(c->work, member->type), "."
-		};
+		lookup->found =
+			(struct operand){ print(c, "%s%s%s", outer->code, outer->selector,
+						member->name),
+					  member->type, as_struct(c->work, member->type), ".",
+					  guard_of(c, outer, i) };
 	}
 }
 
@@ -151,14 +171,30 @@ static int add(struct compiler *c, const char *conversion, const char *argument)
 	return 0;
 }
 
-static int add_bytes(struct compiler *c, const char *code, unsigned n)
+static int add_text(struct compiler *c, const char *guard, const char *conversion,
+		    const char *code)
+{
+	return add(c, conversion, guard ? print(c, "%s ? %s : \"\"", guard, code) : code);
+}
+
+/* printf writes nothing for a 0 with the precision 0. */
+static int add_number(struct compiler *c, const char *guard, unsigned digits,
+		      const char *conversion, const char *code)
+{
+	if (!guard)
+		return add(c, print(c, "%%%s%s", digits > 1 ? "02" : "", conversion), code);
+	return add(c, print(c, "%%.*%s", conversion),
+		   print(c, "%s ? %u : 0, %s ? %s : 0", guard, digits, guard, code));
+}
+
+static int add_bytes(struct compiler *c, const char *guard, const char *code, unsigned n)
 {
 	if (c->hex)
-		return add(c, "%s",
-			   print(c, "%s((char[%u]){ 0 }, %s, %u)", c->hex, 2 * n + 1, code,
-				 n));
+		return add_text(c, guard, "%s",
+				print(c, "%s((char[%u]){ 0 }, %s, %u)", c->hex, 2 * n + 1,
+				      code, n));
 	for (unsigned i = 0; i < n; i++)
-		(void)add(c, "%02x", print(c, "%s[%u]", code, i));
+		(void)add_number(c, guard, 2, "x", print(c, "%s[%u]", code, i));
 	return 0;
 }
 
@@ -169,23 +205,27 @@ static int add_operand(struct compiler *c, const struct operand *operand)
 		type ? cell_macro_plain_type(c->work, type->element) : NULL;
 	bool is_text = item && item->kind == MACRO_TYPE_KIND_CHAR;
 	bool is_bytes = item && item->kind == MACRO_TYPE_KIND_UNSIGNED && item->size == 1;
-	const char *code = operand->code;
+	const char *code = operand->code, *guard = operand->guard;
 
 	switch (type ? type->kind : MACRO_TYPE_KIND_UNKNOWN) {
 	case MACRO_TYPE_KIND_BOOL:
 	case MACRO_TYPE_KIND_UNSIGNED:
-		return add(c, "%llu", print(c, "(unsigned long long)%s", code));
+		return add_number(c, guard, 1, "llu",
+				  print(c, "(unsigned long long)%s", code));
 	case MACRO_TYPE_KIND_ENUM:
-	case MACRO_TYPE_KIND_SIGNED: return add(c, "%lld", print(c, "(long long)%s", code));
+	case MACRO_TYPE_KIND_SIGNED:
+		return add_number(c, guard, 1, "lld", print(c, "(long long)%s", code));
 	case MACRO_TYPE_KIND_POINTER:
 		if (is_text)
-			return add(c, "%s", print(c, "%s ? %s : \"\"", code, code));
+			return add_text(c, guard ? print(c, "%s && %s", guard, code) : code,
+					"%s", code);
 		break;
 	case MACRO_TYPE_KIND_ARRAY:
 		if (is_text && type->length)
-			return add(c, print(c, "%%.%" PRIu64 "s", type->length), code);
+			return add_text(c, guard, print(c, "%%.%" PRIu64 "s", type->length),
+					code);
 		if (is_bytes && type->length && type->length <= BYTES_MAX)
-			return add_bytes(c, code, (unsigned)type->length);
+			return add_bytes(c, guard, code, (unsigned)type->length);
 		break;
 	default: break;
 	}
@@ -220,7 +260,11 @@ static int add_placeholder(struct compiler *c)
 int kit_pattern_compile(const struct kit_use *use, const struct macro_value *value,
 			struct cell_pattern *ret_pattern)
 {
-	struct compiler c = { use->work, use->mine, value, .hex = use->kit->hex,
+	struct compiler c = { use->work,
+			      use->mine,
+			      value,
+			      .hex = use->kit->hex,
+			      .is_unguarded = use->kit->has_unguarded_patterns,
 			      .pattern = { .format = "", .arguments = "" } };
 	int r = 0;
 

@@ -5,6 +5,7 @@
 #include "kit.h"
 
 #include <cell/cell.h>
+#include <cell/internal/macrocheck.h>
 #include <string.h>
 
 static unsigned count(const char *text, const char *word)
@@ -110,11 +111,27 @@ static const char *symbol_of(const struct kit_use *use)
 		    : cell_macro_printf(use->work, "cell_%u_%s_%s", phase, ns, name);
 }
 
+static int variables_check(const struct kit_use *use)
+{
+	const char *const names[] = { use->wrapper.before ? "cell_err" : NULL,
+				      use->wrapper.state ? "cell_state" : NULL,
+				      mentions(&use->wrapper, "$DONE$") ? "cell_is_done"
+									: NULL };
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && !use->is_undecoded && i < sizeof names / sizeof *names;
+	     i++)
+		r = names[i] ? macro_need_name(use->work, use->mine, names[i]) : 0;
+	return r;
+}
+
 int kit_wrapper_plan(const struct kit_use *use)
 {
 	const char *symbol = symbol_of(use);
-	int r = symbol ? cell_plan_order(use->work, use->mine, use->wrapper.order) : -ENOMEM;
+	int r = symbol ? variables_check(use) : -ENOMEM;
 
+	if (r == 0)
+		r = cell_plan_order(use->work, use->mine, use->wrapper.order);
 	return r < 0 ? r
 		     : cell_plan_symbol(use->work, use->mine, MACRO_PIECE_KIND_INLINE, "%s",
 					symbol);

@@ -30,10 +30,30 @@ int cell_macro_need_call(struct cell_macro_work *work, const struct macro_attrib
 
 	if (cell_macro_is_fallible(work))
 		return 0;
+	if (cell_macro_declaration(work)->is_variadic) {
+		(void)cell_macro_refuse(work, mine, NULL,
+					"a wrapper cannot pass on the '...' of '%s'", name);
+		cell_macro_note(work, "put the attribute on a function that takes a va_list");
+		return CELL_INVALID_ARGUMENT;
+	}
 	(void)cell_macro_refuse(work, mine, NULL,
 				"'%s' must take a call first and return an error code", name);
 	cell_macro_note(work, "int %s(struct cell_call *call, …)", name);
 	return CELL_INVALID_ARGUMENT;
+}
+
+int macro_need_name(struct cell_macro_work *work, const struct macro_attribute *mine,
+		    const char *name)
+{
+	const struct macro_declaration *function = cell_macro_declaration(work);
+
+	for (size_t i = 0; i < function->n_parameters; i++)
+		if (strcmp(function->parameters[i].name, name) == 0)
+			return cell_macro_refuse(
+				work, mine, NULL,
+				"the wrapper has a variable '%s': rename that parameter of '%s'",
+				name, function->name);
+	return 0;
 }
 
 bool cell_macro_is_first(const struct cell_macro_work *work,
@@ -90,16 +110,32 @@ const char *cell_macro_parameter_name(struct cell_macro_work *work, size_t i)
 	return name && *name ? name : cell_macro_printf(work, "cell_%zu", i);
 }
 
-/* TYPE as it stands before or around NAME: "const char *x", "int (*x)(void)". */
+/* Where a name belongs in the spelling TYPE. */
+static size_t name_place(const char *type)
+{
+	size_t at = 0;
+
+	for (unsigned depth = 0; type[at]; at++) {
+		/* As in _Atomic(int) and typeof (x). */
+		bool is_operand = type[at] == '(' && at &&
+				  (!strchr(" *(", type[at - 1]) ||
+				   (at >= 7 && memcmp(type + at - 7, "typeof ", 7) == 0));
+
+		if (depth || is_operand)
+			depth += (unsigned)((type[at] == '(') - (type[at] == ')'));
+		else if (strchr("[)", type[at]) || (type[at] == '(' && type[at + 1] != '*'))
+			break;
+	}
+	return at;
+}
+
+/* TYPE as it stands before or around NAME: "const char *x", "int x[4]", "int (*x)(void)". */
 static void put_parameter(struct cell_piece *piece, const char *type, const char *name)
 {
-	const char *inside = strstr(type, "(*");
-	size_t len = strlen(type);
+	size_t at = name_place(type);
 
-	if (inside)
-		cell_piece_put(piece, "%.*s%s%s", (int)(inside + 2 - type), type, name, inside + 2);
-	else
-		cell_piece_put(piece, "%s%s%s", type, len && type[len - 1] == '*' ? "" : " ", name);
+	cell_piece_put(piece, "%.*s%s%s%s", (int)at, type,
+		       at && strchr("* ", type[at - 1]) ? "" : " ", name, type + at);
 }
 
 void cell_piece_prototype(struct cell_piece *piece, const char *symbol)

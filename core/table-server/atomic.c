@@ -2,6 +2,7 @@
 #include "macros.h"
 
 #include <cell/cell.h>
+#include <cell/internal/macrocheck.h>
 #include <cell/internal/text.h>
 #include <cell/kit.h>
 
@@ -35,6 +36,10 @@ int macro_atomic_plan(struct cell_macro_work *work, const struct macro_attribute
 	const char *name = cell_macro_declaration(work)->name;
 	int r = cell_macro_need_call(work, mine);
 
+	if (r == 0)
+		r = macro_need_name(work, mine, "cell_err");
+	if (r == 0 && !has_source(work))
+		r = macro_need_name(work, mine, "cell_atomic");
 	if (r == 0)
 		r = cell_plan_order(work, mine, CELL_ORDER_TRANSACTION);
 	if (r == 0)

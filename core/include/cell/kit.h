@@ -138,6 +138,9 @@ struct cell_kit {
 	const char *calls;      /* the cell that generated code calls */
 	/* Prints bytes in a pattern: const char *hex(char *out, const uint8_t *, size_t). */
 	const char *hex;
+	/* Placeholders ignore NULL pointers and has_x. Only for text that is in users' locks.
+	 */
+	bool has_unguarded_patterns;
 	/* Its callbacks, such as `provision`. The kit sets the namespaces and the macros. */
 	struct cell_macro_provider provider;
 	const void *reserved[4];

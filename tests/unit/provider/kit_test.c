@@ -78,23 +78,53 @@ TEST_EXPANSIONS(
 		  "1:24: error: n must be -5 to 5, not 6\n" },
 	{ ON("k::all(wait = \"91s\")", ""), .refuses = "to 90s, not \"91s\"" },
 	{ ON("k::all(wait = \"10500us\")", ""), .refuses = "whole milliseconds" },
+	{ ON("k::all(wait = \"250\")", ""), .refuses = "needs a number with a unit" },
+	{ ON("k::all(wait = \"1m30s\")", ""), .refuses = "takes one number and one unit" },
 	{ ON("k::all(wait = 5)", ""), .refuses = "'wait' must be a string" },
 	{ ON("k::all(room = \"big\")", ""), .refuses = "a size, 1K or more, not \"big\"" },
 	{ ON("k::all(room = \"9000000000G\")", ""), .refuses = "room must be a size" },
 	{ ON("k::all(text = \"abcde\")", ""), .refuses = "must have 0 to 4 bytes, not 5" });
 
-TEST_EXPANSIONS(prints_each_kind_of_placeholder, KIT, TYPES,
-		{ NAMED("job-{id}"), .gives = "\"job-%llu\", (unsigned long long)in->id)" },
-		{ NAMED("{in.owner.number}"),
-		  .gives = "\"%lld\", (long long)in->owner.number)" },
-		{ NAMED("{queue}"), .gives = "\"%s\", in->queue ? in->queue : \"\")" },
-		{ NAMED("{code}"), .gives = "\"%.3s\", in->code)" },
-		{ NAMED("{uuid}"), .gives = "\"%02x%02x\", in->uuid[0], in->uuid[1])" },
-		{ NAMED("%n{{id}}"), .gives = "\"%%n{id}\")" });
+TEST_EXPANSIONS(
+	prints_each_kind_of_placeholder, KIT, TYPES,
+	{ NAMED("job-{id}"),
+	  .gives = "\"job-%.*llu\", in ? 1 : 0, in ? (unsigned long long)in->id : 0)" },
+	{ NAMED("{in.owner.number}"),
+	  .gives = "\"%.*lld\", in ? 1 : 0, in ? (long long)in->owner.number : 0)" },
+	{ NAMED("{queue}"), .gives = "\"%s\", in && in->queue ? in->queue : \"\")" },
+	{ NAMED("{code}"), .gives = "\"%.3s\", in ? in->code : \"\")" },
+	{ NAMED("{uuid}"),
+	  .gives = "\"%.*x%.*x\", in ? 2 : 0, in ? in->uuid[0] : 0, in ? 2" },
+	{ NAMED("%n{{id}}"), .gives = "\"%%n{id}\")" });
+
+TEST_EXPANSIONS(
+	prints_nothing_for_what_is_absent, KIT, "struct o { bool has_n; int n; };",
+	{ ON("k::guard(\"{n}\")", ", const struct o *in"),
+	  .gives = "in && in->has_n ? 1 : 0, in && in->has_n ? (long long)in->n : 0)" },
+	{ ON("k::guard(\"{n}\")", ", struct o in"),
+	  .gives = "\"%.*lld\", in.has_n ? 1 : 0, " });
+
+#define PASSES(parameter)                                                                    \
+	{                                                                                    \
+		ON("k::guard", ", " parameter), .gives = ", " parameter ")\n{"               \
+	}
+
+TEST_EXPANSIONS(declares_parameters_as_the_function_does, KIT, "", PASSES("int a[]"),
+		PASSES("int a[4][2]"), PASSES("char *argv[]"), PASSES("int cb(int)"),
+		PASSES("int cb(void (*)(int))"), PASSES("int (*const cb)(int)"),
+		PASSES("int (**cb)(int)"), PASSES("int (*cb[2])(int)"), PASSES("int (*a)[4]"),
+		PASSES("int n, int a[n]"), PASSES("_Atomic(int) *a"));
+
+TEST_EXPANSIONS(refuses_parameters_that_a_wrapper_cannot_have, KIT, "",
+		{ ON("k::guard", ", ..."), .refuses = "cannot pass on the '...' of 'f'" },
+		{ ON("k::guard", ", int cell_err"), .refuses = "has a variable 'cell_err'" },
+		{ ON("k::cache", ", int cell_state"),
+		  .refuses = "has a variable 'cell_state'" },
+		PASSES("int cell_state"));
 
 TEST_EXPANSIONS(prefers_a_parameter_and_ignores_outputs, KIT, TYPES,
 		{ ON("k::guard(\"{id}\")", IN ", int32_t id"), .gives = "(long long)id)" },
-		{ ON("k::guard(\"{id}\")", IN ", struct job *out"), .gives = ")in->id)" },
+		{ ON("k::guard(\"{id}\")", IN ", struct job *out"), .gives = ")in->id : 0)" },
 		{ ON("k::guard(\"{id}\")", IN ", const struct job *b"),
 		  .refuses = "several inputs" });
 

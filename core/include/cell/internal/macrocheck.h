@@ -34,6 +34,11 @@ int cell_macro_check(const struct macro_plan_request *request, const struct macr
 int cell_macro_check_names(const struct macro_plan_request *request, const struct macro_plan *plan,
 			   const struct macro_piece *piece, struct cell_error *err);
 
+/* 0 if the wrapper of MINE can have a variable NAME; else it refuses MINE. */
+struct cell_macro_work;
+int macro_need_name(struct cell_macro_work *work, const struct macro_attribute *mine,
+		    const char *name);
+
 #ifdef __cplusplus
 }
 #endif
