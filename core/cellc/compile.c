@@ -45,6 +45,7 @@ struct job {
 	struct expansion expansion;
 	bool is_from_cache;  /* text and expansion come from the unit cache */
 	bool has_changed;    /* by provisioning: do not cache it */
+	bool shows_hidden;   /* during hidden_find() */
 	const char *text;    /* spliced */
 	size_t text_len;
 	const struct splice_copy *copies;
@@ -340,6 +341,7 @@ static const char **compiler_words(struct job *job, bool only_looks)
 		.output_folder = folder_of(job->output ? job->output : ".", job->arena),
 		.made = job->made,
 		.only_looks = only_looks,
+		.shows_hidden = job->shows_hidden,
 	};
 	const char **argv = step.output_folder ? compile_step_argv(&step, job->arena) : NULL;
 
@@ -400,6 +402,45 @@ static void failure_explain(struct job *job)
 		blame_say(text, len, &job->unit, &job->expansion, &job->project, job->arena,
 			  job->diag);
 	(void)close(fd);
+}
+
+/* Whether a provider other than those of messages and tables has generated code. */
+static bool has_foreign_code(const struct expansion *expansion)
+{
+	for (size_t i = 0; i < expansion->n_pieces; i++) {
+		const struct attribute *a = expansion->pieces[i].attribute;
+
+		if (a && strcmp(a->ns, "cell") != 0 && strcmp(a->ns, LINK_TABLES) != 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Generated code counts as a system header, so that the user's warnings spare it. That hides
+ * the strict errors, too, so a run of its own looks for them. Returns its messages if it
+ * fails, else NULL. It must come before the real run, whose side files it would empty.
+ */
+static const char *hidden_find(struct job *job, size_t *ret_len)
+{
+	const char *text = NULL, *locale = getenv("LC_ALL");
+	struct cell_error err;
+	int fd;
+
+	if (job->is_from_cache || job->line->mode == COMMAND_PREPROCESS ||
+	    !has_foreign_code(&job->expansion))
+		return NULL;
+	fd = process_memory("messages", &err);
+	if (fd < 0)
+		return NULL;
+	locale = locale ? must_printf(job->arena, "%s", locale) : NULL;
+	job->shows_hidden = true;
+	if (compiler_run(job, fd) > 0)
+		(void)process_text(fd, &text, ret_len, &err);
+	job->shows_hidden = false;
+	(void)(locale ? setenv("LC_ALL", locale, 1) : unsetenv("LC_ALL"));
+	(void)close(fd);
+	return text;
 }
 
 /*
@@ -545,18 +586,24 @@ static int places_find(struct job *job)
 static int job_try(struct job *job, int *ret_status)
 {
 	int r = text_make(job);
+	const char *hidden;
+	size_t len = 0;
 
 	*ret_status = 0;
 	if (r == 0)
 		r = text_put(job);
 	if (r < 0)
 		return r;
+	hidden = hidden_find(job, &len);
 	*ret_status = job->line->mode == COMMAND_PREPROCESS ? text_print(job)
 							    : compiler_run(job, -1);
 	if (*ret_status > 0 && job->line->mode != COMMAND_PREPROCESS)
 		failure_explain(job);
 	if (*ret_status < 0)
 		return *ret_status;
+	if (*ret_status == 0 && hidden &&
+	    blame_hidden(hidden, len, &job->expansion, job->arena, job->diag))
+		*ret_status = 1;
 	/* -E and -fsyntax-only provision nothing. */
 	if (*ret_status || job->line->mode == COMMAND_PREPROCESS ||
 	    job->line->mode == COMMAND_CHECK)

@@ -82,11 +82,12 @@ static int on_read(void *, const char *path, struct cell_arena *arena, const cha
 
 /* ---- passing to the compiler ---- */
 
-/* Exec the compiler. Returns an exit status if that fails. */
-static int become(struct driver *driver)
+/* Exec the compiler, with MORE as its last word. Returns an exit status if that fails. */
+static int become(struct driver *driver, const char *more)
 {
 	const char **argv = compiler_argv(&driver->compiler, &driver->arena,
-					  (const char *const *)driver->line.argv + 1, NULL);
+					  (const char *const *)driver->line.argv + 1,
+					  (const char *const[]){ more, NULL }, NULL);
 
 	if (!argv)
 		return 1;
@@ -106,10 +107,10 @@ static int pass(struct driver *driver, const char *why)
 
 	tell(driver, "passed to the compiler", why);
 	if (driver->line.mode != COMMAND_LINK)
-		return become(driver);
+		return become(driver, NULL);
 	r = link_read(&link, &driver->line, NULL, &driver->arena, &driver->err);
 	if (r == 0 && link_is_plain(&link))
-		return become(driver);
+		return become(driver, NULL);
 	if (r == 0)
 		r = link_run(&link, &driver->line, &driver->compiler, NULL, &status);
 	if (r == CELL_FAILED_PRECONDITION)
@@ -296,8 +297,11 @@ static int look(struct driver *driver)
 	r = sources_look(driver, &any);
 	if (driver->ide)
 		return ide(driver, r == 0);
-	if (r == PREPROCESS_REFUSED)
-		return pass(driver, "preprocessing failed");
+	if (r == PREPROCESS_REFUSED) {
+		/* The compiler says why. It must not first call our attributes ignored. */
+		tell(driver, "passed to the compiler", "preprocessing failed");
+		return become(driver, "-Wno-attributes");
+	}
 	if (r == 0 && !any)
 		return pass(driver, "no cell attributes after preprocessing");
 	if (r < 0 && (!driver->diag || !diag_errors(driver->diag)))

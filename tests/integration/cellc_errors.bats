@@ -228,3 +228,47 @@ handler() {
 	says 'struct [[alpha::keep(member = "a", macro = "unique")]] q { int a; };' \
 		"x.c:2:64: error: alpha::keep: $said"
 }
+
+@test "an attribute before n_x or has_x is told where it belongs" {
+	cat >x.c <<-'C'
+		#include <cell/cell.h>
+		struct [[cell::message]] lists {
+		[[validate::range(1, 5)]] size_t n_x; const int *x;
+		[[cell::field(7)]] bool has_y; size_t n_y; const uint8_t *y;
+		size_t n_z; [[cell::field(9)]] const int *z;
+		};
+	C
+	run cellc -I"$CELL_BUILD/include" -c x.c
+	[ "$status" -eq 0 ]
+	[[ $output == *"x.c:3:3: warning: validate::range stands on 'n_x' and does not apply to 'x': put it after 'n_x;' "* ]]
+	[[ $output == *"x.c:4:3: warning: cell::field stands on 'has_y' "*"after 'n_y;', or remove it"* ]]
+	[[ $output != *x.c:5* ]]
+}
+
+@test "a wrapped function keeps its standard attributes" {
+	cat >x.c <<-'C'
+		#include <cell/cell.h>
+		[[nodiscard, telemetry::span]] int f(struct cell_call *c, int a[]) { return !c + *a; }
+		[[telemetry::span, deprecated("use f")]] int g(struct cell_call *c) { return !c; }
+		int h(int *a) {
+		f(0, a);
+		return g(0); }
+		[[telemetry::span]] int v(struct cell_call *c, __builtin_va_list list) { return 0; }
+	C
+	run cellc -I"$CELL_BUILD/include" -c x.c
+	[ "$status" -eq 0 ]
+	[[ $output == *x.c:5:1:\ warning:*nodiscard* ]]
+	[[ $output == *x.c:6:[18]:\ warning:*"use f"* ]]
+	[ "$(grep -c warning: <<<"$output")" -eq 2 ]
+}
+
+@test "a missing header is the only complaint, and a bare parameter may be a placeholder" {
+	printf 'struct a { [[validate::length(1, 2)]] char *s; };\nint b;\n#include <cell/absent.h>\n' >x.c
+	run cellc -std=gnu2x -c x.c
+	[ "$status" -eq 1 ]
+	[[ $output == *cell/absent.h* ]]
+	[[ $output != *warning* ]]
+	says '[[telemetry::span(user)]]\nint f(struct cell_call *c, int user) { return 0; }' \
+		"x.c:2:19: error: telemetry::span: 'name' wants a string, not an identifier [-Wcell=telemetry]" \
+		"write \"{user}\" for its value if 'name' takes placeholders, or \"user\" for that word"
+}

@@ -91,10 +91,23 @@ static int unknown_macro(const struct signatures *signatures, const struct attri
 {
 	struct guess guess = { .word = a->name };
 	char text[MEANT_SIZE];
+	bool has_any = false;
 
 	for (size_t i = 0; i < signatures->n_macros; i++)
-		if (strcmp(signatures->macros[i].ns, a->ns) == 0)
+		if (strcmp(signatures->macros[i].ns, a->ns) == 0) {
 			guess_try(&guess, signatures->macros[i].name);
+			has_any = true;
+		}
+	if (!has_any) {
+		diag_say(
+			diag, SEVERITY_ERROR, &a->at, a->ns,
+			"%s::%s: the manifest of cell '%s' announces '%s', but its program has no macro in that namespace",
+			a->ns, a->name, cell, a->ns);
+		diag_say(
+			diag, SEVERITY_NOTE, NULL, a->ns,
+			"make `namespace` in the manifest and `.ns` in the provider's code the same");
+		return -EINVAL;
+	}
 	diag_say(diag, SEVERITY_ERROR, &a->name_at, a->ns,
 		 "%s::%s: cell '%s' provides no such macro%s", a->ns, a->name, cell,
 		 meant(&guess, text));
@@ -126,6 +139,7 @@ static int wrong_place(const struct macro_macro_description *macro, const struct
 /* ---- arguments ---- */
 
 struct checking {
+	const struct macro_plan_request *request; /* or NULL */
 	const struct macro_macro_description *macro;
 	const struct attribute *attribute;
 	struct macro_value *values;
@@ -162,6 +176,21 @@ static bool is_kind(struct macro_value *value, enum macro_value_kind wanted)
 	return false;
 }
 
+/* Whether WORD is a parameter of the function, or a member of a struct that it has. */
+static bool is_input(const struct macro_plan_request *request, const char *word)
+{
+	size_t n = request ? request->declaration->n_parameters : 0;
+
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(request->declaration->parameters[i].name, word) == 0)
+			return true;
+	for (size_t i = 0; n && i < request->n_types; i++)
+		for (size_t k = 0; k < request->types[i].n_members; k++)
+			if (strcmp(request->types[i].members[k].name, word) == 0)
+				return true;
+	return false;
+}
+
 static void say_kind(struct checking *c, size_t value, const struct macro_argument *argument)
 {
 	const struct macro_value *v = &c->values[value];
@@ -169,7 +198,13 @@ static void say_kind(struct checking *c, size_t value, const struct macro_argume
 	SAY(c, value, "'%s' wants %s, not %s", argument->name, kind_name(argument->kind),
 	    kind_name(v->kind));
 	if (argument->kind == MACRO_VALUE_KIND_STRING &&
-	    v->kind == MACRO_VALUE_KIND_IDENTIFIER)
+	    v->kind == MACRO_VALUE_KIND_IDENTIFIER && is_input(c->request, v->text))
+		diag_say(
+			c->diag, SEVERITY_NOTE, NULL, c->attribute->ns,
+			"write \"{%s}\" for its value if '%s' takes placeholders, or \"%s\" for that word",
+			v->text, argument->name, v->text);
+	else if (argument->kind == MACRO_VALUE_KIND_STRING &&
+		 v->kind == MACRO_VALUE_KIND_IDENTIFIER)
 		diag_say(c->diag, SEVERITY_NOTE, NULL, c->attribute->ns, "write \"%s\"",
 			 v->text);
 	else if (argument->kind == MACRO_VALUE_KIND_IDENTIFIER &&
@@ -315,7 +350,10 @@ int check_attribute(const struct signatures *signatures, const struct attribute 
 		    enum macro_place place, struct macro_value *values, struct diag *diag)
 {
 	const char *cell = provider(signatures, attribute->ns);
-	struct checking c = { .attribute = attribute, .values = values, .diag = diag };
+	struct checking c = { .request = signatures->request,
+			      .attribute = attribute,
+			      .values = values,
+			      .diag = diag };
 
 	if (!cell)
 		return unknown_namespace(signatures, attribute, diag);

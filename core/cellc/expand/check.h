@@ -13,6 +13,8 @@ struct signatures {
 	size_t n_namespaces;
 	const struct macro_macro_description *macros; /* of all namespaces */
 	size_t n_macros;
+	/* Of the declaration, for advice; or NULL. */
+	const struct macro_plan_request *request;
 };
 
 /* "a struct", "a function without a body", … */

@@ -304,7 +304,7 @@ struct signatures providers_signatures(const struct providers *providers,
 		for (size_t k = 0; k < providers->list[i].n_macros; k++)
 			*must_add(arena, macros, n_macros) = providers->list[i].macros[k];
 	}
-	return (struct signatures){ namespaces, cells, n, macros, n_macros };
+	return (struct signatures){ namespaces, cells, n, macros, n_macros, NULL };
 }
 
 void provider_update_lock(const struct provider *provider, struct lock *lock,

@@ -59,11 +59,58 @@ bool report_errors(const struct work *w, const struct item *item,
 	return found;
 }
 
+static bool is_pair(const struct macro_member *pair, const char *prefix,
+		    const struct macro_member *of)
+{
+	size_t len = strlen(prefix);
+
+	return strncmp(pair->name, prefix, len) == 0 &&
+	       strcmp(pair->name + len, of->name) == 0;
+}
+
+/* The member whose has_x or n_x is member I of TYPE; NULL if there is none. */
+static const struct macro_member *pair_owner(const struct macro_type *type, size_t i)
+{
+	const struct macro_member *at = &type->members[i];
+	size_t left = type->n_members - i - 1;
+
+	if (left >= 1 && (is_pair(at, "n_", at + 1) || is_pair(at, "has_", at + 1)))
+		return at + 1;
+	return left >= 2 && is_pair(at, "has_", at + 2) && is_pair(at + 1, "n_", at + 2)
+		       ? at + 2
+		       : NULL;
+}
+
+/* No error: such sources have built, and their wire format must stay. */
+static void warn_of_pair(const struct work *w, const struct item *item,
+			 const struct macro_member *pair, const struct macro_member *of)
+{
+	for (size_t i = 0; of && i < pair->n_attributes; i++) {
+		const struct attribute *a =
+			conflict_attribute(&item->prepared, pair->attributes[i].id);
+
+		/* A former name counts at either place. */
+		if (!a || strcmp(a->name, "renamed") == 0)
+			continue;
+		diag_say(
+			w->diag, SEVERITY_WARNING, &a->at, a->ns,
+			"%s::%s stands on '%s' and does not apply to '%s': put it after '%s;'%s",
+			a->ns, a->name, pair->name, of->name, of[-1].name,
+			strcmp(a->name, "field") == 0
+				? ", or remove it to keep the field's present number"
+				: "");
+	}
+}
+
 void report_warnings(const struct work *w, const struct item *item)
 {
 	const struct macro_plan *plan = &item->answer.plan;
 	const struct macro_generated_code *code = &item->answer.code;
+	const struct macro_type *types = item->prepared.request.types;
 
+	for (size_t i = 0; i < item->prepared.request.n_types; i++)
+		for (size_t k = 0; k < types[i].n_members; k++)
+			warn_of_pair(w, item, &types[i].members[k], pair_owner(&types[i], k));
 	for (size_t i = 0; i < plan->n_diagnostics; i++)
 		say(w, item, &plan->diagnostics[i],
 		    (enum severity)plan->diagnostics[i].severity);

@@ -349,6 +349,7 @@ int request_prepare(struct prepared *ret, bool *ret_any,
 				  .file = file,
 				  .name = name,
 				  .request = declaration->request };
+	p.check.request = &declaration->request;
 	check_all(&p);
 	rewrite_request(&p, &ret->request);
 	collect_namespaces(&p, ret);

@@ -120,10 +120,10 @@ static void insert_own(struct assembly *a, size_t at, const char *stem, const ch
 
 /*
  * The words of the declaration before its body or semicolon, on one line, with NAME instead
- * of its own.
+ * of its own. Unless IS_WHOLE, it leaves out each list of attributes that has one of ours.
  */
 static const char *head(const struct assembly *a, const struct prepared *prepared,
-			const char *name)
+			const char *name, bool is_whole)
 {
 	const struct declaration *d = prepared->declaration;
 	size_t end = d->open ? d->open : d->end;
@@ -137,9 +137,11 @@ static const char *head(const struct assembly *a, const struct prepared *prepare
 
 		for (size_t k = 0; k < a->unit->scan.n_attributes && !is_ours; k++) {
 			const struct attribute *attribute = &a->unit->scan.attributes[k];
+			size_t from = is_whole ? attribute->start : attribute->list_start;
+			size_t to = is_whole ? attribute->end : attribute->list_end;
 
-			if (attribute->list_start <= i && i < attribute->list_end) {
-				i = attribute->list_end;
+			if (from <= i && i < to) {
+				i = to;
 				is_ours = true;
 			}
 		}
@@ -227,7 +229,11 @@ static void rename_function(struct assembly *a, const struct prepared *prepared,
 	const char *name = prepared->request.declaration->name;
 
 	insert_own(a, d->start, stem, "proto",
-		   must_printf(a->arena, "%s;\n", head(a, prepared, name)));
+		   must_printf(a->arena, "%s;\n", head(a, prepared, name, false)));
+	/* Callers need [[nodiscard]] and its like. The stored text is in locks without them.
+	 */
+	a->insertions[a->n_insertions - 1].text =
+		must_printf(a->arena, "%s;\n", head(a, prepared, name, true));
 	*must_add(a->arena, a->renamings, a->n_renamings) = (struct renaming){
 		.at = d->name,
 		.start = d->open,
@@ -246,7 +252,7 @@ static void add_body(struct assembly *a, const struct prepared *prepared,
 
 	if (*rename) {
 		insert_own(a, d->end, stem, "head",
-			   must_printf(a->arena, "%s\n", head(a, prepared, rename)));
+			   must_printf(a->arena, "%s\n", head(a, prepared, rename, false)));
 		insert(a, d->end, path, piece->text);
 		return;
 	}
@@ -397,6 +403,9 @@ static const char *type_name(const struct macro_plan_request *request, size_t in
 {
 	const struct macro_type *type = &request->types[index];
 
+	/* What a va_list is made of has a tag only inside libclang. */
+	if (strcmp(type->tag, "__va_list_tag") == 0 || strcmp(type->tag, "__va_list") == 0)
+		return NULL;
 	if (*type->tag)
 		return must_printf(arena, "%s %s",
 				   type->kind == MACRO_TYPE_KIND_UNION  ? "union"

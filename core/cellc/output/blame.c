@@ -61,6 +61,34 @@ static void say_place(const struct expansion *expansion, bool *is_said, const ch
 	}
 }
 
+size_t blame_hidden(const char *messages, size_t len, const struct expansion *expansion,
+		    struct cell_arena *arena, struct diag *diag)
+{
+	static const char mark[] = ": error: ";
+	char *rest = must(cell_arena_strndup(arena, messages, len));
+	size_t n = 0;
+
+	for (char *text; (text = strsep(&rest, "\n"));) {
+		char *error = strstr(text, mark);
+
+		for (size_t i = 0; error && i < expansion->n_pieces; i++) {
+			const struct expansion_piece *piece = &expansion->pieces[i];
+			struct place at = { .file = piece->file,
+					    .line = line_in(piece, text, strlen(text)) };
+
+			if (!at.line || piece->is_stem)
+				continue;
+			*error = '\0';
+			at.column = (uint32_t)strtoul(strrchr(text, ':') + 1, NULL, 10);
+			diag_say(diag, SEVERITY_ERROR, &at, NULL, "%s", error + strlen(mark));
+			say_piece(piece, at.line, diag);
+			n++;
+			break;
+		}
+	}
+	return n;
+}
+
 /* ---- names that are missing ---- */
 
 /* The function that the line says is not declared, or NULL. */

@@ -18,3 +18,8 @@
 void blame_say(const char *messages, size_t len, const struct unit *unit,
 	       const struct expansion *expansion, const struct project *project,
 	       struct cell_arena *arena, struct diag *diag);
+
+/* Say those errors of MESSAGES that are in providers' code, and whose it is. Returns how
+ * many. */
+size_t blame_hidden(const char *messages, size_t len, const struct expansion *expansion,
+		    struct cell_arena *arena, struct diag *diag);

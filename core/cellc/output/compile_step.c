@@ -1,5 +1,6 @@
 #include "compile_step.h"
 
+#include "../util/writer.h"
 #include "elf_note.h"
 
 #include <stdlib.h>
@@ -147,6 +148,29 @@ static const char *mode_word(enum command_mode mode)
 	return "-c";
 }
 
+/* WORDS without those that add warnings, or that change how messages look. */
+static const char **warnings_drop(const char **words, struct cell_arena *arena)
+{
+	size_t n = 0;
+	const char **kept;
+
+	while (words[n])
+		n++;
+	kept = must_new(arena, const char *, n + 1);
+	for (n = 0; *words; words++) {
+		bool is_warning =
+			strncmp(*words, "-W", 2) == 0 && strncmp(*words, "-Wno-", 5) != 0;
+
+		if (strncmp(*words, "-X", 2) == 0 && words[1])
+			kept[n++] = *words++;
+		else if (is_warning || strstr(*words, "-pedantic") == *words ||
+			 strstr(*words, "-fdiagnostics-format") == *words)
+			continue;
+		kept[n++] = *words;
+	}
+	return kept;
+}
+
 const char **compile_step_argv(const struct compile_step *step, struct cell_arena *arena)
 {
 	bool is_clang = step->compiler->kind == COMPILER_CLANG;
@@ -158,6 +182,8 @@ const char **compile_step_argv(const struct compile_step *step, struct cell_aren
 	else
 		add_gcc(&words);
 	add_lto(&words);
+	if (step->shows_hidden)
+		add(&words, "-Wsystem-headers");
 	add(&words, "-x");
 	add(&words, is_clang && step->is_plain ? "cpp-output" : "c");
 	add(&words, step->file);
@@ -172,7 +198,9 @@ const char **compile_step_argv(const struct compile_step *step, struct cell_aren
 		if (!words.list[i])
 			return NULL;
 	/* Ours come first, so that the user's -Wno-… wins. */
-	return compiler_argv(step->compiler, arena, strict_words, step->line->compile,
+	return compiler_argv(step->compiler, arena, strict_words,
+			     step->shows_hidden ? warnings_drop(step->line->compile, arena)
+						: step->line->compile,
 			     is_clang && !step->is_plain ? step->line->defines : none,
 			     words.list, NULL);
 }

@@ -17,6 +17,8 @@ struct compile_step {
 	const char *output;        /* the final path; NULL = none */
 	const char *output_folder; /* "." if it has none */
 	const char *made;          /* where the compiler writes; NULL = nowhere */
+	bool shows_hidden; /* with only_looks: the strict errors alone, also in generated code
+			    */
 	bool only_looks;           /* no output, and no colors in messages */
 };
 

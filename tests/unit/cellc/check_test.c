@@ -39,7 +39,7 @@ static const struct macro_macro_description macros[] = {
 	{ .ns = "cell", .name = "remote", .places = BIT(FILE), .any_arguments = true },
 };
 static const char *const namespaces[] = { "cell", "db" }, *const cells[] = { "cell-cc", "celldb" };
-static const struct signatures signatures = { namespaces, cells, 2, macros, 5 };
+static const struct signatures signatures = { namespaces, cells, 2, macros, 5, NULL };
 
 /* The last checked values. */
 static struct macro_value checked[8];
@@ -109,6 +109,19 @@ TEST(unknown_namespace_has_a_guess)
 	ck_assert_int_lt(check("cel", "remote", MACRO_PLACE_FILE, 0, NULL), 0);
 	says("bank.c:5:10: error: cel::remote: no cell provides the namespace 'cel' (did you mean "
 	     "'cell'?)\n");
+}
+
+TEST(a_namespace_without_macros_blames_the_manifest)
+{
+	const struct signatures none = { namespaces, cells, .n_namespaces = 2 };
+	const struct attribute a = { .ns = "db",
+				     .name = "key",
+				     .at = { "bank.c", 5, 10, 2 } };
+
+	ck_assert_int_lt(check_attribute(&none, &a, MACRO_PLACE_MEMBER, NULL, diag), 0);
+	says("bank.c:5:10: error: db::key: the manifest of cell 'celldb' announces 'db', but its "
+	     "program has no macro in that namespace\n"
+	     "cellc: note: make `namespace` in the manifest and `.ns` in the provider's code the same\n");
 }
 
 TEST(wrong_place_says_the_right_one)
