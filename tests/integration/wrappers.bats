@@ -56,3 +56,29 @@ teardown() { node_stop; }
 	cellc $flags --frozen -c jobs.c
 	cellc $flags --start --locked -c jobs.c
 }
+
+@test "a provider's mistakes are errors, and its changed library is linked again" {
+	compile_by_make
+	cd "$dir"
+	cell -q new --provider watch
+	cell -q new --app shop
+	printf 'CFLAGS += -I../watch/build/include\nLDFLAGS += -L../watch/build\n' >>shop/Makefile
+	{ echo '#include <cell/watch.h>'; cat watch/test/use.c; } >shop/client.c
+	provide() { make -s -C watch && cell -q run ./watch; }
+	build() { make -s -C shop -o running -o build/shop build/client; }
+	provide
+	build
+	sed -i 's/"slow"/"sluggish"/' watch/client/watch.c
+	make -s -C watch
+	build
+	shop/build/client 2>&1 | grep event=sluggish
+
+	# shellcheck disable=SC2016 # words of a template
+	sed -i 's/\$limit\$/$STATE$/; s/watch_begin(/watch_fin(/' watch/macros.c
+	provide
+	rm shop/build/client.o
+	run build
+	[ "$status" -eq 2 ]
+	[[ $output == *error:*watch_fin*implicit-function-declaration* ]]
+	[[ $output == *error:*int-conversion*"in the expansion of watch::slow"* ]]
+}
