@@ -15,6 +15,7 @@
 
 # shellcheck disable=SC1090 # what bats has
 load() { . "$1.bash"; }
+bats_require_minimum_version() { :; }
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/consensus"

@@ -4,12 +4,10 @@
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/until"
-load "$CELL_TOP/tests/lib/untraced"
 
 setup() {
 	compile_setup
-	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-app.XXXXXX")
-	chmod 755 "$dir"
+	dir=$(folder_new app)
 	mkdir "$dir/tmp"
 	export CELL_RUNDIR=$dir/run CELL_STATEDIR=$dir/state TMPDIR=$dir/tmp CELL_TELEMETRY_HTTP=off
 	cd "$dir" || return
@@ -41,8 +39,7 @@ waits_beside_ready() {
 @test "builds once, answers, and shows who called whom" {
 	cell -q build >"$dir/made" 2>&1 || { cat "$dir/made"; false; }
 	[ -z "$(grep -E 'warning|error:' "$dir/made")" ]
-	run cell -q build
-	[ "$status" -eq 0 ]
+	run -0 cell -q build
 	[[ $output != *cellc* ]]
 	[ "$(build/client ada 5)" = "ada has 5" ]
 	[ "$(build/client ada 7)" = "ada has 12" ]
@@ -53,8 +50,7 @@ waits_beside_ready() {
 	cell trace --json last >"$dir/trace"
 	[ "$(jq -r '(.spans[] | select(.name == "put") | .span) as $put |
 		.spans[] | select(.name == "deposit") | .parent == $put' "$dir/trace")" = true ]
-	run build/client ada 0
-	[ "$status" -eq 2 ]
+	run -2 build/client ada 0
 	[[ $output == *"amount: 0 is not within 1 and 1000000"* ]]
 	# What a user reads first fits on a screen or two.
 	[ "$(cat shop.h shop.c client.c | sed 's,/\*.*\*/,,' | grep -c '[^[:space:]]')" -lt 60 ]
@@ -65,8 +61,7 @@ waits_beside_ready() {
 	[ "$(build/client bob 4)" = "bob has 8" ]
 	# A program that cannot start leaves the old instance, with its memory.
 	echo '[[cell::start]] static int boot(struct cell_call *c) { return cell_refuse(c, CELL_INTERNAL, "bad config"); }' >>shop.c
-	run cell -q build
-	[ "$status" -eq 1 ]
+	run -1 cell -q build
 	[[ $output == *"bad config"* ]]
 	[ "$(build/client bob 4)" = "bob has 16" ]
 	until_so 30 waits_beside_ready
@@ -80,8 +75,7 @@ waits_beside_ready() {
 	# The first test builds with the default, -O2.
 	compile_by_make
 	# Plain make builds, or says what does; no other compiler leaves an object.
-	run make -s build/shop.o
-	[ "$status" -ne 0 ]
+	run ! make -s build/shop.o
 	[[ $output == *"use \`cell build\`"* ]]
 	[ "$(grep -c "error:" <<<"$output")" -eq 1 ]
 	run make -s CC=gcc
@@ -92,8 +86,7 @@ waits_beside_ready() {
 	as_git init -q .
 	as_git add -A
 	as_git commit -q -m all
-	run cell -q test -- -s
-	[ "$status" -eq 0 ]
+	run -0 cell -q test -- -s
 	[ "$output" = $'ok: the service, linked in\nok: the service, as a cell' ]
 	cell -q test -- -j 2 test
 	[ -z "$(ls "$dir/tmp")" ]
@@ -112,11 +105,9 @@ waits_beside_ready() {
 	make -s clean
 	cell -q build --frozen -- -s
 	[ -x build/client ]
-	run cell ps
-	[ "$status" -eq 4 ]
+	run -4 cell ps
 	[ -z "$(as_git status --porcelain)" ]
-	run cell -q test
-	[ "$status" -eq 0 ]
+	run -0 cell -q test
 	[[ $output == *"ok: the service, linked in"*"ok: the service, as a cell"* ]]
 	[ -z "$(ls "$dir/tmp")" ]
 	# A build may be forbidden to change what was reviewed.
@@ -125,8 +116,7 @@ waits_beside_ready() {
 	[ "$(build/client ada 5)" = "ada has 5" ]
 	[ -z "$(as_git status --porcelain)" ]
 	sed -i 's/1000000/2000000/' shop.h
-	run cell -q build --locked -- -s
-	[ "$status" -ne 0 ]
+	run ! cell -q build --locked -- -s
 	[[ $output == *"--locked forbids that"* ]]
 	[ "$(as_git status --porcelain)" = " M shop.h" ]
 }
@@ -158,16 +148,14 @@ waits_beside_ready() {
 	C
 	# cellc alone starts nothing, and says so once for each provider.
 	cell -q up
-	run make -s CC=cellc build/shop.o
-	[ "$status" -ne 0 ]
+	run ! make -s CC=cellc build/shop.o
 	[ "$(grep -c "error: cell 'celldb' is not running" <<<"$output")" -eq 1 ]
 	[ -z "$(grep -o 'error: .*' <<<"$output" | sort | uniq -d)" ]
 	[[ $output == *"use \`cell build\`, which starts the cells that the source and .cell/project name"* ]]
 	# One that cannot start.
 	mkdir -p "$CELL_STATEDIR"
 	touch "$CELL_STATEDIR/celldb"
-	run cell build --fix -- -s build/shop.o
-	[ "$status" -eq 1 ]
+	run -1 cell build --fix -- -s build/shop.o
 	[ "$(grep -c "error:" <<<"$output")" -eq 1 ]
 	[[ $output == *"error: cell 'celldb' could not be started"*"see its log: cell logs celldb"* ]]
 	cell -q down

@@ -6,8 +6,7 @@ load "$CELL_TOP/tests/lib/greeter"
 load "$CELL_TOP/tests/lib/json"
 
 setup_file() {
-	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-call.XXXXXX")
-	chmod 755 "$dir"
+	dir=$(folder_new call)
 	export dir CELL_RUNDIR=$dir/run CELL_STATEDIR=$dir/state
 	greeter_choose
 	cell -q up
@@ -38,8 +37,7 @@ number_of() { jq -r .number; }
 }
 
 @test "calls a cell that does not run yet" {
-	run cell call greeter greet '{"name": "Ada"}'
-	[ "$status" -eq 0 ]
+	run -0 cell call greeter greet '{"name": "Ada"}'
 	[ "$output" = '{"text":"Hello, Ada!","number":"1"}' ]
 	[ "$(cell call greeter Greeter.Greet '{"name": "Ada"}' | number_of)" -eq 2 ]
 	[ "$(cell call greeter cell.greeter.v1.Greeter/Greet '{"name": "Ada"}' | number_of)" -eq 3 ]
@@ -50,43 +48,34 @@ number_of() { jq -r .number; }
 	echo '{"name": "file"}' >"$dir/request"
 	[[ "$(cell call greeter greet "@$dir/request")" == *"Hello, file!"* ]]
 	[[ "$(echo '{"name": "stdin"}' | cell call greeter greet -)" == *"Hello, stdin!"* ]]
-	run cell call greeter greet @/nonexistent
-	[ "$status" -eq 3 ]
+	run -3 cell call greeter greet @/nonexistent
 }
 
 @test "errors carry the status, its exit code, and what may have been meant" {
-	run cell call greeter greet '{}'
-	[ "$status" -eq 2 ]
+	run -2 cell call greeter greet '{}'
 	[ "$output" = "cell call: INVALID_ARGUMENT: a greeting needs a name" ]
-	run cell call greeter greet '{"nmae": "Ada"}'
-	[ "$status" -eq 2 ]
+	run -2 cell call greeter greet '{"nmae": "Ada"}'
 	[ "$output" = 'cell call: INVALID_ARGUMENT: request.nmae: no such field (did you mean "name"?)' ]
-	run cell call greeter greet '{"name": '
-	[ "$status" -eq 2 ]
+	run -2 cell call greeter greet '{"name": '
 	[[ $output == *"INVALID_ARGUMENT: request:1:"* ]]
 	run cell call greeter greet_many '{"name": "x", "count": 4294967296}'
 	[ "$output" = "cell call: OUT_OF_RANGE: request.count: out of range: uint32 goes from 0 to 4294967295" ]
-	run cell call greeter gret '{}'
-	[ "$status" -eq 3 ]
+	run -3 cell call greeter gret '{}'
 	[[ $output == *"no method 'gret' (did you mean 'greet'?)" ]]
-	run cell call gretter greet '{}'
-	[ "$status" -eq 3 ]
+	run -3 cell call gretter greet '{}'
 	[[ $output == *"did you mean 'greeter'?"* ]]
-	run cell call -i 999999 greeter greet '{"name": "x"}'
-	[ "$status" -eq 3 ]
+	run -3 cell call -i 999999 greeter greet '{"name": "x"}'
 	[ -z "$(cell call greeter greet '{}' 2>/dev/null)" ]
 }
 
 @test "prints what streams give as it comes, a document a line" {
-	run cell call greeter greet_many '{"name": "A", "count": 3}'
-	[ "$status" -eq 0 ]
+	run -0 cell call greeter greet_many '{"name": "A", "count": 3}'
 	[ "${#lines[@]}" -eq 3 ]
 	[ "$(printf '%s\n' "$output" | jq -s -c 'map(.number)')" = '["1","2","3"]' ]
 	# The first is there long before the last.
 	[ "$(cell call greeter greet_many '{"name": "A", "count": 1000000, "interval_ms": 200}' |
 		head -n 1 | jq -r .text)" = "Hello, A!" ]
-	run cell call -t 300ms greeter greet_many '{"name": "A", "count": 100, "interval_ms": 100}'
-	[ "$status" -eq 6 ]
+	run -6 cell call -t 300ms greeter greet_many '{"name": "A", "count": 100, "interval_ms": 100}'
 	[ "${#lines[@]}" -ge 2 ]
 }
 
@@ -94,8 +83,7 @@ number_of() { jq -r .number; }
 	run bash -c 'printf "{\"name\":\"%s\"}\n\n" A B | cell call greeter greet_all'
 	[ "$output" = '{"text":"Hello, A, B!","number":"1"}' ]
 	[ "$(seq 5000 | sed 's/.*/{"name":"&"}/' | cell call greeter greet_each | tail -n 1 | jq -r .text)" = "Hello, 5000!" ]
-	run bash -c 'printf "{\"name\":\"A\"}\n{\"nam\":\"B\"}\n" | cell call greeter greet_each'
-	[ "$status" -eq 2 ]
+	run -2 bash -c 'printf "{\"name\":\"A\"}\n{\"nam\":\"B\"}\n" | cell call greeter greet_each'
 	[[ ${lines[1]} == *'stdin:2: request.nam: no such field (did you mean "name"?)' ]]
 	[ "$(cell call greeter greet_all '{"name": "one"}' | jq -r .text)" = "Hello, one!" ]
 }
@@ -118,13 +106,11 @@ number_of() { jq -r .number; }
 @test "one-way calls arrive" {
 	cell -q run greeter
 	for _ in 1 2 3; do
-		run cell call --one-way greeter greet '{"name": "x"}'
-		[ "$status" -eq 0 ]
+		run -0 cell call --one-way greeter greet '{"name": "x"}'
 		[ -z "$output" ]
 	done
 	[ "$(cell call greeter greet '{"name": "x"}' | number_of)" -eq 4 ]
-	run cell call --one-way greeter greet_many '{}'
-	[ "$status" -eq 2 ]
+	run -2 cell call --one-way greeter greet_many '{}'
 }
 
 @test "shows what a request looks like, and defaults if asked" {
@@ -135,8 +121,7 @@ number_of() { jq -r .number; }
 
 # bats test_tags=languages
 @test "describe shows services, methods and messages with their comments" {
-	run cell describe greeter
-	[ "$status" -eq 0 ]
+	run -0 cell describe greeter
 	[[ $output == *"service Greeter { // cell.greeter.v1.Greeter"* ]]
 	[[ $output == *"// COUNT greetings, one every interval."* ]]
 	[[ $output == *"rpc greet_many(HelloMany) returns (stream Greeting);"* ]]
@@ -146,8 +131,7 @@ number_of() { jq -r .number; }
 	[[ "$(cell describe greeter hello)" == $'message Hello {\n  string name = 1;\n}' ]]
 	[ "$(cell describe greeter greet --json | jq -r '.methods[0].full_name')" = cell.greeter.v1.Greeter/Greet ]
 	[ "$(cell describe greeter --json | jq -r '.services | length')" -eq 1 ]
-	run cell describe greeter Helo
-	[ "$status" -eq 3 ]
+	run -3 cell describe greeter Helo
 	[[ $output == *"(did you mean 'Hello'?)" ]]
 	cell describe --json | json_says '.cells[] | select(.cell == "greeter")'
 }
@@ -202,8 +186,7 @@ spied() {
 	cell -q retire greeter
 	wait "$spy"
 	grep -q 'is gone' "$dir/spied.err"
-	run cell spy greeter
-	[ "$status" -eq 3 ]
+	run -3 cell spy greeter
 	[[ $output == *"no instance of 'greeter' runs (run: cell run greeter)" ]]
 }
 

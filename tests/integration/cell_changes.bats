@@ -38,8 +38,7 @@ is_older() { [ "$(cell ps --json own | jq '[.instances[].started_ms_ago] | min')
 
 	until_so 5 is_older
 	cp --remove-destination /bin/false "$own/own"
-	run cell run "$own"
-	[ "$status" -eq 8 ]
+	run -8 cell run "$own"
 	[ "$(instances)" = "$second" ]
 	cell call own greet '{"name": "Ada"}'
 }
@@ -47,8 +46,7 @@ is_older() { [ "$(cell ps --json own | jq '[.instances[].started_ms_ago] | min')
 @test "a '#' in exec stays an argument, and the command and the node's log name its line" {
 	mesh_up 1
 	own_cell 'exec = own  # --debug' 'labels = a=b # c'
-	run cell run --load "$own"
-	[ "$status" -eq 0 ]
+	run -0 cell run --load "$own"
 	[[ $output == *"warning: $own/own.cell:2:13: this '#' is part of 'exec'"* ]]
 	[[ $output != *"see also"* ]]
 	grep -q "event=settings_doubtful.*own.cell:2:13" "${home[1]}/log"
@@ -70,8 +68,7 @@ is_older() { [ "$(cell ps --json own | jq '[.instances[].started_ms_ago] | min')
 	own_cell
 	mesh_on 2 cell run "$own"
 	until_so 5 mesh_on 1 cell discover own
-	run mesh_on 1 cell call "own@${name[2]}" greet '{"name": "Ada"}'
-	[ "$status" -eq 5 ]
+	run -5 mesh_on 1 cell call "own@${name[2]}" greet '{"name": "Ada"}'
 	override=${output##* or in }
 	mkdir "${override%/*}"
 	printf '[serves]\nremote = %s/*\n[sandbox]\nenv = MARK=set\n' "${name[1]}" >"$override"
@@ -109,6 +106,5 @@ is_older() { [ "$(cell ps --json own | jq '[.instances[].started_ms_ago] | min')
 	mesh_up 1
 	cell init --node-id 7 "$dir/other"
 	grep -qx 'name = node7' "$dir/other/node.conf"
-	run cell init --node-id seven "$dir/other"
-	[ "$status" -eq 2 ]
+	run -2 cell init --node-id seven "$dir/other"
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The dispatcher, and what all commands have in common. No node runs.
 
-load "$CELL_TOP/tests/lib/untraced"
+load "$CELL_TOP/tests/lib/story"
 
 setup() {
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-commands.XXXXXX")
@@ -16,8 +16,7 @@ teardown() {
 verbs() { cell --complete '' | cut -f1 | grep -vx help; }
 
 @test "says what there is, and what every verb does" {
-	run cell --help
-	[ "$status" -eq 0 ]
+	run -0 cell --help
 	[[ $output == *"Start and stop:"* ]]
 	for verb in init up down upgrade run call describe ps spy top health retire doctor new logs; do
 		[[ $output == *"  $verb "* ]]
@@ -28,8 +27,7 @@ verbs() { cell --complete '' | cut -f1 | grep -vx help; }
 	# One program of two names and two purposes is two verbs.
 	[[ $output == *"  trace  "*"show where calls went"* && $output == *"  telemetry  "* ]]
 	# Without a verb the same goes to stderr, as it is no result.
-	run bash -c 'cell 2>/dev/null'
-	[ "$status" -eq 2 ]
+	run -2 bash -c 'cell 2>/dev/null'
 	[ -z "$output" ]
 	[ "$(cell --version)" = "$(cell ps --version | sed 's/ ps//')" ]
 }
@@ -64,23 +62,18 @@ verbs() { cell --complete '' | cut -f1 | grep -vx help; }
 }
 
 @test "suggests what was meant" {
-	run cell pz
-	[ "$status" -eq 2 ]
+	run -2 cell pz
 	[[ $output == *"no such verb: 'pz' (did you mean 'ps'?)"* ]]
 	run cell ps --al
 	[ "$status" -eq 2 ] || [ "$status" -eq 4 ]
-	run cell ps --jsno
-	[ "$status" -eq 2 ]
+	run -2 cell ps --jsno
 	[[ $output == *"unknown option '--jsno' (did you mean '--json'?)"* ]]
 	[[ $output == *"usage: cell ps [OPTION]... [CELL]"* ]]
-	run cell --colour never ps
-	[ "$status" -eq 2 ]
+	run -2 cell --colour never ps
 	[[ $output == *"did you mean '--color'?"* ]]
-	run cell call
-	[ "$status" -eq 2 ]
+	run -2 cell call
 	[[ $output == *"CELL is missing"* ]]
-	run cell health -t 5
-	[ "$status" -eq 2 ]
+	run -2 cell health -t 5
 	[[ $output == *"is not a duration, such as 250ms, 10s or 2m"* ]]
 }
 
@@ -88,24 +81,20 @@ verbs() { cell --complete '' | cut -f1 | grep -vx help; }
 	mkdir "$dir/bin"
 	printf '#!/bin/sh\necho "mine: $*"\nexit 42\n' >"$dir/bin/cell-mine"
 	chmod +x "$dir/bin/cell-mine"
-	CELL_EXEC_PATH=$dir/bin run cell mine a 'b c' --json
-	[ "$status" -eq 42 ]
+	CELL_EXEC_PATH=$dir/bin run -42 cell mine a 'b c' --json
 	[ "$output" = "mine: a b c --json" ]
 	PATH=$PATH:$dir/bin run cell --json -q mine x
 	[ "$output" = "mine: --json -q x" ]
 	# Never a way to somewhere else.
-	CELL_EXEC_PATH=$dir/bin run cell ../bin/cell-mine
-	[ "$status" -eq 2 ]
-	run cell sandbox
-	[ "$status" -eq 2 ]
+	CELL_EXEC_PATH=$dir/bin run -2 cell ../bin/cell-mine
+	run -2 cell sandbox
 	CELL_EXEC_PATH=$dir/bin run cell --complete mi
 	[[ $output == *mine* ]]
 }
 
 @test "what is no name of a cell is a usage error, wherever one is due" {
 	for verb in ps health top describe call spy retire logs pinger; do
-		run cell $verb Greeter! greet
-		[ "$status" -eq 2 ]
+		run -2 cell $verb Greeter! greet
 		[ "$verb" = call ] || [ "$verb" = describe ] || run cell $verb Greeter!
 		[[ $output == *"'Greeter!' is not a valid cell name ([a-z][a-z0-9-]*, at most 63)"* ]]
 	done
@@ -114,15 +103,13 @@ verbs() { cell --complete '' | cut -f1 | grep -vx help; }
 @test "without a node each command says how to get one, and exits with 4" {
 	for line in ps health top\ --once describe "call greeter greet" "spy greeter" \
 		"run greeter" "retire greeter" upgrade logs; do
-		run cell $line
-		[ "$status" -eq 4 ]
+		run -4 cell $line
 		[[ $output == *"cell up"* ]]
 		# One line, and nothing on stdout.
 		[ "${#lines[@]}" -eq 1 ]
 		[ -z "$(cell $line 2>/dev/null)" ]
 	done
-	run cell down
-	[ "$status" -eq 0 ]
+	run -0 cell down
 	[[ $output == *"no node is running"* ]]
 }
 
@@ -142,7 +129,6 @@ verbs() { cell --complete '' | cut -f1 | grep -vx help; }
 
 @test "a result that cannot be written is a failure" {
 	[ -e /dev/full ] || skip "no /dev/full"
-	run bash -c 'cell doctor --json >/dev/full'
-	[ "$status" -eq 1 ]
+	run -1 bash -c 'cell doctor --json >/dev/full'
 	[[ $output == *"writing the result: No space left on device"* ]]
 }

@@ -5,9 +5,7 @@ load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/until"
 
 setup() {
-	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-logs.XXXXXX")
-	chmod 755 "$dir"
-	export CELL_RUNDIR=$dir/run CELL_STATEDIR=$dir/state
+	node_folder logs
 	cell -q init
 	grep -qx 'log = log' "$CELL_RUNDIR/node.conf"
 	cell -q up
@@ -122,8 +120,7 @@ chatty() {
 	[ "$(cell logs chatty -l err -n 0 -g two --json | jq -s length)" -eq 1 ]
 	[ "$(cell logs -n 2 --json | jq -s length)" -eq 2 ]
 	[ "$(cell logs --since 1h -n 0 chatty --json | jq -s length)" -ge 3 ]
-	run cell logs nosuchcell
-	[ "$status" -eq 3 ]
+	run -3 cell logs nosuchcell
 	[[ $output == *"no such cell: 'nosuchcell'"* ]]
 }
 
@@ -134,10 +131,7 @@ chatty() {
 	until_so 60 grep -q 'greeter/.*event=ready' "$dir/followed"
 	kill -9 "$(cell ps log --json | jq '.instances[0].pid')"
 	cell -q run --new greeter
-	until [ "$(grep -c 'greeter/.*event=ready' "$dir/followed")" -eq 2 ]; do
-		[ "$((tries++))" -lt 500 ] || { cat "$dir/followed"; false; }
-		sleep 0.02
-	done
+	until_so 60 prints 2 grep -c 'greeter/.*event=ready' "$dir/followed" || { cat "$dir/followed"; false; }
 	kill "$follow"
 	# What was said before its death is still known.
 	[ "$(cell logs -n 0 | grep -c 'greeter/.*event=ready')" -eq 2 ]
@@ -158,17 +152,13 @@ chatty() {
 @test "levels are changed live, on every instance" {
 	cell -q run greeter
 	cell -q run --new greeter
-	run cell logs greeter --set debug
-	[ "$status" -eq 0 ]
+	run -0 cell logs greeter --set debug
 	[[ $output == *"2 instances of greeter log at 'debug' from now on" ]]
 	cell call greeter greet '{"name": "x"}' >/dev/null
 	shows 'greeter/[0-9]* *debug'
-	run cell logs greeter --set loud
-	[ "$status" -eq 2 ]
-	run cell logs --set debug
-	[ "$status" -eq 2 ]
-	run cell logs pinger --set debug
-	[ "$status" -eq 3 ]
+	run -2 cell logs greeter --set loud
+	run -2 cell logs --set debug
+	run -3 cell logs pinger --set debug
 }
 
 @test "a node without a log cell says where lines are" {
@@ -178,8 +168,7 @@ chatty() {
 	cell -q run greeter
 	for words in logs "logs greeter" "logs -f greeter" "logs --stats"; do
 		# shellcheck disable=SC2086 # words
-		run timeout 10 cell $words
-		[ "$status" -eq 3 ]
+		run -3 timeout 10 cell $words
 		[[ $output == *"this node has no log cell"* ]]
 	done
 	# None was started to be asked.

@@ -1,12 +1,10 @@
 #!/usr/bin/env bats
 # A newcomer's own cell, from nothing, with the tree's Cell.
 
-load "$CELL_TOP/tests/lib/untraced"
+load "$CELL_TOP/tests/lib/story"
 
 setup() {
-	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-new.XXXXXX")
-	chmod 755 "$dir"
-	export CELL_RUNDIR=$dir/run CELL_STATEDIR=$dir/state
+	node_folder new
 	# The tree under test, not what may be installed.
 	export PKG_CONFIG_PATH=/nonexistent
 	# A sanitized library wants a sanitized program.
@@ -21,8 +19,7 @@ teardown() {
 
 @test "builds, runs and passes its test as it is made" {
 	[ -e "$CELL_BUILD/../core/include/cell/cell.h" ] || skip "built outside of the tree"
-	run cell new hello-world
-	[ "$status" -eq 0 ]
+	run -0 cell new hello-world
 	[[ $output == *"(next: cd hello-world && make && cell run .)" ]]
 	cd hello-world
 	# protoc's plugin leaves its memory to exit.
@@ -31,8 +28,7 @@ teardown() {
 	# A second make does nothing.
 	[[ "$(make)" == *"up to date"* ]]
 	cell -q up
-	run cell run .
-	[ "$status" -eq 0 ]
+	run -0 cell run .
 	[ "$(cell call hello-world echo '{"text": "hi", "count": 2}')" = '{"text":"hihi","number":"1"}' ]
 	[[ "$(cell describe hello-world)" == *"Say the text back, COUNT times."* ]]
 	cell -q down
@@ -90,12 +86,10 @@ teardown() {
 @test "leaves alone what is there, and refuses names that cannot be" {
 	mkdir hello
 	echo mine >hello/main.c
-	run cell new hello
-	[ "$status" -eq 7 ]
+	run -7 cell new hello
 	[ "$(cat hello/main.c)" = mine ]
 	for name in Hello 1st a_b int core ''; do
-		run cell new "$name"
-		[ "$status" -eq 2 ]
+		run -2 cell new "$name"
 	done
 	[ "$(ls)" = hello ]
 	[ "$(cell new --json other "$dir/elsewhere" | jq -r '.folder')" = "$dir/elsewhere" ]

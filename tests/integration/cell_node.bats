@@ -4,9 +4,7 @@
 load "$CELL_TOP/tests/lib/until"
 
 setup() {
-	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-node.XXXXXX")
-	chmod 755 "$dir"
-	export CELL_RUNDIR=$dir/run CELL_STATEDIR=$dir/state
+	node_folder node
 	unset XDG_RUNTIME_DIR
 }
 
@@ -23,20 +21,17 @@ is_gone() { [ "$(processes_of "$dir/run")" -eq 0 ]; }
 field() { jq -r "$1"; }
 
 @test "init makes a place once" {
-	run cell init --name here
-	[ "$status" -eq 0 ]
+	run -0 cell init --name here
 	[[ $output == *"made $dir/run (next: cell up)" ]]
 	[ "$(stat -c %a "$CELL_RUNDIR")" = 700 ]
 	grep -q '^name = here' "$CELL_RUNDIR/node.conf"
 	echo '; mine' >>"$CELL_RUNDIR/node.conf"
-	run cell init
-	[ "$status" -eq 0 ]
+	run -0 cell init
 	[[ $output == *"is a run directory already" ]]
 	[ "$(tail -n 1 "$CELL_RUNDIR/node.conf")" = "; mine" ]
 	[ "$(cell init --json | field .made)" = false ]
 	[ "$(cell init --json "$dir/other" | field .made)" = true ]
-	run cell init -n 'a b' "$dir/third"
-	[ "$status" -eq 2 ]
+	run -2 cell init -n 'a b' "$dir/third"
 	[ ! -e "$dir/third" ]
 }
 
@@ -61,8 +56,7 @@ field() { jq -r "$1"; }
 	# Alone it may have another.
 	cell -q init --name there
 	sed -i 's/^here/there/; s/removed/member/' "$CELL_STATEDIR/gateway/members"
-	run cell init --name other
-	[ "$status" -eq 1 ]
+	run -1 cell init --name other
 	[[ $output == *"the other nodes of its mesh know this one as 'there'"*"cell gateway leave"* ]]
 	grep -q '^name = there$' "$CELL_RUNDIR/node.conf"
 	cell -q init --name there
@@ -157,40 +151,34 @@ field() { jq -r "$1"; }
 	cell -q up
 	# systemd-tmpfiles goes round folders that it cannot lock.
 	for folder in "$CELL_RUNDIR" "$CELL_STATEDIR"; do
-		run flock --nonblock "$folder" true
-		[ "$status" -eq 1 ]
+		run -1 flock --nonblock "$folder" true
 	done
 	cell -q down
 	flock --nonblock "$CELL_RUNDIR" true
 }
 
 @test "up starts a node, and says so the second time" {
-	run cell up
-	[ "$status" -eq 0 ]
+	run -0 cell up
 	[[ $output == *"is up (pid "* ]]
 	pid=$(cell up --json | field .pid)
 	[ "$(cell up --json | field '.pid, .started' | paste -sd' ')" = "$pid false" ]
-	run cell up
-	[ "$status" -eq 0 ]
+	run -0 cell up
 	[[ $output == *"is running already (pid $pid, $dir/run)" ]]
 	[ "$(processes_of "$dir/run")" -eq 2 ]
 	cell -q run greeter
-	run cell down
-	[ "$status" -eq 0 ]
+	run -0 cell down
 	[[ $output == *"all of its "*" processes are gone" ]]
 	# cellcore and who watches it, the greeter and its bwrap at least.
 	[ "$(grep -o '[0-9]* processes' <<<"$output" | cut -d' ' -f1)" -ge 4 ]
 	[ "$(processes_of "$dir/run")" -eq 0 ]
 	[ ! -e "$CELL_RUNDIR/core.sock" ]
-	run cell down
-	[ "$status" -eq 0 ]
+	run -0 cell down
 }
 
 @test "up says why a node does not come up" {
 	cell -q init
 	echo 'resolvr = nucleus' >>"$CELL_RUNDIR/node.conf"
-	run cell up
-	[ "$status" -eq 1 ]
+	run -1 cell up
 	[[ $output == *"did you mean 'resolver'?"* ]]
 	[[ $output == *"cellcore did not start (its log: $dir/run/log/cellcore.log)"* ]]
 	[ "$(processes_of "$dir/run")" -eq 0 ]
@@ -202,8 +190,7 @@ field() { jq -r "$1"; }
 	pid=$(cell up --json | field .pid)
 	# Its parent first, or it would start a new one.
 	kill -9 "$(ps -o ppid= -p "$pid")" "$pid"
-	run cell up
-	[ "$status" -eq 0 ]
+	run -0 cell up
 	[ "$(cell up --json | field .pid)" -ne "$pid" ]
 	[ "$(cell call greeter greet '{"name":"Ada"}')" = '{"text":"Hello, Ada!","number":"1"}' ]
 }
@@ -251,11 +238,9 @@ field() { jq -r "$1"; }
 	cell -q up
 	pid=$(cell up --json | field .pid)
 	kill -STOP "$pid"
-	run cell down
-	[ "$status" -eq 6 ]
+	run -6 cell down
 	[[ $output == *"the node at $dir/run does not answer (cell down --force kills)" ]]
-	run cell down --force
-	[ "$status" -eq 0 ]
+	run -0 cell down --force
 	[ "$(processes_of "$dir/run")" -eq 0 ]
 	hash=$(printf %s "$(realpath "$dir/run")" | b2sum -l 128 | cut -c1-8)
 	[ -z "$(find /sys/fs/cgroup -type d -path "*/cell/*-$hash" 2>/dev/null)" ]
@@ -279,16 +264,14 @@ field() { jq -r "$1"; }
 	elsewhere="unshare --map-root-user --pid --fork --mount-proc"
 	$elsewhere true 2>/dev/null || skip "no pid namespace: not permitted here"
 	cell -q up
-	run $elsewhere cell down
-	[ "$status" -eq 0 ]
+	run -0 $elsewhere cell down
 	[[ $output == *"the node at $dir/run is down" ]]
 	# From there it sees only the lock, which cellcore gives up just before it exits.
 	until_so 10 is_gone
 	cell -q up
 	pid=$(cell up --json | field .pid)
 	kill -STOP "$pid"
-	run $elsewhere cell down --force
-	[ "$status" -eq 1 ]
+	run -1 $elsewhere cell down --force
 	[[ $output == *"are not visible from"*"stop it there" ]]
 	kill -CONT "$pid"
 }
@@ -301,8 +284,7 @@ field() { jq -r "$1"; }
 	export LD_LIBRARY_PATH=$dir
 	for words in ps "greeter Ada" "down --force"; do
 		# shellcheck disable=SC2086 # words
-		run setpriv --reuid 65534 --regid 65534 --clear-groups "$dir/cell" $words
-		[ "$status" -eq 5 ]
+		run -5 setpriv --reuid 65534 --regid 65534 --clear-groups "$dir/cell" $words
 		[[ $output == *"the node at $dir/run belongs to user 0"* ]]
 	done
 	# He sees the node's socket, too, and is not told to start it.
@@ -374,9 +356,7 @@ without_cgroups() {
 	SH
 	mkdir -m 700 "$CELL_RUNDIR"
 	export dir
-	run without_cgroups sh -eux "$dir/story"
-	echo "$output"
-	[ "$status" -eq 0 ]
+	run -0 without_cgroups sh -eux "$dir/story"
 }
 
 @test "as the first process of a container it collects everybody's orphans" {
@@ -411,37 +391,30 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 
 @test "run succeeds when the cell can be called, and is not run twice" {
 	cell -q up
-	run cell run greeter
-	[ "$status" -eq 0 ]
+	run -0 cell run greeter
 	[[ $output == *"greeter "*" is ready (pid "* ]]
 	first=$(cell run greeter --json | field .instance)
 	[ "$(cell run greeter --json | field .instance)" -eq "$first" ]
 	[ "$(cell run --new greeter --json | field .instance)" -gt "$first" ]
 	[ "$(cell ps greeter --json | field '.instances | length')" -eq 2 ]
-	run cell health greeter
-	[ "$status" -eq 0 ]
+	run -0 cell health greeter
 	[ "$(cell health greeter --json | field .healthy)" = true ]
-	run cell retire greeter
-	[ "$status" -eq 0 ]
+	run -0 cell retire greeter
 	[[ $output == *"2 instances of greeter are gone" ]]
-	run cell health greeter
-	[ "$status" -eq 8 ]
-	run cell retire greeter
-	[ "$status" -eq 3 ]
+	run -8 cell health greeter
+	run -3 cell retire greeter
 }
 
 @test "what the node needs is back after it was retired, and health tells when it is not" {
 	cell -q up
-	run cell retire log
-	[ "$status" -eq 0 ]
+	run -0 cell retire log
 	[[ $output == *"a new one starts: it is the node's log"* ]]
 	cell logs >/dev/null
 	until cell health >/dev/null 2>&1; do sleep 0.05; done
 	cell -q down
 	sed -i 's/^log = .*/log = lgo/' "$CELL_RUNDIR/node.conf"
 	cell -q up
-	run cell health
-	[ "$status" -eq 8 ]
+	run -8 cell health
 	[[ $output == *" -  lgo "*"unhealthy"*"does not run; node.conf: log = lgo"* ]]
 	[ "$(cell health --json | field '.instances[] | select(.cell == "lgo") | .healthy')" = false ]
 }
@@ -449,29 +422,24 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 @test "a disabled cell runs for nobody until it is enabled, also after a restart" {
 	cell -q up
 	cell -q run greeter
-	run cell disable greeter
-	[ "$status" -eq 0 ]
+	run -0 cell disable greeter
 	[[ $output == *"greeter does not run here any more"* ]]
 	for _ in 1 2; do
 		[ -z "$(cell ps --json | field '.instances[] | select(.cell == "greeter") | .cell')" ]
 		[ "$(cell disable --json | field '.disabled[]')" = greeter ]
 		cell ps -a | grep -q '^ *-  greeter *disabled'
-		run cell greeter Ada
-		[ "$status" -eq 4 ]
+		run -4 cell greeter Ada
 		[[ $output == *"greeter is disabled on "*"cell enable greeter"* ]]
-		run cell run greeter
-		[ "$status" -eq 1 ]
+		run -1 cell run greeter
 		cell -q down
 		cell -q up
 	done
 	cell -q enable greeter
 	cell greeter Ada
 	[ -z "$(cell disable --json | field '.disabled[]')" ]
-	run cell disable gretter
-	[ "$status" -eq 3 ]
+	run -3 cell disable gretter
 	[[ $output == *"did you mean 'greeter'?"* ]]
-	run cell disable log
-	[ "$status" -eq 1 ]
+	run -1 cell disable log
 	[[ $output == *"log is the node's log"* ]]
 }
 
@@ -480,63 +448,49 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 	mkdir "$dir/mine"
 	printf '[cell]\nname = mine\nexec = %s\n' "$CELL_BUILD/cells/greeter/greeter" >"$dir/mine/mine.cell"
 	cell -q run "$dir/mine"
-	run cell forget mine
-	[ "$status" -eq 0 ]
+	run -0 cell forget mine
 	[[ $output == *"mine is forgotten (cell run $dir/mine/mine.cell "* ]]
-	run cell run mine
-	[ "$status" -eq 3 ]
+	run -3 cell run mine
 	[ -z "$(cell ps -a --json | field '.. | .cell? | select(. == "mine")')" ]
 	cell -q run "$dir/mine"
-	run cell forget greeter
-	[ "$status" -eq 1 ]
+	run -1 cell forget greeter
 	[[ $output == *"cell disable greeter"* ]]
-	run cell forget mne
-	[ "$status" -eq 3 ]
+	run -3 cell forget mne
 	[[ $output == *"did you mean 'mine'?"* ]]
 }
 
 @test "run says why a cell is not ready" {
 	cell -q up
-	run cell run gretter
-	[ "$status" -eq 3 ]
+	run -3 cell run gretter
 	[[ $output == *"did you mean 'greeter'?"* ]]
 	mkdir "$dir/bad"
 	printf '[cell]\nexec = /bin/false\n[uses]\nnosuchcell = app\n' >"$dir/bad/bad.cell"
-	run cell run "$dir/bad"
-	[ "$status" -eq 8 ]
+	run -8 cell run "$dir/bad"
 	[[ $output == *"exited with status 1"* ]]
 	[[ $output == *"bad uses 'nosuchcell', which this node does not know"* ]]
 	mkdir "$dir/says"
 	printf '#!/bin/sh\necho "says: no such port" >&2\nexit 1\n' >"$dir/says/says"
 	chmod +x "$dir/says/says"
 	printf '[cell]\nexec = says\n' >"$dir/says/says.cell"
-	run cell run "$dir/says"
-	[ "$status" -eq 8 ]
+	run -8 cell run "$dir/says"
 	[[ $output == *"exited with status 1 (\`cell logs says\`); it said: says: no such port" ]]
 	printf '[cell]\nexce = /bin/false\n' >"$dir/bad/typo.cell"
-	run cell run "$dir/bad"
-	[ "$status" -eq 2 ]
+	run -2 cell run "$dir/bad"
 	[[ $output == *"holds 2 manifests; which one?"* ]]
-	run cell run "$dir/bad/typo.cell"
-	[ "$status" -eq 2 ]
+	run -2 cell run "$dir/bad/typo.cell"
 	[[ $output == *"typo.cell:2:1: unknown key 'exce' in [cell]; did you mean 'exec'?"* ]]
-	run cell run "$dir/nothing"
-	[ "$status" -eq 3 ]
-	run cell run --load greeter
-	[ "$status" -eq 2 ]
+	run -3 cell run "$dir/nothing"
+	run -2 cell run --load greeter
 }
 
 @test "what keeps a part of the node from its work is said by up, run and doctor" {
 	export CELL_GATEWAY_TRANSPORT=no
 	why="CELL_GATEWAY_TRANSPORT=no: not auto, quic or tls"
-	run cell up
-	[ "$status" -eq 0 ]
+	run -0 cell up
 	[[ $output == *"the node's gateway is unhealthy: "*"$why"* ]]
-	run cell run gateway
-	[ "$status" -eq 8 ]
+	run -8 cell run gateway
 	[[ $output == *"ended before it was ready: $why"* ]]
-	run cell doctor
-	[ "$status" -eq 1 ]
+	run -1 cell doctor
 	[[ $output == *"gateway is unhealthy: "*"$why"* ]]
 }
 
@@ -548,8 +502,7 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 	printf '[cell]\nexec = late\nrestart = never\ninit = yes\n' >"$dir/late/late.cell"
 	printf '#!/bin/sh\nsleep 3\nexit 5\n' >"$dir/late/late"
 	chmod +x "$dir/late/late"
-	run cell up
-	[ "$status" -eq 0 ]
+	run -0 cell up
 	[[ $output == *"the node's gateway is unhealthy: late/"*" ended before it was ready: exited with status 5"* ]]
 }
 
@@ -558,8 +511,7 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 	for words in "logs greter" "logs -f greter" "logs greter --set debug" "health greter" "ps greter" \
 		"retire greter" "spy greter" "top --once greter" "describe greter" "pinger greter"; do
 		# shellcheck disable=SC2086 # words
-		run cell $words
-		[ "$status" -eq 3 ]
+		run -3 cell $words
 		[[ $output == *"did you mean 'greeter'?"* ]]
 	done
 	# It is known and silent: no error.
@@ -570,13 +522,11 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 	cell -q up
 	for words in "deploy chaos" "run chaos" "call chaos tell" "logs chaos"; do
 		# shellcheck disable=SC2086 # words
-		run cell $words
-		[ "$status" -eq 3 ]
+		run -3 cell $words
 		[[ $output == *"'chaos' is a command (run: cell chaos --help)"* ]]
 	done
 	# The greeter is both.
-	run cell describe greeter nothing
-	[ "$status" -eq 3 ]
+	run -3 cell describe greeter nothing
 	[[ $output == *nothing* ]]
 }
 
@@ -584,15 +534,13 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 	cell -q init
 	sed -i -E 's/^(log|resolver|gateway) =/; &/' "$CELL_RUNDIR/node.conf"
 	cell -q up
-	run cell ps
-	[ "$status" -eq 0 ]
+	run -0 cell ps
 	[[ $output == *"nothing runs here"* ]]
 	cell ps -a | grep -q '^ *-  greeter'
 	cell -q run greeter
 	[ "$(cell ps | awk 'NR == 2 { print $2, $3 }')" = "greeter ready" ]
 	[ "$(cell ps --json | field '.instances[0].state')" = ready ]
-	run cell ps gretter
-	[ "$status" -eq 3 ]
+	run -3 cell ps gretter
 	# No colours for what is no terminal, unless they are asked for.
 	[ "$(cell ps | grep -c $'\033')" -eq 0 ]
 	[ "$(cell ps --color always | grep -c $'\033')" -gt 0 ]
@@ -654,8 +602,7 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 	[ "$(env -u CELL_RUNDIR cell up --json | field .rundir)" = "$dir/project/rundir/node1" ]
 	[ -d "$dir/project/rundir/node1/state" ]
 	cd /
-	run env -u CELL_RUNDIR cell --rundir "$dir/project/rundir/node1" down
-	[ "$status" -eq 0 ]
+	run -0 env -u CELL_RUNDIR cell --rundir "$dir/project/rundir/node1" down
 }
 
 @test "a run directory that another group may write to is refused" {
@@ -663,8 +610,7 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 	mkdir -p "$CELL_RUNDIR"
 	chgrp daemon "$CELL_RUNDIR"
 	chmod 775 "$CELL_RUNDIR"
-	run cell up
-	[ "$status" -ne 0 ]
+	run ! cell up
 	[[ $output == *"chmod go-w"* ]]
 }
 
@@ -675,8 +621,7 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 	[[ $output == *"ok    cellcore"* ]]
 	[ "$(cell doctor --json | field '.findings | length')" -gt 10 ]
 	chmod 777 "$CELL_RUNDIR"
-	run cell doctor
-	[ "$status" -eq 1 ]
+	run -1 cell doctor
 	[[ $output == *"others may write to it"* ]]
 	[[ $output == *"mend: chmod 700 $dir/run"* ]]
 	chmod 700 "$CELL_RUNDIR"
@@ -684,8 +629,7 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 		"$CELL_RUNDIR/core.sock"
 	run cell doctor
 	[[ $output == *"core.sock is stale: no process listens on it"* ]]
-	run cell up
-	[ "$status" -eq 0 ]
+	run -0 cell up
 	[[ "$(cell doctor)" == *"core.sock is listened to"* ]]
 }
 
@@ -695,8 +639,7 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 	printf '[cell]\nname = bad\nexec = /bin/false\n' >"$dir/bad.cell"
 	run cell run "$dir/bad.cell"
 	until cell ps | grep -q failed; do sleep 0.02; done
-	run cell doctor
-	[ "$status" -eq 1 ]
+	run -1 cell doctor
 	[[ $output == *"bad has failed: exited with status 1"*"mend: cell logs bad, then: cell run bad"* ]]
 }
 
@@ -725,7 +668,6 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 	[[ "$(cell up 2>&1)" != *"no such cell"* ]]
 	cell -q down
 	sed -i 's/^resolver = .*/resolver = nucleuss/' "$CELL_RUNDIR/node.conf"
-	run cell up
-	[ "$status" -eq 0 ]
+	run -0 cell up
 	[[ $output == *"node.conf has resolver = nucleuss, but no such cell is known"* ]]
 }

@@ -29,11 +29,10 @@ more() {
 	inside=$!
 	cell pinger --from-here --method greet --once --rate 500 --duration 0 --json greeter >"$dir/outside" 3>&- &
 	outside=$!
-	for i in 1 2 3 4 5; do
+	for generation in 1 2 3 4 5; do
 		more 150
-		run cell upgrade --json
-		[ "$status" -eq 0 ]
-		[ "$(jq -r '"\(.pid) \(.generation)"' <<<"$output")" = "$core $i" ]
+		run -0 cell upgrade --json
+		[ "$(jq -r '"\(.pid) \(.generation)"' <<<"$output")" = "$core $generation" ]
 		# Who comes after it is served as before.
 		[ "$(cell greeter Ada)" = "Hello, Ada!" ]
 	done
@@ -47,30 +46,24 @@ more() {
 }
 
 @test "tells what happened, and what it cannot execute" {
-	run cell upgrade "$CELL_BUILD/bin/cellcore"
-	[ "$status" -eq 0 ]
+	run -0 cell upgrade "$CELL_BUILD/bin/cellcore"
 	[[ $output == "cell upgrade: test"*" goes on with cellcore "*" (pid $core, executed in place 1 time)" ]]
-	run cell upgrade /bin/true
-	[ "$status" -eq 1 ]
+	run -1 cell upgrade /bin/true
 	[[ $output == *"/true cannot take over: it is not a cellcore, or not a compatible one"* ]]
-	run cell upgrade "$dir/cellcore"
-	[ "$status" -eq 3 ]
+	run -3 cell upgrade "$dir/cellcore"
 	[[ $output == *"no program at '$dir/cellcore': No such file or directory"* ]]
 	: >"$dir/text"
-	run cell upgrade "$dir/text"
-	[ "$status" -eq 3 ]
+	run -3 cell upgrade "$dir/text"
 	run cell upgrade --json
 	[ "$(jq .generation <<<"$output")" -eq 2 ]
-	run cell upgrade one two
-	[ "$status" -eq 2 ]
+	run -2 cell upgrade one two
 }
 
 @test "is refused if the new program could not read node.conf" {
 	cell -q run greeter
 	greeter=$(node_pids greeter)
 	echo 'lgo = log' >>"$CELL_RUNDIR/node.conf"
-	run cell upgrade
-	[ "$status" -eq 1 ]
+	run -1 cell upgrade
 	[[ $output == *"cannot take over: "*"node.conf:3:1: unknown key 'lgo'"* ]]
 	[ "$(node_pids greeter)" = "$greeter" ]
 }

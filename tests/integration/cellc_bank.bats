@@ -210,7 +210,6 @@ build() {
 	cellc -o bank shown.o $main $libs
 	cell -q run .
 	[ "$(cell call bank deposit '{"amount": 5}')" = '{"balance":"5"}' ]
-	run cell call bank deposit '{"amount": 0}'
-	[ "$status" -eq 2 ]
+	run -2 cell call bank deposit '{"amount": 0}'
 	[[ $output == *"amount: 0 is not within 1 and 1000000"* ]]
 }

@@ -16,8 +16,7 @@ teardown_file() {
 
 setup() {
 	project=$dir/$BATS_TEST_NUMBER
-	mkdir -p "$project/.cell"
-	cd "$project" || return
+	project_enter "$project"
 	flags="-I$CELL_BUILD/include"
 	export flags
 }
@@ -57,15 +56,13 @@ several() {
 	sed 's/own3/own4/g; s/f3/f4/' f3.c >f4.c
 	sed -i 's/range(1, 2)/range(0, 2)/' f2.c
 	sed -i 's/f3.o$/f3.o f4.o/' Makefile
-	run make -j4 CC=cellc
-	[ "$status" -eq 0 ]
+	run -0 make -j4 CC=cellc
 	[ "$(grep -c ' -c -o ' <<<"$output")" -eq 2 ]
 	run make CC=cellc
 	[[ $output == *"Nothing to be done"* ]]
 	# The header changes all of them, though the expansion that they depend on has gone.
 	sed -i 's/int32_t amount;/int32_t amount, price;/' order.h
-	run make CC=cellc
-	[ "$status" -eq 0 ]
+	run -0 make CC=cellc
 	[ "$(grep -c ' -c -o ' <<<"$output")" -eq 4 ]
 	run make CC=cellc
 	[[ $output == *"Nothing to be done"* ]]
@@ -75,8 +72,7 @@ several() {
 	several
 	make -s CC=cellc
 	sed -i 's/field amount = 1/field amount = 7/' .cell/cell.schema.lock
-	run make -j2 CC=cellc
-	[ "$status" -eq 0 ]
+	run -0 make -j2 CC=cellc
 	[ "$(grep -c ' -c -o ' <<<"$output")" -eq 3 ]
 	[ "$(number amount)" = 7 ]
 }
@@ -135,14 +131,12 @@ several() {
 	git merge -q master main >/dev/null 2>&1 || git merge -q master >/dev/null 2>&1 || true
 	# git may leave its marks in the lock: then the lines of both stay.
 	if grep -q '^<<<<<<<' .cell/cell.schema.lock; then
-		run cellc $flags -c a.c
-		[ "$status" -eq 1 ]
+		run -1 cellc $flags -c a.c
 		[[ $output == *".cell/cell.schema.lock:"*"merge conflict: keep the lines of both"* ]]
 		sed -i '/^<<<<<<<\|^=======\|^>>>>>>>/d' .cell/cell.schema.lock
 	fi
 	rm -f a.o
-	run cellc $flags -c a.c
-	[ "$status" -eq 1 ]
+	run -1 cellc $flags -c a.c
 	[[ $output == *"a.c:2:26: error: account.zone: both field 3 ('nick', 'zone') in .cell/cell.schema.lock"* ||
 		$output == *"a.c:2:26: error: account.nick: both field 3 ('nick', 'zone') in .cell/cell.schema.lock"* ]]
 	[[ $output == *"note: keep the one already deployed, delete the other line"* ]]
@@ -251,19 +245,16 @@ provider() {
 	[ "$(grep -c . .cell/state/programs/words)" -eq 3 ]
 	# Another text, and an unchanged catalogue.
 	(cd .. && provider 2)
-	run cellc --locked -DWANT=2 -c x.c
-	[ "$status" -eq 1 ]
+	run -1 cellc --locked -DWANT=2 -c x.c
 	[[ $output == *"-static inline int word(void) { return 1; }"* ]]
 	[[ $output == *"+static inline int word(void) { return 2; }"* ]]
-	run cell check x.c
-	[ "$status" -eq 1 ]
+	run -1 cell check x.c
 	cellc -DWANT=2 -o x x.c
 	./x
 	grep '^cell' .cell/words.schema.lock >../now
 	grep '^cell' ../before/words.schema.lock | diff - ../now
 	# What did not ask yet is asked, too.
-	run cellc --locked -c y.c
-	[ "$status" -eq 1 ]
+	run -1 cellc --locked -c y.c
 	cell -q fetch
 	cell check
 }
@@ -323,8 +314,7 @@ provider() {
 	cellc $flags -std=gnu2x --frozen -Werror -fsyntax-only x.c
 	# A name that is defined is still taken.
 	sed -i '2s/;/ { int a; };/' x.c
-	run cellc $flags -std=gnu2x -c x.c
-	[ "$status" -eq 1 ]
+	run -1 cellc $flags -std=gnu2x -c x.c
 	[[ ${lines[0]} == "x.c:3:"*"'struct hi_greeting'"*"x.c:2"* ]]
 }
 
@@ -346,8 +336,7 @@ blank() { perl -pe "s/\\[\\[$2::[^]]*\\]\\]/' ' x length(\$&)/ge" "$1"; }
 	C
 	mkdir -p blank off/.cell blank/.cell
 	blank x.c validate >blank/x.c
-	run grep validate blank/x.c
-	[ "$status" -eq 1 ]
+	run -1 grep validate blank/x.c
 	cp x.c off
 	for options in "-O2" "-g -O0" "-g3 -O1"; do
 		(cd blank && cellc $flags $options -ffile-prefix-map="$PWD"=. -c x.c)

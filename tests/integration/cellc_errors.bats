@@ -162,13 +162,11 @@ handler() {
 	cp before bank.cell
 	# Many at once: one of them adds it.
 	printf 'all: $(foreach n,1 2 3 4 5 6,x$n.o)\nx%%.o: x.c\n\t$(CC) -I%s -c -o $@ $<\n' "$CELL_BUILD/include" >Makefile
-	run env CELLC_FLAGS=--fix make -j6 CC=cellc
-	[ "$status" -eq 0 ]
+	run -0 env CELLC_FLAGS=--fix make -j6 CC=cellc
 	[ "$(grep -c 'note: bank.cell: added "telemetry = app macro" under \[uses\]' <<<"$output")" -eq 1 ]
 	run diff before bank.cell
 	[ "$output" = "$(printf '7a8\n> telemetry = app macro')" ]
-	run make -B CC=cellc
-	[ "$status" -eq 0 ]
+	run -0 make -B CC=cellc
 	rm -f before Makefile
 }
 
@@ -178,12 +176,10 @@ handler() {
 	printf '#include <cell/cell.h>\n[[cell::service("x")]];\n[[cell::handler, telemetry::span]]\nstatic int f(struct cell_call *c) { return 0; }\n' >x.c
 	printf 'x.o: x.c\n\t$(CC) -I%s -c -o $@ $<\n' "$CELL_BUILD/include" >Makefile
 	printf '[build]\ncells = telemetry\n' >.cell/project
-	run cell build
-	[ "$status" -ne 0 ]
+	run ! cell build
 	[ ! -e x.o ]
 	[[ $output == *'note: add "telemetry = app" under [uses]'* ]]
-	run cell build --fix
-	[ "$status" -eq 0 ]
+	run -0 cell build --fix
 	[ -e x.o ]
 	[ "$(cat bank.cell)" = "$(printf '[cell]\nexec = bank\n\n[uses]\ntelemetry = app')" ]
 	rm -f Makefile .cell/project
@@ -210,8 +206,7 @@ handler() {
 	touch "$dir/fine"
 	cellc -I"$CELL_BUILD/include" -c x.c
 	rm "$dir/fine" x.o
-	run cellc -I"$CELL_BUILD/include" -c x.c
-	[ "$status" -eq 1 ]
+	run -1 cellc -I"$CELL_BUILD/include" -c x.c
 	[ "${lines[0]}" = "x.c:4:11: error: alpha::check: $said" ]
 	# Of several, the one with that argument.
 	says 'struct [[alpha::keep(macro = "check(a<b)"), alpha::check(a > 0),\n\talpha::check(a < b)]] q { int a, b; };' \

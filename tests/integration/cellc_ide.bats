@@ -7,9 +7,7 @@ load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/node"
 
 setup() {
-	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-ide.XXXXXX")
-	chmod 755 "$dir"
-	export CELL_RUNDIR=$dir/run CELL_STATEDIR=$dir/state
+	node_folder ide
 }
 
 teardown() {
@@ -28,8 +26,7 @@ need_clangd() {
 # bank: a table in a header, a body that is generated, with the scripted macro cell
 bank() {
 	rm -rf "$dir"
-	cells=$(mktemp -d "${TMPDIR:-/tmp}/cell-cells.XXXXXX")
-	chmod 755 "$cells"
+	cells=$(folder_new cells)
 	mkdir -m 777 "$cells/answers"
 	printf '[cell]\nname = macro\nsummary = scripted\nexec = %s %s\n' \
 		"$(command -v macro_cell)" "$cells/answers" >"$cells/macro.cell"
@@ -81,8 +78,7 @@ calls() { grep -c "^$1" "$cells/answers/calls" || true; }
 	bank
 	printf '[project]\nprogram = bank\n' >.cell/project
 	CELLC_COMPDB=$PWD/.cell/state/commands make -s CC=cellc
-	run ./bank
-	[ "$status" -eq 0 ]
+	run -0 ./bank
 	cp "$cells/answers/calls" "$dir/calls"
 	cell -q ide
 	cmp "$cells/answers/calls" "$dir/calls"
@@ -143,8 +139,7 @@ calls() { grep -c "^$1" "$cells/answers/calls" || true; }
 	# What does not fit what was built is told, and the last that did stays.
 	sed -i 's/int balance;/int balance; int more;/' src/account.h
 	cp -r .cell/ide "$dir/ide"
-	run cell ide
-	[ "$status" -eq 0 ]
+	run -0 cell ide
 	[[ $output == *"src/bank.c: changed since the last build: build it again"* ]]
 	diff -r .cell/ide "$dir/ide"
 }
@@ -166,7 +161,6 @@ calls() { grep -c "^$1" "$cells/answers/calls" || true; }
 	cell -q ide
 	cmp .clangd "$dir/clangd"
 	sed -i '/<<< cell ide/d' .clangd
-	run cell ide
-	[ "$status" -eq 1 ]
+	run -1 cell ide
 	[[ $output == *"'# >>> cell ide' without '# <<< cell ide'"* ]]
 }

@@ -11,8 +11,7 @@ setup() {
 			"$(command -v macro_provider)" $ns $ns >"$dir/$ns.cell"
 		cell -q run "$dir/$ns.cell"
 	done
-	mkdir -p "$dir/project/.cell"
-	cd "$dir/project" || return
+	project_enter "$dir/project"
 	# Slow enough for all jobs to meet.
 	cat >shared.h <<-'C'
 		#pragma once
@@ -74,8 +73,7 @@ asked() {
 }
 
 @test "a thousand expansions wait for room, in one file and in several" {
-	mkdir -p "$dir/many/.cell"
-	cd "$dir/many"
+	project_enter "$dir/many"
 	for file in a b c d; do
 		printf 'struct [[alpha::add(ms = 20)]] '$file'%d { int id; };\n' $(seq 300) >$file.c
 	done

@@ -6,8 +6,7 @@ load "$CELL_TOP/tests/lib/node"
 
 setup() {
 	node_start
-	mkdir -p "$dir/project/.cell"
-	cd "$dir/project" || return
+	project_enter "$dir/project"
 }
 
 teardown() {
@@ -56,15 +55,12 @@ provider() {
 	cell check --twice
 	# The beta cell is not needed for what is known.
 	cell -q retire beta
-	run cellc -o both both.c
-	[ "$status" -eq 0 ]
+	run -0 cellc -o both both.c
 	sed -i 's/phase = 30/phase = 40/' both.c
-	run cellc -o both both.c
-	[ "$status" -ne 0 ]
+	run ! cellc -o both both.c
 	[[ $output == *"both.c:3:3: error: cell 'beta' is not running and .cell has no answer from it for the changed declaration"* ]]
 	[[ $output == *"note: run: cell run beta"* ]]
-	run cellc --features beta=off -o both both.c
-	[ "$status" -eq 0 ]
+	run -0 cellc --features beta=off -o both both.c
 	./both
 }
 
@@ -72,8 +68,7 @@ provider() {
 	provider alpha
 	provider beta
 	printf '[[alpha::wrap, beta::wrap]] int f(int a) { return a; }\n' >x.c
-	run cellc -c x.c
-	[ "$status" -eq 1 ]
+	run -1 cellc -c x.c
 	[[ $output =~ "[order]".*(namespaces = [a-z ]+) ]]
 	printf '[order]\n%s\n' "${BASH_REMATCH[1]}" >.cell/project
 	cellc -c x.c
@@ -84,12 +79,10 @@ provider() {
 	printf 'struct [[alpha::add]] account { int id; };\n' >x.c
 	cellc -c x.c
 	sed -i 's/^cell alpha local /cell alpha ed25519:00 /' .cell/alpha.schema.lock
-	run cellc -c x.c
-	[ "$status" -ne 0 ]
+	run ! cellc -c x.c
 	[[ $output == *"alpha:: is provided by cell 'alpha' with key local, but this project trusts 'alpha' with key ed25519:00"* ]]
 	# What the message says is what helps.
-	run cell macro trust alpha ed25519:00
-	[ "$status" -ne 0 ]
+	run ! cell macro trust alpha ed25519:00
 	[[ $output == *"alpha:: is provided by cell 'alpha' with key local, not ed25519:00"* ]]
 	run cellc -c x.c
 	trust=$(sed -n 's/.*if that is right: //p' <<<"$output")
@@ -100,15 +93,13 @@ provider() {
 	sed -i 's/^cell alpha local /cell other local /' .cell/alpha.schema.lock
 	cell -q macro trust alpha
 	cellc -c x.c
-	run cell macro trust gamma
-	[ "$status" -eq 3 ]
+	run -3 cell macro trust gamma
 }
 
 @test "mistakes are found before anything is asked" {
 	provider alpha
 	printf 'struct [[alpha::ad]] account { int id; };\n' >x.c
-	run cellc -c x.c
-	[ "$status" -eq 1 ]
+	run -1 cellc -c x.c
 	[[ $output == *"x.c:1:17: error: alpha::ad: cell 'alpha' provides no such macro (did you mean 'add'?) [-Wcell=alpha]"* ]]
 	printf 'struct [[alphe::add]] account { int id; };\n' >x.c
 	run cellc -c x.c
@@ -120,8 +111,7 @@ provider() {
 refused() {
 	printf '%s\n' "$1" >x.c
 	rm -f x.o
-	run cellc -c x.c
-	[ "$status" -eq 1 ]
+	run -1 cellc -c x.c
 	[[ "${lines[0]}" == "$2"* ]] || { echo "$output"; return 1; }
 	[ ! -e x.o ]
 	diff -r .cell "$dir/before"
@@ -172,8 +162,7 @@ refused() {
 	refused 'struct [[noise::add]] t { int a; };' "x.c:1:10: error: cell 'noise' does not answer and .cell has no answer from it"
 	[[ $output == *"cell 'noise'"* ]]
 	printf 'struct [[alpha::add]] good { int a; };\n' >x.c
-	run cellc -c x.c
-	[ "$status" -eq 0 ]
+	run -0 cellc -c x.c
 	[ -z "$output" ]
 }
 
@@ -181,15 +170,13 @@ refused() {
 	provider alpha
 	provider beta
 	printf 'struct [[alpha::need(beta, "sleep"), beta::add]] t { int a; };\n' >x.c
-	run cellc -c x.c
-	[ "$status" -eq 0 ]
+	run -0 cellc -c x.c
 	[[ "${lines[0]}" == "x.c:1:10: warning: alpha::need: expanded without 'sleep' of 'beta', which did not answer in time"* ]]
 	[ -e x.o ]
 	[ -z "$(find .cell -name '*.plan')" ]
 	[ -z "$(cat .cell/*.lock 2>/dev/null | grep '^use ')" ]
 	rm x.o
-	run cellc --strict -c x.c
-	[ "$status" -eq 1 ]
+	run -1 cellc --strict -c x.c
 	[ ! -e x.o ]
 }
 
@@ -197,8 +184,7 @@ refused() {
 	provider alpha
 	provider beta
 	printf 'struct [[alpha::give("k", needs = beta), beta::give("k", needs = alpha)]] t { int a; };\n' >x.c
-	run cellc -c x.c
-	[ "$status" -eq 0 ]
+	run -0 cellc -c x.c
 	[ "$(grep -c warning <<<"$output")" -eq 1 ]
 	[ "${lines[0]}" = "x.c:1:10: warning: alpha::give: a loop: 'alpha' needs 'beta' needs 'alpha'; each is expanded without the other [-Wcell=alpha]" ]
 	# It is no accident of that moment, so it is kept, and said again.
@@ -284,8 +270,7 @@ is_new() {
 	is_new
 	# The lock: another provider's key is an error, memo or not.
 	sed -i 's/^cell alpha local /cell alpha ed25519:00 /' .cell/alpha.schema.lock
-	run cellc -c x.c
-	[ "$status" -ne 0 ]
+	run ! cellc -c x.c
 	[[ $output == *"this project trusts"* ]]
 	cellc --trust alpha alpha local
 	remembers

@@ -13,8 +13,7 @@ teardown_file() {
 }
 
 setup() {
-	mkdir -p "$dir/$BATS_TEST_NUMBER/.cell"
-	cd "$dir/$BATS_TEST_NUMBER" || return
+	project_enter "$dir/$BATS_TEST_NUMBER"
 	flags="-I$CELL_BUILD/include"
 	cell -q run validate
 	cat >x.c <<-'C'
@@ -35,20 +34,17 @@ ended() { while kill -0 "$1" 2>/dev/null; do sleep 0.01; done; }
 	cellc $flags -c x.c
 	mv x.o before.o
 	cell -q retire validate
-	run cellc $flags -c x.c
-	[ "$status" -eq 0 ]
+	run -0 cellc $flags -c x.c
 	[ "${lines[0]}" = "cellc: warning: cell 'validate' is not running: using the answers stored in .cell [-Wcell=validate]" ]
 	[ "$(grep -c warning <<<"$output")" -eq 1 ]
 	cmp x.o before.o
 	# Nobody confirmed that this is still so.
-	run cellc $flags -Werror -c x.c
-	[ "$status" -eq 1 ]
+	run -1 cellc $flags -Werror -c x.c
 }
 
 @test "a provider that is stopped, and no cache: what to run, at the attribute" {
 	cell -q retire validate
-	run cellc $flags -c x.c
-	[ "$status" -eq 1 ]
+	run -1 cellc $flags -c x.c
 	[ ! -e x.o ]
 	[ "${lines[0]}" = "x.c:2:36: error: cell 'validate' is not running and .cell has no answer from it [-Wcell=validate]" ]
 	[[ $output == *"note: run: cell run validate"* ]]
@@ -61,8 +57,7 @@ ended() { while kill -0 "$1" 2>/dev/null; do sleep 0.01; done; }
 	cell -q retire validate
 	sed -i '2s/9/8/' x.c
 	rm x.o
-	run cellc $flags -c x.c
-	[ "$status" -eq 1 ]
+	run -1 cellc $flags -c x.c
 	[ ! -e x.o ]
 	[ "${lines[0]}" = "x.c:2:36: error: cell 'validate' is not running and .cell has no answer from it for the changed declaration [-Wcell=validate]" ]
 	[[ $output != *"x.c:3:"* ]]
@@ -80,21 +75,18 @@ ended() { while kill -0 "$1" 2>/dev/null; do sleep 0.01; done; }
 	kill "$old"
 	ended "$old"
 	for i in 1 2; do
-		run cellc $flags -c r.c
-		[ "$status" -eq 0 ]
+		run -0 cellc $flags -c r.c
 		[ "${lines[0]}" = "cellc: warning: cell 'hola' is not running: using the answers stored in .cell [-Wcell=cell]" ]
 		[ "$(grep -c warning <<<"$output")" -eq 1 ]
 		diff -r -x commands .cell before
 	done
 	# A fresh clone has no word of who answered.
 	rm -r .cell/state
-	run cellc $flags --locked -c r.c
-	[ "$status" -eq 0 ]
+	run -0 cellc $flags --locked -c r.c
 	cellc $flags --frozen -Werror -c r.c
 	# Other text needs it.
 	sed -i 's/hola =/hallo =/' r.c
-	run cellc $flags -c r.c
-	[ "$status" -eq 1 ]
+	run -1 cellc $flags -c r.c
 	[ "${lines[0]}" = "r.c:2:16: error: cell::remote: cell 'hola' is not running [-Wcell=cell]" ]
 }
 
@@ -114,8 +106,7 @@ ended() { while kill -0 "$1" 2>/dev/null; do sleep 0.01; done; }
 	old=$(pid macro)
 	kill "$old"
 	ended "$old"
-	run cellc $flags --locked -c r.c
-	[ "$status" -eq 1 ]
+	run -1 cellc $flags --locked -c r.c
 	[[ $output == *".cell/cell.schema.lock would change, and --locked forbids that"* ]]
 	[[ $output == *"note: schema hola has changed"* ]]
 	rm "$dir/hola.cell"
@@ -123,8 +114,7 @@ ended() { while kill -0 "$1" 2>/dev/null; do sleep 0.01; done; }
 }
 
 @test "--locked: what differs is said by name, with what mends it, and nothing is written" {
-	run cellc $flags --locked -c x.c
-	[ "$status" -eq 1 ]
+	run -1 cellc $flags --locked -c x.c
 	[ ! -e x.o ]
 	[ -z "$(ls .cell)" ]
 	[ "$output" = "$(cat <<-'TXT'
@@ -139,8 +129,7 @@ ended() { while kill -0 "$1" 2>/dev/null; do sleep 0.01; done; }
 	cellc $flags --locked -Werror -c x.c
 	sed -i '2s/9/8/; s/amount; };/amount; int32_t more; };/' x.c
 	rm x.o
-	run cellc $flags --locked -c x.c
-	[ "$status" -eq 1 ]
+	run -1 cellc $flags --locked -c x.c
 	[ ! -e x.o ]
 	[[ $output == *"note: struct order of x.c has changed: field more = 2"* ]]
 	# The text that people may want to see, and no hashes.
@@ -196,8 +185,7 @@ ended() { while kill -0 "$1" 2>/dev/null; do sleep 0.01; done; }
 	alone() { unshare -rn env CELL_RUNDIR=/nonexistent "$@"; }
 	unshare -rn true 2>/dev/null || alone() { env CELL_RUNDIR=/nonexistent "$@"; }
 	for mode in --offline --frozen; do
-		run alone cellc $flags $mode -Werror -c x.c
-		[ "$status" -eq 0 ]
+		run -0 alone cellc $flags $mode -Werror -c x.c
 		[ -z "$output" ]
 		cmp x.o before.o
 		diff -r -x commands .cell before
@@ -205,8 +193,7 @@ ended() { while kill -0 "$1" 2>/dev/null; do sleep 0.01; done; }
 	sed -i 's/9/8/' x.c
 	rm x.o
 	for mode in --offline --frozen; do
-		run alone cellc $flags $mode -c x.c
-		[ "$status" -eq 1 ]
+		run -1 alone cellc $flags $mode -c x.c
 		[ ! -e x.o ]
 		[[ ${lines[0]} == "x.c:2:"*": error: "*": .cell has no answer from cell '"*"' for the changed declaration, and --offline forbids asking it"* ]]
 		diff -r -x commands .cell before
@@ -214,8 +201,7 @@ ended() { while kill -0 "$1" 2>/dev/null; do sleep 0.01; done; }
 	# --frozen forbids what --offline would only write down: here, a use that is gone.
 	git init -q . 2>/dev/null
 	sed -i 's/8/9/; 3d' x.c
-	run alone cellc $flags --frozen -c x.c
-	[ "$status" -eq 1 ]
+	run -1 alone cellc $flags --frozen -c x.c
 	[[ $output == *"struct other of x.c is gone"* ]]
 	diff -r -x commands .cell before
 	alone cellc $flags --offline -c x.c
@@ -227,8 +213,7 @@ ended() { while kill -0 "$1" 2>/dev/null; do sleep 0.01; done; }
 	mkdir bare
 	cd bare
 	printf '#include <cell/cell.h>\nstruct [[cell::message]] m { int32_t n; };\n' >m.c
-	CELL_RUNDIR="$dir/nowhere" run cellc $flags -c m.c
-	[ "$status" -eq 1 ]
+	CELL_RUNDIR="$dir/nowhere" run -1 cellc $flags -c m.c
 	[ "${lines[0]}" = "m.c:2:10: error: cell 'macro' is not running and .cell has no answer from it [-Wcell=cell]" ]
 	[[ $output == *"note: run \`cell up\`, and then cellc with --start"* ]]
 	[[ $output != *"cell=off"* ]]

@@ -4,7 +4,7 @@
 # switched off, comes out as from the source in which spaces stand for them.
 # second tier: needs more servers or tools
 
-load "$CELL_TOP/tests/lib/untraced"
+load "$CELL_TOP/tests/lib/story"
 
 setup() {
 	dir=$(mktemp -d "${TMPDIR:-/tmp}/cellc-pass.XXXXXX")
@@ -287,8 +287,7 @@ text() {
 
 @test "attributes: -E prints C that makes the same object" {
 	try ours got cellc -Iinc -E a.c -o a.i
-	run grep 't::' "$dir/got/a.i"
-	[ "$status" -eq 1 ]
+	run -1 grep 't::' "$dir/got/a.i"
 	try plain expected gcc -Iinc -c a.c
 	cd "$dir/got"
 	gcc -c a.i -o a.o
@@ -302,8 +301,7 @@ text() {
 	cmp "$dir/expected/a.o" "$dir/got/a.o"
 	cmp "$dir/expected/a.s" "$dir/got/a.s"
 	grep -q 'handle' "$dir/got/a.i"
-	run grep 't::' "$dir/got/a.i"
-	[ "$status" -eq 1 ]
+	run -1 grep 't::' "$dir/got/a.i"
 }
 
 @test "attributes: -g shows the user's lines" {
@@ -362,8 +360,7 @@ text() {
 	done
 	[ "$(ccache --print-stats | awk '/_cache_hit/ { n += $2 } END { print n }')" -eq 1 ]
 	# A namespace that no cell has.
-	run env CELLC_FLAGS="--features t=on --offline" ccache cellc -Iinc -c a.c
-	[ "$status" -eq 1 ]
+	run -1 env CELLC_FLAGS="--features t=on --offline" ccache cellc -Iinc -c a.c
 	[[ $output == *"a.h:"*"error: "* ]]
 }
 
@@ -381,18 +378,15 @@ text() {
 	cd "$dir/ours"
 	echo old >a.o
 	ls -A >"$dir/before"
-	run cellc -Iinc -c -DX a.c -include nowhere.h
-	[ "$status" -eq 1 ]
+	run -1 cellc -Iinc -c -DX a.c -include nowhere.h
 	printf '[[t::x]];\nint broken(\n' >broken.c
 	echo old >broken.o
 	ls -A >"$dir/before"
-	run cellc -c -MD broken.c
-	[ "$status" -eq 1 ]
+	run -1 cellc -c -MD broken.c
 	printf '[[u::x]];\nint f;\n' >unknown.c
 	echo old >unknown.o
 	ls -A >"$dir/before"
-	run cellc -c -MD unknown.c
-	[ "$status" -eq 1 ]
+	run -1 cellc -c -MD unknown.c
 	[[ $output == *"unknown.c:1:3: error: the provider of u:: is not running"* ]]
 	ls -A | diff "$dir/before" -
 	[ "$(cat a.o broken.o unknown.o)" = "$(printf 'old\nold\nold')" ]
@@ -412,8 +406,7 @@ text() {
 	status=0
 	wait "$pid" || status=$?
 	[ "$status" -eq 143 ]
-	run kill -0 "$child"
-	[ "$status" -ne 0 ]
+	run ! kill -0 "$child"
 	ls -A | diff "$dir/before" -
 }
 
@@ -423,15 +416,13 @@ text() {
 	printf '[build]\ncompiler = clang\n' >>.cell/project
 	[[ "$(cellc --version)" == *clang* ]]
 	[[ "$(CELLC_CC='gcc -O2' cellc --version)" == gcc* ]]
-	run env CELLC_CC=cellc cellc -c main.c
-	[ "$status" -eq 1 ]
+	run -1 env CELLC_CC=cellc cellc -c main.c
 	[[ $output == "cellc: error: cannot run 'cellc'"* ]]
 	mkdir "$dir/bin"
 	ln -s "$(command -v cellc)" "$dir/bin/gcc"
 	[[ "$(PATH=$dir/bin:$PATH CELLC_CC=gcc cellc --version)" == gcc* ]]
 	printf '[build]\ncompilr = clang\n' >.cell/project
-	run cellc -c main.c
-	[ "$status" -eq 2 ]
+	run -2 cellc -c main.c
 	[[ $output == *"/.cell/project:2:1: [build] has no key 'compilr'; did you mean 'compiler'?" ]]
 }
 
@@ -439,8 +430,7 @@ text() {
 	cd "$dir/plain"
 	cellc --locked --offline --strict --features t=off -Iinc -c a.c
 	[ "$(CELLC_FLAGS='--frozen --cellc-verbose' cellc -Iinc -c a.c 2>&1 | grep -c '^cellc: passed to the compiler')" -eq 1 ]
-	run env CELLC_FLAGS=--lokced cellc -c main.c
-	[ "$status" -eq 2 ]
+	run -2 env CELLC_FLAGS=--lokced cellc -c main.c
 	[[ "$(cellc --help)" == "cellc: compile C whose attributes are answered by cells"* ]]
 }
 
@@ -563,8 +553,7 @@ routes() {
 	for last in three.o libthree.a "-L. -lthree"; do
 		rm prog
 		# shellcheck disable=SC2086
-		run cellc one.o two.o $last -o prog
-		[ "$status" -eq 1 ]
+		run -1 cellc one.o two.o $last -o prog
 		[[ $output == *"struct row is not the same in one.o (from one.c) and in "*"three.o"*" (from three.c)"* ]]
 		[ ! -e prog ]
 		: >prog

@@ -7,8 +7,7 @@ load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/node"
 
 setup() {
-	cells=$(mktemp -d "${TMPDIR:-/tmp}/cell-cells.XXXXXX")
-	chmod 755 "$cells"
+	cells=$(folder_new cells)
 	mkdir -m 777 "$cells/answers"
 	printf '[cell]\nname = macro\nsummary = scripted\nexec = %s %s\n' \
 		"$(command -v macro_cell)" "$cells/answers" >"$cells/macro.cell"
@@ -70,22 +69,17 @@ calls() { grep -c "^$1" "$cells/answers/calls" || true; }
 
 @test "says what would change, and takes it when told to" {
 	make -s -e
-	run cell check
-	[ "$status" -eq 0 ]
-	run cell check --twice
-	[ "$status" -eq 0 ]
-	run cell check --offline
-	[ "$status" -eq 0 ]
+	run -0 cell check
+	run -0 cell check --twice
+	run -0 cell check --offline
 	echo migrated >"$cells/answers/state"
 	printf '1 + 0' >"$cells/answers/text"
 	cp -r .cell "$dir/before"
-	run cell check
-	[ "$status" -eq 1 ]
+	run -1 cell check
 	[[ $output == *"-	return 1;"* ]]
 	[[ $output == *"+	return 1 + 0;"* ]]
 	diff -r .cell "$dir/before"
-	run cell check --offline
-	[ "$status" -eq 0 ]
+	run -0 cell check --offline
 	cell -q fetch
 	grep -rq 'return 1 + 0;' .cell/exp/db
 	cell check
@@ -97,8 +91,7 @@ calls() { grep -c "^$1" "$cells/answers/calls" || true; }
 	# The state says that nothing has changed, so only asking again can tell.
 	printf '0 + 1' >"$cells/answers/text"
 	cell check
-	run cell check --twice
-	[ "$status" -eq 1 ]
+	run -1 cell check --twice
 	[[ $output == *"+	return 0 + 1;"* ]]
 }
 
@@ -113,8 +106,7 @@ calls() { grep -c "^$1" "$cells/answers/calls" || true; }
 	cd "$dir"
 	mkdir none
 	cd none
-	run cell check
-	[ "$status" -eq 1 ]
+	run -1 cell check
 	[[ $output == *"no locks, and no compile_commands.json"* ]]
 }
 
@@ -131,8 +123,7 @@ calls() { grep -c "^$1" "$cells/answers/calls" || true; }
 @test "without a node, the first build says what to run" {
 	kill "$core"
 	wait "$core" || true
-	run cellc -c -o "$dir/x.o" src/bank.c
-	[ "$status" -ne 0 ]
+	run ! cellc -c -o "$dir/x.o" src/bank.c
 	[[ $output == *"src/account.h:1:10: error: the provider of db:: is not running and .cell has no answer from it"* ]]
 	[[ $output == *"note: run \`cell up\`, and then cellc with --start"* ]]
 	[[ $output == *"note: or leave it out: cellc --features db=off"* ]]
@@ -141,8 +132,7 @@ calls() { grep -c "^$1" "$cells/answers/calls" || true; }
 
 @test "an error of the compiler in generated text is one of an attribute" {
 	printf 'nothing + nothing_else' >"$cells/answers/text"
-	run cellc -c src/bank.c
-	[ "$status" -eq 1 ]
+	run -1 cellc -c src/bank.c
 	[[ $output == *".cell/exp/db/"*": error: "*"nothing"* ]]
 	[[ $output == *"src/account.h:1:10: note: in the expansion of db::table"* ]]
 	[ "$(grep -c 'in the expansion of' <<<"$output")" -eq 1 ]
@@ -151,8 +141,7 @@ calls() { grep -c "^$1" "$cells/answers/calls" || true; }
 	cellc --fresh -c src/bank.c
 	sed -i 's/account_get/account_fetch/' src/bank.c
 	for compiler in gcc clang; do
-		CELLC_CC=$compiler run cellc -std=gnu2x -c src/bank.c
-		[ "$status" -eq 1 ]
+		CELLC_CC=$compiler run -1 cellc -std=gnu2x -c src/bank.c
 		[[ $output == *"src/account.h:1:22: note: the attributes on 'account' declare no 'account_fetch', but account_get"* ]]
 	done
 	run cellc --features db=off -c src/bank.c

@@ -14,8 +14,7 @@ teardown_file() {
 }
 
 setup() {
-	mkdir -p "$dir/$BATS_TEST_NUMBER/.cell"
-	cd "$dir/$BATS_TEST_NUMBER" || return
+	project_enter "$dir/$BATS_TEST_NUMBER"
 	flags="-I$CELL_BUILD/include"
 }
 
@@ -40,8 +39,7 @@ declared() { cell telemetry --json | jq -r '.[] | .name + " " + .kind' | sort; }
 @test "what does not compile, and what is not compiled, provisions nothing" {
 	source a.c counter one_total 'int oops(void) { return ; }; int = 3;'
 	[ "$(grep -n oops a.c | cut -d: -f1)" -eq 40 ]
-	run cellc $flags -c a.c
-	[ "$status" -eq 1 ]
+	run -1 cellc $flags -c a.c
 	[[ $output == *"a.c:40:"*"error:"* ]]
 	[ ! -e a.o ]
 	[ -z "$(declared)" ]
@@ -60,21 +58,18 @@ declared() { cell telemetry --json | jq -r '.[] | .name + " " + .kind' | sort; }
 	source b.c counter two_total
 	source c.c histogram two_total
 	cellc $flags -c b.c
-	run cellc $flags -c c.c
-	[ "$status" -eq 1 ]
+	run -1 cellc $flags -c c.c
 	[ ! -e c.o ]
 	[[ ${lines[0]} == "c.c:4:18: error: telemetry"*": metric 'two_total' is a counter [-Wcell=telemetry]" ]]
 	[[ ${lines[2]} =~ ^\ +\|\ +\^~+$ ]]
 	[[ $output == *"note: a metric has one kind in all programs: choose another name"* ]]
 	# An object of before stays as it was.
 	echo old >c.o
-	run cellc $flags -c c.c
-	[ "$status" -eq 1 ]
+	run -1 cellc $flags -c c.c
 	[ "$(cat c.o)" = old ]
 	[ "$(declared | grep two_total)" = "two_total counter" ]
 	# Both in one program.
-	run cellc $flags -c b.c c.c
-	[ "$status" -eq 1 ]
+	run -1 cellc $flags -c b.c c.c
 }
 
 # program FILE ...: the cell shop, linked from them
@@ -92,8 +87,7 @@ program() {
 	sed -n '/cell::handler/,$p' d.c | sed 's/buy_d/lend/' >>g.c
 	program d.c g.c
 	[ "$(nm shop | grep -c ' [VR] cell_provision_[0-9a-f]*$')" -eq 1 ]
-	second=$(mktemp -d "${TMPDIR:-/tmp}/cell-node.XXXXXX")
-	chmod 755 "$second"
+	second=$(folder_new node)
 	mkdir -m 700 "$second/run"
 	printf '[node]\nname = second%d\nsandbox = none\n' $$ >"$second/run/node.conf"
 	export CELL_RUNDIR=$second/run CELL_STATEDIR=$second/state

@@ -2,8 +2,6 @@
 # Members of messages that change their names or types: running callers know them by their numbers.
 # second tier: takes long
 
-bats_require_minimum_version 1.5.0
-
 load "$CELL_TOP/tests/lib/node"
 
 setup_file() {
@@ -16,8 +14,7 @@ teardown_file() {
 }
 
 setup() {
-	mkdir -p "$dir/$BATS_TEST_NUMBER/.cell"
-	cd "$dir/$BATS_TEST_NUMBER" || return
+	project_enter "$dir/$BATS_TEST_NUMBER"
 	message '' '[[cell::field(3)]] int64_t id; int64_t amount;'
 }
 

@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # The run-time libraries of providers, which macros name by .link.
 
-bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/node"
@@ -12,9 +11,7 @@ setup() {
 	export CELL_TELEMETRY_HTTP=127.0.0.1:0
 	node_start
 	cell -q run macro
-	mkdir -p "$dir/new/.cell"
-	cd "$dir/new" || return
-	printf '[project]\nprogram = new\n' >.cell/project
+	project_enter "$dir/new" new
 }
 
 teardown() { node_stop; }

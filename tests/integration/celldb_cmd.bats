@@ -11,9 +11,7 @@ setup_file() {
 	node_start
 	export dir core
 	cell -q run celldb
-	mkdir -p "$dir/things/.cell"
-	cd "$dir/things" || return
-	printf '[project]\nprogram = things\n' >.cell/project
+	project_enter "$dir/things" things
 	cat >things.c <<-'C'
 		#include <cell/cell.h>
 		enum colour { RED, GREEN = 5 };
@@ -128,14 +126,11 @@ said() {
 	said 2 "column 'twice' is computed: weight * 2" put thing name=a twice=1
 	said 2 "column 'weight': 'NULL' is not allowed" put thing name=a weight=NULL
 	said 2 "thing.weight: is NULL, and may not be" put thing name=a
-	run cell db put thing <<<'{"name": "a", "weight": true}'
-	[ "$status" -eq 2 ]
+	run -2 cell db put thing <<<'{"name": "a", "weight": true}'
 	[[ $output == *"row 1: column 'weight': expected a whole number"* ]]
-	run cell db put thing <<<'{"name": "a", "weight": 1, "colour": "RED", "mark": "AAAAAA==", "big": 0, "ratio": 0} {"tags": [1]}'
-	[ "$status" -eq 2 ]
+	run -2 cell db put thing <<<'{"name": "a", "weight": 1, "colour": "RED", "mark": "AAAAAA==", "big": 0, "ratio": 0} {"tags": [1]}'
 	[[ $output == *"row 2: column 'tags': expected a string"* ]]
-	run cell db put thing <<<'{"name": "a"'
-	[ "$status" -eq 2 ]
+	run -2 cell db put thing <<<'{"name": "a"'
 	[[ $output == *"line 1, row 1: "*", in line 2 of the row"* ]]
 	[ "$(cell db count thing)" -eq 0 ]
 }
@@ -163,9 +158,7 @@ said() {
 }
 
 @test "a table of one name in two stores has to be told apart" {
-	mkdir -p other/.cell
-	cd other
-	printf '[project]\nprogram = other\n' >.cell/project
+	project_enter other other
 	printf '#include <cell/cell.h>\nstruct [[db::table]] both { [[db::key]] uint64_t id; };\n' >o.c
 	cellc -I"$CELL_BUILD/include" -I"$CELL_BUILD/gen" -c o.c
 	said 2 "stores 'other' and 'things' both have a table 'both'" describe both
@@ -213,8 +206,7 @@ said() {
 	# A row that is wrong: nothing is written, though it comes after a commit's worth.
 	sed '2490s/w2490/w\\u0000/' rows >bad
 	sed -i 's/"x"/"y"/' bad
-	run cell db put place <bad
-	[ "$status" -eq 2 ]
+	run -2 cell db put place <bad
 	[[ $output == *"nothing was written"*"line 2490, row 2490: "* ]]
 	[ "$(cell db count place --prefix y)" -eq 0 ]
 }
@@ -240,8 +232,7 @@ delete city="Oslo" number=1' ]
 	wait "$watcher"
 	[ "$(jq -r .row.who live | tr '\n' ' ')" = 'c d ' ]
 	cell db stats --json | json_says '.watches == 0'
-	run cell db watch place --after 99999999
-	[ "$status" -ne 0 ]
+	run ! cell db watch place --after 99999999
 }
 
 @test "a backup while others write is whole, and is restored where there is none" {
@@ -283,9 +274,7 @@ delete city="Oslo" number=1' ]
 }
 
 @test "encrypted columns can be sealed anew, and a copy alone does not open them" {
-	mkdir -p secret/.cell
-	cd secret
-	printf '[project]\nprogram = secret\n' >.cell/project
+	project_enter secret secret
 	cat >s.c <<-'C'
 		#include <cell/cell.h>
 		struct [[db::table]] secret { [[db::key]] uint64_t id; [[db::encrypted]] const char *word; };
@@ -302,9 +291,7 @@ delete city="Oslo" number=1' ]
 }
 
 @test "a cell may ask about its own tables, and not for all of them" {
-	mkdir -p nosy/.cell
-	cd nosy
-	printf '[project]\nprogram = nosy\n' >.cell/project
+	project_enter nosy nosy
 	printf '[cell]\nname = nosy\nexec = %s/nosy\n[uses]\ncelldb = app macro\n' "$PWD" >nosy.cell
 	cat >nosy.c <<-'C'
 		#include <cell/cell.h>

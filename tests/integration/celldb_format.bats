@@ -30,8 +30,7 @@ teardown() {
 	# What the journal alone had.
 	[ "$(cell db scan book --from 50 --json | jq -c '[.id, .title, .copies]' | tr '\n' ' ')" = \
 		'[50,"late 50",50] [51,"late 51",51] [52,"late 52",52] ' ]
-	run cell db get book 1
-	[ "$status" -eq 3 ]
+	run -3 cell db get book 1
 	[ "$(cell db scan book --where 'starts_with(title, "large")' --json | jq '.word | length')" -eq 5000 ]
 	# Every row, by each index too.
 	[ "$(cell db scan book --json | jq -s 'map(.year) | add')" = "$(cell db scan book --index year --json | jq -s 'map(.year) | add')" ]
@@ -47,12 +46,9 @@ teardown() {
 	[ ! -s note ] || { cat note; return 1; }
 	book() { cell db put book year=1 shelf=LOW mark=0x00000000 word=w "$@"; }
 	[ "$(book title=new --json | jq '.id > 41 and .id != 50')" = true ]
-	run book title='book 2'
-	[ "$status" -eq 7 ]
-	run cell db put loan who=x day=1 book=1 days=1
-	[ "$status" -eq 1 ]
-	run cell db put loan who=x day=1 book=2 days=0
-	[ "$status" -eq 1 ]
+	run -7 book title='book 2'
+	run -1 cell db put loan who=x day=1 book=1 days=1
+	run -1 cell db put loan who=x day=1 book=2 days=0
 	# Rows go with what they refer to.
 	cell -q db delete book 2
 	[ "$(cell db count loan)" -eq 18 ]

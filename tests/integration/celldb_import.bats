@@ -10,9 +10,7 @@ setup_file() {
 	node_start
 	export dir core
 	cell -q run celldb
-	mkdir -p "$dir/stock/.cell"
-	cd "$dir/stock" || return
-	printf '[project]\nprogram = stock\n' >.cell/project
+	project_enter "$dir/stock" stock
 	cat >stock.c <<-'C'
 		#include <cell/cell.h>
 		struct [[db::table]] item { [[db::key]] uint64_t id; const char *name; double unit_price; };

@@ -10,9 +10,7 @@ setup_file() {
 	node_start
 	export dir core
 	cell -q run celldb
-	mkdir -p "$dir/pets/.cell"
-	cd "$dir/pets" || return
-	printf '[project]\nprogram = pets\n' >.cell/project
+	project_enter "$dir/pets" pets
 	cat >pets.c <<-'C'
 		#include <cell/cell.h>
 		enum kind { CAT, DOG = 5 };
@@ -209,6 +207,5 @@ said() {
 	grep -q -- '--order' plain
 	[ "$(cell db count owner)" -eq 1 ]
 	# Elsewhere a command is missing.
-	run cell db </dev/null
-	[ "$status" -eq 2 ]
+	run -2 cell db </dev/null
 }

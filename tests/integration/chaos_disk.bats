@@ -99,7 +99,7 @@ health() { cell health celldb 2>&1 || true; }
 	kill "$core"
 	wait "$core" || true
 	export CELL_CELLDB_MAX=64M
-	chaos_core
+	node_run
 	chaos_up
 	"$chaos/client" fill $((held + 1)) 1000 | grep OK
 	[ "$("$chaos/client" held $((held + 1000)))" = "0 damaged" ]
@@ -112,9 +112,7 @@ health() { cell health celldb 2>&1 || true; }
 	cell -q retire celldb
 	until [ -z "$(node_pids celldb)" ]; do :; done
 	disk_is ro
-	run cell run celldb
-	echo "$output"
-	[ "$status" -ne 0 ]
+	run ! cell run celldb
 	[[ $output == *[Rr]ead-only* ]]
 	disk_is rw
 	chaos_up
@@ -146,7 +144,7 @@ spoiled() {
 			rm -rf "$CELL_STATEDIR"
 			cp -a "$dir/good" "$CELL_STATEDIR"
 			spoiled $how $((1 + RANDOM % 8))
-			chaos_core
+			node_run
 			if ! chaos_try celldb; then
 				refused=$((refused + 1))
 				grep -E 'data.mdb.*' "$dir/run.out"

@@ -77,7 +77,7 @@ node_dies() {
 		else
 			node_dies
 		fi
-		chaos_core
+		node_run
 		chaos_up
 	done
 	more $((times / kills))
@@ -119,7 +119,7 @@ torn() {
 		cp -a "$CELL_STATEDIR" "$dir/killed"
 		for how in whole journal page half byte zero noise; do
 			torn $how
-			CELL_STATEDIR=$dir/torn chaos_core
+			CELL_STATEDIR=$dir/torn node_run
 			if cell run celldb >"$dir/said" 2>&1; then
 				opened=$((opened + 1))
 				chaos_up
@@ -135,7 +135,7 @@ torn() {
 			kill "$core"
 			wait "$core" || true
 		done
-		chaos_core
+		node_run
 		chaos_up
 		"$chaos/client" check "$dir/bounds"
 	done

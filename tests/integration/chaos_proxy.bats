@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # cell chaos between clients and a server that sends everything back.
 
-load "$CELL_TOP/tests/lib/untraced"
+load "$CELL_TOP/tests/lib/story"
 
 wire() { /usr/bin/python3 "$CELL_TOP/tests/lib/wire.py" "$@"; }
 tell() { cell chaos --tell "$dir/control" "$@"; }
@@ -99,16 +99,11 @@ proxy_start() {
 }
 
 @test "says what is no order, and when nobody is there" {
-	run cell chaos --tell "$dir/control" cut
-	[ "$status" -eq 4 ]
+	run -4 cell chaos --tell "$dir/control" cut
 	proxy_start
-	run cell chaos --tell "$dir/control" loss tcp 1%
-	[ "$status" -eq 2 ]
+	run -2 cell chaos --tell "$dir/control" loss tcp 1%
 	[[ $output == *"applies only to UDP"* ]]
-	run timeout 5 cell chaos --tell "$dir/control"
-	[ "$status" -eq 2 ]
-	run cell chaos --to nowhere
-	[ "$status" -eq 2 ]
-	run timeout 5 cell chaos --to 127.0.0.1:99999
-	[ "$status" -eq 2 ]
+	run -2 timeout 5 cell chaos --tell "$dir/control"
+	run -2 cell chaos --to nowhere
+	run -2 timeout 5 cell chaos --to 127.0.0.1:99999
 }

@@ -2,7 +2,6 @@
 # A consensus cluster whose disks stall, fill up or are damaged, and whose clocks jump.
 # second tier: injects many faults
 
-bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/faulty"
 
 setup() { faulty_start; }

@@ -2,7 +2,6 @@
 # MIRROR_SEED and MIRROR_COUNT vary the comparison with our own store. HISTORIES=20 records so many.
 # second tier: needs more servers or tools
 
-bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/etcd"

@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # A node that is no member: it finds the leader, and relays calls and watches.
 # second tier: runs several nodes
-bats_require_minimum_version 1.5.0
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

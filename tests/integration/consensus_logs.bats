@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # Named logs, with the owner of tests/lib/journal_cell.c and by hand.
 # second tier: runs several nodes
-bats_require_minimum_version 1.5.0
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

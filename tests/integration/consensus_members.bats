@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # How a consensus cluster is founded, and how its members come and go.
 # second tier: runs several nodes
-bats_require_minimum_version 1.5.0
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

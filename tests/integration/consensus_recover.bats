@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # What a consensus cluster says when members are lost, and how it comes back from a survivor.
 # second tier: runs several nodes
-bats_require_minimum_version 1.5.0
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

@@ -4,7 +4,6 @@
 #	LOG_ENTRIES=1000000 make test T=consensus_store
 # second tier: takes long
 
-bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/consensus"
 

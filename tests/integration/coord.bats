@@ -60,8 +60,7 @@ together() { seq "$1" | xargs -P "$1" -I@ cell call jobs "$2" "$3"; }
 	sort -cnu <(cat a c d)
 	releases d
 	wait "$worker"
-	run cell coord locks fair
-	[ "$status" -eq 3 ]
+	run -3 cell coord locks fair
 }
 
 # bats test_tags=etcd
@@ -69,8 +68,7 @@ together() { seq "$1" | xargs -P "$1" -I@ cell call jobs "$2" "$3"; }
 	queues a job-7 0
 	refused "ALREADY_EXISTS" attempt '{"id": "7"}'
 	[[ $output == *"held by worker@"*"pid $worker"* ]]
-	run cell call --timeout 100ms jobs process '{"id": "7"}'
-	[ "$status" -eq 6 ]
+	run -6 cell call --timeout 100ms jobs process '{"id": "7"}'
 	until_so 20 waiting job-7 0
 	cell call jobs attempt '{"id": "7/x"}'
 	cell call jobs process "{\"id\": \"$(printf %0196d 0)\"}"
@@ -149,8 +147,7 @@ has_lost() { cell coord locks --json | jq -e "all(.locks[]; .pid != $1)"; }
 	jq -es 'length == 8 and (unique | length == 1) and (.[0].runs | tonumber > 0)' replies
 	cell coord marks --json | jq -e '.marks | map(.name) == ["jobs.migrate", "welcome-ada"]'
 	cell coord reset welcome-ada
-	run cell coord reset welcome-ada
-	[ "$status" -eq 3 ]
+	run -3 cell coord reset welcome-ada
 	[ "$(cell call jobs welcome '{"id": "ada"}')" != "$(head -1 replies)" ]
 }
 
@@ -174,8 +171,7 @@ has_lost() { cell coord locks --json | jq -e "all(.locks[]; .pid != $1)"; }
 		[[cell::handler(service = "x"), coord::once]]
 		static int all(struct cell_call *call, struct order_sink *out) { return 0; }
 	C
-	run coord_cc -c wrong.c
-	[ "$status" -eq 1 ]
+	run -1 coord_cc -c wrong.c
 	[[ $output == *"wrong.c:3:22: error: coord::mutex: 'work' has no input 'numbr' (did you mean 'number'?)"*note:* ]]
 	[[ $output == *"wrong.c:5:"*"a stream cannot be replayed"* ]]
 }

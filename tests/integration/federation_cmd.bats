@@ -1,8 +1,6 @@
 #!/usr/bin/env bats
 # cell mesh: a mesh's key, the meshes that it accepts, and how its members follow.
 
-bats_require_minimum_version 1.5.0
-
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
 

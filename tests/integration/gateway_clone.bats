@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # Two machines with one key.
-bats_require_minimum_version 1.5.0
 
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"

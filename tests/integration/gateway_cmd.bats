@@ -57,15 +57,7 @@ own_address() {
 }
 
 # until_is TEXT COMMAND...: what the command prints becomes TEXT
-until_is() {
-	local wanted=$1 tries=200
-	shift
-	until [ "$("$@")" = "$wanted" ]; do
-		tries=$((tries - 1))
-		[ "$tries" -gt 0 ] || { echo "not '$wanted': $("$@")"; return 1; }
-		sleep 0.05
-	done
-}
+until_is() { until_so 30 prints "$@" || { echo "not '$1': $("${@:2}")"; return 1; }; }
 
 # members N: the names and states that node N knows; links come and go
 members() {
@@ -83,18 +75,15 @@ greet() { on "$1" cell call "greeter@n$2-$$" greet '{"name": "Ada"}'; }
 	grep -q 'only programs on this machine reach' "$dir/note"
 	port=$(on 1 cell gateway --json | jq -r '.addresses[0] | split(":")[1]')
 	grep -q "listen 0.0.0.0:$port. opens it" "$dir/note"
-	run on 2 sh "$dir/line"
-	[ "$status" -eq 0 ]
+	run -0 on 2 sh "$dir/line"
 	[[ "$output" = *"joined the mesh of n1-$$"* ]]
 	until_is "n1 member, n2 member" members 1
 	until_is "n1 member, n2 member" members 2
 
 	# It works once.
-	run on 2 sh "$dir/line"
-	[ "$status" -eq 5 ]
+	run -5 on 2 sh "$dir/line"
 	[[ "$output" = *"does not take this token"* ]]
-	run on 1 cell gateway invite --valid 0s
-	[ "$status" -eq 2 ]
+	run -2 on 1 cell gateway invite --valid 0s
 	[ "$(on 1 cell gateway invite --json | jq .valid_ms)" -eq 3600000 ]
 }
 
@@ -118,8 +107,7 @@ greet() { on "$1" cell call "greeter@n$2-$$" greet '{"name": "Ada"}'; }
 	node_begin 3 "n1-$$"
 	line=$(on 1 cell gateway invite -q)
 	# shellcheck disable=SC2086 # it is a command
-	run on 3 $line
-	[ "$status" -eq 7 ]
+	run -7 on 3 $line
 	[[ "$output" = *"cell init --name NAME && cell down && cell up"* ]]
 	on 3 cell init --name "n3-$$"
 	on 3 cell down
@@ -132,28 +120,23 @@ greet() { on "$1" cell call "greeter@n$2-$$" greet '{"name": "Ada"}'; }
 @test "a token comes by standard input, and a wrong one is not shown" {
 	address=$(on 1 cell gateway --json | jq -r '.addresses[0]')
 	on 1 cell gateway invite --json | jq -r .token >"$dir/token"
-	run on 2 cell join "$address" <"$dir/token"
-	[ "$status" -eq 0 ]
+	run -0 on 2 cell join "$address" <"$dir/token"
 	echo "geheimgeheim" >"$dir/token"
-	run on 2 cell join "$address" <"$dir/token"
-	[ "$status" -eq 2 ]
+	run -2 on 2 cell join "$address" <"$dir/token"
 	[[ "$output" != *geheim* ]]
-	run on 2 cell join 127.0.0.1:1 "$(on 1 cell gateway invite --json | jq -r .token)"
-	[ "$status" -eq 4 ]
+	run -4 on 2 cell join 127.0.0.1:1 "$(on 1 cell gateway invite --json | jq -r .token)"
 }
 
 @test "a removed node is cut off, and comes back when it is invited" {
 	on 1 cell gateway invite -q | on 2 sh
 	until_is "n1 member, n2 member" members 1
-	run on 1 cell gateway trust remove "n2-$$"
-	[ "$status" -eq 0 ]
+	run -0 on 1 cell gateway trust remove "n2-$$"
 	until_is "n1 member, n2 removed" members 1
 	[ "$(on 1 cell gateway --json | jq '.links | length')" -eq 0 ]
 	# Its owner sees why nobody answers.
 	until_is "n1-$$ true" sh -c "CELL_RUNDIR=$dir/2/run cell gateway --json |
 		jq -r '.unreached[] | .node + \" \" + (.reason | test(\"removed from the mesh\") | tostring)'"
-	run on 1 cell gateway trust remove "n2-$$"
-	[ "$status" -eq 3 ]
+	run -3 on 1 cell gateway trust remove "n2-$$"
 	on 1 cell gateway invite -q | on 2 sh
 	until_is "n1 member, n2 member" members 1
 }
@@ -177,8 +160,7 @@ pending() {
 
 @test "a removal takes a majority, and the nodes that it had let in are named" {
 	three
-	run on 3 cell gateway trust remove "n2-$$"
-	[ "$status" -eq 0 ]
+	run -0 on 3 cell gateway trust remove "n2-$$"
 	[[ "$output" = *"needs 1 more signature"*"remove n2-$$\` on 1 of: n1-$$" ]]
 	until_is "n2 by n3, 1" pending 1
 	on 1 cell gateway trust pending | grep -Eq "^n2-$$\s+1\s+n3-$$\s+n1-$$"
@@ -188,8 +170,7 @@ pending() {
 	[[ "$output" = *"removed from the mesh"*"1 that it had invited stays: n3-$$" ]]
 	until_is "n1 member, n2 removed, n3 member" members 3
 	[ -z "$(pending 3)" ]
-	run greet 2 1
-	[ "$status" -eq 4 ]
+	run -4 greet 2 1
 }
 
 @test "a signature outlives a restart, and can be withdrawn" {
@@ -211,11 +192,9 @@ pending() {
 @test "an owner cuts a node off from his own node only, and undoes it" {
 	three
 	on 1 cell -q gateway trust block "n2-$$"
-	run greet 1 2
-	[ "$status" -eq 4 ]
+	run -4 greet 1 2
 	[[ "$output" = *"blocked"* ]]
-	run greet 2 1
-	[ "$status" -eq 4 ]
+	run -4 greet 2 1
 	greet 2 3
 	greet 1 3
 	[ -z "$(pending 3)" ]
@@ -249,12 +228,10 @@ node_of_format() {
 	on 1 cell gateway invite -q | on 2 sh
 	until_is "n1 member, n2 member" members 1
 	on 1 cell gateway invite -q >"$dir/line"
-	run on 1 cell gateway leave
-	[ "$status" -eq 0 ]
+	run -0 on 1 cell gateway leave
 	[ "$(members 1)" = "n1 member" ]
 	until_is "n1 removed, n2 member" members 2
-	run on 2 sh "$dir/line"
-	[ "$status" -ne 0 ]
+	run ! on 2 sh "$dir/line"
 	on 1 cell gateway invite -q | on 2 sh
 	until_is "n1 member, n2 member" members 2
 	until_so 10 greet 1 2
@@ -263,14 +240,12 @@ node_of_format() {
 @test "what the disk did not take is written when it does" {
 	# The gateway may be writing its first one.
 	until_so 10 mkdir "$dir/2/state/gateway/members.new"
-	run on 2 sh -c "$(on 1 cell gateway invite -q)"
-	[ "$status" -eq 1 ]
+	run -1 on 2 sh -c "$(on 1 cell gateway invite -q)"
 	[[ "$output" = *"joined, but not stored: members"* ]]
 	rmdir "$dir/2/state/gateway/members.new"
 	until_so 10 grep -q "^n1-$$ member" "$dir/2/state/gateway/members"
 	until_so 10 mkdir "$dir/1/state/gateway/members.new"
-	run on 1 cell gateway trust remove "n2-$$"
-	[ "$status" -eq 1 ]
+	run -1 on 1 cell gateway trust remove "n2-$$"
 	[[ "$output" = *"the change was made, but could not be stored: members"* ]]
 	[ "$(members 1)" = "n1 member, n2 removed" ]
 	rmdir "$dir/1/state/gateway/members.new"
@@ -303,8 +278,7 @@ node_of_format() {
 
 @test "what the owner has set outlives the gateway" {
 	on 1 cell gateway invite -q | on 2 sh
-	run on 1 cell gateway listen 127.0.0.1:0
-	[ "$status" -eq 0 ]
+	run -0 on 1 cell gateway listen 127.0.0.1:0
 	before=$(on 1 cell gateway --json | jq -c '[.key, .addresses]')
 	pid=$(on 1 cell ps --json | jq -r '.. | objects | select(.cell? == "gateway" and .pid > 0) | .pid')
 	kill -9 "$pid"
@@ -361,8 +335,7 @@ node_of_format() {
 	on 1 cell gateway listen 127.0.0.1:0
 	address=$(on 1 cell gateway --json | jq -r '.addresses[0]')
 	node_up 2
-	run greet 2 1
-	[ "$status" -eq 4 ]
+	run -4 greet 2 1
 
 	# Somebody else tells that it is here now. Nobody goes there.
 	key=$(on 1 cell gateway --json | jq -r .key)
@@ -371,8 +344,7 @@ node_of_format() {
 	/usr/bin/python3 -S "$CELL_TOP/tests/lib/wire.py" announce "n1-$$" "$key" "$address"
 	has_ignored() { [ "$(on 2 cell gateway --json | jq .ignored)" -gt "$ignored" ]; }
 	until_so 10 has_ignored
-	run greet 2 1
-	[ "$status" -eq 4 ]
+	run -4 greet 2 1
 	[ "$(on 2 cell gateway trust --json)" = "$before" ]
 
 	on 1 cell gateway listen "$address" --discoverable
@@ -397,8 +369,7 @@ node_of_format() {
 	address=$(on 1 cell gateway --json | jq -r '.addresses[0]')
 	openssl req -x509 -newkey ed25519 -nodes -subj /CN=anything -keyout "$dir/key" -out "$dir/certificate" 2>"$dir/openssl"
 	link() { /usr/bin/python3 -S "$CELL_TOP/tests/lib/link.py" "$dir/certificate" "$dir/key" "$address" Ada; }
-	run link
-	[ "$status" -ne 0 ]
+	run ! link
 	# The last 32 bytes of what openssl writes are the key itself.
 	key=$(openssl pkey -in "$dir/key" -pubout -outform DER | tail -c 32 | base64 | tr '+/' '-_' | tr -d =)
 	on 1 cell gateway trust add stranger "ed25519:$key"
@@ -406,11 +377,8 @@ node_of_format() {
 }
 
 @test "an address that makes no sense is said to be none" {
-	run on 1 cell gateway listen 10.0.0.1:x:y
-	[ "$status" -eq 2 ]
-	run on 1 cell gateway listen 127.0.0.1:99999
-	[ "$status" -eq 2 ]
-	run on 1 cell gateway listen 192.0.2.1:7411
-	[ "$status" -eq 4 ]
+	run -2 on 1 cell gateway listen 10.0.0.1:x:y
+	run -2 on 1 cell gateway listen 127.0.0.1:99999
+	run -4 on 1 cell gateway listen 192.0.2.1:7411
 	[[ "$output" = *192.0.2.1:7411* ]]
 }

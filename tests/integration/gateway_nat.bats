@@ -123,8 +123,7 @@ goes() {
 	registers 2
 	[[ "$(mesh_on 2 cell gateway invite)" = "cell join 192.168.1.2:7411 "*" via:10.77.0.1:7411" ]]
 	NAT_DEFAULT_LISTEN=yes nat_node 3 2
-	run mesh_on 3 cell gateway rendezvous add "$(mesh_on 1 cell gateway --json | jq -r .key)" 10.77.0.1
-	[ "$status" -ne 0 ]
+	run ! mesh_on 3 cell gateway rendezvous add "$(mesh_on 1 cell gateway --json | jq -r .key)" 10.77.0.1
 	[[ "$output" = *"cannot reach 10.77.0.1:7411 from there: run \`cell gateway listen 0.0.0.0\` first"* ]]
 	until_so 20 mesh_join 3 2
 	until_so 20 hail 3 2

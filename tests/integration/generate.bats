@@ -73,8 +73,7 @@ teardown() {
 	touch -d @1000 out/shop.cell.h out/item.cell.c
 	cp -r out before
 
-	run cell generate api/shop.proto -l c -o out/ --check
-	[ "$status" -eq 1 ]
+	run -1 cell generate api/shop.proto -l c -o out/ --check
 	[ "${lines[0]}" = "left-over: out/bare.cell.h" ]
 	[ "${lines[1]}" = "missing: out/item.cell.h" ]
 	[ "${lines[2]}" = "stale: out/shop.cell.c" ]

@@ -21,8 +21,7 @@ adds_up() {
 }
 
 @test "greets, started on demand" {
-	run cell greeter Ada
-	[ "$status" -eq 0 ]
+	run -0 cell greeter Ada
 	[ "$output" = "Hello, Ada!" ]
 	[ "$(pids_of greeter | wc -l)" -eq 1 ]
 }
@@ -33,18 +32,15 @@ adds_up() {
 }
 
 @test "streams many greetings, counted by the instance" {
-	run cell greeter --json -n 3 Ada
-	[ "$status" -eq 0 ]
+	run -0 cell greeter --json -n 3 Ada
 	[ "$(printf '%s\n' "$output" | jq -s -c 'map(.number)')" = "[1,2,3]" ]
 	[ "$(cell greeter -n 20000 Ada | sort | uniq -c | awk '{ print $1 }')" -eq 20000 ]
 }
 
 @test "refuses no name and too long a name, and says why" {
-	run cell greeter ""
-	[ "$status" -eq 2 ]
+	run -2 cell greeter ""
 	[ "$output" = "cell greeter: a greeting needs a name" ]
-	run cell greeter "$(printf 'x%.0s' $(seq 257))"
-	[ "$status" -eq 2 ]
+	run -2 cell greeter "$(printf 'x%.0s' $(seq 257))"
 	[[ $output == *"a name of 257 bytes, limit 256"* ]]
 }
 
@@ -52,8 +48,7 @@ adds_up() {
 	name=$(printf 'x%.0s' $(seq 250))
 	names=()
 	for _ in $(seq 20); do names+=("$name"); done
-	run cell greeter "${names[@]}"
-	[ "$status" -eq 1 ]
+	run -1 cell greeter "${names[@]}"
 	[[ $output == *"do not fit into 4096 bytes"* ]]
 }
 
@@ -119,8 +114,7 @@ adds_up() {
 }
 
 @test "the pinger may call only whom its manifest lists" {
-	run cell pinger --duration 50ms --json pinger
-	[ "$status" -eq 1 ]
+	run -1 cell pinger --duration 50ms --json pinger
 	printf '%s\n' "$output" >"$dir/report"
 	[ "$(field 'outcomes[0].status')" = PERMISSION_DENIED ]
 	[[ $(field 'outcomes[0].text') == *'has no [uses] pinger'* ]]

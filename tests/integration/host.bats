@@ -2,7 +2,6 @@
 # cell-host, between scripted callers and a scripted program: see the folder host.
 # second tier: takes long
 
-bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/until"
 

@@ -1,8 +1,6 @@
 #!/usr/bin/env bats
 # Users' programs turn their messages into JSON and back, with <cell/json.h>.
 
-bats_require_minimum_version 1.5.0
-
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/compile"
 

@@ -4,8 +4,7 @@
 load "$CELL_TOP/tests/lib/node"
 
 setup() {
-	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-macro.XXXXXX")
-	export CELL_RUNDIR=$dir/run CELL_STATEDIR=$dir/state
+	node_folder macro
 	node_run
 }
 
@@ -43,8 +42,7 @@ asked() {
 	provider alpha
 	manifest sleepy sleepy
 	cell -q run "$dir/sleepy.cell" && cell -q retire sleepy
-	run cell macro list
-	[ "$status" -eq 0 ]
+	run -0 cell macro list
 	[[ $output == *"alpha::add "*"Adds a function. (struct, function)"* ]]
 	[[ $output == *"cell::message"* ]]
 	[[ $output == *"sleepy: not running; run: cell run sleepy"* ]]
@@ -53,19 +51,16 @@ asked() {
 	[ "$(printf '%s' "$output" | jq -r '.[0].adds[0]')" = "a wrapper" ]
 	run cell macro info alpha
 	[[ $output == *"alpha::need"*"of               name"*"(required)"* ]]
-	run cell macro info alpha::nothing
-	[ "$status" -eq 3 ]
+	run -3 cell macro info alpha::nothing
 	[ "$output" = "cell macro: cell 'alpha' provides no macro 'alpha::nothing'" ]
-	run cell macro info beta::x
-	[ "$status" -eq 3 ]
+	run -3 cell macro info beta::x
 }
 
 @test "a namespace of two cells belongs to neither" {
 	provider alpha
 	manifest other alpha
 	cell -q run "$dir/other.cell"
-	run macro_client plan "struct account" "alpha::add"
-	[ "$status" -eq 1 ]
+	run -1 macro_client plan "struct account" "alpha::add"
 	[ "$output" = "FAILED_PRECONDITION: namespace 'alpha' is announced by cell 'alpha' and by cell 'other'; remove it from one manifest" ]
 	run cell macro list
 	[[ $output == *"alpha: namespace 'alpha' is announced by cell 'alpha' and by cell 'other'"* ]]
@@ -74,8 +69,7 @@ asked() {
 @test "expands, and wraps in the order of phases, however attributes are listed" {
 	provider alpha; provider beta; provider gamma
 	a='alpha::wrap(60)' b='beta::wrap(30)' c='gamma::wrap(50)'
-	run macro_client expand "function f" "$a" "$b" "$c"
-	[ "$status" -eq 0 ]
+	run -0 macro_client expand "function f" "$a" "$b" "$c"
 	first=$output
 	[ "$output" = "rename cell_body_f
 /* alpha */ static int cell_60_f(int a) { return cell_body_f(a); }
@@ -102,11 +96,9 @@ asked() {
 
 @test "conflicts are told before there is text, and the project settles order" {
 	provider alpha; provider beta
-	run macro_client expand "function f" 'alpha::wrap' 'beta::wrap'
-	[ "$status" -eq 1 ]
+	run -1 macro_client expand "function f" 'alpha::wrap' 'beta::wrap'
 	[ "${lines[0]}" = "error: 2: beta: alpha::wrap and beta::wrap both wrap 'f' in phase 50, and their order is not set" ]
-	run macro_client expand --order beta --order alpha "function f" 'alpha::wrap' 'beta::wrap'
-	[ "$status" -eq 0 ]
+	run -0 macro_client expand --order beta --order alpha "function f" 'alpha::wrap' 'beta::wrap'
 	run macro_client plan "function f" 'alpha::ad' 'beta::wrap("x")'
 	[ "${lines[0]}" = "error: 1: alpha: no such macro (did you mean 'add'?)" ]
 	[ "${lines[1]}" = "error: 2: beta: 'phase' must be an integer, not a string" ]
@@ -120,8 +112,7 @@ asked() {
 	[ "$output" = "NOT_FOUND: no cell of this node announces the namespace 'nobody'" ]
 	run macro_client plan "struct s" 'beta::add'
 	[ "$output" = "UNAVAILABLE: cell 'beta', which provides 'beta', is not running; run: cell run beta" ]
-	run macro_client expand --off beta "struct s" 'beta::add' 'alpha::need(beta, "x")'
-	[ "$status" -eq 0 ]
+	run -0 macro_client expand --off beta "struct s" 'beta::add' 'alpha::need(beta, "x")'
 	[ "$output" = "/* x of beta: outcome 4 */" ]
 	run macro_client expand --off beta "struct s" 'alpha::need(beta, "x", must = true)'
 	[ "$output" = "error: 1: alpha: needs 'x' of 'beta', which is switched off" ]
@@ -129,8 +120,7 @@ asked() {
 
 @test "facts go from who promises them to who needs them" {
 	provider alpha; provider zeta
-	run macro_client expand "struct s" 'alpha::need(zeta, "size", must = true)' 'zeta::give("size")'
-	[ "$status" -eq 0 ]
+	run -0 macro_client expand "struct s" 'alpha::need(zeta, "size", must = true)' 'zeta::give("size")'
 	[ "$output" = "/* size of zeta is zeta */" ]
 }
 
@@ -148,14 +138,11 @@ asked() {
 
 @test "chains of questions end after eight, circles at once" {
 	provider alpha; provider beta
-	run macro_client expand "struct s" 'alpha::need(beta, "down:9")'
-	[ "$status" -eq 0 ]
+	run -0 macro_client expand "struct s" 'alpha::need(beta, "down:9")'
 	[ "${lines[0]}" = "warning: 1: alpha: expanded without 'down:9' of 'beta', where one question led to too many others" ]
 	[ "${lines[1]}" = "/* down:9 of beta: outcome 7 */" ]
-	run macro_client expand "struct s" 'alpha::need(beta, "first:beta:first:beta")'
-	[ "$status" -eq 0 ]
-	run macro_client expand --strict "struct s" 'alpha::need(beta, "down:9")'
-	[ "$status" -eq 1 ]
+	run -0 macro_client expand "struct s" 'alpha::need(beta, "first:beta:first:beta")'
+	run -1 macro_client expand --strict "struct s" 'alpha::need(beta, "down:9")'
 	[ "$output" = "error: 1: alpha: expanded without 'down:9' of 'beta', where one question led to too many others" ]
 }
 
@@ -166,10 +153,8 @@ asked() {
 	[ "${lines[0]}" = "warning: 1: alpha: a loop: 'alpha' needs 'beta' needs 'alpha'; each is expanded without the other" ]
 	[ "${lines[1]}" = "/* k of beta: outcome 2 */" ]
 	[ "${lines[2]}" = "/* k of alpha: outcome 2 */" ]
-	run macro_client expand --strict "struct s" 'alpha::give("k", needs = beta)' 'beta::give("k", needs = alpha)'
-	[ "$status" -eq 1 ]
-	run macro_client plan "struct s" 'alpha::give("k", needs = beta, must = true)' 'beta::give("k", needs = alpha)'
-	[ "$status" -eq 1 ]
+	run -1 macro_client expand --strict "struct s" 'alpha::give("k", needs = beta)' 'beta::give("k", needs = alpha)'
+	run -1 macro_client plan "struct s" 'alpha::give("k", needs = beta, must = true)' 'beta::give("k", needs = alpha)'
 	[[ $output == *"error: 1: alpha: needs 'k' of 'beta', which needs this first"* ]]
 }
 
@@ -189,8 +174,7 @@ asked() {
 	[ "${lines[0]}" = "warning: 1: alpha: expanded without 'sleep' of 'beta', which did not answer in time" ]
 	[ "${lines[1]}" = degraded ]
 	[ "${lines[2]}" = "/* sleep of beta: outcome 3 */" ]
-	run macro_client expand "struct s" 'alpha::need(beta, "sleep", must = true)'
-	[ "$status" -eq 1 ]
+	run -1 macro_client expand "struct s" 'alpha::need(beta, "sleep", must = true)'
 	[ "$output" = "error: 1: alpha: needs 'sleep' of 'beta', which did not answer in time" ]
 }
 
@@ -199,8 +183,7 @@ asked() {
 	# A plan is asked for again until the fifth death, which must come within 2 s. Three deaths
 	# here leave only one restart for that time.
 	for _ in 1 2 3; do
-		run macro_client expand "struct s" 'alpha::bad("die")' 'beta::add'
-		[ "$status" -eq 1 ]
+		run -1 macro_client expand "struct s" 'alpha::bad("die")' 'beta::add'
 		[ "$output" = "error: 1: alpha: cell 'alpha' ended before it had answered" ]
 	done
 	# It starts again, and is waited for.
@@ -227,11 +210,9 @@ static inline int s_beta(void) { return 1; }" ]
 
 @test "garbage and nonsense are named and harm nobody" {
 	provider alpha garbage; provider beta nonsense; provider gamma
-	run macro_client expand "struct s" 'alpha::add' 'gamma::add'
-	[ "$status" -eq 1 ]
+	run -1 macro_client expand "struct s" 'alpha::add' 'gamma::add'
 	[[ $output == "error: 1: alpha: cell 'alpha' failed: "* ]]
-	run macro_client expand "struct s" 'beta::add' 'gamma::add'
-	[ "$status" -eq 1 ]
+	run -1 macro_client expand "struct s" 'beta::add' 'gamma::add'
 	[ "$output" = "error: 1: beta: cell 'beta' sent an invalid answer: the symbol 'not a name'" ]
 	run macro_client expand "struct s" 'gamma::add'
 	[ "$output" = "static inline int s_gamma(void) { return 1; }" ]
@@ -269,8 +250,7 @@ static inline int s_beta(void) { return 1; }" ]
 @test "provisioning says what it did, or why not" {
 	provider alpha
 	[ "$(macro_client provision alpha 'table account')" = "created table account" ]
-	run macro_client provision alpha bad
-	[ "$status" -eq 1 ]
+	run -1 macro_client provision alpha bad
 	[ "$output" = "status 9
 error: 1: alpha: it holds rows
 note: add a default" ]

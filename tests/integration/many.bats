@@ -4,8 +4,7 @@
 load "$CELL_TOP/tests/lib/node"
 
 setup() {
-	cells=$(mktemp -d "${TMPDIR:-/tmp}/cell-cells.XXXXXX")
-	chmod 755 "$cells"
+	cells=$(folder_new cells)
 	cp "$CELL_BUILD/cells/nucleus/nucleus" "$CELL_BUILD/cells/nucleus/nucleus.cell" \
 		"$CELL_BUILD/cells/greeter/greeter" "$cells"
 	printf '[cell]\nname = greeter\nmax-instances = 50\n' >"$cells/greeter.cell"
@@ -21,8 +20,7 @@ teardown() {
 
 @test "all of many instances are started, asked and ended" {
 	[ "$(cell deploy greeter -i 50 --json | jq '[.instances[].instance] | unique | length')" = 50 ]
-	run cell health greeter --json
-	[ "$status" -eq 0 ]
+	run -0 cell health greeter --json
 	[ "$(jq '[.instances[] | select(.healthy)] | length' <<<"$output")" = 50 ]
 	[ "$(cell top --once --json -n 50ms greeter |
 		jq '[.instances[] | select(.methods | length > 0)] | length')" = 50 ]
@@ -31,7 +29,6 @@ teardown() {
 }
 
 @test "a program that does not start is tried once, however many are wanted" {
-	run cell deploy broken -i 10
-	[ "$status" -ne 0 ]
+	run ! cell deploy broken -i 10
 	[ "$(grep -c 'event=spawned instance=broken' "$dir/log")" = 1 ]
 }

@@ -31,12 +31,10 @@ goes_on() {
 	[ "$(mesh_on 1 cell greeter Ada)" = "Hello, Ada!" ]
 	[ "$(mesh_on 2 cell call "greeter@${name[3]}" greet "$greet" | jq -r .text)" = "Hello, Ada!" ]
 	# One is started here for who asks for it by name, once its owner has said so.
-	run mesh_on 2 cell call "greeter@${name[1]}" greet "$greet"
-	[ "$status" -eq 4 ]
+	run -4 mesh_on 2 cell call "greeter@${name[1]}" greet "$greet"
 	mesh_on 2 cell -q deploy greeter --node "${name[1]}"
 	[ "$(mesh_on 2 cell call "greeter@${name[1]}" greet "$greet" | jq -r .number)" = 1 ]
-	run mesh_on 2 cell call greeter@nowhere greet "$greet"
-	[ "$status" -eq 3 ]
+	run -3 mesh_on 2 cell call greeter@nowhere greet "$greet"
 }
 
 @test "a cell tells how long its calls to another node take" {
@@ -95,8 +93,7 @@ goes_on() {
 	printf '[cell]\nname = hermit\nexec = %s\n' "$CELL_BUILD/cells/greeter/greeter" >"${home[3]}/hermit.cell"
 	mesh_on 3 cell -q run "${home[3]}/hermit.cell"
 	[ "$(mesh_on 3 cell call hermit greet "$greet" | jq -r .text)" = "Hello, Ada!" ]
-	run mesh_on 1 cell call "hermit@${name[3]}" greet "$greet"
-	[ "$status" -eq 5 ]
+	run -5 mesh_on 1 cell call "hermit@${name[3]}" greet "$greet"
 	[[ $output == *"hermit.cell does not serve programs of node ${name[1]}"* ]]
 	until_so 2 grep -q "event=refused node=${name[3]} cell=hermit" "${home[1]}/state/log/gateway.log"
 	until_so 2 grep -q "event=not_served node=${name[1]}.* cell=hermit" "${home[3]}/state/log/gateway.log"

@@ -78,8 +78,7 @@ each_runs() {
 	mesh_sees 1 3
 	# Once it has not answered, nobody waits for the next attempts, each of which takes 2.3 s.
 	refused() {
-		run mesh_on 1 cell call -t 1s greeter greet "$greet"
-		[ "$status" -eq 4 ]
+		run -4 mesh_on 1 cell call -t 1s greeter greet "$greet"
 		[[ "$output" = *"no link from here to node ${name[3]}: "* ]]
 	}
 	until_so 10 refused
@@ -98,8 +97,7 @@ each_runs() {
 	kill -CONT $stopped
 	until_so 5 mesh_sees 1 3
 	[ "$(mesh_on 1 cell call "greeter@${name[2]}" greet "$greet" | jq -r .text)" = "Hello, Ada!" ]
-	run grep "event=node_state node=${name[2]} state=2" "${home[1]}/state/log/nucleus.log"
-	[ "$status" -eq 1 ]
+	run -1 grep "event=node_state node=${name[2]} state=2" "${home[1]}/state/log/nucleus.log"
 }
 
 @test "when two of three nodes are silent, calls for what runs there are refused at once" {
@@ -110,8 +108,7 @@ each_runs() {
 	mesh_around 1 cut
 	until_so 15 mesh_sees 1 2 dead
 	# By who looks it up, so nobody waits for a link.
-	run mesh_on 1 cell greeter Ada
-	[ "$status" -eq 4 ]
+	run -4 mesh_on 1 cell greeter Ada
 	[[ $output == *"greeter is on ${name[3]}, which does not answer"* ]]
 	mesh_finds 1 greeter 3
 	mesh_around 1 heal
@@ -126,24 +123,21 @@ each_runs() {
 	until_so 2 mesh_finds 1 greeter 3
 	[ "$(mesh_on 1 cell greeter Swordfish)" = "Hello, Swordfish!" ]
 	[ "$(cat "$wires"/*.pcap | wc -c)" -gt 10000 ]
-	run grep -l -e Swordfish -e greeter "$wires"/*.pcap
-	[ "$status" -eq 1 ]
+	run -1 grep -l -e Swordfish -e greeter "$wires"/*.pcap
 
 	log=${home[1]}/state/log/gateway.log
 	address=$(mesh_on 1 cell gateway --json | jq -r '.addresses[0]')
 	key=$(mesh_on 1 cell gateway --json | jq -r .key)
 	mesh_up 4
 	mesh_on 4 cell -q gateway trust add "${name[1]}" "$key" "$address"
-	run mesh_on 4 cell call "greeter@${name[1]}" greet "$greet"
-	[ "$status" -eq 4 ]
+	run -4 mesh_on 4 cell call "greeter@${name[1]}" greet "$greet"
 	[[ $output == *"is not trusted there"* ]]
 	until_so 2 grep -q event=stranger_refused "$log"
 
 	invitation=$(mesh_on 1 cell -q gateway invite --valid 1ms)
 	sleep 0.01
 	# shellcheck disable=SC2086 # it is a command
-	run mesh_on 4 $invitation
-	[ "$status" -ne 0 ]
+	run ! mesh_on 4 $invitation
 	mesh_sees 1 3
 
 	[ "$(/usr/bin/python3 -S "$CELL_TOP/tests/lib/wire.py" again "$wires/1.pcap" "${ip[1]}:7411")" -ge 1 ]
@@ -176,8 +170,7 @@ each_runs() {
 	[ "$(links)" = quic ]
 	mesh_between 1 2 cut udp
 	# Whoever calls first learns that the link is dead.
-	run mesh_on 1 cell call "greeter@${name[2]}" greet "$greet"
-	[ "$status" -eq 4 ]
+	run -4 mesh_on 1 cell call "greeter@${name[2]}" greet "$greet"
 	until_so 10 mesh_on 1 cell call "greeter@${name[2]}" greet "$greet"
 	[ "$(links)" = tls ]
 }

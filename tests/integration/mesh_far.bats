@@ -25,8 +25,7 @@ said() { [ "$(wc -l <"$dir/said")" -ge "$1" ]; }
 
 # says_line VERB...: node 2 is refused, and told which line lets it look
 says_line() {
-	run mesh_on 2 cell "$@"
-	[ "$status" -eq 5 ]
+	run -5 mesh_on 2 cell "$@"
 	[[ $output == *"${name[3]} does not show ${name[2]} what its cells "*"; add \"observers = ${name[2]}\" to its node.conf" ]]
 }
 
@@ -62,8 +61,7 @@ says_line() {
 	kill "$follow"
 	[ "$(awk '{ print $4 }' "$dir/said" | paste -sd' ')" = "${name[3]} ${name[2]}" ]
 	mesh_on 1 cell logs --mesh -n 0 --json | jq .at_ns | sort -nc
-	run mesh_on 2 cell logs --mesh -n 1 greeter
-	[ "$status" -eq 0 ]
+	run -0 mesh_on 2 cell logs --mesh -n 1 greeter
 	[[ $output == *"${name[3]}: ${name[3]} does not show ${name[2]} what its cells log"* ]]
 	[[ $output == *"${name[2]} greeter/"*"event=ready"* ]]
 }
@@ -79,8 +77,7 @@ says_line() {
 		wait "$spy"
 		json_says '.reply.text == "Hello, Ada!" and .request.name == "Ada"' <"$dir/said"
 	done
-	run mesh_on 1 cell call "hermit@${name[3]}" greet "$greet"
-	[ "$status" -eq 5 ]
+	run -5 mesh_on 1 cell call "hermit@${name[3]}" greet "$greet"
 	[[ $output == *"hermit.cell does not serve programs of node ${name[1]}; add \"remote = ${name[1]}/*\" under [serves]" ]]
 	says_line spy "$there"
 }
@@ -135,7 +132,6 @@ says_line() {
 		[ "$status" -eq 4 ]
 		[[ $output == *"node ${name[3]}"[:\ ]* ]]
 	done
-	run mesh_on 1 cell retire "$there"
-	[ "$status" -eq 4 ]
+	run -4 mesh_on 1 cell retire "$there"
 	[[ $output == *"${name[3]} does not answer" ]]
 }

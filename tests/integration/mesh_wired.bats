@@ -35,15 +35,13 @@ hail() {
 @test "a node listens at more or fewer addresses without giving up its port" {
 	mesh_start_wired 2
 	for address in 127.0.0.1 10.77.0.1 0.0.0.0; do
-		run mesh_on 1 cell gateway listen "$address:7411"
-		[ "$status" -eq 0 ]
+		run -0 mesh_on 1 cell gateway listen "$address:7411"
 		[[ $output != *"listens there"* ]]
 	done
 	until_so 5 hail 2 1
 	until_so 5 hail 1 2
 	# Of an address that this machine has not, nothing comes but the error.
-	run mesh_on 1 cell gateway listen 10.77.0.99:7411
-	[ "$status" -eq 4 ]
+	run -4 mesh_on 1 cell gateway listen 10.77.0.99:7411
 	[ "$(mesh_on 1 cell gateway --json | jq -r '.addresses[]')" = 10.77.0.1:7411 ]
 }
 
@@ -87,7 +85,6 @@ hail() {
 	mesh_join 2
 	mesh_wait 2
 	# None leads there: it says so.
-	run mesh_on 2 cell join 10.0.2.15:7411 "$(mesh_on 1 cell gateway invite --json | jq -r .token)" 127.0.0.1:1
-	[ "$status" -eq 4 ]
+	run -4 mesh_on 2 cell join 10.0.2.15:7411 "$(mesh_on 1 cell gateway invite --json | jq -r .token)" 127.0.0.1:1
 	[[ "$output" = *"none of the 2 addresses works: "* ]]
 }

@@ -20,8 +20,7 @@ hears() {
 }
 
 @test "a machine that gets another address says so" {
-	run hears "${ip[1]}:7411"
-	[ "$status" -ne 0 ]
+	run ! hears "${ip[1]}:7411"
 	mesh_on 1 cell -q gateway listen 0.0.0.0:7411 --discoverable
 	until_so 5 hears "${ip[1]}:7411"
 	ip -n "$switch-1" addr del "${ip[1]}/24" dev eth0

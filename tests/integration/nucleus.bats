@@ -4,8 +4,7 @@
 load "$CELL_TOP/tests/lib/node"
 
 setup() {
-	cells=$(mktemp -d "${TMPDIR:-/tmp}/cell-cells.XXXXXX")
-	chmod 755 "$cells"
+	cells=$(folder_new cells)
 	cp -r "$CELL_BUILD/cells/nucleus/nucleus" "$CELL_BUILD/cells/nucleus/nucleus.cell" \
 		"$CELL_BUILD/cells/greeter/greeter" "$cells"
 	cat >"$cells/greeter.cell" <<-TXT
@@ -24,6 +23,8 @@ teardown() {
 	rm -rf "$cells"
 }
 
+greeter_health() { cell discover greeter --json 2>/dev/null | jq -r '.instances[].health'; }
+
 @test "what runs is found by name, label and capability" {
 	cell -q run greeter
 	[ "$(cell discover greeter --json | jq -r '.instances[] | .cell, .health, .labels.polite, .capabilities[0]')" = "greeter
@@ -32,38 +33,28 @@ yes
 greeting:short" ]
 	[ "$(cell discover short:greeting --json | jq -r '.instances[].cell')" = greeter ]
 	[ "$(cell discover -l polite=yes,speaks=english --json | jq '.instances | length')" = 1 ]
-	run cell discover -l polite=no
-	[ "$status" -eq 3 ]
-	run cell discover greeter:long
-	[ "$status" -eq 3 ]
-	run cell discover gretter
-	[ "$status" -eq 3 ]
+	run -3 cell discover -l polite=no
+	run -3 cell discover greeter:long
+	run -3 cell discover gretter
 	[[ "$output" == *"no such cell: 'gretter' (did you mean 'greeter'?)"* ]]
 	run cell discover greeter -l polite=no
 	[[ "$output" == *"no instance in the mesh matches"* ]]
-	run cell discover -l polite
-	[ "$status" -eq 2 ]
-	run cell discover -n nosuch
-	[ "$status" -eq 3 ]
+	run -2 cell discover -l polite
+	run -3 cell discover -n nosuch
 	[[ "$output" == *"the mesh has no node 'nosuch'"* ]]
-	run cell discover "greeter@$(hostname)" -n nosuch
-	[ "$status" -eq 2 ]
+	run -2 cell discover "greeter@$(hostname)" -n nosuch
 }
 
 @test "instances are started until there are enough, and the reason is told if not" {
-	run cell deploy greeter -i 3 -l zone=a
-	[ "$status" -eq 0 ]
+	run -0 cell deploy greeter -i 3 -l zone=a
 	[ "$(cell discover greeter -p --json | jq '.instances | length')" = 3 ]
-	run cell deploy greeter -i 2
-	[ "$status" -ne 0 ]
+	run ! cell deploy greeter -i 2
 	[[ "$output" == *"max-instances"*"1 of 2 were started, and keep running"* || "$output" == *"1 of 2 were started, and keep running"*"max-instances"* ]]
-	run cell deploy greeter -l zone=b
-	[ "$status" -eq 1 ]
+	run -1 cell deploy greeter -l zone=b
 	[[ "$output" == *"has greeter, but not these labels (node.conf: labels = zone=b)" ]]
 	run cell deploy greeter -l zone=a,disk=slow
 	[[ "$output" == *"(node.conf: labels = zone=a disk=slow)" ]]
-	run cell deploy greeter --node "$(hostname)" --near "$(hostname)"
-	[ "$status" -eq 2 ]
+	run -2 cell deploy greeter --node "$(hostname)" --near "$(hostname)"
 	run cell deploy nosuch
 	[[ "$output" == *"no node that answers knows a cell 'nosuch'"* ]]
 	run cell deploy nucleus2
@@ -77,8 +68,7 @@ greeting:short" ]
 	rm "$cells"/nucleus*
 	node_start "cells = $cells" "sandbox = none"
 	for verb in topology "deploy greeter"; do
-		run cell $verb
-		[ "$status" -eq 3 ]
+		run -3 cell $verb
 		[[ $output == *"this node runs no nucleus"* ]]
 	done
 }
@@ -98,10 +88,7 @@ greeting:short" ]
 	until_so 60 grep -q '"health":"passing"' "$dir/seen"
 	before=$(node_pids greeter)
 	node_kill nucleus
-	until [ "$(cell discover greeter --json 2>/dev/null | jq -r '.instances[].health')" = passing ]; do
-		kill -0 "$core"
-		sleep 0.02
-	done
+	until_so 60 prints passing greeter_health
 	[ "$(node_pids greeter)" = "$before" ]
 	cell -q retire greeter
 	until_so 60 grep -q '"gone":true' "$dir/seen"
@@ -118,27 +105,18 @@ greeting:short" ]
 
 @test "a thousand may watch at a time, and each sees what changes" {
 	cell -q run greeter
-	run watch_many 1000 greeter </dev/null
-	[ "$status" -eq 0 ]
+	run -0 watch_many 1000 greeter </dev/null
 	[[ "$output" == "1000 "* ]]
 }
 
 @test "one that hangs is found by its callers, and so is that it goes on" {
 	cell -q run greeter
 	kill -STOP "$(node_pids greeter)"
-	run cell call -t 100ms greeter greet '{"name": "Ada"}'
-	[ "$status" -eq 6 ]
-	until [ "$(cell discover greeter --json | jq -r '.instances[].health')" = critical ]; do
-		kill -0 "$core"
-		sleep 0.02
-	done
-	run cell discover greeter --passing
-	[ "$status" -eq 3 ]
+	run -6 cell call -t 100ms greeter greet '{"name": "Ada"}'
+	until_so 60 prints critical greeter_health
+	run -3 cell discover greeter --passing
 	kill -CONT "$(node_pids greeter)"
-	until [ "$(cell discover greeter --json | jq -r '.instances[].health')" = passing ]; do
-		kill -0 "$core"
-		sleep 0.02
-	done
+	until_so 60 prints passing greeter_health
 }
 
 @test "the mesh as a table, as JSON and as a graph" {

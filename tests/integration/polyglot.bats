@@ -4,8 +4,7 @@
 load "$CELL_TOP/tests/lib/node"
 
 setup() {
-	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-polyglot.XXXXXX")
-	export CELL_RUNDIR=$dir/run CELL_STATEDIR=$dir/state
+	node_folder polyglot
 	node_run
 }
 
@@ -388,10 +387,8 @@ wire() {
 		-I "$CELL_TOP/core/include" -I "$CELL_BUILD/gen" \
 		"$CELL_TOP/clients/c/greet.c" "$CELL_BUILD/gen/greeter.cell.c" \
 		"$CELL_BUILD/lib/libcell.so" -Wl,-rpath,"$CELL_BUILD/lib"
-	run "$dir/greet" Ada
-	[ "$status" -eq 0 ]
+	run -0 "$dir/greet" Ada
 	[ "$output" = "Hello, Ada!" ]
-	run env CELL_RUNDIR="$dir/nowhere" "$dir/greet"
-	[ "$status" -eq 4 ]
+	run -4 env CELL_RUNDIR="$dir/nowhere" "$dir/greet"
 	[[ $output == *"run: cell up"* ]]
 }

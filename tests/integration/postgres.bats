@@ -1,8 +1,6 @@
 #!/usr/bin/env bats
 # Tables on a PostgreSQL server: from attributes to rows that psql sees.
 
-bats_require_minimum_version 1.5.0
-
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/postgres"
@@ -15,9 +13,7 @@ setup() {
 	for cell in macro postgres; do
 		cell -q run $cell
 	done
-	mkdir -p "$dir/project/.cell"
-	cd "$dir/project" || return
-	printf '[project]\nprogram = bank\n' >.cell/project
+	project_enter "$dir/project" bank
 }
 
 teardown() {
@@ -126,9 +122,7 @@ build() { cellc $flags -o "$1" "$1.c" $libs; }
 		}
 	C
 	build kinds
-	run ./kinds
-	echo "$output"
-	[ "$status" -eq 0 ]
+	run -0 ./kinds
 	[ "$output" = "id 1" ]
 	[ "$(sql "SELECT u64, mood, numeric, jsonb, date, timestamptz AT TIME ZONE 'UTC', small, encode(bytes, 'hex'), numbers, big, words, nothing IS NULL, state, twice FROM kinds")" = \
 		'18446744073709551615|GREEN|-12345.6789|{"a": [1, 2]}|2022-01-08|1969-12-31 23:59:59.999995|-32768|000102ff|{1,-2,3}|{0,18446744073709551615}|{one,zwei,"tre, e mezzo"}|t|new|-4294967296' ]
@@ -140,13 +134,9 @@ build() { cellc $flags -o "$1" "$1.c" $libs; }
 	cp "$CELL_TOP"/tests/integration/postgres/chinook.[ch] .
 	# gcc finds more to warn about in the code of queries when it optimizes.
 	flags+=" -O1"
-	run build chinook
-	echo "$output"
-	[ "$status" -eq 0 ]
+	run -0 build chinook
 	[ "$(grep -c 'adopted table public\.' <<<"$output")" -eq 11 ]
-	run ./chinook
-	echo "$output"
-	[ "$status" -eq 0 ]
+	run -0 ./chinook
 	[ "${lines[0]}" = "album Anfang" ]
 	[ "${lines[1]}" = "album Mitte" ]
 	[ "${lines[2]}" = "Ångström & Söhne; invoice of 1230813000000000, 1.98" ]
@@ -160,9 +150,7 @@ refused() {
 	local name=$1 pattern
 
 	shift
-	run cellc $flags -c "$name.c"
-	echo "$output"
-	[ "$status" -eq 1 ]
+	run -1 cellc $flags -c "$name.c"
 	for pattern in "$@"; do
 		[[ $output == *"$pattern"* ]] || { echo "lacks: $pattern"; return 1; }
 	done
@@ -277,9 +265,7 @@ refused() {
 		[[postgres::query("SELECT * FROM later WHERE weight > $1 ORDER BY id")]]
 		int heavy(struct cell_call *call, double weight, size_t *ret_n, struct later **ret_rows);
 	C
-	run cellc $flags -c whole.c
-	echo "$output"
-	[ "$status" -eq 0 ]
+	run -0 cellc $flags -c whole.c
 	[ "$(sql "SELECT count(*) FROM later")" -eq 0 ]
 }
 
@@ -287,18 +273,12 @@ ledger_build() { compile_once "$CELL_TOP/tests/integration/postgres/ledger.c"; }
 
 @test "rows in order, found by index, and kept from what is not allowed" {
 	ledger_build
-	run ./ledger scans
-	echo "$output"
-	[ "$status" -eq 0 ]
+	run -0 ./ledger scans
 	[ "$output" = "no ledger with city Bern, number 0" ]
 	# What is encrypted is not to be read, nor the same twice.
 	[ "$(sql "SELECT count(DISTINCT secret) = count(*) AND bool_and(position('hush'::bytea IN secret) = 0) FROM ledger")" = t ]
-	run ./ledger races
-	echo "$output"
-	[ "$status" -eq 0 ]
-	run ./ledger watch
-	echo "$output"
-	[ "$status" -eq 0 ]
+	run -0 ./ledger races
+	run -0 ./ledger watch
 }
 
 @test "additions of several programs at once are all there" {
@@ -322,8 +302,7 @@ ledger_build() { compile_once "$CELL_TOP/tests/integration/postgres/ledger.c"; }
 	until [ "$(wc -l <out)" -gt 50 ]; do kill -0 $load; sleep 0.02; done
 	before=$(tail -1 out | cut -d' ' -f1)
 	pg_kill QUIT
-	run timeout 10 ./ledger get
-	[ "$status" -eq 4 ]
+	run -4 timeout 10 ./ledger get
 	[[ $output == *PostgreSQL* ]]
 	pg_server
 	until [ "$(tail -1 out | cut -d' ' -f1)" -gt $((before + 50)) ]; do kill -0 $load; sleep 0.02; done
@@ -475,23 +454,19 @@ version() { printf '#include <cell/cell.h>\n\nstruct [[postgres::table]] pay {\n
 @test "what the command says of the server" {
 	version 'int32_t n;'
 	cellc $flags -c pay.c
-	run cell postgres
-	echo "$output"
-	[ "$status" -eq 0 ]
+	run -0 cell postgres
 	[[ ${lines[0]} == "server       socket in /state/s, port 5432, database postgres" ]]
 	[[ $output == *"public.pay"*"bank"*"created"*1* ]]
 	[ "$(cell postgres --json status | jq -c '[.trouble, .limit, .tables[0].name, .in_doubt]')" = '["",6,"pay",[]]' ]
 	pg_kill QUIT
-	run cell postgres
-	[ "$status" -eq 0 ]
+	run -0 cell postgres
 	[[ $output == *"trouble"*"PostgreSQL: "* ]]
 	run cellc $flags -o /dev/null -c pay.c
 	pg_server
 	[ "$(cell postgres --json | jq -r .trouble)" = "" ]
 	# Settings that make no sense, and a password that others can read.
 	printf 'hots = x\n' >"$PG_STATE/postgres.conf"
-	run env CELL_STATEDIR="$PG_STATE" "$CELL_BUILD/cells/postgres/postgres"
-	[ "$status" -eq 2 ]
+	run -2 env CELL_STATEDIR="$PG_STATE" "$CELL_BUILD/cells/postgres/postgres"
 	[[ $output == *"postgres.conf:1:1: no setting 'hots'"* ]]
 }
 
@@ -512,9 +487,7 @@ version() { printf '#include <cell/cell.h>\n\nstruct [[postgres::table]] pay {\n
 	conf "password = 'it's secret'"
 	chmod 644 "$PG_STATE/postgres.conf"
 	version 'int32_t n;'
-	run cellc $flags -c pay.c
-	echo "$output"
-	[ "$status" -ne 0 ]
+	run ! cellc $flags -c pay.c
 	[[ $output == *"others may read it: chmod 600"* ]]
 	chmod 600 "$PG_STATE/postgres.conf"
 	cellc $flags -c pay.c

@@ -23,9 +23,7 @@ ledger_start() {
 	for cell in macro postgres; do
 		cell -q run $cell
 	done
-	mkdir -p "$dir/project/.cell"
-	cd "$dir/project" || return
-	printf '[project]\nprogram = bank\n' >.cell/project
+	project_enter "$dir/project" bank
 	compile_once "$CELL_TOP/tests/integration/postgres/ledger.c"
 	./ledger zero
 }

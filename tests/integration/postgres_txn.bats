@@ -14,9 +14,7 @@ setup() {
 	for cell in macro celldb postgres txn; do
 		cell -q run $cell
 	done
-	mkdir -p "$dir/project/.cell"
-	cd "$dir/project" || return
-	printf '[project]\nprogram = bank\n' >.cell/project
+	project_enter "$dir/project" bank
 	compile_once "$CELL_TOP/tests/integration/postgres/transfer.c"
 	./transfer begin
 }
@@ -35,8 +33,7 @@ in_doubt() { sql "SELECT count(*) FROM pg_prepared_xacts"; }
 	# One of them refuses: neither has done it.
 	run ./transfer move 1000
 	[ "$status" -eq 1 ] || [ "$status" -eq 2 ]
-	run ./transfer move -2000
-	[ "$status" -ne 0 ]
+	run ! ./transfer move -2000
 	[ "$(./transfer say)" = "995 2000" ]
 	[ "$(in_doubt)" -eq 0 ]
 }
@@ -66,8 +63,7 @@ in_doubt() { sql "SELECT count(*) FROM pg_prepared_xacts"; }
 @test "without prepared transactions it says which setting is missing" {
 	pg_kill QUIT
 	pg_server max_prepared_transactions=0
-	run ./transfer move 5
-	[ "$status" -ne 0 ]
+	run ! ./transfer move 5
 	[[ $output == *max_prepared_transactions* ]]
 	[ "$(./transfer say)" = "1000 2000" ]
 }

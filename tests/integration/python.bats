@@ -1,19 +1,13 @@
 #!/usr/bin/env bats
 # clients/python: a client of 60 lines, without any code of ours.
 
-load "$CELL_TOP/tests/lib/untraced"
+load "$CELL_TOP/tests/lib/node"
 
 setup() {
 	/usr/bin/python3 -c 'import google.protobuf' 2>/dev/null || skip "python3-protobuf is not installed"
-	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-python.XXXXXX")
-	export CELL_RUNDIR=$dir/run CELL_STATEDIR=$dir/state
+	node_folder python
 	export PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=$CELL_TOP/clients/python
-	cellcore --rundir "$CELL_RUNDIR" --statedir "$CELL_STATEDIR" >"$dir/log" 2>&1 3>&- &
-	core=$!
-	until cell ps >/dev/null 2>&1; do
-		kill -0 "$core" || { cat "$dir/log"; return 1; }
-		sleep 0.02
-	done
+	node_run
 }
 
 teardown() {
@@ -35,8 +29,7 @@ python() {
 }
 
 @test "greets" {
-	run "$CELL_TOP/clients/python/greet.py" Ada 3
-	[ "$status" -eq 0 ]
+	run -0 "$CELL_TOP/clients/python/greet.py" Ada 3
 	[ "$output" = "Hello, Ada!
 Hello, Ada! 2
 Hello, Ada! 3" ]

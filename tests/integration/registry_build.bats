@@ -2,7 +2,6 @@
 # Builds of packages: what they see, what they may do, and whether they give the same bytes.
 # second tier: takes long
 
-bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/registry"
 
 setup() {

@@ -2,7 +2,6 @@
 # cell registry: the ways in which people set up git and its servers.
 # second tier: needs more servers or tools
 
-bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/registry"
 load "$CELL_TOP/tests/lib/forge"
 load "$CELL_TOP/tests/lib/until"

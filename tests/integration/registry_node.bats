@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # Packages on a node: install, call, update and remove.
 
-bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/registry"

@@ -2,7 +2,6 @@
 # cell build and cell up in a project that names packages.
 # second tier: takes long
 
-bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/registry"

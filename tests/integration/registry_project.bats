@@ -2,7 +2,6 @@
 # Packages in a project: cell.package, cell.lock and cell.vendor.
 # second tier: takes long
 
-bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/registry"
 

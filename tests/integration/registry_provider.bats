@@ -2,7 +2,6 @@
 # cellc takes answers from a provider of a package only if the user trusts its key.
 # second tier: takes long
 
-bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/registry"
@@ -13,8 +12,7 @@ setup() {
 	become carol
 	key=$(key_of alice)
 	node_start
-	mkdir -p "$dir/project/.cell"
-	cd "$dir/project" || return
+	project_enter "$dir/project"
 	echo 'struct [[alpha::add]] account { int id; };' >x.c
 }
 

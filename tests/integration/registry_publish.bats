@@ -2,7 +2,6 @@
 # cell registry: the publisher's side.
 # second tier: takes long
 
-bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/registry"
 load "$CELL_TOP/tests/lib/forge"
 load "$CELL_TOP/tests/lib/json"
@@ -147,8 +146,7 @@ versions() { cell registry show --json "$1" | jq -r '[.releases[].version] | joi
 	package_commit json
 	for place in {origin,indexes/public}:{pre,post}-receive; do
 		hook "${place%:*}" "${place#*:}" 'kill -9 $PUBLISHER; exit 1'
-		run sh -c 'PUBLISHER=$$ exec cell-registry publish packages/json'
-		[ "$status" = 137 ]
+		run -137 sh -c 'PUBLISHER=$$ exec cell-registry publish packages/json'
 	done
 	# A killed git leaves its lock behind.
 	touch "$(echo ~/.cache/cell/indexes/*)/git/refs/fetched.lock"

@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # The trust list, and the question at a key's first use.
 
-bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/registry"
 
 setup() {

@@ -5,8 +5,7 @@
 load "$CELL_TOP/tests/lib/until"
 
 setup() {
-	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-sandbox.XXXXXX")
-	chmod 755 "$dir"
+	dir=$(folder_new sandbox)
 	# A user who is not root must reach the programs, wherever the tree is.
 	cp "$CELL_BUILD/bin/cell-sandbox" "$CELL_BUILD/tests/bin/sandbox_probe" "$dir"
 	probe=$dir/sandbox_probe
@@ -278,8 +277,7 @@ cpu = 20'
 			exec unshare --user --map-user=1000 --map-group=1000 \
 				"$1/cell-sandbox" --no-sandbox --program /bin/true "$1/probe.cell"' - "$dir"
 	}
-	run start_in_unit
-	[ "$status" -eq 0 ]
+	run -0 start_in_unit
 	[[ $output == *"my.scope' holds other processes and is not delegated"* ]]
 	[ -z "$(find "$top" -name cell)" ]
 
@@ -313,14 +311,12 @@ cpu = 20'
 	until [ -n "$(find /sys/fs/cgroup -path "*/cell/$node/probe-2/cgroup.procs" -exec cat {} +)" ]; do
 		sleep 0.01
 	done
-	run "$dir/cell-sandbox" --node "$node" --instance 2 "$dir/probe.cell" -- id
-	[ "$status" -eq 7 ]
+	run -7 "$dir/cell-sandbox" --node "$node" --instance 2 "$dir/probe.cell" -- id
 	"$dir/cell-sandbox" --node "$node" --cleanup
 	timeout 20 cat <&7
 	exec 7<&-
 	[ -z "$(find /sys/fs/cgroup -type d -path "*/cell/$node" 2>/dev/null)" ]
-	run "$dir/cell-sandbox" --cleanup
-	[ "$status" -eq 2 ]
+	run -2 "$dir/cell-sandbox" --cleanup
 }
 
 @test "only the control socket and stderr go in" {
@@ -516,8 +512,7 @@ memroy = 1M'
 	[ "$status" -eq 2 ]
 	[[ "$output" = *"probe.cell:2:1: "* ]]
 	manifest probe ''
-	run env PATH=/nowhere "$dir/cell-sandbox" --node "$node" "$dir/probe.cell"
-	[ "$status" -eq 3 ]
+	run -3 env PATH=/nowhere "$dir/cell-sandbox" --node "$node" "$dir/probe.cell"
 	[[ "$output" = *"bubblewrap"*"--no-sandbox"* ]]
 	sandbox
 	[ "$status" -eq 2 ]

@@ -2,7 +2,7 @@
 # A sandbox with `files` and `language`.
 # second tier: needs more servers or tools
 
-load "$CELL_TOP/tests/lib/untraced"
+load "$CELL_TOP/tests/lib/story"
 
 setup() {
 	# Mode 0700: a cell that root starts cannot walk this path.

@@ -1,14 +1,11 @@
 #!/usr/bin/env bats
 # A cell finds Cell's shared libraries, wherever its program is and whoever it runs as.
 
-bats_require_minimum_version 1.5.0
-
-load "$CELL_TOP/tests/lib/untraced"
+load "$CELL_TOP/tests/lib/story"
 
 # A small installation, and far from it a cell that needs both libraries.
 setup() {
-	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-libraries.XXXXXX")
-	chmod 755 "$dir"
+	dir=$(folder_new libraries)
 	mkdir -p "$dir"/prefix/{bin,lib}
 	cp "$CELL_BUILD/bin/cell-sandbox" "$dir/prefix/bin"
 	cp -a "$CELL_BUILD"/lib/{cell,*.so.0} "$dir/prefix/lib"

@@ -44,8 +44,7 @@ knows_cluster() { [ -e "${home[$1]}/state/nucleus/has-consensus" ]; }
 
 # is_refused I: node I starts none
 is_refused() {
-	run mesh_on "$1" cell run one
-	[ "$status" -eq 8 ]
+	run -8 mesh_on "$1" cell run one
 	[[ "$output" = *"one is a singleton, and cannot get its lock"* ]]
 }
 
@@ -77,8 +76,7 @@ is_refused() {
 	until_so 30 mesh_on 1 cell -q run one
 	kill -CONT "$hung"
 	is_refused 3
-	run greet 3
-	[ "$status" -eq 4 ]
+	run -4 greet 3
 	mesh_around 3 heal
 	until_so 20 greet 3
 	started node3 node1
@@ -116,8 +114,7 @@ is_refused() {
 	mesh_on 3 cell -q run one
 	consensus_start 3
 	until_so 10 is_locked 1 3
-	run mesh_on 2 cell run one
-	[ "$status" -eq 7 ]
+	run -7 mesh_on 2 cell run one
 	[[ "$output" = *"runs on ${name[3]}"* ]]
 	mesh_on 3 node_kill one
 	until_so 10 started node3 node3

@@ -55,8 +55,7 @@ user_namespaces() { count 'clone.*CLONE_NEWUSER' "$trace.start"; }
 	until_so 60 grep -q 'event=reloaded' "$dir/log"
 	start_traced
 	[ "$(user_namespaces)" -eq 2 ]
-	run cell run quitter
-	[ "$status" -ne 0 ]
+	run ! cell run quitter
 	start_traced
 	[ "$(user_namespaces)" -eq 2 ]
 }

@@ -2,7 +2,6 @@
 # celldb and consensus on real file systems that another program has filled.
 # second tier: injects many faults
 
-bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/consensus"
 

@@ -14,7 +14,7 @@
 # second tier: counts instructions or system calls
 
 load "$CELL_TOP/tests/lib/counted"
-load "$CELL_TOP/tests/lib/untraced"
+load "$CELL_TOP/tests/lib/story"
 
 setup() {
 	skip_unless_countable

@@ -27,9 +27,7 @@ teardown() {
 
 # project NAME: a folder for the program of that name, which becomes the current one
 project() {
-	mkdir -p "$dir/$1/.cell"
-	cd "$dir/$1" || return
-	printf '[project]\nprogram = %s\n' "$1" >.cell/project
+	project_enter "$dir/$1" "$1"
 	printf '[cell]\nname = %s\nexec = %s/%s\n[uses]\ncelldb = app macro\n' "$1" "$PWD" "$1" >"$1.cell"
 }
 
@@ -234,12 +232,10 @@ refused() {
 	changed '5d; 2s/table/table, db::dropped("alias")/'
 	cellc $flags -c p.c 2>said
 	[ "$(cell db get person 1 --json | jq 'has("alias")')" = false ]
-	run cell call people find '{"id": 2}'
-	[ "$status" -ne 0 ]
+	run ! cell call people find '{"id": 2}'
 	[[ $output == *nick* && $output == *"build it again"* ]]
 	cell -q retire people
-	run cell run .
-	[ "$status" -ne 0 ]
+	run ! cell run .
 	[[ $output == *nick* && $output == *"build it again"* ]]
 }
 
@@ -255,13 +251,11 @@ refused() {
 	grep -qx 'cellc: note: added unique index name to table pet' said
 	cellc $flags -c wide.c
 	cell -q db put pet id=1 name=Rex age=5000000000 >/dev/null
-	run cellc $flags -c back.c
-	[ "$status" -eq 1 ]
+	run -1 cellc $flags -c back.c
 	[[ $output == *"back.c:5:"*"1 row has a value of 'age' that does not fit int32"* ]]
 	cell -q db put pet id=1 age=5 >/dev/null
 	cell -q db put pet id=2 name=Rex age=6 >/dev/null
-	run cellc $flags -c back.c
-	[ "$status" -eq 1 ]
+	run -1 cellc $flags -c back.c
 	[[ $output == *"back.c:4:11: error: db::unique: 1 row has the same name as another"* ]]
 }
 
@@ -269,8 +263,7 @@ refused() {
 	project branches
 	printf '#include <cell/cell.h>\nstruct [[db::table]] row { [[db::key]] uint64_t id; };\nint x = wrong;\n' >r.c
 	# The first build fails, the next one makes the table: flags has -Werror.
-	run cellc $flags -c r.c
-	[ "$status" -eq 1 ]
+	run -1 cellc $flags -c r.c
 	[[ $output == *undeclared* ]]
 	sed -i 3d r.c
 	[ "$(cellc $flags -c r.c 2>&1)" = "cellc: note: created table row" ]
@@ -349,13 +342,11 @@ refused() {
 	cell -q db put half id=1 n=1000 >/dev/null
 	cell -q db put half id=2 n=0 >/dev/null
 	cell call pair move '{"n": 10}'
-	run cell call pair move '{"n": 10, "fails": true}'
-	[ "$status" -eq 1 ]
+	run -1 cell call pair move '{"n": 10, "fails": true}'
 	[[ $output == *"on purpose"* ]]
 	[ "$(cell db scan half --json | jq -c .n | tr '\n' ' ')" = '990 10 ' ]
 	cell call pair count '{"n": 5}'
-	run cell call pair count '{"n": 7, "fails": true}'
-	[ "$status" -eq 1 ]
+	run -1 cell call pair count '{"n": 7, "fails": true}'
 	[ "$(cell call pair look '{}' | jq -r .moved)" = 5 ]
 	[ "$(cell db scan pair --json | jq .moved)" = 5 ]
 	# It is there for the next instance.

@@ -3,8 +3,6 @@
 # on PostgreSQL. And references between the tables of several source files.
 # second tier: takes long
 
-bats_require_minimum_version 1.5.0
-
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/postgres"
@@ -13,9 +11,7 @@ load "$CELL_TOP/tests/lib/until"
 setup() {
 	compile_setup
 	node_start
-	mkdir -p "$dir/blog/.cell"
-	cd "$dir/blog" || return
-	printf '[project]\nprogram = blog\n' >.cell/project
+	project_enter "$dir/blog" blog
 	ns=db provider=celldb
 }
 
@@ -306,8 +302,7 @@ c_file() { printf '%s\n' '#include <cell/cell.h>' "${@:2}" >"$1"; }
 	shared='table(shared = "site")'
 	c_file author.c "${AUTHOR/table/$shared}"
 	cellc --start $flags -c author.c
-	mkdir -p ../other/.cell
-	cd ../other
+	project_enter ../other
 	c_file post.c "${POST/table/$shared}" 'int main(void) { return 0; }'
 	cellc $flags -o other post.c $libs
 	cd ../blog

@@ -63,27 +63,23 @@ spans() {
 	[ "$(jq -c '[.spans[] | [.name, .cell, .depth, .status]]' trace)" = '[["at the counter","teller",0,"OK"],["deposit","bank",1,"OK"]]' ]
 	[ "$(jq -r '.spans[1].parent == .spans[0].span and .spans[0].parent == ""' trace)" = true ]
 	[ "$(jq -r '.spans[0].duration_ns > .spans[1].duration_ns' trace)" = true ]
-	run cell trace last
-	[ "$status" -eq 0 ]
+	run -0 cell trace last
 	[[ "${lines[-2]}" == "at the counter  teller  OK "* ]]
 	[[ "${lines[-1]}" == "  deposit       bank    OK "*"="* ]]
 	# What failed is listed as such.
-	run cell call teller pay '{"account": 1}'
-	[ "$status" -eq 2 ]
+	run -2 cell call teller pay '{"account": 1}'
 	until cell trace -f --json | json_says 'length == 1'; do
 		kill -0 "$core"
 		sleep 0.02
 	done
-	run cell trace ffff
-	[ "$status" -eq 3 ]
+	run -3 cell trace ffff
 }
 
 @test "Prometheus reads what was counted" {
 	for i in 1 2 3; do
 		cell -q call teller pay '{"account": 1, "amount": 5}' >/dev/null
 	done
-	run cell call teller pay '{"account": 1}'
-	[ "$status" -eq 2 ]
+	run -2 cell call teller pay '{"account": 1}'
 	until cell telemetry --json orders_total | json_says '[.[].sum] | add == 4'; do
 		kill -0 "$core"
 		sleep 0.02

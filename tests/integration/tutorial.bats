@@ -4,7 +4,6 @@
 # second tier: takes long
 
 load "$CELL_TOP/tests/lib/compile"
-load "$CELL_TOP/tests/lib/untraced"
 
 setup() {
 	/usr/bin/python3 -c 'import google.protobuf' 2>/dev/null || skip "python3-protobuf is not installed"

@@ -5,8 +5,7 @@
 load "$CELL_TOP/tests/lib/node"
 
 setup() {
-	cells=$(mktemp -d "${TMPDIR:-/tmp}/cell-cells.XXXXXX")
-	chmod 755 "$cells"
+	cells=$(folder_new cells)
 	for cell in celldb postgres; do
 		printf '[cell]\nname = %s\nexec = %s %s\n' $cell "$(command -v participant_cell)" $cell \
 			>"$cells/$cell.cell"
@@ -63,31 +62,24 @@ celldb postgres" ]
 	[ "$(outcome)" = STATE_COMMITTED ]
 	# Asked again, as when the answer was lost.
 	[ "$(commit | jq -r '.told | length')" = 2 ]
-	run cell txn list
-	[ "$status" -eq 0 ]
+	run -0 cell txn list
 	[[ "$output" == *": 0 under way; since it started 1 committed, 0 aborted" ]]
-	run cell txn show "$id"
-	[ "$status" -eq 3 ]
+	run -3 cell txn show "$id"
 }
 
 @test "given up by hand, or by time, it leaves nothing prepared" {
 	begin 30000
 	run cell txn show "${id:0:6}"
 	[[ "$output" == *"state    pending"*"owner    a program outside of any cell"*"celldb, postgres"* ]]
-	run cell txn abort "${id:0:6}"
-	[ "$status" -eq 0 ]
-	until [ ! -e "$CELL_STATEDIR/celldb/$id.prepared" ] && [ ! -e "$CELL_STATEDIR/postgres/$id.prepared" ]; do
-		kill -0 "$core"
-		sleep 0.02
-	done
-	run commit
-	[ "$status" -eq 7 ]
+	run -0 cell txn abort "${id:0:6}"
+	until_so 60 test ! -e "$CELL_STATEDIR/celldb/$id.prepared"
+	until_so 60 test ! -e "$CELL_STATEDIR/postgres/$id.prepared"
+	run -7 commit
 	[[ "$output" == *"was aborted"* ]]
 	begin
 	until_so 60 prints STATE_ABORTED outcome
 	until [ ! -e "$CELL_STATEDIR/celldb/$id.prepared" ]; do kill -0 "$core"; sleep 0.02; done
-	run commit
-	[ "$status" -eq 7 ]
+	run -7 commit
 	[ "$(cell txn list --json | jq .aborted)" = 2 ]
 }
 
@@ -98,8 +90,7 @@ celldb postgres" ]
 	[[ "$(commit | jq -r '[.told[] | .participant + (.version // "-")] | join(" ")')" == "celldb"*" postgres-" ]]
 	run cell txn show "$id"
 	[[ "$output" == *"state    committed"*"to tell  "*"postgres" ]]
-	run cell txn abort "$id"
-	[ "$status" -eq 1 ]
+	run -1 cell txn abort "$id"
 	[[ "$output" == *"is committed, which cannot be undone"* ]]
 	# It is killed, and everything with it; what was decided stays decided.
 	node_kill txn postgres
@@ -114,8 +105,7 @@ celldb postgres" ]
 @test "killed before it decided, it has given up" {
 	begin 30000
 	node_kill txn
-	run commit
-	[ "$status" -eq 7 ]
+	run -7 commit
 	[ "$(outcome)" = STATE_ABORTED ]
 }
 
@@ -154,8 +144,7 @@ celldb postgres" ]
 	# Each that waits does so for a second.
 	cell -q run postgres
 	touch "$CELL_STATEDIR/postgres/deaf"
-	run commit_many 300 celldb postgres
-	[ "$status" -eq 0 ]
+	run -0 commit_many 300 celldb postgres
 	# Those that come when the first have been answered already may wait as well.
 	[[ "$output" =~ ^([0-9]+)\ committed,\ ([0-9]+)\ given\ up$ ]]
 	[ "${BASH_REMATCH[1]}" -ge 128 ]
@@ -168,14 +157,10 @@ celldb postgres" ]
 }
 
 @test "requests that make no sense are refused, and say why" {
-	run cell call txn begin '{"participants": []}'
-	[ "$status" -eq 2 ]
+	run -2 cell call txn begin '{"participants": []}'
 	[[ "$output" == *"0 participants; a transaction has 1 to 16"* ]]
-	run cell call txn begin '{"participants": ["../x"]}'
-	[ "$status" -eq 2 ]
-	run cell call txn commit '{"txn": "AAAA"}'
-	[ "$status" -eq 2 ]
+	run -2 cell call txn begin '{"participants": ["../x"]}'
+	run -2 cell call txn commit '{"txn": "AAAA"}'
 	[[ "$output" == *"3 bytes; an id has 16"* ]]
-	run cell txn show nonsense
-	[ "$status" -eq 2 ]
+	run -2 cell txn show nonsense
 }

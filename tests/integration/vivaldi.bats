@@ -6,8 +6,7 @@ load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
 
 setup() {
-	cells=$(mktemp -d "${TMPDIR:-/tmp}/cell-cells.XXXXXX")
-	chmod 755 "$cells"
+	cells=$(folder_new cells)
 	cp "$CELL_BUILD/cells/vivaldi/vivaldi" "$CELL_BUILD/cells/vivaldi/vivaldi.cell" "$cells"
 	: >"$cells/says"
 	: >"$cells/says.sent"
@@ -94,8 +93,7 @@ is_so() { [ "$(status "$1")" = "$2" ]; }
 	for i in 1 2 3 4 5 6 7 8 9 10 11 12; do says "ROUND_TRIP a 21000"; done
 	for i in 1 2 3 4 5 6 7 8 9 10 11 12; do says "ROUND_TRIP a 40000"; done
 	until_so 5 grep -qE '"rttUs":(39|40)...' "$dir/seen"
-	run grep -E '"rttUs":21...' "$dir/seen"
-	[ "$status" -eq 1 ]
+	run -1 grep -E '"rttUs":21...' "$dir/seen"
 	kill "$watcher"
 	wait "$watcher" || true
 }

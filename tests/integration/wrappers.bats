@@ -8,8 +8,7 @@ setup() {
 	compile_setup
 	node_start
 	cell -q run macro
-	mkdir -p "$dir/app/.cell"
-	cd "$dir/app" || return
+	project_enter "$dir/app"
 }
 
 teardown() { node_stop; }

@@ -22,9 +22,7 @@ chaos_memory() {
 # shellcheck disable=SC2086,SC2154 # compile_setup sets these lists of words
 chaos_compile() {
 	BATS_TEST_NUMBER=0 node_start 8>&-
-	mkdir -p "$dir/project/.cell"
-	cd "$dir/project" || return
-	printf '[project]\nprogram = counter\n' >.cell/project
+	project_enter "$dir/project" counter
 	cp "$CELL_TOP"/tests/integration/chaos/* .
 	cell -q run macro
 	cell -q run celldb
@@ -94,16 +92,6 @@ chaos_stop() {
 	# shellcheck disable=SC2086
 	[ -z "${load:-}" ] || wait $load || true
 	node_stop
-}
-
-# chaos_core: start cellcore again after its end, on what is there
-chaos_core() {
-	cellcore --rundir "$CELL_RUNDIR" --statedir "$CELL_STATEDIR" >>"$dir/log" 2>&1 3>&- &
-	core=$!
-	until cell ps >/dev/null 2>&1; do
-		kill -0 "$core" || { cat "$dir/log"; return 1; }
-		sleep 0.02
-	done
 }
 
 # chaos_seconds SINCE: seconds since then, of EPOCHREALTIME

@@ -9,7 +9,7 @@
 #	package_publish json
 #	become carol public
 
-load "$CELL_TOP/tests/lib/untraced"
+load "$CELL_TOP/tests/lib/story"
 
 # registry_start [FOLDER]: work in FOLDER, which is $REGISTRY, apart from the real user's files
 registry_start() {

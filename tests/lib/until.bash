@@ -2,7 +2,7 @@
 #
 #	load "$CELL_TOP/tests/lib/until"
 
-load "$CELL_TOP/tests/lib/untraced"
+load "$CELL_TOP/tests/lib/story"
 
 # until_so SECONDS COMMAND...: wait until it succeeds; fails if that takes longer.
 # Each try costs CPU time, so the pauses grow from 20 ms to 150 ms.

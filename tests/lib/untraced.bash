@@ -1,4 +1,4 @@
-# Makes stories faster. node.bash, until.bash and registry.bash load it.
+# Makes stories faster. story.bash loads it.
 #
 # bats records a stack trace before every shell command, in case that command fails. That costs
 # 0.7 ms a command, a third of a story's CPU time. This file records the trace only after a failure
