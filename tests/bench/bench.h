@@ -79,6 +79,12 @@ struct bench_variant {
 /* The whole of a peer's main(): options, one variant, results on stdout. */
 int bench_main(int argc, char **argv, const struct bench_variant *variants,
 	       size_t n_variants);
+#define BENCH_MAIN(variants)                                                                 \
+	int main(int argc, char **argv)                                                      \
+	{                                                                                    \
+		return bench_main(argc, argv, variants,                                      \
+				  sizeof(variants) / sizeof *(variants));                    \
+	}
 
 /* Server: from now on a client may connect. */
 void bench_ready(struct bench_pair *pair);

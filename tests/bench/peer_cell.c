@@ -145,7 +145,4 @@ static const struct bench_variant variants[] = {
 	VARIANT("cell-spin", 2),
 };
 
-int main(int argc, char **argv)
-{
-	return bench_main(argc, argv, variants, sizeof variants / sizeof *variants);
-}
+BENCH_MAIN(variants)

@@ -74,7 +74,4 @@ static const struct bench_variant variants[] = {
 	{ .name = "disk", .connect = disk_connect, .measure = disk_measure },
 };
 
-int main(int argc, char **argv)
-{
-	return bench_main(argc, argv, variants, sizeof variants / sizeof *variants);
-}
+BENCH_MAIN(variants)

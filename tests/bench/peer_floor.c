@@ -233,7 +233,4 @@ static const struct bench_variant variants[] = {
 	  .call = codec_call },
 };
 
-int main(int argc, char **argv)
-{
-	return bench_main(argc, argv, variants, sizeof variants / sizeof *variants);
-}
+BENCH_MAIN(variants)

@@ -65,7 +65,4 @@ static const struct bench_variant variants[] = {
 	{ .name = "iceoryx2", .serve = iox_serve, .connect = iox_connect, .call = iox_call },
 };
 
-int main(int argc, char **argv)
-{
-	return bench_main(argc, argv, variants, sizeof variants / sizeof *variants);
-}
+BENCH_MAIN(variants)

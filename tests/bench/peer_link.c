@@ -246,7 +246,4 @@ static const struct bench_variant variants[] = {
 	LINK_VARIANT("link-tls", LINK_TLS),
 };
 
-int main(int argc, char **argv)
-{
-	return bench_main(argc, argv, variants, sizeof variants / sizeof *variants);
-}
+BENCH_MAIN(variants)

@@ -260,7 +260,4 @@ static const struct bench_variant variants[] = {
 	VARIANT("cell-quic-wire", 4),     VARIANT("cell-quic-lossy", 5),
 };
 
-int main(int argc, char **argv)
-{
-	return bench_main(argc, argv, variants, sizeof variants / sizeof *variants);
-}
+BENCH_MAIN(variants)

@@ -216,7 +216,4 @@ static const struct bench_variant variants[] = {
 	  .store = nats_store },
 };
 
-int main(int argc, char **argv)
-{
-	return bench_main(argc, argv, variants, sizeof variants / sizeof *variants);
-}
+BENCH_MAIN(variants)

@@ -257,7 +257,4 @@ static const struct bench_variant variants[] = {
 	  .store = nng_store },
 };
 
-int main(int argc, char **argv)
-{
-	return bench_main(argc, argv, variants, sizeof variants / sizeof *variants);
-}
+BENCH_MAIN(variants)

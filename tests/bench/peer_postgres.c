@@ -456,7 +456,4 @@ static const struct bench_variant variants[] = {
 	  .measure = postgres_measure },
 };
 
-int main(int argc, char **argv)
-{
-	return bench_main(argc, argv, variants, sizeof variants / sizeof *variants);
-}
+BENCH_MAIN(variants)

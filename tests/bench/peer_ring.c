@@ -250,7 +250,4 @@ static const struct bench_variant variants[] = {
 	RING_VARIANT("ring-sleep-in-place", LINK_SLEEP, true),
 };
 
-int main(int argc, char **argv)
-{
-	return bench_main(argc, argv, variants, sizeof variants / sizeof *variants);
-}
+BENCH_MAIN(variants)

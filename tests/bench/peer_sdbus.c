@@ -327,7 +327,4 @@ static const struct bench_variant variants[] = {
 	SDBUS_VARIANT("dbus-daemon", DAEMON),
 };
 
-int main(int argc, char **argv)
-{
-	return bench_main(argc, argv, variants, sizeof variants / sizeof *variants);
-}
+BENCH_MAIN(variants)

@@ -190,7 +190,4 @@ static const struct bench_variant variants[] = {
 	  zmq_peer_connect, zmq_peer_call, zmq_peer_pipeline, zmq_peer_store, NULL },
 };
 
-int main(int argc, char **argv)
-{
-	return bench_main(argc, argv, variants, sizeof variants / sizeof *variants);
-}
+BENCH_MAIN(variants)

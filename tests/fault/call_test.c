@@ -15,7 +15,6 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/sysinfo.h>
@@ -38,15 +37,6 @@ static void setup(void)
 	scene_join(&scene);
 }
 
-static const struct cell_method *method_named(const char *name)
-{
-	for (size_t i = 0; i < trial_service.n_methods; i++)
-		if (strcmp(trial_service.methods[i].name, name) == 0)
-			return &trial_service.methods[i];
-	ck_abort_msg("no method %s", name);
-	return NULL;
-}
-
 #define must(r) ck_assert_msg((r) == 0, "%s", cell_error(scene.call)->text)
 
 TEST_DEFAULTS(.before = setup, .after = scene_teardown, .timeout_s = 60);
@@ -59,7 +49,7 @@ TEST(a_hundred_replies_reach_their_callers)
 
 	for (uint32_t i = 0; i < N; i++)
 		futures[i] =
-			cell_invoke_start(scene.call, &ref, method_named("Sleep"),
+			cell_invoke_start(scene.call, &ref, trial_method("Sleep"),
 					  &(struct trial_delay){ .ms = draw(100), .tag = i });
 	for (uint32_t i = 0; i < N; i++) {
 		struct trial_slept out;
@@ -220,7 +210,7 @@ static void send_payload(size_t size)
 	fill(cell_payload_data(payload), size);
 	sum = sum_of(cell_payload_data(payload), size);
 	began = clock_ns(CLOCK_MONOTONIC);
-	must(cell_invoke_payload(scene.call, &ref, method_named("Digest"), payload, &count));
+	must(cell_invoke_payload(scene.call, &ref, trial_method("Digest"), payload, &count));
 	printf("a payload of %zu bytes, summed there: %.1f ms\n", size,
 	       (double)(clock_ns(CLOCK_MONOTONIC) - began) / 1e6);
 	ck_assert_uint_eq(count.items, 1);
@@ -276,8 +266,8 @@ TEST(payloads_cross_a_stream)
 		ck_assert_msg(payload != NULL, "%s", cell_error(outside)->text);
 		fill(cell_payload_data(payload), sizes[i]);
 		sum = sum_of(cell_payload_data(payload), sizes[i]);
-		ck_assert_msg(cell_invoke_payload(outside, &ref, method_named("Digest"), payload,
-						  &count) == 0,
+		ck_assert_msg(cell_invoke_payload(outside, &ref, trial_method("Digest"),
+						  payload, &count) == 0,
 			      "%zu bytes: %s", sizes[i], cell_error(outside)->text);
 		ck_assert_uint_eq(count.items, 1);
 		ck_assert_uint_eq(count.bytes, sum);
@@ -336,8 +326,9 @@ TEST(small_calls_pass_large_ones)
 	unsigned left = 0;
 
 	for (int i = 0; i < LARGE; i++)
-		large[i] = cell_invoke_start(scene.call, &ref, method_named("Once"),
-					     &(struct trial_blob){ .n_data = len, .data = bytes });
+		large[i] = cell_invoke_start(scene.call, &ref, trial_method("Once"),
+					     &(struct trial_blob){ .n_data = len,
+								   .data = bytes });
 	for (int i = 0; i < SMALL; i++) {
 		uint64_t one = clock_ns(CLOCK_MONOTONIC);
 
@@ -361,9 +352,10 @@ TEST(small_calls_pass_large_ones)
 /* The flags of the first request of Once that is seen, and how many bytes stand before it. */
 static void tap_one_request(struct cell_call *call, int out, void *userdata)
 {
-	struct ops_tap_cursor frames = ops_tap(
-		cell_to(call, "trial", 0),
-		&(struct ops_tap_request){ .method = method_named("Once")->full_name });
+	struct ops_tap_cursor frames =
+		ops_tap(cell_to(call, "trial", 0),
+			&(struct ops_tap_request){ .method =
+							   trial_method("Once")->full_name });
 	const struct ops_tap_frame *frame = NULL;
 
 	(void)userdata;

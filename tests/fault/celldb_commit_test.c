@@ -3,6 +3,7 @@
  * memory, so that a commit is quick whatever the disk does.
  */
 #include "database.h"
+#include "scratch.h"
 #include "test.h"
 
 #include <cell/internal/clock.h>
@@ -42,11 +43,8 @@ static void start(void)
 
 static void stop(void)
 {
-	char command[64];
-
 	scene_deinit(&scene);
-	(void)snprintf(command, sizeof command, "rm -r %s", state);
-	ck_assert_int_eq(system(command), 0);
+	scratch_remove(state);
 }
 
 /* Blocks that the thread of celldb's event loop has written. Its other writes are bells. */

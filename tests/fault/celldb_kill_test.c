@@ -6,12 +6,9 @@
 
 #include <cell/internal/clock.h>
 #include <celldb.cell.h>
-#include <errno.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "chance.h"

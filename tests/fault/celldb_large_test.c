@@ -9,7 +9,6 @@
 #include <cell/internal/clock.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "test.h"
 
@@ -43,19 +42,10 @@ static void teardown(void)
 /* Memory that is nobody else's, in bytes. */
 static uint64_t own_memory(void)
 {
-	char path[64], line[256];
-	unsigned long long kib = 0;
-	FILE *file;
+	uint64_t bytes = scene_own_memory((pid_t)scene_instance(&scene, "celldb").pid);
 
-	snprintf(path, sizeof path, "/proc/%d/status", (int)scene_instance(&scene, "celldb").pid);
-	file = fopen(path, "re");
-	ck_assert_ptr_nonnull(file);
-	while (fgets(line, sizeof line, file))
-		if (sscanf(line, "RssAnon: %llu", &kib) == 1)
-			break;
-	fclose(file);
-	ck_assert_uint_gt(kib, 0);
-	return kib * 1024;
+	ck_assert_uint_gt(bytes, 0);
+	return bytes;
 }
 
 static void write_batch(uint32_t first, uint32_t n, uint32_t seats)
@@ -67,8 +57,7 @@ static void write_batch(uint32_t first, uint32_t n, uint32_t seats)
 	for (uint32_t i = 0; i < n; i++)
 		rows[i] = (struct ticket){ .id = first + i, .state = "sold", .has_seats = true,
 					   .seats = seats };
-	ck_assert_msg(cell_table_put_all(writer, &ticket_table, rows, n) == 0, "%s",
-		      cell_error(writer)->text);
+	ck_assert_ok(cell_table_put_all(writer, &ticket_table, rows, n), cell_error(writer));
 	free(rows);
 	cell_rewind(writer, mark);
 }

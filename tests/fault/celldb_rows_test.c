@@ -29,23 +29,6 @@ static void setup(void)
 	database_provision_accounts(scene.call);
 }
 
-/* Memory that is nobody else's, in bytes. */
-static uint64_t own_memory(pid_t pid)
-{
-	char path[64], line[256];
-	unsigned long long kib = 0;
-	FILE *file;
-
-	snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
-	file = fopen(path, "re");
-	ck_assert_msg(file != NULL, "celldb has ended");
-	while (fgets(line, sizeof line, file))
-		if (sscanf(line, "RssAnon: %llu", &kib) == 1)
-			break;
-	fclose(file);
-	return kib * 1024;
-}
-
 struct told {
 	uint32_t id; /* 0: all is done */
 	int status;
@@ -97,7 +80,7 @@ TEST(large_rows_wait_for_room)
 	}
 	for (uint32_t i = 0; i < CLIENTS;) {
 		struct pollfd ready = { .fd = clients[i].fd, .events = POLLIN };
-		uint64_t memory = own_memory(pid);
+		uint64_t memory = scene_own_memory(pid);
 		struct told told;
 
 		most = memory > most ? memory : most;

@@ -29,8 +29,7 @@ static int connect_one(void)
 	struct cell_error err = { 0 };
 	int life;
 
-	ck_assert_msg(test_node_connect(&scene.node, "trial", &life, &err) == 0, "%s",
-		      err.text);
+	ck_assert_ok(test_node_connect(&scene.node, "trial", &life, &err), &err);
 	return life;
 }
 

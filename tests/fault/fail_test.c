@@ -7,7 +7,6 @@
 
 #include <cell/internal/clock.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "test.h"
@@ -24,8 +23,9 @@ static void bystander_is_well(void)
 {
 	struct trial_blob blob;
 
-	ck_assert_msg(trial_once(cell_within_ms(scene.call, 1000), &(struct trial_blob){ 0 }, &blob) == 0,
-		      "%s", cell_error(scene.call)->text);
+	ck_assert_ok(trial_once(cell_within_ms(scene.call, 1000), &(struct trial_blob){ 0 },
+				&blob),
+		     cell_error(scene.call));
 }
 
 /* What is known of the cell: its page in the list. */
@@ -35,8 +35,8 @@ static struct core_cell_info cell_info(const char *cell)
 	struct core_cell_page page;
 	struct cell_error err = { 0 };
 
-	ck_assert_msg(control_call(&scene.node.client, "ListCells", &in, &page, NULL, &err) == 0, "%s",
-		      err.text);
+	ck_assert_ok(control_call(&scene.node.client, "ListCells", &in, &page, NULL, &err),
+		     &err);
 	ck_assert_uint_eq(page.n_cells, 1);
 	return page.cells[0];
 }
@@ -103,8 +103,7 @@ TEST(a_libcell_caller_is_told_the_reason)
 	began = clock_ns(CLOCK_MONOTONIC);
 	r = trial_once(cell_to(scene.call, "broken", 0), &(struct trial_blob){ 0 }, &blob);
 	ck_assert_int_lt(r, 0);
-	ck_assert_msg(strstr(cell_error(scene.call)->text, "no-database-here") != NULL, "%s",
-		      cell_error(scene.call)->text);
+	ck_assert_has(cell_error(scene.call)->text, "no-database-here");
 	ck_assert_uint_lt(clock_ns(CLOCK_MONOTONIC) - began, 5000 * MS);
 	bystander_is_well();
 }
@@ -120,8 +119,7 @@ TEST(a_dependent_cell_is_told)
 	scene_join(&scene);
 	ck_assert_int_lt(trial_nested(cell_to(scene.call, "front", 0), &(struct trial_delay){ .ms = 1 },
 				      &out), 0);
-	ck_assert_msg(strstr(cell_error(scene.call)->text, "broken") != NULL, "%s",
-		      cell_error(scene.call)->text);
+	ck_assert_has(cell_error(scene.call)->text, "broken");
 	bystander_is_well();
 	ck_assert_int_eq(trial_sleep(cell_to(scene.call, "front", 0), &(struct trial_delay){ .ms = 1 },
 				     &out), 0);

@@ -9,22 +9,19 @@
 #include <cell/cell.h>
 #include <errno.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "scratch.h"
 #include "test.h"
 
-static char folder[] = "/tmp/gateway-fault-XXXXXX";
 static struct identity us, them;
 static struct cell_error err;
 
 static void set_up(void)
 {
-	memcpy(strrchr(folder, '-'), "-XXXXXX", 8);
-	ck_assert_ptr_nonnull(mkdtemp(folder));
+	scratch_setup();
 	identity_from_seed(&us, (const uint8_t[IDENTITY_KEY_SIZE]){ 1 });
 	identity_from_seed(&them, (const uint8_t[IDENTITY_KEY_SIZE]){ 2 });
 }
@@ -33,13 +30,10 @@ static void tear_down(void)
 {
 	static const char *const names[] = { "members", "members.new", "gateway.conf",
 					     "gateway.conf.new" };
-	char path[128];
 
-	for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-		(void)snprintf(path, sizeof path, "%s/%s", folder, names[i]);
-		(void)unlink(path);
-	}
-	ck_assert_int_eq(rmdir(folder), 0);
+	for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+		(void)unlink(scratch_path(names[i]));
+	ck_assert_int_eq(rmdir(scratch), 0);
 }
 
 static struct roster *roster_make(bool is_larger)
@@ -64,7 +58,7 @@ static bool write_both(bool is_larger)
 	struct store *store;
 	bool is_kept;
 
-	ck_assert_int_eq(store_open(&store, folder, &err), 0);
+	ck_assert_int_eq(store_open(&store, scratch, &err), 0);
 	is_kept = store_write_roster(store, call, roster, &err) == 0;
 	is_kept = store_write_settings(store, call, &settings, &err) == 0 && is_kept;
 	store_close(store);
@@ -79,7 +73,7 @@ static void look(bool is_new_there, unsigned at)
 	struct store_settings settings;
 	struct store *store;
 
-	ck_assert_int_eq(store_open(&store, folder, &err), 0);
+	ck_assert_int_eq(store_open(&store, scratch, &err), 0);
 	ck_assert_msg(store_read_roster(store, roster, &err) == 0, "call %u: %s", at,
 		      err.text);
 	ck_assert_msg(store_read_settings(store, &settings, &err) == 0, "call %u: %s", at,

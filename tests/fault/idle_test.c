@@ -8,7 +8,6 @@
 
 #include <cell/internal/clock.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -110,14 +109,6 @@ static unsigned stacks_mapped(pid_t pid)
 	return n;
 }
 
-static const struct cell_method *sleep_method(void)
-{
-	for (size_t i = 0; i < trial_service.n_methods; i++)
-		if (strcmp(trial_service.methods[i].name, "Sleep") == 0)
-			return &trial_service.methods[i];
-	return NULL;
-}
-
 TEST(a_burst_of_waiting_handlers_leaves_no_stacks)
 {
 	enum { N = 200 };
@@ -136,8 +127,9 @@ TEST(a_burst_of_waiting_handlers_leaves_no_stacks)
 	before = stacks_mapped(pid);
 	for (int round = 0; round < 2; round++) {
 		for (uint32_t i = 0; i < N; i++)
-			futures[i] = cell_invoke_start(scene.call, &ref, sleep_method(),
-						       &(struct trial_delay){ .ms = 500 });
+			futures[i] =
+				cell_invoke_start(scene.call, &ref, trial_method("Sleep"),
+						  &(struct trial_delay){ .ms = 500 });
 		/* Their memory is there, and used, while they wait. */
 		for (int i = 0; i < 1000 && stacks_mapped(pid) < before + N; i++)
 			ck_assert_int_eq(cell_sleep_ms(scene.call, 1), 0);

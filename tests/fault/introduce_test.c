@@ -9,6 +9,7 @@
  */
 #include "launch/launch.h"
 #include "scene.h"
+#include "scratch.h"
 #include "test.h"
 
 #include <errno.h>
@@ -226,11 +227,8 @@ static void setup(void)
 
 static void teardown(void)
 {
-	char command[128];
-
 	scene_deinit(&scene);
-	(void)snprintf(command, sizeof command, "rm -rf '%s'", bin);
-	ck_assert_int_eq(system(command), 0);
+	scratch_remove(bin);
 }
 
 static int echo(struct cell_call *call)
@@ -291,7 +289,7 @@ TEST(whatever_fails_the_client_is_told_and_all_live, .times = N_ROLES,
 
 	if (!IS_INJECTED)
 		return;
-	ck_assert_msg(echo(scene.call) == 0, "%s", cell_error(scene.call)->text);
+	ck_assert_ok(echo(scene.call), cell_error(scene.call));
 	pids[ROLE_CORE] = scene.node.pid;
 	pids[ROLE_CELL] = (pid_t)scene_instance(&scene, "trial").pid;
 	pids[ROLE_CLIENT] = getpid();

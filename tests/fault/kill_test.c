@@ -11,7 +11,6 @@
 #include <cell/internal/clock.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -152,15 +151,6 @@ static void glutton(struct cell_call *call, int out, void *userdata)
 		(void)pause();
 }
 
-static const struct cell_method *method_named(const char *name)
-{
-	for (size_t i = 0; i < trial_service.n_methods; i++)
-		if (strcmp(trial_service.methods[i].name, name) == 0)
-			return &trial_service.methods[i];
-	ck_abort_msg("no method %s", name);
-	return NULL;
-}
-
 /* Wait until the cell has no connection but ours. */
 static void await_alone(const char *cell)
 {
@@ -189,7 +179,7 @@ TEST(killed_client_leaves_nothing_in_the_server)
 	scene_start(&scene);
 	/* The first round warms up what is kept on purpose. */
 	for (int round = 0; round < 2; round++) {
-		scene_client(&client, glutton, (void *)(uintptr_t)method_named("Fill"));
+		scene_client(&client, glutton, (void *)(uintptr_t)trial_method("Fill"));
 		scene_hear(&client, &byte, 1);
 		if (!scene.call)
 			scene_join(&scene);
@@ -251,12 +241,13 @@ TEST(client_that_stops_reading_delays_nobody)
 
 	scene_cell(&scene, "trial", "trial", "");
 	scene_start(&scene);
-	scene_client(&client, dawdler, (void *)(uintptr_t)method_named("Fill"));
+	scene_client(&client, dawdler, (void *)(uintptr_t)trial_method("Fill"));
 	scene_hear(&client, &byte, 1);
 	scene_join(&scene);
 	for (int i = 0; i < 50; i++)
-		ck_assert_msg(trial_once(cell_within_ms(scene.call, 1000), &(struct trial_blob){ 0 },
-					 &blob) == 0, "%s", cell_error(scene.call)->text);
+		ck_assert_ok(trial_once(cell_within_ms(scene.call, 1000),
+					&(struct trial_blob){ 0 }, &blob),
+			     cell_error(scene.call));
 	/* And what cannot leave now is waited for asleep. */
 	pid = (pid_t)scene_instance(&scene, "trial").pid;
 	before = scene_cpu_ns(pid);
@@ -329,13 +320,14 @@ TEST(server_killed_in_a_reply_is_replaced)
 	ck_assert_int_eq(trial_once(scene.call, &(struct trial_blob){ 0 }, &blob), 0);
 	for (int i = 0; i < 3; i++) {
 		/* 16 MiB, of which some fragments have come. */
-		future = cell_invoke_start(scene.call, &ref, method_named("Fill"),
+		future = cell_invoke_start(scene.call, &ref, trial_method("Fill"),
 					   &(struct trial_many_request){ .size = 15u << 20 });
 		ck_assert_int_eq(cell_sleep_ms(scene.call, 1), 0);
 		ck_assert_int_eq(kill((pid_t)scene_instance(&scene, "trial").pid, SIGKILL), 0);
 		/* What ends it is the death, not the time. */
 		ck_assert_int_ne(cell_invoke_wait(&future, &blob), CELL_DEADLINE_EXCEEDED);
-		ck_assert_msg(trial_once(cell_within_ms(scene.call, 2000), &(struct trial_blob){ 0 },
-					 &blob) == 0, "%s", cell_error(scene.call)->text);
+		ck_assert_ok(trial_once(cell_within_ms(scene.call, 2000),
+					&(struct trial_blob){ 0 }, &blob),
+			     cell_error(scene.call));
 	}
 }

@@ -10,9 +10,9 @@
 #include "compilers.h"
 #include "macro/builtin.h"
 #include "scene_fixture.h"
+#include "scratch.h"
 #include "source.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,18 +23,6 @@
 
 /* Run a command line in the node's folder, keep what it prints. Returns its exit status. */
 #define run(...) shell_run(*scene.node.folder ? scene.node.folder : ".", __VA_ARGS__)
-
-static void write_file(const char *folder, const char *name, const char *text)
-{
-	char path[256];
-	FILE *file;
-
-	(void)snprintf(path, sizeof path, "%s/%s", folder, name);
-	file = fopen(path, "we");
-	ck_assert_ptr_nonnull(file);
-	ck_assert_int_ge(fputs(text, file), 0);
-	ck_assert_int_eq(fclose(file), 0);
-}
 
 /* What every compiler is told. */
 static const char *flags(void)
@@ -90,7 +78,7 @@ static void bank(const char *more_sources, const char *uses)
 	(void)snprintf(manifest, sizeof manifest,
 		       "[cell]\nname = bank\nsummary = a bank\nexec = %s/bank\n%s", scene.node.folder,
 		       uses);
-	write_file(scene.node.cells, "bank.cell", manifest);
+	file_put(path_in(scene.node.cells, "bank.cell"), manifest);
 }
 
 /* --- serving -------------------------------------------------------------------------------- */
@@ -127,8 +115,8 @@ TEST(node_describes_it_with_its_comments)
 	bank("", "");
 	scene_start(&scene);
 	ck_assert_int_eq(run("cell describe bank"), 0);
-	ck_assert_msg(strstr(output, "Deposit") != NULL, "%s", output);
-	ck_assert_msg(strstr(output, "Put money in.") != NULL, "%s", output);
+	ck_assert_has(output, "Deposit");
+	ck_assert_has(output, "Put money in.");
 	ck_assert_int_eq(run("cell call bank deposit '{\"account\": 2, \"amount\": 7}'"), 0);
 	ck_assert_msg(strstr(output, "\"7\"") || strstr(output, " 7"), "%s", output);
 }
@@ -144,13 +132,13 @@ TEST(stop_function_runs_when_it_drains)
 	ck_assert_int_eq(run("cell down"), 0);
 	ck_assert_int_eq(test_node_wait(&scene.node), 0);
 	ck_assert_int_eq(run("cat '%s/log/bank.log'", scene.node.rundir), 0);
-	ck_assert_msg(strstr(output, "bank: locked") != NULL, "%s", output);
+	ck_assert_has(output, "bank: locked");
 }
 
 TEST(program_without_handlers_says_why)
 {
 	scene_start(&scene);
-	write_file(scene.node.folder, "none.c", "extern int nothing; int nothing;\n");
+	file_put(path_in(scene.node.folder, "none.c"), "extern int nothing; int nothing;\n");
 	build("gcc", "none", "none.c", "-lcell-main");
 	ck_assert_int_eq(run("./none"), cell_status_exit_code(CELL_FAILED_PRECONDITION));
 	ck_assert_str_eq(output, "none: no handlers linked in; an archive needs --whole-archive\n");
@@ -236,7 +224,7 @@ TEST(remote_makes_a_client_of_what_runs, .times = sizeof compilers / sizeof *com
 				  expand_remote("cell::remote(shop = \"bank\")"), client), 0);
 	ck_assert_ptr_nonnull(strstr(whole, "Put money in."));
 	ck_assert_ptr_nonnull(strstr(whole, "From 0 to 3."));
-	write_file(scene.node.folder, "client.c", whole);
+	file_put(path_in(scene.node.folder, "client.c"), whole);
 	free(whole);
 	/* Only gcc finds more to warn about when it optimizes. */
 	build(compilers[_i], "client", _i == 0 ? "-O1 client.c" : "client.c", "");
@@ -257,7 +245,7 @@ TEST(remote_of_two_cells_does_not_clash)
 	ck_assert_int_ge(asprintf(&whole, "%s\nint main(void) { return 0; }\n",
 				  expand_remote("cell::remote(a = \"trial\", b = \"trial\"), "
 						"cell::remote(bank = \"bank\")")), 0);
-	write_file(scene.node.folder, "client.c", whole);
+	file_put(path_in(scene.node.folder, "client.c"), whole);
 	free(whole);
 	build("gcc", "client", "client.c", "");
 }
@@ -302,7 +290,7 @@ static void declare(const char *name)
 		       "\t.body_len = sizeof body,\n"
 		       "};\n"
 		       "CELL_LINK(table_link, table);\n", name);
-	write_file(scene.node.folder, "table.c", text);
+	file_put(path_in(scene.node.folder, "table.c"), text);
 }
 
 static void provider(void)
@@ -312,7 +300,7 @@ static void provider(void)
 	(void)snprintf(manifest, sizeof manifest,
 		       "[cell]\nname = db\nsummary = a test's db\nexec = %s\n[macros]\nnamespace = db\n",
 		       test_find_program("provider_cell", program));
-	write_file(scene.node.cells, "db.cell", manifest);
+	file_put(path_in(scene.node.cells, "db.cell"), manifest);
 }
 
 static bool log_says(const char *text)

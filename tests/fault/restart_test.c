@@ -10,10 +10,8 @@
 #include <cell/defaults.h>
 #include <cell/internal/clock.h>
 #include <cell/pool.h>
-#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -62,8 +60,8 @@ static pid_t core_pid(void)
 	struct common_empty empty = { 0 };
 	struct cell_error err = { 0 };
 
-	ck_assert_msg(control_call(&scene.node.client, "Status", &empty, &status, NULL, &err) == 0,
-		      "%s", err.text);
+	ck_assert_ok(control_call(&scene.node.client, "Status", &empty, &status, NULL, &err),
+		     &err);
 	return (pid_t)status.pid;
 }
 
@@ -242,8 +240,9 @@ TEST(upgrade_in_place_drops_no_call)
 	before = scene_instance(&scene, "trial");
 	pid = core_pid();
 	for (unsigned i = 1; i <= 5; i++) {
-		ck_assert_msg(control_call(&scene.node.client, "Upgrade", &in, &status, NULL, &err) == 0,
-			      "%s", err.text);
+		ck_assert_ok(control_call(&scene.node.client, "Upgrade", &in, &status, NULL,
+					  &err),
+			     &err);
 		ck_assert_uint_eq(status.generation, i);
 		ck_assert_int_eq((pid_t)status.pid, pid);
 		for (int k = 0; k < CLIENTS; k++)
@@ -266,8 +265,8 @@ static void retire(uint64_t instance)
 	struct core_instance_info info;
 	struct cell_error err = { 0 };
 
-	ck_assert_msg(control_call(&scene.node.client, "Retire", &in, &info, NULL, &err) == 0, "%s",
-		      err.text);
+	ck_assert_ok(control_call(&scene.node.client, "Retire", &in, &info, NULL, &err),
+		     &err);
 }
 
 static void spawn(void)
@@ -276,8 +275,7 @@ static void spawn(void)
 	struct core_instance_info info;
 	struct cell_error err = { 0 };
 
-	ck_assert_msg(control_call(&scene.node.client, "Spawn", &in, &info, NULL, &err) == 0, "%s",
-		      err.text);
+	ck_assert_ok(control_call(&scene.node.client, "Spawn", &in, &info, NULL, &err), &err);
 }
 
 TEST(retiring_under_load_loses_no_call)
@@ -367,8 +365,7 @@ TEST(futures_survive_a_killed_server)
 
 	scene_cell(&scene, "trial", "trial", "");
 	scene_start(&scene);
-	ck_assert_msg(trial_once(call, &(struct trial_blob){ 0 }, &blob) == 0, "%s",
-		      cell_error(call)->text);
+	ck_assert_ok(trial_once(call, &(struct trial_blob){ 0 }, &blob), cell_error(call));
 	pid = (pid_t)scene_instance(&scene, "trial").pid;
 	ck_assert_int_eq(kill(pid, SIGSTOP), 0);
 	for (uint8_t number = 0; number < (uint8_t)N; number++)
@@ -397,8 +394,8 @@ static void local_calls_are_quick(const char *what)
 		struct cell_call *call = cell_open("fresh");
 		uint64_t began = clock_ns(CLOCK_MONOTONIC), took;
 
-		ck_assert_msg(trial_once(call, &(struct trial_blob){ 0 }, &blob) == 0, "%s",
-			      cell_error(call)->text);
+		ck_assert_ok(trial_once(call, &(struct trial_blob){ 0 }, &blob),
+			     cell_error(call));
 		took = clock_ns(CLOCK_MONOTONIC) - began;
 		worst = took > worst ? took : worst;
 		cell_close(call);

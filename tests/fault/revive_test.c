@@ -5,7 +5,6 @@
 #include "test.h"
 
 #include <cell/pool.h>
-#include <string.h>
 
 #define must(r) ck_assert_msg((r) == 0, "%s", cell_error(scene.call)->text)
 

@@ -103,7 +103,7 @@ static struct seal *open_seal(void)
 {
 	struct seal *seal = NULL;
 
-	ck_assert_msg(seal_open(&seal, path, &err) == 0, "%s", err.text);
+	ck_assert_ok(seal_open(&seal, path, &err), &err);
 	return seal;
 }
 
@@ -119,8 +119,7 @@ static void opens(const struct seal *seal, const struct value *sealed)
 {
 	struct value value;
 
-	ck_assert_msg(unseal_value(seal, &place, &column, sealed, &value, &arena, &err) == 0, "%s",
-		      err.text);
+	ck_assert_ok(unseal_value(seal, &place, &column, sealed, &value, &arena, &err), &err);
 	ck_assert(value_equal(&value, &secret));
 }
 

@@ -2,9 +2,10 @@
  * The journal of a store on a disk that fails, or where somebody dies at the wrong moment:
  * what was acknowledged is there when it is opened again, as it was last.
  */
+#include "child.h"
 #include "disk.h"
 #include "quick_check.h"
-#include "stored.h"
+#include "stored_fixture.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -17,7 +18,6 @@
 
 #include "test.h"
 
-static struct stored s;
 #define JOURNAL 65536
 #define BLOCK   4096
 
@@ -33,8 +33,6 @@ static void teardown(void)
 	disk.at = 0;
 	stored_deinit(&s);
 }
-
-#define ck_ok(expression) ck_assert_msg((expression) == 0, "%s: %s", #expression, s.err.text)
 
 /* One commit, which takes a block of the journal. */
 static int put_number(const char *key, unsigned n)
@@ -63,7 +61,6 @@ static void settle(void)
 /* RUN in a process that dies of it. */
 static void dies(void (*run)(void))
 {
-	int status;
 	pid_t child = fork();
 
 	ck_assert_int_ge(child, 0);
@@ -71,9 +68,7 @@ static void dies(void (*run)(void))
 		run();
 		(void)raise(SIGKILL);
 	}
-	ck_assert_int_eq(waitpid(child, &status, 0), child);
-	ck_assert_msg(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL, "status %x",
-		      (unsigned)status);
+	ck_assert_killed(child_wait(child), SIGKILL);
 }
 
 /* ---- Files written in turn --------------------------------------------------------------

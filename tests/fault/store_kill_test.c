@@ -5,7 +5,7 @@
 /* second tier: injects many faults */
 #include "disk.h"
 #include "quick_check.h"
-#include "stored.h"
+#include "stored_fixture.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -18,7 +18,6 @@
 #include "chance.h"
 #include "test.h"
 
-static struct stored s;
 /* So small that its files are written in turn often. */
 #define JOURNAL 65536
 
@@ -30,13 +29,6 @@ static void setup(void)
 	disk = (struct disk){ 0 };
 	writer_has_journal = false;
 }
-
-static void teardown(void)
-{
-	stored_deinit(&s);
-}
-
-#define ck_ok(expression) ck_assert_msg((expression) == 0, "%s: %s", #expression, s.err.text)
 
 /* How many rows are kept; older ones are deleted, so that pages come free and are used again.
  */
@@ -198,7 +190,7 @@ static void check_said(const struct said *said, const char *what, unsigned at)
 	stored_close(&s);
 }
 
-TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+TEST_DEFAULTS(.before = setup, .after = stored_teardown, .timeout_s = 60);
 
 /* It dies before, or behind, each call that touches the disk, the making of the store
  * included. */

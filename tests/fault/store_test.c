@@ -5,7 +5,7 @@
 /* second tier: injects many faults */
 #include "disk.h"
 #include "quick_check.h"
-#include "stored.h"
+#include "stored_fixture.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -24,8 +24,6 @@
 #include "chance.h"
 #include "test.h"
 
-static struct stored s;
-
 static void setup(void)
 {
 	stored_init(&s);
@@ -37,8 +35,6 @@ static void teardown(void)
 	disk.at = 0;
 	stored_deinit(&s);
 }
-
-#define ck_ok(expression) ck_assert_msg((expression) == 0, "%s: %s", #expression, s.err.text)
 
 static unsigned count_fds(void)
 {
@@ -56,7 +52,7 @@ static void check_error(int code)
 {
 	ck_assert_int_lt(code, 0);
 	ck_assert_int_eq(code, s.err.code);
-	ck_assert_msg(strstr(s.err.text, s.dir) != NULL, "%s", s.err.text);
+	ck_assert_has(s.err.text, s.dir);
 }
 
 static int put_number(unsigned i)
@@ -159,8 +155,7 @@ TEST(after_a_failed_sync_nothing_more_is_written)
 	ck_ok(put_number(1));
 	disk = (struct disk){ .calls = DISK_SYNCS, .at = 1, .error = EIO };
 	ck_assert_int_eq(put_number(2), -EIO);
-	ck_assert_msg(strstr(s.err.text, "until the store is opened again") != NULL, "%s",
-		      s.err.text);
+	ck_assert_has(s.err.text, "until the store is opened again");
 	disk.at = 0;
 	/* The disk says that all is well now. That is not believed. */
 	ck_assert_int_eq(put_number(3), -EIO);
@@ -177,7 +172,7 @@ TEST(after_a_full_disk_it_goes_on)
 	ck_ok(put_number(1));
 	disk = (struct disk){ .calls = DISK_WRITES, .at = 1, .error = ENOSPC };
 	ck_assert_int_eq(put_number(2), CELL_RESOURCE_EXHAUSTED);
-	ck_assert_msg(strstr(s.err.text, "no room on its disk") != NULL, "%s", s.err.text);
+	ck_assert_has(s.err.text, "no room on its disk");
 	disk.at = 0;
 	ck_ok(put_number(3));
 	ck_assert_uint_eq(number(), 3);
@@ -196,7 +191,7 @@ static void fill_up(void)
 	}
 	ck_assert_uint_lt(n, 64);
 	ck_assert_int_eq(s.err.code, CELL_RESOURCE_EXHAUSTED);
-	ck_assert_msg(strstr(s.err.text, s.dir) != NULL, "%s", s.err.text);
+	ck_assert_has(s.err.text, s.dir);
 	ck_assert_uint_eq(number(), last);
 	ck_assert_uint_gt(last, 1);
 	stored_close(&s);
@@ -362,7 +357,7 @@ TEST(the_last_page_was_torn_off, .times = 4)
 		ck_assert_int_eq(truncate(stored_path(&s, "data.mdb"),
 					  size_of("data.mdb") - (_i < 2 ? 4096 : 1000)),
 				 0);
-	ck_assert_msg(strstr(s.err.text, "cut short") != NULL, "%s", s.err.text);
+	ck_assert_has(s.err.text, "cut short");
 }
 
 TEST(it_was_cut_off_anywhere)
@@ -382,7 +377,7 @@ TEST(it_was_cut_off_anywhere)
 	ck_assert_uint_eq(read_all(), 1);
 	ck_assert_int_eq(unlink(stored_path(&s, "data.mdb")), 0);
 	ck_assert_uint_eq(read_all(), 1);
-	ck_assert_msg(strstr(s.err.text, "is gone") != NULL, "%s", s.err.text);
+	ck_assert_has(s.err.text, "is gone");
 	close(fd);
 }
 
@@ -401,11 +396,11 @@ TEST(it_is_something_else)
 	fd = open(stored_path(&s, "data.mdb"), O_RDWR | O_CLOEXEC);
 	overwrite(fd, 16 + 4, version, sizeof version);
 	ck_assert_uint_eq(read_all(), 1);
-	ck_assert_msg(strstr(s.err.text, "version 9") != NULL, "%s", s.err.text);
+	ck_assert_has(s.err.text, "version 9");
 	memset(garbage, 'x', sizeof garbage);
 	overwrite(fd, 0, garbage, sizeof garbage);
 	ck_assert_uint_eq(read_all(), 1);
-	ck_assert_msg(strstr(s.err.text, "is not a store") != NULL, "%s", s.err.text);
+	ck_assert_has(s.err.text, "is not a store");
 	close(fd);
 }
 
@@ -501,8 +496,7 @@ TEST(a_changed_page_is_damage_and_not_a_transaction_that_is_invalid)
 	for (int i = 0; i < 3; i++) {
 		ck_assert_int_eq(cell_store_get(&txn, stored_text("a00000001"), &value, &s.err),
 				 CELL_DATA_LOSS);
-		ck_assert_msg(strstr(s.err.text, "restore it from a backup") != NULL, "%s",
-			      s.err.text);
+		ck_assert_has(s.err.text, "restore it from a backup");
 	}
 	ck_assert(cell_store_is_behind(&txn));
 	overwrite(fd, 0, whole, (size_t)size);

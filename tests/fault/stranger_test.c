@@ -12,7 +12,6 @@
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -40,8 +39,8 @@ static void teardown(void)
 	uint64_t until = clock_ns(CLOCK_MONOTONIC) + SCENE_PATIENCE_MS * MS;
 	uint32_t n;
 
-	ck_assert_msg(trial_once(scene.call, &(struct trial_blob){ 0 }, &blob) == 0, "%s",
-		      cell_error(scene.call)->text);
+	ck_assert_ok(trial_once(scene.call, &(struct trial_blob){ 0 }, &blob),
+		     cell_error(scene.call));
 	do
 		n = scene_stats(&scene, "trial")->connections;
 	while (n != 1 && clock_ns(CLOCK_MONOTONIC) < until);
@@ -224,8 +223,8 @@ TEST(a_crowd_at_the_door_is_refused)
 		fds[i] = stream_stranger();
 		(void)send(fds[i], hello, sizeof hello, MSG_NOSIGNAL);
 	}
-	ck_assert_msg(trial_once(scene.call, &(struct trial_blob){ 0 }, &blob) == 0, "%s",
-		      cell_error(scene.call)->text);
+	ck_assert_ok(trial_once(scene.call, &(struct trial_blob){ 0 }, &blob),
+		     cell_error(scene.call));
 	/* The last first: by its refusal all are decided. */
 	for (int i = N - 1; i >= 0; i--) {
 		char bytes[256];

@@ -38,8 +38,7 @@ TEST(a_thread_has_only_the_rights_of_its_cell, .after = scene_teardown)
 {
 	start(false, "", "");
 	ck_assert_int_eq(tell("thread"), CELL_PERMISSION_DENIED);
-	ck_assert_ptr_nonnull(
-		strstr(cell_error(scene.call)->text, "front.cell has no [uses] trial"));
+	ck_assert_has(cell_error(scene.call)->text, "front.cell has no [uses] trial");
 }
 
 TEST(a_thread_counts_in_the_quota, .after = scene_teardown)

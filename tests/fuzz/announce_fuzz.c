@@ -5,16 +5,10 @@
  */
 #include "gateway/discovery/announce.h"
 
-#include <stdlib.h>
+#include <cell/cell.h>
 #include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define MUST(condition)                                                                      \
-	do {                                                                                 \
-		if (!(condition))                                                            \
-			abort();                                                             \
-	} while (0)
 
 #define WALL   UINT64_C(1800000000000)
 #define KEY_AT 14 /* "cell", version, what, time */
@@ -29,9 +23,9 @@ static struct roster *roster_make(void)
 	for (uint8_t i = 0; i < 3 && !people[2].seed[0]; i++)
 		identity_from_seed(&people[i],
 				   (const uint8_t[IDENTITY_KEY_SIZE]){ (uint8_t)(i + 1) });
-	MUST(roster_new(&roster, &people[0], "node0", 1000, NULL, NULL, NULL) == 0);
-	MUST(roster_add(roster, people[1].key, "node1", &(struct roster_addresses){ 0 }, 2000,
-			NULL, NULL) == 0);
+	cell_assert(roster_new(&roster, &people[0], "node0", 1000, NULL, NULL, NULL) == 0);
+	cell_assert(roster_add(roster, people[1].key, "node1",
+			       &(struct roster_addresses){ 0 }, 2000, NULL, NULL) == 0);
 	return roster;
 }
 
@@ -55,8 +49,8 @@ static size_t sign(uint8_t out[ANNOUNCE_SIZE_MAX], const struct identity *signer
 
 static void is_fine(const struct roster *roster, const struct announcement *node)
 {
-	MUST(roster_name_is_valid(node->name));
-	MUST(roster_addresses_are_valid(&node->addresses));
+	cell_assert(roster_name_is_valid(node->name));
+	cell_assert(roster_addresses_are_valid(&node->addresses));
 	(void)announce_is_agreed(roster, node);
 }
 
@@ -69,10 +63,10 @@ static void look(const struct heard *heard, const struct roster *roster)
 
 	for (size_t i = 0; i < n; i++) {
 		is_fine(roster, nodes[i]);
-		MUST(!roster_trusts(roster, nodes[i]->key));
+		cell_assert(!roster_trusts(roster, nodes[i]->key));
 	}
 	(void)heard_addresses(heard, member, &addresses);
-	MUST(roster_addresses_are_valid(&addresses));
+	cell_assert(roster_addresses_are_valid(&addresses));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -84,21 +78,21 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	uint8_t made[ANNOUNCE_SIZE_MAX];
 	int r;
 
-	MUST(heard);
+	cell_assert(heard);
 	if (size && (*data == 's' || *data == 't')) {
 		size = sign(made, &people[*data == 's' ? 2 : 1], data + 1, size - 1);
 		data = made;
 	}
 	for (int i = 0; i < 2; i++) {
 		r = heard_take(heard, data, size, 1000, WALL, &node);
-		MUST(r >= HEARD_NODE && r <= HEARD_FAULT);
+		cell_assert(r >= HEARD_NODE && r <= HEARD_FAULT);
 		/* Nothing is news twice. */
-		MUST(r != HEARD_NODE || i == 0);
+		cell_assert(r != HEARD_NODE || i == 0);
 		if (r == HEARD_NODE)
 			is_fine(roster, node);
 	}
 	look(heard, roster);
-	MUST(roster_revision(roster) == revision);
+	cell_assert(roster_revision(roster) == revision);
 	heard_free(heard);
 	roster_free(roster);
 	return 0;

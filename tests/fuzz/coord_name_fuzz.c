@@ -5,7 +5,6 @@
 #include "source.h"
 
 #include <cell/cell.h>
-#include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,18 +1,13 @@
 /*
  * A table that somebody saved: refused, or read; and written again it is the same.
  */
+#include <cell/cell.h>
 #include <cell/internal/csv.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define MUST(condition)                                                                      \
-	do {                                                                                 \
-		if (!(condition))                                                            \
-			abort();                                                             \
-	} while (0)
 
 static bool is_name(void *userdata, struct csv_field field)
 {
@@ -25,11 +20,11 @@ static void number_check(const struct csv_field *field)
 {
 	char *plain = malloc(field->len + 2), *end;
 
-	MUST(plain != NULL);
+	cell_assert(plain != NULL);
 	if (csv_number(plain, field->text, csv_number_mark(field->text) == ',' ? ',' : '.',
 		       field->len % 2)) {
 		(void)strtod(plain, &end);
-		MUST(*end == '\0');
+		cell_assert(*end == '\0');
 	}
 	free(plain);
 }
@@ -39,7 +34,8 @@ static void write_row(FILE *file, const struct csv *csv)
 	for (size_t i = 0; i < csv->n_fields; i++) {
 		const struct csv_field *field = &csv->fields[i];
 
-		MUST(field->text[field->len] == '\0' && strlen(field->text) == field->len);
+		cell_assert(field->text[field->len] == '\0' &&
+			    strlen(field->text) == field->len);
 		number_check(field);
 		if (i)
 			(void)fputc(',', file);
@@ -67,18 +63,18 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (!in)
 		return 0; /* nothing in it */
 	header = csv_header_find((const char *)data, size, is_name, NULL);
-	MUST(header.offset <= size && header.separator != '\0');
+	cell_assert(header.offset <= size && header.separator != '\0');
 	csv_init(&csv, in, header.separator);
 	while (csv_read(&csv) == CSV_ROW) {
 		file = open_memstream(&text, &len);
-		MUST(file != NULL);
+		cell_assert(file != NULL);
 		write_row(file, &csv);
 		fclose(file);
 		file = fmemopen(text, len, "r");
-		MUST(file != NULL);
+		cell_assert(file != NULL);
 		csv_init(&again, file, ',');
-		MUST(csv_read(&again) == CSV_ROW && is_same(&csv, &again));
-		MUST(csv_read(&again) == CSV_END);
+		cell_assert(csv_read(&again) == CSV_ROW && is_same(&csv, &again));
+		cell_assert(csv_read(&again) == CSV_END);
 		csv_deinit(&again);
 		fclose(file);
 		free(text);

@@ -2,17 +2,12 @@
  * An expression that somebody wrote: refused with a text and a place in it, or computed for
  * some rows and said in SQL. What it is for a row is of the kind that it was said to be.
  */
+#include <cell/cell.h>
 #include <cell/internal/table/expression.h>
 #include <stdlib.h>
 #include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define MUST(condition)          \
-	do {                     \
-		if (!(condition)) \
-			abort(); \
-	} while (0)
 
 static const struct table_enum_value colors[] = { { "RED", 0 }, { "GREEN", 5 } };
 
@@ -52,17 +47,18 @@ static void compute(const struct expression *expression, struct cell_arena *aren
 	struct value value;
 	bool fits;
 
-	MUST(sql && sql[0]);
+	cell_assert(sql && sql[0]);
 	for (size_t i = 0; i < N_COLUMNS; i++) {
 		fits = expression_fits(expression, &columns[i]);
-		MUST(!fits || expression_kind(expression) != VALUE_LIST);
+		cell_assert(!fits || expression_kind(expression) != VALUE_LIST);
 		(void)expression_uses(expression, i);
 	}
 	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
 		int r = expression_value(expression, rows[i], &value, arena, &err);
 
-		MUST(r == 0 || (r == CELL_OUT_OF_RANGE && err.text[0]));
-		MUST(r < 0 || value.kind == VALUE_NULL || value.kind == expression_kind(expression));
+		cell_assert(r == 0 || (r == CELL_OUT_OF_RANGE && err.text[0]));
+		cell_assert(r < 0 || value.kind == VALUE_NULL ||
+			    value.kind == expression_kind(expression));
 	}
 }
 
@@ -75,7 +71,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	char *text = malloc(size + 1);
 	int r;
 
-	MUST(text);
+	cell_assert(text);
 	if (size)
 		memcpy(text, data, size);
 	text[size] = '\0';
@@ -83,7 +79,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	r = expression_parse(&expression, text, columns, N_COLUMNS, &arena, &at, &err);
 	/* Whatever it needs of it is its own. */
 	memset(text, 'x', size);
-	MUST(r == 0 || (r == CELL_INVALID_ARGUMENT && err.text[0] && at <= size));
+	cell_assert(r == 0 || (r == CELL_INVALID_ARGUMENT && err.text[0] && at <= size));
 	if (r == 0)
 		compute(expression, &arena);
 	cell_arena_deinit(&arena);

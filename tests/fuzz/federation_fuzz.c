@@ -7,16 +7,11 @@
 #include "gateway/federation/listing.h"
 #include "gateway/federation/policy.h"
 
+#include <cell/cell.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define MUST(condition)                                                                      \
-	do {                                                                                 \
-		if (!(condition))                                                            \
-			abort();                                                             \
-	} while (0)
 
 static struct identity mesh, node;
 static struct cell_error err;
@@ -27,9 +22,9 @@ static void check_stored(const struct policy *policy)
 	static char text[POLICY_TEXT_MAX];
 	struct policy again;
 
-	MUST(policy_print(policy, text) < sizeof text);
-	MUST(policy_parse(&again, text, node.key, &err) == 0);
-	MUST(again.role == policy->role && again.n_accepted == policy->n_accepted);
+	cell_assert(policy_print(policy, text) < sizeof text);
+	cell_assert(policy_parse(&again, text, node.key, &err) == 0);
+	cell_assert(again.role == policy->role && again.n_accepted == policy->n_accepted);
 }
 
 static void try_envelope(const uint8_t *data, size_t size)
@@ -41,8 +36,9 @@ static void try_envelope(const uint8_t *data, size_t size)
 
 	cell_arena_init(&arena, ENVELOPE_ARENA_MAX);
 	if (envelope_decode(&envelope, data, size, &arena, &err) == 0) {
-		MUST(!envelope.query || envelope.query->filter);
-		MUST(!envelope.answer || envelope.answer->n_offers <= ENVELOPE_OFFERS_MAX);
+		cell_assert(!envelope.query || envelope.query->filter);
+		cell_assert(!envelope.answer ||
+			    envelope.answer->n_offers <= ENVELOPE_OFFERS_MAX);
 		(void)certificate_decode(&certificate, envelope.certificate,
 					 envelope.n_certificate, node.key, &err);
 		if (envelope.grant)
@@ -68,8 +64,8 @@ static void try_listing(const uint8_t *data, size_t size)
 	identity_sign(bytes + size, &mesh, message, sizeof context + size);
 	if (listing_decode(&listing, bytes, size + 64, mesh.key, &err) < 0)
 		return;
-	MUST(listing_encode(&listing, &mesh, again) == size + 64);
-	MUST(memcmp(again, bytes, size + 64) == 0);
+	cell_assert(listing_encode(&listing, &mesh, again) == size + 64);
+	cell_assert(memcmp(again, bytes, size + 64) == 0);
 }
 
 static void try_text(bool is_file, const char *text)
@@ -84,7 +80,7 @@ static void try_text(bool is_file, const char *text)
 		return;
 	(void)snprintf(again, sizeof again, "mesh:%s%s%s", place.mesh, *place.id ? ":" : "",
 		       place.id);
-	MUST(strcmp(again, text) == 0);
+	cell_assert(strcmp(again, text) == 0);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -102,7 +98,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (*data == 'l')
 		try_listing(data + 1, size - 1);
 	text = strndup((const char *)data + 1, size - 1);
-	MUST(text);
+	cell_assert(text);
 	try_text(*data == 'p', text);
 	free(text);
 	return 0;

@@ -5,16 +5,11 @@
  */
 #include "gateway/mux/frame_filter.h"
 
+#include <cell/cell.h>
 #include <errno.h>
 #include <stdlib.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define MUST(condition)                                                                      \
-	do {                                                                                 \
-		if (!(condition))                                                            \
-			abort();                                                             \
-	} while (0)
 
 /* Without time spent, each byte comes out as it went in. */
 static int forward(const uint8_t *data, size_t size, size_t chunk, uint64_t spent_ns,
@@ -29,16 +24,16 @@ static int forward(const uint8_t *data, size_t size, size_t chunk, uint64_t spen
 		struct cell_error err = { .code = 0 };
 		size_t held, n, len;
 
-		MUST(buffer);
+		cell_assert(buffer);
 		held = filter_resume(&filter, buffer);
 		n = chunk < size - read ? chunk : size - read;
 		memcpy(buffer + held, data + read, n);
 		read += n;
 		r = filter_forward(&filter, buffer, held + n, spent_ns, &len, &err);
-		MUST(r == 0 || (r == -EPROTO && *err.text));
+		cell_assert(r == 0 || (r == -EPROTO && *err.text));
 		if (r == 0) {
-			MUST(len <= held + n && held + n - len < FRAME_HEADER_SIZE);
-			MUST(spent_ns || memcmp(buffer, data + written, len) == 0);
+			cell_assert(len <= held + n && held + n - len < FRAME_HEADER_SIZE);
+			cell_assert(spent_ns || memcmp(buffer, data + written, len) == 0);
 			written += len;
 		}
 		free(buffer);
@@ -56,18 +51,20 @@ static void check_answer(const uint8_t *at, const uint8_t *end)
 	while (at < end) {
 		struct frame frame;
 
-		MUST(end - at >= FRAME_HEADER_SIZE);
+		cell_assert(end - at >= FRAME_HEADER_SIZE);
 		frame_decode(&frame, at);
-		MUST(frame_check(&frame, NULL) == 0);
+		cell_assert(frame_check(&frame, NULL) == 0);
 		at += FRAME_HEADER_SIZE + frame.length;
-		MUST(at <= end);
-		MUST(frame.kind == (n == 0 ? FRAME_HELLO : at == end ? FRAME_GOAWAY : FRAME_ERROR));
-		MUST(frame.kind != FRAME_ERROR || frame.call_id > last_id);
-		MUST(frame.kind != FRAME_GOAWAY || frame.call_id >= last_id);
+		cell_assert(at <= end);
+		cell_assert(frame.kind == (n == 0      ? FRAME_HELLO
+					   : at == end ? FRAME_GOAWAY
+						       : FRAME_ERROR));
+		cell_assert(frame.kind != FRAME_ERROR || frame.call_id > last_id);
+		cell_assert(frame.kind != FRAME_GOAWAY || frame.call_id >= last_id);
 		last_id = frame.call_id;
 		n++;
 	}
-	MUST(n >= 2);
+	cell_assert(n >= 2);
 }
 
 static int refuse(const uint8_t *data, size_t size, size_t chunk, uint64_t *ret_frames)
@@ -78,7 +75,7 @@ static int refuse(const uint8_t *data, size_t size, size_t chunk, uint64_t *ret_
 	size_t written = 0, len;
 	int r = 0;
 
-	MUST(out);
+	cell_assert(out);
 	for (size_t read = 0, used; read < size && r == 0; read += used) {
 		size_t n = chunk < size - read ? chunk : size - read;
 
@@ -86,7 +83,7 @@ static int refuse(const uint8_t *data, size_t size, size_t chunk, uint64_t *ret_
 				   REFUSAL_ROOM, &len, NULL);
 		if (r < 0)
 			break;
-		MUST(used <= n && len <= REFUSAL_ROOM && (used || len));
+		cell_assert(used <= n && len <= REFUSAL_ROOM && (used || len));
 		written += len;
 	}
 	if (r == 0) {
@@ -108,8 +105,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	chunk = 1u + (data[0] | data[1] << 8);
 	r = forward(data + 2, size - 2, chunk, 0, &frames[0]);
-	MUST(forward(data + 2, size - 2, size, 1000, &frames[1]) == r);
-	MUST(refuse(data + 2, size - 2, chunk, &frames[2]) == r);
-	MUST(frames[0] == frames[1] && frames[0] == frames[2]);
+	cell_assert(forward(data + 2, size - 2, size, 1000, &frames[1]) == r);
+	cell_assert(refuse(data + 2, size - 2, chunk, &frames[2]) == r);
+	cell_assert(frames[0] == frames[1] && frames[0] == frames[2]);
 	return 0;
 }

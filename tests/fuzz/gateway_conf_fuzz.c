@@ -4,16 +4,11 @@
  */
 #include "gateway/store_text.h"
 
+#include <cell/cell.h>
 #include <stdlib.h>
 #include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define MUST(condition)                                                                      \
-	do {                                                                                 \
-		if (!(condition))                                                            \
-			abort();                                                             \
-	} while (0)
 
 static void check(const struct store_settings *settings)
 {
@@ -21,11 +16,11 @@ static void check(const struct store_settings *settings)
 	struct store_settings again;
 	char *first = store_print_settings(settings), *second;
 
-	MUST(first && store_parse_settings(&again, "gateway.conf", first, NULL) == 0);
+	cell_assert(first && store_parse_settings(&again, "gateway.conf", first, NULL) == 0);
 	second = store_print_settings(&again);
-	MUST(second && strcmp(first, second) == 0);
+	cell_assert(second && strcmp(first, second) == 0);
 	nat_settings_advertise(&settings->nat, &addresses);
-	MUST(roster_addresses_are_valid(&addresses));
+	cell_assert(roster_addresses_are_valid(&addresses));
 	free(first);
 	free(second);
 }
@@ -37,9 +32,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct cell_error err;
 	int r;
 
-	MUST(text);
+	cell_assert(text);
 	r = store_parse_settings(&settings, "gateway.conf", text, &err);
-	MUST(r == 0 || r == CELL_INVALID_ARGUMENT);
+	cell_assert(r == 0 || r == CELL_INVALID_ARGUMENT);
 	if (r == 0)
 		check(&settings);
 	free(text);

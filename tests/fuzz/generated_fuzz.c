@@ -7,16 +7,9 @@
 #include "cellc/lock/answer.h"
 
 #include <cell/cell.h>
-#include <stdlib.h>
 #include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define MUST(condition)          \
-	do {                     \
-		if (!(condition)) \
-			abort(); \
-	} while (0)
 
 #define KEY "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 
@@ -41,7 +34,7 @@ static void try_code(const struct macro_plan *plan, struct macro_generated_code 
 	int r = accept_code(&rules, code, &attribute, &err);
 
 	if (r < 0) {
-		MUST(r == CELL_INVALID_ARGUMENT && err.text[0]);
+		cell_assert(r == CELL_INVALID_ARGUMENT && err.text[0]);
 		return;
 	}
 	/* The namespace is checked by who asked. */
@@ -49,17 +42,18 @@ static void try_code(const struct macro_plan *plan, struct macro_generated_code 
 	for (size_t i = 0; i < code->n_pieces; i++) {
 		pieces[i] = code->pieces[i];
 		pieces[i].ns = "db";
-		MUST(!strstr(pieces[i].text, "/home/ann"));
+		cell_assert(!strstr(pieces[i].text, "/home/ann"));
 	}
 	code->pieces = pieces;
 	answer_make(&answer, plan, code, "struct:account", KEY, arena);
 	for (size_t i = 0; i < code->n_pieces; i++)
-		MUST(strncmp(answer.paths[i], "db/struct-account-0123456789abcdef", 34) ==
-			     0 &&
-		     accept_path(answer.paths[i]));
+		cell_assert(strncmp(answer.paths[i], "db/struct-account-0123456789abcdef",
+				    34) == 0 &&
+			    accept_path(answer.paths[i]));
 	text = answer_text(&answer, arena);
-	MUST(answer_parse(&again, text, strlen(text), "x.plan", arena, &err) == 0);
-	MUST(again.code.n_pieces == code->n_pieces && again.code.n_files == code->n_files);
+	cell_assert(answer_parse(&again, text, strlen(text), "x.plan", arena, &err) == 0);
+	cell_assert(again.code.n_pieces == code->n_pieces &&
+		    again.code.n_files == code->n_files);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

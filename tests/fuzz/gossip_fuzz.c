@@ -7,17 +7,11 @@
 #include "nucleus/gossip/gossip.h"
 #include "nucleus/gossip/inside.h"
 
+#include <cell/cell.h>
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define MUST(condition)                                                                      \
-	do {                                                                                 \
-		if (!(condition))                                                            \
-			abort();                                                             \
-	} while (0)
 
 #define MEMBERS 4
 
@@ -29,25 +23,25 @@ static void on_send(void *userdata, const char *to, const uint8_t *bytes, size_t
 	struct gossip_item item;
 
 	(void)userdata;
-	MUST(strcmp(to, "node4") != 0);
-	MUST(size <= GOSSIP_RUMOUR_MAX + 64);
-	MUST(gossip_read(&parcel, bytes, size) == 0);
+	cell_assert(strcmp(to, "node4") != 0);
+	cell_assert(size <= GOSSIP_RUMOUR_MAX + 64);
+	cell_assert(gossip_read(&parcel, bytes, size) == 0);
 	while (gossip_read_item(&parcel, &item))
-		MUST(item.kind <= ITEM_RUMOUR);
-	MUST(parcel.items_size == 0);
+		cell_assert(item.kind <= ITEM_RUMOUR);
+	cell_assert(parcel.items_size == 0);
 }
 
 static void on_member(void *userdata, const struct gossip_member *member, bool is_new)
 {
 	(void)userdata;
 	(void)is_new;
-	MUST(member->incarnation <= INCARNATION_MAX);
+	cell_assert(member->incarnation <= INCARNATION_MAX);
 }
 
 static uint64_t on_rumour(void *userdata, const char *from, const uint8_t *bytes, size_t size)
 {
 	(void)userdata;
-	MUST(*from && size && size <= GOSSIP_RUMOUR_MAX);
+	cell_assert(*from && size && size <= GOSSIP_RUMOUR_MAX);
 	return bytes[0] % 8;
 }
 
@@ -64,7 +58,7 @@ static void let_pass(struct gossip *gossip, uint64_t *now_ms, uint64_t ms)
 	uint64_t until = *now_ms + ms;
 
 	for (int i = 0; gossip_due(gossip) <= until; i++) {
-		MUST(i < 1000); /* it has nothing to do all the time */
+		cell_assert(i < 1000); /* it has nothing to do all the time */
 		*now_ms = gossip_due(gossip) > *now_ms ? gossip_due(gossip) : *now_ms;
 		gossip_tick(gossip, *now_ms);
 	}
@@ -79,9 +73,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct gossip *gossip;
 	uint64_t now_ms = 1000;
 
-	MUST(gossip_new(&gossip, &config, now_ms, NULL) == 0);
+	cell_assert(gossip_new(&gossip, &config, now_ms, NULL) == 0);
 	for (size_t i = 0; i < MEMBERS; i++)
-		MUST(gossip_add(gossip, names[i], now_ms, NULL) == 0);
+		cell_assert(gossip_add(gossip, names[i], now_ms, NULL) == 0);
 	while (size >= 4) {
 		const char *from = names[data[0] % MEMBERS];
 		size_t length = data[2] | (size_t)data[3] << 8;
@@ -92,13 +86,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		size -= 4;
 		length = length < size ? length : size;
 		r = gossip_receive(gossip, from, data, length, now_ms);
-		MUST(r == 0 || r == -EPROTO);
+		cell_assert(r == 0 || r == -EPROTO);
 		data += length;
 		size -= length;
 	}
 	let_pass(gossip, &now_ms, 10000);
 	for (size_t i = 0; i < MEMBERS; i++)
-		MUST(gossip_find(gossip, names[i])->state <= GOSSIP_LEFT);
+		cell_assert(gossip_find(gossip, names[i])->state <= GOSSIP_LEFT);
 	gossip_free(gossip);
 	return 0;
 }

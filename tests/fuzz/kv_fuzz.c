@@ -10,8 +10,7 @@
  * For b and s the harness adds the checksums and the last record, which a fuzzer cannot
  *guess.
  */
-#include <ftw.h>
-#include <stdio.h>
+#include <cell/internal/path.h>
 #include <stdlib.h>
 
 #include <cell/cell.h>
@@ -102,14 +101,6 @@ static void steps_run(struct kv *kv, struct cell_reader input)
 	}
 }
 
-static int on_file(const char *path, const struct stat *status, int type, struct FTW *walk)
-{
-	(void)status;
-	(void)type;
-	(void)walk;
-	return remove(path);
-}
-
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	char dir[] = "/dev/shm/kv_fuzz.XXXXXX";
@@ -121,6 +112,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	steps_run(kv, cell_reader(data, size));
 	kv_close(kv);
 	cell_arena_deinit(&arena);
-	cell_assert(nftw(dir, on_file, 4, FTW_DEPTH | FTW_PHYS) == 0);
+	cell_assert(path_remove(dir, NULL) == 0);
 	return 0;
 }

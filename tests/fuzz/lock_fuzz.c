@@ -7,16 +7,10 @@
 
 #include "cellc/expand/accept.h"
 
-#include <stdlib.h>
+#include <cell/cell.h>
 #include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define MUST(condition)          \
-	do {                     \
-		if (!(condition)) \
-			abort(); \
-	} while (0)
 
 static void try_lock(const char *text, size_t len, struct cell_arena *arena)
 {
@@ -25,15 +19,18 @@ static void try_lock(const char *text, size_t len, struct cell_arena *arena)
 	const char *written;
 
 	if (lock_parse(&lock, "db", text, len, "x.lock", arena, &err) < 0) {
-		MUST(strncmp(err.text, "x.lock:", 7) == 0);
+		cell_assert(strncmp(err.text, "x.lock:", 7) == 0);
 		return;
 	}
 	written = lock_text(&lock, arena);
-	MUST(lock_parse(&again, "db", written, strlen(written), "again", arena, &err) == 0);
-	MUST(strcmp(lock_text(&again, arena), written) == 0);
+	cell_assert(lock_parse(&again, "db", written, strlen(written), "again", arena,
+			       &err) == 0);
+	cell_assert(strcmp(lock_text(&again, arena), written) == 0);
 	for (size_t i = 0; i < lock.n_uses; i++) {
-		MUST(strlen(lock.uses[i].key) == 64 && strlen(lock.uses[i].plan) == 64);
-		MUST(lock_find_use(&again, lock.uses[i].file, lock.uses[i].declaration));
+		cell_assert(strlen(lock.uses[i].key) == 64 &&
+			    strlen(lock.uses[i].plan) == 64);
+		cell_assert(
+			lock_find_use(&again, lock.uses[i].file, lock.uses[i].declaration));
 	}
 	lock_keep_uses(&again, "bank.c", NULL, 0);
 	lock_trim_states(&again, arena);
@@ -52,9 +49,9 @@ static void try_about(const char *text, size_t len, struct cell_arena *arena)
 	if (lock_parse(&all, "db", text, len, "x.lock", arena, &err) < 0)
 		return;
 	text = lock_text(&all, arena);
-	MUST(lock_parse_about(&part, "db", &about, text, strlen(text), "x.lock", arena,
-			      &err) == 0);
-	MUST(strcmp(lock_text(&part, arena), text) == 0);
+	cell_assert(lock_parse_about(&part, "db", &about, text, strlen(text), "x.lock", arena,
+				     &err) == 0);
+	cell_assert(strcmp(lock_text(&part, arena), text) == 0);
 }
 
 static void try_plan(const char *text, size_t len, struct cell_arena *arena)
@@ -64,18 +61,19 @@ static void try_plan(const char *text, size_t len, struct cell_arena *arena)
 	const char *written;
 
 	if (answer_parse(&answer, text, len, "x.plan", arena, &err) < 0) {
-		MUST(strncmp(err.text, "x.plan:", 7) == 0);
+		cell_assert(strncmp(err.text, "x.plan:", 7) == 0);
 		return;
 	}
 	for (size_t i = 0; i < answer.code.n_pieces; i++)
-		MUST(accept_path(answer.paths[i]) && strlen(answer.hashes[i]) == 64);
+		cell_assert(accept_path(answer.paths[i]) && strlen(answer.hashes[i]) == 64);
 	for (size_t i = 0; i < answer.code.n_files; i++)
-		MUST(accept_path(answer.code.files[i].path));
+		cell_assert(accept_path(answer.code.files[i].path));
 	for (size_t i = 0; i < answer.plan.n_link; i++)
-		MUST(accept_link(answer.plan.link[i]));
+		cell_assert(accept_link(answer.plan.link[i]));
 	written = answer_text(&answer, arena);
-	MUST(answer_parse(&again, written, strlen(written), "again", arena, &err) == 0);
-	MUST(strcmp(answer_text(&again, arena), written) == 0);
+	cell_assert(answer_parse(&again, written, strlen(written), "again", arena, &err) ==
+		    0);
+	cell_assert(strcmp(answer_text(&again, arena), written) == 0);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

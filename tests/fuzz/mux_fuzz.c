@@ -14,18 +14,13 @@
  */
 #include "gateway/mux/mux.h"
 
+#include <cell/cell.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/uio.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define MUST(condition)                                                                      \
-	do {                                                                                 \
-		if (!(condition))                                                            \
-			abort();                                                             \
-	} while (0)
 
 #define KEPT 64
 
@@ -59,12 +54,12 @@ static bool keep(struct mux_session *session)
 static void on_send(void *userdata, unsigned lane, const struct iovec *parts, size_t n_parts)
 {
 	(void)userdata;
-	MUST(lane < MUX_LANES);
+	cell_assert(lane < MUX_LANES);
 	for (size_t i = 0; i < n_parts; i++) {
 		const uint8_t *bytes = parts[i].iov_base;
 
-		MUST(parts[i].iov_len > 0);
-		MUST(bytes[0] + bytes[parts[i].iov_len - 1] >= 0); /* readable */
+		cell_assert(parts[i].iov_len > 0);
+		cell_assert(bytes[0] + bytes[parts[i].iov_len - 1] >= 0); /* readable */
 		over += room == 0 ? parts[i].iov_len : 0;
 	}
 }
@@ -79,15 +74,15 @@ static void on_hello(void *userdata, const char *node, uint64_t capabilities)
 {
 	(void)userdata;
 	(void)capabilities;
-	MUST(*node && strlen(node) <= MUX_NAME_MAX);
+	cell_assert(*node && strlen(node) <= MUX_NAME_MAX);
 }
 
 /* Each owner does something else. */
 static void on_open(void *userdata, struct mux_session *session, const struct mux_request *request)
 {
 	(void)userdata;
-	MUST(*request->cell && strlen(request->cell) <= MUX_NAME_MAX &&
-	     strlen(request->as_cell) <= MUX_NAME_MAX && !session->is_ours);
+	cell_assert(*request->cell && strlen(request->cell) <= MUX_NAME_MAX &&
+		    strlen(request->as_cell) <= MUX_NAME_MAX && !session->is_ours);
 	if (request->instance == 1 || !keep(session))
 		mux_close(mux, session, CELL_NOT_FOUND, "no such cell");
 	else if (request->instance != 2)
@@ -97,7 +92,7 @@ static void on_open(void *userdata, struct mux_session *session, const struct mu
 static void on_accepted(void *userdata, struct mux_session *session)
 {
 	(void)userdata;
-	MUST(session->is_ours && place_of(session) < KEPT);
+	cell_assert(session->is_ours && place_of(session) < KEPT);
 }
 
 static void on_data(void *userdata, struct mux_session *session, const uint8_t *bytes, size_t len)
@@ -105,14 +100,14 @@ static void on_data(void *userdata, struct mux_session *session, const uint8_t *
 	unsigned i = place_of(session);
 
 	(void)userdata;
-	MUST(i < KEPT && len > 0 && len <= MUX_CHUNK_MAX);
+	cell_assert(i < KEPT && len > 0 && len <= MUX_CHUNK_MAX);
 	if (bytes[0] == 'x') {
 		kept[i].session = NULL;
 		mux_close(mux, session, 0, "seen enough");
 		return;
 	}
 	kept[i].untaken += len;
-	MUST(kept[i].untaken <= MUX_WINDOW_MAX);
+	cell_assert(kept[i].untaken <= MUX_WINDOW_MAX);
 	if (bytes[0] == 't') {
 		mux_taken(mux, session, kept[i].untaken);
 		kept[i].untaken = 0;
@@ -126,7 +121,7 @@ static void on_end(void *userdata, struct mux_session *session, bool was_accepte
 
 	(void)userdata;
 	(void)was_accepted;
-	MUST(i < KEPT && strlen(why->text) < CELL_ERROR_TEXT_MAX);
+	cell_assert(i < KEPT && strlen(why->text) < CELL_ERROR_TEXT_MAX);
 	kept[i].session = NULL;
 	if (session->id % 3)
 		mux_close(mux, session, 0, NULL);
@@ -135,7 +130,7 @@ static void on_end(void *userdata, struct mux_session *session, bool was_accepte
 static void on_parcel(void *userdata, const char *topic, const uint8_t *bytes, size_t len)
 {
 	(void)userdata;
-	MUST(*topic && strlen(topic) <= MUX_NAME_MAX && len <= MUX_CHUNK_MAX);
+	cell_assert(*topic && strlen(topic) <= MUX_NAME_MAX && len <= MUX_CHUNK_MAX);
 	if (len && bytes[len - 1] == 'r')
 		(void)mux_send_parcel(mux, topic, bytes, len);
 }
@@ -143,14 +138,14 @@ static void on_parcel(void *userdata, const char *topic, const uint8_t *bytes, s
 static void on_mesh(void *userdata, const uint8_t *bytes, size_t len)
 {
 	(void)userdata;
-	MUST(len <= MUX_CHUNK_MAX);
+	cell_assert(len <= MUX_CHUNK_MAX);
 	(void)mux_send_mesh(mux, bytes, len);
 }
 
 static void on_round_trip(void *userdata, uint64_t rtt_ns)
 {
 	(void)userdata;
-	MUST(rtt_ns > 0);
+	cell_assert(rtt_ns > 0);
 }
 
 static const struct mux_events events = {
@@ -165,12 +160,12 @@ static int arrive(unsigned lane, const uint8_t *bytes, size_t len)
 	uint8_t *copy = malloc(len ? len : 1); /* so that a step too far is seen */
 	int r = 0;
 
-	MUST(copy);
+	cell_assert(copy);
 	memcpy(copy, bytes, len);
 	for (size_t at = 0, n; r >= 0 && at < len; at += n)
 		r = mux_take(mux, lane, copy + at, len - at, &n, now, &err);
 	free(copy);
-	MUST(r >= 0 || (r == -EPROTO && err.code == r && *err.text));
+	cell_assert(r >= 0 || (r == -EPROTO && err.code == r && *err.text));
 	return r < 0 ? r : 0;
 }
 
@@ -180,7 +175,7 @@ static void open_one(void)
 	struct mux_session *session;
 
 	if (place_of(NULL) < KEPT && mux_open(mux, &request, NULL, now, &session, NULL) == 0)
-		MUST(keep(session));
+		cell_assert(keep(session));
 }
 
 static void send_all(size_t len)
@@ -228,7 +223,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	over = 0;
 	now = 1000000000000;
 	mux = mux_new("node1", 0, true, &events, NULL, now);
-	MUST(mux);
+	cell_assert(mux);
 	while (r == 0 && end - data >= 2) {
 		size_t len = data[1], left = (size_t)(end - data) - 2;
 
@@ -236,8 +231,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		r = act(data[0], data + 2, len);
 		data += 2 + len;
 		/* Parcels and answers; credit, and what little we say ourselves. */
-		MUST(over <= 256 * 1024 + size * 64);
-		MUST(mux_stats(mux)->sessions <= MUX_SESSIONS_MAX);
+		cell_assert(over <= 256 * 1024 + size * 64);
+		cell_assert(mux_stats(mux)->sessions <= MUX_SESSIONS_MAX);
 	}
 	mux_break(mux, &(struct cell_error){ .code = CELL_UNAVAILABLE, .text = "lost" });
 	mux_free(mux);

@@ -10,16 +10,10 @@
 #include "gateway/nat/registration.h"
 #include "gateway/nat/rendezvous.h"
 
-#include <stdlib.h>
+#include <cell/cell.h>
 #include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define MUST(condition)                                                                      \
-	do {                                                                                 \
-		if (!(condition))                                                            \
-			abort();                                                             \
-	} while (0)
 
 #define SIGNATURE_SIZE 64
 
@@ -43,7 +37,7 @@ static void on_send(void *userdata, const struct endpoint_pair *to, const uint8_
 	struct datagram datagram;
 
 	(void)userdata, (void)to;
-	MUST(datagram_decode(&datagram, bytes, len));
+	cell_assert(datagram_decode(&datagram, bytes, len));
 	if (datagram.type == DATAGRAM_RETRY)
 		cookie = datagram.cookie;
 	sent_bytes += len;
@@ -65,13 +59,13 @@ static void give(struct roles *roles, const struct datagram *datagram)
 	punch_tick(&roles->punch, roles->now_ns);
 	sent_bytes = 0;
 	(void)rendezvous_take(roles->rendezvous, &pair, datagram, roles->now_ns);
-	MUST(sent_bytes <= datagram->len);
+	cell_assert(sent_bytes <= datagram->len);
 	sent_bytes = 0;
 	(void)registration_take(&roles->registration, &pair, datagram, roles->now_ns);
-	MUST(sent_bytes <= allowed);
+	cell_assert(sent_bytes <= allowed);
 	sent_bytes = 0;
 	(void)punch_take(&roles->punch, &pair, datagram);
-	MUST(sent_bytes <= allowed);
+	cell_assert(sent_bytes <= allowed);
 	if (roles->punch.state == PUNCH_NO_HOLE)
 		punch_relay(&roles->punch, roles->now_ns);
 }
@@ -88,15 +82,15 @@ static void take(struct roles *roles, const uint8_t *bytes, size_t len)
 	if (datagram.type == DATAGRAM_RELAYED)
 		return;
 	same = datagram.type <= DATAGRAM_CALL ? len - SIGNATURE_SIZE : len;
-	MUST(datagram_encode(again, &datagram, &identity) == len &&
-	     memcmp(again, bytes, same) == 0);
+	cell_assert(datagram_encode(again, &datagram, &identity) == len &&
+		    memcmp(again, bytes, same) == 0);
 
 	memcpy(datagram.key, identity.key, IDENTITY_KEY_SIZE);
 	memcpy(datagram.target, identity.key, IDENTITY_KEY_SIZE);
 	for (int i = 0; i < 2; i++) { /* the first time gets the cookie */
 		datagram.cookie = cookie;
-		MUST(datagram_decode(&datagram, again,
-				     datagram_encode(again, &datagram, &identity)));
+		cell_assert(datagram_decode(&datagram, again,
+					    datagram_encode(again, &datagram, &identity)));
 		give(roles, &datagram);
 	}
 }
@@ -115,7 +109,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		.punch = { &identity, sender, pair.remote, .id = 1 },
 	};
 
-	MUST(roles.rendezvous);
+	cell_assert(roles.rendezvous);
 	identity_from_seed(&identity, secret);
 	memcpy(roles.registration.key, identity.key, IDENTITY_KEY_SIZE);
 	cookie = (struct datagram_cookie){ 0 };

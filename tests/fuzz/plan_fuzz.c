@@ -11,7 +11,6 @@
 #include <cell/cell.h>
 #include <cell/internal/macrotext.h>
 #include <cell/macro.h>
-#include <stdlib.h>
 #include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -4,16 +4,11 @@
  */
 #include "gateway/mux/record.h"
 
+#include <cell/cell.h>
 #include <errno.h>
 #include <stdlib.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define MUST(condition)                                                                      \
-	do {                                                                                 \
-		if (!(condition))                                                            \
-			abort();                                                             \
-	} while (0)
 
 /* Of all records: types, sessions, and every byte of the bodies, which must be readable. */
 struct sum {
@@ -29,7 +24,8 @@ static void add(struct sum *sum, const struct record *record)
 	sum->value = sum->value * 31 + record->session;
 	for (uint32_t i = 0; i < record->length; i++)
 		sum->value = sum->value * 31 + record->body[i];
-	MUST(record->length <= RECORD_BODY_MAX && record->session <= RECORD_SESSION_MAX);
+	cell_assert(record->length <= RECORD_BODY_MAX &&
+		    record->session <= RECORD_SESSION_MAX);
 }
 
 static struct sum read_all(const uint8_t *data, size_t size, size_t chunk)
@@ -45,11 +41,12 @@ static struct sum read_all(const uint8_t *data, size_t size, size_t chunk)
 		struct cell_error err = { .code = 0 };
 		struct record record;
 
-		MUST(copy);
+		cell_assert(copy);
 		memcpy(copy, data, n);
 		while ((sum.r = record_next(&reader, &at, copy + n, &record, &err)) == 0)
 			add(&sum, &record);
-		MUST(sum.r == RECORD_NONE ? at == copy + n : sum.r == -EPROTO && *err.text);
+		cell_assert(sum.r == RECORD_NONE ? at == copy + n
+						 : sum.r == -EPROTO && *err.text);
 		sum.r = sum.r == RECORD_NONE ? 0 : sum.r;
 		free(copy);
 		data += n;
@@ -66,6 +63,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	whole = read_all(data + 1, size - 1, size);
 	cut = read_all(data + 1, size - 1, 1u + data[0]);
-	MUST(whole.r == cut.r && whole.n == cut.n && whole.value == cut.value);
+	cell_assert(whole.r == cut.r && whole.n == cut.n && whole.value == cut.value);
 	return 0;
 }

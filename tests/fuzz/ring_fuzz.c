@@ -3,8 +3,8 @@
  * input is a script: what the liar writes into indices and data, in turns with what we do.
  * Whatever it wrote, we see frames within our mapping, an empty ring, or a peer to drop.
  */
+#include <cell/cell.h>
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -13,12 +13,6 @@
 #include "libcell/transport/ring.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define MUST(condition)                                                                      \
-	do {                                                                                 \
-		if (!(condition))                                                            \
-			abort();                                                             \
-	} while (0)
 
 static struct ring liar, ours;
 static struct ring liar_fresh, ours_fresh; /* as mapped */
@@ -49,15 +43,17 @@ static int look(struct frame *header, const uint8_t **body)
 	int r = ring_peek(&ours, header, body, &err);
 
 	if (r < 0) {
-		MUST(r == -EPROTO && err.code == r && *err.text);
+		cell_assert(r == -EPROTO && err.code == r && *err.text);
 		is_dropped = true;
 	} else if (r == 0) {
-		MUST(frame_check_all(header, NULL) == 0);
-		MUST(*body >= ours.rx && *body + header->length <= ours.rx + 2 * RING_SIZE);
-		MUST(ours.rx_tail_seen - ours.rx_head <= RING_SIZE);
-		MUST(frame_ring_size(header->length) <= ours.rx_tail_seen - ours.rx_head);
+		cell_assert(frame_check_all(header, NULL) == 0);
+		cell_assert(*body >= ours.rx &&
+			    *body + header->length <= ours.rx + 2 * RING_SIZE);
+		cell_assert(ours.rx_tail_seen - ours.rx_head <= RING_SIZE);
+		cell_assert(frame_ring_size(header->length) <=
+			    ours.rx_tail_seen - ours.rx_head);
 	} else {
-		MUST(r == RING_EMPTY);
+		cell_assert(r == RING_EMPTY);
 	}
 	return r;
 }
@@ -74,7 +70,7 @@ static void take(unsigned n)
 		ring_consume(&ours, &header);
 		(void)ring_release(&ours);
 	}
-	MUST(ours.rx_head <= ours.rx_tail_seen);
+	cell_assert(ours.rx_head <= ours.rx_tail_seen);
 }
 
 static void put(size_t length)
@@ -90,14 +86,14 @@ static void put(size_t length)
 		is_dropped |= is_broken;
 		return;
 	}
-	MUST(!is_broken);
-	MUST(at >= ours.tx && at + frame_ring_size(length) <= ours.tx + 2 * RING_SIZE);
+	cell_assert(!is_broken);
+	cell_assert(at >= ours.tx && at + frame_ring_size(length) <= ours.tx + 2 * RING_SIZE);
 	frame_encode(&header, at);
 	memset(at + FRAME_HEADER_SIZE, 'x', length);
 	ring_commit(&ours, length);
 	(void)ring_publish(&ours);
 	room = ring_room(&ours, &is_broken);
-	MUST(room <= RING_SIZE);
+	cell_assert(room <= RING_SIZE);
 	is_dropped |= is_broken;
 }
 
@@ -121,7 +117,7 @@ static void sleep_or_not(uint8_t how)
 	ring_pause(&ours, false);
 	(void)ring_peer_cpu(&ours);
 	ring_set_cpu(&ours, how);
-	MUST(ring_peer_head(&ours) <= ours.tx_published);
+	cell_assert(ring_peer_head(&ours) <= ours.tx_published);
 }
 
 static void run_step(enum step step, struct cell_reader *script)
@@ -168,7 +164,7 @@ static void run_step(enum step step, struct cell_reader *script)
 		if (look(&header, &body) == 0) {
 			memset(liar.tx + (ours.rx_head & RING_MASK), 0xff, FRAME_HEADER_SIZE);
 			ring_consume(&ours, &header);
-			MUST(ours.rx_head <= ours.rx_tail_seen);
+			cell_assert(ours.rx_head <= ours.rx_tail_seen);
 		}
 		break;
 	case STEP_PUT: put(cell_read_u16(script) % (FRAME_BODY_MAX + 1)); break;
@@ -182,9 +178,9 @@ static void start(void)
 	if (!liar_fresh.page) {
 		int memfd;
 
-		MUST(ring_create(&memfd, NULL) == 0);
-		MUST(ring_map(&liar_fresh, memfd, 0, NULL) == 0);
-		MUST(ring_map(&ours_fresh, memfd, 1, NULL) == 0);
+		cell_assert(ring_create(&memfd, NULL) == 0);
+		cell_assert(ring_map(&liar_fresh, memfd, 0, NULL) == 0);
+		cell_assert(ring_map(&ours_fresh, memfd, 1, NULL) == 0);
 		(void)close(memfd);
 	}
 	liar = liar_fresh;

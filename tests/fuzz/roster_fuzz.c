@@ -8,16 +8,11 @@
 #include "gateway/roster/inside.h"
 #include "gateway/roster/token.h"
 
+#include <cell/cell.h>
 #include <stdlib.h>
 #include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define MUST(condition)                                                                      \
-	do {                                                                                 \
-		if (!(condition))                                                            \
-			abort();                                                             \
-	} while (0)
 
 #define PEOPLE 4
 
@@ -27,8 +22,8 @@ static void on_send(void *userdata, const uint8_t *bytes, size_t len)
 {
 	size_t *n = userdata;
 
-	MUST(len >= 2 && len <= ROSTER_RECORD_MAX && (bytes[0] == 1 || bytes[0] == 2));
-	MUST(++*n < 64);
+	cell_assert(len >= 2 && len <= ROSTER_RECORD_MAX && (bytes[0] == 1 || bytes[0] == 2));
+	cell_assert(++*n < 64);
 }
 
 static struct roster *roster_make(void)
@@ -39,8 +34,8 @@ static struct roster *roster_make(void)
 	for (uint8_t i = 0; i < PEOPLE && !people[PEOPLE - 1].seed[0]; i++)
 		identity_from_seed(&people[i],
 				   (const uint8_t[IDENTITY_KEY_SIZE]){ (uint8_t)(i + 1) });
-	MUST(roster_new(&roster, &people[0], "node0", 1000, NULL, NULL, NULL) == 0);
-	MUST(roster_add(roster, people[1].key, "node1", &none, 2000, NULL, NULL) == 0);
+	cell_assert(roster_new(&roster, &people[0], "node0", 1000, NULL, NULL, NULL) == 0);
+	cell_assert(roster_add(roster, people[1].key, "node1", &none, 2000, NULL, NULL) == 0);
 	return roster;
 }
 
@@ -50,7 +45,7 @@ static void take(struct roster *roster, const uint8_t *bytes, size_t len)
 	size_t n = 0;
 	int r = roster_take(roster, bytes, len, 5000, on_send, &n, &err);
 
-	MUST(r <= 0 && r == err.code);
+	cell_assert(r <= 0 && r == err.code);
 }
 
 /* Five bytes each: whom, by whom, version, removed or not, name. */
@@ -80,8 +75,8 @@ static void names_are_unique(const struct roster *roster)
 	for (size_t i = 0; i < roster_count(roster); i++) {
 		const struct roster_member *member = roster_at(roster, i);
 
-		MUST(member->statement.is_removed ||
-		     roster_find_name(roster, member->name) == member);
+		cell_assert(member->statement.is_removed ||
+			    roster_find_name(roster, member->name) == member);
 	}
 }
 
@@ -91,11 +86,11 @@ static void is_kept(const struct roster *roster)
 	struct roster *again;
 	char *text = store_print_roster(roster), *twice;
 
-	MUST(roster_new(&again, &people[0], roster_self(roster)->name, 1000, NULL, NULL,
-			NULL) == 0);
-	MUST(text && store_parse_roster(again, text, &err) == 0);
+	cell_assert(roster_new(&again, &people[0], roster_self(roster)->name, 1000, NULL,
+			       NULL, NULL) == 0);
+	cell_assert(text && store_parse_roster(again, text, &err) == 0);
 	twice = store_print_roster(again);
-	MUST(twice && strcmp(text, twice) == 0);
+	cell_assert(twice && strcmp(text, twice) == 0);
 	free(text);
 	free(twice);
 	roster_free(again);
@@ -109,9 +104,10 @@ static void take_other(struct roster *roster, const uint8_t *data, size_t size)
 	struct cell_error err;
 
 	if (token_join_decode(&join, data, size, &err) == 0)
-		MUST(token_join_encode(&join, again) == size && !memcmp(again, data, size));
+		cell_assert(token_join_encode(&join, again) == size &&
+			    !memcmp(again, data, size));
 	if (token_answer_decode(&answer, data, size, &err) == 0) {
-		MUST((answer.status == 0) == (answer.welcome_len > 0));
+		cell_assert((answer.status == 0) == (answer.welcome_len > 0));
 		(void)roster_join(roster, people[1].key, answer.welcome, answer.welcome_len,
 				  &err);
 	}
@@ -125,9 +121,9 @@ static void take_text(struct roster *roster, const uint8_t *data, size_t size)
 	char *text = strndup((const char *)data, size);
 	int r = store_parse_roster(roster, text, &err);
 
-	MUST(r <= 0 && (r == 0 || *err.text));
+	cell_assert(r <= 0 && (r == 0 || *err.text));
 	if (store_parse_settings(&settings, "gateway.conf", text, &err) == 0)
-		MUST(strlen(settings.listen) < sizeof settings.listen);
+		cell_assert(strlen(settings.listen) < sizeof settings.listen);
 	free(text);
 }
 
@@ -144,7 +140,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	case 't': take_text(roster, data + 1, size - 1); break;
 	default: take(roster, data, size);
 	}
-	MUST(roster_self(roster));
+	cell_assert(roster_self(roster));
 	names_are_unique(roster);
 	is_kept(roster);
 	roster_free(roster);

@@ -3,17 +3,12 @@
  * is the same again when it was encoded, has keys, and may be finished. The lowest bit of the
  * first byte says which table it is of.
  */
+#include <cell/cell.h>
 #include <cell/internal/table/row.h>
 #include <stdlib.h>
 #include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define MUST(condition)          \
-	do {                     \
-		if (!(condition)) \
-			abort(); \
-	} while (0)
 
 #define N_COLUMNS 14
 
@@ -54,9 +49,9 @@ static struct schema *make(struct table_column *columns, const struct table_tabl
 		columns[i].native = columns[i].renamed_from = "";
 	}
 	bytes = malloc(table_table_type.bound(table));
-	MUST(bytes);
+	cell_assert(bytes);
 	end = table_table_type.encode(table, bytes);
-	MUST(schema_new(&schema, bytes, (size_t)(end - bytes), NULL) == 0);
+	cell_assert(schema_new(&schema, bytes, (size_t)(end - bytes), NULL) == 0);
 	free(bytes);
 	return schema;
 }
@@ -91,10 +86,11 @@ static void come_back(const struct schema *schema, const struct value *values,
 	size_t len = (size_t)(row_encode(schema, values, bytes) - bytes);
 	struct value again[N_COLUMNS];
 
-	MUST(len <= bound);
-	MUST(row_decode(schema, bytes, len, again, arena, NULL) == 0);
+	cell_assert(len <= bound);
+	cell_assert(row_decode(schema, bytes, len, again, arena, NULL) == 0);
 	for (size_t i = 0; i < N_COLUMNS; i++)
-		MUST(values[i].kind == again[i].kind && value_equal(&values[i], &again[i]));
+		cell_assert(values[i].kind == again[i].kind &&
+			    value_equal(&values[i], &again[i]));
 	free(bytes);
 }
 
@@ -109,13 +105,14 @@ static void have_keys(const struct schema *schema, const struct value *values,
 		uint8_t *bytes = malloc(480);
 		int r = row_key(schema, key, values, key->n, false, bytes, 480, &len, &err);
 
-		MUST(r == 0 ? len >= key->n && len <= 480 : r == CELL_INVALID_ARGUMENT && err.text[0]);
-		MUST(row_key_given(key, values) <= key->n);
-		MUST(row_key_print(schema, key, values, arena)[0]);
+		cell_assert(r == 0 ? len >= key->n && len <= 480
+				   : r == CELL_INVALID_ARGUMENT && err.text[0]);
+		cell_assert(row_key_given(key, values) <= key->n);
+		cell_assert(row_key_print(schema, key, values, arena)[0]);
 		free(bytes);
 	}
 	for (size_t i = 0; i < N_COLUMNS; i++)
-		MUST(value_print(&values[i], &schema->told->columns[i], arena)[0]);
+		cell_assert(value_print(&values[i], &schema->told->columns[i], arena)[0]);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -135,12 +132,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	schema = schemas[data[0] & 1];
 	r = row_decode(schema, data + 1, size - 1, values, &arena, &err);
 	if (r < 0) {
-		MUST(r == CELL_INVALID_ARGUMENT && err.text[0]);
+		cell_assert(r == CELL_INVALID_ARGUMENT && err.text[0]);
 	} else {
 		come_back(schema, values, &arena);
 		have_keys(schema, values, &arena);
 		r = row_finish(schema, values, data[0] & 2, &moment, &arena, &err);
-		MUST(r == 0 || err.text[0]);
+		cell_assert(r == 0 || err.text[0]);
 		if (r == 0)
 			come_back(schema, values, &arena);
 	}

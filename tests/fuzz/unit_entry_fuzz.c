@@ -5,16 +5,10 @@
 #include "cellc/cache/entry.h"
 #include "cellc/cache/unit_entry.h"
 
-#include <stdlib.h>
+#include <cell/cell.h>
 #include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-#define MUST(condition)                                                                      \
-	do {                                                                                 \
-		if (!(condition))                                                            \
-			abort();                                                             \
-	} while (0)
 
 static const char text[] = "int before;\nint [[t::x]] a; /* as it was preprocessed */\n";
 
@@ -33,13 +27,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	entry_end(&whole);
 	if (unit_entry_decode(&entry, (const uint8_t *)whole.text, whole.len, text,
 			      sizeof text - 1, &arena)) {
-		MUST(strlen(entry.text) <= entry.text_len);
+		cell_assert(strlen(entry.text) <= entry.text_len);
 		unit_entry_encode(&entry, text, sizeof text - 1, &arena, &written, &n);
-		MUST(unit_entry_decode(&again, written, n, text, sizeof text - 1, &arena));
-		MUST(again.text_len == entry.text_len &&
-		     memcmp(again.text, entry.text, entry.text_len) == 0);
-		MUST(again.n_declared == entry.n_declared && again.n_files == entry.n_files &&
-		     again.basis.n_files == entry.basis.n_files);
+		cell_assert(
+			unit_entry_decode(&again, written, n, text, sizeof text - 1, &arena));
+		cell_assert(again.text_len == entry.text_len &&
+			    memcmp(again.text, entry.text, entry.text_len) == 0);
+		cell_assert(again.n_declared == entry.n_declared &&
+			    again.n_files == entry.n_files &&
+			    again.basis.n_files == entry.basis.n_files);
 	}
 	cell_arena_deinit(&arena);
 	return 0;

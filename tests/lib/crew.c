@@ -1,4 +1,5 @@
 #include "crew.h"
+#include "must.h"
 
 #include "libcell/call/callstate.h"
 #include "libcell/call/loop.h"
@@ -7,7 +8,6 @@
 
 #include <ops.cell.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -24,14 +24,6 @@ struct wires {
 };
 
 static const char *const own_names[2] = { "client", "other" };
-
-static void must(bool ok, const char *what)
-{
-	if (ok)
-		return;
-	perror(what);
-	abort();
-}
 
 static const char *client_name(const struct wires *wires, size_t i)
 {

@@ -1,12 +1,11 @@
 #include "duo.h"
+#include "must.h"
 
 #include "libcell/call/callstate.h"
 #include "libcell/call/loop.h"
 #include "libcell/transport/ring.h"
 #include "libcell/transport/sock.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/mman.h>
@@ -16,14 +15,6 @@
 #include <unistd.h>
 
 duo_gateways_fn *duo_gateways;
-
-static void must(bool ok, const char *what)
-{
-	if (ok)
-		return;
-	perror(what);
-	abort();
-}
 
 static void all_channels(struct connection *conn)
 {

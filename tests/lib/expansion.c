@@ -1,15 +1,14 @@
 #include "expansion.h"
+#include "scratch.h"
 
 #include "cellc/source/unit.h"
 
 #include <cell/cell.h>
 
 #include <check.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -21,26 +20,6 @@ static void folder_make(char folder[32])
 {
 	(void)strcpy(folder, "/tmp/cell-expansion.XXXXXX");
 	ck_assert_ptr_nonnull(mkdtemp(folder));
-}
-
-static void file_write(const char *folder, const char *name, const char *text)
-{
-	char path[96];
-	FILE *file;
-
-	(void)snprintf(path, sizeof path, "%s/%s", folder, name);
-	file = fopen(path, "w");
-	ck_assert_ptr_nonnull(file);
-	ck_assert_int_ge(fputs(text, file), 0);
-	ck_assert_int_eq(fclose(file), 0);
-}
-
-static void folder_remove(const char *folder)
-{
-	char command[96];
-
-	(void)snprintf(command, sizeof command, "rm -rf '%s'", folder);
-	ck_assert_int_eq(system(command), 0);
 }
 
 /* Everything COMMAND prints; its exit status. The caller frees *RET. */
@@ -87,7 +66,7 @@ static char *preprocess_all(const char *headers, const char *source)
 
 	folder_make(folder);
 	ck_assert_int_ge(asprintf(&all, "%s%s", headers, source), 0);
-	file_write(folder, "t.c", all);
+	file_put(path_in(folder, "t.c"), all);
 	ck_assert_int_ge(asprintf(&command,
 				  "gcc -std=gnu2x -E -fdirectives-only -I '%s/core/include' -I '%s/gen' "
 				  "'%s/t.c' 2>&1",
@@ -96,7 +75,7 @@ static char *preprocess_all(const char *headers, const char *source)
 	ck_assert_msg(run(command, &text) == 0, "%s", text);
 	free(command);
 	free(all);
-	folder_remove(folder);
+	scratch_remove(folder);
 	return text;
 }
 
@@ -546,7 +525,7 @@ int expansion_run(const char *compiler, const char *text, char *output, size_t s
 					  PROLOGUE, own_part(text)),
 				 0);
 	folder_make(folder);
-	file_write(folder, "t.c", all ? all : text);
+	file_put(path_in(folder, "t.c"), all ? all : text);
 	ck_assert_int_ge(
 		asprintf(&command,
 			 "exec 2>&1; %s " SANITIZERS " "
@@ -566,6 +545,6 @@ int expansion_run(const char *compiler, const char *text, char *output, size_t s
 	free(said);
 	free(command);
 	free(all);
-	folder_remove(folder);
+	scratch_remove(folder);
 	return status;
 }

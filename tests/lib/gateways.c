@@ -1,4 +1,5 @@
 #include "gateways.h"
+#include "must.h"
 
 #include "gateway/dispatch.h"
 #include "gateway/nearby.h"
@@ -9,22 +10,12 @@
 #include "libcell/transport/sock.h"
 
 #include <cell/internal/clock.h>
-#include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 /* ---- one of them
  * ---------------------------------------------------------------------------- */
-
-static void must(bool ok, const char *what)
-{
-	if (ok)
-		return;
-	perror(what);
-	abort();
-}
 
 void gateways_identify(struct identity *identity, const char *name)
 {

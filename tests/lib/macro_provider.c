@@ -8,7 +8,6 @@
  */
 #include <cell/cell.h>
 #include <cell/macro.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

@@ -1,4 +1,5 @@
 #include "memdb.h"
+#include "must.h"
 
 #include <cell/internal/table/row.h>
 #include <cell/internal/table/schema.h>
@@ -62,14 +63,6 @@ struct change {
 	uint64_t at;
 	struct row *was, *is;
 };
-
-static void must(bool ok, const char *what)
-{
-	if (ok)
-		return;
-	perror(what);
-	abort();
-}
 
 struct memdb_shared *memdb_shared_new(void)
 {

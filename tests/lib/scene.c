@@ -1,6 +1,8 @@
+#include "child.h"
 #include "scene.h"
 
 #include <cell/internal/clock.h>
+#include <cell/internal/file.h>
 #include <check.h>
 #include <dirent.h>
 #include <errno.h>
@@ -176,20 +178,31 @@ void scene_await_in_flight(struct scene *scene, const char *cell, const char *me
 	}
 }
 
+/* The number behind KEY, in the file NAME of the process PID. */
+static uint64_t process_number(pid_t pid, const char *name, const char *key)
+{
+	char path[64], text[8192], *end;
+	const char *at;
+	uint64_t n;
+
+	snprintf(path, sizeof path, "/proc/%ld/%s", (long)pid, name);
+	ck_assert_msg(file_read(path, text, sizeof text) > 0, "%s cannot be read", path);
+	at = strstr(text, key);
+	ck_assert_msg(at != NULL, "%s has no '%s'", path, key);
+	at += strlen(key);
+	n = strtoull(at, &end, 10);
+	ck_assert_ptr_ne(end, at);
+	return n;
+}
+
+uint64_t scene_own_memory(pid_t pid)
+{
+	return process_number(pid, "status", "\nRssAnon:") * 1024;
+}
+
 uint64_t scene_memory(pid_t pid)
 {
-	unsigned long size, resident;
-	char path[64];
-	FILE *file;
-	int n;
-
-	snprintf(path, sizeof path, "/proc/%ld/statm", (long)pid);
-	file = fopen(path, "re");
-	ck_assert_msg(file != NULL, "%s: %s", path, strerror(errno));
-	n = fscanf(file, "%lu %lu", &size, &resident);
-	fclose(file);
-	ck_assert_int_eq(n, 2);
-	return (uint64_t)resident * (uint64_t)sysconf(_SC_PAGESIZE);
+	return process_number(pid, "statm", " ") * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
 bool scene_is_alive(pid_t pid)
@@ -208,32 +221,12 @@ bool scene_is_alive(pid_t pid)
 
 uint64_t scene_cpu_ns(pid_t pid)
 {
-	unsigned long long ns = 0;
-	char path[64];
-	FILE *file;
-
-	snprintf(path, sizeof path, "/proc/%ld/schedstat", (long)pid);
-	file = fopen(path, "re");
-	ck_assert_msg(file != NULL, "%s: %s", path, strerror(errno));
-	ck_assert_int_eq(fscanf(file, "%llu", &ns), 1);
-	fclose(file);
-	return ns;
+	return process_number(pid, "schedstat", "");
 }
 
 uint64_t scene_sleeps(pid_t pid)
 {
-	unsigned long long n = 0;
-	char path[64], line[256];
-	FILE *file;
-
-	snprintf(path, sizeof path, "/proc/%ld/status", (long)pid);
-	file = fopen(path, "re");
-	ck_assert_msg(file != NULL, "%s: %s", path, strerror(errno));
-	while (fgets(line, sizeof line, file))
-		if (sscanf(line, "voluntary_ctxt_switches: %llu", &n) == 1)
-			break;
-	fclose(file);
-	return n;
+	return process_number(pid, "status", "\nvoluntary_ctxt_switches:");
 }
 
 /* ---- clients ----------------------------------------------------------------------------- */
@@ -279,10 +272,6 @@ void scene_hear(struct scene_client *client, void *bytes, size_t len)
 
 void scene_client_end(struct scene_client *client)
 {
-	int status;
-
-	ck_assert_int_eq(waitpid(client->pid, &status, 0), client->pid);
-	ck_assert_msg(WIFEXITED(status) && WEXITSTATUS(status) == 0, "a client ended with %#x",
-		      (unsigned)status);
+	ck_assert_exited(child_wait(client->pid), 0);
 	(void)close(client->fd);
 }

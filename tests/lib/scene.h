@@ -57,6 +57,8 @@ void scene_client_end(struct scene_client *client);
 
 /* Bytes of memory that process PID has resident. */
 uint64_t scene_memory(pid_t pid);
+/* Those of them that are nobody else's. */
+uint64_t scene_own_memory(pid_t pid);
 /* Time that process PID has had of the CPUs. */
 uint64_t scene_cpu_ns(pid_t pid);
 /* How often it went to sleep by itself. */

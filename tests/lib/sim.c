@@ -149,3 +149,15 @@ void sim_set_side(size_t node, unsigned side)
 	}
 	sides[node] = side;
 }
+
+static int by_value(const void *a, const void *b)
+{
+	double x = *(const double *)a, y = *(const double *)b;
+
+	return (x > y) - (x < y);
+}
+
+void sim_sort(double *values, size_t n)
+{
+	qsort(values, n, sizeof *values, by_value);
+}

@@ -81,3 +81,6 @@ uint64_t sim_arrival(void);
 /* All nodes start on side 0. */
 unsigned sim_side(size_t node);
 void sim_set_side(size_t node, unsigned side);
+
+/* Sort N measured VALUES, the smallest first. */
+void sim_sort(double *values, size_t n);

@@ -1,8 +1,8 @@
+#include "scratch.h"
 #include "stored.h"
 
 #include "quick_check.h"
 
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,17 +23,10 @@ void stored_init_in(struct stored *stored, const char *base)
 	snprintf(stored->dir, sizeof stored->dir, "%s/store", stored->root);
 }
 
-static int on_file(const char *path, const struct stat *status, int kind, struct FTW *at)
-{
-	(void)status, (void)kind, (void)at;
-	(void)remove(path);
-	return 0;
-}
-
 void stored_deinit(struct stored *stored)
 {
 	stored_close(stored);
-	(void)nftw(stored->root, on_file, 8, FTW_DEPTH | FTW_PHYS);
+	scratch_remove(stored->root);
 }
 
 void stored_open(struct stored *stored, uint64_t max_bytes)

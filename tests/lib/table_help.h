@@ -4,13 +4,12 @@
 #pragma once
 
 #include "quick_check.h"
+#include "test.h"
 
 #include <cell/codec.h>
 #include <cell/internal/table/row.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 /* Of the running test; tests fork, so that nobody has to give it back. */
 static struct cell_arena test_arena;

@@ -16,6 +16,7 @@
 #pragma once
 
 #include <check.h>
+#include <string.h>
 
 struct test {
 	TTest check;
@@ -59,3 +60,19 @@ int test_run(void);
 
 /* A block that runs once, before the process of any test. */
 #define TEST_PREPARE __attribute__((constructor)) static void test_prepare(void)
+
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+
+/* Whether TEXT contains PART. A failure shows both. */
+#define ck_assert_has(text, part)   ck_assert_part(text, part, !=, "is not in")
+#define ck_assert_lacks(text, part) ck_assert_part(text, part, ==, "is in")
+#define ck_assert_part(text, part, op, verb)                                                 \
+	do {                                                                                 \
+		const char *text_ = (text), *part_ = (part);                                 \
+		ck_assert_msg(strstr(text_, part_) op NULL, "'%s' " verb ":\n%s", part_,     \
+			      text_);                                                        \
+	} while (0)
+
+/* EXPRESSION is 0. A failure shows the text of ERR, which points to its error. */
+#define ck_assert_ok(expression, err)                                                        \
+	ck_assert_msg((expression) == 0, "%s: %s", #expression, (err)->text)

@@ -1,8 +1,8 @@
+#include "scratch.h"
 #include "test_node.h"
 
 #include <check.h>
 #include <dirent.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -32,15 +32,6 @@ const char *test_find_program(const char *program, char out[static 512])
 	return NULL;
 }
 
-static void write_file(const char *path, const char *text)
-{
-	FILE *file = fopen(path, "we");
-
-	ck_assert_msg(file != NULL, "%s: %s", path, strerror(errno));
-	fputs(text, file);
-	ck_assert_int_eq(fclose(file), 0);
-}
-
 void test_node_init(struct test_node *node)
 {
 	memset(node, 0, sizeof *node);
@@ -62,7 +53,7 @@ void test_node_cell(struct test_node *node, const char *name, const char *args, 
 	snprintf(path, sizeof path, "%s/%s.cell", node->cells, name);
 	snprintf(text, sizeof text, "[cell]\nname = %s\nsummary = a test's %s\nexec = %s %s\n%s", name,
 		 name, test_find_program("dummy_cell", program), args, more);
-	write_file(path, text);
+	file_put(path, text);
 }
 
 void test_node_conf(struct test_node *node, const char *more)
@@ -73,7 +64,7 @@ void test_node_conf(struct test_node *node, const char *more)
 	/* Nodes of tests that run at the same time share no cgroups. */
 	snprintf(text, sizeof text, "[node]\nname = test-%s\ncells = %s\n%s",
 		 node->folder + strlen("/tmp/cellcore_test."), node->cells, more);
-	write_file(path, text);
+	file_put(path, text);
 }
 
 static void node_exec(const struct test_node *node)
@@ -137,16 +128,13 @@ int test_node_wait(struct test_node *node)
 
 void test_node_deinit(struct test_node *node)
 {
-	char command[128];
-
 	if (node->client.fd >= 0)
 		control_client_close(&node->client);
 	if (node->pid) {
 		kill(node->pid, SIGTERM);
 		ck_assert_int_eq(test_node_wait(node), 0);
 	}
-	snprintf(command, sizeof command, "rm -rf '%s'", node->folder);
-	ck_assert_int_eq(system(command), 0);
+	scratch_remove(node->folder);
 }
 
 int test_node_connect(struct test_node *node, const char *cell, int *ret_life,

@@ -210,3 +210,11 @@ const struct trial_handlers trial_handlers = {
 	.chat = chat, .digest = digest, .make = make, .fill = fill,
 	.last = last,
 };
+
+const struct cell_method *trial_method(const char *name)
+{
+	for (size_t i = 0; i < trial_service.n_methods; i++)
+		if (strcmp(trial_service.methods[i].name, name) == 0)
+			return &trial_service.methods[i];
+	abort();
+}

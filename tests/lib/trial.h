@@ -12,3 +12,6 @@ struct trial {
 };
 
 extern const struct trial_handlers trial_handlers;
+
+/* The method NAME, such as "Sleep". Aborts if there is none. */
+const struct cell_method *trial_method(const char *name);

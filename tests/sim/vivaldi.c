@@ -4,10 +4,12 @@
  * larger ones too, and of those in files given (milliseconds with commas, a square).
  */
 #include "latency.h"
+#include "sim.h"
 #include "test.h"
 
 #include "vivaldi/place.h"
 
+#include <cell/internal/clock.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -150,13 +152,6 @@ struct figures {
 	double moved;  /* in a minute, over the median round trip */
 };
 
-static int compare(const void *a, const void *b)
-{
-	double x = *(const double *)a, y = *(const double *)b;
-
-	return (x > y) - (x < y);
-}
-
 /* What A thinks of the way to B. */
 static double expected_ms(const struct network *it, size_t a, size_t b, bool has_trips)
 {
@@ -182,7 +177,7 @@ static void measure_errors(struct network *it, struct figures *ret)
 			errors[n] = fabs(expected_ms(it, a, b, false) - ms) / ms;
 			sum += errors[n++];
 		}
-	qsort(errors, n, sizeof *errors, compare);
+	sim_sort(errors, n);
 	ret->median = errors[n / 2];
 	ret->p90 = errors[n * 9 / 10];
 	ret->mean = sum / (double)n;
@@ -229,7 +224,7 @@ static void measure_picks(struct network *it, struct figures *ret)
 		best += one.best;
 		chosen += one.by_all;
 	}
-	qsort(ratios, it->truth->n, sizeof *ratios, compare);
+	sim_sort(ratios, it->truth->n);
 	ret->pick_p50 = ratios[it->truth->n / 2];
 	ret->pick_p90 = ratios[it->truth->n * 9 / 10];
 	ret->chosen = chosen / best;
@@ -242,7 +237,7 @@ static double median_ms(const struct latency *truth)
 	double *all = must(calloc(n, sizeof *all)), median;
 
 	memcpy(all, truth->ms, n * sizeof *all);
-	qsort(all, n, sizeof *all, compare);
+	sim_sort(all, n);
 	median = all[n / 2];
 	free(all);
 	return median;
@@ -325,10 +320,7 @@ static void print_table(const char *name, struct latency *truth)
 
 static double now_us(void)
 {
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
-	return (double)now.tv_sec * 1e6 + (double)now.tv_nsec / 1e3;
+	return (double)clock_ns(CLOCK_PROCESS_CPUTIME_ID) / 1e3;
 }
 
 static void print_speed(void)

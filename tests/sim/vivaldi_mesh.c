@@ -4,6 +4,7 @@
  * is lost. `vivaldi_mesh N MINUTES` prints what N of them come to.
  */
 #include "latency.h"
+#include "sim.h"
 #include "test.h"
 
 #include "vivaldi/parcel.h"
@@ -162,16 +163,9 @@ struct figures {
 		guessed; /* medians: of all ways, and of those that were never measured */
 };
 
-static int compare(const void *a, const void *b)
-{
-	double x = *(const double *)a, y = *(const double *)b;
-
-	return (x > y) - (x < y);
-}
-
 static double median(double *values, size_t n)
 {
-	qsort(values, n, sizeof *values, compare);
+	sim_sort(values, n);
 	return n ? values[n / 2] : 0;
 }
 

@@ -10,6 +10,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "sim.h"
 #include "test.h"
 
 #define NODES  25
@@ -125,16 +126,9 @@ static const struct shape shapes[] = {
 	{ any, COORDINATE_DIMENSIONS, .075, .33 },
 };
 
-static int compare(const void *a, const void *b)
-{
-	double x = *(const double *)a, y = *(const double *)b;
-
-	return (x > y) - (x < y);
-}
-
 static void check_seeds(double values[static SEEDS], double limit)
 {
-	qsort(values, SEEDS, sizeof *values, compare);
+	sim_sort(values, SEEDS);
 	ck_assert_double_le(values[SEEDS / 2], limit);
 	ck_assert_double_le(values[SEEDS * 95 / 100 - 1], 1.6 * limit);
 }

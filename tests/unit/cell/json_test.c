@@ -18,7 +18,6 @@ static void setup(void)
 	schema = fixture_schema();
 	item = fixture_message(schema, "Item");
 	cell_arena_init(&arena, 0);
-	memset(&err, 0, sizeof err);
 }
 
 static void teardown(void)
@@ -474,9 +473,8 @@ TEST(examples_encode)
 
 	ck_assert_ptr_nonnull(example);
 	ck_assert_ptr_nonnull(json_object_get(example, "byName"));
-	ck_assert_msg(json_to_bytes(item, example, 0, "request", &arena, &bytes, &len,
-				    &err) == 0,
-		      "%s", err.text);
+	ck_assert_ok(json_to_bytes(item, example, 0, "request", &arena, &bytes, &len, &err),
+		     &err);
 	json_decref(example);
 }
 

@@ -2,7 +2,6 @@
 
 #include "libcell-json/text.h"
 
-#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 

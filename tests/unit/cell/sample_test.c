@@ -1,7 +1,6 @@
 #include "cell/node/sample.h"
 
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "test.h"

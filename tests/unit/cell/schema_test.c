@@ -12,7 +12,6 @@ static struct cell_error err;
 static void setup(void)
 {
 	schema = fixture_schema();
-	memset(&err, 0, sizeof err);
 }
 
 static void teardown(void)
@@ -170,8 +169,7 @@ TEST(takes_a_file_that_occurs_twice_once)
 
 	memcpy(twice, bytes, len);
 	memcpy(twice + len, bytes, len);
-	ck_assert_msg(schema_parse(&other, twice, 2 * len, NULL, 0, &err) == 0, "%s",
-		      err.text);
+	ck_assert_ok(schema_parse(&other, twice, 2 * len, NULL, 0, &err), &err);
 	ck_assert_uint_eq(other->n_files, n_files);
 	schema_release(other);
 	free(twice);

@@ -1,6 +1,7 @@
 /* Replies as tables and as the JSON of commands. */
 #include <cell/internal/show.h>
 
+#include "child.h"
 #include "test.h"
 #include "txn.cell.h"
 
@@ -96,12 +97,10 @@ TEST(a_mistyped_column_is_a_bug)
 	const struct show how = { .columns = { { .key = "comitted" } } };
 	struct command command = { .out = out_open(stdout, "never") };
 	pid_t pid = fork();
-	int status;
 
 	if (pid == 0) {
 		(void)prctl(PR_SET_DUMPABLE, 0);
 		_exit(show_reply(&command, &txn_listed_type, &listed, &how));
 	}
-	ck_assert_int_eq(waitpid(pid, &status, 0), pid);
-	ck_assert(WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT);
+	ck_assert_killed(child_wait(pid), SIGABRT);
 }

@@ -10,15 +10,6 @@
 
 static struct cell_error err;
 
-static void setup(void)
-{
-	memset(&err, 0, sizeof err);
-}
-
-static void teardown(void)
-{
-}
-
 static const struct macro_planned_symbol symbols[] = { { .name = "account_get" },
 						       { .name = "account_cursor", .is_type = true } };
 static const struct macro_planned_field fields[] = { { .name = "version", .type = "int" } };
@@ -59,8 +50,6 @@ static int try_text(const char *text)
 		ck_assert_msg(try_text(c) < 0, "accepted: %s", c);    \
 		ck_assert_has(err.text, why);                         \
 	} while (0)
-
-TEST_DEFAULTS(.before = setup, .after = teardown);
 
 TEST(ordinary_text_is_accepted)
 {
@@ -138,7 +127,7 @@ TEST(anchors_need_leave)
 	body.text = "= { return 1; }\n";
 	ck_assert_int_lt(try_piece(body, &prototype, MAY(BODY)), 0);
 
-	ck_assert_msg(try_piece(wrap, &function, MAY(WRAP)) == 0, "%s", err.text);
+	ck_assert_ok(try_piece(wrap, &function, MAY(WRAP)), &err);
 	ck_assert_int_lt(try_piece(wrap, &prototype, MAY(WRAP)), 0);
 	wrap.text = "static int cell_30_f(void) { return $next$(); }\n";
 	ck_assert_int_lt(try_piece(wrap, &function, MAY(WRAP)), 0);

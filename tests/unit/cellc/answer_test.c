@@ -3,18 +3,10 @@
 #include "cellc/lock/key.h"
 #include "said.h"
 
-#include <stdlib.h>
-
 #include "arena_fixture.h"
 #include "test.h"
 
 static struct cell_error err;
-
-static void setup(void)
-{
-	cell_arena_init(&arena, 0);
-	memset(&err, 0, sizeof err);
-}
 
 #define KEY "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 
@@ -66,7 +58,7 @@ static struct answer make(void)
 	return answer;
 }
 
-TEST_DEFAULTS(.before = setup, .after = arena_teardown);
+TEST_DEFAULTS(.before = arena_setup, .after = arena_teardown);
 
 TEST(each_piece_has_a_file_of_its_own)
 {

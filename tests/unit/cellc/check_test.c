@@ -2,8 +2,6 @@
 
 #include "said.h"
 
-#include <stdlib.h>
-
 #include "test.h"
 
 static struct diag *diag;
@@ -11,10 +9,6 @@ static struct diag *diag;
 static void setup(void)
 {
 	diag = said_new();
-}
-
-static void teardown(void)
-{
 }
 
 static const char *const choices[] = { "none", "raft" };
@@ -77,7 +71,7 @@ static void says(const char *text)
 	ck_assert_str_eq(said, text);
 }
 
-TEST_DEFAULTS(.before = setup, .after = teardown);
+TEST_DEFAULTS(.before = setup);
 
 TEST(what_is_right_is_not_spoken_of)
 {

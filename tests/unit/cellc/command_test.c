@@ -1,7 +1,5 @@
 #include "cellc/cmdline/command.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "arena_fixture.h"
@@ -9,12 +7,6 @@
 
 static struct command_line line;
 static struct cell_error err;
-
-static void setup(void)
-{
-	cell_arena_init(&arena, 0);
-	memset(&err, 0, sizeof err);
-}
 
 /* @files that the tests name. */
 static int on_read(void *userdata, const char *path, struct cell_arena *in,
@@ -115,7 +107,7 @@ static const struct {
 	{ "-c -- -odd.c", COMMAND_OBJECT, 1 },
 };
 
-TEST_DEFAULTS(.before = setup, .after = arena_teardown);
+TEST_DEFAULTS(.before = arena_setup, .after = arena_teardown);
 
 TEST(knows_what_is_wanted, .times = sizeof modes / sizeof *modes)
 {

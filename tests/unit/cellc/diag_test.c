@@ -1,7 +1,6 @@
 /* Messages as gcc prints them. */
 #include "help.h"
 
-#include <fcntl.h>
 #include <jansson.h>
 
 #include "test.h"

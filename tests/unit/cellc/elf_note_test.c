@@ -7,13 +7,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "scratch.h"
 #include "test.h"
 
 static struct cell_arena arena;
 static struct cell_error err;
-static char folder[] = "/tmp/cell-note.XXXXXX";
 
 static struct elf_note notes[8];
 static char *kept[8];
@@ -23,21 +22,14 @@ static char members[256];
 static void setup(void)
 {
 	cell_arena_init(&arena, 0);
-	memset(&err, 0, sizeof err);
 	n_notes = 0;
 	members[0] = '\0';
-	memcpy(folder + sizeof folder - 7, "XXXXXX", 6);
-	ck_assert_ptr_nonnull(mkdtemp(folder));
-	ck_assert_int_eq(chdir(folder), 0);
+	scratch_enter();
 }
 
 static void teardown(void)
 {
-	char command[128];
-
-	ck_assert_int_eq(chdir("/"), 0);
-	(void)snprintf(command, sizeof command, "rm -rf '%s'", folder);
-	ck_assert_int_eq(system(command), 0);
+	scratch_teardown();
 	cell_arena_deinit(&arena);
 }
 
@@ -58,17 +50,6 @@ static int on_object(void *userdata, const char *member, const uint8_t *bytes, s
 	(void)strncat(members, member, sizeof members - strlen(members) - 2);
 	(void)strcat(members, ";");
 	return elf_note_read_object(bytes, len, on_note, NULL, &err);
-}
-
-static const uint8_t *slurp(const char *path, size_t *ret_len)
-{
-	FILE *file = fopen(path, "r");
-	uint8_t *bytes = cell_arena_alloc(&arena, 1 << 20);
-
-	ck_assert_ptr_nonnull(file);
-	*ret_len = fread(bytes, 1, 1 << 20, file);
-	(void)fclose(file);
-	return bytes;
 }
 
 static const struct elf_note samples[] = {
@@ -133,9 +114,8 @@ TEST(comes_back_out_of_an_object, .times = sizeof commands / sizeof *commands)
 	if (!has_compiler(commands[_i]))
 		return;
 	compile(commands[_i]);
-	bytes = slurp("b.o", &len);
-	ck_assert_msg(elf_note_read_object(bytes, len, on_note, NULL, &err) == 0, "%s",
-		      err.text);
+	bytes = (const uint8_t *)file_get("b.o", &len);
+	ck_assert_ok(elf_note_read_object(bytes, len, on_note, NULL, &err), &err);
 	samples_are_read();
 }
 
@@ -145,7 +125,7 @@ TEST(keeps_layouts_and_drops_units_in_a_program)
 	size_t len;
 
 	compile("gcc -shared -fPIC -o b.so b.c");
-	bytes = slurp("b.so", &len);
+	bytes = (const uint8_t *)file_get("b.so", &len);
 	ck_assert_int_eq(elf_note_read_object(bytes, len, on_note, NULL, &err), 0);
 	ck_assert_uint_eq(n_notes, 1);
 	ck_assert_str_eq(kept[0], "1|struct account|b.c||");
@@ -157,7 +137,7 @@ TEST(keeps_both_in_what_is_linked_again)
 	size_t len;
 
 	compile("gcc -c b.c && ld -r -o r.o b.o");
-	bytes = slurp("r.o", &len);
+	bytes = (const uint8_t *)file_get("r.o", &len);
 	ck_assert_int_eq(elf_note_read_object(bytes, len, on_note, NULL, &err), 0);
 	samples_are_read();
 }
@@ -169,7 +149,7 @@ TEST(is_found_in_archives)
 
 	compile("echo odd >x && gcc -c b.c && cp b.o a-name-of-more-than-sixteen-bytes.o && "
 		"ar rcs b.a x a-name-of-more-than-sixteen-bytes.o b.o");
-	bytes = slurp("b.a", &len);
+	bytes = (const uint8_t *)file_get("b.a", &len);
 	ck_assert(elf_is_archive(bytes, len));
 	ck_assert_int_eq(elf_archive_each(bytes, len, on_object, NULL), 0);
 	ck_assert_uint_eq(n_notes, 6);
@@ -195,7 +175,7 @@ TEST(survives_every_cut_and_flip)
 	size_t len;
 
 	compile("gcc -c b.c");
-	bytes = slurp("b.o", &len);
+	bytes = (const uint8_t *)file_get("b.o", &len);
 	for (size_t n = 0; n < len; n++) {
 		/* Of that length exactly, so that a sanitizer sees a read behind it. */
 		copy = malloc(n ? n : 1);

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "scratch.h"
 #include "test.h"
 
 static struct scene scene;
@@ -27,18 +28,6 @@ static struct session *session;
 static const char *said;
 static const char *text; /* the spliced one; NULL after an error */
 static size_t text_len;
-
-static void write_text(const char *folder, const char *name, const char *content)
-{
-	char path[300];
-	FILE *file;
-
-	snprintf(path, sizeof path, "%s/%s", folder, name);
-	file = fopen(path, "we");
-	ck_assert_msg(file != NULL, "%s: %s", path, strerror(errno));
-	fputs(content, file);
-	ck_assert_int_eq(fclose(file), 0);
-}
 
 static const char *read_text(const char *folder, const char *name)
 {
@@ -81,7 +70,7 @@ static void setup(void)
 	shell("mkdir -m 777 %s && mkdir %s && touch %s/test.log", answers, root, home);
 	snprintf(cell, sizeof cell, "[cell]\nname = macro\nsummary = scripted\nexec = %s %s\n",
 		 test_find_program("macro_cell", program), answers);
-	write_text(scene.node.cells, "macro.cell", cell);
+	file_put(path_in(scene.node.cells, "macro.cell"), cell);
 	cell_arena_init(&arena, 0);
 	memset(off, 0, sizeof off);
 	project = (struct project){
@@ -156,14 +145,9 @@ static int expand(const char *source)
 /* The spliced text is good C, and its main() returns 0. */
 static void runs(void)
 {
-	char path[200];
-	FILE *file;
+	const char *path = path_in(home, "spliced.c");
 
-	snprintf(path, sizeof path, "%s/spliced.c", home);
-	file = fopen(path, "we");
-	ck_assert_ptr_nonnull(file);
-	ck_assert_uint_eq(fwrite(text, 1, text_len, file), text_len);
-	ck_assert_int_eq(fclose(file), 0);
+	file_put_bytes(path, text, text_len);
 	shell("gcc -std=gnu2x -Wall -Wextra -Werror -fpreprocessed -fdirectives-only -o %s/spliced "
 	      "%s && %s/spliced", home, path, home);
 }
@@ -236,8 +220,8 @@ TEST(changed_state_asks_again)
 {
 	start();
 	EXPANDS(ACCOUNT MAIN);
-	write_text(answers, "state", "migrated");
-	write_text(answers, "text", "1 + 0");
+	file_put(path_in(answers, "state"), "migrated");
+	file_put(path_in(answers, "text"), "1 + 0");
 	EXPANDS(ACCOUNT MAIN);
 	ck_assert_uint_eq(calls("expand account"), 2);
 	ck_assert_has(text, "return 1 + 0;");
@@ -254,7 +238,7 @@ TEST(changed_state_with_the_same_answer_changes_no_lock)
 	start();
 	EXPANDS(ACCOUNT MAIN);
 	before = read_text(root, ".cell/db.schema.lock");
-	write_text(answers, "state", "migrated");
+	file_put(path_in(answers, "state"), "migrated");
 	project.locked = true;
 	EXPANDS(ACCOUNT MAIN);
 	project.locked = false;
@@ -325,8 +309,8 @@ TEST(locked_shows_the_difference_and_writes_nothing)
 	EXPANDS(ACCOUNT MAIN);
 	ck_assert_str_eq(said, "");
 	before = read_text(root, ".cell/db.schema.lock");
-	write_text(answers, "state", "migrated");
-	write_text(answers, "text", "2");
+	file_put(path_in(answers, "state"), "migrated");
+	file_put(path_in(answers, "text"), "2");
 	FAILS(ACCOUNT MAIN);
 	ck_assert_has(said, "error: .cell/db.schema.lock would change, and --locked forbids that");
 	ck_assert_has(said, "note: struct account of bank.c has changed\n");
@@ -471,15 +455,16 @@ TEST(manifest_must_list_what_is_called)
 		"# 1 \"bank.c\"\n[[auth::require(role = \"x\")]] int g(int x) { return x; }\n";
 
 	start();
-	write_text(root, "bank.cell", "[cell]\nname = bank\nsummary = x\nexec = bank\n");
+	file_put(path_in(root, "bank.cell"),
+		 "[cell]\nname = bank\nsummary = x\nexec = bank\n");
 	snprintf(manifest_path, sizeof manifest_path, "%s/bank.cell", root);
 	project.manifest = manifest_path;
 	FAILS(source);
 	ck_assert_has(said, "bank.c:1:3: error: auth::require calls cell 'auth', which bank.cell does "
 			    "not list\n");
 	ck_assert_has(said, "note: add \"auth = app\" under [uses]\n");
-	write_text(root, "bank.cell",
-		   "[cell]\nname = bank\nsummary = x\nexec = bank\n[uses]\nauth = app\n");
+	file_put(path_in(root, "bank.cell"),
+		 "[cell]\nname = bank\nsummary = x\nexec = bank\n[uses]\nauth = app\n");
 	EXPANDS(source);
 }
 
@@ -487,7 +472,7 @@ TEST(another_key_is_not_trusted)
 {
 	start();
 	EXPANDS(ACCOUNT MAIN);
-	write_text(answers, "key", "ed25519:00ff");
+	file_put(path_in(answers, "key"), "ed25519:00ff");
 	FAILS(ACCOUNT MAIN);
 	ck_assert_has(said, "error: db:: is provided by cell 'celldb' with key ed25519:00ff, but this "
 			    "project trusts 'celldb' with key local\n");
@@ -498,10 +483,10 @@ TEST(another_key_is_not_trusted)
 TEST(bad_text_is_refused)
 {
 	start();
-	write_text(answers, "bad", "#include <stdio.h>\n");
+	file_put(path_in(answers, "bad"), "#include <stdio.h>\n");
 	FAILS(ACCOUNT MAIN);
 	ck_assert_has(said, "bank.c:1:10: error: db::table: refused: line 6 of its text has an #include");
-	write_text(answers, "bad", "int main(void);\n");
+	file_put(path_in(answers, "bad"), "int main(void);\n");
 	FAILS(ACCOUNT MAIN);
 	ck_assert_has(said, "declares 'main'");
 	ck_assert_int_lt(access(".cell", F_OK), 0);
@@ -510,7 +495,7 @@ TEST(bad_text_is_refused)
 TEST(degraded_is_used_once_and_kept_nowhere)
 {
 	start();
-	write_text(answers, "degraded", "");
+	file_put(path_in(answers, "degraded"), "");
 	EXPANDS(ACCOUNT MAIN);
 	ck_assert(expansion.is_degraded);
 	runs();
@@ -546,7 +531,7 @@ TEST(provisioning_comes_afterwards)
 	said = said_end(diag);
 	ck_assert_has(said, "note: created table account");
 	ck_assert_uint_eq(calls("provision table account"), 1);
-	write_text(answers, "refuse", "column 'x' holds values");
+	file_put(path_in(answers, "refuse"), "column 'x' holds values");
 	diag = said_new();
 	ck_assert_int_lt(expand_provision(&expansion, session, diag, NULL), 0);
 	said = said_end(diag);
@@ -559,7 +544,7 @@ TEST(provisioning_brings_locks_up_to_date)
 	struct diag *diag;
 
 	start();
-	write_text(answers, "next", "created");
+	file_put(path_in(answers, "next"), "created");
 	EXPANDS(ACCOUNT MAIN);
 	diag = said_new();
 	ck_assert_int_eq(expand_provision(&expansion, session, diag, NULL), 0);
@@ -576,8 +561,8 @@ TEST(provisioning_brings_locks_up_to_date)
 	project.locked = false;
 	EXPANDS(ACCOUNT MAIN);
 	/* Text that follows the state is old when it has been compiled. */
-	write_text(answers, "next", "grown");
-	write_text(answers, "text", "1 + 0");
+	file_put(path_in(answers, "next"), "grown");
+	file_put(path_in(answers, "text"), "1 + 0");
 	diag = said_new();
 	ck_assert_int_eq(expand_provision(&expansion, session, diag, NULL), 0);
 	said = said_end(diag);
@@ -595,7 +580,7 @@ TEST(remembered_expansion_is_made_again_if_provisioning_changes_it)
 	diag = said_new();
 	ck_assert_int_eq(expand_provision(&expansion, session, diag, &changed), 0);
 	ck_assert(!changed);
-	write_text(answers, "next", "created");
+	file_put(path_in(answers, "next"), "created");
 	ck_assert_int_eq(expand_provision(&expansion, session, diag, &changed), EXPAND_CHANGED);
 	ck_assert(changed);
 	said = said_end(diag);
@@ -657,16 +642,16 @@ TEST(numbers_stay_when_members_come_go_and_move)
 TEST(one_silent_provider_stops_its_own_only)
 {
 	start();
-	write_text(answers, "off", "auth");
+	file_put(path_in(answers, "off"), "auth");
 	EXPANDS(ACCOUNT MAIN);
 	FAILS("# 1 \"bank.c\"\n[[auth::require(role = \"x\")]] int g(int x) { return x; }\n");
 	ck_assert_has(said, "cell 'auth' does not answer and .cell has no answer from it\n");
 	ck_assert_has(said, "note: it said nothing for 2 s\n");
 	ck_assert_lacks(said, "run: cell run auth");
 	/* What it once said is good enough. */
-	write_text(answers, "off", "");
+	file_put(path_in(answers, "off"), "");
 	EXPANDS("# 1 \"bank.c\"\n[[auth::require(role = \"x\")]] int g(int x) { return x; }\n");
-	write_text(answers, "off", "auth");
+	file_put(path_in(answers, "off"), "auth");
 	EXPANDS("# 1 \"bank.c\"\n[[auth::require(role = \"x\")]] int g(int x) { return x; }\n");
 	ck_assert_has(said, "cell 'auth' does not answer: using the answers stored in .cell");
 	FAILS("# 1 \"bank.c\"\n[[auth::require(role = \"y\")]] int g(int x) { return x; }\n");

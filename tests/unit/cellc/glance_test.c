@@ -5,7 +5,6 @@
 
 #include "test.h"
 
-#define COUNT(array) ((int)(sizeof(array) / sizeof *(array)))
 #define NAMES_MAX    128
 
 static bool on_name(void *userdata, enum glance_kind kind, const char *name, size_t len)

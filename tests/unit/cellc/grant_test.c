@@ -1,7 +1,5 @@
 #include "cellc/expand/grant.h"
 
-#include <stdlib.h>
-
 #include "arena_fixture.h"
 #include "test.h"
 

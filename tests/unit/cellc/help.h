@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+#include "test.h"
 
 /* What is said goes to a file without a name. */
 struct caught {

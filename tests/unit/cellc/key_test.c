@@ -2,8 +2,6 @@
 
 #include "said.h"
 
-#include <stdlib.h>
-
 #include "arena_fixture.h"
 #include "test.h"
 

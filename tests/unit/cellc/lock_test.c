@@ -3,18 +3,10 @@
 
 #include "said.h"
 
-#include <stdlib.h>
-
 #include "arena_fixture.h"
 #include "test.h"
 
 static struct cell_error err;
-
-static void setup(void)
-{
-	cell_arena_init(&arena, 0);
-	memset(&err, 0, sizeof err);
-}
 
 #define HASH  "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 #define OTHER "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
@@ -41,7 +33,7 @@ static struct lock parse(const char *text)
 	return lock;
 }
 
-TEST_DEFAULTS(.before = setup, .after = arena_teardown);
+TEST_DEFAULTS(.before = arena_setup, .after = arena_teardown);
 
 TEST(writes_what_it_reads)
 {

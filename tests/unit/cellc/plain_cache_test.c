@@ -4,8 +4,6 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -13,13 +11,13 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "scratch.h"
 #include "test.h"
 
 static struct cell_arena arena;
 static struct command_line line;
 static struct compiler compiler;
 static struct plain_cache cache;
-static char folder[] = "/tmp/cell-plain-cache.XXXXXX";
 static const char *home;
 
 static void run(const char *command)
@@ -31,11 +29,8 @@ static void run(const char *command)
 static void put_aged(const char *path, const char *text, time_t seconds)
 {
 	struct timespec times[2] = { { .tv_nsec = UTIME_OMIT }, { .tv_nsec = 1 } };
-	FILE *file = fopen(path, "w");
 
-	ck_assert_ptr_nonnull(file);
-	(void)fputs(text, file);
-	ck_assert_int_eq(fclose(file), 0);
+	file_put(path, text);
 	(void)clock_gettime(CLOCK_REALTIME, &times[1]);
 	times[1].tv_sec -= seconds;
 	ck_assert_int_eq(utimensat(AT_FDCWD, path, times, 0), 0);
@@ -71,16 +66,14 @@ static void setup(void)
 	static const char *const words[] = { "gcc", NULL };
 
 	cell_arena_init(&arena, 0);
-	memcpy(folder + sizeof folder - 7, "XXXXXX", 6);
-	ck_assert_ptr_nonnull(mkdtemp(folder));
-	ck_assert_int_eq(chdir(folder), 0);
+	scratch_enter();
 	ck_assert_int_eq(mkdir("inc", 0700), 0);
 	ck_assert_int_eq(mkdir("first", 0700), 0);
 	ck_assert_int_eq(mkdir("inc/sub", 0700), 0);
 	put("b.c", "#include \"b.h\"\n");
 	put("inc/b.h", "#include <sub/s.h>\n");
 	put("inc/sub/s.h", "int s;\n");
-	home = cell_arena_printf(&arena, "%s/cache", folder);
+	home = cell_arena_printf(&arena, "%s/cache", scratch);
 	compiler = (struct compiler){
 		.path = "/usr/bin/gcc", .inner = "/usr/bin/gcc", .words = words, .n_words = 1
 	};
@@ -90,11 +83,7 @@ static void setup(void)
 
 static void teardown(void)
 {
-	char command[128];
-
-	ck_assert_int_eq(chdir("/"), 0);
-	(void)snprintf(command, sizeof command, "rm -rf '%s'", folder);
-	run(command);
+	scratch_teardown();
 	cell_arena_deinit(&arena);
 }
 
@@ -247,27 +236,17 @@ TEST(does_without_a_cache)
 
 TEST(takes_a_damaged_entry_for_none)
 {
-	char bytes[4096];
+	const char *bytes;
 	size_t len;
-	FILE *file;
 
 	store();
-	file = fopen(cache.file.path, "r");
-	ck_assert_ptr_nonnull(file);
-	len = fread(bytes, 1, sizeof bytes, file);
-	(void)fclose(file);
+	bytes = file_get(cache.file.path, &len);
 	ck_assert_uint_gt(len, 100);
 	for (size_t n = 0; n < len; n++) {
-		file = fopen(cache.file.path, "w");
-		ck_assert_ptr_nonnull(file);
-		(void)fwrite(bytes, 1, n, file);
-		(void)fclose(file);
+		file_put_bytes(cache.file.path, bytes, n);
 		ck_assert_msg(!is_clean(), "cut to %zu of %zu", n, len);
 	}
-	file = fopen(cache.file.path, "w");
-	(void)fwrite(bytes, 1, len, file);
-	(void)fputc(0, file);
-	(void)fclose(file);
+	file_put_bytes(cache.file.path, bytes, len + 1);
 	ck_assert(!is_clean());
 }
 

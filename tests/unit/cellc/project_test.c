@@ -1,33 +1,27 @@
 #include "cellc/cmdline/project.h"
 
+#include <cell/internal/path.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
+#include "scratch.h"
 #include "test.h"
 
 static struct cell_arena arena;
 static struct project project;
 static struct cell_error err;
-static char folder[] = "/tmp/cell-project.XXXXXX";
 
 static void setup(void)
 {
 	cell_arena_init(&arena, 0);
-	memset(&err, 0, sizeof err);
 	project = (struct project){ .program = "" };
-	memcpy(folder + sizeof folder - 7, "XXXXXX", 6);
-	ck_assert_ptr_nonnull(mkdtemp(folder));
+	scratch_setup();
 }
 
 static void teardown(void)
 {
-	char command[128];
-
-	(void)snprintf(command, sizeof command, "rm -rf '%s'", folder);
-	ck_assert_int_eq(system(command), 0);
+	scratch_teardown();
 	cell_arena_deinit(&arena);
 }
 
@@ -55,23 +49,23 @@ TEST_DEFAULTS(.before = setup, .after = teardown);
 
 TEST(reads_every_key)
 {
-	ck_assert_msg(parse_with("# settings\n"
-				 "[project]\n"
-				 "program = bank\n"
-				 "[build]\n"
-				 "cells = celldb, auth\n"
-				 "\ttelemetry ; and this one\n"
-				 "compiler = ccache gcc -pipe\n"
-				 "locked = yes\n"
-				 "strict = no\n"
-				 "[features]\n"
-				 "telemetry = off\n"
-				 "auth = on\n"
-				 "cache=off\n"
-				 "[order]\n"
-				 "namespaces = auth db\n",
-				 NULL) == 0,
-		      "%s", err.text);
+	ck_assert_ok(parse_with("# settings\n"
+				"[project]\n"
+				"program = bank\n"
+				"[build]\n"
+				"cells = celldb, auth\n"
+				"\ttelemetry ; and this one\n"
+				"compiler = ccache gcc -pipe\n"
+				"locked = yes\n"
+				"strict = no\n"
+				"[features]\n"
+				"telemetry = off\n"
+				"auth = on\n"
+				"cache=off\n"
+				"[order]\n"
+				"namespaces = auth db\n",
+				NULL),
+		     &err);
 	ck_assert_str_eq(project.program, "bank");
 	ck_assert_str_eq(joined(project.cells), "celldb auth telemetry");
 	ck_assert_str_eq(project.compiler, "ccache gcc -pipe");
@@ -125,25 +119,15 @@ TEST(says_where_and_what_was_meant)
 /* PATH below the folder, its text, and the folders above it. */
 static void put(const char *path, const char *text)
 {
-	char whole[256];
-	FILE *file;
+	char *whole = cell_arena_strdup(&arena, scratch_path(path));
 
-	(void)snprintf(whole, sizeof whole, "%s/%s", folder, path);
-	for (char *slash = whole + strlen(folder) + 1; (slash = strchr(slash, '/'));
-	     slash++) {
-		*slash = '\0';
-		(void)mkdir(whole, 0700);
-		*slash = '/';
-	}
-	file = fopen(whole, "w");
-	ck_assert_ptr_nonnull(file);
-	(void)fputs(text, file);
-	ck_assert_int_eq(fclose(file), 0);
+	(void)folder_create_above(whole, 0700);
+	file_put(whole, text);
 }
 
 static const char *in_folder(const char *path)
 {
-	return cell_arena_printf(&arena, "%s/%s", folder, path);
+	return cell_arena_printf(&arena, "%s/%s", scratch, path);
 }
 
 TEST(finds_the_nearest_project_above_a_source)
@@ -151,9 +135,8 @@ TEST(finds_the_nearest_project_above_a_source)
 	put(".cell/project", "[build]\ncells = far\ncompiler = clang\n");
 	put("sub/.cell/project", "[build]\ncells = near\n");
 	put("sub/deep/er/b.c", "");
-	ck_assert_msg(project_find(&project, in_folder("sub/deep/er/b.c"), NULL, &arena,
-				   &err) == 0,
-		      "%s", err.text);
+	ck_assert_ok(project_find(&project, in_folder("sub/deep/er/b.c"), NULL, &arena, &err),
+		     &err);
 	ck_assert_str_eq(project.root, in_folder("sub"));
 	ck_assert_str_eq(project.folder, in_folder("sub/.cell"));
 	ck_assert_str_eq(project.settings, in_folder("sub/.cell/project"));
@@ -179,7 +162,7 @@ TEST(does_without_a_project)
 	put(".git/HEAD", "");
 	put("src/b.c", "");
 	ck_assert_int_eq(project_find(&project, in_folder("src/b.c"), NULL, &arena, &err), 0);
-	ck_assert_str_eq(project.root, folder);
+	ck_assert_str_eq(project.root, scratch);
 	ck_assert_ptr_null(project.settings);
 	ck_assert_int_eq(project_find(&project, in_folder("nowhere/b.c"), NULL, &arena, &err),
 			 -2);

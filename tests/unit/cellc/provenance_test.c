@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "scratch.h"
 #include "test.h"
 
 #define KEY_A "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
@@ -34,8 +35,7 @@ static void put(const char *id, const char *key, const char *old)
 {
 	struct cell_error err = { .code = 0 };
 
-	ck_assert_msg(provenance_write(path, id, &key, 1, &old, old != NULL, &err) == 0, "%s",
-		      err.text);
+	ck_assert_ok(provenance_write(path, id, &key, 1, &old, old != NULL, &err), &err);
 }
 
 static bool answered(const char *id, const char *key)
@@ -75,10 +75,7 @@ TEST(what_is_damaged_says_nothing, .times = 4)
 {
 	static const char *const texts[] = { "", "program\n" KEY_A "\n", "program 0x1\n",
 					     "x\nprogram 01\n" KEY_A "\n" };
-	FILE *file = fopen(path, "we");
 
-	ck_assert_ptr_nonnull(file);
-	ck_assert_int_ge(fputs(texts[_i], file), 0);
-	ck_assert_int_eq(fclose(file), 0);
+	file_put(path, texts[_i]);
 	ck_assert(!answered("01", KEY_A));
 }

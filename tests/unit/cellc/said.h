@@ -50,8 +50,3 @@ static inline const char *said_end(struct diag *diag)
 	said_fd = -1;
 	return said_text;
 }
-
-#define ck_assert_has(text, part)                                                          \
-	ck_assert_msg(strstr((text), (part)) != NULL, "'%s' is not in:\n%s", (part), (text))
-#define ck_assert_lacks(text, part)                                                        \
-	ck_assert_msg(strstr((text), (part)) == NULL, "'%s' is in:\n%s", (part), (text))

@@ -9,6 +9,7 @@
 
 #include <cell/error.h>
 
+#include "scratch.h"
 #include "test.h"
 
 struct scene {
@@ -213,23 +214,6 @@ static const struct compiler {
 	  false },
 };
 
-static char folder[] = "/tmp/cellc-splice-XXXXXX";
-
-static void folder_make(void)
-{
-	ck_assert_ptr_nonnull(mkdtemp(folder));
-	ck_assert_int_eq(chdir(folder), 0);
-}
-
-static void folder_remove(void)
-{
-	char command[128];
-
-	snprintf(command, sizeof command, "rm -r '%s'", folder);
-	ck_assert_int_eq(chdir("/"), 0);
-	ck_assert_int_eq(system(command), 0);
-}
-
 /* Run it, all output to RET. Returns what system() does. */
 static int run(char *ret, size_t size, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
@@ -251,15 +235,6 @@ static int run(char *ret, size_t size, const char *format, ...)
 		n += k;
 	ret[n] = '\0';
 	return pclose(pipe);
-}
-
-static void write_file(const char *path, const char *text)
-{
-	FILE *file = fopen(path, "w");
-
-	ck_assert_ptr_nonnull(file);
-	fputs(text, file);
-	fclose(file);
 }
 
 static const char header[] =
@@ -305,14 +280,14 @@ static void expand(const struct compiler *compiler, const char *name, const char
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wformat-nonliteral"
 	snprintf(text, sizeof text, header, in_header);
-	write_file("cart.h", text);
+	file_put("cart.h", text);
 	snprintf(text, sizeof text, user, in_user);
 #pragma GCC diagnostic pop
 	snprintf(path, sizeof path, "%s.c", name);
-	write_file(path, text);
-	write_file("field.h", field);
-	write_file("after.h", after);
-	write_file("wrapper.h", wrapper);
+	file_put(path, text);
+	file_put("field.h", field);
+	file_put("after.h", after);
+	file_put("wrapper.h", wrapper);
 	ck_assert_msg(run(out, sizeof out, "%s %s.c -o %s.i", compiler->preprocess, name,
 			  name) == 0,
 		      "%s", out);
@@ -334,12 +309,12 @@ static void expand(const struct compiler *compiler, const char *name, const char
 	renaming.end = insertions[2].at;
 	scene_splice(&scene, &splice);
 	snprintf(path, sizeof path, "%s.x.c", name);
-	write_file(path, scene.out);
+	file_put(path, scene.out);
 	scene_close(&scene);
 	free(source);
 }
 
-TEST_DEFAULTS(.before = folder_make, .after = folder_remove, .timeout_s = 60);
+TEST_DEFAULTS(.before = scratch_enter, .after = scratch_teardown, .timeout_s = 60);
 
 TEST(generated_text_is_silent_and_runs, .times = COUNT(compilers))
 {
@@ -380,6 +355,6 @@ TEST(errors_stand_where_they_stood, .times = COUNT(compilers))
 			      strstr(out, moves ? "bad.c:11:" : "bad.c:11:45: error: "),
 		      "%s", out);
 	/* The caret is below the word. */
-	ck_assert_msg(strstr(out, "int w = undeclared_c;\n") != NULL, "%s", out);
+	ck_assert_has(out, "int w = undeclared_c;\n");
 	ck_assert_ptr_null(strstr(out, "after.h"));
 }

@@ -1,37 +1,25 @@
 /* Which edits need libclang again. unit_test.c checks that an entry keeps every detail. */
 #include "cellc/cache/tree_cache.h"
 
-#include <ftw.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <unistd.h>
 
+#include "scratch.h"
 #include "test.h"
-
-#define COUNT(array) ((int)(sizeof(array) / sizeof *(array)))
 
 static const char *const arguments[] = { "-x", "c", NULL };
 static const struct clang_options options = { .arguments = arguments, .wants_skipped = true };
 static struct cell_arena arena;
 static struct tree_cache cache;
-static char home[32];
 
 static void setup(void)
 {
 	cell_arena_init(&arena, 0);
-	(void)snprintf(home, sizeof home, "/tmp/cell-tree-cache.XXXXXX");
-	ck_assert_ptr_nonnull(mkdtemp(home));
-}
-
-static int on_file(const char *path, const struct stat *st, int kind, struct FTW *walk)
-{
-	(void)st, (void)kind, (void)walk;
-	return remove(path);
+	scratch_setup();
 }
 
 static void teardown(void)
 {
-	ck_assert_int_eq(nftw(home, on_file, 8, FTW_DEPTH | FTW_PHYS), 0);
+	scratch_teardown();
 	cell_arena_deinit(&arena);
 }
 
@@ -45,7 +33,7 @@ static struct clang_tree parse(const char *text)
 
 static bool lookup(const char *text, const struct clang_options *how, struct clang_tree *ret)
 {
-	return tree_cache_lookup(&cache, ret, text, strlen(text), how, home, &arena);
+	return tree_cache_lookup(&cache, ret, text, strlen(text), how, scratch, &arena);
 }
 
 static void store(const char *text)
@@ -136,7 +124,7 @@ TEST(misses_with_other_options_or_another_library)
 	static const char *const others[] = { "-x", "c", "-fshort-enums", NULL };
 	struct clang_options how = options;
 	struct clang_tree tree = parse("int a;"), found;
-	char *library = cell_arena_printf(&arena, "%s/libclang.so", home);
+	char *library = cell_arena_printf(&arena, "%s/libclang.so", scratch);
 
 	ck_assert_int_eq(symlink(tree.library, library), 0);
 	tree.library = library;

@@ -7,6 +7,7 @@
 
 #include "help.h"
 #include "arena_fixture.h"
+#include "scratch.h"
 #include "test.h"
 
 /* --- the key ------------------------------------------------------------------------------ */
@@ -313,14 +314,11 @@ TEST(file_that_a_declaration_may_have_left_counts)
 {
 	uint8_t there[UNIT_HASH_SIZE];
 	char path[64];
-	FILE *file;
 
 	memcpy(root + sizeof root - 7, "XXXXXX", 6);
 	ck_assert_ptr_nonnull(mkdtemp(root));
 	snprintf(path, sizeof path, "%s/shop.c", root);
-	file = fopen(path, "we");
-	ck_assert_ptr_nonnull(file);
-	fclose(file);
+	file_put(path, "");
 	circumstances_reset();
 	kept[1].declaration = "struct:account";
 	context(there, NULL);

@@ -7,6 +7,7 @@
 #include <cell/cell.h>
 #include <dlfcn.h>
 
+#include "scratch.h"
 #include "test.h"
 
 /* Those that are here are all tried: the answers must be the same. */
@@ -140,19 +141,13 @@ static char *cache_home;
 
 static void cache_make(void)
 {
-	static char folder[32];
-
-	(void)snprintf(folder, sizeof folder, "/tmp/cell-unit.XXXXXX");
-	cache_home = mkdtemp(folder);
-	ck_assert_ptr_nonnull(cache_home);
+	scratch_setup();
+	cache_home = scratch;
 }
 
 static void cache_remove(void)
 {
-	char command[64];
-
-	(void)snprintf(command, sizeof command, "rm -r %s", cache_home);
-	ck_assert_int_eq(system(command), 0);
+	scratch_teardown();
 	cache_home = NULL;
 }
 

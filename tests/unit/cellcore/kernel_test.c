@@ -40,27 +40,6 @@ static void setup(void)
 	owner.quota = kernel_quota_uid(&kernel, 0, true);
 }
 
-static void teardown(void)
-{
-	struct kernel_instance *instance;
-	struct kernel_request *request;
-	struct kernel_end end = { .is_clean = true, .reason = "over" };
-
-	broker_asker_deinit(&kernel, &owner);
-	shutdown_begin(&kernel, 0, now);
-	list_walk(instance, &kernel.instances, struct kernel_instance, in_all)
-		step_ended(&kernel, instance, &end, now);
-	while ((request = broker_next_outcome(&kernel))) {
-		broker_request_deinit(request);
-		free(request);
-	}
-	quota_unref(owner.quota);
-	ck_assert_uint_eq(kernel.links.n, 0);
-	kernel_deinit(&kernel);
-	while (n_manifests > 0)
-		cell_manifest_free(manifests[--n_manifests]);
-}
-
 /* A cell NAME whose manifest has MORE behind its name and program. */
 static struct kernel_cell *cell(const char *name, const char *more)
 {
@@ -71,8 +50,7 @@ static struct kernel_cell *cell(const char *name, const char *more)
 	int n = snprintf(text, sizeof text, "[cell]\nname = %s\nexec = /bin/%s\n%s", name,
 			 name, more);
 
-	ck_assert_msg(cell_manifest_parse(&manifest, text, (size_t)n, "x", &err) == 0, "%s",
-		      err.text);
+	ck_assert_ok(cell_manifest_parse(&manifest, text, (size_t)n, "x", &err), &err);
 	manifests[n_manifests++] = manifest;
 	made = kernel_cell_add(&kernel, name);
 	made->manifest = manifest;
@@ -113,18 +91,32 @@ static void expect(struct kernel_request *request, enum kernel_outcome outcome)
 		      outcome, request->err.text);
 }
 
+/* REQUEST goes up to the resolver as question ID, which answers with REMOTE or WHY. */
+static void answer(struct kernel_request *request, uint64_t id,
+		   const struct kernel_remote *remote, const struct cell_error *why)
+{
+	expect(request, KERNEL_ASK);
+	request->resolve_id = id;
+	broker_resolved(&kernel, id, remote, why, now);
+}
+
 static void done(struct kernel_request *request)
 {
 	broker_request_deinit(request);
 	free(request);
 }
 
+static void expect_done(struct kernel_request *request)
+{
+	expect(request, KERNEL_DONE);
+	done(request);
+}
+
 static void expect_refused(struct kernel_request *request, int code, const char *text)
 {
 	expect(request, KERNEL_REFUSED);
 	ck_assert_int_eq(request->err.code, code);
-	ck_assert_msg(strstr(request->err.text, text) != NULL, "'%s' is not in '%s'", text,
-		      request->err.text);
+	ck_assert_has(request->err.text, text);
 	done(request);
 }
 
@@ -230,6 +222,28 @@ static void all_end(void)
 		free_control(instance);
 }
 
+static void teardown(void)
+{
+	struct kernel_instance *instance;
+	struct kernel_request *request;
+	struct kernel_end end = { .is_clean = true, .reason = "over" };
+
+	all_end();
+	broker_asker_deinit(&kernel, &owner);
+	shutdown_begin(&kernel, 0, now);
+	list_walk(instance, &kernel.instances, struct kernel_instance, in_all)
+		step_ended(&kernel, instance, &end, now);
+	while ((request = broker_next_outcome(&kernel))) {
+		broker_request_deinit(request);
+		free(request);
+	}
+	quota_unref(owner.quota);
+	ck_assert_uint_eq(kernel.links.n, 0);
+	kernel_deinit(&kernel);
+	while (n_manifests > 0)
+		cell_manifest_free(manifests[--n_manifests]);
+}
+
 static void pass(uint64_t ns)
 {
 	now += ns;
@@ -288,7 +302,6 @@ TEST(what_has_come_is_not_due_any_more)
 	ck_assert_uint_eq(kernel_next_due(&kernel), later);
 	broker_asker_deinit(&kernel, &owner);
 	expect_refused(request, CELL_CANCELLED, "gone");
-	all_end();
 }
 
 TEST(those_who_wait_for_one_start_start_no_other)
@@ -302,7 +315,6 @@ TEST(those_who_wait_for_one_start_start_no_other)
 	no_work();
 	for (int i = 0; i < 10; i++)
 		expect_granted(requests[i]);
-	all_end();
 }
 
 TEST(the_one_with_the_fewest_connections_is_chosen)
@@ -317,7 +329,6 @@ TEST(the_one_with_the_fewest_connections_is_chosen)
 	ck_assert_uint_eq(expect_granted(connect_to(&owner, "greeter")), second);
 	ck_assert_uint_eq(expect_granted(connect_to(&owner, "greeter")), first);
 	ck_assert_uint_eq(expect_granted(connect_to(&owner, "greeter")), second);
-	all_end();
 }
 
 TEST(what_said_goaway_is_left_out)
@@ -345,7 +356,6 @@ TEST(what_said_goaway_is_left_out)
 	first = spawned();
 	ready(first);
 	ck_assert_uint_eq(expect_granted(request), first->id);
-	all_end();
 }
 
 TEST(a_certain_instance_can_be_asked_for)
@@ -369,7 +379,6 @@ TEST(a_certain_instance_can_be_asked_for)
 	request->instance_id = first->id;
 	broker_submit(&kernel, request, now);
 	expect_refused(request, CELL_UNAVAILABLE, "ending");
-	all_end();
 }
 
 TEST(no_spawn_starts_nothing)
@@ -429,7 +438,6 @@ TEST(a_cell_connects_only_to_what_it_uses)
 	ck_assert(!cell_channels_has(&request->channels, 2));
 	done(request);
 	ck_assert_uint_eq(kernel.refused, 1);
-	all_end();
 }
 
 TEST(a_star_counts_only_for_the_trusted)
@@ -444,7 +452,6 @@ TEST(a_star_counts_only_for_the_trusted)
 	connect_to(spy->asker, "bank");
 	ready(spawned());
 	done(broker_next_outcome(&kernel));
-	all_end();
 }
 
 TEST(the_macro_cell_reaches_providers_and_nothing_else)
@@ -467,7 +474,6 @@ TEST(the_macro_cell_reaches_providers_and_nothing_else)
 	strcpy(conf.macro, "expander");
 	expect_refused(connect_to(macro->asker, "bank"), CELL_PERMISSION_DENIED,
 		       "[uses] bank");
-	all_end();
 }
 
 TEST(only_the_owner_has_every_channel)
@@ -496,18 +502,25 @@ TEST(only_the_owner_has_every_channel)
 		       "spawn =");
 	broker_asker_deinit(&kernel, &other);
 	quota_unref(other.quota);
-	all_end();
+}
+
+/* IS_OWNER: of the node that asks. */
+static struct kernel_request *look_from(struct kernel_asker *gateway, const char *node,
+					const char *as, bool is_owner, const char *name)
+{
+	struct kernel_request *request = order(gateway, KERNEL_CONNECT, name);
+
+	snprintf(request->as_node, sizeof request->as_node, "%s", node);
+	snprintf(request->as_cell, sizeof request->as_cell, "%s", as);
+	request->as_owner = is_owner;
+	broker_submit(&kernel, request, now);
+	return request;
 }
 
 static struct kernel_request *connect_as(struct kernel_asker *asker, const char *node,
 					 const char *as, const char *name)
 {
-	struct kernel_request *request = order(asker, KERNEL_CONNECT, name);
-
-	snprintf(request->as_node, sizeof request->as_node, "%s", node);
-	snprintf(request->as_cell, sizeof request->as_cell, "%s", as);
-	broker_submit(&kernel, request, now);
-	return request;
+	return look_from(asker, node, as, false, name);
 }
 
 TEST(only_the_gateway_connects_as_others_and_only_where_they_are_served)
@@ -538,7 +551,6 @@ TEST(only_the_gateway_connects_as_others_and_only_where_they_are_served)
 	expect(request, KERNEL_GRANTED);
 	ck_assert_uint_ne(request->channels.bits[0], UINT64_MAX);
 	done(request);
-	all_end();
 }
 
 TEST(who_asks_from_elsewhere_is_told_how_a_passive_cell_starts_here)
@@ -552,20 +564,6 @@ TEST(who_asks_from_elsewhere_is_told_how_a_passive_cell_starts_here)
 	gateway = running("gateway");
 	expect_refused(connect_as(gateway->asker, "node2", "teller", "bank"),
 		       CELL_UNAVAILABLE, "`cell deploy bank --node n1`");
-	all_end();
-}
-
-/* IS_OWNER: of the node that asks. */
-static struct kernel_request *look_from(struct kernel_asker *gateway, const char *node,
-					const char *as, bool is_owner, const char *name)
-{
-	struct kernel_request *request = order(gateway, KERNEL_CONNECT, name);
-
-	snprintf(request->as_node, sizeof request->as_node, "%s", node);
-	snprintf(request->as_cell, sizeof request->as_cell, "%s", as);
-	request->as_owner = is_owner;
-	broker_submit(&kernel, request, now);
-	return request;
 }
 
 /* What it may use: 1 for APP, 4 for OPS; all others count as well. */
@@ -606,7 +604,6 @@ TEST(the_owner_of_an_observer_sees_what_cells_do_and_calls_only_those_that_serve
 		       CELL_PERMISSION_DENIED, "log.cell does not serve teller");
 	expect_refused(look_from(gateway, "node3", "", true, "log"), CELL_PERMISSION_DENIED,
 		       "add \"observers = node3\" to its node.conf");
-	all_end();
 }
 
 TEST(one_node_does_not_use_up_what_others_may_have)
@@ -631,7 +628,6 @@ TEST(one_node_does_not_use_up_what_others_may_have)
 	expect(request, KERNEL_GRANTED);
 	done(request);
 	ck_assert_uint_eq(gateway->asker->quota->used[QUOTA_CONNECTIONS], 0);
-	all_end();
 }
 
 TEST(a_cell_that_node_conf_names_may_spawn_and_retire)
@@ -646,13 +642,11 @@ TEST(a_cell_that_node_conf_names_may_spawn_and_retire)
 	request = ordered(scaler->asker, KERNEL_SPAWN, "bank");
 	bank = spawned();
 	ready(bank);
-	expect(request, KERNEL_DONE);
-	done(request);
+	expect_done(request);
 	expect_refused(ordered(bank->asker, KERNEL_SPAWN, "bank"), CELL_PERMISSION_DENIED,
 		       "bank may not spawn");
 	expect_refused(ordered(bank->asker, KERNEL_RETIRE, "autoscaler"),
 		       CELL_PERMISSION_DENIED, "bank may not spawn");
-	all_end();
 }
 
 /* ---- quotas
@@ -681,7 +675,6 @@ TEST(connections_are_charged_until_the_server_says_closed)
 	ck_assert(!link_closed(&kernel, bank->asker, link));
 	ck_assert_uint_eq(bank->n_held, 0);
 	expect_granted(connect_to(&owner, "bank"));
-	all_end();
 }
 
 TEST(nobody_closes_what_is_anothers)
@@ -699,7 +692,6 @@ TEST(nobody_closes_what_is_anothers)
 	expect_granted(request);
 	ck_assert(!link_closed(&kernel, shop->asker, link));
 	ck_assert_uint_eq(bank->n_held, 1);
-	all_end();
 }
 
 TEST(the_end_of_a_server_frees_its_clients_quota)
@@ -740,7 +732,6 @@ TEST(the_end_of_a_client_frees_nothing_yet)
 	ck_assert(link_closed(&kernel, bank->asker, link));
 	ck_assert_uint_eq(quota->used[QUOTA_CONNECTIONS], 0);
 	quota_unref(quota);
-	all_end();
 }
 
 TEST(so_many_wait_and_no_more)
@@ -755,7 +746,6 @@ TEST(so_many_wait_and_no_more)
 	ready(spawned());
 	for (int i = 0; i < 4; i++)
 		expect_granted(requests[i]);
-	all_end();
 }
 
 TEST(starts_on_demand_are_rationed)
@@ -783,7 +773,6 @@ TEST(a_full_instance_takes_no_more)
 	expect_granted(connect_to(&owner, "bank"));
 	expect_granted(connect_to(&owner, "bank"));
 	expect_refused(connect_to(&owner, "bank"), CELL_RESOURCE_EXHAUSTED, "none takes");
-	all_end();
 }
 
 /* ---- supervision
@@ -808,7 +797,6 @@ TEST(a_crash_is_restarted_after_a_while)
 	ck_assert_uint_gt(again->id, first);
 	ck_assert_uint_eq(again->cell->restarts, 1);
 	ready(again);
-	all_end();
 }
 
 TEST(connects_wait_for_a_restart)
@@ -822,7 +810,6 @@ TEST(connects_wait_for_a_restart)
 	pass(130 * MS);
 	ready(spawned());
 	expect_granted(request);
-	all_end();
 }
 
 TEST(who_waits_for_a_start_that_fails_is_told_why)
@@ -839,7 +826,6 @@ TEST(who_waits_for_a_start_that_fails_is_told_why)
 		connect, CELL_UNAVAILABLE,
 		"bank/1 ended before it was ready: exited with status 1 (`cell logs bank`)");
 	expect_refused(spawn, CELL_UNAVAILABLE, "before it was ready");
-	all_end();
 }
 
 TEST(a_start_that_fails_during_an_upgrade_is_retried_and_callers_wait)
@@ -857,7 +843,6 @@ TEST(a_start_that_fails_during_an_upgrade_is_retried_and_callers_wait)
 	is_upgrading = false;
 	ready(spawned());
 	expect_granted(connect);
-	all_end();
 }
 
 TEST(a_spawn_waits_for_the_place_of_an_instance_that_ends)
@@ -885,7 +870,6 @@ TEST(a_spawn_waits_for_the_place_of_an_instance_that_ends)
 	}
 	/* The restart of the old one is off. */
 	ck_assert_ptr_null(kernel_cell_in_state(next->cell, KERNEL_BACKOFF));
-	all_end();
 }
 
 TEST(who_is_told_to_end_while_it_starts_hears_it_when_it_is_ready)
@@ -902,7 +886,6 @@ TEST(who_is_told_to_end_while_it_starts_hears_it_when_it_is_ready)
 	ck_assert_int_eq(bank->state, KERNEL_DRAINING);
 	ended(bank, true);
 	done(broker_next_outcome(&kernel));
-	all_end();
 }
 
 TEST(not_ready_in_time_is_an_end)
@@ -954,7 +937,6 @@ TEST(a_failed_cell_stays_down_until_it_is_spawned)
 	running("bank");
 	ck_assert_ptr_null(kernel_cell_in_state(bank, KERNEL_FAILED));
 	expect_granted(connect_to(&owner, "bank"));
-	all_end();
 }
 
 TEST(a_cell_that_had_been_ready_is_never_given_up)
@@ -976,7 +958,6 @@ TEST(a_cell_that_had_been_ready_is_never_given_up)
 	pass(SECOND);
 	ready(spawned());
 	expect_granted(request);
-	all_end();
 }
 
 TEST(one_that_never_restarts_takes_callers_again_after_a_pause)
@@ -1012,10 +993,8 @@ TEST(a_fresh_instance_tells_of_a_crash_but_not_of_a_retirement)
 	request = ordered(&owner, KERNEL_RETIRE, "bank");
 	ck_assert_str_eq(kernel_instance_reason(bank), "retired");
 	ended(bank, true);
-	expect(request, KERNEL_DONE);
-	done(request);
+	expect_done(request);
 	ck_assert_str_eq(kernel_instance_reason(running("bank")), "");
-	all_end();
 }
 
 TEST(a_changed_manifest_forgives_a_failure)
@@ -1027,7 +1006,6 @@ TEST(a_changed_manifest_forgives_a_failure)
 	connect_to(&owner, "bank");
 	ready(spawned());
 	done(broker_next_outcome(&kernel));
-	all_end();
 }
 
 TEST(a_part_of_the_node_always_comes_back)
@@ -1070,7 +1048,6 @@ TEST(a_part_of_the_node_always_comes_back)
 	done(retire);
 	pass(0);
 	ready(spawned());
-	all_end();
 }
 
 TEST(who_gives_no_sign_of_life_is_killed_and_started_again)
@@ -1108,7 +1085,6 @@ TEST(who_gives_no_sign_of_life_is_killed_and_started_again)
 	ck_assert_int_eq(bank->state, KERNEL_BACKOFF);
 	ck_assert_str_eq(bank->reason,
 			 "hung: gave no sign of life for 103 s ([cell] watchdog)");
-	all_end();
 }
 
 TEST(who_has_no_pulse_or_may_hang_is_asked_nothing)
@@ -1125,7 +1101,6 @@ TEST(who_has_no_pulse_or_may_hang_is_asked_nothing)
 	pulse_expect(&kernel, batch, now);
 	ck_assert_uint_eq(kernel_next_due(&kernel), 0);
 	ck_assert_int_eq(bank->state, KERNEL_READY);
-	all_end();
 }
 
 /* The kernel notices the death first; and then a caller does. */
@@ -1146,7 +1121,6 @@ TEST(one_death_has_one_successor, .times = 2)
 	pass(SECOND);
 	no_work();
 	ck_assert_uint_eq(kernel_cell_running(bank), 1);
-	all_end();
 }
 
 TEST(a_dying_instance_counts_as_waiting_if_it_may_come_back, .times = 3)
@@ -1169,7 +1143,6 @@ TEST(a_dying_instance_counts_as_waiting_if_it_may_come_back, .times = 3)
 		kernel_instance_retire(&kernel, dying, 0, false, "retired", now);
 	kernel_instance_lost(&kernel, dying, now);
 	ck_assert_int_eq(kernel_instance_outlook(&kernel, dying), cases[_i].outlook);
-	all_end();
 }
 
 TEST(demand_starts_of_what_always_fails_end_too)
@@ -1241,8 +1214,7 @@ TEST(retire_with_kill_waits_for_nothing)
 	broker_submit(&kernel, request, now);
 	expect_work(bank, KERNEL_WORK_KILL);
 	ended(bank, false);
-	expect(request, KERNEL_DONE);
-	done(request);
+	expect_done(request);
 }
 
 TEST(retiring_all_waits_for_all)
@@ -1257,8 +1229,7 @@ TEST(retiring_all_waits_for_all)
 	ended(first, true);
 	ck_assert_ptr_null(broker_next_outcome(&kernel));
 	ended(second, true);
-	expect(request, KERNEL_DONE);
-	done(request);
+	expect_done(request);
 	expect_refused(ordered(&owner, KERNEL_RETIRE, "bank"), CELL_NOT_FOUND,
 		       "bank is not running");
 }
@@ -1270,8 +1241,7 @@ TEST(retiring_what_waits_for_a_restart_is_quick)
 	cell("bank", "");
 	ended(running("bank"), false);
 	request = ordered(&owner, KERNEL_RETIRE, "bank");
-	expect(request, KERNEL_DONE);
-	done(request);
+	expect_done(request);
 	pass(10 * SECOND);
 	no_work();
 }
@@ -1304,7 +1274,6 @@ TEST(a_connect_while_the_only_one_drains_gets_its_successor)
 	done(broker_next_outcome(&kernel));
 	ready(spawned());
 	expect_granted(request);
-	all_end();
 }
 
 /* ---- the resolver
@@ -1338,7 +1307,6 @@ TEST(unknown_names_go_up_and_lead_to_the_gateway)
 	ck_assert_str_eq(request->remote.node, "node2");
 	done(request);
 	broker_resolved(&kernel, 42, &remote, NULL, now); /* late */
-	all_end();
 }
 
 static struct kernel_request *connect_at(const char *name, const char *place)
@@ -1381,7 +1349,6 @@ TEST(a_cell_of_another_mesh_is_there_or_nowhere)
 	expect_refused(resolved_in_acme("n1", 0), CELL_INTERNAL, "not a node of mesh:acme");
 	expect_refused(resolved_in_acme("mesh:acme2:0123abcd", 0), CELL_INTERNAL,
 		       "not a node of");
-	all_end();
 }
 
 TEST(only_a_line_for_other_meshes_serves_them)
@@ -1411,7 +1378,6 @@ TEST(only_a_line_for_other_meshes_serves_them)
 	expect_channels(look_from(gateway, "mesh:acme", "", true, "tax"), 1 | 4, false);
 	expect_refused(look_from(gateway, "node2", "billing", false, "tax"),
 		       CELL_PERMISSION_DENIED, "does not serve");
-	all_end();
 }
 
 TEST(nobody_knows_is_not_found)
@@ -1421,11 +1387,8 @@ TEST(nobody_knows_is_not_found)
 
 	resolver_node();
 	request = connect_to(&owner, "bnak");
-	expect(request, KERNEL_ASK);
-	request->resolve_id = 42;
-	broker_resolved(&kernel, 42, NULL, &why, now);
+	answer(request, 42, NULL, &why);
 	expect_refused(request, CELL_NOT_FOUND, "did you mean 'bank'?");
-	all_end();
 }
 
 TEST(a_named_node_needs_no_resolver)
@@ -1447,7 +1410,6 @@ TEST(a_named_node_needs_no_resolver)
 	strcpy(request->node, conf.node);
 	broker_submit(&kernel, request, now);
 	expect_refused(request, CELL_NOT_FOUND, "no cell 'far' here");
-	all_end();
 }
 
 TEST(a_singleton_starts_where_it_runs_nowhere_else)
@@ -1459,19 +1421,14 @@ TEST(a_singleton_starts_where_it_runs_nowhere_else)
 	resolver_node();
 	cell("one", "singleton = yes\n");
 	request = connect_to(&owner, "one");
-	expect(request, KERNEL_ASK);
-	request->resolve_id = 42;
-	broker_resolved(&kernel, 42, &remote, NULL, now);
+	answer(request, 42, &remote, NULL);
 	expect(request, KERNEL_GRANTED);
 	ck_assert_str_eq(request->link->server->cell->name, "gateway");
 	done(request);
 	request = connect_to(&owner, "one");
-	expect(request, KERNEL_ASK);
-	request->resolve_id = 43;
-	broker_resolved(&kernel, 43, NULL, &why, now);
+	answer(request, 43, NULL, &why);
 	ready(spawned());
 	expect_granted(request);
-	all_end();
 }
 
 TEST(a_passive_cell_starts_only_when_told_to)
@@ -1483,16 +1440,12 @@ TEST(a_passive_cell_starts_only_when_told_to)
 	resolver_node();
 	strcpy(conf.passive, "bank");
 	request = connect_to(&owner, "bank");
-	expect(request, KERNEL_ASK);
-	request->resolve_id = 42;
-	broker_resolved(&kernel, 42, &remote, NULL, now);
+	answer(request, 42, &remote, NULL);
 	expect(request, KERNEL_GRANTED);
 	ck_assert_str_eq(request->link->server->cell->name, "gateway");
 	done(request);
 	request = connect_to(&owner, "bank");
-	expect(request, KERNEL_ASK);
-	request->resolve_id = 43;
-	broker_resolved(&kernel, 43, NULL, &why, now);
+	answer(request, 43, NULL, &why);
 	expect_refused(request, CELL_UNAVAILABLE, "bank runs nowhere");
 	request = order(&owner, KERNEL_CONNECT, "bank");
 	strcpy(request->node, conf.node);
@@ -1501,10 +1454,8 @@ TEST(a_passive_cell_starts_only_when_told_to)
 	/* Its owner may; then it is as any other. */
 	request = ordered(&owner, KERNEL_SPAWN, "bank");
 	ready(spawned());
-	expect(request, KERNEL_DONE);
-	done(request);
+	expect_done(request);
 	expect_granted(connect_to(&owner, "bank"));
-	all_end();
 }
 
 TEST(a_disabled_cell_starts_for_nobody)
@@ -1526,7 +1477,6 @@ TEST(a_disabled_cell_starts_for_nobody)
 	ended(instance, false);
 	pass(60 * SECOND);
 	no_work();
-	all_end();
 }
 
 TEST(nothing_starts_of_a_cell_that_is_gone_while_it_runs)
@@ -1548,7 +1498,6 @@ TEST(nothing_starts_of_a_cell_that_is_gone_while_it_runs)
 	expect(retire, KERNEL_DONE);
 	done(retire);
 	no_work();
-	all_end();
 }
 
 TEST(local_names_and_those_of_the_resolver_never_go_up)
@@ -1560,7 +1509,6 @@ TEST(local_names_and_those_of_the_resolver_never_go_up)
 	connect_to(&owner, "bank");
 	ready(spawned());
 	done(broker_next_outcome(&kernel));
-	all_end();
 }
 
 TEST(a_slow_resolver_is_unavailable_after_two_seconds)
@@ -1574,7 +1522,6 @@ TEST(a_slow_resolver_is_unavailable_after_two_seconds)
 	ck_assert_ptr_null(broker_next_outcome(&kernel));
 	pass(1 * MS);
 	expect_refused(request, CELL_UNAVAILABLE, "nucleus did not say within 2000 ms");
-	all_end();
 }
 
 /* Its record waits for the restart: done. */
@@ -1611,7 +1558,6 @@ TEST(who_needs_a_resolver_that_comes_back_waits_for_it)
 	expect_granted(asked);
 	broker_resolved(&kernel, 44, &remote, NULL, now);
 	expect_granted(later);
-	all_end();
 }
 
 TEST(who_needs_a_gateway_that_comes_back_waits_for_it)
@@ -1628,7 +1574,6 @@ TEST(who_needs_a_gateway_that_comes_back_waits_for_it)
 	expect(request, KERNEL_GRANTED);
 	ck_assert_str_eq(request->remote.node, "node2");
 	done(request);
-	all_end();
 }
 
 TEST(a_resolver_that_does_not_come_is_not_waited_for_without_end)
@@ -1645,7 +1590,6 @@ TEST(a_resolver_that_does_not_come_is_not_waited_for_without_end)
 	strcpy(conf.resolver, "nobody");
 	expect_refused(connect_to(&owner, "far"), CELL_UNAVAILABLE,
 		       "nobody, which knows the others");
-	all_end();
 }
 
 TEST(a_resolver_that_has_not_heard_all_is_asked_again)
@@ -1668,7 +1612,6 @@ TEST(a_resolver_that_has_not_heard_all_is_asked_again)
 	ck_assert_ptr_null(broker_next_outcome(&kernel));
 	pass(1 * MS);
 	expect_refused(request, CELL_UNAVAILABLE, "nucleus did not say");
-	all_end();
 }
 
 /* ---- askers that go
@@ -1691,7 +1634,6 @@ TEST(an_asker_that_goes_wants_nothing_any_more)
 	ready(spawned());
 	ck_assert_ptr_null(broker_next_outcome(&kernel));
 	quota_unref(client.quota);
-	all_end();
 }
 
 TEST(an_order_can_be_cancelled)
@@ -1706,7 +1648,6 @@ TEST(an_order_can_be_cancelled)
 	ck_assert(broker_cancel(&kernel, &owner, 5));
 	ck_assert(!broker_cancel(&kernel, &owner, 5));
 	expect_refused(request, CELL_CANCELLED, "cancelled");
-	all_end();
 }
 
 TEST(an_asker_s_own_deadline_counts)
@@ -1720,7 +1661,6 @@ TEST(an_asker_s_own_deadline_counts)
 	spawned();
 	pass(50 * MS);
 	expect_refused(request, CELL_DEADLINE_EXCEEDED, "did not become ready in time");
-	all_end();
 }
 
 /* ---- the node
@@ -1755,7 +1695,6 @@ TEST(boot_starts_log_resolver_gateway_and_then_the_rest)
 	ck_assert_str_eq(spawned()->cell->name, "alpha");
 	ck_assert_str_eq(spawned()->cell->name, "alpha");
 	no_work();
-	all_end();
 }
 
 TEST(boot_cells_start_so_many_at_a_time)
@@ -1781,7 +1720,6 @@ TEST(boot_cells_start_so_many_at_a_time)
 		;
 	list_walk(instance, &kernel.instances, struct kernel_instance, in_all) total++;
 	ck_assert_uint_gt(total, BOOT_AT_ONCE);
-	all_end();
 }
 
 /* The names that are told to drain now, in one string. */
@@ -1841,7 +1779,6 @@ TEST(cells_that_use_each_other_end_together)
 	shutdown_begin(&kernel, 5 * SECOND, now);
 	drains(names);
 	ck_assert_str_eq(names, "a b ");
-	all_end();
 }
 
 TEST(shutdown_is_over_when_its_time_is)
@@ -1882,7 +1819,6 @@ TEST(who_waits_is_told_that_the_node_stops)
 	spawned();
 	shutdown_begin(&kernel, SECOND, now);
 	expect_refused(request, CELL_UNAVAILABLE, "the node stops");
-	all_end();
 }
 
 TEST(ends_are_remembered_until_everybody_knows)
@@ -1923,7 +1859,6 @@ TEST(many_connections_are_found_again)
 	for (int i = 0; i < 2000; i++)
 		ck_assert(link_closed(&kernel, bank->asker, ids[i]) == (i % 2 == 1));
 	ck_assert_uint_eq(owner.quota->used[QUOTA_CONNECTIONS], 0);
-	all_end();
 }
 
 TEST(streams_go_only_to_who_takes_them)

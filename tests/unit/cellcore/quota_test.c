@@ -1,8 +1,5 @@
 #include "cellcore/quota.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "test.h"
 
 #define SECOND UINT64_C(1000000000)
@@ -13,7 +10,6 @@ static struct cell_error err;
 static void setup(void)
 {
 	list_init(&quotas);
-	memset(&err, 0, sizeof err);
 }
 
 TEST_DEFAULTS(.before = setup);

@@ -2,6 +2,7 @@
 #include "base.h"
 
 #include "celldb/engine/drop.h"
+#include "scratch.h"
 #include "test.h"
 
 static struct base base;
@@ -73,7 +74,7 @@ static void refused(const struct declared *d, const char *text, const char *memb
 
 	ck_assert_int_lt(base_alter(&base, &d->table, false, &report), 0);
 	ck_assert_ptr_nonnull(report.refusals);
-	ck_assert_msg(strstr(report.refusals->text, text) != NULL, "%s", report.refusals->text);
+	ck_assert_has(report.refusals->text, text);
 	ck_assert_str_eq(report.refusals->member, member);
 	ck_assert_str_eq(report.refusals->macro, macro);
 	ck_assert_uint_eq(base.engine->durable.generation, generation);
@@ -268,8 +269,8 @@ TEST(types_may_become_wider)
 	refused(&now, "built with account.balance as int32, which is int64 now", "balance", "table");
 	/* Whoever compiles takes the change back, which is one more. */
 	ck_assert_int_lt(base_alter_by(&base, &compiler, &now.table, false, &report), 0);
-	ck_assert_msg(strstr(report.refusals->text, "1 row has a value of 'balance' that does not fit"),
-		      "%s", report.refusals->text);
+	ck_assert_has(report.refusals->text,
+		      "1 row has a value of 'balance' that does not fit");
 	BASE_OK(&base, put(&next.table, "2", "\"Bo\"", "-7"));
 	BASE_OK(&base, base_alter_by(&base, &compiler, &now.table, false, &report));
 	ck_assert_str_eq(report.changes[0], "changed column balance of table account from int64 to int32");
@@ -475,19 +476,10 @@ TEST(many_rows_are_migrated_and_dropped_in_little_memory)
 /* Whether TEXT stands anywhere in the store's file. */
 static bool file_has(const char *text)
 {
-	FILE *file = fopen(stored_path(&base.stored, "data.mdb"), "re");
-	char *bytes;
 	size_t len;
-	bool found;
+	const char *bytes = file_get(stored_path(&base.stored, "data.mdb"), &len);
 
-	ck_assert_ptr_nonnull(file);
-	bytes = malloc(1 << 24);
-	ck_assert_ptr_nonnull(bytes);
-	len = fread(bytes, 1, 1 << 24, file);
-	fclose(file);
-	found = memmem(bytes, len, text, strlen(text)) != NULL;
-	free(bytes);
-	return found;
+	return memmem(bytes, len, text, strlen(text)) != NULL;
 }
 
 TEST(encrypted_columns_are_never_in_the_file)

@@ -1,6 +1,5 @@
 #include "chaos/capture.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "test.h"

@@ -1,6 +1,5 @@
 #include "chaos/path.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "test.h"

@@ -11,7 +11,7 @@ static struct conf parsed(const char *text)
 	struct cell_error err = { 0 };
 	struct conf conf;
 
-	ck_assert_msg(conf_parse(&conf, text, strlen(text), &err) == 0, "%s", err.text);
+	ck_assert_ok(conf_parse(&conf, text, strlen(text), &err), &err);
 	return conf;
 }
 

@@ -1,6 +1,7 @@
 /* A key-value store in a temporary folder, and ways to give it entries. */
 #pragma once
 
+#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +10,8 @@
 #include <cell/cell.h>
 
 #include "consensus/kv/kv.h"
+
+#include "scratch.h"
 
 struct keys {
 	char dir[64];
@@ -40,12 +43,9 @@ static inline void keys_init(struct keys *keys)
 
 static inline void keys_deinit(struct keys *keys)
 {
-	char command[128];
-
 	kv_close(keys->kv);
 	cell_arena_deinit(&keys->arena);
-	snprintf(command, sizeof command, "rm -r '%s'", keys->dir);
-	ck_assert_int_eq(system(command), 0);
+	scratch_remove(keys->dir);
 }
 
 static inline void keys_reopen(struct keys *keys)

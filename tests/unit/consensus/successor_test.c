@@ -2,8 +2,6 @@
 #include "consensus/member/found.h"
 #include "test.h"
 
-#include <string.h>
-
 static const struct found_record old = { .member = 7,
 					 .state = FOUND_MEMBER,
 					 .cluster = "twelve bytes\0\0\0\1",

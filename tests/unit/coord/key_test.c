@@ -3,8 +3,6 @@
 
 #include "test.h"
 
-#include <string.h>
-
 TEST(keeps_a_name_apart_from_longer_ones)
 {
 	struct key a = key_of_name(COORD_KIND_MUTEX, "a");

@@ -1,30 +1,14 @@
 /* Whole nodes on the simulated network: the wire, its limits, and nodes that lie. */
 #include "help.h"
+#include "net_fixture.h"
 
 #include "dht/kad/storage.h"
 #include "tests/dht/net.h"
 
 #include <stdio.h>
 
-static struct latency *latency;
-static struct net *net;
-static struct net_value value;
-
-static void before(void)
-{
-	latency = latency_random(16, 40, 10, 1);
-	net = net_new(1, latency);
-	net_value_init(&value, 0);
-}
-
-static void after(void)
-{
-	net_free(net);
-	latency_free(latency);
-}
-
 #define NODE_TEST(claim, ...)                                                                \
-	TEST(claim, .before = before, .after = after, .timeout_s = 60, __VA_ARGS__)
+	TEST(claim, .before = net_setup, .after = net_teardown, .timeout_s = 60, __VA_ARGS__)
 
 static struct net_put *put_now(struct net_node *node, struct kad_put_options options)
 {

@@ -1,5 +1,6 @@
 /* Nodes with wrong clocks, on the simulated network. */
 #include "help.h"
+#include "net_fixture.h"
 
 #include "dht/warning.h"
 #include "tests/dht/net.h"
@@ -7,24 +8,8 @@
 #define TWO_HOURS_MS ((int64_t)(2 * HOUR_MS))
 #define MINUTE_US    (60 * KAD_SECOND_US)
 
-static struct latency *latency;
-static struct net *net;
-static struct net_value value;
-
-static void before(void)
-{
-	latency = latency_random(16, 40, 10, 1);
-	net = net_new(1, latency);
-	net_value_init(&value, 0);
-}
-
-static void after(void)
-{
-	net_free(net);
-	latency_free(latency);
-}
-
-#define SKEW_TEST(claim, ...) TEST(claim, .before = before, .after = after, __VA_ARGS__)
+#define SKEW_TEST(claim, ...)                                                                \
+	TEST(claim, .before = net_setup, .after = net_teardown, __VA_ARGS__)
 
 static struct net_node *join_with(int64_t ahead_ms)
 {

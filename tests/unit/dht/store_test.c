@@ -1,4 +1,5 @@
 #include "help.h"
+#include "scratch.h"
 
 #include "dht/conf.h"
 #include "dht/kad/storage.h"
@@ -27,14 +28,6 @@ static struct cell_call *call;
 static struct store *store;
 static struct kad_map *map;
 
-static const char *path_of(const char *folder, const char *name)
-{
-	static char path[PATH_MAX];
-
-	(void)snprintf(path, sizeof path, "%s/%s", folder, name);
-	return path;
-}
-
 static void open_store(void)
 {
 	call = cell_open("test");
@@ -60,7 +53,7 @@ static void after(void)
 {
 	close_store();
 	for (size_t i = 0; i < sizeof files / sizeof *files; i++)
-		(void)remove(path_of(dir, files[i]));
+		(void)remove(path_in(dir, files[i]));
 	ck_assert_int_eq(rmdir(dir), 0);
 }
 
@@ -173,11 +166,11 @@ STORE_TEST(the_files_of_format_1_open_whole)
 	struct conf conf;
 	ssize_t len;
 
-	ck_assert_int_eq(mkdir(path_of(dir, "store"), 0700), 0);
+	ck_assert_int_eq(mkdir(path_in(dir, "store"), 0700), 0);
 	for (size_t i = 0; i < 2; i++) {
-		cell_cleanup(fd_close) int fd = creat(path_of(dir, files[i]), 0600);
+		cell_cleanup(fd_close) int fd = creat(path_in(dir, files[i]), 0600);
 
-		len = file_read(path_of(SAMPLE, files[i]), text, sizeof text);
+		len = file_read(path_in(SAMPLE, files[i]), text, sizeof text);
 		ck_assert_int_gt(len, 0);
 		ck_assert_int_eq(fd_write_all(fd, text, (size_t)len), 0);
 	}

@@ -2,13 +2,13 @@
  * What two gateways owe several connections at once, and one whose link is lost. The rules of
  * calls, which they must not change, are in ../libcell/call_test.c.
  */
+#include "child.h"
 #include "duo.h"
 #include "gateways.h"
 
 #include <cell/internal/clock.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/wait.h>
 
 #include "test.h"
@@ -16,15 +16,6 @@
 /* More than all buffers on the way hold; the second is the most that a message may have. */
 #define MUCH         ((size_t)32 << 20)
 #define MUCH_AT_ONCE ((size_t)15 << 20)
-
-static const struct cell_method *method(const char *name)
-{
-	for (size_t i = 0; i < trial_service.n_methods; i++)
-		if (strcmp(trial_service.methods[i].name, name) == 0)
-			return &trial_service.methods[i];
-	ck_abort_msg("no method %s", name);
-	return NULL;
-}
 
 /* ---- several --------------------------------------------------------------- */
 
@@ -50,13 +41,9 @@ static void start_pairs(enum duo_link link)
 static void stop_pairs(void)
 {
 	for (int i = 0; i < N_PAIRS; i++) {
-		int status;
-
 		cell_close(clients[i]);
 		(void)kill(servers[i].server_pid, SIGTERM);
-		ck_assert_int_eq(waitpid(servers[i].server_pid, &status, 0),
-				 servers[i].server_pid);
-		ck_assert_int_eq(status, 0);
+		ck_assert_exited(child_wait(servers[i].server_pid), 0);
 	}
 	duo_stop_gateways(gateways);
 }
@@ -76,7 +63,7 @@ static struct cell_future ask_for_much(struct cell_call *call)
 {
 	static struct cell_ref ref = CELL_REF("trial");
 	struct cell_future future =
-		cell_invoke_start(call, &ref, method("Make"),
+		cell_invoke_start(call, &ref, trial_method("Make"),
 				  &(struct trial_many_request){ .size = MUCH });
 
 	ck_assert_int_eq(cell_sleep_ms(call, 1), 0);
@@ -89,7 +76,7 @@ static struct cell_future say_much(struct cell_call *call)
 	static struct cell_ref ref = CELL_REF("trial");
 	uint8_t *bytes = cell_arena_calloc(cell_arena(call), 1, MUCH_AT_ONCE);
 	struct cell_future future =
-		cell_invoke_start(call, &ref, method("Once"),
+		cell_invoke_start(call, &ref, trial_method("Once"),
 				  &(struct trial_blob){ .n_data = MUCH_AT_ONCE,
 							.data = bytes });
 

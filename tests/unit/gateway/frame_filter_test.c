@@ -6,10 +6,10 @@
 
 #include "libcell/call/callstate.h"
 #include "libcell/transport/sock.h"
+#include "child.h"
 #include "trial.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -280,12 +280,9 @@ static struct refuser join_refused(struct cell_call *client, const struct cell_e
 /* A client hears of goaway when it looks, and then closes. */
 static void must_have_answered(struct cell_call *client, struct refuser refuser)
 {
-	int status;
-
 	ck_assert_int_eq(cell_wait_readable(client, refuser.alive), 0);
 	(void)close(refuser.alive);
-	ck_assert_int_eq(waitpid(refuser.pid, &status, 0), refuser.pid);
-	ck_assert_msg(WIFEXITED(status) && WEXITSTATUS(status) == 0, "ended with %#x", status);
+	ck_assert_exited(child_wait(refuser.pid), 0);
 }
 
 TEST(a_client_learns_why_and_connects_anew)

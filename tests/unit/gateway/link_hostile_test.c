@@ -5,7 +5,7 @@
 #include "link_ends.h"
 
 #include <arpa/inet.h>
-#include <errno.h>
+#include <cell/internal/clock.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/socket.h>
@@ -89,9 +89,9 @@ static void setup_crowd(void)
 	setup();
 	link_listener_close(listener);
 	crowd = (struct crowd){ 0 };
-	ck_assert_msg(link_listen(&listener, loop, "127.0.0.1:0", &server.identity, on_crowd,
-				  NULL, &err) == 0,
-		      "%s", err.text);
+	ck_assert_ok(link_listen(&listener, loop, "127.0.0.1:0", &server.identity, on_crowd,
+				 NULL, &err),
+		     &err);
 }
 
 /* A bare socket, connected to the listener. */
@@ -286,10 +286,7 @@ static void server_kill(pid_t pid)
 
 static double seconds(void)
 {
-	struct timespec now;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &now);
-	return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
+	return (double)clock_ns(CLOCK_MONOTONIC) / 1e9;
 }
 
 TEST(the_death_of_the_other_process_is_seen_within_a_second,
@@ -322,7 +319,6 @@ TEST(a_process_that_was_started_anew_says_so)
 	server_kill(pid);
 	pid = server_fork(address, address);
 	run_until(client.is_down);
-	ck_assert_msg(strstr(client.why.text, ": it has restarted"), "%s",
-		      client.why.text);
+	ck_assert_has(client.why.text, ": it has restarted");
 	server_kill(pid);
 }

@@ -151,9 +151,9 @@ static void dial_to(const char *address)
 {
 	struct cell_error err;
 
-	ck_assert_msg(link_connect(&client.link, loop, (enum link_transport)transport,
-				   address, &client.identity, &events, &client, &err) == 0,
-		      "%s", err.text);
+	ck_assert_ok(link_connect(&client.link, loop, (enum link_transport)transport, address,
+				  &client.identity, &events, &client, &err),
+		     &err);
 	run_until((client.is_up && server.is_up) || client.is_down);
 	ck_assert_msg(!client.is_down, "%s", client.why.text);
 }

@@ -27,8 +27,7 @@ static struct link_listener *listen_at(const char *address, const struct identit
 	struct link_listener *it;
 	struct cell_error err;
 
-	ck_assert_msg(link_listen(&it, loop, address, identity, on_accept, NULL, &err) == 0,
-		      "%s", err.text);
+	ck_assert_ok(link_listen(&it, loop, address, identity, on_accept, NULL, &err), &err);
 	return it;
 }
 
@@ -127,8 +126,7 @@ CASE(a_client_that_was_started_anew_says_so)
 	pid = client_fork(address, false);
 	run_until(server.is_down);
 	client_kill(pid);
-	ck_assert_msg(strstr(server.why.text, ": it has restarted"), "%s",
-		      server.why.text);
+	ck_assert_has(server.why.text, ": it has restarted");
 }
 
 /* ---- a relay ---- */

@@ -46,7 +46,7 @@ TEST(a_server_that_is_not_trusted_is_refused,
 		       link_listener_address(listener), key);
 	ck_assert_str_eq(client.why.text, expected);
 	ck_assert_int_eq(client.why.code, CELL_UNAUTHENTICATED);
-	ck_assert_msg(strstr(server.why.text, "it refused us"), "%s", server.why.text);
+	ck_assert_has(server.why.text, "it refused us");
 }
 
 TEST(a_client_that_is_not_trusted_learns_so,
@@ -61,11 +61,10 @@ TEST(a_client_that_is_not_trusted_learns_so,
 	ck_assert(!client.is_up && !server.is_up);
 	identity_print(key, client.identity.key);
 	ck_assert_int_eq(server.why.code, CELL_UNAUTHENTICATED);
-	ck_assert_msg(strstr(server.why.text, key), "%s", server.why.text);
+	ck_assert_has(server.why.text, key);
 	ck_assert_int_eq(client.why.code, CELL_PERMISSION_DENIED);
-	ck_assert_msg(strstr(client.why.text, "it refused us: our key ed25519:"), "%s",
-		      client.why.text);
-	ck_assert_msg(strstr(client.why.text, key), "%s", client.why.text);
+	ck_assert_has(client.why.text, "it refused us: our key ed25519:");
+	ck_assert_has(client.why.text, key);
 }
 
 TEST(who_closes_says_why_after_all_that_was_sent,
@@ -78,10 +77,9 @@ TEST(who_closes_says_why_after_all_that_was_sent,
 	run_until(client.is_down && server.is_down);
 	ck_assert_uint_eq(server.n_received[3], 300000);
 	ck_assert_int_eq(client.why.code, CELL_CANCELLED);
-	ck_assert_msg(strstr(client.why.text, ": going home"), "%s", client.why.text);
+	ck_assert_has(client.why.text, ": going home");
 	ck_assert_int_eq(server.why.code, CELL_UNAVAILABLE);
-	ck_assert_msg(strstr(server.why.text, ": closed by the other end: going home"), "%s",
-		      server.why.text);
+	ck_assert_has(server.why.text, ": closed by the other end: going home");
 }
 
 TEST(who_makes_work_waits_while_others_have_their_turn,
@@ -114,7 +112,7 @@ TEST(a_link_may_be_closed_while_it_delivers,
 	send_bytes(&client, 1, 100000);
 	run_until(client.is_down && server.is_down);
 	ck_assert_uint_lt(server.n_received[1], 100000);
-	ck_assert_msg(strstr(client.why.text, "enough"), "%s", client.why.text);
+	ck_assert_has(client.why.text, "enough");
 }
 
 TEST(much_passes_both_ways_at_once, .from = LINK_QUIC, .to = LINK_TLS + 1)

@@ -2,6 +2,7 @@
  * What a member of the mesh can do whose gateway is not ours: it says whatever it likes, and
  * the others go on.
  */
+#include "child.h"
 #include "gateways.h"
 
 #include "gateway/carry.h"
@@ -184,9 +185,9 @@ static void link_up_at(struct liar *liar, const char *name, const char *at)
 
 	*liar = (struct liar){ .name = name, .next_id = 1 };
 	gateways_identify(&liar->identity, name);
-	ck_assert_msg(link_connect(&liar->link, loop, LINK_TLS, at, &liar->identity, &events,
-				   liar, &err) == 0,
-		      "%s", err.text);
+	ck_assert_ok(link_connect(&liar->link, loop, LINK_TLS, at, &liar->identity, &events,
+				  liar, &err),
+		     &err);
 	run_until(liar->is_up);
 }
 
@@ -219,12 +220,9 @@ static void setup(void)
 
 static void teardown(void)
 {
-	int status;
-
 	ck_assert_int_eq(kill(victim, 0), 0);
 	(void)kill(victim, SIGKILL);
-	ck_assert_int_eq(waitpid(victim, &status, 0), victim);
-	ck_assert(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
+	ck_assert_killed(child_wait(victim), SIGKILL);
 }
 
 TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 30);

@@ -160,8 +160,8 @@ static void carry(void)
 		any = false;
 		for (unsigned lane = 0; lane < MUX_LANES; lane++) {
 			any = any || a.n[lane] || b.n[lane];
-			ck_assert_msg(carry_lane(&a, lane) == 0, "%s", err.text);
-			ck_assert_msg(carry_lane(&b, lane) == 0, "%s", err.text);
+			ck_assert_ok(carry_lane(&a, lane), &err);
+			ck_assert_ok(carry_lane(&b, lane), &err);
 		}
 	}
 }

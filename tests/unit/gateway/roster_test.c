@@ -64,8 +64,8 @@ static void on_send(void *userdata, const uint8_t *bytes, size_t len)
 	ck_assert_int_lt(depth, 8);
 	memcpy(copy, bytes, len);
 	depth++;
-	ck_assert_msg(roster_take(roster[pair[1]], copy, len, 5000, on_send, back, &err) == 0,
-		      "%s", err.text);
+	ck_assert_ok(roster_take(roster[pair[1]], copy, len, 5000, on_send, back, &err),
+		     &err);
 	depth--;
 }
 
@@ -82,7 +82,7 @@ static void join(int host, int guest)
 	char name[] = "node0";
 
 	name[4] = (char)('0' + guest);
-	ck_assert_msg(add(host, guest, name) == 0, "%s", err.text);
+	ck_assert_ok(add(host, guest, name), &err);
 	ck_assert_int_eq(roster_join(roster[guest], identity[host].key, bytes,
 				     roster_welcome(roster[host], identity[guest].key, bytes),
 				     &err),

@@ -119,7 +119,7 @@ static void restart(int node)
 	char *text = store_print_roster(roster[node]);
 
 	begin(node);
-	ck_assert_msg(store_parse_roster(roster[node], text, &err) == 0, "%s", err.text);
+	ck_assert_ok(store_parse_roster(roster[node], text, &err), &err);
 	free(text);
 }
 

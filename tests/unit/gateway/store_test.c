@@ -10,22 +10,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "scratch.h"
 #include "test.h"
 
-static char folder[] = "/tmp/gateway-store-XXXXXX";
 static struct identity us, them;
 static struct roster *roster;
 static struct store *store;
 static struct cell_call *call;
 static struct cell_error err;
-
-static const char *path_of(const char *name)
-{
-	static char path[128];
-
-	(void)snprintf(path, sizeof path, "%s/%s", folder, name);
-	return path;
-}
 
 static struct roster *new_roster(void)
 {
@@ -39,12 +31,11 @@ static void set_up(void)
 {
 	static const uint8_t seed[2][IDENTITY_KEY_SIZE] = { { 1 }, { 2 } };
 
-	memcpy(strrchr(folder, '-'), "-XXXXXX", 8);
-	ck_assert_ptr_nonnull(mkdtemp(folder));
+	scratch_setup();
 	identity_from_seed(&us, seed[0]);
 	identity_from_seed(&them, seed[1]);
 	roster = new_roster();
-	ck_assert_int_eq(store_open(&store, folder, &err), 0);
+	ck_assert_int_eq(store_open(&store, scratch, &err), 0);
 	call = cell_open("store-test");
 	ck_assert_ptr_nonnull(call);
 }
@@ -54,29 +45,9 @@ static void tear_down(void)
 	store_close(store);
 	roster_free(roster);
 	cell_close(call);
-	(void)unlink(path_of("members"));
-	(void)unlink(path_of("gateway.conf"));
-	ck_assert_int_eq(rmdir(folder), 0);
-}
-
-static void put(const char *name, const char *text)
-{
-	FILE *file = fopen(path_of(name), "w");
-
-	ck_assert_ptr_nonnull(file);
-	ck_assert_int_ge(fputs(text, file), 0);
-	ck_assert_int_eq(fclose(file), 0);
-}
-
-static char *get(const char *name)
-{
-	static char text[8192];
-	FILE *file = fopen(path_of(name), "r");
-
-	ck_assert_ptr_nonnull(file);
-	text[fread(text, 1, sizeof text - 1, file)] = '\0';
-	(void)fclose(file);
-	return text;
+	(void)unlink(scratch_path("members"));
+	(void)unlink(scratch_path("gateway.conf"));
+	ck_assert_int_eq(rmdir(scratch), 0);
 }
 
 static void add_them(void)
@@ -118,14 +89,14 @@ TEST(what_was_written_is_read)
 	ck_assert(again.is_discoverable);
 	ck_assert_int_eq(again.transport, LINK_QUIC);
 
-	ck_assert_msg(store_read_roster(store, other, &err) == 0, "%s", err.text);
+	ck_assert_ok(store_read_roster(store, other, &err), &err);
 	member = roster_find_name(other, "node2");
 	ck_assert_ptr_nonnull(member);
 	ck_assert_mem_eq(member, roster_find_name(roster, "node2"), sizeof *member);
 	ck_assert_mem_eq(roster_self(other), roster_self(roster), sizeof *member);
-	ck_assert_int_eq(stat(path_of("members"), &st), 0);
+	ck_assert_int_eq(stat(scratch_path("members"), &st), 0);
 	ck_assert_int_eq(st.st_mode & 0777, 0600);
-	ck_assert_int_eq(access(path_of("members.new"), F_OK), -1);
+	ck_assert_int_eq(access(scratch_path("members.new"), F_OK), -1);
 	roster_free(other);
 }
 
@@ -145,12 +116,12 @@ static void refuse_members(const char *text, const char *says)
 {
 	struct roster *other = new_roster();
 
-	put("members", text);
+	file_put(scratch_path("members"), text);
 	ck_assert_int_lt(store_read_roster(store, other, &err), 0);
-	ck_assert_msg(strncmp(err.text, folder, strlen(folder)) == 0 &&
+	ck_assert_msg(strncmp(err.text, scratch, strlen(scratch)) == 0 &&
 			      strstr(err.text, says),
 		      "'%s' is not '%s'", err.text, says);
-	ck_assert_str_eq(get("members"), text);
+	ck_assert_str_eq(file_get(scratch_path("members"), NULL), text);
 	roster_free(other);
 }
 
@@ -167,20 +138,22 @@ TEST(what_makes_no_sense_is_refused_by_line)
 	ck_assert_int_eq(store_write_roster(store, call, roster, &err), 0);
 
 	/* Somebody gives a node another name: its signature does not say so. */
-	(void)snprintf(text, sizeof text, "%s", get("members"));
+	(void)snprintf(text, sizeof text, "%s", file_get(scratch_path("members"), NULL));
 	at = strstr(text, "\nnode2 ");
 	at[5] = '3';
 	refuse_members(text, at == strstr(text, "\nnode3 ") && strstr(text, "\nnode1 ") < at
 				     ? "/members:5: node3: the signature is wrong"
 				     : "/members:4: node3: the signature is wrong");
 
-	put("gateway.conf", "listen = 0.0.0.0:1\ndiscoverable = perhaps\n");
+	file_put(scratch_path("gateway.conf"),
+		 "listen = 0.0.0.0:1\ndiscoverable = perhaps\n");
 	ck_assert_int_eq(store_read_settings(store, &settings, &err), CELL_INVALID_ARGUMENT);
-	ck_assert_msg(strstr(err.text, "/gateway.conf:2:1: ") != NULL, "%s", err.text);
+	ck_assert_has(err.text, "/gateway.conf:2:1: ");
 	ck_assert_str_eq(settings.listen, "");
 
 	/* As editors of other systems save it. */
-	put("gateway.conf", "\xef\xbb\xbflisten = 0.0.0.0:1\rdiscoverable = yes\r");
+	file_put(scratch_path("gateway.conf"),
+		 "\xef\xbb\xbflisten = 0.0.0.0:1\rdiscoverable = yes\r");
 	ck_assert_int_eq(store_read_settings(store, &settings, &err), 0);
 	ck_assert_str_eq(settings.listen, "0.0.0.0:1");
 }
@@ -215,15 +188,15 @@ TEST(a_failed_write_leaves_the_old_file)
 	char before[8192];
 
 	ck_assert_int_eq(store_write_roster(store, call, roster, &err), 0);
-	(void)snprintf(before, sizeof before, "%s", get("members"));
-	ck_assert_int_eq(mkdir(path_of("members.new"), 0700), 0);
+	(void)snprintf(before, sizeof before, "%s", file_get(scratch_path("members"), NULL));
+	ck_assert_int_eq(mkdir(scratch_path("members.new"), 0700), 0);
 	add_them();
 	ck_assert_int_eq(store_write_roster(store, call, roster, &err), -EISDIR);
 	ck_assert_msg(strstr(err.text, "members") == err.text, "%s", err.text);
-	ck_assert_str_eq(get("members"), before);
-	ck_assert_int_eq(rmdir(path_of("members.new")), 0);
+	ck_assert_str_eq(file_get(scratch_path("members"), NULL), before);
+	ck_assert_int_eq(rmdir(scratch_path("members.new")), 0);
 	ck_assert_int_eq(store_write_roster(store, call, roster, &err), 0);
-	ck_assert_ptr_nonnull(strstr(get("members"), "\nnode2 "));
+	ck_assert_ptr_nonnull(strstr(file_get(scratch_path("members"), NULL), "\nnode2 "));
 }
 
 static void write_task(struct cell_call *task, void *userdata)
@@ -249,7 +222,7 @@ TEST(who_waits_for_the_disk_outlives_the_store)
 	pthread_t reader;
 
 	/* It is opened when somebody reads: until then the disk hangs. */
-	strcpy(path, path_of("members.new"));
+	strcpy(path, scratch_path("members.new"));
 	ck_assert_int_eq(mkfifo(path, 0600), 0);
 	ck_assert_int_eq(cell_spawn_task(call, write_task, &result), 0);
 	ck_assert_int_eq(cell_sleep_ms(call, 1), 0);

@@ -7,6 +7,7 @@
 #include <sys/time.h>
 #include <sys/wait.h>
 
+#include "child.h"
 #include "test.h"
 
 #define LEN ((size_t)8 << 20)
@@ -33,7 +34,7 @@ TEST(writes_all_though_signals_cut_it)
 {
 	struct sigaction action = { .sa_handler = on_alarm }; /* no SA_RESTART */
 	struct itimerval often = { .it_interval.tv_usec = 1000, .it_value.tv_usec = 1000 };
-	int pipes[2], status;
+	int pipes[2];
 	pid_t pid;
 
 	for (size_t i = 0; i < LEN; i++)
@@ -46,8 +47,7 @@ TEST(writes_all_though_signals_cut_it)
 	ck_assert_int_eq(setitimer(ITIMER_REAL, &often, NULL), 0);
 	ck_assert_int_eq(fd_write_all(pipes[1], bytes, LEN), 0);
 	ck_assert_int_eq(setitimer(ITIMER_REAL, &(struct itimerval){ 0 }, NULL), 0);
-	ck_assert_int_eq(waitpid(pid, &status, 0), pid);
-	ck_assert_int_eq(status, 0);
+	ck_assert_exited(child_wait(pid), 0);
 	fd_close(&pipes[0]);
 	fd_close(&pipes[1]);
 }

@@ -1,7 +1,5 @@
 #include <cell/internal/hash.h>
 
-#include <stdlib.h>
-
 #include "test.h"
 
 #define N 1000

@@ -1,7 +1,6 @@
 #include "launch/conf.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "test.h"
@@ -13,7 +12,6 @@ static struct inifile_warning warning;
 static void setup(void)
 {
 	conf_init(&conf);
-	memset(&err, 0, sizeof err);
 }
 
 static int parse(const char *text)
@@ -34,9 +32,11 @@ TEST(the_defaults_make_a_node)
 
 TEST(reads_what_a_node_is)
 {
-	ck_assert_msg(parse("[node]\nname = n1\nresolver = nucleus\ngateway = gateway\nlog = log\n"
-			    "spawn = autoscaler nucleus\ntrusted = gateway\ncells = /a:/b\n"
-			    "sandbox = none\n") == 0, "%s", err.text);
+	ck_assert_ok(
+		parse("[node]\nname = n1\nresolver = nucleus\ngateway = gateway\nlog = log\n"
+		      "spawn = autoscaler nucleus\ntrusted = gateway\ncells = /a:/b\n"
+		      "sandbox = none\n"),
+		&err);
 	ck_assert_str_eq(conf.node, "n1");
 	ck_assert_str_eq(conf.resolver, "nucleus");
 	ck_assert_str_eq(conf.cells, "/a:/b");
@@ -51,10 +51,11 @@ TEST(reads_what_a_node_is)
 
 TEST(reads_quotas_of_kinds_and_of_owners)
 {
-	ck_assert_msg(parse("[quota]\nconnections = 10\n[quota owner]\nconnections = 4096\n"
-			    "[quota greeter]\nring-bytes = 1G\nactivations = 3\n"
-			    "[quota uid:1000]\npending = 7\n[quota node]\nconnections = 20\n"
-			    "[quota node:node2]\npending = 8\n") == 0, "%s", err.text);
+	ck_assert_ok(parse("[quota]\nconnections = 10\n[quota owner]\nconnections = 4096\n"
+			   "[quota greeter]\nring-bytes = 1G\nactivations = 3\n"
+			   "[quota uid:1000]\npending = 7\n[quota node]\nconnections = 20\n"
+			   "[quota node:node2]\npending = 8\n"),
+		     &err);
 	ck_assert_uint_eq(conf.limits.max[QUOTA_CONNECTIONS], 10);
 	ck_assert_uint_eq(conf.limits_owner.max[QUOTA_CONNECTIONS], 4096);
 	ck_assert_uint_eq(conf.limits_boot.max[QUOTA_CONNECTIONS], 256);
@@ -89,8 +90,7 @@ TEST(a_name_in_a_comment_is_no_observer)
 		parse("[node]\nobservers = ops  # b1\n  audit ; b2\ncells = /a #b\n"), 0);
 	ck_assert_str_eq(conf.observers, "ops audit");
 	ck_assert_str_eq(conf.cells, "/a #b");
-	ck_assert_ptr_nonnull(
-		strstr(warning.text, "node.conf:4:12: this '#' is part of 'cells'"));
+	ck_assert_has(warning.text, "node.conf:4:12: this '#' is part of 'cells'");
 }
 
 static const char *const wrong[] = {

@@ -3,12 +3,13 @@
  * the control protocol by themselves.
  */
 #include "cellcore/kernel.h"
+#include "child.h"
+#include "scratch.h"
 #include "test_node.h"
 
 #include <cell/defaults.h>
 #include <cell/internal/clock.h>
 #include <dirent.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -27,7 +28,6 @@ static struct cell_error err;
 static void setup(void)
 {
 	test_node_init(&node);
-	memset(&err, 0, sizeof err);
 }
 
 static void teardown(void)
@@ -39,7 +39,7 @@ static int connect_to(const char *cell)
 {
 	int life;
 
-	ck_assert_msg(test_node_connect(&node, cell, &life, &err) == 0, "%s", err.text);
+	ck_assert_ok(test_node_connect(&node, cell, &life, &err), &err);
 	return life;
 }
 
@@ -62,7 +62,7 @@ static void expect_error(int r, int code, const char *text)
 {
 	ck_assert_msg(r == code, "%s, not %s: %s", cell_status_name(r), cell_status_name(code),
 		      err.text);
-	ck_assert_msg(strstr(err.text, text) != NULL, "'%s' is not in '%s'", text, err.text);
+	ck_assert_has(err.text, text);
 }
 
 /* Answers come just before what they were made of is closed. */
@@ -140,7 +140,7 @@ TEST(many_connections_wait_for_a_cell_that_is_busy)
 	test_node_conf(&node, "[quota owner]\nconnections = 1024\nring-bytes = 1G\n");
 	test_node_cell(&node, "greeter", "", "");
 	test_node_start(&node);
-	ck_assert_msg(spawn("greeter", &info) == 0, "%s", err.text);
+	ck_assert_ok(spawn("greeter", &info), &err);
 	ck_assert_uint_gt(info.pid, 0);
 	ck_assert_int_eq(kill((pid_t)info.pid, SIGSTOP), 0);
 	for (int i = 0; i < 600; i++)
@@ -204,7 +204,7 @@ TEST(a_manifest_that_is_wrong_says_where)
 	expect_error(spawn("bad", &info), CELL_FAILED_PRECONDITION, "restart");
 	/* Mended, it works at once. */
 	test_node_cell(&node, "bad", "", "restart = never\n");
-	ck_assert_msg(spawn("bad", &info) == 0, "%s", err.text);
+	ck_assert_ok(spawn("bad", &info), &err);
 }
 
 /* ---- supervision ------------------------------------------------------------------------------ */
@@ -308,7 +308,7 @@ static int stream_to(const char *cell)
 	int fd;
 
 	snprintf(path, sizeof path, "%s/cells/%s.sock", node.rundir, cell);
-	ck_assert_msg(sock_connect(&fd, path, SOCK_STREAM, 1000, &err) == 0, "%s", err.text);
+	ck_assert_ok(sock_connect(&fd, path, SOCK_STREAM, 1000, &err), &err);
 	return fd;
 }
 
@@ -334,7 +334,7 @@ TEST(other_users_reach_only_what_serves_them)
 	struct core_list_request list = { .cell = "greeter", .after_name = "" };
 	struct core_cell_page page;
 	char path[256], answer[256];
-	int status, ends[2];
+	int ends[2];
 	struct stat st;
 	pid_t pid;
 
@@ -365,8 +365,7 @@ TEST(other_users_reach_only_what_serves_them)
 			n = read(fd, answer, sizeof answer);
 			_exit(write(ends[1], answer, (size_t)n) != n);
 		}
-		ck_assert_int_eq(waitpid(pid, &status, 0), pid);
-		ck_assert_int_eq(status, 0);
+		ck_assert_exited(child_wait(pid), 0);
 		memset(answer, 0, sizeof answer);
 		ck_assert_int_gt(read(ends[0], answer, sizeof answer), 0);
 		if (uid == 12345)
@@ -416,7 +415,7 @@ TEST(the_resolver_is_asked_and_the_gateway_introduced)
 	test_node_await(&node, "", KERNEL_READY, 2);
 	life = connect_to("far");
 	snprintf(peer, sizeof peer, "%s", test_tell(life, "peer"));
-	ck_assert_msg(strstr(peer, " for far") != NULL, "%s", peer);
+	ck_assert_has(peer, " for far");
 	close(life);
 	expect_error(test_node_connect(&node, "nowhere", &none, &err), CELL_NOT_FOUND, "nowhere");
 	expect_error(test_node_connect(&node, "slow", &none, &err), CELL_UNAVAILABLE, "2000 ms");
@@ -449,8 +448,7 @@ TEST(spawn_rights_come_from_the_configuration)
 
 TEST(stderr_goes_to_the_log_cell_or_to_a_file)
 {
-	char path[256], text[512] = "";
-	FILE *file;
+	const char *text;
 	int life;
 
 	test_node_cell(&node, "greeter", "", "");
@@ -458,11 +456,7 @@ TEST(stderr_goes_to_the_log_cell_or_to_a_file)
 	life = connect_to("greeter");
 	test_tell(life, "who");
 	close(life);
-	snprintf(path, sizeof path, "%s/log/greeter.log", node.rundir);
-	file = fopen(path, "re");
-	ck_assert_ptr_nonnull(file);
-	ck_assert_uint_gt(fread(text, 1, sizeof text - 1, file), 0);
-	fclose(file);
+	text = file_get(path_in(node.rundir, "log/greeter.log"), NULL);
 	ck_assert_ptr_nonnull(strstr(text, "greeter/1 is ready"));
 }
 
@@ -488,7 +482,7 @@ TEST(load_makes_a_manifest_known_and_it_stays_so)
 	expect_error(control_call(&node.client, "Load", &load, &info, NULL, &err), CELL_NOT_FOUND,
 		     "no manifest");
 	load.path = path;
-	ck_assert_msg(control_call(&node.client, "Load", &load, &info, NULL, &err) == 0, "%s", err.text);
+	ck_assert_ok(control_call(&node.client, "Load", &load, &info, NULL, &err), &err);
 	ck_assert_str_eq(info.name, "guest");
 	ck_assert(info.boot);
 	ck_assert_int_eq(control_call(&node.client, "Load", &load, &info, NULL, &err), 0);
@@ -666,8 +660,8 @@ TEST(who_does_not_read_is_not_read_from)
 	ck_assert_int_eq(control_call(&node.client, "Status", &empty, &status, NULL, &err), 0);
 	/* Nothing is lost when it reads. */
 	for (uint64_t id = first; id <= last; id++)
-		ck_assert_msg(control_answer(&client, id, "Status", &status, NULL, &err) == 0, "%s",
-			      err.text);
+		ck_assert_ok(control_answer(&client, id, "Status", &status, NULL, &err),
+			     &err);
 	control_client_close(&client);
 }
 
@@ -788,7 +782,7 @@ TEST(an_upgrade_in_place_is_noticed_by_nobody)
 	fds = test_count_fds(node.pid);
 
 	for (uint32_t generation = 1; generation <= 3; generation++) {
-		ck_assert_msg(upgrade("", &status) == 0, "%s", err.text);
+		ck_assert_ok(upgrade("", &status), &err);
 		ck_assert_uint_eq(status.generation, generation);
 		ck_assert_uint_eq(status.pid, (uint32_t)node.pid);
 		ck_assert_uint_eq(status.instances, 2);
@@ -796,8 +790,9 @@ TEST(an_upgrade_in_place_is_noticed_by_nobody)
 	expect_fds(fds + 1); /* the parked one may not have been accepted before */
 	/* What was there goes on; what waited is answered. */
 	ck_assert_msg(strncmp(test_tell(life, "who"), "greeter/1 ", 10) == 0, "who?");
-	ck_assert_msg(control_answer(&node.client, waiting, "Connect", &connection, &packet, &err) == 0,
-		      "%s", err.text);
+	ck_assert_ok(control_answer(&node.client, waiting, "Connect", &connection, &packet,
+				    &err),
+		     &err);
 	ck_assert_uint_eq(packet.n_fds, 4);
 	ck_assert_msg(strncmp(test_tell(parked, "who"), "slow/2 ", 7) == 0, "who?");
 	/* It is still supervised, watched, and counted. */
@@ -825,16 +820,13 @@ TEST(an_upgrade_to_something_else_changes_nothing)
 {
 	struct core_node_status status;
 	char path[256];
-	FILE *file;
 	int life;
 
 	test_node_cell(&node, "greeter", "", "");
 	test_node_start(&node);
 	life = connect_to("greeter");
 	snprintf(path, sizeof path, "%s/broken", node.folder);
-	file = fopen(path, "we");
-	fputs("this is no program\n", file);
-	fclose(file);
+	file_put(path, "this is no program\n");
 	ck_assert_int_eq(chmod(path, 0755), 0);
 	expect_error(upgrade(path, &status), CELL_FAILED_PRECONDITION, "cannot take over");
 	expect_error(upgrade("/bin/true", &status), CELL_FAILED_PRECONDITION, "cannot take over");
@@ -847,7 +839,6 @@ TEST(an_upgrade_to_something_else_changes_nothing)
 TEST(two_cellcores_do_not_share_a_run_directory)
 {
 	pid_t pid;
-	int status;
 
 	test_node_start(&node);
 	pid = fork();
@@ -858,8 +849,7 @@ TEST(two_cellcores_do_not_share_a_run_directory)
 		execlp("cellcore", "cellcore", "--rundir", node.rundir, NULL);
 		_exit(126);
 	}
-	ck_assert_int_eq(waitpid(pid, &status, 0), pid);
-	ck_assert_int_eq(WEXITSTATUS(status), 7);
+	ck_assert_exited(child_wait(pid), 7);
 }
 
 TEST(two_nodes_of_one_name_leave_each_other_alone)

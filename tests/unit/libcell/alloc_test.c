@@ -2,6 +2,7 @@
  * No allocation on the message path; and whichever allocation fails, nothing but the call
  * that needed it.
  */
+#include "child.h"
 #include "duo.h"
 #include "trial.h"
 
@@ -154,7 +155,6 @@ static uint64_t one_failure(enum duo_link link, int side, uint64_t n)
 {
 	uint64_t from, made;
 	struct duo duo;
-	int status;
 
 	duo_start(&duo, link);
 	if (call_once(duo.client) < 0)
@@ -167,10 +167,7 @@ static uint64_t one_failure(enum duo_link link, int side, uint64_t n)
 	/* Where the connection survived it serves on; where not, that is said. */
 	if (call_once(duo.client) < 0)
 		ck_assert_int_ne(cell_error(duo.client)->code, CELL_DEADLINE_EXCEEDED);
-	status = duo_stop(&duo);
-	ck_assert_msg(WIFEXITED(status) && WEXITSTATUS(status) == 0,
-		      "allocation %llu of side %d: server ended with %#x", (unsigned long long)n, side,
-		      (unsigned)status);
+	ck_assert_exited(duo_stop(&duo), 0);
 	return made;
 }
 

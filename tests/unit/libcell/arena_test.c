@@ -1,6 +1,5 @@
 #include <cell/arena.h>
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "arena_fixture.h"

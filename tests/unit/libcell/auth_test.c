@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -21,7 +20,6 @@ static void setup(void)
 	ck_assert_int_ge(fd, 0);
 	close(fd);
 	ck_assert_int_eq(unlink(path), 0);
-	memset(&err, 0, sizeof err);
 }
 
 static void teardown(void)

@@ -1,6 +1,7 @@
 /*
  * Bodies of many fragments: what they wait for, and what they cost.
  */
+#include "child.h"
 #include "duo.h"
 #include "gateways.h"
 #include "trial.h"
@@ -21,9 +22,7 @@ static struct duo duo;
 
 static void stop(void)
 {
-	int status = duo_stop(&duo);
-
-	ck_assert_msg(WIFEXITED(status) && WEXITSTATUS(status) == 0, "server ended with %#x", status);
+	ck_assert_exited(duo_stop(&duo), 0);
 	(void)unsetenv("CELL_WAKE");
 }
 

@@ -1,7 +1,5 @@
 #include <cell/bytes.h>
 
-#include <stdlib.h>
-
 #include "test.h"
 
 TEST(numbers_are_little_endian)

@@ -2,6 +2,7 @@
  * The rules of calls, over a ring, over a Unix stream, and to another node over either kind of
  * link: each test runs on all.
  */
+#include "child.h"
 #include "duo.h"
 #include "gateways.h"
 #include "libcell/call/callstate.h"
@@ -36,10 +37,21 @@ static const enum duo_link links[] = { DUO_RING, DUO_STREAM, DUO_TLS, DUO_QUIC }
 
 static void stop_well(struct duo *duo)
 {
-	int status = duo_stop(duo);
-
-	ck_assert_msg(WIFEXITED(status) && WEXITSTATUS(status) == 0, "server ended with %#x", status);
+	ck_assert_exited(duo_stop(duo), 0);
 }
+
+/* A test on each kind of link. Its DUO has started, and must end well. */
+#define LINK_TEST(claim)                                                                     \
+	static void claim##_on(struct duo *duo);                                             \
+	TEST(claim, .times = N_LINKS)                                                        \
+	{                                                                                    \
+		struct duo duo;                                                              \
+                                                                                             \
+		duo_start(&duo, links[_i]);                                                  \
+		claim##_on(&duo);                                                            \
+		stop_well(&duo);                                                             \
+	}                                                                                    \
+	static void claim##_on(struct duo *duo)
 
 static uint8_t *pattern(struct cell_call *call, size_t len)
 {
@@ -53,57 +65,60 @@ static uint8_t *pattern(struct cell_call *call, size_t len)
 
 TEST_DEFAULTS(.timeout_s = 60);
 
-TEST(bodies_of_all_sizes_arrive_intact, .times = N_LINKS)
+LINK_TEST(bodies_of_all_sizes_arrive_intact)
 {
-	static const size_t sizes[] = { 0, 1, 7, 8, 30 * 1024 - 8, 30 * 1024, 30 * 1024 + 1,
-					64 * 1024, 1024 * 1024, 16 * 1024 * 1024 - 16 };
-	struct duo duo;
+	static const size_t sizes[] = { 0,
+					1,
+					7,
+					8,
+					30 * 1024 - 8,
+					30 * 1024,
+					30 * 1024 + 1,
+					64 * 1024,
+					1024 * 1024,
+					16 * 1024 * 1024 - 16 };
 
-	duo_start(&duo, links[_i]);
 	for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
-		struct cell_arena_mark mark = cell_mark(duo.client);
-		uint8_t *bytes = pattern(duo.client, sizes[i]);
+		struct cell_arena_mark mark = cell_mark(duo->client);
+		uint8_t *bytes = pattern(duo->client, sizes[i]);
 		struct trial_blob out;
-		int r = trial_echo(duo.client, &(struct trial_blob){ .n_data = sizes[i],
-								      .data = bytes }, &out);
+		int r = trial_echo(duo->client,
+				   &(struct trial_blob){ .n_data = sizes[i], .data = bytes },
+				   &out);
 
-		ck_assert_msg(r == 0, "%zu bytes: %s", sizes[i], cell_error(duo.client)->text);
+		ck_assert_msg(r == 0, "%zu bytes: %s", sizes[i],
+			      cell_error(duo->client)->text);
 		ck_assert_uint_eq(out.n_data, sizes[i]);
 		ck_assert(sizes[i] == 0 || memcmp(out.data, bytes, sizes[i]) == 0);
-		cell_rewind(duo.client, mark);
+		cell_rewind(duo->client, mark);
 	}
-	stop_well(&duo);
 }
 
-TEST(body_over_the_limit_is_refused_and_the_connection_lives, .times = N_LINKS)
+LINK_TEST(body_over_the_limit_is_refused_and_the_connection_lives)
 {
 	size_t len = 16 * 1024 * 1024 + 1;
 	struct trial_blob out;
-	struct duo duo;
 	int r;
 
-	duo_start(&duo, links[_i]);
-	r = trial_echo(duo.client, &(struct trial_blob){ .n_data = len,
-							 .data = pattern(duo.client, len) }, &out);
+	r = trial_echo(duo->client,
+		       &(struct trial_blob){ .n_data = len,
+					     .data = pattern(duo->client, len) },
+		       &out);
 	ck_assert_int_eq(r, CELL_RESOURCE_EXHAUSTED);
-	ck_assert_ptr_nonnull(strstr(cell_error(duo.client)->text, "cell_payload_new"));
-	ck_assert_int_eq(trial_echo(duo.client, &(struct trial_blob){ 0 }, &out), 0);
-	stop_well(&duo);
+	ck_assert_ptr_nonnull(strstr(cell_error(duo->client)->text, "cell_payload_new"));
+	ck_assert_int_eq(trial_echo(duo->client, &(struct trial_blob){ 0 }, &out), 0);
 }
 
-TEST(error_keeps_its_status_and_text, .times = N_LINKS)
+LINK_TEST(error_keeps_its_status_and_text)
 {
-	struct duo duo;
-
-	duo_start(&duo, links[_i]);
 	for (int wire = 1; wire <= 16; wire++) {
-		int r = trial_fail(duo.client, &(struct trial_failure){
-			.status = -1000 - wire, .text = "no account with id 9" });
+		int r = trial_fail(duo->client,
+				   &(struct trial_failure){ .status = -1000 - wire,
+							    .text = "no account with id 9" });
 
 		ck_assert_int_eq(r, -1000 - wire);
-		ck_assert_str_eq(cell_error(duo.client)->text, "no account with id 9");
+		ck_assert_str_eq(cell_error(duo->client)->text, "no account with id 9");
 	}
-	stop_well(&duo);
 }
 
 TEST(every_reply_reaches_its_caller, .times = N_LINKS)
@@ -125,8 +140,7 @@ TEST(every_reply_reaches_its_caller, .times = N_LINKS)
 	for (uint32_t i = 0; i < N; i++) {
 		struct trial_slept out;
 
-		ck_assert_msg(cell_invoke_wait(&futures[i], &out) == 0, "%s",
-			      cell_error(duo.client)->text);
+		ck_assert_ok(cell_invoke_wait(&futures[i], &out), cell_error(duo.client));
 		ck_assert_uint_eq(out.tag, i);
 	}
 	stop_well(&duo);
@@ -173,62 +187,57 @@ TEST(deadline_ends_the_call_and_its_handler, .times = N_LINKS)
 	ck_assert_uint_ge(took_ms, 50);
 }
 
-TEST(late_reply_is_dropped_and_counted_once, .times = N_LINKS)
+LINK_TEST(late_reply_is_dropped_and_counted_once)
 {
 	struct ops_stats_report stats;
 	const struct runtime *rt;
 	struct trial_blob out;
-	struct duo duo;
 
-	duo_start(&duo, links[_i]);
-	rt = duo.client->root->rt;
-	ck_assert_int_eq(trial_once(duo.client, &(struct trial_blob){ 0 }, &out), 0);
+	rt = duo->client->root->rt;
+	ck_assert_int_eq(trial_once(duo->client, &(struct trial_blob){ 0 }, &out), 0);
 	for (uint64_t n = 1; n <= 3; n++) {
 		/* It sees request and cancel together, and has answered before it reads the latter. */
-		ck_assert_int_eq(kill(duo.server_pid, SIGSTOP), 0);
-		ck_assert_int_eq(trial_once(cell_within_ms(duo.client, 5),
-					    &(struct trial_blob){ .n_data = 4, .data = (void *)"late" },
-					    &out), CELL_DEADLINE_EXCEEDED);
+		ck_assert_int_eq(kill(duo->server_pid, SIGSTOP), 0);
+		ck_assert_int_eq(trial_once(cell_within_ms(duo->client, 5),
+					    &(struct trial_blob){ .n_data = 4,
+								  .data = (void *)"late" },
+					    &out),
+				 CELL_DEADLINE_EXCEEDED);
 		ck_assert_uint_eq(rt->stats.late, n - 1);
-		ck_assert_int_eq(kill(duo.server_pid, SIGCONT), 0);
-		ck_assert_int_eq(trial_once(duo.client,
-					    &(struct trial_blob){ .n_data = 4, .data = (void *)"next" },
-					    &out), 0);
+		ck_assert_int_eq(kill(duo->server_pid, SIGCONT), 0);
+		ck_assert_int_eq(trial_once(duo->client,
+					    &(struct trial_blob){ .n_data = 4,
+								  .data = (void *)"next" },
+					    &out),
+				 0);
 		ck_assert_uint_eq(out.n_data, 4);
 		ck_assert(memcmp(out.data, "next", 4) == 0);
 		ck_assert_uint_eq(rt->stats.late, n);
 		/* The server counted the cancel of a call that had ended, and tells so. */
-		ck_assert_int_eq(ops_stats(cell_to(duo.client, "trial", 0), &stats), 0);
+		ck_assert_int_eq(ops_stats(cell_to(duo->client, "trial", 0), &stats), 0);
 		ck_assert_uint_eq(stats.late, n);
 		ck_assert_uint_eq(stats.broken_peers, 0);
 	}
 	ck_assert_uint_eq(rt->stats.broken_peers, 0);
-	stop_well(&duo);
 }
 
-TEST(default_deadline_is_thirty_seconds, .times = N_LINKS)
+LINK_TEST(default_deadline_is_thirty_seconds)
 {
 	struct trial_slept out;
-	struct duo duo;
 
-	duo_start(&duo, links[_i]);
-	ck_assert_int_eq(trial_sleep(duo.client, &(struct trial_delay){ .ms = 0 }, &out), 0);
+	ck_assert_int_eq(trial_sleep(duo->client, &(struct trial_delay){ .ms = 0 }, &out), 0);
 	ck_assert_uint_ge(out.left_ms, 29000);
 	ck_assert_uint_le(out.left_ms, 30010);
-	stop_well(&duo);
 }
 
-TEST(one_way_calls_are_counted, .times = N_LINKS)
+LINK_TEST(one_way_calls_are_counted)
 {
 	struct trial_count count = { 0 };
-	struct duo duo;
 
-	duo_start(&duo, links[_i]);
 	for (int i = 0; i < 500; i++)
-		ck_assert_int_eq(trial_note_post(duo.client, &(struct trial_blob){ 0 }), 0);
-	ck_assert_int_eq(trial_notes(duo.client, &count), 0);
+		ck_assert_int_eq(trial_note_post(duo->client, &(struct trial_blob){ 0 }), 0);
+	ck_assert_int_eq(trial_notes(duo->client, &count), 0);
 	ck_assert_uint_eq(count.items, 500);
-	stop_well(&duo);
 }
 
 /* What was posted has been taken: at the latest when all of it was read. */
@@ -247,43 +256,35 @@ static void post_and_close(struct duo *duo, int n)
 	static const uint8_t bytes[200];
 
 	for (int i = 0; i < n; i++)
-		ck_assert_msg(trial_note_post(duo->client, &(struct trial_blob){
-				      .n_data = sizeof bytes, .data = bytes }) == 0, "%s",
-			      cell_error(duo->client)->text);
+		ck_assert_ok(trial_note_post(duo->client,
+					     &(struct trial_blob){ .n_data = sizeof bytes,
+								   .data = bytes }),
+			     cell_error(duo->client));
 	cell_close(duo->client);
 	duo->client = NULL;
 }
 
-TEST(closing_hands_over_what_was_posted, .times = N_LINKS)
+LINK_TEST(closing_hands_over_what_was_posted)
 {
-	struct duo duo;
-
-	duo_start(&duo, links[_i]);
-	post_and_close(&duo, 1000);
-	await_notes(&duo, 1000);
-	stop_well(&duo);
+	post_and_close(duo, 1000);
+	await_notes(duo, 1000);
 }
 
 /* The server reads nothing at first, so most of it has to wait for room. */
-TEST(closing_waits_for_room_for_what_was_posted, .times = N_LINKS)
+LINK_TEST(closing_waits_for_room_for_what_was_posted)
 {
-	struct duo duo;
 	pid_t helper;
-	int status;
 
-	duo_start(&duo, links[_i]);
-	ck_assert_int_eq(kill(duo.server_pid, SIGSTOP), 0);
+	ck_assert_int_eq(kill(duo->server_pid, SIGSTOP), 0);
 	helper = fork();
 	ck_assert_int_ge(helper, 0);
 	if (helper == 0) {
 		(void)usleep(50000);
-		_exit(kill(duo.server_pid, SIGCONT) != 0);
+		_exit(kill(duo->server_pid, SIGCONT) != 0);
 	}
-	post_and_close(&duo, 1000);
-	ck_assert_int_eq(waitpid(helper, &status, 0), helper);
-	ck_assert_int_eq(status, 0);
-	await_notes(&duo, 1000);
-	stop_well(&duo);
+	post_and_close(duo, 1000);
+	ck_assert_exited(child_wait(helper), 0);
+	await_notes(duo, 1000);
 }
 
 TEST(closing_gives_up_on_a_server_that_reads_nothing, .times = N_LINKS)
@@ -384,27 +385,25 @@ static void answering_task(struct cell_call *call, void *userdata)
 	}
 }
 
-TEST(event_wakes_who_waits_and_is_remembered_for_who_does_not_yet, .times = N_LINKS)
+LINK_TEST(event_wakes_who_waits_and_is_remembered_for_who_does_not_yet)
 {
 	struct meeting meeting = { .status = 0 };
-	struct duo duo;
 
-	duo_start(&duo, links[_i]);
 	/* It has happened before anybody waits, and then only while somebody does. */
 	cell_event_set(&meeting.came);
-	ck_assert_int_eq(cell_spawn_task(duo.client, answering_task, &meeting), 0);
+	ck_assert_int_eq(cell_spawn_task(duo->client, answering_task, &meeting), 0);
 	for (unsigned i = 1; i <= 3; i++) {
-		ck_assert_int_eq(cell_event_wait(duo.client, &meeting.answered), 0);
+		ck_assert_int_eq(cell_event_wait(duo->client, &meeting.answered), 0);
 		ck_assert_uint_eq(meeting.n, i);
 		cell_event_set(&meeting.came);
 	}
 	ck_assert_int_eq(meeting.status, 0);
-	ck_assert_int_eq(cell_event_wait(cell_within_ms(duo.client, 10), &meeting.answered),
+	ck_assert_int_eq(cell_event_wait(cell_within_ms(duo->client, 10), &meeting.answered),
 			 CELL_DEADLINE_EXCEEDED);
 	/* Nobody waits any more: it must not be touched but be kept. */
 	cell_event_set(&meeting.answered);
-	ck_assert_int_eq(cell_event_wait(cell_within_ms(duo.client, 1), &meeting.answered), 0);
-	stop_well(&duo);
+	ck_assert_int_eq(cell_event_wait(cell_within_ms(duo->client, 1), &meeting.answered),
+			 0);
 }
 
 struct crowd {
@@ -472,7 +471,6 @@ TEST(server_that_ends_answers_what_it_began, .times = N_LINKS)
 	struct trial_slept slept;
 	struct trial_blob out;
 	struct duo duo;
-	int status;
 
 	duo_start(&duo, links[_i]);
 	future = cell_invoke_start(duo.client, &ref, trial_service.methods + 2,
@@ -481,11 +479,10 @@ TEST(server_that_ends_answers_what_it_began, .times = N_LINKS)
 	ck_assert_int_eq(cell_sleep_ms(duo.client, 1), 0);
 	await_notes(&duo, 1); /* so the other has begun */
 	ck_assert_int_eq(kill(duo.server_pid, SIGTERM), 0);
-	ck_assert_msg(cell_invoke_wait(&future, &slept) == 0, "%s", cell_error(duo.client)->text);
+	ck_assert_ok(cell_invoke_wait(&future, &slept), cell_error(duo.client));
 	ck_assert_uint_eq(slept.tag, 7);
 	ck_assert_int_eq(slept.status, 0);
-	ck_assert_int_eq(waitpid(duo.server_pid, &status, 0), duo.server_pid);
-	ck_assert_int_eq(status, 0);
+	ck_assert_exited(child_wait(duo.server_pid), 0);
 	ck_assert_int_lt(trial_once(cell_within_ms(duo.client, 5000), &(struct trial_blob){ 0 },
 				    &out), 0);
 	cell_close(duo.client);
@@ -500,56 +497,50 @@ static const struct cell_method *method_named(const char *name)
 	return &trial_methods[i];
 }
 
-TEST(payload_for_a_message_without_bytes_is_refused, .times = N_LINKS)
+LINK_TEST(payload_for_a_message_without_bytes_is_refused)
 {
 	static struct cell_ref ref = CELL_REF("trial");
 	struct cell_payload *payload;
 	struct trial_count count;
 	struct trial_slept slept;
-	struct duo duo;
 
-	duo_start(&duo, links[_i]);
-	payload = cell_payload_new(duo.client, 100000);
-	ck_assert_int_eq(cell_invoke_payload(duo.client, &ref, method_named("Sleep"), payload,
-					     &slept),
+	payload = cell_payload_new(duo->client, 100000);
+	ck_assert_int_eq(cell_invoke_payload(duo->client, &ref, method_named("Sleep"),
+					     payload, &slept),
 			 CELL_INVALID_ARGUMENT);
 	ck_assert_str_eq(
-		cell_error(duo.client)->text,
+		cell_error(duo->client)->text,
 		"cell.trial.v1.Trial/Sleep: a payload needs a message whose field 1 is "
 		"bytes, and cell.trial.v1.Delay is none");
-	ck_assert_int_eq(cell_invoke_payload(duo.client, &ref, method_named("Fail"), payload,
+	ck_assert_int_eq(cell_invoke_payload(duo->client, &ref, method_named("Fail"), payload,
 					     &slept),
 			 CELL_INVALID_ARGUMENT);
-	ck_assert_int_eq(cell_invoke_payload(duo.client, &ref, method_named("Digest"),
+	ck_assert_int_eq(cell_invoke_payload(duo->client, &ref, method_named("Digest"),
 					     payload, &count),
 			 0);
 	ck_assert_uint_eq(count.items, 1);
-	stop_well(&duo);
 }
 
-TEST(rewinding_cancels_the_futures_behind_the_mark, .times = N_LINKS)
+LINK_TEST(rewinding_cancels_the_futures_behind_the_mark)
 {
 	struct trial_sleep_future futures[4];
 	struct trial_slept slept;
-	struct duo duo;
 
-	duo_start(&duo, links[_i]);
 	for (int round = 0; round < 20; round++) {
-		struct cell_arena_mark mark = cell_mark(duo.client);
+		struct cell_arena_mark mark = cell_mark(duo->client);
 
 		for (int i = 0; i < 4; i++)
-			futures[i] = trial_sleep_start(duo.client,
+			futures[i] = trial_sleep_start(duo->client,
 						       &(struct trial_delay){
 							       .ms = i == 2 ? 1 : 20000 });
 		ck_assert_int_eq(trial_sleep_wait(&futures[2], &slept), 0);
-		cell_rewind(duo.client, mark);
+		cell_rewind(duo->client, mark);
 		/* What comes to lie there is not theirs. */
-		memset(cell_arena_alloc(cell_arena(duo.client), 3000), 0xa5, 3000);
+		memset(cell_arena_alloc(cell_arena(duo->client), 3000), 0xa5, 3000);
 	}
-	stop_well(&duo);
 }
 
-TEST(rewinding_keeps_what_came_for_an_older_future, .times = N_LINKS)
+LINK_TEST(rewinding_keeps_what_came_for_an_older_future)
 {
 	static const uint8_t data[100000] = { 1, 2, 3 };
 	struct trial_echo_future small, large;
@@ -557,24 +548,22 @@ TEST(rewinding_keeps_what_came_for_an_older_future, .times = N_LINKS)
 	struct cell_arena_mark mark;
 	struct trial_slept slept;
 	struct trial_blob out;
-	struct duo duo;
 
-	duo_start(&duo, links[_i]);
-	small = trial_echo_start(duo.client,
+	small = trial_echo_start(duo->client,
 				 &(struct trial_blob){ .n_data = 3, .data = data });
-	large = trial_echo_start(duo.client,
+	large = trial_echo_start(duo->client,
 				 &(struct trial_blob){ .n_data = sizeof data, .data = data });
-	refused = trial_fail_start(duo.client,
+	refused = trial_fail_start(duo->client,
 				   &(struct trial_failure){ .status = CELL_OUT_OF_RANGE,
 							    .text = "too far" });
-	mark = cell_mark(duo.client);
+	mark = cell_mark(duo->client);
 	for (int i = 0; i < 5; i++) {
-		ck_assert_int_eq(trial_sleep(duo.client, &(struct trial_delay){ .ms = 2 },
+		ck_assert_int_eq(trial_sleep(duo->client, &(struct trial_delay){ .ms = 2 },
 					     &slept),
 				 0);
-		cell_rewind(duo.client, mark);
-		memset(cell_arena_alloc(cell_arena(duo.client), 200000), 0xa5, 200000);
-		cell_rewind(duo.client, mark);
+		cell_rewind(duo->client, mark);
+		memset(cell_arena_alloc(cell_arena(duo->client), 200000), 0xa5, 200000);
+		cell_rewind(duo->client, mark);
 	}
 	ck_assert_int_eq(trial_echo_wait(&small, &out), 0);
 	ck_assert_uint_eq(out.n_data, 3);
@@ -583,19 +572,17 @@ TEST(rewinding_keeps_what_came_for_an_older_future, .times = N_LINKS)
 	ck_assert_uint_eq(out.n_data, sizeof data);
 	ck_assert_mem_eq(out.data, data, sizeof data);
 	ck_assert_int_eq(trial_fail_wait(&refused), CELL_OUT_OF_RANGE);
-	ck_assert_str_eq(cell_error(duo.client)->text, "too far");
-	stop_well(&duo);
+	ck_assert_str_eq(cell_error(duo->client)->text, "too far");
 }
 
-TEST(server_stream_delivers_all_items_in_order, .times = N_LINKS)
+LINK_TEST(server_stream_delivers_all_items_in_order)
 {
 	static const uint64_t counts[] = { 0, 1, 1000, 20000 };
-	struct duo duo;
 
-	duo_start(&duo, links[_i]);
 	for (size_t i = 0; i < sizeof counts / sizeof *counts; i++) {
-		struct trial_many_cursor c = trial_many(duo.client, &(struct trial_many_request){
-			.count = counts[i], .size = 100 });
+		struct trial_many_cursor c =
+			trial_many(duo->client, &(struct trial_many_request){
+							.count = counts[i], .size = 100 });
 		uint64_t n = 0;
 
 		for (struct trial_blob *blob; (blob = trial_many_next(&c)); n++) {
@@ -605,50 +592,43 @@ TEST(server_stream_delivers_all_items_in_order, .times = N_LINKS)
 			memcpy(&number, blob->data, sizeof number);
 			ck_assert_uint_eq(number, n);
 		}
-		ck_assert_msg(trial_many_end(&c) == 0, "%s", cell_error(duo.client)->text);
+		ck_assert_ok(trial_many_end(&c), cell_error(duo->client));
 		ck_assert_uint_eq(n, counts[i]);
 	}
-	stop_well(&duo);
 }
 
-TEST(items_larger_than_the_window_pass, .times = N_LINKS)
+LINK_TEST(items_larger_than_the_window_pass)
 {
-	struct duo duo;
 	struct trial_many_cursor c;
 	unsigned n = 0;
 
-	duo_start(&duo, links[_i]);
-	c = trial_many(duo.client, &(struct trial_many_request){ .count = 5, .size = 1024 * 1024 });
+	c = trial_many(duo->client,
+		       &(struct trial_many_request){ .count = 5, .size = 1024 * 1024 });
 	for (struct trial_blob *blob; (blob = trial_many_next(&c)); n++)
 		ck_assert_uint_eq(blob->n_data, 1024 * 1024);
-	ck_assert_msg(trial_many_end(&c) == 0, "%s", cell_error(duo.client)->text);
+	ck_assert_ok(trial_many_end(&c), cell_error(duo->client));
 	ck_assert_uint_eq(n, 5);
-	stop_well(&duo);
 }
 
-TEST(reader_that_stops_early_ends_the_stream, .times = N_LINKS)
+LINK_TEST(reader_that_stops_early_ends_the_stream)
 {
 	struct trial_many_cursor c;
 	struct trial_count count;
-	struct duo duo;
 
-	duo_start(&duo, links[_i]);
-	c = trial_many(duo.client, &(struct trial_many_request){ .count = 1u << 30, .size = 64 });
+	c = trial_many(duo->client,
+		       &(struct trial_many_request){ .count = 1u << 30, .size = 64 });
 	for (int i = 0; i < 10; i++)
 		ck_assert_ptr_nonnull(trial_many_next(&c));
 	ck_assert_int_eq(trial_many_end(&c), 0);
-	ck_assert_int_eq(trial_notes(duo.client, &count), 0);
-	stop_well(&duo);
+	ck_assert_int_eq(trial_notes(duo->client, &count), 0);
 }
 
-TEST(client_stream_is_summed, .times = N_LINKS)
+LINK_TEST(client_stream_is_summed)
 {
 	struct trial_sum_stream s;
 	struct trial_count count;
-	struct duo duo;
 
-	duo_start(&duo, links[_i]);
-	s = trial_sum_open(duo.client);
+	s = trial_sum_open(duo->client);
 	for (int i = 0; i < 5000; i++)
 		ck_assert_int_eq(trial_sum_send(&s, &(struct trial_blob){
 			.n_data = 100, .data = (const uint8_t *)
@@ -657,16 +637,13 @@ TEST(client_stream_is_summed, .times = N_LINKS)
 	ck_assert_int_eq(trial_sum_close(&s, &count), 0);
 	ck_assert_uint_eq(count.items, 5000);
 	ck_assert_uint_eq(count.bytes, 500000);
-	stop_well(&duo);
 }
 
-TEST(both_sides_stream, .times = N_LINKS)
+LINK_TEST(both_sides_stream)
 {
 	struct trial_chat_stream s;
-	struct duo duo;
 
-	duo_start(&duo, links[_i]);
-	s = trial_chat_open(duo.client);
+	s = trial_chat_open(duo->client);
 	for (uint8_t i = 0; i < 200; i++) {
 		struct trial_blob *back;
 
@@ -678,54 +655,47 @@ TEST(both_sides_stream, .times = N_LINKS)
 		ck_assert_uint_eq(back->data[0], i);
 	}
 	ck_assert_int_eq(trial_chat_close(&s), 0);
-	stop_well(&duo);
 }
 
-TEST(an_item_stays_while_the_next_one_arrives, .times = N_LINKS)
+LINK_TEST(an_item_stays_while_the_next_one_arrives)
 {
 	struct trial_blob first = { .n_data = 3, .data = (const uint8_t *)"one" };
 	struct trial_blob second = { .n_data = 3, .data = (const uint8_t *)"two" };
 	struct trial_blob *held, echoed;
 	struct trial_chat_stream s;
-	struct duo duo;
 
-	duo_start(&duo, links[_i]);
-	s = trial_chat_open(duo.client);
+	s = trial_chat_open(duo->client);
 	ck_assert_int_eq(trial_chat_send(&s, &first), 0);
 	held = trial_chat_recv(&s);
 	ck_assert_int_eq(trial_chat_send(&s, &second), 0);
 	/* One reply may overtake the item. */
 	for (int i = 0; i < 3; i++)
-		ck_assert_int_eq(trial_echo(duo.client, &first, &echoed), 0);
+		ck_assert_int_eq(trial_echo(duo->client, &first, &echoed), 0);
 	ck_assert_mem_eq(held->data, "one", 3);
 	held = trial_chat_recv(&s);
 	ck_assert_mem_eq(held->data, "two", 3);
 	ck_assert_int_eq(trial_chat_close(&s), 0);
-	stop_well(&duo);
 }
 
-TEST(unknown_methods_and_channels_get_typed_errors, .times = N_LINKS)
+LINK_TEST(unknown_methods_and_channels_get_typed_errors)
 {
 	static struct cell_ref ref = CELL_REF("trial");
 	static const uint8_t reserved[] = { 0x04, 0x7f };
 	const uint8_t *bytes;
-	struct duo duo;
 	size_t len;
 	int r;
 
-	duo_start(&duo, links[_i]);
-	r = cell_invoke_bytes(duo.client, &ref, 0, "cell.trial.v1.Trial/Nothing", NULL, 0, &bytes,
-			      &len);
+	r = cell_invoke_bytes(duo->client, &ref, 0, "cell.trial.v1.Trial/Nothing", NULL, 0,
+			      &bytes, &len);
 	ck_assert_int_eq(r, CELL_UNIMPLEMENTED);
-	ck_assert_str_eq(cell_error(duo.client)->text,
+	ck_assert_str_eq(cell_error(duo->client)->text,
 			 "trial serves no method cell.trial.v1.Trial/Nothing on channel 0");
 	for (size_t i = 0; i < sizeof reserved; i++) {
-		r = cell_invoke_bytes(duo.client, &ref, reserved[i], "cell.trial.v1.Trial/Echo",
-				      NULL, 0, &bytes, &len);
+		r = cell_invoke_bytes(duo->client, &ref, reserved[i],
+				      "cell.trial.v1.Trial/Echo", NULL, 0, &bytes, &len);
 		ck_assert_int_eq(r, CELL_UNIMPLEMENTED);
-		ck_assert_ptr_nonnull(strstr(cell_error(duo.client)->text, "reserved"));
+		ck_assert_ptr_nonnull(strstr(cell_error(duo->client)->text, "reserved"));
 	}
-	stop_well(&duo);
 }
 
 TEST(payload_memfd_arrives_in_place)
@@ -747,14 +717,16 @@ TEST(payload_memfd_arrives_in_place)
 	payload = cell_payload_new(duo.client, 64 * 1024 * 1024);
 	ck_assert_ptr_nonnull(payload);
 	cell_payload_data(payload)[64 * 1024 * 1024 - 8] = 42;
-	ck_assert_msg(cell_invoke_payload(duo.client, &ref, digest, payload, &count) == 0, "%s",
-		      cell_error(duo.client)->text);
+	ck_assert_ok(cell_invoke_payload(duo.client, &ref, digest, payload, &count),
+		     cell_error(duo.client));
 	ck_assert_uint_eq(count.items, 1);
 	ck_assert_uint_eq(count.bytes, 42);
 	/* It may be sent again. */
 	ck_assert_int_eq(cell_invoke_payload(duo.client, &ref, digest, payload, &count), 0);
-	ck_assert_msg(cell_invoke(duo.client, &ref, make, &(struct trial_many_request){
-		.size = 20 * 1024 * 1024 }, &blob) == 0, "%s", cell_error(duo.client)->text);
+	ck_assert_ok(cell_invoke(duo.client, &ref, make,
+				 &(struct trial_many_request){ .size = 20 * 1024 * 1024 },
+				 &blob),
+		     cell_error(duo.client));
 	ck_assert_uint_eq(blob.n_data, 20 * 1024 * 1024);
 	ck_assert_uint_eq(blob.data[0], 0x5a);
 	ck_assert_uint_eq(blob.data[blob.n_data - 1], 0x5a);
@@ -798,25 +770,22 @@ static void on_ready(void *userdata)
 	(*(int *)userdata)++;
 }
 
-TEST(future_tells_when_it_is_ready, .times = N_LINKS)
+LINK_TEST(future_tells_when_it_is_ready)
 {
 	static struct cell_ref ref = CELL_REF("trial");
 	struct cell_future future;
 	struct trial_blob out;
-	struct duo duo;
 	int told = 0;
 
-	duo_start(&duo, links[_i]);
-	future = cell_invoke_start(duo.client, &ref, &trial_service.methods[0],
+	future = cell_invoke_start(duo->client, &ref, &trial_service.methods[0],
 				   &(struct trial_blob){ 0 });
 	cell_future_notify(&future, on_ready, &told);
 	ck_assert(!cell_future_is_ready(&future));
 	for (int i = 0; i < 1000 && !told; i++)
-		ck_assert_int_eq(cell_sleep_ms(duo.client, 1), 0);
+		ck_assert_int_eq(cell_sleep_ms(duo->client, 1), 0);
 	ck_assert_int_eq(told, 1);
 	ck_assert(cell_future_is_ready(&future));
 	ck_assert_int_eq(cell_invoke_wait(&future, &out), 0);
-	stop_well(&duo);
 }
 
 static void on_tick(struct ev_loop *ev, ev_timer *timer, int events)
@@ -827,32 +796,32 @@ static void on_tick(struct ev_loop *ev, ev_timer *timer, int events)
 }
 
 /* Timers of which libcell knows nothing: it must sleep where libev does. */
-TEST(timers_of_the_program_fire_while_it_waits, .times = N_LINKS)
+LINK_TEST(timers_of_the_program_fire_while_it_waits)
 {
 	struct trial_slept out;
 	struct ev_loop *ev;
-	struct duo duo;
 	ev_timer timer;
 	int ticks = 0;
 
-	duo_start(&duo, links[_i]);
-	ck_assert_int_eq(trial_sleep(duo.client, &(struct trial_delay){ .ms = 0 }, &out), 0);
-	ev = cell_loop_ev(duo.client);
+	ck_assert_int_eq(trial_sleep(duo->client, &(struct trial_delay){ .ms = 0 }, &out), 0);
+	ev = cell_loop_ev(duo->client);
 	ck_assert_ptr_nonnull(ev);
-	ck_assert_ptr_eq(cell_loop_ev(duo.client), ev);
+	ck_assert_ptr_eq(cell_loop_ev(duo->client), ev);
 	ev_timer_init(&timer, on_tick, 0.001, 0.001);
 	timer.data = &ticks;
 	ev_timer_start(ev, &timer);
-	ck_assert_int_eq(trial_sleep(duo.client, &(struct trial_delay){ .ms = 100 }, &out), 0);
+	ck_assert_int_eq(trial_sleep(duo->client, &(struct trial_delay){ .ms = 100 }, &out),
+			 0);
 	ck_assert_int_ge(ticks, 3);
 	ev_timer_stop(ev, &timer);
 	/* Deadlines and bells are seen there too. */
-	ck_assert_int_eq(trial_sleep(cell_within_ms(duo.client, 20),
+	ck_assert_int_eq(trial_sleep(cell_within_ms(duo->client, 20),
 				     &(struct trial_delay){ .ms = 5000 }, &out),
 			 CELL_DEADLINE_EXCEEDED);
 	for (int i = 0; i < 100; i++)
-		ck_assert_int_eq(trial_sleep(duo.client, &(struct trial_delay){ .ms = 0 }, &out), 0);
-	stop_well(&duo);
+		ck_assert_int_eq(trial_sleep(duo->client, &(struct trial_delay){ .ms = 0 },
+					     &out),
+				 0);
 }
 
 /* Who never reads its bell must still be woken each time. */
@@ -881,13 +850,11 @@ TEST(term_ends_a_server_at_any_moment, .times = N_LINKS)
 	(void)setenv("CELL_WAKE", "sleep", 1);
 	for (int i = 0; i < 50; i++) {
 		struct duo duo;
-		int status;
 
 		duo_start(&duo, links[_i]);
 		ck_assert_int_eq(trial_echo(duo.client, &(struct trial_blob){ 0 }, &out), 0);
 		ck_assert_int_eq(kill(duo.server_pid, SIGTERM), 0);
-		ck_assert_int_eq(waitpid(duo.server_pid, &status, 0), duo.server_pid);
-		ck_assert(WIFEXITED(status) && WEXITSTATUS(status) == 0);
+		ck_assert_exited(child_wait(duo.server_pid), 0);
 		cell_close(duo.client);
 	}
 	(void)unsetenv("CELL_WAKE");

@@ -11,8 +11,6 @@
 #include "test.h"
 
 #define LITERAL(text) (text), sizeof(text) - 1
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
-
 #define NINE_FF "\xff\xff\xff\xff\xff\xff\xff\xff\xff"
 
 static const struct refused {

@@ -12,8 +12,6 @@
 #include "test.h"
 
 #define LITERAL(text) (text), sizeof(text) - 1
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
-
 static const int32_t int32s[] = { 0, 1, -1, 127, 128, -128, 16383, 16384, 65536, INT32_MAX,
 				  INT32_MIN, INT32_MIN + 1, 5, 2097151, 2097152, 268435456 };
 static const int64_t int64s[] = { 0, 1, -1, 127, 128, -64, 16384, 34359738367, 34359738368,

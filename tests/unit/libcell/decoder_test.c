@@ -1,7 +1,6 @@
 #include <cell/internal/decoder.h>
 #include <cell/internal/file.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "test.h"

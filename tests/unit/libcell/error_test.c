@@ -2,7 +2,6 @@
 
 #include <cell/internal/memory.h>
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "test.h"

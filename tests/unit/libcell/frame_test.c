@@ -7,14 +7,9 @@
 
 static struct cell_error err;
 
-static void setup(void)
-{
-	memset(&err, 0, sizeof err);
-}
-
 /* ---- Header --------------------------------------------------------------------------- */
 
-TEST_DEFAULTS(.before = setup, .timeout_s = 60);
+TEST_DEFAULTS(.timeout_s = 60);
 
 TEST(a_header_is_32_little_endian_bytes)
 {

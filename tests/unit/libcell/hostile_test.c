@@ -3,6 +3,7 @@
  * streams by the hundred thousand, from a fixed seed; then some by hand.
  * LIAR_SCRIPTS=60000 tells a million lies.
  */
+#include "child.h"
 #include "duo.h"
 #include "gateways.h"
 #include "liar.h"
@@ -15,7 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "chance.h"
@@ -202,9 +202,7 @@ static void must_hang_up(int fd)
 
 static void must_have_survived(struct duo_raw *raw)
 {
-	int status = duo_stop_raw(raw);
-
-	ck_assert_msg(WIFEXITED(status) && WEXITSTATUS(status) == 0, "server ended with %#x", status);
+	ck_assert_exited(duo_stop_raw(raw), 0);
 }
 
 static void say_and_lose(enum duo_link link, const void *bytes, size_t len, bool says_hello)

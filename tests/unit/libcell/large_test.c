@@ -101,8 +101,7 @@ static void many_on_one_connection(size_t limit)
 					      &(struct trial_blob){ .n_data = BODY,
 								    .data = bytes });
 	for (size_t i = 0; i < 6; i++)
-		ck_assert_msg(trial_echo_wait(&futures[i], &out) == 0, "%s",
-			      cell_error(crew.clients[0])->text);
+		ck_assert_ok(trial_echo_wait(&futures[i], &out), cell_error(crew.clients[0]));
 	crew_stop(&crew);
 }
 

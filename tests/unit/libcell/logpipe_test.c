@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "child.h"
 #include "test.h"
 
 #define LINES 5000u
@@ -35,7 +36,7 @@ TEST(a_line_is_kept_or_counted)
 	static char text[4 * 1024 * 1024];
 	unsigned kept = 0, told = 0, next = 0, number;
 	size_t len = 0;
-	int ends[2], written[2], status;
+	int ends[2], written[2];
 	ssize_t n;
 	pid_t pid;
 
@@ -52,8 +53,7 @@ TEST(a_line_is_kept_or_counted)
 	while ((n = read(ends[0], text + len, sizeof text - 1 - len)) > 0)
 		len += (size_t)n;
 	(void)close(ends[0]);
-	ck_assert_int_eq(waitpid(pid, &status, 0), pid);
-	ck_assert_int_eq(status, 0);
+	ck_assert_exited(child_wait(pid), 0);
 	for (char *line = strtok(text, "\n"); line; line = strtok(NULL, "\n")) {
 		if (sscanf(line, "level=warn cell=burst sub=log event=lines_dropped lines=%u",
 			   &number) == 1) {

@@ -3,7 +3,6 @@
  */
 #include <cell/message.h>
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "google/protobuf/descriptor.pb-c.h"

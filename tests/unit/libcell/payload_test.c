@@ -2,6 +2,7 @@
  * Which payload descriptors a receiver takes, from a peer that makes them by hand; and how
  * payloads go where no descriptor can. PAYLOAD_MIB=1024 sends the largest there are.
  */
+#include "child.h"
 #include "duo.h"
 #include "gateways.h"
 #include "trial.h"
@@ -68,25 +69,13 @@ static void setup(void)
 
 static void teardown(void)
 {
-	int status;
-
 	ring_unmap(&ring);
-	status = duo_stop_raw(&raw);
-	ck_assert_msg(WIFEXITED(status) && WEXITSTATUS(status) == 0, "server ended with %#x", status);
-}
-
-static const struct cell_method *method(const char *name)
-{
-	for (size_t i = 0; i < trial_service.n_methods; i++)
-		if (strcmp(trial_service.methods[i].name, name) == 0)
-			return &trial_service.methods[i];
-	ck_abort_msg("no method %s", name);
-	return NULL;
+	ck_assert_exited(duo_stop_raw(&raw), 0);
 }
 
 static uint32_t digest_hash(void)
 {
-	return method("Digest")->hash;
+	return trial_method("Digest")->hash;
 }
 
 /* SIZE bytes that are a Blob: one field of bytes, all of them. */
@@ -362,9 +351,7 @@ static void setup_frames(int n)
 
 static void teardown_frames(void)
 {
-	int status = duo_stop_raw(&raw);
-
-	ck_assert_msg(WIFEXITED(status) && WEXITSTATUS(status) == 0, "server ended with %#x", status);
+	ck_assert_exited(duo_stop_raw(&raw), 0);
 }
 
 /* The first fragment of a payload of TOTAL bytes in all. */
@@ -380,8 +367,10 @@ static void announce(uint64_t call_id, size_t total)
 /* An answer to this call says that what was sent before it was taken. */
 static void sync_with_server(uint64_t call_id)
 {
-	say(&(struct frame){ .kind = FRAME_REQUEST, .call_id = call_id,
-			     .code = method("Echo")->hash }, NULL);
+	say(&(struct frame){ .kind = FRAME_REQUEST,
+			     .call_id = call_id,
+			     .code = trial_method("Echo")->hash },
+	    NULL);
 	ck_assert_uint_eq(hear().kind, FRAME_REPLY);
 }
 
@@ -450,14 +439,17 @@ TEST(payload_over_a_stream_is_a_payload, .from = DUO_STREAM, .to = DUO_QUIC + 1)
 		for (size_t j = 0; j + 8 <= sizes[i]; j += 8)
 			sum = (sum << 1 | sum >> 63) ^ cell_load_u64(cell_payload_data(payload) + j);
 		for (int again = 0; again < 2; again++) {
-			ck_assert_msg(cell_invoke_payload(duo.client, &ref, method("Digest"), payload,
+			ck_assert_msg(cell_invoke_payload(duo.client, &ref,
+							  trial_method("Digest"), payload,
 							  &count) == 0,
-				      "%zu bytes: %s", sizes[i], cell_error(duo.client)->text);
+				      "%zu bytes: %s", sizes[i],
+				      cell_error(duo.client)->text);
 			ck_assert_uint_eq(count.items, 1);
 			ck_assert_uint_eq(count.bytes, sum);
 		}
 		cell_payload_free(payload);
-		ck_assert_msg(cell_invoke(duo.client, &ref, method("Make"), &request, &blob) == 0,
+		ck_assert_msg(cell_invoke(duo.client, &ref, trial_method("Make"), &request,
+					  &blob) == 0,
 			      "%zu bytes: %s", sizes[i], cell_error(duo.client)->text);
 		ck_assert_uint_eq(blob.n_data, sizes[i]);
 		ck_assert_uint_eq(blob.data[0], 0x5a);
@@ -602,9 +594,13 @@ static void ask_for(uint64_t call_id, uint64_t size)
 	struct trial_many_request request = { .size = size };
 	uint8_t body[32];
 
-	say(&(struct frame){
-		.kind = FRAME_REQUEST, .call_id = call_id, .code = method("Make")->hash,
-		.length = (uint32_t)(trial_many_request_type.encode(&request, body) - body) }, body);
+	say(&(struct frame){ .kind = FRAME_REQUEST,
+			     .call_id = call_id,
+			     .code = trial_method("Make")->hash,
+			     .length = (uint32_t)(trial_many_request_type.encode(&request,
+										 body) -
+						  body) },
+	    body);
 }
 
 TEST_DEFAULTS(.after = teardown_frames, .timeout_s = 60);
@@ -619,7 +615,10 @@ TEST(small_calls_pass_a_payload, .times = N_FRAMED)
 	frame = hear();
 	ck_assert_uint_eq(frame.flags, FRAME_FLAG_MEMFD | FRAME_FLAG_MORE);
 	ck_assert_uint_eq(frame.total, 64 * MIB + 8);
-	say(&(struct frame){ .kind = FRAME_REQUEST, .call_id = 2, .code = method("Echo")->hash }, NULL);
+	say(&(struct frame){ .kind = FRAME_REQUEST,
+			     .call_id = 2,
+			     .code = trial_method("Echo")->hash },
+	    NULL);
 	for (size_t have = frame.length; have < 64 * MIB + 8;) {
 		frame = hear();
 		ck_assert_uint_eq(frame.kind, FRAME_REPLY);

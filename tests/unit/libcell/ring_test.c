@@ -77,7 +77,7 @@ static size_t take(struct ring *ring, uint64_t number)
 	const uint8_t *body;
 	unsigned wrong = 0;
 
-	ck_assert_msg(ring_peek(ring, &header, &body, &err) == 0, "%s", err.text);
+	ck_assert_ok(ring_peek(ring, &header, &body, &err), &err);
 	ck_assert_uint_eq(header.call_id, number + 1);
 	for (size_t i = 0; i < header.length; i++)
 		wrong += body[i] != (uint8_t)(number % 251);

@@ -3,30 +3,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "scratch.h"
 #include "test.h"
 
-static char folder[64];
 static struct cell_error err;
-
-static void setup(void)
-{
-	strcpy(folder, "/tmp/sock_test.XXXXXX");
-	ck_assert_ptr_nonnull(mkdtemp(folder));
-	memset(&err, 0, sizeof err);
-}
-
-static void teardown(void)
-{
-	char command[128];
-
-	snprintf(command, sizeof command, "rm -rf '%s'", folder);
-	ck_assert_int_eq(system(command), 0);
-}
 
 static int count_fds(void)
 {
@@ -42,7 +26,7 @@ static struct iovec part(const char *text)
 	return (struct iovec){ .iov_base = (void *)text, .iov_len = strlen(text) };
 }
 
-TEST_DEFAULTS(.before = setup, .after = teardown);
+TEST_DEFAULTS(.before = scratch_setup, .after = scratch_teardown);
 
 TEST(carries_a_packet_with_descriptors)
 {
@@ -185,7 +169,7 @@ static void check_listening_at(const char *path, int type)
 	int listener, client, server;
 	struct stat st;
 
-	ck_assert_msg(sock_listen(&listener, path, type, 0600, 8, &err) == 0, "%s", err.text);
+	ck_assert_ok(sock_listen(&listener, path, type, 0600, 8, &err), &err);
 	ck_assert_int_eq(stat(path, &st), 0);
 	ck_assert_uint_eq(st.st_mode & 07777, 0600);
 	ck_assert_int_eq(sock_accept(&server, listener, &err), SOCK_WAIT);
@@ -201,7 +185,7 @@ TEST(listens_and_connects)
 {
 	char path[128];
 
-	snprintf(path, sizeof path, "%s/s", folder);
+	snprintf(path, sizeof path, "%s/s", scratch);
 	check_listening_at(path, SOCK_SEQPACKET);
 	/* Its file is still there, stale: it is replaced. */
 	check_listening_at(path, SOCK_STREAM);
@@ -210,7 +194,7 @@ TEST(listens_and_connects)
 TEST(a_path_longer_than_an_address_works)
 {
 	char path[512];
-	int n = snprintf(path, sizeof path, "%s", folder);
+	int n = snprintf(path, sizeof path, "%s", scratch);
 
 	for (int i = 0; i < 4; i++) {
 		n += snprintf(path + n, sizeof path - (size_t)n, "/a-folder-with-a-rather-long-name-%d",
@@ -224,7 +208,7 @@ TEST(a_path_longer_than_an_address_works)
 TEST(a_name_longer_than_an_address_is_refused)
 {
 	char path[512];
-	int n = snprintf(path, sizeof path, "%s/", folder);
+	int n = snprintf(path, sizeof path, "%s/", scratch);
 	int fd, before = count_fds();
 
 	memset(path + n, 'x', 120);
@@ -240,7 +224,7 @@ TEST(replaces_neither_a_live_socket_nor_a_file)
 	int listener, other, file;
 	char path[128];
 
-	snprintf(path, sizeof path, "%s/s", folder);
+	snprintf(path, sizeof path, "%s/s", scratch);
 	ck_assert_int_eq(sock_listen(&listener, path, SOCK_SEQPACKET, 0600, 8, &err), 0);
 	ck_assert_int_eq(sock_listen(&other, path, SOCK_SEQPACKET, 0600, 8, &err), -EADDRINUSE);
 	close(listener);
@@ -257,7 +241,7 @@ TEST(a_full_backlog_waits_only_as_long_as_asked)
 	int listener, clients[8], n = 0, r = 0;
 	char path[128];
 
-	snprintf(path, sizeof path, "%s/s", folder);
+	snprintf(path, sizeof path, "%s/s", scratch);
 	ck_assert_int_eq(sock_listen(&listener, path, SOCK_SEQPACKET, 0600, 1, &err), 0);
 	while (n < 8 && (r = sock_connect(&clients[n], path, SOCK_SEQPACKET, 0, &err)) == 0)
 		n++;

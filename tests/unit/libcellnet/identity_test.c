@@ -1,5 +1,4 @@
 #include <cell/internal/identity.h>
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>

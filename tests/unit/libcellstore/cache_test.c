@@ -1,5 +1,5 @@
 /* cell_store_get_many() with a cache answers as cell_store_get() does. */
-#include "stored.h"
+#include "stored_fixture.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -13,12 +13,9 @@
 
 #define KEYS 150
 
-static struct stored s;
 static struct cell_store_cache *cache;
 static char names[KEYS][16];
 static struct cell_store_bytes keys[KEYS];
-
-#define ck_ok(expression) ck_assert_msg((expression) == 0, "%s: %s", #expression, s.err.text)
 
 static void setup(void)
 {

@@ -1,9 +1,8 @@
 /* A store with a journal: the same as one without, in other ways. */
 #include "quick_check.h"
-#include "stored.h"
+#include "stored_fixture.h"
 
 #include <dlfcn.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
@@ -18,8 +17,6 @@
 #include "chance.h"
 #include "test.h"
 
-static struct stored s;
-
 /* Small, so that its files are written in turn often. */
 #define JOURNAL ((size_t)256 * 1024)
 
@@ -29,13 +26,6 @@ static void setup(void)
 	s.journal_bytes = JOURNAL;
 	stored_open(&s, 0);
 }
-
-static void teardown(void)
-{
-	stored_deinit(&s);
-}
-
-#define ck_ok(expression) ck_assert_msg((expression) == 0, "%s: %s", #expression, s.err.text)
 
 /* ---- Against a model ---------------------------------------------------------------- */
 
@@ -134,7 +124,7 @@ static void model_check(struct model *model, struct cell_store_txn *txn)
 	cell_store_cursor_close(&cursor);
 }
 
-TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 60);
+TEST_DEFAULTS(.before = setup, .after = stored_teardown, .timeout_s = 60);
 
 /* What is committed, given up, settled and opened again, in any order. */
 TEST(all_is_as_in_a_model, .times = 4)
@@ -522,7 +512,7 @@ TEST(a_damaged_journal_is_told, .times = 3)
 	(void)crash(20, 20, 10);
 	damage("journal.0", (unsigned)_i);
 	ck_assert_int_eq(stored_try(&s), CELL_DATA_LOSS);
-	ck_assert_msg(strstr(s.err.text, "journal") != NULL, "%s", s.err.text);
+	ck_assert_has(s.err.text, "journal");
 }
 
 /*

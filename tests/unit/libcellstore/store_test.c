@@ -1,4 +1,5 @@
-#include "stored.h"
+#include "child.h"
+#include "stored_fixture.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,22 +15,13 @@
 
 #include "test.h"
 
-static struct stored s;
-
 static void setup(void)
 {
 	stored_init(&s);
 	stored_open(&s, 0);
 }
 
-static void teardown(void)
-{
-	stored_deinit(&s);
-}
-
-#define ck_ok(expression) ck_assert_msg((expression) == 0, "%s: %s", #expression, s.err.text)
-
-TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 30);
+TEST_DEFAULTS(.before = setup, .after = stored_teardown, .timeout_s = 30);
 
 TEST(what_was_committed_is_there_after_opening_again)
 {
@@ -274,7 +266,6 @@ TEST(a_value_may_be_put_under_another_key)
 TEST(a_second_opening_is_refused)
 {
 	struct cell_store *second = NULL;
-	int status;
 	pid_t child;
 
 	ck_assert_int_eq(cell_store_open(&second, s.dir, NULL, &s.err), CELL_ALREADY_EXISTS);
@@ -287,8 +278,7 @@ TEST(a_second_opening_is_refused)
 	if (child == 0)
 		_exit(cell_store_open(&second, s.dir, NULL, NULL) == CELL_ALREADY_EXISTS ? 7
 											 : 1);
-	ck_assert_int_eq(waitpid(child, &status, 0), child);
-	ck_assert_int_eq(WEXITSTATUS(status), 7);
+	ck_assert_exited(child_wait(child), 7);
 	stored_close(&s);
 	ck_assert_int_eq(stored_try(&s), 0);
 }
@@ -328,8 +318,7 @@ TEST(the_map_is_full_and_then_larger)
 	while (stored_fill(&s, (char)('a' + n), 100, 1000) == 0)
 		n++;
 	ck_assert_int_eq(s.err.code, CELL_RESOURCE_EXHAUSTED);
-	ck_assert_msg(strstr(s.err.text, "has 1048576 bytes, which is its limit") != NULL,
-		      "%s", s.err.text);
+	ck_assert_has(s.err.text, "has 1048576 bytes, which is its limit");
 	ck_assert_uint_gt(n, 3);
 	/* It goes on living: reads, and writes that fit. */
 	ck_assert_str_eq(stored_get(&s, "kept"), "well");
@@ -382,7 +371,7 @@ TEST(a_limit_of_readers_is_told)
 	for (unsigned i = 0; i < 3; i++)
 		ck_ok(cell_store_read(s.store, &txns[i], &s.err));
 	ck_assert_int_eq(cell_store_read(s.store, &txns[3], &s.err), CELL_RESOURCE_EXHAUSTED);
-	ck_assert_msg(strstr(s.err.text, "3 read transactions") != NULL, "%s", s.err.text);
+	ck_assert_has(s.err.text, "3 read transactions");
 	cell_store_abort(&txns[0]);
 	ck_ok(cell_store_stat(s.store, &stat, &s.err));
 	ck_assert_uint_eq(stat.readers, 2);
@@ -542,7 +531,7 @@ TEST(what_cannot_be_opened_says_why)
 	struct cell_store *store = NULL;
 
 	ck_assert_int_eq(cell_store_open(&store, "/nowhere/at/all", NULL, &s.err), -ENOENT);
-	ck_assert_msg(strstr(s.err.text, "/nowhere/at/all") != NULL, "%s", s.err.text);
+	ck_assert_has(s.err.text, "/nowhere/at/all");
 	ck_assert_int_eq(cell_store_open(&store, "/dev/null", NULL, &s.err), -ENOTDIR);
 	ck_assert_ptr_null(store);
 }

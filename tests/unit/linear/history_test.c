@@ -35,7 +35,7 @@ TEST(writes_what_it_has_read)
 	size_t size;
 	FILE *file = open_memstream(&written, &size);
 
-	ck_assert_msg(read_text(&history, text, strlen(text), &err) == 0, "%s", err.text);
+	ck_assert_ok(read_text(&history, text, strlen(text), &err), &err);
 	for (size_t i = 0; i < history.n; i++)
 		history_write(file, &history.ops[i]);
 	(void)fclose(file);

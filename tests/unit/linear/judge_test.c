@@ -23,7 +23,7 @@ static struct verdict judge(const char *text, size_t memory_bytes)
 	FILE *file = fmemopen((void *)(uintptr_t)text, strlen(text), "r");
 	FILE *report = open_memstream(&verdict.report, &size);
 
-	ck_assert_msg(history_read(&history, file, "text", &err) == 0, "%s", err.text);
+	ck_assert_ok(history_read(&history, file, "text", &err), &err);
 	verdict.answer = judge_history(&history, &limits, report);
 	(void)fclose(report);
 	(void)fclose(file);

@@ -8,7 +8,6 @@
 
 #include <cell/linked.h>
 #include <cell/stream.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -2,19 +2,17 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "child.h"
+#include "scratch.h"
 #include "test.h"
 
-static char root[64];
 static struct cell_cgroup_root found;
 static struct cell_cgroup cgroup;
 static struct cell_error err;
@@ -23,62 +21,28 @@ static const struct cell_cgroup_limits limits = { .memory_bytes = 64u << 20,
 						  .cpu_percent = 150,
 						  .tasks = 20 };
 
-static int on_entry(const char *path, const struct stat *st, int kind, struct FTW *ftw)
-{
-	(void)st, (void)kind, (void)ftw;
-	return remove(path);
-}
-
-static void setup(void)
-{
-	strcpy(root, "/tmp/cgroup_test.XXXXXX");
-	ck_assert_ptr_nonnull(mkdtemp(root));
-	memset(&err, 0, sizeof err);
-}
-
-static void teardown(void)
-{
-	(void)nftw(root, on_entry, 8, FTW_DEPTH | FTW_PHYS);
-}
-
 /* ---- an ordinary folder that looks like cgroups ---- */
-
-static const char *path_of(const char *name)
-{
-	static char path[256];
-
-	snprintf(path, sizeof path, "%s/%s", root, name);
-	return path;
-}
 
 static void folder(const char *name)
 {
-	ck_assert_int_eq(mkdir(path_of(name), 0755), 0);
+	ck_assert_int_eq(mkdir(scratch_path(name), 0755), 0);
 }
 
 static void put(const char *name, const char *text)
 {
-	FILE *file = fopen(path_of(name), "w");
-
-	ck_assert_msg(file != NULL, "%s", name);
-	fputs(text, file);
-	fclose(file);
+	file_put(scratch_path(name), text);
 }
 
 static void holds(const char *name, const char *text)
 {
-	char now[256] = "";
-	FILE *file = fopen(path_of(name), "r");
+	const char *now = file_get(scratch_path(name), NULL);
 
-	ck_assert_msg(file != NULL, "%s is missing", name);
-	now[fread(now, 1, sizeof now - 1, file)] = '\0';
-	fclose(file);
 	ck_assert_str_eq(now, text);
 }
 
 static bool exists(const char *name)
 {
-	return access(path_of(name), F_OK) == 0;
+	return access(scratch_path(name), F_OK) == 0;
 }
 
 static void looks_like_v1(void)
@@ -98,14 +62,14 @@ static void looks_like_v2(const char *controllers)
 
 static void find_and_init(void)
 {
-	ck_assert_msg(cell_cgroup_find(&found, root, &err) == 0, "%s", err.text);
+	ck_assert_ok(cell_cgroup_find(&found, scratch, &err), &err);
 	ck_assert_int_eq(cell_cgroup_init(&cgroup, &found, "node1", "greeter", 3, &err), 0);
 	ck_assert_str_eq(cgroup.path, "cell/node1/greeter-3");
 }
 
 /* ---- finding ---- */
 
-TEST_DEFAULTS(.before = setup, .after = teardown);
+TEST_DEFAULTS(.before = scratch_setup, .after = scratch_teardown);
 
 TEST(knows_version_1_by_its_folders)
 {
@@ -141,11 +105,11 @@ TEST(words_that_contain_a_controller_are_none)
 
 TEST(a_folder_with_neither_is_no_root)
 {
-	ck_assert_int_eq(cell_cgroup_find(&found, root, &err), -ENOENT);
+	ck_assert_int_eq(cell_cgroup_find(&found, scratch, &err), -ENOENT);
 	ck_assert_int_eq(found.version, CELL_CGROUP_NONE);
-	ck_assert_ptr_nonnull(strstr(err.text, root));
+	ck_assert_ptr_nonnull(strstr(err.text, scratch));
 	looks_like_v2("cpuset\n");
-	ck_assert_int_eq(cell_cgroup_find(&found, root, &err), -ENOENT);
+	ck_assert_int_eq(cell_cgroup_find(&found, scratch, &err), -ENOENT);
 }
 
 TEST(a_version_2_group_with_others_in_it_cannot_be_used)
@@ -153,7 +117,7 @@ TEST(a_version_2_group_with_others_in_it_cannot_be_used)
 	looks_like_v2("memory\n");
 	put("cgroup.type", "domain\n");
 	put("cgroup.procs", "1\n");
-	ck_assert_int_eq(cell_cgroup_find(&found, root, &err), -EBUSY);
+	ck_assert_int_eq(cell_cgroup_find(&found, scratch, &err), -EBUSY);
 	ck_assert_uint_eq(found.controllers, 0);
 }
 
@@ -165,7 +129,7 @@ TEST(alone_in_a_version_2_group_it_steps_aside)
 	put("cgroup.type", "domain\n");
 	snprintf(pid, sizeof pid, "%d", (int)getpid());
 	put("cgroup.procs", pid);
-	ck_assert_int_eq(cell_cgroup_find(&found, root, &err), 0);
+	ck_assert_int_eq(cell_cgroup_find(&found, scratch, &err), 0);
 	holds("core/cgroup.procs", pid);
 }
 
@@ -191,7 +155,7 @@ TEST(cgroups_are_made_below_our_own_and_never_above)
 TEST(refuses_names_that_are_paths)
 {
 	looks_like_v1();
-	ck_assert_int_eq(cell_cgroup_find(&found, root, &err), 0);
+	ck_assert_int_eq(cell_cgroup_find(&found, scratch, &err), 0);
 	ck_assert_int_eq(cell_cgroup_init(&cgroup, &found, "..", "x", 0, &err),
 			 CELL_INVALID_ARGUMENT);
 	ck_assert_int_eq(cell_cgroup_init(&cgroup, &found, "a/b", "x", 0, &err),
@@ -288,7 +252,7 @@ TEST(without_cgroups_every_step_says_so)
 {
 	struct cell_cgroup_usage usage;
 
-	(void)cell_cgroup_find(&found, root, &err);
+	(void)cell_cgroup_find(&found, scratch, &err);
 	ck_assert_int_eq(cell_cgroup_init(&cgroup, &found, "n", "x", 0, &err), 0);
 	ck_assert_int_eq(cell_cgroup_create(&cgroup, &limits, &err), -ENOENT);
 	ck_assert_int_eq(cell_cgroup_usage(&cgroup, &usage), -ENOENT);
@@ -378,7 +342,7 @@ TEST(clears_what_an_earlier_node_left)
 	ck_assert_int_eq(cell_cgroup_clear(&found, "node1"), 1);
 	ck_assert(!exists("memory/cell/node1/greeter-3"));
 	ck_assert(exists("memory/cell/node2/log-0"));
-	(void)unlink(path_of("memory/cell/node1/log-0/cgroup.procs"));
+	(void)unlink(scratch_path("memory/cell/node1/log-0/cgroup.procs"));
 	ck_assert_int_eq(cell_cgroup_clear(&found, "node1"), 0);
 	ck_assert(!exists("memory/cell/node1"));
 	ck_assert(exists("memory/cell"));
@@ -415,7 +379,6 @@ TEST(kills_the_processes_of_the_group)
 {
 	pid_t pid = fork();
 	char text[32];
-	int status;
 
 	if (pid == 0) {
 		(void)alarm(30);
@@ -429,8 +392,7 @@ TEST(kills_the_processes_of_the_group)
 	snprintf(text, sizeof text, "0\n%d\n", (int)pid);
 	put("cell/node1/greeter-3/cgroup.procs", text);
 	ck_assert_int_eq(cell_cgroup_kill(&cgroup), 0);
-	ck_assert_int_eq(waitpid(pid, &status, 0), pid);
-	ck_assert(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
+	ck_assert_killed(child_wait(pid), SIGKILL);
 }
 
 /* ---- this machine ---- */
@@ -446,7 +408,7 @@ TEST(the_cgroups_of_this_machine_work)
 		return;
 	snprintf(node, sizeof node, "test%d", (int)getpid());
 	ck_assert_int_eq(cell_cgroup_init(&cgroup, &found, node, "greeter", 0, &err), 0);
-	ck_assert_msg(cell_cgroup_create(&cgroup, &limits, &err) == 0, "%s", err.text);
+	ck_assert_ok(cell_cgroup_create(&cgroup, &limits, &err), &err);
 	ck_assert_int_eq(pipe(ends), 0);
 	pid = fork();
 	if (pid == 0) {
@@ -456,7 +418,7 @@ TEST(the_cgroups_of_this_machine_work)
 		(void)!read(ends[0], &byte, 1);
 		_exit(0);
 	}
-	ck_assert_msg(cell_cgroup_join(&cgroup, pid, &err) == 0, "%s", err.text);
+	ck_assert_ok(cell_cgroup_join(&cgroup, pid, &err), &err);
 	ck_assert_int_eq(cell_cgroup_usage(&cgroup, &usage), 0);
 	if (usage.controllers & CELL_CGROUP_TASKS)
 		ck_assert_uint_eq(usage.tasks, 1);

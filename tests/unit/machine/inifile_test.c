@@ -66,8 +66,7 @@ TEST(cuts_comments_and_warns_of_those_that_stay, .times = sizeof accepted / size
 {
 	const char *text = accepted[_i].text, *warning = accepted[_i].warning;
 
-	ck_assert_msg(parse_bytes(accepted[_i].has_sections, text, strlen(text)) == 0, "%s",
-		      err.text);
+	ck_assert_ok(parse_bytes(accepted[_i].has_sections, text, strlen(text)), &err);
 	ck_assert_str_eq(seen, accepted[_i].seen);
 	ck_assert_msg(*warning ? !strncmp(file.warning.text, warning, strlen(warning))
 			       : !*file.warning.text,

@@ -1,40 +1,26 @@
 #include <cell/internal/manifest.h>
 
 #include <cell/cell.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
+#include "scratch.h"
 #include "test.h"
 
-static char folder[] = "/tmp/cell-overrides.XXXXXX";
 static struct cell_manifest *manifest;
 static struct cell_error err;
 
-static void put(const char *path, const char *text)
-{
-	FILE *file = fopen(path, "we");
-
-	ck_assert(file && fputs(text, file) >= 0 && fclose(file) == 0);
-}
-
 static void setup(void)
 {
-	ck_assert(mkdtemp(folder) && chdir(folder) == 0 && mkdir("a.cell.d", 0700) == 0);
-	put("a.cell", "[cell]\nexec = prog -v\ninstances = 2\n[uses]\nb = app\n"
-		      "[serves]\nuid = any 7\nremote = n1/*\n[limits]\nmemory = 64M\n");
+	scratch_enter();
+	ck_assert_int_eq(mkdir("a.cell.d", 0700), 0);
+	file_put("a.cell", "[cell]\nexec = prog -v\ninstances = 2\n[uses]\nb = app\n"
+			   "[serves]\nuid = any 7\nremote = n1/*\n[limits]\nmemory = 64M\n");
 }
 
 static void teardown(void)
 {
-	static const char *const files[] = { "a.cell", "a.cell.d/1.conf", "a.cell.d/2.conf",
-					     "a.cell.d/3.conf~", "a.cell.d" };
-
 	cell_manifest_free(manifest);
-	for (size_t i = 0; i < sizeof files / sizeof *files; i++)
-		(void)remove(files[i]);
-	ck_assert_int_eq(rmdir(folder), 0);
+	scratch_teardown();
 }
 
 static int load(void)
@@ -48,11 +34,11 @@ TEST(values_replace_and_lists_add_in_the_order_of_names, IN_FOLDER)
 {
 	struct cell_channels uses;
 
-	put("a.cell.d/2.conf", "[limits]\nmemory = 2G\n[cell]\nexec = other\n");
-	put("a.cell.d/1.conf",
-	    "[limits]\nmemory = 1G\n[serves]\nremote = n2/x\n[uses]\nb = ops\n");
-	put("a.cell.d/3.conf~", "not read");
-	ck_assert_msg(load() == 0, "%s", err.text);
+	file_put("a.cell.d/2.conf", "[limits]\nmemory = 2G\n[cell]\nexec = other\n");
+	file_put("a.cell.d/1.conf",
+		 "[limits]\nmemory = 1G\n[serves]\nremote = n2/x\n[uses]\nb = ops\n");
+	file_put("a.cell.d/3.conf~", "not read");
+	ck_assert_ok(load(), &err);
 	ck_assert_uint_eq(manifest->memory_bytes, UINT64_C(2) << 30);
 	ck_assert(manifest->n_exec == 1 && !manifest->exec[1] && manifest->instances == 2);
 	ck_assert_str_eq(manifest->program, "./other");
@@ -67,8 +53,9 @@ TEST(an_empty_value_clears_a_list, IN_FOLDER)
 {
 	struct cell_channels uses;
 
-	put("a.cell.d/1.conf", "[serves]\nuid =\nremote =\nremote = n2/*\n[uses]\nb =\n");
-	ck_assert_msg(load() == 0, "%s", err.text);
+	file_put("a.cell.d/1.conf",
+		 "[serves]\nuid =\nremote =\nremote = n2/*\n[uses]\nb =\n");
+	ck_assert_ok(load(), &err);
 	ck_assert(!cell_manifest_serves_uid(manifest, 7) &&
 		  !cell_manifest_serves_uid(manifest, 8));
 	ck_assert(!cell_manifest_serves_remote(manifest, "n1", "x"));
@@ -89,7 +76,7 @@ static const char *const wrong[][2] = {
 
 TEST(a_mistake_is_named_in_its_own_file, IN_FOLDER, .times = sizeof wrong / sizeof *wrong)
 {
-	put("a.cell.d/1.conf", wrong[_i][0]);
+	file_put("a.cell.d/1.conf", wrong[_i][0]);
 	ck_assert_int_eq(load(), CELL_INVALID_ARGUMENT);
 	ck_assert_msg(!strncmp(err.text, wrong[_i][1], strlen(wrong[_i][1])), "%s", err.text);
 }
@@ -99,9 +86,9 @@ TEST(the_stamp_follows_the_files, IN_FOLDER)
 	uint64_t first;
 
 	ck_assert_uint_eq(cell_manifest_overrides_stamp(".", "a"), 0);
-	put("a.cell.d/1.conf", "[cell]\n");
+	file_put("a.cell.d/1.conf", "[cell]\n");
 	first = cell_manifest_overrides_stamp(".", "a");
 	ck_assert(first != 0 && cell_manifest_overrides_stamp(".", "a") == first);
-	put("a.cell.d/1.conf", "[serves]\n");
+	file_put("a.cell.d/1.conf", "[serves]\n");
 	ck_assert_uint_ne(cell_manifest_overrides_stamp(".", "a"), first);
 }

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "scratch.h"
 #include "test.h"
 
 static struct cell_manifest *manifest;
@@ -13,7 +14,6 @@ static struct cell_error err;
 static void setup(void)
 {
 	manifest = NULL;
-	memset(&err, 0, sizeof err);
 }
 
 static void teardown(void)
@@ -37,7 +37,7 @@ static int parse(const char *text)
 /* TEXT parses, or the test fails with what was wrong. */
 static void parses(const char *text)
 {
-	ck_assert_msg(parse(text) == 0, "%s", err.text);
+	ck_assert_ok(parse(text), &err);
 }
 
 /* TEXT is refused with exactly this message, after "greeter.cell:". */
@@ -495,8 +495,7 @@ TEST(long_paths_lose_their_front)
 	memset(path, 'p', sizeof path);
 	strcpy(path + 180, "/greeter.cell");
 	ck_assert_int_eq(parse_as(path, "[cel]\n"), CELL_INVALID_ARGUMENT);
-	ck_assert_ptr_nonnull(
-		strstr(err.text, "/greeter.cell:1:2: unknown section [cel]; did you"));
+	ck_assert_has(err.text, "/greeter.cell:1:2: unknown section [cel]; did you");
 	ck_assert_int_eq(strncmp(err.text, "...ppp", 6), 0);
 }
 
@@ -549,15 +548,12 @@ TEST(errors_may_be_unwanted)
 TEST(reads_files_and_refuses_what_is_none)
 {
 	char folder[] = "/tmp/manifest_test.XXXXXX", path[64];
-	FILE *file;
 
 	ck_assert_ptr_nonnull(mkdtemp(folder));
 	snprintf(path, sizeof path, "%s/greeter.cell", folder);
 	ck_assert_int_eq(cell_manifest_read(&manifest, path, &err), -ENOENT);
 	ck_assert_ptr_nonnull(strstr(err.text, path));
-	file = fopen(path, "w");
-	fputs("[cell]\nsummary = from a file\n", file);
-	fclose(file);
+	file_put(path, "[cell]\nsummary = from a file\n");
 	ck_assert_int_eq(cell_manifest_read(&manifest, path, &err), 0);
 	ck_assert_str_eq(manifest->summary, "from a file");
 	teardown();

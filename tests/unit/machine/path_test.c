@@ -3,27 +3,23 @@
 #include <cell/internal/strbuf.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
+#include "scratch.h"
 #include "test.h"
 
-static char top[] = "/tmp/path_test.XXXXXX";
 static struct cell_arena arena;
 static struct cell_error err;
 
 static void enter(void)
 {
-	strcpy(top + strlen(top) - 6, "XXXXXX");
-	ck_assert_ptr_nonnull(mkdtemp(top));
-	ck_assert_int_eq(chdir(top), 0);
+	scratch_enter();
 	umask(077);
 }
 
 static void leave(void)
 {
-	ck_assert_int_eq(path_remove(top, NULL), 0);
+	scratch_teardown();
 	cell_arena_deinit(&arena);
 }
 

@@ -8,12 +8,12 @@
  */
 #include "compilers.h"
 #include "macro/builtin.h"
+#include "scratch.h"
 #include "source.h"
 
 #include <cell/cell.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "test.h"
 
@@ -230,22 +230,12 @@ TEST(bank_is_what_the_macros_make)
 {
 	struct cell_call *call = cell_open("macro-test");
 	const char *text = bank(call);
-	static char path[512], written[1 << 18];
-	FILE *file;
-	size_t len;
+	const char *path = path_in(env_or("CELL_TOP", "."), "tests/lib/bank_expanded.c"),
+		   *written;
 
-	(void)snprintf(path, sizeof path, "%s/tests/lib/bank_expanded.c", env_or("CELL_TOP", "."));
-	if (getenv("BANK_WRITE")) {
-		file = fopen(path, "w");
-		ck_assert_ptr_nonnull(file);
-		ck_assert_int_ge(fputs(text, file), 0);
-		ck_assert_int_eq(fclose(file), 0);
-	}
-	file = fopen(path, "r");
-	ck_assert_ptr_nonnull(file);
-	len = fread(written, 1, sizeof written - 1, file);
-	(void)fclose(file);
-	written[len] = '\0';
+	if (getenv("BANK_WRITE"))
+		file_put(path, text);
+	written = file_get(path, NULL);
 	ck_assert_str_eq(text, written);
 	cell_close(call);
 }

@@ -206,8 +206,9 @@ static struct macro_generated_code made(void)
 		for (size_t k = 0; k < request.n_attributes; k++)
 			if (parts[i].plan == &plans[k])
 				list[i] = &codes[k];
-	ck_assert_msg(code_merge(&arena, &request, parts, request.n_attributes, &merged, list, &code,
-				 &err) == 0, "%s", err.text);
+	ck_assert_ok(code_merge(&arena, &request, parts, request.n_attributes, &merged, list,
+				&code, &err),
+		     &err);
 	return code;
 }
 

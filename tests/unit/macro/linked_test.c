@@ -179,8 +179,8 @@ TEST(admission_comes_before_decoding)
 
 	ck_assert_int_eq(cell_invoke_bytes(call, &ref, 0, "cell.bank.v1.Bank/Deposit", nonsense,
 					   sizeof nonsense, &bytes, &len), CELL_INVALID_ARGUMENT);
-	ck_assert_ptr_nonnull(strstr(cell_error(call)->text, "request of cell.bank.v1.Bank/Deposit: "
-							     "Deposit"));
+	ck_assert_has(cell_error(call)->text, "request of cell.bank.v1.Bank/Deposit: "
+					      "Deposit");
 	thief = cell_open("thief");
 	(void)strcpy(thief->root->rt->cell, "thief"); /* as cellcore would have said */
 	peer_refused = cell_invoke_bytes(thief, &ref, 0, "cell.bank.v1.Bank/Deposit", nonsense,
@@ -372,6 +372,6 @@ TEST(provisioning_that_fails_ends_the_start)
 	static const struct cell_linked *const records[] = { &method.linked, &table.linked };
 
 	ck_assert_int_eq(serve_one(records, 2), CELL_UNAVAILABLE);
-	ck_assert_ptr_nonnull(strstr(cell_error(call)->text,
-				     "provisioning 'table account' at cell 'celldb': "));
+	ck_assert_has(cell_error(call)->text,
+		      "provisioning 'table account' at cell 'celldb': ");
 }

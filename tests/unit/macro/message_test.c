@@ -7,13 +7,13 @@
  */
 #include "compilers.h"
 #include "macro/builtin.h"
+#include "scratch.h"
 #include "source.h"
 
 #include <cell/cell.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "shell.h"
 #include "test.h"
@@ -25,18 +25,6 @@ static char folder[32], kept[32]; /* of one test; for all of them */
 /* Run a command line in the test's folder, keep what it prints. Fails the test if it fails. */
 #define run(...)                                                                             \
 	ck_assert_msg(shell_run(folder, __VA_ARGS__) == 0, "%s\n%s", #__VA_ARGS__, output)
-
-static void write_file(const char *name, const char *text)
-{
-	char path[256];
-	FILE *file;
-
-	(void)snprintf(path, sizeof path, "%s/%s", folder, name);
-	file = fopen(path, "w");
-	ck_assert_ptr_nonnull(file);
-	ck_assert_int_ge(fputs(text, file), 0);
-	ck_assert_int_eq(fclose(file), 0);
-}
 
 static const char compilers[][32] = { "gcc", "clang-14", "clang-19" };
 #define FLAGS                                                                       \
@@ -185,7 +173,7 @@ static void write_all(void)
 
 	text = expanded(source, &units);
 	ck_assert_int_ge(asprintf(&whole, "%s\n%s", text, program), 0);
-	write_file("all.c", whole);
+	file_put(path_in(folder, "all.c"), whole);
 	free(whole);
 }
 
@@ -232,8 +220,7 @@ static void program_remove(void)
 
 TEST_DEFAULTS(.before_all = program_make, .after_all = program_remove, .before = setup, .after = teardown, .timeout_s = 60);
 
-TEST(every_kind_of_member_is_what_protoc_reads,
-     .times = sizeof compilers / sizeof *compilers)
+TEST(every_kind_of_member_is_what_protoc_reads, .times = COUNT(compilers))
 {
 	const char *compiler = compilers[_i];
 
@@ -321,7 +308,7 @@ TEST(prefix_renames_what_is_made)
 	ck_assert_ptr_nonnull(strstr(text, "const struct timer *item"));
 	ck_assert_ptr_null(strstr(text, "timer_send"));
 	ck_assert_int_ge(asprintf(&whole, "%s\nint main(void) { return 0; }\n", text), 0);
-	write_file("alarm.c", whole);
+	file_put(path_in(folder, "alarm.c"), whole);
 	free(whole);
 	run("gcc -std=gnu2x " FLAGS " -c alarm.c", env_or("CELL_TOP", "."), env_or("CELL_TOP", "."),
 	    env_or("CELL_BUILD", "build"));
@@ -332,7 +319,7 @@ TEST(what_nobody_uses_leaves_no_code)
 {
 	const char *units;
 
-	write_file("unused.c", expanded(every_kind(), &units));
+	file_put(path_in(folder, "unused.c"), expanded(every_kind(), &units));
 	run("gcc -std=gnu2x " FLAGS " -c unused.c && ! nm unused.o | grep cell_",
 	    env_or("CELL_TOP", "."), env_or("CELL_TOP", "."), env_or("CELL_BUILD", "build"));
 }
@@ -346,7 +333,7 @@ TEST(other_layout_does_not_compile)
 	source_text(source, "#include <cell/cell.h>\n#pragma pack(1)\n");
 	source_struct(source, "", "cell::message", "odd", "bool a; uint64_t b;");
 	text = expanded(source, &units);
-	write_file("odd.c", text);
+	file_put(path_in(folder, "odd.c"), text);
 	run("! gcc -std=gnu2x " FLAGS " -c odd.c", env_or("CELL_TOP", "."), env_or("CELL_TOP", "."),
 	    env_or("CELL_BUILD", "build"));
 	ck_assert_ptr_nonnull(strstr(output, "struct odd is laid out otherwise than cellc saw it"));
@@ -379,7 +366,7 @@ TEST(attributes_pass_in_silence, .times = sizeof silent / sizeof *silent)
 		       silent[_i].text ? "" : "[[cell::service(\"x\")]];",
 		       silent[_i].text ? "CELL(cell::handler(name = \"y\"))"
 				       : "[[cell::handler(name = \"y\")]]");
-	write_file("silent.c", text);
+	file_put(path_in(folder, "silent.c"), text);
 	run("%s -Wall -Wextra -Wpedantic -Werror -I'%s/core/include' -c silent.c",
 	    silent[_i].compiler, env_or("CELL_TOP", "."));
 }

@@ -4,7 +4,6 @@
 #include "macro/plan.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "arena_fixture.h"
@@ -398,8 +397,8 @@ TEST(both_outside_is_an_error)
 	wraps("meter", &a);
 	wraps("trace", &b);
 	merge();
-	ck_assert_ptr_nonnull(strstr(said(), "meter::it and trace::it both wrap 'deposit' in phase "
-					     "50, each outside of the other"));
+	ck_assert_has(said(), "meter::it and trace::it both wrap 'deposit' in phase "
+			      "50, each outside of the other");
 }
 
 TEST(one_entry_and_a_body_to_wrap)

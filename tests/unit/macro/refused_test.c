@@ -6,7 +6,6 @@
 
 #include <cell/cell.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "test.h"
 

@@ -1,7 +1,6 @@
 #include "nucleus/directory/directory.h"
 
 #include <cell/cell.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

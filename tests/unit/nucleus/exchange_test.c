@@ -61,10 +61,9 @@ static void deliver(void)
 		first = parcel->next;
 		last = first ? last : &first;
 		if (draw(100) >= loss)
-			ck_assert_msg(exchange_take(nodes[parcel->to], names[parcel->from],
-						    parcel->bytes, parcel->len, &out,
-						    &err) == 0,
-				      "%s", err.text);
+			ck_assert_ok(exchange_take(nodes[parcel->to], names[parcel->from],
+						   parcel->bytes, parcel->len, &out, &err),
+				     &err);
 		free(parcel);
 	}
 }
@@ -611,8 +610,7 @@ static void put_large(unsigned i, unsigned count)
 		(void)snprintf(keys[k], sizeof keys[k], "%c", 'a' + k);
 		labels[k] = (struct nucleus_label){ .key = keys[k], .value = value };
 	}
-	ck_assert_msg(tags_new(&tags, labels, TAGS_MAX - 1, NULL, 0, &err) == 0, "%s",
-		      err.text);
+	ck_assert_ok(tags_new(&tags, labels, TAGS_MAX - 1, NULL, 0, &err), &err);
 	for (unsigned id = 1; id <= count; id++)
 		ck_assert_int_eq(directory_put(nodes[i],
 					       &(struct directory_instance){ .cell = "large",

@@ -3,7 +3,6 @@
 #include "nucleus/gossip/inside.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "test.h"

@@ -1,7 +1,5 @@
 #include "pinger/run.h"
 
-#include <stdlib.h>
-
 #include "test.h"
 
 #define MS 1000000ull

@@ -32,8 +32,7 @@ TEST(reads_words_and_our_own_settings)
 	ck_assert_int_eq(parse("port = 1 # new\npassword = \"a ;b #c\n"), 0);
 	ck_assert_str_eq(conf.words[0].value, "1");
 	ck_assert_str_eq(conf.words[1].value, "\"a ;b #c");
-	ck_assert_ptr_nonnull(
-		strstr(conf.warning.text, "pg:2:15: this ';' is part of 'password'"));
+	ck_assert_has(conf.warning.text, "pg:2:15: this ';' is part of 'password'");
 }
 
 TEST(an_empty_file_has_the_defaults)
@@ -60,7 +59,7 @@ TEST(refuses_by_line_and_tells_no_value)
 
 	for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
 		ck_assert_int_eq(parse(wrong[i].text), CELL_INVALID_ARGUMENT);
-		ck_assert_msg(strstr(err.text, wrong[i].says) != NULL, "%s", err.text);
+		ck_assert_has(err.text, wrong[i].says);
 		ck_assert_ptr_null(strstr(err.text, "open"));
 	}
 	ck_assert_int_eq(conf_parse(&conf, "pg", "a=\0b", 4, &err), CELL_INVALID_ARGUMENT);

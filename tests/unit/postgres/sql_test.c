@@ -2,7 +2,6 @@
 #include "postgres/sql/sql.h"
 
 #include <cell/internal/table/expression.h>
-#include <string.h>
 
 #include "test.h"
 
@@ -33,8 +32,9 @@ static struct schema *made(void)
 	struct cell_error err;
 	struct schema *schema;
 
-	ck_assert_msg(schema_new(&schema, body, (size_t)(table_table_type.encode(&table, body) - body),
-				 &err) == 0, "%s", err.text);
+	ck_assert_ok(schema_new(&schema, body,
+				(size_t)(table_table_type.encode(&table, body) - body), &err),
+		     &err);
 	return schema;
 }
 
@@ -100,11 +100,12 @@ TEST(what_postgresql_computes_is_not_written)
 {
 	const char *text = sql_put_row(view, view, &arena);
 
-	ck_assert_ptr_nonnull(strstr(text, "INSERT INTO \"public\".\"pay\" (\"city\", \"number\", \"tag\") "
-					   "VALUES ($1, $2, $3) ON CONFLICT (\"city\", \"number\") DO UPDATE "
-					   "SET \"tag\" = EXCLUDED.\"tag\" RETURNING"));
-	ck_assert_ptr_nonnull(strstr(sql_update_row(view, view, &arena),
-				     "SET \"tag\" = $3 WHERE \"city\" = $1 AND \"number\" = $2"));
+	ck_assert_has(text,
+		      "INSERT INTO \"public\".\"pay\" (\"city\", \"number\", \"tag\") "
+		      "VALUES ($1, $2, $3) ON CONFLICT (\"city\", \"number\") DO UPDATE "
+		      "SET \"tag\" = EXCLUDED.\"tag\" RETURNING");
+	ck_assert_has(sql_update_row(view, view, &arena),
+		      "SET \"tag\" = $3 WHERE \"city\" = $1 AND \"number\" = $2");
 }
 
 TEST(a_table_is_made_with_its_rules)
@@ -117,11 +118,12 @@ TEST(a_table_is_made_with_its_rules)
 	ck_assert(ddl_create(view->schema, &place, &arena, texts, &n));
 	ck_assert_uint_eq(n, 3);
 	ck_assert_str_eq(texts[0], "CREATE SCHEMA IF NOT EXISTS \"shop\"");
-	ck_assert_ptr_nonnull(strstr(texts[1],
-				     "CREATE TABLE \"shop\".\"pay\" (\"city\" varchar(40) COLLATE \"C\" NOT NULL, "
-				     "\"number\" integer DEFAULT '7' NOT NULL, \"tag\" text COLLATE \"C\", "
-				     "\"twice\" bigint GENERATED ALWAYS AS ("));
-	ck_assert_ptr_nonnull(strstr(texts[1], "CONSTRAINT \"pay_pkey\" PRIMARY KEY (\"city\", \"number\"), "
-					       "CONSTRAINT \"pay_"));
+	ck_assert_has(
+		texts[1],
+		"CREATE TABLE \"shop\".\"pay\" (\"city\" varchar(40) COLLATE \"C\" NOT NULL, "
+		"\"number\" integer DEFAULT '7' NOT NULL, \"tag\" text COLLATE \"C\", "
+		"\"twice\" bigint GENERATED ALWAYS AS (");
+	ck_assert_has(texts[1], "CONSTRAINT \"pay_pkey\" PRIMARY KEY (\"city\", \"number\"), "
+				"CONSTRAINT \"pay_");
 	ck_assert_str_eq(texts[2], "CREATE INDEX \"pay_tag_idx\" ON \"shop\".\"pay\" (\"tag\" NULLS FIRST)");
 }

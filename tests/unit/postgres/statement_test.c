@@ -25,8 +25,7 @@ static const struct {
 	{ "COPY a TO STDOUT", "COPY has a protocol" },
 };
 
-TEST(what_would_stay_with_the_connection_is_refused,
-     .times = sizeof statements / sizeof statements[0])
+TEST(what_would_stay_with_the_connection_is_refused, .times = COUNT(statements))
 {
 	const char *fault = statement_fault(statements[_i].text);
 

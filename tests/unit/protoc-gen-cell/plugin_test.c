@@ -5,37 +5,24 @@
  * $CELL_TOP and $CELL_BUILD say where the tree and its build folder are.
  */
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
+#include "scratch.h"
 #include "shell.h"
 #include "test.h"
-
-static char folder[] = "/tmp/plugin_test.XXXXXX";
 
 /* Run a command line in the tree, keep what it prints. Returns its exit status. */
 #define run(...) shell_run(env_or("CELL_TOP", "."), __VA_ARGS__)
 
 static int protoc(const char *to, const char *include, const char *files)
 {
-	return run("mkdir -p '%s/%s' && ASAN_OPTIONS=detect_leaks=0 "
-		   "protoc --plugin=protoc-gen-cell='%s/bin/protoc-gen-cell' --cell_out='%s/%s' "
-		   "-I proto -I tests/unit/proto %s %s",
-		   folder, to, env_or("CELL_BUILD", "build"), folder, to, include, files);
+	return run(
+		"mkdir -p '%s/%s' && ASAN_OPTIONS=detect_leaks=0 "
+		"protoc --plugin=protoc-gen-cell='%s/bin/protoc-gen-cell' --cell_out='%s/%s' "
+		"-I proto -I tests/unit/proto %s %s",
+		scratch, to, env_or("CELL_BUILD", "build"), scratch, to, include, files);
 }
 
-static void setup(void)
-{
-	ck_assert_ptr_nonnull(mkdtemp(folder));
-}
-
-static void teardown(void)
-{
-	(void)run("rm -rf '%s'", folder);
-}
-
-TEST_DEFAULTS(.before = setup, .after = teardown, .timeout_s = 100);
+TEST_DEFAULTS(.before = scratch_setup, .after = scratch_teardown, .timeout_s = 100);
 
 /*
  * What is made of .proto files stays the same to the byte, whatever else the generator learns
@@ -51,7 +38,7 @@ TEST(text_is_the_same_to_the_byte)
 		run("cd '%s/same' && cat kinds_leaf.cell.h kinds.cell.h services.cell.h "
 		    "kinds_leaf.cell.c kinds.cell.c | "
 		    "sed '/^static const uint8_t schema/,/descriptor_len/d' | cksum",
-		    folder),
+		    scratch),
 		0);
 	ck_assert_str_eq(output, "875596361 93700\n");
 }
@@ -84,9 +71,9 @@ TEST(refuses_and_says_where, .times = sizeof refusals / sizeof refusals[0])
 
 	(void)snprintf(file, sizeof file, "tests/unit/proto/refused/%s.proto", row->file);
 	ck_assert_int_ne(protoc("refused", "-I tests/unit/proto/refused", file), 0);
-	ck_assert_msg(strstr(output, row->text), "%s", output);
+	ck_assert_has(output, row->text);
 	/* Nothing half done is left. */
-	ck_assert_int_eq(run("ls '%s/refused'", folder), 0);
+	ck_assert_int_eq(run("ls '%s/refused'", scratch), 0);
 	ck_assert_str_eq(output, "");
 }
 
@@ -97,16 +84,17 @@ TEST(a_package_may_be_called_otherwise)
 
 	ck_assert_msg(protoc("called", files, "two_packages.proto two_packages_b.proto") == 0, "%s",
 		      output);
-	ck_assert_int_eq(run("grep -h '^struct.*{' '%s'/called/*.h", folder), 0);
+	ck_assert_int_eq(run("grep -h '^struct.*{' '%s'/called/*.h", scratch), 0);
 	ck_assert_str_eq(output, "struct both_both {\nstruct other_item {\n");
 	ck_assert_int_eq(protoc("called", "--cell_opt=prefix==lost",
 				"tests/unit/proto/refused/no_package.proto -I tests/unit/proto/refused"), 0);
 	ck_assert_int_eq(protoc("called", "-I proto --cell_opt=cell=my-store", "kv.proto"), 0);
-	ck_assert_int_eq(run("grep 'CELL_REF(.my-store.)' '%s'/called/kv.cell.h", folder), 0);
+	ck_assert_int_eq(run("grep 'CELL_REF(.my-store.)' '%s'/called/kv.cell.h", scratch),
+			 0);
 	ck_assert_int_ne(protoc("called", "--cell_opt=prefixes=x", "kinds.proto"), 0);
-	ck_assert_msg(strstr(output, "no such option: 'prefixes=x'; there are prefix="), "%s", output);
+	ck_assert_has(output, "no such option: 'prefixes=x'; there are prefix=");
 	ck_assert_int_ne(protoc("called", "--cell_opt=prefix=cell.kinds.v1=K", "kinds.proto"), 0);
-	ck_assert_msg(strstr(output, "write prefix=PACKAGE=NAME"), "%s", output);
+	ck_assert_has(output, "write prefix=PACKAGE=NAME");
 }
 
 /* Two versions in one C file: who uses the other is named by its whole package. */
@@ -114,7 +102,7 @@ TEST(versions_of_a_package_keep_apart)
 {
 	ck_assert_msg(protoc("versions", "", "versions_one.proto versions_two.proto") == 0, "%s",
 		      output);
-	ck_assert_int_eq(run("grep -h '^struct.*item {' '%s'/versions/*.h", folder), 0);
+	ck_assert_int_eq(run("grep -h '^struct.*item {' '%s'/versions/*.h", scratch), 0);
 	ck_assert_str_eq(output, "struct versions_item {\nstruct cell_versions_v2_item {\n");
 }
 
@@ -124,7 +112,7 @@ TEST(says_the_same_twice)
 
 	ck_assert_msg(protoc("one", "", files) == 0, "%s", output);
 	ck_assert_msg(protoc("two", "", files) == 0, "%s", output);
-	ck_assert_msg(run("diff -r '%s/one' '%s/two'", folder, folder) == 0, "%s", output);
+	ck_assert_msg(run("diff -r '%s/one' '%s/two'", scratch, scratch) == 0, "%s", output);
 }
 
 TEST(one_file_alone_or_with_others_is_the_same)
@@ -133,7 +121,8 @@ TEST(one_file_alone_or_with_others_is_the_same)
 	ck_assert_msg(protoc("alone", "", "tests/unit/proto/kinds.proto") == 0, "%s", output);
 	ck_assert_msg(run("cmp '%s/all/kinds.cell.c' '%s/alone/kinds.cell.c' && "
 			  "cmp '%s/all/kinds.cell.h' '%s/alone/kinds.cell.h'",
-			  folder, folder, folder, folder) == 0, "%s", output);
+			  scratch, scratch, scratch, scratch) == 0,
+		      "%s", output);
 }
 
 static const char *const compilers[] = {
@@ -155,9 +144,12 @@ TEST(headers_stand_alone_without_a_warning,
 		return;
 	ck_assert_msg(protoc("headers", "", "tests/unit/proto/*.proto proto/common.proto") == 0, "%s",
 		      output);
-	ck_assert_msg(run("for h in '%s'/headers/*.h; do %s -Wall -Wextra -Wpedantic -Werror "
-			  "-fsyntax-only -Icore/include -I'%s/headers' -include \"$h\" /dev/null || "
-			  "exit 1; done", folder, compiler, folder) == 0, "%s", output);
+	ck_assert_msg(
+		run("for h in '%s'/headers/*.h; do %s -Wall -Wextra -Wpedantic -Werror "
+		    "-fsyntax-only -Icore/include -I'%s/headers' -include \"$h\" /dev/null || "
+		    "exit 1; done",
+		    scratch, compiler, scratch) == 0,
+		"%s", output);
 }
 
 TEST(sources_compile_without_a_warning, .times = N_C_COMPILERS)
@@ -170,17 +162,19 @@ TEST(sources_compile_without_a_warning, .times = N_C_COMPILERS)
 		return;
 	ck_assert_msg(protoc("sources", "", "tests/unit/proto/*.proto proto/common.proto") == 0, "%s",
 		      output);
-	ck_assert_msg(run("for c in '%s'/sources/*.c; do %s -Wall -Wextra -Wpedantic -Wsign-compare "
-			  "-Wshadow -Wstrict-prototypes -Wmissing-prototypes -Werror -fsyntax-only "
-			  "-Icore/include -I'%s/sources' \"$c\" || exit 1; done",
-			  folder, compiler, folder) == 0, "%s", output);
+	ck_assert_msg(
+		run("for c in '%s'/sources/*.c; do %s -Wall -Wextra -Wpedantic -Wsign-compare "
+		    "-Wshadow -Wstrict-prototypes -Wmissing-prototypes -Werror -fsyntax-only "
+		    "-Icore/include -I'%s/sources' \"$c\" || exit 1; done",
+		    scratch, compiler, scratch) == 0,
+		"%s", output);
 }
 
 TEST(bytes_that_are_no_request_are_refused)
 {
 	ck_assert_int_eq(run("printf '\\377\\377' | ASAN_OPTIONS=detect_leaks=0 '%s/bin/protoc-gen-cell'",
 			     env_or("CELL_BUILD", "build")), 1);
-	ck_assert_msg(strstr(output, "standard input is not a CodeGeneratorRequest"), "%s", output);
+	ck_assert_has(output, "standard input is not a CodeGeneratorRequest");
 	ck_assert_int_eq(run("'%s/bin/protoc-gen-cell' file.proto </dev/null",
 			     env_or("CELL_BUILD", "build")), 2);
 }

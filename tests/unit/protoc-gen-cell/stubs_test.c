@@ -2,7 +2,6 @@
  * What stubs hand to libcell, and thunks to handlers. libcell's side is played by this
  * file: it notes what it was called with.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "services.cell.h"

@@ -4,7 +4,6 @@
 #include "test.h"
 
 #include <cell/cell.h>
-#include <string.h>
 
 struct all {
 	int64_t wait_ms, room;
@@ -199,7 +198,6 @@ TEST(names_a_mistake_in_the_tables, .times = sizeof mistakes / sizeof *mistakes)
 					&(struct macro_go){
 						.request = source_request(source, "f") },
 					NULL, NULL, &code);
-	ck_assert_msg(strstr(cell_error(call)->text, mistakes[_i].said), "%s",
-		      cell_error(call)->text);
+	ck_assert_has(cell_error(call)->text, mistakes[_i].said);
 	cell_close(call);
 }

@@ -5,7 +5,6 @@
 #include <cell/cell.h>
 #include <cell/macro.h>
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "test.h"
@@ -731,7 +730,7 @@ TEST(what_others_need_is_provisioned_first)
 	ck_assert_uint_eq(out.status, 0);
 	ck_assert_uint_eq(out.n_changes, 4);
 	for (size_t i = 0; i < 2; i++)
-		ck_assert_msg(strstr(out.changes[i], order[i]) != NULL, "%s", out.changes[i]);
+		ck_assert_has(out.changes[i], order[i]);
 	ck_assert_str_eq(out.changes[2], "created child of good");
 	ck_assert_str_eq(out.changes[3], "created x of child of good");
 	in.n_declared = 6;

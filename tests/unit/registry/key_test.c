@@ -53,8 +53,7 @@ static void accepts(const char *armor)
 {
 	const char *signer;
 
-	ck_assert_msg(sshsig_verify(armor, "git", "text", 4, &signer, &err) == 0, "%s",
-		      err.text);
+	ck_assert_ok(sshsig_verify(armor, "git", "text", 4, &signer, &err), &err);
 	ck_assert_str_eq(signer, key);
 }
 
@@ -65,7 +64,7 @@ static void refuses(const char *armor, const char *text, const char *cause)
 	ck_assert_int_eq(sshsig_verify(armor, "git", text, strlen(text), &signer, &err),
 			 CELL_UNAUTHENTICATED);
 	ck_assert_ptr_null(signer);
-	ck_assert_msg(strstr(err.text, cause), "%s", err.text);
+	ck_assert_has(err.text, cause);
 }
 
 static const char *armored(const uint8_t *blob, size_t len)

@@ -43,13 +43,13 @@ static struct entry release(const char *name, const char *version)
 
 static void accepted(const struct entry *entry)
 {
-	ck_assert_msg(ledger_append(&ledger, entry, &err) == 0, "%s", err.text);
+	ck_assert_ok(ledger_append(&ledger, entry, &err), &err);
 }
 
 static void refused(const struct entry *entry, const char *cause)
 {
 	ck_assert_int_lt(ledger_append(&ledger, entry, &err), 0);
-	ck_assert_msg(strstr(err.text, cause), "%s", err.text);
+	ck_assert_has(err.text, cause);
 }
 
 /* Alice owns json. Bob may sign for it until day 10. */

@@ -8,8 +8,7 @@ static struct package parse(const char *text)
 {
 	struct package package;
 
-	ck_assert_msg(package_parse(text, strlen(text), "p", &package, &err) == 0, "%s",
-		      err.text);
+	ck_assert_ok(package_parse(text, strlen(text), "p", &package, &err), &err);
 	return package;
 }
 
@@ -49,7 +48,7 @@ TEST(says_what_is_wrong_and_where)
 		ck_assert_int_eq(package_parse(cases[i][0], strlen(cases[i][0]), "p",
 					       &(struct package){ 0 }, &err),
 				 CELL_INVALID_ARGUMENT);
-		ck_assert_msg(strstr(err.text, cases[i][1]), "%s", err.text);
+		ck_assert_has(err.text, cases[i][1]);
 	}
 }
 

@@ -2,7 +2,6 @@
 
 #include <cell/internal/manifest.h>
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "test.h"
@@ -22,9 +21,8 @@ static void plan_for(const char *text)
 {
 	cell_manifest_free(manifest);
 	manifest = NULL;
-	ck_assert_msg(cell_manifest_parse(&manifest, text, strlen(text), "greeter.cell",
-					  &err) == 0,
-		      "%s", err.text);
+	ck_assert_ok(cell_manifest_parse(&manifest, text, strlen(text), "greeter.cell", &err),
+		     &err);
 	plan = (struct sandbox_plan){ .manifest = manifest,
 				      .node = "node1",
 				      .instance = 2,

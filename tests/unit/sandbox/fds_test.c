@@ -3,11 +3,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "child.h"
 #include "test.h"
 
 static bool is_open(int fd)
@@ -26,13 +26,11 @@ static bool is_same(int a, int b)
 /* Run BODY in a child; what it returns is its verdict. */
 static void in_child(int (*body)(void))
 {
-	int status;
 	pid_t pid = fork();
 
 	if (pid == 0)
 		_exit(body());
-	ck_assert_int_eq(waitpid(pid, &status, 0), pid);
-	ck_assert_int_eq(status, 0);
+	ck_assert_exited(child_wait(pid), 0);
 }
 
 #define CHECK(condition)                                                                     \

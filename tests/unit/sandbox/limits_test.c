@@ -1,17 +1,15 @@
 #include "sandbox/limits.h"
 
 #include <cell/internal/manifest.h>
-#include <errno.h>
-#include <ftw.h>
-#include <stdbool.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "machine/cgroup.h"
+#include "child.h"
+#include "scratch.h"
 #include "test.h"
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
@@ -26,62 +24,37 @@ static struct cell_manifest *manifest;
 static struct limit limits[LIMITS_MAX];
 static struct cell_error err;
 static size_t n_limits;
-static char root[64];
 
 static void manifest_is(const char *text)
 {
 	cell_manifest_free(manifest);
 	manifest = NULL;
-	ck_assert_msg(cell_manifest_parse(&manifest, text, strlen(text), "greeter.cell",
-					  &err) == 0,
-		      "%s", err.text);
-}
-
-static int on_entry(const char *path, const struct stat *st, int kind, struct FTW *ftw)
-{
-	(void)st, (void)kind, (void)ftw;
-	return remove(path);
+	ck_assert_ok(cell_manifest_parse(&manifest, text, strlen(text), "greeter.cell", &err),
+		     &err);
 }
 
 static void setup(void)
 {
-	strcpy(root, "/tmp/limits_test.XXXXXX");
-	ck_assert_ptr_nonnull(mkdtemp(root));
+	scratch_setup();
 	manifest_is("[limits]\nmemory = 64M\ntasks = 20\nfiles = 100\ncpu = 50\n");
 }
 
 static void teardown(void)
 {
-	(void)nftw(root, on_entry, 8, FTW_DEPTH | FTW_PHYS);
+	scratch_teardown();
 	cell_manifest_free(manifest);
 	manifest = NULL;
 }
 
-static const char *path_of(const char *name)
-{
-	static char path[256];
-
-	snprintf(path, sizeof path, "%s/%s", root, name);
-	return path;
-}
-
 static void put(const char *name, const char *text)
 {
-	FILE *file = fopen(path_of(name), "w");
-
-	ck_assert_msg(file != NULL, "%s", name);
-	fputs(text, file);
-	fclose(file);
+	file_put(scratch_path(name), text);
 }
 
 static void holds(const char *name, const char *text)
 {
-	char now[64] = "";
-	FILE *file = fopen(path_of(name), "r");
+	const char *now = file_get(scratch_path(name), NULL);
 
-	ck_assert_msg(file != NULL, "%s is missing", name);
-	now[fread(now, 1, sizeof now - 1, file)] = '\0';
-	fclose(file);
 	ck_assert_str_eq(now, text);
 }
 
@@ -133,7 +106,6 @@ TEST(rlimits_stand_in_for_what_no_cgroup_holds)
 TEST(limits_are_set_for_good)
 {
 	pid_t pid = fork();
-	int status;
 
 	if (pid == 0) {
 		const struct limit lower[] = { { RLIMIT_NOFILE, 64 }, { RLIMIT_CORE, 0 } };
@@ -143,14 +115,12 @@ TEST(limits_are_set_for_good)
 			_exit(1);
 		_exit(now.rlim_cur == 64 && now.rlim_max == 64 ? 0 : 2);
 	}
-	ck_assert_int_eq(waitpid(pid, &status, 0), pid);
-	ck_assert_int_eq(status, 0);
+	ck_assert_exited(child_wait(pid), 0);
 }
 
 TEST(who_may_not_raise_a_limit_keeps_it)
 {
 	pid_t pid = fork();
-	int status;
 
 	if (pid == 0) {
 		const struct limit low = { RLIMIT_NOFILE, 64 }, high = { RLIMIT_NOFILE, 128 };
@@ -164,8 +134,7 @@ TEST(who_may_not_raise_a_limit_keeps_it)
 			_exit(3);
 		_exit(now.rlim_cur == 64 ? 0 : 4);
 	}
-	ck_assert_int_eq(waitpid(pid, &status, 0), pid);
-	ck_assert_int_eq(status, 0);
+	ck_assert_exited(child_wait(pid), 0);
 }
 
 /* ---- cgroups, in an ordinary folder ---- */
@@ -177,7 +146,7 @@ TEST(joins_a_cgroup_of_version_2)
 
 	put("cgroup.controllers", "cpu memory pids\n");
 	put("cgroup.subtree_control", "");
-	ck_assert_int_eq(limits_join(&controllers, manifest, root, "node1", 1, &err), 0);
+	ck_assert_int_eq(limits_join(&controllers, manifest, scratch, "node1", 1, &err), 0);
 	ck_assert_uint_eq(controllers, EVERYTHING);
 	holds("cell/node1/greeter-1/memory.max", "67108864");
 	holds("cell/node1/greeter-1/cpu.max", "50000 100000");
@@ -191,10 +160,10 @@ TEST(joins_every_tree_of_version_1)
 {
 	unsigned controllers;
 
-	ck_assert_int_eq(mkdir(path_of("memory"), 0755), 0);
-	ck_assert_int_eq(mkdir(path_of("pids"), 0755), 0);
+	ck_assert_int_eq(mkdir(scratch_path("memory"), 0755), 0);
+	ck_assert_int_eq(mkdir(scratch_path("pids"), 0755), 0);
 	manifest_is("[cell]\ninit = yes\n[limits]\nmemory = 64M\ntasks = 20\n");
-	ck_assert_int_eq(limits_join(&controllers, manifest, root, "node1", 0, &err), 0);
+	ck_assert_int_eq(limits_join(&controllers, manifest, scratch, "node1", 0, &err), 0);
 	ck_assert_uint_eq(controllers, CELL_CGROUP_MEMORY | CELL_CGROUP_TASKS);
 	holds("memory/cell/node1/greeter-0/memory.limit_in_bytes", "67108864");
 	holds("pids/cell/node1/greeter-0/pids.max", "22");
@@ -210,9 +179,9 @@ TEST(pages_of_files_may_be_free)
 	put("cgroup.controllers", "cpu memory pids\n");
 	put("cgroup.subtree_control", "");
 	manifest_is("[limits]\nmemory = 64M\ncount-page-cache = no\n");
-	ck_assert_int_eq(limits_join(&controllers, manifest, root, "node1", 1, &err), 0);
-	ck_assert_int_ne(access(path_of("cell/node1/greeter-1/cgroup.procs"), F_OK), -1);
-	ck_assert_int_eq(access(path_of("cell/node1/greeter-1/memory.max"), F_OK), -1);
+	ck_assert_int_eq(limits_join(&controllers, manifest, scratch, "node1", 1, &err), 0);
+	ck_assert_int_ne(access(scratch_path("cell/node1/greeter-1/cgroup.procs"), F_OK), -1);
+	ck_assert_int_eq(access(scratch_path("cell/node1/greeter-1/memory.max"), F_OK), -1);
 	plan(controllers);
 	ck_assert_int_eq(planned(RLIMIT_DATA), DATA_LIMIT);
 }
@@ -224,8 +193,8 @@ TEST(no_limit_is_no_limit_plus_one)
 	put("cgroup.controllers", "pids\n");
 	put("cgroup.subtree_control", "");
 	manifest_is("[limits]\ntasks = none\n");
-	ck_assert_int_eq(limits_join(&controllers, manifest, root, "node1", 1, &err), 0);
-	ck_assert(access(path_of("cell/node1/greeter-1/pids.max"), F_OK) < 0);
+	ck_assert_int_eq(limits_join(&controllers, manifest, scratch, "node1", 1, &err), 0);
+	ck_assert(access(scratch_path("cell/node1/greeter-1/pids.max"), F_OK) < 0);
 }
 
 /* The same, with what it logged. */
@@ -236,7 +205,7 @@ static int join_logging(unsigned *controllers, const char *node, char *text, siz
 
 	ck_assert_int_eq(pipe(ends), 0);
 	(void)dup2(ends[1], STDERR_FILENO);
-	r = limits_join(controllers, manifest, root, node, 0, &err);
+	r = limits_join(controllers, manifest, scratch, node, 0, &err);
 	/* An empty log must not make us wait. */
 	(void)!write(ends[1], "\n", 1);
 	(void)dup2(saved, STDERR_FILENO);
@@ -256,8 +225,7 @@ TEST(without_cgroups_one_line_says_so)
 	ck_assert_int_eq(join_logging(&controllers, "node1", text, sizeof text), 0);
 	ck_assert_uint_eq(controllers, 0);
 	ck_assert_ptr_nonnull(strstr(text, "level=warn"));
-	ck_assert_ptr_nonnull(
-		strstr(text, "event=no_cgroup limits=rlimits reason=\"no cgroup"));
+	ck_assert_has(text, "event=no_cgroup limits=rlimits reason=\"no cgroup");
 	ck_assert_ptr_eq(strchr(text, '\n') + 1, text + strlen(text));
 }
 
@@ -265,18 +233,18 @@ TEST(a_node_that_is_a_path_is_refused)
 {
 	unsigned controllers;
 
-	ck_assert_int_eq(limits_join(&controllers, manifest, root, "../x", 0, &err),
+	ck_assert_int_eq(limits_join(&controllers, manifest, scratch, "../x", 0, &err),
 			 CELL_INVALID_ARGUMENT);
 }
 
 TEST(removes_what_it_made)
 {
-	ck_assert_int_eq(limits_remove(manifest, root, "node1", 0, &err), 0);
-	ck_assert_int_eq(mkdir(path_of("memory"), 0755), 0);
-	ck_assert_int_eq(limits_remove(manifest, root, "node1", 0, &err), 0);
-	ck_assert_int_eq(mkdir(path_of("memory/cell"), 0755), 0);
-	ck_assert_int_eq(mkdir(path_of("memory/cell/node1"), 0755), 0);
-	ck_assert_int_eq(mkdir(path_of("memory/cell/node1/greeter-0"), 0755), 0);
-	ck_assert_int_eq(limits_remove(manifest, root, "node1", 0, &err), 0);
-	ck_assert(access(path_of("memory/cell"), F_OK) < 0);
+	ck_assert_int_eq(limits_remove(manifest, scratch, "node1", 0, &err), 0);
+	ck_assert_int_eq(mkdir(scratch_path("memory"), 0755), 0);
+	ck_assert_int_eq(limits_remove(manifest, scratch, "node1", 0, &err), 0);
+	ck_assert_int_eq(mkdir(scratch_path("memory/cell"), 0755), 0);
+	ck_assert_int_eq(mkdir(scratch_path("memory/cell/node1"), 0755), 0);
+	ck_assert_int_eq(mkdir(scratch_path("memory/cell/node1/greeter-0"), 0755), 0);
+	ck_assert_int_eq(limits_remove(manifest, scratch, "node1", 0, &err), 0);
+	ck_assert(access(scratch_path("memory/cell"), F_OK) < 0);
 }

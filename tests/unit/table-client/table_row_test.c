@@ -7,7 +7,6 @@
 #include <errno.h>
 #include <float.h>
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <table.cell.h>
@@ -106,12 +105,6 @@ static const struct cell_column columns[] = {
 static const struct table_row_type type = { "all", columns, N_COLUMNS, sizeof(struct all) };
 static struct cell_error err;
 
-static void setup(void)
-{
-	cell_arena_init(&arena, 0);
-	err = (struct cell_error){ 0 };
-}
-
 /* The bytes of ROW, one spare one behind them, in memory of exactly that size. */
 static uint8_t *encoded(const struct all *row, size_t *ret_len)
 {
@@ -201,7 +194,7 @@ static void is_full(const struct all *row)
 
 static const unsigned ways[] = { 0, CELL_DECODE_IN_PLACE, CELL_DECODE_BYTES_STAY };
 
-TEST_DEFAULTS(.before = setup, .after = arena_teardown, .timeout_s = 60);
+TEST_DEFAULTS(.before = arena_setup, .after = arena_teardown, .timeout_s = 60);
 
 TEST(every_kind_comes_back, .times = 3)
 {
@@ -210,8 +203,7 @@ TEST(every_kind_comes_back, .times = 3)
 	uint8_t *bytes = encoded(&full, &len);
 
 	memset(&row, 0x55, sizeof row);
-	ck_assert_msg(table_row_decode(&type, &row, bytes, len, ways[_i], &arena, &err) == 0,
-		      "%s", err.text);
+	ck_assert_ok(table_row_decode(&type, &row, bytes, len, ways[_i], &arena, &err), &err);
 	is_full(&row);
 	if (ways[_i] == 0) {
 		memset(bytes, 0xff, len); /* nothing of it is needed any more */
@@ -263,9 +255,9 @@ TEST(columns_that_are_not_known_are_skipped)
 			    3,    4, 5, 6,    7, 8, 0xa0, 1,   7,    0x08, 1, 0 };
 	struct all row;
 
-	ck_assert_msg(table_row_decode(&type, &row, bytes, sizeof bytes - 1,
-				       CELL_DECODE_IN_PLACE, &arena, &err) == 0,
-		      "%s", err.text);
+	ck_assert_ok(table_row_decode(&type, &row, bytes, sizeof bytes - 1,
+				      CELL_DECODE_IN_PLACE, &arena, &err),
+		     &err);
 	ck_assert_int_eq(row.int32, 7);
 	ck_assert(row.boolean);
 }

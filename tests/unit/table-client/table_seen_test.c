@@ -1,5 +1,4 @@
 /* Which versions of rows a call knows. */
-#include <stdlib.h>
 
 #include "table-client/tables.h"
 #include "test.h"

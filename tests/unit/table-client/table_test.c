@@ -55,7 +55,7 @@ static void fill(struct cell_call *by, uint64_t from, uint64_t to)
 					   .city = id % 4 == 1 ? "Rome" : "Oslo" };
 
 		(void)snprintf(owner, sizeof owner, "owner %03u", (unsigned)id);
-		ck_assert_msg(account_put(by, &account) == 0, "%s", cell_error(by)->text);
+		ck_assert_ok(account_put(by, &account), cell_error(by));
 	}
 }
 

@@ -54,7 +54,7 @@ static void put(struct cell_call *by, uint64_t id, const char *owner, int64_t ba
 {
 	struct account account = { .id = id, .owner = owner, .balance = balance };
 
-	ck_assert_msg(account_put(by, &account) == 0, "%s", cell_error(by)->text);
+	ck_assert_ok(account_put(by, &account), cell_error(by));
 }
 
 static int64_t balance(struct cell_call *by, uint64_t id)

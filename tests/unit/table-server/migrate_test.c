@@ -1,7 +1,7 @@
 /*
  * What may change in a table, and what is said of what may not.
  */
-#include "table_help.h"
+#include "declaration.h"
 
 #include <cell/internal/table/migrate.h>
 #include <stdio.h>
@@ -13,46 +13,14 @@ static const struct table_enum_value fewer[] = { { "RED", 0 } };
 static const struct table_enum_value more[] = { { "RED", 0 }, { "GREEN", 5 }, { "BLUE", 6 } };
 static const struct table_enum_value others[] = { { "RED", 1 }, { "GREEN", 5 } };
 
-/* Everything that both versions may differ in; what is NULL or 0 is not there. */
-struct version {
-	struct table_column columns[6];
-	const uint32_t *key;
-	size_t n_key;
-	struct table_index indexes[2];
-	struct table_check checks[2];
-	struct table_reference references[1];
-	const char *dropped[2];
-};
+static const uint32_t two[] = { 2 }, one_two[] = { 1, 2 };
 
-static const uint32_t one[] = { 1 }, two[] = { 2 }, one_two[] = { 1, 2 };
-
-static struct schema *make(struct version *v)
+static struct schema *make(struct declaration *v)
 {
-	struct table_index key = { .name = "", .n_columns = v->key ? v->n_key : 1,
-				   .columns = v->key ? v->key : one };
-	struct table_table table = { .store = "bank", .name = "account", .columns = v->columns,
-				     .key = &key, .indexes = v->indexes, .checks = v->checks,
-				     .references = v->references, .dropped = v->dropped,
-				     .doc = "" };
+	struct schema *schema = try(v);
 
-	while (table.n_columns < COUNT(v->columns) && v->columns[table.n_columns].name)
-		table.n_columns++;
-	while (table.n_indexes < COUNT(v->indexes) && v->indexes[table.n_indexes].name)
-		table.n_indexes++;
-	while (table.n_checks < COUNT(v->checks) && v->checks[table.n_checks].text) {
-		if (!v->checks[table.n_checks].column)
-			v->checks[table.n_checks].column = "";
-		table.n_checks++;
-	}
-	while (table.n_references < COUNT(v->references) && v->references[table.n_references].table) {
-		if (!v->references[table.n_references].ref_column)
-			v->references[table.n_references].ref_column = "";
-		table.n_references++;
-	}
-	while (table.n_dropped < COUNT(v->dropped) && v->dropped[table.n_dropped])
-		table.n_dropped++;
-	(void)columns_told(v->columns, table.n_columns);
-	return schema_must(&table);
+	ck_assert_msg(schema != NULL, "%s", test_err.text);
+	return schema;
 }
 
 #define ID                                                         \
@@ -71,7 +39,7 @@ static struct schema *make(struct version *v)
 
 /* Notes go behind a '|', several refusals behind a newline; each step is "print[count]". */
 static struct {
-	struct version before, after;
+	struct declaration before, after;
 	uint64_t n;          /* every count */
 	const char *steps;   /* as migration_print(), with '#' where something is counted */
 	const char *refused; /* "member/macro: text | note" with N rows; "" = nothing */
@@ -316,8 +284,8 @@ TEST(a_change_is_taken_apart_and_judged, .times = (int)COUNT(rows))
 
 TEST(a_new_table_is_one_step)
 {
-	struct version version = { .columns = { ID, OWNER },
-				   .indexes = { { "by_owner", 1, two, true } } };
+	struct declaration version = { .columns = { ID, OWNER },
+				       .indexes = { { "by_owner", 1, two, true } } };
 	struct schema *schema = make(&version);
 	struct migration migration;
 
@@ -334,7 +302,7 @@ TEST(a_new_table_is_one_step)
 #define AGAIN "; change the declaration to match the table, and build it again"
 
 static struct {
-	struct version old, now;
+	struct declaration old, now;
 	const char *text;   /* "" = it may go on */
 	const char *member; /* of it; NULL = none in particular */
 } pairs[] = {

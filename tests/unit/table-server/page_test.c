@@ -2,6 +2,7 @@
 #include "fixture.h"
 
 #include "macro/builtin.h"
+#include "scratch.h"
 #include "test.h"
 
 #define MARK ".\\\" compiles\n"
@@ -10,17 +11,7 @@ static struct builtin builtin_self;
 
 static char *page(void)
 {
-	const char *top = getenv("CELL_TOP");
-	static char text[1 << 16];
-	char path[512];
-	FILE *file;
-
-	(void)snprintf(path, sizeof path, "%s/man/db-macros.7", top ? top : ".");
-	file = fopen(path, "r");
-	ck_assert_ptr_nonnull(file);
-	text[fread(text, 1, sizeof text - 1, file)] = '\0';
-	ck_assert_int_eq(fclose(file), 0);
-	return text;
+	return file_get(path_in(getenv("CELL_TOP") ?: ".", "man/db-macros.7"), NULL);
 }
 
 /* The example that begins at AT, without what mdoc escapes; a program with a main. */

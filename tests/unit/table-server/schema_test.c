@@ -1,7 +1,7 @@
 /*
  * What may be declared, and what is said of what may not.
  */
-#include "table_help.h"
+#include "declaration.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -20,48 +20,6 @@ static const uint32_t one[] = { 1 }, two[] = { 2 }, nine[] = { 9 }, one_one[] = 
 		.name = n, .type = TABLE_COLUMN_TYPE_##t __VA_OPT__(, ) __VA_ARGS__ \
 	}
 #define ID COLUMN("id", UINT64)
-
-struct declaration {
-	const char *store, *name; /* NULL = "bank", "account" */
-	struct table_column columns[4];
-	const uint32_t *key;
-	size_t n_key;
-	bool has_no_key;
-	struct table_index indexes[2];
-	struct table_check checks[2];
-	struct table_reference references[2];
-	const char *dropped[2];
-};
-
-static struct schema *try(struct declaration *d)
-{
-	struct table_index key = { .name = "", .n_columns = d->key ? d->n_key : 1,
-				   .columns = d->key ? d->key : one };
-	struct table_table table = { .store = d->store ? d->store : "bank",
-				     .name = d->name ? d->name : "account", .columns = d->columns,
-				     .key = d->has_no_key ? NULL : &key, .indexes = d->indexes,
-				     .checks = d->checks, .references = d->references,
-				     .dropped = d->dropped, .doc = "" };
-
-	while (table.n_columns < COUNT(d->columns) && d->columns[table.n_columns].name)
-		table.n_columns++;
-	while (table.n_indexes < COUNT(d->indexes) && d->indexes[table.n_indexes].name)
-		table.n_indexes++;
-	while (table.n_checks < COUNT(d->checks) && d->checks[table.n_checks].text) {
-		if (!d->checks[table.n_checks].column)
-			d->checks[table.n_checks].column = "";
-		table.n_checks++;
-	}
-	while (table.n_references < COUNT(d->references) && d->references[table.n_references].table) {
-		if (!d->references[table.n_references].ref_column)
-			d->references[table.n_references].ref_column = "";
-		table.n_references++;
-	}
-	while (table.n_dropped < COUNT(d->dropped) && d->dropped[table.n_dropped])
-		table.n_dropped++;
-	(void)columns_told(d->columns, table.n_columns);
-	return schema_try(&table);
-}
 
 static struct {
 	struct declaration declaration;

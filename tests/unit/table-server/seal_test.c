@@ -2,6 +2,7 @@
  * Sealed values open where they belong and nowhere else; the key file survives, and a damaged
  * or shared one is not used.
  */
+#include "scratch.h"
 #include "table_help.h"
 
 #include <cell/internal/table/seal.h>
@@ -23,7 +24,7 @@ static void open_again(void)
 {
 	seal_close(seal);
 	seal = NULL;
-	ck_assert_msg(seal_open(&seal, path, &test_err) == 0, "%s", test_err.text);
+	ck_assert_ok(seal_open(&seal, path, &test_err), &test_err);
 }
 
 static void setup(void)
@@ -190,15 +191,6 @@ static size_t read_file(char *text, size_t size)
 	return n;
 }
 
-static void write_file(const char *text, size_t len)
-{
-	FILE *file = fopen(path, "wbe");
-
-	ck_assert_ptr_nonnull(file);
-	ck_assert_uint_eq(fwrite(text, 1, len, file), len);
-	ck_assert_int_eq(fclose(file), 0);
-}
-
 TEST(a_damaged_key_file_is_not_used)
 {
 	struct seal *other = NULL;
@@ -206,21 +198,21 @@ TEST(a_damaged_key_file_is_not_used)
 	size_t len = read_file(text, sizeof text);
 
 	for (size_t n = 0; n < len; n++) {
-		write_file(text, n);
+		file_put_bytes(path, text, n);
 		ck_assert_int_eq(seal_open(&other, path, &test_err), CELL_DATA_LOSS);
 	}
 	for (size_t i = 0; i < len; i++) {
 		memcpy(bad, text, len);
 		bad[i] ^= 1;
-		write_file(bad, len);
+		file_put_bytes(path, bad, len);
 		ck_assert_int_eq(seal_open(&other, path, &test_err), CELL_DATA_LOSS);
 	}
 	memcpy(bad, text, len);
 	memcpy(bad + len, "x", 1);
-	write_file(bad, len + 1);
+	file_put_bytes(path, bad, len + 1);
 	ck_assert_int_eq(seal_open(&other, path, &test_err), CELL_DATA_LOSS);
 	ck_assert_ptr_null(other);
-	write_file(text, len);
+	file_put_bytes(path, text, len);
 	open_again();
 }
 
@@ -240,12 +232,9 @@ TEST(a_key_file_that_others_may_read_is_not_used)
 TEST(what_a_crash_left_behind_is_no_key_file)
 {
 	char fresh[80];
-	FILE *file;
 
 	snprintf(fresh, sizeof fresh, "%s.new", path);
-	file = fopen(fresh, "we");
-	ck_assert_ptr_nonnull(file);
-	ck_assert_int_eq(fclose(file), 0);
+	file_put(fresh, "");
 	ck_assert_int_eq(seal_rotate(seal, &test_err), 0);
 	ck_assert_int_eq(access(fresh, F_OK), -1);
 	open_again();

@@ -118,11 +118,11 @@ TEST(an_atomic_function_runs_again_with_an_empty_reply, .times = N_COMPILERS)
 TEST(what_a_stream_of_requests_has_taken_does_not_come_again)
 {
 	expand(atomic);
-	ck_assert_ptr_nonnull(strstr(fixture.result.text,
-				     "\tint cell_err = cell_txn_begin(call);\n\n"
-				     "\tif (!cell_err)\n"
-				     "\t\tcell_err = cell_txn_end(call, each(call, in, out));\n"
-				     "\treturn cell_err;\n"));
+	ck_assert_has(fixture.result.text,
+		      "\tint cell_err = cell_txn_begin(call);\n\n"
+		      "\tif (!cell_err)\n"
+		      "\t\tcell_err = cell_txn_end(call, each(call, in, out));\n"
+		      "\treturn cell_err;\n");
 }
 
 /* --- crud ---------------------------------------------------------------------------- */

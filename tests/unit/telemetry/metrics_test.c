@@ -152,14 +152,12 @@ TEST(the_exposition_is_what_prometheus_reads)
 	ck_assert_uint_eq(len, strlen(text));
 	ck_assert_msg(strncmp(text, wanted, sizeof wanted - 1) == 0, "%s", text);
 	/* Cumulative, and the last bucket is the count. */
-	ck_assert_ptr_nonnull(
-		strstr(text, "t_seconds_bucket{cell=\"bank\",outcome=\"ok\",le=\"0.0025\"} 0\n"));
-	ck_assert_ptr_nonnull(
-		strstr(text, "t_seconds_bucket{cell=\"bank\",outcome=\"ok\",le=\"0.005\"} 1\n"));
-	ck_assert_ptr_nonnull(
-		strstr(text, "t_seconds_bucket{cell=\"bank\",outcome=\"ok\",le=\"10\"} 1\n"));
-	ck_assert_ptr_nonnull(
-		strstr(text, "t_seconds_bucket{cell=\"bank\",outcome=\"ok\",le=\"+Inf\"} 2\n"));
+	ck_assert_has(text,
+		      "t_seconds_bucket{cell=\"bank\",outcome=\"ok\",le=\"0.0025\"} 0\n");
+	ck_assert_has(text,
+		      "t_seconds_bucket{cell=\"bank\",outcome=\"ok\",le=\"0.005\"} 1\n");
+	ck_assert_has(text, "t_seconds_bucket{cell=\"bank\",outcome=\"ok\",le=\"10\"} 1\n");
+	ck_assert_has(text, "t_seconds_bucket{cell=\"bank\",outcome=\"ok\",le=\"+Inf\"} 2\n");
 	ck_assert_ptr_nonnull(strstr(text, "t_seconds_count{cell=\"bank\",outcome=\"ok\"} 2\n"));
 	free(text);
 }

@@ -1,7 +1,6 @@
 #include "telemetry/traces.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "test.h"

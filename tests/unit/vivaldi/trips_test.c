@@ -1,7 +1,5 @@
 #include "vivaldi/trips.h"
 
-#include <math.h>
-
 #include "test.h"
 
 #define NEAR 1e-6

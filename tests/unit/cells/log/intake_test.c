@@ -126,10 +126,9 @@ TEST(drops_what_is_over_the_rate_and_says_how_many)
 	ck_assert_uint_eq(counts.dropped, 90);
 	/* Half a second refills half the bucket; the count comes first. */
 	feed("later\n", SECOND / 2);
-	ck_assert_ptr_nonnull(
-		strstr(got,
-		       "line 9\nlevel=warn cell=log event=lines_dropped lines=90 rate=10\n"
-		       "later\n"));
+	ck_assert_has(got,
+		      "line 9\nlevel=warn cell=log event=lines_dropped lines=90 rate=10\n"
+		      "later\n");
 	ck_assert_uint_eq(intake_due_ns(&intake), UINT64_MAX);
 	/* However long nothing comes, no more than a second's worth may come at once. */
 	n_got = 0;

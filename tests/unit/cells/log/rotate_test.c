@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "scratch.h"
 #include "test.h"
 
 TEST(rotates_at_its_share_of_all)
@@ -102,11 +103,9 @@ static void append(struct files *files, const char *cell, uint64_t at_ns, const 
 
 static off_t size_of(const char *dir, const char *name)
 {
-	char path[256];
 	struct stat st;
 
-	snprintf(path, sizeof path, "%s/%s", dir, name);
-	return stat(path, &st) == 0 ? st.st_size : -1;
+	return stat(path_in(dir, name), &st) == 0 ? st.st_size : -1;
 }
 
 TEST(files_rotate_and_are_read_again)

@@ -4,7 +4,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define KEY "ed25519:AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8"
 
@@ -24,8 +23,7 @@ static void sample_read(int version)
 	ck_assert_msg(file, "%s cannot be read", path);
 	ck_assert_uint_gt(fread(text, 1, sizeof text - 1, file), 0);
 	(void)fclose(file);
-	ck_assert_msg(store_parse_settings(&settings, "gateway.conf", text, &err) == 0, "%s",
-		      err.text);
+	ck_assert_ok(store_parse_settings(&settings, "gateway.conf", text, &err), &err);
 	again = store_print_settings(&settings);
 	ck_assert_str_eq(again, text);
 	free(again);
@@ -70,7 +68,7 @@ TEST(a_wrong_line_is_named, .times = sizeof wrong / sizeof *wrong)
 {
 	ck_assert_int_eq(store_parse_settings(&settings, "gateway.conf", wrong[_i][0], &err),
 			 CELL_INVALID_ARGUMENT);
-	ck_assert_msg(strstr(err.text, wrong[_i][1]), "%s", err.text);
+	ck_assert_has(err.text, wrong[_i][1]);
 }
 
 TEST(two_rendezvous_take_the_last_places_of_a_valid_address_list)
