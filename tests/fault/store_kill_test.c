@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -28,6 +29,7 @@ static void setup(void)
 	stored_init(&s);
 	disk = (struct disk){ 0 };
 	writer_has_journal = false;
+	ck_assert_int_eq(prctl(PR_SET_CHILD_SUBREAPER, 1), 0);
 }
 
 /* How many rows are kept; older ones are deleted, so that pages come free and are used again.
@@ -171,6 +173,10 @@ static bool hear_out(pid_t child, int pipe, struct said *said)
 		continue;
 	close(pipe);
 	ck_assert_int_eq(waitpid(child, &status, 0), child);
+	/* Killed while it opens, it leaves a checking child, which has the lock until it
+	 * ends. */
+	while (wait(NULL) > 0)
+		continue;
 	ck_assert_msg(WIFSIGNALED(status) ? WTERMSIG(status) == SIGKILL
 					  : WEXITSTATUS(status) == 0,
 		      "status %x", (unsigned)status);
