@@ -11,6 +11,8 @@ as_ada 'mkdir build && cp -R /check/new build/deb'
 sed -n '/^    .*make deb /,/^$/p' /check/README.md | sed 1d >/tmp/readme
 says 'ada has 5' as_ada '. /tmp/readme'
 has 'Hello, Ada!'
+says '1 to 10' as_ada 'cell autoscaler'
+as_ada 'cell forget bank'
 says 'ok: the service, as a cell' as_ada 'cd bank && cell test'
 as_ada 'cell new hello && cd hello && make && cell run . && cell describe hello'
 as_ada 'cell down'
