@@ -50,6 +50,6 @@ struct autoscaler {
 	struct condition turned;
 	uint64_t turns_begun, turns_ended;
 	struct cell_error failure; /* of the last turn; code 0: none */
-	bool is_importing;         /* a node has a deployment that the store lacks */
+	bool is_importing;         /* a node has a newer deployment than the store */
 	uint64_t eager_until_ms;   /* a cluster may be about to be founded */
 };

@@ -100,6 +100,29 @@ static const struct opts_command table = {
 	.has_json = true,
 };
 
+/* Without an autoscaler, this node's copies say what is wanted. */
+static void copies_list(struct command *command, json_t *rows)
+{
+	struct cell_call *call = command_call(command);
+	const struct cell_error error = *cell_error(call);
+	struct deploy_copies copies = { 0 };
+
+	(void)deploy_agent_list(cell_within_ms(call, ASK_MS), &copies);
+	for (size_t i = 0; i < copies.n_deployments; i++) {
+		json_t *row = status_json(&(struct autoscaler_status){ &copies.deployments[i],
+								       .progress = "" });
+
+		(void)json_object_set_new(row, "ready", json_null());
+		(void)json_object_set_new(row, "state",
+					  json_string(
+						  "not known: this is the node's own copy"));
+		if (!copies.deployments[i].ended)
+			(void)json_array_append(rows, row);
+		json_decref(row);
+	}
+	*cell_error_slot(call) = error;
+}
+
 static int list(struct command *command)
 {
 	static const struct show listing = {
@@ -121,8 +144,11 @@ static int list(struct command *command)
 	while ((status = autoscaler_list_next(&cursor)))
 		(void)json_array_append_new(rows, status_json(status));
 	err = autoscaler_list_end(&cursor);
-	err = err ? err
-		  : show_json(command, json_pack("{s:O}", "deployments", rows), &listing);
+	if (err && json_array_size(rows) == 0)
+		copies_list(command, rows);
+	if (!err || json_array_size(rows))
+		err = show_json(command, json_pack("{s:O}", "deployments", rows), &listing)
+			      ?: err;
 	json_decref(rows);
 	return err;
 }
@@ -212,7 +238,11 @@ int main(int argc, char **argv)
 	static const struct verb own = { &table, run };
 	const struct verb *const verbs[] = { &deploy_verb, &swap_verb,    &restart_verb,
 					     &scale_verb,  &rollout_verb, &drain_verb };
-	struct options o = { .instances = UNSET, .min = UNSET, .max = UNSET };
+	struct options o = { .instances = UNSET,
+			     .min = UNSET,
+			     .max = UNSET,
+			     .period_ns = UNSET,
+			     .cooldown_ns = UNSET };
 	const char *name = strrchr(argv[0], '-');
 	const struct verb *verb = &own;
 	struct command command;

@@ -24,8 +24,8 @@ struct options {
 	uint64_t to;
 	bool grant, force, detach, follows, undo;
 
-	uint64_t min, max; /* or UNSET */
-	uint64_t cpu, memory_bytes, p99_ns, calls, period_ns, cooldown_ns;
+	uint64_t min, max, period_ns, cooldown_ns; /* or UNSET */
+	uint64_t cpu, memory_bytes, p99_ns, calls;
 	const char *metric;
 };
 

@@ -9,8 +9,12 @@
 static int deploy_files(struct command *command, const struct options *o, const char *path)
 {
 	struct version version;
-	int err = version_pack(command, path, o->package, &version);
+	int err;
 
+	if (path && !path_exists(path))
+		return command_fail(command, CELL_NOT_FOUND,
+				    "there is no file or folder '%s'", path);
+	err = version_pack(command, path, o->package, &version);
 	return err ? err : release(command, o, &version, false);
 }
 

@@ -5,12 +5,14 @@
 #include <cell/internal/clock.h>
 #include <cell/internal/show.h>
 #include <cell/internal/strbuf.h>
+#include <signal.h>
+#include <unistd.h>
 
 #define LOOK_MIN_MS 10
 #define LOOK_MAX_MS 200
 /* Another autoscaler takes over within this time. */
 #define PATIENCE_MS 30000
-#define BAR_WIDTH   20
+#define BAR_WIDTH   10
 #define TEXT_SIZE   512
 /* Refusals beyond these are only counted. */
 #define WARNINGS_MAX 3
@@ -47,23 +49,35 @@ static const char *step_text(const struct autoscaler_status *status, char *out, 
 	return out;
 }
 
+static bool is_blind(const struct autoscaler_decision *decision)
+{
+	for (size_t i = 0; decision && i < decision->n_inputs; i++)
+		if (decision->inputs[i].missing)
+			return true;
+	return false;
+}
+
 const char *state_text(const struct autoscaler_status *status, char *out, size_t size)
 {
 	const struct deploy_deployment *wanted = status->deployment;
 	size_t len;
 
-	if (wanted->rollout) {
-		len = strlen(step_text(status, out, size));
-		(void)snprintf(out + len, size - len, "%s%s", status->progress[0] ? ": " : "",
-			       status->progress);
-	} else if (wanted->trouble[0] || wanted->ended) {
+	if (wanted->trouble[0] || wanted->ended)
 		(void)snprintf(out, size, "%s", wanted->ended ? "ended" : wanted->trouble);
-	} else if (status->settled && status->ready >= wanted->count) {
-		(void)snprintf(out, size, "as wanted");
-	} else {
+	else if (wanted->rollout)
+		(void)step_text(status, out, size);
+	else if (!status->settled || status->ready < wanted->count || status->progress[0])
 		(void)snprintf(out, size, "%u of %u instances are ready", status->ready,
 			       wanted->count);
-	}
+	else if (is_blind(status->decision))
+		(void)snprintf(out, size,
+			       "autoscaling lacks a figure; see `cell autoscaler explain %s`",
+			       wanted->cell);
+	else
+		(void)snprintf(out, size, "as wanted");
+	len = strlen(out);
+	if (status->progress[0] && !wanted->trouble[0])
+		(void)snprintf(out + len, size - len, ": %s", status->progress);
 	return out;
 }
 
@@ -107,7 +121,8 @@ static void progress_show(struct out_progress *progress,
 	const struct deploy_deployment *wanted = status->deployment;
 	const struct autoscaler_seat *behind = seat_behind(status);
 	uint32_t done = status->ready, all = wanted->count;
-	char bar[BAR_WIDTH + 1] = "", state[TEXT_SIZE];
+	char bar[BAR_WIDTH + 1] = "", text[TEXT_SIZE];
+	const char *state = state_text(status, text, sizeof text);
 
 	if (wanted->rollout && wanted->rollout->from) {
 		done = 2 * wanted->rollout->step + (uint32_t)wanted->rollout->phase;
@@ -115,8 +130,10 @@ static void progress_show(struct out_progress *progress,
 	}
 	for (uint32_t i = 0; i < BAR_WIDTH; i++)
 		bar[i] = i * all < done * BAR_WIDTH ? '#' : '.';
-	out_progress(progress, "[%s] %s%s%s%s%s", bar,
-		     state_text(status, state, sizeof state), behind ? "; " : "",
+	/* The line is short, and the step has been said. */
+	if (wanted->rollout && status->progress[0])
+		state = status->progress;
+	out_progress(progress, "[%s] %s%s%s%s%s", bar, state, behind ? "; " : "",
 		     behind ? behind->node : "", behind ? ": " : "",
 		     behind ? behind->note : "");
 }
@@ -146,6 +163,15 @@ static bool is_over(const struct autoscaler_status *status, uint64_t number)
 	return wanted->rollout && (wanted->rollout->paused || status->lacks_calls);
 }
 
+static void on_interrupt(int)
+{
+	static const char text[] =
+		"\nthe order stands; `cell autoscaler` shows how far it is\n";
+
+	(void)!write(STDERR_FILENO, text, sizeof text - 1);
+	_exit(128 + SIGINT);
+}
+
 static int await(struct command *command, const char *cell, uint64_t number,
 		 struct autoscaler_status *status)
 {
@@ -156,6 +182,8 @@ static int await(struct command *command, const char *cell, uint64_t number,
 	char step[TEXT_SIZE], said[TEXT_SIZE] = "";
 	int err;
 
+	if (signal(SIGINT, on_interrupt) == SIG_IGN)
+		(void)signal(SIGINT, SIG_IGN);
 	while ((err = status_get(command, cell, status)) || !is_over(status, number)) {
 		const struct deploy_rollout *rollout =
 			err ? NULL : status->deployment->rollout;
@@ -242,10 +270,11 @@ static int judge(struct command *command, const struct autoscaler_status *status
 	}
 	warn_of_refusals(command, status);
 	say_where(command, status);
+	if (wanted->trouble[0] || status->progress[0])
+		return command_fail(command, CELL_FAILED_PRECONDITION, "%s",
+				    state_text(status, state, sizeof state));
 	if (status->ready >= wanted->count)
 		return 0;
-	if (wanted->trouble[0])
-		return command_fail(command, CELL_FAILED_PRECONDITION, "%s", wanted->trouble);
 	return command_fail(
 		command, CELL_RESOURCE_EXHAUSTED,
 		"only %u of %u instances fit; a node takes %u (max-instances), and the "

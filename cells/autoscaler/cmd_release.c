@@ -145,8 +145,7 @@ static int release_add(struct command *command, const struct options *o,
 	order->revision = revision;
 	order->release = release;
 	order->stable = last ? last->stable : 0;
-	err = pace_choose(command, o, version, order);
-	return err ? err : sign(command, &grant, release);
+	return sign(command, &grant, release);
 }
 
 /* ---- the order ---- */
@@ -180,7 +179,8 @@ int release(struct command *command, const struct options *o, const struct versi
 	if (err && err != CELL_NOT_FOUND)
 		return err;
 	wanted = err || status.deployment->ended ? NULL : status.deployment;
-	err = placement_choose(command, o, wanted, version->has_tables, &order);
+	err = pace_choose(command, o, version, &order);
+	err = err ? err : placement_choose(command, o, wanted, version->has_tables, &order);
 	if (!err && (is_again || !wanted ||
 		     strcmp(revision_wanted(wanted)->bundle, version->bundle.hash) != 0))
 		err = release_add(command, o, status.deployment, version, &order);

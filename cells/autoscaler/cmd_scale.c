@@ -102,8 +102,9 @@ static int scaling_choose(struct command *command, const struct options *o,
 	ret->max = o->max != UNSET       ? (uint32_t)o->max
 		   : ret->max > ret->min ? ret->max
 					 : ret->min;
-	ret->period_ms = o->period_ns ? o->period_ns / 1000000 ?: 1 : ret->period_ms;
-	ret->cooldown_ms = o->cooldown_ns ? o->cooldown_ns / 1000000 ?: 1 : ret->cooldown_ms;
+	ret->period_ms = o->period_ns != UNSET ? o->period_ns / 1000000 ?: 1 : ret->period_ms;
+	ret->cooldown_ms =
+		o->cooldown_ns != UNSET ? o->cooldown_ns / 1000000 ?: 1 : ret->cooldown_ms;
 	return o->metric ? metric_parse(command, o->metric, ret) : 0;
 }
 
@@ -153,7 +154,7 @@ static int scale(struct command *command, const struct options *o)
 	    (!word[0] || word[strspn(word, "0123456789")] || strlen(word) > 9))
 		return command_usage(command, "'%s' is neither a count nor 'auto'", word);
 	if (order.has_count && (has_target(o) || o->min != UNSET || o->max != UNSET ||
-				o->period_ns || o->cooldown_ns))
+				o->period_ns != UNSET || o->cooldown_ns != UNSET))
 		return command_usage(command,
 				     "limits and targets are for `cell scale %s auto`",
 				     order.cell);

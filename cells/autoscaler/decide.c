@@ -7,6 +7,8 @@
 
 /* A period has so many measurements. */
 #define SAMPLES 3
+#define CRASHES_MAX  3
+#define CRASH_GAP_MS 60000
 
 uint64_t decide_measure_ms(const struct deploy_deployment *wanted)
 {
@@ -80,34 +82,69 @@ static void prune(struct record *record)
 	}
 }
 
+/* Whether instances have kept ending: CRASHES_MAX times, each soon after the one before. */
+static bool keeps_crashing(struct tracker *tracker, const struct tally *tally,
+			   uint64_t now_ms)
+{
+	if (now_ms - tracker->crashed_ms >= CRASH_GAP_MS)
+		tracker->crashes = 0;
+	if (tally->failures > tracker->failures) {
+		tracker->crashes++;
+		tracker->crashed_ms = now_ms;
+	}
+	tracker->failures = tally->failures;
+	return tracker->crashes >= CRASHES_MAX;
+}
+
+static const char *trouble_text(const struct record *record, const struct tally *tally,
+				bool is_crashing, struct cell_arena *arena)
+{
+	struct remark why =
+		is_crashing || tally->ready < tally->placed ? tally->reason : tally->refusal;
+	const char *cause = why.node ? cell_arena_printf(arena, "%s: %s", why.node, why.text)
+			    : tally->ready < tally->placed
+				    ? "a node does not answer"
+				    : "no node that answers has room for more";
+
+	if (!cause || is_crashing)
+		return cause ? cell_arena_printf(arena, "its instances keep ending: %s",
+						 cause)
+			     : NULL;
+	return cell_arena_printf(arena, "%u of %u instances are ready: %s", tally->ready,
+				 tally->placed > record->wanted.count ? tally->placed
+								      : record->wanted.count,
+				 cause);
+}
+
+/* The text is stored, so it changes only once in TROUBLE_AFTER_MS. */
 static int note_trouble(struct record *record, struct tracker *tracker,
 			const struct mesh *mesh, uint64_t now_ms, struct cell_arena *arena)
 {
 	struct deploy_deployment *wanted = &record->wanted;
 	const struct deploy_revision *stable = record_revision(record, wanted->stable);
-	struct remark why;
-	struct tally tally;
+	struct tally tally = stable ? tally_take(record, stable, mesh) : (struct tally){ 0 };
+	bool is_crashing = keeps_crashing(tracker, &tally, now_ms);
+	bool is_short = tally.ready < wanted->count || tally.ready < tally.placed;
 
-	if (!stable || wanted->rollout || tracker->ready >= wanted->count) {
-		tracker->short_since_ms = 0;
+	/* After an order it gets another chance. */
+	if (wanted->rollout || tracker->attempt != wanted->attempt)
+		tracker->crashes = 0;
+	if (wanted->rollout || tracker->attempt != wanted->attempt ||
+	    (!is_short && !is_crashing)) {
+		tracker->attempt = wanted->attempt;
+		tracker->noted_ms = now_ms;
+		tracker->is_short = false;
 		wanted->trouble = "";
 		return 0;
 	}
-	if (!tracker->short_since_ms)
-		tracker->short_since_ms = now_ms;
-	if (now_ms - tracker->short_since_ms < TROUBLE_AFTER_MS)
+	if (!tracker->is_short && !is_crashing)
+		tracker->noted_ms = now_ms;
+	tracker->is_short = true;
+	if (is_crashing ? wanted->trouble[0] && now_ms - tracker->noted_ms < TROUBLE_AFTER_MS
+			: tally.is_busy || now_ms - tracker->noted_ms < TROUBLE_AFTER_MS)
 		return 0;
-	tracker->short_since_ms = now_ms; /* the text is stored, so it changes rarely */
-	tally = tally_take(record, stable, mesh);
-	why = tally.ready < tally.placed ? tally.reason : tally.refusal;
-	wanted->trouble =
-		cell_arena_printf(arena, "%u of %u instances are ready: %s%s%s",
-				  tracker->ready, wanted->count, why.node ? why.node : "",
-				  why.node ? ": " : "",
-				  why.node ? why.text
-				  : tally.ready < tally.placed
-					  ? "a node does not answer"
-					  : "no node that answers has room for more");
+	tracker->noted_ms = now_ms;
+	wanted->trouble = trouble_text(record, &tally, is_crashing, arena);
 	return wanted->trouble ? 0 : -ENOMEM;
 }
 

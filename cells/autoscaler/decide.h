@@ -20,8 +20,13 @@ struct tracker {
 	struct scale_decision decision;
 	uint64_t decided_ms; /* 0: never */
 
-	uint64_t short_since_ms; /* 0: the count is whole */
-	uint32_t ready;          /* instances, at the last turn */
+	uint32_t ready;    /* instances, at the last turn */
+	bool is_short;     /* or crashing, at the last turn */
+	uint64_t noted_ms; /* when that began, or the trouble was last noted */
+	uint64_t attempt;  /* of the record, at the last turn */
+	uint32_t failures; /* as the nodes have counted them */
+	uint32_t crashes;  /* turns with a new failure, up to CRASHED_MS */
+	uint64_t crashed_ms;
 };
 
 /* How often the nodes must measure WANTED's load; 0: not at all. */

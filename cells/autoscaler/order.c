@@ -152,17 +152,34 @@ static int roll_out(struct record *record, const struct deploy_order *order,
 	return order_check_scaling(record, policy->scaling, err);
 }
 
+static int check_placement(const struct deploy_placement *placement, const struct mesh *mesh,
+			   struct cell_error *err)
+{
+	if (placement->node[0] && !mesh_find(mesh, placement->node))
+		return cell_fail(err, CELL_NOT_FOUND,
+				 "the mesh has no node '%.63s' (cell topology lists them)",
+				 placement->node);
+	for (const struct node *node = mesh->nodes; node < mesh->nodes + mesh->n; node++)
+		if ((!placement->node[0] || strcmp(placement->node, node->name) == 0) &&
+		    (node->state != NODE_ANSWERS ||
+		     node_has_labels(node, placement->labels, placement->n_labels)))
+			return 0;
+	return cell_fail(
+		err, CELL_NOT_FOUND,
+		"%s%s the label %.63s%s; `cell nucleus` lists the labels, and `--label ''` asks for none",
+		placement->node, placement->node[0] ? " lacks" : "no node has",
+		placement->n_labels ? placement->labels[0] : "",
+		placement->n_labels > 1 ? " or one of the others" : "");
+}
+
 static int deploy(struct record *record, const struct deploy_order *order,
 		  const struct order_scene *scene, struct cell_error *err)
 {
 	struct deploy_deployment *wanted = &record->wanted;
 	const struct deploy_placement *placement = order->placement;
 
-	if (placement && placement->node[0] && !mesh_find(scene->mesh, placement->node))
-		return cell_fail(err, CELL_NOT_FOUND,
-				 "the mesh has no node '%.63s' (cell topology lists them)",
-				 placement->node);
-	if ((order->release && roll_out(record, order, scene, err)) ||
+	if ((placement && check_placement(placement, scene->mesh, err)) ||
+	    (order->release && roll_out(record, order, scene, err)) ||
 	    order_check_scaling(record, order->scaling, err))
 		return err->code;
 	if (placement)

@@ -42,7 +42,7 @@ const char *place_refusal(const struct record *record, const struct deploy_revis
 		return "the deployment is tied to another node";
 	if (!node_has_labels(node, placement->labels, placement->n_labels) ||
 	    !node_has_labels(node, revision->policy->labels, revision->policy->n_labels))
-		return "it lacks the labels (node.conf: labels = KEY=VALUE)";
+		return "it lacks the labels (node.conf: labels = KEY=VALUE, and then `cell upgrade` there)";
 	if (node->report->drained)
 		return "it is drained (`cell drain --undo` ends that)";
 	if (!report)

@@ -61,6 +61,31 @@ static const struct autoscaler_decision *decision_make(const struct deploy_scali
 	return decision;
 }
 
+/* Why instances are missing, or stay where they should not; "" if there is no such reason. */
+static const char *obstacle(const struct record *record, const struct mesh *mesh,
+			    struct cell_arena *arena)
+{
+	const struct deploy_revision *stable =
+		deployment_revision(&record->wanted, record->wanted.stable);
+	struct tally tally = stable ? tally_take(record, stable, mesh) : (struct tally){ 0 };
+
+	for (size_t i = 0; stable && i < stable->n_shares; i++) {
+		const struct node *node = mesh_find(mesh, stable->shares[i].node);
+		const char *refusal =
+			node && node->report ? place_refusal(record, stable, node) : NULL;
+
+		if (refusal && stable->shares[i].count)
+			return cell_arena_printf(
+				arena,
+				"%s keeps its instances until another node can take them: %s",
+				node->name, refusal);
+	}
+	if (tally.placed >= record->wanted.count || !tally.refusal.node)
+		return "";
+	return cell_arena_printf(arena, "%s takes none: %s", tally.refusal.node,
+				 tally.refusal.text);
+}
+
 int status_make(const struct deploy_deployment *wanted, const struct tracker *tracker,
 		const struct mesh *mesh, uint64_t now_ms, struct cell_arena *arena,
 		struct autoscaler_status *ret_status)
@@ -86,7 +111,9 @@ int status_make(const struct deploy_deployment *wanted, const struct tracker *tr
 		.n_seats = n,
 		.seats = seats,
 		.steps = is_watched ? tracker->rollout.n_steps : 0,
-		.progress = is_watched ? tracker->rollout.progress : "",
+		.progress = is_watched        ? tracker->rollout.progress
+			    : wanted->rollout ? ""
+					      : obstacle(&record, mesh, arena),
 		.lacks_calls = is_watched && tracker->rollout.lacks_calls,
 		.decision = decision_make(wanted->scaling, tracker, now_ms, arena),
 	};

@@ -44,9 +44,22 @@ static bool runs_on(const struct deploy_deployment *wanted, const char *node)
 	return false;
 }
 
+/* Whether a node that runs WANTED has nothing newer. */
+static bool is_confirmed(const struct deploy_deployment *wanted, const struct mesh *mesh)
+{
+	for (const struct node *node = mesh->nodes; node < mesh->nodes + mesh->n; node++) {
+		const struct deploy_cell_report *report = node_cell(node, wanted->cell);
+
+		if (report && report->generation <= wanted->generation &&
+		    runs_on(wanted, node->name))
+			return true;
+	}
+	return false;
+}
+
 /*
  * A node has a newer copy than the store: it was a lone node, or the cluster was reset or
- * restored. A node that has no part in the deployment is overruled instead.
+ * restored. A node that has no part in the deployment cannot overrule those that have.
  */
 static int import(struct autoscaler *autoscaler, struct cell_call *call,
 		  const struct node *node, struct cell_bytes bytes)
@@ -62,7 +75,8 @@ static int import(struct autoscaler *autoscaler, struct cell_call *call,
 	    !survey_is_ahead(&autoscaler->store, report))
 		return 0;
 	known = store_find(&autoscaler->store, copy.cell);
-	if (known && !known->wanted.ended && !runs_on(&known->wanted, node->name)) {
+	if (known && !runs_on(&known->wanted, node->name) &&
+	    is_confirmed(&known->wanted, &autoscaler->survey.mesh)) {
 		kept = known->wanted;
 		kept.generation = copy.generation;
 		return store_put(&autoscaler->store, call, &kept);
@@ -83,9 +97,10 @@ static int import_all(struct autoscaler *autoscaler, struct cell_call *call)
 
 		for (size_t i = 0; !err && report && i < report->n_deployments; i++)
 			err = import(autoscaler, call, node, report->deployments[i]);
-		for (size_t i = 0; report && i < report->n_cells; i++)
+		/* The next survey asks for those. */
+		for (size_t i = 0; report && !report->n_deployments && i < report->n_cells;
+		     i++)
 			autoscaler->is_importing |=
-				!store_find(&autoscaler->store, report->cells[i].cell) &&
 				survey_is_ahead(&autoscaler->store, &report->cells[i]);
 	}
 	return err;
@@ -148,7 +163,8 @@ static int decide_one(struct autoscaler *autoscaler, struct cell_call *call,
 	if (err || deployment->wanted.ended)
 		return err;
 	record_open(&record, &deployment->wanted);
-	outlook->is_waiting |= record.wanted.rollout || !tally_is_settled(&record, mesh) ||
+	outlook->is_waiting |= record.wanted.rollout || record.wanted.trouble[0] ||
+			       !tally_is_settled(&record, mesh) ||
 			       deployment->tracker.ready < record.wanted.count;
 	due_within(outlook, decide_measure_ms(&record.wanted));
 	return 0;
@@ -189,7 +205,10 @@ static int act(struct autoscaler *autoscaler, struct cell_call *call, struct out
 	if (!err && store->kind == STORE_NONE)
 		return deployment_needs_cluster(cell_error_slot(call));
 	err = err ? err : import_all(autoscaler, call);
+	/* A change to an outdated record would make it look newer than the nodes' copies. */
 	outlook->is_waiting |= autoscaler->is_importing;
+	if (autoscaler->is_importing)
+		return err;
 	count_instances(store, mesh);
 	for (size_t i = 0; !err && i < store->n; i++)
 		err = decide_one(autoscaler, call, store->all[i], outlook);

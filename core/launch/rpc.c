@@ -332,7 +332,13 @@ static int order_get_deployers(struct order_call *call)
 	struct cell_arena *arena = &call->daemon->arena;
 	const struct settings *conf = &call->daemon->conf;
 	const char **nodes = cell_arena_calloc(arena, SETTINGS_LIST_MAX / 2, sizeof *nodes);
-	char *rest = cell_arena_strdup(arena, conf->deployers), *word;
+	struct inifile_warning warning;
+	struct cell_error why;
+	struct settings fresh;
+	/* As the file is now, so that a new line needs no reload. */
+	bool is_read = launch_conf_read(launch_of(call->daemon), &fresh, &warning, &why) == 0;
+	char *rest = cell_arena_strdup(arena, is_read ? fresh.deployers : conf->deployers),
+	     *word;
 	char *usual = cell_arena_alloc(arena, RUNDIR_PATH_MAX);
 	struct core_deployers *out = call->out;
 

@@ -145,6 +145,31 @@ node_pids_exist() { [ -n "$(node_pids "$1")" ]; }
 	[ "$(node_pids shop | head -2)" = "$pids" ]
 }
 
+@test "a restore of an older backup leaves the deployment as it is" {
+	consensus_start_alone
+	cell deploy "$shop"
+	until_so 20 cell consensus get cell.autoscaler/shop
+	cell consensus backup "$BATS_TEST_TMPDIR/backup"
+	shop_version two
+	cell deploy "$shop" --instances 2 --steps 100 --wait 100ms
+	pids=$(node_pids shop)
+	cell consensus restore --replace "$BATS_TEST_TMPDIR/backup"
+	node_kill autoscaler || true
+	until_so 60 cell scale shop 3
+	[ "$(node_pids shop | head -2)" = "$pids" ]
+	[ "$(shop_label)" = two ]
+}
+
+@test "instances that keep ending are reported" {
+	shop_version one FAULT=crash
+	cell deploy "$shop"
+	is_reported() {
+		cell call shop add '{}' 2>/dev/null
+		[[ "$(cell autoscaler)" = *'its instances keep ending: '*'exited with status 3'* ]]
+	}
+	until_so 30 is_reported
+}
+
 @test "with a minimum of 0 an idle cell ends, and the next call waits for it" {
 	cell deploy "$shop"
 	cell scale shop auto --min 0 --max 2 --period 1s --cooldown 1s
@@ -161,6 +186,9 @@ node_pids_exist() { [ -n "$(node_pids "$1")" ]; }
 	[[ "$output" = *'rising percentages that end with 100'* ]]
 	run -3 cell deploy "$shop" --node nowhere
 	[[ "$output" = *"the mesh has no node 'nowhere'"* ]]
-	run -8 cell deploy "$shop" --region mars
-	[[ "$output" = *"it cannot run on ${name[1]}: it lacks the labels"* ]]
+	run -3 cell deploy "$shop" --region mars
+	[[ "$output" = *'no node has the label region=mars'* ]]
+	cell deploy "$shop"
+	run -2 cell scale shop auto --period 0
+	run -2 cell deploy "$shop" --steps 150%
 }

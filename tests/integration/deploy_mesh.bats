@@ -24,6 +24,13 @@ where() { cell discover "$1" --json | jq -r '.instances[0].node[4:5]'; }
 	cell deploy "$shop" --instances 3
 	shop_spread 1 1 1
 	rm -r "$shop"
+	# A node whose bundle is gone fetches it again.
+	chmod -R u+w "${home[2]}/state/registry/bundles"
+	rm -r "${home[2]}"/state/registry/bundles/*
+	old=$(mesh_on 2 node_pids shop)
+	kill -9 "$old"
+	is_back() { [ "$(shop_on 2)" -eq 1 ] && [ "$(mesh_on 2 node_pids shop)" != "$old" ]; }
+	until_so 60 is_back
 	for i in 1 2 3; do
 		mesh_kill "$i"
 	done
@@ -31,6 +38,8 @@ where() { cell discover "$1" --json | jq -r '.instances[0].node[4:5]'; }
 	[ "$(shop_label)" = one ]
 	is_headless() { [[ "$(cell -q health)" = *'no autoscaler keeps its count'* ]]; }
 	until_so 60 is_headless
+	run -4 cell autoscaler
+	[[ "$output" = *shop*"this is the node's own copy"* ]]
 	mesh_again 2
 	mesh_again 1
 	until_so 60 shop_has 3
@@ -119,8 +128,7 @@ where() { cell discover "$1" --json | jq -r '.instances[0].node[4:5]'; }
 		[[ "$output" = *"${name[1]} takes no orders from ${name[2]}"* ]]
 	done
 	echo "deployers = ${name[1]}" >>"${home[3]}/run/node.conf"
-	kill -HUP "${cores[3]}"
-	until_so 20 cell deploy "$shop" --region north
+	cell deploy "$shop" --region north
 	shop_spread 0 0 4
 }
 

@@ -175,7 +175,7 @@ static int load(struct holding *holding, struct cell_call *call, struct slot *sl
 	const struct deploy_allowed *allowed = holding_allowed(holding, slot->bundle);
 	int err;
 
-	if (!allowed)
+	if (!allowed || strcmp(slot->manifest, bundle->manifest) == 0)
 		return 0;
 	if (strcmp(bundle->cell, holding->cell) != 0)
 		return cell_refuse(call, CELL_PERMISSION_DENIED,
@@ -277,7 +277,7 @@ void admit_fetch(struct holding *holding, struct cell_call *call, uint64_t numbe
 		err = err ? err : load(holding, call, slot, &bundle);
 		if (err)
 			note_failure(slot, cell_error(call), err);
-		else
+		else if (!slot->must_check)
 			slot->reason[0] = '\0';
 		holding->must_keep = true;
 	}

@@ -21,6 +21,7 @@ struct slot {
 	char bundle[DEPLOYMENT_HASH_SIZE];
 	char manifest[AGENT_PATH_SIZE]; /* "": the bundle is not here and checked */
 	bool is_fetching;
+	bool must_check; /* an instance has ended: the bundle may be gone */
 	uint32_t fetched_percent;
 	unsigned n_spawning;
 	uint64_t stuck_ms; /* as last measured */

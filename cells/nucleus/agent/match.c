@@ -60,7 +60,7 @@ static void fetch(struct holding *holding, struct cell_call *call, uint64_t numb
 
 	admit_fetch(holding, call, number);
 	if ((slot = holding_slot(holding, number)))
-		slot->is_fetching = false;
+		slot->is_fetching = slot->must_check = false;
 }
 
 static void hold_back(struct slot *slot, const char *reason)
@@ -188,7 +188,8 @@ static void match_slot(struct turn *turn, struct slot *slot, const struct deploy
 		retire_surplus(turn, slot->number, least_missed[i], &n, wanted);
 	if (!share || holding_refusal(holding, slot))
 		return;
-	if (!slot->manifest[0] && !slot->is_fetching && is_due(turn, slot))
+	if ((!slot->manifest[0] || slot->must_check) && !slot->is_fetching &&
+	    is_due(turn, slot))
 		slot->is_fetching = job_start((struct job){ holding, slot->number, fetch });
 	/* An instance that is being spawned may or may not be in the list. */
 	if (!slot->manifest[0] || slot->n_spawning || n >= wanted + n_failed ||
@@ -298,6 +299,7 @@ static void note_end(const struct holding *holding, struct slot *slot,
 		slot->failures++;
 	if (has_crashed)
 		slot->last_failed = info->instance;
+	slot->must_check = true;
 	slot->suspect_above = slot->last_seen;
 	hold_back(slot, info->reason);
 }

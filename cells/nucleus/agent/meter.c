@@ -224,7 +224,8 @@ static int report_slot(struct reading *reading, struct cell_call *call, struct s
 						   .reason = slot->reason,
 						   .refusal = refusal,
 						   .has_bundle = slot->manifest[0],
-						   .fetching = slot->is_fetching,
+						   .fetching = slot->is_fetching &&
+							       !slot->must_check,
 						   .fetched_percent = slot->fetched_percent };
 	for (size_t i = 0; i < reading->instances.n; i++)
 		if (instance_revision(&reading->instances.all[i]) == slot->number)

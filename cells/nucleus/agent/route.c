@@ -55,15 +55,16 @@ int route_deployed(struct cell_call *call, struct holding *holding,
 		return cell_refuse(call, CELL_UNAVAILABLE,
 				   "it is scaled to 0; `cell scale %s 1` starts it",
 				   holding->cell);
-	if (wanted->trouble[0])
-		return cell_refuse(call, CELL_UNAVAILABLE, "%s", wanted->trouble);
 	if (wanted->count == 0 && (err = wake(within, holding)))
 		return err;
 	while ((err = choose(call, holding, ret_place)) == CELL_NOT_FOUND)
 		if (!nucleus_wait(holding->nucleus, within))
-			return cell_refuse(
-				call, CELL_DEADLINE_EXCEEDED,
-				"no instance is ready; `cell rollout status %s` says why",
-				holding->cell);
-	return err;
+			break;
+	if (err != CELL_NOT_FOUND)
+		return err;
+	if (wanted->trouble[0])
+		return cell_refuse(call, CELL_UNAVAILABLE, "%s", wanted->trouble);
+	return cell_refuse(call, CELL_DEADLINE_EXCEEDED,
+			   "no instance is ready; `cell rollout status %s` says why",
+			   holding->cell);
 }
