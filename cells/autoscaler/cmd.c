@@ -4,12 +4,13 @@
  */
 #include "cmd.h"
 
+#include <cell/internal/clock.h>
 #include <cell/internal/entries.h>
 #include <cell/internal/show.h>
 #include <stdlib.h>
 
-/* A dead autoscaler's successor runs within this time. */
-#define ASK_MS 20000
+#define ASK_MS   (DEPLOYMENT_HANDOVER_MS + 8000)
+#define RETRY_MS 200
 
 /* ---- what all of them need ---- */
 
@@ -31,8 +32,15 @@ int status_get(struct command *command, const char *cell,
 	       struct autoscaler_status *ret_status)
 {
 	struct cell_call *call = cell_within_ms(command_call(command), ASK_MS);
+	uint64_t end_ms = clock_ms(CLOCK_MONOTONIC) + DEPLOYMENT_HANDOVER_MS;
+	int err;
 
-	return autoscaler_get(call, &(struct autoscaler_cell_name){ cell }, ret_status);
+	do
+		err = autoscaler_get(call, &(struct autoscaler_cell_name){ cell },
+				     ret_status);
+	while (err == CELL_UNAVAILABLE && clock_ms(CLOCK_MONOTONIC) < end_ms &&
+	       !cell_sleep_ms(call, RETRY_MS));
+	return err;
 }
 
 int wanted_get(struct command *command, const char *cell,

@@ -16,7 +16,7 @@
 /* The options of all verbs. Texts are NULL, and other values 0, if they were not given. */
 struct options {
 	uint64_t instances; /* or UNSET */
-	const char *node, *near, *label, *region, *package;
+	const char *node, *near, *label, *region, *package, *package_cell;
 	bool separate_tables;
 
 	const char *strategy, *steps;
@@ -130,8 +130,8 @@ struct version {
 	bool has_tables; /* in its node's own celldb */
 };
 
-/* Pack the manifest or folder PATH, or else the PACKAGE. */
-int version_pack(struct command *command, const char *path, const char *package,
+/* Pack the manifest or folder PATH, or else O's package. */
+int version_pack(struct command *command, const char *path, const struct options *o,
 		 struct version *ret_version);
 
 /* The version of REVISION, which is fetched from other nodes if need be. */

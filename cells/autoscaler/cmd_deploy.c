@@ -14,7 +14,7 @@ static int deploy_files(struct command *command, const struct options *o, const 
 	if (path && !path_exists(path))
 		return command_fail(command, CELL_NOT_FOUND,
 				    "there is no file or folder '%s'", path);
-	err = version_pack(command, path, o->package, &version);
+	err = version_pack(command, path, o, &version);
 	return err ? err : release(command, o, &version, false);
 }
 
@@ -34,6 +34,8 @@ static const struct opts_option deploy_options[] = {
 	  .help = "only on nodes with the label region=REGION" },
 	{ 'p', "package", OPTS_TEXT, OPTION(package), .value = "NAME[@VERSION]",
 	  .help = "deploy a published package" },
+	{ 0, "cell", OPTS_TEXT, OPTION(package_cell), .value = "CELL",
+	  .help = "which cell of a package that has several" },
 	{ 0, "separate-tables", OPTS_FLAG, OPTION(separate_tables),
 	  .help = "accept that each node has its own rows of the program's tables" },
 	OPTIONS_PACE,
@@ -178,7 +180,7 @@ static int swap(struct command *command, const struct options *o)
 			command, CELL_FAILED_PRECONDITION,
 			"the folder of %s is on %s; swap it there, or use `cell deploy PATH`",
 			wanted->cell, last->deployer);
-	err = version_pack(command, last->source, NULL, &version);
+	err = version_pack(command, last->source, o, &version);
 	return err ? err : release(command, o, &version, false);
 }
 

@@ -135,7 +135,7 @@ static int adopt(struct command *command, const struct options *given,
 	command_note(command, "%s was not deployed yet; deploying %s", order->cell,
 		     page.cells[0].manifest);
 	o.instances = order->has_count ? order->count : UNSET;
-	err = version_pack(command, page.cells[0].manifest, NULL, &version);
+	err = version_pack(command, page.cells[0].manifest, &o, &version);
 	err = err ? err : release(command, &o, &version, false);
 	return err ? err : ADOPTED;
 }

@@ -61,15 +61,17 @@ static int version_read(struct command *command, const char *hash, struct versio
 
 /* Run `cell registry bundle`. It reports its own errors, and this command then ends as it
  * did. */
-static int pack(struct command *command, const char *path, const char *package, int out)
+static int pack(struct command *command, const char *path, const struct options *o, int out)
 {
 	char *program = program_beside("cell-registry");
 	const char *argv[] = { "cell-registry",
 			       "bundle",
 			       "--json",
 			       command->opts.common.quiet ? "--quiet" : "--color=auto",
-			       package ? "--package" : "--",
-			       package ? package : path,
+			       path ? "--" : "--package",
+			       path ? path : o->package,
+			       !path && o->package_cell ? "--cell" : NULL,
+			       o->package_cell,
 			       NULL };
 	struct subprocess child = SUBPROCESS(program, argv);
 	int status, r;
@@ -84,7 +86,7 @@ static int pack(struct command *command, const char *path, const char *package, 
 	return 0;
 }
 
-int version_pack(struct command *command, const char *path, const char *package,
+int version_pack(struct command *command, const char *path, const struct options *o,
 		 struct version *ret_version)
 {
 	cell_cleanup(fd_close) int out = memfd_create("bundle", MFD_CLOEXEC);
@@ -92,7 +94,7 @@ int version_pack(struct command *command, const char *path, const char *package,
 	const char *hash = NULL, *source = NULL;
 	json_t *result;
 	int err = out < 0 ? command_fail(command, -errno, "memfd_create: %s", strerror(errno))
-			  : pack(command, path, package, out);
+			  : pack(command, path, o, out);
 
 	if (err)
 		return err;

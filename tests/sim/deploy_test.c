@@ -74,7 +74,10 @@ TEST(labels_move_the_instances_without_a_gap)
 	const struct deploy_placement zone = { 1, (const char *[]){ "zone=a" }, .node = "" };
 
 	world_deploy(3, 3, 16);
+	ck_assert_int_eq(order_from("n0000", (struct deploy_order){ .placement = &zone }),
+			 CELL_NOT_FOUND);
 	world.machines[2].zone = "a";
+	world_turn(TURN_MS);
 	order((struct deploy_order){ .placement = &zone });
 	(void)world_settle();
 	expect_spread(0, 0, 3);

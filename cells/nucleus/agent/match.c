@@ -239,7 +239,8 @@ static void match(struct turn *turn, struct cell_call *call)
 			(void)job_start((struct job){
 				holding, turn->instances.all[i].instance, retire });
 	if (holding->must_keep && holding->wanted.n_revisions == 1 &&
-	    holding->slots[0].manifest[0])
+	    (holding->slots[0].manifest[0] ||
+	     strcmp(holding->wanted.revisions[0].deployer, holding->nucleus->node) == 0))
 		holding->must_keep = !job_start((struct job){ holding, 0, keep });
 }
 

@@ -13,9 +13,7 @@
 #define AUTOSCALER "autoscaler"
 /* Nodes try in the order of their names, so far apart. The lock lets only one run. */
 #define TURN_MS   1000
-#define TURNS_MAX 10
-/* The lock of a dead node's autoscaler passes on within this time. */
-#define LOCK_MS      12000
+#define TURNS_MAX    10
 #define RETRY_MS     100
 #define RETRY_MAX_MS 10000
 
@@ -89,7 +87,7 @@ static void summon_task(struct cell_call *call, void *userdata)
 	cell_idle_begin(call);
 	while (!cell_sleep_ms(call, pause_ms) && is_missed(nucleus)) {
 		int err = start_here(nucleus, call);
-		bool is_late = clock_ms(CLOCK_MONOTONIC) - began_ms >= LOCK_MS;
+		bool is_late = clock_ms(CLOCK_MONOTONIC) - began_ms >= DEPLOYMENT_HANDOVER_MS;
 
 		if (err && (is_late || err == CELL_FAILED_PRECONDITION))
 			agent->headless = *cell_error(call);
@@ -116,7 +114,7 @@ void summon_check(struct nucleus *nucleus)
 
 int summon(struct nucleus *nucleus, struct cell_call *call, struct cell_call **ret_call)
 {
-	uint64_t end_ms = clock_ms(CLOCK_MONOTONIC) + LOCK_MS;
+	uint64_t end_ms = clock_ms(CLOCK_MONOTONIC) + DEPLOYMENT_HANDOVER_MS;
 	int err = check_cluster(nucleus, call);
 
 	while (!err) {

@@ -14,6 +14,8 @@
 #define DEPLOYMENT_PERIOD_MIN_MS 1000
 /* A version hangs if a call, or a question to an instance, has waited so long. */
 #define DEPLOYMENT_HANG_MS 5000
+/* The lock of a dead node's autoscaler passes on within this time. */
+#define DEPLOYMENT_HANDOVER_MS 12000
 
 /* The keys of the wanted state in consensus. No cell but the autoscaler may write them. */
 #define DEPLOYMENT_PREFIX "cell.autoscaler/"
