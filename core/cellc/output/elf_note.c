@@ -4,7 +4,7 @@
  */
 #include "elf_note.h"
 
-#include <elf.h>
+#include <cell/internal/elf_section.h>
 #include <errno.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -108,28 +108,6 @@ const char *elf_note_source(const struct elf_note *notes, size_t n, struct cell_
 
 /* ---- reading ---- */
 
-/* Bytes of an object, and its byte order. */
-struct view {
-	const uint8_t *bytes;
-	size_t len;
-	bool is_big_endian;
-};
-
-/* N bytes at OFFSET as a number; 0, and *RET_OK false, if they are not there. */
-static uint64_t number(const struct view *view, uint64_t offset, size_t n, bool *ret_ok)
-{
-	uint64_t value = 0;
-
-	if (offset > view->len || n > view->len - offset) {
-		*ret_ok = false;
-		return 0;
-	}
-	for (size_t i = 0; i < n; i++)
-		value |= (uint64_t)view->bytes[offset + i]
-			 << 8 * (view->is_big_endian ? n - 1 - i : i);
-	return value;
-}
-
 /* Take the string at *AT and advance past it. NULL if it has no NUL before END. */
 static const char *string_next(const char **at, const char *end)
 {
@@ -161,13 +139,13 @@ static bool description_read(struct elf_note *note, uint64_t kind, const uint8_t
 int elf_note_read(const void *bytes, size_t len, bool is_big_endian, elf_note_fn *on_note,
 		  void *userdata, struct cell_error *err)
 {
-	struct view view = { bytes, len, is_big_endian };
+	struct elf_view view = { bytes, len, is_big_endian };
 
 	for (uint64_t at = 0; at < len;) {
 		bool ok = true;
-		uint64_t name_len = number(&view, at, 4, &ok);
-		uint64_t text_len = number(&view, at + 4, 4, &ok);
-		uint64_t kind = number(&view, at + 8, 4, &ok);
+		uint64_t name_len = elf_number(&view, at, 4, &ok);
+		uint64_t text_len = elf_number(&view, at + 4, 4, &ok);
+		uint64_t kind = elf_number(&view, at + 8, 4, &ok);
 		uint64_t name = at + 12, text = name + ((name_len + 3) & ~UINT64_C(3));
 		struct elf_note note;
 		int r;
@@ -188,95 +166,24 @@ int elf_note_read(const void *bytes, size_t len, bool is_big_endian, elf_note_fn
 	return 0;
 }
 
-/* ---- ELF ---- */
-
-struct section {
-	uint64_t name, type, offset, size;
-};
-
-struct elf {
-	struct view view;
-	bool is_64;
-	uint64_t sections; /* where their headers are */
-	uint64_t header_size;
-	uint64_t n_sections;
-	uint64_t names; /* the index of the section with their names */
-};
-
-static struct section section_read(const struct elf *elf, uint64_t index, bool *ok)
-{
-	uint64_t at = elf->sections + index * elf->header_size;
-	size_t word = elf->is_64 ? 8 : 4;
-
-	return (struct section){
-		.name = number(&elf->view, at, 4, ok),
-		.type = number(&elf->view, at + 4, 4, ok),
-		.offset = number(&elf->view, at + 8 + 2 * word, word, ok),
-		.size = number(&elf->view, at + 8 + 3 * word, word, ok),
-	};
-}
-
-static bool elf_read(struct elf *elf, const uint8_t *bytes, size_t len)
-{
-	bool ok = true;
-	size_t word;
-
-	if (len < sizeof(Elf32_Ehdr) || memcmp(bytes, ELFMAG, SELFMAG) != 0)
-		return false;
-	*elf = (struct elf){ .view = { bytes, len, bytes[EI_DATA] == ELFDATA2MSB },
-			     .is_64 = bytes[EI_CLASS] == ELFCLASS64 };
-	word = elf->is_64 ? 8 : 4;
-	elf->sections = number(&elf->view, 24 + 2 * word, word, &ok);
-	elf->header_size = number(&elf->view, elf->is_64 ? 58 : 46, 2, &ok);
-	elf->n_sections = number(&elf->view, elf->is_64 ? 60 : 48, 2, &ok);
-	elf->names = number(&elf->view, elf->is_64 ? 62 : 50, 2, &ok);
-	if (!ok || elf->sections == 0 || elf->sections >= len ||
-	    elf->header_size != (elf->is_64 ? sizeof(Elf64_Shdr) : sizeof(Elf32_Shdr)))
-		return false;
-	/* If the count does not fit the ELF header, the first section holds it. */
-	if (elf->n_sections == 0)
-		elf->n_sections = section_read(elf, 0, &ok).size;
-	if (elf->names == SHN_XINDEX)
-		elf->names =
-			number(&elf->view, elf->sections + (elf->is_64 ? 40 : 24), 4, &ok);
-	return ok && elf->n_sections <= len / elf->header_size &&
-	       elf->names < elf->n_sections;
-}
-
-static bool name_is(const struct elf *elf, const struct section *names, uint64_t name,
-		    const char *wanted)
-{
-	size_t len = strlen(wanted) + 1;
-
-	return name < names->size && len <= names->size - name &&
-	       memcmp(elf->view.bytes + names->offset + name, wanted, len) == 0;
-}
-
 int elf_note_read_object(const uint8_t *bytes, size_t len, elf_note_fn *on_note,
 			 void *userdata, struct cell_error *err)
 {
-	struct section names;
-	struct elf elf;
-	bool ok = true;
+	static const char *const names[] = { ELF_NOTE_SECTION, ELF_NOTE_SECTION_UNIT };
+	struct elf_view notes;
 	int r = 0;
 
-	if (!elf_read(&elf, bytes, len))
-		return 0;
-	names = section_read(&elf, elf.names, &ok);
-	if (!ok || names.offset > len || names.size > len - names.offset)
-		return 0;
-	for (uint64_t i = 1; i < elf.n_sections && r == 0; i++) {
-		struct section section = section_read(&elf, i, &ok);
+	for (size_t i = 0; r == 0 && i < sizeof names / sizeof *names; i++) {
+		uint64_t index = 0;
 
-		if (!ok || (!name_is(&elf, &names, section.name, ELF_NOTE_SECTION) &&
-			    !name_is(&elf, &names, section.name, ELF_NOTE_SECTION_UNIT)))
-			continue;
-		if (section.type == SHT_NOBITS || section.offset > len ||
-		    section.size > len - section.offset)
-			return cell_fail(err, -EPROTO, "%s lies outside of the file",
-					 ELF_NOTE_SECTION);
-		r = elf_note_read(bytes + section.offset, (size_t)section.size,
-				  elf.view.is_big_endian, on_note, userdata, err);
+		while ((r = elf_section_next(bytes, len, names[i], &index, &notes, err)) ==
+		       0) {
+			r = elf_note_read(notes.bytes, notes.len, notes.is_big_endian,
+					  on_note, userdata, err);
+			if (r != 0)
+				return r;
+		}
+		r = r == ELF_SECTION_ABSENT ? 0 : r;
 	}
 	return r;
 }

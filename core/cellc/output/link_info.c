@@ -5,6 +5,7 @@
 #include "elf_note.h"
 #include "link.h"
 
+#include <cell/internal/elf_section.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -134,6 +135,29 @@ static size_t table_notes(struct elf_note *notes, const struct expansion *expans
 	return (size_t)(note - notes);
 }
 
+/* NOTES, and the declarations of tables for `cell deploy`. */
+static const char *tables_add(const char *notes, const struct expansion *expansion,
+			      struct cell_arena *arena)
+{
+	struct strbuf out = writer_new(arena);
+
+	strbuf_put(&out, "%s", notes);
+	for (size_t i = 0; i < expansion->n_declared; i++) {
+		const struct macro_declared *declared = &expansion->declared[i];
+
+		if (references_table(declared, arena))
+			strbuf_put(
+				&out,
+				"\n# 1 \"<cell notes>\" 3\n"
+				"static const char cell_table_text_%zu[] __attribute__((used, "
+				"retain, section(\"" ELF_SECTION_TABLES
+				"\"))) = \"%s %s\";\n",
+				i, declared->ns,
+				hex_of(arena, declared->body, declared->n_body));
+	}
+	return out.text;
+}
+
 const char *link_info_source(const struct unit *unit, const struct expansion *expansion,
 			     const struct command_line *line, const char *source,
 			     struct cell_arena *arena)
@@ -145,7 +169,7 @@ const char *link_info_source(const struct unit *unit, const struct expansion *ex
 		      expansion->n_declared + n_open;
 	size_t n = 0;
 	struct elf_note *notes = cell_arena_calloc(arena, most, sizeof *notes);
-	const char *words = expansion->n_units ? words_join(line, arena) : "";
+	const char *words = expansion->n_units ? words_join(line, arena) : "", *text;
 
 	if (!notes || !words)
 		return NULL;
@@ -169,5 +193,6 @@ const char *link_info_source(const struct unit *unit, const struct expansion *ex
 		notes[i].words = notes[i].words ? notes[i].words : "";
 		notes[i].text = notes[i].text ? notes[i].text : "";
 	}
-	return elf_note_source(notes, n, arena);
+	text = elf_note_source(notes, n, arena);
+	return text ? tables_add(text, expansion, arena) : NULL;
 }
