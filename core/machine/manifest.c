@@ -22,7 +22,7 @@
 
 static const char *const sections[MANIFEST_SECTIONS_MAX] = { "cell",   "uses",    "serves",
 							     "limits", "sandbox", "macros",
-							     "log",    NULL };
+							     "log",    "deploy",  NULL };
 
 /* ---- failing ---- */
 
@@ -86,7 +86,7 @@ static int section_unknown(struct parser *parser, const char *name, size_t colum
 				    inifile_show(name).text, guess.best);
 	return inifile_fail(&parser->file, column,
 			    "unknown section [%s]: there are cell, uses, serves, limits, "
-			    "sandbox, macros and log",
+			    "sandbox, macros, log and deploy",
 			    inifile_show(name).text);
 }
 
@@ -101,6 +101,13 @@ static int on_section(void *userdata, const char *name, size_t column)
 			return inifile_fail(&parser->file, column,
 					    "section [%s] is on line %u already", name,
 					    parser->section_line[i]);
+		if (parser->is_override && strcmp(name, "deploy") == 0)
+			return inifile_fail(&parser->file, column,
+					    "an override is for one node, so it cannot have "
+					    "[deploy]; use `cell scale`");
+		if (parser->is_attribute && strcmp(name, "deploy") != 0)
+			return inifile_fail(&parser->file, column,
+					    "it may only have [deploy]");
 		parser->section_line[i] = parser->file.line_number;
 		parser->section = sections[i];
 		parser->manifest->provides_macros |= strcmp(name, "macros") == 0;
@@ -294,6 +301,8 @@ static int finish(struct parser *parser)
 		r = finish_instances(parser);
 	if (r == 0)
 		r = finish_macros(parser);
+	if (r == 0)
+		r = manifest_deploy_finish(parser);
 	if (r < 0)
 		return r;
 	/* A program that is not libcell has nothing that would handle SIGSYS. */
@@ -348,9 +357,36 @@ static int override_apply(void *userdata, const char *path)
 	return file_parse(parser);
 }
 
+static int attribute_apply(struct parser *parser, const char *attribute)
+{
+	size_t len = strcspn(attribute, "\n");
+	const char *name = cell_arena_strndup(&parser->manifest->arena, attribute, len);
+
+	if (!name)
+		return manifest_no_memory(parser);
+	parser->file.path = name;
+	parser->is_attribute = true;
+	memset(parser->section_line, 0, sizeof parser->section_line);
+	return text_parse(parser, attribute + len, strlen(attribute + len));
+}
+
+/* Nobody has written the lines of the attribute NAME, so take ":LINE:COLUMN" out of ERR. */
+static void position_drop(struct cell_error *err, const char *name)
+{
+	char *at, *rest;
+
+	if (!err || strncmp(err->text, name, strlen(name)) != 0)
+		return;
+	at = err->text + strlen(name);
+	rest = strstr(at, ": ");
+	if (rest)
+		memmove(at, rest, strlen(rest) + 1);
+}
+
 /* TEXT NULL: read the file at PATH. */
 static int manifest_new(struct cell_manifest **ret, const char *path, const char *text,
-			size_t len, const char *overrides, struct cell_error *err)
+			size_t len, const char *overrides, const char *const *attributes,
+			struct cell_error *err)
 {
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest =
 		calloc(1, sizeof *manifest);
@@ -379,9 +415,14 @@ static int manifest_new(struct cell_manifest **ret, const char *path, const char
 	if (r == 0)
 		r = manifest_overrides_each(overrides, manifest->name, override_apply,
 					    &parser, err);
-	parser.file.path = path;
-	if (r == 0)
+	for (; r == 0 && attributes && *attributes; attributes++)
+		r = attribute_apply(&parser, *attributes);
+	if (r == 0) {
+		parser.file.path = path;
 		r = finish(&parser);
+	}
+	if (r < 0 && parser.is_attribute && parser.file.path != path)
+		position_drop(err, parser.file.path);
 	if (r == 0 && !text)
 		r = trust_signer_of(path, &manifest->arena, &manifest->signer, err);
 	if (r == 0)
@@ -392,18 +433,26 @@ static int manifest_new(struct cell_manifest **ret, const char *path, const char
 int cell_manifest_parse(struct cell_manifest **ret, const char *text, size_t len,
 			const char *path_for_messages, struct cell_error *err)
 {
-	return manifest_new(ret, path_for_messages, len ? text : "", len, NULL, err);
+	return manifest_new(ret, path_for_messages, len ? text : "", len, NULL, NULL, err);
+}
+
+int cell_manifest_parse_attributes(struct cell_manifest **ret, const char *text,
+				   const char *path_for_messages,
+				   const char *const *attributes, struct cell_error *err)
+{
+	return manifest_new(ret, path_for_messages, text, strlen(text), NULL, attributes,
+			    err);
 }
 
 int cell_manifest_read(struct cell_manifest **ret, const char *path, struct cell_error *err)
 {
-	return manifest_new(ret, path, NULL, 0, NULL, err);
+	return manifest_new(ret, path, NULL, 0, NULL, NULL, err);
 }
 
 int cell_manifest_read_overridden(struct cell_manifest **ret, const char *path,
 				  const char *overrides, struct cell_error *err)
 {
-	return manifest_new(ret, path, NULL, 0, overrides, err);
+	return manifest_new(ret, path, NULL, 0, overrides, NULL, err);
 }
 
 void cell_manifest_free(struct cell_manifest *manifest)

@@ -472,6 +472,30 @@ static int set_level(struct parser *parser, const struct key *key, char *value)
 	return set_text(parser, key, value);
 }
 
+static int set_metric(struct parser *parser, const struct key *key, char *value)
+{
+	struct cell_error why;
+
+	return policy_metric_parse(value, member(parser, key), &why) < 0
+		       ? value_fail(parser, "%s", why.text)
+		       : 0;
+}
+
+static int set_steps(struct parser *parser, const struct key *key, char *value)
+{
+	struct cell_error why;
+
+	return policy_steps_parse(value, member(parser, key), &why) < 0
+		       ? value_fail(parser, "%s", why.text)
+		       : 0;
+}
+
+static int set_requires(struct parser *parser, const struct key *key, char *value)
+{
+	(void)key;
+	return words_each(parser, value, true, manifest_deploy_require);
+}
+
 /* ---- the table of keys ---- */
 
 static const char *const language_choices[] = { "c",    "python", "go", "typescript",
@@ -479,6 +503,7 @@ static const char *const language_choices[] = { "c",    "python", "go", "typescr
 static const char *const start_choices[] = { "demand", "boot", "deployed", NULL };
 static const char *const restart_choices[] = { "on-failure", "always", "never", NULL };
 static const char *const network_choices[] = { "none", "host", NULL };
+static const char *const strategy_choices[] = { "rolling", "canary", "blue-green", NULL };
 
 /* Two words for a bool, so that there is room for a third. */
 static int set_speaks_for(struct parser *parser, const struct key *, char *value)
@@ -492,6 +517,8 @@ static int set_speaks_for(struct parser *parser, const struct key *, char *value
 
 #define AT(member_name) .offset = offsetof(struct cell_manifest, member_name)
 #define HOUR            (3600 * NS_PER_S)
+#define YEAR            (365 * 24 * HOUR)
+#define DEPLOY(name)    .size = sizeof((struct policy *)0)->name, AT(deploy.name)
 static const struct key keys[] = {
 	{ "cell", "name", set_name, AT(name) },
 	{ "cell", "summary", set_text, AT(summary), .is_text = true },
@@ -541,6 +568,21 @@ static const struct key keys[] = {
 	{ "log", "level", set_level, AT(log_level) },
 	{ "log", "rate", set_number, AT(log_rate), 1, 1000000, .allows_none = true },
 	{ "log", "size", set_size, AT(log_size_bytes), 4096, UINT64_C(1) << 40 },
+
+	{ "deploy", "min", set_number, DEPLOY(min), 0, POLICY_COUNT_MAX },
+	{ "deploy", "max", set_number, DEPLOY(max), 1, POLICY_COUNT_MAX },
+	{ "deploy", "cpu", set_number, DEPLOY(cpu_percent), 1, 100000 },
+	{ "deploy", "memory", set_size, DEPLOY(memory_bytes), 0, UINT64_C(1) << 50 },
+	{ "deploy", "p99", set_duration, DEPLOY(p99_ns), 0, YEAR },
+	{ "deploy", "calls", set_number, DEPLOY(calls), 1, 1000000 },
+	{ "deploy", "metric", set_metric, DEPLOY(metric) },
+	{ "deploy", "period", set_duration, DEPLOY(period_ns),
+	  (POLICY_PERIOD_MIN_MS * NS_PER_MS), YEAR },
+	{ "deploy", "cooldown", set_duration, DEPLOY(cooldown_ns), 0, YEAR },
+	{ "deploy", "strategy", set_choice, DEPLOY(strategy), .choices = strategy_choices },
+	{ "deploy", "steps", set_steps, DEPLOY(steps) },
+	{ "deploy", "wait", set_duration, DEPLOY(wait_ns), 0, YEAR },
+	{ "deploy", "requires", set_requires, DEPLOY(n_labels), .is_list = true },
 };
 #define N_KEYS (sizeof keys / sizeof keys[0])
 static_assert(N_KEYS <= MANIFEST_KEYS_MAX, "raise MANIFEST_KEYS_MAX");
@@ -618,11 +660,13 @@ int manifest_key_line(struct parser *parser, const char *name, size_t column, ch
 	if (parser->is_override && key->set == set_name)
 		return inifile_fail(file, column,
 				    "an override cannot change the cell's name");
+	parser->key = key;
+	if (strcmp(key->section, "deploy") == 0)
+		return manifest_deploy_line(parser, origin, value);
 	if (!*value || key->set == set_exec)
 		list_clear(parser, key);
 	if (origin->path != file->path)
-		*origin = (struct origin){ file->path, file->line_number };
-	parser->key = key;
+		*origin = (struct origin){ .path = file->path, .line = file->line_number };
 	return key->set(parser, key, value);
 }
 

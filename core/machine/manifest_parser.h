@@ -10,7 +10,7 @@
 /* Rows of the table of keys, at most. */
 #define MANIFEST_KEYS_MAX 64
 /* Sections, and a NULL. */
-#define MANIFEST_SECTIONS_MAX 8
+#define MANIFEST_SECTIONS_MAX 9
 
 struct parser;
 struct key;
@@ -29,12 +29,14 @@ struct key {
 	bool allows_none;           /* "none" is 0: no limit */
 	bool is_list;               /* may be repeated and go on over indented lines */
 	bool is_text;               /* " #" may be part of it */
+	size_t size;                /* of the member; only in [deploy] */
 };
 
 /* Where a key is given. */
 struct origin {
 	const char *path; /* NULL = not given */
 	unsigned line;
+	const char *value; /* as written; only in [deploy] */
 };
 
 struct parser {
@@ -45,6 +47,7 @@ struct parser {
 	const struct key *key; /* the last one read, for lines that go on */
 	const char *uses;      /* the last cell of [uses], likewise */
 	bool is_override;      /* the file is not the manifest itself */
+	bool is_attribute;     /* it is no file, but an attribute of the program */
 	unsigned section_line[MANIFEST_SECTIONS_MAX]; /* in this file, by index in `sections`
 						       */
 	struct origin origins[MANIFEST_KEYS_MAX];     /* by index in `keys` */
@@ -57,6 +60,8 @@ struct parser {
 	const char **namespaces;
 	const char **labels;
 	const char **capabilities;
+	const char **label_places; /* where each label of [deploy] is given */
+	size_t n_label_places;
 };
 
 /* ---- manifest.c ---- */
@@ -71,6 +76,17 @@ void *manifest_list_push(struct parser *parser, void *array, size_t *n, size_t s
 
 /* A copy of TEXT that lives as long as the manifest. NULL on failure. */
 char *manifest_keep(struct parser *parser, const char *text);
+
+/* ---- manifest_deploy.c ---- */
+
+/* As the key's setter, for a line of [deploy]. BEFORE is where the key was given first. */
+int manifest_deploy_line(struct parser *parser, struct origin *before, char *value);
+
+/* One word of `requires`. */
+int manifest_deploy_require(struct parser *parser, char *word, size_t column);
+
+/* Fill in the defaults, and check the keys against each other. */
+int manifest_deploy_finish(struct parser *parser);
 
 /* ---- manifest_overrides.c ---- */
 

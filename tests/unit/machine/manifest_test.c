@@ -333,7 +333,7 @@ static const struct {
 	{ "[sanbdox]\n", "1:2: unknown section [sanbdox]; did you mean [sandbox]?" },
 	{ "  [else where]\n",
 	  "1:4: unknown section [else where]: there are cell, uses, serves, "
-	  "limits, sandbox, macros and log" },
+	  "limits, sandbox, macros, log and deploy" },
 	{ "[cell\n", "1:1: the section has no ']'" },
 	{ "[cell] name = x\n", "1:8: text after the section header" },
 	{ "[cell]\n[log]\n[cell]\n", "3:1: section [cell] is on line 1 already" },
@@ -415,7 +415,8 @@ static const struct {
 	{ "[serves]\nuid = 4294967295\n",
 	  "2:7: uid: '4294967295' is neither a number nor any" },
 	{ "[serves]\nremote = teller\n", "2:10: remote: 'teller' is not node/cell" },
-	{ "[serves]\nremote = node1/Teller\n", "2:16: remote: 'Teller' is not a valid cell name" },
+	{ "[serves]\nremote = node1/Teller\n",
+	  "2:16: remote: 'Teller' is not a valid cell name" },
 	{ "[serves]\nremote = /teller\n", "2:10: remote: '' is not a node" },
 	{ "[serves]\nspeaks-for = all\n", "2:14: speaks-for: 'all' is not none or remote" },
 	/* [limits] */

@@ -8,10 +8,10 @@
 
 /* Revisions of a cell that run at one time. */
 #define DEPLOYMENT_REVISIONS_MAX 4
-#define DEPLOYMENT_COUNT_MAX     100000
+#define DEPLOYMENT_COUNT_MAX     POLICY_COUNT_MAX
 #define DEPLOYMENT_HASH_SIZE     80
-#define DEPLOYMENT_STEPS_MAX     16
-#define DEPLOYMENT_PERIOD_MIN_MS 1000
+#define DEPLOYMENT_STEPS_MAX     POLICY_STEPS_MAX
+#define DEPLOYMENT_PERIOD_MIN_MS POLICY_PERIOD_MIN_MS
 /* A version hangs if a call, or a question to an instance, has waited so long. */
 #define DEPLOYMENT_HANG_MS 5000
 /* The lock of a dead node's autoscaler passes on within this time. */

@@ -14,6 +14,7 @@
 #include <cell/arena.h>
 #include <cell/error.h>
 #include <cell/internal/inifile.h>
+#include <cell/internal/policy.h>
 #include <cell/internal/units.h>
 
 #ifdef __cplusplus
@@ -192,6 +193,8 @@ struct cell_manifest {
 	const char *log_level;   /* as $CELL_LOG; NULL if not given */
 	uint32_t log_rate;       /* lines a second that are kept; 0 = all */
 	uint64_t log_size_bytes; /* kept on disk before the oldest go */
+
+	struct policy deploy;
 };
 
 /*
@@ -205,6 +208,14 @@ struct cell_manifest {
 int cell_manifest_read(struct cell_manifest **ret, const char *path, struct cell_error *err);
 int cell_manifest_parse(struct cell_manifest **ret, const char *text, size_t len,
 			const char *path_for_messages, struct cell_error *err);
+
+/*
+ * As cell_manifest_parse(), and then add the ATTRIBUTES of its program (NULL-terminated; see
+ * POLICY_SECTION). An error in one of them starts with its name, and has no line.
+ */
+int cell_manifest_parse_attributes(struct cell_manifest **ret, const char *text,
+				   const char *path_for_messages,
+				   const char *const *attributes, struct cell_error *err);
 
 /*
  * As cell_manifest_read(), and then apply each .conf file of OVERRIDES/NAME.cell.d, in the
