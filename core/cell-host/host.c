@@ -1,6 +1,7 @@
 #include "host.h"
 
 #include "../libcell/call/client.h"
+#include "../libcell/call/describe.h"
 #include "forward.h"
 #include "ops.h"
 #include "services.h"
@@ -119,7 +120,7 @@ int host_start(struct host *host, struct cell_call *call, char *const *argv)
 	host->rt->wake_mode = WAKE_MODE_SLEEP;
 	r = watch_signals(host, err);
 	/* This also hides the control socket from the program. */
-	if (r == 0)
+	if (r == 0 && !describe_is_wanted())
 		r = runtime_control(host->rt, call, UINT64_MAX, &control);
 	if (r == 0)
 		r = open_sockets(host, err);

@@ -1,6 +1,7 @@
 /* The public names of linked services. */
 #include "linked.h"
 
+#include "../libcell/call/describe.h"
 #include "../libcell/call/server.h"
 #include "../table-client/tables.h"
 #include "linked_kept.h"
@@ -33,7 +34,7 @@ int cell_serve_records(struct cell_call *call, const struct cell_linked *const *
 	if (n_methods == 0)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "no handlers linked in; an archive needs --whole-archive");
-	r = provision_all(call, rt->linked->begin, rt->linked->n);
+	r = describe_is_wanted() ? 0 : provision_all(call, rt->linked->begin, rt->linked->n);
 	return r < 0 ? r : linked_start(rt, call);
 }
 

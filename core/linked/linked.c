@@ -1,6 +1,7 @@
 #include "linked.h"
 
 #include "../libcell/wire/fileset.h"
+#include "../libcell/call/describe.h"
 #include "../libcell/call/server.h"
 #include "../table-client/tables.h"
 #include "linked_kept.h"
@@ -24,7 +25,8 @@ static const char *record_service(const struct cell_linked *record)
 		return cell_container_of(record, const struct cell_linked_method, linked)->service;
 	if (record->kind == CELL_LINKED_SERVICE)
 		return cell_container_of(record, const struct cell_linked_service, linked)->service;
-	if (record->kind == CELL_LINKED_START || record->kind == CELL_LINKED_STOP)
+	if (record->kind == CELL_LINKED_START || record->kind == CELL_LINKED_STOP ||
+	    record->kind == CELL_LINKED_HEALTH)
 		return cell_container_of(record, const struct cell_linked_hook, linked)->service;
 	if (record->kind == CELL_LINKED_KEPT)
 		return cell_container_of(record, const struct cell_linked_kept, linked)->service;
@@ -256,7 +258,7 @@ static int run_hooks(struct linked *linked, struct cell_call *call, uint32_t kin
 		} else if (r < 0) {
 			r = cell_wrap(cell_error_slot(call), r, "%s", hook->name);
 		}
-		if (r < 0 && kind == CELL_LINKED_START)
+		if (r < 0 && kind != CELL_LINKED_STOP)
 			return r;
 		first = first ? first : r; /* stopping goes on */
 	}
@@ -284,9 +286,9 @@ int linked_start(struct runtime *rt, struct cell_call *call)
 			r = cell_fail(err, -ENOMEM, "%s: a state of %zu bytes", service->name,
 				      service->state_size);
 	}
-	if (r == 0)
+	if (r == 0 && !describe_is_wanted())
 		r = load_kept(linked, call);
-	if (r == 0)
+	if (r == 0 && !describe_is_wanted())
 		r = run_hooks(linked, call, CELL_LINKED_START);
 	for (size_t i = 0; i < linked->n_services && r == 0; i++)
 		r = start_service(rt, linked, &linked->services[i], err);
@@ -296,6 +298,21 @@ int linked_start(struct runtime *rt, struct cell_call *call)
 		linked->state = LINKED_STOPPED;
 	}
 	return r;
+}
+
+void linked_check_health(struct runtime *rt, struct cell_call *call)
+{
+	struct cell_error *found = &rt->linked->unwell;
+	int r = rt->linked->state == LINKED_STARTED && !rt->is_draining
+			? run_hooks(rt->linked, call, CELL_LINKED_HEALTH)
+			: 0;
+
+	/* A reason that the program gave to cell_set_health() is the program's to take back.
+	 */
+	if (rt->health[0] && strcmp(rt->health, found->text) != 0)
+		return;
+	*found = r < 0 ? *cell_error(call) : (struct cell_error){ .code = 0 };
+	cell_set_health(call, found->text);
 }
 
 int linked_stop(struct runtime *rt, struct cell_call *call)

@@ -24,6 +24,7 @@ struct linked {
 	struct linked_service *services;
 	size_t n_services;
 	struct cell_error failure; /* of the start: given again to who asks again */
+	struct cell_error unwell;  /* what the health checks found last */
 };
 
 /* Group the records by service, and set rt->linked. */
@@ -38,6 +39,7 @@ int linked_connect(struct runtime *rt, struct cell_call *call, const char *cell,
 		   struct connection **ret_conn);
 int linked_check(const struct runtime *rt, const struct cell_method *method,
 		 struct cell_error *err);
+void linked_check_health(struct runtime *rt, struct cell_call *call);
 int linked_stop(struct runtime *rt, struct cell_call *call);
 void linked_close(struct runtime *rt, struct cell_call *call);
 void linked_free(struct runtime *rt);

@@ -114,6 +114,7 @@ void linked_close(struct runtime *rt, struct cell_call *call)
 const struct linked_hook linked_hook = {
 	.connect = linked_connect,
 	.check = linked_check,
+	.check_health = linked_check_health,
 	.stop = linked_stop,
 	.close = linked_close,
 	.free = linked_free,

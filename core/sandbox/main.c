@@ -21,6 +21,7 @@
 
 #include "../machine/cgroup.h"
 #include "../libcell/base/sigsys.h"
+#include "../libcell/call/describe.h"
 
 #include "argv.h"
 #include "build.h"
@@ -58,6 +59,7 @@ struct options {
 	const char *user;
 	uint32_t instance;
 	int status_fd;
+	int describe_fd;
 	const char *checked_user; /* sandboxes have worked for this default user; or NULL */
 	bool reports_check;       /* on status_fd */
 	bool is_metered; /* cellcore measures the cell's memory, and holds its limit */
@@ -112,6 +114,7 @@ static void help(FILE *out)
 	      "  --cgroup-root DIR  make cgroups below DIR\n"
 	      "  --keep-fd FD       leave descriptor FD open; may be repeated\n"
 	      "  --status-fd FD     let bwrap report the child's pid on FD, as JSON; or why not\n"
+	      "  --describe FD      let the program only write its schema to FD, without network\n"
 	      "  --no-sandbox       limits and user only: no protection\n"
 	      "  --print            show the command instead of executing it\n"
 	      "  --check            say whether sandboxes work here\n"
@@ -168,6 +171,7 @@ enum {
 	OPTION_CGROUP_ROOT,
 	OPTION_KEEP_FD,
 	OPTION_STATUS_FD,
+	OPTION_DESCRIBE,
 	OPTION_NO_SANDBOX,
 	OPTION_PRINT,
 	OPTION_CHECK,
@@ -190,6 +194,7 @@ static const struct option long_options[] = {
 	{ "cgroup-root", required_argument, NULL, OPTION_CGROUP_ROOT },
 	{ "keep-fd", required_argument, NULL, OPTION_KEEP_FD },
 	{ "status-fd", required_argument, NULL, OPTION_STATUS_FD },
+	{ "describe", required_argument, NULL, OPTION_DESCRIBE },
 	{ "no-sandbox", no_argument, NULL, OPTION_NO_SANDBOX },
 	{ "print", no_argument, NULL, OPTION_PRINT },
 	{ "check", no_argument, NULL, OPTION_CHECK },
@@ -236,6 +241,9 @@ static int option_take(struct options *options, int option, char *value,
 		break;
 	case OPTION_STATUS_FD:
 		r = fd_parse("status-fd", value, &options->status_fd, err);
+		break;
+	case OPTION_DESCRIBE:
+		r = fd_parse("describe", value, &options->describe_fd, err);
 		break;
 	case OPTION_INSTANCE:
 		r = number_parse("instance", value, UINT32_MAX, &number, err);
@@ -287,7 +295,7 @@ static int options_parse(struct options *options, int argc, char **argv,
 	int option, r;
 
 	/* No node yet: all of one is cleaned up only for who names it. */
-	*options = (struct options){ .status_fd = -1 };
+	*options = (struct options){ .status_fd = -1, .describe_fd = -1 };
 	fds_start(&options->fds);
 	while ((option = getopt_long(argc, argv, "+h", long_options, NULL)) != -1) {
 		if (option == 'h' || option == OPTION_VERSION) {
@@ -344,6 +352,26 @@ static int offer_way_out(const struct sandbox *sandbox, int r, struct cell_error
 static const char *user_named(const struct sandbox *sandbox)
 {
 	return sandbox->options->user ? sandbox->options->user : sandbox->manifest->user;
+}
+
+/* The program only tells its schema, so it needs no way out. */
+static int describe_prepare(struct sandbox *sandbox, struct cell_error *err)
+{
+	struct cell_manifest *manifest = sandbox->manifest;
+	const char **env =
+		cell_arena_calloc(&sandbox->arena, manifest->n_env + 2, sizeof *env);
+	int fd = sandbox->options->describe_fd;
+	const char *added = cell_arena_printf(&sandbox->arena, DESCRIBE_VARIABLE "=%d", fd);
+	int r = env && added ? fds_keep(&sandbox->fds, fd) : -ENOMEM;
+
+	if (r < 0)
+		return cell_fail(err, r, "--describe %d: %s", fd, strerror(-r));
+	for (size_t i = 0; i < manifest->n_env; i++)
+		env[i] = manifest->env[i];
+	env[manifest->n_env++] = added;
+	manifest->env = env;
+	manifest->network = CELL_NETWORK_NONE;
+	return 0;
 }
 
 static int open_all(struct sandbox *sandbox, struct cell_error *err)
@@ -730,7 +758,9 @@ static int run(struct sandbox *sandbox, struct cell_error *err)
 	if (options->action == ACTION_CLEANUP)
 		return limits_remove(sandbox->manifest, options->cgroup_root, options->cgroup,
 				     options->instance, err);
-	r = open_all(sandbox, err);
+	r = options->describe_fd >= 0 ? describe_prepare(sandbox, err) : 0;
+	if (r == 0)
+		r = open_all(sandbox, err);
 	if (r < 0)
 		return r;
 	if (options->action == ACTION_PRINT)

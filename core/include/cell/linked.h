@@ -26,7 +26,8 @@ enum cell_linked_kind {
 	CELL_LINKED_START = 3,
 	CELL_LINKED_STOP = 4,
 	CELL_LINKED_PROVISION = 5,
-	CELL_LINKED_KEPT = 6
+	CELL_LINKED_KEPT = 6,
+	CELL_LINKED_HEALTH = 7
 };
 
 /* What every record begins with. */
@@ -62,7 +63,10 @@ struct cell_linked_service {
 	const char *doc;
 };
 
-/* To be run before "ready" (in no given order), or when all handlers are done. */
+/*
+ * To be run before "ready" (in no given order), when all handlers are done, or whenever
+ * somebody asks for the instance's health.
+ */
 struct cell_linked_hook {
 	struct cell_linked linked;
 	const char *service; /* whose state it gets; "" = none */

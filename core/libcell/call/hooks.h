@@ -43,6 +43,8 @@ struct linked_hook {
 	 */
 	int (*check)(const struct runtime *rt, const struct cell_method *method,
 		     struct cell_error *err);
+	/* Run the health checks, and set the health by them. May wait. */
+	void (*check_health)(struct runtime *rt, struct cell_call *call);
 	/* Run the stop functions of the services that were started, once. */
 	int (*stop)(struct runtime *rt, struct cell_call *call);
 	/* The runtime is about to end: let the stand-ins finish. */

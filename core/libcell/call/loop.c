@@ -1,6 +1,7 @@
 #include "loop.h"
 
 #include "../base/clock.h"
+#include "describe.h"
 #include "hooks.h"
 #include "inherited.h"
 #include "../base/sigsys.h"
@@ -149,6 +150,8 @@ int cell_loop_run(struct cell_call *call)
 
 	if (!rt)
 		return root->error.code;
+	if (describe_is_wanted())
+		return describe_write(call);
 	cell_sigsys_install(rt->program);
 	task_overflow_handler_install();
 	pid_1_duties(rt);

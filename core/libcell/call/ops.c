@@ -1,6 +1,7 @@
 #include "callstate.h"
 #include "../base/clock.h"
 #include "../wire/fileset.h"
+#include "hooks.h"
 #include "load.h"
 #include "server.h"
 
@@ -37,7 +38,8 @@ static int health(struct cell_call *call, void *self, struct ops_health_report *
 {
 	struct runtime *rt = self;
 
-	(void)call;
+	if (rt->linked)
+		linked_hook.check_health(rt, call);
 	*out = (struct ops_health_report){
 		.healthy = rt->health[0] == '\0' && !rt->is_draining,
 		.reason = rt->health[0] || !rt->is_draining ? rt->health : "draining",

@@ -1,0 +1,20 @@
+/*
+ * `cell-sandbox --describe` starts a program only to learn its schema. The program has no
+ * node then: it provisions nothing, runs no start function, and does not serve.
+ */
+#pragma once
+
+#include <cell/call.h>
+#include <stdbool.h>
+#include <stdlib.h>
+
+/* The descriptor that gets the schema. */
+#define DESCRIBE_VARIABLE "CELL_DESCRIBE_FD"
+
+static inline bool describe_is_wanted(void)
+{
+	return getenv(DESCRIBE_VARIABLE) != NULL;
+}
+
+/* Write the reply of Ops.Schema there. Blocks. Returns 0 or an error in CALL. */
+int describe_write(struct cell_call *call);
