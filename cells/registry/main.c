@@ -1,6 +1,7 @@
 /* registry: keeps the node's bundles, and serves packages. See cell-registry(8). */
 #include "base/disk.h"
 #include "bundle/shelf.h"
+#include "macros.h"
 #include "serve/registry.h"
 
 #include <cell/cell.h>
@@ -39,5 +40,6 @@ int main(void)
 	cell_limit_large(call, LARGE_MAX_BYTES);
 	list_init(&registry.transfers);
 	err = err ?: cell_serve(call, &registry_service, &registry_handlers, &registry);
+	err = err ?: cell_provide_kit(call, &deploy_kit, NULL);
 	return cell_exit(call, err ?: cell_loop_run(call));
 }
