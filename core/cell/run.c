@@ -271,6 +271,15 @@ static int load(struct command *command, const char *path, const char **ret_cell
 	return err;
 }
 
+/* A Makefile runs what it has built. A deployed cell runs already, and stays as it is. */
+static bool is_left_alone(const char *path)
+{
+	const char *said = getenv(POLICY_BUILD_VARIABLE), *name = strrchr(path, '/') + 1;
+	size_t len = said ? strcspn(said, " ") : 0;
+
+	return len && strncmp(name, said, len) == 0 && strcmp(name + len, ".cell") == 0;
+}
+
 static int run(struct command *command, const struct options *o, const char *what,
 	       bool *ret_is_healthy)
 {
@@ -283,6 +292,10 @@ static int run(struct command *command, const struct options *o, const char *wha
 		err = manifest_path_find(command, what, path);
 		if (err == 0)
 			err = load(command, path, &what);
+		if (err == CELL_ALREADY_EXISTS && is_left_alone(path)) {
+			*ret_is_healthy = true;
+			return 0;
+		}
 	} else if (strchr(what, '@')) {
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "cell run starts cells only on this node; for another "

@@ -7,6 +7,7 @@
 #include "output/blame.h"
 #include "output/compdb.h"
 #include "output/depfile.h"
+#include "expand/deployed.h"
 #include "expand/expand.h"
 #include "output/link.h"
 #include "util/process.h"
@@ -18,6 +19,7 @@
 #include <cell/internal/fd.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
+#include <cell/internal/policy.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -694,7 +696,24 @@ static int link_all(struct job *job, const char *const *objects)
 		(void)say(job, r);
 		return 1;
 	}
+	if (status == 0)
+		compile_advise(job->line, job->arena);
 	return status;
+}
+
+void compile_advise(const struct command_line *line, struct cell_arena *arena)
+{
+	struct project project;
+	const char *advice;
+
+	if (!line->output || line->offline || getenv(POLICY_BUILD_VARIABLE) ||
+	    project_find(&project, line->output, NULL, arena, &(struct cell_error){ 0 }) <
+		    0 ||
+	    project.offline || strcmp(basename(line->output), project.program) != 0)
+		return;
+	advice = deployed_advice(project.program, project.root, arena);
+	if (advice && !line->json_diagnostics)
+		(void)fprintf(stderr, "cellc: note: %s\n", advice);
 }
 
 int compile_run(const struct command_line *line, const struct compiler *compiler,

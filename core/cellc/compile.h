@@ -36,3 +36,6 @@ int compile_look(const struct command_line *line, const struct compiler *compile
 		 const struct compile_source *source, struct project *ret_project,
 		 struct unit *ret_unit, struct expansion *ret, struct cell_arena *arena,
 		 struct diag *diag);
+
+/* LINE has linked a program. If that is deployed, say how to roll it out. */
+void compile_advise(const struct command_line *line, struct cell_arena *arena);

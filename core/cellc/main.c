@@ -121,6 +121,8 @@ static int pass(struct driver *driver, const char *why)
 			      driver->err.text);
 	else if (r < 0)
 		return fail(&driver->err);
+	if (r == 0 && status == 0)
+		compile_advise(&driver->line, &driver->arena);
 	process_end(r < 0 ? 1 : status);
 }
 

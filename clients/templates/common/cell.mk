@@ -6,6 +6,12 @@ $(error $$PATH has no `cell`: add its folder)
 endif
 CELL_RUNTIME := $(abspath $(CELL_BIN)../share/cell/clients/$(LANGUAGE))
 
+# A deployed cell runs from its own copy. Say how to roll out what is built here.
+ifeq ($(origin CELL_DEPLOYED)$(filter-out all,$(MAKECMDGOALS)),undefined)
+export CELL_DEPLOYED := $(shell cell build --deployed 2>/dev/null)
+$(if $(CELL_DEPLOYED),$(info $(CELL_DEPLOYED)))
+endif
+
 # $(WITH_NODE) COMMAND runs the command beside a temporary node that has this cell.
 WITH_NODE := sh ./with-node.sh
 

@@ -144,17 +144,28 @@ const char scaffold_manifest[] = "; How @NAME@ is run: cell-manifest(5) has ever
 				 "\n"
 				 "[limits]\n"
 				 "memory = 512M\n"
-				 "tasks = 4\n";
+				 "tasks = 4\n"
+				 "\n"
+				 "; how `cell deploy .` runs it:\n"
+				 "; [deploy]\n"
+				 "; min = 2\n"
+				 "; max = 20\n"
+				 "; strategy = canary\n";
 
 static const char makefile[] =
 	"# make, make test, make clean. Cell is that of the `cell` in $PATH, be it installed or in\n"
 	"# the tree where it was built.\n"
-	"\n" SCAFFOLD_MAKE_SETTINGS
-	"CELL_PROTO := $(CELL)/share/cell/proto\n"
+	"\n" SCAFFOLD_MAKE_SETTINGS "CELL_PROTO := $(CELL)/share/cell/proto\n"
 	"CELL_PLUGIN := $(CELL_BIN)/protoc-gen-cell\n"
 	"# The archive, so that the program does not depend on the libcell of a node.\n"
 	"CELL_LIBS := $(LDLIBS) $(wildcard $(CELL)/lib/libcell-json.a) $(CELL)/lib/libcell.a -Wl,--as-needed \\\n"
 	"\t-lev -ljansson $(shell pkg-config --libs libprotobuf-c libsodium) -lm -lpthread\n"
+	"\n"
+	"# A deployed cell runs from its own copy. Say how to roll out what is built here.\n"
+	"ifeq ($(origin CELL_DEPLOYED)$(filter-out all,$(MAKECMDGOALS)),undefined)\n"
+	"export CELL_DEPLOYED := $(shell cell build --deployed 2>/dev/null)\n"
+	"$(if $(CELL_DEPLOYED),$(info $(CELL_DEPLOYED)))\n"
+	"endif\n"
 	"\n"
 	"# `cell build` finds the protos of packages: add their file names here.\n"
 	"vpath %.proto $(CELL_PROTO_PATH)\n"

@@ -141,7 +141,13 @@ static const char manifest[] =
 	"\n"
 	"[limits]\n"
 	"memory = 512M\n"
-	"tasks = 4\n";
+	"tasks = 4\n"
+	"\n"
+	"; how `cell deploy .` runs it:\n"
+	"; [deploy]\n"
+	"; min = 2\n"
+	"; max = 20\n"
+	"; strategy = canary\n";
 
 static const char project[] =
 	"; What building this project needs: cell-project(5).\n"
@@ -160,6 +166,12 @@ static const char makefile[] =
 	"\n" SCAFFOLD_MAKE_SETTINGS
 	"CELL_LIBS := $(LDLIBS) $(wildcard $(CELL)/lib/libcell-json.a) $(CELL)/lib/libcell.a -Wl,--as-needed \\\n"
 	"\t-lev -ljansson $(shell pkg-config --libs libprotobuf-c libsodium) -lm -lpthread\n"
+	"\n"
+	"# A deployed cell runs from its own copy. Say how to roll out what is built here.\n"
+	"ifeq ($(origin CELL_DEPLOYED)$(filter test clean,$(MAKECMDGOALS)),undefined)\n"
+	"export CELL_DEPLOYED := $(shell cell build --deployed 2>/dev/null)\n"
+	"$(if $(CELL_DEPLOYED),$(info $(CELL_DEPLOYED)))\n"
+	"endif\n"
 	"\n"
 	"# Only cellc knows what the attributes mean.\n"
 	"ifeq ($(origin CC),default)\n"
@@ -181,6 +193,7 @@ static const char makefile[] =
 	"\n"
 	"# Callers are made of what the running cell says of itself: on whatever node this is, it\n"
 	"# is started. One of an older build is replaced, unless the new one cannot start.\n"
+	"# A deployed one stays: `cell swap` it before callers can use what is new.\n"
 	"# Offline they are made of what .cell has.\n"
 	".PHONY: running\n"
 	"running: $(O)/$(NAME)\n"
@@ -204,7 +217,7 @@ static const char makefile[] =
 	"\n"
 	"test: all $(O)/test\n"
 	"\t$(O)/test\n"
-	"\tsh ./test.sh\n"
+	"\tCELL_DEPLOYED= sh ./test.sh\n"
 	"clean:\n"
 	"\trm -rf $(O)\n";
 

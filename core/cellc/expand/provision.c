@@ -214,12 +214,14 @@ int expand_provision(struct expansion *e, struct session *session, struct diag *
 	}
 	request.declared = declared;
 	request.program = session_program(session);
+	request.only_check = session_is_deployed(session);
 	r = session_provision(session, &request, &done, &err);
 	free(declared);
 	for (size_t i = 0; r == 0 && i < done.n_diagnostics; i++)
 		provision_say(e, &done.diagnostics[i], diag);
 	for (size_t i = 0; r == 0 && i < done.n_changes; i++)
-		diag_say(diag, SEVERITY_NOTE, NULL, NULL, "%s", done.changes[i]);
+		diag_say(diag, SEVERITY_NOTE, NULL, NULL, "%s%s",
+			 request.only_check ? "after the rollout: " : "", done.changes[i]);
 	if (r < 0)
 		diag_say(diag, SEVERITY_ERROR, &e->sites[0].at, e->sites[0].ns,
 			 "%s", err.text);

@@ -1,6 +1,7 @@
 #include "session.h"
 
 #include "../util/writer.h"
+#include "deployed.h"
 
 #include "core.cell.h"
 #include "ops.cell.h"
@@ -230,6 +231,12 @@ int session_provision(struct session *session, const struct macro_provision_requ
 	if (r < 0)
 		*err = *cell_error(session->file);
 	return r;
+}
+
+bool session_is_deployed(struct session *session)
+{
+	open_call(session);
+	return deployed_is(session->file, session_program(session));
 }
 
 int session_schema(struct session *session, const char *cell, struct ops_schema_report *ret)

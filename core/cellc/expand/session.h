@@ -63,6 +63,9 @@ void session_expand(struct session *session, const struct macro_plan_request *co
 int session_provision(struct session *session, const struct macro_provision_request *request,
 		      struct macro_provisioned *ret, struct cell_error *err);
 
+/* Whether the project's program is deployed. */
+bool session_is_deployed(struct session *session);
+
 /* Ask CELL for its schema, which lives as long as SESSION. Returns 0 or the call's status. */
 int session_schema(struct session *session, const char *cell, struct ops_schema_report *ret);
 

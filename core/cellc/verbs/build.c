@@ -4,11 +4,13 @@
  */
 #include "../output/compdb.h"
 #include "../cmdline/project.h"
+#include "../expand/deployed.h"
 #include "steps.h"
 #include "watcher.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
+#include <cell/internal/policy.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +19,7 @@
 struct options {
 	bool watch;
 	bool fix;
+	bool only_ask;
 	bool locked, offline, frozen;
 	const char *folder;
 };
@@ -32,6 +35,8 @@ static const struct opts_option options[] = {
 	  .help = "start no node and ask no cell; use the answers in .cell" },
 	{ 0, "frozen", OPTS_FLAG, offsetof(struct options, frozen),
 	  .help = "--locked and --offline, for build servers" },
+	{ 0, "deployed", OPTS_FLAG, offsetof(struct options, only_ask),
+	  .help = "build nothing; if the program is deployed, print how to roll it out" },
 	{ 'C', "directory", OPTS_TEXT, offsetof(struct options, folder), .value = "DIR",
 	  .help = "the project's folder, or one in it (.)", .words = OPTS_FOLDER },
 	{ 0 },
@@ -98,6 +103,37 @@ static int ide(struct command *command, const struct project *project, int build
 	return step_run(words, &status, &command->error);
 }
 
+static int make(struct command *command, const struct project *project, int *ret_status)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	const char *advice =
+		project->offline ? NULL
+				 : deployed_advice(project->program, project->root, &arena);
+	int r;
+
+	(void)setenv(POLICY_BUILD_VARIABLE, advice ?: "", 1);
+	r = step_make(NULL, command->opts.args, command->opts.n_args, ret_status,
+		      &command->error);
+	if (r == 0 && *ret_status == 0 && advice)
+		command_note(command, "%s", advice);
+	return r;
+}
+
+/* For Makefiles. */
+static int ask(struct command *command, const char *folder)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	char root[PATH_MAX];
+	const char *advice;
+
+	if (!realpath(folder, root))
+		return command_fail(command, -errno, "%s: %s", folder, strerror(errno));
+	advice = deployed_advice(steps_program(root, &arena), root, &arena);
+	if (advice)
+		out_print(&command->out, OUT_PLAIN, "%s\n", advice);
+	return 0;
+}
+
 /* Build once. *RET_STATUS is that of the step that failed. */
 static int build(struct command *command, const struct project *project, int *ret_status)
 {
@@ -107,8 +143,7 @@ static int build(struct command *command, const struct project *project, int *re
 		r = steps_cells(project, ret_status, &command->error);
 
 	if (r == 0 && *ret_status == 0)
-		r = step_make(NULL, command->opts.args, command->opts.n_args, ret_status,
-			      &command->error);
+		r = make(command, project, ret_status);
 	return r == 0 ? ide(command, project, *ret_status) : r;
 }
 
@@ -142,6 +177,8 @@ int main(int argc, char **argv)
 
 	if (!command_begin(&command, &table, argc, argv, &o))
 		return command.exit_code;
+	if (o.only_ask)
+		return command_end(&command, ask(&command, o.folder));
 	cell_arena_init(&arena, 0);
 	r = project_open(&project, o.folder, &arena, &command.error);
 	if (r == 0)

@@ -6,6 +6,7 @@
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/packages.h>
+#include <cell/internal/path.h>
 #include <cell/internal/program.h>
 #include <cell/internal/subprocess.h>
 #include <errno.h>
@@ -202,13 +203,23 @@ int step_make(const char *target, char *const *args, size_t n_args, int *ret_sta
 	return step_run(words, ret_status, err);
 }
 
-/* A cell.package alone makes ROOT a project. The folder .cell tells cellc so. */
+/* ROOT has a cell.package, or a manifest and a Makefile. The folder .cell tells cellc so. */
 static int project_adopt(struct project *ret, const char *root, struct cell_arena *arena,
 			 struct cell_error *err)
 {
 	if (chdir(root) < 0 || (mkdir(".cell", 0777) < 0 && errno != EEXIST))
 		return cell_fail(err, -errno, "%s/.cell: %s", root, strerror(errno));
 	return project_find(ret, "./source.c", NULL, arena, err);
+}
+
+const char *steps_program(const char *folder, struct cell_arena *arena)
+{
+	const char **names;
+	size_t n;
+
+	if (folder_list(folder, "[a-z]*.cell", arena, &names, &n, NULL) < 0 || n != 1)
+		return "";
+	return cell_arena_strndup(arena, *names, strlen(*names) - strlen(".cell")) ?: "";
 }
 
 int project_open(struct project *ret, const char *folder, struct cell_arena *arena,
@@ -222,6 +233,8 @@ int project_open(struct project *ret, const char *folder, struct cell_arena *are
 	r = project_find(ret, "./source.c", NULL, arena, err);
 	if (r == 0 && !ret->settings && packages_find(root))
 		return project_adopt(ret, root, arena, err);
+	if (r == 0 && !ret->settings && *steps_program(".", arena) && path_exists("Makefile"))
+		return project_adopt(ret, ".", arena, err);
 	if (r == 0 && !ret->settings)
 		return cell_fail(err, CELL_NOT_FOUND,
 				 "no .cell/project in %s or above it; cell new --app NAME makes a project",

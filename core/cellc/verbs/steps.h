@@ -55,3 +55,6 @@ int steps_packages(bool is_locked, bool is_offline, int *ret_status, struct cell
  */
 int step_make(const char *target, char *const *args, size_t n_args, int *ret_status,
 	      struct cell_error *err);
+
+/* The cell whose manifest is the only one in FOLDER, in ARENA; else "". */
+const char *steps_program(const char *folder, struct cell_arena *arena);
