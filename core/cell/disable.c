@@ -1,4 +1,5 @@
 /* cell disable: a cell does not run here until it is enabled again. */
+#include "node/deployed.h"
 #include "node/known.h"
 #include "node/node.h"
 
@@ -64,6 +65,19 @@ static int list(struct command *command)
 	return err;
 }
 
+static void deployment_note(struct command *command, const char *cell)
+{
+	struct core_node_status own;
+
+	if (deployed_has(command_call(command), cell) &&
+	    core_status(command_call(command), &own) == 0)
+		command_note(
+			command,
+			"%s is deployed, and its count stays; `cell scale %s 0` stops it "
+			"on all nodes, and `cell drain %s` moves deployed cells away",
+			cell, cell, own.node);
+}
+
 static int disable(struct command *command, const char *cell)
 {
 	const struct core_disable_request in = { .cell = cell };
@@ -79,6 +93,7 @@ static int disable(struct command *command, const char *cell)
 				    json_pack("{s:s, s:b}", "cell", cell, "disabled", 1));
 	command_note(command, "%s does not run here any more (to undo: cell enable %s)", cell,
 		     cell);
+	deployment_note(command, cell);
 	return 0;
 }
 

@@ -1,4 +1,5 @@
 /* cell enable: what `cell disable` did is taken back. */
+#include "node/deployed.h"
 #include "node/node.h"
 
 #include <cell/cell.h>
@@ -24,6 +25,21 @@ static const struct opts_command table = {
 	.has_json = true,
 };
 
+/* Nodes try again what they have refused only after an order. This one changes nothing else.
+ */
+static void deployment_retry(struct command *command, const char *cell)
+{
+	struct cell_call *call = cell_within_ms(command_call(command), DEPLOYED_ORDER_MS);
+	const struct deploy_order order = { .verb = DEPLOY_VERB_DEPLOY, .cell = cell };
+
+	if (deployed_has(call, cell) &&
+	    deploy_agent_submit(call, &order, &(struct deploy_deployment){ 0 }) < 0)
+		command_note(
+			command,
+			"warning: %s returns here only after the next `cell scale %s N`: %s",
+			cell, cell, cell_error(call)->text);
+}
+
 static int enable(struct command *command, const char *cell)
 {
 	const struct core_disable_request in = { .cell = cell, .enable = true };
@@ -32,6 +48,7 @@ static int enable(struct command *command, const char *cell)
 
 	if (err)
 		return err;
+	deployment_retry(command, cell);
 	if (command->is_json)
 		return command_json(command,
 				    json_pack("{s:s, s:b}", "cell", cell, "disabled", 0));

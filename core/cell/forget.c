@@ -1,12 +1,19 @@
-/* cell forget: the node does not know a cell any more that was run from elsewhere. */
+/* cell forget: the node does not know a cell any more that was run from elsewhere, or
+ * deployed. */
+#include "node/deployed.h"
 #include "node/known.h"
 #include "node/node.h"
 
+#include "nucleus.cell.h"
+
 #include <cell/cell.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/command.h>
 
+#define LOOK_MS 50
+
 static const struct opts_argument arguments[] = {
-	{ "CELL", .help = "a cell that was made known by its path: cell run ./hello",
+	{ "CELL", .help = "a deployed cell, or one that was run by its path",
 	  .words = OPTS_CELL },
 	{ 0 },
 };
@@ -18,12 +25,74 @@ static const struct opts_example examples[] = {
 
 static const struct opts_command table = {
 	.name = "cell forget",
-	.summary = "stop a cell that was run by its path, and forget it",
+	.summary = "stop a cell that was deployed or run by its path, and forget it",
 	.text = "Its folder, log and state are not deleted.",
 	.examples = examples,
 	.arguments = arguments,
 	.has_json = true,
 };
+
+/* How many instances of CELL the mesh has. */
+static int count(struct cell_call *call, const char *cell, size_t *ret_n)
+{
+	struct nucleus_discover_cursor found =
+		nucleus_discover(call, &(struct nucleus_query){ .cell = cell, .node = "" });
+	const struct core_instance_info *instances;
+	size_t n = 0, n_here = 0;
+	int err;
+
+	while (nucleus_discover_next(&found))
+		n++;
+	err = nucleus_discover_end(&found);
+	/* The directory leaves out those that drain. */
+	err = err ? err : node_instances(call, cell, &instances, &n_here);
+	*ret_n = n > n_here ? n : n_here;
+	return err;
+}
+
+static int await_end(struct command *command, const char *cell)
+{
+	struct cell_call *call = command_call(command);
+	uint64_t end_ms = clock_ms(CLOCK_MONOTONIC) + KNOWN_STOP_MS;
+	struct out_progress progress = { .out = &command->err };
+	struct cell_arena_mark mark = cell_mark(call);
+	size_t n;
+	int err;
+
+	while (!(err = count(call, cell, &n)) && (n || deployed_has(call, cell))) {
+		if (!command->opts.common.quiet)
+			out_progress(&progress, "%zu instances of %s are ending", n, cell);
+		cell_rewind(call, mark);
+		err = clock_ms(CLOCK_MONOTONIC) < end_ms
+			      ? cell_sleep_ms(call, LOOK_MS)
+			      : command_fail(command, CELL_DEADLINE_EXCEEDED,
+					     "%s still runs; see `cell ps --mesh %s`", cell,
+					     cell);
+		if (err)
+			break;
+	}
+	out_progress_end(&progress);
+	return err;
+}
+
+static int deployment_end(struct command *command, const char *cell)
+{
+	const struct deploy_order order = { .verb = DEPLOY_VERB_FORGET, .cell = cell };
+	int err =
+		deploy_agent_submit(cell_within_ms(command_call(command), DEPLOYED_ORDER_MS),
+				    &order, &(struct deploy_deployment){ 0 });
+
+	err = err ? err : await_end(command, cell);
+	if (err)
+		return err;
+	if (command->is_json)
+		return command_json(command, json_pack("{s:s, s:s, s:b}", "cell", cell,
+						       "manifest", "", "deployed", 1));
+	command_note(command,
+		     "%s is forgotten on all nodes (cell deploy PATH deploys it again)",
+		     cell);
+	return 0;
+}
 
 static int forget(struct command *command, const char *cell)
 {
@@ -31,8 +100,14 @@ static int forget(struct command *command, const char *cell)
 	struct core_cell_info info;
 	int err = core_forget(call, &(struct core_forget_request){ .cell = cell }, &info);
 
-	if (err)
-		return err;
+	/* A cell of this node comes first: it may be what keeps the deployed one away. */
+	if (err) {
+		const struct cell_error refusal = *cell_error(call);
+
+		return deployed_has(call, cell)
+			       ? deployment_end(command, cell)
+			       : command_fail(command, err, "%s", refusal.text);
+	}
 	err = known_stop(command, info.name);
 	if (err)
 		return err;

@@ -1,4 +1,5 @@
 /* cell health: asks every instance whether it can do its work. */
+#include "node/deployed.h"
 #include "node/mesh.h"
 #include "node/node.h"
 #include "node/part.h"
@@ -178,6 +179,13 @@ static bool runs(const struct core_instance_info *instances, size_t n, const cha
 	return false;
 }
 
+static struct core_instance_info absent(const char *cell, const char *reason)
+{
+	return (struct core_instance_info){ .cell = cell,
+					    .state = CORE_INSTANCE_STATE_GONE,
+					    .reason = reason };
+}
+
 /* What node.conf names and does not run stands among the instances, without a number. */
 static int parts_add(struct cell_call *call, const struct core_instance_info **instances,
 		     size_t *n)
@@ -201,24 +209,26 @@ static int parts_add(struct cell_call *call, const struct core_instance_info **i
 						       parts[i].key, parts[i].cell);
 
 		if (!runs(all, *n, parts[i].cell))
-			all[n_all++] = (struct core_instance_info){
-				.cell = parts[i].cell,
-				.state = CORE_INSTANCE_STATE_GONE,
-				.reason = reason ? reason : "does not run",
-			};
+			all[n_all++] =
+				absent(parts[i].cell, reason ? reason : "does not run");
 	}
 	*instances = all;
 	*n = n_all;
 	return 0;
 }
 
-/* So does a file that the node refuses: of the cell ONLY, or (NULL) any. */
-static int mistakes_add(struct cell_call *call, const char *only,
-			const struct core_instance_info **instances, size_t *n)
+/* So does a file that this node refuses, and a deployment in trouble: those of PLACE. */
+static int faults_add(struct cell_call *call, const struct place *place,
+		      const struct core_instance_info **instances, size_t *n)
 {
-	struct core_mistake_list list = node_mistakes(call);
-	struct core_instance_info *all = array_copy(cell_arena(call), *instances, *n,
-						    list.n_mistakes + 1, sizeof *all);
+	const char *only = place->cell[0] ? place->cell : NULL;
+	struct core_mistake_list list =
+		place->node ? (struct core_mistake_list){ 0 } : node_mistakes(call);
+	const struct deploy_trouble *troubles;
+	size_t n_troubles = deployed_troubles(call, place->node, only, &troubles);
+	struct core_instance_info *all =
+		array_copy(cell_arena(call), *instances, *n, list.n_mistakes + n_troubles + 1,
+			   sizeof *all);
 
 	if (!all)
 		return no_memory(cell_error_slot(call), "%zu instances", *n);
@@ -226,12 +236,11 @@ static int mistakes_add(struct cell_call *call, const char *only,
 		const struct core_mistake *mistake = &list.mistakes[i];
 
 		if (!mistake->is_warning && (!only || strcmp(only, mistake->cell) == 0))
-			all[(*n)++] = (struct core_instance_info){
-				.cell = *mistake->cell ? mistake->cell : "node.conf",
-				.state = CORE_INSTANCE_STATE_GONE,
-				.reason = mistake->text,
-			};
+			all[(*n)++] = absent(*mistake->cell ? mistake->cell : "node.conf",
+					     mistake->text);
 	}
+	for (size_t i = 0; i < n_troubles; i++)
+		all[(*n)++] = absent(troubles[i].cell, troubles[i].text);
 	*instances = all;
 	return 0;
 }
@@ -248,8 +257,8 @@ static int health(struct command *command, const struct options *o, const char *
 	size_t n;
 	int err = node_instances(call, only ? only : "", &instances, &n);
 
-	if (!err && !place.node)
-		err = mistakes_add(call, only, &instances, &n);
+	if (!err)
+		err = faults_add(call, &place, &instances, &n);
 	if (!err && !only)
 		err = parts_add(call, &instances, &n);
 	else if (!err && n == 0)

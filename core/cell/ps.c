@@ -7,6 +7,7 @@
 #include <cell/internal/command.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/place.h>
+#include <stdlib.h>
 #include <string.h>
 
 struct options {
@@ -63,6 +64,16 @@ static const struct out_column columns[] = {
 	{ 0 },
 };
 
+/* 0 unless it is an instance of a deployed cell. */
+static uint64_t revision_of(const struct core_instance_info *i)
+{
+	static const char key[] = "revision=";
+
+	return i->n_labels && strncmp(i->labels[0], key, strlen(key)) == 0
+		       ? strtoull(i->labels[0] + strlen(key), NULL, 10)
+		       : 0;
+}
+
 static void row(struct out_table *rows, const struct core_instance_info *i)
 {
 	char up[OUT_NUMBER_SIZE], memory[OUT_NUMBER_SIZE], cpu[OUT_NUMBER_SIZE];
@@ -80,7 +91,11 @@ static void row(struct out_table *rows, const struct core_instance_info *i)
 	out_cell(rows, OUT_PLAIN, "%s",
 		 i->cpu_us ? out_duration(cpu, i->cpu_us * 1000) : "-");
 	out_cell(rows, OUT_DIM, "%s", i->sandbox);
-	out_cell(rows, OUT_PLAIN, "%s", i->reason);
+	if (revision_of(i))
+		out_cell(rows, OUT_PLAIN, "revision %" PRIu64 "%s%s", revision_of(i),
+			 i->reason[0] ? ": " : "", i->reason);
+	else
+		out_cell(rows, OUT_PLAIN, "%s", i->reason);
 }
 
 static void cell_row(struct out_table *rows, const struct core_cell_info *c)
@@ -151,7 +166,11 @@ static int add_instances(struct command *command, struct listing *listing, const
 
 	for (size_t i = 0; !err && i < *ret_n; i++) {
 		json_t *value = node_instance_json(&(*ret_instances)[i]);
+		uint64_t revision = revision_of(&(*ret_instances)[i]);
 
+		if (revision)
+			(void)json_object_set_new(value, "revision",
+						  json_integer((json_int_t)revision));
 		if (node)
 			(void)json_object_set_new(value, "node", json_string(node));
 		(void)json_array_append_new(listing->instances, value);

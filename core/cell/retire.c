@@ -1,4 +1,5 @@
 /* cell retire: one instance fewer, drained first. */
+#include "node/deployed.h"
 #include "node/node.h"
 #include "node/part.h"
 
@@ -88,6 +89,16 @@ static void part_note(struct command *command, const char *cell)
 		command_note(command, "a new one starts: it is the node's %s", part);
 }
 
+static void deployment_note(struct command *command, const char *cell)
+{
+	if (deployed_has(command_call(command), cell))
+		command_note(
+			command,
+			"%s is deployed, so new instances start; `cell scale %s N` changes "
+			"the count, and `cell restart %s` replaces them without a gap",
+			cell, cell, cell);
+}
+
 static int retire(struct command *command, const struct options *o, const char *cell)
 {
 	struct cell_call *call = command_call(command);
@@ -157,6 +168,7 @@ int main(int argc, char **argv)
 	struct options o = { 0 };
 	struct command command;
 	struct place place;
+	int err;
 
 	if (!command_begin(&command, &table, argc, argv, &o))
 		return command.exit_code;
@@ -167,7 +179,9 @@ int main(int argc, char **argv)
 	o.node = place.node ? place.node : o.node;
 	if (o.kill && (o.node || o.count))
 		return command_usage(&command, "--kill is for instances of this node");
-	return command_end(&command, o.node || o.count
-					     ? retire_in_mesh(&command, &o, place.cell)
-					     : retire(&command, &o, place.cell));
+	err = o.node || o.count ? retire_in_mesh(&command, &o, place.cell)
+				: retire(&command, &o, place.cell);
+	if (!err && !command.is_json)
+		deployment_note(&command, place.cell);
+	return command_end(&command, err);
 }

@@ -1,5 +1,6 @@
 #include "mesh.h"
 
+#include "deployed.h"
 #include "node.h"
 
 #include "nucleus.cell.h"
@@ -139,17 +140,42 @@ static void print(const struct command *command, const struct tally *tallies, si
 	out_table_free(rows);
 }
 
+static void troubles_print(const struct command *command,
+			   const struct deploy_trouble *troubles, size_t n)
+{
+	static const struct out_column columns[] = {
+		{ .title = "CELL" }, { .title = "HEALTH" }, { .title = "REASON" }, { 0 }
+	};
+	struct out_table *rows = out_table_new(columns);
+
+	for (size_t i = 0; i < n; i++) {
+		out_cell(rows, OUT_BOLD, "%s", troubles[i].cell);
+		out_cell(rows, OUT_BAD, "unhealthy");
+		out_cell(rows, OUT_PLAIN, "%s", troubles[i].text);
+	}
+	(void)fputc('\n', command->out.file);
+	out_table_print(rows, &command->out);
+	out_table_free(rows);
+}
+
 int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
 		bool *ret_is_healthy)
 {
 	struct tally *tallies;
-	json_t *nodes;
-	size_t n;
+	const struct deploy_trouble *troubles;
+	json_t *nodes, *troubled;
+	size_t n, n_troubles;
 	int err = tally(command_call(command), cell, timeout_ns, &tallies, &n);
 
 	if (err)
 		return err;
-	*ret_is_healthy = true;
+	n_troubles = deployed_troubles(command_call(command), NULL, cell, &troubles);
+	*ret_is_healthy = n_troubles == 0;
+	troubled = json_array();
+	for (size_t i = 0; i < n_troubles; i++)
+		(void)json_array_append_new(troubled,
+					    json_pack("{s:s, s:s}", "cell", troubles[i].cell,
+						      "reason", troubles[i].text));
 	nodes = json_array();
 	for (size_t i = 0; i < n; i++) {
 		const struct tally *it = &tallies[i];
@@ -166,10 +192,14 @@ int mesh_health(struct command *command, const char *cell, uint64_t timeout_ns,
 				  (int)it->by_health[NUCLEUS_HEALTH_CRITICAL]));
 	}
 	if (command->is_json)
-		err = command_json(command, json_pack("{s:b, s:O}", "healthy",
-						      *ret_is_healthy, "nodes", nodes));
+		err = command_json(command,
+				   json_pack("{s:b, s:O, s:O}", "healthy", *ret_is_healthy,
+					     "nodes", nodes, "troubles", troubled));
 	else
 		print(command, tallies, n);
+	if (n_troubles && !command->is_json)
+		troubles_print(command, troubles, n_troubles);
+	json_decref(troubled);
 	json_decref(nodes);
 	return err;
 }
