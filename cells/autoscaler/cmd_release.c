@@ -1,5 +1,6 @@
 /* From a version to an order: the checks that come first, and the signature. */
 #include "cmd.h"
+#include "cmd_check.h"
 
 #include "core.cell.h"
 #include "gateway.cell.h"
@@ -13,27 +14,12 @@
 
 int steps_parse(struct command *command, const char *text, struct deploy_pace *pace)
 {
-	uint32_t *steps = command_alloc(command, DEPLOYMENT_STEPS_MAX * sizeof *steps);
-	const char *at = text;
-	size_t n = 0;
+	struct policy_steps *steps = command_alloc(command, sizeof *steps);
 
-	while (n < DEPLOYMENT_STEPS_MAX && *(at += strspn(at, " ,")) >= '1' && *at <= '9') {
-		char *end;
-		unsigned long percent = strtoul(at, &end, 10);
-
-		if (percent > 100 || (n && percent <= steps[n - 1]))
-			break;
-		steps[n++] = (uint32_t)percent;
-		at = end + strspn(end, " %");
-	}
-	if (*at || n == 0 || steps[n - 1] != 100)
-		return command_fail(
-			command, CELL_INVALID_ARGUMENT,
-			"--steps '%.40s' must be at most %d rising percentages that end "
-			"with 100, such as 10%%,50%%,100%%",
-			text, DEPLOYMENT_STEPS_MAX);
-	pace->n_steps = n;
-	pace->steps = steps;
+	if (policy_steps_parse(text, steps, &command->error) < 0)
+		return cell_wrap(&command->error, CELL_INVALID_ARGUMENT, "--steps");
+	pace->n_steps = steps->n;
+	pace->steps = steps->percents;
 	return 0;
 }
 
@@ -184,6 +170,8 @@ int release(struct command *command, const struct options *o, const struct versi
 	if (!err && (is_again || !wanted ||
 		     strcmp(revision_wanted(wanted)->bundle, version->bundle.hash) != 0))
 		err = release_add(command, o, status.deployment, version, &order);
+	if (!err && order.release && wanted && !o->force)
+		err = check_version(command, wanted, version);
 	err = err ? err : order_submit(command, &order, &result);
 	if (err)
 		return err;

@@ -1,5 +1,5 @@
 /* A version for a release: its bundle in this node's registry, and its policy. */
-#include "cmd.h"
+#include "cmd_check.h"
 
 #include "core.cell.h"
 #include "nucleus.cell.h"
@@ -38,25 +38,61 @@ static bool has_tables(struct cell_call *call, const struct cell_manifest *manif
 	return page.n_cells && !page.cells[0].passive;
 }
 
+/* NS in the UNIT of the wire, where 0 means "not given". */
+static uint64_t time_in(uint64_t unit_ns, uint64_t ns)
+{
+	return ns ? ns / unit_ns ?: 1 : 0;
+}
+
+static int policy_of(struct command *command, const struct cell_manifest *manifest,
+		     struct deploy_policy *ret_policy)
+{
+	const struct policy *said = &manifest->deploy;
+	const struct deploy_scaling scaling = {
+		.min = said->min,
+		.max = said->max,
+		.cpu_percent = said->cpu_percent,
+		.memory_bytes = said->memory_bytes,
+		.p99_us = time_in(1000, said->p99_ns),
+		.calls = said->calls,
+		.metric = said->metric.name,
+		.metric_target = said->metric.rate,
+		.period_ms = time_in(1000000, said->period_ns),
+		.cooldown_ms = time_in(1000000, said->cooldown_ns),
+	};
+	const struct deploy_pace pace = { (enum deploy_strategy)said->strategy, said->steps.n,
+					  said->steps.percents,
+					  time_in(1000000, said->wait_ns) };
+	const struct deploy_policy policy = { .scaling = said->max ? &scaling : NULL,
+					      .pace = &pace,
+					      .n_labels = said->n_labels,
+					      .labels = said->labels,
+					      .node_max = manifest->max_instances,
+					      .singleton = manifest->is_singleton,
+					      .serves_mesh = serves_mesh(manifest) };
+
+	return message_copy(cell_arena(command_call(command)), &deploy_policy_type, &policy,
+			    ret_policy, &command->error);
+}
+
 static int version_read(struct command *command, const char *hash, struct version *version)
 {
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
 	struct cell_call *call = command_call(command);
 	const struct registry_bundle *bundle = &version->bundle;
+	struct program program;
 	int err = registry_get_bundle(call, &(struct registry_bundle_name){ hash },
 				      &version->bundle);
 
+	err = err ? err : program_read(command, bundle, &program);
 	err = err ? err
-		  : cell_manifest_parse(&manifest, bundle->manifest_text,
-					strlen(bundle->manifest_text), bundle->manifest,
-					&command->error);
+		  : cell_manifest_parse_attributes(&manifest, bundle->manifest_text,
+						   basename(bundle->manifest),
+						   program.attributes, &command->error);
 	if (err)
 		return err;
-	version->policy = (struct deploy_policy){ .node_max = manifest->max_instances,
-						  .singleton = manifest->is_singleton,
-						  .serves_mesh = serves_mesh(manifest) };
 	version->has_tables = has_tables(call, manifest);
-	return 0;
+	return policy_of(command, manifest, &version->policy);
 }
 
 /* Run `cell registry bundle`. It reports its own errors, and this command then ends as it

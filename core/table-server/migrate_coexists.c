@@ -5,12 +5,7 @@
 
 #include "types.h"
 
-#define REFUSE(format, ...)                                                                   \
-	cell_fail(                                                                            \
-		err, CELL_FAILED_PRECONDITION,                                                \
-		"built with " format                                                          \
-		"; change the declaration to match the table, and build it again" __VA_OPT__( \
-			, ) __VA_ARGS__)
+#define REFUSE(...) cell_fail(err, CELL_FAILED_PRECONDITION, "built with " __VA_ARGS__)
 
 static int check_values(const char *table, const struct table_column *old,
 			const struct table_column *now, struct cell_error *err)
@@ -119,8 +114,8 @@ static int check_keys(const struct schema *old, const struct schema *now, struct
 	return 0;
 }
 
-int migration_coexists(const struct schema *old, const struct schema *now, const char **ret_member,
-		       struct cell_error *err)
+static int check_all(const struct schema *old, const struct schema *now,
+		     const char **ret_member, struct cell_error *err)
 {
 	int r = 0;
 
@@ -133,4 +128,24 @@ int migration_coexists(const struct schema *old, const struct schema *now, const
 	if (r == 0)
 		r = check_unknown(old, now, err);
 	return r < 0 ? r : check_keys(old, now, err);
+}
+
+int migration_harms(const struct schema *old, const struct schema *now,
+		    struct cell_error *err)
+{
+	return check_all(old, now, &(const char *){ NULL }, err);
+}
+
+int migration_coexists(const struct schema *old, const struct schema *now,
+		       const char **ret_member, struct cell_error *err)
+{
+	struct cell_error harm;
+	int r = check_all(old, now, ret_member, &harm);
+
+	return r < 0 ? cell_fail(
+			       err, r,
+			       "%s; change the declaration to match the table, and build it "
+			       "again",
+			       harm.text)
+		     : 0;
 }

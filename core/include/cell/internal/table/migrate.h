@@ -125,6 +125,10 @@ bool migration_convert(const struct table_column *before, const struct table_col
 int migration_coexists(const struct schema *old, const struct schema *now, const char **ret_member,
 		       struct cell_error *err);
 
+/* The same without the advice: "built with account.nick, which was dropped". */
+int migration_harms(const struct schema *old, const struct schema *now,
+		    struct cell_error *err);
+
 /*
  * MIGRATION leads to a declaration that the table has had before, and that is being compiled.
  * Who takes a rule or a name back, or drops a column, means it: *RET_IS_CHANGE. Columns and

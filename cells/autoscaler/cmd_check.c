@@ -1,0 +1,75 @@
+/* Before a rollout: would the new version break the callers, or the old version? */
+#include "cmd_check.h"
+
+#include <cell/internal/losses.h>
+
+#define SCHEMA_MS 3000
+
+/* An instance knows best. But during a rollout the new version might answer. */
+static int stable_schema(struct command *command, const struct deploy_deployment *wanted,
+			 const struct program *stable, struct ops_schema_report *ret_schema,
+			 struct cell_error *why)
+{
+	struct cell_call *call = cell_within_ms(command_call(command), SCHEMA_MS);
+
+	if (wanted->count && wanted->n_revisions == 1 &&
+	    ops_schema(cell_to(call, wanted->cell, 0), ret_schema) == 0)
+		return 0;
+	return stable ? program_describe(command, stable, ret_schema, why)
+		      : cell_fail(why, CELL_UNAVAILABLE, "no node has it");
+}
+
+static void check_methods(struct command *command, const struct deploy_deployment *wanted,
+			  const struct program *stable, const struct program *next,
+			  struct strbuf *harms)
+{
+	struct ops_schema_report before, after;
+	struct cell_error why;
+	int err = program_describe(command, next, &after, &why);
+
+	if (err)
+		(void)cell_wrap(&why, err, "the new version");
+	else if ((err = stable_schema(command, wanted, stable, &before, &why)))
+		(void)cell_wrap(&why, err, "the old version");
+	else
+		err = losses_list(&before, &after, harms, &why);
+	if (err)
+		command_note(command, "warning: the methods of %s were not checked: %s",
+			     wanted->cell, why.text);
+}
+
+int check_version(struct command *command, const struct deploy_deployment *wanted,
+		  const struct version *version)
+{
+	const struct deploy_revision *revision = deployment_revision(wanted, wanted->stable);
+	struct strbuf harms = strbuf_new(cell_arena(command_call(command)));
+	struct program stable, next;
+	struct version old;
+	bool has_stable;
+	int err;
+
+	if (!revision || strcmp(revision->bundle, version->bundle.hash) == 0)
+		return 0;
+	err = program_read(command, &version->bundle, &next);
+	if (err)
+		return err;
+	has_stable = version_fetch(command, revision, &old) == 0 &&
+		     program_read(command, &old.bundle, &stable) == 0;
+	/* A failure there must not become the text of a later one. */
+	command->error = (struct cell_error){ .code = 0 };
+	check_methods(command, wanted, has_stable ? &stable : NULL, &next, &harms);
+	check_tables(command, wanted, version, has_stable ? &stable : NULL, &next, &harms);
+	if (harms.failed)
+		return no_memory(&command->error, "the checks of %s", wanted->cell);
+	if (harms.len == 0)
+		return 0;
+	for (const char *line = harms.text; *line; line = strchr(line, '\n') + 1) {
+		out_print(&command->err, OUT_WARN, "  %.*s", (int)strcspn(line, "\n"), line);
+		(void)fputc('\n', command->err.file);
+	}
+	return command_fail(
+		command, CELL_FAILED_PRECONDITION,
+		"this version does not fit revision %" PRIu64
+		" of %s, so nothing was changed; to roll it out anyway, add --force",
+		wanted->stable, wanted->cell);
+}

@@ -1,0 +1,48 @@
+/* What a version's program says of itself, and the checks before a rollout. */
+#pragma once
+
+#include "cmd.h"
+
+#include "core.cell.h"
+#include "ops.cell.h"
+
+#include <cell/internal/manifest.h>
+#include <cell/internal/strbuf.h>
+
+/* A version in this node's state folder. All of it lives in the command's call. */
+struct program {
+	struct core_node_status node;
+	const char *manifest;    /* its path */
+	const char **attributes; /* the strings of POLICY_SECTION, and a NULL */
+	const char **tables;     /* those of ELF_SECTION_TABLES */
+	bool may_have_tables;    /* its manifest lets it declare some */
+	uint64_t ready_timeout_ms;
+};
+
+/* ---- cmd_program.c ---- */
+
+int program_read(struct command *command, const struct registry_bundle *bundle,
+		 struct program *ret_program);
+
+/*
+ * Start PROGRAM in a sandbox without a node, a network or its state, and take its schema.
+ * Blocks. The text of a failure is in WHY.
+ */
+int program_describe(struct command *command, const struct program *program,
+		     struct ops_schema_report *ret_schema, struct cell_error *why);
+
+/* ---- cmd_check.c ---- */
+
+/* Refuse VERSION if it would break the callers of WANTED, or its stable version. */
+int check_version(struct command *command, const struct deploy_deployment *wanted,
+		  const struct version *version);
+
+/* ---- cmd_check_tables.c ---- */
+
+/*
+ * Add a line to HARMS for each table that NEXT, the program of VERSION, cannot migrate, or
+ * that the program STABLE could not use afterwards. Changes no table.
+ */
+void check_tables(struct command *command, const struct deploy_deployment *wanted,
+		  const struct version *version, const struct program *stable,
+		  const struct program *next, struct strbuf *harms);

@@ -1,0 +1,210 @@
+/* Before a rollout: can the new version migrate its tables, and the old one go on with them?
+ */
+#include "cmd_check.h"
+
+#include "macro.cell.h"
+
+#include <cell/internal/table/former.h>
+#include <cell/internal/table/migrate.h>
+#include <sodium.h>
+
+#define ASK_MS 60000
+
+struct table {
+	struct macro_declared declared;
+	struct schema *schema;
+	struct cell_error harm; /* to the stable version, if the table is migrated */
+	bool is_told;
+};
+
+struct tables {
+	struct table *at;
+	size_t n;
+};
+
+struct check {
+	struct command *command;
+	const char *cell;
+	struct tables next;
+	struct strbuf *harms;
+	bool has_run; /* the new version has started before, so it has migrated already */
+};
+
+static void tables_deinit(struct tables *tables)
+{
+	for (size_t i = 0; i < tables->n; i++)
+		schema_free(tables->at[i].schema);
+}
+
+/* TEXT is a string of ELF_SECTION_TABLES. */
+static int table_parse(struct command *command, const char *text, struct table *table,
+		       struct cell_error *err)
+{
+	struct cell_arena *arena = cell_arena(command_call(command));
+	size_t len = strcspn(text, " "), n = 0;
+	const char *hex = text + len + (text[len] != '\0');
+	uint8_t *body = command_alloc(command, strlen(hex) / 2);
+	uint8_t *digest = command_alloc(command, crypto_generichash_BYTES);
+	int r;
+
+	if (sodium_hex2bin(body, strlen(hex) / 2, hex, strlen(hex), NULL, &n, NULL) < 0)
+		return cell_fail(err, -EPROTO, "a declaration is damaged");
+	r = schema_new(&table->schema, body, n, err);
+	if (r < 0)
+		return r;
+	(void)crypto_generichash(digest, crypto_generichash_BYTES, body, n, NULL, 0);
+	table->declared = (struct macro_declared){
+		.ns = cell_arena_strndup(arena, text, len),
+		.name = cell_arena_printf(arena, "table %s", table->schema->told->name),
+		.n_digest = crypto_generichash_BYTES,
+		.digest = digest,
+		.n_body = n,
+		.body = body,
+	};
+	return table->declared.ns && table->declared.name ? 0 : no_memory(err, "a table");
+}
+
+static int tables_parse(struct command *command, const struct program *program,
+			struct tables *tables, struct cell_error *err)
+{
+	size_t n = 0;
+	int r = 0;
+
+	while (program->tables[n])
+		n++;
+	tables->at = command_alloc(command, n * sizeof *tables->at);
+	for (; r == 0 && tables->n < n; tables->n++)
+		r = table_parse(command, program->tables[tables->n], &tables->at[tables->n],
+				err);
+	return r;
+}
+
+/* Whether the old version's table A is the new one's B. */
+static bool is_same(const struct table *a, const struct table *b)
+{
+	const struct table_table *old = a->schema->told, *now = b->schema->told;
+
+	return strcmp(a->declared.ns, b->declared.ns) == 0 &&
+	       strcmp(old->store, now->store) == 0 && old->shared == now->shared &&
+	       (strcmp(old->name, now->name) == 0 ||
+		strcmp(old->name, former_name(now)) == 0);
+}
+
+static void harms_find(const struct tables *stable, struct tables *next)
+{
+	for (struct table *now = next->at; now < next->at + next->n; now++)
+		for (const struct table *old = stable->at; old < stable->at + stable->n;
+		     old++)
+			if (is_same(old, now))
+				(void)migration_harms(old->schema, now->schema, &now->harm);
+}
+
+/* What a start of the new version would do with the N declarations at the cell DATABASE. */
+static int ask(struct check *check, const char *database,
+	       const struct macro_declared *declared, size_t n, struct macro_provisioned *ret)
+{
+	const struct macro_provision_request request = { n, declared, check->cell, true };
+	struct cell_call *call = cell_within_ms(command_call(check->command), ASK_MS);
+
+	return macro_provider_provision(cell_to(call, database, 0), &request, ret);
+}
+
+/* Check the tables of NS at DATABASE, which is "CELL" or "CELL@NODE". */
+static void check_at(struct check *check, const char *ns, const char *database)
+{
+	struct macro_declared *all =
+		command_alloc(check->command, check->next.n * sizeof *all);
+	struct table *const end = check->next.at + check->next.n;
+	struct macro_provisioned answer = { 0 };
+	size_t n = 0;
+	int err;
+
+	for (const struct table *table = check->next.at; table < end; table++)
+		if (strcmp(table->declared.ns, ns) == 0)
+			all[n++] = table->declared;
+	err = n ? ask(check, database, all, n, &answer) : 0;
+	if (err)
+		command_note(check->command, "warning: the rows in %s were not checked: %s",
+			     database, cell_error(command_call(check->command))->text);
+	if (!err && answer.status) {
+		for (size_t i = 0; i == 0 || i < answer.n_diagnostics; i++)
+			strbuf_put(check->harms, "%s refuses the new version: %s\n", database,
+				   answer.n_diagnostics ? answer.diagnostics[i].text
+							: "it gives no reason");
+		return;
+	}
+	for (struct table *table = check->next.at; table < end; table++) {
+		if (!table->harm.code || table->is_told ||
+		    strcmp(table->declared.ns, ns) != 0)
+			continue;
+		/* The start of an older version leaves a table as it is. */
+		if (err ? check->has_run
+			: ask(check, database, &table->declared, 1, &answer) == 0 &&
+				    !answer.status && !answer.n_changes)
+			continue;
+		table->is_told = true;
+		strbuf_put(check->harms,
+			   "the old version would not survive the migration: it was %s\n",
+			   table->harm.text);
+	}
+}
+
+/* Each node that runs the cell has its own database, or its own way to one. */
+static void check_nodes(struct check *check, const struct deploy_revision *revision,
+			const char *own)
+{
+	static const char *const databases[][2] = { { "db", "celldb" },
+						    { "postgres", "postgres" } };
+	struct cell_arena *arena = cell_arena(command_call(check->command));
+
+	for (size_t d = 0; d < sizeof databases / sizeof *databases; d++) {
+		const char *ns = databases[d][0], *cell = databases[d][1];
+
+		for (size_t i = 0; i == 0 || i < revision->n_shares; i++) {
+			const char *node =
+				revision->n_shares ? revision->shares[i].node : own;
+			const char *there =
+				strcmp(node, own) == 0
+					? cell
+					: cell_arena_printf(arena, "%s@%s", cell, node);
+
+			check->harms->failed |= !there;
+			if (there)
+				check_at(check, ns, there);
+		}
+	}
+}
+
+void check_tables(struct command *command, const struct deploy_deployment *wanted,
+		  const struct version *version, const struct program *stable,
+		  const struct program *next, struct strbuf *harms)
+{
+	struct check check = { command, wanted->cell, .harms = harms };
+	cell_cleanup(tables_deinit) struct tables old = { 0 };
+	struct cell_error why = { .code = 0 };
+
+	for (size_t i = 0; i < wanted->n_history; i++)
+		check.has_run |= wanted->history[i].outcome == DEPLOY_OUTCOME_DONE &&
+				 strcmp(wanted->history[i].revision->bundle,
+					version->bundle.hash) == 0;
+	if (!next->tables[0] && !next->may_have_tables)
+		return;
+	if (!stable)
+		(void)cell_fail(&why, CELL_UNAVAILABLE, "no node has the old version");
+	else if (!next->tables[0] || (stable->may_have_tables && !stable->tables[0]))
+		(void)cell_fail(&why, CELL_UNAVAILABLE,
+				"the %s version lists none; an older cellc may have built it",
+				next->tables[0] ? "old" : "new");
+	else
+		(void)tables_parse(command, stable, &old, &why);
+	if (tables_parse(command, next, &check.next, &why) == 0) {
+		if (!why.code)
+			harms_find(&old, &check.next);
+		check_nodes(&check, deployment_revision(wanted, wanted->stable),
+			    next->node.node);
+	}
+	if (why.code)
+		command_note(command, "warning: the tables of %s were not compared: %s",
+			     wanted->cell, why.text);
+	tables_deinit(&check.next);
+}

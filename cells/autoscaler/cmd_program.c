@@ -1,0 +1,243 @@
+/* Looks into the program of a bundle: its ELF sections, and its schema. */
+#include "cmd_check.h"
+
+#include <cell/internal/elf_section.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/path.h>
+#include <cell/internal/program.h>
+#include <cell/internal/subprocess.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/pidfd.h>
+#include <sys/socket.h>
+
+#define SCHEMA_MAX (16 << 20)
+/* Of a program's output, to find its last line. */
+#define TAIL_BYTES 1024
+
+__attribute__((format(printf, 2, 3))) static char *text_new(struct command *command,
+							    const char *format, ...)
+{
+	va_list args;
+	char *text;
+
+	va_start(args, format);
+	text = cell_arena_vprintf(cell_arena(command_call(command)), format, args);
+	va_end(args);
+	if (!text)
+		exit(command_end(command, no_memory(&command->error, "a text")));
+	return text;
+}
+
+/* ---- sections ---- */
+
+/* The different strings of the section NAME. A header puts its own into several objects. */
+static int strings_read(struct command *command, const uint8_t *file, size_t len,
+			const char *name, const char ***ret_strings)
+{
+	struct elf_view section = { 0 };
+	const char **strings;
+	size_t n = 0;
+	int r = elf_section_next(file, len, name, &(uint64_t){ 0 }, &section,
+				 &command->error);
+
+	if (r < 0)
+		return r;
+	strings = command_alloc(command, (section.len / 2 + 2) * sizeof *strings);
+	for (size_t at = 0, size; at < section.len; at += size + 1) {
+		const char *text = (const char *)section.bytes + at;
+		bool is_new;
+
+		size = strnlen(text, section.len - at);
+		is_new = size > 0;
+		for (size_t i = 0; is_new && i < n; i++)
+			is_new = strlen(strings[i]) != size ||
+				 memcmp(strings[i], text, size) != 0;
+		if (is_new)
+			strings[n++] = text_new(command, "%.*s", (int)size, text);
+	}
+	*ret_strings = strings;
+	return 0;
+}
+
+static int sections_read(struct command *command, const char *path, struct program *program)
+{
+	size_t len = 0;
+	cell_cleanup(fd_close) int fd = path_open(path, SIZE_MAX, &len, &command->error);
+	void *file;
+	int r;
+
+	if (fd < 0 || len == 0)
+		return fd < 0 ? fd : 0;
+	file = mmap(NULL, len, PROT_READ, MAP_PRIVATE, fd, 0);
+	if (file == MAP_FAILED)
+		return path_fail(&command->error, -errno, "read", path);
+	r = strings_read(command, file, len, POLICY_SECTION, &program->attributes);
+	if (r == 0)
+		r = strings_read(command, file, len, ELF_SECTION_TABLES, &program->tables);
+	(void)munmap(file, len);
+	return r;
+}
+
+static bool declares_at(const struct cell_manifest *manifest, const char *database)
+{
+	struct cell_channels channels = cell_manifest_uses(manifest, database, false);
+
+	return cell_channels_has(&channels, CELL_CHANNEL_MACRO);
+}
+
+int program_read(struct command *command, const struct registry_bundle *bundle,
+		 struct program *ret_program)
+{
+	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
+	const char **none = command_alloc(command, sizeof *none);
+	struct program program = { .attributes = none, .tables = none };
+	int err = core_status(command_call(command), &program.node);
+
+	if (err)
+		return err;
+	program.manifest =
+		text_new(command, "%s/%s", program.node.statedir, bundle->manifest);
+	err = cell_manifest_parse(&manifest, bundle->manifest_text,
+				  strlen(bundle->manifest_text), program.manifest,
+				  &command->error);
+	if (err)
+		return err;
+	program.ready_timeout_ms = manifest->ready_timeout_ns / 1000000;
+	if (!cell_manifest_is_hosted(manifest)) {
+		program.may_have_tables =
+			declares_at(manifest, "celldb") || declares_at(manifest, "postgres");
+		err = sections_read(command, manifest->program, &program);
+	}
+	if (!err)
+		*ret_program = program;
+	return err;
+}
+
+/* ---- the schema ---- */
+
+/* What cellcore gives to cell-sandbox, too. */
+static char **environment_make(struct command *command, const struct program *program)
+{
+	struct core_deployers node = { .conf = "" };
+	const char *slash;
+	size_t n = 0;
+	char **all;
+
+	(void)core_get_deployers(command_call(command), &node);
+	slash = strrchr(node.conf, '/');
+	while (environ[n])
+		n++;
+	all = command_alloc(command, (n + 6) * sizeof *all);
+	all[0] = text_new(command, "CELL_CONTROL_FD=0");
+	all[1] = text_new(command, "CELL_METERED=1");
+	all[2] = text_new(command, "CELL_RUNDIR=%s", program->node.rundir);
+	all[3] = text_new(command, "CELL_STATEDIR=%s", program->node.statedir);
+	all[4] = text_new(command, "CELL_OVERRIDES=%.*s",
+			  slash ? (int)(slash - node.conf) : 0, node.conf);
+	n = 5;
+	for (char **at = environ; *at; at++)
+		if (strncmp(*at, "CELL_", strlen("CELL_")) != 0)
+			all[n++] = *at;
+	return all;
+}
+
+/* Returns 0, -ETIMEDOUT after it has killed the child, or another -errno. */
+static int run_within(const struct subprocess *child, uint64_t timeout_ms)
+{
+	cell_cleanup(fd_close) int ending = -1;
+	int status, r;
+	pid_t pid;
+
+	r = subprocess_start(child, &pid);
+	if (r < 0)
+		return r;
+	ending = pidfd_open(pid, 0);
+	r = ending < 0 ? -1 : poll(&(struct pollfd){ ending, POLLIN, 0 }, 1, (int)timeout_ms);
+	r = r > 0 ? 0 : r == 0 ? -ETIMEDOUT : -errno;
+	if (r < 0)
+		(void)kill(pid, SIGKILL);
+	(void)subprocess_wait(pid, &status);
+	return r;
+}
+
+/* The program writes its schema to SCHEMA, and all else to OUTPUT. */
+static int sandbox_run(struct command *command, const struct program *program, int schema,
+		       int output)
+{
+	const char *group = text_new(command, "describe-%08x", arc4random());
+	char *state = text_new(command, "%s/%s", program->node.rundir, group);
+	const char *argv[] = { "cell-sandbox",
+			       "--cgroup",
+			       group,
+			       "--state",
+			       state,
+			       "--keep-fd=0",
+			       "--describe",
+			       text_new(command, "%d", schema),
+			       "--no-sandbox",
+			       program->manifest,
+			       NULL };
+	char *path = program_beside("cell-sandbox");
+	struct subprocess child = SUBPROCESS(path, argv);
+	int control[2], r;
+
+	if (strcmp(program->node.sandbox, "none") != 0)
+		argv[8] = "--";
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, control) < 0) {
+		free(path);
+		return -errno;
+	}
+	/* Nobody is at the other end, so each call of the program fails at once. */
+	fd_close(&control[1]);
+	child.in = control[0];
+	child.out = child.err = output;
+	child.kept = schema;
+	child.environment = environment_make(command, program);
+	r = run_within(&child, program->ready_timeout_ms);
+	child.argv = (const char *[]){ "cell-sandbox", "--cleanup", "--cgroup", group, NULL };
+	(void)subprocess_run(&child, &(int){ 0 });
+	(void)path_remove(state, NULL);
+	fd_close(&control[0]);
+	free(path);
+	return r;
+}
+
+static const char *last_line(struct command *command, int fd)
+{
+	char *text = command_alloc(command, TAIL_BYTES), *line;
+	off_t len = lseek(fd, 0, SEEK_END);
+	ssize_t n = pread(fd, text, TAIL_BYTES, len > TAIL_BYTES ? len - TAIL_BYTES : 0);
+
+	while (n > 0 && text[n - 1] == '\n')
+		text[--n] = '\0';
+	line = strrchr(text, '\n');
+	return line ? line + 1 : text;
+}
+
+int program_describe(struct command *command, const struct program *program,
+		     struct ops_schema_report *ret_schema, struct cell_error *why)
+{
+	cell_cleanup(fd_close) int output = memfd_create("output", MFD_CLOEXEC);
+	cell_cleanup(fd_close) int schema = memfd_create("schema", MFD_CLOEXEC);
+	int r = schema < 0 || output < 0 ? -errno
+					 : sandbox_run(command, program, schema, output);
+	off_t len = lseek(schema, 0, SEEK_END);
+	uint8_t *bytes;
+
+	if (len <= 0 && r == -ETIMEDOUT)
+		return cell_fail(why, r, "it did not get ready without its node");
+	if (len <= 0 && r < 0)
+		return cell_fail(why, r, "cannot run cell-sandbox: %s", strerror(-r));
+	if (len <= 0 || len > SCHEMA_MAX)
+		return cell_fail(why, CELL_UNAVAILABLE,
+				 "it tells no schema without its node (its last line: '%s')",
+				 last_line(command, output));
+	bytes = command_alloc(command, (size_t)len);
+	if (pread(schema, bytes, (size_t)len, 0) != len)
+		return cell_fail(why, -EIO, "cannot read its schema");
+	return message_decode(cell_arena(command_call(command)), &ops_schema_report_type,
+			      (struct cell_bytes){ (size_t)len, bytes }, ret_schema, why);
+}

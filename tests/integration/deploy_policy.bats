@@ -1,0 +1,93 @@
+#!/usr/bin/env bats
+# A version's policy, the checks before its rollout, and the builds and verbs around it.
+
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/mesh"
+load "$CELL_TOP/tests/lib/compile"
+
+setup() {
+	compile_setup
+	mesh_up 1
+	mkdir -p "$BATS_TEST_TMPDIR/shop/.cell"
+	cd "$BATS_TEST_TMPDIR/shop" || return
+	cp "$CELL_TOP/tests/integration/policy/shop.c" .
+	printf '[uses]\ncelldb = app macro\n[deploy]\nwait = 10ms\n' >shop.cell
+}
+teardown() { mesh_stop; }
+
+# build [-DVARIANT...]
+# shellcheck disable=SC2086,SC2154 # lists of words, of compile_setup
+build() { cellc --start $flags "$@" -o shop shop.c $main $libs; }
+
+is_well() { cell health shop >/dev/null 2>&1; }
+columns() { cell db describe shop/item; }
+instances() { cell ps --json shop | jq '.instances | length'; }
+
+@test "attributes and the manifest make one policy, and the old verbs know the deployment" {
+	build -DPOLICY
+	echo 'max = 5' >>shop.cell
+	run cell deploy .
+	[ "$status" -ne 0 ]
+	[[ $output == *"deploy::autoscale: max: '3' disagrees with '5' in shop.cell:5"* ]]
+	sed -i 's/max = 5/calls = 7/' shop.cell
+	cell deploy .
+	[ "$(instances)" = 2 ]
+	[ "$(cell call nucleus list | jq -c '.deployments[0] | [.scaling.max, .scaling.calls,
+		.revisions[0].policy.pace.strategy]')" = '[3,7,"BLUE_GREEN"]' ]
+	[[ $(cell ps shop) == *'revision 1'* ]]
+
+	cell scale shop 1
+	cell call shop toggle
+	run cell health shop
+	[ "$status" -eq 8 ]
+	[[ $output == *'is_open: the shop is closed'* ]]
+
+	run cell retire shop
+	[[ $output == *'shop is deployed, so new instances start; `cell scale shop N`'* ]]
+	until_so 30 is_well
+	run cell run .
+	[[ $output == *"\`cell deploy $PWD\` rolls out"* ]]
+	run cell disable shop
+	[[ $output == *'`cell scale shop 0` stops it'* ]]
+	cell enable shop
+	until_so 30 is_well
+
+	cell forget shop
+	[ "$(cell ps --json | jq '[.instances[] | select(.cell == "shop")] | length')" = 0 ]
+	cell run .
+}
+
+@test "a build only checks tables, a harmful version is refused, and an undo keeps the migration" {
+	build
+	cell deploy .
+	cell call shop add '{"id": 1}'
+
+	run build -DADDED
+	[ "$status" -eq 0 ]
+	[[ $output == *'after the rollout: added column stock'* ]]
+	[[ $output == *'`cell swap shop` rolls it out' ]]
+	[[ $(columns) != *stock* ]]
+	cell swap shop
+	[[ $(columns) == *stock* ]]
+	cell rollout undo shop
+	cell call shop add '{"id": 2}'
+	[[ $(columns) == *stock* ]]
+
+	build -DRETYPED -DDROPPED
+	run cell swap shop
+	[ "$status" -eq 1 ]
+	[[ $output == *'the method cell.shop.v1.Shop/Toggle is gone'* ]]
+	[[ $output == *'the field Order.amount had the number 2, and now has 3'* ]]
+	[[ $output == *'it was built with item.price, which was dropped'* ]]
+	[[ $output != *warning* ]]
+	[[ $(columns) == *price* ]]
+	cell call shop toggle
+	cell call shop toggle
+	cell swap shop --force
+	[[ $(columns) != *price* ]]
+
+	run cell rollout undo shop
+	[ "$status" -eq 1 ]
+	[[ $output == *'the field Order.amount had the number 3, and now has 2'* ]]
+	[[ $output == *'celldb refuses the new version: built with item.price'* ]]
+}
