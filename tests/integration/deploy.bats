@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # Deploying on a lone node: counts, rollouts, and what the commands say.
 
-bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/consensus"
@@ -17,6 +16,8 @@ teardown() {
 	mesh_stop
 }
 
+is_imported() { cell consensus get cell.autoscaler/shop >/dev/null; }
+
 @test "a folder is deployed, scaled and forgotten, and outlives itself and the node" {
 	run -0 cell deploy "$shop" --instances 3
 	[ "$output" = "cell deploy: shop, revision 1, has 3 instances: 3 on ${name[1]}" ]
@@ -24,7 +25,7 @@ teardown() {
 	cell deploy "$shop" --instances 3
 	cell scale shop 3
 	[ "$(node_pids shop)" = "$pids" ]
-	run ! node_pids_exist consensus
+	[ -z "$(node_pids consensus)" ]
 	cell deploy shop
 	shop_has 4
 
@@ -44,8 +45,6 @@ teardown() {
 	run -3 cell scale shop 1
 	[[ "$output" = *"'shop' is not deployed"* ]]
 }
-
-node_pids_exist() { [ -n "$(node_pids "$1")" ]; }
 
 @test "a rollout loses no call, and undo brings the version before back" {
 	cell deploy "$shop" --instances 2
@@ -138,7 +137,6 @@ node_pids_exist() { [ -n "$(node_pids "$1")" ]; }
 	pids=$(node_pids shop)
 	run -0 cell deploy consensus --instances 3
 	[[ "$output" = *'warning: the mesh has 1 node, so the cluster cannot have 3 members'* ]]
-	is_imported() { cell consensus get cell.autoscaler/shop >/dev/null; }
 	until_so 20 is_imported
 	node_kill autoscaler
 	cell scale shop 3
@@ -148,7 +146,7 @@ node_pids_exist() { [ -n "$(node_pids "$1")" ]; }
 @test "a restore of an older backup leaves the deployment as it is" {
 	consensus_start_alone
 	cell deploy "$shop"
-	until_so 20 cell consensus get cell.autoscaler/shop
+	until_so 20 is_imported
 	cell consensus backup "$BATS_TEST_TMPDIR/backup"
 	shop_version two
 	cell deploy "$shop" --instances 2 --steps 100 --wait 100ms

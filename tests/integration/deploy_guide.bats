@@ -2,7 +2,7 @@
 # cell-deployment(7): its commands run as typed.
 # second tier: takes long
 
-load "$CELL_TOP/tests/lib/untraced"
+load "$CELL_TOP/tests/lib/story"
 
 teardown() {
 	cell -q down --force || true
@@ -10,10 +10,8 @@ teardown() {
 }
 
 @test "from nothing to ten instances, a rollout, and back" {
-	dir=$(mktemp -d "${TMPDIR:-/tmp}/cell-guide.XXXXXX")
-	chmod 755 "$dir"
+	node_folder guide
 	cd "$dir"
-	export CELL_RUNDIR=$dir/run CELL_STATEDIR=$dir/state
 	export CELL_GATEWAY_LISTEN=127.$((1 + $$ / 250 % 250)).$((1 + $$ % 250)).1:7411
 	# Other stories may have a node1, and two nodes of one name are in each other's way.
 	sed -n '/^\.Bd/,/^\.Ed/{/^\./d; p}' "$CELL_TOP/man/cell-deployment.7" |

@@ -2,11 +2,11 @@
 # Deploying on three nodes: files travel, counts are kept, and rights are checked.
 # second tier: runs several nodes
 
-bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/consensus"
 load "$CELL_TOP/tests/lib/deploy"
+load "$CELL_TOP/tests/lib/registry"
 
 setup() { shop_version one; }
 
@@ -160,4 +160,20 @@ where() { cell discover "$1" --json | jq -r '.instances[0].node[4:5]'; }
 	cell deploy consensus --instances 2
 	until_so 60 shop_has 2
 	until_so 30 prints 1 shop_on 1
+}
+
+@test "a published package runs on nodes that have no way to the index" {
+	registry_start
+	index_new public
+	become alice public
+	cell registry trust add -q alice "$(key_file alice)"
+	package_new shop 1.0.0 '[provides]' 'cells = shop.cell' '[build]' 'command = true'
+	cp "$shop"/* packages/shop
+	package_publish shop
+	shop_mesh
+	cell deploy --package shop --node "${name[3]}"
+	shop_spread 0 0 1
+	[ "$(shop_label)" = one ]
+	run -1 cell swap shop
+	[[ "$output" = *'`cell deploy --package NAME`' ]]
 }

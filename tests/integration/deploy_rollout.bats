@@ -2,7 +2,6 @@
 # Rollouts and scaling on three nodes, under load. ROUNDS=20 repeats the rollouts so often.
 # second tier: runs several nodes
 
-bats_require_minimum_version 1.5.0
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/consensus"

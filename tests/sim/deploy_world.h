@@ -59,7 +59,8 @@ static inline void *scratch(size_t n, size_t size)
 {
 	void *memory = cell_arena_calloc(&world.scratch, n + 1, size);
 
-	ck_assert(memory || !"no memory");
+	if (!memory)
+		abort();
 	return memory;
 }
 
