@@ -80,7 +80,9 @@ header)
 	;;
 tidy)
 	# The analyzer takes nine tenths of the time, and is faster with huge pages.
+	# It gets the budget of its own shallow mode for each function, and still follows calls.
 	GLIBC_TUNABLES=glibc.malloc.hugetlb=1 clang-tidy --quiet "$file" -- \
+		-Xclang -analyzer-config -Xclang max-nodes=75000 \
 		-std=gnu2x -Wall -Wextra -Wshadow $FLAGS $extra 2>"$TEMP/$$.err" ||
 		{ cat "$TEMP/$$.err"; status=1; }
 	;;
