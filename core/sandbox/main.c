@@ -114,7 +114,7 @@ static void help(FILE *out)
 	      "  --cgroup-root DIR  make cgroups below DIR\n"
 	      "  --keep-fd FD       leave descriptor FD open; may be repeated\n"
 	      "  --status-fd FD     let bwrap report the child's pid on FD, as JSON; or why not\n"
-	      "  --describe FD      let the program only write its schema to FD, without network\n"
+	      "  --describe FD      let the program only write its schema to FD\n"
 	      "  --no-sandbox       limits and user only: no protection\n"
 	      "  --print            show the command instead of executing it\n"
 	      "  --check            say whether sandboxes work here\n"

@@ -38,6 +38,8 @@ where() { cell discover "$1" --json | jq -r '.instances[0].node[4:5]'; }
 	[ "$(shop_label)" = one ]
 	is_headless() { [[ "$(cell -q health)" = *'no autoscaler keeps its count'* ]]; }
 	until_so 60 is_headless
+	run -8 cell health --mesh shop
+	[[ "$output" = *'shop  unhealthy  it runs on, but no autoscaler keeps its count'* ]]
 	run -4 cell autoscaler
 	[[ "$output" = *shop*"this is the node's own copy"* ]]
 	mesh_again 2

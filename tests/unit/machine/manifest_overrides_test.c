@@ -66,6 +66,7 @@ TEST(an_empty_value_clears_a_list, IN_FOLDER)
 
 static const char *const wrong[][2] = {
 	{ "[cell]\nname = b\n", "./a.cell.d/1.conf:2:1: an override cannot change" },
+	{ "[deploy]\nmin = 2\n", "./a.cell.d/1.conf:1:1: an override is for one node" },
 	{ "[limits]\nmemory =\n", "./a.cell.d/1.conf:2:9: 'memory' has no value" },
 	{ "[limits]\nmemory = 1G\nmemory = 2G\n",
 	  "./a.cell.d/1.conf:3:1: 'memory' is on line 2" },
