@@ -4,12 +4,8 @@
 #include "core.cell.h"
 
 #include <cell/internal/path.h>
-#include <math.h>
+#include <cell/internal/policy.h>
 #include <stdlib.h>
-
-/* Of `auto`, if neither the options nor the version say otherwise. */
-#define MAX_DEFAULT 10
-#define CPU_DEFAULT 70
 
 enum { ADOPTED = 1 };
 
@@ -66,16 +62,14 @@ static bool has_target(const struct options *o)
 static int metric_parse(struct command *command, const char *text,
 			struct deploy_scaling *scaling)
 {
-	size_t len = strcspn(text, "=");
-	char *end = NULL;
+	struct policy_metric *metric = command_alloc(command, sizeof *metric);
+	struct cell_error why;
 
-	scaling->metric = cell_arena_strndup(cell_arena(command_call(command)), text, len);
-	scaling->metric_target = text[len] ? strtod(text + len + 1, &end) : 0;
-	if (len && end && !*end && scaling->metric_target > 0 &&
-	    isfinite(scaling->metric_target))
-		return 0;
-	return command_usage(command,
-			     "--metric '%s' is not NAME=RATE, such as orders_total=50", text);
+	if (policy_metric_parse(text, metric, &why))
+		return command_usage(command, "--metric %s", why.text);
+	scaling->metric = metric->name;
+	scaling->metric_target = metric->rate;
+	return 0;
 }
 
 /* The policy that applies now, or else the version's, changed by O. */
@@ -87,8 +81,9 @@ static int scaling_choose(struct command *command, const struct options *o,
 
 	*ret = base ? *base
 		    : (struct deploy_scaling){ .min = 1,
-					       .max = policy->singleton ? 1 : MAX_DEFAULT,
-					       .cpu_percent = CPU_DEFAULT };
+					       .max = policy->singleton ? 1
+									: POLICY_MAX_DEFAULT,
+					       .cpu_percent = POLICY_CPU_DEFAULT };
 	if (has_target(o))
 		*ret = (struct deploy_scaling){ ret->min,
 						ret->max,

@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <string.h>
 
 struct kernel_request *broker_next_outcome(struct kernel *kernel)
 {
@@ -263,6 +264,20 @@ void broker_restore(struct kernel *kernel, struct kernel_request *request,
 		remote_restore(kernel, request);
 }
 
+/* The resolver ends the instances of deployments as it starts them: without `spawn =`. */
+static bool retires_deployed(const struct kernel *kernel,
+			     const struct kernel_request *request)
+{
+	const struct kernel_cell *cell = kernel_cell_find(kernel, request->cell_name);
+	const struct kernel_instance *asker = request->asker->instance;
+	const struct kernel_instance *instance =
+		cell ? kernel_instance_find(cell, request->instance_id) : NULL;
+
+	return request->order == KERNEL_RETIRE && asker && instance &&
+	       strcmp(asker->cell->name, kernel->conf->resolver) == 0 &&
+	       (instance->revision || cell->has_deployment);
+}
+
 void broker_submit(struct kernel *kernel, struct kernel_request *request, uint64_t now_ns)
 {
 	request_begin(kernel, request);
@@ -277,7 +292,8 @@ void broker_submit(struct kernel *kernel, struct kernel_request *request, uint64
 		kernel_look_up(kernel, request->cell_name);
 		spawn_revision(kernel, request, kernel_cell_find(kernel, request->cell_name),
 			       now_ns);
-	} else if (!rights_spawn(kernel, request->asker)) {
+	} else if (!rights_spawn(kernel, request->asker) &&
+		   !retires_deployed(kernel, request)) {
 		request_refuse(
 			kernel, request, CELL_PERMISSION_DENIED,
 			"%s may not spawn or retire cells; only the owner and cells in `spawn =` of node.conf may",

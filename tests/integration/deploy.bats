@@ -175,6 +175,24 @@ is_imported() { cell consensus get cell.autoscaler/shop >/dev/null; }
 	[ "$(shop_label)" = one ]
 }
 
+@test "a program asks to be autoscaled by its own metric" {
+	MANIFEST='[uses]\nautoscaler = app\ntelemetry = app' shop_version one METRIC=orders_total
+	cell deploy "$shop"
+	shop_callers 1 1 10
+	until_so 30 shop_has 3
+	[[ "$(cell autoscaler explain shop)" = *orders_total*'the maximum is 3' ]]
+}
+
+@test "a node.conf without a line spawn needs no edit" {
+	sed -i '/^spawn/d' "$CELL_RUNDIR/node.conf"
+	mesh_down 1
+	mesh_again 1
+	cell deploy "$shop" --instances 2
+	node_kill autoscaler
+	cell scale shop 1
+	cell forget shop
+}
+
 @test "wrong words get a usage error" {
 	for words in 'scale shop many' 'scale shop 3 --max 4' 'deploy' "deploy $shop --package x" \
 		'deploy greeter --strategy canary' 'deploy greeter -i 0' 'rollout' 'drain'; do

@@ -123,7 +123,9 @@ static void retire(struct holding *holding, struct cell_call *call, uint64_t ins
 	};
 
 	holding->retired[holding->n_retired++ % AGENT_RETIRED_MAX] = instance;
-	(void)core_retire(call, &request, &(struct core_instance_info){ 0 });
+	/* After a failure the next turn tries again, but not at once. */
+	if (core_retire(call, &request, &(struct core_instance_info){ 0 }))
+		(void)cell_sleep_ms(call, PAUSE_MIN_MS);
 }
 
 static void keep(struct holding *holding, struct cell_call *call, uint64_t unused)

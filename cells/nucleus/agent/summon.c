@@ -65,15 +65,23 @@ static uint64_t rank(const struct nucleus *nucleus, struct cell_call *call)
 	return before;
 }
 
+/* A call starts the cell that it names. */
+static int ping(struct cell_call *call, const char *node, struct cell_call **ret_call)
+{
+	const char *name = cell_arena_printf(cell_arena(call), AUTOSCALER "@%s", node);
+
+	if (!name)
+		return no_memory(cell_error_slot(call), "a call");
+	*ret_call = cell_to(call, name, 0);
+	return ops_ping(*ret_call, &(struct ops_ping_message){ 0 },
+			&(struct ops_ping_message){ 0 });
+}
+
 static int start_here(struct nucleus *nucleus, struct cell_call *call)
 {
-	const struct core_spawn_request request = { .cell = AUTOSCALER,
-						    .only_if_none = true };
 	int err = check_cluster(nucleus, call);
 
-	if (err || !is_missed(nucleus))
-		return err;
-	return core_spawn(call, &request, &(struct core_instance_info){ 0 });
+	return err || !is_missed(nucleus) ? err : ping(call, nucleus->node, &call);
 }
 
 static void summon_task(struct cell_call *call, void *userdata)
@@ -118,15 +126,8 @@ int summon(struct nucleus *nucleus, struct cell_call *call, struct cell_call **r
 	int err = check_cluster(nucleus, call);
 
 	while (!err) {
-		const char *name = cell_arena_printf(cell_arena(call), AUTOSCALER "@%s",
-						     whereabouts(nucleus, cell_arena(call))
-							     ?: nucleus->node);
-
-		if (!name)
-			return no_memory(cell_error_slot(call), "a call");
-		*ret_call = cell_to(call, name, 0);
-		err = ops_ping(*ret_call, &(struct ops_ping_message){ 0 },
-			       &(struct ops_ping_message){ 0 });
+		err = ping(call, whereabouts(nucleus, cell_arena(call)) ?: nucleus->node,
+			   ret_call);
 		if (err != CELL_UNAVAILABLE || clock_ms(CLOCK_MONOTONIC) >= end_ms)
 			break;
 		err = cell_sleep_ms(call, RETRY_MS);
