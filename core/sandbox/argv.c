@@ -1,5 +1,6 @@
 #include "argv.h"
 
+#include <cell/internal/strbuf.h>
 #include <cell/internal/manifest.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -405,27 +406,12 @@ const char *sandbox_nsswitch(const struct sandbox_plan *plan)
 
 /* ---- for people ---- */
 
-static bool is_plain(const char *word)
-{
-	return *word && strspn(word, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-				     "0123456789_-./:=,+@%") == strlen(word);
-}
-
 /* Put WORD, quoted for a shell, behind TEXT. */
 static const char *show_word(const char *text, const char *word, const char *before,
 			     struct cell_arena *arena)
 {
-	const char *quote;
-
-	if (is_plain(word))
-		return cell_arena_printf(arena, "%s%s%s", text, before, word);
-	text = cell_arena_printf(arena, "%s%s'", text, before);
-	while (text && (quote = strchr(word, '\''))) {
-		text = cell_arena_printf(arena, "%s%.*s'\\''", text, (int)(quote - word),
-					 word);
-		word = quote + 1;
-	}
-	return text ? cell_arena_printf(arena, "%s%s'", text, word) : NULL;
+	word = shell_word(arena, word);
+	return word ? cell_arena_printf(arena, "%s%s%s", text, before, word) : NULL;
 }
 
 const char *sandbox_show(char *const *environment, char *const *vector,

@@ -1,5 +1,6 @@
 #include "text.h"
 
+#include <cell/internal/strbuf.h>
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -25,14 +26,7 @@ const char *text_after(const char *text, const char *prefix)
 
 const char *text_quote(const char *text)
 {
-	char *rest = string_copy(text);
-	struct strings parts = { 0 };
-
-	if (*text && !strpbrk(text, " \t\n!\"#$&'()*;<>?[\\]^`{|}~"))
-		return text;
-	while (rest)
-		strings_add(&parts, strsep(&rest, "'"));
-	return string_concat("'", strings_join(&parts, "'\\''"), "'");
+	return shell_word(memory_arena(), text) ?: text;
 }
 
 uint32_t text_next_character(const char **text)

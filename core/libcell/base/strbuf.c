@@ -80,3 +80,18 @@ void strbuf_put(struct strbuf *buf, const char *format, ...)
 	strbuf_vput(buf, format, args);
 	va_end(args);
 }
+
+const char *shell_word(struct cell_arena *arena, const char *word)
+{
+	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+				    "0123456789_-./:=,+@%";
+	struct strbuf quoted = { .arena = arena };
+
+	if (*word && !word[strspn(word, plain)])
+		return word;
+	strbuf_add(&quoted, "'", 1);
+	for (; *word; word++)
+		strbuf_add(&quoted, *word == '\'' ? "'\\''" : word, *word == '\'' ? 4 : 1);
+	strbuf_add(&quoted, "'", 1);
+	return strbuf_text(&quoted);
+}

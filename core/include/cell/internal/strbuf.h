@@ -39,6 +39,9 @@ static inline const char *strbuf_text(const struct strbuf *buf)
 	return buf->failed ? NULL : buf->text;
 }
 
+/* WORD as one word for a shell: itself, or a quoted copy. NULL without memory. */
+const char *shell_word(struct cell_arena *arena, const char *word);
+
 /* cell_arena_printf() for a function that has a format of its own. */
 char *cell_arena_vprintf(struct cell_arena *arena, const char *format, va_list args)
 	__attribute__((format(printf, 2, 0)));
