@@ -39,7 +39,7 @@ static void check_methods(struct command *command, const struct deploy_deploymen
 }
 
 int check_version(struct command *command, const struct deploy_deployment *wanted,
-		  const struct version *version)
+		  const struct version *version, bool is_forced)
 {
 	const struct deploy_revision *revision = deployment_revision(wanted, wanted->stable);
 	struct strbuf harms = strbuf_new(cell_arena(command_call(command)));
@@ -57,7 +57,8 @@ int check_version(struct command *command, const struct deploy_deployment *wante
 		     program_read(command, &old.bundle, &stable) == 0;
 	/* A failure there must not become the text of a later one. */
 	command->error = (struct cell_error){ .code = 0 };
-	check_methods(command, wanted, has_stable ? &stable : NULL, &next, &harms);
+	if (!is_forced)
+		check_methods(command, wanted, has_stable ? &stable : NULL, &next, &harms);
 	check_tables(command, wanted, version, has_stable ? &stable : NULL, &next, &harms);
 	if (harms.failed)
 		return no_memory(&command->error, "the checks of %s", wanted->cell);
@@ -66,6 +67,13 @@ int check_version(struct command *command, const struct deploy_deployment *wante
 	for (const char *line = harms.text; *line; line = strchr(line, '\n') + 1) {
 		out_print(&command->err, OUT_WARN, "  %.*s", (int)strcspn(line, "\n"), line);
 		(void)fputc('\n', command->err.file);
+	}
+	if (is_forced) {
+		command_note(command,
+			     "warning: a rollback keeps the tables as the new version leaves "
+			     "them, so revision %" PRIu64 " may fail on them for good",
+			     wanted->stable);
+		return 0;
 	}
 	return command_fail(
 		command, CELL_FAILED_PRECONDITION,

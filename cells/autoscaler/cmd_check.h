@@ -33,9 +33,12 @@ int program_describe(struct command *command, const struct program *program,
 
 /* ---- cmd_check.c ---- */
 
-/* Refuse VERSION if it would break the callers of WANTED, or its stable version. */
+/*
+ * Refuse VERSION if it would break the callers of WANTED, or its stable version.
+ * If IS_FORCED, only warn, and only of the tables: a rollback does not mend them.
+ */
 int check_version(struct command *command, const struct deploy_deployment *wanted,
-		  const struct version *version);
+		  const struct version *version, bool is_forced);
 
 /* ---- cmd_check_tables.c ---- */
 

@@ -180,6 +180,10 @@ static int swap(struct command *command, const struct options *o)
 			command, CELL_FAILED_PRECONDITION,
 			"the folder of %s is on %s; swap it there, or use `cell deploy PATH`",
 			wanted->cell, last->deployer);
+	if (!path_exists(last->source))
+		return command_fail(command, CELL_NOT_FOUND,
+				    "%s is gone; if it has moved, use `cell deploy PATH`",
+				    last->source);
 	err = version_pack(command, last->source, o, &version);
 	return err ? err : release(command, o, &version, false);
 }

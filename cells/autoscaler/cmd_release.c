@@ -170,8 +170,8 @@ int release(struct command *command, const struct options *o, const struct versi
 	if (!err && (is_again || !wanted ||
 		     strcmp(revision_wanted(wanted)->bundle, version->bundle.hash) != 0))
 		err = release_add(command, o, status.deployment, version, &order);
-	if (!err && order.release && wanted && !o->force)
-		err = check_version(command, wanted, version);
+	if (!err && order.release && wanted)
+		err = check_version(command, wanted, version, o->force);
 	err = err ? err : order_submit(command, &order, &result);
 	if (err)
 		return err;

@@ -6,6 +6,7 @@
 
 #include "nucleus.cell.h"
 
+#include <cell/internal/strbuf.h>
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/command.h>
@@ -115,7 +116,7 @@ static int forget(struct command *command, const char *cell)
 		return command_json(command, json_pack("{s:s, s:s}", "cell", info.name,
 						       "manifest", info.manifest));
 	command_note(command, "%s is forgotten (cell run %s makes it known again)", info.name,
-		     info.manifest);
+		     shell_word(cell_arena(call), info.manifest) ?: "PATH");
 	return 0;
 }
 

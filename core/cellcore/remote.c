@@ -290,7 +290,10 @@ void remote_stop(struct kernel *kernel)
 static void resolving_timeout(struct kernel *kernel, struct kernel_request *request,
 			      uint64_t now_ns)
 {
+	const struct kernel_cell *cell = kernel_cell_find(kernel, request->cell_name);
 	const char *part = awaited_part(kernel, request);
+	/* Then the resolver is not late: the caller's time ran out. */
+	bool is_over = request->deadline_after_ns && request->deadline_after_ns <= now_ns;
 
 	if (request->is_paused) {
 		resolving_end(kernel, request);
@@ -305,6 +308,11 @@ static void resolving_timeout(struct kernel *kernel, struct kernel_request *requ
 			"'%s' does not run on this node, and %s, which %s, is not running",
 			request->cell_name, part,
 			request->remote.is_set ? "leads to the others" : "knows the others");
+	else if (is_over && cell && cell->has_deployment)
+		request_refuse(
+			kernel, request, CELL_UNAVAILABLE,
+			"no instance of %s is ready; `cell rollout status %s` says why",
+			cell->name, cell->name);
 	else
 		request_refuse(kernel, request, CELL_UNAVAILABLE,
 			       "%s did not say within %d ms where '%s' is",

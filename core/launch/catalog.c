@@ -6,6 +6,7 @@
 #include "marks.h"
 #include "revisions.h"
 
+#include <cell/internal/strbuf.h>
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
@@ -348,6 +349,20 @@ static bool known_gives_way(const struct kernel_cell *cell, const char *real)
 	       kernel_cell_running(cell) == 0;
 }
 
+static int refuse_deployed(struct launch *launch, const char *real, const char *name,
+			   struct cell_error *err)
+{
+	struct cell_arena *arena = &launch->daemon.arena;
+	const char *folder =
+		cell_arena_printf(arena, "%.*s", (int)(strrchr(real, '/') - real) ?: 1, real);
+
+	folder = folder ? shell_word(arena, folder) : NULL;
+	return cell_fail(err, CELL_ALREADY_EXISTS,
+			 "%s is deployed; `cell deploy %s` rolls out this version, and "
+			 "`cell test` tries it on a node of its own",
+			 name, folder ?: "PATH");
+}
+
 static int load_real(struct launch *launch, const char *real, const char *name,
 		     struct kernel_cell **ret_cell, struct cell_error *err)
 {
@@ -358,9 +373,7 @@ static int load_real(struct launch *launch, const char *real, const char *name,
 	catalog_lookup(&launch->daemon, name);
 	cell = kernel_cell_find(&launch->daemon.kernel, name);
 	if (cell && cell->has_deployment)
-		return cell_fail(err, CELL_ALREADY_EXISTS,
-				 "%s is deployed; `cell deploy %.*s` rolls out this version",
-				 name, (int)(strrchr(real, '/') - real) ?: 1, real);
+		return refuse_deployed(launch, real, name, err);
 	if (cell && known_gives_way(cell, real))
 		known_forget(launch, cell, cell->userdata);
 	if (cell && cell->path && strcmp(cell->path, real) != 0)

@@ -293,6 +293,13 @@ static int order_disable(struct order_call *call)
 	struct kernel_cell *cell;
 	int r = cell_spared(call, disable->cell, &cell);
 
+	/* The mark outlives a deployment, and a manifest that was removed. */
+	if (r == CELL_NOT_FOUND && disable->enable && cell_name_is_valid(disable->cell) &&
+	    disabled_has(launch_of(daemon), disable->cell)) {
+		cell = kernel_cell_find(&daemon->kernel, disable->cell)
+			       ?: kernel_cell_add(&daemon->kernel, disable->cell);
+		r = cell ? 0 : cell_fail(call->err, -ENOMEM, "enabling %s", disable->cell);
+	}
 	if (r == 0)
 		r = disabled_set(launch_of(daemon), cell, !disable->enable, call->err);
 	if (r < 0)

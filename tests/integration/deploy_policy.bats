@@ -49,10 +49,14 @@ instances() { cell ps --json shop | jq '.instances | length'; }
 	[[ $output == *"\`cell deploy $PWD\` rolls out"* ]]
 	run cell disable shop
 	[[ $output == *'`cell scale shop 0` stops it'* ]]
+	run cell call shop toggle
+	[[ $output == *'`cell rollout status shop` says why'* || $output == *'is disabled'* ]]
 	cell enable shop
 	until_so 30 is_well
 
+	cell disable shop
 	cell forget shop
+	cell enable shop
 	[ "$(cell ps --json | jq '[.instances[] | select(.cell == "shop")] | length')" = 0 ]
 	cell run .
 }
@@ -83,7 +87,9 @@ instances() { cell ps --json shop | jq '.instances | length'; }
 	[[ $(columns) == *price* ]]
 	cell call shop toggle
 	cell call shop toggle
-	cell swap shop --force
+	run cell swap shop --force
+	[ "$status" -eq 0 ]
+	[[ $output == *'item.price, which was dropped'*'warning: a rollback keeps the tables'* ]]
 	[[ $(columns) != *price* ]]
 
 	run cell rollout undo shop
