@@ -69,7 +69,7 @@ static void mesh_of(int n)
 	for (int i = 0; i < NODES; i++) {
 		identity_from_seed(&identity[i],
 				   (uint8_t[IDENTITY_KEY_SIZE]){ (uint8_t)(i + 1) });
-		(void)snprintf(name[i], sizeof name[i], "node%d", i);
+		(void)snprintf(name[i], sizeof name[i], "node%c", '0' + i);
 	}
 	begin(0);
 	for (int i = 1; i < n; i++)
