@@ -146,7 +146,8 @@ failures() {
 # result NAME PASSED FAILED SKIPPED: one line for the eye, and the sums
 result() {
 	[ -z "${NO_SKIPS:-}" ] || set -- "$1" "$2" "$(($3 + $4))" 0
-	if [ -n "$(ls "$this.reports")" ]; then
+	# The search for leaks writes this line, and finds nothing, if its process is killed meanwhile.
+	if grep -rqav '^==[0-9]*==Unable to get registers from thread' "$this.reports"; then
 		cat "$this.reports"/* >>"$this.output"
 		set -- "$1" "$2" "$(($3 + 1))" "$4"
 	fi
