@@ -41,7 +41,8 @@ are_even() {
 	for i in 1 2 3; do
 		mesh_on "$i" shop_callers 10 1 30
 	done
-	CALLED=shop /usr/bin/python3 -B \
+	# All call equally often: a connection stays for a second, and are_even looks at three.
+	CALLED=shop PAUSE_MS=30 /usr/bin/python3 -B \
 		"$CELL_TOP/tests/lib/shed_callers.py" steady "$BATS_TEST_TMPDIR/stop" >>"$BATS_TEST_TMPDIR/answered" 3>&- &
 	shop_pids+=($!)
 	until_so 20 shop_ran_more 100

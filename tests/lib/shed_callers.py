@@ -29,7 +29,7 @@ def steady(stop: str) -> None:
         while not os.path.exists(stop):
             client._unary(add, Empty(), {}, None, None)
             answered += 1
-            time.sleep(0.002)
+            time.sleep(int(os.environ.get("PAUSE_MS", "2")) / 1000)
     print(answered)
 
 
