@@ -222,6 +222,7 @@ struct kernel_request {
 	struct cell_error err;
 	bool is_pending; /* charged as such */
 	bool is_paused;  /* the resolver is asked again at its deadline */
+	bool awaits_deployed; /* the resolver has waited for an instance of a deployed cell */
 	struct list in_wait, in_asker, in_outcomes;
 };
 

@@ -12,6 +12,8 @@
 #define PART_WAIT_MS 5000
 /* The resolver named an instance here that has ended. It hears of that in this time. */
 #define ASK_AGAIN_MS 20
+/* A refusal at the caller's deadline would race with the caller's own timer. */
+#define REFUSE_EARLY_MS 500
 
 /* The resolver and the gateway answer such questions. If they asked, they would deadlock. */
 static bool has_resolver(const struct kernel *kernel, const struct kernel_request *request)
@@ -193,6 +195,19 @@ static void connect_preferred(struct kernel *kernel, struct kernel_request *requ
 	part_wait(kernel, request, now_ns + ASK_AGAIN_MS * MS);
 }
 
+/* The resolver needs more time. */
+static void ask_again(struct kernel *kernel, struct kernel_request *request, uint64_t now_ns)
+{
+	const struct kernel_cell *cell = kernel_cell_find(kernel, request->cell_name);
+
+	if (cell && cell->has_deployment && !request->awaits_deployed) {
+		request->awaits_deployed = true;
+		if (request->deadline_ns > now_ns + REFUSE_EARLY_MS * MS)
+			request->deadline_ns -= REFUSE_EARLY_MS * MS;
+	}
+	remote_ask(kernel, request, now_ns);
+}
+
 struct kernel_request *remote_resolved(struct kernel *kernel, uint64_t id,
 				       const struct kernel_remote *remote,
 				       const struct cell_error *why, uint64_t now_ns)
@@ -211,7 +226,7 @@ struct kernel_request *remote_resolved(struct kernel *kernel, uint64_t id,
 	else if (remote || why->code == CELL_NOT_FOUND)
 		return request;
 	else if (why->code == CELL_DEADLINE_EXCEEDED && !request_is_due(request, now_ns))
-		remote_ask(kernel, request, now_ns);
+		ask_again(kernel, request, now_ns);
 	else if (!choice_stand_in(kernel, request, now_ns))
 		request_refuse(kernel, request, CELL_UNAVAILABLE, "%s: looking for '%s': %s",
 			       kernel->conf->resolver, request->cell_name, why->text);
@@ -290,7 +305,6 @@ void remote_stop(struct kernel *kernel)
 static void resolving_timeout(struct kernel *kernel, struct kernel_request *request,
 			      uint64_t now_ns)
 {
-	const struct kernel_cell *cell = kernel_cell_find(kernel, request->cell_name);
 	const char *part = awaited_part(kernel, request);
 	/* Then the resolver is not late: the caller's time ran out. */
 	bool is_over = request->deadline_after_ns && request->deadline_after_ns <= now_ns;
@@ -308,11 +322,11 @@ static void resolving_timeout(struct kernel *kernel, struct kernel_request *requ
 			"'%s' does not run on this node, and %s, which %s, is not running",
 			request->cell_name, part,
 			request->remote.is_set ? "leads to the others" : "knows the others");
-	else if (is_over && cell && cell->has_deployment)
+	else if (is_over && request->awaits_deployed)
 		request_refuse(
 			kernel, request, CELL_UNAVAILABLE,
 			"no instance of %s is ready; `cell rollout status %s` says why",
-			cell->name, cell->name);
+			request->cell_name, request->cell_name);
 	else
 		request_refuse(kernel, request, CELL_UNAVAILABLE,
 			       "%s did not say within %d ms where '%s' is",
