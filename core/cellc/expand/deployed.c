@@ -6,6 +6,7 @@
 #include "deploy.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/strbuf.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -56,7 +57,7 @@ const char *deployed_advice(const char *program, const char *folder, struct cell
 				     "%s is deployed, so a build changes nothing that runs; "
 				     "`cell %s %s` rolls it out",
 				     program, is_last ? "swap" : "deploy",
-				     is_last ? program : folder);
+				     is_last ? program : shell_word(arena, folder) ?: "PATH");
 	}
 	cell_close(root);
 	return advice;
