@@ -101,7 +101,8 @@ static const char *trouble_text(const struct record *record, const struct tally 
 {
 	struct remark why =
 		is_crashing || tally->ready < tally->placed ? tally->reason : tally->refusal;
-	const char *cause = why.node ? cell_arena_printf(arena, "%s: %s", why.node, why.text)
+	const char *cause = why.node ? cell_arena_printf(arena, "%s: %s", why.node,
+							 remark_text(why, arena))
 			    : tally->ready < tally->placed
 				    ? "a node does not answer"
 				    : "no node that answers has room for more";

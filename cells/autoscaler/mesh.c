@@ -59,10 +59,10 @@ static bool has_label(const struct node *node, const char *label)
 	return false;
 }
 
-bool node_has_labels(const struct node *node, const char *const *labels, size_t n)
+const char *node_missing_label(const struct node *node, const char *const *labels, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
 		if (!has_label(node, labels[i]))
-			return false;
-	return true;
+			return labels[i];
+	return NULL;
 }

@@ -34,5 +34,5 @@ const struct deploy_revision_report *report_revision(const struct deploy_cell_re
 /* Whether NODE, which answers, takes orders from the owner of the node SENDER. */
 bool node_obeys(const struct node *node, const char *sender);
 
-/* Whether NODE has all N LABELS, each KEY=VALUE. */
-bool node_has_labels(const struct node *node, const char *const *labels, size_t n);
+/* The first of N LABELS, each KEY=VALUE, that NODE lacks; NULL if it has all. */
+const char *node_missing_label(const struct node *node, const char *const *labels, size_t n);

@@ -162,7 +162,7 @@ static int check_placement(const struct deploy_placement *placement, const struc
 	for (const struct node *node = mesh->nodes; node < mesh->nodes + mesh->n; node++)
 		if ((!placement->node[0] || strcmp(placement->node, node->name) == 0) &&
 		    (node->state != NODE_ANSWERS ||
-		     node_has_labels(node, placement->labels, placement->n_labels)))
+		     !node_missing_label(node, placement->labels, placement->n_labels)))
 			return 0;
 	return cell_fail(
 		err, CELL_NOT_FOUND,

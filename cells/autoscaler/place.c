@@ -31,23 +31,42 @@ struct row {
 	uint32_t distance;
 };
 
-const char *place_refusal(const struct record *record, const struct deploy_revision *revision,
-			  const struct node *node)
+const char *remark_text(struct remark remark, struct cell_arena *arena)
+{
+	if (!remark.label)
+		return remark.text;
+	return cell_arena_printf(
+		       arena,
+		       "it lacks the label %s (add it to `labels` in its node.conf, and send SIGHUP to the pid in its cellcore.pid)",
+		       remark.label)
+		       ?: remark.text;
+}
+
+struct remark place_refusal(const struct record *record,
+			    const struct deploy_revision *revision, const struct node *node)
 {
 	const struct deploy_placement *placement = record->wanted.placement;
+	const struct deploy_policy *policy = revision->policy;
 	const struct deploy_revision_report *report =
 		report_revision(node_cell(node, record->wanted.cell), revision->number);
+	const char *label =
+		node_missing_label(node, placement->labels, placement->n_labels)
+			?: node_missing_label(node, policy->labels, policy->n_labels);
+	struct remark refusal = { .node = node->name };
 
 	if (placement->node[0] && strcmp(placement->node, node->name) != 0)
-		return "the deployment is tied to another node";
-	if (!node_has_labels(node, placement->labels, placement->n_labels) ||
-	    !node_has_labels(node, revision->policy->labels, revision->policy->n_labels))
-		return "it lacks the labels (node.conf: labels = KEY=VALUE, and then `cell upgrade` there)";
-	if (node->report->drained)
-		return "it is drained (`cell drain --undo` ends that)";
-	if (!report)
-		return "it has not heard of the revision yet";
-	return report->refusal[0] ? report->refusal : NULL;
+		refusal.text = "the deployment is tied to another node";
+	else if (label)
+		refusal = (struct remark){ node->name, "it lacks a label", label };
+	else if (node->report->drained)
+		refusal.text = "it is drained (`cell drain --undo` ends that)";
+	else if (!report)
+		refusal.text = "it has not heard of the revision yet";
+	else if (report->refusal[0])
+		refusal.text = report->refusal;
+	else
+		refusal.node = NULL;
+	return refusal;
 }
 
 /* ---- what is ---- */
@@ -63,7 +82,7 @@ static void seat_read(struct seat *seat, const struct record *record,
 	} else if (node->state == NODE_SILENT) {
 		seat->room = seat->share;
 		seat->has_instances = seat->is_listed;
-	} else if (!place_refusal(record, revision, node)) {
+	} else if (!place_refusal(record, revision, node).node) {
 		seat->room = node->report->memory_free_bytes < PLACE_FREE_MIN_BYTES
 				     ? seat->share
 				     : revision->policy->node_max;

@@ -17,9 +17,19 @@
 /* A node with less free memory gets no further instance. */
 #define PLACE_FREE_MIN_BYTES (UINT64_C(64) << 20)
 
-/* Why NODE, which answers, may not run REVISION of RECORD; NULL if it may. */
-const char *place_refusal(const struct record *record, const struct deploy_revision *revision,
-			  const struct node *node);
+/* A node, and what it says. */
+struct remark {
+	const char *node; /* NULL: there is none */
+	const char *text;
+	const char *label; /* that it lacks, or NULL */
+};
+
+/* REMARK in words, without its node. Without memory, the label is left out. */
+const char *remark_text(struct remark remark, struct cell_arena *arena);
+
+/* Why NODE, which answers, may not run REVISION of RECORD. Its node is NULL if it may. */
+struct remark place_refusal(const struct record *record,
+			    const struct deploy_revision *revision, const struct node *node);
 
 /*
  * Set the shares of RECORD's revisions, with new lists in ARENA. Revision I should have

@@ -92,9 +92,10 @@ struct turn {
 
 static bool fail(struct turn *turn, const char *what, struct remark remark)
 {
-	const char *reason = remark.node ? cell_arena_printf(turn->arena, "%s on %s: %s",
-							     what, remark.node, remark.text)
-					 : cell_arena_strdup(turn->arena, what);
+	const char *reason =
+		remark.node ? cell_arena_printf(turn->arena, "%s on %s: %s", what,
+						remark.node, remark_text(remark, turn->arena))
+			    : cell_arena_strdup(turn->arena, what);
 
 	rollout_abort(turn->record, reason ? reason : "no memory for the reason");
 	return true;

@@ -29,8 +29,8 @@ static bool seat_make(const struct record *record, const struct deploy_revision 
 		seat->note = cell_arena_printf(arena, "fetching, %u %%%s%s",
 					       report->fetched_percent,
 					       report->reason[0] ? ": " : "", report->reason);
-	else if (seat->count && place_refusal(record, revision, node))
-		seat->note = place_refusal(record, revision, node);
+	else if (seat->count && place_refusal(record, revision, node).node)
+		seat->note = remark_text(place_refusal(record, revision, node), arena);
 	else
 		seat->note = seat->ready < seat->count ? report->reason : "";
 	return seat->count || seat->instances || seat->refused;
@@ -71,19 +71,20 @@ static const char *obstacle(const struct record *record, const struct mesh *mesh
 
 	for (size_t i = 0; stable && i < stable->n_shares; i++) {
 		const struct node *node = mesh_find(mesh, stable->shares[i].node);
-		const char *refusal =
-			node && node->report ? place_refusal(record, stable, node) : NULL;
+		struct remark refusal = node && node->report
+						? place_refusal(record, stable, node)
+						: (struct remark){ 0 };
 
-		if (refusal && stable->shares[i].count)
+		if (refusal.node && stable->shares[i].count)
 			return cell_arena_printf(
 				arena,
 				"%s keeps its instances until another node can take them: %s",
-				node->name, refusal);
+				refusal.node, remark_text(refusal, arena));
 	}
 	if (tally.placed >= record->wanted.count || !tally.refusal.node)
 		return "";
 	return cell_arena_printf(arena, "%s takes none: %s", tally.refusal.node,
-				 tally.refusal.text);
+				 remark_text(tally.refusal, arena));
 }
 
 int status_make(const struct deploy_deployment *wanted, const struct tracker *tracker,

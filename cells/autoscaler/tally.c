@@ -10,7 +10,7 @@ static void tally_node(struct tally *tally, const struct record *record,
 	const struct deploy_revision_report *report =
 		report_revision(node_cell(node, record->wanted.cell), revision->number);
 	uint32_t share = deployment_share(revision, node->name);
-	const char *refusal;
+	struct remark refusal;
 
 	tally->placed += share;
 	tally->is_unheard |= !report;
@@ -21,12 +21,12 @@ static void tally_node(struct tally *tally, const struct record *record,
 	tally->is_busy |= report->starting || (report->fetching && share);
 	if (report->reason[0] && !tally->failures &&
 	    (report->failures || report->ready < share))
-		tally->reason = (struct remark){ node->name, report->reason };
+		tally->reason = (struct remark){ node->name, .text = report->reason };
 	tally->failures += report->failures;
 	refusal = place_refusal(record, revision, node);
-	if (refusal && (!tally->refusal.node || refusal == report->refusal ||
-			strcmp(node->name, record->wanted.placement->node) == 0))
-		tally->refusal = (struct remark){ node->name, refusal };
+	if (refusal.node && (!tally->refusal.node || refusal.text == report->refusal ||
+			     strcmp(node->name, record->wanted.placement->node) == 0))
+		tally->refusal = refusal;
 }
 
 struct tally tally_take(const struct record *record, const struct deploy_revision *revision,

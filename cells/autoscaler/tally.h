@@ -3,13 +3,8 @@
 
 #include "load.h"
 #include "mesh.h"
+#include "place.h"
 #include "record.h"
-
-/* A node, and what it says. */
-struct remark {
-	const char *node; /* NULL: there is none */
-	const char *text;
-};
 
 struct tally {
 	uint32_t placed; /* the sum of its shares */

@@ -97,3 +97,31 @@ instances() { cell ps --json shop | jq '.instances | length'; }
 	[[ $output == *'the field Order.amount had the number 3, and now has 2'* ]]
 	[[ $output == *'celldb refuses the new version: built with item.price'* ]]
 }
+
+@test "the advice for a folder that has moved works as typed" {
+	build
+	cell deploy .
+	mv "$PWD" "$BATS_TEST_TMPDIR/ada's shop"
+	cd "$BATS_TEST_TMPDIR/ada's shop"
+	run cell swap shop
+	[ "$status" -eq 3 ]
+	[[ $output == *'/shop/shop.cell is gone; if it has moved, use `cell deploy PATH`' ]]
+	for ask in 'cell build --deployed' 'cell run .'; do
+		run $ask
+		advice=${output#*\`}
+		[[ $advice == 'cell deploy '* ]]
+		sh -c "${advice%%\`*}"
+	done
+}
+
+@test "a refusal names the label that a node lacks, and its advice works" {
+	build
+	cell deploy .
+	echo 'requires = zone=a' >>shop.cell
+	run cell deploy .
+	[ "$status" -eq 8 ]
+	[[ $output == *'it lacks the label zone=a '* ]]
+	echo 'labels = zone=a' >>"$CELL_RUNDIR/node.conf"
+	kill -HUP "$(cat "$CELL_RUNDIR/cellcore.pid")"
+	until_so 30 cell deploy .
+}
