@@ -45,9 +45,10 @@ void orphans_end_all(void)
 
 	/* The children of a killed process become ours, so repeat until none is left. */
 	for (int turn = 0; turn < END_TURNS_MAX; turn++) {
+		/* The list has no zombies, so reap after it is made. */
+		processes_add_left(&processes, 0);
 		while (waitpid(-1, NULL, WNOHANG) > 0)
 			;
-		processes_add_left(&processes, 0);
 		if (processes.n == 0)
 			break;
 		processes_signal(&processes, SIGKILL);

@@ -224,9 +224,9 @@ field() { jq -r "$1"; }
 	cell -q up
 	pid=$(cell up --json | field .pid)
 	parent=$(($(ps -o ppid= -p "$pid")))
-	# Each crash doubles the pause.
+	# Each crash doubles the pause. What a cellcore has just forked has its name, too.
 	for pause_ms in 100 200 400 800; do
-		until_so 10 pgrep -P "$parent" -x cellcore >"$dir/child"
+		until_so 10 pgrep -P "$parent" -F "$CELL_RUNDIR/cellcore.pid" -x cellcore >"$dir/child"
 		kill -KILL "$(cat "$dir/child")"
 		until_so 10 grep -q "again_in_ms=$pause_ms" "$CELL_RUNDIR/log/cellcore.log"
 	done
