@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include <cell/internal/table/expression.h>
+#include <cell/internal/table/mode.h>
 
 #include "schema_check.h"
 #include "types.h"
@@ -293,7 +294,7 @@ const char *schema_type_print(const struct table_column *column, struct cell_are
 {
 	const char *name = type_of(column->type)->name, *text = name ? name : "nothing";
 
-	if (column->native[0])
+	if (*table_native_type(column))
 		text = column->native;
 	else if (column->length && column->type == TABLE_COLUMN_TYPE_TEXT)
 		text = cell_arena_printf(arena, "varchar(%u)", column->length);

@@ -1,0 +1,50 @@
+/*
+ * How a table is replicated. Pure.
+ *
+ * The messages of table.proto cannot grow, so two texts that celldb had no use for say it:
+ *
+ *	Table.schema    "replicate=raft", "replicate=gossip",
+ *	                "replicate=sharded key=1", "replicate=sharded key=1 regions=eu,us"
+ *	Column.native   "merge=sum", "merge=max"
+ *
+ * schema_new() refuses a text that is misspelled, and all that a mode cannot do.
+ */
+#pragma once
+
+#include "table.cell.h"
+
+#include <cell/arena.h>
+
+enum table_mode { TABLE_LOCAL, TABLE_RAFT, TABLE_GOSSIP, TABLE_SHARDED };
+enum table_merge { MERGE_NEWEST, MERGE_SUM, MERGE_MAX };
+
+#define TABLE_MODES 4
+/* A shard has a copy in each region, and a log has few members. */
+#define TABLE_REGIONS_MAX 7
+
+enum table_mode table_mode_of(const struct table_table *table);
+/* "local", "raft", "gossip", "sharded". */
+const char *table_mode_name(enum table_mode mode);
+/* The mode of that name, or -1. */
+int table_mode_by_name(const char *name);
+
+/* The number of the column whose value picks the shard; 0 if TABLE is not sharded. */
+uint32_t table_shard_column(const struct table_table *table);
+/* The regions of a sharded table, in ARENA; *ret_n may be 0. Returns 0 or -ENOMEM. */
+int table_regions(const struct table_table *table, struct cell_arena *arena,
+		  const char *const **ret_regions, size_t *ret_n);
+
+/*
+ * Give TABLE a mode, in place of the one it has; new texts and lists are in ARENA. SHARD_COLUMN
+ * and REGIONS ("eu,us", or NULL) count only for TABLE_SHARDED. False: no memory.
+ */
+bool table_mode_set(struct table_table *table, enum table_mode mode, uint32_t shard_column,
+		    const char *regions, struct cell_arena *arena);
+
+enum table_merge table_merge_of(const struct table_column *column);
+/* "newest", "sum", "max". */
+const char *table_merge_name(enum table_merge merge);
+/* What Column.native is for MERGE. */
+const char *table_merge_spell(enum table_merge merge);
+/* Column.native if it names a type of the database; else "". */
+const char *table_native_type(const struct table_column *column);
