@@ -79,6 +79,40 @@ struct named_log *catalog_find_name(const struct catalog *catalog, const char *o
 	return NULL;
 }
 
+static struct consensus_members holders_of(const struct catalog *catalog,
+					   const struct named_log *)
+{
+	return group_status(groups_find(catalog->groups, GROUP_STORE)).members;
+}
+
+uint64_t catalog_hash_holders(const struct catalog *catalog, const struct named_log *log)
+{
+	struct consensus_members holders = holders_of(catalog, log);
+	uint64_t hash = 0;
+
+	for (size_t i = 0; i < holders.n_members; i++)
+		hash = hash_text(hash, holders.members[i].node);
+	return hash | 1;
+}
+
+int catalog_list_nodes(const struct catalog *catalog, const struct named_log *log,
+		       struct cell_call *call, const char *const **ret_nodes, size_t *ret_n)
+{
+	struct consensus_members holders = holders_of(catalog, log);
+	const char **nodes =
+		cell_arena_calloc(cell_arena(call), holders.n_members + 1, sizeof *nodes);
+
+	for (size_t i = 0; nodes && i < holders.n_members; i++)
+		if (!(nodes[i] =
+			      cell_arena_strdup(cell_arena(call), holders.members[i].node)))
+			nodes = NULL;
+	if (!nodes)
+		return no_memory(cell_error_slot(call), "a list of nodes");
+	*ret_nodes = nodes;
+	*ret_n = holders.n_members;
+	return 0;
+}
+
 static int list_log(struct catalog *catalog, uint64_t index,
 		    const struct consensus_listing *listing, struct cell_error *err)
 {

@@ -51,6 +51,12 @@ struct named_log *catalog_find(const struct catalog *catalog, uint64_t number);
 struct named_log *catalog_find_name(const struct catalog *catalog, const char *owner,
 				    const char *name);
 
+/* It changes with LOG's holders, and is never 0. */
+uint64_t catalog_hash_holders(const struct catalog *catalog, const struct named_log *log);
+/* The nodes of LOG's holders, in memory of CALL. */
+int catalog_list_nodes(const struct catalog *catalog, const struct named_log *log,
+		       struct cell_call *call, const char *const **ret_nodes, size_t *ret_n);
+
 /* The catalog's entry that created the log NUMBER, if there is such a log. */
 uint64_t catalog_index_of(uint64_t number);
 /* Wait until this member has carried out the catalog up to INDEX. */

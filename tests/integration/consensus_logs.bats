@@ -110,6 +110,28 @@ ask() { mesh_on "$1" cell call consensus "$2" "{$3}"; }
 	run -3 add 1 1
 }
 
+@test "any node locates a log, and a new member's files give it another incarnation" {
+	mesh_start 3
+	run -1 ask 3 locate '"name": "orders"'
+	[[ $output == *"there is no consensus cluster yet"* ]]
+	consensus_start 2
+	run -3 ask 3 find '"name": "orders"'
+	where=$(ask 3 locate '"name": "orders"')
+	[ "$(jq -c '[(.nodes | sort), .isHere, .leader != null]' <<<"$where")" = \
+		"[[\"${name[1]}\",\"${name[2]}\"],null,true]" ]
+	[ "$(ask 2 find '"name": "orders"' | jq -c '[.log, .isHere]')" = "[$(jq .log <<<"$where"),true]" ]
+
+	incarnation() { ask 2 open '"name": "orders"' | jq -er .incarnation; }
+	before=$(incarnation)
+	mesh_on 2 node_kill consensus
+	until_so 20 prints "$before" incarnation
+	consensus_on 1 remove "${name[2]}"
+	consensus_on 2 reset
+	consensus_start 2
+	after=$(incarnation)
+	[ "$after" != "$before" ]
+}
+
 # One packet has the heartbeats of all groups that node 1 leads, or node 2: at least half.
 beats_together() {
 	[ "$(mesh_on 1 cell spy --json --method exchange --count 10 consensus |

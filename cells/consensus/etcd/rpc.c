@@ -167,6 +167,7 @@ static const struct kv_cluster_handlers cluster = {
 	}
 
 REFUSE_LOGS(open, logs_name, logs_log)
+REFUSE_LOGS(locate, logs_name, logs_location)
 REFUSE_LOGS(follow, logs_position, logs_batch_sink)
 REFUSE_LOGS(lead, logs_log, logs_leadership)
 REFUSE_LOGS(append, logs_proposal, logs_position)
@@ -177,6 +178,9 @@ REFUSE_LOGS(drop, logs_log, logs_done)
 
 static const struct logs_handlers logs = {
 	.open = on_logs_open,
+	.locate = on_logs_locate,
+	.find = on_logs_locate,
+	.hand_over = on_logs_drop,
 	.follow = on_logs_follow,
 	.lead = on_logs_lead,
 	.append = on_logs_append,

@@ -82,12 +82,14 @@ struct follower {
 	struct named_log *log;
 	struct logs_batch_sink *out;
 	uint64_t index, term; /* as told last */
+	uint64_t holders;     /* their hash */
 	char leader[FOUND_NODE_MAX];
 	bool has_ended;
 };
 
 static int follow_some(struct follower *follower)
 {
+	const struct catalog *catalog = &follower->consensus->catalog;
 	const struct named_log *log = follower->log;
 	const char *leader = group_leader_node(log->group);
 	struct logs_batch batch = { .index = follower->index,
@@ -95,8 +97,15 @@ static int follow_some(struct follower *follower)
 				    .term = group_status(log->group).hard.term };
 	bool is_news = batch.term != follower->term || strcmp(leader, follower->leader) != 0;
 	uint64_t gap = gap_of(log, follower->index);
+	uint64_t holders = catalog_hash_holders(catalog, log);
 	int err = 0;
 
+	if (holders != follower->holders)
+		err = catalog_list_nodes(catalog, log, follower->call, &batch.nodes,
+					 &batch.n_nodes);
+	if (err)
+		return err;
+	follower->holders = holders;
 	if (is_news)
 		(void)snprintf(follower->leader, sizeof follower->leader, "%s", leader);
 	follower->term = batch.term;
@@ -106,7 +115,7 @@ static int follow_some(struct follower *follower)
 				follower->out);
 	if (batch.index < group_applied(log->group))
 		err = add_entries(log, follower->call, &batch);
-	else if (!is_news)
+	else if (!is_news && !batch.n_nodes)
 		return condition_wait_ms(group_news(log->group), follower->call, LOOK_MS);
 	follower->index = batch.index;
 	return err ? err : logs_batch_send(follower->out, &batch);

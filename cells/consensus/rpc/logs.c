@@ -27,11 +27,15 @@ static int lead_register(struct consensus *consensus, struct cell_call *call, co
 }
 
 static int route_register(struct consensus *consensus, struct cell_call *call,
-			  const struct consensus_listing *in, struct consensus_listed *out)
+			  const struct consensus_listing *in, struct consensus_listed *out,
+			  bool is_forwarded)
 {
-	const struct route route = { &consensus_leader_service, "Register", lead_register,
+	const struct route route = { &consensus_leader_service,
+				     "Register",
+				     lead_register,
 				     .group = consensus->catalog.group,
-				     .is_change = in->drop != 0 };
+				     .is_change = in->drop != 0,
+				     .is_own = !is_forwarded };
 
 	return route_call(consensus, call, &route, in, out);
 }
@@ -41,21 +45,19 @@ int rpc_register(struct cell_call *call, void *self, const struct consensus_list
 {
 	int err = members_check_fellow(call);
 
-	return err ? err : route_register(self, call, in, out);
+	return err ? err : route_register(self, call, in, out, true);
 }
 
-/* Create the log NAME ("" = none), or drop one; then this member's catalog is up to date. */
-static int update_catalog(struct consensus *consensus, struct cell_call *call,
-			  const char *name, uint64_t drop)
+int rpc_update_catalog(struct consensus *consensus, struct cell_call *call,
+		       const struct consensus_listing *listing)
 {
-	const struct consensus_listing listing = { .owner = cell_call_peer(call)->cell,
-						   .name = name,
-						   .drop = drop };
+	static const struct consensus_listing none = { .owner = "", .name = "" };
 	struct consensus_listed listed = { 0 };
 	int err = check_member(consensus, call);
 
 	if (!err)
-		err = route_register(consensus, call, &listing, &listed);
+		err = route_register(consensus, call, listing ? listing : &none, &listed,
+				     false);
 	return err ? err : catalog_await(&consensus->catalog, call, listed.index);
 }
 
@@ -73,7 +75,7 @@ int rpc_find_log(struct consensus *consensus, struct cell_call *call, uint64_t n
 	if (err && members_is_fellow(call))
 		return cell_refuse(call, CELL_ABORTED, "%s does not lead", consensus->node);
 	if (!err && consensus->catalog.settled < catalog_index_of(number))
-		err = update_catalog(consensus, call, "", 0);
+		err = rpc_update_catalog(consensus, call, NULL);
 	if (err)
 		return err;
 	log = catalog_find(&consensus->catalog, number);
@@ -86,32 +88,14 @@ int rpc_find_log(struct consensus *consensus, struct cell_call *call, uint64_t n
 	return 0;
 }
 
-static int open_log(struct cell_call *call, void *self, const struct logs_name *in,
-		    struct logs_log *out)
-{
-	struct consensus *consensus = self;
-	const struct named_log *log;
-	int err = catalog_check_name(in->name, cell_error_slot(call));
-
-	if (!err)
-		err = update_catalog(consensus, call, in->name, 0);
-	if (err)
-		return err;
-	log = catalog_find_name(&consensus->catalog, cell_call_peer(call)->cell, in->name);
-	if (!log)
-		return cell_refuse(call, CELL_ABORTED, "the log '%s' was dropped just now",
-				   in->name);
-	out->log = log->number;
-	return 0;
-}
-
 static int drop(struct cell_call *call, void *self, const struct logs_log *in,
 		struct logs_done *)
 {
+	const struct consensus_listing listing = { .owner = "", .name = "", .drop = in->log };
 	struct named_log *log;
 	int err = rpc_find_log(self, call, in->log, cell_call_peer(call)->is_owner, &log);
 
-	return err ? err : update_catalog(self, call, "", in->log);
+	return err ? err : rpc_update_catalog(self, call, &listing);
 }
 
 static struct logs_log_status status_of(const struct named_log *log)
@@ -124,7 +108,8 @@ static struct logs_log_status status_of(const struct named_log *log)
 					  .leader = group_leader_node(log->group),
 					  .first = entries->first(entries->self),
 					  .committed = group_applied(log->group),
-					  .followed = log->n_followers > 0 };
+					  .followed = log->n_followers > 0,
+					  .is_here = true };
 
 	for (size_t i = 0; i < members.n_members; i++)
 		status.voters += members.members[i].votes;
@@ -137,17 +122,26 @@ static int list(struct cell_call *call, void *self, const struct logs_list_reque
 	const struct catalog *catalog = &((struct consensus *)self)->catalog;
 	const struct named_log *log;
 	struct logs_log_status *logs;
-	int err = update_catalog(self, call, "", 0);
+	int err = rpc_update_catalog(self, call, NULL);
 
 	if (err && (err != CELL_ABORTED || !catalog->settled))
 		return err;
 	logs = cell_arena_calloc(cell_arena(call), catalog->by_number.n + 1, sizeof *logs);
 	if (!logs)
 		return no_memory(cell_error_slot(call), "a list of logs");
-	list_walk(log, &catalog->logs, struct named_log, node)
-		if (log->group && !log->is_dropped &&
-		    (is_own(call, log) || cell_call_peer(call)->is_owner))
-			logs[out->n_logs++] = status_of(log);
+	list_walk(log, &catalog->logs, struct named_log, node) {
+		struct logs_log_status *status = &logs[out->n_logs];
+
+		if (!log->group || log->is_dropped ||
+		    !(is_own(call, log) || cell_call_peer(call)->is_owner))
+			continue;
+		*status = status_of(log);
+		err = catalog_list_nodes(catalog, log, call, &status->nodes,
+					 &status->n_nodes);
+		if (err)
+			return err;
+		out->n_logs++;
+	}
 	out->logs = logs;
 	return 0;
 }
@@ -214,6 +208,15 @@ static int lead(struct cell_call *call, void *self, const struct logs_log *in,
 	out->last = last_of(log);
 	log->lead_instance = cell_call_peer(call)->instance;
 	return 0;
+}
+
+static int hand_over(struct cell_call *call, void *self, const struct logs_log *in,
+		     struct logs_done *)
+{
+	struct named_log *log;
+	int err = rpc_find_log(self, call, in->log, false, &log);
+
+	return err || !group_leads(log->group) ? err : group_transfer(log->group, call, 0);
 }
 
 static int check_proposal(const struct named_log *log, struct cell_call *call,
@@ -296,9 +299,12 @@ static int release(struct cell_call *call, void *self, const struct logs_positio
 }
 
 const struct logs_handlers rpc_logs_handlers = {
-	.open = open_log,
+	.open = rpc_open,
+	.locate = rpc_locate,
+	.find = rpc_find,
 	.follow = rpc_follow,
 	.lead = lead,
+	.hand_over = hand_over,
 	.append = append,
 	.barrier = barrier,
 	.release = release,

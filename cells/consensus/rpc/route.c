@@ -62,8 +62,8 @@ static bool has_leader(const struct consensus *consensus, const struct group *gr
 	return leads(consensus, group) || (*node && strcmp(node, consensus->node) != 0);
 }
 
-static int await_leader(struct consensus *consensus, struct group *group,
-			struct cell_call *call)
+int route_await_leader(struct consensus *consensus, struct group *group,
+		       struct cell_call *call)
 {
 	struct cell_call *limited =
 		cell_within_ms(call, PATIENCE * consensus->conf.election_ms);
@@ -82,16 +82,16 @@ static int await_leader(struct consensus *consensus, struct group *group,
 }
 
 static int find(struct consensus *consensus, struct group *group, struct cell_call *call,
-		struct cell_call **ret_to)
+		bool may_forward, struct cell_call **ret_to)
 {
 	int err;
 
 	*ret_to = NULL;
 	if (leads(consensus, group))
 		return 0;
-	if (members_is_fellow(call))
+	if (!may_forward)
 		return refuse_follower(consensus, call);
-	err = await_leader(consensus, group, call);
+	err = route_await_leader(consensus, group, call);
 	if (!err && !leads(consensus, group))
 		*ret_to = peers_call(call, leader_of(consensus, group));
 	return err;
@@ -99,7 +99,7 @@ static int find(struct consensus *consensus, struct group *group, struct cell_ca
 
 int route_find(struct consensus *consensus, struct cell_call *call, struct cell_call **ret_to)
 {
-	return find(consensus, NULL, call, ret_to);
+	return find(consensus, NULL, call, !members_is_fellow(call), ret_to);
 }
 
 /* ---- forwarding ---- */
@@ -205,16 +205,16 @@ static int try_all(struct attempt *attempt)
 	struct consensus *consensus = attempt->consensus;
 	struct cell_call *call = attempt->call, *to;
 	struct cell_arena_mark mark = cell_mark(call);
+	bool may_forward = attempt->route->is_own || !members_is_fellow(call);
 	uint64_t until_ms = 0;
 
 	for (uint64_t pause_ms = AGAIN_MS;; pause_ms *= pause_ms < AGAIN_MAX_MS ? 2 : 1) {
-		int err = find(consensus, attempt->route->group, call, &to);
+		int err = find(consensus, attempt->route->group, call, may_forward, &to);
 
 		if (err)
 			return err;
 		err = try_once(attempt, to);
-		if ((err != CELL_ABORTED && err != CELL_UNAVAILABLE) ||
-		    members_is_fellow(call))
+		if ((err != CELL_ABORTED && err != CELL_UNAVAILABLE) || !may_forward)
 			return err;
 		if (!until_ms)
 			until_ms = clock_ms(CLOCK_MONOTONIC) +

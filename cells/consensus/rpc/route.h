@@ -21,6 +21,9 @@ struct route {
 	int done_status;
 	/* A new leader is its result, and no reason to give up on the old one's answer. */
 	bool changes_leader;
+	/* It is this member's own call: it is forwarded also while it serves another member.
+	 */
+	bool is_own;
 };
 
 /* Returns the statuses that the head of proto/kv.proto describes. */
@@ -33,6 +36,10 @@ int route_call(struct consensus *consensus, struct cell_call *call, const struct
  */
 int route_find(struct consensus *consensus, struct cell_call *call,
 	       struct cell_call **ret_to);
+
+/* Wait until GROUP has a leader in reach; NULL = the store's. CELL_ABORTED: it has none. */
+int route_await_leader(struct consensus *consensus, struct group *group,
+		       struct cell_call *call);
 
 /* What NODE says of itself. Waits a second at most. */
 int route_ask(struct cell_call *call, const char *node,

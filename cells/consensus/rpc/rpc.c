@@ -19,6 +19,16 @@ int rpc_end_stream(struct cell_call *call, int err)
 		       : err;
 }
 
+int rpc_advise_upgrade(struct cell_call *call, int err)
+{
+	if (err != CELL_UNIMPLEMENTED)
+		return err;
+	return cell_refuse(
+		call, CELL_FAILED_PRECONDITION,
+		"the leader of the consensus cluster runs an older release: upgrade "
+		"Cell on all members (cell consensus members lists them)");
+}
+
 static int audit(struct cell_call *call, void *self, const struct consensus_report *in,
 		 struct consensus_verdict *out)
 {
@@ -32,7 +42,10 @@ static int audit(struct cell_call *call, void *self, const struct consensus_repo
 int rpc_serve(struct consensus *consensus)
 {
 	static const struct consensus_leader_handlers leader_handlers = {
-		.audit = audit, .register_ = rpc_register, .yield = rpc_yield
+		.audit = audit,
+		.register_ = rpc_register,
+		.yield = rpc_yield,
+		.seek = rpc_seek
 	};
 	struct cell_call *call = consensus->call;
 	int err = cell_serve(call, &kv_key_value_service, &rpc_key_value_handlers, consensus);

@@ -24,7 +24,22 @@ int rpc_end_stream(struct cell_call *call, int err);
 int rpc_find_log(struct consensus *consensus, struct cell_call *call, uint64_t number,
 		 bool may_be_foreign, struct named_log **ret_log);
 
+/* Carry out LISTING, which may be NULL; then this member's catalog is up to date. */
+int rpc_update_catalog(struct consensus *consensus, struct cell_call *call,
+		       const struct consensus_listing *listing);
+
+/* ERR; but if a leader lacks the method that was called, an error that says what to do. */
+int rpc_advise_upgrade(struct cell_call *call, int err);
+
 /* Handlers whose table is in another file. */
+int rpc_open(struct cell_call *call, void *self, const struct logs_name *in,
+	     struct logs_log *out);
+int rpc_locate(struct cell_call *call, void *self, const struct logs_name *in,
+	       struct logs_location *out);
+int rpc_find(struct cell_call *call, void *self, const struct logs_name *in,
+	     struct logs_location *out);
+int rpc_seek(struct cell_call *call, void *self, const struct consensus_search *in,
+	     struct logs_location *out);
 int rpc_register(struct cell_call *call, void *self, const struct consensus_listing *in,
 		 struct consensus_listed *out);
 int rpc_yield(struct cell_call *call, void *self, const struct consensus_claim *in,
