@@ -57,6 +57,7 @@ node_up() {
 		# Whoever tries this owns them all, and sits on the first.
 		[ "$1" -eq 1 ] || printf '%s = node1\n' observers deployers >>"$conf"
 	fi
+	grep -q '^replicas' "$conf" || echo 'replicas = *' >>"$conf"
 	on "$1" -q up
 }
 

@@ -9,6 +9,7 @@
 #include "macros.h"
 
 #include <cell/cell.h>
+#include <cell/internal/node.h>
 #include <cell/internal/state.h>
 
 int main(void)
@@ -24,6 +25,7 @@ int main(void)
 		err = cell_refuse(call, CELL_FAILED_PRECONDITION,
 				  "no state directory: celldb is started by cellcore (cell run celldb)");
 	cell_limit_large(call, CELLDB_LARGE_BYTES);
+	cell_confine_fellows(call);
 	if (!err)
 		err = cell_serve(call, &table_tables_service, &celldb_tables_handlers, db);
 	if (!err)

@@ -3,3 +3,4 @@ celldb_VERBS := db
 celldb_CMD_LIBS := $(STORE_LIBS)
 # These files start threads or read clocks.
 celldb_IMPURE := rpc/admin engine/group_commit celldb rpc/tools rpc/in_doubt
+celldb_IMPURE += peers

@@ -4,6 +4,7 @@
 
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/text.h>
 #include <string.h>
 
 #include <ops.cell.h>
@@ -84,7 +85,8 @@ static uint8_t channel_of(const char *package)
 		return CELL_CHANNEL_OPS;
 	if (strcmp(package, "cell.macro.v1") == 0)
 		return CELL_CHANNEL_MACRO;
-	if (strcmp(package, "cell.consensus.v1") == 0)
+	if (strcmp(package, "cell.consensus.v1") == 0 ||
+	    starts_with(package, "cell.replica."))
 		return CELL_CHANNEL_CONSENSUS;
 	return CELL_CHANNEL_APP;
 }

@@ -7,6 +7,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
+#include <cell/internal/text.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -80,9 +81,9 @@ struct job {
 /* What every cell answers has a channel of its own, and so has Raft. */
 static uint8_t channel(const struct job *job)
 {
-	static const char raft[] = "cell.consensus.v1.";
+	const char *name = job->method->full_name;
 
-	if (strncmp(job->method->full_name, raft, sizeof raft - 1) == 0)
+	if (starts_with(name, "cell.consensus.v1.") || starts_with(name, "cell.replica."))
 		return CELL_CHANNEL_CONSENSUS;
 	return job->method->service->is_common ? CELL_CHANNEL_OPS : CELL_CHANNEL_APP;
 }

@@ -35,6 +35,7 @@ struct settings {
 	char passive[SETTINGS_LIST_MAX];   /* cells that only the owner starts here */
 	char observers[SETTINGS_LIST_MAX]; /* nodes that may read logs and watch calls */
 	char deployers[SETTINGS_LIST_MAX]; /* nodes whose bundles run here; "" = this one */
+	char replicas[SETTINGS_LIST_MAX];  /* nodes that share its replicated tables */
 	char labels[SETTINGS_LIST_MAX];    /* KEY=VALUE words, for placing cells */
 	char cells[8 * SETTINGS_LIST_MAX]; /* folders of manifests, colon-separated */
 	char overrides[SETTINGS_LIST_MAX]; /* the folder of node.conf, with NAME.cell.d */

@@ -90,6 +90,11 @@ static int set_nodes(struct parse *parse, void *member, const char *value)
 	return set_list(parse, member, value);
 }
 
+static int set_nodes_or_all(struct parse *parse, void *member, const char *value)
+{
+	return (strcmp(value, "*") == 0 ? set_list : set_nodes)(parse, member, value);
+}
+
 static int set_folders(struct parse *parse, void *member, const char *value)
 {
 	if (strlen(value) >= sizeof parse->conf->cells)
@@ -162,6 +167,7 @@ static const struct key node_keys[] = {
 	{ "passive", offsetof(struct settings, passive), set_list },
 	{ "observers", offsetof(struct settings, observers), set_list },
 	{ "deployers", offsetof(struct settings, deployers), set_nodes },
+	{ "replicas", offsetof(struct settings, replicas), set_nodes_or_all },
 	{ "labels", offsetof(struct settings, labels), set_labels },
 	{ "sandbox", offsetof(struct settings, is_sandboxed), set_sandbox },
 };

@@ -334,32 +334,64 @@ static uint64_t memory_free_bytes(void)
 	return at ? strtoull(at + strlen(key), NULL, 10) * 1024 : 0;
 }
 
-static int order_get_deployers(struct order_call *call)
+/* A list of node.conf as the file is now, so that a new line needs no reload. */
+struct node_list {
+	const char **nodes; /* with room for one, if it is empty */
+	size_t n;
+	const char *conf; /* the file's path */
+};
+
+/* OFFSET is that of the list in struct settings. */
+static int node_list_read(struct order_call *call, size_t offset, struct node_list *ret)
 {
 	struct cell_arena *arena = &call->daemon->arena;
-	const struct settings *conf = &call->daemon->conf;
+	struct launch *launch = launch_of(call->daemon);
 	const char **nodes = cell_arena_calloc(arena, SETTINGS_LIST_MAX / 2, sizeof *nodes);
 	struct inifile_warning warning;
 	struct cell_error why;
 	struct settings fresh;
-	/* As the file is now, so that a new line needs no reload. */
-	bool is_read = launch_conf_read(launch_of(call->daemon), &fresh, &warning, &why) == 0;
-	char *rest = cell_arena_strdup(arena, is_read ? fresh.deployers : conf->deployers),
-	     *word;
+	bool is_read = launch_conf_read(launch, &fresh, &warning, &why) == 0;
+	const struct settings *conf = is_read ? &fresh : &call->daemon->conf;
+	char *rest = cell_arena_strdup(arena, (const char *)conf + offset), *word;
 	char *usual = cell_arena_alloc(arena, RUNDIR_PATH_MAX);
-	struct core_deployers *out = call->out;
+	size_t n = 0;
 
 	if (!nodes || !rest || !usual)
-		return cell_fail(call->err, -ENOMEM, "listing deployers");
+		return cell_fail(call->err, -ENOMEM, "listing nodes");
 	while ((word = strsep(&rest, SETTINGS_BLANKS)))
 		if (*word)
-			nodes[out->n_nodes++] = word;
-	if (out->n_nodes == 0)
-		nodes[out->n_nodes++] = conf->node;
-	out->nodes = nodes;
-	out->conf = launch_conf_path(launch_of(call->daemon), usual);
+			nodes[n++] = word;
+	*ret = (struct node_list){ nodes, n, launch_conf_path(launch, usual) };
+	return 0;
+}
+
+static int order_get_deployers(struct order_call *call)
+{
+	struct core_deployers *out = call->out;
+	struct node_list list = { 0 };
+	int r = node_list_read(call, offsetof(struct settings, deployers), &list);
+
+	if (r < 0 || !list.nodes)
+		return r;
+	if (list.n == 0)
+		list.nodes[list.n++] = call->daemon->conf.node;
+	out->nodes = list.nodes;
+	out->n_nodes = list.n;
+	out->conf = list.conf;
 	out->memory_free_bytes = memory_free_bytes();
 	return 0;
+}
+
+static int order_get_replicas(struct order_call *call)
+{
+	struct core_replicas *out = call->out;
+	struct node_list list = { 0 };
+	int r = node_list_read(call, offsetof(struct settings, replicas), &list);
+
+	out->nodes = list.nodes;
+	out->n_nodes = list.n;
+	out->conf = list.conf;
+	return r;
 }
 
 static void status_fill(struct daemon *daemon, struct core_node_status *status)
@@ -424,6 +456,7 @@ const struct order launch_orders[] = {
 	{ "SetDeployment", order_set_deployment, ORDER_RESOLVER },
 	{ "GetDeployment", order_get_deployment, ORDER_WELCOME },
 	{ "GetDeployers", order_get_deployers, ORDER_WELCOME },
+	{ "GetReplicas", order_get_replicas, ORDER_WELCOME },
 	{ "Status", order_status, ORDER_WELCOME },
 	{ "Upgrade", order_upgrade, ORDER_OWNER },
 	{ .name = NULL },

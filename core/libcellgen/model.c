@@ -173,7 +173,8 @@ uint8_t gen_package_channel(const char *package)
 		return CELL_CHANNEL_OPS;
 	if (!strcmp(package, "cell.macro.v1"))
 		return CELL_CHANNEL_MACRO;
-	if (!strcmp(package, "cell.consensus.v1"))
+	if (!strcmp(package, "cell.consensus.v1") ||
+	    !strncmp(package, "cell.replica.", strlen("cell.replica.")))
 		return CELL_CHANNEL_CONSENSUS;
 	return CELL_CHANNEL_APP;
 }

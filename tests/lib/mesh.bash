@@ -66,6 +66,16 @@ mesh_up() {
 	done
 }
 
+# mesh_replicas I J...: node I shares its replicated tables with these nodes, and no others.
+# For all nodes from the start: mesh_start N "replicas = *"
+mesh_replicas() {
+	local file=${home[$1]}/run/node.conf j names=
+	for j in "${@:2}"; do
+		names+=" ${name[j]}"
+	done
+	sed -i "/^replicas/d; /^\[node\]/a replicas =$names" "$file"
+}
+
 # mesh_down I: end node I in order. mesh_kill I: kill -9 of all its processes. Its folders stay.
 mesh_down() {
 	kill "${cores[$1]}"

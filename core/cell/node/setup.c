@@ -43,6 +43,8 @@ static const char conf_text[] =
 	"; observers = node2\n"
 	"; nodes whose `cell deploy` may put programs on this node; without it, only this one\n"
 	"; deployers = node1\n"
+	"; nodes that share replicated tables with this one: their owners can read and write them\n"
+	"; replicas = node1 node2 node3\n"
 	"; what to say of this node to those who place cells\n"
 	"; labels = zone=a disk=fast\n"
 	"; bwrap, or none: cells then run without protection from them\n"

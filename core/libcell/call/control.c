@@ -13,6 +13,7 @@
 #include <cell/cell.h>
 #include <cell/defaults.h>
 #include <cell/internal/manifest.h>
+#include <cell/internal/node.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <stdatomic.h>
@@ -657,6 +658,12 @@ static size_t take_fds(struct cell_call *call, int *fds)
 	return n;
 }
 
+void cell_confine_fellows(struct cell_call *call)
+{
+	if (call->root->rt)
+		call->root->rt->confines_fellows = true;
+}
+
 static int introduce(struct cell_call *call, void *self, const struct core_introduction *in)
 {
 	struct runtime *rt = self;
@@ -677,6 +684,11 @@ static int introduce(struct cell_call *call, void *self, const struct core_intro
 		return r;
 	}
 	conn->speaks_for = in->peer && in->peer->speaks_for;
+	if (rt->confines_fellows && peer.is_outside && strcmp(peer.cell, rt->cell) == 0 &&
+	    strcmp(peer.node, rt->node) != 0) {
+		conn->channels[0] &= 1u << CELL_CHANNEL_CONSENSUS;
+		conn->channels[1] = conn->channels[2] = conn->channels[3] = 0;
+	}
 	conn->is_movable = in->movable;
 	conn->fresh_ns = clock_fast_ns();
 	if (rt->is_draining)

@@ -154,6 +154,7 @@ struct runtime {
 	bool clients_have_heard; /* at the last look */
 	bool refuses_calls;      /* drain.c */
 	bool has_no_grace;
+	bool confines_fellows;
 	uint64_t refuses_at_ns;
 	struct wheel_timer look_timer;
 	bool must_stop;         /* drained, or forced */

@@ -348,7 +348,8 @@ static int refuse_channel(const struct connection *conn, unsigned channel,
 	const char *cell = conn->peer_cell, *node = conn->peer_node, *here = conn->rt->cell;
 
 	/* Who was let look at this cell, and may not call it. */
-	if (channel == CELL_CHANNEL_APP && *node && strcmp(node, conn->rt->node) != 0)
+	if (channel == CELL_CHANNEL_APP && *node && strcmp(node, conn->rt->node) != 0 &&
+	    !(conn->rt->confines_fellows && strcmp(cell, here) == 0))
 		return cell_fail(
 			why, CELL_PERMISSION_DENIED,
 			"%s.cell does not serve %s of node %s; add \"remote = %s/%s\" "

@@ -24,6 +24,12 @@ void cell_before_drain(struct cell_call *call, void (*fn)(struct cell_call *, vo
 void cell_drain_without_grace(struct cell_call *call);
 
 /*
+ * Instances of this cell on other nodes get only the channel `consensus`. Otherwise a line
+ * `remote =` in the manifest opens every channel to them. Call it before cell_loop_run().
+ */
+void cell_confine_fellows(struct cell_call *call);
+
+/*
  * Work in batches. A batch ends when no handler is ready to run, or after 64 frames. Then FN
  * runs, and what the handlers have sent is published with one system call for each peer. FN
  * must not wait; it returns whether it has more to do. For cells whose handlers are short.
