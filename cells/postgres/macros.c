@@ -13,6 +13,7 @@ static const struct cell_macro_argument table_arguments[] = {
 	  .doc = "Its PostgreSQL schema. Default: \"public\"." },
 	TABLE_SHARED_ARGUMENT,
 	TABLE_PREFIX_ARGUMENT,
+	TABLE_MODE_ARGUMENTS,
 	{ 0 },
 };
 
@@ -112,6 +113,7 @@ int macros_provide(struct cell_call *call, struct postgres *postgres)
 	postgres->provider = (struct table_provider){
 		.ns = "postgres",
 		.cell = "postgres",
+		.no_modes = POSTGRES_NO_MODES,
 		.live = postgres_live,
 		.past = postgres_past,
 		.native = native_read,

@@ -3,6 +3,10 @@
 
 #include "postgres.h"
 
+/* The way out for who asks for a replicated table. */
+#define POSTGRES_NO_MODES                                                                    \
+	"leave it out, and let all nodes use one PostgreSQL cluster; or use db::, see db-macros(7)"
+
 /* --- macros/native.c: varchar, uuid, timestamptz and so on, at members ------ */
 
 int native_read(struct cell_macro_work *work, const struct macro_member *member,

@@ -1,6 +1,8 @@
 #include "declare.h"
 
 #include "../provider/macro_work.h"
+#include "mode_check.h"
+#include "schema_check.h"
 
 #include <cell/cell.h>
 #include <cell/internal/table/former.h>
@@ -111,7 +113,7 @@ static int check(struct read *read, const uint8_t *body, size_t len, uint64_t *r
 {
 	struct cell_error err = { .code = 0 };
 	struct schema *schema;
-	int r = schema_new(&schema, body, len, &err);
+	int r = schema_read(&schema, body, len, &err);
 
 	if (r == -ENOMEM) {
 		read->work->is_out_of_memory = true;
@@ -120,8 +122,9 @@ static int check(struct read *read, const uint8_t *body, size_t len, uint64_t *r
 	if (r < 0)
 		return refuse(read, err.text);
 	*ret_version = schema->version;
+	r = mode_check(schema, read_mode_fault, read) ? CELL_INVALID_ARGUMENT : 0;
 	schema_free(schema);
-	return 0;
+	return r;
 }
 
 int declared_make(struct read *read, struct declared *ret)
@@ -146,6 +149,11 @@ int declared_make(struct read *read, struct declared *ret)
 	    (*read->renamed_from &&
 	     !former_name_set(&table, read->renamed_from,
 			      cell_arena(cell_macro_call(read->work)))))
+		return -ENOMEM;
+	if (read->mode != TABLE_LOCAL &&
+	    !table_mode_set(&table, read->mode,
+			    read->columns[read->shard_column].column.number, read->regions,
+			    cell_arena(cell_macro_call(read->work))))
 		return -ENOMEM;
 	body = read_take(read, table_table_type.bound(&table), 1);
 	if (!body)

@@ -9,9 +9,11 @@
 #define ON_MEMBER BIT(MACRO_PLACE_MEMBER)
 #define ON_STRUCT BIT(MACRO_PLACE_STRUCT)
 
-static const struct cell_macro_argument table_arguments[] = {
-	TABLE_NAME_ARGUMENT, TABLE_SHARED_ARGUMENT, TABLE_PREFIX_ARGUMENT, { 0 }
-};
+static const struct cell_macro_argument table_arguments[] = { TABLE_NAME_ARGUMENT,
+							      TABLE_SHARED_ARGUMENT,
+							      TABLE_PREFIX_ARGUMENT,
+							      TABLE_MODE_ARGUMENTS,
+							      { 0 } };
 static const struct cell_macro_argument ref_arguments[] = {
 	{ .name = "table",
 	  .kind = MACRO_VALUE_KIND_STRING,
@@ -51,6 +53,16 @@ static const struct cell_macro_argument persist_arguments[] = {
 	  .kind = MACRO_VALUE_KIND_STRING,
 	  .is_positional = true,
 	  .doc = "The name of its table. Default: the struct's tag." },
+	TABLE_MODE_ARGUMENTS,
+	{ 0 }
+};
+static const struct cell_macro_argument merge_arguments[] = {
+	{ .name = "rule",
+	  .kind = MACRO_VALUE_KIND_ANY,
+	  .is_positional = true,
+	  .is_required = true,
+	  .choices = (const char *const[]){ "newest", "sum", "max", NULL },
+	  .doc = "The latest write wins, all changes add up, or the greatest value wins." },
 	{ 0 }
 };
 static const struct cell_macro_argument crud_arguments[] = {
@@ -129,6 +141,11 @@ static const struct cell_macro macros[] = {
 	  .places = ON_MEMBER,
 	  .plan = macro_part_plan,
 	  .doc = "Encrypts the column with the database cell's key. It cannot be indexed." },
+	{ .name = "merge",
+	  .places = ON_MEMBER,
+	  .arguments = merge_arguments,
+	  .plan = macro_part_plan,
+	  .doc = "How a gossip table of db:: joins the writes of several nodes: newest, sum or max." },
 	{ .name = "renamed",
 	  .places = ON_MEMBER | ON_STRUCT | BIT(MACRO_PLACE_ENUMERATOR),
 	  .arguments = renamed_arguments,

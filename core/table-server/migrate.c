@@ -1,5 +1,6 @@
 /* What would have to be done. */
 #include <cell/internal/table/migrate.h>
+#include <cell/internal/table/mode.h>
 #include <cell/internal/text.h>
 
 #include <errno.h>
@@ -124,7 +125,7 @@ static bool is_retyped(const struct table_column *before, const struct table_col
 {
 	return before->type != after->type || before->repeated != after->repeated ||
 	       before->length != after->length || before->fixed != after->fixed ||
-	       strcmp(before->native, after->native) != 0;
+	       strcmp(table_native_type(before), table_native_type(after)) != 0;
 }
 
 static const struct table_enum_value *value_named(const struct table_column *column,
@@ -138,7 +139,7 @@ static const struct table_enum_value *value_named(const struct table_column *col
 
 bool migration_has_labels(const struct table_column *column)
 {
-	return column->type == TABLE_COLUMN_TYPE_ENUM && *column->native &&
+	return column->type == TABLE_COLUMN_TYPE_ENUM && *table_native_type(column) &&
 	       !column->encrypted && strcmp(column->native, "smallint") != 0 &&
 	       strcmp(column->native, "integer") != 0;
 }
@@ -217,6 +218,9 @@ static void plan_column(struct planning *p, int i)
 	if (strcmp(before->name, after->name) != 0)
 		add_column_step(p, MIGRATION_RENAME_COLUMN, MIGRATION_COUNT_NOTHING, i, "renamed");
 	plan_type(p, i);
+	if (table_merge_of(before) != table_merge_of(after))
+		add_column_step(p, MIGRATION_CHANGE_MERGE, MIGRATION_COUNT_NOTHING, i,
+				"merge");
 	if (before->encrypted != after->encrypted)
 		add_column_step(p, MIGRATION_SET_ENCRYPTED, MIGRATION_COUNT_NOTHING, i, "encrypted");
 	if (strcmp(before->fallback, after->fallback) != 0 || before->serial != after->serial)
@@ -298,8 +302,19 @@ static void plan_drop_indexes(struct planning *p)
 			(void)add(p, MIGRATION_DROP_INDEX, MIGRATION_COUNT_NOTHING, (int)i, -1);
 }
 
+static void plan_shard_key(struct planning *p)
+{
+	int before = schema_column_by_number(p->before, table_shard_column(p->before->told));
+	int after = schema_column_by_number(p->after, table_shard_column(p->after->told));
+
+	if (before >= 0 && after >= 0 && p->was[after] != before)
+		(void)add(p, MIGRATION_CHANGE_SHARD_KEY, MIGRATION_COUNT_NOTHING, before,
+			  after);
+}
+
 static void plan_keys(struct planning *p)
 {
+	plan_shard_key(p);
 	if (!same_key(p, &p->before->keys[0], &p->after->keys[0]))
 		blame_key(p, add(p, MIGRATION_CHANGE_KEY, MIGRATION_COUNT_ROWS, 0, 0), "key");
 	for (size_t i = 1; i < p->after->n_keys; i++) {
@@ -393,13 +408,13 @@ static void plan_references(struct planning *p)
 /* --- all of it ------------------------------------------------------------------------------------- */
 
 /* Steps of one column of AFTER at most: one of each kind but the last. */
-#define COLUMN_STEPS_MAX 9
+#define COLUMN_STEPS_MAX 10
 
 static size_t steps_max(const struct schema *before, const struct schema *after)
 {
-	return 2 + before->n_columns + COLUMN_STEPS_MAX * after->n_columns + before->n_keys +
-	       after->n_keys + before->n_checks + after->n_checks + before->told->n_references +
-	       after->told->n_references;
+	return 3 + before->n_columns + COLUMN_STEPS_MAX * after->n_columns + before->n_keys +
+	       after->n_keys + before->n_checks + after->n_checks +
+	       before->told->n_references + after->told->n_references;
 }
 
 int migration_plan(struct migration *ret, const struct schema *before,

@@ -1,6 +1,7 @@
 /* Whether a program of an older version may go on. */
 #include <cell/internal/table/migrate.h>
 
+#include <cell/internal/table/mode.h>
 #include <string.h>
 
 #include "types.h"
@@ -62,6 +63,10 @@ static int check_column(const struct schema *now_schema, const struct table_colu
 	if (old->nullable && !now->told->nullable && !now->told->repeated && !now->computed &&
 	    now->fallback == SCHEMA_FALLBACK_NONE)
 		return REFUSE("%s.%s as nullable, which it no longer is", table, old->name);
+	if (table_merge_of(old) != table_merge_of(now->told))
+		return REFUSE("%s.%s merged by %s, which is merged by %s now", table,
+			      old->name, table_merge_name(table_merge_of(old)),
+			      table_merge_name(table_merge_of(now->told)));
 	if (old->serial && !now->told->serial)
 		return REFUSE("%s.%s, which is no longer serial", table, old->name);
 	return 0;
@@ -114,10 +119,22 @@ static int check_keys(const struct schema *old, const struct schema *now, struct
 	return 0;
 }
 
+static int check_mode(const struct table_table *old, const struct table_table *now,
+		      struct cell_error *err)
+{
+	if (table_mode_of(old) != table_mode_of(now))
+		return REFUSE("%s as a %s table, which is %s now", now->name,
+			      table_mode_name(table_mode_of(old)),
+			      table_mode_name(table_mode_of(now)));
+	if (table_shard_column(old) != table_shard_column(now))
+		return REFUSE("another shard key of %s", now->name);
+	return 0;
+}
+
 static int check_all(const struct schema *old, const struct schema *now,
 		     const char **ret_member, struct cell_error *err)
 {
-	int r = 0;
+	int r = check_mode(old->told, now->told, err);
 
 	*ret_member = "";
 	for (size_t i = 0; r == 0 && i < old->n_columns; i++) {

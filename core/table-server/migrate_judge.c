@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include <cell/internal/table/migrate.h>
+#include <cell/internal/table/mode.h>
 
 #include "types.h"
 
@@ -123,10 +124,11 @@ static bool judge_dropped(struct judging *j, const struct migration_step *step)
 
 static void print_type(char *text, size_t size, const struct table_column *column)
 {
-	const char *name = column->native[0] ? column->native : type_of(column->type)->name;
+	const char *native = table_native_type(column);
+	const char *name = *native ? native : type_of(column->type)->name;
 	const char *list = column->repeated ? "list of " : "";
 
-	if (column->length && !column->native[0])
+	if (column->length && !*native)
 		(void)snprintf(text, size, "%s%s of %s%u byte%s", list, name,
 			       column->fixed ? "" : "at most ", column->length,
 			       column->length == 1 ? "" : "s");
@@ -298,6 +300,30 @@ static bool judge_key(struct judging *j, const struct migration_step *step)
 	return false;
 }
 
+static bool judge_merge(struct judging *j, const struct migration_step *step)
+{
+	const char *was = table_merge_name(table_merge_of(before_column(j, step)));
+
+	SAY(j->text,
+	    "'%s' is merged by %s, and cannot change to %s: the nodes would disagree",
+	    after_column(j, step)->name, was,
+	    table_merge_name(table_merge_of(after_column(j, step))));
+	SAY(j->note, "keep [[%s::merge(%s)]], and add a member of another name", j->ns, was);
+	return false;
+}
+
+static bool judge_shard_key(struct judging *j, const struct migration_step *step)
+{
+	const char *was = before_column(j, step)->name;
+
+	SAY(j->text,
+	    "the shard key of %s is '%s', and cannot become '%s': rows never change "
+	    "their shard",
+	    j->migration->after->told->name, was, after_column(j, step)->name);
+	SAY(j->note, "keep key = %s, or make a table of another name and copy the rows", was);
+	return false;
+}
+
 /* --- all ---------------------------------------------------------------------------------------------- */
 
 static bool judge(struct judging *j, const struct migration_step *step)
@@ -311,6 +337,8 @@ static bool judge(struct judging *j, const struct migration_step *step)
 	case MIGRATION_ADD_INDEX: return judge_index(j, step);
 	case MIGRATION_ADD_CHECK: return judge_check(j, step);
 	case MIGRATION_ADD_REFERENCE: return judge_reference(j, step);
+	case MIGRATION_CHANGE_MERGE: return judge_merge(j, step);
+	case MIGRATION_CHANGE_SHARD_KEY: return judge_shard_key(j, step);
 	case MIGRATION_CHANGE_KEY: return judge_key(j, step);
 	case MIGRATION_RENUMBER_COLUMN: return judge_renumbered(j, step);
 	case MIGRATION_CREATE:

@@ -410,6 +410,8 @@ int read_declaration(struct read *ret, struct cell_macro_work *work,
 	read_keys(ret);
 	if (!ret->is_wrong)
 		read_rules(ret);
+	if (!ret->is_wrong)
+		read_mode(ret);
 	return finish(ret);
 }
 

@@ -5,6 +5,9 @@
 #pragma once
 
 #include <cell/internal/table/macros.h>
+#include <cell/internal/table/mode.h>
+
+struct mode_fault;
 
 /* Of the columns in a key or index; PostgreSQL has 32, and nobody comes near either. */
 #define READ_KEY_COLUMNS_MAX 16
@@ -51,12 +54,16 @@ struct read {
 	const char *store;
 	const char *schema; /* of the database, as it was named; "" */
 	bool is_shared;
+	enum table_mode mode;
+	size_t shard_column; /* of TABLE_SHARDED: its index */
+	const char *regions; /* "eu,us", or NULL */
 	size_t n_columns;
 	struct read_column *columns;
 	size_t n_keys;
 	struct read_key *keys; /* [0] is the primary one; [N] index N on the wire */
 	size_t n_checks;
 	struct table_check *checks;
+	const struct macro_attribute **check_attributes; /* of each check */
 	size_t n_references;
 	struct read_reference *references;
 	size_t n_dropped;
@@ -103,3 +110,7 @@ void read_keys(struct read *read);
 void read_member_rules(struct read *read, struct read_column *column);
 /* read_rule.c: what needs all columns: check, default, computed, ref, renamed, dropped. */
 void read_rules(struct read *read);
+/* read_mode.c: replicate, key and regions, and merge on members. */
+void read_mode(struct read *read);
+/* A mode_fault_fn that refuses the fault where it stands. USERDATA is the struct read. */
+void read_mode_fault(void *userdata, const struct mode_fault *fault);

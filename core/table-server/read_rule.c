@@ -206,6 +206,7 @@ static void add_check(struct read *read, const struct macro_attribute *at,
 				  kind_name(expression_kind(expression)));
 		return;
 	}
+	read->check_attributes[read->n_checks] = at;
 	read->checks[read->n_checks++] =
 		(struct table_check){ .text = text, .column = column };
 }
@@ -231,7 +232,9 @@ static void add_checks(struct read *read, const struct macro_attribute *attribut
 static void read_checks(struct read *read, const struct table_column *columns)
 {
 	read->checks = read_take(read, count_checks(read), sizeof *read->checks);
-	if (!read->checks)
+	read->check_attributes =
+		read_take(read, count_checks(read), sizeof *read->check_attributes);
+	if (!read->checks || !read->check_attributes)
 		return;
 	for (size_t i = 0; i < read->n_columns; i++)
 		add_checks(read, read->columns[i].member.at->attributes,

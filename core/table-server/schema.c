@@ -9,6 +9,7 @@
 #include <cell/internal/table/expression.h>
 #include <cell/internal/table/mode.h>
 
+#include "mode_check.h"
 #include "schema_check.h"
 #include "types.h"
 
@@ -259,8 +260,8 @@ static int read_table(struct schema *schema, const uint8_t *bytes, size_t len,
 	return r < 0 ? r : read_checks(schema, err);
 }
 
-int schema_new(struct schema **ret_schema, const uint8_t *bytes, size_t len,
-	       struct cell_error *err)
+int schema_read(struct schema **ret_schema, const uint8_t *bytes, size_t len,
+		struct cell_error *err)
 {
 	struct schema *schema = calloc(1, sizeof *schema);
 	int r;
@@ -270,6 +271,33 @@ int schema_new(struct schema **ret_schema, const uint8_t *bytes, size_t len,
 	cell_arena_init(&schema->arena, SCHEMA_ARENA_MAX);
 	r = read_table(schema, bytes, len, err);
 	if (r < 0) {
+		schema_free(schema);
+		return r;
+	}
+	*ret_schema = schema;
+	return 0;
+}
+
+static void on_fault(void *userdata, const struct mode_fault *fault)
+{
+	struct mode_fault *first = userdata;
+
+	if (!first->member)
+		*first = *fault;
+}
+
+int schema_new(struct schema **ret_schema, const uint8_t *bytes, size_t len,
+	       struct cell_error *err)
+{
+	struct mode_fault fault = { 0 };
+	struct schema *schema;
+	int r = schema_read(&schema, bytes, len, err);
+
+	if (r < 0)
+		return r;
+	if (mode_check(schema, on_fault, &fault)) {
+		r = REFUSE("%s%s%s: %s; %s", schema->told->name, *fault.member ? "." : "",
+			   fault.member, fault.text, fault.note);
 		schema_free(schema);
 		return r;
 	}

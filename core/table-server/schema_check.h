@@ -16,3 +16,7 @@ int schema_check(const struct table_table *table, struct cell_error *err);
 
 /* The column with NUMBER, or NULL. */
 const struct table_column *schema_check_find(const struct table_table *table, uint32_t number);
+
+/* As schema_new(), but without the rules of the table's mode: mode_check() has those. */
+int schema_read(struct schema **ret_schema, const uint8_t *bytes, size_t len,
+		struct cell_error *err);

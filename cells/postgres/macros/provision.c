@@ -12,6 +12,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/table/former.h>
+#include <cell/internal/table/mode.h>
 #include <cell/internal/table/migrate.h>
 #include <string.h>
 
@@ -46,6 +47,10 @@ static int check_declaration(struct provisioning *p)
 	const struct cell_peer *peer = cell_call_peer(p->call);
 	const struct table_table *told = p->after->told;
 
+	if (table_mode_of(told) != TABLE_LOCAL)
+		return cell_refuse(p->call, CELL_INVALID_ARGUMENT,
+				   "%s has replicate = \"%s\": " POSTGRES_NO_MODES,
+				   told->name, table_mode_name(table_mode_of(told)));
 	for (size_t i = 0; i < told->n_columns; i++)
 		if (*told->columns[i].native && !native_is_valid(told->columns[i].native))
 			return cell_refuse(p->call, CELL_INVALID_ARGUMENT,

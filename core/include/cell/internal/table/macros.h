@@ -14,6 +14,8 @@
 struct table_provider {
 	const char *ns;   /* "db" */
 	const char *cell; /* "celldb" */
+	/* NULL if tables may be replicated. Else what to do instead, as a note. */
+	const char *no_modes;
 	/*
 	 * The table as it is now: *ret lives in CALL; NULL if there is none. For column numbers.
 	 * Returns 0 or why it cannot be said.
@@ -42,9 +44,10 @@ struct table_provider {
 
 /*
  * table, key, primary_key (the same), unique, index, check, default, computed, ref,
- * foreign_key (the same), serial, crud, persist, atomic, encrypted, renamed, dropped.
- * For cell_macro_provider.macros: these and OWN (a table, or NULL), allocated once. One of OWN
- * that has the name of one of these gives it its arguments and its text: `table` with `schema`.
+ * foreign_key (the same), serial, crud, persist, atomic, encrypted, renamed, dropped, merge.
+ * For cell_macro_provider.macros: these and OWN (a table, or NULL), allocated once. One of
+ * OWN that has the name of one of these gives it its arguments and its text: `table` with
+ * `schema`.
  */
 const struct cell_macro *table_macros(const struct cell_macro *own);
 
@@ -64,6 +67,26 @@ const struct cell_macro *table_macros(const struct cell_macro *own);
 		.name = "prefix", .kind = MACRO_VALUE_KIND_STRING,                           \
 		.doc = "The prefix of generated names. Default: the struct's tag."           \
 	}
+#define TABLE_REPLICATE_ARGUMENT                                                                             \
+	{                                                                                                    \
+		.name = "replicate", .kind = MACRO_VALUE_KIND_ANY,                                           \
+		.choices =                                                                                   \
+			(const char *const[]){ "raft", "gossip", "sharded", "local", NULL },                 \
+		.doc = "db:: only. How all nodes get the same rows; true is \"gossip\". Default: \"local\"." \
+	}
+#define TABLE_KEY_ARGUMENT                                                                   \
+	{                                                                                    \
+		.name = "key", .kind = MACRO_VALUE_KIND_ANY,                                 \
+		.doc = "db:: only. The member of the primary key that picks a row's shard."  \
+	}
+#define TABLE_REGIONS_ARGUMENT                                                               \
+	{                                                                                    \
+		.name = "regions", .kind = MACRO_VALUE_KIND_LIST,                            \
+		.of = MACRO_VALUE_KIND_STRING,                                               \
+		.doc = "db:: only. Each shard has one copy in each of these regions."        \
+	}
+#define TABLE_MODE_ARGUMENTS                                                                 \
+	TABLE_REPLICATE_ARGUMENT, TABLE_KEY_ARGUMENT, TABLE_REGIONS_ARGUMENT
 
 /* For cell_macro_provider.comes_before: a table comes before those that refer to it. */
 bool table_comes_before(struct cell_macro_work *work, const struct macro_declared *first,

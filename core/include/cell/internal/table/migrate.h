@@ -19,14 +19,17 @@
  * columns goes first and comes last.
  */
 enum migration_kind {
-	MIGRATION_CREATE,        /* the table, with all that it has: the only step then */
-	MIGRATION_ADD_COLUMN,    /* rows get its default; now() and uuid() each its own, written */
+	MIGRATION_CREATE,     /* the table, with all that it has: the only step then */
+	MIGRATION_ADD_COLUMN, /* rows get its default; now() and uuid() each its own, written
+			       */
 	MIGRATION_RENAME_COLUMN, /* keeps its number */
 	MIGRATION_DROP_COLUMN,
-	MIGRATION_RETYPE_COLUMN, /* another type, length, fixed or native: migration_convert() */
+	MIGRATION_RETYPE_COLUMN, /* another type, length, fixed or native: migration_convert()
+				  */
 	MIGRATION_SET_NULLABLE,
-	MIGRATION_SET_REQUIRED,  /* NULLs become its default */
-	/* Or serial. For rows to come: those that have the old one unwritten are written first. */
+	MIGRATION_SET_REQUIRED, /* NULLs become its default */
+	/* Or serial. For rows to come: those that have the old one unwritten are written
+	   first. */
 	MIGRATION_SET_FALLBACK,
 	MIGRATION_SET_COMPUTED,  /* or changed, or no longer; every row is computed anew */
 	MIGRATION_SET_ENCRYPTED, /* or no longer: every row is rewritten */
@@ -37,8 +40,12 @@ enum migration_kind {
 	MIGRATION_DROP_CHECK,
 	MIGRATION_ADD_REFERENCE,
 	MIGRATION_DROP_REFERENCE,
-	MIGRATION_CHANGE_KEY,     /* never safe with rows */
-	/* A number that another column had, or another number: built against another table. As CHANGE_KEY. */
+	/* These two are always refused: other nodes may have rows that nobody has counted. */
+	MIGRATION_CHANGE_MERGE,
+	MIGRATION_CHANGE_SHARD_KEY,
+	MIGRATION_CHANGE_KEY, /* never safe with rows */
+	/* A number that another column had, or another number: built against another table.
+	   As CHANGE_KEY. */
 	MIGRATION_RENUMBER_COLUMN
 };
 

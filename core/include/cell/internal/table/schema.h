@@ -68,7 +68,8 @@ struct schema {
  * The schema that BYTES (an encoded table.v1.Table) are. *ret_schema is the caller's, for
  * schema_free(). Returns 0, -ENOMEM, or CELL_INVALID_ARGUMENT that names the column or rule
  * and what is wrong: names, numbers used twice, types, keys of what is nullable, repeated,
- * encrypted or a message, defaults, expressions, references to itself.
+ * encrypted or a message, defaults, expressions, references to itself, what its mode
+ * cannot do.
  */
 int schema_new(struct schema **ret_schema, const uint8_t *bytes, size_t len,
 	       struct cell_error *err);
