@@ -267,7 +267,8 @@ static bool is_list(const char *name)
 		if (strcmp(node_keys[i].name, name) == 0)
 			return node_keys[i].set == set_list ||
 			       node_keys[i].set == set_labels ||
-			       node_keys[i].set == set_nodes;
+			       node_keys[i].set == set_nodes ||
+			       node_keys[i].set == set_nodes_or_all;
 	return false;
 }
 

@@ -84,6 +84,16 @@ TEST(deployers_are_names_of_nodes)
 	ck_assert_ptr_nonnull(strstr(err.text, "'*' is not a valid node name"));
 }
 
+TEST(replicas_are_names_of_nodes_or_a_star)
+{
+	ck_assert_int_eq(parse("[node]\nreplicas = n1, n2\n  n3\n"), 0);
+	ck_assert_str_eq(conf.replicas, "n1, n2 n3");
+	ck_assert_int_eq(parse("[node]\nreplicas = *\n"), 0);
+	ck_assert_str_eq(conf.replicas, "*");
+	ck_assert_int_eq(parse("[node]\nreplicas = mesh:acme\n"), CELL_INVALID_ARGUMENT);
+	ck_assert_has(err.text, "'mesh:acme' is not a valid node name");
+}
+
 TEST(a_name_in_a_comment_is_no_observer)
 {
 	ck_assert_int_eq(
