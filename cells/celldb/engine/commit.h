@@ -5,8 +5,8 @@
 
 #include "draft.h"
 
-/* Fewer than this is what anybody means; more is split by who writes it. */
-#define COMMIT_WRITES_MAX 100000
+/* Writes of one commit; the same for its reads, and its ranges. */
+#define COMMIT_WRITES_MAX DRAFT_ROWS_MAX
 
 struct commit {
 	struct draft draft;
