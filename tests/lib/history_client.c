@@ -1,12 +1,14 @@
 /*
  * One client of the cell consensus, which prints its history (tests/linear/history.h).
  *
- *	history_client NUMBER PREFIX [stale]
+ *	history_client NUMBER PREFIX [stale | table]
  *
  * It works on a few keys that begin with PREFIX, until SIGTERM. After an unknown outcome, a
  * client with an even number repeats the request with the same id; the others leave it open.
  * "stale" plants a fault: it records stale reads as if they were linearizable.
+ * "table" works on a table of celldb instead (history_table.h), and never repeats.
  */
+#include "history_table.h"
 #include "kv.cell.h"
 #include "latency.h"
 #include "tests/linear/mix.h"
@@ -31,7 +33,7 @@ struct client {
 	struct cell_call *call;
 	struct mix mix;
 	const char *prefix;
-	bool is_stale;
+	bool is_stale, has_table;
 };
 
 static volatile sig_atomic_t must_stop;
@@ -136,15 +138,22 @@ static void note_outcome(const struct client *client, struct history_op *op,
 						outcome->results[i].n_pairs);
 }
 
+static int probe(const struct client *client)
+{
+	struct cell_call *call = cell_within_ms(client->call, LONG_MS);
+	struct kv_cluster_status status;
+
+	if (client->has_table)
+		return history_table_probe(call);
+	return kv_cluster_status(call, &(struct kv_status_request){ 0 }, &status);
+}
+
 /* Changes sent to a node that is down would all stay open, and show nothing. */
 static void await_node(const struct client *client)
 {
-	struct kv_cluster_status status;
-
 	do
 		(void)usleep(PAUSE_US);
-	while (!must_stop && kv_cluster_status(cell_within_ms(client->call, LONG_MS),
-					       &(struct kv_status_request){ 0 }, &status));
+	while (!must_stop && probe(client));
 }
 
 /* kv.proto promises that all other errors mean "not done". The history holds it to that. */
@@ -186,6 +195,16 @@ static int commit(struct client *client, struct history_op *op)
 	return err;
 }
 
+static int use_table(struct client *client, struct history_op *op)
+{
+	bool may_be_done;
+	int err = history_table_run(limited(client), client->prefix, op, &may_be_done);
+
+	if (err)
+		op->outcome = may_be_done && is_unknown(err) ? HISTORY_OPEN : HISTORY_FAILED;
+	return err;
+}
+
 static void run_one(struct client *client)
 {
 	struct cell_arena_mark mark = cell_mark(client->call);
@@ -196,12 +215,16 @@ static void run_one(struct client *client)
 	mix_next(&client->mix, &op);
 	is_get = !op.n_conditions && op.then.n == 1 && op.then.actions->kind == HISTORY_GET;
 	op.start_ns = clock_ns(CLOCK_MONOTONIC);
-	err = is_get ? get(client, &op) : commit(client, &op);
+	if (client->has_table)
+		err = use_table(client, &op);
+	else
+		err = is_get ? get(client, &op) : commit(client, &op);
 	op.end_ns = clock_ns(CLOCK_MONOTONIC);
 	history_write(stdout, &op);
 	if (err) {
 		printf("# %s: %s\n", cell_status_name(err), cell_error(client->call)->text);
-		await_node(client);
+		if (!client->has_table || err != CELL_ABORTED) /* a lost race */
+			await_node(client);
 	} else {
 		mix_learn(&client->mix, &op);
 	}
@@ -214,8 +237,9 @@ int main(int argc, char **argv)
 	struct client client = { .mix = { .n_keys = KEYS, .txn_percent = TXN_PERCENT } };
 
 	client.is_stale = argc == 4 && strcmp(argv[3], "stale") == 0;
-	if (argc != 3 && !client.is_stale) {
-		(void)fputs("usage: history_client NUMBER PREFIX [stale]\n", stderr);
+	client.has_table = argc == 4 && strcmp(argv[3], "table") == 0;
+	if (argc != 3 && !client.is_stale && !client.has_table) {
+		(void)fputs("usage: history_client NUMBER PREFIX [stale | table]\n", stderr);
 		return 2;
 	}
 	client.call = cell_open("history_client");
