@@ -39,6 +39,8 @@ struct cell_store {
 	uint64_t write_steps; /* changes in it, so that cursors know that they must look again
 			       */
 	unsigned n_writes;
+	cell_store_change_fn *on_change;
+	void *on_change_userdata;
 
 	pthread_mutex_t lock; /* of the two below; see snapshot.h */
 	MDB_txn *spare[STORE_SPARE_MAX];
@@ -50,6 +52,8 @@ struct cell_store {
 	 * `settling`, `lock`.
 	 */
 	bool has_journal;
+	bool is_logged; /* the caller has the journal: ours has no files, and only counts
+			   bytes */
 	/* `writer`; without a `record` there is none: the disk has no room for it. */
 	struct journal journal;
 	size_t journal_bytes;     /* that were asked for */

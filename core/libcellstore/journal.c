@@ -202,8 +202,18 @@ void journal_close(struct journal *journal)
 	*journal = (struct journal){ .fds = { -1, -1 } };
 }
 
+static bool journal_count(struct journal *journal, const struct change *last)
+{
+	journal->used = 0;
+	for (const struct change *change = last; change; change = change->earlier)
+		journal->used += sizeof *change + change->node->key_len + change->stored_len;
+	return journal->used <= journal->file_bytes;
+}
+
 bool journal_make(struct journal *journal, uint64_t commit, const struct change *last)
 {
+	if (!journal->record)
+		return journal_count(journal, last);
 	journal->used = sizeof(struct header);
 	for (const struct change *change = last; change; change = change->earlier) {
 		struct change_header told = { change->node->key_len, change->stored_len };
@@ -227,6 +237,8 @@ bool journal_make(struct journal *journal, uint64_t commit, const struct change 
 
 bool journal_has_room(const struct journal *journal)
 {
+	if (!journal->record)
+		return journal->at + journal->used <= journal->file_bytes;
 	return padded(journal->used) <= room_bytes(journal) - journal->at;
 }
 
@@ -237,13 +249,15 @@ static int as_full(int r)
 
 int journal_turn(struct journal *journal)
 {
-	int r = mark_write(journal, journal->current, journal->at);
+	int r = journal->record ? mark_write(journal, journal->current, journal->at) : 0;
 	uint64_t commit;
 
 	if (r < 0)
 		return as_full(r);
-	journal->current ^= 1;
 	journal->at = 0;
+	if (!journal->record)
+		return 0;
+	journal->current ^= 1;
 	journal->generation++;
 	memcpy(&commit, journal->record + offsetof(struct header, commit), sizeof commit);
 	record_finish(journal, journal->record, journal->used - sizeof(struct header),
@@ -268,9 +282,10 @@ static int unwrite(struct journal *journal, int r)
 
 int journal_write(struct journal *journal)
 {
-	size_t len = padded(journal->used);
-	int r = fd_write_all_at(journal->fds[journal->current], journal->record, len,
-				journal->at);
+	size_t len = journal->record ? padded(journal->used) : journal->used;
+	int r = journal->record ? fd_write_all_at(journal->fds[journal->current],
+						  journal->record, len, journal->at)
+				: 0;
 
 	if (r < 0)
 		return unwrite(journal, as_full(r));

@@ -25,6 +25,8 @@
 /* A record begins at a multiple of it: what O_DIRECT may want, and no disk writes less. */
 #define JOURNAL_BLOCK ((size_t)4096)
 
+/* One with `file_bytes` and no `record` writes nothing: it only says when a file would be
+ * full. */
 struct journal {
 	int fds[2];
 	size_t file_bytes;

@@ -273,7 +273,9 @@ int settle_start(struct cell_store *store, size_t journal_bytes, struct cell_err
 	int rc, r;
 
 	store->journal_bytes = journal_bytes;
-	r = settle_begin_journal(store, err);
+	if (store->is_logged)
+		store->journal.file_bytes = journal_bytes;
+	r = store->is_logged ? 0 : settle_begin_journal(store, err);
 	if (r < 0)
 		return r;
 	store->active = recent_new(&store->memory);
@@ -627,7 +629,7 @@ static bool goes_to_journal(struct cell_store_txn *txn)
 	bool is_stalled;
 	size_t n_frozen;
 
-	if (!store->journal.record &&
+	if (!store->journal.record && !store->is_logged &&
 	    (settle_begin_journal(store, NULL) < 0 || !store->journal.record))
 		return false;
 	if (atomic_load_explicit(&store->memory, memory_order_relaxed) >

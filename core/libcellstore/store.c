@@ -201,7 +201,8 @@ static int open_all(struct cell_store *store, const struct cell_store_options *o
 	if (r == 0 && !is_there)
 		r = folder_keep_data(folder, err);
 	if (r == 0)
-		r = settle_recover(store, options->journal_bytes > 0, err);
+		r = settle_recover(store, options->journal_bytes > 0 && !store->is_logged,
+				   err);
 	if (r == 0 && !store->is_read_only)
 		r = mark_open(folder, err);
 	if (r == 0 && !store->is_read_only)
@@ -222,16 +223,16 @@ static void store_free(struct cell_store *store)
 	free(store);
 }
 
-int cell_store_open(struct cell_store **ret_store, const char *dir,
-		    const struct cell_store_options *options, struct cell_error *err)
+static int store_open(struct cell_store **ret_store, const char *dir,
+		      const struct cell_store_options *options, bool is_logged,
+		      struct cell_error *err)
 {
-	static const struct cell_store_options defaults;
 	struct cell_store *store = calloc(1, sizeof *store);
 	int r;
 
 	if (!store)
 		return cell_fail(err, -ENOMEM, "opening store '%s'", dir);
-	options = options ? options : &defaults;
+	store->is_logged = is_logged;
 	store->is_read_only = options->is_read_only;
 	store->readers_max = options->readers ? options->readers : READERS_DEFAULT;
 	if (store->readers_max > READERS_MOST)
@@ -246,6 +247,30 @@ int cell_store_open(struct cell_store **ret_store, const char *dir,
 	}
 	*ret_store = store;
 	return 0;
+}
+
+int cell_store_open(struct cell_store **ret_store, const char *dir,
+		    const struct cell_store_options *options, struct cell_error *err)
+{
+	static const struct cell_store_options defaults;
+
+	return store_open(ret_store, dir, options ?: &defaults, false, err);
+}
+
+int cell_store_open_logged(struct cell_store **ret_store, const char *dir,
+			   const struct cell_store_options *options, struct cell_error *err)
+{
+	struct cell_store_options own = options ? *options : (struct cell_store_options){ 0 };
+
+	if (!own.journal_bytes)
+		own.journal_bytes = CELL_STORE_JOURNAL_BYTES;
+	return store_open(ret_store, dir, &own, true, err);
+}
+
+void cell_store_on_change(struct cell_store *store, cell_store_change_fn *fn, void *userdata)
+{
+	store->on_change = fn;
+	store->on_change_userdata = userdata;
 }
 
 void cell_store_close(struct cell_store *store)

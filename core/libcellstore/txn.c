@@ -124,6 +124,16 @@ int cell_store_read(struct cell_store *store, struct cell_store_txn *ret_txn,
 	return 0;
 }
 
+int cell_store_read_settled(struct cell_store *store, struct cell_store_txn *ret_txn,
+			    struct cell_error *err)
+{
+	int rc = reader_count(store) ? read_begin(store, NULL, ret_txn) : MDB_READERS_FULL;
+
+	if (rc && rc != MDB_READERS_FULL)
+		atomic_fetch_sub_explicit(&store->readers, 1, memory_order_relaxed);
+	return rc ? store_fail(err, store, rc, "reading") : 0;
+}
+
 int cell_store_write(struct cell_store *store, struct cell_store_txn *ret_txn,
 		     struct cell_error *err)
 {
@@ -231,9 +241,9 @@ int cell_store_renew(struct cell_store_txn *txn, struct cell_error *err)
 	return store_fail(err, txn->store, rc, "reading");
 }
 
-/* Whether TXN may change KEY. */
+/* Whether TXN may give KEY this VALUE. A failure after that makes TXN inert. */
 static int check_change(struct cell_store_txn *txn, struct cell_store_bytes key,
-			struct cell_error *err)
+			const struct cell_store_bytes *value, struct cell_error *err)
 {
 	int r = txn_begin_failed(txn, err);
 
@@ -243,7 +253,10 @@ static int check_change(struct cell_store_txn *txn, struct cell_store_bytes key,
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "a read transaction cannot write");
 	txn->store->write_steps++;
-	return txn_check_key(txn, key, err);
+	r = txn_check_key(txn, key, err);
+	if (r == 0 && txn->store->on_change)
+		txn->store->on_change(txn->store->on_change_userdata, key, value);
+	return r;
 }
 
 int cell_store_put(struct cell_store_txn *txn, struct cell_store_bytes key,
@@ -251,7 +264,7 @@ int cell_store_put(struct cell_store_txn *txn, struct cell_store_bytes key,
 {
 	MDB_val k = { key.len, (void *)key.at }, v = { value.len + CHECKSUM_BYTES, NULL };
 	uint64_t sum;
-	int rc, r = check_change(txn, key, err);
+	int rc, r = check_change(txn, key, &value, err);
 
 	if (r < 0)
 		return r;
@@ -292,7 +305,7 @@ int cell_store_delete(struct cell_store_txn *txn, struct cell_store_bytes key,
 		      struct cell_error *err)
 {
 	MDB_val k = { key.len, (void *)key.at };
-	int rc, r = check_change(txn, key, err);
+	int rc, r = check_change(txn, key, NULL, err);
 
 	if (r < 0)
 		return r;

@@ -103,6 +103,21 @@ struct cell_store_stat {
  */
 int cell_store_open(struct cell_store **ret_store, const char *dir,
 		    const struct cell_store_options *options, struct cell_error *err);
+/*
+ * The same for a caller that keeps a durable log of its own, which takes the journal's place.
+ * A commit does not wait for the disk. After a crash the store has all commits up to one of
+ * them, and the caller repeats the others. `journal_bytes` of them stay in memory; 0 = as
+ * usual.
+ */
+int cell_store_open_logged(struct cell_store **ret_store, const char *dir,
+			   const struct cell_store_options *options, struct cell_error *err);
+/*
+ * From now on FN hears of each put, and of each deletion (VALUE is NULL), on the thread that
+ * writes. NULL ends that. Call it in a write transaction, or while there is none.
+ */
+typedef void cell_store_change_fn(void *userdata, struct cell_store_bytes key,
+				  const struct cell_store_bytes *value);
+void cell_store_on_change(struct cell_store *store, cell_store_change_fn *fn, void *userdata);
 /* All transactions have ended. NULL is fine. */
 void cell_store_close(struct cell_store *store);
 
@@ -113,6 +128,9 @@ void cell_store_close(struct cell_store *store);
  */
 int cell_store_read(struct cell_store *store, struct cell_store_txn *ret_txn,
 		    struct cell_error *err);
+/* As cell_store_read(), but it sees only the map: what a logged store has after a crash. */
+int cell_store_read_settled(struct cell_store *store, struct cell_store_txn *ret_txn,
+			    struct cell_error *err);
 int cell_store_write(struct cell_store *store, struct cell_store_txn *ret_txn,
 		     struct cell_error *err);
 /*
