@@ -1,25 +1,44 @@
 #include "celldb.h"
 
-#include "rpc/sequence_cache.h"
+#include "directory.h"
+#include "peers.h"
+#include "raft/replica.h"
 #include "rpc/serve.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
-#include <ev.h>
-#include <stdio.h>
+#include <cell/internal/node.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 
 /* How often decisions that do not come are asked for. */
 #define DOUBT_INTERVAL_S 1.0
 
-static void fill_random(uint8_t out[static 16])
+/* ---- modes ---- */
+
+int celldb_serve(struct celldb *celldb, enum table_mode mode, struct cell_call *call,
+		 const struct request *request)
 {
-	/* Never fails for so few bytes, but may be interrupted before it has begun. */
-	while (getrandom(out, 16, 0) != 16)
-		;
+	switch (mode) {
+	case TABLE_LOCAL: return database_serve(celldb->local, call, request);
+	case TABLE_RAFT: return replica_serve(celldb->raft, call, request);
+	case TABLE_GOSSIP:
+	case TABLE_SHARDED: break;
+	}
+	return cell_refuse(call, CELL_UNIMPLEMENTED, "this celldb has no %s tables",
+			   table_mode_name(mode));
+}
+
+int celldb_has(struct celldb *celldb, enum table_mode mode, struct cell_call *call)
+{
+	switch (mode) {
+	case TABLE_LOCAL: return 1;
+	case TABLE_RAFT: return replica_exists(celldb->raft, call);
+	case TABLE_GOSSIP:
+	case TABLE_SHARDED: break;
+	}
+	return 0;
 }
 
 /* ---- the environment ------------------------------------------------------------------------ */
@@ -50,129 +69,84 @@ static int number_of(struct cell_call *call, const char *name, bool is_size, uin
 	return 0;
 }
 
-static void tell_watchers(struct celldb *db);
+/* ---- life ---- */
 
-/* ---- opening ------------------------------------------------------------------------------ */
-
-static void on_watch_timer(struct ev_loop *, ev_timer *timer, int)
+static int parts_open(struct celldb *celldb, struct cell_call *call)
 {
-	tell_watchers(timer->data);
-}
-
-static void tell_watchers(struct celldb *db)
-{
-	static ev_timer timer;
-	uint64_t wait_us;
-
-	if (ev_is_active(&timer) || !db->watchers.n)
-		return;
-	wait_us = pace_wait_us(&db->pace, clock_us(CLOCK_MONOTONIC), db->watchers.n);
-	if (wait_us == 0) {
-		watchers_wake(&db->watchers);
-		return;
-	}
-	ev_timer_init(&timer, on_watch_timer, (double)wait_us / 1e6, 0.);
-	timer.data = db;
-	ev_timer_start(cell_loop_ev(db->call), &timer);
-}
-
-/* After each transaction of the store, on the loop. */
-static void on_batch(void *userdata)
-{
-	struct celldb *db = userdata;
-	char trouble[160];
-
-	reader_refresh(db->reader);
-	tell_watchers(db);
-	group_trouble(db->group, trouble);
-	cell_set_health(db->call, trouble);
-}
-
-static char *seal_path(const struct celldb *db, char out[static 300])
-{
-	(void)snprintf(out, 300, "%s/keys", db->dir);
-	return out;
-}
-
-static int parts_open(struct celldb *db, struct cell_call *call)
-{
-	struct cell_error *err = cell_error_slot(call);
-	struct engine_options options = { .fill_random = fill_random };
-	struct cell_store_options store = { .journal_bytes = CELL_STORE_JOURNAL_BYTES };
-	int r = number_of(call, "CELL_CELLDB_MAX", true, &store.max_bytes);
+	struct context *context = &celldb->context;
+	int r = number_of(call, "CELL_CELLDB_MAX", true, &context->max_bytes);
 
 	if (r == 0)
-		r = number_of(call, "CELL_CELLDB_LOG", false, &options.log_max);
+		r = number_of(call, "CELL_CELLDB_LOG", false, &context->log_max);
 	if (r == 0)
-		r = cell_store_open(&db->store, db->dir, &store, err);
+		r = database_open(&celldb->local, context, call,
+				  &(struct database_options){ .dir = context->dir });
 	if (r == 0)
-		r = seal_open(&db->engine_seal, db->keys, err);
-	if (r == 0)
-		r = engine_open(&db->engine, db->store, db->engine_seal, db->pulse, &options, err);
-	if (r == 0)
-		r = reader_open(&db->reader, db->store, db->pulse, db->keys, err);
-	if (r == 0)
-		r = group_start(&db->group, call, db->engine, on_batch, db);
-	return r;
-}
-
-static void on_doubt_timer(struct ev_loop *, ev_timer *timer, int)
-{
-	struct celldb *db = timer->data;
-
-	doubt_ask(db, db->call);
+		r = peers_open(&context->peers, call);
+	if (r < 0)
+		return r;
+	celldb->directory = directory_new();
+	celldb->replicas = replicas_new(context);
+	if (!celldb->directory || !celldb->replicas)
+		return no_memory(cell_error_slot(call), "the database");
+	return replicas_get(celldb->replicas, call, REPLICA_RAFT, &celldb->raft);
 }
 
 int celldb_open(struct celldb **ret, struct cell_call *call, const char *dir)
 {
-	struct celldb *db = calloc(1, sizeof *db);
-	int r;
+	struct celldb *celldb = *ret = calloc(1, sizeof *celldb);
 
-	if (!db)
+	if (!celldb)
 		return no_memory(cell_error_slot(call), "the database");
-	db->call = call;
-	db->pulse = calloc(1, sizeof *db->pulse);
-	db->sequences = sequences_new();
-	db->started_us = clock_us(CLOCK_MONOTONIC);
-	r = !db->pulse || !db->sequences ? no_memory(cell_error_slot(call), "the database")
-	    : strlen(dir) >= sizeof db->dir
-		    ? cell_refuse(call, CELL_INVALID_ARGUMENT, "a path of %zu bytes: %s",
-				  strlen(dir), dir)
-		    : 0;
-	if (r == 0) {
-		memcpy(db->dir, dir, strlen(dir) + 1);
-		(void)seal_path(db, db->keys);
-		r = parts_open(db, call);
-	}
-	if (r < 0) {
-		celldb_close(db);
-		return r;
-	}
-	*ret = db;
-	return 0;
+	celldb->context = (struct context){ .call = call, .dir = dir };
+	health_init(&celldb->context.health, call);
+	list_init(&celldb->context.databases);
+	celldb->started_us = clock_us(CLOCK_MONOTONIC);
+	return parts_open(celldb, call);
 }
 
-void celldb_start_asking(struct celldb *db)
+static void on_doubt_timer(struct ev_loop *, ev_timer *timer, int)
 {
-	static ev_timer timer;
+	struct celldb *celldb = cell_container_of(timer, struct celldb, doubt_timer);
 
-	ev_timer_init(&timer, on_doubt_timer, 0., DOUBT_INTERVAL_S);
-	timer.data = db;
-	ev_timer_start(cell_loop_ev(db->call), &timer);
+	doubt_ask(celldb->local);
 }
 
-void celldb_close(struct celldb *db)
+static void before_drain(struct cell_call *call, void *userdata)
 {
-	if (!db)
+	struct celldb *celldb = userdata;
+
+	replicas_hand_over(celldb->replicas, call);
+}
+
+void celldb_start(struct celldb *celldb)
+{
+	struct cell_call *call = celldb->context.call;
+
+	ev_timer_init(&celldb->doubt_timer, on_doubt_timer, 0., DOUBT_INTERVAL_S);
+	ev_timer_start(cell_loop_ev(call), &celldb->doubt_timer);
+	cell_before_drain(call, before_drain, celldb);
+	replicas_start(celldb->replicas);
+}
+
+void celldb_stop(struct celldb *celldb)
+{
+	if (!celldb)
 		return;
-	group_stop(db->group);
-	if (db->is_left)
-		return; /* the end of the process takes it all; the store bears that */
-	reader_close(db->reader);
-	engine_close(db->engine);
-	seal_close(db->engine_seal);
-	cell_store_close(db->store);
-	sequences_free(db->sequences);
-	free(db->pulse);
-	free(db);
+	if (ev_is_active(&celldb->doubt_timer))
+		ev_timer_stop(cell_loop_ev(celldb->context.call), &celldb->doubt_timer);
+	if (celldb->replicas)
+		replicas_stop(celldb->replicas);
+}
+
+void celldb_close(struct celldb *celldb)
+{
+	if (!celldb)
+		return;
+	celldb->context.call = celldb->context.health.call = NULL;
+	replicas_free(celldb->replicas);
+	database_unref(celldb->local);
+	directory_free(celldb->directory);
+	peers_close(celldb->context.peers);
+	free(celldb);
 }

@@ -7,6 +7,8 @@
 #include "celldb.cell.h"
 #include "celldb.h"
 #include "macros.h"
+#include "raft/replica.h"
+#include "replica.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/node.h>
@@ -31,11 +33,16 @@ int main(void)
 	if (!err)
 		err = cell_serve(call, &celldb_admin_service, &celldb_admin_handlers, db);
 	if (!err)
+		err = cell_serve(call, &replica_service, &replicas_handlers, db->replicas);
+	if (!err)
 		err = macros_provide(db, call);
 	if (!err) {
-		celldb_start_asking(db);
+		celldb_start(db);
 		err = cell_loop_run(call);
 	}
+	celldb_stop(db);
+	/* Handlers and tasks end here, and let go of the databases. */
+	err = cell_exit(call, err);
 	celldb_close(db);
-	return cell_exit(call, err);
+	return err;
 }

@@ -1,7 +1,79 @@
 /* The methods of Tables: proto/table.proto says what each promises. */
-#include "rpc/serve.h"
+#include "celldb.h"
+#include "directory.h"
 
 #include <cell/cell.h>
+
+struct stream_sink {
+	struct sink sink;
+	struct cell_stream *stream;
+};
+
+static int stream_send(struct sink *sink, const void *item)
+{
+	return cell_stream_send(cell_container_of(sink, struct stream_sink, sink)->stream,
+				item);
+}
+
+/* OUT is the handler's: a reply, or the sink of a stream. */
+static int serve(struct celldb *celldb, struct cell_call *call, enum op op,
+		 const struct table_table_ref *ref, const void *in, void *out)
+{
+	struct stream_sink sink = { { stream_send }, out };
+	const struct request request = { op, request_peer(call), 0, in, out, &sink.sink };
+	enum table_mode mode;
+	int r = directory_find(celldb, call, ref, &mode);
+
+	return r < 0 ? r : celldb_serve(celldb, mode, call, &request);
+}
+
+static int get(struct cell_call *call, void *self, const struct table_get_request *in,
+	       struct table_get_reply *out)
+{
+	return serve(self, call, OP_GET, in->table, in, out);
+}
+
+static int scan(struct cell_call *call, void *self, const struct table_scan_request *in,
+		struct table_rows_sink *out)
+{
+	return serve(self, call, OP_SCAN, in->table, in, out);
+}
+
+static int count(struct cell_call *call, void *self, const struct table_scan_request *in,
+		 struct table_counted *out)
+{
+	return serve(self, call, OP_COUNT, in->table, in, out);
+}
+
+static int next(struct cell_call *call, void *self, const struct table_next_request *in,
+		struct table_next_reply *out)
+{
+	return serve(self, call, OP_NEXT, in->table, in, out);
+}
+
+static int watch(struct cell_call *call, void *self, const struct table_watch_request *in,
+		 struct table_changes_sink *out)
+{
+	return serve(self, call, OP_WATCH, in->table, in, out);
+}
+
+static int commit(struct cell_call *call, void *self, const struct table_commit_request *in,
+		  struct table_committed *out)
+{
+	return serve(self, call, OP_COMMIT, in->n_tables ? in->tables : NULL, in, out);
+}
+
+static int prepare(struct cell_call *call, void *self, const struct table_prepare_request *in,
+		   struct table_prepared *out)
+{
+	return serve(self, call, OP_PREPARE, NULL, in, out);
+}
+
+static int decide(struct cell_call *call, void *self, const struct table_decision *in,
+		  struct table_decided *out)
+{
+	return serve(self, call, OP_DECIDE, NULL, in, out);
+}
 
 static int query(struct cell_call *call, void *, const struct table_query_request *,
 		 struct table_query_rows_sink *)
@@ -11,13 +83,13 @@ static int query(struct cell_call *call, void *, const struct table_query_reques
 }
 
 const struct table_tables_handlers celldb_tables_handlers = {
-	.get = serve_get,
-	.scan = serve_scan,
-	.count = serve_count,
-	.commit = serve_commit,
-	.prepare = serve_prepare,
-	.decide = serve_decide,
-	.next = serve_next,
-	.watch = serve_watch,
+	.get = get,
+	.scan = scan,
+	.count = count,
+	.commit = commit,
+	.prepare = prepare,
+	.decide = decide,
+	.next = next,
+	.watch = watch,
 	.query = query,
 };

@@ -162,6 +162,20 @@ int engine_open(struct engine **ret, struct cell_store *store, struct seal *seal
 	return 0;
 }
 
+int engine_reload(struct engine *engine, struct cell_error *err)
+{
+	struct catalog *catalog = catalog_new();
+
+	if (!catalog)
+		return no_memory(err, "the database");
+	catalog_free(engine->view.catalog);
+	engine->view.catalog = catalog;
+	engine->log_begin.len = 0;
+	engine->log_oldest_us = 0;
+	answers_undo(engine->answers, 0);
+	return memory_read(engine, err);
+}
+
 void engine_close(struct engine *engine)
 {
 	if (!engine)
@@ -187,6 +201,12 @@ void engine_alter(struct engine *engine, uint32_t table)
 	pulse_alter(engine->pulse, ++engine->meta.generation, table);
 }
 
+static void log_end(struct engine *engine, bool is_committed)
+{
+	if (engine->options.log)
+		engine->options.log->end(engine->options.log, engine, is_committed);
+}
+
 int engine_begin(struct engine *engine, int64_t now_us, struct cell_error *err)
 {
 	int r = cell_store_write(engine->store, &engine->txn, err);
@@ -199,9 +219,14 @@ int engine_begin(struct engine *engine, int64_t now_us, struct cell_error *err)
 	engine->view.seal = engine->seal;
 	engine->is_dirty = engine->has_prepared = engine->has_altered = engine->grows = false;
 	engine->added = 0;
-	r = engine_look(engine, err);
-	if (r < 0)
+	if (engine->options.log)
+		r = engine->options.log->begin(engine->options.log, engine, err);
+	if (r == 0)
+		r = engine_look(engine, err);
+	if (r < 0) {
 		cell_store_abort(&engine->txn);
+		log_end(engine, false);
+	}
 	return r;
 }
 
@@ -229,6 +254,7 @@ static void undo(struct engine *engine)
 void engine_abort(struct engine *engine)
 {
 	cell_store_abort(&engine->txn);
+	log_end(engine, false);
 	undo(engine);
 }
 
@@ -324,6 +350,7 @@ int engine_end(struct engine *engine, struct cell_error *err)
 
 	if (!engine->is_dirty && r == 0) {
 		cell_store_abort(&engine->txn);
+		log_end(engine, false);
 		return 0;
 	}
 	if (r == 0)
@@ -332,6 +359,13 @@ int engine_end(struct engine *engine, struct cell_error *err)
 		r = answers_trim(engine, err);
 	if (r == 0)
 		r = meta_write(engine, err);
+	if (engine->options.log && !engine_is_broken(engine)) {
+		r = r < 0 ? r : engine->options.log->append(engine->options.log, engine, err);
+		if (r < 0) {
+			engine_abort(engine);
+			return r;
+		}
+	}
 	if (!engine->grows)
 		cell_store_make_room(&engine->txn);
 	if (has_altered)
@@ -347,6 +381,8 @@ int engine_end(struct engine *engine, struct cell_error *err)
 		atomic_fetch_add(&engine->pulse->catalog, 1);
 	if (r < 0)
 		engine_abort(engine);
+	else
+		log_end(engine, true);
 	return r;
 }
 

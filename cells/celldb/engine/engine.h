@@ -15,7 +15,23 @@
 #include "../storage/pulse.h"
 #include "../storage/record.h"
 
+struct cell_call;
+struct engine;
+
+/* A replicated log in the place of the store's journal. It may refuse: CELL_UNAVAILABLE. */
+struct engine_log {
+	/* A transaction has begun. */
+	int (*begin)(struct engine_log *log, struct engine *engine, struct cell_error *err);
+	/* It has all its changes: make them durable. Then the store commits. */
+	int (*append)(struct engine_log *log, struct engine *engine, struct cell_error *err);
+	/* After each begin(), also one that refused. */
+	void (*end)(struct engine_log *log, struct engine *engine, bool is_committed);
+	/* The handler that writes in place of the thread, and may wait; else NULL. */
+	struct cell_call *call;
+};
+
 struct engine_options {
+	struct engine_log *log; /* NULL = none */
 	uint64_t log_max;     /* changes that are kept; 0 = 1,000,000 */
 	uint64_t log_age_us;  /* and for how long; 0 = 1 h */
 	void (*fill_random)(uint8_t out[static 16]);
@@ -51,6 +67,9 @@ struct engine {
 int engine_open(struct engine **ret, struct cell_store *store, struct seal *seal,
 		struct pulse *pulse, const struct engine_options *options, struct cell_error *err);
 void engine_close(struct engine *engine);
+
+/* Somebody else has written to the store: read again all that the engine remembers. */
+int engine_reload(struct engine *engine, struct cell_error *err);
 
 int engine_begin(struct engine *engine, int64_t now_us, struct cell_error *err);
 /* Have the catalog as the transaction has made it. */

@@ -40,13 +40,18 @@ struct group {
 	struct group_doubt *doubts;
 	size_t n_doubts;
 	char trouble[160];
+	bool is_lent; /* the loop has the engine */
 	/* the loop's */
+	struct list in_sleepers;
 	struct cell_call *call;
 	int done_fd;
 	unsigned n_outstanding;
-	bool is_watched;
+	bool is_watched, is_stopped;
 	struct lone_writer lone;
 };
+
+/* Groups whose threads are woken when the loop has read all requests. */
+static struct list sleepers = { &sleepers, &sleepers };
 
 /* ---- the writing thread ----------------------------------------------------------------------- */
 
@@ -127,8 +132,13 @@ static void run_batch(struct group *group, struct job *jobs)
 {
 	struct cell_error err = { .code = 0 };
 	bool was_solo = jobs->is_solo;
-	int r = try_batch(group, jobs, &err);
+	int r;
 
+	if (jobs->is_raw) {
+		job_run(group, jobs);
+		return;
+	}
+	r = try_batch(group, jobs, &err);
 	if (r == CELL_RESOURCE_EXHAUSTED && engine_give_way(group->engine))
 		r = try_batch(group, jobs, &err);
 	if (r == 0 || (was_solo && !is_trouble(r))) {
@@ -178,10 +188,15 @@ static void publish(struct group *group, struct job *jobs)
 	group->stats.log_entries = engine->durable.log_entries;
 	group->stats.log_from = engine->durable.log_from;
 	for (struct job *job = jobs; job; job = job->next) {
-		group->stats.commits += job->status == 0;
-		group->stats.refused += job->status < 0;
+		group->stats.commits += !job->is_raw && job->status == 0;
+		group->stats.refused += !job->is_raw && job->status < 0;
 	}
 	(void)pthread_mutex_unlock(&group->writer.lock);
+}
+
+static bool runs_alone(const struct job *job)
+{
+	return job->is_solo || job->is_raw;
 }
 
 /* All that wait, up to one that wants to be alone. NULL: to stop. */
@@ -192,11 +207,12 @@ static struct job *take(struct group *group)
 	unsigned n = 0;
 
 	(void)pthread_mutex_lock(&group->writer.lock);
-	while (!group->queue && !group->writer.stops)
+	while ((!group->queue || group->is_lent) && !group->writer.stops)
 		(void)pthread_cond_wait(&group->writer.wake, &group->writer.lock);
 	jobs = group->queue;
-	for (last = &group->queue; *last && n < BATCH_MAX && (n == 0 || !(*last)->is_solo);) {
-		bool is_solo = (*last)->is_solo;
+	for (last = &group->queue;
+	     *last && n < BATCH_MAX && (n == 0 || !runs_alone(*last));) {
+		bool is_solo = runs_alone(*last);
 
 		bytes += (*last)->size_bytes;
 		if (n > 0 && bytes > BATCH_BYTES)
@@ -248,9 +264,8 @@ static void *write_loop(void *argument)
 }
 
 int group_start(struct group **ret, struct cell_call *call, struct engine *engine,
-		void (*on_batch)(void *userdata), void *userdata)
+		void (*on_batch)(void *userdata), void *userdata, struct cell_error *err)
 {
-	struct cell_error *err = cell_error_slot(call);
 	struct group *group = calloc(1, sizeof *group);
 	int r;
 
@@ -283,19 +298,31 @@ int group_start(struct group **ret, struct cell_call *call, struct engine *engin
 
 static void collect(struct group *group);
 
-void group_stop(struct group *group)
+static void group_free(struct group *group)
 {
-	if (!group)
-		return;
-	worker_stop(&group->writer);
-	group->on_batch = NULL;
-	collect(group);
-	cell_on_batch(group->call, NULL, NULL);
 	cell_arena_deinit(&group->scratch);
 	(void)close(group->done_fd);
 	worker_deinit(&group->writer);
 	free(group->doubts);
 	free(group);
+}
+
+void group_stop(struct group *group)
+{
+	static const uint64_t one = 1;
+
+	if (!group)
+		return;
+	worker_stop(&group->writer);
+	group->on_batch = NULL;
+	collect(group);
+	list_unlink(&group->in_sleepers);
+	group->is_stopped = true;
+	/* The task that watches it frees it, when it wakes. */
+	if (group->is_watched)
+		(void)!write(group->done_fd, &one, sizeof one);
+	else
+		group_free(group);
 }
 
 /* ---- the loop ----------------------------------------------------------------------------- */
@@ -335,6 +362,8 @@ static void watch(struct cell_call *call, void *userdata)
 	while (group->n_outstanding && cell_wait_readable(call, group->done_fd) == 0)
 		collect(group);
 	group->is_watched = false;
+	if (group->is_stopped)
+		group_free(group);
 }
 
 int job_new(struct job **ret, struct cell_call *call, job_fn *run,
@@ -371,24 +400,40 @@ int job_new(struct job **ret, struct cell_call *call, job_fn *run,
 	job->out_size = out_size;
 	job->size_bytes = size;
 	job->run = run;
-	memcpy(job->peer_cell, peer->cell, strnlen(peer->cell, sizeof job->peer_cell - 1));
-	job->peer.cell = job->peer_cell;
-	job->peer.is_owner = peer->is_owner;
+	job_set_peer(job, &(struct catalog_peer){ peer->cell, peer->is_owner });
 	*ret = job;
 	return 0;
+}
+
+void job_set_peer(struct job *job, const struct catalog_peer *peer)
+{
+	size_t len = strnlen(peer->cell, sizeof job->peer_cell - 1);
+
+	memcpy(job->peer_cell, peer->cell, len);
+	job->peer_cell[len] = '\0';
+	job->peer = (struct catalog_peer){ job->peer_cell, peer->is_owner };
 }
 
 /*
  * Clients that were answered together commit together again. So the thread is woken when the
  * loop has read all requests. Woken by the first, it would wait for the disk with that one alone.
  */
-static bool wake_writer(void *userdata)
+static bool wake_writers(void *call)
 {
-	struct group *group = userdata;
+	struct group *group;
 
-	cell_on_batch(group->call, NULL, NULL);
-	(void)pthread_cond_signal(&group->writer.wake);
+	cell_on_batch(call, NULL, NULL);
+	list_walk(group, &sleepers, struct group, in_sleepers) {
+		list_unlink(&group->in_sleepers);
+		(void)pthread_cond_signal(&group->writer.wake);
+	}
 	return false;
+}
+
+static void wake_writer_soon(struct group *group)
+{
+	list_move(&sleepers, &group->in_sleepers);
+	cell_on_batch(group->call, wake_writers, group->call);
 }
 
 static int submit(struct group *group, struct job *job, struct cell_call *call)
@@ -406,7 +451,7 @@ static int submit(struct group *group, struct job *job, struct cell_call *call)
 		group->queue_last = &job->next;
 		group->queued_bytes += job->size_bytes;
 		if (group->n_queued++ == 0)
-			cell_on_batch(call, wake_writer, group);
+			wake_writer_soon(group);
 	}
 	(void)pthread_mutex_unlock(&group->writer.lock);
 	return r;
@@ -445,7 +490,29 @@ static void write_on_loop(struct job *job, struct group *group)
 		group->on_batch(group->userdata);
 }
 
-int job_wait(struct job **in, struct group *group, struct cell_call *call)
+/* Jobs that come meanwhile wait in the queue. */
+static void engine_lend(struct group *group, struct cell_call *call)
+{
+	(void)pthread_mutex_lock(&group->writer.lock);
+	group->engine->options.log->call = call;
+	group->is_lent = call != NULL;
+	if (!call && group->queue)
+		wake_writer_soon(group);
+	(void)pthread_mutex_unlock(&group->writer.lock);
+}
+
+static int write_to_log(struct job **in, struct group *group, struct cell_call *call)
+{
+	if (group->n_outstanding || group->is_lent || (*in)->is_solo ||
+	    (*in)->size_bytes > LONE_BYTES)
+		return write_on_thread(in, group, call);
+	engine_lend(group, call);
+	write_on_loop(*in, group);
+	engine_lend(group, NULL);
+	return 0;
+}
+
+static int write_to_journal(struct job **in, struct group *group, struct cell_call *call)
 {
 	struct job *job = *in;
 	bool is_alone = !group->n_outstanding && !job->is_solo && job->size_bytes <= LONE_BYTES;
@@ -461,6 +528,15 @@ int job_wait(struct job **in, struct group *group, struct cell_call *call)
 		lone_writer_note(&group->lone, began_ns, clock_ns(CLOCK_MONOTONIC));
 	else
 		group->lone = (struct lone_writer){ 0 };
+	return r;
+}
+
+int job_wait(struct job **in, struct group *group, struct cell_call *call)
+{
+	struct job *job = *in;
+	int r = group->engine->options.log ? write_to_log(in, group, call)
+					   : write_to_journal(in, group, call);
+
 	if (r == 0 && job->status < 0)
 		r = cell_refuse(call, job->status, "%s",
 				job->err.code ? job->err.text : cell_status_name(job->status));

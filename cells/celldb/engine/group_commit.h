@@ -3,7 +3,8 @@
  * all that wait into one transaction of the store, and one fsync serves them all.
  *
  * If that fails each is tried alone, so that nobody pays for what another one asked.
- * For a lone writer (lone_writer.h) the loop does the thread's work.
+ * For a lone writer (lone_writer.h) the loop does the thread's work. With a log it does so
+ * for each small job that finds the thread idle: it does not wait for the disk then.
  */
 #pragma once
 
@@ -36,6 +37,7 @@ struct job {
 	/* group_commit.c's */
 	job_fn *run;
 	bool is_solo;            /* a transaction of its own, which the function may leave undone */
+	bool is_raw; /* alone too, and the function begins and ends what it needs */
 	int status;
 	struct cell_event done;
 	bool is_done, is_abandoned;
@@ -63,7 +65,7 @@ struct group_doubt {
  * program's own. ON_BATCH is called on the loop after each transaction.
  */
 int group_start(struct group **ret, struct cell_call *call, struct engine *engine,
-		void (*on_batch)(void *userdata), void *userdata);
+		void (*on_batch)(void *userdata), void *userdata, struct cell_error *err);
 /* Finish what waits, and end the thread. */
 void group_stop(struct group *group);
 
@@ -73,6 +75,8 @@ void group_stop(struct group *group);
  */
 int job_new(struct job **ret, struct cell_call *call, job_fn *run,
 	    const struct cell_message_type *in_type, const void *in, size_t out_size);
+/* Give JOB another peer than CALL's. */
+void job_set_peer(struct job *job, const struct catalog_peer *peer);
 /*
  * Hand it over and wait until it is durable, or failed: the error is then in CALL. If CALL
  * is cancelled meanwhile *JOB is given up (NULL); it may happen or not.

@@ -15,7 +15,7 @@
 #define ASK_TIMEOUT_MS 2000
 
 struct asking {
-	struct celldb *db;
+	struct database *db;
 	size_t n;
 	struct group_doubt doubts[ASKED_AT_ONCE];
 };
@@ -25,8 +25,8 @@ static int run_decide(struct engine *engine, struct job *job)
 	return engine_decide(engine, NULL, job->in, job->out, &job->arena, &job->err);
 }
 
-static int decide(struct celldb *db, struct cell_call *call, const struct group_doubt *doubt,
-		  bool commit)
+static int decide(struct database *db, struct cell_call *call,
+		  const struct group_doubt *doubt, bool commit)
 {
 	struct table_decision decision = { .n_txn = LAYOUT_ID, .txn = doubt->txn, .commit = commit };
 	cell_cleanup(job_freep) struct job *job = NULL;
@@ -36,7 +36,7 @@ static int decide(struct celldb *db, struct cell_call *call, const struct group_
 	return r < 0 ? r : job_wait(&job, db->group, call);
 }
 
-static void ask(struct celldb *db, struct cell_call *call, const struct group_doubt *doubt)
+static void ask(struct database *db, struct cell_call *call, const struct group_doubt *doubt)
 {
 	struct txn_outcome_request request = { .n_txn = LAYOUT_ID, .txn = doubt->txn };
 	struct txn_outcome_reply reply;
@@ -61,10 +61,11 @@ static void asking_task(struct cell_call *call, void *userdata)
 		cell_rewind(call, mark);
 	}
 	asking->db->is_asking = false;
+	database_unref(asking->db);
 	free(asking);
 }
 
-void doubt_ask(struct celldb *db, struct cell_call *call)
+void doubt_ask(struct database *db)
 {
 	struct asking *asking;
 
@@ -76,8 +77,8 @@ void doubt_ask(struct celldb *db, struct cell_call *call)
 	asking->db = db;
 	asking->n = group_doubts(db->group, clock_us(CLOCK_REALTIME) - PATIENCE_US,
 				 asking->doubts, ASKED_AT_ONCE);
-	if (!asking->n || cell_spawn_task(call, asking_task, asking) < 0)
+	if (!asking->n || cell_spawn_task(db->context->call, asking_task, asking) < 0)
 		free(asking);
 	else
-		db->is_asking = true;
+		database_ref(db)->is_asking = true;
 }

@@ -1,71 +1,75 @@
 /* What cellc, and programs that start, declare. */
-#include "../engine/alter.h"
+#include "../celldb.h"
+#include "../directory.h"
 #include "provision_order.h"
 #include "serve.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
+#include <replica.cell.h>
 #include <stdlib.h>
 #include <string.h>
 
-/*
- * All that is declared at once in one transaction, so that each finds what the ones before
- * have made, and all goes if one is refused. Where it is only checked, the last one need not
- * be made.
- */
-static int alter_all(struct engine *engine, struct job *job, bool only_check)
-{
-	const struct macro_provision_request *in = job->in;
-	struct alter_report *reports = job->out;
-	int r = 0;
-
-	for (size_t i = 0; r == 0 && i < in->n_declared; i++) {
-		const struct macro_declared *declared = &in->declared[i];
-
-		r = engine_look(engine, &job->err);
-		if (r == 0)
-			r = alter_table(engine, &job->peer, declared->body, declared->n_body,
-					in, only_check && i + 1 == in->n_declared,
-					&reports[i], &job->arena, &job->err);
-	}
-	return r;
-}
-
-static int run_alter(struct engine *engine, struct job *job)
-{
-	return alter_all(engine, job, false);
-}
-
-/* The answers are in the reports; an error leaves the transaction undone. */
-static int run_check(struct engine *engine, struct job *job)
-{
-	int r = alter_all(engine, job, true);
-
-	return r < 0 ? r : CELL_CANCELLED;
-}
-
 static void refuse(struct cell_macro_work *work, const struct macro_declared *declared,
-		   const struct alter_report *report, int status)
+		   const struct replica_report *report, int status)
 {
-	for (const struct alter_refusal *refusal = report->refusals; refusal;
-	     refusal = refusal->next) {
+	for (size_t i = 0; i < report->n_refusals; i++) {
+		const struct replica_refusal *refusal = &report->refusals[i];
+
 		(void)cell_provision_refuse_member(work, declared, status, refusal->member,
-						   refusal->macro, "%s", refusal->text);
+						   refusal->attribute, "%s", refusal->text);
 		if (*refusal->note)
 			cell_macro_note(work, "%s", refusal->note);
 	}
 }
 
-static int answer(struct cell_macro_work *work, const struct provision_item *items,
-		  const struct alter_report *reports, size_t n, int status)
+static int answer(struct cell_macro_work *work, const struct provision_item *items, size_t n,
+		  const struct replica_altered *altered)
 {
+	const struct replica_report *reports = altered->reports;
+	int status = altered->status;
+
+	n = altered->n_reports < n ? altered->n_reports : n;
 	for (size_t i = 0; i < n; i++)
 		refuse(work, items[i].declared, &reports[i], status);
 	for (size_t i = 0; status == 0 && i < n; i++)
 		for (size_t k = 0; k < reports[i].n_changes; k++)
 			if (cell_provision_changed(work, "%s", reports[i].changes[k]) < 0)
 				return -ENOMEM;
-	return status;
+	return status ? cell_refuse(cell_macro_call(work), status, "%s", altered->text) : 0;
+}
+
+/* Those of the N ITEMS that have MODE, in one transaction. */
+static int provision_mode(struct cell_macro_work *work, enum table_mode mode,
+			  const struct provision_item *items, size_t n, bool only_check)
+{
+	struct celldb *celldb = cell_macro_self(work);
+	struct cell_call *call = cell_macro_call(work);
+	struct provision_item *own = cell_arena_calloc(cell_arena(call), n, sizeof *own);
+	struct macro_declared *all = cell_arena_calloc(cell_arena(call), n, sizeof *all);
+	struct macro_provision_request in = { .declared = all, .only_check = only_check };
+	struct replica_altered altered = { 0 };
+	int r;
+
+	if (!own || !all)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++) {
+		if ((items[i].told ? table_mode_of(items[i].told) : TABLE_LOCAL) != mode)
+			continue;
+		own[in.n_declared] = items[i];
+		all[in.n_declared++] = *items[i].declared;
+	}
+	if (!in.n_declared)
+		return 0;
+	r = celldb_serve(celldb, mode, call,
+			 &(struct request){ OP_ALTER, request_peer(call), 0, &in, &altered,
+					    NULL });
+	if (r < 0)
+		return cell_provision_refuse_member(work, own[0].declared, r, "", "table",
+						    "%s", cell_error(call)->text);
+	for (size_t i = 0; i < in.n_declared; i++)
+		directory_note(celldb, own[i].declared, mode);
+	return answer(work, own, in.n_declared, &altered);
 }
 
 /* The answer names the states of these tables alone, not of all that the database has. */
@@ -95,44 +99,26 @@ static int states_tell(struct cell_macro_work *work, const struct provision_item
 int celldb_provision(struct cell_macro_work *work, const struct macro_declared *declared,
 		     bool only_check)
 {
-	struct celldb *db = cell_macro_self(work);
-	struct cell_call *call = cell_macro_call(work);
-	cell_cleanup(job_freep) struct job *job = NULL;
-	struct macro_provision_request request = { 0 };
 	const struct macro_declared *const *together;
 	const struct provision_item *items;
-	struct macro_declared *all;
-	int r, told;
+	size_t n;
+	int r = 0, told;
 
-	together = cell_provision_together(work, &request.n_declared);
+	together = cell_provision_together(work, &n);
 	if (declared != together[0])
 		return 0;
-	all = cell_arena_calloc(cell_arena(call), request.n_declared, sizeof *all);
-	if (!all || provision_sort(together, request.n_declared, cell_arena(call), &items) < 0)
+	if (provision_sort(together, n, cell_arena(cell_macro_call(work)), &items) < 0)
 		return -ENOMEM;
-	for (size_t i = 0; i < request.n_declared; i++)
-		all[i] = *items[i].declared;
-	request.declared = all;
-	r = job_new(&job, call, only_check ? run_check : run_alter,
-		    &macro_provision_request_type, &request,
-		    request.n_declared * sizeof(struct alter_report));
-	if (r < 0)
-		return r;
-	job->is_solo = true;
-	r = job_wait(&job, db->group, call);
-	if (!job)
-		return r;
-	if (only_check && r == CELL_CANCELLED)
-		r = 0;
-	r = answer(work, items, job->out, request.n_declared, r);
-	told = states_tell(work, items, request.n_declared);
+	for (enum table_mode mode = TABLE_LOCAL; r == 0 && mode < TABLE_MODES; mode++)
+		r = provision_mode(work, mode, items, n, only_check);
+	told = states_tell(work, items, n);
 	return r < 0 ? r : told;
 }
 
 int celldb_live(struct cell_call *call, void *self, const char *store, const char *name,
 		const struct table_table **ret)
 {
-	struct celldb *db = self;
+	struct database *db = ((struct celldb *)self)->local;
 	const struct catalog_table *table;
 	const struct view *view;
 	int r = reader_view(db->reader, &view, cell_error_slot(call));
@@ -143,13 +129,13 @@ int celldb_live(struct cell_call *call, void *self, const char *store, const cha
 	if (!table)
 		table = catalog_by_name(view->catalog, true, store, name);
 	*ret = NULL;
-	return table ? tools_copy(call, table, ret) : 0;
+	return table ? serve_declaration(call, table, ret) : 0;
 }
 
 int celldb_past(struct cell_call *call, void *self, const char *store, const char *name,
 		struct lineage *ret)
 {
-	struct celldb *db = self;
+	struct database *db = ((struct celldb *)self)->local;
 	const struct catalog_table *table;
 	const struct view *view;
 	int r = reader_view(db->reader, &view, cell_error_slot(call));
@@ -177,7 +163,7 @@ static int by_id(const void *a, const void *b)
 int celldb_states(struct cell_call *call, void *self, const struct macro_state **ret_states,
 		  size_t *ret_n)
 {
-	struct celldb *db = self;
+	struct database *db = ((struct celldb *)self)->local;
 	struct cell_arena *arena = cell_arena(call);
 	const struct catalog_table *const *tables;
 	struct macro_state *states;

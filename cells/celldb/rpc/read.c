@@ -7,13 +7,6 @@
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 
-struct catalog_peer serve_peer(const struct cell_call *call)
-{
-	const struct cell_peer *peer = cell_call_peer(call);
-
-	return (struct catalog_peer){ .cell = peer->cell, .is_owner = peer->is_owner };
-}
-
 /* The row that a unique index (or the key, 0) has for VALUES. */
 static int find(const struct view *view, const struct catalog_table *table, size_t index,
 		const struct value *values, struct cell_store_bytes *ret_key, struct rows_row *ret,
@@ -80,11 +73,9 @@ static int get_row(struct cell_call *call, const struct view *view, const struct
 	return 0;
 }
 
-int serve_get(struct cell_call *call, void *self, const struct table_get_request *in,
-	      struct table_get_reply *out)
+int serve_get(struct database *db, struct cell_call *call, const struct request *request)
 {
-	struct celldb *db = self;
-	struct catalog_peer peer = serve_peer(call);
+	const struct table_get_request *in = request->in;
 	struct cell_error *err = cell_error_slot(call);
 	const struct catalog_version *version;
 	const struct view *view;
@@ -96,10 +87,11 @@ int serve_get(struct cell_call *call, void *self, const struct table_get_request
 	db->reader->gets++;
 	r = reader_view(db->reader, &view, err);
 	if (r == 0)
-		r = catalog_find(view->catalog, view->txn, in->table, &peer, &version, err);
+		r = catalog_find(view->catalog, view->txn, in->table, &request->peer,
+				 &version, err);
 	if (r == 0)
 		r = range_index(version, in->index, &index, err);
-	return r < 0 ? r : get_row(call, view, version->table, index, in, out);
+	return r < 0 ? r : get_row(call, view, version->table, index, in, request->out);
 }
 
 /* ---- counting ----------------------------------------------------------------------------- */
@@ -158,14 +150,16 @@ static bool is_whole(const struct table_scan_request *in)
 }
 
 static int count(struct cell_call *call, struct snapshot *snapshot,
-		 const struct table_scan_request *in, struct table_counted *out)
+		 const struct request *request)
 {
-	struct catalog_peer peer = serve_peer(call);
+	const struct table_scan_request *in = request->in;
+	struct table_counted *out = request->out;
 	struct cell_error *err = cell_error_slot(call);
 	const struct view *view = &snapshot->view;
 	const struct catalog_version *version;
 	struct range range;
-	int r = catalog_find(view->catalog, view->txn, in->table, &peer, &version, err);
+	int r = catalog_find(view->catalog, view->txn, in->table, &request->peer, &version,
+			     err);
 
 	if (r == 0)
 		r = range_of(&range, version, in, cell_arena(call), err);
@@ -179,10 +173,9 @@ static int count(struct cell_call *call, struct snapshot *snapshot,
 			    : count_rows(call, snapshot, &range, in->limit, &out->n);
 }
 
-int serve_count(struct cell_call *call, void *self, const struct table_scan_request *in,
-		struct table_counted *out)
+int serve_count(struct database *db, struct cell_call *call, const struct request *request)
 {
-	struct celldb *db = self;
+	const struct table_scan_request *in = request->in;
 	struct snapshot snapshot;
 	int r;
 
@@ -191,7 +184,7 @@ int serve_count(struct cell_call *call, void *self, const struct table_scan_requ
 	r = snapshot_open(db->reader, &snapshot, cell_error_slot(call));
 	if (r < 0)
 		return r;
-	r = count(call, &snapshot, in, out);
+	r = count(call, &snapshot, request);
 	snapshot_close(&snapshot);
 	return r;
 }

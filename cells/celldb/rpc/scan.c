@@ -18,7 +18,7 @@ struct scan {
 	struct range range;
 	struct walk walk;
 	uint64_t limit, taken;
-	struct table_rows_sink *out;
+	struct sink *out;
 	const uint8_t *mark;
 	size_t n_mark;
 	/* the item that is being filled */
@@ -40,7 +40,7 @@ static int send(struct scan *scan, bool is_last)
 	}
 	if (!scan->n && !item.n_mark)
 		return 0;
-	r = table_rows_send(scan->out, &item);
+	r = scan->out->send(scan->out, &item);
 	cell_arena_reset(&scan->arena);
 	scan->n = scan->bytes = 0;
 	scan->full_bytes = ITEM_BYTES;
@@ -115,13 +115,13 @@ static int step(struct scan *scan)
 	return r;
 }
 
-static int run(struct scan *scan, const struct table_scan_request *in)
+static int run(struct scan *scan, const struct table_scan_request *in,
+	       const struct catalog_peer *peer)
 {
-	struct catalog_peer peer = serve_peer(scan->call);
 	struct cell_error *err = cell_error_slot(scan->call);
 	const struct view *view = &scan->snapshot.view;
 	const struct catalog_version *version;
-	int r = catalog_find(view->catalog, view->txn, in->table, &peer, &version, err);
+	int r = catalog_find(view->catalog, view->txn, in->table, peer, &version, err);
 
 	if (r == 0)
 		r = range_of(&scan->range, version, in, cell_arena(scan->call), err);
@@ -143,11 +143,12 @@ static int run(struct scan *scan, const struct table_scan_request *in)
 	return r < 0 ? r : send(scan, true);
 }
 
-int serve_scan(struct cell_call *call, void *self, const struct table_scan_request *in,
-	       struct table_rows_sink *out)
+int serve_scan(struct database *db, struct cell_call *call, const struct request *request)
 {
-	struct celldb *db = self;
-	struct scan scan = { .call = call, .out = out, .full_bytes = FIRST_ITEM_BYTES };
+	const struct table_scan_request *in = request->in;
+	struct scan scan = { .call = call,
+			     .out = request->sink,
+			     .full_bytes = FIRST_ITEM_BYTES };
 	int r;
 
 	if (!in->table)
@@ -160,7 +161,7 @@ int serve_scan(struct cell_call *call, void *self, const struct table_scan_reque
 	cell_arena_init(&scan.arena, 0);
 	r = snapshot_open(db->reader, &scan.snapshot, cell_error_slot(call));
 	if (r == 0) {
-		r = run(&scan, in);
+		r = run(&scan, in, &request->peer);
 		snapshot_close(&scan.snapshot);
 	}
 	cell_arena_deinit(&scan.arena);

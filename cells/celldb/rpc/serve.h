@@ -1,9 +1,9 @@
 /*
- * The methods of Tables, by what they do: rpc.c lists them.
+ * The operations of request.h on one database, by what they do: request.c lists them.
  */
 #pragma once
 
-#include "../celldb.h"
+#include "../database.h"
 #include "../engine/group_commit.h"
 #include "../storage/reader.h"
 
@@ -14,37 +14,30 @@
 /* Watches at once. Each is a handler that waits; half of those are left for other calls. */
 #define SERVE_WATCHES_MAX (CELL_WAITING_HANDLERS_MAX / 2)
 
-/* Who calls. */
-struct catalog_peer serve_peer(const struct cell_call *call);
+typedef int serve_fn(struct database *db, struct cell_call *call,
+		     const struct request *request);
+
+serve_fn serve_get, serve_count;                                /* read.c */
+serve_fn serve_scan;                                            /* scan.c */
+serve_fn serve_watch;                                           /* watch.c */
+serve_fn serve_commit, serve_prepare, serve_decide, serve_next; /* write.c */
+serve_fn serve_alter;                                           /* alter.c */
+serve_fn serve_list, serve_describe, serve_find, serve_drop;    /* tables.c */
+serve_fn serve_position;                                        /* ../raft/copy.c */
 
 /* read.c */
 /* What the store is, in VIEW. */
 int serve_head(const struct view *view, struct record_meta *ret, struct cell_error *err);
 /* What RangeRead.mark is for what VIEW shows, in CALL. */
 int serve_mark(struct cell_call *call, const struct view *view, const uint8_t **ret, size_t *ret_n);
-int serve_get(struct cell_call *call, void *self, const struct table_get_request *in,
-	      struct table_get_reply *out);
-int serve_count(struct cell_call *call, void *self, const struct table_scan_request *in,
-		struct table_counted *out);
-/* scan.c */
-int serve_scan(struct cell_call *call, void *self, const struct table_scan_request *in,
-	       struct table_rows_sink *out);
-/* write.c */
-int serve_commit(struct cell_call *call, void *self, const struct table_commit_request *in,
-		 struct table_committed *out);
-int serve_prepare(struct cell_call *call, void *self, const struct table_prepare_request *in,
-		  struct table_prepared *out);
-int serve_decide(struct cell_call *call, void *self, const struct table_decision *in,
-		 struct table_decided *out);
-int serve_next(struct cell_call *call, void *self, const struct table_next_request *in,
-	       struct table_next_reply *out);
-/* watch.c */
-int serve_watch(struct cell_call *call, void *self, const struct table_watch_request *in,
-		struct table_changes_sink *out);
 
-/* tools.c: the declaration of TABLE, copied into CALL. */
-int tools_copy(struct cell_call *call, const struct catalog_table *table,
-	       const struct table_table **ret);
+/* write.c: job_new() with REQUEST's peer, and a copy of its `in`. */
+int serve_job(struct job **ret, struct cell_call *call, job_fn *run,
+	      const struct request *request, size_t out_size);
+
+/* tables.c: the declaration of TABLE, copied into CALL. */
+int serve_declaration(struct cell_call *call, const struct catalog_table *table,
+		      const struct table_table **ret);
 
 /* in_doubt.c: ask for decisions that do not come; to be called from the loop each second. */
-void doubt_ask(struct celldb *db, struct cell_call *call);
+void doubt_ask(struct database *db);

@@ -1,10 +1,9 @@
-/* What people and tools ask of the whole database: admin.c hands it on. */
+#include "tools.h"
+
 #include "../engine/apply.h"
-#include "../engine/drop.h"
 #include "serve.h"
 
 #include <cell/cell.h>
-#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/thread.h>
 #include <errno.h>
@@ -14,142 +13,9 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-/* ---- tables ----------------------------------------------------------------------------- */
-
-int tools_copy(struct cell_call *call, const struct catalog_table *table,
-	       const struct table_table **ret)
-{
-	*ret = message_clone(cell_arena(call), &table_table_type, table->schema->told);
-	return *ret ? 0
-		    : no_memory(cell_error_slot(call), "the declaration of '%s'",
-				table->name);
-}
-
-static int table_tell(struct cell_call *call, const struct view *view,
-		      const struct catalog_table *table, struct celldb_table *ret)
-{
-	ret->version = table->schema->version;
-	ret->versions = table->n_versions;
-	return apply_count(view, table, &ret->rows, cell_error_slot(call)) < 0
-		       ? cell_error(call)->code
-		       : tools_copy(call, table, &ret->told);
-}
-
-int celldb_tables(struct celldb *db, struct cell_call *call, const struct celldb_table **ret,
-		  size_t *ret_n)
-{
-	struct catalog_peer peer = serve_peer(call);
-	const struct catalog_table *const *tables;
-	struct celldb_table *items;
-	const struct view *view;
-	size_t n, n_items = 0;
-	int r = reader_view(db->reader, &view, cell_error_slot(call));
-
-	if (r < 0)
-		return r;
-	tables = catalog_tables(view->catalog, &n);
-	items = cell_arena_calloc(cell_arena(call), n + 1, sizeof *items);
-	if (!items)
-		return cell_refuse(call, -ENOMEM, "no memory to list %zu tables", n);
-	for (size_t i = 0; r == 0 && i < n; i++)
-		if (catalog_may_use(&peer, tables[i]->store, tables[i]->is_shared))
-			r = table_tell(call, view, tables[i], &items[n_items++]);
-	*ret = items;
-	*ret_n = n_items;
-	return r;
-}
-
-/* How many single-byte changes make A of B, roughly: for "did you mean". */
-static bool is_similar(const char *a, const char *b)
-{
-	size_t same = 0, a_len = strlen(a), b_len = strlen(b);
-	size_t tail = 0, shorter = a_len < b_len ? a_len : b_len;
-
-	while (same < shorter && a[same] == b[same])
-		same++;
-	while (tail < shorter - same && a[a_len - 1 - tail] == b[b_len - 1 - tail])
-		tail++;
-	return shorter > 2 && a_len - same - tail <= 2 && b_len - same - tail <= 2;
-}
-
-static int absent(struct cell_call *call, struct catalog *catalog,
-		  const struct catalog_peer *peer, const char *store, const char *name)
-{
-	size_t n;
-	const struct catalog_table *const *tables = catalog_tables(catalog, &n);
-
-	for (size_t i = 0; i < n; i++)
-		if (catalog_may_use(peer, tables[i]->store, tables[i]->is_shared) &&
-		    is_similar(tables[i]->name, name))
-			return cell_refuse(call, CELL_NOT_FOUND,
-					   "no table '%s'%s%s; did you mean '%s' of store '%s'?", name,
-					   *store ? " in store " : "", store, tables[i]->name,
-					   tables[i]->store);
-	return cell_refuse(call, CELL_NOT_FOUND, "no table '%s'%s%s", name,
-			   *store ? " in store " : "", store);
-}
-
-static int ambiguous(struct cell_call *call, const struct catalog_table *a,
-		     const struct catalog_table *b)
-{
-	bool is_in_order = strcmp(a->store, b->store) < 0;
-
-	return cell_refuse(call, CELL_INVALID_ARGUMENT,
-			   "stores '%s' and '%s' both have a table '%s': name the store",
-			   (is_in_order ? a : b)->store, (is_in_order ? b : a)->store, a->name);
-}
-
-int celldb_table(struct celldb *db, struct cell_call *call, const char *store, const char *name,
-		 struct celldb_table *ret)
-{
-	struct catalog_peer peer = serve_peer(call);
-	const struct catalog_table *table = NULL, *found = NULL;
-	bool is_forbidden = false;
-	const struct view *view;
-	int r = reader_view(db->reader, &view, cell_error_slot(call));
-
-	if (r < 0)
-		return r;
-	while ((table = catalog_next_named(view->catalog, store, name, table))) {
-		if (!catalog_may_use(&peer, table->store, table->is_shared))
-			is_forbidden = true;
-		else if (found)
-			return ambiguous(call, found, table);
-		else
-			found = table;
-	}
-	if (found)
-		return table_tell(call, view, found, ret);
-	if (is_forbidden)
-		return cell_refuse(call, CELL_PERMISSION_DENIED,
-				   "table '%s' may not be used by '%s'", name, peer.cell);
-	return absent(call, view->catalog, &peer, store, name);
-}
-
-static int run_drop(struct engine *engine, struct job *job)
-{
-	return drop_table(engine, job->in, job->out, &job->err);
-}
-
-int celldb_drop(struct celldb *db, struct cell_call *call,
-		const struct celldb_drop_request *in, uint64_t *ret_rows)
-{
-	cell_cleanup(job_freep) struct job *job = NULL;
-	int r = job_new(&job, call, run_drop, &celldb_drop_request_type, in,
-			sizeof *ret_rows);
-
-	if (r < 0)
-		return r;
-	job->is_solo = true;
-	r = job_wait(&job, db->group, call);
-	if (r == 0)
-		*ret_rows = *(const uint64_t *)job->out;
-	return r;
-}
-
 /* ---- numbers ------------------------------------------------------------------------------ */
 
-int celldb_stats(struct celldb *db, struct cell_call *call, struct celldb_stats *ret)
+int celldb_stats(struct database *db, struct cell_call *call, struct celldb_stats *ret)
 {
 	const struct catalog_table *const *tables;
 	struct group_stats writing;
@@ -170,6 +36,8 @@ int celldb_stats(struct celldb *db, struct cell_call *call, struct celldb_stats 
 		r = apply_count(view, tables[i], &rows, cell_error_slot(call));
 		ret->rows += r == 0 ? rows : 0;
 		ret->versions += tables[i]->n_versions;
+		for (size_t k = 0; k < tables[i]->schema->n_columns; k++)
+			ret->encrypted += tables[i]->schema->columns[k].told->encrypted;
 	}
 	group_stats(db->group, &writing);
 	group_trouble(db->group, trouble);
@@ -195,7 +63,7 @@ int celldb_stats(struct celldb *db, struct cell_call *call, struct celldb_stats 
 
 struct errand {
 	int (*run)(struct errand *errand);
-	struct celldb *db;
+	struct database *db;
 	int fd;               /* that a backup goes to */
 	uint64_t entries;
 	int done_fd;
@@ -231,7 +99,7 @@ static int errand_start(struct errand *errand, pthread_t *ret)
  * Waits. The process ends if CALL is cancelled: then the thread, which may itself wait for a
  * pipe that nobody reads, is left alone with what it uses, until it ends with the process.
  */
-static int errand_do(struct celldb *db, struct cell_call *call, struct errand *errand)
+static int errand_do(struct database *db, struct cell_call *call, struct errand *errand)
 {
 	pthread_t thread;
 	int r;
@@ -288,7 +156,7 @@ static int run_backup(struct errand *errand)
 	return cell_store_backup(errand->db->store, errand->fd, &errand->err);
 }
 
-int celldb_backup(struct celldb *db, struct cell_call *call, int fd)
+int celldb_backup(struct database *db, struct cell_call *call, int fd)
 {
 	struct errand *errand = NULL;
 	int r = errand_new(&errand, call, run_backup, fd);
@@ -307,7 +175,7 @@ static int run_verify(struct errand *errand)
 	return r < 0 ? r : cell_store_verify(errand->db->dir, &errand->entries, &errand->err);
 }
 
-int celldb_verify(struct celldb *db, struct cell_call *call, uint64_t *ret_entries)
+int celldb_verify(struct database *db, struct cell_call *call, uint64_t *ret_entries)
 {
 	struct errand *errand = NULL;
 	int r = errand_new(&errand, call, run_verify, -1);
@@ -341,7 +209,7 @@ static int run_forget(struct engine *engine, struct job *job)
 	return seal_forget(engine->seal, seal_newest(engine->seal), &job->err);
 }
 
-int celldb_rotate(struct celldb *db, struct cell_call *call, uint64_t *ret_rows)
+int celldb_rotate(struct database *db, struct cell_call *call, uint64_t *ret_rows)
 {
 	cell_cleanup(job_freep) struct job *job = NULL, *forget = NULL;
 	int r = job_new(&job, call, run_rotate, NULL, NULL, sizeof *ret_rows);

@@ -9,12 +9,12 @@
 #define CHANGES_PER_ITEM 256
 
 struct watch {
-	struct celldb *db;
+	struct database *db;
 	struct cell_call *call;
 	const struct catalog_table *table;
 	uint32_t table_id;
 	struct snapshot snapshot;
-	struct table_changes_sink *out;
+	struct sink *out;
 	uint64_t after;       /* what was sent */
 	struct watcher watcher;
 	/* the item that is being filled */
@@ -30,7 +30,7 @@ static int send(struct watch *watch)
 {
 	struct table_changes item = { .at = watch->at, .n_changes = watch->n,
 				      .changes = watch->changes };
-	int r = watch->n ? table_changes_send(watch->out, &item) : 0;
+	int r = watch->n ? watch->out->send(watch->out, &item) : 0;
 
 	cell_arena_reset(&watch->arena);
 	watch->n = watch->bytes = 0;
@@ -137,14 +137,14 @@ static int round_of(struct watch *watch)
 	return r;
 }
 
-static int begin(struct watch *watch, const struct table_watch_request *in)
+static int begin(struct watch *watch, const struct table_watch_request *in,
+		 const struct catalog_peer *peer)
 {
-	struct catalog_peer peer = serve_peer(watch->call);
 	struct cell_error *err = cell_error_slot(watch->call);
 	const struct view *view = &watch->snapshot.view;
 	const struct catalog_version *version;
 	struct record_meta head;
-	int r = catalog_find(view->catalog, view->txn, in->table, &peer, &version, err);
+	int r = catalog_find(view->catalog, view->txn, in->table, peer, &version, err);
 
 	if (r == 0)
 		r = serve_head(view, &head, err);
@@ -159,29 +159,30 @@ static int begin(struct watch *watch, const struct table_watch_request *in)
 				   watch->after, head.version);
 	if (in->has_after)
 		return 0;
-	return table_changes_send(watch->out, &(struct table_changes){ .at = head.version });
+	return watch->out->send(watch->out, &(struct table_changes){ .at = head.version });
 }
 
-int serve_watch(struct cell_call *call, void *self, const struct table_watch_request *in,
-		struct table_changes_sink *out)
+int serve_watch(struct database *db, struct cell_call *call, const struct request *request)
 {
-	struct celldb *db = self;
-	struct watch watch = { .db = db, .call = call, .out = out };
+	const struct table_watch_request *in = request->in;
+	struct watch watch = { .db = db, .call = call, .out = request->sink };
 	int r;
 
 	if (!in->table)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "of which table?");
-	if (db->watchers.n >= SERVE_WATCHES_MAX)
-		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "%u watches are open, limit %d",
-				   db->watchers.n, SERVE_WATCHES_MAX);
+	if (db->context->n_watches >= SERVE_WATCHES_MAX)
+		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
+				   "%u watches are open, limit %d", db->context->n_watches,
+				   SERVE_WATCHES_MAX);
 	watch.changes = cell_arena_calloc(cell_arena(call), CHANGES_PER_ITEM, sizeof *watch.changes);
 	if (!watch.changes)
 		return cell_refuse(call, -ENOMEM, "no memory to watch with");
 	cell_arena_init(&watch.arena, 0);
+	db->context->n_watches++;
 	watchers_add(&db->watchers, &watch.watcher);
 	r = snapshot_open(db->reader, &watch.snapshot, cell_error_slot(call));
 	if (r == 0)
-		r = begin(&watch, in);
+		r = begin(&watch, in, &request->peer);
 	snapshot_close(&watch.snapshot);
 	while (r == 0) {
 		r = snapshot_open(db->reader, &watch.snapshot, cell_error_slot(call));
@@ -189,9 +190,13 @@ int serve_watch(struct cell_call *call, void *self, const struct table_watch_req
 			r = round_of(&watch);
 		/* Kept over a wait it would keep the store from reusing what is old. */
 		snapshot_close(&watch.snapshot);
+		if (r == 0 && db->is_retired)
+			r = cell_refuse(call, CELL_UNAVAILABLE,
+					"this copy of the table was replaced");
 		if (r == 0)
 			r = cell_event_wait(call, &watch.watcher.event);
 	}
+	db->context->n_watches--;
 	watchers_remove(&db->watchers, &watch.watcher);
 	cell_arena_deinit(&watch.arena);
 	return r;

@@ -31,6 +31,16 @@ static int rows_keep(struct cell_arena *arena, const struct cell_bytes **rows, s
 	return 0;
 }
 
+int serve_job(struct job **ret, struct cell_call *call, job_fn *run,
+	      const struct request *request, size_t out_size)
+{
+	int r = job_new(ret, call, run, operations[request->op].in, request->in, out_size);
+
+	if (r == 0)
+		job_set_peer(*ret, &request->peer);
+	return r;
+}
+
 static int run_commit(struct engine *engine, struct job *job)
 {
 	struct table_committed *out = job->out;
@@ -39,13 +49,12 @@ static int run_commit(struct engine *engine, struct job *job)
 	return r < 0 ? r : rows_keep(&job->arena, &out->rows, out->n_rows, &job->err);
 }
 
-int serve_commit(struct cell_call *call, void *self, const struct table_commit_request *in,
-		 struct table_committed *out)
+int serve_commit(struct database *db, struct cell_call *call, const struct request *request)
 {
-	struct celldb *db = self;
+	struct table_committed *out = request->out;
 	cell_cleanup(job_freep) struct job *job = NULL;
 	const struct table_committed *done;
-	int r = job_new(&job, call, run_commit, &table_commit_request_type, in, sizeof *out);
+	int r = serve_job(&job, call, run_commit, request, sizeof *out);
 
 	if (r == 0)
 		r = job_wait(&job, db->group, call);
@@ -63,13 +72,12 @@ static int run_prepare(struct engine *engine, struct job *job)
 	return engine_prepare(engine, &job->peer, job->in, job->out, &job->arena, &job->err);
 }
 
-int serve_prepare(struct cell_call *call, void *self, const struct table_prepare_request *in,
-		  struct table_prepared *out)
+int serve_prepare(struct database *db, struct cell_call *call, const struct request *request)
 {
-	struct celldb *db = self;
+	struct table_prepared *out = request->out;
 	cell_cleanup(job_freep) struct job *job = NULL;
 	const struct table_prepared *done;
-	int r = job_new(&job, call, run_prepare, &table_prepare_request_type, in, sizeof *out);
+	int r = serve_job(&job, call, run_prepare, request, sizeof *out);
 
 	if (r == 0)
 		r = job_wait(&job, db->group, call);
@@ -86,12 +94,11 @@ static int run_decide(struct engine *engine, struct job *job)
 	return engine_decide(engine, &job->peer, job->in, job->out, &job->arena, &job->err);
 }
 
-int serve_decide(struct cell_call *call, void *self, const struct table_decision *in,
-		 struct table_decided *out)
+int serve_decide(struct database *db, struct cell_call *call, const struct request *request)
 {
-	struct celldb *db = self;
+	struct table_decided *out = request->out;
 	cell_cleanup(job_freep) struct job *job = NULL;
-	int r = job_new(&job, call, run_decide, &table_decision_type, in, sizeof *out);
+	int r = serve_job(&job, call, run_decide, request, sizeof *out);
 
 	if (r == 0)
 		r = job_wait(&job, db->group, call);
@@ -126,11 +133,10 @@ static int is_taken(struct cell_call *call, const struct view *view,
 	return r < 0 ? r : r == 0 && taken - first < (int64_t)in->n;
 }
 
-int serve_next(struct cell_call *call, void *self, const struct table_next_request *in,
-	       struct table_next_reply *out)
+int serve_next(struct database *db, struct cell_call *call, const struct request *request)
 {
-	struct celldb *db = self;
-	struct catalog_peer peer = serve_peer(call);
+	const struct table_next_request *in = request->in;
+	struct table_next_reply *out = request->out;
 	struct cell_error *err = cell_error_slot(call);
 	cell_cleanup(job_freep) struct job *job = NULL;
 	struct table_next_request more = *in;
@@ -146,7 +152,8 @@ int serve_next(struct cell_call *call, void *self, const struct table_next_reque
 			in->n, NUMBERS_MAX);
 	r = reader_view(db->reader, &view, err);
 	if (r == 0)
-		r = catalog_find(view->catalog, view->txn, in->table, &peer, &version, err);
+		r = catalog_find(view->catalog, view->txn, in->table, &request->peer,
+				 &version, err);
 	if (r < 0)
 		return r;
 	table = version->table->id;
@@ -157,7 +164,8 @@ int serve_next(struct cell_call *call, void *self, const struct table_next_reque
 		sequences_drop(db->sequences, table, in->column);
 	}
 	more.n = in->n < NUMBERS_PER_BLOCK ? NUMBERS_PER_BLOCK : in->n;
-	r = job_new(&job, call, run_next, &table_next_request_type, &more, sizeof *out);
+	r = serve_job(&job, call, run_next,
+		      &(struct request){ OP_NEXT, request->peer, .in = &more }, sizeof *out);
 	if (r == 0)
 		r = job_wait(&job, db->group, call);
 	if (r < 0)

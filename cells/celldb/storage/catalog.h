@@ -117,6 +117,9 @@ int catalog_find(struct catalog *catalog, struct cell_store_txn *txn,
 bool catalog_may_use(const struct catalog_peer *peer, const char *store, bool is_shared);
 
 struct catalog_table *catalog_by_id(const struct catalog *catalog, uint32_t id);
+/* The table that has had REF's version; for version 0, the one of its name. NULL = none. */
+const struct catalog_table *catalog_by_ref(const struct catalog *catalog,
+					   const struct table_table_ref *ref);
 /* NULL if there is none. */
 struct catalog_table *catalog_by_name(const struct catalog *catalog, bool is_shared,
 				      const char *store, const char *name);

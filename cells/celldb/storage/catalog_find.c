@@ -161,6 +161,18 @@ struct catalog_table *catalog_by_id(const struct catalog *catalog, uint32_t id)
 	return link ? &cell_container_of(link, struct catalog_entry, by_id)->table : NULL;
 }
 
+const struct catalog_table *catalog_by_ref(const struct catalog *catalog,
+					   const struct table_table_ref *ref)
+{
+	const struct catalog_version *version =
+		version_find(catalog, ref->version, ref->name);
+
+	if (ref->version)
+		return version ? version->table : NULL;
+	return catalog_by_name(catalog, false, ref->store, ref->name)
+		       ?: catalog_by_name(catalog, true, ref->store, ref->name);
+}
+
 struct catalog_table *catalog_by_name(const struct catalog *catalog, bool is_shared,
 				      const char *store, const char *name)
 {

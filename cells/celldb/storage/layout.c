@@ -29,6 +29,12 @@ void layout_meta(struct layout_key *key)
 	put(key, 'M', 1);
 }
 
+void layout_position(struct layout_key *key)
+{
+	begin(key, 'C');
+	put(key, 'X', 1);
+}
+
 void layout_tables(struct layout_key *key)
 {
 	begin(key, 'C');

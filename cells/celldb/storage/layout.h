@@ -5,13 +5,13 @@
  *	C M                          what the store is: struct record_meta
  *	C T table                    a table as it is now: struct record_table
  *	C V table digest             a declaration that was provisioned once
+ *	C X                          of a raft database: its place in the log (raft/entry.h)
  *	R table KEY                  version, row
- *	I table index KEY [KEY]      KEY of the row; the second where the first may be there twice
- *	N table                      how many rows
- *	S table column               the next number of a serial column
- *	L version n                  a change: the nth of that commit
- *	A version                    what a commit was answered, to answer it again
- *	P txn                        a transaction that is prepared
+ *	I table index KEY [KEY]      KEY of the row; the second where the first may be there
+ *twice N table                      how many rows S table column               the next
+ *number of a serial column L version n                  a change: the nth of that commit A
+ *version                    what a commit was answered, to answer it again P txn a
+ *transaction that is prepared
  */
 #pragma once
 
@@ -34,6 +34,7 @@ static inline struct cell_store_bytes layout_bytes(const struct layout_key *key)
 }
 
 void layout_meta(struct layout_key *key);
+void layout_position(struct layout_key *key);
 /* Without ID: the beginning of all of them. */
 void layout_tables(struct layout_key *key);
 void layout_table(struct layout_key *key, uint32_t table);

@@ -1,0 +1,19 @@
+/* What all databases of this process share. */
+#pragma once
+
+#include "health.h"
+
+#include <cell/internal/list.h>
+
+struct peers;
+
+struct context {
+	struct cell_call *call; /* the process's own; NULL once it is closed */
+	const char *dir;        /* the state folder */
+	struct health health;
+	struct peers *peers;
+	struct list databases; /* all that are open */
+	uint64_t max_bytes;    /* of each store; 0 = no limit of its own */
+	uint64_t log_max;      /* changes that each keeps; 0 = as usual */
+	unsigned n_watches;
+};

@@ -1,0 +1,108 @@
+#include "directory.h"
+
+#include "storage/reader.h"
+
+#include <cell/cell.h>
+#include <replica.cell.h>
+#include <sodium.h>
+#include <stdlib.h>
+
+/*
+ * A version is the hash of a declaration, which says its mode. So it never changes its mode,
+ * and what is remembered here is never out of date. One that is pushed out is searched again.
+ */
+#define SLOTS 4096
+
+struct directory {
+	struct slot {
+		uint64_t version;
+		enum table_mode mode;
+	} slots[SLOTS][2];
+};
+
+struct directory *directory_new(void)
+{
+	return calloc(1, sizeof(struct directory));
+}
+
+void directory_free(struct directory *directory)
+{
+	free(directory);
+}
+
+static void remember(struct directory *directory, uint64_t version, enum table_mode mode)
+{
+	struct slot *pair = directory->slots[version % SLOTS];
+
+	if (pair[0].version != version)
+		pair[1] = pair[0];
+	pair[0] = (struct slot){ version, mode };
+}
+
+void directory_note(struct celldb *celldb, const struct macro_declared *declared,
+		    enum table_mode mode)
+{
+	uint8_t digest[LAYOUT_DIGEST];
+
+	(void)crypto_generichash(digest, sizeof digest, declared->body, declared->n_body,
+				 NULL, 0);
+	remember(celldb->directory, cell_load_u64(digest), mode);
+}
+
+/* 1 if MODE has REF. */
+static int ask(struct celldb *celldb, struct cell_call *call,
+	       const struct table_table_ref *ref, enum table_mode mode)
+{
+	struct replica_found found = { 0 };
+	int r = celldb_has(celldb, mode, call);
+
+	if (r > 0)
+		r = celldb_serve(celldb, mode, call,
+				 &(struct request){ OP_FIND, REQUEST_OWNER, .in = ref,
+						    .out = &found });
+	return r < 0 ? r : found.table != NULL;
+}
+
+static int search(struct celldb *celldb, struct cell_call *call,
+		  const struct table_table_ref *ref, enum table_mode *ret_mode)
+{
+	/* Gossip comes first: it answers without other nodes. */
+	static const enum table_mode modes[] = { TABLE_GOSSIP, TABLE_RAFT, TABLE_SHARDED };
+
+	for (size_t i = 0; i < sizeof modes / sizeof *modes; i++) {
+		int r = ask(celldb, call, ref, modes[i]);
+
+		if (r > 0 && ref->version)
+			remember(celldb->directory, ref->version, modes[i]);
+		if (r > 0)
+			*ret_mode = modes[i];
+		/* A program that hears "provision it again" says which mode it means. */
+		if (r)
+			return r > 0 || (r == CELL_FAILED_PRECONDITION && ref->version) ? 0
+											: r;
+	}
+	return 0;
+}
+
+int directory_find(struct celldb *celldb, struct cell_call *call,
+		   const struct table_table_ref *ref, enum table_mode *ret_mode)
+{
+	struct slot *pair = celldb->directory->slots[ref ? ref->version % SLOTS : 0];
+	const struct view *view;
+	int r;
+
+	*ret_mode = TABLE_LOCAL;
+	if (!ref)
+		return 0;
+	if (ref->version &&
+	    (pair[0].version == ref->version || pair[1].version == ref->version)) {
+		*ret_mode = pair[pair[0].version != ref->version].mode;
+		return 0;
+	}
+	r = reader_view(celldb->local->reader, &view, cell_error_slot(call));
+	if (r < 0 || !catalog_by_ref(view->catalog, ref))
+		return r < 0 ? r : search(celldb, call, ref, ret_mode);
+	if (ref->version)
+		remember(celldb->directory, ref->version, TABLE_LOCAL);
+	return 0;
+}

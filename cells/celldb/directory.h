@@ -1,0 +1,19 @@
+/* Which mode has the table that a client names. */
+#pragma once
+
+#include "celldb.h"
+
+/* NULL without memory. */
+struct directory *directory_new(void);
+void directory_free(struct directory *directory);
+
+/* DECLARED was provisioned in MODE, so its version needs no search. */
+void directory_note(struct celldb *celldb, const struct macro_declared *declared,
+		    enum table_mode mode);
+
+/*
+ * The mode of REF, which may be NULL. TABLE_LOCAL also if no mode has it: the local database
+ * then words the refusal. It may wait, and fail as celldb_serve() does.
+ */
+int directory_find(struct celldb *celldb, struct cell_call *call,
+		   const struct table_table_ref *ref, enum table_mode *ret_mode);

@@ -1,0 +1,54 @@
+#include "health.h"
+
+#include <cell/cell.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+void health_init(struct health *health, struct cell_call *call)
+{
+	health->call = call;
+	list_init(&health->troubles);
+}
+
+const char *health_text(const struct health *health)
+{
+	const struct trouble *oldest = list_first(&health->troubles, struct trouble, link);
+
+	return oldest ? oldest->text : "";
+}
+
+static void tell(const struct health *health)
+{
+	const struct trouble *trouble;
+	char text[sizeof trouble->text + 32];
+	unsigned n = 0;
+
+	list_walk(trouble, &health->troubles, struct trouble, link)
+		n++;
+	(void)snprintf(text, sizeof text, "%s (and %u more)", health_text(health), n - 1);
+	if (health->call)
+		cell_set_health(health->call, n > 1 ? text : health_text(health));
+}
+
+void health_set(struct health *health, struct trouble *trouble, const char *format, ...)
+{
+	va_list arguments;
+
+	if (!*trouble->text)
+		list_append(&health->troubles, &trouble->link);
+	va_start(arguments, format);
+	(void)vsnprintf(trouble->text, sizeof trouble->text, format, arguments);
+	va_end(arguments);
+	cell_assert(*trouble->text);
+	tell(health);
+}
+
+void health_clear(struct health *health, struct trouble *trouble)
+{
+	if (!*trouble->text)
+		return;
+	*trouble->text = '\0';
+	list_unlink(&trouble->link);
+	tell(health);
+}

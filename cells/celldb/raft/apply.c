@@ -1,0 +1,134 @@
+/* Committed entries become changes of a copy's store: all of one batch in one transaction. */
+#include "inside.h"
+
+#include <cell/cell.h>
+
+struct applying {
+	struct writer *writer;
+	struct engine *engine;
+	struct position position;
+	bool alters;
+};
+
+static int transaction_apply(struct applying *applying, const struct entry *entry,
+			     uint64_t index, struct cell_error *err)
+{
+	struct writer *writer = applying->writer;
+	struct cell_store_txn *txn = &applying->engine->txn;
+	const struct position *at = &applying->position;
+	struct cell_bytes changes = entry->part;
+	int r = 0;
+
+	if (entry->after.index != at->index ||
+	    (at->index && entry->after.origin != at->origin))
+		return cell_fail(err, CELL_DATA_LOSS,
+				 "entry %" PRIu64
+				 " of the log does not follow from this copy, which "
+				 "is at %" PRIu64,
+				 index, at->index);
+	if (writer->has_parts)
+		r = spool_read(&writer->spool, &changes, err);
+	if (r == 0 && changes.len > SPOOL_MEMORY_BYTES)
+		r = cell_store_make_direct(txn, err);
+	if (r == 0)
+		r = changes_apply(txn, changes, &applying->alters, err);
+	applying->position = (struct position){ entry->after.origin, index };
+	return r;
+}
+
+static int entry_apply(struct applying *applying, const struct logs_entry *told,
+		       struct cell_error *err)
+{
+	struct writer *writer = applying->writer;
+	struct entry entry;
+	int r = entry_decode(&entry, told->data, told->n_data, err);
+
+	if (r < 0)
+		return r;
+	if (entry.flags & ENTRY_FIRST) {
+		spool_reset(&writer->spool);
+		writer->has_parts = !(entry.flags & ENTRY_LAST);
+	} else if (!writer->has_parts) {
+		return APPLY_FROM_START;
+	}
+	if (writer->has_parts)
+		spool_add(&writer->spool, entry.part.at, entry.part.len);
+	if (!(entry.flags & ENTRY_LAST))
+		return 0;
+	r = transaction_apply(applying, &entry, told->index, err);
+	spool_reset(&writer->spool);
+	writer->has_parts = false;
+	return r;
+}
+
+/* As engine_end() tells readers. They cannot know which tables have changed. */
+static int commit(struct applying *applying, struct cell_error *err)
+{
+	struct engine *engine = applying->engine;
+	struct pulse *pulse = engine->pulse;
+	int r = position_write(&engine->txn, applying->position, err);
+
+	if (r < 0)
+		return r;
+	cell_store_make_room(&engine->txn);
+	for (size_t i = 0; applying->alters && i < PULSE_ALTERED; i++)
+		atomic_store(&pulse->altered[i], 0);
+	atomic_fetch_add(&pulse->catalog, applying->alters);
+	r = cell_store_commit(&engine->txn, err);
+	atomic_fetch_add(&pulse->commits, r == 0);
+	atomic_fetch_add(&pulse->catalog, applying->alters);
+	return r;
+}
+
+/* JOB->out is set if the result is APPLY_FROM_START. */
+static int run_apply(struct engine *engine, struct job *job)
+{
+	struct replica *replica =
+		cell_container_of(engine->options.log, struct replica, writer.log);
+	struct writer *writer = &replica->writer;
+	struct applying applying = { writer, engine, writer->position, false };
+	const struct logs_batch *batch = job->in;
+	int r = cell_store_write(engine->store, &engine->txn, &job->err);
+
+	/* The engine does not learn of these changes, so it must not write any more. */
+	writer->lead = 0;
+	for (size_t i = 0; r == 0 && i < batch->n_entries; i++)
+		if (batch->entries[i].index > applying.position.index)
+			r = entry_apply(&applying, &batch->entries[i], &job->err);
+	if (r == 0 && applying.position.index != writer->position.index)
+		r = commit(&applying, &job->err);
+	cell_store_abort(&engine->txn);
+	if (r == 0) {
+		writer->position = applying.position;
+		atomic_store(&replica->stored, writer->position.index);
+	}
+	*(bool *)job->out = r == APPLY_FROM_START;
+	return r < 0 ? r : 0;
+}
+
+static bool has_parts(const struct logs_batch *batch)
+{
+	struct entry entry;
+
+	for (size_t i = 0; i < batch->n_entries; i++)
+		if (entry_decode(&entry, batch->entries[i].data, batch->entries[i].n_data,
+				 NULL) == 0 &&
+		    entry.flags != (ENTRY_FIRST | ENTRY_LAST))
+			return true;
+	return false;
+}
+
+int apply_batch(struct replica *replica, struct cell_call *call,
+		const struct logs_batch *batch)
+{
+	cell_cleanup(job_freep) struct job *job = NULL;
+	int r = job_new(&job, call, run_apply, &logs_batch_type, batch, sizeof(bool));
+
+	if (r < 0)
+		return r;
+	job->is_raw = true;
+	/* A small last part may bring much work. */
+	job->is_solo = has_parts(batch);
+	r = job_wait(&job, replica->copy->group, call);
+	return r == 0 && *(const bool *)job->out ? APPLY_FROM_START : r;
+}

@@ -1,0 +1,236 @@
+/*
+ * The files of a copy, in the folder of its name:
+ *
+ *	log        the number and the incarnation of the log that it follows
+ *	keys       of encrypted columns
+ *	store.N    the store; a snapshot becomes store.N+1, and the highest N counts
+ *	incoming   a snapshot on its way
+ */
+#include "inside.h"
+
+#include "../rpc/serve.h"
+
+#include <cell/cell.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/path.h>
+#include <cell/internal/thread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define PATH_BYTES 300
+/* A shard keeps fewer commits in memory, since there are many. */
+#define SHARD_MEMORY_BYTES ((size_t)2 << 20)
+
+static const char *path_of(const struct replica *replica, const char *name,
+			   char out[static PATH_BYTES])
+{
+	(void)snprintf(out, PATH_BYTES, "%s/%s", replica->dir, name);
+	return out;
+}
+
+static const char *store_path(const struct replica *replica, unsigned generation,
+			      char out[static PATH_BYTES])
+{
+	(void)snprintf(out, PATH_BYTES, "%s/store.%u", replica->dir, generation);
+	return out;
+}
+
+static int run_remove(void *path)
+{
+	return path_remove(path, NULL);
+}
+
+/* What stays is removed when the copy is opened next. */
+static void remove_soon(struct cell_call *call, const char *path)
+{
+	(void)thread_run(call, run_remove, (void *)path);
+}
+
+/* ---- opening ---- */
+
+/* Find the newest store, and remove the others. */
+static int generation_find(struct replica *replica, struct cell_call *call)
+{
+	char path[PATH_BYTES];
+	const char **names;
+	size_t n;
+	int r = folder_list(replica->dir, "store.[0-9]*", cell_arena(call), &names, &n,
+			    cell_error_slot(call));
+
+	if (r < 0)
+		return r;
+	replica->generation = 1;
+	for (size_t i = 0; i < n; i++) {
+		unsigned generation = (unsigned)strtoul(strchr(names[i], '.') + 1, NULL, 10);
+
+		if (generation > replica->generation)
+			replica->generation = generation;
+	}
+	for (size_t i = 0; i < n; i++)
+		if (strtoul(strchr(names[i], '.') + 1, NULL, 10) != replica->generation)
+			remove_soon(call, path_of(replica, names[i], path));
+	remove_soon(call, path_of(replica, "incoming", path));
+	return 0;
+}
+
+static int store_open(struct replica *replica, struct cell_call *call)
+{
+	cell_cleanup(database_unrefp) struct database *db = NULL;
+	char dir[PATH_BYTES], keys[PATH_BYTES];
+	struct database_options options = {
+		.keys = path_of(replica, "keys", keys),
+		.journal_bytes = replica_log_name(replica).copies ? SHARD_MEMORY_BYTES : 0,
+		.log = &replica->writer.log,
+		.news = &replica->news,
+	};
+	const struct view *view;
+	int r = generation_find(replica, call);
+
+	options.dir = store_path(replica, replica->generation, dir);
+	if (r == 0)
+		r = database_open(&db, replica->context, call, &options);
+	if (r == 0)
+		r = reader_view(db->reader, &view, cell_error_slot(call));
+	if (r == 0)
+		r = position_read(view->txn, &replica->writer.position,
+				  cell_error_slot(call));
+	if (r < 0)
+		return r;
+	replica->followed = replica->writer.position.index;
+	atomic_store(&replica->stored, replica->followed);
+	replica->copy = cell_steal(&db);
+	return 0;
+}
+
+static int run_idle(struct engine *engine, struct job *)
+{
+	struct writer *writer = cell_container_of(engine->options.log, struct writer, log);
+
+	spool_reset(&writer->spool);
+	writer->has_parts = false;
+	writer->engine = NULL;
+	return 0;
+}
+
+/* Readers keep the store until they are done. No job of it touches the writer's state again.
+ */
+static int store_close(struct replica *replica, struct cell_call *call)
+{
+	cell_cleanup(job_freep) struct job *job = NULL;
+	int r;
+
+	if (!replica->copy)
+		return 0;
+	lead_end(replica);
+	r = job_new(&job, call, run_idle, NULL, NULL, 0);
+	if (r < 0)
+		return r;
+	job->is_raw = job->is_solo = true;
+	r = job_wait(&job, replica->copy->group, call);
+	if (r < 0)
+		return r;
+	replica->fresh_ns = replica->followed = replica->released = replica->to_release = 0;
+	database_retire(cell_steal(&replica->copy));
+	return 0;
+}
+
+static int set_aside(struct replica *replica, struct cell_call *call)
+{
+	char path[PATH_BYTES];
+	int r = store_close(replica, call);
+
+	(void)snprintf(path, sizeof path, "%s/aside", replica->context->dir);
+	if (r == 0)
+		r = folder_create(path, cell_error_slot(call));
+	(void)snprintf(path, sizeof path, "%s/aside/%s.%" PRIu64, replica->context->dir,
+		       replica->name, clock_ms(CLOCK_REALTIME));
+	if (r == 0)
+		r = path_rename(replica->dir, path, cell_error_slot(call));
+	if (r == 0)
+		cell_log(CELL_LOG_WARN, "raft", "copy_set_aside", "database=%s folder=\"%s\"",
+			 replica->name, path);
+	return r;
+}
+
+int copy_open(struct replica *replica, struct cell_call *call, const struct logs_log *log)
+{
+	struct cell_error *err = cell_error_slot(call);
+	char path[PATH_BYTES], wanted[64], *text;
+	size_t len;
+	int r = path_read(path_of(replica, "log", path), 4096, cell_arena(call), &text, &len,
+			  err);
+
+	(void)snprintf(wanted, sizeof wanted, "cell-copy 1\nlog %" PRIu64 " %016" PRIx64 "\n",
+		       log->log, log->incarnation);
+	if (r == 0 && strcmp(text, wanted) == 0)
+		return replica->copy ? 0 : store_open(replica, call);
+	if (r < 0 && r != -ENOENT)
+		return r;
+	r = r == 0 || path_exists(store_path(replica, 1, path)) ? set_aside(replica, call)
+								: 0;
+	if (r == 0)
+		r = path_write(path_of(replica, "log", path), wanted, strlen(wanted), err);
+	if (r == 0 && folder_flush_above(replica->dir) < 0)
+		r = path_fail(err, -EIO, "sync", replica->dir);
+	return r < 0 ? r : store_open(replica, call);
+}
+
+int copy_install(struct replica *replica, struct cell_call *call)
+{
+	char from[PATH_BYTES], to[PATH_BYTES];
+	int r = store_close(replica, call);
+
+	if (r == 0)
+		r = path_rename(path_of(replica, "incoming", from),
+				store_path(replica, replica->generation + 1, to),
+				cell_error_slot(call));
+	return r < 0 ? r : store_open(replica, call);
+}
+
+int copy_leave(struct replica *replica, struct cell_call *call)
+{
+	struct replica_head head = { 0 };
+	const struct request request = { OP_HEAD, REQUEST_OWNER,
+					 .in = &(struct replica_head){ 0 }, .out = &head };
+	char path[PATH_BYTES];
+	struct position ours;
+	int r;
+
+	if (!path_exists(replica->dir))
+		return 0;
+	if (!replica->copy && store_open(replica, call) < 0)
+		return set_aside(replica, call);
+	r = store_close(replica, call);
+	ours = replica->writer.position;
+	if (r == 0 && ours.index)
+		r = forward_to(replica, call, replica->leader, &request);
+	if (r)
+		return r < 0 ? r
+			     : cell_refuse(call, CELL_UNAVAILABLE,
+					   "the leader %s does not answer", replica->leader);
+	if (ours.index && (head.origin != ours.origin || head.index < ours.index))
+		return set_aside(replica, call);
+	/* Half a copy must not be taken for a whole one. */
+	(void)snprintf(path, sizeof path, "%s/removed.%s", replica->context->dir,
+		       replica->name);
+	remove_soon(call, path);
+	r = path_rename(replica->dir, path, cell_error_slot(call));
+	remove_soon(call, path);
+	return r;
+}
+
+int serve_position(struct database *db, struct cell_call *call, const struct request *request)
+{
+	struct replica_head *out = request->out;
+	struct position position;
+	const struct view *view;
+	int r = reader_view(db->reader, &view, cell_error_slot(call));
+
+	if (r == 0)
+		r = position_read(view->txn, &position, cell_error_slot(call));
+	if (r == 0)
+		*out = (struct replica_head){ position.origin, position.index };
+	return r;
+}

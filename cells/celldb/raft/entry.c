@@ -1,0 +1,102 @@
+#include "entry.h"
+
+#include "../storage/layout.h"
+
+#include <cell/cell.h>
+
+#define POSITION_BYTES 16
+
+void entry_head_encode(const struct entry *entry, uint8_t out[static ENTRY_HEAD_BYTES])
+{
+	out[0] = ENTRY_FORMAT;
+	out[1] = (uint8_t)entry->flags;
+	cell_store_u64(out + 2, entry->after.origin);
+	cell_store_u64(out + 10, entry->after.index);
+}
+
+int entry_decode(struct entry *ret, const uint8_t *bytes, size_t len, struct cell_error *err)
+{
+	if (len && bytes[0] != ENTRY_FORMAT)
+		return cell_fail(
+			err, CELL_DATA_LOSS,
+			"an entry has format %u, and this celldb knows %d: upgrade this node",
+			bytes[0], ENTRY_FORMAT);
+	if (len < ENTRY_HEAD_BYTES)
+		return cell_fail(err, CELL_DATA_LOSS, "an entry has only %zu bytes", len);
+	*ret = (struct entry){
+		.flags = bytes[1],
+		.after = { cell_load_u64(bytes + 2), cell_load_u64(bytes + 10) },
+		.part = { .at = bytes + ENTRY_HEAD_BYTES, .len = len - ENTRY_HEAD_BYTES },
+	};
+	return 0;
+}
+
+void change_head_encode(struct cell_store_bytes key, const struct cell_store_bytes *value,
+			uint8_t out[static CHANGE_HEAD_BYTES])
+{
+	cell_store_u16(out, (uint16_t)key.len);
+	cell_store_u32(out + 2, value ? (uint32_t)value->len + 1 : 0);
+}
+
+static bool is_of_catalog(struct cell_store_bytes key)
+{
+	uint32_t table;
+
+	return layout_read_table(key, &table);
+}
+
+int changes_apply(struct cell_store_txn *txn, struct cell_bytes changes, bool *alters,
+		  struct cell_error *err)
+{
+	struct cell_reader reader = cell_reader(changes.at, changes.len);
+	int r = 0;
+
+	while (r >= 0 && !cell_reader_is_done(&reader)) {
+		struct cell_store_bytes key = { .len = cell_read_u16(&reader) }, value;
+		uint32_t told = cell_read_u32(&reader);
+
+		key.at = cell_read_bytes(&reader, key.len);
+		value.len = told ? told - 1 : 0;
+		value.at = cell_read_bytes(&reader, value.len);
+		if (reader.failed || !key.len)
+			return cell_fail(err, CELL_DATA_LOSS,
+					 "a change in the log is cut short");
+		*alters |= is_of_catalog(key);
+		r = told ? cell_store_put(txn, key, value, err)
+			 : cell_store_delete(txn, key, err);
+	}
+	return r < 0 ? r : 0;
+}
+
+int position_read(struct cell_store_txn *txn, struct position *ret, struct cell_error *err)
+{
+	struct cell_store_bytes bytes;
+	struct layout_key key;
+	int r;
+
+	layout_position(&key);
+	r = cell_store_get(txn, layout_bytes(&key), &bytes, err);
+	if (r < 0)
+		return r;
+	if (r == 0 && bytes.len != POSITION_BYTES)
+		return cell_fail(err, CELL_DATA_LOSS,
+				 "the copy's place in the log is damaged");
+	*ret = (struct position){ 0 };
+	if (r == 0)
+		*ret = (struct position){ cell_load_u64(bytes.at),
+					  cell_load_u64((const uint8_t *)bytes.at + 8) };
+	return 0;
+}
+
+int position_write(struct cell_store_txn *txn, struct position position,
+		   struct cell_error *err)
+{
+	uint8_t bytes[POSITION_BYTES];
+	struct layout_key key;
+
+	layout_position(&key);
+	cell_store_u64(bytes, position.origin);
+	cell_store_u64(bytes + 8, position.index);
+	return cell_store_put(txn, layout_bytes(&key),
+			      (struct cell_store_bytes){ bytes, sizeof bytes }, err);
+}

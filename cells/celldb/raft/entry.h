@@ -1,0 +1,57 @@
+/*
+ * What a raft database writes to its log, and how far a copy has come. Pure.
+ *
+ * A transaction of the store is the list of its changes:
+ *
+ *	uint16 bytes of the key, uint32 1 + bytes of the value (0: deleted), the key, the
+ *value
+ *
+ * The list is cut into parts anywhere, and each part is one entry, behind a head:
+ *
+ *	uint8 format, uint8 flags, uint64 origin, uint64 previous
+ *
+ * Numbers are little-endian. A copy applies a transaction when it has the last part. A first
+ * part ends the transaction before it, if that lacks its last: its leader was lost.
+ */
+#pragma once
+
+#include <cell/bytes.h>
+#include <cell/codec.h>
+#include <cell/store.h>
+
+#define ENTRY_FORMAT     1
+#define ENTRY_HEAD_BYTES 18
+/* Half of what consensus takes: other logs wait less behind it. */
+#define ENTRY_PART_BYTES  ((size_t)1 << 20)
+#define CHANGE_HEAD_BYTES 6
+
+/* Stored with the changes. Zeros: the copy has applied nothing. */
+struct position {
+	uint64_t origin; /* random, by the first leader: it tells this database from all
+			    others */
+	uint64_t index;  /* of the entry that ended the last transaction */
+};
+
+enum entry_flag { ENTRY_FIRST = 1, ENTRY_LAST = 2 };
+
+struct entry {
+	unsigned flags;
+	struct position after; /* the transaction follows this one; its origin is never 0 */
+	struct cell_bytes part;
+};
+
+void entry_head_encode(const struct entry *entry, uint8_t out[static ENTRY_HEAD_BYTES]);
+/* *ret points into BYTES. CELL_DATA_LOSS, also for a newer format. */
+int entry_decode(struct entry *ret, const uint8_t *bytes, size_t len, struct cell_error *err);
+
+/* VALUE NULL: KEY is deleted. */
+void change_head_encode(struct cell_store_bytes key, const struct cell_store_bytes *value,
+			uint8_t out[static CHANGE_HEAD_BYTES]);
+/* Carry out a list of CHANGES. Sets *ALTERS if one is of the catalog. CELL_DATA_LOSS: cut
+ * short. */
+int changes_apply(struct cell_store_txn *txn, struct cell_bytes changes, bool *alters,
+		  struct cell_error *err);
+
+int position_read(struct cell_store_txn *txn, struct position *ret, struct cell_error *err);
+int position_write(struct cell_store_txn *txn, struct position position,
+		   struct cell_error *err);

@@ -1,0 +1,191 @@
+/* What the files of this folder share. */
+#pragma once
+
+#include "../engine/group_commit.h"
+#include "entry.h"
+#include "replica.h"
+#include "spool.h"
+
+#include <cell/internal/condition.h>
+#include <logs.cell.h>
+#include <pthread.h>
+#include <replica.cell.h>
+
+#define REPLICA_NAME_BYTES 16
+#define NODE_BYTES         64
+/* As many as a log may have. */
+#define HOLDERS_MAX 16
+
+struct replicas {
+	struct context *context;
+	struct list all;
+	bool is_stopped;
+};
+
+/* A transaction of the writing thread on its way to the loop, which appends it. */
+struct parcel {
+	pthread_mutex_t lock;
+	pthread_cond_t changed;
+	enum { PARCEL_NONE, PARCEL_POSTED, PARCEL_TAKEN, PARCEL_DONE } state;
+	bool is_closed; /* the loop has ended */
+	int status;
+	struct cell_error err;
+	ev_async posted;
+};
+
+/* What belongs to whoever runs the copy's jobs: the writing thread, or the loop in its place.
+ */
+struct writer {
+	struct engine_log log;
+	struct position position; /* of the store */
+	struct spool spool;       /* changes of this transaction, or parts of the leader's */
+	bool has_parts;           /* of the leader's, from its first on */
+	/* Of a lead: */
+	uint64_t lead; /* for which ENGINE was loaded */
+	_Atomic(struct engine *) engine;
+	uint64_t last;             /* the log's last entry */
+	struct cell_bytes changes; /* that are being appended */
+	uint64_t origin;
+	bool is_recording, has_appended; /* in this transaction */
+	size_t unchecked_bytes;          /* since the store last had room */
+};
+
+struct replica {
+	struct replicas *all;
+	struct context *context;
+	struct list link;
+	char name[REPLICA_NAME_BYTES];
+	char dir[256];
+	struct condition news; /* of anything below, and of the copy's commits */
+
+	struct task_lock opening;
+	struct database *alone;
+
+	/* Where the log is: from Follow, or else from Locate. */
+	uint64_t log; /* 0 = not known */
+	char leader[NODE_BYTES];
+	char holders[HOLDERS_MAX][NODE_BYTES];
+	size_t n_holders;
+	uint64_t located_ms; /* when Locate last said so; 0 = it is in doubt */
+
+	/* This node's copy. */
+	struct database *copy;   /* NULL = none is open */
+	unsigned generation;     /* its store is in store.GENERATION */
+	unsigned n_fetches;      /* snapshots that were tried in a row */
+	bool has_follower;       /* the task runs */
+	bool is_following;       /* COPY belongs to the log, and hears of it */
+	uint64_t n_batches;      /* that it has heard */
+	uint64_t followed;       /* COPY shows all entries up to here */
+	_Atomic uint64_t stored; /* writer.position.index, once readers see it */
+	uint64_t fresh_ns;       /* COPY has all that was committed before then; 0 = never */
+	uint64_t lagged_ns;      /* when a barrier last found it behind */
+	bool has_barrier;        /* one is under way */
+	struct trouble trouble;
+
+	/* The keeper, a task beside the follower. */
+	bool has_keeper;
+	struct cell_event chores;
+	uint64_t released, to_release; /* the store has them on disk */
+	uint64_t step_ms;              /* when they last moved */
+	bool must_release;             /* consensus has not heard of it */
+	size_t unreleased_bytes;
+
+	/* Leading. */
+	uint64_t term;      /* as Follow said last */
+	bool has_candidate; /* a task tries to take the lead */
+	bool is_loading;    /* its engine, for that */
+	uint64_t n_leads;   /* tries, which number the leads */
+	_Atomic uint64_t
+		lead; /* the one that holds now; 0 = none. Either thread may end it */
+	uint64_t lead_term;
+	uint64_t sent;      /* the last entry that this lead has sent */
+	uint64_t n_appends; /* transactions sent, ever */
+	uint64_t confirmed; /* the number of the last one that was committed */
+
+	struct writer writer;
+	struct parcel parcel;
+};
+
+/* From functions that find no copy here which may answer now. */
+#define REPLICA_ELSEWHERE 1
+
+static inline bool replica_leads(const struct replica *replica)
+{
+	return atomic_load(&replica->lead) != 0;
+}
+
+/* ---- replica.c ---- */
+
+struct logs_name replica_log_name(const struct replica *replica);
+bool replica_is_self(const struct replica *replica, const char *node);
+/* Note who leads and, unless N is 0, who holds the log. */
+void replica_note(struct replica *replica, const char *leader, const char *const *nodes,
+		  size_t n);
+/* Ask consensus where the log is, and note that. It is created if it is not there. */
+int replica_locate(struct replica *replica, struct cell_call *call, bool *ret_is_here);
+/* Consensus has answered STATUS. Returns what our own caller is told. */
+int replica_restate(const struct replica *replica, struct cell_call *call, int status);
+
+/* ---- route.c ---- */
+
+/* Carry out REQUEST on this node's copy, or return REPLICA_ELSEWHERE. */
+int route_here(struct replica *replica, struct cell_call *call,
+	       const struct request *request);
+/* Wait until the copy has all that was committed before SINCE_NS. Or REPLICA_ELSEWHERE. */
+int route_catch_up(struct replica *replica, struct cell_call *call, uint64_t since_ns);
+
+/* ---- forward.c ---- */
+
+/* Have NODE carry out REQUEST. REPLICA_ELSEWHERE, with a text in CALL: another node may. */
+int forward_to(struct replica *replica, struct cell_call *call, const char *node,
+	       const struct request *request);
+
+/* ---- follow.c ---- */
+
+/* Follow the log from now on, as long as this node holds it. */
+void follow_start(struct replica *replica);
+
+/* ---- keeper.c ---- */
+
+void keeper_start(struct replica *replica);
+/* The follower has applied BYTES more of the log. */
+void keeper_count(struct replica *replica, size_t bytes);
+/* For the follower, at a gap: tell consensus how far the store is. */
+int keeper_release_all(struct replica *replica, struct cell_call *call);
+
+/* ---- lead.c ---- */
+
+void lead_init(struct replica *replica);
+/* No transaction waits for the loop from now on. */
+void lead_close(struct replica *replica);
+void lead_deinit(struct replica *replica);
+/* Take the lead, if consensus has given it to this node. Does not wait. */
+void lead_take(struct replica *replica);
+void lead_end(struct replica *replica);
+
+/* ---- apply.c ---- */
+
+/* A transaction has parts that the copy has not seen: follow anew from `stored`. */
+#define APPLY_FROM_START 1
+/* Apply the entries of BATCH to the copy. Returns 0, APPLY_FROM_START, or an error. */
+int apply_batch(struct replica *replica, struct cell_call *call,
+		const struct logs_batch *batch);
+
+/* ---- copy.c: each may wait, and only the follower calls it ---- */
+
+/* Open the copy that belongs to LOG, or make it. One of another history goes aside. */
+int copy_open(struct replica *replica, struct cell_call *call, const struct logs_log *log);
+/* Open the store in "incoming" instead, after one rename. */
+int copy_install(struct replica *replica, struct cell_call *call);
+/* This node holds the log no more. The copy is removed, unless it has rows of another origin.
+ */
+int copy_leave(struct replica *replica, struct cell_call *call);
+
+/* ---- snapshot.c ---- */
+
+/* Replace the copy by that of another node. */
+int snapshot_fetch(struct replica *replica, struct cell_call *call,
+		   const struct logs_gap *gap);
+/* Replica.Snapshot. */
+int snapshot_send(struct replica *replica, struct cell_call *call,
+		  const struct replica_snapshot_request *in, struct replica_piece_sink *out);

@@ -1,0 +1,368 @@
+/*
+ * The copy that writes. Its engine runs each transaction as any other does, but does not
+ * commit it before the log has its changes. So readers never see what a majority lacks. One
+ * transaction is on its way at a time, with all the jobs that have waited for it.
+ */
+#include "inside.h"
+
+#include <cell/cell.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/memory.h>
+#include <string.h>
+
+/* Between two tries to take the lead. */
+#define AGAIN_MS 20
+/* The store needs some times the bytes of its changes: pages are seldom full. */
+#define ROOM_FACTOR 4
+#define ROOM_BYTES  ((uint64_t)1 << 20)
+/* The disk is asked for its room once for so many bytes of changes. */
+#define ROOM_ASK_BYTES ((size_t)128 << 10)
+
+static struct replica *replica_of(struct engine_log *log)
+{
+	return cell_container_of(log, struct replica, writer.log);
+}
+
+/* From either thread. A newer lead stays. */
+static void lead_lose(struct replica *replica)
+{
+	uint64_t lead = replica->writer.lead;
+
+	(void)atomic_compare_exchange_strong(&replica->lead, &lead, 0);
+}
+
+/* ---- on the loop: a transaction becomes entries ---- */
+
+static int part_send(struct replica *replica, struct cell_call *call,
+		     const struct entry *entry)
+{
+	struct writer *writer = &replica->writer;
+	size_t len = ENTRY_HEAD_BYTES + entry->part.len;
+	uint8_t *data = cell_arena_alloc(cell_arena(call), len);
+	const struct logs_proposal proposal = { replica->log, replica->lead_term,
+						writer->last, len, data };
+	struct logs_position position;
+	int r;
+
+	if (!data)
+		return no_memory(cell_error_slot(call), "an entry");
+	entry_head_encode(entry, data);
+	memcpy(data + ENTRY_HEAD_BYTES, entry->part.at, entry->part.len);
+	replica->sent = writer->last + 1;
+	r = logs_append(call, &proposal, &position);
+	if (r == 0)
+		writer->last = position.index;
+	return r;
+}
+
+/* The writer waits meanwhile. After an error the log may have the transaction or not. */
+static int transaction_send(struct replica *replica, struct cell_call *call,
+			    struct cell_error *err)
+{
+	struct writer *writer = &replica->writer;
+	struct entry entry = { ENTRY_FIRST,
+			       { writer->origin, writer->position.index },
+			       writer->changes };
+	size_t left = writer->changes.len;
+	uint64_t number = ++replica->n_appends;
+	struct cell_arena_mark mark = cell_mark(call);
+	int r = 0;
+
+	while (r == 0 && left) {
+		entry.part.len = left < ENTRY_PART_BYTES ? left : ENTRY_PART_BYTES;
+		left -= entry.part.len;
+		entry.flags |= left ? 0 : ENTRY_LAST;
+		r = atomic_load(&replica->lead) == writer->lead
+			    ? part_send(replica, call, &entry)
+			    : cell_refuse(call, CELL_ABORTED, "this node leads no more");
+		cell_rewind(call, mark);
+		entry.part.at += entry.part.len;
+		entry.flags = 0;
+	}
+	if (r == 0) {
+		replica->confirmed = number;
+		return 0;
+	}
+	lead_lose(replica);
+	condition_wake(&replica->news);
+	lead_take(replica);
+	return cell_fail(err, CELL_UNAVAILABLE, "the log of '%s': %s", replica->name,
+			 cell_error(call)->text);
+}
+
+static void parcel_set(struct parcel *parcel, int state)
+{
+	(void)pthread_mutex_lock(&parcel->lock);
+	parcel->state = state;
+	(void)pthread_mutex_unlock(&parcel->lock);
+	(void)pthread_cond_signal(&parcel->changed);
+}
+
+static void parcel_task(struct cell_call *call, void *userdata)
+{
+	struct replica *replica = userdata;
+
+	replica->parcel.status = transaction_send(replica, call, &replica->parcel.err);
+	parcel_set(&replica->parcel, PARCEL_DONE);
+}
+
+static void on_parcel(struct ev_loop *, ev_async *async, int)
+{
+	struct replica *replica = cell_container_of(async, struct replica, parcel.posted);
+	struct parcel *parcel = &replica->parcel;
+	bool is_posted;
+	int r;
+
+	(void)pthread_mutex_lock(&parcel->lock);
+	is_posted = parcel->state == PARCEL_POSTED;
+	if (is_posted)
+		parcel->state = PARCEL_TAKEN;
+	(void)pthread_mutex_unlock(&parcel->lock);
+	r = is_posted ? cell_spawn_task(replica->context->call, parcel_task, replica) : 0;
+	if (r < 0) {
+		parcel->status = cell_fail(&parcel->err, r, "no task to append to the log");
+		parcel_set(parcel, PARCEL_DONE);
+	}
+}
+
+/* ---- on the writer ---- */
+
+static int parcel_post(struct replica *replica, struct cell_error *err)
+{
+	struct parcel *parcel = &replica->parcel;
+	bool is_done;
+
+	(void)pthread_mutex_lock(&parcel->lock);
+	parcel->state = PARCEL_POSTED;
+	if (!parcel->is_closed)
+		ev_async_send(cell_loop_ev(replica->context->call), &parcel->posted);
+	while (parcel->state == PARCEL_TAKEN ||
+	       (parcel->state == PARCEL_POSTED && !parcel->is_closed))
+		(void)pthread_cond_wait(&parcel->changed, &parcel->lock);
+	is_done = parcel->state == PARCEL_DONE;
+	parcel->state = PARCEL_NONE;
+	(void)pthread_mutex_unlock(&parcel->lock);
+	if (!is_done)
+		return cell_fail(err, CELL_UNAVAILABLE, "celldb stops");
+	if (parcel->status < 0)
+		*err = parcel->err;
+	return parcel->status;
+}
+
+static void on_change(void *userdata, struct cell_store_bytes key,
+		      const struct cell_store_bytes *value)
+{
+	struct spool *spool = userdata;
+	uint8_t head[CHANGE_HEAD_BYTES];
+
+	change_head_encode(key, value, head);
+	spool_add(spool, head, sizeof head);
+	spool_add(spool, key.at, key.len);
+	if (value)
+		spool_add(spool, value->at, value->len);
+}
+
+static int on_begin(struct engine_log *log, struct engine *engine, struct cell_error *err)
+{
+	struct replica *replica = replica_of(log);
+	struct writer *writer = &replica->writer;
+
+	if (writer->engine != engine || !writer->lead ||
+	    atomic_load(&replica->lead) != writer->lead)
+		return cell_fail(err, CELL_UNAVAILABLE, "this node does not lead '%s'",
+				 replica->name);
+	writer->is_recording = true;
+	cell_store_on_change(engine->store, on_change, &writer->spool);
+	return 0;
+}
+
+/* What the log has, every copy must take. So a full store refuses before that. */
+static int room_check(struct replica *replica, struct engine *engine, struct cell_error *err)
+{
+	struct writer *writer = &replica->writer;
+
+	writer->unchecked_bytes += writer->changes.len;
+	if (!engine->grows || writer->unchecked_bytes < ROOM_ASK_BYTES)
+		return 0;
+	if (cell_store_room(engine->store) <
+	    ROOM_FACTOR * (uint64_t)writer->changes.len + ROOM_BYTES)
+		return cell_fail(err, CELL_RESOURCE_EXHAUSTED,
+				 "the store in '%s', or its disk, is full", replica->dir);
+	writer->unchecked_bytes = 0;
+	return 0;
+}
+
+static int on_append(struct engine_log *log, struct engine *engine, struct cell_error *err)
+{
+	struct replica *replica = replica_of(log);
+	struct writer *writer = &replica->writer;
+	int r = spool_read(&writer->spool, &writer->changes, err);
+	uint8_t random[16];
+
+	cell_store_on_change(engine->store, NULL, NULL);
+	if (r == 0)
+		r = room_check(replica, engine, err);
+	for (writer->origin = writer->position.origin; !writer->origin;) {
+		engine->options.fill_random(random);
+		writer->origin = cell_load_u64(random);
+	}
+	if (r == 0)
+		r = log->call ? transaction_send(replica, log->call, err)
+			      : parcel_post(replica, err);
+	if (r < 0)
+		return r;
+	writer->has_appended = true;
+	cell_store_make_room(&engine->txn);
+	return position_write(&engine->txn, (struct position){ writer->origin, writer->last },
+			      err);
+}
+
+static void on_end(struct engine_log *log, struct engine *engine, bool is_committed)
+{
+	struct replica *replica = replica_of(log);
+	struct writer *writer = &replica->writer;
+
+	if (writer->engine != engine || !writer->is_recording)
+		return;
+	cell_store_on_change(engine->store, NULL, NULL);
+	spool_reset(&writer->spool);
+	if (is_committed) {
+		writer->position = (struct position){ writer->origin, writer->last };
+		atomic_store(&replica->stored, writer->last);
+	} else if (writer->has_appended) {
+		/* The log has it, and the store not: the follower applies it. */
+		lead_lose(replica);
+	}
+	writer->is_recording = writer->has_appended = false;
+}
+
+/* ---- taking the lead ---- */
+
+/* JOB->in is a Position: the number of the lead, and the log's last entry. */
+static int run_take(struct engine *engine, struct job *job)
+{
+	struct writer *writer = &replica_of(engine->options.log)->writer;
+	const struct logs_position *in = job->in;
+
+	spool_reset(&writer->spool);
+	writer->has_parts = false;
+	writer->engine = engine;
+	writer->lead = in->log;
+	writer->last = in->index;
+	return engine_reload(engine, &job->err);
+}
+
+static int engine_take(struct replica *replica, struct cell_call *call, uint64_t lead,
+		       uint64_t last)
+{
+	cell_cleanup(database_unrefp) struct database *db = database_ref(replica->copy);
+	cell_cleanup(job_freep) struct job *job = NULL;
+	int r = job_new(&job, call, run_take, &logs_position_type,
+			&(struct logs_position){ lead, last }, 0);
+
+	if (r < 0)
+		return r;
+	job->is_raw = job->is_solo = true;
+	return job_wait(&job, db->group, call);
+}
+
+static bool may_lead(const struct replica *replica)
+{
+	return replica->is_following && replica_is_self(replica, replica->leader);
+}
+
+static int try_lead(struct replica *replica, struct cell_call *call)
+{
+	uint64_t lead = ++replica->n_leads;
+	struct logs_leadership leadership;
+	int r = logs_lead(call, &(struct logs_log){ .log = replica->log }, &leadership);
+
+	if (r < 0 || !leadership.term)
+		return r;
+	while (r == 0 && replica->n_leads == lead && replica->followed < leadership.last)
+		r = condition_wait(&replica->news, call);
+	if (r < 0 || replica->n_leads != lead || replica->term != leadership.term ||
+	    replica->followed != leadership.last)
+		return r;
+	replica->is_loading = true;
+	r = engine_take(replica, call, lead, leadership.last);
+	replica->is_loading = false;
+	if (r < 0 || replica->n_leads != lead)
+		return r;
+	replica->lead_term = leadership.term;
+	replica->sent = 0;
+	atomic_store(&replica->lead, lead);
+	cell_event_set(&replica->chores);
+	condition_wake(&replica->news);
+	cell_log(CELL_LOG_DEBUG, "raft", "leads", "database=%s term=%" PRIu64, replica->name,
+		 leadership.term);
+	return 0;
+}
+
+static void candidate_task(struct cell_call *call, void *userdata)
+{
+	struct replica *replica = userdata;
+
+	while (may_lead(replica) && !replica_leads(replica) &&
+	       !cell_call_is_cancelled(call)) {
+		struct cell_arena_mark mark = cell_mark(call);
+
+		if (try_lead(replica, call) < 0)
+			cell_log(CELL_LOG_DEBUG, "raft", "no_lead", "database=%s status=%s",
+				 replica->name, cell_status_name(cell_error(call)->code));
+		cell_rewind(call, mark);
+		if (!replica_leads(replica))
+			(void)cell_sleep_ms(call, AGAIN_MS);
+	}
+	replica->has_candidate = false;
+}
+
+void lead_take(struct replica *replica)
+{
+	if (!replica->has_candidate && !replica_leads(replica) && may_lead(replica) &&
+	    !replica->all->is_stopped)
+		replica->has_candidate =
+			cell_spawn_task(replica->context->call, candidate_task, replica) == 0;
+}
+
+void lead_end(struct replica *replica)
+{
+	replica->n_leads++;
+	atomic_store(&replica->lead, 0);
+	condition_wake(&replica->news);
+}
+
+/* ---- life ---- */
+
+void lead_init(struct replica *replica)
+{
+	struct parcel *parcel = &replica->parcel;
+
+	replica->writer.log = (struct engine_log){ on_begin, on_append, on_end, NULL };
+	spool_init(&replica->writer.spool, replica->dir);
+	(void)pthread_mutex_init(&parcel->lock, NULL);
+	(void)pthread_cond_init(&parcel->changed, NULL);
+	ev_async_init(&parcel->posted, on_parcel);
+	parcel->is_closed = replica->all->is_stopped;
+	if (!parcel->is_closed)
+		ev_async_start(cell_loop_ev(replica->context->call), &parcel->posted);
+}
+
+void lead_close(struct replica *replica)
+{
+	struct parcel *parcel = &replica->parcel;
+
+	lead_end(replica);
+	(void)pthread_mutex_lock(&parcel->lock);
+	parcel->is_closed = true;
+	(void)pthread_mutex_unlock(&parcel->lock);
+	(void)pthread_cond_signal(&parcel->changed);
+	ev_async_stop(cell_loop_ev(replica->context->call), &parcel->posted);
+}
+
+void lead_deinit(struct replica *replica)
+{
+	spool_deinit(&replica->writer.spool);
+	(void)pthread_cond_destroy(&replica->parcel.changed);
+	(void)pthread_mutex_destroy(&replica->parcel.lock);
+}

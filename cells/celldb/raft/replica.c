@@ -1,0 +1,206 @@
+/* The set of replicas, and what each knows of its log. */
+#include "inside.h"
+
+#include "../peers.h"
+
+#include <cell/cell.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/path.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define HAND_OVER_MS 1000
+
+/* ---- one ---- */
+
+struct logs_name replica_log_name(const struct replica *replica)
+{
+	bool is_shard = strcmp(replica->name, REPLICA_RAFT) != 0;
+
+	return (struct logs_name){ .name = replica->name,
+				   .copies = is_shard ? REPLICA_SHARD_COPIES : 0 };
+}
+
+bool replica_is_self(const struct replica *replica, const char *node)
+{
+	return strcmp(node, peers_self(replica->context->peers)) == 0;
+}
+
+void replica_note(struct replica *replica, const char *leader, const char *const *nodes,
+		  size_t n)
+{
+	if (!n && strcmp(replica->leader, leader) == 0)
+		return;
+	(void)snprintf(replica->leader, NODE_BYTES, "%s", leader);
+	if (n)
+		replica->n_holders = n < HOLDERS_MAX ? n : HOLDERS_MAX;
+	for (size_t i = 0; n && i < replica->n_holders; i++)
+		(void)snprintf(replica->holders[i], NODE_BYTES, "%s", nodes[i]);
+	condition_wake(&replica->news);
+}
+
+/* Clients take CELL_ABORTED for a conflict, and run their transaction again at once. */
+int replica_restate(const struct replica *replica, struct cell_call *call, int status)
+{
+	if (status >= 0 || cell_call_is_cancelled(call))
+		return status;
+	if (status != CELL_FAILED_PRECONDITION && status != CELL_RESOURCE_EXHAUSTED)
+		status = CELL_UNAVAILABLE;
+	return cell_wrap(cell_error_slot(call), status, "the database '%s'", replica->name);
+}
+
+static void location_note(struct replica *replica, const struct logs_location *location)
+{
+	if (replica->is_following)
+		return;
+	replica->log = location->log;
+	replica->located_ms = clock_ms(CLOCK_MONOTONIC);
+	replica_note(replica, location->leader, location->nodes, location->n_nodes);
+	if (location->is_here)
+		follow_start(replica);
+}
+
+int replica_locate(struct replica *replica, struct cell_call *call, bool *ret_is_here)
+{
+	const struct logs_name name = replica_log_name(replica);
+	struct logs_location location;
+	int r = logs_locate(call, &name, &location);
+
+	if (r < 0)
+		return replica_restate(replica, call, r);
+	location_note(replica, &location);
+	if (ret_is_here)
+		*ret_is_here = location.is_here;
+	return 0;
+}
+
+int replica_exists(struct replica *replica, struct cell_call *call)
+{
+	struct peers *peers = replica->context->peers;
+	const struct logs_name name = replica_log_name(replica);
+	struct logs_location location;
+	const char *alone;
+	int r;
+
+	if (replica->log || replica->alone || path_exists(replica->dir))
+		return 1;
+	alone = cell_arena_printf(cell_arena(call), "%s/alone/%s", replica->context->dir,
+				  replica->name);
+	if (!alone || path_exists(alone))
+		return alone ? 1 : no_memory(cell_error_slot(call), "a path");
+	peers_refresh(peers, call);
+	r = peers_are_named(peers) ? peers_cluster(peers, call) : PEERS_ALONE;
+	if (r == 0)
+		r = logs_find(call, &name, &location);
+	if (r == PEERS_ALONE || r == CELL_NOT_FOUND || r == CELL_FAILED_PRECONDITION)
+		return 0;
+	if (r < 0)
+		return replica_restate(replica, call, r);
+	location_note(replica, &location);
+	return 1;
+}
+
+/* ---- all ---- */
+
+static bool is_name(const char *name)
+{
+	const char *number = strncmp(name, "shard-", 6) == 0 ? name + 6 : "";
+	size_t digits = strspn(number, "0123456789");
+
+	return strcmp(name, REPLICA_RAFT) == 0 ||
+	       (digits && digits <= 3 && !number[digits] && (digits == 1 || *number != '0'));
+}
+
+int replicas_get(struct replicas *all, struct cell_call *call, const char *name,
+		 struct replica **ret)
+{
+	struct replica *replica;
+
+	list_walk(replica, &all->all, struct replica, link) {
+		if (strcmp(replica->name, name) == 0) {
+			*ret = replica;
+			return 0;
+		}
+	}
+	if (!is_name(name))
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "no database is called '%s'",
+				   name);
+	replica = calloc(1, sizeof *replica);
+	if (!replica)
+		return no_memory(cell_error_slot(call), "the database '%s'", name);
+	replica->all = all;
+	replica->context = all->context;
+	(void)snprintf(replica->name, sizeof replica->name, "%s", name);
+	(void)snprintf(replica->dir, sizeof replica->dir, "%s/%s", all->context->dir, name);
+	lead_init(replica);
+	list_append(&all->all, &replica->link);
+	*ret = replica;
+	return 0;
+}
+
+struct replicas *replicas_new(struct context *context)
+{
+	struct replicas *all = calloc(1, sizeof *all);
+
+	if (all) {
+		all->context = context;
+		list_init(&all->all);
+	}
+	return all;
+}
+
+void replicas_start(struct replicas *all)
+{
+	struct cell_call *call = all->context->call;
+	struct cell_arena_mark mark = cell_mark(call);
+	struct replica *replica = NULL;
+	const char **names;
+	size_t n = 0;
+
+	/* Without the list, a copy is opened when the leader or a client asks for it. */
+	(void)folder_list(all->context->dir, "*", cell_arena(call), &names, &n, NULL);
+	for (size_t i = 0; i < n; i++)
+		if (is_name(names[i]) && replicas_get(all, call, names[i], &replica) == 0)
+			follow_start(replica);
+	cell_rewind(call, mark);
+}
+
+void replicas_hand_over(struct replicas *all, struct cell_call *call)
+{
+	struct cell_call *soon = cell_within_ms(call, HAND_OVER_MS);
+	struct replica *replica;
+	struct logs_done done;
+
+	/* If this fails, consensus moves the lead once this process has gone. */
+	list_walk(replica, &all->all, struct replica, link)
+		if (replica_leads(replica) && replica->n_holders > 1)
+			(void)logs_hand_over(soon, &(struct logs_log){ .log = replica->log },
+					     &done);
+}
+
+void replicas_stop(struct replicas *all)
+{
+	struct replica *replica;
+
+	all->is_stopped = true;
+	list_walk(replica, &all->all, struct replica, link)
+		lead_close(replica);
+}
+
+void replicas_free(struct replicas *all)
+{
+	struct replica *replica;
+
+	if (!all)
+		return;
+	list_walk(replica, &all->all, struct replica, link) {
+		database_unref(replica->alone);
+		database_unref(replica->copy);
+		health_clear(&all->context->health, &replica->trouble);
+		lead_deinit(replica);
+		free(replica);
+	}
+	free(all);
+}

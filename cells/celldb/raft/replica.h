@@ -1,0 +1,50 @@
+/*
+ * Raft databases, as this node sees them: "raft", and each shard. Each has a named log in
+ * consensus. The nodes that hold the log keep a copy of the store, and the one beside the
+ * log's leader writes. Any node takes requests, and brings each to a copy that may answer it.
+ *
+ * A node without a mesh has a plain database instead, in alone/NAME.
+ */
+#pragma once
+
+#include "../database.h"
+
+#define REPLICA_RAFT "raft"
+/* Of a shard. All members of the cluster have a copy of "raft". */
+#define REPLICA_SHARD_COPIES 3
+
+struct replica;
+struct replica_handlers;
+struct replicas;
+
+/* NULL without memory. */
+struct replicas *replicas_new(struct context *context);
+/* Follow the logs of which this node has copies. Before cell_loop_run(). */
+void replicas_start(struct replicas *all);
+/* Before the process drains: give the leads to other nodes. */
+void replicas_hand_over(struct replicas *all, struct cell_call *call);
+/* After the loop has ended, and before the root call is closed. */
+void replicas_stop(struct replicas *all);
+/* After it is closed. NULL is fine. */
+void replicas_free(struct replicas *all);
+
+/*
+ * The replica NAME, "raft" or "shard-N". It lives as long as ALL. This opens and creates
+ * nothing, and does not wait. CELL_INVALID_ARGUMENT for another name.
+ */
+int replicas_get(struct replicas *all, struct cell_call *call, const char *name,
+		 struct replica **ret);
+
+/* 1 if the database exists, 0 if not, or why that is not known. It creates nothing. */
+int replica_exists(struct replica *replica, struct cell_call *call);
+
+/*
+ * Carry out REQUEST; the database is created if it is not there. Reads and refusals are
+ * linearizable. CELL_UNAVAILABLE: no majority or no leader answers; a write may be done or
+ * not. CELL_FAILED_PRECONDITION, with the way out: this mesh cannot have such a database.
+ */
+int replica_serve(struct replica *replica, struct cell_call *call,
+		  const struct request *request);
+
+/* cell.replica.v1.Replica; SELF is a struct replicas. */
+extern const struct replica_handlers replicas_handlers;

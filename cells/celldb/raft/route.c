@@ -1,0 +1,255 @@
+/* Where a request is carried out, and what makes its answer linearizable. */
+#include "inside.h"
+
+#include "../peers.h"
+
+#include <cell/cell.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/path.h>
+#include <string.h>
+
+/* While a majority is in reach, a request waits so long for a copy that answers. */
+#define PATIENCE_MS 15000
+/* Between two tries: the first pause, and the longest. */
+#define AGAIN_MS     1
+#define AGAIN_MAX_MS 32
+/* A read waits so long for this node's copy, and then goes to the leader. */
+#define CATCH_UP_MS 250
+/* A lone node has many small databases. */
+#define SHARD_JOURNAL_BYTES ((size_t)1 << 20)
+
+/* ---- reads ---- */
+
+/* A clock that also counts while the machine sleeps: a copy ages then, too. */
+static uint64_t age_clock_ns(void)
+{
+	return clock_ns(CLOCK_BOOTTIME);
+}
+
+static int barrier(struct replica *replica, struct cell_call *call)
+{
+	uint64_t began_ns = age_clock_ns(), until_ms;
+	struct logs_position position;
+	int r = logs_barrier(call, &(struct logs_log){ .log = replica->log }, &position);
+
+	/* Any other error is of this node's consensus, which starts again. */
+	if (r < 0)
+		return r == CELL_ABORTED || cell_call_is_cancelled(call)
+			       ? replica_restate(replica, call, r)
+			       : REPLICA_ELSEWHERE;
+	until_ms = clock_ms(CLOCK_MONOTONIC) + CATCH_UP_MS;
+	while (r == 0 && replica->is_following && replica->followed < position.index &&
+	       clock_ms(CLOCK_MONOTONIC) < until_ms)
+		r = condition_wait_ms(&replica->news, call, CATCH_UP_MS);
+	if (r < 0 || !replica->is_following || replica->followed < position.index)
+		return r < 0 ? r : REPLICA_ELSEWHERE;
+	replica->fresh_ns = began_ns;
+	return 0;
+}
+
+/* All who wait together share one barrier, and its failure. */
+int route_catch_up(struct replica *replica, struct cell_call *call, uint64_t since_ns)
+{
+	int r = 0;
+
+	while (r == 0 && replica->is_following && replica->fresh_ns < since_ns) {
+		if (replica->has_barrier) {
+			r = condition_wait(&replica->news, call);
+			if (r == 0 && replica->lagged_ns >= since_ns)
+				r = REPLICA_ELSEWHERE;
+			continue;
+		}
+		replica->has_barrier = true;
+		r = barrier(replica, call);
+		replica->has_barrier = false;
+		if (r == REPLICA_ELSEWHERE)
+			replica->lagged_ns = age_clock_ns();
+		condition_wake(&replica->news);
+	}
+	return r == 0 && !replica->is_following ? REPLICA_ELSEWHERE : r;
+}
+
+static int read_here(struct replica *replica, struct cell_call *call,
+		     const struct request *request)
+{
+	uint64_t now_ns = age_clock_ns(), age_ns = request->max_age_ms * UINT64_C(1000000);
+	uint64_t since_ns = now_ns > age_ns ? now_ns - age_ns : 1;
+	cell_cleanup(database_unrefp) struct database *db = NULL;
+	int r = 0;
+
+	if (!replica->copy || replica->fresh_ns < since_ns)
+		r = route_catch_up(replica, call, since_ns);
+	if (r)
+		return r;
+	db = database_ref(replica->copy);
+	return database_serve(db, call, request);
+}
+
+/* ---- writes ---- */
+
+/*
+ * An answer counts if this node still led after the request came. An entry proves that, if it
+ * was sent since then and committed. Else a barrier does.
+ */
+static int write_here(struct replica *replica, struct cell_call *call,
+		      const struct request *request)
+{
+	uint64_t lead = atomic_load(&replica->lead), n_appends = replica->n_appends;
+	cell_cleanup(database_unrefp) struct database *db = NULL;
+	struct cell_error refusal;
+	int r, proof = 0;
+
+	if (!lead)
+		return REPLICA_ELSEWHERE;
+	db = database_ref(replica->copy);
+	r = database_serve(db, call, request);
+	if (r < 0 && cell_call_is_cancelled(call))
+		return r;
+	if (r == CELL_UNAVAILABLE)
+		return atomic_load(&replica->lead) == lead ? r : REPLICA_ELSEWHERE;
+	if (replica->confirmed <= n_appends) {
+		refusal = *cell_error(call);
+		proof = route_catch_up(replica, call, age_clock_ns());
+		if (proof == 0)
+			*cell_error_slot(call) = refusal;
+	}
+	if (proof == 0 && atomic_load(&replica->lead) != lead &&
+	    (r < 0 || replica->confirmed <= n_appends))
+		return REPLICA_ELSEWHERE;
+	return proof ?: r;
+}
+
+int route_here(struct replica *replica, struct cell_call *call, const struct request *request)
+{
+	return operations[request->op].is_write ? write_here(replica, call, request)
+						: read_here(replica, call, request);
+}
+
+/* ---- other nodes ---- */
+
+/* A stale read needs no leader. */
+static int read_anywhere(struct replica *replica, struct cell_call *call,
+			 const struct request *request)
+{
+	int r = REPLICA_ELSEWHERE;
+
+	for (size_t i = 0; r == REPLICA_ELSEWHERE && i < replica->n_holders; i++)
+		if (!replica_is_self(replica, replica->holders[i]))
+			r = forward_to(replica, call, replica->holders[i], request);
+	return r;
+}
+
+/* Locate also waits for a leader, and refuses at once if this node reaches no majority. */
+static int try_leader(struct replica *replica, struct cell_call *call,
+		      const struct request *request)
+{
+	bool is_known = replica->is_following ? *replica->leader : replica->located_ms != 0;
+	int r = is_known ? 0 : replica_locate(replica, call, NULL);
+
+	if (r < 0)
+		return r;
+	if (!*replica->leader || replica_is_self(replica, replica->leader))
+		r = REPLICA_ELSEWHERE;
+	else
+		r = forward_to(replica, call, replica->leader, request);
+	if (r == REPLICA_ELSEWHERE)
+		replica->located_ms = 0;
+	return r;
+}
+
+static int try_once(struct replica *replica, struct cell_call *call,
+		    const struct request *request)
+{
+	const struct operation *operation = &operations[request->op];
+	int r = route_here(replica, call, request);
+
+	if (r != REPLICA_ELSEWHERE)
+		return r;
+	if (!operation->is_stream)
+		memset(request->out, 0, operation->out->size);
+	if (request->max_age_ms && !operation->is_write)
+		r = read_anywhere(replica, call, request);
+	return r == REPLICA_ELSEWHERE ? try_leader(replica, call, request) : r;
+}
+
+static int cluster_serve(struct replica *replica, struct cell_call *call,
+			 const struct request *request)
+{
+	struct cell_arena_mark mark = cell_mark(call);
+	uint64_t until_ms = 0;
+
+	for (uint64_t pause_ms = AGAIN_MS;; pause_ms *= pause_ms < AGAIN_MAX_MS ? 2 : 1) {
+		int r = try_once(replica, call, request);
+
+		if (r != REPLICA_ELSEWHERE)
+			return r;
+		if (!until_ms)
+			until_ms = clock_ms(CLOCK_MONOTONIC) + PATIENCE_MS;
+		if (clock_ms(CLOCK_MONOTONIC) >= until_ms)
+			return cell_refuse(
+				call, CELL_UNAVAILABLE,
+				"no copy of the database '%s' answers (see: cell db replicas)%s%s",
+				replica->name, *replica->trouble.text ? ": " : "",
+				replica->trouble.text);
+		cell_rewind(call, mark);
+		r = cell_sleep_ms(call, pause_ms);
+		if (r < 0)
+			return r;
+	}
+}
+
+/* ---- a node without a mesh ---- */
+
+static int alone_open(struct replica *replica, struct cell_call *call)
+{
+	struct database_options options = {
+		.dir = cell_arena_printf(cell_arena(call), "%s/alone/%s",
+					 replica->context->dir, replica->name),
+		.journal_bytes = replica_log_name(replica).copies ? SHARD_JOURNAL_BYTES : 0,
+	};
+
+	if (!options.dir)
+		return no_memory(cell_error_slot(call), "a path");
+	/* An empty database must not stand in for the rows of that copy. */
+	if (path_exists(replica->dir))
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"the rows of '%s' belong to a cluster that this node has left; "
+			"join it again, or found one (run: cell deploy consensus)",
+			replica->name);
+	return database_open(&replica->alone, replica->context, call, &options);
+}
+
+static int alone_serve(struct replica *replica, struct cell_call *call,
+		       const struct request *request)
+{
+	cell_cleanup(database_unrefp) struct database *db = NULL;
+	int r = 0;
+
+	if (!replica->alone) {
+		r = task_lock_take(&replica->opening, call);
+		if (r < 0)
+			return r;
+		r = replica->alone ? 0 : alone_open(replica, call);
+		task_lock_release(&replica->opening);
+	}
+	if (r < 0)
+		return r;
+	db = database_ref(replica->alone);
+	return database_serve(db, call, request);
+}
+
+int replica_serve(struct replica *replica, struct cell_call *call,
+		  const struct request *request)
+{
+	int r = replica->is_following ? 0 : peers_cluster(replica->context->peers, call);
+
+	if (r == PEERS_ALONE)
+		return alone_serve(replica, call, request);
+	if (r < 0)
+		return r;
+	if (replica->alone)
+		database_retire(cell_steal(&replica->alone));
+	return cluster_serve(replica, call, request);
+}

@@ -1,0 +1,141 @@
+/* A copy that the log cannot bring up to date gets the store of another. */
+#include "inside.h"
+
+#include "../peers.h"
+#include "../rpc/tools.h"
+
+#include <cell/cell.h>
+#include <cell/extend.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/path.h>
+#include <cell/internal/thread.h>
+#include <fcntl.h>
+#include <string.h>
+
+/* A sender that brings nothing for so long is given up. */
+#define SILENCE_S 30.
+
+/* ---- sending ---- */
+
+struct pieces {
+	struct sink sink;
+	struct replica_piece_sink *out;
+};
+
+static int piece_send(struct sink *sink, const void *item)
+{
+	const struct cell_bytes *bytes = item;
+
+	return replica_piece_send(cell_container_of(sink, struct pieces, sink)->out,
+				  &(struct replica_piece){ bytes->len, bytes->at });
+}
+
+int snapshot_send(struct replica *replica, struct cell_call *call,
+		  const struct replica_snapshot_request *in, struct replica_piece_sink *out)
+{
+	cell_cleanup(database_unrefp) struct database *db = NULL;
+	struct pieces pieces = { { piece_send }, out };
+
+	if (!replica->is_following || replica->log != in->log ||
+	    atomic_load(&replica->stored) < in->index)
+		return cell_refuse(call, CELL_UNAVAILABLE, "its copy has not come that far");
+	db = database_ref(replica->copy);
+	return backup_stream(db, call, &pieces.sink);
+}
+
+/* ---- fetching ---- */
+
+/* The follower ends, and another begins. */
+static void on_silence(struct ev_loop *, ev_timer *timer, int)
+{
+	cell_task_cancel(timer->data);
+}
+
+static int pieces_write(struct cell_call *call, struct replica_snapshot_cursor *cursor,
+			int fd)
+{
+	const struct replica_piece *piece;
+	ev_timer silence;
+	off_t at = 0;
+	int r = 0;
+
+	ev_timer_init(&silence, on_silence, 0., SILENCE_S);
+	silence.data = call;
+	ev_timer_again(cell_loop_ev(call), &silence);
+	while (r == 0 && (piece = replica_snapshot_next(cursor))) {
+		r = fd_write_all(fd, piece->data, piece->n_data);
+		/* The kernel begins to write, so the sync at the end has little to do. */
+		(void)sync_file_range(fd, at, (off_t)piece->n_data, SYNC_FILE_RANGE_WRITE);
+		at += (off_t)piece->n_data;
+		ev_timer_again(cell_loop_ev(call), &silence);
+	}
+	ev_timer_stop(cell_loop_ev(call), &silence);
+	return r;
+}
+
+static int run_sync(void *fd)
+{
+	return fsync(*(int *)fd) < 0 ? -errno : 0;
+}
+
+static int fetch_from(struct replica *replica, struct cell_call *call, const char *node,
+		      uint64_t index, const char *path)
+{
+	const struct replica_snapshot_request request = { replica->name, replica->log,
+							  index };
+	cell_cleanup(fd_close) int fd =
+		open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	struct replica_snapshot_cursor cursor;
+	struct cell_call *to = NULL;
+	int end, r = fd < 0 ? path_fail(cell_error_slot(call), -errno, "create", path)
+			    : peers_to(replica->context->peers, call, node, &to);
+
+	if (r < 0)
+		return r;
+	cursor = replica_snapshot(to, &request);
+	r = pieces_write(call, &cursor, fd);
+	end = replica_snapshot_end(&cursor);
+	if (r == 0 && end < 0)
+		return cell_wrap(cell_error_slot(call), end, "a snapshot from %s", node);
+	if (r == 0)
+		r = thread_run(call, run_sync, &fd);
+	if (r == 0)
+		r = folder_flush_above(path);
+	return r < 0 ? path_fail(cell_error_slot(call), r, "write", path) : 0;
+}
+
+int snapshot_fetch(struct replica *replica, struct cell_call *call,
+		   const struct logs_gap *gap)
+{
+	const char *dir = cell_arena_printf(cell_arena(call), "%s/incoming", replica->dir);
+	const char *path =
+		dir ? cell_arena_printf(cell_arena(call), "%s/data.mdb", dir) : NULL;
+	const char *node =
+		gap->n_nodes ? gap->nodes[replica->n_fetches++ % gap->n_nodes] : NULL;
+	int r = 0;
+
+	if (!path)
+		return no_memory(cell_error_slot(call), "a path");
+	/* The copy may have come further than consensus has heard. */
+	if (atomic_load(&replica->stored) < gap->index) {
+		r = node ? folder_create(dir, cell_error_slot(call))
+			 : cell_refuse(
+				   call, CELL_DATA_LOSS,
+				   "it is older than the log, and no other node has one; restore "
+				   "a backup (see: man cell-replication)");
+		if (r == 0)
+			r = fetch_from(replica, call, node, gap->index, path);
+		if (r == 0)
+			r = copy_install(replica, call);
+		if (r < 0) {
+			(void)unlink(path);
+			return r;
+		}
+		cell_log(CELL_LOG_INFO, "raft", "snapshot_installed",
+			 "database=%s from=%s index=%" PRIu64, replica->name, node,
+			 replica->followed);
+	}
+	replica->n_fetches = 0;
+	return keeper_release_all(replica, call);
+}

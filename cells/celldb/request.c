@@ -1,0 +1,43 @@
+#include "request.h"
+
+#include "rpc/serve.h"
+
+#include <celldb.cell.h>
+#include <replica.cell.h>
+#include <string.h>
+
+const struct operation operations[OP_END] = {
+	[OP_GET] = { "get", &table_get_request_type, &table_get_reply_type, serve_get },
+	[OP_COUNT] = { "count", &table_scan_request_type, &table_counted_type, serve_count },
+	[OP_SCAN] = { "scan", &table_scan_request_type, &table_rows_type, serve_scan,
+		      .is_stream = true },
+	[OP_WATCH] = { "watch", &table_watch_request_type, &table_changes_type, serve_watch,
+		       .is_stream = true },
+	[OP_COMMIT] = { "commit", &table_commit_request_type, &table_committed_type,
+			serve_commit, .is_write = true },
+	[OP_PREPARE] = { "prepare", &table_prepare_request_type, &table_prepared_type,
+			 serve_prepare, .is_write = true },
+	[OP_DECIDE] = { "decide", &table_decision_type, &table_decided_type, serve_decide,
+			.is_write = true },
+	[OP_NEXT] = { "next", &table_next_request_type, &table_next_reply_type, serve_next,
+		      .is_write = true },
+	[OP_LIST] = { "list", &celldb_tables_query_type, &celldb_table_list_type,
+		      serve_list },
+	[OP_DESCRIBE] = { "describe", &celldb_table_name_type, &celldb_table_description_type,
+			  serve_describe },
+	[OP_DROP] = { "drop", &celldb_drop_request_type, &celldb_dropped_type, serve_drop,
+		      .is_write = true },
+	[OP_FIND] = { "find", &table_table_ref_type, &replica_found_type, serve_find },
+	[OP_ALTER] = { "alter", &macro_provision_request_type, &replica_altered_type,
+		       serve_alter, .is_write = true },
+	[OP_HEAD] = { "head", &replica_head_type, &replica_head_type, serve_position },
+};
+
+enum op op_by_name(const char *name)
+{
+	enum op op = 0;
+
+	while (op < OP_END && strcmp(operations[op].name, name) != 0)
+		op++;
+	return op;
+}

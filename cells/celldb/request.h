@@ -1,0 +1,70 @@
+/*
+ * What is asked of a database, in one form for all modes. A mode passes it on to the
+ * database, or the node, that can answer.
+ */
+#pragma once
+
+#include "storage/catalog.h"
+
+#include <cell/call.h>
+
+struct database;
+
+/* The methods of Tables and of Admin have the types that their protos give them. */
+enum op {
+	OP_GET,
+	OP_COUNT,
+	OP_SCAN,
+	OP_WATCH,
+	OP_COMMIT,
+	OP_PREPARE,
+	OP_DECIDE,
+	OP_NEXT,
+	OP_LIST,
+	OP_DESCRIBE,
+	OP_DROP,
+	OP_FIND,  /* table.TableRef to replica.Found, whoever asks */
+	OP_ALTER, /* macro.ProvisionRequest, parents first, to replica.Altered */
+	OP_HEAD,  /* replica.Head to the same */
+	OP_END
+};
+
+/* Takes the items of a stream. ITEM is good until send() returns, which may wait. */
+struct sink {
+	int (*send)(struct sink *sink, const void *item);
+};
+
+struct request {
+	enum op op;
+	struct catalog_peer peer; /* in whose name */
+	uint32_t max_age_ms;      /* a read may show a state so old; 0 = it is linearizable */
+	const void *in;
+	void *out;         /* zeroed; what it points to afterwards lives in the call */
+	struct sink *sink; /* instead, for a stream */
+};
+
+struct operation {
+	const char *name; /* between nodes */
+	const struct cell_message_type *in, *out;
+	int (*serve)(struct database *db, struct cell_call *call,
+		     const struct request *request);
+	/* Only a leader does it. It is repeated if the leader changes meanwhile. */
+	bool is_write;
+	bool is_stream;
+};
+
+extern const struct operation operations[OP_END];
+
+/* OP_END if there is none. */
+enum op op_by_name(const char *name);
+
+/* Who calls. */
+static inline struct catalog_peer request_peer(const struct cell_call *call)
+{
+	const struct cell_peer *peer = cell_call_peer(call);
+
+	return (struct catalog_peer){ .cell = peer->cell, .is_owner = peer->is_owner };
+}
+
+/* For what celldb asks of itself. */
+#define REQUEST_OWNER ((struct catalog_peer){ .cell = "", .is_owner = true })

@@ -1,0 +1,102 @@
+/* Declarations become the tables of one database. */
+#include "../engine/alter.h"
+#include "serve.h"
+
+#include <cell/cell.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/memory.h>
+#include <replica.cell.h>
+
+/*
+ * All that is declared at once in one transaction, so that each finds what the ones before
+ * have made, and all goes if one is refused. Where it is only checked, the last one need not
+ * be made.
+ */
+static int alter_all(struct engine *engine, struct job *job, bool only_check)
+{
+	const struct macro_provision_request *in = job->in;
+	struct alter_report *reports = job->out;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < in->n_declared; i++) {
+		const struct macro_declared *declared = &in->declared[i];
+
+		r = engine_look(engine, &job->err);
+		if (r == 0)
+			r = alter_table(engine, &job->peer, declared->body, declared->n_body,
+					in, only_check && i + 1 == in->n_declared,
+					&reports[i], &job->arena, &job->err);
+	}
+	return r;
+}
+
+static int run_alter(struct engine *engine, struct job *job)
+{
+	return alter_all(engine, job, false);
+}
+
+/* The answers are in the reports; an error leaves the transaction undone. */
+static int run_check(struct engine *engine, struct job *job)
+{
+	int r = alter_all(engine, job, true);
+
+	return r < 0 ? r : CELL_CANCELLED;
+}
+
+/* *ret lives in ARENA. False: no memory. */
+static bool report_copy(const struct alter_report *report, struct cell_arena *arena,
+			struct replica_report *ret)
+{
+	const struct alter_refusal *refusal;
+	struct replica_refusal *refusals;
+	size_t n = 0;
+
+	for (refusal = report->refusals; refusal; refusal = refusal->next)
+		n++;
+	refusals = cell_arena_calloc(arena, n + 1, sizeof *refusals);
+	*ret = (struct replica_report){ .refusals = refusals,
+					.n_changes = report->n_changes,
+					.changes = report->changes };
+	for (refusal = report->refusals; refusals && refusal; refusal = refusal->next)
+		refusals[ret->n_refusals++] =
+			(struct replica_refusal){ refusal->text, refusal->note,
+						  refusal->member, refusal->macro };
+	return refusals != NULL;
+}
+
+static int answer(struct cell_call *call, struct job *job, int status,
+		  struct replica_altered *out)
+{
+	const struct macro_provision_request *in = job->in;
+	const struct alter_report *reports = job->out;
+	struct replica_report *told =
+		cell_arena_calloc(&job->arena, in->n_declared, sizeof *told);
+	const struct replica_altered altered = { .n_reports = in->n_declared,
+						 .reports = told,
+						 .status = status,
+						 .text = status ? job->err.text : "" };
+	bool is_whole = told != NULL;
+
+	for (size_t i = 0; is_whole && i < in->n_declared; i++)
+		is_whole = report_copy(&reports[i], &job->arena, &told[i]);
+	if (!is_whole)
+		return no_memory(cell_error_slot(call), "a change of a table");
+	return message_copy(cell_arena(call), &replica_altered_type, &altered, out,
+			    cell_error_slot(call));
+}
+
+int serve_alter(struct database *db, struct cell_call *call, const struct request *request)
+{
+	const struct macro_provision_request *in = request->in;
+	cell_cleanup(job_freep) struct job *job = NULL;
+	int r = serve_job(&job, call, in->only_check ? run_check : run_alter, request,
+			  in->n_declared * sizeof(struct alter_report));
+
+	if (r < 0)
+		return r;
+	job->is_solo = true;
+	r = job_wait(&job, db->group, call);
+	if (!job || r == CELL_UNAVAILABLE)
+		return r;
+	return answer(call, job, in->only_check && r == CELL_CANCELLED ? 0 : r, request->out);
+}
