@@ -162,6 +162,16 @@ int catalog_make(struct cell_call *call, struct postgres *postgres,
 	return r;
 }
 
+/* Only a transaction that writes waits. Its row is pruned like every other answer. */
+int catalog_confirm(struct cell_call *call, struct pg_session *session)
+{
+	return pg_do(call, session,
+		     "INSERT INTO cell.commits (id, version, reply) "
+		     "SELECT uuid_send(gen_random_uuid()), 0, '' "
+		     "WHERE current_setting('synchronous_standby_names') <> ''",
+		     NULL, 0, NULL);
+}
+
 /* ---- what PostgreSQL knows of a table --------------------------------------------------------- */
 
 /*

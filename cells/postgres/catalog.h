@@ -35,6 +35,13 @@ void catalog_deinit(struct catalog *catalog);
  */
 int catalog_make(struct cell_call *call, struct postgres *postgres, struct pg_session *session);
 
+/*
+ * Wait until the synchronous standby, if there is one, has all that is committed. The server
+ * shows a commit as soon as its session ends, even if the standby lacks it. So call this
+ * before you acknowledge what another session has committed.
+ */
+int catalog_confirm(struct cell_call *call, struct pg_session *session);
+
 /* A table in two versions: the caller's, and the newest. To be ended with catalog_leave(). */
 struct catalog_table {
 	struct view *view, *now;

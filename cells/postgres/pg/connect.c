@@ -74,14 +74,6 @@ int pg_settings(const char *path, struct conf *ret, struct cell_error *err)
 
 /* ---- one connection ------------------------------------------------------------------------ */
 
-static void on_notice(void *, const char *message)
-{
-	char text[256];
-
-	cell_log(CELL_LOG_DEBUG, "pg", "notice", "text=\"%s\"",
-		 cell_log_quote(text, sizeof text, message));
-}
-
 static int finish_connecting(struct cell_call *call, PGconn *conn)
 {
 	PostgresPollingStatusType wants = PGRES_POLLING_WRITING;
@@ -263,7 +255,6 @@ static int connect_by(struct cell_call *call, struct pg *pg, const struct conf *
 		r = connect_any(call, pg, conf, hosts, n, session, ret);
 	if (r)
 		return r;
-	(void)PQsetNoticeProcessor(*ret, on_notice, NULL);
 	told_server(pg, *ret);
 	return 0;
 }

@@ -111,6 +111,24 @@ static void fault_fill(struct pg_fault *fault, const PGresult *result)
 	fault->is_stale = is_stale(fault, result);
 }
 
+/*
+ * A commit whose wait for the synchronous standby is cancelled succeeds, with a warning. That
+ * has no SQLSTATE of its own, so we know it by the server's function.
+ */
+void pg_on_notice(void *userdata, const PGresult *notice)
+{
+	const char *routine = PQresultErrorField(notice, PG_DIAG_SOURCE_FUNCTION);
+	const char *severity = PQresultErrorField(notice, PG_DIAG_SEVERITY_NONLOCALIZED);
+	struct pg_session *session = userdata;
+	char text[256];
+
+	if (routine && strcmp(routine, "SyncRepWaitForLSN") == 0 && severity &&
+	    strcmp(severity, "WARNING") == 0)
+		session->lacks_standby = true;
+	cell_log(CELL_LOG_DEBUG, "pg", "notice", "text=\"%s\"",
+		 cell_log_quote(text, sizeof text, PQresultErrorMessage(notice)));
+}
+
 static bool is_on(const PGconn *conn, const char *parameter)
 {
 	const char *value = PQparameterStatus(conn, parameter);

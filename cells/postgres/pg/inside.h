@@ -54,6 +54,7 @@ struct pg_pending {
 /* What each session is set to; until the end of the transaction if IS_LOCAL. */
 #define PG_SESSION_SETTINGS(is_local)                                                        \
 	"pg_catalog.set_config('client_connection_check_interval', '2s', " is_local "), "    \
+	"pg_catalog.set_config('client_min_messages', 'warning', " is_local "), "            \
 	"pg_catalog.set_config('lock_timeout', '2s', " is_local "), "                        \
 	"pg_catalog.set_config('idle_in_transaction_session_timeout', '120s', " is_local     \
 	"), "                                                                                \
@@ -68,6 +69,7 @@ struct pg_session {
 	bool is_settling;  /* a ROLLBACK is on its way */
 	bool is_stale;     /* its statements are to be prepared anew */
 	bool is_pooled;    /* a pooler is between: nothing that is prepared stays */
+	bool lacks_standby; /* a commit of this trip has not waited for the standby */
 	uint64_t generation;
 	size_t n_statements;
 	struct pg_statement statements[PG_STATEMENTS_MAX + PENDING_MAX];
@@ -100,6 +102,8 @@ int pg_settle_end(struct cell_call *call, struct pg_session *session);
 
 /* --- error.c ---------------------------------------------------------------- */
 
+/* libpq's receiver of notices, for a struct pg_session. */
+void pg_on_notice(void *userdata, const PGresult *notice);
 /* The error in RESULT, or of the connection if it is NULL, as fault and in the call. */
 int pg_failed(struct cell_call *call, struct pg_session *session, const PGresult *result);
 /* Why there is no connection, in the call. */

@@ -203,6 +203,7 @@ static int session_open(struct cell_call *call, struct pg *pg, struct pg_session
 			: cell_refuse(call, -ENOMEM, "a connection to PostgreSQL");
 
 	if (!r) {
+		(void)PQsetNoticeReceiver(session->conn, pg_on_notice, session);
 		session->pg = pg;
 		session->generation = pg->generation;
 		r = greet(call, session);

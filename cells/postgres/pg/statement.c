@@ -371,6 +371,10 @@ int pg_run(struct cell_call *call, struct pg_session *session,
 		memset(&session->fault, 0, sizeof session->fault);
 	if (!r)
 		r = answers_take(call, session, &err);
+	if (!r && session->lacks_standby)
+		r = cell_refuse(call, CELL_UNAVAILABLE,
+				"PostgreSQL has committed, but its synchronous standby has "
+				"not confirmed that");
 	/* Answers that nobody took would be the next one's. */
 	if (r)
 		session->is_broken = true;

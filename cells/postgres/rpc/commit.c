@@ -13,6 +13,7 @@
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/row.h>
 #include <sodium.h>
@@ -41,6 +42,7 @@ struct committing {
 	struct catalog_table *tables;
 	uint64_t version;
 	uint64_t big_base;       /* what restored.h adds to numbers, as the server reads it */
+	uint64_t lock;           /* the advisory lock that each try of this id holds */
 	struct cell_bytes *rows; /* one for each write, if they are wanted */
 	uint32_t n_changes;
 	bool was_altered; /* a table is another than the catalog remembers */
@@ -284,6 +286,11 @@ static struct pg_value base_value(const struct committing *c)
 	return (struct pg_value){ .bytes = &c->big_base, .len = 8, .oid = INT8_OID };
 }
 
+static struct pg_value lock_value(const struct committing *c)
+{
+	return (struct pg_value){ .bytes = &c->lock, .len = 8, .oid = INT8_OID };
+}
+
 static int add_change(struct committing *c, const struct catalog_table *table, bool had,
 		      const struct value *before, bool has, const struct value *after)
 {
@@ -470,12 +477,16 @@ static int take_writes(struct committing *c, const struct trip *trip,
 static int run_writes(struct committing *c, struct trip *trip)
 {
 	const struct row_moment moment = moment_now();
+	const struct pg_value lock = lock_value(c);
 	const struct pg_result *const *results;
 	size_t at = 0;
 	int r = 0;
 
 	if (c->in->n_writes || c->end)
-		trip_add(c, trip, STEP_ID, 0, "SELECT pg_current_xact_id()::text::bigint", NULL, 0);
+		trip_add(c, trip, STEP_ID, 0,
+			 "SELECT pg_current_xact_id()::text::bigint, "
+			 "pg_advisory_xact_lock_shared($1)",
+			 &lock, 1);
 	for (;;) {
 		while (!r && at < c->in->n_writes && trip->n < TRIP_MAX / 2)
 			r = add_write(c, trip, at++, &moment);
@@ -584,23 +595,37 @@ static int undo(struct committing *c)
 	return 0;
 }
 
-/* What was answered to this id before. False: it is not known. */
-static bool answered_before(struct committing *c, struct table_committed *out)
-{
-	const struct pg_value value = { .bytes = c->in->id, .len = ID_SIZE, .oid = BYTEA_OID };
-	const struct pg_result *result;
-	const uint8_t *bytes;
-	size_t len;
+enum { NEVER_ANSWERED = 1 };
 
-	if (pg_do(c->call, c->session, "SELECT reply, version FROM cell.commits WHERE id = $1", &value, 1,
-		  &result) ||
-	    !pg_rows(result))
-		return false;
-	bytes = pg_cell(result, 0, 0, &len);
-	if (!bytes || table_committed_type.decode(out, bytes, len, 0, cell_arena(c->call), slot(c)))
-		return false;
-	out->version = (uint64_t)pg_integer(result, 0, 1);
-	return true;
+/*
+ * What was answered to this id before, or NEVER_ANSWERED. An earlier try may still wait for
+ * the standby, unseen. Until it ends nobody can say that the commit has failed.
+ */
+static int answered_before(struct committing *c, struct table_committed *out)
+{
+	const struct pg_value id = { .bytes = c->in->id, .len = ID_SIZE, .oid = BYTEA_OID };
+	const struct pg_value lock = lock_value(c);
+	const struct pg_result *const *results;
+	const uint8_t *bytes;
+	size_t len = 0;
+	int r;
+
+	pg_add(c->session, "BEGIN ISOLATION LEVEL READ COMMITTED", NULL, 0);
+	pg_add(c->session, "SELECT pg_advisory_xact_lock($1)", &lock, 1);
+	pg_add(c->session, "SELECT reply, version FROM cell.commits WHERE id = $1", &id, 1);
+	pg_add(c->session, "COMMIT", NULL, 0);
+	r = pg_run(c->call, c->session, &results);
+	if (r && pg_fault_is(c->session, "55P03"))
+		return cell_refuse(
+			c->call, CELL_UNAVAILABLE,
+			"an earlier try of this commit has not ended; PostgreSQL may "
+			"wait for its synchronous standby");
+	if (r || !pg_rows(results[2]))
+		return r ? r : NEVER_ANSWERED;
+	bytes = pg_cell(results[2], 0, 0, &len);
+	r = table_committed_type.decode(out, bytes, len, 0, cell_arena(c->call), slot(c));
+	out->version = (uint64_t)pg_integer(results[2], 0, 1);
+	return r ? r : catalog_confirm(c->call, c->session);
 }
 
 /* Before the run behind RUN: a pause that doubles, of random length, so that no two meet
@@ -632,6 +657,7 @@ static int run(struct committing *c, struct table_committed *out)
 	for (unsigned runs = 1; !r; runs++) {
 		struct cell_error error;
 		bool may_again, is_locked;
+		int before;
 
 		r = transact(c, out);
 		if (!r)
@@ -639,12 +665,18 @@ static int run(struct committing *c, struct table_committed *out)
 		error = *slot(c);
 		may_again = may_run_again(c, r);
 		is_locked = pg_fault_is(c->session, "55P03");
-		if (undo(c) || r == CELL_UNAVAILABLE || cell_call_is_cancelled(c->call)) {
+		before = undo(c);
+		if (r == CELL_UNAVAILABLE || cell_call_is_cancelled(c->call)) {
 			*slot(c) = error;
 			return r;
 		}
-		if (answered_before(c, out))
-			return 0;
+		before = before ? before : answered_before(c, out);
+		/* If we cannot look, the refusal may be for what an earlier try has written.
+		 */
+		if (before != NEVER_ANSWERED)
+			return before == CELL_ABORTED ? cell_wrap(slot(c), CELL_UNAVAILABLE,
+								  "looking for the commit")
+						      : before;
 		*slot(c) = error;
 		if (r == CELL_ABORTED)
 			c->postgres->conflicts++;
@@ -669,6 +701,7 @@ int commit_as(struct cell_call *call, struct postgres *postgres,
 	r = r ? r : pg_take(call, postgres->pg, false, &c.session);
 	if (r)
 		return r;
+	c.lock = fnv64(FNV64_BASIS, in->id, ID_SIZE);
 	r = run(&c, out);
 	tables_leave(&c);
 	pg_give(c.session);

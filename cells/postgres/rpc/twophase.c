@@ -51,6 +51,8 @@ static int is_prepared(struct cell_call *call, struct postgres *postgres, const 
 		return r;
 	r = pg_do(call, session, "SELECT 1 FROM pg_prepared_xacts WHERE gid = $1", &value, 1, &result);
 	*ret = !r && pg_rows(result);
+	if (*ret)
+		r = catalog_confirm(call, session);
 	pg_give(session);
 	return r;
 }
@@ -138,7 +140,7 @@ static int version_before(struct cell_call *call, struct pg_session *session, co
 	int r = pg_do(call, session, "SELECT version FROM cell.commits WHERE id = $1", &value, 1, &result);
 
 	*ret = !r && pg_rows(result) ? (uint64_t)pg_integer(result, 0, 0) : 0;
-	return r;
+	return *ret ? catalog_confirm(call, session) : r;
 }
 
 static int carry_out(struct cell_call *call, struct postgres *postgres, struct pg_session *session,
@@ -154,7 +156,7 @@ static int carry_out(struct cell_call *call, struct postgres *postgres, struct p
 	r = pg_run(call, session, NULL);
 	/* Somebody else was faster: what is not known is decided. */
 	if (r == CELL_NOT_FOUND)
-		r = 0;
+		r = catalog_confirm(call, session);
 	if (!r && commits)
 		*ret_version = rows_version(postgres, xid);
 	return r;
