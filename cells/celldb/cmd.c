@@ -73,6 +73,13 @@ static const struct opts_option drop_options[] = {
 	  .help = "even if it has rows" },
 	{ 0 },
 };
+static const struct opts_option copy_options[] = {
+	{ 0, "to", OPTS_TEXT, offsetof(struct options, to), .value = "postgres|celldb",
+	  .help = "the cell that gets the rows; the other one has them" },
+	{ 'f', "force", OPTS_FLAG, offsetof(struct options, force),
+	  .help = "replace or delete the rows there that differ" },
+	{ 0 },
+};
 static const struct opts_option watch_options[] = {
 	{ 0, "after", OPTS_NUMBER, offsetof(struct options, after), .value = "VERSION",
 	  .help = "start after this version (default: now)" },
@@ -114,6 +121,11 @@ static const struct opts_argument put_arguments[] = {
 static const struct opts_argument update_arguments[] = {
 	TABLE_ARGUMENT,
 	{ "COLUMN=VALUE", .repeats = true, .help = "new values for these columns" },
+	{ 0 },
+};
+static const struct opts_argument copy_arguments[] = {
+	{ "TABLE", .help = "NAME or STORE/NAME; name all that refer to each other",
+	  .words = OPTS_OWN, .repeats = true },
 	{ 0 },
 };
 static const struct opts_argument backup_argument[] = {
@@ -160,6 +172,9 @@ static const struct verb verbs[] = {
 	{ { "drop", "delete a table and its rows", .options = drop_options,
 	    .arguments = table_argument },
 	  db_drop },
+	{ { "copy", "copy rows between celldb and PostgreSQL", .options = copy_options,
+	    .arguments = copy_arguments },
+	  db_copy },
 	{ { "backup", "write a copy of all tables to a file", .options = backup_options,
 	    .arguments = backup_argument },
 	  db_backup },

@@ -45,13 +45,20 @@ struct db_table {
 	const struct celldb_table_info *info;
 	struct schema *schema;               /* as it is now */
 	struct table_table_ref ref;          /* the table as it is, whatever its version */
+	bool is_postgres;                    /* that cell has it, not celldb */
 };
 
-/* Find the table that the first argument names: NAME or STORE/NAME. */
+/* Take TYPED apart: NAME, or STORE/NAME. *RET_STORE is "" without one. */
+int db_name_parse(struct command *command, const char *typed, const char **ret_store,
+		  const char **ret_name);
+/* Find the table that the first argument names. */
 int db_table_find(struct db_table *ret, struct command *command);
 /* The table NAME of STORE, or of any store if that is "". */
 int db_table_open(struct db_table *ret, struct command *command, const char *store,
 		  const char *name);
+/* The same in the cell postgres. STORE must be given. */
+int db_table_open_postgres(struct db_table *ret, struct command *command, const char *store,
+			   const char *name);
 void db_table_done(struct db_table *table);
 
 /* Fail, as the table has no column NAME. */
@@ -183,6 +190,10 @@ int db_watch(struct command *command, const struct options *options);
 
 /* Check all rows of stdin, and then write them. */
 int db_import(const struct db_table *table, const struct options *options);
+
+/* ---- cmd_copy.c ---- */
+
+int db_copy(struct command *command, const struct options *options);
 
 /* ---- cmd_shell.c -------------------------------------------------------------------------
  */

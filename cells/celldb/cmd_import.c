@@ -324,15 +324,18 @@ static int import_open(struct import *import)
 	const struct db_table *table = import->table;
 	size_t n = table->schema->n_columns;
 	bool *flags = calloc(2 * n, sizeof *flags);
-	int r;
+	int r = 0;
 
 	if (!flags)
 		return command_fail(table->command, -ENOMEM, "no memory for a row");
 	import->gaps =
 		(struct db_gaps){ .table = table, .is_given = flags, .is_reset = flags + n };
-	r = db_scratch_open(table->command, &import->file);
-	r = r ? r
-	      : db_stdin_copy(table->command, options->encoding, options->csv, import->file);
+	if (!import->file) {
+		r = db_scratch_open(table->command, &import->file);
+		r = r ? r
+		      : db_stdin_copy(table->command, options->encoding, options->csv,
+				      import->file);
+	}
 	r = r ? r : db_check_open(&import->check, table);
 	if (r < 0 || !options->csv)
 		return r;
@@ -354,6 +357,18 @@ static void import_close(struct import *import)
 	db_sheet_close(import->sheet);
 	if (import->file)
 		(void)fclose(import->file);
+}
+
+int db_import_file(const struct db_table *table, FILE *file)
+{
+	const struct options options = { .keeps = true };
+	cell_cleanup(import_close) struct import import = { .table = table,
+							    .options = &options,
+							    .file = file };
+	int r = import_open(&import);
+
+	r = r ? r : rows_check(&import);
+	return r ? r : rows_write(&import);
 }
 
 int db_import(const struct db_table *table, const struct options *options)

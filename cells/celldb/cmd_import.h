@@ -29,6 +29,12 @@ struct db_place {
 
 enum { DB_SOURCE_END = 1 };
 
+/*
+ * cmd_import.c: check the JSON rows of FILE, and write them. It closes FILE. Stored rows keep
+ * the columns that the rows leave out.
+ */
+int db_import_file(const struct db_table *table, FILE *file);
+
 /* cmd_import.c: fail, as the input has a column NAME that the table lacks. */
 int db_extra_column(const struct db_table *table, const char *name);
 

@@ -1,6 +1,8 @@
 /* Tables: found by name, listed, described. */
 #include "cmd.h"
 
+#include "postgres.cell.h"
+
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/guess.h>
@@ -48,13 +50,48 @@ int db_table_open(struct db_table *ret, struct command *command, const char *sto
 	return r;
 }
 
+int db_table_open_postgres(struct db_table *ret, struct command *command, const char *store,
+			   const char *name)
+{
+	struct db_table table = { .command = command,
+				  .call = cell_to(db_call(command, true), "postgres", 0),
+				  .ref = { .store = store, .name = name },
+				  .is_postgres = true };
+	struct celldb_table_info *info =
+		cell_arena_alloc(cell_arena(table.call), sizeof *info);
+	const struct table_scan_request all = { .table = &table.ref, .where = "" };
+	struct table_counted counted;
+	struct table_table told;
+	int r = info ? postgres_describe(table.call, &table.ref, &told) : -ENOMEM;
+
+	r = r ? r : table_tables_count(table.call, &all, &counted);
+	if (r < 0)
+		return r;
+	*info = (struct celldb_table_info){ .store = store, .name = name, .rows = counted.n };
+	table.info = info;
+	r = schema_make(&table, &told);
+	if (r == 0)
+		*ret = table;
+	return r;
+}
+
+int db_name_parse(struct command *command, const char *typed, const char **ret_store,
+		  const char **ret_name)
+{
+	const char *slash = strchr(typed, '/');
+
+	*ret_store = cell_arena_strndup(cell_arena(command_call(command)), typed,
+					slash ? (size_t)(slash - typed) : 0);
+	*ret_name = slash ? slash + 1 : typed;
+	return *ret_store ? 0 : -ENOMEM;
+}
+
 int db_table_find(struct db_table *ret, struct command *command)
 {
-	const char *typed = command_arg(command, 0), *slash = strchr(typed, '/');
-	const char *store = cell_arena_strndup(cell_arena(command_call(command)), typed,
-					       slash ? (size_t)(slash - typed) : 0);
+	const char *store, *name;
+	int r = db_name_parse(command, command_arg(command, 0), &store, &name);
 
-	return store ? db_table_open(ret, command, store, slash ? slash + 1 : typed) : -ENOMEM;
+	return r < 0 ? r : db_table_open(ret, command, store, name);
 }
 
 int db_no_column(const struct db_table *table, const char *name)

@@ -11,6 +11,8 @@
 #include <table.cell.h>
 
 struct planned;
+struct postgres_serial_floor;
+struct postgres_serial_raised;
 
 struct postgres {
 	struct table_provider provider; /* must be the first: table_macros() finds it there */
@@ -120,6 +122,8 @@ int commit_as(struct cell_call *call, struct postgres *postgres,
 
 int tables_next(struct cell_call *call, void *self, const struct table_next_request *in,
 		struct table_next_reply *out);
+int serial_raise(struct cell_call *call, void *self, const struct postgres_serial_floor *in,
+		 struct postgres_serial_raised *out);
 
 /* --- rpc/twophase.c --------------------------------------------------------- */
 

@@ -125,7 +125,31 @@ static int rotate_key(struct cell_call *call, void *self,
 	return r;
 }
 
+static int describe(struct cell_call *call, void *self, const struct table_table_ref *in,
+		    struct table_table *out)
+{
+	struct postgres *postgres = self;
+	struct catalog_table table;
+	struct pg_session *session;
+	struct catalog_now now;
+	int r = pg_take(call, postgres->pg, false, &session);
+
+	if (r)
+		return r;
+	r = catalog_enter(call, postgres, session, in, &table);
+	if (!r) {
+		r = catalog_now(call, session, table.store, table.name, &now);
+		catalog_leave(&table);
+	}
+	pg_give(session);
+	return r ? r
+		 : table_table_type.decode(out, now.body, now.body_len, 0, cell_arena(call),
+					   cell_error_slot(call));
+}
+
 const struct postgres_handlers postgres_handlers = {
 	.status = status,
 	.rotate_key = rotate_key,
+	.describe = describe,
+	.raise_serial = serial_raise,
 };

@@ -1,0 +1,429 @@
+/*
+ * cell db copy: rows between celldb and postgres. A program has declared the table in both.
+ * Its rows go through JSON and the import, so columns and enumerators are matched by name.
+ */
+#include "cmd_import.h"
+
+#include "postgres.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/table/row.h>
+#include <inttypes.h>
+#include <string.h>
+
+/* The most that Tables.Next gives at once. */
+#define NUMBERS_MAX 10000
+
+/* One table, in both cells. */
+struct copy {
+	struct db_table from, to;
+	bool refers_to_itself;
+	/* While rows are written out. */
+	FILE *file;
+	bool is_draft; /* its references to itself are left for a second round */
+	/* While rows are compared. */
+	bool deletes; /* those that the source lacks */
+	uint64_t n_equal, n_other;
+	char first_other[120];
+};
+
+static const char *cell_of(const struct db_table *table)
+{
+	return table->is_postgres ? "postgres" : "celldb";
+}
+
+/* ---- rows as JSON ---- */
+
+static const struct table_column *column_named(const struct db_table *table, const char *name)
+{
+	int i = schema_column_by_name(table->schema, name);
+
+	return i < 0 ? NULL : table->schema->columns[i].told;
+}
+
+/* The row BYTES of TABLE, with the columns that are copied. *RET is the caller's. */
+static int row_json(const struct copy *copy, const struct db_table *table,
+		    const uint8_t *bytes, size_t len, json_t **ret)
+{
+	struct value *values = db_row_new(table);
+	int r = db_row_decode(table, bytes, len, values);
+
+	if (r < 0)
+		return r;
+	*ret = db_row_json(table, values);
+	for (size_t i = 0; i < table->schema->n_columns; i++) {
+		const char *name = table->schema->columns[i].told->name;
+		const struct table_column *to = column_named(&copy->to, name);
+
+		if (!to || !column_named(&copy->from, name) ||
+		    (*to->computed && !table->schema->columns[i].is_key))
+			(void)json_object_del(*ret, name);
+	}
+	return *ret ? 0 : -ENOMEM;
+}
+
+/* Let ROW need no other row of its table: such a reference becomes NULL, or leads to ROW. */
+static void row_detach(const struct copy *copy, json_t *row)
+{
+	const struct schema *schema = copy->to.schema;
+
+	for (size_t i = 0; i < schema->told->n_references; i++) {
+		const struct table_reference *reference = &schema->told->references[i];
+		const struct schema_column *column =
+			&schema->columns[schema_column_by_number(schema, reference->column)];
+		const char *target = reference->ref_column;
+
+		if (strcmp(reference->table, schema->told->name) != 0 || column->is_key)
+			continue;
+		if (!*target)
+			target = schema->columns[schema->keys[0].columns[0]].told->name;
+		(void)json_object_set(row, column->told->name,
+				      column->told->nullable ? json_null()
+							     : json_object_get(row, target));
+	}
+}
+
+/* ---- comparing ---- */
+
+static int row_delete(const struct db_table *table, const struct value *values)
+{
+	struct table_write write = { .kind = TABLE_WRITE_KIND_DELETE };
+	struct table_commit_request in = { .n_writes = 1, .writes = &write };
+	struct table_committed done;
+	int r = db_key_encode(table, values, &write.row, &write.n_row);
+
+	return r < 0 ? r : db_commit(table, &in, &done);
+}
+
+/* *RET is the source's row with the key of ROW, or stays NULL. */
+static int original_get(const struct copy *copy, const json_t *row, json_t **ret)
+{
+	const struct schema *schema = copy->from.schema;
+	struct value *key = db_row_new(&copy->from);
+	struct table_get_reply stored;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < schema->n_columns; i++)
+		if (schema->columns[i].is_key)
+			r = db_value_from_json(&copy->from, schema->columns[i].told,
+					       json_object_get(row,
+							       schema->columns[i].told->name),
+					       &key[i]);
+	r = r ? r : db_stored_get(&copy->from, 0, key, &stored);
+	return r || !stored.found
+		       ? r
+		       : row_json(copy, &copy->from, stored.row, stored.n_row, ret);
+}
+
+static int row_compare(void *userdata, const uint8_t *bytes, size_t len)
+{
+	struct copy *copy = userdata;
+	const struct schema *schema = copy->to.schema;
+	struct value *values = db_row_new(&copy->to);
+	json_auto_t *row = NULL, *original = NULL;
+	int r = row_json(copy, &copy->to, bytes, len, &row);
+
+	r = r ? r : original_get(copy, row, &original);
+	r = r ? r : db_row_decode(&copy->to, bytes, len, values);
+	if (r < 0 || (!original && copy->deletes))
+		return r < 0 ? r : row_delete(&copy->to, values);
+	if (original && copy->is_draft && !json_equal(row, original))
+		row_detach(copy, original);
+	if (json_equal(row, original))
+		copy->n_equal++;
+	else if (copy->n_other++ == 0)
+		(void)snprintf(copy->first_other, sizeof copy->first_other, "%s",
+			       schema->keys[0].n ? row_key_print(schema, schema->keys, values,
+								 cell_arena(copy->to.call))
+						 : "its one row");
+	return 0;
+}
+
+static int rows_each(struct copy *copy, const struct db_table *table, db_row_fn *fn)
+{
+	const struct table_scan_request all = { .table = &table->ref, .where = "" };
+
+	return db_scan_each(table, &all, fn, copy);
+}
+
+/* Count the target's rows that the source has too, and the others. */
+static int rows_compare(struct copy *copy, bool is_draft, bool deletes)
+{
+	copy->n_equal = copy->n_other = 0;
+	copy->is_draft = is_draft;
+	copy->deletes = deletes;
+	return rows_each(copy, &copy->to, row_compare);
+}
+
+/* A copy that was killed has left only rows of the source. */
+static int target_check(struct copy *copy)
+{
+	struct command *command = copy->to.command;
+	int r = rows_compare(copy, true, false);
+
+	if (r < 0 || !copy->n_other)
+		return r;
+	command_note(command, "nothing was written; --force replaces or deletes those rows");
+	return command_fail(command, CELL_ALREADY_EXISTS,
+			    "%s in %s has %" PRIu64
+			    " row%s that %s does not have, such as %s",
+			    copy->to.info->name, cell_of(&copy->to), copy->n_other,
+			    copy->n_other == 1 ? "" : "s", cell_of(&copy->from),
+			    copy->first_other);
+}
+
+static int result_check(struct copy *copy, bool deletes)
+{
+	const struct table_scan_request all = { .table = &copy->from.ref, .where = "" };
+	struct table_counted counted;
+	int r = rows_compare(copy, false, deletes);
+
+	r = r ? r : table_tables_count(copy->from.call, &all, &counted);
+	if (r < 0 || (!copy->n_other && counted.n == copy->n_equal))
+		return r;
+	command_note(copy->to.command,
+		     "if a program wrote meanwhile, stop it, and copy again with --force");
+	return command_fail(copy->to.command, CELL_ABORTED,
+			    "%s has %" PRIu64 " rows in %s, but %s has %" PRIu64
+			    " of them and %" PRIu64 " others%s%s",
+			    copy->to.info->name, counted.n, cell_of(&copy->from),
+			    cell_of(&copy->to), copy->n_equal, copy->n_other,
+			    copy->n_other ? ", such as " : "",
+			    copy->n_other ? copy->first_other : "");
+}
+
+/* ---- writing ---- */
+
+static int row_export(void *userdata, const uint8_t *bytes, size_t len)
+{
+	struct copy *copy = userdata;
+	json_auto_t *row = NULL;
+	int r = row_json(copy, &copy->from, bytes, len, &row);
+
+	if (r < 0)
+		return r;
+	if (copy->is_draft)
+		row_detach(copy, row);
+	if (json_dumpf(row, copy->file, JSON_COMPACT) < 0 || putc('\n', copy->file) == EOF)
+		return db_scratch_fail(copy->from.command);
+	return 0;
+}
+
+static int rows_copy(struct copy *copy, bool is_draft)
+{
+	struct command *command = copy->from.command;
+	int r = db_scratch_open(command, &copy->file);
+
+	if (r < 0)
+		return r;
+	copy->is_draft = is_draft;
+	r = rows_each(copy, &copy->from, row_export);
+	if (r < 0) {
+		(void)fclose(copy->file);
+		return r;
+	}
+	r = db_import_file(&copy->to, copy->file);
+	if (r < 0)
+		command_note(command,
+			     "%s is not copied; its rows are counted in the order of the key",
+			     copy->to.info->name);
+	return r;
+}
+
+/* The target's COLUMN gives no number below FIRST. celldb skips those of its rows by itself.
+ */
+static int serial_raise(const struct db_table *table, uint32_t column, int64_t first)
+{
+	const struct postgres_serial_floor floor = { &table->ref, column, first };
+	struct table_next_request in = { .table = &table->ref, .column = column, .n = 1 };
+	struct postgres_serial_raised raised;
+	struct table_next_reply next;
+	int r;
+
+	if (table->is_postgres)
+		return postgres_raise_serial(table->call, &floor, &raised);
+	while ((r = table_tables_next(table->call, &in, &next)) == 0 &&
+	       next.first + in.n < first) {
+		int64_t left = first - (next.first + in.n);
+
+		in.n = left < NUMBERS_MAX ? (uint32_t)left : NUMBERS_MAX;
+	}
+	return r;
+}
+
+/* Numbers of deleted rows must not come again. */
+static int serials_copy(const struct copy *copy)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < copy->to.schema->n_columns; i++) {
+		const struct table_column *to = copy->to.schema->columns[i].told;
+		const struct table_column *from = column_named(&copy->from, to->name);
+		struct table_next_request in = { .table = &copy->from.ref, .n = 1 };
+		struct table_next_reply next = { .first = 1 };
+
+		if (!to->serial || !from)
+			continue;
+		in.column = from->number;
+		r = from->serial ? table_tables_next(copy->from.call, &in, &next) : 0;
+		r = r ? r : serial_raise(&copy->to, to->number, next.first);
+	}
+	return r;
+}
+
+static int table_copy(struct copy *copy)
+{
+	int r = copy->refers_to_itself ? rows_copy(copy, true) : 0;
+
+	r = r ? r : rows_copy(copy, false);
+	return r ? r : serials_copy(copy);
+}
+
+/* ---- the tables ---- */
+
+static bool refers_to(const struct db_table *child, const struct db_table *parent)
+{
+	const struct table_table *told = child->schema->told;
+
+	for (size_t i = 0; i < told->n_references; i++)
+		if (strcmp(told->store, parent->info->store) == 0 &&
+		    strcmp(told->references[i].table, parent->info->name) == 0)
+			return true;
+	return false;
+}
+
+/* No value may get lost, and the keys must be the same. */
+static int columns_check(const struct copy *copy)
+{
+	const struct schema *from = copy->from.schema, *to = copy->to.schema;
+	struct command *command = copy->to.command;
+
+	for (size_t i = 0; i < from->n_columns; i++) {
+		const struct schema_column *column = &from->columns[i];
+		int other = schema_column_by_name(to, column->told->name);
+
+		if (other < 0 && (!column->computed || column->is_key))
+			return command_fail(
+				command, CELL_FAILED_PRECONDITION,
+				"%s in %s has no column '%s': declare it there too",
+				to->told->name, cell_of(&copy->to), column->told->name);
+		if (other >= 0 && (to->columns[other].is_key != column->is_key ||
+				   to->keys[0].n != from->keys[0].n))
+			return command_fail(command, CELL_FAILED_PRECONDITION,
+					    "%s has other key columns in %s than in %s",
+					    to->told->name, cell_of(&copy->to),
+					    cell_of(&copy->from));
+		if (other >= 0 && column->told->encrypted &&
+		    !to->columns[other].told->encrypted)
+			return command_fail(command, CELL_FAILED_PRECONDITION,
+					    "%s.%s is encrypted in %s: encrypt it in %s too",
+					    to->told->name, column->told->name,
+					    cell_of(&copy->from), cell_of(&copy->to));
+	}
+	return 0;
+}
+
+static int copy_open(struct copy *copy, struct command *command, const char *typed,
+		     bool is_to_postgres)
+{
+	struct db_table *ours = is_to_postgres ? &copy->from : &copy->to;
+	struct db_table *theirs = is_to_postgres ? &copy->to : &copy->from;
+	const char *store, *name;
+	int r = db_name_parse(command, typed, &store, &name);
+
+	r = r ? r : db_table_open(ours, command, store, name);
+	if (r == 0) {
+		ours->call = db_call(command, true);
+		r = db_table_open_postgres(theirs, command, ours->info->store, name);
+	}
+	if (r == CELL_NOT_FOUND && !copy->to.schema && (copy->from.schema || !is_to_postgres))
+		command_note(command, "first build a program that declares it with %s::table",
+			     is_to_postgres ? "postgres" : "db");
+	if (r < 0)
+		return r;
+	copy->refers_to_itself = refers_to(&copy->to, &copy->to);
+	return columns_check(copy);
+}
+
+static bool waits_for_any(const struct copy *copy, const struct copy *others, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (&others[i] != copy && refers_to(&copy->to, &others[i].to))
+			return true;
+	return false;
+}
+
+/* Each table comes after those that it refers to. */
+static void copies_sort(struct copy *copies, size_t n)
+{
+	for (size_t done = 0; done < n; done++) {
+		struct copy next;
+		size_t i = done;
+
+		while (i + 1 < n && waits_for_any(&copies[i], &copies[done], n - done))
+			i++;
+		next = copies[i];
+		copies[i] = copies[done];
+		copies[done] = next;
+	}
+}
+
+static int copies_tell(struct command *command, const struct copy *copies, size_t n)
+{
+	json_t *all = command->is_json ? json_array() : NULL;
+
+	for (const struct copy *copy = copies; copy < copies + n; copy++)
+		if (all)
+			(void)json_array_append_new(all,
+						    json_pack("{s:s, s:s, s:I}", "store",
+							      copy->to.info->store, "name",
+							      copy->to.info->name, "rows",
+							      (json_int_t)copy->n_equal));
+		else
+			command_note(command, "%s: %" PRIu64 " row%s, equal in both",
+				     copy->to.info->name, copy->n_equal,
+				     copy->n_equal == 1 ? "" : "s");
+	return all ? command_json(command, all) : 0;
+}
+
+static int copies_run(struct copy *copies, size_t n, bool force)
+{
+	int r = 0;
+
+	copies_sort(copies, n);
+	for (size_t i = 0; r == 0 && !force && i < n; i++)
+		r = target_check(&copies[i]);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = table_copy(&copies[i]);
+	/* A row can go only after those that refer to it. */
+	for (size_t i = n; r == 0 && i > 0; i--)
+		r = result_check(&copies[i - 1], force);
+	return r;
+}
+
+int db_copy(struct command *command, const struct options *options)
+{
+	const char *to = options->to ? options->to : "";
+	struct copy *copies;
+	size_t n = 0;
+	int r = 0;
+
+	if (strcmp(to, "postgres") != 0 && strcmp(to, "celldb") != 0)
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "say where the rows go: --to postgres, or --to celldb");
+	while (command_arg(command, n))
+		n++;
+	copies = cell_arena_calloc(cell_arena(command_call(command)), n, sizeof *copies);
+	if (!copies)
+		return -ENOMEM;
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = copy_open(&copies[i], command, command_arg(command, i),
+			      strcmp(to, "postgres") == 0);
+	r = r ? r : copies_run(copies, n, options->force);
+	r = r ? r : copies_tell(command, copies, n);
+	for (size_t i = 0; i < n; i++) {
+		db_table_done(&copies[i].from);
+		db_table_done(&copies[i].to);
+	}
+	return r;
+}
