@@ -344,8 +344,9 @@ help:
 #: make check-docs    manual pages: correct, and one for every command
 #: make check-layers  who includes what, what cellcore links
 #: make check-packages  install each language's runtime and run its examples; T=word
-#: make check-real    all checks against heavy outside servers, such as the next one
+#: make check-real    all checks against heavy outside servers, such as the next two
 #: make check-etcd    build the newest etcd and run its stories against it; T=v3.6.5
+#: make check-patroni  run a bank on PostgreSQL under Patroni, and kill the primary
 #: make check-deb     build and try the packages in a clean Debian 12; T=trixie for 13
 #: make check-reproducible  build every cell twice in the sandbox and compare; T='a b'
 #: make fuzz          drive every harness with libFuzzer for a while; T=word

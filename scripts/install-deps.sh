@@ -4,7 +4,7 @@ set -eu
 
 usage() {
 	cat <<'TXT'
-usage: install-deps.sh [-h] [-n] [run|test|test-all|bench|deb|check-deb]
+usage: install-deps.sh [-h] [-n] [run|test|test-all|bench|deb|check-deb|check-patroni]
 
 Installs the missing Debian packages, and says which:
   run     to build Cell and run a mesh (the default)
@@ -13,6 +13,7 @@ Installs the missing Debian packages, and says which:
   bench   run, and what `make bench` compares with
   deb     to build the packages, with `make deb`
   check-deb   to make the clean roots of `make check-deb`
+  check-patroni   test, and what `make check-patroni` uses
 test-all and bench add the toolchains of Go, Node, Java and Rust where their commands are missing.
 Does nothing, quickly, when all are there. Uses sudo when not root.
 
@@ -81,6 +82,7 @@ test-all) wanted="$run $test $test_all $(languages)" ;;
 bench) wanted="$run $bench $(languages)" ;;
 deb) wanted="build-essential git debhelper $(build_depends)" ;;
 check-deb) wanted="debootstrap debian-archive-keyring git" ;;
+check-patroni) wanted="$run $test patroni python3-etcd etcd-server etcd-client" ;;
 *) usage >&2; exit 2 ;;
 esac
 
@@ -135,7 +137,7 @@ run apt-get install -q -y --no-install-recommends $missing
 # Debian starts these services, etcd without a password. The tests start their own, so stop new ones.
 for package in $missing; do
 	case $package in
-	etcd-server | pgbouncer) service=${package%-server} ;;
+	etcd-server | pgbouncer | patroni) service=${package%-server} ;;
 	*) continue ;;
 	esac
 	if [ -d /run/systemd/system ]; then
