@@ -136,6 +136,8 @@ static void run_batch(struct group *group, struct job *jobs)
 
 	if (jobs->is_raw) {
 		job_run(group, jobs);
+		if (jobs->status == 0)
+			note_trouble(group, 0, NULL);
 		return;
 	}
 	r = try_batch(group, jobs, &err);

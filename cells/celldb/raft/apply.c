@@ -21,11 +21,7 @@ static int transaction_apply(struct applying *applying, const struct entry *entr
 
 	if (entry->after.index != at->index ||
 	    (at->index && entry->after.origin != at->origin))
-		return cell_fail(err, CELL_DATA_LOSS,
-				 "entry %" PRIu64
-				 " of the log does not follow from this copy, which "
-				 "is at %" PRIu64,
-				 index, at->index);
+		return APPLY_FOREIGN;
 	if (writer->has_parts)
 		r = spool_read(&writer->spool, &changes, err);
 	if (r == 0 && changes.len > SPOOL_MEMORY_BYTES)
@@ -80,7 +76,7 @@ static int commit(struct applying *applying, struct cell_error *err)
 	return r;
 }
 
-/* JOB->out is set if the result is APPLY_FROM_START. */
+/* A positive result goes to JOB->out. */
 static int run_apply(struct engine *engine, struct job *job)
 {
 	struct replica *replica =
@@ -102,7 +98,7 @@ static int run_apply(struct engine *engine, struct job *job)
 		writer->position = applying.position;
 		atomic_store(&replica->stored, writer->position.index);
 	}
-	*(bool *)job->out = r == APPLY_FROM_START;
+	*(int *)job->out = r;
 	return r < 0 ? r : 0;
 }
 
@@ -122,7 +118,7 @@ int apply_batch(struct replica *replica, struct cell_call *call,
 		const struct logs_batch *batch)
 {
 	cell_cleanup(job_freep) struct job *job = NULL;
-	int r = job_new(&job, call, run_apply, &logs_batch_type, batch, sizeof(bool));
+	int r = job_new(&job, call, run_apply, &logs_batch_type, batch, sizeof(int));
 
 	if (r < 0)
 		return r;
@@ -130,5 +126,5 @@ int apply_batch(struct replica *replica, struct cell_call *call,
 	/* A small last part may bring much work. */
 	job->is_solo = has_parts(batch);
 	r = job_wait(&job, replica->copy->group, call);
-	return r == 0 && *(const bool *)job->out ? APPLY_FROM_START : r;
+	return r < 0 ? r : *(const int *)job->out;
 }

@@ -136,7 +136,7 @@ static int store_close(struct replica *replica, struct cell_call *call)
 	return 0;
 }
 
-static int set_aside(struct replica *replica, struct cell_call *call)
+int copy_set_aside(struct replica *replica, struct cell_call *call)
 {
 	char path[PATH_BYTES];
 	int r = store_close(replica, call);
@@ -168,8 +168,9 @@ int copy_open(struct replica *replica, struct cell_call *call, const struct logs
 		return replica->copy ? 0 : store_open(replica, call);
 	if (r < 0 && r != -ENOENT)
 		return r;
-	r = r == 0 || path_exists(store_path(replica, 1, path)) ? set_aside(replica, call)
-								: 0;
+	r = r == 0 || path_exists(store_path(replica, 1, path))
+		    ? copy_set_aside(replica, call)
+		    : 0;
 	if (r == 0)
 		r = path_write(path_of(replica, "log", path), wanted, strlen(wanted), err);
 	if (r == 0 && folder_flush_above(replica->dir) < 0)
@@ -201,7 +202,7 @@ int copy_leave(struct replica *replica, struct cell_call *call)
 	if (!path_exists(replica->dir))
 		return 0;
 	if (!replica->copy && store_open(replica, call) < 0)
-		return set_aside(replica, call);
+		return copy_set_aside(replica, call);
 	r = store_close(replica, call);
 	ours = replica->writer.position;
 	if (r == 0 && ours.index)
@@ -211,7 +212,7 @@ int copy_leave(struct replica *replica, struct cell_call *call)
 			     : cell_refuse(call, CELL_UNAVAILABLE,
 					   "the leader %s does not answer", replica->leader);
 	if (ours.index && (head.origin != ours.origin || head.index < ours.index))
-		return set_aside(replica, call);
+		return copy_set_aside(replica, call);
 	/* Half a copy must not be taken for a whole one. */
 	(void)snprintf(path, sizeof path, "%s/removed.%s", replica->context->dir,
 		       replica->name);

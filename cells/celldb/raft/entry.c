@@ -1,6 +1,7 @@
 #include "entry.h"
 
 #include "../storage/layout.h"
+#include "spool.h"
 
 #include <cell/cell.h>
 
@@ -31,39 +32,48 @@ int entry_decode(struct entry *ret, const uint8_t *bytes, size_t len, struct cel
 	return 0;
 }
 
-void change_head_encode(struct cell_store_bytes key, const struct cell_store_bytes *value,
-			uint8_t out[static CHANGE_HEAD_BYTES])
+void change_add(void *spool, struct cell_store_bytes key,
+		const struct cell_store_bytes *value)
 {
-	cell_store_u16(out, (uint16_t)key.len);
-	cell_store_u32(out + 2, value ? (uint32_t)value->len + 1 : 0);
+	uint8_t head[CHANGE_HEAD_BYTES];
+
+	cell_store_u16(head, (uint16_t)key.len);
+	cell_store_u32(head + 2, value ? (uint32_t)value->len + 1 : 0);
+	spool_add(spool, head, sizeof head);
+	spool_add(spool, key.at, key.len);
+	if (value)
+		spool_add(spool, value->at, value->len);
 }
 
-static bool is_of_catalog(struct cell_store_bytes key)
+int change_read(struct cell_reader *reader, struct entry_change *ret, struct cell_error *err)
 {
-	uint32_t table;
+	size_t key_len = cell_read_u16(reader);
+	uint32_t told = cell_read_u32(reader);
 
-	return layout_read_table(key, &table);
+	*ret = (struct entry_change){ .key = { cell_read_bytes(reader, key_len), key_len } };
+	if (told)
+		ret->value = (struct cell_store_bytes){ cell_read_bytes(reader, told - 1),
+							told - 1 };
+	if (reader->failed || !key_len)
+		return cell_fail(err, CELL_DATA_LOSS, "a change in the log is cut short");
+	return 0;
 }
 
 int changes_apply(struct cell_store_txn *txn, struct cell_bytes changes, bool *alters,
 		  struct cell_error *err)
 {
 	struct cell_reader reader = cell_reader(changes.at, changes.len);
+	struct entry_change change;
+	uint32_t table;
 	int r = 0;
 
 	while (r >= 0 && !cell_reader_is_done(&reader)) {
-		struct cell_store_bytes key = { .len = cell_read_u16(&reader) }, value;
-		uint32_t told = cell_read_u32(&reader);
-
-		key.at = cell_read_bytes(&reader, key.len);
-		value.len = told ? told - 1 : 0;
-		value.at = cell_read_bytes(&reader, value.len);
-		if (reader.failed || !key.len)
-			return cell_fail(err, CELL_DATA_LOSS,
-					 "a change in the log is cut short");
-		*alters |= is_of_catalog(key);
-		r = told ? cell_store_put(txn, key, value, err)
-			 : cell_store_delete(txn, key, err);
+		r = change_read(&reader, &change, err);
+		if (r < 0)
+			return r;
+		*alters |= layout_read_table(change.key, &table);
+		r = change.value.at ? cell_store_put(txn, change.key, change.value, err)
+				    : cell_store_delete(txn, change.key, err);
 	}
 	return r < 0 ? r : 0;
 }

@@ -44,9 +44,15 @@ void entry_head_encode(const struct entry *entry, uint8_t out[static ENTRY_HEAD_
 /* *ret points into BYTES. CELL_DATA_LOSS, also for a newer format. */
 int entry_decode(struct entry *ret, const uint8_t *bytes, size_t len, struct cell_error *err);
 
-/* VALUE NULL: KEY is deleted. */
-void change_head_encode(struct cell_store_bytes key, const struct cell_store_bytes *value,
-			uint8_t out[static CHANGE_HEAD_BYTES]);
+struct entry_change {
+	struct cell_store_bytes key, value; /* value.at is NULL if KEY is deleted */
+};
+
+/* A cell_store_change_fn: add the change to the struct spool SPOOL. */
+void change_add(void *spool, struct cell_store_bytes key,
+		const struct cell_store_bytes *value);
+/* The next one of a list. CELL_DATA_LOSS: it is cut short. */
+int change_read(struct cell_reader *reader, struct entry_change *ret, struct cell_error *err);
 /* Carry out a list of CHANGES. Sets *ALTERS if one is of the catalog. CELL_DATA_LOSS: cut
  * short. */
 int changes_apply(struct cell_store_txn *txn, struct cell_bytes changes, bool *alters,

@@ -14,8 +14,10 @@
 /* A copy that has not followed for so long is a trouble; so is one that cannot write, at
  * once. */
 #define TROUBLE_MS 5000
+/* After that, it pauses: consensus gives the lead only to nodes whose owner follows. */
+#define STUCK_MS 2000
 
-enum { FOLLOW_AGAIN = 0, FOLLOW_NOT_HERE = 2 };
+enum { FOLLOW_ANEW = 1, FOLLOW_NOT_HERE };
 
 /* The last entry of BATCH that ends a transaction; 0 = none. */
 static uint64_t last_end(const struct logs_batch *batch)
@@ -105,7 +107,21 @@ static int batches_take(struct replica *replica, struct cell_call *call, bool *r
 	end = logs_follow_end(&cursor);
 	if (r < 0)
 		*cell_error_slot(call) = why;
-	return r < 0 ? r : r == 0 ? end : FOLLOW_AGAIN;
+	if (r == APPLY_FOREIGN)
+		return copy_set_aside(replica, call);
+	return r < 0 ? r : r == 0 ? end : FOLLOW_ANEW;
+}
+
+/* Consensus has older files than celldb, as after a restore of only one of them. */
+static int check_not_ahead(struct replica *replica, struct cell_call *call)
+{
+	struct logs_position committed;
+	int r = logs_barrier(call, &(struct logs_log){ .log = replica->log }, &committed);
+
+	if (r < 0 || committed.index >= atomic_load(&replica->stored))
+		return r;
+	r = copy_set_aside(replica, call);
+	return r < 0 ? r : FOLLOW_ANEW;
 }
 
 static int follow_once(struct replica *replica, struct cell_call *call, bool *ret_is_ours)
@@ -131,8 +147,13 @@ static int follow_once(struct replica *replica, struct cell_call *call, bool *re
 	if (r < 0)
 		return r;
 	r = copy_open(replica, call, &log);
+	/* Another node has the same rows. */
+	if (r == CELL_DATA_LOSS && location.n_nodes > 1 && copy_set_aside(replica, call) == 0)
+		return FOLLOW_ANEW;
 	*ret_is_ours = r < 0;
-	if (r < 0)
+	if (r == 0)
+		r = check_not_ahead(replica, call);
+	if (r)
 		return r;
 	keeper_start(replica);
 	return batches_take(replica, call, ret_is_ours);
@@ -173,7 +194,7 @@ static void follower_task(struct cell_call *call, void *userdata)
 			complain(replica, call);
 		cell_rewind(call, mark);
 		if (r < 0)
-			(void)cell_sleep_ms(call, pause_ms);
+			(void)cell_sleep_ms(call, is_ours ? STUCK_MS : pause_ms);
 		pause_ms = 2 * pause_ms < AGAIN_MAX_MS ? 2 * pause_ms : AGAIN_MAX_MS;
 	}
 	if (r == FOLLOW_NOT_HERE)

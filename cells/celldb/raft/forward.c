@@ -14,6 +14,9 @@
 /* A stale read waits so long for one node, and then tries the next. */
 #define STALE_MS 500
 
+/* A watch begins anew so often. Else it would stay with a node that hangs. */
+#define WATCH_MS 10000
+
 enum { METHOD_CALL };
 
 struct forward {
@@ -127,11 +130,7 @@ static int stream(struct forward *forward, const struct operation *operation,
 	if (r < 0 || end == 0)
 		return r;
 	r = lost(forward, end);
-	return r == REPLICA_ELSEWHERE && has_begun
-		       ? cell_refuse(forward->call, CELL_UNAVAILABLE,
-				     "the copy of '%s' on %s is lost", forward->replica->name,
-				     forward->node)
-		       : r;
+	return r == REPLICA_ELSEWHERE && has_begun ? REPLICA_CUT : r;
 }
 
 /* Nothing ends the wait for a stream's item, so the node must first show that it answers. */
@@ -169,5 +168,9 @@ int forward_to(struct replica *replica, struct cell_call *call, const char *node
 	if (r < 0 || !operation->is_stream)
 		return r < 0 ? r : unary(&forward, operation, request->out);
 	r = probe(&forward);
-	return r ?: stream(&forward, operation, request->sink);
+	if (r || request->op != OP_WATCH)
+		return r ?: stream(&forward, operation, request->sink);
+	forward.to = cell_within_ms(forward.to, WATCH_MS);
+	r = stream(&forward, operation, request->sink);
+	return r == REPLICA_ELSEWHERE && cell_call_is_cancelled(forward.to) ? REPLICA_CUT : r;
 }

@@ -108,6 +108,8 @@ struct replica {
 
 /* From functions that find no copy here which may answer now. */
 #define REPLICA_ELSEWHERE 1
+/* The copy was lost in the middle of a stream. */
+#define REPLICA_CUT 2
 
 static inline bool replica_leads(const struct replica *replica)
 {
@@ -128,15 +130,23 @@ int replica_restate(const struct replica *replica, struct cell_call *call, int s
 
 /* ---- route.c ---- */
 
-/* Carry out REQUEST on this node's copy, or return REPLICA_ELSEWHERE. */
+/* Carry out REQUEST on this node's copy, or return REPLICA_ELSEWHERE or REPLICA_CUT. */
 int route_here(struct replica *replica, struct cell_call *call,
 	       const struct request *request);
 /* Wait until the copy has all that was committed before SINCE_NS. Or REPLICA_ELSEWHERE. */
 int route_catch_up(struct replica *replica, struct cell_call *call, uint64_t since_ns);
 
+/* ---- watch.c ---- */
+
+typedef int route_fn(struct replica *replica, struct cell_call *call,
+		     const struct request *request);
+/* Have SERVE carry out a watch, and go on each time that it returns REPLICA_CUT. */
+int watch_resumed(struct replica *replica, struct cell_call *call,
+		  const struct request *request, route_fn *serve);
+
 /* ---- forward.c ---- */
 
-/* Have NODE carry out REQUEST. REPLICA_ELSEWHERE, with a text in CALL: another node may. */
+/* Have NODE carry out REQUEST. Also returns REPLICA_ELSEWHERE and REPLICA_CUT. */
 int forward_to(struct replica *replica, struct cell_call *call, const char *node,
 	       const struct request *request);
 
@@ -167,7 +177,9 @@ void lead_end(struct replica *replica);
 
 /* A transaction has parts that the copy has not seen: follow anew from `stored`. */
 #define APPLY_FROM_START 1
-/* Apply the entries of BATCH to the copy. Returns 0, APPLY_FROM_START, or an error. */
+/* A transaction does not follow from the copy: that has another history than the log. */
+#define APPLY_FOREIGN 2
+/* Apply the entries of BATCH to the copy. Returns 0, one of these two, or an error. */
 int apply_batch(struct replica *replica, struct cell_call *call,
 		const struct logs_batch *batch);
 
@@ -177,6 +189,8 @@ int apply_batch(struct replica *replica, struct cell_call *call,
 int copy_open(struct replica *replica, struct cell_call *call, const struct logs_log *log);
 /* Open the store in "incoming" instead, after one rename. */
 int copy_install(struct replica *replica, struct cell_call *call);
+/* Close the copy, and move its folder to aside/. The next one begins empty. */
+int copy_set_aside(struct replica *replica, struct cell_call *call);
 /* This node holds the log no more. The copy is removed, unless it has rows of another origin.
  */
 int copy_leave(struct replica *replica, struct cell_call *call);

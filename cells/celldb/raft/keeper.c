@@ -19,8 +19,8 @@
  */
 #define RAFT_KEEP_BYTES  ((size_t)64 << 20)
 #define SHARD_KEEP_BYTES ((size_t)8 << 20)
-/* The logs share their files: one that is seldom written must not keep all of them. */
-#define KEEP_MS 60000
+/* Or an hour or two of it, if that is less. */
+#define KEEP_MS 3600000
 
 static size_t keep_bytes(const struct replica *replica)
 {
@@ -52,7 +52,7 @@ static void release(struct replica *replica, struct cell_call *call)
 	uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
 	struct logs_done done;
 
-	if (replica->unreleased_bytes >= keep_bytes(replica) ||
+	if (replica->unreleased_bytes >= keep_bytes(replica) || !replica->step_ms ||
 	    now_ms >= replica->step_ms + KEEP_MS) {
 		if (replica->released < replica->to_release)
 			replica->released = replica->to_release;

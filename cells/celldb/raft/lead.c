@@ -6,7 +6,7 @@
 #include "inside.h"
 
 #include <cell/cell.h>
-#include <cell/internal/clock.h>
+#include <cell/extend.h>
 #include <cell/internal/memory.h>
 #include <string.h>
 
@@ -56,9 +56,9 @@ static int part_send(struct replica *replica, struct cell_call *call,
 }
 
 /* The writer waits meanwhile. After an error the log may have the transaction or not. */
-static int transaction_send(struct replica *replica, struct cell_call *call,
-			    struct cell_error *err)
+static int transaction_send(struct cell_call *call, void *userdata)
 {
+	struct replica *replica = userdata;
 	struct writer *writer = &replica->writer;
 	struct entry entry = { ENTRY_FIRST,
 			       { writer->origin, writer->position.index },
@@ -86,8 +86,19 @@ static int transaction_send(struct replica *replica, struct cell_call *call,
 	lead_lose(replica);
 	condition_wake(&replica->news);
 	lead_take(replica);
-	return cell_fail(err, CELL_UNAVAILABLE, "the log of '%s': %s", replica->name,
-			 cell_error(call)->text);
+	return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "the log of '%s'",
+			 replica->name);
+}
+
+/* A handler whose client gives up must not end the lead. */
+static int handler_send(struct replica *replica, struct cell_call *call,
+			struct cell_error *err)
+{
+	int r = cell_call_apart(call, transaction_send, replica);
+
+	if (r < 0)
+		*err = *cell_error(call);
+	return r;
 }
 
 static void parcel_set(struct parcel *parcel, int state)
@@ -102,7 +113,9 @@ static void parcel_task(struct cell_call *call, void *userdata)
 {
 	struct replica *replica = userdata;
 
-	replica->parcel.status = transaction_send(replica, call, &replica->parcel.err);
+	replica->parcel.status = transaction_send(call, replica);
+	if (replica->parcel.status < 0)
+		replica->parcel.err = *cell_error(call);
 	parcel_set(&replica->parcel, PARCEL_DONE);
 }
 
@@ -149,19 +162,6 @@ static int parcel_post(struct replica *replica, struct cell_error *err)
 	return parcel->status;
 }
 
-static void on_change(void *userdata, struct cell_store_bytes key,
-		      const struct cell_store_bytes *value)
-{
-	struct spool *spool = userdata;
-	uint8_t head[CHANGE_HEAD_BYTES];
-
-	change_head_encode(key, value, head);
-	spool_add(spool, head, sizeof head);
-	spool_add(spool, key.at, key.len);
-	if (value)
-		spool_add(spool, value->at, value->len);
-}
-
 static int on_begin(struct engine_log *log, struct engine *engine, struct cell_error *err)
 {
 	struct replica *replica = replica_of(log);
@@ -172,7 +172,7 @@ static int on_begin(struct engine_log *log, struct engine *engine, struct cell_e
 		return cell_fail(err, CELL_UNAVAILABLE, "this node does not lead '%s'",
 				 replica->name);
 	writer->is_recording = true;
-	cell_store_on_change(engine->store, on_change, &writer->spool);
+	cell_store_on_change(engine->store, change_add, &writer->spool);
 	return 0;
 }
 
@@ -207,7 +207,7 @@ static int on_append(struct engine_log *log, struct engine *engine, struct cell_
 		writer->origin = cell_load_u64(random);
 	}
 	if (r == 0)
-		r = log->call ? transaction_send(replica, log->call, err)
+		r = log->call ? handler_send(replica, log->call, err)
 			      : parcel_post(replica, err);
 	if (r < 0)
 		return r;

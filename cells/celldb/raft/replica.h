@@ -42,6 +42,7 @@ int replica_exists(struct replica *replica, struct cell_call *call);
  * Carry out REQUEST; the database is created if it is not there. Reads and refusals are
  * linearizable. CELL_UNAVAILABLE: no majority or no leader answers; a write may be done or
  * not. CELL_FAILED_PRECONDITION, with the way out: this mesh cannot have such a database.
+ * The sink of a watch must keep nothing in CALL's memory.
  */
 int replica_serve(struct replica *replica, struct cell_call *call,
 		  const struct request *request);

@@ -83,7 +83,8 @@ static int read_here(struct replica *replica, struct cell_call *call,
 	if (r)
 		return r;
 	db = database_ref(replica->copy);
-	return database_serve(db, call, request);
+	r = database_serve(db, call, request);
+	return r == CELL_UNAVAILABLE && db->is_retired ? REPLICA_CUT : r;
 }
 
 /* ---- writes ---- */
@@ -153,7 +154,7 @@ static int try_leader(struct replica *replica, struct cell_call *call,
 		r = REPLICA_ELSEWHERE;
 	else
 		r = forward_to(replica, call, replica->leader, request);
-	if (r == REPLICA_ELSEWHERE)
+	if (r > 0)
 		replica->located_ms = 0;
 	return r;
 }
@@ -251,5 +252,11 @@ int replica_serve(struct replica *replica, struct cell_call *call,
 		return r;
 	if (replica->alone)
 		database_retire(cell_steal(&replica->alone));
-	return cluster_serve(replica, call, request);
+	if (request->op == OP_WATCH)
+		return watch_resumed(replica, call, request, cluster_serve);
+	r = cluster_serve(replica, call, request);
+	return r == REPLICA_CUT
+		       ? cell_refuse(call, CELL_UNAVAILABLE,
+				     "the copy of '%s' that was read is lost", replica->name)
+		       : r;
 }

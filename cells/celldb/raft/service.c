@@ -49,7 +49,7 @@ static int serve(struct replica *replica, struct cell_call *call,
 {
 	int r = route_here(replica, call, request);
 
-	if (r == REPLICA_ELSEWHERE)
+	if (r > 0)
 		return cell_refuse(call, CELL_UNAVAILABLE, "this copy cannot answer now");
 	if (r == CELL_UNAVAILABLE || (r < 0 && cell_call_is_cancelled(call)))
 		return r;

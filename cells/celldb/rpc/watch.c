@@ -118,6 +118,15 @@ static int walk(struct watch *watch)
 	return r < 0 ? r : send(watch);
 }
 
+/* Who goes on at another copy needs a recent point, also if the table is quiet. */
+static int tell_progress(struct watch *watch)
+{
+	if (!watch->db->engine->options.log || watch->after <= watch->at)
+		return 0;
+	watch->at = watch->after;
+	return watch->out->send(watch->out, &(struct table_changes){ .at = watch->at });
+}
+
 static int round_of(struct watch *watch)
 {
 	struct cell_error *err = cell_error_slot(watch->call);
@@ -132,9 +141,10 @@ static int round_of(struct watch *watch)
 	r = is_kept(watch, &head);
 	if (r == 0 && head.version > watch->after)
 		r = walk(watch);
-	if (r == 0)
-		watch->after = head.version;
-	return r;
+	if (r < 0)
+		return r;
+	watch->after = head.version;
+	return tell_progress(watch);
 }
 
 static int begin(struct watch *watch, const struct table_watch_request *in,
@@ -152,6 +162,7 @@ static int begin(struct watch *watch, const struct table_watch_request *in,
 		return r;
 	watch->table_id = version->table->id;
 	watch->after = in->has_after ? in->after : head.version;
+	watch->at = watch->after;
 	if (watch->after > head.version)
 		return cell_refuse(watch->call, CELL_OUT_OF_RANGE,
 				   "cannot watch after version %" PRIu64
