@@ -4,6 +4,7 @@
 #include "peers.h"
 #include "raft/replica.h"
 #include "rpc/serve.h"
+#include "shard/shards.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
@@ -23,8 +24,8 @@ int celldb_serve(struct celldb *celldb, enum table_mode mode, struct cell_call *
 	switch (mode) {
 	case TABLE_LOCAL: return database_serve(celldb->local, call, request);
 	case TABLE_RAFT: return replica_serve(celldb->raft, call, request);
-	case TABLE_GOSSIP:
-	case TABLE_SHARDED: break;
+	case TABLE_SHARDED: return shards_serve(celldb->shards, call, request);
+	case TABLE_GOSSIP: break;
 	}
 	return cell_refuse(call, CELL_UNIMPLEMENTED, "this celldb has no %s tables",
 			   table_mode_name(mode));
@@ -35,8 +36,8 @@ int celldb_has(struct celldb *celldb, enum table_mode mode, struct cell_call *ca
 	switch (mode) {
 	case TABLE_LOCAL: return 1;
 	case TABLE_RAFT: return replica_exists(celldb->raft, call);
-	case TABLE_GOSSIP:
-	case TABLE_SHARDED: break;
+	case TABLE_SHARDED: return shards_exist(celldb->shards, call);
+	case TABLE_GOSSIP: break;
 	}
 	return 0;
 }
@@ -87,7 +88,8 @@ static int parts_open(struct celldb *celldb, struct cell_call *call)
 		return r;
 	celldb->directory = directory_new();
 	celldb->replicas = replicas_new(context);
-	if (!celldb->directory || !celldb->replicas)
+	celldb->shards = shards_new(context, celldb->replicas);
+	if (!celldb->directory || !celldb->replicas || !celldb->shards)
 		return no_memory(cell_error_slot(call), "the database");
 	return replicas_get(celldb->replicas, call, REPLICA_RAFT, &celldb->raft);
 }
@@ -119,6 +121,14 @@ static void before_drain(struct cell_call *call, void *userdata)
 	replicas_hand_over(celldb->replicas, call);
 }
 
+static void on_news(struct context *context, struct database *db)
+{
+	struct celldb *celldb = cell_container_of(context, struct celldb, context);
+
+	if (db != celldb->local)
+		shards_notice(celldb->shards, db);
+}
+
 void celldb_start(struct celldb *celldb)
 {
 	struct cell_call *call = celldb->context.call;
@@ -126,7 +136,9 @@ void celldb_start(struct celldb *celldb)
 	ev_timer_init(&celldb->doubt_timer, on_doubt_timer, 0., DOUBT_INTERVAL_S);
 	ev_timer_start(cell_loop_ev(call), &celldb->doubt_timer);
 	cell_before_drain(call, before_drain, celldb);
+	celldb->context.on_news = on_news;
 	replicas_start(celldb->replicas);
+	shards_start(celldb->shards);
 }
 
 void celldb_stop(struct celldb *celldb)
@@ -135,6 +147,7 @@ void celldb_stop(struct celldb *celldb)
 		return;
 	if (ev_is_active(&celldb->doubt_timer))
 		ev_timer_stop(cell_loop_ev(celldb->context.call), &celldb->doubt_timer);
+	shards_stop(celldb->shards);
 	if (celldb->replicas)
 		replicas_stop(celldb->replicas);
 }
@@ -146,6 +159,7 @@ void celldb_close(struct celldb *celldb)
 	celldb->context.call = celldb->context.health.call = NULL;
 	replicas_free(celldb->replicas);
 	database_unref(celldb->local);
+	shards_free(celldb->shards);
 	directory_free(celldb->directory);
 	peers_close(celldb->context.peers);
 	free(celldb);

@@ -11,6 +11,7 @@ struct celldb_admin_handlers;
 struct directory;
 struct replica;
 struct replicas;
+struct shards;
 
 /*
  * Large requests in memory at a time, and large answers: each is there twice, and what is being
@@ -24,6 +25,7 @@ struct celldb {
 	struct database *local;
 	struct replicas *replicas; /* the raft database, and the shards */
 	struct replica *raft;
+	struct shards *shards;
 	struct directory *directory;
 	ev_timer doubt_timer;
 	uint64_t started_us; /* by the monotonic clock */

@@ -128,6 +128,10 @@ static const struct opts_argument copy_arguments[] = {
 	  .words = OPTS_OWN, .repeats = true },
 	{ 0 },
 };
+static const struct opts_argument shards_argument[] = {
+	{ "N", .help = "so many; only before the first sharded table", .is_optional = true },
+	{ 0 },
+};
 static const struct opts_argument backup_argument[] = {
 	{ "FILE", .help = "where the copy goes; - is stdout", .words = OPTS_FILE },
 	{ 0 },
@@ -185,6 +189,9 @@ static const struct verb verbs[] = {
 	{ { "stats", .summary = "show sizes, commits, waits" }, db_stats },
 	{ { "rotate-key", .summary = "seal encrypted columns with a new key" },
 	  db_rotate_key },
+	{ { "shards", "show the shards, or choose their number",
+	    .arguments = shards_argument },
+	  db_shards },
 };
 #define N_VERBS (sizeof verbs / sizeof verbs[0])
 

@@ -154,7 +154,7 @@ struct db_given {
 };
 int db_given_read(const struct db_table *table, struct db_given *ret);
 
-/* Numbers for serial columns that are NULL in VALUES. */
+/* Numbers for serial columns that are NULL in VALUES, and the default of a shard key. */
 int db_serials_fill(const struct db_table *table, struct value *values);
 
 /* Commit IN, which is about TABLE alone, with an id of its own. */
@@ -206,5 +206,6 @@ int db_shell(struct command *command);
 int db_stats(struct command *command, const struct options *options);
 int db_verify(struct command *command, const struct options *options);
 int db_rotate_key(struct command *command, const struct options *options);
+int db_shards(struct command *command, const struct options *options);
 int db_backup(struct command *command, const struct options *options);
 int db_restore(struct command *command, const struct options *options);

@@ -2,6 +2,8 @@
 #include "cmd_import.h"
 
 #include <cell/cell.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/table/mode.h>
 #include <cell/internal/table/row.h>
 #include <errno.h>
 #include <sodium.h>
@@ -288,8 +290,30 @@ static bool has_key(const struct db_table *table, const struct db_given *given)
 	return true;
 }
 
+/* The database needs the shard key to find the shard that would give it its default. */
+static void shard_key_fill(const struct db_table *table, struct value *values)
+{
+	int i = schema_column_by_number(table->schema,
+					table_shard_column(table->schema->told));
+	uint8_t *uuid;
+
+	if (i < 0 || values[i].kind != VALUE_NULL)
+		return;
+	if (table->schema->columns[i].fallback == SCHEMA_FALLBACK_NOW) {
+		values[i] = (struct value){ VALUE_INT,
+					    .integer = (int64_t)clock_us(CLOCK_REALTIME) };
+	} else if (table->schema->columns[i].fallback == SCHEMA_FALLBACK_UUID &&
+		   (uuid = cell_arena_alloc(cell_arena(table->call), 16))) {
+		randombytes_buf(uuid, 16);
+		uuid[6] = 0x40 | (uuid[6] & 0x0f);
+		uuid[8] = 0x80 | (uuid[8] & 0x3f);
+		values[i] = (struct value){ VALUE_BYTES, .bytes = uuid, .len = 16 };
+	}
+}
+
 int db_serials_fill(const struct db_table *table, struct value *values)
 {
+	shard_key_fill(table, values);
 	for (size_t i = 0; i < table->schema->n_columns; i++) {
 		const struct table_column *told = table->schema->columns[i].told;
 		struct table_next_request in = { .table = &table->ref, .column = told->number, .n = 1 };

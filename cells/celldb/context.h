@@ -5,6 +5,7 @@
 
 #include <cell/internal/list.h>
 
+struct database;
 struct peers;
 
 struct context {
@@ -16,4 +17,6 @@ struct context {
 	uint64_t max_bytes;    /* of each store; 0 = no limit of its own */
 	uint64_t log_max;      /* changes that each keeps; 0 = as usual */
 	unsigned n_watches;
+	/* DB was opened, or has ended a transaction. May be NULL. */
+	void (*on_news)(struct context *context, struct database *db);
 };

@@ -53,6 +53,8 @@ static void on_batch(void *userdata)
 	tell_watchers(db);
 	if (db->news)
 		condition_wake(db->news);
+	if (db->context->on_news)
+		db->context->on_news(db->context, db);
 	group_trouble(db->group, trouble);
 	if (*trouble)
 		health_set(&db->context->health, &db->trouble, "%s", trouble);
@@ -147,6 +149,8 @@ int database_open(struct database **ret, struct context *context, struct cell_ca
 	if (r < 0)
 		return r;
 	list_append(&context->databases, &db->link);
+	if (context->on_news)
+		context->on_news(context, db);
 	*ret = cell_steal(&db);
 	return 0;
 }

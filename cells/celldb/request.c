@@ -4,6 +4,7 @@
 
 #include <celldb.cell.h>
 #include <replica.cell.h>
+#include <shard.cell.h>
 #include <string.h>
 
 const struct operation operations[OP_END] = {
@@ -31,6 +32,20 @@ const struct operation operations[OP_END] = {
 	[OP_ALTER] = { "alter", &macro_provision_request_type, &replica_altered_type,
 		       serve_alter, .is_write = true },
 	[OP_HEAD] = { "head", &replica_head_type, &replica_head_type, serve_position },
+	[OP_SHARD_DECLARATION] = { "shard-declaration", &table_table_ref_type,
+				   &shard_declaration_type, serve_shard_declaration },
+	[OP_SHARD_STATE] = { "shard-state", &shard_state_type, &shard_state_type,
+			     serve_shard_state },
+	[OP_SHARD_PLAN] = { "shard-plan", &shard_change_type, &shard_plan_type,
+			    serve_shard_plan },
+	[OP_SHARD_STEP] = { "shard-step", &shard_step_type, &shard_state_type,
+			    serve_shard_step, .is_write = true },
+	[OP_SHARD_CUTS] = { "shard-cuts", &shard_cut_request_type, &shard_cuts_type,
+			    serve_shard_cuts, .is_write = true },
+	[OP_SHARD_NUMBERS] = { "shard-numbers", &shard_numbers_request_type,
+			       &shard_numbers_type, serve_shard_numbers, .is_write = true },
+	[OP_SHARD_TAKEN] = { "shard-taken", &shard_numbers_request_type, &shard_numbers_type,
+			     serve_shard_taken },
 };
 
 enum op op_by_name(const char *name)

@@ -26,6 +26,14 @@ enum op {
 	OP_FIND,  /* table.TableRef to replica.Found, whoever asks */
 	OP_ALTER, /* macro.ProvisionRequest, parents first, to replica.Altered */
 	OP_HEAD,  /* replica.Head to the same */
+	/* Of shards, with the types of proto/shard.proto: */
+	OP_SHARD_DECLARATION,
+	OP_SHARD_STATE,
+	OP_SHARD_PLAN,
+	OP_SHARD_STEP,
+	OP_SHARD_CUTS,
+	OP_SHARD_NUMBERS,
+	OP_SHARD_TAKEN,
 	OP_END
 };
 

@@ -6,6 +6,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/mode.h>
 
 static int version_of(const struct commit *commit, uint32_t i, const struct catalog_version **ret,
 		      struct cell_error *err)
@@ -213,6 +214,24 @@ static int write_one(struct commit *commit, size_t i, const struct draft_moment 
 
 /* ---- all of it ---------------------------------------------------------------------------- */
 
+/* A migration of all shards has checked these rows, and needs them to stay as they are. */
+static int hold_check(const struct draft *draft, const struct catalog_table *table,
+		      struct cell_error *err)
+{
+	struct cell_store_bytes value;
+	struct layout_key key;
+	int r;
+
+	if (table_mode_of(table->schema->told) != TABLE_SHARDED)
+		return 0;
+	layout_hold(&key, table->store);
+	r = cell_store_get(draft->view->txn, layout_bytes(&key), &value, err);
+	if (r)
+		return r < 0 ? r : 0;
+	return cell_fail(err, CELL_ABORTED,
+			 "%s is locked by a migration of the shards: try again", table->name);
+}
+
 static int begin(struct commit *commit, const struct table_commit_request *in,
 		 const struct catalog_peer *peer, struct cell_error *err)
 {
@@ -233,6 +252,9 @@ static int begin(struct commit *commit, const struct table_commit_request *in,
 	for (size_t i = 0; r == 0 && i < in->n_tables; i++)
 		r = catalog_find(draft->view->catalog, draft->view->txn, &in->tables[i], peer,
 				 &commit->tables[i], err);
+	for (size_t i = 0; r == 0 && i < in->n_tables && (in->n_writes || draft->takes_locks);
+	     i++)
+		r = hold_check(draft, commit->tables[i]->table, err);
 	return r;
 }
 

@@ -32,7 +32,7 @@ static int referrers_check(const struct catalog_table *table, struct cell_error 
 /* Its changes stay in the log until they are too old: nobody else's have its number. */
 static int drop_all(struct engine *engine, uint32_t id, struct cell_error *err)
 {
-	struct layout_key begins[6];
+	struct layout_key begins[7];
 	int r = 0;
 
 	layout_rows(&begins[0], id);
@@ -41,13 +41,14 @@ static int drop_all(struct engine *engine, uint32_t id, struct cell_error *err)
 	layout_sequences(&begins[3], id);
 	layout_versions_of(&begins[4], id);
 	layout_table(&begins[5], id);
+	layout_cuts(&begins[6], id);
 	for (size_t i = 0; r == 0 && i < sizeof begins / sizeof *begins; i++)
 		r = alter_drop(engine, &begins[i], err);
 	return r;
 }
 
-int drop_table(struct engine *engine, const struct celldb_drop_request *in, uint64_t *ret_rows,
-	       struct cell_error *err)
+int drop_check(struct engine *engine, const struct celldb_drop_request *in,
+	       uint64_t *ret_rows, struct cell_error *err)
 {
 	const struct catalog_table *table = find(engine, in->store, in->name);
 	int r;
@@ -63,6 +64,15 @@ int drop_table(struct engine *engine, const struct celldb_drop_request *in, uint
 	if (r == 0 && in->empty && *ret_rows)
 		r = cell_fail(err, CELL_FAILED_PRECONDITION, "table '%s' has %" PRIu64 " row%s",
 			      table->name, *ret_rows, *ret_rows == 1 ? "" : "s");
+	return r;
+}
+
+int drop_table(struct engine *engine, const struct celldb_drop_request *in,
+	       uint64_t *ret_rows, struct cell_error *err)
+{
+	const struct catalog_table *table = find(engine, in->store, in->name);
+	int r = drop_check(engine, in, ret_rows, err);
+
 	if (r == 0)
 		r = alter_rows_expect(engine, table, err);
 	if (r < 0)

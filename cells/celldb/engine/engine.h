@@ -17,6 +17,8 @@
 
 struct cell_call;
 struct engine;
+struct shard_numbers;
+struct shard_numbers_request;
 
 /* A replicated log in the place of the store's journal. It may refuse: CELL_UNAVAILABLE. */
 struct engine_log {
@@ -103,6 +105,10 @@ int engine_decide(struct engine *engine, const struct catalog_peer *peer,
 int engine_next(struct engine *engine, const struct catalog_peer *peer,
 		const struct table_next_request *in, uint32_t n, int64_t *ret_first,
 		struct cell_arena *arena, struct cell_error *err);
+/* The same for the counter of all shards: see shard/serial.c. */
+int engine_numbers(struct engine *engine, const struct catalog_peer *peer,
+		   const struct shard_numbers_request *in, struct shard_numbers *out,
+		   struct cell_arena *arena, struct cell_error *err);
 
 /*
  * Whether columns may be sealed anew: CELL_ABORTED while transactions are prepared, since what

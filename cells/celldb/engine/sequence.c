@@ -5,18 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
-
-static int column_of(const struct catalog_table *table, uint32_t number, size_t *ret,
-		     struct cell_error *err)
-{
-	int i = schema_column_by_number(table->schema, number);
-
-	if (i < 0 || !table->schema->columns[i].told->serial)
-		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s has no serial column %u",
-				 table->name, number);
-	*ret = (size_t)i;
-	return 0;
-}
+#include <shard.cell.h>
 
 /* The largest number in the column: where it begins if the table had rows before it counted. */
 static int largest(struct engine *engine, const struct catalog_table *table, size_t column,
@@ -41,15 +30,6 @@ static int largest(struct engine *engine, const struct catalog_table *table, siz
 		cell_arena_rewind(arena, mark);
 	}
 	return r;
-}
-
-static int64_t limit_of(const struct table_column *column)
-{
-	if (column->type == TABLE_COLUMN_TYPE_INT32)
-		return INT32_MAX;
-	if (column->type == TABLE_COLUMN_TYPE_UINT32)
-		return UINT32_MAX;
-	return INT64_MAX;
 }
 
 /*
@@ -85,39 +65,40 @@ static int skip_taken(struct engine *engine, const struct catalog_table *table, 
 	return 0;
 }
 
-int engine_next(struct engine *engine, const struct catalog_peer *peer,
-		const struct table_next_request *in, uint32_t n, int64_t *ret_first,
-		struct cell_arena *arena, struct cell_error *err)
+/* The next number that the column's counter gives. 0, or CELL_STORE_ABSENT before the first.
+ */
+static int counter_get(struct engine *engine, const struct catalog_table *table,
+		       size_t column, int64_t *ret, struct cell_error *err)
 {
-	const struct catalog_version *version;
 	struct cell_store_bytes bytes;
 	struct layout_key key;
-	uint8_t next[8];
-	size_t column = 0;
-	int64_t limit, first = 1;
-	int r = catalog_find(engine->view.catalog, &engine->txn, in->table, peer, &version, err);
+	int r;
 
-	if (r == 0)
-		r = column_of(version->table, in->column, &column, err);
-	if (r < 0)
-		return r;
-	layout_sequence(&key, version->table->id, in->column);
+	layout_sequence(&key, table->id, table->schema->columns[column].told->number);
 	r = cell_store_get(&engine->txn, layout_bytes(&key), &bytes, err);
-	if (r == 0 && bytes.len == sizeof next) {
-		first = (int64_t)cell_load_u64(bytes.at);
-	} else if (r >= 0) {
-		r = largest(engine, version->table, column, &first, arena, err);
-		first++;
-	}
-	limit = limit_of(version->table->schema->columns[column].told);
-	if (r >= 0)
-		r = skip_taken(engine, version->table, column, n, limit, &first, arena, err);
+	if (r || bytes.len != 8)
+		return r < 0 ? r : CELL_STORE_ABSENT;
+	*ret = (int64_t)cell_load_u64(bytes.at);
+	return 0;
+}
+
+/* Take N free numbers, at or behind FIRST. */
+static int counter_take(struct engine *engine, const struct catalog_table *table,
+			size_t column, int64_t first, uint32_t n, int64_t *ret_first,
+			struct cell_arena *arena, struct cell_error *err)
+{
+	const struct table_column *told = table->schema->columns[column].told;
+	int64_t limit = numbers_limit(told);
+	struct layout_key key;
+	uint8_t next[8];
+	int r = skip_taken(engine, table, column, n, limit, &first, arena, err);
+
 	if (r < 0)
 		return r;
 	if (first > limit - (int64_t)n)
 		return cell_fail(err, CELL_RESOURCE_EXHAUSTED, "%s.%s has no numbers left",
-				 version->table->name,
-				 version->table->schema->columns[column].told->name);
+				 table->name, told->name);
+	layout_sequence(&key, table->id, told->number);
 	cell_store_u64(next, (uint64_t)first + n);
 	engine->is_dirty = engine->grows = true;
 	r = cell_store_put(&engine->txn, layout_bytes(&key),
@@ -125,4 +106,46 @@ int engine_next(struct engine *engine, const struct catalog_peer *peer,
 	if (r == 0)
 		*ret_first = first;
 	return r;
+}
+
+int engine_next(struct engine *engine, const struct catalog_peer *peer,
+		const struct table_next_request *in, uint32_t n, int64_t *ret_first,
+		struct cell_arena *arena, struct cell_error *err)
+{
+	const struct catalog_table *table = NULL;
+	size_t column = 0;
+	int64_t first = 1;
+	int r = numbers_find(&engine->view, peer, in, &table, &column, err);
+
+	if (r < 0)
+		return r;
+	r = counter_get(engine, table, column, &first, err);
+	if (r == CELL_STORE_ABSENT) {
+		r = largest(engine, table, column, &first, arena, err);
+		first++;
+	}
+	return r < 0 ? r
+		     : counter_take(engine, table, column, first, n, ret_first, arena, err);
+}
+
+int engine_numbers(struct engine *engine, const struct catalog_peer *peer,
+		   const struct shard_numbers_request *in, struct shard_numbers *out,
+		   struct cell_arena *arena, struct cell_error *err)
+{
+	const struct catalog_table *table = NULL;
+	size_t column = 0;
+	int64_t first = 0;
+	int r = numbers_find(&engine->view, peer, in->next, &table, &column, err);
+
+	if (r < 0)
+		return r;
+	if (in->only_largest)
+		return largest(engine, table, column, &out->number, arena, err);
+	r = counter_get(engine, table, column, &first, err);
+	first = first > in->first ? first : in->first;
+	if (r < 0 || !first)
+		return r < 0 ? r : 0;
+	out->may_clash = numbers_are_unique(table, column);
+	return counter_take(engine, table, column, first, in->next->n, &out->number, arena,
+			    err);
 }

@@ -47,5 +47,15 @@ int replica_exists(struct replica *replica, struct cell_call *call);
 int replica_serve(struct replica *replica, struct cell_call *call,
 		  const struct request *request);
 
+/* Whether this node carries out the writes now: it leads, or has the plain database open. */
+bool replica_writes_here(const struct replica *replica);
+
+/*
+ * Keep a shard's copies in these N REGIONS, or anywhere if N is 0. They move afterwards. It
+ * does nothing on a node without a mesh.
+ */
+int replica_place(struct replica *replica, struct cell_call *call, const char *const *regions,
+		  size_t n);
+
 /* cell.replica.v1.Replica; SELF is a struct replicas. */
 extern const struct replica_handlers replicas_handlers;

@@ -1,6 +1,7 @@
 /* What people and tools ask: proto/celldb.proto says what each method promises. */
 #include "../celldb.h"
 #include "../directory.h"
+#include "../shard/shards.h"
 #include "tools.h"
 
 #include "celldb.cell.h"
@@ -197,6 +198,15 @@ static int backup(struct cell_call *call, void *self, struct celldb_chunk_sink *
 	return r < 0 ? r : backup_stream(local_of(self), call, &chunks.sink);
 }
 
+static int choose_shards(struct cell_call *call, void *self,
+			 const struct celldb_shard_choice *in, struct celldb_shards *out)
+{
+	const struct celldb *celldb = self;
+	int r = only_owner(call);
+
+	return r < 0 ? r : shards_choose(celldb->shards, call, in->count, out);
+}
+
 const struct celldb_admin_handlers celldb_admin_handlers = {
 	.list_tables = list_tables,
 	.describe_table = describe_table,
@@ -205,4 +215,5 @@ const struct celldb_admin_handlers celldb_admin_handlers = {
 	.backup = backup,
 	.verify = verify,
 	.rotate_key = rotate_key,
+	.choose_shards = choose_shards,
 };

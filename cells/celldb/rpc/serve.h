@@ -11,6 +11,8 @@
 #define SERVE_ITEM_BYTES (32u * 1024)
 /* Steps of a walk over rows, before other calls get a turn. */
 #define SERVE_STEPS_PER_TURN 256
+/* Serial numbers that one request may take. */
+#define SERVE_NUMBERS_MAX 10000
 /* Watches at once. Each is a handler that waits; half of those are left for other calls. */
 #define SERVE_WATCHES_MAX (CELL_WAITING_HANDLERS_MAX / 2)
 
@@ -24,6 +26,14 @@ serve_fn serve_commit, serve_prepare, serve_decide, serve_next; /* write.c */
 serve_fn serve_alter;                                           /* alter.c */
 serve_fn serve_list, serve_describe, serve_find, serve_drop;    /* tables.c */
 serve_fn serve_position;                                        /* ../raft/copy.c */
+
+/* shard/serve.c */
+serve_fn serve_shard_declaration, serve_shard_state, serve_shard_plan, serve_shard_step,
+	serve_shard_cuts, serve_shard_numbers, serve_shard_taken;
+/* Whether a migration of all shards stops writes to some tables of DB. */
+bool serve_is_held(struct database *db);
+/* Wait until none does, or DB is retired. Returns as cell_event_wait(). */
+int serve_hold_wait(struct database *db, struct cell_call *call);
 
 /* read.c */
 /* What the store is, in VIEW. */

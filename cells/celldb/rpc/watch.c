@@ -3,6 +3,7 @@
 #include "serve.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/mode.h>
 #include <string.h>
 
 /* Changes of one item: a commit with more of them takes several. */
@@ -118,10 +119,14 @@ static int walk(struct watch *watch)
 	return r < 0 ? r : send(watch);
 }
 
-/* Who goes on at another copy needs a recent point, also if the table is quiet. */
+/*
+ * Who goes on at another copy needs a recent point, also if the table is quiet. Who merges
+ * shards must also hear that a commit is whole.
+ */
 static int tell_progress(struct watch *watch)
 {
-	if (!watch->db->engine->options.log || watch->after <= watch->at)
+	if (table_mode_of(watch->table->schema->told) != TABLE_SHARDED &&
+	    (!watch->db->engine->options.log || watch->after <= watch->at))
 		return 0;
 	watch->at = watch->after;
 	return watch->out->send(watch->out, &(struct table_changes){ .at = watch->at });

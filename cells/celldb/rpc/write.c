@@ -9,7 +9,6 @@
 
 /* Numbers that are taken from the store at once, so that one insert in so many waits for it. */
 #define NUMBERS_PER_BLOCK 100
-#define NUMBERS_MAX       10000
 
 /* Replace the N ROWS by copies in ARENA, before the memory that holds them goes. */
 static int rows_keep(struct cell_arena *arena, const struct cell_bytes **rows, size_t n,
@@ -145,11 +144,11 @@ int serve_next(struct database *db, struct cell_call *call, const struct request
 	uint32_t table;
 	int r;
 
-	if (!in->table || in->n == 0 || in->n > NUMBERS_MAX)
+	if (!in->table || in->n == 0 || in->n > SERVE_NUMBERS_MAX)
 		return cell_refuse(
 			call, CELL_INVALID_ARGUMENT,
 			"%u serial numbers requested; name a table and ask for 1 to %d",
-			in->n, NUMBERS_MAX);
+			in->n, SERVE_NUMBERS_MAX);
 	r = reader_view(db->reader, &view, err);
 	if (r == 0)
 		r = catalog_find(view->catalog, view->txn, in->table, &request->peer,

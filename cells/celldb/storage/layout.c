@@ -126,6 +126,37 @@ void layout_prepared(struct layout_key *key, const uint8_t txn[static LAYOUT_ID]
 	(void)layout_append(key, txn, LAYOUT_ID);
 }
 
+void layout_shard(struct layout_key *key)
+{
+	begin(key, 'Z');
+	put(key, 'S', 1);
+}
+
+void layout_holds(struct layout_key *key)
+{
+	begin(key, 'Z');
+	put(key, 'H', 1);
+}
+
+void layout_hold(struct layout_key *key, const char *store)
+{
+	layout_holds(key);
+	(void)layout_append(key, store, strlen(store));
+}
+
+void layout_cuts(struct layout_key *key, uint32_t table)
+{
+	begin(key, 'Z');
+	put(key, 'W', 1);
+	put(key, table, 4);
+}
+
+void layout_cut(struct layout_key *key, uint32_t table, uint64_t point)
+{
+	layout_cuts(key, table);
+	put(key, point, 8);
+}
+
 bool layout_append(struct layout_key *key, const void *bytes, size_t len)
 {
 	if (len > sizeof key->bytes - key->len)
@@ -204,4 +235,15 @@ bool layout_read_prepared(struct cell_store_bytes key, const uint8_t **ret_txn)
 	if (at)
 		*ret_txn = at;
 	return at != NULL;
+}
+
+bool layout_read_cut(struct cell_store_bytes key, uint32_t table, uint64_t *ret_point)
+{
+	struct layout_key with;
+
+	layout_cuts(&with, table);
+	if (key.len != with.len + 8 || !layout_begins(key, &with))
+		return false;
+	*ret_point = get((const uint8_t *)key.at + with.len, 8);
+	return true;
 }

@@ -7,11 +7,15 @@
  *	C V table digest             a declaration that was provisioned once
  *	C X                          of a raft database: its place in the log (raft/entry.h)
  *	R table KEY                  version, row
- *	I table index KEY [KEY]      KEY of the row; the second where the first may be there
- *twice N table                      how many rows S table column               the next
- *number of a serial column L version n                  a change: the nth of that commit A
- *version                    what a commit was answered, to answer it again P txn a
- *transaction that is prepared
+ *	I table index KEY [KEY]      KEY of the row; the second if the first may repeat
+ *	N table                      how many rows
+ *	S table column               the next number of a serial column
+ *	L version n                  a change: the nth of that commit
+ *	A version                    what a commit was answered, to answer it again
+ *	P txn                        a transaction that is prepared
+ *	Z S                          a shard's State of proto/shard.proto
+ *	Z H STORE                    a migration of all shards holds that store
+ *	Z W table point              a cut: shard/cuts.h
  */
 #pragma once
 
@@ -51,6 +55,11 @@ void layout_change(struct layout_key *key, uint64_t version, uint32_t n);
 void layout_answer(struct layout_key *key, uint64_t version);
 void layout_prepared(struct layout_key *key, const uint8_t txn[static LAYOUT_ID]);
 void layout_all_prepared(struct layout_key *key);
+void layout_shard(struct layout_key *key);
+void layout_holds(struct layout_key *key);
+void layout_hold(struct layout_key *key, const char *store);
+void layout_cuts(struct layout_key *key, uint32_t table);
+void layout_cut(struct layout_key *key, uint32_t table, uint64_t point);
 
 /* LEN bytes behind what KEY has. False if they do not fit. */
 bool layout_append(struct layout_key *key, const void *bytes, size_t len);
@@ -66,6 +75,7 @@ bool layout_read_version(struct cell_store_bytes key, uint32_t *ret_table,
 bool layout_read_change(struct cell_store_bytes key, uint64_t *ret_version, uint32_t *ret_n);
 bool layout_read_answer(struct cell_store_bytes key, uint64_t *ret_version);
 bool layout_read_prepared(struct cell_store_bytes key, const uint8_t **ret_txn);
+bool layout_read_cut(struct cell_store_bytes key, uint32_t table, uint64_t *ret_point);
 
 /* Bytes of a key before its row's own, to say how long that may be. */
 #define LAYOUT_ROWS_SIZE  5

@@ -14,6 +14,33 @@ int64_t numbers_value(const struct value *value)
 	return 0;
 }
 
+int64_t numbers_limit(const struct table_column *column)
+{
+	if (column->type == TABLE_COLUMN_TYPE_INT32)
+		return INT32_MAX;
+	if (column->type == TABLE_COLUMN_TYPE_UINT32)
+		return UINT32_MAX;
+	return INT64_MAX;
+}
+
+int numbers_find(const struct view *view, const struct catalog_peer *peer,
+		 const struct table_next_request *in, const struct catalog_table **ret_table,
+		 size_t *ret_column, struct cell_error *err)
+{
+	const struct catalog_version *version;
+	int i, r = catalog_find(view->catalog, view->txn, in->table, peer, &version, err);
+
+	if (r < 0)
+		return r;
+	i = schema_column_by_number(version->table->schema, in->column);
+	if (i < 0 || !version->table->schema->columns[i].told->serial)
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s has no serial column %u",
+				 version->table->name, in->column);
+	*ret_table = version->table;
+	*ret_column = (size_t)i;
+	return 0;
+}
+
 /* The index that has rows in the order of COLUMN, and forbids two with one number. */
 static size_t index_of(const struct catalog_table *table, size_t column)
 {
@@ -24,6 +51,11 @@ static size_t index_of(const struct catalog_table *table, size_t column)
 			return i;
 	}
 	return table->n_indexes;
+}
+
+bool numbers_are_unique(const struct catalog_table *table, size_t column)
+{
+	return index_of(table, column) < table->n_indexes;
 }
 
 /* All rows, or those at and behind FROM. */

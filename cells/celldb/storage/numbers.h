@@ -17,3 +17,12 @@ int numbers_taken(const struct view *view, const struct catalog_table *table, si
 
 /* The number that VALUE is; 0 if it is none that a serial column gives. */
 int64_t numbers_value(const struct value *value);
+/* The largest that COLUMN's type has. */
+int64_t numbers_limit(const struct table_column *column);
+/* Whether no two rows may share a number. */
+bool numbers_are_unique(const struct catalog_table *table, size_t column);
+
+/* The serial column that IN names. Errors as catalog_find(), or CELL_INVALID_ARGUMENT. */
+int numbers_find(const struct view *view, const struct catalog_peer *peer,
+		 const struct table_next_request *in, const struct catalog_table **ret_table,
+		 size_t *ret_column, struct cell_error *err);

@@ -1,0 +1,214 @@
+#include "fan.h"
+
+#include "shards.h"
+
+#include <cell/cell.h>
+#include <cell/extend.h>
+#include <cell/internal/encode.h>
+#include <stdlib.h>
+
+/* A lane that has queued so much waits until its queue is empty. */
+#define QUEUE_BYTES (16u * 1024)
+
+struct queued {
+	struct queued *next;
+	const void *item;
+};
+
+struct lane {
+	struct fan *fan;
+	struct request request;
+	struct sink sink;
+	struct cell_call *task; /* while it runs */
+	struct cell_arena arena;
+	struct queued *first, *last;
+	size_t queued_bytes;
+	struct cell_event emptied;
+	bool has_ended;
+	struct cell_error err;
+};
+
+struct fan {
+	struct shards *shards;
+	struct cell_call *call;
+	struct cell_event news;
+	uint32_t n, n_running;
+	bool is_cancelled;
+	struct lane lanes[];
+};
+
+static int lane_add(struct lane *lane, const void *item)
+{
+	const struct cell_message_type *type = operations[lane->request.op].out;
+	struct queued *queued = cell_arena_calloc(&lane->arena, 1, sizeof *queued);
+
+	if (!queued || !(queued->item = message_clone(&lane->arena, type, item)))
+		return no_memory(cell_error_slot(lane->task), "the answer of a shard");
+	*(lane->first ? &lane->last->next : &lane->first) = queued;
+	lane->last = queued;
+	lane->queued_bytes += type->size + type->bound(item);
+	cell_event_set(&lane->fan->news);
+	return 0;
+}
+
+static int on_item(struct sink *sink, const void *item)
+{
+	struct lane *lane = cell_container_of(sink, struct lane, sink);
+	int r = 0;
+
+	while (r == 0 && lane->queued_bytes >= QUEUE_BYTES)
+		r = cell_event_wait(lane->task, &lane->emptied);
+	return r < 0 ? r : lane_add(lane, item);
+}
+
+static int lane_serve(struct lane *lane, struct cell_call *call)
+{
+	const struct operation *operation = &operations[lane->request.op];
+	uint64_t left_ns = cell_call_left_ns(lane->fan->call);
+	int r;
+
+	if (left_ns != UINT64_MAX)
+		call = cell_within_ms(call, left_ns / 1000000 + 1);
+	lane->request.sink = &lane->sink;
+	lane->request.out = cell_arena_calloc(cell_arena(call), 1, operation->out->size);
+	if (!lane->request.out)
+		return no_memory(cell_error_slot(call), "the answer of a shard");
+	r = shards_ask(lane->fan->shards, call, (uint32_t)(lane - lane->fan->lanes),
+		       &lane->request);
+	return r < 0 || operation->is_stream ? r : lane_add(lane, lane->request.out);
+}
+
+static void lane_run(struct cell_call *task, void *userdata)
+{
+	struct lane *lane = userdata;
+	int r;
+
+	lane->task = task;
+	r = lane->fan->is_cancelled ? CELL_CANCELLED : lane_serve(lane, task);
+	if (r < 0)
+		(void)cell_fail(&lane->err, r, "%s", cell_error(task)->text);
+	lane->task = NULL;
+	lane->has_ended = true;
+	lane->fan->n_running--;
+	cell_event_set(&lane->fan->news);
+}
+
+int fan_new(struct fan **ret, struct shards *shards, struct cell_call *call, uint32_t n)
+{
+	struct fan *fan = calloc(1, sizeof *fan + n * sizeof *fan->lanes);
+
+	if (!fan)
+		return no_memory(cell_error_slot(call), "a request to %u shards", n);
+	*fan = (struct fan){ .shards = shards, .call = call, .n = n };
+	for (uint32_t i = 0; i < n; i++) {
+		fan->lanes[i] = (struct lane){ .fan = fan, .sink.send = on_item };
+		cell_arena_init(&fan->lanes[i].arena, 0);
+	}
+	*ret = fan;
+	return 0;
+}
+
+static int lanes_join(struct cell_call *call, void *userdata)
+{
+	struct fan *fan = userdata;
+	int r = 0;
+
+	while (r == 0 && fan->n_running)
+		r = cell_event_wait(call, &fan->news);
+	return 0;
+}
+
+void fan_freep(struct fan **fanp)
+{
+	struct fan *fan = *fanp;
+
+	if (!fan)
+		return;
+	fan->is_cancelled = true;
+	for (uint32_t i = 0; i < fan->n; i++)
+		if (fan->lanes[i].task)
+			cell_task_cancel(fan->lanes[i].task);
+	/* Apart, since the fan's own call may be cancelled, and then cannot wait. */
+	if (fan->n_running)
+		(void)cell_call_apart(fan->call, lanes_join, fan);
+	cell_assert(fan->n_running == 0);
+	for (uint32_t i = 0; i < fan->n; i++)
+		cell_arena_deinit(&fan->lanes[i].arena);
+	free(fan);
+}
+
+void fan_start(struct fan *fan, uint32_t shard, const struct request *request)
+{
+	struct lane *lane = &fan->lanes[shard];
+	int r = cell_spawn_task(fan->call, lane_run, lane);
+
+	lane->request = *request;
+	lane->err.code = 0;
+	fan->n_running += r == 0;
+	lane->has_ended = r < 0;
+	if (r < 0)
+		(void)cell_fail(&lane->err, r, "cannot start a request to shard %u", shard);
+}
+
+int fan_peek(struct fan *fan, uint32_t shard, const void **ret_item)
+{
+	const struct lane *lane = &fan->lanes[shard];
+
+	*ret_item = lane->first ? lane->first->item : NULL;
+	if (lane->first || !lane->err.code)
+		return 0;
+	return cell_refuse(fan->call, lane->err.code, "%s", lane->err.text);
+}
+
+int fan_first(struct fan *fan, uint32_t shard, const void **ret_item)
+{
+	int r = 0;
+
+	while (r == 0 && !fan->lanes[shard].first && !fan->lanes[shard].has_ended)
+		r = fan_wait(fan);
+	return r < 0 ? r : fan_peek(fan, shard, ret_item);
+}
+
+const void *fan_last(const struct fan *fan, uint32_t shard)
+{
+	return fan->lanes[shard].first ? fan->lanes[shard].last->item : NULL;
+}
+
+void fan_drop(struct fan *fan, uint32_t shard)
+{
+	struct lane *lane = &fan->lanes[shard];
+
+	lane->first = lane->first->next;
+	if (lane->first)
+		return;
+	cell_arena_reset(&lane->arena);
+	lane->queued_bytes = 0;
+	cell_event_set(&lane->emptied);
+}
+
+int fan_wait(struct fan *fan)
+{
+	return cell_event_wait(fan->call, &fan->news);
+}
+
+int fan_ask(struct shards *shards, struct cell_call *call, uint32_t first, uint32_t n,
+	    const struct request *request, const void **ret_replies)
+{
+	cell_cleanup(fan_freep) struct fan *fan = NULL;
+	int r = fan_new(&fan, shards, call, n);
+
+	for (uint32_t i = first; r == 0 && i < n; i++)
+		fan_start(fan, i, request);
+	while (r == 0 && fan->n_running)
+		r = fan_wait(fan);
+	for (uint32_t i = first; r == 0 && i < n; i++) {
+		const void *reply;
+
+		r = fan_peek(fan, i, &reply);
+		if (r == 0 && ret_replies &&
+		    !(ret_replies[i] = message_clone(cell_arena(call),
+						     operations[request->op].out, reply)))
+			r = no_memory(cell_error_slot(call), "the answer of a shard");
+	}
+	return r;
+}

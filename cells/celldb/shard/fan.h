@@ -1,0 +1,41 @@
+/*
+ * Requests to several shards at once. Each runs in a task, its lane, and what it answers
+ * waits in a short queue.
+ */
+#pragma once
+
+#include "../request.h"
+
+struct fan;
+struct shards;
+
+/* N lanes, for fan_freep(). Their requests end with CALL. */
+int fan_new(struct fan **ret, struct shards *shards, struct cell_call *call, uint32_t n);
+/* Cancels the lanes, and waits for their end. */
+void fan_freep(struct fan **fan);
+
+/*
+ * Send REQUEST to SHARD, whose lane is new or has ended. Its `out` and `sink` do not count,
+ * and `in` must outlive the lane.
+ */
+void fan_start(struct fan *fan, uint32_t shard, const struct request *request);
+
+/*
+ * The first item in the lane's queue, or NULL. It is good until fan_drop(). Returns 0, or the
+ * lane's error once its queue is empty.
+ */
+int fan_peek(struct fan *fan, uint32_t shard, const void **ret_item);
+/* The same, but it waits for one. NULL: the lane has ended. */
+int fan_first(struct fan *fan, uint32_t shard, const void **ret_item);
+/* The last item in the lane's queue, or NULL. */
+const void *fan_last(const struct fan *fan, uint32_t shard);
+void fan_drop(struct fan *fan, uint32_t shard);
+/* Wait until a lane may have got an item, or ended. */
+int fan_wait(struct fan *fan);
+
+/*
+ * Ask the shards FIRST to N - 1 the same, and wait for all, also if one fails. RET_REPLIES
+ * has room for N, or is NULL; replies live in CALL. Returns 0 or the first error.
+ */
+int fan_ask(struct shards *shards, struct cell_call *call, uint32_t first, uint32_t n,
+	    const struct request *request, const void **ret_replies);

@@ -1,0 +1,245 @@
+/*
+ * Tables.Watch of a sharded table: a watch on each shard, whose changes go out in the order
+ * of cuts.h. A shard's item without changes says that it has sent all up to that version.
+ */
+#include "cuts.h"
+#include "fan.h"
+#include "inside.h"
+
+#include <cell/cell.h>
+#include <cell/internal/memory.h>
+
+/* Each round may cost shard 0 a write, so under load a round takes many changes. */
+#define ROUND_PAUSE_MS 10
+
+/* The watch on one shard. */
+struct source {
+	struct table_watch_request in;
+	bool has_answered;
+	/* Items of the commit behind `done`, which every copy cuts alike. */
+	size_t n_sent, to_skip;
+};
+
+struct follow {
+	struct shards *shards;
+	struct cell_call *call;
+	const struct request *request;
+	const struct table_watch_request *in;
+	struct fan *fan;
+	uint32_t n;
+	uint64_t point;            /* of the last cut that was passed */
+	uint64_t done[SHARDS_MAX]; /* no change up to these versions is left to send */
+	uint64_t seen[SHARDS_MAX];
+	struct source sources[SHARDS_MAX];
+};
+
+static int cuts_ask(struct follow *follow, struct shard_cut_request in, bool proposes,
+		    struct shard_cuts *ret)
+{
+	int r;
+
+	in.table = follow->in->table;
+	in.count = follow->n;
+	in.done = follow->done;
+	in.seen = follow->seen;
+	in.n_done = in.n_seen = proposes ? follow->n : 0;
+	*ret = (struct shard_cuts){ 0 };
+	r = shards_ask(follow->shards, follow->call, 0,
+		       &(struct request){ .op = OP_SHARD_CUTS,
+					  .peer = follow->request->peer,
+					  .in = &in,
+					  .out = ret });
+	if (r == 0 && (ret->n_versions % follow->n ||
+		       (!ret->n_versions && (proposes || in.point != CUTS_LAST))))
+		return cell_refuse(follow->call, CELL_INTERNAL, "shard 0 sent a broken cut");
+	return r;
+}
+
+static void lane_start(struct follow *follow, uint32_t shard, bool has_after)
+{
+	struct source *source = &follow->sources[shard];
+	struct request request = *follow->request;
+
+	source->in = (struct table_watch_request){ follow->in->table, has_after,
+						   follow->done[shard] };
+	source->to_skip = source->n_sent;
+	source->has_answered = false;
+	request.in = &source->in;
+	request.max_age_ms = 0;
+	fan_start(follow->fan, shard, &request);
+}
+
+/* The shard's next item. If its copy moves or dies, another one goes on. */
+static int item_get(struct follow *follow, uint32_t shard, bool waits,
+		    const struct table_changes **ret)
+{
+	struct source *source = &follow->sources[shard];
+
+	for (;;) {
+		const void *item = NULL;
+		int r = (waits ? fan_first : fan_peek)(follow->fan, shard, &item);
+
+		*ret = item;
+		source->has_answered |= item != NULL;
+		if (r == CELL_UNAVAILABLE && source->has_answered) {
+			lane_start(follow, shard, true);
+		} else if (item && source->to_skip) {
+			source->to_skip--;
+			fan_drop(follow->fan, shard);
+		} else {
+			return r < 0 || item || !waits ? r : CELL_UNAVAILABLE;
+		}
+	}
+}
+
+static int begin_now(struct follow *follow)
+{
+	struct shard_cut_request in = { .point = CUTS_LAST };
+	struct shard_cuts last;
+	int r = cuts_ask(follow, in, false, &last);
+
+	for (uint32_t i = 0; r == 0 && i < follow->n; i++)
+		lane_start(follow, i, false);
+	for (uint32_t i = 0; r == 0 && i < follow->n; i++) {
+		const struct table_changes *now;
+
+		r = item_get(follow, i, true, &now);
+		if (r < 0)
+			return r;
+		follow->done[i] = follow->seen[i] = now->at;
+		/* The shard was restored or recovered, and will use these versions again. */
+		if (last.n_versions && now->at < last.versions[i])
+			in.void_point = last.point;
+	}
+	if (r == 0)
+		r = cuts_ask(follow, in, true, &last);
+	if (r < 0)
+		return r;
+	cuts_versions(last.versions, last.versions, follow->n, 0, follow->done);
+	follow->point = last.point;
+	return follow->request->sink->send(follow->request->sink,
+					   &(struct table_changes){ .at = last.point });
+}
+
+static int begin_after(struct follow *follow)
+{
+	uint64_t after = follow->in->after;
+	/* No chain comes so far, but CUTS_LAST has another meaning. */
+	struct shard_cut_request in = { .point = after == CUTS_LAST ? after - 1 : after };
+	struct shard_cuts cuts;
+	int r = cuts_ask(follow, in, after == CUTS_ZEROS, &cuts);
+
+	if (r < 0)
+		return r;
+	if (after > cuts.point)
+		cuts_versions(cuts.versions, cuts.versions + follow->n, follow->n,
+			      after - cuts.point, follow->done);
+	else
+		cuts_versions(cuts.versions, cuts.versions, follow->n, 0, follow->done);
+	follow->point = cuts.point;
+	for (uint32_t i = 0; i < follow->n; i++)
+		lane_start(follow, i, true);
+	return 0;
+}
+
+/* The item is the first in its lane, so all before it is done. */
+static bool item_is_news(struct follow *follow, uint32_t shard,
+			 const struct table_changes *item)
+{
+	uint64_t done = item->at - (item->n_changes > 0);
+
+	if (item->at <= follow->done[shard])
+		return false;
+	if (done > follow->done[shard])
+		follow->sources[shard].n_sent = 0;
+	follow->done[shard] = done;
+	return item->n_changes > 0;
+}
+
+/* Wait until a shard has a change to send. */
+static int changes_wait(struct follow *follow)
+{
+	bool has_news = false;
+	int r = 0;
+
+	while (r == 0 && !has_news) {
+		for (uint32_t i = 0; r == 0 && i < follow->n; i++) {
+			const struct table_changes *item;
+
+			while ((r = item_get(follow, i, false, &item)) == 0 && item &&
+			       !item_is_news(follow, i, item))
+				fan_drop(follow->fan, i);
+			item = fan_last(follow->fan, i);
+			has_news |= item != NULL;
+			follow->seen[i] = item ? item->at : follow->done[i];
+		}
+		if (r == 0 && !has_news)
+			r = fan_wait(follow->fan);
+	}
+	return r;
+}
+
+/* Send the shard's changes behind the version FROM, which is at follow->point, up to TO. */
+static int shard_pass(struct follow *follow, uint32_t shard, uint64_t from, uint64_t to)
+{
+	struct sink *out = follow->request->sink;
+
+	while (follow->done[shard] < to) {
+		const struct table_changes *item;
+		struct table_changes told;
+		int r = item_get(follow, shard, true, &item);
+
+		if (r < 0)
+			return r;
+		if (item_is_news(follow, shard, item)) {
+			if (item->at > to)
+				break;
+			told = *item;
+			told.at = follow->point + (item->at - from);
+			r = out->send(out, &told);
+			follow->sources[shard].n_sent++;
+		}
+		if (r < 0)
+			return r;
+		fan_drop(follow->fan, shard);
+	}
+	follow->point += to - from;
+	return 0;
+}
+
+static int round_run(struct follow *follow)
+{
+	struct shard_cuts cuts;
+	int r = changes_wait(follow);
+
+	if (r == 0)
+		r = cuts_ask(follow, (struct shard_cut_request){ .point = follow->point },
+			     true, &cuts);
+	if (r < 0)
+		return r;
+	follow->point = cuts.point;
+	for (size_t i = follow->n; r == 0 && i < cuts.n_versions; i++)
+		r = shard_pass(follow, (uint32_t)(i % follow->n),
+			       cuts.versions[i - follow->n], cuts.versions[i]);
+	return r < 0 ? r : cell_sleep_ms(follow->call, ROUND_PAUSE_MS);
+}
+
+int follow_watch(struct shards *shards, struct cell_call *call, const struct request *request,
+		 uint32_t n)
+{
+	struct follow follow = {
+		.shards = shards, .call = call, .request = request, .in = request->in, .n = n
+	};
+	int r = fan_new(&follow.fan, shards, call, n);
+
+	if (r == 0)
+		r = follow.in->has_after ? begin_after(&follow) : begin_now(&follow);
+	while (r == 0) {
+		struct cell_arena_mark mark = cell_mark(call);
+
+		r = round_run(&follow);
+		cell_rewind(call, mark);
+	}
+	fan_freep(&follow.fan);
+	return r;
+}

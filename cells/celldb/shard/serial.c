@@ -1,0 +1,72 @@
+/*
+ * Serial columns. Shard 0 counts for all shards. Rows may have numbers of their own, in any
+ * shard, so all are asked whether new numbers are free.
+ */
+#include "../rpc/serve.h"
+#include "fan.h"
+#include "inside.h"
+
+#include <shard.cell.h>
+
+/* The largest number that a shard answers. */
+static int largest_ask(struct shards *shards, struct cell_call *call, uint32_t n,
+		       const struct request *request, int64_t *ret)
+{
+	const struct shard_numbers_request *in = request->in;
+	const void *replies[SHARDS_MAX];
+	uint32_t first = 0;
+	int r;
+
+	/* A column that is unique by itself is the shard key, so one number has one shard. */
+	if (!in->only_largest && in->next->n == 1) {
+		first = (uint32_t)(shard_hash(&(struct value){ VALUE_INT,
+							       .integer = in->first }) %
+				   n);
+		n = first + 1;
+	}
+	r = fan_ask(shards, call, first, n, request, replies);
+	*ret = 0;
+	for (uint32_t i = first; r == 0 && i < n; i++) {
+		const struct shard_numbers *numbers = replies[i];
+
+		*ret = numbers->number > *ret ? numbers->number : *ret;
+	}
+	return r;
+}
+
+int serial_next(struct shards *shards, struct cell_call *call, const struct request *request,
+		uint32_t n)
+{
+	struct shard_numbers_request in = { .next = request->in };
+	struct shard_numbers given;
+	struct request ask = { .peer = request->peer, .in = &in, .out = &given };
+	int64_t step = 1, taken = 0;
+
+	if (in.next->n == 0 || in.next->n > SERVE_NUMBERS_MAX)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "%u serial numbers requested; ask for 1 to %d", in.next->n,
+				   SERVE_NUMBERS_MAX);
+	for (;;) {
+		int r;
+
+		given = (struct shard_numbers){ 0 };
+		in.only_largest = false;
+		ask.op = OP_SHARD_NUMBERS;
+		r = shards_ask(shards, call, 0, &ask);
+		/* Without a number it has not counted yet, and begins behind all rows. */
+		in.only_largest = !given.number;
+		in.first = given.number;
+		ask.op = given.number ? OP_SHARD_TAKEN : OP_SHARD_NUMBERS;
+		if (r == 0 && (!given.number || given.may_clash))
+			r = largest_ask(shards, call, n, &ask, &taken);
+		if (r < 0)
+			return r;
+		if (given.number && (!given.may_clash || !taken))
+			break;
+		/* Growing steps leave a long run of taken numbers soon. */
+		in.first = taken > INT64_MAX - step ? INT64_MAX : taken + step;
+		step = step > INT64_MAX / 2 ? step : step * 2;
+	}
+	((struct table_next_reply *)request->out)->first = given.number;
+	return 0;
+}

@@ -1,0 +1,177 @@
+/* The operations of request.h that only a shard has. */
+#include "../rpc/serve.h"
+
+#include "../storage/numbers.h"
+#include "../storage/entries.h"
+#include "cuts.h"
+#include "steps.h"
+
+#include <cell/cell.h>
+#include <cell/internal/array.h>
+#include <cell/internal/encode.h>
+
+/* ---- reading ---- */
+
+int serve_shard_declaration(struct database *db, struct cell_call *call,
+			    const struct request *request)
+{
+	struct shard_declaration *out = request->out;
+	struct cell_error *err = cell_error_slot(call);
+	const struct catalog_version *version;
+	struct cell_store_bytes body;
+	const struct view *view;
+	struct layout_key key;
+	int r = reader_view(db->reader, &view, err);
+
+	if (r == 0)
+		r = catalog_find(view->catalog, view->txn, request->in, &request->peer,
+				 &version, err);
+	if (r < 0)
+		return r;
+	layout_version(&key, version->table->id, version->digest);
+	r = cell_store_get(view->txn, layout_bytes(&key), &body, err);
+	if (r)
+		return r < 0 ? r
+			     : cell_fail(err, CELL_DATA_LOSS,
+					 "table '%s' has lost a declaration",
+					 version->table->name);
+	*out = (struct shard_declaration){ .body = arena_copy(cell_arena(call), body.at,
+							      body.len),
+					   .n_body = body.len,
+					   .version = version->version };
+	return out->body ? 0 : no_memory(err, "a declaration");
+}
+
+int serve_shard_state(struct database *db, struct cell_call *call,
+		      const struct request *request)
+{
+	const struct view *view;
+	int r = reader_view(db->reader, &view, cell_error_slot(call));
+
+	return r < 0 ? r
+		     : steps_state(view, request->out, cell_arena(call),
+				   cell_error_slot(call));
+}
+
+int serve_shard_plan(struct database *db, struct cell_call *call,
+		     const struct request *request)
+{
+	const struct view *view;
+	int r = reader_view(db->reader, &view, cell_error_slot(call));
+
+	return r < 0 ? r
+		     : steps_plan(view, request->in, request->out, cell_arena(call),
+				  cell_error_slot(call));
+}
+
+/* If a row has one of the numbers from `first` on: the number behind which to go on. */
+int serve_shard_taken(struct database *db, struct cell_call *call,
+		      const struct request *request)
+{
+	const struct shard_numbers_request *in = request->in;
+	struct shard_numbers *out = request->out;
+	struct cell_error *err = cell_error_slot(call);
+	const struct catalog_table *table = NULL;
+	const struct view *view;
+	int64_t taken = 0, last = 0;
+	size_t column = 0;
+	int r = reader_view(db->reader, &view, err);
+
+	if (r == 0)
+		r = numbers_find(view, &request->peer, in->next, &table, &column, err);
+	if (r == 0)
+		r = numbers_taken(view, table, column, in->first, false, &taken,
+				  cell_arena(call), err);
+	if (r || taken - in->first >= (int64_t)in->next->n)
+		return r < 0 ? r : 0;
+	r = numbers_taken(view, table, column, 0, true, &last, cell_arena(call), err);
+	/* One row with a huge number must not use up the column. */
+	out->number =
+		last < numbers_limit(table->schema->columns[column].told) / 2 && last > taken
+			? last
+			: taken;
+	return r < 0 ? r : 0;
+}
+
+/* ---- writing ---- */
+
+static int job_serve(struct database *db, struct cell_call *call,
+		     const struct request *request, job_fn *run, bool is_solo)
+{
+	const struct cell_message_type *type = operations[request->op].out;
+	cell_cleanup(job_freep) struct job *job = NULL;
+	int r = serve_job(&job, call, run, request, type->size);
+
+	if (r < 0)
+		return r;
+	job->is_solo = is_solo;
+	r = job_wait(&job, db->group, call);
+	return r < 0 ? r
+		     : message_copy(cell_arena(call), type, job->out, request->out,
+				    cell_error_slot(call));
+}
+
+static int run_step(struct engine *engine, struct job *job)
+{
+	return steps_take(engine, job->in, job->out, &job->arena, &job->err);
+}
+
+int serve_shard_step(struct database *db, struct cell_call *call,
+		     const struct request *request)
+{
+	return job_serve(db, call, request, run_step, true);
+}
+
+static int run_cuts(struct engine *engine, struct job *job)
+{
+	return cuts_extend(engine, &job->peer, job->in, job->out, &job->arena, &job->err);
+}
+
+int serve_shard_cuts(struct database *db, struct cell_call *call,
+		     const struct request *request)
+{
+	return job_serve(db, call, request, run_cuts, false);
+}
+
+static int run_numbers(struct engine *engine, struct job *job)
+{
+	return engine_numbers(engine, &job->peer, job->in, job->out, &job->arena, &job->err);
+}
+
+int serve_shard_numbers(struct database *db, struct cell_call *call,
+			const struct request *request)
+{
+	return job_serve(db, call, request, run_numbers, false);
+}
+
+/* ---- waiting for a migration ---- */
+
+bool serve_is_held(struct database *db)
+{
+	const struct view *view;
+	struct layout_key begin;
+	struct entries holds = { .begin = &begin };
+	struct cell_error err;
+	bool is_held = false;
+	int r = reader_view(db->reader, &view, &err);
+
+	if (r < 0)
+		return false;
+	holds.txn = view->txn;
+	layout_holds(&begin);
+	while (entries_step(&holds, &r, &err))
+		is_held = true;
+	return is_held;
+}
+
+int serve_hold_wait(struct database *db, struct cell_call *call)
+{
+	struct watcher watcher = { 0 };
+	int r = 0;
+
+	watchers_add(&db->watchers, &watcher);
+	while (r == 0 && !db->is_retired && serve_is_held(db))
+		r = cell_event_wait(call, &watcher.event);
+	watchers_remove(&db->watchers, &watcher);
+	return r;
+}
