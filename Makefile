@@ -60,14 +60,16 @@ endif
 ifneq ($(filter test-all lint lint-% clients-% check-real check-etcd check-packages coverage bench-consensus bench-registry,$(MAKECMDGOALS)),)
 include $(O)/deps-test-all.mk
 endif
-ifneq ($(filter-out bench-consensus bench-kv-load bench-registry,$(filter bench bench-%,$(MAKECMDGOALS))),)
+ifneq ($(filter-out bench-consensus bench-kv-load bench-registry bench-replicas,$(filter bench bench-%,$(MAKECMDGOALS))),)
 include $(O)/deps-bench.mk
+else ifneq ($(filter bench-replicas,$(MAKECMDGOALS)),)
+include $(O)/deps-replicas.mk
 endif
 endif
 
 # make restarts itself after it has made an included file, so the pkg-config
 # calls below always see the packages. The sets are asked for one after the other.
-$(O)/deps-test.mk $(O)/deps-bench.mk: $(O)/deps-run.mk
+$(O)/deps-test.mk $(O)/deps-bench.mk $(O)/deps-replicas.mk: $(O)/deps-run.mk
 $(O)/deps-test-all.mk: $(O)/deps-test.mk
 $(O)/deps-%.mk: scripts/install-deps.sh
 	@mkdir -p $(@D)

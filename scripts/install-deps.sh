@@ -4,13 +4,14 @@ set -eu
 
 usage() {
 	cat <<'TXT'
-usage: install-deps.sh [-h] [-n] [run|test|test-all|bench|deb|check-deb|check-patroni]
+usage: install-deps.sh [-h] [-n] [run|test|test-all|bench|replicas|deb|check-deb|check-patroni]
 
 Installs the missing Debian packages, and says which:
   run     to build Cell and run a mesh (the default)
   test    run, and what `make test` uses
   test-all    test, and what `make test-all` and `make lint` use
   bench   run, and what `make bench` compares with
+  replicas    run, and what `make bench-replicas` compares with
   deb     to build the packages, with `make deb`
   check-deb   to make the clean roots of `make check-deb`
   check-patroni   test, and what `make check-patroni` uses
@@ -44,7 +45,7 @@ test_all='shellcheck clang-tidy clang-format valgrind clangd-19 ccache etcd-serv
 	git-lfs pgbouncer nftables btrfs-progs'
 bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libnats-dev libgrpc++-dev
 	protobuf-compiler-grpc nats-server dbus-broker redis-server libhiredis-dev libsqlite3-dev
-	postgresql libpq-dev etcd-server etcd-client jq libopendht-dev'
+	postgresql libpq-dev etcd-server etcd-client jq libopendht-dev go-dqlite'
 
 # toolchain COMMAND PACKAGE...: Debian's packages, unless the machine has the command already
 toolchain() {
@@ -80,6 +81,7 @@ run) wanted=$run ;;
 test) wanted="$run $test" ;;
 test-all) wanted="$run $test $test_all $(languages)" ;;
 bench) wanted="$run $bench $(languages)" ;;
+replicas) wanted="$run postgresql go-dqlite jq" ;;
 deb) wanted="build-essential git debhelper $(build_depends)" ;;
 check-deb) wanted="debootstrap debian-archive-keyring git" ;;
 check-patroni) wanted="$run $test patroni python3-etcd etcd-server etcd-client" ;;

@@ -6,7 +6,6 @@
 #include "bench.h"
 #include "kv_load.h"
 
-#include <arpa/inet.h>
 #include <cell/internal/fd.h>
 #include <ev.h>
 #include <netinet/tcp.h>
@@ -167,14 +166,7 @@ static int etcd_connect(struct cell_call *call)
 
 void etcd_use(struct cell_call *root, const char *address, bool needs_leader)
 {
-	unsigned short port;
-	char host[16];
-
-	if (sscanf(address, "%15[0-9.]:%hu", host, &port) != 2 ||
-	    inet_pton(AF_INET, host, &etcd.address.sin_addr) != 1)
-		bench_die("'%s' is not IP:PORT", address);
-	etcd.address.sin_family = AF_INET;
-	etcd.address.sin_port = htons(port);
+	etcd.address = load_address(address);
 	etcd.authority = address;
 	etcd.needs_leader = needs_leader;
 	etcd.loop = cell_loop_ev(root);

@@ -1,11 +1,12 @@
 /*
- * Load for the cell consensus of the node at $CELL_RUNDIR, or for a member of etcd. Clients
- * are tasks that share one connection; each has one call on its way. Prints result lines.
+ * Load for the cell consensus of the node at $CELL_RUNDIR, for its celldb, or for a peer of
+ * theirs. Clients are tasks; each has one call on its way. Prints result lines.
  */
 #include "kv_load.h"
 #include "bench.h"
 #include "hist.h"
 
+#include <arpa/inet.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/opts.h>
 #include <endian.h>
@@ -15,12 +16,11 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#define VALUE_MAX (1 << 20)
 /* After a failed call, so that clients do not spin. */
 #define PAUSE_MS 2
 
 struct options {
-	const char *op, *etcd, *prefix, *until;
+	const char *op, *etcd, *table, *dqlite, *postgres, *prefix, *until;
 	uint64_t clients, keys, value_bytes, count, time_ns, timeout_ns;
 };
 
@@ -30,7 +30,7 @@ static const struct opts_option option_table[] = {
 	{ 0, "op", OPTS_TEXT, AT(op), "OP", .help = "put, get or stale (put)",
 	  .choices = "put|get|stale" },
 	{ 'c', "clients", OPTS_NUMBER, AT(clients), "N", .help = "calls on their way (1)",
-	  .min = 1, .max = 1000 },
+	  .min = 1, .max = LOAD_CLIENTS_MAX },
 	{ 't', "time", OPTS_DURATION, AT(time_ns), "TIME",
 	  .help = "run at most so long (2s)" },
 	{ 'n', "count", OPTS_NUMBER, AT(count), "N", .help = "end after so many good calls" },
@@ -38,13 +38,19 @@ static const struct opts_option option_table[] = {
 	  .min = 1 },
 	{ 0, "prefix", OPTS_TEXT, AT(prefix), "TEXT", .help = "of the keys (bench/)" },
 	{ 0, "value", OPTS_SIZE, AT(value_bytes), "SIZE", .help = "of a value (256)",
-	  .min = 1, .max = VALUE_MAX },
+	  .min = 1, .max = LOAD_VALUE_MAX },
 	{ 0, "timeout", OPTS_DURATION, AT(timeout_ns), "TIME", .help = "of a call (5s)" },
 	{ 0, "until", OPTS_TEXT, AT(until), "WHAT",
 	  .help = "end when a call after SIGUSR1 is done or refused",
 	  .choices = "done|refused" },
 	{ 0, "etcd", OPTS_TEXT, AT(etcd), "IP:PORT",
 	  .help = "call this member of etcd instead" },
+	{ 0, "table", OPTS_TEXT, AT(table), "MODE", .help = "put into celldb instead",
+	  .choices = "local|raft" },
+	{ 0, "dqlite", OPTS_TEXT, AT(dqlite), "IP:PORT",
+	  .help = "put into this leader of dqlite instead" },
+	{ 0, "postgres", OPTS_TEXT, AT(postgres), "CONNINFO",
+	  .help = "put into PostgreSQL instead" },
 	{ 0 },
 };
 
@@ -59,6 +65,7 @@ struct load {
 	struct options options;
 	struct load_request request; /* all but the key */
 	load_fn *call;
+	const char *peer;
 	int awaited; /* the status that --until names */
 	uint64_t began_ns, last_done_ns, awaited_ns;
 	uint64_t gap_ns; /* the longest time between two good calls */
@@ -74,6 +81,19 @@ static void on_signal(int signal)
 {
 	(void)signal;
 	signalled_ns = clock_ns(CLOCK_MONOTONIC);
+}
+
+struct sockaddr_in load_address(const char *text)
+{
+	struct sockaddr_in address = { .sin_family = AF_INET };
+	unsigned short port;
+	char host[16];
+
+	if (sscanf(text, "%15[0-9.]:%hu", host, &port) != 2 ||
+	    inet_pton(AF_INET, host, &address.sin_addr) != 1)
+		bench_die("'%s' is not IP:PORT", text);
+	address.sin_port = htons(port);
+	return address;
 }
 
 /* ---- Calls of consensus ---- */
@@ -174,7 +194,7 @@ static void client_run(struct cell_call *call, void *userdata)
 		if (!err)
 			(void)snprintf(key, sizeof key, "%.100s%08" PRIu64, options->prefix,
 				       load->started++ % options->keys);
-		began_ns = bench_now_ns();
+		began_ns = request.serial = bench_now_ns();
 		err = load->call(cell_within_ms(call, options->timeout_ns / 1000000),
 				 &request);
 		call_count(load, began_ns, err);
@@ -190,7 +210,7 @@ static void client_run(struct cell_call *call, void *userdata)
 
 static void load_report(const struct load *load)
 {
-	const char *peer = load->options.etcd ? "etcd" : "cell";
+	const char *peer = load->peer;
 	const struct hist *latencies = &load->latencies;
 	double seconds = (double)(bench_now_ns() - load->began_ns) / 1e9;
 
@@ -238,10 +258,10 @@ static struct options options_read(int argc, char **argv)
 	return options;
 }
 
-static void load_prepare(struct load *load, struct cell_call *root)
+static void load_prepare(struct load *load)
 {
 	static const uint8_t seed[randombytes_SEEDBYTES];
-	static uint8_t value[VALUE_MAX];
+	static uint8_t value[LOAD_VALUE_MAX];
 	const struct options *options = &load->options;
 	enum load_op op = !strcmp(options->op, "put")   ? LOAD_PUT
 			  : !strcmp(options->op, "get") ? LOAD_GET
@@ -252,23 +272,48 @@ static void load_prepare(struct load *load, struct cell_call *root)
 					       .value_bytes = options->value_bytes };
 	load->awaited =
 		options->until && !strcmp(options->until, "refused") ? CELL_ABORTED : 0;
-	load->call = options->etcd    ? etcd_call
-		     : op == LOAD_PUT ? consensus_put
-				      : consensus_get;
-	if (options->etcd)
-		etcd_use(root, options->etcd, load->awaited == CELL_ABORTED);
 	(void)signal(SIGUSR1, on_signal);
 }
 
 /* Keep the time to connect out of the figures. The answer does not matter. */
-static void load_connect(struct load *load, struct cell_call *root)
+static void load_warm(const struct load *load, struct cell_call *root, load_fn *get)
 {
 	struct load_request request = load->request;
-	load_fn *get = load->options.etcd ? etcd_call : consensus_get;
 
 	request.op = LOAD_STALE;
 	request.key = "connect";
 	(void)get(cell_within_ms(root, 1000), &request);
+}
+
+static void load_connect(struct load *load, struct cell_call *root)
+{
+	const struct options *options = &load->options;
+	bool is_put = load->request.op == LOAD_PUT;
+
+	if (!is_put && (options->table || options->dqlite || options->postgres))
+		bench_die("tables take only --op put");
+	if (options->table) {
+		load->peer = options->table;
+		load->call = celldb_call;
+		celldb_use(root, options->table);
+	} else if (options->dqlite) {
+		load->peer = "dqlite";
+		load->call = dqlite_call;
+		dqlite_use(root, options->dqlite);
+	} else if (options->postgres) {
+		load->peer = "postgres";
+		load->call = postgres_call;
+		postgres_use(options->postgres, options->clients);
+	} else if (options->etcd) {
+		load->peer = "etcd";
+		load->call = etcd_call;
+		etcd_use(root, options->etcd, load->awaited == CELL_ABORTED);
+		load_warm(load, root, etcd_call);
+	} else {
+		load->peer = "cell";
+		load->call = is_put ? consensus_put : consensus_get;
+		load_warm(load, root, consensus_get);
+	}
 }
 
 int main(int argc, char **argv)
@@ -279,7 +324,7 @@ int main(int argc, char **argv)
 
 	load.options = options_read(argc, argv);
 	root = cell_open("kv-load");
-	load_prepare(&load, root);
+	load_prepare(&load);
 	load_connect(&load, root);
 	load.running = load.options.clients;
 	load.began_ns = bench_now_ns();

@@ -1,6 +1,6 @@
 # The benchmarks: `make bench`, `make bench BENCH=--full`, `make bench-cellc`,
 # `make bench-consensus`, `make bench-clients`, `make bench-registry`, `make bench-dht`,
-# `make bench-scale`, `make bench-check`. Nothing else builds them.
+# `make bench-replicas`, `make bench-scale`, `make bench-check`. Nothing else builds them.
 #
 # A peer whose library is missing is not built; the driver then names the package.
 
@@ -176,12 +176,13 @@ $(BENCH_CELLS): $(BENCH_OUT)/%: $(BENCH_OBJ)/%.o $(BENCH_HARNESS) $(BENCH_CELL)
 	@mkdir -p $(@D)
 	$(call say,LD,$@) $(CC) $(CELL_CFLAGS) $(CFLAGS) $(CELL_LDFLAGS) $(LDFLAGS) -o $@ $^ $(BASE_LIBS) $(LDLIBS)
 
-BENCH_KV := $(patsubst %,$(BENCH_OBJ)/%.o,kv_load kv_etcd)
+BENCH_KV := $(patsubst %,$(BENCH_OBJ)/%.o,kv_load kv_etcd kv_celldb kv_dqlite kv_postgres)
+BENCH_CFLAGS_kv_postgres := $(BENCH_CFLAGS_postgres)
 $(BENCH_KV): | $(GENERATED_HEADERS)
-$(BENCH_OUT)/kv_load: $(BENCH_KV) $(BENCH_HARNESS) $(PROTO_LIB) $(LIBCELL)
+$(BENCH_OUT)/kv_load: $(BENCH_KV) $(BENCH_HARNESS) $(PROTO_LIB) $(TABLE_LIB) $(LIBCELL)
 	@mkdir -p $(@D)
 	$(call say,LD,$@) $(CC) $(CELL_CFLAGS) $(CFLAGS) $(CELL_LDFLAGS) $(LDFLAGS) -o $@ $^ \
-		$(call pkg_libs,libnghttp2) $(BASE_LIBS) $(LDLIBS)
+		$(call pkg_libs,libnghttp2 libpq) $(BASE_LIBS) $(LDLIBS)
 
 # cellc is measured with the cells of the same build.
 BENCH_CELLC := $(BENCH_NODE) $(patsubst %,$(O)/bin/%,cellc cell) \
@@ -191,6 +192,7 @@ BENCH_CELLC_ROUNDS := $(if $(filter --full,$(BENCH)),21,7)
 # Whole nodes, with their commands. ROWS chooses among what consensus.sh -h lists.
 BENCH_CONSENSUS := all $(BENCH_OUT)/kv_load
 BENCH_CONSENSUS_RUN := O=$(O) tests/bench/consensus.sh $(if $(filter --full,$(BENCH)),-f) $(ROWS)
+BENCH_REPLICAS_RUN := O=$(O) tests/bench/replicas.sh $(if $(filter --full,$(BENCH)),-n 15 -t 3s)
 
 BENCH_REGISTRY := $(O)/bin/cell $(O)/bin/cell-registry $(O)/tests/bin/index_maker
 BENCH_REGISTRY_RUN := O=$(O) /usr/bin/python3 tests/bench/registry.py $(filter --full --check,$(BENCH))
@@ -239,6 +241,7 @@ bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BE
 	$(BENCH_OUT)/bench $(BENCH)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CONSENSUS_RUN))
+	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_REPLICAS_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CLIENTS_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_REGISTRY_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_DHT_RUN))
@@ -255,6 +258,9 @@ bench-registry: $(BENCH_REGISTRY)
 bench-consensus: $(BENCH_CONSENSUS)
 	$(BENCH_CONSENSUS_RUN)
 
+bench-replicas: $(BENCH_CONSENSUS)
+	$(BENCH_REPLICAS_RUN)
+
 bench-cellc: $(BENCH_CELLC)
 	O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS)
 
@@ -264,11 +270,13 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 	$(BENCH_OUT)/scale --check
 	O=$(O) tests/bench/cellc.sh -n 1 core/machine/guess.c
 	O=$(O) tests/bench/consensus.sh -q
+	O=$(O) tests/bench/replicas.sh -n 1 -t 100ms
 	$(BENCH_CLIENTS_RUN) --check
 	$(BENCH_REGISTRY_RUN) --check
 	$(BENCH_DHT_RUN) --check
 
-.PHONY: bench-scale bench-dht bench-registry bench-cellc bench-consensus bench-check bench-programs bench-kv-load
+.PHONY: bench-scale bench-dht bench-registry bench-cellc bench-consensus bench-check bench-programs bench-kv-load \
+	bench-replicas
 bench-kv-load: $(BENCH_OUT)/kv_load
 bench-programs: $(BENCH_PROGRAMS) $(BENCH_OUT)/kv_load $(BENCH_OUT)/scale
 
