@@ -13,6 +13,7 @@
 
 #include <cell/cell.h>
 
+#include "split.cell.h"
 #include "store.h"
 #include "table.cell.h"
 #include "txn.h"
@@ -54,22 +55,37 @@ static void log_failure(const struct tell *tell, int code, const char *text)
 {
 	char id[2 * DECIDE_ID_BYTES + 1], quoted[CELL_ERROR_TEXT_MAX * 2];
 
-	cell_log(code == CELL_UNIMPLEMENTED ? CELL_LOG_WARN : CELL_LOG_INFO, "tell",
-		 "tell_failed", "txn=%s participant=%s commit=%d status=%s reason=\"%s\"",
+	cell_log(code == CELL_UNIMPLEMENTED && !decide_database_of(tell->participant)
+			 ? CELL_LOG_WARN
+			 : CELL_LOG_INFO,
+		 "tell", "tell_failed",
+		 "txn=%s participant=%s commit=%d status=%s reason=\"%s\"",
 		 id_text(id, tell->id), tell->participant, tell->is_commit,
 		 cell_status_name(code), cell_log_quote(quoted, sizeof quoted, text));
+}
+
+static int tell_send(struct cell_call *call, const struct tell *tell,
+		     struct table_decided *ret)
+{
+	const struct table_decision to_cell = { .n_txn = sizeof tell->id,
+						.txn = tell->id,
+						.commit = tell->is_commit };
+	const struct split_decision to_database = { .database = decide_database_of(
+							    tell->participant),
+						    .n_txn = sizeof tell->id,
+						    .txn = tell->id,
+						    .commit = tell->is_commit };
+
+	if (to_database.database)
+		return split_databases_decide(cell_to(call, "celldb", 0), &to_database, ret);
+	return table_tables_decide(cell_to(call, tell->participant, 0), &to_cell, ret);
 }
 
 static void tell_task(struct cell_call *call, void *userdata)
 {
 	struct tell *tell = userdata;
-	const struct table_decision decision = { .n_txn = sizeof tell->id,
-						 .txn = tell->id,
-						 .commit = tell->is_commit };
 	struct table_decided decided = { 0 };
-	int err = table_tables_decide(cell_to(cell_within_ms(call, TELL_TIMEOUT_MS),
-					      tell->participant, 0),
-				      &decision, &decided);
+	int err = tell_send(cell_within_ms(call, TELL_TIMEOUT_MS), tell, &decided);
 
 	if (err)
 		log_failure(tell, err, cell_error(call)->text);
@@ -114,14 +130,15 @@ static void logged(struct txn *txn, const uint8_t *id, int code)
 
 static void write_record(struct txn *txn, const uint8_t *id)
 {
-	const char *participants[DECIDE_PARTICIPANTS_MAX];
+	const char *participants[DECIDE_PARTS_MAX];
 	struct decide_view view;
 	struct record record;
 
 	cell_assert(decide_find(txn->decide, id, &view));
 	for (size_t i = 0; i < view.n_parts; i++)
 		participants[i] = view.parts[i].participant;
-	record = (struct record){ .owner = view.owner,
+	record = (struct record){ .lease = view.lease,
+				  .owner = view.owner,
 				  .n_participants = view.n_parts,
 				  .participants = participants };
 	memcpy(record.id, id, sizeof record.id);
@@ -196,11 +213,17 @@ int txn_step(struct txn *txn, struct cell_call *call, const struct decide_event 
 
 		switch (effect->kind) {
 		case DECIDE_LOG: write_record(txn, effect->id); break;
-		case DECIDE_FORGET: store_forget(txn->store, effect->id); break;
+		case DECIDE_FORGET:
+			store_forget(txn->store, effect->id, effect->lease);
+			break;
+		case DECIDE_PROPOSE:
+		case DECIDE_RELEASE: agree_add(&txn->agree, effect); break;
 		case DECIDE_TELL: tell(txn, effect); break;
 		case DECIDE_ANSWER: wake(txn, effect); break;
 		}
 	}
+	if (txn->is_running)
+		agree_run(&txn->agree);
 	timer_arm(txn);
 	return r && call ? cell_refuse(call, r, "%s", err.text) : r;
 }
@@ -244,7 +267,11 @@ static int commit_and_wait(struct txn *txn, struct cell_call *call,
 		err = err ? unanswered(call, err) : 0;
 	}
 	waiter_remove(txn, &waiter);
-	if (!err && waiter.code)
+	if (!err && waiter.code == CELL_ABORTED)
+		err = cell_refuse(call, CELL_ABORTED,
+				  "the transaction was aborted: a replicated database had "
+				  "stopped waiting for its commit");
+	else if (!err && waiter.code)
 		err = cell_refuse(call, waiter.code,
 				  "the decision could not be written, so the transaction "
 				  "was aborted: see `cell logs txn`");
@@ -260,7 +287,7 @@ static int commit_without_wait(struct txn *txn, struct cell_call *call,
 	int err;
 
 	if (decide_find(txn->decide, event->id, &view) && view.stage != DECIDE_PENDING)
-		return view.stage == DECIDE_COMMITTED
+		return view.stage == DECIDE_COMMITTED && !view.lease
 			       ? 0
 			       : unanswered(call, CELL_RESOURCE_EXHAUSTED);
 	give_up.kind = DECIDE_ABORT;
@@ -292,10 +319,11 @@ static int on_record(void *userdata, const struct record *record, struct cell_er
 					    .id = record->id,
 					    .owner = record->owner,
 					    .n_participants = record->n_participants,
-					    .participants = record->participants };
-	struct decide_effects none;
+					    .participants = record->participants,
+					    .lease = record->lease };
+	int r = txn_step(txn, NULL, &event);
 
-	return decide_step(txn->decide, &event, clock_ms(CLOCK_MONOTONIC), &none, err);
+	return r < 0 ? cell_fail(err, r, "recovering a transaction") : 0;
 }
 
 int txn_start(struct txn *txn, struct cell_call *call, const char *dir)
@@ -305,6 +333,7 @@ int txn_start(struct txn *txn, struct cell_call *call, const char *dir)
 	int r;
 
 	*txn = (struct txn){ .call = call, .decide = decide_new() };
+	agree_init(&txn->agree, txn);
 	if (!txn->decide)
 		return cell_refuse(call, -ENOMEM, "no memory");
 	r = store_open(&txn->store, dir, &err);
@@ -319,6 +348,7 @@ int txn_start(struct txn *txn, struct cell_call *call, const char *dir)
 	ev_io_init(&txn->written, on_written, store_fd(txn->store), EV_READ);
 	ev_io_start(cell_loop_ev(call), &txn->written);
 	txn->is_running = true;
+	agree_run(&txn->agree);
 	timer_arm(txn);
 	return 0;
 }
@@ -334,6 +364,7 @@ void txn_stop(struct txn *txn)
 
 void txn_deinit(struct txn *txn)
 {
+	agree_deinit(&txn->agree);
 	store_close(txn->store);
 	decide_free(txn->decide);
 	txn->store = NULL;

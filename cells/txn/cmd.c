@@ -141,14 +141,14 @@ static int find(struct command *command, struct txn_transaction *ret)
 				    wanted);
 	return n ? 0
 		 : command_fail(command, CELL_NOT_FOUND,
-				"no transaction '%s' is under way: it was aborted, or all "
-				"participants have committed it",
+				"no transaction '%s' is under way: it was aborted, all "
+				"participants have committed it, or another node began it",
 				wanted);
 }
 
 static int show(struct command *command)
 {
-	char id[ID_DIGITS + 1], age[OUT_NUMBER_SIZE], waiting[1200];
+	char id[ID_DIGITS + 1], age[OUT_NUMBER_SIZE], waiting[2400];
 	struct txn_transaction it;
 	int err = find(command, &it);
 

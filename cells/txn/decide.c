@@ -1,6 +1,7 @@
 #include "decide.h"
 
 #include <cell/internal/backoff.h>
+#include <cell/internal/text.h>
 #include <errno.h>
 #include <string.h>
 
@@ -111,7 +112,7 @@ static void answer(struct transaction *transaction, struct decide_effects *out)
 static void forget(struct decide *decide, struct transaction *transaction,
 		   struct decide_effects *out)
 {
-	effect(out, DECIDE_FORGET, transaction->id);
+	effect(out, DECIDE_FORGET, transaction->id)->lease = transaction->lease;
 	transaction_remove(decide, transaction);
 }
 
@@ -120,7 +121,37 @@ static bool is_known_everywhere(const struct transaction *transaction)
 	return transaction->n_told == transaction->n_parts;
 }
 
-/* From the log, or just written to it. */
+static bool is_finished(const struct transaction *transaction)
+{
+	return is_known_everywhere(transaction) && !transaction->holds_key;
+}
+
+/* Reads of replicated tables are linearizable, so these must know before the caller does. */
+static bool waits_for_replica(const struct transaction *transaction)
+{
+	for (size_t i = 0; transaction->lease && i < transaction->n_parts; i++)
+		if (!transaction->parts[i].is_told &&
+		    decide_database_of(transaction->parts[i].participant->name))
+			return true;
+	return false;
+}
+
+static void answer_later(struct decide *decide, struct transaction *transaction,
+			 uint64_t now_ms)
+{
+	transaction->answer_ms = now_ms + DECIDE_ANSWER_MS;
+	list_move(&decide->answering, &transaction->answer_link);
+}
+
+static void propose(struct decide *decide, struct transaction *transaction,
+		    struct decide_effects *out)
+{
+	transaction->stage = DECIDE_PROPOSING;
+	transaction_move(&decide->logging, transaction);
+	effect(out, DECIDE_PROPOSE, transaction->id)->lease = transaction->lease;
+}
+
+/* From the log, or just decided. */
 static void commit(struct decide *decide, struct transaction *transaction, uint64_t now_ms)
 {
 	transaction->stage = DECIDE_COMMITTED;
@@ -142,17 +173,28 @@ static bool is_cell_name(const char *name)
 	       strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-") == len;
 }
 
+const char *decide_database_of(const char *participant)
+{
+	const char *name = text_after(participant, "celldb/");
+
+	return name && is_cell_name(name) && strlen(participant) < DECIDE_NAME_BYTES ? name
+										     : NULL;
+}
+
 static int check_participants(const struct decide *decide, const struct decide_event *event,
 			      struct cell_error *err)
 {
+	bool joins = event->kind == DECIDE_JOIN;
+	size_t most =
+		joins ? DECIDE_PARTS_MAX - DECIDE_PARTICIPANTS_MAX : DECIDE_PARTICIPANTS_MAX;
 	size_t n = event->n_participants, n_new = 0;
 
-	if (n == 0 || n > DECIDE_PARTICIPANTS_MAX)
+	if (n == 0 || n > most)
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
-				 "%zu participants; a transaction has 1 to %d", n,
-				 DECIDE_PARTICIPANTS_MAX);
+				 "%zu participants; a transaction has 1 to %zu", n, most);
 	for (size_t i = 0; i < n; i++) {
-		if (!is_cell_name(event->participants[i]))
+		if (!is_cell_name(event->participants[i]) &&
+		    !(joins && decide_database_of(event->participants[i])))
 			return cell_fail(err, CELL_INVALID_ARGUMENT,
 					 "participant '%.80s' is not a valid cell name",
 					 event->participants[i]);
@@ -216,8 +258,52 @@ static int on_begin(struct decide *decide, const struct decide_event *event, uin
 	}
 	transaction->began_ms = now_ms;
 	transaction->due_ms = now_ms + timeout_ms;
+	transaction->lease = event->lease;
 	transaction_move(&decide->pending, transaction);
 	decide->n_pending++;
+	return 0;
+}
+
+static int was_aborted(struct cell_error *err)
+{
+	return cell_fail(
+		err, CELL_ABORTED,
+		"the transaction was aborted: it timed out before its commit, or the "
+		"coordinator died meanwhile");
+}
+
+/* A transaction's parts cannot grow, so a larger one takes its place. */
+static int on_join(struct decide *decide, const struct decide_event *event, uint64_t now_ms,
+		   struct cell_error *err)
+{
+	struct transaction *old = transaction_find(decide, event->id), *larger;
+	const char *names[2 * DECIDE_PARTS_MAX];
+	size_t n = 0;
+	int r = check_participants(decide, event, err);
+
+	if (r < 0)
+		return r;
+	if (!old || old->stage != DECIDE_PENDING || now_ms >= old->due_ms)
+		return was_aborted(err);
+	for (; n < old->n_parts; n++)
+		names[n] = old->parts[n].participant->name;
+	for (size_t i = 0; i < event->n_participants; i++)
+		if (!strings_have(names, n, event->participants[i]))
+			names[n++] = event->participants[i];
+	if (n > DECIDE_PARTS_MAX)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "%zu cells and databases in one transaction, limit %d", n,
+				 DECIDE_PARTS_MAX);
+	larger = transaction_add(decide, old->id, old->owner, names, n);
+	if (!larger)
+		return cell_fail(err, -ENOMEM, "joining a transaction");
+	larger->began_ms = old->began_ms;
+	larger->due_ms = old->due_ms;
+	larger->lease = old->lease ? old->lease : event->lease;
+	transaction_move(&decide->pending, larger);
+	(void)owner_add(decide, old->owner); /* it is there already */
+	decide->n_pending++;
+	transaction_remove(decide, old);
 	return 0;
 }
 
@@ -229,9 +315,7 @@ static int on_commit(struct decide *decide, const struct decide_event *event, ui
 	/* The timer may be late. */
 	if (!transaction ||
 	    (transaction->stage == DECIDE_PENDING && now_ms >= transaction->due_ms))
-		return cell_fail(err, CELL_ABORTED,
-				 "the transaction was aborted: it timed out before its "
-				 "commit, or the coordinator died meanwhile");
+		return was_aborted(err);
 	if (strcmp(transaction->owner, event->owner) != 0)
 		return cell_fail(err, CELL_PERMISSION_DENIED,
 				 "only '%s', which began this transaction, may commit it",
@@ -261,10 +345,19 @@ static int on_abort(struct decide *decide, const struct decide_event *event, uin
 	if (transaction->stage != DECIDE_PENDING)
 		return cell_fail(err, CELL_FAILED_PRECONDITION,
 				 "the transaction is %s, which cannot be undone",
-				 transaction->stage == DECIDE_LOGGING ? "being committed"
-								      : "committed");
+				 transaction->stage == DECIDE_COMMITTED ? "committed"
+									: "being committed");
 	give_up(decide, transaction, now_ms, out);
 	return 0;
+}
+
+static void decided(struct decide *decide, struct transaction *transaction, uint64_t now_ms,
+		    struct decide_effects *out)
+{
+	decide->committed++;
+	commit(decide, transaction, now_ms);
+	answer_later(decide, transaction, now_ms);
+	tell_more(decide, now_ms, out);
 }
 
 static void on_logged(struct decide *decide, const struct decide_event *event,
@@ -280,16 +373,42 @@ static void on_logged(struct decide *decide, const struct decide_event *event,
 	}
 	decide->n_pending--;
 	owner_drop(decide, transaction->owner);
-	decide->committed++;
-	commit(decide, transaction, now_ms);
-	transaction->answer_ms = now_ms + DECIDE_ANSWER_MS;
-	list_append(&decide->answering, &transaction->answer_link);
-	tell_more(decide, now_ms, out);
+	if (transaction->lease)
+		propose(decide, transaction, out);
+	else
+		decided(decide, transaction, now_ms, out);
+}
+
+static void on_proposed(struct decide *decide, const struct decide_event *event,
+			uint64_t now_ms, struct decide_effects *out)
+{
+	struct transaction *transaction = transaction_find(decide, event->id);
+
+	cell_assert(transaction && transaction->stage == DECIDE_PROPOSING);
+	if (event->is_commit) {
+		transaction->holds_key = true;
+		decided(decide, transaction, now_ms, out);
+		return;
+	}
+	effect(out, DECIDE_ANSWER, event->id)->code = CELL_ABORTED;
+	effect(out, DECIDE_FORGET, event->id)->lease = transaction->lease;
+	give_up(decide, transaction, now_ms, out);
+}
+
+static void on_released(struct decide *decide, const struct decide_event *event,
+			struct decide_effects *out)
+{
+	struct transaction *transaction = transaction_find(decide, event->id);
+
+	cell_assert(transaction && transaction->holds_key);
+	transaction->holds_key = false;
+	if (transaction->list == &decide->overdue)
+		forget(decide, transaction, out);
 }
 
 /* What was in the log is true, whatever the limits say. */
 static int on_recover(struct decide *decide, const struct decide_event *event,
-		      uint64_t now_ms, struct cell_error *err)
+		      uint64_t now_ms, struct decide_effects *out, struct cell_error *err)
 {
 	struct transaction *transaction = transaction_find(decide, event->id);
 
@@ -300,7 +419,11 @@ static int on_recover(struct decide *decide, const struct decide_event *event,
 	if (!transaction)
 		return cell_fail(err, -ENOMEM, "recovering a transaction");
 	transaction->began_ms = now_ms;
-	commit(decide, transaction, now_ms);
+	transaction->lease = event->lease;
+	if (transaction->lease)
+		propose(decide, transaction, out);
+	else
+		commit(decide, transaction, now_ms);
 	return 0;
 }
 
@@ -330,7 +453,9 @@ static void part_told(struct decide *decide, struct part *part, uint64_t version
 	if (!is_known_everywhere(transaction))
 		return;
 	answer(transaction, out);
-	if (transaction->list == &decide->overdue)
+	if (transaction->holds_key)
+		effect(out, DECIDE_RELEASE, transaction->id)->lease = transaction->lease;
+	else if (transaction->list == &decide->overdue)
 		forget(decide, transaction, out);
 }
 
@@ -345,10 +470,14 @@ static struct part *find_part(const struct decide *decide, const uint8_t *id,
 	return NULL;
 }
 
-/* Who does not know what it is told of cannot have prepared it. */
-static bool is_settled(int code)
+/*
+ * A cell that does not know what it is told of cannot have prepared it. A database may have
+ * prepared it on another node.
+ */
+static bool is_settled(const struct decide_event *told)
 {
-	return code == 0 || code == CELL_UNIMPLEMENTED;
+	return told->code == 0 ||
+	       (told->code == CELL_UNIMPLEMENTED && !decide_database_of(told->participant));
 }
 
 static void on_told(struct decide *decide, const struct decide_event *event, uint64_t now_ms,
@@ -360,9 +489,9 @@ static void on_told(struct decide *decide, const struct decide_event *event, uin
 	cell_assert(participant && participant->in_flight);
 	participant->in_flight--;
 	decide->in_flight--;
-	judge(participant, is_settled(event->code), now_ms);
+	judge(participant, is_settled(event), now_ms);
 	part = event->is_commit ? find_part(decide, event->id, participant) : NULL;
-	if (part && !part->is_told && !is_settled(event->code))
+	if (part && !part->is_told && !is_settled(event))
 		queue_part(part, true);
 	else if (part && !part->is_told)
 		part_told(decide, part, event->version, out);
@@ -373,7 +502,7 @@ static void on_told(struct decide *decide, const struct decide_event *event, uin
 static void keep_no_longer(struct decide *decide, struct transaction *transaction,
 			   struct decide_effects *out)
 {
-	if (is_known_everywhere(transaction))
+	if (is_finished(transaction))
 		forget(decide, transaction, out);
 	else
 		transaction_move(&decide->overdue, transaction);
@@ -382,8 +511,7 @@ static void keep_no_longer(struct decide *decide, struct transaction *transactio
 /* As much as fits into one step; what is left is still due. */
 static bool has_room(const struct decide_effects *out)
 {
-	return out->n + DECIDE_PARTICIPANTS_MAX <=
-	       DECIDE_EFFECTS_MAX - DECIDE_PARTICIPANTS_MAX;
+	return out->n + DECIDE_TELLS_MAX <= DECIDE_EFFECTS_MAX;
 }
 
 static void on_time(struct decide *decide, uint64_t now_ms, struct decide_effects *out)
@@ -393,8 +521,12 @@ static void on_time(struct decide *decide, uint64_t now_ms, struct decide_effect
 	while (has_room(out) &&
 	       (transaction =
 			list_first(&decide->answering, struct transaction, answer_link)) &&
-	       now_ms >= transaction->answer_ms)
-		answer(transaction, out);
+	       now_ms >= transaction->answer_ms) {
+		if (waits_for_replica(transaction))
+			answer_later(decide, transaction, now_ms);
+		else
+			answer(transaction, out);
+	}
 	while (has_room(out) &&
 	       (transaction = list_first(&decide->pending, struct transaction, link)) &&
 	       now_ms >= transaction->due_ms)
@@ -413,10 +545,15 @@ int decide_step(struct decide *decide, const struct decide_event *event, uint64_
 	out->n = 0;
 	switch (event->kind) {
 	case DECIDE_BEGIN: return on_begin(decide, event, now_ms, err);
+	case DECIDE_JOIN:
+		return event->owner ? on_begin(decide, event, now_ms, err)
+				    : on_join(decide, event, now_ms, err);
 	case DECIDE_COMMIT: return on_commit(decide, event, now_ms, out, err);
 	case DECIDE_ABORT: return on_abort(decide, event, now_ms, out, err);
 	case DECIDE_LOGGED: on_logged(decide, event, now_ms, out); return 0;
-	case DECIDE_RECOVER: return on_recover(decide, event, now_ms, err);
+	case DECIDE_PROPOSED: on_proposed(decide, event, now_ms, out); return 0;
+	case DECIDE_RELEASED: on_released(decide, event, out); return 0;
+	case DECIDE_RECOVER: return on_recover(decide, event, now_ms, out, err);
 	case DECIDE_TOLD: on_told(decide, event, now_ms, out); return 0;
 	case DECIDE_TIME: on_time(decide, now_ms, out); return 0;
 	}

@@ -8,6 +8,10 @@
  * transaction that all know is kept for a while longer, for whoever asks again because an
  * answer was lost.
  *
+ * With replicated tables a transaction has a lease, and a key in consensus decides (key.h).
+ * Its record then only says that it may be committed. After LOGGED comes PROPOSE, and the
+ * commit wins or loses (PROPOSED). The record stays until the key is RELEASED.
+ *
  * A participant that fails is tried with one transaction at a time, later and later, so that
  * it holds up nobody else; when it answers, it gets all that waits for it.
  */
@@ -19,7 +23,7 @@
 #include <stdint.h>
 
 #define DECIDE_ID_BYTES   16
-#define DECIDE_NAME_BYTES 64 /* of a cell, with its NUL */
+#define DECIDE_NAME_BYTES 64 /* of a participant, with its NUL */
 
 /* Nobody waits for a transaction without end, and nobody locks rows for long. */
 #define DECIDE_TIMEOUT_MS     3000
@@ -33,6 +37,7 @@
 #define DECIDE_RETRY_MAX_MS 2000
 
 #define DECIDE_PARTICIPANTS_MAX 16   /* of one transaction */
+#define DECIDE_PARTS_MAX        96   /* with the databases that join it */
 #define DECIDE_CELLS_MAX        1024 /* participants of all transactions */
 #define DECIDE_PENDING_MAX      10000
 #define DECIDE_PENDING_EACH_MAX 2500 /* of one owner: the others get their turn */
@@ -41,16 +46,19 @@
 #define DECIDE_TELLS_MAX      64
 #define DECIDE_TELLS_EACH_MAX 16
 
-enum decide_stage { DECIDE_PENDING, DECIDE_LOGGING, DECIDE_COMMITTED };
+enum decide_stage { DECIDE_PENDING, DECIDE_LOGGING, DECIDE_PROPOSING, DECIDE_COMMITTED };
 
 enum decide_event_kind {
-	DECIDE_BEGIN,   /* id, owner, participants, timeout_ms */
-	DECIDE_COMMIT,  /* id, owner */
-	DECIDE_ABORT,   /* id, owner, is_operator */
-	DECIDE_LOGGED,  /* id, code: 0, or why it is not in the log, for sure */
-	DECIDE_RECOVER, /* id, owner, participants: from the log, before anything else */
-	DECIDE_TOLD,    /* id, participant, is_commit, code, version */
-	DECIDE_TIME     /* decide_due_ms() has come */
+	DECIDE_BEGIN,    /* id, owner, participants, timeout_ms */
+	DECIDE_JOIN,     /* id, participants, lease; it begins one if there is an owner */
+	DECIDE_COMMIT,   /* id, owner */
+	DECIDE_ABORT,    /* id, owner, is_operator */
+	DECIDE_LOGGED,   /* id, code: 0, or why it is not in the log, for sure */
+	DECIDE_PROPOSED, /* id, is_commit: what the key says */
+	DECIDE_RELEASED, /* id */
+	DECIDE_RECOVER,  /* id, owner, participants, lease: from the log, or from a key */
+	DECIDE_TOLD,     /* id, participant, is_commit, code, version */
+	DECIDE_TIME      /* decide_due_ms() has come */
 };
 
 struct decide_event {
@@ -61,6 +69,7 @@ struct decide_event {
 	size_t n_participants;
 	const char *const *participants;
 	uint32_t timeout_ms; /* 0 = DECIDE_TIMEOUT_MS */
+	uint64_t lease;      /* 0 = none */
 	const char *participant;
 	bool is_commit;
 	int code;
@@ -68,22 +77,25 @@ struct decide_event {
 };
 
 enum decide_effect_kind {
-	DECIDE_LOG,    /* write the record of a transaction, then say LOGGED */
-	DECIDE_FORGET, /* remove it, some time */
-	DECIDE_TELL,   /* tell PARTICIPANT the decision IS_COMMIT, then say TOLD */
-	DECIDE_ANSWER  /* who waits for Commit of this transaction gets CODE */
+	DECIDE_LOG,     /* write the record of a transaction, then say LOGGED */
+	DECIDE_FORGET,  /* remove it, some time */
+	DECIDE_PROPOSE, /* try to create its key, then say PROPOSED */
+	DECIDE_RELEASE, /* let its key go, then say RELEASED */
+	DECIDE_TELL,    /* tell PARTICIPANT the decision IS_COMMIT, then say TOLD */
+	DECIDE_ANSWER   /* who waits for Commit of this transaction gets CODE */
 };
 
 struct decide_effect {
 	enum decide_effect_kind kind;
 	uint8_t id[DECIDE_ID_BYTES];
+	uint64_t lease;
 	char participant[DECIDE_NAME_BYTES];
 	bool is_commit;
 	int code;
 };
 
-/* What one step can ask for: all tells there may be, and a few more. */
-#define DECIDE_EFFECTS_MAX (DECIDE_TELLS_MAX + 16)
+/* What one step can ask for: all tells there may be, and some more. */
+#define DECIDE_EFFECTS_MAX (DECIDE_TELLS_MAX + 48)
 
 struct decide_effects {
 	size_t n;
@@ -99,11 +111,14 @@ void decide_free(struct decide *decide);
 /*
  * One step. *OUT is filled anew. Returns 0, or a status with its text in ERR and nothing
  * changed: CELL_INVALID_ARGUMENT, CELL_PERMISSION_DENIED, CELL_RESOURCE_EXHAUSTED,
- * CELL_ABORTED (Commit of what was given up), CELL_FAILED_PRECONDITION (Abort of what is
- * decided), -ENOMEM. Commit that returns 0 is answered by an ANSWER, perhaps in this step.
+ * CELL_ABORTED (Commit or Join of what was given up), CELL_FAILED_PRECONDITION (Abort of what
+ * is decided), -ENOMEM. Commit that returns 0 is answered by an ANSWER, perhaps in this step.
  */
 int decide_step(struct decide *decide, const struct decide_event *event, uint64_t now_ms,
 		struct decide_effects *out, struct cell_error *err);
+
+/* NAME of the participant "celldb/NAME", a database that has joined; NULL for any other. */
+const char *decide_database_of(const char *participant);
 
 /* When DECIDE_TIME is wanted; UINT64_MAX = not at all. May be in the past: then at once. */
 uint64_t decide_due_ms(const struct decide *decide);
@@ -123,8 +138,10 @@ struct decide_view {
 	enum decide_stage stage;
 	const char *owner;
 	uint64_t began_ms;
+	uint64_t due_ms; /* while it is pending: when it is given up */
+	uint64_t lease;
 	size_t n_parts;
-	struct decide_part parts[DECIDE_PARTICIPANTS_MAX];
+	struct decide_part parts[DECIDE_PARTS_MAX];
 };
 
 /* False: it is not known, so it was given up. */

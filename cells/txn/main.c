@@ -4,6 +4,7 @@
 
 #include <cell/cell.h>
 
+#include "split.cell.h"
 #include "txn.cell.h"
 #include "txn.h"
 
@@ -19,6 +20,9 @@ int main(void)
 	err = txn_start(&txn, call, path);
 	if (!err)
 		err = cell_serve(call, &txn_service, &txn_handlers, &txn);
+	if (!err)
+		err = cell_serve(call, &split_coordinator_service, &txn_coordinator_handlers,
+				 &txn);
 	if (!err)
 		err = cell_loop_run(call);
 	txn_stop(&txn);

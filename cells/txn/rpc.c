@@ -1,4 +1,4 @@
-/* The methods of proto/txn.proto, in its order. */
+/* The methods of proto/txn.proto, in its order, then Coordinator of proto/split.proto. */
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 #include <sodium.h>
@@ -6,6 +6,7 @@
 
 #include <cell/cell.h>
 
+#include "split.cell.h"
 #include "txn.h"
 #include "txn.cell.h"
 
@@ -162,4 +163,68 @@ const struct txn_handlers txn_handlers = {
 	.abort = abort_,
 	.outcome = outcome,
 	.list = list,
+};
+
+static int check_celldb(struct cell_call *call)
+{
+	if (strcmp(cell_call_peer(call)->cell, "celldb") == 0)
+		return 0;
+	return cell_refuse(call, CELL_PERMISSION_DENIED, "only celldb may call Coordinator");
+}
+
+static int join(struct cell_call *call, void *self, const struct split_join_request *in,
+		struct split_joined *out)
+{
+	struct txn *txn = self;
+	struct cell_arena *arena = cell_arena(call);
+	const char **names = cell_arena_calloc(arena, in->n_databases, sizeof *names);
+	uint8_t *id = cell_arena_alloc(arena, DECIDE_ID_BYTES);
+	struct decide_event event = { .kind = DECIDE_JOIN,
+				      .id = in->n_txn ? in->txn : id,
+				      .owner = in->n_txn ? NULL : "celldb",
+				      .n_participants = in->n_databases,
+				      .participants = names,
+				      .timeout_ms = in->timeout_ms };
+	bool has_memory = names && id;
+	struct decide_view view;
+	int err = check_celldb(call);
+
+	for (size_t i = 0; has_memory && i < in->n_databases; i++) {
+		names[i] = *in->databases[i]
+				   ? cell_arena_printf(arena, "celldb/%s", in->databases[i])
+				   : "celldb";
+		has_memory = names[i];
+	}
+	if (!has_memory)
+		return no_memory(cell_error_slot(call), "the names of databases");
+	randombytes_buf(id, DECIDE_ID_BYTES);
+	if (!err && in->n_txn)
+		err = check_id(call, in->n_txn);
+	if (!err && in->is_replicated)
+		err = agree_lease(txn, call, &event.lease);
+	if (!err)
+		err = txn_step(txn, call, &event);
+	if (err)
+		return err;
+	cell_assert(decide_find(txn->decide, event.id, &view));
+	*out = (struct split_joined){ .n_txn = DECIDE_ID_BYTES,
+				      .txn = event.id,
+				      .lease = view.lease,
+				      .timeout_ms = (uint32_t)(view.due_ms - view.began_ms) };
+	return 0;
+}
+
+static int resolve(struct cell_call *call, void *, const struct split_resolve_request *in,
+		   struct split_resolved *out)
+{
+	int err = check_celldb(call);
+
+	if (!err)
+		err = check_id(call, in->n_txn);
+	return err ? err : agree_resolve(call, in->txn, in->lease, &out->commit);
+}
+
+const struct split_coordinator_handlers txn_coordinator_handlers = {
+	.join = join,
+	.resolve = resolve,
 };

@@ -1,2 +1,2 @@
 # The place where decisions are carried out: the loop, the clock, other cells.
-txn_IMPURE := carry
+txn_IMPURE := agree carry

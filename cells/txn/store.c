@@ -10,21 +10,27 @@
 #include <time.h>
 #include <unistd.h>
 
+#include <cell/bytes.h>
 #include <cell/cell.h>
 #include <cell/store.h>
 
 #include "txn.cell.h"
 
-/* Keys: this letter and the id. The value is an encoded Transaction of txn.proto. */
+/*
+ * Keys: this letter, the id, and the lease if there is one. The value is an encoded
+ * Transaction of txn.proto.
+ */
 #define PREFIX    'D'
 #define KEY_BYTES (1 + DECIDE_ID_BYTES)
+#define KEY_MAX   (KEY_BYTES + 8)
 /* Removals wait so long, or for so many, for something else to be synced with. */
 #define FORGET_S        1
 #define FORGET_TOGETHER 1000
 
 struct job {
 	struct list link;
-	uint8_t key[KEY_BYTES];
+	uint8_t key[KEY_MAX];
+	size_t key_len;
 	bool is_removal;
 	struct cell_error err;
 	size_t len;
@@ -39,10 +45,12 @@ struct store {
 	size_t n_writes, n_removals; /* to do */
 };
 
-static void key_of(uint8_t key[static KEY_BYTES], const uint8_t *id)
+static void key_set(struct job *job, const uint8_t *id, uint64_t lease)
 {
-	key[0] = PREFIX;
-	memcpy(key + 1, id, DECIDE_ID_BYTES);
+	job->key[0] = PREFIX;
+	memcpy(job->key + 1, id, DECIDE_ID_BYTES);
+	cell_store_u64(job->key + KEY_BYTES, lease);
+	job->key_len = lease ? KEY_MAX : KEY_BYTES;
 }
 
 /* ---- The thread ---------------------------------------------------------------------------
@@ -82,7 +90,7 @@ static int commit(struct cell_store *kept, struct list *jobs, struct cell_error 
 	if (r < 0)
 		return r;
 	list_walk(job, jobs, struct job, link) {
-		struct cell_store_bytes key = { job->key, sizeof job->key };
+		struct cell_store_bytes key = { job->key, job->key_len };
 
 		if (job->is_removal)
 			(void)cell_store_delete(&txn, key, err);
@@ -206,16 +214,18 @@ static int on_entry(struct cell_store_bytes key, struct cell_store_bytes value,
 
 	if (!kept)
 		return cell_fail(err, -ENOMEM, "reading the log");
-	if (key.len != KEY_BYTES)
+	if (key.len != KEY_BYTES && key.len != KEY_MAX)
 		return cell_fail(err, CELL_DATA_LOSS, "the log has a key of %zu bytes",
 				 key.len);
 	r = txn_transaction_type.decode(kept, value.at, value.len, 0, arena, err);
 	if (r < 0)
 		return cell_wrap(err, CELL_DATA_LOSS, "reading a record of the log");
-	if (kept->n_waiting == 0 || kept->n_waiting > DECIDE_PARTICIPANTS_MAX)
+	if (kept->n_waiting == 0 || kept->n_waiting > DECIDE_PARTS_MAX)
 		return cell_fail(err, CELL_DATA_LOSS,
 				 "a record of the log has %zu participants", kept->n_waiting);
 	memcpy(ret_record->id, (const uint8_t *)key.at + 1, sizeof ret_record->id);
+	ret_record->lease =
+		key.len == KEY_MAX ? cell_load_u64((const uint8_t *)key.at + KEY_BYTES) : 0;
 	ret_record->owner = kept->owner;
 	ret_record->n_participants = kept->n_waiting;
 	ret_record->participants = kept->waiting;
@@ -261,7 +271,8 @@ static void add(struct store *store, struct job *job)
 
 int store_write(struct store *store, const struct record *record)
 {
-	const struct txn_transaction kept = { .state = TXN_STATE_COMMITTED,
+	const struct txn_transaction kept = { .state = record->lease ? TXN_STATE_PENDING
+								     : TXN_STATE_COMMITTED,
 					      .owner = record->owner,
 					      .n_waiting = record->n_participants,
 					      .waiting = record->participants };
@@ -269,19 +280,19 @@ int store_write(struct store *store, const struct record *record)
 
 	if (!job)
 		return -ENOMEM;
-	key_of(job->key, record->id);
+	key_set(job, record->id, record->lease);
 	job->len = (size_t)(txn_transaction_type.encode(&kept, job->record) - job->record);
 	add(store, job);
 	return 0;
 }
 
-void store_forget(struct store *store, const uint8_t *id)
+void store_forget(struct store *store, const uint8_t *id, uint64_t lease)
 {
 	struct job *job = calloc(1, sizeof *job);
 
 	if (!job)
 		return;
-	key_of(job->key, id);
+	key_set(job, id, lease);
 	job->is_removal = true;
 	add(store, job);
 }

@@ -9,6 +9,7 @@
 /* A decision: who has to be told, and who began it. */
 struct record {
 	uint8_t id[DECIDE_ID_BYTES];
+	uint64_t lease; /* not 0: a key in consensus says whether it is committed */
 	const char *owner;
 	size_t n_participants;
 	const char *const *participants;
@@ -36,7 +37,7 @@ int store_each(struct store *store,
 /* Write RECORD, then tell by store_fd(). 0, or -ENOMEM with nothing begun. */
 int store_write(struct store *store, const struct record *record);
 /* Remove it, within a second. Without memory it stays, and is told of once more. */
-void store_forget(struct store *store, const uint8_t *id);
+void store_forget(struct store *store, const uint8_t *id, uint64_t lease);
 
 /* Readable when something was written. */
 int store_fd(const struct store *store);

@@ -93,7 +93,7 @@ void transaction_remove(struct decide *decide, struct transaction *transaction)
 {
 	hash_remove(&decide->known, &transaction->by_id);
 	list_unlink(&transaction->link);
-	if (transaction->stage != DECIDE_COMMITTED) {
+	if (transaction->stage < DECIDE_PROPOSING) {
 		decide->n_pending--;
 		owner_drop(decide, transaction->owner);
 	}

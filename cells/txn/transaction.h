@@ -47,6 +47,8 @@ struct transaction {
 	uint64_t due_ms; /* pending: given up; committed: forgotten, if all know it */
 	struct list answer_link;
 	uint64_t answer_ms; /* 0 = answered */
+	uint64_t lease;     /* 0 = it has no key in consensus */
+	bool holds_key;     /* which is not released yet */
 	size_t n_parts, n_told;
 	struct part parts[];
 };
@@ -55,7 +57,7 @@ struct decide {
 	struct hash known; /* by id */
 	size_t n_pending, in_flight;
 	struct list pending; /* by when they are given up */
-	struct list logging;
+	struct list logging; /* and proposing */
 	struct list keeping;   /* committed, by when they are forgotten */
 	struct list overdue;   /* they would be, but somebody does not know them yet */
 	struct list answering; /* committed, and somebody may wait, by answer_ms */

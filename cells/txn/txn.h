@@ -3,12 +3,14 @@
 
 #include <ev.h>
 
+#include "agree.h"
 #include "decide.h"
 
 /* Commits that wait at once. They and all tells are fewer than the handlers that may wait. */
 #define TXN_WAITERS_MAX 128
 
 struct cell_call;
+struct split_coordinator_handlers;
 struct store;
 struct txn_handlers;
 
@@ -25,6 +27,7 @@ struct txn {
 	struct cell_call *call; /* the root */
 	struct decide *decide;
 	struct store *store;
+	struct agree agree;
 	struct waiter *waiters;
 	unsigned n_waiters;
 	ev_timer due;
@@ -33,6 +36,7 @@ struct txn {
 };
 
 extern const struct txn_handlers txn_handlers;
+extern const struct split_coordinator_handlers txn_coordinator_handlers;
 
 /*
  * Begin with the log in DIR: what is in it is told again as soon as the loop runs. 0, or a

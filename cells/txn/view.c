@@ -13,6 +13,8 @@ static void view(const struct transaction *transaction, struct decide_view *ret_
 		.stage = transaction->stage,
 		.owner = transaction->owner,
 		.began_ms = transaction->began_ms,
+		.due_ms = transaction->due_ms,
+		.lease = transaction->lease,
 		.n_parts = transaction->n_parts,
 	};
 	for (size_t i = 0; i < transaction->n_parts; i++)
@@ -47,7 +49,7 @@ bool decide_next(const struct decide *decide, const void **at, struct decide_vie
 		next = list_first(lists[0], struct transaction, link);
 	}
 	for (;;) {
-		while (next && next->list == &decide->keeping && is_known_everywhere(next))
+		while (next && is_known_everywhere(next))
 			next = list_after(next->list, &next->link, struct transaction, link);
 		if (next || ++list == sizeof lists / sizeof lists[0])
 			break;

@@ -4,6 +4,9 @@
  * agree about each transaction, a commit that was acknowledged is never lost, one that was
  * refused never happens, money is conserved, and 5 s after all are back nothing is in doubt.
  *
+ * In every other world two participants are replicated, and a key in consensus decides. They
+ * are free within seconds even if the coordinator is lost, and no key stays behind.
+ *
  *	SIM_SEEDS=N    how many runs (default 300)
  *	SIM_SEED=N     only this one
  *
@@ -11,8 +14,10 @@
  * no throw of dice: in a quiet world, each party crashes behind each step.
  */
 #include "txn/decide.h"
+#include "txn/key.h"
 #include "sim.h"
 
+#include <cell/internal/text.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,11 +29,14 @@
 #define EVENTS_MAX   8192
 #define START_MONEY  1000
 #define SECOND       1000
+/* Longer than a client waits, and shorter than some crashes. */
+#define LEASE_MS (15 * SECOND)
 
 enum {
 	COORDINATOR = 0,
 	FIRST_PARTICIPANT = 1,
-	FIRST_CLIENT = 1 + PARTICIPANTS,
+	CONSENSUS = 1 + PARTICIPANTS,
+	FIRST_CLIENT,
 	NODES = FIRST_CLIENT + CLIENTS
 };
 
@@ -45,12 +53,18 @@ enum kind {
 	OUTCOME_REPLY,
 	DECIDE,
 	DECIDED,
+	KEY_COMMIT,
+	KEY_ABORT,
+	KEY_RELEASE,
+	KEY_DELETE,
+	KEY_REPLY,
 	/* What a node waits for; gone when it crashes. */
 	CLIENT_TIMER,
 	ASK_TIMER,
 	COORDINATOR_TIMER,
 	LOG_DONE,
 	TELL_TIMEOUT,
+	KEY_TIMEOUT,
 	/* What happens to it. */
 	RESTART
 };
@@ -73,6 +87,10 @@ struct txn {
 	int client, parts[2];
 	bool is_acknowledged, is_refused;
 	enum verdict verdicts[PARTICIPANTS];
+	uint64_t lease; /* when it ends; 0 = there is none */
+	char key[40];   /* its value in consensus; "" = it is not there */
+	bool key_has_lease;
+	struct event change; /* of the key, that the coordinator waits for; no tag = none */
 };
 
 struct participant {
@@ -113,6 +131,8 @@ static bool is_up[NODES];
 static unsigned lives[NODES];
 static struct participant participants[PARTICIPANTS];
 static struct client clients[CLIENTS];
+static bool is_replicated;   /* all participants but the first are */
+static bool is_lost;         /* the coordinator does not restart by itself */
 static bool is_winding_down; /* clients begin nothing new */
 
 /* The coordinator's, in memory. */
@@ -128,6 +148,7 @@ static size_t n_logging;
 static bool logged[TXNS_MAX];
 
 static uint64_t n_committed, n_refused, n_unknown, n_in_doubt, n_recovered;
+static uint64_t n_outrun, n_too_late; /* commits that lost to an abort, or to their lease */
 
 static void post(struct event event, uint64_t in_ms)
 {
@@ -161,11 +182,75 @@ static int txn_by_id(const uint8_t *id)
 	return -1;
 }
 
+static bool is_replica(int node)
+{
+	return is_replicated && node > FIRST_PARTICIPANT && node < CONSENSUS;
+}
+
 static const char *name_of(int node)
 {
-	static const char *const names[NODES] = { "txn", "a", "b", "c", "w", "x", "y", "z" };
+	static const char *const names[NODES] = { "txn",      "a",         "celldb/b",
+						  "celldb/c", "consensus", "w",
+						  "x",        "y",         "z" };
 
-	return names[node];
+	return is_replica(node) ? names[node] : base_name(names[node]);
+}
+
+/* ---- Consensus ---- */
+
+static bool key_is_there(struct txn *txn)
+{
+	if (txn->key_has_lease && sim.now >= txn->lease)
+		txn->key[0] = '\0';
+	return txn->key[0];
+}
+
+/* Carry out CHANGE as consensus does. Returns 0 or CELL_NOT_FOUND. */
+static int key_change(struct txn *txn, const struct key_change *change, bool *ret_is_commit)
+{
+	const struct kv_transaction *request = &change->request;
+	bool is_there = key_is_there(txn);
+	const struct kv_pair pair = { .n_value = strlen(txn->key),
+				      .value = (uint8_t *)txn->key };
+	const struct kv_result found = { .n_pairs = is_there, .pairs = &pair };
+	const struct kv_outcome outcome = {
+		.held = is_there == (request->comparisons->relation == KV_RELATION_NOT_EQUAL),
+		.n_results = 1,
+		.results = &found,
+	};
+
+	for (size_t i = 0; outcome.held && i < request->n_then; i++)
+		if (request->then[i].lease && sim.now >= request->then[i].lease)
+			return CELL_NOT_FOUND;
+	*ret_is_commit = key_says_commit(change, &outcome);
+	if (outcome.held) {
+		(void)snprintf(txn->key, sizeof txn->key, "%.*s", (int)request->then->n_value,
+			       request->then->n_value ? (const char *)request->then->value
+						      : "");
+		txn->key_has_lease = request->then->lease;
+	}
+	return 0;
+}
+
+static void on_key(const struct event *in)
+{
+	struct txn *txn = &txns[in->txn];
+	const struct decide_view view = { .id = txn->id, .lease = txn->lease };
+	struct event out = { .kind = in->kind == KEY_ABORT ? OUTCOME_REPLY : KEY_REPLY,
+			     .from = CONSENSUS,
+			     .to = in->from,
+			     .txn = in->txn,
+			     .tag = in->tag };
+	struct key_change change;
+
+	if (in->kind == KEY_COMMIT)
+		key_commit(&change, &view);
+	else if (in->kind == KEY_ABORT)
+		key_abort(&change, txn->id, txn->lease);
+	else
+		key_release(&change, txn->id, txn->lease, in->kind == KEY_DELETE);
+	out.code = key_change(txn, &change, &out.is_commit);
+	post_message(out);
 }
 
 /* ---- Participants
@@ -212,7 +297,7 @@ static void on_prepare(const struct event *in)
 			post((struct event){ .kind = ASK_TIMER,
 					     .to = in->to,
 					     .txn = in->txn },
-			     SECOND);
+			     is_replica(in->to) ? DECIDE_TIMEOUT_MS : SECOND);
 		}
 	}
 	post_message(out);
@@ -223,8 +308,10 @@ static void on_ask_timer(const struct event *in)
 	if (participants[in->to - FIRST_PARTICIPANT].prepared != in->txn)
 		return;
 	n_in_doubt++;
-	post_message((struct event){
-		.kind = OUTCOME, .from = in->to, .to = COORDINATOR, .txn = in->txn });
+	post_message((struct event){ .kind = is_replica(in->to) ? KEY_ABORT : OUTCOME,
+				     .from = in->to,
+				     .to = is_replica(in->to) ? CONSENSUS : COORDINATOR,
+				     .txn = in->txn });
 	post(*in, SECOND);
 }
 
@@ -279,6 +366,42 @@ static void answer(int txn, int code)
 	}
 }
 
+/* It is sent until consensus answers. */
+static void key_send(int txn, enum kind kind)
+{
+	struct event *change = &txns[txn].change;
+
+	*change = (struct event){ kind, COORDINATOR, CONSENSUS, .txn = txn, .tag = ++tags };
+	post_message(*change);
+	post((struct event){ .kind = KEY_TIMEOUT,
+			     .to = COORDINATOR,
+			     .txn = txn,
+			     .tag = tags },
+	     SECOND);
+}
+
+static void on_key_reply(const struct event *in)
+{
+	struct txn *txn = &txns[in->txn];
+	bool proposes = txn->change.kind == KEY_COMMIT;
+	const struct decide_event event = { .kind = proposes ? DECIDE_PROPOSED
+							     : DECIDE_RELEASED,
+					    .id = txn->id,
+					    .is_commit = in->is_commit };
+
+	if (in->tag != txn->change.tag)
+		return;
+	txn->change.tag = 0;
+	n_outrun += proposes && in->kind == KEY_REPLY && !in->code && !in->is_commit;
+	n_too_late += proposes && in->code;
+	if (in->kind == KEY_TIMEOUT)
+		key_send(in->txn, txn->change.kind);
+	else if (in->code && !proposes)
+		key_send(in->txn, KEY_DELETE);
+	else
+		(void)feed(&event);
+}
+
 static void carry_out(const struct decide_effects *effects)
 {
 	for (size_t i = 0; i < effects->n; i++) {
@@ -298,6 +421,8 @@ static void carry_out(const struct decide_effects *effects)
 			     draw(20));
 			break;
 		case DECIDE_FORGET: logged[txn] = false; break;
+		case DECIDE_PROPOSE: key_send(txn, KEY_COMMIT); break;
+		case DECIDE_RELEASE: key_send(txn, KEY_RELEASE); break;
 		case DECIDE_ANSWER:
 			claim(effect->code || logged[txn]);
 			answer(txn, effect->code);
@@ -342,6 +467,10 @@ static void on_begin(const struct event *in)
 	if (n_txns == TXNS_MAX)
 		return;
 	*txn = (struct txn){ .client = in->from };
+	if (is_replicated) {
+		event.kind = DECIDE_JOIN;
+		event.lease = txn->lease = sim.now + LEASE_MS;
+	}
 	for (int i = 0; i < 2; i++) {
 		txn->parts[i] = FIRST_PARTICIPANT + pair[i];
 		names[i] = name_of(txn->parts[i]);
@@ -433,6 +562,8 @@ static void coordinator_crashes(void)
 		else
 			n_logging--;
 	n_waiters = n_tells = 0;
+	for (int i = 0; i < n_txns; i++)
+		txns[i].change.tag = 0;
 	decide_free(decide);
 	decide = NULL;
 }
@@ -449,7 +580,8 @@ static void coordinator_restarts(void)
 					      .id = txns[i].id,
 					      .owner = name_of(txns[i].client),
 					      .n_participants = 2,
-					      .participants = names };
+					      .participants = names,
+					      .lease = txns[i].lease };
 
 		if (!logged[i])
 			continue;
@@ -594,7 +726,9 @@ static void crash(int node)
 	lives[node]++;
 	if (node == COORDINATOR)
 		coordinator_crashes();
-	post((struct event){ .kind = RESTART, .to = node, .txn = -1 }, 1 + draw(8000));
+	if (!is_lost)
+		post((struct event){ .kind = RESTART, .to = node, .txn = -1 },
+		     1 + draw(is_replicated && draw_percent(20) ? 2 * LEASE_MS : 8000));
 }
 
 static void restart(int node)
@@ -602,9 +736,9 @@ static void restart(int node)
 	is_up[node] = true;
 	if (node == COORDINATOR)
 		coordinator_restarts();
-	else if (node < FIRST_CLIENT)
+	else if (node < CONSENSUS)
 		participant_restarts(node);
-	else
+	else if (node > CONSENSUS)
 		client_rests(node);
 }
 
@@ -636,6 +770,12 @@ static void handle(const struct event *in)
 					     .tag = in->tag });
 		break;
 	case DECIDED: told(in->tag, 0); break;
+	case KEY_COMMIT:
+	case KEY_ABORT:
+	case KEY_RELEASE:
+	case KEY_DELETE: on_key(in); break;
+	case KEY_REPLY:
+	case KEY_TIMEOUT: on_key_reply(in); break;
 	case CLIENT_TIMER: on_client_timer(in); break;
 	case ASK_TIMER: on_ask_timer(in); break;
 	case COORDINATOR_TIMER:
@@ -711,7 +851,8 @@ static void begin_world(uint64_t seed)
 	memset(logged, 0, sizeof logged);
 	memset(clients, 0, sizeof clients);
 	crash_at = crash_whom = -1;
-	is_winding_down = false;
+	is_winding_down = is_lost = false;
+	is_replicated = seed % 2 == 0;
 	for (int i = 0; i < PARTICIPANTS; i++)
 		participants[i] =
 			(struct participant){ .prepared = -1, .balance = START_MONEY };
@@ -729,17 +870,17 @@ static void end_world(void)
 	run_until(sim.now + 2 * DECIDE_KEEP_MS);
 	claim(decide_counts(decide).known == 0);
 	for (int i = 0; i < n_txns; i++)
-		claim(!logged[i]);
+		claim(!logged[i] && !key_is_there(&txns[i]));
 	claim(decide_due_ms(decide) == UINT64_MAX);
 	decide_free(decide);
 }
 
 /* One crash, of each party behind each step, in a world that is quiet otherwise. */
-static void crash_each_at_each_step(void)
+static void crash_each_at_each_step(uint64_t seed)
 {
 	for (int whom = 0; whom < FIRST_CLIENT + 1; whom++)
 		for (int at = 1; at < 200; at++) {
-			begin_world(1);
+			begin_world(seed);
 			(void)snprintf(sim.scene, sizeof sim.scene, "crash of %d at %d", whom,
 				       at);
 			crash_at = at;
@@ -747,6 +888,25 @@ static void crash_each_at_each_step(void)
 			run_until(4 * SECOND);
 			end_world();
 		}
+}
+
+/* It is lost behind each step. Long after its leases have ended, it returns after all. */
+static void lose_the_coordinator_at_each_step(void)
+{
+	for (int at = 1; at < 200; at++) {
+		begin_world(2);
+		(void)snprintf(sim.scene, sizeof sim.scene, "loss at %d", at);
+		crash_at = at;
+		crash_whom = COORDINATOR;
+		is_lost = true;
+		while (is_up[COORDINATOR])
+			run_until(sim.now + 10);
+		run_until(sim.now + DECIDE_TIMEOUT_MS + SECOND);
+		for (int i = 1; i < PARTICIPANTS; i++)
+			claim(participants[i].prepared < 0);
+		run_until(sim.now + 2 * LEASE_MS);
+		end_world();
+	}
 }
 
 static void one_world(uint64_t seed)
@@ -769,13 +929,15 @@ int main(void)
 	sim_each_seed(seed, seeds) one_world(seed);
 	if (getenv("SIM_SEED"))
 		return 0;
-	crash_each_at_each_step();
+	crash_each_at_each_step(1);
+	crash_each_at_each_step(2);
+	lose_the_coordinator_at_each_step();
 	if (getenv("SIM_SEEDS"))
 		printf("%" PRIu64 " committed, %" PRIu64 " refused, %" PRIu64 " never heard, "
 		       "%" PRIu64 " questions in doubt, %" PRIu64 " recovered\n",
 		       n_committed, n_refused, n_unknown, n_in_doubt, n_recovered);
 	/* The dice were good for something. */
 	claim(n_committed > seeds * 10 && n_refused && n_unknown && n_in_doubt &&
-	      n_recovered);
+	      n_recovered && n_outrun && n_too_late);
 	return 0;
 }

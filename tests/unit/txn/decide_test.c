@@ -427,3 +427,84 @@ TEST(different_timeouts_end_in_their_order)
 	ck_assert(is_known(0) && !is_known(1) && is_known(2) && !is_known(3));
 	ck_assert_uint_eq(decide_due_ms(decide), now + 200);
 }
+
+/* ---- With replicated tables ---- */
+
+static int join(unsigned i, const char *database, uint64_t lease)
+{
+	return step((struct decide_event){ .kind = DECIDE_JOIN,
+					   .id = id(i),
+					   .n_participants = 1,
+					   .participants = &database,
+					   .lease = lease });
+}
+
+static void proposed(unsigned i, bool is_commit)
+{
+	ck_assert_int_eq(begin(i, "bank"), 0);
+	ck_assert_int_eq(join(i, "celldb/raft", 7), 0);
+	ck_assert_int_eq(commit(i, "bank"), 0);
+	logged(i, 0);
+	ck_assert_uint_eq(effects.n, 1);
+	ck_assert_int_eq(effects.items[0].kind, DECIDE_PROPOSE);
+	ck_assert_int_eq(abort_by(i, "", true), CELL_FAILED_PRECONDITION);
+	ck_assert_int_eq(step((struct decide_event){ .kind = DECIDE_PROPOSED,
+						     .id = id(i),
+						     .is_commit = is_commit }),
+			 0);
+}
+
+TEST(a_database_joins_once_and_only_while_it_is_pending)
+{
+	struct decide_view view;
+
+	ck_assert_int_eq(join(1, "celldb/raft", 7), CELL_ABORTED);
+	ck_assert_int_eq(begin(1, "bank"), 0);
+	ck_assert_int_eq(join(1, "celldb/raft", 7), 0);
+	ck_assert_int_eq(join(1, "celldb/raft", 8), 0);
+	ck_assert_int_eq(join(1, "celldb/", 8), CELL_INVALID_ARGUMENT);
+	ck_assert(decide_find(decide, id(1), &view));
+	ck_assert_uint_eq(view.n_parts, 3);
+	ck_assert_uint_eq(view.lease, 7);
+	ck_assert_str_eq(view.owner, "bank");
+	ck_assert_uint_eq(decide_counts(decide).pending, 1);
+	ck_assert_int_eq(commit(1, "bank"), 0);
+	ck_assert_int_eq(join(1, "celldb/shard-1", 7), CELL_ABORTED);
+}
+
+TEST(a_lone_node_decides_by_its_log)
+{
+	ck_assert_int_eq(begin(1, "bank"), 0);
+	ck_assert_int_eq(join(1, "celldb/raft", 0), 0);
+	ck_assert_int_eq(commit(1, "bank"), 0);
+	logged(1, 0);
+	ck_assert_uint_eq(count(DECIDE_TELL), 3);
+	ck_assert_uint_eq(effects.n, 3);
+}
+
+TEST(a_commit_that_loses_the_key_is_aborted)
+{
+	proposed(1, false);
+	ck_assert_int_eq(effects.items[0].kind, DECIDE_ANSWER);
+	ck_assert_int_eq(effects.items[0].code, CELL_ABORTED);
+	ck_assert_uint_eq(count(DECIDE_FORGET), 1);
+	ck_assert(!is_known(1));
+}
+
+TEST(the_answer_waits_for_replicas_and_the_key_for_all)
+{
+	proposed(1, true);
+	told(1, "celldb", true, 0);
+	time_passes(5 * DECIDE_ANSWER_MS);
+	ck_assert_uint_eq(effects.n, 0);
+	told(1, "celldb/raft", true, 0);
+	time_passes(DECIDE_KEEP_MS);
+	ck_assert_uint_eq(effects.n, 1);
+	ck_assert_int_eq(effects.items[0].kind, DECIDE_ANSWER);
+	told(1, "postgres", true, 0);
+	ck_assert_uint_eq(effects.n, 1);
+	ck_assert_int_eq(effects.items[0].kind, DECIDE_RELEASE);
+	ck_assert_int_eq(step((struct decide_event){ .kind = DECIDE_RELEASED, .id = id(1) }),
+			 0);
+	ck_assert_uint_eq(count(DECIDE_FORGET), 1);
+}
