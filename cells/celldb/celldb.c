@@ -5,6 +5,7 @@
 #include "raft/replica.h"
 #include "rpc/serve.h"
 #include "shard/shards.h"
+#include "split/fence.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
@@ -89,8 +90,10 @@ static int parts_open(struct celldb *celldb, struct cell_call *call)
 	celldb->directory = directory_new();
 	celldb->replicas = replicas_new(context);
 	celldb->shards = shards_new(context, celldb->replicas);
-	if (!celldb->directory || !celldb->replicas || !celldb->shards)
+	celldb->fences = fences_new(celldb->local);
+	if (!celldb->directory || !celldb->replicas || !celldb->shards || !celldb->fences)
 		return no_memory(cell_error_slot(call), "the database");
+	replicas_on_use(celldb->replicas, fences_bring, celldb->fences);
 	return replicas_get(celldb->replicas, call, REPLICA_RAFT, &celldb->raft);
 }
 
@@ -112,6 +115,7 @@ static void on_doubt_timer(struct ev_loop *, ev_timer *timer, int)
 	struct celldb *celldb = cell_container_of(timer, struct celldb, doubt_timer);
 
 	doubt_ask(celldb->local);
+	replicas_each_led(celldb->replicas, doubt_ask);
 }
 
 static void before_drain(struct cell_call *call, void *userdata)
@@ -161,6 +165,7 @@ void celldb_close(struct celldb *celldb)
 	database_unref(celldb->local);
 	shards_free(celldb->shards);
 	directory_free(celldb->directory);
+	fences_free(celldb->fences);
 	peers_close(celldb->context.peers);
 	free(celldb);
 }

@@ -9,6 +9,7 @@
 
 struct celldb_admin_handlers;
 struct directory;
+struct fences;
 struct replica;
 struct replicas;
 struct shards;
@@ -27,6 +28,7 @@ struct celldb {
 	struct replica *raft;
 	struct shards *shards;
 	struct directory *directory;
+	struct fences *fences;
 	ev_timer doubt_timer;
 	uint64_t started_us; /* by the monotonic clock */
 };

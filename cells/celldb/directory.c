@@ -1,5 +1,6 @@
 #include "directory.h"
 
+#include "split/plan.h"
 #include "storage/reader.h"
 
 #include <cell/cell.h>
@@ -92,7 +93,7 @@ int directory_find(struct celldb *celldb, struct cell_call *call,
 	int r;
 
 	*ret_mode = TABLE_LOCAL;
-	if (!ref)
+	if (!ref || table_is_fence(ref))
 		return 0;
 	if (ref->version &&
 	    (pair[0].version == ref->version || pair[1].version == ref->version)) {

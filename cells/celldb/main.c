@@ -9,6 +9,8 @@
 #include "macros.h"
 #include "raft/replica.h"
 #include "replica.cell.h"
+#include "split.cell.h"
+#include "split/split.h"
 
 #include <cell/cell.h>
 #include <cell/internal/node.h>
@@ -34,6 +36,8 @@ int main(void)
 		err = cell_serve(call, &celldb_admin_service, &celldb_admin_handlers, db);
 	if (!err)
 		err = cell_serve(call, &replica_service, &replicas_handlers, db->replicas);
+	if (!err)
+		err = cell_serve(call, &split_databases_service, &split_handlers, db);
 	if (!err)
 		err = macros_provide(db, call);
 	if (!err) {

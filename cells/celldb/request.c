@@ -5,6 +5,7 @@
 #include <celldb.cell.h>
 #include <replica.cell.h>
 #include <shard.cell.h>
+#include <split.cell.h>
 #include <string.h>
 
 const struct operation operations[OP_END] = {
@@ -22,6 +23,12 @@ const struct operation operations[OP_END] = {
 			 serve_prepare, .is_write = true },
 	[OP_DECIDE] = { "decide", &table_decision_type, &table_decided_type, serve_decide,
 			.is_write = true },
+	[OP_PART] = { "part", &split_part_type, &split_promise_type, serve_part,
+		      .is_write = true },
+	[OP_SETTLE] = { "settle", &table_decision_type, &table_decided_type, serve_decide,
+			.is_write = true },
+	[OP_FENCE] = { "fence", &split_tokens_type, &split_tokens_type, serve_fence,
+		       .is_write = true },
 	[OP_NEXT] = { "next", &table_next_request_type, &table_next_reply_type, serve_next,
 		      .is_write = true },
 	[OP_LIST] = { "list", &celldb_tables_query_type, &celldb_table_list_type,

@@ -19,6 +19,9 @@ enum op {
 	OP_COMMIT,
 	OP_PREPARE,
 	OP_DECIDE,
+	OP_PART,   /* split.Part to split.Promise */
+	OP_SETTLE, /* as OP_DECIDE, whoever asks */
+	OP_FENCE,  /* split.Tokens, to none of them */
 	OP_NEXT,
 	OP_LIST,
 	OP_DESCRIBE,

@@ -1,6 +1,7 @@
 /* The methods of Tables: proto/table.proto says what each promises. */
 #include "celldb.h"
 #include "directory.h"
+#include "split/split.h"
 
 #include <cell/cell.h>
 
@@ -57,18 +58,7 @@ static int watch(struct cell_call *call, void *self, const struct table_watch_re
 	return serve(self, call, OP_WATCH, in->table, in, out);
 }
 
-static int commit(struct cell_call *call, void *self, const struct table_commit_request *in,
-		  struct table_committed *out)
-{
-	return serve(self, call, OP_COMMIT, in->n_tables ? in->tables : NULL, in, out);
-}
-
-static int prepare(struct cell_call *call, void *self, const struct table_prepare_request *in,
-		   struct table_prepared *out)
-{
-	return serve(self, call, OP_PREPARE, NULL, in, out);
-}
-
+/* txn tells the other databases by their names: see proto/split.proto. */
 static int decide(struct cell_call *call, void *self, const struct table_decision *in,
 		  struct table_decided *out)
 {
@@ -86,8 +76,8 @@ const struct table_tables_handlers celldb_tables_handlers = {
 	.get = get,
 	.scan = scan,
 	.count = count,
-	.commit = commit,
-	.prepare = prepare,
+	.commit = split_commit,
+	.prepare = split_prepare,
 	.decide = decide,
 	.next = next,
 	.watch = watch,

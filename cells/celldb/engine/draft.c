@@ -196,8 +196,8 @@ struct draft_row *draft_next_changed(struct draft *draft)
 	return row;
 }
 
-static int lock_add(struct draft *draft, struct cell_store_bytes key, bool is_read,
-		    struct cell_error *err)
+int draft_lock(struct draft *draft, struct cell_store_bytes key, bool is_read,
+	       struct cell_error *err)
 {
 	struct record_lock *lock;
 
@@ -222,5 +222,5 @@ int draft_hold(struct draft *draft, struct cell_store_bytes key, bool to_write,
 				 "%s is locked by %s, which is not decided",
 				 rows_print(table, values, draft->arena),
 				 participant_name(holder, name));
-	return draft->takes_locks ? lock_add(draft, key, !to_write, err) : 0;
+	return draft->takes_locks ? draft_lock(draft, key, !to_write, err) : 0;
 }

@@ -90,3 +90,6 @@ struct draft_row *draft_next_changed(struct draft *draft);
 int draft_hold(struct draft *draft, struct cell_store_bytes key, bool to_write,
 	       const struct catalog_table *table, const struct value *values,
 	       struct cell_error *err);
+/* Lock KEY, whoever else holds it, for when the draft is prepared. */
+int draft_lock(struct draft *draft, struct cell_store_bytes key, bool is_read,
+	       struct cell_error *err);

@@ -418,9 +418,9 @@ static int answered_before(struct engine *engine, const uint8_t *id, uint64_t ve
 	return r;
 }
 
-static int answer_write(struct engine *engine, const struct commit *commit,
-			const struct table_committed *out, struct cell_arena *arena,
-			struct cell_error *err)
+int engine_answer(struct engine *engine, const uint8_t id[static LAYOUT_ID], bool seals,
+		  const struct table_committed *out, struct cell_arena *arena,
+		  struct cell_error *err)
 {
 	struct record_answer answer = { .at_us = (uint64_t)engine->now_us };
 	struct cell_bytes reply = message_encode(arena, &table_committed_type, out);
@@ -431,15 +431,19 @@ static int answer_write(struct engine *engine, const struct commit *commit,
 	if (!reply.at)
 		return no_memory(err, "the database");
 	answer.reply = (struct cell_store_bytes){ reply.at, reply.len };
-	memcpy(answer.id, commit->in->id, LAYOUT_ID);
-	r = reply_keep(commit, engine->seal, answer.id, answer.reply, &answer.reply, arena, err);
+	memcpy(answer.id, id, LAYOUT_ID);
+	r = reply_keep(seals, engine->seal, answer.id, answer.reply, &answer.reply, arena,
+		       err);
 	if (r < 0)
 		return r;
 	bytes = record_answer_encode(&answer, arena);
 	if (!bytes.at)
 		return no_memory(err, "the database");
 	layout_answer(&key, out->version);
-	return cell_store_put(&engine->txn, layout_bytes(&key), bytes, err);
+	r = cell_store_put(&engine->txn, layout_bytes(&key), bytes, err);
+	if (r == 0)
+		answers_add(engine->answers, id, out->version, answer.at_us);
+	return r;
 }
 
 int engine_write(struct engine *engine, struct draft *draft, struct cell_error *err)
@@ -489,8 +493,6 @@ int engine_commit(struct engine *engine, const struct catalog_peer *peer,
 	r = engine_write(engine, &commit.draft, err);
 	out->version = engine->meta.version;
 	if (r == 0)
-		r = answer_write(engine, &commit, out, arena, err);
-	if (r == 0)
-		answers_add(engine->answers, in->id, out->version, (uint64_t)engine->now_us);
+		r = engine_answer(engine, in->id, reply_needs_seal(&commit), out, arena, err);
 	return r;
 }

@@ -24,6 +24,8 @@
 #define BATCH_BYTES (16u * 1024 * 1024)
 /* The loop never writes a larger request itself. */
 #define LONE_BYTES 4096
+/* Asking a coordinator is harmless, and one that lives has told by then. */
+#define PATIENCE_US 900000
 
 struct group {
 	struct engine *engine;
@@ -180,6 +182,10 @@ static void publish(struct group *group, struct job *jobs)
 		(void)snprintf(doubts[i].coordinator, sizeof doubts[i].coordinator, "%s",
 			       at->record.coordinator);
 		doubts[i].at_us = at->record.at_us;
+		doubts[i].lease = engine->options.log ? at->record.lease : 0;
+		doubts[i].patience_us = doubts[i].lease
+						? at->record.timeout_ms * UINT64_C(1000)
+						: PATIENCE_US;
 	}
 	(void)pthread_mutex_lock(&group->writer.lock);
 	free(group->doubts);
@@ -573,13 +579,20 @@ void group_trouble(struct group *group, char out[static 160])
 	(void)pthread_mutex_unlock(&group->writer.lock);
 }
 
-size_t group_doubts(struct group *group, uint64_t before_us, struct group_doubt *ret, size_t max)
+/* The clock of an earlier leader may have been far ahead. */
+static bool is_overdue(const struct group_doubt *doubt, uint64_t now_us)
+{
+	return (now_us > doubt->at_us ? now_us - doubt->at_us : doubt->at_us - now_us) >
+	       doubt->patience_us;
+}
+
+size_t group_doubts(struct group *group, uint64_t now_us, struct group_doubt *ret, size_t max)
 {
 	size_t n = 0;
 
 	(void)pthread_mutex_lock(&group->writer.lock);
 	for (size_t i = 0; i < group->n_doubts && n < max; i++)
-		if (group->doubts[i].at_us < before_us)
+		if (is_overdue(&group->doubts[i], now_us))
 			ret[n++] = group->doubts[i];
 	(void)pthread_mutex_unlock(&group->writer.lock);
 	return n;

@@ -58,6 +58,8 @@ struct group_doubt {
 	uint8_t txn[LAYOUT_ID];
 	char coordinator[64];
 	uint64_t at_us;
+	uint64_t patience_us; /* a coordinator that lives tells within this time */
+	uint64_t lease;       /* of its key in consensus; 0 = ask the coordinator */
 };
 
 /*
@@ -88,5 +90,6 @@ void job_freep(struct job **job);
 void group_stats(struct group *group, struct group_stats *ret);
 /* Why writing fails, as text; "" if it does not. Copied. */
 void group_trouble(struct group *group, char out[static 160]);
-/* At most MAX transactions that were prepared before BEFORE_US. */
-size_t group_doubts(struct group *group, uint64_t before_us, struct group_doubt *ret, size_t max);
+/* At most MAX transactions whose patience has run out at NOW_US. */
+size_t group_doubts(struct group *group, uint64_t now_us, struct group_doubt *ret,
+		    size_t max);

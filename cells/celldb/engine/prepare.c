@@ -37,7 +37,8 @@ static int prepared_write(struct engine *engine, const struct table_prepare_requ
 	record->coordinator = in->coordinator;
 	record->at_us = (uint64_t)engine->now_us;
 	record->reply = (struct cell_store_bytes){ reply.at, reply.len };
-	r = reply_keep(commit, engine->seal, in->txn, record->reply, &record->reply, arena, err);
+	r = reply_keep(reply_needs_seal(commit), engine->seal, in->txn, record->reply,
+		       &record->reply, arena, err);
 	if (r < 0)
 		return r;
 	record->locks = draft->locks.items;
@@ -55,12 +56,15 @@ static int prepared_write(struct engine *engine, const struct table_prepare_requ
 	return cell_store_put(&engine->txn, layout_bytes(&key), bytes, err);
 }
 
-int engine_prepare(struct engine *engine, const struct catalog_peer *peer,
-		   const struct table_prepare_request *in, struct table_prepared *out,
-		   struct cell_arena *arena, struct cell_error *err)
+int engine_promise(struct engine *engine, const struct catalog_peer *peer,
+		   const struct table_prepare_request *in, const struct promise *promise,
+		   struct table_prepared *out, struct cell_arena *arena,
+		   struct cell_error *err)
 {
 	struct draft_moment moment = engine_moment(engine);
-	struct record_prepared record = { 0 };
+	struct record_prepared record = { .id = promise->id,
+					  .lease = promise->lease,
+					  .timeout_ms = promise->timeout_ms };
 	const struct participant *before;
 	struct commit commit;
 	int r;
@@ -75,6 +79,8 @@ int engine_prepare(struct engine *engine, const struct catalog_peer *peer,
 		return prepared_before(engine, before, in->txn, out, arena, err);
 	r = draft_init(&commit.draft, &engine->view, engine->participants, arena, err);
 	commit.draft.takes_locks = true;
+	for (size_t i = 0; r == 0 && i < promise->n_holds; i++)
+		r = draft_lock(&commit.draft, layout_bytes(&promise->holds[i]), true, err);
 	if (r == 0)
 		r = commit_check(&commit, in->commit, peer, engine->meta.log_from, &moment, err);
 	if (r == 0)
@@ -87,12 +93,38 @@ int engine_prepare(struct engine *engine, const struct catalog_peer *peer,
 	return r;
 }
 
+int engine_prepare(struct engine *engine, const struct catalog_peer *peer,
+		   const struct table_prepare_request *in, struct table_prepared *out,
+		   struct cell_arena *arena, struct cell_error *err)
+{
+	return engine_promise(engine, peer, in, &(struct promise){ 0 }, out, arena, err);
+}
+
+/* A part of a split commit keeps its answer as a whole commit does. */
+static int promise_keep(struct engine *engine, const struct participant *participant,
+			const struct table_prepared *prepared, struct cell_arena *arena,
+			struct cell_error *err)
+{
+	const struct table_committed committed = { .version = engine->meta.version,
+						   .n_rows = prepared->n_rows,
+						   .rows = prepared->rows };
+	int r = engine_answer(engine, participant->record.id,
+			      reply_is_sealed(participant->record.reply), &committed, arena,
+			      err);
+
+	/* The rows are written, and it is still prepared: the whole transaction has to go. */
+	if (r < 0 && !engine_is_broken(engine))
+		engine->txn.failed = r;
+	return r;
+}
+
 int engine_decide(struct engine *engine, const struct catalog_peer *peer,
 		  const struct table_decision *in, struct table_decided *out,
 		  struct cell_arena *arena, struct cell_error *err)
 {
 	const struct participant *participant =
 		in->n_txn == LAYOUT_ID ? participants_find(engine->participants, in->txn) : NULL;
+	struct table_prepared prepared = { 0 };
 	struct layout_key key;
 	struct draft draft;
 	int r = 0;
@@ -108,10 +140,15 @@ int engine_decide(struct engine *engine, const struct catalog_peer *peer,
 				 participant->record.coordinator, peer->cell);
 	if (in->commit) {
 		r = draft_init(&draft, &engine->view, engine->participants, arena, err);
+		if (r == 0 && participant->record.id)
+			r = prepared_before(engine, participant, in->txn, &prepared, arena,
+					    err);
 		if (r == 0)
 			r = apply_prepared(&draft, &participant->record, err);
 		if (r == 0)
 			r = engine_write(engine, &draft, err);
+		if (r == 0 && participant->record.id)
+			r = promise_keep(engine, participant, &prepared, arena, err);
 		if (r < 0)
 			return r;
 		out->version = engine->meta.version;

@@ -18,7 +18,7 @@ static struct seal_place place_of(const uint8_t *id)
 	return (struct seal_place){ .store = "", .table = "", .key = id, .key_len = LAYOUT_ID };
 }
 
-static bool has_encrypted(const struct commit *commit)
+bool reply_needs_seal(const struct commit *commit)
 {
 	for (size_t i = 0; commit->in->want_rows && i < commit->in->n_writes; i++)
 		if (commit->rows[i]->table->has_sealed)
@@ -26,9 +26,14 @@ static bool has_encrypted(const struct commit *commit)
 	return false;
 }
 
-int reply_keep(const struct commit *commit, const struct seal *seal,
-	       const uint8_t id[static LAYOUT_ID], struct cell_store_bytes reply,
-	       struct cell_store_bytes *ret, struct cell_arena *arena, struct cell_error *err)
+bool reply_is_sealed(struct cell_store_bytes kept)
+{
+	return kept.len && *(const uint8_t *)kept.at == SEALED;
+}
+
+int reply_keep(bool seals, const struct seal *seal, const uint8_t id[static LAYOUT_ID],
+	       struct cell_store_bytes reply, struct cell_store_bytes *ret,
+	       struct cell_arena *arena, struct cell_error *err)
 {
 	const struct value value = { .kind = VALUE_BYTES, .bytes = reply.at, .len = reply.len };
 	struct seal_place place = place_of(id);
@@ -37,7 +42,7 @@ int reply_keep(const struct commit *commit, const struct seal *seal,
 	int r;
 
 	*ret = reply;
-	if (!has_encrypted(commit))
+	if (!seals)
 		return 0;
 	r = seal_value(seal, &place, &column, &value, &sealed, arena, err);
 	if (r < 0)
@@ -61,7 +66,7 @@ int reply_take(const struct seal *seal, const uint8_t id[static LAYOUT_ID],
 	int r;
 
 	*ret = kept;
-	if (kept.len == 0 || bytes[0] != SEALED)
+	if (!reply_is_sealed(kept))
 		return 0;
 	sealed = (struct value){ .kind = VALUE_BYTES, .bytes = bytes + 1, .len = kept.len - 1 };
 	r = unseal_value(seal, &place, &column, &sealed, &value, arena, err);

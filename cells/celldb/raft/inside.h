@@ -19,6 +19,8 @@
 struct replicas {
 	struct context *context;
 	struct list all;
+	replica_use_fn *on_use;
+	void *on_use_self;
 	bool is_stopped;
 };
 

@@ -165,6 +165,24 @@ struct replicas *replicas_new(struct context *context)
 	return all;
 }
 
+void replicas_on_use(struct replicas *all, replica_use_fn *fn, void *self)
+{
+	all->on_use = fn;
+	all->on_use_self = self;
+}
+
+void replicas_each_led(struct replicas *all, void (*fn)(struct database *db))
+{
+	struct replica *replica;
+
+	list_walk(replica, &all->all, struct replica, link) {
+		struct database *db = replica_leads(replica) ? replica->copy : replica->alone;
+
+		if (db)
+			fn(db);
+	}
+}
+
 void replicas_start(struct replicas *all)
 {
 	struct cell_call *call = all->context->call;

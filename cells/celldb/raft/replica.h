@@ -28,6 +28,14 @@ void replicas_stop(struct replicas *all);
 /* After it is closed. NULL is fine. */
 void replicas_free(struct replicas *all);
 
+/* Runs before each replica_serve(), which returns its error. It may wait. */
+typedef int replica_use_fn(void *self, struct cell_call *call, struct replica *replica,
+			   const char *name, const struct request *request);
+void replicas_on_use(struct replicas *all, replica_use_fn *fn, void *self);
+
+/* Call FN, which must not wait, with each database that this node leads or has alone. */
+void replicas_each_led(struct replicas *all, void (*fn)(struct database *db));
+
 /*
  * The replica NAME, "raft" or "shard-N". It lives as long as ALL. This opens and creates
  * nothing, and does not wait. CELL_INVALID_ARGUMENT for another name.

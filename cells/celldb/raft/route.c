@@ -244,8 +244,11 @@ static int alone_serve(struct replica *replica, struct cell_call *call,
 int replica_serve(struct replica *replica, struct cell_call *call,
 		  const struct request *request)
 {
-	int r = replica->is_following ? 0 : peers_cluster(replica->context->peers, call);
+	struct replicas *all = replica->all;
+	int r = all->on_use(all->on_use_self, call, replica, replica->name, request);
 
+	if (r == 0 && !replica->is_following)
+		r = peers_cluster(replica->context->peers, call);
 	if (r == PEERS_ALONE)
 		return alone_serve(replica, call, request);
 	if (r < 0)

@@ -1,10 +1,12 @@
-/* Tables.Commit, Prepare, Decide and Next: jobs for the writing thread. */
+/* Commits, their parts, decisions and serial numbers: jobs for the writing thread. */
+#include "../engine/part.h"
 #include "../storage/numbers.h"
 #include "sequence_cache.h"
 #include "serve.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 
 /* Numbers that are taken from the store at once, so that one insert in so many waits for it. */
@@ -93,17 +95,58 @@ static int run_decide(struct engine *engine, struct job *job)
 	return engine_decide(engine, &job->peer, job->in, job->out, &job->arena, &job->err);
 }
 
+static int run_settle(struct engine *engine, struct job *job)
+{
+	return engine_decide(engine, NULL, job->in, job->out, &job->arena, &job->err);
+}
+
 int serve_decide(struct database *db, struct cell_call *call, const struct request *request)
 {
 	struct table_decided *out = request->out;
 	cell_cleanup(job_freep) struct job *job = NULL;
-	int r = serve_job(&job, call, run_decide, request, sizeof *out);
+	int r = serve_job(&job, call, request->op == OP_SETTLE ? run_settle : run_decide,
+			  request, sizeof *out);
 
 	if (r == 0)
 		r = job_wait(&job, db->group, call);
 	if (r == 0)
 		*out = *(const struct table_decided *)job->out;
 	return r;
+}
+
+static int run_part(struct engine *engine, struct job *job)
+{
+	return engine_part(engine, &job->peer, job->in, job->out, &job->arena, &job->err);
+}
+
+int serve_part(struct database *db, struct cell_call *call, const struct request *request)
+{
+	cell_cleanup(job_freep) struct job *job = NULL;
+	struct cell_bytes copy;
+	int r = serve_job(&job, call, run_part, request, sizeof(struct split_promise));
+
+	if (r == 0)
+		r = job_wait(&job, db->group, call);
+	if (r < 0)
+		return r;
+	copy = message_encode(cell_arena(call), &split_promise_type, job->out);
+	if (!copy.at)
+		return no_memory(cell_error_slot(call), "an answer");
+	return split_promise_type.decode(request->out, copy.at, copy.len, 0, cell_arena(call),
+					 cell_error_slot(call));
+}
+
+static int run_fence(struct engine *engine, struct job *job)
+{
+	return engine_fence(engine, job->in, &job->err);
+}
+
+int serve_fence(struct database *db, struct cell_call *call, const struct request *request)
+{
+	cell_cleanup(job_freep) struct job *job = NULL;
+	int r = serve_job(&job, call, run_fence, request, sizeof(struct split_tokens));
+
+	return r < 0 ? r : job_wait(&job, db->group, call);
 }
 
 /* ---- numbers ------------------------------------------------------------------------------ */

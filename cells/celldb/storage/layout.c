@@ -1,5 +1,6 @@
 #include "layout.h"
 
+#include <sodium.h>
 #include <string.h>
 
 static void begin(struct layout_key *key, char kind)
@@ -155,6 +156,19 @@ void layout_cut(struct layout_key *key, uint32_t table, uint64_t point)
 {
 	layout_cuts(key, table);
 	put(key, point, 8);
+}
+
+/* Both names together may be longer than a key. */
+void layout_fence(struct layout_key *key, const char *store, const char *lock)
+{
+	crypto_generichash_state state;
+
+	begin(key, 'F');
+	(void)crypto_generichash_init(&state, NULL, 0, LAYOUT_DIGEST);
+	(void)crypto_generichash_update(&state, (const uint8_t *)store, strlen(store) + 1);
+	(void)crypto_generichash_update(&state, (const uint8_t *)lock, strlen(lock));
+	(void)crypto_generichash_final(&state, key->bytes + key->len, LAYOUT_DIGEST);
+	key->len += LAYOUT_DIGEST;
 }
 
 bool layout_append(struct layout_key *key, const void *bytes, size_t len)

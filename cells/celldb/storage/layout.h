@@ -13,6 +13,7 @@
  *	L version n                  a change: the nth of that commit
  *	A version                    what a commit was answered, to answer it again
  *	P txn                        a transaction that is prepared
+ *	F hash                       the newest token of a lock: split/fence.h
  *	Z S                          a shard's State of proto/shard.proto
  *	Z H STORE                    a migration of all shards holds that store
  *	Z W table point              a cut: shard/cuts.h
@@ -55,6 +56,7 @@ void layout_change(struct layout_key *key, uint64_t version, uint32_t n);
 void layout_answer(struct layout_key *key, uint64_t version);
 void layout_prepared(struct layout_key *key, const uint8_t txn[static LAYOUT_ID]);
 void layout_all_prepared(struct layout_key *key);
+void layout_fence(struct layout_key *key, const char *store, const char *lock);
 void layout_shard(struct layout_key *key);
 void layout_holds(struct layout_key *key);
 void layout_hold(struct layout_key *key, const char *store);

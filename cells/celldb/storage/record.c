@@ -272,6 +272,8 @@ struct cell_store_bytes record_prepared_encode(const struct record_prepared *pre
 		size += 1 + part_size(prepared->locks[i].key);
 	for (size_t i = 0; i < prepared->n_ranges; i++)
 		size += 6 + part_size(prepared->ranges[i].low) + part_size(prepared->ranges[i].high);
+	if (prepared->id)
+		size += LAYOUT_ID + 12;
 	writer = writer_of(arena, size);
 	part_put(&writer, coordinator);
 	cell_write_u64(&writer, prepared->at_us);
@@ -290,6 +292,11 @@ struct cell_store_bytes record_prepared_encode(const struct record_prepared *pre
 		cell_write_u16(&writer, prepared->ranges[i].index);
 		part_put(&writer, prepared->ranges[i].low);
 		part_put(&writer, prepared->ranges[i].high);
+	}
+	if (prepared->id) {
+		cell_write_bytes(&writer, prepared->id, LAYOUT_ID);
+		cell_write_u64(&writer, prepared->lease);
+		cell_write_u32(&writer, prepared->timeout_ms);
 	}
 	return written(&writer, size);
 }
@@ -333,6 +340,11 @@ int record_prepared_decode(struct record_prepared *ret, struct cell_store_bytes 
 		prepared.ranges[i].index = cell_read_u16(&reader);
 		prepared.ranges[i].low = part_get(&reader);
 		prepared.ranges[i].high = part_get(&reader);
+	}
+	if (!cell_reader_is_done(&reader)) {
+		prepared.id = cell_read_bytes(&reader, LAYOUT_ID);
+		prepared.lease = cell_read_u64(&reader);
+		prepared.timeout_ms = cell_read_u32(&reader);
 	}
 	if (!text.at || !cell_reader_is_done(&reader))
 		return damaged(err, "record of a prepared transaction");

@@ -95,6 +95,10 @@ struct record_prepared {
 	struct record_change *changes;
 	struct record_lock *locks;
 	struct record_range *ranges;
+	/* Of a part of a split commit alone. */
+	const uint8_t *id;   /* the commit's, LAYOUT_ID bytes; else NULL */
+	uint64_t lease;      /* of its key in consensus; 0 = there is none */
+	uint32_t timeout_ms; /* its coordinator decides within this time */
 };
 
 struct cell_store_bytes record_prepared_encode(const struct record_prepared *prepared,

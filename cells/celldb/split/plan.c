@@ -1,0 +1,299 @@
+#include "plan.h"
+
+#include <cell/cell.h>
+#include <cell/internal/array.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/text.h>
+
+/* A piece while it grows. */
+struct growing {
+	struct piece piece;
+	uint32_t *numbers; /* for each table of the whole: its number here, plus 1; or 0 */
+	struct table_table_ref *tables;
+	struct table_row_read *reads;
+	struct table_range_read *ranges;
+	struct table_write *writes;
+};
+
+struct planner {
+	const struct table_commit_request *in;
+	const struct plan_table *tables;
+	uint32_t n_shards;
+	struct cell_arena *arena;
+	struct cell_error *err;
+	struct plan plan;
+	struct growing *at[PLACE_END];
+};
+
+static int out_of_memory(struct planner *planner)
+{
+	return no_memory(planner->err, "the parts of a commit");
+}
+
+/* The piece of PLACE. *TABLE becomes its number there. NULL without memory. */
+static struct growing *piece_with(struct planner *planner, uint32_t place, uint32_t *table)
+{
+	struct growing *it = planner->at[place];
+	struct table_table_ref *ref;
+
+	if (!it) {
+		it = planner->at[place] = cell_arena_calloc(planner->arena, 1, sizeof *it);
+		if (!it)
+			return NULL;
+		it->numbers = cell_arena_calloc(planner->arena, planner->in->n_tables,
+						sizeof *it->numbers);
+	}
+	if (!it->numbers)
+		return NULL;
+	if (!it->numbers[*table]) {
+		ref = array_push(planner->arena, it->tables, it->piece.commit.n_tables);
+		if (!ref)
+			return NULL;
+		*ref = planner->in->tables[*table];
+		it->numbers[*table] = (uint32_t)it->piece.commit.n_tables;
+	}
+	*table = it->numbers[*table] - 1;
+	return it;
+}
+
+/* The place of TABLE; that of its first shard if it is sharded. */
+static int table_place(struct planner *planner, uint32_t table, uint32_t *ret)
+{
+	static const uint32_t places[] = { [TABLE_LOCAL] = PLACE_LOCAL,
+					   [TABLE_RAFT] = PLACE_RAFT,
+					   [TABLE_GOSSIP] = PLACE_GOSSIP,
+					   [TABLE_SHARDED] = PLACE_SHARDS };
+
+	if (table >= planner->in->n_tables)
+		return cell_fail(planner->err, CELL_INVALID_ARGUMENT,
+				 "table %u of a commit with %zu", table,
+				 planner->in->n_tables);
+	*ret = places[planner->tables[table].mode];
+	return 0;
+}
+
+/* The piece for the row or key BYTES of *TABLE, as piece_with(). */
+static int row_piece(struct planner *planner, uint32_t *table, const uint8_t *bytes,
+		     size_t len, struct growing **ret)
+{
+	uint32_t place = 0, shard = 0;
+	int r = table_place(planner, *table, &place);
+
+	if (r == 0 && place == PLACE_SHARDS)
+		r = shard_of_row(planner->tables[*table].schema, bytes, len,
+				 planner->n_shards, &shard, planner->arena, planner->err);
+	if (r < 0)
+		return r;
+	*ret = piece_with(planner, place + shard, table);
+	return *ret ? 0 : out_of_memory(planner);
+}
+
+static int read_add(struct planner *planner, struct table_row_read read)
+{
+	struct table_row_read *added;
+	struct growing *it = NULL;
+	int r = row_piece(planner, &read.table, read.key, read.n_key, &it);
+
+	if (r < 0)
+		return r;
+	added = array_push(planner->arena, it->reads, it->piece.commit.n_reads);
+	if (!added)
+		return out_of_memory(planner);
+	*added = read;
+	return 0;
+}
+
+static int range_add_to(struct planner *planner, uint32_t place,
+			struct table_range_read range)
+{
+	struct growing *it = piece_with(planner, place, &range.table);
+	struct table_range_read *added =
+		it ? array_push(planner->arena, it->ranges, it->piece.commit.n_ranges) : NULL;
+
+	if (!added)
+		return out_of_memory(planner);
+	*added = range;
+	return 0;
+}
+
+static int range_add(struct planner *planner, const struct table_range_read *range)
+{
+	uint32_t place = 0, where = 0;
+	int r = table_place(planner, range->table, &place);
+
+	if (r < 0 || place != PLACE_SHARDS)
+		return r < 0 ? r : range_add_to(planner, place, *range);
+	if (!range->scan)
+		return cell_fail(planner->err, CELL_INVALID_ARGUMENT,
+				 "a range lacks its scan");
+	r = shard_of_range(planner->tables[range->table].schema, range->scan,
+			   planner->n_shards, &where, planner->arena, planner->err);
+	for (uint32_t shard = 0; r == 0 && shard < planner->n_shards; shard++) {
+		struct table_range_read part;
+
+		if (where != SHARD_ALL && where != shard)
+			continue;
+		r = shard_range_read(range, where, shard, planner->n_shards, &part,
+				     planner->err);
+		if (r == 0)
+			r = range_add_to(planner, PLACE_SHARDS + shard, part);
+	}
+	return r;
+}
+
+static int write_add(struct planner *planner, size_t i)
+{
+	struct table_write write = planner->in->writes[i], *added;
+	struct growing *it = NULL;
+	size_t *origin;
+	int r = row_piece(planner, &write.table, write.row, write.n_row, &it);
+
+	if (r < 0)
+		return r;
+	added = array_push(planner->arena, it->writes, it->piece.commit.n_writes);
+	origin = array_push(planner->arena, it->piece.origins, it->piece.n_origins);
+	if (!added || !origin)
+		return out_of_memory(planner);
+	*added = write;
+	*origin = i;
+	return 0;
+}
+
+/* A holder has claimed its row, so the row is there. */
+static bool is_fence(const struct table_commit_request *in, const struct table_row_read *read)
+{
+	return read->version && read->table < in->n_tables &&
+	       table_is_fence(&in->tables[read->table]);
+}
+
+static int fence_add(struct planner *planner, const struct table_row_read *read)
+{
+	struct table_row_read *added =
+		array_push(planner->arena, planner->plan.fences, planner->plan.n_fences);
+
+	if (!added)
+		return out_of_memory(planner);
+	*added = *read;
+	return 0;
+}
+
+/* A commit without reads and writes asks whether its tables are provisioned. */
+static int tables_add(struct planner *planner)
+{
+	for (uint32_t i = 0; i < planner->in->n_tables; i++) {
+		uint32_t place = 0, table = i;
+
+		(void)table_place(planner, i, &place);
+		if (!piece_with(planner, place, &table))
+			return out_of_memory(planner);
+	}
+	return 0;
+}
+
+static int all_add(struct planner *planner)
+{
+	const struct table_commit_request *in = planner->in;
+	struct plan *plan = &planner->plan;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < in->n_reads; i++)
+		r = is_fence(in, &in->reads[i]) ? fence_add(planner, &in->reads[i])
+						: read_add(planner, in->reads[i]);
+	for (size_t i = 0; r == 0 && i < in->n_ranges; i++)
+		r = range_add(planner, &in->ranges[i]);
+	for (size_t i = 0; r == 0 && i < in->n_writes; i++)
+		r = write_add(planner, i);
+	if (r == 0 && in->n_reads == plan->n_fences && !in->n_ranges && !in->n_writes)
+		r = tables_add(planner);
+	/* The local database does not take part for the fences alone. */
+	for (size_t i = 0; r == 0 && planner->at[PLACE_LOCAL] && i < plan->n_fences; i++)
+		r = read_add(planner, plan->fences[i]);
+	return r;
+}
+
+static struct piece piece_of(const struct planner *planner, uint32_t place)
+{
+	const struct growing *it = planner->at[place];
+	struct piece piece = it->piece;
+
+	piece.place = place;
+	piece.commit.n_id = planner->in->n_id;
+	piece.commit.id = planner->in->id;
+	piece.commit.tables = it->tables;
+	piece.commit.reads = it->reads;
+	piece.commit.ranges = it->ranges;
+	piece.commit.writes = it->writes;
+	piece.commit.want_rows = planner->in->want_rows;
+	return piece;
+}
+
+static const char *first_written(const struct piece *piece)
+{
+	return piece->commit.tables[piece->commit.writes[0].table].name;
+}
+
+int plan_refuse_gossip(const struct piece *piece, const char *other, struct cell_error *err)
+{
+	return cell_fail(err, CELL_FAILED_PRECONDITION,
+			 "one transaction cannot write the gossip table %s together with %s; "
+			 "use two transactions",
+			 first_written(piece), other);
+}
+
+static int gossip_check(struct plan *plan, struct cell_error *err)
+{
+	const struct piece *last = &plan->pieces[plan->n_pieces - 1], *it = plan->pieces;
+
+	while (it < last && !it->commit.n_writes)
+		it++;
+	if (last->place != PLACE_GOSSIP || it == last)
+		return 0;
+	if (last->commit.n_writes)
+		return plan_refuse_gossip(last, first_written(it), err);
+	plan->n_pieces--;
+	return 0;
+}
+
+int plan_make(struct plan *ret, const struct table_commit_request *in,
+	      const struct plan_table *tables, uint32_t n_shards, struct cell_arena *arena,
+	      struct cell_error *err)
+{
+	struct planner planner = { in, tables, n_shards, arena, .err = err };
+	struct plan *plan = &planner.plan;
+	int r = in->n_tables
+			? all_add(&planner)
+			: cell_fail(err, CELL_INVALID_ARGUMENT, "a commit has no tables");
+
+	for (uint32_t place = 0; r == 0 && place < PLACE_END; place++) {
+		struct piece *piece;
+
+		if (!planner.at[place])
+			continue;
+		piece = array_push(arena, plan->pieces, plan->n_pieces);
+		if (!piece)
+			return out_of_memory(&planner);
+		*piece = piece_of(&planner, place);
+	}
+	if (r == 0)
+		r = gossip_check(plan, err);
+	if (r == 0)
+		*ret = *plan;
+	return r;
+}
+
+const char *place_name(uint32_t place, char out[static SHARD_NAME_SIZE])
+{
+	if (place == PLACE_RAFT || place == PLACE_LOCAL)
+		return place == PLACE_RAFT ? "raft" : "";
+	return shard_name(place - PLACE_SHARDS, out);
+}
+
+uint32_t place_by_name(const char *name)
+{
+	const char *number = text_after(name, "shard-");
+	unsigned long shard = number ? strtoul(number, NULL, 10) : SHARDS_MAX;
+
+	if (shard < SHARDS_MAX)
+		return PLACE_SHARDS + (uint32_t)shard;
+	return strcmp(name, "raft") == 0 ? PLACE_RAFT : PLACE_END;
+}

@@ -1,0 +1,138 @@
+#include "split.h"
+
+#include "parts.h"
+
+#include "../directory.h"
+#include "../shard/shards.h"
+#include "../storage/layout.h"
+
+#include <cell/cell.h>
+#include <cell/internal/memory.h>
+#include <string.h>
+
+/* The mode of all tables of IN, if one database has them all. Else TABLE_SHARDED. */
+static int common_mode(struct celldb *celldb, struct cell_call *call,
+		       const struct table_commit_request *in, enum table_mode *ret)
+{
+	*ret = TABLE_LOCAL;
+	for (size_t i = 0; in && i < in->n_tables && *ret != TABLE_SHARDED; i++) {
+		enum table_mode mode;
+		int r = directory_find(celldb, call, &in->tables[i], &mode);
+
+		if (r < 0)
+			return r;
+		*ret = i == 0 || mode == *ret ? mode : TABLE_SHARDED;
+	}
+	return 0;
+}
+
+static int table_find(struct parts *parts, const struct table_table_ref *ref,
+		      struct plan_table *ret, uint32_t *ret_n_shards)
+{
+	struct celldb *celldb = parts->celldb;
+	int r = directory_find(celldb, parts->call, ref, &ret->mode);
+
+	if (r < 0 || ret->mode != TABLE_SHARDED)
+		return r;
+	r = shards_schema(celldb->shards, parts->call, &parts->peer, ref, &ret->schema);
+	return r < 0 ? r : shards_count(celldb->shards, parts->call, ret_n_shards);
+}
+
+static int parts_init(struct parts *parts, struct celldb *celldb, struct cell_call *call,
+		      const struct table_commit_request *in)
+{
+	struct cell_arena *arena = cell_arena(call);
+	struct plan_table *tables = cell_arena_calloc(arena, in->n_tables, sizeof *tables);
+	uint32_t n_shards = 0;
+	int r = tables ? 0 : no_memory(cell_error_slot(call), "a commit");
+
+	*parts = (struct parts){ celldb, call, request_peer(call), .whole = in };
+	if (in->n_id != LAYOUT_ID)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "a commit's id has %zu bytes, not %d", in->n_id,
+				   LAYOUT_ID);
+	for (size_t i = 0; r == 0 && i < in->n_tables; i++)
+		r = table_find(parts, &in->tables[i], &tables[i], &n_shards);
+	if (r == 0)
+		r = plan_make(&parts->plan, in, tables, n_shards, arena,
+			      cell_error_slot(call));
+	if (r == 0)
+		r = fences_read(celldb->fences, call, &parts->peer, in, &parts->plan,
+				&parts->tokens);
+	if (r < 0)
+		return r;
+	parts->promises =
+		cell_arena_calloc(arena, parts->plan.n_pieces, sizeof *parts->promises);
+	return parts->promises ? 0 : no_memory(cell_error_slot(call), "a commit");
+}
+
+int split_commit(struct cell_call *call, void *self, const struct table_commit_request *in,
+		 struct table_committed *out)
+{
+	const struct request request = { OP_COMMIT, request_peer(call), .in = in,
+					 .out = out };
+	struct celldb *celldb = self;
+	enum table_mode mode;
+	struct parts parts;
+	int r = common_mode(celldb, call, in, &mode);
+
+	if (r == 0 && mode == TABLE_LOCAL)
+		r = fences_note(celldb->fences, call, in);
+	if (r < 0 || mode != TABLE_SHARDED)
+		return r < 0 ? r : celldb_serve(celldb, mode, call, &request);
+	r = parts_init(&parts, celldb, call, in);
+	return r < 0 ? r : parts_commit(&parts, out);
+}
+
+int split_prepare(struct cell_call *call, void *self, const struct table_prepare_request *in,
+		  struct table_prepared *out)
+{
+	struct table_prepare_request local = *in;
+	const struct request request = { OP_PREPARE, request_peer(call), .in = &local,
+					 .out = out };
+	struct celldb *celldb = self;
+	const struct piece *last;
+	enum table_mode mode;
+	struct parts parts;
+	int r = common_mode(celldb, call, in->commit, &mode);
+
+	if (r < 0 || mode == TABLE_LOCAL)
+		return r < 0 ? r : database_serve(celldb->local, call, &request);
+	r = parts_init(&parts, celldb, call, in->commit);
+	if (r < 0)
+		return r;
+	last = &parts.plan.pieces[parts.plan.n_pieces - 1];
+	if (last->place == PLACE_GOSSIP && last->commit.n_writes)
+		return plan_refuse_gossip(last, "the tables of another cell",
+					  cell_error_slot(call));
+	if (last->place == PLACE_GOSSIP && --parts.plan.n_pieces == 0)
+		return 0;
+	if (parts.plan.pieces->place == PLACE_LOCAL) {
+		local.commit = &parts.plan.pieces->commit;
+		return database_serve(celldb->local, call, &request);
+	}
+	if (in->n_txn != LAYOUT_ID || strcmp(in->coordinator, "txn") != 0)
+		return cell_refuse(
+			call, CELL_INVALID_ARGUMENT,
+			"replicated tables need a transaction of the coordinator 'txn'");
+	return parts_prepare(&parts, in->txn, out);
+}
+
+static int decide(struct cell_call *call, void *self, const struct split_decision *in,
+		  struct table_decided *out)
+{
+	const struct table_decision decision = { in->n_txn, in->txn, in->commit };
+	uint32_t place = place_by_name(in->database);
+
+	if (strcmp(cell_call_peer(call)->cell, "txn") != 0)
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "only txn decides transactions");
+	if (place == PLACE_END)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "there is no database '%.40s'", in->database);
+	return place_serve(self, place, call,
+			   &(struct request){ OP_SETTLE, REQUEST_OWNER, .in = &decision,
+					      .out = out });
+}
+
+const struct split_databases_handlers split_handlers = { .decide = decide };
