@@ -4,6 +4,7 @@
 #include "client.h"
 #include "../base/clock.h"
 #include "connection.h"
+#include "server.h"
 
 #include <cell/cell.h>
 #include <cell/defaults.h>
@@ -51,6 +52,20 @@ bool cell_frames_wait(const struct cell_call *call)
 			return true;
 	}
 	return poll(&cold, 1, 0) != 0;
+}
+
+uint64_t cell_caller_has_read(const struct cell_call *call, uint64_t *ret_sent)
+{
+	const struct connection *conn =
+		call->root->is_served
+			? cell_container_of(call->root, struct served, root)->conn
+			: NULL;
+
+	*ret_sent = 0;
+	if (!conn || conn->is_broken || conn->carrier.kind != CARRIER_RING)
+		return 0;
+	*ret_sent = conn->carrier.ring.tx_published;
+	return ring_peer_head(&conn->carrier.ring);
 }
 
 void cell_on_resolve(struct cell_call *call, cell_resolve_fn *fn, void *userdata)

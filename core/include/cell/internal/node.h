@@ -43,6 +43,12 @@ uint64_t cell_frames_read(const struct cell_call *call);
 bool cell_frames_wait(const struct cell_call *call);
 
 /*
+ * How many bytes of its connection the caller of the handler CALL has read; *ret_sent, how
+ * many it was sent. A caller that is stopped reads nothing. Both are 0 if it uses no ring.
+ */
+uint64_t cell_caller_has_read(const struct cell_call *call, uint64_t *ret_sent);
+
+/*
  * As cell_invoke_wait(), but it never waits and never repeats the call: for a caller that
  * chooses the next server itself. A call without an answer is cancelled: CELL_UNAVAILABLE.
  * So is one whose connection broke, whatever status a gateway gave for that.
