@@ -4,7 +4,9 @@
 
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/node.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define NAME_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/"
 /* A log that has so many entries, and that nobody follows here, is a trouble. */
@@ -16,7 +18,14 @@
 
 static uint64_t log_durable(void *self)
 {
-	return ((struct named_log *)self)->released;
+	const struct named_log *log = self;
+
+	return log->is_held ? log->released : UINT64_MAX;
+}
+
+static enum consensus_owner log_attend(void *self, uint64_t *ret_index)
+{
+	return attendance_state(&((struct named_log *)self)->attendance, ret_index);
 }
 
 /* The snapshot has no data: it only says how far the owner there must get. */
@@ -36,21 +45,35 @@ static int log_install(void *self, struct cell_call *call, uint64_t index,
 	log->n_installs++;
 	log->needed = index;
 	condition_wake(group_news(log->group));
-	while (!err && log->released < index && !log->is_dropped)
+	while (!err && log->released < index && !log->is_dropped && log->is_held)
 		err = condition_wait(group_news(log->group), call);
 	if (--log->n_installs == 0)
 		log->needed = 0;
+	if (!err && !log->is_held)
+		return cell_refuse(call, CELL_ABORTED, "the snapshot is not needed now");
 	return err;
 }
 
 static int log_open(struct catalog *catalog, struct named_log *log, struct cell_error *err)
 {
-	const struct group_owner owner = {
-		.self = log, .durable = log_durable, .ship = log_ship, .install = log_install
-	};
+	const struct group_owner owner = { .self = log,
+					   .durable = log_durable,
+					   .attend = log_attend,
+					   .ship = log_ship,
+					   .install = log_install };
 
 	return group_open(catalog->groups, log->number, log->listing.members, &owner,
 			  &log->group, err);
+}
+
+/* The owner of a former holder deletes its state. */
+static void log_place(const struct catalog *catalog, struct named_log *log)
+{
+	log->must_place = false;
+	log->is_held = catalog_holds(log, catalog->member);
+	if (!log->is_held)
+		log->released = log->has_followed = 0;
+	group_place(log->group, catalog_is_placed(&log->placement), log->is_held);
 }
 
 /* ---- the catalog's entries ---- */
@@ -79,18 +102,49 @@ struct named_log *catalog_find_name(const struct catalog *catalog, const char *o
 	return NULL;
 }
 
-static struct consensus_members holders_of(const struct catalog *catalog,
-					   const struct named_log *)
+bool catalog_is_placed(const struct consensus_placement *placement)
 {
-	return group_status(groups_find(catalog->groups, GROUP_STORE)).members;
+	return placement->copies || placement->n_regions;
+}
+
+static bool is_among(uint64_t member, const uint64_t *members, size_t n)
+{
+	while (n && members[n - 1] != member)
+		n--;
+	return n;
+}
+
+bool catalog_holds(const struct named_log *log, uint64_t member)
+{
+	return !catalog_is_placed(&log->placement) ||
+	       is_among(member, log->placement.holders, log->placement.n_holders);
+}
+
+bool catalog_wants(const struct named_log *log, uint64_t member)
+{
+	return !catalog_is_placed(&log->placement) ||
+	       is_among(member, log->placement.wanted, log->placement.n_wanted);
+}
+
+struct roster catalog_members(const struct catalog *catalog, const struct named_log *log,
+			      catalog_test_fn *test)
+{
+	struct consensus_members all =
+		group_status(groups_find(catalog->groups, GROUP_STORE)).members;
+	struct roster roster = { 0 };
+
+	for (size_t i = 0; i < all.n_members; i++)
+		if (test(log, all.members[i].id))
+			(void)roster_put(&roster, &all.members[i]);
+	return roster;
 }
 
 uint64_t catalog_hash_holders(const struct catalog *catalog, const struct named_log *log)
 {
-	struct consensus_members holders = holders_of(catalog, log);
+	struct roster holders = catalog_members(catalog, log, catalog_holds);
 	uint64_t hash = 0;
 
-	for (size_t i = 0; i < holders.n_members; i++)
+	for (size_t i = 0; i < holders.n; i++)
 		hash = hash_text(hash, holders.members[i].node);
 	return hash | 1;
 }
@@ -98,19 +152,32 @@ uint64_t catalog_hash_holders(const struct catalog *catalog, const struct named_
 int catalog_list_nodes(const struct catalog *catalog, const struct named_log *log,
 		       struct cell_call *call, const char *const **ret_nodes, size_t *ret_n)
 {
-	struct consensus_members holders = holders_of(catalog, log);
+	struct roster holders = catalog_members(catalog, log, catalog_holds);
 	const char **nodes =
-		cell_arena_calloc(cell_arena(call), holders.n_members + 1, sizeof *nodes);
+		cell_arena_calloc(cell_arena(call), holders.n + 1, sizeof *nodes);
 
-	for (size_t i = 0; nodes && i < holders.n_members; i++)
+	for (size_t i = 0; nodes && i < holders.n; i++)
 		if (!(nodes[i] =
 			      cell_arena_strdup(cell_arena(call), holders.members[i].node)))
 			nodes = NULL;
 	if (!nodes)
 		return no_memory(cell_error_slot(call), "a list of nodes");
 	*ret_nodes = nodes;
-	*ret_n = holders.n_members;
+	*ret_n = holders.n;
 	return 0;
+}
+
+static void set_placement(struct named_log *log, uint64_t index,
+			  const struct consensus_placement *placement)
+{
+	for (size_t i = 0; i < placement->n_wanted; i++)
+		if (!catalog_holds(log, placement->wanted[i]))
+			log->newcomer = placement->wanted[i];
+	if (!placement->is_moving)
+		log->newcomer = 0;
+	log->placement = *placement;
+	log->placed_at = index;
+	log->must_place = true;
 }
 
 static int list_log(struct catalog *catalog, uint64_t index,
@@ -122,6 +189,10 @@ static int list_log(struct catalog *catalog, uint64_t index,
 		return no_memory(err, "a named log");
 	log->number = GROUP_CATALOG + index;
 	log->listing = *listing;
+	log->must_place = true;
+	list_init(&log->attendance.all);
+	if (listing->placement)
+		set_placement(log, index, listing->placement);
 	list_append(&catalog->logs, &log->node);
 	return 0;
 }
@@ -131,7 +202,7 @@ static int apply(void *self, const struct consensus_entry *entry, void *,
 {
 	struct catalog *catalog = self;
 	struct consensus_listing listing;
-	struct named_log *dropped;
+	struct named_log *dropped, *placed;
 	int r;
 
 	if (entry->kind != CONSENSUS_ENTRY_KIND_DATA)
@@ -145,20 +216,37 @@ static int apply(void *self, const struct consensus_entry *entry, void *,
 		dropped->is_dropped = true;
 		hash_remove(&catalog->by_number, &dropped->link);
 	}
+	placed = catalog_find(catalog, listing.log);
+	if (placed && listing.placement) {
+		set_placement(placed, entry->index, listing.placement);
+		condition_wake(&catalog->moves);
+	}
 	if (!listing.members || catalog_find_name(catalog, listing.owner, listing.name))
 		return 0;
 	return list_log(catalog, entry->index, &listing, err);
 }
 
-/* A start replays the whole catalog: logs that it drops later must not come to life. */
+static uint64_t last_of(const struct catalog *catalog)
+{
+	const struct raft_log *log = group_log(catalog->group);
+
+	return log->last(log->self);
+}
+
+/*
+ * A start replays the whole catalog. Logs that it drops later must not come to life, and this
+ * member must not let go of those that it is given later.
+ */
 static void on_progress(void *self)
 {
 	struct catalog *catalog = self;
 	struct named_log *log;
 	struct cell_error err;
 
-	if (group_applied(catalog->group) < group_status(catalog->group).commit)
+	if (group_applied(catalog->group) < group_status(catalog->group).commit ||
+	    group_applied(catalog->group) < MIN(catalog->known, last_of(catalog)))
 		return;
+	catalog->known = 0;
 	list_walk(log, &catalog->logs, struct named_log, node) {
 		if (log->is_dropped) {
 			groups_drop(catalog->groups, log->number);
@@ -166,6 +254,8 @@ static void on_progress(void *self)
 		} else if (!log->group && log_open(catalog, log, &err) < 0) {
 			trouble_fail(catalog->trouble, &err);
 			return;
+		} else if (log->must_place) {
+			log_place(catalog, log);
 		}
 	}
 	catalog->settled = group_applied(catalog->group);
@@ -197,8 +287,8 @@ int catalog_check_name(const char *name, struct cell_error *err)
 	return 0;
 }
 
-static int propose(struct catalog *catalog, struct cell_call *call,
-		   const struct consensus_listing *listing)
+int catalog_propose(struct catalog *catalog, struct cell_call *call,
+		    const struct consensus_listing *listing)
 {
 	struct cell_bytes data =
 		message_encode(cell_arena(call), &consensus_listing_type, listing);
@@ -208,18 +298,39 @@ static int propose(struct catalog *catalog, struct cell_call *call,
 	return group_propose(catalog->group, call, data.at, data.len, NULL);
 }
 
-static int create(struct catalog *catalog, struct cell_call *call,
-		  struct consensus_listing listing)
+bool catalog_is_settled(const struct catalog *catalog)
 {
-	struct raft_status status = group_status(catalog->group);
+	return catalog->settled == last_of(catalog);
+}
 
+int catalog_await_own(struct catalog *catalog, struct cell_call *call)
+{
+	uint64_t last = last_of(catalog);
+	int err = 0;
+
+	while (!err && group_leads(catalog->group) && catalog->settled < last)
+		err = condition_wait(group_news(catalog->group), call);
+	return err ? err : group_read(catalog->group, call);
+}
+
+int catalog_check_room(const struct catalog *catalog, struct cell_call *call)
+{
 	if (catalog->by_number.n >= CATALOG_LOGS_MAX)
 		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
 				   "a cluster has at most %d named logs", CATALOG_LOGS_MAX);
 	if (!group_is_aligned(catalog->group))
 		return cell_refuse(call, CELL_ABORTED, "a change of members is under way");
+	return 0;
+}
+
+static int create(struct catalog *catalog, struct cell_call *call,
+		  struct consensus_listing listing)
+{
+	struct raft_status status = group_status(catalog->group);
+	int err = catalog_check_room(catalog, call);
+
 	listing.members = &status.members;
-	return propose(catalog, call, &listing);
+	return err ? err : catalog_propose(catalog, call, &listing);
 }
 
 int catalog_register(struct catalog *catalog, struct cell_call *call,
@@ -230,8 +341,8 @@ int catalog_register(struct catalog *catalog, struct cell_call *call,
 	if (err)
 		return err;
 	if (catalog_find(catalog, listing->drop))
-		err = propose(catalog, call,
-			      &(struct consensus_listing){ .drop = listing->drop });
+		err = catalog_propose(catalog, call,
+				      &(struct consensus_listing){ .drop = listing->drop });
 	else if (*listing->name && !catalog_find_name(catalog, listing->owner, listing->name))
 		err = create(catalog, call, *listing);
 	if (!err)
@@ -245,19 +356,28 @@ static bool piles_up(const struct named_log *log)
 {
 	const struct raft_log *entries = group_log(log->group);
 
-	return !log->n_followers &&
+	return list_is_empty(&log->attendance.all) &&
 	       entries->last(entries->self) > entries->first(entries->self) + UNFOLLOWED_MAX;
+}
+
+static bool awaits_owner(const struct catalog *catalog, struct named_log *log)
+{
+	bool is_awaited = log->placement.is_moving && catalog_wants(log, catalog->member) &&
+			  !log->has_followed;
+
+	log->n_unfollowed = is_awaited ? log->n_unfollowed + 1 : 0;
+	return log->n_unfollowed >= UNALIGNED_MAX || (log->is_held && piles_up(log)) ||
+	       (catalog->n_unaligned >= UNALIGNED_MAX && !group_is_aligned(log->group));
 }
 
 void catalog_look(struct catalog *catalog)
 {
-	const struct named_log *log, *neglected = NULL;
+	struct named_log *log, *neglected = NULL;
 
 	catalog->n_unaligned =
 		groups_are_aligned(catalog->groups) ? 0 : catalog->n_unaligned + 1;
 	list_walk(log, &catalog->logs, struct named_log, node)
-		if (log->group && (piles_up(log) || (catalog->n_unaligned >= UNALIGNED_MAX &&
-						     !group_is_aligned(log->group))))
+		if (log->group && awaits_owner(catalog, log))
 			neglected = log;
 	if (neglected)
 		trouble_set(
@@ -268,18 +388,40 @@ void catalog_look(struct catalog *catalog)
 		trouble_clear(catalog->trouble, TROUBLE_LOGS);
 }
 
+static void attendance_task(struct cell_call *call, void *userdata)
+{
+	const struct catalog *catalog = userdata;
+
+	cell_idle_begin(call);
+	while (cell_sleep_ms(call, ATTENDANCE_LOOK_MS) == 0) {
+		struct named_log *log;
+		uint64_t probed = 0;
+
+		list_walk(log, &catalog->logs, struct named_log, node)
+			if (attendance_look(&log->attendance, &probed))
+				condition_wake(group_news(log->group));
+	}
+	cell_idle_end(call);
+}
+
 int catalog_open(struct catalog *catalog, struct groups *groups, struct trouble *trouble,
 		 const struct consensus_members *members, struct cell_error *err)
 {
 	const struct group_owner owner = { .self = catalog,
 					   .apply = apply,
 					   .on_progress = on_progress };
+	int r;
 
 	catalog->groups = groups;
 	catalog->trouble = trouble;
 	list_init(&catalog->logs);
 	cell_arena_init(&catalog->arena, 0);
-	return group_open(groups, GROUP_CATALOG, members, &owner, &catalog->group, err);
+	catalog->member = members->members[0].id;
+	r = group_open(groups, GROUP_CATALOG, members, &owner, &catalog->group, err);
+	if (r < 0)
+		return r;
+	catalog->known = last_of(catalog);
+	return cell_spawn_task(trouble->call, attendance_task, catalog);
 }
 
 void catalog_close(struct catalog *catalog)

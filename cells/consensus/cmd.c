@@ -95,6 +95,14 @@ static const struct opts_option add_options[] = {
 	  .help = "remove this node's member in the same change", .words = OPTS_OWN },
 	{ 0 },
 };
+static const struct opts_option place_options[] = {
+	{ 0, "copies", OPTS_NUMBER, AT(copies), "N", .help = "on so many members", .min = 1,
+	  .max = 16 },
+	{ 0, "regions", OPTS_TEXT, AT(regions), "A,B",
+	  .help = "on one member in each of these regions" },
+	{ 0, "all", OPTS_FLAG, AT(all), .help = "on all members" },
+	{ 0 },
+};
 static const struct opts_option backup_options[] = {
 	{ 0, "force", OPTS_FLAG, AT(force), .help = "replace FILE if it exists" },
 	OPTION_STALE,
@@ -253,6 +261,9 @@ static const struct verb {
 	  .run = cmd_recover,
 	  .copies_store = true },
 	{ { "logs", .summary = "list the named logs" }, .run = cmd_logs },
+	{ { "place", .summary = "say how many members hold a named log",
+	    .options = place_options, .arguments = log_arguments },
+	  .run = cmd_place },
 	{ { "drop", .summary = "delete a named log on all members",
 	    .arguments = log_arguments },
 	  .run = cmd_drop },

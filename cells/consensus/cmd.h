@@ -25,6 +25,8 @@ struct options {
 	const char *file;
 	const char *request;
 	const char *replaces;
+	const char *regions;
+	uint64_t copies;
 	uint64_t lease;
 	uint64_t if_revision;
 	uint64_t after;
@@ -36,6 +38,7 @@ struct options {
 	bool once;
 	bool force;
 	bool replace;
+	bool all;
 };
 
 /* A command returns 0, or an error for command_end(). */
@@ -46,7 +49,7 @@ cmd_fn cmd_list, cmd_txn, cmd_watch, cmd_lock;
 cmd_fn cmd_grant, cmd_keep, cmd_revoke, cmd_leases;
 cmd_fn cmd_status, cmd_members, cmd_add, cmd_remove, cmd_transfer;
 cmd_fn cmd_reset, cmd_recover;
-cmd_fn cmd_backup, cmd_restore, cmd_logs, cmd_drop;
+cmd_fn cmd_backup, cmd_restore, cmd_logs, cmd_place, cmd_drop;
 
 opts_offer_fn offer_keys, offer_nodes;
 

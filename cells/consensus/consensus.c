@@ -2,6 +2,7 @@
 #include "consensus.h"
 
 #include "member/found_file.h"
+#include "place/mover.h"
 #include "repair/order.h"
 #include "rpc/rpc.h"
 #include "wal/wal.h"
@@ -87,6 +88,8 @@ static int on_member(void *userdata, const struct found_record *record,
 	if (r == 0)
 		r = catalog_open(&consensus->catalog, consensus->groups, &consensus->trouble,
 				 &alone, err);
+	if (r == 0)
+		r = mover_start(consensus);
 	if (r == 0)
 		r = audit_start(consensus);
 	if (r == 0)

@@ -5,6 +5,7 @@
 #include "catalog.h"
 #include "conf.h"
 #include "member/members.h"
+#include "place/placer.h"
 #include "rpc/relay.h"
 #include "store.h"
 
@@ -23,6 +24,7 @@ struct consensus {
 	struct groups *groups;
 	struct store store;
 	struct catalog catalog;
+	struct placer placer;
 	struct audit audit;
 };
 

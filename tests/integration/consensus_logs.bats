@@ -5,23 +5,9 @@
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/consensus"
+load "$CELL_TOP/tests/lib/journal"
 
 teardown() { mesh_stop; }
-
-# journal_run I...: the owner runs on these nodes
-journal_run() {
-	local i
-	for i; do
-		printf '%s\n' '[cell]' "exec = $(command -v journal_cell)" '[uses]' 'consensus = app' \
-			'journal = app' '[serves]' 'remote = */journal' >"${home[i]}/journal.cell"
-		mesh_on "$i" cell -q run "${home[i]}/journal.cell"
-	done
-}
-add() { mesh_on "$1" cell call journal add "{\"count\": $2}"; }
-state_of() { mesh_on "$1" cell call journal read '{}' | jq -r "${2:-.count + \" \" + .hash}"; }
-log_says() { [ "$(consensus_on "$1" logs --json | jq ".logs | $2")" = true ]; }
-# ask I METHOD FIELDS: a method of Logs
-ask() { mesh_on "$1" cell call consensus "$2" "{$3}"; }
 
 @test "owners on all nodes apply the same entries, and a new one gets a snapshot" {
 	mesh_start 4

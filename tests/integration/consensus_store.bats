@@ -131,6 +131,14 @@ replace_cluster() {
 	[ "$(kv lock job sh -c 'echo $CELL_LOCK_TOKEN')" -gt "$token" ]
 }
 
+@test "a catalog with placed logs opens whole" {
+	rm -r "${state:?}"/*
+	tar -xzf "$CELL_TOP/tests/integration/consensus-1/placed.tar.gz" -C "$state"
+	start
+	[ "$(kv logs --json | jq -c '.logs | map([.name, .copies, .regions, .is_here])')" = \
+		'[["three",3,[],true],["far",0,["eu","us"],true],["all",0,[],true]]' ]
+}
+
 @test "named logs and coord's marks of format 1 open whole" {
 	rm -r "${state:?}"/*
 	tar -xzf "$CELL_TOP/tests/integration/consensus-1/logs.tar.gz" -C "$state"

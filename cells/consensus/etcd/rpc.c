@@ -168,6 +168,7 @@ static const struct kv_cluster_handlers cluster = {
 
 REFUSE_LOGS(open, logs_name, logs_log)
 REFUSE_LOGS(locate, logs_name, logs_location)
+REFUSE_LOGS(place, logs_placing, logs_done)
 REFUSE_LOGS(follow, logs_position, logs_batch_sink)
 REFUSE_LOGS(lead, logs_log, logs_leadership)
 REFUSE_LOGS(append, logs_proposal, logs_position)
@@ -181,6 +182,7 @@ static const struct logs_handlers logs = {
 	.locate = on_logs_locate,
 	.find = on_logs_locate,
 	.hand_over = on_logs_drop,
+	.place = on_logs_place,
 	.follow = on_logs_follow,
 	.lead = on_logs_lead,
 	.append = on_logs_append,

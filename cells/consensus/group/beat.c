@@ -5,12 +5,49 @@
 #include <cell/internal/timer.h>
 #include <limits.h>
 
-/* A leader that was silent for so many heartbeats may be gone. */
-#define DOUBT_BEATS 3
+/*
+ * Each group costs CPU time with each heartbeat, and more while it elects. A member that
+ * lacks this time misses its time-outs, and all groups elect without end. So the named logs
+ * slow down by one step for so many of them, and their sum of work stays about the same.
+ */
+#define LOGS_PER_PACE  128
+#define ELECTION_STEPS 64
 
-static unsigned election_beats(const struct groups *groups)
+unsigned beat_per_election(const struct groups *groups)
 {
 	return (unsigned)(groups->config.election_ms / groups->config.heartbeat_ms);
+}
+
+static void pace_group(struct group *group)
+{
+	const struct groups *groups = group->groups;
+
+	if (group->number > GROUP_CATALOG)
+		raft_set_times(group->raft,
+			       groups->config.heartbeat_ms * groups->pace * NS_PER_MS,
+			       group_election_ms(group) * NS_PER_MS);
+}
+
+void beat_set_pace(struct groups *groups, struct group *opened)
+{
+	size_t n_logs =
+		groups->by_number.n > GROUP_CATALOG ? groups->by_number.n - GROUP_CATALOG : 1;
+	unsigned pace = 1 + (unsigned)(n_logs - 1) / LOGS_PER_PACE;
+	struct group *group;
+
+	if (pace != groups->pace) {
+		groups->pace = pace;
+		list_walk(group, &groups->all, struct group, in_all)
+			pace_group(group);
+	} else if (opened) {
+		pace_group(opened);
+	}
+}
+
+uint64_t group_election_ms(const struct group *group)
+{
+	return group->groups->config.election_ms *
+	       (group->number > GROUP_CATALOG ? group->groups->pace : 1);
 }
 
 /* ---- contact ---- */
@@ -18,7 +55,7 @@ static unsigned election_beats(const struct groups *groups)
 /* Silence is counted in heartbeats: a pause of this process is not held against others. */
 bool groups_hear(const struct groups *groups, uint64_t member)
 {
-	return peers_silent_beats(groups->peers, member) < election_beats(groups);
+	return peers_silent_beats(groups->peers, member) < beat_per_election(groups);
 }
 
 bool beat_hears_leader(const struct groups *groups)
@@ -32,7 +69,7 @@ static bool has_contact(const struct groups *groups)
 	struct raft_status status = group_status(groups->store);
 	size_t n_voters = 0, n_heard = 0;
 
-	if (groups->leaderless_beats < election_beats(groups))
+	if (groups->leaderless_beats < beat_per_election(groups))
 		return true;
 	for (size_t i = 0; i < status.members.n_members; i++) {
 		const struct consensus_member *member = &status.members.members[i];
@@ -113,11 +150,11 @@ static bool must_hand_over(struct group *group)
 	if (status.commit > group->commit)
 		group->stalled_beats++;
 	if (group->stalled_beats >= DOUBT_BEATS)
-		group->recovery_beats = election_beats(group->groups);
+		group->recovery_beats = beat_per_election(group->groups);
 	else if (group->recovery_beats)
 		group->recovery_beats--;
 	return group->groups->has_resigned ||
-	       group->stalled_beats > election_beats(group->groups);
+	       group->stalled_beats > beat_per_election(group->groups);
 }
 
 bool group_was_stalled(const struct group *group)
@@ -125,21 +162,37 @@ bool group_was_stalled(const struct group *group)
 	return group->recovery_beats > 0;
 }
 
+static void beat_group(struct group *group)
+{
+	compact(group);
+	if (group->owner.attend)
+		lead_beat(group);
+	if (must_hand_over(group))
+		(void)lead_hand_over(group, group_successor(group));
+	else if (group->leads && group != group->groups->store)
+		align_group(group);
+}
+
 static void beat(struct groups *groups)
 {
+	/* Members begin at different counts, so two seldom give a lead away at once. */
+	uint64_t count = groups->config.member % UINT32_MAX + ++groups->n_beats;
+	bool is_paced = count % groups->pace == 0;
 	struct group *group;
 
 	groups->leaderless_beats += groups->leaderless_beats < UINT_MAX;
+	if (groups->must_list_peers)
+		groups_list_peers(groups);
 	/* Followers hear only their leader. Without one, they tell each other they live. */
 	peers_beat(groups->peers, !beat_hears_leader(groups));
 	beat_check_contact(groups);
 	list_walk(group, &groups->all, struct group, in_all) {
-		compact(group);
-		if (must_hand_over(group))
-			(void)turn_step(group, &(struct raft_event){ .kind = RAFT_TRANSFER });
-		else if (group->leads && group != groups->store)
-			align_group(group);
+		if (group->number <= GROUP_CATALOG || is_paced)
+			beat_group(group);
 	}
+	if (is_paced)
+		lead_even_out(groups,
+			      count / groups->pace % (2 * beat_per_election(groups)) == 0);
 }
 
 /* ---- the timer ---- */
@@ -153,13 +206,27 @@ void beat_wake_at(struct groups *groups, uint64_t at_ns)
 	timer_start_at(groups->ev, &groups->tick, at_ns);
 }
 
+/* Each tick looks at all groups. So the time-outs of named logs without a leader share ticks.
+ */
+uint64_t beat_due_ns(const struct group *group)
+{
+	uint64_t due_ns = raft_next_ns(group->raft), step_ns;
+
+	if (group->is_asleep && group_status(group).role == RAFT_FOLLOWER)
+		return UINT64_MAX;
+	if (group->leader || group->groups->pace == 1 || due_ns == UINT64_MAX)
+		return due_ns;
+	step_ns = group_election_ms(group) * NS_PER_MS / ELECTION_STEPS;
+	return (due_ns + step_ns - 1) / step_ns * step_ns;
+}
+
 /* A removed member stays awake until the other groups have let it go, too. */
 static bool has_duty(const struct groups *groups)
 {
 	const struct group *group;
 
 	list_walk(group, &groups->all, struct group, in_all)
-		if (group != groups->store && !group->is_removed &&
+		if (group != groups->store && !group->is_removed && !group->is_asleep &&
 		    (group->leads || group_find_member(group, groups->config.member)))
 			return true;
 	return false;
@@ -180,10 +247,12 @@ static void on_tick(struct ev_loop *, ev_timer *timer, int)
 	}
 	next_ns = groups->beat_ns;
 	list_walk(group, &groups->all, struct group, in_all) {
-		if (raft_next_ns(group->raft) <= now_ns)
+		uint64_t due_ns = beat_due_ns(group);
+
+		if (due_ns <= now_ns)
 			(void)turn_step(group, &(struct raft_event){ .kind = RAFT_TICK });
 		else
-			next_ns = least(next_ns, raft_next_ns(group->raft));
+			next_ns = least(next_ns, due_ns);
 	}
 	beat_wake_at(groups, next_ns);
 }
@@ -198,5 +267,6 @@ void groups_set_dormant(struct groups *groups, bool is_dormant)
 
 void beat_init(struct groups *groups)
 {
+	groups->pace = 1;
 	ev_timer_init(&groups->tick, on_tick, 0., 0.);
 }

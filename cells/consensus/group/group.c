@@ -127,11 +127,20 @@ static void apply_some(struct group *group)
 		turn_touch(group);
 }
 
+/* A member that the log does not reach knows its leader only from notices. */
+static uint64_t leader_of(const struct group *group, const struct raft_status *status)
+{
+	if (status->leader && (!group->is_asleep || status->role == RAFT_LEADER))
+		return status->leader;
+	return group->notice.leader;
+}
+
 /* Returns whether the leader, its term or this member's part has changed. */
 static bool note_leader(struct group *group)
 {
 	struct raft_status status = group_status(group);
-	bool is_new = status.leader != group->leader || status.hard.term != group->term;
+	uint64_t leader = leader_of(group, &status);
+	bool is_new = leader != group->leader || status.hard.term != group->term;
 	bool has_led = group->leads, was_removed = group->is_removed;
 
 	if (is_new || !status.is_ready)
@@ -141,9 +150,9 @@ static bool note_leader(struct group *group)
 	group->leads = group->ready_index && group->applied >= group->ready_index &&
 		       !group->groups->config.trouble->fatal.code;
 	group->is_removed = status.is_removed;
-	group->leader = status.leader;
+	group->leader = leader;
 	group->term = status.hard.term;
-	if (is_new && status.leader)
+	if (is_new && leader)
 		cell_log(group->number == GROUP_STORE ? CELL_LOG_INFO : CELL_LOG_DEBUG,
 			 "raft", "leader", "group=%" PRIu64 " term=%" PRIu64 " node=%s",
 			 group->number, group->term, group_leader_node(group));
@@ -188,7 +197,7 @@ static int open_log(struct group *group, const struct consensus_members *members
 	group->applied = group->log.first(group->log.self) - 1;
 	if (group->applied < group->owner.applied)
 		group->applied = group->owner.applied;
-	group->commit = group->keep[1] = group->applied;
+	group->commit = group->keep[1] = group->past[0] = group->past[1] = group->applied;
 	return 0;
 }
 
@@ -239,10 +248,25 @@ int group_open(struct groups *groups, uint64_t number,
 	list_append(&groups->all, &group->in_all);
 	if (number == GROUP_STORE)
 		groups->store = group;
+	beat_set_pace(groups, group);
 	peers_list(groups->peers, group_status(group).members);
 	turn_touch(group);
 	*ret_group = group;
 	return 0;
+}
+
+void group_place(struct group *group, bool is_placed, bool is_held)
+{
+	group->is_placed = is_placed;
+	group->is_asleep = !is_held;
+	group->groups->must_list_peers = true;
+	condition_wake(&group->news);
+	turn_touch(group);
+}
+
+bool group_is_placed(const struct group *group)
+{
+	return group->is_placed;
 }
 
 void group_close(struct group *group)

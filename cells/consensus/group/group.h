@@ -10,7 +10,8 @@
 
 #include <cell/internal/condition.h>
 
-/* The members of the store's group are the cluster's. All other groups follow them. */
+/* The members of the store's group are the cluster's. All others follow them, unless placed.
+ */
 enum { GROUP_STORE = 1, GROUP_CATALOG = 2 };
 
 struct groups;
@@ -49,8 +50,10 @@ void groups_drop(struct groups *groups, uint64_t number);
 bool groups_are_cut_off(const struct groups *groups);
 /* This member has heard from MEMBER within an election time-out. */
 bool groups_hear(const struct groups *groups, uint64_t member);
-/* Every group has the cluster's members. */
+/* Every group that is not placed has the cluster's members. */
 bool groups_are_aligned(const struct groups *groups);
+/* Some group is placed. */
+bool groups_have_placed(const struct groups *groups);
 
 /* A group that would lose its majority if the member on NODE left now; 0 = none. */
 uint64_t groups_needing(const struct groups *groups, const char *node, bool is_replaced);
@@ -87,6 +90,9 @@ struct group_owner {
 	void (*on_progress)(void *self);
 	/* Up to which entry its state is on the disk. */
 	uint64_t (*durable)(void *self);
+	/* Of a named log: how its owner is, and how far it has followed. It steers the lead.
+	 */
+	enum consensus_owner (*attend)(void *self, uint64_t *ret_index);
 	/* Send a snapshot to another member: see shipment.h. */
 	int (*ship)(void *self, struct cell_call *call, struct shipment *shipment);
 	/*
@@ -102,6 +108,16 @@ int group_open(struct groups *groups, uint64_t number,
 	       const struct consensus_members *members, const struct group_owner *owner,
 	       struct group **ret_group, struct cell_error *err);
 
+/*
+ * A placed group does not follow the cluster's members: see group_steer(). On a member that
+ * does not hold it, it sleeps. It still answers, with the term, vote and last entry that it
+ * had: if it forgot those, it could elect a leader that lacks committed entries.
+ */
+void group_place(struct group *group, bool is_placed, bool is_held);
+bool group_is_placed(const struct group *group);
+/* Named logs slow down when there are hundreds. */
+uint64_t group_election_ms(const struct group *group);
+
 /* Its members are good until the next wait. */
 struct raft_status group_status(const struct group *group);
 /* The latest that the log says of this member; NULL if it is none. Good as long. */
@@ -116,8 +132,14 @@ bool group_has_caught_up(const struct group *group, uint64_t member);
 bool group_leads(const struct group *group);
 /* On the leader: its own disk held up answers within the last election time-out. */
 bool group_was_stalled(const struct group *group);
-/* It has the cluster's members. */
+/* It has the cluster's members, or it is placed. */
 bool group_is_aligned(const struct group *group);
+/* It has exactly these, and that is committed. */
+bool group_has_members(const struct group *group, const struct consensus_members *members);
+/* On the leader: take the next step towards MEMBERS, if that can be done now. */
+void group_steer(struct group *group, const struct consensus_members *members);
+/* On the leader: the best other voter whose owner follows; 0 = there is none. */
+uint64_t group_successor(const struct group *group);
 uint64_t group_applied(const struct group *group);
 const struct raft_log *group_log(const struct group *group);
 /* Woken when entries were applied, or the leader has changed. */

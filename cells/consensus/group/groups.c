@@ -19,6 +19,7 @@ void groups_drop(struct groups *groups, uint64_t number)
 
 	if (group)
 		group_close(group);
+	beat_set_pace(groups, NULL);
 	if (wal_next_group(wal, number - 1) == number &&
 	    wal_get_group(wal, number, &kept, NULL) == 0)
 		wal_drop_group(kept);
@@ -28,12 +29,24 @@ void groups_list_peers(struct groups *groups)
 {
 	struct group *group;
 
+	groups->must_list_peers = false;
 	peers_unlist(groups->peers);
 	/* The store's group is the first: it knows best on which node a member is. */
 	list_walk(group, &groups->all, struct group, in_all)
-		if (!groups->is_halted)
+		if (!groups->is_halted && !group->is_asleep)
 			peers_list(groups->peers, group_status(group).members);
 	condition_wake(groups->config.news);
+}
+
+/* All named logs change at about the same time. One heartbeat lets their former members go.
+ */
+void groups_note_members(struct groups *groups, const struct group *group)
+{
+	groups->must_list_peers = true;
+	if (group->number <= GROUP_CATALOG)
+		groups_list_peers(groups);
+	else if (!groups->is_halted)
+		peers_list(groups->peers, group_status(group).members);
 }
 
 /* A member without a leader may have missed a change of members: it listens to strangers. */
@@ -75,7 +88,7 @@ int groups_receive(struct groups *groups, struct cell_call *call,
 				"a member may not send messages for another member");
 		if (group == groups->store)
 			beat_hear(groups, message);
-		if (group)
+		if (group && !lead_hear(group, message))
 			(void)turn_step(group, &(struct raft_event){ RAFT_RECEIVE,
 								     .message = message });
 	}
@@ -127,8 +140,7 @@ void groups_resign(struct groups *groups, struct cell_call *call)
 
 	groups->has_resigned = true;
 	list_walk(group, &groups->all, struct group, in_all)
-		group->is_resigning =
-			turn_step(group, &(struct raft_event){ .kind = RAFT_TRANSFER }) == 0;
+		group->is_resigning = lead_hand_over(group, group_successor(group)) == 0;
 	while ((group = handing_over(groups)) && condition_wait(&group->news, limited) == 0)
 		;
 }

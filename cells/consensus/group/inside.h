@@ -11,6 +11,8 @@
 #define NS_PER_MS UINT64_C(1000000)
 /* The log waits for a member that catches up, until its files are so large. */
 #define WAITING_LOG_BYTES (UINT64_C(1) << 30)
+/* A member that was silent for so many heartbeats may be gone. */
+#define DOUBT_BEATS 3
 
 /* Something that waits until a write of the log is durable. */
 struct held {
@@ -34,6 +36,19 @@ struct request {
 	int status;
 };
 
+/* What a member has told the leader of a named log. */
+struct report {
+	uint64_t member, beat;
+	uint64_t index; /* how far its owner has followed */
+	uint32_t leads;
+	enum consensus_owner owner;
+};
+
+/* Who leads a log that this member does not hold; 0 = not known. */
+struct notice {
+	uint64_t leader, term, beat;
+};
+
 struct groups {
 	struct groups_config config;
 	struct peers *peers;
@@ -43,6 +58,11 @@ struct groups {
 	/* Of the last message from the leader of the store's group: */
 	uint64_t told_commit;
 	unsigned leaderless_beats;
+
+	uint64_t n_beats;
+	unsigned pace;    /* named logs take so many times as long for all time-outs */
+	uint32_t n_leads; /* of named logs whose owner follows here */
+	bool must_list_peers;
 
 	struct list touched; /* groups with work for the end of this turn */
 	struct held *held;   /* in the order of their writes */
@@ -86,6 +106,14 @@ struct group {
 	unsigned stalled_beats;  /* others have made durable what this leader has not */
 	unsigned recovery_beats; /* until group_was_stalled() is false */
 	bool must_announce, is_resigning, is_dropped;
+
+	/* Of a named log: */
+	bool is_placed, is_asleep;
+	uint64_t n_beats;
+	uint64_t past[2];      /* COMMIT, up to two election time-outs ago, and up to one */
+	unsigned absent_beats; /* of the owner beside this leader */
+	struct notice notice;
+	struct report reports[RAFT_MEMBERS_MAX];
 };
 
 /* turn.c */
@@ -99,6 +127,11 @@ int turn_await_disk(struct groups *groups, struct cell_call *call);
 
 /* beat.c */
 void beat_init(struct groups *groups);
+unsigned beat_per_election(const struct groups *groups);
+/* The group OPENED is new; NULL: one was dropped. */
+void beat_set_pace(struct groups *groups, struct group *opened);
+/* When GROUP needs RAFT_TICK. */
+uint64_t beat_due_ns(const struct group *group);
 /* The timer is due at AT_NS at the latest. */
 void beat_wake_at(struct groups *groups, uint64_t at_ns);
 /* MESSAGE came for the store's group. */
@@ -117,6 +150,8 @@ void group_free(struct group *group);
 /* groups.c */
 /* Tell the peers the members of all groups. */
 void groups_list_peers(struct groups *groups);
+/* GROUP has other members now. */
+void groups_note_members(struct groups *groups, const struct group *group);
 /* 0 if the caller is the member that PACKET's head names; else the status for it. A
  * harmless packet may also come from a former member. */
 int groups_check_sender(struct groups *groups, struct cell_call *call,
@@ -134,6 +169,20 @@ void requests_settle(struct group *group);
 /* align.c */
 /* On GROUP's leader: the next step towards the cluster's members. */
 void align_group(struct group *group);
+
+/* lead.c */
+/* Add to MESSAGE, which is about to be sent, how the owner is. */
+void lead_stamp(const struct group *group, struct consensus_message *message);
+/* MESSAGE has come. True: it is nothing for Raft. */
+bool lead_hear(struct group *group, const struct consensus_message *message);
+/* On the leader: the owner on MEMBER's node has caught up. */
+bool lead_owner_is_ready(const struct group *group, uint64_t member);
+/* Begin a transfer to MEMBER; 0 = to any. As raft_step(). */
+int lead_hand_over(struct group *group, uint64_t member);
+/* A heartbeat of a named log. */
+void lead_beat(struct group *group);
+/* Count this member's leads. If it MAY_MOVE one, and has more than others, it does. */
+void lead_even_out(struct groups *groups, bool may_move);
 
 /* shipment.c */
 void shipment_start(struct group *group, uint64_t member);

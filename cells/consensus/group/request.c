@@ -146,7 +146,7 @@ int group_change(struct group *group, struct cell_call *call,
 int group_transfer(struct group *group, struct cell_call *call, uint64_t member)
 {
 	const struct groups_config *config = &group->groups->config;
-	struct cell_call *limited = cell_within_ms(call, 2 * config->election_ms);
+	struct cell_call *limited = cell_within_ms(call, 2 * group_election_ms(group));
 	int err = lead_step(group, &(struct raft_event){ RAFT_TRANSFER, .member = member });
 
 	if (err == CELL_ABORTED)

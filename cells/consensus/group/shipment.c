@@ -173,7 +173,7 @@ static int replace_log(struct group *group, struct cell_call *call,
 	group->reset_write = wal_write(group->groups->config.wal);
 	group->applied = group->commit = first->index;
 	(void)turn_step(group, &(struct raft_event){ RAFT_INSTALLED, .index = first->index });
-	groups_list_peers(group->groups);
+	groups_note_members(group->groups, group);
 	condition_wake(&group->news);
 	cell_log(CELL_LOG_INFO, "raft", "snapshot_installed",
 		 "group=%" PRIu64 " index=%" PRIu64, group->number, first->index);

@@ -113,7 +113,7 @@ static void carry_out(struct group *group, uint64_t now_ns)
 	members_index = group_status(group).members_index;
 	if (members_index != group->members_index) {
 		group->members_index = members_index;
-		groups_list_peers(groups);
+		groups_note_members(groups, group);
 	}
 	if (out->has_hard)
 		wal_set_hard(group->wal, &out->hard);
@@ -121,6 +121,7 @@ static void carry_out(struct group *group, uint64_t now_ns)
 		hold(groups,
 		     &(struct held){ .group = group, .is_mark = true, .mark = out->mark });
 	for (size_t i = 0; i < out->n_sends; i++) {
+		lead_stamp(group, &out->sends[i].message);
 		if (!must_hold(group, &out->sends[i]))
 			peers_send(groups->peers, &out->sends[i].message);
 		else if (groups->n_held < HELD_MAX)
@@ -144,7 +145,7 @@ static void take_output(struct group *group)
 	}
 	requests_confirm(group);
 	raft_output_clear(&group->out);
-	beat_wake_at(groups, raft_next_ns(group->raft));
+	beat_wake_at(groups, beat_due_ns(group));
 }
 
 bool groups_end_turn(struct groups *groups)

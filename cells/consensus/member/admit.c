@@ -166,6 +166,12 @@ static int check_reach(const struct members *members, struct cell_call *call,
 	if (err == CELL_UNAVAILABLE || err == CELL_DEADLINE_EXCEEDED)
 		return cell_wrap(cell_error_slot(call), CELL_ABORTED, "%s does not answer",
 				 node);
+	if (!err && !standing.places_logs && groups_have_placed(members->groups))
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"%s runs an older release, which keeps each named log on all "
+			"members: upgrade Cell there",
+			node);
 	return err;
 }
 

@@ -65,6 +65,7 @@ static int answer(struct members *members, struct cell_call *call,
 	int err = members->groups ? 0 : members_settle(members, cell_error_slot(call));
 
 	found_standing(&members->found, out);
+	out->places_logs = true;
 	if (members->store) {
 		const struct raft_log *log = group_log(members->store);
 

@@ -167,6 +167,13 @@ bool raft_needs_snapshot(const struct raft *raft, uint64_t index, uint64_t term)
 	return index > raft->commit && !raft_has_entry(raft, index, term);
 }
 
+void raft_set_times(struct raft *raft, uint64_t heartbeat_ns, uint64_t election_ns)
+{
+	raft->config.heartbeat_ns = heartbeat_ns;
+	raft->config.election_ns = election_ns;
+	raft_reset_election_timer(raft);
+}
+
 uint64_t raft_next_ns(const struct raft *raft)
 {
 	const struct raft_leading *leading = &raft->leading;

@@ -202,6 +202,9 @@ void raft_flush(struct raft *raft, uint64_t now_ns, struct raft_output *out);
  */
 bool raft_needs_snapshot(const struct raft *raft, uint64_t index, uint64_t term);
 
+/* Other times than those of its config, from now on. */
+void raft_set_times(struct raft *raft, uint64_t heartbeat_ns, uint64_t election_ns);
+
 /* When RAFT_TICK is due. */
 uint64_t raft_next_ns(const struct raft *raft);
 void raft_get_status(const struct raft *raft, struct raft_status *ret_status);

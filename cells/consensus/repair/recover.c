@@ -5,7 +5,7 @@
  */
 #include "recover.h"
 
-#include "../group/group.h"
+#include "../catalog.h"
 #include "../kv/kv.h"
 #include "../kv/rebase.h"
 #include "../member/found_file.h"
@@ -17,6 +17,7 @@
 #include <limits.h>
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/random.h>
 #include <unistd.h>
 
@@ -33,6 +34,9 @@ struct recovery {
 	struct wal *wal;
 	struct kv *kv;
 	struct cell_arena arena;
+	struct named_log *logs; /* by the catalog's entry that has created each */
+	size_t n_logs;
+	struct cell_arena listings;
 	struct cell_error *err;
 
 	uint64_t term;             /* of the store's new entries */
@@ -75,42 +79,66 @@ static uint64_t term_leap(struct wal_group *group)
 
 /* ---- the catalog and the named logs ---- */
 
-/* A log that this member has not opened yet would begin with the old members. */
-static int logs_create(struct recovery *recovery)
+static struct named_log *log_find(const struct recovery *recovery, uint64_t number)
 {
-	struct wal_group *catalog, *created;
+	uint64_t index = catalog_index_of(number);
+
+	return index < recovery->n_logs ? &recovery->logs[index] : recovery->logs;
+}
+
+/* A log that this member has not opened yet would begin with the old members. */
+static int listing_replay(struct recovery *recovery, const struct consensus_entry *entry)
+{
+	struct named_log *log = &recovery->logs[entry->index];
+	struct consensus_listing *listing = &log->listing;
+	struct wal_group *created;
+	int r = consensus_listing_type.decode(listing, entry->data, entry->n_data, 0,
+					      &recovery->listings, recovery->err);
+
+	if (r < 0)
+		return r;
+	log_find(recovery, listing->drop)->is_dropped = true;
+	if (listing->placement)
+		(listing->members ? log : log_find(recovery, listing->log))->placement =
+			*listing->placement;
+	if (!listing->members)
+		return 0;
+	log->number = GROUP_CATALOG + entry->index;
+	return wal_get_group(recovery->wal, log->number, &created, recovery->err);
+}
+
+static int catalog_replay(struct recovery *recovery)
+{
+	struct wal_group *catalog;
 	struct raft_log log;
 	int r = wal_get_group(recovery->wal, GROUP_CATALOG, &catalog, recovery->err);
 
 	if (r < 0)
 		return r;
 	log = wal_group_log(catalog);
-	for (uint64_t i = log.first(log.self); r == 0 && i <= log.last(log.self); i++) {
-		struct consensus_listing listing = { 0 };
+	recovery->n_logs = log.last(log.self) + 1;
+	recovery->logs = calloc(recovery->n_logs, sizeof *recovery->logs);
+	if (!recovery->logs)
+		return no_memory(recovery->err, "the catalog");
+	for (uint64_t i = log.first(log.self); r == 0 && i < recovery->n_logs; i++) {
 		struct consensus_entry entry;
 
 		r = entry_read(recovery, &log, i, &entry);
 		if (r == 0 && entry.kind == CONSENSUS_ENTRY_KIND_DATA)
-			r = consensus_listing_type.decode(&listing, entry.data, entry.n_data,
-							  0, &recovery->arena, recovery->err);
-		if (r == 0 && listing.members)
-			r = wal_get_group(recovery->wal, GROUP_CATALOG + i, &created,
-					  recovery->err);
+			r = listing_replay(recovery, &entry);
 	}
 	return r;
 }
 
-static int log_take_over(struct recovery *recovery, uint64_t number)
+/* One more entry of the group NUMBER, in a term of its own. */
+static int entry_append(struct recovery *recovery, uint64_t number,
+			enum consensus_entry_kind kind, struct cell_bytes data)
 {
-	struct cell_bytes data =
-		message_encode(&recovery->arena, &consensus_members_type, &recovery->alone);
-	struct consensus_entry entry = { .kind = CONSENSUS_ENTRY_KIND_MEMBERS,
-					 .n_data = data.len,
-					 .data = data.at };
+	struct consensus_entry entry = { .kind = kind, .n_data = data.len, .data = data.at };
 	struct wal_group *group;
 	struct raft_log log;
 	int r = data.at ? wal_get_group(recovery->wal, number, &group, recovery->err)
-			: no_memory(recovery->err, "the members");
+			: no_memory(recovery->err, "an entry");
 
 	if (r < 0)
 		return r;
@@ -118,18 +146,63 @@ static int log_take_over(struct recovery *recovery, uint64_t number)
 	entry.index = log.last(log.self) + 1;
 	entry.term = term_leap(group);
 	r = log.append(log.self, &entry, 1);
-	return r < 0 ? cell_wrap(recovery->err, r, "changing the members of log %" PRIu64,
-				 number)
-		     : 0;
+	return r < 0 ? cell_wrap(recovery->err, r, "changing log %" PRIu64, number) : 0;
+}
+
+/* The owner of a holder has the state only if that holder has got its vote. */
+static bool has_copy(const struct recovery *recovery, const struct named_log *log)
+{
+	struct consensus_members members = { 0 };
+	struct wal_group *group;
+	struct raft_log entries;
+
+	if (!catalog_holds(log, recovery->self.id) ||
+	    wal_get_group(recovery->wal, log->number, &group, NULL) < 0)
+		return false;
+	entries = wal_group_log(group);
+	(void)entries.members(entries.self, entries.last(entries.self), &members);
+	for (size_t i = 0; i < members.n_members; i++)
+		if (members.members[i].id == recovery->self.id)
+			return members.members[i].votes || members.members[i].voted;
+	return false;
+}
+
+/* An empty log takes the place of a lost one. Its new number gives it another incarnation. */
+static int log_renew(struct recovery *recovery, const struct named_log *log)
+{
+	struct consensus_placement placement = log->placement;
+	const struct consensus_listing listing = { .owner = log->listing.owner,
+						   .name = log->listing.name,
+						   .members = &recovery->alone,
+						   .drop = log->number,
+						   .placement = &placement };
+
+	placement.wanted = placement.holders = &recovery->self.id;
+	placement.n_wanted = placement.n_holders = 1;
+	placement.is_moving = false;
+	cell_log(CELL_LOG_WARN, "member", "log_lost", "owner=%s name=%s", listing.owner,
+		 listing.name);
+	return entry_append(recovery, GROUP_CATALOG, CONSENSUS_ENTRY_KIND_DATA,
+			    message_encode(&recovery->arena, &consensus_listing_type,
+					   &listing));
 }
 
 static int logs_take_over(struct recovery *recovery)
 {
 	uint64_t number = GROUP_STORE;
-	int r = logs_create(recovery);
+	int r = catalog_replay(recovery);
 
+	for (size_t i = 1; r == 0 && i < recovery->n_logs; i++) {
+		const struct named_log *log = &recovery->logs[i];
+
+		if (log->number && !log->is_dropped && catalog_is_placed(&log->placement) &&
+		    !has_copy(recovery, log))
+			r = log_renew(recovery, log);
+	}
 	while (r == 0 && (number = wal_next_group(recovery->wal, number)))
-		r = log_take_over(recovery, number);
+		r = entry_append(recovery, number, CONSENSUS_ENTRY_KIND_MEMBERS,
+				 message_encode(&recovery->arena, &consensus_members_type,
+						&recovery->alone));
 	return r < 0 ? r : log_settle(recovery);
 }
 
@@ -283,6 +356,7 @@ int recover(const char *dir, const char *node, struct cell_error *err)
 	int r = files_open(&recovery, dir);
 
 	cell_arena_init(&recovery.arena, 0);
+	cell_arena_init(&recovery.listings, 0);
 	recovery.self = (struct consensus_member){ .id = recovery.record.member,
 						   .node = node,
 						   .votes = true };
@@ -294,6 +368,8 @@ int recover(const char *dir, const char *node, struct cell_error *err)
 		r = store_take_over(&recovery);
 	kv_piece_deinit(&recovery.piece);
 	cell_arena_deinit(&recovery.arena);
+	cell_arena_deinit(&recovery.listings);
+	free(recovery.logs);
 	kv_close(recovery.kv);
 	wal_close(recovery.wal);
 	return r;

@@ -1,5 +1,6 @@
 /* The service Cluster: its status, and the owner's changes to it. */
 #include "../group/peers.h"
+#include "../place/mover.h"
 #include "route.h"
 #include "rpc.h"
 
@@ -154,16 +155,19 @@ static int lead_add(struct consensus *consensus, struct cell_call *call, const v
 		    void *)
 {
 	const struct kv_member_request *request = in;
+	int err = mover_free_member(consensus, call, request->replaces, true);
 
-	return members_add(consensus->members, call, request->node, request->replaces);
+	return err ? err
+		   : members_add(consensus->members, call, request->node, request->replaces);
 }
 
 static int lead_remove(struct consensus *consensus, struct cell_call *call, const void *in,
 		       void *)
 {
 	const struct kv_member_request *request = in;
+	int err = mover_free_member(consensus, call, request->node, false);
 
-	return members_remove(consensus->members, call, request->node);
+	return err ? err : members_remove(consensus->members, call, request->node);
 }
 
 static int lead_transfer(struct consensus *consensus, struct cell_call *call, const void *in,

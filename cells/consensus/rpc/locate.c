@@ -9,10 +9,23 @@ static int look_up(struct consensus *consensus, struct cell_call *call,
 		   const struct consensus_search *search, struct named_log **ret_log)
 {
 	const char *name = search->name->name;
-	const struct consensus_listing listing = { .owner = search->owner,
-						   .name = search->creates ? name : "" };
-	int err = rpc_update_catalog(consensus, call, &listing);
+	const struct consensus_placement placement = { .copies = search->name->copies,
+						       .n_regions = search->name->n_regions,
+						       .regions = search->name->regions };
+	bool is_placed = catalog_is_placed(&placement);
+	struct consensus_listing listing = { .owner = search->owner,
+					     .name = search->creates && !is_placed ? name
+										   : "" };
+	int err = placer_check(&placement, cell_error_slot(call));
 
+	if (!err)
+		err = rpc_update_catalog(consensus, call, &listing);
+	if (!err && search->creates && is_placed &&
+	    !catalog_find_name(&consensus->catalog, search->owner, name)) {
+		listing.name = name;
+		listing.placement = &placement;
+		err = rpc_update_catalog(consensus, call, &listing);
+	}
 	if (err)
 		return err;
 	*ret_log = catalog_find_name(&consensus->catalog, search->owner, name);
@@ -57,6 +70,7 @@ static int locate_here(struct consensus *consensus, struct cell_call *call, cons
 	if (err)
 		return err;
 	location->log = log->number;
+	location->is_here = log->is_held && !members_is_fellow(call);
 	location->leader = cell_arena_strdup(cell_arena(call), group_leader_node(log->group));
 	return catalog_list_nodes(&consensus->catalog, log, call, &location->nodes,
 				  &location->n_nodes);
@@ -70,7 +84,7 @@ int rpc_seek(struct cell_call *call, void *self, const struct consensus_search *
 	if (!err && !in->name)
 		err = cell_refuse(call, CELL_INVALID_ARGUMENT, "name: it is missing");
 	if (!err)
-		err = route_check_leader(self, call);
+		err = route_check_leader(self, NULL, call);
 	return err ? err : locate_here(self, call, in, out);
 }
 
@@ -89,9 +103,6 @@ static int locate(struct consensus *consensus, struct cell_call *call,
 	err = members_is_active(consensus->members)
 		      ? locate_here(consensus, call, &search, out)
 		      : route_call(consensus, call, &route, &search, out);
-	for (size_t i = 0; !err && i < out->n_nodes; i++)
-		out->is_here |= strcmp(out->nodes[i], consensus->node) == 0 &&
-				members_is_active(consensus->members);
 	return rpc_advise_upgrade(call, err);
 }
 

@@ -8,6 +8,8 @@
 
 /* While a majority is in reach, a call waits for so many election time-outs. */
 #define PATIENCE 10
+/* Nobody knows whether the holders of a placed log have one, so it gets one election. */
+#define PLACED_PATIENCE 3
 /* Between two tries at the same leader: the first pause, and the longest. */
 #define AGAIN_MS     1
 #define AGAIN_MAX_MS 32
@@ -49,9 +51,10 @@ static int refuse_follower(const struct consensus *consensus, struct cell_call *
 	return cell_refuse(call, CELL_ABORTED, "%s does not lead", consensus->node);
 }
 
-int route_check_leader(const struct consensus *consensus, struct cell_call *call)
+int route_check_leader(const struct consensus *consensus, const struct group *group,
+		       struct cell_call *call)
 {
-	return leads(consensus, NULL) ? 0 : refuse_follower(consensus, call);
+	return leads(consensus, group) ? 0 : refuse_follower(consensus, call);
 }
 
 /* Another node leads, or this member is ready to. */
@@ -62,11 +65,21 @@ static bool has_leader(const struct consensus *consensus, const struct group *gr
 	return leads(consensus, group) || (*node && strcmp(node, consensus->node) != 0);
 }
 
-int route_await_leader(struct consensus *consensus, struct group *group,
-		       struct cell_call *call)
+static bool is_placed(const struct group *group)
 {
-	struct cell_call *limited =
-		cell_within_ms(call, PATIENCE * consensus->conf.election_ms);
+	return group && group_is_placed(group);
+}
+
+static uint64_t patience_ms(const struct consensus *consensus, const struct group *group)
+{
+	return (is_placed(group) ? PLACED_PATIENCE : PATIENCE) *
+	       (group ? group_election_ms(group) : consensus->conf.election_ms);
+}
+
+static int await_leader(struct consensus *consensus, struct group *group,
+			struct cell_call *call, uint64_t wait_ms)
+{
+	struct cell_call *limited = cell_within_ms(call, wait_ms);
 	int err = leader_await(consensus->members, limited);
 
 	while (!err && !has_leader(consensus, group)) {
@@ -76,13 +89,22 @@ int route_await_leader(struct consensus *consensus, struct group *group,
 			err = leader_await(consensus->members, limited);
 	}
 	if (err == CELL_DEADLINE_EXCEEDED && !cell_call_is_cancelled(call))
-		return cell_refuse(call, CELL_ABORTED,
-				   "the consensus cluster has no leader now");
+		return cell_refuse(
+			call, CELL_ABORTED,
+			is_placed(group)
+				? "the log has no leader now: too few of its holders answer"
+				: "the consensus cluster has no leader now");
 	return err;
 }
 
+int route_await_leader(struct consensus *consensus, struct group *group,
+		       struct cell_call *call)
+{
+	return await_leader(consensus, group, call, patience_ms(consensus, group));
+}
+
 static int find(struct consensus *consensus, struct group *group, struct cell_call *call,
-		bool may_forward, struct cell_call **ret_to)
+		bool may_forward, uint64_t wait_ms, struct cell_call **ret_to)
 {
 	int err;
 
@@ -91,7 +113,7 @@ static int find(struct consensus *consensus, struct group *group, struct cell_ca
 		return 0;
 	if (!may_forward)
 		return refuse_follower(consensus, call);
-	err = route_await_leader(consensus, group, call);
+	err = await_leader(consensus, group, call, wait_ms);
 	if (!err && !leads(consensus, group))
 		*ret_to = peers_call(call, leader_of(consensus, group));
 	return err;
@@ -99,7 +121,8 @@ static int find(struct consensus *consensus, struct group *group, struct cell_ca
 
 int route_find(struct consensus *consensus, struct cell_call *call, struct cell_call **ret_to)
 {
-	return find(consensus, NULL, call, !members_is_fellow(call), ret_to);
+	return find(consensus, NULL, call, !members_is_fellow(call),
+		    patience_ms(consensus, NULL), ret_to);
 }
 
 /* ---- forwarding ---- */
@@ -206,26 +229,29 @@ static int try_all(struct attempt *attempt)
 	struct cell_call *call = attempt->call, *to;
 	struct cell_arena_mark mark = cell_mark(call);
 	bool may_forward = attempt->route->is_own || !members_is_fellow(call);
-	uint64_t until_ms = 0;
+	struct group *group = attempt->route->group;
+	uint64_t wait_ms = patience_ms(consensus, group);
+	uint64_t until_ms = is_placed(group) ? clock_ms(CLOCK_MONOTONIC) + wait_ms : 0,
+		 now_ms;
 
 	for (uint64_t pause_ms = AGAIN_MS;; pause_ms *= pause_ms < AGAIN_MAX_MS ? 2 : 1) {
-		int err = find(consensus, attempt->route->group, call, may_forward, &to);
+		int err = find(consensus, group, call, may_forward, wait_ms, &to);
 
 		if (err)
 			return err;
 		err = try_once(attempt, to);
 		if ((err != CELL_ABORTED && err != CELL_UNAVAILABLE) || !may_forward)
 			return err;
-		if (!until_ms)
-			until_ms = clock_ms(CLOCK_MONOTONIC) +
-				   PATIENCE * consensus->conf.election_ms;
-		if (clock_ms(CLOCK_MONOTONIC) >= until_ms || cell_call_is_cancelled(call))
+		now_ms = clock_ms(CLOCK_MONOTONIC);
+		until_ms = until_ms ?: now_ms + wait_ms;
+		if (now_ms >= until_ms || cell_call_is_cancelled(call))
 			return err;
+		if (is_placed(group))
+			wait_ms = until_ms - now_ms;
 		cell_rewind(call, mark);
 		leader_doubt(consensus->members);
 		err = has_same_leader(attempt)
-			      ? condition_wait_ms(news_of(consensus, attempt->route->group),
-						  call, pause_ms)
+			      ? condition_wait_ms(news_of(consensus, group), call, pause_ms)
 			      : 0;
 		if (err)
 			return err;

@@ -52,5 +52,6 @@ int route_ask(struct cell_call *call, const char *node,
  */
 int route_check_refusal(struct cell_call *call, const char *node, int err);
 
-/* 0 if this member leads, else CELL_ABORTED. */
-int route_check_leader(const struct consensus *consensus, struct cell_call *call);
+/* 0 if this member leads GROUP (NULL = the store's), else CELL_ABORTED. */
+int route_check_leader(const struct consensus *consensus, const struct group *group,
+		       struct cell_call *call);

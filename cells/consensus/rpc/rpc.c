@@ -35,7 +35,7 @@ static int audit(struct cell_call *call, void *self, const struct consensus_repo
 	int err = members_check_fellow(call);
 
 	if (!err)
-		err = route_check_leader(self, call);
+		err = route_check_leader(self, NULL, call);
 	return err ? err : audit_judge(self, call, in, out);
 }
 
@@ -45,7 +45,9 @@ int rpc_serve(struct consensus *consensus)
 		.audit = audit,
 		.register_ = rpc_register,
 		.yield = rpc_yield,
-		.seek = rpc_seek
+		.seek = rpc_seek,
+		.arrange = rpc_register,
+		.vacate = rpc_vacate
 	};
 	struct cell_call *call = consensus->call;
 	int err = cell_serve(call, &kv_key_value_service, &rpc_key_value_handlers, consensus);

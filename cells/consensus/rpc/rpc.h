@@ -8,7 +8,7 @@
 /* Serve them all. Returns what cell_serve() does. */
 int rpc_serve(struct consensus *consensus);
 
-/* ---- for the files of this folder ---- */
+/* ---- for the files of this folder, and for place/mover.c ---- */
 
 extern const struct kv_key_value_handlers rpc_key_value_handlers;
 extern const struct kv_cluster_handlers rpc_cluster_handlers;
@@ -23,10 +23,15 @@ int rpc_end_stream(struct cell_call *call, int err);
 /* The named log NUMBER, if it is the caller's or MAY_BE_FOREIGN. As proto/logs.proto says. */
 int rpc_find_log(struct consensus *consensus, struct cell_call *call, uint64_t number,
 		 bool may_be_foreign, struct named_log **ret_log);
+/* The same for a log of the caller that this member must hold. */
+int rpc_find_held_log(struct consensus *consensus, struct cell_call *call, uint64_t number,
+		      struct named_log **ret_log);
 
 /* Carry out LISTING, which may be NULL; then this member's catalog is up to date. */
 int rpc_update_catalog(struct consensus *consensus, struct cell_call *call,
 		       const struct consensus_listing *listing);
+/* Call Leader.Vacate. */
+int rpc_ask_vacate(struct consensus *consensus, struct cell_call *call, uint64_t member);
 
 /* ERR; but if a leader lacks the method that was called, an error that says what to do. */
 int rpc_advise_upgrade(struct cell_call *call, int err);
@@ -42,6 +47,14 @@ int rpc_seek(struct cell_call *call, void *self, const struct consensus_search *
 	     struct logs_location *out);
 int rpc_register(struct cell_call *call, void *self, const struct consensus_listing *in,
 		 struct consensus_listed *out);
+int rpc_vacate(struct cell_call *call, void *self, const struct consensus_claim *in,
+	       struct consensus_listed *out);
+int rpc_place(struct cell_call *call, void *self, const struct logs_placing *in,
+	      struct logs_done *out);
+int rpc_list(struct cell_call *call, void *self, const struct logs_list_request *in,
+	     struct logs_log_list *out);
+int rpc_drop(struct cell_call *call, void *self, const struct logs_log *in,
+	     struct logs_done *out);
 int rpc_yield(struct cell_call *call, void *self, const struct consensus_claim *in,
 	      struct consensus_yielded *out);
 int rpc_follow(struct cell_call *call, void *self, const struct logs_position *in,
