@@ -94,9 +94,10 @@ bool provision_is_possible(const struct cell_call *call, const struct cell_ref *
 	return record_first(call, ref) != NULL;
 }
 
-bool provision_again(struct cell_call *call, const struct cell_ref *ref)
+int provision_again(struct cell_call *call, const struct cell_ref *ref)
 {
 	const struct cell_linked *const *first = record_first(call, ref);
 
-	return first && provision_one(call, first, (size_t)(ref->linked_end - first), 0) == 0;
+	return first ? provision_one(call, first, (size_t)(ref->linked_end - first), 0)
+		     : CELL_FAILED_PRECONDITION;
 }

@@ -8,9 +8,16 @@
 /* --- requests
  * -------------------------------------------------------------------------------- */
 
-bool tables_provisioned(struct cell_call *call, struct cell_ref *ref, int status)
+bool tables_provisioned(struct cell_call *call, struct cell_ref *ref, int *status)
 {
-	return status == CELL_FAILED_PRECONDITION && provision_again(call, ref);
+	int r;
+
+	if (*status != CELL_FAILED_PRECONDITION)
+		return false;
+	r = provision_again(call, ref);
+	if (r == CELL_UNAVAILABLE || r == CELL_DEADLINE_EXCEEDED || r == CELL_CANCELLED)
+		*status = r;
+	return r == 0;
 }
 
 int tables_invoke(struct cell_call *call, struct cell_ref *ref,
@@ -18,7 +25,7 @@ int tables_invoke(struct cell_call *call, struct cell_ref *ref,
 {
 	int r = cell_invoke(call, ref, method, in, out);
 
-	if (CELL_UNLIKELY(r == CELL_FAILED_PRECONDITION) && tables_provisioned(call, ref, r))
+	if (CELL_UNLIKELY(r == CELL_FAILED_PRECONDITION) && tables_provisioned(call, ref, &r))
 		r = cell_invoke(call, ref, method, in, out);
 	return r;
 }

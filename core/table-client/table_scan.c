@@ -182,7 +182,7 @@ static int item_receive(struct scan *scan)
 		scan->stream = NULL;
 		scan->has_ended = true;
 		if (r < 0 && !scan->n_received && !scan->is_provisioned &&
-		    tables_provisioned(call, scan->table->ref, r)) {
+		    tables_provisioned(call, scan->table->ref, &r)) {
 			scan->is_provisioned = true;
 			scan->has_ended = false;
 			open_stream(scan);

@@ -242,8 +242,11 @@ int table_row_bytes(struct cell_call *call, const struct cell_table *table, cons
  */
 int tables_invoke(struct cell_call *call, struct cell_ref *ref,
 		  const struct cell_method *method, const void *in, void *out);
-/* Provision if STATUS, of such a method, asks for it. Returns whether to try again. */
-bool tables_provisioned(struct cell_call *call, struct cell_ref *ref, int status);
+/*
+ * Provision if *STATUS, of such a method, asks for it. Returns whether to try again. If the
+ * cell does not answer, *STATUS says that instead: a later call may work.
+ */
+bool tables_provisioned(struct cell_call *call, struct cell_ref *ref, int *status);
 
 /* One row, from its cell: *ret_version is 0 if it is not there. ROW_ARENA gets what it points
  * to. */
@@ -400,8 +403,9 @@ void table_cursors_free(struct call_tables *tables);
 int provision_all(struct cell_call *call, const struct cell_linked *const *records, size_t n);
 /* Whether REF's program declares anything for the cell that CALL goes to. */
 bool provision_is_possible(const struct cell_call *call, const struct cell_ref *ref);
-/* Send these declarations again. Returns whether there were any, and it worked. */
-bool provision_again(struct cell_call *call, const struct cell_ref *ref);
+/* Send these declarations again. CELL_FAILED_PRECONDITION, with no new text: there are none.
+ */
+int provision_again(struct cell_call *call, const struct cell_ref *ref);
 
 /* A header's declarations have a pointer in each file, all to one record. */
 static inline bool record_is_repeated(const struct cell_linked *const *records, size_t at)

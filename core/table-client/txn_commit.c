@@ -43,13 +43,13 @@ static int id_make(struct cell_call *call, uint8_t id[static TABLE_ID_BYTES])
 }
 
 /*
- * Whether to send REQUEST once more, after it ended with STATUS. CELL_FAILED_PRECONDITION
+ * Whether to send REQUEST once more, after it ended with *STATUS. CELL_FAILED_PRECONDITION
  * means a broken rule, or a table that needs provisioning. An empty commit of the same tables
  * tells which, because it breaks no rule. REQUEST is also repeated if that passes: another
  * program may have provisioned the tables in between.
  */
 static bool should_repeat(struct cell_call *call, struct cell_ref *ref,
-			  const struct table_commit_request *request, int status)
+			  const struct table_commit_request *request, int *status)
 {
 	uint8_t id[TABLE_ID_BYTES];
 	const struct table_commit_request empty = { .n_id = sizeof id,
@@ -60,13 +60,14 @@ static bool should_repeat(struct cell_call *call, struct cell_ref *ref,
 	struct cell_error refusal;
 	int r;
 
-	if (status != CELL_FAILED_PRECONDITION || !provision_is_possible(call, ref) ||
+	if (*status != CELL_FAILED_PRECONDITION || !provision_is_possible(call, ref) ||
 	    id_make(call, id) < 0)
 		return false;
 	refusal = call->root->error;
 	r = cell_invoke(call, ref, &table_tables_methods[TABLES_COMMIT], &empty, &committed);
 	call->root->error = refusal;
-	return r == 0 || tables_provisioned(call, ref, r);
+	return r == 0 ||
+	       (r == CELL_FAILED_PRECONDITION && tables_provisioned(call, ref, status));
 }
 
 int table_txn_invoke(struct cell_call *call, struct cell_ref *ref,
@@ -75,7 +76,7 @@ int table_txn_invoke(struct cell_call *call, struct cell_ref *ref,
 	const struct cell_method *method = &table_tables_methods[TABLES_COMMIT];
 	int r = cell_invoke(call, ref, method, request, ret);
 
-	if (CELL_UNLIKELY(r < 0) && should_repeat(call, ref, request, r))
+	if (CELL_UNLIKELY(r < 0) && should_repeat(call, ref, request, &r))
 		r = cell_invoke(call, ref, method, request, ret);
 	return r;
 }
@@ -232,7 +233,7 @@ static int prepare_wait(struct prepare *prepare)
 	struct table_prepared prepared;
 	int r = cell_invoke_wait(&prepare->future, &prepared);
 
-	if (r == CELL_UNAVAILABLE || should_repeat(&prepare->call, ref, &prepare->commit, r))
+	if (r == CELL_UNAVAILABLE || should_repeat(&prepare->call, ref, &prepare->commit, &r))
 		r = cell_invoke(&prepare->call, ref, method, &prepare->request, &prepared);
 	if (r < 0 && call_is_fenced(&prepare->call))
 		r = fence_explain(&prepare->call, ref, r);

@@ -889,6 +889,8 @@ static int provision(struct cell_call *call, void *self,
 	(void)out;
 	if (said(call, db->shared, db->memdb->cell, MEMDB_PROVISION))
 		return CELL_UNAVAILABLE;
+	if (db->shared->provision_status)
+		return cell_refuse(call, db->shared->provision_status, "no leader");
 	if (in->n_declared)
 		db->shared->is_unprovisioned = false;
 	return 0;

@@ -43,6 +43,7 @@ struct memdb_shared {
 		refuse_prepare;   /* first letter of the cell that refuses to prepare */
 	_Atomic uint32_t hang_up; /* enum memdb_said that gets no answer but a closed door */
 	_Atomic bool is_unprovisioned; /* knows no table until it is provisioned */
+	_Atomic int provision_status;  /* what Provision answers */
 	_Atomic uint32_t
 		commit_takes_ms; /* as that of a disk does; several at once take no longer */
 	_Atomic uint32_t rows_per_item; /* of a scan; 0 = 100 */

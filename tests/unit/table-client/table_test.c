@@ -681,6 +681,22 @@ TEST(table_that_is_not_known_is_provisioned_once)
 	ck_assert_int_eq(end, CELL_FAILED_PRECONDITION);
 }
 
+TEST(provisioning_without_an_answer_may_be_repeated)
+{
+	struct account account = { .id = 1, .owner = "Ada" };
+	int end;
+
+	shared->is_unprovisioned = true;
+	shared->provision_status = CELL_UNAVAILABLE;
+	ck_assert_int_eq(account_get(call, 1, &account), CELL_UNAVAILABLE);
+	ck_assert_ptr_nonnull(strstr(cell_error(call)->text, "no leader"));
+	ck_assert_int_eq(account_put(call, &account), CELL_UNAVAILABLE);
+	(void)ids_of(call, &(struct cell_scan){ 0 }, &end);
+	ck_assert_int_eq(end, CELL_UNAVAILABLE);
+	shared->provision_status = 0;
+	ok(account_put(call, &account));
+}
+
 TEST(broken_rule_causes_no_provisioning)
 {
 	struct account account = { .id = 1, .owner = "Ada", .balance = -1 };
