@@ -21,8 +21,11 @@
 
 #define ENTRY_FORMAT     1
 #define ENTRY_HEAD_BYTES 18
-/* Half of what consensus takes: other logs wait less behind it. */
-#define ENTRY_PART_BYTES  ((size_t)1 << 20)
+/*
+ * Heartbeats wait behind a part, and a stream carries 256 KiB a round trip. A larger part
+ * takes several round trips, which on a long link costs all logs their leader.
+ */
+#define ENTRY_PART_BYTES  ((size_t)128 << 10)
 #define CHANGE_HEAD_BYTES 6
 
 /* Stored with the changes. Zeros: the copy has applied nothing. */
