@@ -81,6 +81,8 @@ static int parts_open(struct celldb *celldb, struct cell_call *call)
 	if (r == 0)
 		r = number_of(call, "CELL_CELLDB_LOG", false, &context->log_max);
 	if (r == 0)
+		r = number_of(call, "CELL_CELLDB_BEHIND", true, &context->behind_bytes);
+	if (r == 0)
 		r = database_open(&celldb->local, context, call,
 				  &(struct database_options){ .dir = context->dir });
 	if (r == 0)

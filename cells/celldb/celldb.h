@@ -34,8 +34,8 @@ struct celldb {
 };
 
 /*
- * Open what is in DIR, or make it. CALL is the process's own. Environment: CELL_CELLDB_MAX
- * (how large a store may become), CELL_CELLDB_LOG (changes that are kept). Returns 0, or why
+ * Open what is in DIR, or make it. CALL is the process's own. cell-celldb(8) lists the
+ * variables of the environment that it reads. Returns 0, or why
  * it cannot be: the text is in CALL. *ret is set in both cases, for celldb_stop() and
  * celldb_close().
  */

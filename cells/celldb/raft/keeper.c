@@ -24,6 +24,8 @@
 
 static size_t keep_bytes(const struct replica *replica)
 {
+	if (replica->context->behind_bytes)
+		return replica->context->behind_bytes;
 	return replica_log_name(replica).copies ? SHARD_KEEP_BYTES : RAFT_KEEP_BYTES;
 }
 
