@@ -13,6 +13,7 @@ struct resume {
 	uint64_t at;                   /* the commit after that, of which some changes were */
 	size_t n_sent;
 	size_t n_seen; /* of them, from the present copy */
+	bool is_shard; /* shard/follow.c takes all items without changes */
 };
 
 /* An item without changes says how far the copy has looked. Only the first is the client's.
@@ -32,7 +33,7 @@ static int resume_send(struct sink *sink, const void *item)
 	}
 	n_known = resume->n_sent - resume->n_seen;
 	resume->n_seen += fresh.n_changes;
-	if (fresh.n_changes <= n_known && !is_first)
+	if (fresh.n_changes <= n_known && !is_first && (fresh.n_changes || !resume->is_shard))
 		return 0;
 	resume->n_sent = resume->n_seen;
 	if (n_known) {
@@ -48,7 +49,7 @@ int watch_resumed(struct replica *replica, struct cell_call *call,
 	struct resume resume = { { resume_send },
 				 request->sink,
 				 *(const struct table_watch_request *)request->in,
-				 .at = 0 };
+				 .is_shard = replica_log_name(replica).copies != 0 };
 	int r;
 
 	do {

@@ -143,7 +143,6 @@ void fan_start(struct fan *fan, uint32_t shard, const struct request *request)
 	int r = cell_spawn_task(fan->call, lane_run, lane);
 
 	lane->request = *request;
-	lane->err.code = 0;
 	fan->n_running += r == 0;
 	lane->has_ended = r < 0;
 	if (r < 0)

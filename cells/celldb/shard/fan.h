@@ -14,10 +14,7 @@ int fan_new(struct fan **ret, struct shards *shards, struct cell_call *call, uin
 /* Cancels the lanes, and waits for their end. */
 void fan_freep(struct fan **fan);
 
-/*
- * Send REQUEST to SHARD, whose lane is new or has ended. Its `out` and `sink` do not count,
- * and `in` must outlive the lane.
- */
+/* Send REQUEST to SHARD. Its `out` and `sink` do not count; `in` must outlive the fan. */
 void fan_start(struct fan *fan, uint32_t shard, const struct request *request);
 
 /*

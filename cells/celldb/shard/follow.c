@@ -12,14 +12,6 @@
 /* Each round may cost shard 0 a write, so under load a round takes many changes. */
 #define ROUND_PAUSE_MS 10
 
-/* The watch on one shard. */
-struct source {
-	struct table_watch_request in;
-	bool has_answered;
-	/* Items of the commit behind `done`, which every copy cuts alike. */
-	size_t n_sent, to_skip;
-};
-
 struct follow {
 	struct shards *shards;
 	struct cell_call *call;
@@ -30,7 +22,7 @@ struct follow {
 	uint64_t point;            /* of the last cut that was passed */
 	uint64_t done[SHARDS_MAX]; /* no change up to these versions is left to send */
 	uint64_t seen[SHARDS_MAX];
-	struct source sources[SHARDS_MAX];
+	struct table_watch_request watches[SHARDS_MAX];
 };
 
 static int cuts_ask(struct follow *follow, struct shard_cut_request in, bool proposes,
@@ -55,41 +47,27 @@ static int cuts_ask(struct follow *follow, struct shard_cut_request in, bool pro
 	return r;
 }
 
-static void lane_start(struct follow *follow, uint32_t shard, bool has_after)
+static void lanes_start(struct follow *follow)
 {
-	struct source *source = &follow->sources[shard];
-	struct request request = *follow->request;
+	for (uint32_t i = 0; i < follow->n; i++) {
+		struct request request = *follow->request;
 
-	source->in = (struct table_watch_request){ follow->in->table, has_after,
-						   follow->done[shard] };
-	source->to_skip = source->n_sent;
-	source->has_answered = false;
-	request.in = &source->in;
-	request.max_age_ms = 0;
-	fan_start(follow->fan, shard, &request);
+		follow->watches[i] = *follow->in;
+		follow->watches[i].after = follow->done[i];
+		request.in = &follow->watches[i];
+		request.max_age_ms = 0;
+		fan_start(follow->fan, i, &request);
+	}
 }
 
-/* The shard's next item. If its copy moves or dies, another one goes on. */
-static int item_get(struct follow *follow, uint32_t shard, bool waits,
-		    const struct table_changes **ret)
+static int item_wait(struct follow *follow, uint32_t shard, const struct table_changes **ret)
 {
-	struct source *source = &follow->sources[shard];
+	const void *item = NULL;
+	int r = fan_first(follow->fan, shard, &item);
 
-	for (;;) {
-		const void *item = NULL;
-		int r = (waits ? fan_first : fan_peek)(follow->fan, shard, &item);
-
-		*ret = item;
-		source->has_answered |= item != NULL;
-		if (r == CELL_UNAVAILABLE && source->has_answered) {
-			lane_start(follow, shard, true);
-		} else if (item && source->to_skip) {
-			source->to_skip--;
-			fan_drop(follow->fan, shard);
-		} else {
-			return r < 0 || item || !waits ? r : CELL_UNAVAILABLE;
-		}
-	}
+	*ret = item;
+	/* A watch ends only with an error. */
+	return r < 0 || item ? r : CELL_INTERNAL;
 }
 
 static int begin_now(struct follow *follow)
@@ -98,12 +76,12 @@ static int begin_now(struct follow *follow)
 	struct shard_cuts last;
 	int r = cuts_ask(follow, in, false, &last);
 
-	for (uint32_t i = 0; r == 0 && i < follow->n; i++)
-		lane_start(follow, i, false);
+	if (r == 0)
+		lanes_start(follow);
 	for (uint32_t i = 0; r == 0 && i < follow->n; i++) {
 		const struct table_changes *now;
 
-		r = item_get(follow, i, true, &now);
+		r = item_wait(follow, i, &now);
 		if (r < 0)
 			return r;
 		follow->done[i] = follow->seen[i] = now->at;
@@ -137,8 +115,7 @@ static int begin_after(struct follow *follow)
 	else
 		cuts_versions(cuts.versions, cuts.versions, follow->n, 0, follow->done);
 	follow->point = cuts.point;
-	for (uint32_t i = 0; i < follow->n; i++)
-		lane_start(follow, i, true);
+	lanes_start(follow);
 	return 0;
 }
 
@@ -146,13 +123,9 @@ static int begin_after(struct follow *follow)
 static bool item_is_news(struct follow *follow, uint32_t shard,
 			 const struct table_changes *item)
 {
-	uint64_t done = item->at - (item->n_changes > 0);
-
 	if (item->at <= follow->done[shard])
 		return false;
-	if (done > follow->done[shard])
-		follow->sources[shard].n_sent = 0;
-	follow->done[shard] = done;
+	follow->done[shard] = item->at - (item->n_changes > 0);
 	return item->n_changes > 0;
 }
 
@@ -164,14 +137,15 @@ static int changes_wait(struct follow *follow)
 
 	while (r == 0 && !has_news) {
 		for (uint32_t i = 0; r == 0 && i < follow->n; i++) {
-			const struct table_changes *item;
+			const struct table_changes *last;
+			const void *item;
 
-			while ((r = item_get(follow, i, false, &item)) == 0 && item &&
+			while ((r = fan_peek(follow->fan, i, &item)) == 0 && item &&
 			       !item_is_news(follow, i, item))
 				fan_drop(follow->fan, i);
-			item = fan_last(follow->fan, i);
-			has_news |= item != NULL;
-			follow->seen[i] = item ? item->at : follow->done[i];
+			last = fan_last(follow->fan, i);
+			has_news |= last != NULL;
+			follow->seen[i] = last ? last->at : follow->done[i];
 		}
 		if (r == 0 && !has_news)
 			r = fan_wait(follow->fan);
@@ -187,7 +161,7 @@ static int shard_pass(struct follow *follow, uint32_t shard, uint64_t from, uint
 	while (follow->done[shard] < to) {
 		const struct table_changes *item;
 		struct table_changes told;
-		int r = item_get(follow, shard, true, &item);
+		int r = item_wait(follow, shard, &item);
 
 		if (r < 0)
 			return r;
@@ -197,7 +171,6 @@ static int shard_pass(struct follow *follow, uint32_t shard, uint64_t from, uint
 			told = *item;
 			told.at = follow->point + (item->at - from);
 			r = out->send(out, &told);
-			follow->sources[shard].n_sent++;
 		}
 		if (r < 0)
 			return r;
