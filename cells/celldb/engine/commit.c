@@ -228,7 +228,7 @@ static int hold_check(const struct draft *draft, const struct catalog_table *tab
 	r = cell_store_get(draft->view->txn, layout_bytes(&key), &value, err);
 	if (r)
 		return r < 0 ? r : 0;
-	return cell_fail(err, CELL_ABORTED,
+	return cell_fail(err, COMMIT_HELD,
 			 "%s is locked by a migration of the shards: try again", table->name);
 }
 

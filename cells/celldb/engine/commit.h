@@ -5,8 +5,13 @@
 
 #include "draft.h"
 
+#include <errno.h>
+
 /* Writes of one commit; the same for its reads, and its ranges. */
 #define COMMIT_WRITES_MAX DRAFT_ROWS_MAX
+
+/* A migration of all shards stops writes to a table. split/ waits; no client gets this. */
+#define COMMIT_HELD (-EBUSY)
 
 struct commit {
 	struct draft draft;

@@ -31,10 +31,6 @@ serve_fn serve_position;                                        /* ../raft/copy.
 /* shard/serve.c */
 serve_fn serve_shard_declaration, serve_shard_state, serve_shard_plan, serve_shard_step,
 	serve_shard_cuts, serve_shard_numbers, serve_shard_taken;
-/* Whether a migration of all shards stops writes to some tables of DB. */
-bool serve_is_held(struct database *db);
-/* Wait until none does, or DB is retired. Returns as cell_event_wait(). */
-int serve_hold_wait(struct database *db, struct cell_call *call);
 
 /* read.c */
 /* What the store is, in VIEW. */

@@ -2,7 +2,6 @@
 #include "../rpc/serve.h"
 
 #include "../storage/numbers.h"
-#include "../storage/entries.h"
 #include "cuts.h"
 #include "steps.h"
 
@@ -142,36 +141,4 @@ int serve_shard_numbers(struct database *db, struct cell_call *call,
 			const struct request *request)
 {
 	return job_serve(db, call, request, run_numbers, false);
-}
-
-/* ---- waiting for a migration ---- */
-
-bool serve_is_held(struct database *db)
-{
-	const struct view *view;
-	struct layout_key begin;
-	struct entries holds = { .begin = &begin };
-	struct cell_error err;
-	bool is_held = false;
-	int r = reader_view(db->reader, &view, &err);
-
-	if (r < 0)
-		return false;
-	holds.txn = view->txn;
-	layout_holds(&begin);
-	while (entries_step(&holds, &r, &err))
-		is_held = true;
-	return is_held;
-}
-
-int serve_hold_wait(struct database *db, struct cell_call *call)
-{
-	struct watcher watcher = { 0 };
-	int r = 0;
-
-	watchers_add(&db->watchers, &watcher);
-	while (r == 0 && !db->is_retired && serve_is_held(db))
-		r = cell_event_wait(call, &watcher.event);
-	watchers_remove(&db->watchers, &watcher);
-	return r;
 }

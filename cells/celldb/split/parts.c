@@ -1,5 +1,6 @@
 #include "parts.h"
 
+#include "../engine/commit.h"
 #include "../peers.h"
 #include "../raft/replica.h"
 #include "../storage/layout.h"
@@ -20,6 +21,8 @@
 /* Between two questions about a transaction that is not decided. */
 #define ASK_FIRST_MS 2
 #define ASK_MAX_MS   100
+/* A commit that a migration holds up is refused so long before its deadline. */
+#define HELD_LEFT_NS UINT64_C(500000000)
 
 /* The id is prepared by another transaction, or committed. */
 #define WAS_SENT 1
@@ -316,14 +319,30 @@ static int commit_all(struct parts *parts)
 	}
 }
 
+static int held_restate(struct parts *parts, int status)
+{
+	if (status == COMMIT_HELD)
+		status = cell_error_slot(parts->call)->code = CELL_ABORTED;
+	return status;
+}
+
 int parts_commit(struct parts *parts, struct table_committed *out)
 {
 	const struct plan *plan = &parts->plan;
 	bool has_one_phase = plan->n_pieces == 1 || !parts->whole->n_writes ||
 			     plan->pieces[plan->n_pieces - 1].place == PLACE_GOSSIP;
-	int r = has_one_phase ? commit_each(parts) : commit_all(parts);
+	uint64_t pause_ms = 0;
+	int r;
 
-	return r < 0 ? r : answer(parts, out);
+	/* It waits for a migration with nothing prepared, as the migration waits for that. */
+	while ((r = has_one_phase ? commit_each(parts) : commit_all(parts)) == COMMIT_HELD &&
+	       cell_call_left_ns(parts->call) > HELD_LEFT_NS) {
+		pause_ms = backoff_next(pause_ms, ASK_FIRST_MS, ASK_MAX_MS);
+		r = cell_sleep_ms(parts->call, pause_ms);
+		if (r < 0)
+			return r;
+	}
+	return r < 0 ? held_restate(parts, r) : answer(parts, out);
 }
 
 /* After a refusal the caller may prepare again, so only it or txn may give the pieces up. */
@@ -338,5 +357,5 @@ int parts_prepare(struct parts *parts, const uint8_t *txn, struct table_prepared
 	if (r == WAS_SENT)
 		return cell_refuse(parts->call, CELL_ALREADY_EXISTS,
 				   "another transaction has had this commit's id");
-	return r < 0 ? r : rows_gather(parts, &out->rows, &out->n_rows);
+	return r < 0 ? held_restate(parts, r) : rows_gather(parts, &out->rows, &out->n_rows);
 }

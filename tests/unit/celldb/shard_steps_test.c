@@ -78,7 +78,7 @@ TEST(writes_are_refused_from_the_hold_to_the_end)
 {
 	BASE_OK(&base, TAKE(HOLD, .id = 5));
 	base_reopen(&base);
-	ck_assert_int_eq(put(NARROW), CELL_ABORTED);
+	ck_assert_int_eq(put(NARROW), COMMIT_HELD);
 	BASE_OK(&base, TAKE(END, .id = 5, APPLYING));
 	BASE_OK(&base, put(WIDE));
 }
