@@ -51,6 +51,11 @@ static int row_is_unchanged(struct commit *commit, const struct table_row_read *
 		r = rows_key(version->table, values, draft->arena, &key, err);
 	if (r == 0)
 		r = rows_get(draft->view, version->table, key, &row, err);
+	if (r == 0 && row.version != read->version && draft->rider) {
+		r = draft->rider->forgives(draft->rider, draft, version, key, read->version,
+					   err);
+		row.version = r > 0 ? read->version : row.version;
+	}
 	if (r < 0)
 		return r;
 	if (row.version != read->version)

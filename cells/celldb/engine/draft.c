@@ -154,6 +154,7 @@ void draft_change(struct draft *draft, struct draft_row *row, struct value *afte
 {
 	draft->n_changed += !row->is_changed;
 	row->is_changed = true;
+	row->was_deleted |= !after;
 	row->after = after;
 	if (row->is_queued || !row->table->n_referrers)
 		return;

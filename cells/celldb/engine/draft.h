@@ -7,6 +7,7 @@
 #pragma once
 
 #include "participant.h"
+#include "rider.h"
 #include "../storage/range.h"
 #include "../storage/rows.h"
 
@@ -21,7 +22,10 @@ struct draft_row {
 	struct cell_store_bytes stored; /* its bytes; .at is NULL if it is not there */
 	const struct value *before;  /* NULL = it is not in the store */
 	struct value *after;         /* NULL = it will not be */
+	const struct value
+		*read; /* as the client read it, if a rider forgave that; else NULL */
 	bool is_changed;
+	bool was_deleted;            /* even if it is inserted again */
 	bool is_queued;              /* who refers to it is still to be looked after */
 };
 
@@ -39,11 +43,13 @@ struct draft_locks {
 struct draft {
 	const struct view *view;
 	const struct participants *participants;
+	struct rider *rider; /* NULL = none */
 	struct cell_arena *arena;
 	struct draft_row *first, **last;
 	struct draft_row *queue, **queue_last; /* changed rows that others may refer to */
 	struct draft_row **buckets;
 	size_t n_buckets, n_rows, n_changed;
+	bool is_rebased; /* a row will have changes that its writer has not seen */
 	bool takes_locks;            /* it will be prepared, not committed */
 	struct draft_locks locks;
 	struct record_range *ranges; /* that were read; if it takes locks */

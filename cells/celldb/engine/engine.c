@@ -235,6 +235,13 @@ bool engine_is_broken(const struct engine *engine)
 	return engine->txn.failed != 0;
 }
 
+int engine_spoil(struct engine *engine, int status)
+{
+	if (!engine_is_broken(engine))
+		engine->txn.failed = status;
+	return status;
+}
+
 /* As the store has it. The catalog follows when the next transaction begins. */
 static void undo(struct engine *engine)
 {
@@ -343,6 +350,22 @@ static int answers_trim(struct engine *engine, struct cell_error *err)
 	return r < 0 ? r : 0;
 }
 
+static int rider_follow(struct engine *engine, struct cell_error *err)
+{
+	int r = engine_look(engine, err);
+
+	for (uint64_t at = engine->durable.generation;
+	     r == 0 && at < engine->meta.generation;) {
+		uint32_t table = pulse_altered(engine->pulse, ++at);
+
+		r = table ? engine->rider->altered(engine->rider, engine, table, err)
+			  : cell_fail(err, CELL_RESOURCE_EXHAUSTED,
+				      "more than %d gossip tables change at once",
+				      PULSE_ALTERED);
+	}
+	return r;
+}
+
 int engine_end(struct engine *engine, struct cell_error *err)
 {
 	bool has_altered = engine->has_altered;
@@ -352,6 +375,10 @@ int engine_end(struct engine *engine, struct cell_error *err)
 		cell_store_abort(&engine->txn);
 		log_end(engine, false);
 		return 0;
+	}
+	if (r == 0 && has_altered && engine->rider && (r = rider_follow(engine, err)) < 0) {
+		engine_abort(engine);
+		return r;
 	}
 	if (r == 0)
 		r = log_trim(engine, err);
@@ -454,14 +481,11 @@ int engine_write(struct engine *engine, struct draft *draft, struct cell_error *
 	engine->meta.version++;
 	engine->is_dirty = true;
 	r = apply_draft(draft, engine->meta.version, engine->now_us, &changes, err);
-	if (r == 0) {
-		engine->meta.log_entries += changes;
-		engine->added += changes;
-	} else if (!engine_is_broken(engine)) {
-		/* Half of it is written: the whole transaction has to go. */
-		engine->txn.failed = r;
-	}
-	return r;
+	if (r < 0)
+		return engine_spoil(engine, r);
+	engine->meta.log_entries += changes;
+	engine->added += changes;
+	return 0;
 }
 
 int engine_commit(struct engine *engine, const struct catalog_peer *peer,
@@ -480,17 +504,25 @@ int engine_commit(struct engine *engine, const struct catalog_peer *peer,
 	if (version)
 		return answered_before(engine, in->id, version, out, arena, err);
 	r = draft_init(&commit.draft, &engine->view, engine->participants, arena, err);
+	commit.draft.rider = engine->rider;
 	if (r == 0)
 		r = commit_check(&commit, in, peer, engine->meta.log_from, &moment, err);
+	if (r < 0)
+		return r;
+	if (engine->rider)
+		r = engine->rider->stamp(engine->rider, engine, &commit.draft, err);
 	if (r == 0)
 		r = commit_rows(&commit, &out->rows, &out->n_rows, err);
 	if (r < 0)
-		return r;
+		return engine->rider ? engine_spoil(engine, r) : r;
 	out->version = engine->meta.version;
 	if (!commit.draft.n_changed)
 		return 0;
 	engine->grows = engine->grows || draft_puts(&commit.draft);
 	r = engine_write(engine, &commit.draft, err);
+	/* The client takes the answer's version for that of its own rows. Give it one that
+	 * none has. */
+	engine->meta.version += commit.draft.is_rebased;
 	out->version = engine->meta.version;
 	if (r == 0)
 		r = engine_answer(engine, in->id, reply_needs_seal(&commit), out, arena, err);

@@ -44,6 +44,7 @@ struct engine {
 	struct seal *seal;          /* this thread's; not owned */
 	struct pulse *pulse;
 	struct engine_options options;
+	struct rider *rider; /* NULL = none; set it before the first transaction */
 	struct cell_store_txn txn;
 	struct view view;           /* of the transaction that is under way */
 	struct record_meta meta;    /* as it will be */
@@ -88,6 +89,8 @@ void engine_abort(struct engine *engine);
 bool engine_give_way(struct engine *engine);
 /* Whether the transaction is lost, with all that was in it. */
 bool engine_is_broken(const struct engine *engine);
+/* Half of something is written: the transaction is lost. Returns STATUS, the error. */
+int engine_spoil(struct engine *engine, int status);
 
 /* Tables.Commit. What *out points to lives in ARENA. */
 int engine_commit(struct engine *engine, const struct catalog_peer *peer,

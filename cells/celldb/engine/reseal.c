@@ -107,6 +107,10 @@ int engine_reseal(struct engine *engine, uint64_t *ret_rows, struct cell_error *
 	tables = catalog_tables(engine->view.catalog, &n);
 	cell_arena_init(&arena, 0);
 	for (size_t i = 0; r == 0 && i < n; i++) {
+		/* A rider may keep encrypted columns that the declaration here does not have.
+		 */
+		if (!tables[i]->has_sealed && engine->rider)
+			engine_alter(engine, tables[i]->id);
 		if (!tables[i]->has_sealed)
 			continue;
 		engine->grows = true;
