@@ -1,6 +1,7 @@
 #include "celldb.h"
 
 #include "directory.h"
+#include "gossip/gossip.h"
 #include "peers.h"
 #include "raft/replica.h"
 #include "rpc/serve.h"
@@ -26,7 +27,7 @@ int celldb_serve(struct celldb *celldb, enum table_mode mode, struct cell_call *
 	case TABLE_LOCAL: return database_serve(celldb->local, call, request);
 	case TABLE_RAFT: return replica_serve(celldb->raft, call, request);
 	case TABLE_SHARDED: return shards_serve(celldb->shards, call, request);
-	case TABLE_GOSSIP: break;
+	case TABLE_GOSSIP: return gossip_serve(celldb->gossip, call, request);
 	}
 	return cell_refuse(call, CELL_UNIMPLEMENTED, "this celldb has no %s tables",
 			   table_mode_name(mode));
@@ -38,7 +39,7 @@ int celldb_has(struct celldb *celldb, enum table_mode mode, struct cell_call *ca
 	case TABLE_LOCAL: return 1;
 	case TABLE_RAFT: return replica_exists(celldb->raft, call);
 	case TABLE_SHARDED: return shards_exist(celldb->shards, call);
-	case TABLE_GOSSIP: break;
+	case TABLE_GOSSIP: return gossip_database(celldb->gossip) != NULL;
 	}
 	return 0;
 }
@@ -87,6 +88,8 @@ static int parts_open(struct celldb *celldb, struct cell_call *call)
 				  &(struct database_options){ .dir = context->dir });
 	if (r == 0)
 		r = peers_open(&context->peers, call);
+	if (r == 0)
+		r = gossip_open(&celldb->gossip, context, call);
 	if (r < 0)
 		return r;
 	celldb->directory = directory_new();
@@ -164,6 +167,7 @@ void celldb_close(struct celldb *celldb)
 		return;
 	celldb->context.call = celldb->context.health.call = NULL;
 	replicas_free(celldb->replicas);
+	gossip_close(celldb->gossip);
 	database_unref(celldb->local);
 	shards_free(celldb->shards);
 	directory_free(celldb->directory);

@@ -10,6 +10,7 @@
 struct celldb_admin_handlers;
 struct directory;
 struct fences;
+struct gossip;
 struct replica;
 struct replicas;
 struct shards;
@@ -27,6 +28,7 @@ struct celldb {
 	struct replicas *replicas; /* the raft database, and the shards */
 	struct replica *raft;
 	struct shards *shards;
+	struct gossip *gossip;
 	struct directory *directory;
 	struct fences *fences;
 	ev_timer doubt_timer;

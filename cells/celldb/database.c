@@ -50,6 +50,8 @@ static void on_batch(void *userdata)
 	char trouble[160];
 
 	reader_refresh(db->reader);
+	if (db->on_change)
+		db->on_change(db->userdata);
 	tell_watchers(db);
 	if (db->news)
 		condition_wake(db->news);

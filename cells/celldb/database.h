@@ -32,6 +32,8 @@ struct database {
 	struct watchers watchers;    /* of commits */
 	struct pace pace;            /* how often they are woken */
 	ev_timer watch_timer;
+	void (*on_change)(void *userdata); /* after each transaction, at once; may be NULL */
+	void *userdata;
 	struct condition *news; /* is woken after each transaction; NULL = none */
 	struct trouble trouble; /* of writing */
 	unsigned n_refs;

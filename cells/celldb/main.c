@@ -6,11 +6,13 @@
  */
 #include "celldb.cell.h"
 #include "celldb.h"
+#include "gossip/gossip.h"
 #include "macros.h"
 #include "raft/replica.h"
 #include "replica.cell.h"
 #include "split.cell.h"
 #include "split/split.h"
+#include "spread.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/node.h>
@@ -38,6 +40,8 @@ int main(void)
 		err = cell_serve(call, &replica_service, &replicas_handlers, db->replicas);
 	if (!err)
 		err = cell_serve(call, &split_databases_service, &split_handlers, db);
+	if (!err)
+		err = cell_serve(call, &spread_service, &gossip_handlers, db->gossip);
 	if (!err)
 		err = macros_provide(db, call);
 	if (!err) {

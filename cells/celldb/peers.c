@@ -169,6 +169,13 @@ int peers_list(struct peers *peers, struct cell_call *call, const char *const **
 	return 0;
 }
 
+int peers_count_members(struct peers *peers, struct cell_call *call, size_t *ret_n)
+{
+	const char **nodes;
+
+	return mesh_list(peers, call, &nodes, ret_n);
+}
+
 /* ---- the cluster ---- */
 
 /* As peers_cluster(), but PEERS_ALONE only says that there is no cluster. */

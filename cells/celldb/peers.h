@@ -47,6 +47,9 @@ int peers_to(struct peers *peers, struct cell_call *call, const char *node,
 int peers_list(struct peers *peers, struct cell_call *call, const char *const **ret_nodes,
 	       size_t *ret_n);
 
+/* How many other members the mesh has, trusted or not. */
+int peers_count_members(struct peers *peers, struct cell_call *call, size_t *ret_n);
+
 /*
  * 0: there is a consensus cluster. This node need not be a member, nor reach a majority now.
  * PEERS_ALONE. CELL_FAILED_PRECONDITION, with the way out: a mesh without a cluster, or etcd.

@@ -1,0 +1,1 @@
+celldb_IMPURE += gossip/gossip gossip/puller
