@@ -42,6 +42,9 @@ int check_version(struct command *command, const struct deploy_deployment *wante
 
 /* ---- cmd_check_tables.c ---- */
 
+/* Whether PROGRAM declares tables of db::, and none of them is local. */
+bool tables_are_replicated(struct command *command, const struct program *program);
+
 /*
  * Add a line to HARMS for each table that NEXT, the program of VERSION, cannot migrate, or
  * that the program STABLE could not use afterwards. Changes no table.

@@ -6,6 +6,7 @@
 
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/migrate.h>
+#include <cell/internal/table/mode.h>
 #include <sodium.h>
 
 #define ASK_MS 60000
@@ -77,6 +78,24 @@ static int tables_parse(struct command *command, const struct program *program,
 		r = table_parse(command, program->tables[tables->n], &tables->at[tables->n],
 				err);
 	return r;
+}
+
+bool tables_are_replicated(struct command *command, const struct program *program)
+{
+	cell_cleanup(tables_deinit) struct tables tables = { 0 };
+	struct cell_error why = { .code = 0 };
+	bool has_one = false;
+
+	if (tables_parse(command, program, &tables, &why) < 0)
+		return false;
+	for (const struct table *table = tables.at; table < tables.at + tables.n; table++) {
+		if (strcmp(table->declared.ns, "db") != 0)
+			continue;
+		if (table_mode_of(table->schema->told) == TABLE_LOCAL)
+			return false;
+		has_one = true;
+	}
+	return has_one;
 }
 
 /* Whether the old version's table A is the new one's B. */

@@ -91,7 +91,8 @@ static int version_read(struct command *command, const char *hash, struct versio
 						   program.attributes, &command->error);
 	if (err)
 		return err;
-	version->has_tables = has_tables(call, manifest);
+	version->has_tables =
+		has_tables(call, manifest) && !tables_are_replicated(command, &program);
 	return policy_of(command, manifest, &version->policy);
 }
 

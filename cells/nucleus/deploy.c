@@ -65,7 +65,8 @@ static int entry_of_new(struct cell_call *call, const struct nucleus *nucleus,
 	if (directory_count_nodes(nucleus->directory) > 1 &&
 	    has_local_tables(call, info->cell))
 		info->reason = "its tables are in that node's own " DATABASE
-			       ", and share no rows with other nodes; see db-macros(7)";
+			       ", and share no rows with other nodes unless they are "
+			       "replicated; see db-macros(7)";
 	return entry_of(call, nucleus, info, ret);
 }
 
