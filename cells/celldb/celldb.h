@@ -58,8 +58,9 @@ int celldb_serve(struct celldb *celldb, enum table_mode mode, struct cell_call *
  */
 int celldb_has(struct celldb *celldb, enum table_mode mode, struct cell_call *call);
 
-/* cell.table.v1.Tables and cell.celldb.v1.Admin; SELF is a struct celldb. */
+/* Tables and Replicated of table.proto, and cell.celldb.v1.Admin; SELF is a struct celldb. */
 extern const struct table_tables_handlers celldb_tables_handlers;
+extern const struct table_replicated_handlers celldb_replicated_handlers;
 extern const struct celldb_admin_handlers celldb_admin_handlers;
 
 /* For cell_macro_provider: SELF is a struct celldb. */
@@ -68,8 +69,10 @@ int celldb_provision(struct cell_macro_work *work, const struct macro_declared *
 /* "table STORE/NAME" of each table, with the digest of its declaration. */
 int celldb_states(struct cell_call *call, void *self, const struct macro_state **ret_states,
 		  size_t *ret_n);
-/* For table_provider: the table as it is now, or NULL. */
+/* For table_provider: the local table as it is now, or NULL. */
 int celldb_live(struct cell_call *call, void *self, const char *store, const char *name,
 		const struct table_table **ret);
 int celldb_past(struct cell_call *call, void *self, const char *store, const char *name,
 		struct lineage *ret);
+int celldb_past_of(struct cell_call *call, void *self, enum table_mode mode,
+		   const char *store, const char *name, struct lineage *ret);

@@ -36,9 +36,17 @@
 			.value = "N", .help = "at most N rows"                               \
 	}
 
-static const struct opts_option index_options[] = { OPTION_INDEX, { 0 } };
-static const struct opts_option count_options[] = { OPTION_WHERE, OPTION_INDEX, OPTIONS_RANGE,
-						    { 0 } };
+#define OPTION_STALE                                                                         \
+	{                                                                                    \
+		0, "stale", OPTS_DURATION, offsetof(struct options, stale_ns),               \
+			.value = "AGE",                                                      \
+			.help = "a copy of a replicated table may be this old: 5s"           \
+	}
+
+static const struct opts_option get_options[] = { OPTION_INDEX, OPTION_STALE, { 0 } };
+static const struct opts_option count_options[] = {
+	OPTION_WHERE, OPTION_INDEX, OPTIONS_RANGE, OPTION_STALE, { 0 }
+};
 static const struct opts_option many_options[] = {
 	OPTION_WHERE, OPTION_INDEX, OPTIONS_RANGE, OPTION_LIMIT, { 0 }
 };
@@ -53,6 +61,7 @@ static const struct opts_option scan_options[] = {
 	  .help = "reverse the order" },
 	{ 0, "csv", OPTS_FLAG, offsetof(struct options, csv),
 	  .help = "CSV: a header line, then one line per row" },
+	OPTION_STALE,
 	{ 0 },
 };
 static const struct opts_option put_options[] = {
@@ -153,7 +162,7 @@ static const struct verb verbs[] = {
 	{ { "describe", "show columns, keys and rules of a table",
 	    .arguments = table_argument },
 	  db_describe },
-	{ { "get", "show the row with a key", .options = index_options,
+	{ { "get", "show the row with a key", .options = get_options,
 	    .arguments = key_arguments },
 	  db_get },
 	{ { "put", "write rows: change one, or take them from stdin", .options = put_options,

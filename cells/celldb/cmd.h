@@ -28,6 +28,7 @@ struct options {
 	bool keeps;
 	bool reverse;
 	uint64_t after; /* UINT64_MAX: it was not given */
+	uint64_t stale_ns;
 	bool force;
 	const char *into;
 };
@@ -46,6 +47,7 @@ struct db_table {
 	struct schema *schema;               /* as it is now */
 	struct table_table_ref ref;          /* the table as it is, whatever its version */
 	bool is_postgres;                    /* that cell has it, not celldb */
+	uint32_t max_age_ms;                 /* of --stale; 0 = reads are fresh */
 };
 
 /* Take TYPED apart: NAME, or STORE/NAME. *RET_STORE is "" without one. */
@@ -53,6 +55,9 @@ int db_name_parse(struct command *command, const char *typed, const char **ret_s
 		  const char **ret_name);
 /* Find the table that the first argument names. */
 int db_table_find(struct db_table *ret, struct command *command);
+/* The same for a command that only reads, and has --stale. */
+int db_table_find_stale(struct db_table *ret, struct command *command,
+			const struct options *options);
 /* The table NAME of STORE, or of any store if that is "". */
 int db_table_open(struct db_table *ret, struct command *command, const char *store,
 		  const char *name);

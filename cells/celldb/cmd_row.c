@@ -136,7 +136,11 @@ static int row_get(const struct db_table *table, unsigned key, const struct valu
 	struct table_get_reply out;
 	int r = db_row_encode(table, values, &in.key, &in.n_key);
 
-	if (r == 0)
+	if (r == 0 && table->max_age_ms)
+		r = table_replicated_get(table->call,
+					 &(struct table_stale_get){ &in, table->max_age_ms },
+					 &out);
+	else if (r == 0)
 		r = table_tables_get(table->call, &in, &out);
 	if (r < 0)
 		return r;
@@ -161,7 +165,7 @@ int db_get(struct command *command, const struct options *options)
 	struct db_table table;
 	uint64_t version;
 	unsigned key;
-	int r = db_table_find(&table, command);
+	int r = db_table_find_stale(&table, command, options);
 
 	if (r < 0)
 		return r;

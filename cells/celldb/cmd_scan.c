@@ -52,20 +52,47 @@ int db_scan_read(const struct db_table *table, const struct options *o,
 
 /* ---- cell db scan, count -------------------------------------------------------------------- */
 
-int db_scan_each(const struct db_table *table, const struct table_scan_request *scan,
-		 db_row_fn *fn, void *userdata)
+static int rows_each(const struct db_table *table, const struct table_rows *items,
+		     db_row_fn *fn, void *userdata)
 {
-	struct table_tables_scan_cursor cursor = table_tables_scan(table->call, scan);
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < items->n_rows; i++) {
+		struct cell_arena_mark mark = cell_mark(table->call);
+
+		r = fn(userdata, items->rows[i].at, items->rows[i].len);
+		cell_rewind(table->call, mark);
+	}
+	return r;
+}
+
+static int stale_each(const struct db_table *table, const struct table_scan_request *scan,
+		      db_row_fn *fn, void *userdata)
+{
+	const struct table_stale_scan stale = { scan, table->max_age_ms };
+	struct table_replicated_scan_cursor cursor =
+		table_replicated_scan(table->call, &stale);
 	const struct table_rows *items;
 	int r = 0, end;
 
-	while (r == 0 && (items = table_tables_scan_next(&cursor)))
-		for (size_t i = 0; r == 0 && i < items->n_rows; i++) {
-			struct cell_arena_mark mark = cell_mark(table->call);
+	while (r == 0 && (items = table_replicated_scan_next(&cursor)))
+		r = rows_each(table, items, fn, userdata);
+	end = table_replicated_scan_end(&cursor);
+	return r ? r : end;
+}
 
-			r = fn(userdata, items->rows[i].at, items->rows[i].len);
-			cell_rewind(table->call, mark);
-		}
+int db_scan_each(const struct db_table *table, const struct table_scan_request *scan,
+		 db_row_fn *fn, void *userdata)
+{
+	struct table_tables_scan_cursor cursor;
+	const struct table_rows *items;
+	int r = 0, end;
+
+	if (table->max_age_ms)
+		return stale_each(table, scan, fn, userdata);
+	cursor = table_tables_scan(table->call, scan);
+	while (r == 0 && (items = table_tables_scan_next(&cursor)))
+		r = rows_each(table, items, fn, userdata);
 	end = table_tables_scan_end(&cursor);
 	return r ? r : end;
 }
@@ -88,7 +115,7 @@ int db_scan(struct command *command, const struct options *options)
 	struct table_scan_request scan;
 	struct showing showing;
 	struct db_table table;
-	int r = db_table_find(&table, command), end;
+	int r = db_table_find_stale(&table, command, options), end;
 
 	if (r < 0)
 		return r;
@@ -116,12 +143,17 @@ int db_count(struct command *command, const struct options *options)
 	struct table_scan_request scan;
 	struct table_counted counted;
 	struct db_table table;
-	int r = db_table_find(&table, command);
+	int r = db_table_find_stale(&table, command, options);
 
 	if (r < 0)
 		return r;
 	r = db_scan_read(&table, options, &scan);
-	if (r == 0)
+	if (r == 0 && table.max_age_ms)
+		r = table_replicated_count(table.call,
+					   &(struct table_stale_scan){ &scan,
+								       table.max_age_ms },
+					   &counted);
+	else if (r == 0)
 		r = table_tables_count(table.call, &scan, &counted);
 	if (r == 0 && command->is_json)
 		r = command_json(command, json_pack("{s:I}", "rows", (json_int_t)counted.n));

@@ -30,11 +30,15 @@ static int schema_make(struct db_table *table, const struct table_table *told)
 		     : 0;
 }
 
-int db_table_open(struct db_table *ret, struct command *command, const char *store,
-		  const char *name)
+static int table_open(struct db_table *ret, struct command *command, const char *store,
+		      const char *name, uint32_t max_age_ms)
 {
-	struct db_table table = { .command = command, .call = db_call(command, false) };
-	struct celldb_table_name in = { .store = store, .name = name };
+	struct db_table table = { .command = command,
+				  .call = db_call(command, false),
+				  .max_age_ms = max_age_ms };
+	struct celldb_table_name in = { .store = store,
+					.name = name,
+					.max_age_ms = max_age_ms };
 	struct celldb_table_description found;
 	int r = celldb_admin_describe_table(table.call, &in, &found);
 
@@ -48,6 +52,12 @@ int db_table_open(struct db_table *ret, struct command *command, const char *sto
 	if (r == 0)
 		*ret = table;
 	return r;
+}
+
+int db_table_open(struct db_table *ret, struct command *command, const char *store,
+		  const char *name)
+{
+	return table_open(ret, command, store, name, 0);
 }
 
 int db_table_open_postgres(struct db_table *ret, struct command *command, const char *store,
@@ -86,12 +96,21 @@ int db_name_parse(struct command *command, const char *typed, const char **ret_s
 	return *ret_store ? 0 : -ENOMEM;
 }
 
-int db_table_find(struct db_table *ret, struct command *command)
+int db_table_find_stale(struct db_table *ret, struct command *command,
+			const struct options *options)
 {
+	uint64_t ms = options->stale_ns / 1000000;
 	const char *store, *name;
 	int r = db_name_parse(command, command_arg(command, 0), &store, &name);
 
-	return r < 0 ? r : db_table_open(ret, command, store, name);
+	return r < 0 ? r
+		     : table_open(ret, command, store, name,
+				  ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX);
+}
+
+int db_table_find(struct db_table *ret, struct command *command)
+{
+	return db_table_find_stale(ret, command, &(struct options){ 0 });
 }
 
 int db_no_column(const struct db_table *table, const char *name)

@@ -169,6 +169,7 @@ void database_unref(struct database *db)
 		return;
 	group_stop(db->group);
 	list_unlink(&db->link);
+	turns_deinit(&db->turns);
 	health_clear(&db->context->health, &db->trouble);
 	if (db->context->call)
 		ev_timer_stop(cell_loop_ev(db->context->call), &db->watch_timer);

@@ -10,6 +10,7 @@
 #include "context.h"
 #include "request.h"
 #include "rpc/pace.h"
+#include "rpc/turns.h"
 
 #include <cell/internal/watchers.h>
 #include <cell/store.h>
@@ -34,6 +35,7 @@ struct database {
 	ev_timer watch_timer;
 	void (*on_change)(void *userdata); /* after each transaction, at once; may be NULL */
 	void *userdata;
+	struct turns turns;     /* at rows that several race for */
 	struct condition *news; /* is woken after each transaction; NULL = none */
 	struct trouble trouble; /* of writing */
 	unsigned n_refs;

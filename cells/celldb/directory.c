@@ -52,26 +52,27 @@ void directory_note(struct celldb *celldb, const struct macro_declared *declared
 
 /* 1 if MODE has REF. */
 static int ask(struct celldb *celldb, struct cell_call *call,
-	       const struct table_table_ref *ref, enum table_mode mode)
+	       const struct table_table_ref *ref, uint32_t max_age_ms, enum table_mode mode)
 {
 	struct replica_found found = { 0 };
 	int r = celldb_has(celldb, mode, call);
 
 	if (r > 0)
 		r = celldb_serve(celldb, mode, call,
-				 &(struct request){ OP_FIND, REQUEST_OWNER, .in = ref,
-						    .out = &found });
+				 &(struct request){ OP_FIND, REQUEST_OWNER, max_age_ms,
+						    .in = ref, .out = &found });
 	return r < 0 ? r : found.table != NULL;
 }
 
 static int search(struct celldb *celldb, struct cell_call *call,
-		  const struct table_table_ref *ref, enum table_mode *ret_mode)
+		  const struct table_table_ref *ref, uint32_t max_age_ms,
+		  enum table_mode *ret_mode)
 {
 	/* Gossip comes first: it answers without other nodes. */
 	static const enum table_mode modes[] = { TABLE_GOSSIP, TABLE_RAFT, TABLE_SHARDED };
 
 	for (size_t i = 0; i < sizeof modes / sizeof *modes; i++) {
-		int r = ask(celldb, call, ref, modes[i]);
+		int r = ask(celldb, call, ref, max_age_ms, modes[i]);
 
 		if (r > 0 && ref->version)
 			remember(celldb->directory, ref->version, modes[i]);
@@ -85,8 +86,9 @@ static int search(struct celldb *celldb, struct cell_call *call,
 	return 0;
 }
 
-int directory_find(struct celldb *celldb, struct cell_call *call,
-		   const struct table_table_ref *ref, enum table_mode *ret_mode)
+int directory_find_aged(struct celldb *celldb, struct cell_call *call,
+			const struct table_table_ref *ref, uint32_t max_age_ms,
+			enum table_mode *ret_mode)
 {
 	struct slot *pair = celldb->directory->slots[ref ? ref->version % SLOTS : 0];
 	const struct view *view;
@@ -102,7 +104,7 @@ int directory_find(struct celldb *celldb, struct cell_call *call,
 	}
 	r = reader_view(celldb->local->reader, &view, cell_error_slot(call));
 	if (r < 0 || !catalog_by_ref(view->catalog, ref))
-		return r < 0 ? r : search(celldb, call, ref, ret_mode);
+		return r < 0 ? r : search(celldb, call, ref, max_age_ms, ret_mode);
 	if (ref->version)
 		remember(celldb->directory, ref->version, TABLE_LOCAL);
 	return 0;

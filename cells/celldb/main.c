@@ -35,6 +35,9 @@ int main(void)
 	if (!err)
 		err = cell_serve(call, &table_tables_service, &celldb_tables_handlers, db);
 	if (!err)
+		err = cell_serve(call, &table_replicated_service, &celldb_replicated_handlers,
+				 db);
+	if (!err)
 		err = cell_serve(call, &celldb_admin_service, &celldb_admin_handlers, db);
 	if (!err)
 		err = cell_serve(call, &replica_service, &replicas_handlers, db->replicas);

@@ -10,7 +10,7 @@
 
 struct database;
 
-/* The methods of Tables and of Admin have the types that their protos give them. */
+/* The methods of Tables, Replicated and Admin have the types that their protos give them. */
 enum op {
 	OP_GET,
 	OP_COUNT,
@@ -23,10 +23,13 @@ enum op {
 	OP_SETTLE, /* as OP_DECIDE, whoever asks */
 	OP_FENCE,  /* split.Tokens, to none of them */
 	OP_NEXT,
+	OP_TAKE_TURN,
+	OP_LEAVE_TURN,
 	OP_LIST,
 	OP_DESCRIBE,
 	OP_DROP,
 	OP_FIND,  /* table.TableRef to replica.Found, whoever asks */
+	OP_PAST,  /* the same to replica.Past */
 	OP_ALTER, /* macro.ProvisionRequest, parents first, to replica.Altered */
 	OP_HEAD,  /* replica.Head to the same */
 	/* Of shards, with the types of proto/shard.proto: */

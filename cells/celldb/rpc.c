@@ -1,4 +1,4 @@
-/* The methods of Tables: proto/table.proto says what each promises. */
+/* The methods of Tables and Replicated: proto/table.proto says what each promises. */
 #include "celldb.h"
 #include "directory.h"
 #include "split/split.h"
@@ -17,15 +17,23 @@ static int stream_send(struct sink *sink, const void *item)
 }
 
 /* OUT is the handler's: a reply, or the sink of a stream. */
+static int serve_aged(struct celldb *celldb, struct cell_call *call, enum op op,
+		      const struct table_table_ref *ref, uint32_t max_age_ms, const void *in,
+		      void *out)
+{
+	struct stream_sink sink = { { stream_send }, out };
+	const struct request request = { op,  request_peer(call), max_age_ms, in,
+					 out, &sink.sink };
+	enum table_mode mode;
+	int r = directory_find_aged(celldb, call, ref, max_age_ms, &mode);
+
+	return r < 0 ? r : celldb_serve(celldb, mode, call, &request);
+}
+
 static int serve(struct celldb *celldb, struct cell_call *call, enum op op,
 		 const struct table_table_ref *ref, const void *in, void *out)
 {
-	struct stream_sink sink = { { stream_send }, out };
-	const struct request request = { op, request_peer(call), 0, in, out, &sink.sink };
-	enum table_mode mode;
-	int r = directory_find(celldb, call, ref, &mode);
-
-	return r < 0 ? r : celldb_serve(celldb, mode, call, &request);
+	return serve_aged(celldb, call, op, ref, 0, in, out);
 }
 
 static int get(struct cell_call *call, void *self, const struct table_get_request *in,
@@ -82,4 +90,54 @@ const struct table_tables_handlers celldb_tables_handlers = {
 	.next = next,
 	.watch = watch,
 	.query = query,
+};
+
+/* ---- Replicated ---- */
+
+static int stale_get(struct cell_call *call, void *self, const struct table_stale_get *in,
+		     struct table_get_reply *out)
+{
+	return in->get ? serve_aged(self, call, OP_GET, in->get->table, in->max_age_ms,
+				    in->get, out)
+		       : cell_refuse(call, CELL_INVALID_ARGUMENT, "of which table?");
+}
+
+static int stale_range(struct cell_call *call, void *self, enum op op,
+		       const struct table_stale_scan *in, void *out)
+{
+	return in->scan ? serve_aged(self, call, op, in->scan->table, in->max_age_ms,
+				     in->scan, out)
+			: cell_refuse(call, CELL_INVALID_ARGUMENT, "of which table?");
+}
+
+static int stale_scan(struct cell_call *call, void *self, const struct table_stale_scan *in,
+		      struct table_rows_sink *out)
+{
+	return stale_range(call, self, OP_SCAN, in, out);
+}
+
+static int stale_count(struct cell_call *call, void *self, const struct table_stale_scan *in,
+		       struct table_counted *out)
+{
+	return stale_range(call, self, OP_COUNT, in, out);
+}
+
+static int take_turn(struct cell_call *call, void *self, const struct table_turn *in,
+		     struct table_turned *out)
+{
+	return serve(self, call, OP_TAKE_TURN, in->table, in, out);
+}
+
+static int leave_turn(struct cell_call *call, void *self, const struct table_turn *in,
+		      struct table_turned *out)
+{
+	return serve(self, call, OP_LEAVE_TURN, in->table, in, out);
+}
+
+const struct table_replicated_handlers celldb_replicated_handlers = {
+	.get = stale_get,
+	.scan = stale_scan,
+	.count = stale_count,
+	.take_turn = take_turn,
+	.leave_turn = leave_turn,
 };

@@ -6,3 +6,4 @@ celldb_IMPURE := rpc/admin engine/group_commit celldb rpc/tools rpc/in_doubt
 celldb_IMPURE += peers
 celldb_IMPURE += database rpc/backup $(addprefix raft/,copy follow forward keeper lead replica route snapshot spool)
 celldb_IMPURE += shard/migrate shard/shards split/fence
+celldb_IMPURE += rpc/turns

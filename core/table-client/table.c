@@ -192,6 +192,21 @@ static const struct cell_method get_method = {
 	.out = &fetched_type,
 };
 
+static int fetch_stale(struct cell_call *call, const struct cell_table *table, unsigned key,
+		       const void *row, struct table_fetched *fetched)
+{
+	const struct table_table_ref ref = table_ref_of(table);
+	struct table_get_request get = { .table = &ref, .index = key };
+	const struct table_stale_get request = { .get = &get,
+						 .max_age_ms = call->max_age_ms };
+	struct cell_method method = table_replicated_methods[REPLICATED_GET];
+	int r = table_key_bytes(call, table, key, table->keys[key].n, row, cell_arena(call),
+				&get.key, &get.n_key);
+
+	method.out = &fetched_type;
+	return r < 0 ? r : tables_invoke(call, table->ref, &method, &request, fetched);
+}
+
 int table_fetch(struct cell_call *call, const struct cell_table *table, unsigned key,
 		const void *row, struct table_fetched *fetched)
 {
@@ -204,6 +219,8 @@ int table_fetch(struct cell_call *call, const struct cell_table *table, unsigned
 	fetched->row = cell_arena_alloc(&call->root->arena, table->row_size);
 	if (!fetched->row)
 		return cell_refuse(call, -ENOMEM, "a row of %s", table->name);
+	if (table_may_be_stale(call, table))
+		return fetch_stale(call, table, key, row, fetched);
 	return tables_invoke(call, table->ref, &get_method, &get, fetched);
 }
 

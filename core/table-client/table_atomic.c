@@ -9,7 +9,8 @@
  * Running a function again until its transaction wins. Within a process those that lost a
  * race on a row then take turns, and so do all that come to such a row meanwhile: else one
  * that tries again would lose to newcomers, five times in a row. Between processes only a
- * pause helps, which grows.
+ * pause helps, which grows; but the leader of a replicated table gives turns
+ * (table_ticket.c).
  */
 
 #define RUNS_MAX 5
@@ -70,7 +71,7 @@ int table_turn_take(struct cell_call *call, uint64_t hash)
 	struct call_tables *tables = call->root->tables;
 	struct turn *turn = &tables->turns[0];
 
-	if (tables->n_turns)
+	if (tables->n_turns || tables->ticket)
 		return 0;
 	turn->queue = &call->root->rt->tables->turns[hash % TABLE_TURNS];
 	return list_is_empty(turn->queue) ? 0 : turn_wait(call, turn);
@@ -157,19 +158,25 @@ static bool prepare_again(struct cell_atomic *atomic, int *err)
 {
 	struct cell_call *call = atomic->call;
 	struct call_tables *tables = call->root->tables;
+	struct ticket *ticket = NULL;
 	struct hot hot = { 0 };
 
 	if (*err != CELL_ABORTED || !tables->txn.is_repeatable || atomic->runs >= RUNS_MAX)
 		return false;
-	if (!tables->n_turns)
+	if (!tables->n_turns && !tables->ticket)
 		hot = hot_rows(call);
 	txn_tell_level_end(call, *err);
-	table_txn_clear(tables);
 	cell_rewind(call, atomic->mark);
-	if (atomic->runs >= 2 && pause_before(call, atomic->runs) < 0)
+	if (!tables->ticket && (ticket = table_ticket_make(call)))
+		atomic->mark = cell_mark(call);
+	table_txn_clear(tables);
+	/* Its second run may have lost to a commit that was on its way when the turn came. */
+	if (atomic->runs >= (tables->ticket ? 3 : 2) && pause_before(call, atomic->runs) < 0)
 		return false;
 	if (turns_take(call, &hot) < 0)
 		return false;
+	if (ticket)
+		table_ticket_take(call, ticket);
 	atomic->runs++;
 	atomic->err = cell_txn_begin(call);
 	if (atomic->err)
@@ -200,6 +207,7 @@ bool cell_atomic_again(struct cell_atomic *atomic, int *err)
 	if (prepare_again(atomic, err))
 		return true;
 	table_txn_clear(call->root->tables);
+	table_ticket_leave(call);
 	table_turns_leave(call->root);
 	*err = txn_tell_end(call, *err);
 	return false;

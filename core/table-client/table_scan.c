@@ -21,6 +21,7 @@ struct scan {
 	bool is_backwards;
 	uint64_t left; /* rows that may be given; UINT64_MAX = all */
 	struct table_scan_request request;
+	struct table_stale_scan stale; /* around REQUEST, if it has an age */
 	struct cell_stream *stream;
 	bool is_provisioned;
 
@@ -163,8 +164,15 @@ static int mark_keep(struct scan *scan, const uint8_t *mark, size_t len)
 
 static void open_stream(struct scan *scan)
 {
-	scan->stream = cell_stream_open(&scan->cursor.call, scan->table->ref,
-					&table_tables_methods[TABLES_SCAN], &scan->request);
+	struct cell_call *call = &scan->cursor.call;
+
+	scan->stream = scan->stale.max_age_ms
+			       ? cell_stream_open(call, scan->table->ref,
+						  &table_replicated_methods[REPLICATED_SCAN],
+						  &scan->stale)
+			       : cell_stream_open(call, scan->table->ref,
+						  &table_tables_methods[TABLES_SCAN],
+						  &scan->request);
 }
 
 /* 1: there is another item. 0: no more. */
@@ -341,6 +349,8 @@ static int scan_begin(struct scan *scan, const struct cell_table *table,
 		.where = "",
 		.counts = scan->cursor.is_of_txn,
 	};
+	if (table_may_be_stale(call, table))
+		scan->stale = (struct table_stale_scan){ request, call->max_age_ms };
 	r = table_key_bytes(call, table, range->key, range->n_from, range->from, &scan->arena,
 			    &request->from, &request->n_from);
 	if (r == 0)
@@ -456,7 +466,12 @@ int cell_table_count(struct cell_call *call, const struct cell_table *table, uin
 		return no_memory(cell_error_slot(call), "a transaction");
 	if (request.counts)
 		r = count_own(call, table, &own);
-	if (r == 0)
+	if (table_may_be_stale(call, table))
+		r = tables_invoke(call, table->ref,
+				  &table_replicated_methods[REPLICATED_COUNT],
+				  &(struct table_stale_scan){ &request, call->max_age_ms },
+				  &counted);
+	else if (r == 0)
 		r = tables_invoke(call, table->ref, &table_tables_methods[TABLES_COUNT],
 				  &request, &counted);
 	if (r == 0 && request.counts)

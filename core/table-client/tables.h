@@ -41,6 +41,14 @@ enum tables_method {
 	TABLES_WATCH,
 	TABLES_QUERY
 };
+/* Of table_replicated_methods. */
+enum replicated_method {
+	REPLICATED_GET,
+	REPLICATED_SCAN,
+	REPLICATED_COUNT,
+	REPLICATED_TAKE_TURN,
+	REPLICATED_LEAVE_TURN
+};
 /* And of txn_methods. */
 enum txn_method { TXN_BEGIN, TXN_COMMIT, TXN_ABORT };
 
@@ -155,6 +163,7 @@ struct call_tables {
 	struct list cursors;
 	struct turn turns[TABLE_TURNS_HELD_MAX];
 	unsigned n_turns;
+	struct ticket *ticket; /* of its turns at a leader; in the call's arena */
 	struct fenced *fenced; /* table_fence.h: innermost first */
 	bool is_broken; /* there was no memory for one: everything fails */
 };
@@ -227,6 +236,21 @@ void table_seen_free(struct seen *seen);
 static inline struct table_table_ref table_ref_of(const struct cell_table *table)
 {
 	return (struct table_table_ref){ table->store, table->name, table->version };
+}
+
+static inline bool table_has_leader(const struct cell_table *table)
+{
+	return table->n_columns && table->columns[0].flags & CELL_COLUMN_HAS_LEADER;
+}
+
+/* Whether CALL may read TABLE as it was a while ago. */
+static inline bool table_may_be_stale(const struct cell_call *call,
+				      const struct cell_table *table)
+{
+	const struct call_tables *tables = call->root->tables;
+
+	return CELL_UNLIKELY(call->max_age_ms) && table_has_leader(table) &&
+	       !call_has_txn(call) && !(tables && tables->fenced);
 }
 
 /* Key KEY of ROW as bytes in ARENA. */
@@ -347,6 +371,8 @@ int table_txn_add_range(struct cell_call *call, const struct cell_table *table,
 			size_t mark_len);
 
 /* txn_commit.c */
+/* An id that no other commit has. */
+int table_id_make(struct cell_call *call, uint8_t id[static TABLE_ID_BYTES]);
 /* Send REQUEST to Commit. If the cell does not know its tables, provision them first. */
 int table_txn_invoke(struct cell_call *call, struct cell_ref *ref,
 		     const struct table_commit_request *request, struct table_committed *ret);
@@ -362,6 +388,17 @@ int table_txn_commit_over_cells(struct cell_call *call);
 /* If others take turns at a row of HASH: wait for one. 0, or CALL cannot wait any more. */
 int table_turn_take(struct cell_call *call, uint64_t hash);
 void table_turns_leave(struct call_root *root);
+
+/* --- turns at the leader of a replicated table: table_ticket.c --- */
+
+/* For the rows that CALL's transaction may have lost on, in CALL's arena; NULL if it has
+ * none. */
+struct ticket *table_ticket_make(struct cell_call *call);
+/* Wait for the turns, which CALL then has until table_ticket_leave(). */
+void table_ticket_take(struct cell_call *call, struct ticket *ticket);
+/* Make ID that of a commit whose turn it is. */
+void table_ticket_stamp(const struct ticket *ticket, uint8_t id[static TABLE_ID_BYTES]);
+void table_ticket_leave(struct cell_call *call);
 
 /* table_insert.c */
 /* Give ROW the default of each column that it lacks. 0 or -errno. */

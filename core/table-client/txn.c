@@ -434,6 +434,8 @@ void cell_txn_allow_repeat(struct cell_call *call)
 
 void cell_txn_give_way(struct cell_call *call)
 {
-	if (call->root->tables)
-		table_turns_leave(call->root);
+	if (!call->root->tables)
+		return;
+	table_ticket_leave(call);
+	table_turns_leave(call->root);
 }

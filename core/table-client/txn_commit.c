@@ -23,10 +23,10 @@
 static struct cell_ref coordinator_ref = CELL_REF(COORDINATOR);
 
 /*
- * An id that no other commit has. The time is mixed in, because a copy of this process, as in
- * a restored snapshot of its machine, has the same random bytes left.
+ * The time is mixed in, because a copy of this process, as in a restored snapshot of its
+ * machine, has the same random bytes left.
  */
-static int id_make(struct cell_call *call, uint8_t id[static TABLE_ID_BYTES])
+int table_id_make(struct cell_call *call, uint8_t id[static TABLE_ID_BYTES])
 {
 	struct tables *all = tables_get(call);
 
@@ -61,7 +61,7 @@ static bool should_repeat(struct cell_call *call, struct cell_ref *ref,
 	int r;
 
 	if (*status != CELL_FAILED_PRECONDITION || !provision_is_possible(call, ref) ||
-	    id_make(call, id) < 0)
+	    table_id_make(call, id) < 0)
 		return false;
 	refusal = call->root->error;
 	r = cell_invoke(call, ref, &table_tables_methods[TABLES_COMMIT], &empty, &committed);
@@ -85,10 +85,12 @@ int table_txn_send(struct cell_call *call, struct cell_ref *ref,
 		   struct table_commit_request *request, struct table_committed *ret)
 {
 	uint8_t id[TABLE_ID_BYTES];
-	int r = id_make(call, id);
+	int r = table_id_make(call, id);
 
 	if (r < 0)
 		return r;
+	if (call->root->tables && call->root->tables->ticket)
+		table_ticket_stamp(call->root->tables->ticket, id);
 	request->n_id = sizeof id;
 	request->id = id;
 	if (call_is_fenced(call))
@@ -204,7 +206,7 @@ static int prepare_start(struct cell_call *call, struct prepare *prepare,
 	int r = request_make(call, party, &prepare->commit);
 
 	if (r == 0)
-		r = id_make(call, prepare->id);
+		r = table_id_make(call, prepare->id);
 	if (r < 0)
 		return r;
 	prepare->call = call_to(call, party);

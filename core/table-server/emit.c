@@ -45,7 +45,7 @@ static const char *const kinds[] = {
 	[CELL_MEMBER_STRUCT] = "MESSAGE",
 };
 
-static void put_flags(struct text *out, const struct table_column *c)
+static void put_flags(struct text *out, const struct table_column *c, bool has_leader)
 {
 	const struct {
 		bool is_set;
@@ -56,6 +56,7 @@ static void put_flags(struct text *out, const struct table_column *c)
 		{ *c->computed, "COMPUTED" },
 		{ strcmp(c->fallback, "now()") == 0, "NOW" },
 		{ strcmp(c->fallback, "uuid()") == 0, "UUID" },
+		{ has_leader, "HAS_LEADER" },
 	};
 	const char *before = "\n\t  .flags = ";
 
@@ -144,7 +145,9 @@ static void put_column(struct text *out, const struct read *read, const struct r
 {
 	text_put(out, "\t{ .name = \"%s\", .number = %u, .kind = CELL_COLUMN_%s,",
 		 c->column.name, c->column.number, kinds[c->member.kind]);
-	put_flags(out, &c->column);
+	put_flags(out, &c->column,
+		  c == read->columns &&
+			  (read->mode == TABLE_RAFT || read->mode == TABLE_SHARDED));
 	text_add(out, "\n\t ");
 	put_offset(out, read, "offset", c->member.at);
 	text_put(out, " .size = sizeof(((struct %s *)0)->%s),\n\t ", read->tag,

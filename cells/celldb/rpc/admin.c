@@ -71,8 +71,8 @@ static int list_tables(struct cell_call *call, void *self, const struct celldb_t
 static int describe_table(struct cell_call *call, void *self, const struct celldb_table_name *in,
 			  struct celldb_table_description *out)
 {
-	const struct request request = { OP_DESCRIBE, request_peer(call), .in = in,
-					 .out = out };
+	const struct request request = { OP_DESCRIBE, request_peer(call), in->max_age_ms,
+					 .in = in, .out = out };
 	int r = celldb_serve(self, TABLE_LOCAL, call, &request);
 	const struct cell_error absent = *cell_error(call);
 

@@ -24,6 +24,8 @@ serve_fn serve_scan;                                            /* scan.c */
 serve_fn serve_watch;                                           /* watch.c */
 serve_fn serve_commit, serve_prepare, serve_decide, serve_next; /* write.c */
 serve_fn serve_part, serve_fence;                               /* write.c */
+serve_fn serve_turn;                                            /* write.c */
+serve_fn serve_past;                                            /* tables.c */
 serve_fn serve_alter;                                           /* alter.c */
 serve_fn serve_list, serve_describe, serve_find, serve_drop;    /* tables.c */
 serve_fn serve_position;                                        /* ../raft/copy.c */

@@ -157,6 +157,27 @@ int serve_find(struct database *db, struct cell_call *call, const struct request
 	return table ? serve_declaration(call, table, &out->table) : 0;
 }
 
+int serve_past(struct database *db, struct cell_call *call, const struct request *request)
+{
+	const struct table_table_ref *in = request->in;
+	struct replica_past *out = request->out;
+	const struct catalog_table *table;
+	struct lineage lineage = { 0 };
+	const struct view *view;
+	int r = reader_view(db->reader, &view, cell_error_slot(call));
+
+	if (r < 0)
+		return r;
+	table = catalog_next_named(view->catalog, in->store, in->name, NULL)
+		?: catalog_renamed_from(view->catalog, false, in->store, in->name)
+		?: catalog_renamed_from(view->catalog, true, in->store, in->name);
+	if (table)
+		r = catalog_lineage(table, view->txn, cell_arena(call), &lineage,
+				    cell_error_slot(call));
+	*out = (struct replica_past){ .n_versions = lineage.n, .versions = lineage.versions };
+	return r;
+}
+
 static int run_drop(struct engine *engine, struct job *job)
 {
 	return drop_table(engine, job->in, job->out, &job->err);

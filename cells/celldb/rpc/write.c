@@ -55,10 +55,13 @@ int serve_commit(struct database *db, struct cell_call *call, const struct reque
 	struct table_committed *out = request->out;
 	cell_cleanup(job_freep) struct job *job = NULL;
 	const struct table_committed *done;
-	int r = serve_job(&job, call, run_commit, request, sizeof *out);
+	int r = turns_before_commit(&db->turns, call, request->in);
 
 	if (r == 0)
+		r = serve_job(&job, call, run_commit, request, sizeof *out);
+	if (r == 0)
 		r = job_wait(&job, db->group, call);
+	turns_after_commit(&db->turns, request->in, r);
 	if (r < 0)
 		return r;
 	done = job->out;
@@ -66,6 +69,24 @@ int serve_commit(struct database *db, struct cell_call *call, const struct reque
 	out->n_rows = done->n_rows;
 	out->rows = done->rows;
 	return rows_keep(cell_arena(call), &out->rows, out->n_rows, cell_error_slot(call));
+}
+
+int serve_turn(struct database *db, struct cell_call *call, const struct request *request)
+{
+	const struct table_turn *in = request->in;
+	const struct catalog_version *version;
+	const struct view *view;
+	int r = in->table ? reader_view(db->reader, &view, cell_error_slot(call))
+			  : cell_refuse(call, CELL_INVALID_ARGUMENT, "of which table?");
+
+	if (r == 0)
+		r = catalog_find(view->catalog, view->txn, in->table, &request->peer,
+				 &version, cell_error_slot(call));
+	if (r == 0 && request->op == OP_TAKE_TURN)
+		return turns_take(&db->turns, call, in);
+	if (r == 0)
+		turns_leave(&db->turns, in->ticket);
+	return r;
 }
 
 static int run_prepare(struct engine *engine, struct job *job)

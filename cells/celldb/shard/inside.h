@@ -41,3 +41,7 @@ int migrate_drop(struct shards *shards, struct cell_call *call,
 		 const struct request *request);
 /* End the migration that is pending on shards which this node leads. */
 int migrate_finish(struct shards *shards, struct cell_call *call);
+
+/* shards.c: as shards_count(), for a read that may be stale. */
+int shards_count_aged(struct shards *shards, struct cell_call *call, uint32_t max_age_ms,
+		      uint32_t *ret_n);

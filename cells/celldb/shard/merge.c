@@ -255,7 +255,7 @@ int merge_tables(struct shards *shards, struct cell_call *call, const struct req
 	query.store = n_infos == 1 ? infos->store : "";
 	each.op = OP_LIST;
 	each.in = &query;
-	r = shards_count(shards, call, &n);
+	r = shards_count_aged(shards, call, request->max_age_ms, &n);
 	if (r == 0)
 		r = fan_ask(shards, call, 1, n, &each, replies);
 	for (uint32_t i = 1; r == 0 && i < n; i++)

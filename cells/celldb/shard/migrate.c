@@ -245,7 +245,7 @@ int migrate_drop(struct shards *shards, struct cell_call *call, const struct req
 	struct migration_run run = { .shards = shards, .call = call };
 	struct celldb_table_description table = { 0 };
 	struct request describe =
-		request_of(OP_DESCRIBE, &(struct celldb_table_name){ in->store, in->name },
+		request_of(OP_DESCRIBE, &(struct celldb_table_name){ in->store, in->name, 0 },
 			   &table);
 	int r = merge_tables(shards, call, &describe);
 

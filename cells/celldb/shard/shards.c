@@ -76,7 +76,8 @@ static int state_read(struct shards *shards, struct cell_call *call, uint32_t ma
 	return r;
 }
 
-int shards_count(struct shards *shards, struct cell_call *call, uint32_t *ret_n)
+int shards_count_aged(struct shards *shards, struct cell_call *call, uint32_t max_age_ms,
+		      uint32_t *ret_n)
 {
 	bool is_alone = peers_cluster(shards->context->peers, call) == PEERS_ALONE;
 	bool is_known = shards->count && shards->is_count_alone == is_alone;
@@ -90,13 +91,18 @@ int shards_count(struct shards *shards, struct cell_call *call, uint32_t *ret_n)
 	shards->counted_ms = now_ms;
 	r = is_known ? state_read(shards, cell_within_ms(call, COUNT_WAIT_MS), COUNT_AGAIN_MS,
 				  &state)
-		     : state_read(shards, call, 0, &state);
+		     : state_read(shards, call, max_age_ms, &state);
 	if (r < 0 || (is_known && !state.id))
 		return is_known ? 0 : r;
 	shards->count = state.id ? state.count : 0;
 	shards->is_count_alone = is_alone;
 	*ret_n = state.count ?: SHARDS_DEFAULT;
 	return 0;
+}
+
+int shards_count(struct shards *shards, struct cell_call *call, uint32_t *ret_n)
+{
+	return shards_count_aged(shards, call, 0, ret_n);
 }
 
 static int rows_count(struct shards *shards, struct cell_call *call,
@@ -169,9 +175,9 @@ static int schema_learn(struct shards *shards, const struct shard_declaration *d
 	return 0;
 }
 
-int shards_schema(struct shards *shards, struct cell_call *call,
-		  const struct catalog_peer *peer, const struct table_table_ref *ref,
-		  const struct schema **ret)
+static int schema_get(struct shards *shards, struct cell_call *call,
+		      const struct catalog_peer *peer, const struct table_table_ref *ref,
+		      uint32_t max_age_ms, const struct schema **ret)
 {
 	struct shard_declaration declaration = { 0 };
 	int r;
@@ -181,12 +187,19 @@ int shards_schema(struct shards *shards, struct cell_call *call,
 	if (*ret)
 		return 0;
 	r = shards_ask(shards, call, 0,
-		       &(struct request){ OP_SHARD_DECLARATION, *peer, .in = ref,
+		       &(struct request){ OP_SHARD_DECLARATION, *peer, max_age_ms, .in = ref,
 					  .out = &declaration });
 	if (r == 0 && !schema_known(shards, declaration.version))
 		r = schema_learn(shards, &declaration, cell_error_slot(call));
 	*ret = schema_known(shards, declaration.version);
 	return r;
+}
+
+int shards_schema(struct shards *shards, struct cell_call *call,
+		  const struct catalog_peer *peer, const struct table_table_ref *ref,
+		  const struct schema **ret)
+{
+	return schema_get(shards, call, peer, ref, 0, ret);
 }
 
 /* ---- requests ---- */
@@ -196,23 +209,28 @@ static int rows_serve(struct shards *shards, struct cell_call *call,
 		      const struct request *request, const struct table_table_ref *ref)
 {
 	const struct table_get_request *get = request->in;
+	const struct table_turn *turn = request->in;
 	struct cell_error *err = cell_error_slot(call);
 	const struct schema *schema;
 	uint32_t n = 0, shard = 0;
-	int r = shards_schema(shards, call, &request->peer, ref, &schema);
+	int r = schema_get(shards, call, &request->peer, ref, request->max_age_ms, &schema);
 
 	if (r == 0)
-		r = shards_count(shards, call, &n);
+		r = shards_count_aged(shards, call, request->max_age_ms, &n);
 	if (r < 0)
 		return r;
 	if (request->op == OP_WATCH)
 		return follow_watch(shards, call, request, n);
 	if (request->op == OP_NEXT)
 		return serial_next(shards, call, request, n);
-	r = request->op == OP_GET
-		    ? shard_of_row(schema, get->key, get->n_key, n, &shard, cell_arena(call),
-				   err)
-		    : shard_of_range(schema, request->in, n, &shard, cell_arena(call), err);
+	if (request->op == OP_GET)
+		r = shard_of_row(schema, get->key, get->n_key, n, &shard, cell_arena(call),
+				 err);
+	else if (request->op == OP_TAKE_TURN || request->op == OP_LEAVE_TURN)
+		r = shard_of_row(schema, turn->key, turn->n_key, n, &shard, cell_arena(call),
+				 err);
+	else
+		r = shard_of_range(schema, request->in, n, &shard, cell_arena(call), err);
 	if (r < 0 || shard != SHARD_ALL)
 		return r < 0 ? r : shards_ask(shards, call, shard, request);
 	return request->op == OP_SCAN ? merge_scan(shards, call, request, schema, n)
@@ -237,6 +255,10 @@ int shards_serve(struct shards *shards, struct cell_call *call, const struct req
 	case OP_NEXT:
 		return rows_serve(shards, call, request,
 				  ((const struct table_next_request *)in)->table);
+	case OP_TAKE_TURN:
+	case OP_LEAVE_TURN:
+		return rows_serve(shards, call, request,
+				  ((const struct table_turn *)in)->table);
 	case OP_LIST:
 	case OP_DESCRIBE: return merge_tables(shards, call, request);
 	case OP_ALTER: return migrate_alter(shards, call, request);

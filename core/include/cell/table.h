@@ -44,10 +44,13 @@ enum cell_column_kind {
 enum cell_column_flag {
 	CELL_COLUMN_REPEATED = 1, /* size_t n_x; const T *x, of the kinds up to TEXT */
 	CELL_COLUMN_SERIAL = 2,   /* inserted as 0 it gets the next number */
-	CELL_COLUMN_COMPUTED = 4, /* what the struct has counts for nothing when it is written */
+	CELL_COLUMN_COMPUTED =
+		4, /* what the struct has counts for nothing when it is written */
 	/* What an inserted row gets that lacks it, where `fallback` is NULL: */
-	CELL_COLUMN_NOW = 8,      /* microseconds since 1970 UTC, an int64_t */
-	CELL_COLUMN_UUID = 16     /* 16 random bytes as RFC 9562, version 4, a BLOCK */
+	CELL_COLUMN_NOW = 8,   /* microseconds since 1970 UTC, an int64_t */
+	CELL_COLUMN_UUID = 16, /* 16 random bytes as RFC 9562, version 4, a BLOCK */
+	/* Of the first column: the table is raft or sharded. */
+	CELL_COLUMN_HAS_LEADER = 32
 };
 
 struct cell_column {
@@ -87,6 +90,14 @@ struct cell_table {
 };
 
 /* --- rows -------------------------------------------------------------------------------- */
+
+/*
+ * The same call, but its gets, cursors and counts may show raft and sharded tables as they
+ * were up to MS milliseconds ago; 0 makes them fresh again. Such a read needs no majority.
+ * Reads in a transaction or under a lock stay fresh, as do those of other tables. Lives in
+ * CALL's arena.
+ */
+struct cell_call *cell_stale_ms(struct cell_call *call, uint64_t ms);
 
 /*
  * The row with the KEY (0: the primary one, else a unique index) that ROW has. *ret_row is

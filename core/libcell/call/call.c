@@ -139,6 +139,16 @@ struct cell_call *cell_within_ms(struct cell_call *call, uint64_t ms)
 	return copy;
 }
 
+struct cell_call *cell_stale_ms(struct cell_call *call, uint64_t ms)
+{
+	struct cell_call *copy = derive(call);
+
+	/* Without memory for a copy, CALL must not become staler than it is. */
+	if (copy != call || ms < call->max_age_ms)
+		copy->max_age_ms = ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
+	return copy;
+}
+
 struct cell_call *cell_to(struct cell_call *call, const char *cell, uint64_t instance)
 {
 	struct cell_call *copy = derive(call);
@@ -155,7 +165,8 @@ struct cell_call *cell_to_default(struct cell_call *call)
 
 	if (copy != call)
 		*copy = (struct cell_call){ .root = call->root,
-					    .deadline_ns = call->deadline_ns };
+					    .deadline_ns = call->deadline_ns,
+					    .max_age_ms = call->max_age_ms };
 	return copy;
 }
 

@@ -18,6 +18,7 @@ struct cell_call {
 	uint64_t to_instance;
 	struct cell_pool *pool;  /* of which the member PREFERRED gets it; NULL = no */
 	uint64_t preferred;
+	uint32_t max_age_ms; /* cell_stale_ms(); 0 = reads are fresh */
 };
 
 /* What a handler's or program's calls share. */

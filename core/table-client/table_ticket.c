@@ -1,0 +1,124 @@
+/*
+ * Turns at the leader of a replicated table. A far node needs longer from a read to its
+ * commit than a near one, so it would lose every race. Who has lost one queues up for the row
+ * with a ticket; see Replicated.TakeTurn in table.proto. A turn is a courtesy: errors are
+ * dropped, and the commit finds out.
+ */
+#include "tables.h"
+
+#include <cell/bytes.h>
+#include <cell/cell.h>
+#include <cell/internal/array.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Each row costs a round trip. A transaction with more does not queue up. */
+#define TICKET_ROWS_MAX 4
+/* For all of them. A holder that has died costs a second. */
+#define TICKET_WAIT_MS 5000
+
+struct ticket_row {
+	const struct cell_table *table;
+	const uint8_t *key;
+	size_t len;
+};
+
+struct ticket {
+	uint64_t number;
+	size_t n;
+	struct ticket_row rows[TICKET_ROWS_MAX];
+};
+
+/* One order for all processes, so that nobody waits in a circle. */
+static int by_row(const void *left, const void *right)
+{
+	const struct ticket_row *a = left, *b = right;
+	int r = strcmp(a->table->store, b->table->store);
+
+	r = r ? r : strcmp(a->table->name, b->table->name);
+	r = r ? r : (a->len > b->len) - (a->len < b->len);
+	return r ? r : memcmp(a->key, b->key, a->len);
+}
+
+/* The replicated rows that were read, and if IS_WRITTEN also written. False: too many. */
+static bool rows_find(const struct txn *txn, bool is_written, struct ticket *ticket)
+{
+	for (const struct txn_row *row = txn->rows; row; row = row->next) {
+		if (!row->was_read || (is_written && !row->write) ||
+		    row->table->party->to_cell || !table_has_leader(row->table->table))
+			continue;
+		if (ticket->n == TICKET_ROWS_MAX)
+			return false;
+		ticket->rows[ticket->n++] =
+			(struct ticket_row){ row->table->table, row->key, row->key_len };
+	}
+	return true;
+}
+
+struct ticket *table_ticket_make(struct cell_call *call)
+{
+	const struct txn *txn = call_txn(call);
+	struct ticket ticket = { 0 };
+	uint8_t id[TABLE_ID_BYTES];
+
+	if (!rows_find(txn, true, &ticket) ||
+	    (!ticket.n && !rows_find(txn, false, &ticket)) || !ticket.n ||
+	    table_id_make(call, id) < 0)
+		return NULL;
+	memcpy(&ticket.number, id, sizeof ticket.number);
+	qsort(ticket.rows, ticket.n, sizeof *ticket.rows, by_row);
+	for (size_t i = 0; i < ticket.n; i++) {
+		struct ticket_row *row = &ticket.rows[i];
+
+		row->key = arena_copy(cell_arena(call), row->key, row->len);
+		if (!row->key)
+			return NULL;
+	}
+	return arena_copy(cell_arena(call), &ticket, sizeof ticket);
+}
+
+static void ticket_send(struct cell_call *call, const struct ticket *ticket,
+			enum replicated_method method)
+{
+	const struct cell_error error = call->root->error;
+	struct cell_arena_mark mark = cell_mark(call);
+	struct cell_call *soon = cell_within_ms(cell_to_default(call), TICKET_WAIT_MS);
+	struct table_turned turned;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < ticket->n; i++) {
+		const struct ticket_row *row = &ticket->rows[i];
+		const struct table_table_ref ref = table_ref_of(row->table);
+		const struct table_turn turn = { .table = &ref,
+						 .n_key = row->len,
+						 .key = row->key,
+						 .ticket = ticket->number };
+
+		r = method == REPLICATED_TAKE_TURN
+			    ? cell_invoke(soon, row->table->ref,
+					  &table_replicated_methods[method], &turn, &turned)
+			    : cell_post(soon, row->table->ref,
+					&table_replicated_methods[method], &turn);
+	}
+	cell_rewind(call, mark);
+	call->root->error = error;
+}
+
+void table_ticket_take(struct cell_call *call, struct ticket *ticket)
+{
+	call->root->tables->ticket = ticket;
+	ticket_send(call, ticket, REPLICATED_TAKE_TURN);
+}
+
+void table_ticket_stamp(const struct ticket *ticket, uint8_t id[static TABLE_ID_BYTES])
+{
+	cell_store_u64(id + TABLE_ID_BYTES - sizeof ticket->number, ticket->number);
+}
+
+void table_ticket_leave(struct cell_call *call)
+{
+	struct ticket *ticket = cell_steal(&call->root->tables->ticket);
+
+	if (ticket)
+		ticket_send(call, ticket, REPLICATED_LEAVE_TURN);
+}
