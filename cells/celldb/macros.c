@@ -14,9 +14,11 @@ int macros_provide(struct celldb *db, struct cell_call *call)
 		.provision = celldb_provision,
 	};
 
-	db->provider = (struct table_provider){
-		.ns = "db", .cell = "celldb", .live = celldb_live, .past = celldb_past
-	};
+	db->provider = (struct table_provider){ .ns = "db",
+						.cell = "celldb",
+						.live = celldb_live,
+						.past = celldb_past,
+						.replicated = celldb_past_of };
 	if (!provider.macros)
 		provider.macros = table_macros(NULL);
 	if (!provider.macros)

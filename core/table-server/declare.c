@@ -160,6 +160,9 @@ int declared_make(struct read *read, struct declared *ret)
 		return -ENOMEM;
 	ret->body = body;
 	ret->len = (size_t)(table_table_type.encode(&table, body) - body);
+	if (table_state_digest(cell_arena(cell_macro_call(read->work)), &table, ret->state) <
+	    0)
+		return -ENOMEM;
 	return check(read, ret->body, ret->len, &ret->version);
 }
 

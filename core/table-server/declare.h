@@ -9,6 +9,7 @@ struct declared {
 	const uint8_t *body;
 	size_t len;
 	uint64_t version; /* TableRef.version */
+	uint8_t state[TABLE_DIGEST_SIZE]; /* of a table that is as declared */
 };
 
 /*

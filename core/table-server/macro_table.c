@@ -39,6 +39,21 @@ int macro_plan_uses(const struct read *read)
 	return r;
 }
 
+/*
+ * On a cluster the compiler does not migrate. So the lock has the state that a replicated
+ * table will have, which is the same everywhere. cellc asks again as long as the live one
+ * differs.
+ */
+static int depend_on_declared(const struct read *read, const struct declared *declared)
+{
+	const char *id = table_state_id(cell_arena(cell_macro_call(read->work)), read->store,
+					read->name);
+
+	return id ? cell_macro_depends(read->work, id, declared->state,
+				       sizeof declared->state)
+		  : -ENOMEM;
+}
+
 int macro_describe(struct read *read, struct text *once)
 {
 	struct declared declared;
@@ -47,6 +62,8 @@ int macro_describe(struct read *read, struct text *once)
 
 	if (r == 0)
 		r = declared_make(read, &declared);
+	if (r == 0 && read->mode != TABLE_LOCAL)
+		r = depend_on_declared(read, &declared);
 	if (r == 0 && name)
 		r = cell_macro_declare(read->work, read->mine, name, declared.body,
 				       declared.len);

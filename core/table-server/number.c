@@ -268,15 +268,34 @@ static int look_elsewhere(struct numbering *n)
 	return r;
 }
 
+/* A table that is to be replicated may still be a local one. */
+static int look_replicated(struct numbering *n)
+{
+	const struct read *read = n->read;
+	const char *const names[] = { read->name, read->renamed_from };
+	int r = 0;
+
+	for (size_t i = 0; i < 2 && r == 0 && !n->lineage.n; i++)
+		if (*names[i] && read->provider->replicated)
+			r = read->provider->replicated(cell_macro_call(read->work),
+						       cell_macro_self(read->work),
+						       read->mode, read->store, names[i],
+						       &n->lineage);
+	n->live = n->lineage.n ? &n->lineage.versions[0] : NULL;
+	return r;
+}
+
 static int look(struct numbering *n)
 {
 	struct read *read = n->read;
 	struct cell_call *call = cell_macro_call(read->work);
 	const char *id = table_state_id(cell_arena(call), read->store, read->name);
 	uint8_t digest[TABLE_DIGEST_SIZE];
-	int r = read->provider->live(call, cell_macro_self(read->work), read->store,
-				     read->name, &n->live);
+	int r = read->mode == TABLE_LOCAL ? 0 : look_replicated(n);
 
+	if (r == 0 && !n->live)
+		r = read->provider->live(call, cell_macro_self(read->work), read->store,
+					 read->name, &n->live);
 	if (r < 0)
 		return cannot_look(read);
 	if (!id || table_state_digest(cell_arena(call), n->live, digest) < 0) {
@@ -285,7 +304,9 @@ static int look(struct numbering *n)
 	}
 	if (!n->live && look_elsewhere(n) < 0)
 		return cannot_look(read);
-	return cell_macro_depends(read->work, id, digest, sizeof digest);
+	return read->mode == TABLE_LOCAL
+		       ? cell_macro_depends(read->work, id, digest, sizeof digest)
+		       : 0;
 }
 
 int numbers_give(struct read *read)

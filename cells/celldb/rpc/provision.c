@@ -1,14 +1,44 @@
-/* What cellc, and programs that start, declare. */
-#include "../celldb.h"
+/* What cellc, and programs that start, declare. Each mode's tables change in one transaction.
+ */
 #include "../directory.h"
-#include "provision_order.h"
-#include "serve.h"
+#include "../engine/alter.h"
+#include "../peers.h"
+#include "provision_mode.h"
 
 #include <cell/cell.h>
-#include <cell/internal/memory.h>
 #include <replica.cell.h>
-#include <stdlib.h>
 #include <string.h>
+
+/* The items of one mode. */
+struct share {
+	enum table_mode mode;
+	const struct provision_item **items;
+	struct macro_provision_request request;
+	bool is_for_start; /* it is only checked: the program's start will make the change */
+	struct replica_altered altered;
+};
+
+static int share_make(const struct provisioning *p, enum table_mode mode, struct share *ret)
+{
+	struct cell_arena *arena = cell_arena(p->call);
+	struct macro_declared *all = cell_arena_calloc(arena, p->n, sizeof *all);
+	size_t n = 0;
+
+	*ret = (struct share){ mode, cell_arena_calloc(arena, p->n, sizeof *ret->items),
+			       .request = { .declared = all, .program = "" } };
+	if (!all || !ret->items)
+		return -ENOMEM;
+	for (const struct provision_item *item = p->items; item < p->items + p->n; item++)
+		if (provision_mode_of(item) == mode) {
+			ret->items[n] = item;
+			all[n++] = *item->declared;
+		}
+	ret->request.n_declared = n;
+	/* One developer's compiler must not change what all nodes use. */
+	ret->is_for_start = n && mode != TABLE_LOCAL && p->is_compiling &&
+			    peers_cluster(p->celldb->context.peers, p->call) != PEERS_ALONE;
+	return 0;
+}
 
 static void refuse(struct cell_macro_work *work, const struct macro_declared *declared,
 		   const struct replica_report *report, int status)
@@ -23,75 +53,97 @@ static void refuse(struct cell_macro_work *work, const struct macro_declared *de
 	}
 }
 
-static int answer(struct cell_macro_work *work, const struct provision_item *items, size_t n,
-		  const struct replica_altered *altered)
+static int share_alter(const struct provisioning *p, struct share *share, bool only_check)
 {
-	const struct replica_report *reports = altered->reports;
-	int status = altered->status;
-
-	n = altered->n_reports < n ? altered->n_reports : n;
-	for (size_t i = 0; i < n; i++)
-		refuse(work, items[i].declared, &reports[i], status);
-	for (size_t i = 0; status == 0 && i < n; i++)
-		for (size_t k = 0; k < reports[i].n_changes; k++)
-			if (cell_provision_changed(work, "%s", reports[i].changes[k]) < 0)
-				return -ENOMEM;
-	return status ? cell_refuse(cell_macro_call(work), status, "%s", altered->text) : 0;
-}
-
-/* Those of the N ITEMS that have MODE, in one transaction. */
-static int provision_mode(struct cell_macro_work *work, enum table_mode mode,
-			  const struct provision_item *items, size_t n, bool only_check)
-{
-	struct celldb *celldb = cell_macro_self(work);
-	struct cell_call *call = cell_macro_call(work);
-	struct provision_item *own = cell_arena_calloc(cell_arena(call), n, sizeof *own);
-	struct macro_declared *all = cell_arena_calloc(cell_arena(call), n, sizeof *all);
-	struct macro_provision_request in = { .declared = all, .only_check = only_check };
-	struct replica_altered altered = { 0 };
+	const struct replica_altered *altered = &share->altered;
+	/* A start, unlike the compiler, never goes back to an older declaration. */
+	const struct request request = { OP_ALTER,
+					 share->is_for_start ? REQUEST_OWNER
+							     : request_peer(p->call),
+					 .in = &share->request, .out = &share->altered };
+	size_t n = share->request.n_declared;
 	int r;
 
-	if (!own || !all)
-		return -ENOMEM;
-	for (size_t i = 0; i < n; i++) {
-		if ((items[i].told ? table_mode_of(items[i].told) : TABLE_LOCAL) != mode)
-			continue;
-		own[in.n_declared] = items[i];
-		all[in.n_declared++] = *items[i].declared;
-	}
-	if (!in.n_declared)
+	if (!n)
 		return 0;
-	r = celldb_serve(celldb, mode, call,
-			 &(struct request){ OP_ALTER, request_peer(call), 0, &in, &altered,
-					    NULL });
+	share->request.only_check = only_check;
+	share->altered = (struct replica_altered){ 0 };
+	r = celldb_serve(p->celldb, share->mode, p->call, &request);
 	if (r < 0)
-		return cell_provision_refuse_member(work, own[0].declared, r, "", "table",
-						    "%s", cell_error(call)->text);
-	for (size_t i = 0; i < in.n_declared; i++)
-		directory_note(celldb, own[i].declared, mode);
-	return answer(work, own, in.n_declared, &altered);
+		return cell_provision_refuse_member(p->work, share->items[0]->declared, r, "",
+						    "table", "%s", cell_error(p->call)->text);
+	for (size_t i = 0; i < n && i < altered->n_reports; i++)
+		refuse(p->work, share->items[i]->declared, &altered->reports[i],
+		       altered->status);
+	if (altered->status)
+		return cell_refuse(p->call, altered->status, "%s", altered->text);
+	for (size_t i = 0; !only_check && share->mode != TABLE_LOCAL && i < n; i++)
+		directory_note(p->celldb, share->items[i]->declared, share->mode);
+	return 0;
 }
 
-/* The answer names the states of these tables alone, not of all that the database has. */
-static int states_tell(struct cell_macro_work *work, const struct provision_item *items, size_t n)
+static int changes_tell(struct cell_macro_work *work, const struct share *share,
+			const char *when)
 {
-	struct cell_call *call = cell_macro_call(work);
+	for (size_t i = 0; i < share->altered.n_reports; i++)
+		for (size_t k = 0; k < share->altered.reports[i].n_changes; k++)
+			if (cell_provision_changed(work, "%s%s", when,
+						   share->altered.reports[i].changes[k]) < 0)
+				return -ENOMEM;
+	return 0;
+}
+
+/* Nothing changes unless all modes agree. If a later one fails then, the next try goes on. */
+static int provision_all(struct provisioning *p, bool only_check)
+{
+	struct share shares[TABLE_MODES], *share, *const end = shares + TABLE_MODES;
+	unsigned n_modes = 0;
+	int r = provision_modes_check(p);
+
+	for (enum table_mode mode = 0; r == 0 && mode < TABLE_MODES; mode++) {
+		r = share_make(p, mode, &shares[mode]);
+		n_modes += shares[mode].request.n_declared > 0;
+	}
+	for (share = shares; r == 0 && share < end; share++)
+		if (only_check || share->is_for_start || n_modes > 1 || p->n_replaced)
+			r = share_alter(p, share, true);
+	for (share = shares; r == 0 && share < end; share++) {
+		if (!only_check && !share->is_for_start)
+			r = provision_modes_replace(p, share->mode)
+				    ?: share_alter(p, share, false);
+		if (r == 0)
+			r = changes_tell(p->work, share,
+					 share->is_for_start && !only_check
+						 ? "when the program starts: "
+						 : "");
+	}
+	return r;
+}
+
+/*
+ * The answer names the states of these tables alone, not of all that the database has. That
+ * of a replicated table is as it is declared: see depend_on_declared() in core/table-server.
+ */
+static int states_tell(const struct provisioning *p)
+{
+	struct cell_arena *arena = cell_arena(p->call);
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < n; i++) {
-		const struct table_table *told = items[i].told, *live = NULL;
+	for (size_t i = 0; r == 0 && i < p->n; i++) {
+		const struct table_table *told = p->items[i].told, *live = told;
 		uint8_t digest[TABLE_DIGEST_SIZE];
 		const char *id;
 
 		if (!told)
 			continue;
-		r = celldb_live(call, cell_macro_self(work), told->store, told->name, &live);
+		if (table_mode_of(told) == TABLE_LOCAL)
+			r = celldb_live(p->call, p->celldb, told->store, told->name, &live);
 		if (r < 0)
 			return r;
-		id = table_state_id(cell_arena(call), told->store, told->name);
-		if (!id || table_state_digest(cell_arena(call), live, digest) < 0)
+		id = table_state_id(arena, told->store, told->name);
+		if (!id || table_state_digest(arena, live, digest) < 0)
 			return -ENOMEM;
-		r = cell_macro_depends(work, id, digest, sizeof digest);
+		r = cell_macro_depends(p->work, id, digest, sizeof digest);
 	}
 	return r;
 }
@@ -99,100 +151,17 @@ static int states_tell(struct cell_macro_work *work, const struct provision_item
 int celldb_provision(struct cell_macro_work *work, const struct macro_declared *declared,
 		     bool only_check)
 {
-	const struct macro_declared *const *together;
-	const struct provision_item *items;
-	size_t n;
-	int r = 0, told;
+	struct provisioning p = { work, cell_macro_call(work),
+				  .celldb = cell_macro_self(work) };
+	const struct macro_declared *const *together = cell_provision_together(work, &p.n);
+	int r, told;
 
-	together = cell_provision_together(work, &n);
 	if (declared != together[0])
 		return 0;
-	if (provision_sort(together, n, cell_arena(cell_macro_call(work)), &items) < 0)
+	if (provision_sort(together, p.n, cell_arena(p.call), &p.items) < 0)
 		return -ENOMEM;
-	for (enum table_mode mode = TABLE_LOCAL; r == 0 && mode < TABLE_MODES; mode++)
-		r = provision_mode(work, mode, items, n, only_check);
-	told = states_tell(work, items, n);
+	p.is_compiling = strcmp(request_peer(p.call).cell, ALTER_COORDINATOR) == 0;
+	r = provision_all(&p, only_check);
+	told = states_tell(&p);
 	return r < 0 ? r : told;
-}
-
-int celldb_live(struct cell_call *call, void *self, const char *store, const char *name,
-		const struct table_table **ret)
-{
-	struct database *db = ((struct celldb *)self)->local;
-	const struct catalog_table *table;
-	const struct view *view;
-	int r = reader_view(db->reader, &view, cell_error_slot(call));
-
-	if (r < 0)
-		return r;
-	table = catalog_by_name(view->catalog, false, store, name);
-	if (!table)
-		table = catalog_by_name(view->catalog, true, store, name);
-	*ret = NULL;
-	return table ? serve_declaration(call, table, ret) : 0;
-}
-
-int celldb_past(struct cell_call *call, void *self, const char *store, const char *name,
-		struct lineage *ret)
-{
-	struct database *db = ((struct celldb *)self)->local;
-	const struct catalog_table *table;
-	const struct view *view;
-	int r = reader_view(db->reader, &view, cell_error_slot(call));
-
-	if (r < 0)
-		return r;
-	table = catalog_next_named(view->catalog, store, name, NULL);
-	if (!table)
-		table = catalog_renamed_from(view->catalog, false, store, name);
-	if (!table)
-		table = catalog_renamed_from(view->catalog, true, store, name);
-	*ret = (struct lineage){ 0 };
-	return table ? catalog_lineage(table, view->txn, cell_arena(call), ret,
-				       cell_error_slot(call))
-		     : 0;
-}
-
-static int by_id(const void *a, const void *b)
-{
-	const struct macro_state *left = a, *right = b;
-
-	return strcmp(left->id, right->id);
-}
-
-int celldb_states(struct cell_call *call, void *self, const struct macro_state **ret_states,
-		  size_t *ret_n)
-{
-	struct database *db = ((struct celldb *)self)->local;
-	struct cell_arena *arena = cell_arena(call);
-	const struct catalog_table *const *tables;
-	struct macro_state *states;
-	const struct view *view;
-	size_t n;
-	int r = reader_view(db->reader, &view, cell_error_slot(call));
-
-	if (r < 0)
-		return r;
-	tables = catalog_tables(view->catalog, &n);
-	states = cell_arena_calloc(arena, n + 1, sizeof *states);
-	for (size_t i = 0; states && i < n; i++) {
-		const struct catalog_state *kept = catalog_state(tables[i], arena);
-		/* A copy: the table may be gone before all of the answer has left. */
-		struct catalog_state *state = kept ? cell_arena_alloc(arena, kept->size_bytes) : NULL;
-
-		if (state) {
-			memcpy(state, kept, kept->size_bytes);
-			states[i] = (struct macro_state){ .id = state->id,
-							  .n_digest = sizeof state->digest,
-							  .digest = state->digest };
-		} else {
-			states = NULL;
-		}
-	}
-	if (!states)
-		return no_memory(cell_error_slot(call), "the states of %zu tables", n);
-	qsort(states, n, sizeof *states, by_id);
-	*ret_states = states;
-	*ret_n = n;
-	return 0;
 }

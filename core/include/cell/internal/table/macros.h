@@ -7,6 +7,7 @@
  */
 #pragma once
 
+#include <cell/internal/table/mode.h>
 #include <cell/internal/table/rename.h>
 #include <cell/internal/table/schema.h>
 #include <cell/macro.h>
@@ -28,6 +29,10 @@ struct table_provider {
 	 */
 	int (*past)(struct cell_call *call, void *self, const char *store, const char *name,
 		    struct lineage *ret);
+	/* May be NULL. As `past`, among the tables of MODE; the two above look at local ones.
+	 */
+	int (*replicated)(struct cell_call *call, void *self, enum table_mode mode,
+			  const char *store, const char *name, struct lineage *ret);
 	/*
 	 * May be NULL. Make COLUMN what this database's own attributes at MEMBER say (varchar,
 	 * uuid): `native` and what follows from it. 0, or negative after a refusal.

@@ -1,0 +1,265 @@
+#include "provision_mode.h"
+
+#include "../peers.h"
+
+#include <cell/cell.h>
+#include <cell/internal/strbuf.h>
+#include <cell/internal/table/former.h>
+#include <celldb.cell.h>
+#include <replica.cell.h>
+
+/* A local or gossip table must not depend on the cluster: it waits only so long for it. */
+#define GLANCE_MS 3000
+
+/* This node answers for the first two by itself. */
+static const enum table_mode search_order[TABLE_MODES] = { TABLE_LOCAL, TABLE_GOSSIP,
+							   TABLE_RAFT, TABLE_SHARDED };
+
+static bool has_log(enum table_mode mode)
+{
+	return mode == TABLE_RAFT || mode == TABLE_SHARDED;
+}
+
+static int ask(struct provisioning *p, struct cell_call *call, enum table_mode mode,
+	       const struct request *request)
+{
+	int r = celldb_has(p->celldb, mode, call);
+
+	return r > 0 ? celldb_serve(p->celldb, mode, call, request) : r;
+}
+
+/* The table NAME of MODE, in the store of TOLD; *ret is NULL if there is none. */
+static int find(struct provisioning *p, const struct table_table *told, const char *name,
+		enum table_mode mode, const struct table_table **ret)
+{
+	const struct table_table_ref ref = { told->store, name, 0 };
+	struct replica_found found = { 0 };
+	struct request request = { OP_FIND, REQUEST_OWNER, .in = &ref, .out = &found };
+	int r = 0;
+
+	if (has_log(table_mode_of(told)) || !has_log(mode)) {
+		r = ask(p, p->call, mode, &request);
+	} else if (!p->is_cut_off) {
+		p->is_cut_off =
+			ask(p, cell_within_ms(p->call, GLANCE_MS), mode, &request) < 0;
+	}
+	*ret = found.table && found.table->shared == told->shared ? found.table : NULL;
+	return r;
+}
+
+static int cannot_look(struct provisioning *p, const struct provision_item *item, int status)
+{
+	return cell_provision_refuse_member(p->work, item->declared, status, "", "table",
+					    "%s", cell_error(p->call)->text);
+}
+
+/* ---- names ---- */
+
+static bool has_column(const struct table_table *table, const char *name)
+{
+	for (size_t i = 0; i < table->n_columns; i++)
+		if (strcmp(table->columns[i].name, name) == 0)
+			return true;
+	return false;
+}
+
+/* The options of `cell db replicate` that give TABLE the mode of TOLD. */
+static void put_options(struct strbuf *out, const struct table_table *table,
+			const struct table_table *told, struct cell_arena *arena)
+{
+	const char *const *regions;
+	size_t n = 0;
+
+	strbuf_put(out, " --to %s", table_mode_name(table_mode_of(told)));
+	for (size_t i = 0; i < told->n_columns; i++) {
+		const struct table_column *column = &told->columns[i];
+		const char *name = has_column(table, column->renamed_from)
+					   ? column->renamed_from
+					   : column->name;
+
+		if (column->number == table_shard_column(told))
+			strbuf_put(out, " --key %s", name);
+		if (table_merge_of(column) != MERGE_NEWEST && has_column(table, name))
+			strbuf_put(out, " --merge %s=%s", name,
+				   table_merge_name(table_merge_of(column)));
+	}
+	out->failed |= table_regions(told, arena, &regions, &n) < 0;
+	for (size_t i = 0; i < n; i++)
+		strbuf_put(out, "%s%s", i ? "," : " --regions ", regions[i]);
+}
+
+/* A program that starts shows no notes, so the command is part of the text. */
+static int refuse_mode(struct provisioning *p, const struct provision_item *item,
+		       const struct table_table *table)
+{
+	struct strbuf options = { .arena = cell_arena(p->call) };
+
+	put_options(&options, table, item->told, cell_arena(p->call));
+	if (!has_log(table_mode_of(table)))
+		strbuf_put(&options, " --from %s", peers_self(p->celldb->context.peers));
+	if (options.failed)
+		return -ENOMEM;
+	return cell_provision_refuse_member(
+		p->work, item->declared, CELL_FAILED_PRECONDITION, "", "table",
+		"table %s is %s, not %s; to move its rows, run: cell db replicate %s/%s%s",
+		table->name, table_mode_name(table_mode_of(table)),
+		table_mode_name(provision_mode_of(item)), table->store, table->name,
+		options.text);
+}
+
+/* 1 if TABLE may be dropped for one of another mode. Other nodes may use a replicated one. */
+static int is_replaceable(struct provisioning *p, const struct table_table *table)
+{
+	const struct table_table_ref ref = { table->store, table->name, 0 };
+	const struct table_scan_request scan = { .table = &ref, .limit = 1, .where = "" };
+	struct table_counted counted = { 0 };
+	int r;
+
+	if (table_mode_of(table) != TABLE_LOCAL &&
+	    (!p->is_compiling ||
+	     peers_cluster(p->celldb->context.peers, p->call) != PEERS_ALONE))
+		return 0;
+	r = celldb_serve(p->celldb, table_mode_of(table), p->call,
+			 &(struct request){ OP_COUNT, REQUEST_OWNER, .in = &scan,
+					    .out = &counted });
+	return r < 0 ? r : counted.n == 0;
+}
+
+/* ITEM names TABLE, which has another mode. */
+static int mode_differs(struct provisioning *p, const struct provision_item *item,
+			const struct table_table *table)
+{
+	int r = is_replaceable(p, table);
+
+	if (r <= 0)
+		return r < 0 ? cannot_look(p, item, r) : refuse_mode(p, item, table);
+	p->replaced[p->n_replaced++] = (struct replaced){ item, table };
+	return 0;
+}
+
+/* 1 if NAME is a table of ITEM's mode. */
+static int name_check(struct provisioning *p, const struct provision_item *item,
+		      const char *name)
+{
+	for (size_t i = 0; i < TABLE_MODES; i++) {
+		const struct table_table *table;
+		int r = find(p, item->told, name, search_order[i], &table);
+
+		if (r < 0)
+			return cannot_look(p, item, r);
+		if (table && search_order[i] == provision_mode_of(item))
+			return 1;
+		r = table ? mode_differs(p, item, table) : 0;
+		if (r < 0)
+			return r;
+	}
+	return 0;
+}
+
+/* ---- references ---- */
+
+/* The table that TOLD refers to as NAME: as it is declared, or else as it is. NULL = none. */
+static int target_find(struct provisioning *p, const struct table_table *told,
+		       const char *name, const struct table_table **ret)
+{
+	int r;
+
+	for (size_t i = 0; i < p->n; i++) {
+		*ret = p->items[i].told;
+		if (*ret && (*ret)->shared == told->shared &&
+		    strcmp((*ret)->name, name) == 0 &&
+		    strcmp((*ret)->store, told->store) == 0)
+			return 0;
+	}
+	r = find(p, told, name, table_mode_of(told), ret);
+	for (size_t i = 0; r == 0 && !*ret && i < TABLE_MODES; i++)
+		r = find(p, told, name, search_order[i], ret);
+	return r;
+}
+
+static int reference_check(struct provisioning *p, const struct provision_item *item,
+			   const struct table_reference *reference)
+{
+	const struct table_table *told = item->told, *target;
+	const char *member = "";
+	int r = target_find(p, told, reference->table, &target);
+
+	if (r < 0)
+		return cannot_look(p, item, r);
+	if (!target || table_mode_of(target) == table_mode_of(told))
+		return 0;
+	for (size_t i = 0; i < told->n_columns; i++)
+		if (told->columns[i].number == reference->column)
+			member = told->columns[i].name;
+	r = cell_provision_refuse_member(p->work, item->declared, CELL_FAILED_PRECONDITION,
+					 member, "ref",
+					 "the %s table %s cannot refer to the %s table %s",
+					 table_mode_name(table_mode_of(told)), told->name,
+					 table_mode_name(table_mode_of(target)),
+					 target->name);
+	cell_macro_note(p->work,
+			"give both the same 'replicate', or write db::index in place of "
+			"the reference");
+	return r;
+}
+
+/* ---- all ---- */
+
+static int item_check(struct provisioning *p, const struct provision_item *item)
+{
+	const struct table_table *told = item->told;
+	const struct catalog_peer peer = request_peer(p->call);
+	int r = 0;
+
+	/* Its database refuses it, and it must learn nothing here. */
+	if (!told || (!p->is_compiling && !catalog_may_use(&peer, told->store, told->shared)))
+		return 0;
+	for (size_t i = 0; r == 0 && i < told->n_references; i++)
+		r = reference_check(p, item, &told->references[i]);
+	if (r == 0)
+		r = name_check(p, item, told->name);
+	if (r == 0 && *former_name(told))
+		r = name_check(p, item, former_name(told));
+	return r < 0 ? r : 0;
+}
+
+int provision_modes_check(struct provisioning *p)
+{
+	int r = 0;
+
+	/* An item has two names at most. */
+	p->replaced = cell_arena_calloc(cell_arena(p->call), p->n * 2 * TABLE_MODES,
+					sizeof *p->replaced);
+	if (!p->replaced)
+		return -ENOMEM;
+	for (size_t i = 0; r == 0 && i < p->n; i++)
+		r = item_check(p, &p->items[i]);
+	return r;
+}
+
+/* Backwards: a table goes after those that refer to it. */
+int provision_modes_replace(struct provisioning *p, enum table_mode mode)
+{
+	for (size_t i = p->n_replaced; i-- > 0;) {
+		const struct table_table *table = p->replaced[i].table;
+		const struct celldb_drop_request drop = { table->store, table->name,
+							  .empty = true };
+		struct celldb_dropped dropped = { 0 };
+		int r;
+
+		if (provision_mode_of(p->replaced[i].by) != mode)
+			continue;
+		r = celldb_serve(p->celldb, table_mode_of(table), p->call,
+				 &(struct request){ OP_DROP, REQUEST_OWNER, .in = &drop,
+						    .out = &dropped });
+		if (r == CELL_FAILED_PRECONDITION)
+			return refuse_mode(p, p->replaced[i].by, table);
+		if (r < 0 && r != CELL_NOT_FOUND)
+			return cannot_look(p, p->replaced[i].by, r);
+		if (cell_provision_changed(p->work, "dropped the empty %s table %s",
+					   table_mode_name(table_mode_of(table)),
+					   table->name) < 0)
+			return -ENOMEM;
+	}
+	return 0;
+}
