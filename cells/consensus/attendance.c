@@ -41,10 +41,9 @@ enum consensus_owner attendance_state(const struct attendance *attendance,
 	return CONSENSUS_OWNER_ABSENT;
 }
 
-bool attendance_look(struct attendance *attendance, uint64_t *probed)
+void attendance_look(struct attendance *attendance, uint64_t *probed)
 {
 	struct attendant *attendant;
-	bool must_wake = false;
 
 	attendance->n_resting -= attendance->n_resting > 0;
 	list_walk(attendant, &attendance->all, struct attendant, node) {
@@ -57,11 +56,10 @@ bool attendance_look(struct attendance *attendance, uint64_t *probed)
 		}
 		/* Programs that are no cells all have the instance 0. */
 		if (sent && sent == attendant->sent && (!instance || instance != *probed)) {
-			attendant->must_probe = must_wake = true;
+			attendant->must_probe = true;
 			*probed = instance;
 		}
 		attendant->n_misses = 0;
 		attendant->sent = sent;
 	}
-	return must_wake;
 }

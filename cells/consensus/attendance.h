@@ -32,8 +32,6 @@ void attendance_rest(struct attendance *attendance);
 enum consensus_owner attendance_state(const struct attendance *attendance,
 				      uint64_t *ret_index);
 
-/*
- * Returns whether an attendant must be woken for a probe. *PROBED is the instance that was
- * probed last in this round, or 0: one probe serves all of its logs.
- */
-bool attendance_look(struct attendance *attendance, uint64_t *probed);
+/* *PROBED is the instance that this round has probed last, or 0: one probe serves all its
+ * logs. */
+void attendance_look(struct attendance *attendance, uint64_t *probed);

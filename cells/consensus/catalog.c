@@ -397,9 +397,13 @@ static void attendance_task(struct cell_call *call, void *userdata)
 		struct named_log *log;
 		uint64_t probed = 0;
 
-		list_walk(log, &catalog->logs, struct named_log, node)
-			if (attendance_look(&log->attendance, &probed))
+		list_walk(log, &catalog->logs, struct named_log, node) {
+			attendance_look(&log->attendance, &probed);
+			/* A follower sends its probe, and looks whether this is still a
+			 * member. */
+			if (!list_is_empty(&log->attendance.all))
 				condition_wake(group_news(log->group));
+		}
 	}
 	cell_idle_end(call);
 }

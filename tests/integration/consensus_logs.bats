@@ -157,3 +157,20 @@ beats_together() {
 	mesh_again 1
 	until_so 20 consensus_holds 1 a 1
 }
+
+# Packets from both members have the heartbeats of the store and of a log, or their replies.
+beats_less_often() {
+	[ "$(mesh_on 1 cell spy --json --method exchange --count 40 consensus | jq -s --arg log "$1" '
+		[.[].item.messages[]?.group] | (map(select(. == $log)) | length) as $n |
+		$n > 0 and 2 * $n < (map(select(. == "1")) | length)')" = true ]
+}
+
+@test "hundreds of logs slow down, so that they leave the store its time" {
+	mesh_start 2
+	consensus_start 2
+	first=$(ask 1 open '"name": "first"' | jq -r .log)
+	for i in $(seq 260); do
+		ask 1 open "\"name\": \"log$i\"" >/dev/null
+	done
+	until_so 30 beats_less_often "$first"
+}

@@ -180,6 +180,7 @@ static void beat(struct groups *groups)
 	bool is_paced = count % groups->pace == 0;
 	struct group *group;
 
+	groups->has_beaten = true;
 	groups->leaderless_beats += groups->leaderless_beats < UINT_MAX;
 	if (groups->must_list_peers)
 		groups_list_peers(groups);

@@ -63,6 +63,7 @@ struct groups {
 	unsigned pace;    /* named logs take so many times as long for all time-outs */
 	uint32_t n_leads; /* of named logs whose owner follows here */
 	bool must_list_peers;
+	bool has_beaten; /* in this turn */
 
 	struct list touched; /* groups with work for the end of this turn */
 	struct held *held;   /* in the order of their writes */
@@ -99,6 +100,10 @@ struct group {
 	uint64_t term, leader, members_index;
 	uint64_t ready_index; /* a new leader applies up to here before it serves */
 	bool leads, is_removed;
+
+	struct {
+		uint64_t term, index, round;
+	} replied; /* to the last heartbeat */
 
 	/* The log stays from KEEP[0] on. KEEP[1] takes its place after keep_bytes more. */
 	uint64_t keep[2];

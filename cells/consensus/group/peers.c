@@ -382,16 +382,37 @@ const char *peers_node(const struct peers *peers, uint64_t member)
 	return peer ? peer->node : "";
 }
 
-void peers_send(struct peers *peers, const struct consensus_message *message)
+/* Returns its member, if MESSAGE waits for it now. */
+static struct peer *enqueue(struct peers *peers, const struct consensus_message *message)
 {
 	struct peer *peer = peer_find(peers, message->to);
 
-	if (!peer)
-		return;
-	if (peer->state == PEER_DOWN || !packet_add(peer, message))
-		peer->has_lost = true;
-	else
+	if (!peer || (peer->state != PEER_DOWN && packet_add(peer, message)))
+		return peer;
+	peer->has_lost = true;
+	return NULL;
+}
+
+void peers_send(struct peers *peers, const struct consensus_message *message)
+{
+	struct peer *peer = enqueue(peers, message);
+
+	if (peer)
 		cell_event_set(&peer->due);
+}
+
+void peers_send_later(struct peers *peers, const struct consensus_message *message)
+{
+	(void)enqueue(peers, message);
+}
+
+void peers_flush(struct peers *peers)
+{
+	struct peer *peer;
+
+	list_walk(peer, &peers->all, struct peer, in_all)
+		if (peer->next.len)
+			cell_event_set(&peer->due);
 }
 
 int peers_hear(struct peers *peers, const char *node, const struct consensus_packet *packet,

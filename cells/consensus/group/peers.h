@@ -42,6 +42,9 @@ const char *peers_node(const struct peers *peers, uint64_t member);
  * there is no way to its member or 4 MiB wait already.
  */
 void peers_send(struct peers *peers, const struct consensus_message *message);
+/* The same, but it waits for another message to that member, or for peers_flush(). */
+void peers_send_later(struct peers *peers, const struct consensus_message *message);
+void peers_flush(struct peers *peers);
 
 /*
  * PACKET came from the consensus cell of NODE. Returns 0 if its sender is the member there.

@@ -102,6 +102,26 @@ static bool must_hold(const struct group *group, const struct raft_send *send)
 	       (group->groups->written < group->reset_write && !send->message.n_entries);
 }
 
+/*
+ * A reply that only repeats the last one leaves with this member's own heartbeats. That
+ * halves the packets of an idle cluster, in which each member leads some log.
+ */
+static void send_now(struct group *group, const struct consensus_message *message)
+{
+	const typeof(group->replied) reply = { message->term, message->index,
+					       message->round };
+	struct groups *groups = group->groups;
+	bool is_reply = message->kind == CONSENSUS_MESSAGE_KIND_HEARTBEAT_REPLY;
+
+	if (is_reply && !groups->is_dormant &&
+	    memcmp(&reply, &group->replied, sizeof reply) == 0)
+		peers_send_later(groups->peers, message);
+	else
+		peers_send(groups->peers, message);
+	if (is_reply)
+		group->replied = reply;
+}
+
 /* Entries leave before they are written here: the disks of all members work at once. */
 static void carry_out(struct group *group, uint64_t now_ns)
 {
@@ -123,7 +143,7 @@ static void carry_out(struct group *group, uint64_t now_ns)
 	for (size_t i = 0; i < out->n_sends; i++) {
 		lead_stamp(group, &out->sends[i].message);
 		if (!must_hold(group, &out->sends[i]))
-			peers_send(groups->peers, &out->sends[i].message);
+			send_now(group, &out->sends[i].message);
 		else if (groups->n_held < HELD_MAX)
 			hold(groups, &(struct held){ .message = out->sends[i].message });
 	}
@@ -151,12 +171,16 @@ static void take_output(struct group *group)
 bool groups_end_turn(struct groups *groups)
 {
 	size_t n_held = groups->n_held;
-	uint64_t now_ns, write;
+	bool has_beaten = groups->has_beaten;
+	uint64_t now_ns, write = 0;
 	struct group *group;
 	struct list batch;
 
-	if (list_is_empty(&groups->touched))
+	if (list_is_empty(&groups->touched) && !has_beaten)
 		return false;
+	if (has_beaten)
+		peers_flush(groups->peers);
+	groups->has_beaten = false;
 	now_ns = clock_ns(CLOCK_MONOTONIC);
 	list_init(&batch);
 	list_move_all(&batch, &groups->touched);
@@ -164,7 +188,9 @@ bool groups_end_turn(struct groups *groups)
 		carry_out(group, now_ns);
 		take_output(group);
 	}
-	write = wal_write(groups->config.wal);
+	/* A write looks at all groups. What nothing waits for can wait for the heartbeat. */
+	if (groups->n_held > n_held || has_beaten)
+		write = wal_write(groups->config.wal);
 	for (size_t i = n_held; i < groups->n_held; i++)
 		groups->held[i].write = write;
 	while ((group = list_first(&batch, struct group, in_touched))) {

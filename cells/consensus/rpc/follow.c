@@ -8,8 +8,6 @@
 
 #define BATCH_ENTRIES 256
 #define BATCH_BYTES   ((size_t)128 << 10)
-/* A quiet follower looks so often whether this node is still a member. */
-#define LOOK_MS 1000
 
 /* A batch owns copies: the log may change while the stream waits for credit. */
 static int add_entries(const struct named_log *log, struct cell_call *call,
@@ -118,7 +116,7 @@ static int follow_some(struct follower *follower)
 	if (batch.index < group_applied(log->group))
 		err = add_entries(log, follower->call, &batch);
 	else if (!is_news && !batch.n_nodes && !follower->attendant.must_probe)
-		return condition_wait_ms(group_news(log->group), follower->call, LOOK_MS);
+		return condition_wait(group_news(log->group), follower->call);
 	follower->attendant.must_probe = false;
 	follower->attendant.index = batch.index;
 	return err ? err : logs_batch_send(follower->out, &batch);
