@@ -3,7 +3,7 @@
 #include <cell/internal/node.h>
 
 /* An owner hangs if it has not read for so many looks. */
-#define MISSES_MAX 5
+#define MISSES_MAX 4
 /* One that has just come, or come back, may be in a loop of crashes. */
 #define NEW_LOOKS     10
 #define RESTING_LOOKS 60
@@ -54,8 +54,8 @@ void attendance_look(struct attendance *attendance, uint64_t *probed)
 				rest_for(attendance, NEW_LOOKS);
 			continue;
 		}
-		/* Programs that are no cells all have the instance 0. */
-		if (sent && sent == attendant->sent && (!instance || instance != *probed)) {
+		/* A program that is no cell, such as `cell call`, would print each probe. */
+		if (sent && sent == attendant->sent && instance && instance != *probed) {
 			attendant->must_probe = true;
 			*probed = instance;
 		}

@@ -120,11 +120,18 @@ is_written() { mesh_on "$1" timeout 1 cell call journal add '{"count": 1, "log":
 	within_ms 1500 until_so 20 is_not "$leader"
 	until_so 20 is_written "$other"
 
+	for i in {1..8}; do
+		until_so 20 ask "$other" locate "\"name\": \"lone$i\", \"copies\": 1"
+	done
 	leader=$(leader_of "$other")
+	log=$(placed "$other" "map(select(.copies == 1 and .leader == \"${name[leader]}\"))[0].log")
 	mesh_kill "$leader"
 	within_ms 1500 until_so 20 is_written "$other"
 
-	log=$(ask "$other" open '"name": "mine", "copies": 3' | jq .log)
+	# First a log lacks its majority, and then the cluster.
+	within_ms 1000 run -7 ask "$other" barrier "\"log\": $log"
+	[[ $output == *"too few of its holders answer"* ]]
+	log=$(until_so 20 ask "$other" open '"name": "mine"' | jq .log)
 	for i in 1 2 3 4; do
 		[[ $i == "$other" || $i == "$leader" ]] || mesh_kill "$i"
 	done

@@ -103,6 +103,9 @@ static int locate(struct consensus *consensus, struct cell_call *call,
 	err = members_is_active(consensus->members)
 		      ? locate_here(consensus, call, &search, out)
 		      : route_call(consensus, call, &route, &search, out);
+	/* A node of an older release does not say that it leads no more. */
+	if (err == CELL_UNIMPLEMENTED)
+		leader_doubt(consensus->members);
 	return rpc_advise_upgrade(call, err);
 }
 
