@@ -21,6 +21,9 @@ struct directory {
 	} slots[SLOTS][2];
 };
 
+const enum table_mode directory_order[TABLE_MODES] = { TABLE_LOCAL, TABLE_GOSSIP, TABLE_RAFT,
+						       TABLE_SHARDED };
+
 struct directory *directory_new(void)
 {
 	return calloc(1, sizeof(struct directory));
@@ -68,20 +71,23 @@ static int search(struct celldb *celldb, struct cell_call *call,
 		  const struct table_table_ref *ref, uint32_t max_age_ms,
 		  enum table_mode *ret_mode)
 {
-	/* Gossip comes first: it answers without other nodes. */
-	static const enum table_mode modes[] = { TABLE_GOSSIP, TABLE_RAFT, TABLE_SHARDED };
+	const enum table_mode *modes = directory_order;
 
-	for (size_t i = 0; i < sizeof modes / sizeof *modes; i++) {
+	for (size_t i = 1; i < TABLE_MODES; i++) {
 		int r = ask(celldb, call, ref, max_age_ms, modes[i]);
 
 		if (r > 0 && ref->version)
 			remember(celldb->directory, ref->version, modes[i]);
 		if (r > 0)
 			*ret_mode = modes[i];
-		/* A program that hears "provision it again" says which mode it means. */
+		/*
+		 * A program that hears "provision it again" says which mode it means. So a
+		 * new local or gossip table needs no cluster, and no majority.
+		 */
+		if (ref->version && (r == CELL_FAILED_PRECONDITION || r == CELL_UNAVAILABLE))
+			return 0;
 		if (r)
-			return r > 0 || (r == CELL_FAILED_PRECONDITION && ref->version) ? 0
-											: r;
+			return r > 0 ? 0 : r;
 	}
 	return 0;
 }

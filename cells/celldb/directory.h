@@ -3,6 +3,9 @@
 
 #include "celldb.h"
 
+/* Where to look for a table. This node answers for the first two modes by itself. */
+extern const enum table_mode directory_order[TABLE_MODES];
+
 /* NULL without memory. */
 struct directory *directory_new(void);
 void directory_free(struct directory *directory);

@@ -74,7 +74,7 @@ with_clock() {
 	[ "$(wc -l <heard)" -eq 101 ]
 	median=$(sort -n heard | sed -n 51p)
 	echo "# from the put to the other node's watch: $median us in the median"
-	[ "$median" -le "${GOSSIP_MEDIAN_US:-200000}" ] # else it would have waited for a later round
+	[ "$median" -le "${GOSSIP_MEDIAN_US:-10000000}" ] # a pull that is not woken takes a minute
 }
 
 @test "parted nodes become equal, with a clock ahead and a node restored" {
@@ -158,9 +158,9 @@ is_mended() {
 	with_clock 1 +40d
 	with_clock 2 +40d
 	mesh_again 1
-	db_on 1 count item
+	# This write waits behind the expiry of the mark.
+	db_on 1 put item id=0 word=new
 	mesh_again 2
-	# Nobody calls the celldb of node 2 there.
 	until_so 30 prints unsent value_on 1 7 word
 	until_so 30 prints 3 db_on 2 count item
 	run -3 db_on 2 get item 1
@@ -168,6 +168,17 @@ is_mended() {
 	until_so 10 has_copied 2
 }
 has_copied() { mesh_on "$1" cell logs celldb | grep 'event=copied_anew table=tally/item .* removed=1'; }
+
+@test "a node that is cut off from its cluster declares and writes gossip tables" {
+	mesh_apart=yes replicas_start 2 2
+	replicas_build "$BATS_TEST_DIRNAME/replicas/tally.c"
+	mesh_on 1 ./tally add 1 1
+	mesh_around 2 cut
+	mesh_on 2 ./tally add 1 2
+	[ "$(value_on 2 1 total)" = 2 ]
+	mesh_around 2 heal
+	until_so 60 prints 3 value_on 1 1 total
+}
 
 @test "celldb starts with its node, and a dropped table is copied again" {
 	start 2

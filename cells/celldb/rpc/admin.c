@@ -76,8 +76,9 @@ static int describe_table(struct cell_call *call, void *self, const struct celld
 	int r = celldb_serve(self, TABLE_LOCAL, call, &request);
 	const struct cell_error absent = *cell_error(call);
 
-	for (enum table_mode mode = TABLE_RAFT; r == CELL_NOT_FOUND && mode < TABLE_MODES;
-	     mode++) {
+	for (size_t i = 1; r == CELL_NOT_FOUND && i < TABLE_MODES; i++) {
+		enum table_mode mode = directory_order[i];
+
 		r = celldb_has(self, mode, call);
 		if (r >= 0)
 			r = r ? celldb_serve(self, mode, call, &request) : CELL_NOT_FOUND;

@@ -1,5 +1,6 @@
 #include "provision_mode.h"
 
+#include "../directory.h"
 #include "../peers.h"
 
 #include <cell/cell.h>
@@ -10,10 +11,6 @@
 
 /* A local or gossip table must not depend on the cluster: it waits only so long for it. */
 #define GLANCE_MS 3000
-
-/* This node answers for the first two by itself. */
-static const enum table_mode search_order[TABLE_MODES] = { TABLE_LOCAL, TABLE_GOSSIP,
-							   TABLE_RAFT, TABLE_SHARDED };
 
 static bool has_log(enum table_mode mode)
 {
@@ -143,11 +140,11 @@ static int name_check(struct provisioning *p, const struct provision_item *item,
 {
 	for (size_t i = 0; i < TABLE_MODES; i++) {
 		const struct table_table *table;
-		int r = find(p, item->told, name, search_order[i], &table);
+		int r = find(p, item->told, name, directory_order[i], &table);
 
 		if (r < 0)
 			return cannot_look(p, item, r);
-		if (table && search_order[i] == provision_mode_of(item))
+		if (table && directory_order[i] == provision_mode_of(item))
 			return 1;
 		r = table ? mode_differs(p, item, table) : 0;
 		if (r < 0)
@@ -173,7 +170,7 @@ static int target_find(struct provisioning *p, const struct table_table *told,
 	}
 	r = find(p, told, name, table_mode_of(told), ret);
 	for (size_t i = 0; r == 0 && !*ret && i < TABLE_MODES; i++)
-		r = find(p, told, name, search_order[i], ret);
+		r = find(p, told, name, directory_order[i], ret);
 	return r;
 }
 
