@@ -236,11 +236,6 @@ int session_advance(struct session *session, const struct spread_page *page,
 
 /* ---- taking a page ---- */
 
-static struct cell_store_bytes key_of(const struct spread_row *row)
-{
-	return bytes_of(row->key, row->n_key);
-}
-
 static int page_check(const struct ledger *ledger, const struct spread_taking *in)
 {
 	const struct spread_page *page = in->page;
@@ -253,10 +248,10 @@ static int page_check(const struct ledger *ledger, const struct spread_taking *i
 	for (size_t i = 1; i < page->n_known; i++)
 		is_good &= page->known[i - 1].writer < page->known[i].writer;
 	for (size_t i = 0; r == 0 && i < page->n_rows; i++) {
-		is_good &=
-			page->rows[i].n_key <= key_max &&
-			(!in->is_copy || !i ||
-			 key_order(key_of(&page->rows[i - 1]), key_of(&page->rows[i])) < 0);
+		is_good &= page->rows[i].n_key <= key_max &&
+			   (!in->is_copy || !i ||
+			    key_order(ledger_key(&page->rows[i - 1]),
+				      ledger_key(&page->rows[i])) < 0);
 		r = stamps_check(&page->rows[i], ledger->err);
 	}
 	return r < 0 || is_good ? r
@@ -304,7 +299,7 @@ static int row_take(struct intake *intake, const struct spread_taking *in,
 
 	if (knows(ours->known, ours->n_known, theirs->writer, theirs->place))
 		return 0;
-	r = ledger_get(ledger, key_of(theirs), &was);
+	r = ledger_get(ledger, ledger_key(theirs), &was);
 	if (r < 0)
 		return r;
 	/* We have had these writes, and have them no more: the row was deleted long ago. */
@@ -350,9 +345,11 @@ static int rows_sweep(struct intake *intake, const struct spread_taking *in,
 	     i++) {
 		struct spread_record was;
 
-		while (j < page->n_rows && key_order(key_of(&page->rows[j]), mine[i].key) < 0)
+		while (j < page->n_rows &&
+		       key_order(ledger_key(&page->rows[j]), mine[i].key) < 0)
 			j++;
-		if (j < page->n_rows && key_order(key_of(&page->rows[j]), mine[i].key) == 0)
+		if (j < page->n_rows &&
+		    key_order(ledger_key(&page->rows[j]), mine[i].key) == 0)
 			continue;
 		r = ledger_get(&intake->ledger, mine[i].key, &was);
 		if (r < 0 || !page_knows(page, was.row))
@@ -387,7 +384,7 @@ int exchange_take(struct stamper *stamper, struct engine *engine,
 		r = rows_sweep(&intake, in, out);
 	for (size_t i = 0; r == 0 && i < page->n_rows; i++)
 		if (!out->from.len ||
-		    key_order(key_of(&page->rows[i]), layout_bytes(&out->from)) < 0)
+		    key_order(ledger_key(&page->rows[i]), layout_bytes(&out->from)) < 0)
 			r = row_take(&intake, in, &ours, &page->rows[i]);
 	out->is_whole = in->is_copy ? !out->from.len : page->after >= page->last;
 	for (size_t i = 0; r >= 0 && out->is_whole && i < in->n_known; i++) {

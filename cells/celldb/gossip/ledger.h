@@ -33,6 +33,12 @@ struct ledger {
 	struct cell_error *err;
 };
 
+static inline struct cell_store_bytes ledger_key(const struct spread_row *row)
+{
+	return (struct cell_store_bytes){ row->n_key ? (const void *)row->key : "",
+					  row->n_key };
+}
+
 /* The beginning of all keys of PART. */
 void ledger_part(struct layout_key *ret, enum ledger_part part, uint32_t table);
 

@@ -16,7 +16,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define ANSWER_MS 10000
+#define ANSWER_MS CELL_CALL_TIMEOUT_MS
 /* Pauses after a failure. A node that returns after long calls us first. */
 #define RETRY_MIN_MS  50
 #define RETRY_MAX_MS  1000

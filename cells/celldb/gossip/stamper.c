@@ -4,12 +4,15 @@
 #include "../engine/inside.h"
 #include "columns.h"
 
+#include <cell/defaults.h>
 #include <cell/internal/array.h>
 #include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
 
 /* Rows that a migration has in memory at a time. */
 #define ROWS_PER_STEP 1024
+/* A page is one message. It must hold the row also after a merge with other large columns. */
+#define ROW_BYTES_MAX (CELL_MESSAGE_MAX_BYTES / 4)
 
 struct ledger stamper_ledger(const struct stamper *stamper, const struct view *view,
 			     const struct catalog_table *table, uint64_t now_us,
@@ -19,11 +22,6 @@ struct ledger stamper_ledger(const struct stamper *stamper, const struct view *v
 	uint64_t writer = stamper->identity + table->id;
 
 	return (struct ledger){ view, table, writer ?: 1, now_us, arena, err };
-}
-
-static struct cell_store_bytes key_of(const struct spread_row *row)
-{
-	return (struct cell_store_bytes){ row->key, row->n_key };
 }
 
 /* The values of ROW; NULL if it is deleted. Returns as columns_show(). */
@@ -170,6 +168,13 @@ static int row_stamp(const struct ledger *ledger, struct draft_row *row, uint64_
 		record.place = was.place;
 	else
 		state.writer = 0;
+	if (spread_row_type.bound(&state) > ROW_BYTES_MAX && row->after)
+		return cell_fail(
+			ledger->err, CELL_INVALID_ARGUMENT,
+			"%s is too large to send to other nodes; a row of a gossip table "
+			"has at most %u MiB",
+			rows_print(ledger->table, row->after, ledger->arena),
+			ROW_BYTES_MAX >> 20);
 	record.row = &state;
 	r = show(ledger, &state, &row->after);
 	return r < 0 ? r : ledger_put(ledger, &was, &record);
@@ -284,7 +289,8 @@ int intake_put(struct intake *intake, const struct spread_record *was,
 {
 	const struct ledger *ledger = &intake->ledger;
 	struct draft_row *row;
-	int r = draft_row(&intake->draft, ledger->table, key_of(was->row), &row, ledger->err);
+	int r = draft_row(&intake->draft, ledger->table, ledger_key(was->row), &row,
+			  ledger->err);
 
 	intake->engine->is_dirty = true;
 	intake->engine->grows |= state != NULL;

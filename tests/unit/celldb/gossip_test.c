@@ -232,7 +232,44 @@ TEST(a_commit_that_is_sent_again_adds_once)
 	ck_assert_str_eq(get(a, "1"), "1 7 0 0 0");
 }
 
+/* As db::persist does: each node's first handler stores the defaults with its change. */
+TEST(nodes_that_begin_a_single_row_share_its_defaults)
+{
+	struct table_table state = table_of(columns + TOTAL, N_COLUMNS - TOTAL);
+	const struct cell_bytes no_key = { .at = (const uint8_t *)"" };
+
+	state.name = a->name = b->name = "state";
+	state.key = NULL;
+	columns[TOTAL].fallback = "100";
+	for (unsigned i = 0; i < 2; i++) {
+		struct base *base = &nodes[i]->base;
+
+		BASE_OK(base, base_alter(base, &state, false, NULL));
+		BASE_OK(base,
+			node_write(nodes[i], &state, TABLE_WRITE_KIND_PUT,
+				   base_row(base, &state, "total", "101", "best", "0", "word",
+					    i ? "0" : "7", "note", i ? "9" : "0", NULL),
+				   0, NULL));
+	}
+	meet(a, b);
+	ck_assert_str_eq(base_get(&a->base, &state, no_key), "102 0 7 9");
+	ck_assert_str_eq(base_get(&b->base, &state, no_key), "102 0 7 9");
+}
+
 /* ---- what is sent ---- */
+
+TEST(a_waiting_pull_is_answered_at_once_only_for_own_writes)
+{
+	struct cell_bytes page;
+
+	ck_assert_int_eq(pull(b, a), 0);
+	ck_assert_int_eq(node_answer(a, node_ask(b, 0), &page), NEWS_NONE);
+	PUT(c, "1", "1", "0", "0", "0");
+	ck_assert_int_eq(pull(a, c), 1);
+	ck_assert_int_eq(node_answer(a, node_ask(b, 0), &page), NEWS_HEARD);
+	PUT(a, "2", "1", "0", "0", "0");
+	ck_assert_int_eq(node_answer(a, node_ask(b, 0), &page), NEWS_NOW);
+}
 
 TEST(only_rows_that_the_other_lacks_are_sent_also_after_restarts)
 {
@@ -419,6 +456,30 @@ TEST(columns_with_other_numbers_are_refused)
 	ck_assert_int_eq(pull(b, a), CELL_FAILED_PRECONDITION);
 	ck_assert_has(b->base.err.text,
 		      "column 6 is 'age' (newest) there, column 6 is 'size'");
+}
+
+TEST(a_row_that_could_not_be_sent_is_refused)
+{
+	struct value values[N_COLUMNS + 1] = { [N_COLUMNS] = { VALUE_BYTES,
+							       .len = 5 << 20 } };
+	struct cell_store_bytes row;
+	struct table_table wider;
+
+	columns[N_COLUMNS] = column_of(6, "photo", TABLE_COLUMN_TYPE_BYTES, MERGE_NEWEST);
+	wider = widen(a);
+	for (size_t i = 0; i < N_COLUMNS; i++)
+		values[i].kind = value_kind_of(columns[i].type);
+	values[N_COLUMNS].bytes = cell_arena_calloc(&a->base.arena, 1, values[N_COLUMNS].len);
+	row = rows_wire_values(node_begin(a).table, values, &a->base.arena);
+	ck_assert_int_eq(base_commit_id(&a->base, 1,
+					&(struct base_write){
+						&wider,
+						TABLE_WRITE_KIND_PUT,
+						{ .at = row.at, .len = row.len } },
+					1, NULL),
+			 CELL_INVALID_ARGUMENT);
+	ck_assert_has(a->base.err.text, "item with id 0 is too large to send");
+	engine_abort(a->base.engine);
 }
 
 TEST(a_damaged_page_changes_nothing, .times = 4)
