@@ -21,6 +21,8 @@ static_assert(SEAL_OVERHEAD == 4 + crypto_aead_xchacha20poly1305_ietf_NPUBBYTES 
 struct seal {
 	char *path;
 	struct seal_keys *keys;
+	bool is_shared;
+	struct seal_name shared; /* the key that seals then */
 };
 
 /* --- keys ------------------------------------------------------------------------------------------- */
@@ -143,6 +145,88 @@ int seal_forget(struct seal *seal, uint32_t number, struct cell_error *err)
 	return keys_replace(seal, next, err);
 }
 
+/* ---- shared keys ---- */
+
+struct seal_name seal_key_name(const struct seal_key *key)
+{
+	static const uint8_t purpose[] = "cell-seal print";
+	struct seal_name name = { .number = key->number };
+
+	(void)crypto_generichash(name.print, sizeof name.print, purpose, sizeof purpose - 1,
+				 key->bytes, sizeof key->bytes);
+	return name;
+}
+
+struct seal_name seal_in_use(const struct seal *seal)
+{
+	return seal->is_shared ? seal->shared
+			       : seal_key_name(&seal->keys->key[seal->keys->n - 1]);
+}
+
+const struct seal_key *seal_find(const struct seal *seal, const struct seal_name *name)
+{
+	const struct seal_key *key = key_find(seal, name->number);
+	struct seal_name found;
+
+	if (!key)
+		return NULL;
+	found = seal_key_name(key);
+	return memcmp(found.print, name->print, sizeof found.print) == 0 ? key : NULL;
+}
+
+uint32_t seal_oldest(const struct seal *seal)
+{
+	return seal->keys->key[0].number;
+}
+
+int seal_add(struct seal *seal, const struct seal_key *key, struct cell_error *err)
+{
+	const struct seal_keys *keys = seal->keys;
+	struct seal_keys *next;
+	size_t i = 0;
+
+	if (keys->n == SEAL_KEYS_MAX && !key_find(seal, key->number))
+		return cell_fail(err, CELL_RESOURCE_EXHAUSTED,
+				 "the key file '%s' has %zu keys, which is its limit",
+				 seal->path, keys->n);
+	next = sodium_malloc(sizeof *next);
+	if (!next)
+		return no_memory(err, "the keys of '%s'", seal->path);
+	next->n = 0;
+	while (i < keys->n && keys->key[i].number < key->number)
+		next->key[next->n++] = keys->key[i++];
+	next->key[next->n++] = *key;
+	for (; i < keys->n; i++)
+		if (keys->key[i].number != key->number)
+			next->key[next->n++] = keys->key[i];
+	return keys_replace(seal, next, err);
+}
+
+int seal_reload(struct seal *seal, struct cell_error *err)
+{
+	struct seal_keys *next = sodium_malloc(sizeof *next);
+	int r = next ? seal_file_read(next, seal->path, err)
+		     : no_memory(err, "the keys of '%s'", seal->path);
+
+	sodium_free(r < 0 ? next : seal->keys);
+	if (r == 0)
+		seal->keys = next;
+	return r;
+}
+
+void seal_share(struct seal *seal, const struct seal_name *name)
+{
+	seal->is_shared = true;
+	seal->shared = *name;
+}
+
+static int key_lacks(const struct seal_place *place, const struct table_column *column,
+		     struct cell_error *err)
+{
+	return cell_fail(err, CELL_UNAVAILABLE, "this copy has not got the key of %s.%s yet",
+			 place->table, column->name);
+}
+
 /* --- what is sealed --------------------------------------------------------------------------------- */
 
 /* Bytes of a value as they are sealed: numbers as eight, all else as it is. */
@@ -214,11 +298,14 @@ int seal_value(const struct seal *seal, const struct seal_place *place,
 	       const struct table_column *column, const struct value *value,
 	       struct value *ret_sealed, struct cell_arena *arena, struct cell_error *err)
 {
-	const struct seal_key *key = &seal->keys->key[seal->keys->n - 1];
+	const struct seal_key *key = seal->is_shared ? seal_find(seal, &seal->shared)
+						     : &seal->keys->key[seal->keys->n - 1];
 	size_t plain_len, bound_len = 0;
 	uint8_t number[8], *bytes, *bound = bound_bytes(place, column, &bound_len, arena);
 	const uint8_t *plain = plain_bytes(value, number, &plain_len);
 
+	if (!key)
+		return key_lacks(place, column, err);
 	bytes = bound ? cell_arena_alloc(arena, SEAL_OVERHEAD + plain_len) : NULL;
 	if (!bytes)
 		return cell_fail(err, -ENOMEM, "no memory to seal %s.%s", place->table,
@@ -247,6 +334,8 @@ int unseal_value(const struct seal *seal, const struct seal_place *place,
 	if (!number)
 		return cell_fail(err, CELL_DATA_LOSS, "%s.%s is not sealed, and should be",
 				 place->table, column->name);
+	if (!key && seal->is_shared && number >= seal->shared.number)
+		return key_lacks(place, column, err);
 	if (!key)
 		return cell_fail(err, CELL_DATA_LOSS,
 				 "%s.%s is sealed with key %u, which is not in '%s'",

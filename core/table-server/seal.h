@@ -5,13 +5,6 @@
 
 #include <cell/internal/table/seal.h>
 
-#define SEAL_KEY_BYTES 32
-
-struct seal_key {
-	uint32_t number; /* from 1, rising */
-	uint8_t bytes[SEAL_KEY_BYTES];
-};
-
 /* In memory that is neither swapped nor dumped: sodium_malloc(). */
 struct seal_keys {
 	size_t n;

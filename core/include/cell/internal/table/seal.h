@@ -12,8 +12,21 @@
 /* Number, nonce and tag around the sealed bytes. */
 #define SEAL_OVERHEAD (4 + 24 + 16)
 #define SEAL_KEYS_MAX 256
+#define SEAL_KEY_BYTES   32
+#define SEAL_PRINT_BYTES 16
 
 struct seal;
+
+struct seal_key {
+	uint32_t number; /* from 1, rising */
+	uint8_t bytes[SEAL_KEY_BYTES];
+};
+
+/* Tells one key from all others, and does not give it away. */
+struct seal_name {
+	uint32_t number; /* 0 = no key */
+	uint8_t print[SEAL_PRINT_BYTES];
+};
 
 /*
  * Open the key file PATH; one that is not there is made, with one key, mode 0600, durably.
@@ -28,6 +41,24 @@ int seal_rotate(struct seal *seal, struct cell_error *err);
 uint32_t seal_newest(const struct seal *seal);
 /* Forget the keys before NUMBER: nothing is sealed with them any more. */
 int seal_forget(struct seal *seal, uint32_t number, struct cell_error *err);
+
+/* ---- keys that the copies of a database share ---- */
+
+struct seal_name seal_key_name(const struct seal_key *key);
+/* Of the key that seals. */
+struct seal_name seal_in_use(const struct seal *seal);
+/* The key of that name, until SEAL changes; or NULL. */
+const struct seal_key *seal_find(const struct seal *seal, const struct seal_name *name);
+uint32_t seal_oldest(const struct seal *seal);
+/* Add KEY, in place of one with its number; durable before it returns. */
+int seal_add(struct seal *seal, const struct seal_key *key, struct cell_error *err);
+/* Have the keys that the file has now. */
+int seal_reload(struct seal *seal, struct cell_error *err);
+/*
+ * From now on seal with the key NAME only. A key that is missing may still arrive, so sealing
+ * and opening without it is CELL_UNAVAILABLE.
+ */
+void seal_share(struct seal *seal, const struct seal_name *name);
 
 /* Where a value belongs; a value moved elsewhere does not open. */
 struct seal_place {
