@@ -51,6 +51,7 @@ logs_OPTIONS := cell=consensus
 mesh_OPTIONS := cell=gateway
 replica_OPTIONS := cell=celldb
 spread_OPTIONS := cell=celldb
+upkeep_OPTIONS := cell=celldb
 $(foreach p,$(filter-out $(LIBCELL_PROTOS),$(PROTOS)),$(eval $(call generate,$(p),proto,$(if $(filter $(p),$(CLIENTS)),symbols=libcell_,$($(p)_OPTIONS)))))
 -include $(wildcard $(O)/gen/*.d)
 # Such a note may name a file that has moved since.

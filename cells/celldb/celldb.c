@@ -7,6 +7,7 @@
 #include "rpc/serve.h"
 #include "shard/shards.h"
 #include "split/fence.h"
+#include "upkeep/upkeep.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
@@ -17,6 +18,8 @@
 
 /* How often decisions that do not come are asked for. */
 #define DOUBT_INTERVAL_S 1.0
+/* How often copies compare their hashes, unless CELL_CELLDB_COMPARE says it. */
+#define COMPARE_S 600
 
 /* ---- modes ---- */
 
@@ -84,6 +87,9 @@ static int parts_open(struct celldb *celldb, struct cell_call *call)
 	if (r == 0)
 		r = number_of(call, "CELL_CELLDB_BEHIND", true, &context->behind_bytes);
 	if (r == 0)
+		r = number_of(call, "CELL_CELLDB_COMPARE", false, &context->audit_s);
+	context->audit_s = context->audit_s ?: COMPARE_S;
+	if (r == 0)
 		r = database_open(&celldb->local, context, call,
 				  &(struct database_options){ .dir = context->dir });
 	if (r == 0)
@@ -121,6 +127,7 @@ static void on_doubt_timer(struct ev_loop *, ev_timer *timer, int)
 
 	doubt_ask(celldb->local);
 	replicas_each_led(celldb->replicas, doubt_ask);
+	survey_look(celldb);
 }
 
 static void before_drain(struct cell_call *call, void *userdata)

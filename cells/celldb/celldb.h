@@ -21,6 +21,13 @@ struct shards;
  */
 #define CELLDB_LARGE_BYTES ((size_t)96 * 1024 * 1024)
 
+/* For upkeep/survey.c. */
+struct survey {
+	uint64_t next_ms;
+	bool was_troubled;
+	struct trouble trouble;
+};
+
 struct celldb {
 	struct table_provider provider; /* first: what macros.c is asked with */
 	struct context context;
@@ -31,6 +38,7 @@ struct celldb {
 	struct gossip *gossip;
 	struct directory *directory;
 	struct fences *fences;
+	struct survey survey;
 	ev_timer doubt_timer;
 	uint64_t started_us; /* by the monotonic clock */
 };

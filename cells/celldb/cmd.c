@@ -99,12 +99,20 @@ static const struct opts_option watch_options[] = {
 static const struct opts_option backup_options[] = {
 	{ 'f', "force", OPTS_FLAG, offsetof(struct options, force),
 	  .help = "replace FILE if it exists" },
+	{ 0, "keys", OPTS_TEXT, offsetof(struct options, keys), .value = "FILE",
+	  .help = "write the keys of encrypted columns to this file", .words = OPTS_FILE },
 	{ 0 },
 };
 static const struct opts_option restore_options[] = {
 	{ 0, "into", OPTS_TEXT, offsetof(struct options, into), .value = "DIR",
 	  .help = "the cell's state (celldb in the node's state directory)",
 	  .words = OPTS_FOLDER },
+	{ 0, "keys", OPTS_TEXT, offsetof(struct options, keys), .value = "FILE",
+	  .help = "the keys of encrypted columns, from backup --keys", .words = OPTS_FILE },
+	{ 0, "only", OPTS_LIST, offsetof(struct options, only), .value = "MODE",
+	  .help = "only local, raft, sharded or gossip tables; may be repeated" },
+	{ 'f', "force", OPTS_FLAG, offsetof(struct options, force),
+	  .help = "even without the keys of encrypted columns" },
 	{ 0 },
 };
 
@@ -194,7 +202,10 @@ static const struct verb verbs[] = {
 	{ { "restore", "restore a backup into a cell that has no database",
 	    .options = restore_options, .arguments = restore_argument },
 	  db_restore },
-	{ { "verify", .summary = "read everything and compare its checksums" }, db_verify },
+	{ { "verify", .summary = "read everything, and compare checksums and copies" },
+	  db_verify },
+	{ { "replicas", .summary = "show copies, leaders and lag of replicated tables" },
+	  db_replicas },
 	{ { "stats", .summary = "show sizes, commits, waits" }, db_stats },
 	{ { "rotate-key", .summary = "seal encrypted columns with a new key" },
 	  db_rotate_key },

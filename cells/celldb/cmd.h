@@ -31,6 +31,8 @@ struct options {
 	uint64_t stale_ns;
 	bool force;
 	const char *into;
+	const char *keys;
+	struct opts_list only;
 };
 
 /* The database cell, whatever a generated stub would call. Without the default deadline of
@@ -206,10 +208,11 @@ int db_copy(struct command *command, const struct options *options);
 /* Ask for commands on the terminal, until there are no more. */
 int db_shell(struct command *command);
 
-/* ---- the whole: cmd_whole.c, cmd_restore.c ----------------------------------------------- */
+/* ---- the whole: cmd_whole.c, cmd_backup.c, cmd_restore.c ---- */
 
 int db_stats(struct command *command, const struct options *options);
 int db_verify(struct command *command, const struct options *options);
+int db_replicas(struct command *command, const struct options *options);
 int db_rotate_key(struct command *command, const struct options *options);
 int db_shards(struct command *command, const struct options *options);
 int db_backup(struct command *command, const struct options *options);

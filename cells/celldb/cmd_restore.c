@@ -1,14 +1,17 @@
 /*
  * cell db restore: a backup becomes the state of a cell that has none. The database does not
- * run meanwhile, so this is done on its folder.
+ * run meanwhile, so this is done on its folder: all is built in a folder within it, checked,
+ * and then moved up.
  */
-#include "cmd.h"
+#include "cmd_restore.h"
 
 #include "core.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/path.h>
+#include <cell/internal/table/mode.h>
+#include <cell/internal/text.h>
 #include <cell/store.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -19,16 +22,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define DATA "data.mdb"
 #define COPY_BYTES (1024 * 1024)
-
-/* The folder that the copy is made in, beside what it will be moved to. */
-struct restoring {
-	struct command *command;
-	const char *from; /* for messages */
-	char folder[PATH_MAX];
-	char temporary[PATH_MAX + 16];
-};
 
 static int fail(const struct restoring *r, const char *what, const char *path)
 {
@@ -46,7 +40,8 @@ static int refuse_running(struct command *command, struct cell_call *call)
 		return 0;
 	return command_fail(command, CELL_FAILED_PRECONDITION,
 			    "celldb is running: stop it first (cell retire celldb), and "
-			    "move its state away");
+			    "move its state away. Other nodes start it again, unless you "
+			    "run `cell disable celldb`");
 }
 
 /* Of the node if it is up; else $CELL_STATEDIR must say it. */
@@ -73,22 +68,53 @@ static int folder_find(struct restoring *r, const char *into)
 	return 0;
 }
 
+static int modes_read(struct restoring *r, const struct opts_list *only)
+{
+	r->modes = only->n ? 0 : ~0u;
+	for (size_t i = 0; i < only->n; i++) {
+		int mode = table_mode_by_name(only->items[i]);
+
+		if (mode < 0)
+			return command_fail(
+				r->command, CELL_INVALID_ARGUMENT,
+				"--only takes local, raft, sharded or gossip, not '%s'",
+				only->items[i]);
+		r->modes |= 1u << mode;
+	}
+	return 0;
+}
+
+const char *restore_path(const struct restoring *r, const char *folder, const char *name)
+{
+	const char *path = cell_arena_printf(cell_arena(command_call(r->command)), "%s/%s",
+					     folder, name);
+
+	if (!path)
+		abort();
+	return path;
+}
+
+static int refuse_present(const struct restoring *r, const char *name)
+{
+	return path_exists(restore_path(r, r->folder, name))
+		       ? command_fail(r->command, CELL_ALREADY_EXISTS,
+				      "'%s' has a database already: move its %s away first",
+				      r->folder, name)
+		       : 0;
+}
+
 static int folder_check(const struct restoring *r)
 {
 	/* What is left of a journal would be carried out on top of the backup. */
 	static const char *const names[] = { DATA, "journal.0", "journal.1" };
-	char path[PATH_MAX + 16];
+	int err = 0;
 
-	for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-		(void)snprintf(path, sizeof path, "%s/%s", r->folder, names[i]);
-		if (access(path, F_OK) == 0)
-			return command_fail(r->command, CELL_ALREADY_EXISTS,
-					    "'%s' has a database already: move its %s away first",
-					    r->folder, names[i]);
-	}
-	if (mkdir(r->folder, 0700) < 0 && errno != EEXIST)
+	for (size_t i = 0; err == 0 && i < sizeof names / sizeof *names; i++)
+		if (r->modes & 1u << TABLE_LOCAL)
+			err = refuse_present(r, names[i]);
+	if (err == 0 && mkdir(r->folder, 0700) < 0 && errno != EEXIST)
 		return fail(r, "making", r->folder);
-	return 0;
+	return err;
 }
 
 /* ---- the copy ----------------------------------------------------------------------------------- */
@@ -117,106 +143,171 @@ static int copy_fd(const struct restoring *r, int from, int to)
 	return err;
 }
 
-static int copy_file(const struct restoring *r, const char *path)
+/* A backup of local tables is a store. Its first N_HEAD bytes were read already. */
+static int store_take(struct restoring *r, int from, const char *head, size_t n_head)
 {
-	int from = strcmp(path, "-") == 0 ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC), to, err;
-	char name[sizeof r->temporary + sizeof DATA];
+	const char *name = restore_path(r, r->temporary, DATA);
+	cell_cleanup(fd_close) int to =
+		open(name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	int err = to < 0 || fd_write_all(to, head, n_head) < 0 ? fail(r, "making", name)
+							       : copy_fd(r, from, to);
 
-	if (from < 0)
-		return command_fail(r->command, errno == ENOENT ? CELL_NOT_FOUND : -errno,
-				    "opening '%s': %s", path, strerror(errno));
-	(void)snprintf(name, sizeof name, "%s/" DATA, r->temporary);
-	to = open(name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	err = to < 0 ? fail(r, "making", name) : copy_fd(r, from, to);
-	if (to >= 0)
-		(void)close(to);
-	if (from != STDIN_FILENO)
-		(void)close(from);
+	if (err == 0)
+		err = cell_store_verify(r->temporary, &r->entries, &r->command->error);
+	if (err == CELL_DATA_LOSS)
+		return command_fail(r->command, err, "'%s' is not a backup, or is damaged",
+				    r->from);
+	r->has = r->modes & 1u << TABLE_LOCAL;
 	return err;
 }
 
-/* A folder that stayed, for its keys, may be another user's, whom the cell runs as. */
-static int give_away(const struct restoring *r, const char *path)
+static int file_take(struct restoring *r, const char *path, bool is_keys)
 {
+	cell_cleanup(fd_close) int fd =
+		strcmp(path, "-") == 0 ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC);
+	char head[ARCHIVE_MAGIC_LEN];
+	ssize_t n;
+
+	r->from = strcmp(path, "-") == 0 ? "stdin" : path;
+	if (fd < 0)
+		return command_fail(r->command, errno == ENOENT ? CELL_NOT_FOUND : -errno,
+				    "opening '%s': %s", path, strerror(errno));
+	n = fd_read_all(fd, head, sizeof head);
+	if (n < 0)
+		return fail(r, "reading", r->from);
+	if ((size_t)n == sizeof head && memcmp(head, ARCHIVE_MAGIC, sizeof head) == 0)
+		return restore_unpack(r, fd, is_keys);
+	return is_keys ? command_fail(r->command, CELL_INVALID_ARGUMENT,
+				      "'%s' was not written by `cell db backup --keys`",
+				      r->from)
+		       : store_take(r, fd, head, (size_t)n);
+}
+
+/* ---- into place ---- */
+
+/* A folder that stayed, for its keys, may be another user's, whom the cell runs as. */
+static int give_away(void *userdata, const char *path, const struct stat *)
+{
+	const struct restoring *r = userdata;
 	struct stat folder;
 
 	if (stat(r->folder, &folder) < 0)
 		return fail(r, "looking at", r->folder);
-	if (folder.st_uid == geteuid() || chown(path, folder.st_uid, folder.st_gid) == 0)
+	if (folder.st_uid == geteuid() || lchown(path, folder.st_uid, folder.st_gid) == 0)
 		return 0;
 	return fail(r, "setting the owner of", path);
 }
 
-/* Into place, if nobody made a database there meanwhile. */
-static int move(const struct restoring *r)
+static bool is_file(const char *name)
 {
-	char from[sizeof r->temporary + sizeof DATA], to[PATH_MAX + sizeof DATA + 1];
-	int err;
+	return strcmp(name, DATA) == 0 || strcmp(name, "keys") == 0;
+}
 
-	(void)snprintf(from, sizeof from, "%s/" DATA, r->temporary);
-	err = give_away(r, from);
+/* What was built, as paths within both folders. The local store comes last. */
+static int built_list(const struct restoring *r, const char ***ret_names, size_t *ret_n)
+{
+	struct cell_arena *arena = cell_arena(command_call(r->command));
+	static const char *const others[] = { "gossip", "keys", DATA };
+	const char **alone, **names;
+	size_t n;
+	int err = folder_list(restore_path(r, r->temporary, "alone"), "*", arena, &alone, &n,
+			      &r->command->error);
+
 	if (err < 0)
 		return err;
-	(void)snprintf(to, sizeof to, "%s/" DATA, r->folder);
-	if (link(from, to) < 0)
-		return errno == EEXIST
+	names = cell_arena_calloc(arena, n + sizeof others / sizeof *others, sizeof *names);
+	if (!names)
+		return command_fail(r->command, -ENOMEM, "no memory for names");
+	*ret_names = names;
+	*ret_n = 0;
+	for (size_t i = 0; i < n + sizeof others / sizeof *others; i++) {
+		const char *name = i < n ? restore_path(r, "alone", alone[i]) : others[i - n];
+		const char *path = restore_path(r, r->temporary, name);
+
+		/* The file of keys may name a database that the backup lacks. */
+		if (path_exists(is_file(name) ? path : restore_path(r, path, DATA)))
+			names[(*ret_n)++] = name;
+	}
+	return 0;
+}
+
+/* Unless somebody made a database there meanwhile. */
+static int move_one(const struct restoring *r, const char *name)
+{
+	const char *from = restore_path(r, r->temporary, name);
+	const char *to = restore_path(r, r->folder, name);
+
+	if ((is_file(name) ? link(from, to) : rename(from, to)) < 0)
+		return errno == EEXIST || errno == ENOTEMPTY
 			       ? command_fail(r->command, CELL_ALREADY_EXISTS,
 					      "'%s' got a database during the restore",
 					      r->folder)
 			       : fail(r, "moving the copy to", to);
-	return folder_flush(r->folder) < 0 ? fail(r, "syncing", r->folder) : 0;
+	return folder_flush_above(to) < 0 ? fail(r, "syncing the folder of", to) : 0;
 }
 
-/* What the copy and looking at it left. */
-static void clean(const struct restoring *r)
+static int move(struct restoring *r)
 {
-	static const char *const names[] = { DATA, "lock.mdb", "state" };
-	char path[sizeof r->temporary + 16];
+	const char *alone = restore_path(r, r->folder, "alone"), **names = NULL;
+	size_t n = 0;
+	int err = built_list(r, &names, &n);
 
-	for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-		(void)snprintf(path, sizeof path, "%s/%s", r->temporary, names[i]);
-		(void)unlink(path);
-	}
-	(void)rmdir(r->temporary);
+	/* Shards of two times, or of two counts, must not mix. */
+	if (err == 0 && r->has & 1u << TABLE_SHARDED)
+		err = refuse_present(r, "alone/shard-0");
+	for (size_t i = 0; err == 0 && i < n; i++)
+		err = refuse_present(r, names[i]);
+	if (err == 0)
+		err = path_walk(r->temporary, give_away, r);
+	if (err == 0 && n && starts_with(names[0], "alone/"))
+		err = folder_create(alone, &r->command->error) ?: give_away(r, alone, NULL);
+	for (size_t i = 0; err == 0 && i < n; i++)
+		err = move_one(r, names[i]);
+	return err == 0 && folder_flush(r->folder) < 0 ? fail(r, "syncing", r->folder) : err;
 }
 
-static int restore(struct restoring *r, const char *path, uint64_t *ret_entries)
+static int restore(struct restoring *r, const char *path, const struct options *options)
 {
-	int err;
+	int err = 0;
 
 	(void)snprintf(r->temporary, sizeof r->temporary, "%s/restore.XXXXXX", r->folder);
 	if (!mkdtemp(r->temporary))
 		return fail(r, "making a folder in", r->folder);
-	err = copy_file(r, path);
+	if (options->keys)
+		err = file_take(r, options->keys, true);
 	if (err == 0)
-		err = cell_store_verify(r->temporary, ret_entries, &r->command->error);
-	if (err == CELL_DATA_LOSS)
-		err = command_fail(r->command, err, "'%s' is not a backup, or is damaged",
+		err = file_take(r, path, false);
+	if (err == 0 && !r->has)
+		err = command_fail(r->command, CELL_NOT_FOUND,
+				   "'%s' has no database of that mode: leave out --only",
 				   r->from);
 	if (err == 0)
 		err = move(r);
-	clean(r);
+	(void)path_remove(r->temporary, NULL);
 	return err;
 }
 
 int db_restore(struct command *command, const struct options *options)
 {
-	const char *path = command_arg(command, 0);
-	struct restoring r = { .command = command,
-			       .from = strcmp(path, "-") == 0 ? "stdin" : path };
-	uint64_t entries;
-	int err = folder_find(&r, options->into);
+	struct restoring r = { .command = command, .options = options };
+	int err = modes_read(&r, &options->only);
 
+	if (err == 0)
+		err = folder_find(&r, options->into);
 	if (err == 0)
 		err = folder_check(&r);
 	if (err == 0)
-		err = restore(&r, path, &entries);
+		err = restore(&r, command_arg(command, 0), options);
 	if (err < 0)
 		return err;
 	if (command->is_json)
-		return command_json(command, json_pack("{s:s, s:I}", "folder", r.folder, "entries",
-						       (json_int_t)entries));
-	command_note(command, "%" PRIu64 " entries in '%s'; start the cell: cell run celldb", entries,
-		     r.folder);
+		return command_json(command, json_pack("{s:s, s:I}", "folder", r.folder,
+						       "entries", (json_int_t)r.entries));
+	command_note(command, "%" PRIu64 " entries in '%s'; start the cell: cell run celldb",
+		     r.entries, r.folder);
+	if (r.has & (1u << TABLE_RAFT | 1u << TABLE_SHARDED))
+		command_note(command,
+			     "in a cluster, celldb then moves the raft and sharded rows "
+			     "to all copies; `cell health` says if it cannot");
 	return 0;
 }

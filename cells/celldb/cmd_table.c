@@ -6,6 +6,7 @@
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/guess.h>
+#include <cell/internal/table/mode.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -178,9 +179,9 @@ static const char *version_text(char out[17], uint64_t version)
 
 static json_t *info_json(const struct celldb_table_info *info)
 {
-	json_t *value =
-		show_value(&celldb_table_info_type, info,
-			   "store name shared rows columns indexes versions version doc");
+	json_t *value = show_value(
+		&celldb_table_info_type, info,
+		"store name shared rows columns indexes versions version doc mode");
 	char version[17];
 
 	(void)json_object_set_new(value, "version",
@@ -193,6 +194,7 @@ int db_list(struct command *command, const struct options *)
 	static const struct out_column columns[] = {
 		{ .title = "STORE" },
 		{ .title = "TABLE" },
+		{ .title = "MODE" },
 		{ "ROWS", .is_right = true },
 		{ "COLUMNS", .is_right = true },
 		{ "INDEXES", .is_right = true },
@@ -219,6 +221,7 @@ int db_list(struct command *command, const struct options *)
 		out_cell(table, OUT_PLAIN, "%s%s", list.tables[i].store,
 			 list.tables[i].shared ? " (shared)" : "");
 		out_cell(table, OUT_BOLD, "%s", list.tables[i].name);
+		out_cell(table, OUT_PLAIN, "%s", list.tables[i].mode);
 		out_cell(table, OUT_PLAIN, "%" PRIu64, list.tables[i].rows);
 		out_cell(table, OUT_PLAIN, "%" PRIu32, list.tables[i].columns);
 		out_cell(table, OUT_PLAIN, "%" PRIu32, list.tables[i].indexes);
@@ -299,13 +302,14 @@ static json_t *column_json(const struct db_table *table, const struct schema_col
 	for (size_t i = 0; i < told->n_values; i++)
 		(void)json_object_set_new(values, told->values[i].name,
 					  json_integer(told->values[i].number));
-	return json_pack("{s:s, s:I, s:s, s:b, s:b, s:b, s:b, s:b, s:s, s:s, s:s, s:o}", "name",
-			 told->name, "number", (json_int_t)told->number, "type",
+	return json_pack("{s:s, s:I, s:s, s:b, s:b, s:b, s:b, s:b, s:s, s:s, s:s, s:s, s:o}",
+			 "name", told->name, "number", (json_int_t)told->number, "type",
 			 schema_type_print(told, cell_arena(table->call)), "key",
 			 (int)column->is_key, "nullable", (int)told->nullable, "repeated",
 			 (int)told->repeated, "serial", (int)told->serial, "encrypted",
 			 (int)told->encrypted, "default", told->fallback, "computed",
-			 told->computed, "native", told->native, "values", values);
+			 told->computed, "native", table_native_type(told), "merge",
+			 table_merge_name(table_merge_of(told)), "values", values);
 }
 
 static json_t *reference_json(const struct db_table *table, const struct table_reference *reference)
@@ -316,6 +320,26 @@ static json_t *reference_json(const struct db_table *table, const struct table_r
 			 column < 0 ? "" : table->schema->columns[column].told->name, "table",
 			 reference->table, "ref_column", reference->ref_column, "on_delete",
 			 on_delete_name(reference->on_delete));
+}
+
+/* The column that picks a row's shard, or "". */
+static const char *shard_key(const struct schema *schema)
+{
+	int column = schema_column_by_number(schema, table_shard_column(schema->told));
+
+	return column < 0 ? "" : schema->columns[column].told->name;
+}
+
+static json_t *regions_json(const struct db_table *table)
+{
+	const char *const *regions;
+	json_t *all = json_array();
+	size_t n = 0;
+
+	(void)table_regions(table->schema->told, cell_arena(table->call), &regions, &n);
+	for (size_t i = 0; i < n; i++)
+		(void)json_array_append_new(all, json_string(regions[i]));
+	return all;
 }
 
 static json_t *describe_json(const struct db_table *table)
@@ -341,6 +365,8 @@ static json_t *describe_json(const struct db_table *table)
 	(void)json_object_set_new(all, "indexes", indexes);
 	(void)json_object_set_new(all, "checks", checks);
 	(void)json_object_set_new(all, "references", references);
+	(void)json_object_set_new(all, "shard_key", json_string(shard_key(schema)));
+	(void)json_object_set_new(all, "regions", regions_json(table));
 	(void)json_object_set_new(all, "doc", json_string(schema->told->doc));
 	return all;
 }
@@ -349,13 +375,18 @@ static json_t *describe_json(const struct db_table *table)
 static const char *column_rules(const struct db_table *table, const struct schema_column *column)
 {
 	const struct table_column *told = column->told;
+	enum table_merge merge = table_merge_of(told);
 
-	return cell_arena_printf(
-		cell_arena(table->call), "%s%s%s%s%s%s%s%s", column->is_key ? "key" : "",
-		!told->nullable ? column->is_key ? ", not null" : "not null" : "nullable",
-		told->serial ? ", serial" : "", told->encrypted ? ", encrypted" : "",
-		*told->fallback ? ", default " : "", told->fallback,
-		*told->computed ? ", computed " : "", told->computed);
+	return cell_arena_printf(cell_arena(table->call), "%s%s%s%s%s%s%s%s%s%s",
+				 column->is_key ? "key" : "",
+				 !told->nullable ? column->is_key ? ", not null" : "not null"
+						 : "nullable",
+				 told->serial ? ", serial" : "",
+				 told->encrypted ? ", encrypted" : "",
+				 *told->fallback ? ", default " : "", told->fallback,
+				 *told->computed ? ", computed " : "", told->computed,
+				 merge == MERGE_NEWEST ? "" : ", merge ",
+				 merge == MERGE_NEWEST ? "" : table_merge_name(merge));
 }
 
 static void columns_print(const struct db_table *table)
@@ -398,6 +429,19 @@ __attribute__((format(printf, 3, 4))) static void line_print(const struct db_tab
 	printf("%s\n", out_plain(plain, sizeof plain, text));
 }
 
+static void mode_print(const struct db_table *table)
+{
+	const char *key = shard_key(table->schema), *const * regions;
+	size_t n = 0;
+
+	line_print(table, "mode", "%s%s%s",
+		   table_mode_name(table_mode_of(table->schema->told)), *key ? " by " : "",
+		   key);
+	(void)table_regions(table->schema->told, cell_arena(table->call), &regions, &n);
+	for (size_t i = 0; i < n; i++)
+		line_print(table, "region", "%s", regions[i]);
+}
+
 static void rules_print(const struct db_table *table)
 {
 	const struct schema *schema = table->schema;
@@ -437,6 +481,7 @@ int db_describe(struct command *command, const struct options *)
 			   table.info->shared ? ", shared" : "");
 		if (*table.info->doc)
 			line_print(&table, "about", "%s", table.info->doc);
+		mode_print(&table);
 		line_print(&table, "rows", "%" PRIu64, table.info->rows);
 		line_print(&table, "version", "%s, of %" PRIu32 " declaration%s",
 			   version_text(version, table.info->version), table.info->versions,

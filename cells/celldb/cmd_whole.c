@@ -1,17 +1,8 @@
-/* The database as a whole: how it is, and copies of it. */
+/* The database as a whole: how it is, and its upkeep. */
 #include "cmd.h"
 
 #include <cell/cell.h>
-#include <cell/internal/fd.h>
-#include <cell/internal/path.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
-/* ---- cell db stats, verify, rotate-key ---------------------------------------------------------- */
 
 static json_t *stats_json(const struct celldb_database_stats *s)
 {
@@ -19,7 +10,25 @@ static json_t *stats_json(const struct celldb_database_stats *s)
 			  "tables versions rows file_bytes max_bytes free_bytes "
 			  "entries version changes changes_from commits refused "
 			  "batches sync_ns gets scans queued prepared watches "
-			  "readers oldest_reader encrypted key uptime_us trouble");
+			  "readers oldest_reader encrypted key uptime_us trouble copies");
+}
+
+static void copies_print(const struct command *command, const struct celldb_database_stats *s)
+{
+	static const struct show_column columns[] = {
+		{ .key = "database" },
+		{ .key = "tables" },
+		{ .key = "rows" },
+		{ "file_bytes", .title = "SIZE" },
+		{ .key = "version" },
+		{ "key", .none = "-" },
+		{ 0 },
+	};
+	json_t *all = stats_json(s);
+
+	printf("that is the local database; this node also has:\n");
+	show_table(&command->out, json_object_get(all, "copies"), columns);
+	json_decref(all);
 }
 
 static void stats_print(const struct command *command, const struct celldb_database_stats *s)
@@ -44,6 +53,8 @@ static void stats_print(const struct command *command, const struct celldb_datab
 	if (s->encrypted)
 		printf("%" PRIu32 " encrypted column%s, sealed with key %" PRIu32 "\n", s->encrypted,
 		       s->encrypted == 1 ? "" : "s", s->key);
+	if (s->n_copies)
+		copies_print(command, s);
 	if (*s->trouble)
 		out_print(&command->out, OUT_BAD, "unhealthy: %s\n",
 			  out_plain(trouble, sizeof trouble, s->trouble));
@@ -71,9 +82,38 @@ int db_verify(struct command *command, const struct options *)
 		return r;
 	if (command->is_json)
 		return command_json(command,
-				    json_pack("{s:I}", "entries", (json_int_t)verified.entries));
+				    show_value(&celldb_verified_type, &verified, NULL));
+	if (verified.copies)
+		printf("%" PRIu32 " copies compared; ", verified.copies);
 	printf("%" PRIu64 " entries, all good\n", verified.entries);
 	return 0;
+}
+
+int db_replicas(struct command *command, const struct options *)
+{
+	static const struct show listing = {
+		.rows = "copies",
+		.columns = { { "database", .style = OUT_BOLD },
+			     { .key = "node" },
+			     { .key = "state" },
+			     { "index", .none = "-" },
+			     { .key = "lag" },
+			     { "trouble", .none = "", .style = OUT_BAD,
+			       .may_shrink = true } },
+		.none = "this node knows no replicated table",
+	};
+	struct celldb_copy_list list;
+	int r = celldb_admin_replicas(db_call(command, false), &list);
+
+	if (r == 0)
+		r = show_reply(command, &celldb_copy_list_type, &list, &listing);
+	for (size_t i = 0; r == 0 && !command->is_json && i < list.n_troubles; i++) {
+		char text[CELL_ERROR_TEXT_MAX];
+
+		out_print(&command->out, OUT_BAD, "%s\n",
+			  out_plain(text, sizeof text, list.troubles[i]));
+	}
+	return r;
 }
 
 int db_rotate_key(struct command *command, const struct options *)
@@ -84,96 +124,12 @@ int db_rotate_key(struct command *command, const struct options *)
 	if (r < 0)
 		return r;
 	if (command->is_json)
-		return command_json(command, json_pack("{s:I, s:I}", "rows", (json_int_t)rotated.rows,
-						       "key", (json_int_t)rotated.key));
-	printf("%" PRIu64 " row%s sealed with key %" PRIu32 "\n", rotated.rows,
-	       rotated.rows == 1 ? "" : "s", rotated.key);
-	return 0;
-}
-
-/* ---- cell db backup ------------------------------------------------------------------------------ */
-
-static int copy_to(struct command *command, int fd, const char *name, uint64_t *ret_bytes)
-{
-	struct celldb_admin_backup_cursor cursor = celldb_admin_backup(db_call(command, true));
-	const struct celldb_chunk *chunk;
-	int r = 0, end;
-
-	*ret_bytes = 0;
-	while (r == 0 && (chunk = celldb_admin_backup_next(&cursor))) {
-		r = fd_write_all(fd, chunk->data, chunk->n_data);
-		if (r < 0)
-			(void)command_fail(command, r, "writing '%s': %s", name,
-					   strerror(-r));
-		*ret_bytes += chunk->n_data;
-	}
-	end = celldb_admin_backup_end(&cursor);
-	return r ? r : end;
-}
-
-/* Whole and durable at PATH, or not there. Nobody else reads what is in it. */
-static int copy_to_file(struct command *command, const char *path, bool force,
-			uint64_t *ret_bytes)
-{
-	char *temporary;
-	int fd, r;
-
-	if (!force && access(path, F_OK) == 0)
-		return command_fail(command, CELL_ALREADY_EXISTS,
-				    "'%s' exists already: give another name, or --force",
-				    path);
-	if (asprintf(&temporary, "%s.%d", path, (int)getpid()) < 0)
-		return command_fail(command, -ENOMEM, "no memory for a name");
-	fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	r = fd < 0 ? command_fail(command, -errno, "making '%s': %s", temporary, strerror(errno))
-		   : copy_to(command, fd, temporary, ret_bytes);
-	if (r == 0 && fsync(fd) < 0)
-		r = command_fail(command, -errno, "writing '%s': %s", temporary, strerror(errno));
-	if (fd >= 0 && close(fd) < 0 && r == 0)
-		r = command_fail(command, -errno, "writing '%s': %s", temporary, strerror(errno));
-	if (r == 0 && rename(temporary, path) < 0)
-		r = command_fail(command, -errno, "renaming '%s': %s", temporary, strerror(errno));
-	if (r < 0 && fd >= 0)
-		(void)unlink(temporary);
-	if (r == 0 && (r = folder_flush_above(path)) < 0)
-		r = command_fail(command, r, "syncing the folder of '%s': %s", path,
-				 strerror(-r));
-	free(temporary);
-	return r;
-}
-
-/* Whoever has only the copy cannot read encrypted columns. */
-static void note_key(struct command *command)
-{
-	struct celldb_database_stats stats;
-
-	if (celldb_admin_stats(db_call(command, false), &stats) == 0 &&
-	    stats.encrypted)
-		command_note(command, "encrypted columns need the cell's key file, too: "
-				      "it is not in the copy");
-}
-
-int db_backup(struct command *command, const struct options *options)
-{
-	const char *path = command_arg(command, 0);
-	bool is_stdout = strcmp(path, "-") == 0;
-	char size[OUT_NUMBER_SIZE];
-	uint64_t bytes;
-	int r;
-
-	if (is_stdout && isatty(STDOUT_FILENO))
-		return command_fail(command, CELL_INVALID_ARGUMENT,
-				    "cannot write a backup to a terminal: name a file");
-	r = is_stdout ? copy_to(command, STDOUT_FILENO, "stdout", &bytes)
-		      : copy_to_file(command, path, options->force, &bytes);
-	if (r < 0)
-		return r;
-	note_key(command);
-	if (is_stdout)
-		return 0;
-	if (command->is_json)
-		return command_json(command, json_pack("{s:s, s:I}", "file", path, "bytes",
-						       (json_int_t)bytes));
-	command_note(command, "%s in '%s'", out_bytes(size, bytes), path);
+		return command_json(command,
+				    show_value(&celldb_rotated_type, &rotated, NULL));
+	printf("%" PRIu64 " row%s sealed with ", rotated.rows, rotated.rows == 1 ? "" : "s");
+	if (rotated.databases)
+		printf("new keys, in %" PRIu32 " databases\n", rotated.databases + 1);
+	else
+		printf("key %" PRIu32 "\n", rotated.key);
 	return 0;
 }

@@ -17,6 +17,7 @@ struct context {
 	uint64_t max_bytes;    /* of each store; 0 = no limit of its own */
 	uint64_t log_max;      /* changes that each keeps; 0 = as usual */
 	uint64_t behind_bytes; /* of a raft log, that stay behind its store; 0 = as usual */
+	uint64_t audit_s;      /* between two comparisons of a database's copies */
 	unsigned n_watches;
 	/* DB was opened, or has ended a transaction. May be NULL. */
 	void (*on_news)(struct context *context, struct database *db);

@@ -38,6 +38,7 @@ struct database {
 	struct turns turns;     /* at rows that several race for */
 	struct condition *news; /* is woken after each transaction; NULL = none */
 	struct trouble trouble; /* of writing */
+	uint64_t paused_until_ms; /* prepares wait so long, since a backup is starting */
 	unsigned n_refs;
 	bool is_retired; /* another takes its place: watches end */
 	bool is_asking;  /* for decisions */

@@ -13,6 +13,7 @@
 #include "split.cell.h"
 #include "split/split.h"
 #include "spread.cell.h"
+#include "upkeep/upkeep.h"
 
 #include <cell/cell.h>
 #include <cell/internal/node.h>
@@ -45,6 +46,8 @@ int main(void)
 		err = cell_serve(call, &split_databases_service, &split_handlers, db);
 	if (!err)
 		err = cell_serve(call, &spread_service, &gossip_handlers, db->gossip);
+	if (!err)
+		err = cell_serve(call, &upkeep_service, &celldb_upkeep_handlers, db);
 	if (!err)
 		err = macros_provide(db, call);
 	if (!err) {

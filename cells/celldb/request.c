@@ -7,6 +7,7 @@
 #include <shard.cell.h>
 #include <split.cell.h>
 #include <string.h>
+#include <upkeep.cell.h>
 
 const struct operation operations[OP_END] = {
 	[OP_GET] = { "get", &table_get_request_type, &table_get_reply_type,
@@ -64,6 +65,14 @@ const struct operation operations[OP_END] = {
 			       &shard_numbers_type, serve_shard_numbers, .is_write = true },
 	[OP_SHARD_TAKEN] = { "shard-taken", &shard_numbers_request_type, &shard_numbers_type,
 			     .serve = serve_shard_taken },
+	[OP_AUDIT] = { "audit", &upkeep_done_type, &upkeep_audit_type, serve_audit,
+		       .is_write = true },
+	[OP_ROTATE] = { "rotate", &upkeep_done_type, &celldb_rotated_type, serve_rotate,
+			.is_write = true },
+	[OP_HOLD] = { "hold", &upkeep_hold_type, &upkeep_held_type, serve_hold,
+		      .is_write = true },
+	[OP_DUMP] = { "dump", &upkeep_dump_request_type, &celldb_chunk_type, serve_dump,
+		      .is_stream = true },
 };
 
 enum op op_by_name(const char *name)

@@ -40,6 +40,11 @@ enum op {
 	OP_SHARD_CUTS,
 	OP_SHARD_NUMBERS,
 	OP_SHARD_TAKEN,
+	/* Of upkeep/: */
+	OP_AUDIT,  /* nothing to upkeep.Audit */
+	OP_ROTATE, /* nothing to celldb.Rotated */
+	OP_HOLD,   /* upkeep.Hold to upkeep.Held */
+	OP_DUMP,   /* upkeep.DumpRequest to a stream of celldb.Chunk */
 	OP_END
 };
 

@@ -1,6 +1,7 @@
 # `cell db` is what people type; restoring looks at a store while no cell has it.
 celldb_VERBS := db
 celldb_CMD_LIBS := $(STORE_LIBS)
+celldb_CMD_SOURCES := cells/celldb/upkeep/archive.c
 # These files start threads or read clocks.
 celldb_IMPURE := rpc/admin engine/group_commit celldb rpc/tools rpc/in_doubt
 celldb_IMPURE += peers

@@ -2,6 +2,7 @@
 
 #include "alter_rename.h"
 #include "alter_rows.h"
+#include "shared_key.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
@@ -360,6 +361,8 @@ static int after_make(struct alter *alter, struct cell_error *err)
 	struct catalog_table *after = &alter->after;
 	int r = catalog_stored_schema(&alter->stored, after->schema, err);
 
+	if (r == 0 && alter->stored)
+		r = shared_key_demand(engine, err);
 	if (r < 0)
 		return r;
 	after->stored = alter->stored ? alter->stored : after->schema;

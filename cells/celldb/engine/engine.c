@@ -172,6 +172,7 @@ int engine_reload(struct engine *engine, struct cell_error *err)
 	engine->view.catalog = catalog;
 	engine->log_begin.len = 0;
 	engine->log_oldest_us = 0;
+	engine->hold = (struct engine_hold){ 0 };
 	answers_undo(engine->answers, 0);
 	return memory_read(engine, err);
 }

@@ -39,6 +39,12 @@ struct engine_options {
 	void (*fill_random)(uint8_t out[static 16]);
 };
 
+/* No transaction is prepared until then, since the backup ID is starting. */
+struct engine_hold {
+	uint64_t id;
+	int64_t until_us;
+};
+
 struct engine {
 	struct cell_store *store;
 	struct seal *seal;          /* this thread's; not owned */
@@ -52,6 +58,8 @@ struct engine {
 	struct participants *participants;
 	struct answers *answers;
 	int64_t now_us;
+	uint64_t seals; /* of the pulse, when SEAL was read */
+	struct engine_hold hold;
 	bool is_dirty;              /* something was written */
 	bool grows;                 /* and more than deletions, and what was promised */
 	bool gives_way;             /* there is no room: the log keeps what is new alone */

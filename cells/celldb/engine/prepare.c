@@ -77,6 +77,8 @@ int engine_promise(struct engine *engine, const struct catalog_peer *peer,
 	before = participants_find(engine->participants, in->txn);
 	if (before)
 		return prepared_before(engine, before, in->txn, out, arena, err);
+	if (engine->now_us < engine->hold.until_us)
+		return cell_fail(err, CELL_ABORTED, "a backup is starting; try again");
 	r = draft_init(&commit.draft, &engine->view, engine->participants, arena, err);
 	commit.draft.takes_locks = true;
 	for (size_t i = 0; r == 0 && i < promise->n_holds; i++)

@@ -8,6 +8,7 @@ struct applying {
 	struct engine *engine;
 	struct position position;
 	bool alters;
+	bool is_audit; /* the last transaction; the store commits behind it */
 };
 
 static int transaction_apply(struct applying *applying, const struct entry *entry,
@@ -29,6 +30,7 @@ static int transaction_apply(struct applying *applying, const struct entry *entr
 	if (r == 0)
 		r = changes_apply(txn, changes, &applying->alters, err);
 	applying->position = (struct position){ entry->after.origin, index };
+	applying->is_audit = r == 0 && changes_are_audit(changes);
 	return r;
 }
 
@@ -76,28 +78,42 @@ static int commit(struct applying *applying, struct cell_error *err)
 	return r;
 }
 
+/* The entries of BATCH from *NEXT on, up to an audit. */
+static int some_apply(struct replica *replica, struct engine *engine,
+		      const struct logs_batch *batch, size_t *next, struct cell_error *err)
+{
+	struct writer *writer = &replica->writer;
+	struct applying applying = { writer, engine, writer->position, false, false };
+	int r = cell_store_write(engine->store, &engine->txn, err);
+
+	for (; r == 0 && *next < batch->n_entries && !applying.is_audit; ++*next)
+		if (batch->entries[*next].index > applying.position.index)
+			r = entry_apply(&applying, &batch->entries[*next], err);
+	if (r == 0 && applying.position.index != writer->position.index)
+		r = commit(&applying, err);
+	cell_store_abort(&engine->txn);
+	if (r)
+		return r;
+	if (applying.is_audit)
+		audit_pin(replica, engine);
+	writer->position = applying.position;
+	atomic_store(&replica->stored, writer->position.index);
+	return 0;
+}
+
 /* A positive result goes to JOB->out. */
 static int run_apply(struct engine *engine, struct job *job)
 {
 	struct replica *replica =
 		cell_container_of(engine->options.log, struct replica, writer.log);
-	struct writer *writer = &replica->writer;
-	struct applying applying = { writer, engine, writer->position, false };
 	const struct logs_batch *batch = job->in;
-	int r = cell_store_write(engine->store, &engine->txn, &job->err);
+	size_t next = 0;
+	int r = 0;
 
 	/* The engine does not learn of these changes, so it must not write any more. */
-	writer->lead = 0;
-	for (size_t i = 0; r == 0 && i < batch->n_entries; i++)
-		if (batch->entries[i].index > applying.position.index)
-			r = entry_apply(&applying, &batch->entries[i], &job->err);
-	if (r == 0 && applying.position.index != writer->position.index)
-		r = commit(&applying, &job->err);
-	cell_store_abort(&engine->txn);
-	if (r == 0) {
-		writer->position = applying.position;
-		atomic_store(&replica->stored, writer->position.index);
-	}
+	replica->writer.lead = 0;
+	while (r == 0 && next < batch->n_entries)
+		r = some_apply(replica, engine, batch, &next, &job->err);
 	*(int *)job->out = r;
 	return r < 0 ? r : 0;
 }

@@ -4,6 +4,7 @@
  *	log        the number and the incarnation of the log that it follows
  *	keys       of encrypted columns
  *	store.N    the store; a snapshot becomes store.N+1, and the highest N counts
+ *	differs    the store differs from those of the majority
  *	incoming   a snapshot on its way
  */
 #include "inside.h"
@@ -101,6 +102,7 @@ static int store_open(struct replica *replica, struct cell_call *call)
 	replica->followed = replica->writer.position.index;
 	atomic_store(&replica->stored, replica->followed);
 	replica->copy = cell_steal(&db);
+	audit_recall(replica);
 	return 0;
 }
 
@@ -132,6 +134,8 @@ static int store_close(struct replica *replica, struct cell_call *call)
 	if (r < 0)
 		return r;
 	replica->fresh_ns = replica->followed = replica->released = replica->to_release = 0;
+	audit_unpin(replica);
+	keys_reset(replica);
 	database_retire(cell_steal(&replica->copy));
 	return 0;
 }
@@ -178,6 +182,15 @@ int copy_open(struct replica *replica, struct cell_call *call, const struct logs
 	return r < 0 ? r : store_open(replica, call);
 }
 
+void copy_peek(struct replica *replica, struct cell_call *call)
+{
+	const struct cell_error why = *cell_error(call);
+
+	if (!replica->copy && path_exists(replica->dir))
+		(void)store_open(replica, call);
+	*cell_error_slot(call) = why;
+}
+
 int copy_install(struct replica *replica, struct cell_call *call)
 {
 	char from[PATH_BYTES], to[PATH_BYTES];
@@ -187,6 +200,8 @@ int copy_install(struct replica *replica, struct cell_call *call)
 		r = path_rename(path_of(replica, "incoming", from),
 				store_path(replica, replica->generation + 1, to),
 				cell_error_slot(call));
+	if (r == 0)
+		audit_acquit(replica);
 	return r < 0 ? r : store_open(replica, call);
 }
 

@@ -78,6 +78,16 @@ int changes_apply(struct cell_store_txn *txn, struct cell_bytes changes, bool *a
 	return r < 0 ? r : 0;
 }
 
+bool changes_are_audit(struct cell_bytes changes)
+{
+	struct layout_key key;
+
+	layout_audit(&key);
+	return changes.len >= CHANGE_HEAD_BYTES + key.len &&
+	       cell_load_u16(changes.at) == key.len &&
+	       memcmp(changes.at + CHANGE_HEAD_BYTES, key.bytes, key.len) == 0;
+}
+
 int position_read(struct cell_store_txn *txn, struct position *ret, struct cell_error *err)
 {
 	struct cell_store_bytes bytes;

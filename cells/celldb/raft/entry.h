@@ -61,6 +61,9 @@ int change_read(struct cell_reader *reader, struct entry_change *ret, struct cel
 int changes_apply(struct cell_store_txn *txn, struct cell_bytes changes, bool *alters,
 		  struct cell_error *err);
 
+/* Whether a transaction is an audit, by its first CHANGES. */
+bool changes_are_audit(struct cell_bytes changes);
+
 int position_read(struct cell_store_txn *txn, struct position *ret, struct cell_error *err);
 int position_write(struct cell_store_txn *txn, struct position position,
 		   struct cell_error *err);

@@ -68,6 +68,8 @@ static int batch_take(struct replica *replica, struct cell_call *call,
 	replica_note(replica, batch->leader, batch->nodes, batch->n_nodes);
 	if (batch->gap)
 		return snapshot_fetch(replica, call, batch->gap);
+	if (replica->audit.differs)
+		return snapshot_replace(replica, call);
 	if (batch->n_nodes)
 		cell_event_set(&replica->chores);
 	replica->is_following = true;
@@ -79,6 +81,8 @@ static int batch_take(struct replica *replica, struct cell_call *call,
 		replica->followed = batch->index;
 	health_clear(&replica->context->health, &replica->trouble);
 	condition_wake(&replica->news);
+	keys_look(replica);
+	audit_look(replica);
 	lead_take(replica);
 	return 0;
 }
@@ -94,7 +98,7 @@ static int batches_take(struct replica *replica, struct cell_call *call, bool *r
 	int r = 0, end;
 
 	while (r == 0 && (batch = logs_follow_next(&cursor))) {
-		if (batch->gap)
+		if (batch->gap || replica->audit.differs)
 			replica->is_following = false;
 		r = batch_take(replica, call, batch);
 		*ret_is_ours = r < 0 && !batch->gap;
@@ -135,10 +139,13 @@ static int follow_once(struct replica *replica, struct cell_call *call, bool *re
 		r = cell_refuse(call, CELL_FAILED_PRECONDITION,
 				"this node has left its cluster; join it again, or found one "
 				"(run: cell deploy consensus)");
-	if (r == 0)
-		r = logs_locate(call, &name, &location);
 	if (r < 0)
 		return r;
+	r = logs_locate(call, &name, &location);
+	if (r < 0) {
+		copy_peek(replica, call);
+		return r;
+	}
 	replica->log = location.log;
 	replica_note(replica, location.leader, location.nodes, location.n_nodes);
 	if (!location.is_here)
@@ -199,6 +206,7 @@ static void follower_task(struct cell_call *call, void *userdata)
 	}
 	if (r == FOLLOW_NOT_HERE)
 		health_clear(&replica->context->health, &replica->trouble);
+	audit_recall(replica);
 	cell_idle_end(call);
 	replica->has_follower = false;
 	cell_event_set(&replica->chores);

@@ -16,11 +16,14 @@
 /* As many as a log may have. */
 #define HOLDERS_MAX 16
 
+#define AUDIT_RESULTS 4
+
 struct replicas {
 	struct context *context;
 	struct list all;
 	replica_use_fn *on_use;
 	void *on_use_self;
+	struct task_lock hashing; /* one copy at a time */
 	bool is_stopped;
 };
 
@@ -50,6 +53,32 @@ struct writer {
 	uint64_t origin;
 	bool is_recording, has_appended; /* in this transaction */
 	size_t unchecked_bytes;          /* since the store last had room */
+};
+
+struct keys {
+	struct task_lock writing, aligning, renewing;
+	uint64_t generation; /* of the catalog, when the copy last looked for its key */
+	uint64_t again_ms;   /* when it asks again for the key that it lacks; 0 = it has it */
+	uint32_t kept;       /* the key file has no older key */
+	bool has_task;
+	struct trouble trouble;
+};
+
+struct audit_result {
+	uint64_t id, entries;
+	uint8_t hash[16];
+	char damage[160]; /* "" = there is none, and HASH counts */
+};
+
+struct audit {
+	_Atomic(struct cell_store_txn *) pin; /* of the copy; from the writer to the loop */
+	unsigned n_hashing;
+	struct condition done;
+	struct audit_result results[AUDIT_RESULTS];
+	size_t n_results;                 /* ever */
+	uint64_t index, done_ms, took_ms; /* of the last one */
+	bool differs;
+	struct trouble trouble;
 };
 
 struct replica {
@@ -104,6 +133,8 @@ struct replica {
 	uint64_t n_appends; /* transactions sent, ever */
 	uint64_t confirmed; /* the number of the last one that was committed */
 
+	struct keys keys;
+	struct audit audit;
 	struct writer writer;
 	struct parcel parcel;
 };
@@ -189,6 +220,8 @@ int apply_batch(struct replica *replica, struct cell_call *call,
 
 /* Open the copy that belongs to LOG, or make it. One of another history goes aside. */
 int copy_open(struct replica *replica, struct cell_call *call, const struct logs_log *log);
+/* Without a majority: open the copy that is there, so that it can say how far it is. */
+void copy_peek(struct replica *replica, struct cell_call *call);
 /* Open the store in "incoming" instead, after one rename. */
 int copy_install(struct replica *replica, struct cell_call *call);
 /* Close the copy, and move its folder to aside/. The next one begins empty. */
@@ -202,6 +235,40 @@ int copy_leave(struct replica *replica, struct cell_call *call);
 /* Replace the copy by that of another node. */
 int snapshot_fetch(struct replica *replica, struct cell_call *call,
 		   const struct logs_gap *gap);
+/* The same for a copy that differs. Returns APPLY_FROM_START or an error. */
+int snapshot_replace(struct replica *replica, struct cell_call *call);
 /* Replica.Snapshot. */
 int snapshot_send(struct replica *replica, struct cell_call *call,
 		  const struct replica_snapshot_request *in, struct replica_piece_sink *out);
+
+/* ---- report.c ---- */
+
+/* A copy of the holders' names, in CALL. */
+int replica_holders(const struct replica *replica, struct cell_call *call,
+		    const char *const **ret_nodes, size_t *ret_n);
+
+/* ---- keys.c ---- */
+
+/* Wait until the copy has the key that its store names. Or REPLICA_ELSEWHERE. */
+int keys_await(struct replica *replica, struct cell_call *call);
+/* Get that key in a task, if the tables have changed. */
+void keys_look(struct replica *replica);
+/* The copy is closed. */
+void keys_reset(struct replica *replica);
+/* For the leader, whose copy is DB: a new key, with which *ret_rows are sealed anew. */
+int keys_renew(struct replica *replica, struct database *db, struct cell_call *call,
+	       uint64_t *ret_rows);
+
+/* ---- audit.c ---- */
+
+/* For the writer: ENGINE has just committed an audit, and `stored` does not show it yet. */
+void audit_pin(struct replica *replica, struct engine *engine);
+/* Hash what is pinned, in a task. */
+void audit_look(struct replica *replica);
+/* Before the copy is closed. */
+void audit_unpin(struct replica *replica);
+/* For the keeper: the leader begins an audit if one is due. */
+void audit_keep(struct replica *replica, struct cell_call *call);
+/* The copy differs if its folder has the mark of that. audit_acquit() removes the mark. */
+void audit_recall(struct replica *replica);
+void audit_acquit(struct replica *replica);

@@ -117,6 +117,8 @@ static void keeper_task(struct cell_call *call, void *userdata)
 			(void)route_catch_up(replica, cell_within_ms(call, ROUND_MS),
 					     now_ns > round_ns ? now_ns - round_ns : 1);
 			holders_wake(replica, call);
+			keys_look(replica);
+			audit_keep(replica, cell_within_ms(call, ROUND_MS));
 		}
 		(void)cell_event_wait(cell_within_ms(call, ROUND_MS), &replica->chores);
 		cell_rewind(call, mark);

@@ -5,6 +5,8 @@
  */
 #include "inside.h"
 
+#include "../engine/shared_key.h"
+
 #include <cell/cell.h>
 #include <cell/extend.h>
 #include <cell/internal/memory.h>
@@ -173,7 +175,7 @@ static int on_begin(struct engine_log *log, struct engine *engine, struct cell_e
 				 replica->name);
 	writer->is_recording = true;
 	cell_store_on_change(engine->store, change_add, &writer->spool);
-	return 0;
+	return shared_key_follow(engine, err);
 }
 
 /* What the log has, every copy must take. So a full store refuses before that. */
@@ -225,6 +227,8 @@ static void on_end(struct engine_log *log, struct engine *engine, bool is_commit
 	if (writer->engine != engine || !writer->is_recording)
 		return;
 	cell_store_on_change(engine->store, NULL, NULL);
+	if (is_committed && changes_are_audit(writer->changes))
+		audit_pin(replica, engine);
 	spool_reset(&writer->spool);
 	if (is_committed) {
 		writer->position = (struct position){ writer->origin, writer->last };
@@ -268,7 +272,8 @@ static int engine_take(struct replica *replica, struct cell_call *call, uint64_t
 
 static bool may_lead(const struct replica *replica)
 {
-	return replica->is_following && replica_is_self(replica, replica->leader);
+	return replica->is_following && !replica->audit.differs &&
+	       replica_is_self(replica, replica->leader);
 }
 
 static int try_lead(struct replica *replica, struct cell_call *call)

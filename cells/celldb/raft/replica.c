@@ -229,7 +229,10 @@ void replicas_free(struct replicas *all)
 		return;
 	list_walk(replica, &all->all, struct replica, link) {
 		database_unref(replica->alone);
+		audit_unpin(replica);
 		database_unref(replica->copy);
+		health_clear(&all->context->health, &replica->keys.trouble);
+		health_clear(&all->context->health, &replica->audit.trouble);
 		health_clear(&all->context->health, &replica->trouble);
 		lead_deinit(replica);
 		free(replica);

@@ -9,6 +9,8 @@
 
 #include "../database.h"
 
+#include <upkeep.cell.h>
+
 #define REPLICA_RAFT "raft"
 /* Of a shard. All members of the cluster have a copy of "raft". */
 #define REPLICA_SHARD_COPIES 3
@@ -64,6 +66,23 @@ bool replica_writes_here(const struct replica *replica);
  */
 int replica_place(struct replica *replica, struct cell_call *call, const char *const *regions,
 		  size_t n);
+
+/* ---- for upkeep/; proto/upkeep.proto says what these answer ---- */
+
+/* Whether this node follows any log. */
+bool replicas_have_logs(const struct replicas *all);
+int replicas_report(struct replicas *all, struct cell_call *call, struct upkeep_report *ret);
+
+int replica_key_get(struct replica *replica, struct cell_call *call,
+		    const struct upkeep_key_name *in, struct upkeep_key *out);
+int replica_key_put(struct replica *replica, struct cell_call *call,
+		    const struct upkeep_key *in);
+
+int replica_hash(struct replica *replica, struct cell_call *call,
+		 const struct upkeep_audit *in, struct upkeep_hash *out);
+/* The hash of NODE's copy, however long it hashes. NODE may be this one. */
+int replica_hash_of(struct replica *replica, struct cell_call *call, const char *node,
+		    const struct upkeep_audit *audit, struct upkeep_hash *ret);
 
 /* cell.replica.v1.Replica; SELF is a struct replicas. */
 extern const struct replica_handlers replicas_handlers;

@@ -80,8 +80,10 @@ static int read_here(struct replica *replica, struct cell_call *call,
 
 	if (!replica->copy || replica->fresh_ns < since_ns)
 		r = route_catch_up(replica, call, since_ns);
-	if (r)
-		return r;
+	if (r == 0)
+		r = keys_await(replica, call);
+	if (r || replica->fresh_ns < since_ns || replica->audit.differs)
+		return r ?: REPLICA_ELSEWHERE;
 	db = database_ref(replica->copy);
 	r = database_serve(db, call, request);
 	return r == CELL_UNAVAILABLE && db->is_retired ? REPLICA_CUT : r;
@@ -101,10 +103,14 @@ static int write_here(struct replica *replica, struct cell_call *call,
 	struct cell_error refusal;
 	int r, proof = 0;
 
-	if (!lead)
-		return REPLICA_ELSEWHERE;
+	r = lead ? keys_await(replica, call) : REPLICA_ELSEWHERE;
+	if (r)
+		return r;
 	db = database_ref(replica->copy);
 	r = database_serve(db, call, request);
+	if (r == CELL_UNAVAILABLE && atomic_exchange(&db->pulse->wants_key, false))
+		r = keys_renew(replica, db, call, &(uint64_t){ 0 })
+			    ?: database_serve(db, call, request);
 	if (r < 0 && cell_call_is_cancelled(call))
 		return r;
 	if (r == CELL_UNAVAILABLE)

@@ -37,6 +37,9 @@ int snapshot_send(struct replica *replica, struct cell_call *call,
 	cell_cleanup(database_unrefp) struct database *db = NULL;
 	struct pieces pieces = { { piece_send }, out };
 
+	if (replica->audit.differs)
+		return cell_refuse(call, CELL_UNAVAILABLE,
+				   "its copy differs from the majority");
 	if (!replica->is_following || replica->log != in->log ||
 	    atomic_load(&replica->stored) < in->index)
 		return cell_refuse(call, CELL_UNAVAILABLE, "its copy has not come that far");
@@ -118,7 +121,7 @@ int snapshot_fetch(struct replica *replica, struct cell_call *call,
 	if (!path)
 		return no_memory(cell_error_slot(call), "a path");
 	/* The copy may have come further than consensus has heard. */
-	if (atomic_load(&replica->stored) < gap->index) {
+	if (atomic_load(&replica->stored) < gap->index || replica->audit.differs) {
 		r = node ? folder_create(dir, cell_error_slot(call))
 			 : cell_refuse(
 				   call, CELL_DATA_LOSS,
@@ -138,4 +141,15 @@ int snapshot_fetch(struct replica *replica, struct cell_call *call,
 	}
 	replica->n_fetches = 0;
 	return keeper_release_all(replica, call);
+}
+
+int snapshot_replace(struct replica *replica, struct cell_call *call)
+{
+	struct logs_gap gap = { .index = atomic_load(&replica->stored) };
+	int r = replica_holders(replica, call, &gap.nodes, &gap.n_nodes);
+
+	if (r == 0 && gap.n_nodes &&
+	    replica_is_self(replica, gap.nodes[replica->n_fetches % gap.n_nodes]))
+		replica->n_fetches++;
+	return r ?: snapshot_fetch(replica, call, &gap) ?: APPLY_FROM_START;
 }

@@ -2,6 +2,7 @@
 #include "../celldb.h"
 #include "../directory.h"
 #include "../shard/shards.h"
+#include "../upkeep/upkeep.h"
 #include "tools.h"
 
 #include "celldb.cell.h"
@@ -10,6 +11,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/text.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -103,9 +105,48 @@ static int drop(struct cell_call *call, void *self, const struct celldb_drop_req
 
 /* ---- all of it -------------------------------------------------------------------------- */
 
-static struct database *local_of(const struct celldb *celldb)
+/* "STATE/alone/raft" and "STATE/raft/store.2" are both "raft". */
+static const char *name_of(const struct database *db, struct cell_call *call)
 {
-	return celldb->local;
+	const char *name = db->dir + strlen(db->context->dir) + 1;
+
+	name = text_after(name, "alone/") ?: name;
+	return cell_arena_strndup(cell_arena(call), name, strcspn(name, "/")) ?: "";
+}
+
+static int by_database(const void *a, const void *b)
+{
+	const struct celldb_copy_stats *left = a, *right = b;
+
+	return strverscmp(left->database, right->database);
+}
+
+static int copies_stats(struct celldb *celldb, struct cell_call *call,
+			struct celldb_database_stats *out)
+{
+	struct celldb_copy_stats *copies = NULL, *copy;
+	struct celldb_stats s;
+	struct database *db;
+
+	list_walk(db, &celldb->context.databases, struct database, link) {
+		if (db == celldb->local || db->is_retired)
+			continue;
+		if (celldb_stats(db, call, &s) < 0)
+			return cell_error(call)->code;
+		copy = array_push(cell_arena(call), copies, out->n_copies);
+		if (!copy)
+			return no_memory(cell_error_slot(call), "statistics");
+		*copy = (struct celldb_copy_stats){ .database = name_of(db, call),
+						    .tables = s.tables,
+						    .rows = s.rows,
+						    .file_bytes = s.store.file_bytes,
+						    .version = s.version,
+						    .key = s.encrypted ? s.seal_key : 0 };
+	}
+	if (copies)
+		qsort(copies, out->n_copies, sizeof *copies, by_database);
+	out->copies = copies;
+	return 0;
 }
 
 static uint64_t uptime_us(const struct celldb *db)
@@ -117,11 +158,12 @@ static uint64_t uptime_us(const struct celldb *db)
 
 static int stats(struct cell_call *call, void *self, struct celldb_database_stats *out)
 {
+	struct celldb *celldb = self;
 	struct celldb_stats s;
 	int r = only_owner(call);
 
 	if (r == 0)
-		r = celldb_stats(local_of(self), call, &s);
+		r = celldb_stats(celldb->local, call, &s);
 	if (r < 0)
 		return r;
 	*out = (struct celldb_database_stats){
@@ -151,52 +193,39 @@ static int stats(struct cell_call *call, void *self, struct celldb_database_stat
 		.uptime_us = uptime_us(self),
 		.trouble = s.trouble,
 	};
-	return 0;
+	return copies_stats(celldb, call, out);
+}
+
+static int replicas(struct cell_call *call, void *self, struct celldb_copy_list *out)
+{
+	return only_owner(call) ?: survey_all(self, call, out);
 }
 
 static int verify(struct cell_call *call, void *self, struct celldb_verified *out)
 {
-	int r = only_owner(call);
-
-	return r < 0 ? r : celldb_verify(local_of(self), call, &out->entries);
+	return only_owner(call) ?: sites_verify(self, call, out);
 }
 
 static int rotate_key(struct cell_call *call, void *self, struct celldb_rotated *out)
 {
+	const struct celldb *celldb = self;
 	struct celldb_stats s;
-	uint64_t rows;
-	int r = only_owner(call);
+	int r = only_owner(call)
+			?: sites_rotate(self, call, out) ?: celldb_stats(celldb->local, call, &s);
 
 	if (r == 0)
-		r = celldb_rotate(local_of(self), call, &rows);
-	if (r == 0)
-		r = celldb_stats(local_of(self), call, &s);
-	if (r < 0)
-		return r;
-	*out = (struct celldb_rotated){ .rows = rows, .key = s.seal_key };
-	return 0;
-}
-
-struct chunks {
-	struct sink sink;
-	struct celldb_chunk_sink *out;
-};
-
-static int chunk_send(struct sink *sink, const void *item)
-{
-	const struct cell_bytes *bytes = item;
-
-	return celldb_chunk_send(cell_container_of(sink, struct chunks, sink)->out,
-				 &(struct celldb_chunk){ .n_data = bytes->len,
-							 .data = bytes->at });
+		out->key = s.seal_key;
+	return r;
 }
 
 static int backup(struct cell_call *call, void *self, struct celldb_chunk_sink *out)
 {
-	struct chunks chunks = { { chunk_send }, out };
-	int r = only_owner(call);
+	return only_owner(call) ?: export_all(self, call, false, out);
+}
 
-	return r < 0 ? r : backup_stream(local_of(self), call, &chunks.sink);
+static int backup_with_keys(struct cell_call *call, void *self, struct celldb_chunk_sink *out)
+{
+	return only_owner(call) ?: export_all(self, call, true, out);
 }
 
 static int choose_shards(struct cell_call *call, void *self,
@@ -213,7 +242,9 @@ const struct celldb_admin_handlers celldb_admin_handlers = {
 	.describe_table = describe_table,
 	.drop_table = drop,
 	.stats = stats,
+	.replicas = replicas,
 	.backup = backup,
+	.backup_with_keys = backup_with_keys,
 	.verify = verify,
 	.rotate_key = rotate_key,
 	.choose_shards = choose_shards,

@@ -29,6 +29,16 @@ serve_fn serve_past;                                            /* tables.c */
 serve_fn serve_alter;                                           /* alter.c */
 serve_fn serve_list, serve_describe, serve_find, serve_drop;    /* tables.c */
 serve_fn serve_position;                                        /* ../raft/copy.c */
+serve_fn serve_audit;                                           /* ../raft/audit.c */
+serve_fn serve_rotate;                                          /* ../raft/keys.c */
+serve_fn serve_hold, serve_dump; /* Whether DB may have sealed values. Gossip also seals
+				    columns that it only passes on. */
+static inline bool serve_has_key(const struct database *db, const struct view *view)
+{
+	return db->engine->rider || catalog_has_sealed(view->catalog);
+}
+
+/* ../upkeep/dump.c */
 
 /* shard/serve.c */
 serve_fn serve_shard_declaration, serve_shard_state, serve_shard_plan, serve_shard_step,
@@ -47,6 +57,9 @@ int serve_job(struct job **ret, struct cell_call *call, job_fn *run,
 /* tables.c: the declaration of TABLE, copied into CALL. */
 int serve_declaration(struct cell_call *call, const struct catalog_table *table,
 		      const struct table_table **ret);
+
+/* ../upkeep/dump.c: before a transaction is prepared, wait while a backup starts. */
+int serve_pause(struct database *db, struct cell_call *call);
 
 /* in_doubt.c: ask for decisions that do not come; to be called from the loop each second. */
 void doubt_ask(struct database *db);

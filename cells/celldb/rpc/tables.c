@@ -6,6 +6,7 @@
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/mode.h>
 #include <replica.cell.h>
 #include <string.h>
 
@@ -33,7 +34,10 @@ static int info_of(struct cell_call *call, const struct view *view,
 		.versions = table->n_versions,
 		.version = table->schema->version,
 		.doc = cell_arena_strndup(arena, told->doc, strcspn(told->doc, "\n")),
+		.mode = table_mode_name(table_mode_of(told)),
 	};
+	for (size_t i = 0; i < told->n_columns; i++)
+		ret->encrypted += told->columns[i].encrypted;
 	if (!ret->store || !ret->name || !ret->doc)
 		return no_memory(cell_error_slot(call), "the table '%s'", table->name);
 	return apply_count(view, table, &ret->rows, cell_error_slot(call));

@@ -54,7 +54,7 @@ int celldb_stats(struct database *db, struct cell_call *call, struct celldb_stat
 	ret->gets = db->reader->gets;
 	ret->scans = db->reader->scans;
 	ret->watches = db->watchers.n;
-	ret->seal_key = seal_newest(view->seal);
+	ret->seal_key = seal_in_use(view->seal).number;
 	ret->trouble = cell_arena_strdup(cell_arena(call), trouble);
 	return ret->trouble ? r : no_memory(cell_error_slot(call), "statistics");
 }

@@ -99,7 +99,8 @@ int serve_prepare(struct database *db, struct cell_call *call, const struct requ
 	struct table_prepared *out = request->out;
 	cell_cleanup(job_freep) struct job *job = NULL;
 	const struct table_prepared *done;
-	int r = serve_job(&job, call, run_prepare, request, sizeof *out);
+	int r = serve_pause(db, call)
+			?: serve_job(&job, call, run_prepare, request, sizeof *out);
 
 	if (r == 0)
 		r = job_wait(&job, db->group, call);
@@ -143,9 +144,12 @@ static int run_part(struct engine *engine, struct job *job)
 int serve_part(struct database *db, struct cell_call *call, const struct request *request)
 {
 	cell_cleanup(job_freep) struct job *job = NULL;
+	const struct split_part *in = request->in;
 	struct cell_bytes copy;
-	int r = serve_job(&job, call, run_part, request, sizeof(struct split_promise));
+	int r = in->step == SPLIT_PART_STEP_PREPARE ? serve_pause(db, call) : 0;
 
+	if (r == 0)
+		r = serve_job(&job, call, run_part, request, sizeof(struct split_promise));
 	if (r == 0)
 		r = job_wait(&job, db->group, call);
 	if (r < 0)

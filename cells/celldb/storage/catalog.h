@@ -146,6 +146,17 @@ const struct catalog_version *catalog_by_digest(const struct catalog *catalog, u
 /* All tables, by store and name. The array is valid until the handler waits. */
 const struct catalog_table *const *catalog_tables(struct catalog *catalog, size_t *ret_n);
 
+/* Whether any table has an encrypted column. */
+static inline bool catalog_has_sealed(struct catalog *catalog)
+{
+	size_t n;
+	const struct catalog_table *const *tables = catalog_tables(catalog, &n);
+
+	while (n && !tables[n - 1]->has_sealed)
+		n--;
+	return n > 0;
+}
+
 /* The state of TABLE, which keeps it. SCRATCH is left as it was. NULL without memory. */
 const struct catalog_state *catalog_state(const struct catalog_table *table,
 					  struct cell_arena *scratch);

@@ -36,6 +36,25 @@ void layout_position(struct layout_key *key)
 	put(key, 'X', 1);
 }
 
+void layout_shared_key(struct layout_key *key)
+{
+	begin(key, 'C');
+	put(key, 'K', 1);
+}
+
+void layout_audit(struct layout_key *key)
+{
+	begin(key, 'C');
+	put(key, 'A', 1);
+}
+
+bool layout_is_of_log(struct cell_store_bytes key)
+{
+	const char *at = key.at;
+
+	return key.len == 2 && at[0] == 'C' && memchr("XKA", at[1], 3);
+}
+
 void layout_tables(struct layout_key *key)
 {
 	begin(key, 'C');

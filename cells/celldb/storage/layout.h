@@ -6,6 +6,8 @@
  *	C T table                    a table as it is now: struct record_table
  *	C V table digest             a declaration that was provisioned once
  *	C X                          of a raft database: its place in the log (raft/entry.h)
+ *	C K                          the name of its key (engine/shared_key.h)
+ *	C A                          its last audit (raft/audit.c)
  *	R table KEY                  version, row
  *	I table index KEY [KEY]      KEY of the row; the second if the first may repeat
  *	N table                      how many rows
@@ -40,6 +42,10 @@ static inline struct cell_store_bytes layout_bytes(const struct layout_key *key)
 
 void layout_meta(struct layout_key *key);
 void layout_position(struct layout_key *key);
+void layout_shared_key(struct layout_key *key);
+void layout_audit(struct layout_key *key);
+/* Whether KEY is one of these three, which mean nothing without the database's log. */
+bool layout_is_of_log(struct cell_store_bytes key);
 /* Without ID: the beginning of all of them. */
 void layout_tables(struct layout_key *key);
 void layout_table(struct layout_key *key, uint32_t table);

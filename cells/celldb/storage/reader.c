@@ -19,7 +19,6 @@ int reader_open(struct reader **ret, struct cell_store *store, struct pulse *pul
 		return cell_fail(err, -ENOMEM, "no memory to read with");
 	reader->store = store;
 	reader->pulse = pulse;
-	reader->seal_path = seal_path;
 	reader->view.txn = &reader->txn;
 	reader->catalog = UINT64_MAX;
 	reader->view.catalog = catalog_new();
@@ -80,16 +79,13 @@ static void seal_follow(struct reader *reader)
 {
 	uint64_t seals = atomic_load(&reader->pulse->seal);
 	struct cell_error err;
-	struct seal *fresh;
 
 	if (seals == reader->seals)
 		return;
-	if (seal_open(&fresh, reader->seal_path, &err) < 0) {
+	if (seal_reload(reader->view.seal, &err) < 0) {
 		cell_log(CELL_LOG_ERR, "reader", "no_keys", "reason=\"%s\"", err.text);
 		return;
 	}
-	seal_close(reader->view.seal);
-	reader->view.seal = fresh;
 	reader->seals = seals;
 }
 

@@ -10,7 +10,6 @@
 struct reader {
 	struct cell_store *store;
 	struct pulse *pulse;
-	const char *seal_path;
 	struct cell_store_txn txn;
 	struct view view;
 	uint64_t commits, catalog, seals; /* of the pulse, when they were last looked at */
@@ -25,7 +24,7 @@ struct snapshot {
 	struct catalog_pin pin;
 };
 
-/* SEAL_PATH is the file of keys; it must outlive the reader. */
+/* SEAL_PATH is the file of keys. */
 int reader_open(struct reader **ret, struct cell_store *store, struct pulse *pulse,
 		const char *seal_path, struct cell_error *err);
 void reader_close(struct reader *reader);

@@ -1,0 +1,29 @@
+/* cell db restore: what cmd_restore.c and cmd_unpack.c share. */
+#pragma once
+
+#include "cmd.h"
+#include "upkeep/archive.h"
+
+#include <limits.h>
+
+#define DATA "data.mdb"
+
+struct restoring {
+	struct command *command;
+	const struct options *options;
+	const char *from; /* the file that is being read, for messages */
+	char folder[PATH_MAX];
+	char temporary[PATH_MAX + 16]; /* within it, and laid out like it */
+	unsigned modes,
+		has; /* a bit for each enum table_mode: those to restore, those found */
+	uint64_t entries;
+};
+
+/* FOLDER/NAME. Aborts when there is no memory. */
+const char *restore_path(const struct restoring *r, const char *folder, const char *name);
+
+/*
+ * Build what the archive at FD has, behind its magic, in the temporary folder. The file of
+ * keys comes first.
+ */
+int restore_unpack(struct restoring *r, int fd, bool is_keys);

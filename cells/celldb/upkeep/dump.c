@@ -1,0 +1,163 @@
+/* What one database does for a backup: export.c says in which order. */
+#include "../engine/shared_key.h"
+#include "../rpc/serve.h"
+#include "../storage/entries.h"
+#include "archive.h"
+
+#include <cell/bytes.h>
+#include <cell/cell.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/path.h>
+#include <upkeep.cell.h>
+
+/* A prepare waits so long for the end of a hold. Then the engine refuses it. */
+#define PAUSE_MS 3000
+#define LOOK_MS  2
+
+#define CHUNK_BYTES    ((size_t)128 << 10)
+#define KEY_FILE_BYTES ((size_t)64 << 10)
+
+static int run_hold(struct engine *engine, struct job *job)
+{
+	const struct upkeep_hold *in = job->in;
+	bool is_held = engine->now_us < engine->hold.until_us;
+
+	if (is_held && engine->hold.id != in->id)
+		return cell_fail(&job->err, CELL_RESOURCE_EXHAUSTED,
+				 "another backup is starting");
+	if (!is_held && !in->ms)
+		return cell_fail(
+			&job->err, CELL_ABORTED,
+			"a leader changed, or was too slow, while the backup started");
+	engine->hold.id = in->id;
+	engine->hold.until_us = engine->now_us + (int64_t)in->ms * 1000;
+	*(uint32_t *)job->out = (uint32_t)participants_count(engine->participants);
+	return 0;
+}
+
+int serve_hold(struct database *db, struct cell_call *call, const struct request *request)
+{
+	cell_cleanup(job_freep) struct job *job = NULL;
+	const struct upkeep_hold *in = request->in;
+	struct upkeep_held *out = request->out;
+	int r = serve_job(&job, call, run_hold, request, sizeof out->prepared);
+
+	if (r < 0)
+		return r;
+	/* Before the job: a prepare comes either ahead of it, or waits. */
+	if (in->ms)
+		db->paused_until_ms = clock_ms(CLOCK_MONOTONIC) + PAUSE_MS;
+	r = job_wait(&job, db->group, call);
+	if (r == 0)
+		out->prepared = *(const uint32_t *)job->out;
+	if (!in->ms || (r < 0 && r != CELL_RESOURCE_EXHAUSTED))
+		db->paused_until_ms = 0;
+	return r;
+}
+
+int serve_pause(struct database *db, struct cell_call *call)
+{
+	int r = 0;
+
+	while (r == 0 && db->paused_until_ms &&
+	       clock_ms(CLOCK_MONOTONIC) < db->paused_until_ms)
+		r = cell_sleep_ms(call, LOOK_MS);
+	return r;
+}
+
+/* ---- the entries ---- */
+
+struct dump {
+	struct cell_call *call;
+	struct sink *sink;
+	struct archive_buffer buffer;
+};
+
+static int record_add(struct dump *dump, const struct archive_record *record)
+{
+	return archive_put(&dump->buffer, record)
+		       ? 0
+		       : no_memory(cell_error_slot(dump->call), "a backup");
+}
+
+static int flush(struct dump *dump)
+{
+	int r = 0;
+
+	for (size_t at = 0; r == 0 && at < dump->buffer.len; at += CHUNK_BYTES) {
+		size_t left = dump->buffer.len - at;
+
+		r = dump->sink->send(dump->sink,
+				     &(struct celldb_chunk){
+					     .n_data =
+						     left < CHUNK_BYTES ? left : CHUNK_BYTES,
+					     .data = dump->buffer.bytes + at });
+	}
+	dump->buffer.len = 0;
+	return r < 0 ? r : cell_sleep_ms(dump->call, 0);
+}
+
+/* The first item says that the snapshot is taken. It has the key file, if that is wanted. */
+static int head_send(struct dump *dump, struct database *db, const struct view *view,
+		     bool with_keys)
+{
+	struct cell_error *err = cell_error_slot(dump->call);
+	struct celldb_chunk chunk = { 0 };
+	uint8_t sealed[ARCHIVE_SEALED_LEN];
+	struct shared_key shared;
+	char *text = NULL;
+	int r = shared_key_read(view->txn, &shared, err);
+
+	if (r == 0 && catalog_has_sealed(view->catalog)) {
+		struct seal_name name =
+			shared.name.number ? shared.name : seal_in_use(view->seal);
+
+		cell_store_u32(sealed, name.number);
+		memcpy(sealed + 4, name.print, sizeof name.print);
+		r = record_add(dump,
+			       &(struct archive_record){
+				       ARCHIVE_SEALED, .value = { sealed, sizeof sealed } });
+	}
+	if (r == 0 && with_keys && serve_has_key(db, view))
+		r = path_read(db->keys, KEY_FILE_BYTES, cell_arena(dump->call), &text,
+			      &chunk.n_keys, err);
+	chunk.keys = (const uint8_t *)text;
+	if (r == 0)
+		r = dump->sink->send(dump->sink, &chunk);
+	if (text)
+		sodium_memzero(text, chunk.n_keys);
+	return r;
+}
+
+static int entries_send(struct dump *dump, struct cell_store_txn *txn)
+{
+	struct entries all = { .txn = txn, .begin = &(struct layout_key){ 0 } };
+	int r = 0;
+
+	while (entries_step(&all, &r, cell_error_slot(dump->call))) {
+		if (!layout_is_of_log(all.key))
+			r = record_add(dump, &(struct archive_record){ ARCHIVE_ENTRY, all.key,
+								       all.value });
+		if (r == 0 && dump->buffer.len >= CHUNK_BYTES)
+			r = flush(dump);
+	}
+	return r < 0 ? r : flush(dump);
+}
+
+int serve_dump(struct database *db, struct cell_call *call, const struct request *request)
+{
+	const struct upkeep_dump_request *in = request->in;
+	struct dump dump = { .call = call, .sink = request->sink };
+	struct snapshot snapshot;
+	int r = snapshot_open(db->reader, &snapshot, cell_error_slot(call));
+
+	if (r < 0)
+		return r;
+	r = head_send(&dump, db, &snapshot.view, in->keys);
+	if (r == 0 && !in->only_head)
+		r = entries_send(&dump, &snapshot.txn);
+	snapshot_close(&snapshot);
+	archive_buffer_deinit(&dump.buffer);
+	return r;
+}

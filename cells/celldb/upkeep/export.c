@@ -1,0 +1,259 @@
+/*
+ * A backup of all databases, in which each transaction is whole or absent:
+ *
+ *	1. Each database stops preparing, and waits for the decisions of what it has prepared.
+ *	   They do so in the order in which transactions prepare, so nobody waits in a circle.
+ *	2. Each takes a snapshot. No transaction over several of them is under way now.
+ *	3. All prepare again. If one has done so on its own, the backup begins again.
+ *	4. The snapshots are sent, one after the other.
+ *
+ * A snapshot is the first item of a stream, and lasts as long as that. So the streams nest:
+ * the first item of each opens the one before it, and that of the first one takes step 3.
+ * Shard 0 has the serial numbers, and so is saved after all rows of the others.
+ */
+#include "upkeep.h"
+
+#include "../rpc/tools.h"
+#include "archive.h"
+
+#include <cell/cell.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/memory.h>
+#include <shard.cell.h>
+
+/* Databases prepare again after this time, if this process has died. */
+#define HOLD_MS 10000
+/* Prepared transactions get so long for their decisions. */
+#define DRAIN_MS 3000
+#define PAUSE_MS 2
+#define TRIES    3
+
+struct export
+{
+	struct cell_call *call;
+	struct celldb_chunk_sink *out;
+	const struct site *sites;
+	size_t n_sites;
+	struct upkeep_dump_request request;
+	uint64_t id;
+	uint64_t migration; /* the last one of the shards, before step 1 */
+	size_t n_held;
+	bool has_begun; /* to send */
+	struct archive_sum sum, keys_sum;
+};
+
+/* ---- the two files ---- */
+
+static int bytes_send(struct export *export, bool is_keys, const void *bytes, size_t len)
+{
+	struct celldb_chunk chunk = { .n_data = len, .data = bytes };
+
+	if (is_keys)
+		chunk = (struct celldb_chunk){ .n_keys = len, .keys = bytes };
+	return celldb_chunk_send(export->out, &chunk);
+}
+
+static int record_send(struct export *export, bool is_keys,
+		       const struct archive_record *record)
+{
+	struct archive_buffer buffer = { 0 };
+	int r;
+
+	if (!archive_put(&buffer, record))
+		return no_memory(cell_error_slot(export->call), "a backup");
+	archive_sum_add(is_keys ? &export->keys_sum : &export->sum, buffer.bytes, buffer.len);
+	r = bytes_send(export, is_keys, buffer.bytes, buffer.len);
+	sodium_memzero(buffer.bytes, buffer.len);
+	archive_buffer_deinit(&buffer);
+	return r;
+}
+
+static int file_begin(struct export *export, bool is_keys)
+{
+	archive_sum_init(is_keys ? &export->keys_sum : &export->sum);
+	return bytes_send(export, is_keys, ARCHIVE_MAGIC, ARCHIVE_MAGIC_LEN);
+}
+
+static int file_end(struct export *export, bool is_keys)
+{
+	uint8_t end[ARCHIVE_HEAD + ARCHIVE_SUM];
+
+	archive_sum_end(is_keys ? &export->keys_sum : &export->sum, end);
+	return bytes_send(export, is_keys, end, sizeof end);
+}
+
+static int name_send(struct export *export, bool is_keys, const char *name)
+{
+	return record_send(export, is_keys,
+			   &(struct archive_record){ ARCHIVE_DATABASE,
+						     .key = { name, strlen(name) } });
+}
+
+static int keys_send(struct export *export, const char *name, const struct celldb_chunk *head)
+{
+	const struct archive_record keys = { ARCHIVE_KEYS,
+					     .value = { head->keys, head->n_keys } };
+
+	return !head->n_keys ? 0 : name_send(export, true, name) ?: record_send(export, true, &keys);
+}
+
+/* ---- steps 1 and 3 ---- */
+
+static int hold_one(struct export *export, size_t i, uint32_t ms, uint32_t *ret_prepared)
+{
+	struct upkeep_held held = { 0 };
+	int r = site_ask(&export->sites[i], export->call, OP_HOLD,
+			 &(struct upkeep_hold){ export->id, ms }, &held);
+
+	*ret_prepared = held.prepared;
+	return r;
+}
+
+/* Shards must not be saved in the middle of a migration. */
+static int migration_last(const struct export *export, uint64_t *ret)
+{
+	struct shard_state state = { 0 };
+	int r = 0;
+
+	for (size_t i = 0; i < export->n_sites; i++)
+		if (strcmp(export->sites[i].name, "shard-0") == 0)
+			r = site_ask(&export->sites[i], export->call, OP_SHARD_STATE,
+				     &(struct shard_state){ 0 }, &state);
+	*ret = state.id;
+	return r == 0 && (state.is_pending ||
+			  (export->n_held && state.id != export->migration))
+		       ? cell_refuse(
+				 export->call, CELL_ABORTED,
+				 "a sharded table is being migrated: try again afterwards")
+		       : r;
+}
+
+static int hold(struct export *export)
+{
+	uint64_t until_ms = clock_ms(CLOCK_MONOTONIC) + DRAIN_MS;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < export->n_sites; i++) {
+		uint32_t prepared;
+
+		r = hold_one(export, i, HOLD_MS, &prepared);
+		export->n_held += r == 0;
+		while (r == 0 && prepared && clock_ms(CLOCK_MONOTONIC) < until_ms)
+			r = cell_sleep_ms(export->call, PAUSE_MS)
+				    ?: hold_one(export, i, HOLD_MS, &prepared);
+		if (r == 0 && prepared)
+			r = cell_refuse(
+				export->call, CELL_ABORTED,
+				"a transaction in '%s' is not decided, so the backup might "
+				"have half of it: see `cell txn list`, and try again",
+				export->sites[i].name);
+	}
+	return r;
+}
+
+/* Returns STATUS, or else the first error. */
+static int release(struct export *export, int status)
+{
+	struct cell_error why = *cell_error(export->call);
+	uint32_t prepared;
+
+	while (export->n_held) {
+		int r = hold_one(export, --export->n_held, 0, &prepared);
+
+		if (r < 0 && status == 0) {
+			status = r;
+			why = *cell_error(export->call);
+		}
+	}
+	*cell_error_slot(export->call) = why;
+	return status;
+}
+
+/* ---- steps 2 and 4 ---- */
+
+struct part {
+	struct sink sink;
+	struct export *export;
+	size_t site;
+	bool has_head;
+};
+
+static int parts_send(struct export *export, size_t n);
+
+static int part_take(struct sink *sink, const void *item)
+{
+	struct part *part = cell_container_of(sink, struct part, sink);
+	struct export *export = part->export;
+	const char *name = export->sites[part->site].name;
+	const struct celldb_chunk *chunk = item;
+
+	if (part->has_head) {
+		archive_sum_add(&export->sum, chunk->data, chunk->n_data);
+		return bytes_send(export, false, chunk->data, chunk->n_data);
+	}
+	part->has_head = true;
+	return parts_send(export, part->site)
+		       ?: keys_send(export, name, chunk) ?: name_send(export, false, name);
+}
+
+/* Of the first N databases. */
+static int parts_send(struct export *export, size_t n)
+{
+	struct part part = { { part_take }, export, n - 1, false };
+	int r;
+
+	if (n)
+		return site_ask(&export->sites[n - 1], export->call, OP_DUMP,
+				&export->request, &part.sink);
+	r = release(export, migration_last(export, &(uint64_t){ 0 }));
+	export->has_begun = r == 0;
+	return r ?: file_begin(export, false) ?: file_begin(export, true);
+}
+
+static int archive_send(struct export *export)
+{
+	int r = CELL_ABORTED;
+
+	for (int i = 0; i < TRIES && r == CELL_ABORTED && !export->has_begun; i++) {
+		randombytes_buf(&export->id, sizeof export->id);
+		r = release(export, migration_last(export, &export->migration) ?: hold(export) ?: parts_send(export, export->n_sites));
+	}
+	return r ?: file_end(export, false);
+}
+
+/* ---- only local tables: the backup is their store ---- */
+
+static int store_take(struct sink *sink, const void *item)
+{
+	const struct cell_bytes *bytes = item;
+
+	return bytes_send(cell_container_of(sink, struct part, sink)->export, false,
+			  bytes->at, bytes->len);
+}
+
+static int head_take(struct sink *sink, const void *item)
+{
+	return keys_send(cell_container_of(sink, struct part, sink)->export, "local", item);
+}
+
+static int store_send(struct export *export)
+{
+	struct part store = { .sink = { store_take }, .export = export },
+		    head = { .sink = { head_take }, .export = export };
+	int r = backup_stream(export->sites->db, export->call, &store.sink);
+
+	export->request.only_head = true;
+	return r ?: file_begin(export, true)
+		   ?: site_ask(export->sites, export->call, OP_DUMP, &export->request, &head.sink);
+}
+
+int export_all(struct celldb *celldb, struct cell_call *call, bool with_keys,
+	       struct celldb_chunk_sink *out)
+{
+	struct export export = { .call = call, .out = out, .request.keys = with_keys };
+	int r = sites_list(celldb, call, &export.sites, &export.n_sites);
+
+	if (r == 0)
+		r = export.n_sites == 1 ? store_send(&export) : archive_send(&export);
+	return r ?: file_end(&export, true);
+}

@@ -1,0 +1,43 @@
+/* What concerns all databases of the mesh at once: their state, backups, checks and keys. */
+#pragma once
+
+#include "../celldb.h"
+#include "../shard/place.h"
+
+#include <upkeep.cell.h>
+
+/* One database, wherever its copies are. */
+struct site {
+	char name[SHARD_NAME_SIZE];
+	struct database *db;     /* of "local" and "gossip" */
+	struct replica *replica; /* of the others */
+};
+
+/* ---- sites.c ---- */
+
+/* All that exist, in the order of split/plan.h. They live in CALL. */
+int sites_list(struct celldb *celldb, struct cell_call *call, const struct site **ret,
+	       size_t *ret_n);
+/* Carry out an operation of celldb's own there. OUT is a reply, or a struct sink. */
+int site_ask(const struct site *site, struct cell_call *call, enum op op, const void *in,
+	     void *out);
+
+/* Admin.Verify and Admin.RotateKey. */
+int sites_verify(struct celldb *celldb, struct cell_call *call, struct celldb_verified *out);
+int sites_rotate(struct celldb *celldb, struct cell_call *call, struct celldb_rotated *out);
+
+/* ---- export.c ---- */
+
+/* Admin.Backup, or Admin.BackupWithKeys. */
+int export_all(struct celldb *celldb, struct cell_call *call, bool with_keys,
+	       struct celldb_chunk_sink *out);
+
+/* ---- survey.c ---- */
+
+/* Admin.Replicas. */
+int survey_all(struct celldb *celldb, struct cell_call *call, struct celldb_copy_list *out);
+/* Each second: while this node knows a log, the cell's health shows how its copies are. */
+void survey_look(struct celldb *celldb);
+
+/* cell.replica.upkeep.v1.Upkeep; SELF is a struct celldb. */
+extern const struct upkeep_handlers celldb_upkeep_handlers;
