@@ -5,6 +5,7 @@ celldb_CMD_SOURCES := cells/celldb/upkeep/archive.c
 # These files start threads or read clocks.
 celldb_IMPURE := rpc/admin engine/group_commit celldb rpc/tools rpc/in_doubt
 celldb_IMPURE += peers
-celldb_IMPURE += database rpc/backup $(addprefix raft/,copy follow forward keeper lead replica route snapshot spool)
+celldb_IMPURE += database rpc/backup raft/copy raft/follow raft/forward raft/keeper raft/lead
+celldb_IMPURE += raft/replica raft/route raft/snapshot raft/spool
 celldb_IMPURE += shard/migrate shard/shards split/fence
 celldb_IMPURE += rpc/turns
