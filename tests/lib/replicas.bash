@@ -47,6 +47,7 @@ replicas_build() {
 		NODE_NAME=build$$ node_start
 		trap node_stop EXIT
 		cell -q run celldb
+		! grep -q coord:: "$source" || cell -q run coord
 		project_enter "$dir/project" "$store"
 		cp "$source" .
 		# shellcheck disable=SC2086,SC2154 # lists of words, from compile_setup

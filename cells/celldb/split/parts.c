@@ -127,17 +127,13 @@ static int commit_one(struct parts *parts, size_t i,
 }
 
 /*
- * What the gossip piece I has read elsewhere is not so any more: REFUSAL, unless it was
- * committed before. A database that knows the id answers without a look at the rest, which it
- * would refuse.
+ * What the gossip piece I has read elsewhere has changed. Returns REFUSAL, unless it was
+ * committed before: a database answers a known id before it finds that a request is invalid.
  */
 static int gossip_refuse(struct parts *parts, size_t i, int refusal)
 {
 	struct table_commit_request hopeless = parts->plan.pieces[i].commit;
-	struct table_row_read read = { .table = hopeless.writes->table,
-				       .n_key = hopeless.writes->n_row,
-				       .key = hopeless.writes->row,
-				       .version = UINT64_MAX };
+	const struct table_row_read read = { .table = UINT32_MAX };
 	struct cell_error error = *cell_error(parts->call);
 
 	hopeless.n_reads = 1;
@@ -308,6 +304,7 @@ static int commit_all(struct parts *parts)
 		if (r < 0)
 			return r;
 		r = prepare_all(parts, &joined, &n);
+		parts->was_prepared = r == 0;
 		if (r == 0)
 			return decide(parts, &joined);
 		give_up(*parts, &joined, n);

@@ -15,6 +15,7 @@ struct parts {
 	struct plan plan;
 	const struct split_token *tokens; /* one for each of the plan's fences */
 	struct split_promise *promises;   /* one for each piece */
+	bool was_prepared;                /* all of it */
 };
 
 /* Carry out REQUEST on the database at PLACE. */

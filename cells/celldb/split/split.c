@@ -7,8 +7,13 @@
 #include "../storage/layout.h"
 
 #include <cell/cell.h>
+#include <cell/internal/backoff.h>
 #include <cell/internal/memory.h>
 #include <string.h>
+
+/* A lost node's locks are gone by then. */
+#define LOCKED_MS    8000
+#define PAUSE_MAX_MS 100
 
 /* The mode of all tables of IN, if one database has them all. Else TABLE_SHARDED. */
 static int common_mode(struct celldb *celldb, struct cell_call *call,
@@ -66,22 +71,51 @@ static int parts_init(struct parts *parts, struct celldb *celldb, struct cell_ca
 	return parts->promises ? 0 : no_memory(cell_error_slot(call), "a commit");
 }
 
+/* *ret_may_wait: a conflict has refused it, not its coordinator. */
+static int commit_once(struct celldb *celldb, struct cell_call *call, enum table_mode mode,
+		       const struct request *request, bool *ret_may_wait)
+{
+	struct parts parts = { 0 };
+	int r = mode == TABLE_SHARDED ? parts_init(&parts, celldb, call, request->in)
+				      : celldb_serve(celldb, mode, call, request);
+
+	if (r == 0 && mode == TABLE_SHARDED)
+		r = parts_commit(&parts, request->out);
+	*ret_may_wait = r == CELL_ABORTED && !parts.was_prepared;
+	return r;
+}
+
+/*
+ * Programs do not repeat a plain write, since a local table refuses it only while another
+ * cell takes part. So a commit that has read nothing waits for locked rows.
+ */
 int split_commit(struct cell_call *call, void *self, const struct table_commit_request *in,
 		 struct table_committed *out)
 {
 	const struct request request = { OP_COMMIT, request_peer(call), .in = in,
 					 .out = out };
+	uint64_t pause_ms = 0, waited_ms = 0;
 	struct celldb *celldb = self;
 	enum table_mode mode;
-	struct parts parts;
 	int r = common_mode(celldb, call, in, &mode);
 
-	if (r == 0 && mode == TABLE_LOCAL)
+	if (r == 0 && mode == TABLE_LOCAL) {
 		r = fences_note(celldb->fences, call, in);
-	if (r < 0 || mode != TABLE_SHARDED)
 		return r < 0 ? r : celldb_serve(celldb, mode, call, &request);
-	r = parts_init(&parts, celldb, call, in);
-	return r < 0 ? r : parts_commit(&parts, out);
+	}
+	while (r == 0) {
+		struct cell_arena_mark mark = cell_mark(call);
+		bool may_wait;
+
+		r = commit_once(celldb, call, mode, &request, &may_wait);
+		if (!may_wait || in->n_reads || in->n_ranges || waited_ms >= LOCKED_MS)
+			break;
+		cell_rewind(call, mark);
+		pause_ms = backoff_next(pause_ms, 1, PAUSE_MAX_MS);
+		waited_ms += pause_ms;
+		r = cell_sleep_ms(call, pause_ms);
+	}
+	return r;
 }
 
 int split_prepare(struct cell_call *call, void *self, const struct table_prepare_request *in,
