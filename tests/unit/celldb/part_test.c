@@ -153,3 +153,14 @@ TEST(reads_a_stored_part)
 	ck_assert_uint_eq(record.lease, 7);
 	ck_assert_uint_eq(record.timeout_ms, 3000);
 }
+
+TEST(tokens_stay_where_they_are_stored)
+{
+	struct layout_key key;
+	char hex[2 * (1 + LAYOUT_DIGEST) + 1];
+
+	layout_fence(&key, "coord", "mutex/job");
+	ck_assert_str_eq(
+		sodium_bin2hex(hex, sizeof hex, key.bytes, key.len),
+		"46c378d03b63aa494a17bc1a7f62ef020d48193c63eb27b0985089012e113a87e0");
+}

@@ -47,8 +47,8 @@ TEST_DEFAULTS(.before = setup, .after = teardown);
 
 static int make(struct table_commit_request in)
 {
-	const struct plan_table tables[N_TABLES] = { [RAFT] = { TABLE_RAFT },
-						     [GOSSIP] = { TABLE_GOSSIP },
+	const struct plan_table tables[N_TABLES] = { [RAFT] = { .mode = TABLE_RAFT },
+						     [GOSSIP] = { .mode = TABLE_GOSSIP },
 						     [SHARDED] = { TABLE_SHARDED, schema } };
 
 	in.n_tables = N_TABLES;
@@ -145,6 +145,13 @@ TEST(gossip_is_written_alone)
 	ck_assert_uint_eq(plan.n_pieces, 1);
 	BASE_OK(&base, MAKE(READS(READ(RAFT)), WRITES(PUT(GOSSIP, 1))));
 	ck_assert_uint_eq(plan.n_pieces, 2);
+}
+
+TEST(gossip_is_not_fenced)
+{
+	BASE_OK(&base, MAKE(READS(READ(FENCE)), WRITES(PUT(GOSSIP, 1))));
+	ck_assert_uint_eq(plan.n_pieces, 1);
+	ck_assert_uint_eq(plan.pieces->commit.n_reads, 0);
 }
 
 TEST(an_empty_commit_asks_for_each_table)
