@@ -3,6 +3,7 @@
 #include "rpc/serve.h"
 
 #include <celldb.cell.h>
+#include <logs.cell.h>
 #include <replica.cell.h>
 #include <shard.cell.h>
 #include <split.cell.h>
@@ -65,6 +66,8 @@ const struct operation operations[OP_END] = {
 			       &shard_numbers_type, serve_shard_numbers, .is_write = true },
 	[OP_SHARD_TAKEN] = { "shard-taken", &shard_numbers_request_type, &shard_numbers_type,
 			     .serve = serve_shard_taken },
+	[OP_SHARD_PLACE] = { "shard-place", &logs_name_type, &logs_done_type,
+			     serve_shard_place, .is_write = true },
 	[OP_AUDIT] = { "audit", &upkeep_done_type, &upkeep_audit_type, serve_audit,
 		       .is_write = true },
 	[OP_ROTATE] = { "rotate", &upkeep_done_type, &celldb_rotated_type, serve_rotate,

@@ -40,6 +40,7 @@ enum op {
 	OP_SHARD_CUTS,
 	OP_SHARD_NUMBERS,
 	OP_SHARD_TAKEN,
+	OP_SHARD_PLACE, /* logs.Name to logs.Done */
 	/* Of upkeep/: */
 	OP_AUDIT,  /* nothing to upkeep.Audit */
 	OP_ROTATE, /* nothing to celldb.Rotated */

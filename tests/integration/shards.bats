@@ -59,11 +59,13 @@ ids() { cell db scan "$@" --csv | sed '1d; s/,.*//' | xargs; }
 }
 
 @test "db::atomic notices a row that came into a merged scan" {
+	cell -q db shards 5
 	./ledger open 100
 	[ "$(./ledger race)" = "2 runs, 101 accounts" ]
 }
 
 @test "serial numbers pass the rows of all shards, and tools fill in a shard key" {
+	cell -q db shards 5
 	./ledger open 50
 	[ "$(cell db put account balance=1 --json | jq .id)" = 51 ]
 	for id in 52 53 54; do cell -q db put account id=$id balance=1; done
@@ -75,6 +77,7 @@ ids() { cell db scan "$@" --csv | sed '1d; s/,.*//' | xargs; }
 }
 
 @test "a watch goes on exactly behind each of its points, also after a kill" {
+	cell -q db shards 5
 	./ledger open 20
 	timeout 60 cell db watch account --json --limit 60 >seen 2>said 3>&- &
 	watcher=$!
@@ -85,7 +88,7 @@ ids() { cell db scan "$@" --csv | sed '1d; s/,.*//' | xargs; }
 	done
 	wait $watcher
 	[ "$(jq -sc 'group_by(.row.id) | map(map(.row.balance)) | [length, unique]' seen)" = "[20,[[1,2,3]]]" ]
-	for at in $(jq .at seen | uniq | sed -n '1p;7p;20p'); do
+	for at in $(jq .at seen | uniq | sed -n '1p;4p;9p'); do
 		jq -c "select(.at > $at)" seen >want
 		timeout 60 cell db watch account --json --after "$at" --limit "$(wc -l <want)" | jq -c . >got
 		cmp want got
@@ -139,6 +142,7 @@ has_ended() { [ "$(cell db shards --json | jq .is_migrating)" = false ]; }
 }
 
 @test "a table is dropped on all shards, or on none" {
+	cell -q db shards 5
 	./ledger open 40
 	run cell db drop account --force
 	[[ $output == *"note.owner refers to table 'account'"* ]]

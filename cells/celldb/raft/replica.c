@@ -107,15 +107,6 @@ bool replica_writes_here(const struct replica *replica)
 	return replica->alone || replica_leads(replica);
 }
 
-int replica_place(struct replica *replica, struct cell_call *call, const char *const *regions,
-		  size_t n)
-{
-	if (replica->alone || !n)
-		return 0;
-	return cell_refuse(call, CELL_UNIMPLEMENTED, "consensus cannot keep a copy in '%s'",
-			   regions[0]);
-}
-
 /* ---- all ---- */
 
 static bool is_name(const char *name)

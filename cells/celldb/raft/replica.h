@@ -60,13 +60,6 @@ int replica_serve(struct replica *replica, struct cell_call *call,
 /* Whether this node carries out the writes now: it leads, or has the plain database open. */
 bool replica_writes_here(const struct replica *replica);
 
-/*
- * Keep a shard's copies in these N REGIONS, or anywhere if N is 0. They move afterwards. It
- * does nothing on a node without a mesh.
- */
-int replica_place(struct replica *replica, struct cell_call *call, const char *const *regions,
-		  size_t n);
-
 /* ---- for upkeep/; proto/upkeep.proto says what these answer ---- */
 
 /* Whether this node follows any log. */

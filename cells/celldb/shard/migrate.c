@@ -7,7 +7,7 @@
  *	check   every shard says whether its rows allow it
  *	DECIDE  shard 0 records whether all did
  *	END     every shard makes the change, or does not, and allows writes. Shard 0 is last:
- *a declaration that it knows is known to all.
+ *	        a declaration that it knows is known to all.
  */
 #include "../raft/replica.h"
 #include "fan.h"
@@ -16,6 +16,7 @@
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
+#include <logs.cell.h>
 #include <replica.cell.h>
 #include <shard.cell.h>
 #include <string.h>
@@ -23,6 +24,9 @@
 /* Transactions that were prepared before the hold get so long to be decided. */
 #define DRAIN_MS       10000
 #define DRAIN_PAUSE_MS 20
+/* New shards get so long to elect their first leaders. */
+#define CREATE_MS       10000
+#define CREATE_PAUSE_MS 100
 
 struct migration_run {
 	struct shards *shards;
@@ -114,6 +118,16 @@ static int check(struct migration_run *run, uint32_t n)
 			       : 0;
 }
 
+static int place(struct migration_run *run, uint32_t shard, const struct shard_plan *plan)
+{
+	char name[SHARD_NAME_SIZE];
+	const struct logs_name in = { shard_name(shard, name), REPLICA_SHARD_COPIES,
+				      plan->n_regions, plan->regions };
+	struct request request = request_of(OP_SHARD_PLACE, &in, &(struct logs_done){ 0 });
+
+	return shards_ask(run->shards, run->call, shard, &request);
+}
+
 static int hold_and_check(struct migration_run *run, uint32_t n)
 {
 	uint64_t until_ms = clock_ms(CLOCK_MONOTONIC) + DRAIN_MS;
@@ -131,8 +145,7 @@ static int hold_and_check(struct migration_run *run, uint32_t n)
 	if (r == 0)
 		r = first_ask(run, OP_SHARD_PLAN, run->step.change, &plan);
 	for (uint32_t i = 0; r == 0 && plan.has_other_regions && i < n; i++)
-		r = replica_place(run->shards->each[i], run->call, plan.regions,
-				  plan.n_regions);
+		r = place(run, i, &plan);
 	return r;
 }
 
@@ -145,6 +158,8 @@ static int drive(struct migration_run *run, struct cell_error *ret_verdict)
 	int r = 0;
 
 	run->step = (struct shard_step){ .id = run->state.id, .change = run->state.change };
+	cell_log(CELL_LOG_INFO, "shard", "migrating", "id=%" PRIu64 " shards=%u",
+		 run->state.id, n);
 	(void)cell_fail(ret_verdict, CELL_UNAVAILABLE,
 			"another node took the migration of the shards over: try again");
 	if (run->state.is_pending && run->state.phase == SHARD_PHASE_CHECKING) {
@@ -200,6 +215,23 @@ static int begin_and_drive(struct migration_run *run, const struct shard_change 
 	return run->altered.status ? check(run, 1) : 0;
 }
 
+/* A first request creates a shard's log. So many elections at once are slower than one. */
+static int create_all(struct migration_run *run)
+{
+	const struct shard_state none = { 0 };
+	struct request request = request_of(OP_SHARD_STATE, &none, NULL);
+	uint64_t until_ms = clock_ms(CLOCK_MONOTONIC) + CREATE_MS;
+	uint32_t n = run->state.count ?: SHARDS_DEFAULT;
+	int r;
+
+	while ((r = fan_ask(run->shards, run->call, 1, n, &request, NULL)) ==
+		       CELL_UNAVAILABLE &&
+	       clock_ms(CLOCK_MONOTONIC) < until_ms)
+		if ((r = cell_sleep_ms(run->call, CREATE_PAUSE_MS)) < 0)
+			break;
+	return r;
+}
+
 static int migrate(struct migration_run *run, const struct shard_change *change)
 {
 	bool only_check = change->alter && change->alter->only_check;
@@ -217,7 +249,9 @@ static int migrate(struct migration_run *run, const struct shard_change *change)
 		return r;
 	if (only_check || (r < 0 && r != CELL_ABORTED))
 		return run->state.id ? check(run, run->state.count) : r;
-	r = task_lock_take(&run->shards->migrating, run->call);
+	r = run->state.id ? 0 : create_all(run);
+	if (r == 0)
+		r = task_lock_take(&run->shards->migrating, run->call);
 	if (r == 0) {
 		r = begin_and_drive(run, change);
 		task_lock_release(&run->shards->migrating);

@@ -8,6 +8,7 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
+#include <logs.cell.h>
 
 /* ---- reading ---- */
 
@@ -141,4 +142,25 @@ int serve_shard_numbers(struct database *db, struct cell_call *call,
 			const struct request *request)
 {
 	return job_serve(db, call, request, run_numbers, false);
+}
+
+/* Only a member of the cluster may place a log, and the shard's leader is one. */
+int serve_shard_place(struct database *db, struct cell_call *call,
+		      const struct request *request)
+{
+	const struct logs_name *in = request->in;
+	struct logs_location location;
+	int r;
+
+	if (!db->engine->options.log)
+		return 0;
+	r = logs_find(call, in, &location);
+	if (r == 0)
+		r = logs_place(call,
+			       &(struct logs_placing){ location.log, in->copies,
+						       in->n_regions, in->regions },
+			       request->out);
+	return r == CELL_ABORTED ? cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
+					     "placing %s", in->name)
+				 : r;
 }
