@@ -14,6 +14,8 @@ setup() {
 
 teardown() { node_stop; }
 
+is_refused_for() { [[ $(./mover hurry 1 2>&1) == *"is locked by transaction ${1:0:16}"* ]]; }
+
 @test "a lone node commits in all its databases or in none, without a cluster" {
 	./mover move l r 1 2 3
 	[ "$(./mover show l r 1 2 3)" = "96 101 101 101 101" ]
@@ -40,6 +42,8 @@ teardown() { node_stop; }
 	[[ $output == *pending*"celldb, celldb/raft, celldb/shard-"* ]]
 	run ! ./mover move 1 r
 	[[ $output == *"is locked by transaction ${id:0:16}"* ]]
+	# A write that waits in vain says why before its deadline.
+	until_so 10 is_refused_for "$id"
 	cell txn abort "$id"
 	until_so 30 ./mover move 1 r 2 3
 	run ! ./mover commit "$id"

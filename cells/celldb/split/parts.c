@@ -21,8 +21,6 @@
 /* Between two questions about a transaction that is not decided. */
 #define ASK_FIRST_MS 2
 #define ASK_MAX_MS   100
-/* A commit that a migration holds up is refused so long before its deadline. */
-#define HELD_LEFT_NS UINT64_C(500000000)
 
 /* The id is prepared by another transaction, or committed. */
 #define WAS_SENT 1
@@ -333,7 +331,7 @@ int parts_commit(struct parts *parts, struct table_committed *out)
 
 	/* It waits for a migration with nothing prepared, as the migration waits for that. */
 	while ((r = has_one_phase ? commit_each(parts) : commit_all(parts)) == COMMIT_HELD &&
-	       cell_call_left_ns(parts->call) > HELD_LEFT_NS) {
+	       cell_call_left_ns(parts->call) > PARTS_LEFT_NS) {
 		pause_ms = backoff_next(pause_ms, ASK_FIRST_MS, ASK_MAX_MS);
 		r = cell_sleep_ms(parts->call, pause_ms);
 		if (r < 0)

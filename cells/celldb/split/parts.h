@@ -6,6 +6,9 @@
 
 #include "../celldb.h"
 
+/* A commit that waits for a lock or a migration is refused so long before its deadline. */
+#define PARTS_LEFT_NS UINT64_C(500000000)
+
 /* A commit on its way. All of it lives in CALL. */
 struct parts {
 	struct celldb *celldb;

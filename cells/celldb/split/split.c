@@ -108,7 +108,8 @@ int split_commit(struct cell_call *call, void *self, const struct table_commit_r
 		bool may_wait;
 
 		r = commit_once(celldb, call, mode, &request, &may_wait);
-		if (!may_wait || in->n_reads || in->n_ranges || waited_ms >= LOCKED_MS)
+		if (!may_wait || in->n_reads || in->n_ranges || waited_ms >= LOCKED_MS ||
+		    cell_call_left_ns(call) <= PARTS_LEFT_NS)
 			break;
 		cell_rewind(call, mark);
 		pause_ms = backoff_next(pause_ms, 1, PAUSE_MAX_MS);

@@ -3,6 +3,7 @@
  * r (raft), l (local), g (gossip) and, with POSTGRES, p. Each begins with 100.
  *
  *	mover open [LETTERS]       create the purses, and these places
+ *	mover hurry PLACE          put 1 there without a read, within 2 seconds
  *	mover show PLACE...        print their balances, from one transaction
  *	mover move PLACE PLACE...  the first gives 1 to each other one, in one transaction
  *	mover copy FROM TO         give TO the balance of FROM
@@ -113,6 +114,11 @@ static int open_all(struct cell_call *call, char **args)
 	for (const char *letter = *args; !err && letter && *letter; letter++)
 		err = put(call, letter, 100);
 	return err;
+}
+
+static int hurry(struct cell_call *call, char **args)
+{
+	return put(cell_within_ms(call, 2000), *args, 1);
 }
 
 [[db::atomic]] static int balances(struct cell_call *call, char **places, int64_t *ret)
@@ -344,6 +350,7 @@ int main(int argc, char **argv)
 		{ "copy", copy },     { "moves", moves },     { "sum", sum },
 		{ "insert", insert }, { "prepare", prepare }, { "commit", commit },
 		{ "locked", locked }, { "peek", peek },       { "tip", tip },
+		{ "hurry", hurry },
 	};
 	struct cell_call *call = cell_open("mover");
 
