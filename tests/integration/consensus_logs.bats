@@ -174,3 +174,16 @@ beats_less_often() {
 	done
 	until_so 30 beats_less_often "$first"
 }
+
+# The entry takes eight round trips and more: twice the election time-out.
+@test "a large entry on a long link unseats no leader" {
+	mesh_start_apart 2
+	consensus_set 'election-timeout = 1s'
+	consensus_start 2
+	log="\"log\": $(ask 1 open '"name": "orders"' | jq -r .log)"
+	read -r term last < <(ask 1 lead "$log" | jq -r '.term + " " + .last')
+	mesh_between 1 2 delay 125ms
+	echo "{$log, \"term\": $term, \"previous\": $last,
+		\"data\": \"$(head -c 2M /dev/zero | base64 -w0)\"}" | mesh_on 1 cell call consensus append -
+	[ "$(ask 1 lead "$log" | jq -r .term)" = "$term" ]
+}

@@ -22,8 +22,8 @@
 #define ENTRY_FORMAT     1
 #define ENTRY_HEAD_BYTES 18
 /*
- * Heartbeats wait behind a part, and a stream carries 256 KiB a round trip. A larger part
- * takes several round trips, which on a long link costs all logs their leader.
+ * A stream carries 256 KiB a round trip. A larger part takes several round trips, and the
+ * entries of all other logs wait behind it.
  */
 #define ENTRY_PART_BYTES  ((size_t)128 << 10)
 #define CHANGE_HEAD_BYTES 6

@@ -2,6 +2,11 @@
  * Each other member has a task. It sleeps until something is to be sent; so all that one turn
  * of the loop has to say to a member leaves in one packet, without a timer. Messages are
  * encoded into the packet as they come, behind a head that stays.
+ *
+ * On a long link, entries can hold up a stream for longer than an election time-out. So each
+ * member has a bypass: a second stream, on another connection. While the first one is held
+ * up, the bypass takes a copy of each heartbeat, vote and reply. Raft accepts that they come
+ * twice, and out of order.
  */
 #include "peers.h"
 
@@ -49,6 +54,10 @@ struct peer {
 	char node[64];
 	unsigned silent_beats;
 	enum peer_state state;
+	struct peer *bypass;
+	struct peer *bypassed; /* of a bypass, which is in use as long as this is set */
+	uint64_t instance;     /* of its cell, if this is a bypass */
+	bool is_bypass, is_sending;
 	bool is_listed;
 	bool has_lost;         /* since on_unreachable() was called */
 	struct cell_event due; /* there is something to send, or to be tried at once */
@@ -151,8 +160,27 @@ struct cell_call *peers_call(struct cell_call *call, const char *node)
 	return peers_call_instance(call, node, 0);
 }
 
+static void peer_add_bypass(struct peer *peer, uint64_t instance);
+
+/* A bypass that is let go wakes and ends. */
+static void peer_unpair(struct peer *peer)
+{
+	if (peer->bypass) {
+		cell_event_set(&peer->bypass->due);
+		cell_steal(&peer->bypass)->bypassed = NULL;
+	}
+	if (peer->bypassed)
+		cell_steal(&peer->bypassed)->bypass = NULL;
+}
+
+static bool is_wanted(const struct peer *peer)
+{
+	return peer->is_listed || peer->bypassed;
+}
+
 static void peer_free(struct peer *peer)
 {
+	peer_unpair(peer);
 	list_unlink(&peer->in_all);
 	free(peer->next.bytes);
 	free(peer);
@@ -162,7 +190,7 @@ static void tell_lost(struct peer *peer)
 {
 	const struct peers_config *config = &peer->peers->config;
 
-	if (!peer->has_lost)
+	if (!peer->has_lost || peer->is_bypass)
 		return;
 	peer->has_lost = false;
 	config->on_unreachable(config->userdata, peer->id);
@@ -184,7 +212,7 @@ static int check_standing(struct cell_call *call, const struct peer *peer,
 static int peer_connect(struct peer *peer, struct cell_call *call,
 			struct consensus_exchange_stream *ret_stream)
 {
-	struct cell_call *to = peers_call(call, peer->node);
+	struct cell_call *to = peers_call_instance(call, peer->node, peer->instance);
 	static const struct consensus_question question;
 	struct consensus_standing standing;
 	int err = consensus_ask(cell_within_ms(to, ASK_MS), &question, &standing);
@@ -193,6 +221,9 @@ static int peer_connect(struct peer *peer, struct cell_call *call,
 		err = check_standing(call, peer, &standing);
 	if (!err)
 		*ret_stream = consensus_exchange_open(to);
+	/* Older releases tell no instance, and only that gives another connection. */
+	if (!err && !peer->is_bypass && standing.instance)
+		peer_add_bypass(peer, standing.instance);
 	return err;
 }
 
@@ -201,10 +232,13 @@ static bool await_work(struct peer *peer, struct cell_call *call)
 {
 	while (!peer->next.len) {
 		struct cell_arena_mark mark = cell_mark(call);
-		int err = cell_event_wait(cell_within_ms(call, LOOK_AGAIN_MS), &peer->due);
+		int err;
 
+		if (peer->is_bypass && !peer->bypassed)
+			return false;
+		err = cell_event_wait(cell_within_ms(call, LOOK_AGAIN_MS), &peer->due);
 		cell_rewind(call, mark);
-		if (err && (err != CELL_DEADLINE_EXCEEDED || !peer->is_listed))
+		if (err && (err != CELL_DEADLINE_EXCEEDED || !is_wanted(peer)))
 			return false;
 	}
 	return true;
@@ -227,7 +261,9 @@ static int send_packets(struct peer *peer, struct cell_call *call,
 			*unsent = taken;
 			peer->state = PEER_UP;
 		}
+		peer->is_sending = true;
 		err = cell_stream_send_bytes(stream->stream, unsent->bytes, unsent->len);
+		peer->is_sending = false;
 		if (err)
 			return err;
 		packet_clear(unsent);
@@ -240,6 +276,8 @@ static void log_trouble(const struct peer *peer, struct cell_call *call, const c
 {
 	char quoted[CELL_ERROR_TEXT_MAX * 2];
 
+	if (peer->is_bypass)
+		return;
 	cell_log(CELL_LOG_INFO, "peers", event, "member=%016" PRIx64 " node=%s reason=\"%s\"",
 		 peer->id, peer->node,
 		 cell_log_quote(quoted, sizeof quoted, cell_error(call)->text));
@@ -276,9 +314,11 @@ static void peer_task(struct cell_call *call, void *userdata)
 		struct cell_arena_mark mark = cell_mark(call);
 		int err = peer_attend(peer, call, &unsent, &again_ms);
 
-		if (cell_call_is_cancelled(call) || !err || !peer->is_listed)
+		if (cell_call_is_cancelled(call) || !err || !is_wanted(peer))
 			break;
 		peer->has_lost = true;
+		if (peer->bypass)
+			peer_unpair(peer);
 		if (again_ms) {
 			peer->state = PEER_DOWN;
 			packet_clear(&unsent);
@@ -302,7 +342,7 @@ static struct peer *peer_find(const struct peers *peers, uint64_t id)
 	struct peer *peer;
 
 	list_walk(peer, &peers->all, struct peer, in_all)
-		if (peer->id == id)
+		if (peer->id == id && !peer->is_bypass)
 			return peer;
 	return NULL;
 }
@@ -324,6 +364,18 @@ static struct peer *peer_add(struct peers *peers, uint64_t id, const char *node)
 	}
 	list_append(&peers->all, &peer->in_all);
 	return peer;
+}
+
+static void peer_add_bypass(struct peer *peer, uint64_t instance)
+{
+	struct peer *bypass = peer_add(peer->peers, peer->id, peer->node);
+
+	if (!bypass)
+		return;
+	bypass->is_bypass = true;
+	bypass->instance = instance;
+	bypass->bypassed = peer;
+	peer->bypass = bypass;
 }
 
 /* --- all of them --------------------------------------------------------------------- */
@@ -382,11 +434,28 @@ const char *peers_node(const struct peers *peers, uint64_t member)
 	return peer ? peer->node : "";
 }
 
+static void send_by_bypass(struct peer *bypass, struct consensus_message message)
+{
+	switch (message.kind) {
+	case CONSENSUS_MESSAGE_KIND_APPEND:
+	case CONSENSUS_MESSAGE_KIND_TAKE_OVER:
+	case CONSENSUS_MESSAGE_KIND_REMOVED: return;
+	/* It names the last entry that was sent. The copy overtakes that, so it names none.
+	 */
+	case CONSENSUS_MESSAGE_KIND_HEARTBEAT: message.index = message.index_term = 0; break;
+	default: break;
+	}
+	if (bypass->state != PEER_DOWN && !bypass->is_sending && packet_add(bypass, &message))
+		cell_event_set(&bypass->due);
+}
+
 /* Returns its member, if MESSAGE waits for it now. */
 static struct peer *enqueue(struct peers *peers, const struct consensus_message *message)
 {
 	struct peer *peer = peer_find(peers, message->to);
 
+	if (peer && peer->is_sending && peer->bypass)
+		send_by_bypass(peer->bypass, *message);
 	if (!peer || (peer->state != PEER_DOWN && packet_add(peer, message)))
 		return peer;
 	peer->has_lost = true;

@@ -66,6 +66,7 @@ static int answer(struct members *members, struct cell_call *call,
 
 	found_standing(&members->found, out);
 	out->places_logs = true;
+	out->instance = members->instance;
 	if (members->store) {
 		const struct raft_log *log = group_log(members->store);
 
@@ -77,7 +78,6 @@ static int answer(struct members *members, struct cell_call *call,
 	out->leader_node = leader_node(members);
 	out->term = group_status(members->store).hard.term;
 	out->in_contact = !groups_are_cut_off(members->groups);
-	out->instance = members->instance;
 	return 0;
 }
 
