@@ -89,11 +89,13 @@ $(O)/tests/bin/jq:
 	@mkdir -p $(@D)
 	@ln -sf "$$(command -v gojq || command -v jq)" $@
 
-# The cell consensus on a disk that fails.
-FAULTY := $(O)/tests/faulty/consensus/consensus
-TEST_TOOLS += $(FAULTY) $(FAULTY).cell
-$(eval $(call program,$(FAULTY),$(call objects,cells/consensus/main.c tests/lib/faulty/cell.c tests/lib/disk.c tests/lib/volume.c),$(consensus_LIB) $(CELL_ARCHIVES),$(TEST_LDFLAGS) $$(consensus_ALL_LIBS)))
-$(FAULTY).cell: cells/consensus/consensus.cell
+# Cells on a disk that fails.
+FAULTY_CELLS := consensus celldb
+faulty = $(O)/tests/faulty/$(1)/$(1)
+FAULTY := $(foreach c,$(FAULTY_CELLS),$(call faulty,$(c)))
+TEST_TOOLS += $(FAULTY) $(FAULTY:%=%.cell)
+$(foreach c,$(FAULTY_CELLS),$(eval $(call program,$(call faulty,$(c)),$(call objects,cells/$(c)/main.c tests/lib/faulty/cell.c tests/lib/disk.c tests/lib/volume.c),$($(c)_LIB) $(CELL_ARCHIVES),$(TEST_LDFLAGS) $$($(c)_ALL_LIBS))))
+$(O)/tests/faulty/%.cell: cells/%.cell
 	@mkdir -p $(@D)
 	@cp $< $@
 

@@ -8,6 +8,7 @@
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/mesh"
 load "$CELL_TOP/tests/lib/consensus"
+load "$CELL_TOP/tests/lib/history"
 
 BATS_TEST_TIMEOUT=$((${BATS_TEST_TIMEOUT:-120} * ${HISTORIES:-1}))
 
@@ -48,21 +49,6 @@ stop_clients() {
 	done
 	all_begun=()
 	cat client-* >"$1"
-}
-
-answers() { awk '/ -> (ok|no)/ { n++ } END { print n + 0 }' "$@"; }
-has_answers() { [ "$(answers "${@:2}")" -ge "$1" ]; }
-
-# await_answers N FILE...: until each of these clients has N more
-await_answers() {
-	local file
-	local -A want
-	for file in "${@:2}"; do
-		want[$file]=$(($(answers "$file") + $1))
-	done
-	for file in "${@:2}"; do
-		until_so 30 has_answers "${want[$file]}" "$file"
-	done
 }
 
 # Each fault hits node $leader. Node $other is one of the two others.

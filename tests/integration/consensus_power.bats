@@ -9,21 +9,6 @@ load "$CELL_TOP/tests/lib/faulty"
 setup() { faulty_start; }
 teardown() { faulty_stop; }
 
-has_lines() { [ "$(wc -l <"$1")" -ge "$2" ]; }
-
-# lose_power I...: of these nodes at the same moment
-lose_power() {
-	local i pids
-	pids=$(for i; do mesh_pids "$i"; done)
-	# shellcheck disable=SC2086 # several
-	kill -9 $pids 2>/dev/null || true
-	until_so 10 mesh_are_gone "$pids"
-	for i; do
-		wait "${cores[i]}" || true
-		find "${home[i]}/run" -type s -delete
-	done
-}
-
 # none_is_lost PREFIX I [OPTION]: node I lists all acknowledged keys with this prefix
 none_is_lost() {
 	kv "$2" list -k "$1" "${@:3}" | sort >has
@@ -39,7 +24,7 @@ none_is_lost() {
 		mesh_begin "$third" kv_writer "key$loss." >"key$loss."
 		until_so 30 has_lines "key$loss." $((20 + RANDOM % 400))
 		# shellcheck disable=SC2086 # several
-		lose_power ${victims[loss % 4]}
+		mesh_lose_power ${victims[loss % 4]}
 		for node in ${victims[loss % 4]}; do
 			mesh_again "$node"
 		done

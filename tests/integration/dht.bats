@@ -19,7 +19,6 @@ beside() {
 
 dht_pid() { on "$1" ps --json dht | jq '.instances[0].pid'; }
 is_unhealthy() { ! on "$1" health dht >/dev/null 2>&1; }
-has_lines() { [ "$(wc -l <"$1")" -ge "$2" ]; }
 # lists I NAME NODES: `cell dht find NAME` on node I shows so many
 lists() { [ "$(on "$1" dht find "$2" --json | jq '.providers | length')" = "$3" ]; }
 

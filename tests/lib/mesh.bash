@@ -92,6 +92,19 @@ mesh_kill() {
 }
 mesh_are_gone() { ! ps -L -o stat= -p "${1//$'\n'/,}" | grep -qv Z; }
 
+# mesh_lose_power I...: of these nodes at the same moment
+mesh_lose_power() {
+	local i pids
+	pids=$(for i; do mesh_pids "$i"; done)
+	# shellcheck disable=SC2086 # several
+	kill -9 $pids 2>/dev/null || true
+	until_so 10 mesh_are_gone "$pids"
+	for i; do
+		wait "${cores[i]}" || true
+		find "${home[i]}/run" -type s -delete
+	done
+}
+
 # mesh_again I: start it again, with all that it has kept
 mesh_again() {
 	dir=${home[$1]}
@@ -101,14 +114,17 @@ mesh_again() {
 	cores[$1]=$core
 }
 
-# mesh_proxy I: cell chaos before the gateway of node I; what it sees is in $wires/I.pcap
+# mesh_proxy I: cell chaos before the gateway of node I; what it sees is in $wires/I.pcap,
+# unless $mesh_apart is "unrecorded"
 mesh_proxy() {
+	local record=()
 	export CELL_GATEWAY_REACHED=${ip[$1]}:7511
 	: "${wires:=$(mktemp -d "${TMPDIR:-/tmp}/cell-wires.XXXXXX")}"
 	proxy[$1]=$wires/$1
+	[ "${mesh_apart:-}" = unrecorded ] || record=(--record "$wires/$1.pcap")
 	mkfifo "$wires/ready"
 	cell-chaos --listen "$CELL_GATEWAY_REACHED" --to "$CELL_GATEWAY_LISTEN" \
-		--control "$wires/$1" --record "$wires/$1.pcap" >"$wires/ready" </dev/null 3>&- &
+		--control "$wires/$1" "${record[@]}" >"$wires/ready" </dev/null 3>&- &
 	proxy_pids[$1]=$!
 	read -r _ <"$wires/ready"
 	rm "$wires/ready"
@@ -145,6 +161,18 @@ mesh_begin() {
 	CELL_RUNDIR=${home[i]}/run CELL_STATEDIR=${home[i]}/state "$@" 3>&- &
 	begun=$!
 	all_begun+=("$begun")
+}
+
+# mesh_await PID...: wait for these of mesh_begin, and forget them; fails if one has failed
+mesh_await() {
+	local pid i failed=0
+	for pid; do
+		wait "$pid" || failed=1
+		for i in "${!all_begun[@]}"; do
+			[ "${all_begun[i]}" != "$pid" ] || unset 'all_begun[i]'
+		done
+	done
+	return "$failed"
 }
 
 # mesh_join I [J]: node I becomes a member of J's mesh (default: the first one's)

@@ -12,7 +12,7 @@ load "$CELL_TOP/tests/lib/consensus"
 
 # replicas_start MEMBERS NODES [CONF-LINE...]: a mesh whose nodes all run celldb and trust each
 # other. The first MEMBERS form a cluster; 0 = there is none. For a network that can be cut, set
-# mesh_apart=yes before. The test's own folder becomes the current one.
+# mesh_apart=unrecorded before. The test's own folder becomes the current one.
 replicas_start() {
 	local i
 	compile_setup

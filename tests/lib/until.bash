@@ -18,3 +18,6 @@ until_so() {
 
 # prints TEXT COMMAND...: whether that is all of its output; for until_so
 prints() { [ "$("${@:2}")" = "$1" ]; }
+
+# has_lines FILE N: at least so many
+has_lines() { [ "$(wc -l <"$1")" -ge "$2" ]; }

@@ -2,15 +2,14 @@
  * A bank on raft tables.
  *
  *	teller open                create the accounts
- *	teller deposit FIRST [N]   make N deposits with ids from FIRST, or go on until SIGTERM. Each
- *	                           is repeated until it is answered. Prints "ID ACCOUNT AMOUNT MS"
- *	teller watch               print "ID ACCOUNT AMOUNT" of each deposit, from the first on
- *	teller deposits            the same for those that are there now
- *	teller balances            print "ACCOUNT BALANCE"
- *	teller fill FIRST N ROUND  put N items in one commit
- *	teller rounds              print "ROUND N": how many items each round has
- *	teller shelf               with INDEXED: count the items through the index
- *	teller put|get|stale       try one call, and print "STATUS MS"
+ *	teller deposit FIRST [N]   make N deposits with ids from FIRST, or go on until
+ *SIGTERM. Each is repeated until it is answered. Prints "ID ACCOUNT AMOUNT MS" teller watch
+ *print "ID ACCOUNT AMOUNT" of each deposit, from the first on teller deposits            the
+ *same for those that are there now teller balances            print "ACCOUNT BALANCE" teller
+ *fill FIRST N ROUND  put N items in one commit teller rounds              print "ROUND N":
+ *how many items each round has teller shelf               with INDEXED: count the items
+ *through the index teller bulk N              write N MiB into one row, so that the log grows
+ *	teller put|get|stale MS    try one call, and print "STATUS MS"
  */
 #include <cell/cell.h>
 #include <signal.h>
@@ -184,6 +183,20 @@ static int fill(struct cell_call *call)
 	return item_put_all(cell_within_ms(call, LARGE_MS), items, numbers[1]);
 }
 
+static int bulk(struct cell_call *call)
+{
+	static char text[(1 << 20) + 1];
+	int err = 0;
+
+	for (uint64_t i = 0; !err && i < numbers[0]; i++) {
+		memset(text, 'a' + (int)(i % 26), sizeof text - 1);
+		do
+			err = note_put(call, &(struct note){ "bulk", text });
+		while (must_repeat(call, err));
+	}
+	return err;
+}
+
 static int rounds(struct cell_call *call)
 {
 	struct item_cursor all = item_each(cell_within_ms(call, LARGE_MS));
@@ -236,6 +249,11 @@ static int get(struct cell_call *call)
 	return timed(began_ms, note_get(call, "probe", &note));
 }
 
+static int stale(struct cell_call *call)
+{
+	return get(cell_stale_ms(call, numbers[0]));
+}
+
 int main(int argc, char **argv)
 {
 	static const struct {
@@ -245,6 +263,7 @@ int main(int argc, char **argv)
 		{ "open", open_accounts }, { "deposit", deposit },   { "watch", watch },
 		{ "deposits", deposits },  { "balances", balances }, { "fill", fill },
 		{ "rounds", rounds },      { "put", put },           { "get", get },
+		{ "stale", stale },        { "bulk", bulk },
 #ifdef INDEXED
 		{ "shelf", shelf },
 #endif
