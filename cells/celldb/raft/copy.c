@@ -158,28 +158,52 @@ int copy_set_aside(struct replica *replica, struct cell_call *call)
 	return r;
 }
 
-int copy_open(struct replica *replica, struct cell_call *call, const struct logs_log *log)
+enum { LOG_OTHER = 1, LOG_NONE };
+
+static const char *log_text(const struct logs_log *log, char out[static 64])
 {
-	struct cell_error *err = cell_error_slot(call);
+	(void)snprintf(out, 64, "cell-copy 1\nlog %" PRIu64 " %016" PRIx64 "\n", log->log,
+		       log->incarnation);
+	return out;
+}
+
+/* 0 if the folder has a copy that follows LOG. */
+static int log_check(const struct replica *replica, struct cell_call *call,
+		     const struct logs_log *log)
+{
 	char path[PATH_BYTES], wanted[64], *text;
 	size_t len;
 	int r = path_read(path_of(replica, "log", path), 4096, cell_arena(call), &text, &len,
-			  err);
+			  cell_error_slot(call));
 
-	(void)snprintf(wanted, sizeof wanted, "cell-copy 1\nlog %" PRIu64 " %016" PRIx64 "\n",
-		       log->log, log->incarnation);
-	if (r == 0 && strcmp(text, wanted) == 0)
-		return replica->copy ? 0 : store_open(replica, call);
-	if (r < 0 && r != -ENOENT)
-		return r;
-	r = r == 0 || path_exists(store_path(replica, 1, path))
-		    ? copy_set_aside(replica, call)
-		    : 0;
-	if (r == 0)
-		r = path_write(path_of(replica, "log", path), wanted, strlen(wanted), err);
+	if (r == -ENOENT)
+		return path_exists(store_path(replica, 1, path)) ? LOG_OTHER : LOG_NONE;
+	return r == 0 && strcmp(text, log_text(log, wanted)) != 0 ? LOG_OTHER : r;
+}
+
+static int log_write(const struct replica *replica, const struct logs_log *log,
+		     struct cell_error *err)
+{
+	char path[PATH_BYTES], text[64];
+	int r = path_write(path_of(replica, "log", path), text, strlen(log_text(log, text)),
+			   err);
+
 	if (r == 0 && folder_flush_above(replica->dir) < 0)
 		r = path_fail(err, -EIO, "sync", replica->dir);
-	return r < 0 ? r : store_open(replica, call);
+	return r;
+}
+
+int copy_open(struct replica *replica, struct cell_call *call, const struct logs_log *log)
+{
+	int r = log_check(replica, call, log);
+
+	if (r == LOG_OTHER)
+		r = copy_set_aside(replica, call) ?: LOG_NONE;
+	/* A look at the folder may have opened an empty store. */
+	if (r == LOG_NONE)
+		r = store_close(replica, call)
+			    ?: log_write(replica, log, cell_error_slot(call));
+	return r < 0 || replica->copy ? r : store_open(replica, call);
 }
 
 void copy_peek(struct replica *replica, struct cell_call *call)
@@ -207,27 +231,23 @@ int copy_install(struct replica *replica, struct cell_call *call)
 
 int copy_leave(struct replica *replica, struct cell_call *call)
 {
-	struct replica_head head = { 0 };
-	const struct request request = { OP_HEAD, REQUEST_OWNER,
-					 .in = &(struct replica_head){ 0 }, .out = &head };
+	const struct logs_name name = replica_log_name(replica);
 	char path[PATH_BYTES];
-	struct position ours;
+	struct logs_log log;
 	int r;
 
 	if (!path_exists(replica->dir))
 		return 0;
-	if (!replica->copy && store_open(replica, call) < 0)
+	r = logs_open(call, &name, &log);
+	if (r == 0)
+		r = log_check(replica, call, &log);
+	/* Outside the cluster, or after a recovery, it may have rows that all others lack. */
+	if (r > 0 || r == CELL_FAILED_PRECONDITION)
 		return copy_set_aside(replica, call);
-	r = store_close(replica, call);
-	ours = replica->writer.position;
-	if (r == 0 && ours.index)
-		r = forward_to(replica, call, replica->leader, &request);
-	if (r)
-		return r < 0 ? r
-			     : cell_refuse(call, CELL_UNAVAILABLE,
-					   "the leader %s does not answer", replica->leader);
-	if (ours.index && (head.origin != ours.origin || head.index < ours.index))
-		return copy_set_aside(replica, call);
+	if (r == 0)
+		r = store_close(replica, call);
+	if (r < 0)
+		return r;
 	/* Half a copy must not be taken for a whole one. */
 	(void)snprintf(path, sizeof path, "%s/removed.%s", replica->context->dir,
 		       replica->name);

@@ -53,7 +53,7 @@ static int answer_await(struct forward *forward, struct cell_future *future)
 		if (forward->message.max_age_ms)
 			break;
 		if (!replica->is_following && replica->located_ms < look_ms)
-			r = replica_locate(replica, forward->call, NULL);
+			r = replica_locate(replica, forward->call);
 		look_ms = clock_ms(CLOCK_MONOTONIC) + LOOK_MS;
 	}
 	return r;

@@ -157,7 +157,9 @@ bool replica_is_self(const struct replica *replica, const char *node);
 void replica_note(struct replica *replica, const char *leader, const char *const *nodes,
 		  size_t n);
 /* Ask consensus where the log is, and note that. It is created if it is not there. */
-int replica_locate(struct replica *replica, struct cell_call *call, bool *ret_is_here);
+int replica_locate(struct replica *replica, struct cell_call *call);
+/* CELL_DATA_LOSS. An empty database must not stand in for one whose log was lost. */
+int replica_refuse_lost(const struct replica *replica, struct cell_call *call);
 /* Consensus has answered STATUS. Returns what our own caller is told. */
 int replica_restate(const struct replica *replica, struct cell_call *call, int status);
 
@@ -226,8 +228,7 @@ void copy_peek(struct replica *replica, struct cell_call *call);
 int copy_install(struct replica *replica, struct cell_call *call);
 /* Close the copy, and move its folder to aside/. The next one begins empty. */
 int copy_set_aside(struct replica *replica, struct cell_call *call);
-/* This node holds the log no more. The copy is removed, unless it has rows of another origin.
- */
+/* This node holds the log no more. The copy is removed if the log has only moved. */
 int copy_leave(struct replica *replica, struct cell_call *call);
 
 /* ---- snapshot.c ---- */

@@ -56,13 +56,21 @@ static void location_note(struct replica *replica, const struct logs_location *l
 	if (replica->is_following)
 		return;
 	replica->log = location->log;
-	replica->located_ms = clock_ms(CLOCK_MONOTONIC);
+	replica->located_ms = location->was_lost ? 0 : clock_ms(CLOCK_MONOTONIC);
 	replica_note(replica, location->leader, location->nodes, location->n_nodes);
 	if (location->is_here)
 		follow_start(replica);
 }
 
-int replica_locate(struct replica *replica, struct cell_call *call, bool *ret_is_here)
+int replica_refuse_lost(const struct replica *replica, struct cell_call *call)
+{
+	return cell_refuse(call, CELL_DATA_LOSS,
+			   "the rows of '%s' were lost when the cluster was recovered; see "
+			   "\"A lost majority\" in cell-replication(7)",
+			   replica->name);
+}
+
+int replica_locate(struct replica *replica, struct cell_call *call)
 {
 	const struct logs_name name = replica_log_name(replica);
 	struct logs_location location;
@@ -71,9 +79,7 @@ int replica_locate(struct replica *replica, struct cell_call *call, bool *ret_is
 	if (r < 0)
 		return replica_restate(replica, call, r);
 	location_note(replica, &location);
-	if (ret_is_here)
-		*ret_is_here = location.is_here;
-	return 0;
+	return location.was_lost ? replica_refuse_lost(replica, call) : 0;
 }
 
 int replica_exists(struct replica *replica, struct cell_call *call)

@@ -152,7 +152,7 @@ static int try_leader(struct replica *replica, struct cell_call *call,
 		      const struct request *request)
 {
 	bool is_known = replica->is_following ? *replica->leader : replica->located_ms != 0;
-	int r = is_known ? 0 : replica_locate(replica, call, NULL);
+	int r = is_known ? 0 : replica_locate(replica, call);
 
 	if (r < 0)
 		return r;

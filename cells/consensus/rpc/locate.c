@@ -70,6 +70,7 @@ static int locate_here(struct consensus *consensus, struct cell_call *call, cons
 	if (err)
 		return err;
 	location->log = log->number;
+	location->was_lost = log->listing.drop != 0;
 	location->is_here = log->is_held && !members_is_fellow(call);
 	location->leader = cell_arena_strdup(cell_arena(call), group_leader_node(log->group));
 	return catalog_list_nodes(&consensus->catalog, log, call, &location->nodes,
