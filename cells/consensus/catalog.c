@@ -173,8 +173,10 @@ static void set_placement(struct named_log *log, uint64_t index,
 	for (size_t i = 0; i < placement->n_wanted; i++)
 		if (!catalog_holds(log, placement->wanted[i]))
 			log->newcomer = placement->wanted[i];
-	if (!placement->is_moving)
+	if (!placement->is_moving) {
 		log->newcomer = 0;
+		log->settled = *placement;
+	}
 	log->placement = *placement;
 	log->placed_at = index;
 	log->must_place = true;

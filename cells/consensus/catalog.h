@@ -23,6 +23,8 @@ struct named_log {
 	bool is_dropped;
 
 	struct consensus_placement placement;
+	/* The last one that was not moving. Its holders vote until the move ends. */
+	struct consensus_placement settled;
 	uint64_t placed_at; /* the catalog's entry that has set it */
 	uint64_t newcomer;  /* a member that it is moving to, or 0 */
 	bool is_held;       /* by this member */

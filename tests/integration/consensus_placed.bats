@@ -95,6 +95,28 @@ is_written() { mesh_on "$1" timeout 1 cell call journal add '{"count": 1, "log":
 	[ "$(state_of 2 .count 0)" = 5 ]
 }
 
+@test "a holder that has not caught up does not count for a log's majority" {
+	mesh_start 4
+	consensus_start 3
+	journal_run 1 2 3
+	until_so 20 create 1 '"count": 1, "copies": 3'
+	until_so 20 add 1 5 0
+	consensus_start 4
+	mesh_kill 1
+	until_so 30 consensus_on 3 remove "${name[1]}"
+	until_so 30 placed_say 3 ".[0] | .is_moving and (.nodes | index(\"${name[4]}\"))"
+	mesh_kill 2
+	is_needed() { [[ $(consensus_on 3 remove "${name[2]}" 2>&1) == *"log '0' would have no majority"* ]]; }
+	until_so 30 is_needed
+
+	mesh_again 2
+	until_so 20 mesh_on 2 cell -q run "${home[2]}/journal.cell"
+	journal_run 4
+	until_so 60 consensus_on 3 remove "${name[2]}"
+	mesh_kill 2
+	[ "$(until_so 30 state_of 4 .count 0)" -ge 5 ]
+}
+
 @test "the lead leaves an owner that hangs, ends or gives it away, and a minority refuses" {
 	mesh_start 4
 	consensus_start 4

@@ -123,21 +123,32 @@ static const struct named_log *held_by(const struct catalog *catalog, uint64_t m
 	return held;
 }
 
+static bool needs(const struct consensus *consensus,
+		  const struct consensus_placement *placement, uint64_t member)
+{
+	size_t n_staying = 0;
+	bool is_holder = false;
+
+	for (size_t i = 0; i < placement->n_holders; i++) {
+		uint64_t holder = placement->holders[i];
+
+		is_holder |= holder == member;
+		n_staying += holder != member &&
+			     group_find_member(consensus->store.group, holder) &&
+			     groups_hear(consensus->groups, holder);
+	}
+	return is_holder && n_staying <= placement->n_holders / 2;
+}
+
+/* In a move, new holders may have no vote yet, and a removed member may still have one. */
 static int check_majorities(const struct consensus *consensus, struct cell_call *call,
 			    uint64_t member, const char *node)
 {
 	const struct named_log *log;
 
 	list_walk(log, &consensus->catalog.logs, struct named_log, node) {
-		const struct consensus_placement *placement = &log->placement;
-		size_t n_staying = 0;
-
-		if (!catalog_is_placed(placement) || !catalog_holds(log, member))
-			continue;
-		for (size_t i = 0; i < placement->n_holders; i++)
-			n_staying += placement->holders[i] != member &&
-				     groups_hear(consensus->groups, placement->holders[i]);
-		if (n_staying <= placement->n_holders / 2)
+		if (needs(consensus, &log->placement, member) ||
+		    (log->placement.is_moving && needs(consensus, &log->settled, member)))
 			return cell_refuse(
 				call, CELL_FAILED_PRECONDITION,
 				"the log '%.40s' would have no majority without %s: start its "
