@@ -5,7 +5,10 @@
 
 load "$CELL_TOP/tests/lib/replicas"
 
-teardown() { replicas_stop; }
+teardown() {
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || consensus_on 3 logs || true
+	replicas_stop
+}
 
 # shards_say I FILTER: jq finds it true of the shards' logs
 shards_say() {

@@ -13,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define BATCH 2000
+#define BATCH 8000
 
 struct [[db::table(replicate = "sharded", key = id)]] account
 {
