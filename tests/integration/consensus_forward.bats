@@ -58,6 +58,14 @@ watch_begin() {
 	until_so 20 test -s seen
 	mesh_on 1 node_kill consensus
 	[ "$(kv 2 get a)" = old ]
+	# Its only voter is silent for longer than one question waits.
+	voter=$(mesh_on 1 node_pids consensus)
+	kill -STOP "$voter"
+	kv 2 get a >got 3>&- &
+	sleep 1.5
+	kill -CONT "$voter"
+	wait $!
+	[ "$(<got)" = old ]
 
 	mesh_on 1 cell -q disable consensus
 	(cd "${home[1]}/state/consensus" && rm -r deployed member log store)

@@ -14,6 +14,9 @@
 
 /* Between the starts of two searches. */
 #define SEARCH_MS 50
+/* A voter may just be starting again: silent nodes get so many rounds before it is given up.
+ */
+#define LEAVE_ROUNDS 5
 
 struct search {
 	struct members *members;
@@ -76,6 +79,12 @@ static void hear(void *userdata, const char *, const struct consensus_standing *
 		follow(search->members, hint_of(standing));
 }
 
+static bool finds_only_foreign(const struct search *search)
+{
+	return search->members->hint.heard < search->number && !search->has_own_voter &&
+	       *search->foreign.node;
+}
+
 static void search_task(struct cell_call *call, void *userdata)
 {
 	struct members *members = userdata;
@@ -90,7 +99,10 @@ static void search_task(struct cell_call *call, void *userdata)
 		round_ask(&round, nodes, cell_within_ms(call, SEARCH_MS), config->call);
 	if (hint->heard < search.number && nodes_of_mesh(call, config->node, &nodes) == 0)
 		round_ask(&round, nodes, call, config->call);
-	if (hint->heard < search.number && !search.has_own_voter && *search.foreign.node) {
+	for (int i = 1; i < LEAVE_ROUNDS && finds_only_foreign(&search); i++)
+		if (nodes_of_mesh(call, config->node, &nodes) == 0)
+			round_ask(&round, nodes, call, config->call);
+	if (finds_only_foreign(&search)) {
 		cell_log(CELL_LOG_WARN, "member", "other_cluster", "leader=%s",
 			 search.foreign.node);
 		hint->heard = search.number;
