@@ -72,13 +72,14 @@ static int client_hear(struct sink *, const void *item)
 TEST(a_client_hears_each_change_once_wherever_the_copy_is_lost)
 {
 	struct cell_call *call = cell_open("test");
+	static struct replica raft = { .name = REPLICA_RAFT };
 	struct sink client = { client_hear };
 	const struct request request = { OP_WATCH, .in = &(struct table_watch_request){ 0 },
 					 .sink = &client };
 
 	for (unsigned items = 0; items < 6; items++) {
 		story = (typeof(story)){ .items_left = items, .per_item = 2 };
-		ck_assert_int_eq(watch_resumed(NULL, call, &request, copy_serve), 0);
+		ck_assert_int_eq(watch_resumed(&raft, call, &request, copy_serve), 0);
 		ck_assert_uint_eq(story.n_copies, 2);
 		ck_assert_str_eq(story.heard, "10 11a 12a 12b 12c 12d 12e 14a 14b ");
 	}
