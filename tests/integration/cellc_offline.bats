@@ -176,6 +176,10 @@ ended() { while kill -0 "$1" 2>/dev/null; do sleep 0.01; done; }
 	cellc $flags --frozen -c shop.c
 	grep -qx 'kept shop.c struct:order field remark = 2' .cell/cell.schema.lock
 	diff before/db.schema.lock .cell/db.schema.lock
+	# So does a new argument.
+	echo 'struct [[db::table(replicate = "raft")]] seat { [[db::key]] uint64_t id; };' >>shop.c
+	cellc $flags -c shop.c
+	cellc $flags --frozen -c shop.c
 }
 
 @test "--offline and --frozen: no cell is asked, in a place without a network" {

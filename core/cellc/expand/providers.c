@@ -143,9 +143,39 @@ static const struct macro_macro_description *macro_find(
 	return NULL;
 }
 
+static bool has_argument(const struct macro_macro_description *macro, const char *name)
+{
+	for (size_t i = 0; i < macro->n_arguments; i++)
+		if (strcmp(macro->arguments[i].name, name) == 0)
+			return true;
+	return false;
+}
+
+/* NOW without the arguments that THEN lacks, and that change nothing unless they are named.
+ */
+static struct macro_macro_description without_new_options(
+	const struct macro_macro_description *now, const struct macro_macro_description *then,
+	struct cell_arena *arena)
+{
+	struct macro_argument *kept =
+		must_new(arena, struct macro_argument, now->n_arguments);
+	struct macro_macro_description rest = *now;
+
+	rest.arguments = kept;
+	rest.n_arguments = 0;
+	for (size_t i = 0; i < now->n_arguments; i++) {
+		const struct macro_argument *it = &now->arguments[i];
+
+		if (it->positional || it->required || *it->fallback ||
+		    has_argument(then, it->name))
+			kept[rest.n_arguments++] = *it;
+	}
+	return rest;
+}
+
 /*
- * Whether PROVIDER still has every signature of its lock, perhaps for more places. Its
- * answers are asked for again and compared, as those of any other build.
+ * Whether PROVIDER still has every signature of its lock, perhaps for more places or with
+ * more options. Its answers are asked for again and compared, as those of any other build.
  */
 static bool has_grown(const struct provider *provider, struct cell_arena *arena)
 {
@@ -155,25 +185,33 @@ static bool has_grown(const struct provider *provider, struct cell_arena *arena)
 	    strcmp(lock->catalog, provider->digest) == 0)
 		return false;
 	for (size_t i = 0; i < lock->n_macros; i++) {
-		struct macro_macro_description then = lock->macros[i];
+		struct macro_macro_description then = lock->macros[i], rest;
 		const struct macro_macro_description *now =
 			macro_find(provider->macros, provider->n_macros, then.name);
 
 		if (!now)
 			return false;
 		then.places |= now->places;
-		if (strcmp(lock_macro_text(&then, arena), lock_macro_text(now, arena)) != 0)
+		rest = without_new_options(now, &then, arena);
+		if (strcmp(lock_macro_text(&then, arena), lock_macro_text(&rest, arena)) != 0)
 			return false;
 	}
 	return true;
 }
 
-void provider_use_macro(struct provider *provider, const char *name, enum macro_place place)
+void provider_use_macro(struct provider *provider, const struct macro_attribute *attribute,
+			enum macro_place place)
 {
 	const struct macro_macro_description *locked =
-		macro_find(provider->lock.macros, provider->lock.n_macros, name);
+		macro_find(provider->lock.macros, provider->lock.n_macros, attribute->name);
 
 	provider->outgrows_lock |= !locked || !(locked->places >> place & 1);
+	for (size_t i = 0; locked && i < attribute->n_values; i++) {
+		const struct macro_value *value = &attribute->values[i];
+
+		provider->outgrows_lock |=
+			!value->parent && *value->name && !has_argument(locked, value->name);
+	}
 }
 
 static bool is_in(const struct scan *scan, const char *ns)

@@ -34,9 +34,9 @@ struct provider {
 	const struct macro_macro_description *macros;
 	size_t n_macros;
 	/*
-	 * The provider has only gained macros or places since the lock was made. DIGEST stays
-	 * the lock's, and so do the keys. The lock gets the new signatures when they are
-	 * used.
+	 * The provider has only gained macros, places or options since the lock was made.
+	 * DIGEST stays the lock's, and so do the keys. The lock gets the new signatures when
+	 * they are used.
 	 */
 	bool has_grown, outgrows_lock;
 	/*
@@ -86,8 +86,9 @@ int providers_load_locks(struct providers *ret, const struct project *project,
 
 struct provider *providers_find(const struct providers *provider, const char *ns);
 
-/* Note that the unit has the macro NAME of PROVIDER at PLACE. */
-void provider_use_macro(struct provider *provider, const char *name, enum macro_place place);
+/* Note that the unit has ATTRIBUTE of PROVIDER at PLACE. */
+void provider_use_macro(struct provider *provider, const struct macro_attribute *attribute,
+			enum macro_place place);
 
 /* For check_attribute(). */
 struct signatures providers_signatures(const struct providers *providers,

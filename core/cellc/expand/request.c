@@ -173,7 +173,7 @@ static void check_one(struct preparing *p, const struct macro_attribute *attribu
 		return;
 	}
 	use_namespace(p, provider, a);
-	provider_use_macro(provider, a->name, place);
+	provider_use_macro(provider, attribute, place);
 	values = must_new(p->arena, struct macro_value, attribute->n_values);
 	if (attribute->n_values)
 		memcpy(values, attribute->values, attribute->n_values * sizeof *values);
