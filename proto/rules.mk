@@ -49,6 +49,7 @@ deploy_OPTIONS := cell=nucleus
 kv_OPTIONS := cell=consensus
 logs_OPTIONS := cell=consensus
 mesh_OPTIONS := cell=gateway
+move_OPTIONS := cell=celldb
 replica_OPTIONS := cell=celldb
 spread_OPTIONS := cell=celldb
 upkeep_OPTIONS := cell=celldb

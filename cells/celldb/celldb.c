@@ -2,11 +2,13 @@
 
 #include "directory.h"
 #include "gossip/gossip.h"
+#include "move/mover.h"
 #include "peers.h"
 #include "raft/replica.h"
 #include "rpc/serve.h"
 #include "shard/shards.h"
 #include "split/fence.h"
+#include "storage/mark.h"
 #include "upkeep/upkeep.h"
 
 #include <cell/cell.h>
@@ -26,6 +28,10 @@
 int celldb_serve(struct celldb *celldb, enum table_mode mode, struct cell_call *call,
 		 const struct request *request)
 {
+	int r = mark_is_mover(&request->peer) ? 0 : mover_admit(celldb->mover, call, mode);
+
+	if (r < 0)
+		return r;
 	switch (mode) {
 	case TABLE_LOCAL: return database_serve(celldb->local, call, request);
 	case TABLE_RAFT: return replica_serve(celldb->raft, call, request);
@@ -102,7 +108,9 @@ static int parts_open(struct celldb *celldb, struct cell_call *call)
 	celldb->replicas = replicas_new(context);
 	celldb->shards = shards_new(context, celldb->replicas);
 	celldb->fences = fences_new(celldb->local);
-	if (!celldb->directory || !celldb->replicas || !celldb->shards || !celldb->fences)
+	celldb->mover = mover_new(celldb);
+	if (!celldb->mover || !celldb->directory || !celldb->replicas || !celldb->shards ||
+	    !celldb->fences)
 		return no_memory(cell_error_slot(call), "the database");
 	replicas_on_use(celldb->replicas, fences_bring, celldb->fences);
 	return replicas_get(celldb->replicas, call, REPLICA_RAFT, &celldb->raft);
@@ -154,6 +162,7 @@ void celldb_start(struct celldb *celldb)
 	cell_before_drain(call, before_drain, celldb);
 	celldb->context.on_news = on_news;
 	replicas_start(celldb->replicas);
+	mover_start(celldb->mover);
 	shards_start(celldb->shards);
 }
 
@@ -164,6 +173,7 @@ void celldb_stop(struct celldb *celldb)
 	if (ev_is_active(&celldb->doubt_timer))
 		ev_timer_stop(cell_loop_ev(celldb->context.call), &celldb->doubt_timer);
 	shards_stop(celldb->shards);
+	mover_stop(celldb->mover);
 	if (celldb->replicas)
 		replicas_stop(celldb->replicas);
 }
@@ -173,6 +183,7 @@ void celldb_close(struct celldb *celldb)
 	if (!celldb)
 		return;
 	celldb->context.call = celldb->context.health.call = NULL;
+	mover_free(celldb->mover);
 	replicas_free(celldb->replicas);
 	gossip_close(celldb->gossip);
 	database_unref(celldb->local);

@@ -11,6 +11,7 @@ struct celldb_admin_handlers;
 struct directory;
 struct fences;
 struct gossip;
+struct mover;
 struct replica;
 struct replicas;
 struct shards;
@@ -39,6 +40,7 @@ struct celldb {
 	struct directory *directory;
 	struct fences *fences;
 	struct survey survey;
+	struct mover *mover;
 	ev_timer doubt_timer;
 	uint64_t started_us; /* by the monotonic clock */
 };

@@ -89,6 +89,28 @@ static const struct opts_option copy_options[] = {
 	  .help = "replace or delete the rows there that differ" },
 	{ 0 },
 };
+static const struct opts_option replicate_options[] = {
+	{ 0, "to", OPTS_TEXT, offsetof(struct options, to),
+	  .value = "local|raft|gossip|sharded",
+	  .help = "the new mode (the one that a program has asked for)" },
+	{ 0, "from", OPTS_TEXT, offsetof(struct options, from), .value = "SOURCE",
+	  .help = "the node that has the rows (this one), or a folder: aside/NAME" },
+	{ 0, "key", OPTS_TEXT, offsetof(struct options, shard_key), .value = "COLUMN",
+	  .help = "the shard key" },
+	{ 0, "regions", OPTS_TEXT, offsetof(struct options, regions), .value = "NAME[,NAME]",
+	  .help = "the regions of the shards' copies" },
+	{ 0, "merge", OPTS_LIST, offsetof(struct options, merges), .value = "COLUMN=HOW",
+	  .help = "gossip merges it by sum or max; may be repeated" },
+	{ 0, "show", OPTS_FLAG, offsetof(struct options, shows),
+	  .help = "print the rows that are set aside" },
+	{ 0, "add", OPTS_FLAG, offsetof(struct options, adds),
+	  .help = "add the rows whose keys the table lacks" },
+	{ 0, "drop", OPTS_FLAG, offsetof(struct options, drops),
+	  .help = "drop the rows that are set aside" },
+	{ 'f', "force", OPTS_FLAG, offsetof(struct options, force),
+	  .help = "end the moves of nodes that are gone" },
+	{ 0 },
+};
 static const struct opts_option watch_options[] = {
 	{ 0, "after", OPTS_NUMBER, offsetof(struct options, after), .value = "VERSION",
 	  .help = "start after this version (default: now)" },
@@ -149,6 +171,11 @@ static const struct opts_argument shards_argument[] = {
 	{ "N", .help = "so many; only before the first sharded table", .is_optional = true },
 	{ 0 },
 };
+static const struct opts_argument replicate_argument[] = {
+	{ "TABLE", .help = "NAME or STORE/NAME; without it, list the rows that are set aside",
+	  .words = OPTS_OWN, .is_optional = true },
+	{ 0 },
+};
 static const struct opts_argument backup_argument[] = {
 	{ "FILE", .help = "where the copy goes; - is stdout", .words = OPTS_FILE },
 	{ 0 },
@@ -193,6 +220,9 @@ static const struct verb verbs[] = {
 	{ { "drop", "delete a table and its rows", .options = drop_options,
 	    .arguments = table_argument },
 	  db_drop },
+	{ { "replicate", "change the mode of a table, with its rows",
+	    .options = replicate_options, .arguments = replicate_argument },
+	  db_replicate },
 	{ { "copy", "copy rows between celldb and PostgreSQL", .options = copy_options,
 	    .arguments = copy_arguments },
 	  db_copy },

@@ -30,6 +30,9 @@ struct options {
 	uint64_t after; /* UINT64_MAX: it was not given */
 	uint64_t stale_ns;
 	bool force;
+	const char *shard_key, *regions;
+	struct opts_list merges;
+	bool shows, adds, drops;
 	const char *into;
 	const char *keys;
 	struct opts_list only;
@@ -66,6 +69,8 @@ int db_table_open(struct db_table *ret, struct command *command, const char *sto
 /* The same in the cell postgres. STORE must be given. */
 int db_table_open_postgres(struct db_table *ret, struct command *command, const char *store,
 			   const char *name);
+/* Give TABLE the schema of TOLD. */
+int db_schema_make(struct db_table *table, const struct table_table *told);
 void db_table_done(struct db_table *table);
 
 /* Fail, as the table has no column NAME. */
@@ -198,9 +203,10 @@ int db_watch(struct command *command, const struct options *options);
 /* Check all rows of stdin, and then write them. */
 int db_import(const struct db_table *table, const struct options *options);
 
-/* ---- cmd_copy.c ---- */
+/* ---- cmd_copy.c, cmd_replicate.c ---- */
 
 int db_copy(struct command *command, const struct options *options);
+int db_replicate(struct command *command, const struct options *options);
 
 /* ---- cmd_shell.c -------------------------------------------------------------------------
  */

@@ -15,7 +15,7 @@
 /* ---- finding ------------------------------------------------------------------------------ */
 
 /* The declaration once more as bytes, since that is what a schema is made of. */
-static int schema_make(struct db_table *table, const struct table_table *told)
+int db_schema_make(struct db_table *table, const struct table_table *told)
 {
 	struct cell_bytes body =
 		message_encode(cell_arena(table->call), &table_table_type, told);
@@ -49,7 +49,7 @@ static int table_open(struct db_table *ret, struct command *command, const char 
 		return command_fail(command, CELL_INTERNAL, "celldb described nothing");
 	table.info = found.info;
 	table.ref = (struct table_table_ref){ .store = found.info->store, .name = found.info->name };
-	r = schema_make(&table, found.table);
+	r = db_schema_make(&table, found.table);
 	if (r == 0)
 		*ret = table;
 	return r;
@@ -80,7 +80,7 @@ int db_table_open_postgres(struct db_table *ret, struct command *command, const 
 		return r;
 	*info = (struct celldb_table_info){ .store = store, .name = name, .rows = counted.n };
 	table.info = info;
-	r = schema_make(&table, &told);
+	r = db_schema_make(&table, &told);
 	if (r == 0)
 		*ret = table;
 	return r;

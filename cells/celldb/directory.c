@@ -1,5 +1,6 @@
 #include "directory.h"
 
+#include "move/mover.h"
 #include "split/plan.h"
 #include "storage/reader.h"
 
@@ -106,7 +107,7 @@ int directory_find_aged(struct celldb *celldb, struct cell_call *call,
 	if (ref->version &&
 	    (pair[0].version == ref->version || pair[1].version == ref->version)) {
 		*ret_mode = pair[pair[0].version != ref->version].mode;
-		return 0;
+		return mover_admit(celldb->mover, call, *ret_mode);
 	}
 	r = reader_view(celldb->local->reader, &view, cell_error_slot(call));
 	if (r < 0 || !catalog_by_ref(view->catalog, ref))

@@ -8,6 +8,8 @@
 #include "celldb.h"
 #include "gossip/gossip.h"
 #include "macros.h"
+#include "move.cell.h"
+#include "move/mover.h"
 #include "raft/replica.h"
 #include "replica.cell.h"
 #include "split.cell.h"
@@ -48,6 +50,8 @@ int main(void)
 		err = cell_serve(call, &spread_service, &gossip_handlers, db->gossip);
 	if (!err)
 		err = cell_serve(call, &upkeep_service, &celldb_upkeep_handlers, db);
+	if (!err)
+		err = cell_serve(call, &move_mover_service, &mover_handlers, db->mover);
 	if (!err)
 		err = macros_provide(db, call);
 	if (!err) {

@@ -4,6 +4,7 @@
 
 #include <celldb.cell.h>
 #include <logs.cell.h>
+#include <move.cell.h>
 #include <replica.cell.h>
 #include <shard.cell.h>
 #include <split.cell.h>
@@ -49,6 +50,9 @@ const struct operation operations[OP_END] = {
 		      .serve = serve_past },
 	[OP_ALTER] = { "alter", &macro_provision_request_type, &replica_altered_type,
 		       serve_alter, .is_write = true },
+	[OP_MARKS] = { "marks", &move_marks_type, &move_marks_type, .serve = serve_marks },
+	[OP_MARKING] = { "marking", &move_marking_type, &move_marks_type, serve_marking,
+			 .is_write = true },
 	[OP_HEAD] = { "head", &replica_head_type, &replica_head_type,
 		      .serve = serve_position },
 	[OP_SHARD_DECLARATION] = { "shard-declaration", &table_table_ref_type,

@@ -46,6 +46,9 @@ enum op {
 	OP_ROTATE, /* nothing to celldb.Rotated */
 	OP_HOLD,   /* upkeep.Hold to upkeep.Held */
 	OP_DUMP,   /* upkeep.DumpRequest to a stream of celldb.Chunk */
+	/* Of move/: */
+	OP_MARKS,   /* move.Marks to the same */
+	OP_MARKING, /* move.Marking to move.Marks */
 	OP_END
 };
 

@@ -9,3 +9,4 @@ celldb_IMPURE += database rpc/backup raft/copy raft/follow raft/forward raft/kee
 celldb_IMPURE += raft/replica raft/route raft/snapshot raft/spool
 celldb_IMPURE += shard/migrate shard/shards split/fence
 celldb_IMPURE += rpc/turns
+celldb_IMPURE += move/depot move/mover move/rows move/transfer

@@ -1,5 +1,6 @@
 #include "alter.h"
 
+#include "../storage/mark.h"
 #include "alter_rename.h"
 #include "alter_rows.h"
 #include "shared_key.h"
@@ -456,6 +457,23 @@ static int before_prepare(struct alter *alter, struct cell_error *err)
 				       &alter->lineage, err);
 }
 
+/* Neither of its names may belong to a table that moves, or has moved. */
+static int marks_check(struct alter *alter, const struct catalog_peer *peer,
+		       struct cell_error *err)
+{
+	const char *names[] = { alter->after.name, former_name(alter->after.schema->told) };
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < 2 && *names[i]; i++) {
+		const struct move_mark *mark;
+
+		r = mark_get(&alter->engine->txn, alter->after.store, names[i], alter->arena,
+			     &mark, err);
+		r = r ? r : mark_check(mark, peer, err);
+	}
+	return r;
+}
+
 static int alter_with(struct alter *alter, struct cell_error *err)
 {
 	const uint8_t *digest = alter->after.schema->digest;
@@ -509,7 +527,7 @@ int alter_table(struct engine *engine, const struct catalog_peer *peer, const ui
 					       alter.after.store, alter.after.name);
 		if (catalog_may_use(peer, alter.after.store, alter.after.is_shared) ||
 		    alter.is_compiling)
-			r = alter_with(&alter, err);
+			r = marks_check(&alter, peer, err) ?: alter_with(&alter, err);
 		else
 			r = cell_fail(err, CELL_PERMISSION_DENIED,
 				      "'%s' may not declare tables of store '%s'", peer->cell,

@@ -1,5 +1,6 @@
 #include "commit.h"
 
+#include "../storage/mark.h"
 #include "conflict.h"
 #include "reference.h"
 #include "unique.h"
@@ -276,7 +277,8 @@ int commit_check(struct commit *commit, const struct table_commit_request *in,
 		r = range_check(commit, &in->ranges[i], err);
 	for (size_t i = 0; r == 0 && i < in->n_writes; i++)
 		r = write_one(commit, i, moment, err);
-	if (r == 0)
+	/* A move brings rows in any order. Their references held in the source. */
+	if (r == 0 && !mark_is_mover(peer))
 		r = reference_check(&commit->draft, moment, err);
 	if (r == 0)
 		r = unique_check(&commit->draft, err);

@@ -116,7 +116,8 @@ static int ledger_find(struct gossip *gossip, struct cell_call *call,
 	if (!gossip->db)
 		return 0;
 	r = reader_view(gossip->db->reader, &view, cell_error_slot(call));
-	if (r == 0 && (table = exchange_table(view, wish)))
+	/* Half of a table that is moving in must not spread. */
+	if (r == 0 && (table = exchange_table(view, wish)) && !table->mark)
 		*ret = gossip_ledger(gossip, call, view, table);
 	return r;
 }

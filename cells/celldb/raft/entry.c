@@ -64,14 +64,13 @@ int changes_apply(struct cell_store_txn *txn, struct cell_bytes changes, bool *a
 {
 	struct cell_reader reader = cell_reader(changes.at, changes.len);
 	struct entry_change change;
-	uint32_t table;
 	int r = 0;
 
 	while (r >= 0 && !cell_reader_is_done(&reader)) {
 		r = change_read(&reader, &change, err);
 		if (r < 0)
 			return r;
-		*alters |= layout_read_table(change.key, &table);
+		*alters |= layout_is_of_catalog(change.key);
 		r = change.value.at ? cell_store_put(txn, change.key, change.value, err)
 				    : cell_store_delete(txn, change.key, err);
 	}

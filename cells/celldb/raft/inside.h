@@ -91,6 +91,7 @@ struct replica {
 
 	struct task_lock opening;
 	struct database *alone;
+	bool has_left_alone; /* its folder under alone/ is gone */
 
 	/* Where the log is: from Follow, or else from Locate. */
 	uint64_t log; /* 0 = not known */

@@ -209,6 +209,14 @@ void replicas_hand_over(struct replicas *all, struct cell_call *call)
 					     &done);
 }
 
+void replicas_leave_alone(struct replicas *all)
+{
+	struct replica *replica;
+
+	list_walk(replica, &all->all, struct replica, link)
+		database_retire(cell_steal(&replica->alone));
+}
+
 void replicas_stop(struct replicas *all)
 {
 	struct replica *replica;

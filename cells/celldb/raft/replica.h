@@ -25,6 +25,8 @@ struct replicas *replicas_new(struct context *context);
 void replicas_start(struct replicas *all);
 /* Before the process drains: give the leads to other nodes. */
 void replicas_hand_over(struct replicas *all, struct cell_call *call);
+/* The node has a cluster now: let go of the databases in alone/. */
+void replicas_leave_alone(struct replicas *all);
 /* After the loop has ended, and before the root call is closed. */
 void replicas_stop(struct replicas *all);
 /* After it is closed. NULL is fine. */

@@ -208,11 +208,16 @@ static int cluster_serve(struct replica *replica, struct cell_call *call,
 
 /* ---- a node without a mesh ---- */
 
+static const char *alone_dir(const struct replica *replica, struct cell_call *call)
+{
+	return cell_arena_printf(cell_arena(call), "%s/alone/%s", replica->context->dir,
+				 replica->name);
+}
+
 static int alone_open(struct replica *replica, struct cell_call *call)
 {
 	struct database_options options = {
-		.dir = cell_arena_printf(cell_arena(call), "%s/alone/%s",
-					 replica->context->dir, replica->name),
+		.dir = alone_dir(replica, call),
 		.journal_bytes = replica_log_name(replica).copies ? SHARD_JOURNAL_BYTES : 0,
 	};
 
@@ -247,6 +252,22 @@ static int alone_serve(struct replica *replica, struct cell_call *call,
 	return database_serve(db, call, request);
 }
 
+/*
+ * A transaction may be prepared in the lone database. The cluster would acknowledge its
+ * decision without knowing it, and txn would forget that decision.
+ */
+static int alone_check(struct replica *replica, struct cell_call *call)
+{
+	const char *dir;
+
+	if (!replica->has_left_alone && (dir = alone_dir(replica, call)))
+		replica->has_left_alone = !path_exists(dir);
+	if (replica->has_left_alone)
+		return 0;
+	return cell_refuse(call, CELL_UNAVAILABLE,
+			   "the rows of '%s' are moving into the cluster", replica->name);
+}
+
 int replica_serve(struct replica *replica, struct cell_call *call,
 		  const struct request *request)
 {
@@ -261,6 +282,9 @@ int replica_serve(struct replica *replica, struct cell_call *call,
 		return r;
 	if (replica->alone)
 		database_retire(cell_steal(&replica->alone));
+	if ((request->op == OP_PART || request->op == OP_SETTLE) &&
+	    (r = alone_check(replica, call)) < 0)
+		return r;
 	if (request->op == OP_WATCH)
 		return watch_resumed(replica, call, request, cluster_serve);
 	r = cluster_serve(replica, call, request);

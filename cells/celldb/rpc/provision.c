@@ -161,6 +161,7 @@ int celldb_provision(struct cell_macro_work *work, const struct macro_declared *
 	if (provision_sort(together, p.n, cell_arena(p.call), &p.items) < 0)
 		return -ENOMEM;
 	p.is_compiling = strcmp(request_peer(p.call).cell, ALTER_COORDINATOR) == 0;
+	p.only_check = only_check;
 	r = provision_all(&p, only_check);
 	told = states_tell(&p);
 	return r < 0 ? r : told;

@@ -1,6 +1,7 @@
 #include "provision_mode.h"
 
 #include "../directory.h"
+#include "../move/mover.h"
 #include "../peers.h"
 
 #include <cell/cell.h>
@@ -85,12 +86,23 @@ static void put_options(struct strbuf *out, const struct table_table *table,
 		strbuf_put(out, "%s%s", i ? "," : " --regions ", regions[i]);
 }
 
+static bool may_declare(const struct provisioning *p, const struct table_table *told)
+{
+	const struct catalog_peer peer = request_peer(p->call);
+
+	return told && (p->is_compiling || catalog_may_use(&peer, told->store, told->shared));
+}
+
 /* A program that starts shows no notes, so the command is part of the text. */
 static int refuse_mode(struct provisioning *p, const struct provision_item *item,
 		       const struct table_table *table)
 {
 	struct strbuf options = { .arena = cell_arena(p->call) };
 
+	/* Tables that refer to TABLE will move with it. */
+	for (size_t i = 0; i < p->n; i++)
+		if (may_declare(p, p->items[i].told))
+			mover_note(p->celldb->mover, p->items[i].told);
 	put_options(&options, table, item->told, cell_arena(p->call));
 	if (!has_log(table_mode_of(table)))
 		strbuf_put(&options, " --from %s", peers_self(p->celldb->context.peers));
@@ -128,10 +140,16 @@ static int mode_differs(struct provisioning *p, const struct provision_item *ite
 {
 	int r = is_replaceable(p, table);
 
-	if (r <= 0)
-		return r < 0 ? cannot_look(p, item, r) : refuse_mode(p, item, table);
-	p->replaced[p->n_replaced++] = (struct replaced){ item, table };
-	return 0;
+	if (r > 0) {
+		p->replaced[p->n_replaced++] = (struct replaced){ item, table };
+		return 0;
+	}
+	if (r == 0)
+		r = has_log(table_mode_of(table))
+			    ? MOVER_REFUSE
+			    : mover_reconcile(p->celldb->mover, p->call, item->told,
+					      p->is_compiling || p->only_check);
+	return r < 0 ? cannot_look(p, item, r) : r ? refuse_mode(p, item, table) : 0;
 }
 
 /* 1 if NAME is a table of ITEM's mode. */
@@ -205,11 +223,10 @@ static int reference_check(struct provisioning *p, const struct provision_item *
 static int item_check(struct provisioning *p, const struct provision_item *item)
 {
 	const struct table_table *told = item->told;
-	const struct catalog_peer peer = request_peer(p->call);
 	int r = 0;
 
 	/* Its database refuses it, and it must learn nothing here. */
-	if (!told || (!p->is_compiling && !catalog_may_use(&peer, told->store, told->shared)))
+	if (!may_declare(p, told))
 		return 0;
 	for (size_t i = 0; r == 0 && i < told->n_references; i++)
 		r = reference_check(p, item, &told->references[i]);

@@ -12,6 +12,7 @@ struct provisioning {
 	const struct provision_item *items;
 	size_t n;
 	bool is_compiling;
+	bool only_check;
 	bool is_cut_off; /* the cluster did not answer a question that could be left open */
 	/* Empty tables that have a declared name in another mode. */
 	struct replaced {

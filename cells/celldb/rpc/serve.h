@@ -43,6 +43,7 @@ static inline bool serve_has_key(const struct database *db, const struct view *v
 /* shard/serve.c */
 serve_fn serve_shard_declaration, serve_shard_state, serve_shard_plan, serve_shard_step,
 	serve_shard_cuts, serve_shard_numbers, serve_shard_taken, serve_shard_place;
+serve_fn serve_marks, serve_marking; /* ../move/marks.c */
 
 /* read.c */
 /* What the store is, in VIEW. */

@@ -19,6 +19,7 @@
 
 struct catalog;
 struct catalog_table;
+struct move_mark;
 
 /* Something rows can be found by. */
 struct catalog_index {
@@ -44,6 +45,7 @@ struct catalog_table {
 	bool has_uuid;               /* columns have random defaults */
 	uint64_t log_from;
 	const char *store, *name;
+	const struct move_mark *mark; /* it is moving; or NULL */
 	const struct schema *schema; /* as it is now */
 	const struct schema *stored; /* as rows are stored: the same, but encrypted columns are bytes */
 	size_t n_indexes;            /* [0] the key, then those of the schema, then those of references */

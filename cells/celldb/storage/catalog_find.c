@@ -1,6 +1,8 @@
 /* What clients name: tables, in the version that they were built with. */
 #include "catalog_inside.h"
 
+#include "mark.h"
+
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/former.h>
@@ -147,6 +149,8 @@ int catalog_find(struct catalog *catalog, struct cell_store_txn *txn,
 	if (version->status)
 		r = cell_fail(err, version->status, "table '%s': %s", version->table->name,
 			      version->why);
+	else if (version->table->mark)
+		r = mark_check(version->table->mark, peer, err);
 	if (r == 0)
 		*ret = version;
 	return r;

@@ -1,6 +1,7 @@
 /* One table of the catalog, read from the store. */
 #include "catalog_inside.h"
 
+#include "mark.h"
 #include "record.h"
 #include "entries.h"
 
@@ -233,6 +234,9 @@ static int entry_fill(struct catalog_entry *entry, struct cell_store_txn *txn,
 	if (!table->references)
 		return no_memory(err, "the catalog");
 	r = table_indexes(table, record, &entry->schema->arena, err);
+	if (r == 0)
+		r = mark_get(txn, table->store, table->name, &entry->schema->arena,
+			     &table->mark, err);
 	return r < 0 ? r : versions_read(entry, txn, err);
 }
 

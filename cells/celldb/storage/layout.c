@@ -24,6 +24,18 @@ static uint64_t get(const uint8_t *at, size_t size)
 	return value;
 }
 
+void layout_moves(struct layout_key *key)
+{
+	begin(key, 'H');
+}
+
+void layout_move(struct layout_key *key, const char *store, const char *name)
+{
+	layout_moves(key);
+	(void)layout_append(key, store, strlen(store) + 1);
+	(void)layout_append(key, name, strlen(name));
+}
+
 void layout_meta(struct layout_key *key)
 {
 	begin(key, 'C');
@@ -53,6 +65,14 @@ bool layout_is_of_log(struct cell_store_bytes key)
 	const char *at = key.at;
 
 	return key.len == 2 && at[0] == 'C' && memchr("XKA", at[1], 3);
+}
+
+bool layout_is_of_catalog(struct cell_store_bytes key)
+{
+	const uint8_t *at = key.at;
+
+	return key.len >= 2 &&
+	       (at[0] == 'H' || (at[0] == 'C' && (at[1] == 'T' || at[1] == 'V')));
 }
 
 void layout_tables(struct layout_key *key)

@@ -14,6 +14,7 @@
  *	S table column               the next number of a serial column
  *	L version n                  a change: the nth of that commit
  *	A version                    what a commit was answered, to answer it again
+ *	H store 0 name               a table that moves to another database: mark.h
  *	P txn                        a transaction that is prepared
  *	F hash                       the newest token of a lock: split/fence.h
  *	Z S                          a shard's State of proto/shard.proto
@@ -46,6 +47,8 @@ void layout_shared_key(struct layout_key *key);
 void layout_audit(struct layout_key *key);
 /* Whether KEY is one of these three, which mean nothing without the database's log. */
 bool layout_is_of_log(struct cell_store_bytes key);
+/* Whether the catalog is read from KEY: a table, a past declaration or a mark. */
+bool layout_is_of_catalog(struct cell_store_bytes key);
 /* Without ID: the beginning of all of them. */
 void layout_tables(struct layout_key *key);
 void layout_table(struct layout_key *key, uint32_t table);
@@ -63,6 +66,8 @@ void layout_answer(struct layout_key *key, uint64_t version);
 void layout_prepared(struct layout_key *key, const uint8_t txn[static LAYOUT_ID]);
 void layout_all_prepared(struct layout_key *key);
 void layout_fence(struct layout_key *key, const char *store, const char *lock);
+void layout_moves(struct layout_key *key);
+void layout_move(struct layout_key *key, const char *store, const char *name);
 void layout_shard(struct layout_key *key);
 void layout_holds(struct layout_key *key);
 void layout_hold(struct layout_key *key, const char *store);

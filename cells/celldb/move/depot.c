@@ -1,0 +1,348 @@
+#include "depot.h"
+
+#include "../engine/group_commit.h"
+#include "../raft/replica.h"
+#include "../rpc/serve.h"
+#include "../shard/shards.h"
+
+#include <cell/cell.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/path.h>
+#include <cell/internal/thread.h>
+#include <celldb.cell.h>
+#include <replica.cell.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* So long a database may be busy or without a leader, and the pause between two tries. */
+#define PATIENCE_MS 10000
+#define AGAIN_MS    50
+/* Of a folder's databases, which are written little. */
+#define JOURNAL_BYTES ((size_t)1 << 20)
+
+/* ---- folders ---- */
+
+const char *depot_path(const struct celldb *celldb, struct cell_call *call, const char *name)
+{
+	return cell_arena_printf(cell_arena(call), "%s/%s", celldb->context.dir, name) ?: "";
+}
+
+static const char *path_below(const struct depot *depot, const char *name)
+{
+	return cell_arena_printf(cell_arena(depot->call), "%s/%s/%s",
+				 depot->celldb->context.dir, depot->name, name)
+		       ?: "";
+}
+
+/* A lone node's database may still have a call that reads it. */
+static int part_open(struct depot *depot, const char *below, const char *keys)
+{
+	const struct database_options options = { .dir = path_below(depot, below),
+						  .keys = keys,
+						  .journal_bytes = JOURNAL_BYTES };
+	uint64_t until_ms = clock_ms(CLOCK_MONOTONIC) + PATIENCE_MS;
+	int r;
+
+	while ((r = database_open(&depot->databases[depot->n_parts], &depot->celldb->context,
+				  depot->call, &options)) == CELL_ALREADY_EXISTS) {
+		if (clock_ms(CLOCK_MONOTONIC) > until_ms)
+			return cell_refuse(depot->call, CELL_UNAVAILABLE,
+					   "%s is still in use", depot->name);
+		r = cell_sleep_ms(depot->call, AGAIN_MS);
+		if (r < 0)
+			break;
+	}
+	depot->n_parts += r == 0;
+	return r;
+}
+
+/* It is a database, or a copy with generations of its store, or has one for each shard. */
+static int folder_open(struct depot *depot)
+{
+	char name[SHARD_NAME_SIZE];
+	const char **stores, *newest = NULL;
+	size_t n;
+	int r = folder_list(path_below(depot, ""), "store.[0-9]*", cell_arena(depot->call),
+			    &stores, &n, cell_error_slot(depot->call));
+
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < n; i++)
+		if (!newest || strverscmp(stores[i], newest) > 0)
+			newest = stores[i];
+	if (newest)
+		return part_open(depot, newest, path_below(depot, "keys"));
+	if (path_exists(path_below(depot, "data.mdb")))
+		return part_open(depot, ".", NULL);
+	for (uint32_t i = 0; r == 0 && i < SHARDS_MAX; i++)
+		if (path_exists(path_below(depot, shard_name(i, name))))
+			r = part_open(depot, name, NULL);
+	return r;
+}
+
+int depot_open(struct depot *ret, struct celldb *celldb, struct cell_call *call,
+	       const char *name)
+{
+	*ret = (struct depot){ celldb, call, name, table_mode_by_name(name), 0, { 0 } };
+	if (ret->mode < 0)
+		return folder_open(ret);
+	ret->n_parts = 1;
+	return ret->mode == TABLE_SHARDED ? shards_count(celldb->shards, call, &ret->n_parts)
+					  : 0;
+}
+
+static const char *aside_name(struct cell_call *call, const char *kind)
+{
+	return cell_arena_printf(cell_arena(call), DEPOT_ASIDE "/%s.%" PRIu64, kind,
+				 clock_ms(CLOCK_REALTIME));
+}
+
+int depot_create(struct depot *ret, const struct depot *from)
+{
+	*ret = (struct depot){ from->celldb, from->call, aside_name(from->call, from->name),
+			       -1,           0,          { 0 } };
+	return ret->name ? part_open(ret, "", NULL)
+			 : no_memory(cell_error_slot(from->call), "a path");
+}
+
+void depot_close(struct depot *depot)
+{
+	for (uint32_t i = 0; i < SHARDS_MAX; i++)
+		database_unref(cell_steal(&depot->databases[i]));
+}
+
+static int run_remove(void *path)
+{
+	return path_remove(path, NULL);
+}
+
+int depot_remove(struct depot *depot, bool force)
+{
+	const char *removed = depot_path(depot->celldb, depot->call, "removed.move");
+	struct plan_table *tables;
+	size_t n = 0;
+	int r = force ? 0 : depot_tables(depot, "", &tables, &n);
+
+	if (r < 0 || n)
+		return r;
+	depot_close(depot);
+	depot->n_parts = 0;
+	if (!path_exists(path_below(depot, "")))
+		return 0;
+	/* Half a folder must not be taken for a whole one. */
+	(void)thread_run(depot->call, run_remove, (void *)removed);
+	r = path_rename(depot_path(depot->celldb, depot->call, depot->name), removed,
+			cell_error_slot(depot->call));
+	(void)thread_run(depot->call, run_remove, (void *)removed);
+	return r;
+}
+
+int depot_set_aside(struct depot *depot, const char *kind)
+{
+	struct cell_call *call = depot->call;
+	const char *name = aside_name(call, kind);
+	int r = name ? folder_create(depot_path(depot->celldb, call, DEPOT_ASIDE),
+				     cell_error_slot(call))
+		     : no_memory(cell_error_slot(call), "a path");
+
+	depot_close(depot);
+	return r ? r
+		 : path_rename(depot_path(depot->celldb, call, depot->name),
+			       depot_path(depot->celldb, call, name), cell_error_slot(call));
+}
+
+int depot_resolve(const struct depot *folder)
+{
+	uint64_t until_ms = clock_ms(CLOCK_MONOTONIC) + PATIENCE_MS;
+
+	for (;;) {
+		struct group_doubt doubt;
+		size_t n = 0;
+		int r;
+
+		for (uint32_t i = 0; i < folder->n_parts; i++) {
+			n += group_doubts(folder->databases[i]->group, UINT64_MAX, &doubt, 1);
+			doubt_ask(folder->databases[i]);
+		}
+		if (!n)
+			return 0;
+		if (clock_ms(CLOCK_MONOTONIC) > until_ms)
+			return cell_refuse(
+				folder->call, CELL_UNAVAILABLE,
+				"%s has an undecided transaction (see: cell txn list)",
+				folder->name);
+		r = cell_sleep_ms(folder->call, AGAIN_MS);
+		if (r < 0)
+			return r;
+	}
+}
+
+int depot_is_old_copy(const struct depot *folder)
+{
+	struct cell_call *call = cell_within_ms(folder->call, DEPOT_ASK_MS);
+	struct replica_head ours = { 0 }, theirs = { 0 };
+	const struct request head = { OP_HEAD, REQUEST_OWNER, .in = &ours, .out = &theirs };
+	const char *base = folder->name + sizeof DEPOT_ASIDE;
+	char name[SHARD_NAME_SIZE];
+	struct replica *replica;
+	int r = folder->n_parts == 1 ? depot_ask(folder, 0, OP_HEAD, &theirs, &ours) : 0;
+
+	if (r < 0 || !ours.index)
+		return r;
+	(void)snprintf(name, sizeof name, "%.*s", (int)strcspn(base, "."), base);
+	if (replicas_get(folder->celldb->replicas, call, name, &replica) < 0)
+		return 0;
+	r = replica_exists(replica, call);
+	r = r > 0 ? replica_serve(replica, call, &head) : r;
+	return r < 0 ? r : theirs.origin == ours.origin && theirs.index >= ours.index;
+}
+
+/* ---- requests ---- */
+
+static int serve_once(const struct depot *depot, uint32_t part, const struct request *request)
+{
+	struct replica *replica;
+	int r;
+
+	if (depot->mode < 0)
+		return database_serve(depot->databases[part == DEPOT_WHOLE ? 0 : part],
+				      depot->call, request);
+	/* Not through mover_admit(), which may wait for the lock that we hold. */
+	if (depot->mode == TABLE_RAFT)
+		return replica_serve(depot->celldb->raft, depot->call, request);
+	if (depot->mode != TABLE_SHARDED || part == DEPOT_WHOLE)
+		return celldb_serve(depot->celldb, (enum table_mode)depot->mode, depot->call,
+				    request);
+	r = shards_replica(depot->celldb->shards, depot->call, part, &replica);
+	return r < 0 ? r : replica_serve(replica, depot->call, request);
+}
+
+int depot_serve(const struct depot *depot, uint32_t part, const struct request *request)
+{
+	uint64_t until_ms = clock_ms(CLOCK_MONOTONIC) + PATIENCE_MS;
+
+	for (;;) {
+		int r;
+
+		if (request->out)
+			memset(request->out, 0, operations[request->op].out->size);
+		r = serve_once(depot, part, request);
+		if ((r != CELL_UNAVAILABLE &&
+		     (r != CELL_ABORTED || request->op == OP_COMMIT)) ||
+		    request->sink || clock_ms(CLOCK_MONOTONIC) > until_ms)
+			return r;
+		r = cell_sleep_ms(depot->call, AGAIN_MS);
+		if (r < 0)
+			return r;
+	}
+}
+
+int depot_ask(const struct depot *depot, uint32_t part, enum op op, const void *in, void *out)
+{
+	return depot_serve(depot, part,
+			   &(struct request){
+				   .op = op, .peer = DEPOT_MOVER, .in = in, .out = out });
+}
+
+/* ---- tables ---- */
+
+/* A mode knows how to ask all of its parts. Those of a folder are asked one by one. */
+static uint32_t n_asked(const struct depot *depot)
+{
+	return depot->mode < 0 ? depot->n_parts : 1;
+}
+
+static int ask_nth(const struct depot *depot, uint32_t i, enum op op, const void *in,
+		   void *out)
+{
+	return depot_ask(depot, depot->mode < 0 ? i : DEPOT_WHOLE, op, in, out);
+}
+
+static int has_databases(const struct depot *depot)
+{
+	return depot->mode < 0
+		       ? depot->n_parts > 0
+		       : celldb_has(depot->celldb, (enum table_mode)depot->mode, depot->call);
+}
+
+int depot_table(const struct depot *depot, const char *store, const char *name,
+		struct plan_table *ret)
+{
+	const struct celldb_table_name in = { .store = store, .name = name };
+	int r = has_databases(depot);
+
+	if (r <= 0)
+		return r ? r
+			 : cell_refuse(depot->call, CELL_NOT_FOUND, "no table '%s'", name);
+	*ret = (struct plan_table){ 0 };
+	for (uint32_t i = 0; i < n_asked(depot); i++) {
+		struct celldb_table_description found;
+
+		r = ask_nth(depot, i, OP_DESCRIBE, &in, &found);
+		if (r < 0 && (r != CELL_NOT_FOUND || i == 0))
+			return r;
+		if (r == 0) {
+			ret->told = ret->told ?: found.table;
+			ret->rows += found.info->rows;
+		}
+	}
+	return 0;
+}
+
+int depot_tables(const struct depot *depot, const char *store, struct plan_table **ret,
+		 size_t *ret_n)
+{
+	struct celldb_table_list list = { 0 };
+	int r = has_databases(depot);
+
+	if (r > 0)
+		r = ask_nth(depot, 0, OP_LIST, &(struct celldb_tables_query){ store }, &list);
+	if (r < 0)
+		return r;
+	*ret = cell_arena_calloc(cell_arena(depot->call), list.n_tables + 1, sizeof **ret);
+	*ret_n = list.n_tables;
+	if (!*ret)
+		return no_memory(cell_error_slot(depot->call), "%zu tables", list.n_tables);
+	for (size_t i = 0; r == 0 && i < list.n_tables; i++)
+		r = depot_table(depot, list.tables[i].store, list.tables[i].name, &(*ret)[i]);
+	return r;
+}
+
+/* Children must go first. Each round drops at least one table, unless they refer in a circle.
+ */
+int depot_drop(const struct depot *depot, const struct move_mark *marks, size_t n)
+{
+	int refused = 0;
+
+	for (size_t round = 0; round < n && (round == 0 || refused); round++) {
+		refused = 0;
+		for (size_t i = n * n_asked(depot); i > 0; i--) {
+			const struct move_mark *mark = &marks[(i - 1) % n];
+			const struct celldb_drop_request in = { mark->store, mark->name,
+								false };
+			struct celldb_dropped dropped;
+			int r = ask_nth(depot, (uint32_t)((i - 1) / n), OP_DROP, &in,
+					&dropped);
+
+			if (r == CELL_FAILED_PRECONDITION && round + 1 < n)
+				refused = r;
+			else if (r < 0 && r != CELL_NOT_FOUND)
+				return r;
+		}
+	}
+	return 0;
+}
+
+int depot_mark(const struct depot *depot, const struct move_marking *marking)
+{
+	bool ends = marking->clear ||
+		    (marking->n_marks && marking->marks->state == MOVE_MARK_STATE_GONE);
+	struct move_marks marks;
+	int r = 0;
+
+	for (uint32_t i = 0; r == 0 && i < depot->n_parts; i++)
+		r = depot_ask(depot, ends ? depot->n_parts - 1 - i : i, OP_MARKING, marking,
+			      &marks);
+	return r;
+}

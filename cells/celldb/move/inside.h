@@ -1,0 +1,69 @@
+/* What mover.c, order.c and service.c share. */
+#pragma once
+
+#include "mover.h"
+#include "depot.h"
+
+#include <cell/internal/condition.h>
+
+/* The refused declarations that are remembered. */
+#define WISHES_MAX 64
+
+struct mover {
+	struct celldb *celldb;
+	struct task_lock lock; /* of whoever moves rows, or has a folder open */
+	ev_timer timer;
+	bool is_looking, is_stopped;
+	bool is_in_cluster; /* and alone/ is gone */
+	size_t n_folders;   /* under aside/, when they were last judged */
+	bool is_unsure;     /* judge them again, even if there are as many */
+	struct trouble unfinished, aside, shadowed;
+	struct wish {
+		struct cell_arena arena;
+		const struct move_order *order;
+	} wishes[WISHES_MAX];
+	unsigned n_wishes; /* ever */
+};
+
+/* One order while it is carried out. */
+struct errand {
+	struct mover *mover;
+	struct cell_call *call;
+	const struct move_order *order;
+	struct cell_arena *arena; /* of the outcome */
+	struct move_moved *moved;
+	size_t n_moved;
+};
+
+/* ---- mover.c ---- */
+
+/* Run FN with the lock, and to its end, even if the errand's caller leaves. */
+int mover_run(struct errand *errand, int (*fn)(struct errand *errand));
+/* An errand: settle, empty alone/, and say in the health what is left. */
+int mover_look(struct errand *errand);
+/* With the lock: finish or undo what was left half-way. */
+int mover_settle(struct mover *mover, struct cell_call *call, bool force);
+/* The folders under aside/, as depots. */
+int mover_folders(struct mover *mover, struct cell_call *call, const char ***ret_names,
+		  size_t *ret_n);
+/* The mode that a refused program has asked for, or NULL. STORE may be "". Good until a wait.
+ */
+const struct move_order *mover_wish(const struct mover *mover, const char *store,
+				    const char *name);
+
+/* ---- order.c: each needs the lock ---- */
+
+/* MOVE, ADD and DROP. */
+int order_carry_out(struct errand *errand);
+/* YIELD. MOVER_REFUSE if the other mode that has the table is one of the cluster. */
+int order_yield(struct errand *errand);
+int order_list(struct errand *errand);
+/* Move all tables of the folder FROM to their modes. Those that find rows there stay. */
+int order_empty(struct errand *errand, const struct depot *from);
+
+/* Whether the table has rows in TO: 1, 0 or an error. For gossip, on any node that answers.
+ */
+int order_has_rows(const struct depot *to, const char *store, const char *name);
+/* Open the folder NAME under aside/. */
+int order_folder_open(struct depot *ret, struct mover *mover, struct cell_call *call,
+		      const char *name);

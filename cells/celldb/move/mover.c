@@ -1,0 +1,425 @@
+/* What the mover does by itself: it ends moves that were cut off, and empties alone/. */
+#include "inside.h"
+
+#include "../peers.h"
+#include "../raft/replica.h"
+#include "../shard/shards.h"
+#include "transfer.h"
+
+#include <cell/cell.h>
+#include <cell/extend.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/path.h>
+#include <cell/internal/timer.h>
+#include <celldb.cell.h>
+#include <limits.h>
+#include <shard.cell.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* Between two looks: while rows wait to be moved, and while other nodes may change modes. */
+#define LOOK_SOON_S  1.0
+#define LOOK_LATER_S 15.0
+
+static void look_within(struct mover *mover, double after_s)
+{
+	struct ev_loop *loop =
+		mover->is_stopped ? NULL : cell_loop_ev(mover->celldb->context.call);
+
+	if (loop && (!ev_is_active(&mover->timer) ||
+		     ev_timer_remaining(loop, &mover->timer) > after_s))
+		timer_start_after(loop, &mover->timer, after_s);
+}
+
+int mover_settle(struct mover *mover, struct cell_call *call, bool force)
+{
+	struct health *health = &mover->celldb->context.health;
+	struct cell_error first = { 0 };
+	bool is_open = false;
+
+	for (enum table_mode mode = 0; mode < TABLE_MODES; mode++) {
+		cell_cleanup(depot_close) struct depot depot = { 0 };
+		bool has_marks = false;
+		int r = celldb_has(mover->celldb, mode, call);
+
+		if (r > 0)
+			r = depot_open(&depot, mover->celldb, call, table_mode_name(mode))
+				    ?: transfer_settle(&depot, force, &has_marks);
+		if (r < 0 && (!first.code || (has_marks && !is_open)))
+			first = *cell_error(call);
+		is_open |= r < 0 && has_marks;
+	}
+	if (is_open)
+		health_set(health, &mover->unfinished, "%s", first.text);
+	else if (!first.code)
+		health_clear(health, &mover->unfinished);
+	return first.code ? cell_refuse(call, first.code, "%s", first.text) : 0;
+}
+
+/* ---- from one node to many ---- */
+
+static bool has_alone(const struct mover *mover)
+{
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof path, "%s/" DEPOT_ALONE, mover->celldb->context.dir);
+	return path_exists(path);
+}
+
+/* The number that the node's owner has chosen holds, unless the cluster has one. */
+static int shards_pass(const struct depot *from)
+{
+	struct shard_state ours, theirs;
+	struct celldb_shards chosen;
+	struct depot to;
+	int r = depot_ask(from, 0, OP_SHARD_STATE, &(struct shard_state){ 0 }, &ours);
+
+	if (r < 0 || !ours.count)
+		return r;
+	r = depot_open(&to, from->celldb, from->call, "sharded");
+	r = r ? r : depot_ask(&to, 0, OP_SHARD_STATE, &(struct shard_state){ 0 }, &theirs);
+	return r || theirs.count
+		       ? r
+		       : shards_choose(from->celldb->shards, from->call, ours.count, &chosen);
+}
+
+/* What cannot go into the cluster goes aside. */
+static int alone_empty(struct errand *errand, const char *name, const char *kind)
+{
+	cell_cleanup(depot_close) struct depot from = { 0 };
+	bool has_marks;
+	int r = depot_open(&from, errand->mover->celldb, errand->call, name);
+
+	r = r ? r : depot_resolve(&from);
+	r = r ? r : transfer_settle(&from, true, &has_marks);
+	r = r || !from.n_parts ? r : shards_pass(&from);
+	r = r ? r : order_empty(errand, &from);
+	r = r ? r : depot_remove(&from, false);
+	return r || !from.n_parts ? r : depot_set_aside(&from, kind);
+}
+
+static int alone_leave(struct errand *errand)
+{
+	struct mover *mover = errand->mover;
+	int r = 0;
+
+	if (has_alone(mover)) {
+		replicas_leave_alone(mover->celldb->replicas);
+		r = alone_empty(errand, DEPOT_ALONE "/" REPLICA_RAFT, "raft");
+		r = r ? r : alone_empty(errand, DEPOT_ALONE, "sharded");
+		r = r ? r : mover_settle(mover, errand->call, false);
+	}
+	if (r == 0) {
+		mover->is_in_cluster = true;
+		return 0;
+	}
+	r = cell_wrap(cell_error_slot(errand->call), r,
+		      "moving this node's rows into the cluster");
+	health_set(&mover->celldb->context.health, &mover->unfinished, "%s",
+		   cell_error(errand->call)->text);
+	return r;
+}
+
+int mover_admit(struct mover *mover, struct cell_call *call, enum table_mode mode)
+{
+	int r;
+
+	if (mode != TABLE_RAFT && mode != TABLE_SHARDED)
+		return 0;
+	if (!ev_is_active(&mover->timer))
+		look_within(mover, mover->is_in_cluster ? LOOK_LATER_S : LOOK_SOON_S);
+	if (mover->is_in_cluster)
+		return 0;
+	/* Without a cluster, the database answers, or words the refusal. */
+	r = peers_cluster(mover->celldb->context.peers, call);
+	if (r == 0 && has_alone(mover))
+		return mover_run(&(struct errand){ .mover = mover, .call = call },
+				 alone_leave);
+	mover->is_in_cluster = r == 0;
+	return 0;
+}
+
+/* ---- what the owner must know ---- */
+
+int mover_folders(struct mover *mover, struct cell_call *call, const char ***ret_names,
+		  size_t *ret_n)
+{
+	int r = folder_list(depot_path(mover->celldb, call, DEPOT_ASIDE), "[a-z]*",
+			    cell_arena(call), ret_names, ret_n, cell_error_slot(call));
+
+	for (size_t i = 0; r == 0 && i < *ret_n; i++) {
+		(*ret_names)[i] = cell_arena_printf(cell_arena(call), DEPOT_ASIDE "/%s",
+						    (*ret_names)[i]);
+		if (!(*ret_names)[i])
+			r = no_memory(cell_error_slot(call), "a path");
+	}
+	return r;
+}
+
+/* Empty folders go. An old copy of a database that the cluster has is no trouble. */
+static void aside_tell(struct mover *mover, struct cell_call *call)
+{
+	struct health *health = &mover->celldb->context.health;
+	const char **names, *first = NULL;
+	size_t n = 0, n_troubles = 0;
+
+	if (mover_folders(mover, call, &names, &n) < 0 ||
+	    (n == mover->n_folders && !mover->is_unsure))
+		return;
+	mover->n_folders = 0;
+	mover->is_unsure = false;
+	for (size_t i = 0; i < n; i++) {
+		cell_cleanup(depot_close) struct depot folder = { 0 };
+		int r = order_folder_open(&folder, mover, call, names[i]);
+
+		r = r ? r : depot_remove(&folder, false);
+		if (r == 0 && !folder.n_parts)
+			continue;
+		mover->n_folders++;
+		if (r == 0) {
+			r = depot_is_old_copy(&folder);
+			mover->is_unsure |= r < 0;
+		}
+		if (r <= 0 && n_troubles++ == 0)
+			first = names[i];
+	}
+	if (first)
+		health_set(health, &mover->aside,
+			   "rows that no program uses lie in %s%s; see: cell db replicate",
+			   first, n_troubles > 1 ? " and elsewhere" : "");
+	else
+		health_clear(health, &mover->aside);
+}
+
+static int tables_list(struct mover *mover, struct cell_call *call, enum table_mode mode,
+		       struct celldb_table_list *ret)
+{
+	const struct request request = { .op = OP_LIST,
+					 .peer = DEPOT_MOVER,
+					 .out = ret,
+					 .in = &(struct celldb_tables_query){ "" } };
+	int r = celldb_has(mover->celldb, mode, call);
+
+	*ret = (struct celldb_table_list){ 0 };
+	return r > 0 ? celldb_serve(mover->celldb, mode, call, &request) : r;
+}
+
+static const struct celldb_table_info *table_in_both(const struct celldb_table_list *a,
+						     const struct celldb_table_list *b)
+{
+	for (size_t i = 0; i < a->n_tables; i++)
+		for (size_t k = 0; k < b->n_tables; k++)
+			if (strcmp(a->tables[i].name, b->tables[k].name) == 0 &&
+			    strcmp(a->tables[i].store, b->tables[k].store) == 0)
+				return &a->tables[i];
+	return NULL;
+}
+
+/* Programs that use a table of this node's own do not see the rows that the cluster has. */
+static void shadowed_tell(struct mover *mover, struct cell_call *call)
+{
+	static const enum table_mode own[] = { TABLE_LOCAL, TABLE_GOSSIP };
+	static const enum table_mode shared[] = { TABLE_RAFT, TABLE_SHARDED };
+	struct health *health = &mover->celldb->context.health;
+	struct celldb_table_list lists[TABLE_MODES];
+
+	for (enum table_mode mode = 0; mode < TABLE_MODES; mode++)
+		if (tables_list(mover, call, mode, &lists[mode]) < 0)
+			return;
+	for (size_t i = 0; i < 4; i++) {
+		const struct celldb_table_info *table =
+			table_in_both(&lists[own[i / 2]], &lists[shared[i % 2]]);
+		const char *mode = table_mode_name(shared[i % 2]);
+
+		if (!table)
+			continue;
+		health_set(
+			health, &mover->shadowed,
+			"'%s' is %s here, but %s on other nodes; to use theirs and set these rows "
+			"aside: cell db replicate %s/%s --to %s",
+			table->name, table_mode_name(own[i / 2]), mode, table->store,
+			table->name, mode);
+		return;
+	}
+	health_clear(health, &mover->shadowed);
+}
+
+/* ---- errands ---- */
+
+struct running {
+	struct errand *errand;
+	int (*fn)(struct errand *errand);
+};
+
+static int run_and_tell(struct cell_call *call, void *userdata)
+{
+	const struct running *running = userdata;
+	struct errand *errand = running->errand;
+	struct mover *mover = errand->mover;
+	struct cell_call *caller = errand->call;
+	struct cell_error error;
+	int r;
+
+	errand->call = call;
+	mover->is_unsure |= errand->order != NULL;
+	r = running->fn(errand);
+	error = *cell_error(call);
+	aside_tell(mover, call);
+	if (*mover->shadowed.text)
+		shadowed_tell(mover, call);
+	*cell_error_slot(call) = error;
+	errand->call = caller;
+	if (r < 0)
+		look_within(mover, LOOK_SOON_S);
+	return r;
+}
+
+int mover_run(struct errand *errand, int (*fn)(struct errand *errand))
+{
+	int r = task_lock_take(&errand->mover->lock, errand->call);
+
+	if (r < 0)
+		return r;
+	errand->arena = cell_arena(errand->call);
+	r = cell_call_apart(errand->call, run_and_tell, &(struct running){ errand, fn });
+	task_lock_release(&errand->mover->lock);
+	return r;
+}
+
+int mover_look(struct errand *errand)
+{
+	struct mover *mover = errand->mover;
+	struct peers *peers = mover->celldb->context.peers;
+	int r;
+
+	if (has_alone(mover) && peers_cluster(peers, errand->call) == 0)
+		r = alone_leave(errand);
+	else
+		r = mover_settle(mover, errand->call, false);
+	if (r == 0)
+		shadowed_tell(mover, errand->call);
+	peers_refresh(peers, errand->call);
+	if (has_alone(mover))
+		look_within(mover, LOOK_SOON_S);
+	else if (peers_are_named(peers))
+		look_within(mover, LOOK_LATER_S);
+	return r;
+}
+
+static void look(struct cell_call *call, void *userdata)
+{
+	struct mover *mover = userdata;
+	struct errand errand = { .mover = mover, .call = call, .arena = cell_arena(call) };
+
+	/* Not apart: the end of the process must not wait for it. */
+	cell_idle_begin(call);
+	if (task_lock_take(&mover->lock, call) == 0) {
+		(void)run_and_tell(call, &(struct running){ &errand, mover_look });
+		task_lock_release(&mover->lock);
+	}
+	cell_idle_end(call);
+	mover->is_looking = false;
+}
+
+static void on_timer(struct ev_loop *, ev_timer *timer, int)
+{
+	struct mover *mover = cell_container_of(timer, struct mover, timer);
+
+	if (mover->is_looking) {
+		look_within(mover, LOOK_SOON_S);
+		return;
+	}
+	mover->is_looking = true;
+	if (cell_spawn_task(mover->celldb->context.call, look, mover) < 0) {
+		mover->is_looking = false;
+		look_within(mover, LOOK_SOON_S);
+	}
+}
+
+/* ---- programs that want another mode ---- */
+
+const struct move_order *mover_wish(const struct mover *mover, const char *store,
+				    const char *name)
+{
+	for (unsigned age = 1; age <= WISHES_MAX; age++) {
+		const struct move_order *wish =
+			mover->wishes[(mover->n_wishes - age) % WISHES_MAX].order;
+
+		if (wish && strcmp(wish->name, name) == 0 &&
+		    (!*store || strcmp(wish->store, store) == 0))
+			return wish;
+	}
+	return NULL;
+}
+
+void mover_note(struct mover *mover, const struct table_table *told)
+{
+	struct wish *wish = &mover->wishes[mover->n_wishes++ % WISHES_MAX];
+
+	cell_arena_reset(&wish->arena);
+	wish->order = plan_wish(told, &wish->arena);
+}
+
+int mover_reconcile(struct mover *mover, struct cell_call *call,
+		    const struct table_table *told, bool only_check)
+{
+	struct errand errand = { .mover = mover,
+				 .call = call,
+				 .order = plan_wish(told, cell_arena(call)) };
+	cell_cleanup(depot_close) struct depot to = { 0 };
+	int r;
+
+	if (!errand.order)
+		return no_memory(cell_error_slot(call), "a declaration");
+	if (table_mode_of(told) == TABLE_LOCAL)
+		return MOVER_REFUSE;
+	r = celldb_has(mover->celldb, table_mode_of(told), call);
+	if (r > 0 || (r == 0 && table_mode_of(told) == TABLE_GOSSIP)) {
+		r = depot_open(&to, mover->celldb, call, errand.order->to);
+		r = r ? r : order_has_rows(&to, told->store, told->name);
+	}
+	if (r <= 0)
+		return r < 0 ? r : MOVER_REFUSE;
+	return only_check ? 0 : mover_run(&errand, order_yield);
+}
+
+/* ---- life ---- */
+
+struct mover *mover_new(struct celldb *celldb)
+{
+	struct mover *mover = calloc(1, sizeof *mover);
+
+	if (!mover)
+		return NULL;
+	mover->celldb = celldb;
+	ev_timer_init(&mover->timer, on_timer, 0., 0.);
+	for (size_t i = 0; i < WISHES_MAX; i++)
+		cell_arena_init(&mover->wishes[i].arena, 0);
+	return mover;
+}
+
+void mover_start(struct mover *mover)
+{
+	look_within(mover, 0.);
+}
+
+void mover_stop(struct mover *mover)
+{
+	if (!mover)
+		return;
+	if (ev_is_active(&mover->timer))
+		ev_timer_stop(cell_loop_ev(mover->celldb->context.call), &mover->timer);
+	mover->is_stopped = true;
+}
+
+void mover_free(struct mover *mover)
+{
+	if (!mover)
+		return;
+	health_clear(&mover->celldb->context.health, &mover->unfinished);
+	health_clear(&mover->celldb->context.health, &mover->aside);
+	health_clear(&mover->celldb->context.health, &mover->shadowed);
+	for (size_t i = 0; i < WISHES_MAX; i++)
+		cell_arena_deinit(&mover->wishes[i].arena);
+	free(mover);
+}

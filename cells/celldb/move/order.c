@@ -1,0 +1,474 @@
+/* What an order of `cell db replicate` means: which tables go from where to where. */
+#include "inside.h"
+
+#include "../peers.h"
+#include "rows.h"
+#include "transfer.h"
+
+#include <cell/cell.h>
+#include <cell/internal/array.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/text.h>
+
+static int report(struct errand *errand, const struct plan_table *table, const char *depot)
+{
+	const struct move_moved moved = { .store = table->told->store,
+					  .name = table->told->name,
+					  .place = depot,
+					  .rows = table->rows,
+					  .notes = table->notes,
+					  .n_notes = table->n_notes };
+	struct move_moved *slot = array_push(errand->arena, errand->moved, errand->n_moved);
+
+	return slot ? message_copy(errand->arena, &move_moved_type, &moved, slot,
+				   cell_error_slot(errand->call))
+		    : no_memory(cell_error_slot(errand->call), "a list of tables");
+}
+
+static int report_all(struct errand *errand, const struct plan_table *tables, size_t n,
+		      const char *depot)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = report(errand, &tables[i], depot);
+	return r;
+}
+
+/* ---- groups ---- */
+
+/* TOLD, and the tables of FROM that go with it. */
+static int group_find(const struct depot *from, const struct table_table *told,
+		      struct plan_table **ret, size_t *ret_n)
+{
+	int r = depot_tables(from, told->store, ret, ret_n);
+
+	for (size_t i = 0; r == 0 && i < *ret_n; i++)
+		if (strcmp((*ret)[i].told->name, told->name) == 0) {
+			*ret_n = plan_group(*ret, *ret_n, i);
+			return 0;
+		}
+	return r ? r : cell_refuse(from->call, CELL_NOT_FOUND, "no table '%s'", told->name);
+}
+
+static int group_drop(const struct depot *from, const struct plan_table *group, size_t n)
+{
+	struct move_mark *names = cell_arena_calloc(cell_arena(from->call), n, sizeof *names);
+
+	if (!names)
+		return no_memory(cell_error_slot(from->call), "a list of tables");
+	for (size_t i = 0; i < n; i++)
+		names[i] = (struct move_mark){ .store = group[i].told->store,
+					       .name = group[i].told->name };
+	return depot_drop(from, names, n);
+}
+
+/* The order's options are for its own table. The others take what programs have asked for. */
+static void wishes_give(struct errand *errand, struct plan_table *group, size_t n,
+			const char *mode)
+{
+	const struct move_order *order = errand->order;
+
+	for (struct plan_table *table = group; table < group + n; table++) {
+		const struct move_order *wish =
+			mover_wish(errand->mover, table->told->store, table->told->name);
+
+		if (order && strcmp(order->name, table->told->name) == 0 &&
+		    (*order->key || *order->regions || order->n_merges))
+			table->wish = order;
+		else if (wish && strcmp(wish->to, mode) == 0)
+			table->wish = message_clone(cell_arena(errand->call),
+						    &move_order_type, wish);
+		table->is_loose = table->wish != order;
+	}
+}
+
+static int gossip_has_rows(struct celldb *celldb, struct cell_call *call, const char *store,
+			   const char *name)
+{
+	const struct move_order count = { MOVE_ORDER_ACTION_COUNT, .store = store,
+					  .name = name };
+	const char *const *nodes;
+	size_t n = 0;
+	int r = peers_list(celldb->context.peers, call, &nodes, &n);
+
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		struct move_outcome outcome;
+		struct cell_call *to;
+
+		if (peers_to(celldb->context.peers, cell_within_ms(call, DEPOT_ASK_MS),
+			     nodes[i], &to) == 0 &&
+		    move_mover_replicate(to, &count, &outcome) == 0)
+			r = outcome.n_tables && outcome.tables->rows;
+	}
+	return r;
+}
+
+int order_has_rows(const struct depot *to, const char *store, const char *name)
+{
+	struct plan_table table = { 0 };
+	int r = depot_table(to, store, name, &table);
+
+	if (r < 0 && r != CELL_NOT_FOUND)
+		return r;
+	if (table.rows || to->mode != TABLE_GOSSIP)
+		return table.rows > 0;
+	return gossip_has_rows(to->celldb, to->call, store, name);
+}
+
+/* CELL_ALREADY_EXISTS: MODE has rows of one of the tables. */
+static int group_move(struct errand *errand, const struct depot *from,
+		      struct plan_table *group, size_t n, enum table_mode mode)
+{
+	cell_cleanup(depot_close) struct depot to = { 0 };
+	int r = depot_open(&to, from->celldb, from->call, table_mode_name(mode));
+
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		r = order_has_rows(&to, group[i].told->store, group[i].told->name);
+		if (r > 0)
+			return cell_refuse(from->call, CELL_ALREADY_EXISTS,
+					   "the %s table '%s' has rows already", to.name,
+					   group[i].told->name);
+	}
+	wishes_give(errand, group, n, to.name);
+	r = r ? r : transfer_run(from, &to, group, n, mode);
+	return r ? r : report_all(errand, group, n, to.name);
+}
+
+static bool are_empty(const struct plan_table *group, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (group[i].rows)
+			return false;
+	return true;
+}
+
+/* ---- where a table is ---- */
+
+/* The first mode but SKIPPED (-1 = none) that has the table: this node's own come first. */
+static int home_find(struct depot *ret, struct errand *errand, const char *store,
+		     const char *name, int skipped, struct plan_table *ret_table)
+{
+	static const enum table_mode modes[] = { TABLE_LOCAL, TABLE_GOSSIP, TABLE_RAFT,
+						 TABLE_SHARDED };
+	struct celldb *celldb = errand->mover->celldb;
+
+	for (size_t i = 0; i < TABLE_MODES; i++) {
+		int r = (int)modes[i] == skipped ? 0
+						 : celldb_has(celldb, modes[i], errand->call);
+
+		if (r == 0)
+			continue;
+		if (r > 0)
+			r = depot_open(ret, celldb, errand->call, table_mode_name(modes[i]));
+		r = r ? r : depot_table(ret, store, name, ret_table);
+		if (r != CELL_NOT_FOUND)
+			return r;
+	}
+	return cell_refuse(errand->call, CELL_NOT_FOUND,
+			   "no table '%s'%s%s (see: cell db tables)", name,
+			   *store ? " in store " : "", store);
+}
+
+static bool is_own(const struct depot *depot)
+{
+	return depot->mode == TABLE_LOCAL || depot->mode == TABLE_GOSSIP;
+}
+
+/* ---- folders ---- */
+
+int order_folder_open(struct depot *ret, struct mover *mover, struct cell_call *call,
+		      const char *name)
+{
+	const char **names;
+	bool has_marks;
+	size_t n = 0;
+	int r = mover_folders(mover, call, &names, &n);
+
+	if (r == 0 && !strings_have(names, n, name))
+		r = cell_refuse(call, CELL_NOT_FOUND,
+				"no folder '%.60s' (see: cell db replicate)", name);
+	r = r ? r : depot_open(ret, mover->celldb, call, name);
+	return r ? r : transfer_settle(ret, true, &has_marks);
+}
+
+int order_list(struct errand *errand)
+{
+	const char **names;
+	size_t n = 0;
+	int r = mover_folders(errand->mover, errand->call, &names, &n);
+
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		cell_cleanup(depot_close) struct depot folder = { 0 };
+		struct plan_table *tables;
+		size_t n_tables = 0, first = errand->n_moved;
+
+		r = order_folder_open(&folder, errand->mover, errand->call, names[i]);
+		r = r ? r : depot_tables(&folder, "", &tables, &n_tables);
+		if (r < 0)
+			return cell_wrap(
+				cell_error_slot(errand->call), r,
+				"cannot read %s (to drop it: cell db replicate --from %s --drop)",
+				names[i], names[i]);
+		r = report_all(errand, tables, n_tables, names[i]);
+		if (r == 0 && depot_is_old_copy(&folder) > 0)
+			while (first < errand->n_moved)
+				errand->moved[first++].is_old_copy = true;
+	}
+	return r;
+}
+
+static int table_add(struct errand *errand, const struct depot *from,
+		     struct plan_table *table, struct rows_tally *ret)
+{
+	const struct table_table *told = table->told;
+	cell_cleanup(depot_close) struct depot to = { 0 };
+	struct plan_table theirs;
+	int r = home_find(&to, errand, told->store, told->name, -1, &theirs);
+
+	if (r == CELL_NOT_FOUND)
+		return cell_refuse(
+			errand->call, CELL_FAILED_PRECONDITION,
+			"this node has no table '%s' to add to: start its program here first",
+			told->name);
+	r = r ? r : rows_add(from, &to, told, theirs.told, ret);
+	r = r ? r : transfer_counters(from, &to, told, theirs.told);
+	return r ? r
+		 : report(errand, &(struct plan_table){ .told = told, .rows = ret->added },
+			  to.name);
+}
+
+/* A row that stays may be the parent of later ones, which must not get another. */
+static int group_add(struct errand *errand, const struct depot *from,
+		     struct plan_table *group, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		struct rows_tally tally;
+		int r = table_add(errand, from, &group[i], &tally);
+
+		if (r < 0)
+			return r;
+		if (tally.left)
+			return cell_refuse(errand->call, CELL_ALREADY_EXISTS,
+					   "%s: %" PRIu64 " added, %" PRIu64
+					   " in conflict: %s",
+					   group[i].told->name, tally.added, tally.left,
+					   tally.why_left.text);
+	}
+	return group_drop(from, group, n);
+}
+
+/* To the mode that the order names, or that has the table now, or that it had. */
+static int group_return(struct errand *errand, const struct depot *from,
+			struct plan_table *group, size_t n)
+{
+	const struct move_order *order = errand->order;
+	cell_cleanup(depot_close) struct depot home = { 0 };
+	int mode = (int)table_mode_of(group->told), r = 0;
+	struct plan_table theirs;
+
+	if (order) {
+		r = home_find(&home, errand, group->told->store, group->told->name, -1,
+			      &theirs);
+		mode = r == 0 ? home.mode : *order->to ? table_mode_by_name(order->to) : mode;
+		r = r == CELL_NOT_FOUND ? 0 : r;
+	}
+	/* The table that programs use keeps its declaration. */
+	if (r == 0 && home.name && theirs.told &&
+	    (theirs.rows || mode != (int)table_mode_of(group->told)))
+		r = CELL_ALREADY_EXISTS;
+	r = r ? r : group_move(errand, from, group, n, (enum table_mode)mode);
+	if (r == CELL_ALREADY_EXISTS && are_empty(group, n))
+		return group_drop(from, group, n);
+	if (r == CELL_ALREADY_EXISTS && order && order->action == MOVE_ORDER_ACTION_ADD)
+		return group_add(errand, from, group, n);
+	if (r != CELL_ALREADY_EXISTS)
+		return r;
+	return cell_refuse(errand->call, r,
+			   "the %s table '%s' is in use; --add adds the rows that it lacks",
+			   table_mode_name((enum table_mode)mode), group->told->name);
+}
+
+int order_empty(struct errand *errand, const struct depot *from)
+{
+	struct cell_error first = { 0 };
+	struct plan_table *tables;
+	size_t n = 0, size;
+	int r = depot_tables(from, "", &tables, &n);
+
+	for (size_t at = 0; r == 0 && at < n; at += size) {
+		size = plan_group(tables + at, n - at, 0);
+		r = group_return(errand, from, tables + at, size);
+		if (r != CELL_ALREADY_EXISTS && r != CELL_FAILED_PRECONDITION &&
+		    r != CELL_INVALID_ARGUMENT)
+			continue;
+		cell_log(CELL_LOG_WARN, "move", "rows_stay",
+			 "folder=%s table=%s reason=\"%s\"", from->name,
+			 tables[at].told->name, cell_error(errand->call)->text);
+		first = first.code ? first : *cell_error(errand->call);
+		r = 0;
+	}
+	return r == 0 && first.code && errand->order
+		       ? cell_refuse(errand->call, first.code, "%s", first.text)
+		       : r;
+}
+
+static int folder_order(struct errand *errand, const char *name)
+{
+	const struct move_order *order = errand->order;
+	cell_cleanup(depot_close) struct depot from = { 0 };
+	bool drops = order->action == MOVE_ORDER_ACTION_DROP;
+	struct plan_table table, *group;
+	size_t n = 0;
+	int r = order_folder_open(&from, errand->mover, errand->call, name);
+
+	/* A damaged folder can be dropped, too. */
+	if (drops && !*order->name)
+		return from.name ? depot_remove(&from, true) : r;
+	r = r ? r : depot_resolve(&from);
+	if (r == 0 && !*order->name) {
+		r = order_empty(errand, &from);
+	} else if (r == 0) {
+		r = depot_table(&from, order->store, order->name, &table);
+		if (r == 0 && !drops)
+			r = group_find(&from, table.told, &group, &n);
+		r = r       ? r
+		    : drops ? group_drop(&from, &table, 1)
+			    : group_return(errand, &from, group, n);
+	}
+	return r ? r : depot_remove(&from, false);
+}
+
+/* ---- modes ---- */
+
+/* *RET_FOLDER is where the rows are then; NULL if there were none. */
+static int group_set_aside(struct errand *errand, const struct depot *from,
+			   struct plan_table *group, size_t n, const char **ret_folder)
+{
+	cell_cleanup(depot_close) struct depot to = { 0 };
+	int r = depot_create(&to, from);
+
+	for (size_t i = 0; i < n; i++)
+		group[i].wish = NULL;
+	r = r ? r : transfer_run(from, &to, group, n, TABLE_LOCAL);
+	*ret_folder = r < 0 || are_empty(group, n) ? NULL : to.name;
+	if (r < 0 || !*ret_folder)
+		return r < 0 ? r : depot_remove(&to, true);
+	cell_log(CELL_LOG_WARN, "move", "rows_set_aside", "store=%s table=%s folder=%s",
+		 group->told->store, group->told->name, to.name);
+	return report_all(errand, group, n, to.name);
+}
+
+int order_yield(struct errand *errand)
+{
+	const struct move_order *order = errand->order;
+	cell_cleanup(depot_close) struct depot from = { 0 };
+	struct plan_table table, *group;
+	const char *folder;
+	size_t n = 0;
+	int r = mover_settle(errand->mover, errand->call, false);
+
+	r = r ? r
+	      : home_find(&from, errand, order->store, order->name,
+			  table_mode_by_name(order->to), &table);
+	if (r < 0 || !is_own(&from))
+		return r == CELL_NOT_FOUND ? 0 : r < 0 ? r : MOVER_REFUSE;
+	r = group_find(&from, table.told, &group, &n);
+	return r ? r : group_set_aside(errand, &from, group, n, &folder);
+}
+
+/* The table has left the cluster for one node. With --force, programs may make it anew. */
+static int tombstone_remove(const struct depot *depot, const struct move_order *order)
+{
+	struct move_marks all = { 0 };
+	int r = depot_ask(depot, 0, OP_MARKS, &(struct move_marks){ 0 }, &all);
+
+	for (const struct move_mark *mark = all.marks;
+	     r == 0 && mark < all.marks + all.n_marks; mark++)
+		if (strcmp(mark->name, order->name) == 0 &&
+		    (!*order->store || strcmp(mark->store, order->store) == 0))
+			return depot_mark(depot, &(struct move_marking){ .marks = mark,
+									 .n_marks = 1,
+									 .clear = true });
+	return r;
+}
+
+/* No other mode has the table. */
+static int table_stay(struct errand *errand, const char *mode)
+{
+	const struct move_order *order = errand->order, *has;
+	cell_cleanup(depot_close) struct depot home = { 0 };
+	struct plan_table table;
+	int r = home_find(&home, errand, order->store, order->name, -1, &table);
+
+	if (r == CELL_NOT_FOUND && order->force) {
+		r = depot_open(&home, errand->mover->celldb, errand->call, mode);
+		return r ? r : tombstone_remove(&home, order);
+	}
+	if (r < 0)
+		return r;
+	has = plan_wish(table.told, cell_arena(errand->call));
+	if (!has)
+		return no_memory(cell_error_slot(errand->call), "a declaration");
+	for (size_t i = 0; i <= order->n_merges; i++)
+		if (i < order->n_merges
+			    ? !strings_have(has->merges, has->n_merges, order->merges[i])
+			    : *order->key && strcmp(order->key, has->key) != 0)
+			return cell_refuse(
+				errand->call, CELL_FAILED_PRECONDITION,
+				"'%s' is %s already; to change its %s, move it --to local first",
+				table.told->name, mode, *order->key ? "shard key" : "merges");
+	return report(errand, &table, mode);
+}
+
+/* Without --to: the mode that other nodes have, or that a program wants for a local table. */
+static int mode_choose(struct errand *errand, const char **ret)
+{
+	const struct move_order *order = errand->order, *wish;
+	cell_cleanup(depot_close) struct depot home = { 0 }, other = { 0 };
+	struct plan_table table, theirs;
+	int r = home_find(&home, errand, order->store, order->name, -1, &table);
+
+	if (r < 0)
+		return r;
+	r = home_find(&other, errand, table.told->store, order->name, home.mode, &theirs);
+	*ret = other.name;
+	if (r != CELL_NOT_FOUND)
+		return r;
+	wish = mover_wish(errand->mover, table.told->store, order->name);
+	if (!wish || home.mode != TABLE_LOCAL || table_mode_by_name(wish->to) == TABLE_LOCAL)
+		return cell_refuse(errand->call, CELL_INVALID_ARGUMENT,
+				   "'%s' is %s; name its new mode with --to", order->name,
+				   home.name);
+	*ret = table_mode_name((enum table_mode)table_mode_by_name(wish->to));
+	return 0;
+}
+
+int order_carry_out(struct errand *errand)
+{
+	const struct move_order *order = errand->order;
+	cell_cleanup(depot_close) struct depot from = { 0 };
+	const char *to = order->to, *folder = NULL;
+	struct plan_table table, *group;
+	size_t n = 0;
+	int r = mover_settle(errand->mover, errand->call, order->force), mode;
+
+	if (strchr(order->from, '/') && (r == 0 || order->action == MOVE_ORDER_ACTION_DROP))
+		return folder_order(errand, order->from);
+	r = r || *to ? r : mode_choose(errand, &to);
+	if (r < 0)
+		return r;
+	mode = table_mode_by_name(to);
+	r = home_find(&from, errand, order->store, order->name, mode, &table);
+	if (r < 0)
+		return r == CELL_NOT_FOUND ? table_stay(errand, to) : r;
+	r = group_find(&from, table.told, &group, &n);
+	r = r ? r : group_move(errand, &from, group, n, (enum table_mode)mode);
+	if (r != CELL_ALREADY_EXISTS || !is_own(&from) || mode == TABLE_LOCAL)
+		return r;
+	r = group_set_aside(errand, &from, group, n, &folder);
+	if (r < 0 || !folder || order->action != MOVE_ORDER_ACTION_ADD)
+		return r;
+	errand->n_moved = 0;
+	return folder_order(errand, folder);
+}

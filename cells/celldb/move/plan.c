@@ -1,0 +1,292 @@
+#include "plan.h"
+
+#include <cell/cell.h>
+#include <cell/internal/array.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/table/schema.h>
+#include <cell/internal/text.h>
+
+/* ---- groups ---- */
+
+static bool refers_to(const struct table_table *child, const struct table_table *parent)
+{
+	if (child == parent || child->shared != parent->shared ||
+	    strcmp(child->store, parent->store) != 0)
+		return false;
+	for (size_t i = 0; i < child->n_references; i++)
+		if (strcmp(child->references[i].table, parent->name) == 0)
+			return true;
+	return false;
+}
+
+static void swap(struct plan_table *a, struct plan_table *b)
+{
+	struct plan_table other = *a;
+
+	*a = *b;
+	*b = other;
+}
+
+static bool refers_to_any(const struct table_table *child, const struct plan_table *tables,
+			  size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (refers_to(child, tables[i].told))
+			return true;
+	return false;
+}
+
+size_t plan_group(struct plan_table *tables, size_t n, size_t index)
+{
+	size_t size = 1;
+
+	swap(&tables[0], &tables[index]);
+	for (size_t i = 0; i < size; i++)
+		for (size_t k = size; k < n; k++)
+			if (refers_to(tables[i].told, tables[k].told) ||
+			    refers_to(tables[k].told, tables[i].told))
+				swap(&tables[size++], &tables[k]);
+	for (size_t done = 0; done < size; done++) {
+		size_t i = done;
+
+		while (i + 1 < size &&
+		       refers_to_any(tables[i].told, &tables[done], size - done))
+			i++;
+		swap(&tables[done], &tables[i]);
+	}
+	return size;
+}
+
+/* ---- declarations ---- */
+
+static const struct table_column *column_numbered(const struct table_table *told,
+						  uint32_t number)
+{
+	for (size_t i = 0; i < told->n_columns; i++)
+		if (told->columns[i].number == number)
+			return &told->columns[i];
+	return NULL;
+}
+
+/* The column whose name is the first LEN bytes of NAME, or NULL. */
+static const struct table_column *column_named(const struct table_table *told,
+					       const char *name, size_t len)
+{
+	for (size_t i = 0; i < told->n_columns; i++)
+		if (strlen(told->columns[i].name) == len &&
+		    strncmp(told->columns[i].name, name, len) == 0)
+			return &told->columns[i];
+	return NULL;
+}
+
+static bool index_has(const struct table_index *index, uint32_t column)
+{
+	for (size_t i = 0; index && i < index->n_columns; i++)
+		if (index->columns[i] == column)
+			return true;
+	return false;
+}
+
+static int note(struct plan_table *table, const char *format, const char *what,
+		struct cell_arena *arena)
+{
+	const char **slot = array_push(arena, table->notes, table->n_notes);
+
+	return slot && (*slot = cell_arena_printf(arena, "%s %s", format, what)) ? 0
+										 : -ENOMEM;
+}
+
+/* The column that it was told, or one of its key that has a reference, or the key's first. */
+static int shard_key_choose(const struct plan_table *table, uint32_t *ret,
+			    struct cell_error *err)
+{
+	const struct table_table *told = table->told;
+	const char *name = table->wish ? table->wish->key : "";
+	const struct table_column *column = column_named(told, name, strlen(name));
+
+	if (*name && !column && !table->is_loose)
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s has no column '%.60s'",
+				 told->name, name);
+	*ret = told->key && told->key->n_columns ? told->key->columns[0] : 0;
+	for (size_t i = told->n_references; i > 0; i--)
+		if (index_has(told->key, told->references[i - 1].column))
+			*ret = told->references[i - 1].column;
+	if (column)
+		*ret = column->number;
+	return 0;
+}
+
+static int merges_set(struct plan_table *table, struct table_column *columns,
+		      struct cell_error *err)
+{
+	for (size_t i = 0; table->wish && i < table->wish->n_merges; i++) {
+		const char *text = table->wish->merges[i], *sign = strchrnul(text, '=');
+		const struct table_column *column =
+			column_named(table->told, text, (size_t)(sign - text));
+		enum table_merge merge = MERGE_NEWEST;
+
+		while (merge <= MERGE_MAX &&
+		       strcmp(table_merge_name(merge), sign + !!*sign) != 0)
+			merge++;
+		if (!column && table->is_loose)
+			continue;
+		if (!column || merge > MERGE_MAX)
+			return cell_fail(
+				err, CELL_INVALID_ARGUMENT,
+				"'%.60s' is no merge: write a column of %s, and =sum or =max",
+				text, table->told->name);
+		columns[column - table->told->columns].native = table_merge_spell(merge);
+	}
+	return 0;
+}
+
+static int columns_declare(struct plan_table *table, enum table_mode mode,
+			   struct cell_arena *arena, struct cell_error *err)
+{
+	const struct table_table *told = table->told;
+	struct table_column *columns =
+		array_copy(arena, told->columns, told->n_columns, 1, sizeof *columns);
+	int r = columns ? 0 : -ENOMEM;
+
+	for (size_t i = 0; r == 0 && i < told->n_columns; i++) {
+		columns[i].native = table_native_type(&columns[i]);
+		if (mode == TABLE_GOSSIP && columns[i].serial) {
+			columns[i].serial = false;
+			r = note(table, "the serial numbers of", columns[i].name, arena);
+		}
+	}
+	table->after.columns = columns;
+	return r ? r : merges_set(table, columns, err);
+}
+
+/* Whether the row that REFERENCE leads to is in the same shard. Parents are declared first.
+ */
+static bool stays_in_shard(const struct plan_table *group, const struct plan_table *table,
+			   const struct table_reference *reference)
+{
+	const struct plan_table *parent = group;
+	const struct table_column *key;
+
+	while (parent < table && strcmp(parent->told->name, reference->table) != 0)
+		parent++;
+	key = column_numbered(parent->told, table_shard_column(&parent->after));
+	return key && reference->column == table_shard_column(&table->after) &&
+	       (!*reference->ref_column || strcmp(reference->ref_column, key->name) == 0);
+}
+
+/* Gossip and shards see only some rows when they write. */
+static int rules_declare(const struct plan_table *group, struct plan_table *table,
+			 struct cell_arena *arena)
+{
+	const struct table_table *told = table->told;
+	struct table_table *after = &table->after;
+	struct table_index *indexes =
+		array_copy(arena, told->indexes, told->n_indexes, 1, sizeof *indexes);
+	struct table_reference *references =
+		cell_arena_calloc(arena, told->n_references + 1, sizeof *references);
+	int r = indexes && references ? 0 : -ENOMEM;
+
+	for (size_t i = 0; r == 0 && i < told->n_indexes; i++)
+		if (indexes[i].unique && !index_has(&indexes[i], table_shard_column(after))) {
+			indexes[i].unique = false;
+			r = note(table, "the uniqueness of", indexes[i].name, arena);
+		}
+	after->indexes = indexes;
+	after->references = references;
+	after->n_references = 0;
+	for (size_t i = 0; r == 0 && i < told->n_references; i++)
+		if (stays_in_shard(group, table, &told->references[i]))
+			references[after->n_references++] = told->references[i];
+		else
+			r = note(table, "the reference to", told->references[i].table, arena);
+	return r;
+}
+
+static int declaration_check(const struct table_table *told, struct cell_arena *arena,
+			     struct cell_error *err)
+{
+	struct cell_bytes body = message_encode(arena, &table_table_type, told);
+	cell_cleanup(schema_freep) struct schema *schema = NULL;
+
+	return body.at ? schema_new(&schema, body.at, body.len, err) : -ENOMEM;
+}
+
+/* Keep each check that a merge cannot break. */
+static int checks_declare(struct plan_table *table, struct cell_arena *arena)
+{
+	const struct table_table *told = table->told;
+	struct table_table *after = &table->after;
+	struct table_check *checks =
+		cell_arena_calloc(arena, told->n_checks + 1, sizeof *checks);
+	int r = checks ? 0 : -ENOMEM;
+
+	after->checks = checks;
+	after->n_checks = 0;
+	for (size_t i = 0; r == 0 && i < told->n_checks; i++) {
+		struct cell_error fault;
+
+		checks[after->n_checks++] = told->checks[i];
+		r = declaration_check(after, arena, &fault);
+		if (r == CELL_INVALID_ARGUMENT) {
+			after->n_checks--;
+			r = note(table, "the check", told->checks[i].text, arena);
+		}
+	}
+	return r;
+}
+
+static int table_declare(const struct plan_table *group, struct plan_table *table,
+			 enum table_mode mode, struct cell_arena *arena,
+			 struct cell_error *err)
+{
+	uint32_t key = 0;
+	int r = mode == TABLE_SHARDED ? shard_key_choose(table, &key, err) : 0;
+
+	if (r == 0 && !table_mode_set(&table->after, mode, key,
+				      table->wish ? table->wish->regions : NULL, arena))
+		r = -ENOMEM;
+	r = r ? r : columns_declare(table, mode, arena, err);
+	if (r == 0 && (mode == TABLE_GOSSIP || mode == TABLE_SHARDED))
+		r = rules_declare(group, table, arena);
+	if (r == 0 && mode == TABLE_GOSSIP)
+		r = checks_declare(table, arena);
+	return r ? r : declaration_check(&table->after, arena, err);
+}
+
+int plan_declare(struct plan_table *group, size_t n, enum table_mode mode,
+		 struct cell_arena *arena, struct cell_error *err)
+{
+	int r = 0;
+
+	for (struct plan_table *table = group; r == 0 && table < group + n; table++) {
+		table->after = *table->told;
+		table->n_notes = 0;
+		if (table_mode_of(table->told) != mode)
+			r = table_declare(group, table, mode, arena, err);
+	}
+	return r == -ENOMEM ? no_memory(err, "a declaration") : r;
+}
+
+struct move_order *plan_wish(const struct table_table *told, struct cell_arena *arena)
+{
+	const struct table_column *key = column_numbered(told, table_shard_column(told));
+	const char **merges = cell_arena_calloc(arena, told->n_columns + 1, sizeof *merges);
+	const char *regions = strstr(told->schema, "regions=");
+	struct move_order wish = { .store = told->store,
+				   .name = told->name,
+				   .to = table_mode_name(table_mode_of(told)),
+				   .key = key ? key->name : "",
+				   .regions = regions ? text_after(regions, "regions=") : "",
+				   .merges = merges };
+
+	for (size_t i = 0; merges && i < told->n_columns; i++) {
+		enum table_merge merge = table_merge_of(&told->columns[i]);
+
+		if (merge != MERGE_NEWEST &&
+		    !(merges[wish.n_merges++] =
+			      cell_arena_printf(arena, "%s=%s", told->columns[i].name,
+						table_merge_name(merge))))
+			return NULL;
+	}
+	return merges ? message_clone(arena, &move_order_type, &wish) : NULL;
+}

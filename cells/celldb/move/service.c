@@ -1,0 +1,198 @@
+/* The methods of Mover: proto/move.proto says what each promises. */
+#include "inside.h"
+
+#include "../peers.h"
+#include "rows.h"
+
+#include <cell/cell.h>
+#include <cell/internal/text.h>
+#include <core.cell.h>
+
+/* Another node gets so long to set its rows aside. It goes on after that. */
+#define YIELD_MS 10000
+
+static int owner_check(struct cell_call *call)
+{
+	return cell_call_peer(call)->is_owner
+		       ? 0
+		       : cell_refuse(call, CELL_PERMISSION_DENIED,
+				     "only the node's owner may move tables");
+}
+
+/* Whether a program of this node has asked for what IN orders. */
+static bool is_wished(struct mover *mover, struct cell_call *call,
+		      const struct move_order *in)
+{
+	const struct move_order *wish;
+	struct plan_table table;
+	struct depot local;
+
+	if (strchr(in->from, '/') || depot_open(&local, mover->celldb, call, "local") < 0 ||
+	    depot_table(&local, in->store, in->name, &table) < 0)
+		return false;
+	wish = mover_wish(mover, table.told->store, in->name);
+	return wish && (!*in->to || strcmp(in->to, wish->to) == 0);
+}
+
+/* A node that may deploy programs here can read the local tables anyway. */
+static int node_check(struct mover *mover, struct cell_call *call,
+		      const struct move_order *in)
+{
+	const char *node = cell_call_peer(call)->node;
+	struct core_deployers deployers;
+	int r = peers_check(mover->celldb->context.peers, call);
+
+	if (r < 0 || in->action == MOVE_ORDER_ACTION_COUNT || is_wished(mover, call, in))
+		return r;
+	r = core_get_deployers(call, &deployers);
+	if (r < 0 || strings_have(deployers.nodes, deployers.n_nodes, node))
+		return r;
+	return cell_refuse(call, CELL_PERMISSION_DENIED,
+			   "%s may not move the tables of %s: run this there, or add %s to "
+			   "\"deployers =\" in %s",
+			   node, peers_self(mover->celldb->context.peers), node,
+			   deployers.conf);
+}
+
+static int order_check(struct cell_call *call, const struct move_order *in)
+{
+	bool is_folder = strchr(in->from, '/') != NULL;
+	int mode = table_mode_by_name(in->to);
+	const char *wrong = NULL;
+
+	if (mode < 0 && (*in->to || in->action == MOVE_ORDER_ACTION_YIELD))
+		wrong = "--to is local, raft, gossip or sharded";
+	else if (!is_folder && in->action == MOVE_ORDER_ACTION_DROP)
+		wrong = "--drop needs a folder: see cell db replicate, or use cell db drop";
+	else if (!is_folder && !*in->name)
+		wrong = "name the table that is to move";
+	else if ((*in->key || *in->regions) && mode != TABLE_SHARDED)
+		wrong = "--key and --regions need --to sharded";
+	else if (in->n_merges && mode != TABLE_GOSSIP)
+		wrong = "--merge needs --to gossip";
+	return wrong ? cell_refuse(call, CELL_INVALID_ARGUMENT, "%s", wrong) : 0;
+}
+
+/* Those that do not hear it find out when a program starts there, or when they look. */
+static void others_tell(struct errand *errand)
+{
+	struct peers *peers = errand->mover->celldb->context.peers;
+	const char *const *nodes;
+	size_t n = 0;
+
+	peers_refresh(peers, errand->call);
+	if (!peers_are_named(peers) || peers_list(peers, errand->call, &nodes, &n) < 0)
+		return;
+	for (size_t i = 0; i < n * errand->n_moved; i++) {
+		const struct move_moved *table = &errand->moved[i % errand->n_moved];
+		const struct move_order yield = { MOVE_ORDER_ACTION_YIELD,
+						  .store = table->store, .name = table->name,
+						  .to = table->place };
+		struct move_outcome outcome;
+		struct cell_call *to;
+
+		if (table_mode_by_name(table->place) > TABLE_LOCAL &&
+		    peers_to(peers, cell_within_ms(errand->call, YIELD_MS),
+			     nodes[i / errand->n_moved], &to) == 0)
+			(void)move_mover_replicate(to, &yield, &outcome);
+	}
+}
+
+static int gossip_count(struct mover *mover, struct cell_call *call,
+			const struct move_order *in, struct move_outcome *out)
+{
+	struct move_moved *moved = cell_arena_calloc(cell_arena(call), 1, sizeof *moved);
+	struct plan_table table;
+	struct depot gossip;
+	int r = moved ? depot_open(&gossip, mover->celldb, call, "gossip") : -ENOMEM;
+
+	r = r ? r : depot_table(&gossip, in->store, in->name, &table);
+	if (r < 0)
+		return r;
+	moved->rows = table.rows;
+	*out = (struct move_outcome){ .tables = moved, .n_tables = 1 };
+	return 0;
+}
+
+static int replicate(struct cell_call *call, void *self, const struct move_order *in,
+		     struct move_outcome *out)
+{
+	struct errand errand = { .mover = self, .call = call, .order = in };
+	struct peers *peers = errand.mover->celldb->context.peers;
+	bool is_from_node = strcmp(cell_call_peer(call)->cell, "celldb") == 0;
+	bool yields = in->action == MOVE_ORDER_ACTION_YIELD;
+	struct cell_call *to;
+	int r = is_from_node ? node_check(self, call, in) : owner_check(call);
+
+	/* The rows stay in use then, and the health says so. */
+	if (r == CELL_PERMISSION_DENIED && yields && peers_check(peers, call) == 0)
+		return mover_run(&errand, mover_look);
+	r = r ? r : order_check(call, in);
+	if (r < 0 || in->action == MOVE_ORDER_ACTION_COUNT)
+		return r ? r : gossip_count(self, call, in, out);
+	if (!is_from_node && *in->from && !strchr(in->from, '/') &&
+	    strcmp(in->from, peers_self(peers)) != 0) {
+		r = peers_to(peers, call, in->from, &to);
+		return r ? r : move_mover_replicate(to, in, out);
+	}
+	r = mover_admit(self, call, TABLE_RAFT);
+	r = r ? r : mover_run(&errand, yields ? order_yield : order_carry_out);
+	if (r == 0 && in->action == MOVE_ORDER_ACTION_MOVE && !strchr(in->from, '/'))
+		others_tell(&errand);
+	*out = (struct move_outcome){ .tables = errand.moved,
+				      .n_tables = errand.n_moved,
+				      .node = peers_self(peers) };
+	return r < 0 ? r : 0;
+}
+
+static int leftovers(struct cell_call *call, void *self, const struct move_order *,
+		     struct move_outcome *out)
+{
+	struct errand errand = { .mover = self, .call = call };
+	int r = owner_check(call);
+
+	r = r ? r : mover_run(&errand, order_list);
+	*out = (struct move_outcome){ .tables = errand.moved, .n_tables = errand.n_moved };
+	return r;
+}
+
+struct showing {
+	struct sink sink;
+	struct move_sheet_sink *out;
+};
+
+static int on_rows(struct sink *sink, const void *item)
+{
+	const struct table_rows *rows = item;
+
+	return move_sheet_send(cell_container_of(sink, struct showing, sink)->out,
+			       &(struct move_sheet){ .rows = rows->rows,
+						     .n_rows = rows->n_rows });
+}
+
+static int show(struct cell_call *call, void *self, const struct move_order *in,
+		struct move_sheet_sink *out)
+{
+	struct showing showing = { { on_rows }, out };
+	struct depot folder = { 0 };
+	struct mover *mover = self;
+	struct plan_table table;
+	int r = owner_check(call);
+
+	r = r ? r : task_lock_take(&mover->lock, call);
+	if (r < 0)
+		return r;
+	r = order_folder_open(&folder, mover, call, in->from);
+	r = r ? r : depot_table(&folder, in->store, in->name, &table);
+	r = r ? r : move_sheet_send(out, &(struct move_sheet){ .table = table.told });
+	r = r ? r : rows_scan(&folder, table.told, &showing.sink);
+	depot_close(&folder);
+	task_lock_release(&mover->lock);
+	return r;
+}
+
+const struct move_mover_handlers mover_handlers = {
+	.replicate = replicate,
+	.leftovers = leftovers,
+	.show = show,
+};

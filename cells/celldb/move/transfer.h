@@ -1,0 +1,22 @@
+/* A group of tables goes from one depot to another: whole, or not at all. */
+#pragma once
+
+#include "depot.h"
+
+/*
+ * Move the N tables of GROUP to TO, where they get MODE. GROUP gets their new declarations.
+ * CELL_ALREADY_EXISTS: TO has rows of one of them. After an error transfer_settle() may still
+ * have work.
+ */
+int transfer_run(const struct depot *from, const struct depot *to, struct plan_table *group,
+		 size_t n, enum table_mode mode);
+
+/* Let TO's serial columns give no number that FROM's have given. */
+int transfer_counters(const struct depot *from, const struct depot *to,
+		      const struct table_table *ours, const struct table_table *theirs);
+
+/*
+ * Finish or undo each move that this node has begun, and that has a mark in SITE. With FORCE,
+ * also those of other nodes. *RET_IS_OPEN is set if there was one.
+ */
+int transfer_settle(const struct depot *depot, bool force, bool *ret_is_open);
