@@ -24,6 +24,9 @@
 #define BATCH_BYTES (16u * 1024 * 1024)
 /* The loop never writes a larger request itself. */
 #define LONE_BYTES 4096
+/* With a log, the thread waits for more jobs half as long as its last batch took, or so long.
+ */
+#define LINGER_MAX_NS UINT64_C(2000000)
 /* Asking a coordinator is harmless, and one that lives has told by then. */
 #define PATIENCE_US 900000
 
@@ -43,6 +46,9 @@ struct group {
 	size_t n_doubts;
 	char trouble[160];
 	bool is_lent; /* the loop has the engine */
+	unsigned n_expected; /* with a log: jobs that were under way when the last batch ended
+			      */
+	uint64_t linger_until_ns;
 	/* the loop's */
 	struct list in_sleepers;
 	struct cell_call *call;
@@ -82,9 +88,44 @@ static void fail_all(struct job *jobs, int status, const struct cell_error *err)
 	}
 }
 
-static int try_batch(struct group *group, struct job *jobs, struct cell_error *err)
+static bool runs_alone(const struct job *job)
+{
+	return job->is_solo || job->is_raw;
+}
+
+/*
+ * One more small job for a batch that has run N; NULL if none comes soon. A round of the log
+ * costs about the same for one job as for many, and the clients of the last batch are about
+ * to come again. Without this wait they would stay in two halves that take turns.
+ */
+static struct job *linger(struct group *group, unsigned n)
+{
+	struct job *job;
+
+	(void)pthread_mutex_lock(&group->writer.lock);
+	while (!group->queue && n < group->n_expected && !group->writer.stops &&
+	       clock_ns(CLOCK_MONOTONIC) < group->linger_until_ns)
+		worker_sleep(&group->writer, group->linger_until_ns);
+	job = group->queue;
+	if (job && (n >= BATCH_MAX || runs_alone(job) || job->size_bytes > LONE_BYTES))
+		job = NULL;
+	if (job) {
+		group->queue = cell_steal(&job->next);
+		if (!group->queue)
+			group->queue_last = &group->queue;
+		group->queued_bytes -= job->size_bytes;
+		group->n_queued--;
+	}
+	(void)pthread_mutex_unlock(&group->writer.lock);
+	return job;
+}
+
+/* If it MAY_GROW, jobs that come meanwhile are added to JOBS. */
+static int try_batch(struct group *group, struct job *jobs, bool may_grow,
+		     struct cell_error *err)
 {
 	struct engine *engine = group->engine;
+	unsigned n = 0;
 	uint64_t began;
 	int r = engine_begin(engine, (int64_t)clock_us(CLOCK_REALTIME), err);
 
@@ -97,6 +138,9 @@ static int try_batch(struct group *group, struct job *jobs, struct cell_error *e
 			engine_abort(engine);
 			return job->status < 0 ? job->status : CELL_INTERNAL;
 		}
+		n++;
+		if (may_grow && !job->next)
+			job->next = linger(group, n);
 	}
 	began = clock_ns(CLOCK_MONOTONIC);
 	r = engine_end(engine, err);
@@ -133,6 +177,7 @@ static void note_trouble(struct group *group, int status, const struct cell_erro
 static void run_batch(struct group *group, struct job *jobs)
 {
 	struct cell_error err = { .code = 0 };
+	const struct engine_log *log = group->engine->options.log;
 	bool was_solo = jobs->is_solo;
 	int r;
 
@@ -142,9 +187,9 @@ static void run_batch(struct group *group, struct job *jobs)
 			note_trouble(group, 0, NULL);
 		return;
 	}
-	r = try_batch(group, jobs, &err);
+	r = try_batch(group, jobs, log && !log->call && !was_solo, &err);
 	if (r == CELL_RESOURCE_EXHAUSTED && engine_give_way(group->engine))
-		r = try_batch(group, jobs, &err);
+		r = try_batch(group, jobs, false, &err);
 	if (r == 0 || (was_solo && !is_trouble(r))) {
 		if (r == 0)
 			note_trouble(group, 0, NULL);
@@ -160,7 +205,7 @@ static void run_batch(struct group *group, struct job *jobs)
 		struct job *next = job->next;
 
 		job->next = NULL;
-		r = try_batch(group, job, &err);
+		r = try_batch(group, job, false, &err);
 		if (r < 0)
 			fail_all(job, r, &err);
 		note_trouble(group, r < 0 && is_trouble(r) ? r : 0, &err);
@@ -202,9 +247,16 @@ static void publish(struct group *group, struct job *jobs)
 	(void)pthread_mutex_unlock(&group->writer.lock);
 }
 
-static bool runs_alone(const struct job *job)
+static void linger_plan(struct group *group, const struct job *jobs, uint64_t began_ns)
 {
-	return job->is_solo || job->is_raw;
+	uint64_t now_ns = clock_ns(CLOCK_MONOTONIC), wait_ns = (now_ns - began_ns) / 2;
+
+	(void)pthread_mutex_lock(&group->writer.lock);
+	group->n_expected = jobs->is_raw ? 0 : group->n_queued;
+	for (; jobs && !jobs->is_raw; jobs = jobs->next)
+		group->n_expected++;
+	group->linger_until_ns = now_ns + (wait_ns < LINGER_MAX_NS ? wait_ns : LINGER_MAX_NS);
+	(void)pthread_mutex_unlock(&group->writer.lock);
 }
 
 /* All that wait, up to one that wants to be alone. NULL: to stop. */
@@ -264,7 +316,11 @@ static void *write_loop(void *argument)
 	struct job *jobs;
 
 	while ((jobs = take(group))) {
+		uint64_t began_ns = clock_ns(CLOCK_MONOTONIC);
+
 		run_batch(group, jobs);
+		if (group->engine->options.log)
+			linger_plan(group, jobs, began_ns);
 		publish(group, jobs);
 		give_back(group, jobs);
 	}
@@ -511,8 +567,8 @@ static void engine_lend(struct group *group, struct cell_call *call)
 
 static int write_to_log(struct job **in, struct group *group, struct cell_call *call)
 {
-	if (group->n_outstanding || group->is_lent || (*in)->is_solo ||
-	    (*in)->size_bytes > LONE_BYTES)
+	if (group->n_outstanding || group->is_lent || group->n_expected > 1 ||
+	    (*in)->is_solo || (*in)->size_bytes > LONE_BYTES)
 		return write_on_thread(in, group, call);
 	engine_lend(group, call);
 	write_on_loop(*in, group);
