@@ -52,7 +52,7 @@ has_copies() { [[ $(db_on "$1" verify 2>/dev/null) == "$2 copies compared; "* ]]
 is_unwell() { [[ $(mesh_on "$1" cell health celldb 2>&1) == *"$2"* ]]; }
 is_placed() { consensus_on 1 logs --json | jq -e '.logs | length == 5 and all(.is_moving | not)'; }
 
-@test "a shard that the survivor lacks is not taken for empty" {
+@test "a shard that the survivor lacks is not taken for empty, and a backup brings it back" {
 	replicas_start 4 4
 	fill 1
 	until_so 30 is_placed
@@ -68,4 +68,28 @@ is_placed() { consensus_on 1 logs --json | jq -e '.logs | length == 5 and all(.i
 	is_refused() { [[ $(db_on "$survivor" count box 2>&1) == *"were lost when the cluster was recovered"* ]]; }
 	until_so 30 is_refused
 	until_so 30 is_unwell $survivor "were lost when"
+
+	for log in $(consensus_on $survivor logs --json | jq '.logs[] | select(.name | startswith("shard-")).log'); do
+		consensus_on $survivor drop "$log"
+	done
+	mesh_on $survivor cell -q disable celldb
+	db_on $survivor -q restore all.backup --keys all.keys --only sharded
+	mesh_on $survivor cell -q enable celldb
+	until_so 60 has_boxes $survivor 30
+	[ "$(db_on $survivor get box 7 --json | jq -r .pin)" = box7 ]
+}
+
+@test "a backup is restored into a cluster, and reaches all copies" {
+	replicas_start 3 3
+	fill 1
+	db_on 1 -q backup all.backup --keys all.keys
+	db_on 1 -q put card id=2 pin=later
+	db_on 1 -q drop --force card
+	db_on 1 -q drop --force box
+	mesh_on 2 cell -q disable celldb
+	db_on 2 -q restore all.backup --keys all.keys --only raft --only sharded
+	mesh_on 2 cell -q enable celldb
+	until_so 60 has_cards 3 opensesame
+	until_so 60 has_boxes 3 30
+	until_so 30 has_copies 3 15
 }
