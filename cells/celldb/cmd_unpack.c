@@ -136,7 +136,7 @@ int restore_unpack(struct restoring *r, int fd, bool is_keys)
 {
 	FILE *file = fdopen(dup(fd), "r");
 	struct cell_error why = { 0 };
-	struct unpacking u = { r, &why, .reader = { file_read, file } };
+	struct unpacking u = { r, &why, .reader = { .read = file_read, .userdata = file } };
 	struct archive_record record = { 0 };
 	int err = file ? 0 : cell_fail(&why, -errno, "%s", strerror(errno));
 

@@ -19,8 +19,8 @@ fill() {
 
 # has_all I: node I has the raft and sharded rows of fill
 has_all() {
-	[ "$(db_on "$1" get card 1 --json | jq -r .pin)" = opensesame ] &&
-		[ "$(db_on "$1" scan box --json | jq -s 'map(select(.pin == "box\(.id)").coins) | add')" = 300 ]
+	[ "$(db_on "$1" get card 1 --json | jq -r .pin)" = opensesame ]
+	[ "$(db_on "$1" scan box --json | jq -s 'map(select(.pin == "box\(.id)").coins) | add')" = 300 ]
 }
 
 @test "a backup from a node without copies has all modes, and restores on a lone node" {

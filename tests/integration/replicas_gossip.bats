@@ -123,7 +123,8 @@ with_clock() {
 	until_so 30 prints last value_on 2 0 word
 }
 is_mended() {
-	[ "$(db_on 1 count item --where 'total == 5 && word == "by2"')" -eq "$1" ] && are_equal
+	[ "$(db_on 1 count item --where 'total == 5 && word == "by2"')" -eq "$1" ] || return
+	are_equal
 }
 
 @test "a node passes on a column that it does not know, and keeps it encrypted" {
