@@ -80,6 +80,10 @@ has_status() { [[ $(mesh_on "$2" ./teller "${@:3}") == "$1 "* ]]; }
 	replicas_build "$sources/teller.c"
 	etcd_start 1
 	mesh_on 1 etcd_conf
-	run ! mesh_on 1 ./teller put
-	[[ $output == *"consensus on etcd has none; use \"backend = raft\""* ]]
+	# celldb may have started consensus already, with the old setting.
+	refused() {
+		mesh_on 1 cell -q retire consensus || true
+		[[ $(mesh_on 1 ./teller put 2>&1) == *"consensus on etcd has none; use \"backend = raft\""* ]]
+	}
+	until_so 20 refused
 }

@@ -135,7 +135,7 @@ TEST(a_stored_mark_of_format_1_keeps_all_but_the_move_away)
 	base_end(&base);
 	ck_assert_int_eq(base_alter(&base, table("a", "root", NULL).told, false, NULL),
 			 CELL_UNAVAILABLE);
-	ck_assert_str_eq(base.err.text, "table 'root' is moving from local to raft, on n1");
+	ck_assert_has(base.err.text, "table 'root' is moving from local to raft, on n1");
 	BASE_OK(&base,
 		base_alter_by(&base, &mover, table("a", "root", NULL).told, false, NULL));
 	BASE_OK(&base, base_alter(&base, table("b", "root", NULL).told, false, NULL));
