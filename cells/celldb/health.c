@@ -21,26 +21,32 @@ const char *health_text(const struct health *health)
 static void tell(const struct health *health)
 {
 	const struct trouble *trouble;
-	char text[sizeof trouble->text + 32];
+	char text[sizeof trouble->text + 64];
 	unsigned n = 0;
 
 	list_walk(trouble, &health->troubles, struct trouble, link)
 		n++;
-	(void)snprintf(text, sizeof text, "%s (and %u more)", health_text(health), n - 1);
+	(void)snprintf(text, sizeof text, "%s (and %u more: cell logs celldb)",
+		       health_text(health), n - 1);
 	if (health->call)
 		cell_set_health(health->call, n > 1 ? text : health_text(health));
 }
 
 void health_set(struct health *health, struct trouble *trouble, const char *format, ...)
 {
+	bool is_new = !*trouble->text;
+	char quoted[sizeof trouble->text + 64];
 	va_list arguments;
 
-	if (!*trouble->text)
+	if (is_new)
 		list_append(&health->troubles, &trouble->link);
 	va_start(arguments, format);
 	(void)vsnprintf(trouble->text, sizeof trouble->text, format, arguments);
 	va_end(arguments);
 	cell_assert(*trouble->text);
+	if (is_new)
+		cell_log(CELL_LOG_WARN, "health", "trouble", "reason=\"%s\"",
+			 cell_log_quote(quoted, sizeof quoted, trouble->text));
 	tell(health);
 }
 

@@ -384,7 +384,7 @@ void catalog_look(struct catalog *catalog)
 	if (neglected)
 		trouble_set(
 			catalog->trouble, TROUBLE_LOGS,
-			"the log '%s' waits for its owner '%s': run it on every member's node",
+			"the log '%s' waits for its owner '%s': run it on every member's node, or see its health there",
 			neglected->listing.name, neglected->listing.owner);
 	else
 		trouble_clear(catalog->trouble, TROUBLE_LOGS);

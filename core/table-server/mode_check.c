@@ -237,7 +237,7 @@ static void check_sharded(struct checking *c)
 	if (!schema->columns[column].is_key) {
 		fault(c, "", "", 0,
 		      "the shard key '%s' is not in the primary key: two shards could hold the "
-		      "same key\nput [[db::key]] on '%s' too, or write key = %s",
+		      "same key\nput [[db::key]] on '%s' too, or shard by '%s'",
 		      key, key, column_at(c, schema->keys[0].columns[0])->name);
 		return;
 	}

@@ -186,6 +186,31 @@ alone() {
 	until_so 30 untroubled 1
 }
 
+@test "a cluster that is founded before its nodes trust each other gets all rows later" {
+	compile_setup
+	cd "$BATS_TEST_TMPDIR"
+	mesh_up 1
+	mesh_on 1 cell -q run celldb
+	build staff "$RAFT" staff
+	mesh_on 1 ./staff
+	for i in 2 3; do
+		mesh_up $i
+		mesh_join $i
+	done
+	until_so 30 troubled 1 'need a consensus cluster'
+	consensus_start 3
+	# The key of the encrypted column reaches no other copy.
+	moving_fails() { mesh_on 1 cell logs celldb | grep -q 'move_undone'; }
+	until_so 60 moving_fails
+	[[ $(db_on 1 replicas 2>&1) == *"holds database raft: it and this node must list each other"* ]]
+	mesh_replicas 1 2 3
+	mesh_replicas 2 1 3
+	mesh_replicas 3 1 2
+	has_person() { [ "$(db_on 1 count person 2>/dev/null)" = 1 ]; }
+	until_so 60 has_person
+	[ -z "$(ls "${home[1]}/state/celldb/aside" 2>/dev/null)" ]
+}
+
 @test "a copy whose cluster is gone is a source of rows, and an old copy is no trouble" {
 	compile_setup
 	cd "$BATS_TEST_TMPDIR"

@@ -17,7 +17,7 @@ struct mover {
 	bool is_in_cluster; /* and alone/ is gone */
 	size_t n_folders;   /* under aside/, when they were last judged */
 	bool is_unsure;     /* judge them again, even if there are as many */
-	struct trouble unfinished, aside, shadowed;
+	struct trouble unfinished, aside, shadowed, stranded;
 	struct wish {
 		struct cell_arena arena;
 		const struct move_order *order;

@@ -1,5 +1,6 @@
 /* The operations of request.h that a move needs of one database. */
 #include "../engine/alter.h"
+#include "../rpc/sequence_cache.h"
 #include "../rpc/serve.h"
 #include "../storage/entries.h"
 #include "../storage/mark.h"
@@ -177,6 +178,8 @@ int serve_marking(struct database *db, struct cell_call *call, const struct requ
 		return r;
 	job->is_solo = true;
 	r = job_wait(&job, db->group, call);
+	/* Numbers that were taken ahead may lie below a new counter. */
+	sequences_clear(db->sequences);
 	return r < 0 ? r
 		     : message_copy(cell_arena(call), &move_marks_type, job->out,
 				    request->out, cell_error_slot(call));

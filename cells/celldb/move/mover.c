@@ -290,12 +290,14 @@ int mover_look(struct errand *errand)
 {
 	struct mover *mover = errand->mover;
 	struct peers *peers = mover->celldb->context.peers;
-	int r;
+	struct health *health = &mover->celldb->context.health;
+	int r = has_alone(mover) ? peers_cluster(peers, errand->call) : PEERS_ALONE;
 
-	if (has_alone(mover) && peers_cluster(peers, errand->call) == 0)
-		r = alone_leave(errand);
+	if (r == CELL_FAILED_PRECONDITION)
+		health_set(health, &mover->stranded, "%s", cell_error(errand->call)->text);
 	else
-		r = mover_settle(mover, errand->call, false);
+		health_clear(health, &mover->stranded);
+	r = r == 0 ? alone_leave(errand) : mover_settle(mover, errand->call, false);
 	if (r == 0)
 		shadowed_tell(mover, errand->call);
 	peers_refresh(peers, errand->call);
@@ -419,6 +421,7 @@ void mover_free(struct mover *mover)
 	health_clear(&mover->celldb->context.health, &mover->unfinished);
 	health_clear(&mover->celldb->context.health, &mover->aside);
 	health_clear(&mover->celldb->context.health, &mover->shadowed);
+	health_clear(&mover->celldb->context.health, &mover->stranded);
 	for (size_t i = 0; i < WISHES_MAX; i++)
 		cell_arena_deinit(&mover->wishes[i].arena);
 	free(mover);

@@ -258,6 +258,22 @@ static int group_add(struct errand *errand, const struct depot *from,
 	return group_drop(from, group, n);
 }
 
+/*
+ * The cluster has refused a lone node's table. Its rows may go aside only if the cluster has
+ * a table of that name. Else programs would make an empty one, so the move is tried again.
+ */
+static int refusal_judge(struct errand *errand, const struct table_table *told)
+{
+	struct cell_error refusal = *cell_error(errand->call);
+	cell_cleanup(depot_close) struct depot home = { 0 };
+	struct plan_table theirs;
+
+	if (home_find(&home, errand, told->store, told->name, -1, &theirs) < 0)
+		refusal.code = CELL_UNAVAILABLE;
+	*cell_error_slot(errand->call) = refusal;
+	return refusal.code;
+}
+
 /* To the mode that the order names, or that has the table now, or that it had. */
 static int group_return(struct errand *errand, const struct depot *from,
 			struct plan_table *group, size_t n)
@@ -278,6 +294,8 @@ static int group_return(struct errand *errand, const struct depot *from,
 	    (theirs.rows || mode != (int)table_mode_of(group->told)))
 		r = CELL_ALREADY_EXISTS;
 	r = r ? r : group_move(errand, from, group, n, (enum table_mode)mode);
+	if (r == CELL_FAILED_PRECONDITION && !order)
+		return refusal_judge(errand, group->told);
 	if (r == CELL_ALREADY_EXISTS && are_empty(group, n))
 		return group_drop(from, group, n);
 	if (r == CELL_ALREADY_EXISTS && order && order->action == MOVE_ORDER_ACTION_ADD)

@@ -170,12 +170,6 @@ static int follow_once(struct replica *replica, struct cell_call *call, bool *re
 
 static void complain(struct replica *replica, struct cell_call *call)
 {
-	char quoted[300];
-
-	if (!*replica->trouble.text)
-		cell_log(CELL_LOG_WARN, "raft", "not_following", "database=%s reason=\"%s\"",
-			 replica->name,
-			 cell_log_quote(quoted, sizeof quoted, cell_error(call)->text));
 	health_set(&replica->context->health, &replica->trouble,
 		   "the copy of '%s' is stuck: %s", replica->name, cell_error(call)->text);
 }

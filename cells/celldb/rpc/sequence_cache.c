@@ -51,6 +51,11 @@ void sequences_drop(struct sequences *all, uint32_t table, uint32_t column)
 		sequence->next = sequence->end;
 }
 
+void sequences_clear(struct sequences *all)
+{
+	all->n = 0;
+}
+
 void sequences_keep(struct sequences *all, uint32_t table, uint32_t column, int64_t first,
 		    uint32_t n)
 {

@@ -20,6 +20,8 @@ bool sequences_take(struct sequences *all, uint32_t table, uint32_t column, uint
 		    int64_t *ret_first);
 /* Those that are left are somebody's already. */
 void sequences_drop(struct sequences *all, uint32_t table, uint32_t column);
+/* The same for all columns. */
+void sequences_clear(struct sequences *all);
 /* N numbers from FIRST on are to be taken; what is left of older ones is given up. */
 void sequences_keep(struct sequences *all, uint32_t table, uint32_t column, int64_t first,
 		    uint32_t n);

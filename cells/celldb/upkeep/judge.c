@@ -3,6 +3,9 @@
 #include <cell/internal/array.h>
 #include <cell/internal/text.h>
 
+const char judge_untrusted[] =
+	"it and this node must list each other under `replicas` in node.conf";
+
 struct judging {
 	const struct judge_report *reports;
 	size_t n_reports;
@@ -43,7 +46,7 @@ static struct celldb_copy copy_of(const struct judging *j, const char *database,
 {
 	struct celldb_copy copy = { .database = database,
 				    .node = node,
-				    .trouble = "it is not under `replicas` in node.conf" };
+				    .trouble = judge_untrusted };
 
 	for (size_t i = 0; i < j->n_reports; i++) {
 		const struct judge_report *report = &j->reports[i];
@@ -73,13 +76,16 @@ static void trouble_add(struct judging *j, const char *text)
 /* The worst that there is to say of a database with these N COPIES. */
 static void trouble_find(struct judging *j, const struct celldb_copy *copies, size_t n)
 {
-	const struct celldb_copy *down = NULL, *behind = NULL, *leader = NULL;
+	const struct celldb_copy *down = NULL, *behind = NULL, *leader = NULL,
+				 *untrusted = NULL;
 	const char *name = copies->database;
 	size_t n_up = 0;
 
 	for (const struct celldb_copy *copy = copies + n; copy-- > copies;) {
 		n_up += copy->state != CELLDB_COPY_STATE_DOWN;
-		if (copy->state == CELLDB_COPY_STATE_DOWN)
+		if (copy->trouble == judge_untrusted)
+			untrusted = copy;
+		else if (copy->state == CELLDB_COPY_STATE_DOWN)
 			down = copy;
 		else if (copy->lag > JUDGE_LAG_MAX)
 			behind = copy;
@@ -87,7 +93,10 @@ static void trouble_find(struct judging *j, const struct celldb_copy *copies, si
 		    copy->state == CELLDB_COPY_STATE_ALONE)
 			leader = copy;
 	}
-	if (!leader && n_up <= n / 2)
+	if (untrusted)
+		trouble_add(j, cell_arena_printf(j->arena, "%s holds database %s: %s",
+						 untrusted->node, name, judge_untrusted));
+	else if (!leader && n_up <= n / 2)
 		trouble_add(j, cell_arena_printf(
 				       j->arena,
 				       "database %s has no majority: %zu of %zu copies "

@@ -7,6 +7,9 @@
 /* A copy is far behind if it lacks so many entries of the log. */
 #define JUDGE_LAG_MAX 10000
 
+/* The silence of a node that is up, but not trusted or not trusting. */
+extern const char judge_untrusted[];
+
 struct judge_report {
 	const char *node;
 	const char *silence; /* why it has not answered; NULL if it has */

@@ -73,14 +73,20 @@ static int reports_gather(struct celldb *celldb, struct cell_call *call,
 		if (peers_to(celldb->context.peers, call, nodes[i], &to) == 0)
 			futures[i] = upkeep_survey_start(cell_within_ms(to, ASK_MS));
 		else
-			reports[i].silence = "it is not under `replicas` in node.conf";
+			reports[i].silence = judge_untrusted;
 	}
-	for (size_t i = 0; i < n; i++)
-		if (!reports[i].silence &&
-		    upkeep_survey_wait(&futures[i], &reports[i].report) < 0)
+	for (size_t i = 0; i < n; i++) {
+		int r = reports[i].silence
+				? 0
+				: upkeep_survey_wait(&futures[i], &reports[i].report);
+
+		if (r == CELL_PERMISSION_DENIED)
+			reports[i].silence = judge_untrusted;
+		else if (r < 0)
 			reports[i].silence =
 				cell_arena_strdup(cell_arena(call), cell_error(call)->text)
 					?: "";
+	}
 	return 0;
 }
 

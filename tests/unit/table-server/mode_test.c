@@ -97,7 +97,7 @@ static const struct expansion_case cases[] = {
 		  "note: add key = id\n" },
 	{ TABLE("replicate = \"sharded\", key = n") "int32_t n; };",
 	  .said = "1:43: error: the shard key 'n' is not in the primary key: two shards could hold "
-		  "the same key\nnote: put [[db::key]] on 'n' too, or write key = id\n" },
+		  "the same key\nnote: put [[db::key]] on 'n' too, or shard by 'id'\n" },
 	{ TABLE("replicate = \"sharded\", key = n") "bool has_n; int32_t n; };",
 	  .refuses = "the shard key 'n' is not in the primary key" },
 	{ SHARDED "[[db::unique]] const char *mail; };",
