@@ -21,6 +21,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#define EXIT_UNHEALTHY 8
+
 /* Signals are blocked and read from here, so that none comes between a look and a wait. */
 static struct {
 	int fd;
@@ -139,6 +141,23 @@ static void providers_start(const struct project *project)
 	session_free(session);
 }
 
+/* `cell run` also fails for a cell that is ready but unhealthy. Such a cell can expand. */
+static int cell_start(const struct project *project, const char *cell, int *ret_status,
+		      struct cell_error *err)
+{
+	const char *const run[] = { "cell", "-q", "run", cell, NULL };
+	int r = step_run(run, ret_status, err);
+
+	if (r == 0 && *ret_status == EXIT_UNHEALTHY) {
+		struct session *session = session_new(project);
+
+		if (session_start(session, cell))
+			*ret_status = 0;
+		session_free(session);
+	}
+	return r;
+}
+
 int steps_cells(const struct project *project, int *ret_status, struct cell_error *err)
 {
 	const char *const up[] = { "cell", "-q", "up", NULL };
@@ -147,11 +166,10 @@ int steps_cells(const struct project *project, int *ret_status, struct cell_erro
 	/* The macro cell first: it stands between cellc and all others. */
 	for (size_t i = 0; r == 0 && *ret_status == 0; i++) {
 		const char *cell = i ? project->cells[i - 1] : "macro";
-		const char *const run[] = { "cell", "-q", "run", cell, NULL };
 
 		if (!cell)
 			break;
-		r = step_run(run, ret_status, err);
+		r = cell_start(project, cell, ret_status, err);
 	}
 	if (r == 0 && *ret_status == 0)
 		providers_start(project);
