@@ -77,6 +77,31 @@ cell_build() {
 	[[ $output != read* ]]
 }
 
+@test "without a majority a program builds, starts and writes gossip tables, and migrates later" {
+	replicas_start 3 3
+	project_enter "$BATS_TEST_TMPDIR/site" site
+	cp "$sources/site.c" .
+	mesh_on 1 cell_build site
+	mesh_on 1 cell -q run .
+	sed -i 's|/\* more \*/|int32_t age;|' site.c
+	mesh_on 1 cell_build site
+	mesh_on 1 cell -q retire site
+	mesh_kill 2
+	mesh_kill 3
+	is_unhealthy() { ! mesh_on 1 cell -q health celldb; }
+	until_so 30 is_unhealthy
+
+	printf '[build]\ncells = celldb\n' >>.cell/project
+	echo 'all: ; @echo built' >Makefile
+	[[ $(mesh_on 1 cell build) == *built* ]]
+	mesh_on 1 cell call site view
+	run -4 mesh_on 1 cell call site join
+	[[ $output == *"no majority"* ]]
+	replicas_revive 2 node
+	until_so 60 mesh_on 1 cell call site join
+	[ "$(db_on 1 get user 1 --json | jq .age)" -eq 0 ]
+}
+
 # RAISES=1000 runs it longer.
 @test "a persistent counter is exact, and a far node gets its turn" {
 	mesh_apart=yes replicas_start 3 3

@@ -18,31 +18,32 @@ static bool has_log(enum table_mode mode)
 	return mode == TABLE_RAFT || mode == TABLE_SHARDED;
 }
 
-static int ask(struct provisioning *p, struct cell_call *call, enum table_mode mode,
-	       const struct request *request)
-{
-	int r = celldb_has(p->celldb, mode, call);
-
-	return r > 0 ? celldb_serve(p->celldb, mode, call, request) : r;
-}
-
 /* The table NAME of MODE, in the store of TOLD; *ret is NULL if there is none. */
-static int find(struct provisioning *p, const struct table_table *told, const char *name,
-		enum table_mode mode, const struct table_table **ret)
+static int look_up(struct provisioning *p, struct cell_call *call,
+		   const struct table_table *told, const char *name, enum table_mode mode,
+		   const struct table_table **ret)
 {
 	const struct table_table_ref ref = { told->store, name, 0 };
 	struct replica_found found = { 0 };
 	struct request request = { OP_FIND, REQUEST_OWNER, .in = &ref, .out = &found };
-	int r = 0;
+	int r = celldb_has(p->celldb, mode, call);
 
-	if (has_log(table_mode_of(told)) || !has_log(mode)) {
-		r = ask(p, p->call, mode, &request);
-	} else if (!p->is_cut_off) {
-		p->is_cut_off =
-			ask(p, cell_within_ms(p->call, GLANCE_MS), mode, &request) < 0;
-	}
+	if (r > 0)
+		r = celldb_serve(p->celldb, mode, call, &request);
 	*ret = found.table && found.table->shared == told->shared ? found.table : NULL;
 	return r;
+}
+
+/* The same, but a table without a log does not fail with the cluster. */
+static int find(struct provisioning *p, const struct table_table *told, const char *name,
+		enum table_mode mode, const struct table_table **ret)
+{
+	if (has_log(table_mode_of(told)) || !has_log(mode))
+		return look_up(p, p->call, told, name, mode, ret);
+	*ret = NULL;
+	p->is_cut_off = p->is_cut_off || look_up(p, cell_within_ms(p->call, GLANCE_MS), told,
+						 name, mode, ret) < 0;
+	return 0;
 }
 
 static int cannot_look(struct provisioning *p, const struct provision_item *item, int status)
@@ -237,9 +238,45 @@ static int item_check(struct provisioning *p, const struct provision_item *item)
 	return r < 0 ? r : 0;
 }
 
+/*
+ * Gossip tables can be written without a majority, so a program that has some must start
+ * without one. Its raft and sharded tables are then left out: their first use declares them.
+ */
+static int unreachable_drop(struct provisioning *p)
+{
+	const struct table_table *logged = NULL, *table;
+	struct provision_item *kept;
+	bool has_gossip = false;
+	size_t n = 0;
+	int r;
+
+	for (const struct provision_item *item = p->items; item < p->items + p->n; item++) {
+		has_gossip |= provision_mode_of(item) == TABLE_GOSSIP;
+		logged = has_log(provision_mode_of(item)) ? item->told : logged;
+	}
+	if (!has_gossip || !logged || p->is_compiling || p->only_check)
+		return 0;
+	r = look_up(p, cell_within_ms(p->call, GLANCE_MS), logged, logged->name,
+		    table_mode_of(logged), &table);
+	if (r != CELL_UNAVAILABLE && r != CELL_DEADLINE_EXCEEDED)
+		return 0;
+	kept = cell_arena_calloc(cell_arena(p->call), p->n, sizeof *kept);
+	if (!kept)
+		return -ENOMEM;
+	for (const struct provision_item *item = p->items; item < p->items + p->n; item++)
+		if (has_log(provision_mode_of(item)))
+			directory_note(p->celldb, item->declared, provision_mode_of(item));
+		else
+			kept[n++] = *item;
+	p->items = kept;
+	p->n = n;
+	p->is_cut_off = true;
+	return 0;
+}
+
 int provision_modes_check(struct provisioning *p)
 {
-	int r = 0;
+	int r = unreachable_drop(p);
 
 	/* An item has two names at most. */
 	p->replaced = cell_arena_calloc(cell_arena(p->call), p->n * 2 * TABLE_MODES,

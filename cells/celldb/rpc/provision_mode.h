@@ -30,7 +30,8 @@ static inline enum table_mode provision_mode_of(const struct provision_item *ite
 
 /*
  * Compare the modes of P's items with those of the tables that exist, and fill `replaced`.
- * Changes nothing. Returns 0, or negative after refusals.
+ * Takes out the items that must wait for a majority. Changes no table. Returns 0, or negative
+ * after refusals.
  */
 int provision_modes_check(struct provisioning *p);
 /* Drop those that MODE replaces, if they are still empty. The same results. */
