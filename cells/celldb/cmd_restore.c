@@ -24,6 +24,9 @@
 
 #define COPY_BYTES (1024 * 1024)
 
+/* The end of the advice to move the state away, for one who has forgotten --only. */
+#define OR_ONLY "; for a cluster's tables, keep it and give --only raft --only sharded"
+
 static int fail(const struct restoring *r, const char *what, const char *path)
 {
 	return command_fail(r->command, -errno, "%s '%s': %s", what, path, strerror(errno));
@@ -31,17 +34,25 @@ static int fail(const struct restoring *r, const char *what, const char *path)
 
 /* ---- where ------------------------------------------------------------------------------------ */
 
-static int refuse_running(struct command *command, struct cell_call *call)
+static int refuse_running(const struct restoring *r, struct cell_call *call)
 {
 	struct core_instance_page page;
 
 	if (core_list_instances(call, &(struct core_list_request){ .cell = "celldb" }, &page) < 0 ||
 	    page.n_instances == 0)
 		return 0;
-	return command_fail(command, CELL_FAILED_PRECONDITION,
-			    "celldb is running: stop it first (cell retire celldb), and "
-			    "move its state away. Other nodes start it again, unless you "
-			    "run `cell disable celldb`");
+	return command_fail(r->command, CELL_FAILED_PRECONDITION,
+			    "celldb is running: stop it first (cell disable celldb)%s",
+			    r->options->only.n ? "" : ", and move its state away" OR_ONLY);
+}
+
+static bool is_disabled(struct cell_call *call)
+{
+	const struct core_list_request request = { .cell = "celldb" };
+	struct core_cell_page page;
+
+	return core_list_cells(call, &request, &page) == 0 && page.n_cells &&
+	       page.cells->disabled;
 }
 
 /* Of the node if it is up; else $CELL_STATEDIR must say it. */
@@ -54,7 +65,7 @@ static int folder_find(struct restoring *r, const char *into)
 
 	if (core_status(call, &status) == 0) {
 		statedir = status.statedir;
-		err = into ? 0 : refuse_running(r->command, call);
+		err = into ? 0 : refuse_running(r, call);
 	}
 	if (err < 0)
 		return err;
@@ -94,12 +105,12 @@ const char *restore_path(const struct restoring *r, const char *folder, const ch
 	return path;
 }
 
-static int refuse_present(const struct restoring *r, const char *name)
+static int refuse_present(const struct restoring *r, const char *name, const char *more)
 {
 	return path_exists(restore_path(r, r->folder, name))
 		       ? command_fail(r->command, CELL_ALREADY_EXISTS,
-				      "'%s' has a database already: move its %s away first",
-				      r->folder, name)
+				      "'%s' has a database already: move its %s away first%s",
+				      r->folder, name, more)
 		       : 0;
 }
 
@@ -111,7 +122,7 @@ static int folder_check(const struct restoring *r)
 
 	for (size_t i = 0; err == 0 && i < sizeof names / sizeof *names; i++)
 		if (r->modes & 1u << TABLE_LOCAL)
-			err = refuse_present(r, names[i]);
+			err = refuse_present(r, names[i], r->options->only.n ? "" : OR_ONLY);
 	if (err == 0 && mkdir(r->folder, 0700) < 0 && errno != EEXIST)
 		return fail(r, "making", r->folder);
 	return err;
@@ -254,9 +265,9 @@ static int move(struct restoring *r)
 
 	/* Shards of two times, or of two counts, must not mix. */
 	if (err == 0 && r->has & 1u << TABLE_SHARDED)
-		err = refuse_present(r, "alone/shard-0");
+		err = refuse_present(r, "alone/shard-0", "");
 	for (size_t i = 0; err == 0 && i < n; i++)
-		err = refuse_present(r, names[i]);
+		err = refuse_present(r, names[i], "");
 	if (err == 0)
 		err = path_walk(r->temporary, give_away, r);
 	if (err == 0 && n && starts_with(names[0], "alone/"))
@@ -303,8 +314,9 @@ int db_restore(struct command *command, const struct options *options)
 	if (command->is_json)
 		return command_json(command, json_pack("{s:s, s:I}", "folder", r.folder,
 						       "entries", (json_int_t)r.entries));
-	command_note(command, "%" PRIu64 " entries in '%s'; start the cell: cell run celldb",
-		     r.entries, r.folder);
+	command_note(command, "%" PRIu64 " entries in '%s'; start the cell: cell %s celldb",
+		     r.entries, r.folder,
+		     is_disabled(command_call(command)) ? "enable" : "run");
 	if (r.has & (1u << TABLE_RAFT | 1u << TABLE_SHARDED))
 		command_note(command,
 			     "in a cluster, celldb then moves the raft and sharded rows "

@@ -123,7 +123,7 @@ static int record_take(struct unpacking *u, const struct archive_record *record,
 	if (is_keys != (record->kind == ARCHIVE_KEYS))
 		return cell_fail(
 			u->err, CELL_INVALID_ARGUMENT, "%s",
-			is_keys ? "it has tables, not keys: leave out --keys before it"
+			is_keys ? "it has tables, not keys: if the other file has the keys, swap the two"
 				: "it has keys, not tables: put --keys before it");
 	if (!u->dir)
 		return 0;

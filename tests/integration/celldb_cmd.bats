@@ -247,10 +247,12 @@ delete city="Oslo" number=1' ]
 	said 7 "'copy.mdb' exists already: give another name, or --force" backup copy.mdb
 	cell -q db backup --force copy.mdb
 	[[ $(cell db verify) =~ ^[0-9]+\ entries,\ all\ good$ ]]
-	said 1 "celldb is running: stop it first (cell retire celldb), and move its state away" restore copy.mdb
+	said 1 "celldb is running: stop it first (cell disable celldb), and move its state away" restore copy.mdb
+	run -1 cell db restore copy.mdb --only raft
+	[[ $output == *"(cell disable celldb)" ]]
 	count=$(cell db count other/both)
 	cell -q retire celldb
-	said 7 "has a database already: move its data.mdb away first" restore copy.mdb
+	said 7 "has a database already: move its data.mdb away first; for a cluster's tables, keep it and give --only" restore copy.mdb
 	[ "$(find "$CELL_STATEDIR/celldb" -name 'restore.*' | wc -l)" -eq 0 ]
 	mv "$CELL_STATEDIR/celldb" "$dir/old"
 	head -c 20000 copy.mdb >short.mdb

@@ -43,6 +43,7 @@ has_all() {
 	[[ $output == *"database raft need their key: give --keys"* ]]
 	run -1 db_on 5 restore all.backup --keys later.keys
 	run -2 db_on 5 restore all.keys --keys all.backup
+	[[ $output == *"swap the two" ]]
 	head -c -1 all.backup >short
 	run -1 db_on 5 restore short --keys all.keys
 	[[ $output == *"'short': it is cut short"* ]]
