@@ -40,7 +40,7 @@ compile() {
 	compile "$(table user '' 'int64_t n;')"
 	cell -q db put user id=1 n=5
 	run -1 compile "$(table user 'replicate = true' '[[db::merge(sum)]] int64_t n;')"
-	[[ $output = *'table user is local, not gossip; to move its rows, run: cell db replicate shop/user --to gossip --merge n=sum --from '* ]]
+	[[ $output = *'table user is local, not gossip; build with no replicate, or move its rows: cell db replicate shop/user --to gossip --merge n=sum --from '* ]]
 	run -1 compile 'struct [[db::table(replicate = "sharded"), db::renamed("user")]] person' \
 		'{ [[db::key]] uint64_t id; int64_t n; };'
 	[[ $output = *'cell db replicate shop/user --to sharded --key id --from '* ]]
@@ -54,7 +54,7 @@ compile() {
 	[[ $output = *'dropped the empty local table user'* ]]
 	cell -q db put user id=1
 	run -1 compile "$(table user '')"
-	[[ $output = *'table user is raft, not local; to move its rows, run: cell db replicate shop/user --to local'* ]]
+	[[ $output = *'table user is raft, not local; build with replicate = "raft", or move its rows: cell db replicate shop/user --to local'* ]]
 }
 
 @test "a reference stays within one mode" {

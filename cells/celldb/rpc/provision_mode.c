@@ -94,6 +94,13 @@ static bool may_declare(const struct provisioning *p, const struct table_table *
 	return told && (p->is_compiling || catalog_may_use(&peer, told->store, told->shared));
 }
 
+static const char *const declarations[TABLE_MODES] = {
+	[TABLE_LOCAL] = "no replicate",
+	[TABLE_RAFT] = "replicate = \"raft\"",
+	[TABLE_GOSSIP] = "replicate = \"gossip\"",
+	[TABLE_SHARDED] = "replicate = \"sharded\"",
+};
+
 /* A program that starts shows no notes, so the command is part of the text. */
 static int refuse_mode(struct provisioning *p, const struct provision_item *item,
 		       const struct table_table *table)
@@ -111,10 +118,10 @@ static int refuse_mode(struct provisioning *p, const struct provision_item *item
 		return -ENOMEM;
 	return cell_provision_refuse_member(
 		p->work, item->declared, CELL_FAILED_PRECONDITION, "", "table",
-		"table %s is %s, not %s; to move its rows, run: cell db replicate %s/%s%s",
+		"table %s is %s, not %s; build with %s, or move its rows: cell db replicate %s/%s%s",
 		table->name, table_mode_name(table_mode_of(table)),
-		table_mode_name(provision_mode_of(item)), table->store, table->name,
-		options.text);
+		table_mode_name(provision_mode_of(item)), declarations[table_mode_of(table)],
+		table->store, table->name, options.text);
 }
 
 /* 1 if TABLE may be dropped for one of another mode. Other nodes may use a replicated one. */
