@@ -108,7 +108,7 @@ static const struct opts_option replicate_options[] = {
 	{ 0, "drop", OPTS_FLAG, offsetof(struct options, drops),
 	  .help = "drop the rows that are set aside" },
 	{ 'f', "force", OPTS_FLAG, offsetof(struct options, force),
-	  .help = "end the moves of nodes that are gone" },
+	  .help = "even if rules are lost; end the moves of nodes that are gone" },
 	{ 0 },
 };
 static const struct opts_option watch_options[] = {

@@ -33,6 +33,13 @@ static void advise(struct command *command, const struct move_moved *table)
 		     table->place);
 }
 
+static void warnings_print(struct command *command, const struct move_outcome *outcome)
+{
+	for (size_t i = 0; i < outcome->n_warnings; i++)
+		(void)fprintf(command->err.file, "%s: warning: %s\n", command->name,
+			      outcome->warnings[i]);
+}
+
 static int leftovers_list(struct command *command)
 {
 	struct move_outcome outcome;
@@ -41,7 +48,9 @@ static int leftovers_list(struct command *command)
 
 	if (r == 0 && (outcome.n_tables || command->is_json))
 		r = show_reply(command, &move_outcome_type, &outcome, &listing);
-	if (r == 0 && !outcome.n_tables)
+	if (r == 0)
+		warnings_print(command, &outcome);
+	if (r == 0 && !outcome.n_tables && !outcome.n_warnings)
 		command_note(command, "no rows are set aside on this node");
 	for (size_t i = 0; r == 0 && !command->is_json && i < outcome.n_tables; i++) {
 		const struct move_moved *table = &outcome.tables[i];
@@ -128,6 +137,7 @@ static void outcome_tell(struct command *command, const struct move_order *order
 				     table->place, table->rows, plural);
 		}
 	}
+	warnings_print(command, outcome);
 	if (aside) {
 		command_note(command, "on %s:", outcome->node);
 		advise(command, aside);

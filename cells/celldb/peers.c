@@ -8,6 +8,7 @@
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/text.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -167,6 +168,18 @@ int peers_list(struct peers *peers, struct cell_call *call, const char *const **
 	*ret_nodes = nodes;
 	*ret_n = n;
 	return 0;
+}
+
+int peers_find(struct peers *peers, struct cell_call *call, const char *node)
+{
+	const char **nodes = NULL;
+	size_t n = 0;
+	int err = mesh_list(peers, call, &nodes, &n);
+
+	if (err || strings_have(nodes, n, node))
+		return err;
+	return cell_refuse(call, CELL_NOT_FOUND,
+			   "the mesh has no node '%.63s' (cell topology lists them)", node);
 }
 
 int peers_count_members(struct peers *peers, struct cell_call *call, size_t *ret_n)

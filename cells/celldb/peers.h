@@ -47,6 +47,9 @@ int peers_to(struct peers *peers, struct cell_call *call, const char *node,
 int peers_list(struct peers *peers, struct cell_call *call, const char *const **ret_nodes,
 	       size_t *ret_n);
 
+/* 0 if NODE is another member of the mesh, trusted or not. CELL_NOT_FOUND. */
+int peers_find(struct peers *peers, struct cell_call *call, const char *node);
+
 /* How many other members the mesh has, trusted or not. */
 int peers_count_members(struct peers *peers, struct cell_call *call, size_t *ret_n);
 

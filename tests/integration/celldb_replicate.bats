@@ -57,7 +57,10 @@ obey() { grep -om1 'cell db replicate [^[]*' <<<"$1" | sh -e; }
 	[ "$new" -gt "$gone" ]
 	cell -q db delete book "$new"
 
-	run -0 cell -q db replicate book --to sharded
+	run -1 cell db replicate book --to sharded
+	[[ $output == *"needs --force, since book loses the uniqueness of title; loan loses"* ]]
+	run -7 book title='book 2'
+	run -0 cell -q db replicate book --to sharded --force
 	[[ $output == *"book loses the uniqueness of title"*"loan loses the reference to book" ]]
 	rows | diff before -
 	gone=$(book title=new --json | jq .id)
@@ -65,8 +68,8 @@ obey() { grep -om1 'cell db replicate [^[]*' <<<"$1" | sh -e; }
 	cell -q db delete book "$gone"
 
 	for mode in gossip raft local; do
-		cell -q db replicate book --to $mode
-		cell -q db replicate loan --to $mode
+		cell -q db replicate book --to $mode --force
+		cell -q db replicate loan --to $mode --force
 		rows | diff before -
 	done
 	[ "$(cell db tables --json | jq -c 'map(.name)')" = '["book","loan"]' ]
@@ -86,7 +89,8 @@ obey() { grep -om1 'cell db replicate [^[]*' <<<"$1" | sh -e; }
 	run -2 cell db replicate book --to gossip --merge title=sum
 	run -2 cell db replicate book --to gossip --merge year=most
 	run -3 cell db replicate --from aside/../alone --drop
-	run -5 cell db replicate book --to raft --from elsewhere
+	run -3 cell db replicate book --to raft --from elsewhere
+	[[ $output == *"no node 'elsewhere'"* ]]
 	run -0 cell db replicate book --to local
 	[[ $output == *"book is local, with 43 rows" ]]
 	rows | diff before -
@@ -148,7 +152,7 @@ dies_in() {
 	[ "$(id -u)" -eq 0 ] || skip "only root may trace a cell"
 	released
 	cell -q db replicate book --to raft
-	cell -q db replicate book --to sharded
+	cell -q db replicate book --to sharded --force
 	cell db scan book --json >before
 	kills=0
 	for way in 'raft alone/raft' 'raft alone/shard-0' 'sharded alone/raft' 'sharded alone/shard-0' 'sharded alone/shard-2'; do

@@ -52,7 +52,9 @@ alone() {
 	[[ $output == *"deployers ="* ]]
 
 	# Node 2 may not move the tables of the others.
-	db_on 1 replicate account --to raft --from "${name[2]}"
+	run -0 db_on 1 replicate account --to raft --from "${name[2]}"
+	warned=$output
+	[[ $warned == *"warning: ${name[1]} may still use its own rows of account"* ]]
 	[ "$(mesh_on 2 ./raft say)" = '20 20' ]
 	run -1 mesh_on 2 ./local say
 	[[ $output == *"is raft, not local"* ]]
@@ -64,7 +66,7 @@ alone() {
 	run -1 mesh_on 1 ./local say
 
 	until_so 30 troubled 3 "'account' is local here"
-	obey 3 "$(mesh_on 3 cell health --json)"
+	obey 3 "$(grep "${name[3]} may still" <<<"$warned")"
 	until_so 30 troubled 3 'rows that no program uses lie in aside/local.'
 	advice=$(obey 3 "$(mesh_on 3 cell health --json)" 2>&1)
 	[[ $(obey 3 "$advice" --show) == *balance* ]]
@@ -107,7 +109,8 @@ alone() {
 	opens 3 local 201 3
 	mesh_on 3 cell -q disable celldb
 	run -1 mesh_on 1 ./gossip say
-	db_on 2 replicate deposit --from "${name[1]}"
+	run -0 db_on 2 replicate deposit --from "${name[1]}"
+	[[ $output == *"${name[3]} may still use"* && $output != *"${name[2]} may still use"* ]]
 	until_so 30 troubled 2 'aside/local.'
 	# Node 3 has not heard of it, until the new program comes.
 	mesh_on 3 cell -q enable celldb

@@ -33,6 +33,11 @@ serves_alone() {
 	truncate -s 5000 "$(state_of 3)/celldb/raft/store.1/data.mdb"
 	mesh_on 3 cell -q enable celldb
 	until_so 30 has_aside 3
+	says_damaged() { [[ $(mesh_on 3 cell health --json) == *"is a damaged copy"* ]]; }
+	until_so 60 says_damaged
+	run -0 db_on 3 replicate
+	mesh_on 3 sh -c "${output#*to drop it: }"
+	run ! has_aside 3
 	serves_alone 3 50
 }
 

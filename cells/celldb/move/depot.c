@@ -178,6 +178,11 @@ int depot_resolve(const struct depot *folder)
 	}
 }
 
+bool depot_is_damaged_copy(const struct depot *folder, int status)
+{
+	return status == CELL_DATA_LOSS && path_exists(path_below(folder, "log"));
+}
+
 int depot_is_old_copy(const struct depot *folder)
 {
 	struct cell_call *call = cell_within_ms(folder->call, DEPOT_ASK_MS);

@@ -42,6 +42,8 @@ int depot_set_aside(struct depot *depot, const char *kind);
 
 /* Wait until the transactions that are prepared in a folder are decided. */
 int depot_resolve(const struct depot *folder);
+/* Whether FOLDER, which failed to open with STATUS, is a damaged copy of a raft database. */
+bool depot_is_damaged_copy(const struct depot *folder, int status);
 /* 1 if the cluster has the database that FOLDER is a copy of, and is no older; 0, or an
  * error. */
 int depot_is_old_copy(const struct depot *folder);

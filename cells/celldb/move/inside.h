@@ -9,6 +9,11 @@
 /* The refused declarations that are remembered. */
 #define WISHES_MAX 64
 
+/* It takes the folder's name twice. */
+#define DAMAGED_COPY                                                                         \
+	"%s is a damaged copy, which celldb replaces from other nodes; to drop it: "         \
+	"cell db replicate --from %s --drop"
+
 struct mover {
 	struct celldb *celldb;
 	struct task_lock lock; /* of whoever moves rows, or has a folder open */
@@ -33,12 +38,17 @@ struct errand {
 	struct cell_arena *arena; /* of the outcome */
 	struct move_moved *moved;
 	size_t n_moved;
+	const char **warnings;
+	size_t n_warnings;
 };
 
 /* ---- mover.c ---- */
 
 /* Run FN with the lock, and to its end, even if the errand's caller leaves. */
 int mover_run(struct errand *errand, int (*fn)(struct errand *errand));
+/* Add TEXT, which is in the errand's arena, to its warnings. NULL fails for lack of memory.
+ */
+int mover_warn(struct errand *errand, const char *text);
 /* An errand: settle, empty alone/, and say in the health what is left. */
 int mover_look(struct errand *errand);
 /* With the lock: finish or undo what was left half-way. */

@@ -8,6 +8,7 @@
 
 #include <cell/cell.h>
 #include <cell/extend.h>
+#include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/path.h>
 #include <cell/internal/timer.h>
@@ -162,6 +163,7 @@ static void aside_tell(struct mover *mover, struct cell_call *call)
 	struct health *health = &mover->celldb->context.health;
 	const char **names, *first = NULL;
 	size_t n = 0, n_troubles = 0;
+	bool is_damaged = false;
 
 	if (mover_folders(mover, call, &names, &n) < 0 ||
 	    (n == mover->n_folders && !mover->is_unsure))
@@ -180,10 +182,14 @@ static void aside_tell(struct mover *mover, struct cell_call *call)
 			r = depot_is_old_copy(&folder);
 			mover->is_unsure |= r < 0;
 		}
-		if (r <= 0 && n_troubles++ == 0)
+		if (r <= 0 && n_troubles++ == 0) {
 			first = names[i];
+			is_damaged = depot_is_damaged_copy(&folder, r);
+		}
 	}
-	if (first)
+	if (is_damaged)
+		health_set(health, &mover->aside, DAMAGED_COPY, first, first);
+	else if (first)
 		health_set(health, &mover->aside,
 			   "rows that no program uses lie in %s%s; see: cell db replicate",
 			   first, n_troubles > 1 ? " and elsewhere" : "");
@@ -284,6 +290,17 @@ int mover_run(struct errand *errand, int (*fn)(struct errand *errand))
 	r = cell_call_apart(errand->call, run_and_tell, &(struct running){ errand, fn });
 	task_lock_release(&errand->mover->lock);
 	return r;
+}
+
+int mover_warn(struct errand *errand, const char *text)
+{
+	const char **slot =
+		text ? array_push(errand->arena, errand->warnings, errand->n_warnings) : NULL;
+
+	if (!slot)
+		return no_memory(cell_error_slot(errand->call), "a warning");
+	*slot = text;
+	return 0;
 }
 
 int mover_look(struct errand *errand)

@@ -8,6 +8,7 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
+#include <cell/internal/strbuf.h>
 #include <cell/internal/text.h>
 
 static int report(struct errand *errand, const struct plan_table *table, const char *depot)
@@ -116,6 +117,32 @@ int order_has_rows(const struct depot *to, const char *store, const char *name)
 	return gossip_has_rows(to->celldb, to->call, store, name);
 }
 
+/* A table loses rules only by force, or if a program has declared it in MODE, so without
+ * them. */
+static int losses_check(struct errand *errand, struct plan_table *group, size_t n,
+			enum table_mode mode)
+{
+	struct cell_call *call = errand->call;
+	struct strbuf lost = { .arena = cell_arena(call) };
+	int r = plan_declare(group, n, mode, cell_arena(call), cell_error_slot(call));
+
+	for (const struct plan_table *table = group; r == 0 && table < group + n; table++) {
+		const struct move_order *wish =
+			mover_wish(errand->mover, table->told->store, table->told->name);
+
+		if (wish && table_mode_by_name(wish->to) == (int)mode)
+			continue;
+		for (size_t i = 0; i < table->n_notes; i++)
+			strbuf_put(&lost, "%s%s loses %s", lost.len ? "; " : "",
+				   table->told->name, table->notes[i]);
+	}
+	if (lost.failed)
+		return no_memory(cell_error_slot(call), "a list of rules");
+	return r || !lost.len ? r
+			      : cell_refuse(call, CELL_FAILED_PRECONDITION,
+					    "this move needs --force, since %s", lost.text);
+}
+
 /* CELL_ALREADY_EXISTS: MODE has rows of one of the tables. */
 static int group_move(struct errand *errand, const struct depot *from,
 		      struct plan_table *group, size_t n, enum table_mode mode)
@@ -131,6 +158,8 @@ static int group_move(struct errand *errand, const struct depot *from,
 					   group[i].told->name);
 	}
 	wishes_give(errand, group, n, to.name);
+	if (r == 0 && errand->order && !errand->order->force)
+		r = losses_check(errand, group, n, mode);
 	r = r ? r : transfer_run(from, &to, group, n, mode);
 	return r ? r : report_all(errand, group, n, to.name);
 }
@@ -205,6 +234,11 @@ int order_list(struct errand *errand)
 
 		r = order_folder_open(&folder, errand->mover, errand->call, names[i]);
 		r = r ? r : depot_tables(&folder, "", &tables, &n_tables);
+		if (depot_is_damaged_copy(&folder, r)) {
+			r = mover_warn(errand, cell_arena_printf(errand->arena, DAMAGED_COPY,
+								 names[i], names[i]));
+			continue;
+		}
 		if (r < 0)
 			return cell_wrap(
 				cell_error_slot(errand->call), r,

@@ -73,17 +73,39 @@ static int order_check(struct cell_call *call, const struct move_order *in)
 	return wrong ? cell_refuse(call, CELL_INVALID_ARGUMENT, "%s", wrong) : 0;
 }
 
+/* The caller may not make this node yield. If it has rows of its own, its health says so. */
+static int yield_refuse(struct errand *errand)
+{
+	const struct cell_error refusal = *cell_error(errand->call);
+	const struct move_order *in = errand->order;
+	static const char *const own[] = { "local", "gossip" };
+
+	(void)mover_run(errand, mover_look);
+	for (size_t i = 0; i < sizeof own / sizeof *own; i++) {
+		struct plan_table table;
+		struct depot depot;
+
+		if (strcmp(own[i], in->to) != 0 &&
+		    depot_open(&depot, errand->mover->celldb, errand->call, own[i]) == 0 &&
+		    depot_table(&depot, in->store, in->name, &table) == 0)
+			return cell_refuse(errand->call, refusal.code, "%s", refusal.text);
+	}
+	return 0;
+}
+
 /* Those that do not hear it find out when a program starts there, or when they look. */
-static void others_tell(struct errand *errand)
+static int others_tell(struct errand *errand)
 {
 	struct peers *peers = errand->mover->celldb->context.peers;
 	const char *const *nodes;
 	size_t n = 0;
+	int r = 0;
 
-	peers_refresh(peers, errand->call);
-	if (!peers_are_named(peers) || peers_list(peers, errand->call, &nodes, &n) < 0)
-		return;
-	for (size_t i = 0; i < n * errand->n_moved; i++) {
+	if (peers_list(peers, errand->call, &nodes, &n) < 0)
+		return mover_warn(errand,
+				  "the other nodes were not told; run this command again");
+	for (size_t i = 0; r == 0 && i < n * errand->n_moved; i++) {
+		const char *node = nodes[i / errand->n_moved];
 		const struct move_moved *table = &errand->moved[i % errand->n_moved];
 		const struct move_order yield = { MOVE_ORDER_ACTION_YIELD,
 						  .store = table->store, .name = table->name,
@@ -91,11 +113,31 @@ static void others_tell(struct errand *errand)
 		struct move_outcome outcome;
 		struct cell_call *to;
 
-		if (table_mode_by_name(table->place) > TABLE_LOCAL &&
-		    peers_to(peers, cell_within_ms(errand->call, YIELD_MS),
-			     nodes[i / errand->n_moved], &to) == 0)
-			(void)move_mover_replicate(to, &yield, &outcome);
+		if (table_mode_by_name(table->place) <= TABLE_LOCAL)
+			continue;
+		r = peers_to(peers, cell_within_ms(errand->call, YIELD_MS), node, &to);
+		r = r ? r : move_mover_replicate(to, &yield, &outcome);
+		if (r < 0)
+			r = mover_warn(
+				errand,
+				cell_arena_printf(
+					errand->arena,
+					"%s may still use its own rows of %s (%s); run there: "
+					"cell db replicate %s/%s --to %s",
+					node, table->name, cell_error(errand->call)->text,
+					table->store, table->name, table->place));
 	}
+	return r;
+}
+
+static struct move_outcome outcome_of(const struct errand *errand)
+{
+	return (struct move_outcome){ .tables = errand->moved,
+				      .n_tables = errand->n_moved,
+				      .node = peers_self(
+					      errand->mover->celldb->context.peers),
+				      .warnings = errand->warnings,
+				      .n_warnings = errand->n_warnings };
 }
 
 static int gossip_count(struct mover *mover, struct cell_call *call,
@@ -124,24 +166,22 @@ static int replicate(struct cell_call *call, void *self, const struct move_order
 	struct cell_call *to;
 	int r = is_from_node ? node_check(self, call, in) : owner_check(call);
 
-	/* The rows stay in use then, and the health says so. */
 	if (r == CELL_PERMISSION_DENIED && yields && peers_check(peers, call) == 0)
-		return mover_run(&errand, mover_look);
+		return yield_refuse(&errand);
 	r = r ? r : order_check(call, in);
 	if (r < 0 || in->action == MOVE_ORDER_ACTION_COUNT)
 		return r ? r : gossip_count(self, call, in, out);
 	if (!is_from_node && *in->from && !strchr(in->from, '/') &&
 	    strcmp(in->from, peers_self(peers)) != 0) {
-		r = peers_to(peers, call, in->from, &to);
+		r = peers_find(peers, call, in->from);
+		r = r ? r : peers_to(peers, call, in->from, &to);
 		return r ? r : move_mover_replicate(to, in, out);
 	}
 	r = mover_admit(self, call, TABLE_RAFT);
 	r = r ? r : mover_run(&errand, yields ? order_yield : order_carry_out);
 	if (r == 0 && in->action == MOVE_ORDER_ACTION_MOVE && !strchr(in->from, '/'))
-		others_tell(&errand);
-	*out = (struct move_outcome){ .tables = errand.moved,
-				      .n_tables = errand.n_moved,
-				      .node = peers_self(peers) };
+		r = others_tell(&errand);
+	*out = outcome_of(&errand);
 	return r < 0 ? r : 0;
 }
 
@@ -152,7 +192,7 @@ static int leftovers(struct cell_call *call, void *self, const struct move_order
 	int r = owner_check(call);
 
 	r = r ? r : mover_run(&errand, order_list);
-	*out = (struct move_outcome){ .tables = errand.moved, .n_tables = errand.n_moved };
+	*out = outcome_of(&errand);
 	return r;
 }
 
