@@ -15,6 +15,8 @@ struct table {
 	struct macro_declared declared;
 	struct schema *schema;
 	struct cell_error harm; /* to the stable version, if the table is migrated */
+	const struct macro_declared
+		*other_mode; /* the stable version's, if its mode differs */
 	bool is_told;
 };
 
@@ -98,6 +100,12 @@ bool tables_are_replicated(struct command *command, const struct program *progra
 	return has_one;
 }
 
+static enum table_mode mode_of(const struct table *table)
+{
+	return strcmp(table->declared.ns, "db") == 0 ? table_mode_of(table->schema->told)
+						     : TABLE_LOCAL;
+}
+
 /* Whether the old version's table A is the new one's B. */
 static bool is_same(const struct table *a, const struct table *b)
 {
@@ -114,8 +122,11 @@ static void harms_find(const struct tables *stable, struct tables *next)
 	for (struct table *now = next->at; now < next->at + next->n; now++)
 		for (const struct table *old = stable->at; old < stable->at + stable->n;
 		     old++)
-			if (is_same(old, now))
+			if (is_same(old, now)) {
 				(void)migration_harms(old->schema, now->schema, &now->harm);
+				if (mode_of(old) != mode_of(now))
+					now->other_mode = &old->declared;
+			}
 }
 
 /* What a start of the new version would do with the N declarations at the cell DATABASE. */
@@ -128,8 +139,15 @@ static int ask(struct check *check, const char *database,
 	return macro_provider_provision(cell_to(call, database, 0), &request, ret);
 }
 
-/* Check the tables of NS at DATABASE, which is "CELL" or "CELL@NODE". */
-static void check_at(struct check *check, const char *ns, const char *database)
+static bool is_among(const struct table *table, const char *ns, bool replicated)
+{
+	return strcmp(table->declared.ns, ns) == 0 &&
+	       (mode_of(table) != TABLE_LOCAL) == replicated;
+}
+
+/* Check the REPLICATED tables of NS, or its others, at DATABASE: "CELL" or "CELL@NODE". */
+static void check_at(struct check *check, const char *ns, bool replicated,
+		     const char *database)
 {
 	struct macro_declared *all =
 		command_alloc(check->command, check->next.n * sizeof *all);
@@ -139,7 +157,7 @@ static void check_at(struct check *check, const char *ns, const char *database)
 	int err;
 
 	for (const struct table *table = check->next.at; table < end; table++)
-		if (strcmp(table->declared.ns, ns) == 0)
+		if (is_among(table, ns, replicated))
 			all[n++] = table->declared;
 	err = n ? ask(check, database, all, n, &answer) : 0;
 	if (err)
@@ -153,8 +171,11 @@ static void check_at(struct check *check, const char *ns, const char *database)
 		return;
 	}
 	for (struct table *table = check->next.at; table < end; table++) {
-		if (!table->harm.code || table->is_told ||
-		    strcmp(table->declared.ns, ns) != 0)
+		if (!table->harm.code || table->is_told || !is_among(table, ns, replicated))
+			continue;
+		/* After `cell db replicate`, the old version fails already. */
+		if (!err && table->other_mode &&
+		    ask(check, database, table->other_mode, 1, &answer) == 0 && answer.status)
 			continue;
 		/* The start of an older version leaves a table as it is. */
 		if (err ? check->has_run
@@ -176,6 +197,8 @@ static void check_nodes(struct check *check, const struct deploy_revision *revis
 						    { "postgres", "postgres" } };
 	struct cell_arena *arena = cell_arena(command_call(check->command));
 
+	/* But replicated tables have the same rows on all nodes. */
+	check_at(check, "db", true, "celldb");
 	for (size_t d = 0; d < sizeof databases / sizeof *databases; d++) {
 		const char *ns = databases[d][0], *cell = databases[d][1];
 
@@ -189,7 +212,7 @@ static void check_nodes(struct check *check, const struct deploy_revision *revis
 
 			check->harms->failed |= !there;
 			if (there)
-				check_at(check, ns, there);
+				check_at(check, ns, false, there);
 		}
 	}
 }

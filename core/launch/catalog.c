@@ -464,6 +464,13 @@ int catalog_give_up(struct launch *launch, struct kernel_cell *cell, const char 
 	if (!known)
 		return cell_fail(err, -ENOMEM, "deploying %s", cell->name);
 	(void)rundir_path(&launch->rundir, link, "manifests/%s.cell", cell->name);
+	if (cell->path && !part && strcmp(cell->path, replaces) != 0 &&
+	    is_loaded_from(cell, link, cell->path))
+		return cell_fail(
+			err, CELL_ALREADY_EXISTS,
+			"%s knows %s already; run `cell forget %s` there, or give your "
+			"cell another name. That one is %s",
+			launch->daemon.conf.node, cell->name, cell->name, cell->path);
 	if (cell->path && (part || !is_loaded_from(cell, link, replaces)))
 		return cell_fail(err, CELL_ALREADY_EXISTS,
 				 "%s knows %s already, from %s; give your cell another name",

@@ -68,7 +68,7 @@ instances() { cell ps --json shop | jq '.instances | length'; }
 
 	run build -DADDED
 	[ "$status" -eq 0 ]
-	[[ $output == *'after the rollout: added column stock'* ]]
+	[[ $output == *'the rollout will make this change: added column stock'* ]]
 	[[ $output == *'`cell swap shop` rolls it out' ]]
 	[[ $(columns) != *stock* ]]
 	cell swap shop
@@ -96,6 +96,28 @@ instances() { cell ps --json shop | jq '.instances | length'; }
 	[ "$status" -eq 1 ]
 	[[ $output == *'the field Order.amount had the number 3, and now has 2'* ]]
 	[[ $output == *'celldb refuses the new version: built with item.price'* ]]
+}
+
+@test "a version that follows its table into another mode needs no force" {
+	build
+	cell deploy .
+	cell call shop add '{"id": 1}'
+	cell db replicate item --to raft
+	sed -i 's/db::table]]/db::table(replicate = "raft")]]/' shop.c
+	build -DADDED
+	cell deploy .
+	cell call shop add '{"id": 2}'
+	[ "$(cell db count item)" -eq 2 ]
+}
+
+@test "a node that runs the cell from another folder is told to forget it" {
+	build
+	cp -a . ../other
+	cell run ../other/shop.cell
+	run ! cell deploy .
+	[[ $output == *'run `cell forget shop` there'* ]]
+	cell forget shop
+	cell deploy .
 }
 
 @test "the advice for a folder that has moved works as typed" {

@@ -147,6 +147,23 @@ cell_build() {
 		[ "$(mesh_on "$i" cell call counter add '{}' | jq -r .n)" -eq "$i" ]
 	done
 
+	# The manual's way to restore a backup.
+	db_on 1 backup "$PWD/today.backup"
+	mesh_on 1 cell call counter add '{}'
+	mesh_on 1 cell scale counter 0
+	is_stopped() { [ "$(mesh_on 1 cell ps --mesh counter --json | jq '.instances | length')" = 0 ]; }
+	until_so 30 is_stopped
+	db_on 1 drop --force "$(db_on 1 tables --json | jq -r '.[0].name')"
+	run ! mesh_on 1 cell call counter add '{}'
+	mesh_on 2 cell disable celldb
+	run -0 db_on 2 restore "$PWD/today.backup" --only raft --only sharded
+	[[ $output = *'start the cell: cell enable celldb'* ]]
+	mesh_on 2 cell enable celldb
+	is_back() { [ "$(db_on 2 tables --json | jq '.[0].rows')" = 1 ]; }
+	until_so 30 is_back
+	mesh_on 1 cell scale counter 3
+	[ "$(mesh_on 1 cell call counter add '{}' | jq -r .n)" -eq 4 ]
+
 	# A version that the rows do not fit is refused before it starts.
 	sed -i '0,/uint64_t n;/s//[[db::check(n < 2)]] &/' counter.c
 	(
@@ -157,4 +174,5 @@ cell_build() {
 	)
 	run ! mesh_on 1 cell deploy "$PWD"
 	[[ $output = *'refuses the new version: 1 row violates n < 2'* ]]
+	[[ $output != *'were not checked'* ]]
 }

@@ -221,7 +221,8 @@ int expand_provision(struct expansion *e, struct session *session, struct diag *
 		provision_say(e, &done.diagnostics[i], diag);
 	for (size_t i = 0; r == 0 && i < done.n_changes; i++)
 		diag_say(diag, SEVERITY_NOTE, NULL, NULL, "%s%s",
-			 request.only_check ? "after the rollout: " : "", done.changes[i]);
+			 request.only_check ? "the rollout will make this change: " : "",
+			 done.changes[i]);
 	if (r < 0)
 		diag_say(diag, SEVERITY_ERROR, &e->sites[0].at, e->sites[0].ns,
 			 "%s", err.text);
