@@ -160,6 +160,11 @@ static void check_at(struct check *check, const char *ns, bool replicated,
 		if (is_among(table, ns, replicated))
 			all[n++] = table->declared;
 	err = n ? ask(check, database, all, n, &answer) : 0;
+	/* A node may deploy programs without sharing their tables. */
+	if (!err && replicated &&
+	    cell_status_from_wire(answer.status) == CELL_PERMISSION_DENIED)
+		err = cell_refuse(command_call(check->command), CELL_PERMISSION_DENIED,
+				  "this node may not use the replicated tables");
 	if (err)
 		command_note(check->command, "warning: the rows in %s were not checked: %s",
 			     database, cell_error(command_call(check->command))->text);

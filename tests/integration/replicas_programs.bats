@@ -176,3 +176,19 @@ cell_build() {
 	[[ $output = *'refuses the new version: 1 row violates n < 2'* ]]
 	[[ $output != *'were not checked'* ]]
 }
+
+@test "a node that shares no tables may still deploy a program that has some" {
+	replicas_start 1 1 "deployers = node2-$$"
+	mesh_up 2
+	mesh_join 2
+	mesh_wait 2
+	project_enter "$BATS_TEST_TMPDIR/counter" counter
+	cp "$sources/counter.c" .
+	mesh_on 1 cell_build counter
+	until_so 30 mesh_on 2 cell -q autoscaler
+	mesh_on 2 cell deploy "$PWD" --node "${name[1]}"
+	sed -i '0,/uint64_t n;/s//[[db::check(n < 9)]] &/' counter.c
+	mesh_on 1 cell_build counter
+	run -0 mesh_on 2 cell deploy "$PWD" --node "${name[1]}"
+	[[ $output = *'not checked: this node may not use the replicated tables'* ]]
+}
