@@ -107,8 +107,10 @@ static const struct opts_option replicate_options[] = {
 	  .help = "add the rows whose keys the table lacks" },
 	{ 0, "drop", OPTS_FLAG, offsetof(struct options, drops),
 	  .help = "drop the rows that are set aside" },
+	{ 0, "drop-rules", OPTS_FLAG, offsetof(struct options, drops_rules),
+	  .help = "drop the rules that the new mode cannot keep" },
 	{ 'f', "force", OPTS_FLAG, offsetof(struct options, force),
-	  .help = "even if rules are lost; end the moves of nodes that are gone" },
+	  .help = "end the moves of nodes that are gone" },
 	{ 0 },
 };
 static const struct opts_option watch_options[] = {

@@ -30,6 +30,7 @@ struct options {
 	uint64_t after; /* UINT64_MAX: it was not given */
 	uint64_t stale_ns;
 	bool force;
+	bool drops_rules;
 	const char *shard_key, *regions;
 	struct opts_list merges;
 	bool shows, adds, drops;

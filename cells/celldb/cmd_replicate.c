@@ -155,7 +155,8 @@ int db_replicate(struct command *command, const struct options *options)
 				    .regions = options->regions,
 				    .merges = options->merges.items,
 				    .n_merges = options->merges.n,
-				    .force = options->force };
+				    .force = options->force,
+				    .drops_rules = options->drops_rules };
 	struct move_outcome outcome;
 	int r = db_name_parse(command, command_arg(command, 0) ?: "", &order.store,
 			      &order.name);

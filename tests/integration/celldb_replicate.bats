@@ -58,9 +58,9 @@ obey() { grep -om1 'cell db replicate [^[]*' <<<"$1" | sh -e; }
 	cell -q db delete book "$new"
 
 	run -1 cell db replicate book --to sharded
-	[[ $output == *"needs --force, since book loses the uniqueness of title; loan loses"* ]]
+	[[ $output == *"needs --drop-rules, since book loses the uniqueness of title; loan loses"* ]]
 	run -7 book title='book 2'
-	run -0 cell -q db replicate book --to sharded --force
+	run -0 cell -q db replicate book --to sharded --drop-rules
 	[[ $output == *"book loses the uniqueness of title"*"loan loses the reference to book" ]]
 	rows | diff before -
 	gone=$(book title=new --json | jq .id)
@@ -68,8 +68,8 @@ obey() { grep -om1 'cell db replicate [^[]*' <<<"$1" | sh -e; }
 	cell -q db delete book "$gone"
 
 	for mode in gossip raft local; do
-		cell -q db replicate book --to $mode --force
-		cell -q db replicate loan --to $mode --force
+		cell -q db replicate book --to $mode --drop-rules
+		cell -q db replicate loan --to $mode --drop-rules
 		rows | diff before -
 	done
 	[ "$(cell db tables --json | jq -c 'map(.name)')" = '["book","loan"]' ]
@@ -152,7 +152,7 @@ dies_in() {
 	[ "$(id -u)" -eq 0 ] || skip "only root may trace a cell"
 	released
 	cell -q db replicate book --to raft
-	cell -q db replicate book --to sharded --force
+	cell -q db replicate book --to sharded --drop-rules
 	cell db scan book --json >before
 	kills=0
 	for way in 'raft alone/raft' 'raft alone/shard-0' 'sharded alone/raft' 'sharded alone/shard-0' 'sharded alone/shard-2'; do

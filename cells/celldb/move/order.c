@@ -117,8 +117,7 @@ int order_has_rows(const struct depot *to, const char *store, const char *name)
 	return gossip_has_rows(to->celldb, to->call, store, name);
 }
 
-/* A table loses rules only by force, or if a program has declared it in MODE, so without
- * them. */
+/* A table loses rules only on request, or if a program has declared it in MODE. */
 static int losses_check(struct errand *errand, struct plan_table *group, size_t n,
 			enum table_mode mode)
 {
@@ -138,9 +137,10 @@ static int losses_check(struct errand *errand, struct plan_table *group, size_t 
 	}
 	if (lost.failed)
 		return no_memory(cell_error_slot(call), "a list of rules");
-	return r || !lost.len ? r
-			      : cell_refuse(call, CELL_FAILED_PRECONDITION,
-					    "this move needs --force, since %s", lost.text);
+	return r || !lost.len
+		       ? r
+		       : cell_refuse(call, CELL_FAILED_PRECONDITION,
+				     "this move needs --drop-rules, since %s", lost.text);
 }
 
 /* CELL_ALREADY_EXISTS: MODE has rows of one of the tables. */
@@ -158,7 +158,7 @@ static int group_move(struct errand *errand, const struct depot *from,
 					   group[i].told->name);
 	}
 	wishes_give(errand, group, n, to.name);
-	if (r == 0 && errand->order && !errand->order->force)
+	if (r == 0 && errand->order && !errand->order->drops_rules)
 		r = losses_check(errand, group, n, mode);
 	r = r ? r : transfer_run(from, &to, group, n, mode);
 	return r ? r : report_all(errand, group, n, to.name);
