@@ -9,7 +9,7 @@ TS_PROTOS := proto/greeter.proto $(CONFORMANCE_PROTO) $(AWKWARD_PROTO) $(TS_DIR)
 # The recipe of FOLDER/package.json, which is only there once its packages are installed.
 define ts_install
 	@rm -rf $(@D)/node_modules && mkdir -p $(@D) && cp $< $@
-	$(call say,NPM,$(@D)) npm install --prefix $(@D) --prefer-offline --ignore-scripts \
+	$(call say,NPM,$(@D)) npm install --prefix $(@D) --ignore-scripts \
 		--no-package-lock --no-audit --no-fund --loglevel=error >/dev/null || { rm $@; exit 1; }
 endef
 
