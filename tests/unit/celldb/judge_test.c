@@ -75,9 +75,18 @@ TEST(names_a_holder_that_answers_but_is_far_behind)
 
 TEST(tells_a_lost_majority_from_a_missing_leader)
 {
-	assert_trouble(JUDGE(KNOWS("a", FOLLOWER, 9), { "b", .silence = "x" }),
+	assert_trouble(JUDGE(KNOWS("a", FOLLOWER, 9), { "b", .silence = "x" },
+			     { "c", .silence = "x" }),
 		       "no majority: 1 of 3");
-	assert_trouble(JUDGE(KNOWS("a", FOLLOWER, 9), KNOWS("b", FOLLOWER, 9)), "no leader");
+	assert_trouble(JUDGE(KNOWS("a", FOLLOWER, 9), KNOWS("b", FOLLOWER, 9),
+			     { "c", .silence = "x" }),
+		       "no leader");
+}
+
+TEST(does_not_call_an_untrusted_holder_down)
+{
+	assert_trouble(JUDGE(KNOWS("a", LEADER, 9), KNOWS("b", FOLLOWER, 9)),
+		       "c holds database raft: it and this node must list each other");
 }
 
 /* A letter for each copy's hash; '-' has not answered, '!' is damaged. */
