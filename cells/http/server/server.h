@@ -1,0 +1,20 @@
+/* The HTTP server: it listens, speaks the protocols, and gives each request to a handler. */
+#pragma once
+
+#include "exchange.h"
+
+struct http_server;
+
+/*
+ * Read http.conf and the certificates in the state folder FOLDER, and listen. Call it before
+ * cell_loop_run(), with the root call. The server takes cell_on_batch() and
+ * cell_before_drain(), and drains by itself. Returns 0, or a status with its text in CALL.
+ */
+int http_server_open(struct http_server **ret_server, struct cell_call *call,
+		     const char *folder, exchange_handler *handler, void *userdata);
+
+/* After cell_loop_run(), and before cell_close(). Waits for the handlers. Accepts NULL. */
+void http_server_close(struct http_server *server);
+
+/* Where it listens, such as "http://127.0.0.1:24817". There is at least one. */
+const char *const *http_server_urls(const struct http_server *server, size_t *ret_n);
