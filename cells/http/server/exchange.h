@@ -67,6 +67,13 @@ const char *exchange_header(const struct exchange *exchange, const char *name);
 int exchange_read(struct cell_call *call, struct exchange *exchange,
 		  const uint8_t **ret_bytes, size_t *ret_len);
 
+/* The same, but it never waits: -EAGAIN. For a task that also waits for a cell's stream. */
+int exchange_read_now(struct cell_call *call, struct exchange *exchange,
+		      const uint8_t **ret_bytes, size_t *ret_len);
+
+/* After -EAGAIN: wait until more has come, or until anything else wakes CALL. */
+int exchange_wait(struct cell_call *call, struct exchange *exchange);
+
 /* All of it, at most body_max bytes, and a NUL. It lasts as long as the exchange. */
 int exchange_read_all(struct cell_call *call, struct exchange *exchange,
 		      const uint8_t **ret_bytes, size_t *ret_len);
@@ -142,6 +149,10 @@ struct websocket_message {
  */
 int websocket_read(struct cell_call *call, struct exchange *exchange,
 		   struct websocket_message *ret_message);
+
+/* The same, but it never waits: -EAGAIN. Then call exchange_wait(). */
+int websocket_read_now(struct cell_call *call, struct exchange *exchange,
+		       struct websocket_message *ret_message);
 
 int websocket_write(struct cell_call *call, struct exchange *exchange,
 		    const struct websocket_message *message);
