@@ -5,6 +5,8 @@
 
 #include "callstate.h"
 
+#include <cell/internal/stream_poll.h>
+
 struct served;
 
 /* The stream of a request that is handled; ends with it. NULL without memory. */
@@ -18,19 +20,6 @@ void stream_free(struct cell_stream *stream);
 void streams_free(struct call_root *root);
 /* The call that the stream with this node of its root's list is; NULL at the serving side. */
 struct pending *stream_pending(struct list *in_root);
-
-enum stream_state {
-	STREAM_READABLE = 1, /* an item has arrived */
-	STREAM_AT_END = 2,   /* all items have been read */
-	STREAM_WRITABLE = 4, /* there is credit for an item */
-	STREAM_DONE = 8      /* a client's call has its status; items may be left to read */
-};
-
-/*
- * The bits of enum stream_state that hold now. From the first poll on, a change wakes any
- * runtime_wait() of the stream's call. So one handler can wait for several streams.
- */
-unsigned stream_poll(struct cell_stream *stream);
 
 /* The other side sent an item. Returns 0, -EPROTO or -ENOMEM. */
 int stream_item(struct cell_stream *stream, const struct frame *frame, const uint8_t *body,
