@@ -116,7 +116,8 @@ enum cell_channel {
 	CELL_CHANNEL_APP = 0x00,       /* a cell's own methods */
 	CELL_CHANNEL_CONSENSUS = 0x01, /* between members of one Raft group */
 	CELL_CHANNEL_OPS = 0x02,       /* what every cell answers */
-	CELL_CHANNEL_MACRO = 0x03      /* macro coordination, at compile time */
+	CELL_CHANNEL_MACRO = 0x03,     /* macro coordination, at compile time */
+	CELL_CHANNEL_HTTP = 0x04       /* from the cell http: only methods with its marks */
 };
 
 struct cell_method {

@@ -1,0 +1,22 @@
+/* From a request to its route, and from a route to its cell. */
+#pragma once
+
+#include "route.h"
+
+#include <cell/stream.h>
+
+struct exchange;
+
+/*
+ * The server's handler; DOOR is a struct door. The table lives until it returns. The call that
+ * it passes on has the request's `traceparent` and `Idempotency-Key`.
+ */
+void dispatch(struct cell_call *call, struct exchange *exchange, void *door);
+
+/* Call ROUTE's method, as cell_invoke_bytes() does. */
+int route_invoke(struct cell_call *call, const struct route *route, const uint8_t *in,
+		 size_t in_len, const uint8_t **ret_bytes, size_t *ret_len);
+
+/* The same as cell_stream_open_bytes(). IN is not used if the client streams. */
+struct cell_stream *route_stream(struct cell_call *call, const struct route *route,
+				 const uint8_t *in, size_t in_len);

@@ -1,0 +1,80 @@
+/*
+ * The table of routes: which method of which cell answers a request. A table is made from the
+ * cells' schemas, and never changes. Pure.
+ */
+#pragma once
+
+#include "../../../core/libcell-json/schema.h"
+#include "http.cell.h"
+#include "http_marks.cell.h"
+
+#include <cell/call.h>
+#include <cell/internal/http_marks.h>
+
+/* Placeholders in one path. */
+#define ROUTE_VALUES_MAX 16
+
+struct rest_plan;
+
+/* One version of a cell. */
+struct route_cell {
+	struct cell_ref ref;
+	struct schema *schema;
+	const struct ops_schema_report *report; /* has the schema's bytes */
+};
+
+enum route_kind { ROUTE_REST, ROUTE_RPC, ROUTE_FILES };
+
+struct route {
+	enum route_kind kind;
+	const char *verb; /* "GET"; for the other kinds "RPC" and "FILES" */
+	const char *path; /* with the service's prefix */
+	struct route_cell *cell;
+	const struct schema_method *method; /* NULL for files */
+	struct cell_method raw; /* the method by bytes, on the channel http */
+
+	/* Only for ROUTE_REST. google.api.http has become such a mark, too. */
+	struct http_route mark;    /* `body` is never "" */
+	const char *const *names; /* of the placeholders: "id", "book.id" */
+	size_t n_names;
+	struct rest_plan *plan;
+
+	struct http_folder folder; /* only for ROUTE_FILES */
+};
+
+struct route_table {
+	struct route *routes; /* sorted by path */
+	size_t n_routes;
+	struct route_cell *cells;
+	size_t n_cells;
+	struct route_node *root;
+	struct cell_arena arena;
+	unsigned n_refs;
+};
+
+struct match {
+	const struct route *route;
+	const char *values[ROUTE_VALUES_MAX]; /* of route->names: decoded, valid UTF-8 */
+	const char *rest;  /* of files: the raw path behind theirs, without the first '/' */
+	const char *allow; /* with ROUTE_WRONG_VERB: "GET, HEAD, POST" */
+};
+
+/*
+ * Make a table of STORED, which it copies. Of a cell's versions, the first that has a route
+ * answers it. Returns 0; CELL_ALREADY_EXISTS if two cells have one route;
+ * CELL_INVALID_ARGUMENT for a wrong mark; -ENOMEM.
+ */
+int route_table_new(struct route_table **ret_table, const struct http_stored *stored,
+		    struct cell_error *err);
+
+/* Accepts NULL. The last reference frees the table. */
+void route_table_unref(struct route_table *table);
+
+enum { ROUTE_ABSENT = 1, ROUTE_WRONG_VERB, ROUTE_BAD_PATH };
+
+/*
+ * Find the route for VERB and the raw PATH, which has no query. Texts of *MATCH are in ARENA.
+ * Returns 0, one of the outcomes above, or -ENOMEM.
+ */
+int route_match(const struct route_table *table, const char *verb, const char *path,
+		struct cell_arena *arena, struct match *match);
