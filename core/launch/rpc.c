@@ -186,6 +186,27 @@ static int order_get_signer(struct order_call *call)
 	return 0;
 }
 
+static int order_get_hosts(struct order_call *call)
+{
+	const struct core_hosts_request *request = call->in;
+	const struct cell_manifest *manifest = NULL;
+	const struct kernel_instance *instance;
+	struct core_hosts *out = call->out;
+	const struct kernel_cell *cell;
+
+	catalog_lookup(call->daemon, request->cell);
+	cell = kernel_cell_find(&call->daemon->kernel, request->cell);
+	if (cell && !request->instance)
+		manifest = cell->manifest;
+	else if (cell && (instance = kernel_instance_find(cell, request->instance)))
+		manifest = kernel_instance_manifest(instance);
+	if (!manifest)
+		return cell_fail(call->err, CELL_NOT_FOUND, "no cell '%.63s'", request->cell);
+	out->hosts = manifest->hosts;
+	out->n_hosts = manifest->n_hosts;
+	return 0;
+}
+
 static int order_get_export(struct order_call *call)
 {
 	const struct core_export_request *request = call->in;
@@ -448,6 +469,7 @@ const struct order launch_orders[] = {
 	{ "ListCells", order_list_cells, ORDER_WELCOME },
 	{ "ListMistakes", order_list_mistakes, ORDER_OWNER },
 	{ "GetSigner", order_get_signer, ORDER_WELCOME },
+	{ "GetHosts", order_get_hosts, ORDER_WELCOME },
 	{ "GetExport", order_get_export, ORDER_WELCOME },
 	{ "Spawn", order_spawn, ORDER_WELCOME },
 	{ "Load", order_load, ORDER_OWNER },

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <cell/internal/foreign.h>
 #include <cell/internal/guess.h>
+#include <cell/internal/host_rule.h>
 #include <cell/internal/text.h>
 #include <ctype.h>
 #include <errno.h>
@@ -372,6 +373,32 @@ static int set_env(struct parser *parser, const struct key *, char *value)
 	return words_each(parser, value, false, add_env);
 }
 
+static int add_host(struct parser *parser, char *word, size_t column)
+{
+	const char *wrong = host_rule_parse(&(struct host_rule){ 0 }, word), **slot;
+	size_t bytes = strlen(word) + 3;
+
+	if (wrong)
+		return inifile_fail(&parser->file, column, "hosts: '%s': %s",
+				    inifile_show(word).text, wrong);
+	for (size_t i = 0; i < parser->manifest->n_hosts; i++)
+		bytes += strlen(parser->hosts[i]) + 3;
+	if (bytes > HOST_RULES_BYTES_MAX)
+		return inifile_fail(&parser->file, column,
+				    "hosts: the list is longer than %d bytes",
+				    HOST_RULES_BYTES_MAX);
+	slot = manifest_list_push(parser, &parser->hosts, &parser->manifest->n_hosts,
+				  sizeof *slot);
+	if (slot)
+		*slot = manifest_keep(parser, word);
+	return parser->file.failed;
+}
+
+static int set_hosts(struct parser *parser, const struct key *, char *value)
+{
+	return words_each(parser, value, true, add_host);
+}
+
 static int add_namespace(struct parser *parser, char *word, size_t column)
 {
 	static const char *const compilers[] = { "gnu", "clang", "gcc", "msvc", "omp" };
@@ -562,6 +589,7 @@ static const struct key keys[] = {
 	{ "sandbox", "files", set_own_files, AT(n_own_files), .is_list = true,
 	  .is_text = true },
 	{ "sandbox", "env", set_env, AT(n_env), .is_list = true },
+	{ "sandbox", "hosts", set_hosts, AT(n_hosts), .is_list = true },
 
 	{ "macros", "namespace", set_namespace, AT(n_namespaces), .is_list = true },
 

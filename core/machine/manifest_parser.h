@@ -57,6 +57,7 @@ struct parser {
 	const char **read_only;
 	const char **own_files;
 	const char **env;
+	const char **hosts;
 	const char **namespaces;
 	const char **labels;
 	const char **capabilities;

@@ -183,6 +183,8 @@ struct cell_manifest {
 	size_t n_own_files;
 	const char *const *env; /* "NAME": passed on if set; "NAME=VALUE": set */
 	size_t n_env;
+	const char *const *hosts; /* what it may reach through egress: see host_rule.h */
+	size_t n_hosts;
 
 	/* [macros] */
 	bool provides_macros;          /* there is such a section */

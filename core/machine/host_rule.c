@@ -1,0 +1,87 @@
+#include <cell/internal/host_rule.h>
+
+#include <arpa/inet.h>
+#include <cell/internal/text.h>
+#include <ctype.h>
+
+#define DIGITS "0123456789"
+
+bool host_address_parse(uint8_t ret_address[16], const char *text)
+{
+	memcpy(ret_address, (const uint8_t[12]){ [10] = 0xff, 0xff }, 12);
+	return inet_pton(AF_INET, text, ret_address + 12) == 1 ||
+	       inet_pton(AF_INET6, text, ret_address) == 1;
+}
+
+/* TEXT as a number from 0 to MAX, or -1. */
+static long number_of(const char *text, long max)
+{
+	long number = *text && !text[strspn(text, DIGITS)] ? strtol(text, NULL, 10) : -1;
+
+	return number <= max ? number : -1;
+}
+
+static const char *range_parse(struct host_rule *rule, const char *bits)
+{
+	long most = strchr(rule->name, ':') ? 128 : 32, n = number_of(bits, most);
+
+	if (!host_address_parse(rule->address, rule->name) || n < 0)
+		return "a host has no path, and a range looks like 10.0.0.0/8";
+	rule->kind = HOST_RULE_RANGE;
+	rule->bits = (unsigned)(128 - most + n);
+	return NULL;
+}
+
+static const char *name_parse(struct host_rule *rule)
+{
+	char *name = rule->name;
+	const char *dot;
+
+	if (starts_with(name, "*.")) {
+		rule->kind = HOST_RULE_DOMAIN;
+		memmove(name, name + 1, strlen(name));
+		name++;
+	}
+	dot = strrchr(name, '.');
+	/* Resolvers read a name such as 127.1 as an address. */
+	if (!*name || *name == '.' || strstr(name, "..") ||
+	    name[strspn(name, "abcdefghijklmnopqrstuvwxyz-_." DIGITS)] ||
+	    (dot && !islower((unsigned char)dot[1])))
+		return "write a host like api.example.org, *.example.org or http://[::1]:8080";
+	return NULL;
+}
+
+const char *host_rule_parse(struct host_rule *rule, const char *text)
+{
+	const char *rest = text_after(text, "http://") ?: text_after(text, "https://") ?: text;
+	char *name = rule->name, *slash, *colon;
+	long port;
+	size_t len;
+
+	*rule = (struct host_rule){ .is_plain = starts_with(text, "http://"), .bits = 128 };
+	if (strstr(rest, "://"))
+		return "the scheme must be http or https";
+	if (strlen(rest) >= sizeof rule->name)
+		return "it is too long";
+	for (size_t i = 0; rest[i]; i++)
+		name[i] = (char)tolower((unsigned char)rest[i]);
+	slash = strchr(name, '/');
+	if (slash) {
+		*slash = '\0';
+		return range_parse(rule, rest == text ? slash + 1 : "");
+	}
+	colon = strchr(strchr(name, ']') ?: name, ':');
+	port = colon ? number_of(colon + 1, UINT16_MAX) : rule->is_plain ? 80 : 443;
+	if (port < 1)
+		return "a port is a number from 1 to 65535, and IPv6 needs brackets";
+	rule->port = (uint16_t)port;
+	if (colon)
+		*colon = '\0';
+	len = *name == '[' ? len_before(name, "]") : 0;
+	if (len)
+		name[len] = '\0';
+	if (!host_address_parse(rule->address, name + !!len))
+		return name_parse(rule);
+	rule->kind = HOST_RULE_ADDRESS;
+	return NULL;
+}
