@@ -13,7 +13,9 @@
 #include "schema.h"
 
 #include <cell/arena.h>
+#include <cell/codec.h>
 #include <cell/error.h>
+#include <cell/internal/strbuf.h>
 #include <cell/json.h>
 #include <jansson.h>
 
@@ -69,3 +71,89 @@ int json_from_struct(const struct cell_message_type *type, const void *message,
  * list, nested messages three deep. NULL if there is no memory.
  */
 json_t *json_example(const struct schema_message *type);
+
+/* ---- for a web server: other styles, little work, and requests that come in parts ------ */
+
+/* A 64-bit field that counts parts of a second since 1970. JSON has it as in RFC 3339. */
+struct json_time {
+	const struct schema_field *field;
+	int digits; /* of those parts: 0, 3, 6 or 9 */
+};
+
+/* A further flag: json_add_named() reads past unknown names, but not past unknown values. */
+#define JSON_SKIP_NAMES 0x10000u
+
+struct json_style {
+	unsigned flags;   /* of enum cell_json_flag, but for CELL_JSON_PRETTY */
+	bool has_nulls;   /* write an absent optional field as null */
+	bool has_numbers; /* write 64-bit integers as numbers */
+	struct json_time *times;
+	size_t n_times;
+};
+
+/* The digits of FIELD, or of the field that it is a copy of; -1 if it is no time. */
+static inline int json_time_digits(const struct json_style *style,
+				   const struct schema_field *field)
+{
+	for (size_t i = 0; i < style->n_times; i++)
+		if (style->times[i].field->name == field->name)
+			return style->times[i].digits;
+	return -1;
+}
+
+/*
+ * As json_from_bytes(), but append one line to TEXT, and build no values on the way. With
+ * IS_BARE, TYPE has one field, and the text is that field's value.
+ */
+int json_text_from_bytes(struct strbuf *text, const struct schema_message *type, bool is_bare,
+			 const uint8_t *bytes, size_t len, const struct json_style *style,
+			 struct cell_error *err);
+
+/* The value of a single string or bytes FIELD, inside the message. False if that is broken.
+ */
+bool json_bytes_of(const struct schema_field *field, const uint8_t *bytes, size_t len,
+		   struct cell_bytes *ret_value);
+
+/* More faults of one message are not noted. */
+#define JSON_FAULTS_MAX 100
+
+/* A bad field: "items[3].count", or "" for the whole message. The texts may not be UTF-8. */
+struct json_fault {
+	const char *field, *why;
+};
+
+/* A message that is being written. Zero it, set the first members, and free `bytes`. */
+struct json_encoder {
+	struct cell_error *err;
+	struct json_style style;
+	struct cell_arena
+		*arena; /* if set, bad fields are noted in it, and the work goes on */
+	struct json_fault *faults;
+	size_t n_faults;
+	uint8_t *bytes;
+	size_t len, size;
+};
+
+/*
+ * Each of these adds to E's message. A later value of a field replaces an earlier one, or
+ * adds to its list. They return 0, also after a fault was noted; -ENOMEM; or the status of a
+ * fault that ends the work.
+ */
+
+/* VALUE as the fields of a TYPE. With IS_BARE, as its only field. */
+int json_add_value(struct json_encoder *e, const struct schema_message *type, bool is_bare,
+		   const json_t *value);
+/* One value of FIELD as LEN bytes of plain TEXT, as a URL has it. A fault is of NAME. */
+int json_add_text(struct json_encoder *e, const struct schema_field *field, const char *name,
+		  const char *text, size_t len);
+/* The same for the field NAME of TYPE: "count", or "page.size". */
+int json_add_named(struct json_encoder *e, const struct schema_message *type,
+		   const char *name, const char *text, size_t len);
+/* LEN BYTES as they are, for a FIELD of bytes. */
+int json_add_bytes(struct json_encoder *e, const struct schema_field *field,
+		   const void *bytes, size_t len);
+/* One item of FIELD, a map or a list of messages with two strings. A fault is of NAME. */
+int json_add_pair(struct json_encoder *e, const struct schema_field *field, const char *name,
+		  const char *text);
+/* Note that NAME is bad. */
+int json_add_fault(struct json_encoder *e, const char *name, const char *why);

@@ -1,13 +1,16 @@
-/* From protobuf bytes to JSON values, and examples of messages. */
+/*
+ * From protobuf bytes to JSON, and examples of messages. One walk serves both kinds of
+ * result, values and text: json_out.h hides which it is.
+ */
 #include "json_internal.h"
 
+#include "json_out.h"
 #include "text.h"
 
 #include <cell/codec.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <errno.h>
-#include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,15 +18,22 @@
 
 /* Messages of examples go this deep, so that one that contains itself ends. */
 #define EXAMPLE_NESTING_MAX 3
+/* A message with more fields takes its slots from the heap. */
+#define SLOTS_ON_STACK 16
 
-/* What has come of one field so far. */
+/* An empty message, so that no text is NULL. */
+static const uint8_t none[1];
+
+/* One field on the wire. */
+struct piece {
+	uint32_t tag;
+	uint64_t bits;           /* of a number; else the length */
+	const uint8_t *at, *end; /* of what has a length */
+};
+
+/* The tags of a field's first and last piece. NULL if it has none. */
 struct slot {
-	json_t *value;
-	uint8_t *bytes; /* of a message: all its pieces, as one that comes in parts is merged
-			 */
-	size_t len;
-	size_t size;
-	bool is_set;
+	const uint8_t *first, *last;
 };
 
 int json_broken(struct json_decoder *d, const struct schema_message *type,
@@ -43,98 +53,16 @@ static int charge(struct json_decoder *d, size_t n)
 	return 0;
 }
 
-/* ---- scalars ------------------------------------------------------------------------ */
-
-/* JavaScript's numbers do not hold these, so they travel as text. */
-static json_t *signed_text(int64_t value)
-{
-	char text[32];
-
-	(void)snprintf(text, sizeof text, "%" PRId64, value);
-	return json_string(text);
-}
-
-static json_t *unsigned_text(uint64_t value)
-{
-	char text[32];
-
-	(void)snprintf(text, sizeof text, "%" PRIu64, value);
-	return json_string(text);
-}
-
-static json_t *real(double value)
-{
-	if (isnan(value))
-		return json_string("NaN");
-	if (isinf(value))
-		return json_string(value < 0 ? "-Infinity" : "Infinity");
-	return json_real(value);
-}
-
-static json_t *enum_name(const struct schema_enum *type, int32_t number)
-{
-	if (type->is_null)
-		return json_null();
-	for (size_t i = 0; i < type->n_values; i++)
-		if (type->values[i].number == number)
-			return json_string(type->values[i].name);
-	return json_integer(number);
-}
-
-static json_t *base64(const uint8_t *bytes, size_t len)
-{
-	char *text = malloc(TEXT_BASE64_SIZE(len));
-	json_t *value;
-
-	if (!text)
-		return NULL;
-	text_base64_encode(text, bytes, len);
-	value = json_string_nocheck(text);
-	free(text);
-	return value;
-}
-
-static int64_t unzigzag(uint64_t value)
-{
-	return (int64_t)(value >> 1 ^ (0 - (value & 1)));
-}
-
-/* The value that BITS stand for; NULL if there is no memory. Not for strings and bytes. */
-static json_t *scalar(const struct schema_field *field, uint64_t bits)
-{
-	uint32_t low = (uint32_t)bits;
-	double number;
-	float single;
-
-	switch (field->type) {
-	case SCHEMA_DOUBLE: memcpy(&number, &bits, sizeof number); return real(number);
-	case SCHEMA_FLOAT:
-		memcpy(&single, &low, sizeof single);
-		return real(isfinite(single) ? text_float_as_double(single) : (double)single);
-	case SCHEMA_INT64:
-	case SCHEMA_SFIXED64: return signed_text((int64_t)bits);
-	case SCHEMA_SINT64: return signed_text(unzigzag(bits));
-	case SCHEMA_UINT64:
-	case SCHEMA_FIXED64: return unsigned_text(bits);
-	case SCHEMA_INT32:
-	case SCHEMA_SFIXED32: return json_integer((int32_t)low);
-	case SCHEMA_SINT32: return json_integer((int32_t)(low >> 1 ^ (0 - (low & 1))));
-	case SCHEMA_UINT32:
-	case SCHEMA_FIXED32: return json_integer(low);
-	case SCHEMA_BOOL: return json_boolean(bits != 0);
-	case SCHEMA_ENUM: return enum_name(field->enumeration, (int32_t)low);
-	default: return NULL;
-	}
-}
+/* ---- the wire ------------------------------------------------------------------------ */
 
 /* One scalar's bits at AT; NULL if they are cut short. */
-static const uint8_t *bits_read(enum schema_type type, const uint8_t *at, const uint8_t *end,
+static const uint8_t *bits_read(unsigned wire, const uint8_t *at, const uint8_t *end,
 				uint64_t *ret_bits)
 {
 	struct cell_varint varint;
 	uint32_t small = 0;
 
-	switch (schema_wire_type(type)) {
+	switch (wire) {
 	case 1: return cell_decode_fixed64(at, end, ret_bits);
 	case 5:
 		at = cell_decode_fixed32(at, end, &small);
@@ -147,171 +75,320 @@ static const uint8_t *bits_read(enum schema_type type, const uint8_t *at, const 
 	}
 }
 
-/* The default of a field without presence, or of a wrapper's member. */
-json_t *json_default(const struct schema_field *field)
+/* Returns where the next piece begins. NULL if it is broken; its tag is 0 if that is why. */
+static inline const uint8_t *piece_read(const uint8_t *at, const uint8_t *end,
+					struct piece *piece)
 {
-	if (field->is_map)
-		return json_object();
-	if (field->is_repeated)
-		return json_array();
-	if (field->type == SCHEMA_STRING || field->type == SCHEMA_BYTES)
-		return json_string("");
-	if (field->type == SCHEMA_MESSAGE)
-		return json_null();
-	if (field->type == SCHEMA_ENUM)
-		return enum_name(field->enumeration, field->enumeration->values[0].number);
-	return scalar(field, 0);
-}
+	struct cell_varint tag = cell_decode_varint(at, end);
+	struct cell_decoder skip;
+	unsigned wire = tag.value & 7;
 
-/* ---- fields ---------------------------------------------------------------------------- */
-
-/* Put VALUE, which it takes, into the slot: at the end of a list, or over what was there. */
-static int slot_put(struct json_decoder *d, const struct schema_field *field,
-		    struct slot *slot, json_t *value)
-{
-	if (!value)
-		return no_memory(d->err, "%s", d->name);
-	if (!field->is_repeated) {
-		json_decref(slot->value);
-		slot->value = value;
-		return 0;
+	*piece = (struct piece){ 0 };
+	if (!tag.at || tag.value > UINT32_MAX || tag.value >> 3 == 0)
+		return NULL;
+	piece->tag = (uint32_t)tag.value;
+	if (wire > 2 && wire != 5) {
+		cell_decode_begin(&skip, 0, NULL, NULL);
+		return cell_decode_skip(&skip, tag.at, end, piece->tag);
 	}
-	if (!slot->value)
-		slot->value = json_array();
-	return json_array_append_new(slot->value, value) < 0
-		       ? no_memory(d->err, "%s", d->name)
-		       : 0;
+	at = bits_read(wire, tag.at, end, &piece->bits);
+	if (!at || wire != 2)
+		return at;
+	if (piece->bits > (size_t)(end - at))
+		return NULL;
+	piece->at = at;
+	return piece->end = at + piece->bits;
 }
 
-/* A string or bytes field: its value, and whether it is empty. */
-static int text_value(struct json_decoder *d, const struct schema_message *type,
-		      const struct schema_field *field, const uint8_t *at, size_t len,
-		      json_t **ret)
+/* Whether PIECE has a value of FIELD: with its own wire type, or packed and not empty. */
+static bool is_piece_of(const struct schema_field *field, const struct piece *piece)
 {
-	if (field->type == SCHEMA_BYTES) {
-		*ret = base64(at, len);
-		return *ret ? 0 : no_memory(d->err, "%s", d->name);
+	unsigned wire = piece->tag & 7;
+
+	return piece->tag >> 3 == field->number &&
+	       (wire == schema_wire_type(field->type) ||
+		(wire == 2 && field->is_repeated && piece->bits));
+}
+
+/* Check the message from AT to END, and note in SLOTS where its fields are. */
+static int slots_fill(struct json_decoder *d, const struct schema_message *type,
+		      const uint8_t *at, const uint8_t *end, struct slot *slots)
+{
+	for (size_t guess = 0; at < end;) {
+		const struct schema_field *field;
+		const uint8_t *tag = at;
+		struct piece piece;
+		struct slot *slot;
+
+		at = piece_read(at, end, &piece);
+		if (!piece.tag)
+			return json_broken(d, type, NULL, "a field's tag is invalid");
+		/* Most encoders write the fields in their order. */
+		field = guess < type->n_fields && type->fields[guess].number == piece.tag >> 3
+				? &type->fields[guess]
+				: schema_field(type, piece.tag >> 3);
+		if (!at)
+			return json_broken(d, type, field, "it is cut short");
+		if (!field || !is_piece_of(field, &piece))
+			continue;
+		if (charge(d, 1) < 0)
+			return -EMSGSIZE;
+		/* Another member of the same oneof is no longer what is set. */
+		for (size_t i = 0; field->oneof && i < type->n_fields; i++)
+			if (type->fields[i].oneof == field->oneof &&
+			    &type->fields[i] != field)
+				slots[i].first = NULL;
+		slot = &slots[field - type->fields];
+		slot->first = slot->first ?: tag;
+		slot->last = tag;
+		guess = (size_t)(slot - slots) + 1;
 	}
-	*ret = json_stringn((const char *)at, len);
-	return *ret ? 0 : json_broken(d, type, field, "not UTF-8 text");
-}
-
-/* A message field that has come before goes on: protobuf merges the two. */
-static int slot_merge(struct json_decoder *d, struct slot *slot, const uint8_t *at,
-		      size_t len)
-{
-	size_t wanted = slot->len + len;
-
-	if (!array_reserve(slot->bytes, slot->size, wanted))
-		return no_memory(d->err, "%s", d->name);
-	if (len)
-		memcpy(slot->bytes + slot->len, at, len);
-	slot->len = wanted;
 	return 0;
 }
 
-/* The text that stands for a map's key. */
-static const char *key_text(const json_t *key, char out[32])
+/* Take the first piece out of SLOT. Returns 1, 0 if none is left, or -EMSGSIZE. */
+static int slot_next(struct json_decoder *d, const struct schema_field *field,
+		     struct slot *slot, const uint8_t *end, struct piece *piece)
 {
-	if (json_is_string(key))
-		return json_string_value(key);
-	if (json_is_integer(key)) {
-		(void)snprintf(out, 32, "%" JSON_INTEGER_FORMAT, json_integer_value(key));
-		return out;
+	while (slot->first && slot->first <= slot->last) {
+		slot->first = piece_read(slot->first, end, piece);
+		if (is_piece_of(field, piece))
+			return 1;
+		/* Fields that take turns are read again for each of them. */
+		if (charge(d, 1) < 0)
+			return -EMSGSIZE;
 	}
-	return json_is_true(key) ? "true" : "false";
+	return 0;
 }
 
-static bool object_put(json_t *object, const json_t *key, json_t *value)
+/* The piece of a single field that counts: the last, or else the default. */
+static struct piece slot_last(const struct schema_field *field, const struct slot *slot,
+			      const uint8_t *end)
 {
-	char number[32];
-	const char *text = key_text(key, number);
-	size_t len = json_is_string(key) ? json_string_length(key) : strlen(text);
+	struct piece piece = { .at = end, .end = end };
 
-	return json_object_setn(object, text, len, value) == 0;
+	if (slot->first)
+		(void)piece_read(slot->last, end, &piece);
+	else if (field->enumeration)
+		piece.bits = (uint32_t)field->enumeration->values[0].number;
+	return piece;
 }
 
-static int map_put(struct json_decoder *d, const struct schema_field *field, unsigned depth,
-		   const uint8_t *at, const uint8_t *end, struct slot *slot)
+/* ---- scalars ------------------------------------------------------------------------- */
+
+static void real_put(struct json_out *out, double value)
 {
-	const struct schema_field *key = field->message->by_number[0];
-	const struct schema_field *value = field->message->by_number[1];
-	json_t *entry = NULL, *k, *v;
+	const char *word = isnan(value) ? "NaN" : value < 0 ? "-Infinity" : "Infinity";
+
+	if (isfinite(value))
+		json_out_value(out, json_real(value));
+	else
+		(void)json_out_string(out, word, strlen(word));
+}
+
+static void enum_put(struct json_out *out, const struct schema_enum *type, int32_t number)
+{
+	size_t i = 0;
+
+	while (i < type->n_values && type->values[i].number != number)
+		i++;
+	if (type->is_null)
+		json_out_value(out, json_null());
+	else if (i < type->n_values)
+		(void)json_out_string(out, type->values[i].name,
+				      strlen(type->values[i].name));
+	else
+		json_out_integer(out, (uint64_t)(int64_t)number, true, false);
+}
+
+static void base64_put(struct json_out *out, const uint8_t *bytes, size_t len)
+{
+	char *text = malloc(TEXT_BASE64_SIZE(len));
+
+	if (text) {
+		text_base64_encode(text, bytes, len);
+		(void)json_out_string(out, text, TEXT_BASE64_SIZE(len) - 1);
+	}
+	out->has_failed |= !text;
+	free(text);
+}
+
+/* The BITS of an integer FIELD, widened to 64. */
+static uint64_t integer_of(const struct schema_field *field, uint64_t bits)
+{
+	uint32_t low = (uint32_t)bits;
+
+	switch (field->type) {
+	case SCHEMA_SINT64: return bits >> 1 ^ (0 - (bits & 1));
+	case SCHEMA_INT32:
+	case SCHEMA_SFIXED32: return (uint64_t)(int64_t)(int32_t)low;
+	case SCHEMA_SINT32: return (uint64_t)(int64_t)(int32_t)(low >> 1 ^ (0 - (low & 1)));
+	case SCHEMA_UINT32:
+	case SCHEMA_FIXED32: return low;
+	default: return bits;
+	}
+}
+
+static bool is_signed(const struct schema_field *field)
+{
+	return field->type != SCHEMA_UINT64 && field->type != SCHEMA_FIXED64;
+}
+
+/* An integer of 64 bits: as text, since JavaScript's numbers do not hold it; or a time. */
+static int wide_put(struct json_decoder *d, const struct schema_message *type,
+		    const struct schema_field *field, uint64_t value)
+{
+	int digits = json_time_digits(&d->style, field);
+	char text[TEXT_TIME_SIZE];
+
+	if (digits < 0)
+		json_out_integer(&d->out, value, is_signed(field), !d->style.has_numbers);
+	else if (text_ticks_write(text, (int64_t)value, digits))
+		(void)json_out_string(&d->out, text, strlen(text));
+	else
+		return json_broken(d, type, field, "the time is out of range");
+	return 0;
+}
+
+static int scalar_put(struct json_decoder *d, const struct schema_message *type,
+		      const struct schema_field *field, const struct piece *piece)
+{
+	uint32_t low = (uint32_t)piece->bits;
+	double number;
+	float single;
+
+	switch (field->type) {
+	case SCHEMA_STRING:
+		if (!json_out_string(&d->out, (const char *)piece->at, piece->bits))
+			return json_broken(d, type, field, "not UTF-8 text");
+		break;
+	case SCHEMA_BYTES: base64_put(&d->out, piece->at, piece->bits); break;
+	case SCHEMA_DOUBLE:
+		memcpy(&number, &piece->bits, sizeof number);
+		real_put(&d->out, number);
+		break;
+	case SCHEMA_FLOAT:
+		memcpy(&single, &low, sizeof single);
+		real_put(&d->out,
+			 isfinite(single) ? text_float_as_double(single) : (double)single);
+		break;
+	case SCHEMA_BOOL: json_out_value(&d->out, json_boolean(piece->bits != 0)); break;
+	case SCHEMA_ENUM: enum_put(&d->out, field->enumeration, (int32_t)low); break;
+	case SCHEMA_INT64:
+	case SCHEMA_SFIXED64:
+	case SCHEMA_SINT64:
+	case SCHEMA_UINT64:
+	case SCHEMA_FIXED64: return wide_put(d, type, field, integer_of(field, piece->bits));
+	default: json_out_integer(&d->out, integer_of(field, piece->bits), true, false);
+	}
+	return 0;
+}
+
+/* ---- fields -------------------------------------------------------------------------- */
+
+static int message_put(struct json_decoder *d, const struct schema_message *type,
+		       unsigned depth, const uint8_t *at, const uint8_t *end);
+
+/* A message that comes in several pieces: protobuf merges them. */
+static int merged_put(struct json_decoder *d, const struct schema_field *field,
+		      unsigned depth, struct slot *slot, const uint8_t *end)
+{
+	uint8_t *bytes = malloc((size_t)(end - slot->first));
+	struct piece piece;
+	size_t len = 0;
 	int r;
 
-	/* Both members, be they default or not. */
-	r = json_take_message(d, field->message, depth + 1, at, end, &entry);
-	if (r < 0)
-		return r;
-	k = json_object_get(entry, key->json_name);
-	v = json_object_get(entry, value->json_name);
-	k = k ? json_incref(k) : json_default(key);
-	if (v)
-		json_incref(v);
-	else if (value->type == SCHEMA_MESSAGE)
-		r = json_take_message(d, value->message, depth + 1, end, end, &v);
-	else
-		v = json_default(value);
-	json_decref(entry);
-	if (!slot->value)
-		slot->value = json_object();
-	if (r == 0 && (!k || !v || !slot->value || !object_put(slot->value, k, v)))
-		r = no_memory(d->err, "%s", d->name);
-	json_decref(k);
-	json_decref(v);
+	if (!bytes)
+		return no_memory(d->err, "%s", d->name);
+	while ((r = slot_next(d, field, slot, end, &piece)) > 0) {
+		memcpy(bytes + len, piece.at, piece.bits);
+		len += piece.bits;
+	}
+	r = r ? r : message_put(d, field->message, depth + 1, bytes, bytes + len);
+	free(bytes);
 	return r;
 }
 
-/* What follows a tag of wire type 2 for FIELD, from AT to END. */
-static int field_bytes(struct json_decoder *d, const struct schema_message *type,
-		       const struct schema_field *field, unsigned depth, const uint8_t *at,
-		       const uint8_t *end, struct slot *slot)
+static int single_put(struct json_decoder *d, const struct schema_message *type,
+		      const struct schema_field *field, unsigned depth, struct slot *slot,
+		      const uint8_t *end)
 {
-	json_t *value = NULL;
-	uint64_t bits;
-	int r;
+	struct piece piece = slot_last(field, slot, end);
 
-	if (field->is_map)
-		return map_put(d, field, depth, at, end, slot);
-	if (field->type == SCHEMA_MESSAGE && !field->is_repeated)
-		return slot_merge(d, slot, at, (size_t)(end - at));
-	if (field->type == SCHEMA_MESSAGE) {
-		r = json_take_message(d, field->message, depth + 1, at, end, &value);
-		return r < 0 ? r : slot_put(d, field, slot, value);
-	}
-	if (field->type == SCHEMA_STRING || field->type == SCHEMA_BYTES) {
-		r = text_value(d, type, field, at, (size_t)(end - at), &value);
-		if (r < 0)
-			return r;
-		/* An empty one is as good as none where absence cannot be told. */
-		slot->is_set = field->has_presence || field->is_repeated || at < end;
-		return slot_put(d, field, slot, value);
-	}
-	/* Packed. */
-	while (at < end) {
-		at = bits_read(field->type, at, end, &bits);
-		if (!at)
-			return json_broken(d, type, field, "its items are cut short");
-		r = charge(d, 1);
-		r = r ? r : slot_put(d, field, slot, scalar(field, bits));
-		if (r < 0)
-			return r;
-	}
-	return 0;
+	if (!field->message)
+		return scalar_put(d, type, field, &piece);
+	if (slot->first && slot->first != slot->last)
+		return merged_put(d, field, depth, slot, end);
+	return message_put(d, field->message, depth + 1, piece.at, piece.end);
 }
 
-/* Another member of the same oneof is no longer what is set. */
-static void oneof_clear(const struct schema_message *type, const struct schema_field *field,
-			struct slot *slots)
+/* An entry of a map. It has both members, be they default or not. */
+static int entry_put(struct json_decoder *d, const struct schema_message *type,
+		     unsigned depth, const uint8_t *at, const uint8_t *end)
 {
-	for (size_t i = 0; i < type->n_fields; i++) {
-		if (type->fields[i].oneof != field->oneof || &type->fields[i] == field)
-			continue;
-		json_decref(slots[i].value);
-		slots[i].value = NULL;
-		slots[i].len = 0;
-		slots[i].is_set = false;
+	const struct schema_field *key = type->by_number[0], *value = type->by_number[1];
+	char number[TEXT_NUMBER_SIZE];
+	struct slot slots[2] = { 0 };
+	int r = charge(d, 3) ?: slots_fill(d, type, at, end, slots);
+	struct piece piece = slot_last(key, &slots[key - type->fields], end);
+	const char *text = (const char *)piece.at;
+
+	if (r < 0)
+		return r;
+	if (key->type == SCHEMA_BOOL)
+		text = piece.bits ? "true" : "false";
+	else if (key->type != SCHEMA_STRING)
+		text = text_integer_write(number, integer_of(key, piece.bits),
+					  is_signed(key));
+	if (!json_out_key(&d->out, text,
+			  key->type == SCHEMA_STRING ? piece.bits : strlen(text)))
+		return json_broken(d, type, key, "not UTF-8 text");
+	return single_put(d, type, value, depth, &slots[value - type->fields], end);
+}
+
+static int packed_put(struct json_decoder *d, const struct schema_message *type,
+		      const struct schema_field *field, struct piece *piece)
+{
+	int r = 0;
+
+	while (r == 0 && piece->at < piece->end) {
+		piece->at = bits_read(schema_wire_type(field->type), piece->at, piece->end,
+				      &piece->bits);
+		if (!piece->at)
+			return json_broken(d, type, field, "its items are cut short");
+		json_out_item(&d->out);
+		r = charge(d, 1) ?: scalar_put(d, type, field, piece);
 	}
+	return r;
+}
+
+static int field_put(struct json_decoder *d, const struct schema_message *type,
+		     const struct schema_field *field, unsigned depth, struct slot *slot,
+		     const uint8_t *end)
+{
+	struct piece piece;
+	json_t *outer;
+	int r;
+
+	if (!field->is_repeated)
+		return single_put(d, type, field, depth, slot, end);
+	outer = json_out_open(&d->out, field->is_map ? '{' : '[');
+	while ((r = slot_next(d, field, slot, end, &piece)) > 0) {
+		if (field->is_map) {
+			r = entry_put(d, field->message, depth + 1, piece.at, piece.end);
+		} else if ((piece.tag & 7) != schema_wire_type(field->type)) {
+			r = packed_put(d, type, field, &piece);
+		} else {
+			json_out_item(&d->out);
+			r = field->message ? message_put(d, field->message, depth + 1,
+							 piece.at, piece.end)
+					   : scalar_put(d, type, field, &piece);
+		}
+		if (r < 0)
+			break;
+	}
+	json_out_close(&d->out, field->is_map ? '}' : ']', outer);
+	return r;
 }
 
 static bool is_zero(const struct schema_field *field, uint64_t bits)
@@ -326,129 +403,49 @@ static bool is_zero(const struct schema_field *field, uint64_t bits)
 		       : bits == 0;
 }
 
-/* One field with its tag read; returns where the next begins, NULL with *RET_R set. */
-static const uint8_t *field_read(struct json_decoder *d, const struct schema_message *type,
-				 const struct schema_field *field, uint32_t tag,
-				 unsigned depth, const uint8_t *at, const uint8_t *end,
-				 struct slot *slots, int *ret_r)
+/* A default value is as good as none where absence cannot be told. */
+static bool is_set(const struct schema_field *field, const struct slot *slot,
+		   const uint8_t *end)
 {
-	struct slot *slot = &slots[field - type->fields];
-	const uint8_t *stop = NULL;
-	struct cell_decoder length;
-	uint64_t bits = 0;
-
-	*ret_r = charge(d, 1);
-	if (*ret_r)
-		return NULL;
-	if (field->oneof)
-		oneof_clear(type, field, slots);
-	slot->is_set = true;
-	if ((tag & 7) == 2) {
-		cell_decode_begin(&length, 0, NULL, NULL);
-		at = cell_decode_length(&length, at, end, &stop);
-		if (!at) {
-			*ret_r = json_broken(d, type, field, "it is cut short");
-			return NULL;
-		}
-		*ret_r = field_bytes(d, type, field, depth, at, stop, slot);
-		return *ret_r ? NULL : stop;
-	}
-	at = bits_read(field->type, at, end, &bits);
-	if (!at) {
-		*ret_r = json_broken(d, type, field, "it is cut short");
-		return NULL;
-	}
-	slot->is_set = field->has_presence || field->is_repeated || !is_zero(field, bits);
-	*ret_r = slot_put(d, field, slot, scalar(field, bits));
-	return *ret_r ? NULL : at;
+	return slot->first && (field->has_presence || field->is_repeated ||
+			       !is_zero(field, slot_last(field, slot, end).bits));
 }
 
-/* Whether a field may come with WIRE: its own, or packed. */
-static bool is_wire_right(const struct schema_field *field, unsigned wire)
-{
-	return wire == schema_wire_type(field->type) || (wire == 2 && field->is_repeated);
-}
+/* ---- messages ------------------------------------------------------------------------ */
 
-static int fields_read(struct json_decoder *d, const struct schema_message *type,
-		       unsigned depth, const uint8_t *at, const uint8_t *end,
-		       struct slot *slots)
+static int members_put(struct json_decoder *d, const struct schema_message *type,
+		       unsigned depth, struct slot *slots, const uint8_t *end)
 {
-	struct cell_decoder skip;
+	bool is_ordinary = !type->is_map_entry && type->special == SCHEMA_ORDINARY;
+	bool keeps_names = (d->style.flags & CELL_JSON_PROTO_NAMES) && is_ordinary;
+	json_t *outer = json_out_open(&d->out, '{');
 	int r = 0;
-
-	cell_decode_begin(&skip, 0, NULL, NULL);
-	while (at < end) {
-		struct cell_varint tag = cell_decode_varint(at, end);
-		const struct schema_field *field;
-
-		if (!tag.at || tag.value > UINT32_MAX || tag.value >> 3 == 0)
-			return json_broken(d, type, NULL, "a field's tag is invalid");
-		field = schema_field(type, (uint32_t)tag.value >> 3);
-		if (field && is_wire_right(field, tag.value & 7))
-			at = field_read(d, type, field, (uint32_t)tag.value, depth, tag.at,
-					end, slots, &r);
-		else
-			at = cell_decode_skip(&skip, tag.at, end, (uint32_t)tag.value);
-		if (!at)
-			return r ? r : json_broken(d, type, field, "it is cut short");
-	}
-	return 0;
-}
-
-/* ---- messages
- * ------------------------------------------------------------------------------ */
-
-/* What a slot shows, which is the caller's; *RET is NULL if nothing is to be shown. */
-static int slot_take(struct json_decoder *d, const struct schema_field *field,
-		     struct slot *slot, unsigned depth, json_t **ret)
-{
-	*ret = NULL;
-	if (slot->is_set && slot->value) {
-		*ret = json_incref(slot->value);
-		return 0;
-	}
-	if (slot->is_set && field->type == SCHEMA_MESSAGE && !field->is_repeated)
-		return json_take_message(d, field->message, depth + 1, slot->bytes,
-					 slot->bytes + slot->len, ret);
-	if (!(d->flags & CELL_JSON_DEFAULTS) || field->has_presence)
-		return 0;
-	*ret = json_default(field);
-	return *ret ? 0 : no_memory(d->err, "%s", d->name);
-}
-
-static int object_make(struct json_decoder *d, const struct schema_message *type,
-		       unsigned depth, struct slot *slots, json_t **ret)
-{
-	bool keeps_names = (d->flags & CELL_JSON_PROTO_NAMES) && !type->is_map_entry &&
-			   type->special == SCHEMA_ORDINARY;
-	json_t *object = json_object(), *value;
-	int r = object ? 0 : no_memory(d->err, "%s", d->name);
 
 	for (size_t i = 0; r == 0 && i < type->n_fields; i++) {
 		const struct schema_field *field = &type->fields[i];
 		const char *key = keeps_names ? field->name : field->json_name;
+		bool is_null = field->has_presence && !slots[i].first;
 
-		r = slot_take(d, field, &slots[i], depth, &value);
-		if (r == 0 && value && json_object_set_new(object, key, value) < 0)
-			r = no_memory(d->err, "%s", d->name);
+		if (is_null ? !d->style.has_nulls || field->oneof || !is_ordinary
+			    : !(d->style.flags & CELL_JSON_DEFAULTS) &&
+				      !is_set(field, &slots[i], end))
+			continue;
+		if (!json_out_key(&d->out, key, strlen(key)))
+			r = json_broken(d, type, field, "its name is not UTF-8 text");
+		else if (is_null)
+			json_out_value(&d->out, json_null());
+		else
+			r = field_put(d, type, field, depth, &slots[i], end);
 	}
-	if (r < 0) {
-		json_decref(object);
-		return r;
-	}
-	if (type->special == SCHEMA_ORDINARY) {
-		*ret = object;
-		return 0;
-	}
-	r = json_take_known(d, type, depth, object, ret);
-	json_decref(object);
+	json_out_close(&d->out, '}', outer);
 	return r;
 }
 
-int json_take_message(struct json_decoder *d, const struct schema_message *type,
-		      unsigned depth, const uint8_t *at, const uint8_t *end, json_t **ret)
+/* As an object, whatever its type. */
+static int object_put(struct json_decoder *d, const struct schema_message *type,
+		      unsigned depth, const uint8_t *at, const uint8_t *end)
 {
-	struct slot *slots;
+	struct slot few[SLOTS_ON_STACK], *slots = few;
 	int r;
 
 	if (depth > 2 * JSON_NESTING_MAX)
@@ -457,27 +454,103 @@ int json_take_message(struct json_decoder *d, const struct schema_message *type,
 	r = charge(d, 1 + type->n_fields);
 	if (r < 0)
 		return r;
-	slots = calloc(type->n_fields ? type->n_fields : 1, sizeof *slots);
-	if (!slots)
+	if (type->n_fields <= SLOTS_ON_STACK)
+		memset(few, 0, type->n_fields * sizeof *few);
+	else if (!(slots = calloc(type->n_fields, sizeof *slots)))
 		return no_memory(d->err, "%s", d->name);
-	r = fields_read(d, type, depth, at, end, slots);
-	if (r == 0)
-		r = object_make(d, type, depth, slots, ret);
-	for (size_t i = 0; i < type->n_fields; i++) {
-		json_decref(slots[i].value);
-		free(slots[i].bytes);
-	}
-	free(slots);
+	r = slots_fill(d, type, at, end, slots) ?: members_put(d, type, depth, slots, end);
+	if (slots != few)
+		free(slots);
 	return r;
+}
+
+int json_take_message(struct json_decoder *d, const struct schema_message *type,
+		      unsigned depth, const uint8_t *at, const uint8_t *end, json_t **ret)
+{
+	struct json_out outer = d->out;
+	json_t *object;
+	int r;
+
+	d->out = (struct json_out){ 0 };
+	r = object_put(d, type, depth, at, end);
+	if (r == 0 && d->out.has_failed)
+		r = no_memory(d->err, "%s", d->name);
+	object = d->out.root;
+	d->out = outer;
+	if (r == 0 && type->special == SCHEMA_ORDINARY)
+		*ret = json_incref(object);
+	else if (r == 0)
+		r = json_take_known(d, type, depth, object, ret);
+	json_decref(object);
+	return r;
+}
+
+static int message_put(struct json_decoder *d, const struct schema_message *type,
+		       unsigned depth, const uint8_t *at, const uint8_t *end)
+{
+	json_t *value = NULL;
+	int r;
+
+	if (type->special == SCHEMA_ORDINARY)
+		return object_put(d, type, depth, at, end);
+	r = json_take_message(d, type, depth, at, end, &value);
+	if (r == 0)
+		json_out_value(&d->out, value);
+	return r;
+}
+
+json_t *json_default(const struct schema_field *field)
+{
+	struct json_decoder d = { .name = "" };
+
+	if (field->message && !field->is_repeated)
+		return json_null();
+	(void)field_put(&d, NULL, field, 0, &(struct slot){ 0 }, none);
+	return d.out.root;
 }
 
 int json_from_bytes(const struct schema_message *type, const uint8_t *bytes, size_t len,
 		    unsigned flags, const char *name, json_t **ret_value,
 		    struct cell_error *err)
 {
-	struct json_decoder d = { .err = err, .name = name, .flags = flags };
+	struct json_decoder d = { .err = err, .name = name, .style.flags = flags };
 
+	bytes = bytes ?: none;
 	return json_take_message(&d, type, 0, bytes, bytes + len, ret_value);
+}
+
+int json_text_from_bytes(struct strbuf *text, const struct schema_message *type, bool is_bare,
+			 const uint8_t *bytes, size_t len, const struct json_style *style,
+			 struct cell_error *err)
+{
+	struct json_decoder d = {
+		.err = err, .name = "writing JSON", .style = *style, .out.text = text
+	};
+	const uint8_t *at = bytes ?: none, *end = at + len;
+	struct slot slot = { 0 };
+	int r = is_bare ? slots_fill(&d, type, at, end, &slot)
+				  ?: field_put(&d, type, type->fields, 0, &slot, end)
+			: message_put(&d, type, 0, at, end);
+
+	return r == 0 && (d.out.has_failed || text->failed) ? no_memory(err, "%s", d.name)
+							    : r;
+}
+
+bool json_bytes_of(const struct schema_field *field, const uint8_t *bytes, size_t len,
+		   struct cell_bytes *ret_value)
+{
+	struct cell_bytes value = { .at = none };
+	struct piece piece;
+
+	for (const uint8_t *at = bytes; len && at < bytes + len;) {
+		at = piece_read(at, bytes + len, &piece);
+		if (!at)
+			return false;
+		if (is_piece_of(field, &piece))
+			value = (struct cell_bytes){ .at = piece.at, .len = piece.bits };
+	}
+	*ret_value = value;
+	return true;
 }
 
 /* ---- examples
@@ -493,6 +566,18 @@ static json_t *example_value(const struct schema_field *field, unsigned depth)
 		return example_message(field->message, depth + 1);
 	one.is_repeated = false;
 	return json_default(&one);
+}
+
+/* The text that stands for a map's key. */
+static const char *key_text(const json_t *key, char out[32])
+{
+	if (json_is_string(key))
+		return json_string_value(key);
+	if (json_is_integer(key)) {
+		(void)snprintf(out, 32, "%" JSON_INTEGER_FORMAT, json_integer_value(key));
+		return out;
+	}
+	return json_is_true(key) ? "true" : "false";
 }
 
 /* One entry, under a key that its type allows. */

@@ -130,7 +130,22 @@ int json_path_fail(struct json_encoder *e, const struct json_path *path, int cod
 	va_start(args, format);
 	(void)vsnprintf(what, sizeof what, format, args);
 	va_end(args);
-	return cell_fail(e->err, code, "%s: %s", path_write(path, where, sizeof where), what);
+	(void)path_write(path, where, sizeof where);
+	if (e->arena) {
+		const struct json_fault fault = { cell_arena_strdup(e->arena, where),
+						  cell_arena_strdup(e->arena, what) };
+
+		if (!fault.field || !fault.why ||
+		    !array_push(e->arena, e->faults, e->n_faults))
+			return no_memory(e->err, "the faults of a message");
+		e->faults[e->n_faults - 1] = fault;
+	}
+	return cell_fail(e->err, code, "%s: %s", where, what);
+}
+
+int json_go_on(const struct json_encoder *e, int r)
+{
+	return r != -ENOMEM && e->arena && e->n_faults < JSON_FAULTS_MAX ? 0 : r;
 }
 
 static const char *kind_name(const json_t *value)
@@ -478,7 +493,7 @@ static bool is_skipped(const struct json_encoder *e, const struct schema_field *
 	const char *text = json_string_value(value);
 	struct integer n;
 
-	if (!(e->flags & CELL_JSON_SKIP_UNKNOWN) || field->type != SCHEMA_ENUM ||
+	if (!(e->style.flags & CELL_JSON_SKIP_UNKNOWN) || field->type != SCHEMA_ENUM ||
 	    !json_is_text(value) || integer_parse(text, strlen(text), &n))
 		return false;
 	for (size_t i = 0; i < field->enumeration->n_values; i++)
@@ -509,6 +524,20 @@ static uint64_t zigzag(int64_t value)
 	return (uint64_t)value << 1 ^ (value < 0 ? UINT64_MAX : 0);
 }
 
+/* The time in VALUE, as a count of parts of a second that have so many DIGITS. */
+static int ticks_value(struct json_encoder *e, const struct json_path *path,
+		       const json_t *value, int digits, int64_t min, uint64_t *ret)
+{
+	int64_t ticks;
+
+	if (!json_is_text(value) ||
+	    !text_ticks_read(&ticks, json_string_value(value), digits) || ticks < min)
+		return json_path_fail(e, path, CELL_INVALID_ARGUMENT,
+				      "expected a time, such as \"2031-05-06T07:08:09Z\"");
+	*ret = (uint64_t)ticks;
+	return 0;
+}
+
 static int put_integer(struct json_encoder *e, const struct json_path *path,
 		       const struct schema_field *field, const json_t *value)
 {
@@ -529,8 +558,11 @@ static int put_integer(struct json_encoder *e, const struct json_path *path,
 	};
 	unsigned wire = schema_wire_type(field->type);
 	uint64_t n = 0;
-	int r = integer_value(e, path, value, schema_type_name(field),
-			      ranges[field->type].min, ranges[field->type].max, &n);
+	int digits = json_time_digits(&e->style, field);
+	int r = digits >= 0
+			? ticks_value(e, path, value, digits, ranges[field->type].min, &n)
+			: integer_value(e, path, value, schema_type_name(field),
+					ranges[field->type].min, ranges[field->type].max, &n);
 
 	if (r < 0)
 		return r;
@@ -607,6 +639,7 @@ int json_put_list(struct json_encoder *e, const struct json_path *path, unsigned
 			continue;
 		r = field->is_packed ? put_scalar(e, &item, field, value)
 				     : json_put_one(e, &item, depth, field, value);
+		r = json_go_on(e, r);
 	}
 	return r == 0 && field->is_packed && n ? json_close_at(e, start) : r;
 }
@@ -657,15 +690,23 @@ int json_put_map(struct json_encoder *e, const struct json_path *path, unsigned 
 		start = e->len;
 		r = r ? r : put_key(e, &at, entry->by_number[0], key, len);
 		r = r ? r : json_put_one(e, &at, depth, entry->by_number[1], value);
-		r = r ? r : json_close_at(e, start);
+		r = json_go_on(e, r ? r : json_close_at(e, start));
 		if (r)
 			return r;
 	}
 	return 0;
 }
 
-static int field_absent(struct json_encoder *e, const struct json_path *path,
-			const struct schema_message *type, const char *name)
+int json_put_field(struct json_encoder *e, const struct json_path *path, unsigned depth,
+		   const struct schema_field *field, const json_t *value)
+{
+	return field->is_map        ? json_put_map(e, path, depth, field, value)
+	       : field->is_repeated ? json_put_list(e, path, depth, field, value)
+				    : json_put_one(e, path, depth, field, value);
+}
+
+int json_field_absent(struct json_encoder *e, const struct json_path *path,
+		      const struct schema_message *type, const char *name)
 {
 	struct guess guess = { .word = name };
 	const struct json_path at = { .up = path, .name = name };
@@ -731,19 +772,18 @@ int json_put_message(struct json_encoder *e, const struct json_path *path, unsig
 		const struct json_path at = { .up = path, .name = name };
 		int r;
 
-		if (!field && (e->flags & CELL_JSON_SKIP_UNKNOWN))
+		if (!field && (e->style.flags & CELL_JSON_SKIP_UNKNOWN))
 			continue;
 		if (!field)
-			return field_absent(e, path, type, name);
-		if (json_is_null(member) && (field->is_repeated || !json_takes_null(field)))
+			r = json_field_absent(e, path, type, name);
+		else if (json_is_null(member)
+				 ? field->is_repeated || !json_takes_null(field)
+				 : !field->is_repeated && is_skipped(e, field, member))
 			continue;
-		if (!field->is_repeated && is_skipped(e, field, member))
-			continue;
-		r = field_is_free(e, &at, type, field, value, name);
-		if (r == 0)
-			r = field->is_map        ? json_put_map(e, &at, depth, field, member)
-			    : field->is_repeated ? json_put_list(e, &at, depth, field, member)
-						 : json_put_one(e, &at, depth, field, member);
+		else
+			r = field_is_free(e, &at, type, field, value, name)
+				    ?: json_put_field(e, &at, depth, field, member);
+		r = json_go_on(e, r);
 		if (r < 0)
 			return r;
 	}
@@ -755,7 +795,7 @@ int json_to_bytes(const struct schema_message *type, const json_t *value, unsign
 		  size_t *ret_len, struct cell_error *err)
 {
 	const struct json_path path = { .name = name };
-	struct json_encoder e = { .err = err, .flags = flags };
+	struct json_encoder e = { .err = err, .style.flags = flags };
 	int r = json_put_message(&e, &path, 0, type, value);
 	uint8_t *bytes = r < 0 ? NULL : cell_arena_alloc(arena, e.len);
 

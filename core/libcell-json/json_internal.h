@@ -5,6 +5,7 @@
 #pragma once
 
 #include "json.h"
+#include "json_out.h"
 
 /* Where in the request. */
 struct json_path {
@@ -16,20 +17,15 @@ struct json_path {
 
 /* ---- from JSON to bytes ----------------------------------------------------------- */
 
-struct json_encoder {
-	struct cell_error *err;
-	unsigned flags;
-	uint8_t *bytes;
-	size_t len;
-	size_t size;
-};
-
 /* All below return 0, or an error that names the path. */
 int json_path_fail(struct json_encoder *e, const struct json_path *path, int code,
 		   const char *format, ...) __attribute__((format(printf, 4, 5)));
 /* "wants WANTED, got a number" */
 int json_kind_fail(struct json_encoder *e, const struct json_path *path, const char *wanted,
 		   const json_t *value);
+
+/* R, or 0 if R is a fault that was noted, and more are wanted. */
+int json_go_on(const struct json_encoder *e, int r);
 
 int json_put_varint(struct json_encoder *e, uint64_t value);
 int json_put_tag(struct json_encoder *e, uint32_t number, unsigned wire);
@@ -47,6 +43,14 @@ int json_put_list(struct json_encoder *e, const struct json_path *path, unsigned
 		  const struct schema_field *field, const json_t *list);
 int json_put_map(struct json_encoder *e, const struct json_path *path, unsigned depth,
 		 const struct schema_field *field, const json_t *map);
+
+/* FIELD as whichever of the three it is. */
+int json_put_field(struct json_encoder *e, const struct json_path *path, unsigned depth,
+		   const struct schema_field *field, const json_t *value);
+
+/* Fails: TYPE has no field NAME. */
+int json_field_absent(struct json_encoder *e, const struct json_path *path,
+		      const struct schema_message *type, const char *name);
 
 /* The fields of a message. */
 int json_put_message(struct json_encoder *e, const struct json_path *path, unsigned depth,
@@ -67,7 +71,8 @@ bool json_takes_null(const struct schema_field *field);
 struct json_decoder {
 	struct cell_error *err;
 	const char *name;
-	unsigned flags;
+	struct json_style style;
+	struct json_out out;
 	unsigned values; /* made so far, and room given to fields */
 };
 

@@ -249,11 +249,12 @@ int json_put_known(struct json_encoder *e, const struct json_path *path, unsigne
 static int take_time(struct json_decoder *d, const struct schema_message *type,
 		     const json_t *object, json_t **ret)
 {
-	const char *seconds =
-		json_string_value(json_object_get(object, type->by_number[0]->json_name));
+	const json_t *seconds = json_object_get(object, type->by_number[0]->json_name);
 	json_int_t nanos =
 		json_integer_value(json_object_get(object, type->by_number[1]->json_name));
-	int64_t whole = seconds ? strtoll(seconds, NULL, 10) : 0;
+	int64_t whole = json_is_string(seconds)
+				? strtoll(json_string_value(seconds), NULL, 10)
+				: json_integer_value(seconds);
 	char text[TEXT_TIME_SIZE];
 	json_t *value;
 	bool is_right;

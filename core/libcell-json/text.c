@@ -4,6 +4,7 @@
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 /* ---- base64 -------------------------------------------------------------------- */
@@ -199,6 +200,33 @@ bool text_timestamp_read(int64_t *ret_seconds, int32_t *ret_nanos, const char *t
 	return true;
 }
 
+static const int64_t ticks_a_second[] = {
+	[0] = 1, [3] = 1000, [6] = 1000000, [9] = SECOND_NS
+};
+
+bool text_ticks_write(char out[TEXT_TIME_SIZE], int64_t ticks, int digits)
+{
+	int64_t unit = ticks_a_second[digits], part = ticks % unit;
+
+	if (!text_timestamp_write(out, ticks / unit - (part < 0), 0))
+		return false;
+	/* Always all digits, so that times sort as texts. */
+	if (digits)
+		(void)snprintf(out + strlen(out) - 1, 16, ".%0*dZ", digits,
+			       (int)(part < 0 ? part + unit : part));
+	return true;
+}
+
+bool text_ticks_read(int64_t *ret_ticks, const char *text, int digits)
+{
+	int64_t unit = ticks_a_second[digits], seconds;
+	int32_t nanos;
+
+	return text_timestamp_read(&seconds, &nanos, text) &&
+	       !__builtin_mul_overflow(seconds, unit, &seconds) &&
+	       !__builtin_add_overflow(seconds, nanos / (SECOND_NS / unit), ret_ticks);
+}
+
 bool text_duration_write(char out[TEXT_TIME_SIZE], int64_t seconds, int32_t nanos)
 {
 	bool is_negative = seconds < 0 || nanos < 0;
@@ -235,6 +263,22 @@ bool text_duration_read(int64_t *ret_seconds, int32_t *ret_nanos, const char *te
 }
 
 /* ---- numbers ------------------------------------------------------------------------ */
+
+char *text_integer_write(char out[TEXT_NUMBER_SIZE], uint64_t value, bool is_signed)
+{
+	bool is_negative = is_signed && (int64_t)value < 0;
+	char *at = out + TEXT_NUMBER_SIZE - 1;
+
+	*at = '\0';
+	if (is_negative)
+		value = 0 - value;
+	do
+		*--at = (char)('0' + value % 10);
+	while (value /= 10);
+	if (is_negative)
+		*--at = '-';
+	return at;
+}
 
 void text_double_write(char out[TEXT_NUMBER_SIZE], double value)
 {

@@ -32,12 +32,19 @@ bool text_timestamp_write(char out[TEXT_TIME_SIZE], int64_t seconds, int32_t nan
 /* The same with a zone: "Z", "+02:00". False if TEXT is no such time. */
 bool text_timestamp_read(int64_t *ret_seconds, int32_t *ret_nanos, const char *text);
 
+/* The same for TICKS since 1970, which are parts of a second with 0, 3, 6 or 9 DIGITS. */
+bool text_ticks_write(char out[TEXT_TIME_SIZE], int64_t ticks, int digits);
+bool text_ticks_read(int64_t *ret_ticks, const char *text, int digits);
+
 /* "-1.500s"; at most 10,000 years. */
 bool text_duration_write(char out[TEXT_TIME_SIZE], int64_t seconds, int32_t nanos);
 bool text_duration_read(int64_t *ret_seconds, int32_t *ret_nanos, const char *text);
 
 /* Room for any number below. */
 #define TEXT_NUMBER_SIZE 32
+
+/* VALUE in decimal, at the end of OUT. Returns where it begins. */
+char *text_integer_write(char out[TEXT_NUMBER_SIZE], uint64_t value, bool is_signed);
 
 /* The shortest decimal that reads back as VALUE (finite). */
 void text_double_write(char out[TEXT_NUMBER_SIZE], double value);

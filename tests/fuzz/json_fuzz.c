@@ -175,10 +175,14 @@ static void bytes_there_and_back(const struct schema_message *type, const uint8_
 	struct cell_error err;
 	const uint8_t *again = NULL;
 	size_t again_len;
+	struct strbuf text = { .arena = &arena };
 	int r;
 
 	cell_arena_init(&arena, 0);
-	if (json_from_bytes(type, bytes, len, 0, "fuzz", &first, &err) == 0) {
+	r = json_from_bytes(type, bytes, len, 0, "fuzz", &first, &err);
+	cell_assert(json_text_from_bytes(&text, type, false, bytes, len,
+					 &(struct json_style){ 0 }, &err) == r);
+	if (r == 0) {
 		r = json_to_bytes(type, first, 0, "fuzz", &arena, &again, &again_len, &err);
 		/* Decoding may go deeper, as it counts the entries of maps. */
 		if (r == 0)

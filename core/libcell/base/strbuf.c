@@ -57,14 +57,15 @@ void strbuf_add(struct strbuf *buf, const char *bytes, size_t len)
 void strbuf_vput(struct strbuf *buf, const char *format, va_list args)
 {
 	char small[256]; /* most parts fit, and are formatted once */
-	const char *part = small;
+	char *part = small;
 	va_list again;
 	int len;
 
 	va_copy(again, args);
 	len = vsnprintf(small, sizeof small, format, args);
-	if (len >= (int)sizeof small)
-		part = cell_arena_vprintf(buf->arena, format, again);
+	/* libcell-json has a copy of this file, so it calls only what libcell exports. */
+	if (len >= (int)sizeof small && (part = cell_arena_alloc(buf->arena, (size_t)len + 1)))
+		(void)vsnprintf(part, (size_t)len + 1, format, again);
 	va_end(again);
 	if (len < 0 || !part)
 		(void)fail(buf);

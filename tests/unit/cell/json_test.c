@@ -62,6 +62,31 @@ static void fails_with(const char *text, int code, const char *why)
 #define REFUSES(text, why) fails_with(text, CELL_INVALID_ARGUMENT, why)
 #define RANGE(text, why)   fails_with(text, CELL_OUT_OF_RANGE, why)
 
+/* The text of an Item in STYLE, which must have one. */
+static const char *text_of(const char *bytes, size_t len, struct json_style style)
+{
+	struct strbuf text = { .arena = &arena };
+	int r = json_text_from_bytes(&text, item, false, (const uint8_t *)bytes, len, &style,
+				     &err);
+
+	ck_assert_msg(r == 0, "%s", err.text);
+	return text.text;
+}
+
+/* The text that is written directly says what the values say. */
+static void text_agrees(const char *bytes, size_t len, unsigned flags, const json_t *values)
+{
+	const size_t how = JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL;
+	const char *text = text_of(bytes, len, (struct json_style){ .flags = flags });
+	char *dump = json_dumps(values, 0);
+	json_t *got = json_loads(text, how, NULL), *wanted = json_loads(dump, how, NULL);
+
+	ck_assert_msg(json_equal(got, wanted), "%s instead of %s", text, dump);
+	free(dump);
+	json_decref(got);
+	json_decref(wanted);
+}
+
 static void decodes_to(const char *bytes, size_t len, unsigned flags, const char *text)
 {
 	json_t *got = NULL, *wanted = json_loads(text, 0, NULL);
@@ -72,6 +97,7 @@ static void decodes_to(const char *bytes, size_t len, unsigned flags, const char
 	ck_assert_msg(r == 0, "%s: %s", text, err.text);
 	dump = json_dumps(got, 0);
 	ck_assert_msg(json_equal(got, wanted), "%s instead of %s", dump, text);
+	text_agrees(bytes, len, flags, got);
 	free(dump);
 	json_decref(got);
 	json_decref(wanted);
@@ -101,6 +127,61 @@ TEST(numbers_are_exact_or_refused)
 	ENCODES("{\"exact\":-0}", "\x69\0\0\0\0\0\0\0\x80");
 	ENCODES("{\"count\":-0,\"name\":\"\\\"-0\"}", "\x20\0\x0a\x03\"-0");
 	REFUSES("{\"name\":-0}", "request.name: expected a string, got a number");
+}
+
+TEST(writes_numbers_and_nulls_when_asked)
+{
+	static const char large[] = "\x28\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01"
+				    "\xe2\x01\x02\x08\x01\xfa\x01\x02\x08\x07";
+
+	ck_assert_str_eq(
+		text_of(large, sizeof large - 1, (struct json_style){ .has_numbers = true }),
+		"{\"id\":18446744073709551615,\"madeAt\":\"1970-01-01T00:00:01Z\",\"bigNote\":7}");
+	ck_assert_str_eq(
+		text_of("\xd8\x01\0", 3, (struct json_style){ .has_nulls = true }),
+		"{\"part\":null,\"maybe\":0,\"madeAt\":null,\"took\":null,\"note\":null,"
+		"\"bigNote\":null,\"known\":null,\"inner\":null}");
+}
+
+TEST(spells_marked_integers_as_times)
+{
+	struct json_time time = { schema_field_named(item, "large"), 3 };
+	struct json_encoder e = { .err = &err, .style = { .times = &time, .n_times = 1 } };
+	static const char *const cases[][2] = {
+		{ "2016-02-18T04:22:56+01:00", "{\"large\":\"2016-02-18T03:22:56.000Z\"}" },
+		{ "1969-12-31T23:59:59.9999Z", "{\"large\":\"1969-12-31T23:59:59.999Z\"}" },
+	};
+
+	for (size_t i = 0; i < 2; i++) {
+		ck_assert_int_eq(json_add_named(&e, item, "large", cases[i][0],
+						strlen(cases[i][0])),
+				 0);
+		ck_assert_str_eq(text_of((const char *)e.bytes, e.len, e.style), cases[i][1]);
+	}
+	time.digits = 9;
+	ck_assert_int_eq(json_add_named(&e, item, "large", "9999-01-01T00:00:00Z", 20),
+			 CELL_INVALID_ARGUMENT);
+	free(e.bytes);
+}
+
+TEST(notes_every_bad_field_up_to_a_limit)
+{
+	struct json_encoder e = { .err = &err, .arena = &arena };
+	json_t *value = json_loads("{\"small\":true,\"name\":\"a\",\"parts\":[{\"label\":1},"
+				   "{\"x\":1}],\"byNumber\":{\"1\":2}}",
+				   0, NULL);
+	static const char *const fields[] = { "small", "parts[0].label", "parts[1].x",
+					      "byNumber[\"1\"]" };
+
+	ck_assert_int_eq(json_add_value(&e, item, false, value), 0);
+	ck_assert_uint_eq(e.n_faults, 4);
+	for (size_t i = 0; i < 4; i++)
+		ck_assert_str_eq(e.faults[i].field, fields[i]);
+	while (json_add_value(&e, item, false, value) == 0)
+		ck_assert_uint_lt(e.n_faults, JSON_FAULTS_MAX);
+	ck_assert_uint_eq(e.n_faults, JSON_FAULTS_MAX);
+	json_decref(value);
+	free(e.bytes);
 }
 
 TEST(lists_and_maps_lose_skipped_enum_names)
@@ -510,6 +591,7 @@ static void oracle_line(char *line)
 	ck_assert_msg(r == 0, "%s: %s", text, err.text);
 	if (!json_equal(got, wanted))
 		ck_abort_msg("%s\ninstead of\n%s", json_dumps(got, 0), text);
+	text_agrees(line, len, 0, got);
 	r = json_to_bytes(item, parsed, 0, "request", &arena, &bytes, &len, &err);
 	ck_assert_msg(r == 0, "%s: %s", text, err.text);
 	r = json_from_bytes(item, bytes, len, 0, "again", &again, &err);

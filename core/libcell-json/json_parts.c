@@ -1,0 +1,106 @@
+/* One message from several sources, as a web request has them: JSON, plain texts and bytes.
+ */
+#include "json_internal.h"
+
+#include <cell/internal/memory.h>
+#include <cell/internal/text.h>
+
+int json_add_value(struct json_encoder *e, const struct schema_message *type, bool is_bare,
+		   const json_t *value)
+{
+	return json_go_on(e, is_bare ? json_put_field(e, NULL, 0, type->fields, value)
+				     : json_put_message(e, NULL, 0, type, value));
+}
+
+int json_add_fault(struct json_encoder *e, const char *name, const char *why)
+{
+	const struct json_path path = { .name = name };
+
+	return json_go_on(e, json_path_fail(e, &path, CELL_INVALID_ARGUMENT, "%s", why));
+}
+
+int json_add_bytes(struct json_encoder *e, const struct schema_field *field,
+		   const void *bytes, size_t len)
+{
+	return json_put_tag(e, field->number, 2) ?: json_put_bytes(e, bytes, len);
+}
+
+/* What JSON would have in place of TEXT. A browser sends "on" for a box that is checked. */
+static json_t *value_of(enum schema_type type, const char *text, size_t len)
+{
+	static const char *const words[] = { "false", "true", "0", "1", "off", "on" };
+
+	for (size_t i = 0; type == SCHEMA_BOOL && i < sizeof words / sizeof *words; i++)
+		if (strlen(words[i]) == len && memcmp(words[i], text, len) == 0)
+			return json_boolean(i & 1);
+	return json_stringn_nocheck(text, len);
+}
+
+int json_add_text(struct json_encoder *e, const struct schema_field *field, const char *name,
+		  const char *text, size_t len)
+{
+	const struct json_path path = { .name = name };
+	const struct schema_message *message = field->message;
+	bool is_wrapped = message && message->special == SCHEMA_WRAPPER;
+	enum schema_type type = is_wrapped ? message->fields[0].type : field->type;
+	json_t *value;
+	int r;
+
+	if (!cell_text_is_plain((const uint8_t *)text, len) &&
+	    !cell_text_is_valid((const uint8_t *)text, len))
+		return json_add_fault(e, name, "not UTF-8 text, or with a NUL in it");
+	if (field->type == SCHEMA_STRING)
+		return json_add_bytes(e, field, text, len);
+	/* A form sends its empty inputs, too. */
+	if (!len && type != SCHEMA_STRING && type != SCHEMA_BYTES)
+		return 0;
+	value = value_of(type, text, len);
+	r = value ? json_put_one(e, &path, 0, field, value) : no_memory(e->err, "%s", name);
+	json_decref(value);
+	return json_go_on(e, r);
+}
+
+int json_add_pair(struct json_encoder *e, const struct schema_field *field, const char *name,
+		  const char *text)
+{
+	const struct schema_field *pair = field->message->fields;
+	int r = json_put_tag(e, field->number, 2);
+	size_t start = e->len;
+
+	r = r ? r : json_add_text(e, &pair[0], name, name, strlen(name));
+	r = r ? r : json_add_text(e, &pair[1], name, text, strlen(text));
+	return r ? r : json_close_at(e, start);
+}
+
+/* REST is the end of NAME, and a field of TYPE. */
+static int named_add(struct json_encoder *e, const struct schema_message *type,
+		     const char *name, const char *rest, const char *text, size_t len)
+{
+	size_t n = strcspn(rest, "."), start;
+	const struct schema_field *field;
+	char word[128] = "";
+	int r;
+
+	memcpy(word, rest, n < sizeof word ? n : 0);
+	field = schema_field_named(type, word);
+	if (field && !rest[n])
+		return json_add_text(e, field, name, text, len);
+	if (field && field->message && !field->is_repeated) {
+		r = json_put_tag(e, field->number, 2);
+		start = e->len;
+		r = r ? r : named_add(e, field->message, name, rest + n + 1, text, len);
+		return r ? r : json_close_at(e, start);
+	}
+	if (e->style.flags & (CELL_JSON_SKIP_UNKNOWN | JSON_SKIP_NAMES))
+		return 0;
+	return json_go_on(e, json_field_absent(e, NULL, type, name));
+}
+
+int json_add_named(struct json_encoder *e, const struct schema_message *type,
+		   const char *name, const char *text, size_t len)
+{
+	/* Each level takes two bytes of a name at least. */
+	if (strlen(name) > 2 * JSON_NESTING_MAX)
+		return json_add_fault(e, name, "the name is too long");
+	return named_add(e, type, name, name, text, len);
+}
