@@ -9,6 +9,7 @@
 #   NAME_PKGS    pkg-config packages of its daemon    NAME_LIBS    libraries without one
 #   NAME_STATIC  not empty: the daemon links the archives of libcell and libcellstore
 #   NAME_SHARED  not empty: the daemon and the command each take the files that they need
+#   NAME_ARCHIVES  further archives of this tree that its daemon links
 #   NAME_VERBS   further names of its command: `logs` makes cell-logs the same program
 #   NAME_CMD_PKGS, NAME_CMD_LIBS, NAME_CMD_SOURCES    of its command: packages, libraries
 #                without one, and files of the cell's own that it shares
@@ -28,7 +29,7 @@ $(1)_OBJECTS := $$(call objects,$$($(1)_FILES))
 $(1)_LIB := $$(if $$($(1)_OBJECTS),$(O)/lib/cells/$(1).a)
 $(1)_ALL_LIBS := $$(call pkg_libs,$($(1)_PKGS)) $($(1)_LIBS) $(CELL_LIBS)
 $$(eval $$(call archive,$(O)/lib/cells/$(1).a,$$($(1)_OBJECTS)))
-$$(eval $$(call program,$(O)/cells/$(1)/$(1),$(O)/obj/cells/$(1)/main.o $(if $($(1)_SHARED),,$$($(1)_OBJECTS)),$(if $($(1)_SHARED),$$($(1)_LIB)) $(if $($(1)_STATIC),$(CELL_ARCHIVES),$(CELL_SHARED)),$$($(1)_ALL_LIBS)))
+$$(eval $$(call program,$(O)/cells/$(1)/$(1),$(O)/obj/cells/$(1)/main.o $(if $($(1)_SHARED),,$$($(1)_OBJECTS)),$(if $($(1)_SHARED),$$($(1)_LIB)) $($(1)_ARCHIVES) $(if $($(1)_STATIC),$(CELL_ARCHIVES),$(CELL_SHARED)),$$($(1)_ALL_LIBS)))
 PROGRAMS += $(O)/cells/$(1)/$(1)
 $(O)/obj/cells/$(1)/%.o: EXTRA = $$(call pkg_cflags,$($(1)_PKGS) $($(1)_CMD_PKGS))
 

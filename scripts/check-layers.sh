@@ -39,7 +39,7 @@ core_pure='core/libcellgen/check.c core/libcellgen/decode.c core/libcellgen/enco
 	core/libcellgen/header.c core/libcellgen/model.c core/libcellgen/names.c
 	core/libcellgen/service.c core/libcellgen/stubs.c core/libcell/wire/fileset.c core/provider/ctext.c
 	core/provider/macro_check.c core/provider/macro_text.c
-	core/libcell/wire/frame.c core/libcell/base/wheel.c core/libcell/wire/codec.c
+	core/libcell/wire/frame.c core/libcell/wire/http_marks.c core/libcell/base/wheel.c core/libcell/wire/codec.c
 	core/cell-host/services.c core/libcellnet/endpoint.c
 	core/cellc/source/lex.c core/cellc/source/lines.c core/cellc/source/arguments.c core/cellc/source/scan.c
 	core/cellc/source/scan_directive.c core/cellc/source/scan_list.c core/cellc/plain/glance.c

@@ -3,12 +3,12 @@
 #include "../libcell/base/clock.h"
 #include "../libcell/call/invoke.h"
 #include "../libcell/call/large.h"
-#include "../libcell/call/raw.h"
 #include "../libcell/call/server.h"
 #include "../libcell/call/stream.h"
 #include "host.h"
 
 #include <cell/internal/memory.h>
+#include <cell/internal/raw.h>
 #include <cell/stream.h>
 
 /*

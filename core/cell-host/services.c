@@ -1,9 +1,8 @@
 #include "services.h"
 
-#include "../libcell/call/raw.h"
-
 #include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/raw.h>
 #include <cell/internal/text.h>
 #include <string.h>
 

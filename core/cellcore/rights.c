@@ -1,6 +1,7 @@
 #include "rights.h"
 
 #include <cell/internal/foreign.h>
+#include <cell/internal/http_marks.h>
 #include <cell/message.h>
 #include <inttypes.h>
 #include <string.h>
@@ -50,7 +51,7 @@ bool rights_admit(const struct kernel_instance *instance,
 }
 
 /* Everybody but the owner gets all channels except the reserved ones. */
-#define CHANNELS_FOREIGN ((struct cell_channels){ { 0xf, 0, UINT64_MAX, UINT64_MAX } })
+#define CHANNELS_FOREIGN ((struct cell_channels){ { 0x1f, 0, UINT64_MAX, UINT64_MAX } })
 
 /* Another mesh gets neither consensus nor macros. */
 #define CHANNELS_OTHER_MESH                                                                  \
@@ -191,6 +192,11 @@ int rights_connect(struct kernel *kernel, struct kernel_request *request)
 	/* Every cell may ask the resolver what runs where, and describe itself to it. */
 	if (strcmp(request->cell_name, kernel->conf->resolver) == 0)
 		cell_channels_set(&request->channels, CELL_CHANNEL_APP);
+	/* `http` may call the marked methods of every cell, and each may give it its routes.
+	 */
+	if (strcmp(asker->cell->name, HTTP_CELL) == 0 ||
+	    strcmp(request->cell_name, HTTP_CELL) == 0)
+		cell_channels_set(&request->channels, CELL_CHANNEL_HTTP);
 	if (!manifest || cell_channels_is_empty(&request->channels))
 		return cell_fail(&request->err, CELL_PERMISSION_DENIED,
 				 "%s.cell has no [uses] %s; add \"%s = app\" under [uses]",

@@ -7,12 +7,10 @@
 #include "../../../core/libcell-json/schema.h"
 #include "http.cell.h"
 #include "http_marks.cell.h"
+#include "pattern.h"
 
 #include <cell/call.h>
 #include <cell/internal/http_marks.h>
-
-/* Placeholders in one path. */
-#define ROUTE_VALUES_MAX 16
 
 struct rest_plan;
 
@@ -21,6 +19,7 @@ struct route_cell {
 	struct cell_ref ref;
 	struct schema *schema;
 	const struct ops_schema_report *report; /* has the schema's bytes */
+	uint64_t asked; /* for follow.c: which instances it has asked last */
 };
 
 enum route_kind { ROUTE_REST, ROUTE_RPC, ROUTE_FILES };
@@ -29,6 +28,7 @@ struct route {
 	enum route_kind kind;
 	const char *verb; /* "GET"; for the other kinds "RPC" and "FILES" */
 	const char *path; /* with the service's prefix */
+	struct pattern pattern;
 	struct route_cell *cell;
 	const struct schema_method *method; /* NULL for files */
 	struct cell_method raw; /* the method by bytes, on the channel http */
@@ -43,9 +43,10 @@ struct route {
 };
 
 struct route_table {
-	struct route *routes; /* sorted by path */
+	struct route *routes;
 	size_t n_routes;
-	struct route_cell *cells;
+	struct http_stored stored;
+	struct route_cell *cells; /* one for each of its versions */
 	size_t n_cells;
 	struct route_node *root;
 	struct cell_arena arena;

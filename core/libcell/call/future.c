@@ -1,11 +1,11 @@
 #include "hooks.h"
 #include "invoke.h"
 
-#include "raw.h"
 #include "stream.h"
 
 #include <cell/cell.h>
 #include <cell/internal/node.h>
+#include <cell/internal/raw.h>
 #include <stdlib.h>
 #include <string.h>
 

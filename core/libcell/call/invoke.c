@@ -3,11 +3,11 @@
 #include "../base/clock.h"
 #include "hooks.h"
 #include "payload.h"
-#include "raw.h"
 
 #include <cell/cell.h>
 #include <cell/defaults.h>
 #include <cell/internal/backoff.h>
+#include <cell/internal/raw.h>
 #include <string.h>
 #include <unistd.h>
 

@@ -3,6 +3,7 @@
 #include "../base/clock.h"
 #include "deployed.h"
 
+#include <cell/internal/figures.h>
 #include <cell/internal/memory.h>
 
 /* The caller's time runs out before ours: by the way of its request, and the clock's tick. */
@@ -36,6 +37,24 @@ void load_count_trouble(const struct served *served, int status)
 		status = served->root.cancel_status;
 	if (status < 0)
 		stats->failed[cell_status_to_wire(status)]++;
+}
+
+struct method_stats *figures_of(struct cell_call *call, const struct cell_method *method)
+{
+	return &server_find(call->root->rt, method->channel, method->hash)->stats;
+}
+
+uint64_t figures_begin(struct method_stats *stats)
+{
+	stats->calls++;
+	return clock_fast_ns();
+}
+
+void figures_end(struct method_stats *stats, uint64_t began_ns, int status)
+{
+	latency_add(&stats->latency, clock_fast_ns() - began_ns);
+	stats->errors += status < 0;
+	stats->failed[cell_status_to_wire(status)] += status < 0;
 }
 
 static uint64_t ended(const struct method_stats *stats)

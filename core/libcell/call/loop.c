@@ -4,6 +4,7 @@
 #include "describe.h"
 #include "hooks.h"
 #include "inherited.h"
+#include "server.h"
 #include "../base/sigsys.h"
 
 #include <cell/cell.h>
@@ -120,7 +121,9 @@ static int say_ready(struct runtime *rt, struct cell_call *call)
 				   rt->program);
 	for (unsigned i = 0; i < rt->n_services; i++)
 		names[note.n_services++] = rt->services[i]->name;
-	r = core_ready(call, &note);
+	r = server_expose(rt, call);
+	if (r == 0)
+		r = core_ready(call, &note);
 	if (r == 0 && rt->control)
 		inherited_move(rt->control);
 	return r;

@@ -1,4 +1,4 @@
-#include "raw.h"
+#include <cell/internal/raw.h>
 
 #include <string.h>
 

@@ -369,7 +369,7 @@ static int why_refused(const struct connection *conn, const struct frame *frame,
 		return refuse_channel(conn, frame->channel, why);
 	if (!entry) {
 		rt->stats.unknown++;
-		if (frame->channel > CELL_CHANNEL_MACRO && frame->channel < 0x80)
+		if (frame->channel > CELL_CHANNEL_HTTP && frame->channel < 0x80)
 			return cell_fail(why, CELL_UNIMPLEMENTED, "channel %u is reserved",
 					 frame->channel);
 		return cell_fail(why, CELL_UNIMPLEMENTED,

@@ -23,6 +23,7 @@ struct method_entry {
 	void *self;
 	bool is_control; /* only on the control connection */
 	bool is_first;   /* of its service: the array is freed through it */
+	bool is_exposed; /* also served on the channel http: see expose.c */
 	struct method_stats stats;
 };
 
@@ -72,6 +73,12 @@ extern const struct ops_handlers ops_handlers;
 int ops_may_read_figures(struct cell_call *call);
 extern const struct core_instance_handlers control_handlers;
 void server_methods_free(struct runtime *rt);
+
+/*
+ * Serve the marked methods on the channel http, and tell the cell `http` of them. Waits.
+ * It fails only if that cell refuses a route.
+ */
+int server_expose(struct runtime *rt, struct cell_call *call);
 
 /* --- for connection.c ---------------------------------------------------------------- */
 

@@ -8,9 +8,9 @@
 #include <core.cell.h>
 #include <ops.cell.h>
 
-static unsigned slot_of(const struct runtime *rt, uint8_t channel, uint32_t hash)
+static unsigned slot_of(const struct runtime *rt, uint32_t hash)
 {
-	return (hash ^ (uint32_t)channel * 0x9e3779b1u) & (rt->methods_size - 1);
+	return hash & (rt->methods_size - 1);
 }
 
 struct method_entry *server_find(struct runtime *rt, uint8_t channel, uint32_t hash)
@@ -19,16 +19,17 @@ struct method_entry *server_find(struct runtime *rt, uint8_t channel, uint32_t h
 
 	if (!rt->methods_size)
 		return NULL;
-	for (i = slot_of(rt, channel, hash); rt->methods[i]; i = (i + 1) & (rt->methods_size - 1))
+	for (i = slot_of(rt, hash); rt->methods[i]; i = (i + 1) & (rt->methods_size - 1))
 		if (rt->methods[i]->method->hash == hash &&
-		    rt->methods[i]->method->channel == channel)
+		    (rt->methods[i]->method->channel == channel ||
+		     (channel == CELL_CHANNEL_HTTP && rt->methods[i]->is_exposed)))
 			return rt->methods[i];
 	return NULL;
 }
 
 static void table_put(struct runtime *rt, struct method_entry *entry)
 {
-	unsigned i = slot_of(rt, entry->method->channel, entry->method->hash);
+	unsigned i = slot_of(rt, entry->method->hash);
 
 	while (rt->methods[i])
 		i = (i + 1) & (rt->methods_size - 1);

@@ -4,10 +4,10 @@
 #include "../base/clock.h"
 #include "hooks.h"
 #include "large.h"
-#include "raw.h"
 #include "server.h"
 
 #include <cell/cell.h>
+#include <cell/internal/raw.h>
 #include <cell/stream.h>
 #include <stdlib.h>
 #include <string.h>

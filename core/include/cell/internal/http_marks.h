@@ -1,6 +1,8 @@
 /* What libcell, cellcore and the cell `http` all know of it. */
 #pragma once
 
+#include <stddef.h>
+
 #define HTTP_CELL "http"
 
 /* The numbers of the options in proto/http_marks.proto, and of google.api.http. */
@@ -15,3 +17,13 @@ enum {
 	MARK_MEMBER = 211030,
 	MARK_GOOGLE = 72295728
 };
+
+/*
+ * Call FN, unless it is NULL, with the full name of each served method that `http` may call.
+ * Those are the marked ones, and all of the package cell.http.v1. Returns their number. Pure.
+ * *ret_n_private counts those that have google.api.http, and no mark that makes it public.
+ */
+struct ops_schema_report;
+size_t http_marks_scan(const struct ops_schema_report *report,
+		       void (*fn)(void *userdata, const char *method), void *userdata,
+		       size_t *ret_n_private);
