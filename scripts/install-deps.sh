@@ -33,12 +33,17 @@ while getopts hn option; do
 done
 shift $((OPTIND - 1))
 
+# Debian 12 has llhttp only as sources.
+llhttp=libllhttp-dev
+! grep -qs '^12\.' /etc/debian_version || llhttp=node-llhttp
+
 # Cell does not link inih. The Makefiles of released projects and packages name it.
 run='build-essential pkg-config libev-dev libprotobuf-c-dev protobuf-c-compiler
 	protobuf-compiler libprotoc-dev libsodium-dev libinih-dev libjansson-dev libxxhash-dev
 	libseccomp-dev liblmdb-dev libncurses-dev libmicrohttpd-dev libpq-dev libclang-dev libclang1
 	libgnutls28-dev libngtcp2-dev libngtcp2-crypto-gnutls-dev bubblewrap mandoc man-db procps
 	libnghttp2-dev git openssh-client nettle-dev chrpath'
+run="$run $llhttp libwslay-dev zlib1g-dev"
 test='check bats clang libclang-rt-dev clang-19 libclang1-19 python3 python3-protobuf jq gojq
 	protoc-gen-go iproute2 strace tmux gdb postgresql openssl faketime'
 test_all='shellcheck clang-tidy clang-format valgrind clangd-19 ccache etcd-server etcd-client
@@ -82,7 +87,7 @@ test) wanted="$run $test" ;;
 test-all) wanted="$run $test $test_all $(languages)" ;;
 bench) wanted="$run $bench $(languages)" ;;
 replicas) wanted="$run postgresql go-dqlite jq" ;;
-deb) wanted="build-essential git debhelper $(build_depends)" ;;
+deb) wanted="build-essential git debhelper $llhttp $(build_depends)" ;;
 check-deb) wanted="debootstrap debian-archive-keyring git" ;;
 check-patroni) wanted="$run $test patroni python3-etcd etcd-server etcd-client" ;;
 *) usage >&2; exit 2 ;;

@@ -1,0 +1,32 @@
+/* A queue of bytes on the heap. A zeroed one is empty. A failure sticks. Pure. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <string.h>
+
+struct buffer {
+	uint8_t *bytes;
+	size_t start, end, size;
+	bool failed; /* bytes are missing, for lack of memory */
+};
+
+/* The sizes of all buffers together. */
+extern size_t buffers_bytes;
+
+/* Room for LEN bytes at the end, or NULL. The caller adds what it has used to END. */
+uint8_t *buffer_room(struct buffer *buffer, size_t len);
+void buffer_add(struct buffer *buffer, const void *bytes, size_t len);
+/* Remove LEN bytes from the front. An empty buffer holds no memory. */
+void buffer_drop(struct buffer *buffer, size_t len);
+void buffer_clear(struct buffer *buffer);
+
+static inline size_t buffer_len(const struct buffer *buffer)
+{
+	return buffer->end - buffer->start;
+}
+
+static inline uint8_t *buffer_front(const struct buffer *buffer)
+{
+	return buffer->bytes ? buffer->bytes + buffer->start : NULL;
+}

@@ -1,0 +1,83 @@
+/* Where a request comes from: the client behind a proxy, and the page, for CORS. */
+#include "inside.h"
+
+#include <cell/internal/strbuf.h>
+#include <cell/internal/text.h>
+#include <strings.h>
+
+/* Each proxy appends its peer. Left of the last stranger, anything may be made up. */
+static bool addresses_read(struct request *request, const char *list)
+{
+	const char *end = list + strlen(list), *start;
+	struct endpoint at;
+
+	for (; end > list; end = start) {
+		while (end > list && strchr(", \t", end[-1]))
+			end--;
+		for (start = end; start > list && !strchr(", \t", start[-1]);)
+			start--;
+		if (!http_ip_parse(&at, start, (size_t)(end - start)))
+			return true;
+		http_ip_print(request->client, &at);
+		if (!http_conf_is_proxy(&request->server->conf, &at))
+			return true;
+	}
+	return false;
+}
+
+void origin_find_client(struct request *request)
+{
+	struct exchange *exchange = &request->exchange;
+	const char *scheme = exchange_header(exchange, "x-forwarded-proto");
+
+	if (scheme)
+		exchange->scheme = strcasecmp(scheme, "https") == 0 ? "https" : "http";
+	for (size_t i = exchange->n_headers; i-- > 0;)
+		if (strcmp(exchange->headers[i].name, "x-forwarded-for") == 0 &&
+		    addresses_read(request, exchange->headers[i].value))
+			break;
+}
+
+bool origin_check(struct request *request)
+{
+	const struct http_conf *conf = &request->server->conf;
+	struct exchange *exchange = &request->exchange;
+	const char *origin = exchange_header(exchange, "origin"), *method, *names;
+
+	if (origin && strings_have(conf->origins, conf->n_origins, origin))
+		request->origin = origin;
+	else if (strings_have(conf->origins, conf->n_origins, "*"))
+		request->origin = "*";
+	method = exchange_header(exchange, "access-control-request-method");
+	if (!origin || !method || strcmp(exchange->method, "OPTIONS") != 0)
+		return false;
+	if (!request->origin) {
+		exchange_refuse(NULL, exchange, 403, "this origin is not listed");
+		return true;
+	}
+	names = exchange_header(exchange, "access-control-request-headers");
+	reply_add(request, "access-control-allow-methods", method);
+	if (names)
+		reply_add(request, "access-control-allow-headers", names);
+	reply_add(request, "access-control-max-age", "600");
+	(void)exchange_reply(NULL, exchange, 204, NULL, NULL, 0);
+	return true;
+}
+
+void origin_add_headers(struct request *request)
+{
+	struct strbuf names = { .arena = &request->arena };
+
+	for (size_t i = 0; request->origin && i < request->n_fields; i++)
+		if (!starts_with(request->fields[i].name, "access-control-"))
+			strbuf_put(&names, "%s%s", names.len ? ", " : "",
+				   request->fields[i].name);
+	reply_add(request, "vary", "origin");
+	if (!request->origin)
+		return;
+	reply_add(request, "access-control-allow-origin", request->origin);
+	if (strcmp(request->origin, "*") != 0)
+		reply_add(request, "access-control-allow-credentials", "true");
+	if (strbuf_text(&names))
+		reply_add(request, "access-control-expose-headers", names.text);
+}

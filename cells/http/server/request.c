@@ -1,0 +1,249 @@
+/* A request's life: from its headers to the end of its handler. */
+#include "inside.h"
+
+#include <cell/cell.h>
+#include <cell/extend.h>
+#include <cell/internal/strbuf.h>
+#include <cell/internal/text.h>
+#include <inttypes.h>
+#include <strings.h>
+
+struct request *request_new(struct conn *conn)
+{
+	struct request *request = malloc(sizeof *request);
+
+	if (!request)
+		return NULL;
+	*request = (struct request){
+		.exchange = { .method = "",
+			      .scheme = conn->tls ? "https" : "http",
+			      .path = "",
+			      .query = "",
+			      .body_max = conn->server->conf.body_max,
+			      .is_http2 = conn->is_http2 },
+		.server = conn->server,
+		.conn = conn,
+		.started_at = ev_now(conn->server->loop),
+	};
+	memcpy(request->client, conn->client, sizeof request->client);
+	request->exchange.client = request->client;
+	cell_arena_init(&request->arena, 0);
+	list_append(&conn->requests, &request->in_conn);
+	return request;
+}
+
+static void request_free(struct request *request)
+{
+	websocket_free(request->websocket);
+	body_free(request);
+	buffer_clear(&request->head);
+	buffer_clear(&request->out);
+	free(request->fields);
+	cell_arena_deinit(&request->arena);
+	free(request);
+}
+
+void request_detach(struct request *request)
+{
+	request->conn->idle_s = 0;
+	request->conn->has_served = true;
+	request->conn = NULL;
+	list_unlink(&request->in_conn);
+	if (!request->has_task) {
+		request_free(request);
+		return;
+	}
+	if (request->call && (!request->is_ended || request->is_aborted))
+		cell_task_cancel(request->call);
+	cell_event_set(&request->can_read);
+	cell_event_set(&request->can_write);
+}
+
+const char *exchange_header(const struct exchange *exchange, const char *name)
+{
+	for (size_t i = 0; i < exchange->n_headers; i++)
+		if (*exchange->headers[i].name == *name &&
+		    strcmp(exchange->headers[i].name, name) == 0)
+			return exchange->headers[i].value;
+	return NULL;
+}
+
+/* The query is left out, since it often holds secrets. 499 is nginx's "client has gone". */
+static void request_log(const struct request *request)
+{
+	const struct exchange *exchange = &request->exchange;
+	char method[32], host[128], path[512];
+
+	cell_log(CELL_LOG_INFO, "access", "request",
+		 "client=%s method=\"%s\" host=\"%s\" path=\"%s\" status=%u bytes=%" PRIu64
+		 " ms=%.0f",
+		 exchange->client,
+		 cell_log_quote(method, sizeof method,
+				exchange->is_head ? "HEAD" : exchange->method),
+		 cell_log_quote(host, sizeof host, exchange->host ?: ""),
+		 cell_log_quote(path, sizeof path, exchange->path), request->status ?: 499,
+		 request->written, 1e3 * (ev_time() - request->started_at));
+}
+
+static void request_finish(struct request *request)
+{
+	struct exchange *exchange = &request->exchange;
+	unsigned status = exchange->read_status ?: 500;
+
+	if (!request->status && request->conn) {
+		exchange_clear_headers(exchange);
+		exchange_refuse(NULL, exchange, status, "%s", reply_title(status));
+	}
+	if (!request->is_ended)
+		exchange_abort(exchange);
+	if (request->server->conf.has_access_log)
+		request_log(request);
+	request->has_task = false;
+	request->call = NULL;
+	if (request->conn)
+		request->conn->protocol->finish(request);
+	else
+		request_free(request);
+}
+
+void request_refuse(struct request *request, unsigned status, const char *why)
+{
+	request->is_started = true;
+	exchange_refuse(NULL, &request->exchange, status, "%s", why);
+	request_finish(request);
+}
+
+static void request_run(struct cell_call *call, void *userdata)
+{
+	struct request *request = userdata;
+	struct http_server *server = request->server;
+
+	request->call = call;
+	if (request->conn)
+		server->handler(call, &request->exchange, server->userdata);
+	request_finish(request);
+	if (--server->n_tasks == 0 && !server->n_conns)
+		cell_event_set(&server->is_empty);
+}
+
+/* A proxy may send "http://HOST/PATH". That host then replaces the header's. */
+static bool target_read(struct request *request, char *target)
+{
+	struct exchange *exchange = &request->exchange;
+	char *mark = strchr(target, '?');
+	const char *host;
+
+	if (mark) {
+		*mark = '\0';
+		exchange->query = mark + 1;
+	}
+	exchange->path = target;
+	if (*target == '/')
+		return true;
+	host = text_after(target, "http://") ?: text_after(target, "https://");
+	if (!host)
+		return false;
+	exchange->path = strchr(host, '/') ?: "/";
+	exchange->host = cell_arena_strndup(&request->arena, host, strcspn(host, "/"));
+	return exchange->host;
+}
+
+/* HTTP/2 may send each cookie as a header of its own. */
+static bool cookies_join(struct request *request, struct exchange_header *headers)
+{
+	struct strbuf all = strbuf_new(&request->arena);
+	size_t n = 0;
+
+	for (size_t i = 0; i < request->exchange.n_headers; i++)
+		if (strcmp(headers[i].name, "cookie") == 0)
+			strbuf_put(&all, "%s%s", all.len ? "; " : "", headers[i].value);
+		else
+			headers[n++] = headers[i];
+	headers[n] = (struct exchange_header){ "cookie", all.text };
+	request->exchange.n_headers = n + 1;
+	return !all.failed;
+}
+
+#define IS(text) (len == sizeof(text) - 1 && memcmp(name, text, len) == 0)
+
+/* Fill the exchange from the head. Returns what is wrong with it, or NULL. */
+static const char *head_read(struct request *request, struct exchange_header *headers)
+{
+	struct exchange *exchange = &request->exchange;
+	char *at = (char *)buffer_front(&request->head), *target = NULL;
+	unsigned n_hosts = 0, n_cookies = 0;
+
+	exchange->headers = headers;
+	for (size_t i = 0; i < request->n_head; i++) {
+		size_t len = strlen(at);
+		char *name = at, *value = name + len + 1;
+
+		at = value + strlen(value) + 1;
+		if (IS(":path"))
+			target = value;
+		else if (IS(":method"))
+			exchange->method = value;
+		else if (IS(":authority") || (IS("host") && !n_hosts++ && !exchange->host))
+			exchange->host = value;
+		else if (IS("expect"))
+			request->expects_continue = strcasecmp(value, "100-continue") == 0;
+		else if (IS("content-length"))
+			exchange->body_len = strtoull(value, NULL, 10);
+		n_cookies += IS("cookie");
+		/* Anybody could write these, so no handler sees them. */
+		if (!request->conn->is_proxy &&
+		    (IS("forwarded") || IS("x-real-ip") || starts_with(name, "x-forwarded-")))
+			continue;
+		if (*name != ':')
+			headers[exchange->n_headers++] =
+				(struct exchange_header){ name, value };
+	}
+	exchange->is_head = strcmp(exchange->method, "HEAD") == 0;
+	exchange->method = exchange->is_head ? "GET" : exchange->method;
+	exchange->wants_websocket =
+		exchange->wants_websocket && request->is_complete && !exchange->is_head &&
+		!exchange->body_len &&
+		strcasestr(exchange_header(exchange, "upgrade") ?: "", "websocket");
+	if (!exchange->host && request->may_lack_host)
+		exchange->host = "";
+	if (n_hosts > 1 || !exchange->host)
+		return "a request must have one Host header";
+	if (!target || !target_read(request, target))
+		return "the path must start with /";
+	return n_cookies > 1 && !cookies_join(request, headers) ? "too many cookies" : NULL;
+}
+
+void request_start(struct request *request)
+{
+	struct http_server *server = request->server;
+	struct exchange_header *headers;
+	const char *wrong;
+
+	request->is_started = true;
+	request->waited_s = 0;
+	if (request->is_too_large || request->n_head > HEADERS_MAX) {
+		request_refuse(request, 431, "a request may have 128 headers, and 32 KiB");
+		return;
+	}
+	headers = cell_arena_alloc(&request->arena, request->n_head * sizeof *headers);
+	if (!headers || request->head.failed) {
+		request_refuse(request, 503, "the server has no memory");
+		return;
+	}
+	wrong = head_read(request, headers);
+	if (wrong) {
+		request_refuse(request, 400, wrong);
+		return;
+	}
+	if (request->conn->is_proxy)
+		origin_find_client(request);
+	if (server->conf.n_origins && origin_check(request)) {
+		request_finish(request);
+	} else if (server->n_tasks >= REQUESTS_MAX || buffers_bytes > BUFFERS_MAX ||
+		   cell_spawn_task(server->call, request_run, request) < 0) {
+		request_refuse(request, 503, "the server has too many requests");
+	} else {
+		request->has_task = true;
+		server->n_tasks++;
+	}
+}

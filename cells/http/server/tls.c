@@ -1,0 +1,270 @@
+#include "tls.h"
+
+#include <cell/cell.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/fnv.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/path.h>
+#include <gnutls/gnutls.h>
+#include <gnutls/x509.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define PEM_MAX (1u << 20)
+/* TLS 1.2 and 1.3, and only the ciphers that HTTP/2 allows. */
+#define PRIORITIES                                                                           \
+	"NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-MAC-ALL:+AEAD:-RSA:-DHE-RSA:"           \
+	"%SERVER_PRECEDENCE"
+
+static const char *const file_names[] = { "fullchain.pem", "privkey.pem" };
+
+/* What the folder held at one time. Sessions keep the set with which they began. */
+struct certificates {
+	unsigned n_users;
+	size_t n;
+	struct certificate {
+		gnutls_certificate_credentials_t credentials;
+		gnutls_x509_crt_t *chain;
+		unsigned n_chain;
+	} items[];
+};
+
+struct tls {
+	const char *folder;
+	struct certificates *certificates;
+	uint64_t stamp, looked_ms;
+	gnutls_priority_t priorities;
+	gnutls_datum_t ticket_key;
+};
+
+struct tls_session {
+	gnutls_session_t gnutls;
+	struct certificates *certificates;
+};
+
+/* ---- certificates ---- */
+
+static void certificates_unref(struct certificates *set)
+{
+	if (!set || --set->n_users)
+		return;
+	for (struct certificate *item = set->items; item < set->items + set->n; item++) {
+		for (unsigned i = 0; i < item->n_chain; i++)
+			gnutls_x509_crt_deinit(item->chain[i]);
+		gnutls_free(item->chain);
+		if (item->credentials)
+			gnutls_certificate_free_credentials(item->credentials);
+	}
+	free(set);
+}
+
+static int certificate_load(struct certificate *item, const char *folder, const char *name,
+			    struct cell_arena *arena, struct cell_error *err)
+{
+	gnutls_datum_t pem[2];
+	char path[PATH_MAX], *bytes;
+	size_t len;
+	int r;
+
+	for (size_t i = 0; i < 2; i++) {
+		(void)snprintf(path, sizeof path, "%s/%s/%s", folder, name, file_names[i]);
+		r = path_read(path, PEM_MAX, arena, &bytes, &len, err);
+		if (r < 0)
+			return r;
+		pem[i] = (gnutls_datum_t){ (uint8_t *)bytes, (unsigned)len };
+	}
+	r = gnutls_certificate_allocate_credentials(&item->credentials);
+	if (r >= 0)
+		r = gnutls_certificate_set_x509_key_mem(item->credentials, &pem[0], &pem[1],
+							GNUTLS_X509_FMT_PEM);
+	if (r >= 0)
+		r = gnutls_certificate_get_x509_crt(item->credentials, 0, &item->chain,
+						    &item->n_chain);
+	explicit_bzero(bytes, len);
+	return r < 0 ? cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "cannot use the certificate and key in '%s/%s': %s", folder,
+				 name, gnutls_strerror(r))
+		     : 0;
+}
+
+/* A number that changes with the files. */
+static uint64_t stamp_of(const char *folder, const char **names, size_t n)
+{
+	uint64_t stamp = FNV64_BASIS;
+	char path[PATH_MAX];
+
+	for (size_t i = 0; i < 2 * n; i++) {
+		struct stat status = { 0 };
+
+		(void)snprintf(path, sizeof path, "%s/%s/%s", folder, names[i / 2],
+			       file_names[i % 2]);
+		(void)stat(path, &status);
+		stamp = fnv64(stamp, &status.st_ctim, sizeof status.st_ctim);
+		stamp = fnv64(stamp, &status.st_size, sizeof status.st_size);
+	}
+	return stamp;
+}
+
+/* After a failure the old certificates stay. */
+static int tls_load(struct tls *tls, struct cell_error *err)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena;
+	uint64_t before = tls->stamp;
+	struct certificates *set;
+	const char **names;
+	size_t n;
+	int r;
+
+	cell_arena_init(&arena, 0);
+	tls->looked_ms = clock_ms(CLOCK_MONOTONIC);
+	r = folder_list(tls->folder, "[!.]*", &arena, &names, &n, err);
+	if (r < 0 || (tls->stamp = stamp_of(tls->folder, names, n)) == before)
+		return r;
+	set = calloc(1, sizeof *set + n * sizeof *set->items);
+	if (!set)
+		return no_memory(err, "%zu certificates", n);
+	*set = (struct certificates){ .n_users = 1, .n = n };
+	for (size_t i = 0; i < n && r == 0; i++)
+		r = certificate_load(&set->items[i], tls->folder, names[i], &arena, err);
+	certificates_unref(r < 0 ? set : tls->certificates);
+	if (r < 0)
+		return r;
+	tls->certificates = set;
+	if (n)
+		cell_log(CELL_LOG_INFO, "tls", "certificates", "count=%zu", n);
+	else
+		cell_log(CELL_LOG_WARN, "tls", "no_certificate",
+			 "reason=\"https needs %s/NAME/fullchain.pem and privkey.pem\"",
+			 tls->folder);
+	return 0;
+}
+
+int tls_open(struct tls **ret_tls, const char *folder, struct cell_error *err)
+{
+	struct tls *tls = calloc(1, sizeof *tls);
+	int r;
+
+	if (!tls)
+		return no_memory(err, "TLS");
+	tls->folder = folder;
+	r = gnutls_priority_init(&tls->priorities, PRIORITIES, NULL)
+		    ?: gnutls_session_ticket_key_generate(&tls->ticket_key);
+	r = r < 0 ? cell_fail(err, CELL_INTERNAL, "cannot set up TLS: %s", gnutls_strerror(r))
+		  : tls_load(tls, err);
+	if (r < 0)
+		tls_close(tls);
+	else
+		*ret_tls = tls;
+	return r;
+}
+
+void tls_close(struct tls *tls)
+{
+	if (!tls)
+		return;
+	certificates_unref(tls->certificates);
+	gnutls_priority_deinit(tls->priorities);
+	gnutls_free(tls->ticket_key.data);
+	free(tls);
+}
+
+/* ---- sessions ---- */
+
+/* GnuTLS could choose by itself, but it does not match wildcards. */
+static int on_hello(gnutls_session_t gnutls)
+{
+	const struct certificates *set = gnutls_session_get_ptr(gnutls);
+	const struct certificate *chosen = set->items;
+	char name[256];
+	size_t size = sizeof name;
+	unsigned type;
+
+	if (gnutls_server_name_get(gnutls, name, &size, &type, 0) == 0)
+		for (size_t i = set->n; i-- > 0;)
+			if (gnutls_x509_crt_check_hostname(set->items[i].chain[0], name))
+				chosen = &set->items[i];
+	return gnutls_credentials_set(gnutls, GNUTLS_CRD_CERTIFICATE, chosen->credentials);
+}
+
+struct tls_session *tls_session_new(struct tls *tls, int fd)
+{
+	static uint8_t http2[] = "h2", http1[] = "http/1.1";
+	const gnutls_datum_t protocols[] = { { http2, 2 }, { http1, 8 } };
+	char quoted[2 * CELL_ERROR_TEXT_MAX];
+	struct tls_session *session;
+	struct cell_error err;
+
+	if (clock_ms(CLOCK_MONOTONIC) - tls->looked_ms >= 1000 && tls_load(tls, &err) < 0)
+		cell_log(CELL_LOG_ERR, "tls", "old_certificates_stay", "reason=\"%s\"",
+			 cell_log_quote(quoted, sizeof quoted, err.text));
+	session = tls->certificates->n ? calloc(1, sizeof *session) : NULL;
+	if (!session)
+		return NULL;
+	session->certificates = tls->certificates;
+	session->certificates->n_users++;
+	if (gnutls_init(&session->gnutls,
+			GNUTLS_SERVER | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL) ||
+	    gnutls_priority_set(session->gnutls, tls->priorities) ||
+	    gnutls_credentials_set(session->gnutls, GNUTLS_CRD_CERTIFICATE,
+				   tls->certificates->items[0].credentials) ||
+	    gnutls_session_ticket_enable_server(session->gnutls, &tls->ticket_key) ||
+	    gnutls_alpn_set_protocols(session->gnutls, protocols, 2,
+				      GNUTLS_ALPN_SERVER_PRECEDENCE)) {
+		tls_session_free(session);
+		return NULL;
+	}
+	gnutls_session_set_ptr(session->gnutls, session->certificates);
+	gnutls_handshake_set_post_client_hello_function(session->gnutls, on_hello);
+	gnutls_transport_set_int(session->gnutls, fd);
+	return session;
+}
+
+void tls_session_free(struct tls_session *session)
+{
+	if (!session)
+		return;
+	gnutls_deinit(session->gnutls);
+	certificates_unref(session->certificates);
+	free(session);
+}
+
+int tls_shake(struct tls_session *session)
+{
+	int r = gnutls_handshake(session->gnutls);
+	gnutls_datum_t chosen = { 0 };
+
+	if (r < 0 && !gnutls_error_is_fatal(r))
+		return gnutls_record_get_direction(session->gnutls) ? TLS_WANTS_WRITE
+								    : TLS_WANTS_READ;
+	if (r < 0) {
+		(void)gnutls_alert_send_appropriate(session->gnutls, r);
+		return -EPROTO;
+	}
+	(void)gnutls_alpn_get_selected_protocol(session->gnutls, &chosen);
+	return chosen.size == 2 ? TLS_IS_HTTP2 : TLS_IS_HTTP1;
+}
+
+/* A wish to renegotiate is a failure, too. */
+static ssize_t as_system_call(ssize_t r)
+{
+	if (r >= 0)
+		return r;
+	errno = r == GNUTLS_E_AGAIN || r == GNUTLS_E_INTERRUPTED ? EAGAIN : EPROTO;
+	return -1;
+}
+
+ssize_t tls_recv(struct tls_session *session, void *bytes, size_t size)
+{
+	return as_system_call(gnutls_record_recv(session->gnutls, bytes, size));
+}
+
+ssize_t tls_send(struct tls_session *session, const void *bytes, size_t len)
+{
+	return as_system_call(gnutls_record_send(session->gnutls, bytes, len));
+}
+
+void tls_say_bye(struct tls_session *session)
+{
+	(void)gnutls_bye(session->gnutls, GNUTLS_SHUT_WR);
+}

@@ -1,0 +1,28 @@
+/* TLS on GnuTLS, with the certificates in a folder: NAME/fullchain.pem and NAME/privkey.pem.
+ */
+#pragma once
+
+#include <cell/error.h>
+#include <stdbool.h>
+#include <sys/types.h>
+
+struct tls;
+struct tls_session;
+
+/* FOLDER must last. It may be missing or empty. */
+int tls_open(struct tls **ret_tls, const char *folder, struct cell_error *err);
+void tls_close(struct tls *tls);
+
+/* For the socket FD, or NULL. Reads the folder again if it has changed. */
+struct tls_session *tls_session_new(struct tls *tls, int fd);
+void tls_session_free(struct tls_session *session);
+
+enum { TLS_IS_HTTP1, TLS_IS_HTTP2, TLS_WANTS_READ, TLS_WANTS_WRITE };
+
+/* Go on with the handshake. Returns one of those, or -EPROTO. */
+int tls_shake(struct tls_session *session);
+
+/* As recv(2) and send(2), for one record. After EAGAIN, send the same bytes again. */
+ssize_t tls_recv(struct tls_session *session, void *bytes, size_t size);
+ssize_t tls_send(struct tls_session *session, const void *bytes, size_t len);
+void tls_say_bye(struct tls_session *session);
