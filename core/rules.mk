@@ -83,6 +83,12 @@ PROGRAMS += $(O)/bin/cell-host
 # libcell.so uses neither jansson nor protobuf-c, so each command may have its own copy.
 COMMAND_LIBS := $(foreach l,jansson protobuf-c,$(call linked_in,$(l))) $(call pkg_libs,ncursesw) $(BASE_LIBS)
 COMMAND_OBJECTS := $(call objects,$(wildcard core/cell/*/*.c)) $(JSON_OBJECTS)
+# `cell describe` knows the marks of all our cells.
+$(O)/gen/marks.set.h: $(wildcard proto/*marks.proto) | $(GOOGLE_HEADERS)
+	$(call say,GEN,$@) protoc -Iproto --include_imports -o $(@:.h=) $(sort $^) && \
+		{ echo 'static const uint8_t marks_set[] = {'; \
+		od -An -v -tu1 $(@:.h=) | sed 's/[0-9][0-9]*/&,/g'; echo '};'; } >$@
+GENERATED_HEADERS += $(O)/gen/marks.set.h
 COMMAND_LIB := $(if $(COMMAND_OBJECTS),$(O)/lib/libcellcmd.a)
 COMMAND_ARCHIVES := $(COMMAND_LIB) $(NET_LIB) $(PROTO_LIB) $(LIBCELL_TWIN) $(DESCRIPTOR_LIB)
 $(eval $(call archive,$(O)/lib/libcellcmd.a,$(COMMAND_OBJECTS)))

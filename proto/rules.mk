@@ -23,7 +23,7 @@ PLUGIN_SOURCES := $(if $(wildcard core/protoc-gen-cell/main.c),$(wildcard core/p
 GEN_SOURCES := $(wildcard core/libcellgen/*.c)
 GEN_LIB := $(O)/lib/libcellgen.a
 PLUGIN := $(O)/bin/protoc-gen-cell
-PROTOS := $(if $(PLUGIN_SOURCES),$(patsubst proto/%.proto,%,$(wildcard proto/*.proto)))
+PROTOS := $(if $(PLUGIN_SOURCES),$(patsubst proto/%.proto,%,$(wildcard proto/*.proto)) google/api/http google/rpc/error_details)
 
 # libcell speaks these itself; the rest is for whoever talks to that cell.
 LIBCELL_PROTOS := $(filter common coord core dht macro nucleus ops table txn,$(PROTOS))

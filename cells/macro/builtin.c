@@ -91,6 +91,12 @@ static const struct cell_macro macros[] = {
 	  .places = BIT(MACRO_PLACE_MEMBER),
 	  .doc = "Sends a list of pairs as a protobuf map.\n"
 		 "Its struct is a message with the members key and value." },
+	{ .name = "secret",
+	  .places = BIT(MACRO_PLACE_MEMBER),
+	  .may = BIT(MACRO_ADDITION_DECLARATIONS),
+	  .doc = "Keeps a member's value out of cell spy, and out of Cell's logs and errors.",
+	  .plan = builtin_secret,
+	  .expand = builtin_secret },
 	{ .name = "service",
 	  .places = BIT(MACRO_PLACE_STRUCT) | BIT(MACRO_PLACE_FILE),
 	  .may = BIT(MACRO_ADDITION_DECLARATIONS),

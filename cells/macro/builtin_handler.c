@@ -1,6 +1,7 @@
 #include "builtin_part.h"
 
 #include <cell/cell.h>
+#include <cell/internal/macrocheck.h>
 #include <cell/internal/text.h>
 #include <dlfcn.h>
 #include <string.h>
@@ -219,24 +220,6 @@ static const char *snake(struct cell_macro_work *work, const char *name)
 	return cell_macro_printf(work, "%s", text);
 }
 
-static const char *camel(struct cell_macro_work *work, const char *name)
-{
-	char text[256];
-	bool begins = true;
-	size_t n = 0;
-
-	for (; *name && n + 1 < sizeof text; name++) {
-		if (*name == '_' || *name == '-') {
-			begins = true;
-			continue;
-		}
-		text[n++] = begins && *name >= 'a' && *name <= 'z' ? (char)(*name - 'a' + 'A') : *name;
-		begins = false;
-	}
-	text[n] = '\0';
-	return cell_macro_printf(work, "%s", text);
-}
-
 static bool is_identifier(const char *name)
 {
 	static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_";
@@ -280,7 +263,7 @@ static int handler_read(struct cell_macro_work *work, const struct macro_attribu
 		cell_macro_note(work, "make it static");
 		return CELL_INVALID_ARGUMENT;
 	}
-	s->method = camel(work, name);
+	s->method = macro_camel(work, name);
 	s->word = cell_macro_printf(work, "%s_%s", service_word(work, s->service),
 				    snake(work, name));
 	return s->method && s->word ? 0 : -ENOMEM;
@@ -365,9 +348,9 @@ static void put_record(struct cell_macro_work *work, const struct macro_attribut
 		       const struct signature *s)
 {
 	struct cell_piece *piece = cell_piece(work, mine, MACRO_ANCHOR_END, MACRO_PIECE_KIND_ONCE);
-	const char *full_name = cell_macro_printf(work, "cell.%s.v1.%s/%s",
-						  service_word(work, s->service),
-						  camel(work, s->service), s->method);
+	const char *full_name =
+		cell_macro_printf(work, "cell.%s.v1.%s/%s", service_word(work, s->service),
+				  macro_camel(work, s->service), s->method);
 	const char *const words[] = {
 		"word", s->word, "service", s->service, "method", s->method,
 		"full", full_name,

@@ -1,6 +1,8 @@
 #include "builtin_part.h"
 
 #include <cell/cell.h>
+#include <cell/internal/macrocheck.h>
+#include <cell/internal/part.h>
 #include <string.h>
 
 /*
@@ -170,4 +172,12 @@ int builtin_message_expand(struct cell_macro_work *work, const struct macro_attr
 	struct job job = { work, mine, live_schema_ask(work) };
 
 	return gen_run(expand, &job);
+}
+
+int builtin_secret(struct cell_macro_work *work, const struct macro_attribute *mine)
+{
+	/* A table or a guard reads the attribute by itself. */
+	if (!type_attribute(own_type(work), "message") && is_shared(work))
+		return macro_need_field(work, mine);
+	return cell_macro_mark(work, mine, &(struct cell_mark){ .number = MARK_SECRET });
 }

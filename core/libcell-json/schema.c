@@ -5,6 +5,7 @@
 #include <cell/cell.h>
 #include <cell/codec.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/part.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -67,6 +68,19 @@ static bool array_new(struct parser *p, void *ret, size_t n, size_t size)
 
 	memcpy(ret, &items, sizeof items);
 	return items;
+}
+
+/* Encode OPTIONS (may be NULL) again: protobuf-c has kept the fields that it does not know.
+ */
+static bool options_keep(struct parser *p, struct schema_options *ret, const void *options)
+{
+	size_t len = options ? protobuf_c_message_get_packed_size(options) : 0;
+	uint8_t *bytes = len ? cell_arena_alloc(p->arena, len) : NULL;
+
+	if (bytes)
+		*ret = (struct schema_options){ bytes,
+						protobuf_c_message_pack(options, bytes) };
+	return bytes || !len;
 }
 
 /* ---- checks ------------------------------------------------------------------------- */
@@ -228,8 +242,11 @@ static int field_make(struct parser *p, const struct schema_message *message,
 	field->json_name = proto->json_name && *proto->json_name
 				   ? proto->json_name
 				   : json_name_make(p->arena, proto->name);
-	if (!field->json_name)
+	if (!field->json_name || !options_keep(p, &field->options, proto->options))
 		return schema_no_memory(p);
+	field->is_secret = field->options.len &&
+			   part_says_secret(field->options.bytes,
+					    field->options.bytes + field->options.len);
 	field->comment = "";
 	field->number = (uint32_t)proto->number;
 	field->type = (enum schema_type)type;
@@ -297,7 +314,8 @@ static int message_make(struct parser *p, struct schema_message *m, const Messag
 	m->n_enums = proto->n_enum_type;
 	if (!array_new(p, &m->oneofs, m->n_oneofs, sizeof *m->oneofs) ||
 	    !array_new(p, &m->nested, m->n_nested, sizeof *m->nested) ||
-	    !array_new(p, &m->enums, m->n_enums, sizeof *m->enums))
+	    !array_new(p, &m->enums, m->n_enums, sizeof *m->enums) ||
+	    !options_keep(p, &m->options, proto->options))
 		return schema_no_memory(p);
 	for (size_t i = 0; i < m->n_oneofs; i++) {
 		if (!is_identifier(proto->oneof_decl[i]->name))
@@ -322,8 +340,10 @@ static int service_make(struct parser *p, struct schema_service *s, const Servic
 	if (r < 0)
 		return r;
 	s->comment = "";
+	s->schema = p->schema;
 	s->n_methods = proto->n_method;
-	if (!array_new(p, &s->methods, s->n_methods, sizeof *s->methods))
+	if (!array_new(p, &s->methods, s->n_methods, sizeof *s->methods) ||
+	    !options_keep(p, &s->options, proto->options))
 		return schema_no_memory(p);
 	for (size_t i = 0; i < s->n_methods; i++) {
 		const MethodProto *method = proto->method[i];
@@ -344,7 +364,8 @@ static int service_make(struct parser *p, struct schema_service *s, const Servic
 				method->options->idempotency_level !=
 					GOOGLE__PROTOBUF__METHOD_OPTIONS__IDEMPOTENCY_LEVEL__IDEMPOTENCY_UNKNOWN,
 		};
-		if (!s->methods[i].full_name)
+		if (!s->methods[i].full_name ||
+		    !options_keep(p, &s->methods[i].options, method->options))
 			return schema_no_memory(p);
 	}
 	p->schema->private->services.n++;
@@ -487,11 +508,32 @@ static int field_resolve(struct parser *p, struct schema_message *m,
 	return 0;
 }
 
+/* Extensions only serve to show options, so one that we cannot use is left out. */
+static void extensions_take(struct parser *p, const char *scope, FieldProto *const *list,
+			    size_t n)
+{
+	struct parser quiet = { p->schema, p->arena, NULL, true };
+	struct schema_message outer = { .name = scope };
+
+	for (size_t i = 0; i < n; i++) {
+		struct schema_extension *it = cell_arena_calloc(p->arena, 1, sizeof *it);
+
+		if (!it || field_make(&quiet, &outer, &it->field, list[i]) < 0 ||
+		    field_resolve(&quiet, &outer, &it->field, list[i]) < 0 ||
+		    name_join(&quiet, scope, list[i]->name, &it->field.name, NULL) < 0)
+			continue;
+		it->extendee = reference_name(list[i]->extendee);
+		it->next = p->schema->private->extensions;
+		p->schema->private->extensions = it;
+	}
+}
+
 static int message_resolve(struct parser *p, struct schema_message *m,
 			   const MessageProto *proto)
 {
 	int r = 0;
 
+	extensions_take(p, m->name, proto->extension, proto->n_extension);
 	for (size_t i = 0; r == 0 && i < m->n_fields; i++)
 		r = field_resolve(p, m, &m->fields[i], proto->field[i]);
 	if (r == 0 && !schema_special_is_sane(m))
@@ -674,6 +716,7 @@ static int set_make(struct parser *p, SetProto *set)
 		struct schema_file *file = &schema->files[i];
 		const FileProto *proto = set->file[i];
 
+		extensions_take(p, file->package, proto->extension, proto->n_extension);
 		for (size_t k = 0; r == 0 && k < file->n_messages; k++)
 			r = message_resolve(p, &file->messages[k], proto->message_type[k]);
 		for (size_t k = 0; r == 0 && k < file->n_services; k++)

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cell/error.h>
+#include <cell/message.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -57,6 +58,12 @@ enum schema_special {
 	SCHEMA_ANY
 };
 
+/* An encoded FieldOptions, MethodOptions or the like. schema_mark() reads it. */
+struct schema_options {
+	const uint8_t *bytes;
+	size_t len;
+};
+
 struct schema_oneof {
 	const char *name;
 	const char
@@ -76,6 +83,8 @@ struct schema_field {
 	bool is_map;      /* `message` is the entry: fields 1 and 2 */
 	bool is_packed;
 	bool has_presence; /* absent differs from zero */
+	bool is_secret;    /* no log or error may show its value */
+	struct schema_options options;
 };
 
 struct schema_message {
@@ -94,6 +103,7 @@ struct schema_message {
 	const struct schema *schema; /* which it is part of */
 	enum schema_special special;
 	bool is_map_entry;
+	struct schema_options options;
 };
 
 struct schema_value {
@@ -121,6 +131,7 @@ struct schema_method {
 	bool client_streams;
 	bool server_streams;
 	bool is_idempotent;
+	struct schema_options options;
 };
 
 struct schema_service {
@@ -131,6 +142,8 @@ struct schema_service {
 	size_t n_methods;
 	bool is_served; /* by the cell that gave this schema */
 	bool is_common; /* every cell serves it: what the cell itself serves comes first */
+	const struct schema *schema;
+	struct schema_options options;
 };
 
 struct schema_file {
@@ -212,6 +225,21 @@ const struct schema_field *schema_field(const struct schema_message *message,
 /* The field with this original or JSON name, or NULL. */
 const struct schema_field *schema_field_named(const struct schema_message *message,
 					      const char *name);
+
+/*
+ * Decode the custom option NUMBER, which is a TYPE, into RET_MESSAGE and ARENA. Returns 1; 0
+ * if OPTIONS lack it (RET_MESSAGE then has the defaults); CELL_INVALID_ARGUMENT; -ENOMEM.
+ */
+int schema_mark(const struct schema_options *options, uint32_t number,
+		const struct cell_message_type *type, void *ret_message,
+		struct cell_arena *arena, struct cell_error *err);
+
+/*
+ * The custom option NUMBER of EXTENDEE ("google.protobuf.FieldOptions"), as a field with a
+ * full name. NULL if SCHEMA does not define it.
+ */
+const struct schema_field *schema_extension(const struct schema *schema, const char *extendee,
+					    uint32_t number);
 
 /* "int64", "string", …, or the full name of its message or enum. */
 const char *schema_type_name(const struct schema_field *field);

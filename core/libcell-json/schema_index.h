@@ -15,11 +15,18 @@ struct schema_index {
 	size_t n;
 };
 
+struct schema_extension {
+	const char *extendee;
+	struct schema_field field;
+	const struct schema_extension *next;
+};
+
 struct schema_private {
 	struct cell_arena arena; /* the model, and the strings of the unpacked set */
 	struct schema_index messages;
 	struct schema_index enums;
 	struct schema_index services;
+	const struct schema_extension *extensions;
 };
 
 /* The name of one item. */

@@ -173,15 +173,70 @@ static int name_service(struct linked *linked, struct linked_service *service,
 	return service->service.name ? 0 : cell_fail(err, -ENOMEM, "service '%s'", service->name);
 }
 
+static int mark_order(const void *a, const void *b)
+{
+	const struct cell_linked_mark *x = *(const struct cell_linked_mark *const *)a;
+	const struct cell_linked_mark *y = *(const struct cell_linked_mark *const *)b;
+
+	return strcmp(x->service, y->service) ?: strcmp(x->name, y->name)
+	       ?: strcmp(x->field, y->field) ?: (int)x->option_len - (int)y->option_len
+	       ?: memcmp(x->option, y->option, x->option_len);
+}
+
+/*
+ * The marks that may concern SERVICE. Each file that includes a message has its marks, so
+ * they are sorted, and taken once.
+ */
+static int marks_find(struct linked *linked, const struct linked_service *service,
+		      struct fileset_service *to, struct cell_error *err)
+{
+	const struct cell_linked_mark **marks =
+		cell_arena_calloc(&linked->arena, linked->n,
+				  sizeof(struct cell_linked_mark *));
+	size_t n = 0, n_serving = 0;
+
+	if (!marks)
+		return cell_fail(err, -ENOMEM, "service '%s'", service->name);
+	for (size_t i = 0; i < linked->n_services; i++)
+		n_serving += linked->services[i].n_methods > 0;
+	for (size_t i = 0; i < linked->n; i++) {
+		const struct cell_linked_mark *mark;
+
+		if (linked->begin[i]->kind != CELL_LINKED_MARK)
+			continue;
+		mark = cell_container_of(linked->begin[i], const struct cell_linked_mark,
+					 linked);
+		if (!*mark->service && !*mark->name && n_serving > 1)
+			return cell_fail(
+				err, CELL_FAILED_PRECONDITION,
+				"an attribute at file scope may mean any of %zu services; "
+				"put cell::service(\"%s\") into the same brackets",
+				n_serving, service->name);
+		if (!*mark->service || strcmp(mark->service, service->name) == 0)
+			marks[n++] = mark;
+	}
+	qsort(marks, n, sizeof(struct cell_linked_mark *), mark_order);
+	for (size_t i = 0; i < n; i++)
+		if (i == 0 || mark_order(&marks[i], &marks[to->n_marks - 1]) != 0)
+			marks[to->n_marks++] = marks[i];
+	to->marks = marks;
+	return 0;
+}
+
 static int describe(struct linked *linked, struct linked_service *service, struct cell_error *err)
 {
-	const struct fileset_service described = {
-		.full_name = service->service.name, .doc = service->doc,
-		.methods = service->methods, .n_methods = service->n_methods,
+	struct fileset_service described = {
+		.full_name = service->service.name,
+		.doc = service->doc,
+		.methods = service->methods,
+		.n_methods = service->n_methods,
 	};
 	const uint8_t *common;
 	size_t len = 0;
+	int r = marks_find(linked, service, &described, err);
 
+	if (r < 0)
+		return r;
 	/* One text for a file of one name: whoever reads the schema meets both. */
 	common = fileset_find(ops_service.schema, ops_service.schema_len, "common.proto", &len);
 	return fileset_build(&described, common, len, &linked->arena, &service->service.schema,

@@ -6,6 +6,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/ctext.h>
+#include <cell/internal/part.h>
 #include <string.h>
 
 /* --- shared -------------------------------------------------------------------------- */
@@ -54,6 +55,26 @@ static int depend_on_declared(const struct read *read, const struct declared *de
 		  : -ENOMEM;
 }
 
+/* An encrypted member of a message is a secret field. */
+static int mark_encrypted(const struct read *read)
+{
+	int r = 0;
+
+	if (!macro_cell_attribute(read->work, "message") ||
+	    macro_is_without_marks(read->work))
+		return 0;
+	for (size_t i = 0; r == 0 && i < read->n_columns; i++) {
+		const struct macro_member *member = read->columns[i].member.at;
+
+		if (read->columns[i].column.encrypted)
+			r = cell_macro_mark(read->work,
+					    read_find(read, member->attributes,
+						      member->n_attributes, "encrypted"),
+					    &(struct cell_mark){ .number = MARK_SECRET });
+	}
+	return r;
+}
+
 int macro_describe(struct read *read, struct text *once)
 {
 	struct declared declared;
@@ -72,7 +93,7 @@ int macro_describe(struct read *read, struct text *once)
 					 declared.len);
 	if (r == 0)
 		emit_descriptor(once, read, declared.version);
-	return r;
+	return r == 0 ? mark_encrypted(read) : r;
 }
 
 const struct macro_attribute *macro_cell_attribute(const struct cell_macro_work *work,
@@ -103,25 +124,6 @@ const char *macro_word(struct cell_macro_work *work, const char *name)
 		word[n] = name[n] == '-' ? '_' : name[n];
 	word[n] = '\0';
 	return cell_macro_printf(work, "%s", word);
-}
-
-const char *macro_camel(struct cell_macro_work *work, const char *name)
-{
-	char text[SCHEMA_NAME_MAX + 1];
-	bool begins = true;
-	size_t n = 0;
-
-	for (; *name && n < SCHEMA_NAME_MAX; name++) {
-		bool is_gap = *name == '_' || *name == '-';
-
-		if (!is_gap)
-			text[n++] = begins && *name >= 'a' && *name <= 'z'
-					    ? (char)(*name - 'a' + 'A')
-					    : *name;
-		begins = is_gap;
-	}
-	text[n] = '\0';
-	return cell_macro_printf(work, "%s", text);
 }
 
 /* --- planning ------------------------------------------------------------------------ */

@@ -4,6 +4,8 @@
 #include "emit.h"
 #include "read.h"
 
+#include <cell/internal/macrocheck.h>
+
 int macro_table_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
 int macro_table_expand(struct cell_macro_work *work, const struct macro_attribute *mine);
 int macro_persist_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
@@ -26,6 +28,5 @@ const struct macro_attribute *macro_cell_attribute(const struct cell_macro_work 
 						   const char *name);
 /* The value of its argument ARGUMENT, or its first without a name; NULL if there is none. */
 const char *macro_cell_argument(const struct macro_attribute *at, const char *argument);
-/* "bank-office" as part of an identifier, and in CamelCase. */
+/* "bank-office" as part of an identifier. */
 const char *macro_word(struct cell_macro_work *work, const char *name);
-const char *macro_camel(struct cell_macro_work *work, const char *name);

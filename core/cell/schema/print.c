@@ -1,5 +1,7 @@
 #include "print.h"
 
+#include "marks.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -67,6 +69,9 @@ void print_types_free(struct print_types *types)
 	*types = (struct print_types){ 0 };
 }
 
+#define MARKS(schema, kind, it)                                                              \
+	((struct marks){ schema, "google.protobuf." kind, (it)->options })
+
 /* ---- for people ---------------------------------------------------------------------- */
 
 static void comment_print(const struct out *out, const char *indent, const char *comment)
@@ -90,7 +95,7 @@ static void type_print(const struct out *out, const char *prefix,
 static void method_line(const struct out *out, const char *indent,
 			const struct schema_method *m)
 {
-	char name[128];
+	char name[128], first[32], next[32], last[32];
 
 	comment_print(out, indent, m->comment);
 	fprintf(out->file, "%srpc ", indent);
@@ -99,7 +104,12 @@ static void method_line(const struct out *out, const char *indent,
 	type_print(out, m->client_streams ? "stream " : "", m->in);
 	fputs(") returns (", out->file);
 	type_print(out, m->server_streams ? "stream " : "", m->out);
-	fputs(");", out->file);
+	fputc(')', out->file);
+	(void)snprintf(first, sizeof first, " {\n%s  option ", indent);
+	(void)snprintf(next, sizeof next, ";\n%s  option ", indent);
+	(void)snprintf(last, sizeof last, ";\n%s}", indent);
+	if (!marks_print(out, MARKS(m->in->schema, "MethodOptions", m), first, next, last))
+		fputc(';', out->file);
 	if (m->is_idempotent)
 		out_print(out, OUT_DIM, " // idempotent");
 	fputc('\n', out->file);
@@ -118,6 +128,8 @@ void print_service(const struct out *out, const struct schema_service *service)
 	fputs(" {", out->file);
 	out_print(out, OUT_DIM, " // %s", service->name);
 	fputc('\n', out->file);
+	(void)marks_print(out, MARKS(service->schema, "ServiceOptions", service), "  option ",
+			  ";\n  option ", ";\n");
 	for (size_t i = 0; i < service->n_methods; i++) {
 		if (i && (*service->methods[i].comment || *service->methods[i - 1].comment))
 			fputc('\n', out->file);
@@ -148,7 +160,7 @@ static void field_type_print(const struct out *out, const struct schema_field *f
 }
 
 static void field_print(const struct out *out, const char *indent,
-			const struct schema_field *field)
+			const struct schema *schema, const struct schema_field *field)
 {
 	bool is_short = strlen(field->comment) <= 40 && !strchr(field->comment, '\n');
 
@@ -162,7 +174,9 @@ static void field_print(const struct out *out, const char *indent,
 	field_type_print(out, field);
 	fputc(' ', out->file);
 	out_print(out, OUT_BOLD, "%s", field->name);
-	fprintf(out->file, " = %u;", field->number);
+	fprintf(out->file, " = %u", field->number);
+	(void)marks_print(out, MARKS(schema, "FieldOptions", field), " [", ", ", "]");
+	fputc(';', out->file);
 	if (is_short && *field->comment)
 		out_print(out, OUT_DIM, " // %s", field->comment);
 	fputc('\n', out->file);
@@ -176,6 +190,9 @@ void print_message(const struct out *out, const struct schema_message *message)
 	fputs("message ", out->file);
 	out_print(out, OUT_BOLD, "%s", message->short_name);
 	fputs(message->n_fields ? " {\n" : " {", out->file);
+	(void)marks_print(out, MARKS(message->schema, "MessageOptions", message),
+			  message->n_fields ? "  option " : "\n  option ", ";\n  option ",
+			  ";\n");
 	for (size_t i = 0; i < message->n_fields; i++) {
 		const struct schema_field *field = &message->fields[i];
 
@@ -186,7 +203,7 @@ void print_message(const struct out *out, const struct schema_message *message)
 			out_print(out, OUT_PLAIN, "  oneof %s {\n", field->oneof->name);
 		}
 		oneof = field->oneof;
-		field_print(out, oneof ? "    " : "  ", field);
+		field_print(out, oneof ? "    " : "  ", message->schema, field);
 	}
 	fputs(oneof ? "  }\n}\n" : "}\n", out->file);
 }
@@ -213,11 +230,13 @@ void print_enum(const struct out *out, const struct schema_enum *e)
 
 json_t *print_method_json(const struct schema_method *m)
 {
-	return json_pack("{s:s, s:s, s:s, s:s, s:s, s:b, s:b, s:b}", "name", m->name,
-			 "full_name", m->full_name, "comment", m->comment, "request",
-			 m->in->name, "reply", m->out->name, "client_streams",
-			 m->client_streams, "server_streams", m->server_streams, "idempotent",
-			 m->is_idempotent);
+	json_t *method = json_pack("{s:s, s:s, s:s, s:s, s:s, s:b, s:b, s:b}", "name",
+				   m->name, "full_name", m->full_name, "comment", m->comment,
+				   "request", m->in->name, "reply", m->out->name,
+				   "client_streams", m->client_streams, "server_streams",
+				   m->server_streams, "idempotent", m->is_idempotent);
+
+	return marks_json(method, MARKS(m->in->schema, "MethodOptions", m));
 }
 
 json_t *print_service_json(const struct schema_service *service)
@@ -226,11 +245,12 @@ json_t *print_service_json(const struct schema_service *service)
 
 	for (size_t i = 0; i < service->n_methods; i++)
 		(void)json_array_append_new(methods, print_method_json(&service->methods[i]));
-	return json_pack("{s:s, s:s, s:o}", "name", service->name, "comment",
-			 service->comment, "methods", methods);
+	return marks_json(json_pack("{s:s, s:s, s:o}", "name", service->name, "comment",
+				    service->comment, "methods", methods),
+			  MARKS(service->schema, "ServiceOptions", service));
 }
 
-static json_t *field_json(const struct schema_field *f)
+static json_t *field_json(const struct schema *schema, const struct schema_field *f)
 {
 	json_t *field = json_pack("{s:s, s:s, s:I, s:s, s:s}", "name", f->name, "json_name",
 				  f->json_name, "number", (json_int_t)f->number, "label",
@@ -248,7 +268,7 @@ static json_t *field_json(const struct schema_field *f)
 						  f->message->by_number[0])));
 	if (f->oneof)
 		(void)json_object_set_new(field, "oneof", json_string(f->oneof->name));
-	return field;
+	return marks_json(field, MARKS(schema, "FieldOptions", f));
 }
 
 json_t *print_message_json(const struct schema_message *message)
@@ -256,9 +276,11 @@ json_t *print_message_json(const struct schema_message *message)
 	json_t *fields = json_array();
 
 	for (size_t i = 0; i < message->n_fields; i++)
-		(void)json_array_append_new(fields, field_json(&message->fields[i]));
-	return json_pack("{s:s, s:s, s:o}", "name", message->name, "comment",
-			 message->comment, "fields", fields);
+		(void)json_array_append_new(fields,
+					    field_json(message->schema, &message->fields[i]));
+	return marks_json(json_pack("{s:s, s:s, s:o}", "name", message->name, "comment",
+				    message->comment, "fields", fields),
+			  MARKS(message->schema, "MessageOptions", message));
 }
 
 json_t *print_enum_json(const struct schema_enum *e)

@@ -5,6 +5,8 @@
 #include "session.h"
 
 #include <cell/cell.h>
+#include <cell/internal/macrocheck.h>
+#include <cell/internal/text.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -172,6 +174,30 @@ static void spare_old_lock(const struct work *w, struct item *item,
 		item->kept = bare;
 }
 
+/*
+ * A lock from before marks must hold under --locked. So an answer that is not the one in
+ * .cell is asked for once more, without marks. Returns whether ITEM is ready for that.
+ */
+static bool turn_marks_off(const struct work *w, struct item *item)
+{
+	struct macro_plan_request *request = &item->prepared.request;
+	const char **off = NULL;
+	size_t n = 0;
+
+	if (!w->project->locked || !item->use ||
+	    strings_have(request->features_off, request->n_features_off, MACRO_MARKS))
+		return false;
+	for (size_t i = 0; i < request->n_features_off; i++)
+		*must_add(w->arena, off, n) = request->features_off[i];
+	*must_add(w->arena, off, n) = MACRO_MARKS;
+	request->features_off = off;
+	request->n_features_off = n;
+	item->kept = NULL;
+	item->n_kept = 0;
+	return true;
+}
+
+/* Take the answer, or report why not. ITEM stays without one if it is to be asked again. */
 static void accept(struct work *w, struct item *item)
 {
 	const struct accept_rules rules = {
@@ -219,6 +245,8 @@ static void accept(struct work *w, struct item *item)
 	spare_old_lock(w, item, states, n_states);
 	request = request_with_kept(&item->prepared.request, item->kept, item->n_kept);
 	if (!is_same_answer(w, item, &request, states, n_states)) {
+		if (turn_marks_off(w, item))
+			return;
 		item->key = item->question = lookup_key(w, item, &request, states, n_states);
 		item->states = states;
 		item->n_states = n_states;
@@ -262,7 +290,7 @@ static void ask_plans(struct work *w, struct asked *asked)
 	asked->n = left;
 }
 
-/* Those whose plan changed since stay in ASKED, to be planned again. */
+/* Those whose plan or request has changed stay in ASKED, to be planned again. */
 static void ask_texts(struct work *w, struct asked *asked, bool is_last)
 {
 	size_t left = 0;
@@ -280,6 +308,10 @@ static void ask_texts(struct work *w, struct asked *asked, bool is_last)
 		} else {
 			item->code = asked->codes[i];
 			accept(w, item);
+			if (!item->is_there && w->err == 0) {
+				asked->items[left] = item;
+				asked->requests[left++] = asked->requests[i];
+			}
 		}
 	}
 	asked->n = left;
@@ -312,6 +344,6 @@ void ask_missing(struct work *w)
 	for (int attempt = 1; asked.n > 0 && w->err == 0; attempt++) {
 		ask_plans(w, &asked);
 		if (w->err == 0)
-			ask_texts(w, &asked, attempt == ATTEMPTS);
+			ask_texts(w, &asked, attempt >= ATTEMPTS);
 	}
 }

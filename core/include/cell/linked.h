@@ -27,7 +27,8 @@ enum cell_linked_kind {
 	CELL_LINKED_STOP = 4,
 	CELL_LINKED_PROVISION = 5,
 	CELL_LINKED_KEPT = 6,
-	CELL_LINKED_HEALTH = 7
+	CELL_LINKED_HEALTH = 7,
+	CELL_LINKED_MARK = 8
 };
 
 /* What every record begins with. */
@@ -95,6 +96,37 @@ struct cell_linked_kept {
 	const char *service;
 	const struct cell_table *table;
 };
+
+/*
+ * A custom option for the schema. With SERVICE, NAME is a method, or "" for the service
+ * itself. Without it, NAME is a message, or "" for the program's only service.
+ */
+struct cell_linked_mark {
+	struct cell_linked linked;
+	const char *service;
+	const char *name;
+	const char *field;  /* of the message; "" = the message itself */
+	const char *option; /* encoded, with its tag */
+	size_t option_len;
+	const struct cell_message_type *definition; /* its file defines the option; or NULL */
+};
+
+/* A mark serves nothing, so it does not make the linker take what services need. */
+#define CELL_LINK_MARK(...)     CELL_LINK_MARK_(__COUNTER__, __VA_ARGS__)
+#define CELL_LINK_MARK_(n, ...) CELL_LINK_MARK_AS_(n, __VA_ARGS__)
+#define CELL_LINK_MARK_AS_(n, service, name, field, option, definition)                      \
+	static const struct cell_linked_mark cell_mark_##n = {                               \
+		{ CELL_LINKED_MARK, sizeof(struct cell_linked_mark) },                       \
+		service,                                                                     \
+		name,                                                                        \
+		field,                                                                       \
+		option,                                                                      \
+		sizeof option - 1,                                                           \
+		definition                                                                   \
+	};                                                                                   \
+	static const struct cell_linked *const cell_mark_##n##_link                          \
+		__attribute__((used, retain, section("cell_linked"))) =                      \
+			&cell_mark_##n.linked
 
 /*
  * Serve the methods of the records from BEGIN to END; provision what they declare, and run

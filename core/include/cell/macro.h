@@ -314,6 +314,29 @@ int cell_macro_file(struct cell_macro_work *work, const char *path, const void *
 int cell_macro_declare(struct cell_macro_work *work, const struct macro_attribute *mine,
 		       const char *name, const void *body, size_t len);
 
+/* A custom option for the schema of the program: see cell-marks(7). */
+struct cell_mark {
+	uint32_t number; /* of the extension */
+	const struct cell_message_type
+		*type; /* of VALUE; NULL: the option is a bool, and true */
+	const void *value;
+	/*
+	 * The name of TYPE in the user's program, "slow_limit_type"; or NULL. The schema then
+	 * gets its .proto file, and `cell describe` can name the option.
+	 */
+	const char *definition;
+};
+
+/*
+ * Put MARK on the method, message, field or service at which MINE stands. It needs no plan:
+ * while planning it only checks the place. Returns 0, -ENOMEM, or CELL_INVALID_ARGUMENT after
+ * it has refused the place.
+ */
+int cell_macro_mark(struct cell_macro_work *work, const struct macro_attribute *mine,
+		    const struct cell_mark *mark);
+/* The name of the service that the declaration belongs to: "bank". NULL if it names none. */
+const char *cell_macro_service(const struct cell_macro_work *work);
+
 /* --- provisioning -------------------------------------------------------------------------- */
 
 /* An error about DECLARED, at its attribute; returns CODE. Notes: cell_macro_note(). */

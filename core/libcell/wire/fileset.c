@@ -1,9 +1,8 @@
 #include "fileset.h"
 
-#include "part.h"
-
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/part.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,17 +16,36 @@
 /* Field numbers of descriptor.proto. */
 enum {
 	SET_FILE = 1,
-	FILE_NAME = 1, FILE_PACKAGE = 2, FILE_DEPENDENCY = 3, FILE_MESSAGE = 4, FILE_ENUM = 5,
-	FILE_SERVICE = 6, FILE_SOURCE_INFO = 9, FILE_SYNTAX = 12,
-	MESSAGE_FIELD = 2, MESSAGE_NESTED = 3,
+	FILE_NAME = 1,
+	FILE_PACKAGE = 2,
+	FILE_DEPENDENCY = 3,
+	FILE_MESSAGE = 4,
+	FILE_ENUM = 5,
+	FILE_SERVICE = 6,
+	FILE_SOURCE_INFO = 9,
+	FILE_SYNTAX = 12,
+	MESSAGE_NAME = 1,
+	MESSAGE_FIELD = 2,
+	MESSAGE_NESTED = 3,
+	MESSAGE_OPTIONS = 7,
+	FIELD_NAME = 1,
 	FIELD_TYPE_NAME = 6,
+	FIELD_OPTIONS = 8,
 	ENUM_VALUE = 2,
-	SERVICE_NAME = 1, SERVICE_METHOD = 2,
-	METHOD_NAME = 1, METHOD_INPUT = 2, METHOD_OUTPUT = 3, METHOD_OPTIONS = 4,
-	METHOD_CLIENT_STREAMS = 5, METHOD_SERVER_STREAMS = 6,
+	SERVICE_NAME = 1,
+	SERVICE_METHOD = 2,
+	SERVICE_OPTIONS = 3,
+	METHOD_NAME = 1,
+	METHOD_INPUT = 2,
+	METHOD_OUTPUT = 3,
+	METHOD_OPTIONS = 4,
+	METHOD_CLIENT_STREAMS = 5,
+	METHOD_SERVER_STREAMS = 6,
 	OPTIONS_IDEMPOTENCY = 34,
 	INFO_LOCATION = 1,
-	LOCATION_PATH = 1, LOCATION_SPAN = 2, LOCATION_LEADING = 3
+	LOCATION_PATH = 1,
+	LOCATION_SPAN = 2,
+	LOCATION_LEADING = 3
 };
 #define IDEMPOTENT 2
 
@@ -91,9 +109,7 @@ const uint8_t *fileset_find(const uint8_t *set, size_t len, const char *name, si
 		const uint8_t *inside = file.at;
 
 		while (part_next(&inside, file.end, &part)) {
-			if (part.field != FILE_NAME ||
-			    (size_t)(part.end - part.at) != strlen(name) ||
-			    memcmp(part.at, name, strlen(name)) != 0)
+			if (part.field != FILE_NAME || !part_is(&part, name))
 				continue;
 			*ret_len = (size_t)(file.end - file.at);
 			return file.at;
@@ -122,55 +138,8 @@ size_t fileset_append(uint8_t *set, size_t len, const uint8_t *more, size_t more
 	return len;
 }
 
-static void copy_part(struct bytes *out, const struct part *part)
-{
-	size_t len = (size_t)(part->end - part->start);
-	uint8_t *to = bytes_room(out, len);
-
-	if (to)
-		memcpy(to, part->start, len);
-	out->len += to ? len : 0;
-}
-
-static void put_field(struct bytes *out, const struct part *field, const char *package)
-{
-	const uint8_t *at = field->at;
-	struct bytes inside = { .at = NULL };
-	struct part part;
-
-	while (part_next(&at, field->end, &part)) {
-		char name[512];
-
-		if (part.field != FIELD_TYPE_NAME || *part.at == '.') {
-			copy_part(&inside, &part);
-			continue;
-		}
-		(void)snprintf(name, sizeof name, ".%s.%.*s", package,
-			       (int)(part.end - part.at), (const char *)part.at);
-		put_text(&inside, FIELD_TYPE_NAME, name);
-	}
-	put_part(out, MESSAGE_FIELD, &inside);
-}
-
-/* A DescriptorProto with absolute names. Entries of maps are one level deeper, no more is. */
-static void put_message(struct bytes *out, uint32_t number, const uint8_t *at, const uint8_t *end,
-			const char *package, bool is_nested)
-{
-	struct bytes inside = { .at = NULL };
-	struct part part;
-
-	while (part_next(&at, end, &part)) {
-		if (part.field == MESSAGE_FIELD)
-			put_field(&inside, &part, package);
-		else if (part.field == MESSAGE_NESTED && !is_nested)
-			put_message(&inside, MESSAGE_NESTED, part.at, part.end, package, true);
-		else
-			copy_part(&inside, &part);
-	}
-	put_part(out, number, &inside);
-}
-
-/* --- the file ---------------------------------------------------------------------------- */
+/* --- the file ----------------------------------------------------------------------------
+ */
 
 struct builder {
 	const struct fileset_service *service;
@@ -180,9 +149,100 @@ struct builder {
 	const struct cell_enum_schema *enums[FILESET_TYPES_MAX];
 	size_t n_enums;
 	bool uses_common;
-	struct bytes info; /* a SourceCodeInfo */
+	struct bytes info;        /* a SourceCodeInfo */
+	struct bytes definitions; /* a set: the files that define the marks */
 	struct cell_error *err;
 };
+
+static void put_raw(struct bytes *out, const void *from, size_t len)
+{
+	uint8_t *to = bytes_room(out, len);
+
+	if (to)
+		memcpy(to, from, len);
+	out->len += to ? len : 0;
+}
+
+static struct part part_of(const char *text)
+{
+	return (struct part){ .at = (const uint8_t *)text,
+			      .end = (const uint8_t *)text + strlen(text) };
+}
+
+static void define(struct builder *b, const struct cell_message_type *type)
+{
+	struct bytes *set = &b->definitions;
+
+	if (type && type->schema && bytes_room(set, type->schema->descriptor_len))
+		set->len = fileset_append(set->at, set->len, type->schema->descriptor,
+					  type->schema->descriptor_len);
+}
+
+/*
+ * OPTIONS and the marks of NAME and FIELD become the field NUMBER of OUT, unless there are
+ * none. NAME is a message if IS_MESSAGE, else a method, or empty for the service.
+ */
+static void put_options(struct builder *b, struct bytes *out, uint32_t number,
+			struct bytes options, bool is_message, struct part name,
+			struct part field)
+{
+	for (size_t i = 0; i < b->service->n_marks; i++) {
+		const struct cell_linked_mark *mark = b->service->marks[i];
+
+		if (is_message != (!*mark->service && *mark->name) ||
+		    !part_is(&name, mark->name) || !part_is(&field, mark->field))
+			continue;
+		put_raw(&options, mark->option, mark->option_len);
+		define(b, mark->definition);
+	}
+	if (options.len || options.failed)
+		put_part(out, number, &options);
+}
+
+static void put_field(struct builder *b, struct bytes *out, const struct part *field,
+		      struct part message)
+{
+	const uint8_t *at = field->at;
+	struct bytes inside = { .at = NULL };
+	struct part part;
+
+	while (part_next(&at, field->end, &part)) {
+		char name[512];
+
+		if (part.field != FIELD_TYPE_NAME || *part.at == '.') {
+			put_raw(&inside, part.start, (size_t)(part.end - part.start));
+			continue;
+		}
+		(void)snprintf(name, sizeof name, ".%s.%.*s", b->package,
+			       (int)part_len(&part), (const char *)part.at);
+		put_text(&inside, FIELD_TYPE_NAME, name);
+	}
+	put_options(b, &inside, FIELD_OPTIONS, (struct bytes){ .at = NULL }, true, message,
+		    part_find(field, FIELD_NAME));
+	put_part(out, MESSAGE_FIELD, &inside);
+}
+
+/* A DescriptorProto with absolute names. Entries of maps are one level deeper, no more is. */
+static void put_message(struct builder *b, struct bytes *out, uint32_t number,
+			const struct part *message)
+{
+	const bool is_nested = number == MESSAGE_NESTED;
+	const struct part name = is_nested ? part_of("") : part_find(message, MESSAGE_NAME);
+	struct bytes inside = { .at = NULL };
+	struct part part;
+
+	for (const uint8_t *at = message->at; part_next(&at, message->end, &part);) {
+		if (part.field == MESSAGE_FIELD)
+			put_field(b, &inside, &part, name);
+		else if (part.field == MESSAGE_NESTED && !is_nested)
+			put_message(b, &inside, MESSAGE_NESTED, &part);
+		else
+			put_raw(&inside, part.start, (size_t)(part.end - part.start));
+	}
+	put_options(b, &inside, MESSAGE_OPTIONS, (struct bytes){ .at = NULL }, true, name,
+		    part_of(""));
+	put_part(out, number, &inside);
+}
 
 static bool is_common(const struct cell_message_type *type)
 {
@@ -332,10 +392,10 @@ static void put_service(struct builder *b, struct bytes *file)
 		put_text(&one, METHOD_NAME, method->name);
 		put_type(b, &one, METHOD_INPUT, method->in);
 		put_type(b, &one, METHOD_OUTPUT, method->out);
-		if (method->flags & CELL_METHOD_IDEMPOTENT) {
+		if (method->flags & CELL_METHOD_IDEMPOTENT)
 			put_number(&options, OPTIONS_IDEMPOTENCY, IDEMPOTENT);
-			put_part(&one, METHOD_OPTIONS, &options);
-		}
+		put_options(b, &one, METHOD_OPTIONS, options, false, part_of(method->name),
+			    part_of(""));
 		if (method->flags & CELL_METHOD_CLIENT_STREAM)
 			put_number(&one, METHOD_CLIENT_STREAMS, 1);
 		if (method->flags & CELL_METHOD_SERVER_STREAM)
@@ -343,6 +403,8 @@ static void put_service(struct builder *b, struct bytes *file)
 		put_part(&out, SERVICE_METHOD, &one);
 		put_doc(b, down, 4, service->methods[i]->doc);
 	}
+	put_options(b, &out, SERVICE_OPTIONS, (struct bytes){ .at = NULL }, false,
+		    part_of(""), part_of(""));
 	put_part(file, FILE_SERVICE, &out);
 }
 
@@ -362,8 +424,10 @@ static void put_file(struct builder *b, struct bytes *set)
 	for (size_t i = 0; i < b->n_messages; i++) {
 		const struct cell_message_schema *schema = b->messages[i]->schema;
 
-		put_message(&file, FILE_MESSAGE, schema->descriptor,
-			    schema->descriptor + schema->descriptor_len, b->package, false);
+		put_message(b, &file, FILE_MESSAGE,
+			    &(struct part){ .at = schema->descriptor,
+					    .end = schema->descriptor +
+						   schema->descriptor_len });
 		put_docs(b, FILE_MESSAGE, (uint32_t)i, MESSAGE_FIELD, schema->docs,
 			 schema->n_docs);
 	}
@@ -375,6 +439,9 @@ static void put_file(struct builder *b, struct bytes *set)
 	put_service(b, &file);
 	put_part(&file, FILE_SOURCE_INFO, &b->info);
 	put_text(&file, FILE_SYNTAX, "proto3");
+	if (b->definitions.len)
+		put_raw(set, b->definitions.at, b->definitions.len);
+	set->failed |= b->definitions.failed;
 	put_part(set, SET_FILE, &file);
 }
 
@@ -428,6 +495,7 @@ int fileset_build(const struct fileset_service *service, const uint8_t *common,
 	}
 	free(set.at);
 	free(b->info.at);
+	free(b->definitions.at);
 	free(b);
 	return r;
 }

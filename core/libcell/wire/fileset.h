@@ -16,6 +16,9 @@ struct fileset_service {
 	const char *doc;       /* or NULL */
 	const struct cell_linked_method *const *methods;
 	size_t n_methods;
+	const struct cell_linked_mark *const
+		*marks; /* of it, its methods, and any messages */
+	size_t n_marks;
 };
 
 /*

@@ -1,7 +1,6 @@
 #include <cell/internal/http_marks.h>
 
-#include "part.h"
-
+#include <cell/internal/part.h>
 #include <cell/internal/text.h>
 #include <ops.cell.h>
 #include <stdio.h>

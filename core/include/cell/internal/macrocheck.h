@@ -39,6 +39,24 @@ struct cell_macro_work;
 int macro_need_name(struct cell_macro_work *work, const struct macro_attribute *mine,
 		    const char *name);
 
+/* The field that member I of TYPE is part of: "x" of has_x and n_x, else the member's name.
+ */
+const char *macro_field_name(const struct macro_type *type, size_t i);
+/* 0, unless MINE stands at a has_x or an n_x; then it refuses MINE. */
+int macro_need_field(struct cell_macro_work *work, const struct macro_attribute *mine);
+/* Whether MEMBER has cell::secret. */
+bool macro_is_secret(const struct macro_member *member);
+
+/* "order_line" as the name of a message or method: "OrderLine". NULL without memory. */
+const char *macro_camel(struct cell_macro_work *work, const char *name);
+
+/*
+ * Among the features that are off: cellc --locked wants the text of the releases before
+ * marks. Only macros of those releases look at it.
+ */
+#define MACRO_MARKS "cellc:marks"
+bool macro_is_without_marks(const struct cell_macro_work *work);
+
 #ifdef __cplusplus
 }
 #endif
