@@ -5,6 +5,7 @@
 #include "storage/reader.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/tapped.h>
 #include <replica.cell.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -19,6 +20,7 @@ struct directory {
 	struct slot {
 		uint64_t version;
 		enum table_mode mode;
+		bool is_plain; /* a replicated table without a secret */
 	} slots[SLOTS][2];
 };
 
@@ -35,26 +37,52 @@ void directory_free(struct directory *directory)
 	free(directory);
 }
 
-static void remember(struct directory *directory, uint64_t version, enum table_mode mode)
+static void remember(struct directory *directory, uint64_t version, enum table_mode mode,
+		     const struct table_table *table)
 {
 	struct slot *pair = directory->slots[version % SLOTS];
 
 	if (pair[0].version != version)
 		pair[1] = pair[0];
-	pair[0] = (struct slot){ version, mode };
+	pair[0] = (struct slot){ version, mode, table && !table_has_secret(table) };
 }
 
 void directory_note(struct celldb *celldb, const struct macro_declared *declared,
 		    enum table_mode mode)
 {
+	cell_cleanup(schema_freep) struct schema *schema = NULL;
 	uint8_t digest[LAYOUT_DIGEST];
 
 	(void)crypto_generichash(digest, sizeof digest, declared->body, declared->n_body,
 				 NULL, 0);
-	remember(celldb->directory, cell_load_u64(digest), mode);
+	(void)schema_new(&schema, declared->body, declared->n_body, NULL);
+	remember(celldb->directory, cell_load_u64(digest), mode,
+		 schema ? schema->told : NULL);
 }
 
-/* 1 if MODE has REF. */
+static bool is_plain(void *self, const struct table_table_ref *ref)
+{
+	struct celldb *celldb = self;
+	const struct slot *pair = celldb->directory->slots[ref->version % SLOTS];
+	const struct slot *slot = &pair[pair[0].version != ref->version];
+	const struct catalog_table *local;
+	const struct view *view;
+
+	if (slot->version == ref->version && slot->is_plain)
+		return true;
+	if (reader_view(celldb->local->reader, &view, NULL) < 0)
+		return false;
+	local = catalog_by_ref(view->catalog, ref);
+	return local && !table_has_secret(local->schema->told);
+}
+
+bool directory_guard_tap(void *celldb, const struct cell_method *method,
+			 struct cell_bytes request)
+{
+	return table_request_is_plain(method, request, is_plain, celldb);
+}
+
+/* 1 if MODE has REF, which is then remembered. */
 static int ask(struct celldb *celldb, struct cell_call *call,
 	       const struct table_table_ref *ref, uint32_t max_age_ms, enum table_mode mode)
 {
@@ -65,6 +93,8 @@ static int ask(struct celldb *celldb, struct cell_call *call,
 		r = celldb_serve(celldb, mode, call,
 				 &(struct request){ OP_FIND, REQUEST_OWNER, max_age_ms,
 						    .in = ref, .out = &found });
+	if (r >= 0 && found.table && ref->version)
+		remember(celldb->directory, ref->version, mode, found.table);
 	return r < 0 ? r : found.table != NULL;
 }
 
@@ -77,8 +107,6 @@ static int search(struct celldb *celldb, struct cell_call *call,
 	for (size_t i = 1; i < TABLE_MODES; i++) {
 		int r = ask(celldb, call, ref, max_age_ms, modes[i]);
 
-		if (r > 0 && ref->version)
-			remember(celldb->directory, ref->version, modes[i]);
 		if (r > 0)
 			*ret_mode = modes[i];
 		/*
@@ -113,6 +141,6 @@ int directory_find_aged(struct celldb *celldb, struct cell_call *call,
 	if (r < 0 || !catalog_by_ref(view->catalog, ref))
 		return r < 0 ? r : search(celldb, call, ref, max_age_ms, ret_mode);
 	if (ref->version)
-		remember(celldb->directory, ref->version, TABLE_LOCAL);
+		remember(celldb->directory, ref->version, TABLE_LOCAL, NULL);
 	return 0;
 }

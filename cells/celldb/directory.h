@@ -14,6 +14,10 @@ void directory_free(struct directory *directory);
 void directory_note(struct celldb *celldb, const struct macro_declared *declared,
 		    enum table_mode mode);
 
+/* For cell_guard_taps(): only rows of known tables without a secret may be seen. */
+bool directory_guard_tap(void *celldb, const struct cell_method *method,
+			 struct cell_bytes request);
+
 /*
  * The mode of REF, which may be NULL. TABLE_LOCAL also if no mode has it: the local database
  * then words the refusal. It may wait, and fail as celldb_serve() does.

@@ -6,6 +6,7 @@
  */
 #include "celldb.cell.h"
 #include "celldb.h"
+#include "directory.h"
 #include "gossip/gossip.h"
 #include "macros.h"
 #include "move.cell.h"
@@ -35,6 +36,7 @@ int main(void)
 				  "no state directory: celldb is started by cellcore (cell run celldb)");
 	cell_limit_large(call, CELLDB_LARGE_BYTES);
 	cell_confine_fellows(call);
+	cell_guard_taps(call, directory_guard_tap, db);
 	if (!err)
 		err = cell_serve(call, &table_tables_service, &celldb_tables_handlers, db);
 	if (!err)

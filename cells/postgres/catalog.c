@@ -3,6 +3,7 @@
 #include "postgres.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/tapped.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -39,6 +40,19 @@ static struct catalog_entry *entry_find(const struct catalog *catalog, const cha
 		if (strcmp(entry->name, name) == 0 && strcmp(entry->store, store) == 0)
 			return entry;
 	return NULL;
+}
+
+static bool is_plain(void *catalog, const struct table_table_ref *ref)
+{
+	const struct catalog_entry *entry = entry_find(catalog, ref->store, ref->name);
+
+	return entry && entry->n_views && !table_has_secret(entry->views[0]->schema->told);
+}
+
+bool catalog_guard_tap(void *catalog, const struct cell_method *method,
+		       struct cell_bytes request)
+{
+	return table_request_is_plain(method, request, is_plain, catalog);
 }
 
 void catalog_forget(struct postgres *postgres, const char *store, const char *name)

@@ -58,6 +58,10 @@ int catalog_enter(struct cell_call *call, struct postgres *postgres,
 		  struct catalog_table *ret);
 void catalog_leave(struct catalog_table *table);
 
+/* For cell_guard_taps(): only rows of remembered tables without a secret may be seen. */
+bool catalog_guard_tap(void *catalog, const struct cell_method *method,
+		       struct cell_bytes request);
+
 /*
  * It is another than it was: look again when it is asked for. STORE NULL: all tables. If NAME
  * is not remembered, it may be a former one: then all tables of STORE are forgotten.

@@ -10,6 +10,7 @@
 #include "postgres.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/node.h>
 #include <cell/internal/state.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -36,6 +37,7 @@ static int serve(struct postgres *postgres, struct upkeep *upkeep)
 {
 	int r = cell_serve(postgres->call, &table_tables_service, &postgres_tables, postgres);
 
+	cell_guard_taps(postgres->call, catalog_guard_tap, &postgres->catalog);
 	r = r ? r : cell_serve(postgres->call, &postgres_service, &postgres_handlers, postgres);
 	r = r ? r : macros_provide(postgres->call, postgres);
 	r = r ? r : upkeep_start(upkeep, postgres);

@@ -434,6 +434,8 @@ static int members_put(struct json_decoder *d, const struct schema_message *type
 			r = json_broken(d, type, field, "its name is not UTF-8 text");
 		else if (is_null)
 			json_out_value(&d->out, json_null());
+		else if (field->is_secret && d->style.flags & JSON_HIDE_SECRETS)
+			(void)json_out_string(&d->out, "(secret)", strlen("(secret)"));
 		else
 			r = field_put(d, type, field, depth, &slots[i], end);
 	}

@@ -130,6 +130,12 @@ int json_path_fail(struct json_encoder *e, const struct json_path *path, int cod
 	va_start(args, format);
 	(void)vsnprintf(what, sizeof what, format, args);
 	va_end(args);
+	for (const struct json_path *step = path; step; step = step->up) {
+		if (!step->is_secret)
+			continue;
+		path = step;
+		(void)snprintf(what, sizeof what, "the secret value is not valid");
+	}
 	(void)path_write(path, where, sizeof where);
 	if (e->arena) {
 		const struct json_fault fault = { cell_arena_strdup(e->arena, where),
@@ -769,7 +775,9 @@ int json_put_message(struct json_encoder *e, const struct json_path *path, unsig
 	json_object_foreach((json_t *)(uintptr_t)value, name, member)
 	{
 		const struct schema_field *field = schema_field_named(type, name);
-		const struct json_path at = { .up = path, .name = name };
+		const struct json_path at = { .up = path,
+					      .name = name,
+					      .is_secret = field && field->is_secret };
 		int r;
 
 		if (!field && (e->style.flags & CELL_JSON_SKIP_UNKNOWN))

@@ -13,6 +13,7 @@ struct json_path {
 	const char *name;           /* of a field, or NULL */
 	const char *key;            /* of a map's entry, or NULL */
 	size_t index;               /* of an item, if neither */
+	bool is_secret;             /* errors in and below it show nothing of the value */
 };
 
 /* ---- from JSON to bytes ----------------------------------------------------------- */

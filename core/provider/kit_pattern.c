@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/guess.h>
+#include <cell/internal/macrocheck.h>
 #include <string.h>
 
 #define PATH_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_."
@@ -32,6 +33,7 @@ struct operand {
 struct lookup {
 	struct guess guess;
 	unsigned n_found;
+	bool is_secret;
 	struct operand found;
 };
 
@@ -90,6 +92,7 @@ static void find_member(struct compiler *c, const struct operand *outer,
 		if (!*member->name || strcmp(member->name, lookup->guess.word) != 0)
 			continue;
 		lookup->n_found++;
+		lookup->is_secret = macro_is_secret(member);
 		lookup->found =
 			(struct operand){ print(c, "%s%s%s", outer->code, outer->selector,
 						member->name),
@@ -109,6 +112,7 @@ static void find_first(struct compiler *c, struct lookup *lookup)
 		guess_try(&lookup->guess, function->parameters[i].name);
 		if (strcmp(function->parameters[i].name, lookup->guess.word) == 0) {
 			lookup->n_found = 1;
+			lookup->is_secret = false;
 			lookup->found = operand;
 			return;
 		}
@@ -158,6 +162,9 @@ static int resolve(struct compiler *c, struct operand *operand)
 			find_first(c, &lookup);
 		if (lookup.n_found != 1)
 			return refuse_lookup(c, operand, &lookup);
+		if (lookup.is_secret)
+			return refuse(c, "'%s' is secret, so it cannot be part of a name",
+				      lookup.guess.word);
 		*operand = lookup.found;
 		c->at += len;
 	} while (c->value->text[c->at] == '.');

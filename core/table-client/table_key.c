@@ -163,6 +163,8 @@ static int column_print(const struct cell_column *column, const void *row, char 
 {
 	const void *at = column_member(column, row);
 
+	if (column->flags & CELL_COLUMN_SECRET)
+		return snprintf(out, size, "(secret)");
 	if (column_is_null(column, row))
 		return snprintf(out, size, "NULL");
 	switch ((enum cell_column_kind)column->kind) {

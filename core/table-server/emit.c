@@ -57,6 +57,7 @@ static void put_flags(struct text *out, const struct table_column *c, bool has_l
 		{ strcmp(c->fallback, "now()") == 0, "NOW" },
 		{ strcmp(c->fallback, "uuid()") == 0, "UUID" },
 		{ has_leader, "HAS_LEADER" },
+		{ c->secret, "SECRET" },
 	};
 	const char *before = "\n\t  .flags = ";
 

@@ -198,7 +198,8 @@ const char *row_key_print(const struct schema *schema, const struct schema_key *
 		const struct table_column *column = &schema->told->columns[key->columns[i]];
 		const struct value *value = &values[key->columns[i]];
 
-		const char *part = print_part(value, column, arena);
+		const char *part =
+			column->secret ? "(secret)" : print_part(value, column, arena);
 
 		text = part ? cell_arena_printf(arena, "%s%s%s %s", text, i ? ", " : "",
 						column->name, part)

@@ -3,6 +3,7 @@
 #include "read.h"
 
 #include <cell/cell.h>
+#include <cell/internal/macrocheck.h>
 #include <cell/internal/table/rename.h>
 #include <cell/internal/table/expression.h>
 #include <string.h>
@@ -64,6 +65,21 @@ static void check_one_source(struct read *read, const struct read_column *c)
 	}
 }
 
+/* Whether MEMBER is secret, or a member of a struct in it is. */
+static bool holds_secret(const struct read *read, const struct macro_member *member,
+			 int depth)
+{
+	const struct macro_type *type = cell_macro_plain_type(read->work, member->type);
+
+	while (type &&
+	       (type->kind == MACRO_TYPE_KIND_POINTER || type->kind == MACRO_TYPE_KIND_ARRAY))
+		type = cell_macro_plain_type(read->work, type->element);
+	for (size_t i = 0; type && depth < 8 && i < type->n_members; i++)
+		if (holds_secret(read, &type->members[i], depth + 1))
+			return true;
+	return macro_is_secret(member);
+}
+
 void read_member_rules(struct read *read, struct read_column *c)
 {
 	const struct macro_attribute *at = of_member(read, c, "computed");
@@ -74,6 +90,7 @@ void read_member_rules(struct read *read, struct read_column *c)
 	if (at)
 		c->column.renamed_from = cell_macro_text(read->work, at, "from", "");
 	c->column.encrypted = of_member(read, c, "encrypted") != NULL;
+	c->column.secret = holds_secret(read, c->member.at, 0);
 	read_serial(read, c);
 	check_one_source(read, c);
 }

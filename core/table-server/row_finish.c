@@ -181,9 +181,10 @@ static const char *print_used(struct finishing *f, const struct expression *expr
 			continue;
 		text = cell_arena_printf(f->arena, "%s%s%s is %s", text, *text ? ", " : ": ",
 					 column->name,
-					 column->encrypted
-						 ? "encrypted"
-						 : value_print(&f->values[i], column, f->arena));
+					 column->encrypted ? "encrypted"
+					 : column->secret  ? "(secret)"
+							  : value_print(&f->values[i], column,
+									f->arena));
 	}
 	return text ? text : "";
 }

@@ -90,10 +90,14 @@ static int parents_check(struct draft *draft, const struct draft_row *row, struc
 		if (!is_there)
 			return cell_fail(err, CELL_FAILED_PRECONDITION,
 					 "%s: %s refers to %s, and no %s has that %s",
-					 rows_print(row->table, row->after, draft->arena), column->name,
-					 value_print(value, column, draft->arena),
+					 rows_print(row->table, row->after, draft->arena),
+					 column->name,
+					 column->secret
+						 ? "(secret)"
+						 : value_print(value, column, draft->arena),
 					 reference->parent->name,
-					 reference->parent->schema->columns[reference->parent_column]
+					 reference->parent->schema
+						 ->columns[reference->parent_column]
 						 .told->name);
 	}
 	return 0;

@@ -381,6 +381,14 @@ static int explain_write(struct committing *c, int r, size_t index)
 	const struct table_write *write = &c->in->writes[index];
 	const struct catalog_table *table = &c->tables[write->table];
 
+	/* The server's detail has values: of an index, or of the whole row. */
+	for (size_t i = 0; i < table->now->schema->n_columns; i++)
+		if (table->now->columns[i].told->secret)
+			return cell_refuse(c->call, r, "%s with %s: %s", table->name,
+					   key_text(c, index),
+					   pg_fault_is(c->session, "22")
+						   ? "a value does not fit its column"
+						   : fault->message);
 	if (strcmp(fault->sqlstate, "23505") == 0 && strcmp(fault->table, table->name) == 0) {
 		/* "Key (owner)=(Ada) already exists." */
 		return cell_refuse(c->call, r, "%s with %s: %s", table->name, key_text(c, index),

@@ -16,8 +16,8 @@ static json_t *decode(const struct ops_tap_frame *frame, const struct schema_mes
 	if (has_metadata &&
 	    frame_metadata_decode(&metadata, &used, frame->body, frame->n_body, NULL) < 0)
 		return NULL;
-	if (json_from_bytes(type, frame->body + used, frame->n_body - used, 0, "", &value,
-			    NULL) < 0)
+	if (json_from_bytes(type, frame->body + used, frame->n_body - used, JSON_HIDE_SECRETS,
+			    "", &value, NULL) < 0)
 		return NULL;
 	return value;
 }

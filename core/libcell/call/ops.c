@@ -1,6 +1,7 @@
 #include "callstate.h"
 #include "../base/clock.h"
 #include "../wire/fileset.h"
+#include "../wire/secrets.h"
 #include "hooks.h"
 #include "load.h"
 #include "server.h"
@@ -8,6 +9,7 @@
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/foreign.h>
+#include <cell/internal/node.h>
 #include <cell/stream.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,6 +24,8 @@
 /* Bytes a tap may have queued, what each frame costs beside its body included, before it
  * misses frames. */
 #define TAP_QUEUE_MAX (1024u * 1024)
+/* Plain calls that a tap remembers. One that it forgets is blanked from then on. */
+#define TAP_PLAIN_CALLS 1024
 
 static int ping(struct cell_call *call, void *self, const struct ops_ping_message *in,
 		struct ops_ping_message *out)
@@ -248,7 +252,62 @@ struct tap {
 	uint32_t one_in, seen;
 	uint32_t body_max;
 	uint64_t missed;
+	struct cell_arena *arena;
+	const struct secrets *secrets; /* NULL without memory */
+	unsigned n_services;           /* that it has read */
+	struct plain_call {
+		uint64_t connection, id;
+	} * plain;
 };
+
+void cell_guard_taps(struct cell_call *call, cell_tap_guard_fn *fn, void *userdata)
+{
+	if (!call->root->rt)
+		return;
+	call->root->rt->tap_guard = fn;
+	call->root->rt->tap_guard_userdata = userdata;
+}
+
+/* Whether the cell's guard lets the bytes fields of this call be seen. */
+static bool is_plain(struct tap *tap, struct connection *conn, const struct frame *frame,
+		     const uint8_t *body, const struct cell_method *method)
+{
+	struct plain_call *slot =
+		&tap->plain[(conn->id * 61 + frame->call_id) % TAP_PLAIN_CALLS];
+	struct runtime *rt = conn->rt;
+
+	if (!rt->tap_guard || method->channel == CELL_CHANNEL_OPS ||
+	    method->channel == CELL_CHANNEL_MACRO)
+		return true;
+	if (frame->kind == FRAME_REQUEST && frame->total == frame->length &&
+	    !(frame->flags & (FRAME_FLAG_MEMFD | FRAME_FLAG_METADATA)) &&
+	    rt->tap_guard(rt->tap_guard_userdata, method,
+			  (struct cell_bytes){ .at = body, .len = frame->length }))
+		*slot = (struct plain_call){ conn->id, frame->call_id };
+	return slot->connection == conn->id && slot->id == frame->call_id;
+}
+
+/* Blank the secrets in COPY, the first N bytes of BODY. Only a first fragment can be read. */
+static void blank(struct tap *tap, struct connection *conn, const struct frame *frame,
+		  const uint8_t *body, bool outgoing, const struct method_entry *entry,
+		  uint8_t *copy, size_t n)
+{
+	struct runtime *rt = conn->rt;
+	unsigned flags = outgoing ? SECRETS_REPLY : 0;
+
+	if (frame->kind != FRAME_REQUEST && frame->kind != FRAME_ONE_WAY &&
+	    frame->kind != FRAME_REPLY && frame->kind != FRAME_ITEM)
+		return;
+	if (tap->n_services != rt->n_services)
+		tap->secrets = secrets_new(tap->arena, rt->services, rt->n_services);
+	tap->n_services = rt->n_services;
+	if (!frame->total || frame->flags & (FRAME_FLAG_MEMFD | FRAME_FLAG_METADATA))
+		flags |= SECRETS_OPAQUE;
+	if (entry && !is_plain(tap, conn, frame, body, entry->method))
+		flags |= SECRETS_BYTES;
+	secrets_blank(tap->secrets, entry && tap->secrets ? entry->method->full_name : NULL,
+		      flags, copy, n);
+}
 
 static const struct method_entry *method_of(struct runtime *rt, struct connection *conn,
 					    const struct frame *frame, uint64_t *ret_began_ns)
@@ -285,6 +344,7 @@ static void tap_one(struct tap *tap, struct connection *conn, const struct frame
 	(void)snprintf(tapped->peer, sizeof tapped->peer, "%s", conn->peer_cell);
 	if (n)
 		memcpy(tapped->body, body, n);
+	blank(tap, conn, frame, body, outgoing, entry, tapped->body, n);
 	tapped->frame = (struct ops_tap_frame){
 		.at_ns = clock_ns(CLOCK_REALTIME),
 		.peer_cell = tapped->peer,
@@ -350,6 +410,7 @@ static int tap(struct cell_call *call, void *self, const struct ops_tap_request 
 		.method = in->method[0] ? cell_method_hash(in->method) : 0,
 		.one_in = in->one_in,
 		.body_max = in->body_max ? in->body_max : TAP_BODY_DEFAULT,
+		.arena = cell_arena(call),
 	};
 	int r = may_observe(call);
 
@@ -358,6 +419,9 @@ static int tap(struct cell_call *call, void *self, const struct ops_tap_request 
 	if (tap.body_max > TAP_BODY_MAX)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT, "body_max: %u bytes, at most %u",
 				   tap.body_max, TAP_BODY_MAX);
+	tap.plain = cell_arena_calloc(tap.arena, TAP_PLAIN_CALLS, sizeof *tap.plain);
+	if (!tap.plain)
+		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no memory");
 	list_init(&tap.queue);
 	list_append(&rt->taps, &tap.node);
 	while (r == 0) {

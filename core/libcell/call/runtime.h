@@ -12,6 +12,7 @@
 #include "../base/wheel.h"
 
 #include <cell/call.h>
+#include <cell/codec.h>
 #include <cell/error.h>
 #include <cell/internal/condition.h>
 #include <cell/internal/list.h>
@@ -134,6 +135,9 @@ struct runtime {
 	uint64_t late_ahead_ns;        /* of clock_now_ns() and a tick before clock_fast_ns() */
 	uint64_t late_read_ns;         /* when that was read, by clock_fast_ns() */
 	struct list taps;
+	bool (*tap_guard)(void *, const struct cell_method *,
+			  struct cell_bytes); /* or NULL */
+	void *tap_guard_userdata;
 	struct deployed *deployed;       /* NULL: the cell is not deployed */
 	struct cell_method stats_method; /* Ops.Stats with the reply of load.h */
 	cell_log_source_fn *on_log_source;

@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include <cell/codec.h>
 #include <cell/extend.h>
 
 #ifdef __cplusplus
@@ -28,6 +29,14 @@ void cell_drain_without_grace(struct cell_call *call);
  * `remote =` in the manifest opens every channel to them. Call it before cell_loop_run().
  */
 void cell_confine_fellows(struct cell_call *call);
+
+/*
+ * For a cell whose fields of type bytes may hold secrets. Taps get them blanked, unless FN
+ * says of a call's whole REQUEST that it is plain. FN must not wait.
+ */
+typedef bool cell_tap_guard_fn(void *userdata, const struct cell_method *method,
+			       struct cell_bytes request);
+void cell_guard_taps(struct cell_call *call, cell_tap_guard_fn *fn, void *userdata);
 
 /*
  * Work in batches. A batch ends when no handler is ready to run, or after 64 frames. Then FN
