@@ -84,7 +84,7 @@ struct json_time {
 };
 
 /* A further flag: json_add_named() reads past unknown names, but not past unknown values. */
-#define JSON_SKIP_NAMES 0x10000u
+#define JSON_SKIP_NAMES 0x20000u
 
 struct json_style {
 	unsigned flags;   /* of enum cell_json_flag, but for CELL_JSON_PRETTY */

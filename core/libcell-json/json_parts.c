@@ -8,7 +8,10 @@
 int json_add_value(struct json_encoder *e, const struct schema_message *type, bool is_bare,
 		   const json_t *value)
 {
-	return json_go_on(e, is_bare ? json_put_field(e, NULL, 0, type->fields, value)
+	const struct json_path secret = { .name = "", .is_secret = true };
+	const struct json_path *path = is_bare && type->fields->is_secret ? &secret : NULL;
+
+	return json_go_on(e, is_bare ? json_put_field(e, path, 0, type->fields, value)
 				     : json_put_message(e, NULL, 0, type, value));
 }
 
@@ -36,10 +39,9 @@ static json_t *value_of(enum schema_type type, const char *text, size_t len)
 	return json_stringn_nocheck(text, len);
 }
 
-int json_add_text(struct json_encoder *e, const struct schema_field *field, const char *name,
-		  const char *text, size_t len)
+static int text_add(struct json_encoder *e, const struct schema_field *field,
+		    struct json_path path, const char *text, size_t len)
 {
-	const struct json_path path = { .name = name };
 	const struct schema_message *message = field->message;
 	bool is_wrapped = message && message->special == SCHEMA_WRAPPER;
 	enum schema_type type = is_wrapped ? message->fields[0].type : field->type;
@@ -48,16 +50,24 @@ int json_add_text(struct json_encoder *e, const struct schema_field *field, cons
 
 	if (!cell_text_is_plain((const uint8_t *)text, len) &&
 	    !cell_text_is_valid((const uint8_t *)text, len))
-		return json_add_fault(e, name, "not UTF-8 text, or with a NUL in it");
+		return json_add_fault(e, path.name, "not UTF-8 text, or with a NUL in it");
 	if (field->type == SCHEMA_STRING)
 		return json_add_bytes(e, field, text, len);
 	/* A form sends its empty inputs, too. */
 	if (!len && type != SCHEMA_STRING && type != SCHEMA_BYTES)
 		return 0;
+	path.is_secret |= field->is_secret;
 	value = value_of(type, text, len);
-	r = value ? json_put_one(e, &path, 0, field, value) : no_memory(e->err, "%s", name);
+	r = value ? json_put_one(e, &path, 0, field, value)
+		  : no_memory(e->err, "%s", path.name);
 	json_decref(value);
 	return json_go_on(e, r);
+}
+
+int json_add_text(struct json_encoder *e, const struct schema_field *field, const char *name,
+		  const char *text, size_t len)
+{
+	return text_add(e, field, (struct json_path){ .name = name }, text, len);
 }
 
 int json_add_pair(struct json_encoder *e, const struct schema_field *field, const char *name,
@@ -72,9 +82,9 @@ int json_add_pair(struct json_encoder *e, const struct schema_field *field, cons
 	return r ? r : json_close_at(e, start);
 }
 
-/* REST is the end of NAME, and a field of TYPE. */
+/* REST is the end of PATH's name, and a field of TYPE. */
 static int named_add(struct json_encoder *e, const struct schema_message *type,
-		     const char *name, const char *rest, const char *text, size_t len)
+		     struct json_path path, const char *rest, const char *text, size_t len)
 {
 	size_t n = strcspn(rest, "."), start;
 	const struct schema_field *field;
@@ -84,16 +94,17 @@ static int named_add(struct json_encoder *e, const struct schema_message *type,
 	memcpy(word, rest, n < sizeof word ? n : 0);
 	field = schema_field_named(type, word);
 	if (field && !rest[n])
-		return json_add_text(e, field, name, text, len);
+		return text_add(e, field, path, text, len);
 	if (field && field->message && !field->is_repeated) {
 		r = json_put_tag(e, field->number, 2);
 		start = e->len;
-		r = r ? r : named_add(e, field->message, name, rest + n + 1, text, len);
+		path.is_secret |= field->is_secret;
+		r = r ? r : named_add(e, field->message, path, rest + n + 1, text, len);
 		return r ? r : json_close_at(e, start);
 	}
 	if (e->style.flags & (CELL_JSON_SKIP_UNKNOWN | JSON_SKIP_NAMES))
 		return 0;
-	return json_go_on(e, json_field_absent(e, NULL, type, name));
+	return json_go_on(e, json_field_absent(e, NULL, type, path.name));
 }
 
 int json_add_named(struct json_encoder *e, const struct schema_message *type,
@@ -102,5 +113,5 @@ int json_add_named(struct json_encoder *e, const struct schema_message *type,
 	/* Each level takes two bytes of a name at least. */
 	if (strlen(name) > 2 * JSON_NESTING_MAX)
 		return json_add_fault(e, name, "the name is too long");
-	return named_add(e, type, name, name, text, len);
+	return named_add(e, type, (struct json_path){ .name = name }, name, text, len);
 }
