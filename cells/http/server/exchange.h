@@ -98,6 +98,9 @@ void exchange_clear_headers(struct exchange *exchange);
 int exchange_reply(struct cell_call *call, struct exchange *exchange, unsigned status,
 		   const char *type, const void *body, size_t len);
 
+/* "Not Found"; "" if STATUS has no name here. */
+const char *reply_title(unsigned status);
+
 /* A whole reply that is a problem of RFC 9457. FORMAT gives its "detail". */
 void exchange_refuse(struct cell_call *call, struct exchange *exchange, unsigned status,
 		     const char *format, ...) __attribute__((format(printf, 4, 5)));

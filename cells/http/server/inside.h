@@ -177,7 +177,6 @@ void body_free(struct request *request);
 
 /* reply.c: a header that is known to be good. The strings must last. */
 void reply_add(struct request *request, const char *name, const char *value);
-const char *reply_title(unsigned status);
 /* Wait until there is room for more of the reply. */
 int reply_wait(struct cell_call *call, struct request *request);
 /* N as text, at the end of OUT. */

@@ -1,0 +1,27 @@
+/*
+ * From the message of a reply to what HTTP sends, as its plan says. Results are in ARENA or
+ * in the MESSAGE. A failure is the cell's fault, not the client's. Pure.
+ */
+#pragma once
+
+#include "../server/exchange.h"
+#include "plan.h"
+
+struct reply_head {
+	unsigned status;
+	const char *type; /* NULL: there is no body */
+	uint64_t len;     /* as a member has it; or EXCHANGE_UNKNOWN */
+	const char *etag; /* as a member has it; or NULL */
+	struct exchange_header *headers;
+	size_t n_headers;
+};
+
+/* The status and the headers. No value has a control character. */
+int reply_head_make(struct reply_head *head, const struct rest_plan *plan, bool is_https,
+		    struct cell_bytes message, struct cell_arena *arena,
+		    struct cell_error *err);
+
+/* The raw member, or one line of JSON, or nothing. */
+int reply_body_make(struct cell_bytes *ret_body, const struct rest_plan *plan,
+		    struct cell_bytes message, struct cell_arena *arena,
+		    struct cell_error *err);

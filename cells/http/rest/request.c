@@ -1,0 +1,257 @@
+#include "request.h"
+
+#include <cell/internal/memory.h>
+#include <cell/internal/text.h>
+
+/* ---- queries and forms ---- */
+
+/*
+ * Undo the percent escapes of LEN bytes at TEXT into OUT, and add a NUL. In a form '+' is a
+ * blank, and a bad escape gives SIZE_MAX. Returns the new length.
+ */
+static size_t unescape(char *out, const char *text, size_t len, bool is_form)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < len; i++) {
+		if (text[i] == '%' && len - i > 2 && hex_digit(text[i + 1]) >= 0 &&
+		    hex_digit(text[i + 2]) >= 0) {
+			out[n++] =
+				(char)(hex_digit(text[i + 1]) * 16 + hex_digit(text[i + 2]));
+			i += 2;
+		} else if (text[i] == '%' && is_form) {
+			return SIZE_MAX;
+		} else {
+			out[n++] = text[i] == '+' && is_form ? ' ' : text[i];
+		}
+	}
+	out[n] = '\0';
+	return n;
+}
+
+int request_add_form(struct json_encoder *e, const struct rest_plan *plan,
+		     struct cell_bytes text)
+{
+	const char *at = (const char *)text.at, *end = at + text.len;
+	char *name = cell_arena_alloc(e->arena, text.len + 2), *value;
+	int r = name ? 0 : no_memory(e->err, "a form");
+
+	while (r == 0 && at < end) {
+		const char *stop = memchr(at, '&', (size_t)(end - at)) ?: end;
+		const char *sign = memchr(at, '=', (size_t)(stop - at)) ?: stop;
+		size_t len = unescape(name, at, (size_t)(sign - at), true);
+
+		if (len == SIZE_MAX || strlen(name) != len) {
+			r = json_add_fault(e, "", "a name has a bad % escape");
+		} else if (stop > at) {
+			value = name + len + 1;
+			sign += sign < stop;
+			len = unescape(value, sign, (size_t)(stop - sign), true);
+			r = len == SIZE_MAX
+				    ? json_add_fault(e, name, "has a bad % escape")
+				    : json_add_named(e, plan->in.free, name, value, len);
+		}
+		at = stop + (stop < end);
+	}
+	return r;
+}
+
+/* ---- headers and the path ---- */
+
+/* The first cookie of B's name: browsers send the one with the longest path first. */
+static int cookie_add(struct json_encoder *e, const struct rest_binding *b, const char *at)
+{
+	for (size_t len; *(at += strspn(at, "; \t")); at += len) {
+		const char *value = text_after(at, b->name);
+		char *plain;
+
+		len = strcspn(at, ";");
+		if (!value || *value++ != '=')
+			continue;
+		len -= (size_t)(value - at);
+		if (len >= 2 && value[0] == '"' && value[len - 1] == '"') {
+			value++;
+			len -= 2;
+		}
+		plain = cell_arena_alloc(e->arena, len + 1);
+		if (!plain)
+			return no_memory(e->err, "a cookie");
+		return json_add_text(e, b->field, b->name, plain,
+				     unescape(plain, value, len, false));
+	}
+	return 0;
+}
+
+static int header_add(struct json_encoder *e, const struct rest_binding *b,
+		      const struct exchange_header *header)
+{
+	if (b->place == REST_ALL_HEADERS)
+		return json_add_pair(e, b->field, header->name, header->value);
+	if (b->place == REST_COOKIE && strcmp(header->name, "cookie") == 0)
+		return cookie_add(e, b, header->value);
+	if (b->place == REST_HEADER && strcmp(header->name, b->name) == 0)
+		return json_add_text(e, b->field, b->name, header->value,
+				     strlen(header->value));
+	return 0;
+}
+
+int request_add_head(struct json_encoder *e, const struct rest_plan *plan,
+		     const struct exchange *exchange)
+{
+	int r = 0;
+
+	if (*exchange->query) {
+		/* Links and caches add parameters of their own. */
+		e->style.flags |= JSON_SKIP_NAMES;
+		r = request_add_form(e, plan,
+				     (struct cell_bytes){ strlen(exchange->query),
+							  (const uint8_t *)exchange->query });
+		e->style.flags = plan->style.flags;
+	}
+	for (size_t i = 0; i < plan->in.n_bindings; i++) {
+		const struct rest_binding *b = &plan->in.bindings[i];
+
+		for (size_t k = 0; r == 0 && b->place != REST_PATH && k < exchange->n_headers;
+		     k++)
+			r = header_add(e, b, &exchange->headers[k]);
+	}
+	return r;
+}
+
+int request_add_path(struct json_encoder *e, const struct rest_plan *plan,
+		     const char *const *values)
+{
+	const struct rest_binding *b = plan->in.bindings;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < plan->in.n_bindings && b[i].place == REST_PATH;
+	     i++) {
+		size_t len = strlen(values[i]);
+
+		r = b[i].is_nested
+			    ? json_add_named(e, plan->method->in, b[i].name, values[i], len)
+			    : json_add_text(e, b[i].field, b[i].name, values[i], len);
+	}
+	return r;
+}
+
+/* ---- JSON ---- */
+
+/* jansson goes down 2,048 levels, which is too much for a task's stack. */
+static bool is_too_deep(struct cell_bytes text)
+{
+	bool is_quoted = false;
+	size_t depth = 0;
+
+	for (size_t i = 0; i < text.len && depth <= JSON_NESTING_MAX; i++) {
+		uint8_t c = text.at[i];
+
+		is_quoted ^= c == '"';
+		i += c == '\\';
+		depth += !is_quoted && (c == '{' || c == '[');
+		depth -= !is_quoted && (c == '}' || c == ']') && depth;
+	}
+	return depth > JSON_NESTING_MAX;
+}
+
+/* A client may send back all that it got. The path's members are the path's, though. */
+static void path_members_drop(const struct rest_plan *plan, json_t *object)
+{
+	for (size_t i = 0; i < plan->in.n_bindings; i++) {
+		const struct rest_binding *b = &plan->in.bindings[i];
+
+		if (b->place == REST_PATH && !b->is_nested) {
+			(void)json_object_del(object, b->field->name);
+			(void)json_object_del(object, b->field->json_name);
+		}
+	}
+}
+
+int request_add_json(struct json_encoder *e, const struct rest_plan *plan,
+		     struct cell_bytes text)
+{
+	json_t *whole = NULL, *value;
+	struct cell_error err;
+	unsigned line, column;
+	int r;
+
+	if (text.len > JSON_NESTING_MAX && is_too_deep(text))
+		return json_add_fault(e, "", "the JSON nests more than 100 deep");
+	r = json_parse(&whole, (const char *)text.at, text.len, "", &err);
+	if (r == -ENOMEM)
+		return no_memory(e->err, "a body of JSON");
+	if (r < 0) {
+		/* The rest of the error quotes the text, which may be a secret. */
+		char *at;
+
+		line = (unsigned)strtoul(err.text + 1, &at, 10);
+		column = (unsigned)strtoul(at + 1, NULL, 10);
+		(void)cell_fail(&err, r, "not valid JSON in UTF-8, at line %u, column %u",
+				line, column);
+		return json_add_fault(e, "", err.text);
+	}
+	value = plan->envelope ? json_object_get(whole, plan->envelope) : whole;
+	if (!plan->in.is_bare)
+		path_members_drop(plan, value);
+	r = value ? json_add_value(e, plan->in.body, plan->in.is_bare, value)
+		  : json_add_fault(e, plan->envelope, "is missing: the members go inside it");
+	json_decref(whole);
+	return r;
+}
+
+/* ---- multipart ---- */
+
+/* The name and type of a file. The name has no folders, so that a handler can store it. */
+static int file_describe(struct json_encoder *e, const struct rest_plan *plan,
+			 const struct multipart *m)
+{
+	const char *name = base_name(m->filename);
+	int r = 0;
+
+	if (strchr(name, '\\'))
+		name = strrchr(name, '\\') + 1;
+	if (!name[strspn(name, ".")])
+		name = "file";
+	for (size_t i = 0; r == 0 && i < plan->in.n_bindings; i++) {
+		const struct rest_binding *b = &plan->in.bindings[i];
+
+		if (b->place == REST_FILENAME)
+			r = json_add_text(e, b->field, m->name, name, strlen(name));
+		else if (b->place == REST_HEADER && strcmp(b->name, "content-type") == 0)
+			r = json_add_text(e, b->field, m->name, m->type, strlen(m->type));
+	}
+	return r;
+}
+
+int request_add_parts(struct json_encoder *e, const struct rest_plan *plan,
+		      struct multipart *m, struct cell_bytes *bytes)
+{
+	for (;;) {
+		struct cell_bytes piece;
+		enum multipart_event event = multipart_next(m, bytes, &piece);
+		const struct schema_field *field = schema_field_named(plan->in.free, m->name);
+		bool is_bytes = field && field->type == SCHEMA_BYTES;
+		int r = 0;
+
+		if (event == MULTIPART_BROKEN)
+			return json_add_fault(e, "", "a part has no name, or broken headers")
+				       ?: CELL_INVALID_ARGUMENT;
+		if (event == MULTIPART_MORE || event == MULTIPART_END)
+			return (int)event;
+		if (event == MULTIPART_PART) {
+			m->wants_whole = !is_bytes;
+			continue;
+		}
+		/* A browser sends this when the user chose no file. */
+		if (m->is_file && !m->filename[0] && !piece.len && m->is_first)
+			continue;
+		if (m->is_file && m->is_first && field)
+			r = file_describe(e, plan, m);
+		if (r == 0)
+			r = is_bytes ? json_add_bytes(e, field, piece.at, piece.len)
+				     : json_add_named(e, plan->in.free, m->name,
+						      (const char *)piece.at, piece.len);
+		if (r < 0 || (is_bytes && plan->kind == REST_UPLOAD))
+			return r ?: MULTIPART_PIECE;
+	}
+}

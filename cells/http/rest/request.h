@@ -1,0 +1,34 @@
+/*
+ * From the parts of an HTTP request to the message that its plan describes. Pure.
+ *
+ * Each function adds to the message of E, and returns as json_add_value() does: what is wrong
+ * with the request is noted in E's faults. E's arena has their scratch, too.
+ */
+#pragma once
+
+#include "../server/exchange.h"
+#include "multipart.h"
+#include "plan.h"
+
+/* The query, the headers and the cookies. */
+int request_add_head(struct json_encoder *e, const struct rest_plan *plan,
+		     const struct exchange *exchange);
+
+/* The VALUES of the placeholders. They go last, so that nothing replaces them. */
+int request_add_path(struct json_encoder *e, const struct rest_plan *plan,
+		     const char *const *values);
+
+/* A body, or a message of a WebSocket. */
+int request_add_json(struct json_encoder *e, const struct rest_plan *plan,
+		     struct cell_bytes text);
+
+/* "a=1&b=two+words" */
+int request_add_form(struct json_encoder *e, const struct rest_plan *plan,
+		     struct cell_bytes text);
+
+/*
+ * Take parts from the front of *BYTES. Returns MULTIPART_MORE, MULTIPART_END or a failure.
+ * For an upload it also returns MULTIPART_PIECE, after each piece of a file.
+ */
+int request_add_parts(struct json_encoder *e, const struct rest_plan *plan,
+		      struct multipart *m, struct cell_bytes *bytes);

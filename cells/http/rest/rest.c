@@ -1,0 +1,170 @@
+#include "rest.h"
+
+#include "serving.h"
+
+#include <cell/internal/array.h>
+#include <cell/internal/fnv.h>
+#include <cell/internal/text.h>
+#include <cell/log.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <strings.h>
+
+/* ---- errors ---- */
+
+int serving_refuse(struct serving *s, int code, unsigned status, const char *detail)
+{
+	s->problem = (struct problem){ .status = status, .code = code, .detail = detail };
+	return code;
+}
+
+const char *serving_problem(struct serving *s, int r)
+{
+	struct problem *problem = &s->problem;
+	char quoted[2 * CELL_ERROR_TEXT_MAX];
+
+	if (!problem->status && s->e.n_faults)
+		*problem = (struct problem){ .code = CELL_INVALID_ARGUMENT,
+					     .faults = s->e.faults,
+					     .n_faults = s->e.n_faults };
+	if (!problem->code && s->exchange->read_status)
+		(void)serving_refuse(s, r, s->exchange->read_status,
+				     cell_error(s->call)->text);
+	if (!problem->code) {
+		/* An errno is ours: ENOENT or EINVAL here says nothing of the request. */
+		problem->code = r <= CELL_CANCELLED ? r : CELL_INTERNAL;
+	}
+	if (!problem->status)
+		problem->status = s->plan->statuses[cell_status_to_wire(problem->code)];
+	problem->title =
+		*reply_title(problem->status) ? reply_title(problem->status) : "Error";
+	/* The client does not get the reason, so the log must have it. */
+	if (!problem->detail && !problem->n_faults && r != CELL_CANCELLED)
+		cell_log(problem->status >= 500 ? CELL_LOG_WARN : CELL_LOG_DEBUG, "rest",
+			 "call_failed", "method=%s status=%u reason=\"%s\"",
+			 s->plan->method->full_name, problem->status,
+			 cell_log_quote(quoted, sizeof quoted, cell_error(s->call)->text));
+	return problem_text(problem, s->plan, cell_arena(s->call)) ?: "{}";
+}
+
+static void fail(struct serving *s, int r)
+{
+	const char *text = serving_problem(s, r);
+
+	exchange_clear_headers(s->exchange);
+	(void)exchange_reply(s->call, s->exchange, s->problem.status,
+			     s->plan->errors ? "application/json"
+					     : "application/problem+json",
+			     text, strlen(text));
+}
+
+/* ---- replies ---- */
+
+int serving_head(struct serving *s, struct cell_bytes message, struct reply_head *head)
+{
+	const struct rest_plan *plan = s->plan;
+	struct cell_call *call = s->call;
+	const char *cache_control = plan->cache_control;
+	int r = reply_head_make(head, plan, strcmp(s->exchange->scheme, "https") == 0,
+				message, cell_arena(call), cell_error_slot(call));
+
+	for (size_t i = 0; r == 0 && i < head->n_headers; i++) {
+		if (strcasecmp(head->headers[i].name, "cache-control") == 0)
+			cache_control = NULL;
+		r = exchange_set_header(call, s->exchange, head->headers[i].name,
+					head->headers[i].value);
+	}
+	if (r == 0 && cache_control && head->status < 400)
+		r = exchange_set_header(call, s->exchange, "cache-control", cache_control);
+	if (r == 0 && plan->vary)
+		r = exchange_set_header(call, s->exchange, "vary", plan->vary);
+	return r < 0 ? -EPROTO : 0;
+}
+
+int serving_tag(struct serving *s, struct reply_head *head)
+{
+	const char *known = exchange_header(s->exchange, "if-none-match");
+	const char *tag = text_after(head->etag, "W/") ?: head->etag;
+
+	if (known && head->status == 200 && strcmp(s->exchange->method, "GET") == 0 &&
+	    (strcmp(known, "*") == 0 ||
+	     (*tag == '"' ? !!strstr(known, tag) : !strcmp(known, tag))))
+		head->status = 304;
+	return exchange_set_header(s->call, s->exchange, "etag", head->etag);
+}
+
+static int reply_send(struct serving *s, struct cell_bytes message)
+{
+	struct cell_call *call = s->call;
+	struct reply_head head;
+	struct cell_bytes body;
+	char etag[48];
+	int r = serving_head(s, message, &head);
+
+	if (r < 0 || reply_body_make(&body, s->plan, message, cell_arena(call),
+				     cell_error_slot(call)) < 0)
+		return -EPROTO;
+	if (!head.etag && s->plan->cache_control && head.status == 200) {
+		(void)snprintf(etag, sizeof etag, "\"%zx-%016" PRIx64 "\"", body.len,
+			       fnv64(FNV64_BASIS, body.at, body.len));
+		head.etag = etag;
+	}
+	r = head.etag ? serving_tag(s, &head) : 0;
+	if (head.status == 204 || head.status == 205 || head.status == 304)
+		head.type = NULL;
+	return r
+		       ?: exchange_reply(call, s->exchange, head.status, head.type, body.at,
+					 head.type ? body.len : 0);
+}
+
+/* ---- requests ---- */
+
+int serving_complete(struct serving *s)
+{
+	int r = s->has_path ? 0 : request_add_path(&s->e, s->plan, s->match->values);
+
+	s->has_path = true;
+	return r == 0 && s->e.n_faults ? CELL_INVALID_ARGUMENT : r;
+}
+
+static int serve(struct serving *s)
+{
+	const struct rest_plan *plan = s->plan;
+	struct cell_bytes reply;
+	int r = request_add_head(&s->e, plan, s->exchange);
+
+	if (r == 0 && plan->kind != REST_SOCKET && (plan->in.body || plan->in.raw))
+		r = body_read(s);
+	r = r ? r : serving_complete(s);
+	if (r < 0)
+		return r;
+	switch (plan->kind) {
+	case REST_UNARY:
+		r = route_invoke(s->call, s->match->route, s->e.bytes, s->e.len, &reply.at,
+				 &reply.len);
+		break;
+	case REST_UPLOAD: r = stream_upload_end(s, &reply); break;
+	case REST_SOCKET: return stream_socket(s);
+	default: return stream_replies(s);
+	}
+	return r ?: reply_send(s, reply);
+}
+
+void rest_serve(struct cell_call *call, struct exchange *exchange, const struct match *match)
+{
+	const struct rest_plan *plan = match->route->plan;
+	struct serving s = {
+		.call = call,
+		.exchange = exchange,
+		.match = match,
+		.plan = plan,
+		.e = { .err = cell_error_slot(call),
+		       .style = plan->style,
+		       .arena = cell_arena(call) },
+	};
+	int r = serve(&s);
+
+	if (r < 0 && !exchange_has_begun(exchange))
+		fail(&s, r);
+	free(s.e.bytes);
+}

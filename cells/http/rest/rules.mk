@@ -1,0 +1,1 @@
+http_IMPURE += rest/body rest/rest rest/streams

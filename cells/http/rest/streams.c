@@ -1,0 +1,244 @@
+/* Methods that stream: uploads, server-sent events, downloads and WebSockets. */
+#include "serving.h"
+
+#include <cell/extend.h>
+#include <cell/internal/stream_poll.h>
+
+/* A refusal within this time is the status of the reply. A later one is an event. */
+#define EVENTS_HEAD_MS 1000
+/* Proxies close a connection that is silent for long, and a write shows who has gone. */
+#define EVENTS_QUIET_MS 15000
+/* After a WebSocket's close, its handler has this long for the messages that it has not read.
+ */
+#define SOCKET_END_MS 2000
+
+/* ---- items to the handler ---- */
+
+int stream_item_send(struct serving *s)
+{
+	int r = serving_complete(s);
+
+	if (r < 0)
+		return r;
+	if (!s->stream)
+		s->stream = route_stream(s->call, s->match->route, NULL, 0);
+	r = cell_stream_send_bytes(s->stream, s->e.bytes, s->e.len);
+	s->e.len = 0;
+	return r < 0 ? STREAM_OVER : 0;
+}
+
+int stream_upload_end(struct serving *s, struct cell_bytes *ret_reply)
+{
+	int r = s->e.len || !s->stream ? stream_item_send(s) : 0;
+
+	return r < 0 ? r : cell_stream_end_bytes(s->stream, &ret_reply->at, &ret_reply->len);
+}
+
+/* ---- items to the client ---- */
+
+/* Wait until STREAM has one of the STATES, or MS have passed. Returns 1, 0, or a failure. */
+static int stream_await(struct serving *s, unsigned states, uint64_t ms)
+{
+	uint64_t now_ns, until_ns = cell_now_ns() + ms * 1000000;
+	int r = 0;
+
+	while (r == 0 && !(stream_poll(s->stream) & states)) {
+		now_ns = cell_now_ns();
+		if (now_ns >= until_ns)
+			return 0;
+		r = cell_sleep_ms(s->call, (until_ns - now_ns) / 1000000 + 1);
+	}
+	return r ?: 1;
+}
+
+/* "data: ..." needs no escapes: our JSON has no line ends. */
+static int event_write(struct serving *s, const char *head, const void *data, size_t len)
+{
+	return exchange_write(s->call, s->exchange, head, strlen(head))
+		       ?: exchange_write(s->call, s->exchange, data, len)
+				  ?: exchange_write(s->call, s->exchange, "\n\n", 2);
+}
+
+/* Pass one reply on to the client. */
+static int item_write(struct serving *s, struct cell_bytes item)
+{
+	struct cell_arena scratch = { 0 };
+	struct cell_bytes body;
+	int r = reply_body_make(&body, s->plan, item, &scratch, s->e.err);
+
+	if (r < 0)
+		r = -EPROTO;
+	else if (s->plan->kind == REST_EVENTS)
+		r = event_write(s, "data: ", body.at, body.len);
+	else if (s->plan->kind == REST_DOWNLOAD)
+		r = exchange_write(s->call, s->exchange, body.at, body.len);
+	else
+		r = websocket_write(s->call, s->exchange,
+				    &(struct websocket_message){ body.at, body.len,
+								 !s->plan->out.raw });
+	cell_arena_deinit(&scratch);
+	return r;
+}
+
+/* The next item. After the last one its bytes are NULL, and this returns the stream's status.
+ */
+static int item_read(struct serving *s, struct cell_bytes *item)
+{
+	item->at = cell_stream_recv_bytes(s->stream, &item->len);
+	if (item->at)
+		return 0;
+	item->len = 0;
+	return cell_stream_end_bytes(cell_steal(&s->stream), NULL, NULL);
+}
+
+/* Send the status and headers of the FIRST reply. Returns STREAM_OVER if no body follows. */
+static int replies_begin(struct serving *s, struct cell_bytes first)
+{
+	struct reply_head head;
+	int r = serving_head(
+		s, (struct cell_bytes){ first.len, first.at ?: (const uint8_t *)"" }, &head);
+
+	if (r == 0 && s->plan->kind == REST_EVENTS) {
+		head.type = "text/event-stream";
+		head.len = EXCHANGE_UNKNOWN;
+		/* nginx holds a reply back until its buffer is full, unless it is told this.
+		 */
+		r = exchange_set_header(s->call, s->exchange, "cache-control", "no-cache")
+			    ?: exchange_set_header(s->call, s->exchange, "x-accel-buffering",
+						   "no");
+	}
+	if (r == 0 && head.etag)
+		r = serving_tag(s, &head);
+	if (r == 0 && (head.status == 204 || head.status == 205 || head.status == 304))
+		return exchange_reply(s->call, s->exchange, head.status, NULL, NULL, 0)
+			       ?: STREAM_OVER;
+	r = r ? r : exchange_begin(s->call, s->exchange, head.status, head.type, head.len);
+	if (r < 0 || !s->exchange->is_head)
+		return r;
+	exchange_end(s->exchange);
+	return STREAM_OVER;
+}
+
+/* Write ITEM, if there is one, and all that follow. */
+static int replies_write(struct serving *s, struct cell_bytes item)
+{
+	int r = item.at ? item_write(s, item) : 0;
+
+	while (r == 0 && s->stream) {
+		r = s->plan->kind == REST_EVENTS
+			    ? stream_await(s, STREAM_READABLE | STREAM_AT_END,
+					   EVENTS_QUIET_MS)
+			    : 1;
+		if (r == 0)
+			r = event_write(s, ":", "", 0);
+		else if (r > 0 && (r = item_read(s, &item)) == 0 && item.at)
+			r = item_write(s, item);
+	}
+	return r;
+}
+
+int stream_replies(struct serving *s)
+{
+	const unsigned any = STREAM_READABLE | STREAM_AT_END;
+	bool is_events = s->plan->kind == REST_EVENTS;
+	struct cell_bytes first = { 0 };
+	const char *text;
+	int r = 0;
+
+	s->stream = route_stream(s->call, s->match->route, s->e.bytes, s->e.len);
+	/* Events need not wait for the first one, unless it has the headers. */
+	if (!is_events || s->plan->out.bound->n_fields)
+		r = item_read(s, &first);
+	else if ((r = stream_await(s, any | STREAM_HEADED, EVENTS_HEAD_MS)) > 0)
+		r = stream_poll(s->stream) & any ? item_read(s, &first) : 0;
+	r = r ? r : replies_begin(s, first);
+	if (r)
+		return r < 0 ? r : 0;
+	r = replies_write(s, first);
+	text = r < 0 ? serving_problem(s, r) : "{}";
+	/* A browser connects again after any end, unless the page stops it at these events.
+	 */
+	if (is_events)
+		r = event_write(s,
+				r < 0 ? "event: error\ndata: " : "event: end\ndata: ", text,
+				strlen(text));
+	if (r == 0)
+		exchange_end(s->exchange);
+	else
+		exchange_abort(s->exchange);
+	return 0;
+}
+
+/* ---- both ways ---- */
+
+/* Pass on a message of the client. Returns -EAGAIN if there is none, or WEBSOCKET_CLOSED. */
+static int message_pass(struct serving *s)
+{
+	struct websocket_message message;
+	int r = websocket_read_now(s->call, s->exchange, &message);
+
+	if (r != 0)
+		return r;
+	r = s->plan->in.raw
+		    ? json_add_bytes(&s->e, s->plan->in.raw, message.bytes, message.len)
+		    : request_add_json(&s->e, s->plan,
+				       (struct cell_bytes){ message.len, message.bytes });
+	r = r ? r : stream_item_send(s);
+	return r < 0 ? r : 0;
+}
+
+static int socket_run(struct serving *s)
+{
+	int r = 0;
+
+	while (r == 0 && s->stream) {
+		unsigned state = stream_poll(s->stream);
+		bool has_reply = state & (STREAM_READABLE | STREAM_AT_END);
+		struct cell_bytes item;
+
+		r = state & STREAM_WRITABLE ? message_pass(s) : -EAGAIN;
+		if (r == -EAGAIN)
+			r = has_reply ? 0 : exchange_wait(s->call, s->exchange);
+		if (r == 0 && has_reply && (r = item_read(s, &item)) == 0 && item.at)
+			r = item_write(s, item);
+	}
+	return r;
+}
+
+/* The client has closed. Let the handler see that as the end of its requests. */
+static void socket_finish(struct serving *s)
+{
+	uint64_t until_ns = cell_now_ns() + SOCKET_END_MS * UINT64_C(1000000);
+	size_t len;
+
+	(void)cell_stream_close_send(s->stream);
+	while (cell_now_ns() < until_ns &&
+	       stream_await(s, STREAM_READABLE | STREAM_AT_END, SOCKET_END_MS) > 0 &&
+	       cell_stream_recv_bytes(s->stream, &len))
+		continue;
+}
+
+int stream_socket(struct serving *s)
+{
+	int r;
+
+	if (!s->exchange->wants_websocket)
+		return serving_refuse(s, CELL_FAILED_PRECONDITION, 426,
+				      "this is a WebSocket: connect with ws:// or wss://");
+	if (websocket_accept(s->call, s->exchange) < 0)
+		return 0;
+	s->stream = route_stream(s->call, s->match->route, NULL, 0);
+	if (s->e.len || s->plan->in.bound->n_fields)
+		(void)stream_item_send(s);
+	r = socket_run(s);
+	if (r == WEBSOCKET_CLOSED) {
+		socket_finish(s);
+	} else if (r < 0) {
+		(void)serving_problem(s, r);
+		websocket_close(s->exchange, 4000 + s->problem.status,
+				problem_message(&s->problem, cell_arena(s->call)));
+	} else {
+		websocket_close(s->exchange, 1000, "");
+	}
+	return 0;
+}
