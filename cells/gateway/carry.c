@@ -247,8 +247,10 @@ static void carry_turn(struct carried *carried, const struct mux_turn *turn)
 		len += (size_t)n;
 	more = len == turn->max;
 	if (carried->is_client &&
-	    filter_forward(&carried->filter, buffer, len,
-			   turn->waited_ns + mux_rtt_ns(mux) / 2, &len, &err) < 0) {
+	    (filter_forward(&carried->filter, buffer, len,
+			    turn->waited_ns + mux_rtt_ns(mux) / 2, &len, &err) < 0 ||
+	     (carried->leaves_mesh &&
+	      border_blank(&carried->border, buffer, len, &err) < 0))) {
 		cell_log(CELL_LOG_WARN, "carry", "client_dropped", "client=%s reason=\"%s\"",
 			 carried->as_cell, err.text);
 		finish(carried, err.code == -EPROTO ? CELL_INTERNAL : err.code, err.text);
@@ -359,6 +361,7 @@ struct carried *carry_new_client(struct gateway *gateway, const struct cell_carr
 		return NULL;
 	}
 	carried->is_client = true;
+	carried->leaves_mesh = foreign_has_prefix(wish->node);
 	carried->since_ns = clock_ns(CLOCK_MONOTONIC);
 	carried->filter.channels = carried->channels;
 	stream_set(carried, fd, wish->connection);

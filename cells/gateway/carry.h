@@ -5,6 +5,7 @@
 #pragma once
 
 #include "gateway.h"
+#include "mux/border_filter.h"
 #include "mux/frame_filter.h"
 #include "mux/mux.h"
 
@@ -28,6 +29,7 @@ struct carried {
 	struct carried *next;        /* in a peer's waiting, or asked */
 	enum carry_state state;
 	bool is_client;    /* of this node; else a cell of it */
+	bool leaves_mesh;  /* a client, of a cell in another mesh */
 	bool is_cancelled; /* while connecting: the other end has given up */
 	bool is_deaf;      /* the local end takes nothing any more */
 	int fd;            /* the local stream; -1: none yet */
@@ -36,6 +38,7 @@ struct carried {
 	ev_timer linger;
 	struct frame_filter replies; /* to a client: where frames end */
 	struct frame_filter filter;  /* what a client sends */
+	struct border_filter border; /* the same, if it leaves the mesh */
 	struct refusal refusal;
 	struct cell_error why;
 	uint8_t *out; /* what the local end has not taken: within the window */

@@ -1,8 +1,10 @@
 #include "forward.h"
 
 #include "../libcell/base/clock.h"
+#include "../libcell/call/context.h"
 #include "../libcell/call/invoke.h"
 #include "../libcell/call/large.h"
+#include "../libcell/call/outcome.h"
 #include "../libcell/call/server.h"
 #include "../libcell/call/stream.h"
 #include "host.h"
@@ -71,6 +73,10 @@ static int request_set_metadata(struct request *request, struct call_root *root)
 	if (frame_metadata_size(&request->metadata) > sizeof(uint16_t) + FRAME_METADATA_MAX)
 		return cell_fail(&root->error, CELL_INVALID_ARGUMENT,
 				 "a principal of %zu bytes is too long", strlen(principal));
+	if (root->call.context && request->program->takes_context) {
+		request->metadata.values = root->call.context->encoded.at;
+		request->metadata.values_len = root->call.context->encoded.len;
+	}
 	return 0;
 }
 
@@ -86,10 +92,15 @@ static int forward_unary(const struct request *request, struct cell_call *call,
 	if (r < 0)
 		return r;
 	r = pending_wait(&pending);
-	if (r == 0)
-		r = pending.status;
-	return r < 0 ? pending_explain(call, &pending, r)
-		     : pending_decode(call, &pending, reply);
+	if (r < 0)
+		return pending_explain(call, &pending, r);
+	outcome_relay(call->root, &pending);
+	if (pending.status == 0)
+		return pending_decode(call, &pending, reply);
+	r = pending_explain(call, &pending, pending.status);
+	if (!pending.was_lost)
+		outcome_claim(call->root);
+	return r;
 }
 
 /*
@@ -151,12 +162,17 @@ static int move_items(struct served *served, struct cell_stream *program)
 	struct cell_stream *caller = served->stream;
 	struct call_root *root = &served->root;
 	const unsigned finished = STREAM_DONE | STREAM_AT_END;
+	bool is_headed = false;
 	int r = 0;
 
 	while (r == 0 && (stream_poll(program) & finished) != finished) {
 		/* First, or the program would take a cancelled stream for a complete one. */
 		if (root->is_cancelled)
 			return root->cancel_status;
+		if (!is_headed && stream_poll(program) & STREAM_HEADED) {
+			is_headed = true;
+			outcome_relay(root, stream_client_pending(program));
+		}
 		if (stream_poll(caller) & STREAM_AT_END)
 			r = cell_stream_close_send(program);
 		if (r < 0)
@@ -175,7 +191,9 @@ static int move_items(struct served *served, struct cell_stream *program)
 static int forward_stream(const struct request *request, struct served *served,
 			  struct cell_raw *reply)
 {
+	const struct pending *pending;
 	struct cell_stream *program;
+	bool is_refused;
 	int r;
 
 	program = stream_open_on(request->program, &served->root.call, request->method,
@@ -183,7 +201,15 @@ static int forward_stream(const struct request *request, struct served *served,
 	if (!program)
 		return no_memory(&served->root.error, "a stream");
 	r = move_items(served, program);
-	return r < 0 ? r : cell_stream_end(program, reply);
+	if (r < 0)
+		return r;
+	pending = stream_client_pending(program);
+	is_refused = pending->done && pending->status < 0 && !pending->was_lost;
+	outcome_relay(&served->root, pending);
+	r = cell_stream_end(program, reply);
+	if (is_refused)
+		outcome_claim(&served->root);
+	return r;
 }
 
 static int forward(const struct request *request, struct served *served, void *out)

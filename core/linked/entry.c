@@ -24,7 +24,7 @@ int cell_serve_records(struct cell_call *call, const struct cell_linked *const *
 	if (!rt)
 		return root->error.code;
 	if (rt->linked || rt->is_serving)
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+		return call_refuse(call, CELL_FAILED_PRECONDITION,
 				   "linked services are served already");
 	r = linked_new(rt, begin, end, &root->error);
 	if (r < 0)
@@ -32,7 +32,7 @@ int cell_serve_records(struct cell_call *call, const struct cell_linked *const *
 	for (size_t i = 0; i < rt->linked->n_services; i++)
 		n_methods += rt->linked->services[i].n_methods;
 	if (n_methods == 0)
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+		return call_refuse(call, CELL_FAILED_PRECONDITION,
 				   "no handlers linked in; an archive needs --whole-archive");
 	r = describe_is_wanted() ? 0 : provision_all(call, rt->linked->begin, rt->linked->n);
 	return r < 0 ? r : linked_start(rt, call);

@@ -282,7 +282,7 @@ static int load_kept(const struct linked *linked, struct cell_call *call)
 
 	for (size_t i = 0; i < linked->n_services && r == 0; i++)
 		if (linked->services[i].kept && !kept_load)
-			r = cell_refuse(call, CELL_FAILED_PRECONDITION,
+			r = call_refuse(call, CELL_FAILED_PRECONDITION,
 					"compile the linked service '%s' again, or link "
 					"with -u cell_serve_records",
 					linked->services[i].name);
@@ -309,7 +309,7 @@ static int run_hooks(struct linked *linked, struct cell_call *call, uint32_t kin
 		if (r > 0) {
 			cell_log(CELL_LOG_ERR, "server", "positive_result", "function=%s result=%d",
 				 hook->name, r);
-			r = cell_refuse(call, CELL_INTERNAL, "%s returned %d", hook->name, r);
+			r = call_refuse(call, CELL_INTERNAL, "%s returned %d", hook->name, r);
 		} else if (r < 0) {
 			r = cell_wrap(cell_error_slot(call), r, "%s", hook->name);
 		}

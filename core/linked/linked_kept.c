@@ -39,7 +39,7 @@ static int state_load(struct cell_call *call, struct kept_run *run)
 
 	run->state = cell_arena_calloc(arena, 1, type.size);
 	if (!run->state)
-		return cell_refuse(call, -ENOMEM, "a state of %zu bytes", type.size);
+		return call_refuse(call, -ENOMEM, "a state of %zu bytes", type.size);
 	r = cell_table_get(call, run->table, 0, run->state, run->state);
 	is_new = r == CELL_NOT_FOUND;
 	if (is_new)
@@ -78,7 +78,7 @@ static int kept_once(struct cell_call *call, const struct kept_method *method, c
 	if (r > 0) {
 		cell_log(CELL_LOG_ERR, "server", "positive_result", "method=%s result=%d",
 			 method->record->method.full_name, r);
-		r = cell_refuse(call, CELL_INTERNAL, "%s returned %d",
+		r = call_refuse(call, CELL_INTERNAL, "%s returned %d",
 				method->record->method.full_name, r);
 	}
 	return r < 0 ? r : state_store(call, &run);

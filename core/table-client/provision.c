@@ -25,7 +25,7 @@ static int provision_one(struct cell_call *call, const struct cell_linked *const
 
 	declared = cell_arena_calloc(cell_arena(call), n, sizeof *declared);
 	if (!declared)
-		return cell_refuse(call, -ENOMEM, "provisioning");
+		return call_refuse(call, -ENOMEM, "provisioning");
 	request.declared = declared;
 	for (size_t i = first; i < n; i++) {
 		const struct cell_provision *record = provision_of(records[i]);
@@ -48,7 +48,7 @@ static int provision_one(struct cell_call *call, const struct cell_linked *const
 				 "\"%s = app macro\" under [uses])",
 				 declared[0].name, cell, cell);
 	if (r == 0 && answer.status)
-		r = cell_refuse(call, cell_status_from_wire(answer.status), "%s",
+		r = call_refuse(call, cell_status_from_wire(answer.status), "%s",
 				answer.n_diagnostics ? answer.diagnostics[0].text
 						     : "refused");
 	if (r < 0)

@@ -38,11 +38,11 @@ int table_key_bytes(struct cell_call *call, const struct cell_table *table, unsi
 	uint8_t *bytes;
 
 	if (bound == SIZE_MAX)
-		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+		return call_refuse(call, CELL_INVALID_ARGUMENT,
 				   "a key of %s that cannot be encoded", table->name);
 	bytes = cell_arena_alloc(arena, bound);
 	if (!bytes)
-		return cell_refuse(call, -ENOMEM, "a key of %s of %zu bytes", table->name,
+		return call_refuse(call, -ENOMEM, "a key of %s of %zu bytes", table->name,
 				   bound);
 	*ret_bytes = bytes;
 	*ret_len = (size_t)(table_key_encode(table, key, n, row, bytes) - bytes);
@@ -57,11 +57,11 @@ int table_row_bytes(struct cell_call *call, const struct cell_table *table, cons
 	uint8_t *bytes, *end;
 
 	if (bound == SIZE_MAX)
-		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+		return call_refuse(call, CELL_INVALID_ARGUMENT,
 				   "a row of %s that cannot be encoded", table->name);
 	bytes = cell_arena_alloc(arena, bound);
 	if (!bytes)
-		return cell_refuse(call, -ENOMEM, "a row of %s of %zu bytes", table->name,
+		return call_refuse(call, -ENOMEM, "a row of %s of %zu bytes", table->name,
 				   bound);
 	end = table_row_encode(&type, row, bytes);
 	/* What the bound had to allow for goes back, if nothing came after it. */
@@ -218,7 +218,7 @@ int table_fetch(struct cell_call *call, const struct cell_table *table, unsigned
 	fetched->table = table;
 	fetched->row = cell_arena_alloc(&call->root->arena, table->row_size);
 	if (!fetched->row)
-		return cell_refuse(call, -ENOMEM, "a row of %s", table->name);
+		return call_refuse(call, -ENOMEM, "a row of %s", table->name);
 	if (table_may_be_stale(call, table))
 		return fetch_stale(call, table, key, row, fetched);
 	return tables_invoke(call, table->ref, &get_method, &get, fetched);
@@ -230,8 +230,8 @@ int table_not_found(struct cell_call *call, const struct cell_table *table, unsi
 	char text[CELL_ERROR_TEXT_MAX];
 
 	if (table->keys[key].n == 0)
-		return cell_refuse(call, CELL_NOT_FOUND, "%s has no row yet", table->name);
-	return cell_refuse(call, CELL_NOT_FOUND, "no %s with %s", table->name,
+		return call_refuse(call, CELL_NOT_FOUND, "%s has no row yet", table->name);
+	return call_refuse(call, CELL_NOT_FOUND, "no %s with %s", table->name,
 			   table_key_print(table, key, row, text, sizeof text));
 }
 
@@ -243,7 +243,7 @@ int table_version_note(struct cell_call *call, const struct cell_table *table,
 	if (!tables)
 		return -ENOMEM;
 	if (table_seen_note(&tables->seen, table_row_hash(call, table, row), version) < 0)
-		return cell_refuse(call, -ENOMEM,
+		return call_refuse(call, -ENOMEM,
 				   "no memory to track the rows that this call has read");
 	return 0;
 }
@@ -292,7 +292,7 @@ static int batch_new(struct cell_call *call, struct batch *batch, size_t n)
 		.hashes = cell_arena_calloc(arena, n, sizeof *batch->hashes),
 	};
 	if (!batch->writes || !batch->reads || !batch->hashes)
-		return cell_refuse(call, -ENOMEM, "%zu writes", n);
+		return call_refuse(call, -ENOMEM, "%zu writes", n);
 	return 0;
 }
 
@@ -434,12 +434,12 @@ int table_insert_now(struct cell_call *call, const struct cell_table *table, voi
 	if (r < 0)
 		return r;
 	if (committed.n_rows != 1)
-		return cell_refuse(call, CELL_INTERNAL,
+		return call_refuse(call, CELL_INTERNAL,
 				   "%s: the database did not return the stored row",
 				   table->name);
 	stored = cell_arena_alloc(&call->root->arena, table->row_size);
 	if (!stored)
-		return cell_refuse(call, -ENOMEM, "a row of %s", table->name);
+		return call_refuse(call, -ENOMEM, "a row of %s", table->name);
 	r = table_row_decode(&type, stored, committed.rows[0].at, committed.rows[0].len,
 			     CELL_DECODE_BYTES_STAY, &call->root->arena, &call->root->error);
 	if (r == 0)

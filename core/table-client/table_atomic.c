@@ -61,7 +61,7 @@ static int turn_wait(struct cell_call *call, struct turn *turn)
 	/* Whoever has it takes long: a turn is a courtesy, the commit finds out. */
 	if (r != CELL_CANCELLED && until < call->deadline_ns)
 		return 0;
-	return cell_refuse(call, r, "waiting for others that change the same row: %s",
+	return call_refuse(call, r, "waiting for others that change the same row: %s",
 			   cell_status_name(r));
 }
 

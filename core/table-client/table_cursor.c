@@ -15,7 +15,7 @@ struct cursor *table_cursor_new(struct cell_call *call, size_t size)
 	struct cursor *cursor = tables ? calloc(1, size) : NULL;
 
 	if (!cursor) {
-		(void)cell_refuse(call, -ENOMEM, "a cursor");
+		(void)call_refuse(call, -ENOMEM, "a cursor");
 		return NULL;
 	}
 	cursor->call = *call;
@@ -122,7 +122,7 @@ int table_cursors_stop(struct cell_call *call, bool counts)
 			first = cursor->err;
 		/* It ended before its caller had read all. */
 		if (!cursor->err) {
-			cursor->err = cell_refuse(call, CELL_CANCELLED,
+			cursor->err = call_refuse(call, CELL_CANCELLED,
 						  "the cursor's transaction has ended");
 			cursor->error = call->root->error;
 		}

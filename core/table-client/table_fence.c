@@ -149,7 +149,7 @@ static int refuse(struct cell_call *call, const struct cell_ref *ref,
 		  const struct cell_table_fence *fence, uint64_t newest)
 {
 	tables_hook.spoil(call->root);
-	return cell_refuse(call, CELL_ABORTED,
+	return call_refuse(call, CELL_ABORTED,
 			   "fenced off: the lock '%s' is lost; %s has token %" PRIu64
 			   ", this call has %" PRIu64 "%s",
 			   fence->row_name, cell_of(call, ref), newest, fence->token,
@@ -191,7 +191,7 @@ static int create(struct cell_call *call, const struct cell_ref *ref, const char
 	r = macro_provider_provision(cell_to(call, cell_of(call, ref), call->to_instance),
 				     &request, &answer);
 	if (r == 0 && answer.status)
-		r = cell_refuse(call, cell_status_from_wire(answer.status), "%s",
+		r = call_refuse(call, cell_status_from_wire(answer.status), "%s",
 				answer.n_diagnostics ? answer.diagnostics[0].text
 						     : "refused");
 	if (r < 0)
@@ -270,7 +270,7 @@ static int claim_anew(struct cell_call *caller, struct cell_ref *ref,
 				 : claim_note(call, fence, cell_of(call, ref), ours.version);
 		r = cell_sleep_ms(call, CLAIM_RETRY_MS);
 	} while (r == 0);
-	return cell_refuse(call, r,
+	return call_refuse(call, r,
 			   "%s has an undecided transaction of the last holder of '%s'",
 			   cell_of(call, ref), ours.name);
 }
@@ -374,7 +374,7 @@ int fence_before_query(struct cell_call *call, struct cell_ref *ref)
 		return r;
 	for (const struct fenced *at = call->root->tables->fenced; at; at = at->next)
 		if (!is_held(at->fence))
-			return cell_refuse(call, CELL_ABORTED, "the lock '%s' is lost",
+			return call_refuse(call, CELL_ABORTED, "the lock '%s' is lost",
 					   at->fence->row_name +
 						   strlen(at->fence->kind->name) + 1);
 	return 0;

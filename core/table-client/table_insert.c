@@ -90,7 +90,7 @@ static struct serial *serial_get(struct cell_call *call, const struct cell_table
 			return serial;
 	serial = calloc(1, sizeof *serial);
 	if (!serial) {
-		(void)cell_refuse(call, -ENOMEM, "numbers of %s.%s", table->name,
+		(void)call_refuse(call, -ENOMEM, "numbers of %s.%s", table->name,
 				  column->name);
 		return NULL;
 	}
@@ -182,7 +182,7 @@ static int number_row(struct cell_call *call, const struct cell_table *table, vo
 		if (r < 0)
 			return r;
 		if (column->size == 4 && (number < INT32_MIN || number > INT32_MAX))
-			return cell_refuse(call, CELL_OUT_OF_RANGE,
+			return call_refuse(call, CELL_OUT_OF_RANGE,
 					   "%s.%s: the number %" PRId64 " does not fit",
 					   table->name, column->name, number);
 		if (column->size == 4)

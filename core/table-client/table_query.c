@@ -87,10 +87,10 @@ static int request_make(struct query *query, const void *parameters, uint64_t li
 	};
 	query->row = cell_arena_calloc(&query->arena, 1, told->row_size);
 	if (bound == SIZE_MAX)
-		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+		return call_refuse(call, CELL_INVALID_ARGUMENT,
 				   "parameters of a query that cannot be encoded");
 	if (!bytes || !ret->parameter_types || !ret->column_types || !query->row)
-		return cell_refuse(call, -ENOMEM, "a query");
+		return call_refuse(call, -ENOMEM, "a query");
 	ret->parameters = bytes;
 	ret->n_parameters = (size_t)(table_row_encode(&type, parameters, bytes) - bytes);
 	return 0;
@@ -114,7 +114,7 @@ static int item_receive(struct query *query)
 	query->stream = NULL;
 	if (r < 0 || query->is_done)
 		return r;
-	return cell_refuse(&query->cursor.call, CELL_INTERNAL,
+	return call_refuse(&query->cursor.call, CELL_INTERNAL,
 			   "the end of a query did not come");
 }
 
@@ -245,20 +245,20 @@ int cell_query_one(struct cell_call *call, const struct cell_query *told,
 	if (!cursor.state)
 		return cell_cursor_end(&cursor);
 	r = row ? row_take(call, cursor.state, row, &is_there)
-		: cell_refuse(call, -ENOMEM, "a row of a query");
+		: call_refuse(call, -ENOMEM, "a row of a query");
 	if (r == 0 && is_there) {
 		void *more = cell_arena_alloc(cell_arena(call), told->row_size);
 
 		r = more ? row_take(call, cursor.state, more, &is_another)
-			 : cell_refuse(call, -ENOMEM, "a row of a query");
+			 : call_refuse(call, -ENOMEM, "a row of a query");
 	}
 	r = end_with(call, &cursor, r);
 	if (r < 0)
 		return r;
 	if (!is_there)
-		return cell_refuse(call, CELL_NOT_FOUND, "the query found no row");
+		return call_refuse(call, CELL_NOT_FOUND, "the query found no row");
 	if (is_another)
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+		return call_refuse(call, CELL_FAILED_PRECONDITION,
 				   "the query found several rows");
 	memcpy(ret_row, row, told->row_size);
 	return 0;
@@ -275,7 +275,7 @@ static int rows_reserve(struct cell_call *call, void **rows, size_t n, size_t *s
 		return 0;
 	bytes = cell_arena_calloc(cell_arena(call), grown, row_size);
 	if (!bytes)
-		return cell_refuse(call, -ENOMEM, "%zu rows of a query", grown);
+		return call_refuse(call, -ENOMEM, "%zu rows of a query", grown);
 	if (n)
 		memcpy(bytes, *rows, n * row_size);
 	*rows = bytes;

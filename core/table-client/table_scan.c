@@ -111,7 +111,7 @@ static int own_collect(struct scan *scan, const struct cell_scan *range, struct 
 	scan->hides = true;
 	scan->own = cell_arena_calloc(&scan->arena, where->n_writes, sizeof *scan->own);
 	if (!scan->own)
-		return cell_refuse(call, -ENOMEM,
+		return call_refuse(call, -ENOMEM,
 				   "no memory for a cursor over uncommitted writes");
 	for (struct txn_row *row = txn->rows; row && r == 0; row = row->next)
 		if (row->table == where && row->write &&
@@ -152,7 +152,7 @@ static int mark_keep(struct scan *scan, const uint8_t *mark, size_t len)
 	if (len > scan->mark_room) {
 		scan->mark = cell_arena_alloc(&scan->arena, len);
 		if (!scan->mark)
-			return cell_refuse(&scan->cursor.call, -ENOMEM, "a mark of %zu bytes",
+			return call_refuse(&scan->cursor.call, -ENOMEM, "a mark of %zu bytes",
 					   len);
 		scan->mark_room = len;
 	}
@@ -199,7 +199,7 @@ static int item_receive(struct scan *scan)
 		return r;
 	}
 	if (scan->item->n_versions != scan->item->n_rows)
-		return cell_refuse(call, CELL_INTERNAL, "%s: %zu rows with %zu versions",
+		return call_refuse(call, CELL_INTERNAL, "%s: %zu rows with %zu versions",
 				   scan->table->name, scan->item->n_rows,
 				   scan->item->n_versions);
 	scan->n_received += scan->item->n_rows;
@@ -303,7 +303,7 @@ static int range_add(struct scan *scan)
 	if (!scan->item && !scan->has_ended && !scan->n_received)
 		return 0; /* nothing was read */
 	if (!scan->has_mark)
-		return cell_refuse(&scan->cursor.call, CELL_INTERNAL,
+		return call_refuse(&scan->cursor.call, CELL_INTERNAL,
 				   "%s: the scan of a cursor returned no mark",
 				   scan->table->name);
 	if (!scan->has_ended && !scan->n_received)
@@ -338,7 +338,7 @@ static int scan_begin(struct scan *scan, const struct cell_table *table,
 
 	scan->buffer = cell_arena_alloc(&scan->arena, table->row_size);
 	if (!scan->buffer || !ref)
-		return cell_refuse(call, -ENOMEM, "a cursor over %s", table->name);
+		return call_refuse(call, -ENOMEM, "a cursor over %s", table->name);
 	*ref = table_ref_of(table);
 	*request = (struct table_scan_request){
 		.table = ref,
@@ -412,7 +412,7 @@ static int was_there(struct cell_call *call, const struct cell_table *table,
 		return 0;
 	key = cell_arena_alloc(arena, type.size);
 	if (!key)
-		return cell_refuse(call, -ENOMEM, "counting %s", type.name);
+		return call_refuse(call, -ENOMEM, "counting %s", type.name);
 	r = table_row_decode(&type, key, row->key, row->key_len, 0, arena,
 			     &call->root->error);
 	if (r == 0)

@@ -44,7 +44,7 @@ static int item_receive(struct watch *watch)
 		return item_receive(watch);
 	}
 	return r < 0 ? r
-		     : cell_refuse(call, CELL_UNAVAILABLE, "%s: the watch has ended",
+		     : call_refuse(call, CELL_UNAVAILABLE, "%s: the watch has ended",
 				   watch->table->name);
 }
 

@@ -14,7 +14,7 @@
 
 int table_txn_too_large(struct cell_call *call)
 {
-	return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
+	return call_refuse(call, CELL_RESOURCE_EXHAUSTED,
 			   "the transaction holds %zu MiB already, or there is no memory",
 			   TABLE_TXN_BYTES_MAX >> 20);
 }
@@ -200,7 +200,7 @@ static int check_presence(struct cell_call *call, const struct cell_table *table
 		return 0;
 	is_there = known->write ? !txn_write_deletes(known->write) : known->version != 0;
 	if (kind == TABLE_WRITE_KIND_INSERT && is_there)
-		return cell_refuse(call, CELL_ALREADY_EXISTS, "%s with %s exists already",
+		return call_refuse(call, CELL_ALREADY_EXISTS, "%s with %s exists already",
 				   table->name,
 				   table_key_print(table, 0, row, text, sizeof text));
 	if ((kind == TABLE_WRITE_KIND_UPDATE || kind == TABLE_WRITE_KIND_REMOVE) && !is_there)
@@ -369,7 +369,7 @@ int table_txn_commit(struct cell_call *call, int err)
 	if (r < 0)
 		return r;
 	if (txn->has_lost)
-		return cell_refuse(call, CELL_ABORTED,
+		return call_refuse(call, CELL_ABORTED,
 				   "data changed between two reads of the transaction");
 	if (!txn->writes)
 		return validate(call);
@@ -397,7 +397,7 @@ int cell_txn_end(struct cell_call *call, int err)
 
 	if (!call_has_txn(call))
 		return err ? err
-			   : cell_refuse(call, CELL_FAILED_PRECONDITION,
+			   : call_refuse(call, CELL_FAILED_PRECONDITION,
 					 "there is no transaction to end");
 	if (tables->is_broken) {
 		call->root->tables = NULL;

@@ -34,7 +34,7 @@ int table_id_make(struct cell_call *call, uint8_t id[static TABLE_ID_BYTES])
 		return -ENOMEM;
 	if (all->n_ids == 0) {
 		if (getrandom(all->ids, sizeof all->ids, 0) != sizeof all->ids)
-			return cell_refuse(call, -errno, "a random number");
+			return call_refuse(call, -errno, "a random number");
 		all->n_ids = sizeof all->ids / sizeof *all->ids;
 	}
 	memcpy(id, all->ids[--all->n_ids], TABLE_ID_BYTES);
@@ -287,7 +287,7 @@ static int begin_at_coordinator(struct cell_call *call, uint8_t *ret_txn)
 		names[request.n_participants++] = party->cell;
 	r = cell_invoke(call, &coordinator_ref, &txn_methods[TXN_BEGIN], &request, &begun);
 	if (r == 0 && begun.n_txn != 16)
-		r = cell_refuse(call, CELL_INTERNAL, "%s: a transaction's id of %zu bytes",
+		r = call_refuse(call, CELL_INTERNAL, "%s: a transaction's id of %zu bytes",
 				COORDINATOR, begun.n_txn);
 	if (r < 0)
 		return cell_wrap(&call->root->error, r, "a transaction over %u cells",

@@ -22,7 +22,7 @@ static int give_own(struct cell_call *call, const struct cell_table *table, unsi
 		return table_not_found(call, table, key, row);
 	copy = cell_arena_alloc(&call->root->arena, table->row_size);
 	if (!copy)
-		return cell_refuse(call, -ENOMEM, "a row of %s", table->name);
+		return call_refuse(call, -ENOMEM, "a row of %s", table->name);
 	r = table_row_decode(&type, copy, write->bytes, write->len, 0, &call->root->arena,
 			     &call->root->error);
 	if (r == 0)
@@ -38,7 +38,7 @@ static int lost(struct cell_call *call, const struct cell_table *table, unsigned
 	char text[CELL_ERROR_TEXT_MAX];
 
 	call_txn(call)->has_lost = true;
-	return cell_refuse(call, CELL_ABORTED, "%s with %s has changed since it was read",
+	return call_refuse(call, CELL_ABORTED, "%s with %s has changed since it was read",
 			   table->name, table_key_print(table, key, row, text, sizeof text));
 }
 
@@ -98,7 +98,7 @@ static int find_own(struct cell_call *call, const struct cell_table *table, unsi
 		int r;
 
 		if (!copy)
-			return cell_refuse(call, -ENOMEM, "a row of %s", table->name);
+			return call_refuse(call, -ENOMEM, "a row of %s", table->name);
 		if (own->table != where || !own->write || txn_write_deletes(own->write)) {
 			cell_arena_rewind(arena, mark);
 			continue;

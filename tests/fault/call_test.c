@@ -366,24 +366,26 @@ static void tap_one_request(struct cell_call *call, int out, void *userdata)
 		     3 * sizeof(uint32_t));
 }
 
-TEST(tap_tells_that_metadata_stands_before_a_body)
+TEST(a_tap_sees_no_metadata)
 {
 	static const uint8_t trace[FRAME_TRACE_SIZE] = { 1, 2, 3 };
 
 	for (int traced = 0; traced < 2; traced++) {
 		struct scene_client tap;
+		struct cell_call *call;
 		struct trial_blob out;
 		uint32_t seen[3];
 
 		cell_call_set_trace(scene.call, traced ? trace : NULL);
+		call = cell_with_value(scene.call, "token", traced ? "secret" : NULL);
 		scene_client(&tap, tap_one_request, NULL);
 		do
-			must(trial_once(scene.call, &(struct trial_blob){ 0 }, &out));
+			must(trial_once(call, &(struct trial_blob){ 0 }, &out));
 		while (poll(&(struct pollfd){ .fd = tap.fd, .events = POLLIN }, 1, 1) == 0);
 		scene_hear(&tap, seen, sizeof seen);
 		ck_assert_uint_eq(seen[0], true);
-		ck_assert_uint_eq(seen[1] & FRAME_FLAG_METADATA, traced ? FRAME_FLAG_METADATA : 0);
-		ck_assert_uint_eq(seen[2] > 0, traced);
+		ck_assert_uint_eq(seen[1] & FRAME_FLAG_METADATA, 0);
+		ck_assert_uint_eq(seen[2], 0);
 		scene_client_end(&tap);
 	}
 }

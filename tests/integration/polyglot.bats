@@ -81,12 +81,12 @@ wire() {
 		wire.raw(hello + request)
 		assert wire.input.read(46) == hello[:46]
 		assert struct.unpack("<Q", wire.input.read(8)) == (1 << 30,)
-		wire.input.read(8)
+		assert wire.input.read(9)[8] == 1
 		assert wire.input.read(len(reply)) == reply
 		wire = Wire(hello=None)
 		wire.raw(hello)
 		wire.send(REQUEST, 1, b"", GREET)
-		wire.input.read(62)
+		wire.input.read(63)
 		assert wire.input.read(len(refusal)) == refusal
 	E
 }

@@ -13,6 +13,27 @@ static int echo(struct cell_call *call, void *self, const struct trial_blob *in,
 	return 0;
 }
 
+/* A call with the value "mirror" gets its values back as headers, and its key as a trailer.
+ */
+static int mirror(struct cell_call *call)
+{
+	struct cell_entry key = { .name = "key" };
+	int r;
+
+	if (!cell_call_value(call, "mirror"))
+		return 0;
+	key.value = (const char *)cell_call_idempotency_key(call, &key.len);
+	r = cell_set_headers(call, cell_call_values(call));
+	return r < 0 ? r : cell_set_trailers(call, (struct cell_entries){ &key, 1 });
+}
+
+static int once(struct cell_call *call, void *, const struct trial_blob *in,
+		struct trial_blob *out)
+{
+	*out = *in;
+	return mirror(call);
+}
+
 static uint64_t left_ms(struct cell_call *call)
 {
 	return cell_call_left_ns(call) / 1000000;
@@ -37,7 +58,13 @@ static int sleep_handler(struct cell_call *call, void *self, const struct trial_
 static int fail(struct cell_call *call, void *self, const struct trial_failure *in)
 {
 	(void)self;
-	return cell_refuse(call, in->status, "%s", in->text);
+	(void)mirror(call);
+	(void)cell_refuse(call, in->status, "%s", in->text);
+	if (cell_call_value(call, "mirror"))
+		(void)cell_error_add_detail(call, &trial_count_type,
+					    &(struct trial_count){
+						    .bytes = strlen(in->text) });
+	return in->status;
 }
 
 static int nested(struct cell_call *call, void *self, const struct trial_delay *in,
@@ -75,9 +102,8 @@ static int note(struct cell_call *call, void *self, const struct trial_blob *in)
 {
 	struct trial *trial = self;
 
-	(void)call;
 	(void)in;
-	trial->notes++;
+	trial->notes += 1 + cell_call_values(call).n;
 	return 0;
 }
 
@@ -125,8 +151,8 @@ static int many(struct cell_call *call, void *self, const struct trial_many_requ
 static int sum(struct cell_call *call, void *self, struct trial_blob_source *in,
 	       struct trial_count *out)
 {
-	(void)call;
 	(void)self;
+	(void)mirror(call);
 	for (struct trial_blob *blob; (blob = trial_blob_recv(in)); ) {
 		out->items++;
 		out->bytes += blob->n_data;
@@ -138,8 +164,10 @@ static int chat(struct cell_call *call, void *self, struct trial_blob_source *in
 		struct trial_blob_sink *out)
 {
 	struct trial *trial = self;
-	int r = 0;
+	int r = mirror(call);
 
+	if (r == 0 && cell_call_value(call, "early"))
+		r = cell_send_headers(call);
 	for (struct trial_blob *blob; r == 0 && (blob = trial_blob_recv(in)); )
 		r = trial_blob_send(out, blob);
 	if (cell_call_is_cancelled(call))
@@ -167,7 +195,7 @@ static int digest(struct cell_call *call, void *self, const struct trial_blob *i
 	(void)self;
 	out->items = cell_call_payload(call) != NULL;
 	out->bytes = checksum(in->data, in->n_data);
-	return 0;
+	return mirror(call);
 }
 
 static int make(struct cell_call *call, void *self, const struct trial_many_request *in,
@@ -180,6 +208,7 @@ static int make(struct cell_call *call, void *self, const struct trial_many_requ
 	if (!payload)
 		return cell_error(call)->code;
 	memset(cell_payload_data(payload), 0x5a, in->size);
+	(void)mirror(call);
 	return cell_reply_payload(call, payload);
 }
 
@@ -205,9 +234,21 @@ static int last(struct cell_call *call, void *self, struct trial_slept *out)
 }
 
 const struct trial_handlers trial_handlers = {
-	.echo = echo, .once = echo, .sleep = sleep_handler, .fail = fail, .nested = nested,
-	.forth = forth, .crash = crash, .note = note, .notes = notes, .many = many, .sum = sum,
-	.chat = chat, .digest = digest, .make = make, .fill = fill,
+	.echo = echo,
+	.once = once,
+	.sleep = sleep_handler,
+	.fail = fail,
+	.nested = nested,
+	.forth = forth,
+	.crash = crash,
+	.note = note,
+	.notes = notes,
+	.many = many,
+	.sum = sum,
+	.chat = chat,
+	.digest = digest,
+	.make = make,
+	.fill = fill,
 	.last = last,
 };
 

@@ -1,7 +1,8 @@
 /*
  * Cell: processes that call each other. The one header a program includes.
- * Read in this order: error.h, call.h, server.h, stream.h, pool.h, table.h, payload.h, message.h.
- * What generated code needs comes with it: announce.h, attr.h, codec.h, coord.h, linked.h.
+ * Read in this order: error.h, call.h, server.h, stream.h, context.h, pool.h, table.h,
+ * payload.h, message.h. What generated code needs comes with it: announce.h, attr.h, codec.h,
+ * coord.h, linked.h.
  */
 #pragma once
 
@@ -11,6 +12,7 @@
 #include <cell/bytes.h>
 #include <cell/call.h>
 #include <cell/codec.h>
+#include <cell/context.h>
 #include <cell/coord.h>
 #include <cell/error.h>
 #include <cell/linked.h>

@@ -2,6 +2,7 @@
 #include "../base/clock.h"
 #include "hooks.h"
 #include "invoke.h"
+#include "outcome.h"
 #include "payload.h"
 #include "slot.h"
 #include "stream.h"
@@ -19,6 +20,8 @@ void call_root_end_children(struct call_root *root)
 		tables_hook.end(root);
 	if (root->slots)
 		slots_end(&root->slots);
+	if (root->outcome)
+		outcome_free(root);
 	root->has_extras = false;
 	while (!list_is_empty(&root->pendings))
 		pending_drop(list_entry(root->pendings.next, struct pending, in_root), true);
@@ -166,6 +169,7 @@ struct cell_call *cell_to_default(struct cell_call *call)
 	if (copy != call)
 		*copy = (struct cell_call){ .root = call->root,
 					    .deadline_ns = call->deadline_ns,
+					    .context = call->context,
 					    .max_age_ms = call->max_age_ms };
 	return copy;
 }
@@ -205,7 +209,18 @@ int cell_refuse(struct cell_call *call, int code, const char *format, ...)
 	va_list args;
 
 	va_start(args, format);
-	(void)cell_failv(&call->root->error, code, format, args);
+	(void)outcome_refuse(call->root, code, format, args);
+	va_end(args);
+	outcome_claim(call->root);
+	return code;
+}
+
+int call_refuse(struct cell_call *call, int code, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	(void)outcome_refuse(call->root, code, format, args);
 	va_end(args);
 	return code;
 }
@@ -259,7 +274,7 @@ int cell_sleep_ms(struct cell_call *call, uint64_t ms)
 	if (r == CELL_DEADLINE_EXCEEDED && until <= call->deadline_ns)
 		return 0;
 	if (r < 0)
-		return cell_refuse(call, r, "sleeping: %s", runtime_why(r));
+		return call_refuse(call, r, "sleeping: %s", runtime_why(r));
 	return 0;
 }
 
@@ -292,7 +307,7 @@ static int wait_for(struct cell_call *call, int fd, int events, const char *what
 	r = runtime_wait(root->rt, root, &readable.waiter, call->deadline_ns);
 	ev_io_stop(root->rt->ev, &readable.io);
 	if (r < 0)
-		return cell_refuse(call, r, "waiting for %s: %s", what, runtime_why(r));
+		return call_refuse(call, r, "waiting for %s: %s", what, runtime_why(r));
 	return 0;
 }
 
@@ -311,7 +326,7 @@ int cell_event_wait(struct cell_call *call, struct cell_event *event)
 		event->waiter = NULL;
 	}
 	if (r < 0)
-		return cell_refuse(call, r, "waiting: %s", runtime_why(r));
+		return call_refuse(call, r, "waiting: %s", runtime_why(r));
 	event->has_happened = false;
 	return 0;
 }

@@ -9,6 +9,7 @@
 
 #include <cell/arena.h>
 #include <cell/call.h>
+#include <cell/internal/own_error.h>
 #include <cell/linked.h>
 
 struct cell_call {
@@ -18,6 +19,7 @@ struct cell_call {
 	uint64_t to_instance;
 	struct cell_pool *pool;  /* of which the member PREFERRED gets it; NULL = no */
 	uint64_t preferred;
+	const struct call_context *context; /* context.h; NULL = none */
 	uint32_t max_age_ms; /* cell_stale_ms(); 0 = reads are fresh */
 };
 
@@ -43,7 +45,8 @@ struct call_root {
 	struct call_tables *tables;       /* tables.h; NULL = it uses none */
 	/* call_root_init() leaves these alone, so a root starts as zeros. */
 	struct slot *slots;
-	bool has_extras; /* tables or slots: one test for both */
+	struct outcome *outcome; /* outcome.h; NULL = none */
+	bool has_extras;         /* tables, slots or an outcome: one test for all */
 	bool is_served;  /* it is the root of a struct served */
 };
 

@@ -1,11 +1,14 @@
 #include "client.h"
 
 #include "../base/clock.h"
+#include "context.h"
 #include "hooks.h"
+#include "outcome.h"
 #include "payload.h"
 #include "stream.h"
 
 #include <cell/cell.h>
+#include <cell/internal/raw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -140,6 +143,8 @@ void pending_drop(struct pending *pending, bool say)
 	for (size_t i = 0; i < pending->n_fds; i++)
 		(void)close(pending->fds[i]);
 	pending->n_fds = 0;
+	if (!pending->stream) /* a stream reads them later */
+		pending_free_parts(pending);
 	if (!conn)
 		return;
 	if (connection_unsend(conn, pending->id) && say) {
@@ -177,17 +182,27 @@ static inline void request_frame(struct frame *ret_frame, enum frame_kind kind, 
 	ret_frame->timeout_ns = timeout_ns;
 }
 
-/* Send MESSAGE in FRAME, with what the call of ROOT carries on. */
-static inline int send_request(struct connection *conn, struct frame *frame,
-			       const struct cell_message_type *type, const void *message,
-			       struct call_root *root, bool lends)
+/* A payload has no room for METADATA. So that goes first, as a request of its own. */
+static int send_payload(struct pending *pending, struct connection *conn, struct frame *frame,
+			const struct frame_metadata *metadata, struct cell_error *err)
 {
-	struct frame_metadata metadata;
+	struct frame_metadata first = *metadata;
+	struct cell_raw raw = { 0 };
+	int r;
 
-	if (__builtin_expect(!root->has_trace, 1))
-		return connection_send(conn, frame, type, message, NULL, lends, &root->error);
-	metadata = (struct frame_metadata){ .trace = root->trace };
-	return connection_send(conn, frame, type, message, &metadata, lends, &root->error);
+	if (!conn->takes_context || !frame_metadata_size(metadata))
+		return payload_send(conn, pending->payload, frame, err);
+	first.payload_follows = conn->theirs.payload_max != 0;
+	if (!first.payload_follows)
+		raw.bytes = payload_message(pending->payload, &raw.len);
+	r = connection_send(conn, frame, &cell_raw_type, &raw, &first, false, err);
+	if (r < 0 || !first.payload_follows)
+		return r;
+	frame_begin(frame, FRAME_REQUEST, frame->channel, 0, pending->id);
+	r = payload_send(conn, pending->payload, frame, err);
+	if (r < 0)
+		pending_drop(pending, true);
+	return r;
 }
 
 /* Inlined, so that ordinary calls pay nothing for METADATA. */
@@ -220,11 +235,11 @@ start(struct pending *pending, struct cell_call *call, struct connection *conn, 
 	conn->wake = &conn->wakes[(uintptr_t)method / sizeof *method % CONNECTION_WAKES];
 	request_frame(&frame, FRAME_REQUEST, pending->id, method, pending->timeout_ns);
 	if (__builtin_expect(pending->payload != NULL, 0))
-		r = payload_send(conn, pending->payload, &frame, err);
-	else if (metadata)
-		r = connection_send(conn, &frame, pending->in, in, metadata, pending->lends, err);
+		r = metadata ? send_payload(pending, conn, &frame, metadata, err)
+			     : payload_send(conn, pending->payload, &frame, err);
 	else
-		r = send_request(conn, &frame, pending->in, in, call->root, pending->lends);
+		r = connection_send(conn, &frame, pending->in, in, metadata, pending->lends,
+				    err);
 	if (r < 0) {
 		if (pending->conn)
 			pending_remove(pending);
@@ -235,9 +250,31 @@ start(struct pending *pending, struct cell_call *call, struct connection *conn, 
 	return 0;
 }
 
+static __attribute__((noinline)) int start_with_context(struct pending *pending,
+							struct cell_call *call,
+							struct connection *conn,
+							const void *in,
+							struct deadline deadline)
+{
+	bool had_hello = conn->has_hello;
+	struct frame_metadata metadata;
+	int r;
+
+	connection_ref(conn);
+	r = context_prepare(&metadata, call, conn, pending->payload != NULL, deadline.at_ns);
+	if (r == 0)
+		r = pending_start_with(pending, call, conn, in,
+				       had_hello ? deadline : deadline_at(deadline.at_ns),
+				       &metadata);
+	connection_unref(conn);
+	return r;
+}
+
 int pending_start(struct pending *pending, struct cell_call *call, struct connection *conn,
 		  const void *in, struct deadline deadline)
 {
+	if (call_has_context(call))
+		return start_with_context(pending, call, conn, in, deadline);
 	return start(pending, call, conn, in, deadline, NULL);
 }
 
@@ -248,8 +285,9 @@ int pending_start_with(struct pending *pending, struct cell_call *call, struct c
 	return start(pending, call, conn, in, deadline, metadata);
 }
 
-int client_post(struct connection *conn, struct cell_call *call, const struct cell_method *method,
-		const void *in, uint64_t timeout_ns)
+static inline int post(struct connection *conn, struct cell_call *call,
+		       const struct cell_method *method, const void *in, uint64_t timeout_ns,
+		       const struct frame_metadata *metadata)
 {
 	struct cell_error *err = &call->root->error;
 	int r = check_method(conn, method, err);
@@ -261,7 +299,23 @@ int client_post(struct connection *conn, struct cell_call *call, const struct ce
 		return cell_fail(err, CELL_RESOURCE_EXHAUSTED, "%s: %u messages wait already",
 				 conn->peer_cell, conn->n_outgoing);
 	request_frame(&frame, FRAME_ONE_WAY, conn->next_id++, method, timeout_ns);
-	return send_request(conn, &frame, method->in, in, call->root, false);
+	return connection_send(conn, &frame, method->in, in, metadata, false, err);
+}
+
+int client_post(struct connection *conn, struct cell_call *call,
+		const struct cell_method *method, const void *in, uint64_t timeout_ns)
+{
+	struct frame_metadata metadata;
+	int r;
+
+	if (!call_has_context(call))
+		return post(conn, call, method, in, timeout_ns, NULL);
+	connection_ref(conn);
+	r = context_prepare(&metadata, call, conn, false, call->deadline_ns);
+	if (r == 0)
+		r = post(conn, call, method, in, timeout_ns, &metadata);
+	connection_unref(conn);
+	return r;
 }
 
 int pending_wait(struct pending *pending)
@@ -447,6 +501,7 @@ int client_frame(struct connection *conn, const struct frame *frame, const uint8
 	case FRAME_ERROR:
 		take_error(pending, frame, body);
 		return 0;
+	case FRAME_CONTEXT: return parts_take(pending, frame, body, err);
 	case FRAME_END:
 	case FRAME_ITEM:
 	case FRAME_CREDIT:

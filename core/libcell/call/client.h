@@ -25,6 +25,7 @@ struct pending {
 	struct cell_payload *payload; /* the reply by reference */
 	uint8_t *body;           /* the reply, in the call's arena, one spare byte behind */
 	size_t len;
+	struct parts *parts;     /* outcome.h: what came in context frames; NULL = nothing */
 	int status;              /* once done */
 	uint64_t failed_at_ns;   /* by clock_coarse_ns(), if status is not 0 */
 	bool done;
@@ -54,16 +55,17 @@ static inline void pending_init(struct pending *pending, const struct cell_metho
 	pending->status = 0;
 	pending->done = pending->was_lost = pending->must_retry = false;
 	pending->error_text = NULL;
+	pending->parts = NULL;
 	pending->n_fds = 0;
 }
 
 /*
  * Send a request of PENDING's method on CONN and note PENDING for its end. Returns 0 or why
- * nothing was sent.
+ * nothing was sent. A call with context may wait for the server's hello.
  */
 int pending_start(struct pending *pending, struct cell_call *call, struct connection *conn,
 		  const void *in, struct deadline deadline);
-/* The same with METADATA in place of the call's own, unless it is NULL. */
+/* The same with METADATA in place of the call's own. It never waits. */
 int pending_start_with(struct pending *pending, struct cell_call *call, struct connection *conn,
 		       const void *in, struct deadline deadline,
 		       const struct frame_metadata *metadata);

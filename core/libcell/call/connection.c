@@ -8,6 +8,7 @@
 
 #include <cell/cell.h>
 #include <cell/defaults.h>
+#include <cell/internal/foreign.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -93,7 +94,7 @@ static void on_hello_due(struct wheel_timer *timer)
 
 static int send_hello(struct connection *conn, struct cell_error *err)
 {
-	uint8_t body[FRAME_HELLO_SIZE];
+	uint8_t body[FRAME_HELLO_SIZE + 1];
 	struct frame frame = { .kind = FRAME_HELLO };
 
 	frame_hello_encode(&(struct frame_hello){
@@ -104,6 +105,7 @@ static int send_hello(struct connection *conn, struct cell_error *err)
 		.payload_max = conn->rt->payload_max, /* a control connection says no hello */
 		.schema = conn->rt->schema,
 	}, body);
+	body[FRAME_HELLO_SIZE] = conn->is_foreign ? 0 : FRAME_OFFERS_CONTEXT;
 	return connection_send_bytes(conn, &frame, body, sizeof body, err);
 }
 
@@ -158,6 +160,7 @@ int connection_new(struct connection **ret_conn, struct runtime *rt, struct carr
 		.window = CONNECTION_STREAM_WINDOW, .payload_max = CELL_PAYLOAD_MAX_BYTES,
 	};
 	conn->peer = *peer;
+	conn->is_foreign = foreign_has_prefix(peer->node);
 	(void)snprintf(conn->peer_cell, sizeof conn->peer_cell, "%s", peer->cell);
 	(void)snprintf(conn->peer_node, sizeof conn->peer_node, "%s", peer->node);
 	conn->peer.cell = conn->peer_cell;
@@ -215,6 +218,7 @@ void connection_break(struct connection *conn, int code, const char *text)
 	if (conn->is_broken)
 		return;
 	conn->is_broken = true;
+	condition_wake(&conn->hello_came);
 	wheel_disarm(&rt->wheel, &conn->hello_timer);
 	cell_log(CELL_LOG_DEBUG, "connection", "closed",
 		 "connection=%" PRIu64 " peer=%s reason=\"%s\"", conn->id, conn->peer_cell, text);
@@ -300,6 +304,9 @@ static int hello(struct connection *conn, const struct frame *frame, const uint8
 	    conn->theirs.schema != conn->rt->schema)
 		conn->rt->stats.schema_differs++;
 	conn->has_hello = true;
+	conn->takes_context = len > FRAME_HELLO_SIZE && !conn->is_foreign &&
+			      copy[FRAME_HELLO_SIZE] & FRAME_OFFERS_CONTEXT;
+	condition_wake(&conn->hello_came);
 	wheel_disarm(&conn->rt->wheel, &conn->hello_timer);
 	return 0;
 }
@@ -310,7 +317,7 @@ static inline bool is_for_client(const struct connection *conn, const struct fra
 	case FRAME_REPLY:
 	case FRAME_ERROR:
 	case FRAME_GOAWAY:
-		return true;
+	case FRAME_CONTEXT: return true;
 	case FRAME_REQUEST:
 	case FRAME_ONE_WAY:
 	case FRAME_CANCEL:

@@ -15,6 +15,7 @@
 
 #include <cell/call.h>
 #include <cell/cell.h>
+#include <cell/internal/condition.h>
 #include <cell/internal/list.h>
 #include <cell/message.h>
 
@@ -89,6 +90,9 @@ struct connection {
 	bool is_broken;
 	bool is_hot, is_dirty;
 	bool has_hello;
+	bool takes_context;          /* its hello offers that */
+	bool is_foreign;             /* to or from another mesh: only the trace passes */
+	struct condition hello_came; /* or the connection broke */
 	uint64_t id;            /* cellcore's number, for logs and Closed */
 	uint64_t unanswered_ns; /* when it was said last that the server does not answer */
 	struct frame_hello theirs;

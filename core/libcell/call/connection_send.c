@@ -132,6 +132,8 @@ static void begin_call_late(struct connection *conn, struct frame *frame)
 {
 	uint64_t id = frame->call_id;
 
+	if (!frame->code)
+		return; /* a payload, whose metadata began the call */
 	frame->call_id = client_renumber(conn, id);
 	conn->last_begun_id = frame->call_id;
 	for (struct list *at = conn->outgoing.next; at != &conn->outgoing; at = at->next) {
@@ -406,7 +408,10 @@ static bool pump_fragment(struct connection *conn, struct outgoing *out)
 {
 	size_t total = out->frame.total;
 	size_t left = total - out->sent;
-	size_t max = fragment_max(conn, total);
+	/* A metadata block stays in one frame. */
+	size_t max = !out->sent && out->frame.flags & FRAME_FLAG_METADATA
+			     ? FRAME_BODY_MAX
+			     : fragment_max(conn, total);
 	size_t n = left < max ? left : max;
 	size_t headroom = total > FRAME_BODY_MAX ? HEADROOM : 0;
 	bool broken = false;
@@ -546,7 +551,7 @@ bool connection_unsend(struct connection *conn, uint64_t call_id)
 		at = at->next;
 		if (out->frame.call_id != call_id)
 			continue;
-		if (out->frame.kind == FRAME_REQUEST && !out->is_started)
+		if (out->frame.kind == FRAME_REQUEST && out->frame.code && !out->is_started)
 			had_left = false;
 		outgoing_free(conn, out);
 	}

@@ -184,7 +184,7 @@ static int shake_hands(struct runtime *rt, struct cell_call *call, struct connec
 	if (r < 0)
 		return r;
 	if (welcome.version != 1)
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+		return call_refuse(call, CELL_FAILED_PRECONDITION,
 				   "cellcore speaks control version %u, this program 1",
 				   welcome.version);
 	if (welcome.n_nonce)
@@ -516,8 +516,8 @@ static int target_connect(struct runtime *rt, struct cell_call *call, struct tar
 			r = wait_turn(rt, call->root, &target->waiters, &target->is_connecting,
 				      deadline_ns);
 			if (r < 0)
-				return cell_refuse(call, r, "connecting to %s: %s", target->cell,
-						   cell_status_name(r));
+				return call_refuse(call, r, "connecting to %s: %s",
+						   target->cell, cell_status_name(r));
 			continue;
 		}
 		target->is_connecting = true;
@@ -544,7 +544,7 @@ static int target_connect(struct runtime *rt, struct cell_call *call, struct tar
 
 static int refuse_name(struct cell_call *call, const char *cell)
 {
-	return cell_refuse(call, CELL_INVALID_ARGUMENT,
+	return call_refuse(call, CELL_INVALID_ARGUMENT,
 			   "'%.40s' is not a valid cell name ([a-z][a-z0-9-]*, at most 63) "
 			   "or CELL@NODE",
 			   cell);
@@ -574,7 +574,7 @@ int runtime_connect(struct runtime *rt, struct cell_call *call, const char *cell
 		return refuse_name(call, cell);
 	target = target_get(rt, cell, instance);
 	if (!target)
-		return cell_refuse(call, -ENOMEM, "connecting to %s", cell);
+		return call_refuse(call, -ENOMEM, "connecting to %s", cell);
 	return target_connect(rt, call, target, deadline_ns, ret_conn);
 }
 
@@ -736,7 +736,7 @@ static int log_source(struct cell_call *call, void *self, const struct core_log_
 	if (n_fds != 1 || !rt->on_log_source) {
 		for (size_t i = 0; i < n_fds; i++)
 			(void)close(fds[i]);
-		return cell_refuse(call, CELL_UNIMPLEMENTED, "this is not a log cell");
+		return call_refuse(call, CELL_UNIMPLEMENTED, "this is not a log cell");
 	}
 	rt->on_log_source(rt->log_source_userdata, in->cell, in->instance, in->pid, in->rate_lines,
 			  in->file_bytes, fds[0]);

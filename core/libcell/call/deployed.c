@@ -135,7 +135,7 @@ int deployed_note(struct cell_call *call, void *self, const struct core_deployed
 	struct runtime *rt = self;
 
 	if (!rt->deployed && deployed_begin(rt) < 0)
-		return cell_refuse(call, -ENOMEM, "no memory to measure calls");
+		return call_refuse(call, -ENOMEM, "no memory to measure calls");
 	rt->deployed->shed_ns = in->shed_ms * MS;
 	return 0;
 }

@@ -20,5 +20,5 @@ int describe_write(struct cell_call *call)
 	r = bytes.at ? fd_write_all(atoi(getenv(DESCRIBE_VARIABLE) ?: "-1"), bytes.at,
 				    bytes.len)
 		     : -ENOMEM;
-	return r < 0 ? cell_refuse(call, r, "writing the schema: %s", strerror(-r)) : 0;
+	return r < 0 ? call_refuse(call, r, "writing the schema: %s", strerror(-r)) : 0;
 }

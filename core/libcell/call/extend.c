@@ -88,7 +88,7 @@ int cell_call_apart(struct cell_call *call, int (*fn)(struct cell_call *, void *
 	call_root_init(&root, call->root->rt, call->root->peer, UINT64_MAX);
 	r = fn(&root.call, userdata);
 	if (r < 0)
-		(void)cell_refuse(call, r, "%s", root.error.text);
+		(void)call_refuse(call, r, "%s", root.error.text);
 	call_root_deinit(&root);
 	return r;
 }

@@ -1,6 +1,7 @@
 #include "hooks.h"
 #include "invoke.h"
 
+#include "outcome.h"
 #include "stream.h"
 
 #include <cell/cell.h>
@@ -30,7 +31,7 @@ static inline struct future *future_new(struct cell_call *call, struct cell_ref 
 	struct future *future;
 
 	if (bound > FRAME_MESSAGE_MAX * 2ul) {
-		(void)cell_refuse(
+		(void)call_refuse(
 			call, CELL_RESOURCE_EXHAUSTED,
 			"%s: a request of more than %zu bytes; build larger ones with "
 			"cell_payload_new()",
@@ -39,7 +40,7 @@ static inline struct future *future_new(struct cell_call *call, struct cell_ref 
 	}
 	future = cell_arena_alloc(&call->root->arena, sizeof *future + bound);
 	if (!future) {
-		(void)cell_refuse(call, -ENOMEM, "a request of %zu bytes", bound);
+		(void)call_refuse(call, -ENOMEM, "a request of %zu bytes", bound);
 		return NULL;
 	}
 	future->pending.method = method;
@@ -130,6 +131,7 @@ static bool repeat_all(struct future *future)
 		if (!may_repeat(other))
 			continue;
 		other->repeats = pending_count_repeat(&other->pending, other->repeats);
+		pending_free_parts(&other->pending);
 		(void)future_send(other, deadline_at(other->pending.deadline_ns));
 	}
 	return true;
@@ -144,7 +146,7 @@ int cell_invoke_wait(struct cell_future *started, void *out)
 
 	if (!pending)
 		return started->err ? started->err
-				    : cell_refuse(call, CELL_FAILED_PRECONDITION,
+				    : call_refuse(call, CELL_FAILED_PRECONDITION,
 						  "this future was waited for already");
 	do {
 		r = pending_wait(pending);
@@ -170,7 +172,7 @@ int cell_future_take(struct cell_future *started, void *out, bool *ret_was_sent)
 	list_unlink(&pending->in_root);
 	if (!pending->done) {
 		pending_drop(pending, true);
-		return cell_refuse(call, CELL_UNAVAILABLE, "%s: no answer",
+		return call_refuse(call, CELL_UNAVAILABLE, "%s: no answer",
 				   pending->method->full_name);
 	}
 	if (pending->status < 0 && pending->was_lost)

@@ -1,7 +1,9 @@
 #include "invoke.h"
 
 #include "../base/clock.h"
+#include "context.h"
 #include "hooks.h"
+#include "outcome.h"
 #include "payload.h"
 
 #include <cell/cell.h>
@@ -14,18 +16,26 @@
 int call_without_runtime(struct cell_call *call)
 {
 	return call->root->error.code ? call->root->error.code
-				      : cell_refuse(call, -ENOMEM, "no runtime");
+				      : call_refuse(call, -ENOMEM, "no runtime");
 }
 
-int pending_explain(struct cell_call *call, const struct pending *pending, int status)
+/* Hand the reply's headers and trailers to the caller, if it asked for them. */
+static int deliver(struct cell_call *call, struct pending *pending)
+{
+	int r = parts_deliver(pending->parts, call->root, call_metadata(call));
+
+	pending_free_parts(pending);
+	return r;
+}
+
+int pending_explain(struct cell_call *call, struct pending *pending, int status)
 {
 	const struct cell_method *method = pending->method;
 	struct cell_error *err = &call->root->error;
 
 	if (pending->done && pending->status == status) {
-		const char *text = pending->error_text;
-
-		return cell_fail(err, status, "%s", text ? text : cell_status_name(status));
+		(void)outcome_fail(call->root, pending);
+		return deliver(call, pending) < 0 ? -ENOMEM : status;
 	}
 	if (status == CELL_DEADLINE_EXCEEDED)
 		return cell_fail(err, status, "%s: no answer in time", method->full_name);
@@ -44,6 +54,8 @@ int pending_decode(struct cell_call *call, struct pending *pending, void *out)
 	size_t len = pending->len;
 	int r;
 
+	if (CELL_UNLIKELY(pending->parts != NULL) && deliver(call, pending) < 0)
+		return -ENOMEM;
 	if (pending->payload) {
 		bytes = payload_message(pending->payload, &len);
 		flags = CELL_DECODE_BYTES_STAY;

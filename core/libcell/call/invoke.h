@@ -16,7 +16,7 @@ static inline struct deadline call_deadline(const struct cell_call *call)
 int call_without_runtime(struct cell_call *call);
 
 /* Fill CALL's error for PENDING, which ended with STATUS, and return STATUS. */
-int pending_explain(struct cell_call *call, const struct pending *pending, int status);
+int pending_explain(struct cell_call *call, struct pending *pending, int status);
 
 /* The reply of PENDING becomes *OUT, which lives in CALL. */
 int pending_decode(struct cell_call *call, struct pending *pending, void *out);

@@ -116,7 +116,7 @@ static int say_ready(struct runtime *rt, struct cell_call *call)
 	if (r < 0)
 		return r;
 	if (!rt->is_spawned)
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+		return call_refuse(call, CELL_FAILED_PRECONDITION,
 				   "this cell was not started by cellcore; run: cell run %s",
 				   rt->program);
 	for (unsigned i = 0; i < rt->n_services; i++)
@@ -196,7 +196,7 @@ int cell_spawn_task(struct cell_call *call, void (*fn)(struct cell_call *, void 
 	if (!rt)
 		return call->root->error.code;
 	if (rt->is_closing)
-		return cell_refuse(call, CELL_CANCELLED,
+		return call_refuse(call, CELL_CANCELLED,
 				   "cannot start a task: the program is closing");
 	spawned = calloc(1, sizeof *spawned);
 	if (!spawned)

@@ -94,9 +94,9 @@ int node_resolve(struct cell_call *call, void *self, const struct core_resolve_r
 	int r;
 
 	if (!hook->fn)
-		return cell_refuse(call, CELL_UNIMPLEMENTED, "this is not a resolver");
+		return call_refuse(call, CELL_UNIMPLEMENTED, "this is not a resolver");
 	if (!place)
-		return cell_refuse(call, -ENOMEM, "looking for '%s'", in->cell);
+		return call_refuse(call, -ENOMEM, "looking for '%s'", in->cell);
 	r = ((cell_resolve_fn *)hook->fn)(call, hook->userdata, in->cell, place);
 	*out = (struct core_resolve_answer){ .node = place->node, .instance = place->instance };
 	return r;
@@ -150,7 +150,8 @@ int node_ask_stream(struct cell_call *call, const struct cell_method *method, co
 	if (n_fds != 1) {
 		for (size_t i = 0; i < n_fds; i++)
 			(void)close(fds[i]);
-		return cell_refuse(call, CELL_INTERNAL, "cellcore passed %zu descriptors", n_fds);
+		return call_refuse(call, CELL_INTERNAL, "cellcore passed %zu descriptors",
+				   n_fds);
 	}
 	*ret_fd = fds[0];
 	*ret_connection = answer.connection;

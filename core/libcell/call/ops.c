@@ -32,8 +32,8 @@ static int ping(struct cell_call *call, void *self, const struct ops_ping_messag
 {
 	(void)self;
 	if (in->n_data > 1024 * 1024)
-		return cell_refuse(call, CELL_INVALID_ARGUMENT, "data: %zu bytes, at most 1 MiB",
-				   in->n_data);
+		return call_refuse(call, CELL_INVALID_ARGUMENT,
+				   "data: %zu bytes, at most 1 MiB", in->n_data);
 	*out = *in;
 	return 0;
 }
@@ -88,7 +88,7 @@ static int transport_stats(struct cell_call *call, const struct runtime *rt,
 	all = cell_arena_calloc(cell_arena(call), n + 1, sizeof *all);
 	histograms = cell_arena_calloc(cell_arena(call), n + 1, sizeof *histograms);
 	if (!all || !histograms)
-		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no memory");
+		return call_refuse(call, CELL_RESOURCE_EXHAUSTED, "no memory");
 	n = 0;
 	for (const struct transport *at = rt->transports; at; at = at->next) {
 		if (at->kind == TRANSPORT_OTHER)
@@ -113,7 +113,7 @@ static int transport_stats(struct cell_call *call, const struct runtime *rt,
 int ops_may_read_figures(struct cell_call *call)
 {
 	if (foreign_has_prefix(cell_call_peer(call)->node))
-		return cell_refuse(call, CELL_PERMISSION_DENIED,
+		return call_refuse(call, CELL_PERMISSION_DENIED,
 				   "another mesh may not read a cell's statistics");
 	return 0;
 }
@@ -134,7 +134,7 @@ static int stats(struct cell_call *call, void *self, struct ops_stats_report *ou
 	methods = cell_arena_calloc(cell_arena(call), rt->n_methods, sizeof *methods);
 	histograms = cell_arena_calloc(cell_arena(call), rt->n_methods, sizeof *histograms);
 	if (!methods || !histograms)
-		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no memory");
+		return call_refuse(call, CELL_RESOURCE_EXHAUSTED, "no memory");
 	*out = (struct ops_stats_report){
 		.uptime_ms = (clock_now_ns() - rt->started_ns) / 1000000,
 		.frames_in = rt->stats.frames_in, .frames_out = rt->stats.frames_out,
@@ -186,7 +186,7 @@ static int schema(struct cell_call *call, void *self, struct ops_schema_report *
 		room += rt->services[i]->schema_len;
 	bytes = cell_arena_alloc(cell_arena(call), room);
 	if (!names || !bytes)
-		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no memory");
+		return call_refuse(call, CELL_RESOURCE_EXHAUSTED, "no memory");
 	for (unsigned i = 0; i < rt->n_services; i++) {
 		const struct cell_service *service = rt->services[i];
 
@@ -212,10 +212,11 @@ static int may_observe(struct cell_call *call)
 	if (peer->is_owner || peer->is_observer)
 		return 0;
 	if (!peer->cell[0] && strcmp(peer->node, node) != 0)
-		return cell_refuse(call, CELL_PERMISSION_DENIED,
-				   "%s does not show %s what its cells do; add \"observers = %s\" to its node.conf",
-				   node, peer->node, peer->node);
-	return cell_refuse(call, CELL_PERMISSION_DENIED, "only the node's owner may do that");
+		return call_refuse(
+			call, CELL_PERMISSION_DENIED,
+			"%s does not show %s what its cells do; add \"observers = %s\" to its node.conf",
+			node, peer->node, peer->node);
+	return call_refuse(call, CELL_PERMISSION_DENIED, "only the node's owner may do that");
 }
 
 static int set_log_level(struct cell_call *call, void *self, const struct ops_log_level *in)
@@ -226,9 +227,11 @@ static int set_log_level(struct cell_call *call, void *self, const struct ops_lo
 	if (r < 0)
 		return r;
 	if (cell_log_set(in->spec) < 0)
-		return cell_refuse(call, CELL_INVALID_ARGUMENT,
-				   "'%.60s': wanted LEVEL or SUBSYSTEM=LEVEL, comma-separated; "
-				   "levels err warn info debug", in->spec);
+		return call_refuse(
+			call, CELL_INVALID_ARGUMENT,
+			"'%.60s': wanted LEVEL or SUBSYSTEM=LEVEL, comma-separated; "
+			"levels err warn info debug",
+			in->spec);
 	return 0;
 }
 
@@ -313,7 +316,7 @@ static const struct method_entry *method_of(struct runtime *rt, struct connectio
 					    const struct frame *frame, uint64_t *ret_began_ns)
 {
 	*ret_began_ns = 0;
-	if (frame->kind == FRAME_REQUEST || frame->kind == FRAME_ONE_WAY)
+	if ((frame->kind == FRAME_REQUEST || frame->kind == FRAME_ONE_WAY) && frame->code)
 		return server_find(rt, frame->channel, frame->code);
 	for (struct served *served = conn->served[frame->call_id & (CONNECTION_SERVED_BUCKETS - 1)];
 	     served; served = served->next) {
@@ -374,14 +377,34 @@ static void tap_one(struct tap *tap, struct connection *conn, const struct frame
 	runtime_wake(conn->rt, tap->waiter);
 }
 
+/* Values often hold tokens, so no tap sees a metadata block. False if nothing is left to see.
+ */
+static bool cut_metadata(struct frame *frame, const uint8_t **body)
+{
+	struct frame_metadata metadata;
+	size_t used;
+
+	if (frame_metadata_decode(&metadata, &used, *body, frame->length, NULL) < 0 ||
+	    metadata.payload_follows)
+		return false;
+	*body += used;
+	frame->flags &= (uint16_t)~FRAME_FLAG_METADATA;
+	frame->length -= (uint32_t)used;
+	frame->total -= frame->total ? (uint32_t)used : 0;
+	return true;
+}
+
 void tap_frame(struct runtime *rt, struct connection *conn, const struct frame *frame,
 	       const uint8_t *body, bool outgoing)
 {
 	const struct method_entry *entry;
+	struct frame cut = *frame;
 	uint64_t began_ns;
 
-	if (conn->role != CONNECTION_SERVER)
+	if (conn->role != CONNECTION_SERVER || frame->kind == FRAME_CONTEXT ||
+	    (frame->flags & FRAME_FLAG_METADATA && !cut_metadata(&cut, &body)))
 		return;
+	frame = &cut;
 	entry = method_of(rt, conn, frame, &began_ns);
 	for (struct list *at = rt->taps.next; at != &rt->taps; at = at->next)
 		tap_one(list_entry(at, struct tap, node), conn, frame, body, outgoing, entry,
@@ -417,11 +440,11 @@ static int tap(struct cell_call *call, void *self, const struct ops_tap_request 
 	if (r < 0)
 		return r;
 	if (tap.body_max > TAP_BODY_MAX)
-		return cell_refuse(call, CELL_INVALID_ARGUMENT, "body_max: %u bytes, at most %u",
+		return call_refuse(call, CELL_INVALID_ARGUMENT, "body_max: %u bytes, at most %u",
 				   tap.body_max, TAP_BODY_MAX);
 	tap.plain = cell_arena_calloc(tap.arena, TAP_PLAIN_CALLS, sizeof *tap.plain);
 	if (!tap.plain)
-		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no memory");
+		return call_refuse(call, CELL_RESOURCE_EXHAUSTED, "no memory");
 	list_init(&tap.queue);
 	list_append(&rt->taps, &tap.node);
 	while (r == 0) {

@@ -87,7 +87,7 @@ int payload_check_type(struct cell_call *call, const struct cell_message_type *t
 	cell_rewind(call, mark);
 	if (fits)
 		return 0;
-	return cell_refuse(
+	return call_refuse(
 		call, CELL_INVALID_ARGUMENT,
 		"%s: a payload needs a message whose field 1 is bytes, and %s is none", what,
 		type->name);
@@ -112,7 +112,7 @@ struct cell_payload *cell_payload_new(struct cell_call *call, size_t size)
 	if (!root->rt)
 		return NULL;
 	if (size == 0 || size > root->rt->payload_max) {
-		(void)cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
+		(void)call_refuse(call, CELL_RESOURCE_EXHAUSTED,
 				  "a payload of %zu bytes, limit %" PRIu64, size,
 				  root->rt->payload_max);
 		return NULL;
@@ -120,7 +120,7 @@ struct cell_payload *cell_payload_new(struct cell_call *call, size_t size)
 	fd = memfd_create("cell-payload", MFD_CLOEXEC | MFD_ALLOW_SEALING);
 	/* Blocks for all of it now: a sparse file would be filled on the reader's account. */
 	if (fd < 0 || fallocate(fd, 0, 0, (off_t)(size + PREFIX_SIZE)) < 0) {
-		(void)cell_refuse(call, errno == ENOSPC ? CELL_RESOURCE_EXHAUSTED : -errno,
+		(void)call_refuse(call, errno == ENOSPC ? CELL_RESOURCE_EXHAUSTED : -errno,
 				  "a payload of %zu bytes: %s", size, strerror(errno));
 		if (fd >= 0)
 			(void)close(fd);
@@ -130,7 +130,7 @@ struct cell_payload *cell_payload_new(struct cell_call *call, size_t size)
 	if (payload)
 		payload->map = mmap(NULL, payload->size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
 	if (!payload || payload->map == MAP_FAILED) {
-		(void)cell_refuse(call, -ENOMEM, "mapping a payload of %zu bytes", size);
+		(void)call_refuse(call, -ENOMEM, "mapping a payload of %zu bytes", size);
 		(void)close(fd);
 		free(payload);
 		return NULL;
@@ -322,7 +322,7 @@ int cell_reply_payload(struct cell_call *call, struct cell_payload *payload)
 	int r;
 
 	if (!root->rt || root->peer == &root->rt->self)
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+		return call_refuse(call, CELL_FAILED_PRECONDITION,
 				   "only a handler answers with a payload");
 	served = list_entry(root, struct served, root);
 	method = served->entry->method;

@@ -182,7 +182,7 @@ struct cell_pool *cell_pool_open(struct cell_call *call, const char *cell,
 		return NULL;
 	pool = calloc(1, sizeof *pool);
 	if (!pool) {
-		(void)cell_refuse(call, -ENOMEM, "a pool of %s", cell);
+		(void)call_refuse(call, -ENOMEM, "a pool of %s", cell);
 		return NULL;
 	}
 	pool->rt = rt;
@@ -379,7 +379,7 @@ struct cell_call *cell_pool_next(struct cell_pool *pool, struct cell_call *call)
 		return NULL;
 	copy = cell_arena_alloc(&call->root->arena, sizeof *copy);
 	if (!copy) {
-		(void)cell_refuse(call, -ENOMEM, "a call of %s", pool->cell);
+		(void)call_refuse(call, -ENOMEM, "a call of %s", pool->cell);
 		return NULL;
 	}
 	*copy = *call;
@@ -405,12 +405,13 @@ int cell_pool_broadcast(struct cell_pool *pool, struct cell_call *call,
 		return call->root->error.code;
 	n = pool->n_members;
 	if (n == 0)
-		return cell_refuse(call, CELL_UNAVAILABLE, "%s: no instance is ready", pool->cell);
+		return call_refuse(call, CELL_UNAVAILABLE, "%s: no instance is ready",
+				   pool->cell);
 	results = cell_arena_calloc(arena, n, sizeof *results);
 	futures = cell_arena_calloc(arena, n, sizeof *futures);
 	members = cell_arena_calloc(arena, n, sizeof *members);
 	if (!results || !futures || !members)
-		return cell_refuse(call, -ENOMEM, "a broadcast to %zu instances", n);
+		return call_refuse(call, -ENOMEM, "a broadcast to %zu instances", n);
 	/* It may change while a connection is made. */
 	memcpy(members, pool->members, n * sizeof *members);
 	for (size_t i = 0; i < n; i++) {
@@ -422,7 +423,7 @@ int cell_pool_broadcast(struct cell_pool *pool, struct cell_call *call,
 		results[i].node = members[i].node ? members[i].node->name : pool->rt->node;
 		results[i].out = cell_arena_calloc(arena, 1, method->out->size);
 		if (!results[i].out || !cell)
-			return cell_refuse(call, -ENOMEM, "a broadcast to %zu instances", n);
+			return call_refuse(call, -ENOMEM, "a broadcast to %zu instances", n);
 		futures[i] = cell_invoke_start(cell_to(call, cell, members[i].instance), &ref,
 					       method, in);
 		results[i].err = futures[i].err;

@@ -1,8 +1,10 @@
 #include "server.h"
 
 #include "../base/clock.h"
+#include "context.h"
 #include "large.h"
 #include "load.h"
+#include "outcome.h"
 #include "payload.h"
 #include "stream.h"
 
@@ -300,6 +302,8 @@ static void run_handler(struct served *served)
 			status = served->root.cancel_status;
 	}
 	if (!served->is_one_way && !conn->is_broken) {
+		if (CELL_UNLIKELY(served->root.outcome != NULL))
+			outcome_send(served, status);
 		if (status < 0 || entry->method->flags & CELL_METHOD_SERVER_STREAM)
 			send_end(served, status);
 		else
@@ -313,6 +317,7 @@ static void run_handler(struct served *served)
 		runtime_check_drained(rt);
 }
 
+/* Returns 0, 1 if the request's body is still to come, or an error. */
 static int read_metadata(struct served *served, struct cell_error *err)
 {
 	struct assembly *assembly = &served->assembly;
@@ -328,8 +333,11 @@ static int read_metadata(struct served *served, struct cell_error *err)
 	assembly->total -= used;
 	if (metadata.trace)
 		cell_call_set_trace(&root->call, metadata.trace);
+	if (served->conn->is_foreign)
+		metadata.idempotency_key = metadata.values = NULL;
 	root->idempotency_key = metadata.idempotency_key;
-	root->idempotency_key_len = metadata.idempotency_key_len;
+	root->idempotency_key_len =
+		metadata.idempotency_key ? metadata.idempotency_key_len : 0;
 	if (metadata.principal && served->conn->speaks_for) {
 		root->own_peer = served->conn->peer;
 		root->own_peer.principal = cell_arena_strndup(&root->arena, metadata.principal,
@@ -338,7 +346,16 @@ static int read_metadata(struct served *served, struct cell_error *err)
 			return -ENOMEM;
 		root->peer = &root->own_peer;
 	}
-	return 0;
+	if (metadata.values)
+		r = context_receive(root,
+				    (struct cell_bytes){ .at = metadata.values,
+							 .len = metadata.values_len },
+				    err);
+	if (r < 0 || !metadata.payload_follows)
+		return r;
+	served->flags &= (uint16_t)~FRAME_FLAG_METADATA;
+	*assembly = (struct assembly){ 0 };
+	return 1;
 }
 
 /* CONN's other side does not have CHANNEL here. */
@@ -428,6 +445,17 @@ static inline int take_request(struct served *served, const struct frame *frame,
 	return r;
 }
 
+/* Step over a frame of a request that is refused. Its payload must not wait for ever. */
+static void skip_request(struct connection *conn, const struct frame *frame)
+{
+	struct cell_error ignored;
+
+	connection_consume(conn, frame);
+	if (frame->flags & FRAME_FLAG_MEMFD && conn->carrier.kind == CARRIER_RING)
+		payload_unref(connection_take_payload(conn, frame, conn->rt->payload_max,
+						      &ignored));
+}
+
 /*
  * The call that a first or only fragment begins. NULL, and the frame is consumed, if there is
  * none: *RET is what the frame was worth then.
@@ -443,17 +471,18 @@ static struct served *begin_request(struct connection *conn, const struct frame 
 	*ret = 0;
 	if (frame->call_id <= conn->last_request_id) {
 		/* Only the rest of a body we refused may come under an old id. */
-		if (frame->total != 0 || frame->length == 0)
+		if ((frame->total != 0 || frame->length == 0) &&
+		    (frame->code || !(frame->flags & FRAME_FLAG_MEMFD)))
 			*ret = cell_fail(err, -EPROTO, "call id %" PRIu64 " after %" PRIu64,
 					 frame->call_id, conn->last_request_id);
 		else
 			conn->rt->stats.late++;
-		connection_consume(conn, frame);
+		skip_request(conn, frame);
 		return NULL;
 	}
 	conn->last_request_id = frame->call_id;
 	if (conn->refuses_calls) {
-		connection_consume(conn, frame); /* it goes elsewhere */
+		skip_request(conn, frame); /* it goes elsewhere */
 		return NULL;
 	}
 	entry = conn->last_method;
@@ -468,7 +497,7 @@ static struct served *begin_request(struct connection *conn, const struct frame 
 		count_turned_away(conn, frame->channel,
 				  code ? code : CELL_RESOURCE_EXHAUSTED);
 		/* First: what is sent may break the connection. */
-		connection_consume(conn, frame);
+		skip_request(conn, frame);
 		if (frame->kind == FRAME_REQUEST)
 			connection_send_status(conn, FRAME_ERROR, frame->channel,
 					       frame->call_id,

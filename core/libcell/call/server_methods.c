@@ -119,7 +119,7 @@ int cell_serve(struct cell_call *call, const struct cell_service *service, const
 	if (!root->rt)
 		return root->error.code;
 	if (root->rt->is_serving)
-		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+		return call_refuse(call, CELL_FAILED_PRECONDITION,
 				   "%s: must be served before cell_loop_run()",
 				   service->name);
 	return server_register(root->rt, service, handlers, self, false, &root->error);

@@ -2,8 +2,10 @@
 
 #include "client.h"
 #include "../base/clock.h"
+#include "context.h"
 #include "hooks.h"
 #include "large.h"
+#include "outcome.h"
 #include "server.h"
 
 #include <cell/cell.h>
@@ -34,9 +36,11 @@ struct cell_stream {
 
 	struct pending *pending; /* client: how it ends */
 	struct pending own_pending;
+	struct cell_metadata *metadata; /* client: filled at the end; NULL = nobody asked */
 
 	int64_t send_credit;     /* bytes; may go below 0 by one item */
 	bool send_closed;
+	bool has_sent;
 	struct waiter *send_waiter;
 
 	/* received items: u32 length, bytes, one spare byte, padded to 8; a growing FIFO */
@@ -167,6 +171,7 @@ void stream_free(struct cell_stream *stream)
 	list_unlink(&stream->in_root);
 	if (stream->pending)
 		pending_drop(stream->pending, true);
+	pending_free_parts(&stream->own_pending);
 	if (stream->conn) {
 		connection_assembly_drop(stream->conn, &(struct assembly){
 			.total = stream->assembly.total, .have = stream->assembly.have });
@@ -182,6 +187,11 @@ void stream_free(struct cell_stream *stream)
 struct pending *stream_pending(struct list *in_root)
 {
 	return list_entry(in_root, struct cell_stream, in_root)->pending;
+}
+
+const struct pending *stream_client_pending(const struct cell_stream *stream)
+{
+	return &stream->own_pending;
 }
 
 void streams_free(struct call_root *root)
@@ -230,6 +240,7 @@ static void stream_start(struct cell_stream *stream, struct cell_call *call,
 			 const struct frame_metadata *metadata)
 {
 	static const struct cell_raw nothing;
+	const struct deadline deadline = deadline_at(call->deadline_ns);
 
 	stream->conn = conn;
 	connection_ref(conn);
@@ -237,8 +248,12 @@ static void stream_start(struct cell_stream *stream, struct cell_call *call,
 	stream->own_pending.method = stream->method;
 	/* When the client streams, its request frame has no body. */
 	stream->own_pending.in = in ? stream->method->in : &cell_raw_type;
-	stream->status = pending_start_with(&stream->own_pending, call, conn, in ? in : &nothing,
-					    deadline_at(call->deadline_ns), metadata);
+	stream->metadata = call_metadata(call);
+	in = in ? in : &nothing;
+	stream->status =
+		metadata ? pending_start_with(&stream->own_pending, call, conn, in, deadline,
+					      metadata)
+			 : pending_start(&stream->own_pending, call, conn, in, deadline);
 	if (stream->status < 0)
 		return;
 	stream->pending = &stream->own_pending;
@@ -298,6 +313,14 @@ struct cell_call *cell_stream_call(struct cell_stream *stream)
 	return &stream->root->call;
 }
 
+static bool is_headed(const struct cell_stream *stream)
+{
+	const struct pending *pending = stream->pending;
+
+	return !pending || stream->status || stream->received || pending->done ||
+	       parts_have_headers(pending->parts);
+}
+
 unsigned stream_poll(struct cell_stream *stream)
 {
 	unsigned state = 0;
@@ -311,7 +334,14 @@ unsigned stream_poll(struct cell_stream *stream)
 		state |= STREAM_WRITABLE;
 	if (stream->is_client && (!stream->pending || stream->pending->done))
 		state |= STREAM_DONE;
+	if (is_headed(stream))
+		state |= STREAM_HEADED;
 	return state;
+}
+
+bool stream_has_sent(const struct cell_stream *stream)
+{
+	return stream && stream->has_sent;
 }
 
 /* --- frames -------------------------------------------------------------------------- */
@@ -355,6 +385,11 @@ int stream_item(struct cell_stream *stream, const struct frame *frame, const uin
 	return 0;
 }
 
+void stream_wake_reader(struct cell_stream *stream)
+{
+	wake(stream, stream->recv_waiter);
+}
+
 void stream_credit(struct cell_stream *stream, uint32_t bytes)
 {
 	if (stream->send_credit > INT64_MAX / 2)
@@ -393,7 +428,6 @@ static struct cell_error *stream_error(struct cell_stream *stream)
 static int why_closed(struct cell_stream *stream)
 {
 	struct call_root *root = stream->root;
-	int r;
 
 	if (stream->status)
 		return stream->status;
@@ -403,12 +437,8 @@ static int why_closed(struct cell_stream *stream)
 	if (stream->is_broken)
 		return cell_fail(&root->error, CELL_UNAVAILABLE, "%s: the peer is gone",
 				 stream->method->full_name);
-	if (stream->pending && stream->pending->done && stream->pending->status < 0) {
-		r = stream->pending->status;
-		return cell_fail(&root->error, r, "%s", stream->pending->error_text
-								? stream->pending->error_text
-								: cell_status_name(r));
-	}
+	if (stream->pending && stream->pending->done && stream->pending->status < 0)
+		return outcome_fail(root, stream->pending);
 	return cell_fail(&root->error, CELL_FAILED_PRECONDITION, "%s: the stream is closed",
 			 stream->method->full_name);
 }
@@ -464,6 +494,11 @@ static int send_typed(struct cell_stream *stream, const struct cell_message_type
 	}
 	if (stream->send_closed)
 		return why_closed(stream);
+	if (CELL_UNLIKELY(!stream->has_sent)) {
+		stream->has_sent = true;
+		if (!stream->is_client && stream->root->outcome)
+			outcome_send_headers(stream->root);
+	}
 	frame = (struct frame){ .kind = FRAME_ITEM, .channel = stream->channel,
 				.call_id = id_of(stream) };
 	r = connection_send(stream->conn, &frame, type, item, NULL, false, stream_error(stream));
@@ -579,6 +614,29 @@ const uint8_t *cell_stream_recv_bytes(struct cell_stream *stream, size_t *ret_le
 	return recv_raw(stream, ret_len);
 }
 
+struct cell_entries cell_stream_headers(struct cell_stream *stream)
+{
+	const struct pending *pending = stream->pending;
+	struct cell_metadata metadata = { 0 };
+
+	if (!pending)
+		return metadata.headers;
+	while (!is_headed(stream)) {
+		int r = runtime_wait(stream->root->rt, stream->root, &stream->recv_waiter,
+				     pending->deadline_ns);
+
+		if (r < 0) {
+			stream->status = cell_fail(stream_error(stream), r,
+						   "%s: waiting for headers: %s",
+						   stream->method->full_name, runtime_why(r));
+			stream->recv_ended = true;
+		}
+	}
+	if (parts_deliver(pending->parts, stream->root, &metadata) < 0)
+		stream->status = -ENOMEM;
+	return metadata.headers;
+}
+
 /* --- the end ------------------------------------------------------------------------- */
 
 /* Wait for the terminal frame where one is owed, and say how it ended. */
@@ -603,18 +661,15 @@ static int finish(struct cell_stream *stream)
 			return cell_fail(stream_error(stream), r, "%s: %s",
 					 stream->method->full_name, runtime_why(r));
 	}
-	r = pending->status;
-	if (r < 0)
-		return cell_fail(stream_error(stream), r, "%s", pending->error_text
-									? pending->error_text
-									: cell_status_name(r));
-	return 0;
+	return pending->status < 0 ? outcome_fail(stream->root, pending) : 0;
 }
 
 int cell_stream_end(struct cell_stream *stream, void *out)
 {
 	int r = finish(stream);
 
+	if (parts_deliver(stream->own_pending.parts, stream->root, stream->metadata) < 0)
+		r = -ENOMEM;
 	if (r == 0 && out && stream->pending)
 		r = stream->method->out->decode(out, stream->pending->body, stream->pending->len,
 						CELL_DECODE_IN_PLACE, &stream->root->arena,

@@ -6,7 +6,7 @@ static const char *const kind_names[] = {
 	[FRAME_HELLO] = "hello",   [FRAME_REQUEST] = "request", [FRAME_REPLY] = "reply",
 	[FRAME_ERROR] = "error",   [FRAME_ONE_WAY] = "one-way", [FRAME_ITEM] = "item",
 	[FRAME_END] = "end",       [FRAME_CANCEL] = "cancel",   [FRAME_CREDIT] = "credit",
-	[FRAME_GOAWAY] = "goaway",
+	[FRAME_GOAWAY] = "goaway", [FRAME_CONTEXT] = "context",
 };
 #define KINDS (sizeof kind_names / sizeof kind_names[0])
 
@@ -150,6 +150,11 @@ size_t frame_refusal_encode(const struct cell_error *why, uint8_t out[static FRA
 	return at + FRAME_HEADER_SIZE + goaway.length;
 }
 
+static size_t record_size(size_t len)
+{
+	return RECORD_HEADER_SIZE + len;
+}
+
 /* A known tag stands once: else two readers could believe two different principals. */
 static int metadata_take(struct frame_metadata *metadata, uint8_t tag, const uint8_t *value,
 			 size_t len, struct cell_error *err)
@@ -177,6 +182,17 @@ static int metadata_take(struct frame_metadata *metadata, uint8_t tag, const uin
 		metadata->idempotency_key = value;
 		metadata->idempotency_key_len = len;
 		return 0;
+	case FRAME_TAG_VALUES:
+		if (metadata->values || len > FRAME_LIST_MAX)
+			break;
+		metadata->values = value;
+		metadata->values_len = len;
+		return 0;
+	case FRAME_TAG_PAYLOAD:
+		if (metadata->payload_follows || len)
+			break;
+		metadata->payload_follows = true;
+		return 0;
 	default: return 0;
 	}
 	return cell_fail(err, -EPROTO, "metadata: tag %u is there twice, or of %zu bytes",
@@ -194,9 +210,6 @@ int frame_metadata_decode(struct frame_metadata *ret_metadata, size_t *ret_used,
 	if (!block)
 		return cell_fail(err, -EPROTO, "metadata: %zu bytes in a body of %zu", size,
 				 len);
-	if (size > FRAME_METADATA_MAX)
-		return cell_fail(err, -EPROTO, "metadata: %zu bytes, limit %d", size,
-				 FRAME_METADATA_MAX);
 
 	reader = cell_reader(block, size);
 	while (reader.at < reader.end) {
@@ -213,15 +226,14 @@ int frame_metadata_decode(struct frame_metadata *ret_metadata, size_t *ret_used,
 		if (r < 0)
 			return r;
 	}
+	if (size - (metadata.values ? record_size(metadata.values_len) : 0) >
+	    FRAME_METADATA_MAX)
+		return cell_fail(err, -EPROTO, "metadata: %zu bytes, limit %d", size,
+				 FRAME_METADATA_MAX);
 
 	*ret_metadata = metadata;
 	*ret_used = sizeof(uint16_t) + size;
 	return 0;
-}
-
-static size_t record_size(size_t len)
-{
-	return RECORD_HEADER_SIZE + len;
 }
 
 size_t frame_metadata_size(const struct frame_metadata *metadata)
@@ -236,6 +248,10 @@ size_t frame_metadata_size(const struct frame_metadata *metadata)
 		size += record_size(metadata->idempotency_key_len);
 	if (metadata->caller)
 		size += record_size(metadata->caller_len);
+	if (metadata->values)
+		size += record_size(metadata->values_len);
+	if (metadata->payload_follows)
+		size += record_size(0);
 	return size ? sizeof(uint16_t) + size : 0;
 }
 
@@ -260,7 +276,7 @@ uint8_t *frame_metadata_encode(const struct frame_metadata *metadata, uint8_t *o
 
 	if (!size)
 		return out;
-	assert(size <= sizeof(uint16_t) + FRAME_METADATA_MAX);
+	assert(size <= sizeof(uint16_t) + FRAME_METADATA_MAX + record_size(FRAME_LIST_MAX));
 
 	cell_write_u16(&writer, (uint16_t)(size - sizeof(uint16_t)));
 	record_write(&writer, FRAME_TAG_TRACE, metadata->trace, FRAME_TRACE_SIZE);
@@ -269,6 +285,8 @@ uint8_t *frame_metadata_encode(const struct frame_metadata *metadata, uint8_t *o
 	record_write(&writer, FRAME_TAG_IDEMPOTENCY_KEY, metadata->idempotency_key,
 		     metadata->idempotency_key_len);
 	record_write(&writer, FRAME_TAG_CALLER, metadata->caller, metadata->caller_len);
+	record_write(&writer, FRAME_TAG_VALUES, metadata->values, metadata->values_len);
+	record_write(&writer, FRAME_TAG_PAYLOAD, metadata->payload_follows ? "" : NULL, 0);
 	assert(!writer.failed && writer.at == writer.end);
 	return writer.at;
 }

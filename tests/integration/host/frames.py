@@ -83,8 +83,9 @@ async def dial(name: str) -> Peer:
     """Connect through connect.sock. Raises ConnectionRefusedError with the status and text."""
     reader, writer = await asyncio.open_unix_connection(os.environ["CELL_RUNDIR"] + "/connect.sock")
     writer.write(name.encode() + b"\n")
-    hello = await reader.readexactly(HEADER.size + 30)
-    if not any(hello[HEADER.size + 2 :]):
+    length, *_ = HEADER.unpack(await reader.readexactly(HEADER.size))
+    hello = await reader.readexactly(length)
+    if not any(hello[2:]):
         length, *_, code, _, _ = HEADER.unpack(await reader.readexactly(HEADER.size))
         raise ConnectionRefusedError(f"{code} {(await reader.readexactly(length)).decode()}")
     return Peer(reader, writer)

@@ -90,7 +90,7 @@ TEST(refuses_what_makes_no_sense_and_says_what)
 		const char *text;
 	} bad[] = {
 		{ { .kind = 0, .call_id = 1 }, "unknown kind 0" },
-		{ { .kind = 11, .call_id = 1 }, "unknown kind 11" },
+		{ { .kind = 12, .call_id = 1 }, "unknown kind 12" },
 		{ { .kind = 255, .call_id = 1 }, "unknown kind 255" },
 		{ { .kind = FRAME_REQUEST }, "request frame without a call id" },
 		{ { .kind = FRAME_CANCEL }, "cancel frame without a call id" },
@@ -157,7 +157,7 @@ TEST(every_kind_has_a_name)
 	ck_assert_str_eq(frame_kind_name(FRAME_GOAWAY), "goaway");
 	for (unsigned kind = 0; kind < 256; kind++)
 		ck_assert_int_eq(strcmp(frame_kind_name((uint8_t)kind), "unknown") != 0,
-				 kind >= FRAME_HELLO && kind <= FRAME_GOAWAY);
+				 kind >= FRAME_HELLO && kind <= FRAME_CONTEXT);
 }
 
 /* ---- Hello ---------------------------------------------------------------------------- */

@@ -39,8 +39,20 @@ enum frame_kind {
 	FRAME_END = 7,     /* client: no more items; server: as error, ends a stream */
 	FRAME_CANCEL = 8,  /* client; still answered by one terminal frame */
 	FRAME_CREDIT = 9,  /* either; code = bytes of items granted */
-	FRAME_GOAWAY = 10  /* server; call id = last one accepted */
+	FRAME_GOAWAY = 10, /* server; call id = last one accepted */
+	FRAME_CONTEXT = 11 /* server, if the client offers it; code = enum frame_part */
 };
+
+/* What a context frame carries. The first three are lists. */
+enum frame_part {
+	FRAME_PART_HEADERS = 1,
+	FRAME_PART_TRAILERS = 2,
+	FRAME_PART_DETAILS = 3,
+	FRAME_PART_TEXT = 4,
+	FRAME_PART_OWN = 5 /* empty: the handler wrote this error itself */
+};
+/* Bytes of a part, or of a request's values. */
+#define FRAME_LIST_MAX 16384
 
 enum frame_flag {
 	/*
@@ -74,6 +86,8 @@ struct frame_hello {
 	uint64_t schema;      /* fingerprint of the schema it speaks, 0 = unknown */
 };
 #define FRAME_HELLO_SIZE 30
+/* A byte of offers may follow. With this bit the sender takes values and context frames. */
+#define FRAME_OFFERS_CONTEXT 1
 
 /*
  * The struct and the wire agree on every offset, so a little-endian machine copies the
@@ -243,14 +257,16 @@ size_t frame_refusal_encode(const struct cell_error *why, uint8_t out[static FRA
  */
 #define FRAME_TRACE_SIZE          25
 #define FRAME_IDEMPOTENCY_KEY_MAX 64
-/* Bytes of a block after its size. */
+/* Bytes of a block after its size, without the record of the values. */
 #define FRAME_METADATA_MAX 512
 
 enum frame_tag {
 	FRAME_TAG_TRACE = 1,     /* trace id (16), span id (8), flags (1), as W3C has it */
 	FRAME_TAG_PRINCIPAL = 2, /* text; only from who may speak for others */
 	FRAME_TAG_IDEMPOTENCY_KEY = 3, /* bytes, 1 to 64 */
-	FRAME_TAG_CALLER = 4           /* only from cell-host to its program */
+	FRAME_TAG_CALLER = 4,          /* only from cell-host to its program */
+	FRAME_TAG_VALUES = 5,          /* a list; only to a peer that offers context */
+	FRAME_TAG_PAYLOAD = 6          /* empty: the body follows as a request with code 0 */
 };
 
 struct frame_metadata {
@@ -261,6 +277,9 @@ struct frame_metadata {
 	size_t idempotency_key_len;
 	const uint8_t *caller; /* or NULL; never decoded, because anybody could send it */
 	size_t caller_len;
+	const uint8_t *values; /* an encoded list, not checked yet; or NULL */
+	size_t values_len;
+	bool payload_follows;
 };
 
 /*
