@@ -1,6 +1,7 @@
 /* cell call: one method of a running cell, by its live schema, with JSON. */
 #include "cli/input.h"
 #include "../libcell-json/json.h"
+#include "../libcell-json/text.h"
 #include "node/node.h"
 
 #include "ops.cell.h"
@@ -8,12 +9,16 @@
 #include <cell/cell.h>
 #include <cell/internal/command.h>
 #include <cell/internal/text.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 struct options {
 	uint64_t timeout_ns;
 	uint64_t instance;
+	const char *key;
+	struct opts_list values;
+	bool metadata;
 	bool one_way;
 	bool emit_defaults;
 	bool example;
@@ -25,6 +30,12 @@ static const struct opts_option options[] = {
 	  .help = "time to wait for the answer (30s; a stream: no limit)" },
 	{ 'i', "instance", OPTS_NUMBER, offsetof(struct options, instance), .value = "ID",
 	  .help = "this instance (any; one is started if none runs)", .min = 1 },
+	{ 'k', "key", OPTS_TEXT, offsetof(struct options, key), .value = "KEY",
+	  .help = "send this idempotency key" },
+	{ 'V', "value", OPTS_LIST, offsetof(struct options, values), .value = "NAME=TEXT",
+	  .help = "send this named value; may be repeated" },
+	{ 'm', "metadata", OPTS_FLAG, offsetof(struct options, metadata),
+	  .help = "print the reply's headers and trailers on stderr" },
 	{ '1', "one-way", OPTS_FLAG, offsetof(struct options, one_way),
 	  .help = "send it and do not wait for an answer" },
 	{ 'd', "emit-defaults", OPTS_FLAG, offsetof(struct options, emit_defaults),
@@ -72,6 +83,7 @@ struct job {
 	const struct schema_method *method;
 	struct cell_ref ref;
 	struct cell_call *call; /* with the deadline and the instance */
+	struct cell_metadata metadata;
 	struct input input;
 	struct cell_stream *stream;
 	bool is_sending; /* the other task still reads and sends */
@@ -288,6 +300,74 @@ static int streaming(struct job *job)
 	return err || m->server_streams ? err : print(job, bytes, len, false);
 }
 
+/* ---- what travels with the call ------------------------------------------------------- */
+
+static int add_context(struct job *job)
+{
+	const struct options *o = job->options;
+	struct cell_entry values[OPTS_LIST_MAX];
+
+	for (size_t i = 0; i < o->values.n; i++) {
+		const char *word = o->values.items[i], *equals = strchr(word, '=');
+
+		if (!equals)
+			return command_fail(job->command, CELL_INVALID_ARGUMENT,
+					    "--value %s: write NAME=TEXT", word);
+		values[i] =
+			(struct cell_entry){ cell_arena_strndup(cell_arena(job->call), word,
+								(size_t)(equals - word)),
+					     equals + 1, strlen(equals + 1) };
+	}
+	if (o->values.n)
+		job->call = cell_with_values(job->call,
+					     (struct cell_entries){ values, o->values.n });
+	if (o->key)
+		job->call = cell_with_key(job->call, o->key, strlen(o->key));
+	if (o->metadata)
+		job->call = cell_with_metadata(job->call, &job->metadata);
+	return 0;
+}
+
+static const char *in_base64(struct job *job, const struct cell_entry *entry)
+{
+	char *text = cell_arena_alloc(cell_arena(job->call), TEXT_BASE64_SIZE(entry->len));
+
+	if (text)
+		text_base64_encode(text, (const uint8_t *)entry->value, entry->len);
+	return text ? text : "";
+}
+
+static void print_list(struct job *job, const char *what, struct cell_entries list)
+{
+	for (size_t i = 0; i < list.n; i++) {
+		const struct cell_entry *entry = &list.items[i];
+
+		command_note(job->command, "%s %s: %s", what, entry->name,
+			     len_before(entry->name, "-bin") ? in_base64(job, entry)
+							     : entry->value);
+	}
+}
+
+static void print_details(struct job *job, const struct schema *schema)
+{
+	struct cell_entries details = cell_error_details(job->call);
+
+	for (size_t i = 0; i < details.n; i++) {
+		const struct cell_entry *detail = &details.items[i];
+		const struct schema_message *type = schema_message(schema, detail->name);
+		json_t *value = NULL;
+		char *text = NULL;
+
+		if (type && json_from_bytes(type, (const uint8_t *)detail->value, detail->len,
+					    0, "detail", &value, NULL) == 0)
+			text = out_json_text(value, false);
+		command_note(job->command, "detail %s: %s", detail->name,
+			     text ? text : in_base64(job, detail));
+		free(text);
+		json_decref(value);
+	}
+}
+
 /* ---- the command --------------------------------------------------------------------------
  */
 
@@ -342,7 +422,13 @@ static int call(struct command *command, const struct options *o)
 		err = schema_find_method(schema, command_arg(command, 1), &job.method,
 					 cell_error_slot(root));
 	if (err == 0)
+		err = add_context(&job);
+	if (err == 0) {
 		err = run(&job);
+		print_list(&job, "header", job.metadata.headers);
+		print_list(&job, "trailer", job.metadata.trailers);
+		print_details(&job, schema);
+	}
 	command->keeps_call = job.is_sending;
 	schema_release(schema);
 	return err;

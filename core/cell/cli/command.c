@@ -171,8 +171,11 @@ int command_end(struct command *command, int err)
 		exit_code = exit_code ? exit_code : 1;
 	}
 	if (err < 0) {
-		char plain[CELL_ERROR_TEXT_MAX];
+		char plain[CELL_CONTEXT_MAX_BYTES + 1];
 
+		if (command->shows_status && command->call &&
+		    text == cell_error(command->call)->text)
+			text = cell_error_text(command->call);
 		fprintf(command->err.file, "%s: ", command->name);
 		if (command->shows_status || !text)
 			out_print(&command->err, OUT_BAD, "%s%s", cell_status_name(err),
