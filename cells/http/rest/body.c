@@ -64,7 +64,7 @@ static int parts_upload(struct serving *s, struct multipart *m)
 	while ((r = request_add_parts(&s->e, s->plan, m, &left)) > 0 && r != MULTIPART_END) {
 		size_t had = left.len;
 
-		if (r == MULTIPART_PIECE)
+		if (r == MULTIPART_PIECE || s->e.n_faults)
 			r = stream_item_send(s);
 		else if (had == WINDOW_BYTES || s->e.len > s->exchange->body_max)
 			r = serving_refuse(s, CELL_RESOURCE_EXHAUSTED, 413,

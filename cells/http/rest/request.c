@@ -239,11 +239,12 @@ int request_add_parts(struct json_encoder *e, const struct rest_plan *plan,
 		if (event == MULTIPART_MORE || event == MULTIPART_END)
 			return (int)event;
 		if (event == MULTIPART_PART) {
-			m->wants_whole = !is_bytes;
+			/* A part that no member takes need not be held. */
+			m->wants_whole = field ? !is_bytes : strchr(m->name, '.') != NULL;
 			continue;
 		}
-		/* A browser sends this when the user chose no file. */
-		if (m->is_file && !m->filename[0] && !piece.len && m->is_first)
+		/* A browser sends an empty file without a name when the user chose none. */
+		if (m->is_first ? m->is_file && !m->filename[0] && !piece.len : !is_bytes)
 			continue;
 		if (m->is_file && m->is_first && field)
 			r = file_describe(e, plan, m);

@@ -2,10 +2,13 @@
 
 #include "serving.h"
 
+#include <cell/context.h>
 #include <cell/internal/array.h>
 #include <cell/internal/fnv.h>
+#include <cell/internal/own_error.h>
 #include <cell/internal/text.h>
 #include <cell/log.h>
+#include <google/rpc/error_details.cell.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <strings.h>
@@ -16,6 +19,29 @@ int serving_refuse(struct serving *s, int code, unsigned status, const char *det
 {
 	s->problem = (struct problem){ .status = status, .code = code, .detail = detail };
 	return code;
+}
+
+/* What the client may see of the call's error: its bad fields, or the handler's own words. */
+static void error_show(struct serving *s)
+{
+	struct cell_arena *arena = cell_arena(s->call);
+	struct problem *problem = &s->problem;
+	struct rpc_bad_request bad;
+
+	if (error_is_handlers_own(s->call))
+		problem->detail = cell_error_text(s->call);
+	if (!cell_error_detail(s->call, &rpc_bad_request_type, &bad))
+		return;
+	for (size_t i = 0; i < bad.n_field_violations; i++) {
+		struct json_fault *fault =
+			array_push(arena, problem->faults, problem->n_faults);
+
+		if (!fault)
+			return;
+		fault->field =
+			problem_field_name(s->plan, bad.field_violations[i].field, arena);
+		fault->why = bad.field_violations[i].description;
+	}
 }
 
 const char *serving_problem(struct serving *s, int r)
@@ -33,6 +59,8 @@ const char *serving_problem(struct serving *s, int r)
 	if (!problem->code) {
 		/* An errno is ours: ENOENT or EINVAL here says nothing of the request. */
 		problem->code = r <= CELL_CANCELLED ? r : CELL_INTERNAL;
+		if (problem->code == r)
+			error_show(s);
 	}
 	if (!problem->status)
 		problem->status = s->plan->statuses[cell_status_to_wire(problem->code)];
