@@ -2,9 +2,9 @@
  * validate::range, ::length, ::email, ::one_of on members, validate::checked on functions.
  *
  * A struct with guarded members gets `TAG_check(call, &it)`: 0, or CELL_INVALID_ARGUMENT
- * naming the first member that is wrong. A checked function is called only if all that it
- * takes passes. Nested structs are checked by their own function, or member by member if
- * they have none of their own.
+ * whose text names the first bad member, and its detail all. A checked function is called
+ * only if all that it takes passes. Nested structs are checked by their own function, or
+ * member by member if they have none of their own.
  */
 #include "rules.h"
 #include "validate.h"
@@ -39,10 +39,12 @@ static int expand_guard(struct cell_macro_work *work, const struct macro_attribu
 {
 	const char *tag = cell_macro_declaration(work)->name;
 	struct cell_piece *piece;
+	int err = rules_mark(work, struct_of(work), mine);
 
-	if (!cell_macro_is_first(work, mine))
-		return 0;
+	if (err || !cell_macro_is_first(work, mine))
+		return err;
 	piece = cell_piece(work, mine, MACRO_ANCHOR_AFTER, MACRO_PIECE_KIND_INLINE);
+	rules_put_prototypes(work, piece);
 	if (rules_want_email(struct_of(work)))
 		rules_put_email(piece, tag);
 	cell_piece_template(piece,
@@ -51,7 +53,6 @@ static int expand_guard(struct cell_macro_work *work, const struct macro_attribu
 			    "{\n",
 			    (const char *const[]){ "tag", tag, NULL });
 	rules_put_checks(work, piece, struct_of(work), tag);
-	cell_piece_put(piece, "\t(void)call;\n\t(void)it;\n\treturn 0;\n}\n");
 	return 0;
 }
 
@@ -105,10 +106,10 @@ static const char *put_check(struct cell_macro_work *work, const struct macro_at
 	if (rules_are_on(type))
 		return cell_macro_printf(work, "%s_check", type->tag);
 	piece = cell_piece(work, mine, MACRO_ANCHOR_BEFORE, MACRO_PIECE_KIND_INLINE);
+	rules_put_prototypes(work, piece);
 	cell_piece_put(piece, "static inline int %s(struct cell_call *call, const %s *it)\n{\n", name,
 		       type->spelling + (is_const ? 6 : 0));
 	rules_put_checks(work, piece, type, name);
-	cell_piece_put(piece, "\t(void)call;\n\t(void)it;\n\treturn 0;\n}\n");
 	return name;
 }
 

@@ -2,11 +2,16 @@
 
 #include <assert.h>
 #include <cell/cell.h>
+#include <cell/internal/macrocheck.h>
 #include <stdlib.h>
 #include <string.h>
+#include <validate_marks.cell.h>
 
 /* Structs within structs within …; a schema does not recurse, so this is far off. */
 #define DEPTH_MAX 16
+
+/* (cell.validate.rules) of proto/validate_marks.proto */
+#define MARK_RULES 211010
 
 /* What one value of a guarded member is. */
 enum what {
@@ -30,6 +35,7 @@ struct subject {
 	bool has_presence; /* `bool has_x` stands before it */
 	bool is_repeated;  /* `size_t n_x` stands before it */
 	bool is_pointer;   /* to one struct: NULL = absent */
+	bool is_secret;    /* no error shows its value */
 };
 
 /* ---- members --------------------------------------------------------------------------- */
@@ -77,6 +83,9 @@ static struct subject subject_of(struct cell_macro_work *work, const struct macr
 	struct subject s = { .member = &type->members[i] };
 	const struct macro_member *before = i ? &type->members[i - 1] : NULL;
 
+	s.is_secret = macro_is_secret(s.member);
+	for (size_t a = 0; a < s.member->n_attributes && !macro_is_without_marks(work); a++)
+		s.is_secret |= strcmp(s.member->attributes[a].name, "encrypted") == 0;
 	s.type = s.value = cell_macro_plain_type(work, s.member->type);
 	s.has_presence = before && is_named(before, "has_", s.member->name);
 	s.is_repeated = before && is_named(before, "n_", s.member->name);
@@ -213,12 +222,13 @@ static int email_check(struct cell_macro_work *work, const struct subject *s,
 	return cell_macro_refuse(work, mine, NULL, "'%s' is not a string", s->member->name);
 }
 
-static bool has_enumerator(const struct macro_type *type, const char *name)
+static const struct macro_enumerator *enumerator_find(const struct macro_type *type,
+						      const char *name)
 {
 	for (size_t i = 0; i < type->n_enumerators; i++)
 		if (strcmp(type->enumerators[i].name, name) == 0)
-			return true;
-	return false;
+			return &type->enumerators[i];
+	return NULL;
 }
 
 static int one_of_check(struct cell_macro_work *work, const struct subject *s,
@@ -243,7 +253,7 @@ static int one_of_check(struct cell_macro_work *work, const struct subject *s,
 		if (s->what == WHAT_ENUM && value->kind != MACRO_VALUE_KIND_IDENTIFIER)
 			return cell_macro_refuse(work, mine, value,
 						 "'%s' is an enum: name its values", s->member->name);
-		if (s->what == WHAT_ENUM && !has_enumerator(s->value, value->text))
+		if (s->what == WHAT_ENUM && !enumerator_find(s->value, value->text))
 			return cell_macro_refuse(work, mine, value, "enum %s has no '%s'",
 						 s->value->tag, value->text);
 		if (!is_text && s->what != WHAT_ENUM && value->kind != MACRO_VALUE_KIND_INTEGER)
@@ -292,6 +302,81 @@ int rules_check(struct cell_macro_work *work, const struct macro_type *type,
 				 mine->name);
 }
 
+/* ---- as marks ------------------------------------------------------------------------- */
+
+static void range_mark(struct cell_macro_work *work, const struct subject *s,
+		       const struct macro_attribute *mine, struct validate_rules *to)
+{
+	const struct macro_value *min = cell_macro_argument(work, mine, "min");
+	const struct macro_value *max = cell_macro_argument(work, mine, "max");
+	const bool has_min = min && is_number(min), has_max = max && is_number(max);
+
+	if (s->what == WHAT_FLOAT)
+		*to = (struct validate_rules){ .has_min_real = has_min,
+					       .min_real = has_min ? number_of(min) : 0,
+					       .has_max_real = has_max,
+					       .max_real = has_max ? number_of(max) : 0 };
+	else
+		*to = (struct validate_rules){ .has_min = has_min,
+					       .min = has_min ? min->integer : 0,
+					       .has_max = has_max,
+					       .max = has_max ? max->integer : 0 };
+}
+
+static int one_of_mark(struct cell_macro_work *work, const struct subject *s,
+		       const struct macro_attribute *mine, struct validate_rules *to)
+{
+	struct cell_arena *arena = cell_arena(cell_macro_call(work));
+	const char **texts = cell_arena_calloc(arena, mine->n_values, sizeof *texts);
+	int64_t *numbers = cell_arena_calloc(arena, mine->n_values, sizeof *numbers);
+
+	if (!texts || !numbers)
+		return -ENOMEM;
+	for (const struct macro_value *at = NULL; (at = cell_macro_next(mine, NULL, at));)
+		if (at->kind == MACRO_VALUE_KIND_STRING)
+			texts[to->n_one_of++] = at->text;
+		else
+			numbers[to->n_one_of_number++] =
+				s->what == WHAT_ENUM
+					? enumerator_find(s->value, at->text)->value
+					: at->integer;
+	to->one_of = texts;
+	to->one_of_number = numbers;
+	return 0;
+}
+
+int rules_mark(struct cell_macro_work *work, const struct macro_type *type,
+	       const struct macro_attribute *mine)
+{
+	struct validate_rules it = { .email = strcmp(mine->name, "email") == 0 };
+	struct subject s;
+	size_t i = 0;
+	int r = 0;
+
+	while (i < type->n_members && !stands_on(&type->members[i], mine))
+		i++;
+	/* A guard on has_x or n_x is about no field. */
+	if (i == type->n_members || macro_field_name(type, i) != type->members[i].name ||
+	    !cell_macro_has(work, "cell", "message") || macro_is_without_marks(work))
+		return 0;
+	s = subject_of(work, type, i);
+	if (strcmp(mine->name, "range") == 0) {
+		range_mark(work, &s, mine, &it);
+	} else if (strcmp(mine->name, "one_of") == 0) {
+		r = one_of_mark(work, &s, mine, &it);
+	} else if (strcmp(mine->name, "length") == 0) {
+		it.has_min_length = true;
+		it.min_length = (uint64_t)cell_macro_integer(work, mine, "min", 0);
+		it.has_max_length = cell_macro_argument(work, mine, "max");
+		it.max_length = (uint64_t)cell_macro_integer(work, mine, "max", 0);
+	}
+	return r
+		       ?: cell_macro_mark(work, mine,
+					  &(struct cell_mark){ .number = MARK_RULES,
+							       .type = &validate_rules_type,
+							       .value = &it });
+}
+
 /* ---- the C that checks ---------------------------------------------------------------------- */
 
 /* Where the text goes, and what the member is called in it and in messages. */
@@ -301,8 +386,12 @@ struct place {
 	const char *tag;
 	const char *indent;
 	const char *at;   /* "it->", "it->inner." */
-	const char *name; /* "", "inner." */
+	const char *name; /* "", "inner.", "items[%zu]." */
+	const char *indices; /* the arguments of that format: "", ", cell_i" */
 	int depth;
+	bool is_secret;
+	/* The text of locks from before marks, which returns at the first fault. */
+	bool is_released;
 };
 
 /* What counts the items of a repeated member: another one at each depth. */
@@ -322,12 +411,59 @@ static const char *value_of(const struct place *p, const struct subject *s)
 					 : "");
 }
 
+/* A string, as the checks read it. They go on after a fault, so they may meet NULL. */
+static const char *text_of(const struct place *p, const struct subject *s)
+{
+	const char *value = value_of(p, s);
+
+	return s->what != WHAT_STRING || p->is_released
+		       ? value
+		       : cell_macro_printf(p->work, "(%s ? %s : \"\")", value, value);
+}
+
+/* P, with the name of the member behind its own; if IS_ITEM, with that of one item. */
+static struct place place_of(const struct place *p, const struct subject *s, bool is_item)
+{
+	struct place inner = *p;
+
+	is_item = is_item && s->is_repeated && !p->is_released;
+	inner.name = cell_macro_printf(p->work, "%s%s%s", p->name, s->member->name,
+				       is_item ? "[%zu]" : "");
+	if (is_item)
+		inner.indices =
+			cell_macro_printf(p->work, "%s, cell_%s", p->indices, counter_of(p));
+	inner.is_secret |= s->is_secret;
+	return inner;
+}
+
+/* The statement behind an `if`. TEXT is a format, of the field AT. */
+static void put_fault(const struct place *at, const char *text, const char *arguments)
+{
+	if (at->is_released)
+		cell_piece_put(
+			at->piece,
+			"%s\treturn cell_refuse(call, CELL_INVALID_ARGUMENT, \"%s: %s\"%s);\n",
+			at->indent, at->name, text, arguments);
+	else
+		cell_piece_put(at->piece,
+			       "%s\tif (!cell_faults_add(&cell_faults, \"%s: %s\"%s%s))\n"
+			       "%s\t\treturn cell_faults_refuse(cell_faults, call);\n",
+			       at->indent, at->name, text, at->indices, arguments,
+			       at->indent);
+}
+
+/* The same for one value. The first word of TEXT prints it, by ARGUMENTS. */
 static void put_refusal(const struct place *p, const struct subject *s, const char *text,
 			const char *arguments)
 {
-	cell_piece_put(p->piece,
-		       "%s\treturn cell_refuse(call, CELL_INVALID_ARGUMENT, \"%s%s: %s\"%s);\n",
-		       p->indent, p->name, s->member->name, text, arguments);
+	const struct place at = place_of(p, s, true);
+
+	if (at.is_secret && text)
+		put_fault(&at,
+			  cell_macro_printf(p->work, "the secret value%s", strchr(text, ' ')),
+			  "");
+	else
+		put_fault(&at, text, arguments);
 }
 
 /* How a number of this member is printed, and the cast that goes with it. */
@@ -401,7 +537,7 @@ static void put_range(const struct place *p, const struct subject *s,
 /* An expression for the bytes of a string. */
 static const char *string_length(const struct place *p, const struct subject *s)
 {
-	const char *value = value_of(p, s);
+	const char *value = text_of(p, s);
 
 	if (s->what == WHAT_CHARACTERS)
 		return cell_macro_printf(p->work,
@@ -421,6 +557,7 @@ static void put_length(const struct place *p, const struct subject *s,
 	const char *length = is_counted ? cell_macro_printf(p->work, "%sn_%s", p->at, s->member->name)
 					: string_length(p, s);
 	const char *unit = is_counted && s->what != WHAT_BYTES ? "items" : "bytes";
+	const struct place at = place_of(p, s, false);
 	const char *text;
 
 	if (min <= 0 && max == INT64_MAX)
@@ -436,12 +573,12 @@ static void put_length(const struct place *p, const struct subject *s,
 	else
 		text = cell_macro_printf(p->work, "%%zu %s, at %s %lld", unit,
 					 min > 0 ? "least" : "most", min > 0 ? min : max);
-	put_refusal(p, s, text, cell_macro_printf(p->work, ", (size_t)%s", length));
+	put_fault(&at, text, cell_macro_printf(p->work, ", (size_t)%s", length));
 }
 
 static void put_email(const struct place *p, const struct subject *s)
 {
-	const char *value = value_of(p, s);
+	const char *value = text_of(p, s);
 
 	cell_piece_put(p->piece, "%sif (!cell_email_%s(%s))\n", p->indent, p->tag, value);
 	put_refusal(p, s, "'%.80s' is no e-mail address",
@@ -452,7 +589,7 @@ static void put_one_of(const struct place *p, const struct subject *s,
 		       const struct macro_attribute *mine)
 {
 	const struct macro_value *value = NULL;
-	const char *at = value_of(p, s);
+	const char *at = text_of(p, s);
 
 	cell_piece_put(p->piece, "%sif (", p->indent);
 	for (int i = 0; (value = cell_macro_next(mine, NULL, value)); i++) {
@@ -485,8 +622,18 @@ static void put_members(const struct place *p, const struct macro_type *type);
 static void put_struct(const struct place *p, const struct subject *s)
 {
 	const char *value = value_of(p, s);
-	struct place inner = *p;
+	struct place inner = place_of(p, s, true);
 
+	if (rules_are_on(s->value) && !p->is_released) {
+		cell_piece_put(p->piece,
+			       "%sif (%s_check(call, %s%s) &&\n"
+			       "%s    !cell_faults_take(&cell_faults, call, %d, \"%s\"%s))\n"
+			       "%s\treturn cell_faults_refuse(cell_faults, call);\n",
+			       p->indent, s->value->tag, s->is_pointer ? "" : "&", value,
+			       p->indent, inner.is_secret, inner.name, inner.indices,
+			       p->indent);
+		return;
+	}
 	if (rules_are_on(s->value)) {
 		cell_piece_put(p->piece,
 			       "%s{\n%s\tint cell_err = %s_check(call, %s%s);\n\n"
@@ -499,7 +646,7 @@ static void put_struct(const struct place *p, const struct subject *s)
 	if (p->depth == DEPTH_MAX)
 		return;
 	inner.at = cell_macro_printf(p->work, "%s%s", value, s->is_pointer ? "->" : ".");
-	inner.name = cell_macro_printf(p->work, "%s%s.", p->name, s->member->name);
+	inner.name = cell_macro_printf(p->work, "%s.", inner.name);
 	inner.depth++;
 	put_members(&inner, s->value);
 }
@@ -594,13 +741,38 @@ static void put_members(const struct place *p, const struct macro_type *type)
 	}
 }
 
+void rules_put_prototypes(struct cell_macro_work *work, struct cell_piece *piece)
+{
+	if (!macro_is_without_marks(work))
+		cell_piece_put(
+			piece,
+			"struct cell_faults;\n"
+			"_Bool cell_faults_add(struct cell_faults **, const char *, ...);\n"
+			"_Bool cell_faults_take(struct cell_faults **, struct cell_call *, _Bool,\n"
+			"\t\tconst char *, ...);\n"
+			"int cell_faults_refuse(struct cell_faults *, struct cell_call *);\n\n");
+}
+
 void rules_put_checks(struct cell_macro_work *work, struct cell_piece *piece,
 		      const struct macro_type *type, const char *tag)
 {
-	const struct place p = { .work = work, .piece = piece, .tag = tag,
-				 .indent = "\t", .at = "it->", .name = "" };
+	const struct place p = { .work = work,
+				 .piece = piece,
+				 .tag = tag,
+				 .indent = "\t",
+				 .at = "it->",
+				 .name = "",
+				 .indices = "",
+				 .is_released = macro_is_without_marks(work) };
 
+	if (!p.is_released)
+		cell_piece_put(piece, "\tstruct cell_faults *cell_faults = 0;\n\n");
 	put_members(&p, type);
+	cell_piece_put(piece, "%s\t(void)it;\n\treturn %s0;\n}\n",
+		       p.is_released ? "\t(void)call;\n" : "",
+		       p.is_released
+			       ? ""
+			       : "cell_faults ? cell_faults_refuse(cell_faults, call) : ");
 }
 
 void rules_put_email(struct cell_piece *piece, const char *tag)

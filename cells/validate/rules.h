@@ -22,7 +22,14 @@ bool rules_want_email(const struct macro_type *type);
 int rules_check(struct cell_macro_work *work, const struct macro_type *type,
 		const struct macro_attribute *mine);
 
-/* Statements that return from the function when a member of `it` (a TAG) does not pass. */
+/* Put the rule of MINE into the schema, if TYPE is a message. As cell_macro_mark(). */
+int rules_mark(struct cell_macro_work *work, const struct macro_type *type,
+	       const struct macro_attribute *mine);
+
+/* What a check calls, as <cell/faults.h> has it: sources need not include a header. */
+void rules_put_prototypes(struct cell_macro_work *work, struct cell_piece *piece);
+
+/* The body of the function that checks `it` (a TAG), behind its opening brace. */
 void rules_put_checks(struct cell_macro_work *work, struct cell_piece *piece,
 		      const struct macro_type *type, const char *tag);
 

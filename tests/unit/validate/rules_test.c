@@ -184,6 +184,60 @@ TEST(guards_let_pass_what_they_say_and_name_what_they_do_not)
 	free(program);
 }
 
+TEST(a_refusal_has_every_bad_field_in_its_detail)
+{
+	static const char story[] =
+		"static void show(const struct order *it)\n"
+		"{\n"
+		"	int err = order_check(call, it), n = 0;\n"
+		"	const struct cell_entry *detail = cell_error_details(call).items;\n"
+		"	const uint8_t *at = (const uint8_t *)detail->value, *end = at + detail->len;\n"
+		"	printf(\"%s %s, %s\\n\", cell_status_name(err), detail->name, cell_error_text(call));\n"
+		"	for (struct part one; part_next(&at, end, &one); n++) {\n"
+		"		struct part field = part_find(&one, 1), why = part_find(&one, 2);\n"
+		"		if (it->n_inners < 10)\n"
+		"			printf(\"%.*s=%.*s\\n\", (int)field.value, field.at, (int)why.value, why.at);\n"
+		"	}\n"
+		"	printf(\"%d\\n\", n);\n"
+		"}\n"
+		"int main(void)\n"
+		"{\n"
+		"	static const struct inner many[500] = { { 5 } };\n"
+		"	IT;\n"
+		"	call = cell_open(\"t\");\n"
+		"	if (check(&it, NULL) || good.digit == bad.digit)\n"
+		"		return 1;\n"
+		"	it.small = 6, it.name = NULL, it.mail = \"\\xff\", it.n_tags = 3;\n"
+		"	it.inners = many, it.n_inners = 2, it.outer.plain.digit = 0;\n"
+		"	show(&it);\n"
+		"	it.n_inners = 500;\n"
+		"	show(&it);\n"
+		"	cell_close(call);\n"
+		"}\n";
+	char output[4096], *program;
+
+	ck_assert_int_ge(asprintf(&program, "#include <cell/internal/part.h>\n%s%s", guarded,
+				  story),
+			 0);
+	expand(program);
+	ck_assert_msg(expansion_run("gcc", result.text, output, sizeof output) == 0, "%.900s",
+		      output);
+	ck_assert_str_eq(
+		output,
+		"INVALID_ARGUMENT google.rpc.BadRequest, small: 6 is not within -5 and 5\n"
+		"small=6 is not within -5 and 5\n"
+		"name=0 bytes, not 2 to 5\n"
+		"mail='?' is no e-mail address\n"
+		"tags=3 items, not 1 to 2\n"
+		"tags[2]='z' is not one of those that may be\n"
+		"inners[1].digit=0 is not within 1 and 9\n"
+		"outer.plain.digit=0 is not within 1 and 9\n"
+		"7\n"
+		"INVALID_ARGUMENT google.rpc.BadRequest, small: 6 is not within -5 and 5\n"
+		"100\n");
+	free(program);
+}
+
 TEST(a_checked_function_is_wrapped_in_its_own_shape)
 {
 	expand("struct s { [[validate::range(1, 2)]] int32_t n; };\n"
