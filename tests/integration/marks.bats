@@ -16,10 +16,10 @@ setup() {
 
 teardown() { node_stop; }
 
-# serve NAME: compile NAME.c, and run it
+# serve NAME [FILE...]: compile NAME.c, and run it
 serve() {
 	printf '[cell]\nname = %s\nexec = %s\n[uses]\ncelldb = app macro\n' "$1" "$1" >"$1.cell"
-	cellc $flags --start -o "$1" "$1.c" $main $libs
+	cellc $flags --start -o "$1" "$1.c" "${@:2}" $main $libs
 	cell -q run "$1.cell"
 }
 
@@ -29,6 +29,12 @@ serve() {
 	run -0 cell describe vault
 	[[ $output == *'string password = 2 [(cell.secret) = true];'* ]]
 	[[ $output == *'string iban = 2 [(cell.secret) = true];'* ]]
+	[ "$(cell describe vault --json | jq -c '.messages[] | select(.name | test("Signup|Code")) |
+		.fields[].marks["cell.validate.rules"]')" = "$(jq -c . <<-'JSON'
+		{"min": "1", "max": "9"} {"max_real": 0.5} {"one_of_number": ["0", "1"]}
+		{"min_length": "3", "max_length": "40", "email": true} null {"one_of": ["a", "b"]}
+	JSON
+	)" ]
 
 	login='{"user":"ada","password":"MARKER","pin":"4711","home":{"street":"MARKER"},'
 	login+='"cards":[{"number":"MARKER","bank":"plain"}]}'
@@ -49,7 +55,11 @@ serve() {
 	[[ $output == *'token is (secret)' ]]
 	run ! cell call vault echo '{"pin": "MARKER"}'
 	[[ $output == *'pin: the secret value is not valid'* ]]
-	tap_end vault 'token is'
+	run ! cell call vault sign_up '{"seats": 1, "mail": "MARKER", "code": {"word": "MARKER"}}'
+	[[ $output == *'mail: the secret value is no e-mail address'* && $output != *MARKER* ]]
+	run ! cell call vault sign_up '{"seats": 1, "mail": "a@b.c", "code": {"word": "MARKER"}}'
+	[[ $output == *'code: the secret value is not valid'* && $output != *MARKER* ]]
+	tap_end vault 'code: the secret'
 	[ "$(grep -ac MARKER bodies spied)" = $'bodies:0\nspied:0' ]
 	[ "$(grep -ao plain bodies | wc -l)" -ge 7 ]
 	run ! grep -aqP '\x18\xe7\x24' bodies
@@ -67,4 +77,106 @@ serve() {
 	[ "$(grep -ao plain bodies | wc -l)" -ge 2 ]
 	cell logs >logged
 	run ! grep MARKER logged
+}
+
+@test "a provider marks a service, a method, a message and a field" {
+	protoc --cell_out=. -I "$BATS_TEST_DIRNAME/marks" slow.proto
+	cc $flags -c slow.cell.c
+	cc $flags -I. -o ../slow "$BATS_TEST_DIRNAME/marks/provider.c" slow.cell.o $libs
+	printf '[cell]\nname = slow\nexec = slow\n[macros]\nnamespace = slow\n' >../slow.cell
+	cell -q run ../slow.cell
+	cat >line.h <<-'C'
+		#include <cell/cell.h>
+		#include "slow.cell.h"
+		struct [[cell::message(name = "Row"), slow::limit(2)]] line { [[slow::limit(3)]] int32_t n; };
+	C
+	echo '#include "line.h"' >other.c
+	cat >app.c <<-'C'
+		#include "line.h"
+		[[cell::service("app")]];
+		[[slow::limit(1)]];
+		[[cell::handler(name = "take_line", idempotent = true), slow::limit(4)]]
+		static int take(struct cell_call *, const struct line *) { return 0; }
+		[[cell::handler]]
+		static int plain(struct cell_call *) { return 0; }
+	C
+	serve app other.c slow.cell.o
+	[ "$(cell describe app | sed '/^$/,$d')" = "$(cat <<-'TXT'
+		service App { // cell.app.v1.App
+		  option (50001) = ?;
+		  rpc plain(Empty) returns (Empty);
+		  rpc take_line(Row) returns (Empty) {
+		    option (slow.method) = { calls: 4 };
+		  } // idempotent
+		}
+	TXT
+	)" ]
+	[ "$(cell describe app row --json | jq -c '.messages[0] | [.marks, .fields[0].marks]')" = \
+		'[{"slow.message":{"calls":"2"}},{"slow.field":{"calls":"3"}}]' ]
+	cell generate app --language python --output app.py
+	PYTHONPATH=$CELL_TOP/clients/python/src /usr/bin/python3 -Bc 'import app; app.AppClient().take_line(n=1)'
+
+	printf '[[cell::handler(service = "more")]]\nstatic int more(struct cell_call *) { return 0; }\n' >>other.c
+	cell -q retire app
+	run ! serve app other.c slow.cell.o
+	[[ $output == *'at file scope may mean any of 2 services; put cell::service("'* ]]
+	sed -i '/^..slow::limit(1)/d; s/cell::service("app")/&, slow::limit(1)/' app.c
+	serve app other.c slow.cell.o
+	[ "$(cell describe app --json | jq -c '[.services[] | has("marks")] | sort')" = '[false,true]' ]
+}
+
+@test "a mark in a place that no schema has is refused" {
+	refused() {
+		printf '#include <cell/cell.h>\n%s\n' "$1" >x.c
+		run -1 cellc $flags --start -c x.c
+		[[ $output == *"$2"* ]]
+	}
+	refused 'struct s { [[cell::secret]] int32_t n; };' "'s' needs the attribute cell::message"
+	refused 'struct [[cell::message]] s { [[cell::secret]] bool has_n; int32_t n; };' \
+		"put it before 'n', not before 'has_n'"
+	refused 'struct [[cell::message]] s { [[cell::secret]] int32_t n; };
+		[[coord::mutex("job-{n}")]] int f(struct cell_call *call, const struct s *in) { return 0; }' \
+		"'n' is secret, so it cannot be part of a name"
+}
+
+@test "a Python cell reports the options of its .proto file, and cell-host blanks its secrets" {
+	cp -r "$BATS_TEST_DIRNAME/marks/server.py" "$CELL_TOP/clients/python/src/cell" .
+	cell generate "$BATS_TEST_DIRNAME/marks/marked.proto" --language python --output marked.py
+	printf '%s\n' '[cell]' 'name = marked' 'language = python' 'exec = /usr/bin/python3 -B server.py' \
+		'[sandbox]' 'files = server.py marked.py cell' >marked.cell
+	chmod -R a+rX .
+	cell -q run marked.cell
+	[ "$(cell describe marked | sed '/^$/d')" = "$(cat <<-'TXT'
+		service Marked { // cell.marked.v1.Marked
+		  option (cell.http.service_routes) = { public: true };
+		  rpc echo(Login) returns (Login) {
+		    option (google.api.http) = { post: "/login" body: "*" };
+		  }
+		}
+		message Login {
+		  option (cell.marked.v1.limit) = { calls: 5 level: HIGH };
+		  string user = 1 [(cell.validate.rules) = { min_length: 1 one_of: ["ada", "bob"] }];
+		  string password = 2 [(cell.secret) = true];
+		}
+	TXT
+	)" ]
+	tap_begin marked
+	cell call marked echo '{"user": "ada", "password": "MARKER"}' | grep -q MARKER
+	tap_end marked ada
+	[ "$(grep -ao 'ada\|MARKER' bodies | xargs)" = 'ada ada' ]
+}
+
+@test "a lock from before marks holds, and gains them in a build that may write it" {
+	cp -r "$CELL_TOP/tests/integration/lock-1-marks/." .
+	cellc $flags --frozen -c shop.c
+	cellc $flags --start --locked -c shop.c
+	run ! grep -r CELL_LINK_MARK .cell/exp
+	cellc $flags -c shop.c
+	grep -rq CELL_LINK_MARK .cell/exp/db
+	grep -rq CELL_LINK_MARK .cell/exp/validate
+	grep -rq 'the secret value' .cell/exp/validate
+	rm -r .cell/state
+	cellc $flags --locked -c shop.c
+	sed -i 's/validate::email/validate::length(1)/' shop.c
+	run -1 cellc $flags --locked -c shop.c
 }

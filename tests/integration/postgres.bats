@@ -4,6 +4,7 @@
 load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/postgres"
+load "$CELL_TOP/tests/lib/tap"
 
 setup() {
 	compile_setup
@@ -599,4 +600,21 @@ version() { printf '#include <cell/cell.h>\n\nstruct [[postgres::table]] pay {\n
 	run ! cellc $flags -c t.c
 	[ "$(grep -c error: <<<"$output")" -eq 1 ]
 	[[ $output == *"note: cell 'postgres' failed: "*PostgreSQL* ]]
+}
+
+@test "a secret member is in no error, and its table's rows are in no spy" {
+	sed 's/db::/postgres::/g' "$BATS_TEST_DIRNAME/marks/vault.c" >vault.c
+	printf '[cell]\nname = bank\nexec = vault\n[uses]\npostgres = app macro\n' >bank.cell
+	cellc $flags --start -o vault vault.c $main $libs
+	cell -q run bank.cell
+	cell call bank create_note '{"id": 1, "text": "plain"}'
+	tap_begin postgres
+	cell call bank create_account '{"id": 1, "iban": "MARKER"}'
+	cell call bank create_session '{"id": "MARKER-1", "token": "MARKER"}'
+	run ! cell call bank create_session '{"id": "MARKER-2", "token": "MARKER"}'
+	[[ $output == *'ALREADY_EXISTS'*'session with id (secret)'* && $output != *MARKER* ]]
+	cell call bank list_session | grep -q MARKER
+	cell call bank get_note '{"id": 1}'
+	tap_end postgres 'Get.*note'
+	[ "$(grep -ao 'plain\|MARKER' bodies | sort -u)" = plain ]
 }

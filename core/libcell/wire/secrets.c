@@ -20,6 +20,7 @@ enum {
 	SERVICE_METHOD = 2,
 	METHOD_INPUT = 2,
 	METHOD_OUTPUT = 3,
+	TYPE_STRING = 9,
 	TYPE_MESSAGE = 11,
 	TYPE_BYTES = 12
 };
@@ -218,12 +219,12 @@ struct secrets *secrets_new(struct cell_arena *arena,
 /* What a walk blanks beside secret fields. */
 enum extent { EXTENT_MARKED, EXTENT_BYTES, EXTENT_ALL };
 
-/* Zeros are valid text, bytes and packed numbers. A varint becomes a zero of its length. */
-static void part_blank(const struct part *part)
+/* Zeros are valid bytes and packed numbers. A varint becomes a zero of its length. */
+static void part_blank(const struct part *part, bool is_text)
 {
 	uint8_t *value = (uint8_t *)(uintptr_t)part->at;
 
-	memset(value, part->wire == 0 ? 0x80 : 0, part_len(part));
+	memset(value, part->wire == 0 ? 0x80 : is_text ? '*' : 0, part_len(part));
 	if (part->wire == 0)
 		value[part_len(part) - 1] = 0;
 }
@@ -259,10 +260,10 @@ static void message_blank(const struct secrets *s, const struct type *type,
 			message_blank(s, inner, &part, is_secret ? EXTENT_ALL : extent,
 				      depth + 1);
 		else if (is_secret || (extent == EXTENT_BYTES && field->type == TYPE_BYTES))
-			part_blank(&part);
+			part_blank(&part, field && field->type == TYPE_STRING);
 	}
 	/* The rest is cut short, or makes no sense. */
-	part_blank(&(struct part){ .wire = 2, .at = at, .end = message->end });
+	part_blank(&(struct part){ .wire = 2, .at = at, .end = message->end }, false);
 }
 
 void secrets_blank(const struct secrets *secrets, const char *method, unsigned flags,
@@ -276,5 +277,5 @@ void secrets_blank(const struct secrets *secrets, const char *method, unsigned f
 		message_blank(secrets, type, &message,
 			      flags & SECRETS_BYTES ? EXTENT_BYTES : EXTENT_MARKED, 0);
 	else if (!method || flags & SECRETS_BYTES || (type && type->has_secret))
-		part_blank(&message);
+		part_blank(&message, false);
 }

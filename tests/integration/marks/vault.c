@@ -37,7 +37,27 @@ struct [[cell::message, db::table, db::crud]] note
 	const char *text;
 };
 
+enum tier { FREE, GOLD, LOST };
+
+struct [[cell::message]] code {
+	[[validate::one_of("a", "b")]] const char *word;
+};
+
+struct [[cell::message]] signup {
+	[[validate::range(1, 9)]] int32_t seats;
+	[[validate::range(null, 0.5)]] double share;
+	[[validate::one_of(FREE, GOLD)]] enum tier tier;
+	[[cell::secret, validate::email, validate::length(3, 40)]] const char *mail;
+	[[cell::secret]] const struct code *code;
+};
+
 [[cell::service("vault")]];
+
+[[cell::handler, validate::checked]] static int sign_up(struct cell_call *,
+							const struct signup *)
+{
+	return 0;
+}
 
 [[cell::handler]] static int echo(struct cell_call *, const struct login *in,
 				  struct login *out)
