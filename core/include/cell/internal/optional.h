@@ -20,6 +20,7 @@ static inline const struct optional_package *optional_package(size_t i)
 		{ "cellc",
 		  "",
 		  { "build", "test", "check", "fetch", "expand", "ide", "cflags" } },
+		{ "cell-egress", "egress", { "egress" } },
 		{ "cell-gateway", "gateway", { "join", "gateway", "mesh" } },
 		{ "cell-postgres", "postgres", { "postgres" } },
 	};

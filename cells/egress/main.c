@@ -1,0 +1,20 @@
+/* egress: HTTP requests for cells without a network. */
+#include "egress.h"
+
+#include <cell/cell.h>
+
+int main(void)
+{
+	struct cell_call *call = cell_open("egress");
+	struct egress egress = { 0 };
+	int err = web_open(&egress.web, call), exit_code;
+
+	cell_limit_large(call, 128 << 20);
+	err = err ? err : cell_serve(call, &egress_service, &egress_handlers, &egress);
+	err = err ? err : cell_provide_macros(call, &egress_provider, NULL);
+	err = err ? err : cell_loop_run(call);
+	web_close(egress.web);
+	exit_code = cell_exit(call, err);
+	egress_deinit(&egress);
+	return exit_code;
+}

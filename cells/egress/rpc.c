@@ -1,0 +1,200 @@
+/* The methods of proto/egress.proto. */
+#include "egress.h"
+
+#include "core.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/manifest.h>
+#include <cell/internal/memory.h>
+#include <stdlib.h>
+
+#define MIB ((uint64_t)1 << 20)
+/* A whole reply must fit into a message, with its headers. */
+#define WHOLE_MAX_BYTES (15 * MIB)
+/* For one cell, so that it cannot starve the others. */
+#define RUNNING_MAX    256
+#define HELD_MAX_BYTES (128 * MIB)
+
+struct caller {
+	struct caller *next;
+	struct egress_caller counts;
+	char cell[CELL_NAME_MAX + 1];
+};
+
+struct job {
+	struct errand errand;
+	struct egress_caller *counts;
+	struct egress_reply_sink *sink; /* NULL: the body is collected */
+	uint8_t *body;
+	size_t len, room;
+};
+
+static struct egress_caller *counts_of(struct egress *egress, const char *cell)
+{
+	struct caller **at = &egress->callers;
+
+	while (*at && strcmp((*at)->cell, cell) != 0)
+		at = &(*at)->next;
+	if (!*at && (*at = calloc(1, sizeof **at)))
+		(*at)->counts.cell = strncpy((*at)->cell, cell, CELL_NAME_MAX);
+	return *at ? &(*at)->counts : NULL;
+}
+
+void egress_deinit(struct egress *egress)
+{
+	for (struct caller *next; egress->callers; egress->callers = next) {
+		next = egress->callers->next;
+		free(egress->callers);
+	}
+}
+
+/* cellcore is asked each time, so a changed manifest counts at once. */
+static int rules_ask(struct cell_call *call, struct rules *ret_rules)
+{
+	const struct cell_peer *peer = cell_call_peer(call);
+	struct core_hosts hosts = { 0 };
+	int err = 0;
+
+	if (*peer->principal || (peer->is_outside && !peer->is_owner))
+		return cell_refuse(
+			call, CELL_PERMISSION_DENIED,
+			"egress serves only the cells and the owner of its own node");
+	if (!peer->is_outside)
+		err = core_get_hosts(call,
+				     &(struct core_hosts_request){ peer->cell,
+								   peer->instance },
+				     &hosts);
+	*ret_rules = (struct rules){ peer->is_outside, hosts.hosts, hosts.n_hosts };
+	return err ? cell_wrap(cell_error_slot(call), err, "asking cellcore for the hosts")
+		   : 0;
+}
+
+static int take(struct errand *errand, const uint8_t *bytes, size_t len)
+{
+	struct job *job = cell_container_of(errand, struct job, errand);
+
+	if (job->sink)
+		return egress_reply_send(job->sink,
+					 len ? &(struct egress_reply){ .n_body = len,
+								       .body = bytes }
+					     : &errand->reply);
+	if (!len)
+		return 0;
+	if (job->len + len > job->room) {
+		size_t more = job->room + len;
+		uint8_t *body;
+
+		if (job->counts->held_bytes + more > HELD_MAX_BYTES)
+			return cell_refuse(
+				errand->call, CELL_RESOURCE_EXHAUSTED,
+				"this cell fetches too much at once; use Download");
+		body = realloc(job->body, job->room + more);
+		if (!body)
+			return no_memory(cell_error_slot(errand->call), "a reply");
+		job->body = body;
+		job->room += more;
+		job->counts->held_bytes += more;
+	}
+	memcpy(job->body + job->len, bytes, len);
+	job->len += len;
+	return 0;
+}
+
+static int job_run(struct egress *egress, struct job *job)
+{
+	struct errand *errand = &job->errand;
+	struct egress_request *request = &errand->request;
+	struct cell_call *call = errand->call;
+	const char *method = request->n_body || errand->source ? "POST" : "GET";
+
+	if (job->counts->running > RUNNING_MAX)
+		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
+				   "a cell may have %d requests at once", RUNNING_MAX);
+	if (!job->sink && request->limit_bytes > WHOLE_MAX_BYTES)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "limit_bytes is above 15 MiB; use Download");
+	request->limit_bytes = request->limit_bytes ?: job->sink ? 1024 * MIB : 8 * MIB;
+	/* An upload's first item does not last. */
+	request->method = cell_arena_strdup(cell_arena(call),
+					    *request->method ? request->method : method);
+	if (!request->method)
+		return no_memory(cell_error_slot(call), "a request");
+	return request_check(request, cell_error_slot(call))
+		       ?: rules_ask(call, &errand->rules) ?: web_run(egress->web, errand);
+}
+
+/* Run JOB for the request IN. OUT is NULL if it has a sink. */
+static int serve(struct cell_call *call, struct egress *egress, struct job *job,
+		 const struct egress_request *in, struct egress_reply *out)
+{
+	const struct cell_peer *peer = cell_call_peer(call);
+	int err;
+
+	job->errand.call = call;
+	job->errand.cell = peer->is_outside ? "" : peer->cell;
+	job->errand.request = *in;
+	job->errand.take = take;
+	job->counts = counts_of(egress, job->errand.cell);
+	if (!job->counts)
+		return no_memory(cell_error_slot(call), "a caller");
+	job->counts->requests++;
+	job->counts->running++;
+	err = job_run(egress, job);
+	if (!err && out) {
+		*out = job->errand.reply;
+		out->n_body = job->len;
+		out->body = (const uint8_t *)cell_arena_strndup(cell_arena(call),
+								(const char *)job->body ?: "",
+								job->len);
+		err = out->body ? 0 : no_memory(cell_error_slot(call), "a reply");
+	}
+	free(job->body);
+	job->counts->held_bytes -= job->room;
+	job->counts->running--;
+	job->counts->denied += err == CELL_PERMISSION_DENIED;
+	job->counts->failed += err && err != CELL_PERMISSION_DENIED;
+	return err;
+}
+
+static int fetch(struct cell_call *call, void *self, const struct egress_request *in,
+		 struct egress_reply *out)
+{
+	return serve(call, self, &(struct job){ 0 }, in, out);
+}
+
+static int download(struct cell_call *call, void *self, const struct egress_request *in,
+		    struct egress_reply_sink *out)
+{
+	return serve(call, self, &(struct job){ .sink = out }, in, NULL);
+}
+
+static int upload(struct cell_call *call, void *self, struct egress_request_source *in,
+		  struct egress_reply *out)
+{
+	const struct egress_request *first = egress_request_recv(in);
+
+	return first ? serve(call, self, &(struct job){ .errand.source = in }, first, out)
+		     : cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "an upload begins with a request");
+}
+
+static int list_callers(struct cell_call *call, void *self, struct egress_callers *out)
+{
+	const struct egress *egress = self;
+	struct egress_caller *all;
+	size_t n = 0;
+
+	if (!cell_call_peer(call)->is_owner)
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "only the node's owner may ask");
+	for (const struct caller *at = egress->callers; at; at = at->next)
+		n++;
+	out->callers = all = cell_arena_calloc(cell_arena(call), n, sizeof *all);
+	if (!all)
+		return no_memory(cell_error_slot(call), "%zu callers", n);
+	for (const struct caller *at = egress->callers; at; at = at->next)
+		all[out->n_callers++] = at->counts;
+	return 0;
+}
+
+const struct egress_handlers egress_handlers = { fetch, download, upload, list_callers };

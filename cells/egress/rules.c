@@ -1,0 +1,122 @@
+#include "rules.h"
+
+#include <cell/internal/text.h>
+#include <strings.h>
+
+#define TOKEN      "!#$%&'*+-.^_`|~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+#define WORDS(...) ((const char *const[]){ __VA_ARGS__, NULL })
+
+static bool rule_has(const struct host_rule *rule, const uint8_t address[16])
+{
+	unsigned whole = rule->bits / 8, rest = rule->bits % 8;
+
+	return memcmp(rule->address, address, whole) == 0 &&
+	       (!rest || (rule->address[whole] ^ address[whole]) >> (8 - rest) == 0);
+}
+
+static bool is_within(const uint8_t address[16], const char *const *ranges)
+{
+	struct host_rule range;
+
+	for (; *ranges; ranges++)
+		if (!host_rule_parse(&range, *ranges) && rule_has(&range, address))
+			return true;
+	return false;
+}
+
+/* By IANA's registries of special addresses. */
+static bool is_public(const uint8_t address[16])
+{
+	uint8_t v4[16] = { [10] = 0xff, 0xff };
+
+	/* NAT64 leads to the IPv4 address at the end. */
+	if (!is_within(address, WORDS("0.0.0.0/0", "64:ff9b::/96")))
+		return is_within(address, WORDS("2000::/3")) &&
+		       !is_within(address, WORDS("2001::/23", "2001:db8::/32", "2002::/16",
+						 "3fff::/20"));
+	memcpy(v4 + 12, address + 12, 4);
+	return !is_within(v4, WORDS("0.0.0.0/8", "10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8",
+				    "169.254.0.0/16", "172.16.0.0/12", "192.0.0.0/24",
+				    "192.0.2.0/24", "192.88.99.0/24", "192.168.0.0/16",
+				    "198.18.0.0/15", "198.51.100.0/24", "203.0.113.0/24",
+				    "224.0.0.0/3"));
+}
+
+static bool rule_names(const struct host_rule *rule, const struct host_rule *server)
+{
+	if (rule->port != server->port || rule->is_plain != server->is_plain)
+		return false;
+	if (server->kind == HOST_RULE_ADDRESS)
+		return rule->kind == HOST_RULE_ADDRESS && rule_has(rule, server->address);
+	if (rule->kind == HOST_RULE_DOMAIN)
+		return server->kind == HOST_RULE_NAME && len_before(server->name, rule->name);
+	return rule->kind == HOST_RULE_NAME && strcmp(rule->name, server->name) == 0;
+}
+
+bool rules_allow_server(const struct rules *rules, const struct host_rule *server)
+{
+	struct host_rule rule;
+
+	for (size_t i = 0; i < rules->n; i++)
+		if (!host_rule_parse(&rule, rules->words[i]) && rule_names(&rule, server))
+			return true;
+	return rules->allow_all;
+}
+
+bool rules_allow_address(const struct rules *rules, const uint8_t address[16], uint16_t port)
+{
+	struct host_rule rule;
+
+	for (size_t i = 0; i < rules->n; i++)
+		if (!host_rule_parse(&rule, rules->words[i]) && rule_has(&rule, address) &&
+		    (rule.kind == HOST_RULE_RANGE ||
+		     (rule.kind == HOST_RULE_ADDRESS && rule.port == port)))
+			return true;
+	return rules->allow_all || is_public(address);
+}
+
+static bool is_among(const char *name, const char *const *names)
+{
+	while (*names && strcasecmp(*names, name) != 0)
+		names++;
+	return *names;
+}
+
+int request_check(const struct egress_request *request, struct cell_error *err)
+{
+	if (request->method[strspn(request->method, TOKEN)] ||
+	    is_among(request->method, WORDS("connect")))
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "the method must be one word, and not CONNECT");
+	if (!strchr("/?", *request->path))
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "the path must begin with / or ?");
+	for (size_t i = 0; i < request->n_headers; i++) {
+		const char *name = request->headers[i].name;
+
+		if (!*name || name[strspn(name, TOKEN)])
+			return cell_fail(err, CELL_INVALID_ARGUMENT,
+					 "the name of header %zu must be one word", i + 1);
+		if (strpbrk(request->headers[i].value, "\r\n"))
+			return cell_fail(err, CELL_INVALID_ARGUMENT,
+					 "the header %.64s has a line break", name);
+		/* These would choose another host, or frame the message in another way. */
+		if (is_among(name, WORDS("host", "content-length", "transfer-encoding", "te",
+					 "connection", "upgrade", "expect")))
+			return cell_fail(err, CELL_INVALID_ARGUMENT,
+					 "egress sets the header %s; leave it out", name);
+	}
+	return 0;
+}
+
+bool header_is_harmless(const char *name)
+{
+	return is_among(name, WORDS("accept", "accept-encoding", "accept-language", "range",
+				    "content-encoding", "content-type", "user-agent"));
+}
+
+bool redirect_drops_body(unsigned status, const char *method)
+{
+	return status == 303 ? strcmp(method, "HEAD") != 0
+			     : status < 303 && strcmp(method, "POST") == 0;
+}

@@ -1,0 +1,112 @@
+/* The rules as pure functions. Nothing here opens a socket or looks up a name. */
+#include "egress/rules.h"
+
+#include "test.h"
+
+#include <cell/internal/manifest.h>
+#include <stdio.h>
+
+#define EACH(text, ...)                                                                      \
+	for (const char *const *at = (const char *const[]){ __VA_ARGS__, NULL }, *text;      \
+	     (text = *at); at++)
+#define RULES(...)                                                                           \
+	(&(struct rules){ .words = (const char *const[]){ __VA_ARGS__ },                     \
+			  .n = sizeof(const char *[]){ __VA_ARGS__ } / sizeof(char *) })
+
+static bool has_server(const struct rules *rules, const char *text)
+{
+	struct host_rule server;
+
+	ck_assert_msg(!host_rule_parse(&server, text), "%s", text);
+	return rules_allow_server(rules, &server);
+}
+
+static bool has_address(const struct rules *rules, const char *text, uint16_t port)
+{
+	uint8_t address[16];
+
+	ck_assert_msg(host_address_parse(address, text), "%s", text);
+	return rules_allow_address(rules, address, port);
+}
+
+TEST(a_word_names_one_scheme_host_and_port)
+{
+	const struct rules *rules = RULES("API.example.org", "*.cdn.example.org:8443",
+					  "http://[fd00::5]", "10.0.0.0/8");
+
+	EACH(text, "api.example.org:443", "https://api.example.org",
+	     "a.b.cdn.example.org:8443", "http://[FD00:0::5]:80")
+	ck_assert_msg(has_server(rules, text), "%s", text);
+	EACH(text, "http://api.example.org:443", "api.example.org:444", "a.api.example.org",
+	     "api.example.org.example.net", "cdn.example.org:8443", "acdn.example.org:8443",
+	     "*.a.cdn.example.org:8443", "http://[fd00::6]", "10.0.0.1")
+	ck_assert_msg(!has_server(rules, text), "%s", text);
+}
+
+TEST(special_addresses_are_not_public)
+{
+	const struct rules *rules = RULES("api.example.org");
+
+	EACH(text, "0.0.0.0", "10.255.255.255", "100.64.0.0", "127.0.0.1", "169.254.0.1",
+	     "172.16.0.0", "172.31.255.255", "192.168.1.1", "198.19.0.1", "224.0.0.1",
+	     "255.255.255.255", "::", "::1", "::ffff:127.0.0.1", "::10.0.0.1", "fe80::1",
+	     "fd00::1", "ff02::1", "64:ff9b::10.0.0.1", "2002:a00:1::", "2001::1")
+	ck_assert_msg(!has_address(rules, text, 443), "%s", text);
+	EACH(text, "11.0.0.0", "100.128.0.0", "172.15.255.255", "172.32.0.0",
+	     "223.255.255.255", "64:ff9b::11.0.0.1", "2001:200::1", "2a00::1")
+	ck_assert_msg(has_address(rules, text, 443), "%s", text);
+}
+
+TEST(a_range_or_a_listed_address_opens_only_itself)
+{
+	const struct rules *rules =
+		RULES("10.1.0.0/17", "http://192.168.0.5:8080", "fd00::/8");
+
+	ck_assert(has_address(rules, "10.1.127.255", 1));
+	ck_assert(!has_address(rules, "10.1.128.0", 1));
+	ck_assert(has_address(rules, "fdff::1", 1));
+	ck_assert(has_address(rules, "::ffff:192.168.0.5", 8080));
+	ck_assert(!has_address(rules, "192.168.0.5", 8081));
+	ck_assert(!has_address(rules, "::", 443));
+}
+
+TEST(a_manifest_refuses_a_wrong_word)
+{
+	EACH(text, "*", "*.", "a..org", ".org", "a.org.", "a.org/v1", "https://a.org/",
+	     "ftp://a.org", "a.org:0", "a.org:65536", "a.org:", "::1", "[::1", "127.1",
+	     "10.0.0.0/33", "http://10.0.0.0/8", "me@a.org", "a.*.org")
+	{
+		struct cell_manifest *manifest;
+		struct cell_error err;
+		char file[99];
+		int len = snprintf(file, sizeof file, "[sandbox]\nhosts = a.org %s\n", text);
+
+		ck_assert_msg(cell_manifest_parse(&manifest, file, (size_t)len, "a.cell",
+						  &err) < 0,
+			      "%s", text);
+		ck_assert_msg(strstr(err.text, "a.cell:2:15: hosts: "), "%s", err.text);
+	}
+}
+
+static int check(const char *method, const char *path, const char *name, const char *value)
+{
+	return request_check(
+		&(struct egress_request){ .method = method,
+					  .path = path,
+					  .n_headers = 1,
+					  .headers = &(struct egress_header){ name, value } },
+		NULL);
+}
+
+TEST(a_request_cannot_change_its_host_or_split_a_line)
+{
+	ck_assert_int_eq(check("PROPFIND", "", "X-Key", "a b"), 0);
+	EACH(text, "connect", "GET / HTTP/1.1")
+	ck_assert_int_eq(check(text, "/", "a", ""), CELL_INVALID_ARGUMENT);
+	EACH(text, ".example.net", "@example.net", ":1")
+	ck_assert_int_eq(check("GET", text, "a", ""), CELL_INVALID_ARGUMENT);
+	EACH(text, "", "a:b", "a\n", "HOST", "Content-Length")
+	ck_assert_int_eq(check("GET", "/", text, ""), CELL_INVALID_ARGUMENT);
+	EACH(text, "a\rb", "a\nb")
+	ck_assert_int_eq(check("GET", "/", "a", text), CELL_INVALID_ARGUMENT);
+}
