@@ -1,16 +1,55 @@
 #include <cell/internal/host_rule.h>
 
-#include <arpa/inet.h>
 #include <cell/internal/text.h>
 #include <ctype.h>
 
 #define DIGITS "0123456789"
 
-bool host_address_parse(uint8_t ret_address[16], const char *text)
+/* libcell links nothing of the network, so it cannot use inet_pton(3). */
+static bool v4_parse(uint8_t *out, const char *text)
 {
-	memcpy(ret_address, (const uint8_t[12]){ [10] = 0xff, 0xff }, 12);
-	return inet_pton(AF_INET, text, ret_address + 12) == 1 ||
-	       inet_pton(AF_INET6, text, ret_address) == 1;
+	for (int i = 0; i < 4; i++) {
+		size_t n = strspn(text, DIGITS);
+		long number = strtol(text, NULL, 10);
+
+		if (!n || number > 255 || (n > 1 && *text == '0') || text[n] != "..."[i])
+			return false;
+		out[i] = (uint8_t)number;
+		text += n + 1;
+	}
+	return true;
+}
+
+bool host_address_parse(uint8_t out[16], const char *text)
+{
+	int len = 0, gap = starts_with(text, "::") ? 0 : -1;
+
+	memcpy(out, (const uint8_t[12]){ [10] = 0xff, 0xff }, 12);
+	if (!strchr(text, ':'))
+		return v4_parse(out + 12, text);
+	for (text += gap ? 0 : 2; *text; len += 2) {
+		size_t n = strspn(text, DIGITS "abcdefABCDEF");
+		unsigned long group = strtoul(text, NULL, 16);
+
+		if (len <= 12 && v4_parse(out + len, text)) {
+			len += 4;
+			break;
+		}
+		if (!n || n > 4 || len == 16 || (text[n] && (text[n] != ':' || !text[n + 1])))
+			return false;
+		out[len] = (uint8_t)(group >> 8);
+		out[len + 1] = (uint8_t)group;
+		text += n + !!text[n];
+		if (*text == ':' && gap < 0) {
+			gap = len + 2;
+			text++;
+		}
+	}
+	if (gap < 0 || len == 16)
+		return gap < 0 && len == 16;
+	memmove(out + 16 - (len - gap), out + gap, (size_t)(len - gap));
+	memset(out + gap, 0, (size_t)(16 - len));
+	return true;
 }
 
 /* TEXT as a number from 0 to MAX, or -1. */

@@ -29,4 +29,4 @@ struct host_rule {
 const char *host_rule_parse(struct host_rule *ret_rule, const char *text);
 
 /* Read an IPv4 or IPv6 address without brackets. False if TEXT is neither. */
-bool host_address_parse(uint8_t ret_address[16], const char *text);
+bool host_address_parse(uint8_t out[16], const char *text);
