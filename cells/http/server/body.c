@@ -96,7 +96,7 @@ int exchange_read_now(struct cell_call *call, struct exchange *exchange,
 	unsigned status = request->in.failed ? 503 : exchange->read_status;
 	struct conn *conn = request->conn;
 
-	if (!conn || request->is_aborted || request->is_deaf)
+	if (!conn || request->is_aborted)
 		return cell_refuse(call, CELL_CANCELLED, "the request has ended");
 	if (!status && !request->is_reading)
 		status = encoding_choose(request);
@@ -163,10 +163,4 @@ int exchange_read_all(struct cell_call *call, struct exchange *exchange,
 	*ret_bytes = whole->bytes;
 	*ret_len = whole->end;
 	return 0;
-}
-
-void exchange_stop_reading(struct exchange *exchange)
-{
-	request_of(exchange)->is_deaf = true;
-	cell_event_set(&request_of(exchange)->can_read);
 }

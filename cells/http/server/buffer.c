@@ -2,20 +2,22 @@
 
 #include <stdlib.h>
 
-/* Enough for most requests and replies, and small enough for malloc's quickest path. */
+/* Enough for most requests and replies. */
 #define SIZE_MIN 1024
 
 size_t buffers_bytes;
 
-uint8_t *buffer_room(struct buffer *buffer, size_t len)
+/* Blocks of that size. A batch needs more than malloc keeps at hand. */
+static uint8_t *spares[512];
+static size_t n_spares;
+
+uint8_t *buffer_grow(struct buffer *buffer, size_t len)
 {
 	size_t used = buffer_len(buffer), size;
 	uint8_t *bytes;
 
 	if (buffer->failed)
 		return NULL;
-	if (buffer->bytes && len <= buffer->size - buffer->end)
-		return buffer->bytes + buffer->end;
 	if (buffer->start)
 		memmove(buffer->bytes, buffer->bytes + buffer->start, used);
 	buffer->start = 0;
@@ -24,7 +26,8 @@ uint8_t *buffer_room(struct buffer *buffer, size_t len)
 	size = used + used / 2 + len;
 	size = size > SIZE_MIN ? size : SIZE_MIN;
 	if (size > buffer->size) {
-		bytes = realloc(buffer->bytes, size);
+		bytes = size == SIZE_MIN && n_spares ? spares[--n_spares]
+						     : realloc(buffer->bytes, size);
 		buffer->failed = !bytes;
 		if (!bytes)
 			return NULL;
@@ -33,16 +36,6 @@ uint8_t *buffer_room(struct buffer *buffer, size_t len)
 		buffer->size = size;
 	}
 	return buffer->bytes + used;
-}
-
-void buffer_add(struct buffer *buffer, const void *bytes, size_t len)
-{
-	uint8_t *room = len ? buffer_room(buffer, len) : NULL;
-
-	if (room) {
-		memcpy(room, bytes, len);
-		buffer->end += len;
-	}
 }
 
 void buffer_drop(struct buffer *buffer, size_t len)
@@ -57,6 +50,9 @@ void buffer_clear(struct buffer *buffer)
 	if (!buffer->bytes)
 		return;
 	buffers_bytes -= buffer->size;
-	free(buffer->bytes);
+	if (buffer->size == SIZE_MIN && n_spares < sizeof spares / sizeof *spares)
+		spares[n_spares++] = buffer->bytes;
+	else
+		free(buffer->bytes);
 	*buffer = (struct buffer){ .failed = buffer->failed };
 }

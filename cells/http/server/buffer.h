@@ -14,12 +14,27 @@ struct buffer {
 /* The sizes of all buffers together. */
 extern size_t buffers_bytes;
 
-/* Room for LEN bytes at the end, or NULL. The caller adds what it has used to END. */
-uint8_t *buffer_room(struct buffer *buffer, size_t len);
-void buffer_add(struct buffer *buffer, const void *bytes, size_t len);
+uint8_t *buffer_grow(struct buffer *buffer, size_t len);
 /* Remove LEN bytes from the front. An empty buffer holds no memory. */
 void buffer_drop(struct buffer *buffer, size_t len);
 void buffer_clear(struct buffer *buffer);
+
+/* Room for LEN bytes at the end, or NULL. The caller adds what it has used to END. */
+static inline uint8_t *buffer_room(struct buffer *buffer, size_t len)
+{
+	return len < buffer->size - buffer->end ? buffer->bytes + buffer->end
+						: buffer_grow(buffer, len);
+}
+
+static inline void buffer_add(struct buffer *buffer, const void *bytes, size_t len)
+{
+	uint8_t *room = len ? buffer_room(buffer, len) : NULL;
+
+	if (room) {
+		memcpy(room, bytes, len);
+		buffer->end += len;
+	}
+}
 
 static inline size_t buffer_len(const struct buffer *buffer)
 {

@@ -69,13 +69,23 @@ static void shake(struct conn *conn)
 }
 
 /*
- * Writers are woken here, and not when a flush makes room. Otherwise one quick client
+ * The loop wakes writers, and not the flush that makes room. Otherwise one quick client
  * could keep the loop from all other sockets.
  */
+static void writers_wake(struct conn *conn)
+{
+	struct request *request;
+
+	if (!conn->has_writers)
+		return;
+	conn->has_writers = false;
+	list_walk(request, &conn->requests, struct request, in_conn)
+		cell_event_set(&request->can_write);
+}
+
 static void on_ready(struct ev_loop *, ev_io *io, int events)
 {
 	struct conn *conn = list_entry(io, struct conn, io);
-	struct request *request;
 
 	conn_touch(conn);
 	if (conn->is_shaking) {
@@ -84,11 +94,8 @@ static void on_ready(struct ev_loop *, ev_io *io, int events)
 	}
 	if (events & EV_READ)
 		receive(conn);
-	if ((events & EV_WRITE) && conn->has_writers) {
-		conn->has_writers = false;
-		list_walk(request, &conn->requests, struct request, in_conn)
-			cell_event_set(&request->can_write);
-	}
+	if (events & EV_WRITE)
+		writers_wake(conn);
 }
 
 /* ---- output ---- */
@@ -169,7 +176,7 @@ void conn_flush(struct conn *conn)
 
 /* ---- time limits ---- */
 
-/* Whether the client has taken too long over REQUEST's headers, or to read its reply. */
+/* Fail a slow body or stream. True if the headers are late: that ends the connection. */
 static bool request_tick(struct request *request, uint64_t limit_s)
 {
 	request->owed += request->is_starved && !request->exchange.may_idle ? RATE_MIN : 0;
@@ -179,11 +186,9 @@ static bool request_tick(struct request *request, uint64_t limit_s)
 	}
 	if (!request->is_started)
 		return ++request->waited_s > limit_s;
-	if (buffer_len(&request->out) && !request->conn->is_blocked &&
+	/* HTTP/2: the client gives the reply no window, or does not end its request. */
+	if ((buffer_len(&request->out) || !request->has_task) && !request->conn->is_blocked &&
 	    ++request->waited_s > limit_s)
-		request->conn->protocol->abort(request);
-	/* HTTP/2: the reply has left, and the client has not ended its request. */
-	if (!request->has_task && !buffer_len(&request->out) && ++request->waited_s > 1)
 		request->conn->protocol->abort(request);
 	return false;
 }
@@ -197,9 +202,11 @@ void conn_tick(struct conn *conn)
 
 	list_walk(request, &conn->requests, struct request, in_conn)
 		is_over |= request_tick(request, limit_s);
-	if (conn->is_blocked) {
+	if (conn->is_blocked || conn->has_writers) {
 		is_over |= ++conn->stalled_s > limit_s;
-		conn_touch(conn); /* epoll tells of room only when there is much of it */
+		/* epoll tells of room only when there is much of it. So try anyway. */
+		writers_wake(conn);
+		conn_touch(conn);
 	} else if (conn->is_lingering) {
 		is_over |= ++conn->idle_s > (conn->server->is_draining ? 0 : LINGER_S);
 	} else if (list_is_empty(&conn->requests) &&

@@ -3,8 +3,7 @@
  *
  * The server runs the handler in a task of its own, as soon as the request's headers are
  * there. The task's call is cancelled when the client goes. The exchange and its strings
- * last until the handler returns. A handler may start a second task, so that one reads while
- * the other writes. Each passes its own call, and the handler waits for the other's end.
+ * last until the handler returns.
  *
  * The server sees to HEAD, "Expect: 100-continue", Date, Content-Length, CORS and the log.
  *
@@ -124,11 +123,8 @@ int exchange_write_file(struct cell_call *call, struct exchange *exchange, int f
 /* End the reply, with its trailers. HTTP/1.1 has trailers only if LEN was unknown. */
 void exchange_end(struct exchange *exchange);
 
-/* Show the client that the reply is not whole. Reads and writes that wait fail. */
+/* Show the client that the reply is not whole. Later reads and writes fail. */
 void exchange_abort(struct exchange *exchange);
-
-/* Make the read that waits, and all later ones, fail with CELL_CANCELLED. */
-void exchange_stop_reading(struct exchange *exchange);
 
 /* ---- WebSocket, on HTTP/1.1 ---- */
 
@@ -147,18 +143,14 @@ struct websocket_message {
 #define WEBSOCKET_CLOSED 1
 
 /*
- * The next message. Pings are answered meanwhile. Returns WEBSOCKET_CLOSED if the client has
- * closed, or broke the protocol; its close is answered then, and writes fail.
+ * The next message, or -EAGAIN: then call exchange_wait(). Pings are answered here. Returns
+ * WEBSOCKET_CLOSED once either side has closed, or the client broke the protocol.
  */
-int websocket_read(struct cell_call *call, struct exchange *exchange,
-		   struct websocket_message *ret_message);
-
-/* The same, but it never waits: -EAGAIN. Then call exchange_wait(). */
 int websocket_read_now(struct cell_call *call, struct exchange *exchange,
 		       struct websocket_message *ret_message);
 
 int websocket_write(struct cell_call *call, struct exchange *exchange,
 		    const struct websocket_message *message);
 
-/* Send CODE (1000 = normal) and REASON, which is cut to fit. A read that waits fails. */
+/* Send CODE (1000 = normal) and REASON, which is cut to fit. */
 void websocket_close(struct exchange *exchange, unsigned code, const char *reason);

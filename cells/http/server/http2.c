@@ -186,8 +186,8 @@ static void write_body(struct request *request, const void *bytes, size_t len)
 /* After a whole reply, this only asks the client to send no more. */
 static void abort_reply(struct request *request)
 {
-	bool is_whole =
-		request->is_ended && !request->is_aborted && !buffer_len(&request->out);
+	bool is_whole = nghttp2_session_get_stream_local_close(request->conn->session,
+							       request->stream_id) == 1;
 
 	request->is_aborted = true;
 	submitted(request->conn,
@@ -256,7 +256,6 @@ static int session_new(nghttp2_session **ret_session, struct conn *conn, bool ha
 		nghttp2_session_callbacks_set_on_stream_close_callback(on, on_close);
 		nghttp2_session_callbacks_set_on_frame_not_send_callback(on, on_unsent);
 		nghttp2_option_set_no_auto_window_update(options, true);
-		nghttp2_option_set_no_closed_streams(options, true);
 		nghttp2_option_set_no_recv_client_magic(options, has_preface);
 		r = nghttp2_session_server_new2(ret_session, on, conn, options);
 	}

@@ -121,7 +121,7 @@ struct request {
 
 	struct buffer in, piece, whole; /* the body: unread, last read, read as a whole */
 	struct z_stream_s *gzip;
-	bool is_complete, is_reading, is_starved, is_deaf, is_unpacked, expects_continue;
+	bool is_complete, is_reading, is_starved, is_unpacked, expects_continue;
 	unsigned waited_s;
 	uint64_t unpacked_bytes;
 	uint64_t owed; /* bytes that a slow client is behind */
@@ -166,8 +166,9 @@ void request_start(struct request *request);
 void request_refuse(struct request *request, unsigned status, const char *why);
 void request_detach(struct request *request);
 
-/* origin.c: who sent a request. True if it was a preflight of CORS, and is answered. */
-void origin_find_client(struct request *request);
+/* origin.c */
+void origin_find_client(struct request *request, struct exchange_header *headers);
+/* True if it was a preflight of CORS, and is answered. */
 bool origin_check(struct request *request);
 void origin_add_headers(struct request *request);
 

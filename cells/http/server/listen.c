@@ -24,6 +24,8 @@
 #define PORT_FIRST 20000
 #define PORTS      10000
 #define LINE_SIZE  6
+/* Without it the kernel takes megabytes for a client that does not read. */
+#define UNSENT_MAX (512 << 10)
 
 static void option_set(int fd, int level, int name, int value)
 {
@@ -90,6 +92,7 @@ static int listener_add(struct http_server *server, int fd, bool is_tls)
 	listener->is_tls = is_tls;
 	ev_io_init(&listener->io, NULL, fd, EV_READ);
 	option_set(fd, IPPROTO_TCP, TCP_NODELAY, true);
+	option_set(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, UNSENT_MAX);
 	option_set(fd, SOL_SOCKET, SO_KEEPALIVE, true);
 	option_set(fd, IPPROTO_TCP, TCP_KEEPIDLE, 60);
 	if (getsockname(fd, &address.any, &size) < 0 || fcntl(fd, F_SETFL, O_NONBLOCK) < 0 ||

@@ -25,17 +25,20 @@ static bool addresses_read(struct request *request, const char *list)
 	return false;
 }
 
-void origin_find_client(struct request *request)
+void origin_find_client(struct request *request, struct exchange_header *headers)
 {
 	struct exchange *exchange = &request->exchange;
 	const char *scheme = exchange_header(exchange, "x-forwarded-proto");
+	bool is_found = false;
 
 	if (scheme)
 		exchange->scheme = strcasecmp(scheme, "https") == 0 ? "https" : "http";
-	for (size_t i = exchange->n_headers; i-- > 0;)
-		if (strcmp(exchange->headers[i].name, "x-forwarded-for") == 0 &&
-		    addresses_read(request, exchange->headers[i].value))
-			break;
+	for (size_t i = exchange->n_headers; i-- > 0;) {
+		if (strcmp(headers[i].name, "x-forwarded-for") != 0)
+			continue;
+		is_found = is_found || addresses_read(request, headers[i].value);
+		headers[i].value = request->client; /* handlers see nothing that is made up */
+	}
 }
 
 bool origin_check(struct request *request)

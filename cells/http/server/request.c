@@ -8,9 +8,13 @@
 #include <inttypes.h>
 #include <strings.h>
 
+/* Ended requests, with their arenas and fields. */
+static struct request *spares[256];
+static size_t n_spares;
+
 struct request *request_new(struct conn *conn)
 {
-	struct request *request = malloc(sizeof *request);
+	struct request *request = n_spares ? spares[--n_spares] : calloc(1, sizeof *request);
 
 	if (!request)
 		return NULL;
@@ -23,11 +27,14 @@ struct request *request_new(struct conn *conn)
 			      .is_http2 = conn->is_http2 },
 		.server = conn->server,
 		.conn = conn,
+		.arena = request->arena,
+		.fields = request->fields,
+		.fields_room = request->fields_room,
 		.started_at = ev_now(conn->server->loop),
 	};
 	memcpy(request->client, conn->client, sizeof request->client);
 	request->exchange.client = request->client;
-	cell_arena_init(&request->arena, 0);
+	cell_arena_reset(&request->arena);
 	list_append(&conn->requests, &request->in_conn);
 	return request;
 }
@@ -38,6 +45,11 @@ static void request_free(struct request *request)
 	body_free(request);
 	buffer_clear(&request->head);
 	buffer_clear(&request->out);
+	if (n_spares < sizeof spares / sizeof *spares &&
+	    request->arena.held_bytes <= CELL_ARENA_CHUNK) {
+		spares[n_spares++] = request;
+		return;
+	}
 	free(request->fields);
 	cell_arena_deinit(&request->arena);
 	free(request);
@@ -192,7 +204,8 @@ static const char *head_read(struct request *request, struct exchange_header *he
 		n_cookies += IS("cookie");
 		/* Anybody could write these, so no handler sees them. */
 		if (!request->conn->is_proxy &&
-		    (IS("forwarded") || IS("x-real-ip") || starts_with(name, "x-forwarded-")))
+		    (IS("forwarded") || IS("x-real-ip") ||
+		     (*name == 'x' && starts_with(name, "x-forwarded-"))))
 			continue;
 		if (*name != ':')
 			headers[exchange->n_headers++] =
@@ -236,7 +249,7 @@ void request_start(struct request *request)
 		return;
 	}
 	if (request->conn->is_proxy)
-		origin_find_client(request);
+		origin_find_client(request, headers);
 	if (server->conf.n_origins && origin_check(request)) {
 		request_finish(request);
 	} else if (server->n_tasks >= REQUESTS_MAX || buffers_bytes > BUFFERS_MAX ||

@@ -14,7 +14,7 @@
 #define CONF_MAX         (1u << 20)
 #define ACCEPTS_PER_TURN 64
 /* While draining, a busy client has so long to send the request that it was about to send. */
-#define GRACE_MS 500
+#define GRACE_MS 1000
 
 /* ---- accepting ---- */
 

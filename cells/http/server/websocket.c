@@ -154,7 +154,7 @@ int websocket_read_now(struct cell_call *call, struct exchange *exchange,
 	request->websocket->given = 0;
 	if (!buffer_len(messages) && request->conn && !request->is_ended)
 		websocket_flush(request, wslay_event_recv(request->websocket->wslay));
-	if (request->is_aborted || request->is_deaf || (!request->conn && !request->is_ended))
+	if (request->is_aborted || (!request->conn && !request->is_ended))
 		return cell_refuse(call, CELL_CANCELLED, "the WebSocket has ended");
 	if (!buffer_len(messages))
 		return request->is_ended ? WEBSOCKET_CLOSED : -EAGAIN;
@@ -162,17 +162,6 @@ int websocket_read_now(struct cell_call *call, struct exchange *exchange,
 	ret_message->bytes = buffer_front(messages) + sizeof *ret_message;
 	request->websocket->given = sizeof *ret_message + ret_message->len;
 	return 0;
-}
-
-int websocket_read(struct cell_call *call, struct exchange *exchange,
-		   struct websocket_message *ret_message)
-{
-	int r;
-
-	while ((r = websocket_read_now(call, exchange, ret_message)) == -EAGAIN)
-		if ((r = exchange_wait(call, exchange)) < 0)
-			break;
-	return r;
 }
 
 int websocket_write(struct cell_call *call, struct exchange *exchange,
@@ -202,5 +191,4 @@ void websocket_close(struct exchange *exchange, unsigned code, const char *reaso
 	websocket_flush(request,
 			wslay_event_queue_close(request->websocket->wslay, (uint16_t)code,
 						(const uint8_t *)reason, len));
-	exchange_stop_reading(exchange);
 }
