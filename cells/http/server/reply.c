@@ -179,6 +179,12 @@ bool exchange_has_begun(const struct exchange *exchange)
 	return ((const struct request *)(const void *)exchange)->status;
 }
 
+/* Clients that do not read must not fill the memory with large replies. */
+static bool has_memory_for(size_t len)
+{
+	return len <= QUEUE_MAX || buffers_bytes <= BUFFERS_MAX;
+}
+
 /* Count LEN more bytes of the body. */
 static int reply_count(struct cell_call *call, struct request *request, uint64_t len)
 {
@@ -218,6 +224,8 @@ int exchange_write(struct cell_call *call, struct exchange *exchange, const void
 	if (request->is_bodiless)
 		return 0;
 	r = reply_wait(call, request);
+	if (r == 0 && !has_memory_for(len))
+		r = reply_fail(call, exchange, CELL_UNAVAILABLE, "the server has no memory");
 	if (r == 0)
 		r = reply_count(call, request, len);
 	if (r == 0 && len)
@@ -302,8 +310,13 @@ int exchange_reply(struct cell_call *call, struct exchange *exchange, unsigned s
 		   const char *type, const void *body, size_t len)
 {
 	struct request *request = request_of(exchange);
-	int r = exchange_begin(call, exchange, status, type, len);
+	int r;
 
+	if (!has_memory_for(len)) {
+		exchange_clear_headers(exchange);
+		return exchange_begin(call, exchange, 503, NULL, 0);
+	}
+	r = exchange_begin(call, exchange, status, type, len);
 	if (r < 0 || request->is_ended)
 		return r;
 	request->written = len;
