@@ -12,6 +12,7 @@
 
 #include <cell/cell.h>
 #include <cell/defaults.h>
+#include <cell/internal/proxy.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/node.h>
 #include <fcntl.h>
@@ -49,6 +50,7 @@ struct target {
 	uint64_t instance;       /* 0 = any */
 	uint64_t went_away[8];   /* instances that said goaway: not these again */
 	unsigned n_went_away;
+	unsigned lane; /* see ref_set_lane() */
 	bool is_connecting;
 	char cell[TARGET_NAME_MAX]; /* "greeter", or "greeter@node2" */
 };
@@ -254,13 +256,15 @@ int runtime_control(struct runtime *rt, struct cell_call *call, uint64_t deadlin
 
 /* --- connections --------------------------------------------------------------------- */
 
-static struct target *target_get(struct runtime *rt, const char *cell, uint64_t instance)
+static struct target *target_get(struct runtime *rt, const char *cell, uint64_t instance,
+				 unsigned lane)
 {
 	struct target *target;
 
 	for (struct list *at = rt->targets.next; at != &rt->targets; at = at->next) {
 		target = list_entry(at, struct target, node);
-		if (target->instance == instance && strcmp(target->cell, cell) == 0)
+		if (target->instance == instance && target->lane == lane &&
+		    strcmp(target->cell, cell) == 0)
 			return target;
 	}
 	target = calloc(1, sizeof *target);
@@ -268,6 +272,7 @@ static struct target *target_get(struct runtime *rt, const char *cell, uint64_t 
 		return NULL;
 	copy_text(target->cell, sizeof target->cell, cell);
 	target->instance = instance;
+	target->lane = lane;
 	list_init(&target->waiters);
 	list_append(&rt->targets, &target->node);
 	return target;
@@ -275,7 +280,7 @@ static struct target *target_get(struct runtime *rt, const char *cell, uint64_t 
 
 int runtime_set_target(struct runtime *rt, const char *cell, struct connection *conn)
 {
-	struct target *target = target_get(rt, cell, 0);
+	struct target *target = target_get(rt, cell, 0, 0);
 
 	if (!target)
 		return -ENOMEM;
@@ -572,7 +577,7 @@ int runtime_connect(struct runtime *rt, struct cell_call *call, const char *cell
 		return runtime_control(rt, call, deadline_ns, ret_conn);
 	if (!split_name(cell, name, &node))
 		return refuse_name(call, cell);
-	target = target_get(rt, cell, instance);
+	target = target_get(rt, cell, instance, 0);
 	if (!target)
 		return call_refuse(call, -ENOMEM, "connecting to %s", cell);
 	return target_connect(rt, call, target, deadline_ns, ret_conn);
@@ -601,8 +606,16 @@ static struct target *target_of_ref(struct runtime *rt, struct cell_ref *ref)
 		rt->n_slots = slot + 8;
 	}
 	if (!rt->by_slot[slot] && strcmp(ref->cell, "core") != 0 && cell_name_is_valid(ref->cell))
-		rt->by_slot[slot] = target_get(rt, ref->cell, 0);
+		rt->by_slot[slot] = target_get(rt, ref->cell, 0, 0);
 	return rt->by_slot[slot];
+}
+
+void ref_set_lane(struct cell_call *call, struct cell_ref *ref, unsigned lane)
+{
+	struct runtime *rt = call->root->rt;
+
+	if (target_of_ref(rt, ref))
+		rt->by_slot[ref->slot] = target_get(rt, ref->cell, 0, lane);
 }
 
 static __attribute__((noinline)) int find_connection(struct cell_call *call,

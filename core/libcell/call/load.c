@@ -3,7 +3,7 @@
 #include "../base/clock.h"
 #include "deployed.h"
 
-#include <cell/internal/figures.h>
+#include <cell/internal/proxy.h>
 #include <cell/internal/memory.h>
 
 /* The caller's time runs out before ours: by the way of its request, and the clock's tick. */

@@ -25,29 +25,18 @@ struct scan {
 	size_t n, n_private;
 };
 
-/* The first FIELD of MESSAGE. If there is none, it is empty and its `field` is 0. */
-static struct part part_in(struct part message, uint32_t field)
-{
-	struct part part;
-
-	while (part_next(&message.at, message.end, &part))
-		if (part.field == field)
-			return part;
-	return (struct part){ .at = message.end, .end = message.end };
-}
-
 static bool has(struct part options, uint32_t mark)
 {
-	return part_in(options, mark).field != 0;
+	return part_find(&options, mark).field != 0;
 }
 
 static void scan_service(struct scan *scan, struct part package, struct part service)
 {
-	const struct part own = part_in(service, SERVICE_OPTIONS);
+	const struct part own = part_find(&service, SERVICE_OPTIONS);
 	char name[FULL_NAME_MAX];
-	int len =
-		snprintf(name, sizeof name, "%.*s%s%.*s", TEXT(package),
-			 package.at == package.end ? "" : ".", TEXT(part_in(service, NAME)));
+	int len = snprintf(name, sizeof name, "%.*s%s%.*s", TEXT(package),
+			   package.at == package.end ? "" : ".",
+			   TEXT(part_find(&service, NAME)));
 	bool is_whole = has(own, MARK_SERVICE_RPC) || starts_with(name, "cell.http.v1.");
 	struct part method;
 
@@ -59,14 +48,14 @@ static void scan_service(struct scan *scan, struct part package, struct part ser
 
 		if (method.field != SERVICE_METHOD)
 			continue;
-		options = part_in(method, METHOD_OPTIONS);
+		options = part_find(&method, METHOD_OPTIONS);
 		if (!is_whole && !has(options, MARK_ROUTE) && !has(options, MARK_RPC) &&
 		    !(has(options, MARK_GOOGLE) && has(own, MARK_SERVICE_ROUTES))) {
 			scan->n_private += has(options, MARK_GOOGLE);
 			continue;
 		}
 		(void)snprintf(name + len, sizeof name - (size_t)len, "/%.*s",
-			       TEXT(part_in(method, NAME)));
+			       TEXT(part_find(&method, NAME)));
 		scan->n++;
 		if (scan->fn)
 			scan->fn(scan->userdata, name);
@@ -85,7 +74,7 @@ size_t http_marks_scan(const struct ops_schema_report *report,
 	while (part_next(&at, end, &file))
 		for (const uint8_t *in = file.at; part_next(&in, file.end, &part);)
 			if (part.field == FILE_SERVICE)
-				scan_service(&scan, part_in(file, FILE_PACKAGE), part);
+				scan_service(&scan, part_find(&file, FILE_PACKAGE), part);
 	*ret_n_private = scan.n_private;
 	return scan.n;
 }
