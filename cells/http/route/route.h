@@ -14,11 +14,21 @@
 
 struct rest_plan;
 
+/*
+ * Connections to one cell. Each goes to one instance, so unary calls get one for each.
+ * Streams last long, and have others: they must not use up the calls that a connection
+ * allows.
+ */
+#define LANES_UNARY  16
+#define LANES_STREAM 4
+
 /* One version of a cell. */
 struct route_cell {
 	struct cell_ref ref;
 	struct schema *schema;
 	const struct ops_schema_report *report; /* has the schema's bytes */
+	struct cell_ref lanes[LANES_UNARY + LANES_STREAM];
+	unsigned n_instances, turn;
 	uint64_t asked; /* for follow.c: which instances it has asked last */
 };
 

@@ -111,6 +111,8 @@ void exchange_refuse(struct cell_call *call, struct exchange *exchange, unsigned
 int exchange_begin(struct cell_call *call, struct exchange *exchange, unsigned status,
 		   const char *type, uint64_t len);
 bool exchange_has_begun(const struct exchange *exchange);
+/* The status of a reply that has begun; else 0. */
+unsigned exchange_status(const struct exchange *exchange);
 
 /* BYTES are copied. Waits while 64 KiB have not left. A client that stalls is dropped. */
 int exchange_write(struct cell_call *call, struct exchange *exchange, const void *bytes,

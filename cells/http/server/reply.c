@@ -185,6 +185,11 @@ static bool has_memory_for(size_t len)
 	return len <= QUEUE_MAX || buffers_bytes <= BUFFERS_MAX;
 }
 
+unsigned exchange_status(const struct exchange *exchange)
+{
+	return ((const struct request *)(const void *)exchange)->status;
+}
+
 /* Count LEN more bytes of the body. */
 static int reply_count(struct cell_call *call, struct request *request, uint64_t len)
 {

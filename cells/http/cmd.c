@@ -1,0 +1,106 @@
+/* cell http: where the front door listens, and its routes. See cell-http(1). */
+#include "http.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/show.h>
+
+static const struct opts_argument one_cell[] = {
+	{ "CELL", .help = "its name", .words = OPTS_CELL },
+	{ 0 },
+};
+
+static const struct opts_command address_table = {
+	.name = "address",
+	.summary = "print the URL at which it listens",
+};
+
+static const struct opts_command routes_table = {
+	.name = "routes",
+	.summary = "list the routes",
+	.arguments =
+		(const struct opts_argument[]){ { "CELL", .help = "only those of this cell",
+						  .words = OPTS_CELL, .is_optional = true },
+						{ 0 } },
+};
+
+static const struct opts_command add_table = {
+	.name = "add",
+	.summary = "serve the routes of a cell that runs on another node",
+	.arguments = one_cell,
+};
+
+static const struct opts_command remove_table = {
+	.name = "remove",
+	.summary = "drop a cell's routes, until it starts here again",
+	.arguments = one_cell,
+};
+
+static const struct opts_command table = {
+	.name = "cell http",
+	.summary = "show the routes and the address of the node's front door",
+	.text = "Without a command it lists the routes.",
+	.examples =
+		(const struct opts_example[]){
+			{ "cell http routes", "what the web can reach" },
+			{ "curl \"$(cell http address)/orders/7\"", "call a route" },
+			{ 0 } },
+	.commands = (const struct opts_command *const[]){ &address_table, &routes_table,
+							  &add_table, &remove_table, NULL },
+	.stands_alone = true,
+	.has_json = true,
+};
+
+static const struct show listing = {
+	.rows = "routes",
+	.columns = { { "method" },
+		     { "path", .style = OUT_BOLD },
+		     { "cell" },
+		     { "handler", .may_shrink = true } },
+	.none = "there is no route; http-macros(7) says how a handler gets one",
+};
+
+/* People get the first address alone, so that a shell can put it into a URL. */
+static int address(struct command *command)
+{
+	struct http_addresses reply;
+	int err = http_address(command_call(command), &reply);
+
+	if (err || command->is_json)
+		return err
+			       ?: command_json(command, show_value(&http_addresses_type,
+								   &reply, NULL));
+	for (size_t i = 0; i < reply.n_urls; i++)
+		if (i == 0)
+			out_print(&command->out, OUT_PLAIN, "%s\n", reply.urls[i]);
+		else
+			command_note(command, "it also listens at %s", reply.urls[i]);
+	return 0;
+}
+
+static int run(struct command *command)
+{
+	const struct opts_command *verb = command->opts.command;
+	const struct http_cell_name name = { command_arg(command, 0) };
+	int err;
+
+	if (verb == &address_table)
+		return address(command);
+	if (verb != &remove_table)
+		return show_method(command, &http_ref, &http_service,
+				   verb == &add_table ? "Add" : "Routes", &name, &listing);
+	err = http_remove(command_call(command), &name);
+	if (!err && command->is_json)
+		return command_json(command, json_pack("{s:s}", "cell", name.cell));
+	if (!err)
+		command_note(command, "%s has no route now", name.cell);
+	return err;
+}
+
+int main(int argc, char **argv)
+{
+	struct command command;
+
+	if (!command_begin(&command, &table, argc, argv, NULL))
+		return command.exit_code;
+	return command_end(&command, run(&command));
+}

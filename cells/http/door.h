@@ -1,0 +1,46 @@
+/* What the parts of the cell `http` share. */
+#pragma once
+
+#include "route/route.h"
+
+#include <cell/internal/condition.h>
+#include <sys/stat.h>
+
+/* Versions of one cell whose routes count at one time. */
+#define VERSIONS_MAX 8
+
+struct door {
+	const char *state; /* the folder */
+	struct http_server *server;
+	struct method_stats *figures; /* of all requests */
+	struct route_table *table;    /* never NULL while it serves */
+	struct stat loaded;           /* of the file that the table was made from */
+	uint64_t n_tables;            /* so far */
+	struct cell_event wake;       /* something may have changed for a cell with routes */
+	struct task_lock looking;
+	const char *node, *resolver; /* the latter is "" if there is none */
+};
+
+/* ---- store.c: the file `routes`, which all instances share. Nothing here waits. ---- */
+
+/* Make the table from the file, if that has changed. After an error the old table stays. */
+int store_load(struct door *door, struct cell_error *err);
+
+/*
+ * Give CELL the N VERSIONS. With KEEPS_OLD its other versions stay behind these.
+ * Errors are those of route_table_new() and -errno; then nothing has changed.
+ */
+int store_put(struct door *door, const char *cell, const struct http_version *versions,
+	      size_t n, bool keeps_old, struct cell_error *err);
+
+/* ---- follow.c: keeps the routes in step with what runs ---- */
+
+int follow_start(struct door *door, struct cell_call *call);
+
+/* Look at every cell that has routes, now. Waits. */
+int follow_look(struct door *door, struct cell_call *call);
+
+/* Ask CELL for its routes, and store them. Waits. */
+int follow_add(struct door *door, struct cell_call *call, const char *cell);
+
+extern const struct http_handlers door_handlers;

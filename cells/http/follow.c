@@ -1,0 +1,320 @@
+/*
+ * An instance brings its routes when it starts, but nobody says when they end. So we watch
+ * the instances of each cell that has routes, and ask them. The versions that run are the
+ * ones that count. While none runs, the newest one stays, until the cell itself is gone.
+ */
+#include "door.h"
+
+#include "core.cell.h"
+#include "deploy.cell.h"
+#include "nucleus.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/array.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/fnv.h>
+#include <cell/internal/node.h>
+#include <cell/internal/text.h>
+
+#define ASK_MS   2000
+#define PAUSE_MS 100  /* between two looks */
+#define RETRY_MS 2000 /* after a look or a watch has failed */
+
+/* An instance to ask. Of a deployed cell, one for each revision is enough. */
+struct witness {
+	const char *place; /* "shop" or "shop@node2" */
+	uint64_t instance;
+	const char *revision; /* or NULL */
+};
+
+/* What the node says of one cell. */
+struct survey {
+	const char *cell;
+	bool is_known, is_deployed, is_starting;
+	struct witness *witnesses;
+	size_t n_witnesses;
+	unsigned n_instances;
+};
+
+static struct cell_call *briefly(struct cell_call *call, const char *cell, uint64_t instance)
+{
+	return cell_within_ms(cell_to(call, cell, instance), ASK_MS);
+}
+
+static int witness_add(struct cell_call *call, struct survey *survey, struct witness witness)
+{
+	struct witness *added;
+
+	survey->n_instances++;
+	for (size_t i = 0; witness.revision && i < survey->n_witnesses; i++)
+		if (strcmp(survey->witnesses[i].revision ?: "", witness.revision) == 0)
+			return 0;
+	added = array_push(cell_arena(call), survey->witnesses, survey->n_witnesses);
+	if (!added || !witness.place)
+		return no_memory(cell_error_slot(call), "the instances of %s", survey->cell);
+	*added = witness;
+	return 0;
+}
+
+static int survey_here(struct cell_call *call, struct survey *survey)
+{
+	struct core_list_request request = { .cell = survey->cell };
+	struct core_instance_page page = { .more = true };
+	struct core_cell_page cells;
+	int err = core_list_cells(call, &request, &cells);
+
+	survey->is_known = !err && cells.n_cells;
+	while (!err && page.more && !(err = core_list_instances(call, &request, &page))) {
+		for (size_t i = 0; !err && i < page.n_instances; i++) {
+			const struct core_instance_info *it = &page.instances[i];
+			const char *label = it->n_labels ? it->labels[0] : "";
+
+			request.after = it->instance;
+			survey->is_starting |= it->state == CORE_INSTANCE_STATE_STARTING;
+			if (it->state == CORE_INSTANCE_STATE_READY)
+				err = witness_add(call, survey,
+						  (struct witness){
+							  survey->cell, it->instance,
+							  text_after(label, "revision=") });
+		}
+	}
+	return err;
+}
+
+static int survey_mesh(const struct door *door, struct cell_call *call, struct survey *survey)
+{
+	struct cell_arena *arena = cell_arena(call);
+	struct nucleus_discover_cursor found;
+	const struct nucleus_entry *it;
+	struct deploy_copies copies;
+	int err = deploy_agent_list(briefly(call, door->resolver, 0), &copies), end;
+
+	for (size_t i = 0; !err && i < copies.n_deployments; i++)
+		if (strcmp(copies.deployments[i].cell, survey->cell) == 0)
+			survey->is_deployed = !copies.deployments[i].ended;
+	if (err || (survey->is_known && !survey->is_deployed))
+		return err;
+	found = nucleus_discover(briefly(call, door->resolver, 0),
+				 &(struct nucleus_query){ .cell = survey->cell,
+							  .passing = true });
+	while (!err && (it = nucleus_discover_next(&found))) {
+		struct witness witness = { .instance = it->instance };
+
+		if (strcmp(it->node, door->node) == 0)
+			continue;
+		witness.place = cell_arena_printf(arena, "%s@%s", survey->cell, it->node);
+		for (size_t k = 0; k < it->n_labels; k++)
+			if (strcmp(it->labels[k].key, "revision") == 0)
+				witness.revision =
+					cell_arena_strdup(arena, it->labels[k].value);
+		err = witness_add(call, survey, witness);
+	}
+	end = nucleus_discover_end(&found);
+	return err ?: end;
+}
+
+static int survey_take(const struct door *door, struct cell_call *call, struct survey *survey)
+{
+	int err = survey_here(call, survey);
+
+	return err || !*door->resolver ? err : survey_mesh(door, call, survey);
+}
+
+/* CELL_UNIMPLEMENTED: it has no marks, for only a cell with marks answers on this channel. */
+static int schema_ask(struct cell_call *call, struct http_version *version)
+{
+	struct ops_schema_report *report = cell_arena_alloc(cell_arena(call), sizeof *report);
+	struct cell_ref ref = { .cell = version->cell };
+	struct cell_bytes bytes;
+	int err = report ? cell_invoke_bytes(call, &ref, CELL_CHANNEL_HTTP,
+					     "cell.ops.v1.Ops/Schema", NULL, 0, &bytes.at,
+					     &bytes.len)
+			 : no_memory(cell_error_slot(call), "a schema");
+
+	version->schema = report;
+	return err
+		       ?: message_decode(cell_arena(call), &ops_schema_report_type, bytes,
+					 report, cell_error_slot(call));
+}
+
+/* *ret_n versions that run. Later instances come first. */
+static int witnesses_ask(struct cell_call *call, const struct survey *survey,
+			 struct http_version *versions, size_t *ret_n)
+{
+	for (size_t i = survey->n_witnesses; i-- > 0;) {
+		const struct witness *witness = &survey->witnesses[i];
+		int err = schema_ask(briefly(call, witness->place, witness->instance),
+				     &versions[*ret_n]);
+
+		/* A version on another node may not serve us. */
+		if (err && err != CELL_UNIMPLEMENTED && err != CELL_PERMISSION_DENIED)
+			return err;
+		*ret_n += !err;
+	}
+	return 0;
+}
+
+/* A hash of whom SURVEY would ask. */
+static uint64_t survey_hash(const struct survey *survey)
+{
+	uint64_t hash = FNV64_BASIS;
+
+	for (size_t i = 0; i < survey->n_witnesses; i++) {
+		const struct witness *it = &survey->witnesses[i];
+
+		hash = fnv64(fnv64(hash, it->place, strlen(it->place)), &it->instance,
+			     sizeof it->instance);
+	}
+	return hash;
+}
+
+/* NEWEST is a cell's first version in a table, which the caller holds. */
+static int look_at(struct door *door, struct cell_call *call, struct route_cell *newest,
+		   const struct http_version *stored)
+{
+	const uint64_t n_tables = door->n_tables;
+	struct survey survey = { .cell = stored->cell };
+	struct http_version *versions;
+	size_t n = 0;
+	int err = survey_take(door, call, &survey);
+
+	newest->n_instances = survey.n_instances;
+	if (err || survey.is_starting ||
+	    (survey.n_witnesses && newest->asked == survey_hash(&survey)))
+		return err;
+	versions =
+		cell_arena_calloc(cell_arena(call), survey.n_witnesses + 1, sizeof *versions);
+	if (!versions)
+		return no_memory(cell_error_slot(call), "the versions of %s", stored->cell);
+	for (size_t i = 0; i <= survey.n_witnesses; i++)
+		versions[i] = *stored;
+	if (!survey.n_witnesses)
+		n = survey.is_known || survey.is_deployed || stored->is_added;
+	err = witnesses_ask(call, &survey, versions, &n);
+	err = err ?: store_load(door, cell_error_slot(call));
+	if (err)
+		return err;
+	/* An instance has registered meanwhile, and the survey may not have it. */
+	if (door->n_tables != n_tables)
+		return CELL_ABORTED;
+	newest->asked = survey_hash(&survey);
+	return store_put(door, stored->cell, versions, n, false, cell_error_slot(call));
+}
+
+/* Returns the first error, after it has looked at all cells. */
+static int look_once(struct door *door, struct cell_call *call)
+{
+	struct route_table *table = door->table;
+	const struct http_version *stored = table->stored.versions;
+	int first = 0;
+
+	table->n_refs++;
+	for (size_t i = 0; i < table->n_cells; i++) {
+		const struct cell_arena_mark mark = cell_mark(call);
+		int err = i && strcmp(stored[i].cell, stored[i - 1].cell) == 0
+				  ? 0
+				  : look_at(door, call, &table->cells[i], &stored[i]);
+
+		if (err == CELL_ALREADY_EXISTS || err == CELL_INVALID_ARGUMENT)
+			cell_log(CELL_LOG_WARN, "routes", "routes_refused",
+				 "of=%s reason=\"%s\"", stored[i].cell,
+				 cell_error(call)->text);
+		else
+			first = first ?: err;
+		cell_rewind(call, mark);
+	}
+	route_table_unref(table);
+	return first;
+}
+
+int follow_look(struct door *door, struct cell_call *call)
+{
+	int err = task_lock_take(&door->looking, call);
+
+	if (err)
+		return err;
+	err = store_load(door, cell_error_slot(call));
+	cell_set_health(call, err ? cell_error(call)->text : "");
+	err = err ?: look_once(door, call);
+	task_lock_release(&door->looking);
+	return err;
+}
+
+int follow_add(struct door *door, struct cell_call *call, const char *cell)
+{
+	struct http_version version = { .cell = cell };
+	struct survey survey = { .cell = cell };
+	int err = schema_ask(call, &version);
+
+	if (err == CELL_UNIMPLEMENTED)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "%s has no route; see http-macros(7)", cell);
+	err = err ?: survey_take(door, call, &survey);
+	version.is_added = !survey.is_known && !survey.is_deployed;
+	return err ?: store_put(door, cell, &version, 1, true, cell_error_slot(call));
+}
+
+/* ---- when to look ---- */
+
+static void on_change(struct door *door, const char *cell)
+{
+	for (size_t i = 0; i < door->table->n_cells; i++)
+		if (!*cell || strcmp(door->table->cells[i].ref.cell, cell) == 0)
+			cell_event_set(&door->wake);
+}
+
+static void on_instance(void *userdata, const struct core_instance_info *, const char *cell)
+{
+	on_change(userdata, cell);
+}
+
+static void mesh_task(struct cell_call *call, void *userdata)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct door *door = userdata;
+
+	cell_idle_begin(call);
+	do {
+		struct nucleus_watch_cursor changes =
+			nucleus_watch(cell_to(call, door->resolver, 0),
+				      &(struct nucleus_query){ 0 });
+		const struct nucleus_entry *entry;
+
+		while ((entry = nucleus_watch_next(&changes)))
+			on_change(door, entry->cell);
+		(void)nucleus_watch_end(&changes);
+		cell_rewind(call, mark);
+	} while (!cell_sleep_ms(call, RETRY_MS));
+	cell_idle_end(call);
+}
+
+static void look_task(struct cell_call *call, void *userdata)
+{
+	struct door *door = userdata;
+	int err;
+
+	cell_idle_begin(call);
+	do {
+		err = follow_look(door, call);
+		if (err && err != CELL_ABORTED)
+			cell_log(CELL_LOG_DEBUG, "routes", "look_failed", "reason=\"%s\"",
+				 cell_error(call)->text);
+	} while (!cell_sleep_ms(call, err && err != CELL_ABORTED ? RETRY_MS : PAUSE_MS) &&
+		 (err || !cell_event_wait(call, &door->wake)));
+	cell_idle_end(call);
+}
+
+int follow_start(struct door *door, struct cell_call *call)
+{
+	struct core_node_status status;
+	int err = core_status(call, &status);
+
+	if (err)
+		return err;
+	door->node = status.node;
+	door->resolver = status.resolver;
+	cell_on_instance(call, on_instance, door);
+	err = core_watch(call, &(struct core_watch_request){ 0 });
+	err = err ?: cell_spawn_task(call, look_task, door);
+	return err || !*door->resolver ? err : cell_spawn_task(call, mesh_task, door);
+}

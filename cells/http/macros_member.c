@@ -1,0 +1,84 @@
+/* The macros that stand on a member of a message. */
+#include "macros.h"
+
+#include <string.h>
+
+/* What the name of a header or cookie may have: a token of RFC 9110. */
+#define TOKEN_BYTES                                                                          \
+	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789!#$%&'*+-.^_`|~"
+
+#define KIND(name) (1u << CELL_MEMBER_##name)
+#define TEXTS      (KIND(TEXT) | KIND(CHARS))
+#define INTEGERS   (KIND(INT32) | KIND(UINT32) | KIND(INT64) | KIND(UINT64))
+#define SCALARS    (TEXTS | INTEGERS | KIND(BOOL) | KIND(FLOAT) | KIND(DOUBLE) | KIND(ENUM))
+
+enum binding { HEADER, COOKIE, STATUS, RAW, FILENAME, TIME };
+
+static const struct {
+	const char *macro;
+	unsigned one, list; /* the kinds of member that it takes */
+	const char *needs;
+} bindings[] = {
+	[HEADER] = { "header", SCALARS, SCALARS,
+		     "a text, number or enum, or a list of them" },
+	[COOKIE] = { "cookie", TEXTS, 0, "a text" },
+	[STATUS] = { "status", INTEGERS, 0, "an integer" },
+	[RAW] = { "raw", KIND(BYTES), KIND(STRUCT), "bytes, or a list of names and values" },
+	[FILENAME] = { "filename", TEXTS, 0, "a text" },
+	[TIME] = { "time", KIND(INT64), KIND(INT64), "an int64_t" },
+};
+
+static int type_check(struct cell_macro_work *work, const struct macro_attribute *mine,
+		      enum binding binding)
+{
+	const struct macro_type *type =
+		cell_macro_plain_type(work, cell_macro_declaration(work)->type);
+	struct cell_macro_member member;
+
+	/* On any other struct, the mark itself is refused. */
+	for (size_t i = 0; cell_macro_has(work, "cell", "message") && i < type->n_members;) {
+		const struct macro_attribute *found;
+		int r = cell_macro_member(work, type, &i, &member);
+
+		if (r < 0)
+			return r;
+		found = cell_macro_find(member.at->attributes, member.at->n_attributes,
+					"http", mine->name);
+		if (found && found->id == mine->id &&
+		    !((member.is_repeated ? bindings[binding].list : bindings[binding].one) &
+		      1u << member.kind))
+			return cell_macro_refuse(work, mine, NULL, "'%s' must be %s",
+						 member.at->name, bindings[binding].needs);
+	}
+	return 0;
+}
+
+int member_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
+		  const void *arguments)
+{
+	const struct arguments *in = arguments;
+	enum binding binding = HEADER;
+	struct http_member mark = { 0 };
+
+	while (strcmp(bindings[binding].macro, mine->name) != 0)
+		binding++;
+	if (binding <= COOKIE && in->text[strspn(in->text, TOKEN_BYTES)])
+		return cell_macro_refuse_at(work, mine,
+					    cell_macro_argument(work, mine, "name"),
+					    strspn(in->text, TOKEN_BYTES),
+					    "the name of a %s cannot have this character",
+					    mine->name);
+	switch (binding) {
+	case HEADER: mark.header = in->text; break;
+	case COOKIE:
+		mark = (struct http_member){ .cookie = in->text,
+					     .cookie_attributes = in->more };
+		break;
+	case STATUS: mark.status = true; break;
+	case RAW: mark.raw = true; break;
+	case FILENAME: mark.filename = true; break;
+	case TIME: mark.time = in->text; break;
+	}
+	return type_check(work, mine, binding)
+		       ?: mark_put(work, mine, MARK_MEMBER, &http_member_type, &mark);
+}

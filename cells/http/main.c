@@ -1,0 +1,33 @@
+/* http: passes requests from the web to the methods that are marked for it. */
+#include "door.h"
+#include "macros.h"
+#include "route/dispatch.h"
+#include "server/server.h"
+
+#include <cell/cell.h>
+#include <cell/internal/proxy.h>
+#include <cell/internal/state.h>
+
+int main(void)
+{
+	struct cell_call *call = cell_open(HTTP_CELL);
+	struct door door = { .state = cell_state_folder() };
+	int err =
+		door.state
+			? store_load(&door, cell_error_slot(call))
+			: cell_refuse(call, CELL_FAILED_PRECONDITION,
+				      "it has no state folder; start it with: cell run http");
+	int exit_code;
+
+	err = err ?: cell_serve(call, &http_service, &door_handlers, &door);
+	if (!err) /* of the first method, Request */
+		door.figures = figures_of(call, http_methods);
+	err = err ?: cell_provide_kit(call, &door_kit, NULL);
+	err = err ?: follow_start(&door, call);
+	err = err ?: http_server_open(&door.server, call, door.state, dispatch, &door);
+	err = err ?: cell_loop_run(call);
+	http_server_close(door.server);
+	exit_code = cell_exit(call, err);
+	route_table_unref(door.table);
+	return exit_code;
+}

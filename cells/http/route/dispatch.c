@@ -1,0 +1,147 @@
+#include "dispatch.h"
+
+#include "../door.h"
+#include "../rest/rest.h"
+#include "../server/exchange.h"
+
+#include <cell/cell.h>
+#include <cell/internal/proxy.h>
+#include <cell/internal/raw.h>
+#include <cell/internal/text.h>
+#include <sodium.h>
+
+#define TRACE_BYTES     25
+#define TRACEPARENT_LEN 55
+
+/* The next of the N lanes from FIRST on. */
+static struct cell_ref *lane_next(struct cell_call *call, struct route_cell *cell,
+				  unsigned first, unsigned n)
+{
+	unsigned lane = first + (n > 1 ? cell->turn++ % n : 0);
+	struct cell_ref *ref = &cell->lanes[lane];
+
+	if (!ref->cell) {
+		ref->cell = cell->ref.cell;
+		ref_set_lane(call, ref, lane);
+	}
+	return ref;
+}
+
+int route_invoke(struct cell_call *call, const struct route *route, const uint8_t *in,
+		 size_t in_len, const uint8_t **ret_bytes, size_t *ret_len)
+{
+	const unsigned n = route->cell->n_instances;
+	struct cell_ref *ref =
+		lane_next(call, route->cell, 0, n < LANES_UNARY ? n : LANES_UNARY);
+	struct cell_raw reply;
+	int r = cell_invoke(call, ref, &route->raw, &(struct cell_raw){ in, in_len }, &reply);
+
+	if (r < 0)
+		return r;
+	*ret_bytes = reply.bytes;
+	*ret_len = reply.len;
+	return 0;
+}
+
+struct cell_stream *route_stream(struct cell_call *call, const struct route *route,
+				 const uint8_t *in, size_t in_len)
+{
+	struct cell_ref *ref = lane_next(call, route->cell, LANES_UNARY, LANES_STREAM);
+
+	return cell_stream_open_bytes(call, ref, CELL_CHANNEL_HTTP, route->raw.full_name,
+				      route->raw.flags, in, in_len);
+}
+
+/* "00-TRACE-SPAN-FLAGS" of W3C Trace Context, which wants a wrong one to be ignored. */
+static void trace_take(struct cell_call *call, const char *text)
+{
+	static const uint8_t zeros[16];
+	uint8_t bytes[1 + TRACE_BYTES], *trace = bytes + 1;
+
+	if (strlen(text) < TRACEPARENT_LEN)
+		return;
+	for (size_t i = 0; i < sizeof bytes; i++, text += 2) {
+		if (((i == 1 || i == 17 || i == 25) && *text++ != '-') ||
+		    strspn(text, "0123456789abcdef") < 2)
+			return;
+		bytes[i] = (uint8_t)(hex_digit(text[0]) << 4 | hex_digit(text[1]));
+	}
+	/* A later version may have more parts. */
+	if (bytes[0] != 0xff && (!*text || (bytes[0] && *text == '-')) &&
+	    memcmp(trace, zeros, 16) != 0 && memcmp(trace + 16, zeros, 8) != 0)
+		cell_call_set_trace(call, trace);
+}
+
+/* CALL with the request's context. A key that is too long gives way to its hash. */
+static struct cell_call *context_take(struct cell_call *call, struct exchange *exchange)
+{
+	const char *trace = exchange_header(exchange, "traceparent");
+	const char *key = exchange_header(exchange, "idempotency-key");
+	size_t len = key ? strlen(key) : 0;
+	uint8_t hash[crypto_hash_sha256_BYTES];
+	char hex[2 * sizeof hash + 1];
+
+	if (trace)
+		trace_take(call, trace);
+	if (!key)
+		return call;
+	/* The IETF draft has it in quotes; most clients send it bare. */
+	if (len >= 2 && *key == '"' && key[len - 1] == '"') {
+		key++;
+		len -= 2;
+	}
+	if (len <= CELL_KEY_MAX_BYTES)
+		return len ? cell_with_key(call, key, len) : call;
+	(void)crypto_hash_sha256(hash, (const uint8_t *)key, len);
+	return cell_with_key(call, sodium_bin2hex(hex, sizeof hex, hash, sizeof hash),
+			     2 * sizeof hash);
+}
+
+static void serve(struct cell_call *call, struct exchange *exchange,
+		  struct route_table *table, const struct match *match)
+{
+	call = context_take(call, exchange);
+	table->n_refs++;
+	switch (match->route->kind) {
+	case ROUTE_REST: rest_serve(call, exchange, match); break;
+	case ROUTE_RPC: break;
+	case ROUTE_FILES: break;
+	}
+	route_table_unref(table);
+}
+
+static int find(const struct door *door, struct cell_call *call,
+		const struct exchange *exchange, struct match *match)
+{
+	return route_match(door->table, exchange->method, exchange->path, cell_arena(call),
+			   match);
+}
+
+void dispatch(struct cell_call *call, struct exchange *exchange, void *userdata)
+{
+	struct door *door = userdata;
+	const uint64_t n_tables = door->n_tables;
+	const uint64_t began_ns = figures_begin(door->figures);
+	struct match match;
+	int r = find(door, call, exchange, &match);
+
+	/* Another instance may have taken the route a moment ago. */
+	if (r > 0 && store_load(door, cell_error_slot(call)) == 0 &&
+	    door->n_tables != n_tables)
+		r = find(door, call, exchange, &match);
+	if (r == 0)
+		serve(call, exchange, door->table, &match);
+	else if (r == ROUTE_BAD_PATH)
+		exchange_refuse(
+			call, exchange, 400,
+			"a path is UTF-8 with valid escapes, and has at most %d segments; "
+			"none is '.' or '..'",
+			ROUTE_SEGMENTS_MAX);
+	else if (r == ROUTE_ABSENT)
+		exchange_refuse(call, exchange, 404, "no route has this path");
+	else if (r == ROUTE_WRONG_VERB &&
+		 exchange_set_header(call, exchange, "allow", match.allow) == 0)
+		exchange_refuse(call, exchange, 405, "this path allows only %s", match.allow);
+	figures_end(door->figures, began_ns,
+		    exchange_status(exchange) >= 500 ? CELL_INTERNAL : 0);
+}

@@ -1,0 +1,280 @@
+/* Reads the marks of schemas, and makes routes of them. */
+#include "../rest/plan.h"
+#include "tree.h"
+
+#include <cell/cell.h>
+#include <cell/internal/array.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/raw.h>
+#include <google/api/http.cell.h>
+
+/* Collects the routes of one service. */
+struct reader {
+	struct cell_arena *arena;
+	struct cell_error *err;
+	struct route *routes; /* of all cells so far */
+	size_t n_routes;
+	struct route_cell *cell;
+	const struct schema_method *method;
+	struct http_style style;
+	struct http_access access; /* of all the service's routes */
+};
+
+#define wrong(reader, ...) cell_fail((reader)->err, CELL_INVALID_ARGUMENT, __VA_ARGS__)
+#define mark_of(reader, element, number, type, ret_mark)                                     \
+	schema_mark(&(element)->options, number, type, ret_mark, (reader)->arena,            \
+		    (reader)->err)
+
+static int route_add(struct reader *reader, struct route route)
+{
+	const struct schema_method *method = reader->method;
+	struct route *added = array_push(reader->arena, reader->routes, reader->n_routes);
+	int r;
+
+	if (!added || !route.path)
+		return no_memory(reader->err, "a route");
+	r = (route.kind == ROUTE_REST ? pattern_parse
+				      : pattern_parse_plain)(&route.pattern, route.path,
+							     reader->arena, reader->err);
+	if (r < 0)
+		return cell_wrap(reader->err, r, "%s", route.path);
+	route.cell = reader->cell;
+	route.method = method;
+	if (method)
+		route.raw = (struct cell_method){
+			.name = method->name,
+			.full_name = method->full_name,
+			.hash = cell_method_hash(method->full_name),
+			.flags = (method->client_streams ? CELL_METHOD_CLIENT_STREAM : 0) |
+				 (method->server_streams ? CELL_METHOD_SERVER_STREAM : 0) |
+				 (method->is_idempotent ? CELL_METHOD_IDEMPOTENT : 0),
+			.channel = CELL_CHANNEL_HTTP,
+			.in = &cell_raw_type,
+			.out = &cell_raw_type,
+		};
+	*added = route;
+	return 0;
+}
+
+/* How many paths MARK has. ROUTE gets the last one, and its verb. */
+static unsigned paths_count(const struct http_route *mark, struct route *route)
+{
+	static const char *const verbs[] = { "GET", "DELETE", "PUT", "POST", "PATCH" };
+	const char *const paths[] = { mark->get, mark->delete_, mark->put, mark->post,
+				      mark->patch };
+	unsigned n = 0;
+
+	for (size_t i = 0; i < sizeof verbs / sizeof *verbs; i++) {
+		if (!paths[i] || !*paths[i])
+			continue;
+		*route = (struct route){ ROUTE_REST, verbs[i], paths[i], .mark = *mark };
+		if (!*mark->body)
+			route->mark.body = *verbs[i] == 'P' ? "*" : "-";
+		n++;
+	}
+	return n;
+}
+
+static int rest_add(struct reader *reader, const struct http_route *mark)
+{
+	struct route route;
+
+	if (paths_count(mark, &route) != 1)
+		return wrong(reader, "a route has one of get, put, post, delete and patch");
+	if (!mark->public_ && !reader->access.public_)
+		return wrong(reader, "%s %s needs `public: true`", route.verb, route.path);
+	if (mark->status && (mark->status < 200 || mark->status > 399))
+		return wrong(reader, "a route's status is from 200 to 399");
+	if (*route.path == '/')
+		route.path = cell_arena_printf(reader->arena, "%s%s", reader->style.prefix,
+					       route.path);
+	return route_add(reader, route);
+}
+
+/* MARK has what google.api.http cannot say. */
+static int google_add(struct reader *reader, const struct api_http_rule *rule,
+		      struct http_route mark)
+{
+	mark.get = rule->has_get ? rule->get : "";
+	mark.put = rule->has_put ? rule->put : "";
+	mark.post = rule->has_post ? rule->post : "";
+	mark.delete_ = rule->has_delete ? rule->delete_ : "";
+	mark.patch = rule->has_patch ? rule->patch : "";
+	mark.body = *rule->body ? rule->body : "-";
+	mark.response_body = rule->response_body;
+	return rest_add(reader, &mark);
+}
+
+static int rest_read(struct reader *reader)
+{
+	struct api_http_rule rule;
+	struct http_route mark;
+	int has_mark = mark_of(reader, reader->method, MARK_ROUTE, &http_route_type, &mark);
+	int has_rule =
+		mark_of(reader, reader->method, MARK_GOOGLE, &api_http_rule_type, &rule);
+	int r = 0;
+
+	if (has_mark < 0 || has_rule < 0)
+		return CELL_INVALID_ARGUMENT;
+	if (paths_count(&mark, &(struct route){ 0 }) || (has_mark && !has_rule)) {
+		r = rest_add(reader, &mark);
+	} else if (has_rule && (has_mark || reader->access.public_)) {
+		r = google_add(reader, &rule, mark);
+		for (size_t i = 0; r == 0 && i < rule.n_additional_bindings; i++)
+			r = google_add(reader, &rule.additional_bindings[i], mark);
+	}
+	for (size_t i = 0; r == 0 && i < mark.n_also; i++)
+		r = mark.also[i].n_also ? wrong(reader, "a route within `also` has no `also`")
+					: rest_add(reader, &mark.also[i]);
+	return r;
+}
+
+static int rpc_read(struct reader *reader)
+{
+	const struct schema_method *method = reader->method;
+	struct http_access access;
+	int r = mark_of(reader, method, MARK_RPC, &http_access_type, &access);
+
+	if (r == 0)
+		r = mark_of(reader, method->service, MARK_SERVICE_RPC, &http_access_type,
+			    &access);
+	if (r <= 0)
+		return r ? CELL_INVALID_ARGUMENT : 0;
+	if (!access.public_)
+		return wrong(reader, "its mark rpc needs `public: true`");
+	return route_add(reader,
+			 (struct route){ ROUTE_RPC, "RPC",
+					 .path = cell_arena_printf(reader->arena, "/%s",
+								   method->full_name) });
+}
+
+static int service_read(struct reader *reader, const struct schema_service *service)
+{
+	struct http_files files;
+	int r = 0;
+
+	if (mark_of(reader, service, MARK_STYLE, &http_style_type, &reader->style) < 0 ||
+	    mark_of(reader, service, MARK_SERVICE_ROUTES, &http_access_type,
+		    &reader->access) < 0 ||
+	    mark_of(reader, service, MARK_FILES, &http_files_type, &files) < 0)
+		return cell_wrap(reader->err, CELL_INVALID_ARGUMENT, "%s", service->name);
+	reader->method = NULL;
+	for (size_t i = 0; r == 0 && i < files.n_folders; i++)
+		r = route_add(reader,
+			      (struct route){ ROUTE_FILES, "FILES", files.folders[i].path,
+					      .folder = files.folders[i] });
+	for (size_t i = 0; r == 0 && i < service->n_methods; i++) {
+		reader->method = &service->methods[i];
+		r = rest_read(reader) ?: rpc_read(reader);
+		if (r < 0)
+			return cell_wrap(reader->err, r, "%s", reader->method->name);
+	}
+	return r;
+}
+
+static int cell_read(struct reader *reader, const struct http_version *version)
+{
+	const struct ops_schema_report *report = version->schema;
+	struct route_cell *cell = reader->cell;
+	int r;
+
+	*cell = (struct route_cell){ .ref = { .cell = version->cell }, .report = report };
+	if (!report || !report->n_services)
+		return wrong(reader, "%s has no schema", version->cell);
+	r = schema_parse(&cell->schema, report->file_descriptor_set,
+			 report->n_file_descriptor_set, report->services, report->n_services,
+			 reader->err);
+	if (r < 0)
+		return r == -ENOMEM
+			       ? r
+			       : cell_wrap(reader->err, CELL_INVALID_ARGUMENT, "its schema");
+	for (size_t f = 0; f < cell->schema->n_files; f++) {
+		const struct schema_file *file = &cell->schema->files[f];
+
+		for (size_t i = 0; r == 0 && i < file->n_services; i++)
+			if (file->services[i].is_served)
+				r = service_read(reader, &file->services[i]);
+	}
+	return r;
+}
+
+/* Enter the route behind TABLE's last one. A newer version of its cell may have it already.
+ */
+static int route_enter(struct route_table *table, struct cell_error *err)
+{
+	struct route *route = &table->routes[table->n_routes];
+	const struct route *other;
+	int r = 0;
+
+	if (tree_add(table, route, &other) < 0)
+		return no_memory(err, "a route");
+	if (other && other->cell == route->cell)
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s %s and %s %s are one route",
+				 other->verb, other->path, route->verb, route->path);
+	if (other && strcmp(other->cell->ref.cell, route->cell->ref.cell) != 0)
+		return cell_fail(
+			err, CELL_ALREADY_EXISTS,
+			"the cell %s has the route %s %s already; choose another path, or "
+			"run `cell forget %s`",
+			other->cell->ref.cell, other->verb, other->path,
+			other->cell->ref.cell);
+	if (other)
+		return 0;
+	table->n_routes++;
+	route->names = route->pattern.names;
+	route->n_names = route->pattern.n_names;
+	if (route->kind == ROUTE_REST)
+		r = rest_plan_make(&route->plan, route, &table->arena, err);
+	return r < 0 ? cell_wrap(err, r == -ENOMEM ? r : CELL_INVALID_ARGUMENT, "%s %s",
+				 route->verb, route->path)
+		     : 0;
+}
+
+static int table_fill(struct route_table *table, struct cell_error *err)
+{
+	struct reader reader = { .arena = &table->arena, .err = err };
+	size_t n = table->stored.n_versions;
+	int r = 0;
+
+	table->cells = cell_arena_calloc(&table->arena, n + 1, sizeof *table->cells);
+	if (!table->cells)
+		return no_memory(err, "the table of routes");
+	for (; r == 0 && table->n_cells < n; table->n_cells++) {
+		reader.cell = &table->cells[table->n_cells];
+		r = cell_read(&reader, &table->stored.versions[table->n_cells]);
+	}
+	table->routes = reader.routes;
+	for (size_t i = 0; r == 0 && i < reader.n_routes; i++) {
+		table->routes[table->n_routes] = reader.routes[i];
+		r = route_enter(table, err);
+	}
+	return r;
+}
+
+int route_table_new(struct route_table **ret_table, const struct http_stored *stored,
+		    struct cell_error *err)
+{
+	struct route_table *table = calloc(1, sizeof *table);
+	int r;
+
+	if (!table)
+		return no_memory(err, "the table of routes");
+	table->n_refs = 1;
+	r = message_copy(&table->arena, &http_stored_type, stored, &table->stored, err)
+		    ?: table_fill(table, err);
+	if (r < 0)
+		route_table_unref(table);
+	else
+		*ret_table = table;
+	return r;
+}
+
+void route_table_unref(struct route_table *table)
+{
+	if (!table || --table->n_refs)
+		return;
+	for (size_t i = 0; i < table->n_cells; i++)
+		schema_release(table->cells[i].schema);
+	cell_arena_deinit(&table->arena);
+	free(table);
+}

@@ -1,0 +1,124 @@
+/* The methods of proto/http.proto. */
+#include "door.h"
+#include "server/server.h"
+
+#include <cell/cell.h>
+#include <cell/internal/manifest.h>
+#include <cell/internal/memory.h>
+#include <stdlib.h>
+
+static int routes_register(struct cell_call *call, void *self,
+			   const struct ops_schema_report *in)
+{
+	const struct cell_peer *peer = cell_call_peer(call);
+	const struct http_version version = { .cell = peer->cell, .schema = in };
+	struct door *door = self;
+	int err;
+
+	/* An outside program chooses its own name. */
+	if (peer->is_outside || strcmp(peer->node, door->node) != 0)
+		return cell_refuse(
+			call, CELL_PERMISSION_DENIED,
+			"only a cell of this node registers routes, and only its own");
+	err = store_put(door, peer->cell, &version, 1, true, cell_error_slot(call));
+	if (err == CELL_ALREADY_EXISTS) {
+		/* The other cell may have gone without a word. */
+		(void)follow_look(door, call);
+		err = store_put(door, peer->cell, &version, 1, true, cell_error_slot(call));
+	}
+	return err;
+}
+
+static int by_path(const void *a, const void *b)
+{
+	const struct http_route_info *x = a, *y = b;
+
+	return strcmp(x->path, y->path) ?: strcmp(x->method, y->method);
+}
+
+static int list(struct cell_call *call, const struct door *door, const char *cell,
+		struct http_route_list *out)
+{
+	const struct route_table *table = door->table;
+	struct http_route_info *all =
+		cell_arena_calloc(cell_arena(call), table->n_routes + 1, sizeof *all);
+
+	if (!all)
+		return no_memory(cell_error_slot(call), "%zu routes", table->n_routes);
+	/* The reply is encoded before another task can replace the table. */
+	out->routes = all;
+	for (size_t i = 0; i < table->n_routes; i++) {
+		const struct route *it = &table->routes[i];
+
+		if (!*cell || strcmp(it->cell->ref.cell, cell) == 0)
+			all[out->n_routes++] = (struct http_route_info){
+				it->verb, it->path, it->cell->ref.cell,
+				it->method ? it->method->full_name : it->folder.dir
+			};
+	}
+	qsort(all, out->n_routes, sizeof *all, by_path);
+	return 0;
+}
+
+/* Every cell can reach all of these methods, on the channel http. */
+static int owner_check(struct cell_call *call, const char *cell)
+{
+	if (!cell_call_peer(call)->is_owner)
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "only the node's owner may do that");
+	return !cell || cell_name_is_valid(cell)
+		       ? 0
+		       : cell_refuse(call, CELL_INVALID_ARGUMENT,
+				     "'%.63s' is not a valid cell name", cell);
+}
+
+static int add(struct cell_call *call, void *self, const struct http_cell_name *in,
+	       struct http_route_list *out)
+{
+	int err = owner_check(call, in->cell);
+
+	if (!err)
+		(void)follow_look(self, call);
+	err = err ?: follow_add(self, call, in->cell);
+	return err ?: list(call, self, in->cell, out);
+}
+
+static int remove_added(struct cell_call *call, void *self, const struct http_cell_name *in)
+{
+	struct door *door = self;
+	int err = owner_check(call, in->cell) ?: store_load(door, cell_error_slot(call));
+
+	for (size_t i = 0; !err && i < door->table->n_cells; i++)
+		if (strcmp(door->table->stored.versions[i].cell, in->cell) == 0)
+			return store_put(door, in->cell, NULL, 0, false,
+					 cell_error_slot(call));
+	return err
+		       ?: cell_refuse(call, CELL_NOT_FOUND,
+				      "%s has no route here; see `cell http routes`",
+				      in->cell);
+}
+
+static int routes(struct cell_call *call, void *self, const struct http_cell_name *in,
+		  struct http_route_list *out)
+{
+	int err = owner_check(call, NULL);
+
+	/* A cell that does not answer keeps its routes. */
+	if (!err)
+		(void)follow_look(self, call);
+	return err ?: list(call, self, in->cell, out);
+}
+
+static int address(struct cell_call *, void *self, struct http_addresses *out)
+{
+	out->urls = http_server_urls(((struct door *)self)->server, &out->n_urls);
+	return 0;
+}
+
+const struct http_handlers door_handlers = {
+	.register_ = routes_register,
+	.add = add,
+	.remove = remove_added,
+	.routes = routes,
+	.address = address,
+};

@@ -1,0 +1,160 @@
+#include "door.h"
+
+#include <cell/cell.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/node.h>
+#include <cell/internal/path.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <sys/file.h>
+
+/* The file is this line, and then a message Stored. */
+#define HEAD     "cell http routes 1\n"
+#define HEAD_LEN (sizeof HEAD - 1)
+#define FILE_MAX ((size_t)64 << 20)
+
+static const char *path_of(const struct door *door, const char *name, char out[PATH_MAX])
+{
+	(void)snprintf(out, PATH_MAX, "%s/%s", door->state, name);
+	return out;
+}
+
+static void table_take(struct door *door, struct route_table *table, const struct stat *file)
+{
+	route_table_unref(door->table);
+	door->table = table;
+	door->loaded = *file;
+	door->n_tables++;
+	cell_event_set(&door->wake);
+}
+
+static int file_decode(const char *path, struct cell_arena *arena, struct http_stored *stored,
+		       struct cell_error *err)
+{
+	size_t len;
+	char *bytes;
+	int r = path_read(path, FILE_MAX, arena, &bytes, &len, err);
+
+	if (r < 0)
+		return r;
+	if (len < HEAD_LEN || memcmp(bytes, HEAD, HEAD_LEN) != 0)
+		return cell_fail(err, CELL_DATA_LOSS, "it is damaged, or of a later release");
+	return message_decode(arena, &http_stored_type,
+			      (struct cell_bytes){ len - HEAD_LEN,
+						   (uint8_t *)bytes + HEAD_LEN },
+			      stored, err);
+}
+
+int store_load(struct door *door, struct cell_error *err)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	const struct stat *old = &door->loaded;
+	struct http_stored stored = { 0 };
+	struct route_table *table;
+	struct stat now = { 0 };
+	char path[PATH_MAX];
+	int r = 0;
+
+	if (stat(path_of(door, "routes", path), &now) < 0 && errno != ENOENT)
+		return path_fail(err, -errno, "read", path);
+	if (door->table && now.st_ino == old->st_ino && now.st_size == old->st_size &&
+	    memcmp(&now.st_mtim, &old->st_mtim, sizeof now.st_mtim) == 0)
+		return 0;
+	if (now.st_ino)
+		r = file_decode(path, &arena, &stored, err);
+	r = r ?: route_table_new(&table, &stored, err);
+	if (r < 0)
+		return cell_wrap(err, CELL_DATA_LOSS,
+				 "remove %s, and restart the cells that have routes", path);
+	table_take(door, table, &now);
+	return 0;
+}
+
+static int file_write(struct door *door, const struct http_stored *stored,
+		      struct cell_arena *arena, struct stat *ret_file, struct cell_error *err)
+{
+	struct cell_bytes body = message_encode(arena, &http_stored_type, stored);
+	uint8_t *file = body.at ? cell_arena_alloc(arena, HEAD_LEN + body.len) : NULL;
+	char path[PATH_MAX];
+	int r;
+
+	if (!file || HEAD_LEN + body.len > FILE_MAX)
+		return cell_fail(err, CELL_RESOURCE_EXHAUSTED,
+				 "the schemas of all cells with routes may have %zu MiB",
+				 FILE_MAX >> 20);
+	memcpy(mempcpy(file, HEAD, HEAD_LEN), body.at, body.len);
+	/* First, so that no crash leaves routes without it. */
+	r = path_put(path_of(door, CELL_DEPLOYED_FILE, path), "", 0, 0600, PUT_NEW);
+	if (r == 0 || r == -EEXIST)
+		r = path_put(path_of(door, "routes", path), file, HEAD_LEN + body.len, 0600,
+			     PUT_SYNC | PUT_SYNC_NAME | PUT_ONLY_WRITER);
+	if (r == 0 && stat(path, ret_file) < 0)
+		r = -errno;
+	if (r == 0 && !stored->n_versions)
+		(void)unlink(path_of(door, CELL_DEPLOYED_FILE, path));
+	return r < 0 ? path_fail(err, r, "write", path) : 0;
+}
+
+static bool is_among(const struct http_version *one, const struct http_version *all, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (all[i].schema->fingerprint == one->schema->fingerprint &&
+		    all[i].is_added == one->is_added)
+			return true;
+	return false;
+}
+
+int store_put(struct door *door, const char *cell, const struct http_version *versions,
+	      size_t n, bool keeps_old, struct cell_error *err)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	cell_cleanup(fd_close) int lock =
+		open(door->state, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	struct http_version *all, own[VERSIONS_MAX];
+	size_t n_all = 0, n_own = 0, n_old = 0, n_same = 0;
+	const struct http_stored *old;
+	struct route_table *table;
+	struct stat file;
+	int r = lock < 0 || flock(lock, LOCK_EX) < 0
+			? path_fail(err, -errno, "lock", door->state)
+			: store_load(door, err);
+
+	if (r < 0)
+		return r;
+	old = &door->table->stored;
+	all = cell_arena_calloc(&arena, old->n_versions + VERSIONS_MAX, sizeof *all);
+	if (!all)
+		return no_memory(err, "the routes of %s", cell);
+	for (size_t i = 0; i < n && n_own < VERSIONS_MAX; i++)
+		if (!is_among(&versions[i], own, n_own))
+			own[n_own++] = versions[i];
+	for (const struct http_version *it = old->versions;
+	     it && it < old->versions + old->n_versions; it++) {
+		if (strcmp(it->cell, cell) != 0) {
+			all[n_all++] = *it;
+			continue;
+		}
+		if (keeps_old && n_own < VERSIONS_MAX && !is_among(it, own, n_own))
+			own[n_own++] = *it;
+		n_same += n_old < n_own && is_among(it, &own[n_old], 1);
+		n_old++;
+	}
+	if (n_same == n_own && n_old == n_own)
+		return 0;
+	/* It comes last, so an error names it as the newcomer. */
+	memcpy(all + n_all, own, n_own * sizeof *own);
+	r = route_table_new(&table, &(struct http_stored){ n_all + n_own, all }, err);
+	if (r < 0)
+		return r;
+	r = file_write(door, &table->stored, &arena, &file, err);
+	if (r < 0) {
+		route_table_unref(table);
+		return r;
+	}
+	cell_log(CELL_LOG_INFO, "routes", "routes_changed",
+		 "of=%s versions=%zu all_routes=%zu", cell, n_own, table->n_routes);
+	table_take(door, table, &file);
+	return 0;
+}
