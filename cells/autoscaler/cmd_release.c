@@ -4,9 +4,11 @@
 
 #include "core.cell.h"
 #include "gateway.cell.h"
+#include "http.cell.h"
 #include "nucleus.cell.h"
 
 #include <cell/internal/clock.h>
+#include <cell/internal/http_marks.h>
 #include <cell/internal/strbuf.h>
 #include <stdlib.h>
 
@@ -150,6 +152,26 @@ static void warn_of_callers(struct command *command, const struct version *versi
 			order->cell);
 }
 
+/* Each instance tells its own node's `http`. This node may have no instance. */
+static void routes_add(struct command *command, const char *cell)
+{
+	struct cell_call *call = command_call(command);
+	struct ops_schema_report schema;
+	struct http_addresses addresses;
+
+	if (ops_schema(cell_within_ms(cell_to(call, cell, 0), SCHEMA_MS), &schema) < 0 ||
+	    !http_marks_scan(&schema, NULL, NULL, &(size_t){ 0 }))
+		return;
+	if (http_add(call, &(struct http_cell_name){ cell },
+		     &(struct http_route_list){ 0 }) ||
+	    http_address(call, &addresses))
+		command_note(command,
+			     "warning: this node does not serve the routes of %s: %s", cell,
+			     cell_error(call)->text);
+	else if (addresses.n_urls)
+		command_note(command, "the routes of %s are at %s", cell, addresses.urls[0]);
+}
+
 int release(struct command *command, const struct options *o, const struct version *version,
 	    bool is_again)
 {
@@ -160,6 +182,7 @@ int release(struct command *command, const struct options *o, const struct versi
 	struct autoscaler_status status = { 0 };
 	const struct deploy_deployment *wanted;
 	struct deploy_deployment result;
+	bool is_rollout;
 	int err = status_get(command, order.cell, &status);
 
 	if (err && err != CELL_NOT_FOUND)
@@ -181,7 +204,10 @@ int release(struct command *command, const struct options *o, const struct versi
 			     "%s has a fixed count now; `cell scale %s auto` autoscales it",
 			     order.cell, order.cell);
 	/* The same deploy again joins the rollout that runs. */
-	if (order.release || revision_wanted(&result)->number != result.stable)
-		return follow(command, o, &result, result.history[0].revision->number);
-	return follow(command, o, &result, 0);
+	is_rollout = order.release || revision_wanted(&result)->number != result.stable;
+	err = follow(command, o, &result,
+		     is_rollout ? result.history[0].revision->number : 0);
+	if (!err && !o->detach && result.count)
+		routes_add(command, order.cell);
+	return err;
 }

@@ -5,11 +5,13 @@
 #include "../output/compdb.h"
 #include "../cmdline/project.h"
 #include "../expand/deployed.h"
+#include "http.cell.h"
 #include "steps.h"
 #include "watcher.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
+#include <cell/internal/http_marks.h>
 #include <cell/internal/policy.h>
 #include <limits.h>
 #include <stdio.h>
@@ -134,6 +136,33 @@ static int ask(struct command *command, const char *folder)
 	return 0;
 }
 
+/* A cell registers its routes when it starts, and not every Makefile starts it. */
+static int routes(struct command *command, const struct project *project, int *ret_status)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	const char *const run[] = { "cell", "-q", "run", ".", NULL };
+	struct http_addresses addresses;
+	struct cell_call *call;
+	int r = 0;
+
+	if (project->offline || !steps_uses(project, HTTP_CELL))
+		return 0;
+	/* An argument may be another target, such as `clean`. */
+	if (!command->opts.n_args && *steps_program(".", &arena))
+		r = step_run(run, ret_status, &command->error);
+	if (r < 0 || *ret_status)
+		return r;
+	call = cell_open("cell build");
+	r = http_address(call, &addresses);
+	if (r < 0)
+		command->error = *cell_error(call);
+	else if (addresses.n_urls)
+		command_note(command, "the routes are at %s; `cell http routes` lists them",
+			     addresses.urls[0]);
+	cell_close(call);
+	return r;
+}
+
 /* Build once. *RET_STATUS is that of the step that failed. */
 static int build(struct command *command, const struct project *project, int *ret_status)
 {
@@ -144,6 +173,8 @@ static int build(struct command *command, const struct project *project, int *re
 
 	if (r == 0 && *ret_status == 0)
 		r = make(command, project, ret_status);
+	if (r == 0 && *ret_status == 0)
+		r = routes(command, project, ret_status);
 	return r == 0 ? ide(command, project, *ret_status) : r;
 }
 

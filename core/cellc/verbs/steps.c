@@ -158,6 +158,18 @@ static int cell_start(const struct project *project, const char *cell, int *ret_
 	return r;
 }
 
+bool steps_uses(const struct project *project, const char *ns)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	struct providers locked;
+
+	(void)providers_load_locks(&locked, project, NULL, &arena);
+	for (size_t i = 0; i < locked.n; i++)
+		if (strcmp(locked.list[i].ns, ns) == 0)
+			return locked.list[i].lock.n_uses && !request_is_off(project, ns);
+	return false;
+}
+
 int steps_cells(const struct project *project, int *ret_status, struct cell_error *err)
 {
 	const char *const up[] = { "cell", "-q", "up", NULL };

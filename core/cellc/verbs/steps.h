@@ -46,6 +46,9 @@ void steps_flag(const char *flag);
  */
 int steps_cells(const struct project *project, int *ret_status, struct cell_error *err);
 
+/* Whether PROJECT's locks have an expansion of the namespace NS. */
+bool steps_uses(const struct project *project, const char *ns);
+
 /* Fetch and build the project's packages, if it has a cell.package. Returns as step_run(). */
 int steps_packages(bool is_locked, bool is_offline, int *ret_status, struct cell_error *err);
 
