@@ -69,6 +69,9 @@ static void outgoing_free(struct connection *conn, struct outgoing *out)
 {
 	list_unlink(&out->node);
 	count_ended(conn, out);
+	/* Else the loop would find room again and again, and never look at its sockets. */
+	if (list_is_empty(&conn->outgoing))
+		conn->wants_room = false;
 	payload_unref(out->payload);
 	outgoing_release(conn->rt, out);
 }
