@@ -33,6 +33,13 @@ struct daemon_hooks {
 	void (*on_settled)(struct daemon *daemon); /* a turn is over */
 };
 
+/* A socket from systemd, for the cell NAME. "CELL.WORD" is for CELL, too. */
+#define DAEMON_SOCKETS_MAX 16
+struct daemon_socket {
+	int fd;
+	char name[96];
+};
+
 struct daemon {
 	/* The program around it sets these. */
 	struct ev_loop *loop;
@@ -44,6 +51,8 @@ struct daemon {
 	uint8_t key[AUTH_KEY_SIZE];
 	uint32_t uid_unmapped; /* the uid that Linux gives to users outside our namespace */
 	int listener;          /* core.sock */
+	struct daemon_socket sockets[DAEMON_SOCKETS_MAX];
+	size_t n_sockets;
 
 	const struct daemon_hooks *hooks;
 	struct kernel kernel;

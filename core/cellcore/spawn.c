@@ -7,6 +7,8 @@
 
 #include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/strbuf.h>
+#include <cell/internal/text.h>
 #include <cell/log.h>
 #include <core.cell.h>
 #include <errno.h>
@@ -27,8 +29,9 @@
 /* The child's descriptors. cell-sandbox keeps 0 to 3 for the cell. */
 #define CHILD_CONTROL_FD 3
 #define CHILD_STATUS_FD 4
+#define CHILD_SOCKET_FD  5 /* the first of systemd's */
 /* Above all of these, so that moving one into place never lands on another. */
-#define CHILD_FD_ABOVE 16
+#define CHILD_FD_ABOVE (CHILD_SOCKET_FD + DAEMON_SOCKETS_MAX)
 /* A cgroup is busy for some milliseconds after its last process. */
 #define CLEANUP_EVERY_S 0.1
 #define CLEANUPS_MAX 50
@@ -44,6 +47,9 @@ struct child {
 	int control[2]; /* ours, the child's */
 	int log[2];     /* read end (or -1), the child's stderr */
 	int status[2];
+	int sockets[DAEMON_SOCKETS_MAX]; /* the daemon's */
+	int n_sockets;
+	struct strbuf socket_names;
 	pid_t parent;
 	uint64_t metered_bytes;
 };
@@ -76,12 +82,29 @@ static int child_log(const struct daemon *daemon, const char *cell, struct child
 	return 0;
 }
 
+/* The cell finds its sockets in CELL_SOCKETS: "5=http 6=http.tls". */
+static void child_sockets(struct daemon *daemon, const char *cell, struct child *child)
+{
+	child->socket_names = strbuf_new(&daemon->arena);
+	for (size_t i = 0; i < daemon->n_sockets; i++) {
+		const char *rest = text_after(daemon->sockets[i].name, cell);
+
+		if (!rest || (*rest && *rest != '.'))
+			continue;
+		strbuf_put(&child->socket_names, "%s%d=%s",
+			   child->n_sockets ? " " : "CELL_SOCKETS=",
+			   CHILD_SOCKET_FD + child->n_sockets, daemon->sockets[i].name);
+		child->sockets[child->n_sockets++] = daemon->sockets[i].fd;
+	}
+}
+
 static int child_argv(struct daemon *daemon, const struct kernel_instance *instance,
 		       struct child *child, struct cell_error *err)
 {
 	struct cell_arena *arena = &daemon->arena;
 	const char *name = instance->cell->name;
-	const char **argv = cell_arena_calloc(arena, 20, sizeof *argv);
+	const char **argv =
+		cell_arena_calloc(arena, 20 + 2 * DAEMON_SOCKETS_MAX, sizeof *argv);
 	size_t n = 0;
 
 	if (!argv)
@@ -101,6 +124,10 @@ static int child_argv(struct daemon *daemon, const struct kernel_instance *insta
 	argv[n++] = cell_arena_printf(arena, "%s/%s", daemon->statedir, name);
 	argv[n++] = "--status-fd";
 	argv[n++] = cell_arena_printf(arena, "%d", CHILD_STATUS_FD);
+	for (int i = 0; i < child->n_sockets; i++) {
+		argv[n++] = "--keep-fd";
+		argv[n++] = cell_arena_printf(arena, "%d", CHILD_SOCKET_FD + i);
+	}
 	if (!daemon->conf.is_sandboxed)
 		argv[n++] = "--no-sandbox";
 	argv[n++] = kernel_instance_path(instance);
@@ -115,9 +142,9 @@ static int child_argv(struct daemon *daemon, const struct kernel_instance *insta
 static bool env_is_ours(const char *entry)
 {
 	static const char *const names[] = {
-		"CELL_RUNDIR=",       "CELL_STATEDIR=",  "CELL_CONTROL_FD=",
-		"CELL_CHECKED_USER=", "CELL_OVERRIDES=", "CELL_METERED=",
-		"NOTIFY_SOCKET=",     "WATCHDOG_",       "LISTEN_"
+		"CELL_RUNDIR=",    "CELL_STATEDIR=", "CELL_CONTROL_FD=", "CELL_CHECKED_USER=",
+		"CELL_OVERRIDES=", "CELL_METERED=",  "NOTIFY_SOCKET=",   "WATCHDOG_",
+		"LISTEN_",         "CELL_SOCKETS="
 	};
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
@@ -133,7 +160,7 @@ static int child_env(struct daemon *daemon, struct child *child, struct cell_err
 
 	while (environ[n])
 		n++;
-	child->env = cell_arena_calloc(&daemon->arena, n + 7, sizeof *child->env);
+	child->env = cell_arena_calloc(&daemon->arena, n + 8, sizeof *child->env);
 	if (!child->env)
 		return cell_fail(err, -ENOMEM, "copying the environment");
 	for (size_t i = 0; i < n; i++)
@@ -150,7 +177,9 @@ static int child_env(struct daemon *daemon, struct child *child, struct cell_err
 				   daemon->conf.overrides);
 	own[5] = cell_arena_printf(&daemon->arena, "CELL_METERED=%d",
 				   child->metered_bytes > 0);
-	if (!own[0] || !own[1] || !own[2] || !own[3] || !own[4] || !own[5])
+	own[6] = child->n_sockets ? child->socket_names.text : NULL;
+	if (!own[0] || !own[1] || !own[2] || !own[3] || !own[4] || !own[5] ||
+	    child->socket_names.failed)
 		return cell_fail(err, -ENOMEM, "copying the environment");
 	return 0;
 }
@@ -175,6 +204,7 @@ static int child_prepare(struct daemon *daemon, const struct kernel_instance *in
 	child->metered_bytes = metered_bytes(daemon, kernel_instance_manifest(instance));
 	if (!kernel_instance_path(instance))
 		return cell_fail(err, -ENOENT, "its manifest is gone");
+	child_sockets(daemon, instance->cell->name, child);
 	r = sock_pair(child->control, SOCK_SEQPACKET, err);
 	if (r == 0)
 		r = sock_pass_creds(child->control[0], err);
@@ -200,15 +230,17 @@ __attribute__((noreturn)) static void child_run(const struct child *child)
 	struct sigaction by_default = { .sa_handler = SIG_DFL };
 	int null = open("/dev/null", O_RDWR | O_CLOEXEC);
 	int fds[] = { null, child->log[1], child->log[1], child->control[1], child->status[1] };
-	int high[5];
+	int high[CHILD_FD_ABOVE], n = CHILD_SOCKET_FD + child->n_sockets;
 	sigset_t none;
 
-	for (int i = 0; i < 5; i++) {
-		high[i] = fcntl(fds[i], F_DUPFD_CLOEXEC, CHILD_FD_ABOVE);
+	for (int i = 0; i < n; i++) {
+		high[i] = fcntl(i < CHILD_SOCKET_FD ? fds[i]
+						    : child->sockets[i - CHILD_SOCKET_FD],
+				F_DUPFD_CLOEXEC, CHILD_FD_ABOVE);
 		if (high[i] < 0)
 			_exit(127);
 	}
-	for (int i = 0; i < 5; i++)
+	for (int i = 0; i < n; i++)
 		if (dup2(high[i], i) < 0)
 			_exit(127);
 	(void)sigemptyset(&none);

@@ -1,9 +1,10 @@
 /*
  * Processes: fork cell-sandbox, watch it, end it, clean up after it.
  *
- * A cell inherits its control socket (3), a pipe or file as stderr, and nothing else. The
- * pidfd of our child tells when and why it ended. In a sandbox the cell is another process
- * than that child; its pid comes with the credentials of its Ready order.
+ * A cell inherits its control socket (3), a pipe or file as stderr, and the sockets that
+ * systemd has opened for it. The pidfd of our child tells when and why it ended. In a
+ * sandbox the cell is another process than that child; its pid comes with the credentials
+ * of its Ready order.
  */
 #pragma once
 

@@ -177,26 +177,48 @@ static void raise_limits(void)
 	(void)setrlimit(RLIMIT_NOFILE, &limit);
 }
 
-/* core.sock as systemd made it for us, or -1. */
-static int listener_inherited(void)
+/*
+ * Note systemd's sockets for cells, and return core.sock if it is among them, or -1. The
+ * others stay open over an exec, so the next program finds them in the same way.
+ */
+static int sockets_inherit(struct daemon *daemon)
 {
-	const char *pid = getenv("LISTEN_PID"), *fds = getenv("LISTEN_FDS");
-	int flags;
+	const char *pid = getenv("LISTEN_PID"), *name = getenv("LISTEN_FDNAMES") ?: "";
+	long n = strtol(getenv("LISTEN_FDS") ?: "", NULL, 10);
+	int own = -1;
 
-	if (!pid || !fds || strtol(pid, NULL, 10) != getpid() || strtol(fds, NULL, 10) < 1)
+	if (!pid || strtol(pid, NULL, 10) != getpid())
 		return -1;
-	flags = fcntl(LISTEN_FD_FIRST, F_GETFL);
-	if (flags < 0 || fcntl(LISTEN_FD_FIRST, F_SETFL, flags | O_NONBLOCK) < 0 ||
-	    fcntl(LISTEN_FD_FIRST, F_SETFD, FD_CLOEXEC) < 0)
+	for (int fd = LISTEN_FD_FIRST, type; fd - LISTEN_FD_FIRST < n; fd++) {
+		struct daemon_socket *next = daemon->sockets + daemon->n_sockets;
+		int len = (int)strcspn(name, ":");
+
+		if (getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &(socklen_t){ sizeof type }) <
+		    0)
+			break;
+		if (type == SOCK_SEQPACKET && own < 0) {
+			own = fd;
+		} else if (daemon->n_sockets < DAEMON_SOCKETS_MAX) {
+			next->fd = fd;
+			(void)snprintf(next->name, sizeof next->name, "%.*s", len, name);
+			daemon->n_sockets++;
+		} else {
+			cell_log(CELL_LOG_WARN, "daemon", "socket_unused",
+				 "name=%.*s limit=%d", len, name, DAEMON_SOCKETS_MAX);
+		}
+		name += len + (name[len] == ':');
+	}
+	if (own >= 0 && (fcntl(own, F_SETFL, fcntl(own, F_GETFL) | O_NONBLOCK) < 0 ||
+			 fcntl(own, F_SETFD, FD_CLOEXEC) < 0))
 		return -1;
-	return LISTEN_FD_FIRST;
+	return own;
 }
 
 static int listener_open(struct launch *launch, struct cell_error *err)
 {
 	char path[RUNDIR_PATH_MAX];
 
-	launch->daemon.listener = listener_inherited();
+	launch->daemon.listener = sockets_inherit(&launch->daemon);
 	launch->listener_is_systemd = launch->daemon.listener >= 0;
 	if (launch->daemon.listener >= 0)
 		return 0;
@@ -292,6 +314,7 @@ static int resume(struct launch *launch, int resume_fd, struct cell_error *err)
 
 	if (r < 0)
 		return cell_wrap(err, r, "taking over the table");
+	(void)sockets_inherit(&launch->daemon);
 	if (asker.process)
 		rpc_upgraded(asker.process, asker.call_id);
 	cell_cgroup_group(launch->daemon.group, launch->daemon.conf.node,

@@ -367,6 +367,7 @@ int sandbox_environ(char ***ret, const struct sandbox_plan *plan, char *const *f
 	env_pass(&words, from, "CELL_LOG", manifest->log_level);
 	/* Which descriptor is the control socket: said by who opened it. */
 	env_pass(&words, from, "CELL_CONTROL_FD", NULL);
+	env_pass(&words, from, "CELL_SOCKETS", NULL);
 	env_set(&words, "CELL_NAME", manifest->name);
 	env_set(&words, "CELL_NODE", plan->node);
 	env_set(&words, "CELL_INSTANCE",
