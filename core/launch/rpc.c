@@ -251,9 +251,10 @@ static int order_spawn(struct order_call *call)
 {
 	const struct core_spawn_request *spawn = call->in;
 	struct kernel_cell *deployed = cell_to_deploy(call, spawn->cell);
+	bool is_single = deployed && deployed->manifest->max_instances == 1;
 	int r = deployed ? deploy(call, deployed) : 0;
 
-	return r < 0 ? r : rpc_spawn(call, spawn->cell, spawn->only_if_none || deployed);
+	return r < 0 ? r : rpc_spawn(call, spawn->cell, spawn->only_if_none || is_single);
 }
 
 static int order_load(struct order_call *call)
