@@ -57,7 +57,7 @@ include $(O)/deps-run.mk
 ifneq ($(filter test tests fuzz fuzzers check-reproducible check-docs soak,$(MAKECMDGOALS)),)
 include $(O)/deps-test.mk
 endif
-ifneq ($(filter test-all lint lint-% clients-% check-real check-etcd check-packages coverage bench-consensus bench-registry,$(MAKECMDGOALS)),)
+ifneq ($(filter test-all lint lint-% clients-% check-real check-etcd check-h2spec check-packages coverage bench-consensus bench-registry,$(MAKECMDGOALS)),)
 include $(O)/deps-test-all.mk
 endif
 ifneq ($(filter-out bench-consensus bench-kv-load bench-registry bench-replicas,$(filter bench bench-%,$(MAKECMDGOALS))),)
@@ -346,8 +346,9 @@ help:
 #: make check-docs    manual pages: correct, and one for every command
 #: make check-layers  who includes what, what cellcore links
 #: make check-packages  install each language's runtime and run its examples; T=word
-#: make check-real    all checks against heavy outside servers, such as the next two
+#: make check-real    all checks against heavy outside servers, such as the next ones
 #: make check-etcd    build the newest etcd and run its stories against it; T=v3.6.5
+#: make check-h2spec  let h2spec judge the HTTP/2 of the cell http
 #: make check-patroni  run a bank on PostgreSQL under Patroni, and kill the primary
 #: make check-deb     build and try the packages in a clean Debian 12; T=trixie for 13
 #: make check-reproducible  build every cell twice in the sandbox and compare; T='a b'

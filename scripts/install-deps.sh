@@ -45,7 +45,7 @@ run='build-essential pkg-config libev-dev libprotobuf-c-dev protobuf-c-compiler
 	libnghttp2-dev git openssh-client nettle-dev chrpath'
 run="$run $llhttp libwslay-dev zlib1g-dev libcurl4-gnutls-dev ca-certificates"
 test='check bats clang libclang-rt-dev clang-19 libclang1-19 python3 python3-protobuf jq gojq
-	protoc-gen-go iproute2 strace tmux gdb postgresql openssl faketime'
+	protoc-gen-go iproute2 strace tmux gdb postgresql openssl faketime curl'
 test_all='shellcheck clang-tidy clang-format valgrind clangd-19 ccache etcd-server etcd-client
 	git-lfs pgbouncer nftables btrfs-progs'
 bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libnats-dev libgrpc++-dev
