@@ -3,6 +3,8 @@
 
 #include <cell/internal/losses.h>
 
+#define SCHEMA_MS 3000
+
 /* An instance knows best. But during a rollout the new version might answer. */
 static int stable_schema(struct command *command, const struct deploy_deployment *wanted,
 			 const struct program *stable, struct ops_schema_report *ret_schema,

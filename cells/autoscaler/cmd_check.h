@@ -9,9 +9,6 @@
 #include <cell/internal/manifest.h>
 #include <cell/internal/strbuf.h>
 
-/* The time in which an instance tells its schema. */
-#define SCHEMA_MS 3000
-
 /* A version in this node's state folder. All of it lives in the command's call. */
 struct program {
 	struct core_node_status node;

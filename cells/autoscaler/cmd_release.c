@@ -4,11 +4,10 @@
 
 #include "core.cell.h"
 #include "gateway.cell.h"
-#include "http.cell.h"
 #include "nucleus.cell.h"
 
 #include <cell/internal/clock.h>
-#include <cell/internal/http_marks.h>
+#include <cell/internal/routes.h>
 #include <cell/internal/strbuf.h>
 #include <stdlib.h>
 
@@ -152,26 +151,6 @@ static void warn_of_callers(struct command *command, const struct version *versi
 			order->cell);
 }
 
-/* Each instance tells its own node's `http`. This node may have no instance. */
-static void routes_add(struct command *command, const char *cell)
-{
-	struct cell_call *call = command_call(command);
-	struct ops_schema_report schema;
-	struct http_addresses addresses;
-
-	if (ops_schema(cell_within_ms(cell_to(call, cell, 0), SCHEMA_MS), &schema) < 0 ||
-	    !http_marks_scan(&schema, NULL, NULL, &(size_t){ 0 }))
-		return;
-	if (http_add(call, &(struct http_cell_name){ cell },
-		     &(struct http_route_list){ 0 }) ||
-	    http_address(call, &addresses))
-		command_note(command,
-			     "warning: this node does not serve the routes of %s: %s", cell,
-			     cell_error(call)->text);
-	else if (addresses.n_urls)
-		command_note(command, "the routes of %s are at %s", cell, addresses.urls[0]);
-}
-
 int release(struct command *command, const struct options *o, const struct version *version,
 	    bool is_again)
 {
@@ -207,7 +186,8 @@ int release(struct command *command, const struct options *o, const struct versi
 	is_rollout = order.release || revision_wanted(&result)->number != result.stable;
 	err = follow(command, o, &result,
 		     is_rollout ? result.history[0].revision->number : 0);
+	/* Each instance tells its own node's `http`. This node may have no instance. */
 	if (!err && !o->detach && result.count)
-		routes_add(command, order.cell);
+		routes_announce(command, order.cell, 0);
 	return err;
 }

@@ -11,6 +11,7 @@
 #include <cell/internal/last_words.h>
 #include <cell/internal/manifest_path.h>
 #include <cell/internal/replace.h>
+#include <cell/internal/routes.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -197,6 +198,8 @@ static int spawn(struct command *command, const struct options *o, const char *c
 	command_note(command, "%s %" PRIu64 " is ready (pid %u, up %s)", cell,
 		     instance.instance, instance.pid,
 		     out_duration(age, instance.started_ms_ago * 1000000));
+	if (!command->opts.common.quiet)
+		routes_announce(command, cell, instance.instance);
 	return 0;
 }
 

@@ -134,7 +134,8 @@ runs() { [ -n "$(node_pids "$1")" ]; }
 	mkdir -p "$CELL_STATEDIR/http"
 	echo 'cell http routes 2' >"$CELL_STATEDIR/http/routes"
 	cp -R "$BATS_FILE_TMPDIR/FIRST" shop
-	cell -q run ./shop
+	run -0 cell run ./shop
+	[[ $output == *'warning: this node does not serve the routes of shop'* ]]
 	run cell run http
 	[[ $output == *"remove $CELL_STATEDIR/http/routes, and restart"* ]]
 	rm "$CELL_STATEDIR/http/routes"
@@ -164,8 +165,9 @@ runs() { [ -n "$(node_pids "$1")" ]; }
 	sed -i 's/^\( *\)\(async \)\?def echo_many/\1hidden = google = echo\n&/' main.py
 	make snake_cell.py
 	cp -R build/runtime/src/cell .
-	cell -q run .
+	run -0 cell run .
 	url=$(cell http address)
+	[[ $output == *'snake has 1 without that mark'*"the routes of snake are at $url" ]]
 	[ "$(paths)" = '/echo/{text} /say /v1/{text=a/*}:say' ]
 	[[ $(http_get /echo/caf%C3%A9 | jq -r .text) == *café* ]]
 	[[ $(http_get /v1/a/b:say -X POST | jq -r .text) == *a/b* ]]
