@@ -52,9 +52,9 @@ static const struct opts_command table = {
 
 static const struct show listing = {
 	.rows = "routes",
-	.columns = { { "method" },
+	.columns = { { .key = "method" },
 		     { "path", .style = OUT_BOLD },
-		     { "cell" },
+		     { .key = "cell" },
 		     { "handler", .may_shrink = true } },
 	.none = "there is no route; http-macros(7) says how a handler gets one",
 };
