@@ -376,6 +376,7 @@ static int file_make(struct parser *p, struct schema_file *file, const FileProto
 {
 	int r = 0;
 
+	file->descriptor = proto;
 	file->name = proto->name ? proto->name : "";
 	file->package = proto->package ? proto->package : "";
 	if (!is_package(file->package))
@@ -393,8 +394,10 @@ static int file_make(struct parser *p, struct schema_file *file, const FileProto
 				 file->package);
 	for (size_t i = 0; r == 0 && i < file->n_enums; i++)
 		r = enum_make(p, &file->enums[i], proto->enum_type[i], file->package);
-	for (size_t i = 0; r == 0 && i < file->n_services; i++)
+	for (size_t i = 0; r == 0 && i < file->n_services; i++) {
+		file->services[i].file = file;
 		r = service_make(p, &file->services[i], proto->service[i], file->package);
+	}
 	return r;
 }
 

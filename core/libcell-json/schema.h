@@ -138,6 +138,7 @@ struct schema_service {
 	const char *name;
 	const char *short_name;
 	const char *comment;
+	const struct schema_file *file;
 	struct schema_method *methods;
 	size_t n_methods;
 	bool is_served; /* by the cell that gave this schema */
@@ -149,6 +150,7 @@ struct schema_service {
 struct schema_file {
 	const char *name;
 	const char *package;
+	const void *descriptor; /* its FileDescriptorProto, as protobuf-c unpacked it */
 	struct schema_message *messages;
 	size_t n_messages;
 	struct schema_enum *enums;
