@@ -10,6 +10,7 @@
 #   NAME_STATIC  not empty: the daemon links the archives of libcell and libcellstore
 #   NAME_SHARED  not empty: the daemon and the command each take the files that they need
 #   NAME_ARCHIVES  further archives of this tree that its daemon links
+#   NAME_GENERATED  objects of generated code that only its daemon needs
 #   NAME_VERBS   further names of its command: `logs` makes cell-logs the same program
 #   NAME_CMD_PKGS, NAME_CMD_LIBS, NAME_CMD_SOURCES    of its command: packages, libraries
 #                without one, and files of the cell's own that it shares
@@ -25,7 +26,7 @@ CELL_LIBS := $(call pkg_libs,jansson) $(BASE_LIBS) $(STORE_LIBS)
 # One cell. Its logic is also an archive, for the tests.
 define cell
 $(1)_FILES := $(filter-out cells/$(1)/cmd.c cells/$(1)/cmd_% cells/$(1)/client/%,$(filter-out $(MAIN_FILES),$(wildcard cells/$(1)/*.c cells/$(1)/*/*.c)))
-$(1)_OBJECTS := $$(call objects,$$($(1)_FILES))
+$(1)_OBJECTS := $$(call objects,$$($(1)_FILES)) $($(1)_GENERATED)
 $(1)_LIB := $$(if $$($(1)_OBJECTS),$(O)/lib/cells/$(1).a)
 $(1)_ALL_LIBS := $$(call pkg_libs,$($(1)_PKGS)) $($(1)_LIBS) $(CELL_LIBS)
 $$(eval $$(call archive,$(O)/lib/cells/$(1).a,$$($(1)_OBJECTS)))

@@ -1,6 +1,7 @@
 #include "dispatch.h"
 
 #include "../door.h"
+#include "../grpc/grpc.h"
 #include "../rest/rest.h"
 #include "../server/exchange.h"
 
@@ -104,7 +105,7 @@ static void serve(struct cell_call *call, struct exchange *exchange,
 	table->n_refs++;
 	switch (match->route->kind) {
 	case ROUTE_REST: rest_serve(call, exchange, match); break;
-	case ROUTE_RPC: break;
+	case ROUTE_RPC: grpc_serve(call, exchange, match); break;
 	case ROUTE_FILES: break;
 	}
 	route_table_unref(table);
@@ -131,6 +132,8 @@ void dispatch(struct cell_call *call, struct exchange *exchange, void *userdata)
 		r = find(door, call, exchange, &match);
 	if (r == 0)
 		serve(call, exchange, door->table, &match);
+	else if (r > 0 && grpc_serve_other(call, exchange, &door->table))
+		; /* it has answered */
 	else if (r == ROUTE_BAD_PATH)
 		exchange_refuse(
 			call, exchange, 400,

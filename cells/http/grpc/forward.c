@@ -1,0 +1,108 @@
+/* A call from outside becomes a call of its route's method. */
+#include "../route/dispatch.h"
+#include "../server/exchange.h"
+#include "flow.h"
+#include "grpc.h"
+#include "metadata.h"
+
+#include <cell/cell.h>
+#include <cell/internal/own_error.h>
+#include <cell/internal/stream_poll.h>
+
+/* Pass one item of the request on, if one is there. Returns 0, INBOX_WAIT or a status. */
+static int item_forward(struct flow *flow, struct cell_stream *stream)
+{
+	struct cell_bytes item;
+	int r = flow_take(flow, false, &item);
+
+	if (r == INBOX_END)
+		r = cell_stream_close_send(stream);
+	else if (r == 0)
+		r = cell_stream_send_bytes(stream, item.at, item.len);
+	/* The handler may answer before it has read all items. Its status counts then. */
+	return r < 0 && (stream_poll(stream) & STREAM_DONE) ? 0 : r;
+}
+
+/*
+ * Move items both ways, until the handler has ended the call and the client has all replies.
+ * Each side is read only while the other has room, so the slower one sets the pace.
+ */
+static int items_move(struct flow *flow, struct cell_stream *stream)
+{
+	struct cell_event never = { 0 };
+	int r = 0;
+
+	while (r == 0) {
+		const unsigned state = stream_poll(stream);
+		struct cell_bytes item;
+
+		if ((state & STREAM_DONE) && !(state & STREAM_READABLE))
+			break;
+		if ((state & (STREAM_HEADED | STREAM_READABLE)) &&
+		    !exchange_has_begun(flow->exchange)) {
+			flow->metadata.headers = cell_stream_headers(stream);
+			r = flow_begin(flow);
+		} else if (state & STREAM_READABLE) {
+			item.at = cell_stream_recv_bytes(stream, &item.len);
+			r = flow_send(flow, item);
+		} else if (!(state & STREAM_WRITABLE)) {
+			r = cell_event_wait(flow->call,
+					    &never); /* the stream's news end it */
+		} else if ((r = item_forward(flow, stream)) == INBOX_WAIT) {
+			r = exchange_wait(flow->call, flow->exchange);
+		}
+	}
+	return r;
+}
+
+/* Send its reply or error. A text that it only passed on may tell of tables or files. */
+static int handler_end(struct flow *flow, int code, struct cell_bytes reply)
+{
+	char quoted[2 * CELL_ERROR_TEXT_MAX];
+
+	if (code == 0)
+		return flow->method->server_streams ? 0 : flow_send(flow, reply);
+	if (error_is_handlers_own(flow->call))
+		return code;
+	cell_log(ending_status(code) >= 500 ? CELL_LOG_WARN : CELL_LOG_DEBUG, "grpc",
+		 "call_failed", "method=%s reason=\"%s\"", flow->method->full_name,
+		 cell_log_quote(quoted, sizeof quoted, cell_error(flow->call)->text));
+	return cell_refuse(flow->call, code, "%s", cell_status_name(code));
+}
+
+static int forward(struct flow *flow, const void *route)
+{
+	const struct schema_method *method = flow->method;
+	struct cell_call *call = cell_with_metadata(flow->call, &flow->metadata);
+	struct cell_bytes request = { 0 }, reply = { 0 };
+	struct cell_entries values;
+	struct cell_stream *stream;
+	int r = metadata_read(flow->exchange->headers, flow->exchange->n_headers,
+			      cell_arena(call), &values, cell_error_slot(call));
+
+	if (r == 0 && !method->client_streams)
+		r = flow_take(flow, true, &request);
+	if (r < 0)
+		return r;
+	if (values.n)
+		call = cell_with_values(call, values);
+	if (!method->client_streams && !method->server_streams) {
+		r = route_invoke(call, route, request.at, request.len, &reply.at, &reply.len);
+		return handler_end(flow, r, reply);
+	}
+	stream = route_stream(call, route, request.at, request.len);
+	r = items_move(flow, stream);
+	/*
+	 * The end of our task cancels the stream. cell_stream_end() would tell the handler
+	 * that a broken request is complete.
+	 */
+	if (r < 0)
+		return r;
+	r = cell_stream_end_bytes(stream, &reply.at, &reply.len);
+	return handler_end(flow, r, reply);
+}
+
+void grpc_serve(struct cell_call *call, struct exchange *exchange, const struct match *match)
+{
+	flow_run(call, exchange, match->route->method, forward, match->route);
+}
