@@ -185,7 +185,7 @@ test test-all: all $(TEST_TOOLS)
 		$(if $(filter build-for-$@,$^),,-b '$($@_BUILD)') $(call early,$($@_RUN)) -- $(call late,$($@_RUN))
 
 # Heavy outside servers and outside conformance programs. Each check has a target of its own.
-REAL_CHECKS := check-etcd check-patroni check-h2spec
+REAL_CHECKS := check-etcd check-patroni check-h2spec check-grpc
 .PHONY: check-real $(REAL_CHECKS)
 check-real:
 	@for check in $(REAL_CHECKS); do $(MAKE) --no-print-directory T= $$check || exit; done
@@ -195,6 +195,9 @@ check-etcd:
 
 check-h2spec: $(O)/tests/bin/http_echo
 	@O=$(O) sh tests/run.sh tests/real/h2spec.bats
+
+check-grpc: all $(TEST_TOOLS)
+	@O=$(O) sh scripts/check-grpc.sh
 
 check-patroni: all $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
