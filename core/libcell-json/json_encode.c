@@ -386,6 +386,8 @@ static int integer_get(const json_t *value, struct integer *ret)
 		text++;
 		len--;
 	}
+	if (integer_parse(text, len, ret))
+		return 1;
 	return strlen(text) == len ? decimal_parse(text, ret) : 0;
 }
 
