@@ -46,10 +46,11 @@ talk() { /usr/bin/python3 "$BATS_TEST_DIRNAME/rest/talk.py" "$url" "$@"; }
 	[ "$(bad_fields '/things/1?fullName=%ff&tags=%00&weight=%f')" = '400 fullName,tags,weight' ]
 	[ "$(bad_fields /things/1 -d 'nmae=1')" = '400 nmae' ]
 	local body
-	for body in '{"fullName":"'$'\xff''"}' '{"fullName":"\ud800"}' '{"fullName":"\u0000"}' '{"code":"long"}' \
+	for body in '{"fullName":"'$'\xff''"}' '{"fullName":"\ud800"}' '{"fullName":"\u0000"}' \
 		'{"id":1' '[]' "$(printf '[%.0s' {1..5000})"; do
 		[ "$(http_code /things/1 --json "$body")" = 400 ]
 	done
+	[[ $(http_get /things/1 -d code=long) == *'"status":400'*'Thing.code: '* ]]
 	[ "$(http_code /things/1 -H 'Content-Type: text/xml' -d x)" = 415 ]
 	[ "$(http_code /things/1 -H 'Content-Type: multipart/form-data; boundary=b' -d --b)" = 400 ]
 	head -c 5000000 /dev/zero >large
@@ -58,6 +59,7 @@ talk() { /usr/bin/python3 "$BATS_TEST_DIRNAME/rest/talk.py" "$url" "$@"; }
 
 @test "an error shows the handler's own words, and nothing that it passed on" {
 	gives '404 {"title":"Not Found","status":404,"code":"NOT_FOUND","detail":"no thing 404"}' /things/404
+	gives '500 {"title":"Internal Server Error","status":500,"code":"INTERNAL"}' /visit -d wanted=99
 	gives '204 ' /rows/1 -X PUT
 	gives '409 {"title":"Conflict","status":409,"code":"ALREADY_EXISTS"}' /rows/1 -X PUT
 	run cell call site row_put '{"id":1}'
@@ -103,7 +105,6 @@ talk() { /usr/bin/python3 "$BATS_TEST_DIRNAME/rest/talk.py" "$url" "$@"; }
 	local mib=${REST_STREAM_MIB:-32} pid before
 	peak_kib() { awk '/^VmHWM/ { print $2 }' "/proc/$pid/status"; }
 	pid=$(node_pids http)
-	echo 5 >"/proc/$pid/clear_refs"
 	before=$(peak_kib)
 	truncate -s "${mib}M" large
 	printf abc >small

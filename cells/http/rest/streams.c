@@ -10,7 +10,7 @@
 #define EVENTS_QUIET_MS 15000
 /* After a WebSocket's close, its handler has this long for the messages that it has not read.
  */
-#define SOCKET_END_MS 2000
+#define SOCKET_END_MS 5000
 
 /* ---- items to the handler ---- */
 

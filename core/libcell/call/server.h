@@ -5,6 +5,7 @@
 #pragma once
 
 #include "callstate.h"
+#include "outcome.h"
 #include <cell/internal/latency.h>
 
 /* A method that is served, and how it goes. */
@@ -98,5 +99,10 @@ static inline int request_decode(struct call_root *root, const struct cell_metho
 	int r = method->in->decode(in, bytes->bytes, bytes->len, bytes->flags, &root->arena,
 				   &root->error);
 
-	return r < 0 ? cell_wrap(&root->error, r, "request of %s", method->full_name) : 0;
+	if (r == 0)
+		return 0;
+	(void)cell_wrap(&root->error, r, "request of %s", method->full_name);
+	/* It names a bad field of the request, which the web may see. */
+	outcome_claim(root);
+	return r;
 }

@@ -32,7 +32,8 @@ echo(struct cell_call *call, const struct thing *in, struct thing *out)
 	struct cell_call *call, const struct thing *in)
 {
 	(void)call;
-	return in->id == 1 ? 0 : -13;
+	(void)in;
+	return 0;
 }
 
 struct [[cell::message]] visit {
