@@ -39,13 +39,18 @@ type call struct {
 	writable signal
 	sending  bool // an item may be partly queued
 
+	parts [partText + 1][]byte // to send, or for the error that follows
+
 	// Clients only.
+	metadata  Metadata
+	sink      *Metadata   // the program's
 	endOffset uint64      // where the request ends in the bytes sent; 0 until it is all queued
 	answered  atomic.Bool // the server has sent a frame for the call; needs no lock
 
 	// Servers only.
 	handler *Handler // set until the request is complete
 	cancel  context.CancelFunc
+	headed  bool // the headers have left
 }
 
 func (t *transport) newCall(ctx context.Context, channel uint8, shape shape) *call {
@@ -147,6 +152,9 @@ func (c *call) sendItem(body []byte) error {
 	for c.credit <= 0 && c.errLocked() == nil {
 		c.waitLocked(c.writable)
 	}
+	if c.cancel != nil {
+		c.sendPartsLocked(partHeaders)
+	}
 	c.sending = true
 	err := c.sendLocked(c.frame(kindItem, 0, body), nil)
 	c.sending = false
@@ -170,6 +178,7 @@ func (c *call) sendEnd() {
 func (c *call) receive() ([]byte, error) {
 	c.t.mu.Lock()
 	defer c.t.mu.Unlock()
+	defer c.deliverLocked()
 	for {
 		switch {
 		case c.ctx.Err() != nil:

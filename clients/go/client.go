@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-var clientLimits = limits{messageMax: messageMax, callsMax: 1024, window: window}
+var clientLimits = limits{messageMax: messageMax, callsMax: 1024, window: window, takesContext: true}
 
 // A client is the calling end of one socket.
 type client struct {
@@ -27,6 +27,9 @@ type request struct {
 	shape shape
 	flags uint16
 	body  []byte
+
+	valuesSize int
+	sink       *Metadata
 }
 
 func newClient(t *transport) *client {
@@ -52,7 +55,12 @@ func (cl *client) begin(ctx context.Context, req *request) (*call, error) {
 	}
 	c := cl.newCall(ctx, req.channel, req.shape)
 	c.oneWay = req.kind == kindOneWay
-	f := c.frame(req.kind, req.hash, req.body)
+	c.sink = req.sink
+	body := req.body
+	if req.valuesSize > 0 && !cl.theirs.takesContext {
+		body = dropValues(body, req.valuesSize)
+	}
+	f := c.frame(req.kind, req.hash, body)
 	f.flags = req.flags
 
 	cl.mu.Lock()
@@ -185,6 +193,9 @@ func (cl *client) onFrameLocked(f frame) error {
 	if c == nil {
 		return nil
 	}
+	if f.kind == kindContext {
+		return c.onPartLocked(f)
+	}
 	c.answered.Store(true)
 	if err := c.onAnswerLocked(f); CodeOf(err) == ResourceExhausted {
 		c.abortLocked(err)
@@ -193,7 +204,12 @@ func (cl *client) onFrameLocked(f frame) error {
 	}
 	switch {
 	case f.kind == kindError, f.kind == kindEnd && f.code != 0:
-		cl.endLocked(c, f.status())
+		failure := f.status()
+		failure.details = string(c.parts[partDetails])
+		if text := c.parts[partText]; text != nil {
+			failure.Message = cleanText(string(text), listMax)
+		}
+		cl.endLocked(c, failure)
 	case f.kind == kindEnd, f.kind == kindReply && !f.hasMore():
 		cl.endLocked(c, io.EOF)
 	}

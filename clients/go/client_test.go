@@ -34,10 +34,17 @@ func TestSendsTheBytesOfTheManual(t *testing.T) {
 	startEcho(background, idempotent, conn, "Ada")
 	p := m.acceptRaw()
 	p.send(m.limits.hello())
-	want := "1e000000000100000000000000000000000000001e0000000000000000000000" +
-		"010000000001000400000000040000000000000000000000000000000000" +
+	want := "1f000000000100000000000000000000000000001f0000000000000000000000" +
+		"01000000000100040000000004000000000000000000000000000000000001" +
 		"05000000000204000100000000000000e65667b70500000000000000000000000a03416461"
 	wantEqual(t, hex.EncodeToString(must(p.in.Peek(len(want)/2))), want)
+}
+
+func TestAnOldServerGetsTheKeyAndNoValues(t *testing.T) {
+	m, conn := mockCell(t)
+	startEcho(WithValue(WithIdempotencyKey(background, "k"), "a", "b"), plain, conn, "Ada")
+	wantEqual(t, string(m.accept().expect(kindRequest, 1).body), "\x04\x00\x03\x01\x00k\x0a\x03Ada")
+	wantError(t, <-startEcho(WithValue(background, "a B", ""), plain, conn, ""), InvalidArgument)
 }
 
 func TestErrorHasCodeMessageAndMethod(t *testing.T) {
@@ -232,7 +239,7 @@ func TestBrokenFramesEndTheConnection(t *testing.T) {
 	one := []byte{1}
 	first := frame{kind: kindReply, id: 1, flags: flagMore, total: 3, body: one}
 	for name, frames := range map[string][]frame{
-		"unknown kind":   {{kind: 11, id: 1}},
+		"unknown kind":   {{kind: 12, id: 1}},
 		"unknown flag":   {{kind: kindReply, id: 1, flags: 16}},
 		"payload":        {{kind: kindReply, id: 1, flags: 1}},
 		"long frame":     {{kind: kindReply, id: 1, body: make([]byte, fragmentMax+1)}},

@@ -66,8 +66,9 @@ type Error struct {
 	Message string // for people; programs look at Code
 	Method  string // the full name of the method that a client called, or ""
 
-	cause error
-	retry retry
+	cause   error
+	retry   retry
+	details string // an encoded list
 }
 
 // Errorf returns an [*Error] with a code and a formatted message. It supports %w.
@@ -77,7 +78,7 @@ func Errorf(code Code, format string, args ...any) error {
 
 func errorf(code Code, format string, args ...any) *Error {
 	cause := fmt.Errorf(format, args...)
-	return &Error{Code: code, Message: cause.Error(), cause: cause}
+	return &Error{Code: code, Message: cause.Error(), cause: cause, details: detailsOf(cause)}
 }
 
 // Error returns the method, the code and the message.
@@ -132,7 +133,7 @@ func toError(err error) *Error {
 		clone := *failure
 		return &clone
 	}
-	return &Error{Code: CodeOf(err), Message: err.Error(), cause: err}
+	return &Error{Code: CodeOf(err), Message: err.Error(), cause: err, details: detailsOf(err)}
 }
 
 // breach returns the error for a peer that broke the protocol.
@@ -140,14 +141,14 @@ func breach(format string, args ...any) error {
 	return errorf(Unavailable, "the peer broke the protocol: "+format, args...)
 }
 
-// cleanText cuts text to errorTextMax bytes of valid UTF-8 without control characters.
-func cleanText(text string) string {
+// cleanText cuts text to limit bytes of valid UTF-8 without control characters.
+func cleanText(text string, limit int) string {
 	var clean strings.Builder
 	for _, r := range text {
 		if unicode.IsControl(r) {
 			r = ' '
 		}
-		if clean.Len()+utf8.RuneLen(r) > errorTextMax {
+		if clean.Len()+utf8.RuneLen(r) > limit {
 			break
 		}
 		clean.WriteRune(r)

@@ -13,7 +13,9 @@ const (
 	headerSize         = 32
 	helloSize          = 30
 	fragmentMax        = 30720
+	offersContext      = 1 // in the byte after those of helloSize
 	errorTextMax       = 239
+	listMax            = 16384
 	messageMax         = 16 << 20
 	window             = 256 << 10
 	itemCost           = 32 // credit that an item uses beyond its length
@@ -36,12 +38,13 @@ const (
 	kindCancel
 	kindCredit
 	kindGoaway
+	kindContext
 )
 
 func (k kind) String() string {
 	return [...]string{
 		"unknown", "hello", "request", "reply", "error", "one-way", "item", "end", "cancel",
-		"credit", "goaway",
+		"credit", "goaway", "context",
 	}[k]
 }
 
@@ -76,7 +79,7 @@ func (f frame) hasMore() bool { return f.flags&flagMore != 0 }
 
 // status returns the failure that an error, end or goaway frame reports.
 func (f *frame) status() *Error {
-	return &Error{Code: Code(f.code).asFailure(), Message: cleanText(string(f.body))}
+	return &Error{Code: Code(f.code).asFailure(), Message: cleanText(string(f.body), errorTextMax)}
 }
 
 // cut shortens f to one fragment. It returns a frame with the rest of the body.
@@ -103,7 +106,7 @@ func (f *frame) appendTo(b []byte) []byte {
 // check applies the rules that need only the header.
 func (f *frame) check(length uint32) error {
 	switch {
-	case f.kind < kindHello || f.kind > kindGoaway:
+	case f.kind < kindHello || f.kind > kindContext:
 		return breach("unknown frame kind %d", uint8(f.kind))
 	case f.flags&^f.kind.flags() != 0:
 		return breach("%v frame with flags %#x", f.kind, f.flags)
@@ -158,6 +161,7 @@ func peek(in *bufio.Reader, n int) ([]byte, error) {
 // limits holds what one side accepts. Its hello announces them.
 type limits struct {
 	messageMax, callsMax, window uint32
+	takesContext                 bool
 }
 
 func (l limits) hello() frame {
@@ -166,7 +170,10 @@ func (l limits) hello() frame {
 	le.PutUint32(body[2:], l.messageMax)
 	le.PutUint32(body[6:], l.callsMax)
 	le.PutUint32(body[10:], l.window)
-	return frame{kind: kindHello, total: helloSize, body: body}
+	if l.takesContext {
+		body = append(body, offersContext)
+	}
+	return frame{kind: kindHello, total: uint32(len(body)), body: body}
 }
 
 func readHello(in *bufio.Reader) (limits, error) {
@@ -181,5 +188,6 @@ func readHello(in *bufio.Reader) (limits, error) {
 	case le.Uint16(f.body) != protocolVersion:
 		return limits{}, breach("version %d, expected %d", le.Uint16(f.body), protocolVersion)
 	}
-	return limits{le.Uint32(f.body[2:]), le.Uint32(f.body[6:]), le.Uint32(f.body[10:])}, nil
+	takesContext := len(f.body) > helloSize && f.body[helloSize]&offersContext != 0
+	return limits{le.Uint32(f.body[2:]), le.Uint32(f.body[6:]), le.Uint32(f.body[10:]), takesContext}, nil
 }

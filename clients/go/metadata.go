@@ -10,6 +10,7 @@ const (
 	tagPrincipal
 	tagIdempotencyKey
 	tagCaller
+	tagValues
 )
 
 const (
@@ -45,7 +46,10 @@ type contextKey int
 const (
 	outgoingTrace contextKey = iota
 	outgoingKey
+	outgoingValues
+	metadataSink
 	incomingMetadata
+	servedCall
 )
 
 // WithTrace returns a context whose calls belong to trace.
@@ -111,8 +115,9 @@ func incoming(ctx context.Context, tag byte) []byte {
 	return nil
 }
 
-// encodeMetadata returns the metadata block for a call with ctx, or nil.
-func encodeMetadata(ctx context.Context) ([]byte, error) {
+// encodeMetadata returns the metadata block for a call with ctx, or nil. The
+// values come last, for dropValues.
+func encodeMetadata(ctx context.Context, values []byte) ([]byte, error) {
 	var records []byte
 	if trace, ok := TraceFrom(ctx); ok {
 		value := append(append(trace.TraceID[:], trace.SpanID[:]...), trace.Flags)
@@ -125,32 +130,45 @@ func encodeMetadata(ctx context.Context) ([]byte, error) {
 		}
 		records = appendSized(append(records, tagIdempotencyKey), []byte(key))
 	}
+	if values != nil {
+		records = appendSized(append(records, tagValues), values)
+	}
 	if records == nil {
 		return nil, nil
 	}
 	return appendSized(nil, records), nil
 }
 
+// dropValues returns a request without its values of size bytes, for a server that takes none.
+func dropValues(body []byte, size int) []byte {
+	records, rest, _ := cutSized(body)
+	return append(appendSized(nil, records[:len(records)-size-3]), rest...)
+}
+
 // cutMetadata checks the metadata block that body begins with, and cuts it off.
 func cutMetadata(body []byte) (records, rest []byte, err error) {
 	records, rest, ok := cutSized(body)
-	if !ok || len(records) > metadataMax {
-		return nil, nil, breach("metadata that is cut off or too long")
-	}
-	var seen [tagCaller + 1]bool
+	size := len(records)
+	var seen [tagValues + 1]bool
 	for left := records; len(left) > 0; {
 		tag := left[0]
 		value, next, ok := cutSized(left[1:])
 		if !ok || !isValidRecord(tag, value) {
 			return nil, nil, breach("a bad value for metadata tag %d", tag)
 		}
-		if tag >= tagTrace && tag <= tagCaller {
+		if tag >= tagTrace && tag <= tagValues {
 			if seen[tag] {
 				return nil, nil, breach("metadata tag %d appears twice", tag)
 			}
 			seen[tag] = true
 		}
+		if tag == tagValues {
+			size -= 3 + len(value)
+		}
 		left = next
+	}
+	if !ok || size > metadataMax {
+		return nil, nil, breach("metadata that is cut off or too long")
 	}
 	return records, rest, nil
 }
@@ -163,6 +181,8 @@ func isValidRecord(tag byte, value []byte) bool {
 		return bytes.IndexFunc(value, func(r rune) bool { return r < ' ' || r == 0x7f }) < 0
 	case tagIdempotencyKey:
 		return len(value) >= 1 && len(value) <= keyMax
+	case tagValues:
+		return len(value) <= listMax
 	case tagCaller:
 		return len(value) >= callerSize && len(value) >= callerSize+int(value[callerSize-1])
 	}

@@ -100,7 +100,13 @@ func (m *methodInfo) invoke(ctx context.Context, conn *Conn, kind kind, in proto
 
 // encode sets the body and the flags. The request of a client's stream has a nil message.
 func (r *request) encode(ctx context.Context, in proto.Message) (err error) {
-	if r.body, err = encodeMetadata(ctx); err != nil {
+	values, err := appendValues(nil, ValuesFrom(ctx)...)
+	if err != nil {
+		return err
+	}
+	r.valuesSize = len(values)
+	r.sink, _ = ctx.Value(metadataSink).(*Metadata)
+	if r.body, err = encodeMetadata(ctx, values); err != nil {
 		return err
 	}
 	if r.body != nil {

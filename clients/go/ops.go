@@ -19,7 +19,7 @@ var (
 
 // SetHealth tells "cell health" why this cell cannot do its work. An empty reason
 // makes the cell healthy again.
-func SetHealth(reason string) { healthReason.Store(cleanText(reason)) }
+func SetHealth(reason string) { healthReason.Store(cleanText(reason, errorTextMax)) }
 
 // OnLogLevel sets the function that runs when an operator changes the cell's log
 // level to "err", "warn", "info" or "debug". With Go 1.22 or later, the initial

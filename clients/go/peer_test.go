@@ -75,7 +75,7 @@ func newMock(t *testing.T, socket string) *mock {
 		listener.Close()
 		os.RemoveAll(dir)
 	})
-	return &mock{t, dir, listener, clientLimits}
+	return &mock{t, dir, listener, limits{messageMax: messageMax, callsMax: 1024, window: window}}
 }
 
 func (m *mock) open(name string, options ...Option) *Conn {

@@ -7,7 +7,7 @@ import (
 )
 
 // The host adds metadata to requests, so a server accepts a little more than messageMax.
-var serverLimits = limits{messageMax: messageMax + 1024, callsMax: 65536, window: window}
+var serverLimits = limits{messageMax: messageMax + 1024, callsMax: 65536, window: window, takesContext: true}
 
 var (
 	errCallEnded = errorf(Canceled, "the call has ended")
@@ -38,7 +38,7 @@ func (s *server) readLoop() (err error) {
 func (s *server) onFrameLocked(f frame) error {
 	c := s.calls[f.id]
 	switch f.kind {
-	case kindHello, kindReply, kindError, kindGoaway:
+	case kindHello, kindReply, kindError, kindGoaway, kindContext:
 		return breach("unexpected %v frame", f.kind)
 	case kindRequest, kindOneWay:
 		if f.id > s.lastID {
@@ -126,7 +126,7 @@ func (s *server) run(c *call, h *Handler, request message) {
 		s.answer(c, reply, failure)
 	}()
 	ctx := context.WithValue(c.ctx, incomingMetadata, request.metadata)
-	reply, err := h.serve(ctx, c, request.data)
+	reply, err := h.serve(context.WithValue(ctx, servedCall, c), c, request.data)
 	if err != nil {
 		failure = toError(err) // it runs the program's code, so it may panic too
 	} else {
@@ -150,6 +150,7 @@ func (s *server) answer(c *call, reply []byte, failure *Error) {
 }
 
 func (c *call) succeedLocked(reply []byte) error {
+	c.sendPartsLocked(partTrailers)
 	if c.shape&serverStreams == 0 {
 		return c.sendLocked(c.frame(kindReply, 0, reply), nil)
 	}
@@ -166,7 +167,12 @@ func (c *call) succeedLocked(reply []byte) error {
 // failLocked ends a call with an error, unless it has ended.
 func (s *server) failLocked(c *call, failure *Error) {
 	if c.result == nil && !c.oneWay {
-		code, text := failure.Code.asFailure(), cleanText(failure.Message)
+		code, text := failure.Code.asFailure(), cleanText(failure.Message, errorTextMax)
+		c.parts[partDetails] = []byte(failure.details)
+		if long := cleanText(failure.Message, listMax); long != text {
+			c.parts[partText] = []byte(long)
+		}
+		c.sendPartsLocked(partText)
 		s.queueLocked(c.frame(kindError, uint32(code), []byte(text)))
 	}
 	s.endLocked(c)

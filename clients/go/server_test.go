@@ -160,7 +160,7 @@ func TestHandlerGetsMetadataAndPassesOnOnlyTheTrace(t *testing.T) {
 	})
 	key, _ := IdempotencyKeyFrom(ctx)
 	wantEqual(t, key, "k")
-	wantEqual(t, string(must(encodeMetadata(ctx))), "\x1c\x00"+trace)
+	wantEqual(t, string(must(encodeMetadata(ctx, nil))), "\x1c\x00"+trace)
 }
 
 func TestBrokenFramesEndServe(t *testing.T) {

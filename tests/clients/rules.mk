@@ -18,11 +18,12 @@ lint: lint-clients
 lint-clients: $(LANGUAGES:%=lint-%)
 
 PACKAGE_TESTS := $(wildcard tests/clients/*/package.bats)
-CLIENT_TESTS := $(addprefix tests/clients/conformance@,$(LANGUAGES) pairs) \
+CLIENT_TESTS := $(addprefix tests/clients/conformance@,$(LANGUAGES) pairs) tests/clients/context.bats \
 	$(filter-out $(PACKAGE_TESTS),$(wildcard tests/clients/*/unit.sh tests/clients/*/*.bats))
 
 # client_builds,TESTS: the targets that these tests need
 client_builds = $(if $(findstring conformance@,$(1)),clients-c) \
+	$(if $(filter tests/clients/context.bats,$(1)),clients-c clients-go clients-python) \
 	$(foreach l,$(LANGUAGES),$(if $(filter tests/clients/$(l)/% %@$(l) %@pairs,$(1)),clients-$(l)))
 
 check-packages: all

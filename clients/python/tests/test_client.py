@@ -30,6 +30,14 @@ class Blocking(PeerTest):
 
         return spawn(contextvars.copy_context().run, run)
 
+    def test_an_old_server_gets_the_key_and_no_values(self) -> None:
+        metadata = cell.Metadata(idempotency_key=b"k", values={"a": "b"})
+        call = self.call("put", text="x", metadata=metadata)
+        peer = self.accept()
+        self.assertEqual(peer.expect(Kind.REQUEST).body, b"\4\0\3\1\0k" + note("x"))
+        peer.send(Frame(Kind.REPLY, 1))
+        self.assert_text(call, "")
+
     def test_goaway_finishes_old_calls_and_moves_new_ones(self) -> None:
         slow = self.call("put", text="slow")
         old = self.accept()

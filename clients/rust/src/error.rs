@@ -2,6 +2,10 @@
 
 use std::fmt;
 
+use prost::Message;
+
+use crate::entries::{Entries, LIST_MAX};
+
 const TEXT_MAX: usize = 239;
 
 /// The result of a call.
@@ -83,15 +87,38 @@ impl fmt::Display for Status {
 pub struct Error {
     status: Status,
     message: String,
+    pub(crate) details: Entries,
 }
 
 impl Error {
-    /// Makes an error. A caller receives the first 239 bytes of the message.
+    /// Makes an error. A caller receives the first 16 KiB of the message.
     pub fn new(status: Status, message: impl Into<String>) -> Self {
         Self {
             status,
             message: message.into(),
+            details: Entries::default(),
         }
+    }
+
+    /// Adds a detail, with the full name of its type, such as `google.rpc.BadRequest`.
+    ///
+    /// It is left out if the name is invalid, or if all would take more than 16 KiB.
+    #[must_use]
+    pub fn with_detail(mut self, name: &str, detail: &impl Message) -> Self {
+        if let Err(why) = self.details.push(name, &detail.encode_to_vec(), true) {
+            log::warn!("an error's detail is left out: {}", why.message);
+        }
+        self
+    }
+
+    /// The details. Each name is a type's, and each value an encoded message.
+    pub fn details(&self) -> &Entries {
+        &self.details
+    }
+
+    /// The first detail with this full name, if there is one and it can be decoded.
+    pub fn detail<M: Message + Default>(&self, name: &str) -> Option<M> {
+        M::decode(self.details.get(name)?).ok()
     }
 
     /// The kind of the failure.
@@ -123,18 +150,32 @@ impl Error {
     pub(crate) fn from_wire(code: u32, text: &[u8]) -> Self {
         Self::new(
             Status::from_code(code),
-            printable(&String::from_utf8_lossy(text)),
+            printable(&String::from_utf8_lossy(text), TEXT_MAX),
         )
     }
 
+    pub(crate) fn set_long_text(&mut self, text: &[u8]) {
+        self.message = printable(&String::from_utf8_lossy(text), LIST_MAX);
+    }
+
+    /// The text for a context frame. It is empty if the error frame has room for all of it.
+    pub(crate) fn long_text(&self) -> String {
+        let limit = if self.message.len() > TEXT_MAX {
+            LIST_MAX
+        } else {
+            0
+        };
+        printable(&self.message, limit)
+    }
+
     pub(crate) fn wire_text(&self) -> String {
-        printable(&self.message)
+        printable(&self.message, TEXT_MAX)
     }
 }
 
-fn printable(text: &str) -> String {
+fn printable(text: &str, limit: usize) -> String {
     text.char_indices()
-        .take_while(|(at, c)| at + c.len_utf8() <= TEXT_MAX)
+        .take_while(|(at, c)| at + c.len_utf8() <= limit)
         .map(|(_, c)| if c.is_control() { ' ' } else { c })
         .collect()
 }

@@ -8,12 +8,14 @@ use std::task::{Context, Poll, Waker};
 
 use prost::bytes::Bytes;
 
+use crate::entries::HEADERS;
 use crate::sync::{lock, wake};
 use crate::wire::frame::{HEADER_SIZE, Header, Hello, Kind, WINDOW};
 use crate::wire::{Flush, Outbox};
-use crate::{Error, Result, Status};
+use crate::{Entries, Error, Result, Status};
 
 /// The place of a call on a connection.
+#[derive(Clone)]
 pub struct Route {
     pub outbox: Arc<Outbox>,
     pub peer: Hello,
@@ -29,6 +31,13 @@ impl Route {
             Flush::Batched,
         );
     }
+
+    /// Sends a context frame, unless it is empty or the peer takes none.
+    pub fn send_part(&self, part: u32, body: &[u8]) {
+        if self.peer.takes_context && !body.is_empty() {
+            self.send(Kind::Context, part, body);
+        }
+    }
 }
 
 #[derive(Default)]
@@ -42,6 +51,9 @@ struct State {
     outcome: Option<Result<Bytes>>,
     incoming: Incoming,
     outgoing: Outgoing,
+    /// A server's headers and trailers.
+    reply: (Entries, Entries),
+    has_sent: bool,
 }
 
 #[derive(Default)]
@@ -200,6 +212,24 @@ impl Exchange {
         }
     }
 
+    pub fn add_header(&self, name: &str, value: &[u8]) -> Result<()> {
+        let mut state = lock(&self.0);
+        if state.has_sent {
+            let text = "the headers have left; add them earlier, or add a trailer";
+            return Err(Error::new(Status::FailedPrecondition, text));
+        }
+        state.reply.0.push(name, value, false)
+    }
+
+    pub fn add_trailer(&self, name: &str, value: &[u8]) -> Result<()> {
+        lock(&self.0).reply.1.push(name, value, false)
+    }
+
+    /// The headers that have not left, and the trailers.
+    pub fn take_reply(&self) -> (Entries, Entries) {
+        std::mem::take(&mut lock(&self.0).reply)
+    }
+
     /// Ends a client's items.
     pub fn send_end(&self) {
         let mut state = lock(&self.0);
@@ -239,6 +269,8 @@ impl State {
             if kind == Kind::Item && outgoing.credit <= 0 {
                 return outgoing.queue.push_front((kind, body));
             }
+            route.send_part(HEADERS, &std::mem::take(&mut self.reply.0).0);
+            self.has_sent = true;
             route.send(kind, 0, &body);
             outgoing.credit -= (HEADER_SIZE + body.len()) as i64;
             if let Some(replay) = &mut outgoing.replay {

@@ -6,6 +6,7 @@
 pub mod blocking;
 mod cancel;
 mod client;
+mod entries;
 mod error;
 mod exchange;
 mod metadata;
@@ -19,6 +20,7 @@ mod wire;
 
 pub use cancel::CancelToken;
 pub use client::{Client, Options};
+pub use entries::{Entries, ReplyMetadata};
 pub use error::{Error, Result, Status};
 pub use metadata::{Caller, Trace};
 pub use method::Method;

@@ -4,7 +4,8 @@ use std::str;
 
 use prost::bytes::{Buf, BufMut, Bytes};
 
-use crate::{Error, Result, Status};
+use crate::entries::LIST_MAX;
+use crate::{Entries, Error, Result, Status};
 
 const BLOCK_MAX: usize = 512;
 const KEY_MAX: usize = 64;
@@ -13,6 +14,7 @@ const TRACE: u8 = 1;
 const PRINCIPAL: u8 = 2;
 const IDEMPOTENCY_KEY: u8 = 3;
 const CALLER: u8 = 4;
+const VALUES: u8 = 5;
 
 /// A position in a distributed trace, as in W3C Trace Context.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,14 +56,14 @@ impl Metadata {
     pub fn split(body: &mut Bytes) -> Result<Self> {
         let broken = || Error::breach("a malformed metadata block");
         let len = usize::from(body.try_get_u16_le().map_err(|_| broken())?);
-        if len > BLOCK_MAX.min(body.len()) {
+        if len > body.len() {
             return Err(broken());
         }
         let records = body.split_to(len);
         let (mut rest, mut seen) = (&records[..], 0);
         while !rest.is_empty() {
             let (tag, _) = next_record(&mut rest).ok_or_else(broken)?;
-            let bit = if (TRACE..=CALLER).contains(&tag) {
+            let bit = if (TRACE..=VALUES).contains(&tag) {
                 1 << tag
             } else {
                 0
@@ -71,7 +73,12 @@ impl Metadata {
             }
             seen |= bit;
         }
-        Ok(Self(records))
+        let metadata = Self(records);
+        let room = metadata.find(VALUES).map_or(0, |list| list.len() + 3);
+        if len > BLOCK_MAX + room.min(LIST_MAX + 3) {
+            return Err(broken());
+        }
+        Ok(metadata)
     }
 
     fn find(&self, wanted: u8) -> Option<&[u8]> {
@@ -96,6 +103,10 @@ impl Metadata {
 
     pub fn idempotency_key(&self) -> Option<&[u8]> {
         self.find(IDEMPOTENCY_KEY)
+    }
+
+    pub fn values(&self) -> Entries {
+        Entries(self.find(VALUES).unwrap_or_default().to_vec())
     }
 
     pub fn caller(&self) -> Option<Caller<'_>> {
@@ -123,7 +134,7 @@ fn next_record<'a>(rest: &mut &'a [u8]) -> Option<(u8, &'a [u8])> {
 }
 
 /// The block for a request. It is empty if there is nothing to say.
-pub(crate) fn encode(trace: Option<Trace>, key: Option<&[u8]>) -> Result<Vec<u8>> {
+pub(crate) fn encode(trace: Option<Trace>, key: Option<&[u8]>, values: &[u8]) -> Result<Vec<u8>> {
     let mut block = Vec::new();
     if let Some(trace) = trace {
         let value = [&trace.trace_id[..], &trace.span_id, &[trace.flags]].concat();
@@ -139,10 +150,20 @@ pub(crate) fn encode(trace: Option<Trace>, key: Option<&[u8]>) -> Result<Vec<u8>
         }
         put_record(&mut block, IDEMPOTENCY_KEY, key);
     }
+    if !values.is_empty() {
+        put_record(&mut block, VALUES, values);
+    }
     if !block.is_empty() {
         block.splice(..0, (block.len() as u16).to_le_bytes());
     }
     Ok(block)
+}
+
+/// A request without its values of `size` bytes, which are its last record.
+pub(crate) fn drop_values(mut body: &[u8], size: usize) -> Vec<u8> {
+    let len = usize::from(body.get_u16_le());
+    let kept = len - size - 3;
+    [&(kept as u16).to_le_bytes(), &body[..kept], &body[len..]].concat()
 }
 
 fn put_record(block: &mut Vec<u8>, tag: u8, value: &[u8]) {

@@ -22,9 +22,17 @@ export declare const Status: {
 };
 export type Status = (typeof Status)[keyof typeof Status];
 
+/** A name and a value. A list of entries keeps its order, and a name may repeat. */
+export type Entry = readonly [name: string, value: Uint8Array];
+
+/** A value to send. A string is sent as UTF-8. */
+export type Value = string | Uint8Array;
+
 /** A failed call. A handler throws one to refuse its call. */
 export declare class CellError extends Error {
-  constructor(status: Status, message: string, options?: { cause?: unknown });
+  constructor(status: Status, message: string, options?: { cause?: unknown; details?: Entry[] });
+  /** Each has the full name of a message type, and the encoded message. */
+  readonly details: readonly Entry[];
   readonly status: Status;
   /** The name of the status, such as "NOT_FOUND". */
   readonly code: keyof typeof Status;
@@ -51,11 +59,15 @@ export interface CallOptions {
   readonly timeoutMs?: number | undefined;
   /** Cancels the call. */
   readonly signal?: AbortSignal | undefined;
-  /** A handler's context. The call inherits its deadline, cancellation and trace. */
+  /** A handler's context. The call inherits its deadline, cancellation, trace and values. */
   readonly parent?: Context | undefined;
   readonly trace?: Trace | undefined;
   /** 1 to 64 bytes. A server may treat two calls with the same key as one. */
   readonly idempotencyKey?: string | Uint8Array | undefined;
+  /** Each replaces the parent's values with its name. An empty array removes them. */
+  readonly values?: Readonly<Record<string, Value | readonly Value[]>> | undefined;
+  /** The call sets these members as they arrive. Headers come before the first item. */
+  readonly reply?: { headers?: Entry[]; trailers?: Entry[] } | undefined;
   /** A context does not compile as options. Write `{ parent: context }`. */
   readonly remainingMs?: never;
 }
@@ -86,6 +98,14 @@ export interface Context {
   readonly principal: string | undefined;
   readonly trace: Trace | undefined;
   readonly idempotencyKey: Uint8Array | undefined;
+  /** The caller's named values. */
+  readonly values: readonly Entry[];
+  /** The first value with this name, as text. */
+  value(name: string): string | undefined;
+  /** Adds a header to the reply. Throws after the first item of a stream. */
+  addHeader(name: string, value: Value): void;
+  /** Adds a trailer to the reply. Trailers are sent at the end, also with an error. */
+  addTrailer(name: string, value: Value): void;
 }
 
 export type Awaitable<T> = T | PromiseLike<T>;

@@ -1,14 +1,16 @@
 // One call of a client, through all its attempts.
 "use strict";
-/** @import { CallOptions, Method } from "./api.js" */
+/** @import { CallOptions, Entry, Method } from "./api.js" */
 /** @import { Channel } from "./client.js" */
 /** @import { Connection } from "./connection.js" */
 /** @import { Limits } from "./frame.js" */
 const { checkSource, signalsOf, timeoutOf } = require("./arguments.js");
+const { decodeEntries, Part } = require("./entries.js");
 const {
   CellError,
   decodeText,
   isError,
+  LIST_MAX_BYTES,
   ProtocolError,
   Status,
   tooLarge,
@@ -16,7 +18,7 @@ const {
 } = require("./error.js");
 const { EMPTY, Flag, Frame, Kind } = require("./frame.js");
 const { Inbox } = require("./inbox.js");
-const { encodeMetadata, takeMetadata } = require("./metadata.js");
+const { dropValues, encodeMetadata, encodeValues, takeMetadata } = require("./metadata.js");
 const { Outbox } = require("./outbox.js");
 const { Deadline, unwatchSignal, watchSignal } = require("./wait.js");
 
@@ -36,6 +38,11 @@ class ClientCall {
   #input;
   #body;
   #flags;
+  #valuesSize;
+  #reply;
+  /** @type {Entry[] | undefined} This and the long text are for the error that follows. */
+  #details;
+  #longText = "";
   #deadline;
   #signals;
   #outbox;
@@ -71,7 +78,12 @@ class ClientCall {
     this.#deadline = new Deadline(timeoutOf(options, streams ? Infinity : channel.timeoutMs));
     this.#signals = signalsOf(options);
 
-    const metadata = encodeMetadata(options.trace ?? options.parent?.trace, options.idempotencyKey);
+    this.#reply = options.reply;
+    if (this.#reply) Object.assign(this.#reply, { headers: [], trailers: [] });
+    const values = encodeValues(options);
+    this.#valuesSize = values.length;
+    const trace = options.trace ?? options.parent?.trace;
+    const metadata = encodeMetadata(trace, options.idempotencyKey, values);
     const message = method.clientStreams ? EMPTY : this.#encode(input);
     this.#body = metadata ? Buffer.concat([metadata, message]) : message;
     this.#flags = (metadata ? Flag.METADATA : 0) | (method.idempotent ? Flag.IDEMPOTENT : 0);
@@ -153,6 +165,7 @@ class ClientCall {
       return false;
     }
     const frame = new Frame(this.kind, this.method.channel, id, this.method.hash, this.#body);
+    if (this.#valuesSize && !limits.context) frame.body = dropValues(this.#body, this.#valuesSize);
     frame.flags = this.#flags;
     // The deadline of a one-way call limits its sending, not its handler.
     if (this.kind === Kind.REQUEST && timeoutNs < TIMEOUT_MAX_NS) frame.timeoutNs = timeoutNs;
@@ -188,6 +201,14 @@ class ClientCall {
     else throw new ProtocolError(`call ${frame.id} is not a stream`);
   }
 
+  /** @param {Frame} frame A context frame. */
+  onPart({ code, body }) {
+    if (code === Part.TEXT) this.#longText = decodeText(body, LIST_MAX_BYTES);
+    else if (code === Part.DETAILS) this.#details = decodeEntries(body);
+    else if (code === Part.HEADERS && this.#reply) this.#reply.headers = decodeEntries(body);
+    else if (code === Part.TRAILERS && this.#reply) this.#reply.trailers = decodeEntries(body);
+  }
+
   /** @param {Frame} frame A reply, an error or an end. */
   onTerminal(frame) {
     takeMetadata(frame);
@@ -195,10 +216,10 @@ class ClientCall {
     if (frame.kind !== Kind.REPLY && frame.code !== Status.OK) {
       // The server knows only the hash of a method that it lacks.
       const hash = this.method.hash.toString(16).padStart(8, "0");
-      const text = decodeText(frame.body);
+      const text = this.#longText || decodeText(frame.body);
       const named =
         frame.code === Status.UNIMPLEMENTED ? text.replace(hash, this.method.name) : text;
-      this.fail(new CellError(frame.code, named));
+      this.fail(new CellError(frame.code, named, { details: this.#details ?? [] }));
     } else if (frame.kind === (this.#inbox ? Kind.END : Kind.REPLY)) {
       this.succeed(frame.body);
     } else {
@@ -219,6 +240,8 @@ class ClientCall {
   onLost(error, taken) {
     this.#connection = undefined;
     this.id = 0;
+    this.#details = undefined;
+    this.#longText = "";
     // Only one retry after a loss: the call itself may be what kills its servers.
     const safe = !this.#answered && (!taken || (this.method.idempotent && !this.#wasTaken));
     this.#wasTaken ||= taken;

@@ -7,7 +7,12 @@ const { Transport } = require("./transport.js");
 
 /** @typedef {import("./client-call.js").ClientCall<unknown>} Call */
 
-const LIMITS = { messageMax: MESSAGE_MAX_BYTES, callsMax: 1024, window: WINDOW_BYTES };
+const LIMITS = {
+  messageMax: MESSAGE_MAX_BYTES,
+  callsMax: 1024,
+  window: WINDOW_BYTES,
+  context: true,
+};
 /** An unfinished write keeps Node alive. It gets this long once no call needs it. */
 const LINGER_MS = 1000;
 /** @type {Set<number>} */
@@ -125,6 +130,10 @@ class Connection {
   onFrame(frame) {
     if (frame.kind === Kind.GOAWAY) {
       this.#onGoaway(frame);
+      return;
+    }
+    if (frame.kind === Kind.CONTEXT) {
+      this.#active.get(frame.id)?.onPart(frame);
       return;
     }
     if (!SERVER_KINDS.has(frame.kind))

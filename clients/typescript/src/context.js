@@ -1,7 +1,9 @@
 // A handler's view of its call. Each part costs nothing until the handler asks for it.
 "use strict";
-/** @import { Context } from "./api.js" */
+/** @import { Context, Value } from "./api.js" */
 /** @import { ServerCall } from "./server-call.js" */
+const { appendValue, decodeEntries } = require("./entries.js");
+const { CellError, Status } = require("./error.js");
 const { decodeCaller, decodeTrace, findRecord, Tag } = require("./metadata.js");
 
 /** @implements {Context} */
@@ -42,6 +44,37 @@ class CallContext {
 
   get idempotencyKey() {
     return findRecord(this.#records, Tag.IDEMPOTENCY_KEY);
+  }
+
+  get values() {
+    const list = findRecord(this.#records, Tag.VALUES);
+    return list ? decodeEntries(list) : [];
+  }
+
+  /** @param {string} name */
+  value(name) {
+    const entry = this.values.find(([own]) => own === name);
+    return entry && Buffer.from(entry[1]).toString();
+  }
+
+  /**
+   * @param {string} name
+   * @param {Value} value
+   */
+  addHeader(name, value) {
+    if (!this.#call.headers) {
+      const text = "the headers have left; add them earlier, or add a trailer";
+      throw new CellError(Status.FAILED_PRECONDITION, text);
+    }
+    this.#call.headers = appendValue(this.#call.headers, name, value);
+  }
+
+  /**
+   * @param {string} name
+   * @param {Value} value
+   */
+  addTrailer(name, value) {
+    this.#call.trailers = appendValue(this.#call.trailers, name, value);
   }
 }
 

@@ -24,18 +24,22 @@ const Status = Object.freeze({
 
 const STATUS_NAMES = /** @type {(keyof typeof Status)[]} */ (Object.keys(Status));
 const TEXT_MAX_BYTES = 239;
+/** The limit of a list of entries, and of a long text. */
+const LIST_MAX_BYTES = 16384;
 
 class CellError extends Error {
   /**
    * @param {number} status A number that names no failure becomes UNKNOWN.
    * @param {string} message
-   * @param {ErrorOptions} [options]
+   * @param {ErrorOptions & { details?: api.Entry[] }} [options]
    */
   constructor(status, message, options) {
     const code = (status > 0 ? STATUS_NAMES[status] : undefined) ?? "UNKNOWN";
     super(message || code, options);
     this.status = Status[code];
     this.code = code;
+    /** @type {readonly api.Entry[]} */
+    this.details = options?.details ?? [];
   }
 
   static {
@@ -74,23 +78,26 @@ function tooLarge(size, limit) {
   return new CellError(Status.RESOURCE_EXHAUSTED, `a message of ${size} bytes, limit ${limit}`);
 }
 
-/** @param {string} text */
-function printable(text) {
-  return text.slice(0, TEXT_MAX_BYTES).replace(/\p{Cc}/gu, " ");
+/**
+ * @param {string} text
+ * @param {number} limit
+ */
+function printable(text, limit) {
+  return text.slice(0, limit).replace(/\p{Cc}/gu, " ");
 }
 
 /**
  * Encodes an error text. A long one is cut between two characters.
  * @param {string} text
  */
-function encodeText(text) {
-  const bytes = Buffer.alloc(TEXT_MAX_BYTES);
-  return bytes.subarray(0, bytes.write(printable(text)));
+function encodeText(text, limit = TEXT_MAX_BYTES) {
+  const bytes = Buffer.alloc(Math.min(limit, text.length * 3));
+  return bytes.subarray(0, bytes.write(printable(text, limit)));
 }
 
 /** @param {Uint8Array} bytes */
-function decodeText(bytes) {
-  return printable(Buffer.from(bytes).toString());
+function decodeText(bytes, limit = TEXT_MAX_BYTES) {
+  return printable(Buffer.from(bytes).toString(), limit);
 }
 
 module.exports = {
@@ -98,6 +105,7 @@ module.exports = {
   decodeText,
   encodeText,
   isError,
+  LIST_MAX_BYTES,
   ProtocolError,
   Status,
   tooLarge,

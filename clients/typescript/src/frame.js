@@ -13,6 +13,7 @@ const Kind = Object.freeze({
   CANCEL: 8,
   CREDIT: 9,
   GOAWAY: 10,
+  CONTEXT: 11,
 });
 const Flag = Object.freeze({ MEMFD: 1, MORE: 2, IDEMPOTENT: 4, METADATA: 8 });
 
@@ -25,9 +26,11 @@ const EMPTY = new Uint8Array(0);
 const FRAGMENT_MAX_BYTES = 30720;
 const KNOWN_FLAGS = Flag.MEMFD | Flag.MORE | Flag.IDEMPOTENT | Flag.METADATA;
 const HELLO_BYTES = 30;
+/** In the byte after those: the sender takes values and context frames. */
+const OFFERS_CONTEXT = 1;
 const VERSION = 1;
 
-/** @typedef {{ messageMax: number, callsMax: number, window: number }} Limits */
+/** @typedef {{ messageMax: number, callsMax: number, window: number, context?: boolean }} Limits */
 
 /** A frame, or a whole message of several fragments. */
 class Frame {
@@ -115,7 +118,7 @@ function encodeFrame(frame, out, at) {
  * @param {number} length
  */
 function headerFault({ kind, flags, id, code, isMessage }, length) {
-  if (kind < Kind.HELLO || kind > Kind.GOAWAY) return "is unknown";
+  if (kind < Kind.HELLO || kind > Kind.CONTEXT) return "is unknown";
   if (flags & ~(isMessage ? KNOWN_FLAGS : 0)) return `has the flags ${flags}`;
   if (length > FRAGMENT_MAX_BYTES) return `has ${length} bytes, limit ${FRAGMENT_MAX_BYTES}`;
   if (length === 0 && flags & (Flag.MORE | Flag.MEMFD)) return "has no body";
@@ -149,12 +152,13 @@ function decodeFrame(bytes, at) {
 
 /** @param {Limits} limits */
 function encodeHello(limits) {
-  const body = Buffer.alloc(HELLO_BYTES);
+  const body = Buffer.alloc(HELLO_BYTES + 1);
   body.writeUInt16LE(VERSION, 0);
   body.writeUInt32LE(limits.messageMax, 2);
   body.writeUInt32LE(limits.callsMax, 6);
   body.writeUInt32LE(limits.window, 10);
-  const out = Buffer.alloc(HEADER_BYTES + HELLO_BYTES);
+  body.writeUInt8(limits.context ? OFFERS_CONTEXT : 0, HELLO_BYTES);
+  const out = Buffer.alloc(HEADER_BYTES + body.length);
   encodeFrame(new Frame(Kind.HELLO, 0, 0, 0, body), out, 0);
   return out;
 }
@@ -173,6 +177,7 @@ function decodeHello(frame) {
     messageMax: body.readUInt32LE(2),
     callsMax: body.readUInt32LE(6),
     window: body.readUInt32LE(10),
+    context: ((body[HELLO_BYTES] ?? 0) & OFFERS_CONTEXT) !== 0,
   };
 }
 

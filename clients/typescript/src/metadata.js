@@ -1,12 +1,13 @@
 // The metadata block that may come before a message.
 "use strict";
-/** @import { Caller, Trace } from "./api.js" */
+/** @import { Caller, CallOptions, Trace } from "./api.js" */
 /** @import { Frame } from "./frame.js" */
 const { isUint8Array } = require("#node");
-const { CellError, ProtocolError, Status } = require("./error.js");
+const { appendValue } = require("./entries.js");
+const { CellError, LIST_MAX_BYTES, ProtocolError, Status } = require("./error.js");
 const { EMPTY, Flag } = require("./frame.js");
 
-const Tag = Object.freeze({ TRACE: 1, PRINCIPAL: 2, IDEMPOTENCY_KEY: 3, CALLER: 4 });
+const Tag = Object.freeze({ TRACE: 1, PRINCIPAL: 2, IDEMPOTENCY_KEY: 3, CALLER: 4, VALUES: 5 });
 
 const BLOCK_MAX_BYTES = 512;
 const RECORD_HEADER_BYTES = 3;
@@ -15,15 +16,43 @@ const KEY_MAX_BYTES = 64;
 const CALLER_FIXED_BYTES = 14;
 
 /**
+ * Returns the values of a request, as an encoded list.
+ * @param {CallOptions} options
+ */
+function encodeValues({ parent, values }) {
+  let list = EMPTY;
+  for (const [name, value] of parent?.values ?? []) {
+    if (!values || !Object.hasOwn(values, name)) list = appendValue(list, name, value);
+  }
+  for (const [name, given] of values ? Object.entries(values) : []) {
+    for (const value of [given].flat()) list = appendValue(list, name, value);
+  }
+  return list;
+}
+
+/**
+ * Returns a request without its values, for a server that takes none. They are its last record.
+ * @param {Uint8Array} body
+ * @param {number} size The size of the values.
+ */
+function dropValues(body, size) {
+  const end = 2 + readU16(body, 0);
+  const kept = body.subarray(2, end - size - RECORD_HEADER_BYTES);
+  return Buffer.concat([Uint8Array.from(withLength(kept)), body.subarray(end)]);
+}
+
+/**
  * Returns the block of a request, or undefined if it needs none.
  * @param {Trace | undefined} trace
  * @param {string | Uint8Array | undefined} key
+ * @param {Uint8Array} values
  */
-function encodeMetadata(trace, key) {
-  if (trace === undefined && key === undefined) return undefined;
+function encodeMetadata(trace, key, values) {
+  if (trace === undefined && key === undefined && values.length === 0) return undefined;
   const records = [];
   if (trace !== undefined) records.push(Tag.TRACE, ...withLength(encodeTrace(trace)));
   if (key !== undefined) records.push(Tag.IDEMPOTENCY_KEY, ...withLength(encodeKey(key)));
+  if (values.length > 0) records.push(Tag.VALUES, ...withLength(values));
   return Uint8Array.from(withLength(records));
 }
 
@@ -70,7 +99,7 @@ function takeMetadata(message) {
   if (!(message.flags & Flag.METADATA)) return EMPTY;
   const length = readU16(message.body, 0);
   const records = message.body.subarray(2, 2 + length);
-  if (length > BLOCK_MAX_BYTES || 2 + length > message.body.length || !areValid(records)) {
+  if (2 + length > message.body.length || !areValid(records)) {
     throw new ProtocolError(`call ${message.id} has invalid metadata`);
   }
   message.body = message.body.subarray(2 + length);
@@ -81,17 +110,19 @@ function takeMetadata(message) {
 function areValid(records) {
   let seen = 0;
   let at = 0;
+  let limit = BLOCK_MAX_BYTES;
   while (at < records.length) {
     const tag = records[at] ?? 0;
     const length = readU16(records, at + 1);
-    const bit = tag >= Tag.TRACE && tag <= Tag.CALLER ? 1 << tag : 0;
+    const bit = tag >= Tag.TRACE && tag <= Tag.VALUES ? 1 << tag : 0;
     if (seen & bit) return false;
     if (tag === Tag.TRACE && length !== TRACE_BYTES) return false;
     if (tag === Tag.CALLER && length < CALLER_FIXED_BYTES) return false;
+    if (tag === Tag.VALUES) limit += RECORD_HEADER_BYTES + Math.min(length, LIST_MAX_BYTES);
     seen |= bit;
     at += RECORD_HEADER_BYTES + length;
   }
-  return at === records.length;
+  return at === records.length && at <= limit;
 }
 
 /**
@@ -139,4 +170,13 @@ function decodeCaller(value) {
   };
 }
 
-module.exports = { decodeCaller, decodeTrace, encodeMetadata, findRecord, Tag, takeMetadata };
+module.exports = {
+  decodeCaller,
+  decodeTrace,
+  dropValues,
+  encodeMetadata,
+  encodeValues,
+  findRecord,
+  Tag,
+  takeMetadata,
+};

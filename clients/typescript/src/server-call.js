@@ -5,14 +5,20 @@
 /** @import { Handler, Server } from "./server.js" */
 const { AsyncResource } = require("#node");
 const { CallContext } = require("./context.js");
-const { CellError, encodeText, isError, Status, tooLarge, wrapError } = require("./error.js");
-const { Kind } = require("./frame.js");
+const { encodeDetails, Part } = require("./entries.js");
+const { CellError, encodeText, isError, LIST_MAX_BYTES } = require("./error.js");
+const { Status, tooLarge, wrapError } = require("./error.js");
+const { EMPTY, Kind } = require("./frame.js");
 const { Inbox } = require("./inbox.js");
 const { takeMetadata } = require("./metadata.js");
 const { Outbox } = require("./outbox.js");
 const { Deadline } = require("./wait.js");
 
 class ServerCall {
+  /** @type {Uint8Array | undefined} An encoded list, until it has left. */
+  headers = EMPTY;
+  trailers = EMPTY;
+
   #server;
   #method;
   #request;
@@ -83,7 +89,12 @@ class ServerCall {
   abort(error) {
     if (this.#ended) return;
     this.#inbox?.abort(error);
-    this.#end(Kind.ERROR, error.status, encodeText(error.message));
+    const text = encodeText(error.message);
+    const longText = encodeText(error.message, LIST_MAX_BYTES);
+    this.#sendHeaders();
+    this.#sendPart(Part.DETAILS, encodeDetails(error.details));
+    if (longText.length > text.length) this.#sendPart(Part.TEXT, longText);
+    this.#end(Kind.ERROR, error.status, text);
     this.#scope.runInAsyncScope(() => {
       (this.#controller ??= new AbortController()).abort(error);
     });
@@ -123,6 +134,7 @@ class ServerCall {
     this.#outbox = new Outbox();
     this.#outbox.confirm();
     this.#outbox.open(this.#server.hostLimits.window, (kind, body) => {
+      this.#sendHeaders();
       if (kind === Kind.END) this.#end(kind, Status.OK, body);
       else this.#server.answer(this.#request, kind, 0, body);
     });
@@ -175,7 +187,23 @@ class ServerCall {
     this.#inbox?.end();
     this.#outbox?.close();
     this.#server.forget(this.#request.id);
+    this.#sendHeaders();
+    this.#sendPart(Part.TRAILERS, this.trailers);
     this.#server.answer(this.#request, kind, status, body);
+  }
+
+  #sendHeaders() {
+    if (this.headers) this.#sendPart(Part.HEADERS, this.headers);
+    this.headers = undefined;
+  }
+
+  /**
+   * @param {number} part
+   * @param {Uint8Array} body
+   */
+  #sendPart(part, body) {
+    if (body.length > 0 && this.#server.hostLimits.context)
+      this.#server.answer(this.#request, Kind.CONTEXT, part, body);
   }
 }
 

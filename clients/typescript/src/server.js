@@ -12,7 +12,12 @@ const { Transport } = require("./transport.js");
 /** @typedef {{ method: api.Method, handler: Handler }} Route */
 
 /** The host adds metadata to a request, so a body may be a little longer than a message. */
-const LIMITS = { messageMax: MESSAGE_MAX_BYTES + 1024, callsMax: 65536, window: WINDOW_BYTES };
+const LIMITS = {
+  messageMax: MESSAGE_MAX_BYTES + 1024,
+  callsMax: 65536,
+  window: WINDOW_BYTES,
+  context: true,
+};
 
 /** @type {typeof api.serve} */
 async function serve(services, options = {}) {

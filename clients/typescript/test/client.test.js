@@ -41,6 +41,15 @@ test("joins interleaved fragments that arrive byte by byte", async (t) => {
   assert.deepEqual(await replies, ["ab", "cd"]);
 });
 
+test("an old server gets the key and no values", async (t) => {
+  const { client, accept } = await setUp(t);
+  const reply = client.call(plain, "x", { idempotencyKey: "k", values: { a: "b" } });
+  const peer = await accept();
+  await peer.expect(Kind.REQUEST, "\x04\0\x03\x01\0kx");
+  peer.write(frame(Kind.REPLY, 1, "y"));
+  assert.equal(await reply, "y");
+});
+
 test("a cancelled call holds its slot until the server ends it", async (t) => {
   const { client, accept } = await setUp(t);
   const controller = new AbortController();
@@ -201,7 +210,7 @@ test("a message above a limit fails only its own call", async (t) => {
 
 const fragment = frame(Kind.ITEM, 1, "a", { flags: Flag.MORE, total: 3 });
 for (const [breach, frames] of Object.entries({
-  "an unknown kind": [frame(11, 1)],
+  "an unknown kind": [frame(12, 1)],
   "an unknown flag": [frame(Kind.ITEM, 1, "", { flags: 16 })],
   "a long frame": [frame(Kind.ITEM, 1, "x".repeat(30721))],
   "an error without a status": [frame(Kind.ERROR, 1)],

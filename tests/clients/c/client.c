@@ -137,26 +137,82 @@ static int (*const rpcs[])(struct job *) = {
 	[CONFORMANCE_COMMAND_RPC_CONVERSE] = converse,
 };
 
+static void add_context(struct job *job, struct cell_metadata *metadata)
+{
+	const struct conformance_command *command = &job->command;
+	struct cell_entries values = { .n = command->n_named_values };
+	struct cell_entry *items = zeros_new(job->call, values.n * sizeof *items);
+
+	for (size_t i = 0; i < values.n; i++) {
+		const struct conformance_named_value *one = &command->named_values[i];
+
+		items[i] = (struct cell_entry){ one->name, (const char *)one->value,
+						one->n_value };
+	}
+	values.items = items;
+	if (values.n)
+		job->call = cell_with_metadata(cell_with_values(job->call, values), metadata);
+	if (command->n_idempotency_key)
+		job->call = cell_with_key(job->call, command->idempotency_key,
+					  command->n_idempotency_key);
+}
+
+static void report_metadata(struct cell_call *call, struct conformance_report *report,
+			    const struct cell_metadata *metadata)
+{
+	size_t n_headers = metadata->headers.n, n = n_headers + metadata->trailers.n;
+	struct conformance_named_value *all = zeros_new(call, n * sizeof *all);
+
+	for (size_t i = 0; i < n; i++) {
+		const struct cell_entry *one =
+			i < n_headers ? &metadata->headers.items[i]
+				      : &metadata->trailers.items[i - n_headers];
+
+		all[i] = (struct conformance_named_value){
+			.name = one->name,
+			.n_value = one->len,
+			.value = (const uint8_t *)one->value
+		};
+	}
+	report->n_metadata = n;
+	report->metadata = all;
+}
+
+/* The other runtimes give their programs no line ends. */
+static const char *error_line(struct cell_call *call)
+{
+	char *text = cell_arena_strdup(cell_arena(call), cell_error_text(call));
+
+	for (char *at = text; (at = strchr(at, '\n'));)
+		*at = ' ';
+	return text;
+}
+
 /* Each command is a task. Its end cancels the calls that it did not wait for. */
 static void execute(struct cell_call *call, void *userdata)
 {
 	struct job *job = userdata;
 	const struct conformance_command *command = &job->command;
 	struct conformance_report report;
-	struct conformance_status status;
+	struct conformance_status status, detail;
+	struct cell_metadata metadata = { 0 };
 
 	if (command->n_trace)
 		cell_call_set_trace(call, command->trace);
 	job->plain = cell_to(call, command->cell, 0);
 	job->call = command->timeout_ms ? cell_within_ms(job->plain, command->timeout_ms) : job->plain;
+	add_context(job, &metadata);
 	job->responses = zeros_new(call, command->n_requests * sizeof *job->responses);
 	job->descriptions = zeros_new(call, command->n_requests * sizeof *job->descriptions);
 
 	status.code = cell_status_to_wire(rpcs[command->rpc](job));
-	status.text = cell_error(call)->text;
+	status.text = error_line(call);
 
 	report = job->report;
 	report.status = status.code ? &status : NULL;
+	report.detail =
+		cell_error_detail(call, &conformance_status_type, &detail) ? &detail : NULL;
+	report_metadata(call, &report, &metadata);
 	report.responses = job->responses;
 	report.descriptions = job->descriptions;
 	message_write(call, &conformance_report_type, &report);

@@ -53,9 +53,25 @@ static const struct conformance_call_info *call_info(struct cell_call *call)
 		.uid = peer->uid,
 		.outside = peer->is_outside,
 		.owner = peer->is_owner,
+		.tenant = cell_call_value(call, "tenant"),
 	};
 	info->idempotency_key = cell_call_idempotency_key(call, &info->n_idempotency_key);
 	return info;
+}
+
+static void mirror(struct cell_call *call)
+{
+	struct cell_entries values = cell_call_values(call);
+	struct cell_entry *trailers = zeros_new(call, values.n * sizeof *trailers);
+
+	for (size_t i = 0; i < values.n; i++) {
+		trailers[i] = values.items[i];
+		trailers[i].name =
+			cell_arena_printf(cell_arena(call), "t-%s", trailers[i].name);
+	}
+	cell_assert(cell_set_headers(call, values) == 0);
+	cell_assert(cell_set_trailers(call, (struct cell_entries){ trailers, values.n }) ==
+		    0);
 }
 
 static int perform(struct cell_call *call, void *counters, const struct conformance_request *in,
@@ -70,11 +86,23 @@ static int perform(struct cell_call *call, void *counters, const struct conforma
 		return r;
 	if (in->has_health)
 		cell_set_health(call, in->health);
-	if (in->fail)
-		return cell_refuse(call, cell_status_from_wire(in->fail->code), "%s", in->fail->text);
+	if (in->mirror)
+		mirror(call);
+	if (in->fail) {
+		r = cell_refuse(call, cell_status_from_wire(in->fail->code), "%s",
+				in->fail->text);
+		(void)cell_error_add_detail(call, &conformance_status_type, in->fail);
+		return r;
+	}
 	if (in->crash[0]) {
 		(void)fprintf(stderr, "%s\n", in->crash);
 		return cell_refuse(call, CELL_INTERNAL, "the handler failed");
+	}
+	if (in->forward && in->forward->pass_key) {
+		size_t len;
+		const uint8_t *key = cell_call_idempotency_key(call, &len);
+
+		call = cell_with_key(call, key, len);
 	}
 	if (in->forward)
 		return conformance_unary(cell_to(call, in->forward->cell, 0), in->forward->request,

@@ -68,8 +68,6 @@ def run_language(language: str) -> Iterator[bool]:
     servers = [f"conformance-{language}", *flavours]
     with node(["c", language]):
         yield from run_cases(C_CLIENT, servers, cases_of("both", "server"))
-        for client in clients:
-            yield from run_cases(client, servers, cases_of("own"))
 
 
 def run_c() -> Iterator[bool]:

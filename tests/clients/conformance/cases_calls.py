@@ -110,11 +110,40 @@ def every_status_arrives_with_its_text(pair: Pair) -> None:
         equal(report.status.text, text)
 
 
-@case(side="server")
+@case()
 def an_error_text_is_cut_and_cleaned(pair: Pair) -> None:
-    fail = {"code": Code.ABORTED, "text": "a\n\x1bb" + "é" * 500}
+    fail = {"code": Code.ABORTED, "text": "a\n\x1bbc" + "é" * 9000}
     text = pair.call("unary", {"fail": fail}, expect=Code.ABORTED).status.text
-    assert text.isprintable() and "é" * 100 in text and len(text.encode()) <= 239, text
+    equal(text, "a  bc" + "é" * 8189)
+
+
+@case("nested", *RPCS)
+def an_error_has_its_detail_and_its_long_text(pair: Pair, rpc: str) -> None:
+    fail = {"code": Code.ABORTED, "text": "é" * 3000}
+    request = forward({"fail": fail}) if rpc == "nested" else {"fail": fail}
+    report = pair.call(rpc.replace("nested", "unary"), request, expect=Code.ABORTED)
+    equal((report.status.text, report.detail.text), (fail["text"], fail["text"]))
+
+
+@case(*RPCS)
+def values_arrive_and_metadata_comes_back(pair: Pair, rpc: str) -> None:
+    sent = [("tenant", b"acme"), ("x-bin", bytes(range(256)) * 40), ("tag", b"1"), ("tag", b"")]
+    values = [{"name": name, "value": value} for name, value in sent]
+    first: Fields = {"mirror": True, "padding": bytes(100 * KIB)}
+    for code in Code.OK, Code.ABORTED:
+        last = {"fail": {"code": code}} if code else {}
+        requests = [first | last] if rpc == "unary" else [first, last]
+        report = pair.call(rpc, *requests, named_values=values, expect=code)
+        got = [(each.name, each.value) for each in report.metadata]
+        equal(got, sent + [(f"t-{name}", value) for name, value in sent])
+
+
+@case(side="server")
+def a_nested_call_has_the_values_but_not_the_key(pair: Pair) -> None:
+    values = [{"name": "tenant", "value": b"acme"}]
+    report = pair.call("unary", forward({}), named_values=values, idempotency_key=b"key")
+    info = report.responses[0].info
+    equal((info.tenant, info.idempotency_key), ("acme", b""))
 
 
 @case(*STREAMS)
@@ -196,8 +225,7 @@ def the_handler_sees_cancellation(pair: Pair, rpc: str) -> None:
     pair.call("unary", {})
 
 
-# libcell reads idempotency keys but sends none, so the C client cannot take part.
-@case(side="own")
+@case()
 def the_handler_sees_the_idempotency_key(pair: Pair) -> None:
     key = bytes(range(64))
     for server in pair.server, BACKEND:

@@ -83,7 +83,7 @@ class Pair:
 @dataclass
 class Case:
     name: str
-    # "client" or "server" if the case tests only that side. "own" needs both in one language.
+    # "client" or "server" if the case tests only that side.
     side: str
     function: Callable[..., None]
     arguments: tuple[str, ...]

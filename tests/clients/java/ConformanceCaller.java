@@ -1,14 +1,18 @@
 import cell.CallOptions;
 import cell.CellException;
+import cell.Entry;
+import cell.ReplyMetadata;
 import cell.ServerStream;
 import cell.Status;
 import cell.Trace;
 import cells.conformance.Command;
 import cells.conformance.ConformanceClient;
+import cells.conformance.NamedValue;
 import cells.conformance.Report;
 import cells.conformance.Request;
 import cells.conformance.Requests;
 import cells.conformance.Response;
+import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -30,6 +34,7 @@ final class ConformanceCaller {
   private final Command command;
   private final boolean async;
   private final CallOptions options;
+  private final ReplyMetadata reply = new ReplyMetadata();
   private final Report.Builder report = Report.newBuilder();
 
   private record Started(CompletableFuture<Response> response, Runnable cancel) {}
@@ -38,7 +43,7 @@ final class ConformanceCaller {
     this.client = client;
     this.command = command;
     this.async = async;
-    this.options = options(command);
+    this.options = options(command).withReply(reply);
   }
 
   public static void main(String[] args) throws IOException {
@@ -68,6 +73,12 @@ final class ConformanceCaller {
     if (!command.getIdempotencyKey().isEmpty()) {
       options = options.withIdempotencyKey(command.getIdempotencyKey());
     }
+    Map<String, List<ByteString>> named = new HashMap<>();
+    for (NamedValue each : command.getNamedValuesList()) {
+      List<ByteString> values = named.computeIfAbsent(each.getName(), name -> new ArrayList<>());
+      values.add(each.getValue());
+      options = options.withValue(each.getName(), values.toArray(ByteString[]::new));
+    }
     return options;
   }
 
@@ -91,6 +102,9 @@ final class ConformanceCaller {
       fail((CellException) e.getCause());
     } catch (CancellationException e) {
       report.getStatusBuilder().setCode(Status.CANCELLED.code());
+    }
+    for (List<Entry> list : List.of(reply.headers(), reply.trailers())) {
+      list.forEach(each -> report.addMetadataBuilder().setName(each.name()).setValue(each.value()));
     }
     return report.build();
   }
@@ -168,5 +182,6 @@ final class ConformanceCaller {
 
   private void fail(CellException e) {
     report.getStatusBuilder().setCode(e.status().code()).setText(e.description());
+    e.detail(cells.conformance.Status.getDefaultInstance()).ifPresent(report::setDetail);
   }
 }

@@ -1,6 +1,7 @@
 import cell.Call;
 import cell.Caller;
 import cell.CellException;
+import cell.Entry;
 import cell.Receiver;
 import cell.Sender;
 import cell.Server;
@@ -40,9 +41,15 @@ final class ConformanceCell implements ConformanceServer {
     if (request.hasHealth()) {
       server.setHealth(request.getHealth());
     }
+    if (request.getMirror()) {
+      for (Entry each : call.values()) {
+        call.addHeader(each.name(), each.value());
+        call.addTrailer("t-" + each.name(), each.value());
+      }
+    }
     if (request.hasFail()) {
-      throw new CellException(
-          Status.forCode(request.getFail().getCode()), request.getFail().getText());
+      Status status = Status.forCode(request.getFail().getCode());
+      throw new CellException(status, request.getFail().getText()).withDetail(request.getFail());
     }
     if (!request.getCrash().isEmpty()) {
       throw new IllegalStateException(request.getCrash());
@@ -123,6 +130,7 @@ final class ConformanceCell implements ConformanceServer {
         .ifPresent(info::setTrace);
     call.idempotencyKey().ifPresent(info::setIdempotencyKey);
     call.principal().ifPresent(info::setPrincipal);
+    call.value("tenant").ifPresent(info::setTenant);
     return info.build();
   }
 }

@@ -5,8 +5,10 @@ from collections.abc import Callable, Iterator
 from typing import TypedDict
 
 import cell
-from conformance import Command, Report, Request, Status
+from conformance import Command, NamedValue, Report, Request, Status
 from description import describe
+
+reply = cell.ReplyMetadata()
 
 
 class Options(TypedDict):
@@ -16,7 +18,11 @@ class Options(TypedDict):
 
 def options(command: Command) -> Options:
     trace = cell.Trace.from_bytes(command.trace) if command.trace else None
-    metadata = cell.Metadata(trace=trace, idempotency_key=command.idempotency_key or None)
+    values: dict[str, list[bytes]] = {}
+    for each in command.named_values:
+        values.setdefault(each.name, []).append(each.value)
+    key = command.idempotency_key or None
+    metadata = cell.Metadata(trace=trace, idempotency_key=key, values=values, reply=reply)
     return {"timeout": command.timeout_ms / 1000 or None, "metadata": metadata}
 
 
@@ -34,6 +40,10 @@ def run(execute: Callable[[Command, Report], None]) -> None:
             execute(command, report)
         except cell.Error as error:
             report.status.CopyFrom(Status(code=error.status, text=error.message))
+            report.detail.CopyFrom(error.detail(Status) or Status())
+        if command.named_values:
+            got = reply.headers + reply.trailers
+            report.metadata.extend(NamedValue(name=name, value=value) for name, value in got)
         report.descriptions.extend(
             describe(each.values) for each in report.responses if each.HasField("values")
         )

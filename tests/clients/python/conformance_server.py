@@ -33,13 +33,22 @@ def increment(name: str) -> None:
             counters[name] += 1
 
 
-def obey(request: Request) -> None:
+def obey(request: Request, context: cell.Context) -> None:
     if request.HasField("health"):
         cell.set_health(request.health)
+    for name, value in context.values if request.mirror else []:
+        context.add_header(name, value)
+        context.add_trailer(f"t-{name}", value)
     if request.HasField("fail"):
-        raise cell.Error.from_status(request.fail.code, request.fail.text)
+        kind = type(cell.Error.from_status(request.fail.code))
+        raise kind(request.fail.text, details=[request.fail])
     if request.crash:
         raise RuntimeError(request.crash)
+
+
+def key_of(request: Request, context: cell.Context) -> cell.Metadata | None:
+    key = context.idempotency_key
+    return cell.Metadata(idempotency_key=key) if request.forward.pass_key else None
 
 
 def call_info(context: cell.Context) -> CallInfo:
@@ -55,6 +64,7 @@ def call_info(context: cell.Context) -> CallInfo:
         uid=caller.uid,
         outside=caller.is_outside,
         owner=caller.is_owner,
+        tenant=context.value("tenant"),
     )
 
 
@@ -78,10 +88,10 @@ class Plain(ConformanceServicer):
         except (cell.CancelledError, cell.DeadlineExceededError):
             increment(request.wait_for + ".cancelled")
             raise
-        obey(request)
+        obey(request, context)
         if request.HasField("forward"):
             with ConformanceClient(request.forward.cell) as client:
-                return client.unary(request.forward.request)
+                return client.unary(request.forward.request, metadata=key_of(request, context))
         return respond(request, context)
 
     idempotent = unary
@@ -110,10 +120,11 @@ class Async(AsyncConformanceServicer):
         except asyncio.CancelledError:
             increment(request.wait_for + ".cancelled")
             raise
-        obey(request)
+        obey(request, context)
         if request.HasField("forward"):
             async with AsyncConformanceClient(request.forward.cell) as client:
-                return await client.unary(request.forward.request)
+                metadata = key_of(request, context)
+                return await client.unary(request.forward.request, metadata=metadata)
         return respond(request, context)
 
     idempotent = unary

@@ -2,7 +2,8 @@
 import { PassThrough } from "node:stream";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { CellError, type CallOptions } from "cell-runtime";
-import { CommandRpc, CommandSchema, ReportSchema, StatusSchema } from "./gen/conformance.js";
+import { CommandRpc, CommandSchema, NamedValueSchema } from "./gen/conformance.js";
+import { ReportSchema, StatusSchema } from "./gen/conformance.js";
 import type { Command, ConformanceClient, Report, Request } from "./gen/conformance.js";
 import { clientOf, describe } from "./shared.js";
 
@@ -81,8 +82,11 @@ function call(rpc: CommandRpc, job: Job): Promise<void> {
 function optionsOf(command: Command, signal: AbortSignal): CallOptions {
   const trace = Buffer.from(command.trace);
   const ids = { traceId: trace.toString("hex", 0, 16), spanId: trace.toString("hex", 16, 24) };
+  const values: Record<string, Uint8Array[]> = {};
+  for (const { name, value } of command.namedValues) (values[name] ??= []).push(value);
   return {
     signal,
+    values,
     timeoutMs: command.timeoutMs || undefined,
     trace: trace.length > 0 ? { ...ids, traceFlags: trace.readUInt8(24) } : undefined,
     idempotencyKey: command.idempotencyKey.length > 0 ? command.idempotencyKey : undefined,
@@ -92,9 +96,10 @@ function optionsOf(command: Command, signal: AbortSignal): CallOptions {
 async function execute(command: Command): Promise<Report> {
   const report = create(ReportSchema);
   const controller = new AbortController();
+  const reply: NonNullable<CallOptions["reply"]> = {};
   try {
     const client = clientOf(command.cell);
-    const options = optionsOf(command, controller.signal);
+    const options = { ...optionsOf(command, controller.signal), reply };
     const interrupt = async (): Promise<void> => {
       if (command.meanwhile) await client.unary(command.meanwhile);
       if (command.cancel) controller.abort();
@@ -103,7 +108,11 @@ async function execute(command: Command): Promise<Report> {
   } catch (error) {
     if (!(error instanceof CellError)) throw error;
     report.status = create(StatusSchema, { code: error.status, text: error.message });
+    const detail = error.details.find(([name]) => name === StatusSchema.typeName);
+    if (detail) report.detail = fromBinary(StatusSchema, detail[1]);
   }
+  for (const [name, value] of [...(reply.headers ?? []), ...(reply.trailers ?? [])])
+    report.metadata.push(create(NamedValueSchema, { name, value }));
   report.descriptions = report.responses.flatMap(({ values }) => (values ? describe(values) : []));
   return report;
 }

@@ -1,8 +1,9 @@
 // The conformance server. See conformance.proto.
 import { EventEmitter, once } from "node:events";
-import { create } from "@bufbuild/protobuf";
-import { CellError, serve, setHealth, type Context, type Status } from "cell-runtime";
+import { create, toBinary } from "@bufbuild/protobuf";
+import { CellError, serve, setHealth, type Context, type Entry, type Status } from "cell-runtime";
 import { CallInfoSchema, createConformanceService, ResponseSchema } from "./gen/conformance.js";
+import { StatusSchema } from "./gen/conformance.js";
 import type { CallInfo, ConformanceHandlers, Request, Response } from "./gen/conformance.js";
 import { clientOf, describe } from "./shared.js";
 
@@ -23,7 +24,8 @@ async function waitFor(name: string, signal: AbortSignal): Promise<void> {
   }
 }
 
-function callInfo({ remainingMs, trace, idempotencyKey, principal, caller }: Context): CallInfo {
+function callInfo(context: Context): CallInfo {
+  const { remainingMs, trace, idempotencyKey, principal, caller } = context;
   return create(CallInfoSchema, {
     ...caller,
     timeoutMs: remainingMs === Infinity ? undefined : BigInt(Math.floor(remainingMs)),
@@ -32,6 +34,7 @@ function callInfo({ remainingMs, trace, idempotencyKey, principal, caller }: Con
     ),
     idempotencyKey: idempotencyKey ?? new Uint8Array(),
     principal: principal ?? "",
+    tenant: context.value("tenant") ?? "",
   });
 }
 
@@ -40,7 +43,14 @@ async function perform(request: Request, context: Context): Promise<Response> {
   if (request.increment) increment(request.increment);
   if (request.waitFor) await waitFor(request.waitFor, context.signal);
   if (request.health !== undefined) setHealth(request.health);
-  if (fail) throw new CellError(fail.code as Status, fail.text);
+  for (const [name, value] of request.mirror ? context.values : []) {
+    context.addHeader(name, value);
+    context.addTrailer(`t-${name}`, value);
+  }
+  if (fail) {
+    const details: Entry[] = [[StatusSchema.typeName, toBinary(StatusSchema, fail)]];
+    throw new CellError(fail.code as Status, fail.text, { details });
+  }
   if (request.crash) throw new Error(request.crash);
   if (forward) return clientOf(forward.cell).unary(forward.request ?? {}, { parent: context });
   return create(ResponseSchema, {

@@ -28,7 +28,7 @@ from ._errors import (
     UnimplementedError,
     UnknownError,
 )
-from ._metadata import Caller, Metadata, Trace
+from ._metadata import Caller, Metadata, ReplyMetadata, Trace
 from ._method import Method, Service, Servicer
 from ._ops import set_health
 from ._schema import Schema
@@ -61,6 +61,7 @@ __all__ = [
     "PermissionDeniedError",
     "RepeatedMessage",
     "RepeatedScalar",
+    "ReplyMetadata",
     "ResourceExhaustedError",
     "ScalarMap",
     "Schema",

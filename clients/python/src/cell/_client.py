@@ -13,7 +13,7 @@ from ._channel import Channel
 from ._client_connection import ClientCall
 from ._dial import Target
 from ._errors import InternalError
-from ._metadata import Metadata, encode_block
+from ._metadata import Metadata, encode_block, encode_values
 from ._method import AnyMethod, Method, ResponseT
 from ._scope import current_scope
 
@@ -73,14 +73,20 @@ class BaseClient(Generic[ChannelT]):
     ) -> ClientCall:
         timeout = self._default_timeout(method) if timeout is None else _check_timeout(timeout)
         call = ClientCall(method, request, monotonic() + timeout)
-        trace = None
+        trace, values = None, b""
         if scope := current_scope.get():
             call.scope = scope
             call.deadline = min(call.deadline, scope._deadline)
-            trace = scope._trace()
-        if (trace or metadata is not None) and (block := encode_block(metadata, trace)):
+            trace, values = scope._trace(), scope._values()
+        if metadata is not None:
+            values = encode_values(metadata, values)
+            if metadata.reply:
+                call.reply = metadata.reply
+                call.reply.headers, call.reply.trailers = [], []
+        if (trace or values or metadata) and (block := encode_block(metadata, trace, values)):
             call.flags = wire.METADATA
             call.request = block + request
+            call.values_size = len(values)
         return call
 
 

@@ -2,11 +2,13 @@
 
 import enum
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from . import _wire as wire
 from ._connection import Call, Connection, too_large
+from ._entries import Entry, decode_entries
 from ._errors import Error, UnavailableError
+from ._metadata import ReplyMetadata, drop_values
 from ._method import AnyMethod
 from ._scope import CancelScope
 from ._wire import Header, ProtocolError
@@ -31,6 +33,10 @@ class ClientCall(Call):
 
     kind = wire.REQUEST
     flags = 0
+    values_size = 0
+    reply: ReplyMetadata | None = None
+    details: Sequence[Entry] = ()  # these two are for the error that follows
+    text = ""
     attempt = 0
     was_lost = False  # an earlier attempt ended as LOST
     connection: "ClientConnection | None" = None
@@ -73,7 +79,9 @@ class ClientConnection(Connection[ClientCall]):
     """
 
     LIMITS = wire.Limits(wire.MESSAGE_MAX, 1024, wire.WINDOW)
-    PEER_KINDS = frozenset({wire.REPLY, wire.ERROR, wire.ITEM, wire.END, wire.CREDIT, wire.GOAWAY})
+    PEER_KINDS = frozenset(
+        {wire.REPLY, wire.ERROR, wire.ITEM, wire.END, wire.CREDIT, wire.GOAWAY, wire.CONTEXT}
+    )
 
     def __init__(
         self, cell: str, preface: bytes, on_end: Callable[[ClientCall, Error | None, Outcome], None]
@@ -92,17 +100,20 @@ class ClientConnection(Connection[ClientCall]):
 
     def start(self, call: ClientCall, timeout_s: float) -> None:
         """Send a call's request, and the items that it has so far."""
-        method = call.method
-        if len(call.request) > self.peer.message_max:
-            self._on_end(call, too_large(len(call.request), self.peer.message_max), Outcome.FINAL)
+        method, request = call.method, call.request
+        if call.values_size and not self.peer_takes_context:
+            request = drop_values(request, call.values_size)
+        if len(request) > self.peer.message_max:
+            self._on_end(call, too_large(len(request), self.peer.message_max), Outcome.FINAL)
             return
         call.id = self.last_id = self.last_id + 1
         call.connection = self
+        call.details, call.text = (), ""
         self.calls[call.id] = call
         is_one_way = call.kind == wire.ONE_WAY
         flags = call.flags | (wire.IDEMPOTENT if method.idempotent else 0)
         timeout_ns = 0 if is_one_way or timeout_s >= _FOREVER_S else int(timeout_s * 1e9) or 1
-        self._send(call.kind, call.channel, call.id, call.request, method.code, flags, timeout_ns)
+        self._send(call.kind, call.channel, call.id, request, method.code, flags, timeout_ns)
         call.request_end = self.written + len(self.output)
         if is_one_way or method.client_streams or method.server_streams:
             call.credit, call.items_sent = self.peer.window, 0
@@ -182,8 +193,12 @@ class ClientConnection(Connection[ClientCall]):
             return
         elif header.kind == wire.CREDIT:
             self._on_credit(call, header.code)
+        elif header.kind == wire.CONTEXT:
+            _on_part(call, header.code, body)
         elif header.code or call.method.server_streams:
-            self._end(call, _error_of(header, body))
+            if error := _error_of(header, body, call.text):
+                error.details = list(call.details)
+            self._end(call, error)
         else:
             raise ProtocolError(f"{call.method.name} ended without a reply")
 
@@ -206,5 +221,19 @@ class ClientConnection(Connection[ClientCall]):
             self.lose(error)
 
 
-def _error_of(header: Header, body: bytes) -> Error | None:
-    return Error.from_status(header.code, wire.decode_error_text(body)) if header.code else None
+def _on_part(call: ClientCall, part: int, body: bytes) -> None:
+    if part == wire.TEXT:
+        call.text = wire.decode_error_text(body, wire.LIST_MAX)
+    elif part == wire.DETAILS:
+        call.details = decode_entries(body)
+    elif call.reply and not call.is_done:
+        if part == wire.HEADERS:
+            call.reply.headers = decode_entries(body)
+        elif part == wire.TRAILERS:
+            call.reply.trailers = decode_entries(body)
+
+
+def _error_of(header: Header, body: bytes, long_text: str = "") -> Error | None:
+    if not header.code:
+        return None
+    return Error.from_status(header.code, long_text or wire.decode_error_text(body))

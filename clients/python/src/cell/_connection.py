@@ -56,10 +56,12 @@ class Connection(abc.ABC, Generic[CallT]):
         self.calls: dict[int, CallT] = {}
         self.last_id = 0
         self.has_hello = False
+        self.peer_takes_context = False
         self.peer = Limits(0, 0, 0)
         self._input = b""
         self._unfinished: dict[int, tuple[Header, bytearray]] = {}
-        self._send(wire.HELLO, 0, 0, wire.HELLO_BODY.pack(wire.VERSION, *self.LIMITS, 0, 0))
+        hello = wire.HELLO_BODY.pack(wire.VERSION, *self.LIMITS, 0, 0)
+        self._send(wire.HELLO, 0, 0, hello + bytes([wire.OFFERS_CONTEXT]))
 
     def receive(self, data: bytes) -> None:
         """Handle bytes from the peer. Raises ProtocolError."""
@@ -154,6 +156,8 @@ class Connection(abc.ABC, Generic[CallT]):
         if version != wire.VERSION:
             raise ProtocolError(f"protocol version {version}, expected {wire.VERSION}")
         self.peer = Limits(*limits)
+        offers = int.from_bytes(body[wire.HELLO_BODY.size :], "little")
+        self.peer_takes_context = bool(offers & wire.OFFERS_CONTEXT)
         self.has_hello = True
 
     def _check_id(self, call_id: int) -> None:

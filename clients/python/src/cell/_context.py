@@ -6,6 +6,7 @@ import threading
 from time import monotonic
 
 from . import _metadata as metadata
+from ._entries import Entry, decode_entries, encode_entries, make_entry
 from ._metadata import Caller, Trace, find_record
 from ._scope import CancelScope
 
@@ -22,9 +23,15 @@ class HandlerScope(CancelScope):
         value = find_record(self.records, metadata.TRACE)
         return Trace.from_bytes(value) if value else None
 
+    def _values(self) -> bytes:
+        return find_record(self.records, metadata.VALUES)
+
 
 class Context:
     """The second argument of every handler. A unit test may pass `cell.Context()`."""
+
+    _headers: bytes | None = b""  # None once they have left
+    _trailers = b""
 
     def __init__(self, _deadline: float = math.inf, _records: bytes = b"", /) -> None:
         self._scope = HandlerScope(_deadline, _records)
@@ -48,6 +55,26 @@ class Context:
     def idempotency_key(self) -> bytes | None:
         """The key that marks repeats of one call."""
         return find_record(self._scope.records, metadata.IDEMPOTENCY_KEY) or None
+
+    @property
+    def values(self) -> list[Entry]:
+        """The caller's named values. The calls that the handler makes pass them on."""
+        return decode_entries(self._scope._values())
+
+    def value(self, name: str) -> str | None:
+        """Return the first value with this name, as text."""
+        return next((v.decode(errors="replace") for n, v in self.values if n == name), None)
+
+    def add_header(self, name: str, value: str | bytes) -> None:
+        """Add a header to the reply. A stream sends its headers with its first item."""
+        if self._headers is None:
+            self.check()
+            raise ValueError("the headers have left; add them earlier, or add a trailer")
+        self._headers = encode_entries([make_entry(name, value)], self._headers)
+
+    def add_trailer(self, name: str, value: str | bytes) -> None:
+        """Add a trailer to the reply. Trailers are sent at the end, also with an error."""
+        self._trailers = encode_entries([make_entry(name, value)], self._trailers)
 
     @property
     def cancelled(self) -> bool:

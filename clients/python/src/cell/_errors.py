@@ -1,7 +1,14 @@
 """The statuses of cell-protocol(7), and an exception class for each."""
 
 import enum
-from typing import ClassVar
+from collections.abc import Iterable, Sequence
+from typing import ClassVar, TypeVar
+
+from google.protobuf.message import DecodeError, Message
+
+from ._entries import Entry
+
+MessageT = TypeVar("MessageT", bound=Message)
 
 
 class Status(enum.IntEnum):
@@ -30,10 +37,21 @@ class Error(Exception):
     """A call failed. A handler raises a subclass to fail its call with that status."""
 
     status: ClassVar[Status] = Status.UNKNOWN
+    # Each has the full name of a message type, and the encoded message.
+    details: Sequence[Entry] = ()
 
-    def __init__(self, message: str = "") -> None:
+    def __init__(self, message: str = "", *, details: Iterable[Message] = ()) -> None:
         super().__init__(message)
         self.message = str(message)
+        self.details = [(each.DESCRIPTOR.full_name, each.SerializeToString()) for each in details]
+
+    def detail(self, kind: type[MessageT]) -> MessageT | None:
+        """Return the first detail of a type, if there is one and it can be decoded."""
+        encoded = next((v for name, v in self.details if name == kind.DESCRIPTOR.full_name), None)
+        try:
+            return None if encoded is None else kind.FromString(encoded)
+        except DecodeError:
+            return None
 
     @staticmethod
     def from_status(status: int, message: str = "") -> "Error":

@@ -1,11 +1,13 @@
 """The metadata block that may precede a message."""
 
 import struct
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
 
-from ._wire import ProtocolError
+from ._entries import Entry, decode_entries, encode_entries, make_entry
+from ._wire import LIST_MAX, ProtocolError
 
-TRACE, PRINCIPAL, IDEMPOTENCY_KEY, CALLER = range(1, 5)
+TRACE, PRINCIPAL, IDEMPOTENCY_KEY, CALLER, VALUES = range(1, 6)
 
 _BLOCK_MAX = 512
 _KEY_MAX = 64
@@ -45,12 +47,25 @@ class Trace:
         return cls(encoded[:16], encoded[16:24], encoded[24])
 
 
+@dataclass(eq=False)
+class ReplyMetadata:
+    """Receives a reply's headers and trailers. Use it for one call at a time."""
+
+    headers: list[Entry] = field(default_factory=list)
+    trailers: list[Entry] = field(default_factory=list)
+
+
 @dataclass(frozen=True, kw_only=True)
 class Metadata:
-    """What a client may send beside its request."""
+    """What a client may send beside its request, and where the reply's metadata goes.
+
+    Each of `values` replaces the inherited values with its name. An empty list removes them.
+    """
 
     trace: Trace | None = None
     idempotency_key: bytes | None = None
+    values: Mapping[str, str | bytes | Sequence[str | bytes]] | None = None
+    reply: ReplyMetadata | None = None
 
     def __post_init__(self) -> None:
         if not isinstance(self.trace, Trace | None):
@@ -82,23 +97,45 @@ def decode_caller(value: bytes) -> Caller:
     return Caller(cell, node, instance, uid, bool(flags & 1), bool(flags & 2), bool(flags & 4))
 
 
-def encode_block(metadata: Metadata | None, inherited: Trace | None) -> bytes:
-    """Return the block of a request, or nothing if it would be empty."""
+def encode_values(metadata: Metadata | None, inherited: bytes) -> bytes:
+    """Return the values of a request, as an encoded list."""
     if not isinstance(metadata, Metadata | None):
         raise TypeError(f"metadata: expected cell.Metadata, got {type(metadata).__name__}")
-    values = {}
+    if not metadata or not metadata.values:
+        return inherited
+    entries = [entry for entry in decode_entries(inherited) if entry[0] not in metadata.values]
+    for name, given in metadata.values.items():
+        several = [given] if isinstance(given, str | bytes) else given
+        entries += [make_entry(name, value) for value in several]
+    return encode_entries(entries)
+
+
+def encode_block(metadata: Metadata | None, inherited: Trace | None, values: bytes = b"") -> bytes:
+    """Return the block of a request, or nothing if it would be empty."""
+    found = {}
     if trace := (metadata and metadata.trace) or inherited:
-        values[TRACE] = bytes(trace)
+        found[TRACE] = bytes(trace)
     if metadata and metadata.idempotency_key:
-        values[IDEMPOTENCY_KEY] = metadata.idempotency_key
-    records = b"".join(_RECORD.pack(tag, len(value)) + value for tag, value in values.items())
+        found[IDEMPOTENCY_KEY] = metadata.idempotency_key
+    if values:
+        found[VALUES] = values  # last, for drop_values()
+    records = b"".join(_RECORD.pack(tag, len(value)) + value for tag, value in found.items())
     return len(records).to_bytes(2, "little") + records if records else b""
+
+
+def drop_values(body: bytes, size: int) -> bytes:
+    """Return a request without its values of `size` bytes, for a server that takes none."""
+    records, message = split_block(body)
+    kept = records[: -size - _RECORD.size]
+    return len(kept).to_bytes(2, "little") + kept + message
 
 
 def split_block(body: bytes) -> tuple[bytes, bytes]:
     """Return the records and the message of a body that starts with a block."""
     end = 2 + int.from_bytes(body[:2], "little")
-    if end > len(body) or end > 2 + _BLOCK_MAX:
+    values = find_record(body[2:end], VALUES) if end > 2 + _BLOCK_MAX else b""
+    room = min(len(values), LIST_MAX) + _RECORD.size if values else 0
+    if end > len(body) or end > 2 + _BLOCK_MAX + room:
         raise ProtocolError("a metadata block is cut off or too long")
     return body[2:end], body[end:]
 

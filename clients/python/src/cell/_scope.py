@@ -1,4 +1,4 @@
-"""Cancel scopes. They also pass a handler's deadline and trace to the calls that it makes."""
+"""Cancel scopes. They also pass a handler's deadline, trace and values to its own calls."""
 
 import math
 from collections.abc import Callable
@@ -50,6 +50,9 @@ class CancelScope:
 
     def _trace(self) -> Trace | None:
         return self._parent._trace() if self._parent else None
+
+    def _values(self) -> bytes:
+        return self._parent._values() if self._parent else b""
 
     # _cancel() and _subscribe() each write before they read. So they need no lock, but a
     # subscriber may be called twice.

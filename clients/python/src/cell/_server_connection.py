@@ -1,10 +1,12 @@
 """The server's end of the connection to cell-host. It does no I/O."""
 
+import contextlib
 from collections.abc import Callable
 
 from . import _wire as wire
 from ._connection import Call, Connection
 from ._context import Context
+from ._entries import encode_entries
 from ._errors import CancelledError, Error
 from ._method import AnyMethod
 from ._wire import Header, ProtocolError
@@ -74,8 +76,35 @@ class ServerConnection(Connection[ServerCall]):
         call.is_done = True
         del self.calls[call.id]
         self._unfinished.pop(call.id, None)
+        self._send_headers(call)
+        self._send_part(call, wire.TRAILERS, call.context._trailers)
+        if isinstance(result, Error):
+            self._send_details(call, result)
         self.answer(call.header, result)
         call.notify()
+
+    def send_item(self, call: ServerCall, item: bytes) -> None:
+        """Send an item, after the headers."""
+        self._send_headers(call)
+        super().send_item(call, item)
+
+    def _send_headers(self, call: ServerCall) -> None:
+        self._send_part(call, wire.HEADERS, call.context._headers)
+        call.context._headers = None
+
+    def _send_details(self, call: ServerCall, error: Error) -> None:
+        details = b""
+        for detail in error.details:
+            with contextlib.suppress(ValueError):  # it does not fit
+                details = encode_entries([detail], details)
+        self._send_part(call, wire.DETAILS, details)
+        text = wire.encode_error_text(error.message, wire.LIST_MAX)
+        if len(text) > wire.ERROR_TEXT_MAX:
+            self._send_part(call, wire.TEXT, text)
+
+    def _send_part(self, call: ServerCall, part: int, body: bytes | None) -> None:
+        if body and self.peer_takes_context and call.header.kind != wire.ONE_WAY:
+            self._send(wire.CONTEXT, call.channel, call.id, body, part)
 
     def _accepts(self, header: Header) -> bool:
         if header.kind == wire.ITEM:

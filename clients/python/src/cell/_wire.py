@@ -11,9 +11,12 @@ HELLO_BODY = struct.Struct("<HIIIQQ")
 VERSION = 1
 
 # Kinds and flags are plain integers, because enums are slow on the path of every frame.
-HELLO, REQUEST, REPLY, ERROR, ONE_WAY, ITEM, END, CANCEL, CREDIT, GOAWAY = range(1, 11)
+HELLO, REQUEST, REPLY, ERROR, ONE_WAY, ITEM, END, CANCEL, CREDIT, GOAWAY, CONTEXT = range(1, 12)
 MORE, IDEMPOTENT, METADATA = 2, 4, 8
 MESSAGE_KINDS = frozenset({REQUEST, REPLY, ONE_WAY, ITEM})
+# What a context frame carries, and the bit of a hello that allows such frames and values.
+HEADERS, TRAILERS, DETAILS, TEXT = range(1, 5)
+OFFERS_CONTEXT = 1
 
 OPS_CHANNEL = 2
 
@@ -23,6 +26,7 @@ WINDOW = 256 << 10
 UNFINISHED_MAX = 8
 UNFINISHED_BYTES_MAX = 32 << 20
 ERROR_TEXT_MAX = 239
+LIST_MAX = 16384
 
 _CONTROLS_TO_BLANKS = dict.fromkeys([*range(0x20), *range(0x7F, 0xA0)], " ")
 
@@ -60,12 +64,12 @@ def method_hash(full_name: str) -> int:
     return code or 1
 
 
-def encode_error_text(text: str) -> bytes:
-    """Cut a text to what an error frame may carry."""
-    encoded = text[:ERROR_TEXT_MAX].translate(_CONTROLS_TO_BLANKS).encode(errors="replace")
-    return encoded[:ERROR_TEXT_MAX].decode(errors="ignore").encode()
+def encode_error_text(text: str, limit: int = ERROR_TEXT_MAX) -> bytes:
+    """Cut a text to what a frame may carry."""
+    encoded = text[:limit].translate(_CONTROLS_TO_BLANKS).encode(errors="replace")
+    return encoded[:limit].decode(errors="ignore").encode()
 
 
-def decode_error_text(body: bytes) -> str:
+def decode_error_text(body: bytes, limit: int = ERROR_TEXT_MAX) -> str:
     """Return the peer's text, safe to print."""
-    return body[:ERROR_TEXT_MAX].decode(errors="replace").translate(_CONTROLS_TO_BLANKS)
+    return body[:limit].decode(errors="replace").translate(_CONTROLS_TO_BLANKS)

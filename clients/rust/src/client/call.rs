@@ -13,9 +13,9 @@ use super::target::Target;
 use crate::exchange::Exchange;
 use crate::method::Shape;
 use crate::stream::Handle;
-use crate::sync::{BoxFuture, expiry, or_never, race};
+use crate::sync::{BoxFuture, expiry, lock, or_never, race};
 use crate::wire::frame::{Header, IDEMPOTENT, Kind, METADATA};
-use crate::{CancelToken, Client, Context, Error, Method, Result, Status};
+use crate::{CancelToken, Client, Context, Error, Method, ReplyMetadata, Result, Status};
 
 const UNARY_TIMEOUT: Duration = Duration::from_secs(30);
 const REPEATS_MAX: u32 = 8;
@@ -28,6 +28,8 @@ pub struct Call {
     pub shape: Shape,
     flags: u16,
     pub body: Vec<u8>,
+    pub values_size: usize,
+    pub reply: Option<ReplyMetadata>,
     deadline: Option<Instant>,
     parent: Option<Context>,
     token: Option<CancelToken>,
@@ -45,7 +47,11 @@ impl Call {
         request: impl Message,
     ) -> Result<Arc<Self>> {
         let parent = client.options.find_parent();
-        let mut body = client.options.metadata(parent.as_ref())?;
+        let values = client.options.values(parent.as_ref())?;
+        let mut body = client.options.metadata(parent.as_ref(), &values)?;
+        if let Some(reply) = &client.options.reply {
+            *lock(&reply.0) = Default::default();
+        }
         let mut flags = if body.is_empty() { 0 } else { METADATA };
         if method.idempotent {
             flags |= IDEMPOTENT;
@@ -59,6 +65,8 @@ impl Call {
             shape,
             flags,
             body,
+            values_size: values.0.len(),
+            reply: client.options.reply.clone(),
             deadline: client.options.deadline(parent.as_ref(), default_timeout),
             parent,
             token: client.options.token.clone(),

@@ -8,13 +8,14 @@ use tokio::net::UnixStream;
 use tokio::sync::{Notify, Semaphore};
 
 use super::call::Call;
+use crate::entries::{DETAILS, HEADERS, TEXT, TRAILERS};
 use crate::exchange::Route;
-use crate::metadata::Metadata;
+use crate::metadata::{Metadata, drop_values};
 use crate::method::Shape;
 use crate::sync::{lock, race};
 use crate::wire::frame::{Header, Hello, Kind, WINDOW};
 use crate::wire::{self, Endpoint, Flush, Outbox};
-use crate::{Error, Result, Status};
+use crate::{Entries, Error, Result, Status};
 
 /// Why a connection did not take a request.
 #[derive(Clone)]
@@ -49,6 +50,31 @@ struct InFlight {
     call: Arc<Call>,
     /// The end of the request in the outgoing stream.
     position: u64,
+    /// These two are for the error that follows.
+    details: Entries,
+    long_text: Option<Bytes>,
+}
+
+impl InFlight {
+    fn on_part(&mut self, part: u32, body: Bytes) -> Result<()> {
+        match (part, &self.call.reply) {
+            (HEADERS, Some(reply)) => lock(&reply.0).0 = Entries::decode(&body)?,
+            (TRAILERS, Some(reply)) => lock(&reply.0).1 = Entries::decode(&body)?,
+            (DETAILS, _) => self.details = Entries::decode(&body)?,
+            (TEXT, _) => self.long_text = Some(body),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn error(&self, code: u32, text: &[u8]) -> Error {
+        let mut error = Error::from_wire(code, text);
+        error.details = self.details.clone();
+        if let Some(text) = &self.long_text {
+            error.set_long_text(text);
+        }
+        error
+    }
 }
 
 impl Connection {
@@ -110,7 +136,12 @@ impl Connection {
         } else {
             Flush::Batched
         };
-        let position = self.outbox.send(header, &call.body, flush);
+        let position = if call.values_size > 0 && !peer.takes_context {
+            let body = drop_values(&call.body, call.values_size);
+            self.outbox.send(header, &body, flush)
+        } else {
+            self.outbox.send(header, &call.body, flush)
+        };
         table.last_id = id;
         if kind == Kind::OneWay {
             table.last_one_way = position;
@@ -126,6 +157,8 @@ impl Connection {
                 InFlight {
                     call: call.clone(),
                     position,
+                    details: Entries::default(),
+                    long_text: None,
                 },
             );
         }
@@ -180,9 +213,13 @@ impl Connection {
         if header.id > table.last_id {
             return Err(Error::breach(format!("call {} never began", header.id)));
         }
-        let Some(InFlight { call, .. }) = table.calls.get(&header.id) else {
+        let Some(entry) = table.calls.get_mut(&header.id) else {
             return Ok(());
         };
+        if header.kind == Kind::Context {
+            return entry.on_part(header.code, body);
+        }
+        let call = &entry.call;
         let (is_stream, has_items) = (call.shape != Shape::Unary, call.shape.server_streams());
         let outcome = match header.kind {
             Kind::Item if has_items => return call.exchange.on_item(body, header.total),
@@ -191,8 +228,8 @@ impl Connection {
                 return Ok(());
             }
             Kind::Reply if !has_items => Ok(body),
-            Kind::Error => Err(Error::from_wire(header.code, &body)),
-            Kind::End if is_stream && header.code != 0 => Err(Error::from_wire(header.code, &body)),
+            Kind::Error => Err(entry.error(header.code, &body)),
+            Kind::End if is_stream && header.code != 0 => Err(entry.error(header.code, &body)),
             Kind::End if has_items => Ok(Bytes::new()),
             kind => return Err(Error::breach(format!("{kind:?} for {}", call.method.name))),
         };
@@ -256,6 +293,7 @@ impl Endpoint for Driver {
         message_max: 16 << 20,
         calls_max: 1024,
         window: WINDOW,
+        takes_context: true,
     };
 
     fn on_hello(&mut self, peer: Hello) {

@@ -2,17 +2,20 @@
 
 use std::time::{Duration, Instant};
 
-use crate::{CancelToken, Context, Result, Trace, metadata};
+use crate::{CancelToken, Context, Entries, ReplyMetadata, Result, Trace, metadata};
 
 /// Settings for the calls of a client.
 ///
-/// A call that a handler's task makes inherits the handler's deadline, cancellation and trace.
+/// A call that a handler's task makes inherits the handler's deadline, cancellation, trace and
+/// values.
 #[derive(Clone, Debug, Default)]
 #[must_use]
 pub struct Options {
     timeout: Option<Duration>,
     trace: Option<Trace>,
     idempotency_key: Option<Vec<u8>>,
+    values: Vec<(String, Option<Vec<u8>>)>,
+    pub(super) reply: Option<ReplyMetadata>,
     parent: Parent,
     pub(super) token: Option<CancelToken>,
 }
@@ -46,6 +49,24 @@ impl Options {
     /// Tells the server that calls with this key (1 to 64 bytes) are the same call.
     pub fn idempotency_key(mut self, key: impl Into<Vec<u8>>) -> Self {
         self.idempotency_key = Some(key.into());
+        self
+    }
+
+    /// Adds a named value. Inherited values with this name are not sent.
+    pub fn value(mut self, name: impl Into<String>, value: impl Into<Vec<u8>>) -> Self {
+        self.values.push((name.into(), Some(value.into())));
+        self
+    }
+
+    /// Sends no inherited value with this name.
+    pub fn without_value(mut self, name: impl Into<String>) -> Self {
+        self.values.push((name.into(), None));
+        self
+    }
+
+    /// Puts the reply's headers and trailers into `reply`, as they arrive.
+    pub fn reply(mut self, reply: &ReplyMetadata) -> Self {
+        self.reply = Some(reply.clone());
         self
     }
 
@@ -87,10 +108,26 @@ impl Options {
         own.into_iter().chain(inherited).min()
     }
 
-    pub(super) fn metadata(&self, parent: Option<&Context>) -> Result<Vec<u8>> {
+    pub(super) fn values(&self, parent: Option<&Context>) -> Result<Entries> {
+        let mut all = Entries::default();
+        for (name, value) in parent.map(Context::values).unwrap_or_default().iter() {
+            if self.values.iter().all(|(own, _)| own != name) {
+                all.push(name, value, false)?;
+            }
+        }
+        for (name, value) in &self.values {
+            if let Some(value) = value {
+                all.push(name, value, false)?;
+            }
+        }
+        Ok(all)
+    }
+
+    pub(super) fn metadata(&self, parent: Option<&Context>, values: &Entries) -> Result<Vec<u8>> {
         metadata::encode(
             self.trace.or_else(|| parent?.trace()),
             self.idempotency_key.as_deref(),
+            &values.0,
         )
     }
 }

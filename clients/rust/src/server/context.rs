@@ -1,11 +1,12 @@
 //! What a handler knows about its call.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use crate::cancel::Signal;
+use crate::exchange::Exchange;
 use crate::metadata::Metadata;
-use crate::{Caller, Error, Trace};
+use crate::{Caller, Entries, Error, Result, Trace};
 
 tokio::task_local! {
     static CURRENT: Context;
@@ -22,10 +23,11 @@ struct Inner {
     deadline: Option<Instant>,
     metadata: Metadata,
     cancellation: Signal,
+    exchange: Weak<Exchange>,
 }
 
 impl Context {
-    pub(super) fn new(timeout_ns: u64, metadata: Metadata) -> Self {
+    pub(super) fn new(timeout_ns: u64, metadata: Metadata, exchange: &Arc<Exchange>) -> Self {
         let deadline = match timeout_ns {
             0 => None,
             _ => Instant::now().checked_add(Duration::from_nanos(timeout_ns)),
@@ -34,6 +36,7 @@ impl Context {
             deadline,
             metadata,
             cancellation: Signal::default(),
+            exchange: Arc::downgrade(exchange),
         }))
     }
 
@@ -83,5 +86,24 @@ impl Context {
     /// Calls with the same key are the same call.
     pub fn idempotency_key(&self) -> Option<&[u8]> {
         self.0.metadata.idempotency_key()
+    }
+
+    /// The caller's named values. The calls that the handler makes pass them on.
+    pub fn values(&self) -> Entries {
+        self.0.metadata.values()
+    }
+
+    /// Adds a header to the reply. Fails after the first item of a stream.
+    pub fn add_header(&self, name: &str, value: impl AsRef<[u8]>) -> Result<()> {
+        self.exchange()?.add_header(name, value.as_ref())
+    }
+
+    /// Adds a trailer to the reply. Trailers are sent at the end, also with an error.
+    pub fn add_trailer(&self, name: &str, value: impl AsRef<[u8]>) -> Result<()> {
+        self.exchange()?.add_trailer(name, value.as_ref())
+    }
+
+    fn exchange(&self) -> Result<Arc<Exchange>> {
+        self.0.exchange.upgrade().ok_or_else(Error::cancelled)
     }
 }

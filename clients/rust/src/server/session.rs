@@ -12,6 +12,7 @@ use tokio::sync::Notify;
 
 use super::Handlers;
 use super::service::{Call, Handler, Work};
+use crate::entries::{DETAILS, HEADERS, TEXT, TRAILERS};
 use crate::exchange::Route;
 use crate::metadata::Metadata;
 use crate::method::Shape;
@@ -84,23 +85,28 @@ impl Session {
             Err(error) => return self.shared.fail(request, &error),
         };
         let (shared, peer, name) = (self.shared.clone(), self.peer, handler.method.name);
+        let exchange = Arc::default();
         let call = Call {
-            context: Context::new(request.timeout_ns, metadata),
-            exchange: Arc::default(),
+            context: Context::new(request.timeout_ns, metadata, &exchange),
+            exchange,
             shape: handler.shape,
         };
-        call.exchange.attach(Route {
+        let route = Route {
             outbox: shared.outbox.clone(),
             peer,
             channel: request.channel,
             id: request.id,
-        });
+        };
+        call.exchange.attach(route.clone());
         lock(&shared.calls).insert(request.id, call.clone());
         let work = (handler.start)(call.clone(), body);
         tokio::spawn(async move {
             let reply = call.context.scope(run(name, &call, work)).await;
             let reply = reply.and_then(|body| peer.check_size(body.len()).map(|()| body));
             cancel(&call, Error::cancelled());
+            if request.kind != Kind::OneWay {
+                send_parts(&route, &call, reply.as_ref().err());
+            }
             shared.finish(request, call.shape, reply);
         });
     }
@@ -136,6 +142,7 @@ impl Endpoint for Session {
         message_max: (16 << 20) + 1024,
         calls_max: 65536,
         window: WINDOW,
+        takes_context: true,
     };
 
     fn on_hello(&mut self, peer: Hello) {
@@ -223,6 +230,17 @@ impl Shared {
         );
         self.outbox
             .send(header, error.wire_text().as_bytes(), Flush::Batched);
+    }
+}
+
+/// Sends the context frames that come before the end of a call.
+fn send_parts(route: &Route, call: &Call, error: Option<&Error>) {
+    let (headers, trailers) = call.exchange.take_reply();
+    route.send_part(HEADERS, &headers.0);
+    route.send_part(TRAILERS, &trailers.0);
+    if let Some(error) = error {
+        route.send_part(DETAILS, &error.details.0);
+        route.send_part(TEXT, error.long_text().as_bytes());
     }
 }
 

@@ -39,7 +39,7 @@ impl Assembler {
                 return Ok(());
             }
             Kind::Cancel | Kind::Error | Kind::End => self.abandon(header, endpoint)?,
-            Kind::Credit | Kind::Goaway => {}
+            Kind::Credit | Kind::Goaway | Kind::Context => {}
             _ => return self.accept_message(header, body, endpoint),
         }
         complete(header, body.to_vec(), endpoint)

@@ -14,6 +14,8 @@ pub const METADATA: u16 = 8;
 
 const VERSION: u16 = 1;
 const HELLO_SIZE: usize = 30;
+/// In the byte after those: the sender takes values and context frames.
+const OFFERS_CONTEXT: u8 = 1;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
@@ -27,6 +29,7 @@ pub enum Kind {
     Cancel,
     Credit,
     Goaway,
+    Context,
 }
 
 impl Kind {
@@ -42,6 +45,7 @@ impl Kind {
             8 => Self::Cancel,
             9 => Self::Credit,
             10 => Self::Goaway,
+            11 => Self::Context,
             _ => return Err(Error::breach(format!("a frame of unknown kind {number}"))),
         })
     }
@@ -145,10 +149,12 @@ pub struct Hello {
     pub message_max: u32,
     pub calls_max: u32,
     pub window: u32,
+    pub takes_context: bool,
 }
 
 impl Hello {
     pub fn decode(mut body: Bytes) -> Result<Self> {
+        let offers = body.get(HELLO_SIZE).copied().unwrap_or(0);
         if body.len() < HELLO_SIZE || body.get_u16_le() != VERSION {
             return Err(Error::breach(
                 "a hello that is too short or of another version",
@@ -158,12 +164,14 @@ impl Hello {
             message_max: body.get_u32_le(),
             calls_max: body.get_u32_le(),
             window: body.get_u32_le(),
+            takes_context: offers & OFFERS_CONTEXT != 0,
         })
     }
 
     /// The body of the frame. It accepts no payloads and names no schema.
-    pub fn encode(&self) -> [u8; HELLO_SIZE] {
-        let mut body = [0; HELLO_SIZE];
+    pub fn encode(&self) -> [u8; HELLO_SIZE + 1] {
+        let mut body = [0; HELLO_SIZE + 1];
+        body[HELLO_SIZE] = OFFERS_CONTEXT;
         let mut out = &mut body[..];
         out.put_u16_le(VERSION);
         out.put_u32_le(self.message_max);

@@ -27,6 +27,20 @@ fn sends_the_request_of_the_manual() {
 }
 
 #[test]
+fn an_old_server_gets_the_key_and_no_values() {
+    let node = Node::new();
+    let options = Options::new().idempotency_key("k").value("a", "b");
+    let pending = call(&node.client.with(options), GREET, "Ada");
+    let mut peer = node.accept();
+    assert_eq!(
+        peer.expect(REQUEST, 1).body,
+        b"\x04\0\x03\x01\0k\x0a\x03Ada"
+    );
+    peer.send(frame(ERROR, 1).code(5));
+    assert_eq!(pending.status(), Status::NotFound);
+}
+
+#[test]
 fn names_other_cells_to_the_node_and_reads_its_refusal() {
     let node = Node::new();
     let listener = UnixListener::bind(node.rundir.join("connect.sock")).unwrap();
@@ -96,7 +110,7 @@ fn a_message_over_a_limit_fails_only_its_call() {
 fn a_broken_frame_ends_the_connection() {
     let begun = || frame(REPLY, 1).first_of(3).body(b"x");
     let scripts = [
-        vec![frame(11, 1)],
+        vec![frame(12, 1)],
         vec![frame(HELLO, 0)],
         vec![frame(REQUEST, 1)],
         vec![frame(REPLY, 0)],

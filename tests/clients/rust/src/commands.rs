@@ -2,13 +2,16 @@
 
 use std::collections::HashMap;
 use std::io::{self, Read, Write};
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use cell_runtime::prost::Message;
-use cell_runtime::{Error, Options, Result, Status, Trace};
+use cell_runtime::{Error, Options, ReplyMetadata, Result, Status, Trace};
 
-use crate::conformance::{self, Command, Report};
+use crate::conformance::{self, Command, NamedValue, Report};
 use crate::describe::describe;
+
+static REPLY: LazyLock<ReplyMetadata> = LazyLock::new(ReplyMetadata::default);
 
 /// Executes the commands on stdin, with one client for each cell.
 pub fn run<C>(
@@ -21,7 +24,14 @@ pub fn run<C>(
             .entry(command.cell.clone())
             .or_insert_with(|| connect(&command.cell));
         let mut report = Report::default();
+        let has_values = !command.named_values.is_empty();
         let result = execute(client, command, &mut report);
+        if has_values {
+            for (name, value) in REPLY.headers().iter().chain(REPLY.trailers().iter()) {
+                let (name, value) = (name.into(), value.into());
+                report.metadata.push(NamedValue { name, value });
+            }
+        }
         write(report, result)?;
     }
     Ok(())
@@ -39,6 +49,9 @@ fn read() -> io::Result<Option<Command>> {
 }
 
 fn write(mut report: Report, result: Result<()>) -> io::Result<()> {
+    if let Err(error) = &result {
+        report.detail = error.detail("cell.conformance.v1.Status");
+    }
     report.status = result.err().map(|error| conformance::Status {
         code: error.status() as u32,
         text: error.message().into(),
@@ -68,6 +81,9 @@ pub fn options(command: &Command) -> Options {
     }
     if !command.idempotency_key.is_empty() {
         options = options.idempotency_key(command.idempotency_key.clone());
+    }
+    for each in &command.named_values {
+        options = options.value(&each.name, &each.value[..]).reply(&REPLY);
     }
     options
 }

@@ -26,11 +26,22 @@ func execute(client pb.ConformanceClient, command *pb.Command) *pb.Report {
 	ctx, cancel := callContext(command)
 	defer cancel()
 	r := &run{Command: command, client: client, cancelCall: cancel}
+	var md cell.Metadata
+	named := map[string][]string{}
+	for _, each := range command.NamedValues {
+		named[each.Name] = append(named[each.Name], string(each.Value))
+		ctx = cell.WithMetadata(cell.WithValue(ctx, each.Name, named[each.Name]...), &md)
+	}
 	var failure *cell.Error
 	if err := r.call(ctx); errors.As(err, &failure) {
 		r.report.Status = &pb.Status{Code: uint32(failure.Code), Text: failure.Message}
+		r.report.Detail = new(pb.Status)
+		cell.Detail(err, r.report.Detail)
 	} else if err != io.EOF {
 		check(err)
+	}
+	for _, each := range append(md.Headers, md.Trailers...) {
+		r.report.Metadata = append(r.report.Metadata, &pb.NamedValue{Name: each.Name, Value: []byte(each.Value)})
 	}
 	for _, response := range r.report.Responses {
 		if response.Values != nil {

@@ -48,6 +48,7 @@ func callInfo(ctx context.Context) *pb.CallInfo {
 		Cell: caller.Cell, Node: caller.Node, Instance: caller.Instance,
 		Uid: caller.UID, Outside: caller.Outside, Owner: caller.Owner,
 	}
+	info.Tenant, _ = cell.ValueFrom(ctx, "tenant")
 	if deadline, ok := ctx.Deadline(); ok {
 		info.TimeoutMs = proto.Uint64(uint64(time.Until(deadline).Milliseconds()))
 	}
@@ -67,9 +68,15 @@ func (s *server) Unary(ctx context.Context, in *pb.Request) (*pb.Response, error
 	if in.Health != nil {
 		cell.SetHealth(*in.Health)
 	}
+	for _, each := range cell.ValuesFrom(ctx) {
+		if in.Mirror && (cell.AddHeader(ctx, each.Name, each.Value) != nil ||
+			cell.AddTrailer(ctx, "t-"+each.Name, each.Value) != nil) {
+			panic("cannot mirror " + each.Name)
+		}
+	}
 	switch {
 	case in.Fail != nil:
-		return nil, cell.Errorf(cell.Code(in.Fail.Code), "%s", in.Fail.Text)
+		return nil, cell.WithDetails(cell.Errorf(cell.Code(in.Fail.Code), "%s", in.Fail.Text), in.Fail)
 	case in.Crash != "":
 		panic(in.Crash)
 	case in.Forward != nil:

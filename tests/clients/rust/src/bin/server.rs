@@ -50,8 +50,13 @@ impl Counters {
         if let Some(reason) = request.health {
             set_health((!reason.is_empty()).then_some(&reason));
         }
+        for (name, value) in context.values().iter().filter(|_| request.mirror) {
+            context.add_header(name, value)?;
+            context.add_trailer(&format!("t-{name}"), value)?;
+        }
         if let Some(status) = request.fail {
-            return Err(Error::new(Status::from_code(status.code), status.text));
+            let error = Error::new(Status::from_code(status.code), &status.text);
+            return Err(error.with_detail("cell.conformance.v1.Status", &status));
         }
         assert!(request.crash.is_empty(), "{}", request.crash);
         if let Some(forward) = request.forward {
@@ -85,6 +90,7 @@ fn call_info(context: &Context) -> CallInfo {
         uid: caller.uid,
         outside: caller.is_outside,
         owner: caller.is_owner,
+        tenant: String::from_utf8_lossy(context.values().get("tenant").unwrap_or_default()).into(),
     }
 }
 

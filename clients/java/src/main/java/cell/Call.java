@@ -2,6 +2,7 @@ package cell;
 
 import com.google.protobuf.ByteString;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -24,6 +25,25 @@ public interface Call {
 
   /** Returns the key that marks repetitions of one call. */
   Optional<ByteString> idempotencyKey();
+
+  /** Returns the caller's named values. The calls that the handler makes pass them on. */
+  default List<Entry> values() {
+    return List.of();
+  }
+
+  /** Returns the first value with this name, as text. */
+  default Optional<String> value(String name) {
+    return values().stream()
+        .filter(entry -> entry.name().equals(name))
+        .findFirst()
+        .map(entry -> entry.value().toStringUtf8());
+  }
+
+  /** Adds a header to the reply. Throws after the first item of a stream. */
+  default void addHeader(String name, ByteString value) {}
+
+  /** Adds a trailer to the reply. Trailers are sent at the end, also with an error. */
+  default void addTrailer(String name, ByteString value) {}
 
   /** Returns the time until the deadline, if there is one. */
   Optional<Duration> timeLeft();

@@ -4,6 +4,7 @@ import java.net.ProtocolException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -28,12 +29,18 @@ final class ClientCall extends Exchange {
   private final int kind;
   private final int flags;
   private final byte[] body;
+  private final boolean hasValues;
+  private final ReplyMetadata metadata;
   private final Replay items;
   private ClientConnection connection;
   private boolean sendClosed;
   private boolean endSent;
   private Body reply;
   private Runnable onDone;
+
+  // These two are for the error that follows.
+  private List<Entry> details;
+  private String longText;
 
   private ClientCall(
       Dispatcher dispatcher,
@@ -44,12 +51,20 @@ final class ClientCall extends Exchange {
       ServerCall parent) {
     super(dispatcher.lock, method, deadline(method, options, parent));
     byte[] trace = options.trace == null && parent != null ? parent.encodedTrace() : options.trace;
-    boolean hasMetadata = trace != null || options.idempotencyKey != null;
+    byte[] values = options.encodeValues(parent);
+    boolean hasMetadata = trace != null || options.idempotencyKey != null || values != null;
+    this.hasValues = values != null;
+    this.metadata = options.reply;
+    if (metadata != null) {
+      metadata.headers = List.of();
+      metadata.trailers = List.of();
+    }
     this.dispatcher = dispatcher;
     this.parent = parent;
     this.kind = kind;
     this.flags = (hasMetadata ? Frame.METADATA : 0) | (method.idempotent ? Frame.IDEMPOTENT : 0);
-    this.body = hasMetadata ? Metadata.prepend(trace, options.idempotencyKey, message) : message;
+    this.body =
+        hasMetadata ? Metadata.prepend(trace, options.idempotencyKey, values, message) : message;
     this.items = method.kind.clientStreams() ? new Replay() : null;
   }
 
@@ -193,7 +208,8 @@ final class ClientCall extends Exchange {
     long timeout = deadline == Clock.NEVER || isOneWay() ? 0 : Math.max(deadline - Clock.now(), 1);
     request =
         connection.outbox.add(
-            new Frame(0, method.channel, kind, flags, id, method.hash, 0, timeout), body);
+            new Frame(0, method.channel, kind, flags, id, method.hash, 0, timeout),
+            hasValues && !connection.theirs.takesContext() ? Metadata.dropValues(body) : body);
     if (items != null) {
       sendItems();
       changed.signalAll();
@@ -204,6 +220,8 @@ final class ClientCall extends Exchange {
   void rewind() {
     detach();
     endSent = false;
+    details = null;
+    longText = null;
     if (items != null) {
       items.rewind();
     }
@@ -218,6 +236,7 @@ final class ClientCall extends Exchange {
       switch (frame.kind()) {
         case Frame.REPLY -> onReply(frame, bytes);
         case Frame.ITEM -> onItem(frame, bytes);
+        case Frame.CONTEXT -> onPart(frame.code(), bytes);
         case Frame.CREDIT -> {
           onCredit(frame);
           sendItems();
@@ -251,6 +270,18 @@ final class ClientCall extends Exchange {
     }
   }
 
+  private void onPart(int part, ByteBuffer bytes) throws ProtocolException {
+    if (part == Frame.TEXT) {
+      longText = ErrorText.decode(bytes);
+    } else if (part == Frame.DETAILS) {
+      details = Entry.decode(bytes);
+    } else if (part == Frame.HEADERS && metadata != null) {
+      metadata.headers = Entry.decode(bytes);
+    } else if (part == Frame.TRAILERS && metadata != null) {
+      metadata.trailers = Entry.decode(bytes);
+    }
+  }
+
   private void onStatus(Frame frame, ByteBuffer bytes) throws ProtocolException {
     if (frame.code() == 0) {
       onEnd(frame);
@@ -258,12 +289,12 @@ final class ClientCall extends Exchange {
       return;
     }
     Status status = Status.forCode(frame.code());
-    String text = ErrorText.decode(bytes);
+    String text = longText == null ? ErrorText.decode(bytes) : longText;
     if (status == Status.UNIMPLEMENTED) {
       // A server knows only the hash of a method that it lacks.
       text = text.replace(HexFormat.of().toHexDigits(method.hash), method.toString());
     }
-    finish(new CellException(status, text));
+    finish(new CellException(status, text).withDetails(details));
   }
 
   private void succeed(boolean streamed) {

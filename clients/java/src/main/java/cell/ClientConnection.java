@@ -86,7 +86,7 @@ final class ClientConnection extends Connection {
     boolean terminal =
         switch (frame.kind()) {
           case Frame.REPLY, Frame.ERROR, Frame.END -> !frame.has(Frame.MORE);
-          case Frame.ITEM, Frame.CREDIT -> false;
+          case Frame.ITEM, Frame.CREDIT, Frame.CONTEXT -> false;
           default -> throw frame.breach("a kind that only clients send");
         };
     ClientCall call = calls.get(frame.id());

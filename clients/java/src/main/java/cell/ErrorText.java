@@ -15,7 +15,11 @@ final class ErrorText {
   private ErrorText() {}
 
   static byte[] encode(String text) {
-    ByteBuffer out = ByteBuffer.allocate(SIZE_MAX);
+    return encode(text, SIZE_MAX);
+  }
+
+  static byte[] encode(String text, int limit) {
+    ByteBuffer out = ByteBuffer.allocate((int) Math.min(limit, text.length() * 3L));
     // The encoder stops before the first character that does not fit.
     UTF_8.newEncoder().encode(CharBuffer.wrap(printable(text)), out, true);
     return Arrays.copyOf(out.array(), out.position());

@@ -29,6 +29,13 @@ record Frame(
   static final int CANCEL = 8;
   static final int CREDIT = 9;
   static final int GOAWAY = 10;
+  static final int CONTEXT = 11;
+
+  // What a context frame carries.
+  static final int HEADERS = 1;
+  static final int TRAILERS = 2;
+  static final int DETAILS = 3;
+  static final int TEXT = 4;
 
   // Flags. No peer may send the flag memfd, because our hello accepts no payloads.
   static final int MORE = 2;
@@ -91,7 +98,7 @@ record Frame(
     boolean message = kind == REQUEST || kind == REPLY || kind == ONE_WAY || kind == ITEM;
     int allowedFlags = message ? MORE | IDEMPOTENT | METADATA : 0;
     int lengthMax = kind == CANCEL || kind == CREDIT ? 0 : BODY_MAX;
-    require(kind >= HELLO && kind <= GOAWAY, "unknown kind");
+    require(kind >= HELLO && kind <= CONTEXT, "unknown kind");
     require((flags & ~allowedFlags) == 0, "wrong flags");
     require(length >= (has(MORE) ? 1 : 0) && length <= lengthMax, "wrong length");
     require(total == 0 || (has(MORE) ? total > length : total == length), "wrong total");

@@ -11,6 +11,7 @@ final class Metadata {
   static final int PRINCIPAL = 2;
   static final int IDEMPOTENCY_KEY = 3;
   static final int CALLER = 4;
+  static final int VALUES = 5;
   static final int KEY_MAX = 64;
 
   private static final int RECORDS_MAX = 512;
@@ -20,21 +21,33 @@ final class Metadata {
   private Metadata() {}
 
   /** Returns the message after a block with the values that are not null. */
-  static byte[] prepend(byte[] trace, byte[] key, byte[] message) {
-    int size = recordSize(trace) + recordSize(key);
+  static byte[] prepend(byte[] trace, byte[] key, byte[] values, byte[] message) {
+    int size = recordSize(trace) + recordSize(key) + recordSize(values);
     ByteBuffer out = Frame.wrap(new byte[BLOCK_HEADER + size + message.length]);
     out.putShort((short) size);
     put(out, TRACE, trace);
     put(out, IDEMPOTENCY_KEY, key);
+    put(out, VALUES, values);
     return out.put(message).array();
+  }
+
+  /** Returns a request without its values, for a server that takes none. */
+  static byte[] dropValues(byte[] body) {
+    int end = BLOCK_HEADER + u16(body, 0);
+    byte[] block = Arrays.copyOf(body, end);
+    return prepend(
+        find(block, TRACE).orElse(null),
+        find(block, IDEMPOTENCY_KEY).orElse(null),
+        null,
+        Arrays.copyOfRange(body, end, body.length));
   }
 
   /** Checks the block at the start of a body, and returns its size. */
   static int check(byte[] body) throws ProtocolException {
-    if (body.length < BLOCK_HEADER
-        || u16(body, 0) > Math.min(RECORDS_MAX, body.length - BLOCK_HEADER)) {
-      throw new ProtocolException("a metadata block is cut off or too long");
+    if (body.length < BLOCK_HEADER || u16(body, 0) > body.length - BLOCK_HEADER) {
+      throw new ProtocolException("a metadata block is cut off");
     }
+    int size = u16(body, 0);
     int end = BLOCK_HEADER + u16(body, 0);
     int seen = 0;
     for (int at = BLOCK_HEADER; at < end; at = next(body, at)) {
@@ -42,11 +55,15 @@ final class Metadata {
         throw new ProtocolException("a metadata record is cut off");
       }
       int tag = body[at];
-      int bit = tag >= TRACE && tag <= CALLER ? 1 << tag : 0;
+      int bit = tag >= TRACE && tag <= VALUES ? 1 << tag : 0;
       if ((seen & bit) != 0 || !hasValidLength(body, at)) {
         throw new ProtocolException("metadata tag " + tag + " is repeated or has a wrong length");
       }
       seen |= bit;
+      size -= tag == VALUES ? next(body, at) - at : 0;
+    }
+    if (size > RECORDS_MAX) {
+      throw new ProtocolException("a metadata block is too long");
     }
     return end;
   }
@@ -67,6 +84,7 @@ final class Metadata {
       case TRACE -> length == Trace.SIZE;
       case PRINCIPAL -> length > 0;
       case IDEMPOTENCY_KEY -> length > 0 && length <= KEY_MAX;
+      case VALUES -> length <= Entry.LIST_MAX;
       case CALLER -> {
         int names = length - Caller.FIXED_SIZE;
         yield names >= 0 && names >= (block[at + RECORD_HEADER + Caller.FIXED_SIZE - 1] & 0xff);

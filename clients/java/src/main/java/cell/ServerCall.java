@@ -32,6 +32,11 @@ final class ServerCall extends Exchange implements Call {
   private final Set<ClientCall> children = ConcurrentHashMap.newKeySet();
   private final List<Runnable> cancelActions = new ArrayList<>();
   private Body request;
+  private List<Entry> values = List.of();
+  private List<Entry> trailers = List.of();
+
+  /** Null once they have left. */
+  private List<Entry> headers = List.of();
 
   /** Null until the whole request has arrived. */
   private byte[] metadata;
@@ -73,6 +78,36 @@ final class ServerCall extends Exchange implements Call {
   @Override
   public Optional<ByteString> idempotencyKey() {
     return Metadata.find(metadata, Metadata.IDEMPOTENCY_KEY).map(ByteString::copyFrom);
+  }
+
+  @Override
+  public List<Entry> values() {
+    return values;
+  }
+
+  @Override
+  public void addHeader(String name, ByteString value) {
+    lock.lock();
+    try {
+      throwIfFailed();
+      if (headers == null) {
+        throw new IllegalStateException(
+            "the headers have left; add them earlier, or add a trailer");
+      }
+      headers = Entry.append(headers, name, value);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  @Override
+  public void addTrailer(String name, ByteString value) {
+    lock.lock();
+    try {
+      trailers = Entry.append(trailers, name, value);
+    } finally {
+      lock.unlock();
+    }
   }
 
   @Override
@@ -150,6 +185,7 @@ final class ServerCall extends Exchange implements Call {
       if (done) {
         throw new IllegalStateException(method + ": the handler has returned");
       }
+      sendHeaders();
       spendCredit(item);
     } finally {
       lock.unlock();
@@ -160,6 +196,7 @@ final class ServerCall extends Exchange implements Call {
   void run() {
     Status status = Status.INTERNAL;
     byte[] body = Frame.NO_BODY;
+    CellException error = null;
     CURRENT.set(this);
     try {
       throwIfFailed();
@@ -168,12 +205,12 @@ final class ServerCall extends Exchange implements Call {
       body = reply;
       status = Status.OK;
     } catch (Throwable thrown) {
-      CellException error = errorFor(thrown);
+      error = errorFor(thrown);
       body = ErrorText.encode(error.description());
       status = error.status();
     } finally {
       CURRENT.set(null);
-      onReturned(status, body);
+      onReturned(status, body, error);
     }
   }
 
@@ -186,7 +223,7 @@ final class ServerCall extends Exchange implements Call {
       }
       failure = reason;
       discardItems();
-      answer(reason.status(), ErrorText.encode(reason.description()));
+      answer(reason.status(), ErrorText.encode(reason.description()), reason);
       children.forEach(child -> child.abort(reason));
       cancelActions.forEach(Threads.CALLBACKS::execute);
     } finally {
@@ -207,6 +244,10 @@ final class ServerCall extends Exchange implements Call {
       return false;
     }
     metadata = Arrays.copyOf(request.bytes(), request.start());
+    byte[] list = Metadata.find(metadata, Metadata.VALUES).orElse(null);
+    if (list != null) {
+      values = Entry.decode(Frame.wrap(list));
+    }
     requestSize = request.size();
     return true;
   }
@@ -240,21 +281,43 @@ final class ServerCall extends Exchange implements Call {
         Status.INTERNAL, method + " threw " + thrown.getClass().getName() + "; see the cell's log");
   }
 
-  private void onReturned(Status status, byte[] body) {
+  private void onReturned(Status status, byte[] body, CellException error) {
     lock.lock();
     try {
       connection.onHandlerReturned(this);
       if (!done) {
-        answer(status, body);
+        answer(status, body, error);
       }
     } finally {
       lock.unlock();
     }
   }
 
-  private void answer(Status status, byte[] body) {
+  private void sendHeaders() {
+    if (headers != null) {
+      sendList(Frame.HEADERS, headers);
+    }
+    headers = null;
+  }
+
+  private void sendList(int part, List<Entry> list) {
+    if (!list.isEmpty() && connection.theirs.takesContext()) {
+      send(Frame.CONTEXT, part, Entry.encode(list));
+    }
+  }
+
+  private void answer(Status status, byte[] body, CellException error) {
     done = true;
     if (!oneWay) {
+      sendHeaders();
+      sendList(Frame.TRAILERS, trailers);
+      if (error != null) {
+        sendList(Frame.DETAILS, error.details());
+        byte[] text = ErrorText.encode(error.description(), Entry.LIST_MAX);
+        if (text.length > body.length && connection.theirs.takesContext()) {
+          send(Frame.CONTEXT, Frame.TEXT, text);
+        }
+      }
       int success = method.kind.serverStreams() ? Frame.END : Frame.REPLY;
       int kind = status == Status.OK ? success : Frame.ERROR;
       connection.outbox.add(Frame.of(kind, method.channel, id, status.code()), body);

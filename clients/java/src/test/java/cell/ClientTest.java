@@ -92,7 +92,7 @@ public class ClientTest {
     stream.send(StringValue.of("b"));
     stream.closeSend();
     old.send(Frame.GOAWAY, 0, 0);
-    Peer next = accept(new Limits(1000, 10, 1));
+    Peer next = accept(new Limits(1000, 10, 1, false));
     next.expect(Frame.REQUEST, 1);
     assertEquals("a", next.expectText(Frame.ITEM, 1));
     call("passes the stream");
@@ -152,9 +152,18 @@ public class ClientTest {
   }
 
   @Test
+  public void sendsAnOldServerTheKeyAndNoValues() throws IOException {
+    ByteString k = ByteString.copyFromUtf8("k");
+    client.callAsync(Peer.UNARY, HI, CallOptions.DEFAULT.withIdempotencyKey(k).withValue("a", k));
+    Peer peer = accept(new Limits(1000, 1, 1000, false));
+    peer.expect(Frame.REQUEST, 1);
+    assertEquals("\4\0\3\1\0k\n\2hi", ByteString.copyFrom(peer.body).toStringUtf8());
+  }
+
+  @Test
   public void countsACancelledCallUntilItsTerminalFrame() throws IOException {
     var first = call("first");
-    Peer peer = accept(new Limits(1000, 1, 1000));
+    Peer peer = accept(new Limits(1000, 1, 1000, false));
     peer.expect(Frame.REQUEST, 1);
     first.cancel(false);
     peer.expect(Frame.CANCEL, 1);
@@ -193,7 +202,7 @@ public class ClientTest {
   public void dropsAServerThatBreaksARule() throws IOException {
     List<Frame> broken =
         List.of(
-            Frame.of(11, 0, 1, 0),
+            Frame.of(12, 0, 1, 0),
             Frame.of(Frame.HELLO, 0, 0, 0),
             Frame.of(Frame.REQUEST, 0, 1, 0),
             Frame.of(Frame.REPLY, 0, 2, 0),

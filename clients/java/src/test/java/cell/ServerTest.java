@@ -150,6 +150,7 @@ public class ServerTest {
   @Test
   public void cutsAnErrorTextBetweenCharacters() throws IOException {
     request(1, "fail");
+    assertEquals(Frame.TEXT, host.expect(Frame.CONTEXT, 1).code());
     host.expectError(1, Status.ABORTED);
     assertEquals("  " + "\u00e9".repeat(118), new String(host.body, UTF_8));
   }
