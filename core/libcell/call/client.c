@@ -498,15 +498,15 @@ int client_frame(struct connection *conn, const struct frame *frame, const uint8
 	switch (frame->kind) {
 	case FRAME_REPLY:
 		return take_reply(pending, frame, body, err);
-	case FRAME_ERROR:
-		take_error(pending, frame, body);
-		return 0;
-	case FRAME_CONTEXT: return parts_take(pending, frame, body, err);
+	case FRAME_ERROR: take_error(pending, frame, body); return 0;
 	case FRAME_END:
 	case FRAME_ITEM:
 	case FRAME_CREDIT:
 		return take_stream_frame(pending, frame, body, err);
 	default:
+		/* As one more case, it would make a jump table that costs each reply. */
+		if (frame->kind == FRAME_CONTEXT)
+			return parts_take(pending, frame, body, err);
 		return cell_fail(err, -EPROTO, "%s for a client", frame_kind_name(frame->kind));
 	}
 }

@@ -316,8 +316,7 @@ static inline bool is_for_client(const struct connection *conn, const struct fra
 	switch (frame->kind) {
 	case FRAME_REPLY:
 	case FRAME_ERROR:
-	case FRAME_GOAWAY:
-	case FRAME_CONTEXT: return true;
+	case FRAME_GOAWAY: return true;
 	case FRAME_REQUEST:
 	case FRAME_ONE_WAY:
 	case FRAME_CANCEL:

@@ -46,7 +46,7 @@ int pending_explain(struct cell_call *call, struct pending *pending, int status)
 	return status;
 }
 
-int pending_decode(struct cell_call *call, struct pending *pending, void *out)
+static inline int decode(struct cell_call *call, struct pending *pending, void *out)
 {
 	const struct cell_method *method = pending->method;
 	const uint8_t *bytes = pending->body;
@@ -54,8 +54,6 @@ int pending_decode(struct cell_call *call, struct pending *pending, void *out)
 	size_t len = pending->len;
 	int r;
 
-	if (CELL_UNLIKELY(pending->parts != NULL) && deliver(call, pending) < 0)
-		return -ENOMEM;
 	if (pending->payload) {
 		bytes = payload_message(pending->payload, &len);
 		flags = CELL_DECODE_BYTES_STAY;
@@ -63,6 +61,20 @@ int pending_decode(struct cell_call *call, struct pending *pending, void *out)
 	r = method->out->decode(out, bytes, len, flags, &call->root->arena, &call->root->error);
 	return r < 0 ? cell_wrap(&call->root->error, CELL_INTERNAL, "reply of %s", method->full_name)
 		     : 0;
+}
+
+/* Out of line, so that other replies save no registers for it. */
+static __attribute__((noinline)) int decode_with_parts(struct cell_call *call,
+						       struct pending *pending, void *out)
+{
+	return deliver(call, pending) < 0 ? -ENOMEM : decode(call, pending, out);
+}
+
+int pending_decode(struct cell_call *call, struct pending *pending, void *out)
+{
+	if (CELL_UNLIKELY(pending->parts != NULL))
+		return decode_with_parts(call, pending, out);
+	return decode(call, pending, out);
 }
 
 /* By then about 10 s have passed. */
