@@ -406,6 +406,10 @@ void tap_frame(struct runtime *rt, struct connection *conn, const struct frame *
 		return;
 	frame = &cut;
 	entry = method_of(rt, conn, frame, &began_ns);
+	/* Two taps would copy each other's copies without end. */
+	if (frame->channel == CELL_CHANNEL_OPS &&
+	    (frame->kind == FRAME_ITEM || frame->kind == FRAME_CREDIT))
+		return;
 	for (struct list *at = rt->taps.next; at != &rt->taps; at = at->next)
 		tap_one(list_entry(at, struct tap, node), conn, frame, body, outgoing, entry,
 			began_ns);
