@@ -140,6 +140,9 @@ static int check_item(struct finishing *f, const struct table_column *column,
 		for (size_t i = 0; i < column->n_values; i++)
 			if (column->values[i].number == value->integer)
 				return 0;
+		if (column->secret || column->encrypted)
+			return COLUMN_REFUSE(f, column, "%s is not one of its values",
+					     "(secret)");
 		return COLUMN_REFUSE(f, column, "%lld is not one of its values",
 				     (long long)value->integer);
 	default: return 0;

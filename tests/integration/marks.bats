@@ -2,6 +2,7 @@
 # Marks in schemas, and secrets: see cell-marks(7).
 
 load "$CELL_TOP/tests/lib/compile"
+load "$CELL_TOP/tests/lib/consensus"
 load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/node"
 load "$CELL_TOP/tests/lib/tap"
@@ -179,4 +180,23 @@ serve() {
 	cellc $flags --locked -c shop.c
 	sed -i 's/validate::email/validate::length(1)/' shop.c
 	run -1 cellc $flags --locked -c shop.c
+}
+
+@test "the rows of a replicated table do not show in a spy of consensus" {
+	consensus_start_alone
+	cat >app.c <<-'C'
+		#include <cell/cell.h>
+		[[cell::service("app")]];
+		struct [[cell::message, db::table(replicate = "raft"), db::crud]] badge {
+			[[db::key]] uint64_t id;
+			[[cell::secret]] const char *token;
+		};
+	C
+	serve app
+	tap_begin consensus
+	cell call app create_badge '{"id": 1, "token": "MARKER"}'
+	cell consensus put last plain
+	tap_end consensus "$(printf plain | base64)"
+	grep -q /Append tapped
+	[ "$(grep -ao 'plain\|MARKER' bodies | sort -u)" = plain ]
 }

@@ -24,5 +24,5 @@ tap_end() {
 	kill $tap_pids
 	# shellcheck disable=SC2086
 	wait $tap_pids || true
-	grep '}$' tapped | jq -r '.body // empty' | base64 -d >bodies
+	grep '}$' tapped | jq -r 'select(.channel != 2) | .body // empty' | base64 -d >bodies
 }

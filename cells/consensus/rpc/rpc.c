@@ -3,6 +3,9 @@
 
 #include "route.h"
 
+#include <cell/internal/node.h>
+#include <cell/internal/text.h>
+
 int rpc_check_owner(struct cell_call *call)
 {
 	if (cell_call_peer(call)->is_owner || members_is_fellow(call))
@@ -39,6 +42,16 @@ static int audit(struct cell_call *call, void *self, const struct consensus_repo
 	return err ? err : audit_judge(self, call, in, out);
 }
 
+/* The entries and snapshots of a log may have the rows of a table with secret members. */
+static bool is_plain(void *, const struct cell_method *method, struct cell_bytes)
+{
+	static const char *const with_entries[] = { "Append", "Follow", "Exchange",
+						    "Install" };
+
+	return !strings_have(with_entries, sizeof with_entries / sizeof *with_entries,
+			     method->name);
+}
+
 int rpc_serve(struct consensus *consensus)
 {
 	static const struct consensus_leader_handlers leader_handlers = {
@@ -52,6 +65,7 @@ int rpc_serve(struct consensus *consensus)
 	struct cell_call *call = consensus->call;
 	int err = cell_serve(call, &kv_key_value_service, &rpc_key_value_handlers, consensus);
 
+	cell_guard_taps(call, is_plain, NULL);
 	if (!err)
 		err = cell_serve(call, &logs_service, &rpc_logs_handlers, consensus);
 	if (!err)

@@ -255,7 +255,7 @@ struct tap {
 	uint32_t one_in, seen;
 	uint32_t body_max;
 	uint64_t missed;
-	struct cell_arena *arena;
+	struct cell_arena arena;
 	const struct secrets *secrets; /* NULL without memory */
 	unsigned n_services;           /* that it has read */
 	struct plain_call {
@@ -277,15 +277,16 @@ static bool is_plain(struct tap *tap, struct connection *conn, const struct fram
 {
 	struct plain_call *slot =
 		&tap->plain[(conn->id * 61 + frame->call_id) % TAP_PLAIN_CALLS];
+	const bool is_whole = frame->kind == FRAME_REQUEST && frame->total == frame->length &&
+			      !(frame->flags & FRAME_FLAG_MEMFD);
 	struct runtime *rt = conn->rt;
 
 	if (!rt->tap_guard || method->channel == CELL_CHANNEL_OPS ||
 	    method->channel == CELL_CHANNEL_MACRO)
 		return true;
-	if (frame->kind == FRAME_REQUEST && frame->total == frame->length &&
-	    !(frame->flags & (FRAME_FLAG_MEMFD | FRAME_FLAG_METADATA)) &&
-	    rt->tap_guard(rt->tap_guard_userdata, method,
-			  (struct cell_bytes){ .at = body, .len = frame->length }))
+	if (rt->tap_guard(rt->tap_guard_userdata, method,
+			  (struct cell_bytes){ .at = body,
+					       .len = is_whole ? frame->length : 0 }))
 		*slot = (struct plain_call){ conn->id, frame->call_id };
 	return slot->connection == conn->id && slot->id == frame->call_id;
 }
@@ -302,9 +303,9 @@ static void blank(struct tap *tap, struct connection *conn, const struct frame *
 	    frame->kind != FRAME_REPLY && frame->kind != FRAME_ITEM)
 		return;
 	if (tap->n_services != rt->n_services)
-		tap->secrets = secrets_new(tap->arena, rt->services, rt->n_services);
+		tap->secrets = secrets_new(&tap->arena, rt->services, rt->n_services);
 	tap->n_services = rt->n_services;
-	if (!frame->total || frame->flags & (FRAME_FLAG_MEMFD | FRAME_FLAG_METADATA))
+	if (!frame->total || frame->flags & FRAME_FLAG_MEMFD)
 		flags |= SECRETS_OPAQUE;
 	if (entry && !is_plain(tap, conn, frame, body, entry->method))
 		flags |= SECRETS_BYTES;
@@ -437,7 +438,6 @@ static int tap(struct cell_call *call, void *self, const struct ops_tap_request 
 		.method = in->method[0] ? cell_method_hash(in->method) : 0,
 		.one_in = in->one_in,
 		.body_max = in->body_max ? in->body_max : TAP_BODY_DEFAULT,
-		.arena = cell_arena(call),
 	};
 	int r = may_observe(call);
 
@@ -446,9 +446,10 @@ static int tap(struct cell_call *call, void *self, const struct ops_tap_request 
 	if (tap.body_max > TAP_BODY_MAX)
 		return call_refuse(call, CELL_INVALID_ARGUMENT, "body_max: %u bytes, at most %u",
 				   tap.body_max, TAP_BODY_MAX);
-	tap.plain = cell_arena_calloc(tap.arena, TAP_PLAIN_CALLS, sizeof *tap.plain);
+	tap.plain = cell_arena_calloc(cell_arena(call), TAP_PLAIN_CALLS, sizeof *tap.plain);
 	if (!tap.plain)
 		return call_refuse(call, CELL_RESOURCE_EXHAUSTED, "no memory");
+	cell_arena_init(&tap.arena, 0);
 	list_init(&tap.queue);
 	list_append(&rt->taps, &tap.node);
 	while (r == 0) {
@@ -468,6 +469,7 @@ static int tap(struct cell_call *call, void *self, const struct ops_tap_request 
 	while (!list_is_empty(&tap.queue))
 		tap_drop(&tap, list_entry(tap.queue.next, struct tapped, node));
 	list_unlink(&tap.node);
+	cell_arena_deinit(&tap.arena);
 	return r;
 }
 

@@ -32,7 +32,8 @@ void cell_confine_fellows(struct cell_call *call);
 
 /*
  * For a cell whose fields of type bytes may hold secrets. Taps get them blanked, unless FN
- * says of a call's whole REQUEST that it is plain. FN must not wait.
+ * says of a frame that the call is plain. REQUEST is empty unless the frame is the whole
+ * request. FN must not wait.
  */
 typedef bool cell_tap_guard_fn(void *userdata, const struct cell_method *method,
 			       struct cell_bytes request);
