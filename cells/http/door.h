@@ -1,6 +1,7 @@
 /* What the parts of the cell `http` share. */
 #pragma once
 
+#include "files/copies.h"
 #include "route/route.h"
 
 #include <cell/internal/condition.h>
@@ -18,6 +19,7 @@ struct door {
 	uint64_t n_tables;            /* so far */
 	struct cell_event wake;       /* something may have changed for a cell with routes */
 	struct task_lock looking;
+	struct copies copies;
 	const char *node, *resolver; /* the latter is "" if there is none */
 };
 

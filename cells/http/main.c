@@ -29,5 +29,6 @@ int main(void)
 	http_server_close(door.server);
 	exit_code = cell_exit(call, err);
 	route_table_unref(door.table);
+	copies_deinit(&door.copies);
 	return exit_code;
 }

@@ -68,3 +68,21 @@ ask() {
 	cell -q forget shop
 	until_so 30 prints '{"routes":[]}' cell http routes --json
 }
+
+@test "static files come from the bundle on another node, and change with its version" {
+	mesh_start 2 "deployers = node1-$$"
+	at 1
+	cell -q deploy consensus --instances 1
+	mkdir -p "$dir/site/web/docs"
+	echo one >"$dir/site/web/index.html"
+	seq 1000000 >"$dir/site/web/large"
+	MANIFEST='[serves]\nremote = */*\n[sandbox]\nfiles = web\n[deploy]\nwait = 100ms' \
+		http_build site "$BATS_TEST_DIRNAME/files/site.c"
+	cell -q deploy "$dir/site" --node "${name[2]}"
+	echo two >"$dir/site/web/index.html"
+	url=$(cell http address)
+	[ "$(http_get /)" = one ]
+	http_get /large | cmp - "$dir/site/web/large"
+	cell -q swap site
+	until_so 30 prints two http_get /
+}

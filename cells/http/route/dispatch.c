@@ -1,6 +1,7 @@
 #include "dispatch.h"
 
 #include "../door.h"
+#include "../files/files.h"
 #include "../grpc/grpc.h"
 #include "../rest/rest.h"
 #include "../server/exchange.h"
@@ -98,15 +99,17 @@ static struct cell_call *context_take(struct cell_call *call, struct exchange *e
 			     2 * sizeof hash);
 }
 
-static void serve(struct cell_call *call, struct exchange *exchange,
-		  struct route_table *table, const struct match *match)
+static void serve(struct cell_call *call, struct exchange *exchange, struct door *door,
+		  const struct match *match)
 {
+	struct route_table *table = door->table;
+
 	call = context_take(call, exchange);
 	table->n_refs++;
 	switch (match->route->kind) {
 	case ROUTE_REST: rest_serve(call, exchange, match); break;
 	case ROUTE_RPC: grpc_serve(call, exchange, match); break;
-	case ROUTE_FILES: break;
+	case ROUTE_FILES: files_serve(call, exchange, match, &door->copies); break;
 	}
 	route_table_unref(table);
 }
@@ -124,14 +127,19 @@ void dispatch(struct cell_call *call, struct exchange *exchange, void *userdata)
 	const uint64_t n_tables = door->n_tables;
 	const uint64_t began_ns = figures_begin(door->figures);
 	struct match match;
-	int r = find(door, call, exchange, &match);
+	int r;
 
+	if (files_serve_challenge(call, exchange, door->state)) {
+		figures_end(door->figures, began_ns, 0);
+		return;
+	}
+	r = find(door, call, exchange, &match);
 	/* Another instance may have taken the route a moment ago. */
 	if (r > 0 && store_load(door, cell_error_slot(call)) == 0 &&
 	    door->n_tables != n_tables)
 		r = find(door, call, exchange, &match);
 	if (r == 0)
-		serve(call, exchange, door->table, &match);
+		serve(call, exchange, door, &match);
 	else if (r > 0 && grpc_serve_other(call, exchange, &door->table))
 		; /* it has answered */
 	else if (r == ROUTE_BAD_PATH)

@@ -66,7 +66,7 @@ struct route_table {
 struct match {
 	const struct route *route;
 	const char *values[ROUTE_VALUES_MAX]; /* of route->names: decoded, valid UTF-8 */
-	const char *rest;  /* of files: the raw path behind theirs, without the first '/' */
+	const char *rest;  /* of files: the decoded path behind theirs, without a '/' first */
 	const char *allow; /* with ROUTE_WRONG_VERB: "GET, HEAD, POST" */
 };
 

@@ -259,8 +259,11 @@ int route_match(const struct route_table *table, const char *verb, const char *p
 	match->route = find_with_suffix(&search, table->root);
 	if (match->route)
 		return values_take(&search, arena, match);
-	if (is_same(verb, "GET") && find_files(&search, table->root, match))
+	if (is_same(verb, "GET") && find_files(&search, table->root, match)) {
+		(void)decode(room, match->rest, strchr(match->rest, '\0'), true);
+		match->rest = room;
 		return 0;
+	}
 	match->allow = search.allow.text;
 	return search.allow.failed ? -ENOMEM
 	       : search.allow.len  ? ROUTE_WRONG_VERB

@@ -53,19 +53,21 @@ int server_expose(struct runtime *rt, struct cell_call *call)
 	const struct cell_arena_mark mark = cell_mark(call);
 	struct ops_schema_report report;
 	size_t n_private = 0;
+	bool has_folders = false;
 	int r = ops_handlers.schema(call, rt, &report);
 
 	if (r == 0 && http_marks_scan(&report, expose, rt, &n_private) &&
 	    strcmp(rt->cell, HTTP_CELL) != 0) {
 		expose_on(rt, CELL_CHANNEL_OPS, "cell.ops.v1.Ops/Schema");
-		r = routes_register(rt, call, &report);
+		r = server_expose_folders(rt, call, &report, &has_folders)
+			    ?: routes_register(rt, call, &report);
 	}
 	if (n_private)
 		cell_log(CELL_LOG_WARN, "server", "routes_not_public",
 			 "methods=%zu advice=\"google.api.http needs the service's option "
 			 "(cell.http.service_routes) = { public: true }\"",
 			 n_private);
-	if (r == 0)
+	if (r == 0 && !has_folders)
 		cell_rewind(call, mark);
 	return r;
 }

@@ -81,6 +81,11 @@ void server_methods_free(struct runtime *rt);
  */
 int server_expose(struct runtime *rt, struct cell_call *call);
 
+/* Serve the folders that REPORT marks. If there are any, the memory of CALL must stay. */
+struct ops_schema_report;
+int server_expose_folders(struct runtime *rt, struct cell_call *call,
+			  const struct ops_schema_report *report, bool *ret_has_any);
+
 /* --- for connection.c ---------------------------------------------------------------- */
 
 /*

@@ -12,7 +12,8 @@ enum {
 	FILE_SERVICE = 6,
 	SERVICE_METHOD = 2,
 	SERVICE_OPTIONS = 3,
-	METHOD_OPTIONS = 4
+	METHOD_OPTIONS = 4,
+	FOLDER_DIR = 2 /* of http_marks.proto */
 };
 
 #define FULL_NAME_MAX 1024
@@ -23,11 +24,27 @@ struct scan {
 	void (*fn)(void *, const char *);
 	void *userdata;
 	size_t n, n_private;
+	void (*on_folder)(void *, const char *, size_t);
 };
 
 static bool has(struct part options, uint32_t mark)
 {
 	return part_find(&options, mark).field != 0;
+}
+
+static void scan_folders(struct scan *scan, struct part options)
+{
+	struct part mark, folder;
+
+	while (part_next(&options.at, options.end, &mark))
+		while (mark.field == MARK_FILES && part_next(&mark.at, mark.end, &folder)) {
+			const struct part dir = part_find(&folder, FOLDER_DIR);
+
+			scan->n++;
+			if (scan->on_folder)
+				scan->on_folder(scan->userdata, (const char *)dir.at,
+						(size_t)(dir.end - dir.at));
+		}
 }
 
 static void scan_service(struct scan *scan, struct part package, struct part service)
@@ -43,6 +60,7 @@ static void scan_service(struct scan *scan, struct part package, struct part ser
 	if (len >= FULL_NAME_MAX ||
 	    !strings_have(scan->report->services, scan->report->n_services, name))
 		return;
+	scan_folders(scan, own);
 	while (part_next(&service.at, service.end, &method)) {
 		struct part options;
 
@@ -62,19 +80,32 @@ static void scan_service(struct scan *scan, struct part package, struct part ser
 	}
 }
 
-size_t http_marks_scan(const struct ops_schema_report *report,
-		       void (*fn)(void *userdata, const char *method), void *userdata,
-		       size_t *ret_n_private)
+static void scan_all(struct scan *scan)
 {
-	struct scan scan = { report, fn, .userdata = userdata };
-	const uint8_t *at = report->file_descriptor_set;
-	const uint8_t *end = at ? at + report->n_file_descriptor_set : at;
+	const uint8_t *at = scan->report->file_descriptor_set;
+	const uint8_t *end = at ? at + scan->report->n_file_descriptor_set : at;
 	struct part file, part;
 
 	while (part_next(&at, end, &file))
 		for (const uint8_t *in = file.at; part_next(&in, file.end, &part);)
 			if (part.field == FILE_SERVICE)
-				scan_service(&scan, part_find(&file, FILE_PACKAGE), part);
+				scan_service(scan, part_find(&file, FILE_PACKAGE), part);
+}
+
+size_t http_marks_scan(const struct ops_schema_report *report,
+		       void (*fn)(void *userdata, const char *method), void *userdata,
+		       size_t *ret_n_private)
+{
+	struct scan scan = { report, fn, .userdata = userdata };
+
+	scan_all(&scan);
 	*ret_n_private = scan.n_private;
 	return scan.n;
+}
+
+void http_marks_folders(const struct ops_schema_report *report,
+			void (*fn)(void *userdata, const char *dir, size_t len),
+			void *userdata)
+{
+	scan_all(&(struct scan){ report, .userdata = userdata, .on_folder = fn });
 }

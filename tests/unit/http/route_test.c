@@ -100,7 +100,7 @@ TEST(files_come_last_and_the_longest_path_wins)
 	add("GET", "/img/{id}");
 	ck_assert_str_eq(find("GET", "/"), "/ <>");
 	ck_assert_str_eq(find("GET", "/login"), "/ <login>");
-	ck_assert_str_eq(find("GET", "/imgs/a%20b"), "/ <imgs/a%20b>");
+	ck_assert_str_eq(find("GET", "/imgs/a%20b"), "/ <imgs/a b>");
 	ck_assert_str_eq(find("GET", "/img/a"), "/img/{id} <a>");
 	ck_assert_str_eq(find("GET", "/img/a/b"), "/img/ <a/b>");
 	ck_assert_str_eq(find("POST", "/other"), "404");

@@ -20,10 +20,16 @@ enum {
 
 /*
  * Call FN, unless it is NULL, with the full name of each served method that `http` may call.
- * Those are the marked ones, and all of the package cell.http.v1. Returns their number. Pure.
+ * Those are the marked ones, and all of the package cell.http.v1. Returns their number,
+ * plus that of the marked folders. Pure.
  * *ret_n_private counts those that have google.api.http, and no mark that makes it public.
  */
 struct ops_schema_report;
 size_t http_marks_scan(const struct ops_schema_report *report,
 		       void (*fn)(void *userdata, const char *method), void *userdata,
 		       size_t *ret_n_private);
+
+/* Call FN with the `dir` of each marked folder, which has no NUL. Pure. */
+void http_marks_folders(const struct ops_schema_report *report,
+			void (*fn)(void *userdata, const char *dir, size_t len),
+			void *userdata);

@@ -1,0 +1,48 @@
+/* What `http` remembers of the cells' files. It asks again after a second. */
+#pragma once
+
+#include "../route/route.h"
+#include "http_files.cell.h"
+
+#include <cell/internal/condition.h>
+#include <cell/internal/hash.h>
+
+#define HTTP_DATE "%a, %d %b %Y %H:%M:%S GMT"
+
+/* Zeroed, it is empty. */
+struct copies {
+	struct hash by_key;
+	struct list by_use;
+	size_t held_bytes;
+};
+
+struct copy {
+	bool is_missing;
+	struct http_file_piece file; /* without content */
+	char etag[40], date[32];
+	/* A small file is in BYTES and a larger one in FD. The largest are in neither. */
+	uint8_t *bytes;
+	int fd;
+
+	struct copies *owner;
+	struct hash_link link;
+	struct list in_use;
+	struct task_lock asking;
+	uint64_t fresh_until_ms; /* 0 until it is filled */
+	size_t held_bytes;
+	unsigned n_refs;
+	char key[];
+};
+
+/* The copy of PATH in ROUTE's folder, also if there is no such file. May wait. */
+int copy_get(struct copies *copies, struct cell_call *call, const struct route *route,
+	     const char *path, struct copy **ret_copy);
+void copy_unrefp(struct copy **copy);
+
+/* Ask ROUTE's cell for a part of PATH. *RET_FILE is zeroed if the stream has no first item.
+ */
+struct http_folders_read_cursor copy_read(struct cell_call *call, const struct route *route,
+					  struct http_file_range range,
+					  struct http_file_piece *ret_file);
+
+void copies_deinit(struct copies *copies);

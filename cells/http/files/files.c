@@ -1,0 +1,206 @@
+#include "files.h"
+
+#include "../server/exchange.h"
+#include "answer.h"
+
+#include <cell/cell.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/http_folder.h>
+#include <cell/internal/text.h>
+#include <time.h>
+
+#define FORMAT(...) (cell_arena_printf(cell_arena(call), __VA_ARGS__) ?: "")
+
+struct found {
+	struct copy *copy;
+	const char *path, *type, *coding; /* the last may be NULL */
+};
+
+static int64_t time_of(const struct exchange *exchange, const char *header)
+{
+	const char *text = exchange_header(exchange, header);
+	struct tm tm = { 0 };
+
+	return text && strptime(text, HTTP_DATE, &tm) ? timegm(&tm) : 0;
+}
+
+/* For a file that is too large for a copy. */
+static int relay(struct cell_call *call, struct exchange *exchange, const struct route *route,
+		 const struct found *found, struct answer answer)
+{
+	const struct http_file_piece *piece;
+	struct http_file_piece now;
+	struct http_folders_read_cursor cursor =
+		copy_read(call, route,
+			  (struct http_file_range){ .path = found->path,
+						    .offset = answer.offset,
+						    .size_bytes = answer.len },
+			  &now);
+	int r = now.modified_ns == found->copy->file.modified_ns &&
+				now.size_bytes == found->copy->file.size_bytes
+			? exchange_begin(call, exchange, answer.status, found->type,
+					 answer.len)
+			: -EAGAIN;
+
+	while (r == 0 && (piece = http_folders_read_next(&cursor)))
+		r = exchange_write(call, exchange, piece->content, piece->n_content);
+	if (r == -EAGAIN)
+		found->copy->fresh_until_ms = 1;
+	return r < 0 ? ((void)http_folders_read_end(&cursor), r)
+		     : http_folders_read_end(&cursor);
+}
+
+static int reply(struct cell_call *call, struct exchange *exchange, const struct route *route,
+		 const struct found *found)
+{
+	const struct copy *copy = found->copy;
+	const uint64_t size = copy->file.size_bytes;
+	const struct conditions asked = {
+		exchange_header(exchange, "if-match"),
+		exchange_header(exchange, "if-none-match"),
+		exchange_header(exchange, "if-range"),
+		exchange->is_head ? NULL : exchange_header(exchange, "range"),
+		time_of(exchange, "if-modified-since"),
+		time_of(exchange, "if-unmodified-since"),
+		time_of(exchange, "if-range"),
+	};
+	const struct answer answer =
+		answer_choose(&asked, copy->etag, copy->file.modified_ns / 1000000000, size);
+	const char *const headers[][2] = {
+		{ "etag", copy->etag },
+		{ "last-modified", copy->date },
+		{ "cache-control", "no-cache" },
+		{ "vary", "accept-encoding" },
+		{ "accept-ranges", "bytes" },
+		{ "x-content-type-options", "nosniff" },
+		{ "content-encoding", answer.status < 300 ? found->coding : NULL },
+		{ "content-range",
+		  answer.status == 206
+			  ? FORMAT("bytes %" PRIu64 "-%" PRIu64 "/%" PRIu64, answer.offset,
+				   answer.offset + answer.len - 1, size)
+		  : answer.status == 416 ? FORMAT("bytes */%" PRIu64, size)
+					 : NULL },
+	};
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < sizeof headers / sizeof *headers; i++)
+		r = headers[i][1] ? exchange_set_header(call, exchange, headers[i][0],
+							headers[i][1])
+				  : 0;
+	if (r < 0 || answer.status > 300)
+		return r ?: exchange_reply(call, exchange, answer.status, NULL, "", 0);
+	if (copy->bytes)
+		return exchange_reply(call, exchange, answer.status, found->type,
+				      copy->bytes + answer.offset, answer.len);
+	if (copy->fd < 0 && !exchange->is_head)
+		r = relay(call, exchange, route, found, answer);
+	else
+		r = exchange_begin(call, exchange, answer.status, found->type, answer.len);
+	if (r == 0 && copy->fd >= 0 && !exchange->is_head)
+		r = exchange_write_file(call, exchange, copy->fd, answer.offset, answer.len);
+	if (r == 0)
+		exchange_end(exchange);
+	return r;
+}
+
+/* Take a packed copy in place of the file, if there is one that the client accepts. */
+static int packed_find(struct cell_call *call, const char *accepted,
+		       const struct route *route, struct copies *copies, struct found *found)
+{
+	static const char *const codings[][2] = { { "br", ".br" }, { "gzip", ".gz" } };
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && accepted && !found->coding && i < 2; i++) {
+		cell_cleanup(copy_unrefp) struct copy *copy = NULL;
+		const char *path;
+
+		if (!answer_accepts(accepted, codings[i][0]))
+			continue;
+		path = FORMAT("%s%s", found->path, codings[i][1]);
+		r = copy_get(copies, call, route, path, &copy);
+		if (r < 0 || copy->is_missing || copy->file.is_folder)
+			continue;
+		copy_unrefp(&found->copy);
+		*found =
+			(struct found){ cell_steal(&copy), path, found->type, codings[i][0] };
+	}
+	return r;
+}
+
+/* Relative links in an index need the slash. A relative URL cannot lead to another host. */
+static int slash_add(struct cell_call *call, struct exchange *exchange)
+{
+	return exchange_set_header(call, exchange, "location",
+				   FORMAT("./%s/%s%s", base_name(exchange->path),
+					  *exchange->query ? "?" : "", exchange->query))
+		       ?: exchange_reply(call, exchange, 301, NULL, "", 0);
+}
+
+static int serve(struct cell_call *call, struct exchange *exchange, const struct match *match,
+		 struct copies *copies, struct found *found)
+{
+	const struct route *route = match->route;
+	const bool has_slash = !*base_name(exchange->path);
+	int r;
+
+	if (!has_slash && !*match->rest)
+		return slash_add(call, exchange);
+	*found = (struct found){ .path = has_slash ? FORMAT("%sindex.html", match->rest)
+						   : match->rest };
+	r = copy_get(copies, call, route, found->path, &found->copy);
+	if (r == 0 && found->copy->file.is_folder && !has_slash)
+		return slash_add(call, exchange);
+	if (r == 0 && found->copy->is_missing && *route->folder.fallback) {
+		copy_unrefp(&found->copy);
+		found->path = route->folder.fallback;
+		r = copy_get(copies, call, route, found->path, &found->copy);
+	}
+	if (r < 0 || found->copy->is_missing || found->copy->file.is_folder)
+		return r ?: -ENOENT;
+	found->type = answer_type(found->path);
+	return packed_find(call, exchange_header(exchange, "accept-encoding"), route, copies,
+			   found)
+		       ?: reply(call, exchange, route, found);
+}
+
+void files_serve(struct cell_call *call, struct exchange *exchange, const struct match *match,
+		 struct copies *copies)
+{
+	int r = -EAGAIN;
+
+	/* The file may change between two calls, above all in a rollout. */
+	for (int i = 0; r == -EAGAIN && i < 4 && !exchange_has_begun(exchange); i++) {
+		struct found found = { 0 };
+
+		r = serve(call, exchange, match, copies, &found);
+		copy_unrefp(&found.copy);
+		if (r < 0 && !exchange_has_begun(exchange))
+			exchange_clear_headers(exchange);
+	}
+	if (r == 0 || exchange_has_begun(exchange) || cell_call_is_cancelled(call))
+		return;
+	if (r == -ENOENT)
+		return exchange_refuse(call, exchange, 404, "no file has this path");
+	cell_log(CELL_LOG_WARN, "files", "file_not_read", "from=%s reason=\"%s\"",
+		 match->route->cell->ref.cell, cell_error(call)->text);
+	exchange_refuse(call, exchange, r == CELL_PERMISSION_DENIED ? 403 : 503,
+			"the file cannot be read");
+}
+
+bool files_serve_challenge(struct cell_call *call, struct exchange *exchange,
+			   const char *state)
+{
+	cell_cleanup(fd_close) int fd = -1;
+	char text[1024];
+	struct stat st;
+	ssize_t len;
+
+	if (!starts_with(exchange->path, "/.well-known/acme-challenge/") ||
+	    strcmp(exchange->method, "GET") != 0)
+		return false;
+	fd = http_folder_open(FORMAT("%s/webroot", state), exchange->path + 1, &st);
+	len = fd < 0 ? -1 : read(fd, text, sizeof text);
+	if (len >= 0)
+		(void)exchange_reply(call, exchange, 200, "text/plain", text, (size_t)len);
+	return len >= 0;
+}

@@ -1,0 +1,1 @@
+http_IMPURE += files/copies files/files

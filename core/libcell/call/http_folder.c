@@ -1,0 +1,139 @@
+/* The service of proto/http_files.proto, in every cell that marks a folder. */
+#include "server.h"
+
+#include <cell/cell.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/http_folder.h>
+#include <cell/internal/http_marks.h>
+#include <cell/internal/manifest.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/text.h>
+#include <fcntl.h>
+#include <http_files.cell.h>
+#include <limits.h>
+#include <linux/openat2.h>
+#include <sys/syscall.h>
+
+#define PIECE_BYTES (32 << 10)
+
+struct folder {
+	struct folder *next;
+	const char *dir;
+	char real[PATH_MAX]; /* the program may change its directory */
+};
+
+int http_folder_open(const char *dir, const char *path, struct stat *ret_stat)
+{
+	/* O_NONBLOCK, because opening a FIFO would wait. */
+	const struct open_how how = { .flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY,
+				      .resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS };
+	cell_cleanup(fd_close) int root = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	int fd;
+
+	for (const char *at = path; (at = strchr(at, '.')); at++)
+		if ((at == path || at[-1] == '/') && !starts_with(at, ".well-known/"))
+			return -ENOENT;
+	fd = root < 0 ? -1 : (int)syscall(SYS_openat2, root, path, &how, sizeof how);
+	if (fd < 0)
+		return errno == EXDEV || errno == ELOOP || errno == ENOTDIR ||
+				       errno == ENAMETOOLONG || errno == ENXIO
+			       ? -ENOENT
+			       : -errno;
+	if (fstat(fd, ret_stat) == 0 &&
+	    (S_ISREG(ret_stat->st_mode) || S_ISDIR(ret_stat->st_mode)))
+		return fd;
+	(void)close(fd);
+	return -ENOENT;
+}
+
+static int folders_read(struct cell_call *call, void *self, const struct http_file_range *in,
+			struct http_file_piece_sink *out)
+{
+	uint8_t *bytes = cell_arena_alloc(cell_arena(call), in->size_bytes ? PIECE_BYTES : 0);
+	const struct folder *folder = self;
+	cell_cleanup(fd_close) int fd = -1;
+	struct stat st = { 0 };
+	int r;
+
+	while (folder && strcmp(folder->dir, in->dir) != 0)
+		folder = folder->next;
+	fd = !bytes   ? -ENOMEM
+	     : folder ? http_folder_open(folder->real, in->path, &st)
+		      : -ENOENT;
+	if (fd < 0)
+		return cell_fail(cell_error_slot(call), fd, "a file of '%s': %s", in->dir,
+				 strerror(-fd));
+	r = http_file_piece_send(out, &(struct http_file_piece){
+					      .is_folder = S_ISDIR(st.st_mode),
+					      .size_bytes = (uint64_t)st.st_size,
+					      .modified_ns = (int64_t)time_ns(st.st_mtim),
+					      .stamp = time_ns(st.st_ctim) + st.st_ino });
+	for (uint64_t done = 0; r == 0 && done < in->size_bytes;) {
+		uint64_t left = in->size_bytes - done;
+		ssize_t n = pread(fd, bytes, left < PIECE_BYTES ? left : PIECE_BYTES,
+				  (off_t)(in->offset + done));
+
+		if (n <= 0)
+			return cell_fail(cell_error_slot(call), CELL_DATA_LOSS,
+					 "a file of '%s' ends early", in->dir);
+		r = http_file_piece_send(out,
+					 &(struct http_file_piece){ .n_content = (size_t)n,
+								    .content = bytes });
+		done += (uint64_t)n;
+	}
+	return r;
+}
+
+struct folders {
+	struct cell_call *call;
+	struct folder *first;
+	int r;
+};
+
+static void on_folder(void *userdata, const char *text, size_t len)
+{
+	struct folders *all = userdata;
+	struct folder *folder = cell_arena_alloc(cell_arena(all->call), sizeof *folder);
+	const char *dir = cell_arena_strndup(cell_arena(all->call), text, len);
+	const char *state = getenv("CELL_STATEDIR");
+	struct stat st;
+
+	if (!folder || !dir) {
+		all->r = no_memory(cell_error_slot(all->call), "a folder");
+		return;
+	}
+	*folder = (struct folder){ .next = all->first, .dir = dir };
+	all->first = folder;
+	/* A cell without files starts in its state folder, which "." must not show. */
+	if (!realpath(dir, folder->real) || stat(folder->real, &st) < 0 ||
+	    !S_ISDIR(st.st_mode) ||
+	    (*dir != '/' && state && cell_path_is_below(folder->real, state)))
+		all->r = cell_fail(
+			cell_error_slot(all->call), CELL_FAILED_PRECONDITION,
+			"it does not see the folder '%s'; add \"%s = %s\" under [sandbox]",
+			dir, *dir == '/' ? "read-only" : "files", dir);
+}
+
+int server_expose_folders(struct runtime *rt, struct cell_call *call,
+			  const struct ops_schema_report *report, bool *ret_has_any)
+{
+	static const struct http_folders_handlers handlers = { folders_read };
+	struct folders all = { .call = call };
+	struct method_entry *entry;
+	int r;
+
+	http_marks_folders(report, on_folder, &all);
+	*ret_has_any = all.first;
+	if (all.r < 0 || !all.first)
+		return all.r;
+	/* As a service of the control connection it stays out of the cell's schema. */
+	r = server_register(rt, &http_folders_service, &handlers, all.first, true,
+			    cell_error_slot(call));
+	if (r < 0)
+		return r;
+	entry = server_find(rt, CELL_CHANNEL_APP, http_folders_service.methods->hash);
+	entry->is_control = false;
+	entry->is_exposed = true;
+	return 0;
+}
