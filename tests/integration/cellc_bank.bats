@@ -92,7 +92,7 @@ build() {
 	cell describe bank >described
 	grep -qx '  // The same profile, seen by the bank.' described
 	grep -qx '  uint64 account = 1; // 1 to 8' described
-	grep -qx '  string name = 1; // as in the passport' described
+	grep -qxF '  string name = 1 [(cell.validate.rules) = { min_length: 1 max_length: 40 }]; // as in the passport' described
 	grep -qx '  map<string, Holder> limits = 11; // by country' described
 	grep -qx '  rpc exchange(stream Deposit) returns (stream Receipt);' described
 	grep -qx '// How an account stands.' described
