@@ -5,6 +5,7 @@
 #include "route/route.h"
 
 #include <cell/internal/condition.h>
+#include <ev.h>
 #include <sys/stat.h>
 
 /* Versions of one cell whose routes count at one time. */
@@ -18,12 +19,15 @@ struct door {
 	struct stat loaded;           /* of the file that the table was made from */
 	uint64_t n_tables;            /* so far */
 	struct cell_event wake;       /* something may have changed for a cell with routes */
+	ev_stat file;
 	struct task_lock looking;
 	struct copies copies;
 	const char *node, *resolver; /* the latter is "" if there is none */
 };
 
 /* ---- store.c: the file `routes`, which all instances share. Nothing here waits. ---- */
+
+#define STORE_FILE "routes"
 
 /* Make the table from the file, if that has changed. After an error the old table stays. */
 int store_load(struct door *door, struct cell_error *err);

@@ -268,6 +268,12 @@ static void on_instance(void *userdata, const struct core_instance_info *, const
 	on_change(userdata, cell);
 }
 
+/* Another instance has changed the file. */
+static void on_file(struct ev_loop *, ev_stat *watcher, int)
+{
+	cell_event_set(&((struct door *)watcher->data)->wake);
+}
+
 static void mesh_task(struct cell_call *call, void *userdata)
 {
 	const struct cell_arena_mark mark = cell_mark(call);
@@ -307,12 +313,19 @@ static void look_task(struct cell_call *call, void *userdata)
 int follow_start(struct door *door, struct cell_call *call)
 {
 	struct core_node_status status;
+	const char *file;
 	int err = core_status(call, &status);
 
 	if (err)
 		return err;
 	door->node = status.node;
 	door->resolver = status.resolver;
+	file = cell_arena_printf(cell_arena(call), "%s/" STORE_FILE, door->state);
+	if (!file)
+		return no_memory(cell_error_slot(call), "a path");
+	ev_stat_init(&door->file, on_file, file, 0);
+	door->file.data = door;
+	ev_stat_start(cell_loop_ev(call), &door->file);
 	cell_on_instance(call, on_instance, door);
 	err = core_watch(call, &(struct core_watch_request){ 0 });
 	err = err ?: cell_spawn_task(call, look_task, door);

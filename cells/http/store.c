@@ -57,7 +57,7 @@ int store_load(struct door *door, struct cell_error *err)
 	char path[PATH_MAX];
 	int r = 0;
 
-	if (stat(path_of(door, "routes", path), &now) < 0 && errno != ENOENT)
+	if (stat(path_of(door, STORE_FILE, path), &now) < 0 && errno != ENOENT)
 		return path_fail(err, -errno, "read", path);
 	if (door->table && now.st_ino == old->st_ino && now.st_size == old->st_size &&
 	    memcmp(&now.st_mtim, &old->st_mtim, sizeof now.st_mtim) == 0)
@@ -88,7 +88,7 @@ static int file_write(struct door *door, const struct http_stored *stored,
 	/* First, so that no crash leaves routes without it. */
 	r = path_put(path_of(door, CELL_DEPLOYED_FILE, path), "", 0, 0600, PUT_NEW);
 	if (r == 0 || r == -EEXIST)
-		r = path_put(path_of(door, "routes", path), file, HEAD_LEN + body.len, 0600,
+		r = path_put(path_of(door, STORE_FILE, path), file, HEAD_LEN + body.len, 0600,
 			     PUT_SYNC | PUT_SYNC_NAME | PUT_ONLY_WRITER);
 	if (r == 0 && stat(path, ret_file) < 0)
 		r = -errno;

@@ -30,6 +30,7 @@ shop_run() {
 }
 paths() { cell http routes --json | jq -r '[.routes[].path] | unique | join(" ")'; }
 waiting() { cell call shop waiting | jq -r .text; }
+codes() { http_get '/old#[1-20]' -H 'Connection: close' -o /dev/null -w '%{http_code}\n' | sort -u; }
 runs() { [ -n "$(node_pids "$1")" ]; }
 
 @test "the README's lines lead from a new project to an answer in curl" {
@@ -113,6 +114,14 @@ runs() { [ -n "$(node_pids "$1")" ]; }
 	paths
 	http_get '/instance#[1-10]' | jq -r .text | sort | uniq -c >counts
 	[ "$(awk '{ printf "%s ", $1 }' counts)" = '5 5 ' ]
+}
+
+@test "each instance of http follows a change that another has stored" {
+	shop_run FIRST
+	cell -q run --new http
+	until_so 30 prints 200 codes
+	cell -q http remove shop
+	until_so 30 prints 404 codes
 }
 
 @test "a client that goes cancels the call, and a handler that is killed gives 503" {
