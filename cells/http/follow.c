@@ -147,7 +147,8 @@ static int witnesses_ask(struct cell_call *call, const struct survey *survey,
 				     &versions[*ret_n]);
 
 		/* A version on another node may not serve us. */
-		if (err && err != CELL_UNIMPLEMENTED && err != CELL_PERMISSION_DENIED)
+		if (err && err != CELL_UNIMPLEMENTED &&
+		    (err != CELL_PERMISSION_DENIED || !strchr(witness->place, '@')))
 			return err;
 		*ret_n += !err;
 	}
