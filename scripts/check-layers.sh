@@ -16,7 +16,7 @@ for each breach; exits 1 if there is one.
     macros and those that NAME_IMPURE in cells/NAME/rules.mk lists; in core the list below
   - core/libcell uses the other folders of its library only through hooks, and
     its folders base, wire and transport use nothing of call
-  - the folders of core that make libcell name no provider, but for the cell macro
+  - the folders of core that make libcell name no provider, but for macro and http
   - cells/NAME/client uses only its own files, public headers and stable symbols
   - core/cellcore uses nothing of core/launch, and no function that reads a
     configuration, a manifest or a folder; its pure files call each other one way only
@@ -171,8 +171,10 @@ for manifest in cells/*/*.cell; do
 	case " $ordinary_words " in
 	*" $name "*) pattern="$name::|cell[-_/]$name|$name\\.cell" ;;
 	esac
-	# libcell speaks macro's protocol. A fence needs the namespace of the default database.
-	[ "$name" = macro ] || grep -rniE "$pattern" core/libcell core/linked core/machine \
+	# libcell serves the channels of these two.
+	case $name in macro | http) continue ;; esac
+	# A fence needs the namespace of the default database.
+	grep -rniE "$pattern" core/libcell core/linked core/machine \
 		core/provider core/table-client | grep -vF '"celldb") == 0 ? "db"' |
 		sed "s,\$,    (that belongs in cells/$name/client)," >>"$faults" || true
 done
