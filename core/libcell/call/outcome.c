@@ -194,6 +194,17 @@ static const char *find_cause(const struct call_root *root)
 	}
 }
 
+/*
+ * As error_begin(). But an error without parts leaves those of the last one alone if it
+ * cannot be taken for it: code that cleans up saves that error, and puts it back afterwards.
+ */
+static void error_replace(struct call_root *root, struct cell_bytes text,
+			  struct cell_bytes details)
+{
+	if (text.at || details.at || find_cause(root))
+		error_begin(root, text, details);
+}
+
 /* The outcome of ROOT, ready to take more about its error. NULL without memory. */
 static struct outcome *outcome_of_error(struct call_root *root)
 {
@@ -223,8 +234,8 @@ int outcome_refuse(struct call_root *root, int code, const char *format, va_list
 		whole = NULL;
 	va_end(again);
 	(void)cell_fail(&root->error, code, "%s", start);
-	error_begin(root, whole ? text_cut(whole) : (struct cell_bytes){ 0 },
-		    (struct cell_bytes){ 0 });
+	error_replace(root, whole ? text_cut(whole) : (struct cell_bytes){ 0 },
+		      (struct cell_bytes){ 0 });
 	free(whole);
 	return code;
 }
@@ -238,7 +249,7 @@ int outcome_fail(struct call_root *root, const struct pending *pending)
 	(void)cell_fail(&root->error, pending->status, "%s",
 			pending->error_text ? pending->error_text
 					    : cell_status_name(pending->status));
-	error_begin(root, parts->of[FRAME_PART_TEXT], parts->of[FRAME_PART_DETAILS]);
+	error_replace(root, parts->of[FRAME_PART_TEXT], parts->of[FRAME_PART_DETAILS]);
 	if (parts->of[FRAME_PART_OWN].at && outcome_of_error(root))
 		root->outcome->is_peers_own = true;
 	return pending->status;

@@ -222,6 +222,20 @@ TEST(details_stay_through_a_wrap_and_end_with_their_error)
 	ck_assert_str_eq(cell_error_text(call), "same");
 }
 
+TEST(details_come_back_with_an_error_that_was_saved)
+{
+	struct cell_error saved;
+
+	start(DUO_RING);
+	(void)fail_with("first");
+	saved = *cell_error(call);
+	call = duo.client;
+	(void)fail_with("while cleaning up");
+	ck_assert_uint_eq(cell_error_details(call).n, 0);
+	*cell_error_slot(call) = saved;
+	ck_assert_uint_eq(cell_error_details(call).n, 1);
+}
+
 TEST(a_value_replaces_those_of_its_name_only_in_the_new_call)
 {
 	struct cell_call *other;
