@@ -27,17 +27,17 @@ envelopes() {
 }
 
 # post PATH TYPE [CURL-OPTION...]: send stdin, and print the reply's body with '.' for each control
-# character. The file `head` gets its headers and trailers. A bare METHOD is one of echo.
+# character. The file `headers` gets its headers and trailers. A bare METHOD is one of echo.
 post() {
 	local path=$1
 	[[ $path == /* ]] || path=/cell.echo.v1.Echo/$1
-	http_get "$path" -H "content-type: application/$2" --data-binary @- -D head.crlf "${@:3}" >body
-	tr -d '\r' <head.crlf >head
+	http_get "$path" -H "content-type: application/$2" --data-binary @- -D headers.crlf "${@:3}" >body
+	tr -d '\r' <headers.crlf >headers
 	LC_ALL=C tr -c ' -~' . <body
 }
 
 grpc() { post "$1" grpc --http2-prior-knowledge "${@:2}"; }
-has() { grep -qxF "$1" head; }
+has() { grep -qxF "$1" headers; }
 logged() { grep -rqF "$1" "$CELL_RUNDIR/log"; }
 
 @test "gRPC has four kinds of call" {
@@ -65,14 +65,14 @@ logged() { grep -rqF "$1" "$CELL_RUNDIR/log"; }
 
 @test "metadata, an error's text and its details reach the client" {
 	envelopes '\n\04fail' | grpc Say -H 'team: red' -H 'key-bin: AAE='
-	[ "$(grep -v '^date:\|^content-\|^HTTP' head)" = "$(printf '%s\n' 'team: red' 'key-bin: AAE' '' \
+	[ "$(grep -v '^date:\|^content-\|^HTTP' headers)" = "$(printf '%s\n' 'team: red' 'key-bin: AAE' '' \
 		'grpc-status: 5' 'grpc-message: 100%25 "gone"' "grpc-status-details-bin: $(
 			printf '\10\5\22\13%s\32\43\n\35%s\22\2\10\1' '100% "gone"' type.googleapis.com/shop.Hint |
 				base64 -w0 | tr -d =
 		)" 'cost: 7')" ]
 	[ "$(echo '{"text":"fail"}' | post Say json)" = \
 		'{"code":"not_found","message":"100% \"gone\"","details":[{"type":"shop.Hint","value":"CAE"}]}' ]
-	grep -q '^HTTP/1.1 404' head
+	grep -q '^HTTP/1.1 404' headers
 }
 
 @test "an error that the handler only passes on shows its status alone" {
@@ -105,6 +105,12 @@ logged() { grep -rqF "$1" "$CELL_RUNDIR/log"; }
 	envelopes '\n\05after' | grpc Join
 	until_so 30 logged "join of 'after' is whole"
 	run -1 logged "join of 'cut' is whole"
+}
+
+@test "a refusal reaches a client that is still sending" {
+	{ until_so 30 grep -qs 'grpc-status: 12' headers.crlf && envelopes ''; } |
+		http_get /no.Such/Method --http2-prior-knowledge -H 'content-type: application/grpc' \
+			-X POST -T . -D headers.crlf
 }
 
 @test "only marked methods can be called or seen" {

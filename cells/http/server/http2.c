@@ -60,6 +60,9 @@ static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *
 		return 0;
 	request->is_complete = frame->hd.flags & NGHTTP2_FLAG_END_STREAM;
 	cell_event_set(&request->can_read);
+	/* If the reply ended first, curl 7.88 sees that only when more bytes come. */
+	if (request->is_complete && request->is_ended)
+		(void)nghttp2_submit_ping(session, 0, NULL);
 	if (!request->is_started) {
 		request->exchange.body_len = request->is_complete ? 0 : EXCHANGE_UNKNOWN;
 		request_start(request);
