@@ -15,21 +15,19 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void body_read(unsigned kind, const uint8_t *data, size_t size,
-		      struct cell_arena *arena)
+static void body_read(unsigned kind, const uint8_t *data, size_t size)
 {
 	const size_t part = 1 + (kind >> 4);
-	struct inbox inbox = { .body.arena = arena,
-			       .message_max = MESSAGE_MAX,
-			       .is_single = kind & 3,
-			       .is_bare = kind & 2,
-			       .is_base64 = kind & 4,
-			       .has_gzip = kind & 8 };
+	cell_cleanup(inbox_deinit) struct inbox inbox = { .message_max = MESSAGE_MAX,
+							  .is_single = kind & 3,
+							  .is_bare = kind & 2,
+							  .is_base64 = kind & 4,
+							  .has_gzip = kind & 8 };
 	struct cell_bytes message;
 	size_t at = 0;
 
 	for (;;) {
-		int r = inbox_take(&inbox, arena, &message, NULL);
+		int r = inbox_take(&inbox, &message, NULL);
 		size_t len = MIN(part, size - at);
 
 		cell_assert(r != 0 || message.len <= MESSAGE_MAX);
@@ -41,7 +39,8 @@ static void body_read(unsigned kind, const uint8_t *data, size_t size,
 		inbox.has_ended = !len;
 		if (len && inbox_add(&inbox, data + at, len, NULL) < 0)
 			return;
-		cell_assert(inbox.body.len <= ENVELOPE_HEAD_BYTES + MESSAGE_MAX + part);
+		cell_assert(buffer_len(&inbox.body) <=
+			    ENVELOPE_HEAD_BYTES + MESSAGE_MAX + part);
 		at += len;
 	}
 }
@@ -77,7 +76,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	if (!size)
 		return 0;
-	body_read(data[0], data + 1, size - 1, &arena);
+	body_read(data[0], data + 1, size - 1);
 	text = cell_arena_strndup(&arena, (const char *)data + 1, size - 1);
 	(void)dialect_find(text);
 	(void)dialect_timeout(PROTOCOL_GRPC, text, &ms);

@@ -2,7 +2,6 @@
 
 #include "../../../core/libcell-json/text.h"
 
-#include <cell/internal/memory.h>
 #include <endian.h>
 #define ZLIB_CONST
 #include <zlib.h>
@@ -10,17 +9,23 @@
 /* What tells zlib to use the format of gzip. */
 #define GZIP_WINDOW_BITS (16 + MAX_WBITS)
 
+void inbox_deinit(struct inbox *inbox)
+{
+	buffer_clear(&inbox->body);
+	buffer_clear(&inbox->unpacked);
+}
+
+static int memory_check(const struct buffer *buffer, struct cell_error *err)
+{
+	return buffer->failed || buffers_bytes > BUFFERS_MAX
+		       ? cell_fail(err, CELL_UNAVAILABLE, "the server has no memory now")
+		       : 0;
+}
+
 int inbox_add(struct inbox *inbox, const uint8_t *bytes, size_t len, struct cell_error *err)
 {
-	struct strbuf *body = &inbox->body;
-
-	if (inbox->taken) {
-		body->len -= inbox->taken;
-		memmove(body->text, body->text + inbox->taken, body->len);
-		inbox->taken = 0;
-	}
 	if (!inbox->is_base64)
-		strbuf_add(body, (const char *)bytes, len);
+		buffer_add(&inbox->body, bytes, len);
 	/* Padding may follow any four characters. */
 	for (size_t i = 0; inbox->is_base64 && i < len; i++) {
 		uint8_t decoded[6];
@@ -33,9 +38,9 @@ int inbox_add(struct inbox *inbox, const uint8_t *bytes, size_t len, struct cell
 		if (!text_base64_decode(decoded, &n, inbox->quad, sizeof inbox->quad))
 			return cell_fail(err, CELL_INVALID_ARGUMENT,
 					 "the body is not base64");
-		strbuf_add(body, (const char *)decoded, n);
+		buffer_add(&inbox->body, decoded, n);
 	}
-	return body->failed ? no_memory(err, "a request") : 0;
+	return memory_check(&inbox->body, err);
 }
 
 static int too_long(const struct inbox *inbox, struct cell_error *err)
@@ -44,32 +49,32 @@ static int too_long(const struct inbox *inbox, struct cell_error *err)
 			 inbox->message_max);
 }
 
-static int gunzip(const struct inbox *inbox, struct cell_bytes *message,
-		  struct cell_arena *arena, struct cell_error *err)
+static int gunzip(struct inbox *inbox, struct cell_bytes *message, struct cell_error *err)
 {
 	z_stream z = { .next_in = message->at, .avail_in = (uInt)message->len };
-	struct strbuf plain = strbuf_new(arena);
+	struct buffer *plain = &inbox->unpacked;
 	int r = inflateInit2(&z, GZIP_WINDOW_BITS);
 
-	while (r == Z_OK && !plain.failed && plain.len <= inbox->message_max) {
-		char piece[4096];
+	while (r == Z_OK && !plain->failed && buffer_len(plain) <= inbox->message_max) {
+		uint8_t piece[4096];
 
-		z.next_out = (Bytef *)piece;
+		z.next_out = piece;
 		z.avail_out = sizeof piece;
 		r = inflate(&z, Z_NO_FLUSH);
-		strbuf_add(&plain, piece, sizeof piece - z.avail_out);
+		buffer_add(plain, piece, sizeof piece - z.avail_out);
 		/* Another member may follow. */
 		if (r == Z_STREAM_END && z.avail_in)
 			r = inflateReset(&z);
 	}
 	(void)inflateEnd(&z);
-	if (plain.failed || r == Z_MEM_ERROR)
-		return no_memory(err, "a request");
-	if (plain.len > inbox->message_max)
+	plain->failed |= r == Z_MEM_ERROR;
+	if (memory_check(plain, err) < 0)
+		return CELL_UNAVAILABLE;
+	if (buffer_len(plain) > inbox->message_max)
 		return too_long(inbox, err);
 	if (r != Z_STREAM_END)
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "a message is not valid gzip");
-	*message = (struct cell_bytes){ plain.len, (const uint8_t *)plain.text };
+	*message = (struct cell_bytes){ buffer_len(plain), buffer_front(plain) };
 	return 0;
 }
 
@@ -80,12 +85,13 @@ static int not_single(const char *has, struct cell_error *err)
 			 "the method takes one message, but the request has %s", has);
 }
 
-int inbox_take(struct inbox *inbox, struct cell_arena *arena, struct cell_bytes *ret_message,
-	       struct cell_error *err)
+/* As inbox_take(), once the last message is gone. */
+static int message_find(struct inbox *inbox, struct cell_bytes *ret_message,
+			struct cell_error *err)
 {
 	const size_t head = inbox->is_bare ? 0 : ENVELOPE_HEAD_BYTES;
-	const size_t have = inbox->body.len - inbox->taken;
-	const uint8_t *at = (const uint8_t *)(have ? inbox->body.text + inbox->taken : "");
+	const size_t have = buffer_len(&inbox->body);
+	const uint8_t *at = have ? buffer_front(&inbox->body) : (const uint8_t *)"";
 	unsigned flags = inbox->is_bare && inbox->has_gzip ? ENVELOPE_GZIP : 0;
 	size_t len = inbox->is_bare ? have : 0;
 
@@ -111,9 +117,17 @@ int inbox_take(struct inbox *inbox, struct cell_arena *arena, struct cell_bytes 
 		return cell_fail(err, CELL_INTERNAL, "the body ends inside a message");
 	if (have < head)
 		return inbox->is_single ? not_single("none", err) : INBOX_END;
-	inbox->taken += head + len;
+	inbox->taken = head + len;
 	*ret_message = (struct cell_bytes){ len, at + head };
-	return flags && len ? gunzip(inbox, ret_message, arena, err) : 0;
+	return flags && len ? gunzip(inbox, ret_message, err) : 0;
+}
+
+int inbox_take(struct inbox *inbox, struct cell_bytes *ret_message, struct cell_error *err)
+{
+	buffer_drop(&inbox->body, inbox->taken);
+	buffer_clear(&inbox->unpacked);
+	inbox->taken = 0;
+	return message_find(inbox, ret_message, err);
 }
 
 struct cell_bytes envelope_gzip(struct cell_bytes message, struct cell_arena *arena)

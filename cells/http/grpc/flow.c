@@ -38,8 +38,8 @@ static int from_json(const struct schema_message *type, struct cell_bytes *messa
 		     struct cell_arena *arena, struct cell_error *err)
 {
 	json_t *value = NULL;
-	int r = json_parse(&value, (const char *)message->at, message->len, type->short_name,
-			   err);
+	int r = json_parse(&value, message->len ? (const char *)message->at : "",
+			   message->len, type->short_name, err);
 
 	if (r == 0)
 		r = json_to_bytes(type, value, CELL_JSON_SKIP_UNKNOWN, type->short_name,
@@ -68,7 +68,7 @@ int flow_take(struct flow *flow, bool may_wait, struct cell_bytes *ret_message)
 	struct cell_error *err = cell_error_slot(flow->call);
 	int r;
 
-	while ((r = inbox_take(&flow->inbox, arena, ret_message, err)) == INBOX_WAIT) {
+	while ((r = inbox_take(&flow->inbox, ret_message, err)) == INBOX_WAIT) {
 		r = inbox_fill(flow, may_wait);
 		if (r != 0)
 			return r;
@@ -95,7 +95,6 @@ static int flow_open(struct flow *flow)
 	if (timeout)
 		flow->call = cell_within_ms(flow->call, ms - MIN(ms / 10, TICK_MAX_MS));
 	flow->inbox = (struct inbox){
-		.body.arena = cell_arena(flow->call),
 		.message_max = exchange->body_max,
 		.is_single = !flow->method->client_streams,
 		.is_bare = is_bare(flow),
@@ -280,5 +279,6 @@ void flow_run(struct cell_call *call, struct exchange *exchange,
 	flow.call = call;
 	if (flow_end(&flow, r) == 0)
 		exchange_end(exchange);
+	inbox_deinit(&flow.inbox);
 	cell_arena_deinit(&flow.scratch);
 }

@@ -13,6 +13,7 @@ struct buffer {
 
 /* The sizes of all buffers together. */
 extern size_t buffers_bytes;
+#define BUFFERS_MAX (256u << 20) /* beyond that, requests get 503 */
 
 uint8_t *buffer_grow(struct buffer *buffer, size_t len);
 /* Remove LEN bytes from the front. An empty buffer holds no memory. */

@@ -20,7 +20,6 @@
 #define HEADERS_MAX  128
 #define STREAMS_MAX  128          /* of one connection */
 #define REQUESTS_MAX 4000         /* a process may have 4096 tasks that wait */
-#define BUFFERS_MAX  (256u << 20) /* beyond that, requests get 503 */
 #define QUEUE_MAX    (64u << 10)  /* a queue that is so long stops whoever fills it */
 #define RATE_MIN     256          /* bytes of a body in a second */
 

@@ -30,10 +30,9 @@ static const char *taken(struct inbox inbox, struct cell_bytes body)
 	struct cell_bytes message;
 	int r;
 
-	inbox.body.arena = &arena;
 	inbox.message_max = inbox.message_max ? inbox.message_max : 100;
 	for (size_t at = 0;
-	     (r = inbox_take(&inbox, &arena, &message, NULL)) >= 0 && r != INBOX_END;) {
+	     (r = inbox_take(&inbox, &message, NULL)) >= 0 && r != INBOX_END;) {
 		if (r == 0)
 			strbuf_put(&out, "%.*s,", (int)message.len, message.at);
 		if (r == 0 && inbox.is_single)
@@ -44,6 +43,7 @@ static const char *taken(struct inbox inbox, struct cell_bytes body)
 			 (r = inbox_add(&inbox, &body.at[at++], 1, NULL)) < 0)
 			break;
 	}
+	inbox_deinit(&inbox);
 	strbuf_put(&out, "%s", cell_status_name(r < 0 ? r : 0));
 	return out.text;
 }
@@ -90,6 +90,15 @@ TEST(unpacks_no_more_than_the_limit)
 	packed.len--;
 	ck_assert_str_eq(taken(bare, packed), "INVALID_ARGUMENT");
 	ck_assert_str_eq(taken(bare, BYTES("")), ",OK");
+}
+
+TEST(counts_its_bytes_against_the_memory_of_the_server)
+{
+	ck_assert_str_eq(taken((struct inbox){ 0 }, BYTES("\0\0\0\0\1x")), "x,OK");
+	ck_assert_uint_eq(buffers_bytes, 0);
+	buffers_bytes = BUFFERS_MAX;
+	ck_assert_str_eq(taken((struct inbox){ 0 }, BYTES("\0\0\0\0\1x")), "UNAVAILABLE");
+	buffers_bytes = 0;
 }
 
 static int64_t timeout(enum protocol protocol, const char *text)
