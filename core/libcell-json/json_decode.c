@@ -18,8 +18,8 @@
 
 /* Messages of examples go this deep, so that one that contains itself ends. */
 #define EXAMPLE_NESTING_MAX 3
-/* A message with more fields takes its slots from the heap. */
-#define SLOTS_ON_STACK 16
+/* More fields take their slots from the heap: 200 levels must fit on a task's stack. */
+#define SLOTS_ON_STACK 8
 
 /* An empty message, so that no text is NULL. */
 static const uint8_t none[1];
@@ -76,8 +76,9 @@ static const uint8_t *bits_read(unsigned wire, const uint8_t *at, const uint8_t 
 }
 
 /* Returns where the next piece begins. NULL if it is broken; its tag is 0 if that is why. */
-static inline const uint8_t *piece_read(const uint8_t *at, const uint8_t *end,
-					struct piece *piece)
+static __attribute__((noinline)) const uint8_t *piece_read(const uint8_t *at,
+							   const uint8_t *end,
+							   struct piece *piece)
 {
 	struct cell_varint tag = cell_decode_varint(at, end);
 	struct cell_decoder skip;
@@ -290,8 +291,10 @@ static int message_put(struct json_decoder *d, const struct schema_message *type
 		       unsigned depth, const uint8_t *at, const uint8_t *end);
 
 /* A message that comes in several pieces: protobuf merges them. */
-static int merged_put(struct json_decoder *d, const struct schema_field *field,
-		      unsigned depth, struct slot *slot, const uint8_t *end)
+static __attribute__((noinline)) int merged_put(struct json_decoder *d,
+						const struct schema_field *field,
+						unsigned depth, struct slot *slot,
+						const uint8_t *end)
 {
 	uint8_t *bytes = malloc((size_t)(end - slot->first));
 	struct piece piece;
@@ -323,8 +326,10 @@ static int single_put(struct json_decoder *d, const struct schema_message *type,
 }
 
 /* An entry of a map. It has both members, be they default or not. */
-static int entry_put(struct json_decoder *d, const struct schema_message *type,
-		     unsigned depth, const uint8_t *at, const uint8_t *end)
+static __attribute__((noinline)) int entry_put(struct json_decoder *d,
+					       const struct schema_message *type,
+					       unsigned depth, const uint8_t *at,
+					       const uint8_t *end)
 {
 	const struct schema_field *key = type->by_number[0], *value = type->by_number[1];
 	char number[TEXT_NUMBER_SIZE];
