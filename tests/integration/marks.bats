@@ -114,6 +114,7 @@ serve() {
 	)" ]
 	[ "$(cell describe app row --json | jq -c '.messages[0] | [.marks, .fields[0].marks]')" = \
 		'[{"slow.message":{"calls":"2"}},{"slow.field":{"calls":"3"}}]' ]
+	cell generate app --language java --output java
 	cell generate app --language python --output app.py
 	PYTHONPATH=$CELL_TOP/clients/python/src /usr/bin/python3 -Bc 'import app; app.AppClient().take_line(n=1)'
 

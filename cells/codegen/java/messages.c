@@ -215,12 +215,57 @@ static void follow_file(const struct placer *placer, file_proto *file)
 	file->n_service = 0; /* service.c writes those */
 }
 
+/* Remove the unknown OPTIONS that DEFINED lacks: its keys are an extendee and a number. */
+static void options_prune(const struct map *defined, ProtobufCMessage *options)
+{
+	unsigned n = 0;
+
+	for (unsigned i = 0; i < options->n_unknown_fields; i++)
+		if (map_get(defined, gen_printf(".%s %u", options->descriptor->name,
+						options->unknown_fields[i].tag)))
+			options->unknown_fields[n++] = options->unknown_fields[i];
+	options->n_unknown_fields = n;
+}
+
+static void messages_prune(const struct map *defined, message_proto **messages, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		if (messages[i]->options)
+			options_prune(defined, &messages[i]->options->base);
+		for (size_t k = 0; k < messages[i]->n_field; k++)
+			if (messages[i]->field[k]->options)
+				options_prune(defined, &messages[i]->field[k]->options->base);
+		messages_prune(defined, messages[i]->nested_type, messages[i]->n_nested_type);
+	}
+}
+
+/* protoc aborts on an option that it cannot name, such as a mark from an attribute. */
+static void marks_prune(const set_proto *set)
+{
+	struct map defined = { 0 };
+
+	for (size_t i = 0; i < set->n_file; i++) {
+		const struct descriptor_fields all = descriptor_fields(set->file[i]);
+
+		for (size_t k = 0; k < all.n; k++)
+			if (all.items[k]->extendee)
+				(void)map_put(&defined,
+					      gen_printf("%s %d", all.items[k]->extendee,
+							 all.items[k]->number),
+					      set);
+	}
+	for (size_t i = 0; i < set->n_file; i++)
+		messages_prune(&defined, set->file[i]->message_type,
+			       set->file[i]->n_message_type);
+}
+
 int java_emit_messages(struct java_package *package)
 {
 	const struct model *model = package->job->model;
 	struct placer placer = { .package = package };
 	set_proto *set = descriptor_copy(model);
 
+	marks_prune(set);
 	for (size_t i = 0; i < model->n_messages; i++)
 		scope_reserve(&placer.names, model->messages[i]->name);
 	for (size_t i = 0; i < model->n_enums; i++)
