@@ -191,6 +191,9 @@ static size_t parse(struct conn *conn, struct session *session, const char *text
 		http2_open(conn, true);
 		return len;
 	}
+	/* Debian 12's llhttp does not know the method QUERY. Such a client can read a 400. */
+	if (why == HPE_INVALID_METHOD && memmem(text, len, " HTTP/1.1\r\n", 11))
+		why = HPE_USER;
 	is_valid = lines_check(session, text + len) && session->framing <= HEAD_MAX;
 	if (!is_valid || (why != HPE_OK && why != HPE_PAUSED)) {
 		session_fail(conn, session, why);
