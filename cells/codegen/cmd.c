@@ -24,6 +24,8 @@ static struct opts_option options[] = {
 	  .help = "look for imports here; may be repeated", .words = OPTS_FOLDER },
 	{ 0, "cell", OPTS_TEXT, offsetof(struct options, cell), .value = "NAME",
 	  .help = "the cell that clients call (from the source)", .words = OPTS_CELL },
+	{ 0, "browser", OPTS_FLAG, offsetof(struct options, browser),
+	  .help = "with typescript: a client for a page, which calls the routes" },
 	{ 0, "check", OPTS_FLAG, offsetof(struct options, check),
 	  .help = "write nothing; fail if the output is out of date" },
 	{ 'w', "watch", OPTS_FLAG, offsetof(struct options, watch),
@@ -114,6 +116,8 @@ static int round_run(struct round *round)
 		r = source_add(round, command_arg(round->command, i));
 	if (r < 0)
 		return r;
+	if (o->browser)
+		return browser_update(round);
 	for (size_t i = 0; o->cell && i < round->n_schemas; i++)
 		round->schemas[i].cell = o->cell;
 	request.schemas = round->schemas;
@@ -183,6 +187,9 @@ int main(int argc, char **argv)
 		return command_usage(&command, "--output is missing");
 	if (o.check && o.watch)
 		return command_usage(&command, "give either --check or --watch");
+	if (o.browser && (strcmp(o.language, "typescript") != 0 || o.cell || *o.package))
+		return command_usage(&command, "--browser needs --language typescript, and "
+					       "takes no --cell or --package");
 	if (!o.watch)
 		return command_end(&command, generate_once(&command, &o, NULL));
 	for (;;)

@@ -17,6 +17,7 @@ struct options {
 	const char *package;
 	const char *cell;
 	struct opts_list includes;
+	bool browser;
 	bool check;
 	bool watch;
 };
@@ -51,6 +52,9 @@ int source_add_lock(struct round *round, const char *path);
 
 /* Write OUTPUT, or compare it for --check, and report the differences. */
 int output_update(struct round *round, const struct codegen_output *output);
+
+/* The same for the client that a page needs for the routes of the round's schemas. */
+int browser_update(struct round *round);
 
 /* Note the state of a source before reading it. A file need not exist. */
 void watch_file(struct round *round, const char *path);

@@ -9,6 +9,12 @@ static const struct opts_argument one_cell[] = {
 	{ 0 },
 };
 
+static const struct opts_argument any_cell[] = {
+	{ "CELL", .help = "only those of this cell", .words = OPTS_CELL,
+	  .is_optional = true },
+	{ 0 },
+};
+
 static const struct opts_command address_table = {
 	.name = "address",
 	.summary = "print the URL at which it listens",
@@ -17,10 +23,13 @@ static const struct opts_command address_table = {
 static const struct opts_command routes_table = {
 	.name = "routes",
 	.summary = "list the routes",
-	.arguments =
-		(const struct opts_argument[]){ { "CELL", .help = "only those of this cell",
-						  .words = OPTS_CELL, .is_optional = true },
-						{ 0 } },
+	.arguments = any_cell,
+};
+
+static const struct opts_command openapi_table = {
+	.name = "openapi",
+	.summary = "print the OpenAPI document of the routes",
+	.arguments = any_cell,
 };
 
 static const struct opts_command add_table = {
@@ -45,7 +54,8 @@ static const struct opts_command table = {
 			{ "curl \"$(cell http address)/orders/7\"", "call a route" },
 			{ 0 } },
 	.commands = (const struct opts_command *const[]){ &address_table, &routes_table,
-							  &add_table, &remove_table, NULL },
+							  &openapi_table, &add_table,
+							  &remove_table, NULL },
 	.stands_alone = true,
 	.has_json = true,
 };
@@ -77,6 +87,17 @@ static int address(struct command *command)
 	return 0;
 }
 
+static int openapi(struct command *command)
+{
+	const struct http_subject subject = { .cell = command_arg(command, 0) };
+	struct http_document document;
+	int err = http_describe(command_call(command), &subject, &document);
+
+	if (!err)
+		out_print(&command->out, OUT_PLAIN, "%s\n", document.openapi);
+	return err;
+}
+
 static int run(struct command *command)
 {
 	const struct opts_command *verb = command->opts.command;
@@ -85,6 +106,8 @@ static int run(struct command *command)
 
 	if (verb == &address_table)
 		return address(command);
+	if (verb == &openapi_table)
+		return openapi(command);
 	if (verb != &remove_table)
 		return show_method(command, &http_ref, &http_service,
 				   verb == &add_table ? "Add" : "Routes", &name, &listing);

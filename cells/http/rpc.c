@@ -1,5 +1,6 @@
 /* The methods of proto/http.proto. */
 #include "door.h"
+#include "openapi/openapi.h"
 #include "server/server.h"
 
 #include <cell/cell.h>
@@ -109,6 +110,25 @@ static int routes(struct cell_call *call, void *self, const struct http_cell_nam
 	return err ?: list(call, self, in->cell, out);
 }
 
+static int describe(struct cell_call *call, void *self, const struct http_subject *in,
+		    struct http_document *out)
+{
+	const struct http_stored given = { in->n_versions, in->versions };
+	struct route_table *table = NULL;
+	struct door *door = self;
+	int err = owner_check(call, NULL);
+
+	if (!err && in->n_versions)
+		err = route_table_new(&table, &given, cell_error_slot(call));
+	else if (!err)
+		(void)follow_look(door, call);
+	if (!err)
+		err = openapi_write(&out->openapi, table ?: door->table, in->cell,
+				    cell_arena(call), cell_error_slot(call));
+	route_table_unref(table);
+	return err;
+}
+
 static int address(struct cell_call *, void *self, struct http_addresses *out)
 {
 	out->urls = http_server_urls(((struct door *)self)->server, &out->n_urls);
@@ -120,5 +140,6 @@ const struct http_handlers door_handlers = {
 	.add = add,
 	.remove = remove_added,
 	.routes = routes,
+	.describe = describe,
 	.address = address,
 };

@@ -50,16 +50,6 @@ static bool is_printable(const char *text)
 	return !*text;
 }
 
-/* Whether one value of FIELD can be spelled as plain text. */
-static bool is_scalar(const struct schema_field *field)
-{
-	enum schema_special special =
-		field->message ? field->message->special : SCHEMA_WRAPPER;
-
-	return special == SCHEMA_WRAPPER || special == SCHEMA_TIMESTAMP ||
-	       special == SCHEMA_DURATION || special == SCHEMA_FIELD_MASK;
-}
-
 static bool is_integer(const struct schema_field *field)
 {
 	return !field->message && !field->enumeration &&
@@ -82,9 +72,9 @@ static const char *binding_wants(const struct rest_binding *b, bool is_reply)
 	bool is_single = !f->is_repeated, is_text = f->type == SCHEMA_STRING;
 
 	switch (b->place) {
-	case REST_PATH: return is_scalar(f) && is_single ? NULL : "one number or text";
+	case REST_PATH: return rest_is_scalar(f) && is_single ? NULL : "one number or text";
 	case REST_HEADER:
-		return is_scalar(f) ? NULL : "a number or a text, or a list of them";
+		return rest_is_scalar(f) ? NULL : "a number or a text, or a list of them";
 	case REST_COOKIE: return is_text && is_single ? NULL : "a string";
 	case REST_FILENAME: return is_text && (is_single || !is_reply) ? NULL : "a string";
 	case REST_STATUS: return is_single && is_integer(f) ? NULL : "an integer";

@@ -73,3 +73,13 @@ static inline const char *rest_name(const struct rest_plan *plan,
 {
 	return plan->style.flags & CELL_JSON_PROTO_NAMES ? field->name : field->json_name;
 }
+
+/* Whether one value of FIELD can be spelled as plain text. */
+static inline bool rest_is_scalar(const struct schema_field *field)
+{
+	enum schema_special special =
+		field->message ? field->message->special : SCHEMA_WRAPPER;
+
+	return special == SCHEMA_WRAPPER || special == SCHEMA_TIMESTAMP ||
+	       special == SCHEMA_DURATION || special == SCHEMA_FIELD_MASK;
+}
