@@ -51,7 +51,8 @@ test_all='shellcheck clang-tidy clang-format valgrind clangd-19 ccache etcd-serv
 	git-lfs pgbouncer nftables btrfs-progs'
 bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libnats-dev libgrpc++-dev
 	protobuf-compiler-grpc nats-server dbus-broker redis-server libhiredis-dev libsqlite3-dev
-	postgresql libpq-dev etcd-server etcd-client jq libopendht-dev go-dqlite'
+	postgresql libpq-dev etcd-server etcd-client jq libopendht-dev go-dqlite
+	nginx wrk nghttp2-client curl openssl'
 
 # toolchain COMMAND PACKAGE...: Debian's packages, unless the machine has the command already
 toolchain() {
@@ -146,7 +147,7 @@ run apt-get install -q -y --no-install-recommends $missing
 # Debian starts these services, etcd without a password. The tests start their own, so stop new ones.
 for package in $missing; do
 	case $package in
-	etcd-server | pgbouncer | patroni) service=${package%-server} ;;
+	etcd-server | pgbouncer | patroni | nginx) service=${package%-server} ;;
 	*) continue ;;
 	esac
 	if [ -d /run/systemd/system ]; then

@@ -166,4 +166,5 @@ for ((round = 1; round <= rounds; round++)); do
 		done
 	done
 done
-awk -v peers="${peers[*]}" -v rounds="$rounds" -f "$CELL_TOP/tests/bench/replicas.awk" results
+awk -v peers="${peers[*]}" -v rounds="$rounds" -f "$CELL_TOP/tests/bench/rounds.awk" \
+	-f "$CELL_TOP/tests/bench/replicas.awk" results

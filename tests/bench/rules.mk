@@ -1,6 +1,7 @@
 # The benchmarks: `make bench`, `make bench BENCH=--full`, `make bench-cellc`,
 # `make bench-consensus`, `make bench-clients`, `make bench-registry`, `make bench-dht`,
-# `make bench-replicas`, `make bench-scale`, `make bench-check`. Nothing else builds them.
+# `make bench-replicas`, `make bench-http`, `make bench-scale`, `make bench-check`.
+# Nothing else builds them.
 #
 # A peer whose library is missing is not built; the driver then names the package.
 
@@ -194,6 +195,10 @@ BENCH_CONSENSUS := all $(BENCH_OUT)/kv_load
 BENCH_CONSENSUS_RUN := O=$(O) tests/bench/consensus.sh $(if $(filter --full,$(BENCH)),-f) $(ROWS)
 BENCH_REPLICAS_RUN := O=$(O) tests/bench/replicas.sh $(if $(filter --full,$(BENCH)),-n 15 -t 3s)
 
+# PARTS chooses among what http.sh -h lists.
+BENCH_HTTP := all bench-clients-go
+BENCH_HTTP_RUN := O=$(O) tests/bench/http.sh $(if $(filter --full,$(BENCH)),-n 15 -t 3)
+
 BENCH_REGISTRY := $(O)/bin/cell $(O)/bin/cell-registry $(O)/tests/bin/index_maker
 BENCH_REGISTRY_RUN := O=$(O) /usr/bin/python3 tests/bench/registry.py $(filter --full --check,$(BENCH))
 
@@ -237,7 +242,7 @@ bench-rust-peers: $(BENCH_RUST:%=$(BENCH_OUT)/peer_%)
 bench bench-check: bench-rust-peers
 
 bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BENCH_REGISTRY) \
-		$(BENCH_DHT)
+		$(BENCH_DHT) $(BENCH_HTTP)
 	$(BENCH_OUT)/bench $(BENCH)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CONSENSUS_RUN))
@@ -245,6 +250,10 @@ bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BE
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CLIENTS_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_REGISTRY_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_DHT_RUN))
+	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_HTTP_RUN))
+
+bench-http: $(BENCH_HTTP)
+	$(BENCH_HTTP_RUN) $(PARTS)
 
 bench-scale: $(BENCH_SCALE)
 	$(BENCH_OUT)/scale $(BENCH) $(PARTS)
@@ -265,7 +274,7 @@ bench-cellc: $(BENCH_CELLC)
 	O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS)
 
 bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BENCH_REGISTRY) \
-		$(BENCH_DHT) $(BENCH_SCALE)
+		$(BENCH_DHT) $(BENCH_SCALE) $(BENCH_HTTP)
 	$(BENCH_OUT)/bench --check
 	$(BENCH_OUT)/scale --check
 	O=$(O) tests/bench/cellc.sh -n 1 core/machine/guess.c
@@ -274,9 +283,10 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 	$(BENCH_CLIENTS_RUN) --check
 	$(BENCH_REGISTRY_RUN) --check
 	$(BENCH_DHT_RUN) --check
+	O=$(O) tests/bench/http.sh -n 1 -i 100
 
 .PHONY: bench-scale bench-dht bench-registry bench-cellc bench-consensus bench-check bench-programs bench-kv-load \
-	bench-replicas
+	bench-replicas bench-http
 bench-kv-load: $(BENCH_OUT)/kv_load
 bench-programs: $(BENCH_PROGRAMS) $(BENCH_OUT)/kv_load $(BENCH_OUT)/scale
 

@@ -1,10 +1,11 @@
-// Grpc-server serves Echo with gRPC on a Unix socket.
+// Grpc-server serves Echo with gRPC on a Unix socket, or on a TCP address.
 package main
 
 import (
 	"context"
 	"log"
 	"net"
+	"net/netip"
 	"os"
 
 	"google.golang.org/grpc"
@@ -24,9 +25,13 @@ func handleEcho(server any, ctx context.Context, decode func(any) error, _ grpc.
 
 func main() {
 	if len(os.Args) != 2 {
-		log.Fatal("usage: grpc-server PATH")
+		log.Fatal("usage: grpc-server PATH|IP:PORT")
 	}
-	listener, err := net.Listen("unix", os.Args[1])
+	network := "unix"
+	if _, err := netip.ParseAddrPort(os.Args[1]); err == nil {
+		network = "tcp"
+	}
+	listener, err := net.Listen(network, os.Args[1])
 	if err != nil {
 		log.Fatal(err)
 	}
