@@ -53,6 +53,9 @@ int browser_update(struct round *round)
 	if (r < 0)
 		return r;
 	r = http_describe(call, &subject, &document);
+	if (r == CELL_ALREADY_EXISTS)
+		return cell_fail(&round->error, r,
+				 "two sources have the same route; make a client for each");
 	if (r < 0)
 		return cell_fail(&round->error, r, "--browser asks the cell http: %s",
 				 cell_error(call)->text);

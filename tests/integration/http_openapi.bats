@@ -90,5 +90,8 @@ has() {
 	grep -F '"/v1/shelves/" + http.segment(parameters.book_name) + "/books/" + http.segment(parameters.book_name2),' library.ts
 	grep -F 'export type Options_ = {' library.ts
 	run -1 cell generate library.proto -l typescript --browser -o shop.ts --check
+	sed s/cell.library/cell.twin/ library.proto >twin.proto
+	run -7 cell generate library.proto twin.proto -l typescript --browser -o both.ts
+	[[ $output == *'two sources have the same route'* ]]
 	[ "$(cell http routes library --json | jq '.routes | length')" = 0 ]
 }

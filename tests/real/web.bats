@@ -50,6 +50,7 @@ library_start() {
 # page_sees URL: what the page there logs. Chromium resolves no name, and knows no proxy.
 page_sees() {
 	local browser
+	: >browser.log
 	setsid chromium --headless --no-sandbox --disable-gpu --user-data-dir="$PWD/profile" \
 		--no-first-run --no-proxy-server --disable-background-networking --disable-sync \
 		--disable-component-update --host-resolver-rules='MAP * ~NOTFOUND, EXCLUDE 127.0.0.1' \
@@ -124,5 +125,6 @@ all_works() {
 
 	printf '[http]\norigins = %s\n' "$origin" >"$dir/state/http/http.conf"
 	cell -q retire http
+	[ "$(cell http address)" = "$url" ]
 	all_works "$origin/index.html?base=$url"
 }
