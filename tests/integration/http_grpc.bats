@@ -73,6 +73,7 @@ logged() { grep -rqF "$1" "$CELL_RUNDIR/log"; }
 	[ "$(echo '{"text":"fail"}' | post Say json)" = \
 		'{"code":"not_found","message":"100% \"gone\"","details":[{"type":"shop.Hint","value":"CAE"}]}' ]
 	grep -q '^HTTP/1.1 404' headers
+	[[ $(echo '{}' | post Say json -H "a: $(printf %016381d 0)") == *'the metadata has over 16384 bytes'* ]]
 }
 
 @test "an error that the handler only passes on shows its status alone" {
@@ -130,8 +131,14 @@ logged() { grep -rqF "$1" "$CELL_RUNDIR/log"; }
 	[ "$(health '')" = '{"status":"SERVING"}' ]
 	[ "$(health cell.echo.v1.Echo)" = '{"status":"SERVING"}' ]
 	[[ $(health cell.no.v1.No) == *not_found* ]]
-	[[ $(envelopes '{"service":"no"}' |
-		post /grpc.health.v1.Health/Watch connect+json -H 'connect-timeout-ms: 2000') == *SERVICE_UNKNOWN*deadline_exceeded* ]]
 	cell -q disable echo
 	[ "$(health cell.echo.v1.Echo)" = '{"status":"NOT_SERVING"}' ]
+}
+
+@test "a watch of health ends when the server stops" {
+	envelopes '{"service":"no"}' | post /grpc.health.v1.Health/Watch connect+json -N >said 3>&- &
+	until_so 30 grep -qs SERVICE_UNKNOWN body
+	cell -q retire http
+	wait $!
+	grep -q 'NOT_SERVING.*"unavailable"' said
 }

@@ -62,6 +62,7 @@ int metadata_read(const struct exchange_header *headers, size_t n, struct cell_a
 		  struct cell_entries *ret_values, struct cell_error *err)
 {
 	struct lines values = { .arena = arena };
+	size_t size = 0;
 
 	for (size_t i = 0; i < n; i++) {
 		const char *name = headers[i].name, *text = headers[i].value;
@@ -77,6 +78,11 @@ int metadata_read(const struct exchange_header *headers, size_t n, struct cell_a
 	}
 	if (values.failed)
 		return no_memory(err, "a request's headers");
+	for (size_t i = 0; i < values.n; i++)
+		size += strlen(values.items[i].name) + values.items[i].len + 3;
+	if (size > CELL_CONTEXT_MAX_BYTES)
+		return cell_fail(err, CELL_RESOURCE_EXHAUSTED,
+				 "the metadata has over %d bytes", CELL_CONTEXT_MAX_BYTES);
 	*ret_values = (struct cell_entries){ values.items, values.n };
 	return 0;
 }

@@ -8,7 +8,7 @@ struct exchange_header;
 
 /*
  * The values that a request's N HEADERS hold. They point into HEADERS or ARENA. Returns 0,
- * CELL_INVALID_ARGUMENT for bad base64, or -ENOMEM.
+ * CELL_INVALID_ARGUMENT for bad base64, CELL_RESOURCE_EXHAUSTED, or -ENOMEM.
  */
 int metadata_read(const struct exchange_header *headers, size_t n, struct cell_arena *arena,
 		  struct cell_entries *ret_values, struct cell_error *err);

@@ -48,14 +48,17 @@ static int reply(struct flow *flow, struct cell_bytes bytes)
 }
 
 /* A cell that says that it lacks our method has been started, and answers. */
-static int health_of(struct cell_call *call, struct route_table *table, const char *service)
+static int health_of(struct flow *flow, struct route_table *table, const char *service)
 {
+	struct cell_call *call = flow->call;
 	const struct cell_arena_mark mark = cell_mark(call);
 	const struct route *route = table->routes, *end = route + table->n_routes;
 	struct cell_bytes out;
 	int r;
 
-	if (!cell_is_healthy(call) || !*service)
+	if (exchange_should_end(flow->exchange))
+		return NOT_SERVING;
+	if (!*service)
 		return cell_is_healthy(call) ? SERVING : NOT_SERVING;
 	while (route != end && (route->kind != ROUTE_RPC ||
 				strcmp(route->method->service->name, service) != 0))
@@ -71,18 +74,14 @@ static int health_of(struct cell_call *call, struct route_table *table, const ch
 	return r == CELL_UNIMPLEMENTED ? SERVING : NOT_SERVING;
 }
 
-/* Wait until it is time to check again. */
-static int health_wait(struct cell_call *call)
+/* Wait until it is time to check again. A server that stops must not wait that long. */
+static int health_wait(struct flow *flow)
 {
-	const struct cell_arena_mark mark = cell_mark(call);
-	int r;
+	int r = 0;
 
-	if (!cell_is_healthy(call))
-		return cell_refuse(call, CELL_UNAVAILABLE,
-				   "the server is not healthy, or stops");
-	r = cell_health_wait(cell_within_ms(call, HEALTH_MS));
-	cell_rewind(call, mark);
-	return r == CELL_DEADLINE_EXCEEDED && cell_call_left_ns(call) > 0 ? 0 : r;
+	for (int i = 0; r == 0 && i < 10 && !exchange_should_end(flow->exchange); i++)
+		r = cell_sleep_ms(flow->call, HEALTH_MS / 10);
+	return r;
 }
 
 /* Check and Watch. */
@@ -97,7 +96,7 @@ static int health(struct flow *flow, const void *userdata)
 	while (r == 0) {
 		const unsigned before = out.status;
 
-		out.status = health_of(flow->call, *table, in.service);
+		out.status = health_of(flow, *table, in.service);
 		if (out.status == UNKNOWN && !flow->method->server_streams)
 			return cell_refuse(flow->call, CELL_NOT_FOUND, "no such service");
 		if (out.status != before)
@@ -106,7 +105,9 @@ static int health(struct flow *flow, const void *userdata)
 						 &out));
 		if (r < 0 || !flow->method->server_streams)
 			break;
-		r = health_wait(flow->call);
+		if (out.status == NOT_SERVING && exchange_should_end(flow->exchange))
+			return cell_refuse(flow->call, CELL_UNAVAILABLE, "the server stops");
+		r = health_wait(flow);
 	}
 	return r;
 }

@@ -52,6 +52,9 @@ struct exchange {
 typedef void exchange_handler(struct cell_call *call, struct exchange *exchange,
 			      void *userdata);
 
+/* Whether the server waits for this request, to stop; or the client has gone. */
+bool exchange_should_end(const struct exchange *exchange);
+
 /* ---- the request ---- */
 
 /* The first header called NAME, which is in lower case; or NULL. */

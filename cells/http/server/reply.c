@@ -174,6 +174,13 @@ int exchange_begin(struct cell_call *call, struct exchange *exchange, unsigned s
 	return 0;
 }
 
+bool exchange_should_end(const struct exchange *exchange)
+{
+	const struct conn *conn = ((const struct request *)(const void *)exchange)->conn;
+
+	return !conn || conn->server->is_draining;
+}
+
 bool exchange_has_begun(const struct exchange *exchange)
 {
 	return ((const struct request *)(const void *)exchange)->status;
