@@ -24,7 +24,7 @@ gives() {
 }
 header() { http_get "${@:2}" -o /dev/null -w "%header{$1}"; }
 bad_fields() { http_get "$@" | jq -r '"\(.status) \([.errors[].field] | join(","))"'; }
-ended() { http_get /totals | jq '(.n // 0) + (.failsAt // 0)'; }
+whole() { http_get /totals | jq '.n // 0'; }
 cancelled() { http_get /totals | jq '.failsAt // 0'; }
 talk() { /usr/bin/python3 "$BATS_TEST_DIRNAME/rest/talk.py" "$url" "$@"; }
 
@@ -143,12 +143,13 @@ talk() { /usr/bin/python3 "$BATS_TEST_DIRNAME/rest/talk.py" "$url" "$@"; }
 
 @test "a stream both ways is a WebSocket" {
 	local before
-	# The handler sees an end, or a cancel if the connection closes first.
-	before=$(ended)
-	[ "$(talk /talk/5 '{}' close | tail -n 1)" = 'close 1000' ]
-	until_so 30 prints $((before + 1)) ended
 	[ "$(talk '/talk/5?tags=a' '{"fullName":"x"}' '{"weight":1}')" = $'{"id":5,"tags":["a"]}\n{"fullName":"x"}\nclose 1000' ]
 	[ "$(talk /talk/5 '{"weight":2}' | tail -n 1)" = 'close 4403 too heavy' ]
 	[ "$(talk /talk/5 '{"weight":true}' | tail -n 1)" = 'close 4400 weight: expected an integer, got true or false' ]
+	before=$(whole)
+	# The replies to these come after the close, and must not cancel the call.
+	mapfile -t many < <(printf '{}\n%.0s' {1..3000})
+	[ "$(talk /talk/5 "${many[@]}" close | tail -n 1)" = 'close 1000' ]
+	until_so 30 prints $((before + 1)) whole
 	[ "$(http_code /talk/5)" = 426 ]
 }

@@ -171,8 +171,12 @@ int websocket_write(struct cell_call *call, struct exchange *exchange,
 								: WSLAY_BINARY_FRAME,
 					       message->bytes, message->len };
 	struct request *request = request_of(exchange);
-	int r = reply_wait(call, request);
+	int r;
 
+	/* The client has closed, but its last messages may still be unread. */
+	if (request->is_ended && !request->is_aborted)
+		return 0;
+	r = reply_wait(call, request);
 	if (r == 0)
 		websocket_flush(request,
 				wslay_event_queue_msg(request->websocket->wslay, &frame));
