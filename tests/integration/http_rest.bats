@@ -153,3 +153,18 @@ talk() { /usr/bin/python3 "$BATS_TEST_DIRNAME/rest/talk.py" "$url" "$@"; }
 	until_so 30 prints $((before + 1)) whole
 	[ "$(http_code /talk/5)" = 426 ]
 }
+
+@test "events and WebSockets end soon when their cell drains, so that a page connects again" {
+	local follower talker
+	curl -sN --noproxy '*' "$url/events?n=1&isEndless=1" >got 3>&- &
+	follower=$!
+	PYTHONUNBUFFERED=1 talk /talk/5 >talked 3>&- &
+	talker=$!
+	until_so 30 grep -q '^data' got
+	until_so 30 grep -q '"id":5' talked
+	cell -q retire site --drain 10m
+	wait "$follower"
+	wait "$talker"
+	run -1 grep '^event' got
+	[ "$(tail -n 1 talked)" = 'close 1001' ]
+}

@@ -17,6 +17,7 @@ struct serving {
 	struct json_encoder e;      /* the request, or its next item */
 	struct cell_stream *stream; /* NULL until it is opened; it ends with the call */
 	struct problem problem;     /* its status is 0 until `http` itself refuses */
+	uint64_t leaves_ms;         /* when a stream to a draining cell ends; or 0 */
 	bool has_path;              /* the first item has got the path's values */
 };
 

@@ -11,6 +11,8 @@
 /* After a WebSocket's close, its handler has this long for the messages that it has not read.
  */
 #define SOCKET_END_MS 5000
+/* When their cell drains, events and WebSockets have this long to end by themselves. */
+#define LEAVE_MS 2000
 
 /* ---- items to the handler ---- */
 
@@ -49,6 +51,29 @@ static int stream_await(struct serving *s, unsigned states, uint64_t ms)
 		r = cell_sleep_ms(s->call, (until_ns - now_ns) / 1000000 + 1);
 	}
 	return r ?: 1;
+}
+
+/* How long the stream may wait, up to MS. 0: it must end, as its cell drains. */
+static uint64_t stream_time(struct serving *s, uint64_t ms)
+{
+	uint64_t now_ms;
+
+	if (!(stream_poll(s->stream) & STREAM_LEAVING))
+		return ms;
+	now_ms = cell_now_ns() / 1000000;
+	s->leaves_ms = s->leaves_ms ?: now_ms + LEAVE_MS;
+	return s->leaves_ms > now_ms ? s->leaves_ms - now_ms : 0;
+}
+
+/* Returns 1 if a read would not wait, 0 if it would, or a failure. */
+static int event_await(struct serving *s)
+{
+	const unsigned any = STREAM_READABLE | STREAM_AT_END;
+	const uint64_t ms = stream_time(s, EVENTS_QUIET_MS);
+	int r = ms ? stream_await(s, any | (s->leaves_ms ? 0 : STREAM_LEAVING), ms)
+		   : CELL_UNAVAILABLE;
+
+	return r < 0 ? r : !!(stream_poll(s->stream) & any);
 }
 
 /* "data: ..." needs no escapes: our JSON has no line ends. */
@@ -125,10 +150,7 @@ static int replies_write(struct serving *s, struct cell_bytes item)
 	int r = item.at ? item_write(s, item) : 0;
 
 	while (r == 0 && s->stream) {
-		r = s->plan->kind == REST_EVENTS
-			    ? stream_await(s, STREAM_READABLE | STREAM_AT_END,
-					   EVENTS_QUIET_MS)
-			    : 1;
+		r = s->plan->kind == REST_EVENTS ? event_await(s) : 1;
 		if (r == 0)
 			r = event_write(s, ":", "", 0);
 		else if (r > 0 && (r = item_read(s, &item)) == 0 && item.at)
@@ -155,6 +177,10 @@ int stream_replies(struct serving *s)
 	if (r)
 		return r < 0 ? r : 0;
 	r = replies_write(s, first);
+	if (r == CELL_UNAVAILABLE && s->leaves_ms) {
+		exchange_end(s->exchange); /* with no last event, so a page connects again */
+		return 0;
+	}
 	text = r < 0 ? serving_problem(s, r) : "{}";
 	/* A browser connects again after any end, unless the page stops it at these events.
 	 */
@@ -194,11 +220,17 @@ static int socket_run(struct serving *s)
 	while (r == 0 && s->stream) {
 		unsigned state = stream_poll(s->stream);
 		bool has_reply = state & (STREAM_READABLE | STREAM_AT_END);
+		const uint64_t ms = stream_time(s, LEAVE_MS);
+		struct cell_call *call = s->leaves_ms ? cell_within_ms(s->call, ms) : s->call;
 		struct cell_bytes item;
 
+		if (!ms)
+			return CELL_UNAVAILABLE;
 		r = state & STREAM_WRITABLE ? message_pass(s) : -EAGAIN;
 		if (r == -EAGAIN)
-			r = has_reply ? 0 : exchange_wait(s->call, s->exchange);
+			r = has_reply ? 0 : exchange_wait(call, s->exchange);
+		if (r == CELL_DEADLINE_EXCEEDED && s->leaves_ms)
+			return CELL_UNAVAILABLE;
 		if (r == 0 && has_reply && (r = item_read(s, &item)) == 0 && item.at)
 			r = item_write(s, item);
 	}
@@ -233,6 +265,8 @@ int stream_socket(struct serving *s)
 	r = socket_run(s);
 	if (r == WEBSOCKET_CLOSED) {
 		socket_finish(s);
+	} else if (r == CELL_UNAVAILABLE && s->leaves_ms) {
+		websocket_close(s->exchange, 1001, "");
 	} else if (r < 0) {
 		(void)serving_problem(s, r);
 		websocket_close(s->exchange, 4000 + s->problem.status,

@@ -466,6 +466,9 @@ static void take_goaway(struct connection *conn, uint64_t last)
 			(void)connection_unsend(conn, pending->id);
 			pending->must_retry = true;
 			pending_finish(pending, CELL_UNAVAILABLE, "the instance retires");
+		} else if (pending && pending->stream &&
+			   pending->method->channel == CELL_CHANNEL_HTTP) {
+			stream_wake_reader(pending->stream); /* for STREAM_LEAVING */
 		}
 	}
 	if (conn->n_pending == 0 && !conn->is_broken)

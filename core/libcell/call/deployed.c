@@ -42,7 +42,8 @@ static void shed(struct deployed *deployed, const struct served *served)
 	    now_ns < conn->fresh_ns + lifetime_ns(conn, deployed->shed_ns))
 		return;
 	deployed->next_shed_ns = now_ns + SHED_APART_NS;
-	connection_say_goaway(conn, UINT64_MAX);
+	/* `http` ends its streams at the id of a drain, and here they may go on. */
+	connection_say_goaway(conn, UINT64_MAX - (served->channel == CELL_CHANNEL_HTTP));
 }
 
 /* ---- the wait before a handler -------------------------------------------------------- */

@@ -336,6 +336,9 @@ unsigned stream_poll(struct cell_stream *stream)
 		state |= STREAM_DONE;
 	if (is_headed(stream))
 		state |= STREAM_HEADED;
+	if (stream->pending && stream->pending->conn &&
+	    stream->pending->conn->goaway_id == UINT64_MAX)
+		state |= STREAM_LEAVING;
 	return state;
 }
 

@@ -8,7 +8,9 @@ enum stream_state {
 	STREAM_AT_END = 2,   /* all items have been read */
 	STREAM_WRITABLE = 4, /* there is credit for an item */
 	STREAM_DONE = 8,     /* a client's call has its status; items may be left to read */
-	STREAM_HEADED = 16   /* cell_stream_headers() would not wait */
+	STREAM_HEADED = 16,  /* cell_stream_headers() would not wait */
+	STREAM_LEAVING =
+		32 /* on the channel http: the server drains, and waits for this call */
 };
 
 /*
