@@ -116,7 +116,8 @@ static int forget(struct command *command, const char *cell)
 		return command_json(command, json_pack("{s:s, s:s}", "cell", info.name,
 						       "manifest", info.manifest));
 	command_note(command, "%s is forgotten (cell run %s makes it known again)", info.name,
-		     shell_word(cell_arena(call), info.manifest) ?: "PATH");
+		     (*info.manifest ? shell_word(cell_arena(call), info.manifest) : NULL)
+			     ?: "PATH");
 	return 0;
 }
 

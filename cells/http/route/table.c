@@ -209,8 +209,12 @@ static int route_enter(struct route_table *table, struct cell_error *err)
 	if (tree_add(table, route, &other) < 0)
 		return no_memory(err, "a route");
 	if (other && other->cell == route->cell)
-		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s %s and %s %s are one route",
-				 other->verb, other->path, route->verb, route->path);
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "%s %s (%s) and %s %s (%s) are one route", other->verb,
+				 other->path,
+				 other->method ? other->method->name : other->folder.dir,
+				 route->verb, route->path,
+				 route->method ? route->method->name : route->folder.dir);
 	if (other && strcmp(other->cell->ref.cell, route->cell->ref.cell) != 0)
 		return cell_fail(
 			err, CELL_ALREADY_EXISTS,

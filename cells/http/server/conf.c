@@ -18,14 +18,15 @@ enum key { LISTEN, ORIGINS, PROXIES, ACCESS_LOG, BODY, CONNECTIONS, CLIENT, IDLE
 static const struct {
 	const char *name, *rule;
 } keys[KEYS] = {
-	{ "listen", "at most 16 addresses like 0.0.0.0:8080 or https://[::]:8443" },
+	{ "listen", "addresses like 127.0.0.1:8080 or https://[::]:8443; no host names, and "
+		    "at most 16" },
 	{ "origins", "* or origins like https://app.example.org, without a path" },
 	{ "proxies", "addresses like 127.0.0.1, or networks like 10.0.0.0/8" },
 	{ "access-log", "yes or no" },
 	{ "max-body", "a size from 1K to 16M" },
 	{ "max-connections", "a number from 1 to 1000000" },
-	{ "client-timeout", "a time from 1s to 24h" },
-	{ "idle-timeout", "a time from 1s to 24h" },
+	{ "client-timeout", "a time with a unit, from 1s to 24h" },
+	{ "idle-timeout", "a time with a unit, from 1s to 24h" },
 };
 
 struct parser {
