@@ -199,6 +199,12 @@ static int look_at(struct door *door, struct cell_call *call, struct route_cell 
 	if (door->n_tables != n_tables)
 		return CELL_ABORTED;
 	newest->asked = survey_hash(&survey);
+	if (!n && !survey.n_witnesses)
+		cell_log(
+			CELL_LOG_WARN, "routes", "routes_dropped",
+			"of=%s reason=\"the node no longer knows the cell; if its folder has "
+			"moved, run `cell run PATH`\"",
+			stored->cell);
 	return store_put(door, stored->cell, versions, n, false, cell_error_slot(call));
 }
 
@@ -235,7 +241,6 @@ int follow_look(struct door *door, struct cell_call *call)
 	if (err)
 		return err;
 	err = store_load(door, cell_error_slot(call));
-	cell_set_health(call, err ? cell_error(call)->text : "");
 	err = err ?: look_once(door, call);
 	task_lock_release(&door->looking);
 	return err;

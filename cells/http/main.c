@@ -5,8 +5,18 @@
 #include "server/server.h"
 
 #include <cell/cell.h>
+#include <cell/internal/health.h>
 #include <cell/internal/proxy.h>
 #include <cell/internal/state.h>
+
+static void health_check(struct cell_call *call, void *userdata)
+{
+	struct door *door = userdata;
+	struct cell_error err;
+	int r = store_load(door, &err) ?: http_server_check(door->server, &err);
+
+	cell_set_health(call, r ? err.text : "");
+}
 
 int main(void)
 {
@@ -25,7 +35,11 @@ int main(void)
 	err = err ?: cell_provide_kit(call, &door_kit, NULL);
 	err = err ?: follow_start(&door, call);
 	err = err ?: http_server_open(&door.server, call, door.state, dispatch, &door);
-	err = err ?: cell_loop_run(call);
+	if (!err) {
+		health_on_ask(call, health_check, &door);
+		err = cell_loop_run(call);
+		health_on_ask(call, NULL, NULL);
+	}
 	http_server_close(door.server);
 	exit_code = cell_exit(call, err);
 	route_table_unref(door.table);

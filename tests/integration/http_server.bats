@@ -164,9 +164,11 @@ secure() {
 @test "TLS picks a certificate by name, and takes a new one while it serves" {
 	certificate a a.test
 	certificate b '*.b.test'
+	mkdir tls/empty
 	cp tls/a/fullchain.pem old.pem
 	settings 'listen = 127.0.0.1:0 https://127.0.0.1:0'
 	serve
+	[ "$(get "http://${url2#https://}/" -w '%{http_code}')" = $'this port needs https://\n400' ]
 	[ "$(secure old.pem a.test / -w ' %{http_version}')" = 'hello 2' ]
 	[ "$(secure tls/b/fullchain.pem www.b.test / --http1.1 --tls-max 1.2)" = hello ]
 	head -c 3000000 /dev/urandom >file
@@ -205,6 +207,9 @@ secure() {
 	settings 'origins = https://app.test/'
 	run -2 http_echo "$dir"
 	[[ $output == *'http.conf:2:11: origins must be '*'without a path' ]]
+	settings 'listen = localhost:8080'
+	run -2 http_echo "$dir"
+	[[ $output == *'no host names'* ]]
 }
 
 @test "an instance drains without a lost request, while another has the port" {

@@ -233,3 +233,8 @@ const char *const *http_server_urls(const struct http_server *server, size_t *re
 	*ret_n = server->n_listeners;
 	return server->urls;
 }
+
+int http_server_check(struct http_server *server, struct cell_error *err)
+{
+	return server->tls ? tls_check(server->tls, err) : 0;
+}

@@ -10,6 +10,8 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/socket.h>
+#include <time.h>
 
 #define PEM_MAX (1u << 20)
 /* TLS 1.2 and 1.3, and only the ciphers that HTTP/2 allows. */
@@ -27,6 +29,7 @@ struct certificates {
 		gnutls_certificate_credentials_t credentials;
 		gnutls_x509_crt_t *chain;
 		unsigned n_chain;
+		char name[NAME_MAX + 1]; /* of its folder */
 	} items[];
 };
 
@@ -34,6 +37,7 @@ struct tls {
 	const char *folder;
 	struct certificates *certificates;
 	uint64_t stamp, looked_ms;
+	struct cell_error fault; /* of the files, if older certificates stay */
 	gnutls_priority_t priorities;
 	gnutls_datum_t ticket_key;
 };
@@ -41,6 +45,7 @@ struct tls {
 struct tls_session {
 	gnutls_session_t gnutls;
 	struct certificates *certificates;
+	bool has_begun;
 };
 
 /* ---- certificates ---- */
@@ -74,6 +79,7 @@ static int certificate_load(struct certificate *item, const char *folder, const 
 			return r;
 		pem[i] = (gnutls_datum_t){ (uint8_t *)bytes, (unsigned)len };
 	}
+	(void)snprintf(item->name, sizeof item->name, "%s", name);
 	r = gnutls_certificate_allocate_credentials(&item->credentials);
 	if (r >= 0)
 		r = gnutls_certificate_set_x509_key_mem(item->credentials, &pem[0], &pem[1],
@@ -106,6 +112,25 @@ static uint64_t stamp_of(const char *folder, const char **names, size_t n)
 	return stamp;
 }
 
+/* Drop the NAMES that have neither file. Returns how many stay. */
+static size_t names_sift(const char *folder, const char **names, size_t n)
+{
+	char path[PATH_MAX];
+	struct stat status;
+	size_t n_kept = 0;
+
+	for (size_t i = 0; i < n; i++)
+		for (size_t k = 0; k < 2; k++) {
+			(void)snprintf(path, sizeof path, "%s/%s/%s", folder, names[i],
+				       file_names[k]);
+			if (lstat(path, &status) == 0 || errno == EACCES) {
+				names[n_kept++] = names[i];
+				break;
+			}
+		}
+	return n_kept;
+}
+
 /* After a failure the old certificates stay. */
 static int tls_load(struct tls *tls, struct cell_error *err)
 {
@@ -119,7 +144,9 @@ static int tls_load(struct tls *tls, struct cell_error *err)
 	cell_arena_init(&arena, 0);
 	tls->looked_ms = clock_ms(CLOCK_MONOTONIC);
 	r = folder_list(tls->folder, "[!.]*", &arena, &names, &n, err);
-	if (r < 0 || (tls->stamp = stamp_of(tls->folder, names, n)) == before)
+	n = r < 0 ? 0 : names_sift(tls->folder, names, n);
+	tls->stamp = r < 0 ? 0 : stamp_of(tls->folder, names, n);
+	if (r < 0 || tls->stamp == before)
 		return r;
 	set = calloc(1, sizeof *set + n * sizeof *set->items);
 	if (!set)
@@ -131,12 +158,43 @@ static int tls_load(struct tls *tls, struct cell_error *err)
 	if (r < 0)
 		return r;
 	tls->certificates = set;
+	tls->fault.code = 0;
 	if (n)
 		cell_log(CELL_LOG_INFO, "tls", "certificates", "count=%zu", n);
 	else
 		cell_log(CELL_LOG_WARN, "tls", "no_certificate",
 			 "reason=\"https needs %s/NAME/fullchain.pem and privkey.pem\"",
 			 tls->folder);
+	return 0;
+}
+
+static void tls_refresh(struct tls *tls)
+{
+	char quoted[2 * CELL_ERROR_TEXT_MAX];
+
+	if (tls_load(tls, &tls->fault) < 0)
+		cell_log(CELL_LOG_ERR, "tls", "old_certificates_stay", "reason=\"%s\"",
+			 cell_log_quote(quoted, sizeof quoted, tls->fault.text));
+}
+
+int tls_check(struct tls *tls, struct cell_error *err)
+{
+	const struct certificates *set;
+
+	tls_refresh(tls);
+	set = tls->certificates;
+	if (tls->fault.code)
+		return cell_fail(err, tls->fault.code, "%s", tls->fault.text);
+	if (!set->n)
+		return cell_fail(err, CELL_FAILED_PRECONDITION,
+				 "https needs %s/NAME/fullchain.pem and privkey.pem",
+				 tls->folder);
+	for (const struct certificate *it = set->items; it < set->items + set->n; it++)
+		if (gnutls_x509_crt_get_expiration_time(it->chain[0]) < time(NULL))
+			return cell_fail(err, CELL_FAILED_PRECONDITION,
+					 "the certificate in '%s/%s' has expired; renew or "
+					 "remove it",
+					 tls->folder, it->name);
 	return 0;
 }
 
@@ -191,13 +249,10 @@ struct tls_session *tls_session_new(struct tls *tls, int fd)
 {
 	static uint8_t http2[] = "h2", http1[] = "http/1.1";
 	const gnutls_datum_t protocols[] = { { http2, 2 }, { http1, 8 } };
-	char quoted[2 * CELL_ERROR_TEXT_MAX];
 	struct tls_session *session;
-	struct cell_error err;
 
-	if (clock_ms(CLOCK_MONOTONIC) - tls->looked_ms >= 1000 && tls_load(tls, &err) < 0)
-		cell_log(CELL_LOG_ERR, "tls", "old_certificates_stay", "reason=\"%s\"",
-			 cell_log_quote(quoted, sizeof quoted, err.text));
+	if (clock_ms(CLOCK_MONOTONIC) - tls->looked_ms >= 1000)
+		tls_refresh(tls);
 	session = tls->certificates->n ? calloc(1, sizeof *session) : NULL;
 	if (!session)
 		return NULL;
@@ -229,11 +284,33 @@ void tls_session_free(struct tls_session *session)
 	free(session);
 }
 
+/* Refuse plain HTTP in its own words: no record of TLS begins with a letter. */
+static int first_byte_check(struct tls_session *session)
+{
+	static const char reply[] = "HTTP/1.1 400 Bad Request\r\nconnection: close\r\n"
+				    "content-length: 25\r\n\r\nthis port needs https://\n";
+	const int fd = gnutls_transport_get_int(session->gnutls);
+	char bytes[4096];
+	ssize_t n = recv(fd, bytes, 1, MSG_PEEK);
+
+	if (n < 0 && errno == EAGAIN)
+		return TLS_WANTS_READ;
+	session->has_begun = true;
+	if (n <= 0 || *bytes < 'A' || *bytes > 'Z')
+		return 0;
+	(void)recv(fd, bytes, sizeof bytes, 0); /* or the close would be a reset */
+	(void)send(fd, reply, sizeof reply - 1, MSG_NOSIGNAL);
+	return -EPROTO;
+}
+
 int tls_shake(struct tls_session *session)
 {
-	int r = gnutls_handshake(session->gnutls);
+	int r = session->has_begun ? 0 : first_byte_check(session);
 	gnutls_datum_t chosen = { 0 };
 
+	if (r)
+		return r;
+	r = gnutls_handshake(session->gnutls);
 	if (r < 0 && !gnutls_error_is_fatal(r))
 		return gnutls_record_get_direction(session->gnutls) ? TLS_WANTS_WRITE
 								    : TLS_WANTS_READ;

@@ -13,6 +13,9 @@ struct tls_session;
 int tls_open(struct tls **ret_tls, const char *folder, struct cell_error *err);
 void tls_close(struct tls *tls);
 
+/* 0, or why the folder does not serve clients now. Reads it again if it has changed. */
+int tls_check(struct tls *tls, struct cell_error *err);
+
 /* For the socket FD, or NULL. Reads the folder again if it has changed. */
 struct tls_session *tls_session_new(struct tls *tls, int fd);
 void tls_session_free(struct tls_session *session);

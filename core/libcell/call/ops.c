@@ -9,6 +9,7 @@
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/foreign.h>
+#include <cell/internal/health.h>
 #include <cell/internal/node.h>
 #include <cell/stream.h>
 #include <stdio.h>
@@ -38,10 +39,19 @@ static int ping(struct cell_call *call, void *self, const struct ops_ping_messag
 	return 0;
 }
 
+void health_on_ask(struct cell_call *call, void (*fn)(struct cell_call *, void *),
+		   void *userdata)
+{
+	call->root->rt->before_health = (struct runtime_hook){ (void (*)(void))fn, userdata };
+}
+
 static int health(struct cell_call *call, void *self, struct ops_health_report *out)
 {
 	struct runtime *rt = self;
+	const struct runtime_hook hook = rt->before_health;
 
+	if (hook.fn)
+		((void (*)(struct cell_call *, void *))hook.fn)(call, hook.userdata);
 	if (rt->linked)
 		linked_hook.check_health(rt, call);
 	*out = (struct ops_health_report){

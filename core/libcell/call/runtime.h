@@ -145,7 +145,7 @@ struct runtime {
 	struct {
 		struct runtime_hook resolve, instance, carry;
 	} part; /* that it plays for the node: node.c */
-	struct runtime_hook before_drain;
+	struct runtime_hook before_drain, before_health;
 
 	/* who we are, from Welcome */
 	char node[64], cell[64];
