@@ -3,8 +3,11 @@
 
 #include "core.cell.h"
 
+#include <cell/internal/http_marks.h>
 #include <cell/internal/path.h>
 #include <cell/internal/place.h>
+#include <cell/internal/routes.h>
+#include <string.h>
 
 static int deploy_files(struct command *command, const struct options *o, const char *path)
 {
@@ -208,8 +211,11 @@ static int restart(struct command *command, const struct options *o)
 {
 	const struct deploy_deployment *wanted;
 	struct version version;
-	int err = wanted_get(command, command_arg(command, 0), &wanted);
+	int err;
 
+	if (strcmp(command_arg(command, 0), HTTP_CELL) == 0)
+		return routes_restart(command);
+	err = wanted_get(command, command_arg(command, 0), &wanted);
 	err = err ? err : version_fetch(command, revision_wanted(wanted), &version);
 	return err ? err : release(command, o, &version, true);
 }

@@ -8,6 +8,7 @@
 #include <cell/cell.h>
 #include <cell/internal/command.h>
 #include <cell/internal/place.h>
+#include <cell/internal/routes.h>
 
 /* Added to how long the instance may drain: TERM, KILL and the answer. */
 #define MARGIN_MS 10000
@@ -110,6 +111,7 @@ static int retire(struct command *command, const struct options *o, const char *
 	};
 	const struct core_instance_info *instances;
 	struct core_instance_info gone;
+	bool comes_back = routes_need(call, cell);
 	size_t n;
 	int err = node_instances(call, cell, &instances, &n);
 
@@ -118,6 +120,12 @@ static int retire(struct command *command, const struct options *o, const char *
 	err = core_retire(cell_within_ms(call, wait_ms(o)), &in, &gone);
 	if (err == CELL_NOT_FOUND && !o->instance)
 		return none(command, cell);
+	comes_back = comes_back && !err && (!o->instance || !node_runs(call, cell));
+	if (comes_back)
+		err = core_spawn(cell_within_ms(call, wait_ms(&(struct options){ 0 })),
+				 &(struct core_spawn_request){ .cell = cell,
+							       .only_if_none = true },
+				 &(struct core_instance_info){ 0 });
 	if (err)
 		return err;
 	if (command->is_json)
@@ -129,6 +137,12 @@ static int retire(struct command *command, const struct options *o, const char *
 		command_note(command, "%zu instance%s of %s %s gone", n, n == 1 ? "" : "s",
 			     cell, n == 1 ? "is" : "are");
 	part_note(command, cell);
+	if (comes_back)
+		command_note(
+			command,
+			"a new one runs, since it has routes; `cell restart %s` leaves no "
+			"gap, and `cell disable %s` stops it",
+			cell, cell);
 	return 0;
 }
 

@@ -186,8 +186,12 @@ static int spawn(struct command *command, const struct options *o, const char *c
 	uint64_t began_ns = clock_ns(CLOCK_REALTIME);
 	int err = instance_await(command, o, cell, &instance, ret_is_healthy);
 
-	if (err)
-		return spawn_fail(command, cell, began_ns, err);
+	if (err) {
+		err = spawn_fail(command, cell, began_ns, err);
+		if (err == CELL_UNAVAILABLE)
+			routes_give_up(command_call(command), cell);
+		return err;
+	}
 	if (!*ret_is_healthy) {
 		missing_note(command, cell);
 		command_note(command, "see its log: cell logs %s", cell);

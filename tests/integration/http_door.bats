@@ -139,6 +139,19 @@ runs() { [ -n "$(node_pids "$1")" ]; }
 	[ "$(http_code /old)" = 200 ]
 }
 
+@test "http comes back while it has routes, and says when a cell's folder has gone" {
+	shop_run FIRST
+	run -0 cell retire http
+	[[ $output == *'a new one runs, since it has routes'* ]]
+	[ "$(http_code /old)" = 200 ]
+	kill "$(node_pids http)"
+	until_so 30 prints 200 http_code /old
+	cell -q retire shop
+	mv shop moved
+	until_so 30 prints '' paths
+	until_so 30 grep -q 'routes_dropped.*of=shop' "$CELL_RUNDIR/log/http.log"
+}
+
 @test "a cell starts without http, and a damaged file of routes is named" {
 	mkdir -p "$CELL_STATEDIR/http"
 	echo 'cell http routes 2' >"$CELL_STATEDIR/http/routes"
