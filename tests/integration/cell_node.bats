@@ -457,6 +457,9 @@ is_connected() { [ "$(cell ps "$1" --json | field '.instances[0].connections')" 
 	[[ $output == *"cell disable greeter"* ]]
 	run -3 cell forget mne
 	[[ $output == *"did you mean 'mine'?"* ]]
+	mv "$dir/mine" "$dir/moved"
+	run -0 cell forget mine
+	[[ $output == *"(cell run PATH makes"* ]]
 }
 
 @test "run says why a cell is not ready" {

@@ -199,4 +199,9 @@ runs() { [ -n "$(node_pids "$1")" ]; }
 	run cell run .
 	[ "$status" -ne 0 ]
 	[[ $output == *'Echo: GET /echo/{text} needs `public: true`'* ]]
+
+	sed -i 's|"/echo/{text}"|"/say", public: true|' snake.proto
+	make snake_cell.py
+	run ! cell run .
+	[[ $output == *'GET /say (Echo) and GET /say (Google) are one route'* ]]
 }
