@@ -71,9 +71,16 @@ int json_parse(json_t **ret_value, const char *text, size_t len, const char *nam
 {
 	const size_t flags = JSON_REJECT_DUPLICATES | JSON_DECODE_ANY | JSON_ALLOW_NUL;
 	json_error_t error;
-	json_t *value = json_loadb(text, len, flags, &error);
-	bool has_overflow = !value && json_error_code(&error) == json_error_numeric_overflow;
+	json_t *value;
+	bool has_overflow;
 
+	/* Programs of Windows put a byte order mark first. RFC 8259 lets a reader skip it. */
+	if (len >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0) {
+		text += 3;
+		len -= 3;
+	}
+	value = json_loadb(text, len, flags, &error);
+	has_overflow = !value && json_error_code(&error) == json_error_numeric_overflow;
 	if (has_overflow || (value && bigs_quote(NULL, text, len, false) != 0)) {
 		char *quoted = NULL;
 		size_t quoted_len;

@@ -4,6 +4,7 @@
 
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
+#include <strings.h>
 
 int json_add_value(struct json_encoder *e, const struct schema_message *type, bool is_bare,
 		   const json_t *value)
@@ -34,7 +35,7 @@ static json_t *value_of(enum schema_type type, const char *text, size_t len)
 	static const char *const words[] = { "false", "true", "0", "1", "off", "on" };
 
 	for (size_t i = 0; type == SCHEMA_BOOL && i < sizeof words / sizeof *words; i++)
-		if (strlen(words[i]) == len && memcmp(words[i], text, len) == 0)
+		if (strlen(words[i]) == len && strncasecmp(words[i], text, len) == 0)
 			return json_boolean(i & 1);
 	return json_stringn_nocheck(text, len);
 }
