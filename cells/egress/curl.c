@@ -381,10 +381,12 @@ static int hop_fail(struct transfer *transfer)
 					   "%s sends more than %d bytes of headers",
 					   transfer->host, HEADERS_BYTES));
 	if (hop->result == CURLE_PEER_FAILED_VERIFICATION)
-		return because(transfer, EGRESS_REASON_CERTIFICATE,
-			       cell_refuse(call, CELL_FAILED_PRECONDITION,
-					   "%s has a wrong certificate: %s", transfer->host,
-					   why));
+		return because(
+			transfer, EGRESS_REASON_CERTIFICATE,
+			cell_refuse(call, CELL_FAILED_PRECONDITION,
+				    "%s has a wrong certificate, or its authority is not in "
+				    "STATEDIR/egress/authorities: %s",
+				    transfer->host, why));
 	if (hop->result == CURLE_ABORTED_BY_CALLBACK)
 		why = "the connection broke before the reply";
 	return because(transfer, hop->is_sent ? EGRESS_REASON_BROKEN : EGRESS_REASON_NOT_SENT,

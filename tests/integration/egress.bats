@@ -107,7 +107,7 @@ gets() { says "$1" fetch "{\"url\": \"$2\", \"body\": \"${3:-}\"}"; }
 
 @test "a wrong certificate, an endless reply and a broken connection give typed errors" {
 	gets 'FAILED_PRECONDITION 4 *' "https://127.0.0.1:$other"
-	gets 'FAILED_PRECONDITION 4 *' "https://127.0.0.1:$own"
+	gets 'FAILED_PRECONDITION 4 *egress/authorities*' "https://127.0.0.1:$own"
 	[ ! -s seen ]
 	gets 'RESOURCE_EXHAUSTED 5 *8388608' "http://127.0.0.1:$web/endless"
 	gets 'RESOURCE_EXHAUSTED 5 *headers' "http://127.0.0.1:$web/headers"
