@@ -42,6 +42,7 @@ header() { http_get "${@:2}" -o /dev/null -w "%header{$1}"; }
 	[ "$(header content-type /app.js)" = 'text/javascript; charset=utf-8' ]
 	[ "$(http_get /)" = index.html ]
 	[ "$(http_get /orders/7)" = index.html ]
+	[ "$(http_code /posted) $(header allow /posted)" = '405 POST' ]
 	[ "$(header location '/docs?a=1')" = './docs/?a=1' ]
 	[ "$(http_get /plain -L)" = docs/index.html ]
 	[ "$(http_code /plain/deep/)" = 404 ]
@@ -105,5 +106,6 @@ header() { http_get "${@:2}" -o /dev/null -w "%header{$1}"; }
 	sed -i '/^files =/d' site.cell
 	mkdir -p "$CELL_STATEDIR/site/web/docs"
 	run ! cell run .
-	[[ $output == *'add "files = web'*'" under [sandbox]'* ]]
+	# shellcheck disable=SC2016 # the message has these quotes
+	[[ $output == *'add `files = web'*'` under [sandbox]'* && $output != *'it said'* ]]
 }

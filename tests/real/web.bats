@@ -66,7 +66,7 @@ all_works() {
 	diff - <(page_sees "$1") <<-'SEEN'
 		call: {"id":"9007199254740993","email":"c@d.ef"}
 		query: {"text":"a&é 2 3 n secret"}
-		path: {"text":"a b/c?"}
+		path: {"text":"a b/c?%2F"}
 		dots: TypeError
 		no body: undefined
 		refusal: 404 no order 2

@@ -150,7 +150,7 @@ static int serve(struct cell_call *call, struct exchange *exchange, const struct
 	r = copy_get(copies, call, route, found->path, &found->copy);
 	if (r == 0 && found->copy->file.is_folder && !has_slash)
 		return slash_add(call, exchange);
-	if (r == 0 && found->copy->is_missing && *route->folder.fallback) {
+	if (r == 0 && found->copy->is_missing && *route->folder.fallback && !match->allow) {
 		copy_unrefp(&found->copy);
 		found->path = route->folder.fallback;
 		r = copy_get(copies, call, route, found->path, &found->copy);
@@ -179,6 +179,10 @@ void files_serve(struct cell_call *call, struct exchange *exchange, const struct
 	}
 	if (r == 0 || exchange_has_begun(exchange) || cell_call_is_cancelled(call))
 		return;
+	if (r == -ENOENT && match->allow &&
+	    exchange_set_header(call, exchange, "allow", match->allow) == 0)
+		return exchange_refuse(call, exchange, 405, "this path allows only %s",
+				       match->allow);
 	if (r == -ENOENT)
 		return exchange_refuse(call, exchange, 404, "no file has this path");
 	cell_log(CELL_LOG_WARN, "files", "file_not_read", "from=%s reason=\"%s\"",

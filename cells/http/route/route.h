@@ -67,7 +67,7 @@ struct match {
 	const struct route *route;
 	const char *values[ROUTE_VALUES_MAX]; /* of route->names: decoded, valid UTF-8 */
 	const char *rest;  /* of files: the decoded path behind theirs, without a '/' first */
-	const char *allow; /* with ROUTE_WRONG_VERB: "GET, HEAD, POST" */
+	const char *allow; /* with ROUTE_WRONG_VERB or files: "POST, PUT"; or NULL */
 };
 
 /*

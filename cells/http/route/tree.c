@@ -80,9 +80,9 @@ struct search {
 
 /*
  * Decode the bytes from AT to END into OUT, with a NUL. Returns what follows that. NULL if
- * they are not UTF-8, or have a broken escape or a NUL.
+ * they are not UTF-8, or have a broken escape or a NUL. The bytes in KEPT stay escaped.
  */
-static char *decode(char *out, const char *at, const char *end, bool keeps_slash)
+static char *decode(char *out, const char *at, const char *end, const char *kept)
 {
 	char *start = out;
 	unsigned bits = 0;
@@ -93,7 +93,7 @@ static char *decode(char *out, const char *at, const char *end, bool keeps_slash
 			if (end - at < 3 || hex_digit(at[1]) < 0 || hex_digit(at[2]) < 0)
 				return NULL;
 			*out = (char)(hex_digit(at[1]) << 4 | hex_digit(at[2]));
-			if (keeps_slash && *out == '/')
+			if (*out && strchr(kept, *out))
 				*out = '%';
 			else
 				at += 2;
@@ -117,7 +117,7 @@ static bool split(struct search *search, const char *path, char *out)
 
 		search->raw[search->n] = ++path;
 		path = strchrnul(path, '/');
-		out = decode(out, search->raw[search->n], path, false);
+		out = decode(out, search->raw[search->n], path, "");
 		if (!out || (*segment == '.' && (!segment[1] || is_same(segment, ".."))))
 			return false;
 	}
@@ -217,7 +217,7 @@ static bool find_files(const struct search *search, const struct route_node *nod
 	return match->route;
 }
 
-/* A value of several segments keeps "%2F" as it is, so that each '/' in it is a real one. */
+/* A value of several segments keeps "%2F" and "%25", so that it names only one path. */
 static int values_take(const struct search *search, struct cell_arena *arena,
 		       struct match *match)
 {
@@ -237,7 +237,7 @@ static int values_take(const struct search *search, struct cell_arena *arena,
 		match->values[i] = value = cell_arena_alloc(arena, (size_t)(end - at) + 1);
 		if (!value)
 			return -ENOMEM;
-		(void)decode(value, at, end, true);
+		(void)decode(value, at, end, "/%");
 	}
 	return 0;
 }
@@ -259,12 +259,12 @@ int route_match(const struct route_table *table, const char *verb, const char *p
 	match->route = find_with_suffix(&search, table->root);
 	if (match->route)
 		return values_take(&search, arena, match);
+	match->allow = search.allow.len ? search.allow.text : NULL;
 	if (is_same(verb, "GET") && find_files(&search, table->root, match)) {
-		(void)decode(room, match->rest, strchr(match->rest, '\0'), true);
+		(void)decode(room, match->rest, strchr(match->rest, '\0'), "/");
 		match->rest = room;
 		return 0;
 	}
-	match->allow = search.allow.text;
 	return search.allow.failed ? -ENOMEM
 	       : search.allow.len  ? ROUTE_WRONG_VERB
 				   : ROUTE_ABSENT;

@@ -111,7 +111,7 @@ static void on_folder(void *userdata, const char *text, size_t len)
 	    (*dir != '/' && state && cell_path_is_below(folder->real, state)))
 		all->r = cell_fail(
 			cell_error_slot(all->call), CELL_FAILED_PRECONDITION,
-			"it does not see the folder '%s'; check the name, or add \"%s = %s\" under "
+			"it does not see the folder '%s'; check the name, or add `%s = %s` under "
 			"[sandbox]",
 			dir, *dir == '/' ? "read-only" : "files", dir);
 }

@@ -73,6 +73,8 @@ TEST(values_are_decoded_and_bad_paths_are_refused)
 	ck_assert_str_eq(find("GET", "/a/b%2Fc%20+%C3%A9:x"), "/a/{x} <b/c +é:x>");
 	ck_assert_str_eq(find("GET", "/v/s/%41/..%2Fx/y"),
 			 "/v/{name=s/*}/{more=**} <s/A> <..%2Fx/y>");
+	ck_assert_str_eq(find("GET", "/v/s/t/a%252Fb"),
+			 "/v/{name=s/*}/{more=**} <s/t> <a%252Fb>");
 	for (size_t i = 0; i < sizeof bad / sizeof *bad; i++)
 		ck_assert_str_eq(find("GET", bad[i]), "400");
 	ck_assert_str_eq(find("GET", "////////////////////////////////"), "404");
@@ -100,7 +102,7 @@ TEST(files_come_last_and_the_longest_path_wins)
 	add("GET", "/img/{id}");
 	ck_assert_str_eq(find("GET", "/"), "/ <>");
 	ck_assert_str_eq(find("GET", "/login"), "/ <login>");
-	ck_assert_str_eq(find("GET", "/imgs/a%20b"), "/ <imgs/a b>");
+	ck_assert_str_eq(find("GET", "/imgs/a%20%25"), "/ <imgs/a %>");
 	ck_assert_str_eq(find("GET", "/img/a"), "/img/{id} <a>");
 	ck_assert_str_eq(find("GET", "/img/a/b"), "/img/ <a/b>");
 	ck_assert_str_eq(find("POST", "/other"), "404");

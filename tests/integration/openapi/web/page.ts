@@ -31,7 +31,7 @@ await step("call", async () => {
   return shop.place2({ id: order.id ?? 0 }, { email: "c@d.ef" });
 });
 await step("query", () => shop.find({ text: "a&é", tags: ["x", "y"], "page.size": 3, "x-shop": "n" }));
-await step("path", () => shop.say({ text: "a b/c?" }));
+await step("path", () => shop.say({ text: "a b/c?%2F" }));
 await step("dots", () => shop.say({ text: "../orders" }));
 await step("no body", () => shop.cancel({ id: 1 }));
 await step("refusal", () => shop.cancel({ id: 2 }));
