@@ -94,6 +94,30 @@ static const struct macro_attribute *first_of(const struct cell_macro_work *work
 	return NULL;
 }
 
+/* The schema tells callers the guards, but only validate::checked enforces them. */
+static void guards_check(struct cell_macro_work *work, const struct macro_attribute *mine)
+{
+	const struct macro_declaration *function = cell_macro_declaration(work);
+
+	if (cell_macro_has(work, "validate", "checked"))
+		return;
+	for (size_t i = 1; i < function->n_parameters; i++) {
+		const struct macro_type *type = cell_macro_pointee(work, i);
+
+		for (size_t k = 0;
+		     type && !cell_macro_is_output(work, i) && k < type->n_members; k++) {
+			const struct macro_member *member = &type->members[k];
+
+			for (size_t a = 0; a < member->n_attributes; a++)
+				if (strcmp(member->attributes[a].ns, "validate") == 0)
+					return cell_macro_warn(
+						work, mine,
+						"nothing checks the guard of '%s'; add validate::checked",
+						member->name);
+		}
+	}
+}
+
 int route_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
 		 const void *arguments)
 {
@@ -117,6 +141,8 @@ int route_expand(struct cell_macro_work *work, const struct macro_attribute *min
 		r = member_check(work, mine, "response_body", in->response_body, true);
 	for (size_t i = 0; i < N_VERBS; i++)
 		*paths[i] = strcmp(mine->name, verbs[i]) == 0 ? in->path : NULL;
+	if (first_of(work, verbs, N_VERBS)->id == mine->id)
+		guards_check(work, mine);
 	/* The marks of one method merge. */
 	return r
 		       ?: mark_put(work, mine, MARK_ROUTE, &http_route_type,
@@ -132,6 +158,8 @@ int rpc_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
 	const struct arguments *in = arguments;
 	bool is_method = cell_macro_declaration(work)->place == MACRO_PLACE_FUNCTION;
 
+	if (!first_of(work, verbs, N_VERBS))
+		guards_check(work, mine);
 	return (is_method ? 0 : service_check(work, mine)) ?: public_check(work, mine, in->flag)
 		       ?: mark_put(work, mine, is_method ? MARK_RPC : MARK_SERVICE_RPC,
 				   &http_access_type, &(struct http_access){ true });

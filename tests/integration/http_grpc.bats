@@ -58,6 +58,7 @@ logged() { grep -rqF "$1" "$CELL_RUNDIR/log"; }
 @test "Connect takes JSON, alone and in streams" {
 	[ "$(echo '{"text": "hi", "newer": 1}' | post Say json)" = '{"text":"hi"}' ]
 	has 'trailer-cost: 7'
+	[ "$(post Say json </dev/null)" = '{}' ]
 	[ "$(envelopes '{"text":"a"}' '{"text":"b"}' | post Join connect+json)" = '.....{"text":"ab"}.....{}' ]
 	[[ $(echo '{"text": 5}' | post Say json) == '{"code":"invalid_argument","message":"Note.text: '* ]]
 	[[ $(echo '{}' | post Spell json) == *'"status":415'*application/connect+json* ]]
@@ -124,6 +125,15 @@ logged() { grep -rqF "$1" "$CELL_RUNDIR/log"; }
 		grep -q 'grpc.health.v1.Health.*Note.*Spell' shown
 		run -1 grep -i 'conspire\|plan' shown
 	done
+}
+
+@test "a member that is bound to a header cannot be served by rpc, and an idle guard is named" {
+	sed 's/"echo"/"forged"/; 0,/const char .text;/s//[[http::header("X-User"), validate::length(1)]] &/' \
+		"$BATS_TEST_DIRNAME/grpc/echo.c" >forged.c
+	run -0 http_build forged "$PWD/forged.c" -Wno-error
+	[ "$(grep -c "warning: .*nothing checks the guard of 'text'; add validate::checked" <<<"$output")" = 2 ]
+	run ! cell run "$dir/forged"
+	[[ $output == *": 'text' is bound to a header or cookie"* ]]
 }
 
 @test "health tells whether a service's cell answers" {

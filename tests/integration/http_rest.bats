@@ -34,6 +34,7 @@ talk() { /usr/bin/python3 "$BATS_TEST_DIRNAME/rest/talk.py" "$url" "$@"; }
 	gives '201 {"id":7,"fullName":"n","weight":"5"}' '/things/7?weight=5' --json '{"id":8,"fullName":"n"}'
 	gives '201 {"id":7,"weight":"5"}' /things/7 -d '{"weight":5}' --http2-prior-knowledge
 	gives '201 {"id":7,"fullName":"a&b","isGood":true}' /things/7 -d 'fullName=a%26b&isGood=on'
+	gives '201 {"id":7,"isGood":true,"tags":["a","b"]}' '/things/7?isGood=True&tags=a' --json $'\xef\xbb\xbf{"tags":["b"]}'
 	printf '\0\377' >photo
 	gives '201 {"id":7,"fullName":"n","photo":"AP8="}' /things/7 -F fullName=n -F photo=@photo
 	gives '204 ' /things/1 -X DELETE
@@ -51,6 +52,8 @@ talk() { /usr/bin/python3 "$BATS_TEST_DIRNAME/rest/talk.py" "$url" "$@"; }
 		[ "$(http_code /things/1 --json "$body")" = 400 ]
 	done
 	[[ $(http_get /things/1 -d code=long) == *'"status":400'*'Thing.code: '* ]]
+	[[ $(http_get / --request-target '/things/1?fullName=é') == *'"status":400'*'ASCII as %XX'* ]]
+	[[ $(http_get /visit -X OPTIONS -H 'Origin: http://a.test' -H 'Access-Control-Request-Method: POST') == *403*origins* ]]
 	[ "$(http_code /things/1 -H 'Content-Type: text/xml' -d x)" = 415 ]
 	[ "$(http_code /things/1 -H 'Content-Type: multipart/form-data; boundary=b' -d --b)" = 400 ]
 	head -c 5000000 /dev/zero >large
@@ -60,6 +63,8 @@ talk() { /usr/bin/python3 "$BATS_TEST_DIRNAME/rest/talk.py" "$url" "$@"; }
 @test "an error shows the handler's own words, and nothing that it passed on" {
 	gives '404 {"title":"Not Found","status":404,"code":"NOT_FOUND","detail":"no thing 404"}' /things/404
 	gives '500 {"title":"Internal Server Error","status":500,"code":"INTERNAL"}' /visit -d wanted=99
+	gives '403 {"title":"Forbidden","status":403,"code":"PERMISSION_DENIED"}' /things/403
+	until_so 30 grep -rqF 'reason="the host is not listed"' "$CELL_RUNDIR/log"
 	gives '204 ' /rows/1 -X PUT
 	gives '409 {"title":"Conflict","status":409,"code":"ALREADY_EXISTS"}' /rows/1 -X PUT
 	run cell call site row_put '{"id":1}'
@@ -108,11 +113,11 @@ talk() { /usr/bin/python3 "$BATS_TEST_DIRNAME/rest/talk.py" "$url" "$@"; }
 	before=$(peak_kib)
 	truncate -s "${mib}M" large
 	printf abc >small
-	gives "200 {\"text\":\"[3 t a.png image/png] [0  small text/x] [0 u  ] $((mib * 1048576 + 3))\"}" /files/3 \
-		-F title=t -F 'file=@large;filename=../a.png;type=image/png' -F 'file=@small;type=text/x' -F title=u
+	gives "200 {\"text\":\"[3 t a.png image/png] [0  s\\\"l text/x] [0 u  ] $((mib * 1048576 + 3))\"}" /files/3 \
+		-F title=t -F 'file=@large;filename=../a.png;type=image/png' -F 'file=@small;filename=s%22l;type=text/x' -F title=u
 	gives "200 {\"text\":\"$((mib * 1048576))\"}" /blob -T large
 	http_get "/blob?n=$((mib * 16))" -D head | { sleep 0.5; cmp - large; }
-	grep -qi '^content-disposition: attachment; filename="a%20%22b%22.bin"' head
+	grep -qi '^content-disposition: attachment; filename="a _b_.bin"; filename.=UTF-8..a%20%22b%22.bin' head
 	(($(peak_kib) - before < 16384))
 	[ "$(http_code /files/403 -F file=@large)" = 403 ]
 	[ "$(bad_fields /files/1 -F flie=@large)" = '400 flie' ]

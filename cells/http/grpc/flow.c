@@ -38,8 +38,8 @@ static int from_json(const struct schema_message *type, struct cell_bytes *messa
 		     struct cell_arena *arena, struct cell_error *err)
 {
 	json_t *value = NULL;
-	int r = json_parse(&value, message->len ? (const char *)message->at : "",
-			   message->len, type->short_name, err);
+	int r = json_parse(&value, message->len ? (const char *)message->at : "{}",
+			   message->len ?: 2, type->short_name, err);
 
 	if (r == 0)
 		r = json_to_bytes(type, value, CELL_JSON_SKIP_UNKNOWN, type->short_name,

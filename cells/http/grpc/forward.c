@@ -64,8 +64,10 @@ static int handler_end(struct flow *flow, int code, struct cell_bytes reply)
 		return flow->method->server_streams ? 0 : flow_send(flow, reply);
 	if (error_is_handlers_own(flow->call))
 		return code;
-	cell_log(ending_status(code) >= 500 ? CELL_LOG_WARN : CELL_LOG_DEBUG, "grpc",
-		 "call_failed", "method=%s reason=\"%s\"", flow->method->full_name,
+	cell_log(ending_status(code) >= 500 || code == CELL_PERMISSION_DENIED
+			 ? CELL_LOG_WARN
+			 : CELL_LOG_DEBUG,
+		 "grpc", "call_failed", "method=%s reason=\"%s\"", flow->method->full_name,
 		 cell_log_quote(quoted, sizeof quoted, cell_error(flow->call)->text));
 	return cell_refuse(flow->call, code, "%s", cell_status_name(code));
 }

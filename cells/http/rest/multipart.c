@@ -71,6 +71,9 @@ static bool headers_read(struct multipart *m, char *lines)
 		if (r < 0 || parameter_get(line, "name", m->name, sizeof m->name) < 1)
 			return false;
 		m->is_file = r;
+		/* So browsers and curl write a quote. */
+		for (char *at = m->filename; (at = strstr(at, "%22")); *at = '"')
+			memmove(at + 1, at + 3, strlen(at + 3) + 1);
 	}
 	return m->name[0];
 }

@@ -253,23 +253,35 @@ static int time_add(struct planner *p, const struct schema_field *field, const c
 	return 0;
 }
 
-/* Find the times in the request, in the reply, and in all that they contain. */
-static int times_find(struct planner *p)
+static int time_read(struct planner *p, const struct schema_message *type,
+		     const struct schema_field *field)
 {
-	const struct schema_message *first[4] = { p->plan->method->in, p->plan->method->out };
+	struct http_member member;
+	int r = member_read(p, type, field, &member);
+
+	return r < 0 ? r : *member.time ? time_add(p, field, member.time) : 0;
+}
+
+static int secret_find(struct planner *, const struct schema_message *,
+		       const struct schema_field *field)
+{
+	return field->is_secret;
+}
+
+/* VISIT the fields of the reply, maybe of the request, and all below, until it is not 0. */
+static int fields_walk(struct planner *p, bool with_request, typeof(time_read) *visit)
+{
+	const struct schema_message *first[4] = { p->plan->method->out, p->plan->method->in };
 	const struct schema_message **types = first;
-	size_t n = 2;
+	size_t n = with_request ? 2 : 1;
 
 	for (size_t t = 0; t < n; t++) {
 		for (size_t i = 0; i < types[t]->n_fields; i++) {
 			const struct schema_field *field = &types[t]->fields[i];
-			struct http_member member;
-			int r = member_read(p, types[t], field, &member);
+			int r = visit(p, types[t], field);
 			size_t seen = 0;
 
-			if (r >= 0 && *member.time)
-				r = time_add(p, field, member.time);
-			if (r < 0)
+			if (r)
 				return r;
 			while (field->message && seen < n && types[seen] != field->message)
 				seen++;
@@ -325,7 +337,7 @@ static int style_plan(struct planner *p)
 	memcpy(plan->statuses, statuses, sizeof statuses);
 	for (size_t i = 0; r == 0 && i < mark.n_statuses; i++)
 		r = status_set(p, mark.statuses[i].key, mark.statuses[i].value);
-	return r ? r : times_find(p);
+	return r ? r : fields_walk(p, true, time_read);
 }
 
 static int cache_plan(struct planner *p)
@@ -358,6 +370,10 @@ static int cache_plan(struct planner *p)
 	}
 	for (size_t i = 0; i < plan->out.n_bindings; i++)
 		mark.private_ |= plan->out.bindings[i].place == REST_COOKIE;
+	r = fields_walk(p, false, secret_find);
+	if (r < 0)
+		return r;
+	mark.private_ |= r > 0;
 	plan->vary = vary.text;
 	plan->cache_control =
 		cell_arena_printf(p->arena, "%s, max-age=%u",

@@ -18,6 +18,11 @@ static bool fits_header(int c)
 	return c >= ' ' && c != 0x7f;
 }
 
+static bool fits_url(int c)
+{
+	return c > ' ' && c < 0x7f;
+}
+
 static bool fits_cookie(int c)
 {
 	return c > ' ' && c < 0x7f && !strchr("\",;\\%", c);
@@ -79,6 +84,26 @@ static void cookie_add(struct writer *w, const struct rest_binding *b, const jso
 				     json_string_length(value) ? "" : "; Max-Age=0"));
 }
 
+/* Clients that do not know `filename*` undo no escapes, so they get '_' in their place. */
+static void filename_add(struct writer *w, const json_t *value)
+{
+	struct strbuf plain = strbuf_new(w->arena);
+
+	for (const char *at = json_string_value(value) ?: ""; *at; at++) {
+		const uint8_t c = (uint8_t)*at;
+		const bool fits = c >= ' ' && c < 0x7f && !strchr("\"\\/%;", c);
+
+		if ((c & 0xc0) != 0x80)
+			strbuf_add(&plain, fits ? at : "_", 1);
+	}
+	w->has_failed |= plain.failed;
+	header_add(w, "content-disposition",
+		   cell_arena_printf(w->arena,
+				     "attachment; filename=\"%s\"; filename*=UTF-8''%s",
+				     strbuf_text(&plain) ?: "",
+				     escaped(w, value, fits_filename)));
+}
+
 /* VALUE is B's member, or one item of it. */
 static void binding_put(struct writer *w, const struct rest_binding *b, json_t *value)
 {
@@ -88,19 +113,17 @@ static void binding_put(struct writer *w, const struct rest_binding *b, json_t *
 	json_t *item;
 
 	if (b->place == REST_HEADER) {
-		header_add(w, b->name, escaped(w, value, fits_header));
+		header_add(w, b->name,
+			   escaped(w, value,
+				   strcmp(b->name, "location") == 0 ? fits_url
+								    : fits_header));
 	} else if (b->place == REST_COOKIE) {
 		cookie_add(w, b, value);
 	} else if (b->place == REST_STATUS) {
 		name = escaped(w, value, fits_header);
 		w->head->status = strlen(name) > 3 ? 1000 : (unsigned)strtoul(name, NULL, 10) ?: w->head->status;
 	} else if (b->place == REST_FILENAME) {
-		name = escaped(w, value, fits_filename);
-		header_add(
-			w, "content-disposition",
-			cell_arena_printf(w->arena,
-					  "attachment; filename=\"%s\"; filename*=UTF-8''%s",
-					  name, name));
+		filename_add(w, value);
 	} else if (b->field->is_map) {
 		json_object_foreach(value, name, item)
 			header_add(w, name, escaped(w, item, fits_header));

@@ -66,10 +66,15 @@ const char *serving_problem(struct serving *s, int r)
 		problem->status = s->plan->statuses[cell_status_to_wire(problem->code)];
 	problem->title =
 		*reply_title(problem->status) ? reply_title(problem->status) : "Error";
-	/* The client does not get the reason, so the log must have it. */
+	/*
+	 * The client does not get the reason, so the log must have it. A refusal that the
+	 * handler passes on often means that its manifest lacks a line.
+	 */
 	if (!problem->detail && !problem->n_faults && r != CELL_CANCELLED)
-		cell_log(problem->status >= 500 ? CELL_LOG_WARN : CELL_LOG_DEBUG, "rest",
-			 "call_failed", "method=%s status=%u reason=\"%s\"",
+		cell_log(problem->status >= 500 || r == CELL_PERMISSION_DENIED
+				 ? CELL_LOG_WARN
+				 : CELL_LOG_DEBUG,
+			 "rest", "call_failed", "method=%s status=%u reason=\"%s\"",
 			 s->plan->method->full_name, problem->status,
 			 cell_log_quote(quoted, sizeof quoted, cell_error(s->call)->text));
 	return problem_text(problem, s->plan, cell_arena(s->call)) ?: "{}";

@@ -129,6 +129,25 @@ static int rest_read(struct reader *reader)
 	return r;
 }
 
+/* An RPC's message fills every member, so a client could forge what a proxy's header says. */
+static int rpc_members_check(struct reader *reader, const struct schema_message *type)
+{
+	for (size_t i = 0; i < type->n_fields; i++) {
+		const struct schema_field *field = &type->fields[i];
+		struct http_member m;
+
+		if (mark_of(reader, field, MARK_MEMBER, &http_member_type, &m) < 0)
+			return CELL_INVALID_ARGUMENT;
+		if (*m.header || *m.cookie || (m.raw && field->is_repeated))
+			return wrong(
+				reader,
+				"'%s' is bound to a header or cookie, but rpc would fill it "
+				"from the body; put rpc only on other handlers",
+				field->name);
+	}
+	return 0;
+}
+
 static int rpc_read(struct reader *reader)
 {
 	const struct schema_method *method = reader->method;
@@ -142,6 +161,9 @@ static int rpc_read(struct reader *reader)
 		return r ? CELL_INVALID_ARGUMENT : 0;
 	if (!access.public_)
 		return wrong(reader, "its mark rpc needs `public: true`");
+	r = rpc_members_check(reader, method->in);
+	if (r < 0)
+		return r;
 	return route_add(reader,
 			 (struct route){ ROUTE_RPC, "RPC",
 					 .path = cell_arena_printf(reader->arena, "/%s",

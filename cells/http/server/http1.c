@@ -171,6 +171,10 @@ static void session_fail(struct conn *conn, struct session *session, llhttp_errn
 	} else if (session->framing > HEAD_MAX) {
 		request->is_too_large = true;
 		request_start(request);
+	} else if (why == HPE_INVALID_URL) {
+		request_refuse(request, 400,
+			       "the URL is not valid; write each byte that is not printable "
+			       "ASCII as %XX");
 	} else {
 		request_refuse(request, 400, "the request is not valid HTTP/1.1");
 	}

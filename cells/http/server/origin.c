@@ -55,7 +55,8 @@ bool origin_check(struct request *request)
 	if (!origin || !method || strcmp(exchange->method, "OPTIONS") != 0)
 		return false;
 	if (!request->origin) {
-		exchange_refuse(NULL, exchange, 403, "this origin is not listed");
+		exchange_refuse(NULL, exchange, 403,
+				"this origin is not listed under `origins` in http.conf");
 		return true;
 	}
 	names = exchange_header(exchange, "access-control-request-headers");

@@ -250,7 +250,8 @@ void request_start(struct request *request)
 	}
 	if (request->conn->is_proxy)
 		origin_find_client(request, headers);
-	if (server->conf.n_origins && origin_check(request)) {
+	if ((server->conf.n_origins || strcmp(request->exchange.method, "OPTIONS") == 0) &&
+	    origin_check(request)) {
 		request_finish(request);
 	} else if (server->n_tasks >= REQUESTS_MAX || buffers_bytes > BUFFERS_MAX ||
 		   cell_spawn_task(server->call, request_run, request) < 0) {

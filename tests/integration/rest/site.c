@@ -25,6 +25,9 @@ struct [[cell::message]] thing {
 echo(struct cell_call *call, const struct thing *in, struct thing *out)
 {
 	*out = *in;
+	if (in->id == 403)
+		return cell_fail(cell_error_slot(call), CELL_PERMISSION_DENIED,
+				 "the host is not listed");
 	return in->id == 404 ? cell_refuse(call, CELL_NOT_FOUND, "no thing %u", in->id) : 0;
 }
 

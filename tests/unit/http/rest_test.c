@@ -124,6 +124,23 @@ TEST(a_reply_that_depends_on_a_cookie_is_private)
 	ck_assert_str_eq(plan->vary, "x-size, cookie");
 }
 
+TEST(a_reply_with_a_secret_is_private)
+{
+	plans("Open", (struct http_route){ .get = "/" }, NULL);
+	ck_assert_str_eq(plan->cache_control, "private, max-age=9");
+}
+
+TEST(a_location_is_ascii)
+{
+	struct reply_head head;
+
+	plans("Open", (struct http_route){ .get = "/" }, NULL);
+	ck_assert_int_eq(reply_head_make(&head, plan, true, BYTES("\x12\x07/é %20"), &arena,
+					 &err),
+			 0);
+	ck_assert_str_eq(head.headers[0].value, "/%C3%A9%20%20");
+}
+
 TEST(fills_the_template_of_errors)
 {
 	struct json_fault faults[] = { { "a\xff", "is bad" }, { "", "so is all" } };
