@@ -247,6 +247,15 @@ stranded_story() {
 	advice=$(sed -n 's/.*drop the other: //p' <<<"$output")
 }
 
+@test "a table that moves to another store gets no advice to rename it" {
+	printf '#include <cell/cell.h>\nstruct [[db::table]] post { [[db::key]] int64_t id; };\n' >blog.c
+	cellc --start $flags -c blog.c
+	sed -i 's/db::table/&(shared = "global.blog")/' blog.c
+	run -0 cellc $flags -c blog.c
+	[[ $output == *'post is new in the store global.blog; the rows of the store '*' stay behind'* ]]
+	[[ $output != *renamed* ]]
+}
+
 @test "a rename onto a table that exists says how to go on" {
 	stranded_story
 	$advice

@@ -5,6 +5,7 @@
 #include "session.h"
 
 #include <cell/internal/table/former.h>
+#include <cell/internal/text.h>
 #include <errno.h>
 #include <string.h>
 
@@ -97,7 +98,7 @@ static const char *table_left(const struct work *w, const struct expansion *e,
 			    references_exists(session_catalogs(w->session), ns,
 					      use->reads[k]) &&
 			    !is_claimed(w, e, use->reads[k]))
-				return strchr(use->reads[k], '/') + 1;
+				return use->reads[k] + 6;
 	}
 	return NULL;
 }
@@ -110,7 +111,7 @@ void tables_note_replaced(struct work *w, const struct expansion *e)
 		for (size_t i = 0; item->is_new && i < item->answer.code.n_declared; i++) {
 			const struct table_table *table =
 				references_table(&declared[i], w->arena);
-			const char *left;
+			const char *left, *name;
 
 			if (!table ||
 			    references_exists(session_catalogs(w->session), declared[i].ns,
@@ -118,12 +119,21 @@ void tables_note_replaced(struct work *w, const struct expansion *e)
 							       w->arena)))
 				continue;
 			left = table_left(w, e, item, declared[i].ns);
-			if (left)
+			if (!left)
+				continue;
+			name = strchr(left, '/') + 1;
+			if (!starts_with(left, must_printf(w->arena, "%s/", table->store)))
+				diag_say(
+					w->diag, SEVERITY_NOTE, NULL, NULL,
+					"table %s is new in the store %s; the rows of the store %.*s stay behind",
+					table->name, table->store, (int)(name - 1 - left),
+					left);
+			else
 				diag_say(
 					w->diag, SEVERITY_NOTE, NULL, NULL,
 					"table %s is new, and the rows of %s stay behind; for a "
 					"rename, write [[%s::renamed(from = \"%s\")]] at the struct",
-					table->name, left, declared[i].ns, left);
+					table->name, name, declared[i].ns, name);
 		}
 	}
 }
