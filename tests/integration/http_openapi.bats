@@ -28,7 +28,7 @@ has() {
 @test "a request has the comments and rules, and a reply has no rules" {
 	has '.tags' '[{"name":"Conduit"},{"description":"Takes orders.","name":"Shop"}]'
 	has '.paths["/orders"].post | [.operationId, .description, .requestBody.content["application/json"].schema["$ref"]]' \
-		'["Shop_Place","Places an order.","#/components/schemas/OrderInput2"]'
+		'["Shop_Place_POST_orders","Places an order.","#/components/schemas/OrderInput2"]'
 	has '.components.schemas.LineInput2 | [.properties.item, .properties.count, .required]' \
 		'[{"maxLength":20,"minLength":1,"type":"string"},{"format":"uint32","maximum":99,"minimum":1,"type":"integer"},["item","count"]]'
 	has '.components.schemas.OrderInput2.properties | [.email, .delivery.enum, .lines.maxItems, .id.type]' \
@@ -89,6 +89,7 @@ has() {
 	cell generate library.proto -l typescript --browser -o library.ts
 	grep -F '"/v1/shelves/" + http.segment(parameters.book_name) + "/books/" + http.segment(parameters.book_name2),' library.ts
 	grep -F 'export type Options_ = {' library.ts
+	grep -F 'PostV1BooksBookNameChange: (' library.ts
 	run -1 cell generate library.proto -l typescript --browser -o shop.ts --check
 	sed s/cell.library/cell.twin/ library.proto >twin.proto
 	run -7 cell generate library.proto twin.proto -l typescript --browser -o both.ts

@@ -9,6 +9,8 @@
 #include <ctype.h>
 #include <inttypes.h>
 
+#define ALNUM "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
+
 struct paths {
 	json_t *items;
 	json_t *shapes; /* for a path without its names, the names */
@@ -53,14 +55,28 @@ static const char *path_make(struct document *d, const struct pattern *pattern,
 	return pattern->suffix ? document_printf(d, "%s:%s", path, pattern->suffix) : path;
 }
 
+/* Several routes of a method add verb and path, so no name passes to another route. */
+static const char *id_make(struct document *d, const struct route *route)
+{
+	const char *id = document_printf(d, "%s_%s", route->method->service->short_name,
+					 route->method->name);
+	const char *at = document_printf(d, "%s%s", route->verb, route->path);
+
+	while (route->has_siblings && *(at += strcspn(at, ALNUM))) {
+		int len = (int)strspn(at, ALNUM);
+
+		id = document_printf(d, "%s_%.*s", id, len, at);
+		at += len;
+	}
+	return id;
+}
+
 static json_t *operation_make(struct document *d, struct paths *paths,
 			      const struct route *route, const json_t *names)
 {
 	const struct schema_method *method = route->method;
 	const char *tag = method->service->short_name;
-	const char *id =
-		document_free_name(d, paths->ids,
-				   document_printf(d, "%s_%s", tag, method->name), NULL);
+	const char *id = document_free_name(d, paths->ids, id_make(d, route), NULL);
 	json_t *operation = json_pack("{s:s, s:[s]}", "operationId", id, "tags", tag);
 
 	document_put(d, paths->ids, id, json_null());

@@ -41,6 +41,7 @@ struct route {
 	struct pattern pattern;
 	struct route_cell *cell;
 	const struct schema_method *method; /* NULL for files */
+	bool has_siblings;                  /* its method has other routes of this kind */
 	struct cell_method raw; /* the method by bytes, on the channel http */
 
 	/* Only for ROUTE_REST. google.api.http has become such a mark, too. */

@@ -33,6 +33,8 @@ static int route_add(struct reader *reader, struct route route)
 
 	if (!added || !route.path)
 		return no_memory(reader->err, "a route");
+	if (route.kind == ROUTE_REST && added > reader->routes && added[-1].method == method)
+		route.has_siblings = added[-1].has_siblings = true;
 	r = (route.kind == ROUTE_REST ? pattern_parse
 				      : pattern_parse_plain)(&route.pattern, route.path,
 							     reader->arena, reader->err);

@@ -26,16 +26,16 @@ async function all<Item>(items: AsyncIterable<Item>, most = Infinity): Promise<I
 }
 
 await step("call", async () => {
-  const order: Order2 = await shop.place({ id: "9007199254740993", email: "a@b.cd" });
+  const order: Order2 = await shop.placePostOrders({ id: "9007199254740993", email: "a@b.cd" });
 
-  return shop.place2({ id: order.id ?? 0 }, { email: "c@d.ef" });
+  return shop.placePutOrdersId({ id: order.id ?? 0 }, { email: "c@d.ef" });
 });
 await step("query", () => shop.find({ text: "a&é", tags: ["x", "y"], "page.size": 3, "x-shop": "n" }));
 await step("path", () => shop.say({ text: "a b/c?%2F" }));
 await step("dots", () => shop.say({ text: "../orders" }));
 await step("no body", () => shop.cancel({ id: 1 }));
 await step("refusal", () => shop.cancel({ id: 2 }));
-await step("rule", () => shop.place({ email: "a@b.cd", lines: [{ item: "tea", count: 100 }] }));
+await step("rule", () => shop.placePostOrders({ email: "a@b.cd", lines: [{ item: "tea", count: 100 }] }));
 await step("style", () => shop.copy({ order: { email: "a@b.cd", placed_at: "never" } }));
 await step("upload", () => shop.upload({ file: new File([new Uint8Array(3e6)], "a.bin"), title: "t" }));
 await step("download", async () => (await shop.download({ n: 2 })).text());
@@ -59,9 +59,9 @@ console.log("the page is done");
 
 export function mistakes(): void {
   // @ts-expect-error: the rule validate::email makes the member required
-  void shop.place({});
+  void shop.placePostOrders({});
   // @ts-expect-error: validate::one_of does not list it
-  void shop.place({ email: "a@b.cd", delivery: "ship" });
+  void shop.placePostOrders({ email: "a@b.cd", delivery: "ship" });
   // @ts-expect-error: a reply has no such member
   void shop.find().then((it) => it.txet);
 }
