@@ -83,12 +83,11 @@ static int reply(struct cell_call *call, struct exchange *exchange, const struct
 	};
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < sizeof headers / sizeof *headers; i++)
-		r = headers[i][1] ? exchange_set_header(call, exchange, headers[i][0],
-							headers[i][1])
-				  : 0;
-	if (r < 0 || answer.status > 300)
-		return r ?: exchange_reply(call, exchange, answer.status, NULL, "", 0);
+	for (size_t i = 0; i < sizeof headers / sizeof *headers; i++)
+		if (headers[i][1])
+			exchange_add_header(exchange, headers[i][0], headers[i][1]);
+	if (answer.status > 300)
+		return exchange_reply(call, exchange, answer.status, NULL, "", 0);
 	if (copy->bytes)
 		return exchange_reply(call, exchange, answer.status, found->type,
 				      copy->bytes + answer.offset, answer.len);

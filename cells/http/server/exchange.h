@@ -89,6 +89,8 @@ int exchange_read_all(struct cell_call *call, struct exchange *exchange,
  */
 int exchange_set_header(struct cell_call *call, struct exchange *exchange, const char *name,
 			const char *value);
+/* The same without checks or copies. NAME is in lower case. Both last until they are sent. */
+void exchange_add_header(struct exchange *exchange, const char *name, const char *value);
 
 /* Forget the headers that were set, to answer with an error instead. */
 void exchange_clear_headers(struct exchange *exchange);

@@ -175,9 +175,7 @@ void origin_add_headers(struct request *request);
 void body_add(struct request *request, const void *bytes, size_t len);
 void body_free(struct request *request);
 
-/* reply.c: a header that is known to be good. The strings must last. */
-void reply_add(struct request *request, const char *name, const char *value);
-/* Wait until there is room for more of the reply. */
+/* reply.c: wait until there is room for more of the reply. */
 int reply_wait(struct cell_call *call, struct request *request);
 /* N as text, at the end of OUT. */
 #define DECIMAL_SIZE 21

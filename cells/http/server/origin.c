@@ -60,28 +60,29 @@ bool origin_check(struct request *request)
 		return true;
 	}
 	names = exchange_header(exchange, "access-control-request-headers");
-	reply_add(request, "access-control-allow-methods", method);
+	exchange_add_header(exchange, "access-control-allow-methods", method);
 	if (names)
-		reply_add(request, "access-control-allow-headers", names);
-	reply_add(request, "access-control-max-age", "600");
+		exchange_add_header(exchange, "access-control-allow-headers", names);
+	exchange_add_header(exchange, "access-control-max-age", "600");
 	(void)exchange_reply(NULL, exchange, 204, NULL, NULL, 0);
 	return true;
 }
 
 void origin_add_headers(struct request *request)
 {
+	struct exchange *exchange = &request->exchange;
 	struct strbuf names = { .arena = &request->arena };
 
 	for (size_t i = 0; request->origin && i < request->n_fields; i++)
 		if (!starts_with(request->fields[i].name, "access-control-"))
 			strbuf_put(&names, "%s%s", names.len ? ", " : "",
 				   request->fields[i].name);
-	reply_add(request, "vary", "origin");
+	exchange_add_header(exchange, "vary", "origin");
 	if (!request->origin)
 		return;
-	reply_add(request, "access-control-allow-origin", request->origin);
+	exchange_add_header(exchange, "access-control-allow-origin", request->origin);
 	if (strcmp(request->origin, "*") != 0)
-		reply_add(request, "access-control-allow-credentials", "true");
+		exchange_add_header(exchange, "access-control-allow-credentials", "true");
 	if (strbuf_text(&names))
-		reply_add(request, "access-control-expose-headers", names.text);
+		exchange_add_header(exchange, "access-control-expose-headers", names.text);
 }

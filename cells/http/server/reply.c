@@ -11,8 +11,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#define TOKEN "abcdefghijklmnopqrstuvwxyz0123456789-_.!#$%&'*+^`|~"
-
 const char *reply_title(unsigned status)
 {
 	/* clang-format off */
@@ -53,13 +51,15 @@ const char *reply_decimal(char out[DECIMAL_SIZE], uint64_t n)
 
 /* ---- headers ---- */
 
-void reply_add(struct request *request, const char *name, const char *value)
+void exchange_add_header(struct exchange *exchange, const char *name, const char *value)
 {
+	struct request *request = request_of(exchange);
+
 	if (array_reserve(request->fields, request->fields_room, request->n_fields + 1))
 		request->fields[request->n_fields++] =
 			(struct exchange_header){ name, value };
 	else
-		exchange_abort(&request->exchange);
+		exchange_abort(exchange);
 }
 
 static bool is_header_value(const char *text)
@@ -70,13 +70,29 @@ static bool is_header_value(const char *text)
 	return true;
 }
 
-int exchange_set_header(struct cell_call *call, struct exchange *exchange, const char *name,
-			const char *value)
+/* Put NAME into lower case. False if it is no token, or belongs to the server. */
+static bool name_take(char *name)
 {
 	static const char *const ours[] = { "connection", "content-length",
 					    "date",       "te",
 					    "keep-alive", "proxy-connection",
 					    "upgrade",    "transfer-encoding" };
+
+	for (char *at = name; *at; at++)
+		if (*at >= 'A' && *at <= 'Z')
+			*at += 'a' - 'A';
+		else if ((*at < 'a' || *at > 'z') &&
+			 !strchr("-0123456789_.!#$%&'*+^`|~", *at))
+			return false;
+	for (size_t i = 0; i < sizeof ours / sizeof *ours; i++)
+		if (*ours[i] == *name && strcmp(ours[i], name) == 0)
+			return false;
+	return *name;
+}
+
+int exchange_set_header(struct cell_call *call, struct exchange *exchange, const char *name,
+			const char *value)
+{
 	struct request *request = request_of(exchange);
 	char *lower = cell_arena_strdup(&request->arena, name), *copy;
 	size_t len;
@@ -88,16 +104,13 @@ int exchange_set_header(struct cell_call *call, struct exchange *exchange, const
 	copy = cell_arena_strndup(&request->arena, value, len);
 	if (!lower || !copy)
 		return no_memory(cell_error_slot(call), "a header");
-	for (char *at = lower; *at; at++)
-		*at = (char)(*at >= 'A' && *at <= 'Z' ? *at + 'a' - 'A' : *at);
-	if (!*lower || lower[strspn(lower, TOKEN)] ||
-	    strings_have(ours, sizeof ours / sizeof *ours, lower))
+	if (!name_take(lower))
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "a reply cannot set a header of that name");
 	if (!is_header_value(copy))
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "the header '%.60s' has a control character", lower);
-	reply_add(request, lower, copy);
+	exchange_add_header(exchange, lower, copy);
 	return 0;
 }
 
@@ -155,10 +168,10 @@ int exchange_begin(struct cell_call *call, struct exchange *exchange, unsigned s
 	if (request->server->conf.n_origins)
 		origin_add_headers(request);
 	if (type)
-		reply_add(request, "content-type", type);
+		exchange_add_header(exchange, "content-type", type);
 	if (len != EXCHANGE_UNKNOWN && !is_empty)
-		reply_add(request, "content-length", reply_decimal(digits, len));
-	reply_add(request, "date", date_at((time_t)ev_now(request->server->loop)));
+		exchange_add_header(exchange, "content-length", reply_decimal(digits, len));
+	exchange_add_header(exchange, "date", date_at((time_t)ev_now(request->server->loop)));
 	if ((r = reply_check(call, request)) < 0)
 		return r;
 	request->status = status;

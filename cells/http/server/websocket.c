@@ -102,7 +102,7 @@ int websocket_accept(struct cell_call *call, struct exchange *exchange)
 	int r;
 
 	if (!exchange->wants_websocket || strcmp(version, "13") != 0) {
-		reply_add(request, "sec-websocket-version", "13");
+		exchange_add_header(exchange, "sec-websocket-version", "13");
 		return refuse(call, exchange, 426, "this needs a WebSocket, of version 13");
 	}
 	if (strlen(key) != KEY_LEN)
@@ -118,8 +118,8 @@ int websocket_accept(struct cell_call *call, struct exchange *exchange)
 		return no_memory(cell_error_slot(call), "a WebSocket");
 	wslay_event_config_set_max_recv_msg_length(websocket->wslay, exchange->body_max);
 	request->websocket = websocket;
-	reply_add(request, "connection", "upgrade");
-	reply_add(request, "upgrade", "websocket");
+	exchange_add_header(exchange, "connection", "upgrade");
+	exchange_add_header(exchange, "upgrade", "websocket");
 	return exchange_begin(call, exchange, 101, NULL, EXCHANGE_UNKNOWN);
 }
 
