@@ -48,7 +48,7 @@ run="$run $llhttp libwslay-dev zlib1g-dev libcurl4-gnutls-dev ca-certificates"
 test='check bats clang libclang-rt-dev clang-19 libclang1-19 python3 python3-protobuf jq gojq
 	protoc-gen-go iproute2 strace tmux gdb postgresql openssl faketime curl'
 test_all='shellcheck clang-tidy clang-format valgrind clangd-19 ccache etcd-server etcd-client
-	git-lfs pgbouncer nftables btrfs-progs'
+	git-lfs pgbouncer nftables btrfs-progs nghttp2-client'
 bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libnats-dev libgrpc++-dev
 	protobuf-compiler-grpc nats-server dbus-broker redis-server libhiredis-dev libsqlite3-dev
 	postgresql libpq-dev etcd-server etcd-client jq libopendht-dev go-dqlite
