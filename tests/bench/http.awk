@@ -1,10 +1,11 @@
-# The tables of http.sh. Input: "ROUND PART PEER REQUESTS CPU-NS", and
+# The tables of http.sh. Input: "ROUND PART PEER REQUESTS CPU-NS HANDLER-NS", and
 # "idle PROTOCOL KIB-BEFORE KIB-AFTER".
 
 $1 == "idle" { protocols[++n_protocols] = $2; before[$2] = $3; after[$2] = $4; next }
 !(($2 " " $3) in seen) { seen[$2 " " $3]; rows[++n_rows] = $2 " " $3 }
 {
 	values[$2 " " $3, $1] = $5 / $4 / 1000
+	values[$2 " " $3 " handler", $1] = $6 / $4 / 1000
 	values[$2 " " $3 " rate", $1] = $4 / seconds
 }
 
@@ -12,11 +13,14 @@ function ratio_of(what, key, other, sign, bound) { target(what, key, other, othe
 
 END {
 	if (n_rows)
-		printf "\n%-14s %24s %12s\n", "", "CPU us a request", "requests/s"
+		printf "\n%-14s %24s %12s %26s\n", "", "CPU us a request", "requests/s",
+			"us in the handler's cell"
 	for (r = 1; r <= n_rows; r++) {
 		rate = median(rows[r] " rate")
+		handler = rows[r] ~ /cell/ ? sprintf(" %26.1f", median(rows[r] " handler")) : ""
 		us = median(rows[r])
-		printf "%-14s %24s %12d\n", rows[r], sprintf("%.1f (%.1f-%.1f)", us, LOW, HIGH), rate
+		printf "%-14s %24s %12d%s\n", rows[r], sprintf("%.1f (%.1f-%.1f)", us, LOW, HIGH), rate,
+			handler
 	}
 	if (n_protocols)
 		printf "\n%-22s %16s %18s\n", idle " idle connections", "MiB of http", "KiB a connection"

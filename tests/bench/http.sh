@@ -171,15 +171,16 @@ drive() {
 			END { print n; exit !n || failed }'
 }
 
-# measure PART PEER: print the requests of one turn, and the server's CPU time for them
+# measure PART PEER: print the requests of one turn, the server's CPU time, and the handler's
 measure() {
-	local server=$2 all before n
+	local server=$2 all before handler handler_before n
 	[ "$1 $2" != "grpc go" ] || server=grpc
 	check "$1" "${urls[$server]}${paths[$1]}" || die "$2 gives a wrong reply in the part $1"
 	mapfile -t all < <(family "${pids[$server]:-$core}")
-	before=$(cpu_ns "${all[@]}")
+	handler=$(node_pids bench)
+	before=$(cpu_ns "${all[@]}") handler_before=$(cpu_ns "$handler")
 	n=$(drive "$1" "${urls[$server]}${paths[$1]}") || die "$1 failed at $2: $(<load.log)"
-	echo "$n $(($(cpu_ns "${all[@]}") - before))"
+	echo "$n $(($(cpu_ns "${all[@]}") - before)) $(($(cpu_ns "$handler") - handler_before))"
 }
 
 # idle_measure: each protocol gets a new process, which has no freed memory to use again
