@@ -1,7 +1,7 @@
 # The tables of http.sh. Input: "ROUND PART PEER REQUESTS CPU-NS HANDLER-NS", and
-# "idle PROTOCOL KIB-BEFORE KIB-AFTER".
+# "idle PROTOCOL KIB-BEFORE KIB-AFTER CONNECTIONS".
 
-$1 == "idle" { protocols[++n_protocols] = $2; before[$2] = $3; after[$2] = $4; next }
+$1 == "idle" { protocols[++n_protocols] = $2; before[$2] = $3; after[$2] = $4; count[$2] = $5; next }
 !(($2 " " $3) in seen) { seen[$2 " " $3]; rows[++n_rows] = $2 " " $3 }
 {
 	values[$2 " " $3, $1] = $5 / $4 / 1000
@@ -23,10 +23,12 @@ END {
 			handler
 	}
 	if (n_protocols)
-		printf "\n%-22s %16s %18s\n", idle " idle connections", "MiB of http", "KiB a connection"
-	for (r = 1; r <= n_protocols; r++)
-		printf "%-22s %16.1f %18.1f\n", protocols[r], after[protocols[r]] / 1024,
-			(after[protocols[r]] - before[protocols[r]]) / idle
+		printf "\n%-14s %24s %12s %26s\n", "", "idle connections", "MiB of http", "KiB a connection"
+	for (r = 1; r <= n_protocols; r++) {
+		name = protocols[r]
+		printf "%-14s %24d %12.1f %26.1f\n", name, count[name], after[name] / 1024,
+			(after[name] - before[name]) / count[name]
+	}
 	print ""
 	ratio_of("a GET's CPU time, over that of Go's net/http", "get cell", "get go", "<=", 0.5)
 	ratio_of("a GET's CPU time, over nginx's fixed reply", "get cell", "get nginx", "<=", 2)
@@ -34,7 +36,7 @@ END {
 	ratio_of("a gRPC call's CPU time, over that of grpc-go", "grpc cell", "grpc go", "<=", 0.5)
 	ratio_of("small files for a CPU second, over nginx's", "small nginx", "small cell", ">=", 0.8)
 	ratio_of("large files for a CPU second, over nginx's", "large nginx", "large cell", ">=", 0.8)
-	if (n_protocols && idle == 10000)
+	if (count["HTTP/1.1"] == 10000)
 		printf "%-50s %5.1f %12s <100 %s\n", "MiB with 10,000 idle connections of HTTP/1.1",
 			after["HTTP/1.1"] / 1024, "", after["HTTP/1.1"] < 102400 ? "met" : "MISSED"
 }

@@ -18,7 +18,7 @@ turns. Prints the medians of the rounds, and the targets. A PART is one of:
 
   -n ROUNDS   (7)
   -t SECONDS  of one peer's turn (1)
-  -i COUNT    of idle connections (10000)
+  -i COUNT    of idle connections (10000); a fifth of them with TLS
 TXT
 }
 
@@ -185,7 +185,7 @@ measure() {
 
 # idle_measure: each protocol gets a new process, which has no freed memory to use again
 idle_measure() {
-	local tls=$CELL_STATEDIR/http/tls/localhost protocol scheme url kib
+	local tls=$CELL_STATEDIR/http/tls/localhost protocol scheme count url kib
 	mkdir -p "$tls"
 	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost \
 		-addext subjectAltName=DNS:localhost -keyout "$tls/privkey.pem" \
@@ -193,14 +193,14 @@ idle_measure() {
 	printf '[http]\nlisten = 127.0.0.1:0 https://127.0.0.1:0\n' >"$CELL_STATEDIR/http/http.conf"
 	chown -R --reference="$CELL_STATEDIR/http" "$CELL_STATEDIR/http"
 	for protocol in HTTP/{1.1,2}{,+TLS}; do
-		scheme=http
-		[[ $protocol != *TLS ]] || scheme=https
+		scheme=http count=$idle
+		[[ $protocol != *TLS ]] || scheme=https count=$(((idle + 4) / 5)) # handshakes are slow
 		cell -q retire http
 		cell -q run http
 		url=$(cell http address --json | grep -o "$scheme://127.0.0.1:[0-9]*" | sort -u)
 		kib=$(python3 "$CELL_TOP/tests/bench/http_idle.py" "$(node_pids http)" "$url" \
-			"${protocol:5:1}" "$idle" "$tls/fullchain.pem")
-		echo "idle $protocol $kib"
+			"${protocol:5:1}" "$count" "$tls/fullchain.pem")
+		echo "idle $protocol $kib $count"
 	done
 }
 
@@ -232,5 +232,5 @@ for ((round = 1; round <= rounds; round++)); do
 	done
 done >results
 ! wanted idle || idle_measure >>results
-awk -v rounds="$rounds" -v seconds="$seconds" -v idle="$idle" -f "$CELL_TOP/tests/bench/rounds.awk" \
+awk -v rounds="$rounds" -v seconds="$seconds" -f "$CELL_TOP/tests/bench/rounds.awk" \
 	-f "$CELL_TOP/tests/bench/http.awk" results
