@@ -208,7 +208,7 @@ idle_measure() {
 
 cleanup() {
 	set +e
-	[ ${#pids[@]} -eq 0 ] || { kill "${pids[@]}"; wait "${pids[@]}"; }
+	[ ${#pids[@]} -eq 0 ] || { kill "${pids[@]}" 2>/dev/null; wait "${pids[@]}"; }
 	node_stop
 	rm -rf "$work"
 }
