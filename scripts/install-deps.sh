@@ -4,7 +4,7 @@ set -eu
 
 usage() {
 	cat <<'TXT'
-usage: install-deps.sh [-h] [-n] [run|test|test-all|bench|replicas|deb|check-deb|check-patroni|check-web]
+usage: install-deps.sh [-h] [-n] [run|test|test-all|bench|replicas|deb|check-deb|check-NAME]
 
 Installs the missing Debian packages, and says which:
   run     to build Cell and run a mesh (the default)
@@ -14,6 +14,7 @@ Installs the missing Debian packages, and says which:
   replicas    run, and what `make bench-replicas` compares with
   deb     to build the packages, with `make deb`
   check-deb   to make the clean roots of `make check-deb`
+  check-nginx     test, and what `make check-nginx` uses
   check-patroni   test, and what `make check-patroni` uses
   check-web   test, and what `make check-web` uses
 test-all and bench add the toolchains of Go, Node, Java and Rust where their commands are missing.
@@ -92,6 +93,7 @@ replicas) wanted="$run postgresql go-dqlite jq" ;;
 deb) wanted="build-essential git debhelper $llhttp $(build_depends)" ;;
 check-deb) wanted="debootstrap debian-archive-keyring git" ;;
 check-web) wanted="$run $test chromium python3-venv$(toolchain node nodejs)$(toolchain npm npm)" ;;
+check-nginx) wanted="$run $test nginx wrk" ;;
 check-patroni) wanted="$run $test patroni python3-etcd etcd-server etcd-client" ;;
 *) usage >&2; exit 2 ;;
 esac

@@ -185,7 +185,7 @@ test test-all: all $(TEST_TOOLS)
 		$(if $(filter build-for-$@,$^),,-b '$($@_BUILD)') $(call early,$($@_RUN)) -- $(call late,$($@_RUN))
 
 # Heavy outside servers and outside conformance programs. Each check has a target of its own.
-REAL_CHECKS := check-etcd check-patroni check-h2spec check-grpc check-web
+REAL_CHECKS := check-etcd check-patroni check-h2spec check-grpc check-nginx check-web
 .PHONY: check-real $(REAL_CHECKS)
 check-real:
 	@for check in $(REAL_CHECKS); do $(MAKE) --no-print-directory T= $$check || exit; done
@@ -198,6 +198,10 @@ check-h2spec: $(O)/tests/bin/http_echo
 
 check-grpc: all $(TEST_TOOLS)
 	@O=$(O) sh scripts/check-grpc.sh
+
+check-nginx: all $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) sh tests/run.sh tests/real/nginx.bats
 
 check-web: all $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
