@@ -163,9 +163,10 @@ serve() {
 	TXT
 	)" ]
 	tap_begin marked
-	cell call marked echo '{"user": "ada", "password": "MARKER"}' | grep -q MARKER
-	tap_end marked ada
-	[ "$(grep -ao 'ada\|MARKER' bodies | xargs)" = 'ada ada' ]
+	# http may fetch the schema meanwhile, so the user is a word that the schema lacks.
+	cell call marked echo '{"user": "zora", "password": "MARKER"}' | grep -q MARKER
+	tap_end marked zora
+	[ "$(grep -ao 'zora\|MARKER' bodies | xargs)" = 'zora zora' ]
 }
 
 @test "a lock from before marks holds, and gains them in a build that may write it" {
