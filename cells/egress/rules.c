@@ -3,7 +3,6 @@
 #include <cell/internal/text.h>
 #include <strings.h>
 
-#define TOKEN      "!#$%&'*+-.^_`|~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 #define WORDS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
 static bool rule_has(const struct host_rule *rule, const uint8_t address[16])
@@ -84,7 +83,7 @@ static bool is_among(const char *name, const char *const *names)
 
 int request_check(const struct egress_request *request, struct cell_error *err)
 {
-	if (request->method[strspn(request->method, TOKEN)] ||
+	if (request->method[token_len(request->method)] ||
 	    is_among(request->method, WORDS("connect")))
 		return cell_fail(err, CELL_INVALID_ARGUMENT,
 				 "the method must be one word, and not CONNECT");
@@ -94,7 +93,7 @@ int request_check(const struct egress_request *request, struct cell_error *err)
 	for (size_t i = 0; i < request->n_headers; i++) {
 		const char *name = request->headers[i].name;
 
-		if (!*name || name[strspn(name, TOKEN)])
+		if (!*name || name[token_len(name)])
 			return cell_fail(err, CELL_INVALID_ARGUMENT,
 					 "the name of header %zu must be one word", i + 1);
 		if (strpbrk(request->headers[i].value, "\r\n"))

@@ -2,10 +2,7 @@
 #include "macros.h"
 
 #include <string.h>
-
-/* What the name of a header or cookie may have: a token of RFC 9110. */
-#define TOKEN_BYTES                                                                          \
-	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789!#$%&'*+-.^_`|~"
+#include <cell/internal/text.h>
 
 #define KIND(name) (1u << CELL_MEMBER_##name)
 #define TEXTS      (KIND(TEXT) | KIND(CHARS))
@@ -62,10 +59,10 @@ int member_expand(struct cell_macro_work *work, const struct macro_attribute *mi
 
 	while (strcmp(bindings[binding].macro, mine->name) != 0)
 		binding++;
-	if (binding <= COOKIE && in->text[strspn(in->text, TOKEN_BYTES)])
+	if (binding <= COOKIE && in->text[token_len(in->text)])
 		return cell_macro_refuse_at(work, mine,
 					    cell_macro_argument(work, mine, "name"),
-					    strspn(in->text, TOKEN_BYTES),
+					    token_len(in->text),
 					    "the name of a %s cannot have this character",
 					    mine->name);
 	switch (binding) {

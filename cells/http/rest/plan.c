@@ -36,13 +36,6 @@ static int member_read(struct planner *p, const struct schema_message *type,
 	return r;
 }
 
-static bool is_token(const char *text)
-{
-	while (isalnum((unsigned char)*text) || (*text && strchr("!#$%&'*+-.^_`|~", *text)))
-		text++;
-	return !*text;
-}
-
 static bool is_printable(const char *text)
 {
 	while (*text >= ' ' && *text <= '~')
@@ -146,7 +139,8 @@ static int member_bind(struct planner *p, struct rest_side *side,
 	n_places = !!*m.header + !!*m.cookie + m.status + m.raw + m.filename;
 	if (n_places + is_bound(side, field) > 1)
 		return refuse(p, "the member '%s' is marked for two places", field->name);
-	if (!is_token(m.header) || !is_token(m.cookie) || !is_printable(m.cookie_attributes))
+	if (m.header[token_len(m.header)] || m.cookie[token_len(m.cookie)] ||
+	    !is_printable(m.cookie_attributes))
 		return refuse(
 			p, "the header or cookie of '%s' has a character that HTTP forbids",
 			field->name);

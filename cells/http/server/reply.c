@@ -78,12 +78,11 @@ static bool name_take(char *name)
 					    "keep-alive", "proxy-connection",
 					    "upgrade",    "transfer-encoding" };
 
+	if (name[token_len(name)])
+		return false;
 	for (char *at = name; *at; at++)
 		if (*at >= 'A' && *at <= 'Z')
 			*at += 'a' - 'A';
-		else if ((*at < 'a' || *at > 'z') &&
-			 !strchr("-0123456789_.!#$%&'*+^`|~", *at))
-			return false;
 	for (size_t i = 0; i < sizeof ours / sizeof *ours; i++)
 		if (*ours[i] == *name && strcmp(ours[i], name) == 0)
 			return false;

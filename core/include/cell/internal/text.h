@@ -78,6 +78,17 @@ static inline int hex_digit(char c)
 	return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
 }
 
+/* The length of the token of RFC 9110 that TEXT starts with, such as a header's name. */
+static inline size_t token_len(const char *text)
+{
+	size_t n = 0;
+
+	while ((text[n] >= 'a' && text[n] <= 'z') || (text[n] >= 'A' && text[n] <= 'Z') ||
+	       (text[n] && strchr("-0123456789_.!#$%&'*+^`|~", text[n])))
+		n++;
+	return n;
+}
+
 /* Write the character CODE to OUT as UTF-8. Returns the length: 1 to 4 bytes. */
 static inline size_t utf8_put(char *out, uint32_t code)
 {
