@@ -343,3 +343,13 @@ int inifile_parse(struct inifile *file, const char *bytes, size_t len)
 	free(text);
 	return file->failed ? file->failed : r;
 }
+
+int inifile_fail_key(struct inifile *file, size_t column, const char *key, const char *guess,
+		     const char *page)
+{
+	if (guess)
+		return inifile_fail(file, column, "unknown key '%s'; did you mean '%s'?",
+				    inifile_show(key).text, guess);
+	return inifile_fail(file, column, "unknown key '%s'; see %s", inifile_show(key).text,
+			    page);
+}

@@ -164,12 +164,7 @@ static int key_find(struct parser *parser, const char *name, size_t column)
 			return 0;
 		guess_try(&guess, keys[parser->key].name);
 	}
-	if (guess.best)
-		return inifile_fail(&parser->file, column,
-				    "unknown key '%s'; did you mean '%s'?",
-				    inifile_show(name).text, guess.best);
-	return inifile_fail(&parser->file, column, "unknown key '%s'; see cell-http(8)",
-			    inifile_show(name).text);
+	return inifile_fail_key(&parser->file, column, name, guess.best, "cell-http(8)");
 }
 
 static int on_value(void *userdata, const char *name, size_t column, char *value)

@@ -64,6 +64,10 @@ int inifile_fail_at(struct inifile *file, unsigned line, size_t column, const ch
 /* The same in the current line. */
 #define inifile_fail(file, ...) inifile_fail_at(file, (file)->line_number, __VA_ARGS__)
 
+/* Fail: KEY is unknown. GUESS is the key that may be meant; if NULL, the error names PAGE. */
+int inifile_fail_key(struct inifile *file, size_t column, const char *key, const char *guess,
+		     const char *page);
+
 /* The current line is accepted, but may not mean what its author wanted. */
 void inifile_warn(struct inifile *file, size_t column, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
