@@ -8,8 +8,6 @@
 #include <cell/internal/command.h>
 #include <cell/internal/deployment.h>
 
-/* The order was carried out, and the result is not what was wanted. */
-#define EXIT_UNHEALTHY 8
 /* Of a number that was not given. */
 #define UNSET UINT64_MAX
 

@@ -5,10 +5,10 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
+#include <cell/internal/command.h>
 
 #define CLUSTER_BYTES     16
 #define CLUSTER_TEXT_SIZE (2 * CLUSTER_BYTES + 1)
-#define EXIT_UNHEALTHY    8
 #define MEMBER_KEYS       "members(node id:text votes leads answers match)"
 
 typedef int member_fn(struct cell_call *call, const struct kv_member_request *request,

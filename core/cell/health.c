@@ -14,8 +14,6 @@
 #include <errno.h>
 #include <string.h>
 
-#define EXIT_UNHEALTHY 8
-
 struct options {
 	uint64_t timeout_ns;
 	bool mesh;

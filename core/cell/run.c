@@ -19,7 +19,6 @@
 
 /* The answer to "are you well?" of a cell that has just said that it is ready. */
 #define HEALTH_TIMEOUT_MS 2000
-#define EXIT_UNHEALTHY    8
 /* While the node still names an instance that has ended. */
 #define TRIES_MAX    50
 #define TRY_PAUSE_MS 20

@@ -10,13 +10,13 @@
 #include <cell/internal/manifest.h>
 #include <cell/internal/program.h>
 #include <cell/internal/replace.h>
+#include <cell/internal/command.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
 /* The longest start or drain that a manifest allows, and time for TERM and KILL. */
-#define WAIT_MS        (3600000u + 10000u)
-#define EXIT_UNHEALTHY 8
+#define WAIT_MS (3600000u + 10000u)
 
 /* The replacement of one cell's instances. */
 struct swap {

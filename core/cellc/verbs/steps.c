@@ -9,6 +9,7 @@
 #include <cell/internal/path.h>
 #include <cell/internal/program.h>
 #include <cell/internal/subprocess.h>
+#include <cell/internal/command.h>
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
@@ -20,8 +21,6 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
-
-#define EXIT_UNHEALTHY 8
 
 /* Signals are blocked and read from here, so that none comes between a look and a wait. */
 static struct {

@@ -24,6 +24,9 @@
 extern "C" {
 #endif
 
+/* The exit code for a cell that is unhealthy, or did not become ready. */
+#define EXIT_UNHEALTHY 8
+
 struct command {
 	struct opts opts;
 	struct out out;         /* the result */
