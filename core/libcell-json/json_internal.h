@@ -16,6 +16,29 @@ struct json_path {
 	bool is_secret;             /* errors in and below it show nothing of the value */
 };
 
+/* ---- json_parse.c ---- */
+
+/* An integer of either sign, before its type's range is known. */
+struct json_integer {
+	bool is_negative;
+	uint64_t magnitude;
+};
+
+/* Digits with an optional minus; true and *RET if that is all of TEXT (LEN bytes). */
+bool json_integer_parse(const char *text, size_t len, struct json_integer *ret);
+
+/*
+ * A number as JSON has it, "1.5e3", exact where a double is not. 1 and *RET if it is whole, 0
+ * if it is not or no number, -1 if it is beyond 64 bits.
+ */
+int json_decimal_parse(const char *text, struct json_integer *ret);
+
+/* Whether VALUE is a number that json_parse() has put into a string. */
+bool json_is_big(const json_t *value);
+
+/* Whether VALUE is text; large numbers are strings inside (json_parse()). */
+bool json_is_text(const json_t *value);
+
 /* ---- from JSON to bytes ----------------------------------------------------------- */
 
 /* All below return 0, or an error that names the path. */
@@ -56,9 +79,6 @@ int json_field_absent(struct json_encoder *e, const struct json_path *path,
 /* The fields of a message. */
 int json_put_message(struct json_encoder *e, const struct json_path *path, unsigned depth,
 		     const struct schema_message *type, const json_t *value);
-
-/* Whether VALUE is text; large numbers are strings inside (json_parse()). */
-bool json_is_text(const json_t *value);
 
 /* The same for a TYPE that is not SCHEMA_ORDINARY. */
 int json_put_known(struct json_encoder *e, const struct json_path *path, unsigned depth,
