@@ -21,6 +21,8 @@ struct door {
 	struct cell_event wake;       /* something may have changed for a cell with routes */
 	ev_stat file;
 	struct task_lock looking;
+	struct cell_error
+		refused; /* why the last look left a running version out, if it did */
 	struct copies copies;
 	const char *node, *resolver; /* the latter is "" if there is none */
 };

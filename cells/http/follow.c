@@ -198,14 +198,17 @@ static int look_at(struct door *door, struct cell_call *call, struct route_cell 
 	/* An instance has registered meanwhile, and the survey may not have it. */
 	if (door->n_tables != n_tables)
 		return CELL_ABORTED;
-	newest->asked = survey_hash(&survey);
 	if (!n && !survey.n_witnesses)
 		cell_log(
 			CELL_LOG_WARN, "routes", "routes_dropped",
 			"of=%s reason=\"the node no longer knows the cell; if its folder has "
 			"moved, run `cell run PATH`\"",
 			stored->cell);
-	return store_put(door, stored->cell, versions, n, false, cell_error_slot(call));
+	err = store_put(door, stored->cell, versions, n, false, cell_error_slot(call));
+	/* After a refusal the next look asks again: the other route may have gone. */
+	if (!err)
+		newest->asked = survey_hash(&survey);
+	return err;
 }
 
 /* Returns the first error, after it has looked at all cells. */
@@ -213,6 +216,7 @@ static int look_once(struct door *door, struct cell_call *call)
 {
 	struct route_table *table = door->table;
 	const struct http_version *stored = table->stored.versions;
+	struct cell_error refused = { 0 };
 	int first = 0;
 
 	table->n_refs++;
@@ -223,13 +227,17 @@ static int look_once(struct door *door, struct cell_call *call)
 				  : look_at(door, call, &table->cells[i], &stored[i]);
 
 		if (err == CELL_ALREADY_EXISTS || err == CELL_INVALID_ARGUMENT)
-			cell_log(CELL_LOG_WARN, "routes", "routes_refused",
-				 "of=%s reason=\"%s\"", stored[i].cell,
-				 cell_error(call)->text);
+			(void)cell_fail(&refused, err,
+					"the new routes of %s are not served: %s",
+					stored[i].cell, cell_error(call)->text);
 		else
 			first = first ?: err;
 		cell_rewind(call, mark);
 	}
+	if (refused.code && strcmp(refused.text, door->refused.text) != 0)
+		cell_log(CELL_LOG_WARN, "routes", "routes_refused", "reason=\"%s\"",
+			 refused.text);
+	door->refused = refused;
 	route_table_unref(table);
 	return first;
 }

@@ -15,7 +15,7 @@ static void health_check(struct cell_call *call, void *userdata)
 	struct cell_error err;
 	int r = store_load(door, &err) ?: http_server_check(door->server, &err);
 
-	cell_set_health(call, r ? err.text : "");
+	cell_set_health(call, r ? err.text : door->refused.text);
 }
 
 int main(void)

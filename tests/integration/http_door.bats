@@ -108,6 +108,31 @@ runs() { [ -n "$(node_pids "$1")" ]; }
 	[ "$(http_code /old)" = 200 ]
 }
 
+@test "health names a version whose routes are refused, until the advice is followed" {
+	rival_build() {
+		cat >rival.in <<-C
+			#include <cell/cell.h>
+			[[cell::service("rival")]];
+			[[cell::handler, http::get("$1", public = true)]]
+			static int answer(struct cell_call *) { return 0; }
+		C
+		http_build rival "$dir/rival.in"
+	}
+	shop_run FIRST
+	rival_build /own
+	cell -q run ./rival
+	cell -q retire rival
+	rival_build /old
+	cell -q disable http
+	cell -q run ./rival
+	cell -q enable http
+	refuses() { [[ $(cell health http --json) == *'new routes of rival are not served'*'`cell forget shop`'* ]]; }
+	until_so 30 refuses
+	cell -q forget shop
+	until_so 30 cell -q health http
+	until_so 30 prints 204 http_code /old
+}
+
 @test "requests go to each instance of a cell" {
 	shop_run FIRST
 	cell -q run --new shop
