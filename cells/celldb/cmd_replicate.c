@@ -167,6 +167,9 @@ int db_replicate(struct command *command, const struct options *options)
 	if (r == 0 && options->shows && (!*order.name || !is_folder(order.from)))
 		r = command_fail(command, CELL_INVALID_ARGUMENT,
 				 "--show needs a table and a folder; see: cell db replicate");
+	if (r == 0 && order.drops_rules && !*order.name && !*order.from)
+		r = command_fail(command, CELL_INVALID_ARGUMENT,
+				 "--drop-rules needs a table");
 	if (r < 0 || options->shows)
 		return r ? r : rows_show(command, &order);
 	if (!*order.name && !*order.from && !order.to &&

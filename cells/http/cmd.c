@@ -102,7 +102,11 @@ static int run(struct command *command)
 {
 	const struct opts_command *verb = command->opts.command;
 	const struct http_cell_name name = { command_arg(command, 0) };
+	struct show shown = listing;
 	int err;
+
+	if (name.cell && *name.cell)
+		shown.none = "that cell has no route here; `cell http routes` lists all";
 
 	if (verb == &address_table)
 		return address(command);
@@ -110,7 +114,7 @@ static int run(struct command *command)
 		return openapi(command);
 	if (verb != &remove_table)
 		return show_method(command, &http_ref, &http_service,
-				   verb == &add_table ? "Add" : "Routes", &name, &listing);
+				   verb == &add_table ? "Add" : "Routes", &name, &shown);
 	err = http_remove(command_call(command), &name);
 	if (!err && command->is_json)
 		return command_json(command, json_pack("{s:s}", "cell", name.cell));

@@ -122,6 +122,9 @@ static int describe(struct cell_call *call, void *self, const struct http_subjec
 		err = route_table_new(&table, &given, cell_error_slot(call));
 	else if (!err)
 		(void)follow_look(door, call);
+	if (!err && table && !table->n_routes)
+		err = cell_refuse(call, CELL_NOT_FOUND,
+				  "the schema has no route to describe; see http-macros(7)");
 	if (!err)
 		err = openapi_write(&out->openapi, table ?: door->table, in->cell,
 				    cell_arena(call), cell_error_slot(call));

@@ -86,6 +86,7 @@ obey() { grep -om1 'cell db replicate [^[]*' <<<"$1" | sh -e; }
 	run -2 cell db replicate book --to raft --key id
 	run -2 cell db replicate book --to sharded --key year
 	[[ $output == *"the shard key 'year' is not in the primary key"* ]]
+	run -2 cell db replicate --drop-rules
 	run -2 cell db replicate book --to gossip --merge title=sum
 	run -2 cell db replicate book --to gossip --merge year=most
 	run -3 cell db replicate --from aside/../alone --drop

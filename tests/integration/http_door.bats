@@ -102,6 +102,7 @@ runs() { [ -n "$(node_pids "$1")" ]; }
 	[ "$status" -ne 0 ]
 	[[ $output == *'the cell shop has the route POST /context already'*'`cell forget shop`'* ]]
 	[ "$(cell http routes rival --json | jq -c .routes)" = '[]' ]
+	[[ $(cell http routes rival 2>&1) == *'that cell has no route here'* ]]
 	cell -q retire shop
 	cell -q forget shop
 	cell -q run ./rival

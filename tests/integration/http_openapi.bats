@@ -72,7 +72,7 @@ has() {
 	run -3 cell http openapi nobody
 	[[ $output == *'nobody has no route to describe'* ]]
 	run -3 cell generate greeter -l typescript --browser -o greeter.ts
-	[[ $output == *'no route to describe'* ]]
+	[[ $output == *'the schema has no route to describe'* ]]
 	[ ! -e greeter.ts ]
 	run -2 cell generate shop -l python --browser -o shop.py
 	[[ $output == *'--browser needs --language typescript'* ]]
