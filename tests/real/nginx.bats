@@ -69,10 +69,12 @@ nginx_start() {
 	LUA
 	wrk -t 1 -c 64 -d 8s --timeout 5s -s count.lua "$url/things/7" >load 3>&- &
 	wrk=$!
+	is_loaded() { [ "$(cell call site load | jq '.calls[0] // 0 | tonumber')" -ge 1000 ]; }
 	for _ in 1 2 3; do
-		sleep 1
-		until_so 30 node_kill site
+		until_so 30 is_loaded
+		node_kill site
 	done
+	until_so 30 is_loaded
 	wait "$wrk"
 	cat load
 	# A request that the cell had not read yet goes to its next instance, so 503 is rare.
