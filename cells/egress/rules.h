@@ -1,4 +1,4 @@
-/* What a caller may reach, and what it may send. Pure. */
+/* Checks of the hosts that a caller asks for, and of its requests. Pure. */
 #pragma once
 
 #include "egress.cell.h"

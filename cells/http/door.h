@@ -1,4 +1,4 @@
-/* What the parts of the cell `http` share. */
+/* The shared state of the cell `http`. */
 #pragma once
 
 #include "files/copies.h"

@@ -27,7 +27,7 @@ struct witness {
 	const char *revision; /* or NULL */
 };
 
-/* What the node says of one cell. */
+/* The node's report on one cell. */
 struct survey {
 	const char *cell;
 	bool is_known, is_deployed, is_starting;

@@ -26,7 +26,7 @@ int rules_check(struct cell_macro_work *work, const struct macro_type *type,
 int rules_mark(struct cell_macro_work *work, const struct macro_type *type,
 	       const struct macro_attribute *mine);
 
-/* What a check calls, as <cell/faults.h> has it: sources need not include a header. */
+/* The functions of <cell/faults.h> that a check calls: sources need not include a header. */
 void rules_put_prototypes(struct cell_macro_work *work, struct cell_piece *piece);
 
 /* The body of the function that checks `it` (a TAG), behind its opening brace. */

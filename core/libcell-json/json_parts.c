@@ -29,7 +29,7 @@ int json_add_bytes(struct json_encoder *e, const struct schema_field *field,
 	return json_put_tag(e, field->number, 2) ?: json_put_bytes(e, bytes, len);
 }
 
-/* What JSON would have in place of TEXT. A browser sends "on" for a box that is checked. */
+/* The JSON value for TEXT. A browser sends "on" for a box that is checked. */
 static json_t *value_of(enum schema_type type, const char *text, size_t len)
 {
 	static const char *const words[] = { "false", "true", "0", "1", "off", "on" };

@@ -1,4 +1,4 @@
-/* What each client for a page contains. browser.c writes the types and the routes. */
+/* The fixed part of each client for a page. browser.c writes the types and the routes. */
 #include "browser.h"
 
 /* clang-format off */

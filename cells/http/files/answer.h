@@ -1,4 +1,4 @@
-/* What a request for a file gets, by RFC 9110. Pure. */
+/* The answer to a request for a file, by RFC 9110. Pure. */
 #pragma once
 
 #include <stdbool.h>

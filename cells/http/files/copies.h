@@ -1,4 +1,4 @@
-/* What `http` remembers of the cells' files. It asks again after a second. */
+/* A cache of the cells' files. Each entry is checked again after a second. */
 #pragma once
 
 #include "../route/route.h"

@@ -6,7 +6,7 @@
 #define ZLIB_CONST
 #include <zlib.h>
 
-/* What tells zlib to use the format of gzip. */
+/* This tells zlib to use the format of gzip. */
 #define GZIP_WINDOW_BITS (16 + MAX_WBITS)
 
 void inbox_deinit(struct inbox *inbox)

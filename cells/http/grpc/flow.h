@@ -24,7 +24,7 @@ struct flow {
 	bool may_gzip, is_bare_gzip;
 };
 
-/* What serves a call. It may set the flow's metadata. */
+/* This function serves a call. It may set the flow's metadata. */
 typedef int flow_fn(struct flow *flow, const void *userdata);
 
 /*

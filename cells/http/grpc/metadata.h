@@ -1,4 +1,4 @@
-/* What goes with a call's messages, as HTTP spells it: values, headers and the end. Pure. */
+/* A call's values, headers and final status, as HTTP spells them. Pure. */
 #pragma once
 
 #include <cell/context.h>

@@ -1,5 +1,5 @@
 /*
- * What reflection shows: the methods that were added, and the types that they use. A cell's
+ * Reflection shows the methods that were added, and the types that they use. A cell's
  * other methods and types stay hidden, even in the same file. Pure.
  */
 #pragma once

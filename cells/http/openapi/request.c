@@ -1,4 +1,4 @@
-/* What a client sends: the parameters and the body. */
+/* An operation's parameters and request body. */
 #include "document.h"
 
 #include <cell/internal/text.h>

@@ -1,7 +1,7 @@
-/* What a client gets: the reply, and the errors. */
+/* An operation's reply and errors. */
 #include "document.h"
 
-/* What the server refuses by itself. Some of it is a problem whatever the service's style. */
+/* The server's own refusals. Some are RFC 9457 problems in every style. */
 static const struct {
 	unsigned status;
 	const char *why;

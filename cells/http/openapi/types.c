@@ -28,7 +28,7 @@ json_t *types_binary(void)
 
 /* ---- components ---- */
 
-/* What of PLAN's style changes the schemas of one side. */
+/* The parts of PLAN's style that change the schemas of one side. */
 static unsigned style_of(const struct rest_plan *plan, bool is_request)
 {
 	const unsigned ignored = is_request ? CELL_JSON_DEFAULTS : CELL_JSON_SKIP_UNKNOWN;

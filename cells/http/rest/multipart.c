@@ -78,7 +78,7 @@ static bool headers_read(struct multipart *m, char *lines)
 	return m->name[0];
 }
 
-/* What follows a delimiter: "--", or the headers of a part. */
+/* A delimiter is followed by "--", or by the headers of a part. */
 static enum multipart_event head_read(struct multipart *m, struct cell_bytes *bytes)
 {
 	char head[MULTIPART_HEAD_MAX];

@@ -58,7 +58,7 @@ static bool is_pairs(const struct schema_field *field)
 	       pair->fields[1].type == SCHEMA_STRING && !pair->fields[1].is_repeated;
 }
 
-/* What B's member must be, if it is not that; or NULL. */
+/* The type that B's member should have, or NULL if it has it. */
 static const char *binding_wants(const struct rest_binding *b, bool is_reply)
 {
 	const struct schema_field *f = b->field;

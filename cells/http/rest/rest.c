@@ -21,7 +21,7 @@ int serving_refuse(struct serving *s, int code, unsigned status, const char *det
 	return code;
 }
 
-/* What the client may see of the call's error: its bad fields, or the handler's own words. */
+/* The client sees only an error's bad fields, or the handler's own words. */
 static void error_show(struct serving *s)
 {
 	struct cell_arena *arena = cell_arena(s->call);

@@ -4,7 +4,7 @@
 #include <nghttp2/nghttp2.h>
 #include <stdlib.h>
 
-/* What a client may send on a stream before the handler reads. */
+/* A client may send this much on a stream before the handler reads. */
 #define STREAM_WINDOW (128u << 10)
 
 static struct request *request_at(nghttp2_session *session, int32_t stream_id)

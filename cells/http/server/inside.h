@@ -1,5 +1,5 @@
 /*
- * What the server's files share.
+ * The server's inner types and functions.
  *
  * The loop's callbacks read sockets and parse. Tasks only fill and empty buffers, and mark
  * their connection as dirty. At the end of a batch each dirty connection is flushed with one

@@ -21,7 +21,7 @@
 
 static const char *const file_names[] = { "fullchain.pem", "privkey.pem" };
 
-/* What the folder held at one time. Sessions keep the set with which they began. */
+/* The folder's certificates at one time. Sessions keep the set with which they began. */
 struct certificates {
 	unsigned n_users;
 	size_t n;

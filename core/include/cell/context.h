@@ -1,5 +1,5 @@
 /*
- * What travels with a call besides its messages (cell_context(3)).
+ * The context that travels with a call besides its messages (cell_context(3)).
  *
  * A request has an idempotency key and named values. A reply has headers and trailers. An
  * error has details and a long text. All of this works for every kind of call. A peer that is

@@ -1,5 +1,5 @@
 /*
- * What a call sends with its requests: key and values. outcome.h has what comes back.
+ * The key and values that a call sends. outcome.h has the way back.
  */
 #pragma once
 
@@ -28,7 +28,7 @@ static inline struct cell_metadata *call_metadata(const struct cell_call *call)
 }
 
 /*
- * What CALL sends to the peer of CONN, which the caller has referenced. If that depends on
+ * The context for the peer of CONN, which the caller has referenced. If that depends on
  * the peer's hello, this waits for it until DEADLINE_NS. Returns 0, or why nothing can be
  * sent.
  */

@@ -1,5 +1,5 @@
 /*
- * What comes back with a reply or an error: headers, trailers, details and a long text. Each
+ * A reply or an error may bring headers, trailers, details and a long text. Each
  * of these parts travels in a context frame. They are not in an arena, because they may
  * arrive or be set between a mark and its rewind.
  */

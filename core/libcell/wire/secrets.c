@@ -216,7 +216,7 @@ struct secrets *secrets_new(struct cell_arena *arena,
 
 /* --- blanking --------------------------------------------------------------------------- */
 
-/* What a walk blanks beside secret fields. */
+/* A walk may blank these beside secret fields. */
 enum extent { EXTENT_MARKED, EXTENT_BYTES, EXTENT_ALL };
 
 /* Zeros are valid bytes and packed numbers. A varint becomes a zero of its length. */

@@ -43,7 +43,7 @@ enum frame_kind {
 	FRAME_CONTEXT = 11 /* server, if the client offers it; code = enum frame_part */
 };
 
-/* What a context frame carries. The first three are lists. */
+/* The contents of a context frame. The first three are lists. */
 enum frame_part {
 	FRAME_PART_HEADERS = 1,
 	FRAME_PART_TRAILERS = 2,

@@ -1,4 +1,4 @@
-/* What libcell, cellcore and the cell `http` all know of it. */
+/* libcell, cellcore and the cell `http` share these names and numbers. */
 #pragma once
 
 #include <stddef.h>
