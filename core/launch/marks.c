@@ -54,6 +54,9 @@ int disabled_set(struct launch *launch, struct kernel_cell *cell, bool is_disabl
 	if (r < 0)
 		return cell_fail(err, r, "%s: %s", path, strerror(-r));
 	cell->is_disabled = is_disabled;
+	/* The cell may have marked itself since its manifest was read. */
+	cell->is_deployed = cell->manifest && cell->manifest->start == CELL_START_DEPLOYED &&
+			    deployed_has(launch, cell->name);
 	return 0;
 }
 

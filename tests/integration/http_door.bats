@@ -109,6 +109,13 @@ runs() { [ -n "$(node_pids "$1")" ]; }
 	[ "$(http_code /old)" = 200 ]
 }
 
+@test "cell enable starts http again if it has routes" {
+	shop_run FIRST
+	cell -q disable http
+	cell -q enable http
+	until_so 30 prints 200 http_code /old
+}
+
 @test "health names a version whose routes are refused, until the advice is followed" {
 	rival_build() {
 		cat >rival.in <<-C
