@@ -152,8 +152,9 @@ talk() { /usr/bin/python3 "$BATS_TEST_DIRNAME/rest/talk.py" "$url" "$@"; }
 	[ "$(talk /talk/5 '{"weight":2}' | tail -n 1)" = 'close 4403 too heavy' ]
 	[ "$(talk /talk/5 '{"weight":true}' | tail -n 1)" = 'close 4400 weight: expected an integer, got true or false' ]
 	before=$(whole)
-	# The replies to these come after the close, and must not cancel the call.
-	mapfile -t many < <(printf '{}\n%.0s' {1..3000})
+	# These fill the stream's window, so replies are due when the close comes. No reply may
+	# cancel the call then.
+	mapfile -t many < <(printf '{"fullName":"%0100d"}\n' {1..6000})
 	[ "$(talk /talk/5 "${many[@]}" close | tail -n 1)" = 'close 1000' ]
 	until_so 30 prints $((before + 1)) whole
 	[ "$(http_code /talk/5)" = 426 ]
