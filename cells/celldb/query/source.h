@@ -1,0 +1,95 @@
+/*
+ * What a query reads a table from. The handler opens and closes the sources, on the loop. A
+ * worker thread reads them: one thread at a time, but not always the same one.
+ */
+#pragma once
+
+#include "../storage/reader.h"
+
+struct context;
+struct request;
+struct source_cursor;
+
+/*
+ * A part of an index. Both ends are included. A source may give more rows than that: SQLite
+ * checks each row again. The order must hold: by the index, then by the primary key.
+ */
+struct source_range {
+	size_t index; /* of table->indexes */
+	bool backwards;
+	/*
+	 * Values by column of the table. The first N columns of the index count, and may be
+	 * NULL. Text need not be UTF-8.
+	 */
+	const struct value *from, *to;
+	size_t n_from, n_to;
+	/* FROM and TO as row_key() has them. */
+	struct cell_store_bytes low, high;
+};
+
+/* Valid until the cursor moves. */
+struct source_row {
+	struct cell_store_bytes key;   /* its own, as row_key() has it */
+	struct cell_store_bytes entry; /* the same of the index's columns; may be left empty */
+	uint64_t version;              /* comes with `bytes`; SQL does not use it */
+	struct cell_store_bytes bytes; /* by table->stored; `at` is NULL until it is fetched */
+};
+
+/* On a worker. Each returns 0 or an error, which ends the query. */
+struct source_ops {
+	size_t cursor_size; /* of a struct that begins with struct source_cursor; it is zeroed */
+	/* Stand before RANGE, which is valid until the next seek. A join seeks very often. */
+	int (*seek)(struct source_cursor *cursor, const struct source_range *range,
+		    struct cell_error *err);
+	/* CELL_STORE_ABSENT at the end. */
+	int (*next)(struct source_cursor *cursor, struct source_row *ret, struct cell_error *err);
+	/* Fill row->bytes. Not needed if next() always does. */
+	int (*fetch)(struct source_cursor *cursor, struct source_row *row, struct cell_error *err);
+	/* Also without a seek. It may be called on the loop. */
+	void (*close)(struct source_cursor *cursor);
+};
+
+struct source {
+	const struct source_ops *ops;
+	/* As it is now. A query uses name, store, schema, stored, has_sealed and the indexes. */
+	const struct catalog_table *table;
+	size_t n_indexes;              /* plans use so many of them, from the first */
+	const struct schema *declared; /* as the caller knows it: the names in SQL */
+	const char *keys;              /* the key file, if table->has_sealed */
+	bool is_lasting;               /* the bytes of its rows stay until the query ends */
+};
+
+struct source_cursor {
+	struct source *source;
+};
+
+/* ---- local.c ---- */
+
+/*
+ * The table REF in SNAPSHOT, if PEER may use it. KEYS is the key file of its database. *ret is
+ * in ARENA. Fails as catalog_find() does.
+ */
+int source_local(struct source **ret, struct snapshot *snapshot, const char *keys,
+		 const struct table_table_ref *ref, const struct catalog_peer *peer,
+		 struct cell_arena *arena, struct cell_error *err);
+
+/* ---- run.c ---- */
+
+/*
+ * Carry out REQUEST, an OP_QUERY, over SOURCES: one for each of its tables. All items go to its
+ * sink. All cursors are closed before the last item is sent, and before it returns.
+ */
+int query_run(struct context *context, struct cell_call *call, const struct request *request,
+	      struct source *const *sources);
+
+/* Count BYTES against the memory of the query that this worker runs. False: it has too much. */
+bool source_charge(size_t bytes);
+
+/* ---- workers.c ---- */
+
+/*
+ * From a worker: let the query's handler call FN, which may wait, and return its result. FN
+ * leaves the text of an error in CALL; it is copied to ERR. It costs two wake-ups.
+ */
+int source_on_loop(int (*fn)(struct cell_call *call, void *userdata), void *userdata,
+		   struct cell_error *err);
