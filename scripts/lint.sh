@@ -4,7 +4,7 @@ set -eu
 
 usage() {
 	cat <<'TXT'
-usage: O=BUILD lint.sh [-h] [FILE.c...]
+usage: O=BUILD [ANALYZED=COMMIT] lint.sh [-h] [FILE.c...]
 
 Runs, and exits 1 if any finds something:
   - every header compiles alone; the public ones also as C11, C23 and C++ with
@@ -14,6 +14,8 @@ Runs, and exits 1 if any finds something:
   - shellcheck on every script
   - no story has a check left of &&, where bats ignores its failure
 Needs a built tree for the generated headers.
+ANALYZED names a commit that passed. A source that has not changed since then gets the
+same checks, but the analyzer follows its calls only into small functions.
 TXT
 }
 
@@ -37,6 +39,17 @@ sources() {
 	else
 		git ls-files 'core/*.c' 'cells/*.c' 'tests/*.c' 'clients/*.c' ':!tests/bench' ':!tests/integration' ':!tests/real' ':!cells/examples'
 	fi
+}
+
+# The sources that are as they were in ANALYZED: none if the checks have changed since.
+analyzed() {
+	[ -n "${ANALYZED:-}" ] || return 0
+	if ! git diff --quiet "$ANALYZED" -- .clang-tidy 2>/dev/null; then
+		note "$ANALYZED is unknown, or had other checks: all sources are analyzed in full" >&2
+		return 0
+	fi
+	git diff --name-only --no-renames "$ANALYZED" >"$temp/changed"
+	git ls-tree -r --name-only "$ANALYZED" | grep -vxFf "$temp/changed"
 }
 
 packages='libprotobuf-c libsodium jansson libseccomp ncursesw check libpq'
@@ -81,8 +94,10 @@ header)
 tidy)
 	# The analyzer takes nine tenths of the time, and is faster with huge pages.
 	# It gets the budget of its own shallow mode for each function, and still follows calls.
+	depth=max-nodes=75000
+	! grep -qxF "$file" "$TEMP/analyzed" || depth=mode=shallow
 	GLIBC_TUNABLES=glibc.malloc.hugetlb=1 clang-tidy --quiet "$file" -- \
-		-Xclang -analyzer-config -Xclang max-nodes=75000 \
+		-Xclang -analyzer-config -Xclang "$depth" \
 		-std=gnu2x -Wall -Wextra -Wshadow $FLAGS $extra 2>"$TEMP/$$.err" ||
 		{ cat "$TEMP/$$.err"; status=1; }
 	;;
@@ -99,6 +114,7 @@ run_each() {
 
 git ls-files 'core/include/cell/internal/*.h' 'core/*/*.h' 'cells/*/*.h' 'tests/lib/*.h' 'tests/linear/*.h' 'tests/raft/*.h' 'tests/dht/*.h' ':(exclude,glob)core/include/cell/*.h' >"$temp/headers"
 sources "$@" >"$temp/sources"
+analyzed >"$temp/analyzed"
 printf '%s\n' core/include/cell/*.h >"$temp/public"
 run_each public 'public headers as C11, C23, C++' <"$temp/public"
 run_each header 'headers alone' <"$temp/headers"
