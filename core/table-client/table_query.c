@@ -3,17 +3,19 @@
 
 #include <cell/stream.h>
 #include <errno.h>
+#include <query.cell.h>
 #include <string.h>
 
 /* The rows that a statement gives, one after the other. */
 struct query {
 	struct cursor cursor;
 	const struct cell_query *told;
+	const struct cell_statement *statement; /* NULL: it stands alone */
+	struct query_request request;           /* of a statement */
+	bool may_provision;                     /* and ask again: no item has come */
 	struct cell_stream *stream;
-	const struct table_query_rows *item;
+	struct table_query_rows item; /* the last one that came */
 	size_t at;
-	bool is_done; /* the last item was there */
-	uint64_t changed;
 	void *row;
 	struct cell_arena arena;     /* the request */
 	struct cell_arena row_arena; /* the row */
@@ -96,23 +98,75 @@ static int request_make(struct query *query, const void *parameters, uint64_t li
 	return 0;
 }
 
+static void stream_open(struct query *query)
+{
+	query->stream = cell_stream_open(&query->cursor.call, query->told->ref,
+					 &query_queries_methods[0], &query->request);
+}
+
+/* PLAIN is what the query would send if it stood alone. */
+static int statement_open(struct query *query, const struct table_query_request *plain)
+{
+	const struct cell_statement *statement = query->statement;
+	struct table_table_ref *tables =
+		cell_arena_calloc(&query->arena, statement->n_tables, sizeof *tables);
+
+	if (!tables)
+		return call_refuse(&query->cursor.call, -ENOMEM, "a query");
+	for (size_t i = 0; i < statement->n_tables; i++)
+		tables[i] = table_ref_of(statement->tables[i]);
+	query->request = (struct query_request){
+		.text = plain->text,
+		.n_tables = statement->n_tables,
+		.tables = tables,
+		.n_parameters = plain->n_parameters,
+		.parameters = plain->parameters,
+		.n_parameter_types = plain->n_parameter_types,
+		.parameter_types = plain->parameter_types,
+		.n_column_types = plain->n_column_types,
+		.column_types = plain->column_types,
+		.limit = plain->limit,
+	};
+	query->may_provision = true;
+	stream_open(query);
+	return 0;
+}
+
+/* Take an ITEM of a statement. Returns 1. */
+static int statement_take(struct query *query, const struct query_item *item)
+{
+	query->may_provision = false;
+	query->item = (struct table_query_rows){ .n_rows = item->n_rows,
+						 .rows = item->rows,
+						 .done = item->done };
+	return 1;
+}
+
 /* 1: there is another item. */
 static int item_receive(struct query *query)
 {
+	const void *item;
 	int r;
 
 	if (!query->stream)
 		return 0;
-	query->item = cell_stream_recv(query->stream);
-	query->at = 0;
-	if (query->item) {
-		query->is_done = query->item->done;
-		query->changed = query->item->changed;
+	item = cell_stream_recv(query->stream);
+	query->at = query->item.n_rows = 0;
+	if (item && query->statement)
+		return statement_take(query, item);
+	if (item) {
+		query->item = *(const struct table_query_rows *)item;
 		return 1;
 	}
 	r = table_cursor_end_stream(&query->cursor, query->stream);
 	query->stream = NULL;
-	if (r < 0 || query->is_done)
+	if (query->may_provision &&
+	    tables_provisioned(&query->cursor.call, query->told->ref, &r)) {
+		query->may_provision = false;
+		stream_open(query);
+		return 1;
+	}
+	if (r < 0 || query->item.done)
 		return r;
 	return call_refuse(&query->cursor.call, CELL_INTERNAL,
 			   "the end of a query did not come");
@@ -121,13 +175,13 @@ static int item_receive(struct query *query)
 /* The next row's bytes. 1, or 0 at the end. */
 static int bytes_receive(struct query *query, const struct cell_bytes **ret)
 {
-	while (!query->item || query->at == query->item->n_rows) {
+	while (query->at == query->item.n_rows) {
 		int r = item_receive(query);
 
 		if (r <= 0)
 			return r;
 	}
-	*ret = &query->item->rows[query->at++];
+	*ret = &query->item.rows[query->at++];
 	return 1;
 }
 
@@ -162,6 +216,7 @@ static int query_stop(struct cursor *cursor, bool)
 }
 
 static struct cell_cursor query_begin(struct cell_call *call, const struct cell_query *told,
+				      const struct cell_statement *statement,
 				      const void *parameters, uint64_t limit)
 {
 	struct cursor *cursor = table_cursor_new(call, sizeof(struct query));
@@ -173,18 +228,23 @@ static struct cell_cursor query_begin(struct cell_call *call, const struct cell_
 		return table_cursor_failed(call, -ENOMEM);
 	query = cell_container_of(cursor, struct query, cursor);
 	query->told = told;
+	query->statement = statement;
 	cell_arena_init(&query->arena, 0);
 	cell_arena_init(&query->row_arena, 0);
 	r = request_make(query, parameters, limit, &request);
 	if (r == 0 && call_is_fenced(call))
 		r = fence_before_query(call, told->ref);
+	if (r == 0 && statement)
+		r = statement_open(query, &request);
 	if (r < 0) {
 		cell_arena_deinit(&query->arena);
 		return table_cursor_drop(cursor, r);
 	}
-	cursor->is_of_txn = false; /* a query stands alone */
 	cursor->next = query_next;
 	cursor->stop = query_stop;
+	if (statement)
+		return table_cursor_begun(cursor);
+	cursor->is_of_txn = false;
 	query->stream = cell_stream_open(call, told->ref, &table_tables_methods[TABLES_QUERY],
 					 &request);
 	return table_cursor_begun(cursor);
@@ -193,7 +253,7 @@ static struct cell_cursor query_begin(struct cell_call *call, const struct cell_
 int cell_query_run(struct cell_call *call, const struct cell_query *told,
 		   const void *parameters, uint64_t *ret_n)
 {
-	struct cell_cursor cursor = query_begin(call, told, parameters, 0);
+	struct cell_cursor cursor = query_begin(call, told, NULL, parameters, 0);
 	struct query *query = cursor.state;
 	uint64_t changed = 0;
 	int r;
@@ -201,7 +261,7 @@ int cell_query_run(struct cell_call *call, const struct cell_query *told,
 	while (cell_cursor_next(&cursor))
 		;
 	if (query)
-		changed = query->changed;
+		changed = query->item.changed;
 	r = cell_cursor_end(&cursor);
 	if (r == 0 && ret_n)
 		*ret_n = changed;
@@ -234,10 +294,9 @@ static int end_with(struct cell_call *call, struct cell_cursor *cursor, int err)
 	return err;
 }
 
-int cell_query_one(struct cell_call *call, const struct cell_query *told,
-		   const void *parameters, void *ret_row)
+static int take_one(struct cell_call *call, const struct cell_query *told,
+		    struct cell_cursor cursor, void *ret_row)
 {
-	struct cell_cursor cursor = query_begin(call, told, parameters, 1);
 	void *row = cell_arena_alloc(cell_arena(call), told->row_size);
 	bool is_there = false, is_another = false;
 	int r;
@@ -264,6 +323,21 @@ int cell_query_one(struct cell_call *call, const struct cell_query *told,
 	return 0;
 }
 
+int cell_query_one(struct cell_call *call, const struct cell_query *told,
+		   const void *parameters, void *ret_row)
+{
+	return take_one(call, told, query_begin(call, told, NULL, parameters, 1), ret_row);
+}
+
+int cell_statement_one(struct cell_call *call, const struct cell_statement *statement,
+		       const void *parameters, void *ret_row)
+{
+	const struct cell_query *told = statement->query;
+
+	return take_one(call, told, query_begin(call, told, statement, parameters, 1),
+			ret_row);
+}
+
 /* Room for one more row; what was outgrown stays in the arena. */
 static int rows_reserve(struct cell_call *call, void **rows, size_t n, size_t *size,
 			size_t row_size)
@@ -283,10 +357,9 @@ static int rows_reserve(struct cell_call *call, void **rows, size_t n, size_t *s
 	return 0;
 }
 
-int cell_query_all(struct cell_call *call, const struct cell_query *told,
-		   const void *parameters, size_t *ret_n, void **ret_rows)
+static int take_all(struct cell_call *call, const struct cell_query *told,
+		    struct cell_cursor cursor, size_t *ret_n, void **ret_rows)
 {
-	struct cell_cursor cursor = query_begin(call, told, parameters, 0);
 	size_t n = 0, size = 0;
 	bool is_there = true;
 	void *rows = NULL;
@@ -309,14 +382,43 @@ int cell_query_all(struct cell_call *call, const struct cell_query *told,
 	return 0;
 }
 
-void *cell_query_next(struct cell_call *call, const struct cell_query *told,
-		      const void *parameters, struct cell_rows *rows)
+int cell_query_all(struct cell_call *call, const struct cell_query *told,
+		   const void *parameters, size_t *ret_n, void **ret_rows)
+{
+	return take_all(call, told, query_begin(call, told, NULL, parameters, 0), ret_n,
+			ret_rows);
+}
+
+int cell_statement_all(struct cell_call *call, const struct cell_statement *statement,
+		       const void *parameters, size_t *ret_n, void **ret_rows)
+{
+	const struct cell_query *told = statement->query;
+
+	return take_all(call, told, query_begin(call, told, statement, parameters, 0), ret_n,
+			ret_rows);
+}
+
+static void *take_next(struct cell_call *call, const struct cell_query *told,
+		       const struct cell_statement *statement, const void *parameters,
+		       struct cell_rows *rows)
 {
 	if (!rows->is_open) {
-		rows->cursor = query_begin(call, told, parameters, 0);
+		rows->cursor = query_begin(call, told, statement, parameters, 0);
 		rows->is_open = true;
 	}
 	return cell_cursor_next(&rows->cursor);
+}
+
+void *cell_query_next(struct cell_call *call, const struct cell_query *told,
+		      const void *parameters, struct cell_rows *rows)
+{
+	return take_next(call, told, NULL, parameters, rows);
+}
+
+void *cell_statement_next(struct cell_call *call, const struct cell_statement *statement,
+			  const void *parameters, struct cell_rows *rows)
+{
+	return take_next(call, statement->query, statement, parameters, rows);
 }
 
 int cell_rows_end(struct cell_rows *rows)

@@ -236,7 +236,8 @@ struct cell_atomic {
 struct cell_atomic cell_atomic_begin(struct cell_call *call);
 bool cell_atomic_again(struct cell_atomic *atomic, int *err);
 
-/* --- queries: postgres::query ------------------------------------------------------------- */
+/* --- queries: db::query and postgres::query -----------------------------------------------
+ */
 
 /* A statement with its parameters and columns, as the struct members that they are. */
 struct cell_query {
@@ -268,6 +269,22 @@ int cell_query_all(struct cell_call *call, const struct cell_query *query, const
 void *cell_query_next(struct cell_call *call, const struct cell_query *query,
 		      const void *parameters, struct cell_rows *rows);
 int cell_rows_end(struct cell_rows *rows);
+
+/* A query that only reads, and joins the call's transaction. celldb reads only TABLES for it.
+ */
+struct cell_statement {
+	const struct cell_query *query;
+	const struct cell_table *const *tables;
+	size_t n_tables;
+};
+
+/* As the cell_query functions of these names. */
+int cell_statement_one(struct cell_call *call, const struct cell_statement *statement,
+		       const void *parameters, void *ret_row);
+int cell_statement_all(struct cell_call *call, const struct cell_statement *statement,
+		       const void *parameters, size_t *ret_n, void **ret_rows);
+void *cell_statement_next(struct cell_call *call, const struct cell_statement *statement,
+			  const void *parameters, struct cell_rows *rows);
 
 #ifdef __cplusplus
 }
