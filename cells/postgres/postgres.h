@@ -4,6 +4,7 @@
 #include "catalog.h"
 #include "pg/pg.h"
 
+#include <cell/internal/condition.h>
 #include <cell/internal/table/macros.h>
 #include <cell/internal/table/seal.h>
 #include <cell/internal/watchers.h>
@@ -14,6 +15,9 @@ struct planned;
 struct postgres_serial_floor;
 struct postgres_serial_raised;
 
+/* Rows that are incremented are told apart by this many locks. */
+#define POSTGRES_TURNS 61
+
 struct postgres {
 	struct table_provider provider; /* must be the first: table_macros() finds it there */
 	struct pg *pg;
@@ -23,6 +27,7 @@ struct postgres {
 	struct watchers watchers;
 	bool has_changed;        /* and other instances have not been told */
 	struct planned *planned; /* macros/planned.c's */
+	struct task_lock turns[POSTGRES_TURNS];
 	uint64_t commits, conflicts;
 };
 

@@ -2,20 +2,25 @@
 #include "tables.h"
 
 #include <cell/cell.h>
+#include <cell/defaults.h>
 #include <cell/internal/backoff.h>
 #include <string.h>
 
 /*
  * Running a function again until its transaction wins. Within a process those that lost a
  * race on a row then take turns, and so do all that come to such a row meanwhile: else one
- * that tries again would lose to newcomers, five times in a row. Between processes only a
- * pause helps, which grows; but the leader of a replicated table gives turns
- * (table_ticket.c).
+ * that tries again would lose to newcomers, again and again. Between processes a pause helps,
+ * and celldb gives turns (table_ticket.c).
  */
 
+/* Of a function that returns CELL_ABORTED without a lost race: it may mean that. */
 #define RUNS_MAX 5
-/* The longest pause after the second conflict; it doubles. Half to all of it is waited. */
+/*
+ * The longest pause after the second conflict; it doubles. Half to all of it is waited. It
+ * stays short, or those who have lost most often would get the fewest chances.
+ */
 #define PAUSE_FIRST_MS 6
+#define PAUSE_MAX_MS   96
 
 /* --- turns
  * ------------------------------------------------------------------------------------ */
@@ -146,37 +151,48 @@ struct cell_atomic cell_atomic_begin(struct cell_call *call)
 	return atomic;
 }
 
-static int pause_before(struct cell_call *call, unsigned runs)
+/* False if no time is left for it. Then the caller learns that nothing was written. */
+static bool pause_before(struct cell_call *call, unsigned runs)
 {
-	uint64_t max = PAUSE_FIRST_MS << (runs - 2);
+	uint64_t now_ns = clock_now_ns();
+	uint64_t ms =
+		backoff_jitter(backoff_nth(runs - 2, PAUSE_FIRST_MS, PAUSE_MAX_MS), now_ns);
 
-	return cell_sleep_ms(call, backoff_jitter(max, clock_now_ns()));
+	return now_ns + 2 * ms * 1000000 < call->root->tables->retry_until_ns &&
+	       cell_sleep_ms(call, ms) == 0;
 }
 
 /* Whether to run again; then everything is as before the first run. */
-static bool prepare_again(struct cell_atomic *atomic, int *err)
+static bool prepare_again(struct cell_atomic *atomic, bool is_race, int *err)
 {
 	struct cell_call *call = atomic->call;
 	struct call_tables *tables = call->root->tables;
 	struct ticket *ticket = NULL;
 	struct hot hot = { 0 };
 
-	if (*err != CELL_ABORTED || !tables->txn.is_repeatable || atomic->runs >= RUNS_MAX)
+	if (*err != CELL_ABORTED || !tables->txn.is_repeatable ||
+	    (!is_race && atomic->runs >= RUNS_MAX))
 		return false;
+	if (atomic->runs == 1)
+		tables->retry_until_ns =
+			call->deadline_ns != UINT64_MAX
+				? call->deadline_ns
+				: clock_now_ns() + CELL_CALL_TIMEOUT_MS * UINT64_C(1000000);
 	if (!tables->n_turns && !tables->ticket)
 		hot = hot_rows(call);
 	txn_tell_level_end(call, *err);
 	cell_rewind(call, atomic->mark);
-	if (!tables->ticket && (ticket = table_ticket_make(call)))
+	if (!tables->ticket && (ticket = table_ticket_make(call, atomic->runs >= 3)))
 		atomic->mark = cell_mark(call);
 	table_txn_clear(tables);
 	/* Its second run may have lost to a commit that was on its way when the turn came. */
-	if (atomic->runs >= (tables->ticket ? 3 : 2) && pause_before(call, atomic->runs) < 0)
+	if (atomic->runs >= (tables->ticket ? 3 : 2) && !pause_before(call, atomic->runs))
 		return false;
 	if (turns_take(call, &hot) < 0)
 		return false;
-	if (ticket)
-		table_ticket_take(call, ticket);
+	/* A turn that has run out is asked for again. */
+	if (ticket || (tables->ticket && atomic->runs >= 3))
+		table_ticket_take(call, ticket ?: tables->ticket);
 	atomic->runs++;
 	atomic->err = cell_txn_begin(call);
 	if (atomic->err)
@@ -196,6 +212,7 @@ static bool never_began(struct cell_atomic *atomic, int *err)
 bool cell_atomic_again(struct cell_atomic *atomic, int *err)
 {
 	struct cell_call *call = atomic->call;
+	bool is_race;
 
 	if (atomic->err)
 		return never_began(atomic, err);
@@ -203,8 +220,9 @@ bool cell_atomic_again(struct cell_atomic *atomic, int *err)
 		*err = cell_txn_end(call, *err);
 		return false;
 	}
+	is_race = !*err || call_txn(call)->has_lost;
 	*err = table_txn_commit(call, *err);
-	if (prepare_again(atomic, err))
+	if (prepare_again(atomic, is_race, err))
 		return true;
 	table_txn_clear(call->root->tables);
 	table_ticket_leave(call);

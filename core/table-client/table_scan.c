@@ -108,6 +108,9 @@ static int own_collect(struct scan *scan, const struct cell_scan *range, struct 
 	txn->frozen = scan->number = txn->n_writes;
 	if (!where->n_writes)
 		return 0;
+	r = table_txn_settle(call, scan->table);
+	if (r < 0)
+		return r;
 	scan->hides = true;
 	scan->own = cell_arena_calloc(&scan->arena, where->n_writes, sizeof *scan->own);
 	if (!scan->own)

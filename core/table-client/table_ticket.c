@@ -40,12 +40,17 @@ static int by_row(const void *left, const void *right)
 	return r ? r : memcmp(a->key, b->key, a->len);
 }
 
-/* The replicated rows that were read, and if IS_WRITTEN also written. False: too many. */
-static bool rows_find(const struct txn *txn, bool is_written, struct ticket *ticket)
+/* The rows with turns that were read, and if IS_WRITTEN also written. False: too many. */
+static bool rows_find(const struct txn *txn, bool is_written, bool is_starving,
+		      struct ticket *ticket)
 {
 	for (const struct txn_row *row = txn->rows; row; row = row->next) {
+		bool has_turns =
+			table_has_leader(row->table->table) ||
+			(is_starving && strcmp(row->table->party->cell, "celldb") == 0);
+
 		if (!row->was_read || (is_written && !row->write) ||
-		    row->table->party->to_cell || !table_has_leader(row->table->table))
+		    row->table->party->to_cell || !has_turns)
 			continue;
 		if (ticket->n == TICKET_ROWS_MAX)
 			return false;
@@ -55,14 +60,14 @@ static bool rows_find(const struct txn *txn, bool is_written, struct ticket *tic
 	return true;
 }
 
-struct ticket *table_ticket_make(struct cell_call *call)
+struct ticket *table_ticket_make(struct cell_call *call, bool is_starving)
 {
 	const struct txn *txn = call_txn(call);
 	struct ticket ticket = { 0 };
 	uint8_t id[TABLE_ID_BYTES];
 
-	if (!rows_find(txn, true, &ticket) ||
-	    (!ticket.n && !rows_find(txn, false, &ticket)) || !ticket.n ||
+	if (!rows_find(txn, true, is_starving, &ticket) ||
+	    (!ticket.n && !rows_find(txn, false, is_starving, &ticket)) || !ticket.n ||
 	    table_id_make(call, id) < 0)
 		return NULL;
 	memcpy(&ticket.number, id, sizeof ticket.number);

@@ -80,7 +80,9 @@ struct txn_write {
 	enum table_write_kind kind;
 	uint64_t number; /* rises */
 	size_t len;
-	const uint8_t *bytes; /* the row, or its key */
+	const uint8_t
+		*bytes; /* the row, or its key; of an increment: see table_txn_settle() */
+	const uint8_t *increment; /* what an increment sends: its head and the row's key */
 };
 
 /* A row that was read or written. */
@@ -164,6 +166,7 @@ struct call_tables {
 	struct turn turns[TABLE_TURNS_HELD_MAX];
 	unsigned n_turns;
 	struct ticket *ticket; /* of its turns at a leader; in the call's arena */
+	uint64_t retry_until_ns; /* of a transaction that has lost a race */
 	struct fenced *fenced; /* table_fence.h: innermost first */
 	bool is_broken; /* there was no memory for one: everything fails */
 };
@@ -348,6 +351,9 @@ int table_txn_add(struct cell_call *call, const struct cell_table *table,
 
 int table_txn_write(struct cell_call *call, const struct cell_table *table,
 		    enum table_write_kind kind, const void *row);
+/* HEAD is that of an increment; see table/increment.h. */
+int table_txn_increment(struct cell_call *call, const struct cell_table *table,
+			const void *row, const uint8_t *head);
 /* What happened to ROW up to the write number NUMBER; NULL = nothing. */
 const struct txn_write *table_txn_write_at(const struct txn_row *row, uint64_t number);
 static inline bool txn_write_deletes(const struct txn_write *write)
@@ -365,10 +371,21 @@ void table_txn_clear(struct call_tables *tables);
 /* txn_read.c */
 int table_txn_get(struct cell_call *call, const struct cell_table *table, unsigned key,
 		  const void *row, void *ret_row);
+/* NAMED, which ROW has the key of, was read as VERSION. */
+int table_txn_note_read(struct cell_call *call, const struct cell_table *table,
+			struct txn_named *named, const void *row, uint64_t version);
 /* A scan gave what MARK stands for; SCAN's bytes are copied. */
 int table_txn_add_range(struct cell_call *call, const struct cell_table *table,
 			const struct table_scan_request *scan, const uint8_t *mark,
 			size_t mark_len);
+
+/*
+ * txn_increment.c. An increment has no `bytes` until somebody reads its row. These read it
+ * for the transaction, and give the row's last write the row that it makes: for one row, or
+ * for all rows of TABLE (NULL: of all tables).
+ */
+int table_txn_settle_row(struct cell_call *call, struct txn_row *row);
+int table_txn_settle(struct cell_call *call, const struct cell_table *table);
 
 /* txn_commit.c */
 /* An id that no other commit has. */
@@ -379,6 +396,9 @@ int table_txn_invoke(struct cell_call *call, struct cell_ref *ref,
 /* Commit REQUEST at a cell, under an id of its own. */
 int table_txn_send(struct cell_call *call, struct cell_ref *ref,
 		   struct table_commit_request *request, struct table_committed *ret);
+/* CALL as it was for PARTY. */
+struct cell_call table_txn_call_to(const struct cell_call *call,
+				   const struct txn_party *party);
 /* All that the transaction has for PARTY. */
 int table_txn_commit_at(struct cell_call *call, const struct txn_party *party);
 int table_txn_commit_over_cells(struct cell_call *call);
@@ -392,8 +412,8 @@ void table_turns_leave(struct call_root *root);
 /* --- turns at the leader of a replicated table: table_ticket.c --- */
 
 /* For the rows that CALL's transaction may have lost on, in CALL's arena; NULL if it has
- * none. */
-struct ticket *table_ticket_make(struct cell_call *call);
+ * none. IS_STARVING: those of celldb's other tables count, too. */
+struct ticket *table_ticket_make(struct cell_call *call, bool is_starving);
 /* Wait for the turns, which CALL then has until table_ticket_leave(). */
 void table_ticket_take(struct cell_call *call, struct ticket *ticket);
 /* Make ID that of a commit whose turn it is. */

@@ -2,6 +2,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/increment.h>
 #include <errno.h>
 #include <string.h>
 
@@ -203,7 +204,7 @@ static int check_presence(struct cell_call *call, const struct cell_table *table
 		return call_refuse(call, CELL_ALREADY_EXISTS, "%s with %s exists already",
 				   table->name,
 				   table_key_print(table, 0, row, text, sizeof text));
-	if ((kind == TABLE_WRITE_KIND_UPDATE || kind == TABLE_WRITE_KIND_REMOVE) && !is_there)
+	if (kind != TABLE_WRITE_KIND_INSERT && kind != TABLE_WRITE_KIND_PUT && !is_there)
 		return table_not_found(call, table, 0, row);
 	return 0;
 }
@@ -252,22 +253,48 @@ static int write_add(struct cell_call *call, struct txn_row *row, enum table_wri
 	return 0;
 }
 
+static int write_begin(struct cell_call *call, const struct cell_table *table,
+		       enum table_write_kind kind, const void *row, struct txn_named *ret)
+{
+	int r;
+
+	if (call->root->tables->is_broken)
+		return table_txn_broken(call);
+	r = table_txn_name(call, table, row, ret);
+	if (r == 0)
+		r = check_presence(call, table, kind, ret->row, row);
+	return r < 0 ? r : table_txn_add(call, table, ret);
+}
+
+int table_txn_increment(struct cell_call *call, const struct cell_table *table,
+			const void *row, const uint8_t *head)
+{
+	struct txn_named named = { 0 };
+	uint8_t *bytes;
+	int r = write_begin(call, table, TABLE_WRITE_KIND_INCREMENT, row, &named);
+
+	if (r < 0)
+		return r;
+	bytes = cell_arena_alloc(&call->root->tables->arena,
+				 TABLE_INCREMENT_HEAD + named.len);
+	if (!bytes)
+		return table_txn_too_large(call);
+	memcpy(mempcpy(bytes, head, TABLE_INCREMENT_HEAD), named.row->key, named.len);
+	r = write_add(call, named.row, TABLE_WRITE_KIND_INCREMENT, NULL, 0);
+	if (r == 0)
+		named.row->write->increment = bytes;
+	return r;
+}
+
 int table_txn_write(struct cell_call *call, const struct cell_table *table,
 		    enum table_write_kind kind, const void *row)
 {
 	struct call_tables *tables = call->root->tables;
 	const uint8_t *bytes = NULL;
 	size_t len = 0;
-	struct txn_named named;
-	int r;
+	struct txn_named named = { 0 };
+	int r = write_begin(call, table, kind, row, &named);
 
-	if (tables->is_broken)
-		return table_txn_broken(call);
-	r = table_txn_name(call, table, row, &named);
-	if (r == 0)
-		r = check_presence(call, table, kind, named.row, row);
-	if (r == 0)
-		r = table_txn_add(call, table, &named);
 	if (r < 0)
 		return r;
 	if (kind == TABLE_WRITE_KIND_REMOVE) {

@@ -4,6 +4,7 @@
 #include <cell/bytes.h>
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/table/increment.h>
 #include <errno.h>
 #include <string.h>
 #include <sys/random.h>
@@ -98,8 +99,8 @@ int table_txn_send(struct cell_call *call, struct cell_ref *ref,
 	return table_txn_invoke(call, ref, request, ret);
 }
 
-/* CALL as it was for PARTY. */
-static struct cell_call call_to(const struct cell_call *call, const struct txn_party *party)
+struct cell_call table_txn_call_to(const struct cell_call *call,
+				   const struct txn_party *party)
 {
 	struct cell_call to = *call;
 
@@ -139,10 +140,14 @@ static void fill_writes(const struct txn *txn, const struct txn_party *party,
 {
 	for (const struct txn_write *write = txn->writes; write; write = write->next)
 		if (write->row->table->party == party)
-			*writes++ = (struct table_write){ .table = write->row->table->number,
-							  .kind = write->kind,
-							  .n_row = write->len,
-							  .row = write->bytes };
+			*writes++ = (struct table_write){
+				.table = write->row->table->number,
+				.kind = write->kind,
+				.n_row = write->increment
+						 ? TABLE_INCREMENT_HEAD + write->row->key_len
+						 : write->len,
+				.row = write->increment ?: write->bytes
+			};
 }
 
 /* What PARTY is to check and do, in the transaction's memory. */
@@ -180,7 +185,7 @@ static int request_make(struct cell_call *call, const struct txn_party *party,
 
 int table_txn_commit_at(struct cell_call *call, const struct txn_party *party)
 {
-	struct cell_call to = call_to(call, party);
+	struct cell_call to = table_txn_call_to(call, party);
 	struct table_commit_request request;
 	struct table_committed committed;
 	int r = request_make(call, party, &request);
@@ -209,7 +214,7 @@ static int prepare_start(struct cell_call *call, struct prepare *prepare,
 		r = table_id_make(call, prepare->id);
 	if (r < 0)
 		return r;
-	prepare->call = call_to(call, party);
+	prepare->call = table_txn_call_to(call, party);
 	if (call_is_fenced(call))
 		r = fence_add(&prepare->call, party->ref, &prepare->commit);
 	if (r < 0)

@@ -42,8 +42,8 @@ static int lost(struct cell_call *call, const struct cell_table *table, unsigned
 			   table->name, table_key_print(table, key, row, text, sizeof text));
 }
 
-static int note_read(struct cell_call *call, const struct cell_table *table,
-		     struct txn_named *named, const void *row, uint64_t version)
+int table_txn_note_read(struct cell_call *call, const struct cell_table *table,
+			struct txn_named *named, const void *row, uint64_t version)
 {
 	int r = table_txn_add(call, table, named);
 
@@ -66,13 +66,15 @@ static int get_primary(struct cell_call *call, const struct cell_table *table,
 
 	if (r == 0 && !named.row)
 		r = table_turn_take(call, named.hash);
+	else if (r == 0)
+		r = table_txn_settle_row(call, named.row);
 	if (r < 0)
 		return r;
 	if (named.row && named.row->write)
 		return give_own(call, table, 0, named.row->write, row, ret_row);
 	r = table_fetch(call, table, 0, row, &fetched);
 	if (r == 0)
-		r = note_read(call, table, &named, row, fetched.version);
+		r = table_txn_note_read(call, table, &named, row, fetched.version);
 	if (r < 0)
 		return r;
 	if (!fetched.found)
@@ -140,8 +142,11 @@ static int get_unique(struct cell_call *call, const struct cell_table *table, un
 {
 	struct table_fetched fetched;
 	struct txn_named named;
-	int r = find_own(call, table, key, row, ret_row);
+	int r = table_txn_settle(call, table);
 
+	if (r < 0)
+		return r;
+	r = find_own(call, table, key, row, ret_row);
 	if (r != CELL_NOT_FOUND)
 		return r;
 	r = table_fetch(call, table, key, row, &fetched);
@@ -151,7 +156,7 @@ static int get_unique(struct cell_call *call, const struct cell_table *table, un
 		return read_nothing(call, table, key, row);
 	r = table_txn_name(call, table, fetched.row, &named);
 	if (r == 0)
-		r = note_read(call, table, &named, fetched.row, fetched.version);
+		r = table_txn_note_read(call, table, &named, fetched.row, fetched.version);
 	if (r < 0)
 		return r;
 	/* This one has another value by now, or is gone. */

@@ -108,6 +108,17 @@ static int refuse(struct read *read, const char *text)
 	return READ_REFUSE(read, read->mine, NULL, "%s", text);
 }
 
+static int check_counter(struct read *read, const struct schema *schema, size_t i)
+{
+	const struct read_column *c = &read->columns[i];
+	const char *obstacle = read->kind == READ_TABLE ? mode_counter_obstacle(schema, i)
+							: "is in a state, and not in a table";
+
+	return obstacle ? READ_REFUSE(read, c->counter, NULL, "'%s' %s", c->column.name,
+				      obstacle)
+			: 0;
+}
+
 /* The rules that need all of it are the schema's; here they get a place. */
 static int check(struct read *read, const uint8_t *body, size_t len, uint64_t *ret_version)
 {
@@ -123,6 +134,8 @@ static int check(struct read *read, const uint8_t *body, size_t len, uint64_t *r
 		return refuse(read, err.text);
 	*ret_version = schema->version;
 	r = mode_check(schema, read_mode_fault, read) ? CELL_INVALID_ARGUMENT : 0;
+	for (size_t i = 0; r == 0 && i < read->n_columns; i++)
+		r = read->columns[i].counter ? check_counter(read, schema, i) : 0;
 	schema_free(schema);
 	return r;
 }

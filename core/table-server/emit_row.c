@@ -88,7 +88,33 @@ void emit_declarations(struct text *out, const struct read *read)
 	text_template(out, types, (const char *const[]){ EMIT_WORDS(read), NULL });
 }
 
-/* get and delete, which take the key. */
+static void put_increment(struct text *out, const struct emit_part *key, size_t column)
+{
+	const struct read *read = key->read;
+	const char *const words[] = { EMIT_WORDS(read),
+				      "name",
+				      read->columns[column].column.name,
+				      "column",
+				      cell_macro_printf(read->work, "%zu", column),
+				      NULL };
+
+	text_template(
+		out,
+		"/* Add to $name$, as the row is at the commit. CELL_NOT_FOUND; CELL_OUT_OF_RANGE: the sum does not fit. */\n"
+		"static inline int $noun$_increment_$name$(struct cell_call *call",
+		words);
+	emit_parameters(out, key);
+	text_add(out, ", int64_t cell_by)\n{\n");
+	emit_row(out, key);
+	text_add(out, "\n");
+	emit_copies(out, key);
+	text_template(
+		out,
+		"\treturn cell_table_increment(call, &cell_$noun$_table, &cell_row, $column$, cell_by);\n}\n",
+		words);
+}
+
+/* get, delete and increments, which take the key. */
 static void put_keyed(struct text *out, const struct read *read)
 {
 	const struct read_key *key = &read->keys[0];
@@ -126,6 +152,9 @@ static void put_keyed(struct text *out, const struct read *read)
 	text_template(out,
 		      "\treturn cell_table_delete(call, &cell_$noun$_table, &cell_row);\n}\n",
 		      words);
+	for (size_t i = 0; i < read->n_columns; i++)
+		if (read->columns[i].counter)
+			put_increment(out, &part, i);
 }
 
 void emit_functions(struct text *out, const struct read *read)

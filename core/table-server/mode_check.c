@@ -134,6 +134,20 @@ static void check_merge(struct checking *c, const struct schema_column *column)
 		      merge == MERGE_SUM ? "integer" : "number, bool or enum");
 }
 
+const char *mode_counter_obstacle(const struct schema *schema, size_t i)
+{
+	const struct table_column *told = schema->columns[i].told;
+
+	if (schema->columns[i].is_key)
+		return "is in the key";
+	if (told->repeated || told->type < TABLE_COLUMN_TYPE_INT32 ||
+	    told->type > TABLE_COLUMN_TYPE_UINT64)
+		return "is not an integer";
+	if (table_mode_of(schema->told) == TABLE_GOSSIP && table_merge_of(told) != MERGE_SUM)
+		return "lacks db::merge(sum), so nodes would lose each other's increments";
+	return *told->computed ? "is computed" : NULL;
+}
+
 /* ---- gossip ---- */
 
 /* Whether E reads column I, itself or through a computed column. */
@@ -201,6 +215,11 @@ static void check_gossip(struct checking *c)
 		fault(c, reference_member(c, i), "ref", 0,
 		      "a gossip table cannot have a reference: one node could delete the row "
 		      "that another refers to\nwrite db::index in its place" OR_RAFT);
+	if (schema->expires)
+		fault(c, column_at(c, schema->keys[schema->expires].columns[0])->name,
+		      "expires", 0,
+		      "the rows of a gossip table cannot expire: one node could delete a row "
+		      "that another has renewed\nleave db::expires out" OR_RAFT);
 	for (size_t i = 0; i < schema->n_checks; i++)
 		check_condition(c, i, schema->checks[i]);
 }

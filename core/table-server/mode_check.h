@@ -25,3 +25,6 @@ size_t mode_check(const struct schema *schema, mode_fault_fn *found, void *userd
 
 /* Whether NAME may be a region: the value of a node's label. */
 bool mode_region_is_valid(const char *name);
+
+/* Why column I cannot be incremented, such as "is computed"; or NULL. */
+const char *mode_counter_obstacle(const struct schema *schema, size_t i);

@@ -22,6 +22,7 @@ struct read_column {
 	struct cell_macro_member member;
 	struct table_column column; /* its number is 0 until numbers_give() */
 	const char *message;        /* what the names of its message begin with; or NULL */
+	const struct macro_attribute *counter; /* or NULL */
 	bool has_fallback;          /* a constant, that is */
 	struct value fallback;
 };

@@ -90,6 +90,7 @@ void read_member_rules(struct read *read, struct read_column *c)
 	if (at)
 		c->column.renamed_from = cell_macro_text(read->work, at, "from", "");
 	c->column.encrypted = of_member(read, c, "encrypted") != NULL;
+	c->counter = of_member(read, c, "counter");
 	c->column.secret = holds_secret(read, c->member.at, 0);
 	read_serial(read, c);
 	check_one_source(read, c);

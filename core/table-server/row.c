@@ -135,6 +135,26 @@ static void clear(const struct schema *schema, struct value *values)
 			values[i].kind = VALUE_LIST;
 }
 
+bool row_is_expired(const struct schema *schema, const uint8_t *bytes, size_t len,
+		    int64_t now_us)
+{
+	uint32_t number = schema->told->indexes[schema->expires - 1].columns[0];
+	const uint8_t *at = bytes, *end = bytes + len;
+	const char *why;
+
+	while (at && at < end) {
+		struct cell_varint tag = cell_decode_varint(at, end);
+
+		if (tag.at && tag.value == (uint64_t)number << 3) {
+			struct cell_varint time = cell_decode_varint(tag.at, end);
+
+			return time.at && row_time_is_over((int64_t)time.value, now_us);
+		}
+		at = tag.at ? skip((uint32_t)tag.value, tag.at, end, &why) : NULL;
+	}
+	return false;
+}
+
 int row_decode(const struct schema *schema, const uint8_t *bytes, size_t len,
 	       struct value *values, struct cell_arena *arena, struct cell_error *err)
 {

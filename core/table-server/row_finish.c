@@ -8,7 +8,9 @@
 
 #include <cell/codec.h>
 #include <cell/internal/table/expression.h>
+#include <cell/internal/table/increment.h>
 
+#include "mode_check.h"
 #include "types.h"
 
 struct finishing {
@@ -119,6 +121,40 @@ static int compute(struct finishing *f, const struct schema_column *column, stru
 	default: break;
 	}
 	*value = result;
+	return 0;
+}
+
+/* --- increments ----------------------------------------------------------------------------
+ */
+
+int row_increment(const struct schema *schema, const struct table_write *write,
+		  struct value *values, struct cell_error *err)
+{
+	struct increment it = write->n_row < TABLE_INCREMENT_HEAD
+				      ? (struct increment){ 0 }
+				      : increment_decode(write->row);
+	int i = schema_column_by_number(schema, it.column);
+	const char *obstacle =
+		i < 0 ? "does not exist" : mode_counter_obstacle(schema, (size_t)i);
+	const struct table_column *told;
+	struct value sum;
+
+	if (obstacle)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "%s: cannot increment column %u, which %s",
+				 schema->told->name, it.column, obstacle);
+	told = schema->columns[i].told;
+	sum = values[i].kind ? values[i]
+			     : (struct value){ .kind = value_kind_of(told->type) };
+	if ((sum.kind == VALUE_INT
+		     ? __builtin_add_overflow(sum.integer, it.by, &sum.integer)
+		     : __builtin_add_overflow(sum.natural, it.by, &sum.natural)) ||
+	    !as_number(&sum, told))
+		return cell_fail(err, CELL_OUT_OF_RANGE,
+				 "%s.%s: the sum with %lld does not fit %s",
+				 schema->told->name, told->name, (long long)it.by,
+				 type_of(told->type)->name);
+	values[i] = sum;
 	return 0;
 }
 

@@ -229,6 +229,8 @@ static int read_keys(struct schema *schema, struct cell_error *err)
 			return NO_MEMORY();
 		keys[i + 1].name = told->indexes[i].name;
 		keys[i + 1].is_unique = told->indexes[i].unique;
+		if (strcmp(told->indexes[i].name, SCHEMA_EXPIRES) == 0)
+			schema->expires = i + 1;
 	}
 	schema->keys = keys;
 	schema->n_keys = told->n_indexes + 1;

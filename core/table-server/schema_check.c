@@ -249,13 +249,28 @@ static int check_key(const struct table_table *table, const struct table_index *
 	return 0;
 }
 
+static int check_expires(const struct table_table *table, const struct table_index *index,
+			 struct cell_error *err)
+{
+	const struct table_column *column = schema_check_find(table, index->columns[0]);
+
+	if (index->n_columns == 1 && !index->unique &&
+	    column->type == TABLE_COLUMN_TYPE_INT64)
+		return 0;
+	return REFUSE(
+		"%s.%s: says when its row expires, so it must be a cell_time, or an int64_t "
+		"of microseconds since 1970",
+		table->name, column->name);
+}
+
 static int check_indexes(const struct table_table *table, struct cell_error *err)
 {
 	for (size_t i = 0; i < table->n_indexes; i++) {
 		const struct table_index *index = &table->indexes[i];
+		bool expires = strcmp(index->name, SCHEMA_EXPIRES) == 0;
 		int r;
 
-		if (!schema_name_is_valid(index->name))
+		if (!expires && !schema_name_is_valid(index->name))
 			return REFUSE("%s: '%s' is not a valid index name", table->name,
 				      index->name);
 		if (!index->n_columns)
@@ -265,6 +280,8 @@ static int check_indexes(const struct table_table *table, struct cell_error *err
 				return REFUSE("%s: there are two indexes %s", table->name,
 					      index->name);
 		r = check_key(table, index, false, err);
+		if (r == 0 && expires)
+			r = check_expires(table, index, err);
 		if (r < 0)
 			return r;
 	}

@@ -7,7 +7,9 @@
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/increment.h>
 #include <cell/internal/table/mode.h>
+#include <string.h>
 
 static int version_of(const struct commit *commit, uint32_t i, const struct catalog_version **ret,
 		      struct cell_error *err)
@@ -172,15 +174,36 @@ static int write_row(struct commit *commit, const struct catalog_version *versio
 	return 0;
 }
 
-static int delete_row(struct commit *commit, const struct catalog_version *version,
-		      const struct table_write *write, struct draft_row **ret_row,
-		      struct cell_error *err)
+/* VALUES is room for a row. */
+static int increment_row(struct draft *draft, struct draft_row *row,
+			 const struct table_write *write, struct value *values,
+			 const struct draft_moment *moment, struct cell_error *err)
+{
+	const struct schema *schema = row->table->schema;
+	int r;
+
+	/* A rider measures the change from the row that was read. */
+	memcpy(values, row->read && !row->is_changed ? row->read : row->after,
+	       schema->n_columns * sizeof *values);
+	r = row_increment(schema, write, values, err);
+	if (r == 0)
+		r = draft_finish(draft, row->table, values, false, moment, err);
+	if (r == 0)
+		draft_change(draft, row, values);
+	return r;
+}
+
+/* A deletion or an increment. */
+static int write_by_key(struct commit *commit, const struct catalog_version *version,
+			const struct table_write *write, struct draft_row **ret_row,
+			const struct draft_moment *moment, struct cell_error *err)
 {
 	struct draft *draft = &commit->draft;
+	struct cell_bytes named = write_key(write);
 	struct cell_store_bytes key;
 	struct draft_row *row;
 	struct value *values;
-	int r = decode(draft, version->table, write->row, write->n_row, &values, err);
+	int r = decode(draft, version->table, named.at, named.len, &values, err);
 
 	if (r == 0)
 		r = rows_key(version->table, values, draft->arena, &key, err);
@@ -188,11 +211,13 @@ static int delete_row(struct commit *commit, const struct catalog_version *versi
 		r = draft_row(draft, version->table, key, &row, err);
 	if (r < 0)
 		return r;
-	if (write->kind == TABLE_WRITE_KIND_REMOVE && !row->after)
+	if (write->kind != TABLE_WRITE_KIND_DELETE && !row->after)
 		return absent(draft, version->table, values, err);
+	*ret_row = row;
+	if (write->kind == TABLE_WRITE_KIND_INCREMENT)
+		return increment_row(draft, row, write, values, moment, err);
 	if (row->after)
 		draft_change(draft, row, NULL);
-	*ret_row = row;
 	return 0;
 }
 
@@ -212,7 +237,8 @@ static int write_one(struct commit *commit, size_t i, const struct draft_moment 
 		return write_row(commit, version, write, &commit->rows[i], moment, err);
 	case TABLE_WRITE_KIND_DELETE:
 	case TABLE_WRITE_KIND_REMOVE:
-		return delete_row(commit, version, write, &commit->rows[i], err);
+	case TABLE_WRITE_KIND_INCREMENT:
+		return write_by_key(commit, version, write, &commit->rows[i], moment, err);
 	}
 	return cell_fail(err, CELL_INVALID_ARGUMENT, "%s: a write of kind %d",
 			 version->table->name, (int)write->kind);

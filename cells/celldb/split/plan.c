@@ -3,6 +3,7 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/increment.h>
 #include <cell/internal/text.h>
 
 /* A piece while it grows. */
@@ -146,7 +147,8 @@ static int write_add(struct planner *planner, size_t i)
 	struct table_write write = planner->in->writes[i], *added;
 	struct growing *it = NULL;
 	size_t *origin;
-	int r = row_piece(planner, &write.table, write.row, write.n_row, &it);
+	struct cell_bytes key = write_key(&write);
+	int r = row_piece(planner, &write.table, key.at, key.len, &it);
 
 	if (r < 0)
 		return r;

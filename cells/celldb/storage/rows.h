@@ -42,6 +42,14 @@ bool rows_is_unique(const struct catalog_table *table, size_t i, const struct va
 int rows_get(const struct view *view, const struct catalog_table *table,
 	     struct cell_store_bytes key, struct rows_row *ret, struct cell_error *err);
 
+/* Whether the stored row BYTES is gone by NOW_US, through db::expires. For any thread. */
+static inline bool rows_is_expired(const struct catalog_table *table,
+				   struct cell_store_bytes bytes, int64_t now_us)
+{
+	return CELL_UNLIKELY(table->schema->expires) &&
+	       row_is_expired(table->schema, bytes.at, bytes.len, now_us);
+}
+
 /* What a value of the store says; CELL_DATA_LOSS if it is too short. */
 static inline int rows_split(struct cell_store_bytes value, struct rows_row *ret,
 			     struct cell_error *err)

@@ -13,6 +13,7 @@ struct view {
 	struct cell_store_cache *cache; /* of the thread that reads; NULL = none */
 	struct catalog *catalog;
 	struct seal *seal; /* keys of encrypted columns */
+	int64_t now_us;    /* walks leave out rows that have expired by then; 0 = none */
 };
 
 /* cell_store_get(), through the view's cache if it has one. */

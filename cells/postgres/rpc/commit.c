@@ -15,6 +15,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/increment.h>
 #include <cell/internal/table/row.h>
 #include <sodium.h>
 #include <string.h>
@@ -96,6 +97,9 @@ static int check_shape(struct cell_call *call, const struct table_commit_request
 		if (in->writes[i].table >= in->n_tables)
 			return cell_refuse(call, CELL_INVALID_ARGUMENT, "write %zu: no table %u", i,
 					   in->writes[i].table);
+		else if ((unsigned)in->writes[i].kind > TABLE_WRITE_KIND_INCREMENT)
+			return cell_refuse(call, CELL_INVALID_ARGUMENT, "a write of kind %d",
+					   (int)in->writes[i].kind);
 	return 0;
 }
 
@@ -218,6 +222,7 @@ static const char *write_text(const struct view *view, const struct view *now,
 	switch (kind) {
 	case TABLE_WRITE_KIND_PUT: return sql_put_row(view, now, arena);
 	case TABLE_WRITE_KIND_INSERT: return sql_insert_row(view, now, arena);
+	case TABLE_WRITE_KIND_INCREMENT:
 	case TABLE_WRITE_KIND_UPDATE: return sql_update_row(view, now, arena);
 	case TABLE_WRITE_KIND_DELETE:
 	case TABLE_WRITE_KIND_REMOVE: break;
@@ -230,19 +235,50 @@ static bool is_deletion(enum table_write_kind kind)
 	return kind == TABLE_WRITE_KIND_DELETE || kind == TABLE_WRITE_KIND_REMOVE;
 }
 
+/* VALUES have the key of an increment, and become the row that it makes. A trip of its own.
+ */
+static int row_incremented(struct committing *c, const struct table_write *write,
+			   struct value **values)
+{
+	const struct view *view = c->tables[write->table].now;
+	const struct schema_key *key = &view->schema->keys[0];
+	struct cell_arena *arena = cell_arena(c->call);
+	struct pg_value *parameters =
+		cell_arena_calloc(arena, key->n + 1, sizeof *parameters);
+	const char *text = sql_get(view, key, arena);
+	const struct pg_result *result;
+	int r;
+
+	if (!parameters || !text)
+		return no_memory(slot(c), "an increment");
+	r = rows_key(c->call, view, key, *values, key->n, parameters);
+	r = r ? r : pg_do(c->call, c->session, text, parameters, key->n, &result);
+	if (!r && !pg_rows(result))
+		return cell_refuse(c->call, CELL_NOT_FOUND, "no %s with %s", view->name,
+				   row_key_print(view->schema, key, *values, arena));
+	r = r ? r : rows_check(c->call, view, result, 1);
+	c->was_altered |= r == CELL_ABORTED;
+	r = r ? r : rows_values(c->call, c->postgres, view, result, 0, 1, values);
+	return r ? r : row_increment(view->schema, write, *values, slot(c));
+}
+
 static int add_write(struct committing *c, struct trip *trip, size_t index,
 		     const struct row_moment *moment)
 {
 	const struct table_write *write = &c->in->writes[index];
 	const struct catalog_table *table = &c->tables[write->table];
-	const struct view *view = table->view;
+	bool is_increment = write->kind == TABLE_WRITE_KIND_INCREMENT;
+	const struct view *view = is_increment ? table->now : table->view;
 	const struct schema_key *key = &view->schema->keys[0];
+	struct cell_bytes row = write_key(write);
 	struct pg_value *parameters;
 	struct value *values;
 	const char *text;
 	size_t n = key->n;
-	int r = rows_decode(c->call, view, write->row, write->n_row, &values);
+	int r = rows_decode(c->call, view, row.at, row.len, &values);
 
+	if (!r && is_increment)
+		r = row_incremented(c, write, &values);
 	if (r)
 		return r;
 	if (is_deletion(write->kind)) {
@@ -274,9 +310,10 @@ static const char *key_text(struct committing *c, size_t index)
 {
 	const struct table_write *write = &c->in->writes[index];
 	const struct view *view = c->tables[write->table].view;
+	struct cell_bytes row = write_key(write);
 	struct value *values;
 
-	if (rows_decode(c->call, view, write->row, write->n_row, &values))
+	if (rows_decode(c->call, view, row.at, row.len, &values))
 		return "";
 	return row_key_print(view->schema, &view->schema->keys[0], values, cell_arena(c->call));
 }
@@ -496,7 +533,9 @@ static int run_writes(struct committing *c, struct trip *trip)
 			 "pg_advisory_xact_lock_shared($1)",
 			 &lock, 1);
 	for (;;) {
-		while (!r && at < c->in->n_writes && trip->n < TRIP_MAX / 2)
+		/* An increment reads its row first, so it begins a trip. */
+		while (!r && at < c->in->n_writes && trip->n < TRIP_MAX / 2 &&
+		       (!trip->n || c->in->writes[at].kind != TABLE_WRITE_KIND_INCREMENT))
 			r = add_write(c, trip, at++, &moment);
 		r = r ? r : trip_run(c, trip, &results);
 		r = r ? r : take_writes(c, trip, results);
@@ -700,19 +739,38 @@ static int run(struct committing *c, struct table_committed *out)
 	return r;
 }
 
+/* Increments of one row would make each other's transactions fail. So they take turns. */
+static struct task_lock *turn_of(struct postgres *postgres,
+				 const struct table_commit_request *in)
+{
+	for (size_t i = 0; i < in->n_writes; i++) {
+		struct cell_bytes key = write_key(&in->writes[i]);
+
+		if (in->writes[i].kind == TABLE_WRITE_KIND_INCREMENT)
+			return &postgres->turns[fnv32(FNV32_BASIS, key.at, key.len) %
+						POSTGRES_TURNS];
+	}
+	return NULL;
+}
+
 int commit_as(struct cell_call *call, struct postgres *postgres,
 	      const struct table_commit_request *in, const char *end, struct table_committed *out)
 {
 	struct committing c = { .call = call, .postgres = postgres, .in = in, .end = end };
+	struct task_lock *turn = turn_of(postgres, in);
 	int r = check_shape(call, in);
 
-	r = r ? r : pg_take(call, postgres->pg, false, &c.session);
+	if (!r && turn)
+		r = task_lock_take(turn, call);
 	if (r)
 		return r;
 	c.lock = fnv64(FNV64_BASIS, in->id, ID_SIZE);
-	r = run(&c, out);
+	r = pg_take(call, postgres->pg, false, &c.session);
+	r = r ? r : run(&c, out);
 	tables_leave(&c);
 	pg_give(c.session);
+	if (turn)
+		task_lock_release(turn);
 	if (!r)
 		postgres->commits++;
 	return r;

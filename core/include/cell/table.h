@@ -133,6 +133,14 @@ int cell_table_update(struct cell_call *call, const struct cell_table *table, co
  */
 int cell_table_delete(struct cell_call *call, const struct cell_table *table, const void *row);
 
+/*
+ * Add BY to columns[COLUMN] of the row with ROW's key, as the database has it at the commit.
+ * So it loses no race, unless the transaction also reads the row. CELL_NOT_FOUND;
+ * CELL_OUT_OF_RANGE if the sum does not fit the column; else as cell_table_put().
+ */
+int cell_table_increment(struct cell_call *call, const struct cell_table *table,
+			 const void *row, unsigned column, int64_t by);
+
 /* N rows at ROWS, one behind the other, in one transaction. As cell_table_put() each. */
 int cell_table_put_all(struct cell_call *call, const struct cell_table *table, const void *rows,
 		       size_t n);
@@ -208,9 +216,9 @@ int cell_txn_begin(struct cell_call *call);
 int cell_txn_end(struct cell_call *call, int err);
 
 /*
- * Run FN(CALL, USERDATA) in a transaction, again if it loses a race, at most 5 times in all,
- * unless it has called a method that is not idempotent or sent an item. Before each run the
- * call's memory is rewound to what it was.
+ * Run FN(CALL, USERDATA) in a transaction, again while it loses a race, until CALL's
+ * deadline (30 s if it has none), unless it has called a method that is not idempotent or
+ * sent an item. Before each run the call's memory is rewound to what it was.
  */
 int cell_atomically(struct cell_call *call, int (*fn)(struct cell_call *call, void *userdata),
 		    void *userdata);

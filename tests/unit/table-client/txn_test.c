@@ -313,13 +313,34 @@ TEST(loser_runs_again_until_it_wins)
 	}
 }
 
-TEST(five_runs_are_enough)
+TEST(only_the_deadline_ends_the_runs_of_a_loser)
 {
-	struct race race = { .losses = 9 };
+	struct race race = { .losses = 7 };
+	struct cell_call *brief;
+	int r;
 
 	put(call, 1, "Ada", 0);
-	ck_assert_int_eq(cell_atomically(call, deposit, &race), CELL_ABORTED);
-	ck_assert_uint_eq(race.runs, 5);
+	ok(cell_atomically(call, deposit, &race));
+	ck_assert_uint_eq(race.runs, 8);
+	race = (struct race){ .losses = UINT32_MAX };
+	brief = cell_within_ms(call, 100);
+	r = cell_atomically(brief, deposit, &race);
+	ck_assert(r == CELL_ABORTED || r == CELL_DEADLINE_EXCEEDED);
+}
+
+static int refuse_as_stale(struct cell_call *by, void *runs)
+{
+	++*(unsigned *)runs;
+	return cell_refuse(by, CELL_ABORTED, "your copy is stale");
+}
+
+TEST(function_that_aborts_by_itself_runs_five_times)
+{
+	unsigned runs = 0;
+
+	fails(cell_atomically(call, refuse_as_stale, &runs), CELL_ABORTED,
+	      "your copy is stale");
+	ck_assert_uint_eq(runs, 5);
 }
 
 TEST(call_that_is_not_idempotent_is_not_made_again)

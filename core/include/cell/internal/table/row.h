@@ -43,6 +43,23 @@ int row_finish(const struct schema *schema, struct value *values, bool fresh,
 	       const struct row_moment *moment, struct cell_arena *arena, struct cell_error *err);
 
 /*
+ * Apply the INCREMENT WRITE to the row VALUES, where NULL counts as 0; row_finish() comes
+ * next. Returns 0, CELL_OUT_OF_RANGE, or CELL_INVALID_ARGUMENT if its column cannot count.
+ */
+int row_increment(const struct schema *schema, const struct table_write *write,
+		  struct value *values, struct cell_error *err);
+
+/* Whether a row has expired that has TIME_US in the column of db::expires. NULL counts as 0.
+ */
+static inline bool row_time_is_over(int64_t time_us, int64_t now_us)
+{
+	return time_us > 0 && time_us <= now_us;
+}
+/* The same for the row BYTES, of a SCHEMA that expires. A damaged one has not. */
+bool row_is_expired(const struct schema *schema, const uint8_t *bytes, size_t len,
+		    int64_t now_us);
+
+/*
  * A key that memcmp() orders as value_compare() orders its columns, one after the other: the
  * first N columns of KEY. In each column a byte says NULL or not; numbers are big-endian with
  * their sign turned; text and bytes have 0x00 as 0x00 0xff and end with 0x00 0x01, as in the

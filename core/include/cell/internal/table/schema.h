@@ -20,6 +20,9 @@ struct expression;
 /* Bytes of a table's, column's, index's or store's name. */
 #define SCHEMA_NAME_MAX 63
 
+/* The name of the index that db::expires makes. */
+#define SCHEMA_EXPIRES "(expires)"
+
 /* Where a row's missing value comes from. */
 enum schema_fallback {
 	SCHEMA_FALLBACK_NONE,
@@ -52,6 +55,7 @@ struct schema {
 	const struct schema_column *columns; /* as in the declaration */
 	size_t n_keys;
 	const struct schema_key *keys; /* [0] primary; [N] index N on the wire */
+	size_t expires;                /* of keys: SCHEMA_EXPIRES; 0 = rows stay */
 	size_t n_checks;
 	const struct expression *const *checks; /* as in told->checks */
 	bool has_computed;

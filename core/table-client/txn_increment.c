@@ -1,0 +1,116 @@
+/* Increments. The database adds them; we do so only for a transaction that reads the row. */
+#include "table_column.h"
+#include "tables.h"
+
+#include <cell/cell.h>
+#include <cell/internal/table/increment.h>
+
+#define ADD(type, member, by) __builtin_add_overflow(*(type *)(member), by, (type *)(member))
+
+static int row_add(struct cell_call *call, const struct cell_table *table, void *row,
+		   struct increment it)
+{
+	const struct cell_column *column = table->columns;
+	void *at;
+
+	while (column->number != it.column)
+		column++;
+	at = column_member_of(column, row);
+	if (column->kind == CELL_COLUMN_INT32    ? ADD(int32_t, at, it.by)
+	    : column->kind == CELL_COLUMN_UINT32 ? ADD(uint32_t, at, it.by)
+	    : column->kind == CELL_COLUMN_INT64  ? ADD(int64_t, at, it.by)
+						 : ADD(uint64_t, at, it.by))
+		return call_refuse(call, CELL_OUT_OF_RANGE,
+				   "%s.%s: the sum with %lld does not fit", table->name,
+				   column->name, (long long)it.by);
+	if (column->has_offset != UINT32_MAX)
+		*(bool *)((uint8_t *)row + column->has_offset) = true;
+	return 0;
+}
+
+/* *ret is the struct that ROW is after the write BEFORE; without one, as the database has it.
+ */
+static int row_before(struct cell_call *call, struct txn_row *row,
+		      const struct txn_write *before, void **ret)
+{
+	const struct cell_table *table = row->table->table;
+	struct table_row_type type = table_row_type_of(table);
+	void *own = *ret = cell_arena_alloc(cell_arena(call), type.size);
+	struct cell_call to = table_txn_call_to(call, row->table->party);
+	struct table_fetched fetched;
+	int r;
+
+	if (!own)
+		return call_refuse(call, -ENOMEM, "a row of %s", table->name);
+	r = table_row_decode(&type, own, before ? before->bytes : row->key,
+			     before ? before->len : row->key_len, 0, cell_arena(call),
+			     &call->root->error);
+	if (r < 0 || before)
+		return r;
+	r = table_fetch(&to, table, 0, own, &fetched);
+	if (r == 0)
+		r = table_txn_note_read(call, table, &(struct txn_named){ .row = row }, own,
+					fetched.version);
+	if (r < 0)
+		return r;
+	*ret = fetched.row;
+	return fetched.found ? 0 : table_not_found(call, table, 0, own);
+}
+
+int table_txn_settle_row(struct cell_call *call, struct txn_row *row)
+{
+	const struct cell_table *table = row->table->table;
+	struct txn_write *last = row->write, *first = last;
+	struct cell_arena_mark mark;
+	void *sum;
+	int r;
+
+	if (!last || !last->increment || last->bytes)
+		return 0;
+	while (first->previous && first->previous->increment && !first->previous->bytes)
+		first = first->previous;
+	mark = cell_mark(call);
+	r = row_before(call, row, first->previous, &sum);
+	for (const struct txn_write *at = first; r == 0 && at != last->next; at = at->next)
+		if (at->row == row)
+			r = row_add(call, table, sum, increment_decode(at->increment));
+	if (r == 0)
+		r = table_row_bytes(call, table, sum, &call->root->tables->arena,
+				    &last->bytes, &last->len);
+	cell_rewind(call, mark);
+	return r;
+}
+
+int table_txn_settle(struct cell_call *call, const struct cell_table *table)
+{
+	int r = 0;
+
+	for (struct txn_write *at = call_txn(call)->writes; at && r == 0; at = at->next)
+		if (at->increment && (!table || at->row->table->table == table))
+			r = table_txn_settle_row(call, at->row);
+	return r;
+}
+
+/* It is always a transaction, which waits by retries for a row that a prepared one has
+ * locked. */
+int cell_table_increment(struct cell_call *call, const struct cell_table *table,
+			 const void *row, unsigned column, int64_t by)
+{
+	uint8_t head[TABLE_INCREMENT_HEAD];
+	struct cell_atomic atomic;
+	int err;
+
+	if (column >= table->n_columns || table->columns[column].kind < CELL_COLUMN_INT32 ||
+	    table->columns[column].kind > CELL_COLUMN_UINT64 ||
+	    table->columns[column].flags & CELL_COLUMN_REPEATED)
+		return call_refuse(call, CELL_INVALID_ARGUMENT,
+				   "%s: column %u is not an integer", table->name, column);
+	increment_encode((struct increment){ table->columns[column].number, by }, head);
+	if (call_has_txn(call))
+		return table_txn_increment(call, table, row, head);
+	atomic = cell_atomic_begin(call);
+	do
+		err = atomic.err ?: table_txn_increment(call, table, row, head);
+	while (cell_atomic_again(&atomic, &err));
+	return err;
+}
