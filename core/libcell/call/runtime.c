@@ -336,6 +336,9 @@ static bool spin(struct runtime *rt)
 
 	if (hot_is_ready(rt, &conn))
 		return true; /* without a wait that would tell anything */
+	/* Polling the rings would not see the thread finish, and would take its CPU. */
+	if (rt->n_thread_waits)
+		return false;
 	cpu = wake_own_cpu();
 	for (struct list *at = rt->hot.next; at != &rt->hot; at = at->next) {
 		struct wake *wake;

@@ -94,6 +94,7 @@ struct runtime {
 	struct runtime_hook batch; /* see cell_on_batch() */
 	uint64_t slept_at_ns;
 	unsigned poll_ns;        /* what a poll of the hot rings took of late */
+	unsigned n_thread_waits; /* handlers in thread_wait() */
 
 	/* client side */
 	struct connection *control;

@@ -1,5 +1,7 @@
 #include <cell/internal/thread.h>
 
+#include "callstate.h"
+
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
 #include <signal.h>
@@ -44,6 +46,27 @@ int thread_run(struct cell_call *call, int (*fn)(void *), void *userdata)
 	(void)cell_wait_readable(call, done_fd);
 	pthread_join(thread, NULL);
 	return job.result;
+}
+
+int thread_wait(struct cell_call *call, int fd, atomic_bool *give_up)
+{
+	struct runtime *rt = call->root->rt;
+	eventfd_t count;
+	int r;
+
+	rt->n_thread_waits++;
+	r = cell_wait_readable(call, fd);
+	if (r < 0) {
+		struct call_root patient = { 0 };
+
+		*give_up = true;
+		call_root_init(&patient, rt, &rt->self, UINT64_MAX);
+		(void)cell_wait_readable(&patient.call, fd);
+		call_root_deinit(&patient);
+	}
+	rt->n_thread_waits--;
+	(void)eventfd_read(fd, &count);
+	return r;
 }
 
 void worker_init(struct worker *worker)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -15,6 +16,13 @@ int thread_start(pthread_t *ret_thread, void *(*run)(void *), void *userdata);
  * end: if CALL is cancelled, or no thread can be made, the whole loop waits.
  */
 int thread_run(struct cell_call *call, int (*fn)(void *), void *userdata);
+
+/*
+ * Wait until a thread writes to the eventfd FD, and read it. If CALL is cancelled or its
+ * deadline passes, set *GIVE_UP and wait on: the loop keeps running. Returns 0, or that
+ * status.
+ */
+int thread_wait(struct cell_call *call, int fd, atomic_bool *give_up);
 
 /* A lasting thread, with the lock and the condition that it shares with the loop. */
 struct worker {
