@@ -4,6 +4,7 @@
 #include "gossip/gossip.h"
 #include "move/mover.h"
 #include "peers.h"
+#include "query/query.h"
 #include "raft/replica.h"
 #include "rpc/serve.h"
 #include "shard/shards.h"
@@ -183,6 +184,7 @@ void celldb_close(struct celldb *celldb)
 	if (!celldb)
 		return;
 	celldb->context.call = celldb->context.health.call = NULL;
+	query_close(&celldb->context);
 	mover_free(celldb->mover);
 	replicas_free(celldb->replicas);
 	gossip_close(celldb->gossip);

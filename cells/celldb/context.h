@@ -7,12 +7,14 @@
 
 struct database;
 struct peers;
+struct queries;
 
 struct context {
 	struct cell_call *call; /* the process's own; NULL once it is closed */
 	const char *dir;        /* the state folder */
 	struct health health;
 	struct peers *peers;
+	struct queries *queries; /* NULL until the first one */
 	struct list databases; /* all that are open */
 	uint64_t max_bytes;    /* of each store; 0 = no limit of its own */
 	uint64_t log_max;      /* changes that each keeps; 0 = as usual */

@@ -11,6 +11,7 @@
 #include "macros.h"
 #include "move.cell.h"
 #include "move/mover.h"
+#include "query/query.h"
 #include "raft/replica.h"
 #include "replica.cell.h"
 #include "split.cell.h"
@@ -42,6 +43,8 @@ int main(void)
 	if (!err)
 		err = cell_serve(call, &table_replicated_service, &celldb_replicated_handlers,
 				 db);
+	if (!err)
+		err = cell_serve(call, &query_queries_service, &query_handlers, db);
 	if (!err)
 		err = cell_serve(call, &celldb_admin_service, &celldb_admin_handlers, db);
 	if (!err)

@@ -2,9 +2,11 @@
 
 #include "rpc/serve.h"
 
+#include <cell/cell.h>
 #include <celldb.cell.h>
 #include <logs.cell.h>
 #include <move.cell.h>
+#include <query.cell.h>
 #include <replica.cell.h>
 #include <shard.cell.h>
 #include <split.cell.h>
@@ -19,6 +21,8 @@ const struct operation operations[OP_END] = {
 	[OP_SCAN] = { "scan", &table_scan_request_type, &table_rows_type, serve_scan,
 		      .is_stream = true },
 	[OP_WATCH] = { "watch", &table_watch_request_type, &table_changes_type, serve_watch,
+		       .is_stream = true },
+	[OP_QUERY] = { "query", &query_request_type, &query_item_type, serve_query,
 		       .is_stream = true },
 	[OP_COMMIT] = { "commit", &table_commit_request_type, &table_committed_type,
 			serve_commit, .is_write = true },
@@ -81,6 +85,12 @@ const struct operation operations[OP_END] = {
 	[OP_DUMP] = { "dump", &upkeep_dump_request_type, &celldb_chunk_type, serve_dump,
 		      .is_stream = true },
 };
+
+int stream_sink_send(struct sink *sink, const void *item)
+{
+	return cell_stream_send(cell_container_of(sink, struct stream_sink, sink)->stream,
+				item);
+}
 
 enum op op_by_name(const char *name)
 {

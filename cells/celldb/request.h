@@ -16,6 +16,7 @@ enum op {
 	OP_COUNT,
 	OP_SCAN,
 	OP_WATCH,
+	OP_QUERY, /* query.Request to a stream of query.Item */
 	OP_COMMIT,
 	OP_PREPARE,
 	OP_DECIDE,
@@ -56,6 +57,14 @@ enum op {
 struct sink {
 	int (*send)(struct sink *sink, const void *item);
 };
+
+/* A sink for a handler's own stream. */
+struct stream_sink {
+	struct sink sink;
+	struct cell_stream *stream;
+};
+
+int stream_sink_send(struct sink *sink, const void *item);
 
 struct request {
 	enum op op;

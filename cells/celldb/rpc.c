@@ -5,23 +5,12 @@
 
 #include <cell/cell.h>
 
-struct stream_sink {
-	struct sink sink;
-	struct cell_stream *stream;
-};
-
-static int stream_send(struct sink *sink, const void *item)
-{
-	return cell_stream_send(cell_container_of(sink, struct stream_sink, sink)->stream,
-				item);
-}
-
 /* OUT is the handler's: a reply, or the sink of a stream. */
 static int serve_aged(struct celldb *celldb, struct cell_call *call, enum op op,
 		      const struct table_table_ref *ref, uint32_t max_age_ms, const void *in,
 		      void *out)
 {
-	struct stream_sink sink = { { stream_send }, out };
+	struct stream_sink sink = { { stream_sink_send }, out };
 	const struct request request = { op,  request_peer(call), max_age_ms, in,
 					 out, &sink.sink };
 	enum table_mode mode;
@@ -77,7 +66,7 @@ static int query(struct cell_call *call, void *, const struct table_query_reques
 		 struct table_query_rows_sink *)
 {
 	return cell_refuse(call, CELL_UNIMPLEMENTED,
-			   "celldb has no query language: use tables and their functions");
+			   "celldb runs SQL through db::query, not through this method");
 }
 
 const struct table_tables_handlers celldb_tables_handlers = {

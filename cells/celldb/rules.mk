@@ -10,3 +10,4 @@ celldb_IMPURE += raft/replica raft/route raft/snapshot raft/spool
 celldb_IMPURE += shard/migrate shard/shards split/fence
 celldb_IMPURE += rpc/turns
 celldb_IMPURE += move/depot move/mover move/rows move/transfer
+celldb_IMPURE += query/library query/workers

@@ -21,6 +21,7 @@ typedef int serve_fn(struct database *db, struct cell_call *call,
 
 serve_fn serve_get, serve_count;                                /* read.c */
 serve_fn serve_scan;                                            /* scan.c */
+serve_fn serve_query;                                           /* ../query/local.c */
 serve_fn serve_watch;                                           /* watch.c */
 serve_fn serve_commit, serve_prepare, serve_decide, serve_next; /* write.c */
 serve_fn serve_part, serve_fence;                               /* write.c */

@@ -66,6 +66,7 @@ struct catalog_version {
 	int status;                  /* why it may not be used any more; 0 = it may */
 	const char *why;
 	const char *name;            /* that it gives the table */
+	struct schema *former;       /* the declaration; NULL if it is the table's own */
 	const uint16_t *indexes;     /* its index N is the table's; UINT16_MAX = there is none now */
 	size_t n_indexes;
 	const bool *knows;           /* for each column of the table; NULL = all */

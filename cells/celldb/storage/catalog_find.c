@@ -73,6 +73,8 @@ static int version_read(struct catalog_version *version, struct cell_store_txn *
 		return no_memory(err, "the catalog");
 	r = version_maps(version, then ? then : now, &now->arena, err);
 	version->is_known = r == 0;
+	if (r == 0)
+		version->former = cell_steal(&then);
 	return r;
 }
 

@@ -282,6 +282,8 @@ int catalog_entry_new(struct catalog_entry **ret, struct cell_store_txn *txn, ui
 
 void catalog_entry_free(struct catalog_entry *entry)
 {
+	for (struct catalog_declared *at = entry->declared; at; at = at->next)
+		schema_free(at->version.former);
 	free(entry->table.referrers);
 	schema_free(entry->stored);
 	schema_free(entry->schema);

@@ -1,0 +1,301 @@
+/*
+ * Which index SQLite should read, and which part of it. SQLite checks every condition again,
+ * so a range may be too wide, but never too narrow.
+ *
+ * Costs do not depend on the rows: the build sees the plan that will run.
+ */
+#include "statement.h"
+
+#include <string.h>
+
+#define TABLE_ROWS 1e6
+#define VALUE_ROWS 10.0 /* that have one value in a column */
+/* In steps along an index: */
+#define SEEK_COST  10.0
+#define FETCH_COST 3.0
+#define SORT_COST  4.0
+
+struct plan {
+	int number;
+	double rows, cost;
+	size_t n, n_equal;
+	int constraints[PLAN_COLUMNS_MAX + 2];
+	char letters[PLAN_COLUMNS_MAX + 3];
+};
+
+static int live_of(const struct vtab *table, int column)
+{
+	return (size_t)column < table->n_columns ? table->columns[column].live : -1;
+}
+
+/* 0 if no index can serve constraint I. */
+static char letter_of(sqlite3_index_info *info, int i)
+{
+	if (sqlite3_stricmp(sqlite3_vtab_collation(info, i), "BINARY") != 0)
+		return 0;
+	switch (info->aConstraint[i].op) {
+	case SQLITE_INDEX_CONSTRAINT_EQ: return '=';
+	case SQLITE_INDEX_CONSTRAINT_IS:
+	case SQLITE_INDEX_CONSTRAINT_ISNULL: return 'i';
+	case SQLITE_INDEX_CONSTRAINT_GT: return '>';
+	case SQLITE_INDEX_CONSTRAINT_GE: return '[';
+	case SQLITE_INDEX_CONSTRAINT_LT: return '<';
+	case SQLITE_INDEX_CONSTRAINT_LE: return ']';
+	default: return 0;
+	}
+}
+
+/* Add a constraint on COLUMN with one of LETTERS. Returns its letter, or 0. */
+static char take(struct plan *plan, const struct vtab *table, sqlite3_index_info *info,
+		 int column, const char *letters)
+{
+	for (int i = 0; i < info->nConstraint; i++) {
+		char letter = letter_of(info, i);
+
+		if (letter && strchr(letters, letter) && info->aConstraint[i].usable &&
+		    live_of(table, info->aConstraint[i].iColumn) == column) {
+			plan->constraints[plan->n] = i;
+			return plan->letters[plan->n++] = letter;
+		}
+	}
+	return 0;
+}
+
+static bool is_among(const struct schema_key *key, size_t n, int column)
+{
+	while (n && key->columns[n - 1] != column)
+		n--;
+	return n > 0;
+}
+
+/* The bits of a plan that gives the wanted order; else 0. Rows are by KEY, then by OWN. */
+static int order_of(const struct vtab *table, const sqlite3_index_info *info,
+		    const struct schema_key *key, const struct schema_key *own,
+		    size_t n_equal)
+{
+	int backwards = -1;
+	size_t at = n_equal;
+
+	for (int i = 0; i < info->nOrderBy && at < key->n + own->n; i++) {
+		int column = live_of(table, info->aOrderBy[i].iColumn);
+
+		if (is_among(key, n_equal, column))
+			continue;
+		if (column != (at < key->n ? key->columns[at] : own->columns[at - key->n]) ||
+		    backwards == !info->aOrderBy[i].desc)
+			return 0;
+		backwards = !!info->aOrderBy[i].desc;
+		at++;
+	}
+	return info->nOrderBy ? PLAN_ORDERED | (backwards == 1 ? PLAN_BACKWARDS : 0) : 0;
+}
+
+static bool is_covered(const struct vtab *table, uint64_t used, const struct schema_key *key,
+		       const struct schema_key *own)
+{
+	for (size_t i = 0; i < table->n_columns; i++)
+		if (used >> (i < 63 ? i : 63) & 1 &&
+		    !is_among(key, key->n, table->columns[i].live) &&
+		    !is_among(own, own->n, table->columns[i].live))
+			return false;
+	return true;
+}
+
+static struct plan plan_for(const struct vtab *table, sqlite3_index_info *info, size_t index)
+{
+	const struct catalog_table *live = table->source->table;
+	const struct schema_key *key = &live->indexes[index].key,
+				*own = &live->indexes[0].key;
+	struct plan plan = { .rows = TABLE_ROWS };
+	double seeks = 1;
+
+	while (plan.n_equal < key->n && plan.n < PLAN_COLUMNS_MAX) {
+		int column = key->columns[plan.n];
+		enum table_column_type type = live->schema->columns[column].told->type;
+		char letter = take(&plan, table, info, column, "=i");
+
+		if (!letter) {
+			plan.rows /= take(&plan, table, info, column, ">[") ? 8 : 1;
+			plan.rows /= take(&plan, table, info, column, "<]") ? 8 : 1;
+			break;
+		}
+		seeks *= sqlite3_vtab_in(info, plan.constraints[plan.n_equal++], -1) ? 5 : 1;
+		/* NULL, a bool and an enum each say little. */
+		if (plan.rows <= VALUE_ROWS)
+			plan.rows *= 0.7;
+		else if (letter == 'i' || type == TABLE_COLUMN_TYPE_BOOL ||
+			 type == TABLE_COLUMN_TYPE_ENUM)
+			plan.rows /= 10;
+		else
+			plan.rows = VALUE_ROWS;
+	}
+	if (key->is_unique && plan.n_equal == key->n && !strchr(plan.letters, 'i'))
+		plan.rows = 1;
+	plan.rows *= seeks;
+	plan.number = (int)index * PLAN_INDEX | order_of(table, info, key, own, plan.n_equal);
+	plan.cost = seeks * SEEK_COST +
+		    plan.rows * (!index                                       ? 1
+				 : is_covered(table, info->colUsed, key, own) ? 0.9
+									      : FETCH_COST);
+	return plan;
+}
+
+static double with_sort(const struct plan *plan, const sqlite3_index_info *info)
+{
+	return plan->cost + (info->nOrderBy && !(plan->number & PLAN_ORDERED)
+				     ? plan->rows * SORT_COST
+				     : 0);
+}
+
+/* Note what an index could help with. Returns how many of ROWS pass the conditions on those.
+ */
+static double wishes_note(struct vtab *table, sqlite3_index_info *info, double rows)
+{
+	for (int i = 0; i < info->nConstraint; i++) {
+		int column = info->aConstraint[i].iColumn, live = live_of(table, column);
+		bool leads = false;
+
+		if (live < 0 || !letter_of(info, i))
+			continue;
+		table->columns[column].is_compared = true;
+		for (size_t j = 0; j < table->source->n_indexes; j++) {
+			const struct schema_key *key = &table->source->table->indexes[j].key;
+
+			leads |= is_among(key, key->n > 0, live);
+		}
+		if (!leads && rows > TABLE_ROWS / 1000)
+			rows /= letter_of(info, i) == '=' ? 100 : 4;
+	}
+	for (int i = 0; i < info->nOrderBy && i < PLAN_COLUMNS_MAX &&
+			live_of(table, info->aOrderBy[i].iColumn) >= 0;
+	     table->n_order = (size_t)++i)
+		table->order[i] = (uint16_t)info->aOrderBy[i].iColumn;
+	return rows;
+}
+
+int plan_choose(sqlite3_vtab *base, sqlite3_index_info *info)
+{
+	struct vtab *table = (struct vtab *)base;
+	struct plan best = plan_for(table, info, 0);
+
+	for (size_t i = 1; i < table->source->n_indexes; i++) {
+		struct plan plan = plan_for(table, info, i);
+
+		if (with_sort(&plan, info) < with_sort(&best, info))
+			best = plan;
+	}
+	for (size_t i = 0; i < best.n; i++)
+		info->aConstraintUsage[best.constraints[i]].argvIndex = (int)i + 1;
+	info->estimatedCost = best.cost;
+	info->estimatedRows = (sqlite3_int64)(wishes_note(table, info, best.rows) + 0.99);
+	info->orderByConsumed = !!(best.number & PLAN_ORDERED);
+	info->idxNum = best.number;
+	info->idxStr = sqlite3_mprintf("%c%s %d %d", PLAN_MARK, best.letters,
+				       (int)(table - table->statement->tables), best.number);
+	info->needToFreeIdxStr = true;
+	return info->idxStr ? SQLITE_OK : SQLITE_NOMEM;
+}
+
+/* ---- ranges ---- */
+
+/* A real is cut towards zero: as a bound of whole numbers, that loses none of them. */
+static bool whole_bound(struct value *ret, sqlite3_value *argument, int type, char letter)
+{
+	int64_t n = sqlite3_value_int64(argument);
+
+	if (type == SQLITE_INTEGER)
+		n += (letter == '>' && n < INT64_MAX) - (letter == '<' && n > INT64_MIN);
+	if (ret->kind == VALUE_BOOL)
+		ret->boolean = n > 0;
+	else
+		ret->integer = ret->kind == VALUE_UINT && n < 0 ? 0 : n;
+	return true;
+}
+
+/*
+ * ARGUMENT as a value of the kind that *ret has. False if it bounds nothing: SQLite may
+ * compare different types in ways that the index does not follow. Text is copied to *TEXTS.
+ */
+static bool bound(struct value *ret, sqlite3_value *argument, char letter, uint8_t **texts,
+		  const uint8_t *texts_end)
+{
+	int type = sqlite3_value_type(argument);
+	const void *bytes;
+
+	if (type == SQLITE_NULL) {
+		ret->kind = VALUE_NULL;
+		return true;
+	}
+	if (ret->kind < VALUE_TEXT && type == SQLITE_TEXT) {
+		sqlite3_value *copy = sqlite3_value_dup(argument);
+		bool is_bound = copy && sqlite3_value_numeric_type(copy) != SQLITE_TEXT &&
+				bound(ret, copy, letter, texts, texts_end);
+
+		sqlite3_value_free(copy);
+		return is_bound;
+	}
+	if (ret->kind == VALUE_REAL)
+		ret->real = sqlite3_value_double(argument);
+	if (ret->kind < VALUE_TEXT)
+		return type != SQLITE_BLOB &&
+		       (ret->kind == VALUE_REAL || whole_bound(ret, argument, type, letter));
+	if (type != (ret->kind == VALUE_TEXT ? SQLITE_TEXT : SQLITE_BLOB))
+		return false;
+	bytes = sqlite3_value_blob(argument);
+	ret->len = (size_t)sqlite3_value_bytes(argument);
+	if (ret->len > (size_t)(texts_end - *texts))
+		return false;
+	ret->bytes = memcpy(*texts, bytes ?: "", ret->len);
+	*texts += ret->len;
+	return true;
+}
+
+/* Columns that make the key too long are left out. */
+static struct cell_store_bytes bound_key(const struct catalog_table *table, size_t index,
+					 const struct value *values, size_t *n, uint8_t *out)
+{
+	size_t len = 0;
+
+	while (row_key(table->schema, &table->indexes[index].key, values, *n, false, out,
+		       CELL_STORE_KEY_MAX - LAYOUT_INDEX_SIZE, &len, NULL) < 0)
+		--*n;
+	return (struct cell_store_bytes){ out, len };
+}
+
+bool plan_range(struct plan_range *ret, const struct catalog_table *table, int number,
+		const char *text, sqlite3_value **arguments)
+{
+	struct source_range *range = &ret->range;
+	size_t index = (size_t)number / PLAN_INDEX, n_equal = 0;
+	uint8_t *texts = ret->texts;
+
+	*range = (struct source_range){ .index = index,
+					.backwards = number & PLAN_BACKWARDS,
+					.from = ret->from,
+					.to = ret->to };
+	for (const char *letter = text + 1; *letter != ' '; letter++, arguments++) {
+		uint16_t column = table->indexes[index].key.columns[n_equal];
+		struct value value = { .kind = value_kind_of(
+					       table->schema->columns[column].told->type) };
+
+		if (!bound(&value, *arguments, *letter, &texts,
+			   ret->texts + sizeof ret->texts))
+			break;
+		if (value.kind == VALUE_NULL && *letter != 'i')
+			return false;
+		if (*letter != '<' && *letter != ']') {
+			ret->from[column] = value;
+			range->n_from++;
+		}
+		if (*letter != '>' && *letter != '[') {
+			ret->to[column] = value;
+			range->n_to++;
+		}
+		n_equal += *letter == '=' || *letter == 'i';
+	}
+	range->high = range->low =
+		bound_key(table, index, ret->from, &range->n_from, ret->low);
+	if (range->n_from != n_equal || range->n_to != n_equal)
+		range->high = bound_key(table, index, ret->to, &range->n_to, ret->high);
+	return true;
+}

@@ -1,0 +1,27 @@
+/* The methods of Queries. */
+#include "query.h"
+
+#include "../celldb.h"
+
+#include <cell/cell.h>
+
+static int run(struct cell_call *call, void *self, const struct query_request *in,
+	       struct query_item_sink *out)
+{
+	struct stream_sink sink = { { stream_sink_send }, (struct cell_stream *)out };
+	const struct request request = { OP_QUERY, request_peer(call), .in = in,
+					 .sink = &sink.sink };
+
+	if (in->joined)
+		return cell_refuse(call, CELL_UNIMPLEMENTED,
+				   "a query cannot join a transaction");
+	return celldb_serve(self, TABLE_LOCAL, call, &request);
+}
+
+static int describe(struct cell_call *call, void *self,
+		    const struct query_describe_request *in, struct query_description *out)
+{
+	return query_describe(&((struct celldb *)self)->context, call, in, out);
+}
+
+const struct query_queries_handlers query_handlers = { .run = run, .describe = describe };

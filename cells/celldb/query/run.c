@@ -1,0 +1,390 @@
+/*
+ * Queries.Run. A worker fills one item, and the handler sends it. So a caller that reads
+ * slowly holds no thread, and a small result costs two wake-ups.
+ */
+#include "query.h"
+#include "statement.h"
+
+#include "../request.h"
+
+#include <cell/internal/array.h>
+#include <cell/internal/memory.h>
+#include <math.h>
+#include <stdlib.h>
+
+#define ITEM_BYTES     (64u << 10)
+#define ROW_BYTES_MAX  (16u << 20)
+#define CACHED_MAX     128
+#define CACHED_BYTES   (256u << 10) /* of one statement */
+#define EXACT_REAL_MAX 0x1p53
+
+struct run {
+	const struct query_request *in;
+	struct source *const *sources;
+	struct statement *statement;
+	struct schema parameters, columns;
+	struct value *values; /* room for either */
+	bool has_begun;
+	uint64_t n_rows;
+	struct cell_arena arena; /* of the item */
+	struct query_item item;
+	struct cell_bytes *item_rows;
+	struct query_value *item_values;
+	size_t item_bytes;
+};
+
+/* ---- the cache ---- */
+
+struct queries *queries_of(struct context *context)
+{
+	if (!context->queries && (context->queries = calloc(1, sizeof *context->queries)))
+		list_init(&context->queries->cache);
+	return context->queries;
+}
+
+/* A migration gives a table another version, and so its statements are prepared again. */
+static bool is_for(const struct statement *statement, const struct run *run)
+{
+	if (statement->n_tables != run->in->n_tables ||
+	    strcmp(statement->text, run->in->text) != 0)
+		return false;
+	for (size_t i = 0; i < statement->n_tables; i++)
+		if (statement->tables[i].declared_version !=
+			    run->sources[i]->declared->version ||
+		    statement->tables[i].live_version !=
+			    run->sources[i]->table->schema->version ||
+		    statement->tables[i].n_indexes != run->sources[i]->n_indexes)
+			return false;
+	return true;
+}
+
+static struct statement *cache_take(struct queries *queries, const struct run *run)
+{
+	for (struct list *at = queries->cache.prev; at != &queries->cache; at = at->prev) {
+		struct statement *statement = list_entry(at, struct statement, link);
+
+		if (!is_for(statement, run))
+			continue;
+		list_unlink(at);
+		queries->n_cached--;
+		for (size_t i = 0; i < statement->n_tables; i++)
+			statement->tables[i].source = run->sources[i];
+		return statement;
+	}
+	return NULL;
+}
+
+static void cache_trim(struct queries *queries, size_t n)
+{
+	for (; queries->n_cached > n; queries->n_cached--) {
+		struct list *oldest = queries->cache.next;
+
+		list_unlink(oldest);
+		statement_free(list_entry(oldest, struct statement, link));
+	}
+}
+
+void query_close(struct context *context)
+{
+	if (!context->queries)
+		return;
+	workers_stop(&context->queries->workers);
+	cache_trim(context->queries, 0);
+	free(cell_steal(&context->queries));
+}
+
+/* ---- parameters ---- */
+
+/* Enough of a schema for row_decode() and row_encode(). COLUMNS have the numbers 1 to N. */
+static int schema_of(struct schema *ret, struct cell_call *call, const char *name,
+		     const struct table_column *columns, size_t n)
+{
+	struct table_table *told = cell_arena_alloc(cell_arena(call), sizeof *told);
+	uint16_t *by_number =
+		cell_arena_calloc(cell_arena(call), 2 * n + 1, sizeof *by_number);
+
+	if (!told || !by_number)
+		return no_memory(cell_error_slot(call), "a query");
+	for (size_t i = 0; i < n; i++) {
+		uint32_t number = columns[i].number;
+
+		if (n > SCHEMA_COLUMNS_MAX || number - 1 >= n || by_number[number] ||
+		    value_kind_of(columns[i].type) == VALUE_NULL)
+			return cell_refuse(call, CELL_INVALID_ARGUMENT,
+					   "%s %u of %zu has a wrong number or type", name,
+					   number, n);
+		by_number[number] = (uint16_t)(i + 1);
+		by_number[n + number] = (uint16_t)i;
+	}
+	*told = (struct table_table){ .name = name, .n_columns = n, .columns = columns };
+	*ret = (struct schema){ .told = told,
+				.n_columns = n,
+				.n_numbers = n + 1,
+				.by_number = by_number,
+				.order = by_number + n + 1 };
+	return 0;
+}
+
+static int parameter_bind(struct run *run, const struct table_column *told,
+			  const struct value *value, struct cell_error *err)
+{
+	sqlite3_stmt *stmt = run->statement->stmt;
+	int slot = run->statement->slots[told->number - 1], code = SQLITE_OK;
+
+	if (told->repeated)
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "$%u cannot be a list",
+				 told->number);
+	if (value->kind == VALUE_UINT ? value->natural > INT64_MAX
+				      : value->kind == VALUE_REAL && isnan(value->real))
+		return cell_fail(err, CELL_OUT_OF_RANGE, "$%u is %s, which SQL cannot hold",
+				 told->number,
+				 value->kind == VALUE_UINT ? "above 2^63 - 1" : "a NaN");
+	switch (slot ? value->kind : VALUE_NULL) {
+	case VALUE_NULL: break;
+	case VALUE_BOOL: code = sqlite3_bind_int64(stmt, slot, value->boolean); break;
+	case VALUE_INT:
+	case VALUE_UINT: code = sqlite3_bind_int64(stmt, slot, value->integer); break;
+	case VALUE_REAL: code = sqlite3_bind_double(stmt, slot, value->real); break;
+	case VALUE_TEXT:
+		code = sqlite3_bind_text(stmt, slot, (const char *)value->bytes,
+					 (int)value->len, NULL);
+		break;
+	default: code = sqlite3_bind_blob(stmt, slot, value->bytes, (int)value->len, NULL);
+	}
+	return code ? statement_fail(run->statement, code, err) : 0;
+}
+
+static int begin(struct run *run, struct cell_error *err)
+{
+	const struct query_request *in = run->in;
+	int32_t offset;
+	size_t n;
+	int r = run->statement ? 0
+			       : statement_new(&run->statement, in->text, run->sources,
+					       in->n_tables, &offset, err);
+
+	if (r < 0)
+		return r;
+	n = (size_t)sqlite3_column_count(run->statement->stmt);
+	if (run->statement->n_parameters != in->n_parameter_types)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "the statement has %u parameters, not %zu",
+				 run->statement->n_parameters, in->n_parameter_types);
+	if (in->n_column_types && in->n_column_types != n)
+		return cell_fail(err, CELL_FAILED_PRECONDITION,
+				 "the statement gives %zu columns, not %zu: build it again",
+				 n, in->n_column_types);
+	r = row_decode(&run->parameters, in->parameters, in->n_parameters, run->values,
+		       &run->arena, err);
+	for (size_t i = 0; r == 0 && i < in->n_parameter_types; i++)
+		r = parameter_bind(run, &in->parameter_types[i], &run->values[i], err);
+	if (r < 0 || in->n_column_types)
+		return r;
+	run->item.n_columns = n;
+	run->item.columns = statement_results(run->statement, &run->arena);
+	return run->item.columns ? 0 : no_memory(err, "a query");
+}
+
+/* ---- rows ---- */
+
+static bool fits(enum table_column_type type, int64_t n)
+{
+	switch (type) {
+	case TABLE_COLUMN_TYPE_BOOL: return n == 0 || n == 1;
+	case TABLE_COLUMN_TYPE_INT32:
+	case TABLE_COLUMN_TYPE_ENUM: return n == (int32_t)n;
+	case TABLE_COLUMN_TYPE_UINT32: return n == (uint32_t)n;
+	case TABLE_COLUMN_TYPE_UINT64: return n >= 0;
+	default: return true;
+	}
+}
+
+/* IN as a value of TOLD. Returns 0, or the code of what is wrong with it. */
+static int value_take(struct value *ret, sqlite3_value *in, const struct table_column *told)
+{
+	int type = sqlite3_value_type(in);
+	struct value rest, item;
+	double real;
+
+	ret->kind = type == SQLITE_NULL ? VALUE_NULL
+		    : told->repeated    ? VALUE_LIST
+					: value_kind_of(told->type);
+	if (type == SQLITE_NULL)
+		return told->nullable || told->repeated ? 0 : CELL_FAILED_PRECONDITION;
+	if (ret->kind >= VALUE_TEXT) {
+		if (type != (ret->kind == VALUE_TEXT ? SQLITE_TEXT : SQLITE_BLOB))
+			return CELL_FAILED_PRECONDITION;
+		ret->len = (size_t)sqlite3_value_bytes(in);
+		ret->bytes = ret->len ? sqlite3_value_blob(in) : "";
+		if (!ret->bytes)
+			return CELL_RESOURCE_EXHAUSTED;
+		for (rest = *ret; ret->kind == VALUE_LIST && rest.len;)
+			if (!value_next(&rest, told->type, &item))
+				return CELL_FAILED_PRECONDITION;
+		return 0;
+	}
+	if (type != SQLITE_INTEGER && type != SQLITE_FLOAT)
+		return CELL_FAILED_PRECONDITION;
+	if (ret->kind == VALUE_REAL) {
+		ret->real = sqlite3_value_double(in);
+		return told->type == TABLE_COLUMN_TYPE_FLOAT && isinf((float)ret->real) &&
+				       !isinf(ret->real)
+			       ? CELL_OUT_OF_RANGE
+			       : 0;
+	}
+	ret->integer = sqlite3_value_int64(in);
+	/* SQLite turns a sum that overflows into a real, which has lost digits. */
+	real = type == SQLITE_FLOAT ? sqlite3_value_double(in) : 0;
+	if (!fits(told->type, ret->integer) ||
+	    (type == SQLITE_FLOAT &&
+	     (fabs(real) > EXACT_REAL_MAX || real != (double)ret->integer)))
+		return CELL_OUT_OF_RANGE;
+	if (ret->kind == VALUE_BOOL)
+		ret->boolean = ret->integer;
+	return 0;
+}
+
+static int row_add(struct run *run, struct cell_error *err)
+{
+	static const char *const types[] = { [SQLITE_INTEGER] = "an integer",
+					     [SQLITE_FLOAT] = "a real",
+					     [SQLITE_TEXT] = "text",
+					     [SQLITE_BLOB] = "a blob",
+					     [SQLITE_NULL] = "NULL" };
+	struct cell_bytes *row = array_push(&run->arena, run->item_rows, run->item.n_rows);
+	sqlite3_stmt *stmt = run->statement->stmt;
+	uint8_t *bytes;
+
+	for (size_t i = 0; i < run->columns.n_columns; i++) {
+		const struct table_column *told = &run->in->column_types[i];
+		sqlite3_value *in = sqlite3_column_value(stmt, (int)told->number - 1);
+		int r = value_take(&run->values[i], in, told);
+
+		if (r == CELL_RESOURCE_EXHAUSTED)
+			return statement_fail(run->statement, SQLITE_NOMEM, err);
+		if (r < 0)
+			return cell_fail(err, r, "column '%s' is %s, which does not fit %s",
+					 sqlite3_column_name(stmt, (int)told->number - 1),
+					 types[sqlite3_value_type(in)],
+					 schema_type_print(told, &run->arena));
+	}
+	bytes = row ? cell_arena_alloc(&run->arena, row_bound(&run->columns, run->values))
+		    : NULL;
+	if (!bytes)
+		return -ENOMEM;
+	row->at = bytes;
+	row->len = (size_t)(row_encode(&run->columns, run->values, bytes) - bytes);
+	run->item_bytes += row->len + sizeof *row;
+	return 0;
+}
+
+/* For a caller that names no types. */
+static int values_add(struct run *run)
+{
+	sqlite3_stmt *stmt = run->statement->stmt;
+
+	for (int i = 0; i < sqlite3_column_count(stmt); i++) {
+		struct query_value *value =
+			array_push(&run->arena, run->item_values, run->item.n_values);
+		int type = sqlite3_column_type(stmt, i);
+
+		if (!value)
+			return -ENOMEM;
+		value->kind = type == SQLITE_NULL ? QUERY_VALUE_KIND_NONE
+						  : (enum query_value_kind)type;
+		if (type == SQLITE_INTEGER) {
+			value->integer = sqlite3_column_int64(stmt, i);
+		} else if (type == SQLITE_FLOAT) {
+			value->real = sqlite3_column_double(stmt, i);
+		} else if ((value->n_bytes = (size_t)sqlite3_column_bytes(stmt, i))) {
+			const void *bytes = sqlite3_column_blob(stmt, i);
+
+			value->bytes =
+				bytes ? array_copy(&run->arena, bytes, value->n_bytes, 0, 1)
+				      : NULL;
+			if (!value->bytes)
+				return -ENOMEM;
+		}
+		run->item_bytes += value->n_bytes + sizeof *value;
+	}
+	return 0;
+}
+
+static int step(struct run *run, struct cell_error *err)
+{
+	int r, code = sqlite3_step(run->statement->stmt);
+
+	run->item.done = code == SQLITE_DONE;
+	if (code != SQLITE_ROW)
+		return run->item.done ? 0 : statement_fail(run->statement, code, err);
+	if (run->in->limit && run->n_rows++ == run->in->limit)
+		return cell_fail(err, CELL_FAILED_PRECONDITION,
+				 "the statement gives more than %llu row%s",
+				 (unsigned long long)run->in->limit,
+				 run->in->limit == 1 ? "" : "s");
+	r = run->columns.n_columns ? row_add(run, err) : values_add(run);
+	return r == -ENOMEM
+		       ? cell_fail(err, CELL_RESOURCE_EXHAUSTED,
+				   "a row of the result is too large: the limit is %u MiB",
+				   ROW_BYTES_MAX >> 20)
+		       : r;
+}
+
+/* On a worker. */
+static int item_fill(void *userdata, struct cell_error *err)
+{
+	struct run *run = userdata;
+	int r;
+
+	budget_in_use = run->statement ? &run->statement->budget : NULL;
+	r = run->has_begun ? 0 : begin(run, err);
+	run->has_begun = true;
+	while (r == 0 && !run->item.done && run->item_bytes < ITEM_BYTES)
+		r = step(run, err);
+	run->item.rows = run->item_rows;
+	run->item.values = run->item_values;
+	if (run->item.done)
+		run->item.rows_read = run->statement->rows_read;
+	if (r < 0 || run->item.done)
+		statement_reset(run->statement);
+	budget_in_use = NULL;
+	return r;
+}
+
+int query_run(struct context *context, struct cell_call *call, const struct request *request,
+	      struct source *const *sources)
+{
+	const struct query_request *in = request->in;
+	struct queries *queries = queries_of(context);
+	struct run run = { .in = in, .sources = sources };
+	int r = schema_of(&run.parameters, call, "parameter", in->parameter_types,
+			  in->n_parameter_types)
+			?: schema_of(&run.columns, call, "column", in->column_types,
+				     in->n_column_types);
+
+	if (r < 0)
+		return r;
+	run.values = cell_arena_calloc(cell_arena(call),
+				       in->n_parameter_types + in->n_column_types + 1,
+				       sizeof *run.values);
+	if (!queries || !run.values)
+		return no_memory(cell_error_slot(call), "a query");
+	run.statement = cache_take(queries, &run);
+	cell_arena_init(&run.arena, ROW_BYTES_MAX + 4 * ITEM_BYTES);
+	while (r == 0 && !run.item.done) {
+		cell_arena_reset(&run.arena);
+		run.item = (struct query_item){ 0 };
+		run.item_bytes = 0;
+		r = workers_run(&queries->workers, call, item_fill, &run)
+			    ?: request->sink->send(request->sink, &run.item);
+	}
+	cell_arena_deinit(&run.arena);
+	if (r < 0 || run.statement->budget.bytes > CACHED_BYTES) {
+		statement_free(run.statement);
+		return r;
+	}
+	list_append(&queries->cache, &run.statement->link);
+	queries->n_cached++;
+	cache_trim(queries, CACHED_MAX);
+	return 0;
+}

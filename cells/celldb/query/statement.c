@@ -1,0 +1,254 @@
+#include "statement.h"
+
+#include <cell/internal/array.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/text.h>
+#include <ctype.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#define TEXT_BYTES_MAX 100000
+/* Steps of SQLite's machine between two looks at the deadline. */
+#define STEPS_PER_LOOK 200
+
+int statement_fail(struct statement *statement, int code, struct cell_error *err)
+{
+	const char *text = sqlite3_errmsg(statement->db);
+
+	if (statement->error.code)
+		return (*err = statement->error).code;
+	if (code == SQLITE_NOMEM || code == SQLITE_TOOBIG)
+		return cell_fail(
+			err, CELL_RESOURCE_EXHAUSTED,
+			"the query needs too much memory: one may take %zu MiB, and all "
+			"%zu MiB; sort or group fewer rows, or add an index",
+			BUDGET_BYTES >> 20, BUDGET_ALL_BYTES >> 20);
+	return cell_fail(err,
+			 library_says_overflow(text) ? CELL_OUT_OF_RANGE
+						     : CELL_INVALID_ARGUMENT,
+			 "%s", text);
+}
+
+static struct vtab *table_named(struct statement *statement, const char *name)
+{
+	for (size_t i = 0; name && i < statement->n_tables; i++)
+		if (strcasecmp(statement->tables[i].source->declared->told->name, name) == 0)
+			return &statement->tables[i];
+	return NULL;
+}
+
+/* WHAT is NULL for the statement's first word. */
+static int refuse(struct statement *statement, const char *what)
+{
+	const char *word = statement->text + strspn(statement->text, " \t\r\n;");
+	int len = 0;
+
+	while (isalpha((unsigned char)word[len]))
+		len++;
+	(void)cell_fail(&statement->error, CELL_PERMISSION_DENIED,
+			"%.*s is not allowed: a query is one SELECT, and only reads tables",
+			what || !len ? 100 : len,
+			what
+				?: len ? word
+				       : "this statement");
+	return SQLITE_DENY;
+}
+
+static int on_authorize(void *userdata, int action, const char *first, const char *second,
+			const char *, const char *)
+{
+	struct statement *statement = userdata;
+
+	if (statement->is_declaring)
+		return SQLITE_OK;
+	switch (action) {
+	case SQLITE_SELECT:
+	case SQLITE_RECURSIVE: return SQLITE_OK;
+	case SQLITE_READ:
+		return strncasecmp(first, "pragma_", 7) || table_named(statement, first)
+			       ? SQLITE_OK
+			       : refuse(statement, first);
+	case SQLITE_FUNCTION:
+		return starts_with(second, "load_") || starts_with(second, "fts")
+			       ? refuse(statement, second)
+			       : SQLITE_OK;
+	case SQLITE_UPDATE:
+		/* SQLite 3.40 asks this when it declares json_each. */
+		return strcmp(first, "sqlite_master") ? refuse(statement, "UPDATE")
+						      : SQLITE_OK;
+	case SQLITE_INSERT:
+	case SQLITE_DELETE:
+		if (table_named(statement, first))
+			return refuse(statement,
+				      action == SQLITE_INSERT ? "INSERT" : "DELETE");
+	}
+	return refuse(statement, NULL);
+}
+
+static int on_progress(void *)
+{
+	return worker_is_cancelled();
+}
+
+static int db_open(struct statement *statement, struct source *const *sources, size_t n)
+{
+	static const char *kept[] = { "json_each", "json_tree", NULL };
+	int code = sqlite3_open(":memory:", &statement->db);
+	sqlite3 *db = statement->db;
+
+	code = code ?: sqlite3_exec(db, "PRAGMA temp_store = MEMORY", NULL, NULL, NULL);
+	code = code ?: sqlite3_drop_modules(db, kept);
+	/* A name in double quotes is never text, and parameters never change a plan. */
+	code = code ?: sqlite3_db_config(db, SQLITE_DBCONFIG_DQS_DML, 0, NULL);
+	code = code ?: sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_QPSG, 1, NULL);
+	code = code ?: sqlite3_set_authorizer(db, on_authorize, statement);
+	for (size_t i = 0; !code && i < n; i++) {
+		struct vtab *table = &statement->tables[statement->n_tables++];
+
+		*table = (struct vtab){ .statement = statement,
+					.source = sources[i],
+					.declared_version = sources[i]->declared->version,
+					.live_version = sources[i]->table->schema->version,
+					.n_indexes = sources[i]->n_indexes };
+		code = sqlite3_create_module(db, sources[i]->declared->told->name,
+					     &vtab_module, table);
+	}
+	if (!code)
+		sqlite3_progress_handler(db, STEPS_PER_LOOK, on_progress, NULL);
+	return code;
+}
+
+/* SQLite numbers parameters as they appear. */
+static int parameters_find(struct statement *statement, int32_t *ret_offset,
+			   struct cell_error *err)
+{
+	int slots[SCHEMA_COLUMNS_MAX] = { 0 };
+
+	for (int i = 1; i <= sqlite3_bind_parameter_count(statement->stmt); i++) {
+		const char *name = sqlite3_bind_parameter_name(statement->stmt, i) ?: "?";
+		char *end;
+		unsigned long n = strtoul(name + 1, &end, 10);
+
+		if (*name != '$' || name[1] == '0' || *end || n - 1 >= SCHEMA_COLUMNS_MAX) {
+			*ret_offset =
+				(int32_t)(strstr(statement->text, name) - statement->text);
+			return cell_fail(
+				err, CELL_INVALID_ARGUMENT,
+				"'%s' is no parameter: write $1 to $%d, and CAST($1 AS type)",
+				name, SCHEMA_COLUMNS_MAX);
+		}
+		slots[n - 1] = i;
+		if (n > statement->n_parameters)
+			statement->n_parameters = (uint32_t)n;
+	}
+	statement->slots = array_copy(&statement->arena, slots, statement->n_parameters, 1,
+				      sizeof *slots);
+	return statement->slots ? 0 : no_memory(err, "a query");
+}
+
+static int prepare(struct statement *statement, int32_t *ret_offset, struct cell_error *err)
+{
+	sqlite3_stmt *second = NULL;
+	const char *rest;
+	int code = sqlite3_prepare_v2(statement->db, statement->text, -1, &statement->stmt,
+				      &rest);
+
+	if (code) {
+		*ret_offset = sqlite3_error_offset(statement->db);
+		return statement_fail(statement, code, err);
+	}
+	if (!statement->stmt)
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "the query is empty");
+	/* VACUUM and a few others ask no authorizer. */
+	if (!sqlite3_stmt_readonly(statement->stmt) ||
+	    sqlite3_stmt_isexplain(statement->stmt) ||
+	    !sqlite3_column_count(statement->stmt)) {
+		code = refuse(statement, NULL);
+	} else if (sqlite3_prepare_v2(statement->db, rest, -1, &second, NULL) || second) {
+		(void)sqlite3_finalize(second);
+		*ret_offset = (int32_t)(rest + strspn(rest, " \t\r\n") - statement->text);
+		code = refuse(statement, "a second statement");
+	}
+	return code ? statement_fail(statement, code, err)
+		    : parameters_find(statement, ret_offset, err);
+}
+
+int statement_new(struct statement **ret, const char *text, struct source *const *sources,
+		  size_t n, int32_t *ret_offset, struct cell_error *err)
+{
+	struct statement *statement = NULL;
+	int code, r = library_load(err);
+
+	*ret = NULL;
+	*ret_offset = -1;
+	if (r < 0)
+		return r;
+	if (strlen(text) > TEXT_BYTES_MAX)
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "a query of %zu bytes, limit %d",
+				 strlen(text), TEXT_BYTES_MAX);
+	if (strchr(text, PLAN_MARK))
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "the query has the byte 0x01: write char(1)");
+	*ret = statement = calloc(1, sizeof *statement);
+	if (!statement || !(statement->text = cell_arena_strdup(&statement->arena, text)) ||
+	    !(statement->tables =
+		      cell_arena_calloc(&statement->arena, n + 1, sizeof(struct vtab))))
+		return no_memory(err, "a query");
+	budget_in_use = &statement->budget;
+	code = db_open(statement, sources, n);
+	return code ? statement_fail(statement, code, err)
+		    : prepare(statement, ret_offset, err);
+}
+
+void statement_reset(struct statement *statement)
+{
+	if (!statement)
+		return;
+	budget_in_use = &statement->budget;
+	if (statement->stmt) {
+		(void)sqlite3_reset(statement->stmt);
+		(void)sqlite3_clear_bindings(statement->stmt);
+	}
+	for (size_t i = 0; i < statement->n_tables; i++)
+		vtab_reset(&statement->tables[i]);
+	budget_settle(&statement->budget);
+	statement->error.code = 0;
+	statement->rows_read = 0;
+	budget_in_use = NULL;
+}
+
+void statement_free(struct statement *statement)
+{
+	if (!statement)
+		return;
+	statement_reset(statement);
+	budget_in_use = &statement->budget;
+	(void)sqlite3_finalize(statement->stmt);
+	(void)sqlite3_close(statement->db);
+	budget_in_use = NULL;
+	cell_arena_deinit(&statement->arena);
+	free(statement);
+}
+
+struct query_result *statement_results(struct statement *statement, struct cell_arena *arena)
+{
+	sqlite3_stmt *stmt = statement->stmt;
+	int n = sqlite3_column_count(stmt);
+	struct query_result *results = cell_arena_calloc(arena, (size_t)n, sizeof *results);
+
+	for (int i = 0; results && i < n; i++) {
+		struct vtab *table =
+			table_named(statement, sqlite3_column_table_name(stmt, i));
+		const struct schema *schema = table ? table->source->declared : NULL;
+		const char *origin = sqlite3_column_origin_name(stmt, i);
+		int column = schema && origin ? schema_column_by_name(schema, origin) : -1;
+
+		results[i].name =
+			cell_arena_strdup(arena, sqlite3_column_name(stmt, i) ?: "");
+		results[i].table = column < 0 ? "" : schema->told->name;
+		results[i].origin = column < 0 ? NULL : schema->columns[column].told;
+		if (!results[i].name)
+			return NULL;
+	}
+	return results;
+}

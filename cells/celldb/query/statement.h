@@ -1,0 +1,106 @@
+/*
+ * A prepared statement. It has a connection of SQLite to itself, which knows only the tables
+ * of its request. So it can name no others, and it can move from thread to thread.
+ */
+#pragma once
+
+#include "library.h"
+#include "source.h"
+#include "workers.h"
+
+#include <cell/cell.h>
+#include <cell/internal/table/row.h>
+#include <query.cell.h>
+
+/* Columns of an index that a plan uses at most. */
+#define PLAN_COLUMNS_MAX 16
+
+/* A column in SQL. */
+struct vtab_column {
+	int live; /* of the table as it is now; -1 = it is dropped */
+	uint32_t number;
+	enum value_kind kind;
+	bool is_plain;    /* neither a list nor encrypted */
+	bool is_compared; /* a plan could have used an index of it */
+};
+
+/* A table in SQL. Behind its columns it has a hidden one: the row's key, which OR needs. */
+struct vtab {
+	sqlite3_vtab base;
+	struct statement *statement;
+	struct source *source; /* of this run */
+	uint64_t declared_version, live_version;
+	size_t n_indexes, n_columns;
+	struct vtab_column *columns;
+	bool is_used;
+	uint16_t order[PLAN_COLUMNS_MAX]; /* the columns of its ORDER BY */
+	size_t n_order;
+	struct vtab_cursor *spare; /* closed cursors of this run */
+	struct seal *seal;         /* the keys, once this run needs them */
+};
+
+struct statement {
+	struct list link; /* in the cache */
+	struct cell_arena arena;
+	struct budget budget;
+	const char *text;
+	sqlite3 *db;
+	sqlite3_stmt *stmt;
+	size_t n_tables;
+	struct vtab *tables;
+	uint32_t n_parameters;
+	int *slots;        /* SQLite's number of $1, $2 …; 0 = it is not in the text */
+	bool is_declaring; /* a table: the authorizer hears of that, too */
+	uint64_t rows_read;
+	struct cell_error error; /* of a callback; code 0 = none */
+};
+
+/* What a process has once it has run a query. */
+struct queries {
+	struct workers workers;
+	struct list cache; /* of statements that do not run, the least recently used first */
+	size_t n_cached;
+};
+
+/* run.c: that of CONTEXT, made at the first call. NULL without memory. */
+struct queries *queries_of(struct context *context);
+
+/*
+ * On a worker: prepare TEXT over N SOURCES. It sets budget_in_use. *ret is set in any case,
+ * for statement_free(). RET_OFFSET gets the place of an error in TEXT, or -1.
+ */
+int statement_new(struct statement **ret, const char *text, struct source *const *sources,
+		  size_t n, int32_t *ret_offset, struct cell_error *err);
+/* End a run, and let go of the sources. Both accept NULL, and clear budget_in_use. */
+void statement_reset(struct statement *statement);
+void statement_free(struct statement *statement);
+/* The error that CODE of SQLite stands for. */
+int statement_fail(struct statement *statement, int code, struct cell_error *err);
+/* Its result columns, in ARENA; NULL without memory. */
+struct query_result *statement_results(struct statement *statement, struct cell_arena *arena);
+
+/* ---- vtab.c ---- */
+
+extern const sqlite3_module vtab_module;
+void vtab_reset(struct vtab *table);
+
+/* ---- plan.c ---- */
+
+/*
+ * A plan is SQLite's idxNum, with these bits and the index above them, and its idxStr:
+ * PLAN_MARK, a letter for each argument, a space, the table's number, a space, idxNum.
+ */
+enum { PLAN_BACKWARDS = 1, PLAN_ORDERED = 2, PLAN_INDEX = 4 };
+#define PLAN_MARK '\1'
+
+/* What a cursor's range points to. */
+struct plan_range {
+	struct source_range range;
+	struct value *from, *to;
+	uint8_t low[CELL_STORE_KEY_MAX], high[CELL_STORE_KEY_MAX], texts[CELL_STORE_KEY_MAX];
+};
+
+int plan_choose(sqlite3_vtab *base, sqlite3_index_info *info);
+/* The range of a plan for ARGUMENTS. False if no row can match. */
+bool plan_range(struct plan_range *ret, const struct catalog_table *table, int number,
+		const char *text, sqlite3_value **arguments);

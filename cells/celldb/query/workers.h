@@ -1,0 +1,24 @@
+/* The threads that run queries. Each is started when it is first needed. */
+#pragma once
+
+#include <cell/internal/condition.h>
+
+#define WORKERS_MAX 16
+
+/* A zeroed one is ready. */
+struct workers {
+	unsigned n, n_idle;
+	struct query_worker *idle[WORKERS_MAX];
+	struct condition freed;
+};
+
+/*
+ * Run FN on a worker, and return its result; the text of an error is in CALL. FN may use the
+ * arena of CALL. If CALL is cancelled, this waits for FN all the same, but the loop goes on.
+ */
+int workers_run(struct workers *workers, struct cell_call *call,
+		int (*fn)(void *userdata, struct cell_error *err), void *userdata);
+void workers_stop(struct workers *workers);
+
+/* On a worker: whether FN should give up. */
+bool worker_is_cancelled(void);

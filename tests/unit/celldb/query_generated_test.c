@@ -1,0 +1,352 @@
+/*
+ * Generated queries give the rows that SQLite gives on a copy of the data, with and without
+ * indexes. QUERY_SEED and QUERY_COUNT choose others.
+ */
+#include "asked.h"
+
+#include "chance.h"
+#include "test.h"
+
+#include <cell/internal/array.h>
+
+#define N_TABLES 3
+#define N_ROWS   30
+#define PICK(...)                                                                            \
+	((const char *[]){ __VA_ARGS__ })[draw(N_OF(((const char *[]){ __VA_ARGS__ })))]
+
+/* All tables have these columns, and differ in key and indexes. */
+static const struct table_column columns[] = {
+	COLUMN(1, "id", INT64),
+	COLUMN(2, "u", UINT64),
+	COLUMN(3, "s", TEXT),
+	COLUMN(9, "i", INT32, .nullable = true),
+	COLUMN(5, "t", TEXT, .nullable = true),
+	COLUMN(6, "d", DOUBLE, .nullable = true),
+	COLUMN(7, "f", FLOAT, .nullable = true),
+	COLUMN(20, "b", BOOL, .nullable = true),
+	COLUMN(4, "y", BYTES, .nullable = true),
+};
+#define DECLARED                                                                             \
+	"id INTEGER, u INTEGER, s TEXT, i INTEGER, t TEXT, d REAL, f REAL, b INTEGER, y BLOB"
+
+static const struct table_index indexes[N_TABLES][4] = {
+	{ { "i", NUMBERS(9) },
+	  { "t", NUMBERS(5, 6) },
+	  { "u", NUMBERS(2, 9, 3) },
+	  { "y", NUMBERS(4, 2) } },
+	{ { "d", NUMBERS(6) },
+	  { "b", NUMBERS(20, 5) },
+	  { "id", NUMBERS(1), true },
+	  { "f", NUMBERS(7, 9) } },
+	{ { "i", NUMBERS(9, 1), true },
+	  { "s", NUMBERS(3) },
+	  { "t", NUMBERS(5) },
+	  { "y", NUMBERS(4) } },
+};
+static const struct table_index keys[N_TABLES] = { { NUMBERS(1) },
+						   { NUMBERS(3, 1) },
+						   { NUMBERS(2, 1) } };
+static const char *const names[N_TABLES] = { "p", "q", "r" }, *const orders[N_TABLES] = {
+	"", "s", "u"
+};
+
+static struct table_table indexed[N_TABLES], bare[N_TABLES];
+static sqlite3 *copy;
+
+#define text(...) cell_arena_printf(&base.arena, __VA_ARGS__)
+
+/* ---- data ---- */
+
+static struct value value_draw(const struct table_column *column, int row)
+{
+	static const double reals[] = { -2.5, -1, -0.0, 0, 0.5, 1, 2, 2.5, 3, 1024 };
+	static const struct cell_bytes blobs[] = {
+		{ .at = (const uint8_t *)"", .len = 0 },
+		{ .at = (const uint8_t *)"\0", .len = 1 },
+		{ .at = (const uint8_t *)"\0\1", .len = 2 },
+		{ .at = (const uint8_t *)"a", .len = 1 },
+		{ .at = (const uint8_t *)"\xff", .len = 1 },
+	};
+	struct value value = { .kind = value_kind_of(column->type) };
+	const char *word = PICK("", "a", "A", "ab", "aB", "a b", "b", "1", "2", "10", "2.5",
+				"é", "я", "\x7f");
+	size_t blob = draw(N_OF(blobs));
+
+	if (column->nullable && draw_percent(20))
+		return (struct value){ VALUE_NULL };
+	switch (value.kind) {
+	case VALUE_BOOL: value.boolean = draw(2); break;
+	case VALUE_INT:
+		value.integer = column->number == 1 ? row - 8 : (int)draw(9) - 3;
+		break;
+	case VALUE_UINT:
+		value.natural = draw_percent(5) ? INT64_MAX - draw(2) : draw(6);
+		break;
+	case VALUE_REAL: value.real = reals[draw(N_OF(reals))]; break;
+	case VALUE_TEXT: value.bytes = (const uint8_t *)word, value.len = strlen(word); break;
+	default: value.bytes = blobs[blob].at, value.len = blobs[blob].len;
+	}
+	return value;
+}
+
+static void value_bind(sqlite3_stmt *insert, int i, const struct value *value)
+{
+	if (value->kind == VALUE_REAL)
+		sqlite3_bind_double(insert, i, value->real);
+	else if (value->kind == VALUE_TEXT)
+		sqlite3_bind_text(insert, i, (const char *)value->bytes, (int)value->len,
+				  NULL);
+	else if (value->kind == VALUE_BYTES)
+		sqlite3_bind_blob(insert, i, value->bytes, (int)value->len, NULL);
+	else if (value->kind != VALUE_NULL)
+		sqlite3_bind_int64(insert, i,
+				   value->kind == VALUE_BOOL ? value->boolean
+							     : value->integer);
+}
+
+static void table_fill(size_t t)
+{
+	struct cell_bytes body = message_encode(&base.arena, &table_table_type, &bare[t]);
+	cell_cleanup(schema_freep) struct schema *schema = NULL;
+	struct base_write writes[2 * N_ROWS];
+
+	BASE_OK(&base, schema_new(&schema, body.at, body.len, &base.err));
+	ck_assert(!sqlite3_exec(copy, text("CREATE TABLE %s(" DECLARED ")", names[t]), NULL,
+				NULL, NULL));
+	for (int row = 0; row < N_ROWS; row++) {
+		struct value values[N_OF(columns)];
+		uint8_t *bytes = cell_arena_alloc(&base.arena, 256);
+		struct cell_bytes encoded = { .at = bytes };
+		sqlite3_stmt *insert;
+
+		sqlite3_prepare_v2(copy,
+				   text("INSERT INTO %s VALUES(?,?,?,?,?,?,?,?,?)", names[t]),
+				   -1, &insert, NULL);
+		for (size_t i = 0; i < N_OF(columns); i++) {
+			values[i] = value_draw(&columns[i], row);
+			value_bind(insert, (int)i + 1, &values[i]);
+		}
+		ck_assert_int_eq(sqlite3_step(insert), SQLITE_DONE);
+		sqlite3_finalize(insert);
+		encoded.len = (size_t)(row_encode(schema, values, bytes) - bytes);
+		writes[row] =
+			(struct base_write){ &indexed[t], TABLE_WRITE_KIND_INSERT, encoded };
+		writes[N_ROWS + row] =
+			(struct base_write){ &bare[t], TABLE_WRITE_KIND_INSERT, encoded };
+	}
+	BASE_OK(&base, base_commit(&base, writes, N_OF(writes)));
+}
+
+/* ---- queries: the tables of one are called x0, x1 and so on ---- */
+
+static const char *column_of(unsigned alias)
+{
+	return text("x%u.%s", alias, columns[draw(N_OF(columns))].name);
+}
+
+/* Mostly of the type of COLUMN. */
+static const char *literal(const char *column)
+{
+	char kind = draw_percent(15) ? "isy"[draw(3)] : column[3];
+
+	if (draw_percent(4))
+		return "NULL";
+	if (kind == 's' || kind == 't')
+		return PICK("''", "'a'", "'A'", "'ab'", "'b'", "'1'", "'2'", "' 2'", "'2.5'",
+			    "'é'", "'z'", "'a' || char(0)", "printf('%.600c', 'a')");
+	if (kind == 'y')
+		return PICK("x''", "x'00'", "x'0001'", "x'61'", "x'ff'", "x'ffff'");
+	return PICK("0", "1", "2", "3", "-1", "-3", "5", "12", "0.5", "2.5", "-2.5", "-0.0",
+		    "2.0", "1e30", "-1e30", "9223372036854775807", "9223372036854775806",
+		    "9223372036854775807.0", "-9223372036854775807 - 1", "4294967296");
+}
+
+static const char *compare(void)
+{
+	return PICK("=", "=", "=", "<", "<=", ">", ">=", "IS", "<>", "IS NOT");
+}
+
+/* Two columns, mostly of one name. */
+static const char *link_of(unsigned alias, unsigned other)
+{
+	const char *column = column_of(alias);
+
+	return text("%s %s %s", column, draw_percent(75) ? "=" : compare(),
+		    draw_percent(65) ? text("x%u%s", other, column + 2) : column_of(other));
+}
+
+static const char *condition(unsigned first, unsigned n, unsigned depth)
+{
+	unsigned alias = first + (unsigned)draw(n), inner = first + n;
+	const char *column = column_of(alias), *a = literal(column), *b = literal(column), *c;
+	const char *table = names[draw(N_TABLES)];
+
+	switch (draw(depth ? 18 : 10)) {
+	case 0: return text("%s BETWEEN %s AND %s", column, a, b);
+	case 1:
+		return text("%s %s (%s, %s, %s)", column, PICK("IN", "IN", "NOT IN"), a, b,
+			    literal(column));
+	case 2: return text("%s %s", column, PICK("IS NULL", "IS NOT NULL"));
+	case 3:
+		return text("%s %s %s COLLATE %s", column, compare(), a,
+			    PICK("NOCASE", "RTRIM"));
+	case 4: return text("%s %s", column, PICK("LIKE 'a%'", "GLOB 'a*'", "LIKE '_'"));
+	case 5:
+		c = column_of(alias);
+		return text("(%s, %s) %s (%s, %s)", column, c, compare(), a, literal(c));
+	case 10 ... 14:
+		a = condition(first, n, depth - 1);
+		b = condition(first, n, depth - 1);
+		return text("(%s %s %s)", a, PICK("AND", "AND", "OR", "OR", "AND NOT"), b);
+	case 15:
+		a = link_of(inner, alias);
+		return text("%s (SELECT 1 FROM %s x%u WHERE %s)",
+			    PICK("EXISTS", "NOT EXISTS"), table, inner, a);
+	case 16:
+		return text("%s IN (SELECT x%u%s FROM %s x%u WHERE %s)", column, inner,
+			    column + 2, table, inner, condition(inner, 1, 0));
+	case 17:
+		a = link_of(inner, alias);
+		return text("%s %s (SELECT %s(x%u%s) FROM %s x%u WHERE %s)", column,
+			    compare(), PICK("min", "max"), inner, column + 2, table, inner,
+			    a);
+	default: return text("%s %s %s", column, compare(), a);
+	}
+}
+
+/* *ret_is_ordered: only one order of its rows is right. */
+static const char *query(bool *ret_is_ordered)
+{
+	unsigned n = 1 + draw_percent(50) + draw_percent(10);
+	size_t table = draw(N_TABLES);
+	const char *from = text("%s x0", names[table]), *a, *b, *way = PICK("", " DESC");
+
+	for (unsigned i = 1; i < n; i++) {
+		a = PICK("JOIN", "JOIN", "JOIN", "LEFT JOIN", "LEFT JOIN", "RIGHT JOIN",
+			 "FULL JOIN");
+		b = link_of(i, (unsigned)draw(i));
+		from = text("%s %s %s x%u ON %s", from, a, names[draw(N_TABLES)], i, b);
+	}
+	if (draw_percent(85))
+		from = text("%s WHERE %s", from, condition(0, n, (unsigned)draw(3)));
+	a = column_of(0);
+	b = column_of((unsigned)draw(n));
+	*ret_is_ordered = true;
+	switch (draw(7)) {
+	case 0:
+		return text(
+			"SELECT %s, count(*), min(%s), total(x0.i) FROM %s GROUP BY 1 ORDER BY 1%s",
+			a, b, from, way);
+	case 1: return text("SELECT count(%s), max(%s) FROM %s", a, b, from);
+	case 2: return text("SELECT %s(%s) FROM %s", PICK("min", "max"), a, from);
+	case 3:
+		return text("SELECT DISTINCT %s, %s FROM %s ORDER BY 1%s, 2%s", a, b, from,
+			    way, PICK("", " DESC"));
+	case 4:
+		/* The order of an index, then of the key. */
+		a = PICK("", "x0.i, ", "x0.t, x0.d, ", "x0.u, x0.i, x0.s, ", "x0.d, ",
+			 "x0.b, x0.t, ", "x0.s, ", "x0.y, ");
+		a = text("%s%s%s%sx0.id", a, *orders[table] ? "x0." : "", orders[table],
+			 *orders[table] ? ", " : "");
+		b = "";
+		for (unsigned i = 1, commas = 0;
+		     a[commas] || (b = text("%s%u%s", b, i, way), false); commas++)
+			if (a[commas] == ',')
+				b = text("%s%u%s, ", b, i++,
+					 draw_percent(5) ? " DESC NULLS FIRST" : way);
+		return text("SELECT %s FROM %s ORDER BY %s LIMIT 12 OFFSET %u", a, from, b,
+			    (unsigned)draw(3));
+	}
+	*ret_is_ordered = false;
+	return text("SELECT %s, %s FROM %s", draw(2) ? "x0.*" : a, b, from);
+}
+
+/* ---- comparing ---- */
+
+static const char *expected_of(const char *sql)
+{
+	struct strbuf rows = strbuf_new(&base.arena);
+	sqlite3_stmt *stmt;
+	int code;
+
+	ck_assert_msg(!sqlite3_prepare_v2(copy, sql, -1, &stmt, NULL), "%s: %s", sql,
+		      sqlite3_errmsg(copy));
+	while ((code = sqlite3_step(stmt)) == SQLITE_ROW)
+		for (int i = 0, n = sqlite3_column_count(stmt); i < n; i++) {
+			struct query_value value = { .kind = sqlite3_column_type(stmt, i) %
+							     SQLITE_NULL };
+
+			value.integer = sqlite3_column_int64(stmt, i);
+			value.real = sqlite3_column_double(stmt, i);
+			value.bytes = sqlite3_column_blob(stmt, i);
+			value.n_bytes = (size_t)sqlite3_column_bytes(stmt, i);
+			asked_put(&rows, &value);
+			strbuf_put(&rows, i + 1 < n ? "|" : "\n");
+		}
+	ck_assert_int_eq(code, SQLITE_DONE);
+	sqlite3_finalize(stmt);
+	return rows.text;
+}
+
+/* A hash of the lines, in their order or in any. SQLite's own tables do not keep -0.0. */
+static uint64_t hash_of(const char *rows, bool is_ordered)
+{
+	uint64_t all = 0, line = 0;
+
+	for (; *rows; rows++) {
+		if (strncmp(rows, "-0r", 3) != 0)
+			line = chance_bits(&(uint64_t){ line + (uint8_t)*rows });
+		if (*rows == '\n' && !is_ordered)
+			all += line, line = 0;
+	}
+	return all + line;
+}
+
+TEST_DEFAULTS(.before = asked_setup, .after = asked_teardown, .timeout_s = 240);
+
+TEST(generated_queries_give_the_rows_of_sqlite)
+{
+	unsigned count = (unsigned)strtoul(getenv("QUERY_COUNT") ?: "2000", NULL, 10),
+		 n_filled = 0;
+	uint64_t rows_read[2] = { 0, 0 };
+
+	draw_state = strtoull(getenv("QUERY_SEED") ?: "1", NULL, 10);
+	BASE_OK(&base, library_load(&base.err));
+	ck_assert(!sqlite3_open(":memory:", &copy));
+	for (size_t t = 0; t < N_TABLES; t++) {
+		indexed[t] = bare[t] = (struct table_table){ "bare", names[t], N_OF(columns),
+							     columns, .key = &keys[t] };
+		indexed[t].store = "indexed";
+		indexed[t].indexes = indexes[t];
+		indexed[t].n_indexes = N_OF(indexes[t]);
+		BASE_OK(&base, base_alter(&base, &indexed[t], false, NULL));
+		BASE_OK(&base, base_alter(&base, &bare[t], false, NULL));
+		table_fill(t);
+	}
+	for (unsigned i = 0; i < count; i++) {
+		struct cell_arena_mark mark = cell_arena_mark(&base.arena);
+		bool is_ordered;
+		const char *sql = query(&is_ordered), *expected = expected_of(sql);
+
+		n_filled += *expected != '\0';
+		for (int has_indexes = 0; has_indexes < 2; has_indexes++) {
+			struct asked asked = { 0 };
+
+			ck_assert_msg(!asked_run(&asked, context.call,
+						 has_indexes ? indexed : bare, N_TABLES, sql),
+				      "%s: %s", sql, cell_error(context.call)->text);
+			ck_assert_msg(
+				hash_of(asked.text.text, is_ordered) ==
+					hash_of(expected, is_ordered),
+				"query %u, %s indexes: %s\ngives\n%.600sand not\n%.600s", i,
+				has_indexes ? "with" : "without", sql, asked.text.text,
+				expected);
+			rows_read[has_indexes] += asked.rows_read;
+		}
+		cell_arena_rewind(&base.arena, mark);
+	}
+	/* The queries find rows, and use the indexes. */
+	ck_assert_uint_gt(n_filled, count * 2 / 3);
+	ck_assert_uint_lt(rows_read[1], rows_read[0] * 9 / 10);
+	sqlite3_close(copy);
+}
