@@ -2,6 +2,7 @@
 #include "macros.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/signature.h>
 
 #define ON_MEMBER CELL_MACRO_BIT(MACRO_PLACE_MEMBER)
 
@@ -48,15 +49,6 @@ static const struct cell_macro_argument enum_arguments[] = {
 	{ 0 },
 };
 
-static const struct cell_macro_argument query_arguments[] = {
-	{ .name = "text",
-	  .kind = MACRO_VALUE_KIND_STRING,
-	  .is_positional = true,
-	  .is_required = true,
-	  .doc = "An SQL statement; $1 is the first parameter of the function after the call." },
-	{ 0 },
-};
-
 static const struct cell_macro own[] = {
 	{ .name = "table",
 	  .arguments = table_arguments,
@@ -92,7 +84,7 @@ static const struct cell_macro own[] = {
 	{ .name = "query",
 	  .places = CELL_MACRO_BIT(MACRO_PLACE_PROTOTYPE),
 	  .may = CELL_MACRO_BIT(MACRO_ADDITION_BODY),
-	  .arguments = query_arguments,
+	  .arguments = signature_arguments,
 	  .doc = "The function runs this statement.\n"
 		 "The server checks it, and its types, while the program is compiled.",
 	  .plan = macro_query_plan,

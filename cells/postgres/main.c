@@ -39,6 +39,9 @@ static int serve(struct postgres *postgres, struct upkeep *upkeep)
 
 	cell_guard_taps(postgres->call, catalog_guard_tap, &postgres->catalog);
 	r = r ? r : cell_serve(postgres->call, &postgres_service, &postgres_handlers, postgres);
+	r = r ? r
+	      : cell_serve(postgres->call, &query_queries_service, &postgres_queries,
+			   postgres);
 	r = r ? r : macros_provide(postgres->call, postgres);
 	r = r ? r : upkeep_start(upkeep, postgres);
 	if (r)

@@ -8,6 +8,7 @@
 #include <cell/internal/table/macros.h>
 #include <cell/internal/table/seal.h>
 #include <cell/internal/watchers.h>
+#include <query.cell.h>
 #include <cell/macro.h>
 #include <table.cell.h>
 
@@ -146,6 +147,25 @@ int tables_watch(struct cell_call *call, void *self, const struct table_watch_re
 
 int tables_query(struct cell_call *call, void *self, const struct table_query_request *in,
 		 struct table_query_rows_sink *out);
+
+/* The rows of a query that only reads. */
+struct query_held {
+	bool keeps_rows;         /* else only the mark is wanted */
+	struct cell_bytes *rows; /* in the call */
+	size_t n_rows, size_bytes;
+	uint8_t mark[MARK_SIZE];
+};
+
+/* Run IN in SESSION's transaction, which then cannot write any more. */
+int query_hold(struct cell_call *call, struct postgres *postgres, struct pg_session *session,
+	       const struct query_request *in, struct query_held *held);
+
+/* Run IN after the writes of its transaction, and take those back: rpc/commit.c. */
+int commit_try(struct cell_call *call, struct postgres *postgres,
+	       const struct query_request *in, struct query_held *held);
+
+/* For postgres::query(atomic = true). */
+extern const struct query_queries_handlers postgres_queries;
 
 /* --- rpc/reseal.c ----------------------------------------------------------- */
 

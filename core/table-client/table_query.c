@@ -98,6 +98,11 @@ static int request_make(struct query *query, const void *parameters, uint64_t li
 	return 0;
 }
 
+static bool is_replayed(const struct query *query)
+{
+	return query->statement && !query->statement->tables && query->cursor.is_of_txn;
+}
+
 static void stream_open(struct query *query)
 {
 	query->stream = cell_stream_open(&query->cursor.call, query->told->ref,
@@ -110,6 +115,7 @@ static int statement_open(struct query *query, const struct table_query_request 
 	const struct cell_statement *statement = query->statement;
 	struct table_table_ref *tables =
 		cell_arena_calloc(&query->arena, statement->n_tables, sizeof *tables);
+	int r = 0;
 
 	if (!tables)
 		return call_refuse(&query->cursor.call, -ENOMEM, "a query");
@@ -127,18 +133,27 @@ static int statement_open(struct query *query, const struct table_query_request 
 		.column_types = plain->column_types,
 		.limit = plain->limit,
 	};
+	if (is_replayed(query))
+		r = table_replay_join(&query->cursor.call, query->told->ref, &query->arena,
+				      &query->request);
+	if (r < 0)
+		return r;
 	query->may_provision = true;
 	stream_open(query);
 	return 0;
 }
 
-/* Take an ITEM of a statement. Returns 1. */
+/* Take an ITEM of a statement. Returns 1 or an error. */
 static int statement_take(struct query *query, const struct query_item *item)
 {
 	query->may_provision = false;
 	query->item = (struct table_query_rows){ .n_rows = item->n_rows,
 						 .rows = item->rows,
 						 .done = item->done };
+	if (is_replayed(query) && item->n_ranges)
+		return table_replay_note(&query->cursor.call, query->told->ref,
+					 &query->request, item->ranges)
+			       ?: 1;
 	return 1;
 }
 
@@ -166,6 +181,9 @@ static int item_receive(struct query *query)
 		stream_open(query);
 		return 1;
 	}
+	if (r < 0 && is_replayed(query))
+		return table_replay_explain(&query->cursor.call, query->told->ref,
+					    &query->arena, r);
 	if (r < 0 || query->item.done)
 		return r;
 	return call_refuse(&query->cursor.call, CELL_INTERNAL,

@@ -331,6 +331,8 @@ static inline int txn_tell_end(struct cell_call *call, int err)
 int table_txn_too_large(struct cell_call *call);
 int table_txn_broken(struct cell_call *call);
 
+/* The cell that CALL reaches by REF, in the transaction; NULL if there is no room for it. */
+struct txn_party *table_txn_party(struct cell_call *call, struct cell_ref *ref);
 /* TABLE in the transaction; NULL, and the error is kept, if there is no room for it. */
 struct txn_table *table_txn_table(struct cell_call *call, const struct cell_table *table);
 struct txn_row *table_txn_find(const struct txn *txn, const struct cell_table *table,
@@ -399,9 +401,26 @@ int table_txn_send(struct cell_call *call, struct cell_ref *ref,
 /* CALL as it was for PARTY. */
 struct cell_call table_txn_call_to(const struct cell_call *call,
 				   const struct txn_party *party);
+/* What PARTY is to check and do. The arrays are in ARENA. */
+int table_txn_request(struct cell_call *call, const struct txn_party *party,
+		      struct cell_arena *arena, struct table_commit_request *ret);
 /* All that the transaction has for PARTY. */
 int table_txn_commit_at(struct cell_call *call, const struct txn_party *party);
 int table_txn_commit_over_cells(struct cell_call *call);
+
+/* --- queries that the commit repeats: txn_replay.c --- */
+
+struct query_request;
+/* Give REQUEST the transaction's tables and writes at REF, in ARENA. */
+int table_replay_join(struct cell_call *call, struct cell_ref *ref, struct cell_arena *arena,
+		      struct query_request *request);
+/* REQUEST gave the rows that READ has the mark of. */
+int table_replay_note(struct cell_call *call, struct cell_ref *ref,
+		      const struct query_request *request,
+		      const struct table_range_read *read);
+/* A query failed with ERR. Returns that, or CELL_ABORTED if stale reads may be the cause. */
+int table_replay_explain(struct cell_call *call, struct cell_ref *ref,
+			 struct cell_arena *arena, int err);
 
 /* --- turns: table_atomic.c --- */
 

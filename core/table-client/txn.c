@@ -28,10 +28,10 @@ int table_txn_broken(struct cell_call *call)
 	return no_memory(cell_error_slot(call), "a transaction");
 }
 
-static struct txn_party *party_get(struct cell_call *call, const struct cell_table *table)
+struct txn_party *table_txn_party(struct cell_call *call, struct cell_ref *ref)
 {
 	struct call_tables *tables = call->root->tables;
-	const char *cell = call->to_cell ? call->to_cell : table->ref->cell;
+	const char *cell = call->to_cell ? call->to_cell : ref->cell;
 	struct txn_party *party;
 
 	for (party = tables->txn.parties; party; party = party->next)
@@ -44,7 +44,7 @@ static struct txn_party *party_get(struct cell_call *call, const struct cell_tab
 	*party = (struct txn_party){
 		.next = tables->txn.parties,
 		.cell = cell,
-		.ref = table->ref,
+		.ref = ref,
 		.to_cell = call->to_cell ? cell : NULL,
 		.to_instance = call->to_instance,
 	};
@@ -71,7 +71,7 @@ struct txn_table *table_txn_table(struct cell_call *call, const struct cell_tabl
 	for (found = tables->txn.tables; found; found = found->next)
 		if (found->table == table && is_at(found->party, call, table))
 			return found;
-	party = party_get(call, table);
+	party = table_txn_party(call, table->ref);
 	found = party ? cell_arena_calloc(&tables->arena, 1, sizeof *found) : NULL;
 	if (!found) {
 		(void)table_txn_too_large(call);

@@ -150,11 +150,9 @@ static void fill_writes(const struct txn *txn, const struct txn_party *party,
 			};
 }
 
-/* What PARTY is to check and do, in the transaction's memory. */
-static int request_make(struct cell_call *call, const struct txn_party *party,
-			struct table_commit_request *ret)
+int table_txn_request(struct cell_call *call, const struct txn_party *party,
+		      struct cell_arena *arena, struct table_commit_request *ret)
 {
-	struct cell_arena *arena = &call->root->tables->arena;
 	const struct txn *txn = call_txn(call);
 	struct table_table_ref *tables =
 		cell_arena_calloc(arena, party->n_tables, sizeof *tables);
@@ -188,7 +186,7 @@ int table_txn_commit_at(struct cell_call *call, const struct txn_party *party)
 	struct cell_call to = table_txn_call_to(call, party);
 	struct table_commit_request request;
 	struct table_committed committed;
-	int r = request_make(call, party, &request);
+	int r = table_txn_request(call, party, &call->root->tables->arena, &request);
 
 	return r < 0 ? r : table_txn_send(&to, party->ref, &request, &committed);
 }
@@ -208,7 +206,7 @@ struct prepare {
 static int prepare_start(struct cell_call *call, struct prepare *prepare,
 			 const struct txn_party *party, const uint8_t *txn)
 {
-	int r = request_make(call, party, &prepare->commit);
+	int r = table_txn_request(call, party, &call->root->tables->arena, &prepare->commit);
 
 	if (r == 0)
 		r = table_id_make(call, prepare->id);

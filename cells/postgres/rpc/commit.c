@@ -39,6 +39,8 @@ struct committing {
 	struct pg_session *session;
 	const struct table_commit_request *in;
 	const char *end; /* NULL: COMMIT */
+	const struct query_request *query; /* of commit_try(), with its rows */
+	struct query_held *held;
 	size_t n_tables;
 	struct catalog_table *tables;
 	uint64_t version;
@@ -73,6 +75,11 @@ static struct cell_error *slot(const struct committing *c)
 
 /* ---- the request ------------------------------------------------------------------------------- */
 
+static bool is_query(const struct table_range_read *range)
+{
+	return range->scan && range->scan->index == UINT32_MAX;
+}
+
 static int check_shape(struct cell_call *call, const struct table_commit_request *in)
 {
 	if (in->n_id != ID_SIZE)
@@ -89,8 +96,8 @@ static int check_shape(struct cell_call *call, const struct table_commit_request
 			return cell_refuse(call, CELL_INVALID_ARGUMENT, "read %zu: no table %u", i,
 					   in->reads[i].table);
 	for (size_t i = 0; i < in->n_ranges; i++)
-		if (in->ranges[i].table >= in->n_tables || !in->ranges[i].scan ||
-		    in->ranges[i].n_mark != MARK_SIZE)
+		if ((in->ranges[i].table >= in->n_tables && !is_query(&in->ranges[i])) ||
+		    !in->ranges[i].scan || in->ranges[i].n_mark != MARK_SIZE)
 			return cell_refuse(call, CELL_INVALID_ARGUMENT,
 					   "range %zu is invalid", i);
 	for (size_t i = 0; i < in->n_writes; i++)
@@ -546,6 +553,86 @@ static int run_writes(struct committing *c, struct trip *trip)
 	}
 }
 
+/* ---- queries that join ---- */
+
+/* The writes that QUERY sees, as a commit without an id. */
+static struct table_commit_request writes_of(const struct query_request *query)
+{
+	static const uint8_t no_id[ID_SIZE];
+
+	return (struct table_commit_request){
+		.n_id = ID_SIZE,
+		.id = no_id,
+		.n_tables = query->n_tables,
+		.tables = query->tables,
+		.n_writes = query->joined ? query->joined->n_writes : 0,
+		.writes = query->joined ? query->joined->writes : NULL,
+	};
+}
+
+/* Write, ask, and take the writes back. What the server has read still counts for
+ * SERIALIZABLE. */
+static int query_after_writes(struct committing *c, const struct query_request *query,
+			      struct query_held *held)
+{
+	struct table_commit_request writes = writes_of(query);
+	struct committing inner = *c;
+	struct trip trip = { .n = 0 };
+	int r;
+
+	/* The tables of a transaction keep their numbers. */
+	writes.n_tables = c->n_tables;
+	inner.in = &writes;
+	r = check_shape(c->call, &writes);
+	if (r)
+		return r;
+	trip_add(c, &trip, STEP_OTHER, 0, "SAVEPOINT cell_query", NULL, 0);
+	r = run_writes(&inner, &trip);
+	c->was_altered = inner.was_altered;
+	r = r ? r : pg_run(c->call, c->session, NULL);
+	r = r ? r : query_hold(c->call, c->postgres, c->session, query, held);
+	if (r)
+		return r;
+	pg_add(c->session, "ROLLBACK TO cell_query", NULL, 0);
+	return pg_do(c->call, c->session, "RELEASE cell_query", NULL, 0, NULL);
+}
+
+static int check_query(struct committing *c, const struct table_range_read *range)
+{
+	struct query_held now = { 0 }, again = { 0 };
+	struct query_request query;
+	int r = query_request_type.decode(&query, range->scan->from, range->scan->n_from, 0,
+					  cell_arena(c->call), slot(c));
+
+	r = r ? r : query_after_writes(c, &query, &now);
+	if (r || memcmp(now.mark, range->mark, MARK_SIZE) == 0)
+		return r;
+	r = query_after_writes(c, &query, &again);
+	if (!r && memcmp(now.mark, again.mark, MARK_SIZE) != 0)
+		return cell_refuse(
+			c->call, CELL_FAILED_PRECONDITION,
+			"a query that gives other rows each time cannot join a transaction: %s",
+			query.text);
+	return r ? r
+		 : cell_refuse(
+			   c->call, CELL_ABORTED,
+			   "the rows of a query have changed since they were read, or depend on the time: %s",
+			   query.text);
+}
+
+/* With the plan that the commit will have: rows without ORDER BY come in its order. */
+static int try_query(struct committing *c)
+{
+	int r;
+
+	pg_add(c->session, "BEGIN ISOLATION LEVEL READ COMMITTED", NULL, 0);
+	r = pg_do(c->call, c->session, "SET LOCAL enable_seqscan = off", NULL, 0, NULL);
+	r = r ? r : query_after_writes(c, c->query, c->held);
+	return r ? r : pg_do(c->call, c->session, "ROLLBACK", NULL, 0, NULL);
+}
+
+/* ---- the whole ---- */
+
 static int reply_keep(struct committing *c, const struct table_committed *out)
 {
 	struct cell_arena *arena = cell_arena(c->call);
@@ -585,7 +672,8 @@ static int transact(struct committing *c, struct table_committed *out)
 		r = trip_run(c, &trip, NULL);
 		trip.n = 0;
 		for (size_t i = 0; !r && i < c->in->n_ranges; i++)
-			r = check_range(c, &c->in->ranges[i]);
+			r = is_query(&c->in->ranges[i]) ? check_query(c, &c->in->ranges[i])
+							: check_range(c, &c->in->ranges[i]);
 	}
 	r = r ? r : run_writes(c, &trip);
 	if (r)
@@ -706,7 +794,7 @@ static int run(struct committing *c, struct table_committed *out)
 		bool may_again, is_locked;
 		int before;
 
-		r = transact(c, out);
+		r = c->query ? try_query(c) : transact(c, out);
 		if (!r)
 			break;
 		error = *slot(c);
@@ -717,7 +805,9 @@ static int run(struct committing *c, struct table_committed *out)
 			*slot(c) = error;
 			return r;
 		}
-		before = before ? before : answered_before(c, out);
+		before = before     ? before
+			 : c->query ? NEVER_ANSWERED
+				    : answered_before(c, out);
 		/* If we cannot look, the refusal may be for what an earlier try has written.
 		 */
 		if (before != NEVER_ANSWERED)
@@ -773,6 +863,23 @@ int commit_as(struct cell_call *call, struct postgres *postgres,
 		task_lock_release(turn);
 	if (!r)
 		postgres->commits++;
+	return r;
+}
+
+int commit_try(struct cell_call *call, struct postgres *postgres,
+	       const struct query_request *in, struct query_held *held)
+{
+	const struct table_commit_request writes = writes_of(in);
+	struct committing c = {
+		.call = call, .postgres = postgres, .in = &writes, .query = in, .held = held
+	};
+	struct table_committed none;
+	int r = check_shape(call, &writes);
+
+	r = r ? r : pg_take(call, postgres->pg, true, &c.session);
+	r = r ? r : run(&c, &none);
+	tables_leave(&c);
+	pg_give(c.session);
 	return r;
 }
 

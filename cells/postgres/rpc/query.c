@@ -10,14 +10,18 @@
 
 #include <cell/cell.h>
 #include <cell/codec.h>
+#include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/table/row.h>
+#include <sodium.h>
 #include <string.h>
 #include <strings.h>
 
 #define COLUMNS_MAX 512
 #define ITEM_ROWS   256
 #define ITEM_BYTES  65536
+/* Of a query that joins: its rows wait here, so that no lock waits for the client. */
+#define HELD_BYTES_MAX (32u << 20)
 
 /* ---- rows of no table ------------------------------------------------------------------------- */
 
@@ -132,6 +136,7 @@ struct querying {
 	struct pg_session *session;
 	const struct table_query_request *in;
 	struct table_query_rows_sink *out;
+	struct query_held *held; /* in place of OUT */
 	struct schema *parameters, *columns;
 	struct query_types types;
 	struct pg_value *values;
@@ -320,6 +325,39 @@ static int rows_send(struct querying *q, const struct pg_result *result)
 	return r;
 }
 
+/* Too many rows are no error here: the client tells of them, and the commit checks them. */
+static int rows_hold(struct querying *q, const struct pg_result *result)
+{
+	struct cell_arena_mark mark = cell_mark(q->call);
+	struct query_held *held = q->held;
+
+	for (size_t at = 0; at < pg_rows(result); at++, q->sent++) {
+		struct cell_bytes row = { 0 }, *kept;
+		int r = row_take(q, result, at, &row);
+
+		if (r)
+			return r;
+		(void)crypto_generichash(held->mark, MARK_SIZE, row.at, row.len, held->mark,
+					 MARK_SIZE);
+		if (!held->keeps_rows) {
+			cell_rewind(q->call, mark);
+			continue;
+		}
+		held->size_bytes +=
+			2 * row.len + (count(q->columns) + 2) * sizeof(struct value);
+		kept = held->size_bytes > HELD_BYTES_MAX
+			       ? NULL
+			       : array_push(cell_arena(q->call), held->rows, held->n_rows);
+		if (!kept)
+			return cell_refuse(
+				q->call, CELL_RESOURCE_EXHAUSTED,
+				"the rows of an atomic query need more than %u MiB: add a LIMIT",
+				HELD_BYTES_MAX >> 20);
+		*kept = row;
+	}
+	return 0;
+}
+
 /* A statement that only reads may be a cursor, and so of any size. */
 static bool is_select(const char *text)
 {
@@ -341,7 +379,10 @@ static int run_cursor(struct querying *q)
 
 	if (!text)
 		return cell_refuse(q->call, -ENOMEM, "a query");
-	pg_begin_slow(q->session, "BEGIN");
+	if (q->held)
+		pg_add(q->session, "SET TRANSACTION READ ONLY", NULL, 0);
+	else
+		pg_begin_slow(q->session, "BEGIN");
 	pg_add(q->session, text, q->values, count(q->parameters));
 	do {
 		pg_add(q->session, "FETCH 256 FROM cell_query", NULL, 0);
@@ -350,9 +391,9 @@ static int run_cursor(struct querying *q)
 			return r;
 		result = results[at];
 		at = 0;
-		r = rows_send(q, result);
-	} while (!r && pg_rows(result) == 256);
-	return r ? r : pg_do(q->call, q->session, "COMMIT", NULL, 0, NULL);
+		r = q->held ? rows_hold(q, result) : rows_send(q, result);
+	} while (!r && pg_rows(result) == 256 && (!q->in->limit || q->sent <= q->in->limit));
+	return r || q->held ? r : pg_do(q->call, q->session, "COMMIT", NULL, 0, NULL);
 }
 
 static int run_whole(struct querying *q, uint64_t *ret_changed)
@@ -383,6 +424,8 @@ static int query_in(struct querying *q)
 	r = r ? r : columns_check(q, &described);
 	if (r)
 		return r;
+	if (q->held)
+		return run_cursor(q);
 	if (q->columns && is_select(q->in->text))
 		r = run_cursor(q);
 	else
@@ -390,6 +433,42 @@ static int query_in(struct querying *q)
 	return r ? r
 		 : table_query_rows_send(q->out, &(struct table_query_rows){ .done = true,
 									     .changed = changed });
+}
+
+static void querying_deinit(struct querying *q)
+{
+	for (size_t i = 0; q->sealed && i < count(q->columns); i++)
+		view_unref(q->sealed[i].view);
+	schema_free(q->parameters);
+	schema_free(q->columns);
+}
+
+int query_hold(struct cell_call *call, struct postgres *postgres, struct pg_session *session,
+	       const struct query_request *in, struct query_held *held)
+{
+	const struct table_query_request plain = {
+		.text = in->text,
+		.n_parameters = in->n_parameters,
+		.parameters = in->parameters,
+		.n_parameter_types = in->n_parameter_types,
+		.parameter_types = in->parameter_types,
+		.n_column_types = in->n_column_types,
+		.column_types = in->column_types,
+		.limit = in->limit,
+	};
+	struct querying q = { .call = call,
+			      .postgres = postgres,
+			      .session = session,
+			      .in = &plain,
+			      .held = held };
+	int r;
+
+	if (!in->n_column_types)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "a query without columns");
+	*held = (struct query_held){ .keeps_rows = held->keeps_rows };
+	r = query_in(&q);
+	querying_deinit(&q);
+	return r;
 }
 
 int tables_query(struct cell_call *call, void *self, const struct table_query_request *in,
@@ -403,9 +482,27 @@ int tables_query(struct cell_call *call, void *self, const struct table_query_re
 	r = r ? r : pg_take(call, postgres->pg, true, &q.session);
 	r = r ? r : query_in(&q);
 	pg_give(q.session);
-	for (size_t i = 0; q.sealed && i < count(q.columns); i++)
-		view_unref(q.sealed[i].view);
-	schema_free(q.parameters);
-	schema_free(q.columns);
+	querying_deinit(&q);
 	return r;
 }
+
+static int queries_run(struct cell_call *call, void *self, const struct query_request *in,
+		       struct query_item_sink *out)
+{
+	struct query_held held = { .keeps_rows = true };
+	const struct table_range_read read = { .n_mark = MARK_SIZE, .mark = held.mark };
+	struct query_item item = { .n_ranges = 1, .ranges = &read, .has_reads = true };
+	int r = commit_try(call, self, in, &held);
+
+	for (size_t at = 0; !r && !item.done;
+	     item = (struct query_item){ .done = item.done }) {
+		item.rows = held.rows ? held.rows + at : NULL;
+		for (size_t bytes = 0; at < held.n_rows && bytes < ITEM_BYTES; item.n_rows++)
+			bytes += held.rows[at++].len + 2;
+		item.done = at == held.n_rows;
+		r = query_item_send(out, &item);
+	}
+	return r;
+}
+
+const struct query_queries_handlers postgres_queries = { .run = queries_run };

@@ -278,11 +278,10 @@ void *cell_query_next(struct cell_call *call, const struct cell_query *query,
 		      const void *parameters, struct cell_rows *rows);
 int cell_rows_end(struct cell_rows *rows);
 
-/* A query that only reads, and joins the call's transaction. celldb reads only TABLES for it.
- */
+/* A query that only reads, and joins the call's transaction. */
 struct cell_statement {
 	const struct cell_query *query;
-	const struct cell_table *const *tables;
+	const struct cell_table *const *tables; /* that celldb reads; NULL for PostgreSQL */
 	size_t n_tables;
 };
 

@@ -1,0 +1,60 @@
+/*
+ * The function that db::query or postgres::query stands on. Its prototype says what C makes
+ *of the statement's rows.
+ *
+ *	int f(call, parameters…)                             run; ret_changed: how many rows
+ *	int f(call, parameters…, struct row *ret)            one row
+ *	int f(call, parameters…, int64_t *ret)               one row of one column
+ *	int f(call, parameters…, size_t *ret_n, struct row **ret_rows)    all rows
+ *	struct row *f(call, struct cell_rows *rows, parameters…)          one after the other
+ *
+ * A provider calls these functions in their order. Each fails after it has reported why.
+ */
+#pragma once
+
+#include <cell/macro.h>
+#include <table.cell.h>
+
+enum signature_shape {
+	SIGNATURE_RUN,
+	SIGNATURE_ONE,
+	SIGNATURE_SCALAR,
+	SIGNATURE_ALL,
+	SIGNATURE_STREAM
+};
+
+struct signature {
+	struct cell_macro_work *work;
+	const struct macro_attribute *mine;
+	const struct macro_value *value; /* the statement */
+	const struct macro_declaration *function;
+	bool joins; /* the call's transaction, and only reads */
+	enum signature_shape shape;
+	size_t first, n;              /* parameters of the statement */
+	const char *ret_n, *ret;      /* names of those that take results; NULL = none */
+	const struct macro_type *row; /* the struct, or what stands for a scalar */
+	struct macro_type parameters; /* a struct of them */
+	const struct table_column *in, *out;
+	size_t n_in, n_out;
+	struct table_column *numbered; /* OUT with the numbers of the statement's columns */
+};
+
+/* The same in both namespaces, so that a program can move. */
+extern const struct cell_macro_argument signature_arguments[];
+
+int signature_read(struct signature *q, struct cell_macro_work *work,
+		   const struct macro_attribute *mine);
+/* For messages: "int64", "a list of text". */
+const char *signature_type(struct signature *q, const struct table_column *column);
+/* The statement has N of them. */
+int signature_count_parameters(struct signature *q, size_t n);
+int signature_count_columns(struct signature *q, size_t n);
+/* The index in `out` of the member that takes column I. NAME and TYPE are the column's. */
+int signature_member(struct signature *q, size_t i, const char *name, const char *type);
+/* MEMBER takes the column NAME, which may be NULL. */
+int signature_check_null(struct signature *q, const struct table_column *member,
+			 const char *name);
+/* Each member must have got a column. */
+int signature_check_members(struct signature *q);
+/* Write the body. NOUNS are the prefixes of the N tables that celldb reads, or NULL. */
+void signature_put(struct signature *q, const char *const *nouns, size_t n);
