@@ -19,6 +19,11 @@
 
 /* --- finding ---------------------------------------------------------------------------- */
 
+static bool is_kept(const struct cell_linked *record)
+{
+	return record->kind == CELL_LINKED_KEPT || record->kind == CELL_LINKED_KEPT_MEMBERS;
+}
+
 static const char *record_service(const struct cell_linked *record)
 {
 	if (record->kind == CELL_LINKED_METHOD)
@@ -28,7 +33,7 @@ static const char *record_service(const struct cell_linked *record)
 	if (record->kind == CELL_LINKED_START || record->kind == CELL_LINKED_STOP ||
 	    record->kind == CELL_LINKED_HEALTH)
 		return cell_container_of(record, const struct cell_linked_hook, linked)->service;
-	if (record->kind == CELL_LINKED_KEPT)
+	if (is_kept(record))
 		return cell_container_of(record, const struct cell_linked_kept, linked)->service;
 	return "";
 }
@@ -74,6 +79,7 @@ static int take_table(struct linked_service *service, const struct cell_linked_k
 		return cell_fail(err, CELL_ALREADY_EXISTS, "%s: its state is kept in two tables, %s and %s",
 				 service->name, service->kept->name, record->table->name);
 	service->kept = record->table;
+	service->is_partly_kept = record->linked.kind == CELL_LINKED_KEPT_MEMBERS;
 	return 0;
 }
 
@@ -103,7 +109,7 @@ static int find(struct linked *linked, struct cell_error *err)
 		if (record->kind == CELL_LINKED_SERVICE)
 			r = take_state(service, cell_container_of(record, const struct cell_linked_service,
 								  linked), err);
-		else if (record->kind == CELL_LINKED_KEPT)
+		else if (is_kept(record))
 			r = take_table(service, cell_container_of(record, const struct cell_linked_kept,
 								  linked), err);
 		if (r < 0)
@@ -271,12 +277,12 @@ static int start_service(struct runtime *rt, struct linked *linked,
 	service->service.n_methods = service->n_methods;
 	r = server_register(rt, &service->service, NULL, service->state, false, err);
 	if (r == 0 && service->kept)
-		r = kept_methods(rt, service->kept, service->methods, service->n_methods, arena, err);
+		r = kept_methods(rt, service, arena, err);
 	return r;
 }
 
 /* Whether all that lasts can be had, before anybody is told that we are ready. */
-static int load_kept(const struct linked *linked, struct cell_call *call)
+static int load_kept(struct linked *linked, struct cell_call *call)
 {
 	int r = 0;
 
@@ -287,7 +293,7 @@ static int load_kept(const struct linked *linked, struct cell_call *call)
 					"with -u cell_serve_records",
 					linked->services[i].name);
 		else if (linked->services[i].kept)
-			r = kept_load(call, linked->services[i].kept);
+			r = kept_load(call, &linked->services[i], &linked->arena);
 	return r;
 }
 
@@ -304,8 +310,9 @@ static int run_hooks(struct linked *linked, struct cell_call *call, uint32_t kin
 			continue;
 		hook = cell_container_of(linked->begin[i], const struct cell_linked_hook, linked);
 		service = linked_find(linked, hook->service);
-		r = service && service->kept ? kept_hook(call, service->kept, hook)
-					     : hook->run(call, service ? service->state : NULL);
+		r = service && service->kept
+			    ? kept_hook(call, service, hook)
+			    : hook->run(call, service ? service->state : NULL);
 		if (r > 0) {
 			cell_log(CELL_LOG_ERR, "server", "positive_result", "function=%s result=%d",
 				 hook->name, r);
@@ -334,7 +341,7 @@ int linked_start(struct runtime *rt, struct cell_call *call)
 	for (size_t i = 0; i < linked->n_services && r == 0; i++) {
 		struct linked_service *service = &linked->services[i];
 
-		if (!service->state_size || service->kept)
+		if (!service->state_size || (service->kept && !service->is_partly_kept))
 			continue;
 		service->state = cell_arena_calloc(&linked->arena, 1, service->state_size);
 		if (!service->state)

@@ -14,6 +14,8 @@ struct linked_service {
 	size_t n_methods;
 	struct cell_service service;
 	const struct cell_table *kept; /* where its state lasts; NULL = it does not */
+	bool is_partly_kept;           /* the other members are in STATE */
+	const struct cell_column *members; /* then: where the columns of KEPT are in STATE */
 };
 
 struct linked {

@@ -5,19 +5,19 @@
 #pragma once
 
 #include "../libcell/call/callstate.h"
+#include "linked.h"
 
 #include <cell/linked.h>
 #include <cell/table.h>
 
-/* Let what METHODS say run on the row of TABLE; they are registered. ARENA is the runtime's.
- */
-int kept_methods(struct runtime *rt, const struct cell_table *table,
-		 const struct cell_linked_method *const *methods, size_t n,
+/* Let the registered methods of SERVICE run on its row. ARENA is the runtime's. */
+int kept_methods(struct runtime *rt, const struct linked_service *service,
 		 struct cell_arena *arena, struct cell_error *err);
 
 /* Run HOOK so. Returns what it returns, or why the state could not be had or stored. */
-int kept_hook(struct cell_call *call, const struct cell_table *table,
+int kept_hook(struct cell_call *call, const struct linked_service *service,
 	      const struct cell_linked_hook *hook);
 
-/* Whether the state can be had: 0 also if there is none yet. */
-int kept_load(struct cell_call *call, const struct cell_table *table);
+/* Whether the state can be had: 0 also if there is none yet. Call it first. */
+int kept_load(struct cell_call *call, struct linked_service *service,
+	      struct cell_arena *arena);

@@ -26,8 +26,10 @@ void emit_layout(struct text *out, const struct read *read)
 	text_put(out, "_Static_assert(sizeof(struct %s) %s %" PRIu64, type->tag,
 		 is_shared(read) ? ">=" : "==", type->size);
 	for (size_t i = 0; i < type->n_members; i++)
-		text_put(out, " &&\n\t__builtin_offsetof(struct %s, %s) == %" PRIu64,
-			 type->tag, type->members[i].name, type->members[i].offset_bits / 8);
+		if (read_is_stored(read, i))
+			text_put(out, " &&\n\t__builtin_offsetof(struct %s, %s) == %" PRIu64,
+				 type->tag, type->members[i].name,
+				 type->members[i].offset_bits / 8);
 	text_put(out, ",\n\t\"struct %s is laid out otherwise than cellc saw it\");\n",
 		 type->tag);
 	text_put(out, "extern const struct cell_table cell_%s_table;\n", read->noun);

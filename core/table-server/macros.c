@@ -52,7 +52,8 @@ static const struct cell_macro_argument persist_arguments[] = {
 	{ .name = "name",
 	  .kind = MACRO_VALUE_KIND_STRING,
 	  .is_positional = true,
-	  .doc = "The name of its table. Default: the struct's tag." },
+	  .doc = "The name of its table. Default: the struct's tag, or the shared store's name." },
+	TABLE_SHARED_ARGUMENT,
 	TABLE_MODE_ARGUMENTS,
 	{ 0 }
 };
@@ -170,11 +171,12 @@ static const struct cell_macro macros[] = {
 	  .plan = macro_crud_plan,
 	  .expand = macro_crud_expand },
 	{ .name = "persist",
-	  .places = ON_STRUCT,
+	  .places = ON_STRUCT | ON_MEMBER,
 	  .may = BIT(MACRO_ADDITION_DECLARATIONS),
 	  .arguments = persist_arguments,
 	  .doc = "Keeps the state of a service in the database.\n"
-		 "Each call has a copy, which is checked and stored when the handler returns 0.",
+		 "Each call has a copy, which is checked and stored when the handler returns 0.\n"
+		 "On members it keeps only those; the others stay in memory.",
 	  .plan = macro_persist_plan,
 	  .expand = macro_persist_expand },
 	{ .name = "atomic",

@@ -2,6 +2,38 @@
 #include "macros.h"
 
 #include <cell/cell.h>
+#include <string.h>
+
+/* It may stand on several members. The first one speaks for all. */
+static const struct macro_attribute *first_of(const struct cell_macro_work *work,
+					      const struct macro_attribute *mine)
+{
+	const struct macro_plan_request *request = cell_macro_request(work);
+
+	return cell_macro_find(request->attributes, request->n_attributes, mine->ns,
+			       mine->name);
+}
+
+static int check_further(struct cell_macro_work *work, const struct macro_attribute *mine)
+{
+	const struct macro_type *type =
+		cell_macro_plain_type(work, cell_macro_declaration(work)->type);
+	const struct macro_attribute *first = first_of(work, mine);
+	bool is_same = first->n_values == mine->n_values;
+
+	if (cell_macro_find(type->attributes, type->n_attributes, mine->ns, mine->name))
+		return cell_macro_refuse(
+			work, mine, NULL,
+			"it stands on the struct or on members, not on both");
+	for (size_t i = 0; is_same && i < mine->n_values; i++)
+		is_same = strcmp(first->values[i].name, mine->values[i].name) == 0 &&
+			  strcmp(first->values[i].text, mine->values[i].text) == 0 &&
+			  first->values[i].integer == mine->values[i].integer;
+	return is_same ? 0
+		       : cell_macro_refuse(work, mine, NULL,
+					   "the stored members are one row: repeat the "
+					   "arguments of the first one here");
+}
 
 int macro_persist_plan(struct cell_macro_work *work, const struct macro_attribute *mine)
 {
@@ -9,6 +41,8 @@ int macro_persist_plan(struct cell_macro_work *work, const struct macro_attribut
 	struct read read;
 	int r;
 
+	if (mine->id != first_of(work, mine)->id)
+		return check_further(work, mine);
 	if (cell_macro_has(work, provider->ns, "table"))
 		return cell_macro_refuse(
 			work, mine, NULL,
@@ -32,8 +66,11 @@ int macro_persist_expand(struct cell_macro_work *work, const struct macro_attrib
 		macro_cell_argument(macro_cell_attribute(work, "service"), "name");
 	struct text layout = { .work = work }, once = { .work = work };
 	struct read read;
-	int r = read_declaration(&read, work, mine, READ_PERSISTED);
+	int r;
 
+	if (mine->id != first_of(work, mine)->id)
+		return 0;
+	r = read_declaration(&read, work, mine, READ_PERSISTED);
 	if (r == 0)
 		r = macro_describe(&read, &once);
 	if (r < 0)
@@ -42,13 +79,14 @@ int macro_persist_expand(struct cell_macro_work *work, const struct macro_attrib
 	text_template(
 		&once,
 		"__attribute__((weak)) const struct cell_linked_kept cell_kept_$word$ = {\n"
-		"\t.linked = { CELL_LINKED_KEPT, sizeof(struct cell_linked_kept) },\n"
+		"\t.linked = { CELL_LINKED_$kind$, sizeof(struct cell_linked_kept) },\n"
 		"\t.service = \"$service$\",\n"
 		"\t.table = &cell_$noun$_table,\n"
 		"};\n"
 		"CELL_LINK(cell_kept_$word$_link, cell_kept_$word$);\n",
 		(const char *const[]){ EMIT_WORDS(&read), "service", service, "word",
-				       macro_word(work, service), NULL });
+				       macro_word(work, service), "kind",
+				       read.is_partial ? "KEPT_MEMBERS" : "KEPT", NULL });
 	emit_layout(&layout, &read);
 	text_piece(&layout, mine, MACRO_ANCHOR_AFTER, MACRO_PIECE_KIND_DECL);
 	text_piece(&once, mine, MACRO_ANCHOR_END, MACRO_PIECE_KIND_ONCE);

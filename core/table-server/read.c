@@ -4,6 +4,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/guess.h>
+#include <cell/internal/text.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -269,6 +270,29 @@ static int read_column(struct read *read, const struct cell_macro_member *m,
 	return 0;
 }
 
+bool read_is_stored(const struct read *read, size_t i)
+{
+	const struct macro_member *members = read->type->members;
+	const char *of =
+		text_after(members[i].name, "has_") ?: text_after(members[i].name, "n_");
+
+	for (size_t k = i; read->is_partial && k < read->type->n_members && k <= i + 2; k++)
+		if ((k == i || (of && strcmp(of, members[k].name) == 0)) &&
+		    read_find(read, members[k].attributes, members[k].n_attributes,
+			      "persist"))
+			return true;
+	return !read->is_partial;
+}
+
+static void check_in_memory(struct read *read, const struct macro_member *m)
+{
+	for (size_t i = 0; i < m->n_attributes; i++)
+		if (strcmp(m->attributes[i].ns, read->provider->ns) == 0)
+			(void)READ_REFUSE(read, &m->attributes[i], NULL,
+					  "'%s' is not stored: add %s::persist to it",
+					  m->name, read->provider->ns);
+}
+
 static int read_members(struct read *read)
 {
 	const struct macro_type *type = read->type;
@@ -279,7 +303,9 @@ static int read_members(struct read *read)
 	for (size_t i = 0; i < type->n_members;) {
 		struct cell_macro_member member;
 
-		if (cell_macro_member(read->work, type, &i, &member) < 0)
+		if (!read_is_stored(read, i))
+			check_in_memory(read, &type->members[i++]);
+		else if (cell_macro_member(read->work, type, &i, &member) < 0)
 			read->is_wrong = true;
 		else if (read_column(read, &member, &read->columns[read->n_columns]) == 0)
 			read->n_columns++;
@@ -353,6 +379,18 @@ static int read_former_name(struct read *read)
 	return 0;
 }
 
+/* Programs that share a state have structs of their own, so the store names its table. */
+static const char *default_name(const struct read *read, const char *shared)
+{
+	char *name = shared && read->kind == READ_PERSISTED
+			     ? read_take(read, strlen(shared) + 1, 1)
+			     : NULL;
+
+	for (size_t i = 0; name && shared[i]; i++)
+		name[i] = strchr(".-", shared[i]) ? '_' : shared[i];
+	return name && schema_store_is_valid(shared) ? name : read->tag;
+}
+
 static int read_head(struct read *read)
 {
 	const char *program = cell_macro_request(read->work)->program;
@@ -361,9 +399,13 @@ static int read_head(struct read *read)
 
 	read->tag = read->type->tag;
 	read->noun = cell_macro_text(read->work, read->mine, "prefix", read->tag);
-	read->name = cell_macro_text(read->work, read->mine, "name", read->tag);
+	read->name =
+		cell_macro_text(read->work, read->mine, "name", default_name(read, shared));
 	read->schema = cell_macro_text(read->work, read->mine, "schema", "");
 	read->is_shared = shared != NULL;
+	read->is_partial =
+		read->kind == READ_PERSISTED &&
+		!read_find(read, read->type->attributes, read->type->n_attributes, "persist");
 	read->store = shared ? shared : program && *program ? program : "default";
 	r = check_name(read, "name", read->name);
 	if (r == 0)

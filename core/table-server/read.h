@@ -55,6 +55,7 @@ struct read {
 	const char *store;
 	const char *schema; /* of the database, as it was named; "" */
 	bool is_shared;
+	bool is_partial; /* persist stands on members: the others are no columns */
 	enum table_mode mode;
 	size_t shard_column; /* of TABLE_SHARDED: its index */
 	const char *regions; /* "eu,us", or NULL */
@@ -97,6 +98,8 @@ void *read_take(const struct read *read, size_t n, size_t size);
 const struct macro_attribute *read_find(const struct read *read,
 					const struct macro_attribute *attributes, size_t n,
 					const char *name);
+/* Whether member I is a column, or the has_x or n_x of one. */
+bool read_is_stored(const struct read *read, size_t i);
 /* Index of the column, or -1. */
 int read_column_by_name(const struct read *read, const char *name);
 /* VALUE as it would be written in C: the literal, name or expression that it is. */

@@ -355,6 +355,81 @@ refused() {
 	[[ $(cell call pair look '{}') == *'"ofBoth":"1000"'* ]]
 }
 
+# settings NAME MEMBERS: the source of a service that shares MEMBERS
+settings() {
+	project "$1"
+	cat >"$1.c" <<-C
+		#include <cell/cell.h>
+		#define KEPT [[db::persist(shared = "global.config")]]
+		struct [[cell::service("$1")]] $1 {
+			long runs, *at;
+			unsigned is_open : 1;
+			$2
+			char cache[8 << 20];
+		};
+		struct [[cell::message]] step { int64_t by; const char *who; };
+		struct [[cell::message]] seen { int64_t n, runs; const char *who; };
+
+		[[cell::start]]
+		static int begin(struct cell_call *call, struct $1 *self)
+		{
+			(void)call;
+			self->at = &self->runs;
+			return 0;
+		}
+
+		[[cell::handler]]
+		static int add(struct cell_call *call, struct $1 *self, const struct step *in,
+			       struct seen *out)
+		{
+			int64_t was = self->n;
+
+			++*self->at;
+			self->n += in->by;
+			if (in->by)
+				self->has_who = true, self->who = in->who;
+			/* Wait until a second call has run. It must not see our change. */
+			for (int err; in->by == 100 && !self->is_open;)
+				if ((err = cell_sleep_ms(call, 5)))
+					return err;
+			self->is_open = in->by >= 7;
+			if (self->n != was + in->by || in->by < 0)
+				return cell_refuse(call, CELL_FAILED_PRECONDITION, "on purpose");
+			*out = (struct seen){ self->n, self->runs, self->who };
+			return 0;
+		}
+	C
+	sed -i 's/KEPT /[[db::persist(shared = "global.config")]] /g; 2d' "$1.c"
+}
+
+# add CELL BY: what the call sees afterwards
+add() { cell call "$1" add "{\"by\": $2, \"who\": \"$1\"}" | jq -r '"\(.n) \(.runs) \(.who)"'; }
+
+@test "some members of a service last and are shared, and the others stay in memory" {
+	members='KEPT int64_t n; bool has_who; KEPT const char *who;'
+	settings one "$members"
+	program one
+	[ "$(add one 1)" = "1 1 one" ]
+	# A failure takes back what is stored, and nothing else.
+	run -1 cell call one add '{"by": -5}'
+	[ "$(add one 1)" = "2 3 one" ]
+	[ "$(cell db scan global.config/global_config --json | jq -c keys)" = '["n","who"]' ]
+	settings two "$members"
+	program two
+	[ "$(add two 0)" = "2 1 one" ]
+	# The first call loses the race, and runs again: both runs count in memory.
+	add two 100 >slow 3>&- &
+	slow=$! looks=1
+	until [ "$(add two 0)" != "2 $((++looks)) one" ]; do sleep 0.02; done
+	[ "$(add two 7)" = "9 $((looks + 2)) two" ]
+	wait "$slow"
+	[ "$(<slow)" = "109 $((looks + 3)) two" ]
+	[ "$(add one 0)" = "109 4 two" ]
+	settings three 'KEPT int64_t n; bool has_who; const char *who;'
+	run ! cellc $flags -c three.c
+	[[ $output == *'to delete the values, write [[db::dropped("who")]]'* ]]
+}
+
 # revive CELL TARGET: run TARGET until CELL has a ready instance that is not one of $victims. The
 # node refuses to run it until it has seen the victim end.
 revive() {

@@ -28,7 +28,8 @@ enum cell_linked_kind {
 	CELL_LINKED_PROVISION = 5,
 	CELL_LINKED_KEPT = 6,
 	CELL_LINKED_HEALTH = 7,
-	CELL_LINKED_MARK = 8
+	CELL_LINKED_MARK = 8,
+	CELL_LINKED_KEPT_MEMBERS = 9
 };
 
 /* What every record begins with. */
@@ -90,6 +91,8 @@ struct cell_provision {
  * The state of a service lasts (db::persist): it is the one row of TABLE. Each call of a
  * handler gets a private copy, loaded in a transaction that ends with it: what it changed is
  * stored if it returns 0, else forgotten. See cell_atomic_begin() for when it runs again.
+ * With CELL_LINKED_KEPT_MEMBERS only the columns are private; all calls share the other
+ * members.
  */
 struct cell_linked_kept {
 	struct cell_linked linked;

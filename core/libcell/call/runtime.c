@@ -69,10 +69,13 @@ int runtime_wait(struct runtime *rt, struct call_root *root, struct waiter **slo
 		 uint64_t deadline_ns)
 {
 	struct waiter waiter = { .rt = rt };
+	struct runtime_loan *loan = rt->loan;
 	int r;
 
 	if (root->is_cancelled)
 		return root->cancel_status;
+	if (loan)
+		loan->swap(loan);
 	*slot = &waiter;
 	root->waiter = &waiter;
 	rt->epoch++;
@@ -82,6 +85,8 @@ int runtime_wait(struct runtime *rt, struct call_root *root, struct waiter **slo
 	}
 	waiter_arm(&waiter, deadline_ns);
 	r = task_wait(rt->tasks, &waiter.wait);
+	if (loan)
+		loan->swap(loan);
 	rt->epoch++;
 	root->waiter = NULL;
 	*slot = NULL;

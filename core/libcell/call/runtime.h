@@ -69,6 +69,12 @@ struct waiter {
 	bool timed_out;
 };
 
+/* Data that the running stack has in shared memory. SWAP takes it out for a wait, and back.
+ */
+struct runtime_loan {
+	void (*swap)(struct runtime_loan *loan);
+};
+
 struct runtime {
 	struct ev_loop *ev;
 	int ev_fd;          /* readable when EV has events; its own */
@@ -83,6 +89,7 @@ struct runtime {
 	ev_timer wheel_timer;
 	uint64_t wheel_timer_at; /* when to look at the wheel; UINT64_MAX: never */
 	uint64_t epoch;          /* counts switches: lists may have changed if it moved */
+	struct runtime_loan *loan; /* of the running stack; or NULL */
 	unsigned frames_since_ev;
 
 	char program[64];
