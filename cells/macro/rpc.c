@@ -4,6 +4,7 @@
 #include "macro.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/former.h>
 #include <cell/internal/array.h>
 #include <cell/internal/text.h>
 #include <string.h>
@@ -398,6 +399,21 @@ static int provision_all(struct cell_call *call, const struct providers *provide
 	return r;
 }
 
+/* Databases take what we send for the word of the node's owner. A cell must ask them itself.
+ */
+static int check_mover(struct cell_call *call, const struct macro_declared *declared)
+{
+	struct table_table told;
+
+	if (cell_call_peer(call)->is_owner ||
+	    table_table_type.decode(&told, declared->body, declared->n_body, 0,
+				    cell_arena(call), NULL) < 0 ||
+	    (!*former_path(&told) && !*former_heir(&told)))
+		return 0;
+	return cell_refuse(call, CELL_PERMISSION_DENIED,
+			   "only the node's owner may compile a move of table %s", told.name);
+}
+
 static int provision(struct cell_call *call, void *self, const struct macro_provision_request *in,
 		     struct macro_provisioned *out)
 {
@@ -410,7 +426,8 @@ static int provision(struct cell_call *call, void *self, const struct macro_prov
 	/* Nothing is begun if one of them is not there. */
 	for (size_t i = 0; r == 0 && i < in->n_declared; i++)
 		r = providers_find(&providers, in->declared[i].ns, &provider,
-				   cell_error_slot(call));
+				   cell_error_slot(call))
+			    ?: check_mover(call, &in->declared[i]);
 	for (size_t i = 1; i < in->n_declared; i++)
 		is_shared = is_shared || strcmp(in->declared[i].ns, in->declared[0].ns) != 0;
 	/* Nor if one of several would refuse what is its part. */

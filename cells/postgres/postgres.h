@@ -180,7 +180,7 @@ int reseal_column(struct cell_call *call, struct postgres *postgres, struct pg_s
 /* Bind the encrypted values of TABLE, which has just been renamed, to its new name. */
 int reseal_renamed(struct cell_call *call, struct postgres *postgres,
 		   struct pg_session *session, const char *sql_schema,
-		   const struct derived *table);
+		   const struct table_table *was, const struct table_table *is);
 /* Seal all encrypted columns of all tables with the newest key; a transaction for each table. */
 int reseal_all(struct cell_call *call, struct postgres *postgres, struct pg_session *session,
 	       uint64_t *ret_rows);

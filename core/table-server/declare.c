@@ -158,6 +158,10 @@ int declared_make(struct read *read, struct declared *ret)
 	put_columns(read, &table);
 	put_indexes(read, &table);
 	put_references(read, &table);
+	if (read->month)
+		read->dropped[table.n_dropped++] =
+			cell_macro_printf(read->work, FORMER_MONTH_FORMAT,
+					  read->month->number);
 	if (read->work->is_out_of_memory ||
 	    (*read->renamed_from &&
 	     !former_name_set(&table, read->renamed_from,

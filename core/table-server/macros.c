@@ -9,11 +9,10 @@
 #define ON_MEMBER BIT(MACRO_PLACE_MEMBER)
 #define ON_STRUCT BIT(MACRO_PLACE_STRUCT)
 
-static const struct cell_macro_argument table_arguments[] = { TABLE_NAME_ARGUMENT,
-							      TABLE_SHARED_ARGUMENT,
-							      TABLE_PREFIX_ARGUMENT,
-							      TABLE_MODE_ARGUMENTS,
-							      { 0 } };
+static const struct cell_macro_argument table_arguments[] = {
+	TABLE_NAME_ARGUMENT,  TABLE_SHARED_ARGUMENT,     TABLE_PREFIX_ARGUMENT,
+	TABLE_MODE_ARGUMENTS, TABLE_PARTITIONS_ARGUMENT, { 0 }
+};
 static const struct cell_macro_argument ref_arguments[] = {
 	{ .name = "table",
 	  .kind = MACRO_VALUE_KIND_STRING,
@@ -45,7 +44,15 @@ static const struct cell_macro_argument renamed_arguments[] = {
 	  .kind = MACRO_VALUE_KIND_STRING,
 	  .is_required = true,
 	  .is_positional = true,
-	  .doc = "The old name of the column, table or enumerator." },
+	  .doc = "The old name of the column, table or enumerator; \"STORE/TABLE\" moves a table." },
+	{ 0 }
+};
+static const struct cell_macro_argument movable_arguments[] = {
+	{ .name = "to",
+	  .kind = MACRO_VALUE_KIND_STRING,
+	  .is_required = true,
+	  .is_positional = true,
+	  .doc = "The program that may take it." },
 	{ 0 }
 };
 static const struct cell_macro_argument persist_arguments[] = {
@@ -156,6 +163,11 @@ static const struct cell_macro macros[] = {
 	  .arguments = renamed_arguments,
 	  .plan = macro_part_plan,
 	  .doc = "Renames a column, a table or an enumerator, and keeps its data." },
+	{ .name = "movable",
+	  .places = ON_STRUCT,
+	  .arguments = movable_arguments,
+	  .plan = macro_part_plan,
+	  .doc = "Lets another program take the table with its rows." },
 	{ .name = "dropped",
 	  .places = ON_STRUCT,
 	  .is_repeatable = true,

@@ -153,11 +153,16 @@ static void give_live(const struct numbering *n)
 static int look_back(struct numbering *n, const char *name)
 {
 	const struct read *read = n->read;
+	const char *store = read->store;
 
 	if (n->lineage.n || !read->provider->past)
 		return 0;
+	if (strchr(name, '/'))
+		store = rename_split(name, cell_arena(cell_macro_call(read->work)), &name);
+	if (!store)
+		return -ENOMEM;
 	return read->provider->past(cell_macro_call(read->work), cell_macro_self(read->work),
-				    read->store, name, &n->lineage);
+				    store, name, &n->lineage);
 }
 
 /* A live column that no member has may be one that a later commit renamed. */

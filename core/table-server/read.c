@@ -1,6 +1,7 @@
 #include "read.h"
 
 #include "../provider/macro_work.h"
+#include "schema_check.h"
 
 #include <cell/cell.h>
 #include <cell/internal/guess.h>
@@ -370,6 +371,13 @@ static int read_former_name(struct read *read)
 		at ? cell_macro_argument(read->work, at, "from") : NULL;
 
 	read->renamed_from = value ? value->text : "";
+	if (value && strchr(value->text, '/'))
+		return schema_check_former(read->store, read->name, value->text)
+			       ? 0
+			       : READ_REFUSE(
+					 read, at, value,
+					 "write \"TABLE\", or \"STORE/TABLE\" for another store than '%s'",
+					 read->store);
 	if (value && !schema_name_is_valid(value->text))
 		return READ_REFUSE(read, at, value, "'%s' is not a valid table name",
 				   value->text);
@@ -454,6 +462,8 @@ int read_declaration(struct read *ret, struct cell_macro_work *work,
 		read_rules(ret);
 	if (!ret->is_wrong)
 		read_mode(ret);
+	if (!ret->is_wrong && kind == READ_TABLE)
+		read_partitions(ret);
 	return finish(ret);
 }
 

@@ -51,7 +51,7 @@ struct read {
 	const char *tag;  /* of the struct */
 	const char *noun; /* what names begin with */
 	const char *name; /* of the table */
-	const char *renamed_from; /* its former name; "" */
+	const char *renamed_from; /* its former name, or STORE/NAME; "" */
 	const char *store;
 	const char *schema; /* of the database, as it was named; "" */
 	bool is_shared;
@@ -59,6 +59,7 @@ struct read {
 	enum table_mode mode;
 	size_t shard_column; /* of TABLE_SHARDED: its index */
 	const char *regions; /* "eu,us", or NULL */
+	const struct table_column *month; /* picks the partition; or NULL */
 	size_t n_columns;
 	struct read_column *columns;
 	size_t n_keys;
@@ -116,5 +117,7 @@ void read_member_rules(struct read *read, struct read_column *column);
 void read_rules(struct read *read);
 /* read_mode.c: replicate, key and regions, and merge on members. */
 void read_mode(struct read *read);
+/* read_partition.c: partitions. */
+void read_partitions(struct read *read);
 /* A mode_fault_fn that refuses the fault where it stands. USERDATA is the struct read. */
 void read_mode_fault(void *userdata, const struct mode_fault *fault);

@@ -6,6 +6,7 @@
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/table/rename.h>
 #include <cell/internal/table/expression.h>
+#include <cell/internal/table/former.h>
 #include <string.h>
 #include <strings.h>
 
@@ -410,6 +411,19 @@ static void add_renamed_values(struct read *read, const struct macro_type *type)
 	}
 }
 
+static void add_heir(struct read *read)
+{
+	const struct macro_attribute *at =
+		read_find(read, read->type->attributes, read->type->n_attributes, "movable");
+	const char *to = at ? cell_macro_text(read->work, at, "to", "") : NULL;
+
+	if (to && !schema_store_is_valid(to))
+		(void)READ_REFUSE(read, at, NULL, "'%s' is not the name of a program", to);
+	else if (to && read->dropped)
+		read->dropped[read->n_dropped++] =
+			cell_macro_printf(read->work, FORMER_HEIR "%s", to) ?: "";
+}
+
 static void read_dropped(struct read *read)
 {
 	size_t n = 0;
@@ -418,7 +432,8 @@ static void read_dropped(struct read *read)
 		n += read->type->attributes[i].n_values;
 	for (size_t i = 0; i < read->n_columns; i++)
 		n += enum_of(read, i) ? enum_of(read, i)->n_enumerators : 0;
-	read->dropped = read_take(read, n, sizeof *read->dropped);
+	read->dropped = read_take(read, n + 1, sizeof *read->dropped); /* and a guard */
+	add_heir(read);
 	for (size_t i = 0; read->dropped && i < read->n_columns; i++)
 		add_renamed_values(read, enum_of(read, i));
 	for (size_t i = 0; read->dropped && i < read->type->n_attributes; i++) {

@@ -64,7 +64,8 @@ static int derive(struct derived *ret, const struct table_table *table,
 }
 
 int rename_derive(struct derived *ret, const struct table_table *table, const char *from,
-		  const char *to, struct cell_arena *arena, struct cell_error *err)
+		  const struct table_table *to, struct cell_arena *arena,
+		  struct cell_error *err)
 {
 	struct table_table copy = *table;
 	struct table_reference *references =
@@ -75,14 +76,30 @@ int rename_derive(struct derived *ret, const struct table_table *table, const ch
 		return no_memory(err, "table %s", table->name);
 	for (size_t i = 0; i < table->n_references; i++)
 		if (strcmp(references[i].table, from) == 0)
-			references[i].table = to;
+			references[i].table = to->name;
 	copy.references = references;
 	if (strcmp(table->name, from) == 0) {
-		copy.name = to;
-		if (!former_name_set(&copy, from, arena))
+		copy.name = to->name;
+		if (strcmp(table->store, to->store) != 0) {
+			from = cell_arena_printf(arena, "%s/%s", table->store, from);
+			copy.store = to->store;
+			copy.shared = to->shared;
+			copy.schema = to->schema;
+		}
+		if (!from || !former_name_set(&copy, from, arena))
 			return no_memory(err, "table %s", table->name);
 	}
 	return derive(ret, &copy, arena, err);
+}
+
+const char *rename_print(const struct table_table *from, const struct table_table *to,
+			 struct cell_arena *arena)
+{
+	if (strcmp(from->store, to->store) == 0)
+		return cell_arena_printf(arena, "renamed table %s to %s", from->name,
+					 to->name);
+	return cell_arena_printf(arena, "moved table %s/%s to %s/%s", from->store, from->name,
+				 to->store, to->name);
 }
 
 /* ---- back to an older declaration ---- */
@@ -229,7 +246,8 @@ int migration_go_back(const struct migration *migration, bool is_renamed,
 			    drops_again(migration, &migration->steps[i]);
 		*ret_is_change |= is_rule(migration, &migration->steps[i]);
 	}
-	*ret_is_change |= is_asked;
+	*ret_is_change |= is_asked || strcmp(former_heir(migration->before->told),
+					     former_heir(migration->after->told)) != 0;
 	return is_asked ? later_keep(ret, migration, arena) : 0;
 }
 

@@ -360,6 +360,19 @@ static int check_reference(const struct table_table *table, size_t i, struct cel
 	return 0;
 }
 
+bool schema_check_former(const char *store, const char *name, const char *from)
+{
+	char other[SCHEMA_NAME_MAX + 1] = "";
+	size_t len = strcspn(from, "/");
+
+	if (!from[len])
+		return schema_name_is_valid(from) && strcmp(from, name) != 0;
+	if (len < sizeof other)
+		memcpy(other, from, len);
+	return schema_store_is_valid(other) && strcmp(other, store) != 0 &&
+	       schema_name_is_valid(from + len + 1);
+}
+
 int schema_check(const struct table_table *table, struct cell_error *err)
 {
 	int r;
@@ -372,10 +385,13 @@ int schema_check(const struct table_table *table, struct cell_error *err)
 		return REFUSE("%s: '%s' is not a valid store name: letters, digits, _, - "
 			      "and ., at most %u",
 			      table->name, table->store, SCHEMA_NAME_MAX);
-	if (*former_name(table) && (!schema_name_is_valid(former_name(table)) ||
-				    strcmp(former_name(table), table->name) == 0))
+	if (*former_text(table) &&
+	    !schema_check_former(table->store, table->name, former_text(table)))
 		return REFUSE("%s: cannot be renamed from '%s'", table->name,
-			      former_name(table));
+			      former_text(table));
+	if (table_month_column(table) && !schema_check_find(table, table_month_column(table)))
+		return REFUSE("%s: has no column %u for its partitions", table->name,
+			      table_month_column(table));
 	r = check_counts(table, err);
 	if (r == 0)
 		r = check_columns(table, err);

@@ -20,3 +20,6 @@ const struct table_column *schema_check_find(const struct table_table *table, ui
 /* As schema_new(), but without the rules of the table's mode: mode_check() has those. */
 int schema_read(struct schema **ret_schema, const uint8_t *bytes, size_t len,
 		struct cell_error *err);
+
+/* Whether the table NAME of STORE may be renamed from FROM: a name, or STORE/NAME. */
+bool schema_check_former(const char *store, const char *name, const char *from);

@@ -247,13 +247,151 @@ stranded_story() {
 	advice=$(sed -n 's/.*drop the other: //p' <<<"$output")
 }
 
-@test "a table that moves to another store gets no advice to rename it" {
+@test "a table that moves to another store gets advice that works" {
 	printf '#include <cell/cell.h>\nstruct [[db::table]] post { [[db::key]] int64_t id; };\n' >blog.c
 	cellc --start $flags -c blog.c
+	cell -q db put post id=7
 	sed -i 's/db::table/&(shared = "global.blog")/' blog.c
 	run -0 cellc $flags -c blog.c
 	[[ $output == *'post is new in the store global.blog; the rows of the store '*' stay behind'* ]]
-	[[ $output != *renamed* ]]
+	[[ $output == *'write [[db::renamed(from = "blog/post")]] at the struct'* ]]
+	cell -q db drop global.blog/post
+	sed -i 's|blog")|&, db::renamed(from = "blog/post")|' blog.c
+	[ "$(cellc $flags -c blog.c 2>&1)" = "cellc: note: moved table blog/post to global.blog/post" ]
+	[ "$(cell db count global.blog/post)" -eq 1 ]
+}
+
+# ---- to another store ----------------------------------------------------------------------------
+
+# service NAME POST REMARK: the current folder gets a cell whose tables have these attributes
+service() {
+	project_enter "$dir/$1" "$1"
+	printf '[cell]\nname = %s\nexec = %s/%s\n[uses]\n%s = app macro\n' "$1" "$PWD" "$1" "$provider" >"$1.cell"
+	sed "s/NS::/$ns::/g" >"$1.c" <<-C
+		#include <cell/cell.h>
+		[[cell::service("$1")]];
+		struct [[cell::message, NS::crud, NS::table$2]] post {
+			[[NS::key, NS::serial]] uint64_t id;
+			[[NS::unique]] const char *slug;
+			[[NS::encrypted]] const char *secret;
+		};
+		struct [[cell::message, NS::crud, NS::table$3]] remark {
+			[[NS::key]] uint64_t id;
+			[[NS::ref("post")]] uint64_t about;
+		};
+	C
+}
+
+# build NAME
+build() { cellc --start $flags -o "$1" "$1.c" $main $libs; }
+
+# post CELL SLUG
+post() { cell call "$1" CreatePost "{\"slug\": \"$2\", \"secret\": \"psst\"}"; }
+
+# has_it_all: feed has the row, the secret, the index, the counter and the reference
+has_it_all() {
+	[ "$(cell call feed GetPost '{"id": 1}' | jq -r .secret)" = psst ]
+	run -7 post feed one
+	[ "$(post feed two | jq -r .id)" -gt 1 ]
+	run ! cell call feed DeletePost '{"id": 1}'
+	[[ $output == *remark* ]]
+	run ! post blog three
+	[[ $output == *"table blog/post has moved to feed/post"* ]]
+}
+
+# move_story WIPE: tables move when the owner compiles, and at a start if their program agrees
+move_story() {
+	local post=', NS::renamed(from = "blog/post")' remark=', NS::renamed(from = "blog/remark")'
+	service blog ', NS::movable(to = "feed")' ', NS::movable(to = "feed")'
+	build blog
+	mv blog willing
+	service blog '' ''
+	build blog
+	cell -q run .
+	post blog one
+	cell call blog CreateRemark '{"id": 1, "about": 1}'
+	service feed "$post" ''
+	run ! build feed
+	[[ $output == *"a reference joins 'post' and 'remark': move both"* ]]
+	service feed "$post" "$remark"
+	run -0 build feed
+	[[ $output == *"moved table blog/post to feed/post"* ]]
+	cell -q run .
+	has_it_all
+	cd ../blog
+	sed -i 's/const char \*slug;/& bool is_new;/' blog.c
+	run ! cellc $flags -c blog.c
+	[[ $output == *"table blog/post has moved to feed/post"* ]]
+	# The same programs, where nobody compiles.
+	cell -q retire blog
+	cell -q retire feed
+	$1
+	cell -q run .
+	post blog one
+	cell call blog CreateRemark '{"id": 1, "about": 1}'
+	run ! cell run ../feed
+	[[ $output == *"'feed' may not take table blog/post: give it [[$ns::movable(to = \"feed\")]]"* ]]
+	cell -q retire blog
+	mv willing blog
+	cell -q run .
+	cell -q run ../feed
+	has_it_all
+}
+
+wipe_celldb() {
+	cell -q db drop --force feed/remark
+	cell -q db drop --force feed/post
+}
+
+wipe_postgres() {
+	sql 'DROP TABLE remark, post; DROP SCHEMA cell CASCADE'
+	cell -q retire postgres
+}
+
+@test "tables move to another service with all they have, if an owner agrees" {
+	move_story wipe_celldb
+	cell -q db verify
+}
+
+@test "the same move on PostgreSQL" {
+	on_postgres
+	move_story wipe_postgres
+	# A cell that still remembers the old store cannot write.
+	run ! sql "INSERT INTO cell.changes (at, n, store, name) VALUES (1, 1, 'blog', 'post')"
+	# And back, into another schema.
+	service blog '(schema = "old"), NS::renamed(from = "feed/post")' '(schema = "old"), NS::renamed(from = "feed/remark")'
+	build blog
+	cell -q retire blog
+	cell -q run .
+	post blog four
+	[ "$(cell call blog GetPost '{"id": 1}' | jq -r .secret)" = psst ]
+	[ "$(sql 'SELECT count(*) FROM old.post')" -eq 3 ]
+	run ! post feed five
+	[[ $output == *"table feed/post has moved to blog/post"* ]]
+}
+
+@test "a replicated table moves to another store by the steps that the refusal names" {
+	local raft='(replicate = "raft")' post=', NS::renamed(from = "blog/post")' remark=', NS::renamed(from = "blog/remark")'
+	service blog "$raft" "$raft"
+	build blog
+	cell -q db put post id=1 slug=one secret=psst
+	service feed "$raft$post" "$raft$remark"
+	run ! build feed
+	advice=$(grep -o 'cell db replicate[^[]*' <<<"$output")
+	$advice
+	run ! build feed
+	[[ $output == *"build once without replicate"* ]]
+	service feed "$post" "$remark"
+	build feed
+	service feed "$raft$post" "$raft$remark"
+	run ! build feed
+	advice=$(grep -o 'cell db replicate[^[]*' <<<"$output")
+	$advice
+	build feed
+	[ "$(cell db count feed/post)" -eq 1 ]
+	cd ../blog
+	run ! cellc $flags -c blog.c
+	[[ $output == *"has moved"* ]]
 }
 
 @test "a rename onto a table that exists says how to go on" {

@@ -48,12 +48,8 @@ static int report_changes(struct alter *alter, struct cell_error *err)
 		cell_arena_calloc(alter->arena, alter->migration.n_steps + 1, sizeof(char *));
 	if (!report->changes)
 		return no_memory(err, "a change of a table");
-	if (alter->former) {
-		report->changes[0] = cell_arena_printf(alter->arena, "renamed table %s to %s",
-						       alter->former, alter->after.name);
-		if (!report->changes[report->n_changes++])
-			return no_memory(err, "a change of a table");
-	}
+	if (alter->renamed)
+		report->changes[report->n_changes++] = alter->renamed;
 	for (size_t i = 0; i < alter->migration.n_steps; i++) {
 		const char *text = migration_print(&alter->migration, &alter->migration.steps[i],
 						   alter->arena);
@@ -385,7 +381,7 @@ static int go_back(struct alter *alter, bool *ret_is_change, struct cell_error *
 
 	if (migration_plan(&migration, alter->before->schema, alter->after.schema,
 			   &alter->lineage, alter->arena) < 0 ||
-	    migration_go_back(&migration, alter->former != NULL, alter->arena, ret_is_change,
+	    migration_go_back(&migration, alter->renamed != NULL, alter->arena, ret_is_change,
 			      &alter->older) < 0)
 		return no_memory(err, "a change of a table");
 	if (alter->older.schema) {
@@ -420,9 +416,7 @@ bool alter_is_together(const struct alter *alter, const char *name)
 static int former_check(struct alter *alter, bool is_known, struct cell_error *err)
 {
 	const struct table_table *told = alter->after.schema->told;
-	const struct catalog_table *former =
-		catalog_by_name(alter->engine->view.catalog, told->shared, told->store,
-				former_name(told));
+	const struct catalog_table *former = alter_source(alter);
 	char note[384] = RENAME_STILL_NOTE;
 
 	if (*former_name(told) && alter_is_together(alter, former_name(told))) {
@@ -447,10 +441,11 @@ static int before_prepare(struct alter *alter, struct cell_error *err)
 {
 	int r = 0;
 
-	if (strcmp(alter->before->name, alter->after.name) != 0) {
-		alter->former = cell_arena_strdup(alter->arena, alter->before->name);
-		r = alter->former ? alter_rename(alter, err)
-				  : no_memory(err, "a change of a table");
+	if (alter_is_renaming(alter)) {
+		alter->renamed = rename_print(alter->before->schema->told,
+					      alter->after.schema->told, alter->arena);
+		r = alter->renamed ? alter_rename(alter, err)
+				   : no_memory(err, "a change of a table");
 	}
 	return r < 0 ? r
 		     : catalog_lineage(alter->before, &alter->engine->txn, alter->arena,
@@ -474,14 +469,15 @@ static int marks_check(struct alter *alter, const struct catalog_peer *peer,
 	return r;
 }
 
-static int alter_with(struct alter *alter, struct cell_error *err)
+static int alter_with(struct alter *alter, const struct catalog_peer *peer,
+		      struct cell_error *err)
 {
 	const uint8_t *digest = alter->after.schema->digest;
 	bool is_known, is_change = true;
-	int r;
+	int r = alter->before ? 0 : alter_find_elsewhere(alter, peer, err);
 
-	if (!alter->before)
-		alter->before = alter_former(alter);
+	if (r < 0)
+		return r;
 	is_known = alter->before &&
 		   catalog_by_digest(alter->engine->view.catalog, alter->before->id, digest);
 	r = former_check(alter, is_known, err);
@@ -527,7 +523,7 @@ int alter_table(struct engine *engine, const struct catalog_peer *peer, const ui
 					       alter.after.store, alter.after.name);
 		if (catalog_may_use(peer, alter.after.store, alter.after.is_shared) ||
 		    alter.is_compiling)
-			r = marks_check(&alter, peer, err) ?: alter_with(&alter, err);
+			r = marks_check(&alter, peer, err) ?: alter_with(&alter, peer, err);
 		else
 			r = cell_fail(err, CELL_PERMISSION_DENIED,
 				      "'%s' may not declare tables of store '%s'", peer->cell,

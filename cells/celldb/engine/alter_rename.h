@@ -7,13 +7,18 @@
 #include "alter_rows.h"
 
 /*
- * The table that the declaration means, if none has its name: the one that it is renamed
- * from, or the one that had its name before a rename. NULL if there is none.
+ * No table has the declaration's name. Set alter->before to the one that it is renamed from,
+ * or that had its name before a rename, if any. Refuses a table that PEER may not take, and
+ * one that has left for another store.
  */
-const struct catalog_table *alter_former(const struct alter *alter);
+int alter_find_elsewhere(struct alter *alter, const struct catalog_peer *peer,
+			 struct cell_error *err);
+
+/* The table that the declaration is renamed from, in any store; or NULL. */
+const struct catalog_table *alter_source(const struct alter *alter);
 
 /*
- * Give alter->before the declaration's name, also in the references to it. That is a change
- * of the catalog: alter->before is looked up again.
+ * Give alter->before the declaration's name and store, also in the references to it. That is
+ * a change of the catalog: alter->before is looked up again.
  */
 int alter_rename(struct alter *alter, struct cell_error *err);

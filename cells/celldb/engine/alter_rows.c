@@ -293,9 +293,8 @@ int alter_rows(struct alter *alter, struct cell_error *err)
 		work.rewrites = work.rewrites || rewrites(alter, &alter->migration.steps[i]);
 		is_needed = is_needed || alter->migration.steps[i].count != MIGRATION_COUNT_NOTHING;
 	}
-	/* Encrypted values are bound to the table's name. */
-	if (alter->before && alter->before->has_sealed &&
-	    strcmp(alter->before->name, alter->after.name) != 0)
+	/* Encrypted values are bound to the table's store and name. */
+	if (alter->before && alter->before->has_sealed && alter_is_renaming(alter))
 		work.rewrites = true;
 	if (!alter->before || !(is_needed || work.rewrites))
 		return 0;

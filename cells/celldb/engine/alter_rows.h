@@ -6,6 +6,7 @@
 #include "alter.h"
 
 #include <cell/internal/table/migrate.h>
+#include <string.h>
 
 struct alter {
 	struct engine *engine;
@@ -15,7 +16,7 @@ struct alter {
 	size_t body_len;
 	const struct macro_provision_request *together; /* may be NULL */
 	bool only_check, is_compiling;
-	const char *former;     /* the name that the table had until now; or NULL */
+	const char *renamed;    /* says that the table got another name; or NULL */
 	struct lineage lineage; /* of BEFORE */
 	struct derived older;   /* what takes the declaration's place, if any; owned */
 	const struct catalog_table *before; /* NULL: there is none */
@@ -26,6 +27,12 @@ struct alter {
 	bool has_new;
 	struct cell_error row_error;        /* the first row that cannot be what it should; code 0: none */
 };
+
+static inline bool alter_is_renaming(const struct alter *alter)
+{
+	return strcmp(alter->before->name, alter->after.name) != 0 ||
+	       strcmp(alter->before->store, alter->after.store) != 0;
+}
 
 /* alter.c: whether the table NAME of the same store is declared together with this one. */
 bool alter_is_together(const struct alter *alter, const char *name);

@@ -179,6 +179,35 @@ static int name_check(struct provisioning *p, const struct provision_item *item,
 	return 0;
 }
 
+/* Only a local table moves to another store, and it stays local. */
+static int source_check(struct provisioning *p, const struct provision_item *item)
+{
+	const char *path = former_path(item->told), *name;
+	struct table_table from = *item->told;
+	const struct table_table *table = NULL;
+	int r = 0;
+
+	from.store = rename_split(path, cell_arena(p->call), &name);
+	if (!from.store)
+		return -ENOMEM;
+	for (size_t i = 0; r == 0 && !table && i < 2 * TABLE_MODES; i++) {
+		from.shared = i % 2;
+		r = find(p, &from, name, directory_order[i / 2], &table);
+	}
+	if (r < 0)
+		return cannot_look(p, item, r);
+	if (table && table_mode_of(table) != TABLE_LOCAL)
+		return cell_provision_refuse_member(
+			p->work, item->declared, CELL_FAILED_PRECONDITION, "", "renamed",
+			"only a local table moves to another store; first run: cell db replicate %s --to local",
+			path);
+	if (table && provision_mode_of(item) != TABLE_LOCAL)
+		return cell_provision_refuse_member(
+			p->work, item->declared, CELL_FAILED_PRECONDITION, "", "renamed",
+			"only a local table moves to another store; build once without replicate");
+	return 0;
+}
+
 /* ---- references ---- */
 
 /* The table that TOLD refers to as NAME: as it is declared, or else as it is. NULL = none. */
@@ -242,6 +271,8 @@ static int item_check(struct provisioning *p, const struct provision_item *item)
 		r = name_check(p, item, told->name);
 	if (r == 0 && *former_name(told))
 		r = name_check(p, item, former_name(told));
+	if (r == 0 && *former_path(told))
+		r = source_check(p, item);
 	return r < 0 ? r : 0;
 }
 

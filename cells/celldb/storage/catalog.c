@@ -23,7 +23,7 @@ static struct catalog_entry *entry_by_id(const struct hash_link *link)
 static int entry_add(struct catalog *catalog, struct catalog_entry *entry)
 {
 	const struct catalog_table *table = &entry->table;
-	const char *former = former_name(table->schema->told);
+	const char *former = former_text(table->schema->told);
 	int r = array_reserve(catalog->sorted, catalog->sorted_max, catalog->by_id.n + 1)
 			? 0
 			: -ENOMEM;
@@ -41,7 +41,8 @@ static int entry_add(struct catalog *catalog, struct catalog_entry *entry)
 		r = hash_add(&catalog->by_name, &entry->by_name, hash_text(0, table->name));
 	if (r == 0 && *former)
 		r = hash_add(&catalog->by_former, &entry->by_former,
-			     catalog_path_hash(table->store, former));
+			     catalog_path_hash(strchr(former, '/') ? "" : table->store,
+					       former));
 	for (struct catalog_declared *at = entry->declared; r == 0 && at; at = at->next)
 		r = hash_add(&catalog->by_version, &at->by_version, at->version.version);
 	return r;
@@ -60,7 +61,7 @@ static void entry_remove(struct catalog *catalog, struct catalog_entry *entry)
 	hash_remove(&catalog->by_id, &entry->by_id);
 	hash_remove(&catalog->by_path, &entry->by_path);
 	hash_remove(&catalog->by_name, &entry->by_name);
-	if (*former_name(entry->schema->told))
+	if (*former_text(entry->schema->told))
 		hash_remove(&catalog->by_former, &entry->by_former);
 	for (struct catalog_declared *at = entry->declared; at; at = at->next)
 		hash_remove(&catalog->by_version, &at->by_version);

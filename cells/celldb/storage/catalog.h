@@ -134,6 +134,9 @@ const struct catalog_table *catalog_renamed_from(const struct catalog *catalog,
  */
 const struct catalog_table *catalog_by_former(const struct catalog *catalog,
 					      const struct schema *schema);
+/* The tables that say they come from PATH, "STORE/NAME": as catalog_next_named(). */
+const struct catalog_table *catalog_next_from(const struct catalog *catalog, const char *path,
+					      const struct catalog_table *after);
 /* The declarations of TABLE, in ARENA. Returns 0, -ENOMEM or CELL_DATA_LOSS. */
 int catalog_lineage(const struct catalog_table *table, struct cell_store_txn *txn,
 		    struct cell_arena *arena, struct lineage *ret, struct cell_error *err);

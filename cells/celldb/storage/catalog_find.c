@@ -213,6 +213,16 @@ const struct catalog_table *catalog_renamed_from(const struct catalog *catalog,
 	return NULL;
 }
 
+const struct catalog_table *catalog_next_from(const struct catalog *catalog, const char *path,
+					      const struct catalog_table *after)
+{
+	struct hash_link *link =
+		after ? hash_next(&catalog_entry_of(after)->by_former)
+		      : hash_first(&catalog->by_former, catalog_path_hash("", path));
+
+	return link ? &cell_container_of(link, struct catalog_entry, by_former)->table : NULL;
+}
+
 const struct catalog_table *catalog_by_former(const struct catalog *catalog,
 					      const struct schema *schema)
 {

@@ -21,7 +21,7 @@ static void place_set(struct provisioning *p)
 	const struct table_table *told = p->after->told;
 
 	p->place = (struct ddl_place){
-		.schema = *told->schema ? told->schema : SQL_SCHEMA_DEFAULT,
+		.schema = sql_schema_of(told),
 		.name = told->name,
 	};
 }
@@ -109,12 +109,12 @@ static int remember(struct provisioning *p)
 	return r ? refuse(p, r) : 0;
 }
 
-/* Whether the table NAME has had this very version. */
-static int is_known(struct provisioning *p, const char *name, bool *ret)
+/* Whether TABLE has had this very version. */
+static int is_known(struct provisioning *p, const struct table_table *table, bool *ret)
 {
 	const struct pg_value values[] = {
-		pg_text_value(p->after->told->store),
-		pg_text_value(name),
+		pg_text_value(table->store),
+		pg_text_value(table->name),
 		{ .bytes = p->after->digest, .len = 32, .oid = BYTEA_OID },
 	};
 	const struct pg_result *result;
@@ -165,14 +165,18 @@ static int before_find(struct provisioning *p)
 	const struct table_table *told = p->after->told;
 	const char *later = NULL;
 	bool known;
-	int r = is_known(p, told->name, &known);
+	int r = is_known(p, told, &known);
 
 	if (!r && !known && *former_name(told))
 		r = before_take(p, former_name(told));
+	if (!r && !known && *former_path(told))
+		r = provision_source(p, is_compiling(p));
 	if (!r && !p->before)
 		r = before_take(p, told->name);
 	if (!r && !p->before)
 		r = rename_find_later(p->call, p->session, p->after, &later);
+	if (!r && !p->before && !later)
+		r = provision_check_gone(p);
 	/* A program that declares that table, too, means a new one. */
 	return r || !later || is_together(p, later) ? r : before_take(p, later);
 }
@@ -188,12 +192,14 @@ static int before_rename(struct provisioning *p)
 {
 	const char *from = cell_macro_printf(p->work, "%s", p->before->told->name);
 	const char *schema = p->place.schema, *to = p->place.name;
+	const char *said = rename_print(p->before->told, p->after->told, cell_arena(p->call));
 	struct derived renamed = { 0 };
 	struct fact *facts;
 	size_t n = 0;
 	int r = from ? catalog_facts(p->call, p->session, schema, to, &facts, &n) : -ENOMEM;
 
-	if (!r && n)
+	if (!r && n &&
+	    (strcmp(from, to) != 0 || strcmp(sql_schema_of(p->before->told), schema) != 0))
 		return refuse_rename(
 			p,
 			cell_macro_printf(
@@ -204,15 +210,16 @@ static int before_rename(struct provisioning *p)
 				p->work,
 				"to keep the rows of '%s', drop the other: DROP TABLE %s",
 				from, sql_relation(schema, to, cell_arena(p->call))));
+	p->former_store = cell_macro_printf(p->work, "%s", p->before->told->store) ?: "";
 	r = r ? r
-	      : rename_table(p->call, p->postgres, p->session, p->before, &p->place,
+	      : rename_table(p->call, p->postgres, p->session, p->before, p->after->told,
 			     &renamed);
 	schema_free(p->before);
 	p->before = renamed.schema;
 	p->former = from;
 	if (r)
 		return refuse(p, r);
-	return changed(p, cell_macro_printf(p->work, "renamed table %s to %s", from, to));
+	return changed(p, said);
 }
 
 /* An older program starts: the table stays as it is. */
@@ -278,13 +285,28 @@ static int check_labels(struct provisioning *p)
 /* Give the table that the declaration means its name, and read its lineage. */
 static int before_prepare(struct provisioning *p)
 {
-	int r = strcmp(p->before->told->name, p->place.name) != 0 ? before_rename(p) : 0;
+	int r = strcmp(p->before->told->name, p->place.name) != 0 ||
+				strcmp(p->before->told->store, p->after->told->store) != 0
+			? before_rename(p)
+			: 0;
 
 	if (r)
 		return r;
 	r = rename_lineage(p->call, p->session, p->after->told->store, p->place.name,
 			   &p->lineage);
 	return r ? refuse(p, r) : 0;
+}
+
+/* A table changes hands when it gets another store, and when it becomes shared. */
+static int check_taker(struct provisioning *p)
+{
+	const struct cell_peer *peer = cell_call_peer(p->call);
+	const struct table_table *was = p->before->told, *is = p->after->told;
+
+	if (is_compiling(p) || peer->is_owner ||
+	    (strcmp(was->store, is->store) == 0 && was->shared == is->shared))
+		return 0;
+	return rename_check_taker(was, peer->cell, "postgres", cell_error_slot(p->call));
 }
 
 static int provision_one(struct provisioning *p)
@@ -298,7 +320,7 @@ static int provision_one(struct provisioning *p)
 				     RENAME_STILL_NOTE);
 	r = before_find(p);
 	if (!r && p->before)
-		r = is_known(p, p->before->told->name, &known);
+		r = check_taker(p) ?: is_known(p, p->before->told, &known);
 	if (r)
 		return refuse(p, r);
 	if (known && !is_compiling(p))
@@ -361,8 +383,8 @@ static int conclude(struct provisioning *p, bool only_check)
 	if (only_check)
 		return r;
 	if (p->former) {
-		catalog_forget(p->postgres, told->store, p->former);
-		planned_forget(p->postgres->planned, told->store, p->former);
+		catalog_forget(p->postgres, p->former_store, p->former);
+		planned_forget(p->postgres->planned, p->former_store, p->former);
 	}
 	catalog_forget(p->postgres, told->store, told->name);
 	pg_forget_statements(p->postgres->pg);

@@ -17,6 +17,7 @@ struct provisioning {
 	struct schema *before;  /* NULL = there is none in the catalog */
 	struct lineage lineage; /* of BEFORE */
 	const char *former;     /* the name that the table had until now; or NULL */
+	const char *former_store;
 	const uint8_t *body;    /* of AFTER */
 	size_t body_len;
 	struct ddl_place place;
@@ -33,6 +34,23 @@ int provision_begin(struct provisioning *p);
 
 /* Make the table BEFORE the table AFTER, if its rows allow that. */
 int provision_change(struct provisioning *p);
+
+/* The statements that create AFTER. The error is in the call. */
+int provision_create(struct provisioning *p);
+
+/* If AFTER has other partitions than BEFORE: refuse that, or prepare the steps before it. */
+int provision_partition_plan(struct provisioning *p, struct migration *migration);
+/* After those steps, make the partitions. */
+int provision_partition(struct provisioning *p);
+#define PARTITION_FOREIGN_TEXT                                                               \
+	"table %s.%s was made or changed by hand, and lacks these partitions: give the "     \
+	"struct a new table name, and copy the rows with a postgres::query"
+
+/* Set BEFORE to the table of another store that AFTER takes, if any. Errors are in the call.
+ */
+int provision_source(struct provisioning *p, bool is_compiling);
+/* There is no table BEFORE: fail if that is because it has moved to another store. */
+int provision_check_gone(struct provisioning *p);
 
 /* TEXT is NULL without memory. */
 static inline int changed(struct provisioning *p, const char *text)

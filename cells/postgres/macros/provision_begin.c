@@ -1,6 +1,8 @@
 /* A table that the catalog lacks is created, or found to fit one that was there before us. */
 #include "provision.h"
 
+#include "rename.h"
+
 #include <cell/internal/table/migrate.h>
 
 static void wrong(struct provisioning *p, const char *text)
@@ -147,6 +149,25 @@ static int adopt_checks(struct provisioning *p)
 	return r;
 }
 
+static int adopt_partitions(struct provisioning *p)
+{
+	int month = schema_column_by_number(p->after, table_month_column(p->after->told));
+	const struct pg_value values[] = {
+		pg_text_value(p->place.schema), pg_text_value(p->place.name),
+		pg_text_value(month < 0 ? "" : p->after->columns[month].told->name)
+	};
+	const struct pg_result *result;
+	int r = pg_do(p->call, p->session,
+		      "SELECT 1 WHERE $3 = '' OR format('RANGE (%I)', $3) = "
+		      "pg_get_partkeydef(format('%I.%I', $1::text, $2::text)::regclass)",
+		      values, 3, &result);
+
+	return r || pg_rows(result)
+		       ? r
+		       : cell_refuse(p->call, CELL_FAILED_PRECONDITION,
+				     PARTITION_FOREIGN_TEXT, p->place.schema, p->place.name);
+}
+
 static int adopt(struct provisioning *p, const struct fact *facts, size_t n_facts)
 {
 	int r;
@@ -159,7 +180,8 @@ static int adopt(struct provisioning *p, const struct fact *facts, size_t n_fact
 	adopt_others(p, facts, n_facts);
 	if (p->refused)
 		return CELL_FAILED_PRECONDITION;
-	r = adopt_keys(p);
+	r = adopt_partitions(p);
+	r = r ? r : adopt_keys(p);
 	r = r || p->refused ? r : adopt_checks(p);
 	if (r)
 		return refuse(p, r);
@@ -173,7 +195,7 @@ static int adopt(struct provisioning *p, const struct fact *facts, size_t n_fact
 /* ---- a new table
  * ------------------------------------------------------------------------------------ */
 
-static int create(struct provisioning *p)
+int provision_create(struct provisioning *p)
 {
 	struct cell_arena *arena = cell_arena(p->call);
 	const char **texts =
@@ -185,6 +207,13 @@ static int create(struct provisioning *p)
 
 	for (size_t i = 0; !r && i < n; i++)
 		r = run_text(p, texts[i]);
+	return r;
+}
+
+static int create(struct provisioning *p)
+{
+	int r = provision_create(p);
+
 	if (r)
 		return refuse(p, r);
 	return changed(p, cell_macro_printf(p->work, "created table %s.%s", p->place.schema,
@@ -230,7 +259,10 @@ int provision_begin(struct provisioning *p)
 
 	if (r)
 		return r;
-	r = catalog_facts(p->call, p->session, p->place.schema, p->place.name, &facts, &n);
+	r = rename_fence(p->call, p->session, p->after->told, false);
+	r = r ? r
+	      : catalog_facts(p->call, p->session, p->place.schema, p->place.name, &facts,
+			      &n);
 	if (r)
 		return refuse(p, r);
 	return n ? adopt(p, facts, n) : create(p);

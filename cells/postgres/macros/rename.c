@@ -86,39 +86,80 @@ static int check_alone(struct cell_call *call, struct pg_session *session,
 
 /* What the catalog has under the new name is of a table that was dropped. */
 static int catalog_move(struct cell_call *call, struct pg_session *session,
-			const struct table_table *told, const char *name)
+			const struct table_table *from, const struct table_table *to)
 {
 	static const char *const texts[][2] = {
 		{ "DELETE FROM cell.tables WHERE store = $1 AND name = $2",
-		  "UPDATE cell.tables SET name = $2 WHERE store = $1 AND name = $3" },
+		  "UPDATE cell.tables SET store = $1, name = $2, schema = $5 WHERE store = $3 AND name = $4" },
 		{ "DELETE FROM cell.versions WHERE store = $1 AND name = $2",
-		  "UPDATE cell.versions SET name = $2 WHERE store = $1 AND name = $3" },
+		  "UPDATE cell.versions SET store = $1, name = $2 WHERE store = $3 AND name = $4" },
 		{ "DELETE FROM cell.changes WHERE store = $1 AND name = $2",
-		  "UPDATE cell.changes SET name = $2 WHERE store = $1 AND name = $3" },
+		  "UPDATE cell.changes SET store = $1, name = $2 WHERE store = $3 AND name = $4" },
 	};
-	const struct pg_value values[] = { pg_text_value(told->store), pg_text_value(name),
-					   pg_text_value(told->name) };
+	const struct pg_value values[] = { pg_text_value(to->store), pg_text_value(to->name),
+					   pg_text_value(from->store),
+					   pg_text_value(from->name),
+					   pg_text_value(sql_schema_of(to)) };
 
 	for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
 		pg_add(session, texts[i][0], values, 2);
-		pg_add(session, texts[i][1], values, 3);
+		pg_add(session, texts[i][1], values, i ? 4 : 5);
 	}
 	return pg_run(call, session, NULL);
 }
 
+static int run(struct cell_call *call, struct pg_session *session, const char *text)
+{
+	return text ? pg_do(call, session, text, NULL, 0, NULL)
+		    : cell_refuse(call, -ENOMEM, "a statement");
+}
+
+int rename_fence(struct cell_call *call, struct pg_session *session,
+		 const struct table_table *told, bool is_gone)
+{
+	return run(
+		call, session,
+		cell_arena_printf(
+			cell_arena(call),
+			"DO $cell$ DECLARE s text := '%s'; t text := '%s'; "
+			"c text := 'moved_' || md5(s || '/' || t); BEGIN "
+			"IF EXISTS (SELECT FROM pg_constraint WHERE conname = c) THEN "
+			"EXECUTE 'ALTER TABLE cell.changes DROP CONSTRAINT ' || c; END IF; IF '%d' THEN "
+			"EXECUTE format('ALTER TABLE cell.changes ADD CONSTRAINT %%s "
+			"CHECK (store <> %%L OR name <> %%L) NOT VALID', c, s, t); END IF; END $cell$",
+			told->store, told->name, is_gone));
+}
+
 int rename_table(struct cell_call *call, struct postgres *postgres,
 		 struct pg_session *session, const struct schema *before,
-		 const struct ddl_place *place, struct derived *ret)
+		 const struct table_table *to, struct derived *ret)
 {
 	const struct table_table *told = before->told;
-	const char *text = ddl_rename(before, place, cell_arena(call));
-	int r = text ? check_alone(call, session, told, place->schema)
-		     : cell_refuse(call, -ENOMEM, "a statement");
+	const struct ddl_place place = { sql_schema_of(to), to->name };
+	struct cell_arena *arena = cell_arena(call);
+	int r = check_alone(call, session, told, sql_schema_of(told));
 
-	r = r ? r : pg_do(call, session, text, NULL, 0, NULL);
-	r = r ? r : catalog_move(call, session, told, place->name);
+	if (!r && strcmp(sql_schema_of(told), place.schema) != 0)
+		r = run(call, session,
+			cell_arena_printf(
+				arena,
+				"DO $cell$ BEGIN CREATE SCHEMA IF NOT EXISTS \"%s\"; "
+				"ALTER TABLE \"%s\".\"%s\" SET SCHEMA \"%s\"; END $cell$",
+				place.schema, sql_schema_of(told), told->name, place.schema));
+	if (!r && strcmp(told->name, to->name) != 0)
+		r = run(call, session, ddl_rename(before, &place, arena));
+	/* Wait for its writers, also if PostgreSQL's name for it stays. */
 	r = r ? r
-	      : rename_derive(ret, told, told->name, place->name, cell_arena(call),
-			      cell_error_slot(call));
-	return r ? r : reseal_renamed(call, postgres, session, place->schema, ret);
+	      : run(call, session,
+		    cell_arena_printf(arena, "LOCK TABLE \"%s\".\"%s\"", place.schema,
+				      place.name));
+	r = r ? r : rename_fence(call, session, to, false);
+	r = r ? r : catalog_move(call, session, told, to);
+	r = r ? r : rename_derive(ret, told, told->name, to, arena, cell_error_slot(call));
+	r = r ? r
+	      : reseal_renamed(call, postgres, session, place.schema, told,
+			       ret->schema->told);
+	return r || strcmp(told->store, to->store) == 0
+		       ? r
+		       : rename_fence(call, session, told, true);
 }

@@ -19,9 +19,16 @@ int rename_find_later(struct cell_call *call, struct pg_session *session,
 		      const struct schema *schema, const char **ret);
 
 /*
- * In SESSION's transaction, give the table BEFORE the name in PLACE. *RET is its declaration
- * then.
+ * In SESSION's transaction, give the table BEFORE the store, schema and name of TO. *RET is
+ * its declaration then.
  */
 int rename_table(struct cell_call *call, struct postgres *postgres,
 		 struct pg_session *session, const struct schema *before,
-		 const struct ddl_place *place, struct derived *ret);
+		 const struct table_table *to, struct derived *ret);
+
+/*
+ * Whether the server refuses changes under the store and name of TOLD. A table that moves may
+ * keep its name in PostgreSQL, so a cell that remembers its old store would go on writing.
+ */
+int rename_fence(struct cell_call *call, struct pg_session *session,
+		 const struct table_table *told, bool is_gone);

@@ -8,7 +8,6 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
-#include <cell/internal/table/former.h>
 #include <cell/internal/table/migrate.h>
 #include <string.h>
 
@@ -33,16 +32,17 @@ static const char *update_text(const struct resealing *s)
 				   s->to->columns[i].quoted, n + 1);
 			n++;
 		}
-	strbuf_put(&sql, " WHERE ctid = $%zu", n + 1);
+	strbuf_put(&sql, " WHERE ctid = $%zu AND tableoid = $%zu", n + 1, n + 2);
 	return n ? strbuf_text(&sql) : "";
 }
 
 static int row_update(struct resealing *s, const char *text, const struct pg_result *result, size_t row)
 {
 	size_t n_columns = s->to->schema->n_columns, n = 0, n_all = 0;
-	struct pg_value *all, *some = cell_arena_calloc(cell_arena(s->call), n_columns + 1, sizeof *some);
+	struct pg_value *all,
+		*some = cell_arena_calloc(cell_arena(s->call), n_columns + 2, sizeof *some);
 	struct value *values;
-	int r = some ? rows_values(s->call, s->postgres, s->from, result, row, 1, &values)
+	int r = some ? rows_values(s->call, s->postgres, s->from, result, row, 2, &values)
 		     : cell_refuse(s->call, -ENOMEM, "a row");
 
 	r = r ? r : rows_parameters(s->call, s->postgres, s->to, values, &all, &n_all);
@@ -57,7 +57,9 @@ static int row_update(struct resealing *s, const char *text, const struct pg_res
 	}
 	some[n].oid = 27; /* tid */
 	some[n].bytes = pg_cell(result, row, 0, &some[n].len);
-	pg_add(s->session, text, some, n + 1);
+	some[n + 1].oid = 26; /* oid: each partition has its own places */
+	some[n + 1].bytes = pg_cell(result, row, 1, &some[n + 1].len);
+	pg_add(s->session, text, some, n + 2);
 	s->n++;
 	return 0;
 }
@@ -73,7 +75,7 @@ static int rows_reseal(struct resealing *s)
 
 	if (!text || !*text)
 		return text ? 0 : cell_refuse(s->call, -ENOMEM, "a statement");
-	strbuf_put(&select, "DECLARE cell_reseal NO SCROLL CURSOR FOR SELECT ctid");
+	strbuf_put(&select, "DECLARE cell_reseal NO SCROLL CURSOR FOR SELECT ctid, tableoid");
 	for (size_t i = 0; i < s->from->schema->n_columns; i++)
 		strbuf_put(&select, ", %s", s->from->columns[i].quoted);
 	strbuf_put(&select, " FROM %s", s->from->relation);
@@ -245,16 +247,17 @@ static int changes_reseal(struct resealing *s)
 	return r ? r : pg_do(s->call, s->session, "CLOSE cell_reseal", NULL, 0, NULL);
 }
 
-static int view_of(struct resealing *s, const char *sql_schema, const struct derived *table,
-		   struct view **ret)
+static int view_of(struct resealing *s, const char *sql_schema, const char *name,
+		   const struct table_table *told, struct view **ret)
 {
-	const char *name = table->schema->told->name;
+	struct cell_bytes body = message_encode(cell_arena(s->call), &table_table_type, told);
 	struct schema *schema;
 	struct fact *facts;
 	size_t n;
-	int r = catalog_facts(s->call, s->session, sql_schema, name, &facts, &n);
+	int r = body.at ? catalog_facts(s->call, s->session, sql_schema, name, &facts, &n)
+			: cell_refuse(s->call, -ENOMEM, "table %s", name);
 
-	r = r ? r : schema_new(&schema, table->body, table->len, cell_error_slot(s->call));
+	r = r ? r : schema_new(&schema, body.at, body.len, cell_error_slot(s->call));
 	return r ? r
 		 : view_new(ret, schema, schema, sql_schema, name, facts, n,
 			    cell_error_slot(s->call));
@@ -262,15 +265,15 @@ static int view_of(struct resealing *s, const char *sql_schema, const struct der
 
 int reseal_renamed(struct cell_call *call, struct postgres *postgres,
 		   struct pg_session *session, const char *sql_schema,
-		   const struct derived *table)
+		   const struct table_table *was, const struct table_table *is)
 {
 	struct resealing s = { .call = call, .postgres = postgres, .session = session };
-	int r = view_of(&s, sql_schema, table, &s.to);
+	int r = view_of(&s, sql_schema, is->name, is, &s.to);
 
 	if (!r && view_has_encrypted(s.to)) {
-		r = view_of(&s, sql_schema, table, &s.from);
+		r = view_of(&s, sql_schema, is->name, was, &s.from);
 		if (!r)
-			s.from->name = former_name(table->schema->told);
+			s.from->name = was->name;
 		r = r ? r : rows_reseal(&s);
 		r = r ? r : changes_reseal(&s);
 	}

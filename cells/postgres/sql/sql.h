@@ -52,3 +52,9 @@ const char *sql_delete_row(const struct view *view, const struct view *now, stru
 
 /* Whether libcell declared it for the fencing tokens of coord-macros(7). */
 bool sql_is_fence_table(const struct table_table *told);
+
+/* The schema of PostgreSQL that TOLD is in. */
+static inline const char *sql_schema_of(const struct table_table *told)
+{
+	return *told->schema ? told->schema : SQL_SCHEMA_DEFAULT;
+}

@@ -75,6 +75,7 @@ static bool is_claimed(const struct work *w, const struct expansion *e, const ch
 
 		if (table &&
 		    (!strcmp(id, references_state(table->store, table->name, w->arena)) ||
+		     !strcmp(id + strlen("table "), former_path(table)) ||
 		     !strcmp(id,
 			     references_state(table->store, former_name(table), w->arena))))
 			return true;
@@ -125,9 +126,10 @@ void tables_note_replaced(struct work *w, const struct expansion *e)
 			if (!starts_with(left, must_printf(w->arena, "%s/", table->store)))
 				diag_say(
 					w->diag, SEVERITY_NOTE, NULL, NULL,
-					"table %s is new in the store %s; the rows of the store %.*s stay behind",
+					"table %s is new in the store %s; the rows of the store %.*s stay behind; "
+					"to move them, write [[%s::renamed(from = \"%s\")]] at the struct",
 					table->name, table->store, (int)(name - 1 - left),
-					left);
+					left, declared[i].ns, left);
 			else
 				diag_say(
 					w->diag, SEVERITY_NOTE, NULL, NULL,

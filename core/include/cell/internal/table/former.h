@@ -1,12 +1,15 @@
 /*
  * The former name of a renamed table. It is the last entry of `dropped`, as "table NAME". A
  * field of its own would change the size of struct table_table, which released programs know.
+ * A table from another store has "table STORE/NAME", which an older database refuses.
  */
 #pragma once
 
 #include "table.cell.h"
 
 #include <cell/arena.h>
+#include <cell/internal/text.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define FORMER_PREFIX "table "
@@ -17,16 +20,44 @@
  */
 #define FORMER_GUARD FORMER_PREFIX "(replicated tables need a newer celldb)"
 
+/* The guard of a partitioned table, with the number of the column. */
+#define FORMER_MONTH        FORMER_PREFIX "(by_month "
+#define FORMER_MONTH_FORMAT FORMER_MONTH "%u needs a newer postgres)"
+
+/* The entry "to CELL" lets that program take the table. */
+#define FORMER_HEIR "to "
+
+/* That CELL, or "". */
+static inline const char *former_heir(const struct table_table *table)
+{
+	for (size_t i = 0; i < table->n_dropped; i++)
+		if (starts_with(table->dropped[i], FORMER_HEIR))
+			return table->dropped[i] + strlen(FORMER_HEIR);
+	return "";
+}
+
+/* The number of the column whose month picks a row's partition; 0 if TABLE has none. */
+static inline uint32_t table_month_column(const struct table_table *table)
+{
+	const char *number =
+		table->n_dropped
+			? text_after(table->dropped[table->n_dropped - 1], FORMER_MONTH)
+			: NULL;
+
+	return number ? (uint32_t)strtoul(number, NULL, 10) : 0;
+}
+
 /* The entries of `dropped` before the guard. */
 static inline size_t former_n_unguarded(const struct table_table *table)
 {
 	size_t n = table->n_dropped;
 
-	return n - (n && strcmp(table->dropped[n - 1], FORMER_GUARD) == 0);
+	return n - (n && (strcmp(table->dropped[n - 1], FORMER_GUARD) == 0 ||
+			  table_month_column(table)));
 }
 
-/* "" if TABLE was not renamed. */
-static inline const char *former_name(const struct table_table *table)
+/* NAME or STORE/NAME; "" if TABLE was not renamed. */
+static inline const char *former_text(const struct table_table *table)
 {
 	size_t n = former_n_unguarded(table);
 	const char *last = n ? table->dropped[n - 1] : "";
@@ -36,11 +67,23 @@ static inline const char *former_name(const struct table_table *table)
 		       : "";
 }
 
+/* "" unless TABLE was renamed within its store. */
+static inline const char *former_name(const struct table_table *table)
+{
+	return strchr(former_text(table), '/') ? "" : former_text(table);
+}
+
+/* STORE/NAME; "" unless TABLE comes from another store. */
+static inline const char *former_path(const struct table_table *table)
+{
+	return strchr(former_text(table), '/') ? former_text(table) : "";
+}
+
 /* TABLE gets a new list, in ARENA. False: no memory. */
 static inline bool former_name_set(struct table_table *table, const char *name,
 				   struct cell_arena *arena)
 {
-	size_t n = former_n_unguarded(table) - (*former_name(table) != '\0');
+	size_t n = former_n_unguarded(table) - (*former_text(table) != '\0');
 	bool is_guarded = former_n_unguarded(table) < table->n_dropped;
 	const char **list = cell_arena_calloc(arena, n + 2, sizeof *list);
 
@@ -48,7 +91,7 @@ static inline bool former_name_set(struct table_table *table, const char *name,
 		return false;
 	for (size_t i = 0; i < n; i++)
 		list[i] = table->dropped[i];
-	list[n + 1] = FORMER_GUARD;
+	list[n + 1] = is_guarded ? table->dropped[table->n_dropped - 1] : NULL;
 	table->dropped = list;
 	table->n_dropped = n + 1 + is_guarded;
 	return true;

@@ -17,6 +17,7 @@ struct table_provider {
 	const char *cell; /* "celldb" */
 	/* NULL if tables may be replicated. Else what to do instead, as a note. */
 	const char *no_modes;
+	bool has_partitions;
 	/*
 	 * The table as it is now: *ret lives in CALL; NULL if there is none. For column numbers.
 	 * Returns 0 or why it cannot be said.
@@ -49,10 +50,10 @@ struct table_provider {
 
 /*
  * table, key, primary_key (the same), unique, index, check, default, computed, ref,
- * foreign_key (the same), serial, crud, persist, atomic, encrypted, renamed, dropped, merge.
- * For cell_macro_provider.macros: these and OWN (a table, or NULL), allocated once. One of
- * OWN that has the name of one of these gives it its arguments and its text: `table` with
- * `schema`.
+ * foreign_key (the same), serial, crud, persist, atomic, encrypted, renamed, movable,
+ * dropped, merge. For cell_macro_provider.macros: these and OWN (a table, or NULL), allocated
+ * once. One of OWN that has the name of one of these gives it its arguments and its text:
+ * `table` with `schema`.
  */
 const struct cell_macro *table_macros(const struct cell_macro *own);
 
@@ -89,6 +90,11 @@ const struct cell_macro *table_macros(const struct cell_macro *own);
 		.name = "regions", .kind = MACRO_VALUE_KIND_LIST,                            \
 		.of = MACRO_VALUE_KIND_STRING,                                               \
 		.doc = "db:: only. Each shard has one copy in each of these regions."        \
+	}
+#define TABLE_PARTITIONS_ARGUMENT                                                            \
+	{                                                                                    \
+		.name = "partitions", .kind = MACRO_VALUE_KIND_STRING,                       \
+		.doc = "postgres:: only. \"by_month(created)\": a partition for each month." \
 	}
 #define TABLE_MODE_ARGUMENTS                                                                 \
 	TABLE_REPLICATE_ARGUMENT, TABLE_KEY_ARGUMENT, TABLE_REGIONS_ARGUMENT
