@@ -15,6 +15,7 @@ static const struct cell_macro_argument table_arguments[] = {
 	TABLE_SHARED_ARGUMENT,
 	TABLE_PREFIX_ARGUMENT,
 	TABLE_MODE_ARGUMENTS,
+	TABLE_PARTITIONS_ARGUMENT,
 	{ 0 },
 };
 
@@ -106,6 +107,7 @@ int macros_provide(struct cell_call *call, struct postgres *postgres)
 		.ns = "postgres",
 		.cell = "postgres",
 		.no_modes = POSTGRES_NO_MODES,
+		.has_partitions = true,
 		.live = postgres_live,
 		.past = postgres_past,
 		.native = native_read,

@@ -618,3 +618,70 @@ version() { printf '#include <cell/cell.h>\n\nstruct [[postgres::table]] pay {\n
 	tap_end postgres 'Get.*note'
 	[ "$(grep -ao 'plain\|MARKER' bodies | sort -u)" = plain ]
 }
+
+@test "a table gets a partition for each month that is written, and keeps its rows" {
+	cat >log.c <<-'C'
+		#include <cell/cell.h>
+		#include <stdio.h>
+		#include <stdlib.h>
+
+		struct [[postgres::table]] event {
+			[[postgres::key, postgres::serial]] int64_t id;
+			int64_t created;
+			[[postgres::unique]] const char *tag;
+			const char *note;
+		};
+		struct [[postgres::table(partitions = "by_month(at)")]] tick {
+			[[postgres::key, postgres::timestamptz]] int64_t at;
+		};
+		[[postgres::query("INSERT INTO tick SELECT generate_series(timestamptz '2031-01-31 23:59:59Z', '2031-03-02Z', '1 day')")]]
+		int ticks(struct cell_call *call);
+
+		/* Insert an event for each argument, while a cursor is open; print all notes. */
+		int main(int argc, char **argv)
+		{
+			struct cell_call *call = cell_open("bank");
+			struct event_cursor all = event_each(call);
+			struct event *e = event_next(&all);
+			int err = argc == 1 ? ticks(call) : 0;
+
+			for (int i = 1; !err && i < argc; i++)
+				err = event_insert(call, &(struct event){ 0, atoll(argv[i]), argv[i], argv[i] });
+			for (; e; e = event_next(&all))
+				printf("%s ", e->note);
+			return cell_exit(call, err ?: event_end(&all));
+		}
+	C
+	build log
+	./log -1 0
+	sed -i '5s/table/&(partitions = "by_month(created)")/' log.c
+	run ! build log
+	[[ $output == *"the key lacks 'created'"*"put [[postgres::key]] on 'created', too"* ]]
+	sed -i '7s/int64_t/[[postgres::key]] &/' log.c
+	run ! build log
+	[[ $output == *"this index lacks 'created'"*"add 'created' to it"* ]]
+	sed -i '7s/key/&, postgres::unique("once")/; 8s/unique/&("once")/' log.c
+	run -0 build log
+	[[ $output == *"partitioned table event by month"* ]]
+	# The last microsecond of January 2030, from several programs at once; and the extremes.
+	pids=()
+	for us in 189613439999999{6..9} 1896134400000000 9223372036854775807 -9223372036854775807; do
+		./log "$us" 3>&- &
+		pids+=($!)
+	done
+	for pid in "${pids[@]}"; do wait "$pid"; done
+	run ! ./log 0
+	[[ $output == *"exists"* ]]
+	months() { sql "SELECT string_agg(p || ':' || n, ' ' ORDER BY p) FROM (SELECT tableoid::regclass::text p, count(*) n FROM $1 GROUP BY 1) c"; }
+	[ "$(months event)" = "event_1899_12:1 event_1969_12:1 event_1970_01:1 event_2030_01:4 event_2030_02:1 event_2200_01:1" ]
+	[ "$(sql 'SELECT count(DISTINCT id) FROM event')" -eq 9 ]
+	# Rows of several partitions have the same place in them. Each keeps its own value.
+	sed -i '9s/const/[[postgres::encrypted]] &/' log.c
+	build log
+	[ "$(./log)" = "$(sql "SELECT string_agg(tag || ' ', '' ORDER BY id) FROM event")" ]
+	[ "$(months tick)" = "tick_2031_01:1 tick_2031_02:28 tick_2031_03:1" ]
+	sed -i '5s/(partitions.*")//' log.c
+	echo 'struct [[postgres::table]] other { [[postgres::key]] int64_t id; };' >>log.c
+	run ! build log
+	[[ $output == *'keep partitions = "by_month(created)"'* ]]
+}

@@ -107,9 +107,10 @@ int provision_change(struct provisioning *p)
 
 	if (r)
 		return r;
-	r = count_steps(p, &migration);
+	r = provision_partition_plan(p, &migration);
+	r = r ? r : count_steps(p, &migration);
 	r = r ? r : migration_judge(&migration, "postgres", on_refused, p);
 	for (size_t i = 0; !r && i < migration.n_steps; i++)
 		r = take_step(p, &migration, &migration.steps[i]);
-	return r;
+	return r ? r : provision_partition(p);
 }

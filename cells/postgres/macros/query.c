@@ -323,15 +323,17 @@ int macro_query_state(struct cell_call *call, struct pg_session *session, uint8_
 	const struct pg_result *result;
 	const uint8_t *bytes;
 	size_t len = 0;
-	int r = pg_do(call, session,
-		      "SELECT coalesce(string_agg(format('%s.%s.%s %s %s', n.nspname, c.relname, a.attname, "
-		      "format_type(a.atttypid, a.atttypmod), a.attnotnull), E'\\n' "
-		      "ORDER BY n.nspname, c.relname, a.attnum), '')::bytea "
-		      "FROM pg_attribute a JOIN pg_class c ON c.oid = a.attrelid "
-		      "JOIN pg_namespace n ON n.oid = c.relnamespace "
-		      "WHERE a.attnum > 0 AND NOT a.attisdropped AND c.relkind IN ('r', 'p', 'v', 'm', 'f') "
-		      "AND n.nspname NOT IN ('pg_catalog', 'information_schema', 'pg_toast', 'cell')",
-		      NULL, 0, &result);
+	int r = pg_do(
+		call, session,
+		"SELECT coalesce(string_agg(format('%s.%s.%s %s %s', n.nspname, c.relname, a.attname, "
+		"format_type(a.atttypid, a.atttypmod), a.attnotnull), E'\\n' "
+		"ORDER BY n.nspname, c.relname, a.attnum), '')::bytea "
+		"FROM pg_attribute a JOIN pg_class c ON c.oid = a.attrelid "
+		"JOIN pg_namespace n ON n.oid = c.relnamespace "
+		"WHERE a.attnum > 0 AND NOT a.attisdropped AND c.relkind IN ('r', 'p', 'v', 'm', 'f') "
+		"AND n.nspname NOT IN ('pg_catalog', 'information_schema', 'pg_toast', 'cell') "
+		"AND NOT c.relispartition",
+		NULL, 0, &result);
 
 	if (r)
 		return r;

@@ -85,10 +85,8 @@ static void field_copy(char *out, size_t size, const PGresult *result, int code)
  * and the server has thrown the statement away. 0A000 is said of much else, too: the function
  * of the server that says it is told with each error, and is never translated.
  */
-static bool is_stale(const struct pg_fault *fault, const PGresult *result)
+static bool is_stale(const struct pg_fault *fault, const char *routine)
 {
-	const char *routine = PQresultErrorField(result, PG_DIAG_SOURCE_FUNCTION);
-
 	return strcmp(fault->sqlstate, "26000") == 0 ||
 	       (strcmp(fault->sqlstate, "0A000") == 0 && routine &&
 		strcmp(routine, "RevalidateCachedQuery") == 0);
@@ -97,6 +95,7 @@ static bool is_stale(const struct pg_fault *fault, const PGresult *result)
 static void fault_fill(struct pg_fault *fault, const PGresult *result)
 {
 	const char *position = PQresultErrorField(result, PG_DIAG_STATEMENT_POSITION);
+	const char *routine = PQresultErrorField(result, PG_DIAG_SOURCE_FUNCTION);
 
 	field_copy(fault->sqlstate, sizeof fault->sqlstate, result, PG_DIAG_SQLSTATE);
 	field_copy(fault->message, sizeof fault->message, result, PG_DIAG_MESSAGE_PRIMARY);
@@ -108,7 +107,9 @@ static void fault_fill(struct pg_fault *fault, const PGresult *result)
 	field_copy(fault->table, sizeof fault->table, result, PG_DIAG_TABLE_NAME);
 	field_copy(fault->column, sizeof fault->column, result, PG_DIAG_COLUMN_NAME);
 	fault->position = position ? strtoul(position, NULL, 10) : 0;
-	fault->is_stale = is_stale(fault, result);
+	fault->is_stale = is_stale(fault, routine);
+	fault->lacks_partition = strcmp(fault->sqlstate, "23514") == 0 && routine &&
+				 strcmp(routine, "ExecFindPartition") == 0;
 }
 
 /*

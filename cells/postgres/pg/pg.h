@@ -125,6 +125,7 @@ struct pg_fault {
 	size_t statement; /* which of those of the round trip failed */
 	size_t position; /* of the character in the statement, from 1; 0 = not known */
 	bool is_stale;   /* the statement was prepared for other columns: run it again */
+	bool lacks_partition; /* of TABLE, for a row */
 };
 const struct pg_fault *pg_fault(const struct pg_session *session);
 

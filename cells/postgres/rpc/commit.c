@@ -7,6 +7,7 @@
  *
  * What fails may have been done before, by the same request: then it is answered as then.
  */
+#include "../partition.h"
 #include "../postgres.h"
 #include "../sql/sql.h"
 
@@ -15,8 +16,10 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/fnv.h>
 #include <cell/internal/memory.h>
+#include <cell/internal/table/former.h>
 #include <cell/internal/table/increment.h>
 #include <cell/internal/table/row.h>
+#include <inttypes.h>
 #include <sodium.h>
 #include <string.h>
 
@@ -653,6 +656,55 @@ static int reply_keep(struct committing *c, const struct table_committed *out)
 	return 0;
 }
 
+/*
+ * SERIALIZABLE does not note what was read of a partition that is not there yet. So none may
+ * appear while the transaction runs.
+ */
+static int add_partition_locks(struct committing *c, struct trip *trip)
+{
+	struct strbuf sql = strbuf_new(cell_arena(c->call));
+
+	for (size_t i = 0; i < c->n_tables; i++)
+		if (table_month_column(c->tables[i].now->schema->told))
+			strbuf_put(&sql, "%s ONLY %s", sql.len ? "," : "LOCK TABLE",
+				   c->tables[i].now->relation);
+	if (sql.len) {
+		strbuf_put(&sql, " IN ROW EXCLUSIVE MODE");
+		trip_add(c, trip, STEP_OTHER, 0, sql.text, NULL, 0);
+	}
+	return sql.failed ? no_memory(slot(c), "a commit of %zu writes", c->in->n_writes) : 0;
+}
+
+/* The partitions that the writes to table T need, all at once. */
+static int months_make(struct committing *c, size_t t)
+{
+	const struct view *view = c->tables[t].view;
+	const struct table_table *now = c->tables[t].now->schema->told;
+	int r = 0, month = schema_column_by_number(view->schema, table_month_column(now));
+	const struct row_moment moment = moment_now();
+	struct strbuf sql = strbuf_new(cell_arena(c->call));
+
+	if (month < 0)
+		return 0;
+	strbuf_put(&sql, "SELECT unnest('{");
+	for (size_t i = 0, n = 0; !r && i < c->in->n_writes; i++) {
+		const struct table_write *write = &c->in->writes[i];
+		struct value *values;
+
+		if (write->table != t || write->kind > TABLE_WRITE_KIND_INSERT)
+			continue;
+		r = rows_decode(c->call, view, write->row, write->n_row, &values);
+		r = r ? r
+		      : row_finish(view->schema, values,
+				   write->kind == TABLE_WRITE_KIND_INSERT, &moment,
+				   cell_arena(c->call), slot(c));
+		if (!r)
+			strbuf_put(&sql, "%s%" PRId64, n++ ? "," : "", values[month].integer);
+	}
+	strbuf_put(&sql, "}'::bigint[])");
+	return r ? r : partitions_make(c->call, c->session, now, strbuf_text(&sql));
+}
+
 static int transact(struct committing *c, struct table_committed *out)
 {
 	struct trip trip = { .n = 0 };
@@ -667,7 +719,8 @@ static int transact(struct committing *c, struct table_committed *out)
 	 * as read: whoever writes another row is in the way.
 	 */
 	trip_add(c, &trip, STEP_OTHER, 0, "SET LOCAL enable_seqscan = off", NULL, 0);
-	r = add_reads(c, &trip);
+	r = add_partition_locks(c, &trip);
+	r = r ? r : add_reads(c, &trip);
 	if (!r && c->in->n_ranges) {
 		r = trip_run(c, &trip, NULL);
 		trip.n = 0;
@@ -706,6 +759,9 @@ static bool may_run_again(struct committing *c, int r)
 
 	/* XX000: a type is gone that the catalog remembers. */
 	c->was_altered |= fault->is_stale || pg_fault_is(c->session, "XX000");
+	/* A table has moved to another store: see rename_fence(). */
+	c->was_altered |=
+		pg_fault_is(c->session, "23514") && strcmp(fault->schema, "cell") == 0;
 	if (!c->was_altered &&
 	    !(pg_fault_is(c->session, "23505") && strcmp(fault->schema, "cell") == 0 &&
 	      strcmp(fault->table, "changes") == 0))
@@ -791,13 +847,14 @@ static int run(struct committing *c, struct table_committed *out)
 	}
 	for (unsigned runs = 1; !r; runs++) {
 		struct cell_error error;
-		bool may_again, is_locked;
+		bool may_again, is_locked, lacks_partition;
 		int before;
 
 		r = c->query ? try_query(c) : transact(c, out);
 		if (!r)
 			break;
 		error = *slot(c);
+		lacks_partition = pg_fault(c->session)->lacks_partition;
 		may_again = may_run_again(c, r);
 		is_locked = pg_fault_is(c->session, "55P03");
 		before = undo(c);
@@ -819,6 +876,13 @@ static int run(struct committing *c, struct table_committed *out)
 			c->postgres->conflicts++;
 		if (is_locked)
 			return locked(c);
+		for (size_t i = 0; lacks_partition && i < c->n_tables; i++) {
+			int made = months_make(c, i);
+
+			if (made)
+				return made;
+			may_again |= table_month_column(c->tables[i].now->schema->told) != 0;
+		}
 		if (!may_again || runs == RUNS_MAX)
 			break;
 		r = wait_turn(c, runs);

@@ -5,6 +5,7 @@
 #include "query.h"
 #include "query_declared.h"
 
+#include "../partition.h"
 #include "../postgres.h"
 #include "../sql/statement.h"
 
@@ -399,7 +400,8 @@ static int run_cursor(struct querying *q)
 static int run_whole(struct querying *q, uint64_t *ret_changed)
 {
 	const struct pg_result *result;
-	int r = pg_do(q->call, q->session, q->in->text, q->values, count(q->parameters), &result);
+	int r = partitions_do(q->call, q->session, q->in->text, q->values,
+			      count(q->parameters), &result);
 
 	if (r)
 		return r;

@@ -4,6 +4,7 @@
 
 #include <cell/internal/fnv.h>
 #include <cell/internal/table/expression.h>
+#include <cell/internal/table/former.h>
 #include <cell/internal/text.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -322,6 +323,7 @@ bool ddl_create(const struct schema *schema, const struct ddl_place *place, stru
 	const struct schema_key *key = &schema->keys[0];
 	struct strbuf sql = strbuf_new(arena);
 	const char *quoted = sql_name(place->schema, arena), *on = ddl_relation(place, arena);
+	int month = schema_column_by_number(schema, table_month_column(schema->told));
 	size_t n = 0;
 
 	if (!quoted || !on)
@@ -351,6 +353,9 @@ bool ddl_create(const struct schema *schema, const struct ddl_place *place, stru
 		put_reference(&sql, schema, i, place);
 	}
 	strbuf_put(&sql, ")");
+	if (month >= 0)
+		strbuf_put(&sql, " PARTITION BY RANGE (\"%s\")",
+			   schema->columns[month].told->name);
 	texts[n++] = strbuf_text(&sql);
 	/* The one row of a table without a key. */
 	if (!key->n)

@@ -1,0 +1,96 @@
+/* A table gets partitions. PostgreSQL cannot add them, so its rows go into a new table. */
+#include "provision.h"
+
+#include "../partition.h"
+
+#define OLD_NAME "cell_was"
+
+/* A key that only gains the month's column stays unique. Encrypted values are bound to it. */
+static bool key_may_grow(const struct provisioning *p)
+{
+	for (size_t i = 0; i < p->before->n_columns; i++) {
+		const struct schema_column *was = &p->before->columns[i];
+		int is = schema_column_by_number(p->after, was->told->number);
+
+		if (was->told->encrypted ||
+		    (was->is_key && (is < 0 || !p->after->columns[is].is_key)))
+			return false;
+	}
+	return p->after->keys[0].n == p->before->keys[0].n + 1;
+}
+
+int provision_partition_plan(struct provisioning *p, struct migration *migration)
+{
+	uint32_t was = table_month_column(p->before->told);
+	struct fact *facts;
+	size_t n;
+	int r;
+
+	if (was == table_month_column(p->after->told))
+		return 0;
+	r = catalog_facts(p->call, p->session, p->place.schema, p->place.name, &facts, &n);
+	if (r)
+		return refuse(p, r);
+	if (was)
+		return refuse(
+			p,
+			cell_refuse(
+				p->call, CELL_FAILED_PRECONDITION,
+				"a build does not change a table's partitions: keep partitions = "
+				"\"by_month(%s)\", or give the struct a new table name",
+				p->before->columns[schema_column_by_number(p->before, was)]
+					.told->name));
+	if (p->is_adopted || n != p->before->n_columns)
+		return refuse(p, cell_refuse(p->call, CELL_FAILED_PRECONDITION,
+					     PARTITION_FOREIGN_TEXT, p->place.schema,
+					     p->place.name));
+	for (size_t i = 0; i < migration->n_steps; i++)
+		if (migration->steps[i].kind == MIGRATION_CHANGE_KEY && key_may_grow(p))
+			migration->steps[i].count = MIGRATION_COUNT_NOTHING;
+	return 0;
+}
+
+/* The rows and the counters of the table FROM. */
+static const char *copy_text(const struct provisioning *p, const char *from, const char *to)
+{
+	struct strbuf sql = strbuf_new(cell_arena(p->call)), columns = strbuf_new(sql.arena);
+
+	strbuf_put(&sql, "DO $cell$ BEGIN ");
+	for (size_t i = 0; i < p->after->n_columns; i++) {
+		const struct table_column *told = p->after->columns[i].told;
+
+		if (!*told->computed)
+			strbuf_put(&columns, "%s\"%s\"", columns.len ? ", " : "", told->name);
+		if (told->serial)
+			strbuf_put(&sql,
+				   "PERFORM setval(pg_get_serial_sequence('%s', '%s'), "
+				   "nextval(pg_get_serial_sequence('%s', '%s')), false); ",
+				   to, told->name, from, told->name);
+	}
+	if (!strbuf_text(&columns))
+		return NULL;
+	strbuf_put(&sql, "INSERT INTO %s (%s) SELECT %s FROM %s; DROP TABLE %s; END $cell$",
+		   to, columns.text, columns.text, from, from);
+	return strbuf_text(&sql);
+}
+
+int provision_partition(struct provisioning *p)
+{
+	struct cell_arena *arena = cell_arena(p->call);
+	const struct ddl_place aside = { p->place.schema, OLD_NAME };
+	const char *from = sql_relation(p->place.schema, OLD_NAME, arena);
+	const char *to = sql_relation(p->place.schema, p->place.name, arena);
+	int r;
+
+	if (table_month_column(p->before->told) == table_month_column(p->after->told))
+		return 0;
+	r = run_text(p, from && to ? ddl_rename(p->after, &aside, arena) : NULL);
+	r = r ? r : provision_create(p);
+	r = r ? r : partitions_make_for(p->call, p->session, p->after->told, from);
+	r = r ? r : run_text(p, copy_text(p, from, to));
+	if (r)
+		return refuse(p, cell_wrap(cell_error_slot(p->call), r, "partitioning %s",
+					   p->place.name));
+	return changed(p, cell_macro_printf(p->work, "partitioned table %s by month",
+					    p->place.name));
+}

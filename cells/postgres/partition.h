@@ -1,0 +1,27 @@
+/*
+ * Tables with a partition for each month. A write fails if its month has none; then the cell
+ * makes it, and writes again. There is no default partition: rows would have to leave it
+ * later, and a reader with an older snapshot would miss them.
+ */
+#pragma once
+
+#include "pg/pg.h"
+
+#include <cell/internal/table/schema.h>
+
+/*
+ * Give the table TOLD a partition for each time that the statement SOURCE selects, as
+ * microseconds. SOURCE is NULL without memory. Waits for the table's writers, not its
+ * readers.
+ */
+int partitions_make(struct cell_call *call, struct pg_session *session,
+		    const struct table_table *told, const char *source);
+
+/* The same for the values of its month's column in the relation FROM. */
+int partitions_make_for(struct cell_call *call, struct pg_session *session,
+			const struct table_table *told, const char *from);
+
+/* As pg_do(), outside a transaction. A statement that lacks a partition gets it. */
+int partitions_do(struct cell_call *call, struct pg_session *session, const char *text,
+		  const struct pg_value *values, size_t n,
+		  const struct pg_result **ret_result);
