@@ -93,6 +93,23 @@ struct cell_call *cell_to(struct cell_call *call, const char *cell, uint64_t ins
 /* Memory of the call. */
 struct cell_arena *cell_arena(struct cell_call *call);
 
+/*
+ * Add an item to the list of N ITEMS, and count it:
+ *
+ *	err = cell_append(call, out->n_tags, out->tags, "new");
+ *
+ * The list grows in the call's memory, in amortised constant time. A list from elsewhere is
+ * copied first. Returns 0, or -ENOMEM with the list as it was.
+ */
+#define cell_append(call, n, items, ...)                                                     \
+	__extension__({                                                                      \
+		__typeof__(*(items)) cell_item_ = (__VA_ARGS__);                             \
+		(void)sizeof((items) = NULL); /* a pointer that can be set */                \
+		cell_append_bytes((call), &(n), &(items), &cell_item_, sizeof cell_item_);   \
+	})
+int cell_append_bytes(struct cell_call *call, size_t *n, void *items, const void *item,
+		      size_t size);
+
 /* In long loops: cell_rewind() frees all that the call has been given since the mark. */
 struct cell_arena_mark cell_mark(struct cell_call *call);
 void cell_rewind(struct cell_call *call, struct cell_arena_mark mark);

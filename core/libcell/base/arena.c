@@ -1,5 +1,6 @@
 #include <cell/arena.h>
 
+#include <cell/internal/array.h>
 #include <cell/internal/strbuf.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -23,14 +24,33 @@ struct cell_arena_chunk {
 	struct cell_arena_chunk *older;
 	size_t size;  /* of data */
 	size_t grown; /* what the next chunk doubles: SIZE, unless one allocation made it large */
+	struct arena_list *lists; /* in it, newest first */
 	_Alignas(CELL_ARENA_ALIGN) uint8_t data[];
 };
+
+/* What arena_extend() hands out. It knows its lists by SELF, which is wiped when they are
+ * freed. */
+struct arena_list {
+	const struct arena_list *volatile self;
+	struct arena_list *older;
+	size_t len, room;
+	_Alignas(CELL_ARENA_ALIGN) uint8_t data[];
+};
+
+static void lists_wipe(struct cell_arena_chunk *chunk, const uint8_t *from)
+{
+	for (; chunk->lists && (uint8_t *)chunk->lists >= from;
+	     chunk->lists = chunk->lists->older)
+		chunk->lists->self = NULL;
+}
 
 /* Where an arena without a chunk points, so that an allocation of 0 bytes is not NULL. */
 static _Alignas(CELL_ARENA_ALIGN) uint8_t arena_nothing[CELL_ARENA_ALIGN];
 
 static void arena_use(struct cell_arena *arena, struct cell_arena_chunk *chunk, uint8_t *at)
 {
+	if (chunk)
+		lists_wipe(chunk, at);
 	arena->chunk = chunk;
 	arena->at = chunk ? at : arena_nothing;
 	arena->end = chunk ? chunk->data + chunk->size : arena_nothing;
@@ -57,6 +77,7 @@ static void arena_drop(struct cell_arena *arena, const struct cell_arena_chunk *
 		struct cell_arena_chunk *older = chunk->older;
 
 		arena->held_bytes -= sizeof *chunk + chunk->size;
+		lists_wipe(chunk, chunk->data);
 		arena_free_chunk(arena, chunk);
 		chunk = older;
 	}
@@ -87,6 +108,7 @@ void cell_arena_reset(struct cell_arena *arena)
 	struct cell_arena_chunk *oldest = arena->chunk;
 
 	if (oldest && !oldest->older) {
+		lists_wipe(oldest, oldest->data);
 		arena->at = oldest->data;
 		return;
 	}
@@ -104,6 +126,7 @@ struct cell_arena_mark cell_arena_mark(const struct cell_arena *arena)
 void cell_arena_rewind(struct cell_arena *arena, struct cell_arena_mark mark)
 {
 	if (mark.chunk && mark.chunk == arena->chunk) {
+		lists_wipe(mark.chunk, mark.at);
 		arena->at = mark.at;
 		return;
 	}
@@ -184,6 +207,7 @@ static struct cell_arena_chunk *arena_add(struct cell_arena *arena, size_t need)
 	}
 	chunk->older = arena->chunk;
 	chunk->grown = grown;
+	chunk->lists = NULL;
 	arena->held_bytes += sizeof *chunk + chunk->size;
 	arena_use(arena, chunk, chunk->data);
 	return chunk;
@@ -221,6 +245,46 @@ void *cell_arena_calloc(struct cell_arena *arena, size_t n, size_t size)
 	if (at)
 		memset(at, 0, bytes);
 	return at;
+}
+
+/* The list that has just these LEN bytes; else NULL. */
+static struct arena_list *list_find(const struct cell_arena *arena, const void *bytes,
+				    size_t len)
+{
+	for (struct cell_arena_chunk *chunk = arena->chunk; chunk; chunk = chunk->older) {
+		size_t at =
+			(uintptr_t)bytes - sizeof(struct arena_list) - (uintptr_t)chunk->data;
+		struct arena_list *list;
+
+		if (!chunk->lists || at > (size_t)((uint8_t *)chunk->lists - chunk->data) ||
+		    at % CELL_ARENA_ALIGN)
+			continue;
+		list = (void *)(chunk->data + at);
+		return list->self == list && list->len == len ? list : NULL;
+	}
+	return NULL;
+}
+
+void *arena_extend(struct cell_arena *arena, const void *bytes, size_t len, const void *more,
+		   size_t size)
+{
+	struct arena_list *list = len ? list_find(arena, bytes, len) : NULL;
+
+	if (!list || list->room - len < size) {
+		size_t room = 2 * (len + size);
+
+		list = len > SIZE_MAX / 8 ? NULL
+					  : cell_arena_alloc(arena, sizeof *list + room);
+		if (!list)
+			return NULL;
+		*list = (struct arena_list){ list, arena->chunk->lists, len, room };
+		arena->chunk->lists = list;
+		if (len)
+			memcpy(list->data, bytes, len);
+	}
+	memcpy(list->data + len, more, size);
+	list->len += size;
+	return list->data;
 }
 
 char *cell_arena_strdup(struct cell_arena *arena, const char *text)

@@ -8,6 +8,7 @@
 #include "stream.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -213,6 +214,21 @@ int cell_refuse(struct cell_call *call, int code, const char *format, ...)
 	va_end(args);
 	outcome_claim(call->root);
 	return code;
+}
+
+int cell_append_bytes(struct cell_call *call, size_t *n, void *items, const void *item,
+		      size_t size)
+{
+	void *list;
+
+	memcpy(&list, items, sizeof list);
+	list = arena_extend(cell_arena(call), list, *n * size, item, size);
+	if (!list)
+		return call_refuse(call, -ENOMEM, "no memory for a list of %zu items",
+				   *n + 1);
+	memcpy(items, &list, sizeof list);
+	++*n;
+	return 0;
 }
 
 int call_refuse(struct cell_call *call, int code, const char *format, ...)

@@ -1,5 +1,6 @@
 #include <cell/arena.h>
 
+#include <cell/internal/array.h>
 #include <string.h>
 
 #include "arena_fixture.h"
@@ -218,4 +219,60 @@ TEST(text_is_copied)
 	cell_arena_deinit(&arena);
 	cell_arena_init(&arena, 100);
 	ck_assert_ptr_null(cell_arena_printf(&arena, "%9000d", 1));
+}
+
+static int *ints_add(const int *ints, size_t n, int more)
+{
+	return arena_extend(&arena, ints, n * sizeof more, &more, sizeof more);
+}
+
+TEST(lists_that_grow_in_turn_seldom_move)
+{
+	int *lists[3] = { NULL }, moves = 0;
+
+	for (int n = 0; n < 100000; n++)
+		for (int i = 0; i < 3; i++) {
+			int *before = lists[i];
+
+			lists[i] = ints_add(before, (size_t)n, 3 * n + i);
+			moves += lists[i] != before;
+			(void)cell_arena_strdup(&arena, "between");
+		}
+	ck_assert_int_le(moves, 3 * 17);
+	for (int n = 0; n < 300000; n++)
+		if (lists[n % 3][n / 3] != n)
+			ck_abort_msg("item %d", n);
+}
+
+TEST(a_list_of_others_is_copied_before_it_grows)
+{
+	static const int fixed[] = { 1, 2, 3 };
+	int *one = ints_add(fixed, 3, 4), *longer = ints_add(one, 4, 5),
+	    *fork = ints_add(one, 4, 6);
+
+	ck_assert_ptr_eq(longer, one);
+	ck_assert_mem_eq(longer, ((int[]){ 1, 2, 3, 4, 5 }), 5 * sizeof(int));
+	ck_assert_mem_eq(fork, ((int[]){ 1, 2, 3, 4, 6 }), 5 * sizeof(int));
+}
+
+TEST(a_list_that_was_freed_lends_no_room)
+{
+	for (int way = 0; way < 3; way++) {
+		struct cell_arena_mark mark;
+		int *old, *same;
+		char *start;
+
+		cell_arena_reset(&arena);
+		start = cell_arena_alloc(&arena, 8);
+		mark = cell_arena_mark(&arena);
+		old = ints_add(NULL, 0, 1);
+		if (way == 2)
+			(void)cell_arena_alloc(&arena, 2 * CELL_ARENA_CHUNK);
+		way ? cell_arena_rewind(&arena, mark) : cell_arena_reset(&arena);
+		(void)cell_arena_alloc(&arena, (size_t)((char *)old - start) - (way ? 8 : 0));
+		same = cell_arena_calloc(&arena, 1, sizeof *same);
+		ck_assert_ptr_eq(same, old);
+		(void)ints_add(NULL, 0, 2);
+		ck_assert_ptr_ne(ints_add(same, 1, 3), same);
+	}
 }

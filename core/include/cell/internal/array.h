@@ -52,6 +52,13 @@ static inline void *array_copy(struct cell_arena *arena, const void *items, size
 }
 
 /*
+ * The LEN bytes at BYTES, with SIZE MORE behind them. They are copied into ARENA, unless they
+ * are the last result of this function and have room. NULL without memory.
+ */
+void *arena_extend(struct cell_arena *arena, const void *bytes, size_t len, const void *more,
+		   size_t size);
+
+/*
  * Add a zeroed item behind the N ITEMS, count it in N, and return it. NULL without memory.
  * The array doubles in ARENA when N is a power of two, so only this macro may add to it.
  */
