@@ -1,5 +1,6 @@
 /*
- * validate::range, ::length, ::email, ::one_of on members, validate::checked on functions.
+ * validate::range, ::length, ::characters, ::email, ::one_of on members, validate::checked on
+ * functions.
  *
  * A struct with guarded members gets `TAG_check(call, &it)`: 0, or CELL_INVALID_ARGUMENT
  * whose text names the first bad member, and its detail all. A checked function is called
@@ -155,6 +156,19 @@ static const struct cell_macro_argument length_arguments[] = {
 	{ 0 },
 };
 
+static const struct cell_macro_argument characters_arguments[] = {
+	{ .name = "min",
+	  .kind = MACRO_VALUE_KIND_INTEGER,
+	  .is_positional = true,
+	  .is_required = true,
+	  .doc = "Unicode code points" },
+	{ .name = "max",
+	  .kind = MACRO_VALUE_KIND_INTEGER,
+	  .is_positional = true,
+	  .doc = "none if left out" },
+	{ 0 },
+};
+
 static const struct cell_macro validate_macros[] = {
 	{ .name = "range",
 	  .doc = "Requires a number within bounds, both included.\n"
@@ -170,6 +184,14 @@ static const struct cell_macro validate_macros[] = {
 	  .places = CELL_MACRO_BIT(MACRO_PLACE_MEMBER),
 	  .may = CELL_MACRO_BIT(MACRO_ADDITION_DECLARATIONS),
 	  .arguments = length_arguments,
+	  .plan = plan_guard,
+	  .expand = expand_guard },
+	{ .name = "characters",
+	  .doc = "Limits the characters of a string, or of each string of a list.",
+	  .places = CELL_MACRO_BIT(MACRO_PLACE_MEMBER),
+	  .may = CELL_MACRO_BIT(MACRO_ADDITION_DECLARATIONS),
+	  .arguments = characters_arguments,
+	  .headers = (const char *const[]){ "<cell/codec.h>", NULL },
 	  .plan = plan_guard,
 	  .expand = expand_guard },
 	{ .name = "email",

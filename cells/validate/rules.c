@@ -188,17 +188,12 @@ static int range_check(struct cell_macro_work *work, const struct subject *s,
 	return 0;
 }
 
-static int length_check(struct cell_macro_work *work, const struct subject *s,
+static int bounds_check(struct cell_macro_work *work, const struct subject *s,
 			const struct macro_attribute *mine)
 {
 	int64_t min = cell_macro_integer(work, mine, "min", 0);
 	int64_t max = cell_macro_integer(work, mine, "max", INT64_MAX);
 
-	if (!s->is_repeated && s->what != WHAT_STRING && s->what != WHAT_CHARACTERS) {
-		(void)cell_macro_refuse(work, mine, NULL, "'%s' has no length", s->member->name);
-		cell_macro_note(work, "numbers have validate::range");
-		return CELL_INVALID_ARGUMENT;
-	}
 	if (min < 0 || max < 0)
 		return cell_macro_refuse(work, mine,
 					 cell_macro_argument(work, mine, min < 0 ? "min" : "max"),
@@ -212,6 +207,26 @@ static int length_check(struct cell_macro_work *work, const struct subject *s,
 					 "'%s' has room for %llu bytes", s->member->name,
 					 (unsigned long long)s->type->length);
 	return 0;
+}
+
+static int length_check(struct cell_macro_work *work, const struct subject *s,
+			const struct macro_attribute *mine)
+{
+	if (!s->is_repeated && s->what != WHAT_STRING && s->what != WHAT_CHARACTERS) {
+		(void)cell_macro_refuse(work, mine, NULL, "'%s' has no length",
+					s->member->name);
+		cell_macro_note(work, "numbers have validate::range");
+		return CELL_INVALID_ARGUMENT;
+	}
+	return bounds_check(work, s, mine);
+}
+
+static int characters_check(struct cell_macro_work *work, const struct subject *s,
+			    const struct macro_attribute *mine)
+{
+	if (s->what == WHAT_STRING || s->what == WHAT_CHARACTERS)
+		return bounds_check(work, s, mine);
+	return cell_macro_refuse(work, mine, NULL, "'%s' is not a string", s->member->name);
 }
 
 static int email_check(struct cell_macro_work *work, const struct subject *s,
@@ -271,9 +286,8 @@ static const struct rule {
 	int (*check)(struct cell_macro_work *work, const struct subject *s,
 		     const struct macro_attribute *mine);
 } rules[] = {
-	{ "range", range_check },
-	{ "length", length_check },
-	{ "email", email_check },
+	{ "range", range_check },           { "length", length_check },
+	{ "characters", characters_check }, { "email", email_check },
 	{ "one_of", one_of_check },
 };
 
@@ -369,6 +383,11 @@ int rules_mark(struct cell_macro_work *work, const struct macro_type *type,
 		it.min_length = (uint64_t)cell_macro_integer(work, mine, "min", 0);
 		it.has_max_length = cell_macro_argument(work, mine, "max");
 		it.max_length = (uint64_t)cell_macro_integer(work, mine, "max", 0);
+	} else if (strcmp(mine->name, "characters") == 0) {
+		it.has_min_characters = true;
+		it.min_characters = (uint64_t)cell_macro_integer(work, mine, "min", 0);
+		it.has_max_characters = cell_macro_argument(work, mine, "max");
+		it.max_characters = (uint64_t)cell_macro_integer(work, mine, "max", 0);
 	}
 	return r
 		       ?: cell_macro_mark(work, mine,
@@ -547,17 +566,12 @@ static const char *string_length(const struct place *p, const struct subject *s)
 	return cell_macro_printf(p->work, "__builtin_strlen(%s)", value);
 }
 
-/* A statement about the length: of a string, or the count of a repeated member. */
-static void put_length(const struct place *p, const struct subject *s,
-		       const struct macro_attribute *mine)
+/* A statement about the LENGTH, in UNIT, of the field P. */
+static void put_bounds(const struct place *p, const struct macro_attribute *mine,
+		       const char *length, const char *unit)
 {
 	long long min = cell_macro_integer(p->work, mine, "min", 0);
 	long long max = cell_macro_integer(p->work, mine, "max", INT64_MAX);
-	bool is_counted = s->is_repeated;
-	const char *length = is_counted ? cell_macro_printf(p->work, "%sn_%s", p->at, s->member->name)
-					: string_length(p, s);
-	const char *unit = is_counted && s->what != WHAT_BYTES ? "items" : "bytes";
-	const struct place at = place_of(p, s, false);
 	const char *text;
 
 	if (min <= 0 && max == INT64_MAX)
@@ -573,7 +587,35 @@ static void put_length(const struct place *p, const struct subject *s,
 	else
 		text = cell_macro_printf(p->work, "%%zu %s, at %s %lld", unit,
 					 min > 0 ? "least" : "most", min > 0 ? min : max);
-	put_fault(&at, text, cell_macro_printf(p->work, ", (size_t)%s", length));
+	put_fault(p, text, cell_macro_printf(p->work, ", (size_t)%s", length));
+}
+
+/* Of a string, or the count of a repeated member. */
+static void put_length(const struct place *p, const struct subject *s,
+		       const struct macro_attribute *mine)
+{
+	bool is_counted = s->is_repeated;
+	const char *length =
+		is_counted ? cell_macro_printf(p->work, "%sn_%s", p->at, s->member->name)
+			   : string_length(p, s);
+	const char *unit = is_counted && s->what != WHAT_BYTES ? "items" : "bytes";
+	const struct place at = place_of(p, s, false);
+
+	put_bounds(&at, mine, length, unit);
+}
+
+static void put_characters(const struct place *p, const struct subject *s,
+			   const struct macro_attribute *mine)
+{
+	const char *text = text_of(p, s);
+	const char *size = s->what == WHAT_CHARACTERS
+				   ? cell_macro_printf(p->work, "sizeof %s", text)
+				   : "(size_t)-1";
+	const struct place at = place_of(p, s, true);
+
+	put_bounds(&at, mine,
+		   cell_macro_printf(p->work, "cell_text_characters(%s, %s)", text, size),
+		   "characters");
 }
 
 static void put_email(const struct place *p, const struct subject *s)
@@ -682,6 +724,8 @@ static void put_guards(const struct place *p, const struct subject *s, bool of_i
 		cell_piece_from_member(p->piece, s->member->name);
 		if (is_length)
 			put_length(p, s, mine);
+		else if (strcmp(mine->name, "characters") == 0)
+			put_characters(p, s, mine);
 		else if (strcmp(mine->name, "range") == 0)
 			put_range(p, s, mine);
 		else if (strcmp(mine->name, "email") == 0)

@@ -9,6 +9,7 @@
 #include <cell/cell.h>
 #include <cell/internal/command.h>
 #include <cell/internal/text.h>
+#include <google/rpc/error_details.cell.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -348,6 +349,21 @@ static void print_list(struct job *job, const char *what, struct cell_entries li
 	}
 }
 
+/* A line for each bad field. False if the error lists none. */
+static bool print_faults(struct job *job)
+{
+	struct rpc_bad_request bad = { 0 };
+	char field[256], why[1024];
+
+	if (!cell_error_detail(job->call, &rpc_bad_request_type, &bad))
+		return false;
+	for (size_t i = 0; i < bad.n_field_violations; i++)
+		command_note(job->command, "bad field %s: %s",
+			     out_plain(field, sizeof field, bad.field_violations[i].field),
+			     out_plain(why, sizeof why, bad.field_violations[i].description));
+	return bad.n_field_violations;
+}
+
 static void print_details(struct job *job, const struct schema *schema)
 {
 	struct cell_entries details = cell_error_details(job->call);
@@ -358,6 +374,9 @@ static void print_details(struct job *job, const struct schema *schema)
 		json_t *value = NULL;
 		char *text = NULL;
 
+		if (!type && strcmp(detail->name, rpc_bad_request_type.name) == 0 &&
+		    print_faults(job))
+			continue;
 		if (type && json_from_bytes(type, (const uint8_t *)detail->value, detail->len,
 					    0, "detail", &value, NULL) == 0)
 			text = out_json_text(value, false);

@@ -171,6 +171,10 @@ static json_t *string_schema(struct document *d, const struct schema_field *fiel
 					    : type_named("string");
 	json_t *choices = rules->n_one_of ? json_array() : NULL;
 
+	length_put(d, schema, "Length",
+		   &(struct validate_rules){ .min_length = rules->min_characters,
+					     .has_max_length = rules->has_max_characters,
+					     .max_length = rules->max_characters });
 	for (size_t i = 0; i < rules->n_one_of; i++)
 		document_push(d, choices, json_string(rules->one_of[i]));
 	return rules->n_one_of ? document_put(d, schema, "enum", choices) : schema;
@@ -235,8 +239,8 @@ static bool refuses_zero(const struct schema_field *field, const struct validate
 		is_listed |= rules->one_of_number[i] == 0;
 	return rules->min_length ||
 	       (!field->is_repeated &&
-		(!is_listed || rules->email || rules->min > 0 || rules->max < 0 ||
-		 rules->min_real > 0 || rules->max_real < 0));
+		(!is_listed || rules->email || rules->min_characters || rules->min > 0 ||
+		 rules->max < 0 || rules->min_real > 0 || rules->max_real < 0));
 }
 
 json_t *types_field(struct document *d, const struct schema_field *field,
@@ -257,7 +261,13 @@ json_t *types_field(struct document *d, const struct schema_field *field,
 				   field->is_map ? "additionalProperties" : "items", schema);
 		length_put(d, schema, field->is_map ? "Properties" : "Items", &rules);
 	} else if (field->type == SCHEMA_STRING) {
-		length_put(d, schema, "Length", &rules);
+		/* These keywords count characters. Bytes stand in where they say more. */
+		struct validate_rules bytes = rules;
+
+		bytes.min_length = rules.min_characters ? 0 : rules.min_length;
+		bytes.has_max_length &=
+			!rules.has_max_characters || rules.max_length < rules.max_characters;
+		length_put(d, schema, "Length", &bytes);
 	} else if (field->type == SCHEMA_BYTES) {
 		/* Base64 without its padding, and with it. */
 		rules.min_length = (rules.min_length * 4 + 2) / 3;

@@ -493,6 +493,9 @@ static inline bool cell_text_is_plain(const uint8_t *at, size_t len)
 /* Whether the bytes are UTF-8 without NUL: no overlong forms, no surrogates. */
 bool cell_text_is_valid(const uint8_t *at, size_t len);
 
+/* The code points of TEXT, which ends with a NUL or after SIZE bytes. */
+size_t cell_text_characters(const char *text, size_t size);
+
 const uint8_t *cell_decode_string_copy(struct cell_decoder *d, const uint8_t *at,
 				       const uint8_t *stop, const char **ret);
 

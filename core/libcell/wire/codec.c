@@ -131,6 +131,15 @@ static const char *name_find(const char *names, uint32_t number, int *ret_len)
 	return NULL;
 }
 
+size_t cell_text_characters(const char *text, size_t size)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < size && text[i]; i++)
+		n += (text[i] & 0xc0) != 0x80;
+	return n;
+}
+
 const uint8_t *cell_decode_fail(struct cell_decoder *d, const char *names, uint32_t tag)
 {
 	const char *why = d->why ? d->why : "cut short, or not a number";
