@@ -179,8 +179,13 @@ int cell_macro_mark(struct cell_macro_work *work, const struct macro_attribute *
 	return 0;
 }
 
-bool macro_is_without_marks(const struct cell_macro_work *work)
+bool macro_is_without(const struct cell_macro_work *work, const char *change)
 {
 	return strings_have(work->request->features_off, work->request->n_features_off,
-			    MACRO_MARKS);
+			    change);
+}
+
+bool macro_is_without_marks(const struct cell_macro_work *work)
+{
+	return macro_is_without(work, MACRO_MARKS);
 }

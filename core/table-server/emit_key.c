@@ -2,6 +2,7 @@
 #include "emit.h"
 
 #include <cell/cell.h>
+#include <cell/internal/macrocheck.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -100,6 +101,11 @@ void emit_row(struct text *out, const struct emit_part *part)
 
 void emit_copies(struct text *out, const struct emit_part *part)
 {
+	/* Web clients see what cell_refuse() says. */
+	const char *refuse = macro_is_without(part->read->work, MACRO_QUIET_KEYS)
+				     ? "cell_refuse(call"
+				     : "cell_fail(cell_error_slot(call)";
+
 	for (size_t i = 0; i < part->n; i++) {
 		const struct read_column *c = column_of(part, i);
 		const char *const words[] = {
@@ -117,6 +123,8 @@ void emit_copies(struct text *out, const struct emit_part *part)
 			part->open,
 			"close",
 			part->close,
+			"refuse",
+			refuse,
 			NULL
 		};
 
@@ -128,7 +136,7 @@ void emit_copies(struct text *out, const struct emit_part *part)
 			text_template(
 				out,
 				"\tif (__builtin_strlen($from$) > $size$)\n"
-				"\t\treturn $open$cell_refuse(call, CELL_INVALID_ARGUMENT,\n"
+				"\t\treturn $open$$refuse$, CELL_INVALID_ARGUMENT,\n"
 				"\t\t\t\"$table$.$name$ has at most $size$ bytes\")$close$;\n"
 				"\t__builtin_memcpy($row$.$name$, $from$, __builtin_strlen($from$));\n",
 				words);

@@ -175,13 +175,14 @@ static void spare_old_lock(const struct work *w, struct item *item,
 }
 
 /*
- * A lock from before marks must hold under --locked. So an answer that is not the one in
- * .cell is asked for once more, without marks. Returns whether ITEM is ready for that.
+ * Locks of earlier releases must hold under --locked. So an answer that is not the one in
+ * .cell is asked for again, as the release before gave it. Returns whether ITEM is ready for
+ * that.
  */
 static bool turn_marks_off(const struct work *w, struct item *item)
 {
 	struct macro_plan_request *request = &item->prepared.request;
-	const char **off = NULL;
+	const char **off = NULL, *change;
 	size_t n = 0;
 
 	if (!w->project->locked || !item->use ||
@@ -189,7 +190,8 @@ static bool turn_marks_off(const struct work *w, struct item *item)
 		return false;
 	for (size_t i = 0; i < request->n_features_off; i++)
 		*must_add(w->arena, off, n) = request->features_off[i];
-	*must_add(w->arena, off, n) = MACRO_MARKS;
+	change = strings_have(off, n, MACRO_QUIET_KEYS) ? MACRO_MARKS : MACRO_QUIET_KEYS;
+	*must_add(w->arena, off, n) = change;
 	request->features_off = off;
 	request->n_features_off = n;
 	item->kept = NULL;

@@ -57,6 +57,11 @@ const char *macro_camel(struct cell_macro_work *work, const char *name);
 #define MACRO_MARKS "cellc:marks"
 bool macro_is_without_marks(const struct cell_macro_work *work);
 
+/* The same for later changes of generated text. cellc turns them off one by one, newest
+ * first. */
+#define MACRO_QUIET_KEYS "cellc:quiet-keys"
+bool macro_is_without(const struct cell_macro_work *work, const char *change);
+
 #ifdef __cplusplus
 }
 #endif
