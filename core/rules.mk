@@ -34,7 +34,7 @@ $(eval $(call generate,known,core/libcell-json))
 GENERATED_HEADERS += $(O)/gen/known.cell.h
 JSON_OBJECTS := $(call objects,$(wildcard core/libcell-json/*.c)) $(O)/obj/gen/known.cell.o
 # Users get one object, in which only the listed names can meet those of their programs.
-JSON_PARTS := $(JSON_OBJECTS) $(filter %/guess.o %/strbuf.o %/descriptor.pb-c.o,$(LIBCELL_OBJECTS) $(GOOGLE_OBJECTS))
+JSON_PARTS := $(JSON_OBJECTS) $(filter %/guess.o %/rfc3339.o %/strbuf.o %/descriptor.pb-c.o,$(LIBCELL_OBJECTS) $(GOOGLE_OBJECTS))
 $(JSON_PARTS): private EXTRA += $(if $(findstring -flto,$(CFLAGS)),-fno-lto)
 $(SYMBOLS)/libcell-json.o: core/symbols/libcell-json.symbols $(JSON_PARTS)
 	@mkdir -p $(@D)

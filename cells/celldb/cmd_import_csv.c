@@ -201,6 +201,7 @@ static bool is_number(const struct table_column *column)
 	enum value_kind kind = value_kind_of(column->type);
 
 	return !column->repeated && column->type != TABLE_COLUMN_TYPE_ENUM &&
+	       column->type != TABLE_COLUMN_TYPE_TIME &&
 	       (kind == VALUE_INT || kind == VALUE_UINT || kind == VALUE_REAL);
 }
 

@@ -3,6 +3,7 @@
 
 #include <cell/cell.h>
 #include <cell/codec.h>
+#include <cell/internal/rfc3339.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <math.h>
@@ -92,6 +93,9 @@ json_t *db_value_json(const struct table_column *column, const struct value *val
 	case VALUE_NULL: return column->repeated ? json_array() : json_null();
 	case VALUE_BOOL: return json_boolean(value->boolean);
 	case VALUE_INT:
+		if (column->type == TABLE_COLUMN_TYPE_TIME)
+			return json_string(
+				time_print((char[TEXT_TIME_SIZE]){ 0 }, value->integer));
 		return column->type == TABLE_COLUMN_TYPE_ENUM ? enum_json(column, value->integer)
 							      : integer_json(value->integer);
 	case VALUE_UINT: return natural_json(value->natural);
@@ -128,6 +132,8 @@ static const char *wanted(const struct table_column *column)
 	switch (value_kind_of(column->type)) {
 	case VALUE_BOOL: return "expected true or false";
 	case VALUE_INT:
+		if (column->type == TABLE_COLUMN_TYPE_TIME)
+			return "expected " TIME_EXAMPLE;
 		return column->type == TABLE_COLUMN_TYPE_ENUM
 			       ? "expected the name of an enum value"
 			       : "expected a whole number";

@@ -35,8 +35,11 @@ void db_rows_begin(struct db_rows *rows, const struct db_table *table, bool is_c
 		rows->columns[i] = (struct out_column){
 			.title = told->name,
 			.is_right = !told->repeated && told->type != TABLE_COLUMN_TYPE_ENUM &&
-				    (kind == VALUE_INT || kind == VALUE_UINT || kind == VALUE_REAL),
-			.may_shrink = told->repeated || kind == VALUE_TEXT || kind == VALUE_BYTES,
+				    told->type != TABLE_COLUMN_TYPE_TIME &&
+				    (kind == VALUE_INT || kind == VALUE_UINT ||
+				     kind == VALUE_REAL),
+			.may_shrink =
+				told->repeated || kind == VALUE_TEXT || kind == VALUE_BYTES,
 		};
 	}
 	rows->out = out_table_new(rows->columns);

@@ -41,6 +41,10 @@ static int type_check(struct cell_macro_work *work, const struct macro_attribute
 			return r;
 		found = cell_macro_find(member.at->attributes, member.at->n_attributes,
 					"http", mine->name);
+		if (found && found->id == mine->id && cell_macro_is_time(work, member.value))
+			return cell_macro_refuse(work, mine, NULL,
+						 "'%s' is a cell_time, and must be %s",
+						 member.at->name, bindings[binding].needs);
 		if (found && found->id == mine->id &&
 		    !((member.is_repeated ? bindings[binding].list : bindings[binding].one) &
 		      1u << member.kind))

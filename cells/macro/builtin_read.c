@@ -146,6 +146,24 @@ static bool map_check(struct reading *reading, const struct cell_macro_member *m
 	return true;
 }
 
+static struct gen_message time_message = { .full_name = ".google.protobuf.Timestamp",
+					   .tag = "wire_time",
+					   .type = "cell_time",
+					   .is_hidden = true,
+					   .is_time = true };
+
+static bool time_field(struct reading *reading, struct gen_field *field)
+{
+	field->kind = GEN_MESSAGE;
+	field->message = &time_message;
+	field->is_packed = false;
+	field->is_inside = !field->is_repeated;
+	if (!field->length)
+		return true;
+	(void)wrong(reading, field->name, "an array of times has no form on the wire");
+	return note(reading, gen_printf("use \"size_t n_%s;\" and a pointer", field->name));
+}
+
 static bool is_packed(const struct cell_macro_member *m)
 {
 	return m->is_repeated && m->kind <= CELL_MEMBER_ENUM;
@@ -165,6 +183,8 @@ static bool field_read(struct reading *reading, const struct cell_macro_member *
 	if (m->kind == CELL_MEMBER_ENUM)
 		field->enumeration = enum_read(reading, m);
 	if (field->kind == GEN_MESSAGE && !message_field(reading, name, m->value, field))
+		return false;
+	if (cell_macro_is_time(reading->work, m->value) && !time_field(reading, field))
 		return false;
 	return map_check(reading, m, field);
 }

@@ -96,6 +96,8 @@ static void put_message(struct gen_text *out, const struct gen_message *m,
 
 	gen_add(out, "\t\t\tat = cell_decode_length(d, at, end, &stop);\n");
 	if (field->is_inside) {
+		if (field->has_presence)
+			gen_put(out, "\t\t\tm->has_%s = true;\n", field->name);
 		gen_put(out,
 			"\t\t\tif (at)\n\t\t\t\tat = cell_%s_merge(d, at, stop, &m->%s);\n"
 			"\t\t\tbreak;\n",

@@ -52,6 +52,8 @@ static void bound_message(struct gen_text *out, const struct gen_message *m,
 	const char *more = m->is_recursive ? " && size <= CELL_MESSAGE_SIZE_MAX" : "";
 
 	if (field->is_inside) {
+		if (field->has_presence)
+			gen_put(out, "\tif (m->has_%s)\n\t", field->name);
 		gen_put(out, "\tsize += %u + cell_bound_size(cell_%s_bound(&m->%s));\n",
 			field_head(field), field->message->tag, field->member);
 		return;
@@ -241,9 +243,9 @@ static void put_repeated(struct gen_text *out, const struct gen_field *field)
 /* When a field is written; NULL: always. Entries of maps write both of theirs. */
 static const char *written_when(const struct gen_message *m, const struct gen_field *field)
 {
-	if (field->is_inside)
+	if (field->is_inside && !field->message->is_time)
 		return NULL;
-	if (field->kind == GEN_MESSAGE)
+	if (field->kind == GEN_MESSAGE && !field->is_inside)
 		return gen_printf("m->%s", field->member);
 	if (field->has_presence)
 		return gen_printf("m->has_%s", field->name);

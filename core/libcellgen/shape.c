@@ -30,7 +30,8 @@ static void put_field(struct gen_text *out, const struct gen_field *field, bool 
 	else if (field->is_repeated && (!field->length || field->kind < GEN_STRING))
 		gen_put(out, "repeated %s", kind);
 	else
-		gen_put(out, "%s%s", field->has_presence ? "optional " : "", kind);
+		gen_put(out, "%s%s",
+			field->has_presence && !field->message ? "optional " : "", kind);
 	gen_put(out, " %s", field->name);
 }
 

@@ -55,6 +55,17 @@ static bool fixed_kind(struct reader *r, uint32_t index, enum cell_member_kind *
 	return false;
 }
 
+bool cell_macro_is_time(const struct cell_macro_work *work, uint32_t index)
+{
+	const struct macro_type *plain = cell_macro_plain_type(work, index);
+
+	for (const struct macro_type *type = cell_macro_type(work, index);
+	     plain && type != plain; type = cell_macro_type(work, type->element))
+		if (strcmp(type->tag, "cell_time") == 0)
+			return true;
+	return false;
+}
+
 /* "const long" is said as "long". */
 static const char *bare(const char *spelling)
 {

@@ -2,6 +2,7 @@
 
 #include "table_column.h"
 
+#include <cell/internal/rfc3339.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
@@ -167,6 +168,10 @@ static int column_print(const struct cell_column *column, const void *row, char 
 		return snprintf(out, size, "(secret)");
 	if (column_is_null(column, row))
 		return snprintf(out, size, "NULL");
+	if (column->flags & CELL_COLUMN_TIME)
+		return snprintf(out, size, "%s",
+				time_print((char[TEXT_TIME_SIZE]){ 0 },
+					   *(const cell_time *)at));
 	switch ((enum cell_column_kind)column->kind) {
 	case CELL_COLUMN_BOOL:
 		return snprintf(out, size, "%s", *(const bool *)at ? "true" : "false");

@@ -39,6 +39,8 @@ static enum table_column_type type_of(const struct cell_column *column)
 		[CELL_COLUMN_MESSAGE] = TABLE_COLUMN_TYPE_MESSAGE,
 	};
 
+	if (column->flags & CELL_COLUMN_TIME)
+		return TABLE_COLUMN_TYPE_TIME;
 	return (enum table_column_type)types[column->kind];
 }
 

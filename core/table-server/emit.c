@@ -60,6 +60,7 @@ static void put_flags(struct text *out, const struct table_column *c, bool has_l
 		{ strcmp(c->fallback, "uuid()") == 0, "UUID" },
 		{ has_leader, "HAS_LEADER" },
 		{ c->secret, "SECRET" },
+		{ c->type == TABLE_COLUMN_TYPE_TIME, "TIME" },
 	};
 	const char *before = "\n\t  .flags = ";
 

@@ -1,5 +1,6 @@
 /* What goes with what, found while an expression is parsed. */
 #include <cell/internal/guess.h>
+#include <cell/internal/rfc3339.h>
 #include <string.h>
 
 #include "expression_tree.h"
@@ -73,9 +74,30 @@ bool expression_settle(struct parsing *p, struct expression *enumerator,
 	return false;
 }
 
+static bool is_time(const struct expression *e)
+{
+	return e->operation == OPERATION_COLUMN && e->column->type == TABLE_COLUMN_TYPE_TIME;
+}
+
 static bool is_enum(const struct expression *e)
 {
 	return e->operation == OPERATION_COLUMN && e->column->type == TABLE_COLUMN_TYPE_ENUM;
+}
+
+/* A text that is compared with a time is one. */
+static bool as_time(struct parsing *p, struct expression *e, const struct expression *other)
+{
+	const char *text;
+
+	if (!is_time(other) || e->operation != OPERATION_LITERAL || e->kind != VALUE_TEXT)
+		return true;
+	text = cell_arena_strndup(p->arena, (const char *)e->value.bytes, e->value.len);
+	if (!text)
+		return parsing_no_memory(p) != NULL;
+	e->kind = e->value.kind = VALUE_INT;
+	return time_parse(&e->value.integer, text) ||
+	       parsing_fail(p, e->text, "%.*s is not " TIME_EXAMPLE, (int)e->text_len,
+			    e->text);
 }
 
 /* --- what two operands become ------------------------------------------------------------------ */
@@ -197,6 +219,8 @@ static bool type_comparison(struct parsing *p, struct expression *e)
 					    "can be compared",
 					    (int)e->of[i]->text_len, e->of[i]->text) != NULL;
 		if (is_enum(e->of[i]) && !expression_settle(p, e->of[1 - i], e->of[i]->column))
+			return false;
+		if (!as_time(p, e->of[i], other))
 			return false;
 	}
 	return common(p, a, b, "compared with", &e->operands);
@@ -329,7 +353,8 @@ bool expression_fits(const struct expression *e, const struct table_column *colu
 {
 	enum value_kind kind = value_kind_of(column->type);
 
-	if (column->repeated || column->type == TABLE_COLUMN_TYPE_MESSAGE)
+	if (column->repeated || column->type == TABLE_COLUMN_TYPE_MESSAGE ||
+	    column->type == TABLE_COLUMN_TYPE_TIME)
 		return false;
 	if (e->kind == VALUE_NULL)
 		return column->nullable;

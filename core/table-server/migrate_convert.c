@@ -3,6 +3,7 @@
 #include <math.h>
 
 #include <cell/codec.h>
+#include <cell/time.h>
 
 #include "types.h"
 
@@ -31,6 +32,10 @@ bool convert_may_fit(const struct table_column *before, const struct table_colum
 		return true;
 	if (before->repeated)
 		return false;
+	/* Other numbers are hardly microseconds. */
+	if (before->type == TABLE_COLUMN_TYPE_TIME || after->type == TABLE_COLUMN_TYPE_TIME)
+		return before->type == TABLE_COLUMN_TYPE_INT64 ||
+		       after->type == TABLE_COLUMN_TYPE_INT64;
 	if (is_number(before->type) && is_number(after->type))
 		return true;
 	return is_text(before->type) && is_text(after->type);
@@ -40,6 +45,7 @@ bool convert_may_fit(const struct table_column *before, const struct table_colum
 static bool is_wider(enum table_column_type type, enum table_column_type wider)
 {
 	switch ((unsigned)type) {
+	case TABLE_COLUMN_TYPE_TIME:
 	case TABLE_COLUMN_TYPE_INT32: return wider == TABLE_COLUMN_TYPE_INT64;
 	case TABLE_COLUMN_TYPE_UINT32:
 		return wider == TABLE_COLUMN_TYPE_UINT64 || wider == TABLE_COLUMN_TYPE_INT64;
@@ -95,7 +101,9 @@ static bool as_int(const struct table_column *after, const struct value *value, 
 		if ((double)integer != value->real)
 			return false;
 	}
-	if (after->type != TABLE_COLUMN_TYPE_INT64 && integer != (int32_t)integer)
+	if (after->type == TABLE_COLUMN_TYPE_TIME
+		    ? !cell_time_is_valid(integer)
+		    : after->type != TABLE_COLUMN_TYPE_INT64 && integer != (int32_t)integer)
 		return false;
 	*ret = (struct value){ .kind = VALUE_INT, .integer = integer };
 	for (size_t i = 0; i < after->n_values; i++)

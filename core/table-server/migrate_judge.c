@@ -47,6 +47,8 @@ static void example(const struct table_column *column, char *text, size_t size)
 		literal = column->values[0].name;
 	else if (column->type == TABLE_COLUMN_TYPE_BOOL)
 		literal = "false";
+	else if (column->type == TABLE_COLUMN_TYPE_TIME)
+		literal = "now()";
 	else if (column->type == TABLE_COLUMN_TYPE_TEXT)
 		literal = strncmp(column->native, "json", 4) == 0      ? "\"{}\""
 			  : strncmp(column->native, "numeric", 7) == 0 ? "\"0\""

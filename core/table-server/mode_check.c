@@ -97,8 +97,9 @@ static const char *merge_obstacle(const struct schema_column *column, enum table
 		return "is in the key";
 	if (told->repeated)
 		return "is a list";
-	if (merge == MERGE_SUM && ((kind != VALUE_INT && kind != VALUE_UINT) ||
-				   told->type == TABLE_COLUMN_TYPE_ENUM))
+	if (merge == MERGE_SUM &&
+	    ((kind != VALUE_INT && kind != VALUE_UINT) ||
+	     told->type == TABLE_COLUMN_TYPE_ENUM || told->type == TABLE_COLUMN_TYPE_TIME))
 		return "is not an integer";
 	if (kind == VALUE_TEXT || kind == VALUE_BYTES)
 		return "is not a number";

@@ -238,7 +238,9 @@ static int read_column(struct read *read, const struct cell_macro_member *m,
 	*c = (struct read_column){
 		.member = *m,
 		.column = { .name = m->at->name,
-			    .type = types[m->kind],
+			    .type = cell_macro_is_time(read->work, m->value)
+					    ? TABLE_COLUMN_TYPE_TIME
+					    : types[m->kind],
 			    .nullable = m->has != NULL,
 			    .repeated = m->is_repeated,
 			    .length = (uint32_t)m->length,

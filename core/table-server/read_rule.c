@@ -144,7 +144,7 @@ static int read_default(struct read *read, struct read_column *c)
 			"leave the default out: a member with 'has_x' before it defaults to "
 			"NULL");
 	if (function && strcmp(function, "now()") == 0) {
-		if (c->column.type == TABLE_COLUMN_TYPE_INT64)
+		if (c->member.kind == CELL_MEMBER_INT64)
 			return 0;
 		return default_wrong(read, at, value, c, "cannot hold now()",
 				     "use int64_t: it is microseconds since 1970");

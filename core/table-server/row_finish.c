@@ -2,6 +2,7 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/table/row.h>
 
+#include <cell/time.h>
 #include <math.h>
 #include <sodium.h>
 #include <string.h>
@@ -171,6 +172,11 @@ static int check_item(struct finishing *f, const struct table_column *column,
 		break;
 	case VALUE_BYTES: break;
 	case VALUE_INT:
+		if (column->type == TABLE_COLUMN_TYPE_TIME &&
+		    !cell_time_is_valid(value->integer))
+			return cell_fail(f->err, CELL_OUT_OF_RANGE,
+					 "%s.%s: not a time within the years 1 to 9999",
+					 f->schema->told->name, column->name);
 		if (column->type != TABLE_COLUMN_TYPE_ENUM)
 			return 0;
 		for (size_t i = 0; i < column->n_values; i++)

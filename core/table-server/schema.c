@@ -88,7 +88,9 @@ static int read_fallback(struct schema *schema, struct schema_column *column,
 	if (!*text)
 		return 0;
 	if (strcmp(text, "now()") == 0) {
-		if (told->type != TABLE_COLUMN_TYPE_INT64 || told->repeated)
+		if ((told->type != TABLE_COLUMN_TYPE_INT64 &&
+		     told->type != TABLE_COLUMN_TYPE_TIME) ||
+		    told->repeated)
 			return REFUSE("%s.%s: now() is an int64, not %s", table, told->name,
 				      schema_type_print(told, &schema->arena));
 		column->fallback = SCHEMA_FALLBACK_NOW;

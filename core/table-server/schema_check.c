@@ -90,7 +90,8 @@ static int check_serial(const struct table_table *table, const struct table_colu
 {
 	enum value_kind kind = value_kind_of(column->type);
 	bool is_number = (kind == VALUE_INT || kind == VALUE_UINT) &&
-			 column->type != TABLE_COLUMN_TYPE_ENUM;
+			 column->type != TABLE_COLUMN_TYPE_ENUM &&
+			 column->type != TABLE_COLUMN_TYPE_TIME;
 
 	if (!column->serial)
 		return 0;

@@ -1,5 +1,6 @@
 #include <cell/internal/table/value.h>
 
+#include <cell/internal/rfc3339.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
@@ -28,6 +29,7 @@ const struct type column_types[TYPES_N] = {
 	[TABLE_COLUMN_TYPE_BYTES] = { "bytes", VALUE_BYTES, WIRE_LENGTH },
 	[TABLE_COLUMN_TYPE_ENUM] = { "enum", VALUE_INT, WIRE_VARINT },
 	[TABLE_COLUMN_TYPE_MESSAGE] = { "message", VALUE_BYTES, WIRE_LENGTH },
+	[TABLE_COLUMN_TYPE_TIME] = { "time", VALUE_INT, WIRE_VARINT },
 };
 
 enum value_kind value_kind_of(enum table_column_type type)
@@ -59,7 +61,9 @@ static const uint8_t *read_varint(enum table_column_type type, const uint8_t *at
 	default:
 		ret->kind = VALUE_INT;
 		ret->integer = (int64_t)v.value;
-		return type == TABLE_COLUMN_TYPE_INT64 || ret->integer == (int32_t)ret->integer
+		/* Any time can bound a range. row_finish() checks those that are stored. */
+		return type == TABLE_COLUMN_TYPE_INT64 || type == TABLE_COLUMN_TYPE_TIME ||
+				       ret->integer == (int32_t)ret->integer
 			       ? v.at
 			       : NULL;
 	}
@@ -234,6 +238,11 @@ const char *value_print(const struct value *value, const struct table_column *co
 	case VALUE_NULL: return "NULL";
 	case VALUE_BOOL: return value->boolean ? "true" : "false";
 	case VALUE_INT:
+		if (column->type == TABLE_COLUMN_TYPE_TIME)
+			return or_dots(
+				cell_arena_strdup(arena,
+						  time_print((char[TEXT_TIME_SIZE]){ 0 },
+							     value->integer)));
 		for (size_t i = 0; i < column->n_values; i++)
 			if (column->values[i].number == value->integer)
 				return column->values[i].name;

@@ -1,5 +1,6 @@
 /* Literals as values of a column. */
 #include <cell/internal/memory.h>
+#include <cell/internal/rfc3339.h>
 #include <cell/internal/table/value.h>
 
 #include <math.h>
@@ -181,6 +182,20 @@ static int parse_text(const struct reading *r, struct value *ret)
 	return check_length(r, ret);
 }
 
+/* RFC 3339, with quotes or without. */
+static int parse_time(const struct reading *r, struct value *ret)
+{
+	size_t len = strlen(r->text);
+	bool is_quoted = len > 1 && r->text[0] == '"' && r->text[len - 1] == '"';
+	const char *text =
+		is_quoted ? cell_arena_strndup(r->arena, r->text + 1, len - 2) : r->text;
+
+	ret->kind = VALUE_INT;
+	if (!text)
+		return no_memory(r->err, "a time");
+	return time_parse(&ret->integer, text) ? 0 : no(r, "is not " TIME_EXAMPLE);
+}
+
 static int parse_one(const struct reading *r, struct value *ret)
 {
 	switch (r->column->type) {
@@ -192,6 +207,7 @@ static int parse_one(const struct reading *r, struct value *ret)
 	case TABLE_COLUMN_TYPE_FLOAT:
 	case TABLE_COLUMN_TYPE_DOUBLE: return parse_real(r, ret);
 	case TABLE_COLUMN_TYPE_ENUM: return parse_enum(r, ret);
+	case TABLE_COLUMN_TYPE_TIME: return parse_time(r, ret);
 	case TABLE_COLUMN_TYPE_TEXT: return parse_text(r, ret);
 	case TABLE_COLUMN_TYPE_BYTES:
 		return strncmp(r->text, "0x", 2) == 0 ? parse_hex(r, ret) : parse_text(r, ret);

@@ -48,7 +48,7 @@ static bool value_of(const struct table_column *column, const struct spread_stam
 	const struct table_column told = { .type = stamp->type, .repeated = stamp->is_list };
 	struct value value = { .kind = VALUE_NULL };
 
-	if (stamp->type < 0 || stamp->type > TABLE_COLUMN_TYPE_MESSAGE)
+	if (stamp->type < 0 || stamp->type > TABLE_COLUMN_TYPE_TIME)
 		return false;
 	if (stamp->type)
 		value.kind = stamp->is_list ? VALUE_LIST : value_kind_of(stamp->type);

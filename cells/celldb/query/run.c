@@ -9,6 +9,7 @@
 
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
+#include <cell/time.h>
 #include <math.h>
 #include <stdlib.h>
 
@@ -195,6 +196,7 @@ static bool fits(enum table_column_type type, int64_t n)
 	case TABLE_COLUMN_TYPE_ENUM: return n == (int32_t)n;
 	case TABLE_COLUMN_TYPE_UINT32: return n == (uint32_t)n;
 	case TABLE_COLUMN_TYPE_UINT64: return n >= 0;
+	case TABLE_COLUMN_TYPE_TIME: return cell_time_is_valid(n);
 	default: return true;
 	}
 }

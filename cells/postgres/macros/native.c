@@ -77,6 +77,7 @@ static int check_numbers(struct cell_macro_work *work, const struct macro_attrib
 int native_read(struct cell_macro_work *work, const struct macro_member *member,
 		struct table_column *column)
 {
+	const bool is_time = column->type == TABLE_COLUMN_TYPE_TIME;
 	const struct macro_attribute *found = NULL;
 	const struct native *native = NULL;
 	int r;
@@ -93,9 +94,12 @@ int native_read(struct cell_macro_work *work, const struct macro_member *member,
 		native = one;
 		found = at;
 	}
+	if (!native && is_time)
+		column->native = column->repeated ? "timestamptz[]" : "timestamptz";
 	if (!native)
 		return 0;
-	if (column->type != native->type || (native->size && (!column->fixed || column->length != native->size))) {
+	if ((is_time ? TABLE_COLUMN_TYPE_INT64 : column->type) != native->type ||
+	    (native->size && (!column->fixed || column->length != native->size))) {
 		(void)cell_macro_refuse(work, found, NULL, "'%s' cannot be a %s", member->name, found->name);
 		cell_macro_note(work, "a %s is: %s %s", found->name, native->member, member->name);
 		return CELL_INVALID_ARGUMENT;

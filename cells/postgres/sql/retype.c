@@ -1,6 +1,7 @@
 #include "retype.h"
 
 #include <cell/internal/text.h>
+#include <cell/time.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -65,6 +66,10 @@ static enum retype by_type(const struct table_column *before, const struct table
 		return RETYPE_RANGE;
 	if (before->type == after->type && strcmp(before->native, after->native) == 0)
 		return RETYPE_LENGTH;
+	if (before->type == TABLE_COLUMN_TYPE_INT64 && after->type == TABLE_COLUMN_TYPE_TIME)
+		return !*before->native || strcmp(before->native, after->native) == 0
+			       ? RETYPE_TIME
+			       : RETYPE_NEVER;
 	if (!are_plain)
 		return RETYPE_NEVER;
 	if (before->type == TABLE_COLUMN_TYPE_ENUM && is_integer(after))
@@ -132,6 +137,16 @@ void retype_put_unfit(struct strbuf *sql, const struct table_column *before,
 	case RETYPE_ALWAYS: strbuf_put(sql, "false"); break;
 	case RETYPE_LENGTH: put_length(sql, after, name); break;
 	case RETYPE_RANGE: put_range(sql, after, name); break;
+	case RETYPE_TIME:
+		if (*before->native)
+			strbuf_put(
+				sql,
+				"%s NOT BETWEEN '0001-01-01 00:00:00Z' AND '9999-12-31 23:59:59.999999Z'",
+				name);
+		else
+			strbuf_put(sql, "%s NOT BETWEEN %" PRId64 " AND %" PRId64, name,
+				   CELL_TIME_MIN, CELL_TIME_MAX);
+		break;
 	case RETYPE_VALUES:
 		strbuf_put(sql, "%s NOT IN (", name);
 		for (size_t i = 0; i < after->n_values; i++)
@@ -158,6 +173,16 @@ void retype_put_value(struct strbuf *sql, const struct table_column *before,
 	switch (retype_of(before, after)) {
 	case RETYPE_NEVER: strbuf_put(sql, "NULL"); break;
 	case RETYPE_BYTES: strbuf_put(sql, "convert_to(%s, 'UTF8')", name); break;
+	case RETYPE_TIME:
+		/* In two parts, since an interval is multiplied by a double. */
+		if (*before->native)
+			strbuf_put(sql, "%s", name);
+		else
+			strbuf_put(sql,
+				   "(%s 'epoch' + %s / 1000000 * INTERVAL '1 second' + "
+				   "%s %% 1000000 * INTERVAL '1 microsecond')",
+				   after->native, name, name);
+		break;
 	default: strbuf_put(sql, "%s::%s", name, type ? type : "");
 	}
 }

@@ -62,6 +62,7 @@ static const char *scalar_declared(const struct table_column *column, struct cel
 	case TABLE_COLUMN_TYPE_ENUM: return "integer";
 	case TABLE_COLUMN_TYPE_UINT32:
 	case TABLE_COLUMN_TYPE_INT64: return "bigint";
+	case TABLE_COLUMN_TYPE_TIME: return "timestamptz";
 	case TABLE_COLUMN_TYPE_UINT64: return "numeric(20,0)";
 	case TABLE_COLUMN_TYPE_FLOAT: return "real";
 	case TABLE_COLUMN_TYPE_DOUBLE: return "double precision";
@@ -94,6 +95,7 @@ static const char *member_of(const struct table_column *column)
 	case TABLE_COLUMN_TYPE_INT32: return "int32_t";
 	case TABLE_COLUMN_TYPE_UINT32: return "uint32_t";
 	case TABLE_COLUMN_TYPE_INT64: return "int64_t";
+	case TABLE_COLUMN_TYPE_TIME: return "cell_time";
 	case TABLE_COLUMN_TYPE_UINT64: return "uint64_t";
 	case TABLE_COLUMN_TYPE_FLOAT: return "float";
 	case TABLE_COLUMN_TYPE_DOUBLE: return "double";
@@ -126,6 +128,7 @@ static unsigned plain_codecs(const struct table_column *column)
 	case TABLE_COLUMN_TYPE_ENUM: return BIT(TYPE_INT4);
 	case TABLE_COLUMN_TYPE_UINT32:
 	case TABLE_COLUMN_TYPE_INT64: return BIT(TYPE_INT8);
+	case TABLE_COLUMN_TYPE_TIME: return BIT(TYPE_TIMESTAMP);
 	case TABLE_COLUMN_TYPE_UINT64: return BIT(TYPE_NUMERIC);
 	case TABLE_COLUMN_TYPE_FLOAT: return BIT(TYPE_FLOAT4);
 	case TABLE_COLUMN_TYPE_DOUBLE: return BIT(TYPE_FLOAT8);

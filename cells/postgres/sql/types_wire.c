@@ -2,6 +2,7 @@
 #include "numeric.h"
 #include "types.h"
 
+#include <cell/time.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -261,6 +262,11 @@ static int take_number(struct value *ret, const struct encoding *e, int64_t n)
 	case TABLE_COLUMN_TYPE_INT64:
 		*ret = (struct value){ .kind = VALUE_INT, .integer = n };
 		return 0;
+	case TABLE_COLUMN_TYPE_TIME:
+		*ret = (struct value){ .kind = VALUE_INT, .integer = n };
+		return cell_time_is_valid(n)
+			       ? 0
+			       : does_not_fit(e, "a time outside the years 1 to 9999");
 	case TABLE_COLUMN_TYPE_UINT32:
 		*ret = (struct value){ .kind = VALUE_UINT, .natural = (uint64_t)n };
 		return n == (uint32_t)n ? 0 : does_not_fit(e, text);

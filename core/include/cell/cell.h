@@ -1,8 +1,8 @@
 /*
  * Cell: processes that call each other. The one header a program includes.
  * Read in this order: error.h, call.h, server.h, stream.h, context.h, pool.h, table.h,
- * payload.h, message.h. What generated code needs comes with it: announce.h, attr.h, codec.h,
- * coord.h, linked.h.
+ * payload.h, message.h, time.h. What generated code needs comes with it: announce.h, attr.h,
+ * codec.h, coord.h, linked.h.
  */
 #pragma once
 
@@ -23,6 +23,7 @@
 #include <cell/server.h>
 #include <cell/stream.h>
 #include <cell/table.h>
+#include <cell/time.h>
 
 #include <errno.h>
 #include <inttypes.h>

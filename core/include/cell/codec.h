@@ -586,6 +586,15 @@ const uint8_t *cell_decode_packed_fixed32(struct cell_decoder *d, const uint8_t 
 const uint8_t *cell_decode_packed_fixed64(struct cell_decoder *d, const uint8_t *at,
 					  const uint8_t *end, struct cell_list *list);
 
+/* --- a cell_time as a google.protobuf.Timestamp, in the form of a generated codec --- */
+
+extern const struct cell_message_type cell_wire_time_type;
+size_t cell_wire_time_bound(const void *message);
+uint8_t *cell_wire_time_encode(const void *message, uint8_t *out);
+void cell_wire_time_init(void *message);
+const uint8_t *cell_wire_time_merge(struct cell_decoder *d, const uint8_t *at,
+				    const uint8_t *end, void *message);
+
 #ifdef __cplusplus
 }
 #endif

@@ -201,6 +201,9 @@ struct cell_macro_member {
 int cell_macro_member(struct cell_macro_work *work, const struct macro_type *type, size_t *i,
 		      struct cell_macro_member *ret_member);
 
+/* Whether the type INDEX is a cell_time. The kind of such a member is CELL_MEMBER_INT64. */
+bool cell_macro_is_time(const struct cell_macro_work *work, uint32_t index);
+
 /* printf, into memory that lives as long as the answer. NULL if there is none left. */
 const char *cell_macro_printf(struct cell_macro_work *work, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));

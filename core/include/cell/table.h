@@ -51,7 +51,8 @@ enum cell_column_flag {
 	CELL_COLUMN_UUID = 16, /* 16 random bytes as RFC 9562, version 4, a BLOCK */
 	/* Of the first column: the table is raft or sharded. */
 	CELL_COLUMN_HAS_LEADER = 32,
-	CELL_COLUMN_SECRET = 64 /* no error shows its values */
+	CELL_COLUMN_SECRET = 64, /* no error shows its values */
+	CELL_COLUMN_TIME = 128   /* an INT64 that is a cell_time */
 };
 
 struct cell_column {

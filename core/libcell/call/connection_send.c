@@ -5,6 +5,7 @@
 #include "payload.h"
 
 #include <cell/cell.h>
+#include <cell/internal/encode.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -290,7 +291,8 @@ int connection_send(struct connection *conn, struct frame *frame,
 		return cell_fail(err, CELL_UNAVAILABLE, "the connection to %s is closed",
 				 conn->peer_cell);
 	if (bound > FRAME_MESSAGE_MAX * 2ul)
-		return check_size(conn, bound, err);
+		return message_check_times(type, message, err)
+			       ?: check_size(conn, bound, err);
 	if (extra)
 		frame->flags |= FRAME_FLAG_METADATA;
 	if (bound + extra <= FRAME_BODY_MAX && may_go_first(conn, frame->call_id)) {

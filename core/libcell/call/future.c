@@ -5,6 +5,7 @@
 #include "stream.h"
 
 #include <cell/cell.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/node.h>
 #include <cell/internal/raw.h>
 #include <stdlib.h>
@@ -31,6 +32,8 @@ static inline struct future *future_new(struct cell_call *call, struct cell_ref 
 	struct future *future;
 
 	if (bound > FRAME_MESSAGE_MAX * 2ul) {
+		if (message_check_times(method->in, in, &call->root->error) < 0)
+			return NULL;
 		(void)call_refuse(
 			call, CELL_RESOURCE_EXHAUSTED,
 			"%s: a request of more than %zu bytes; build larger ones with "

@@ -3,6 +3,7 @@
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/part.h>
+#include <google/protobuf/timestamp.cell.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -148,9 +149,9 @@ struct builder {
 	size_t n_messages;
 	const struct cell_enum_schema *enums[FILESET_TYPES_MAX];
 	size_t n_enums;
-	bool uses_common;
+	bool uses_common, uses_time;
 	struct bytes info;        /* a SourceCodeInfo */
-	struct bytes definitions; /* a set: the files that define the marks */
+	struct bytes definitions; /* a set: the files that define marks and Timestamp */
 	struct cell_error *err;
 };
 
@@ -278,6 +279,11 @@ static int add_message(struct builder *b, const struct cell_message_type *type)
 {
 	if (is_common(type)) {
 		b->uses_common = true;
+		return 0;
+	}
+	if (strcmp(type->name, protobuf_timestamp_type.name) == 0) {
+		b->uses_time = true;
+		define(b, &protobuf_timestamp_type);
 		return 0;
 	}
 	if (!type->schema || strchr(type->name, '.'))
@@ -421,6 +427,8 @@ static void put_file(struct builder *b, struct bytes *set)
 	put_text(&file, FILE_PACKAGE, b->package);
 	if (b->uses_common)
 		put_text(&file, FILE_DEPENDENCY, "common.proto");
+	if (b->uses_time)
+		put_text(&file, FILE_DEPENDENCY, "google/protobuf/timestamp.proto");
 	for (size_t i = 0; i < b->n_messages; i++) {
 		const struct cell_message_schema *schema = b->messages[i]->schema;
 

@@ -14,7 +14,7 @@
 enum value_kind {
 	VALUE_NULL,
 	VALUE_BOOL,
-	VALUE_INT,   /* INT32, INT64, ENUM */
+	VALUE_INT,   /* INT32, INT64, ENUM, TIME */
 	VALUE_UINT,  /* UINT32, UINT64 */
 	VALUE_REAL,  /* FLOAT, DOUBLE */
 	VALUE_TEXT,  /* UTF-8, not terminated */
