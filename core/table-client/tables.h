@@ -296,6 +296,8 @@ int table_version_note(struct cell_call *call, const struct cell_table *table,
 /* "no account with id 9" */
 int table_not_found(struct cell_call *call, const struct cell_table *table, unsigned key,
 		    const void *row);
+/* CELL_ALREADY_EXISTS for ROW's primary key. */
+int table_key_taken(struct cell_call *call, const struct cell_table *table, const void *row);
 
 /* --- transactions: txn.c --- */
 

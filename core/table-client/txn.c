@@ -194,16 +194,13 @@ static int check_presence(struct cell_call *call, const struct cell_table *table
 			  enum table_write_kind kind, const struct txn_row *known,
 			  const void *row)
 {
-	char text[CELL_ERROR_TEXT_MAX];
 	bool is_there;
 
 	if (!known || (!known->write && !known->was_read))
 		return 0;
 	is_there = known->write ? !txn_write_deletes(known->write) : known->version != 0;
 	if (kind == TABLE_WRITE_KIND_INSERT && is_there)
-		return call_refuse(call, CELL_ALREADY_EXISTS, "%s with %s exists already",
-				   table->name,
-				   table_key_print(table, 0, row, text, sizeof text));
+		return table_key_taken(call, table, row);
 	if (kind != TABLE_WRITE_KIND_INSERT && kind != TABLE_WRITE_KIND_PUT && !is_there)
 		return table_not_found(call, table, 0, row);
 	return 0;

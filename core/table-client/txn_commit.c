@@ -251,6 +251,7 @@ static int prepare_all(struct cell_call *call, const uint8_t *txn)
 	const struct txn *what = call_txn(call);
 	struct prepare *prepares = cell_arena_calloc(&call->root->tables->arena,
 						     what->n_parties, sizeof *prepares);
+	struct table_violation broken = { 0 };
 	struct cell_error first = { 0 };
 	size_t n = 0;
 	int r = 0;
@@ -268,10 +269,14 @@ static int prepare_all(struct cell_call *call, const uint8_t *txn)
 		if (each < 0 && r == 0) {
 			r = each;
 			first = call->root->error;
+			(void)cell_error_detail(call, &table_violation_type, &broken);
 		}
 	}
 	if (r < 0)
 		call->root->error = first;
+	/* A later refusal may have replaced the detail. */
+	if (broken.kind && !cell_error_details(call).n)
+		(void)cell_error_add_detail(call, &table_violation_type, &broken);
 	return r;
 }
 

@@ -4,6 +4,7 @@
 #include "conflict.h"
 #include "reference.h"
 #include "unique.h"
+#include "violation.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
@@ -160,9 +161,11 @@ static int write_row(struct commit *commit, const struct catalog_version *versio
 		r = draft_row(draft, table, key, &row, err);
 	if (r < 0)
 		return r;
-	if (write->kind == TABLE_WRITE_KIND_INSERT && row->after)
+	if (write->kind == TABLE_WRITE_KIND_INSERT && row->after) {
+		violation_note_index(draft, table, 0);
 		return cell_fail(err, CELL_ALREADY_EXISTS, "there is %s already",
 				 rows_print(table, values, draft->arena));
+	}
 	if (write->kind == TABLE_WRITE_KIND_UPDATE && !row->after)
 		return absent(draft, table, values, err);
 	keep_unknown(version, values, row->after, moment, draft->arena);

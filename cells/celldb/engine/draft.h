@@ -44,6 +44,7 @@ struct draft {
 	const struct view *view;
 	const struct participants *participants;
 	struct rider *rider; /* NULL = none */
+	struct table_violation *violation; /* says which rule it broke; NULL = nobody asks */
 	struct cell_arena *arena;
 	struct draft_row *first, **last;
 	struct draft_row *queue, **queue_last; /* changed rows that others may refer to */

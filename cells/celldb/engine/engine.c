@@ -506,6 +506,7 @@ int engine_commit(struct engine *engine, const struct catalog_peer *peer,
 		return answered_before(engine, in->id, version, out, arena, err);
 	r = draft_init(&commit.draft, &engine->view, engine->participants, arena, err);
 	commit.draft.rider = engine->rider;
+	commit.draft.violation = &engine->violation;
 	if (r == 0)
 		r = commit_check(&commit, in, peer, engine->meta.log_from, &moment, err);
 	if (r < 0)

@@ -51,6 +51,7 @@ struct engine {
 	struct pulse *pulse;
 	struct engine_options options;
 	struct rider *rider; /* NULL = none; set it before the first transaction */
+	struct table_violation violation; /* of a refused commit, in that commit's arena */
 	struct cell_store_txn txn;
 	struct view view;           /* of the transaction that is under way */
 	struct record_meta meta;    /* as it will be */

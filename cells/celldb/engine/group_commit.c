@@ -4,6 +4,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/node.h>
 #include <cell/internal/thread.h>
@@ -73,7 +74,11 @@ static void job_run(struct group *group, struct job *job)
 	job->err.code = 0;
 	memset(job->out, 0, job->out_size);
 	job->scratch = &group->scratch;
+	group->engine->violation.table = NULL;
 	job->status = job->run(group->engine, job);
+	if (job->status < 0 && group->engine->violation.table)
+		job->violation = message_clone(&job->arena, &table_violation_type,
+					       &group->engine->violation);
 	cell_arena_reset(&group->scratch);
 	cell_arena_trim(&group->scratch);
 }
@@ -601,9 +606,12 @@ int job_wait(struct job **in, struct group *group, struct cell_call *call)
 	int r = group->engine->options.log ? write_to_log(in, group, call)
 					   : write_to_journal(in, group, call);
 
-	if (r == 0 && job->status < 0)
-		r = cell_refuse(call, job->status, "%s",
-				job->err.code ? job->err.text : cell_status_name(job->status));
+	if (r != 0 || job->status >= 0)
+		return r;
+	r = cell_refuse(call, job->status, "%s",
+			job->err.code ? job->err.text : cell_status_name(job->status));
+	if (job->violation)
+		(void)cell_error_add_detail(call, &table_violation_type, job->violation);
 	return r;
 }
 

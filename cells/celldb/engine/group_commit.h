@@ -39,6 +39,7 @@ struct job {
 	bool is_solo;            /* a transaction of its own, which the function may leave undone */
 	bool is_raw; /* alone too, and the function begins and ends what it needs */
 	int status;
+	const struct table_violation *violation; /* of a refusal, or NULL */
 	struct cell_event done;
 	bool is_done, is_abandoned;
 	_Atomic bool is_cancelled;

@@ -81,6 +81,7 @@ int engine_promise(struct engine *engine, const struct catalog_peer *peer,
 		return cell_fail(err, CELL_ABORTED, "a backup is starting; try again");
 	r = draft_init(&commit.draft, &engine->view, engine->participants, arena, err);
 	commit.draft.takes_locks = true;
+	commit.draft.violation = &engine->violation;
 	for (size_t i = 0; r == 0 && i < promise->n_holds; i++)
 		r = draft_lock(&commit.draft, layout_bytes(&promise->holds[i]), true, err);
 	if (r == 0)

@@ -1,5 +1,7 @@
 #include "reference.h"
 
+#include "violation.h"
+
 #include "../storage/entries.h"
 
 #include <cell/cell.h>
@@ -16,6 +18,13 @@ static struct value *probe(struct draft *draft, const struct catalog_table *tabl
 	if (values)
 		values[column] = *value;
 	return values;
+}
+
+static int broken(struct draft *draft, const struct catalog_reference *reference)
+{
+	violation_note(draft, TABLE_VIOLATION_KIND_REFERENCE, reference->child,
+		       &(uint16_t){ (uint16_t)reference->column }, 1);
+	return CELL_FAILED_PRECONDITION;
 }
 
 /* ---- what a row refers to --------------------------------------------------------------- */
@@ -88,7 +97,7 @@ static int parents_check(struct draft *draft, const struct draft_row *row, struc
 		if (r < 0)
 			return r;
 		if (!is_there)
-			return cell_fail(err, CELL_FAILED_PRECONDITION,
+			return cell_fail(err, broken(draft, reference),
 					 "%s: %s refers to %s, and no %s has that %s",
 					 rows_print(row->table, row->after, draft->arena),
 					 column->name,
@@ -166,7 +175,7 @@ static int refuse(struct draft *draft, const struct draft_row *row, const struct
 	const struct table_column *column =
 		child->table->schema->columns[reference->column].told;
 
-	return cell_fail(err, CELL_FAILED_PRECONDITION, "%s is referred to by %s of %s",
+	return cell_fail(err, broken(draft, reference), "%s is referred to by %s of %s",
 			 rows_print(row->table, row->before, draft->arena), column->name,
 			 rows_print(child->table, child->after, draft->arena));
 }

@@ -1,6 +1,7 @@
 #include "unique.h"
 
 #include "conflict.h"
+#include "violation.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fnv.h>
@@ -28,6 +29,7 @@ static int taken(struct draft *draft, const struct draft_row *row, size_t index,
 {
 	const struct catalog_table *table = row->table;
 
+	violation_note_index(draft, table, index);
 	return cell_fail(err, CELL_ALREADY_EXISTS, "%s: another %s has %s",
 			 rows_print(table, row->after, draft->arena), table->name,
 			 row_key_print(table->schema, &table->indexes[index].key, row->after,

@@ -75,11 +75,16 @@ static int answer_read(struct cell_call *call, const struct replica_answer *answ
 		       const struct cell_message_type *type, struct cell_arena *arena,
 		       void *out)
 {
-	if (answer->status)
-		return cell_refuse(call, answer->status < 0 ? answer->status : CELL_INTERNAL,
-				   "%s", answer->text);
-	return type->decode(out, answer->body, answer->n_body, CELL_DECODE_BYTES_STAY, arena,
-			    cell_error_slot(call));
+	int r;
+
+	if (!answer->status)
+		return type->decode(out, answer->body, answer->n_body, CELL_DECODE_BYTES_STAY,
+				    arena, cell_error_slot(call));
+	r = cell_refuse(call, answer->status < 0 ? answer->status : CELL_INTERNAL, "%s",
+			answer->text);
+	if (answer->violation)
+		(void)cell_error_add_detail(call, &table_violation_type, answer->violation);
+	return r;
 }
 
 static int unary(struct forward *forward, const struct operation *operation, void *out)

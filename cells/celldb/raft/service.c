@@ -47,6 +47,7 @@ static int request_decode(struct cell_call *call, const struct replica_forward *
 static int serve(struct replica *replica, struct cell_call *call,
 		 const struct request *request, struct replica_answer *answer)
 {
+	struct table_violation *violation;
 	int r = route_here(replica, call, request);
 
 	if (r > 0)
@@ -55,6 +56,9 @@ static int serve(struct replica *replica, struct cell_call *call,
 		return r;
 	answer->status = r;
 	answer->text = r ? cell_arena_strdup(cell_arena(call), cell_error(call)->text) : "";
+	violation = r ? cell_arena_alloc(cell_arena(call), sizeof *violation) : NULL;
+	if (violation && cell_error_detail(call, &table_violation_type, violation))
+		answer->violation = violation;
 	return 0;
 }
 

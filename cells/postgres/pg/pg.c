@@ -365,6 +365,7 @@ void pg_give(struct pg_session *session)
 	pg = session->pg;
 	pg->n_long -= session->is_long;
 	session->is_long = false;
+	session->fault.sqlstate[0] = '\0';
 	pg_results_clear(session);
 	if (session->n_pending || PQstatus(session->conn) != CONNECTION_OK)
 		session->is_broken = true;

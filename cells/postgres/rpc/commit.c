@@ -10,6 +10,7 @@
 #include "../partition.h"
 #include "../postgres.h"
 #include "../sql/sql.h"
+#include "violation.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
@@ -835,7 +836,8 @@ static int wait_turn(struct committing *c, unsigned run)
 	return r ? r : pg_take(c->call, c->postgres->pg, false, &c->session);
 }
 
-static int run(struct committing *c, struct table_committed *out)
+/* *ret_fault is set if the commit ends with what PostgreSQL has said. */
+static int run(struct committing *c, struct table_committed *out, struct pg_fault *ret_fault)
 {
 	int r = tables_enter(c);
 
@@ -847,14 +849,15 @@ static int run(struct committing *c, struct table_committed *out)
 	}
 	for (unsigned runs = 1; !r; runs++) {
 		struct cell_error error;
-		bool may_again, is_locked, lacks_partition;
+		struct pg_fault fault;
+		bool may_again, is_locked;
 		int before;
 
 		r = c->query ? try_query(c) : transact(c, out);
 		if (!r)
 			break;
 		error = *slot(c);
-		lacks_partition = pg_fault(c->session)->lacks_partition;
+		fault = *pg_fault(c->session);
 		may_again = may_run_again(c, r);
 		is_locked = pg_fault_is(c->session, "55P03");
 		before = undo(c);
@@ -876,15 +879,17 @@ static int run(struct committing *c, struct table_committed *out)
 			c->postgres->conflicts++;
 		if (is_locked)
 			return locked(c);
-		for (size_t i = 0; lacks_partition && i < c->n_tables; i++) {
+		for (size_t i = 0; fault.lacks_partition && i < c->n_tables; i++) {
 			int made = months_make(c, i);
 
 			if (made)
 				return made;
 			may_again |= table_month_column(c->tables[i].now->schema->told) != 0;
 		}
-		if (!may_again || runs == RUNS_MAX)
+		if (!may_again || runs == RUNS_MAX) {
+			*ret_fault = fault;
 			break;
+		}
 		r = wait_turn(c, runs);
 		if (!r && c->was_altered)
 			r = tables_enter(c);
@@ -912,6 +917,7 @@ int commit_as(struct cell_call *call, struct postgres *postgres,
 {
 	struct committing c = { .call = call, .postgres = postgres, .in = in, .end = end };
 	struct task_lock *turn = turn_of(postgres, in);
+	struct pg_fault fault = { 0 };
 	int r = check_shape(call, in);
 
 	if (!r && turn)
@@ -920,12 +926,14 @@ int commit_as(struct cell_call *call, struct postgres *postgres,
 		return r;
 	c.lock = fnv64(FNV64_BASIS, in->id, ID_SIZE);
 	r = pg_take(call, postgres->pg, false, &c.session);
-	r = r ? r : run(&c, out);
+	r = r ? r : run(&c, out, &fault);
 	tables_leave(&c);
 	pg_give(c.session);
 	if (turn)
 		task_lock_release(turn);
-	if (!r)
+	if (r)
+		violation_add(call, postgres, &fault);
+	else
 		postgres->commits++;
 	return r;
 }
@@ -937,13 +945,15 @@ int commit_try(struct cell_call *call, struct postgres *postgres,
 	struct committing c = {
 		.call = call, .postgres = postgres, .in = &writes, .query = in, .held = held
 	};
+	struct pg_fault fault = { 0 };
 	struct table_committed none;
 	int r = check_shape(call, &writes);
 
 	r = r ? r : pg_take(call, postgres->pg, true, &c.session);
-	r = r ? r : run(&c, &none);
+	r = r ? r : run(&c, &none, &fault);
 	tables_leave(&c);
 	pg_give(c.session);
+	violation_add(call, postgres, &fault);
 	return r;
 }
 

@@ -4,6 +4,7 @@
  */
 #include "query.h"
 #include "query_declared.h"
+#include "violation.h"
 
 #include "../partition.h"
 #include "../postgres.h"
@@ -479,11 +480,15 @@ int tables_query(struct cell_call *call, void *self, const struct table_query_re
 	struct postgres *postgres = self;
 	struct querying q = { .call = call, .postgres = postgres, .in = in, .out = out };
 	const char *fault = statement_fault(in->text);
+	struct pg_fault refusal = { 0 };
 	int r = fault ? cell_refuse(call, CELL_INVALID_ARGUMENT, "%s", fault) : 0;
 
 	r = r ? r : pg_take(call, postgres->pg, true, &q.session);
 	r = r ? r : query_in(&q);
+	if (r && q.session)
+		refusal = *pg_fault(q.session);
 	pg_give(q.session);
+	violation_add(call, postgres, &refusal);
 	querying_deinit(&q);
 	return r;
 }

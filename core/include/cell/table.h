@@ -148,6 +148,12 @@ int cell_table_put_all(struct cell_call *call, const struct cell_table *table, c
 
 int cell_table_count(struct cell_call *call, const struct cell_table *table, uint64_t *ret_n);
 
+/*
+ * Whether CALL's error is that a write broke the key, unique index or reference that TABLE
+ * has on COLUMNS: "email", or "city, street" in the order of the index.
+ */
+bool cell_error_violates(struct cell_call *call, const char *table, const char *columns);
+
 /* --- cursors ------------------------------------------------------------------------------- */
 
 /* What a cursor goes over. The structs are copied. */

@@ -1,0 +1,122 @@
+#!/usr/bin/env bats
+# What most handlers need: times, lists, guards, and the rule that a write broke.
+
+load "$CELL_TOP/tests/lib/http"
+load "$CELL_TOP/tests/lib/postgres"
+
+setup() {
+	compile_setup
+	node_start
+	source=$BATS_TEST_DIRNAME/diary/diary.c
+}
+
+teardown() {
+	postgres_stop
+	node_stop
+}
+
+# fails TEXT METHOD REQUEST
+fails() {
+	run ! cell call diary "$2" "$3"
+	[[ $output == *"$1"* ]] || { echo "$output"; false; }
+}
+
+broken_rules_are_named() {
+	cell call diary join '{"nick": "ada", "email": "a", "city": "c", "street": "s"}'
+	cell call diary join '{"nick": "bob", "email": "b"}'
+	fails 'ALREADY_EXISTS: rule writer(nick)' join '{"nick": "ada", "email": "x", "city": "x"}'
+	fails 'ALREADY_EXISTS: rule writer(email)' join '{"nick": "eve", "email": "a", "city": "x"}'
+	fails 'rule writer(city, street)' join '{"nick": "eve", "city": "c", "street": "s"}'
+	fails 'FAILED_PRECONDITION: rule entry(nick)' note '{"nick": "eve"}'
+	fails 'rule entry(at)' twice '{"nick": "ada"}'
+	cell call diary note '{"nick": "ada", "at": "1969-12-31T23:59:59.999999Z"}'
+	fails 'FAILED_PRECONDITION: rule entry(nick)' leave '{"nick": "ada"}'
+	[ "$(http_get /writers -d nick=ada)" = '{"title":"Conflict","status":409,"code":"ALREADY_EXISTS"}' ]
+	[ "$(http_get /writers/adelaide)" = '{"title":"Bad Request","status":400,"code":"INVALID_ARGUMENT"}' ]
+	fails 'writer.nick has at most 4 bytes' look '{"nick": "adelaide"}'
+}
+
+times_are_kept() {
+	run -0 http_get /entries --json '{"nick": "ada", "at": "2031-05-06T09:08:09.1234567+02:00",
+		"until": "9999-12-31T23:59:59.999999Z", "edits": ["0001-01-01T00:00:00Z", "1970-01-01T00:00:00Z"]}'
+	[ "$(jq -c .edits <<<"$output")" = '["0001-01-01T00:00:00Z","1970-01-01T00:00:00Z"]' ]
+	(($(date +%s) - $(date +%s -d "$(jq -r .written <<<"$output")") < 600))
+	run -0 cell call diary note '{"nick": "ada", "at": "1950-01-01T00:00:00Z", "until": "1970-01-01T00:00:00Z"}'
+	[ "$(jq -r .until <<<"$output")" = 1970-01-01T00:00:00Z ]
+	[ "$(http_get '/entries?from=1960-01-01T00:00:00Z')" = \
+		'{"times":["1969-12-31T23:59:59.999999Z","2031-05-06T07:08:09.123456Z"],"spans":[{"from":"2031-05-06T07:08:09.123456Z","to":"9999-12-31T23:59:59.999999Z"}]}' ]
+	fails FAILED_PRECONDITION note '{"nick": "ada", "at": "1899-12-31T23:59:59Z"}'
+	fails FAILED_PRECONDITION note '{"nick": "ada", "until": "1969-01-01T00:00:00Z"}'
+	fails 'OUT_OF_RANGE: Span has a time outside the years 1 to 9999' late '{}'
+	fails 'OUT_OF_RANGE: entry.at: not a time within' late '{"from": "2000-01-01T00:00:00Z"}'
+}
+
+# microseconds_become_times NAMESPACE: leaves the table `event`
+microseconds_become_times() {
+	project_enter "$dir/old" old
+	cat >old.c <<-C
+		#include <cell/cell.h>
+		struct [[$1::table]] event { [[$1::key]] int32_t id; [[$1::index, $1::default(now())]] int64_t at; };
+	C
+	cellc $flags -c old.c
+	"rows_$1" 1,253402300799999999 2,253402300800000000
+	sed -i s/int64_t/cell_time/ old.c
+	run -1 cellc $flags -c old.c
+	[[ $output == *'1 row'* ]] || { echo "$output"; false; }
+	"rows_$1" 2,-1
+	cellc $flags -c old.c
+}
+rows_db() { printf '%s\n' id,at "$@" | cell db put old.event --csv -; }
+rows_postgres() {
+	for row; do
+		sql "INSERT INTO event VALUES ($row) ON CONFLICT (id) DO UPDATE SET at = excluded.at"
+	done
+}
+
+@test "on celldb" {
+	cell -q run celldb
+	MANIFEST='[uses]\ncelldb = all' http_app diary "$source"
+	broken_rules_are_named
+	times_are_kept
+
+	cell db put diary.entry at=2000-01-01T01:00:00+01:00 nick=bob
+	[[ $(cell db get diary.entry 2000-01-01T00:00:00Z) == *2000-01-01T00:00:00Z* ]]
+	[ "$(cell db scan diary.entry --where 'at > "2030-01-01T00:00:00Z"' --json | jq -r '.. | .at? // empty')" = \
+		2031-05-06T07:08:09.123456Z ]
+	run -2 cell db get diary.entry 2000-02-30T00:00:00Z
+	[[ $output == *'is not a time such as'* ]]
+	microseconds_become_times db
+	[ "$(cell db scan old.event --csv | xargs)" = 'id,at 1,9999-12-31T23:59:59.999999Z 2,1969-12-31T23:59:59.999999Z' ]
+
+	# Characters are not bytes, and every bad field is named.
+	cell call diary enrol "{\"nick\": \"ivan\", \"city\": \"$(printf 'я%.0s' {1..40})\", \"street\": \"яя\", \"tags\": [\"😀\"]}"
+	fails 'bad field city: 41 characters, at most 40' enrol \
+		"{\"city\": \"$(printf 'я%.0s' {1..41})\", \"street\": \"яяя\", \"tags\": [\"a\", \"\"]}"
+	[[ $output == *'bad field street: 3 characters, at most 2'*'bad field tags[1]: 0 characters, not 1 to 1'* ]]
+	cell http openapi diary >api.json
+	[ "$(jq -c '[.. | .city? // empty | .maxLength] | unique' api.json)" = '[40]' ]
+	[ "$(jq -c '[.. | .tags? | objects | .items | [.minLength, .maxLength]] | unique' api.json)" = '[[1,1]]' ]
+	[ "$(jq -c '[.. | .until? // empty | .format] | unique' api.json)" = '["date-time"]' ]
+}
+
+@test "on PostgreSQL" {
+	postgres_skip
+	postgres_start
+	cell -q run postgres
+	sed 's/\<db::/postgres::/g' "$source" >"$dir/diary.c"
+	MANIFEST='[uses]\npostgres = all' http_app diary "$dir/diary.c" -DQUERIES
+	broken_rules_are_named
+	times_are_kept
+
+	[ "$(sql 'SELECT DISTINCT pg_typeof(at), pg_typeof(edits) FROM entry')" = \
+		'timestamp with time zone|timestamp with time zone[]' ]
+	[ "$(cell call diary last '{"to": "2000-01-01T00:00:00Z"}')" = '{"from":"1969-12-31T23:59:59.999999Z"}' ]
+	sql "INSERT INTO entry (at, nick) VALUES ('2100-01-01Z', 'ada'), ('infinity', 'ada')"
+	fails OUT_OF_RANGE between '{}'
+	# An index of another name, which a query breaks.
+	sql 'ALTER INDEX writer_email_key RENAME TO mine'
+	fails 'rule writer(email)' merge '{"email": "same"}'
+	microseconds_become_times postgres
+	[ "$(sql "SELECT at AT TIME ZONE 'UTC' FROM event ORDER BY id" | xargs)" = \
+		'9999-12-31 23:59:59.999999 1969-12-31 23:59:59.999999' ]
+}
