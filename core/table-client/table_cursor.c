@@ -19,6 +19,7 @@ struct cursor *table_cursor_new(struct cell_call *call, size_t size)
 		return NULL;
 	}
 	cursor->call = *call;
+	cursor->call.page = NULL;
 	cursor->is_of_txn = tables->txn.level != NULL;
 	list_append(&tables->cursors, &cursor->node);
 	return cursor;
@@ -87,6 +88,12 @@ void *cell_cursor_next(struct cell_cursor *cursor)
 	return row;
 }
 
+int table_cursor_stop(struct cursor *cursor)
+{
+	over(cursor, 0, true);
+	return cursor->err;
+}
+
 int cell_cursor_end(struct cell_cursor *cursor)
 {
 	struct cursor *state = cursor->state;
@@ -94,10 +101,11 @@ int cell_cursor_end(struct cell_cursor *cursor)
 
 	if (!state)
 		return cursor->err;
-	over(state, 0, true);
-	err = state->err;
+	err = table_cursor_stop(state);
 	if (err)
 		state->call.root->error = state->error;
+	if (state->finish)
+		err = state->finish(state, !err) ?: err;
 	list_unlink(&state->node);
 	cursor->call = &state->call.root->call;
 	cursor->state = NULL;
@@ -138,6 +146,8 @@ void table_cursors_free(struct call_tables *tables)
 		struct cursor *cursor = list_entry(tables->cursors.next, struct cursor, node);
 
 		over(cursor, 0, false);
+		if (cursor->finish)
+			(void)cursor->finish(cursor, false);
 		list_unlink(&cursor->node);
 		free(cursor);
 	}

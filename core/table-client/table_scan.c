@@ -1,5 +1,5 @@
 #include "table_fence.h"
-#include "tables.h"
+#include "table_page.h"
 
 #include <cell/internal/memory.h>
 #include <cell/stream.h>
@@ -17,13 +17,19 @@ struct scan {
 	struct cursor cursor;
 	const struct cell_table *table;
 	struct table_row_type type;
-	unsigned key;
-	bool is_backwards;
+	struct table_order order;
+	unsigned n_from, n_to; /* columns in the request's bounds */
 	uint64_t left; /* rows that may be given; UINT64_MAX = all */
 	struct table_scan_request request;
 	struct table_stale_scan stale; /* around REQUEST, if it has an age */
 	struct cell_stream *stream;
 	bool is_provisioned;
+	bool notes_versions;
+
+	void *after;                    /* the row of its page token; NULL = none */
+	struct table_position position; /* that row, then the last one given */
+	const char **ret_next;          /* with it, `left` has one more row, to look ahead */
+	bool is_last_page;
 
 	const struct table_rows *item;
 	size_t at; /* the item's next row */
@@ -47,13 +53,7 @@ struct scan {
 /* --- a transaction's own rows
  * ------------------------------------------------------------------ */
 
-struct order {
-	const struct cell_table *table;
-	unsigned key;
-	bool is_backwards;
-};
-
-static int rows_compare(const struct order *order, const void *a, const void *b)
+static int rows_compare(const struct table_order *order, const void *a, const void *b)
 {
 	const struct cell_table *table = order->table;
 	int r = table_key_compare(table, order->key, table->keys[order->key].n, a, b);
@@ -91,7 +91,8 @@ static int own_add(struct scan *scan, const struct cell_scan *range,
 	if (!row)
 		return cell_fail(err, -ENOMEM, "a row of %s", type.name);
 	r = table_row_decode(&type, row, write->bytes, write->len, 0, &scan->arena, err);
-	if (r == 0 && is_within(scan->table, range, row))
+	if (r == 0 && is_within(scan->table, range, row) &&
+	    (!scan->after || rows_compare(&scan->order, row, scan->after) > 0))
 		scan->own[scan->n_own++] = row;
 	return r;
 }
@@ -100,7 +101,6 @@ static int own_collect(struct scan *scan, const struct cell_scan *range, struct 
 {
 	struct cell_call *call = &scan->cursor.call;
 	struct txn_table *where = table_txn_table(call, scan->table);
-	struct order order = { scan->table, scan->key, scan->is_backwards };
 	int r = 0;
 
 	if (!where)
@@ -120,7 +120,7 @@ static int own_collect(struct scan *scan, const struct cell_scan *range, struct 
 		if (row->table == where && row->write &&
 		    row->write->kind != TABLE_WRITE_KIND_REMOVE)
 			r = own_add(scan, range, row->write);
-	qsort_r(scan->own, scan->n_own, sizeof *scan->own, own_order, &order);
+	qsort_r(scan->own, scan->n_own, sizeof *scan->own, own_order, &scan->order);
 	/* Each of them may stand for one of the cell's rows. */
 	if (scan->request.limit)
 		scan->request.limit += where->n_writes;
@@ -232,7 +232,7 @@ static inline int row_receive(struct scan *scan)
 	bytes = &scan->item->rows[scan->at];
 	r = table_row_decode(&scan->type, scan->buffer, bytes->at, bytes->len, CELL_DECODE_IN_PLACE,
 			     &scan->row_arena, &call->root->error);
-	if (r == 0 && !scan->cursor.is_of_txn)
+	if (r == 0 && scan->notes_versions)
 		r = table_version_note(call, scan->table, scan->buffer,
 				       scan->item->versions[scan->at]);
 	scan->at++;
@@ -274,7 +274,6 @@ static void *plain_next(struct cursor *cursor, int *err)
 static void *merged_next(struct cursor *cursor, int *err)
 {
 	struct scan *scan = cell_container_of(cursor, struct scan, cursor);
-	struct order order = { scan->table, scan->key, scan->is_backwards };
 	bool has_own = scan->own_at < scan->n_own;
 	int r;
 
@@ -286,11 +285,29 @@ static void *merged_next(struct cursor *cursor, int *err)
 	if (r < 0 || (!scan->has_row && !has_own))
 		return NULL;
 	scan->left--;
-	if (has_own && (!scan->has_row ||
-			rows_compare(&order, scan->own[scan->own_at], scan->buffer) < 0))
+	if (has_own && (!scan->has_row || rows_compare(&scan->order, scan->own[scan->own_at],
+						       scan->buffer) < 0))
 		return scan->own[scan->own_at++];
 	scan->has_row = false;
 	return scan->buffer;
+}
+
+/* For a cursor whose caller wants a token. */
+static void *paged_next(struct cursor *cursor, int *err)
+{
+	struct scan *scan = cell_container_of(cursor, struct scan, cursor);
+	void *row;
+
+	/* The caller never sees the row behind its page. */
+	if (scan->left == 1)
+		scan->notes_versions = false;
+	row = scan->hides ? merged_next(cursor, err) : plain_next(cursor, err);
+	scan->is_last_page = !row;
+	if (!row || !scan->left)
+		return NULL;
+	*err = table_position_set(&scan->position, &scan->order, row, &scan->arena,
+				  &cursor->call.root->error);
+	return *err ? NULL : row;
 }
 
 /* What was received counts as read: also rows of the last item that nobody asked for. */
@@ -326,13 +343,55 @@ static int scan_stop(struct cursor *cursor, bool counts)
 		r = range_add(scan);
 	if (scan->stream)
 		(void)table_cursor_end_stream(cursor, scan->stream);
-	cell_arena_deinit(&scan->arena);
 	cell_arena_deinit(&scan->row_arena);
 	return r;
 }
 
+static int scan_finish(struct cursor *cursor, bool delivers)
+{
+	struct scan *scan = cell_container_of(cursor, struct scan, cursor);
+	const char *token = "";
+
+	if (delivers && scan->ret_next) {
+		if (!scan->is_last_page)
+			token = table_token_encode(&scan->order, &scan->position,
+						   cell_arena(&cursor->call));
+		if (token)
+			*scan->ret_next = token;
+	}
+	cell_arena_deinit(&scan->arena);
+	return token ? 0 : call_refuse(&cursor->call, -ENOMEM, "a page token");
+}
+
+/* Narrow the request to PAGE. */
+static int page_begin(struct scan *scan, const struct call_page *page)
+{
+	struct table_scan_request *request = &scan->request;
+	struct cell_error *err = &scan->cursor.call.root->error;
+	void *after = cell_arena_alloc(&scan->arena, scan->type.size);
+	int r = after && !page->is_broken ? 0 : no_memory(err, "a page");
+
+	request->backwards ^= page->is_backwards;
+	scan->order.is_backwards = request->backwards;
+	scan->ret_next = page->ret_next;
+	if (page->limit && (!request->limit || page->limit < request->limit))
+		request->limit = page->limit;
+	if (request->limit && page->ret_next)
+		request->limit++;
+	if (r == 0 && page->ret_next)
+		r = table_token_check(&scan->order, err);
+	if (r == 0 && page->token && *page->token)
+		r = table_token_decode(&scan->order, page->token, &scan->position, after,
+				       &scan->arena, err);
+	if (r < 0 || !scan->position.len)
+		return r;
+	scan->after = after;
+	request->where = table_position_where(&scan->position, &scan->arena);
+	return request->where ? 0 : no_memory(err, "a page token");
+}
+
 static int scan_begin(struct scan *scan, const struct cell_table *table,
-		      const struct cell_scan *range)
+		      const struct cell_scan *range, const struct call_page *page)
 {
 	struct cell_call *call = &scan->cursor.call;
 	struct table_scan_request *request = &scan->request;
@@ -359,13 +418,17 @@ static int scan_begin(struct scan *scan, const struct cell_table *table,
 	if (r == 0)
 		r = table_key_bytes(call, table, range->key, range->n_to, range->to,
 				    &scan->arena, &request->to, &request->n_to);
+	if (r == 0 && page)
+		r = page_begin(scan, page);
+	scan->left = request->limit ? request->limit : UINT64_MAX;
 	if (r == 0 && scan->cursor.is_of_txn)
 		r = own_collect(scan, range, &call->root->tables->txn);
 	return r;
 }
 
-struct cell_cursor cell_table_scan(struct cell_call *call, const struct cell_table *table,
-				   const struct cell_scan *range)
+struct cell_cursor table_scan_open(struct cell_call *call, const struct cell_table *table,
+				   const struct cell_scan *range,
+				   const struct call_page *page)
 {
 	struct cursor *cursor = table_cursor_new(call, sizeof(struct scan));
 	struct scan *scan;
@@ -376,22 +439,30 @@ struct cell_cursor cell_table_scan(struct cell_call *call, const struct cell_tab
 	scan = cell_container_of(cursor, struct scan, cursor);
 	scan->table = table;
 	scan->type = table_row_type_of(table);
-	scan->key = range->key;
-	scan->is_backwards = range->is_backwards;
-	scan->left = range->limit ? range->limit : UINT64_MAX;
+	scan->order = (struct table_order){ table, range->key, range->is_backwards };
+	scan->n_from = range->n_from;
+	scan->n_to = range->n_to;
+	scan->notes_versions = !cursor->is_of_txn;
 	cell_arena_init(&scan->arena, 0);
 	cell_arena_init(&scan->row_arena, 0);
 	r = fence_before_read(call, table->ref);
 	if (r == 0)
-		r = scan_begin(scan, table, range);
+		r = scan_begin(scan, table, range, page);
 	if (r < 0) {
 		cell_arena_deinit(&scan->arena);
 		return table_cursor_drop(cursor, r);
 	}
-	cursor->next = scan->hides ? merged_next : plain_next;
+	cursor->next = scan->ret_next ? paged_next : scan->hides ? merged_next : plain_next;
 	cursor->stop = scan_stop;
+	cursor->finish = scan_finish;
 	open_stream(scan);
 	return table_cursor_begun(cursor);
+}
+
+struct cell_cursor cell_table_scan(struct cell_call *call, const struct cell_table *table,
+				   const struct cell_scan *range)
+{
+	return table_scan_open(call, table, range, call->page);
 }
 
 /* --- counting
@@ -453,33 +524,110 @@ static int count_own(struct cell_call *call, const struct cell_table *table, int
 	return r;
 }
 
-int cell_table_count(struct cell_call *call, const struct cell_table *table, uint64_t *ret_n)
+/* The cell's count of RANGE. A transaction notes that it has read the range. */
+static int count_ask(struct cell_call *call, const struct cell_table *table,
+		     struct table_scan_request range, uint64_t *ret_n)
 {
 	struct table_table_ref ref = table_ref_of(table);
-	struct table_scan_request request = { .table = &ref,
-					      .where = "",
-					      .counts = call_has_txn(call) };
 	struct table_counted counted;
+	int r;
+
+	range.table = &ref;
+	range.limit = 0;
+	range.where = "";
+	range.counts = call_has_txn(call);
+	if (table_may_be_stale(call, table))
+		r = tables_invoke(call, table->ref,
+				  &table_replicated_methods[REPLICATED_COUNT],
+				  &(struct table_stale_scan){ &range, call->max_age_ms },
+				  &counted);
+	else
+		r = tables_invoke(call, table->ref, &table_tables_methods[TABLES_COUNT],
+				  &range, &counted);
+	if (r == 0 && range.counts)
+		r = table_txn_add_range(call, table, &range, counted.mark, counted.n_mark);
+	if (r == 0)
+		*ret_n = counted.n;
+	return r;
+}
+
+int cell_table_count(struct cell_call *call, const struct cell_table *table, uint64_t *ret_n)
+{
 	int64_t own = 0;
 	int r = fence_before_read(call, table->ref);
 
 	if (r < 0)
 		return r;
-	if (request.counts && call->root->tables->is_broken)
+	if (call_has_txn(call) && call->root->tables->is_broken)
 		return no_memory(cell_error_slot(call), "a transaction");
-	if (request.counts)
+	if (call_has_txn(call))
 		r = count_own(call, table, &own);
-	if (table_may_be_stale(call, table))
-		r = tables_invoke(call, table->ref,
-				  &table_replicated_methods[REPLICATED_COUNT],
-				  &(struct table_stale_scan){ &request, call->max_age_ms },
-				  &counted);
-	else if (r == 0)
-		r = tables_invoke(call, table->ref, &table_tables_methods[TABLES_COUNT],
-				  &request, &counted);
-	if (r == 0 && request.counts)
-		r = table_txn_add_range(call, table, &request, counted.mark, counted.n_mark);
 	if (r == 0)
-		*ret_n = counted.n + (uint64_t)own;
+		r = count_ask(call, table, (struct table_scan_request){ 0 }, ret_n);
+	if (r == 0)
+		*ret_n += (uint64_t)own;
+	return r;
+}
+
+/* Only the rows tell which of a transaction's writes entered or left the range. */
+static int count_merged(struct scan *scan, uint64_t *ret_n)
+{
+	const struct table_scan_request *request = &scan->request;
+	struct cell_call *call = &scan->cursor.call;
+	void *from = cell_arena_alloc(&scan->arena, scan->type.size);
+	struct cell_scan range = {
+		scan->order.key, from,       scan->n_from,
+		scan->buffer,    scan->n_to, .is_prefix = request->prefix
+	};
+	struct cell_cursor all;
+	int r = from ? table_row_decode(&scan->type, from, request->from, request->n_from, 0,
+					&scan->arena, &call->root->error)
+		     : call_refuse(call, -ENOMEM, "counting %s", scan->type.name);
+
+	if (r == 0)
+		r = table_row_decode(&scan->type, scan->buffer, request->to, request->n_to, 0,
+				     &scan->arena, &call->root->error);
+	if (r < 0)
+		return r;
+	all = cell_table_scan(call, scan->table, &range);
+	for (*ret_n = 0; cell_cursor_next(&all);)
+		++*ret_n;
+	return cell_cursor_end(&all);
+}
+
+static int count_range(struct scan *scan, uint64_t *ret_n)
+{
+	struct cell_call *call = &scan->cursor.call;
+
+	if (!scan->n_from && !scan->n_to)
+		return cell_table_count(call, scan->table, ret_n);
+	if (call_has_txn(call)) {
+		const struct txn_table *where = table_txn_table(call, scan->table);
+
+		if (!where)
+			return CELL_RESOURCE_EXHAUSTED;
+		if (where->n_writes)
+			return count_merged(scan, ret_n);
+	}
+	return count_ask(call, scan->table, scan->request, ret_n);
+}
+
+int cell_cursor_count(struct cell_cursor *cursor, uint64_t *ret_n)
+{
+	struct cursor *state = cursor->state;
+	uint64_t n = 0;
+	int r;
+
+	if (!state || state->stop != scan_stop)
+		return cell_cursor_end(cursor)
+			       ?: call_refuse(cursor->call, CELL_INVALID_ARGUMENT,
+					      "only an open cursor over a table can count");
+	if (table_cursor_stop(state) == 0) {
+		state->err = count_range(cell_container_of(state, struct scan, cursor), &n);
+		state->error = state->call.root->error;
+	}
+	r = cell_cursor_end(cursor);
+	if (r == 0)
+		*ret_n = n;
 	return r;
 }

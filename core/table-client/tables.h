@@ -455,6 +455,9 @@ struct cursor {
 	/* Free all but the cursor itself. COUNTS: the transaction is to know what was read.
 	 */
 	int (*stop)(struct cursor *cursor, bool counts);
+	/* May be NULL. Frees what stop() left. DELIVERS: its caller ends it, without an
+	 * error. */
+	int (*finish)(struct cursor *cursor, bool delivers);
 	bool is_of_txn;
 	bool is_over;
 	int err;
@@ -468,6 +471,8 @@ struct cursor *table_cursor_new(struct cell_call *call, size_t size);
 struct cell_cursor table_cursor_drop(struct cursor *cursor, int err);
 struct cell_cursor table_cursor_failed(struct cell_call *call, int err);
 struct cell_cursor table_cursor_begun(struct cursor *cursor);
+/* Stop it, as cell_cursor_end() does first. Returns the status that it will end with. */
+int table_cursor_stop(struct cursor *cursor);
 /* As cell_stream_end(), always with a text if it fails. */
 int table_cursor_end_stream(struct cursor *cursor, struct cell_stream *stream);
 /* End those of the transaction that ends; COUNTS: what they have read is part of it. */

@@ -1,4 +1,4 @@
-#include "tables.h"
+#include "table_page.h"
 
 #include <cell/cell.h>
 #include <errno.h>
@@ -125,10 +125,11 @@ static int read_nothing(struct cell_call *call, const struct cell_table *table, 
 			const void *row)
 {
 	unsigned n = table->keys[key].n;
-	struct cell_cursor cursor = cell_table_scan(
+	struct cell_cursor cursor = table_scan_open(
 		call, table,
 		&(struct cell_scan){
-			.key = key, .from = row, .n_from = n, .to = row, .n_to = n });
+			.key = key, .from = row, .n_from = n, .to = row, .n_to = n },
+		NULL);
 	bool found = cell_cursor_next(&cursor) != NULL;
 	int r = cell_cursor_end(&cursor);
 
@@ -184,13 +185,16 @@ int table_txn_add_range(struct cell_call *call, const struct cell_table *table,
 	struct txn_range *range = cell_arena_alloc(&tables->arena, sizeof *range);
 	size_t from_len = scan->n_from, to_len = scan->n_to;
 	uint8_t *bytes = cell_arena_alloc(&tables->arena, from_len + to_len + mark_len);
+	const char *filter =
+		*scan->where ? cell_arena_strdup(&tables->arena, scan->where) : "";
 
-	if (!where || !range || !bytes)
+	if (!where || !range || !bytes || !filter)
 		return table_txn_too_large(call);
 	*range = (struct txn_range){ .next = tables->txn.ranges,
 				     .table = where,
 				     .scan = *scan };
 	range->scan.table = NULL;
+	range->scan.where = filter;
 	range->scan.from = bytes;
 	range->scan.to = bytes + from_len;
 	range->mark = bytes + from_len + to_len;

@@ -1,9 +1,11 @@
 /* Keys that memcmp() orders. */
 #include <cell/internal/table/row.h>
 
+#include <sodium.h>
 #include <string.h>
 
 #include <cell/codec.h>
+#include <cell/internal/memory.h>
 
 /*
  * A column begins with one of these. Whole numbers take 8 bytes whatever their type, and reals
@@ -175,6 +177,25 @@ size_t row_key_given(const struct schema_key *key, const struct value *values)
 	while (n < key->n && values[key->columns[n]].kind != VALUE_NULL)
 		n++;
 	return n;
+}
+
+int row_position_read(const struct schema *schema, const char *where, struct value **ret,
+		      struct cell_arena *arena, struct cell_error *err)
+{
+	struct value *values = cell_arena_calloc(arena, schema->n_columns, sizeof *values);
+	size_t room = strlen(where), len;
+	uint8_t *bytes = cell_arena_alloc(arena, room);
+
+	if (!values || !bytes)
+		return no_memory(err, "a page token");
+	if (sodium_base642bin(bytes, room, where + 1, room - 1, NULL, &len, NULL,
+			      sodium_base64_VARIANT_URLSAFE_NO_PADDING) < 0 ||
+	    row_decode(schema, bytes, len, values, arena, err) < 0 || !schema->keys[0].n ||
+	    row_key_has_null(&schema->keys[0], values))
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "the page token names no row of %s", schema->told->name);
+	*ret = values;
+	return 0;
 }
 
 /* As value_print(), but text without its quotes, unless it reads as NULL. */

@@ -276,6 +276,9 @@ static bool same_key(const struct planning *p, const struct schema_key *before,
 
 static int find_key(const struct planning *p, const struct schema *in, const struct schema_key *key)
 {
+	/* An index with duplicates ends with the primary key, and changes with it. */
+	if (!key->is_unique && !same_key(p, &p->before->keys[0], &p->after->keys[0]))
+		return -1;
 	for (size_t i = 1; i < in->n_keys; i++) {
 		const struct schema_key *other = &in->keys[i];
 

@@ -48,6 +48,54 @@ static int bound(struct range *range, struct layout_key *key, const uint8_t *byt
 	return r;
 }
 
+static bool is_before(const struct layout_key *low, struct cell_store_bytes key)
+{
+	size_t n = key.len < low->len ? key.len : low->len;
+	int order = memcmp(key.at, low->bytes, n);
+
+	return order < 0 || (order == 0 && key.len < low->len);
+}
+
+static bool is_behind(const struct layout_key *high, struct cell_store_bytes key)
+{
+	size_t n = key.len < high->len ? key.len : high->len;
+
+	return memcmp(key.at, high->bytes, n) > 0;
+}
+
+/*
+ * Leave only what comes after the position WHERE. No key begins with another, so the next
+ * one is found by counting the bytes up or down. A column's first byte ends the carry.
+ */
+static int narrow(struct range *range, const char *where, bool backwards,
+		  struct cell_arena *arena, struct cell_error *err)
+{
+	const struct catalog_table *table = range->table;
+	struct cell_store_bytes own;
+	struct layout_key next;
+	struct value *values;
+	int r = row_position_read(table->schema, where, &values, arena, err);
+
+	if (r == 0)
+		r = rows_key(table, values, arena, &own, err);
+	if (r == 0 && range->index)
+		r = rows_index_key(table, range->index, values, own, &next, err);
+	else if (r == 0)
+		rows_place(table, own, &next);
+	if (r != 0)
+		return r;
+	while (next.bytes[next.len - 1] == (backwards ? 0x00 : 0xff))
+		next.len--;
+	next.bytes[next.len - 1] += backwards ? -1 : 1;
+	if (!backwards && !is_before(&range->low, layout_bytes(&next)))
+		range->low = next;
+	/* As an upper end, a key includes all that begin with it. */
+	if (backwards && !is_behind(&range->high, layout_bytes(&next)) &&
+	    !layout_begins(layout_bytes(&range->high), &next))
+		range->high = next;
+	return 0;
+}
+
 int range_of(struct range *ret, const struct catalog_version *version,
 	     const struct table_scan_request *scan, struct cell_arena *arena,
 	     struct cell_error *err)
@@ -71,7 +119,9 @@ int range_of(struct range *ret, const struct catalog_version *version,
 		range->high = range->low;
 	else if (r == 0)
 		r = bound(range, &range->high, scan->to, scan->n_to, false, arena, err);
-	if (r == 0 && *scan->where) {
+	if (r == 0 && row_is_position(scan->where)) {
+		r = narrow(range, scan->where, scan->backwards, arena, err);
+	} else if (r == 0 && *scan->where) {
 		r = expression_parse(&range->where, scan->where, table->schema->told->columns,
 				     table->schema->n_columns, arena, NULL, err);
 		if (r == 0 && expression_kind(range->where) != VALUE_BOOL &&
@@ -80,21 +130,6 @@ int range_of(struct range *ret, const struct catalog_version *version,
 				      scan->where);
 	}
 	return r < 0 ? cell_wrap(err, r, "scan of '%s'", table->name) : 0;
-}
-
-static bool is_before(const struct layout_key *low, struct cell_store_bytes key)
-{
-	size_t n = key.len < low->len ? key.len : low->len;
-	int order = memcmp(key.at, low->bytes, n);
-
-	return order < 0 || (order == 0 && key.len < low->len);
-}
-
-static bool is_behind(const struct layout_key *high, struct cell_store_bytes key)
-{
-	size_t n = key.len < high->len ? key.len : high->len;
-
-	return memcmp(key.at, high->bytes, n) > 0;
 }
 
 /* Whether KEY, of the store, is in it. */

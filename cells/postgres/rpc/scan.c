@@ -141,15 +141,38 @@ static int bounds_read(struct cell_call *call, const struct view *view,
 	scan->n_from = row_key_given(key, from);
 	scan->n_to = row_key_given(key, to);
 	ret->n_parameters = scan->n_from + scan->n_to;
-	ret->parameters = cell_arena_calloc(cell_arena(call), ret->n_parameters + 1,
-					    sizeof *ret->parameters);
+	ret->parameters =
+		cell_arena_calloc(cell_arena(call),
+				  ret->n_parameters + key->n + view->schema->keys[0].n + 1,
+				  sizeof *ret->parameters);
 	if (!ret->parameters)
 		return cell_refuse(call, -ENOMEM, "a scan");
 	if (in->prefix && (!scan->n_from || scan->n_to))
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,
 				   "a prefix is the last column of 'from', and 'to' is left out");
+	while (scan->n_fixed < scan->n_from && value_equal(&from[key->columns[scan->n_fixed]],
+							   &to[key->columns[scan->n_fixed]]))
+		scan->n_fixed++;
 	r = rows_key(call, view, key, from, scan->n_from, ret->parameters);
 	return r ? r : rows_key(call, view, key, to, scan->n_to, ret->parameters + scan->n_from);
+}
+
+static int position_read(struct cell_call *call, const struct view *view, const char *where,
+			 struct sql_scan *scan, struct scan *ret)
+{
+	struct value *after = NULL;
+	int r = row_position_read(view->schema, where, &after, cell_arena(call),
+				  cell_error_slot(call));
+	int at;
+
+	for (size_t i = 0; !r && (at = sql_order_column(view->schema, scan->key, i)) >= 0;
+	     i++)
+		if (after[at].kind != VALUE_NULL)
+			r = type_encode(&ret->parameters[ret->n_parameters++],
+					&view->columns[at].type, view->columns[at].told,
+					&after[at], cell_arena(call), cell_error_slot(call));
+	scan->after = after;
+	return r;
 }
 
 int scan_read(struct cell_call *call, struct view *view, const struct table_scan_request *in,
@@ -161,7 +184,10 @@ int scan_read(struct cell_call *call, struct view *view, const struct table_scan
 
 	*ret = (struct scan){ .view = view };
 	r = r ? r : bounds_read(call, view, in, &scan, ret);
-	r = r ? r : where_read(call, view, in->where, &scan.where);
+	if (!r)
+		r = row_is_position(in->where)
+			    ? position_read(call, view, in->where, &scan, ret)
+			    : where_read(call, view, in->where, &scan.where);
 	if (r)
 		return r;
 	ret->rows = sql_scan(view, &scan, SQL_SCAN_ROWS, cell_arena(call));

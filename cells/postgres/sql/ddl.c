@@ -240,12 +240,19 @@ static const char *index_create(const struct schema *schema, const struct schema
 	struct strbuf sql = strbuf_new(arena);
 	const char *name = index_name(schema, key, place->name, arena);
 	const char *on = ddl_relation(place, arena);
+	int column;
 
 	if (!name || !on)
 		return NULL;
 	strbuf_put(&sql, "CREATE %sINDEX %s ON %s (", key->is_unique ? "UNIQUE " : "", name,
 		   on);
 	ddl_put_key_columns(&sql, schema, key, true);
+	/* Rows with equal values are then in order, and a page can begin among them. */
+	for (size_t i = key->n;
+	     !key->is_unique && (column = sql_order_column(schema, key, i)) >= 0; i++) {
+		strbuf_put(&sql, ", ");
+		ddl_put_name(&sql, schema->columns[column].told->name);
+	}
 	strbuf_put(&sql, ")");
 	return strbuf_text(&sql);
 }

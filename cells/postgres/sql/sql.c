@@ -172,6 +172,16 @@ static void put_range(struct strbuf *sql, const struct view *view,
 		put_prefix(sql, view, scan);
 		return;
 	}
+	/* What follows implies these. With them PostgreSQL finds both ends in the index. */
+	for (size_t i = 0; i <= scan->n_fixed && i < scan->n_from && i < scan->n_to; i++) {
+		strbuf_put(sql, " AND ");
+		put_sortable(sql, key_column(view, scan->key, i));
+		if (i < scan->n_fixed)
+			strbuf_put(sql, " = $%zu", i + 1);
+		else
+			strbuf_put(sql, " BETWEEN $%zu AND $%zu", i + 1,
+				   scan->n_from + i + 1);
+	}
 	if (scan->n_from) {
 		strbuf_put(sql, " AND ");
 		if (has_nullable(view, scan->key, scan->n_from))
@@ -196,6 +206,18 @@ static bool is_in_key(const struct schema_key *key, uint16_t column)
 	return false;
 }
 
+int sql_order_column(const struct schema *schema, const struct schema_key *key, size_t i)
+{
+	const struct schema_key *primary = &schema->keys[0];
+
+	if (i < key->n)
+		return key->columns[i];
+	for (size_t k = 0; k < primary->n; k++)
+		if (!is_in_key(key, primary->columns[k]) && i-- == key->n)
+			return primary->columns[k];
+	return -1;
+}
+
 static void put_order_by(struct strbuf *sql, const struct view *view, uint16_t column,
 			 bool backwards, bool *any)
 {
@@ -208,18 +230,67 @@ static void put_order_by(struct strbuf *sql, const struct view *view, uint16_t c
 		strbuf_put(sql, backwards ? " DESC" : "");
 }
 
-/* By the key that was asked for, then by the primary one. */
 static void put_order(struct strbuf *sql, const struct view *view,
 		      const struct sql_scan *scan)
 {
-	const struct schema_key *primary = &view->schema->keys[0];
 	bool any = false;
+	int column;
 
-	for (size_t i = 0; i < scan->key->n; i++)
-		put_order_by(sql, view, scan->key->columns[i], scan->is_backwards, &any);
-	for (size_t i = 0; i < primary->n; i++)
-		if (!is_in_key(scan->key, primary->columns[i]))
-			put_order_by(sql, view, primary->columns[i], scan->is_backwards, &any);
+	for (size_t i = 0; (column = sql_order_column(view->schema, scan->key, i)) >= 0; i++)
+		put_order_by(sql, view, (uint16_t)column, scan->is_backwards, &any);
+	if (scan->limit)
+		strbuf_put(sql, " LIMIT %" PRIu64, scan->limit);
+}
+
+/* The rows that equal the position in N columns, and then meet LAST in the next. */
+static void put_step(struct strbuf *sql, const struct view *view, const struct sql_scan *scan,
+		     size_t n, const char *last, bool *any)
+{
+	size_t parameter = scan->n_from + scan->n_to;
+
+	strbuf_put(sql, "%s(SELECT xmin", *any ? " UNION ALL " : "");
+	*any = true;
+	put_columns(sql, view);
+	strbuf_put(sql, " FROM %s WHERE true", view->relation);
+	put_range(sql, view, scan);
+	for (size_t i = 0; i <= n; i++) {
+		int column = sql_order_column(view->schema, scan->key, i);
+		bool is_null = scan->after[column].kind == VALUE_NULL;
+		const char *test = i == n ? last : is_null ? "IS NULL" : "=";
+
+		strbuf_put(sql, " AND ");
+		put_sortable(sql, &view->columns[column]);
+		strbuf_put(sql, " %s", test);
+		if (strncmp(test, "IS ", 3) != 0)
+			strbuf_put(sql, " $%zu", ++parameter);
+	}
+	put_order(sql, view, scan);
+	strbuf_put(sql, ")");
+}
+
+/*
+ * The rows after a position, as one range of the index for each column. One comparison of
+ * rows would lose NULLs, and with OR PostgreSQL reads all rows before the position.
+ */
+static void put_after(struct strbuf *sql, const struct view *view,
+		      const struct sql_scan *scan)
+{
+	bool any = false;
+	int column;
+
+	strbuf_put(sql, " FROM (");
+	for (size_t i = 0; (column = sql_order_column(view->schema, scan->key, i)) >= 0;
+	     i++) {
+		bool is_null = scan->after[column].kind == VALUE_NULL;
+
+		if (!scan->is_backwards)
+			put_step(sql, view, scan, i, is_null ? "IS NOT NULL" : ">", &any);
+		else if (!is_null)
+			put_step(sql, view, scan, i, "<", &any);
+		if (scan->is_backwards && !is_null && view->columns[column].told->nullable)
+			put_step(sql, view, scan, i, "IS NULL", &any);
+	}
+	strbuf_put(sql, ") AS page");
 }
 
 const char *sql_scan(const struct view *view, const struct sql_scan *scan, enum sql_scan_gives gives,
@@ -237,8 +308,12 @@ const char *sql_scan(const struct view *view, const struct sql_scan *scan, enum 
 		for (size_t i = 0; i < view->schema->keys[0].n; i++)
 			strbuf_put(&sql, ", %s",
 				   key_column(view, &view->schema->keys[0], i)->quoted);
-	strbuf_put(&sql, " FROM %s WHERE true", view->relation);
-	put_range(&sql, view, scan);
+	if (scan->after) {
+		put_after(&sql, view, scan);
+	} else {
+		strbuf_put(&sql, " FROM %s WHERE true", view->relation);
+		put_range(&sql, view, scan);
+	}
 	if (scan->where) {
 		const char *text = expression_sql(scan->where, arena);
 
@@ -247,8 +322,6 @@ const char *sql_scan(const struct view *view, const struct sql_scan *scan, enum 
 	}
 	if (gives != SQL_SCAN_COUNT || scan->limit)
 		put_order(&sql, view, scan);
-	if (scan->limit)
-		strbuf_put(&sql, " LIMIT %" PRIu64, scan->limit);
 	if (gives == SQL_SCAN_COUNT)
 		strbuf_put(&sql, ") AS counted");
 	return strbuf_text(&sql);

@@ -24,13 +24,22 @@ const char *sql_get(const struct view *view, const struct schema_key *key, struc
 struct sql_scan {
 	const struct schema_key *key;
 	size_t n_from, n_to;
+	size_t n_fixed;            /* leading columns that are equal in FROM and TO */
+	const struct value *after; /* a row: only what comes after it; NULL = all */
 	bool is_prefix, is_backwards;
 	uint64_t limit;
 	const struct expression *where; /* NULL = all */
 };
 
 /*
- * SELECT of a scan; parameters: the columns of FROM, then those of TO. Gives xmin and all
+ * The Ith column that orders the rows of KEY: its own, then the rest of the primary key.
+ * -1 behind the last.
+ */
+int sql_order_column(const struct schema *schema, const struct schema_key *key, size_t i);
+
+/*
+ * SELECT of a scan; parameters: the columns of FROM, those of TO, then those of AFTER that
+ * order the rows and are not NULL. Gives xmin and all
  * columns; ONLY_KEYS: xmin and those of the primary key; ONLY_COUNT: how many there are.
  */
 enum sql_scan_gives { SQL_SCAN_ROWS, SQL_SCAN_KEYS, SQL_SCAN_COUNT };

@@ -1,7 +1,8 @@
 /*
  * Tables and transactions: what the functions that db::table and postgres::table generate are
  * made of. Programs use those (db-macros(7)) and, from here, cell_txn_begin() to
- * cell_txn_end(), and cell_rows_end(); the rest is for generated code.
+ * cell_txn_end(), cell_cursor_count() to cell_page(), and cell_rows_end(); the rest is for
+ * generated code.
  *
  * A row is the user's struct. Whatever names a row by its key takes a struct of which only
  * the columns of that key are read. What is given back lives in the call; rows of a cursor
@@ -185,6 +186,23 @@ struct cell_cursor cell_table_scan(struct cell_call *call, const struct cell_tab
 void *cell_cursor_next(struct cell_cursor *cursor);
 /* 0 at the end, or why it stopped. To be called once; before the end it gives up the rest. */
 int cell_cursor_end(struct cell_cursor *cursor);
+/* In place of that: also counts all rows of the cursor's range, whatever its page. */
+int cell_cursor_count(struct cell_cursor *cursor, uint64_t *ret_n);
+
+/* The same call, but its cursors go from their last row to their first. In CALL's arena. */
+struct cell_call *cell_backwards(struct cell_call *call);
+
+/*
+ * The same call, but its cursors give at most LIMIT rows (0 = all), from behind TOKEN (NULL
+ * or
+ * "" = from the start). In CALL's arena.
+ *
+ * A cursor that ends with 0 writes *RET_NEXT, unless RET_NEXT is NULL: the token behind the
+ * last row that it gave, in CALL's arena, or "" if it saw that no row follows. It ends with
+ * CELL_INVALID_ARGUMENT if TOKEN is damaged, or is of another table, index or direction.
+ */
+struct cell_call *cell_page(struct cell_call *call, uint64_t limit, const char *token,
+			    const char **ret_next);
 
 /* --- watches ------------------------------------------------------------------------------- */
 

@@ -171,6 +171,7 @@ struct cell_call *cell_to_default(struct cell_call *call)
 		*copy = (struct cell_call){ .root = call->root,
 					    .deadline_ns = call->deadline_ns,
 					    .context = call->context,
+					    .page = call->page,
 					    .max_age_ms = call->max_age_ms };
 	return copy;
 }

@@ -20,6 +20,7 @@ struct cell_call {
 	struct cell_pool *pool;  /* of which the member PREFERRED gets it; NULL = no */
 	uint64_t preferred;
 	const struct call_context *context; /* context.h; NULL = none */
+	const struct call_page *page;       /* cell_page(), cell_backwards(); NULL = no */
 	uint32_t max_age_ms; /* cell_stale_ms(); 0 = reads are fresh */
 };
 

@@ -125,5 +125,7 @@ TEST(a_table_is_made_with_its_rules)
 		"\"twice\" bigint GENERATED ALWAYS AS (");
 	ck_assert_has(texts[1], "CONSTRAINT \"pay_pkey\" PRIMARY KEY (\"city\", \"number\"), "
 				"CONSTRAINT \"pay_");
-	ck_assert_str_eq(texts[2], "CREATE INDEX \"pay_tag_idx\" ON \"shop\".\"pay\" (\"tag\" NULLS FIRST)");
+	ck_assert_str_eq(
+		texts[2],
+		"CREATE INDEX \"pay_tag_idx\" ON \"shop\".\"pay\" (\"tag\" NULLS FIRST, \"id\")");
 }

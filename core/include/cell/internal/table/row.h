@@ -78,6 +78,16 @@ bool row_key_has_null(const struct schema_key *key, const struct value *values);
 /* Which of the first columns of KEY are given, that is not NULL: for parts of keys. */
 size_t row_key_given(const struct schema_key *key, const struct value *values);
 
+/* Whether ScanRequest.where is the position of a page, and no expression. */
+static inline bool row_is_position(const char *where)
+{
+	return *where == '@';
+}
+
+/* That position as a row in ARENA. CELL_INVALID_ARGUMENT if it is none, or lacks its key. */
+int row_position_read(const struct schema *schema, const char *where, struct value **ret,
+		      struct cell_arena *arena, struct cell_error *err);
+
 /* "id 9", "city Rome, age 7": the columns of KEY for people. In ARENA. */
 const char *row_key_print(const struct schema *schema, const struct schema_key *key,
 			  const struct value *values, struct cell_arena *arena);
