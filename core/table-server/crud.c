@@ -2,6 +2,7 @@
  * crud: methods over the rows of a table. Requests and replies are the struct itself, which
  * is a message; where only a key is asked for, its other members count for nothing.
  */
+#include "crud_page.h"
 #include "macros.h"
 
 #include <cell/cell.h>
@@ -74,7 +75,19 @@ static const struct method {
 	{ "list", "List", "CELL_METHOD_IDEMPOTENT | CELL_METHOD_SERVER_STREAM", NULL, NULL,
 	  "The rows in the order of their keys, from the request's key on. A key that is 0 or empty: all.",
 	  NULL },
+	/* The last one: only with pages = true. */
+	{ "page", "Page", "CELL_METHOD_IDEMPOTENT", NULL, NULL,
+	  "Some rows in the order of their keys, and the token for the next ones.",
+	  ENTRY CRUD_PAGE_BODY },
 };
+#define N_METHODS (sizeof methods / sizeof *methods)
+
+static size_t methods_count(struct cell_macro_work *work, const struct macro_attribute *mine)
+{
+	const struct macro_value *pages = cell_macro_argument(work, mine, "pages");
+
+	return pages && pages->integer ? N_METHODS : N_METHODS - 1;
+}
 
 /* How many leading columns of the key the request has: what is 0 or "" is not given. */
 static void put_list(struct text *out, const struct crud *crud, const char *const *words)
@@ -141,6 +154,8 @@ static void put_method(struct text *out, const struct crud *crud, const struct m
 				      "hash",
 				      cell_macro_printf(work, "0x%08xu",
 							full ? cell_method_hash(full) : 0),
+				      "message",
+				      crud->message,
 				      "in",
 				      method->in ? method->in : crud->message,
 				      "out",
@@ -177,7 +192,7 @@ static int methods_plan(struct cell_macro_work *work, const struct macro_attribu
 {
 	int r = 0;
 
-	for (size_t i = 0; i < sizeof methods / sizeof *methods && r == 0; i++)
+	for (size_t i = 0; i < methods_count(work, mine) && r == 0; i++)
 		r = cell_plan_symbol(work, mine, MACRO_PIECE_KIND_ONCE,
 				     "cell_method_%s_%s_%s", macro_word(work, service),
 				     methods[i].verb, noun);
@@ -236,8 +251,19 @@ int macro_crud_expand(struct cell_macro_work *work, const struct macro_attribute
 	for (size_t i = 0; i < message->n_values; i++)
 		if (strcmp(message->values[i].name, "prefix") == 0)
 			crud.message = message->values[i].text;
-	for (size_t i = 0; i < sizeof methods / sizeof *methods; i++)
+	for (size_t i = 0; i < N_METHODS - 1; i++)
 		put_method(&out, &crud, &methods[i]);
+	if (methods_count(work, mine) == N_METHODS) {
+		struct method page = methods[N_METHODS - 1];
+
+		page.in = cell_macro_printf(work, "page_%s_request", read.noun);
+		page.out = cell_macro_printf(work, "page_%s_reply", read.noun);
+		r = crud_page_messages(&out, &read, crud.message,
+				       macro_cell_argument(message, "name"));
+		if (r < 0)
+			return r;
+		put_method(&out, &crud, &page);
+	}
 	text_piece(&out, mine, MACRO_ANCHOR_END, MACRO_PIECE_KIND_ONCE);
 	return 0;
 }

@@ -78,6 +78,9 @@ static const struct cell_macro_argument crud_arguments[] = {
 	  .kind = MACRO_VALUE_KIND_STRING,
 	  .is_positional = true,
 	  .doc = "The service that gets the methods. Default: the file's." },
+	{ .name = "pages",
+	  .kind = MACRO_VALUE_KIND_BOOL,
+	  .doc = "Adds a method that lists the rows page by page." },
 	{ 0 }
 };
 

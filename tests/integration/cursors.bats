@@ -46,3 +46,34 @@ pages_hold() {
 	cell -q run postgres
 	pages_hold 's/db::/postgres::/g'
 }
+
+@test "a crud service lists its rows page by page" {
+	printf '[cell]\nname = pages\nexec = %s/pages\n[uses]\ncelldb = app macro\n' "$PWD" >pages.cell
+	cat >pages.c <<-'C'
+		#include <cell/cell.h>
+		[[cell::service("pages")]];
+		struct [[cell::message, db::table, db::crud(pages = true)]] city {
+			[[db::key]] const char *name;
+			const char *note;
+		};
+	C
+	cellc $flags -o pages pages.c $main $libs
+	cell -q run .
+	printf '{"name": "%s", "note": "n"}\n' Bern Oslo Rome | cell -q db put city
+	page() { cell call --json pages PageCity "{$*}"; }
+	names() { jq -r '[.rows[].name] | join(" ")'; }
+	first=$(page '"limit": 2, "count": true')
+	[ "$(names <<<"$first")" = "Bern Oslo" ]
+	[ "$(jq -r .count <<<"$first")" = 3 ]
+	token=$(jq .nextPageToken <<<"$first")
+	[ "$(page "\"pageToken\": $token" | jq -r '.rows[0].name + (.nextPageToken // "")')" = Rome ]
+	[ "$(page '"backwards": true' | names)" = "Rome Oslo Bern" ]
+	run ! page "\"backwards\": true, \"pageToken\": $token"
+	[[ $output == *INVALID_ARGUMENT*"page token"* ]]
+	[ "$(cell call --json pages ListCity '{"name": "Oslo"}' | jq -r .name | xargs)" = "Oslo Rome" ]
+	# A page of large rows ends early.
+	note=$(head -c 600000 /dev/zero | tr '\0' x)
+	printf '{"name": "%s", "note": "%s"}\n' Aa "$note" Ab "$note" | cell -q db put city
+	token=$(page | jq .nextPageToken)
+	[ "$(page "\"pageToken\": $token" | names)" = "Bern Oslo Rome" ]
+}
