@@ -155,6 +155,30 @@ static int index_find(struct describing *d, size_t table, int n_whole,
 			 read, err);
 }
 
+/* A plan sees only literals. So plan once more, with a literal in place of each parameter. */
+static int compared_find(struct describing *d, struct cell_error *err)
+{
+	struct statement *statement = d->statement;
+	sqlite3_stmt *stmt = NULL;
+	char *text;
+
+	for (uint32_t i = 0; i < statement->n_parameters; i++)
+		(void)sqlite3_bind_blob(statement->stmt, statement->slots[i],
+					(uint32_t[]){ PLAN_PARAMETER, i }, 8,
+					SQLITE_TRANSIENT);
+	d->out->n_compared = statement->n_parameters;
+	d->out->compared = statement->compared =
+		cell_arena_calloc(d->arena, statement->n_parameters,
+				  sizeof *statement->compared);
+	text = statement->compared ? sqlite3_expanded_sql(statement->stmt) : NULL;
+	if (!text)
+		return no_memory(err, "a query");
+	(void)sqlite3_prepare_v2(statement->db, text, -1, &stmt, NULL);
+	(void)sqlite3_finalize(stmt);
+	sqlite3_free(text);
+	return 0;
+}
+
 static int description_fill(struct describing *d, struct cell_error *err)
 {
 	struct query_description *out = d->out;
@@ -181,7 +205,7 @@ static int description_fill(struct describing *d, struct cell_error *err)
 		reads[out->n_whole_reads].table = d->sketches[i].schema->told->name;
 		r = index_find(d, i, n_whole, &reads[out->n_whole_reads++], err);
 	}
-	return r;
+	return r < 0 ? r : compared_find(d, err);
 }
 
 /* On a worker. */

@@ -147,6 +147,25 @@ static double with_sort(const struct plan *plan, const sqlite3_index_info *info)
 				     : 0);
 }
 
+/* Constraint I may compare a column with the stand-in for a parameter: see describe.c. */
+static void parameter_note(struct vtab *table, sqlite3_index_info *info, int i)
+{
+	const struct table_table *told = table->source->declared->told;
+	sqlite3_value *value;
+	uint32_t mark[2];
+
+	if (sqlite3_vtab_rhs_value(info, i, &value) ||
+	    sqlite3_value_type(value) != SQLITE_BLOB ||
+	    sqlite3_value_bytes(value) != sizeof mark)
+		return;
+	memcpy(mark, sqlite3_value_blob(value), sizeof mark);
+	if (mark[0] == PLAN_PARAMETER && mark[1] < table->statement->n_parameters)
+		table->statement->compared[mark[1]] = (struct query_result){
+			.table = told->name,
+			.origin = &told->columns[info->aConstraint[i].iColumn]
+		};
+}
+
 /* Note what an index could help with. Returns how many of ROWS pass the conditions on those.
  */
 static double wishes_note(struct vtab *table, sqlite3_index_info *info, double rows)
@@ -158,6 +177,8 @@ static double wishes_note(struct vtab *table, sqlite3_index_info *info, double r
 		if (live < 0 || !letter_of(info, i))
 			continue;
 		table->columns[column].is_compared = true;
+		if (table->statement->compared)
+			parameter_note(table, info, i);
 		for (size_t j = 0; j < table->source->n_indexes; j++) {
 			const struct schema_key *key = &table->source->table->indexes[j].key;
 

@@ -52,6 +52,8 @@ struct statement {
 	int *slots;        /* SQLite's number of $1, $2 …; 0 = it is not in the text */
 	bool is_declaring; /* a table: the authorizer hears of that, too */
 	uint64_t rows_read;
+	struct query_result
+		*compared;       /* of each parameter, while describe.c looks for those */
 	struct cell_error error; /* of a callback; code 0 = none */
 };
 
@@ -92,6 +94,8 @@ void vtab_reset(struct vtab *table);
  */
 enum { PLAN_BACKWARDS = 1, PLAN_ORDERED = 2, PLAN_INDEX = 4 };
 #define PLAN_MARK '\1'
+/* A literal of this number and a parameter's index stands in for that parameter. */
+#define PLAN_PARAMETER 0xce11db01u
 
 /* What a cursor's range points to. */
 struct plan_range {

@@ -95,6 +95,7 @@ static void take_states(const struct work *w, const struct item *item,
 	if (item->plan.n_wants)
 		*must_add(w->arena, *ret_states, *ret_n) =
 			(struct lock_state){ FEATURES, lookup_features(w) };
+	queries_add_states(w, item, ret_states, ret_n);
 	if (*ret_n)
 		qsort(*ret_states, *ret_n, sizeof **ret_states, states_order);
 }
@@ -319,7 +320,7 @@ static void ask_texts(struct work *w, struct asked *asked, bool is_last)
 	asked->n = left;
 }
 
-void ask_missing(struct work *w)
+static void ask_some(struct work *w, bool is_query)
 {
 	struct asked asked = {
 		.items = must_new(w->arena, struct item *, w->n_items),
@@ -333,8 +334,16 @@ void ask_missing(struct work *w)
 		struct item *item = &w->items[i];
 		const struct attribute *a;
 
-		if (item->is_there)
+		if (item->is_there || queries_has(item) != is_query)
 			continue;
+		/* Its tables may have come since, and be those that .cell knows. */
+		if (is_query) {
+			*item = (struct item){ .prepared = item->prepared };
+			lookup_item(w, item);
+			if (item->is_there)
+				continue;
+			queries_tell_tables(w, item);
+		}
 		a = lookup_unreachable(item);
 		if (a) {
 			report_unreachable(w, item, a);
@@ -348,4 +357,11 @@ void ask_missing(struct work *w)
 		if (w->err == 0)
 			ask_texts(w, &asked, attempt >= ATTEMPTS);
 	}
+}
+
+void ask_missing(struct work *w)
+{
+	ask_some(w, false);
+	if (w->err == 0)
+		ask_some(w, true);
 }

@@ -105,8 +105,10 @@ static void look(struct work *w)
 	}
 	w->context.check = providers_signatures(&w->providers, w->arena);
 	prepare(w);
-	for (size_t i = 0; i < w->n_items && w->err == 0; i++)
-		lookup_item(w, &w->items[i]);
+	for (int is_query = 0; is_query < 2; is_query++)
+		for (size_t i = 0; i < w->n_items && w->err == 0; i++)
+			if (queries_has(&w->items[i]) == is_query)
+				lookup_item(w, &w->items[i]);
 }
 
 /* Another cellc may be expanding the same header. Wait for it, then look again. */

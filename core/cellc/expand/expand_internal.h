@@ -18,6 +18,8 @@
  * cells depend on it.
  */
 #define FEATURES "cellc:features"
+/* Prefix of those, and of the tables that a query reads. No lock has their digests. */
+#define OWN_STATE "cellc:"
 /* Prefix of the states that cell::remote reads, such as "schema bank". */
 #define REMOTE_STATE "schema "
 /* The digest of something that does not exist, such as a table not yet created. */
@@ -149,6 +151,18 @@ void provision_say(const struct expansion *e, const struct macro_diagnostic *d,
 void tables_check_references(struct work *w, const struct expansion *e);
 /* Say so if a new table takes the place of another in its file. Call it before saving. */
 void tables_note_replaced(struct work *w, const struct expansion *e);
+
+/* ---- queries.c: db::query sees the tables of its translation unit ---- */
+
+/* Whether ITEM has a db::query. Look it up, and ask for it, after all other items. */
+bool queries_has(const struct item *item);
+/* Add the tables to ITEM's request. They are in no key. */
+void queries_tell_tables(const struct work *w, struct item *item);
+/* Append a state for each table that ITEM's new code reads. */
+void queries_add_states(const struct work *w, const struct item *item,
+			struct lock_state **states, size_t *n);
+/* The digest of such a state, as the source declares the table now; or NULL. */
+const char *queries_state(const struct work *w, const char *id);
 
 /* ---- remote.c: the schemas of other cells ---- */
 

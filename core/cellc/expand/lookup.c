@@ -4,6 +4,7 @@
 #include "../lock/key.h"
 #include "../util/writer.h"
 
+#include <cell/internal/text.h>
 #include <string.h>
 
 static const struct key_provider *providers_of(const struct work *w, const struct item *item)
@@ -169,7 +170,8 @@ static bool is_common(const struct item *item, const struct lock_use *use)
 static const char *state_then(const struct work *w, const struct item *item, const char *id,
 			      size_t nth)
 {
-	const char *digest = strcmp(id, FEATURES) == 0 ? lookup_features(w) : NULL;
+	const char *digest =
+		strcmp(id, FEATURES) == 0 ? lookup_features(w) : queries_state(w, id);
 
 	for (size_t i = 0; i < item->prepared.n_namespaces && !digest; i++)
 		digest = lock_nth_state(&item->prepared.namespaces[i]->lock, id, nth);
@@ -223,7 +225,7 @@ static const char *state_now(const struct work *w, struct item *item,
 {
 	const char *said = lookup_state(w, then->id);
 
-	if (said || strcmp(then->id, FEATURES) == 0)
+	if (said || starts_with(then->id, OWN_STATE))
 		return said ? said : then->digest;
 	if (lookup_unreachable(item))
 		return then->digest;

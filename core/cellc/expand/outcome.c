@@ -286,7 +286,7 @@ static void update_providers(const struct work *w, const struct item *item,
 			*must_add(w->arena, provider->confirmed, provider->n_confirmed) =
 				item->question;
 		for (size_t k = 0; k < item->n_states; k++)
-			if (strcmp(item->states[k].id, FEATURES) != 0)
+			if (!starts_with(item->states[k].id, OWN_STATE))
 				*must_add(w->arena, provider->states, provider->n_states) =
 					item->states[k];
 		if (item->is_new) {
@@ -411,7 +411,7 @@ static const struct expansion_file *basis_files(const struct work *w,
 	return files;
 }
 
-/* FEATURES is left out: the cache key covers the settings. */
+/* cellc's own are left out: the cache key covers the settings and the source. */
 static const struct lock_state *basis_states(const struct work *w, size_t *ret_n)
 {
 	struct lock_state *states = NULL;
@@ -423,7 +423,7 @@ static const struct lock_state *basis_states(const struct work *w, size_t *ret_n
 		for (size_t k = 0; k < item->n_states; k++) {
 			const char *id = item->now[k].id, *digest = item->now[k].digest;
 
-			if (strcmp(id, FEATURES) == 0)
+			if (starts_with(id, OWN_STATE))
 				continue;
 			if ((!item->is_new && !lookup_state(w, id)) ||
 			    strcmp(digest, ABSENT) == 0)

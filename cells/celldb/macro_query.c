@@ -1,0 +1,228 @@
+/*
+ * db::query: SQLite says what a statement takes, gives and reads. cellc sends the tables of
+ * the source as kept values: each one's prefix, and its declaration in hexadecimal.
+ */
+#include "macros.h"
+#include "query/query.h"
+
+#include <cell/cell.h>
+#include <cell/internal/strbuf.h>
+#include <cell/internal/table/signature.h>
+#include <cell/internal/text.h>
+#include <ctype.h>
+#include <query.cell.h>
+#include <sodium.h>
+#include <string.h>
+
+/* The tables whose names are somewhere in the statement. */
+struct named {
+	size_t n;
+	struct cell_bytes *bodies;
+	const char **names, **nouns;
+	struct strbuf all; /* the names of all tables, for a note */
+};
+
+static int named_find(struct signature *q, struct named *ret)
+{
+	const struct macro_plan_request *request = cell_macro_request(q->work);
+	const struct macro_kept_of *told = request->kept;
+	struct cell_arena *arena = cell_arena(cell_macro_call(q->work));
+	size_t n = request->n_kept ? told->n_kept : 0;
+
+	*ret = (struct named){ .bodies = cell_arena_calloc(arena, n, sizeof *ret->bodies),
+			       .names = cell_arena_calloc(arena, n, sizeof *ret->names),
+			       .nouns = cell_arena_calloc(arena, n, sizeof *ret->nouns),
+			       .all = strbuf_new(arena) };
+	if (!ret->bodies || !ret->names || !ret->nouns)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++) {
+		const char *hex = told->kept[i].value;
+		size_t len = strlen(hex) / 2;
+		uint8_t *body = cell_arena_alloc(arena, len);
+		struct table_table table;
+
+		if (!body)
+			return -ENOMEM;
+		if (sodium_hex2bin(body, len, hex, 2 * len, NULL, NULL, NULL) < 0 ||
+		    table_table_type.decode(&table, body, len, 0, arena, NULL) < 0)
+			return cell_macro_refuse(q->work, q->mine, NULL,
+						 "cellc sent a damaged table");
+		strbuf_put(&ret->all, "%s%s", i ? ", " : "", table.name);
+		if (!strcasestr(q->value->text, table.name))
+			continue;
+		ret->bodies[ret->n] = (struct cell_bytes){ .at = body, .len = len };
+		ret->names[ret->n] = table.name;
+		ret->nouns[ret->n++] = told->kept[i].key;
+	}
+	return 0;
+}
+
+/* Where TEXT has WORD, but not within a name; or NULL. */
+static const char *word_find(const char *text, const char *word)
+{
+	for (const char *at = text; *word && (at = strcasestr(at, word)); at++) {
+		unsigned char before = at > text ? at[-1] : ' ', after = at[strlen(word)];
+
+		if (!isalnum(before) && !isalnum(after) && before != '_' && after != '_')
+			return at;
+	}
+	return NULL;
+}
+
+/* SQLite gives no place for a missing table, but ends its message with the name. */
+static int refuse_statement(struct signature *q, const struct named *named,
+			    const struct query_description *d)
+{
+	const char *text = q->value->text, *name = strstr(d->error, ": ");
+	const char *at = name ? word_find(text, name + 2) : NULL;
+
+	if (d->offset >= 0)
+		return cell_macro_refuse_at(q->work, q->mine, q->value, (size_t)d->offset,
+					    "%s", d->error);
+	(void)cell_macro_refuse_at(q->work, q->mine, q->value, at ? (size_t)(at - text) : 0,
+				   "%s", d->error);
+	if (at)
+		cell_macro_note(
+			q->work,
+			"a query sees the tables that its file declares or includes: %s",
+			named->all.len ? named->all.text : "none");
+	return CELL_INVALID_ARGUMENT;
+}
+
+static bool is_whole(const struct table_column *column)
+{
+	return value_kind_of(column->type) == VALUE_INT ||
+	       value_kind_of(column->type) == VALUE_UINT;
+}
+
+static bool is_number(const struct table_column *column)
+{
+	return is_whole(column) || value_kind_of(column->type) == VALUE_REAL;
+}
+
+static bool is_narrow(const struct table_column *column)
+{
+	return column->type == TABLE_COLUMN_TYPE_INT32 ||
+	       column->type == TABLE_COLUMN_TYPE_UINT32 ||
+	       column->type == TABLE_COLUMN_TYPE_ENUM ||
+	       column->type == TABLE_COLUMN_TYPE_FLOAT;
+}
+
+/* Whether MEMBER can take the values of COLUMN. Their sign is checked at run time. */
+static bool can_take(const struct table_column *member, const struct table_column *column)
+{
+	if (member->repeated || column->repeated)
+		return member->repeated == column->repeated && member->type == column->type;
+	if (is_narrow(member) && !is_narrow(column))
+		return false;
+	return value_kind_of(member->type) == value_kind_of(column->type) ||
+	       (is_whole(member) && is_whole(column)) ||
+	       (member->type == TABLE_COLUMN_TYPE_DOUBLE && is_narrow(column));
+}
+
+static int check_parameter(struct signature *q, const struct query_result *compared, size_t i)
+{
+	const struct table_column *in = &q->in[i], *column = compared->origin;
+
+	if (in->repeated)
+		return cell_macro_refuse_member(q->work, in->name,
+						"'%s' is a list, and $%zu takes one value",
+						in->name, i + 1);
+	if (!column || value_kind_of(in->type) == value_kind_of(column->type) ||
+	    (is_number(in) && is_number(column)))
+		return 0;
+	return cell_macro_refuse_member(
+		q->work, in->name, "'%s' is %s, and $%zu is compared with %s.%s, which is %s",
+		in->name, signature_type(q, in), i + 1, compared->table, column->name,
+		signature_type(q, column));
+}
+
+static int check_column(struct signature *q, const struct query_result *column, size_t i)
+{
+	const struct table_column *origin = column->origin;
+	int at = signature_member(q, i, column->name,
+				  origin ? signature_type(q, origin) : "computed");
+
+	if (at < 0 || !origin)
+		return at < 0 ? at : 0;
+	if (!can_take(&q->out[at], origin))
+		return cell_macro_refuse(q->work, q->mine, q->value,
+					 "column '%s' is %s in table %s, and %s in %s%s",
+					 column->name, signature_type(q, origin),
+					 column->table, signature_type(q, &q->out[at]),
+					 q->shape == SIGNATURE_SCALAR ? "" : "struct ",
+					 q->shape == SIGNATURE_SCALAR ? q->ret : q->row->tag);
+	return origin->nullable ? signature_check_null(q, &q->out[at], column->name) : 0;
+}
+
+static void warn_whole(struct signature *q, const struct query_whole_read *read)
+{
+	struct strbuf index = strbuf_new(cell_arena(cell_macro_call(q->work)));
+
+	for (size_t i = 0; i < read->n_index; i++)
+		strbuf_put(&index, "%s%s", i ? ", " : "", read->index[i]);
+	if (!index.len || cell_macro_flag(q->work, q->mine, "full_scan", false))
+		return;
+	cell_macro_warn(q->work, q->mine, "'%s' reads all of table %s for want of an index",
+			q->function->name, read->table);
+	cell_macro_note(q->work,
+			"add [[db::index(%s)]] to the table's struct, beside db::table",
+			index.text);
+	cell_macro_note(q->work,
+			"or, if you mean it, add full_scan = true after the statement");
+}
+
+int macro_query_plan(struct cell_macro_work *work, const struct macro_attribute *mine)
+{
+	struct signature q;
+	int r = signature_read(&q, work, mine);
+
+	if (!r && !cell_macro_flag(work, mine, "atomic", true))
+		r = cell_macro_refuse(
+			work, mine, cell_macro_argument(work, mine, "atomic"),
+			"a query of db:: always joins the transaction: remove 'atomic'");
+	r = r ? r : cell_plan_body(work, mine);
+	return r ? r : cell_plan_use(work, mine, "celldb", "app");
+}
+
+int macro_query_expand(struct cell_macro_work *work, const struct macro_attribute *mine)
+{
+	struct celldb *celldb = cell_macro_self(work);
+	struct cell_call *call = cell_macro_call(work);
+	struct query_description d = { 0 };
+	struct named named;
+	struct signature q;
+	size_t n_used = 0;
+	int r = signature_read(&q, work, mine);
+
+	r = r ? r : named_find(&q, &named);
+	if (r)
+		return r;
+	q.joins = true;
+	if (query_describe(&celldb->context, call,
+			   &(struct query_describe_request){ .text = q.value->text,
+							     .n_declared = named.n,
+							     .declared = named.bodies },
+			   &d) < 0)
+		return cell_macro_refuse(work, mine, NULL, "%s", cell_error(call)->text);
+	if (d.error && *d.error)
+		return refuse_statement(&q, &named, &d);
+	r = signature_count_parameters(&q, d.parameters);
+	for (size_t i = 0; !r && i < d.n_compared; i++)
+		r = check_parameter(&q, &d.compared[i], i);
+	r = r ? r : signature_count_columns(&q, d.n_columns);
+	for (size_t i = 0; !r && i < d.n_columns; i++)
+		r = check_column(&q, &d.columns[i], i);
+	r = r ? r : signature_check_members(&q);
+	if (r)
+		return r;
+	for (size_t i = 0; i < d.n_whole_reads; i++)
+		warn_whole(&q, &d.whole_reads[i]);
+	for (size_t i = 0; i < named.n; i++)
+		if (strings_have(d.tables, d.n_tables, named.names[i]))
+			named.nouns[n_used++] = named.nouns[i];
+	/* The text must not depend on the order of a file's includes. */
+	strings_sort(named.nouns, n_used);
+	signature_put(&q, named.nouns, n_used);
+	return 0;
+}

@@ -1,0 +1,98 @@
+/*
+ * A db::query is checked against the tables of its translation unit, never against a
+ * database. So the result is the same on every machine, and in any order of the files.
+ */
+#include "expand_internal.h"
+
+#include "../lock/key.h"
+
+#include <cell/internal/text.h>
+
+#define TABLE_STATE OWN_STATE "table "
+
+static const struct macro_attribute *attribute_of(const struct item *item, const char *name)
+{
+	const struct macro_attribute *all = item->prepared.request.attributes;
+
+	for (size_t i = 0; i < item->prepared.request.n_attributes; i++)
+		if (strcmp(all[i].ns, "db") == 0 && strcmp(all[i].name, name) == 0)
+			return &all[i];
+	return NULL;
+}
+
+bool queries_has(const struct item *item)
+{
+	return attribute_of(item, "query") != NULL;
+}
+
+/* The prefix of the names of ITEM's table, and its declaration. NULL if it has none. */
+static const char *table_of(const struct item *item, const struct macro_declared **ret)
+{
+	const struct macro_attribute *table = attribute_of(item, "table");
+
+	*ret = NULL;
+	for (size_t i = 0; item->is_there && i < item->answer.code.n_declared; i++)
+		if (strcmp(item->answer.code.declared[i].ns, "db") == 0)
+			*ret = &item->answer.code.declared[i];
+	if (!*ret)
+		return NULL;
+	for (size_t i = 0; table && i < table->n_values; i++)
+		if (strcmp(table->values[i].name, "prefix") == 0)
+			return table->values[i].text;
+	return item->prepared.request.declaration->name;
+}
+
+/* As kept values: each table's prefix, and its declaration in hexadecimal. */
+void queries_tell_tables(const struct work *w, struct item *item)
+{
+	struct macro_plan_request *request = &item->prepared.request;
+	struct macro_kept_of *all = NULL;
+	struct macro_kept *tables = NULL;
+	size_t n = 0, n_all = 0;
+
+	for (size_t i = 0; i < w->n_items; i++) {
+		const struct macro_declared *table;
+		const char *noun = table_of(&w->items[i], &table);
+
+		if (noun)
+			*must_add(w->arena, tables, n) =
+				(struct macro_kept){ noun, hex_of(w->arena, table->body,
+								  table->n_body) };
+	}
+	for (size_t i = 0; i < request->n_kept; i++)
+		*must_add(w->arena, all, n_all) = request->kept[i];
+	*must_add(w->arena, all, n_all) =
+		(struct macro_kept_of){ .ns = "db", .n_kept = n, .kept = tables };
+	*request = request_with_kept(request, all, n_all);
+}
+
+void queries_add_states(const struct work *w, const struct item *item,
+			struct lock_state **states, size_t *n)
+{
+	for (size_t i = 0; queries_has(item) && i < w->n_items; i++) {
+		const struct macro_declared *table;
+		const char *noun = table_of(&w->items[i], &table);
+
+		for (size_t k = 0; noun && k < item->code.n_pieces; k++)
+			if (strstr(item->code.pieces[k].text,
+				   must_printf(w->arena, "&cell_%s_table,", noun)))
+				*must_add(w->arena, *states, *n) = (struct lock_state){
+					must_printf(w->arena, TABLE_STATE "%s", noun),
+					key_hash(table->body, table->n_body, w->arena),
+				};
+	}
+}
+
+const char *queries_state(const struct work *w, const char *id)
+{
+	const char *wanted = text_after(id, TABLE_STATE);
+
+	for (size_t i = 0; wanted && i < w->n_items; i++) {
+		const struct macro_declared *table;
+		const char *noun = table_of(&w->items[i], &table);
+
+		if (noun && strcmp(noun, wanted) == 0)
+			return key_hash(table->body, table->n_body, w->arena);
+	}
+	return NULL;
+}
