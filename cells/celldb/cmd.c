@@ -36,6 +36,12 @@
 			.value = "N", .help = "at most N rows"                               \
 	}
 
+#define OPTION_CSV                                                                           \
+	{                                                                                    \
+		0, "csv", OPTS_FLAG, offsetof(struct options, csv),                          \
+			.help = "CSV: a header line, then one line per row"                  \
+	}
+
 #define OPTION_STALE                                                                         \
 	{                                                                                    \
 		0, "stale", OPTS_DURATION, offsetof(struct options, stale_ns),               \
@@ -59,9 +65,14 @@ static const struct opts_option scan_options[] = {
 	  .value = "COLUMN[,COLUMN]", .help = "sort by these columns (the primary key)" },
 	{ 'r', "reverse", OPTS_FLAG, offsetof(struct options, reverse),
 	  .help = "reverse the order" },
-	{ 0, "csv", OPTS_FLAG, offsetof(struct options, csv),
-	  .help = "CSV: a header line, then one line per row" },
+	OPTION_CSV,
 	OPTION_STALE,
+	{ 0 },
+};
+static const struct opts_option sql_options[] = {
+	{ 0, "store", OPTS_TEXT, offsetof(struct options, store), .value = "STORE",
+	  .help = "use the tables of this program, and shared ones" },
+	OPTION_CSV,
 	{ 0 },
 };
 static const struct opts_option put_options[] = {
@@ -164,6 +175,12 @@ static const struct opts_argument update_arguments[] = {
 	{ "COLUMN=VALUE", .repeats = true, .help = "new values for these columns" },
 	{ 0 },
 };
+static const struct opts_argument sql_arguments[] = {
+	{ "STATEMENT", .help = "a SELECT, or EXPLAIN and a SELECT; - or none is stdin",
+	  .is_optional = true },
+	{ "VALUE", .help = "for $1, $2 and so on", .is_optional = true, .repeats = true },
+	{ 0 },
+};
 static const struct opts_argument copy_arguments[] = {
 	{ "TABLE", .help = "NAME or STORE/NAME; name all that refer to each other",
 	  .words = OPTS_OWN, .repeats = true },
@@ -216,6 +233,9 @@ static const struct verb verbs[] = {
 	  db_scan },
 	{ { "count", "count rows", .options = count_options, .arguments = table_argument },
 	  db_count },
+	{ { "sql", "ask a question in SQL", .options = sql_options,
+	    .arguments = sql_arguments },
+	  db_sql },
 	{ { "watch", "show changes as they are committed", .options = watch_options,
 	    .arguments = table_argument },
 	  db_watch },
@@ -254,6 +274,7 @@ static const struct opts_example examples[] = {
 	{ "cell db put account id=9 owner=Ada", "create or change a row" },
 	{ "cell db scan account -w 'balance > 10'", "those that match" },
 	{ "cell db scan account --csv >a.csv", "for a spreadsheet" },
+	{ "cell db sql 'SELECT count(*) FROM account'", "any question" },
 	{ "cell db watch account --json", "every change, for a program" },
 	{ "cell db backup today.mdb", "copy the database while it is in use" },
 	{ 0 },

@@ -21,6 +21,7 @@ struct options {
 	const char *prefix;
 	uint64_t limit; /* UINT64_MAX: it was not given */
 	const char *order;
+	const char *store;
 	bool csv;
 	const char *decimal;
 	const char *encoding;
@@ -77,7 +78,9 @@ void db_table_done(struct db_table *table);
 /* Fail, as the table has no column NAME. */
 int db_no_column(const struct db_table *table, const char *name);
 
-/* Room for one row, all NULL. Aborts when there is no memory. */
+/* Zeros for N + 1 items, in CALL. Aborts when there is no memory. */
+void *db_take(struct cell_call *call, size_t n, size_t size);
+/* The same for one row, all NULL. */
 struct value *db_row_new(const struct db_table *table);
 
 /* The key that --index names, or the primary one: its number on the wire. */
@@ -132,6 +135,8 @@ int db_value_from_json(const struct db_table *table, const struct table_column *
 		       const json_t *json, struct value *ret);
 /* "NaN", "Infinity" or "-Infinity". False for other text. */
 bool db_real_from_name(const char *text, double *ret);
+/* ITEM in wire format, without a tag. Returns its end. */
+uint8_t *db_item_encode(enum table_column_type type, const struct value *item, uint8_t *out);
 /* Every member must be a column. */
 int db_row_from_json(const struct db_table *table, const json_t *json, struct value *values);
 
@@ -198,6 +203,10 @@ int db_delete(struct command *command, const struct options *options);
 int db_scan(struct command *command, const struct options *options);
 int db_count(struct command *command, const struct options *options);
 int db_watch(struct command *command, const struct options *options);
+
+/* ---- cmd_sql.c ---- */
+
+int db_sql(struct command *command, const struct options *options);
 
 /* ---- cmd_import.c ---- */
 

@@ -244,7 +244,7 @@ static int one_from_json(const struct db_table *table, const struct table_column
 
 /* ---- lists: their items in wire format ---- */
 
-static uint8_t *item_encode(enum table_column_type type, const struct value *item, uint8_t *out)
+uint8_t *db_item_encode(enum table_column_type type, const struct value *item, uint8_t *out)
 {
 	switch (item->kind) {
 	case VALUE_BOOL: return cell_encode_varint(out, item->boolean);
@@ -285,7 +285,7 @@ static int list_from_json(const struct db_table *table, const struct table_colum
 	if (!bytes)
 		return command_fail(table->command, -ENOMEM, "no memory for a list of %zu", n);
 	for (size_t i = 0; i < n; i++)
-		end = item_encode(column->type, &items[i], end);
+		end = db_item_encode(column->type, &items[i], end);
 	*ret = n ? (struct value){ .kind = VALUE_LIST, .bytes = bytes, .len = (size_t)(end - bytes) }
 		 : (struct value){ .kind = VALUE_NULL };
 	return 0;

@@ -6,18 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void names_write(const struct db_table *table)
-{
-	for (size_t i = 0; i < table->schema->n_columns; i++) {
-		const char *name = table->schema->columns[i].told->name;
-
-		if (i)
-			(void)fputc(',', stdout);
-		csv_write(stdout, name, strlen(name), false);
-	}
-	(void)fputc('\n', stdout);
-}
-
 /* "" is in quotes: without them it is NULL. */
 static void text_write(const struct value *value)
 {
@@ -60,7 +48,16 @@ static void other_write(const struct table_column *column, const struct value *v
 
 void db_sheet_begin(const struct db_table *table)
 {
-	names_write(table);
+	for (size_t i = 0; i < table->schema->n_columns; i++) {
+		const char *name = table->schema->columns[i].told->name;
+
+		if (i)
+			(void)fputc(',', stdout);
+		/* A query's column can have any name. */
+		text_write(&(struct value){ .bytes = (const uint8_t *)name,
+					    .len = strlen(name) });
+	}
+	(void)fputc('\n', stdout);
 }
 
 void db_sheet_write(const struct db_table *table, const struct value *values)

@@ -2,7 +2,7 @@
  * cell db on a terminal, without a word more: asks for one command after the other. Each is a
  * process of its own, as if it had been typed in a shell, so Ctrl-C ends it and not us.
  */
-#include "cmd.h"
+#include "cmd_sql.h"
 
 #include <cell/cell.h>
 #include <dlfcn.h>
@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #define PROMPT "cell db> "
+#define GO_ON     "     ..> "
 #define WORDS_MAX 1024
 
 /* Lines can be edited, and called back, where libedit is installed: ssh(1) comes with it. */
@@ -37,23 +38,25 @@ static struct editor editor_find(void)
 }
 
 /* The next line, for free(); NULL at the end. */
-static char *line_read(const struct editor *editor)
+static char *line_read(const struct editor *editor, const char *prompt)
 {
 	char *line = NULL;
 	size_t size = 0;
 
 	if (editor->read) {
-		line = editor->read(PROMPT);
+		line = editor->read(prompt);
 		if (line && *line)
 			editor->remember(line);
 		return line;
 	}
-	fputs(PROMPT, stdout);
+	fputs(prompt, stdout);
 	(void)fflush(stdout);
 	if (getline(&line, &size, stdin) < 0) {
+		clearerr(stdin);
 		free(line);
 		return NULL;
 	}
+	line[strcspn(line, "\n")] = '\0';
 	return line;
 }
 
@@ -122,22 +125,82 @@ static bool is_end(const char *word)
 	return strcmp(word, "exit") == 0 || strcmp(word, "quit") == 0 || strcmp(word, "\\q") == 0;
 }
 
+/* Read on until *LINE has a semicolon. False if the user gives up. */
+static bool statement_read(const struct editor *editor, char **line)
+{
+	while (!db_sql_end(*line)) {
+		char *more = line_read(editor, GO_ON), *all = NULL;
+
+		if (!more || asprintf(&all, "%s\n%s", *line, more) < 0) {
+			free(more);
+			return false;
+		}
+		free(more);
+		free(*line);
+		*line = all;
+	}
+	return true;
+}
+
+/* The statement in LINE, with or without "sql" before it. NULL if it is a command. */
+static char *statement_of(char *line)
+{
+	const char *start = db_sql_keyword(line, "sql") ?: line;
+
+	return db_sql_begins(start) ? line + (start - line) : NULL;
+}
+
+/* Run the statements in *LINE. Other words behind a semicolon are its options and values. */
+static int statements_run(struct command *command, const struct editor *editor, char **line,
+			  char **words)
+{
+	static char verb[] = "sql";
+	int r = 0;
+
+	while (r == 0 && statement_of(*line)) {
+		char *rest;
+
+		if (!statement_read(editor, line)) {
+			command_note(command, "not run: a statement ends with a semicolon");
+			break;
+		}
+		rest = *line + (db_sql_end(*line) - *line);
+		words[1] = verb;
+		words[2] = statement_of(*line);
+		words[3] = NULL;
+		*rest++ = '\0';
+		if (db_sql_begins(rest)) {
+			r = run(command, words);
+			memmove(*line, rest, strlen(rest) + 1);
+		} else if (split(rest, words + 3) < 0) {
+			command_note(command, "a quote is not closed");
+			break;
+		} else {
+			return run(command, words);
+		}
+	}
+	return r;
+}
+
 int db_shell(struct command *command)
 {
 	static char name[] = "cell-db";
 	struct editor editor = editor_find();
-	char *words[WORDS_MAX + 3] = { name };
+	char *words[WORDS_MAX + 5] = { name };
 	char *line;
 	int r = 0;
 
-	command_note(command, "type commands without 'cell db', such as 'scan account'; "
-			      "'help' lists them, Ctrl-D ends");
+	command_note(command, "type commands without 'cell db', such as 'scan account', or "
+			      "SELECT …; 'help' lists them, Ctrl-D ends");
 	/* Ctrl-C is for the command that runs. */
 	(void)signal(SIGINT, SIG_IGN);
-	while (r == 0 && (line = line_read(&editor))) {
-		int n = split(line, words + 1);
+	while (r == 0 && (line = line_read(&editor, PROMPT))) {
+		bool is_sql = statement_of(line);
+		int n = is_sql ? 0 : split(line, words + 1);
 		bool ends = n > 0 && is_end(words[1]);
 
+		if (is_sql)
+			r = statements_run(command, &editor, &line, words);
 		if (n < 0)
 			command_note(command, "a quote is not closed");
 		if (n > 0 && strcmp(words[1], "help") == 0)

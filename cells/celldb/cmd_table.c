@@ -135,14 +135,18 @@ void db_table_done(struct db_table *table)
 	table->schema = NULL;
 }
 
+void *db_take(struct cell_call *call, size_t n, size_t size)
+{
+	void *memory = cell_arena_calloc(cell_arena(call), n + 1, size);
+
+	if (!memory)
+		abort();
+	return memory;
+}
+
 struct value *db_row_new(const struct db_table *table)
 {
-	struct value *values = cell_arena_calloc(cell_arena(table->call),
-						 table->schema->n_columns + 1, sizeof *values);
-
-	if (!values)
-		abort();
-	return values;
+	return db_take(table->call, table->schema->n_columns, sizeof(struct value));
 }
 
 int db_key_find(const struct db_table *table, const char *index, unsigned *ret_key)

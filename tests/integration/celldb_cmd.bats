@@ -166,6 +166,11 @@ said() {
 	[ "$(cell db count other/both)" -eq 1 ]
 	[ "$(cell db count things/both)" -eq 0 ]
 	[ "$(cell db tables other --json | jq -r '.[].name')" = both ]
+	said 2 "add --store other or --store things" sql 'SELECT * FROM both'
+	said 3 "no store 'nobody'" sql --store nobody 'SELECT * FROM both'
+	[ "$(cell db sql --store other --json 'SELECT * FROM both')" = '{"id":3}' ]
+	[ "$(cell db sql --store things --json 'SELECT count(*) n FROM both')" = '{"n":0}' ]
+	[ "$(cell db sql --json 'SELECT 1 AS both')" = '{"both":1}' ]
 	# Completion says so as well.
 	[ "$(cell db --complete get '' | cut -f 1 | sort | tr '\n' ' ')" = 'other/both place thing things/both ' ]
 }
@@ -192,6 +197,55 @@ said() {
 	for i in 1 2 3; do put "n$i" weight=$((i % 2)); done
 	[ "$(cell db scan thing --index weight --prefix 1 --json | jq -r .name | tr '\n' ' ')" = 'n1 n3 ' ]
 	[ "$(cell db scan thing --index name --from n2 --json | jq -r .name | tr '\n' ' ')" = 'n2 n3 ' ]
+}
+
+@test "sql prints what scan prints, and takes values that are never SQL" {
+	empty thing
+	put '=1+1' weight=3 colour=GREEN 'sizes=[1,-2]' 'tags=["a","b"]' price=1.5 ratio=0.1 good=false
+	put $'it\'s \e[31m' weight=4
+	put 007 weight=4
+	for format in -q --csv --json; do
+		diff <(cell db sql "$format" 'select * from THING order by id;') <(cell db scan "$format" thing)
+	done
+	[ "$(cell db sql --json 'SELECT weight FROM thing WHERE name = $1' 007)" = '{"weight":4}' ]
+	[ "$(cell db sql --csv 'SELECT id FROM thing WHERE name = $1' "' OR 1 --" 2>&1)" = $'id\ncell db sql: no rows' ]
+	[ "$(echo 'SELECT typeof($1) || typeof($2) || typeof($3) || typeof($4) || typeof($5) || $6 AS t' |
+		cell db sql --csv -- - -7 1.5 '"7"' 0x0f NULL true)" = $'t\nintegerrealtextblobnull1' ]
+	[ "$(cell db sql --json 'SELECT a.weight, b.weight FROM thing a, thing b WHERE a.weight < b.weight LIMIT 1')" = \
+		'{"weight":3,"weight:2":4}' ]
+	[ "$(cell db sql --csv "SELECT CAST(x'ff' AS TEXT) AS '=t'")" = $'\'=t\n0xff' ]
+	[ "$(cell db sql $'SELECT 1 +\n2' | head -n 1)" = '1 + 2' ]
+}
+
+@test "sql explains, and shows where a statement is wrong" {
+	said 0 "weight" sql 'EXPLAIN SELECT * FROM thing WHERE weight = $1'
+	said 0 "An index on (big) would avoid reading all of thing" sql 'explain query plan SELECT * FROM thing WHERE big = 1'
+	[ "$(cell db sql --json 'EXPLAIN SELECT * FROM thing' | jq '.plan | length')" -gt 0 ]
+	said 2 $'  \'é\', nme FROM thing\n       ^\n' sql $'EXPLAIN SELECT\n\'é\', nme FROM thing'
+	[[ $output == *"line 2, column 6: "*nme* ]]
+	said 2 nothing sql 'SELECT * FROM nothing'
+	said 2 "takes 1 parameter, and got 0" sql 'SELECT $1'
+	said 2 "in quotes" sql SELECT id FROM thing
+	said 2 "no statement" sql </dev/null
+	run ! cell db sql 'DELETE FROM thing'
+	run ! cell db sql 'SELECT $1' 18446744073709551615
+}
+
+@test "the prompt takes statements as people type them, and Ctrl-C ends one" {
+	endless='WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n) SELECT i FROM n;'
+	{
+		printf '%s\n' "select 'a;' || -- it's;" "  'b' AS \"c d\"; --json" 'sql SELECT 6 * 7; SELECT $1 + 1; 98' \
+			"$endless --csv"
+		until_so 60 grep -q '^1000' typed >&2
+		printf '\003'
+		until_so 60 bash -c 'tail -n 1 typed | grep -q "cell db> "' >&2
+		printf '%s\n' "SELECT 'st' || 'ill';" exit
+	} | script -qfec 'cell db' /dev/null >typed 3>&-
+	tr -d '\r' <typed >plain
+	grep -q '"c d": *"a;b"' plain
+	grep -q ' 42$' plain
+	grep -q ' 99$' plain
+	grep -q '^still' plain
 }
 
 @test "many rows go in by one pipe and come out by another" {

@@ -1,0 +1,265 @@
+/* cell db sql: find the tables of a statement, check it, and explain or run it. */
+#include "cmd_sql.h"
+
+#include <cell/cell.h>
+#include <cell/codec.h>
+#include <cell/internal/encode.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+struct sql {
+	struct command *command;
+	struct cell_call *call;
+	const char *store; /* of --store; NULL = any */
+	const char *text;
+	struct celldb_table_list all;
+	/* One table for each name that occurs in the text. */
+	size_t n_tables;
+	struct table_table_ref *tables;
+	struct cell_bytes *declared;
+};
+
+static int text_read(struct sql *sql, char **ret)
+{
+	const char *typed = command_arg(sql->command, 0);
+	size_t size = 0;
+	ssize_t len = 0;
+
+	if (typed && strcmp(typed, "-") != 0) {
+		*ret = strdup(typed);
+		len = (ssize_t)strlen(typed);
+	} else {
+		FILE *input = command_input(true);
+
+		if (isatty(STDIN_FILENO))
+			command_note(sql->command, "type a statement, then Ctrl-D");
+		len = input ? getdelim(ret, &size, '\0', input) : 0;
+	}
+	if (len <= 0 || !*ret)
+		return command_fail(sql->command, CELL_INVALID_ARGUMENT,
+				    "no statement; try: cell db sql 'SELECT * FROM TABLE'");
+	if (!cell_text_is_valid((const uint8_t *)*ret, (size_t)len))
+		return command_fail(sql->command, CELL_INVALID_ARGUMENT,
+				    "the statement is not UTF-8 text");
+	return 0;
+}
+
+/* ---- tables ---- */
+
+/* Of the tables with one name, the highest is meant. 0: TABLE is not meant. */
+static int rank(const struct sql *sql, const struct celldb_table_info *table,
+		const char *name)
+{
+	if (strcasecmp(table->name, name) != 0)
+		return 0;
+	return !sql->store || strcmp(table->store, sql->store) == 0 ? 2 : table->shared;
+}
+
+/* The first table that NAME may mean, but for BESIDES. */
+static const struct celldb_table_info *meant(const struct sql *sql, const char *name,
+					     const struct celldb_table_info *besides)
+{
+	const struct celldb_table_info *best = NULL;
+	int least = besides ? rank(sql, besides, name) : 1;
+
+	for (size_t i = 0; i < sql->all.n_tables; i++) {
+		const struct celldb_table_info *table = &sql->all.tables[i];
+
+		if (table != besides && rank(sql, table, name) >= least) {
+			best = table;
+			least = rank(sql, table, name) + 1;
+		}
+	}
+	return best;
+}
+
+static int check_alone(const struct sql *sql, const char *name)
+{
+	const struct celldb_table_info *one = meant(sql, name, NULL);
+	const struct celldb_table_info *other = meant(sql, name, one);
+
+	if (!other)
+		return 0;
+	return command_fail(sql->command, CELL_INVALID_ARGUMENT,
+			    "several stores have a table '%s'; add --store %s or --store %s",
+			    name, one->store, other->store);
+}
+
+static bool is_named(const char *text, const char *name)
+{
+	for (const char *at = text; (at = strcasestr(at, name)); at++)
+		if (db_sql_keyword(at, name))
+			return true;
+	return false;
+}
+
+static int tables_find(struct sql *sql)
+{
+	bool has_store = !sql->store;
+	int r = celldb_admin_list_tables(sql->call,
+					 &(struct celldb_tables_query){ .store = "" },
+					 &sql->all);
+
+	if (r < 0)
+		return r;
+	sql->tables = db_take(sql->call, sql->all.n_tables, sizeof *sql->tables);
+	sql->declared = db_take(sql->call, sql->all.n_tables, sizeof *sql->declared);
+	for (size_t i = 0; i < sql->all.n_tables; i++) {
+		const struct celldb_table_info *table = &sql->all.tables[i];
+		const struct celldb_table_name in = { .store = table->store,
+						      .name = table->name };
+		struct celldb_table_description found;
+
+		has_store = has_store || strcmp(table->store, sql->store) == 0;
+		if (!is_named(sql->text, table->name) ||
+		    meant(sql, table->name, NULL) != table)
+			continue;
+		r = celldb_admin_describe_table(sql->call, &in, &found);
+		if (r < 0)
+			return r;
+		if (!found.table)
+			return command_fail(sql->command, CELL_INTERNAL,
+					    "celldb described nothing");
+		sql->declared[sql->n_tables] =
+			message_encode(cell_arena(sql->call), &table_table_type, found.table);
+		sql->tables[sql->n_tables++] =
+			(struct table_table_ref){ .store = table->store,
+						  .name = table->name };
+	}
+	return has_store ? 0
+			 : command_fail(sql->command, CELL_NOT_FOUND,
+					"no store '%.60s' (see: cell db tables)", sql->store);
+}
+
+/* Keep the tables that the statement uses: a name may also be that of a column. */
+static int tables_narrow(struct sql *sql, const struct query_description *description)
+{
+	size_t n = 0;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < sql->n_tables; i++) {
+		/* An error may come from the table of the wrong store. */
+		bool is_used = *description->error;
+
+		for (size_t k = 0; k < description->n_tables; k++)
+			is_used |= strcmp(description->tables[k], sql->tables[i].name) == 0;
+		if (is_used) {
+			r = check_alone(sql, sql->tables[i].name);
+			sql->tables[n++] = sql->tables[i];
+		}
+	}
+	sql->n_tables = n;
+	return r;
+}
+
+/* ---- errors and plans ---- */
+
+const char *db_sql_shown(struct cell_call *call, const char *text, size_t len)
+{
+	char *copy = memcpy(db_take(call, len, 1), text, len);
+
+	for (char *at = copy; (at = strpbrk(at, "\t\r\n"));)
+		*at = ' ';
+	return out_plain(db_take(call, OUT_PLAIN_SIZE(len), 1), OUT_PLAIN_SIZE(len), copy);
+}
+
+/* Show the line of the error, with a mark below the place. */
+static int fail_at(const struct sql *sql, const char *typed, size_t offset, const char *error)
+{
+	const char *line = typed;
+	size_t number = 1, width;
+
+	for (size_t i = 0; i < offset; i++)
+		if (typed[i] == '\n') {
+			line = typed + i + 1;
+			number++;
+		}
+	width = out_width(db_sql_shown(sql->call, line, (size_t)(typed + offset - line)));
+	fprintf(stderr, "  %s\n  %*s^\n", db_sql_shown(sql->call, line, strcspn(line, "\n")),
+		(int)width, "");
+	return command_fail(sql->command, CELL_INVALID_ARGUMENT, "line %zu, column %zu: %s",
+			    number, width + 1, error);
+}
+
+static int explain(const struct sql *sql, const struct query_description *description)
+{
+	if (sql->command->is_json)
+		return command_json(sql->command,
+				    show_value(&query_description_type, description,
+					       "plan whole_reads"));
+	for (size_t i = 0; i < description->n_plan; i++)
+		puts(db_sql_shown(sql->call, description->plan[i],
+				  strlen(description->plan[i])));
+	for (size_t i = 0; i < description->n_whole_reads; i++) {
+		const struct query_whole_read *read = &description->whole_reads[i];
+
+		for (size_t k = 0; k < read->n_index; k++)
+			printf("%s%s", k ? ", " : "An index on (", read->index[k]);
+		if (read->n_index)
+			printf(") would avoid reading all of %s.\n", read->table);
+	}
+	return 0;
+}
+
+static int ask(struct sql *sql, const char *typed, bool is_csv)
+{
+	const char *plan = db_sql_keyword(typed, "explain"), *query;
+	size_t n_given = sql->command->opts.n_args ? sql->command->opts.n_args - 1 : 0;
+	struct query_description description;
+	int r;
+
+	if (plan && (query = db_sql_keyword(plan, "query")))
+		plan = db_sql_keyword(query, "plan") ?: plan;
+	if (is_csv && (plan || sql->command->is_json))
+		return command_fail(sql->command, CELL_INVALID_ARGUMENT,
+				    "--csv or %s: not both", plan ? "EXPLAIN" : "--json");
+	sql->text = plan ?: typed;
+	r = tables_find(sql);
+	if (r == 0)
+		r = query_queries_describe(sql->call,
+					   &(struct query_describe_request){
+						   sql->text, sql->n_tables, sql->declared },
+					   &description);
+	if (r == 0)
+		r = tables_narrow(sql, &description);
+	if (r != 0)
+		return r;
+	if (*description.error && (size_t)description.offset <= strlen(sql->text))
+		return fail_at(sql, typed, (size_t)(sql->text + description.offset - typed),
+			       description.error);
+	if (*description.error)
+		return command_fail(sql->command, CELL_INVALID_ARGUMENT, "%s%s",
+				    description.error,
+				    n_given && !strchr(typed, '$')
+					    ? "; put the statement in quotes"
+					    : "");
+	if (plan)
+		return explain(sql, &description);
+	if (n_given != description.parameters)
+		return command_fail(
+			sql->command, CELL_INVALID_ARGUMENT,
+			"the statement takes %u parameter%s, and got %zu; put it in "
+			"single quotes, with a value for each $N behind it",
+			description.parameters, description.parameters == 1 ? "" : "s",
+			n_given);
+	return db_sql_run(sql->command,
+			  &(struct query_request){ .text = sql->text,
+						   .n_tables = sql->n_tables,
+						   .tables = sql->tables },
+			  is_csv);
+}
+
+int db_sql(struct command *command, const struct options *options)
+{
+	struct sql sql = { .command = command,
+			   .call = db_call(command, false),
+			   .store = options->store };
+	char *typed = NULL;
+	int r = text_read(&sql, &typed);
+
+	if (r == 0)
+		r = ask(&sql, typed, options->csv);
+	free(typed);
+	return r;
+}
