@@ -84,6 +84,7 @@ TEST(ranges_are_in_the_order_of_bytes_and_null_comes_first)
 
 	ck_assert_str_eq(sql_scan(view, &all, SQL_SCAN_KEYS, &arena),
 			 "SELECT xmin, \"city\", \"number\" FROM \"public\".\"pay\" WHERE true "
+			 "AND \"city\" COLLATE \"C\" BETWEEN $1 AND $3 "
 			 "AND (\"city\" COLLATE \"C\", \"number\") >= ($1, $2) "
 			 "AND (\"city\" COLLATE \"C\") <= ($3) "
 			 "ORDER BY \"city\" COLLATE \"C\", \"number\" LIMIT 5");
@@ -127,5 +128,5 @@ TEST(a_table_is_made_with_its_rules)
 				"CONSTRAINT \"pay_");
 	ck_assert_str_eq(
 		texts[2],
-		"CREATE INDEX \"pay_tag_idx\" ON \"shop\".\"pay\" (\"tag\" NULLS FIRST, \"id\")");
+		"CREATE INDEX \"pay_tag_idx\" ON \"shop\".\"pay\" (\"tag\" NULLS FIRST, \"city\", \"number\")");
 }
