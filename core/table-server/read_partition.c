@@ -49,7 +49,7 @@ void read_partitions(struct read *read)
 		return;
 	}
 	read->month = &read->columns[column].column;
-	if (read->month->type != TABLE_COLUMN_TYPE_INT64)
+	if (read->columns[column].member.kind != CELL_MEMBER_INT64)
 		(void)READ_REFUSE(read, read->mine, value,
 				  "'%s' is not a cell_time, or an int64_t of microseconds",
 				  name);

@@ -256,7 +256,8 @@ static int check_expires(const struct table_table *table, const struct table_ind
 	const struct table_column *column = schema_check_find(table, index->columns[0]);
 
 	if (index->n_columns == 1 && !index->unique &&
-	    column->type == TABLE_COLUMN_TYPE_INT64)
+	    (column->type == TABLE_COLUMN_TYPE_INT64 ||
+	     column->type == TABLE_COLUMN_TYPE_TIME))
 		return 0;
 	return REFUSE(
 		"%s.%s: says when its row expires, so it must be a cell_time, or an int64_t "
