@@ -45,6 +45,7 @@ times_are_kept() {
 	[ "$(jq -r .until <<<"$output")" = 1970-01-01T00:00:00Z ]
 	[ "$(http_get '/entries?from=1960-01-01T00:00:00Z')" = \
 		'{"times":["1969-12-31T23:59:59.999999Z","2031-05-06T07:08:09.123456Z"],"spans":[{"from":"2031-05-06T07:08:09.123456Z","to":"9999-12-31T23:59:59.999999Z"}]}' ]
+	[ "$(cell call diary last '{"to": "2000-01-01T00:00:00Z"}')" = '{"from":"1969-12-31T23:59:59.999999Z"}' ]
 	fails FAILED_PRECONDITION note '{"nick": "ada", "at": "1899-12-31T23:59:59Z"}'
 	fails FAILED_PRECONDITION note '{"nick": "ada", "until": "1969-01-01T00:00:00Z"}'
 	fails 'OUT_OF_RANGE: Span has a time outside the years 1 to 9999' late '{}'
@@ -66,7 +67,7 @@ microseconds_become_times() {
 	"rows_$1" 2,-1
 	cellc $flags -c old.c
 }
-rows_db() { printf '%s\n' id,at "$@" | cell db put old.event --csv -; }
+rows_db() { printf '%s\n' id,at "$@" | cell db put event --csv; }
 rows_postgres() {
 	for row; do
 		sql "INSERT INTO event VALUES ($row) ON CONFLICT (id) DO UPDATE SET at = excluded.at"
@@ -79,14 +80,14 @@ rows_postgres() {
 	broken_rules_are_named
 	times_are_kept
 
-	cell db put diary.entry at=2000-01-01T01:00:00+01:00 nick=bob
-	[[ $(cell db get diary.entry 2000-01-01T00:00:00Z) == *2000-01-01T00:00:00Z* ]]
-	[ "$(cell db scan diary.entry --where 'at > "2030-01-01T00:00:00Z"' --json | jq -r '.. | .at? // empty')" = \
+	cell db put entry at=2000-01-01T01:00:00+01:00 nick=bob
+	[[ $(cell db get entry 2000-01-01T00:00:00Z) == *2000-01-01T00:00:00Z* ]]
+	[ "$(cell db scan entry --where 'at > "2030-01-01T00:00:00Z"' --json | jq -r '.. | .at? // empty')" = \
 		2031-05-06T07:08:09.123456Z ]
-	run -2 cell db get diary.entry 2000-02-30T00:00:00Z
+	run -2 cell db get entry 2000-02-30T00:00:00Z
 	[[ $output == *'is not a time such as'* ]]
 	microseconds_become_times db
-	[ "$(cell db scan old.event --csv | xargs)" = 'id,at 1,9999-12-31T23:59:59.999999Z 2,1969-12-31T23:59:59.999999Z' ]
+	[ "$(cell db scan event --csv | xargs)" = 'id,at 1,9999-12-31T23:59:59.999999Z 2,1969-12-31T23:59:59.999999Z' ]
 
 	# Characters are not bytes, and every bad field is named.
 	cell call diary enrol "{\"nick\": \"ivan\", \"city\": \"$(printf 'я%.0s' {1..40})\", \"street\": \"яя\", \"tags\": [\"😀\"]}"
@@ -104,14 +105,13 @@ rows_postgres() {
 	postgres_start
 	cell -q run postgres
 	sed 's/\<db::/postgres::/g' "$source" >"$dir/diary.c"
-	MANIFEST='[uses]\npostgres = all' http_app diary "$dir/diary.c" -DQUERIES
+	MANIFEST='[uses]\npostgres = all' http_app diary "$dir/diary.c" -DPOSTGRES
 	broken_rules_are_named
 	times_are_kept
 
 	[ "$(sql 'SELECT DISTINCT pg_typeof(at), pg_typeof(edits) FROM entry')" = \
 		'timestamp with time zone|timestamp with time zone[]' ]
-	[ "$(cell call diary last '{"to": "2000-01-01T00:00:00Z"}')" = '{"from":"1969-12-31T23:59:59.999999Z"}' ]
-	sql "INSERT INTO entry (at, nick) VALUES ('2100-01-01Z', 'ada'), ('infinity', 'ada')"
+	sql "INSERT INTO entry (at, nick) VALUES ('10000-01-01Z', 'ada')"
 	fails OUT_OF_RANGE between '{}'
 	# An index of another name, which a query breaks.
 	sql 'ALTER INDEX writer_email_key RENAME TO mine'

@@ -77,8 +77,8 @@ static int explain(struct cell_call *call, int err)
 	return explain(call, writer_delete(call, in->nick));
 }
 
-[[cell::handler, http::get("/writers/{nick}", public = true)]] static int look(
-	struct cell_call *call, const struct person *in)
+[[cell::handler, http::get("/writers/{nick}", public = true), validate::checked]] static int
+look(struct cell_call *call, const struct person *in)
 {
 	return writer_get(call, in->nick, &(struct writer){ 0 });
 }
@@ -131,18 +131,18 @@ static int explain(struct cell_call *call, int err)
 			: 0;
 }
 
-#ifdef QUERIES
-[[postgres::query("SELECT max(at) FROM entry WHERE at < $1")]] int latest(
+[[db::query("SELECT at FROM entry WHERE at < $1 ORDER BY at DESC LIMIT 1")]] int latest(
 	struct cell_call *call, cell_time before, cell_time *ret_at);
-
-[[postgres::query("UPDATE writer SET email = $1")]] int readdress(struct cell_call *call,
-								  const char *email);
 
 [[cell::handler]] static int last(struct cell_call *call, const struct span *in,
 				  struct span *out)
 {
 	return latest(call, in->to, &out->from);
 }
+
+#ifdef POSTGRES
+[[postgres::query("UPDATE writer SET email = $1")]] int readdress(struct cell_call *call,
+								  const char *email);
 
 [[cell::handler]] static int merge(struct cell_call *call, const struct person *in)
 {
