@@ -1,13 +1,14 @@
 #include "builtin_part.h"
 
 #include <cell/cell.h>
+#include <cell/internal/numbers.h>
 #include <cell/internal/text.h>
 #include <stdlib.h>
 #include <string.h>
 
 /*
  * Field numbers. What a number meant once it means for ever: those of members that are gone
- * are kept as reserved, and a number that two members have is for people to sort out.
+ * are kept as reserved, and <cell/internal/numbers.h> settles what a merge left twice.
  *
  * The lock has "field NAME" = "N" for each field, and "reserved N" = "NAME". A message that
  * it knows nothing of, as its lock was lost or it is of a program that was written anew, has
@@ -68,7 +69,8 @@ struct live_schema live_schema_ask(struct cell_macro_work *work)
 	const char *program = cell_macro_request(work)->program;
 	struct live_schema live = { .len = 0 };
 
-	if (!kept_locked(work) && is_cell_name(program) &&
+	if ((!kept_locked(work) || macro_numbers_collide(work, "field", kept_locked(work))) &&
+	    is_cell_name(program) &&
 	    schema_ask(cell_macro_call(work), program, &live.bytes, &live.len) < 0)
 		live.len = 0;
 	return live;
@@ -353,7 +355,7 @@ static bool is_taken(const struct macro_kept_of *kept, const struct gen_message 
 	for (size_t i = 0; i < m->n_fields; i++)
 		if (m->fields[i].number == number)
 			return true;
-	return kept_name(kept, number, NULL) != NULL ||
+	return kept_name(kept, number, NULL) || macro_number_contested(kept, number) ||
 	       (number >= RESERVED_FIRST && number <= RESERVED_LAST);
 }
 
@@ -383,11 +385,14 @@ int message_number(struct cell_macro_work *work, const struct live_schema *live,
 		   struct gen_message *m, bool keep)
 {
 	struct numbering numbering = { work, kept_locked(work) };
+	const struct macro_kept_of *running = kept_live(work, live, m);
+	struct macro_kept_of settled;
 	uint32_t next = 1;
 	int r;
 
-	if (!numbering.kept)
-		numbering.kept = kept_live(work, live, m);
+	if (numbering.kept)
+		settled = macro_numbers_settle(work, "field", numbering.kept, running);
+	numbering.kept = numbering.kept ? &settled : running;
 	r = message_check_gone(work, m);
 	if (r == 0)
 		r = lock_check(&numbering, m);

@@ -48,8 +48,8 @@ struct live_schema {
 };
 
 /*
- * Ask for it if the lock has no numbers for the declaration. Waits, so not within gen_run():
- * its memory is that of one at a time.
+ * Ask for it if the lock has no numbers for the declaration, or some that collide. Waits, so
+ * not within gen_run(): its memory is that of one at a time.
  */
 struct live_schema live_schema_ask(struct cell_macro_work *work);
 

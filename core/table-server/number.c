@@ -8,6 +8,7 @@
 
 #include <assert.h>
 #include <cell/cell.h>
+#include <cell/internal/numbers.h>
 #include <cell/internal/text.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +21,7 @@ struct numbering {
 	struct lineage lineage;         /* of LIVE; empty until it is needed */
 	const struct macro_kept *kept;  /* of the lock */
 	size_t n_kept;
+	struct macro_kept_of settled; /* the same */
 };
 
 static uint32_t number_of(const char *text)
@@ -32,16 +34,35 @@ static uint32_t number_of(const char *text)
 
 /* --- the lock ------------------------------------------------------------------------ */
 
+/* The live table's numbers, as a lock would have them. */
+static struct macro_kept_of live_kept(const struct numbering *n)
+{
+	struct cell_macro_work *work = n->read->work;
+	struct macro_kept *list =
+		n->live ? read_take(n->read, n->live->n_columns, sizeof *list) : NULL;
+	struct macro_kept_of live = { .kept = list };
+
+	for (size_t i = 0; list && i < n->live->n_columns; i++) {
+		list[live.n_kept] = (struct macro_kept){
+			cell_macro_printf(work, "column %s", n->live->columns[i].name),
+			cell_macro_printf(work, "%u", n->live->columns[i].number),
+		};
+		live.n_kept += list[live.n_kept].key && list[live.n_kept].value;
+	}
+	return live;
+}
+
 static void kept_find(struct numbering *n)
 {
 	const struct macro_plan_request *request = cell_macro_request(n->read->work);
+	struct macro_kept_of live = live_kept(n);
 
 	for (size_t i = 0; i < request->n_kept; i++)
-		if (strcmp(request->kept[i].ns, n->read->provider->ns) == 0) {
-			n->kept = request->kept[i].kept;
-			n->n_kept = request->kept[i].n_kept;
-			return;
-		}
+		if (strcmp(request->kept[i].ns, n->read->provider->ns) == 0)
+			n->settled = macro_numbers_settle(n->read->work, "column",
+							  &request->kept[i], &live);
+	n->kept = n->settled.kept;
+	n->n_kept = n->settled.n_kept;
 }
 
 static uint32_t kept_number(const struct numbering *n, const char *column)
@@ -75,6 +96,8 @@ static int kept_check(const struct numbering *n)
 		const char *name, *other;
 		uint32_t number = kept_entry(n, i, &name);
 
+		if (text_after(n->kept[i].key, MACRO_CONTESTED))
+			continue;
 		if (!number)
 			return READ_REFUSE(
 				read, read->mine, NULL,
@@ -136,7 +159,8 @@ static bool is_taken(const struct numbering *n, uint32_t number)
 	for (size_t i = 0; i < n->n_kept; i++)
 		if (kept_entry(n, i, &name) == number)
 			return true;
-	return is_given(n, number) || is_live(n, number);
+	return is_given(n, number) || is_live(n, number) ||
+	       macro_number_contested(&n->settled, number);
 }
 
 static void give_live(const struct numbering *n)
@@ -148,6 +172,48 @@ static void give_live(const struct numbering *n)
 		if (!c->number)
 			c->number = live_number(n, c->renamed_from);
 	}
+}
+
+/*
+ * After a merge the lock may give a live column's number to a column that is live elsewhere.
+ * To follow this table would only pass the trouble on to that one.
+ */
+static int refuse_contested(const struct numbering *n)
+{
+	struct read *read = n->read;
+	const char *ns = read->provider->ns, *name;
+
+	for (size_t i = 0; i < n->n_kept; i++) {
+		uint32_t number = kept_entry(n, i, &name);
+
+		if (!macro_number_contested(&n->settled, number))
+			continue;
+		for (size_t k = 0; k < read->n_columns; k++) {
+			const struct table_column *c = &read->columns[k].column;
+
+			if (c->number != number || strcmp(c->name, name) == 0 ||
+			    strcmp(c->renamed_from, name) == 0)
+				continue;
+			(void)READ_REFUSE(
+				read, read->mine, NULL,
+				"%s.%s is column %u in this database, but a merge gave "
+				"that number to '%s'",
+				read->name, c->name, number, name);
+			cell_macro_note(
+				read->work,
+				"to renumber this database: save the rows of %s/%s, drop the "
+				"table, build, and put them back; Merging in cell-lock(5) "
+				"has the commands",
+				read->store, read->name);
+			cell_macro_note(
+				read->work,
+				"if no database that matters has '%s' as column %u: delete "
+				"'%s = %s' of this table from .cell/%s.schema.lock, and build",
+				name, number, n->kept[i].key, n->kept[i].value, ns);
+			return CELL_INVALID_ARGUMENT;
+		}
+	}
+	return 0;
 }
 
 static int look_back(struct numbering *n, const char *name)
@@ -246,7 +312,8 @@ static void keep(const struct numbering *n)
 		const char *name;
 		uint32_t number = kept_entry(n, i, &name);
 
-		reserve(n, number, name);
+		if (number)
+			reserve(n, number, name);
 	}
 	for (size_t i = 0; n->live && i < n->live->n_columns; i++)
 		if (strings_have((const char *const *)read->dropped, read->n_dropped,
@@ -327,6 +394,8 @@ int numbers_give(struct read *read)
 	give_live(&n);
 	if (give_former(&n) < 0)
 		return cannot_look(read);
+	if (refuse_contested(&n) < 0)
+		return CELL_INVALID_ARGUMENT;
 	give_kept(&n);
 	give_next(&n);
 	keep(&n);

@@ -184,9 +184,10 @@ TEST(field_comes_back_to_its_number)
 			 "field a=2\nfield b=1\nwire 1 b=uint32\nwire 2 a=uint32\n");
 }
 
-TEST(two_branches_gave_one_number)
+/* 'note' may be the former name of 'nick'. */
+TEST(two_branches_gave_one_number_and_one_member_is_gone)
 {
-	struct source *source = source_with("uint32_t nick; uint32_t note;");
+	struct source *source = source_with("uint32_t nick;");
 
 	source_kept(source, "x", "field nick", "4");
 	source_kept(source, "x", "field note", "4");
@@ -194,14 +195,21 @@ TEST(two_branches_gave_one_number)
 		     "note: keep the one already deployed, delete the other line");
 }
 
-TEST(two_branches_gave_two_numbers)
+TEST(numbers_that_two_branches_gave_are_given_anew)
 {
-	struct source *source = source_with("uint32_t nick;");
+	struct source *source = source_with("uint32_t nick; uint32_t note; uint32_t both;");
+	const char *units;
 
-	source_kept(source, "x", "field nick", "4");
-	source_kept(source, "x", "field nick", "5");
-	says(source, "x.nick: both field 4 and field 5 in .cell/cell.schema.lock\n"
-		     "note: keep the one already deployed, delete the other line");
+	source_kept(source, "x", "field both", "2");
+	source_kept(source, "x", "field both", "3");
+	source_kept(source, "x", "field nick", "1");
+	source_kept(source, "x", "field note", "1");
+	source_kept(source, "x", "wire 1 note", "string");
+	ck_assert_ptr_nonnull(source_expand(source, call, &cell_builtin, &self, &units));
+	ck_assert_str_eq(source_kept_text(source, "x"),
+			 "contested 1=nick,note\ncontested 2=both\ncontested 3=both\n"
+			 "field both=6\nfield nick=4\nfield note=5\n"
+			 "wire 4 nick=uint32\nwire 5 note=uint32\nwire 6 both=uint32\n");
 }
 
 /* --- handlers --------------------------------------------------------------------------------- */

@@ -91,7 +91,65 @@ TEST(the_live_table_knows_better_than_the_lock)
 	ck_assert_str_eq(fixture.result.kept, "column id = 4\nreserved 7 = others\n");
 }
 
-TEST(two_branches_that_gave_one_number_are_told)
+#define LIVE(n, text)                                                                        \
+	{                                                                                    \
+		.number = (n), .name = (text), .type = TABLE_COLUMN_TYPE_INT64,              \
+		.fallback = "", .computed = "", .native = "", .renamed_from = ""             \
+	}
+
+/* The database has "id" and COLUMN, as 2; NULL = no table. LOCK is as the result shows it. */
+static const char *merged(const char *column, const char *lock)
+{
+	const struct table_column columns[] = { LIVE(1, "id"), LIVE(2, column) };
+	const struct table_table live = {
+		.store = "bank", .name = "t", .n_columns = 2, .columns = columns, .doc = ""
+	};
+	struct macro_kept kept[8];
+	char text[256], *rest = strcpy(text, lock);
+	size_t n = 0;
+
+	for (; *rest; n++) {
+		kept[n].key = strsep(&rest, "=");
+		rest[-2] = 0;
+		kept[n].value = strsep(&rest, "\n") + 1;
+	}
+	fixture.live = column ? &live : NULL;
+	with_lock(kept, n);
+	return *fixture.result.diagnostics ? fixture.result.diagnostics : fixture.result.kept;
+}
+
+#define BOTH    "column a = 2\ncolumn b = 2\ncolumn id = 1\n"
+#define A_WON   "column a = 2\ncolumn b = 3\ncolumn id = 1\ncontested 2 = a,b\n"
+#define B_WON   "column a = 3\ncolumn b = 2\ncolumn id = 1\ncontested 2 = a,b\n"
+#define NOT_WON "column a = 3\ncolumn b = 4\ncolumn id = 1\ncontested 2 = a,b\n"
+
+TEST(after_a_merge_a_number_stays_only_with_a_live_column)
+{
+	ck_assert_str_eq(merged("a", BOTH), A_WON);
+	ck_assert_str_eq(merged("b", BOTH), B_WON);
+	ck_assert_str_eq(merged("old", BOTH), B_WON);
+	ck_assert_str_eq(merged(NULL, BOTH), NOT_WON);
+	/* What is settled stays so, also if a later merge brings back the loser's line. */
+	ck_assert_str_eq(merged(NULL, A_WON), A_WON);
+	ck_assert_str_eq(merged(NULL, NOT_WON), NOT_WON);
+	ck_assert_str_eq(merged(NULL, "column b = 2\n" A_WON), A_WON);
+	ck_assert_str_eq(merged(NULL, "column a = 2\ncolumn b = 2\ncontested 2 = a,x\n"),
+			 "column a = 2\ncolumn b = 3\ncolumn id = 1\ncontested 2 = a,x,b\n");
+	/* The other branch has dropped its column again. Rows may still have values. */
+	ck_assert_str_eq(merged(NULL, "column a = 2\ncolumn id = 1\nreserved 2 = x\n"),
+			 "column a = 3\ncolumn b = 4\ncolumn id = 1\ncontested 2 = a,x\n");
+}
+
+TEST(a_database_of_the_other_branch_gets_its_number_back_only_if_nobody_has_it)
+{
+	ck_assert_str_eq(merged("a", NOT_WON), "column a = 2\ncolumn b = 4\ncolumn id = 1\n"
+					       "contested 2 = a,b\nreserved 3 = a\n");
+	ck_assert_ptr_nonnull(strstr(
+		merged("b", A_WON),
+		"error: t.b is column 2 in this database, but a merge gave that number to 'a'"));
+}
+
+TEST(collisions_of_names_that_the_source_lacks_are_told)
 {
 	static const struct macro_kept one[] = { { "column nick", "4" }, { "column note", "4" } };
 	static const struct macro_kept two[] = { { "column nick", "4" }, { "column nick", "5" } };
