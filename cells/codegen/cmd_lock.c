@@ -7,6 +7,7 @@
 
 #include <dirent.h>
 #include <string.h>
+#include <unistd.h>
 
 /* The path of the file in FOLDER whose name ends in SUFFIX, or NULL. */
 static const char *file_find(const char *folder, const char *suffix)
@@ -28,20 +29,25 @@ static const char *file_find(const char *folder, const char *suffix)
 
 static int schema_add(struct round *round, const char *folder, const struct locked_cell *cell)
 {
-	const char *path = file_find(folder, cell->suffix);
+	/* An older cellc wrote a file for each schema. */
+	const char *old = file_find(gen_printf("%s/exp/cell", folder), cell->suffix);
+	const char *path = old ?: gen_printf("%s/generated", folder);
 	struct ops_schema_report report;
-	char *text;
-	int r;
+	char *text = NULL;
+	int r = 0;
 
-	if (!path)
+	watch_file(round, path);
+	if (access(path, F_OK) == 0)
+		r = disk_read_text(path, &text, &round->error);
+	if (r < 0)
+		return r;
+	if (text && !old)
+		text = locked_schema_find(text, cell->suffix);
+	if (!text)
 		return cell_fail(
 			&round->error, CELL_NOT_FOUND,
 			"%s has no schema of cell '%s'; run cell fetch while that cell runs",
 			folder, cell->name);
-	watch_file(round, path);
-	r = disk_read_text(path, &text, &round->error);
-	if (r < 0)
-		return r;
 	if (!locked_schema_parse(text, cell_arena(command_call(round->command)), &report))
 		return cell_fail(&round->error, CELL_DATA_LOSS,
 				 "%s is damaged; run cell fetch", path);
@@ -51,7 +57,7 @@ static int schema_add(struct round *round, const char *folder, const struct lock
 
 int source_add_lock(struct round *round, const char *path)
 {
-	const char *folder = gen_printf("%s/exp/cell", disk_folder(path));
+	const char *folder = disk_folder(path);
 	struct locked_cell *cells;
 	size_t n = 0;
 	char *text;

@@ -47,19 +47,20 @@ static bool use_parse(char *line, struct cells *cells)
 int locked_cells_parse(char *text, const char *path, struct locked_cell **ret_cells,
 		       size_t *ret_n, struct cell_error *err)
 {
-	const char *rest = after(strsep(&text, "\n"), "cell-lock 1");
+	char *first = strsep(&text, "\n");
+	const char *rest = after(first, "cell-lock 2") ?: after(first, "cell-lock 1");
 	struct cells cells = { 0 };
 
 	if (!rest || rest[strspn(rest, " \t")])
-		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s:1: expected 'cell-lock 1'",
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s:1: expected 'cell-lock 2'",
 				 path);
 	for (unsigned number = 2; text; number++) {
 		char *line = strsep(&text, "\n"), *use = after(line, "use ");
 
 		if (after(line, "<<<<<<<"))
 			return cell_fail(err, CELL_INVALID_ARGUMENT,
-					 "%s:%u: resolve the merge conflict, then build",
-					 path, number);
+					 "%s:%u: merge conflict: run cell fetch", path,
+					 number);
 		if (use && !use_parse(use, &cells))
 			return cell_fail(err, CELL_INVALID_ARGUMENT,
 					 "%s:%u: the line is damaged", path, number);
@@ -72,6 +73,26 @@ int locked_cells_parse(char *text, const char *path, struct locked_cell **ret_ce
 	*ret_cells = cells.items;
 	*ret_n = cells.n;
 	return 0;
+}
+
+char *locked_schema_find(const char *pack, const char *suffix)
+{
+	const char *at = strstr(pack, gen_printf("%s\n", suffix));
+	char *text, *out;
+
+	if (!at)
+		return NULL;
+	text = out = gen_take(strlen(at) + 1);
+	/* Each line of a file starts with a tag and a tab. */
+	for (at = strchr(at, '\n') + 1; at[strcspn(at, "\t\n")] == '\t';) {
+		const char *line = strchr(at, '\t') + 1;
+
+		at = strchrnul(line, '\n');
+		at += *at != 0;
+		out = mempcpy(out, line, (size_t)(at - line));
+	}
+	*out = 0;
+	return text;
 }
 
 bool locked_schema_parse(const char *text, struct cell_arena *arena,

@@ -15,6 +15,10 @@ struct locked_cell {
 int locked_cells_parse(char *text, const char *path, struct locked_cell **ret_cells,
 		       size_t *ret_n, struct cell_error *err);
 
+/* The schema file in PACK, the text of .cell/generated, whose name ends in SUFFIX; or NULL.
+ */
+char *locked_schema_find(const char *pack, const char *suffix);
+
 /* Decode the TEXT of a schema file, partly into ARENA. False if it is damaged. */
 bool locked_schema_parse(const char *text, struct cell_arena *arena,
 			 struct ops_schema_report *ret_report);

@@ -3,7 +3,7 @@
  * merges. What is accepted must be written as it can be read again, to the same text.
  */
 #include "cellc/lock/answer.h"
-#include "cellc/lock/lock.h"
+#include "cellc/lock/pack.h"
 
 #include "cellc/expand/accept.h"
 
@@ -76,6 +76,20 @@ static void try_plan(const char *text, size_t len, struct cell_arena *arena)
 	cell_assert(strcmp(answer_text(&again, arena), written) == 0);
 }
 
+/* The input is a lock, too: it says which files are in use. */
+static void try_pack(const char *text, size_t len, struct cell_arena *arena)
+{
+	struct pack_uses uses = { 0 };
+	struct pack pack;
+
+	if (pack_parse(&pack, text, len, arena, NULL) < 0)
+		return;
+	pack_uses_add(&uses, cell_arena_strndup(arena, text, len), arena);
+	for (size_t i = 0; i < pack.n; i++)
+		(void)pack_get(&pack, pack.files[i].path, arena);
+	(void)pack_text(&pack, &uses, arena);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct cell_arena arena;
@@ -84,6 +98,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	try_lock((const char *)data, size, &arena);
 	try_about((const char *)data, size, &arena);
 	try_plan((const char *)data, size, &arena);
+	try_pack((const char *)data, size, &arena);
 	cell_arena_deinit(&arena);
 	return 0;
 }

@@ -92,7 +92,7 @@ waits_beside_ready() {
 	[ -z "$(ls "$dir/tmp")" ]
 	[ -z "$(pgrep -af -- "$dir/tmp")" ]
 	# What the test needed is known from now on, and nothing else has changed.
-	[ -z "$(as_git status --porcelain | grep -vE '\.cell/(exp/cell/file-cell-remote|cell\.schema\.lock)')" ]
+	[ -z "$(as_git status --porcelain | grep -vE '\.cell/(generated|cell\.schema\.lock)')" ]
 	cell -q down
 	as_git add -A
 	as_git commit -q -m tested

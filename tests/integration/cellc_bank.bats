@@ -150,7 +150,7 @@ build() {
 		rm -rf .cell/*
 		cellc $cflags -c order.c
 		# Where it stands apart, it is the same.
-		text=$(cat $(find .cell/exp -name '*.c' | LC_ALL=C sort) | sha256sum)
+		text=$(cat $(find .cell/state/exp -name '*.c' | LC_ALL=C sort) | sha256sum)
 		object=$(objdump -d --no-show-raw-insn order.o | sha256sum)
 		texts="$texts$text $object"$'\n'
 	done

@@ -158,6 +158,8 @@ alpha() {
 		done | LC_ALL=C sort
 		for i in $(seq 1000); do echo "${use/x.c/src/x$i.c}"; done | LC_ALL=C sort
 	} >lock
+	mkdir src
+	touch src/x{1..1000}.c
 	mv lock .cell/alpha.schema.lock
 	# The lock is read and written in these two functions.
 	valgrind --tool=callgrind --callgrind-out-file=callgrind.out --read-inline-info=no \

@@ -203,7 +203,7 @@ refused() {
 	make CC=cellc CFLAGS=-O0 build/shop >"$dir/made" 2>&1 || { cat "$dir/made"; false; }
 	cell -q run .
 	grep -q '^kept shop.h struct:receipt field balance = 2$' .cell/cell.schema.lock
-	rm -r .cell/cell.schema.lock .cell/exp
+	rm -r .cell/cell.schema.lock .cell/generated
 	sed -i 's/struct \[\[cell::message\]\] receipt {.*/struct [[cell::message, cell::dropped("owner")]] receipt { bool is_new; int64_t balance; };/' shop.h
 	sed -i 's/\.owner = in->owner, \.balance/.balance/; s/@.*//; s/\[i\]\.owner,$/[i].balance > 9,/' shop.c
 	cellc -std=gnu2x $(sed -n 's/.* \(-I[^ ]*include\) \(-I[^ ]*\).*/\1 \2/p' "$dir/made" | head -1) -c -o "$dir/shop.o" shop.c
@@ -257,7 +257,7 @@ is_new() {
 	is_new
 	CELLC_CC=clang is_new -std=gnu2x
 	# A file that is gone or was changed by hand comes back.
-	file=$(ls .cell/exp/alpha/struct-account-*.c | head -n 1)
+	file=$(ls .cell/state/exp/alpha/struct-account-*.c | head -n 1)
 	remembers
 	rm "$file"
 	is_new
@@ -266,8 +266,11 @@ is_new() {
 	echo '/* mine */' >>"$file"
 	is_new
 	cmp "$file" kept
-	rm .cell/exp/alpha/*.plan
+	rm .cell/state/exp/alpha/*.plan
 	is_new
+	rm .cell/generated
+	is_new
+	[ -e .cell/generated ]
 	# The lock: another provider's key is an error, memo or not.
 	sed -i 's/^cell alpha local /cell alpha ed25519:00 /' .cell/alpha.schema.lock
 	run ! cellc -c x.c

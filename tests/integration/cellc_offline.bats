@@ -145,6 +145,7 @@ ended() { while kill -0 "$1" 2>/dev/null; do sleep 0.01; done; }
 	cp -r "$CELL_TOP/tests/integration/lock-1/." .
 	cp -r .cell before
 	cellc $flags --frozen -Werror -c shop.c
+	diff -r before .cell
 	cell -q run celldb
 	sed -i 's/.*note;/&\n\tint32_t more;/' shop.c
 	cellc $flags -c shop.c
@@ -160,7 +161,7 @@ ended() { while kill -0 "$1" 2>/dev/null; do sleep 0.01; done; }
 	TXT
 	)" ]
 	# What did not change is as it was.
-	diff before/db.schema.lock .cell/db.schema.lock
+	diff -B -I '^cell-lock' before/db.schema.lock .cell/db.schema.lock
 }
 
 @test "the locks of the last release hold, though its providers have gained macros" {
@@ -168,14 +169,17 @@ ended() { while kill -0 "$1" 2>/dev/null; do sleep 0.01; done; }
 	cp -r .cell before
 	cellc $flags --frozen -Werror -c shop.c
 	cellc $flags --start --locked -Werror -c shop.c
+	diff -r before .cell
 	cellc $flags -Werror -c shop.c
-	diff -x state -x '*.provision.c' -x '*.layout.c' -r before .cell
+	for ns in cell db; do
+		diff -B -I '^cell-lock' before/$ns.schema.lock .cell/$ns.schema.lock
+	done
 	# A new macro gets its line when it is used. Other declarations stay as they are.
 	sed -i 's/const char .note;/[[cell::renamed(from = "note")]] const char *remark;/' shop.c
 	cellc $flags -c shop.c
 	cellc $flags --frozen -c shop.c
 	grep -qx 'kept shop.c struct:order field remark = 2' .cell/cell.schema.lock
-	diff before/db.schema.lock .cell/db.schema.lock
+	diff -B -I '^cell-lock' before/db.schema.lock .cell/db.schema.lock
 	# So does a new argument.
 	echo 'struct [[db::table(replicate = "raft")]] seat { [[db::key]] uint64_t id; };' >>shop.c
 	cellc $flags -c shop.c

@@ -81,7 +81,7 @@ calls() { grep -c "^$1" "$cells/answers/calls" || true; }
 	diff -r .cell "$dir/before"
 	run -0 cell check --offline
 	cell -q fetch
-	grep -rq 'return 1 + 0;' .cell/exp/db
+	grep -rq 'return 1 + 0;' .cell/state/exp/db
 	cell check
 	[ "$(calls provision)" -eq 1 ]
 }
@@ -133,7 +133,7 @@ calls() { grep -c "^$1" "$cells/answers/calls" || true; }
 @test "an error of the compiler in generated text is one of an attribute" {
 	printf 'nothing + nothing_else' >"$cells/answers/text"
 	run -1 cellc -c src/bank.c
-	[[ $output == *".cell/exp/db/"*": error: "*"nothing"* ]]
+	[[ $output == *".cell/state/exp/db/"*": error: "*"nothing"* ]]
 	[[ $output == *"src/account.h:1:10: note: in the expansion of db::table"* ]]
 	[ "$(grep -c 'in the expansion of' <<<"$output")" -eq 1 ]
 	[ ! -e bank.o ]
@@ -158,8 +158,8 @@ calls() { grep -c "^$1" "$cells/answers/calls" || true; }
 	cell -q new --app shop "$dir/shop"
 	step=(-ex 'break main' -ex run -ex step -ex step)
 	run gdb -nx -batch "${step[@]}" ./bank
-	[[ $output == *"account_get ("*") at .cell/exp/db/"* ]]
+	[[ $output == *"account_get ("*") at .cell/state/exp/db/"* ]]
 	run gdb -nx -batch -x "$dir/shop/.gdbinit" "${step[@]}" ./bank
 	[[ $output == *"main () at src/bank.c"* ]]
-	[[ $output != *".cell/exp/db/"* ]]
+	[[ $output != *".cell/state/exp/db/"* ]]
 }

@@ -72,7 +72,7 @@ compile() {
 @test "a replicated table keeps its column numbers and its past without a lock file" {
 	compile "$(table user 'replicate = "raft"' 'int32_t a; int32_t b;')"
 	cell -q db put user id=1 a=2 b=3
-	rm -r .cell/exp .cell/db.schema.lock
+	rm .cell/generated .cell/db.schema.lock
 	compile 'struct [[db::table(replicate = "raft"), db::renamed("user")]] person' \
 		'{ [[db::key]] uint64_t id; [[db::renamed("b")]] int32_t c; int32_t a; };'
 	[ "$(cell db get person 1 --json | jq -c '[.a, .c]')" = '[2,3]' ]

@@ -162,7 +162,7 @@ teardown() {
 	sed -i 9d .cell/exp/cell/*.schema
 	refused 1 'is damaged' .cell/cell.schema.lock -l c -o out
 	sed -i '2i <<<<<<< HEAD' .cell/cell.schema.lock
-	refused 2 'lock:2: resolve the merge conflict' .cell/cell.schema.lock -l c -o out
+	refused 2 'lock:2: merge conflict' .cell/cell.schema.lock -l c -o out
 	refused 2 'locks no cell' "$BATS_TEST_DIRNAME/lock-1/.cell/cell.schema.lock" -l c -o out
 }
 

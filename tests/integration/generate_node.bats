@@ -32,7 +32,8 @@ request() { cell call greeter schema | jq -c --arg l "$1" '{language: $l, schema
 	cellc -I"$CELL_BUILD/include" -c r.c
 
 	# A project without schema files still builds, and can fetch them.
-	rm -r .cell/exp/cell/*.greeter.schema .cell/state
+	sed -i '/^file /h; G; /greeter.schema$/d; s/\n.*//' .cell/generated
+	rm -r .cell/state
 	cellc -I"$CELL_BUILD/include" --locked -c r.c
 	refused 3 "no schema of cell 'greeter'; run cell fetch" .cell/cell.schema.lock -l c -o c
 	CPATH=$CELL_BUILD/include cell fetch

@@ -175,9 +175,9 @@ serve() {
 	cellc $flags --start --locked -c shop.c
 	run ! grep -r CELL_LINK_MARK .cell/exp
 	cellc $flags -c shop.c
-	grep -rq CELL_LINK_MARK .cell/exp/db
-	grep -rq CELL_LINK_MARK .cell/exp/validate
-	grep -rq 'the secret value' .cell/exp/validate
+	grep -rq CELL_LINK_MARK .cell/state/exp/db
+	grep -rq CELL_LINK_MARK .cell/state/exp/validate
+	grep -rq 'the secret value' .cell/state/exp/validate
 	rm -r .cell/state
 	cellc $flags --locked -c shop.c
 	sed -i 's/validate::email/validate::length(1)/' shop.c

@@ -36,7 +36,6 @@ commit() {
 
 # checkout NAME: compile that commit again. Its locks must hold.
 checkout() {
-	rm -r .cell/exp
 	cp -r "../$1.git/." .
 	cellc --locked $flags -c blog.c 2>said || { cat said; return 1; }
 }

@@ -261,18 +261,15 @@ static const char readme[] =
 	"| `test.sh` | the service, as a cell |\n"
 	"| `@NAME@.cell` | the manifest: whom it may call, what it may use |\n"
 	"| `.cell/project` | which cells a build needs |\n"
-	"| `.cell/*.schema.lock`, `.cell/exp` | what was built with: commit them; new files need `git add .cell` |\n"
+	"| `.cell/*.schema.lock`, `.cell/generated` | what was built with: commit them with `git add .cell` |\n"
 	"\n"
 	"`cellc -E @NAME@.c`, or `cell expand @NAME@.c`, shows what became of the attributes.\n";
 
 static const char gitignore[] = "/build/\n/.cell/state/\n/.cell/ide/\n";
 
-/* Lines of a lock stand for themselves: those of both branches are right. */
-static const char gitattributes[] = ".cell/*.schema.lock merge=union\n";
-
 static const char gdbinit[] =
 	"# Step over what attributes expand to, into your own functions: gdb -x .gdbinit build/@NAME@\n"
-	"skip -gfi .cell/exp/*/*\n";
+	"skip -gfi .cell/state/exp/*/*\n";
 
 static const struct scaffold_file files[] = {
 	{ "@NAME@.h", header, 0644 },
@@ -285,7 +282,6 @@ static const struct scaffold_file files[] = {
 	{ "test.sh", test_sh, 0755 },
 	{ "README.md", readme, 0644 },
 	{ ".gitignore", gitignore, 0644 },
-	{ ".gitattributes", gitattributes, 0644 },
 	{ ".gdbinit", gdbinit, 0644 },
 };
 

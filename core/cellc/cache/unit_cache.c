@@ -1,7 +1,7 @@
 #include "unit_cache.h"
 
 #include "../expand/accept.h"
-#include "../lock/answer.h"
+#include "../expand/folder.h"
 #include "../util/fs.h"
 #include "../lock/key.h"
 #include "../expand/providers.h"
@@ -90,16 +90,21 @@ void unit_cache_init(struct unit_cache *ret, const struct command_line *line,
 /* Whether the files in .cell are unchanged. A miss restores deleted or edited ones. */
 static bool files_hold(const struct unit_cache *cache, const struct unit_entry *entry)
 {
+	const struct project *project = &cache->project;
+	struct pack pack;
+
+	if ((project->is_old && project_is_tended(project)) ||
+	    folder_read(&pack, project, cache->arena, NULL) < 0 || pack.conflict)
+		return false;
 	for (size_t i = 0; i < entry->basis.n_files; i++) {
 		const struct expansion_file *file = &entry->basis.files[i];
-		char *text;
-		size_t len;
+		const char *text =
+			accept_path(file->path)
+				? folder_get(project, &pack, file->path, cache->arena)
+				: NULL;
 
-		if (!accept_path(file->path) ||
-		    fs_read(must_printf(cache->arena, "%s/%s", cache->project.folder,
-					file->path),
-			    ANSWER_PLAN_MAX, cache->arena, &text, &len, NULL) < 0 ||
-		    strcmp(key_hash(text, len, cache->arena), file->hash) != 0)
+		if (!text ||
+		    strcmp(key_hash(text, strlen(text), cache->arena), file->hash) != 0)
 			return false;
 	}
 	return true;
@@ -177,8 +182,11 @@ static bool entry_is_valid(struct unit_cache *cache, const struct unit_entry *en
 	    providers_load_locks(&providers, &cache->project, &about, cache->arena) < 0)
 		return false;
 	locks = must_new(cache->arena, struct lock, providers.n);
-	for (size_t i = 0; i < providers.n; i++)
+	for (size_t i = 0; i < providers.n; i++) {
 		locks[i] = providers.list[i].lock;
+		if (locks[i].conflict)
+			return false;
+	}
 	if (!cache->session)
 		cache->session = session_new(&cache->project);
 	states_announce(cache, entry, &providers);

@@ -38,6 +38,8 @@ static void add_project(struct entry_key *key, const struct project *project)
 	entry_key_number(key, project->locked);
 	entry_key_number(key, project->offline);
 	entry_key_number(key, project->strict);
+	entry_key_number(key, project->is_read_only);
+	entry_key_number(key, project->is_old && !project_is_tended(project));
 }
 
 void unit_entry_key(uint8_t hash[UNIT_HASH_SIZE], const struct unit_key *source)

@@ -398,6 +398,7 @@ static int manifest_find(struct project *project, struct cell_arena *arena)
 int project_find(struct project *ret, const char *source, const char *features,
 		 struct cell_arena *arena, struct cell_error *err)
 {
+	const char *exp;
 	const char *folder = source_folder(source, arena), *text = "";
 	struct project project = { .program = "" };
 	size_t len = 0;
@@ -425,8 +426,11 @@ int project_find(struct project *ret, const char *source, const char *features,
 		return r;
 	if (text[0] == '\0' && len == 0 && access(project.settings, F_OK) < 0)
 		project.settings = NULL;
-	if (manifest_find(&project, arena) < 0)
+	exp = cell_arena_printf(arena, "%s/exp", project.folder);
+	if (!exp || manifest_find(&project, arena) < 0)
 		return cell_fail(err, -ENOMEM, "looking for the project of '%s'", source);
+	project.is_old = access(exp, F_OK) == 0;
+	project.is_read_only = access(project.folder, W_OK) < 0 && errno != ENOENT;
 	*ret = project;
 	return 0;
 }

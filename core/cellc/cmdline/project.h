@@ -27,7 +27,15 @@ struct project {
 	bool looks_only; /* write nothing, and do not say what would be written */
 	bool fix;   /* add to MANIFEST what the code is found to call */
 	bool start; /* the providers that the source names, if they do not run */
+	bool is_old;       /* FOLDER has the files of an older cellc, in exp */
+	bool is_read_only; /* FOLDER may not be written */
 };
+
+/* Whether a build brings FOLDER to today's form, and copies expansions to its state/exp. */
+static inline bool project_is_tended(const struct project *project)
+{
+	return !project->locked && !project->looks_only && !project->is_read_only;
+}
 
 /* Bytes of .cell/project. */
 #define PROJECT_TEXT_MAX 65536

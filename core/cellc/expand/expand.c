@@ -91,9 +91,17 @@ static void prepare(struct work *w)
 
 /* ---- looking ---- */
 
+static void fail(struct work *w, const struct cell_error *err)
+{
+	diag_say(w->diag, SEVERITY_ERROR, NULL, NULL, "%s", err->text);
+	w->err = -EINVAL;
+}
+
 /* Look up each declaration in .cell. */
 static void look(struct work *w)
 {
+	struct cell_error err;
+
 	w->providers = (struct providers){ 0 };
 	w->n_items = w->n_main_names = 0;
 	w->items = NULL;
@@ -101,6 +109,11 @@ static void look(struct work *w)
 	if (providers_load(&w->providers, w->project, &w->about, w->session, &w->unit->scan,
 			   w->arena, w->diag) < 0) {
 		w->err = -EINVAL;
+		return;
+	}
+	/* Writers add to the pack before the locks, so it is read after them. */
+	if (folder_read(&w->pack, w->project, w->arena, &err) < 0) {
+		fail(w, &err);
 		return;
 	}
 	w->context.check = providers_signatures(&w->providers, w->arena);
@@ -143,10 +156,8 @@ static struct cell_manifest *read_manifest(struct work *w)
 
 	if (!w->project->manifest)
 		return NULL;
-	if (cell_manifest_read(&manifest, w->project->manifest, &err) < 0) {
-		diag_say(w->diag, SEVERITY_ERROR, NULL, NULL, "%s", err.text);
-		w->err = -EINVAL;
-	}
+	if (cell_manifest_read(&manifest, w->project->manifest, &err) < 0)
+		fail(w, &err);
 	return manifest;
 }
 
@@ -212,10 +223,15 @@ static int expand(struct work *w, struct expansion *e,
 {
 	struct cell_manifest *manifest = NULL;
 	char *cwd = getcwd(NULL, 0);
+	bool is_tended = project_is_tended(w->project);
+	struct cell_error err;
 
 	w->cwd = must_printf(w->arena, "%s", cwd ? cwd : "/");
 	free(cwd);
-	w->prefix = names_prefix(w->cwd, w->project, w->arena);
+	w->folder = names_prefix(w->cwd, w->project, w->arena);
+	w->prefix = w->project->is_old && !is_tended
+			    ? w->folder
+			    : must_printf(w->arena, "%s" FOLDER_COPIES, w->folder);
 	w->main_marker = names_main_marker(w->unit, w->arena);
 	w->main_file = request_path(w->main_marker, w->cwd, w->project->root, w->arena);
 	e->basis.main_file = w->main_file;
@@ -223,6 +239,8 @@ static int expand(struct work *w, struct expansion *e,
 	session_begin_file(w->session);
 	collect_emits(w);
 	if (w->err == 0 && is_anything_asked(w)) {
+		if (w->project->is_old && is_tended && folder_migrate(w->project, &err) < 0)
+			fail(w, &err);
 		manifest = read_manifest(w);
 		w->context = (struct conflict_context){ .unit = w->unit,
 							.project = w->project,

@@ -9,6 +9,7 @@
 #include "conflict.h"
 #include "../util/diag.h"
 #include "expand.h"
+#include "folder.h"
 #include "providers.h"
 #include "request.h"
 #include "../util/writer.h"
@@ -69,7 +70,10 @@ struct work {
 	struct lock_about about; /* which lock lines to parse */
 	struct providers providers;
 	struct conflict_context context;
-	const char *cwd, *prefix;
+	struct pack pack;
+	const char *cwd;
+	const char *folder;      /* ".cell/" as seen from CWD */
+	const char *prefix;      /* before "exp/…" in markers */
 	const char *main_marker; /* the main file as markers spell it */
 	const char *main_file;   /* relative to the root */
 	const char **main_names; /* of the declarations in it */
@@ -182,6 +186,8 @@ bool report_errors(const struct work *w, const struct item *item,
 		   const struct macro_diagnostic *list, size_t n);
 /* Report the diagnostics that came with ITEM's answer. */
 void report_warnings(const struct work *w, const struct item *item);
+/* Say so if ITEM's provider has just settled a number that two branches gave away. */
+void report_contested(const struct work *w, const struct item *item);
 /* Report that ITEM got no valid answer. TEXT is the reason. */
 void report_refusal(struct work *w, const struct item *item, const char *text);
 /* Report that attribute A has no stored answer and that its cell cannot be asked. */

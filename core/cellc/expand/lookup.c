@@ -81,14 +81,10 @@ const char *lookup_plan_path(const struct item *item, const char *key,
 /* A file below .cell whose hash is known; NULL if it is not there or was changed by hand. */
 static const char *load_file(const struct work *w, const char *path, const char *hash)
 {
-	char *text = NULL;
-	size_t len = 0;
+	const char *text = folder_get(w->project, &w->pack, path, w->arena);
 
-	if (fs_read(must_printf(w->arena, "%s/%s", w->project->folder, path), ANSWER_PLAN_MAX,
-		    w->arena, &text, &len, NULL) < 0 ||
-	    strlen(text) != len || strcmp(key_hash(text, len, w->arena), hash) != 0)
-		return NULL;
-	return text;
+	return text && strcmp(key_hash(text, strlen(text), w->arena), hash) == 0 ? text
+										 : NULL;
 }
 
 static bool load(const struct work *w, struct item *item, const struct lock_use *use)

@@ -69,8 +69,13 @@ static void collect_depends(struct work *w, struct expansion *e)
 			continue;
 		for (size_t k = 0; k < item->prepared.n_namespaces; k++)
 			depend(w, e,
-			       must_printf(w->arena, "%s%s" LOCK_SUFFIX, w->prefix,
+			       must_printf(w->arena, "%s%s" LOCK_SUFFIX, w->folder,
 					   item->prepared.namespaces[k]->ns));
+		/* Without copies, make cannot tell one expansion from another. */
+		if (!project_is_tended(w->project) && !w->project->is_old) {
+			depend(w, e, must_printf(w->arena, "%s" PACK_NAME, w->folder));
+			continue;
+		}
 		depend(w, e,
 		       must_printf(w->arena, "%s%s", w->prefix,
 				   lookup_plan_path(item, item->key, w->arena)));
@@ -237,6 +242,7 @@ void outcome_collect(struct work *w, struct expansion *e)
 		size_t n = e->n_declared;
 
 		report_warnings(w, item);
+		report_contested(w, item);
 		for (size_t k = 0; k < code->n_declared; k++) {
 			const struct attribute *a =
 				conflict_attribute(&item->prepared,
@@ -326,6 +332,7 @@ void outcome_save(struct work *w, const struct assembly *a)
 		.project = w->project,
 		.providers = &w->providers,
 		.about = &w->about,
+		.pack = &w->pack,
 		.main_file = w->main_file,
 		.source = w->main_marker,
 		.declarations = w->main_names,
@@ -342,22 +349,22 @@ void outcome_save(struct work *w, const struct assembly *a)
 		if (item->is_degraded)
 			continue;
 		update_providers(w, item, key_hash(text, strlen(text), w->arena));
-		if (!item->is_new)
-			continue;
-		remote_add_files(w, item, &files, &n);
+		if (item->is_new)
+			remote_add_files(w, item, &files, &n);
 		*must_add(w->arena, files, n) =
-			(struct save_file){ path, text, old_path(item, path, w->arena) };
+			(struct save_file){ path, text, old_path(item, path, w->arena),
+					    true };
 		for (size_t k = 0; k < item->answer.code.n_pieces; k++) {
 			path = must_printf(w->arena, "exp/%s", item->answer.paths[k]);
 			*must_add(w->arena, files, n) =
 				(struct save_file){ path, item->answer.code.pieces[k].text,
-						    old_path(item, path, w->arena) };
+						    old_path(item, path, w->arena), true };
 		}
 	}
 	/* cellc's own files follow from the source, so --locked does not compare them. */
 	for (size_t i = 0; i < a->n_files && !w->project->locked; i++)
 		*must_add(w->arena, files, n) =
-			(struct save_file){ a->files[i].path, a->files[i].text, NULL };
+			(struct save_file){ a->files[i].path, a->files[i].text, NULL, false };
 	save.files = files;
 	save.n_files = n;
 	if (save_all(&save, w->arena, w->diag) < 0)
@@ -385,6 +392,7 @@ static void basis_locks(const struct work *w, struct expansion_basis *basis)
 static const struct expansion_file *basis_files(const struct work *w,
 						const struct assembly *a, size_t *ret_n)
 {
+	bool is_tended = project_is_tended(w->project);
 	struct expansion_file *files = NULL;
 	size_t n = 0;
 
@@ -402,9 +410,16 @@ static const struct expansion_file *basis_files(const struct work *w,
 				item->answer.hashes[k],
 			};
 	}
-	for (size_t i = 0; i < a->n_files && !w->project->locked; i++)
+	for (size_t i = 0, n_committed = n; i < n_committed && is_tended; i++) {
+		struct expansion_file copy = { must_printf(w->arena, FOLDER_COPIES "%s",
+							   files[i].path),
+					       files[i].hash };
+
+		*must_add(w->arena, files, n) = copy;
+	}
+	for (size_t i = 0; i < a->n_files && is_tended; i++)
 		*must_add(w->arena, files, n) = (struct expansion_file){
-			a->files[i].path,
+			must_printf(w->arena, FOLDER_COPIES "%s", a->files[i].path),
 			key_hash(a->files[i].text, strlen(a->files[i].text), w->arena),
 		};
 	*ret_n = n;

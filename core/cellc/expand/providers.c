@@ -3,6 +3,7 @@
 #include "../util/fs.h"
 #include "../lock/key.h"
 #include "../util/writer.h"
+#include "folder.h"
 #include "request.h"
 #include "session.h"
 
@@ -82,7 +83,10 @@ static int read_locks(struct providers *providers, const struct project *project
 		if (!lock_namespace_is_valid(ns))
 			continue;
 		made = add(providers, ns, project, arena);
-		if (read_lock(made, about, arena, &err) < 0) {
+		if (read_lock(made, about, arena, &err) < 0 ||
+		    (project->locked && made->lock.conflict &&
+		     folder_refuse_conflict(made->lock_name, made->lock.conflict, &err) <
+			     0)) {
 			if (diag)
 				diag_say(diag, SEVERITY_ERROR, NULL, ns, "%s", err.text);
 			result = -EINVAL;

@@ -66,6 +66,7 @@ void remote_add_files(const struct work *w, const struct item *item, struct save
 			*must_add(w->arena, *files, *n) = (struct save_file){
 				.path = must_printf(w->arena, "exp/%s.%s.schema", stem, cell),
 				.text = text,
+				.is_committed = true,
 			};
 	}
 }

@@ -3,6 +3,8 @@
 #include "missing.h"
 #include "session.h"
 
+#include <cell/internal/numbers.h>
+#include <cell/internal/text.h>
 #include <errno.h>
 #include <string.h>
 
@@ -192,4 +194,31 @@ void report_stopped_cells(struct work *w)
 		 request_is_silent(missing) ? "does not answer" : "is not running");
 	if (*trouble)
 		diag_say(w->diag, SEVERITY_NOTE, NULL, missing->ns, "%s", trouble);
+}
+
+static bool was_kept(const struct macro_plan_request *request, const struct macro_kept *kept)
+{
+	for (size_t i = 0; i < request->n_kept; i++)
+		for (size_t k = 0; k < request->kept[i].n_kept; k++)
+			if (strcmp(request->kept[i].kept[k].key, kept->key) == 0 &&
+			    strcmp(request->kept[i].kept[k].value, kept->value) == 0)
+				return true;
+	return false;
+}
+
+/* A provider cannot say this itself: its warnings are stored, and come with each build. */
+void report_contested(const struct work *w, const struct item *item)
+{
+	for (const struct macro_kept_of *of = item->kept; of < item->kept + item->n_kept;
+	     of++)
+		for (const struct macro_kept *it = of->kept; it < of->kept + of->n_kept; it++)
+			if (text_after(it->key, MACRO_CONTESTED) && !w->project->locked &&
+			    !was_kept(&item->prepared.request, it))
+				diag_say(
+					w->diag, SEVERITY_NOTE, NULL, NULL,
+					"%s: two branches gave away number %s (%s); what this "
+					"node does not use has a new number in .cell/%s" LOCK_SUFFIX
+					". If another node uses it, see Merging in cell-lock(5)",
+					item->prepared.request.declaration->name,
+					it->key + strlen(MACRO_CONTESTED), it->value, of->ns);
 }

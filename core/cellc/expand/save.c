@@ -1,30 +1,45 @@
 #include "save.h"
 
-#include "../lock/answer.h"
 #include "../util/diff.h"
 #include "../util/fs.h"
 #include "../lock/lock_change.h"
 #include "../util/writer.h"
 
 #include <cell/cell.h>
+#include <cell/internal/text.h>
+#include <errno.h>
+#include <limits.h>
 #include <string.h>
 #include <unistd.h>
 
 #define FILE_MAX (16 * 1024 * 1024)
 
-static const char *path_of(const struct save *save, const char *path,
-			   struct cell_arena *arena)
+static const char *copy_path(const struct save *save, const struct save_file *file,
+			     struct cell_arena *arena)
 {
-	return must_printf(arena, "%s/%s", save->project->folder, path);
+	return must_printf(arena, "%s/" FOLDER_COPIES "%s", save->project->folder,
+			   file->path);
 }
 
-/* The text of a file, or NULL. */
-static const char *read_text(const char *path, struct cell_arena *arena)
+/* Whether the source no longer has DECLARATION. If that is NULL, only FILE is looked for. */
+static bool is_gone(const void *userdata, const char *file, const char *declaration)
 {
-	char *text = NULL;
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	const struct save *save = userdata;
+	const char *name = declaration ? strchr(declaration, ':') : NULL;
+	char path[PATH_MAX], *text;
 	size_t len;
 
-	return fs_read(path, FILE_MAX, arena, &text, &len, NULL) == 0 ? text : NULL;
+	if (*file == '<' || strlen(save->project->root) + strlen(file) + 2 > sizeof path)
+		return false;
+	(void)stpcpy(stpcpy(stpcpy(path, save->project->root), "/"), file);
+	if (access(path, F_OK) < 0)
+		return errno == ENOENT;
+	/* Another unit may see more of a header than this one, but not what it never names.
+	 */
+	return name && strings_have(save->about->files, save->about->n_files, file) &&
+	       fs_read(path, FILE_MAX, &arena, &text, &len, NULL) == 0 &&
+	       !memmem(text, len, name + 1, strcspn(name + 1, "."));
 }
 
 /* OLD with the changes of this unit. */
@@ -33,6 +48,10 @@ static struct lock change(const struct save *save, const struct provider *provid
 {
 	struct lock lock = lock_copy(old, arena);
 
+	/* Only where the cells could be asked again: make may not have generated a file yet.
+	 */
+	if (project_is_tended(save->project) && save->providers->is_complete)
+		lock_drop_uses(&lock, is_gone, save, arena);
 	provider_update_lock(provider, &lock, save->main_file, save->declarations,
 			     save->n_declarations, arena);
 	return lock;
@@ -86,7 +105,7 @@ static void compare_lock(const struct save *save, const struct provider *provide
 static void compare_file(const struct save *save, const struct save_file *file,
 			 struct difference *all, struct cell_arena *arena)
 {
-	const char *old = read_text(path_of(save, file->path, arena), arena);
+	const char *old = folder_get(save->project, save->pack, file->path, arena);
 	const char *dot = strrchr(file->path, '.');
 
 	if (old && strcmp(old, file->text) == 0)
@@ -94,19 +113,17 @@ static void compare_file(const struct save *save, const struct save_file *file,
 	if (!old && !file->old_path) {
 		/* If the answer itself is new, that has been reported. */
 		if (all->n == 0)
-			add_sentence(all,
-				     must_printf(arena, ".cell/%s is not there", file->path),
+			add_sentence(all, must_printf(arena, ".cell has no %s", file->path),
 				     arena);
 		return;
 	}
 	if (!old)
-		old = read_text(path_of(save, file->old_path, arena), arena);
+		old = folder_get(save->project, save->pack, file->old_path, arena);
 	if (dot && strcmp(dot, ".plan") == 0)
 		return;
 	if (!old || strcmp(old, file->text) != 0)
 		strbuf_put(&all->text, "%s",
-			   diff_unified(must_printf(arena, ".cell/%s", file->path), old,
-					file->text, arena));
+			   diff_unified(file->path, old, file->text, arena));
 }
 
 /* The first MAX lines of TEXT; *RET_LEFT is how many are left out. */
@@ -170,22 +187,13 @@ static bool has_use(const struct lock *lock, const struct lock_use *use)
 	return false;
 }
 
-/* Remove the expansions that no use refers to any more. *RET_KEYS gets their keys. */
-static void remove_stale(const struct save *save, const struct lock *old,
-			 const struct lock *new, const char ***ret_keys, size_t *ret_n,
-			 struct cell_arena *arena)
+/* Add the keys of the uses that OLD has and NEW has not to *KEYS. */
+static void stale_keys(const struct lock *old, const struct lock *new, const char ***keys,
+		       size_t *n, struct cell_arena *arena)
 {
-	for (size_t i = 0; i < old->n_uses; i++) {
-		const struct lock_use *use = &old->uses[i];
-
-		if (has_use(new, use))
-			continue;
-		fs_remove(must_printf(arena, "%s/exp/%s", save->project->folder, old->ns),
-			  strchr(answer_stem(old->ns, use->declaration, use->key, arena),
-				 '/') +
-				  1);
-		*must_add(arena, *ret_keys, *ret_n) = use->key;
-	}
+	for (size_t i = 0; i < old->n_uses; i++)
+		if (!has_use(new, &old->uses[i]))
+			*must_add(arena, *keys, *n) = old->uses[i].key;
 }
 
 /* Record which build gave the answers, and forget the N keys in OLD. */
@@ -198,10 +206,14 @@ static int write_provenance(const struct provider *provider, const char *const *
 				provider->n_confirmed, old, n, err);
 }
 
-static bool is_same(const struct lock *a, const struct lock *b, struct cell_arena *arena)
+/* Whether the file that OLD was read from need not be written for NEW. */
+static bool is_same(const struct save *save, const struct lock *old, const struct lock *new,
+		    struct cell_arena *arena)
 {
-	return a->n_others == b->n_others &&
-	       strcmp(lock_own_text(a, arena), lock_own_text(b, arena)) == 0;
+	return !(project_is_tended(save->project) && (old->is_old || old->conflict)) &&
+	       old->n_others ==
+		       new->n_others &&strcmp(lock_own_text(old, arena),
+					      lock_own_text(new, arena)) == 0;
 }
 
 /* Read the lock again: another process may have changed it. */
@@ -222,7 +234,7 @@ static int write_lock(const struct save *save, const struct provider *provider,
 	if (!current && !provider->is_used)
 		return 0;
 	lock = change(save, provider, &old, arena);
-	if (current && is_same(&old, &lock, arena))
+	if (current && is_same(save, &old, &lock, arena))
 		return write_provenance(provider, NULL, 0, err);
 	text = lock_text(&lock, arena);
 	/*
@@ -235,24 +247,69 @@ static int write_lock(const struct save *save, const struct provider *provider,
 		r = fs_write(provider->lock_path, text, strlen(text), err);
 	if (r < 0)
 		return r;
-	remove_stale(save, &old, &lock, &stale, &n_stale, arena);
+	stale_keys(&old, &lock, &stale, &n_stale, arena);
 	return write_provenance(provider, stale, n_stale, err);
 }
 
-static int write_files(const struct save *save, struct cell_arena *arena,
-		       struct cell_error *err)
+static bool has_file(const struct save *save, const struct pack *pack, const char *path,
+		     const char *text, struct cell_arena *arena)
 {
-	int r = 0;
+	const char *old = folder_get(save->project, pack, path, arena);
 
-	for (size_t i = 0; i < save->n_files && r == 0; i++)
-		r = fs_write(path_of(save, save->files[i].path, arena), save->files[i].text,
-			     strlen(save->files[i].text), err);
+	return old && strcmp(old, text) == 0;
+}
+
+/* The pack has the new files before a lock names them, and the old ones until none does. */
+static int write_all(const struct save *save, struct cell_arena *arena,
+		     struct cell_error *err)
+{
+	const struct project *project = save->project;
+	struct pack_uses before = { 0 }, after = { 0 };
+	bool has_news = false;
+	struct pack pack;
+	int r = folder_read(&pack, project, arena, err);
+
+	if (r == 0)
+		r = folder_uses(&before, project, arena, err);
+	for (size_t i = 0; i < save->providers->n; i++) {
+		const struct provider *provider = &save->providers->list[i];
+		struct lock own = { .uses = provider->uses, .n_uses = provider->n_uses };
+
+		pack_uses_add(&before, lock_text(&own, arena), arena);
+	}
+	for (size_t i = 0; i < save->n_files && r == 0; i++) {
+		const struct save_file *file = &save->files[i];
+
+		if (file->is_committed &&
+		    !has_file(save, &pack, file->path, file->text, arena)) {
+			pack_put(&pack, file->path, file->text, &before, arena);
+			has_news = true;
+		}
+		r = fs_write(copy_path(save, file, arena), file->text, strlen(file->text),
+			     err);
+	}
+	if (r == 0 && (has_news || pack.conflict))
+		r = folder_write(project, &pack, &before, arena, err);
+	for (size_t i = 0; i < save->providers->n && r == 0; i++)
+		r = write_lock(save, &save->providers->list[i], arena, err);
+	if (r == 0)
+		r = folder_uses(&after, project, arena, err);
+	if (r == 0 && !pack_uses_cover(&after, &pack))
+		r = folder_write(project, &pack, &after, arena, err);
 	return r;
 }
 
 /* Whether .cell is already up to date, as it is for most compilations. */
 static bool is_settled(const struct save *save, struct cell_arena *arena)
 {
+	for (const struct save_file *it = save->files; it < save->files + save->n_files; it++)
+		if ((it->is_committed &&
+		     !has_file(save, save->pack, it->path, it->text, arena)) ||
+		    (project_is_tended(save->project) &&
+		     !has_file(save, save->pack,
+			       must_printf(arena, FOLDER_COPIES "%s", it->path), it->text,
+			       arena)))
+			return false;
 	for (size_t i = 0; i < save->providers->n; i++) {
 		const struct provider *provider = &save->providers->list[i];
 		struct lock lock;
@@ -260,20 +317,14 @@ static bool is_settled(const struct save *save, struct cell_arena *arena)
 		if (!provider->is_used && !provider->lock_old)
 			continue;
 		lock = change(save, provider, &provider->lock, arena);
-		if (!provider->lock_old || !is_same(&provider->lock, &lock, arena))
+		if (!provider->lock_old || !is_same(save, &provider->lock, &lock, arena))
 			return false;
 		for (size_t k = 0; k < provider->n_confirmed; k++)
 			if (!provenance_has(&provider->provenance, provider->program,
 					    provider->confirmed[k]))
 				return false;
 	}
-	for (size_t i = 0; i < save->n_files; i++) {
-		const char *old = read_text(path_of(save, save->files[i].path, arena), arena);
-
-		if (!old || strcmp(old, save->files[i].text) != 0)
-			return false;
-	}
-	return true;
+	return !save->pack->conflict;
 }
 
 int save_all(const struct save *save, struct cell_arena *arena, struct diag *diag)
@@ -289,9 +340,7 @@ int save_all(const struct save *save, struct cell_arena *arena, struct diag *dia
 		return 0;
 	fd = r = fs_lock(save->project->folder, &err);
 	if (fd >= 0) {
-		r = write_files(save, arena, &err);
-		for (size_t i = 0; i < save->providers->n && r == 0; i++)
-			r = write_lock(save, &save->providers->list[i], arena, &err);
+		r = write_all(save, arena, &err);
 		(void)close(fd);
 	}
 	if (r < 0)

@@ -5,19 +5,22 @@
  */
 #pragma once
 
+#include "folder.h"
 #include "providers.h"
 
 struct save_file {
-	const char *path; /* relative to .cell */
+	const char *path; /* "exp/…" */
 	const char *text;
 	/* The file that it replaces, for the diff; NULL = none. */
 	const char *old_path;
+	bool is_committed; /* false: cellc makes it from the source, and only keeps a copy */
 };
 
 struct save {
 	const struct project *project;
 	const struct providers *providers;
 	const struct lock_about *about;  /* as given to providers_load() */
+	const struct pack *pack;         /* as it was read after the locks */
 	const char *main_file;           /* relative to the root */
 	const char *source;              /* the main file as the user named it */
 	const char *const *declarations; /* all that the main file has */

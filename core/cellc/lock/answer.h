@@ -1,8 +1,8 @@
 /*
  * The stored form of a provider's answer. Each piece of generated code is a file with
- * exactly the text to insert. .cell/exp/NS/DECLARATION-KEY16.plan lists the pieces with
- * their hashes and holds the rest of the answer. The lock holds the hash of the plan file.
- * Pure.
+ * exactly the text to insert. exp/NS/DECLARATION-KEY16.plan lists the pieces with their
+ * hashes and holds the rest of the answer. The lock holds the hash of the plan file. pack.h
+ * stores the files. Pure.
  */
 #pragma once
 
@@ -19,7 +19,7 @@ struct answer {
 	/* Without facts, kept and states; warnings stay. Texts are "" until they are loaded.
 	 */
 	struct macro_generated_code code;
-	/* One for each piece: relative to .cell/exp, and the text's hash (64 digits). */
+	/* One for each piece: relative to exp, and the text's hash (64 digits). */
 	const char **paths;
 	const char **hashes;
 };

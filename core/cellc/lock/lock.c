@@ -220,3 +220,26 @@ void lock_forget(struct lock *lock, const char *file, const char *declaration)
 	FILTER(lock->uses, lock->n_uses,
 	       !is_of(lock->uses[i].file, lock->uses[i].declaration, file, declaration));
 }
+
+void lock_drop_uses(struct lock *lock,
+		    bool (*is_gone)(const void *userdata, const char *file,
+				    const char *declaration),
+		    const void *userdata, struct cell_arena *arena)
+{
+	struct lock_line *left = must_new(arena, struct lock_line, lock->n_others);
+	size_t n = 0;
+
+	FILTER(lock->uses, lock->n_uses,
+	       !is_gone(userdata, lock->uses[i].file, lock->uses[i].declaration));
+	for (size_t i = 0; i < lock->n_others; i++) {
+		const char *text = lock->others[i].text;
+		char *file = *text == 'u' ? must(cell_arena_strndup(arena, text + 4,
+								    strcspn(text + 4, " ")))
+					  : NULL;
+
+		if (!file || writer_unquote(file) < 0 || !is_gone(userdata, file, NULL))
+			left[n++] = lock->others[i];
+	}
+	lock->others = left;
+	lock->n_others = n;
+}

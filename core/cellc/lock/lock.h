@@ -47,6 +47,8 @@ struct lock {
 	const char *catalog; /* digest, hexadecimal; "" = none yet */
 	/* Two branches were built with different catalogues: macros are those of both. */
 	bool is_mixed;
+	bool is_old;       /* in format 1 */
+	unsigned conflict; /* the line of the first conflict marker; 0 = none */
 	struct macro_macro_description *macros; /* signatures, without docs */
 	size_t n_macros;
 	struct lock_state *states;
@@ -69,8 +71,8 @@ struct lock_about {
 
 /*
  * Parse LEN bytes at TEXT, the lock of namespace NS. PATH is for messages. Everything lives
- * in ARENA. Returns 0, or CELL_INVALID_ARGUMENT ("PATH:LINE: …"), which for conflict markers
- * of a merge says so.
+ * in ARENA. Returns 0, or CELL_INVALID_ARGUMENT ("PATH:LINE: …"). Of a merge conflict, the
+ * lines of both branches count.
  */
 int lock_parse(struct lock *ret, const char *ns, const char *text, size_t len,
 	       const char *path, struct cell_arena *arena, struct cell_error *err);
@@ -137,6 +139,11 @@ void lock_set_kept(struct lock *lock, const char *file, const char *declaration,
 		   const struct macro_kept *kept, size_t n, struct cell_arena *arena);
 /* Drop the use of DECLARATION in FILE, and all that is kept about it. */
 void lock_forget(struct lock *lock, const char *file, const char *declaration);
+/* Drop the uses for which IS_GONE holds. It gets no DECLARATION for those in `others`. */
+void lock_drop_uses(struct lock *lock,
+		    bool (*is_gone)(const void *userdata, const char *file,
+				    const char *declaration),
+		    const void *userdata, struct cell_arena *arena);
 
 /*
  * The same as text for one macro, without "macro ": signatures that are equal are equal text.

@@ -1,12 +1,15 @@
 /*
  * Definitions shared by the lock reader (lock_read.c, lock_parse.c) and writer
- * (lock_text.c).
+ * (lock_text.c), and with pack.c.
  */
 #pragma once
 
 #include "lock.h"
 
-#define LOCK_FIRST "cell-lock 1"
+#include <string.h>
+
+#define LOCK_FIRST     "cell-lock 2"
+#define LOCK_FIRST_OLD "cell-lock 1"
 
 /* What arguments are made of; '%' and blanks are quoted anyway. */
 #define LOCK_ARGUMENT_STOP ",:!|{}=<>*"
@@ -18,6 +21,35 @@ extern const char *const lock_kinds[];     /* enum macro_value_kind */
 
 /* struct lock_line, as strcmp() orders texts. */
 int lock_lines_order(const void *a, const void *b);
+
+static inline bool lock_line_begins(const struct lock_line *line, const char *word)
+{
+	return line->len >= strlen(word) && memcmp(line->text, word, strlen(word)) == 0;
+}
+
+static inline bool lock_line_is(const struct lock_line *line, const char *text)
+{
+	return line->len == strlen(text) && lock_line_begins(line, text);
+}
+
+/* What git left of a merge, up to the current line. */
+struct lock_merge {
+	unsigned first; /* the line of the first marker; 0 = none */
+	bool is_in_base;
+};
+
+/* Whether LINE, with NUMBER, is a conflict marker or shows the common ancestor. */
+static inline bool lock_merge_skips(struct lock_merge *merge, const struct lock_line *line,
+				    unsigned number)
+{
+	const char *c = line->text;
+
+	if (line->len < 7 || !((*c >= '<' && *c <= '>') || *c == '|') || memcmp(c, c + 1, 6))
+		return merge->is_in_base;
+	merge->is_in_base = *c == '|';
+	merge->first = merge->first ?: number;
+	return true;
+}
 
 struct lock_parser {
 	struct lock *lock;

@@ -360,14 +360,8 @@ int lock_parse_line(struct lock_parser *p, char *line)
 		{ "cell", parse_cell }, { "macro", parse_macro }, { "state", parse_state },
 		{ "kept", parse_kept }, { "use", parse_use },
 	};
-	char *rest = line, *word;
+	char *rest = line, *word = word_take(&rest);
 
-	if (strncmp(line, "<<<<<<<", 7) == 0 || strncmp(line, "=======", 7) == 0 ||
-	    strncmp(line, ">>>>>>>", 7) == 0)
-		return lock_wrong(
-			p, "merge conflict: keep the lines of both branches, remove the "
-			   "conflict markers, then build");
-	word = word_take(&rest);
 	for (size_t i = 0; i < sizeof table / sizeof table[0]; i++)
 		if (strcmp(word, table[i].word) == 0)
 			return table[i].parse(p, rest);

@@ -74,25 +74,32 @@ static struct lock_line word_at(const struct lock_line *line, size_t at)
 				   end ? (size_t)(end - line->text) - at : line->len - at };
 }
 
-/* Whether LINE, a use or something kept, is about ABOUT. */
-static bool is_wanted(const struct lock_about *about, const struct lock_line *line, size_t at)
+/*
+ * Whether LINE, a use or something kept, is about ABOUT. *OWNER becomes its start, up to the
+ * blank after the declaration, if it is not.
+ */
+static bool is_wanted(const struct lock_about *about, const struct lock_line *line, size_t at,
+		      struct lock_line *owner)
 {
-	struct lock_line file = word_at(line, at), name;
+	struct lock_line file, name;
+	size_t len;
 
+	/* The lines of a declaration follow each other. */
+	if (owner->len && line->len > owner->len &&
+	    memcmp(line->text, owner->text, owner->len) == 0)
+		return false;
+	file = word_at(line, at);
 	if (is_among(&file, about->files, about->n_files) || at + file.len + 1 > line->len)
 		return true;
 	name = word_at(line, at + file.len + 1);
+	len = at + file.len + 1 + name.len + 1;
 	number_drop(&name);
 	/* What stands at file scope has no name by which it is known again elsewhere. */
-	return (line->text[0] != 'u' || name.len < 5 || memcmp(name.text, "file:", 5) != 0) &&
-	       is_among(&name, about->declarations, about->n_declarations);
-}
-
-static bool begins(const struct lock_line *line, const char *word)
-{
-	size_t len = strlen(word);
-
-	return line->len > len && memcmp(line->text, word, len) == 0;
+	if ((line->text[0] != 'u' || !lock_line_begins(&name, "file:")) &&
+	    is_among(&name, about->declarations, about->n_declarations))
+		return true;
+	*owner = (struct lock_line){ line->text, len <= line->len ? len : 0 };
+	return false;
 }
 
 static int take_line(struct lock_parser *p, const struct lock_line *line)
@@ -108,29 +115,36 @@ struct sorting {
 	struct lock_line *others, *states;
 	unsigned *state_lines;
 	size_t n_others, n_states, n_state_lines;
+	struct lock_merge merge;
+	struct lock_line other; /* see is_wanted() */
+	bool has_first;
 };
 
 static int sort_line(struct sorting *s, const struct lock_line *line)
 {
 	struct lock_parser *p = s->parser;
 
-	if (p->line == 1)
-		return line->len == strlen(LOCK_FIRST) && begins(line, "cell-lock ") &&
-				       memcmp(line->text, LOCK_FIRST, line->len) == 0
-			       ? 0
-			       : lock_wrong(
-					 p,
-					 "not a lock file that this cellc knows ('" LOCK_FIRST
-					 "')");
+	if (lock_merge_skips(&s->merge, line, p->line))
+		return 0;
+	/* A merge may leave the first line of each branch. */
+	if (!s->has_first || lock_line_begins(line, "cell-lock ")) {
+		s->has_first = true;
+		p->lock->is_old |= lock_line_is(line, LOCK_FIRST_OLD);
+		if (lock_line_is(line, LOCK_FIRST) || lock_line_is(line, LOCK_FIRST_OLD))
+			return 0;
+		return lock_wrong(p,
+				  "not a lock file that this cellc knows ('" LOCK_FIRST "')");
+	}
 	if (line->len == 0 || *line->text == '#')
 		return 0;
-	if (s->about && begins(line, "state ")) {
+	if (s->about && lock_line_begins(line, "state ")) {
 		*must_add(p->arena, s->states, s->n_states) = *line;
 		*must_add(p->arena, s->state_lines, s->n_state_lines) = p->line;
 		return 0;
 	}
-	if (s->about && ((begins(line, "use ") && !is_wanted(s->about, line, 4)) ||
-			 (begins(line, "kept ") && !is_wanted(s->about, line, 5)))) {
+	if (s->about &&
+	    ((lock_line_begins(line, "use ") && !is_wanted(s->about, line, 4, &s->other)) ||
+	     (lock_line_begins(line, "kept ") && !is_wanted(s->about, line, 5, &s->other)))) {
 		*must_add(p->arena, s->others, s->n_others) = *line;
 		return 0;
 	}
@@ -189,6 +203,7 @@ int lock_parse_about(struct lock *ret, const char *ns, const struct lock_about *
 		r = sort_states(&s);
 	if (r < 0)
 		return r;
+	lock.conflict = s.merge.first;
 	lock.others = s.others;
 	lock.n_others = s.n_others;
 	*ret = lock;

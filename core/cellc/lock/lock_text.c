@@ -185,7 +185,21 @@ static void groups_others(struct group groups[static N_WORDS], const struct lock
 			      lock_lines_order);
 }
 
-/* Both, each sorted, as one; equal lines once. */
+/* Whether the `kept` lines A and B are about one declaration. */
+static bool is_same_owner(const struct lock_line *a, const struct lock_line *b)
+{
+	const char *end = a->text + a->len, *at = a->text + strlen("kept");
+
+	for (int i = 0; i < 2 && at; i++)
+		at = memchr(at + 1, ' ', (size_t)(end - at - 1));
+	return at && b->len > (size_t)(at - a->text) &&
+	       memcmp(a->text, b->text, (size_t)(at - a->text) + 1) == 0;
+}
+
+/*
+ * Both, each sorted, as one; equal lines once. git takes changes of neighbouring lines for a
+ * conflict, so an empty line parts those that change apart.
+ */
 static void put_merged(struct strbuf *out, const struct group *a, const struct group *b)
 {
 	const struct lock_line *last = NULL;
@@ -199,6 +213,9 @@ static void put_merged(struct strbuf *out, const struct group *a, const struct g
 
 		if (last && lock_lines_order(last, next) == 0)
 			continue;
+		if (!last || (*next->text != 'm' &&
+			      (*next->text != 'k' || !is_same_owner(last, next))))
+			strbuf_add(out, "\n", 1);
 		strbuf_add(out, next->text, next->len);
 		strbuf_add(out, "\n", 1);
 		last = next;
@@ -256,7 +273,7 @@ bool lock_only_grows(const struct lock *old, const struct lock *new, struct cell
 
 	for (const char *line = olds; *line; line = end + 1) {
 		end = strchr(line, '\n');
-		if (strncmp(line, "use ", 4) != 0 &&
+		if (end > line && strncmp(line, "use ", 4) != 0 &&
 		    !has_line(news, line, (size_t)(end - line)))
 			return false;
 	}
@@ -266,7 +283,7 @@ bool lock_only_grows(const struct lock *old, const struct lock *new, struct cell
 
 		if (k < new->n_others &&new->others[k].text == line->text)
 			k++;
-		else if (!has_line(news, line->text, line->len))
+		else if (*line->text != 'u' && !has_line(news, line->text, line->len))
 			return false;
 	}
 	return true;

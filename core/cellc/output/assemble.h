@@ -12,7 +12,7 @@ struct assembly {
 	struct cell_arena *arena;
 	const struct unit *unit;
 	const struct project *project;
-	const char *prefix; /* before "exp/…" in markers: ".cell/" as seen from here */
+	const char *prefix; /* before "exp/…" in markers: ".cell/state/" as seen from here */
 	size_t top;         /* where ANCHOR_TOP is */
 	const char *const *emitted; /* headers whose ONCE pieces belong here: "users_h" */
 	size_t n_emitted;

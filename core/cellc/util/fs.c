@@ -5,7 +5,6 @@
 #include <cell/cell.h>
 #include <cell/internal/decoder.h>
 #include <cell/internal/path.h>
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -104,17 +103,4 @@ int fs_lock(const char *path, struct cell_error *err)
 			return r;
 		}
 	return fd;
-}
-
-void fs_remove(const char *folder, const char *stem)
-{
-	DIR *dir = opendir(folder);
-	struct dirent *entry;
-	size_t len = strlen(stem);
-
-	while (dir && (entry = readdir(dir)))
-		if (strncmp(entry->d_name, stem, len) == 0)
-			(void)unlinkat(dirfd(dir), entry->d_name, 0);
-	if (dir)
-		(void)closedir(dir);
 }

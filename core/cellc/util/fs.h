@@ -39,6 +39,3 @@ int fs_list(const char *path, const char *suffix, struct cell_arena *arena,
  * the lock until it is closed, or -errno.
  */
 int fs_lock(const char *path, struct cell_error *err);
-
-/* Remove files in FOLDER whose name begins with STEM. */
-void fs_remove(const char *folder, const char *stem);

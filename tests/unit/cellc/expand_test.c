@@ -172,7 +172,7 @@ TEST(struct_becomes_a_table)
 	runs();
 	lock = read_text(root, ".cell/db.schema.lock");
 	ck_assert_ptr_nonnull(lock);
-	ck_assert_has(lock, "cell-lock 1\ncell celldb local catalog=blake2b:");
+	ck_assert_has(lock, "cell-lock 2\ncell celldb local catalog=blake2b:");
 	ck_assert_has(lock, "macro table places=struct may=declarations args=prefix:string,"
 			    "replicate:identifier{none|raft},cached:bool\n");
 	ck_assert_has(lock, "kept bank.c struct:account field balance = 2\n");
@@ -227,7 +227,8 @@ TEST(changed_state_asks_again)
 	ck_assert_has(text, "return 1 + 0;");
 	runs();
 	/* The old text is gone, and only one is left. */
-	shell("test $(ls .cell/exp/db/*.plan | wc -l) = 1");
+	shell("test $(ls .cell/state/exp/db/*.plan | wc -l) = 1");
+	shell("test $(grep -c '^file .*plan$' .cell/generated) = 1");
 }
 
 /* What a developer's database has is no matter for the lock. */
@@ -333,11 +334,11 @@ TEST(edited_expansion_is_made_anew)
 {
 	start();
 	EXPANDS(ACCOUNT MAIN);
-	shell("sed -i 's/return 1/return 9/' .cell/exp/db/*.c");
+	shell("sed -i 's/return 1/return 9/' .cell/generated");
 	EXPANDS(ACCOUNT MAIN);
 	ck_assert_lacks(text, "return 9");
 	shell("! grep -r 'return 9' .cell");
-	shell("sed -i 's/return 1/return 9/' .cell/exp/db/*.c");
+	shell("sed -i 's/return 1/return 9/' .cell/generated");
 	project.offline = true;
 	FAILS(ACCOUNT MAIN);
 }
@@ -499,7 +500,7 @@ TEST(degraded_is_used_once_and_kept_nowhere)
 	EXPANDS(ACCOUNT MAIN);
 	ck_assert(expansion.is_degraded);
 	runs();
-	ck_assert_int_lt(access(".cell/exp", F_OK), 0);
+	ck_assert_int_lt(access(".cell/generated", F_OK), 0);
 	EXPANDS(ACCOUNT MAIN);
 	ck_assert_uint_eq(calls("expand account"), 2);
 	project.strict = true;
@@ -607,7 +608,9 @@ TEST(basis_has_all_that_was_looked_at)
 	/* Its files hold what it says, and its locks are those that were written. */
 	ck_assert_uint_ge(basis->n_files, 2);
 	for (size_t i = 0; i < basis->n_files; i++) {
-		const char *path = cell_arena_printf(&arena, ".cell/%s", basis->files[i].path);
+		const char *name = basis->files[i].path;
+		const char *path = cell_arena_printf(&arena, ".cell/%s%s",
+						     *name == 'e' ? "state/" : "", name);
 		const char *content = read_text(root, path);
 
 		ck_assert_msg(content != NULL, "%s", path);

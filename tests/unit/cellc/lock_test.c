@@ -12,16 +12,16 @@ static struct cell_error err;
 #define OTHER "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
 
 static const char whole[] =
-	"cell-lock 1\n"
+	"cell-lock 2\n"
 	"cell celldb ed25519:77 catalog=blake2b:" HASH "\n"
-	"macro check places=member raw\n"
+	"\nmacro check places=member raw\n"
 	"macro table places=struct may=declarations,files "
 	"args=*name:string!,indexes:list<record>,replicate:identifier{none|raft}=none "
 	"headers=<time.h>,<x.h> link=-lm\n"
-	"state table:account blake2b:" HASH "\n"
-	"kept src/account.h struct:account field id = 1\n"
+	"\nstate table:account blake2b:" HASH "\n"
+	"\nkept src/account.h struct:account field id = 1\n"
 	"kept src/account.h struct:account field owner = 2\n"
-	"use src/account.h struct:account key=blake2b:" HASH " plan=blake2b:" OTHER
+	"\nuse src/account.h struct:account key=blake2b:" HASH " plan=blake2b:" OTHER
 	" reads=table:account\n";
 
 static struct lock parse(const char *text)
@@ -55,18 +55,18 @@ TEST(writes_what_it_reads)
 }
 
 static const char large[] =
-	"cell-lock 1\n"
+	"cell-lock 2\n"
 	"cell celldb local catalog=blake2b:" HASH "\n"
-	"macro table places=struct\n"
-	"state table:a blake2b:" HASH "\n"
-	"state table:b blake2b:" OTHER "\n"
-	"kept a%20b.h struct:a field x = 1\n"
-	"kept b.h struct:b field x = 1\n"
-	"kept gone.h struct:a field x = 3\n"
-	"use a%20b.h struct:a.2 key=blake2b:" HASH " plan=blake2b:" HASH
+	"\nmacro table places=struct\n"
+	"\nstate table:a blake2b:" HASH "\n"
+	"\nstate table:b blake2b:" OTHER "\n"
+	"\nkept a%20b.h struct:a field x = 1\n"
+	"\nkept b.h struct:b field x = 1\n"
+	"\nkept gone.h struct:a field x = 3\n"
+	"\nuse a%20b.h struct:a.2 key=blake2b:" HASH " plan=blake2b:" HASH
 	" reads=table:a,table:b\n"
-	"use b.h file:cell.remote key=blake2b:" HASH " plan=blake2b:" HASH "\n"
-	"use b.h struct:b key=blake2b:" HASH " plan=blake2b:" HASH " reads=table:b\n";
+	"\nuse b.h file:cell.remote key=blake2b:" HASH " plan=blake2b:" HASH "\n"
+	"\nuse b.h struct:b key=blake2b:" HASH " plan=blake2b:" HASH " reads=table:b\n";
 
 /* What a lock says about a source, however many others there are. */
 TEST(looks_only_into_lines_that_are_wanted)
@@ -146,8 +146,21 @@ TEST(order_of_lines_does_not_matter)
 		"cell-lock 1\nkept b.h struct:b field x = 2\nkept a.h struct:a field x = 1\n");
 
 	ck_assert_str_eq(lock_text(&lock, &arena),
-			 "cell-lock 1\nkept a.h struct:a field x = 1\n"
+			 "cell-lock 2\n\nkept a.h struct:a field x = 1\n\n"
 			 "kept b.h struct:b field x = 2\n");
+	ck_assert(lock.is_old);
+}
+
+/* Both branches made the file, and git shows their ancestor. */
+TEST(of_a_conflict_both_branches_count)
+{
+	struct lock lock = parse("<<<<<<< HEAD\ncell-lock 2\nkept a s:a x = 1\n"
+				 "||||||| base\nkept a s:a old = 1\n"
+				 "=======\ncell-lock 2\nkept a s:a y = 1\n>>>>>>> other\n");
+
+	ck_assert_uint_eq(lock.conflict, 1);
+	ck_assert_str_eq(lock_text(&lock, &arena),
+			 "cell-lock 2\n\nkept a s:a x = 1\nkept a s:a y = 1\n");
 }
 
 TEST(growing_is_adding_lines_and_changing_uses)
@@ -223,11 +236,9 @@ static void refuses(const char *text, const char *why)
 
 TEST(says_what_is_wrong)
 {
-	refuses("", "x.lock:1: not a lock file that this cellc knows ('cell-lock 1')");
-	refuses("cell-lock 2\n", "x.lock:1: not a lock file that this cellc knows ('cell-lock 1')");
-	refuses("cell-lock 1\n<<<<<<< HEAD\n",
-		"x.lock:2: merge conflict: keep the lines of both branches, remove the conflict "
-		"markers, then build");
+	refuses("", "x.lock:1: not a lock file that this cellc knows ('cell-lock 2')");
+	refuses("cell-lock 3\n",
+		"x.lock:1: not a lock file that this cellc knows ('cell-lock 2')");
 	refuses("cell-lock 1\nuses x\n", "x.lock:2: unknown line 'uses'");
 	refuses("cell-lock 1\nuse a.h struct:a key=1\n",
 		"x.lock:2: wanted key=blake2b: and 64 digits");
