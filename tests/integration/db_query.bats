@@ -50,8 +50,10 @@ limit_holds() {
 @test "queries of every signature run on celldb" {
 	cell -q run celldb
 	blog db
+	# The first query must create the table again.
+	cell -q db drop article
 	run -0 ./blog ask
-	[ "$output" = "7 5 4 0:1 1:1 2:2 OUT_OF_RANGE" ]
+	[ "${lines[-1]}" = "7 5 4 0:1 1:1 2:2 OUT_OF_RANGE" ]
 }
 
 @test "the same queries run on PostgreSQL, and join a transaction if they are atomic" {
@@ -63,6 +65,8 @@ limit_holds() {
 	run -0 ./blog join
 	[ "$output" = 0 ]
 	limit_holds sql "DELETE FROM article WHERE author = 60"
+	./blog append "./blog append"
+	[ "$(sql "SELECT count(*) FROM article WHERE author = 80")" = 2 ]
 	run -1 ./blog gamble
 	says "a query that gives other rows each time cannot join a transaction: SELECT random()"
 

@@ -73,6 +73,7 @@ static int ask(struct cell_call *call)
 	struct article *all, one;
 	size_t n;
 
+	MUST(titled(call, "it's", &one) == CELL_NOT_FOUND);
 	for (uint64_t id = 1; id <= 9; id++)
 		MUST(add(call, id, id % 3) == 0);
 	MUST(follow_put(call, &(struct follow){ 7, 1 }) == 0);
@@ -137,6 +138,16 @@ static int join(struct cell_call *call)
 	return dice(call, &value) ?: add(call, 70, 70);
 }
 
+/* If the count is stale, the insert fails in the second query. That is a lost race. */
+[[db::atomic]] static int append(struct cell_call *call, const char **between)
+{
+	int64_t n = 0;
+
+	MUST(written(call, 80, &n) == 0 && (!*between || system(*between) == 0));
+	*between = NULL;
+	return add(call, 800 + (uint64_t)n, 80) ?: written(call, 80, &n);
+}
+
 int main(int, char **argv)
 {
 	struct cell_call *call = cell_open("blog");
@@ -146,6 +157,8 @@ int main(int, char **argv)
 		err = ask(call);
 	else if (strcmp(argv[1], "join") == 0)
 		err = join(call);
+	else if (strcmp(argv[1], "append") == 0)
+		err = append(call, (const char **)&argv[2]);
 	else if (strcmp(argv[1], "gamble") == 0)
 		err = gamble(call);
 	else
