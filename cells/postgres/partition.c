@@ -9,12 +9,13 @@
 /*
  * Times before 1900 share a partition, and so do those from 2200 on: wild values must not
  * make millions of tables. CREATE TABLE … PARTITION OF would wait for readers; ATTACH does
- * not. Arguments: the schema, the table, whether its column is a number, and the source.
+ * not. Arguments: the schema, the table, whether its column is a number, whether it is new,
+ * and the source.
  */
 #define MAKE_TEXT                                                                                   \
 	"DO $cell$ DECLARE s text := '%s'; t text := '%s'; is_number boolean := '%d'; "             \
 	"parent text := format('%%I.%%I', s, t); m timestamp; part text; bounds text[]; BEGIN "     \
-	"EXECUTE format('LOCK TABLE ONLY %%s IN SHARE ROW EXCLUSIVE MODE', parent); "               \
+	"PERFORM pg_advisory_xact_lock(" PARTITIONS_LOCK ") WHERE NOT '%d'; "                       \
 	"FOR m IN SELECT DISTINCT date_trunc('month', timestamp 'epoch' + interval '1 second' * "   \
 	"least(greatest(floor(us * 0.000001), -2208988801), 7258118400)) FROM (%s) AS u (us) LOOP " \
 	"FOR i IN 0..9999 LOOP "                                                                    \
@@ -46,12 +47,12 @@ static bool is_number(const struct table_table *told, struct cell_arena *arena)
 }
 
 int partitions_make(struct cell_call *call, struct pg_session *session,
-		    const struct table_table *told, const char *source)
+		    const struct table_table *told, bool is_new, const char *source)
 {
 	struct cell_arena *arena = cell_arena(call);
 	const char *text =
 		source ? cell_arena_printf(arena, MAKE_TEXT, sql_schema_of(told), told->name,
-					   is_number(told, arena), source)
+					   is_number(told, arena), is_new, source)
 		       : NULL;
 	int r = text ? pg_do(call, session, text, NULL, 0, NULL)
 		     : cell_refuse(call, -ENOMEM, "a statement");
@@ -61,7 +62,7 @@ int partitions_make(struct cell_call *call, struct pg_session *session,
 }
 
 int partitions_make_for(struct cell_call *call, struct pg_session *session,
-			const struct table_table *told, const char *from)
+			const struct table_table *told, bool is_new, const char *from)
 {
 	struct cell_arena *arena = cell_arena(call);
 	struct strbuf sql = strbuf_new(arena);
@@ -72,7 +73,7 @@ int partitions_make_for(struct cell_call *call, struct pg_session *session,
 			   ? "SELECT r.\"%s\" FROM %s AS r"
 			   : "SELECT extract(epoch FROM r.\"%s\") * 1000000 FROM %s AS r",
 		   month_of(told)->name, from ?: "");
-	return partitions_make(call, session, told, strbuf_text(&sql));
+	return partitions_make(call, session, told, is_new, strbuf_text(&sql));
 }
 
 /* The server's sentence is translated, but the row's key in it is "(created) = (VALUE)". */
@@ -98,7 +99,7 @@ static int fault_mend(struct cell_call *call, struct pg_session *session,
 			 : cell_refuse(call, CELL_FAILED_PRECONDITION, "%s: %s",
 				       fault->message, fault->detail);
 	value += strlen(") = (");
-	return partitions_make_for(call, session, told,
+	return partitions_make_for(call, session, told, false,
 				   cell_arena_printf(arena, "(SELECT '%.*s'::%s AS \"%s\")",
 						     (int)strcspn(value, ")'$\\"), value,
 						     type_declared(month_of(told), arena)

@@ -86,7 +86,7 @@ int provision_partition(struct provisioning *p)
 		return 0;
 	r = run_text(p, from && to ? ddl_rename(p->after, &aside, arena) : NULL);
 	r = r ? r : provision_create(p);
-	r = r ? r : partitions_make_for(p->call, p->session, p->after->told, from);
+	r = r ? r : partitions_make_for(p->call, p->session, p->after->told, true, from);
 	r = r ? r : run_text(p, copy_text(p, from, to));
 	if (r)
 		return refuse(p, cell_wrap(cell_error_slot(p->call), r, "partitioning %s",

@@ -661,19 +661,15 @@ static int reply_keep(struct committing *c, const struct table_committed *out)
  * SERIALIZABLE does not note what was read of a partition that is not there yet. So none may
  * appear while the transaction runs.
  */
-static int add_partition_locks(struct committing *c, struct trip *trip)
+static bool may_read_partitions(const struct committing *c)
 {
-	struct strbuf sql = strbuf_new(cell_arena(c->call));
-
 	for (size_t i = 0; i < c->n_tables; i++)
 		if (table_month_column(c->tables[i].now->schema->told))
-			strbuf_put(&sql, "%s ONLY %s", sql.len ? "," : "LOCK TABLE",
-				   c->tables[i].now->relation);
-	if (sql.len) {
-		strbuf_put(&sql, " IN ROW EXCLUSIVE MODE");
-		trip_add(c, trip, STEP_OTHER, 0, sql.text, NULL, 0);
-	}
-	return sql.failed ? no_memory(slot(c), "a commit of %zu writes", c->in->n_writes) : 0;
+			return true;
+	for (size_t i = 0; i < c->in->n_ranges; i++)
+		if (is_query(&c->in->ranges[i]))
+			return true;
+	return false;
 }
 
 /* The partitions that the writes to table T need, all at once. */
@@ -703,7 +699,7 @@ static int months_make(struct committing *c, size_t t)
 			strbuf_put(&sql, "%s%" PRId64, n++ ? "," : "", values[month].integer);
 	}
 	strbuf_put(&sql, "}'::bigint[])");
-	return r ? r : partitions_make(c->call, c->session, now, strbuf_text(&sql));
+	return r ? r : partitions_make(c->call, c->session, now, false, strbuf_text(&sql));
 }
 
 static int transact(struct committing *c, struct table_committed *out)
@@ -720,8 +716,10 @@ static int transact(struct committing *c, struct table_committed *out)
 	 * as read: whoever writes another row is in the way.
 	 */
 	trip_add(c, &trip, STEP_OTHER, 0, "SET LOCAL enable_seqscan = off", NULL, 0);
-	r = add_partition_locks(c, &trip);
-	r = r ? r : add_reads(c, &trip);
+	if (may_read_partitions(c))
+		trip_add(c, &trip, STEP_OTHER, 0,
+			 "SELECT pg_advisory_xact_lock_shared(" PARTITIONS_LOCK ")", NULL, 0);
+	r = add_reads(c, &trip);
 	if (!r && c->in->n_ranges) {
 		r = trip_run(c, &trip, NULL);
 		trip.n = 0;
