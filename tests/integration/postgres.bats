@@ -632,7 +632,7 @@ version() { printf '#include <cell/cell.h>\n\nstruct [[postgres::table]] pay {\n
 			const char *note;
 		};
 		struct [[postgres::table(partitions = "by_month(at)")]] tick {
-			[[postgres::key, postgres::timestamptz]] int64_t at;
+			[[postgres::key]] cell_time at;
 		};
 		[[postgres::query("INSERT INTO tick SELECT generate_series(timestamptz '2031-01-31 23:59:59Z', '2031-03-02Z', '1 day')")]]
 		int ticks(struct cell_call *call);

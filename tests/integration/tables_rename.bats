@@ -369,6 +369,35 @@ wipe_postgres() {
 	[[ $output == *"table feed/post has moved to blog/post"* ]]
 }
 
+@test "a cell that may use the macro cell does not move a table through it" {
+	cat >blog.c <<-'C'
+		#include <cell/cell.h>
+		#include <macro.cell.h>
+		#include <table.cell.h>
+		[[cell::service("blog")]];
+
+		[[cell::handler]]
+		static int take(struct cell_call *call)
+		{
+			struct table_table table = { .store = "blog", .name = "post", .n_dropped = 1,
+						     .dropped = (const char *[]){ "table feed/post" } };
+			uint8_t body[256];
+			struct macro_declared declared = { .ns = "db", .name = "table post", .body = body,
+				.n_body = (size_t)(table_table_type.encode(&table, body) - body) };
+			struct macro_provisioned out;
+
+			return macro_provision(call, &(struct macro_provision_request){
+				.declared = &declared, .n_declared = 1 }, &out);
+		}
+	C
+	printf '[cell]\nname = blog\nexec = %s/blog\n[uses]\nmacro = app macro\n' "$PWD" >blog.cell
+	cell -q run celldb
+	build blog
+	cell -q run .
+	run ! cell call blog take '{}'
+	[[ $output == *"only the node's owner may compile a move of table post"* ]]
+}
+
 @test "a replicated table moves to another store by the steps that the refusal names" {
 	local raft='(replicate = "raft")' post=', NS::renamed(from = "blog/post")' remark=', NS::renamed(from = "blog/remark")'
 	service blog "$raft" "$raft"

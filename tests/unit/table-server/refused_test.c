@@ -246,7 +246,7 @@ static const struct expansion_case refusals[] = {
 	{ "struct [[cell::service(\"s\")]] t { [[db::persist]] bool a; [[db::default(1)]] int32_t b; };",
 	  .said = "1:61: error: 'b' is not stored: add db::persist to it\n" },
 	{ "struct [[db::table(partitions = \"by_month(at)\")]] t { [[db::key]] int64_t at; };",
-	  .said = "1:33: error: only postgres::table has partitions\n"
+	  .said = "1:20: error: only postgres::table has partitions\n"
 		  "note: leave it out; an index finds the rows of a month\n" },
 	{ "struct [[db::table, db::movable(to = \"a b\")]] t { [[db::key]] int64_t id; };",
 	  .said = "1:21: error: 'a b' is not the name of a program\n" },
