@@ -294,8 +294,8 @@ TEST(loser_of_a_race_runs_again_on_what_is_there_now)
 	ck_assert_int_eq(out.balance, 3006);
 	ck_assert_int_eq(stored().n, 3006);
 	losses = 9;
-	ck_assert_int_eq(add_some(1, &out), CELL_ABORTED);
-	ck_assert_uint_eq(runs, 5);
+	ok(add_some(1, &out));
+	ck_assert_uint_eq(runs, 10);
 }
 
 TEST(reading_alone_commits_nothing)
