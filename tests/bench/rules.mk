@@ -247,6 +247,7 @@ bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BE
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CONSENSUS_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_REPLICAS_RUN))
+	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/queries.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CLIENTS_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_REGISTRY_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_DHT_RUN))
@@ -270,6 +271,9 @@ bench-consensus: $(BENCH_CONSENSUS)
 bench-replicas: $(BENCH_CONSENSUS)
 	$(BENCH_REPLICAS_RUN)
 
+bench-queries: all
+	O=$(O) tests/bench/queries.sh
+
 bench-cellc: $(BENCH_CELLC)
 	O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS)
 
@@ -280,13 +284,14 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 	O=$(O) tests/bench/cellc.sh -n 1 core/machine/guess.c
 	O=$(O) tests/bench/consensus.sh -q
 	O=$(O) tests/bench/replicas.sh -n 1 -t 100ms
+	O=$(O) tests/bench/queries.sh -q
 	$(BENCH_CLIENTS_RUN) --check
 	$(BENCH_REGISTRY_RUN) --check
 	$(BENCH_DHT_RUN) --check
 	O=$(O) tests/bench/http.sh -n 1 -i 100
 
 .PHONY: bench-scale bench-dht bench-registry bench-cellc bench-consensus bench-check bench-programs bench-kv-load \
-	bench-replicas bench-http
+	bench-replicas bench-queries bench-http
 bench-kv-load: $(BENCH_OUT)/kv_load
 bench-programs: $(BENCH_PROGRAMS) $(BENCH_OUT)/kv_load $(BENCH_OUT)/scale
 
