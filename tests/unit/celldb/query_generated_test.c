@@ -73,7 +73,7 @@ static struct value value_draw(const struct table_column *column, int row)
 	size_t blob = draw(N_OF(blobs));
 
 	if (column->nullable && draw_percent(20))
-		return (struct value){ VALUE_NULL };
+		return (struct value){ .kind = VALUE_NULL };
 	switch (value.kind) {
 	case VALUE_BOOL: value.boolean = draw(2); break;
 	case VALUE_INT:

@@ -148,6 +148,7 @@ TEST_DEFAULTS(.before = setup, .after = asked_teardown, .timeout_s = 240);
 TEST(nothing_is_loaded_before_the_first_query)
 {
 	ck_assert_ptr_null(context.queries);
+	ck_assert_ptr_null(dlopen("libsqlite3.so.0", RTLD_NOW | RTLD_NOLOAD));
 	ck_assert_str_eq(ask("SELECT 1 -- one"), "1\n");
 	ck_assert_ptr_nonnull(dlopen("libsqlite3.so.0", RTLD_NOW | RTLD_NOLOAD));
 }
@@ -159,7 +160,8 @@ TEST(the_feed_reads_only_the_follows_and_their_articles)
 						     COLUMN(3, "offset", INT64) };
 	uint64_t n = strtoull(getenv("QUERY_ARTICLES") ?: "5000", NULL, 10);
 
-	base.max_bytes = (64u << 20) + n * 1000;
+	base.max_bytes = (64u << 20) + n * 3000;
+	base.log_max = 10000;
 	reader_close(db.reader);
 	base_reopen(&base);
 	BASE_OK(&base,
