@@ -19,7 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* How often decisions that do not come are asked for. */
+/* How often decisions that do not come are asked for, and expired rows deleted. */
 #define DOUBT_INTERVAL_S 1.0
 /* How often copies compare their hashes, unless CELL_CELLDB_COMPARE says it. */
 #define COMPARE_S 600
@@ -136,6 +136,8 @@ static void on_doubt_timer(struct ev_loop *, ev_timer *timer, int)
 
 	doubt_ask(celldb->local);
 	replicas_each_led(celldb->replicas, doubt_ask);
+	expiry_sweep(celldb->local);
+	replicas_each_led(celldb->replicas, expiry_sweep);
 	survey_look(celldb);
 }
 

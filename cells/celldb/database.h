@@ -39,6 +39,8 @@ struct database {
 	struct condition *news; /* is woken after each transaction; NULL = none */
 	struct trouble trouble; /* of writing */
 	uint64_t paused_until_ms; /* prepares wait so long, since a backup is starting */
+	uint64_t sweep_at_ms; /* expired rows stay so long; UINT64_MAX: they are being deleted
+			       */
 	unsigned n_refs;
 	bool is_retired; /* another takes its place: watches end */
 	bool is_asking;  /* for decisions */

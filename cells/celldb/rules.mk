@@ -11,3 +11,4 @@ celldb_IMPURE += shard/migrate shard/shards split/fence
 celldb_IMPURE += rpc/turns
 celldb_IMPURE += move/depot move/mover move/rows move/transfer
 celldb_IMPURE += query/library query/workers
+celldb_IMPURE += storage/reader rpc/read rpc/expiry

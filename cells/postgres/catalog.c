@@ -42,6 +42,14 @@ static struct catalog_entry *entry_find(const struct catalog *catalog, const cha
 	return NULL;
 }
 
+const struct table_table *catalog_expiring(const struct catalog *catalog, size_t i)
+{
+	for (const struct catalog_entry *entry = catalog->entries; entry; entry = entry->next)
+		if (entry->views[0]->expired && i-- == 0)
+			return entry->views[0]->schema->told;
+	return NULL;
+}
+
 static bool is_plain(void *catalog, const struct table_table_ref *ref)
 {
 	const struct catalog_entry *entry = entry_find(catalog, ref->store, ref->name);
@@ -533,7 +541,9 @@ int catalog_enter(struct cell_call *call, struct postgres *postgres,
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "no table '%s' in store '%s': provision it again", ref->name,
 				   ref->store);
-	r = r ? r : check_caller(call, ref, entry->is_shared);
+	/* The cell's own tasks may use all. */
+	if (!r && cell_call_peer(call) != cell_call_peer(postgres->call))
+		r = check_caller(call, ref, entry->is_shared);
 	if (r)
 		return r;
 	now = view_ref(entry->views[0]);

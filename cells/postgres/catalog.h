@@ -58,6 +58,9 @@ int catalog_enter(struct cell_call *call, struct postgres *postgres,
 		  struct catalog_table *ret);
 void catalog_leave(struct catalog_table *table);
 
+/* The remembered table number I of those whose rows expire, until the next wait; or NULL. */
+const struct table_table *catalog_expiring(const struct catalog *catalog, size_t i);
+
 /* For cell_guard_taps(): only rows of remembered tables without a secret may be seen. */
 bool catalog_guard_tap(void *catalog, const struct cell_method *method,
 		       struct cell_bytes request);

@@ -29,6 +29,7 @@ struct postgres {
 	bool has_changed;        /* and other instances have not been told */
 	struct planned *planned; /* macros/planned.c's */
 	struct task_lock turns[POSTGRES_TURNS];
+	uint64_t warn_at_ms; /* of expired rows that stay, not before this */
 	uint64_t commits, conflicts;
 };
 
@@ -123,6 +124,14 @@ int tables_commit(struct cell_call *call, void *self, const struct table_commit_
 /* How a transaction ends that is not COMMIT: "PREPARE TRANSACTION '…'". */
 int commit_as(struct cell_call *call, struct postgres *postgres,
 	      const struct table_commit_request *in, const char *end, struct table_committed *out);
+
+/* --- rpc/expiry.c ----------------------------------------------------------- */
+
+/* Delete the expired rows of the remembered tables that TEXT names (NULL: of all), if CALL
+ * may. */
+void expiry_sweep(struct cell_call *call, struct postgres *postgres, const char *text);
+/* The same for all tables, which are remembered from then on. */
+void expiry_sweep_all(struct cell_call *call, struct postgres *postgres);
 
 /* --- rpc/next.c ------------------------------------------------------------- */
 

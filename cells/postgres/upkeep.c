@@ -41,12 +41,17 @@ int upkeep_start(struct upkeep *upkeep, struct postgres *postgres)
 			     .run = twophase_recover,
 			     .timeout_ms = 10000 },
 		.prune = { .postgres = postgres, .run = watch_prune, .timeout_ms = 30000 },
+		.expire = { .postgres = postgres,
+			    .run = expiry_sweep_all,
+			    .timeout_ms = 30000 },
 	};
 	/* The last instance may have left prepared transactions, so begin at once. */
 	ev_timer_init(&upkeep->recover.timer, on_timer, 0.05, RECOVER_EVERY_S);
 	ev_timer_start(loop, &upkeep->recover.timer);
 	ev_timer_init(&upkeep->prune.timer, on_timer, PRUNE_EVERY_S, PRUNE_EVERY_S);
 	ev_timer_start(loop, &upkeep->prune.timer);
+	ev_timer_init(&upkeep->expire.timer, on_timer, 0.05, RECOVER_EVERY_S);
+	ev_timer_start(loop, &upkeep->expire.timer);
 	return 0;
 }
 
@@ -54,4 +59,5 @@ void upkeep_stop(struct upkeep *upkeep, struct postgres *postgres)
 {
 	ev_timer_stop(cell_loop_ev(postgres->call), &upkeep->recover.timer);
 	ev_timer_stop(cell_loop_ev(postgres->call), &upkeep->prune.timer);
+	ev_timer_stop(cell_loop_ev(postgres->call), &upkeep->expire.timer);
 }

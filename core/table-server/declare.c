@@ -37,13 +37,18 @@ static void put_columns(const struct read *read, struct table_table *table)
 
 static void put_indexes(const struct read *read, struct table_table *table)
 {
-	struct table_index *indexes = read_take(read, read->n_keys, sizeof *indexes);
+	struct table_index *indexes = read_take(read, read->n_keys + 1, sizeof *indexes);
 
 	for (size_t i = 0; indexes && i < read->n_keys; i++)
 		indexes[i] = index_of(read, &read->keys[i]);
 	table->key = indexes;
 	table->indexes = indexes ? indexes + 1 : NULL;
 	table->n_indexes = read->n_keys - 1;
+	if (indexes && read->expires)
+		indexes[++table->n_indexes] =
+			(struct table_index){ .name = SCHEMA_EXPIRES,
+					      .n_columns = 1,
+					      .columns = &read->expires->column.number };
 }
 
 static void put_references(const struct read *read, struct table_table *table)
@@ -75,6 +80,7 @@ static const struct macro_attribute *attribute_of(const struct read *read,
 		{ "refer", "ref" },         { "refer", "foreign_key" },
 		{ "computed", "computed" }, { "serial", "serial" },
 		{ "default", "default" },   { "renamed", "renamed" },
+		{ "expires", "expires" },
 	};
 	const struct macro_attribute *at = NULL;
 

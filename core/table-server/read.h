@@ -64,6 +64,7 @@ struct read {
 	struct read_column *columns;
 	size_t n_keys;
 	struct read_key *keys; /* [0] is the primary one; [N] index N on the wire */
+	const struct read_column *expires; /* or NULL */
 	size_t n_checks;
 	struct table_check *checks;
 	const struct macro_attribute **check_attributes; /* of each check */

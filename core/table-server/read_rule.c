@@ -454,6 +454,19 @@ static void read_dropped(struct read *read)
 
 /* --- all ----------------------------------------------------------------------------- */
 
+static void read_expires(struct read *read, const struct read_column *c)
+{
+	const struct macro_attribute *at = of_member(read, c, "expires");
+
+	if (at && read->kind != READ_TABLE)
+		(void)READ_REFUSE(read, at, NULL, "only the rows of a table can expire");
+	else if (at && read->expires)
+		(void)READ_REFUSE(read, at, NULL, "'%s' says already when a row expires",
+				  read->expires->column.name);
+	else if (at)
+		read->expires = c;
+}
+
 void read_rules(struct read *read)
 {
 	const struct table_column *columns;
@@ -469,6 +482,7 @@ void read_rules(struct read *read)
 		read_reference(read, i, "ref", "table");
 		read_reference(read, i, "foreign_key", "ref");
 		check_renamed(read, &read->columns[i]);
+		read_expires(read, &read->columns[i]);
 	}
 	read_dropped(read);
 }

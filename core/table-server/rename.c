@@ -203,8 +203,12 @@ static bool is_rule(const struct migration *migration, const struct migration_st
 	case MIGRATION_DROP_CHECK:
 	case MIGRATION_ADD_REFERENCE:
 	case MIGRATION_DROP_REFERENCE: return true;
-	case MIGRATION_ADD_INDEX: return migration->after->keys[step->after].is_unique;
-	case MIGRATION_DROP_INDEX: return migration->before->keys[step->before].is_unique;
+	case MIGRATION_ADD_INDEX:
+		return migration->after->keys[step->after].is_unique ||
+		       (size_t)step->after == migration->after->expires;
+	case MIGRATION_DROP_INDEX:
+		return migration->before->keys[step->before].is_unique ||
+		       (size_t)step->before == migration->before->expires;
 	default: return false;
 	}
 }

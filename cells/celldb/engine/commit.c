@@ -55,6 +55,8 @@ static int row_is_unchanged(struct commit *commit, const struct table_row_read *
 		r = rows_key(version->table, values, draft->arena, &key, err);
 	if (r == 0)
 		r = rows_get(draft->view, version->table, key, &row, err);
+	if (r == 0 && rows_is_expired(version->table, row.bytes, draft->now_us))
+		row.version = 0;
 	if (r == 0 && row.version != read->version && draft->rider) {
 		r = draft->rider->forgives(draft->rider, draft, version, key, read->version,
 					   err);
@@ -174,7 +176,7 @@ static int write_row(struct commit *commit, const struct catalog_version *versio
 		return r;
 	draft_change(draft, row, values);
 	*ret_row = row;
-	return 0;
+	return table->schema->expires ? unique_meet_holders(draft, row, err) : 0;
 }
 
 /* VALUES is room for a row. */
@@ -297,9 +299,11 @@ int commit_check(struct commit *commit, const struct table_commit_request *in,
 		 const struct catalog_peer *peer, uint64_t log_from,
 		 const struct draft_moment *moment, struct cell_error *err)
 {
+	bool is_mover = mark_is_mover(peer);
 	int r = begin(commit, in, peer, err);
 
 	commit->log_from = log_from;
+	commit->draft.now_us = is_mover ? 0 : moment->now_us;
 	for (size_t i = 0; r == 0 && i < in->n_reads; i++)
 		r = row_is_unchanged(commit, &in->reads[i], err);
 	for (size_t i = 0; r == 0 && i < in->n_ranges; i++)
@@ -307,7 +311,7 @@ int commit_check(struct commit *commit, const struct table_commit_request *in,
 	for (size_t i = 0; r == 0 && i < in->n_writes; i++)
 		r = write_one(commit, i, moment, err);
 	/* A move brings rows in any order. Their references held in the source. */
-	if (r == 0 && !mark_is_mover(peer))
+	if (r == 0 && !is_mover)
 		r = reference_check(&commit->draft, moment, err);
 	if (r == 0)
 		r = unique_check(&commit->draft, err);

@@ -116,6 +116,10 @@ int draft_row(struct draft *draft, const struct catalog_table *table, struct cel
 	*draft->last = row;
 	draft->last = &row->next;
 	draft->n_rows++;
+	if (rows_is_expired(table, row->stored, draft->now_us)) {
+		row->has_expired = true;
+		draft_change(draft, row, NULL);
+	}
 	*ret = row;
 	return 0;
 }

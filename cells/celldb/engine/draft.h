@@ -26,6 +26,7 @@ struct draft_row {
 		*read; /* as the client read it, if a rider forgave that; else NULL */
 	bool is_changed;
 	bool was_deleted;            /* even if it is inserted again */
+	bool has_expired;            /* `before` has: the draft deletes it */
 	bool is_queued;              /* who refers to it is still to be looked after */
 };
 
@@ -45,6 +46,7 @@ struct draft {
 	const struct participants *participants;
 	struct rider *rider; /* NULL = none */
 	struct table_violation *violation; /* says which rule it broke; NULL = nobody asks */
+	int64_t now_us; /* it deletes the rows it meets that have expired by then; 0 = none */
 	struct cell_arena *arena;
 	struct draft_row *first, **last;
 	struct draft_row *queue, **queue_last; /* changed rows that others may refer to */

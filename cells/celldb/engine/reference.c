@@ -200,7 +200,8 @@ static int set_null(struct draft *draft, struct draft_row *child,
 /* ROW has given up the value that REFERENCE is about. */
 static int child_check(struct draft *draft, struct draft_row *row,
 		       const struct catalog_reference *reference, struct cell_store_bytes key,
-		       const struct draft_moment *moment, struct cell_error *err)
+		       bool is_there, const struct draft_moment *moment,
+		       struct cell_error *err)
 {
 	const struct value *value = &row->before[reference->parent_column];
 	struct draft_row *child;
@@ -210,7 +211,12 @@ static int child_check(struct draft *draft, struct draft_row *row,
 		return r;
 	if (!child->after || !value_equal(&child->after[reference->column], value))
 		return 0;
-	if (row->after || reference->on_delete == TABLE_ON_DELETE_RESTRICT)
+	/* What this commit writes may refer to a new row that takes an expired one's place.
+	 */
+	if (is_there && child->is_changed)
+		return 0;
+	if ((row->after && !row->has_expired) ||
+	    reference->on_delete == TABLE_ON_DELETE_RESTRICT)
 		return refuse(draft, row, child, reference, err);
 	if (reference->on_delete == TABLE_ON_DELETE_SET_NULL)
 		return set_null(draft, child, reference, moment, err);
@@ -229,14 +235,16 @@ static int referrers_check(struct draft *draft, struct draft_row *row,
 		int r;
 
 		if (value->kind == VALUE_NULL ||
-		    (row->after && value_equal(&row->after[reference->parent_column], value)))
+		    (row->after && !row->has_expired &&
+		     value_equal(&row->after[reference->parent_column], value)))
 			continue;
 		/* Another row may have taken it over. */
 		r = parent_is_there(draft, reference, value, &is_there, err);
-		if (r == 0 && !is_there)
+		if (r == 0 && (!is_there || row->has_expired))
 			r = children(draft, reference, value, &keys, err);
 		for (size_t j = 0; r == 0 && j < keys.n; j++)
-			r = child_check(draft, row, reference, keys.items[j], moment, err);
+			r = child_check(draft, row, reference, keys.items[j], is_there,
+					moment, err);
 		if (r < 0)
 			return r;
 	}

@@ -116,6 +116,24 @@ static int changed_check(struct draft *draft, struct claims *claims, const struc
 	return r;
 }
 
+int unique_meet_holders(struct draft *draft, const struct draft_row *row,
+			struct cell_error *err)
+{
+	int r = 0;
+
+	for (size_t i = 1; r >= 0 && i < row->table->n_indexes; i++) {
+		struct cell_store_bytes holder;
+		struct layout_key place;
+		struct draft_row *other;
+
+		if (rows_is_unique(row->table, i, row->after))
+			r = rows_index_key(row->table, i, row->after, row->key, &place, err)
+				?: cell_store_get(draft->view->txn, layout_bytes(&place), &holder, err)
+				?: draft_row(draft, row->table, holder, &other, err);
+	}
+	return r < 0 ? r : 0;
+}
+
 int unique_check(struct draft *draft, struct cell_error *err)
 {
 	struct claims claims = { .n_buckets = 16 };

@@ -11,3 +11,7 @@
  * unique. Returns 0, CELL_ALREADY_EXISTS naming row and columns, or CELL_ABORTED.
  */
 int unique_check(struct draft *draft, struct cell_error *err);
+
+/* Bring the rows that have ROW's unique values into DRAFT, which deletes the expired ones. */
+int unique_meet_holders(struct draft *draft, const struct draft_row *row,
+			struct cell_error *err);

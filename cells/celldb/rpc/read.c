@@ -1,10 +1,12 @@
 /* Tables.Get and Tables.Count. */
 #include "../engine/apply.h"
+#include "../storage/mark.h"
 #include "../storage/record.h"
 #include "serve.h"
 #include "../storage/walk.h"
 
 #include <cell/cell.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 
 /* The row that a unique index (or the key, 0) has for VALUES. */
@@ -37,9 +39,12 @@ static int find(const struct view *view, const struct catalog_table *table, size
 	return rows_split(value, ret, err);
 }
 
-static int get_row(struct cell_call *call, const struct view *view, const struct catalog_table *table,
-		   size_t index, const struct table_get_request *in, struct table_get_reply *out)
+static int get_row(struct cell_call *call, const struct view *view,
+		   const struct catalog_table *table, size_t index,
+		   const struct request *request)
 {
+	const struct table_get_request *in = request->in;
+	struct table_get_reply *out = request->out;
 	const struct schema_key *key = &table->indexes[index].key;
 	struct cell_arena *arena = cell_arena(call);
 	struct cell_error *err = cell_error_slot(call);
@@ -64,6 +69,9 @@ static int get_row(struct cell_call *call, const struct view *view, const struct
 	r = find(view, table, index, values, &own, &row, &place, err);
 	if (r)
 		return r < 0 ? r : 0;
+	if (table->schema->expires && !mark_is_mover(&request->peer) &&
+	    rows_is_expired(table, row.bytes, (int64_t)clock_us(CLOCK_REALTIME)))
+		return 0;
 	r = rows_wire(view, table, own, row.bytes, arena, &wire, err);
 	if (r < 0)
 		return r;
@@ -91,7 +99,7 @@ int serve_get(struct database *db, struct cell_call *call, const struct request 
 				 &version, err);
 	if (r == 0)
 		r = range_index(version, in->index, &index, err);
-	return r < 0 ? r : get_row(call, view, version->table, index, in, request->out);
+	return r < 0 ? r : get_row(call, view, version->table, index, request);
 }
 
 /* ---- counting ----------------------------------------------------------------------------- */
@@ -144,6 +152,25 @@ static int count_rows(struct cell_call *call, struct snapshot *snapshot, const s
 	return r < 0 ? r : 0;
 }
 
+/* The stored number, less the rows that have expired and are not deleted yet. */
+static int count_whole(struct cell_call *call, struct snapshot *snapshot,
+		       const struct catalog_table *table, uint64_t *ret_n)
+{
+	struct cell_error *err = cell_error_slot(call);
+	uint64_t n_expired = 0;
+	struct range expired;
+	int r = apply_count(&snapshot->view, table, ret_n, err);
+
+	if (r < 0 || !table->schema->expires)
+		return r;
+	r = range_of_expired(&expired, table, snapshot->view.now_us, cell_arena(call), err);
+	snapshot->view.now_us = 0;
+	if (r == 0)
+		r = count_rows(call, snapshot, &expired, 0, &n_expired);
+	*ret_n -= n_expired;
+	return r;
+}
+
 static bool is_whole(const struct table_scan_request *in)
 {
 	return in->n_from == 0 && in->n_to == 0 && in->limit == 0 && !*in->where;
@@ -169,7 +196,7 @@ static int count(struct cell_call *call, struct snapshot *snapshot,
 		r = serve_mark(call, view, &out->mark, &out->n_mark);
 	if (r < 0)
 		return r;
-	return is_whole(in) ? apply_count(view, version->table, &out->n, err)
+	return is_whole(in) ? count_whole(call, snapshot, version->table, &out->n)
 			    : count_rows(call, snapshot, &range, in->limit, &out->n);
 }
 

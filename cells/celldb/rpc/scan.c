@@ -1,5 +1,6 @@
 /* Tables.Scan: a snapshot of its own, sent in items of some 4 KiB. */
 #include "serve.h"
+#include "../storage/mark.h"
 #include "../storage/walk.h"
 
 #include <cell/cell.h>
@@ -129,6 +130,9 @@ static int run(struct scan *scan, const struct table_scan_request *in,
 		r = serve_mark(scan->call, view, &scan->mark, &scan->n_mark);
 	if (r < 0)
 		return r;
+	/* A move takes expired rows along: others may refer to them. */
+	if (version->table->schema->expires && mark_is_mover(peer))
+		scan->snapshot.view.now_us = 0;
 	scan->table = version->table;
 	scan->limit = in->limit;
 	r = walk_open(&scan->walk, &scan->snapshot.txn, &scan->range, in->backwards, err);

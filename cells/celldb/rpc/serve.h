@@ -65,3 +65,6 @@ int serve_pause(struct database *db, struct cell_call *call);
 
 /* in_doubt.c: ask for decisions that do not come; to be called from the loop each second. */
 void doubt_ask(struct database *db);
+
+/* expiry.c: begin to delete the rows that have expired, unless that is under way. */
+void expiry_sweep(struct database *db);

@@ -132,6 +132,23 @@ int range_of(struct range *ret, const struct catalog_version *version,
 	return r < 0 ? cell_wrap(err, r, "scan of '%s'", table->name) : 0;
 }
 
+int range_of_expired(struct range *ret, const struct catalog_table *table, int64_t now_us,
+		     struct cell_arena *arena, struct cell_error *err)
+{
+	const struct cell_store_bytes any = { "", 0 };
+	struct value *values = rows_values(table, arena), *time;
+	int r;
+
+	if (!values)
+		return no_memory(err, "a key");
+	*ret = (struct range){ .table = table, .index = table->schema->expires };
+	time = &values[table->indexes[ret->index].key.columns[0]];
+	*time = (struct value){ .kind = VALUE_INT, .integer = 1 };
+	r = rows_index_key(table, ret->index, values, any, &ret->low, err);
+	time->integer = now_us;
+	return r < 0 ? r : rows_index_key(table, ret->index, values, any, &ret->high, err);
+}
+
 /* Whether KEY, of the store, is in it. */
 static bool range_has_key(const struct range *range, struct cell_store_bytes key)
 {

@@ -24,6 +24,11 @@ int range_of(struct range *ret, const struct catalog_version *version,
 	     const struct table_scan_request *scan, struct cell_arena *arena,
 	     struct cell_error *err);
 
+/* The rows of TABLE that have expired by NOW_US. Walk over them with a view that has no time.
+ */
+int range_of_expired(struct range *ret, const struct catalog_table *table, int64_t now_us,
+		     struct cell_arena *arena, struct cell_error *err);
+
 /* *ret is the number in table->indexes of what VERSION calls INDEX. */
 int range_index(const struct catalog_version *version, uint32_t index, size_t *ret,
 		struct cell_error *err);

@@ -84,8 +84,8 @@ static int rows_look_up(const struct view *view, const struct catalog_table *tab
 	return r;
 }
 
-int walk_next(struct walk *walk, const struct view *view, size_t most,
-	      struct walk_row *ret_rows, size_t *ret_n, struct cell_error *err)
+static int stored_next(struct walk *walk, const struct view *view, size_t most,
+		       struct walk_row *ret_rows, size_t *ret_n, struct cell_error *err)
 {
 	struct cell_store_bytes keys[WALK_ROWS_MAX], values[WALK_ROWS_MAX];
 	size_t n = 0;
@@ -103,6 +103,25 @@ int walk_next(struct walk *walk, const struct view *view, size_t most,
 								     LAYOUT_ROWS_SIZE,
 							     keys[i].len - LAYOUT_ROWS_SIZE };
 		r = rows_split(values[i], &ret_rows[i].row, err);
+	}
+	return r;
+}
+
+int walk_next(struct walk *walk, const struct view *view, size_t most,
+	      struct walk_row *ret_rows, size_t *ret_n, struct cell_error *err)
+{
+	const struct catalog_table *table = walk->range->table;
+	struct walk_row own[WALK_ROWS_MAX], *rows = ret_rows ?: own;
+	size_t n = 0;
+	int r = 0;
+
+	if (!table->schema->expires || !view->now_us)
+		return stored_next(walk, view, most, ret_rows, ret_n, err);
+	for (*ret_n = 0; r == 0 && !*ret_n;) {
+		r = stored_next(walk, view, most, rows, &n, err);
+		for (size_t i = 0; r == 0 && i < n; i++)
+			if (!rows_is_expired(table, rows[i].row.bytes, view->now_us))
+				rows[(*ret_n)++] = rows[i];
 	}
 	return r;
 }

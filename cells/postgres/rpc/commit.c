@@ -190,6 +190,8 @@ static int add_read(struct committing *c, struct trip *trip, size_t index)
 	for (size_t i = 0; i < key->n; i++)
 		strbuf_put(&sql, "%s%s = $%zu", i ? " AND " : "",
 			   view->columns[key->columns[i]].quoted, i + 1);
+	if (view->expired)
+		strbuf_put(&sql, " AND %s", view->alive);
 	if (r || !strbuf_text(&sql))
 		return r ? r
 			 : no_memory(cell_error_slot(c->call), "a commit of %zu writes",
@@ -377,16 +379,20 @@ static int take_write(struct committing *c, size_t index, const struct pg_result
 	const struct catalog_table *table = &c->tables[write->table];
 	size_t n = table->now->schema->n_columns;
 	struct value *before = NULL, *after = NULL;
-	bool had, has;
+	bool had, had_expired, has;
 	int r = 0;
 
-	if (!pg_rows(result)) {
-		if (write->kind == TABLE_WRITE_KIND_DELETE)
-			return 0;
+	had = pg_rows(result) && pg_cell(result, 0, 0, &(size_t){ 0 });
+	had_expired = had && !pg_integer(result, 0, 0);
+	if (had_expired && write->kind == TABLE_WRITE_KIND_PUT)
+		return cell_refuse(c->call, CELL_ALREADY_EXISTS,
+				   "%s with %s has expired, but other rows still refer to it",
+				   table->name, key_text(c, index));
+	if ((!pg_rows(result) || had_expired) && write->kind != TABLE_WRITE_KIND_DELETE)
 		return cell_refuse(c->call, CELL_NOT_FOUND, "no %s with %s", table->name,
 				   key_text(c, index));
-	}
-	had = pg_integer(result, 0, 0);
+	if (!pg_rows(result))
+		return 0;
 	has = pg_integer(result, 0, n + 1);
 	if (had)
 		r = rows_check(c->call, table->now, result, 1);
@@ -910,8 +916,10 @@ static struct task_lock *turn_of(struct postgres *postgres,
 	return NULL;
 }
 
-int commit_as(struct cell_call *call, struct postgres *postgres,
-	      const struct table_commit_request *in, const char *end, struct table_committed *out)
+/* *ret_expires is set if the rows of one of its tables expire. */
+static int commit_once(struct cell_call *call, struct postgres *postgres,
+		       const struct table_commit_request *in, const char *end,
+		       struct table_committed *out, bool *ret_expires)
 {
 	struct committing c = { .call = call, .postgres = postgres, .in = in, .end = end };
 	struct task_lock *turn = turn_of(postgres, in);
@@ -925,6 +933,8 @@ int commit_as(struct cell_call *call, struct postgres *postgres,
 	c.lock = fnv64(FNV64_BASIS, in->id, ID_SIZE);
 	r = pg_take(call, postgres->pg, false, &c.session);
 	r = r ? r : run(&c, out, &fault);
+	for (size_t i = 0; i < c.n_tables; i++)
+		*ret_expires |= c.tables[i].now->expired != NULL;
 	tables_leave(&c);
 	pg_give(c.session);
 	if (turn)
@@ -947,12 +957,29 @@ int commit_try(struct cell_call *call, struct postgres *postgres,
 	struct table_committed none;
 	int r = check_shape(call, &writes);
 
+	expiry_sweep(call, postgres, in->text);
+	for (size_t i = 0; !r && i < writes.n_tables; i++)
+		expiry_sweep(call, postgres, writes.tables[i].name);
 	r = r ? r : pg_take(call, postgres->pg, true, &c.session);
 	r = r ? r : run(&c, &none, &fault);
 	tables_leave(&c);
 	pg_give(c.session);
 	violation_add(call, postgres, &fault);
 	return r;
+}
+
+int commit_as(struct cell_call *call, struct postgres *postgres,
+	      const struct table_commit_request *in, const char *end,
+	      struct table_committed *out)
+{
+	bool expires = false;
+	int r = commit_once(call, postgres, in, end, out, &expires);
+
+	if (r != CELL_ALREADY_EXISTS || !expires)
+		return r;
+	/* The row that is in the way may have expired. */
+	expiry_sweep(call, postgres, NULL);
+	return commit_once(call, postgres, in, end, out, &expires);
 }
 
 int tables_commit(struct cell_call *call, void *self, const struct table_commit_request *in,

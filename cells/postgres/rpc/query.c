@@ -483,6 +483,7 @@ int tables_query(struct cell_call *call, void *self, const struct table_query_re
 	struct pg_fault refusal = { 0 };
 	int r = fault ? cell_refuse(call, CELL_INVALID_ARGUMENT, "%s", fault) : 0;
 
+	expiry_sweep(call, postgres, in->text);
 	r = r ? r : pg_take(call, postgres->pg, true, &q.session);
 	r = r ? r : query_in(&q);
 	if (r && q.session)

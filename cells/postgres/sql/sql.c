@@ -78,6 +78,8 @@ const char *sql_get(const struct view *view, const struct schema_key *key, struc
 	put_columns(&sql, view);
 	strbuf_put(&sql, " FROM %s WHERE ", view->relation);
 	put_key_is(&sql, view, key, "");
+	if (view->expired)
+		strbuf_put(&sql, " AND %s", view->alive);
 	return strbuf_text(&sql);
 }
 
@@ -251,7 +253,7 @@ static void put_step(struct strbuf *sql, const struct view *view, const struct s
 	strbuf_put(sql, "%s(SELECT xmin", *any ? " UNION ALL " : "");
 	*any = true;
 	put_columns(sql, view);
-	strbuf_put(sql, " FROM %s WHERE true", view->relation);
+	strbuf_put(sql, " FROM %s WHERE %s", view->relation, view->alive);
 	put_range(sql, view, scan);
 	for (size_t i = 0; i <= n; i++) {
 		int column = sql_order_column(view->schema, scan->key, i);
@@ -311,7 +313,7 @@ const char *sql_scan(const struct view *view, const struct sql_scan *scan, enum 
 	if (scan->after) {
 		put_after(&sql, view, scan);
 	} else {
-		strbuf_put(&sql, " FROM %s WHERE true", view->relation);
+		strbuf_put(&sql, " FROM %s WHERE %s", view->relation, view->alive);
 		put_range(&sql, view, scan);
 	}
 	if (scan->where) {
@@ -404,7 +406,7 @@ static void put_set(struct strbuf *sql, const struct view *view, bool excluded)
 
 static void put_was(struct strbuf *sql, const struct view *view, const struct view *now)
 {
-	strbuf_put(sql, "WITH was AS (SELECT true AS there");
+	strbuf_put(sql, "WITH was AS (SELECT %s AS there", now->alive);
 	put_columns(sql, now);
 	strbuf_put(sql, " FROM %s WHERE ", view->relation);
 	put_written_key_is(sql, view);
@@ -479,8 +481,9 @@ const char *sql_delete_row(const struct view *view, const struct view *now, stru
 
 	strbuf_put(&sql, "WITH was AS (DELETE FROM %s WHERE ", view->relation);
 	put_key_is(&sql, view, &view->schema->keys[0], "");
-	put_returning(&sql, now);
-	strbuf_put(&sql, " SELECT was.*, ");
+	strbuf_put(&sql, " RETURNING %s AS there", now->alive);
+	put_columns(&sql, now);
+	strbuf_put(&sql, ") SELECT was.*, ");
 	put_no_row(&sql, now);
 	strbuf_put(&sql, " FROM was");
 	return strbuf_text(&sql);

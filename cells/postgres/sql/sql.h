@@ -47,10 +47,10 @@ const char *sql_scan(const struct view *view, const struct sql_scan *scan, enum 
 		     struct cell_arena *arena);
 
 /*
- * A write through VIEW; NOW is the newest version, whose columns are given back. Gives one row if
- * there was something to write: whether there was a row before, its columns, whether there is
- * one now, its columns. Parameters: all columns of VIEW that are not generated, in order; of
- * a deletion, the key's.
+ * A write through VIEW; NOW is the newest version, whose columns are given back. Gives one
+ * row if there was something to write: whether there was a row before (NULL; false if it had
+ * expired), its columns, whether there is one now, its columns. Parameters: all columns of
+ * VIEW that are not generated, in order; of a deletion, the key's.
  */
 const char *sql_put_row(const struct view *view, const struct view *now, struct cell_arena *arena);
 const char *sql_insert_row(const struct view *view, const struct view *now, struct cell_arena *arena);

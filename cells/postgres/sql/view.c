@@ -6,6 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define TIMESTAMP_OID   1114
+#define TIMESTAMPTZ_OID 1184
+
 const struct fact *fact_find(const struct fact *facts, size_t n, const char *name)
 {
 	for (size_t i = 0; i < n; i++)
@@ -49,6 +52,32 @@ static int column_fill(struct view *view, size_t i, const struct schema *now,
 		       : cell_fail(err, -ENOMEM, "table %s", view->relation);
 }
 
+/* Rows expire as the table says now, also for a program that was built before. */
+static int expiry_fill(struct view *view, const struct schema *now, const struct fact *facts,
+		       size_t n_facts, struct cell_error *err)
+{
+	const char *name = now->columns[now->keys[now->expires].columns[0]].told->name;
+	const char *quoted = sql_name(name, &view->arena);
+	const struct fact *fact = fact_find(facts, n_facts, name);
+	uint32_t oid = fact ? fact->type.oid : 0;
+
+	view->expired =
+		!quoted ? NULL
+			: cell_arena_printf(
+				  &view->arena, "(%s > %s AND %s <= %s)", quoted,
+				  oid == TIMESTAMPTZ_OID || oid == TIMESTAMP_OID ? "'epoch'"
+										 : "0",
+				  quoted,
+				  oid == TIMESTAMPTZ_OID ? "now()"
+				  : oid == TIMESTAMP_OID
+					  ? "now() AT TIME ZONE 'UTC'"
+					  : "(extract(epoch FROM now()) * 1000000)::int8");
+	view->alive = view->expired ? cell_arena_printf(&view->arena, "%s IS NOT TRUE",
+							view->expired)
+				    : NULL;
+	return view->alive ? 0 : cell_fail(err, -ENOMEM, "table %s", view->relation);
+}
+
 int view_new(struct view **ret, struct schema *schema, const struct schema *now,
 	     const char *sql_schema, const char *sql_table, const struct fact *facts, size_t n_facts,
 	     struct cell_error *err)
@@ -70,6 +99,9 @@ int view_new(struct view **ret, struct schema *schema, const struct schema *now,
 		return cell_fail(err, -ENOMEM, "table %s", sql_table);
 	for (size_t i = 0; !r && i < schema->n_columns; i++)
 		r = column_fill(view, i, now, facts, n_facts, err);
+	view->alive = "true";
+	if (!r && now->expires)
+		r = expiry_fill(view, now, facts, n_facts, err);
 	if (!r)
 		*ret = cell_steal(&view);
 	return r;

@@ -32,6 +32,8 @@ struct view {
 	struct schema *schema; /* the version */
 	const char *name;      /* that the table has now; encrypted values are bound to it */
 	const char *relation;  /* "\"public\".\"account\"" */
+	const char *expired;   /* as SQL, whether a row has; NULL if rows stay */
+	const char *alive;     /* the opposite; "true" if rows stay */
 	bool is_adopted;
 	struct view_column *columns; /* as in the schema */
 };

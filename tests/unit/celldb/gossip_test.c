@@ -4,6 +4,8 @@
 #include "spread.h"
 #include "test.h"
 
+#include <cell/internal/table/increment.h>
+
 #include <cell/internal/path.h>
 
 #define HOUR_US (3600ll * 1000000)
@@ -214,6 +216,35 @@ TEST(a_put_is_measured_from_the_row_that_the_call_read)
 					    row_of(a, "1", "12", "0", "0", "9"),
 					    i ? read : written, NULL),
 				 CELL_ABORTED);
+}
+
+/* The increment of the sum in row 1. */
+static struct cell_bytes increment_of(struct node *node, int64_t by)
+{
+	struct cell_bytes key = base_row(&node->base, &item, item.columns[0].name, "1", NULL);
+	uint8_t *bytes = cell_arena_alloc(&node->base.arena, TABLE_INCREMENT_HEAD + key.len);
+
+	increment_encode((struct increment){ item.columns[1].number, by }, bytes);
+	memcpy(bytes + TABLE_INCREMENT_HEAD, key.at, key.len);
+	return (struct cell_bytes){ .at = bytes, .len = TABLE_INCREMENT_HEAD + key.len };
+}
+
+TEST(increments_of_all_nodes_count_once_also_if_sent_again)
+{
+	const struct base_write write = { &item, TABLE_WRITE_KIND_INCREMENT,
+					  increment_of(b, 5) };
+
+	PUT(a, "1", "10", "0", "0", "0");
+	meet(a, b);
+	for (unsigned i = 0; i < 2; i++) {
+		base_begin(&b->base);
+		BASE_OK(&b->base, base_commit_id(&b->base, 77, &write, 1, NULL));
+		base_end(&b->base);
+	}
+	BASE_OK(&a->base, BASE_COMMIT(&a->base, { &item, write.kind, increment_of(a, -1) }));
+	meet(a, b);
+	ck_assert_str_eq(get(a, "1"), "1 14 0 0 0");
+	ck_assert_str_eq(get(b, "1"), "1 14 0 0 0");
 }
 
 TEST(a_commit_that_is_sent_again_adds_once)
