@@ -20,6 +20,7 @@ teardown() {
 	run -0 --separate-stderr mesh_on 2 ./far
 	[[ ${lines[*]} == 'ok far(id) far(at) far(at) '@(near|far)'(at) ok spread(at, title) ok seen(id)' ]] ||
 		{ echo "$output"; false; }
+	mesh_on 1 ./far declare
 	seen_at() { db_on 1 get seen 1 --json | jq -r .at; }
 	until_so 30 prints 9999-12-31T23:59:59.999999Z seen_at
 }

@@ -57,10 +57,13 @@ static void say(struct cell_call *call, int err)
 	puts(err ? cell_error_text(call) : "ok");
 }
 
-int main(void)
+/* With an argument it only makes its tables known to the node. */
+int main(int argc, char **)
 {
 	struct cell_call *call = cell_open("far");
 
+	if (argc > 1)
+		return cell_exit(call, near_count(call, &(uint64_t){ 0 }));
 	say(call, both(call, 1, 1, 1));
 	say(call, far_insert(call, &(struct far){ 1, 2 }));
 	say(call, far_insert(call, &(struct far){ 2, 1 }));
