@@ -240,7 +240,7 @@ said() {
 		printf '\003'
 		until_so 60 bash -c 'tail -n 1 typed | grep -q "cell db> "' >&2
 		printf '%s\n' "SELECT 'st' || 'ill';" exit
-	} | script -qfec 'cell db' /dev/null >typed 3>&-
+	} | script -qfec 'exec cell db' /dev/null >typed 3>&-
 	tr -d '\r' <typed >plain
 	grep -q '"c d": *"a;b"' plain
 	grep -q ' 42$' plain

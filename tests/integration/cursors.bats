@@ -45,6 +45,16 @@ pages_hold() {
 	postgres_start
 	cell -q run postgres
 	pages_hold 's/db::/postgres::/g'
+	# An index ends with the primary key, also with a new one.
+	for ns in db postgres; do
+		for key in id code; do
+			printf '#include <cell/cell.h>\nstruct [[%s]] %s { [[%s]] int64_t %s; [[%s]] int64_t n; };\n' \
+				"$ns::table" "of_$ns" "$ns::key" "$key" "$ns::index" >"$ns.c"
+			cellc $flags -c "$ns.c"
+		done
+	done
+	[[ $(sql "SELECT indexdef FROM pg_indexes WHERE indexname = 'of_postgres_n_idx'") == *"(n, code)" ]]
+	[ "$(cell db count of_db --index n)" -eq 0 ]
 }
 
 @test "a crud service lists its rows page by page" {
