@@ -23,7 +23,7 @@ for each breach; exits 1 if there is one.
   - the gateway's files call each other in no circle, and use only federation.h of federation
   - libcell, cellcore and cell-sandbox link the libraries named below and no other
   - LMDB is seen by libcellstore and the cells' store.c alone
-  - libcellgen is for protoc-gen-cell and the cells macro and codegen
+  - libcellgen is for protoc-gen-cell, the cells macro and codegen, and the pages of crud
 Then prints how many lines core/cellcore and core/launch have.
 -c checks only the cells.
 TXT
@@ -222,7 +222,7 @@ grep -rsn '#include ".*federation/' cells/gateway | grep -v '/federation\.h"' |
 
 # The generator of codecs is for those whose text is generated.
 grep -rlE '<cell/internal/gen\.h>' core cells --include='*.[ch]' 2>/dev/null |
-	grep -vE '^(core/(libcellgen|protoc-gen-cell)|cells/(macro|codegen))/' |
+	grep -vE '^(core/(libcellgen|protoc-gen-cell)|cells/(macro|codegen))/|^core/table-server/crud_page\.c$' |
 	sed 's,$,: includes cell/internal/gen.h; that is for generators,' >>"$faults" || true
 
 grep -rlE '<lmdb\.h>' core cells --include='*.[ch]' 2>/dev/null |
