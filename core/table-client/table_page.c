@@ -49,7 +49,7 @@ struct cell_call *cell_page(struct cell_call *call, uint64_t limit, const char *
 {
 	struct call_page page = page_of(call);
 
-	/* No table has more rows, and PostgreSQL refuses a limit near the type's end. */
+	/* No table has more rows, and the limit of a database may be signed. */
 	page.limit = limit < INT64_MAX / 2 ? limit : 0;
 	page.token = token;
 	page.ret_next = ret_next;
