@@ -10,5 +10,5 @@ celldb_IMPURE += raft/replica raft/route raft/snapshot raft/spool
 celldb_IMPURE += shard/migrate shard/shards split/fence
 celldb_IMPURE += rpc/turns
 celldb_IMPURE += move/depot move/mover move/rows move/transfer
-celldb_IMPURE += query/library query/workers
 celldb_IMPURE += storage/reader rpc/read rpc/expiry
+celldb_IMPURE += query/joined query/library query/workers

@@ -1,5 +1,6 @@
 #include "table_fence.h"
 #include "tables.h"
+#include "txn_query.h"
 
 #include <cell/stream.h>
 #include <errno.h>
@@ -13,6 +14,7 @@ struct query {
 	const struct cell_statement *statement; /* NULL: it stands alone */
 	struct query_request request;           /* of a statement */
 	bool may_provision;                     /* and ask again: no item has come */
+	bool owes_reads; /* it has given rows, and the transaction lacks its reads */
 	struct cell_stream *stream;
 	struct table_query_rows item; /* the last one that came */
 	size_t at;
@@ -138,6 +140,9 @@ static int statement_open(struct query *query, const struct table_query_request 
 	if (is_replayed(query))
 		r = table_replay_join(&query->cursor.call, query->told->ref, &query->arena,
 				      &query->request);
+	else if (query->cursor.is_of_txn)
+		r = txn_query_writes(&query->cursor.call, statement, &query->arena,
+				     &query->request.joined);
 	if (r < 0)
 		return r;
 	query->may_provision = true;
@@ -148,6 +153,8 @@ static int statement_open(struct query *query, const struct table_query_request 
 /* Take an ITEM of a statement. Returns 1 or an error. */
 static int statement_take(struct query *query, const struct query_item *item)
 {
+	int r = 0;
+
 	query->may_provision = false;
 	query->item = (struct table_query_rows){ .n_rows = item->n_rows,
 						 .rows = item->rows,
@@ -156,7 +163,11 @@ static int statement_take(struct query *query, const struct query_item *item)
 		return table_replay_note(&query->cursor.call, query->told->ref,
 					 &query->request, item->ranges)
 			       ?: 1;
-	return 1;
+	if (query->request.joined && !is_replayed(query)) {
+		r = txn_query_reads(&query->cursor.call, query->statement, item);
+		query->owes_reads = r < 0 || !item->has_reads;
+	}
+	return r ?: 1;
 }
 
 /* 1: there is another item. */
@@ -224,15 +235,21 @@ static void *query_next(struct cursor *cursor, int *err)
 	return *err ? NULL : query->row;
 }
 
-static int query_stop(struct cursor *cursor, bool)
+static int query_stop(struct cursor *cursor, bool counts)
 {
 	struct query *query = cell_container_of(cursor, struct query, cursor);
+	int r = 0;
 
+	/* The reads come last. Without them the transaction must not commit. */
+	while (counts && query->owes_reads && (r = item_receive(query)) > 0)
+		;
+	if (query->owes_reads)
+		call_txn(&cursor->call)->has_lost = true;
 	if (query->stream)
 		(void)table_cursor_end_stream(cursor, query->stream);
 	cell_arena_deinit(&query->arena);
 	cell_arena_deinit(&query->row_arena);
-	return 0;
+	return r < 0 ? r : 0;
 }
 
 static struct cell_cursor query_begin(struct cell_call *call, const struct cell_query *told,

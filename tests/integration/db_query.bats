@@ -54,6 +54,10 @@ limit_holds() {
 	cell -q db drop article
 	run -0 ./blog ask
 	[ "${lines[-1]}" = "7 5 4 0:1 1:1 2:2 OUT_OF_RANGE" ]
+	run -0 ./blog join
+	[ "$output" = 300 ]
+	authors_gone() { for id in 601 602 604; do cell -q db delete article $id; done; }
+	limit_holds authors_gone
 }
 
 @test "the same queries run on PostgreSQL, and join a transaction if they are atomic" {

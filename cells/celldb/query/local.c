@@ -3,6 +3,7 @@
 
 #include "../rpc/serve.h"
 #include "../storage/range.h"
+#include "joined.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
@@ -136,12 +137,20 @@ static void close_cursor(struct source_cursor *base)
 	cell_store_cursor_close(&((struct local_cursor *)base)->store);
 }
 
+static int mark(struct source *source, struct table_range_read *read,
+		struct cell_arena *arena, struct cell_error *err)
+{
+	return serve_mark_in(arena, &cell_container_of(source, struct local, source)->view,
+			     &read->mark, &read->n_mark, err);
+}
+
 int source_local(struct source **ret, struct snapshot *snapshot, const char *keys,
 		 const struct table_table_ref *ref, const struct catalog_peer *peer,
 		 struct cell_arena *arena, struct cell_error *err)
 {
-	static const struct source_ops ops = { sizeof(struct local_cursor), seek, next, fetch,
-					       close_cursor };
+	static const struct source_ops ops = {
+		sizeof(struct local_cursor), seek, next, fetch, close_cursor, mark
+	};
 	struct local *local = cell_arena_alloc(arena, sizeof *local);
 	const struct catalog_version *version;
 	int r;
@@ -174,7 +183,7 @@ int serve_query(struct database *db, struct cell_call *call, const struct reques
 		r = source_local(&sources[i], &snapshot, db->keys, &in->tables[i],
 				 &request->peer, cell_arena(call), err);
 	if (r == 0)
-		r = query_run(db->context, call, request, sources);
+		r = joined_run(db->context, call, request, sources);
 	snapshot_close(&snapshot);
 	return r;
 }

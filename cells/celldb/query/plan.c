@@ -6,6 +6,7 @@
  */
 #include "statement.h"
 
+#include <cell/internal/table/mode.h>
 #include <string.h>
 
 #define TABLE_ROWS 1e6
@@ -194,6 +195,28 @@ static double wishes_note(struct vtab *table, sqlite3_index_info *info, double r
 	return rows;
 }
 
+static int shard_column_of(const struct catalog_table *table)
+{
+	return schema_column_by_number(table->schema,
+				       table_shard_column(table->schema->told));
+}
+
+/* An equality on the shard key picks one shard, whichever index is read. */
+static void shard_take(struct plan *plan, const struct vtab *table, sqlite3_index_info *info)
+{
+	int column = shard_column_of(table->source->table);
+
+	/* SQLite tells an IN from an equality only among the first 32 constraints. */
+	for (int i = 0; column >= 0 && i < info->nConstraint && i < 32; i++)
+		if (info->aConstraint[i].usable && !info->aConstraintUsage[i].argvIndex &&
+		    live_of(table, info->aConstraint[i].iColumn) == column &&
+		    letter_of(info, i) == '=' && !sqlite3_vtab_in(info, i, -1)) {
+			info->aConstraintUsage[i].argvIndex = (int)plan->n + 1;
+			plan->number |= PLAN_SHARD;
+			return;
+		}
+}
+
 int plan_choose(sqlite3_vtab *base, sqlite3_index_info *info)
 {
 	struct vtab *table = (struct vtab *)base;
@@ -207,6 +230,7 @@ int plan_choose(sqlite3_vtab *base, sqlite3_index_info *info)
 	}
 	for (size_t i = 0; i < best.n; i++)
 		info->aConstraintUsage[best.constraints[i]].argvIndex = (int)i + 1;
+	shard_take(&best, table, info);
 	info->estimatedCost = best.cost;
 	info->estimatedRows = (sqlite3_int64)(wishes_note(table, info, best.rows) + 0.99);
 	info->orderByConsumed = !!(best.number & PLAN_ORDERED);
@@ -294,6 +318,15 @@ bool plan_range(struct plan_range *ret, const struct catalog_table *table, int n
 					.backwards = number & PLAN_BACKWARDS,
 					.from = ret->from,
 					.to = ret->to };
+	if (number & PLAN_SHARD) {
+		ret->shard.kind = value_kind_of(
+			table->schema->columns[shard_column_of(table)].told->type);
+		if (bound(&ret->shard, arguments[strcspn(text + 1, " ")], '=', &texts,
+			  ret->texts + sizeof ret->texts))
+			range->shard = &ret->shard;
+		if (ret->shard.kind == VALUE_NULL)
+			return false;
+	}
 	for (const char *letter = text + 1; *letter != ' '; letter++, arguments++) {
 		uint16_t column = table->indexes[index].key.columns[n_equal];
 		struct value value = { .kind = value_kind_of(

@@ -1,7 +1,7 @@
 /* The methods of Queries. */
 #include "query.h"
 
-#include "../celldb.h"
+#include "route.h"
 
 #include <cell/cell.h>
 
@@ -12,10 +12,7 @@ static int run(struct cell_call *call, void *self, const struct query_request *i
 	const struct request request = { OP_QUERY, request_peer(call), .in = in,
 					 .sink = &sink.sink };
 
-	if (in->joined)
-		return cell_refuse(call, CELL_UNIMPLEMENTED,
-				   "a query cannot join a transaction");
-	return celldb_serve(self, TABLE_LOCAL, call, &request);
+	return query_route(self, call, &request);
 }
 
 static int describe(struct cell_call *call, void *self,

@@ -8,6 +8,7 @@
 
 struct context;
 struct request;
+struct source;
 struct source_cursor;
 
 /*
@@ -25,6 +26,7 @@ struct source_range {
 	size_t n_from, n_to;
 	/* FROM and TO as row_key() has them. */
 	struct cell_store_bytes low, high;
+	const struct value *shard; /* only rows with this shard key are wanted; or NULL */
 };
 
 /* Valid until the cursor moves. */
@@ -33,6 +35,7 @@ struct source_row {
 	struct cell_store_bytes entry; /* the same of the index's columns; may be left empty */
 	uint64_t version;              /* comes with `bytes`; SQL does not use it */
 	struct cell_store_bytes bytes; /* by table->stored; `at` is NULL until it is fetched */
+	bool is_plain;                 /* by table->schema instead: nothing is sealed */
 };
 
 /* On a worker. Each returns 0 or an error, which ends the query. */
@@ -47,6 +50,9 @@ struct source_ops {
 	int (*fetch)(struct source_cursor *cursor, struct source_row *row, struct cell_error *err);
 	/* Also without a seek. It may be called on the loop. */
 	void (*close)(struct source_cursor *cursor);
+	/* A mark for READ, in ARENA, that is not newer than the rows of any later seek. */
+	int (*mark)(struct source *source, struct table_range_read *read,
+		    struct cell_arena *arena, struct cell_error *err);
 };
 
 struct source {

@@ -91,8 +91,9 @@ void vtab_reset(struct vtab *table);
 /*
  * A plan is SQLite's idxNum, with these bits and the index above them, and its idxStr:
  * PLAN_MARK, a letter for each argument, a space, the table's number, a space, idxNum.
+ * With PLAN_SHARD, one more argument is the shard key.
  */
-enum { PLAN_BACKWARDS = 1, PLAN_ORDERED = 2, PLAN_INDEX = 4 };
+enum { PLAN_BACKWARDS = 1, PLAN_ORDERED = 2, PLAN_SHARD = 4, PLAN_INDEX = 8 };
 #define PLAN_MARK '\1'
 /* A literal of this number and a parameter's index stands in for that parameter. */
 #define PLAN_PARAMETER 0xce11db01u
@@ -100,7 +101,7 @@ enum { PLAN_BACKWARDS = 1, PLAN_ORDERED = 2, PLAN_INDEX = 4 };
 /* What a cursor's range points to. */
 struct plan_range {
 	struct source_range range;
-	struct value *from, *to;
+	struct value *from, *to, shard;
 	uint8_t low[CELL_STORE_KEY_MAX], high[CELL_STORE_KEY_MAX], texts[CELL_STORE_KEY_MAX];
 };
 

@@ -273,7 +273,10 @@ static int give_decoded(sqlite3_context *out, struct vtab_cursor *cursor, int i)
 
 	if (r == 0 && live->has_sealed && !table->seal)
 		r = seal_open(&table->seal, table->source->keys, err);
-	if (r == 0)
+	if (r == 0 && cursor->row.is_plain)
+		r = row_decode(live->schema, cursor->row.bytes.at, cursor->row.bytes.len,
+			       values, &arena, err);
+	else if (r == 0)
 		r = rows_decode(&(struct view){ .seal = table->seal }, live, cursor->row.key,
 				cursor->row.bytes, values, &arena, err);
 	return r < 0 ? r : give(out, table, i, &values[table->columns[i].live], false);

@@ -59,6 +59,13 @@ int replica_exists(struct replica *replica, struct cell_call *call);
 int replica_serve(struct replica *replica, struct cell_call *call,
 		  const struct request *request);
 
+/*
+ * The same for a read. *ret is then this node's copy, if that is as fresh as the answer, or
+ * NULL. It is good until the caller waits.
+ */
+int replica_read_copy(struct replica *replica, struct cell_call *call,
+		      const struct request *request, struct database **ret);
+
 /* Whether this node carries out the writes now: it leads, or has the plain database open. */
 bool replica_writes_here(const struct replica *replica);
 

@@ -293,3 +293,14 @@ int replica_serve(struct replica *replica, struct cell_call *call,
 				     "the copy of '%s' that was read is lost", replica->name)
 		       : r;
 }
+
+int replica_read_copy(struct replica *replica, struct cell_call *call,
+		      const struct request *request, struct database **ret)
+{
+	uint64_t since_ns = age_clock_ns();
+	int r = replica_serve(replica, call, request);
+	bool is_fresh = replica->fresh_ns >= since_ns && !replica->audit.differs;
+
+	*ret = replica->alone ?: is_fresh ? replica->copy : NULL;
+	return r;
+}

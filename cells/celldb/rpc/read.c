@@ -218,12 +218,18 @@ int serve_count(struct database *db, struct cell_call *call, const struct reques
 
 int serve_mark(struct cell_call *call, const struct view *view, const uint8_t **ret, size_t *ret_n)
 {
-	uint8_t *mark = cell_arena_alloc(cell_arena(call), 8);
+	return serve_mark_in(cell_arena(call), view, ret, ret_n, cell_error_slot(call));
+}
+
+int serve_mark_in(struct cell_arena *arena, const struct view *view, const uint8_t **ret,
+		  size_t *ret_n, struct cell_error *err)
+{
+	uint8_t *mark = cell_arena_alloc(arena, 8);
 	struct record_meta head;
-	int r = serve_head(view, &head, cell_error_slot(call));
+	int r = serve_head(view, &head, err);
 
 	if (r == 0 && !mark)
-		r = no_memory(cell_error_slot(call), "a mark");
+		r = no_memory(err, "a mark");
 	if (r < 0)
 		return r;
 	cell_store_u64(mark, head.version);

@@ -49,8 +49,10 @@ serve_fn serve_marks, serve_marking; /* ../move/marks.c */
 /* read.c */
 /* What the store is, in VIEW. */
 int serve_head(const struct view *view, struct record_meta *ret, struct cell_error *err);
-/* What RangeRead.mark is for what VIEW shows, in CALL. */
+/* What RangeRead.mark is for what VIEW shows, in CALL or in ARENA. */
 int serve_mark(struct cell_call *call, const struct view *view, const uint8_t **ret, size_t *ret_n);
+int serve_mark_in(struct cell_arena *arena, const struct view *view, const uint8_t **ret,
+		  size_t *ret_n, struct cell_error *err);
 
 /* write.c: job_new() with REQUEST's peer, and a copy of its `in`. */
 int serve_job(struct job **ret, struct cell_call *call, job_fn *run,

@@ -29,7 +29,8 @@ struct lane {
 };
 
 struct fan {
-	struct shards *shards;
+	fan_ask_fn *ask;
+	void *self;
 	struct cell_call *call;
 	struct cell_event news;
 	uint32_t n, n_running;
@@ -73,8 +74,8 @@ static int lane_serve(struct lane *lane, struct cell_call *call)
 	lane->request.out = cell_arena_calloc(cell_arena(call), 1, operation->out->size);
 	if (!lane->request.out)
 		return no_memory(cell_error_slot(call), "the answer of a shard");
-	r = shards_ask(lane->fan->shards, call, (uint32_t)(lane - lane->fan->lanes),
-		       &lane->request);
+	r = lane->fan->ask(lane->fan->self, call, (uint32_t)(lane - lane->fan->lanes),
+			   &lane->request);
 	return r < 0 || operation->is_stream ? r : lane_add(lane, lane->request.out);
 }
 
@@ -93,13 +94,25 @@ static void lane_run(struct cell_call *task, void *userdata)
 	cell_event_set(&lane->fan->news);
 }
 
+static int shard_ask(void *shards, struct cell_call *call, uint32_t shard,
+		     const struct request *request)
+{
+	return shards_ask(shards, call, shard, request);
+}
+
 int fan_new(struct fan **ret, struct shards *shards, struct cell_call *call, uint32_t n)
+{
+	return fan_new_of(ret, shard_ask, shards, call, n);
+}
+
+int fan_new_of(struct fan **ret, fan_ask_fn *ask, void *self, struct cell_call *call,
+	       uint32_t n)
 {
 	struct fan *fan = calloc(1, sizeof *fan + n * sizeof *fan->lanes);
 
 	if (!fan)
 		return no_memory(cell_error_slot(call), "a request to %u shards", n);
-	*fan = (struct fan){ .shards = shards, .call = call, .n = n };
+	*fan = (struct fan){ .ask = ask, .self = self, .call = call, .n = n };
 	for (uint32_t i = 0; i < n; i++) {
 		fan->lanes[i] = (struct lane){ .fan = fan, .sink.send = on_item };
 		cell_arena_init(&fan->lanes[i].arena, 0);

@@ -11,6 +11,11 @@ struct shards;
 
 /* N lanes, for fan_freep(). Their requests end with CALL. */
 int fan_new(struct fan **ret, struct shards *shards, struct cell_call *call, uint32_t n);
+/* The same, but ASK carries out the request of each lane. */
+typedef int fan_ask_fn(void *self, struct cell_call *call, uint32_t lane,
+		       const struct request *request);
+int fan_new_of(struct fan **ret, fan_ask_fn *ask, void *self, struct cell_call *call,
+	       uint32_t n);
 /* Cancels the lanes, and waits for their end. */
 void fan_freep(struct fan **fan);
 

@@ -208,6 +208,7 @@ static bool uses_rows(const struct request *request)
 	case OP_GET:
 	case OP_COUNT:
 	case OP_SCAN: return !request->max_age_ms;
+	case OP_QUERY:
 	case OP_COMMIT: return true;
 	case OP_PART: return part->step != SPLIT_PART_STEP_ASK;
 	default: return false;

@@ -7,6 +7,16 @@
 int range_index(const struct catalog_version *version, uint32_t index, size_t *ret,
 		struct cell_error *err)
 {
+	const struct catalog_table *table = version->table;
+
+	for (size_t i = 0; index > RANGE_BY_COLUMN && i < table->n_indexes; i++) {
+		const struct schema_key *key = &table->indexes[i].key;
+
+		*ret = i;
+		if (key->n == 1 && table->schema->columns[key->columns[0]].told->number ==
+					   index - RANGE_BY_COLUMN)
+			return 0;
+	}
 	if (index >= version->n_indexes)
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s has no index %u",
 				 version->table->name, index);

@@ -29,6 +29,12 @@ int range_of(struct range *ret, const struct catalog_version *version,
 int range_of_expired(struct range *ret, const struct catalog_table *table, int64_t now_us,
 		     struct cell_arena *arena, struct cell_error *err);
 
+/*
+ * This plus a column's number names the index of that column alone. So a query can use the
+ * index of a reference, which no declaration numbers.
+ */
+#define RANGE_BY_COLUMN 65536u
+
 /* *ret is the number in table->indexes of what VERSION calls INDEX. */
 int range_index(const struct catalog_version *version, uint32_t index, size_t *ret,
 		struct cell_error *err);

@@ -1,0 +1,189 @@
+#include "own.h"
+
+#include "../storage/rows.h"
+
+#include <cell/internal/array.h>
+#include <cell/internal/memory.h>
+
+static int bytes_compare(struct cell_store_bytes a, struct cell_store_bytes b)
+{
+	size_t n = a.len < b.len ? a.len : b.len;
+
+	return (n ? memcmp(a.at, b.at, n) : 0) ?: (a.len > b.len) - (a.len < b.len);
+}
+
+static int entry_compare(const void *left, const void *right)
+{
+	const struct own_entry *a = left, *b = right;
+
+	return bytes_compare(a->place, b->place)
+		       ?: (a->number > b->number) - (a->number < b->number);
+}
+
+/* Where ROW, whose bytes are by SCHEMA, stands in INDEX. */
+static int place_of(const struct own *own, const struct schema *schema, size_t index,
+		    const struct source_row *row, struct layout_key *ret,
+		    struct cell_error *err)
+{
+	const struct schema_key *key = &own->table->indexes[index].key;
+	struct cell_arena_mark mark = cell_arena_mark(own->arena);
+	struct value *values = rows_values(own->table, own->arena);
+	int r = values ? row_decode(schema, row->bytes.at, row->bytes.len, values, own->arena,
+				    err)
+		       : no_memory(err, "a row");
+
+	if (r == 0)
+		r = row_key(schema, key, values, key->n, false, ret->bytes, sizeof ret->bytes,
+			    &ret->len, err);
+	/* Only the entry of a unique index can be so long, and that needs no key. */
+	if (r == 0)
+		(void)layout_append(ret, row->key.at, row->key.len);
+	cell_arena_rewind(own->arena, mark);
+	return r;
+}
+
+static int write_take(struct own *own, const struct table_write *write, int64_t now_us,
+		      struct cell_arena *scratch, struct source_row *ret,
+		      struct cell_error *err)
+{
+	const struct catalog_table *table = own->table;
+	struct value *values = rows_values(table, scratch);
+	bool is_row = write->kind == TABLE_WRITE_KIND_PUT ||
+		      write->kind == TABLE_WRITE_KIND_INSERT ||
+		      write->kind == TABLE_WRITE_KIND_UPDATE;
+	int r;
+
+	if (!is_row && write->kind != TABLE_WRITE_KIND_DELETE &&
+	    write->kind != TABLE_WRITE_KIND_REMOVE)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "%s: a query cannot see a write of kind %d", table->name,
+				 (int)write->kind);
+	r = values ? row_decode(table->schema, write->row, write->n_row, values, scratch, err)
+		   : no_memory(err, "a row");
+	if (r == 0 && is_row)
+		r = row_finish(table->schema, values, write->kind == TABLE_WRITE_KIND_INSERT,
+			       &(struct row_moment){ .now_us = now_us }, scratch, err);
+	if (r == 0)
+		r = rows_key(table, values, scratch, &ret->key, err);
+	if (r < 0)
+		return r;
+	ret->key.at = arena_copy(own->arena, ret->key.at, ret->key.len);
+	ret->is_plain = true;
+	if (is_row)
+		ret->bytes = rows_wire_values(table, values, own->arena);
+	if (!ret->key.at || (is_row && !ret->bytes.at))
+		return no_memory(err, "the writes of a transaction");
+	if (is_row && rows_is_expired(table, ret->bytes, now_us))
+		ret->bytes.at = NULL;
+	return 0;
+}
+
+int own_init(struct own *own, const struct catalog_table *table,
+	     const struct table_commit_request *writes, uint32_t number, int64_t now_us,
+	     struct cell_arena *arena, struct cell_error *err)
+{
+	struct own_entry *all = NULL;
+	struct cell_arena scratch;
+	size_t n = 0;
+	int r = 0;
+
+	*own = (struct own){ table, arena, 0,
+			     cell_arena_calloc(arena, table->n_indexes, sizeof(void *)) };
+	for (size_t i = 0; i < writes->n_writes; i++)
+		n += writes->writes[i].table == number;
+	if (!own->sorted ||
+	    !(all = own->sorted[0] = cell_arena_calloc(arena, n, sizeof *all)))
+		return no_memory(err, "the writes of a transaction");
+	cell_arena_init(&scratch, 0);
+	for (size_t i = 0, at = 0; r == 0 && at < n; i++) {
+		if (writes->writes[i].table != number)
+			continue;
+		r = write_take(own, &writes->writes[i], now_us, &scratch, &all[at].row, err);
+		all[at].place = all[at].row.key;
+		all[at++].number = i;
+		cell_arena_reset(&scratch);
+	}
+	cell_arena_deinit(&scratch);
+	if (r < 0)
+		return r;
+	qsort(all, n, sizeof *all, entry_compare);
+	for (size_t i = 0; i < n; i++)
+		if (i + 1 == n || bytes_compare(all[i].place, all[i + 1].place) != 0)
+			all[own->n++] = all[i];
+	return 0;
+}
+
+/* Deleted rows keep their key as their place: nobody is given them. */
+static int index_sort(struct own *own, size_t index, struct cell_error *err)
+{
+	struct own_entry *all =
+		array_copy(own->arena, own->sorted[0], own->n, 0, sizeof *all);
+
+	for (size_t i = 0; all && i < own->n; i++) {
+		struct layout_key place;
+		int r;
+
+		if (!all[i].row.bytes.at)
+			continue;
+		r = place_of(own, own->table->schema, index, &all[i].row, &place, err);
+		if (r < 0)
+			return r;
+		all[i].place.len = place.len;
+		if (!(all[i].place.at = arena_copy(own->arena, place.bytes, place.len)))
+			all = NULL;
+	}
+	if (!all)
+		return no_memory(err, "the writes of a transaction");
+	qsort(all, own->n, sizeof *all, entry_compare);
+	own->sorted[index] = all;
+	return 0;
+}
+
+/* The first entry that begins with BOUND, or with IS_BEHIND the first behind all those. */
+static const struct own_entry *find(const struct own *own, size_t index,
+				    struct cell_store_bytes bound, bool is_behind)
+{
+	size_t low = 0, high = own->n;
+
+	while (low < high) {
+		size_t middle = (low + high) / 2;
+		struct cell_store_bytes place = own->sorted[index][middle].place;
+
+		place.len = place.len < bound.len ? place.len : bound.len;
+		if (is_behind ? bytes_compare(place, bound) <= 0
+			      : bytes_compare(place, bound) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return &own->sorted[index][low];
+}
+
+int own_range(struct own *own, const struct source_range *range,
+	      const struct own_entry **ret_first, const struct own_entry **ret_end,
+	      struct cell_error *err)
+{
+	int r = own->sorted[range->index] ? 0 : index_sort(own, range->index, err);
+
+	if (r == 0) {
+		*ret_first = find(own, range->index, range->low, false);
+		*ret_end = find(own, range->index, range->high, true);
+	}
+	return r;
+}
+
+bool own_has(const struct own *own, struct cell_store_bytes key)
+{
+	return find(own, 0, key, false) != find(own, 0, key, true);
+}
+
+int own_compare(const struct own *own, size_t index, const struct source_row *row,
+		const struct own_entry *entry, int *ret, struct cell_error *err)
+{
+	struct layout_key place;
+	int r = index ? place_of(own, own->table->stored, index, row, &place, err) : 0;
+
+	if (r == 0)
+		*ret = bytes_compare(index ? layout_bytes(&place) : row->key, entry->place);
+	return r;
+}
