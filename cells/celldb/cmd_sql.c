@@ -66,7 +66,11 @@ static const struct celldb_table_info *meant(const struct sql *sql, const char *
 	for (size_t i = 0; i < sql->all.n_tables; i++) {
 		const struct celldb_table_info *table = &sql->all.tables[i];
 
-		if (table != besides && rank(sql, table, name) >= least) {
+		/* A table that is moving is listed twice. */
+		if (besides && strcmp(table->store, besides->store) == 0 &&
+		    table->shared == besides->shared)
+			continue;
+		if (rank(sql, table, name) >= least) {
 			best = table;
 			least = rank(sql, table, name) + 1;
 		}

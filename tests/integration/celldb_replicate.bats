@@ -51,6 +51,7 @@ obey() { grep -om1 'cell db replicate [^[]*' <<<"$1" | sh -e; }
 	[ "$(cell db replicate loan --to raft --json | jq -c '.tables | map([.name, .place, .rows])')" = \
 		'[["book","raft",43],["loan","raft",19]]' ]
 	rows | diff before -
+	[ "$(cell db sql --json 'SELECT count(*) AS n FROM book' | jq '.. | .n? // empty')" -eq 43 ]
 	run -7 book title='book 2'
 	run -1 cell db put loan who=x day=1 book=1 days=1
 	new=$(book title=new --json | jq .id)
@@ -125,6 +126,8 @@ obey() { grep -om1 'cell db replicate [^[]*' <<<"$1" | sh -e; }
 	released
 	unpack move
 	run -4 cell db count book
+	[[ $output == *"is moving from raft to local, on stored"* ]]
+	run -4 cell db sql 'SELECT count(*) FROM book'
 	[[ $output == *"is moving from raft to local, on stored"* ]]
 	cell -q db replicate book --to local --force
 	rows | diff before -
