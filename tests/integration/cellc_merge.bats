@@ -21,7 +21,7 @@ setup() {
 	flags="-I$CELL_BUILD/include"
 	export GIT_CONFIG_GLOBAL=/dev/null GIT_AUTHOR_NAME=t GIT_COMMITTER_NAME=t EMAIL=t@localhost
 	git init -q -b main .
-	echo '*.o' >.gitignore
+	printf '*.o\ngenerated\n' >.gitignore
 }
 
 commit() {

@@ -18,7 +18,7 @@ static const struct {
 	{ ".gitattributes", "*" LOCK_SUFFIX " merge=union\n"
 			    "/" PACK_NAME " merge=union -whitespace linguist-generated "
 			    "gitlab-generated\n" },
-	{ ".gitignore", "/state/\n/ide/\n/.tmp-*\n" },
+	{ ".gitignore", "/state/\n/ide/\n/.tmp-*\n!/" PACK_NAME "\n" },
 };
 
 static const char *path_of(const struct project *project, const char *name,
