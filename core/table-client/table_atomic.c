@@ -10,7 +10,7 @@
  * Running a function again until its transaction wins. Within a process those that lost a
  * race on a row then take turns, and so do all that come to such a row meanwhile: else one
  * that tries again would lose to newcomers, again and again. Between processes a pause helps,
- * and celldb gives turns (table_ticket.c).
+ * and the database may give turns (table_ticket.c).
  */
 
 /* Of a function that returns CELL_ABORTED without a lost race: it may mean that. */

@@ -45,12 +45,9 @@ static bool rows_find(const struct txn *txn, bool is_written, bool is_starving,
 		      struct ticket *ticket)
 {
 	for (const struct txn_row *row = txn->rows; row; row = row->next) {
-		bool has_turns =
-			table_has_leader(row->table->table) ||
-			(is_starving && strcmp(row->table->party->cell, "celldb") == 0);
-
 		if (!row->was_read || (is_written && !row->write) ||
-		    row->table->party->to_cell || !has_turns)
+		    row->table->party->to_cell ||
+		    (!is_starving && !table_has_leader(row->table->table)))
 			continue;
 		if (ticket->n == TICKET_ROWS_MAX)
 			return false;

@@ -433,7 +433,7 @@ void table_turns_leave(struct call_root *root);
 /* --- turns at the leader of a replicated table: table_ticket.c --- */
 
 /* For the rows that CALL's transaction may have lost on, in CALL's arena; NULL if it has
- * none. IS_STARVING: those of celldb's other tables count, too. */
+ * none. IS_STARVING: rows of all tables count, as their database may give turns. */
 struct ticket *table_ticket_make(struct cell_call *call, bool is_starving);
 /* Wait for the turns, which CALL then has until table_ticket_leave(). */
 void table_ticket_take(struct cell_call *call, struct ticket *ticket);
