@@ -68,6 +68,7 @@ void catalog_forget(struct postgres *postgres, const char *store, const char *na
 	struct catalog_entry **at = &postgres->catalog.entries;
 	bool is_known = store && entry_find(&postgres->catalog, store, name);
 
+	postgres->catalog.n_forgets++;
 	while (*at) {
 		struct catalog_entry *entry = *at;
 

@@ -24,6 +24,7 @@ struct catalog {
 	bool is_made;   /* the schema `cell` is there, and the rest is so */
 	uint64_t place; /* pg_place() then */
 	uint64_t looks; /* how often that was found out */
+	uint64_t n_forgets; /* calls of catalog_forget() */
 	struct restored restored;
 };
 

@@ -29,6 +29,7 @@ struct postgres {
 	bool has_changed;        /* and other instances have not been told */
 	struct planned *planned; /* macros/planned.c's */
 	struct task_lock turns[POSTGRES_TURNS];
+	uint64_t swept; /* 1 + catalog.n_forgets, when all expiring tables were last seen */
 	uint64_t warn_at_ms; /* of expired rows that stay, not before this */
 	uint64_t commits, conflicts;
 };

@@ -42,6 +42,7 @@ compile() {
 	cell -q run postgres
 	site 's/MODE//; s/db::/postgres::/g; 1a#define POSTGRES'
 	site_holds env env env
+	run ! grep 'relation "cell.tables" does not exist' "$dir/pg.log"
 }
 
 @test "db::expires is added to a table with rows, and removed" {
