@@ -6,6 +6,7 @@
 #include <cell/internal/table/migrate.h>
 #include <cell/internal/table/mode.h>
 
+#include "migrate_shared.h"
 #include "types.h"
 
 #define TEXT_MAX 512
@@ -277,6 +278,21 @@ static bool judge_check(struct judging *j, const struct migration_step *step)
 	return false;
 }
 
+static bool judge_dropped_check(struct judging *j, const struct migration_step *step)
+{
+	const struct table_table *before = j->migration->before->told;
+	const struct table_check *check = &before->checks[step->before];
+
+	if (!migration_overlooks_check(j->migration, step))
+		return true;
+	SAY(j->text, "programs share %s, which has the check %s; this one lacks it",
+	    before->name, check->text);
+	SAY(j->note,
+	    "write [[%s::check(%s)]] at %s; to lift it for all programs, [[%s::check(true)]]",
+	    j->ns, check->text, *check->column ? check->column : "the struct", j->ns);
+	return false;
+}
+
 static bool judge_reference(struct judging *j, const struct migration_step *step)
 {
 	const struct table_table *after = j->migration->after->told;
@@ -338,6 +354,7 @@ static bool judge(struct judging *j, const struct migration_step *step)
 	case MIGRATION_SET_VALUES: return judge_values(j, step);
 	case MIGRATION_ADD_INDEX: return judge_index(j, step);
 	case MIGRATION_ADD_CHECK: return judge_check(j, step);
+	case MIGRATION_DROP_CHECK: return judge_dropped_check(j, step);
 	case MIGRATION_ADD_REFERENCE: return judge_reference(j, step);
 	case MIGRATION_CHANGE_MERGE: return judge_merge(j, step);
 	case MIGRATION_CHANGE_SHARD_KEY: return judge_shard_key(j, step);
@@ -350,7 +367,6 @@ static bool judge(struct judging *j, const struct migration_step *step)
 	case MIGRATION_SET_COMPUTED:
 	case MIGRATION_SET_ENCRYPTED:
 	case MIGRATION_DROP_INDEX:
-	case MIGRATION_DROP_CHECK:
 	case MIGRATION_DROP_REFERENCE: break;
 	}
 	return true;

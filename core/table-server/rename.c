@@ -8,6 +8,8 @@
 #include <macro.cell.h>
 #include <string.h>
 
+#include "migrate_shared.h"
+
 static bool was_called(const struct lineage *lineage, uint32_t number, const char *name)
 {
 	for (size_t i = 0; i < lineage->n; i++)
@@ -200,9 +202,9 @@ static bool is_rule(const struct migration *migration, const struct migration_st
 	case MIGRATION_SET_ENCRYPTED:
 	case MIGRATION_SET_VALUES:
 	case MIGRATION_ADD_CHECK:
-	case MIGRATION_DROP_CHECK:
 	case MIGRATION_ADD_REFERENCE:
 	case MIGRATION_DROP_REFERENCE: return true;
+	case MIGRATION_DROP_CHECK: return !migration_overlooks_check(migration, step);
 	case MIGRATION_ADD_INDEX:
 		return migration->after->keys[step->after].is_unique ||
 		       (size_t)step->after == migration->after->expires;
@@ -252,6 +254,8 @@ int migration_go_back(const struct migration *migration, bool is_renamed,
 	}
 	*ret_is_change |= is_asked || strcmp(former_heir(migration->before->told),
 					     former_heir(migration->after->told)) != 0;
+	/* The later columns of a shared state may be another program's. */
+	is_asked |= *ret_is_change && migration_is_of_shared_state(migration);
 	return is_asked ? later_keep(ret, migration, arena) : 0;
 }
 

@@ -430,6 +430,35 @@ add() { cell call "$1" add "{\"by\": $2, \"who\": \"$1\"}" | jq -r '"\(.n) \(.ru
 	[[ $output == *'to delete the values, write [[db::dropped("who")]]'* ]]
 }
 
+@test "a program cannot leave out a check of a shared state, and older ones still build" {
+	tax='KEPT [[db::check(n <= 50)]] int64_t n; bool has_who; KEPT const char *who;'
+	fee='KEPT [[db::default(1), db::check(fee > 0)]] int32_t fee;'
+	settings shop "$tax"
+	program shop
+	add shop 20
+	settings till "${tax/'[[db::check(n <= 50)]]'/} $fee"
+	run ! cellc $flags -c till.c
+	[[ $output == *'share global_config, which has the check n <= 50'*'db::check(true)'* ]]
+	settings till "$tax $fee"
+	cellc $flags -c till.c
+	cd ../shop
+	cellc $flags -c shop.c
+	run ! cell call shop add '{"by": 31}'
+	[[ $output == *'n <= 50'* ]]
+	[ "$(cell db scan global.config/global_config --json | jq .fee)" = 1 ]
+	settings till "${tax/n <= 50/true} $fee"
+	cellc $flags -c till.c
+	add shop 31
+	# A second member can lift its check, too.
+	settings till "${tax/n <= 50/true} ${fee/fee > 0/true}"
+	cellc $flags -c till.c
+	# The first source brings its check back, and leaves the later member alone.
+	cell -q db update global.config/global_config -w true n=5
+	cd ../shop
+	run -0 cellc $flags -c shop.c
+	[[ $output == *'added check n <= 50'* && $output != *fee* ]]
+}
+
 # revive CELL TARGET: run TARGET until CELL has a ready instance that is not one of $victims. The
 # node refuses to run it until it has seen the victim end.
 revive() {
