@@ -1,4 +1,5 @@
 #include "table_column.h"
+#include "table_violation.h"
 #include "tables.h"
 
 #include <cell/cell.h>
@@ -204,12 +205,24 @@ static bool has_computed(const struct cell_table *table)
 	return false;
 }
 
-static int insert(struct cell_call *call, const struct cell_table *table, void *row)
+/*
+ * A handler beside stored members is a transaction that it did not ask for, and never sees
+ * the commit. Only such a handler has a loan.
+ */
+static bool is_beside_stored_members(const struct cell_call *call)
+{
+	return call_has_txn(call) && call->root->rt->loan;
+}
+
+static int insert(struct cell_call *call, const struct cell_table *table, void *row,
+		  uint64_t wants)
 {
 	int r = number_row(call, table, row);
 
 	if (r == 0)
 		r = table_complete(table, row, &call->root->error);
+	if (r == 0 && is_beside_stored_members(call))
+		r = table_check_free(call, table, row, wants);
 	if (r < 0)
 		return r;
 	if (call_has_txn(call))
@@ -222,11 +235,11 @@ static int insert(struct cell_call *call, const struct cell_table *table, void *
 int cell_table_insert(struct cell_call *call, const struct cell_table *table, void *row)
 {
 	uint64_t wants = number_wants(table, row);
-	int r = insert(call, table, row);
+	int r = insert(call, table, row, wants);
 
 	/* Rows may have been imported with numbers that were taken here ahead. */
 	if (r != CELL_ALREADY_EXISTS || !wants || call_has_txn(call))
 		return r;
 	number_forget(call, table, row, wants);
-	return insert(call, table, row);
+	return insert(call, table, row, wants);
 }

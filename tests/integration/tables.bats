@@ -459,6 +459,46 @@ add() { cell call "$1" add "{\"by\": $2, \"who\": \"$1\"}" | jq -r '"\(.n) \(.ru
 	[[ $output == *'added check n <= 50'* && $output != *fee* ]]
 }
 
+@test "beside a member that lasts, an insert tells its handler which value is taken" {
+	project shop
+	cat >shop.c <<-'C'
+		#include <cell/cell.h>
+		struct [[cell::service("shop")]] shop { [[db::persist]] int32_t joined; };
+		struct [[cell::message, db::table]] buyer {
+			[[db::key, db::serial]] uint64_t id;
+			[[db::unique]] const char *mail;
+			bool has_nick;
+			[[db::unique]] const char *nick;
+		};
+
+		[[cell::handler]]
+		static int join(struct cell_call *call, struct shop *shop, const struct buyer *in)
+		{
+			struct buyer row = *in;
+			int err = buyer_insert(call, &row);
+
+			shop->joined++;
+			for (const char **rule = (const char *[]){ "id", "mail", "nick", NULL }; *rule; rule++)
+				if (err && cell_error_violates(call, "buyer", *rule))
+					return cell_refuse(call, err, "taken: %s", *rule);
+			return err;
+		}
+	C
+	program shop
+	cell call shop join '{"mail": "a", "nick": ""}'
+	cell call shop join '{"mail": "b"}'
+	run -7 cell call shop join '{"mail": "a"}'
+	[[ $output == *'taken: mail'* ]]
+	run -7 cell call shop join '{"mail": "c", "nick": ""}'
+	[[ $output == *'taken: nick'* ]]
+	run -7 cell call shop join '{"id": 1, "mail": "c"}'
+	[[ $output == *'taken: id'* ]]
+	# Those who lose a race for a value learn it, too.
+	seq 8 | xargs -P 8 -I{} cell call shop join '{"mail": "d"}' >raced 2>&1 || true
+	[ "$(grep -o 'taken: mail' raced | wc -l)" -eq 7 ]
+	[ "$(cell db scan shop --json | jq .joined)" = 3 ]
+}
+
 # revive CELL TARGET: run TARGET until CELL has a ready instance that is not one of $victims. The
 # node refuses to run it until it has seen the victim end.
 revive() {
