@@ -255,7 +255,14 @@ stranded_story() {
 	[[ $output == *'post is new in the store global.blog; the rows of the store '*' stay behind'* ]]
 	[[ $output == *'write [[db::renamed(from = "blog/post")]] at the struct'* ]]
 	cell -q db drop global.blog/post
-	sed -i 's|blog")|&, db::renamed(from = "blog/post")|' blog.c
+	sed -i 's|blog")|&, db::renamed(from = "blag/post")|' blog.c
+	run -0 cellc $flags -c blog.c
+	[[ $output == *'no table blag/post to move, so post starts empty; did you mean blog/post?'* ]]
+	sed -i 's|blag/|blog/|' blog.c
+	run ! cellc $flags -c blog.c
+	[[ $output == *"table 'blog/post' cannot become 'global.blog/post', which exists already"* ]]
+	[[ $output == *"rows of 'blog/post', drop the other: cell db drop global.blog/post"* ]]
+	cell -q db drop global.blog/post
 	[ "$(cellc $flags -c blog.c 2>&1)" = "cellc: note: moved table blog/post to global.blog/post" ]
 	[ "$(cell db count global.blog/post)" -eq 1 ]
 }
@@ -367,6 +374,12 @@ wipe_postgres() {
 	[ "$(sql 'SELECT count(*) FROM old.post')" -eq 3 ]
 	run ! post feed five
 	[[ $output == *"table feed/post has moved to blog/post"* ]]
+	service till ', NS::renamed(from = "blag/post")' ''
+	run -0 build till
+	[[ $output == *"no table blag/post to move"*"did you mean blog/post?"* ]]
+	service till ', NS::renamed(from = "blog/post")' ', NS::renamed(from = "blog/remark")'
+	run ! build till
+	[[ $output == *"table 'blog/post' cannot become 'till/post'"* ]]
 }
 
 @test "a cell that may use the macro cell does not move a table through it" {

@@ -423,12 +423,15 @@ static int former_check(struct alter *alter, bool is_known, struct cell_error *e
 		(void)cell_fail(err, CELL_FAILED_PRECONDITION, RENAME_STILL_TEXT,
 				former_name(told));
 	} else if (former && former != alter->before && !is_known) {
+		bool is_move = *former_path(told);
+
 		(void)cell_fail(err, CELL_FAILED_PRECONDITION,
-				"table '%s' cannot become '%s', which exists already",
-				former->name, told->name);
+				"table '%s' cannot become '%s%s%s', which exists already",
+				former_text(told), is_move ? told->store : "",
+				is_move ? "/" : "", told->name);
 		(void)snprintf(note, sizeof note,
 			       "to keep the rows of '%s', drop the other: cell db drop %s/%s",
-			       former->name, told->store, told->name);
+			       former_text(told), told->store, told->name);
 	} else {
 		return 0;
 	}

@@ -193,6 +193,7 @@ static int before_rename(struct provisioning *p)
 	const char *from = cell_macro_printf(p->work, "%s", p->before->told->name);
 	const char *schema = p->place.schema, *to = p->place.name;
 	const char *said = rename_print(p->before->told, p->after->told, cell_arena(p->call));
+	const char *path = former_path(p->after->told);
 	struct derived renamed = { 0 };
 	struct fact *facts;
 	size_t n = 0;
@@ -204,12 +205,14 @@ static int before_rename(struct provisioning *p)
 			p,
 			cell_macro_printf(
 				p->work,
-				"table '%s' cannot become '%s', which exists already", from,
-				to),
+				"table '%s' cannot become '%s%s%s', which exists already",
+				*path ? path : from, *path ? p->after->told->store : "",
+				*path ? "/" : "", to),
 			cell_macro_printf(
 				p->work,
 				"to keep the rows of '%s', drop the other: DROP TABLE %s",
-				from, sql_relation(schema, to, cell_arena(p->call))));
+				*path ? path : from,
+				sql_relation(schema, to, cell_arena(p->call))));
 	p->former_store = cell_macro_printf(p->work, "%s", p->before->told->store) ?: "";
 	r = r ? r
 	      : rename_table(p->call, p->postgres, p->session, p->before, p->after->told,

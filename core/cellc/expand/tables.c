@@ -4,6 +4,7 @@
 #include "references.h"
 #include "session.h"
 
+#include <cell/internal/guess.h>
 #include <cell/internal/table/former.h>
 #include <cell/internal/text.h>
 #include <errno.h>
@@ -104,6 +105,29 @@ static const char *table_left(const struct work *w, const struct expansion *e,
 	return NULL;
 }
 
+/* Says so if the new TABLE is to come from one that is not there. A new node has none. */
+static bool note_no_source(struct work *w, const struct table_table *table, const char *ns)
+{
+	const struct macro_macros *all = session_catalogs(w->session);
+	struct guess guess = { .word = former_path(table) };
+
+	if (!all || !*guess.word ||
+	    references_exists(all, ns, must_printf(w->arena, "table %s", guess.word)))
+		return false;
+	for (size_t i = 0; i < all->n_catalogs; i++)
+		for (size_t k = 0; k < all->catalogs[i].n_states; k++) {
+			const char *id = all->catalogs[i].states[k].id;
+
+			if (starts_with(id, "table ") && references_exists(all, ns, id))
+				guess_try(&guess, id + strlen("table "));
+		}
+	diag_say(w->diag, SEVERITY_NOTE, NULL, NULL,
+		 "there is no table %s to move, so %s starts empty%s", guess.word,
+		 table->name,
+		 guess.best ? must_printf(w->arena, "; did you mean %s?", guess.best) : "");
+	return true;
+}
+
 void tables_note_replaced(struct work *w, const struct expansion *e)
 {
 	for (const struct item *item = w->items; item < w->items + w->n_items; item++) {
@@ -117,7 +141,8 @@ void tables_note_replaced(struct work *w, const struct expansion *e)
 			if (!table ||
 			    references_exists(session_catalogs(w->session), declared[i].ns,
 					      references_state(table->store, table->name,
-							       w->arena)))
+							       w->arena)) ||
+			    note_no_source(w, table, declared[i].ns))
 				continue;
 			left = table_left(w, e, item, declared[i].ns);
 			if (!left)
