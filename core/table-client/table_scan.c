@@ -117,8 +117,7 @@ static int own_collect(struct scan *scan, const struct cell_scan *range, struct 
 		return call_refuse(call, -ENOMEM,
 				   "no memory for a cursor over uncommitted writes");
 	for (struct txn_row *row = txn->rows; row && r == 0; row = row->next)
-		if (row->table == where && row->write &&
-		    row->write->kind != TABLE_WRITE_KIND_REMOVE)
+		if (row->table == where && row->write && table_txn_leaves_row(row->write))
 			r = own_add(scan, range, row->write);
 	qsort_r(scan->own, scan->n_own, sizeof *scan->own, own_order, &scan->order);
 	/* Each of them may stand for one of the cell's rows. */
@@ -517,7 +516,7 @@ static int count_own(struct cell_call *call, const struct cell_table *table, int
 		if (row->table != where || !row->write)
 			continue;
 		r = was_there(call, table, row, &was);
-		is = row->write->kind != TABLE_WRITE_KIND_REMOVE;
+		is = table_txn_leaves_row(row->write);
 		*ret += (int64_t)is - (int64_t)was;
 	}
 	cell_rewind(call, mark);

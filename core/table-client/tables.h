@@ -360,6 +360,8 @@ int table_txn_increment(struct cell_call *call, const struct cell_table *table,
 			const void *row, const uint8_t *head);
 /* What happened to ROW up to the write number NUMBER; NULL = nothing. */
 const struct txn_write *table_txn_write_at(const struct txn_row *row, uint64_t number);
+/* Whether the row is there after WRITE: neither deleted nor expired, by this clock. */
+bool table_txn_leaves_row(const struct txn_write *write);
 static inline bool txn_write_deletes(const struct txn_write *write)
 {
 	return write->kind == TABLE_WRITE_KIND_REMOVE ||

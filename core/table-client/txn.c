@@ -3,6 +3,9 @@
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/increment.h>
+#include <cell/internal/part.h>
+#include <cell/internal/table/row.h>
+#include <cell/time.h>
 #include <errno.h>
 #include <string.h>
 
@@ -184,6 +187,26 @@ const struct txn_write *table_txn_write_at(const struct txn_row *row, uint64_t n
 	while (write && write->number > number)
 		write = write->previous;
 	return write;
+}
+
+bool table_txn_leaves_row(const struct txn_write *write)
+{
+	const struct cell_table *table = write->row->table->table;
+	const struct cell_table_key *last = &table->keys[table->n_keys - 1];
+	const struct cell_column *column;
+	const uint8_t *at = write->bytes;
+	struct part field;
+
+	if (txn_write_deletes(write))
+		return false;
+	if (strcmp(last->name, SCHEMA_EXPIRES) != 0)
+		return true;
+	column = &table->columns[last->columns[0]];
+	while (at && !(column->flags & CELL_COLUMN_COMPUTED) &&
+	       part_next(&at, write->bytes + write->len, &field))
+		if (field.field == column->number)
+			return !row_time_is_over((int64_t)field.value, cell_time_now());
+	return true;
 }
 
 /* --- writing -------------------------------------------------------------------------------

@@ -11,15 +11,13 @@
 
 /* A row as the transaction itself has written it. Its bytes may be replaced: texts are
  * copied. */
-static int give_own(struct cell_call *call, const struct cell_table *table, unsigned key,
-		    const struct txn_write *write, const void *row, void *ret_row)
+static int give_own(struct cell_call *call, const struct cell_table *table,
+		    const struct txn_write *write, void *ret_row)
 {
 	struct table_row_type type = table_row_type_of(table);
 	void *copy;
 	int r;
 
-	if (txn_write_deletes(write))
-		return table_not_found(call, table, key, row);
 	copy = cell_arena_alloc(&call->root->arena, table->row_size);
 	if (!copy)
 		return call_refuse(call, -ENOMEM, "a row of %s", table->name);
@@ -71,7 +69,9 @@ static int get_primary(struct cell_call *call, const struct cell_table *table,
 	if (r < 0)
 		return r;
 	if (named.row && named.row->write)
-		return give_own(call, table, 0, named.row->write, row, ret_row);
+		return table_txn_leaves_row(named.row->write)
+			       ? give_own(call, table, named.row->write, ret_row)
+			       : table_not_found(call, table, 0, row);
 	r = table_fetch(call, table, 0, row, &fetched);
 	if (r == 0)
 		r = table_txn_note_read(call, table, &named, row, fetched.version);
@@ -101,11 +101,11 @@ static int find_own(struct cell_call *call, const struct cell_table *table, unsi
 
 		if (!copy)
 			return call_refuse(call, -ENOMEM, "a row of %s", table->name);
-		if (own->table != where || !own->write || txn_write_deletes(own->write)) {
+		if (own->table != where || !own->write || !table_txn_leaves_row(own->write)) {
 			cell_arena_rewind(arena, mark);
 			continue;
 		}
-		r = give_own(call, table, key, own->write, row, copy);
+		r = give_own(call, table, own->write, copy);
 		if (r < 0)
 			return r;
 		if (table_key_compare(table, key, table->keys[key].n, copy, row) == 0) {

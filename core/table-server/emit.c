@@ -187,6 +187,9 @@ static void put_keys(struct text *out, const struct read *read)
 			text_put(out, "%s%u", k ? ", " : "", key->columns[k]);
 		text_add(out, " };\n");
 	}
+	if (read->expires)
+		text_put(out, "static const uint16_t cell_%s_expires = %td;\n", read->noun,
+			 read->expires - read->columns);
 	text_put(out, "static const struct cell_table_key cell_%s_keys[] = {\n", read->noun);
 	for (size_t i = 0; i < read->n_keys; i++) {
 		const struct read_key *key = &read->keys[i];
@@ -198,6 +201,12 @@ static void put_keys(struct text *out, const struct read *read)
 				 key->n);
 		text_put(out, ".is_unique = %d },\n", key->is_unique);
 	}
+	/* The last index: a transaction must know which of its own rows have expired. */
+	if (read->expires)
+		text_put(out,
+			 "\t{ .name = \"" SCHEMA_EXPIRES
+			 "\", .columns = &cell_%s_expires, .n = 1 },\n",
+			 read->noun);
 	text_add(out, "};\n");
 }
 
@@ -218,5 +227,6 @@ void emit_descriptor(struct text *out, const struct read *read, uint64_t version
 	text_put(out, "\t.row_size = sizeof(struct %s),\n", read->tag);
 	text_put(out, "\t.columns = cell_%s_columns,\n\t.n_columns = %zu,\n", noun,
 		 read->n_columns);
-	text_put(out, "\t.keys = cell_%s_keys,\n\t.n_keys = %zu,\n};\n", noun, read->n_keys);
+	text_put(out, "\t.keys = cell_%s_keys,\n\t.n_keys = %zu,\n};\n", noun,
+		 read->n_keys + !!read->expires);
 }

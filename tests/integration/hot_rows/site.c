@@ -159,6 +159,29 @@ static void expire(struct cell_call *call)
 	MUST(asked == 5);
 }
 
+/* A transaction does not find the rows that it has written with a time in the past. */
+static void expire_own(struct cell_call *call)
+{
+	struct session_cursor later;
+	struct session s;
+	uint64_t before, n;
+
+	OK(session_count(call, &before));
+	OK(cell_txn_begin(call));
+	OK(session_put(call, &(struct session){ 3, 3, .until = 1 }));
+	OK(session_put(call, &(struct session){ 20, 20, .until = 1 }));
+	GIVES(session_get(call, 3, &s), CELL_NOT_FOUND);
+	GIVES(session_by_token(call, 20, &s), CELL_NOT_FOUND);
+	OK(session_count(call, &n));
+	MUST(n == before - 1);
+	later = session_by_until(call, 1);
+	MUST(!session_next(&later));
+	OK(session_end(&later));
+	OK(session_put(call, &(struct session){ .id = 20, .token = 21 }));
+	OK(cell_txn_end(call, 0));
+	OK(session_by_token(call, 21, &s));
+}
+
 /* More than a batch expire, behind one that cannot be deleted. */
 static void sweep(struct cell_call *call)
 {
@@ -226,6 +249,7 @@ int main(int argc, char **argv)
 	} else if (strcmp(argv[1], "expire") == 0) {
 		sweep(cell_within_ms(call, 60000));
 		expire(call);
+		expire_own(call);
 	} else {
 		printf("%u %u\n", likes(call, 1), likes(call, 2));
 	}
