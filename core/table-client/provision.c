@@ -51,6 +51,9 @@ static int provision_one(struct cell_call *call, const struct cell_linked *const
 		r = call_refuse(call, cell_status_from_wire(answer.status), "%s",
 				answer.n_diagnostics ? answer.diagnostics[0].text
 						     : "refused");
+	/* Of several, the answer names the one that failed. */
+	if (r < 0 && request.n_declared > 1)
+		return cell_wrap(cell_error_slot(call), r, "provisioning at cell '%s'", cell);
 	if (r < 0)
 		return cell_wrap(cell_error_slot(call), r, "provisioning '%s' at cell '%s'",
 				 declared[0].name, cell);
