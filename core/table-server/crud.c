@@ -29,7 +29,10 @@ static const char *service_of(struct cell_macro_work *work,
 			service = macro_cell_argument(&request->context[i], "name");
 	if (!service) {
 		(void)cell_macro_refuse(work, mine, NULL, "its methods belong to no service");
-		cell_macro_note(work, "write %s::crud(service = \"bank\")", mine->ns);
+		cell_macro_note(
+			work,
+			"write %s::crud(service = \"NAME\"), with the name of your service",
+			mine->ns);
 		return NULL;
 	}
 	len = strlen(service);

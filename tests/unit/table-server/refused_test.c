@@ -256,7 +256,7 @@ static const struct expansion_case refusals[] = {
 	  .said = "1:21: error: 't' must be a message, because calls carry it\n"
 		  "note: write: struct [[cell::message, …]] t {\n" },
 	{ "struct [[cell::message, db::table, db::crud]] t { [[db::key]] uint64_t n; };",
-	  .said = "1:36: error: its methods belong to no service\nnote: write db::crud(service = \"bank\")\n" },
+	  .said = "1:36: error: its methods belong to no service\nnote: write db::crud(service = \"NAME\"), with the name of your service\n" },
 	{ "struct [[cell::message, db::table, db::crud(\"S S\")]] t { [[db::key]] uint64_t n; };",
 	  .said = "1:45: error: 'S S' is not a valid service name\n" },
 	{ "[[db::atomic]] static int f(int x) { return x; }\nint g(void); int g(void) { return f(1); }",
