@@ -431,6 +431,9 @@ int cell_statement_all(struct cell_call *call, const struct cell_statement *stat
 {
 	const struct cell_query *told = statement->query;
 
+	/* Rows without an end would take all memory. */
+	if (statement->tables && cell_call_left_ns(call) == UINT64_MAX)
+		call = cell_within_ms(call, call->root->rt->call_timeout_ns / 1000000);
 	return take_all(call, told, query_begin(call, told, statement, parameters, 0), ret_n,
 			ret_rows);
 }

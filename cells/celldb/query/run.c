@@ -7,6 +7,7 @@
 
 #include "../request.h"
 
+#include <cell/defaults.h>
 #include <cell/internal/array.h>
 #include <cell/internal/memory.h>
 #include <cell/time.h>
@@ -38,8 +39,10 @@ struct run {
 
 struct queries *queries_of(struct context *context)
 {
-	if (!context->queries && (context->queries = calloc(1, sizeof *context->queries)))
+	if (!context->queries && (context->queries = calloc(1, sizeof *context->queries))) {
 		list_init(&context->queries->cache);
+		context->queries->workers.timeout_ms = CELL_CALL_TIMEOUT_MS;
+	}
 	return context->queries;
 }
 

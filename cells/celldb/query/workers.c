@@ -85,6 +85,7 @@ static int worker_add(struct workers *workers, struct cell_call *call)
 int workers_run(struct workers *workers, struct cell_call *call,
 		int (*fn)(void *, struct cell_error *), void *userdata)
 {
+	struct cell_call *bounded = call;
 	struct query_worker *worker;
 	int r = 0;
 
@@ -93,6 +94,9 @@ int workers_run(struct workers *workers, struct cell_call *call,
 					     : condition_wait(&workers->freed, call);
 	if (r < 0)
 		return r;
+	/* A runaway must not keep its thread. Scans outlive a job, so they get CALL. */
+	if (cell_call_left_ns(call) == UINT64_MAX)
+		bounded = cell_within_ms(call, workers->timeout_ms);
 	worker = workers->idle[--workers->n_idle];
 	worker->fn = fn;
 	worker->userdata = userdata;
@@ -100,7 +104,7 @@ int workers_run(struct workers *workers, struct cell_call *call,
 	do {
 		worker->on_loop = NULL;
 		(void)sem_post(&worker->turn);
-		r = thread_wait(call, worker->turn_fd, &worker->is_cancelled);
+		r = thread_wait(bounded, worker->turn_fd, &worker->is_cancelled);
 		if (worker->on_loop) {
 			worker->result = r ?: worker->on_loop(call, worker->userdata);
 			worker->error = *cell_error(call);

@@ -5,8 +5,9 @@
 
 #define WORKERS_MAX 16
 
-/* A zeroed one is ready. */
+/* A zeroed one with a timeout is ready. */
 struct workers {
+	uint64_t timeout_ms; /* of one job, if its call has no deadline */
 	unsigned n, n_idle;
 	struct query_worker *idle[WORKERS_MAX];
 	struct condition freed;
