@@ -150,6 +150,32 @@ static char *statement_of(char *line)
 	return db_sql_begins(start) ? line + (start - line) : NULL;
 }
 
+/* Not an option such as --json. */
+static bool is_comment(const char *text)
+{
+	return strncmp(text + strspn(text, " \t"), "-- ", 3) == 0;
+}
+
+/* Take out of a command LINE what people type from habit with SQL. */
+static void habits_drop(struct command *command, char *line)
+{
+	const char *end = db_sql_end(line), *deleted = db_sql_keyword(line, "delete");
+
+	if (is_comment(line)) {
+		*line = '\0';
+	} else if (end && (db_sql_keyword(line, "insert") ||
+			   (deleted && db_sql_keyword(deleted, "from")) ||
+			   (db_sql_keyword(line, "update") && strcasestr(line, " set ")))) {
+		command_note(
+			command,
+			"not run: SQL only reads; see 'help put', 'help update' and 'help delete'");
+		*line = '\0';
+	} else if (end && !end[1] &&
+		   (db_sql_keyword(line, "describe") || end == line + strcspn(line, " ;"))) {
+		line[end - line] = '\0';
+	}
+}
+
 /* Run the statements in *LINE. Other words behind a semicolon are its options and values. */
 static int statements_run(struct command *command, const struct editor *editor, char **line,
 			  char **words)
@@ -169,6 +195,8 @@ static int statements_run(struct command *command, const struct editor *editor, 
 		words[2] = statement_of(*line);
 		words[3] = NULL;
 		*rest++ = '\0';
+		if (is_comment(rest) && !strchr(words[2], '$'))
+			*rest = '\0';
 		if (db_sql_begins(rest)) {
 			r = run(command, words);
 			memmove(*line, rest, strlen(rest) + 1);
@@ -195,12 +223,16 @@ int db_shell(struct command *command)
 	/* Ctrl-C is for the command that runs. */
 	(void)signal(SIGINT, SIG_IGN);
 	while (r == 0 && (line = line_read(&editor, PROMPT))) {
-		bool is_sql = statement_of(line);
-		int n = is_sql ? 0 : split(line, words + 1);
-		bool ends = n > 0 && is_end(words[1]);
+		bool ends;
+		int n = 0;
 
-		if (is_sql)
+		if (statement_of(line)) {
 			r = statements_run(command, &editor, &line, words);
+		} else {
+			habits_drop(command, line);
+			n = split(line, words + 1);
+		}
+		ends = n > 0 && is_end(words[1]);
 		if (n < 0)
 			command_note(command, "a quote is not closed");
 		if (n > 0 && strcmp(words[1], "help") == 0)

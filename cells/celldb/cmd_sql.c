@@ -251,7 +251,7 @@ static int ask(struct sql *sql, const char *typed, bool is_csv)
 			  &(struct query_request){ .text = sql->text,
 						   .n_tables = sql->n_tables,
 						   .tables = sql->tables },
-			  is_csv);
+			  &description, is_csv);
 }
 
 int db_sql(struct command *command, const struct options *options)

@@ -21,4 +21,5 @@ const char *db_sql_shown(struct cell_call *call, const char *text, size_t len);
 /* ---- cmd_sql_run.c ---- */
 
 /* Run REQUEST with the command's arguments behind the first as parameters; print the rows. */
-int db_sql_run(struct command *command, struct query_request *request, bool is_csv);
+int db_sql_run(struct command *command, struct query_request *request,
+	       const struct query_description *description, bool is_csv);

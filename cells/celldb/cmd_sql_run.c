@@ -13,9 +13,13 @@
 
 /* ---- parameters ---- */
 
-/* The first type that TEXT is a literal of. 007 and +49 are text. */
+/*
+ * The time or enum that TEXT is COMPARED with, if there is one. Else the first type that it
+ * is a literal of. 007 and +49 are text.
+ */
 static int parameter_parse(const struct db_table *table, const char *text,
-			   struct table_column *column, struct value *ret)
+			   const struct table_column *compared, struct table_column *column,
+			   struct value *ret)
 {
 	static const enum table_column_type types[] = { TABLE_COLUMN_TYPE_INT64,
 							TABLE_COLUMN_TYPE_DOUBLE,
@@ -27,6 +31,15 @@ static int parameter_parse(const struct db_table *table, const char *text,
 	bool is_whole = *digits && !digits[strspn(digits, "0123456789")];
 	struct cell_error err;
 
+	if (compared && !compared->repeated && !is_whole &&
+	    (compared->type == TABLE_COLUMN_TYPE_TIME ||
+	     compared->type == TABLE_COLUMN_TYPE_ENUM)) {
+		struct table_column like = *compared;
+
+		like.nullable = true;
+		column->type = TABLE_COLUMN_TYPE_INT64;
+		return db_value_parse(table, &like, text, ret);
+	}
 	column->type = TABLE_COLUMN_TYPE_BYTES;
 	if (strncmp(text, "0x", 2) == 0)
 		return db_value_parse(table, column, text, ret);
@@ -43,7 +56,8 @@ static int parameter_parse(const struct db_table *table, const char *text,
 	return db_value_parse(table, column, text, ret);
 }
 
-static int parameters_read(const struct db_table *table, struct query_request *request)
+static int parameters_read(const struct db_table *table, struct query_request *request,
+			   const struct query_description *description)
 {
 	const struct command *command = table->command;
 	size_t n = command->opts.n_args ? command->opts.n_args - 1 : 0, size = 0;
@@ -61,7 +75,11 @@ static int parameters_read(const struct db_table *table, struct query_request *r
 		column->number = i;
 		column->name = cell_arena_printf(cell_arena(table->call), "$%u", i) ?: "$";
 		column->nullable = true;
-		r = parameter_parse(table, command_arg(command, i), column, &value);
+		r = parameter_parse(table, command_arg(command, i),
+				    i <= description->n_compared
+					    ? description->compared[i - 1].origin
+					    : NULL,
+				    column, &value);
 		if (r < 0)
 			return r;
 		if (value.kind == VALUE_NULL)
@@ -126,7 +144,7 @@ static struct value value_of(const struct query_value *value,
 			     const struct table_column *column)
 {
 	struct value bytes = { .kind = VALUE_BYTES,
-			       .bytes = value->bytes,
+			       .bytes = value->bytes ?: (const uint8_t *)"",
 			       .len = value->n_bytes };
 
 	switch (value->kind) {
@@ -167,13 +185,14 @@ static int item_print(struct db_rows *rows, const struct query_item *item)
 	return r;
 }
 
-int db_sql_run(struct command *command, struct query_request *request, bool is_csv)
+int db_sql_run(struct command *command, struct query_request *request,
+	       const struct query_description *description, bool is_csv)
 {
 	struct db_table table = { .command = command, .call = db_call(command, true) };
 	struct db_rows rows = { .n = 0 };
 	struct query_queries_run_cursor cursor;
 	const struct query_item *item;
-	int r = parameters_read(&table, request), end;
+	int r = parameters_read(&table, request, description), end;
 
 	if (r < 0)
 		return r;

@@ -59,6 +59,8 @@ static int wrong_shape(struct signature *q)
 		q->work,
 		"struct row *%s(struct cell_call *call, struct cell_rows *rows, parameters…)",
 		q->function->name);
+	cell_macro_note(q->work,
+			"results must have these names; 'ret' may also point to one value");
 	return CELL_INVALID_ARGUMENT;
 }
 
@@ -121,6 +123,23 @@ static int read_results(struct signature *q)
 			return -ENOMEM;
 	}
 	return 0;
+}
+
+/* A pointer that can be written through, and is neither text nor a list, is meant as a
+ * result. */
+static bool has_stray_result(struct signature *q)
+{
+	const struct macro_parameter *at = q->function->parameters + q->first;
+
+	for (size_t i = 0; i < q->n; i++, at++) {
+		const struct macro_type *to = pointed_to(q, at->type);
+
+		if (to && to->kind != MACRO_TYPE_KIND_CHAR &&
+		    !starts_with(at[-1].name, "n_") &&
+		    !starts_with(cell_macro_type(q->work, at->type)->spelling, "const "))
+			return true;
+	}
+	return false;
 }
 
 static int read_shape(struct signature *q)
@@ -189,6 +208,8 @@ int signature_read(struct signature *q, struct cell_macro_work *work,
 				 .function = cell_macro_declaration(work),
 				 .joins = cell_macro_flag(work, mine, "atomic", false) };
 	r = read_shape(q);
+	if (!r && has_stray_result(q))
+		return wrong_shape(q);
 	r = r ? r : read_parameters(q);
 	return r || !q->row ? r : table_columns_of(work, q->row, &q->out, &q->n_out);
 }

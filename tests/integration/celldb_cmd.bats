@@ -215,6 +215,10 @@ said() {
 		'{"weight":3,"weight:2":4}' ]
 	[ "$(cell db sql --csv "SELECT CAST(x'ff' AS TEXT) AS '=t'")" = $'\'=t\n0xff' ]
 	[ "$(cell db sql $'SELECT 1 +\n2' | head -n 1)" = '1 + 2' ]
+	[ "$(cell db sql --json "SELECT '' AS x")" = '{"x":""}' ]
+	[ "$(cell db sql --json 'SELECT weight FROM thing WHERE colour = $1' GREEN)" = '{"weight":3}' ]
+	[ "$(cell db sql --json 'SELECT weight FROM thing WHERE colour != $1' RED)" = '{"weight":3}' ]
+	said 2 PINK sql 'SELECT weight FROM thing WHERE colour = $1' PINK
 }
 
 @test "sql explains, and shows where a statement is wrong" {
@@ -225,6 +229,9 @@ said() {
 	[[ $output == *"line 2, column 6: "*nme* ]]
 	said 2 nothing sql 'SELECT * FROM nothing'
 	said 2 "takes 1 parameter, and got 0" sql 'SELECT $1'
+	said 2 'has $2, but no $1' sql 'SELECT $2' a b
+	said 2 "thing.colour is an enum's number" sql "SELECT id FROM thing WHERE colour = 'RED'"
+	said 2 'LIMIT and OFFSET take a whole number' sql 'SELECT 1 LIMIT $1' ten
 	said 2 "in quotes" sql SELECT id FROM thing
 	said 2 "no statement" sql </dev/null
 	run ! cell db sql 'DELETE FROM thing'
@@ -239,13 +246,15 @@ said() {
 		until_so 60 grep -q '^1000' typed >&2
 		printf '\003'
 		until_so 60 bash -c 'tail -n 1 typed | grep -q "cell db> "' >&2
-		printf '%s\n' "SELECT 'st' || 'ill';" exit
+		printf '%s\n' "SELECT 'st' || 'ill'; -- a note" '-- another' 'DELETE FROM thing;' 'describe place;' 'exit;'
 	} | script -qfec 'exec cell db' /dev/null >typed 3>&-
 	tr -d '\r' <typed >plain
 	grep -q '"c d": *"a;b"' plain
 	grep -q ' 42$' plain
 	grep -q ' 99$' plain
 	grep -q '^still' plain
+	grep -q 'SQL only reads' plain
+	run -1 grep 'unknown command\|no table' plain
 }
 
 @test "many rows go in by one pipe and come out by another" {

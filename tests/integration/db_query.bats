@@ -111,7 +111,7 @@ tables() {
 		int typo(struct cell_call *call, const char *title, int64_t *ret);
 		[[db::query("SELECT count(*) AS n_books FROM books")]]
 		int table(struct cell_call *call, int64_t *ret);
-		[[db::query("SELECT id FROM book WHERE id = $2")]]
+		[[db::query("SELECT id FROM book WHERE id = $2 + $1")]]
 		int few(struct cell_call *call, int64_t id, int64_t *ret);
 		[[db::query("SELECT id FROM book WHERE title = $1")]]
 		int number(struct cell_call *call, int64_t title, int64_t *ret);
@@ -144,6 +144,11 @@ tables() {
 		"column 'title' (text) has no member in struct row" \
 		"the statement gives no column 'title' for struct book" \
 		"column 'year' may be NULL" "DELETE is not allowed" "'unread' must take them"
+
+	echo '#include "tables.h"
+		[[db::query("SELECT 1")]] int named(struct cell_call *call, int64_t *out);' >bad.c
+	run -1 cellc $flags -c bad.c
+	says "the signature of 'named' does not fit a query" "results must have these names"
 }
 
 @test "a query is checked again when its table changes, and builds offline" {

@@ -23,6 +23,8 @@ teardown() { node_stop; }
 	hall_forms ./hall
 	./hall fill
 	[ "$(./hall mixed)" = '2001 2001001 2' ]
+	[ "$(cell db sql --json 'SELECT count(*) n FROM raft JOIN gossip USING (room) JOIN sharded USING (room) WHERE room = 100')" = '{"n":2000}' ]
+	./hall early
 
 	# An equality on the shard key needs no other shard. This one has 100, and not 101.
 	cell -q retire celldb

@@ -162,10 +162,15 @@ static int compared_find(struct describing *d, struct cell_error *err)
 	sqlite3_stmt *stmt = NULL;
 	char *text;
 
-	for (uint32_t i = 0; i < statement->n_parameters; i++)
+	for (uint32_t i = 0; i < statement->n_parameters; i++) {
+		if (!statement->slots[i])
+			return cell_fail(err, CELL_INVALID_ARGUMENT,
+					 "the statement has $%u, but no $%u",
+					 statement->n_parameters, i + 1);
 		(void)sqlite3_bind_blob(statement->stmt, statement->slots[i],
 					(uint32_t[]){ PLAN_PARAMETER, i }, 8,
 					SQLITE_TRANSIENT);
+	}
 	d->out->n_compared = statement->n_parameters;
 	d->out->compared = statement->compared =
 		cell_arena_calloc(d->arena, statement->n_parameters,
@@ -176,7 +181,7 @@ static int compared_find(struct describing *d, struct cell_error *err)
 	(void)sqlite3_prepare_v2(statement->db, text, -1, &stmt, NULL);
 	(void)sqlite3_finalize(stmt);
 	sqlite3_free(text);
-	return 0;
+	return statement->error.code ? statement_fail(statement, SQLITE_ERROR, err) : 0;
 }
 
 static int description_fill(struct describing *d, struct cell_error *err)
@@ -223,10 +228,11 @@ static int describe(void *userdata, struct cell_error *err)
 		return r;
 	r = statement_new(&d->statement, d->in->text, d->sources, d->in->n_declared,
 			  &d->out->offset, err);
-	if (r == 0) {
+	if (r == 0)
 		r = description_fill(d, err);
-	} else if (r == CELL_INVALID_ARGUMENT || r == CELL_PERMISSION_DENIED) {
-		d->out->error = err->text;
+	if (r == CELL_INVALID_ARGUMENT || r == CELL_PERMISSION_DENIED) {
+		*d->out = (struct query_description){ .error = err->text,
+						      .offset = d->out->offset };
 		r = 0;
 	}
 	statement_free(d->statement);

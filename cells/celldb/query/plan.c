@@ -148,6 +148,24 @@ static double with_sort(const struct plan *plan, const sqlite3_index_info *info)
 				     : 0);
 }
 
+/* Times and enums are printed as text, but in SQL all text is above all numbers. */
+static void text_check(struct vtab *table, const struct table_column *column,
+		       sqlite3_value *text)
+{
+	bool is_time = column->type == TABLE_COLUMN_TYPE_TIME;
+	sqlite3_value *copy = sqlite3_value_dup(text);
+
+	if (copy && (is_time || column->type == TABLE_COLUMN_TYPE_ENUM) &&
+	    sqlite3_value_numeric_type(copy) == SQLITE_TEXT)
+		(void)cell_fail(
+			&table->statement->error, CELL_INVALID_ARGUMENT,
+			"%s.%s is %s, and is compared with the text '%.40s': pass it as a parameter",
+			table->source->declared->told->name, column->name,
+			is_time ? "a time in microseconds" : "an enum's number",
+			sqlite3_value_text(copy));
+	sqlite3_value_free(copy);
+}
+
 /* Constraint I may compare a column with the stand-in for a parameter: see describe.c. */
 static void parameter_note(struct vtab *table, sqlite3_index_info *info, int i)
 {
@@ -155,8 +173,11 @@ static void parameter_note(struct vtab *table, sqlite3_index_info *info, int i)
 	sqlite3_value *value;
 	uint32_t mark[2];
 
-	if (sqlite3_vtab_rhs_value(info, i, &value) ||
-	    sqlite3_value_type(value) != SQLITE_BLOB ||
+	if (sqlite3_vtab_rhs_value(info, i, &value))
+		return;
+	if (sqlite3_value_type(value) == SQLITE_TEXT)
+		text_check(table, &told->columns[info->aConstraint[i].iColumn], value);
+	if (sqlite3_value_type(value) != SQLITE_BLOB ||
 	    sqlite3_value_bytes(value) != sizeof mark)
 		return;
 	memcpy(mark, sqlite3_value_blob(value), sizeof mark);
@@ -175,11 +196,13 @@ static double wishes_note(struct vtab *table, sqlite3_index_info *info, double r
 		int column = info->aConstraint[i].iColumn, live = live_of(table, column);
 		bool leads = false;
 
+		if (live >= 0 && table->statement->compared &&
+		    (letter_of(info, i) ||
+		     info->aConstraint[i].op == SQLITE_INDEX_CONSTRAINT_NE))
+			parameter_note(table, info, i);
 		if (live < 0 || !letter_of(info, i))
 			continue;
 		table->columns[column].is_compared = true;
-		if (table->statement->compared)
-			parameter_note(table, info, i);
 		for (size_t j = 0; j < table->source->n_indexes; j++) {
 			const struct schema_key *key = &table->source->table->indexes[j].key;
 
@@ -254,7 +277,8 @@ static bool whole_bound(struct value *ret, sqlite3_value *argument, int type, ch
 		ret->boolean = n > 0;
 	else
 		ret->integer = ret->kind == VALUE_UINT && n < 0 ? 0 : n;
-	return true;
+	/* An unsigned column can hold more than a real is cut to. */
+	return type == SQLITE_INTEGER || n < INT64_MAX;
 }
 
 /*

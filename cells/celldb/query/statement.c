@@ -23,6 +23,9 @@ int statement_fail(struct statement *statement, int code, struct cell_error *err
 			"the query needs too much memory: one may take %zu MiB, and all "
 			"%zu MiB; sort or group fewer rows, or add an index",
 			BUDGET_BYTES >> 20, BUDGET_ALL_BYTES >> 20);
+	if (code == SQLITE_MISMATCH)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "LIMIT and OFFSET take a whole number");
 	return cell_fail(err,
 			 library_says_overflow(text) ? CELL_OUT_OF_RANGE
 						     : CELL_INVALID_ARGUMENT,

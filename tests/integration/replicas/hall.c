@@ -6,8 +6,9 @@
  *	hall MODE book ROOM   take a seat, unless the room has three
  *	hall MODE count ROOM  print the seats of a room
  *	hall coat count OWNER print the coats of an owner
- *	hall forms            print what queries see of serials, defaults, secrets and
- *references hall fill             put rows into all modes; `hall mixed` joins them
+ *	hall forms            print what queries see of serials, defaults and references
+ *	hall early            end a query's cursor early, in a transaction
+ *	hall fill             put rows into all modes; `hall mixed` joins them
  */
 #include <cell/cell.h>
 #include <stdio.h>
@@ -196,6 +197,27 @@ mixed(struct cell_call *call, struct line *ret_row);
 	return 0;
 }
 
+[[db::query(
+	"SELECT format('%300d', id) AS text FROM sharded WHERE room = 100")]] struct line *
+seats(struct cell_call *call, struct cell_rows *rows);
+
+/* A cursor of several items ends at its first row. Its reads count all the same. */
+static int early(struct cell_call *call)
+{
+	struct cell_call *other = cell_open("hall");
+
+	for (int room = 99; room <= 100; room++) {
+		struct cell_rows rows = { 0 };
+
+		MUST(cell_txn_begin(call));
+		MUST(!seats(call, &rows) || cell_rows_end(&rows));
+		MUST(sharded_set(other, room, 1, 2));
+		MUST(cell_txn_end(call, sharded_set(call, 9, 9, 1)) !=
+		     (room == 100 ? CELL_ABORTED : 0));
+	}
+	return cell_exit(other, 0);
+}
+
 static int run(struct cell_call *call, const char *first, const char *verb, int64_t number)
 {
 	const struct mode *modes[] = { &local_mode, &raft_mode, &gossip_mode, &sharded_mode };
@@ -207,6 +229,8 @@ static int run(struct cell_call *call, const char *first, const char *verb, int6
 		mode = strcmp(modes[i]->name, first) == 0 ? modes[i] : mode;
 	if (strcmp(first, "forms") == 0)
 		return forms(call);
+	if (strcmp(first, "early") == 0)
+		return early(call);
 	if (strcmp(first, "fill") == 0)
 		return fill(call) ?: gossip_set(call, 100, 1, 1) ?: gossip_set(call, 101, 1, 1);
 	if (strcmp(first, "mixed") == 0)

@@ -1,6 +1,7 @@
 /* Queries: what they read, refuse and check. QUERY_ARTICLES sets the size of the feed's
  * table. */
 #include "asked.h"
+#include "celldb/query/statement.h"
 
 #include "test.h"
 
@@ -307,6 +308,7 @@ TEST(no_value_is_changed_on_its_way)
 			 "OUT_OF_RANGE: article.id has a value above 2^63 - 1");
 	ck_assert_starts(ask("SELECT 1 FROM article WHERE id > 5"),
 			 "OUT_OF_RANGE: article.id");
+	ck_assert_starts(ask("SELECT 1 FROM article WHERE id < 1e30"), "OUT_OF_RANGE");
 	ck_assert_starts(ask("SELECT sum(9223372036854775807) FROM article"), "OUT_OF_RANGE");
 }
 
@@ -399,6 +401,13 @@ TEST(runaways_end_while_writers_go_on)
 	while (n_running)
 		ck_assert_int_eq(cell_event_wait(context.call, &ended), 0);
 	ck_assert_str_eq(ask("SELECT title FROM article WHERE id = 5000"), "'meanwhile'\n");
+}
+
+TEST(a_runaway_without_a_deadline_ends)
+{
+	ck_assert_uint_eq(cell_call_left_ns(context.call), UINT64_MAX);
+	queries_of(&context)->workers.timeout_ms = 50;
+	ck_assert_starts(ask(FOREVER "SELECT count(*) FROM n"), "DEADLINE_EXCEEDED");
 }
 
 /* ---- Describe ---- */
