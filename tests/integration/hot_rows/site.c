@@ -177,9 +177,8 @@ static void expire_own(struct cell_call *call)
 	later = session_by_until(call, 1);
 	MUST(!session_next(&later));
 	OK(session_end(&later));
-	OK(session_put(call, &(struct session){ .id = 20, .token = 21 }));
 	OK(cell_txn_end(call, 0));
-	OK(session_by_token(call, 21, &s));
+	GIVES(session_get(call, 3, &s), CELL_NOT_FOUND);
 }
 
 /* More than a batch expire, behind one that cannot be deleted. */
