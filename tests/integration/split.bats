@@ -14,7 +14,7 @@ setup() {
 
 teardown() { node_stop; }
 
-is_refused_for() { [[ $(./mover hurry 1 2>&1) == *"is locked by transaction ${1:0:16}"* ]]; }
+is_refused_for() { [[ $(./mover hurry "${@:2}" 2>&1) == *"is locked by transaction ${1:0:16}"* ]]; }
 
 @test "a lone node commits in all its databases or in none, without a cluster" {
 	./mover move l r 1 2 3
@@ -40,10 +40,9 @@ is_refused_for() { [[ $(./mover hurry 1 2>&1) == *"is locked by transaction ${1:
 	id=$(TIMEOUT_MS=30000 ./mover prepare)
 	run -0 cell txn show "$id"
 	[[ $output == *pending*"celldb, celldb/raft, celldb/shard-"* ]]
-	run ! ./mover move 1 r
-	[[ $output == *"is locked by transaction ${id:0:16}"* ]]
-	# A write that waits in vain says why before its deadline.
-	until_so 10 is_refused_for "$id"
+	# A transaction or a write that waits in vain says why before its deadline.
+	until_so 10 is_refused_for "$id" 1 r
+	until_so 10 is_refused_for "$id" 1
 	cell txn abort "$id"
 	until_so 30 ./mover move 1 r 2 3
 	run ! ./mover commit "$id"

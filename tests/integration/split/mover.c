@@ -3,7 +3,7 @@
  * r (raft), l (local), g (gossip) and, with POSTGRES, p. Each begins with 100.
  *
  *	mover open [LETTERS]       create the purses, and these places
- *	mover hurry PLACE          put 1 there without a read, within 2 seconds
+ *	mover hurry PLACE [TO]     within 2 seconds: put 1 there without a read, or move 1
  *	mover show PLACE...        print their balances, from one transaction
  *	mover move PLACE PLACE...  the first gives 1 to each other one, in one transaction
  *	mover copy FROM TO         give TO the balance of FROM
@@ -116,11 +116,6 @@ static int open_all(struct cell_call *call, char **args)
 	return err;
 }
 
-static int hurry(struct cell_call *call, char **args)
-{
-	return put(cell_within_ms(call, 2000), *args, 1);
-}
-
 [[db::atomic]] static int balances(struct cell_call *call, char **places, int64_t *ret)
 {
 	int err = 0;
@@ -149,6 +144,12 @@ static int show(struct cell_call *call, char **places)
 		err = err ? err : add(call, *to, 1);
 	}
 	return err;
+}
+
+static int hurry(struct cell_call *call, char **args)
+{
+	call = cell_within_ms(call, 2000);
+	return args[1] ? move(call, args) : put(call, *args, 1);
 }
 
 [[db::atomic]] static int copy(struct cell_call *call, char **places)
