@@ -171,6 +171,34 @@ merge_other() {
 	grep -q '^kept c.c struct:sc field a = 1' .cell/cell.schema.lock
 }
 
+@test "members keep their numbers if another branch renames their file or struct" {
+	printf '#include <cell/cell.h>\nstruct [[cell::message, db::table]] sale {\n\t[[db::key]] int32_t id;\n\n\n};\n' >a.c
+	expand a.c
+	commit first
+	git checkout -qb file
+	git mv a.c b.c
+	expand b.c
+	commit file
+	git checkout -qb struct main
+	sed -i 's/]] sale/, db::renamed(from = "sale")]] deal/' a.c
+	expand a.c
+	commit struct
+	git checkout -q main
+	for member in price qty; do
+		sed -i "4a int32_t $member;" a.c
+		expand a.c
+	done
+	commit members
+	for other in file struct; do
+		git checkout -q --detach main
+		git merge -q $other
+		expand ./?.c
+		[ "$(number price), $(number qty)" = "2 2, 3 3" ]
+		expand --frozen ./?.c
+		commit merged
+	done
+}
+
 @test "an old folder migrates, with CRLF too, wherever a build is killed" {
 	cp -r "$CELL_TOP/tests/integration/lock-1-released/." .
 	commit old
@@ -197,4 +225,7 @@ merge_other() {
 	expand --frozen -Werror order.c
 	expand --offline -Werror order.c
 	[ -z "$(git status --porcelain)" ]
+	sed -i s/static/STATIC/ .cell/generated
+	run -1 expand --frozen order.c
+	[[ $output == *".cell/generated lacks its code, or was edited"* ]]
 }

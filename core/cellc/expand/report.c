@@ -142,13 +142,20 @@ void report_unreachable(struct work *w, const struct item *item, const struct at
 
 	w->err = -EINVAL;
 	if (w->project->offline) {
-		diag_say(w->diag, SEVERITY_ERROR, &a->at, a->ns,
-			 "%s::%s: .cell has no answer from cell '%s' %s, and --offline "
-			 "forbids asking it",
-			 a->ns, a->name, provider->cell,
-			 item->old_key ? "for the changed declaration"
-				       : "for this declaration");
-		diag_say(w->diag, SEVERITY_NOTE, NULL, a->ns, "build once without --offline");
+		if (item->use && !item->prepared.kept_from.file)
+			diag_say(w->diag, SEVERITY_ERROR, &a->at, a->ns,
+				 "%s::%s: .cell/generated lacks its code, or was edited",
+				 a->ns, a->name);
+		else
+			diag_say(
+				w->diag, SEVERITY_ERROR, &a->at, a->ns,
+				"%s::%s: .cell has no answer from cell '%s' %s, and --offline "
+				"forbids asking it",
+				a->ns, a->name, provider->cell,
+				item->old_key ? "for the changed declaration"
+					      : "for this declaration");
+		diag_say(w->diag, SEVERITY_NOTE, NULL, a->ns,
+			 "build once without --offline and --frozen");
 		return;
 	}
 	missing_say(&missing, item->old_key ? " for the changed declaration" : "",

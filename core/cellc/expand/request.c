@@ -450,6 +450,55 @@ static struct kept_origin origin_of(const struct prepared *prepared, const struc
 				     former };
 }
 
+static bool kept_has(const struct macro_kept_of *kept, const char *key, const char *value)
+{
+	for (size_t i = 0; i < kept->n_kept; i++)
+		if (strcmp(kept->kept[i].key, key) == 0 &&
+		    (!value || strcmp(kept->kept[i].value, value) == 0))
+			return true;
+	return false;
+}
+
+/*
+ * Whether OLD has a line "WORD MEMBER" that OWN lacks. So it is when one branch added the
+ * member and the other renamed the file or struct. A mere namesake in a deleted file has
+ * none.
+ */
+static bool knows_more(const struct prepared *prepared, const struct macro_kept_of *old,
+		       const struct macro_kept_of *own)
+{
+	const struct macro_plan_request *request = &prepared->declaration->request;
+	uint32_t index = request->declaration->type;
+	size_t n =
+		index && index <= request->n_types ? request->types[index - 1].n_members : 0;
+
+	for (size_t i = 0; i < old->n_kept; i++) {
+		const char *key = old->kept[i].key, *name = strchr(key, ' ');
+
+		for (size_t k = 0; name && k < n; k++)
+			if (strcmp(name + 1, request->types[index - 1].members[k].name) ==
+				    0 &&
+			    !kept_has(own, key, NULL))
+				return true;
+	}
+	return false;
+}
+
+static struct macro_kept_of kept_join(const struct macro_kept_of *a,
+				      const struct macro_kept_of *b, struct cell_arena *arena)
+{
+	struct macro_kept *kept = NULL;
+	size_t n = 0;
+
+	for (size_t i = 0; i < a->n_kept; i++)
+		*must_add(arena, kept, n) = a->kept[i];
+	for (size_t i = 0; i < b->n_kept; i++)
+		if (!kept_has(a, b->kept[i].key, b->kept[i].value))
+			*must_add(arena, kept, n) = b->kept[i];
+	return request_sort_kept(
+		&(struct macro_kept_of){ .ns = a->ns, .n_kept = n, .kept = kept }, arena);
+}
+
 void request_take_kept(struct prepared *prepared, const char *root, struct cell_arena *arena)
 {
 	struct macro_kept_of *list = NULL;
@@ -459,13 +508,15 @@ void request_take_kept(struct prepared *prepared, const char *root, struct cell_
 		const struct lock *lock = &prepared->namespaces[i]->lock;
 		struct macro_kept_of kept =
 			kept_of(lock, prepared->file, prepared->name, arena);
+		struct kept_origin from = origin_of(prepared, lock, root, arena);
 
-		if (kept.n_kept == 0) {
-			struct kept_origin from = origin_of(prepared, lock, root, arena);
+		if (from.file) {
+			struct macro_kept_of old =
+				kept_of(lock, from.file, from.declaration, arena);
 
-			if (from.file) {
+			if (kept.n_kept == 0 || knows_more(prepared, &old, &kept)) {
 				prepared->kept_from = from;
-				kept = kept_of(lock, from.file, from.declaration, arena);
+				kept = kept_join(&kept, &old, arena);
 			}
 		}
 		if (kept.n_kept)
