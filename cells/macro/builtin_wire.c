@@ -129,13 +129,34 @@ static bool is_compatible(struct cell_macro_work *work, const char *was, const c
 	       (tag_of(a) && tag_of(b) && is_struct_renamed(work, tag_of(a), tag_of(b)));
 }
 
-static int check_type(struct cell_macro_work *work, const struct gen_field *field,
-		      const char *was, uint32_t unused)
+/* Whether the lock has a second type for the field of LINE. Only a merge leaves that. */
+static bool has_two_types(const struct lines *all, const struct line *line)
 {
-	const char *is = type_text(field);
+	for (const struct line *other = all->at; other < all->at + all->n; other++)
+		if (other->number == line->number && !other->enumerator &&
+		    strcmp(other->value, line->value) != 0)
+			return true;
+	return false;
+}
+
+static int check_type(struct cell_macro_work *work, const struct gen_field *field,
+		      const struct lines *all, const struct line *line, uint32_t unused)
+{
+	const char *was = line->value, *is = type_text(field);
 
 	if (is_compatible(work, was, is))
 		return 0;
+	if (has_two_types(all, line)) {
+		(void)cell_macro_refuse_member(
+			work, field->name,
+			"'%s' is %s, but a merged branch gave field %u the type %s",
+			field->name, is, field->number, was);
+		cell_macro_note(
+			work,
+			"if that branch was never deployed, delete its line 'wire %u %s' from .cell/cell.schema.lock; else write [[cell::field(%u)]] before the member",
+			line->number, line->field, unused);
+		return CELL_INVALID_ARGUMENT;
+	}
 	(void)cell_macro_refuse_member(
 		work, field->name,
 		"field %u was %s, and '%s' is %s: programs built earlier would misread it",
@@ -248,6 +269,15 @@ static const char *mended(struct cell_macro_work *work, const struct lines *old,
 	return gen_printf("{ %s = 0%s }", first, rest.len ? rest.bytes : "");
 }
 
+/* Another enumerator that the lock gives the value of LINE; NULL if there is none. */
+static const struct line *rival_of(const struct lines *old, const struct line *line)
+{
+	for (const struct line *other = old->at; other < old->at + old->n; other++)
+		if (other != line && value_of(other) == value_of(line))
+			return other;
+	return NULL;
+}
+
 static int check_enum(struct cell_macro_work *work, const struct gen_field *field,
 		      const struct lines *old)
 {
@@ -255,9 +285,22 @@ static int check_enum(struct cell_macro_work *work, const struct gen_field *fiel
 
 	for (const struct gen_enum_value *v = e->values; v < e->values + e->n_values; v++) {
 		const struct line *line = known(work, old, v->name);
+		const struct line *rival = line ? rival_of(old, line) : NULL;
 
 		if (!line || value_of(line) == v->number)
 			continue;
+		if (rival) {
+			(void)cell_macro_refuse_member(
+				work, field->name,
+				"%s is %d now, but the lock gives both %s and %s the value %s, as after a merge",
+				v->name, v->number, line->enumerator, rival->enumerator,
+				line->value);
+			cell_macro_note(
+				work,
+				"keep %s for the one that is deployed; give the other a new value, and delete its 'wire' lines from .cell/cell.schema.lock",
+				line->value);
+			return CELL_INVALID_ARGUMENT;
+		}
 		(void)cell_macro_refuse_member(
 			work, field->name,
 			"%s was %s, and is %d now: programs built earlier would misread '%s'",
@@ -304,7 +347,7 @@ int wire_check(struct cell_macro_work *work, const struct macro_kept_of *kept,
 
 		if (!field || lines.at[i].enumerator)
 			continue;
-		r = check_type(work, field, lines.at[i].value, unused);
+		r = check_type(work, field, &lines, &lines.at[i], unused);
 		if (r == 0 && field->kind == GEN_ENUM) {
 			struct lines old = enumerators_of(&lines, field->number);
 

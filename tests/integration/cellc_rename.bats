@@ -96,6 +96,21 @@ states() { types="enum state $1;" message '' 'int64_t id, amount; enum state sta
 # advised: the enumerators that the last refusal shows
 advised() { sed -n 's/.*write enum state as \({.*}\).*/\1/p' <<<"$output"; }
 
+@test "a merge that gave one value or field two meanings is named" {
+	lock=.cell/cell.schema.lock
+	states '{ FREE, LOST }'
+	sed -i '/ state LOST = /{p;s/LOST/SENT/}' $lock
+	run -1 states '{ FREE, LOST, SENT }'
+	[[ $output == *"both SENT and LOST the value 1"*"delete its 'wire' lines"* ]]
+	sed -i '/ state SENT = /d' $lock
+	states '{ FREE, LOST, SENT }'
+	sed -i '/wire 1 amount = /{p;s/int64/string/}' $lock
+	run -1 states '{ FREE, LOST, SENT, PAID }'
+	[[ $output == *"a merged branch gave field 1 the type string"*"'wire 1 amount'"* ]]
+	sed -i '/wire 1 amount = string/d' $lock
+	states '{ FREE, LOST, SENT, PAID }'
+}
+
 @test "an enumerator keeps its value, and no other gets it" {
 	states '{ FREE, LENT, LOST }'
 	run ! states '{ FREE, HELD, LENT, LOST }'
