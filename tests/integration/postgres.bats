@@ -661,6 +661,19 @@ version() { printf '#include <cell/cell.h>\n\nstruct [[postgres::table]] pay {\n
 	run ! build log
 	[[ $output == *"this index lacks 'created'"*"add 'created' to it"* ]]
 	sed -i '7s/key/&, postgres::unique("once")/; 8s/unique/&("once")/' log.c
+	sql 'ALTER TABLE event ADD extra text; CREATE VIEW notes AS SELECT note FROM event'
+	run ! build log
+	[[ $output == *"partitioning event would lose the column 'extra'"* ]]
+	sql 'ALTER TABLE event DROP extra, ENABLE ROW LEVEL SECURITY; CREATE PUBLICATION pub FOR TABLE event'
+	run ! build log
+	[[ $output == *"would lose row-level security"* ]]
+	sql 'ALTER TABLE event DISABLE ROW LEVEL SECURITY'
+	run ! build log
+	[[ $output == *"would lose its place in the publication pub"* ]]
+	sql 'DROP PUBLICATION pub'
+	run ! build log
+	[[ $output == *"drop what depends on it"*"view notes depends on table event"* ]]
+	sql 'DROP VIEW notes'
 	run -0 build log
 	[[ $output == *"partitioned table event by month"* ]]
 	# The last microsecond of January 2030, from several programs at once; and the extremes.

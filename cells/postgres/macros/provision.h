@@ -43,8 +43,8 @@ int provision_partition_plan(struct provisioning *p, struct migration *migration
 /* After those steps, make the partitions. */
 int provision_partition(struct provisioning *p);
 #define PARTITION_FOREIGN_TEXT                                                               \
-	"table %s.%s was made or changed by hand, and lacks these partitions: give the "     \
-	"struct a new table name, and copy the rows with a postgres::query"
+	"table %s.%s was made by hand, and lacks these partitions: give the struct a new "   \
+	"table name, without postgres::renamed, and copy the rows with a postgres::query"
 
 /* Set BEFORE to the table of another store that AFTER takes, if any. Errors are in the call.
  */

@@ -19,9 +19,32 @@ static bool key_may_grow(const struct provisioning *p)
 	return p->after->keys[0].n == p->before->keys[0].n + 1;
 }
 
+/* Without these, the new table would show rows to all, or hide them from subscribers. */
+static int check_unguarded(struct provisioning *p, const char *name)
+{
+	const struct pg_value values[] = { pg_text_value(p->place.schema),
+					   pg_text_value(p->place.name) };
+	const struct pg_result *result;
+	int r = pg_do(p->call, p->session,
+		      "SELECT 'row-level security' FROM pg_class WHERE relrowsecurity AND "
+		      "oid = format('%I.%I', $1::text, $2::text)::regclass UNION ALL "
+		      "SELECT 'its place in the publication ' || pubname "
+		      "FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid "
+		      "WHERE prrelid = format('%I.%I', $1::text, $2::text)::regclass",
+		      values, 2, &result);
+
+	if (!r && pg_rows(result))
+		r = cell_refuse(
+			p->call, CELL_FAILED_PRECONDITION,
+			"partitioning %s would lose %s: remove that, build, and add it again",
+			name, pg_text(result, 0, 0));
+	return r ? refuse(p, r) : 0;
+}
+
 int provision_partition_plan(struct provisioning *p, struct migration *migration)
 {
 	uint32_t was = table_month_column(p->before->told);
+	const char *name = p->former ?: p->place.name;
 	struct fact *facts;
 	size_t n;
 	int r;
@@ -40,14 +63,22 @@ int provision_partition_plan(struct provisioning *p, struct migration *migration
 				"\"by_month(%s)\", or give the struct a new table name",
 				p->before->columns[schema_column_by_number(p->before, was)]
 					.told->name));
-	if (p->is_adopted || n != p->before->n_columns)
+	if (p->is_adopted)
 		return refuse(p, cell_refuse(p->call, CELL_FAILED_PRECONDITION,
-					     PARTITION_FOREIGN_TEXT, p->place.schema,
-					     p->place.name));
+					     PARTITION_FOREIGN_TEXT, p->place.schema, name));
+	for (size_t i = 0; i < n; i++)
+		if (schema_column_by_name(p->before, facts[i].name) < 0)
+			return refuse(
+				p,
+				cell_refuse(
+					p->call, CELL_FAILED_PRECONDITION,
+					"partitioning %s would lose the column '%s', which was added by hand: "
+					"save its values, drop it, and build again",
+					name, facts[i].name));
 	for (size_t i = 0; i < migration->n_steps; i++)
 		if (migration->steps[i].kind == MIGRATION_CHANGE_KEY && key_may_grow(p))
 			migration->steps[i].count = MIGRATION_COUNT_NOTHING;
-	return 0;
+	return check_unguarded(p, name);
 }
 
 /* The rows and the counters of the table FROM. */
@@ -74,6 +105,20 @@ static const char *copy_text(const struct provisioning *p, const char *from, con
 	return strbuf_text(&sql);
 }
 
+/* Try the drop before any row is copied, and while errors still have the table's own name. */
+static int try_drop(struct provisioning *p, const char *table)
+{
+	int r = run_text(p, "SAVEPOINT " OLD_NAME);
+
+	r = r ? r
+	      : run_text(p,
+			 table ? cell_macro_printf(p->work, "DROP TABLE %s", table) : NULL);
+	if (r && pg_fault_is(p->session, "2BP01")) /* dependent_objects_still_exist */
+		return cell_wrap(cell_error_slot(p->call), r,
+				 "drop what depends on it, build, and create that again");
+	return r ? r : run_text(p, "ROLLBACK TO " OLD_NAME);
+}
+
 int provision_partition(struct provisioning *p)
 {
 	struct cell_arena *arena = cell_arena(p->call);
@@ -84,7 +129,8 @@ int provision_partition(struct provisioning *p)
 
 	if (table_month_column(p->before->told) == table_month_column(p->after->told))
 		return 0;
-	r = run_text(p, from && to ? ddl_rename(p->after, &aside, arena) : NULL);
+	r = try_drop(p, to);
+	r = r ? r : run_text(p, from ? ddl_rename(p->after, &aside, arena) : NULL);
 	r = r ? r : provision_create(p);
 	r = r ? r : partitions_make_for(p->call, p->session, p->after->told, true, from);
 	r = r ? r : run_text(p, copy_text(p, from, to));
