@@ -80,9 +80,11 @@ limit_holds() {
 		int gone(struct cell_call *call, uint64_t *ret);
 		[[postgres::query("WITH d AS (DELETE FROM article RETURNING id) SELECT id FROM d", atomic = true)]]
 		int hidden(struct cell_call *call, uint64_t *ret);
+		[[postgres::query("SELECT id FROM article FOR UPDATE", atomic = true)]]
+		int locks(struct cell_call *call, uint64_t *ret);
 	C
 	run -1 cellc $flags -c writes.c
-	says writes.c:{2,4}":19: error: postgres::query: with atomic = true a query only reads"
+	says writes.c:{2,4,6}":19: error: postgres::query: with atomic = true a query only reads"
 }
 
 tables() {

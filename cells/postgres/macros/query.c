@@ -216,12 +216,12 @@ static int describe(struct signature *q, struct pg_session *session, struct pg_d
 	return r ? r : pg_describe(call, session, q->value->text, ret);
 }
 
-/* Only a statement that changes no rows can be a cursor. */
+/* Only a statement that changes no rows and locks none can be a cursor WITH HOLD. */
 static int check_reads_only(struct signature *q, struct pg_session *session)
 {
 	struct cell_call *call = cell_macro_call(q->work);
-	const char *text =
-		cell_macro_printf(q->work, "DECLARE c CURSOR FOR %s", q->value->text);
+	const char *text = cell_macro_printf(q->work, "DECLARE c CURSOR WITH HOLD FOR %s",
+					     q->value->text);
 	struct pg_described described;
 	int r = text ? pg_describe(call, session, text, &described) : -ENOMEM;
 
@@ -231,7 +231,7 @@ static int check_reads_only(struct signature *q, struct pg_session *session)
 	(void)pg_do(call, session, "ROLLBACK", NULL, 0, NULL);
 	return cell_macro_refuse(
 		q->work, q->mine, q->value,
-		"with atomic = true a query only reads: write with the table's functions");
+		"with atomic = true a query only reads, and needs no lock: write with the table's functions");
 }
 
 static int check_in(struct signature *q, struct pg_session *session)
