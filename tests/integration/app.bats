@@ -36,6 +36,15 @@ waits_beside_ready() {
 		and .[0].sandbox == .[1].sandbox'
 }
 
+@test "a checkout with CRLF leaves the script as it is" {
+	as_git init -q
+	as_git add .
+	as_git commit -qm first
+	as_git clone -q -c core.autocrlf=true . ../clone
+	grep -q $'\r' ../clone/shop.c
+	cmp test.sh ../clone/test.sh
+}
+
 @test "builds once, answers, and shows who called whom" {
 	cell -q build >"$dir/made" 2>&1 || { cat "$dir/made"; false; }
 	[ -z "$(grep -E 'warning|error:' "$dir/made")" ]

@@ -261,6 +261,7 @@ static const struct scaffold_file files[] = {
 	{ "Makefile", makefile, 0644 },
 	{ "test.sh", test_sh, 0755 },
 	{ "README.md", readme, 0644 },
+	{ ".gitattributes", "*.sh eol=lf\n", 0644 },
 	{ ".gitignore", gitignore, 0644 },
 };
 

@@ -272,17 +272,12 @@ static const char gdbinit[] =
 	"skip -gfi .cell/state/exp/*/*\n";
 
 static const struct scaffold_file files[] = {
-	{ "@NAME@.h", header, 0644 },
-	{ "@NAME@.c", service, 0644 },
-	{ "client.c", client, 0644 },
-	{ "test.c", test_c, 0644 },
-	{ "@NAME@.cell", manifest, 0644 },
-	{ ".cell/project", project, 0644 },
-	{ "Makefile", makefile, 0644 },
-	{ "test.sh", test_sh, 0755 },
-	{ "README.md", readme, 0644 },
-	{ ".gitignore", gitignore, 0644 },
-	{ ".gdbinit", gdbinit, 0644 },
+	{ "@NAME@.h", header, 0644 },      { "@NAME@.c", service, 0644 },
+	{ "client.c", client, 0644 },      { "test.c", test_c, 0644 },
+	{ "@NAME@.cell", manifest, 0644 }, { ".cell/project", project, 0644 },
+	{ "Makefile", makefile, 0644 },    { "test.sh", test_sh, 0755 },
+	{ "README.md", readme, 0644 },     { ".gitattributes", "*.sh eol=lf\n", 0644 },
+	{ ".gitignore", gitignore, 0644 }, { ".gdbinit", gdbinit, 0644 },
 };
 
 const struct scaffold scaffold_app = { files, .n_files = sizeof files / sizeof files[0] };

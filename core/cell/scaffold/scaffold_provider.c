@@ -208,6 +208,7 @@ static const struct scaffold_file files[] = {
 	{ "Makefile", makefile, 0644 },
 	{ "test/use.c", use_c, 0644 },
 	{ "test/test.sh", test_sh, 0755 },
+	{ ".gitattributes", "*.sh eol=lf\n", 0644 },
 	{ ".gitignore", "/build/\n/.cell/\n/@NAME@\n", 0644 },
 };
 

@@ -23,6 +23,8 @@ static const char *target_path(const char *path, struct cell_arena *arena)
 
 	if (strcmp(path, "gitignore") == 0)
 		return ".gitignore";
+	if (strcmp(path, "gitattributes") == 0)
+		return ".gitattributes";
 	if (suffix && strcmp(suffix, ".in") == 0)
 		return cell_arena_strndup(arena, path, (size_t)(suffix - path));
 	return cell_arena_strdup(arena, path);

@@ -7,8 +7,8 @@
 #include <cell/error.h>
 
 /*
- * The schema, the common files and those of LANGUAGE. A file `gitignore` becomes `.gitignore`,
- * and a suffix `.in` is dropped. The result lives in ARENA.
+ * The schema, the common files and those of LANGUAGE. `gitignore` and `gitattributes` get a
+ * dot, and a suffix `.in` is dropped. The result lives in ARENA.
  *
  * Returns 0, -ENOENT if the templates are not installed, or -errno.
  */
