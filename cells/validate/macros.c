@@ -68,19 +68,25 @@ static const struct macro_type *guarded_parameter(struct cell_macro_work *work, 
 										     : NULL;
 }
 
+static size_t count_guarded(struct cell_macro_work *work)
+{
+	size_t n = 0;
+
+	for (size_t i = 1; i < cell_macro_declaration(work)->n_parameters; i++)
+		n += guarded_parameter(work, i) != NULL;
+	return n;
+}
+
 static int plan_checked(struct cell_macro_work *work, const struct macro_attribute *mine)
 {
 	const struct macro_declaration *function = cell_macro_declaration(work);
-	bool is_any = false;
 	int err = cell_macro_need_call(work, mine);
 
 	if (!err)
 		err = macro_need_name(work, mine, "cell_err");
 	if (err)
 		return err;
-	for (size_t i = 1; i < function->n_parameters; i++)
-		is_any |= guarded_parameter(work, i) != NULL;
-	if (!is_any) {
+	if (!count_guarded(work)) {
 		(void)cell_macro_refuse(work, mine, NULL, "no parameter of '%s' has a guard",
 					function->name);
 		cell_macro_note(work,
@@ -118,20 +124,38 @@ static int expand_checked(struct cell_macro_work *work, const struct macro_attri
 {
 	const struct macro_declaration *function = cell_macro_declaration(work);
 	const char *symbol = cell_macro_printf(work, "cell_40_%s", function->name);
+	const char *call = cell_macro_parameter_name(work, 0);
+	bool gathers = count_guarded(work) > 1 && !macro_is_without(work, MACRO_QUIET_KEYS);
 	struct cell_piece *piece = cell_piece_wrap(work, mine, MACRO_PHASE_VALIDATE, symbol);
 
+	if (gathers)
+		rules_put_prototypes(work, cell_piece(work, mine, MACRO_ANCHOR_BEFORE,
+						      MACRO_PIECE_KIND_INLINE));
 	cell_piece_prototype(piece, symbol);
-	cell_piece_put(piece, "\n{\n\tint cell_err;\n\n");
+	cell_piece_put(piece, "\n{\n\t%s;\n\n",
+		       gathers ? "struct cell_faults *cell_err = 0" : "int cell_err");
 	for (size_t i = 1; i < function->n_parameters; i++) {
 		const struct macro_type *type = guarded_parameter(work, i);
 
-		if (type)
+		if (type && gathers)
+			cell_piece_put(
+				piece,
+				"\tif (%s(%s, %s) && !cell_faults_take(&cell_err, %s, 0, \"%%s\", \"\"))\n"
+				"\t\treturn cell_faults_refuse(cell_err, %s);\n",
+				put_check(work, mine, i, type), call,
+				cell_macro_parameter_name(work, i), call, call);
+		else if (type)
 			cell_piece_put(piece,
 				       "\tcell_err = %s(%s, %s);\n\tif (cell_err)\n"
 				       "\t\treturn cell_err;\n",
-				       put_check(work, mine, i, type), cell_macro_parameter_name(work, 0),
+				       put_check(work, mine, i, type), call,
 				       cell_macro_parameter_name(work, i));
 	}
+	if (gathers)
+		cell_piece_put(
+			piece,
+			"\tif (cell_err)\n\t\treturn cell_faults_refuse(cell_err, %s);\n",
+			call);
 	cell_piece_put(piece, "\treturn ");
 	cell_piece_next(piece);
 	cell_piece_put(piece, ";\n}\n");

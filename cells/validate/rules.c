@@ -566,9 +566,9 @@ static const char *string_length(const struct place *p, const struct subject *s)
 	return cell_macro_printf(p->work, "__builtin_strlen(%s)", value);
 }
 
-/* A statement about the LENGTH, in UNIT, of the field P. */
+/* A statement about the LENGTH, in UNIT, of the field P. UNIT is a format of ARGUMENTS. */
 static void put_bounds(const struct place *p, const struct macro_attribute *mine,
-		       const char *length, const char *unit)
+		       const char *length, const char *unit, const char *arguments)
 {
 	long long min = cell_macro_integer(p->work, mine, "min", 0);
 	long long max = cell_macro_integer(p->work, mine, "max", INT64_MAX);
@@ -587,7 +587,7 @@ static void put_bounds(const struct place *p, const struct macro_attribute *mine
 	else
 		text = cell_macro_printf(p->work, "%%zu %s, at %s %lld", unit,
 					 min > 0 ? "least" : "most", min > 0 ? min : max);
-	put_fault(p, text, cell_macro_printf(p->work, ", (size_t)%s", length));
+	put_fault(p, text, cell_macro_printf(p->work, ", (size_t)%s%s", length, arguments));
 }
 
 /* Of a string, or the count of a repeated member. */
@@ -601,7 +601,7 @@ static void put_length(const struct place *p, const struct subject *s,
 	const char *unit = is_counted && s->what != WHAT_BYTES ? "items" : "bytes";
 	const struct place at = place_of(p, s, false);
 
-	put_bounds(&at, mine, length, unit);
+	put_bounds(&at, mine, length, unit, "");
 }
 
 static void put_characters(const struct place *p, const struct subject *s,
@@ -611,11 +611,12 @@ static void put_characters(const struct place *p, const struct subject *s,
 	const char *size = s->what == WHAT_CHARACTERS
 				   ? cell_macro_printf(p->work, "sizeof %s", text)
 				   : "(size_t)-1";
+	const char *n =
+		cell_macro_printf(p->work, "cell_text_characters(%s, %s)", text, size);
 	const struct place at = place_of(p, s, true);
 
-	put_bounds(&at, mine,
-		   cell_macro_printf(p->work, "cell_text_characters(%s, %s)", text, size),
-		   "characters");
+	put_bounds(&at, mine, n, "character%s",
+		   cell_macro_printf(p->work, ", %s == 1 ? \"\" : \"s\"", n));
 }
 
 static void put_email(const struct place *p, const struct subject *s)

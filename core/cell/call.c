@@ -12,6 +12,7 @@
 #include <google/rpc/error_details.cell.h>
 #include <stdlib.h>
 #include <string.h>
+#include <table.cell.h>
 #include <unistd.h>
 
 struct options {
@@ -364,6 +365,26 @@ static bool print_faults(struct job *job)
 	return bad.n_field_violations;
 }
 
+/* The key, unique index or reference that a write broke. False if the error names none. */
+static bool print_violation(struct job *job)
+{
+	struct table_violation broken;
+	const char *text;
+	char plain[1024];
+
+	if (!cell_error_detail(job->call, &table_violation_type, &broken))
+		return false;
+	text = broken.table;
+	for (size_t i = 0; text && i < broken.n_columns; i++)
+		text = cell_arena_printf(cell_arena(job->call), "%s%s%s%s", text,
+					 i ? ", " : "(", broken.columns[i],
+					 i + 1 < broken.n_columns ? "" : ")");
+	if (text)
+		command_note(job->command, "broken rule: %s",
+			     out_plain(plain, sizeof plain, text));
+	return text;
+}
+
 static void print_details(struct job *job, const struct schema *schema)
 {
 	struct cell_entries details = cell_error_details(job->call);
@@ -376,6 +397,9 @@ static void print_details(struct job *job, const struct schema *schema)
 
 		if (!type && strcmp(detail->name, rpc_bad_request_type.name) == 0 &&
 		    print_faults(job))
+			continue;
+		if (!type && strcmp(detail->name, table_violation_type.name) == 0 &&
+		    print_violation(job))
 			continue;
 		if (type && json_from_bytes(type, (const uint8_t *)detail->value, detail->len,
 					    0, "detail", &value, NULL) == 0)

@@ -28,6 +28,7 @@ broken_rules_are_named() {
 	fails 'ALREADY_EXISTS: rule writer(email)' join '{"nick": "eve", "email": "a", "city": "x"}'
 	fails 'rule writer(city, street)' join '{"nick": "eve", "city": "c", "street": "s"}'
 	fails 'FAILED_PRECONDITION: rule entry(nick)' note '{"nick": "eve"}'
+	fails 'broken rule: writer(city, street)' enrol '{"nick": "eve", "city": "c", "street": "s"}'
 	fails 'rule entry(at)' twice '{"nick": "ada"}'
 	cell call diary note '{"nick": "ada", "at": "1969-12-31T23:59:59.999999Z"}'
 	fails 'FAILED_PRECONDITION: rule entry(nick)' leave '{"nick": "ada"}'
@@ -94,6 +95,9 @@ rows_postgres() {
 	fails 'bad field city: 41 characters, at most 40' enrol \
 		"{\"city\": \"$(printf 'я%.0s' {1..41})\", \"street\": \"яяя\", \"tags\": [\"a\", \"\"]}"
 	[[ $output == *'bad field street: 3 characters, at most 2'*'bad field tags[1]: 0 characters, not 1 to 1'* ]]
+	cell call diary pair '{"nick": "a"}'
+	fails 'bad field tags[0]: 2 characters' pair '{"nick": "ab", "street": "abc"}'
+	[[ $output == *'bad field street: 3'*'INVALID_ARGUMENT: street: 3'* ]]
 	cell http openapi diary >api.json
 	[ "$(jq -c '[.. | .city? // empty | .maxLength] | unique' api.json)" = '[40]' ]
 	[ "$(jq -c '[.. | .tags? | objects | .items | [.minLength, .maxLength]] | unique' api.json)" = '[[1,1]]' ]

@@ -116,7 +116,7 @@ bool cell_faults_take(struct cell_faults **faults, struct cell_call *call, bool 
 		return cell_faults_add(faults, "%s: the secret value is not valid", path);
 	/* A check from an older lock file gives only a text. */
 	if (!detail) {
-		(void)snprintf(line, sizeof line, "%s.%s", path, text);
+		(void)snprintf(line, sizeof line, "%s%s%s", path, *path ? "." : "", text);
 		return fault_put(faults, line, text);
 	}
 	at = (const uint8_t *)detail->value;
@@ -124,7 +124,7 @@ bool cell_faults_take(struct cell_faults **faults, struct cell_call *call, bool 
 		const struct part field = part_find(&part, FIELD),
 				  why = part_find(&part, DESCRIPTION);
 
-		(void)snprintf(line, sizeof line, "%s.%.*s: %.*s", path,
+		(void)snprintf(line, sizeof line, "%s%s%.*s: %.*s", path, *path ? "." : "",
 			       (int)part_len(&field), (const char *)field.at,
 			       (int)part_len(&why), (const char *)why.at);
 		has_room = fault_put(faults, line, text);

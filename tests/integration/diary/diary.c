@@ -83,6 +83,17 @@ look(struct cell_call *call, const struct person *in)
 	return writer_get(call, in->nick, &(struct writer){ 0 });
 }
 
+[[validate::checked]] static int meet(struct cell_call *call, const struct person *a,
+				      const struct person *b)
+{
+	return !call || !a || !b;
+}
+
+[[cell::handler]] static int pair(struct cell_call *call, const struct person *in)
+{
+	return meet(call, in, &(struct person){ .n_tags = 1, .tags = &in->nick });
+}
+
 [[db::atomic]] static int entry_add(struct cell_call *call, struct entry *entry, int n)
 {
 	int err = 0;
