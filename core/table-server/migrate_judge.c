@@ -103,6 +103,8 @@ static const char *successor(const struct judging *j, const struct table_column 
 	return NULL;
 }
 
+#define ELSEWHERE "if another branch or program uses it, declare it here too; "
+
 static bool judge_dropped(struct judging *j, const struct migration_step *step)
 {
 	const struct table_column *column = before_column(j, step);
@@ -114,11 +116,13 @@ static bool judge_dropped(struct judging *j, const struct migration_step *step)
 	    VERB(step->n, "has", "have"), column->name);
 	if (next)
 		SAY(j->note,
+		    ELSEWHERE
 		    "if it is called '%s' now, write [[%s::renamed(from = \"%s\")]] there; "
 		    "to delete the values, write [[%s::dropped(\"%s\")]] at the table",
 		    next, j->ns, column->name, j->ns, column->name);
 	else
 		SAY(j->note,
+		    ELSEWHERE
 		    "to delete the values, write [[%s::dropped(\"%s\")]] at the table; if "
 		    "it has another name now, [[%s::renamed(from = \"%s\")]] there",
 		    j->ns, column->name, j->ns, column->name);
