@@ -6,16 +6,21 @@ load "$CELL_TOP/tests/lib/compile"
 load "$CELL_TOP/tests/lib/json"
 load "$CELL_TOP/tests/lib/node"
 
+# unpack NAME: celldb goes on with that store
+unpack() {
+	# The folder is another user's if the node is root's.
+	cell -q retire celldb
+	rm "$CELL_STATEDIR"/celldb/*
+	tar -xzf "$CELL_TOP/tests/integration/store-1/$1.tar.gz" -C "$CELL_STATEDIR/celldb"
+	chown -R --reference="$CELL_STATEDIR/celldb" "$CELL_STATEDIR"/celldb/*
+	cell -q run celldb
+}
+
 setup() {
 	skip_if_sanitized
 	node_start
-	# The folder is another user's if the node is root's.
 	cell -q run celldb
-	cell -q retire celldb
-	rm "$CELL_STATEDIR"/celldb/*
-	tar -xzf "$CELL_TOP/tests/integration/store-1/state.tar.gz" -C "$CELL_STATEDIR/celldb"
-	chown -R --reference="$CELL_STATEDIR/celldb" "$CELL_STATEDIR"/celldb/*
-	cell -q run celldb
+	unpack state
 	cd "$dir" || return
 }
 
@@ -53,6 +58,21 @@ teardown() {
 	cell -q db delete book 2
 	[ "$(cell db count loan)" -eq 18 ]
 	[ "$(cell db rotate-key --json | jq .rows)" -eq 43 ]
+}
+
+@test "stored times, rows that expire and a moved table keep their meaning" {
+	unpack site
+	[ "$(cell db scan site/visit --csv | tr -d '\r' | xargs)" = 'at 1969-12-31T23:59:59.999999Z 2031-05-06T07:08:09Z' ]
+	# Row 2 has expired since.
+	[ "$(cell db scan site/session --json | jq .id | xargs)" = '1 3' ]
+	project_enter "$dir/site" site
+	cp "$CELL_TOP/tests/integration/store-1/site.c" .
+	run -0 cellc -I"$CELL_BUILD/include" -c site.c
+	[ -z "$output" ]
+	project_enter "$dir/old" old
+	sed 's/, db::renamed([^)]*)//' ../site/site.c >old.c
+	run -1 cellc -I"$CELL_BUILD/include" -c old.c
+	[[ $output == *"table old/visit has moved to site/visit"* ]]
 }
 
 @test "a store may be larger than celldb's memory: its pages are the machine's" {

@@ -171,6 +171,8 @@ static void wrong_tokens_fail(void)
 	struct user_cursor users = user_each(cell_page(call, 0, token, NULL));
 	struct session_cursor sessions = session_each(cell_page(call, 1, "", &(const char *){ 0 }));
 
+	/* Clients keep tokens, so these bytes must stay. */
+	CHECK(!strcmp(token, "lKEPiJJfm8gaA2FkYQgAEB4"));
 	CHECK(user_end(&users) == CELL_INVALID_ARGUMENT);
 	CHECK(session_end(&sessions) == CELL_FAILED_PRECONDITION);
 	refused(call, 0, token);

@@ -143,6 +143,18 @@ TEST(the_descriptor_has_the_declarations_version)
 	ck_assert_ptr_nonnull(strstr(fixture.result.text, text));
 }
 
+/* PostgreSQL's catalog keeps these entries. */
+TEST(partitions_and_moves_keep_their_stored_marks)
+{
+	fixture.provider.has_partitions = true;
+	declare("struct [[db::table(partitions = \"by_month(at)\"), db::movable(to = \"b\"),\n"
+		"db::renamed(from = \"a/t\")]] t { [[db::key]] int64_t at; };");
+	ck_assert_uint_eq(table.n_dropped, 3);
+	ck_assert_str_eq(table.dropped[0], "to b");
+	ck_assert_str_eq(table.dropped[1], "table a/t");
+	ck_assert_str_eq(table.dropped[2], "table (by_month 1 needs a newer postgres)");
+}
+
 TEST(a_state_has_no_key)
 {
 	declare("struct [[cell::service(\"bank\"), db::persist(\"vault\")]] bank { [[db::check(n < 5)]] uint64_t n; };");
