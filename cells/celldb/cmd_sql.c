@@ -4,6 +4,7 @@
 #include <cell/cell.h>
 #include <cell/codec.h>
 #include <cell/internal/encode.h>
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -14,6 +15,7 @@ struct sql {
 	const char *store; /* of --store; NULL = any */
 	const char *text;
 	struct celldb_table_list all;
+	struct cell_error unlisted; /* why `all` may lack tables; code 0 = it does not */
 	/* One table for each name that occurs in the text. */
 	size_t n_tables;
 	struct table_table_ref *tables;
@@ -98,6 +100,27 @@ static bool is_named(const char *text, const char *name)
 	return false;
 }
 
+/* Without a majority there is no list. Ask this node for each word of the statement. */
+static void tables_guess(struct sql *sql)
+{
+	struct celldb_table_info *all = db_take(sql->call, strlen(sql->text), sizeof *all);
+
+	sql->unlisted = *cell_error(sql->call);
+	sql->all = (struct celldb_table_list){ .tables = all };
+	for (const char *at = sql->text; *at; at += *at != '\0') {
+		char word[SCHEMA_NAME_MAX + 1] = "";
+		const struct celldb_table_name in = { sql->store ?: "", word, UINT32_MAX };
+		struct celldb_table_description found;
+
+		for (size_t n = 0;
+		     n < SCHEMA_NAME_MAX && (isalnum((unsigned char)*at) || *at == '_');)
+			word[n++] = *at++;
+		if (*word && celldb_admin_describe_table(sql->call, &in, &found) == 0 &&
+		    found.info)
+			all[sql->all.n_tables++] = *found.info;
+	}
+}
+
 static int tables_find(struct sql *sql)
 {
 	bool has_store = !sql->store;
@@ -105,7 +128,9 @@ static int tables_find(struct sql *sql)
 					 &(struct celldb_tables_query){ .store = "" },
 					 &sql->all);
 
-	if (r < 0)
+	if (r == CELL_UNAVAILABLE)
+		tables_guess(sql);
+	else if (r < 0)
 		return r;
 	sql->tables = db_take(sql->call, sql->all.n_tables, sizeof *sql->tables);
 	sql->declared = db_take(sql->call, sql->all.n_tables, sizeof *sql->declared);
@@ -131,9 +156,10 @@ static int tables_find(struct sql *sql)
 			(struct table_table_ref){ .store = table->store,
 						  .name = table->name };
 	}
-	return has_store ? 0
-			 : command_fail(sql->command, CELL_NOT_FOUND,
-					"no store '%.60s' (see: cell db tables)", sql->store);
+	return has_store || sql->unlisted.code
+		       ? 0
+		       : command_fail(sql->command, CELL_NOT_FOUND,
+				      "no store '%.60s' (see: cell db tables)", sql->store);
 }
 
 /* Keep the tables that the statement uses: a name may also be that of a column. */
@@ -229,6 +255,10 @@ static int ask(struct sql *sql, const char *typed, bool is_csv)
 		r = tables_narrow(sql, &description);
 	if (r != 0)
 		return r;
+	if (*description.error && sql->unlisted.code)
+		return command_fail(sql->command, CELL_UNAVAILABLE,
+				    "%s; not all tables are known: %s", description.error,
+				    sql->unlisted.text);
 	if (*description.error && (size_t)description.offset <= strlen(sql->text))
 		return fail_at(sql, typed, (size_t)(sql->text + description.offset - typed),
 			       description.error);

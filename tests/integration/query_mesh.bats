@@ -28,4 +28,7 @@ teardown() { replicas_stop; }
 		[[ $output = *majority* ]]
 	done
 	[ "$(mesh_on 2 ./hall gossip count 100)" -eq 1 ]
+	[ "$(db_on 2 sql --json 'SELECT count(*) n FROM gossip WHERE room = 100')" = '{"n":1}' ]
+	run -4 db_on 2 sql 'SELECT count(*) FROM raft'
+	[[ $output = *majority* ]]
 }
