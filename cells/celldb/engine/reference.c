@@ -175,9 +175,13 @@ static int refuse(struct draft *draft, const struct draft_row *row, const struct
 	const struct table_column *column =
 		child->table->schema->columns[reference->column].told;
 
-	return cell_fail(err, broken(draft, reference), "%s is referred to by %s of %s",
-			 rows_print(row->table, row->before, draft->arena), column->name,
-			 rows_print(child->table, child->after, draft->arena));
+	return cell_fail(
+		err, broken(draft, reference), "%s %s referred to by %s of %s",
+		rows_print(row->table, row->before, draft->arena),
+		row->has_expired
+			? "has expired, but keeps its key and unique values while it is"
+			: "is",
+		column->name, rows_print(child->table, child->after, draft->arena));
 }
 
 static int set_null(struct draft *draft, struct draft_row *child,

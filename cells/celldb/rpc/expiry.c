@@ -10,6 +10,9 @@
 #include <cell/internal/memory.h>
 #include <cell/internal/table/expiry.h>
 
+/* Each row that cannot be deleted costs a failed commit, so many make sweeps rarer. */
+#define KEPT_REST_MS 20u
+
 static int commit(struct cell_call *call, void *db, const struct table_commit_request *in,
 		  struct table_committed *out)
 {
@@ -71,6 +74,7 @@ static const struct catalog_table *table_next(struct database *db, size_t *at,
 
 static void sweep_task(struct cell_call *call, void *userdata)
 {
+	static uint64_t warn_at_ms;
 	struct database *db = userdata;
 	struct expiry_batch *batch = cell_arena_alloc(cell_arena(call), sizeof *batch);
 	struct cell_arena_mark mark = cell_mark(call);
@@ -81,19 +85,25 @@ static void sweep_task(struct cell_call *call, void *userdata)
 
 	for (size_t at = 0; batch && !cell_call_is_cancelled(call) &&
 			    (table = table_next(db, &at, &view));) {
+		bool has_failed;
 		int r;
 
 		*batch = (struct expiry_batch){ .commit = commit, .self = db };
 		r = batch_fill(call, view, table, &from, batch) ?: expiry_delete(call, batch);
-		if (batch->n_kept || (r < 0 && r != CELL_UNAVAILABLE)) {
+		has_failed = r < 0 && r != CELL_UNAVAILABLE;
+		rest_ms += has_failed ? EXPIRY_REST_MS : batch->n_kept * KEPT_REST_MS;
+		if ((has_failed || batch->n_kept) &&
+		    clock_ms(CLOCK_MONOTONIC) >= warn_at_ms) {
 			cell_log(CELL_LOG_WARN, "expiry", "rows_kept",
 				 "table=%s reason=\"%s\"", batch->table.name ?: "",
 				 cell_error(call)->text);
-			rest_ms = EXPIRY_REST_MS;
+			warn_at_ms = clock_ms(CLOCK_MONOTONIC) + EXPIRY_REST_MS;
 		}
 		at += r < 0 || batch->n < EXPIRY_BATCH;
 		cell_rewind(call, mark);
 	}
+	if (rest_ms > EXPIRY_REST_MS)
+		rest_ms = EXPIRY_REST_MS;
 	db->sweep_at_ms = rest_ms ? clock_ms(CLOCK_MONOTONIC) + rest_ms : 0;
 	database_unref(db);
 }

@@ -141,6 +141,9 @@ static void expire(struct cell_call *call)
 	OK(sessions(call, &asked));
 	MUST(asked == 2);
 	GIVES(cart_put(call, &(struct cart){ 1 }), CELL_FAILED_PRECONDITION);
+	GIVES(session_put(call, &(struct session){ .id = 9, .token = 1 }),
+	      CELL_FAILED_PRECONDITION);
+	MUST(strstr(cell_error(call)->text, "id 1 has expired") != NULL);
 #endif
 	OK(audit_delete(call, 1));
 	OK(audit_delete(call, 100));
