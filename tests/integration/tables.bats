@@ -162,7 +162,7 @@ refused() {
 	refused '2s/table/table, db::check(score > 0), db::check(score < 100)/' "2:43: error: db::check: 1 row violates score < 100" \
 		"change or delete them first"
 	refused '5d' "2:10: error: db::table: 3 rows have a value of 'nick', which is no longer declared" \
-		'to delete the values, write [[db::dropped("nick")]] at the table'
+		'if another branch or program uses it, declare it here too; to delete the values, write [[db::dropped("nick")]] at the table'
 	refused '7s/int64/int32/' "7:9: error: db::table: 1 row has a value of 'score' that does not fit int32" \
 		"it was int64: change those values first, or leave the type as it was"
 	refused '7a int64_t level;' "8:9: error: db::table: 'level' would have no value in the 20 rows that are there" \
