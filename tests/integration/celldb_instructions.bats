@@ -6,6 +6,7 @@
 #                             client  celldb    measured (gcc 12, x86-64)
 #   a row by its key            3290    3530
 #   a row of an index scan       880     890
+#   a row of a join in SQL              5750    through two indexes
 #   a commit of two rows               30000    in the engine; no indexed column changes
 #
 # Bounds are 15 % above. If you make one cheaper, lower its bound and its figure.
@@ -55,18 +56,19 @@ engine_takes() {
 	is_within "a commit of $1" $((count / COMMITS)) "$2"
 }
 
-@test "a get, a row of a scan and a commit take no more instructions than they did" {
-	# celldb moves all rows to the file when it stops.
-	with_node "$dir/celldb" table_work load
+@test "a get, a row of a scan or a query, and a commit take no more instructions than they did" {
 	# The best of three: on a busy machine a side now and then waits once more for the other.
 	for _ in 1 2 3; do
+		# celldb moves all rows to the file when it stops.
+		with_node "$dir/celldb" table_work load
 		rm -f "$dir"/out/*
 		with_node "$dir/celldb.sh" valgrind -q --tool=callgrind --zero-before=counted \
 			--dump-after=counted --callgrind-out-file="$dir/out/client" table_work use
 		if takes client.1 3790 && takes celldb.2 4060; then get=good; fi
 		if takes client.2 1020 && takes celldb.3 1030; then scan=good; fi
-		if engine_takes celldb.4 34500; then commit=good; fi
-		[ "${get:-} ${scan:-} ${commit:-}" != "good good good" ] || return 0
+		if takes celldb.4 6600; then query=good; fi
+		if engine_takes celldb.5 34500; then commit=good; fi
+		[ "${get:-} ${scan:-} ${query:-} ${commit:-}" != "good good good good" ] || return 0
 	done
 	false
 }

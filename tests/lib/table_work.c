@@ -1,8 +1,8 @@
 /*
  * table_work load | use: fill a table of the node's celldb; or read it by keys, scan it by an
- * index, and change it in transactions. For counting what that costs: each kind of work runs
- * in one call of counted(), and between two calls of Tables.Count, which split celldb's
- * count.
+ * index, query it, and change it in transactions. For counting what that costs: each kind of
+ * work runs in one call of counted(), and between two calls of Tables.Count, which split
+ * celldb's count.
  */
 #include "accounts.h"
 
@@ -99,6 +99,29 @@ static void scan_all(struct cell_call *call)
 	expect(n == ROWS, "a scan returned another number of rows");
 }
 
+/* Each row is found through an index, and then once more through a unique one. */
+static void query_all(struct cell_call *call)
+{
+	static const struct cell_column sum = { "sum",
+						1,
+						CELL_COLUMN_INT64,
+						.has_offset = UINT32_MAX,
+						.count_offset = UINT32_MAX,
+						.size = sizeof(int64_t) };
+	const struct cell_query query = {
+		account_table.ref,
+		"SELECT sum(b.balance) FROM account a CROSS JOIN account b ON b.owner = a.owner "
+		"WHERE a.city > ''",
+		.columns = &sum, .n_columns = 1, .row_size = sizeof(int64_t)
+	};
+	const struct cell_table *tables[] = { &account_table };
+	int64_t total;
+
+	must(call, cell_statement_one(call, &(struct cell_statement){ &query, tables, 1 },
+				      NULL, &total));
+	expect(total == ROWS * (ROWS - 1) / 2, "a query returned another sum");
+}
+
 static void transfer_all(struct cell_call *call)
 {
 	struct cell_arena_mark mark = cell_mark(call);
@@ -136,10 +159,13 @@ static void use(struct cell_call *call)
 
 	/* To warm up. */
 	scan_all(call);
+	query_all(call);
 	split(call);
 	run(call, get_all);
 	split(call);
 	run(call, scan_all);
+	split(call);
+	run(call, query_all);
 	split(call);
 	run(call, transfer_all);
 	split(call);

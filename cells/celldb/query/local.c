@@ -51,7 +51,7 @@ static int seek(struct source_cursor *base, const struct source_range *range,
 	(void)layout_append(&cursor->first, from.at, from.len);
 	if (range->backwards && !cursor->is_single)
 		layout_fill(&cursor->first);
-	if (cursor->store.handle || (cursor->is_single && !range->index))
+	if (cursor->store.handle || cursor->is_single)
 		return 0;
 	return cell_store_cursor_open(local_of(base)->view.txn, &cursor->store, err);
 }
@@ -63,8 +63,6 @@ static bool is_past(const struct local_cursor *cursor, struct cell_store_bytes k
 	size_t len = key.len - cursor->head;
 	int order;
 
-	if (cursor->is_single)
-		return !layout_begins(key, &cursor->first);
 	if (key.len < cursor->head || memcmp(key.at, cursor->first.bytes, cursor->head) != 0)
 		return true;
 	order = memcmp((const uint8_t *)key.at + cursor->head, end.at,
@@ -104,14 +102,12 @@ static int entry_next(struct source_cursor *base, struct source_row *ret,
 		r = cursor->is_single ? CELL_STORE_ABSENT
 				      : cell_store_next(&cursor->store, range->backwards,
 							&key, &value, err);
-	else if (cursor->is_single && !range->index)
+	else if (cursor->is_single)
 		r = view_get(&local_of(base)->view, key, &value, err);
 	else
-		r = cell_store_seek(&cursor->store, key,
-				    range->backwards && !cursor->is_single, &key, &value,
-				    err);
+		r = cell_store_seek(&cursor->store, key, range->backwards, &key, &value, err);
 	cursor->has_begun = true;
-	if (r || is_past(cursor, key))
+	if (r || (!cursor->is_single && is_past(cursor, key)))
 		return r ?: CELL_STORE_ABSENT;
 	key = (struct cell_store_bytes){ (const uint8_t *)key.at + cursor->head,
 					 key.len - cursor->head };
@@ -162,7 +158,9 @@ int source_local(struct source **ret, struct snapshot *snapshot, const char *key
 		return r;
 	*local = (struct local){ { &ops, version->table, version->table->n_indexes,
 				   version->former ?: version->table->schema, keys, true },
-				 { .txn = &snapshot->txn, .now_us = snapshot->view.now_us } };
+				 { .txn = &snapshot->txn,
+				   .cache = snapshot_own_cache(snapshot),
+				   .now_us = snapshot->view.now_us } };
 	*ret = &local->source;
 	return 0;
 }

@@ -45,6 +45,8 @@ void reader_close(struct reader *reader)
 	catalog_free(reader->view.catalog);
 	seal_close(reader->view.seal);
 	cell_store_cache_free(reader->view.cache);
+	while (reader->n_spares)
+		cell_store_cache_free(reader->spare_caches[--reader->n_spares]);
 	free(reader);
 }
 
@@ -179,8 +181,25 @@ int snapshot_open(struct reader *reader, struct snapshot *ret, struct cell_error
 	return r;
 }
 
+struct cell_store_cache *snapshot_own_cache(struct snapshot *snapshot)
+{
+	struct reader *reader = snapshot->reader;
+	struct cell_error err;
+
+	if (!snapshot->own_cache && reader->n_spares)
+		snapshot->own_cache = reader->spare_caches[--reader->n_spares];
+	else if (!snapshot->own_cache && reader->n_made < READER_SPARES_MAX)
+		reader->n_made +=
+			!cell_store_cache_new(&snapshot->own_cache, CACHE_BYTES, &err);
+	return snapshot->own_cache;
+}
+
 void snapshot_close(struct snapshot *snapshot)
 {
+	if (snapshot->own_cache)
+		snapshot->reader->spare_caches[snapshot->reader->n_spares++] =
+			snapshot->own_cache;
+	snapshot->own_cache = NULL;
 	cell_store_abort(&snapshot->txn);
 	if (snapshot->view.catalog)
 		catalog_unpin(snapshot->view.catalog, &snapshot->pin);

@@ -7,6 +7,8 @@
 #include "pulse.h"
 #include "view.h"
 
+#define READER_SPARES_MAX 4
+
 struct reader {
 	struct cell_store *store;
 	struct pulse *pulse;
@@ -14,6 +16,8 @@ struct reader {
 	struct view view;
 	uint64_t commits, catalog, seals; /* of the pulse, when they were last looked at */
 	uint64_t gets, scans;
+	struct cell_store_cache *spare_caches[READER_SPARES_MAX]; /* for other threads */
+	size_t n_spares, n_made;
 };
 
 /* A moment that is kept while a handler waits. Look its tables up before the first wait. */
@@ -22,6 +26,7 @@ struct snapshot {
 	struct cell_store_txn txn;
 	struct view view;
 	struct catalog_pin pin;
+	struct cell_store_cache *own_cache;
 };
 
 /* SEAL_PATH is the file of keys. */
@@ -40,5 +45,7 @@ void reader_refresh(struct reader *reader);
 
 int snapshot_open(struct reader *reader, struct snapshot *ret, struct cell_error *err);
 void snapshot_close(struct snapshot *snapshot);
+/* A cache for another thread, until the snapshot is closed. NULL if none is free. */
+struct cell_store_cache *snapshot_own_cache(struct snapshot *snapshot);
 /* To be called after a wait: keys may be others. */
 const struct view *snapshot_view(struct snapshot *snapshot);
