@@ -1,6 +1,8 @@
 #include <cell/internal/thread.h>
 
 #include "callstate.h"
+#include "connection.h"
+#include "server.h"
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
@@ -48,6 +50,15 @@ int thread_run(struct cell_call *call, int (*fn)(void *), void *userdata)
 	return job.result;
 }
 
+/* The loop has slept meanwhile. Let it poll for the next request, as after any other call. */
+static void caller_poll(struct runtime *rt, struct connection *conn)
+{
+	if (conn->is_broken || conn->is_hot || conn->carrier.kind != CARRIER_RING)
+		return;
+	ring_awake(&conn->carrier.ring);
+	runtime_make_hot(rt, conn);
+}
+
 int thread_wait(struct cell_call *call, int fd, atomic_bool *give_up)
 {
 	struct runtime *rt = call->root->rt;
@@ -66,6 +77,8 @@ int thread_wait(struct cell_call *call, int fd, atomic_bool *give_up)
 	}
 	rt->n_thread_waits--;
 	(void)eventfd_read(fd, &count);
+	if (call->root->is_served)
+		caller_poll(rt, cell_container_of(call->root, struct served, root)->conn);
 	return r;
 }
 
