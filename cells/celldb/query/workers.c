@@ -3,13 +3,17 @@
 #include "source.h"
 
 #include <cell/cell.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/thread.h>
 #include <errno.h>
+#include <sched.h>
 #include <semaphore.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
+
+#define BOUND_NS 1000000
 
 /* The handler and the thread take turns, so no lock is needed. */
 struct query_worker {
@@ -22,6 +26,9 @@ struct query_worker {
 	int result;
 	struct cell_error error;
 	atomic_bool is_cancelled;
+	int cpu; /* that it is bound to; -1 = none */
+	uint64_t bound_until_ns;
+	cpu_set_t cpus; /* the loop's */
 };
 
 static _Thread_local struct query_worker *self;
@@ -54,8 +61,29 @@ int source_on_loop(int (*fn)(struct cell_call *, void *), void *userdata,
 	return self->result;
 }
 
+/*
+ * To wake a thread on another CPU takes longer than most queries. So a worker is bound to the
+ * CPU of a loop that would only sleep, for BOUND_NS at most. CPU -1 sets it free.
+ */
+static void worker_bind(struct query_worker *worker, int cpu)
+{
+	cpu_set_t one;
+
+	if (cpu == worker->cpu ||
+	    (cpu >= 0 && sched_getaffinity(0, sizeof worker->cpus, &worker->cpus) < 0))
+		return;
+	CPU_ZERO(&one);
+	if (cpu >= 0)
+		CPU_SET(cpu, &one);
+	(void)pthread_setaffinity_np(worker->thread, sizeof one,
+				     cpu < 0 ? &worker->cpus : &one);
+	worker->cpu = cpu;
+}
+
 bool worker_is_cancelled(void)
 {
+	if (self->cpu >= 0 && clock_ns(CLOCK_MONOTONIC) > self->bound_until_ns)
+		worker_bind(self, -1);
 	return atomic_load(&self->is_cancelled);
 }
 
@@ -65,6 +93,7 @@ static int worker_add(struct workers *workers, struct cell_call *call)
 	int r = -ENOMEM;
 
 	if (worker) {
+		worker->cpu = -1;
 		(void)sem_init(&worker->turn, 0, 0);
 		worker->turn_fd = eventfd(0, EFD_CLOEXEC);
 		r = worker->turn_fd < 0 ? -errno
@@ -101,6 +130,8 @@ int workers_run(struct workers *workers, struct cell_call *call,
 	worker->fn = fn;
 	worker->userdata = userdata;
 	worker->is_cancelled = false;
+	worker->bound_until_ns = clock_ns(CLOCK_MONOTONIC) + BOUND_NS;
+	worker_bind(worker, thread_is_alone(call) ? sched_getcpu() : -1);
 	do {
 		worker->on_loop = NULL;
 		(void)sem_post(&worker->turn);

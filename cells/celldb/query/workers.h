@@ -21,5 +21,5 @@ int workers_run(struct workers *workers, struct cell_call *call,
 		int (*fn)(void *userdata, struct cell_error *err), void *userdata);
 void workers_stop(struct workers *workers);
 
-/* On a worker: whether FN should give up. */
+/* On a worker: whether FN should give up. A long FN asks often. */
 bool worker_is_cancelled(void);

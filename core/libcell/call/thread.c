@@ -59,6 +59,11 @@ static void caller_poll(struct runtime *rt, struct connection *conn)
 	runtime_make_hot(rt, conn);
 }
 
+bool thread_is_alone(const struct cell_call *call)
+{
+	return call->root->rt->n_hot <= 1 && !call->root->rt->n_thread_waits;
+}
+
 int thread_wait(struct cell_call *call, int fd, atomic_bool *give_up)
 {
 	struct runtime *rt = call->root->rt;

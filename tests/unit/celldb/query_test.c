@@ -7,6 +7,7 @@
 
 #include <cell/internal/clock.h>
 #include <dlfcn.h>
+#include <sched.h>
 #include <unistd.h>
 
 static const struct table_column article_columns[] = {
@@ -411,6 +412,28 @@ TEST(a_runaway_without_a_deadline_ends)
 }
 
 /* ---- Describe ---- */
+
+static int cpus_count(void *, struct cell_error *)
+{
+	cpu_set_t cpus;
+
+	return sched_getaffinity(0, sizeof cpus, &cpus) ?: CPU_COUNT(&cpus);
+}
+
+static int cpus_count_later(void *, struct cell_error *)
+{
+	(void)usleep(2000);
+	return worker_is_cancelled() ? 0 : cpus_count(NULL, NULL);
+}
+
+TEST(only_a_short_query_shares_the_cpu_of_the_loop)
+{
+	struct workers *workers = &queries_of(&context)->workers;
+
+	ck_assert_int_eq(workers_run(workers, context.call, cpus_count, NULL), 1);
+	ck_assert_int_eq(workers_run(workers, context.call, cpus_count_later, NULL),
+			 cpus_count(NULL, NULL));
+}
 
 TEST(a_description_has_parameters_columns_tables_and_plan)
 {

@@ -24,6 +24,9 @@ int thread_run(struct cell_call *call, int (*fn)(void *), void *userdata);
  */
 int thread_wait(struct cell_call *call, int fd, atomic_bool *give_up);
 
+/* Whether the loop has nothing in sight but CALL: no other caller, and no thread_wait(). */
+bool thread_is_alone(const struct cell_call *call);
+
 /* A lasting thread, with the lock and the condition that it shares with the loop. */
 struct worker {
 	pthread_mutex_t lock;
