@@ -26,6 +26,15 @@ is_refused_for() { [[ $(./mover hurry "${@:2}" 2>&1) == *"is locked by transacti
 	[ "$(cell txn list --json | jq -c '[.transactions, .committed]')" = '[[],1]' ]
 }
 
+@test "increments count in all databases of a commit or in none" {
+	./mover charge r 1 2 3 3
+	[ "$(./mover show r 1 2 3)" = "99 99 99 98" ]
+	cell db put purse id=3 balance=0
+	run -1 ./mover charge r 1 2 3
+	[[ $output == *"balance >= 0"* ]]
+	[ "$(./mover show r 1 2 3)" = "99 99 99 0" ]
+}
+
 @test "a commit that is sent again is answered as before, with its rows in order" {
 	first=$(./mover insert a)
 	[[ $first == "101 102 103 104 105 106 at "[1-9]* ]]

@@ -125,10 +125,13 @@ is_stopped() { [[ $(ps -o stat= -p "$1") == T* ]]; }
 	./mover move p r
 	./mover move p r l 1 2
 	[ "$(./mover show p r l 1 2)" = "95 102 101 101 101" ]
+	./mover charge p r 1
+	[ "$(./mover show p r 1)" = "94 101 100" ]
 	run -1 ./mover move p g
 	[[ $output == *"cannot write the gossip table tip together with"* ]]
 	sql 'UPDATE fund SET balance = 0'
 	run ! ./mover move p r 1
-	until_so 30 prints "0 102 101" ./mover show p r 1
+	run ! ./mover charge p r 1
+	until_so 30 prints "0 101 100" ./mover show p r 1
 	until_so 30 prints 0 sql "SELECT count(*) FROM pg_prepared_xacts"
 }

@@ -6,6 +6,7 @@
  *	mover hurry PLACE [TO]     within 2 seconds: put 1 there without a read, or move 1
  *	mover show PLACE...        print their balances, from one transaction
  *	mover move PLACE PLACE...  the first gives 1 to each other one, in one transaction
+ *	mover charge PLACE...      take 1 from each by an increment, in one transaction
  *	mover copy FROM TO         give TO the balance of FROM
  *	mover moves SEED           move between purses and r until SIGTERM; a line for each
  *	mover sum                  of all purses and r
@@ -31,13 +32,13 @@
 struct [[db::table(replicate = "sharded", key = id)]] purse
 {
 	[[db::key]] uint32_t id;
-	[[db::check(balance >= 0)]] int64_t balance;
+	[[db::check(balance >= 0), db::counter]] int64_t balance;
 };
 
 struct [[db::table(replicate = "raft")]] vault
 {
 	[[db::key]] uint32_t id;
-	int64_t balance;
+	[[db::counter]] int64_t balance;
 };
 
 struct [[db::table]] till {
@@ -54,7 +55,7 @@ struct [[db::table(replicate = "gossip")]] tip
 #ifdef POSTGRES
 struct [[postgres::table]] fund {
 	[[postgres::key]] int32_t id;
-	[[postgres::check(balance >= 0)]] int64_t balance;
+	[[postgres::check(balance >= 0), postgres::counter]] int64_t balance;
 };
 #endif
 
@@ -150,6 +151,26 @@ static int hurry(struct cell_call *call, char **args)
 {
 	call = cell_within_ms(call, 2000);
 	return args[1] ? move(call, args) : put(call, *args, 1);
+}
+
+static int decrement(struct cell_call *call, const char *place)
+{
+#ifdef POSTGRES
+	if (*place == 'p')
+		return fund_increment_balance(call, 1, -1);
+#endif
+	if (*place == 'r')
+		return vault_increment_balance(call, 1, -1);
+	return purse_increment_balance(call, (uint32_t)strtoul(place, NULL, 10), -1);
+}
+
+[[db::atomic]] static int charge(struct cell_call *call, char **places)
+{
+	int err = 0;
+
+	while (!err && *places)
+		err = decrement(call, *places++);
+	return err;
 }
 
 [[db::atomic]] static int copy(struct cell_call *call, char **places)
@@ -351,7 +372,7 @@ int main(int argc, char **argv)
 		{ "copy", copy },     { "moves", moves },     { "sum", sum },
 		{ "insert", insert }, { "prepare", prepare }, { "commit", commit },
 		{ "locked", locked }, { "peek", peek },       { "tip", tip },
-		{ "hurry", hurry },
+		{ "hurry", hurry },   { "charge", charge },
 	};
 	struct cell_call *call = cell_open("mover");
 
