@@ -386,7 +386,8 @@ static int take_write(struct committing *c, size_t index, const struct pg_result
 	had_expired = had && !pg_integer(result, 0, 0);
 	if (had_expired && write->kind == TABLE_WRITE_KIND_PUT)
 		return cell_refuse(c->call, CELL_ALREADY_EXISTS,
-				   "%s with %s has expired, but other rows still refer to it",
+				   "%s with %s has expired, but its key is not free: this "
+				   "transaction wrote it, or other rows refer to it",
 				   table->name, key_text(c, index));
 	if ((!pg_rows(result) || had_expired) && write->kind != TABLE_WRITE_KIND_DELETE)
 		return cell_refuse(c->call, CELL_NOT_FOUND, "no %s with %s", table->name,
