@@ -22,5 +22,6 @@ holds() {
 }
 
 @test "sharded: the same, also in commits over several shards" {
-	holds sharded 's/db::unique/db::index/'
+	# A unique index would need the shard key.
+	holds sharded 's/db::unique/db::index/; 1i #define NOT_UNIQUE'
 }

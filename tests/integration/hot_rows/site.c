@@ -141,6 +141,8 @@ static void expire(struct cell_call *call)
 	OK(sessions(call, &asked));
 	MUST(asked == 2);
 	GIVES(cart_put(call, &(struct cart){ 1 }), CELL_FAILED_PRECONDITION);
+#endif
+#if !defined POSTGRES && !defined NOT_UNIQUE
 	GIVES(session_put(call, &(struct session){ .id = 9, .token = 1 }),
 	      CELL_FAILED_PRECONDITION);
 	MUST(strstr(cell_error(call)->text, "id 1 has expired") != NULL);
@@ -174,7 +176,9 @@ static void expire_own(struct cell_call *call)
 	OK(session_put(call, &(struct session){ 3, 3, .until = 1 }));
 	OK(session_put(call, &(struct session){ 20, 20, .until = 1 }));
 	GIVES(session_get(call, 3, &s), CELL_NOT_FOUND);
+#ifndef NOT_UNIQUE
 	GIVES(session_by_token(call, 20, &s), CELL_NOT_FOUND);
+#endif
 	OK(session_count(call, &n));
 	MUST(n == before - 1);
 	later = session_by_until(call, 1);
