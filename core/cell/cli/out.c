@@ -311,11 +311,12 @@ static void widths_find(const struct out_table *table, size_t max, size_t *width
 {
 	size_t total = 0;
 
-	for (size_t i = 0; i < table->n_columns; i++)
+	for (size_t i = 0; i < table->n_columns; i++) {
 		widths[i] = out_width(table->columns[i].title);
-	for (size_t i = 0; i < table->n_cells; i++)
-		if (table->cells[i].width > widths[i % table->n_columns])
-			widths[i % table->n_columns] = table->cells[i].width;
+		for (size_t at = i; at < table->n_cells; at += table->n_columns)
+			if (table->cells[at].width > widths[i])
+				widths[i] = table->cells[at].width;
+	}
 	widths_leave(table, max, widths);
 	for (size_t i = 0; i < table->n_columns; i++)
 		total += widths[i] + (total && widths[i] ? GAP : 0);
