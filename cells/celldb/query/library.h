@@ -22,7 +22,7 @@ struct budget {
 	size_t peak_bytes;
 };
 
-/* What this thread allocates and frees in SQLite counts here; NULL = nowhere. */
+/* This budget is charged for the memory that SQLite takes on this thread; NULL = none. */
 extern _Thread_local struct budget *budget_in_use;
 
 /* A run has ended: give back what its sources were charged. */

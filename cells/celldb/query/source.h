@@ -1,6 +1,6 @@
 /*
- * What a query reads a table from. The handler opens and closes the sources, on the loop. A
- * worker thread reads them: one thread at a time, but not always the same one.
+ * A source gives a query the rows of one table. The handler opens and closes it, on the loop.
+ * Worker threads read it: one at a time, but not always the same one.
  */
 #pragma once
 

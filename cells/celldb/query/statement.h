@@ -57,7 +57,7 @@ struct statement {
 	struct cell_error error; /* of a callback; code 0 = none */
 };
 
-/* What a process has once it has run a query. */
+/* The workers and cached statements of a process. Its first query creates them. */
 struct queries {
 	struct workers workers;
 	struct list cache; /* of statements that do not run, the least recently used first */
@@ -98,7 +98,7 @@ enum { PLAN_BACKWARDS = 1, PLAN_ORDERED = 2, PLAN_SHARD = 4, PLAN_INDEX = 8 };
 /* A literal of this number and a parameter's index stands in for that parameter. */
 #define PLAN_PARAMETER 0xce11db01u
 
-/* What a cursor's range points to. */
+/* A cursor's range, with the memory that holds its bounds. */
 struct plan_range {
 	struct source_range range;
 	struct value *from, *to, shard;

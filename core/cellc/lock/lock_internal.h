@@ -32,7 +32,7 @@ static inline bool lock_line_is(const struct lock_line *line, const char *text)
 	return line->len == strlen(text) && lock_line_begins(line, text);
 }
 
-/* What git left of a merge, up to the current line. */
+/* The conflict markers that git left, up to the current line. */
 struct lock_merge {
 	unsigned first; /* the line of the first marker; 0 = none */
 	bool is_in_base;

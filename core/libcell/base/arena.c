@@ -28,7 +28,7 @@ struct cell_arena_chunk {
 	_Alignas(CELL_ARENA_ALIGN) uint8_t data[];
 };
 
-/* What arena_extend() hands out. It knows its lists by SELF, which is wiped when they are
+/* The head of a list from arena_extend(). SELF marks it as one, and is wiped when it is
  * freed. */
 struct arena_list {
 	const struct arena_list *volatile self;
