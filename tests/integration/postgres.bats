@@ -472,7 +472,7 @@ version() { printf '#include <cell/cell.h>\n\nstruct [[postgres::table]] pay {\n
 }
 
 @test "a password, over TCP and TLS, from a file that only the cell reads" {
-	port=$((20000 + RANDOM % 20000))
+	port=$((20000 + RANDOM % 12000)) # the kernel gives clients the ports from 32768 on
 	sql "CREATE ROLE shop LOGIN CREATEDB PASSWORD 'it''s secret'"
 	sql "GRANT ALL ON DATABASE postgres TO shop; GRANT ALL ON SCHEMA public TO shop"
 	printf 'local all owner trust\nhostssl all shop 127.0.0.1/32 scram-sha-256\n' >"$PG_DIR/data/pg_hba.conf"

@@ -179,7 +179,7 @@ fails() {
 	NODE_IN="unshare --mount $BATS_TEST_TMPDIR/in" node_start
 	postgres_start
 	cell -q run postgres
-	port=$((20000 + RANDOM % 20000))
+	port=$((20000 + RANDOM % 12000)) # the kernel gives clients the ports from 32768 on
 	pg_kill INT
 	echo 'host all all 127.0.0.0/8 trust' >>"$PG_DIR/data/pg_hba.conf"
 	export PGPORT=$port
