@@ -46,6 +46,7 @@ endef
 $(foreach p,$(LIBCELL_PROTOS),$(eval $(call generate,$(p),proto,symbols=libcell_)))
 $(foreach p,$(WELL_KNOWN),$(eval $(call generate,$(p),$(GOOGLE_INCLUDE),symbols=libcell_)))
 deploy_OPTIONS := cell=nucleus
+issue_OPTIONS := cell=auth,symbols=libcell_
 kv_OPTIONS := cell=consensus
 logs_OPTIONS := cell=consensus
 mesh_OPTIONS := cell=gateway
@@ -53,7 +54,7 @@ move_OPTIONS := cell=celldb
 replica_OPTIONS := cell=celldb
 spread_OPTIONS := cell=celldb
 upkeep_OPTIONS := cell=celldb
-$(foreach p,$(filter-out $(LIBCELL_PROTOS),$(PROTOS)),$(eval $(call generate,$(p),proto,$(if $(filter $(p),$(CLIENTS)),symbols=libcell_,$($(p)_OPTIONS)))))
+$(foreach p,$(filter-out $(LIBCELL_PROTOS),$(PROTOS)),$(eval $(call generate,$(p),proto,$(or $($(p)_OPTIONS),$(if $(filter $(p),$(CLIENTS)),symbols=libcell_)))))
 -include $(wildcard $(O)/gen/*.d)
 # Such a note may name a file that has moved since.
 %.proto: ;

@@ -1,0 +1,58 @@
+/* auth: knows users, and signs the tickets that say for whom a call is made. */
+#include "auth.h"
+#include "store.h"
+
+#include "core.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/file.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/state.h>
+#include <sodium.h>
+#include <string.h>
+#include <unistd.h>
+
+static int conf_load(struct conf *conf, struct cell_call *call)
+{
+	struct cell_arena *arena = cell_arena(call);
+	const char *path =
+		cell_arena_printf(arena, "%s/" CONF_FILE, cell_state_folder() ?: ".");
+	char *text = cell_arena_alloc(arena, CONF_TEXT_MAX);
+	ssize_t len = path && text ? file_read_text(path, text, CONF_TEXT_MAX) : -ENOMEM;
+
+	/* A link that leads out of the sandbox must not count as "no settings". */
+	if (len == -ENOENT && readlink(path, text, CONF_TEXT_MAX) < 0)
+		len = 0;
+	if (len == CONF_TEXT_MAX - 1)
+		len = -EFBIG;
+	if (len < 0)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION, "%s: %s",
+				   path ?: CONF_FILE, strerror((int)-len));
+	return conf_parse(conf, arena, path, text, (size_t)len, cell_error_slot(call));
+}
+
+static int auth_open(struct auth *auth, struct cell_call *call)
+{
+	struct core_node_status status;
+	int err =
+		sodium_init() < 0 ? cell_refuse(call, CELL_INTERNAL, "no random numbers") : 0;
+
+	err = err ?: conf_load(&auth->conf, call);
+	err = err ?: core_status(call, &status);
+	if (err)
+		return err;
+	auth->node = status.node;
+	auth->resolver = status.resolver;
+	hashers_init(&auth->hashers, auth->conf.hashers, auth->conf.hash_queue);
+	err = store_open(auth, call);
+	return err;
+}
+
+int main(void)
+{
+	struct cell_call *call = cell_open("auth");
+	struct auth auth = { .root = call };
+	int err = auth_open(&auth, call);
+
+	return cell_exit(call, err ?: cell_loop_run(call));
+}

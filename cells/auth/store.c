@@ -1,0 +1,203 @@
+/*
+ * cellc would fix the database when this cell is built. A setting chooses it, so the tables
+ * are declared here when the cell starts. A column's number is its place in its list: append
+ * only.
+ */
+#include "store.h"
+
+#include "auth.h"
+
+#include <cell/cell.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/table/mode.h>
+#include <cell/internal/table/schema.h>
+
+#define STORE       "auth"
+#define COUNT(list) (sizeof list / sizeof *list)
+
+#define COLUMN_AT(row, member, column_kind, column_flags, count_at)                          \
+	{                                                                                    \
+		.name = #member, .kind = CELL_COLUMN_##column_kind, .flags = column_flags,   \
+		.offset = offsetof(struct row, member), .has_offset = UINT32_MAX,            \
+		.count_offset = count_at, .size = sizeof((struct row *)0)->member            \
+	}
+#define COLUMN(row, member, kind) COLUMN_AT(row, member, kind, 0, UINT32_MAX)
+#define SECRET(row, member, kind) COLUMN_AT(row, member, kind, CELL_COLUMN_SECRET, UINT32_MAX)
+#define TIME(row, member)         COLUMN_AT(row, member, INT64, CELL_COLUMN_TIME, UINT32_MAX)
+#define TEXTS(row, member)                                                                   \
+	COLUMN_AT(row, member, TEXT, CELL_COLUMN_REPEATED, offsetof(struct row, n_##member))
+
+/* A key on the column at this place, counted from 0. */
+#define KEY(key_name, place, unique)                                                         \
+	{                                                                                    \
+		key_name, (const uint16_t[]){ place }, 1, unique                             \
+	}
+#define EXPIRES(place) KEY(SCHEMA_EXPIRES, place, false)
+
+/* The first column is the primary key. */
+#define TABLE(noun, table_name, ...)                                                         \
+	static const struct cell_table_key noun##_keys[] = { __VA_ARGS__ };                  \
+	struct cell_table noun##_table = { .ref = &database,                                 \
+					   .store = STORE,                                   \
+					   .name = table_name,                               \
+					   .row_size = sizeof(struct noun##_row),            \
+					   .columns = noun##_columns,                        \
+					   .n_columns = COUNT(noun##_columns),               \
+					   .keys = noun##_keys,                              \
+					   .n_keys = COUNT(noun##_keys) }
+
+static struct cell_ref database;
+
+static const struct cell_column user_columns[] = {
+	COLUMN(user_row, name, TEXT), SECRET(user_row, hash, TEXT),
+	TEXTS(user_row, roles),       COLUMN(user_row, is_disabled, BOOL),
+	TIME(user_row, created),
+};
+TABLE(user, "users", KEY("name", 0, true));
+
+static const struct cell_column role_columns[] = {
+	COLUMN(role_row, name, TEXT),
+	TEXTS(role_row, may),
+};
+TABLE(role, "roles", KEY("name", 0, true));
+
+static const struct cell_column session_columns[] = {
+	COLUMN(session_row, id, TEXT),    COLUMN(session_row, user, TEXT),
+	TIME(session_row, expires),       COLUMN(session_row, kind, UINT32),
+	SECRET(session_row, hash, BLOCK), SECRET(session_row, previous, BLOCK),
+	COLUMN(session_row, label, TEXT), TEXTS(session_row, grants),
+	TIME(session_row, created),       TIME(session_row, rotated),
+};
+TABLE(session, "sessions", KEY("id", 0, true), KEY("user", 1, false), EXPIRES(2));
+
+static const struct cell_column key_columns[] = {
+	COLUMN(key_row, id, TEXT),
+	COLUMN(key_row, public_key, BLOCK),
+	COLUMN(key_row, node, TEXT),
+	TIME(key_row, expires),
+};
+TABLE(key, "signing_keys", KEY("id", 0, true), EXPIRES(3));
+
+static const struct cell_column revoked_columns[] = {
+	COLUMN(revoked_row, user, TEXT),
+	TIME(revoked_row, at),
+	TIME(revoked_row, expires),
+};
+TABLE(revoked, "revoked", KEY("user", 0, true), EXPIRES(2));
+
+static struct cell_table *const tables[] = { &user_table, &role_table, &session_table,
+					     &key_table, &revoked_table };
+
+/* libcell sends these when the database says that it does not know a table. */
+static struct cell_provision provisions[COUNT(tables)];
+static const struct cell_linked *records[COUNT(tables)];
+
+static enum conf_tables where;
+
+static struct table_column column_declare(const struct cell_column *column)
+{
+	static const enum table_column_type types[] = {
+		[CELL_COLUMN_BOOL] = TABLE_COLUMN_TYPE_BOOL,
+		[CELL_COLUMN_UINT32] = TABLE_COLUMN_TYPE_UINT32,
+		[CELL_COLUMN_INT64] = TABLE_COLUMN_TYPE_INT64,
+		[CELL_COLUMN_TEXT] = TABLE_COLUMN_TYPE_TEXT,
+		[CELL_COLUMN_BLOCK] = TABLE_COLUMN_TYPE_BYTES,
+	};
+	bool is_block = column->kind == CELL_COLUMN_BLOCK;
+
+	return (struct table_column){
+		.number = column->number,
+		.name = column->name,
+		.type = column->flags & CELL_COLUMN_TIME ? TABLE_COLUMN_TYPE_TIME
+							 : types[column->kind],
+		.repeated = column->flags & CELL_COLUMN_REPEATED,
+		.secret = column->flags & CELL_COLUMN_SECRET,
+		.length = is_block ? column->size : 0,
+		.fixed = is_block,
+	};
+}
+
+/* Number the columns of TABLE, and encode its declaration. `at` is NULL without memory. */
+static struct cell_bytes table_encode(struct cell_table *table, struct cell_arena *arena)
+{
+	struct cell_column *numbered =
+		cell_arena_calloc(arena, table->n_columns, sizeof *numbered);
+	struct table_column *columns =
+		cell_arena_calloc(arena, table->n_columns, sizeof *columns);
+	struct table_index *indexes =
+		cell_arena_calloc(arena, table->n_keys, sizeof *indexes);
+	struct table_table told = { .store = STORE,
+				    .name = table->name,
+				    .n_columns = table->n_columns,
+				    .columns = columns,
+				    .key = indexes,
+				    .n_indexes = table->n_keys - 1 };
+
+	if (!numbered || !columns || !indexes ||
+	    !table_mode_set(&told, where == CONF_TABLES_RAFT ? TABLE_RAFT : TABLE_LOCAL, 0,
+			    NULL, arena))
+		return (struct cell_bytes){ 0 };
+	for (uint32_t i = 0; i < table->n_columns; i++) {
+		numbered[i] = table->columns[i];
+		numbered[i].number = i + 1;
+		columns[i] = column_declare(&numbered[i]);
+	}
+	if (where == CONF_TABLES_RAFT)
+		numbered[0].flags |= CELL_COLUMN_HAS_LEADER;
+	table->columns = numbered;
+	for (size_t i = 0; i < table->n_keys; i++)
+		indexes[i] = (struct table_index){
+			.name = i ? table->keys[i].name : "",
+			.n_columns = 1,
+			.columns = &numbered[table->keys[i].columns[0]].number,
+			.unique = table->keys[i].is_unique,
+		};
+	told.indexes = indexes + 1;
+	return message_encode(arena, &table_table_type, &told);
+}
+
+static int table_declare(struct cell_call *call, struct cell_table *table,
+			 struct cell_provision *provision)
+{
+	cell_cleanup(schema_freep) struct schema *schema = NULL;
+	struct cell_bytes body = table_encode(table, cell_arena(call));
+	uint8_t *digest = cell_arena_alloc(cell_arena(call), sizeof schema->digest);
+	int err = body.at && digest
+			  ? schema_new(&schema, body.at, body.len, cell_error_slot(call))
+			  : no_memory(cell_error_slot(call), "table '%s'", table->name);
+
+	if (err)
+		return err;
+	table->version = schema->version;
+	*provision = (struct cell_provision){
+		.linked = { CELL_LINKED_PROVISION, sizeof *provision },
+		.ns = where == CONF_TABLES_POSTGRES ? "postgres" : "db",
+		.cell = database.cell,
+		.name = table->name,
+		.digest = memcpy(digest, schema->digest, sizeof schema->digest),
+		.body = body.at,
+		.body_len = body.len,
+	};
+	return 0;
+}
+
+int store_open(struct auth *auth, struct cell_call *call)
+{
+	int err = 0;
+
+	where = auth->conf.tables ?: CONF_TABLES_LOCAL;
+	database = (struct cell_ref){ .cell = where == CONF_TABLES_POSTGRES ? "postgres"
+									    : "celldb",
+				      .linked = records,
+				      .linked_end = records + COUNT(records) };
+	for (size_t i = 0; !err && i < COUNT(tables); i++) {
+		err = table_declare(call, tables[i], &provisions[i]);
+		records[i] = &provisions[i].linked;
+	}
+	return err;
+}
+
+bool store_is_shared(void)
+{
+	return where != CONF_TABLES_LOCAL;
+}
