@@ -2,6 +2,7 @@
 
 #include <cell/internal/foreign.h>
 #include <cell/internal/http_marks.h>
+#include <cell/internal/ticket.h>
 #include <cell/message.h>
 #include <inttypes.h>
 #include <string.h>
@@ -50,8 +51,8 @@ bool rights_admit(const struct kernel_instance *instance,
 	       serves(kernel_instance_manifest(instance), request);
 }
 
-/* Everybody but the owner gets all channels except the reserved ones. */
-#define CHANNELS_FOREIGN ((struct cell_channels){ { 0x1f, 0, UINT64_MAX, UINT64_MAX } })
+/* Everybody but the owner gets all channels except `issue` and the reserved ones. */
+#define CHANNELS_FOREIGN ((struct cell_channels){ { 0x3f, 0, UINT64_MAX, UINT64_MAX } })
 
 /* Another mesh gets neither consensus nor macros. */
 #define CHANNELS_OTHER_MESH                                                                  \
@@ -197,6 +198,10 @@ int rights_connect(struct kernel *kernel, struct kernel_request *request)
 	if (strcmp(asker->cell->name, HTTP_CELL) == 0 ||
 	    strcmp(request->cell_name, HTTP_CELL) == 0)
 		cell_channels_set(&request->channels, CELL_CHANNEL_HTTP);
+	/* `http` passes each user on, and every cell may ask `auth` about a ticket. */
+	if (strcmp(asker->cell->name, HTTP_CELL) == 0 ||
+	    strcmp(request->cell_name, AUTH_CELL) == 0)
+		cell_channels_set(&request->channels, CELL_CHANNEL_TICKET);
 	if (!manifest || cell_channels_is_empty(&request->channels))
 		return cell_fail(&request->err, CELL_PERMISSION_DENIED,
 				 "%s.cell has no [uses] %s; add \"%s = app\" under [uses]",

@@ -165,6 +165,8 @@ static const char *const channel_names[] = {
 	[CELL_CHANNEL_CONSENSUS] = "CELL_CHANNEL_CONSENSUS",
 	[CELL_CHANNEL_OPS] = "CELL_CHANNEL_OPS",
 	[CELL_CHANNEL_MACRO] = "CELL_CHANNEL_MACRO",
+	[CELL_CHANNEL_TICKET] = "CELL_CHANNEL_TICKET",
+	[CELL_CHANNEL_ISSUE] = "CELL_CHANNEL_ISSUE",
 };
 
 uint8_t gen_package_channel(const char *package)
@@ -173,6 +175,10 @@ uint8_t gen_package_channel(const char *package)
 		return CELL_CHANNEL_OPS;
 	if (!strcmp(package, "cell.macro.v1"))
 		return CELL_CHANNEL_MACRO;
+	if (!strcmp(package, "cell.ticket.v1"))
+		return CELL_CHANNEL_TICKET;
+	if (!strcmp(package, "cell.issue.v1"))
+		return CELL_CHANNEL_ISSUE;
 	if (!strcmp(package, "cell.consensus.v1") ||
 	    !strncmp(package, "cell.replica.", strlen("cell.replica.")))
 		return CELL_CHANNEL_CONSENSUS;

@@ -55,6 +55,7 @@ static int join_ends(struct runtime *rt, const char *cell, struct connection **r
 		}
 		memset(ends[i]->channels, 0xff, sizeof ends[i]->channels);
 		ends[i]->peer.is_owner = true;
+		ends[i]->is_stand_in = true;
 	}
 	if (r < 0 && ends[0]) {
 		connection_break(ends[0], r, "no other end");
@@ -82,11 +83,7 @@ int linked_connect(struct runtime *rt, struct cell_call *call, const char *cell,
 	if (r != 0)
 		return r < 0 ? r : LINKED_NONE;
 	r = linked_start(rt, call);
-	if (r == 0)
-		r = join_ends(rt, cell, ret_conn, err);
-	if (r == 0)
-		(*ret_conn)->is_stand_in = true;
-	return r;
+	return r < 0 ? r : join_ends(rt, cell, ret_conn, err);
 }
 
 void linked_close(struct runtime *rt, struct cell_call *call)

@@ -6,6 +6,7 @@
 #include <cell/internal/guess.h>
 #include <cell/internal/host_rule.h>
 #include <cell/internal/text.h>
+#include <cell/internal/ticket.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdarg.h>
@@ -700,21 +701,27 @@ int manifest_key_line(struct parser *parser, const char *name, size_t column, ch
 
 /* ---- [uses] ---- */
 
+/* The channels that have a name here. Only cellcore gives out the channel http. */
+static const uint8_t named_channels[] = { CELL_CHANNEL_APP,    CELL_CHANNEL_CONSENSUS,
+					  CELL_CHANNEL_OPS,    CELL_CHANNEL_MACRO,
+					  CELL_CHANNEL_TICKET, CELL_CHANNEL_ISSUE };
+
 static int channels_fail(struct parser *parser, const char *word, size_t column)
 {
 	struct guess guess = { .word = word };
-	char names[4][CELL_CHANNEL_NAME_MAX];
+	char names[sizeof named_channels][CELL_CHANNEL_NAME_MAX];
 
 	guess_try(&guess, "all");
-	for (uint8_t i = 0; i < 4; i++)
-		guess_try(&guess, cell_channel_name(i, names[i]));
+	for (size_t i = 0; i < sizeof named_channels; i++)
+		guess_try(&guess, cell_channel_name(named_channels[i], names[i]));
 	if (guess.best)
 		return inifile_fail(&parser->file, column,
 				    "'%s' is not a channel; did you mean '%s'?",
 				    inifile_show(word).text, guess.best);
 	return inifile_fail(
 		&parser->file, column,
-		"'%s' is not a channel: app, consensus, ops, macro, 0x80 to 0xff or all",
+		"'%s' is not a channel: app, consensus, ops, macro, ticket, issue, "
+		"0x80 to 0xff or all",
 		inifile_show(word).text);
 }
 
@@ -729,9 +736,13 @@ static int channels_add(struct parser *parser, struct cell_channels *set, const 
 		*set = CELL_CHANNELS_ALL;
 		return 0;
 	}
-	for (uint8_t i = 0; i < 4; i++) {
-		if (strcmp(word, cell_channel_name(i, name)) == 0) {
-			cell_channels_set(set, i);
+	if (strcmp(word, "ticket") == 0 && !ticket_may_reach(parser->uses))
+		return inifile_fail(&parser->file, column,
+				    "%s never gets a user's ticket; remove this word",
+				    parser->uses);
+	for (size_t i = 0; i < sizeof named_channels; i++) {
+		if (strcmp(word, cell_channel_name(named_channels[i], name)) == 0) {
+			cell_channels_set(set, named_channels[i]);
 			return 0;
 		}
 	}

@@ -117,7 +117,9 @@ enum cell_channel {
 	CELL_CHANNEL_CONSENSUS = 0x01, /* between members of one Raft group */
 	CELL_CHANNEL_OPS = 0x02,       /* what every cell answers */
 	CELL_CHANNEL_MACRO = 0x03,     /* macro coordination, at compile time */
-	CELL_CHANNEL_HTTP = 0x04       /* from the cell http: only methods with its marks */
+	CELL_CHANNEL_HTTP = 0x04,      /* from the cell http: only methods with its marks */
+	CELL_CHANNEL_TICKET = 0x05,    /* calls carry the user; `auth` serves tickets on it */
+	CELL_CHANNEL_ISSUE = 0x06      /* `auth` issues tokens for a cell's own users */
 };
 
 struct cell_method {

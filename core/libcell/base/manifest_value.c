@@ -2,6 +2,7 @@
 #include "manifest_value.h"
 
 #include <cell/internal/text.h>
+#include <cell/internal/ticket.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
@@ -177,9 +178,19 @@ const char *cell_mount_refusal(const char *path)
 	return NULL;
 }
 
+bool ticket_may_reach(const char *cell)
+{
+	static const char *const never[] = { "celldb",   "consensus", "coord",    "dht",
+					     "egress",   "log",       "postgres", "secret",
+					     "registry", "telemetry", "txn" };
+
+	return !strings_have(never, sizeof never / sizeof *never, cell);
+}
+
 const char *cell_channel_name(uint8_t channel, char out[CELL_CHANNEL_NAME_MAX])
 {
-	static const char *const names[] = { "app", "consensus", "ops", "macro", "http" };
+	static const char *const names[] = { "app",  "consensus", "ops",  "macro",
+					     "http", "ticket",    "issue" };
 
 	if (channel < sizeof names / sizeof names[0])
 		(void)snprintf(out, CELL_CHANNEL_NAME_MAX, "%s", names[channel]);

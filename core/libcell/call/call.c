@@ -6,7 +6,9 @@
 #include "payload.h"
 #include "slot.h"
 #include "stream.h"
+#include "ticket.h"
 
+#include <cell/auth.h>
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <stdatomic.h>
@@ -172,8 +174,23 @@ struct cell_call *cell_to_default(struct cell_call *call)
 					    .deadline_ns = call->deadline_ns,
 					    .context = call->context,
 					    .page = call->page,
+					    .ticket = call->ticket,
 					    .max_age_ms = call->max_age_ms };
 	return copy;
+}
+
+/* Without memory for a copy, CALL itself loses its ticket: it must not send the wrong one. */
+struct cell_call *cell_with_ticket(struct cell_call *call, struct cell_ticket *ticket)
+{
+	struct cell_call *copy = derive(call);
+
+	copy->ticket = ticket && copy != call ? &ticket->bytes : NULL;
+	return copy;
+}
+
+struct cell_call *cell_without_user(struct cell_call *call)
+{
+	return cell_with_ticket(call, NULL);
 }
 
 struct cell_arena *cell_arena(struct cell_call *call)

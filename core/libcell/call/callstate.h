@@ -21,6 +21,7 @@ struct cell_call {
 	uint64_t preferred;
 	const struct call_context *context; /* context.h; NULL = none */
 	const struct call_page *page;       /* cell_page(), cell_backwards(); NULL = no */
+	const struct cell_bytes *ticket;    /* that its stubs pass on; NULL = none */
 	uint32_t max_age_ms; /* cell_stale_ms(); 0 = reads are fresh */
 };
 
@@ -47,6 +48,9 @@ struct call_root {
 	/* call_root_init() leaves these alone, so a root starts as zeros. */
 	struct slot *slots;
 	struct outcome *outcome; /* outcome.h; NULL = none */
+	struct cell_bytes sent_ticket; /* the caller's, if call.ticket points here */
+	struct cell_ticket *ticket;    /* the same once it is verified; referenced */
+	const char *user;              /* whom the guard let in */
 	bool has_extras;         /* tables, slots or an outcome: one test for all */
 	bool is_served;  /* it is the root of a struct served */
 };

@@ -8,6 +8,7 @@
 #include "stream.h"
 
 #include <cell/cell.h>
+#include <cell/internal/manifest.h>
 #include <cell/internal/raw.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -162,14 +163,23 @@ void pending_drop(struct pending *pending, bool say)
 
 /* --- requests ------------------------------------------------------------------------ */
 
+static __attribute__((cold)) int refuse_channel(const struct connection *conn,
+						uint8_t channel, struct cell_error *err)
+{
+	char name[CELL_CHANNEL_NAME_MAX];
+
+	return cell_fail(
+		err, CELL_PERMISSION_DENIED,
+		"%s: channel %u is not allowed; add \"%s\" to \"%s = \" under [uses]",
+		conn->peer_cell, channel, cell_channel_name(channel, name), conn->peer_cell);
+}
+
 /* Whether METHOD may be called on CONN: 0, or why not. */
 static inline int check_method(const struct connection *conn, const struct cell_method *method,
 			       struct cell_error *err)
 {
 	if (!connection_allows(conn, method->channel))
-		return cell_fail(err, CELL_PERMISSION_DENIED,
-				 "%s: channel %u is not allowed; add it to \"%s = \" under [uses]",
-				 conn->peer_cell, method->channel, conn->peer_cell);
+		return refuse_channel(conn, method->channel, err);
 	return conn->is_stand_in ? linked_hook.check(conn->rt, method, err) : 0;
 }
 
@@ -273,7 +283,7 @@ static __attribute__((noinline)) int start_with_context(struct pending *pending,
 int pending_start(struct pending *pending, struct cell_call *call, struct connection *conn,
 		  const void *in, struct deadline deadline)
 {
-	if (call_has_context(call))
+	if (call_has_context(call, conn))
 		return start_with_context(pending, call, conn, in, deadline);
 	return start(pending, call, conn, in, deadline, NULL);
 }
@@ -308,7 +318,7 @@ int client_post(struct connection *conn, struct cell_call *call,
 	struct frame_metadata metadata;
 	int r;
 
-	if (!call_has_context(call))
+	if (!call_has_context(call, conn))
 		return post(conn, call, method, in, timeout_ns, NULL);
 	connection_ref(conn);
 	r = context_prepare(&metadata, call, conn, false, call->deadline_ns);

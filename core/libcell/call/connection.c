@@ -105,7 +105,8 @@ static int send_hello(struct connection *conn, struct cell_error *err)
 		.payload_max = conn->rt->payload_max, /* a control connection says no hello */
 		.schema = conn->rt->schema,
 	}, body);
-	body[FRAME_HELLO_SIZE] = conn->is_foreign ? 0 : FRAME_OFFERS_CONTEXT;
+	body[FRAME_HELLO_SIZE] =
+		conn->is_foreign ? 0 : FRAME_OFFERS_CONTEXT | FRAME_OFFERS_TICKET;
 	return connection_send_bytes(conn, &frame, body, sizeof body, err);
 }
 
@@ -306,6 +307,8 @@ static int hello(struct connection *conn, const struct frame *frame, const uint8
 	conn->has_hello = true;
 	conn->takes_context = len > FRAME_HELLO_SIZE && !conn->is_foreign &&
 			      copy[FRAME_HELLO_SIZE] & FRAME_OFFERS_CONTEXT;
+	conn->takes_ticket =
+		conn->takes_context && copy[FRAME_HELLO_SIZE] & FRAME_OFFERS_TICKET;
 	condition_wake(&conn->hello_came);
 	wheel_disarm(&conn->rt->wheel, &conn->hello_timer);
 	return 0;

@@ -91,6 +91,7 @@ struct connection {
 	bool is_hot, is_dirty;
 	bool has_hello;
 	bool takes_context;          /* its hello offers that */
+	bool takes_ticket;           /* and that */
 	bool is_foreign;             /* to or from another mesh: only the trace passes */
 	struct condition hello_came; /* or the connection broke */
 	uint64_t id;            /* cellcore's number, for logs and Closed */
@@ -100,7 +101,7 @@ struct connection {
 	char peer_cell[64], peer_node[64];
 	uint64_t channels[4];
 	bool speaks_for;
-	bool is_stand_in;       /* a client's, to a service of this program */
+	bool is_stand_in;       /* to or from a service of this program */
 	uint32_t message_max;   /* as our hello said */
 
 	struct list all, hot, dirty;

@@ -154,12 +154,14 @@ int context_prepare(struct frame_metadata *ret_metadata, struct cell_call *call,
 	static const struct call_context none;
 	const struct call_context *context = call->context ? call->context : &none;
 	bool is_ours = conn->role == CONNECTION_CLIENT && !conn->is_foreign;
+	bool has_ticket = is_ours && call_passes_ticket(call, conn);
 
 	if (context->fault && conn->role == CONNECTION_CLIENT)
 		return call_refuse(call, context->fault->code, "%s", context->fault->text);
 	if (context->metadata)
 		*context->metadata = (struct cell_metadata){ 0 };
-	if (is_ours && !conn->has_hello && (context->encoded.len || is_payload)) {
+	if (is_ours && !conn->has_hello &&
+	    (context->encoded.len || is_payload || has_ticket)) {
 		int r = await_hello(call, conn, deadline_ns);
 
 		if (r < 0)
@@ -169,6 +171,10 @@ int context_prepare(struct frame_metadata *ret_metadata, struct cell_call *call,
 	if (is_ours) {
 		ret_metadata->idempotency_key = context->key.at;
 		ret_metadata->idempotency_key_len = context->key.len;
+	}
+	if (has_ticket && conn->takes_ticket) {
+		ret_metadata->ticket = call->ticket->at;
+		ret_metadata->ticket_len = call->ticket->len;
 	}
 	if (conn->takes_context && context->encoded.len) {
 		ret_metadata->values = context->encoded.at;

@@ -16,10 +16,18 @@ struct call_context {
 	const struct cell_error *fault; /* a bad argument, for the stubs to report */
 };
 
-/* Whether the requests of CALL may need a metadata block. */
-static inline bool call_has_context(const struct cell_call *call)
+static inline bool call_passes_ticket(const struct cell_call *call,
+				      const struct connection *conn)
 {
-	return CELL_UNLIKELY(call->root->has_trace || call->context);
+	return call->ticket && connection_allows(conn, CELL_CHANNEL_TICKET);
+}
+
+/* Whether the requests of CALL on CONN may need a metadata block. */
+static inline bool call_has_context(const struct cell_call *call,
+				    const struct connection *conn)
+{
+	return CELL_UNLIKELY(call->root->has_trace || call->context ||
+			     call_passes_ticket(call, conn));
 }
 
 static inline struct cell_metadata *call_metadata(const struct cell_call *call)

@@ -343,7 +343,12 @@ static void tap_one(struct tap *tap, struct connection *conn, const struct frame
 		    const uint8_t *body, bool outgoing, const struct method_entry *entry,
 		    uint64_t began_ns)
 {
-	size_t n = frame->length < tap->body_max ? frame->length : tap->body_max;
+	/* These channels carry credentials and tickets. */
+	const bool is_hidden =
+		frame->kind != FRAME_ERROR && (frame->channel == CELL_CHANNEL_TICKET ||
+					       frame->channel == CELL_CHANNEL_ISSUE);
+	const size_t most = is_hidden ? 0 : tap->body_max;
+	size_t n = frame->length < most ? frame->length : most;
 	size_t size = sizeof(struct tapped) + n;
 	struct tapped *tapped;
 

@@ -8,6 +8,7 @@
 #include "loop.h"
 #include "server.h"
 #include "slot.h"
+#include "ticket.h"
 #include "../transport/wake.h"
 
 #include <cell/cell.h>
@@ -662,6 +663,7 @@ void runtime_free(struct runtime *rt)
 	if (rt->linked)
 		linked_hook.free(rt);
 	slots_end(&rt->slots);
+	tickets_free(rt);
 	if (rt->tables)
 		tables_hook.free(rt);
 	free(rt->spare_outgoing);

@@ -117,6 +117,7 @@ struct runtime {
 	struct tables *tables; /* what calls share that use tables; NULL: none did */
 	struct transport *transports;
 	struct slot *slots; /* the shared ones */
+	struct tickets *tickets; /* ticket.h; NULL: it has seen none */
 
 	/* server side */
 	struct method_entry **methods; /* open addressing, by hash */
@@ -146,6 +147,7 @@ struct runtime {
 	bool (*tap_guard)(void *, const struct cell_method *,
 			  struct cell_bytes); /* or NULL */
 	void *tap_guard_userdata;
+	struct guards *guards;           /* guard.h; NULL: no method has one */
 	struct deployed *deployed;       /* NULL: the cell is not deployed */
 	struct cell_method stats_method; /* Ops.Stats with the reply of load.h */
 	cell_log_source_fn *on_log_source;
@@ -160,6 +162,7 @@ struct runtime {
 	char resolver[64]; /* "" = the node has none */
 	uint64_t instance;
 	bool is_spawned;
+	bool is_development; /* node.conf says so */
 	bool reaps_children; /* the program does, also as process 1 */
 	bool is_serving;    /* said ready */
 	bool is_draining;

@@ -2,6 +2,7 @@
 
 #include "../base/clock.h"
 #include "context.h"
+#include "guard.h"
 #include "large.h"
 #include "load.h"
 #include "outcome.h"
@@ -257,6 +258,11 @@ static int handle(struct served *served, const void **ret_out)
 			served->large = 0;
 		}
 	}
+	/* It may wait, so the stream must be there for the items that come meanwhile. */
+	if (CELL_UNLIKELY(entry->guard || root->call.ticket))
+		r = guard_enter(served, batch_late_ns(root->rt));
+	if (r < 0)
+		return r;
 	if (client_streams)
 		in = served->stream;
 	else if (method->flags & CELL_METHOD_UNDECODED)
@@ -297,6 +303,8 @@ static void run_handler(struct served *served)
 	latency_add(&entry->stats.latency, rt->batch_ns - served->started_ns);
 	if (CELL_UNLIKELY(status < 0 || served->root.is_cancelled ||
 			  rt->batch_ns + rt->late_ahead_ns > served->root.call.deadline_ns)) {
+		if (served->hold)
+			status = hold_status(served, status);
 		load_count_trouble(served, status);
 		if (status == 0 && served->root.is_cancelled)
 			status = served->root.cancel_status;
@@ -311,6 +319,9 @@ static void run_handler(struct served *served)
 	} else if (rt->closer) {
 		runtime_wake(rt, rt->closer);
 	}
+	/* The reply may point into the ticket. */
+	if (CELL_UNLIKELY(served->root.ticket || served->root.user))
+		guard_leave(served);
 	served_free(served);
 	rt->n_serving--;
 	if (rt->is_draining)
@@ -335,6 +346,11 @@ static int read_metadata(struct served *served, struct cell_error *err)
 		cell_call_set_trace(&root->call, metadata.trace);
 	if (served->conn->is_foreign)
 		metadata.idempotency_key = metadata.values = NULL;
+	if (metadata.ticket && connection_allows(served->conn, CELL_CHANNEL_TICKET)) {
+		root->sent_ticket = (struct cell_bytes){ .at = metadata.ticket,
+							 .len = metadata.ticket_len };
+		root->call.ticket = &root->sent_ticket;
+	}
 	root->idempotency_key = metadata.idempotency_key;
 	root->idempotency_key_len =
 		metadata.idempotency_key ? metadata.idempotency_key_len : 0;
@@ -386,7 +402,7 @@ static int why_refused(const struct connection *conn, const struct frame *frame,
 		return refuse_channel(conn, frame->channel, why);
 	if (!entry) {
 		rt->stats.unknown++;
-		if (frame->channel > CELL_CHANNEL_HTTP && frame->channel < 0x80)
+		if (frame->channel > CELL_CHANNEL_ISSUE && frame->channel < 0x80)
 			return cell_fail(why, CELL_UNIMPLEMENTED, "channel %u is reserved",
 					 frame->channel);
 		return cell_fail(why, CELL_UNIMPLEMENTED,

@@ -22,6 +22,7 @@ struct method_entry {
 	cell_invoke_fn *plain_invoke; /* once deployed.c has wrapped it */
 	const void *handlers;
 	void *self;
+	const struct guard *guard; /* guard.h; NULL = none */
 	bool is_control; /* only on the control connection */
 	bool is_first;   /* of its service: the array is freed through it */
 	bool is_exposed; /* also served on the channel http: see expose.c */
@@ -48,6 +49,7 @@ struct served {
 	struct cell_payload *payload;
 	struct cell_payload *reply_payload;
 	struct cell_stream *stream;
+	struct hold *hold; /* guard.h: of a stream with a ticket; else NULL */
 	struct cell_undecoded undecoded;
 	uint64_t started_ns;
 	bool is_running;

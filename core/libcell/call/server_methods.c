@@ -1,5 +1,6 @@
 #include "server.h"
 
+#include "guard.h"
 #include "load.h"
 
 #include <cell/internal/fnv.h>
@@ -62,6 +63,7 @@ int server_register(struct runtime *rt, const struct cell_service *service, cons
 		    void *self, bool is_control, struct cell_error *err)
 {
 	struct method_entry *entries;
+	int r;
 
 	for (size_t i = 0; i < service->n_methods; i++) {
 		const struct cell_method *method = &service->methods[i];
@@ -81,13 +83,23 @@ int server_register(struct runtime *rt, const struct cell_service *service, cons
 		return cell_fail(err, -ENOMEM, "%s: its methods", service->name);
 	for (size_t i = 0; i < service->n_methods; i++) {
 		entries[i] = (struct method_entry){
-			.service = service, .method = &service->methods[i],
-			.invoke = service->invoke[i], .handlers = handlers, .self = self,
-			.is_control = is_control, .is_first = i == 0,
+			.service = service,
+			.method = &service->methods[i],
+			.invoke = service->invoke[i],
+			.handlers = handlers,
+			.self = self,
+			.is_control = is_control,
+			.is_first = i == 0,
 		};
-		table_put(rt, &entries[i]);
-		rt->n_methods++;
 	}
+	r = is_control ? 0 : guards_read(rt, service, entries, err);
+	if (r < 0 || service->n_methods == 0)
+		free(entries);
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < service->n_methods; i++)
+		table_put(rt, &entries[i]);
+	rt->n_methods += (unsigned)service->n_methods;
 	if (!is_control) {
 		rt->services[rt->n_services++] = service;
 		rt->schema = fnv64(rt->schema, service->schema, service->schema_len);
@@ -133,6 +145,7 @@ void server_methods_free(struct runtime *rt)
 	for (unsigned i = 0; i < rt->methods_size; i++)
 		free(rt->methods[i]); /* the first of each service's array */
 	free(rt->methods);
+	guards_free(rt);
 	rt->methods = NULL;
 	rt->methods_size = 0;
 }

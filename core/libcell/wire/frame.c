@@ -1,5 +1,6 @@
 #include <cell/bytes.h>
 #include <cell/internal/frame.h>
+#include <cell/internal/ticket.h>
 #include <errno.h>
 
 static const char *const kind_names[] = {
@@ -188,6 +189,12 @@ static int metadata_take(struct frame_metadata *metadata, uint8_t tag, const uin
 		metadata->values = value;
 		metadata->values_len = len;
 		return 0;
+	case FRAME_TAG_TICKET:
+		if (metadata->ticket || len > TICKET_MAX_BYTES)
+			break;
+		metadata->ticket = value;
+		metadata->ticket_len = len;
+		return 0;
 	case FRAME_TAG_PAYLOAD:
 		if (metadata->payload_follows || len)
 			break;
@@ -226,7 +233,8 @@ int frame_metadata_decode(struct frame_metadata *ret_metadata, size_t *ret_used,
 		if (r < 0)
 			return r;
 	}
-	if (size - (metadata.values ? record_size(metadata.values_len) : 0) >
+	if (size - (metadata.values ? record_size(metadata.values_len) : 0) -
+		    (metadata.ticket ? record_size(metadata.ticket_len) : 0) >
 	    FRAME_METADATA_MAX)
 		return cell_fail(err, -EPROTO, "metadata: %zu bytes, limit %d", size,
 				 FRAME_METADATA_MAX);
@@ -250,6 +258,8 @@ size_t frame_metadata_size(const struct frame_metadata *metadata)
 		size += record_size(metadata->caller_len);
 	if (metadata->values)
 		size += record_size(metadata->values_len);
+	if (metadata->ticket)
+		size += record_size(metadata->ticket_len);
 	if (metadata->payload_follows)
 		size += record_size(0);
 	return size ? sizeof(uint16_t) + size : 0;
@@ -276,7 +286,8 @@ uint8_t *frame_metadata_encode(const struct frame_metadata *metadata, uint8_t *o
 
 	if (!size)
 		return out;
-	assert(size <= sizeof(uint16_t) + FRAME_METADATA_MAX + record_size(FRAME_LIST_MAX));
+	assert(size <= sizeof(uint16_t) + FRAME_METADATA_MAX + record_size(FRAME_LIST_MAX) +
+			       record_size(TICKET_MAX_BYTES));
 
 	cell_write_u16(&writer, (uint16_t)(size - sizeof(uint16_t)));
 	record_write(&writer, FRAME_TAG_TRACE, metadata->trace, FRAME_TRACE_SIZE);
@@ -286,6 +297,7 @@ uint8_t *frame_metadata_encode(const struct frame_metadata *metadata, uint8_t *o
 		     metadata->idempotency_key_len);
 	record_write(&writer, FRAME_TAG_CALLER, metadata->caller, metadata->caller_len);
 	record_write(&writer, FRAME_TAG_VALUES, metadata->values, metadata->values_len);
+	record_write(&writer, FRAME_TAG_TICKET, metadata->ticket, metadata->ticket_len);
 	record_write(&writer, FRAME_TAG_PAYLOAD, metadata->payload_follows ? "" : NULL, 0);
 	assert(!writer.failed && writer.at == writer.end);
 	return writer.at;

@@ -88,6 +88,8 @@ struct frame_hello {
 #define FRAME_HELLO_SIZE 30
 /* A byte of offers may follow. With this bit the sender takes values and context frames. */
 #define FRAME_OFFERS_CONTEXT 1
+/* With this one it takes tickets. */
+#define FRAME_OFFERS_TICKET 2
 
 /*
  * The struct and the wire agree on every offset, so a little-endian machine copies the
@@ -257,7 +259,7 @@ size_t frame_refusal_encode(const struct cell_error *why, uint8_t out[static FRA
  */
 #define FRAME_TRACE_SIZE          25
 #define FRAME_IDEMPOTENCY_KEY_MAX 64
-/* Bytes of a block after its size, without the record of the values. */
+/* Bytes of a block after its size, without the records of the values and the ticket. */
 #define FRAME_METADATA_MAX 512
 
 enum frame_tag {
@@ -266,7 +268,8 @@ enum frame_tag {
 	FRAME_TAG_IDEMPOTENCY_KEY = 3, /* bytes, 1 to 64 */
 	FRAME_TAG_CALLER = 4,          /* only from cell-host to its program */
 	FRAME_TAG_VALUES = 5,          /* a list; only to a peer that offers context */
-	FRAME_TAG_PAYLOAD = 6          /* empty: the body follows as a request with code 0 */
+	FRAME_TAG_PAYLOAD = 6,         /* empty: the body follows as a request with code 0 */
+	FRAME_TAG_TICKET = 7           /* ticket.h; only to a peer that offers tickets */
 };
 
 struct frame_metadata {
@@ -279,6 +282,8 @@ struct frame_metadata {
 	size_t caller_len;
 	const uint8_t *values; /* an encoded list, not checked yet; or NULL */
 	size_t values_len;
+	const uint8_t *ticket; /* not verified yet; or NULL */
+	size_t ticket_len;
 	bool payload_follows;
 };
 
