@@ -53,6 +53,7 @@ logs_OPTIONS := cell=consensus
 mesh_OPTIONS := cell=gateway
 move_OPTIONS := cell=celldb
 replica_OPTIONS := cell=celldb
+signer_OPTIONS := cell=auth
 spread_OPTIONS := cell=celldb
 upkeep_OPTIONS := cell=celldb
 $(foreach p,$(filter-out $(LIBCELL_PROTOS),$(PROTOS)),$(eval $(call generate,$(p),proto,$(or $($(p)_OPTIONS),$(if $(filter $(p),$(CLIENTS)),symbols=libcell_)))))

@@ -1,6 +1,7 @@
 #include "auth.h"
 
 #include <cell/internal/http_marks.h>
+#include <cell/internal/ticket.h>
 #include <string.h>
 
 static bool is_local(const struct auth *auth, const struct cell_peer *peer)
@@ -28,6 +29,13 @@ int caller_must_be_door(const struct auth *auth, struct cell_call *call)
 	return is_local(auth, peer) && (peer->is_owner || strcmp(peer->cell, HTTP_CELL) == 0)
 		       ? 0
 		       : refuse(call, "the cell http of its node");
+}
+
+int caller_must_be_peer(struct cell_call *call)
+{
+	return strcmp(cell_call_peer(call)->cell, AUTH_CELL) == 0
+		       ? 0
+		       : refuse(call, "the cell auth");
 }
 
 int caller_must_be_local(const struct auth *auth, struct cell_call *call)

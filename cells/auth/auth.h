@@ -13,6 +13,8 @@ struct auth {
 	const char *resolver; /* "" if the node has none */
 	struct conf conf;
 	struct hashers hashers;
+	struct cell_error store_trouble; /* of the last probe of the tables */
+	bool is_probing;
 
 	/* Each part's own state. */
 	struct signer *signer;
@@ -38,5 +40,7 @@ struct identity {
 int caller_must_be_owner(const struct auth *auth, struct cell_call *call);
 /* The cell `http` of this node, or the node's owner. */
 int caller_must_be_door(const struct auth *auth, struct cell_call *call);
+/* The cell `auth` of any node. */
+int caller_must_be_peer(struct cell_call *call);
 /* Any cell of this node, or the node's owner. */
 int caller_must_be_local(const struct auth *auth, struct cell_call *call);

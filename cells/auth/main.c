@@ -1,12 +1,17 @@
 /* auth: knows users, and signs the tickets that say for whom a call is made. */
 #include "auth.h"
+#include "issue.h"
+#include "revoke.h"
+#include "signer.h"
+#include "spread.h"
 #include "store.h"
+#include "token.h"
 
 #include "core.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/file.h>
-#include <cell/internal/memory.h>
+#include <cell/internal/health.h>
 #include <cell/internal/state.h>
 #include <sodium.h>
 #include <string.h>
@@ -31,6 +36,17 @@ static int conf_load(struct conf *conf, struct cell_call *call)
 	return conf_parse(conf, arena, path, text, (size_t)len, cell_error_slot(call));
 }
 
+static void on_health(struct cell_call *call, void *userdata)
+{
+	struct auth *auth = userdata;
+	const char *trouble = spread_trouble(auth);
+
+	/* It may be over: the next who asks will know. */
+	if (auth->store_trouble.code && store_blame(auth, CELL_UNAVAILABLE))
+		trouble = auth->store_trouble.text;
+	cell_set_health(call, trouble);
+}
+
 static int auth_open(struct auth *auth, struct cell_call *call)
 {
 	struct core_node_status status;
@@ -45,6 +61,13 @@ static int auth_open(struct auth *auth, struct cell_call *call)
 	auth->resolver = status.resolver;
 	hashers_init(&auth->hashers, auth->conf.hashers, auth->conf.hash_queue);
 	err = store_open(auth, call);
+	err = err ?: signer_open(auth, call);
+	err = err ?: spread_open(auth, call);
+	err = err ?: tokens_open(auth, call);
+	err = err ?: revoke_serve(auth, call);
+	err = err ?: issue_serve(auth, call);
+	if (!err)
+		health_on_ask(call, on_health, auth);
 	return err;
 }
 
@@ -53,6 +76,10 @@ int main(void)
 	struct cell_call *call = cell_open("auth");
 	struct auth auth = { .root = call };
 	int err = auth_open(&auth, call);
+	int exit_code = cell_exit(call, err ?: cell_loop_run(call));
 
-	return cell_exit(call, err ?: cell_loop_run(call));
+	tokens_close(&auth);
+	spread_close(&auth);
+	signer_close(&auth);
+	return exit_code;
 }

@@ -9,8 +9,8 @@
 
 #include "auth.h"
 
-int spread_open(struct auth *auth, struct cell_call *call);
-void spread_close(struct auth *auth);
+/* Take the revocations of other instances. */
+int revoke_serve(struct auth *auth, struct cell_call *call);
 
 /* End the tickets of USER's SESSION, or with "" all tickets of USER. USER "" is everybody. */
 void revoke_session(struct auth *auth, struct cell_call *call, const char *user,
@@ -21,6 +21,3 @@ int revoke_tokens(struct auth *auth, struct cell_call *call, const char *user);
 
 /* When revoke_tokens() was last called for USER; 0 if not within the life of a token. */
 int revoke_time(struct cell_call *call, const char *user, cell_time *ret_at);
-
-/* Names a node that has missed a revocation. NULL if there is none. */
-const char *spread_trouble(const struct auth *auth);

@@ -1,1 +1,1 @@
-auth_IMPURE += auth password
+auth_IMPURE += auth credential issue password revoke signer spread token

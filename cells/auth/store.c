@@ -7,11 +7,15 @@
 
 #include "auth.h"
 
+#include "celldb.cell.h"
+#include "nucleus.cell.h"
+
 #include <cell/cell.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/table/mode.h>
 #include <cell/internal/table/schema.h>
 
+#define PROBE_MS    10000
 #define STORE       "auth"
 #define COUNT(list) (sizeof list / sizeof *list)
 
@@ -142,8 +146,7 @@ static struct cell_bytes table_encode(struct cell_table *table, struct cell_aren
 		numbered[i].number = i + 1;
 		columns[i] = column_declare(&numbered[i]);
 	}
-	if (where == CONF_TABLES_RAFT)
-		numbered[0].flags |= CELL_COLUMN_HAS_LEADER;
+	numbered[0].flags = where == CONF_TABLES_RAFT ? CELL_COLUMN_HAS_LEADER : 0;
 	table->columns = numbered;
 	for (size_t i = 0; i < table->n_keys; i++)
 		indexes[i] = (struct table_index){
@@ -181,19 +184,99 @@ static int table_declare(struct cell_call *call, struct cell_table *table,
 	return 0;
 }
 
-int store_open(struct auth *auth, struct cell_call *call)
+/* The first use of a table declares all of them. */
+static int probe(struct auth *auth, struct cell_call *call)
+{
+	struct key_row row = { .id = "" };
+	int err = cell_table_get(cell_within_ms(call, PROBE_MS), &key_table, 0, &row, &row);
+
+	auth->store_trouble.code = 0;
+	if (err == CELL_NOT_FOUND || !err)
+		return 0;
+	return cell_fail(&auth->store_trouble, err, "its tables: %s", cell_error(call)->text);
+}
+
+static void probe_task(struct cell_call *call, void *userdata)
+{
+	struct auth *auth = userdata;
+
+	(void)probe(auth, call);
+	auth->is_probing = false;
+}
+
+int store_blame(struct auth *auth, int err)
+{
+	if (err != CELL_UNAUTHENTICATED && err != CELL_NOT_FOUND && !auth->is_probing)
+		auth->is_probing = cell_spawn_task(auth->root, probe_task, auth) == 0;
+	return err;
+}
+
+static int tables_declare(struct cell_call *call, enum conf_tables place)
 {
 	int err = 0;
 
-	where = auth->conf.tables ?: CONF_TABLES_LOCAL;
-	database = (struct cell_ref){ .cell = where == CONF_TABLES_POSTGRES ? "postgres"
-									    : "celldb",
-				      .linked = records,
-				      .linked_end = records + COUNT(records) };
+	where = place;
+	database.cell = where == CONF_TABLES_POSTGRES ? "postgres" : "celldb";
+	database.linked = records;
+	database.linked_end = records + COUNT(records);
 	for (size_t i = 0; !err && i < COUNT(tables); i++) {
 		err = table_declare(call, tables[i], &provisions[i]);
 		records[i] = &provisions[i].linked;
 	}
+	return err;
+}
+
+/*
+ * Where the tables are. *RET_PLACE is CONF_TABLES_AUTO if they are new in a mesh. A wrong
+ * guess of "local" would hide the users of the cluster, so doubt counts as raft.
+ */
+static int place_find(struct auth *auth, struct cell_call *call, enum conf_tables *ret_place)
+{
+	struct celldb_table_name name = { .store = STORE, .name = user_table.name };
+	struct celldb_table_description found;
+	struct nucleus_node_list mesh = { 0 };
+	const uint8_t *pong;
+	size_t len;
+	int err = cell_invoke_bytes(cell_to(call, "celldb", 0),
+				    &(struct cell_ref){ .cell = "celldb" }, CELL_CHANNEL_OPS,
+				    "cell.ops.v1.Ops/Ping", NULL, 0, &pong, &len);
+
+	if (err)
+		return err;
+	err = celldb_admin_describe_table(cell_within_ms(call, PROBE_MS), &name, &found);
+	if (err == CELL_UNAVAILABLE || err == CELL_DEADLINE_EXCEEDED) {
+		*ret_place = CONF_TABLES_RAFT;
+	} else if (!err) {
+		*ret_place = strcmp(found.info->mode, "raft") == 0 ? CONF_TABLES_RAFT
+								   : CONF_TABLES_LOCAL;
+	} else {
+		if (*auth->resolver &&
+		    (err = nucleus_nodes(cell_to(call, auth->resolver, 0), &mesh)))
+			return err;
+		*ret_place = mesh.n_nodes > 1 ? CONF_TABLES_AUTO : CONF_TABLES_LOCAL;
+	}
+	return 0;
+}
+
+int store_open(struct auth *auth, struct cell_call *call)
+{
+	enum conf_tables place = auth->conf.tables;
+	int err = place ? 0 : place_find(auth, call, &place);
+
+	err = err ?: tables_declare(call, place ?: CONF_TABLES_RAFT);
+	if (err)
+		return err;
+	/* A mesh that cannot have raft tables gets local ones. */
+	err = probe(auth, call);
+	if (place || (err != CELL_FAILED_PRECONDITION && err != CELL_PERMISSION_DENIED))
+		return 0;
+	cell_log(
+		CELL_LOG_WARN, "store", "tables_local",
+		"effect=\"users and tokens hold only at this node's front door\" reason=\"%s\"",
+		cell_error(call)->text);
+	err = tables_declare(call, CONF_TABLES_LOCAL);
+	if (!err)
+		(void)probe(auth, call);
 	return err;
 }
 

@@ -61,5 +61,11 @@ extern struct cell_table user_table, role_table, session_table, key_table, revok
 /* Choose the database, and make the tables usable. Waits. */
 int store_open(struct auth *auth, struct cell_call *call);
 
+/*
+ * Returns ERR. Unless it is a refusal of the credential, a task probes the tables, and the
+ * health shows what it finds. Never waits.
+ */
+int store_blame(struct auth *auth, int err);
+
 /* Whether other nodes may have the same rows. */
 bool store_is_shared(void);

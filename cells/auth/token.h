@@ -8,6 +8,7 @@
 
 struct jose_token;
 
+/* It serves the public keys. */
 int tokens_open(struct auth *auth, struct cell_call *call);
 void tokens_close(struct auth *auth);
 
@@ -24,6 +25,3 @@ int token_sign(struct auth *auth, struct cell_call *call, const struct identity 
 /* Whom TOKEN names, if it is ours, and not revoked. Else CELL_UNAUTHENTICATED. Waits. */
 int token_check(struct auth *auth, struct cell_call *call, const struct jose_token *token,
 		struct identity *ret_who);
-
-/* The JWKS document of all keys, in CALL. Waits. */
-int token_keys_print(struct auth *auth, struct cell_call *call, const char **ret_json);

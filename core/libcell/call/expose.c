@@ -6,6 +6,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/http_marks.h>
+#include <cell/internal/ticket.h>
 #include <ops.cell.h>
 #include <string.h>
 
@@ -59,8 +60,10 @@ int server_expose(struct runtime *rt, struct cell_call *call)
 	if (r == 0 && http_marks_scan(&report, expose, rt, &n_private) &&
 	    strcmp(rt->cell, HTTP_CELL) != 0) {
 		expose_on(rt, CELL_CHANNEL_OPS, "cell.ops.v1.Ops/Schema");
-		r = server_expose_folders(rt, call, &report, &has_folders)
-			    ?: routes_register(rt, call, &report);
+		r = server_expose_folders(rt, call, &report, &has_folders);
+		/* The door fetches the routes of `auth`, and only if it has guarded ones. */
+		if (r == 0 && strcmp(rt->cell, AUTH_CELL) != 0)
+			r = routes_register(rt, call, &report);
 	}
 	if (n_private)
 		cell_log(CELL_LOG_WARN, "server", "routes_not_public",

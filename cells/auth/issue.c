@@ -1,0 +1,113 @@
+#include "issue.h"
+
+#include "revoke.h"
+#include "token.h"
+
+#include "issue.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/memory.h>
+#include <string.h>
+
+#define SUBJECT_MAX_BYTES 255
+/* Of all grants together. They must fit into a ticket, and into a header of HTTP. */
+#define GRANTS_MAX_BYTES 4096
+
+/* "CELL:SUBJECT", in CALL. cellcore says which cell calls. */
+static int user_name(const struct auth *auth, struct cell_call *call, const char *subject,
+		     const char **ret_user)
+{
+	const char *cell = cell_call_peer(call)->cell;
+	size_t len = 0;
+	int err = caller_must_be_local(auth, call);
+
+	if (err)
+		return err;
+	if (!*cell)
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"only a cell has users of its own; start the program with `cell run`");
+	while ((uint8_t)subject[len] >= ' ' && subject[len] != 0x7f)
+		len++;
+	if (!len || len > SUBJECT_MAX_BYTES || subject[len])
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "a subject has 1 to %d bytes, and no control characters",
+				   SUBJECT_MAX_BYTES);
+	*ret_user = cell_arena_printf(cell_arena(call), "%s:%s", cell, subject);
+	return *ret_user ? 0 : no_memory(cell_error_slot(call), "a name");
+}
+
+static int hash(struct cell_call *call, void *self, const struct issue_password *in,
+		struct issue_hashed *out)
+{
+	struct auth *auth = self;
+
+	return caller_must_be_local(auth, call)
+		       ?: password_hash(&auth->hashers, call, in->password, &out->hash);
+}
+
+static int verify(struct cell_call *call, void *self, const struct issue_guess *in)
+{
+	struct auth *auth = self;
+
+	return caller_must_be_local(auth, call)
+		       ?: password_verify(&auth->hashers, call, in->password, in->hash);
+}
+
+/* Grants open the guards of every cell. So the node's owner says who may give which. */
+static int grants_check(const struct auth *auth, struct cell_call *call,
+			const struct issue_order *order)
+{
+	const char *cell = cell_call_peer(call)->cell;
+	size_t bytes = 0;
+
+	for (size_t i = 0; i < order->n_grants; i++) {
+		bytes += strlen(order->grants[i]) + 3;
+		if (bytes > GRANTS_MAX_BYTES)
+			return cell_refuse(call, CELL_INVALID_ARGUMENT,
+					   "a token's grants have at most %d bytes",
+					   GRANTS_MAX_BYTES);
+		if (!conf_lets_grant(&auth->conf, cell, order->grants[i]))
+			return cell_refuse(
+				call, CELL_PERMISSION_DENIED,
+				"%s may not give this grant; add \"%s = %s\" under [issue] "
+				"in auth.conf, see cell-auth(8)",
+				cell, cell, order->grants[i]);
+	}
+	return 0;
+}
+
+static int issue(struct cell_call *call, void *self, const struct issue_order *in,
+		 struct issue_token *out)
+{
+	struct auth *auth = self;
+	struct identity who = { .session = "",
+				.n_grants = in->n_grants,
+				.grants = in->grants };
+	const uint64_t life_ms =
+		in->life_s ? in->life_s * UINT64_C(1000) : auth->conf.token_life_ms;
+	int err =
+		user_name(auth, call, in->subject, &who.user) ?: grants_check(auth, call, in);
+
+	if (!err && life_ms > TOKEN_LIFE_MAX_MS)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "a token lasts at most 30 days");
+	out->life_s = (uint32_t)(life_ms / 1000);
+	return err ?: token_sign(auth, call, &who, life_ms, &out->token);
+}
+
+static int revoke_subject(struct cell_call *call, void *self, const struct issue_subject *in)
+{
+	const char *user = NULL;
+
+	return user_name(self, call, in->subject, &user) ?: revoke_tokens(self, call, user);
+}
+
+int issue_serve(struct auth *auth, struct cell_call *call)
+{
+	static const struct issue_issuer_handlers handlers = {
+		.hash = hash, .verify = verify, .issue = issue, .revoke = revoke_subject
+	};
+
+	return cell_serve(call, &issue_issuer_service, &handlers, auth);
+}
