@@ -92,13 +92,17 @@ struct job {
 	int bad_request; /* why the input could not be sent, if that was its own fault */
 };
 
-/* What every cell answers has a channel of its own, and so has Raft. */
+/* What every cell answers has a channel of its own, and so have Raft and `auth`. */
 static uint8_t channel(const struct job *job)
 {
 	const char *name = job->method->full_name;
 
 	if (starts_with(name, "cell.consensus.v1.") || starts_with(name, "cell.replica."))
 		return CELL_CHANNEL_CONSENSUS;
+	if (starts_with(job->method->full_name, "cell.ticket.v1."))
+		return CELL_CHANNEL_TICKET;
+	if (starts_with(job->method->full_name, "cell.issue.v1."))
+		return CELL_CHANNEL_ISSUE;
 	return job->method->service->is_common ? CELL_CHANNEL_OPS : CELL_CHANNEL_APP;
 }
 
