@@ -39,12 +39,8 @@ static int conf_load(struct conf *conf, struct cell_call *call)
 static void on_health(struct cell_call *call, void *userdata)
 {
 	struct auth *auth = userdata;
-	const char *trouble = spread_trouble(auth);
 
-	/* It may be over: the next who asks will know. */
-	if (auth->store_trouble.code && store_blame(auth, CELL_UNAVAILABLE))
-		trouble = auth->store_trouble.text;
-	cell_set_health(call, trouble);
+	cell_set_health(call, store_trouble(auth) ?: spread_trouble(auth));
 }
 
 static int auth_open(struct auth *auth, struct cell_call *call)

@@ -185,23 +185,62 @@ static int table_declare(struct cell_call *call, struct cell_table *table,
 }
 
 /* The first use of a table declares all of them. */
-static int probe(struct auth *auth, struct cell_call *call)
+static int probe(struct cell_call *call, struct cell_error *trouble)
 {
 	struct key_row row = { .id = "" };
 	int err = cell_table_get(cell_within_ms(call, PROBE_MS), &key_table, 0, &row, &row);
 
-	auth->store_trouble.code = 0;
+	trouble->code = 0;
 	if (err == CELL_NOT_FOUND || !err)
 		return 0;
-	return cell_fail(&auth->store_trouble, err, "its tables: %s", cell_error(call)->text);
+	return cell_fail(trouble, err, "its tables: %s", cell_error(call)->text);
+}
+
+/* Local tables may be older than the cluster. Then other nodes have other users. */
+static void fork_find(struct cell_call *call, struct cell_error *trouble)
+{
+	struct celldb_table_list list;
+	bool has_raft = false, has_local = false;
+
+	if (celldb_admin_list_tables(cell_within_ms(call, PROBE_MS),
+				     &(struct celldb_tables_query){ .store = STORE },
+				     &list) < 0)
+		return;
+	for (size_t i = 0; i < list.n_tables; i++) {
+		has_raft |= strcmp(list.tables[i].mode, "raft") == 0;
+		has_local |= strcmp(list.tables[i].mode, "local") == 0;
+	}
+	if (has_raft)
+		(void)cell_fail(
+			trouble, CELL_FAILED_PRECONDITION, "%s",
+			has_local
+				? "its tables are local, and other nodes use raft tables; "
+				  "move them as Tables in cell-auth(8) shows"
+				: "its tables have become raft tables; run `cell retire auth`");
+}
+
+static bool may_fork(const struct auth *auth)
+{
+	return auth->conf.tables == CONF_TABLES_AUTO && where == CONF_TABLES_LOCAL;
 }
 
 static void probe_task(struct cell_call *call, void *userdata)
 {
 	struct auth *auth = userdata;
+	struct cell_error found = { 0 };
 
-	(void)probe(auth, call);
+	(void)probe(call, &found);
+	if (may_fork(auth))
+		fork_find(call, &found);
+	auth->store_trouble = found;
 	auth->is_probing = false;
+}
+
+const char *store_trouble(struct auth *auth)
+{
+	if (auth->store_trouble.code || may_fork(auth))
+		(void)store_blame(auth, CELL_UNAVAILABLE);
+	return auth->store_trouble.code ? auth->store_trouble.text : NULL;
 }
 
 int store_blame(struct auth *auth, int err)
@@ -266,8 +305,10 @@ int store_open(struct auth *auth, struct cell_call *call)
 	err = err ?: tables_declare(call, place ?: CONF_TABLES_RAFT);
 	if (err)
 		return err;
+	err = probe(call, &auth->store_trouble);
+	if (!err)
+		(void)store_trouble(auth);
 	/* A mesh that cannot have raft tables gets local ones. */
-	err = probe(auth, call);
 	if (place || (err != CELL_FAILED_PRECONDITION && err != CELL_PERMISSION_DENIED))
 		return 0;
 	cell_log(
@@ -276,7 +317,7 @@ int store_open(struct auth *auth, struct cell_call *call)
 		cell_error(call)->text);
 	err = tables_declare(call, CONF_TABLES_LOCAL);
 	if (!err)
-		(void)probe(auth, call);
+		(void)probe(call, &auth->store_trouble);
 	return err;
 }
 

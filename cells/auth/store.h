@@ -67,5 +67,8 @@ int store_open(struct auth *auth, struct cell_call *call);
  */
 int store_blame(struct auth *auth, int err);
 
+/* For the health: what the last probe has found, or NULL. It may start the next one. */
+const char *store_trouble(struct auth *auth);
+
 /* Whether other nodes may have the same rows. */
 bool store_is_shared(void);
