@@ -65,7 +65,8 @@ static const struct show listing = {
 	.columns = { { .key = "method" },
 		     { "path", .style = OUT_BOLD },
 		     { .key = "cell" },
-		     { "handler", .may_shrink = true } },
+		     { "handler", .may_shrink = true },
+		     { "guard", .may_shrink = true } },
 	.none = "there is no route; http-macros(7) says how a handler gets one",
 };
 

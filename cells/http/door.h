@@ -2,6 +2,7 @@
 #pragma once
 
 #include "files/copies.h"
+#include "guard/passes.h"
 #include "route/route.h"
 
 #include <cell/internal/condition.h>
@@ -23,7 +24,10 @@ struct door {
 	struct task_lock looking;
 	struct cell_error
 		refused; /* why the last look left a running version out, if it did */
+	uint64_t auth_refused_by; /* the last table that had no room for the routes of `auth`
+				   */
 	struct copies copies;
+	struct passes passes;
 	const char *node, *resolver; /* the latter is "" if there is none */
 };
 
@@ -47,6 +51,9 @@ int follow_start(struct door *door, struct cell_call *call);
 
 /* Look at every cell that has routes, now. Waits. */
 int follow_look(struct door *door, struct cell_call *call);
+
+/* Add the routes of the cell `auth` if a guard needs them, or else drop them. Waits. */
+int follow_auth(struct door *door, struct cell_call *call);
 
 /* Ask CELL for its routes, and store them. Waits. */
 int follow_add(struct door *door, struct cell_call *call, const char *cell);

@@ -15,8 +15,10 @@
 #include <cell/internal/fnv.h>
 #include <cell/internal/node.h>
 #include <cell/internal/text.h>
+#include <cell/internal/ticket.h>
 
 #define ASK_MS   2000
+#define START_MS 10000 /* for the cell auth */
 #define PAUSE_MS 100  /* between two looks */
 #define RETRY_MS 2000 /* after a look or a watch has failed */
 
@@ -242,6 +244,28 @@ static int look_once(struct door *door, struct cell_call *call)
 	return first;
 }
 
+int follow_auth(struct door *door, struct cell_call *call)
+{
+	struct http_version version = { .cell = AUTH_CELL };
+	const struct route_table *table = door->table;
+	int err;
+
+	if (table->auth && !table->needs_auth && !table->auth->is_added)
+		return store_put(door, AUTH_CELL, NULL, 0, false, cell_error_slot(call));
+	if (table->auth || !table->needs_auth || door->auth_refused_by == door->n_tables)
+		return 0;
+	err = schema_ask(cell_within_ms(call, START_MS), &version);
+	if (!err && !door->table->auth)
+		err = store_put(door, AUTH_CELL, &version, 1, true, cell_error_slot(call));
+	if (err != CELL_ALREADY_EXISTS && err != CELL_UNIMPLEMENTED)
+		return err;
+	/* An application may have its own /auth/login. */
+	door->auth_refused_by = door->n_tables;
+	cell_log(CELL_LOG_WARN, "routes", "routes_refused", "of=auth reason=\"%s\"",
+		 cell_error(call)->text);
+	return 0;
+}
+
 int follow_look(struct door *door, struct cell_call *call)
 {
 	int err = task_lock_take(&door->looking, call);
@@ -251,7 +275,7 @@ int follow_look(struct door *door, struct cell_call *call)
 	err = store_load(door, cell_error_slot(call));
 	err = err ?: look_once(door, call);
 	task_lock_release(&door->looking);
-	return err;
+	return follow_auth(door, call) ?: err;
 }
 
 int follow_add(struct door *door, struct cell_call *call, const char *cell)
@@ -264,7 +288,8 @@ int follow_add(struct door *door, struct cell_call *call, const char *cell)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "%s has no route; see http-macros(7)", cell);
 	err = err ?: survey_take(door, call, &survey);
-	version.is_added = !survey.is_known && !survey.is_deployed;
+	version.is_added =
+		(!survey.is_known && !survey.is_deployed) || strcmp(cell, AUTH_CELL) == 0;
 	return err ?: store_put(door, cell, &version, 1, true, cell_error_slot(call));
 }
 

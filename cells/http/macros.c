@@ -10,7 +10,7 @@ static const struct cell_kit_argument route[] = {
 	{ "path", CELL_KIT_TEXT, NEEDED, ROUTE(path),
 	  .doc = "a placeholder fills a member of the request: \"/orders/{id}\"" },
 	{ "public", CELL_KIT_FLAG, ROUTE(is_public),
-	  .doc = "anybody may call it (required)" },
+	  .doc = "anybody may call it (required without a guard)" },
 	{ "status", CELL_KIT_INTEGER, .min = 200, .max = 399, ROUTE(status),
 	  .doc = "of a success (200, or 204 for a reply without members)" },
 	{ "body", CELL_KIT_TEXT, .min = 1, ROUTE(body),
@@ -23,7 +23,8 @@ static const struct cell_kit_argument route[] = {
 };
 
 static const struct cell_kit_argument rpc[] = {
-	{ "public", CELL_KIT_FLAG, INTO(flag), .doc = "anybody may call (required)" },
+	{ "public", CELL_KIT_FLAG, INTO(flag),
+	  .doc = "anybody may call (required without a guard)" },
 	{ 0 },
 };
 

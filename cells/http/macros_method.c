@@ -24,13 +24,38 @@ int path_check(struct cell_macro_work *work, const struct macro_attribute *mine,
 		     : 0;
 }
 
+static bool guard_is_among(const struct macro_attribute *attributes, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(attributes[i].ns, "auth") == 0 &&
+		    strcmp(attributes[i].name, "role") != 0)
+			return true;
+	return false;
+}
+
+/*
+ * Whether a guard is on the declaration, at file scope, or on the handler's service. The
+ * registration checks it again, with the whole schema.
+ */
+static bool is_guarded(struct cell_macro_work *work)
+{
+	const struct macro_plan_request *request = cell_macro_request(work);
+	const struct macro_type *state =
+		request->declaration->n_parameters > 1 ? cell_macro_pointee(work, 1) : NULL;
+
+	return guard_is_among(request->attributes, request->n_attributes) ||
+	       guard_is_among(request->context, request->n_context) ||
+	       (state && guard_is_among(state->attributes, state->n_attributes));
+}
+
 static int public_check(struct cell_macro_work *work, const struct macro_attribute *mine,
 			bool is_public)
 {
-	if (is_public)
+	if (is_public || is_guarded(work))
 		return 0;
 	(void)cell_macro_refuse(work, mine, NULL, "a route needs `public = true`");
 	cell_macro_note(work, "with it, anybody who reaches the port may call the handler");
+	cell_macro_note(work, "or give it a guard, such as auth::protected");
 	return CELL_INVALID_ARGUMENT;
 }
 
@@ -162,7 +187,7 @@ int rpc_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
 		guards_check(work, mine);
 	return (is_method ? 0 : service_check(work, mine)) ?: public_check(work, mine, in->flag)
 		       ?: mark_put(work, mine, is_method ? MARK_RPC : MARK_SERVICE_RPC,
-				   &http_access_type, &(struct http_access){ true });
+				   &http_access_type, &(struct http_access){ in->flag });
 }
 
 int cache_expand(struct cell_macro_work *work, const struct macro_attribute *mine,

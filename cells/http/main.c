@@ -15,7 +15,9 @@ static void health_check(struct cell_call *call, void *userdata)
 	struct cell_error err;
 	int r = store_load(door, &err) ?: http_server_check(door->server, &err);
 
-	cell_set_health(call, r ? err.text : door->refused.text);
+	cell_set_health(call, r                    ? err.text
+			      : door->refused.code ? door->refused.text
+						   : passes_trouble(&door->passes));
 }
 
 int main(void)
@@ -29,6 +31,7 @@ int main(void)
 				      "it has no state folder; start it with: cell run http");
 	int exit_code;
 
+	passes_init(&door.passes, call);
 	err = err ?: cell_serve(call, &http_service, &door_handlers, &door);
 	if (!err) /* of the first method, Request */
 		door.figures = figures_of(call, http_methods);
@@ -41,6 +44,7 @@ int main(void)
 		health_on_ask(call, NULL, NULL);
 	}
 	http_server_close(door.server);
+	passes_deinit(&door.passes);
 	exit_code = cell_exit(call, err);
 	route_table_unref(door.table);
 	copies_deinit(&door.copies);

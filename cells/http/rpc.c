@@ -54,7 +54,8 @@ static int list(struct cell_call *call, const struct door *door, const char *cel
 		if (!*cell || strcmp(it->cell->ref.cell, cell) == 0)
 			all[out->n_routes++] = (struct http_route_info){
 				it->verb, it->path, it->cell->ref.cell,
-				it->method ? it->method->full_name : it->folder.dir
+				it->method ? it->method->full_name : it->folder.dir,
+				it->guard.text
 			};
 	}
 	qsort(all, out->n_routes, sizeof *all, by_path);

@@ -1,5 +1,6 @@
 /* A call from outside becomes a call of its route's method. */
-#include "../route/dispatch.h"
+#include "../guard/visitor.h"
+#include "../route/route.h"
 #include "../server/exchange.h"
 #include "flow.h"
 #include "grpc.h"
@@ -56,13 +57,15 @@ static int items_move(struct flow *flow, struct cell_stream *stream)
 }
 
 /* Send its reply or error. A text that it only passed on may tell of tables or files. */
-static int handler_end(struct flow *flow, int code, struct cell_bytes reply)
+static int handler_end(struct flow *flow, struct visitor *visitor, int code,
+		       struct cell_bytes reply)
 {
 	char quoted[2 * CELL_ERROR_TEXT_MAX];
 
 	if (code == 0)
 		return flow->method->server_streams ? 0 : flow_send(flow, reply);
-	if (error_is_handlers_own(flow->call))
+	code = visitor_verdict(visitor, flow->call, code);
+	if (visitor->code || error_is_handlers_own(flow->call))
 		return code;
 	cell_log(ending_status(code) >= 500 || code == CELL_PERMISSION_DENIED
 			 ? CELL_LOG_WARN
@@ -72,10 +75,10 @@ static int handler_end(struct flow *flow, int code, struct cell_bytes reply)
 	return cell_refuse(flow->call, code, "%s", cell_status_name(code));
 }
 
-static int forward(struct flow *flow, const void *route)
+static int forward(struct flow *flow, struct visitor *visitor)
 {
 	const struct schema_method *method = flow->method;
-	struct cell_call *call = cell_with_metadata(flow->call, &flow->metadata);
+	struct cell_call *call = flow->call;
 	struct cell_bytes request = { 0 }, reply = { 0 };
 	struct cell_entries values;
 	struct cell_stream *stream;
@@ -89,22 +92,36 @@ static int forward(struct flow *flow, const void *route)
 	if (values.n)
 		call = cell_with_values(call, values);
 	if (!method->client_streams && !method->server_streams) {
-		r = route_invoke(call, route, request.at, request.len, &reply.at, &reply.len);
-		return handler_end(flow, r, reply);
+		r = visitor_invoke(visitor, call, request, &reply);
+		return handler_end(flow, visitor, r, reply);
 	}
-	stream = route_stream(call, route, request.at, request.len);
+	stream = visitor_stream(visitor, call, request);
 	r = items_move(flow, stream);
 	/*
 	 * The end of our task cancels the stream. cell_stream_end() would tell the handler
 	 * that a broken request is complete.
 	 */
 	if (r < 0)
-		return r;
+		return visitor_verdict(visitor, flow->call, r);
 	r = cell_stream_end_bytes(stream, &reply.at, &reply.len);
-	return handler_end(flow, r, reply);
+	return handler_end(flow, visitor, r, reply);
 }
 
-void grpc_serve(struct cell_call *call, struct exchange *exchange, const struct match *match)
+static int visit(struct flow *flow, const void *userdata)
 {
-	flow_run(call, exchange, match->route->method, forward, match->route);
+	struct visitor *visitor = *(struct visitor *const *)userdata;
+	int r;
+
+	visitor->metadata = &flow->metadata;
+	r = visitor_admit(visitor, flow->call) ?: forward(flow, visitor);
+	if (r == CELL_UNAUTHENTICATED && visitor_challenge(visitor) &&
+	    !exchange_has_begun(flow->exchange))
+		exchange_add_header(flow->exchange, "www-authenticate",
+				    visitor_challenge(visitor));
+	return visitor->code ? cell_refuse(flow->call, r, "%s", visitor->why) : r;
+}
+
+void grpc_serve(struct cell_call *call, struct visitor *visitor)
+{
+	flow_run(call, visitor->exchange, visitor->route->method, visit, &visitor);
 }

@@ -4,11 +4,11 @@
 #include <cell/call.h>
 
 struct exchange;
-struct match;
 struct route_table;
+struct visitor;
 
 /* Serve a request whose route is a ROUTE_RPC, whatever its verb. */
-void grpc_serve(struct cell_call *call, struct exchange *exchange, const struct match *match);
+void grpc_serve(struct cell_call *call, struct visitor *visitor);
 
 /*
  * Serve a request that has no route, if it asks for health or reflection, or comes from a

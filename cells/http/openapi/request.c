@@ -1,6 +1,8 @@
 /* An operation's parameters and request body. */
 #include "document.h"
 
+#include "../guard/credential.h"
+
 #include <cell/internal/text.h>
 
 /* A query or a form names inner members as "page.size". A message may contain itself. */
@@ -158,6 +160,27 @@ static void header_add(struct document *d, json_t *operation, json_t *list,
 	}
 }
 
+/* Any one of the credentials will do. */
+static void guard_describe(struct document *d, json_t *operation,
+			   const struct route_guard *guard)
+{
+	json_t *choices =
+		json_pack("[{s:[]}, {s:[]}, {s:[]}]", "bearer", "apiKey", "session");
+
+	document_put(d, d->security, "bearer",
+		     json_pack("{s:s, s:s}", "type", "http", "scheme", "bearer"));
+	document_put(d, d->security, "apiKey",
+		     json_pack("{s:s, s:s, s:s}", "type", "apiKey", "in", "header", "name",
+			       "X-API-Key"));
+	document_put(d, d->security, "session",
+		     json_pack("{s:s, s:s, s:s}", "type", "apiKey", "in", "cookie", "name",
+			       SESSION_COOKIE));
+	if (guard->is_optional)
+		document_push(d, choices, json_object());
+	document_put(d, operation, "security", choices);
+	document_put(d, operation, "x-cell-guard", json_string(guard->text));
+}
+
 /* ---- the body ---- */
 
 /* The form that suits the route best comes first. */
@@ -208,6 +231,8 @@ void request_describe(struct document *d, json_t *operation, const struct route 
 			header_add(d, operation, list, b);
 	}
 	document_put(d, operation, "parameters", list);
+	if (route->guard.text)
+		guard_describe(d, operation, &route->guard);
 	if (d->plan->kind == REST_SOCKET)
 		document_put(d, operation, "x-cell-sends",
 			     in->raw ? types_binary() : types_body(d));

@@ -362,6 +362,10 @@ static int cache_plan(struct planner *p)
 			strings_have((const char *[]){ "cookie", "authorization", "*" }, 3,
 				     name);
 	}
+	if (p->route->guard.text) {
+		strbuf_put(&vary, "%sauthorization, x-api-key, cookie", vary.len ? ", " : "");
+		mark.private_ = true;
+	}
 	for (size_t i = 0; i < plan->out.n_bindings; i++)
 		mark.private_ |= plan->out.bindings[i].place == REST_COOKIE;
 	r = fields_walk(p, false, secret_find);

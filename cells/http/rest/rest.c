@@ -49,6 +49,10 @@ const char *serving_problem(struct serving *s, int r)
 	struct problem *problem = &s->problem;
 	char quoted[2 * CELL_ERROR_TEXT_MAX];
 
+	r = visitor_verdict(s->visitor, s->call, r);
+	if (s->visitor->code)
+		(void)serving_refuse(s, r, s->plan->statuses[cell_status_to_wire(r)],
+				     s->visitor->why);
 	if (!problem->status && s->e.n_faults)
 		*problem = (struct problem){ .code = CELL_INVALID_ARGUMENT,
 					     .faults = s->e.faults,
@@ -80,11 +84,26 @@ const char *serving_problem(struct serving *s, int r)
 	return problem_text(problem, s->plan, cell_arena(s->call)) ?: "{}";
 }
 
+/* Give an error the handler's header NAME, or else USUAL, if that is not NULL. */
+static void error_header(struct serving *s, const char *name, const char *usual)
+{
+	const struct cell_entry *own = cell_entries_find(s->metadata.headers, name);
+
+	if (own || usual)
+		(void)exchange_set_header(s->call, s->exchange, name,
+					  own ? own->value : usual);
+}
+
 static void fail(struct serving *s, int r)
 {
 	const char *text = serving_problem(s, r);
 
 	exchange_clear_headers(s->exchange);
+	error_header(s, "retry-after", NULL);
+	error_header(s, "www-authenticate",
+		     s->problem.status == 401 ? visitor_challenge(s->visitor) : NULL);
+	if (s->match->route->guard.text)
+		exchange_add_header(s->exchange, "cache-control", "no-store");
 	(void)exchange_reply(s->call, s->exchange, s->problem.status,
 			     s->plan->errors ? "application/json"
 					     : "application/problem+json",
@@ -93,21 +112,36 @@ static void fail(struct serving *s, int r)
 
 /* ---- replies ---- */
 
+/* Whether Cache-Control's VALUE lets a proxy give the reply to other users. */
+static bool may_be_shared(const char *value)
+{
+	return strcasestr(value, "public") ||
+	       (!strcasestr(value, "private") && !strcasestr(value, "no-store"));
+}
+
 int serving_head(struct serving *s, struct cell_bytes message, struct reply_head *head)
 {
 	const struct rest_plan *plan = s->plan;
 	struct cell_call *call = s->call;
-	const char *cache_control = plan->cache_control;
+	const bool is_guarded = s->match->route->guard.text;
+	const char *cache_control = plan->cache_control
+					    ?: is_guarded ? "private, no-cache"
+							  : NULL;
 	int r = reply_head_make(head, plan, strcmp(s->exchange->scheme, "https") == 0,
 				message, cell_arena(call), cell_error_slot(call));
 
 	for (size_t i = 0; r == 0 && i < head->n_headers; i++) {
-		if (strcasecmp(head->headers[i].name, "cache-control") == 0)
+		if (strcasecmp(head->headers[i].name, "cache-control") == 0) {
+			if (is_guarded && may_be_shared(head->headers[i].value))
+				continue;
 			cache_control = NULL;
+		}
 		r = exchange_set_header(call, s->exchange, head->headers[i].name,
 					head->headers[i].value);
 	}
-	if (r == 0 && cache_control && head->status < 400)
+	if (cache_control && head->status >= 400)
+		cache_control = is_guarded ? "no-store" : NULL;
+	if (r == 0 && cache_control)
 		r = exchange_set_header(call, s->exchange, "cache-control", cache_control);
 	if (r == 0 && plan->vary)
 		r = exchange_set_header(call, s->exchange, "vary", plan->vary);
@@ -164,8 +198,9 @@ static int serve(struct serving *s)
 {
 	const struct rest_plan *plan = s->plan;
 	struct cell_bytes reply;
-	int r = request_add_head(&s->e, plan, s->exchange);
+	int r = visitor_admit(s->visitor, s->call);
 
+	r = r ? r : request_add_head(&s->e, plan, s->exchange);
 	if (r == 0 && plan->kind != REST_SOCKET && (plan->in.body || plan->in.raw))
 		r = body_read(s);
 	r = r ? r : serving_complete(s);
@@ -173,8 +208,8 @@ static int serve(struct serving *s)
 		return r;
 	switch (plan->kind) {
 	case REST_UNARY:
-		r = route_invoke(s->call, s->match->route, s->e.bytes, s->e.len, &reply.at,
-				 &reply.len);
+		r = visitor_invoke(s->visitor, s->call,
+				   (struct cell_bytes){ s->e.len, s->e.bytes }, &reply);
 		break;
 	case REST_UPLOAD: r = stream_upload_end(s, &reply); break;
 	case REST_SOCKET: return stream_socket(s);
@@ -183,21 +218,24 @@ static int serve(struct serving *s)
 	return r ?: reply_send(s, reply);
 }
 
-void rest_serve(struct cell_call *call, struct exchange *exchange, const struct match *match)
+void rest_serve(struct cell_call *call, struct visitor *visitor, const struct match *match)
 {
 	const struct rest_plan *plan = match->route->plan;
 	struct serving s = {
 		.call = call,
-		.exchange = exchange,
+		.exchange = visitor->exchange,
+		.visitor = visitor,
 		.match = match,
 		.plan = plan,
 		.e = { .err = cell_error_slot(call),
 		       .style = plan->style,
 		       .arena = cell_arena(call) },
 	};
-	int r = serve(&s);
+	int r;
 
-	if (r < 0 && !exchange_has_begun(exchange))
+	visitor->metadata = &s.metadata;
+	r = serve(&s);
+	if (r < 0 && !exchange_has_begun(s.exchange))
 		fail(&s, r);
 	free(s.e.bytes);
 }

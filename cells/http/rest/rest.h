@@ -3,8 +3,8 @@
 
 #include <cell/call.h>
 
-struct exchange;
 struct match;
+struct visitor;
 
-/* Answer EXCHANGE by the route of MATCH, which is a ROUTE_REST. Waits. */
-void rest_serve(struct cell_call *call, struct exchange *exchange, const struct match *match);
+/* Answer VISITOR by the route of MATCH, which is a ROUTE_REST. Waits. */
+void rest_serve(struct cell_call *call, struct visitor *visitor, const struct match *match);

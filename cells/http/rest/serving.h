@@ -1,7 +1,8 @@
 /* One request on its way, as rest.c, body.c and streams.c share it. */
 #pragma once
 
-#include "../route/dispatch.h"
+#include "../guard/visitor.h"
+#include "../route/route.h"
 #include "problem.h"
 #include "reply.h"
 #include "request.h"
@@ -12,6 +13,8 @@
 struct serving {
 	struct cell_call *call;
 	struct exchange *exchange;
+	struct visitor *visitor;
+	struct cell_metadata metadata; /* of the reply */
 	const struct match *match;
 	const struct rest_plan *plan;
 	struct json_encoder e;      /* the request, or its next item */

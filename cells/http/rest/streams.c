@@ -23,7 +23,7 @@ int stream_item_send(struct serving *s)
 	if (r < 0)
 		return r;
 	if (!s->stream)
-		s->stream = route_stream(s->call, s->match->route, NULL, 0);
+		s->stream = visitor_stream(s->visitor, s->call, (struct cell_bytes){ 0 });
 	r = cell_stream_send_bytes(s->stream, s->e.bytes, s->e.len);
 	s->e.len = 0;
 	return r < 0 ? STREAM_OVER : 0;
@@ -167,7 +167,8 @@ int stream_replies(struct serving *s)
 	const char *text;
 	int r = 0;
 
-	s->stream = route_stream(s->call, s->match->route, s->e.bytes, s->e.len);
+	s->stream = visitor_stream(s->visitor, s->call,
+				   (struct cell_bytes){ s->e.len, s->e.bytes });
 	/* Events need not wait for the first one, unless it has the headers. */
 	if (!is_events || s->plan->out.bound->n_fields)
 		r = item_read(s, &first);
@@ -177,7 +178,9 @@ int stream_replies(struct serving *s)
 	if (r)
 		return r < 0 ? r : 0;
 	r = replies_write(s, first);
-	if (r == CELL_UNAVAILABLE && s->leaves_ms) {
+	r = r < 0 ? visitor_verdict(s->visitor, s->call, r) : 0;
+	if (r == CELL_UNAVAILABLE &&
+	    (s->leaves_ms || (is_events && s->visitor->may_reconnect))) {
 		exchange_end(s->exchange); /* with no last event, so a page connects again */
 		return 0;
 	}
@@ -259,7 +262,7 @@ int stream_socket(struct serving *s)
 				      "this is a WebSocket: connect with ws:// or wss://");
 	if (websocket_accept(s->call, s->exchange) < 0)
 		return 0;
-	s->stream = route_stream(s->call, s->match->route, NULL, 0);
+	s->stream = visitor_stream(s->visitor, s->call, (struct cell_bytes){ 0 });
 	if (s->e.len || s->plan->in.bound->n_fields)
 		(void)stream_item_send(s);
 	r = socket_run(s);

@@ -3,6 +3,7 @@
 #include "../door.h"
 #include "../files/files.h"
 #include "../grpc/grpc.h"
+#include "../guard/visitor.h"
 #include "../rest/rest.h"
 #include "../server/exchange.h"
 
@@ -103,14 +104,16 @@ static void serve(struct cell_call *call, struct exchange *exchange, struct door
 		  const struct match *match)
 {
 	struct route_table *table = door->table;
+	struct visitor visitor = { &door->passes, exchange, .route = match->route };
 
 	call = context_take(call, exchange);
 	table->n_refs++;
 	switch (match->route->kind) {
-	case ROUTE_REST: rest_serve(call, exchange, match); break;
-	case ROUTE_RPC: grpc_serve(call, exchange, match); break;
+	case ROUTE_REST: rest_serve(call, &visitor, match); break;
+	case ROUTE_RPC: grpc_serve(call, &visitor); break;
 	case ROUTE_FILES: files_serve(call, exchange, match, &door->copies); break;
 	}
+	visitor_deinit(&visitor);
 	route_table_unref(table);
 }
 
@@ -133,6 +136,9 @@ void dispatch(struct cell_call *call, struct exchange *exchange, void *userdata)
 		figures_end(door->figures, began_ns, 0);
 		return;
 	}
+	/* The first guard may have come a moment ago. */
+	if (door->table->needs_auth && starts_with(exchange->path, "/auth/"))
+		(void)follow_auth(door, call);
 	r = find(door, call, exchange, &match);
 	/* Another instance may have taken the route a moment ago. */
 	if (r > 0 && store_load(door, cell_error_slot(call)) == 0 &&

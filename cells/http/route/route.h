@@ -34,6 +34,13 @@ struct route_cell {
 
 enum route_kind { ROUTE_REST, ROUTE_RPC, ROUTE_FILES };
 
+/* The guards of a method and of its service. The cell checks them. */
+struct route_guard {
+	const char *text; /* for people: "articles:write, owner(id)"; NULL if there is none */
+	bool is_optional; /* it takes a call without a user */
+	bool is_off;      /* built without the feature `auth` */
+};
+
 struct route {
 	enum route_kind kind;
 	const char *verb; /* "GET"; for the other kinds "RPC" and "FILES" */
@@ -43,6 +50,8 @@ struct route {
 	const struct schema_method *method; /* NULL for files */
 	bool has_siblings;                  /* its method has other routes of this kind */
 	struct cell_method raw; /* the method by bytes, on the channel http */
+	struct route_guard guard;
+	bool is_of_auth; /* its cell is `auth` */
 
 	/* Only for ROUTE_REST. google.api.http has become such a mark, too. */
 	struct http_route mark;    /* `body` is never "" */
@@ -59,6 +68,8 @@ struct route_table {
 	struct http_stored stored;
 	struct route_cell *cells; /* one for each of its versions */
 	size_t n_cells;
+	bool needs_auth;                 /* a route of another cell has a guard */
+	const struct http_version *auth; /* that cell's newest version; or NULL */
 	struct route_node *root;
 	struct cell_arena arena;
 	unsigned n_refs;

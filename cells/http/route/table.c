@@ -1,11 +1,13 @@
 /* Reads the marks of schemas, and makes routes of them. */
 #include "../rest/plan.h"
+#include "auth_marks.cell.h"
 #include "tree.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/raw.h>
+#include <cell/internal/ticket.h>
 #include <google/api/http.cell.h>
 
 /* Collects the routes of one service. */
@@ -18,6 +20,8 @@ struct reader {
 	const struct schema_method *method;
 	struct http_style style;
 	struct http_access access; /* of all the service's routes */
+	bool has_access;
+	struct route_guard guard; /* of the method */
 };
 
 #define wrong(reader, ...) cell_fail((reader)->err, CELL_INVALID_ARGUMENT, __VA_ARGS__)
@@ -42,6 +46,8 @@ static int route_add(struct reader *reader, struct route route)
 		return cell_wrap(reader->err, r, "%s", route.path);
 	route.cell = reader->cell;
 	route.method = method;
+	route.guard = reader->guard;
+	route.is_of_auth = method && strcmp(reader->cell->ref.cell, AUTH_CELL) == 0;
 	if (method)
 		route.raw = (struct cell_method){
 			.name = method->name,
@@ -83,8 +89,9 @@ static int rest_add(struct reader *reader, const struct http_route *mark)
 
 	if (paths_count(mark, &route) != 1)
 		return wrong(reader, "a route has one of get, put, post, delete and patch");
-	if (!mark->public_ && !reader->access.public_)
-		return wrong(reader, "%s %s needs `public: true`", route.verb, route.path);
+	if (!mark->public_ && !reader->access.public_ && !reader->guard.text)
+		return wrong(reader, "%s %s needs `public: true`, or a guard", route.verb,
+			     route.path);
 	if (mark->status && (mark->status < 200 || mark->status > 399))
 		return wrong(reader, "a route's status is from 200 to 399");
 	if (*route.path == '/')
@@ -120,7 +127,8 @@ static int rest_read(struct reader *reader)
 		return CELL_INVALID_ARGUMENT;
 	if (paths_count(&mark, &(struct route){ 0 }) || (has_mark && !has_rule)) {
 		r = rest_add(reader, &mark);
-	} else if (has_rule && (has_mark || reader->access.public_)) {
+	} else if (has_rule && (has_mark || reader->access.public_ ||
+				(reader->has_access && reader->guard.text))) {
 		r = google_add(reader, &rule, mark);
 		for (size_t i = 0; r == 0 && i < rule.n_additional_bindings; i++)
 			r = google_add(reader, &rule.additional_bindings[i], mark);
@@ -161,8 +169,8 @@ static int rpc_read(struct reader *reader)
 			    &access);
 	if (r <= 0)
 		return r ? CELL_INVALID_ARGUMENT : 0;
-	if (!access.public_)
-		return wrong(reader, "its mark rpc needs `public: true`");
+	if (!access.public_ && !reader->guard.text)
+		return wrong(reader, "its mark rpc needs `public: true`, or a guard");
 	r = rpc_members_check(reader, method->in);
 	if (r < 0)
 		return r;
@@ -172,24 +180,65 @@ static int rpc_read(struct reader *reader)
 								   method->full_name) });
 }
 
+static void guard_print(struct strbuf *text, const struct auth_guard *mark)
+{
+	for (size_t i = 0; i < mark->n_require; i++)
+		strbuf_put(text, "%s%s", text->len ? ", " : "", mark->require[i]);
+	if (!*mark->owner)
+		return;
+	strbuf_put(text, "%sowner(%s)", text->len ? ", " : "", mark->owner);
+	for (size_t i = 0; i < mark->n_owner_or; i++)
+		strbuf_put(text, " or %s", mark->owner_or[i]);
+}
+
+static int guard_read(struct reader *reader)
+{
+	const struct schema_method *method = reader->method;
+	struct route_guard *guard = &reader->guard;
+	struct strbuf text = strbuf_new(reader->arena);
+	struct auth_guard own, common;
+	int has_own = mark_of(reader, method, MARK_GUARD, &auth_guard_type, &own);
+	int has_common = mark_of(reader, method->service, MARK_SERVICE_GUARD,
+				 &auth_guard_type, &common);
+
+	*guard = (struct route_guard){ 0 };
+	if (has_own < 0 || has_common < 0)
+		return CELL_INVALID_ARGUMENT;
+	if (!has_own && !has_common)
+		return 0;
+	guard_print(&text, &common);
+	guard_print(&text, &own);
+	guard->is_optional = !text.len && (has_own ? own.optional : common.optional);
+	guard->is_off = own.off || common.off;
+	if (!text.len)
+		strbuf_put(&text, guard->is_optional ? "optional" : "protected");
+	if (guard->is_off)
+		strbuf_put(&text, " (off)");
+	guard->text = strbuf_text(&text);
+	return guard->text ? 0 : no_memory(reader->err, "a guard");
+}
+
 static int service_read(struct reader *reader, const struct schema_service *service)
 {
 	struct http_files files;
+	int has_access = mark_of(reader, service, MARK_SERVICE_ROUTES, &http_access_type,
+				 &reader->access);
 	int r = 0;
 
-	if (mark_of(reader, service, MARK_STYLE, &http_style_type, &reader->style) < 0 ||
-	    mark_of(reader, service, MARK_SERVICE_ROUTES, &http_access_type,
-		    &reader->access) < 0 ||
+	if (has_access < 0 ||
+	    mark_of(reader, service, MARK_STYLE, &http_style_type, &reader->style) < 0 ||
 	    mark_of(reader, service, MARK_FILES, &http_files_type, &files) < 0)
 		return cell_wrap(reader->err, CELL_INVALID_ARGUMENT, "%s", service->name);
+	reader->has_access = has_access;
 	reader->method = NULL;
+	reader->guard = (struct route_guard){ 0 };
 	for (size_t i = 0; r == 0 && i < files.n_folders; i++)
 		r = route_add(reader,
 			      (struct route){ ROUTE_FILES, "FILES", files.folders[i].path,
 					      .folder = files.folders[i] });
 	for (size_t i = 0; r == 0 && i < service->n_methods; i++) {
 		reader->method = &service->methods[i];
-		r = rest_read(reader) ?: rpc_read(reader);
+		r = guard_read(reader) ?: rest_read(reader) ?: rpc_read(reader);
 		if (r < 0)
 			return cell_wrap(reader->err, r, "%s", reader->method->name);
 	}
@@ -249,6 +298,7 @@ static int route_enter(struct route_table *table, struct cell_error *err)
 	if (other)
 		return 0;
 	table->n_routes++;
+	table->needs_auth |= route->guard.text && !route->guard.is_off && !route->is_of_auth;
 	route->names = route->pattern.names;
 	route->n_names = route->pattern.n_names;
 	if (route->kind == ROUTE_REST)
@@ -268,8 +318,12 @@ static int table_fill(struct route_table *table, struct cell_error *err)
 	if (!table->cells)
 		return no_memory(err, "the table of routes");
 	for (; r == 0 && table->n_cells < n; table->n_cells++) {
+		const struct http_version *version = &table->stored.versions[table->n_cells];
+
+		if (!table->auth && strcmp(version->cell, AUTH_CELL) == 0)
+			table->auth = version;
 		reader.cell = &table->cells[table->n_cells];
-		r = cell_read(&reader, &table->stored.versions[table->n_cells]);
+		r = cell_read(&reader, version);
 	}
 	table->routes = reader.routes;
 	for (size_t i = 0; r == 0 && i < reader.n_routes; i++) {

@@ -60,6 +60,15 @@ bool exchange_should_end(const struct exchange *exchange);
 /* The first header called NAME, which is in lower case; or NULL. */
 const char *exchange_header(const struct exchange *exchange, const char *name);
 
+/* The page that made a browser send the request. */
+enum page {
+	PAGE_TRUSTED, /* of this origin or a listed one; or there is no page */
+	PAGE_READER,  /* another, and `origins` has "*" */
+	PAGE_FOREIGN
+};
+
+enum page exchange_page(const struct exchange *exchange);
+
 /*
  * The next piece of the body; *ret_len is 0 at its end. The piece lasts until the next read.
  * A body in gzip is unpacked, to body_max at most. Other bodies have no limit here.

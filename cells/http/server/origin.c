@@ -68,6 +68,22 @@ bool origin_check(struct request *request)
 	return true;
 }
 
+enum page exchange_page(const struct exchange *exchange)
+{
+	const struct request *request = (const void *)exchange;
+	const char *site = exchange_header(exchange, "sec-fetch-site");
+	const char *origin = exchange_header(exchange, "origin");
+	const char *host = origin ? strstr(origin, "://") : NULL;
+
+	/* The browser knows best, but says it only with HTTPS and on localhost. */
+	if (site ? strcmp(site, "same-origin") == 0 || strcmp(site, "none") == 0
+		 : !origin || (host && strcasecmp(host + 3, exchange->host) == 0))
+		return PAGE_TRUSTED;
+	if (!request->origin)
+		return PAGE_FOREIGN;
+	return strcmp(request->origin, "*") == 0 ? PAGE_READER : PAGE_TRUSTED;
+}
+
 void origin_add_headers(struct request *request)
 {
 	struct exchange *exchange = &request->exchange;

@@ -6,7 +6,6 @@
 #include <cell/internal/text.h>
 #include <gnutls/crypto.h>
 #include <stdio.h>
-#include <strings.h>
 #include <wslay/wslay.h>
 
 #define KEY_LEN    24
@@ -58,16 +57,6 @@ static void on_message(wslay_event_context_ptr, const struct wslay_event_on_msg_
 	buffer_add(&websocket->messages, got->msg, got->msg_length);
 }
 
-/* Browsers let any page open a WebSocket, with the user's cookies. So "*" does not count. */
-static bool origin_is_allowed(const struct request *request)
-{
-	const char *origin = exchange_header(&request->exchange, "origin");
-	const char *host = origin ? strstr(origin, "://") : NULL;
-
-	return !origin || (request->origin && strcmp(request->origin, "*") != 0) ||
-	       (host && strcasecmp(host + 3, request->exchange.host) == 0);
-}
-
 static int refuse(struct cell_call *call, struct exchange *exchange, unsigned status,
 		  const char *why)
 {
@@ -107,7 +96,9 @@ int websocket_accept(struct cell_call *call, struct exchange *exchange)
 	}
 	if (strlen(key) != KEY_LEN)
 		return refuse(call, exchange, 400, "Sec-WebSocket-Key is missing or invalid");
-	if (!origin_is_allowed(request))
+	/* Browsers let any page open a WebSocket, with the user's cookies. So "*" does not
+	 * count. */
+	if (exchange_page(exchange) != PAGE_TRUSTED)
 		return refuse(call, exchange, 403, "this origin is not listed");
 	r = key_answer(call, exchange, key);
 	if (r < 0)
