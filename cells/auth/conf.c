@@ -30,6 +30,10 @@ static const struct key {
 	  300 * SECOND, 300 * SECOND },
 	{ "trust", TIME, AT(trust_ms), "a time from 1s to 60s", SECOND, 60 * SECOND,
 	  60 * SECOND },
+	{ "session-life", TIME, AT(session_life_ms), "a time from 1s to 400d", SECOND,
+	  400 * DAY, 30 * DAY },
+	{ "reset-life", TIME, AT(reset_life_ms), "a time from 1s to 30d", SECOND, 30 * DAY,
+	  3600 * SECOND },
 	{ "hashers", NUMBER, AT(hashers), "a number from 1 to 64", 1, 64, 2 },
 	{ "hash-queue", NUMBER, AT(hash_queue), "a number from 0 to 10000", 0, 10000, 200 },
 };

@@ -2,14 +2,10 @@
 
 #include "jose/jose.h"
 #include "token.h"
+#include "users/users.h"
 
 #include <cell/cell.h>
 #include <string.h>
-
-static int refuse(struct cell_call *call)
-{
-	return cell_refuse(call, CELL_UNAUTHENTICATED, "the credential is unknown");
-}
 
 static int jwt_check(struct auth *auth, struct cell_call *call, const char *text,
 		     struct identity *ret_who)
@@ -20,21 +16,22 @@ static int jwt_check(struct auth *auth, struct cell_call *call, const char *text
 	if (err)
 		return err;
 	err = token_check(auth, call, &token, ret_who);
-	return err || !*ret_who->session ? err : refuse(call);
+	return err || !*ret_who->session ? err : users_session_check(call, ret_who);
 }
 
 int credential_check(struct auth *auth, struct cell_call *call, const char *bearer,
-		     const char *, struct identity *ret_who)
+		     const char *cookie, struct identity *ret_who)
 {
-	return strchr(bearer, '.') ? jwt_check(auth, call, bearer, ret_who) : refuse(call);
+	return strchr(bearer, '.') ? jwt_check(auth, call, bearer, ret_who)
+				   : users_secret_check(call, bearer, cookie, ret_who);
 }
 
 int credential_assume(struct auth *, struct cell_call *call, const char *user,
 		      struct identity *ret_who)
 {
-	/* Others keep these users, so we know neither them nor their grants. */
 	if (!strchr(user, ':'))
-		return cell_refuse(call, CELL_NOT_FOUND, "there is no user '%s'", user);
+		return users_assume(call, user, ret_who);
+	/* Others keep these users, so we know neither them nor their grants. */
 	*ret_who = (struct identity){ .user = user, .session = "" };
 	return 0;
 }

@@ -2,6 +2,7 @@
 
 #include "revoke.h"
 #include "token.h"
+#include "users/users.h"
 
 #include "issue.cell.h"
 
@@ -48,15 +49,18 @@ static int hash(struct cell_call *call, void *self, const struct issue_password 
 
 static int verify(struct cell_call *call, void *self, const struct issue_guess *in)
 {
-	struct auth *auth = self;
+	const char *name = cell_arena_printf(cell_arena(call), "%s:%s",
+					     cell_call_peer(call)->cell, in->name);
 
-	return caller_must_be_local(auth, call)
-		       ?: password_verify(&auth->hashers, call, in->password, in->hash);
+	if (!name)
+		return no_memory(cell_error_slot(call), "a name");
+	return caller_must_be_local(self, call)
+		       ?: guess_judge(self, call, name, NULL, in->password, in->hash);
 }
 
 /* Grants open the guards of every cell. So the node's owner says who may give which. */
-static int grants_check(const struct auth *auth, struct cell_call *call,
-			const struct issue_order *order)
+static int order_check(const struct auth *auth, struct cell_call *call,
+		       const struct issue_order *order)
 {
 	const char *cell = cell_call_peer(call)->cell;
 	size_t bytes = 0;
@@ -87,7 +91,7 @@ static int issue(struct cell_call *call, void *self, const struct issue_order *i
 	const uint64_t life_ms =
 		in->life_s ? in->life_s * UINT64_C(1000) : auth->conf.token_life_ms;
 	int err =
-		user_name(auth, call, in->subject, &who.user) ?: grants_check(auth, call, in);
+		user_name(auth, call, in->subject, &who.user) ?: order_check(auth, call, in);
 
 	if (!err && life_ms > TOKEN_LIFE_MAX_MS)
 		return cell_refuse(call, CELL_INVALID_ARGUMENT,

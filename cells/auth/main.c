@@ -6,6 +6,7 @@
 #include "spread.h"
 #include "store.h"
 #include "token.h"
+#include "users/users.h"
 
 #include "core.cell.h"
 
@@ -61,6 +62,7 @@ static int auth_open(struct auth *auth, struct cell_call *call)
 	err = err ?: spread_open(auth, call);
 	err = err ?: tokens_open(auth, call);
 	err = err ?: revoke_serve(auth, call);
+	err = err ?: users_open(auth, call);
 	err = err ?: issue_serve(auth, call);
 	if (!err)
 		health_on_ask(call, on_health, auth);
@@ -74,6 +76,7 @@ int main(void)
 	int err = auth_open(&auth, call);
 	int exit_code = cell_exit(call, err ?: cell_loop_run(call));
 
+	users_close(&auth);
 	tokens_close(&auth);
 	spread_close(&auth);
 	signer_close(&auth);

@@ -1,5 +1,7 @@
 #include "password.h"
 
+#include "users/rules.h"
+
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/text.h>
@@ -96,8 +98,12 @@ static int job_run(struct hashers *hashers, struct cell_call *call, struct job *
 {
 	atomic_bool give_up = false;
 	pthread_t thread;
-	int err = turn_take(hashers, call);
+	int err;
 
+	/* Keyboards differ in how they write the same letter. */
+	job->password = text_normalize(cell_arena(call), job->password);
+	err = job->password ? turn_take(hashers, call)
+			    : no_memory(cell_error_slot(call), "a password");
 	if (err)
 		return err;
 	job->done_fd = eventfd(0, EFD_CLOEXEC);

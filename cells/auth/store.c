@@ -68,9 +68,9 @@ TABLE(role, "roles", KEY("name", 0, true));
 static const struct cell_column session_columns[] = {
 	COLUMN(session_row, id, TEXT),    COLUMN(session_row, user, TEXT),
 	TIME(session_row, expires),       COLUMN(session_row, kind, UINT32),
-	SECRET(session_row, hash, BLOCK), SECRET(session_row, previous, BLOCK),
+	SECRET(session_row, hash, BLOCK), SECRET(session_row, cookie_hash, BLOCK),
 	COLUMN(session_row, label, TEXT), TEXTS(session_row, grants),
-	TIME(session_row, created),       TIME(session_row, rotated),
+	TIME(session_row, created),
 };
 TABLE(session, "sessions", KEY("id", 0, true), KEY("user", 1, false), EXPIRES(2));
 

@@ -32,12 +32,12 @@ struct role_row {
 struct session_row {
 	const char *id;
 	const char *user;
-	uint32_t kind;
-	uint8_t hash[32], previous[32];
+	uint32_t kind;                     /* enum session_kind */
+	uint8_t hash[32], cookie_hash[32]; /* users/secret.h; zeros match nothing */
 	const char *label;
 	size_t n_grants;
 	const char *const *grants;
-	cell_time created, rotated;
+	cell_time created;
 	cell_time expires; /* the database then deletes it; 0 = never */
 };
 enum { SESSION_BY_USER = 1 };

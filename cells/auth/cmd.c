@@ -1,0 +1,348 @@
+/* cell auth: users, roles, sessions and API keys. See cell-auth(1). */
+#include "auth.cell.h"
+#include "cmd_password.h"
+
+#include <cell/internal/show.h>
+#include <string.h>
+
+static struct options {
+	bool no_password;
+	const char *label;
+	uint64_t life_ns;
+} options;
+
+/* The arguments after the first. */
+#define REST(n, items)                                                                       \
+	.n = command->opts.n_args - 1, .items = (const char *const *)command->opts.args + 1
+
+static const char *subject(const struct command *command)
+{
+	return command_arg(command, 0) ?: "";
+}
+
+/* DONE says what has happened to the first argument. */
+static int outcome_show(struct command *command, const struct auth_outcome *outcome,
+			const char *done)
+{
+	if (command->is_json)
+		return command_json(command, show_value(&auth_outcome_type, outcome, NULL));
+	if (!outcome->changed)
+		command_note(command, "%s: nothing changed", subject(command));
+	else if (!outcome->ended)
+		command_note(command, "%s: %s", subject(command), done);
+	else
+		command_note(command, "%s: %s; sessions and keys ended: %u", subject(command),
+			     done, outcome->ended);
+	return 0;
+}
+
+static int secret_show(struct command *command, const struct auth_secret *secret)
+{
+	if (command->is_json)
+		return command_json(command, show_value(&auth_secret_type, secret, NULL));
+	out_print(&command->out, OUT_PLAIN, "%s\n", secret->token);
+	command_note(command,
+		     "keep it now: the node has only its hash; `cell auth revoke %s` ends it",
+		     secret->id);
+	return 0;
+}
+
+/* ---- listings ---- */
+
+static int list(struct command *command, const char *method, const void *request,
+		const struct show *how)
+{
+	return show_method(command, &auth_ref, &auth_service, method, request, how);
+}
+
+static int users(struct command *command)
+{
+	static const struct show how = {
+		.rows = "users",
+		.columns = { { .key = "name" },
+			     { "disabled", "STATE", .words = "disabled|active",
+			       .style_if_set = OUT_WARN },
+			     { "has_password", .title = "PASSWORD" },
+			     { "created_ms", "CREATED", .as = SHOW_DAY, .leaves = 1 },
+			     { "grants", .may_shrink = true } },
+		.none = "no users; `cell auth add NAME` adds one",
+	};
+
+	return list(command, "ListUsers", &(struct auth_name){ subject(command) }, &how);
+}
+
+static int roles(struct command *command)
+{
+	static const struct show how = {
+		.rows = "roles",
+		.columns = { { .key = "name" }, { "may", .may_shrink = true } },
+		.none = "no roles besides those that programs declare",
+	};
+
+	return list(command, "ListRoles", &(struct auth_name){ subject(command) }, &how);
+}
+
+static int sessions(struct command *command)
+{
+	static const struct show how = {
+		.rows = "sessions",
+		.columns = { { .key = "id" },
+			     { .key = "user" },
+			     { "label", .title = "FROM" },
+			     { "created_ms", "CREATED", .as = SHOW_DAY },
+			     { "expires_ms", "EXPIRES", .as = SHOW_DAY, .leaves = 1 } },
+		.none = "no sessions",
+	};
+
+	return list(command, "ListSessions",
+		    &(struct auth_session_filter){ .user = subject(command) }, &how);
+}
+
+static int keys(struct command *command)
+{
+	static const struct show how = {
+		.rows = "keys",
+		.columns = { { .key = "id" },
+			     { .key = "user" },
+			     { "label", .may_shrink = true },
+			     { "created_ms", "CREATED", .as = SHOW_DAY, .leaves = 1 },
+			     { "expires_ms", "EXPIRES", .as = SHOW_DAY, .none = "never" },
+			     { "grants", .none = "(the user's)", .may_shrink = true } },
+		.none = "no keys; `cell auth key USER` makes one",
+	};
+
+	return list(command, "ListSessions",
+		    &(struct auth_session_filter){ .user = subject(command), .keys = true },
+		    &how);
+}
+
+/* ---- changes ---- */
+
+static int add(struct command *command)
+{
+	struct auth_new_user in = { .name = subject(command),
+				    .has_password = !options.no_password,
+				    REST(n_grants, grants) };
+	struct auth_user user;
+	int err = in.has_password ? password_read(command, in.name, &in.password) : 0;
+
+	err = err ? err : auth_add_user(command_call(command), &in, &user);
+	if (!err && command->is_json)
+		return command_json(command, show_value(&auth_user_type, &user, NULL));
+	if (!err)
+		command_note(command, "%s: added", user.name);
+	return err;
+}
+
+static int change(struct command *command, struct auth_user_change in, const char *done)
+{
+	struct auth_outcome outcome;
+	int err;
+
+	in.name = subject(command);
+	err = in.has_password ? password_read(command, in.name, &in.password) : 0;
+	err = err ? err : auth_change_user(command_call(command), &in, &outcome);
+	return err ? err : outcome_show(command, &outcome, done);
+}
+
+static int passwd(struct command *command)
+{
+	return change(command, (struct auth_user_change){ .has_password = true },
+		      "has a new password");
+}
+
+static int grant(struct command *command)
+{
+	return change(command, (struct auth_user_change){ REST(n_grant, grant) }, "granted");
+}
+
+static int withdraw(struct command *command)
+{
+	return change(command, (struct auth_user_change){ REST(n_withdraw, withdraw) },
+		      "withdrawn");
+}
+
+static int disable(struct command *command)
+{
+	return change(command,
+		      (struct auth_user_change){ .has_disabled = true, .disabled = true },
+		      "disabled");
+}
+
+static int enable(struct command *command)
+{
+	return change(command, (struct auth_user_change){ .has_disabled = true }, "enabled");
+}
+
+static int by_name(struct command *command,
+		   int (*stub)(struct cell_call *, const struct auth_name *,
+			       struct auth_outcome *),
+		   const char *done)
+{
+	struct auth_outcome outcome;
+	int err = stub(command_call(command), &(struct auth_name){ subject(command) },
+		       &outcome);
+
+	return err ? err : outcome_show(command, &outcome, done);
+}
+
+static int user_remove(struct command *command)
+{
+	return by_name(command, auth_remove_user, "removed");
+}
+
+static int role_remove(struct command *command)
+{
+	return by_name(command, auth_remove_role, "removed");
+}
+
+static int revoke_any(struct command *command)
+{
+	return by_name(command, auth_revoke, "revoked");
+}
+
+static int role(struct command *command)
+{
+	const struct auth_role_grants in = { .name = subject(command), REST(n_may, may) };
+	struct auth_outcome outcome;
+	int err = auth_set_role(command_call(command), &in, &outcome);
+
+	return err ? err : outcome_show(command, &outcome, "set");
+}
+
+static int key(struct command *command)
+{
+	const struct auth_new_key in = { .user = subject(command),
+					 .label = options.label,
+					 .life_ms = options.life_ns / 1000000 +
+						    (options.life_ns % 1000000 != 0),
+					 REST(n_grants, grants) };
+	struct auth_secret secret;
+	int err = auth_add_key(command_call(command), &in, &secret);
+
+	return err ? err : secret_show(command, &secret);
+}
+
+static int reset(struct command *command)
+{
+	struct auth_secret secret;
+	int err = auth_add_reset(command_call(command),
+				 &(struct auth_name){ subject(command) }, &secret);
+
+	return err ? err : secret_show(command, &secret);
+}
+
+/* ---- the verbs ---- */
+
+#define ARGUMENTS(...)                                                                       \
+	.arguments = (const struct opts_argument[])                                          \
+	{                                                                                    \
+		__VA_ARGS__,                                                                 \
+		{                                                                            \
+			0                                                                    \
+		}                                                                            \
+	}
+#define OPTIONS(...)                                                                         \
+	.options = (const struct opts_option[])                                              \
+	{                                                                                    \
+		__VA_ARGS__,                                                                 \
+		{                                                                            \
+			0                                                                    \
+		}                                                                            \
+	}
+#define USER                                                                                 \
+	{                                                                                    \
+		"USER", .help = "the user's name"                                            \
+	}
+#define ROLE                                                                                 \
+	{                                                                                    \
+		"ROLE", .help = "the role's name"                                            \
+	}
+#define ONLY(name)                                                                           \
+	{                                                                                    \
+		name, .help = "show only this one's", .is_optional = true                    \
+	}
+#define GRANTS(...)                                                                          \
+	{                                                                                    \
+		"GRANT", .help = "a role or permission", .repeats = true, __VA_ARGS__        \
+	}
+
+static const struct verb {
+	struct opts_command table;
+	int (*run)(struct command *command);
+} verbs[] = {
+	{ { "users", .summary = "list the users", ARGUMENTS(ONLY("USER")) }, users },
+	{ { "add", .summary = "add a user; the password comes from standard input",
+	    ARGUMENTS(USER, GRANTS(.is_optional = true)),
+	    OPTIONS({ 0, "no-password", OPTS_FLAG, offsetof(struct options, no_password),
+		      .help = "for a user of API keys, or before `cell auth reset`" }) },
+	  add },
+	{ { "remove", .summary = "remove a user, with all sessions and keys",
+	    ARGUMENTS(USER) },
+	  user_remove },
+	{ { "passwd", .summary = "set a user's password", ARGUMENTS(USER) }, passwd },
+	{ { "reset", .summary = "print a token with which a user sets a password",
+	    ARGUMENTS(USER) },
+	  reset },
+	{ { "disable", .summary = "refuse a user's password, sessions and keys",
+	    ARGUMENTS(USER) },
+	  disable },
+	{ { "enable", .summary = "accept a disabled user again", ARGUMENTS(USER) }, enable },
+	{ { "grant", .summary = "give a user roles or permissions",
+	    ARGUMENTS(USER, GRANTS()) },
+	  grant },
+	{ { "withdraw", .summary = "take roles or permissions from a user",
+	    ARGUMENTS(USER, GRANTS()) },
+	  withdraw },
+	{ { "roles", .summary = "list the roles that `role` has set",
+	    ARGUMENTS(ONLY("ROLE")) },
+	  roles },
+	{ { "role", .summary = "set the permissions of a role",
+	    ARGUMENTS(ROLE, { "PERMISSION", .help = "what it may do", .repeats = true }) },
+	  role },
+	{ { "remove-role", .summary = "remove what `role` has set", ARGUMENTS(ROLE) },
+	  role_remove },
+	{ { "keys", .summary = "list the API keys", ARGUMENTS(ONLY("USER")) }, keys },
+	{ { "key", .summary = "print a new API key, with all or some of a user's grants",
+	    ARGUMENTS(USER, GRANTS(.is_optional = true)),
+	    OPTIONS({ 0, "label", OPTS_TEXT, offsetof(struct options, label), "TEXT",
+		      .help = "what the key is for" },
+		    { 0, "expires", OPTS_DURATION, offsetof(struct options, life_ns), "TIME",
+		      .help = "end it after this time, such as 90d (never)" }) },
+	  key },
+	{ { "sessions", .summary = "list the logins", ARGUMENTS(ONLY("USER")) }, sessions },
+	{ { "revoke", .summary = "end one session or key, or all of a user",
+	    ARGUMENTS({ "USER|ID", .help = "a user, or an id from `sessions` or `keys`" }) },
+	  revoke_any },
+};
+
+#define N_VERBS (sizeof verbs / sizeof *verbs)
+
+int main(int argc, char **argv)
+{
+	const struct opts_command *commands[N_VERBS + 1] = { 0 };
+	const struct opts_command table = {
+		.name = "cell auth",
+		.summary = "manage users, roles, sessions and API keys",
+		.text = "Without a command, it lists the users. See cell-users(7).",
+		.examples =
+			(const struct opts_example[]){
+				{ "cell auth add ada admin", "add ada, with the role admin" },
+				{ "cell auth key ada --label ci", "print a new API key" },
+				{ "cell auth revoke ada", "end all her sessions and keys" },
+				{ 0 } },
+		.commands = commands,
+		.stands_alone = true,
+		.has_json = true,
+	};
+	const struct verb *verb = verbs;
+	struct command command;
+
+	for (size_t i = 0; i < N_VERBS; i++)
+		commands[i] = &verbs[i].table;
+	if (!command_begin(&command, &table, argc, argv, &options))
+		return command.exit_code;
+	if (command.opts.command != &table)
+		verb = (const struct verb *)command.opts.command;
+	return command_end(&command, verb->run(&command));
+}

@@ -1,0 +1,82 @@
+/* Changes of a user, by the node's owner or by the user. */
+#include "inside.h"
+
+#include <string.h>
+
+int new_password_hash(struct auth *auth, struct cell_call *call, const char *password,
+		      const char **ret_hash)
+{
+	return new_password_check(password, cell_error_slot(call))
+		       ?: password_hash(&auth->hashers, call, password, ret_hash);
+}
+
+/* The transaction reads these again, as a hash was made since the first check. */
+static int conditions_check(struct cell_call *call, const struct account_change *change,
+			    const struct user_row *user)
+{
+	struct session_row reset;
+
+	if ((change->old_hash || change->reset) && user->is_disabled)
+		return cell_refuse(call, CELL_UNAUTHENTICATED, "the user is disabled");
+	if (change->old_hash && strcmp(change->old_hash, user->hash) != 0)
+		return cell_refuse(call, CELL_ABORTED, "the password has just been changed");
+	return change->reset ? session_find(call, SECRET_RESET, change->reset, &reset) : 0;
+}
+
+static int roles_change(struct cell_call *call, struct account_change *change,
+			struct user_row *user)
+{
+	const struct grants before = { user->n_roles, user->roles };
+	struct grants roles = before;
+
+	if (!grants_add(&roles, change->granted.items, change->granted.n, cell_arena(call)) ||
+	    !grants_filter(&roles, change->withdrawn.items, change->withdrawn.n, false,
+			   cell_arena(call)))
+		return out_of_memory(call);
+	change->outcome.changed |= !grants_are_equal(before, roles);
+	user->n_roles = roles.n;
+	user->roles = roles.items;
+	return change->granted.n ? grants_expand(call, &roles) : 0;
+}
+
+static int change_apply(struct cell_call *call, void *userdata)
+{
+	struct account_change *change = userdata;
+	struct auth_outcome *outcome = &change->outcome;
+	unsigned ended = change->is_removal ? SESSION_ALL : change->ended_kinds;
+	struct user_row user;
+	int err;
+
+	*outcome = (struct auth_outcome){ .changed = change->is_removal || change->hash };
+	err = user_get(call, change->name, &user);
+	err = err ?: conditions_check(call, change, &user);
+	err = err ?: roles_change(call, change, &user);
+	if (err)
+		return err;
+	if (change->is_disabled && *change->is_disabled != user.is_disabled) {
+		user.is_disabled = *change->is_disabled;
+		outcome->changed = true;
+	}
+	if (change->hash || user.is_disabled)
+		ended |= SESSION_LOGIN | SESSION_RESET;
+	user.hash = change->hash ?: user.hash;
+	if (outcome->changed)
+		err = (change->is_removal ? cell_table_delete
+					  : cell_table_put)(call, &user_table, &user);
+	if (!err && ended)
+		err = sessions_delete(call, user.name, ended, change->spared,
+				      &outcome->ended);
+	outcome->changed |= outcome->ended > 0;
+	return err;
+}
+
+int account_change(struct auth *auth, struct cell_call *call, struct account_change *change)
+{
+	const char *name = name_normalize(call, change->name);
+	int err = name ? cell_atomically(call, change_apply, change) : out_of_memory(call);
+
+	/* `cell call --as` has tickets without a session. */
+	if (change->outcome.changed || (!err && change->ended_kinds))
+		return tickets_end(auth, call, err, name, "");
+	return err;
+}

@@ -1,0 +1,50 @@
+/* Checking a password behind the brake of brake.h. */
+#include "inside.h"
+
+#include <cell/internal/clock.h>
+
+static int retry_after(struct cell_call *call, int err, unsigned wait_s)
+{
+	/* google.rpc.RetryInfo { retry_delay { seconds } }. No wait needs a second byte. */
+	const uint8_t info[] = { 0x0a, 2, 0x08, wait_s < 127 ? (uint8_t)wait_s : 127 };
+
+	(void)cell_error_add_detail_bytes(call, "google.rpc.RetryInfo", info, sizeof info);
+	return err;
+}
+
+static int brake_check(struct cell_call *call, const struct attempt *attempt)
+{
+	unsigned wait_s = attempt_wait_s(attempt, clock_ns(CLOCK_MONOTONIC));
+
+	if (!wait_s)
+		return 0;
+	return retry_after(call,
+			   cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
+				       "too many wrong passwords; try again in %u s", wait_s),
+			   wait_s);
+}
+
+/*
+ * The brake is asked again after the hash. So guesses that are sent together get no more
+ * verdicts than guesses in a row, and right passwords that are sent together all pass.
+ */
+int guess_judge(struct auth *auth, struct cell_call *call, const char *name,
+		const char *address, const char *password, const char *hash)
+{
+	const struct attempt attempt = brake_find(&auth->users->brake, name, address);
+	int err = brake_check(call, &attempt), verdict;
+
+	if (err)
+		return err;
+	verdict = password_verify(&auth->hashers, call, password, hash);
+	if (verdict == CELL_RESOURCE_EXHAUSTED)
+		return retry_after(call, verdict, 1);
+	if (verdict && verdict != CELL_UNAUTHENTICATED)
+		return verdict;
+	err = brake_check(call, &attempt);
+	if (!err && verdict)
+		attempt_fail(&attempt, clock_ns(CLOCK_MONOTONIC));
+	else if (!err)
+		attempt_succeed(&attempt);
+	return err ?: verdict;
+}

@@ -1,0 +1,111 @@
+/* What the files of this folder share. All functions wait, and their results live in the
+ * call. */
+#pragma once
+
+#include "../store.h"
+#include "brake.h"
+#include "secret.h"
+#include "users.h"
+
+#include "auth.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/memory.h>
+
+/* Of each kind, for one user. So one transaction can end them all. */
+#define SESSIONS_MAX 256
+
+/* Stored. Each is a bit, so that several make a set. */
+enum session_kind { SESSION_LOGIN = 1, SESSION_KEY = 2, SESSION_RESET = 4, SESSION_ALL = 7 };
+
+struct users {
+	struct brake brake;
+};
+
+extern const struct auth_handlers admin_handlers;
+extern const struct auth_login_handlers login_handlers;
+
+static inline int out_of_memory(struct cell_call *call)
+{
+	return no_memory(cell_error_slot(call), "a request about users");
+}
+
+/* ---- users.c ---- */
+
+/* NAME as the tables have it. One that is far too long stays as it is. NULL without memory.
+ */
+const char *name_normalize(struct cell_call *call, const char *name);
+
+/* CELL_NOT_FOUND, also for a NAME that breaks the rules. */
+int user_get(struct cell_call *call, const char *name, struct user_row *ret_user);
+
+/* What SESSION may do now. CELL_UNAUTHENTICATED: its user is gone or disabled. */
+int identity_of(struct cell_call *call, const struct session_row *session,
+		struct identity *ret_who);
+
+/* ---- session.c ---- */
+
+/* A random secret of the same session as SIBLING. NULL begins a new session. */
+struct secret secret_draw(enum secret_kind kind, const struct secret *sibling);
+
+/* A row for SECRET, which begins now. LIFE_MS 0 has no end. */
+struct session_row session_row_of(const struct secret *secret, enum session_kind kind,
+				  const char *user, uint64_t life_ms);
+
+/* The session with this ID, if it is of one of the KINDS. Else CELL_UNAUTHENTICATED. */
+int session_get(struct cell_call *call, const char *id, unsigned kinds,
+		struct session_row *ret_session);
+
+/* The session whose present secret of this KIND is TEXT. Else CELL_UNAUTHENTICATED. */
+int session_find(struct cell_call *call, enum secret_kind kind, const char *text,
+		 struct session_row *ret_session);
+
+/* USER's sessions of these KINDS, oldest first. Each has only its id, user and `created`. */
+int sessions_list(struct cell_call *call, const char *user, unsigned kinds,
+		  struct session_row **ret_sessions, size_t *ret_n);
+
+/* Within a transaction: delete them, but not the one with the id SPARED. Adds to *N_ENDED. */
+int sessions_delete(struct cell_call *call, const char *user, unsigned kinds,
+		    const char *spared, uint32_t *n_ended);
+
+/* revoke_session(), unless a commit that returned ERR has surely failed. Returns ERR. */
+int tickets_end(struct auth *auth, struct cell_call *call, int err, const char *user,
+		const char *session);
+
+/* Delete SESSION, and end its tickets. One that is gone already is no error. */
+int session_end(struct auth *auth, struct cell_call *call, const struct session_row *session);
+
+/*
+ * Store the login SESSION, and end its user's oldest ones beyond the limit. HASH is the one
+ * that the password was checked against, or NULL. CELL_UNAUTHENTICATED: it no longer holds.
+ */
+int session_begin(struct auth *auth, struct cell_call *call, struct session_row *session,
+		  const char *hash);
+
+/* The value of Set-Cookie. NULL without memory. */
+const char *cookie_header(struct cell_call *call, const char *value, uint64_t life_ms,
+			  const char *scheme);
+
+/* ---- accounts.c ---- */
+
+/* A change of one user. Members that are zero change nothing. */
+struct account_change {
+	const char *name;
+	const char *hash;     /* of a new password */
+	const char *old_hash; /* the change holds only while this is the password's */
+	const char *reset;    /* or only while this reset token is good */
+	const char *spared;   /* a session that outlasts the new password */
+	const bool *is_disabled;
+	struct grants granted, withdrawn;
+	unsigned ended_kinds; /* end such sessions in any case */
+	bool is_removal;
+
+	struct auth_outcome outcome;
+};
+
+/* Check a new PASSWORD, and hash it. */
+int new_password_hash(struct auth *auth, struct cell_call *call, const char *password,
+		      const char **ret_hash);
+
+/* One transaction, and then the revocation if anything has changed. Fills the outcome. */
+int account_change(struct auth *auth, struct cell_call *call, struct account_change *change);

@@ -1,0 +1,283 @@
+/* The service Login of proto/auth.proto: the routes below /auth. */
+#include "inside.h"
+
+#include "../credential.h"
+#include "../token.h"
+
+#include <string.h>
+
+#define NO_STORE "no-store"
+
+/* An access token for SESSION, which ends no later than that, and the text of REFRESH. */
+static int tokens_make(struct auth *auth, struct cell_call *call,
+		       const struct session_row *session, const struct secret *refresh,
+		       struct auth_tokens *out)
+{
+	const struct identity who = { .user = session->user, .session = session->id };
+	const int64_t left_s = (session->expires - cell_time_now()) / CELL_TIME_SECOND;
+	int64_t life_s = (int64_t)auth->conf.token_life_ms / 1000;
+
+	if (life_s > left_s)
+		life_s = left_s > 1 ? left_s : 1;
+	*out = (struct auth_tokens){
+		.token_type = "Bearer",
+		.expires_in = (uint32_t)life_s,
+		.refresh_token = cell_arena_strdup(cell_arena(call), refresh->text),
+		.cache_control = NO_STORE,
+	};
+	if (!out->refresh_token)
+		return out_of_memory(call);
+	return token_sign(auth, call, &who, (uint64_t)life_s * 1000, &out->access_token);
+}
+
+static int session_open(struct auth *auth, struct cell_call *call,
+			const struct user_row *user, const struct auth_login_request *in,
+			struct auth_tokens *out)
+{
+	const uint64_t life_ms = auth->conf.session_life_ms;
+	const struct secret refresh = secret_draw(SECRET_REFRESH, NULL);
+	const struct secret cookie = secret_draw(SECRET_COOKIE, &refresh);
+	struct session_row session =
+		session_row_of(&refresh, SESSION_LOGIN, user->name, life_ms);
+	int err = tokens_make(auth, call, &session, &refresh, out);
+
+	session.label = in->address;
+	if (!err && !*in->grant_type) {
+		memcpy(session.cookie_hash, cookie.hash, sizeof cookie.hash);
+		out->set_cookie = cookie_header(call, cookie.text, life_ms, in->scheme);
+		err = out->set_cookie ? 0 : out_of_memory(call);
+	}
+	return err ?: session_begin(auth, call, &session, user->hash);
+}
+
+/* An unknown or disabled user takes the same steps as a wrong password. */
+static int password_grant(struct auth *auth, struct cell_call *call,
+			  const struct auth_login_request *in, struct auth_tokens *out)
+{
+	const char *name = name_normalize(call, in->username);
+	struct user_row user = { .hash = "" };
+	int err;
+
+	if (!*in->username || !*in->password)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "a login needs a username and a password");
+	err = name ? user_get(call, name, &user) : out_of_memory(call);
+	if (err && err != CELL_NOT_FOUND)
+		return store_blame(auth, err);
+	return guess_judge(auth, call, name, in->address, in->password,
+			   user.is_disabled ? "" : user.hash)
+		       ?: session_open(auth, call, &user, in, out);
+}
+
+struct rotation {
+	struct secret old, new;
+	bool is_reuse;
+};
+
+static int rotate(struct cell_call *call, void *userdata)
+{
+	struct rotation *rotation = userdata;
+	struct session_row session;
+	int err = session_get(call, rotation->old.id, SESSION_LOGIN, &session);
+
+	rotation->is_reuse = !err && !secret_matches(&rotation->old, session.hash);
+	if (err || rotation->is_reuse)
+		return err;
+	memcpy(session.hash, rotation->new.hash, sizeof session.hash);
+	return cell_table_put(call, &session_table, &session);
+}
+
+/* We cannot tell the thief from the user, so both must log in again. */
+static int reuse_refuse(struct auth *auth, struct cell_call *call,
+			const struct session_row *session, const char *address)
+{
+	char user[256], from[64];
+
+	cell_log(CELL_LOG_WARN, "users", "refresh_reused", "user=%s session=%s from=%s",
+		 cell_log_quote(user, sizeof user, session->user), session->id,
+		 cell_log_quote(from, sizeof from, address));
+	return session_end(auth, call, session)
+		       ?: cell_refuse(
+				  call, CELL_UNAUTHENTICATED,
+				  "the refresh token was used before; the session has ended");
+}
+
+static int refresh_grant(struct auth *auth, struct cell_call *call,
+			 const struct auth_login_request *in, struct auth_tokens *out)
+{
+	struct rotation rotation;
+	struct session_row session;
+	struct identity who;
+	int err;
+
+	if (!*in->refresh_token)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "refresh_token is missing");
+	if (!secret_parse(&rotation.old, SECRET_REFRESH, in->refresh_token))
+		return cell_refuse(call, CELL_UNAUTHENTICATED, "this is no refresh token");
+	rotation.new = secret_draw(SECRET_REFRESH, &rotation.old);
+	err = session_get(call, rotation.old.id, SESSION_LOGIN, &session);
+	err = err ?: identity_of(call, &session, &who);
+	/* The commit comes last, so that an earlier failure leaves the old token good. */
+	err = err ?: tokens_make(auth, call, &session, &rotation.new, out);
+	err = err ?: cell_atomically(call, rotate, &rotation);
+	return err ?: rotation.is_reuse ? reuse_refuse(auth, call, &session, in->address) : 0;
+}
+
+/* USUAL is the route's grant_type. */
+static int tokens_grant(struct auth *auth, struct cell_call *call, const char *usual,
+			const struct auth_login_request *in, struct auth_tokens *out)
+{
+	const char *type = *in->grant_type ? in->grant_type : usual;
+	int err = caller_must_be_door(auth, call);
+
+	if (err)
+		return err;
+	if (strcmp(type, "password") == 0)
+		return password_grant(auth, call, in, out);
+	if (strcmp(type, "refresh_token") == 0)
+		return refresh_grant(auth, call, in, out);
+	return cell_refuse(call, CELL_INVALID_ARGUMENT,
+			   "grant_type must be password or refresh_token");
+}
+
+static int login(struct cell_call *call, void *self, const struct auth_login_request *in,
+		 struct auth_tokens *out)
+{
+	return tokens_grant(self, call, "password", in, out);
+}
+
+static int refresh(struct cell_call *call, void *self, const struct auth_login_request *in,
+		   struct auth_tokens *out)
+{
+	return tokens_grant(self, call, "refresh_token", in, out);
+}
+
+/* Whom the request's headers name. The first one that is there counts, as at the front door.
+ */
+static int caller_find(struct auth *auth, struct cell_call *call, const char *authorization,
+		       const char *api_key, const char *cookie, struct identity *ret_who)
+{
+	const char *bearer = bearer_of(authorization) ?: api_key;
+
+	if (!*bearer && !*cookie)
+		return cell_refuse(call, CELL_UNAUTHENTICATED,
+				   "the request has no credential");
+	return credential_check(auth, call, bearer, cookie, ret_who);
+}
+
+static int login_end(struct auth *auth, struct cell_call *call, const char *id)
+{
+	struct session_row session;
+	int err = session_get(call, id, SESSION_LOGIN, &session);
+
+	return err == CELL_UNAUTHENTICATED ? 0 : err ?: session_end(auth, call, &session);
+}
+
+static int bearer_logout(struct auth *auth, struct cell_call *call, const char *authorization)
+{
+	struct session_row session;
+	struct identity who;
+	int err = caller_find(auth, call, authorization, "", "", &who);
+
+	if (err)
+		return err;
+	err = session_get(call, who.session, SESSION_LOGIN, &session);
+	if (err == CELL_UNAUTHENTICATED)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "this credential is not from /auth/login");
+	return err ?: session_end(auth, call, &session);
+}
+
+static int logout(struct cell_call *call, void *self, const struct auth_logout_request *in,
+		  struct auth_farewell *out)
+{
+	const bool has_secret = *in->refresh_token || *in->cookie;
+	struct secret secret;
+	int err = caller_must_be_door(self, call);
+
+	if (!err && *in->refresh_token)
+		err = secret_parse(&secret, SECRET_REFRESH, in->refresh_token)
+			      ? login_end(self, call, secret.id)
+			      : cell_refuse(call, CELL_INVALID_ARGUMENT,
+					    "this is no refresh token");
+	if (!err && secret_parse(&secret, SECRET_COOKIE, in->cookie))
+		err = login_end(self, call, secret.id);
+	if (!err && (*in->authorization || !has_secret)) {
+		err = bearer_logout(self, call, in->authorization);
+		/* The token may have expired, or be of the session that has just ended. */
+		if (has_secret &&
+		    (err == CELL_UNAUTHENTICATED || err == CELL_FAILED_PRECONDITION))
+			err = 0;
+	}
+	if (!err && *in->cookie && !(out->set_cookie = cookie_header(call, "", 0, "")))
+		return out_of_memory(call);
+	return err;
+}
+
+static int me(struct cell_call *call, void *self, const struct auth_me_request *in,
+	      struct auth_identity *out)
+{
+	struct identity who;
+	int err = caller_must_be_door(self, call)
+			  ?: caller_find(self, call, in->authorization, in->api_key,
+					 in->cookie, &who);
+
+	if (!err)
+		*out = (struct auth_identity){ .user = who.user,
+					       .n_grants = who.n_grants,
+					       .grants = who.grants,
+					       .cache_control = NO_STORE };
+	return err;
+}
+
+static int change_password(struct cell_call *call, void *self,
+			   const struct auth_password_change *in, struct auth_done *)
+{
+	struct account_change change;
+	struct user_row user;
+	struct identity who;
+	int err = caller_must_be_door(self, call)
+			  ?: caller_find(self, call, in->authorization, "", in->cookie, &who);
+
+	if (!err && strchr(who.user, ':'))
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "this user's password is kept elsewhere");
+	err = err ?: new_password_check(in->new_password, cell_error_slot(call));
+	err = err ?: user_get(call, who.user, &user);
+	if (err)
+		return err;
+	err = guess_judge(self, call, user.name, in->address, in->password, user.hash);
+	/* 401 would tell the client that its session has ended. */
+	if (err == CELL_UNAUTHENTICATED)
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "the present password is wrong");
+	change = (struct account_change){ .name = user.name,
+					  .old_hash = user.hash,
+					  .spared = who.session };
+	err = err ?: new_password_hash(self, call, in->new_password, &change.hash);
+	return err ?: account_change(self, call, &change);
+}
+
+static int reset(struct cell_call *call, void *self, const struct auth_reset_request *in,
+		 struct auth_done *)
+{
+	struct account_change change = { .reset = in->token };
+	struct session_row session;
+	int err = caller_must_be_door(self, call)
+			  ?: session_find(call, SECRET_RESET, in->token, &session);
+
+	if (err)
+		return err;
+	change.name = session.user;
+	return new_password_hash(self, call, in->new_password, &change.hash)
+		       ?: account_change(self, call, &change);
+}
+
+const struct auth_login_handlers login_handlers = {
+	.login = login,
+	.refresh = refresh,
+	.logout = logout,
+	.me = me,
+	.change_password = change_password,
+	.reset = reset,
+};

@@ -1,0 +1,134 @@
+/* Whom a session, a key or a name stands for. */
+#include "inside.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+int users_open(struct auth *auth, struct cell_call *call)
+{
+	auth->users = calloc(1, sizeof *auth->users);
+	if (!auth->users)
+		return out_of_memory(call);
+	randombytes_buf(auth->users->brake.key, sizeof auth->users->brake.key);
+	return cell_serve(call, &auth_service, &admin_handlers, auth)
+		       ?: cell_serve(call, &auth_login_service, &login_handlers, auth);
+}
+
+void users_close(struct auth *auth)
+{
+	free(auth->users);
+}
+
+const char *name_normalize(struct cell_call *call, const char *name)
+{
+	return strlen(name) > 4 * USER_NAME_MAX_BYTES
+		       ? name
+		       : text_normalize(cell_arena(call), name);
+}
+
+int user_get(struct cell_call *call, const char *name, struct user_row *ret_user)
+{
+	const struct user_row key = { .name = name_normalize(call, name) };
+	int err = CELL_NOT_FOUND;
+
+	if (!key.name)
+		return out_of_memory(call);
+	if (user_name_check(key.name, NULL) == 0)
+		err = cell_table_get(call, &user_table, 0, &key, ret_user);
+	if (err == CELL_NOT_FOUND)
+		return cell_refuse(call, err,
+				   "there is no user '%s'; `cell auth users` lists them",
+				   name);
+	return err;
+}
+
+int grants_expand(struct cell_call *call, struct grants *grants)
+{
+	const struct grants given = *grants;
+
+	for (size_t i = 0; i < given.n; i++) {
+		struct role_row role = { .name = given.items[i] };
+		int err = cell_table_get(call, &role_table, 0, &role, &role);
+
+		if (err && err != CELL_NOT_FOUND)
+			return err;
+		if (!err && !grants_add(grants, role.may, role.n_may, cell_arena(call)))
+			return out_of_memory(call);
+	}
+	if (grants->n > GRANTS_MAX)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "a user would have %zu roles and permissions, limit %d",
+				   grants->n, GRANTS_MAX);
+	return 0;
+}
+
+/* A key with grants of its own has only those that its user has, too. */
+static int grants_narrow(struct cell_call *call, struct grants *grants, struct grants own)
+{
+	int err = grants_expand(call, &own);
+
+	if (!err && !grants_filter(grants, own.items, own.n, true, cell_arena(call)))
+		return out_of_memory(call);
+	return err;
+}
+
+int identity_of(struct cell_call *call, const struct session_row *session,
+		struct identity *ret_who)
+{
+	const struct grants own = { session->n_grants, session->grants };
+	const bool is_ours = !strchr(session->user, ':');
+	struct user_row user = { 0 };
+	int err = is_ours ? user_get(call, session->user, &user) : 0;
+	struct grants grants = is_ours ? (struct grants){ user.n_roles, user.roles } : own;
+
+	if (err == CELL_NOT_FOUND || user.is_disabled)
+		return cell_refuse(call, CELL_UNAUTHENTICATED, "the user is disabled");
+	err = err ?: grants_expand(call, &grants);
+	if (!err && is_ours && own.n)
+		err = grants_narrow(call, &grants, own);
+	if (!err)
+		*ret_who = (struct identity){ .user = session->user,
+					      .session = session->id,
+					      .n_grants = grants.n,
+					      .grants = grants.items,
+					      .ends = session->expires };
+	return err;
+}
+
+int users_secret_check(struct cell_call *call, const char *bearer, const char *cookie,
+		       struct identity *ret_who)
+{
+	struct session_row session;
+
+	return session_find(call, *bearer ? SECRET_KEY : SECRET_COOKIE,
+			    *bearer ? bearer : cookie, &session)
+		       ?: identity_of(call, &session, ret_who);
+}
+
+int users_session_check(struct cell_call *call, struct identity *who)
+{
+	const cell_time token_ends = who->ends;
+	struct session_row session;
+	int err = session_get(call, who->session, SESSION_LOGIN, &session)
+			  ?: identity_of(call, &session, who);
+
+	if (!err && token_ends < who->ends)
+		who->ends = token_ends;
+	return err;
+}
+
+int users_assume(struct cell_call *call, const char *name, struct identity *ret_who)
+{
+	struct user_row user;
+	int err = user_get(call, name, &user);
+
+	if (!err && user.is_disabled)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "'%s' is disabled; `cell auth enable %s` undoes that",
+				   name, name);
+	return err
+		       ?: identity_of(call,
+				      &(struct session_row){ .id = "", .user = user.name },
+				      ret_who);
+}
