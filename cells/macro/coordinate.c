@@ -81,7 +81,7 @@ const char *coordinate_failure(struct cell_arena *arena, const char *cell, uint6
 static bool has_provider(const struct coordination *c, const struct provider *provider)
 {
 	for (size_t i = 0; i < c->n_parts; i++)
-		if (c->parts[i].cell == provider->cell)
+		if (c->parts[i].namespaces == provider->namespaces)
 			return true;
 	return false;
 }
@@ -91,7 +91,9 @@ static int add_part(struct cell_call *call, struct coordination *c, const char *
 	const struct provider *provider;
 	int r;
 
-	if (strings_have(c->request->features_off, c->request->n_features_off, ns))
+	if (strings_have(c->request->features_off, c->request->n_features_off, ns) &&
+	    (providers_find(&c->providers, ns, &provider, NULL) < 0 ||
+	     !provider_is_guards(provider)))
 		return 0;
 	r = providers_find(&c->providers, ns, &provider, cell_error_slot(call));
 	if (r < 0 || has_provider(c, provider))
@@ -138,7 +140,7 @@ static int find_parts(struct cell_call *call, struct coordination *c)
 		struct coordination_part *state = &c->state[i];
 
 		for (size_t k = 0; k < c->providers.n; k++)
-			if (c->providers.items[k].cell == c->parts[i].cell)
+			if (c->providers.items[k].namespaces == c->parts[i].namespaces)
 				state->provider = &c->providers.items[k];
 		state->request = request_for(&c->arena, c->request, &c->parts[i]);
 		if (!state->request)

@@ -1,9 +1,11 @@
 #include "discover.h"
 
 #include "core.cell.h"
+#include "guard.h"
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
+#include <cell/internal/macrocheck.h>
 #include <cell/internal/optional.h>
 #include <cell/internal/text.h>
 #include <cell/internal/trust.h>
@@ -72,9 +74,17 @@ int providers_add_builtin(struct cell_arena *arena, struct providers *providers,
 	return 0;
 }
 
+bool provider_is_guards(const struct provider *provider)
+{
+	return provider->builtin == &guard_provider;
+}
+
 static int by_cell(const void *a, const void *b)
 {
-	return strcmp(((const struct provider *)a)->cell, ((const struct provider *)b)->cell);
+	const struct provider *left = a, *right = b;
+
+	return strcmp(left->cell, right->cell)
+		       ?: provider_is_guards(left) - provider_is_guards(right);
 }
 
 void providers_sort(struct providers *providers)
@@ -168,6 +178,18 @@ static int on_cell(void *userdata, const struct core_cell_info *info)
 	return providers_add(discovery->arena, &discovery->providers, info);
 }
 
+/*
+ * They have a catalogue of their own, so that of cell:: stays as the locks have it. A cell
+ * that announces their namespace keeps it: that was free in earlier releases.
+ */
+static int add_guards(struct cell_arena *arena, struct providers *providers)
+{
+	for (size_t i = 0; i < providers->n; i++)
+		if (announces(&providers->items[i], MACRO_GUARDS))
+			return 0;
+	return providers_add_builtin(arena, providers, &guard_provider, NULL);
+}
+
 int providers_discover(struct cell_call *call, struct cell_arena *arena,
 		       const struct cell_macro_provider *builtin, void *self,
 		       struct providers *ret_providers)
@@ -178,6 +200,8 @@ int providers_discover(struct cell_call *call, struct cell_arena *arena,
 
 	if (r == 0)
 		r = cells_each(call, on_cell, &discovery);
+	if (r == 0 && builtin)
+		r = add_guards(arena, &discovery.providers);
 	if (r == -ENOMEM)
 		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
 				   "no memory for the list of providers");

@@ -33,8 +33,8 @@ typedef int cells_each_fn(void *userdata, const struct core_cell_info *info);
 int cells_each(struct cell_call *call, cells_each_fn *on_cell, void *userdata);
 
 /*
- * All of this node, and BUILTIN (NULL: none), which goes by the name "macro". Lives in ARENA.
- * Waits for cellcore. 0, or its error in CALL.
+ * All of this node. With BUILTIN (NULL: none) come the guards; both go by the name "macro".
+ * Lives in ARENA. Waits for cellcore. 0, or its error in CALL.
  */
 int providers_discover(struct cell_call *call, struct cell_arena *arena,
 		       const struct cell_macro_provider *builtin, void *self,
@@ -49,6 +49,8 @@ int providers_add(struct cell_arena *arena, struct providers *providers,
 /* Add the one in this process. */
 int providers_add_builtin(struct cell_arena *arena, struct providers *providers,
 			  const struct cell_macro_provider *builtin, void *self);
+/* Whether it is the one of guard.h, which is also asked when its feature is off. */
+bool provider_is_guards(const struct provider *provider);
 void providers_sort(struct providers *providers);
 
 /*

@@ -59,7 +59,8 @@ static const char *why_not(struct cell_arena *arena, const struct providers *pro
 	for (size_t i = 0; i < provider->n_namespaces; i++)
 		off += strings_have(hello->features_off, hello->n_features_off,
 				    provider->namespaces[i]);
-	return off == provider->n_namespaces ? "switched off" : NULL;
+	return off == provider->n_namespaces && !provider_is_guards(provider) ? "switched off"
+									      : NULL;
 }
 
 static void take_catalog(struct cell_call *call, const struct provider *provider, int status,

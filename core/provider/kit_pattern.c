@@ -4,6 +4,7 @@
 #include <cell/cell.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/macrocheck.h>
+#include <cell/internal/text.h>
 #include <string.h>
 
 #define PATH_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_."
@@ -243,6 +244,40 @@ static int add_operand(struct compiler *c, const struct operand *operand)
 	return CELL_INVALID_ARGUMENT;
 }
 
+/* Whether the function, or the state of its service, has a guard. */
+static bool is_guarded(const struct cell_macro_work *work)
+{
+	const struct macro_type *state = cell_macro_declaration(work)->n_parameters > 1
+						 ? cell_macro_pointee(work, 1)
+						 : NULL;
+
+	for (size_t i = 0; state && i < state->n_attributes; i++)
+		if (strcmp(state->attributes[i].ns, MACRO_GUARDS) == 0)
+			return true;
+	return cell_macro_has(work, MACRO_GUARDS, NULL);
+}
+
+/* Without a guard, an input of that name comes first: earlier releases knew no users. */
+static bool is_user(struct compiler *c)
+{
+	struct lookup lookup = { .guess.word = "user" };
+
+	if (!starts_with(c->value->text + c->at, "{user}") ||
+	    !cell_macro_is_fallible(c->work))
+		return false;
+	find_first(c, &lookup);
+	return !lookup.n_found || is_guarded(c->work);
+}
+
+static int add_user(struct compiler *c)
+{
+	const char *code = print(c, "auth_user(%s)", cell_macro_parameter_name(c->work, 0));
+
+	c->at += strlen("{user}");
+	c->pattern.has_placeholder = true;
+	return cell_plan_header(c->work, "<cell/auth.h>") ?: add_text(c, code, "%s", code);
+}
+
 static int add_placeholder(struct compiler *c)
 {
 	const char *text = c->value->text;
@@ -280,7 +315,7 @@ int kit_pattern_compile(const struct kit_use *use, const struct macro_value *val
 		bool is_brace = byte == '{' || byte == '}';
 
 		if (is_brace && value->text[c.at + 1] != byte) {
-			r = add_placeholder(&c);
+			r = is_user(&c) ? add_user(&c) : add_placeholder(&c);
 		} else {
 			c.pattern.format = print(&c, "%s%c%s", c.pattern.format, byte,
 						 byte == '%' ? "%" : "");

@@ -37,7 +37,8 @@ static bool is_anything_asked(const struct work *w)
 	for (size_t i = 0; i < w->unit->scan.n_attributes; i++) {
 		const struct attribute *a = &w->unit->scan.attributes[i];
 
-		if (!request_is_off(w->project, a->ns) && !request_is_emit(a->ns, a->name))
+		if (request_is_guard(a->ns) ||
+		    (!request_is_off(w->project, a->ns) && !request_is_emit(a->ns, a->name)))
 			return true;
 	}
 	return false;

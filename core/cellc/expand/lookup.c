@@ -53,6 +53,15 @@ const char *lookup_key(const struct work *w, const struct item *item,
 	for (size_t i = 0; i < n; i++)
 		list[i] = (struct key_state){ states[i].id, states[i].digest };
 	plain.n_features_off = 0;
+	/* Guards that are off have another text. */
+	for (size_t i = 0; i < item->prepared.n_namespaces; i++) {
+		const char *const *ns = &item->prepared.namespaces[i]->ns;
+
+		if (request_is_guard(*ns) && request_is_off(w->project, *ns)) {
+			plain.features_off = ns;
+			plain.n_features_off = 1;
+		}
+	}
 	return key_make(&plain, providers_of(w, item), item->prepared.n_namespaces, list, n,
 			w->arena);
 }

@@ -25,7 +25,7 @@ static const char *cell_of(const struct provider *provider, const char *ns)
 {
 	if (provider && (provider->cell || provider->silent))
 		return provider->cell ? provider->cell : provider->silent;
-	return strcmp(ns, "cell") == 0 ? "macro" : NULL;
+	return strcmp(ns, "cell") == 0 || request_is_guard(ns) ? "macro" : NULL;
 }
 
 static void advise_unknown(const struct missing *m, const char *cell)
@@ -81,7 +81,7 @@ void missing_say(const struct missing *m, const char *tail, const char *trouble)
 			NOTE(m, "%s", trouble);
 		advise_start(m, cell);
 	}
-	if (strcmp(a->ns, "cell") != 0)
+	if (strcmp(a->ns, "cell") != 0 && !request_is_guard(a->ns))
 		NOTE(m, "or leave it out: cellc --features %s=off", a->ns);
 }
 

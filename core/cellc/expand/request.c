@@ -4,6 +4,7 @@
 #include "missing.h"
 
 #include <cell/cell.h>
+#include <cell/internal/macrocheck.h>
 #include <cell/internal/text.h>
 #include <cell/internal/trust.h>
 #include <stdlib.h>
@@ -56,6 +57,11 @@ bool request_is_off(const struct project *project, const char *ns)
 	return strings_have(project->features_off, strings_count(project->features_off), ns);
 }
 
+bool request_is_guard(const char *ns)
+{
+	return strcmp(ns, MACRO_GUARDS) == 0;
+}
+
 bool request_is_emit(const char *ns, const char *name)
 {
 	return strcmp(ns, "cell") == 0 && strcmp(name, "emit") == 0;
@@ -82,9 +88,19 @@ static const struct attribute *source_of(const struct preparing *p, uint32_t id)
 		       : NULL;
 }
 
+/* A program without its guards would let everybody in. Another cell may have their name. */
+static bool always_stays(const struct preparing *p, const char *ns)
+{
+	const struct provider *provider = providers_find(p->providers, ns);
+	const char *cell = provider ? provider->cell ?: provider->silent : NULL;
+
+	return request_is_guard(ns) && (!cell || strcmp(cell, "macro") == 0);
+}
+
 static bool is_left_out(const struct preparing *p, const struct macro_attribute *attribute)
 {
-	return request_is_off(p->project, attribute->ns) ||
+	return (request_is_off(p->project, attribute->ns) &&
+		!always_stays(p, attribute->ns)) ||
 	       request_is_emit(attribute->ns, attribute->name) ||
 	       !source_of(p, attribute->id);
 }

@@ -28,6 +28,9 @@ const char *request_path(const char *place_file, const char *cwd, const char *ro
 /* Whether the project switched NS off. */
 bool request_is_off(const struct project *project, const char *ns);
 
+/* Whether NS is that of the guards, which are expanded even if it is off. */
+bool request_is_guard(const char *ns);
+
 /* cell::emit, which cellc answers itself. */
 bool request_is_emit(const char *ns, const char *name);
 

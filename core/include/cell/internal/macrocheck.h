@@ -62,6 +62,9 @@ bool macro_is_without_marks(const struct cell_macro_work *work);
 #define MACRO_QUIET_KEYS "cellc:quiet-keys"
 bool macro_is_without(const struct cell_macro_work *work, const char *change);
 
+/* The namespace of the guards. Its attributes stay when its feature is off. */
+#define MACRO_GUARDS "auth"
+
 #ifdef __cplusplus
 }
 #endif

@@ -1,0 +1,387 @@
+#include "guard.h"
+
+#include "auth_marks.cell.h"
+#include "message.h"
+
+#include <cell/cell.h>
+#include <cell/internal/array.h>
+#include <cell/internal/guess.h>
+#include <cell/internal/macrocheck.h>
+#include <cell/internal/text.h>
+#include <cell/internal/ticket.h>
+#include <cell/kit.h>
+#include <string.h>
+
+#define BIT CELL_MACRO_BIT
+
+#define NAME_MAX_BYTES  64
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.:/"
+
+#define for_each_item(item, attribute, list)                                                 \
+	for (const struct macro_value *item = NULL;                                          \
+	     (list) && (item = cell_macro_next((attribute), (list), item));)
+
+static bool is_macro(const struct macro_attribute *attribute, const char *name)
+{
+	return strcmp(attribute->ns, MACRO_GUARDS) == 0 && strcmp(attribute->name, name) == 0;
+}
+
+static bool is_guard(const struct macro_attribute *attribute)
+{
+	return strcmp(attribute->ns, MACRO_GUARDS) == 0 && !is_macro(attribute, "role");
+}
+
+static int text_add(struct cell_macro_work *work, const char *const **list, size_t *n,
+		    const char *text)
+{
+	const char **grown =
+		array_copy(cell_arena(cell_macro_call(work)), *list, *n, 1, sizeof *grown);
+
+	if (!grown)
+		return -ENOMEM;
+	grown[(*n)++] = text;
+	*list = grown;
+	return 0;
+}
+
+/* --- roles ------------------------------------------------------------------------------ */
+
+static int roles_add(struct cell_macro_work *work, const struct macro_attribute *list,
+		     size_t n, struct auth_guard *guard)
+{
+	for (const struct macro_attribute *it = list; it < list + n; it++) {
+		const struct macro_value *may;
+		struct auth_role *roles, *role;
+
+		if (!is_macro(it, "role"))
+			continue;
+		roles = array_copy(cell_arena(cell_macro_call(work)), guard->roles,
+				   guard->n_roles, 1, sizeof *roles);
+		if (!roles)
+			return -ENOMEM;
+		guard->roles = roles;
+		role = &roles[guard->n_roles++];
+		*role = (struct auth_role){ .name = cell_macro_text(work, it, "name", "") };
+		may = cell_macro_argument(work, it, "may");
+		for_each_item(item, it, may) if (text_add(work, &role->may, &role->n_may,
+							  item->text) < 0) return -ENOMEM;
+	}
+	return 0;
+}
+
+/* Those of the file and its headers, and those in the same brackets. */
+static int roles_read(struct cell_macro_work *work, struct auth_guard *guard)
+{
+	const struct macro_plan_request *request = cell_macro_request(work);
+
+	return roles_add(work, request->context, request->n_context, guard)
+		       ?: roles_add(work, request->attributes, request->n_attributes, guard);
+}
+
+static bool is_role(const struct auth_guard *guard, const char *name)
+{
+	for (size_t i = 0; i < guard->n_roles; i++)
+		if (strcmp(guard->roles[i].name, name) == 0)
+			return true;
+	return false;
+}
+
+static int name_check(struct cell_macro_work *work, const struct macro_attribute *mine,
+		      const struct macro_value *value)
+{
+	size_t len = strspn(value->text, NAME_CHARACTERS);
+
+	if (len && len <= NAME_MAX_BYTES && !value->text[len])
+		return 0;
+	(void)cell_macro_refuse(work, mine, value, "'%.80s' is not a valid name",
+				value->text);
+	cell_macro_note(work, "a name has up to %d letters, digits and _ - . : /",
+			NAME_MAX_BYTES);
+	return CELL_INVALID_ARGUMENT;
+}
+
+static int role_plan(struct cell_macro_work *work, const struct macro_attribute *mine)
+{
+	const struct macro_value *may = cell_macro_argument(work, mine, "may");
+	struct auth_guard all = { 0 };
+	int r = name_check(work, mine, cell_macro_argument(work, mine, "name"))
+			?: roles_read(work, &all);
+
+	for_each_item(item, mine, may)
+	{
+		r = r ?: name_check(work, mine, item);
+		if (r == 0 && is_role(&all, item->text))
+			r = cell_macro_refuse(work, mine, item,
+					      "'%s' is a role; list its permissions instead",
+					      item->text);
+	}
+	return r;
+}
+
+/* VALUE must name a declared role. Unless ONLY_ROLES, a permission will do. */
+static int grant_check(struct cell_macro_work *work, const struct macro_attribute *mine,
+		       const struct macro_value *value, const struct auth_guard *guard,
+		       bool only_roles)
+{
+	struct guess guess = { .word = value->text };
+	const char *what = only_roles ? "role" : "role or permission";
+
+	/* Sources from before the guards have the feature off, and declare nothing. */
+	if (is_role(guard, value->text) || (guard->off && !guard->n_roles))
+		return 0;
+	for (size_t i = 0; i < guard->n_roles; i++) {
+		const struct auth_role *role = &guard->roles[i];
+
+		if (strings_have(role->may, role->n_may, value->text))
+			return only_roles
+				       ? cell_macro_refuse(work, mine, value,
+							   "'%s' is a permission; leave out "
+							   "`role =`",
+							   value->text)
+				       : 0;
+		guess_try(&guess, role->name);
+		for (size_t k = 0; !only_roles && k < role->n_may; k++)
+			guess_try(&guess, role->may[k]);
+	}
+	if (guess.best)
+		return cell_macro_refuse(work, mine, value,
+					 "no %s '%s' is declared (did you mean '%s'?)", what,
+					 value->text, guess.best);
+	(void)cell_macro_refuse(work, mine, value, "no %s '%.80s' is declared", what,
+				value->text);
+	cell_macro_note(work,
+			"declare it in this file or a header: [[auth::role(\"%.80s\")]];",
+			value->text);
+	return CELL_INVALID_ARGUMENT;
+}
+
+/* --- guards ----------------------------------------------------------------------------- */
+
+static int require_read(struct cell_macro_work *work, const struct macro_attribute *mine,
+			struct auth_guard *guard)
+{
+	const struct macro_value *role = cell_macro_argument(work, mine, "role");
+	const struct macro_value *grant = cell_macro_argument(work, mine, "grant");
+	const struct macro_value *value = role ?: grant;
+
+	if (!role == !grant)
+		return cell_macro_refuse(
+			work, mine, NULL,
+			"needs one role or permission: auth::require(\"admin\")");
+	return grant_check(work, mine, value, guard, role)
+		       ?: text_add(work, &guard->require, &guard->n_require, value->text);
+}
+
+/* The one message that the handler gets; NULL if it gets none, or a stream. */
+static const struct macro_type *request_of(struct cell_macro_work *work)
+{
+	for (size_t i = 1; i < cell_macro_declaration(work)->n_parameters; i++) {
+		const struct macro_type *type = cell_macro_pointee(work, i);
+
+		if (type && !cell_macro_is_output(work, i) &&
+		    cell_macro_find(type->attributes, type->n_attributes, "cell", "message"))
+			return type;
+	}
+	return NULL;
+}
+
+static int member_check(struct cell_macro_work *work, const struct macro_attribute *mine,
+			const struct macro_value *value)
+{
+	const struct macro_type *request = request_of(work);
+	struct guess guess = { .word = value->text };
+
+	if (!request)
+		return cell_macro_refuse(work, mine, NULL, "'%s' does not take one request",
+					 cell_macro_declaration(work)->name);
+	for (size_t i = 0; i < request->n_members; i++) {
+		const struct macro_member *member = &request->members[i];
+		const struct macro_type *type = cell_macro_plain_type(work, member->type);
+		const struct macro_type *item =
+			type ? cell_macro_plain_type(work, type->element) : NULL;
+
+		if (strcmp(member->name, value->text) != 0)
+			guess_try(&guess, member->name);
+		else if (item && item->kind == MACRO_TYPE_KIND_CHAR)
+			return 0;
+		else
+			return cell_macro_refuse(
+				work, mine, value,
+				"'%s' is not a text, so it cannot name a user", value->text);
+	}
+	if (guess.best)
+		return cell_macro_refuse(
+			work, mine, value,
+			"'struct %s' has no member '%s' (did you mean '%s'?)", request->tag,
+			value->text, guess.best);
+	return cell_macro_refuse(work, mine, value, "'struct %s' has no member '%s'",
+				 request->tag, value->text);
+}
+
+static int owner_read(struct cell_macro_work *work, const struct macro_attribute *mine,
+		      struct auth_guard *guard)
+{
+	const struct macro_value *member = cell_macro_argument(work, mine, "member");
+	const struct macro_value *others = cell_macro_argument(work, mine, "or");
+	int r = cell_macro_has(work, "cell", "handler") ? member_check(work, mine, member)
+							: 0;
+
+	guard->owner = member->text;
+	for_each_item(item, mine, others)
+		r = r		      ?: grant_check(work, mine, item, guard, false)
+			    ?: text_add(work, &guard->owner_or, &guard->n_owner_or, item->text);
+	return r;
+}
+
+static int optional_read(struct cell_macro_work *work, const struct macro_attribute *mine,
+			 struct auth_guard *guard)
+{
+	const struct macro_plan_request *request = cell_macro_request(work);
+
+	guard->optional = true;
+	for (size_t i = 0; i < request->n_attributes; i++) {
+		const struct macro_attribute *other = &request->attributes[i];
+
+		if (is_guard(other) && !is_macro(other, "optional"))
+			return cell_macro_refuse(
+				work, mine, NULL,
+				"auth::%s needs a user; remove one of the two", other->name);
+	}
+	return 0;
+}
+
+/* All guards of the declaration, as one. */
+static int guard_read(struct cell_macro_work *work, struct auth_guard *guard)
+{
+	const struct macro_plan_request *request = cell_macro_request(work);
+	int r = roles_read(work, guard);
+
+	guard->off = macro_is_without(work, MACRO_GUARDS);
+	for (size_t i = 0; r == 0 && i < request->n_attributes; i++) {
+		const struct macro_attribute *it = &request->attributes[i];
+
+		if (is_macro(it, "require"))
+			r = require_read(work, it, guard);
+		else if (is_macro(it, "owner"))
+			r = owner_read(work, it, guard);
+		else if (is_macro(it, "optional"))
+			r = optional_read(work, it, guard);
+	}
+	return r;
+}
+
+/*
+ * An older libcell.so would skip the mark and let everybody in. So the program gets a pointer
+ * to a function which that library lacks, and the loader refuses to start it.
+ */
+static int need_put(struct cell_macro_work *work, const struct macro_attribute *mine,
+		    const struct auth_guard *guard)
+{
+	const char *name = cell_macro_declaration(work)->name;
+	uint8_t digest[MESSAGE_DIGEST_SIZE], *bytes;
+	struct cell_piece *piece;
+	size_t len;
+
+	bytes = message_bytes(cell_arena(cell_macro_call(work)), &auth_guard_type, guard,
+			      &len);
+	if (!bytes)
+		return -ENOMEM;
+	message_digest(bytes, len, digest);
+	piece = cell_piece(work, mine, MACRO_ANCHOR_END, MACRO_PIECE_KIND_INLINE);
+	cell_piece_put(piece,
+		       "extern const char *cell_auth_user(const struct cell_call *);\n"
+		       "static __typeof__(cell_auth_user) *const cell_guarded_%s_%u_",
+		       name, (unsigned)cell_macro_declaration(work)->place);
+	for (size_t i = 0; !*name && i < 8; i++)
+		cell_piece_put(piece, "%02x", digest[i]);
+	cell_piece_put(piece, "\n\t__attribute__((used, retain)) = cell_auth_user;\n");
+	return 0;
+}
+
+static const struct macro_attribute *first_guard(const struct cell_macro_work *work)
+{
+	const struct macro_attribute *it = cell_macro_request(work)->attributes;
+
+	while (!is_guard(it))
+		it++;
+	return it;
+}
+
+static int guard_put(struct cell_macro_work *work, const struct macro_attribute *mine,
+		     struct auth_guard *guard)
+{
+	enum macro_place place = cell_macro_declaration(work)->place;
+	const struct cell_mark mark = { place == MACRO_PLACE_FUNCTION ? MARK_GUARD
+								      : MARK_SERVICE_GUARD,
+					&auth_guard_type, .value = guard };
+
+	if (place == MACRO_PLACE_STRUCT && (!cell_macro_has(work, "cell", "service") ||
+					    cell_macro_has(work, "cell", "message")))
+		return cell_macro_refuse(work, mine, NULL,
+					 "put it on a handler, on the struct with "
+					 "cell::service, or at file scope");
+	return guard_read(work, guard) ?: cell_macro_mark(work, mine, &mark);
+}
+
+static int guard_plan(struct cell_macro_work *work, const struct macro_attribute *mine)
+{
+	return mine == first_guard(work) ? guard_put(work, mine, &(struct auth_guard){ 0 })
+					 : 0;
+}
+
+static int guard_expand(struct cell_macro_work *work, const struct macro_attribute *mine)
+{
+	struct auth_guard guard = { 0 };
+
+	if (mine != first_guard(work))
+		return 0;
+	return guard_put(work, mine, &guard) ?: need_put(work, mine, &guard);
+}
+
+/* --- the table -------------------------------------------------------------------------- */
+
+static const struct cell_macro_argument role_arguments[] = {
+	{ "name", MACRO_VALUE_KIND_STRING, .is_positional = true, .is_required = true,
+	  .doc = "The role's name." },
+	{ "may", MACRO_VALUE_KIND_LIST, MACRO_VALUE_KIND_STRING, .doc = "Its permissions." },
+	{ 0 },
+};
+static const struct cell_macro_argument require_arguments[] = {
+	{ "grant", MACRO_VALUE_KIND_STRING, .is_positional = true,
+	  .doc = "A role or a permission." },
+	{ "role", MACRO_VALUE_KIND_STRING, .doc = "Instead: a role." },
+	{ 0 },
+};
+static const struct cell_macro_argument owner_arguments[] = {
+	{ "member", MACRO_VALUE_KIND_IDENTIFIER, .is_positional = true, .is_required = true,
+	  .doc = "A text member of the request." },
+	{ "or", MACRO_VALUE_KIND_LIST, MACRO_VALUE_KIND_STRING,
+	  .doc = "A user with one of these roles or permissions need not be the owner." },
+	{ 0 },
+};
+
+#define GUARD                                                                                \
+	.places =                                                                            \
+		BIT(MACRO_PLACE_FILE) | BIT(MACRO_PLACE_STRUCT) | BIT(MACRO_PLACE_FUNCTION), \
+	.may = BIT(MACRO_ADDITION_DECLARATIONS), .plan = guard_plan, .expand = guard_expand
+
+static const struct cell_macro macros[] = {
+	{ "role", .doc = "Declares a role and its permissions.",
+	  .places = BIT(MACRO_PLACE_FILE), .is_repeatable = true, .arguments = role_arguments,
+	  .plan = role_plan },
+	{ "require", GUARD, .is_repeatable = true, .arguments = require_arguments,
+	  .doc = "Takes only users with this role or permission.\n"
+		 "If it is given several times, the user needs all of them." },
+	{ "protected", GUARD, .doc = "Takes any user, but no call without one." },
+	{ "optional", GUARD,
+	  .doc = "Takes any user, and also a call without one.\n"
+		 "On a method, it lifts the auth::protected of its service." },
+	{ "owner", GUARD, .arguments = owner_arguments,
+	  .doc = "Takes only the user whom a member of the request names." },
+	{ 0 },
+};
+
+const struct cell_macro_provider guard_provider = {
+	.namespaces = (const char *const[]){ MACRO_GUARDS, NULL },
+	.macros = macros,
+};
