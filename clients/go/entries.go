@@ -63,6 +63,28 @@ func ValueFrom(ctx context.Context, name string) (value string, ok bool) {
 	return "", false
 }
 
+// UserFrom returns the user whom the guard of a handler's method let in.
+func UserFrom(ctx context.Context) (user string, ok bool) {
+	list, _ := decodeEntries(incoming(ctx, tagValues))
+	for _, e := range list {
+		if e.Name == "cell-user" {
+			return e.Value, true
+		}
+	}
+	return "", false
+}
+
+// UserMay reports whether that user has this role or permission.
+func UserMay(ctx context.Context, grant string) bool {
+	list, _ := decodeEntries(incoming(ctx, tagValues))
+	for _, e := range list {
+		if e == (Entry{"cell-grant", grant}) {
+			return true
+		}
+	}
+	return false
+}
+
 // WithMetadata returns a context whose call fills md as it returns, also with an
 // error. A stream fills it at each Recv. Use it for one call at a time.
 func WithMetadata(ctx context.Context, md *Metadata) context.Context {

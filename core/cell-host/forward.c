@@ -1,7 +1,6 @@
 #include "forward.h"
 
 #include "../libcell/base/clock.h"
-#include "../libcell/call/context.h"
 #include "../libcell/call/invoke.h"
 #include "../libcell/call/large.h"
 #include "../libcell/call/outcome.h"
@@ -36,6 +35,7 @@ struct request {
 	const struct cell_raw *message; /* NULL if the client streams */
 	struct frame_metadata metadata;
 	uint8_t caller[CALLER_MAX];
+	struct user_call user;
 };
 
 static size_t caller_encode(const struct cell_peer *peer, uint8_t out[static CALLER_MAX])
@@ -57,7 +57,8 @@ static size_t caller_encode(const struct cell_peer *peer, uint8_t out[static CAL
 	return (size_t)(writer.at - out);
 }
 
-static int request_set_metadata(struct request *request, struct call_root *root)
+static int request_set_metadata(struct request *request, struct call_root *root,
+				struct users *users)
 {
 	const char *principal = root->peer->principal;
 
@@ -73,11 +74,9 @@ static int request_set_metadata(struct request *request, struct call_root *root)
 	if (frame_metadata_size(&request->metadata) > sizeof(uint16_t) + FRAME_METADATA_MAX)
 		return cell_fail(&root->error, CELL_INVALID_ARGUMENT,
 				 "a principal of %zu bytes is too long", strlen(principal));
-	if (root->call.context && request->program->takes_context) {
-		request->metadata.values = root->call.context->encoded.at;
-		request->metadata.values_len = root->call.context->encoded.len;
-	}
-	return 0;
+	if (!request->program->takes_context)
+		return 0;
+	return user_tell(users, &request->user, &root->call, &request->metadata);
 }
 
 static int forward_unary(const struct request *request, struct cell_call *call,
@@ -260,6 +259,7 @@ int forward_call(const void *, struct cell_call *call, void *self, const void *i
 	size_t len;
 	int r;
 
+	request.user.number = 0;
 	request.program = host->program;
 	request.method = served->entry->method;
 	request.message = request.method->flags & CELL_METHOD_CLIENT_STREAM ? NULL : in;
@@ -269,13 +269,17 @@ int forward_call(const void *, struct cell_call *call, void *self, const void *i
 			call, CELL_RESOURCE_EXHAUSTED,
 			"a payload of %zu bytes; %s is not written in C and takes %u", len,
 			host->rt->cell, FRAME_MESSAGE_MAX);
-	r = request_set_metadata(&request, call->root);
+	r = request_set_metadata(&request, call->root, &host->users);
 	if (r == 0)
 		r = admission_enter(&host->admission, &ticket, served, len,
 				    &call->root->error);
 	if (r < 0)
 		return r;
+	if (served->stream)
+		user_stream_begin(&host->users, &request.user);
 	r = forward(&request, served, out);
+	if (served->stream)
+		user_stream_end(&request.user);
 	admission_leave(&host->admission, &ticket);
 	return forward_result(host, call, r);
 }

@@ -96,7 +96,9 @@ static int open_sockets(struct host *host, struct cell_error *err)
 	if (setenv("CELL_HOST_SOCKET", folder->host_socket, 1) < 0 ||
 	    setenv("CELL_RUNDIR", folder->path, 1) < 0)
 		return no_memory(err, "the environment");
-	return relays_open(&host->relays, host->rt, folder->connect_socket, err);
+	return users_init(&host->users, err)
+		       ?: relays_open(&host->relays, host->rt, &host->users,
+				      folder->connect_socket, err);
 }
 
 /* The host has no work of its own at the end of a batch. It only wants the single write. */

@@ -17,6 +17,7 @@ struct host {
 	struct socket_folder folder;
 	struct child child;
 	struct output output;
+	struct users users;
 	struct relays relays;
 	struct admission admission;
 	ev_io signals;

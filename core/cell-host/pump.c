@@ -39,14 +39,76 @@ static void on_writable(struct ev_loop *, ev_io *io, int)
 	flush(list_entry(io, struct pump, target));
 }
 
+static bool is_edited(const struct frame *header)
+{
+	return header->kind == FRAME_HELLO ||
+	       ((header->kind == FRAME_REQUEST || header->kind == FRAME_ONE_WAY) &&
+		header->flags & FRAME_FLAG_METADATA && header->total);
+}
+
+/* The frame at *FROM has just begun. Returns false if more of it must arrive first. */
+static bool frame_take(struct pump *pump, size_t *from)
+{
+	uint8_t *body = pump->bytes + *from + FRAME_HEADER_SIZE;
+	struct frame header;
+
+	if (pump->have - *from < FRAME_HEADER_SIZE)
+		return false;
+	frame_decode(&header, pump->bytes + *from);
+	/* The receiver refuses a bad frame. */
+	if (!is_edited(&header) || frame_check(&header, NULL) < 0) {
+		pump->passing = FRAME_HEADER_SIZE + (size_t)header.length;
+		return true;
+	}
+	if (pump->have - *from - FRAME_HEADER_SIZE < header.length)
+		return false;
+	*from += FRAME_HEADER_SIZE + header.length;
+	pump->edit(pump, &header, body);
+	frame_encode(&header, pump->bytes + pump->end);
+	memmove(pump->bytes + pump->end + FRAME_HEADER_SIZE, body, header.length);
+	pump->end += FRAME_HEADER_SIZE + header.length;
+	return true;
+}
+
+/* Move END over all bytes that may leave. */
+static void sift(struct pump *pump)
+{
+	size_t from = 0;
+
+	while (from < pump->have) {
+		size_t n = pump->have - from;
+
+		if (pump->edit && !pump->passing) {
+			if (!frame_take(pump, &from))
+				break;
+			continue;
+		}
+		if (pump->edit) {
+			n = n < pump->passing ? n : pump->passing;
+			pump->passing -= n;
+		}
+		if (from != pump->end)
+			memmove(pump->bytes + pump->end, pump->bytes + from, n);
+		pump->end += n;
+		from += n;
+	}
+	memmove(pump->bytes + pump->end, pump->bytes + from, pump->have - from);
+	pump->have -= from - pump->end;
+}
+
 static void on_readable(struct ev_loop *, ev_io *io, int)
 {
 	struct pump *pump = list_entry(io, struct pump, source);
-	ssize_t n = recv(io->fd, pump->bytes, sizeof pump->bytes, MSG_DONTWAIT);
+	ssize_t n;
 
+	pump->have -= pump->end;
+	memmove(pump->bytes, pump->bytes + pump->end, pump->have);
+	pump->at = pump->end = 0;
+	n = recv(io->fd, pump->bytes + pump->have, sizeof pump->bytes - pump->have,
+		 MSG_DONTWAIT);
 	if (n > 0) {
-		pump->at = 0;
-		pump->end = (size_t)n;
+		pump->have += (size_t)n;
+		sift(pump);
 		flush(pump);
 	} else if (n == 0 || errno != EAGAIN) {
 		finish(pump, PUMP_FINISHED);
@@ -54,8 +116,10 @@ static void on_readable(struct ev_loop *, ev_io *io, int)
 }
 
 void pump_start(struct pump *pump, struct runtime *rt, int source, int target,
-		struct cell_event *ended)
+		struct cell_event *ended, pump_edit_fn *edit)
 {
+	pump->at = pump->end = pump->have = pump->passing = 0;
+	pump->edit = edit;
 	pump->rt = rt;
 	pump->state = PUMP_RUNNING;
 	pump->ended = ended;

@@ -5,11 +5,21 @@
 
 #include "../libcell/call/runtime.h"
 
+#include <cell/internal/frame.h>
+
 enum pump_state {
 	PUMP_RUNNING,
 	PUMP_FINISHED, /* the source has ended, and the target has all its bytes */
 	PUMP_REFUSED   /* the target takes no more */
 };
+
+struct pump;
+
+/*
+ * Gets each hello, and the first frame of each request with metadata: HEADER, and the body at
+ * BODY. It may change both, but not make the body longer.
+ */
+typedef void pump_edit_fn(struct pump *pump, struct frame *header, uint8_t *body);
 
 struct pump {
 	struct runtime *rt;
@@ -17,10 +27,13 @@ struct pump {
 	enum pump_state state;
 	struct cell_event *ended;
 	size_t at, end; /* the bytes that are still to be written */
+	size_t have;    /* those from END to here wait for the rest of their frame */
+	size_t passing; /* bytes to come of a frame that stays as it is */
+	pump_edit_fn *edit; /* NULL: all bytes pass from now on */
 	uint8_t bytes[64 * 1024];
 };
 
 /* The sockets stay the caller's. ENDED is set when the state changes. */
 void pump_start(struct pump *pump, struct runtime *rt, int source, int target,
-		struct cell_event *ended);
+		struct cell_event *ended, pump_edit_fn *edit);
 void pump_stop(struct pump *pump);

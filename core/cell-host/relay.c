@@ -17,6 +17,8 @@
 struct relay {
 	struct relays *relays;
 	int program;
+	bool passes_ticket;   /* [uses] says so */
+	bool takes_ticket;    /* the cell's hello says so */
 	struct pump up, down; /* to the cell, and back */
 };
 
@@ -49,13 +51,31 @@ static void refuse(int fd, const struct cell_error *why)
 	(void)send(fd, bytes, frame_refusal_encode(why, bytes), MSG_NOSIGNAL);
 }
 
+static void on_hello(struct pump *pump, struct frame *header, uint8_t *body)
+{
+	struct relay *relay = list_entry(pump, struct relay, down);
+
+	relay->takes_ticket = header->length > FRAME_HELLO_SIZE &&
+			      body[FRAME_HELLO_SIZE] & FRAME_OFFERS_TICKET;
+	pump->edit = NULL;
+}
+
+static void on_request(struct pump *pump, struct frame *header, uint8_t *body)
+{
+	struct relay *relay = list_entry(pump, struct relay, up);
+
+	if (header->kind != FRAME_HELLO)
+		user_pass_on(relay->relays->users, header, body,
+			     relay->passes_ticket && relay->takes_ticket);
+}
+
 /* If the program closes first, the cell still gets all that it has sent. */
 static void copy(struct relay *relay, struct cell_call *call, int cell)
 {
 	struct cell_event ended = { 0 };
 
-	pump_start(&relay->up, call->root->rt, relay->program, cell, &ended);
-	pump_start(&relay->down, call->root->rt, cell, relay->program, &ended);
+	pump_start(&relay->up, call->root->rt, relay->program, cell, &ended, on_request);
+	pump_start(&relay->down, call->root->rt, cell, relay->program, &ended, on_hello);
 	while (cell_event_wait(call, &ended) == 0)
 		if (relay->up.state == PUMP_FINISHED || relay->down.state == PUMP_FINISHED ||
 		    (relay->up.state == PUMP_REFUSED && relay->down.state == PUMP_REFUSED))
@@ -74,7 +94,8 @@ static void relay_run(struct cell_call *call, void *userdata)
 	cell_idle_begin(call);
 	r = read_name(cell_within_ms(call, CELL_CONNECT_TIMEOUT_MS), relay->program, name);
 	if (r == 0)
-		r = runtime_connect_stream(call, name, &cell, &connection);
+		r = runtime_connect_stream(call, name, &cell, &connection,
+					   &relay->passes_ticket);
 	if (r == 0) {
 		copy(relay, call, cell);
 		fd_close(&cell);
@@ -106,6 +127,7 @@ static int relay_accept(struct relays *relays)
 	}
 	relay->relays = relays;
 	relay->program = fd;
+	relay->takes_ticket = false;
 	relays->n++;
 	return 0;
 }
@@ -127,14 +149,14 @@ static void on_client(struct ev_loop *ev, ev_io *io, int)
 	wheel_arm(&relays->rt->wheel, &relays->again, clock_coarse_ns() + ACCEPT_AGAIN_NS);
 }
 
-int relays_open(struct relays *relays, struct runtime *rt, const char *path,
-		struct cell_error *err)
+int relays_open(struct relays *relays, struct runtime *rt, const struct users *users,
+		const char *path, struct cell_error *err)
 {
 	int fd, r = sock_listen(&fd, path, SOCK_STREAM, 0600, BACKLOG, err);
 
 	if (r < 0)
 		return r;
-	*relays = (struct relays){ .rt = rt, .again.on_due = on_again };
+	*relays = (struct relays){ .rt = rt, .users = users, .again.on_due = on_again };
 	ev_io_init(&relays->listener, on_client, fd, EV_READ);
 	runtime_io_start(rt, &relays->listener);
 	return 0;

@@ -102,6 +102,10 @@ export interface Context {
   readonly values: readonly Entry[];
   /** The first value with this name, as text. */
   value(name: string): string | undefined;
+  /** The user whom the method's guard let in. */
+  readonly user: string | undefined;
+  /** Whether that user has this role or permission. */
+  may(grant: string): boolean;
   /** Adds a header to the reply. Throws after the first item of a stream. */
   addHeader(name: string, value: Value): void;
   /** Adds a trailer to the reply. Trailers are sent at the end, also with an error. */

@@ -57,6 +57,17 @@ class CallContext {
     return entry && Buffer.from(entry[1]).toString();
   }
 
+  get user() {
+    return this.value("cell-user");
+  }
+
+  /** @param {string} grant */
+  may(grant) {
+    return this.values.some(
+      ([name, value]) => name === "cell-grant" && Buffer.from(value).toString() === grant,
+    );
+  }
+
   /**
    * @param {string} name
    * @param {Value} value

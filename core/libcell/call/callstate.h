@@ -97,7 +97,7 @@ int runtime_connect(struct runtime *rt, struct cell_call *call, const char *cell
 		    uint64_t instance, uint64_t deadline_ns, struct connection **ret_conn);
 /* A Unix stream to CELL or CELL@NODE. The caller closes it and calls runtime_say_closed(). */
 int runtime_connect_stream(struct cell_call *call, const char *cell, int *ret_fd,
-			   uint64_t *ret_connection);
+			   uint64_t *ret_connection, bool *ret_passes_ticket);
 /* The control connection, said hello and authenticated on. */
 int runtime_control(struct runtime *rt, struct cell_call *call, uint64_t deadline_ns,
 		    struct connection **ret_conn);
@@ -137,9 +137,11 @@ struct core_resolve_request;
 int node_resolve(struct cell_call *call, void *self, const struct core_resolve_request *in,
 		 struct core_resolve_answer *out);
 void node_instance(struct runtime *rt, const struct core_instance_event *event);
-/* Call a METHOD of cellcore whose reply is a connection with one descriptor. */
-int node_ask_stream(struct cell_call *call, const struct cell_method *method, const void *request,
-		    int *ret_fd, uint64_t *ret_connection);
+/* Call a METHOD of cellcore whose reply is a connection with one descriptor.
+ * RET_PASSES_TICKET may be NULL. */
+int node_ask_stream(struct cell_call *call, const struct cell_method *method,
+		    const void *request, int *ret_fd, uint64_t *ret_connection,
+		    bool *ret_passes_ticket);
 /* A client of a cell elsewhere: FD is taken over, or (false) nobody wants it. */
 bool node_carry(struct runtime *rt, const struct core_introduction *in,
 		const struct cell_peer *peer, int fd);

@@ -128,6 +128,7 @@ static void take_welcome(struct runtime *rt, const struct core_welcome *welcome)
 	copy_text(rt->node, sizeof rt->node, welcome->node);
 	copy_text(rt->cell, sizeof rt->cell, welcome->cell);
 	copy_text(rt->resolver, sizeof rt->resolver, welcome->resolver);
+	rt->is_development = welcome->development;
 	rt->instance = welcome->instance;
 	rt->self.instance = welcome->instance;
 	rt->self.is_outside = !rt->is_spawned;
@@ -559,14 +560,15 @@ static int refuse_name(struct cell_call *call, const char *cell)
 }
 
 int runtime_connect_stream(struct cell_call *call, const char *cell, int *ret_fd,
-			   uint64_t *ret_connection)
+			   uint64_t *ret_connection, bool *ret_passes_ticket)
 {
 	char name[TARGET_NAME_MAX];
 	struct core_connect_request request = { .cell = name, .no_rings = true };
 
 	if (!split_name(cell, name, &request.node))
 		return refuse_name(call, cell);
-	return node_ask_stream(call, core_method("Connect"), &request, ret_fd, ret_connection);
+	return node_ask_stream(call, core_method("Connect"), &request, ret_fd, ret_connection,
+			       ret_passes_ticket);
 }
 
 int runtime_connect(struct runtime *rt, struct cell_call *call, const char *cell,

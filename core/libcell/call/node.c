@@ -7,6 +7,7 @@
 #include "server.h"
 
 #include <cell/cell.h>
+#include <cell/internal/ticket.h>
 #include <cell/defaults.h>
 #include <core.cell.h>
 #include <poll.h>
@@ -130,8 +131,9 @@ bool node_carry(struct runtime *rt, const struct core_introduction *in,
 	return true;
 }
 
-int node_ask_stream(struct cell_call *call, const struct cell_method *method, const void *request,
-		    int *ret_fd, uint64_t *ret_connection)
+int node_ask_stream(struct cell_call *call, const struct cell_method *method,
+		    const void *request, int *ret_fd, uint64_t *ret_connection,
+		    bool *ret_passes_ticket)
 {
 	uint64_t deadline_ns = deadline_min(call->deadline_ns, clock_coarse_ns() +
 						CELL_CONNECT_TIMEOUT_MS * UINT64_C(1000000));
@@ -155,6 +157,10 @@ int node_ask_stream(struct cell_call *call, const struct cell_method *method, co
 	}
 	*ret_fd = fds[0];
 	*ret_connection = answer.connection;
+	if (ret_passes_ticket)
+		*ret_passes_ticket = answer.n_channels && answer.peer &&
+				     answer.channels[0] >> CELL_CHANNEL_TICKET & 1 &&
+				     ticket_may_reach(answer.peer->cell);
 	return 0;
 }
 
@@ -165,7 +171,8 @@ int cell_connect_as(struct cell_call *call, const char *cell, uint64_t instance,
 	struct core_connect_as_request request = { .target = &target, .node = as->node,
 						   .cell = as->cell, .owner = as->is_owner };
 
-	return node_ask_stream(call, core_method("ConnectAs"), &request, ret_fd, ret_connection);
+	return node_ask_stream(call, core_method("ConnectAs"), &request, ret_fd,
+			       ret_connection, NULL);
 }
 
 void cell_carried_closed(struct cell_call *call, uint64_t connection)

@@ -65,6 +65,15 @@ class Context:
         """Return the first value with this name, as text."""
         return next((v.decode(errors="replace") for n, v in self.values if n == name), None)
 
+    @property
+    def user(self) -> str | None:
+        """The user whom the method's guard let in."""
+        return self.value("cell-user")
+
+    def may(self, grant: str) -> bool:
+        """Return whether that user has this role or permission."""
+        return ("cell-grant", grant.encode()) in self.values
+
     def add_header(self, name: str, value: str | bytes) -> None:
         """Add a header to the reply. A stream sends its headers with its first item."""
         if self._headers is None:

@@ -93,6 +93,18 @@ impl Context {
         self.0.metadata.values()
     }
 
+    /// The user whom the method's guard let in.
+    pub fn user(&self) -> Option<String> {
+        let values = self.values();
+        String::from_utf8(values.get("cell-user")?.to_vec()).ok()
+    }
+
+    /// Whether that user has this role or permission.
+    pub fn may(&self, grant: &str) -> bool {
+        let wanted = ("cell-grant", grant.as_bytes());
+        self.values().iter().any(|entry| entry == wanted)
+    }
+
     /// Adds a header to the reply. Fails after the first item of a stream.
     pub fn add_header(&self, name: &str, value: impl AsRef<[u8]>) -> Result<()> {
         self.exchange()?.add_header(name, value.as_ref())

@@ -39,6 +39,16 @@ public interface Call {
         .map(entry -> entry.value().toStringUtf8());
   }
 
+  /** Returns the user whom the method's guard let in. */
+  default Optional<String> user() {
+    return value("cell-user");
+  }
+
+  /** Returns whether that user has this role or permission. */
+  default boolean may(String grant) {
+    return values().contains(new Entry("cell-grant", ByteString.copyFromUtf8(grant)));
+  }
+
   /** Adds a header to the reply. Throws after the first item of a stream. */
   default void addHeader(String name, ByteString value) {}
 
