@@ -301,6 +301,15 @@ static int health(struct command *command, const struct options *o, const char *
 	return err;
 }
 
+static void development_note(struct command *command)
+{
+	struct core_node_status status;
+
+	if (core_status(command_call(command), &status) == 0 && status.development)
+		command_note(command, "this is a development node: programs built without "
+				      "the feature auth let every call in");
+}
+
 int main(int argc, char **argv)
 {
 	struct options o = { .timeout_ns = UINT64_C(2000000000) };
@@ -316,8 +325,10 @@ int main(int argc, char **argv)
 	err = o.mesh ? mesh_health(&command, command_arg(&command, 0), o.timeout_ns,
 				   &is_healthy)
 		     : health(&command, &o, command_arg(&command, 0), &is_healthy);
-	if (!err && !o.mesh && !command_arg(&command, 0) && !command.is_json)
+	if (!err && !o.mesh && !command_arg(&command, 0) && !command.is_json) {
 		mesh_note(&command);
+		development_note(&command);
+	}
 	exit_code = command_end(&command, err);
 	return exit_code == 0 && !is_healthy ? EXIT_UNHEALTHY : exit_code;
 }

@@ -46,6 +46,7 @@ static void welcome_fill(const struct process *process, struct core_welcome *wel
 {
 	welcome->version = CONTROL_VERSION;
 	welcome->node = process->daemon->conf.node;
+	welcome->development = process->daemon->conf.is_development;
 	welcome->resolver = process->daemon->conf.resolver;
 	if (process->asker.instance)
 		welcome_cell(process, welcome);

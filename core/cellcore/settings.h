@@ -40,6 +40,7 @@ struct settings {
 	char cells[8 * SETTINGS_LIST_MAX]; /* folders of manifests, colon-separated */
 	char overrides[SETTINGS_LIST_MAX]; /* the folder of node.conf, with NAME.cell.d */
 	bool is_sandboxed;
+	bool is_development;              /* guards that are off let every call in */
 	struct quota_limits limits;       /* of cells and foreign users */
 	struct quota_limits limits_owner; /* of the node's own user and root */
 	struct quota_limits limits_boot;  /* of cells that start with the node */

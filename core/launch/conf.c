@@ -115,6 +115,15 @@ static int set_sandbox(struct parse *parse, void *member, const char *value)
 	return 0;
 }
 
+static int set_flag(struct parse *parse, void *member, const char *value)
+{
+	if (strcmp(value, "yes") != 0 && strcmp(value, "no") != 0)
+		return cell_fail(parse->err, CELL_INVALID_ARGUMENT,
+				 "'%s' is neither yes nor no", value);
+	*(bool *)member = value[0] == 'y';
+	return 0;
+}
+
 static int set_number(struct parse *parse, void *member, const char *value)
 {
 	uint64_t *number = member;
@@ -170,6 +179,7 @@ static const struct key node_keys[] = {
 	{ "replicas", offsetof(struct settings, replicas), set_nodes_or_all },
 	{ "labels", offsetof(struct settings, labels), set_labels },
 	{ "sandbox", offsetof(struct settings, is_sandboxed), set_sandbox },
+	{ "development", offsetof(struct settings, is_development), set_flag },
 };
 
 static const struct key quota_keys[] = {

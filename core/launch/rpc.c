@@ -434,6 +434,7 @@ static void status_fill(struct daemon *daemon, struct core_node_status *status)
 		.gateway = daemon->conf.gateway,
 		.log = daemon->conf.log,
 		.labels = daemon->conf.labels,
+		.development = daemon->conf.is_development,
 		.sandbox = daemon->conf.is_sandboxed ? "bwrap" : "none",
 		.rundir = daemon->rundir,
 		.statedir = daemon->statedir,

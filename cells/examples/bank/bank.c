@@ -1,5 +1,6 @@
 #include <cell/cell.h>
 [[cell::remote(fraud = "fraud")]];                 /* typed client of a running cell */
+[[auth::role("teller")]];
 
 struct [[db::table]] account {
 	[[db::key]]                 uint64_t    id;

@@ -2,10 +2,14 @@
  * cell test: run a project's tests with real cells, on a temporary node.
  */
 #include "../cmdline/project.h"
+#include "../expand/request.h"
 #include "steps.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/macrocheck.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -62,6 +66,23 @@ static int folder_make(char folder[static FOLDER_MAX], struct cell_error *err)
 	/* Keep the state in that folder too, away from the user's own data. */
 	(void)unsetenv("CELL_STATEDIR");
 	return 0;
+}
+
+/* Guards that are off let calls in only on a development node. */
+static int node_mark(const char *folder, int *ret_status, struct cell_error *err)
+{
+	const char *const init[] = { "cell", "-q", "init", NULL };
+	char path[FOLDER_MAX + sizeof "/node.conf"];
+	int fd, r = step_run(init, ret_status, err);
+
+	if (r < 0 || *ret_status)
+		return r;
+	(void)snprintf(path, sizeof path, "%s/node.conf", folder);
+	fd = open(path, O_WRONLY | O_APPEND | O_NOFOLLOW | O_CLOEXEC);
+	if (fd < 0 || dprintf(fd, "development = yes\n") < 0)
+		r = cell_fail(err, -errno, "%s: %s", path, strerror(errno));
+	fd_close(&fd);
+	return r;
 }
 
 /* Whether NEXT is the value of the option WORD, as GNU make reads `-C DIR` and `-j 4`. */
@@ -151,7 +172,10 @@ int main(int argc, char **argv)
 		r = folder_make(folder, &command.error);
 	if (r == 0 && status == 0) {
 		steps_flag("--start");
-		r = steps_cells(&project, &status, &command.error);
+		if (request_is_off(&project, MACRO_GUARDS))
+			r = node_mark(folder, &status, &command.error);
+		if (r == 0 && status == 0)
+			r = steps_cells(&project, &status, &command.error);
 		if (r == 0 && status == 0)
 			r = make_test(&command, &status);
 		if (o.keep)
