@@ -5,10 +5,12 @@
 #include "node/node.h"
 
 #include "ops.cell.h"
+#include "ticket.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
 #include <cell/internal/text.h>
+#include <cell/internal/ticket.h>
 #include <google/rpc/error_details.cell.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +21,7 @@ struct options {
 	uint64_t timeout_ns;
 	uint64_t instance;
 	const char *key;
+	const char *user;
 	struct opts_list values;
 	bool metadata;
 	bool one_way;
@@ -32,6 +35,8 @@ static const struct opts_option options[] = {
 	  .help = "time to wait for the answer (30s; a stream: no limit)" },
 	{ 'i', "instance", OPTS_NUMBER, offsetof(struct options, instance), .value = "ID",
 	  .help = "this instance (any; one is started if none runs)", .min = 1 },
+	{ 'a', "as", OPTS_TEXT, offsetof(struct options, user), .value = "USER",
+	  .help = "call for this user; only the node's owner may" },
 	{ 'k', "key", OPTS_TEXT, offsetof(struct options, key), .value = "KEY",
 	  .help = "send this idempotency key" },
 	{ 'V', "value", OPTS_LIST, offsetof(struct options, values), .value = "NAME=TEXT",
@@ -86,6 +91,7 @@ struct job {
 	struct cell_ref ref;
 	struct cell_call *call; /* with the deadline and the instance */
 	struct cell_metadata metadata;
+	struct cell_ticket *ticket; /* of --as */
 	struct input input;
 	struct cell_stream *stream;
 	bool is_sending; /* the other task still reads and sends */
@@ -308,6 +314,54 @@ static int streaming(struct job *job)
 
 /* ---- what travels with the call ------------------------------------------------------- */
 
+/* *TICKET becomes USER's. If there is one already, the new one is its successor. */
+static int impersonate(struct cell_call *call, const char *user, struct cell_ticket **ticket)
+{
+	const struct cell_bytes old =
+		*ticket ? ticket_bytes(*ticket) : (struct cell_bytes){ 0 };
+	const struct ticket_impersonation request = { .user = user,
+						      .n_renews = old.len,
+						      .renews = old.at };
+	struct cell_ticket *fresh;
+	struct ticket_ticket reply;
+	int r = ticket_tickets_impersonate(cell_to(call, AUTH_CELL, 0), &request, &reply);
+
+	if (r == 0)
+		r = ticket_verify(call,
+				  (struct cell_bytes){ .at = reply.signed_,
+						       .len = reply.n_signed },
+				  &fresh);
+	if (r < 0)
+		return cell_wrap(cell_error_slot(call), r, "--as %s", user);
+	ticket_unref(*ticket);
+	*ticket = fresh;
+	return 0;
+}
+
+/* A stream may outlast its ticket. Its server then asks for the successor. */
+static void on_renew(struct cell_call *call, void *userdata)
+{
+	struct cell_ticket *ticket = userdata;
+
+	while (cell_sleep_ms(call, ticket_left_ms(ticket) * 3 / 5) == 0 &&
+	       impersonate(call, ticket_user(ticket), &ticket) == 0)
+		continue;
+	ticket_unref(ticket);
+}
+
+static int add_user(struct job *job)
+{
+	int r = impersonate(job->call, job->options->user, &job->ticket);
+
+	if (r < 0)
+		return r;
+	job->call = cell_with_ticket(job->call, job->ticket);
+	return job->method->client_streams || job->method->server_streams
+		       ? cell_spawn_task(command_call(job->command), on_renew,
+					 ticket_ref(job->ticket))
+		       : 0;
+}
+
 static int add_context(struct job *job)
 {
 	const struct options *o = job->options;
@@ -331,7 +385,7 @@ static int add_context(struct job *job)
 		job->call = cell_with_key(job->call, o->key, strlen(o->key));
 	if (o->metadata)
 		job->call = cell_with_metadata(job->call, &job->metadata);
-	return 0;
+	return o->user && !o->example ? add_user(job) : 0;
 }
 
 static const char *in_base64(struct job *job, const struct cell_entry *entry)
@@ -477,6 +531,8 @@ static int call(struct command *command, const struct options *o)
 		print_details(&job, schema);
 	}
 	command->keeps_call = job.is_sending;
+	if (!job.is_sending)
+		ticket_unref(job.ticket);
 	schema_release(schema);
 	return err;
 }
