@@ -18,6 +18,13 @@ TEST_EXPANSIONS(passes_arguments_and_defaults, expansion_kit(&coord_kit), JOB,
 		{ ON("once", ", struct job *out"),
 		  .gives = "cell_guard_once(call, 10, NULL, " });
 
+TEST_EXPANSIONS(names_the_user_unless_an_unguarded_input_has_that_name,
+		expansion_kit(&coord_kit), "struct login { const char *user; };",
+		{ ON("mutex(\"{user}\")", ""), .gives = "auth_user(call)" },
+		{ ON("mutex(\"{user}\")", ", const struct login *in"), .gives = "in->user" },
+		{ ON("mutex(\"{user}\"), auth::protected", ", const struct login *in"),
+		  .gives = "auth_user(call)" });
+
 TEST_EXPANSIONS(refuses_bad_arguments_and_functions, expansion_kit(&coord_kit), "",
 		{ ON("mutex(\"\")", ""), .refuses = "1 to 200 bytes" },
 		{ ON("mutex(lease = \"1500ms\")", ""), .refuses = "whole seconds" },
