@@ -3,6 +3,7 @@
 #include "route/pattern.h"
 
 #include <cell/internal/guess.h>
+#include <cell/internal/macrocheck.h>
 #include <cell/internal/text.h>
 #include <errno.h>
 
@@ -27,8 +28,7 @@ int path_check(struct cell_macro_work *work, const struct macro_attribute *mine,
 static bool guard_is_among(const struct macro_attribute *attributes, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
-		if (strcmp(attributes[i].ns, "auth") == 0 &&
-		    strcmp(attributes[i].name, "role") != 0)
+		if (macro_is_guard(attributes[i].ns, attributes[i].name))
 			return true;
 	return false;
 }

@@ -1,5 +1,6 @@
 #include "request.h"
 
+#include <cell/internal/macrocheck.h>
 #include <cell/internal/text.h>
 #include <ctype.h>
 #include <stdlib.h>
@@ -104,9 +105,16 @@ const struct macro_plan_request *request_for(struct cell_arena *arena,
 	own->attributes = attributes;
 	own->context = context;
 	own->n_context = 0;
-	for (size_t i = 0; i < request->n_context; i++)
-		if (is_seen(part, request->context[i].ns))
-			context[own->n_context++] = request->context[i];
+	for (size_t i = 0; i < request->n_context; i++) {
+		const struct macro_attribute *it = &request->context[i];
+
+		if (is_seen(part, it->ns))
+			context[own->n_context++] = *it;
+		else if (is_own(part, "http") && macro_is_guard(it->ns, it->name))
+			context[own->n_context++] = (struct macro_attribute){
+				.id = it->id, .ns = it->ns, .name = it->name
+			};
+	}
 	own->kept = kept;
 	own->n_kept = 0;
 	for (size_t i = 0; i < request->n_kept; i++)

@@ -2,6 +2,8 @@
 
 #include "../util/vector.h"
 
+#include <cell/internal/macrocheck.h>
+
 static const char *const prefixes[] = {
 	"typedef",  "static",   "extern",       "const",         "volatile",  "inline",
 	"register", "__inline", "__inline__",   "__extension__", "_Noreturn", "_Thread_local",
@@ -469,7 +471,7 @@ static bool is_around(const struct attribute *other, const struct attribute *own
 				      strcmp(other->at.file, own->at.file) == 0);
 }
 
-/* Of the namespaces that are ON the declaration, of its file, and not its own. */
+/* Of a namespace that is ON the declaration or concerns one, of its file, and not its own. */
 static bool is_context(const struct builder *builder, const struct attribute_list *on,
 		       const struct attribute *attribute)
 {
@@ -481,7 +483,9 @@ static bool is_context(const struct builder *builder, const struct attribute_lis
 		if (builder->attributes.items[i] == attribute)
 			return false;
 	for (size_t i = 0; i < on->all.n; i++)
-		if (strcmp(on->all.items[i].ns, attribute->ns) == 0)
+		if (strcmp(on->all.items[i].ns, attribute->ns) == 0 ||
+		    (strcmp(on->all.items[i].ns, "http") == 0 &&
+		     macro_is_guard(attribute->ns, attribute->name)))
 			return true;
 	return false;
 }

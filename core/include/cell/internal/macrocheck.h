@@ -6,6 +6,7 @@
 
 #include <cell/error.h>
 #include <macro.cell.h>
+#include <string.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -64,6 +65,12 @@ bool macro_is_without(const struct cell_macro_work *work, const char *change);
 
 /* The namespace of the guards. Its attributes stay when its feature is off. */
 #define MACRO_GUARDS "auth"
+
+/* Whether NS::NAME is a guard. Routes need one, so `http` also sees those at file scope. */
+static inline bool macro_is_guard(const char *ns, const char *name)
+{
+	return strcmp(ns, MACRO_GUARDS) == 0 && strcmp(name, "role") != 0;
+}
 
 #ifdef __cplusplus
 }
