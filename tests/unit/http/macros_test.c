@@ -31,6 +31,12 @@ TEST_EXPANSIONS(
 	{ ON("http::post(\"/\", public = true), http::cache(\"5m\")"),
 	  .refuses = "add http::get" });
 
+TEST_EXPANSIONS(a_guard_stands_for_public, expansion_kit(&door_kit), HEAD,
+		{ ON("http::get(\"/a\"), auth::protected"), .gives = "CELL_LINK_MARK" },
+		{ ON("http::rpc, auth::optional"), .gives = "CELL_LINK_MARK" },
+		{ ON("http::get(\"/a\"), auth::role(\"a\")"),
+		  .refuses = "or give it a guard" });
+
 TEST_EXPANSIONS(a_wrong_path_is_explained, expansion_kit(&door_kit), HEAD,
 		{ GET("a"), .refuses = "starts with '/'" },
 		{ GET("/a/:id"), .refuses = "as {name}" },
