@@ -150,7 +150,6 @@ streams_open() {
 
 @test "after a restart of auth, streams must reconnect, and calls go on" {
 	streams_open
-	auth_conf '[auth]\nticket-life = 2s'
 	node_kill auth
 	wait "${streams[@]}"
 	grep -q '^close 4503 .*reconnect' socket
@@ -159,10 +158,23 @@ streams_open() {
 	[ "$(http_get /who -X POST "${as[@]}")" = "$user" ]
 }
 
+@test "a ticket that ends between the trade and the call is traded again" {
+	streams_open
+	exec {fd}<>"/dev/tcp/127.0.0.1/${url##*:}"
+	printf '%s\r\n' 'POST /cell.desk.v1.Desk/Who HTTP/1.1' 'Host: h' "${as[1]}" 'Connection: close' \
+		'Content-Type: application/json' 'Content-Length: 2' 'Expect: 100-continue' '' >&"$fd"
+	read -r _ code _ <&"$fd"
+	[ "$code" = 100 ]
+	node_kill auth
+	wait "${streams[@]}"
+	printf '{}' >&"$fd"
+	grep -qF "$user" <&"$fd"
+}
+
 @test "streams outlive their tickets, but not their token" {
 	auth_conf '[auth]\nticket-life = 2s'
 	cell -q retire auth
-	token=$(issue -d life=5)
+	token=$(issue -d life=6)
 	as=(-H "Authorization: Bearer $token")
 	streams_open
 	wait "${streams[@]}"

@@ -6,7 +6,8 @@
 #include <cell/internal/text.h>
 #include <cell/internal/ticket.h>
 
-#define NEWS_MS 500
+/* All processes hear of a ticket's end within this time. */
+#define NEWS_MS 1000
 
 static int refuse(struct visitor *visitor, int code, const char *why)
 {
@@ -167,11 +168,12 @@ int visitor_verdict(struct visitor *visitor, struct cell_call *call, int r)
 	if (visitor->code || !visitor->ticket || !route_streams(visitor->route))
 		return visitor->code ?: r;
 	is_refused = r == CELL_UNAUTHENTICATED && guard_has_refused(visitor);
-	if (r == CELL_UNAUTHENTICATED && !is_refused && !visitor->stream.is_cut)
+	if ((r == CELL_UNAUTHENTICATED || r == CELL_UNAVAILABLE) && visitor->stream.pass &&
+	    !guard_has_refused(visitor))
 		(void)cell_call_apart(call, cut_await, visitor);
+	pass_stream_close(&visitor->stream);
 	if (!is_refused && !visitor->stream.is_cut)
 		return r;
-	pass_stream_close(&visitor->stream);
 	if (ticket_replace(visitor, call, is_refused) == 0)
 		(void)refuse(visitor, CELL_UNAVAILABLE, "the ticket has ended; reconnect");
 	visitor->may_reconnect = visitor->code == CELL_UNAVAILABLE;

@@ -178,7 +178,8 @@ int stream_replies(struct serving *s)
 	if (r)
 		return r < 0 ? r : 0;
 	r = replies_write(s, first);
-	r = r < 0 ? visitor_verdict(s->visitor, s->call, r) : 0;
+	if (r < 0 && !s->leaves_ms)
+		r = visitor_verdict(s->visitor, s->call, r);
 	if (r == CELL_UNAVAILABLE &&
 	    (s->leaves_ms || (is_events && s->visitor->may_reconnect))) {
 		exchange_end(s->exchange); /* with no last event, so a page connects again */
