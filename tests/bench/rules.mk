@@ -252,9 +252,13 @@ bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BE
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_REGISTRY_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_DHT_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_HTTP_RUN))
+	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/logins.sh)
 
 bench-http: $(BENCH_HTTP)
 	$(BENCH_HTTP_RUN) $(PARTS)
+
+bench-logins: all
+	O=$(O) tests/bench/logins.sh
 
 bench-scale: $(BENCH_SCALE)
 	$(BENCH_OUT)/scale $(BENCH) $(PARTS)
@@ -289,9 +293,10 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 	$(BENCH_REGISTRY_RUN) --check
 	$(BENCH_DHT_RUN) --check
 	O=$(O) tests/bench/http.sh -n 1 -i 100
+	O=$(O) tests/bench/logins.sh -n 1
 
 .PHONY: bench-scale bench-dht bench-registry bench-cellc bench-consensus bench-check bench-programs bench-kv-load \
-	bench-replicas bench-queries bench-http
+	bench-replicas bench-queries bench-http bench-logins
 bench-kv-load: $(BENCH_OUT)/kv_load
 bench-programs: $(BENCH_PROGRAMS) $(BENCH_OUT)/kv_load $(BENCH_OUT)/scale
 

@@ -21,11 +21,11 @@ setup() {
 	cell -q auth add "$user" editor <<<"$PASSWORD"
 }
 
-# login [PASSWORD [CURL-OPTION...]]: print the status. Sets the files `reply`, `head` and `jar`.
+# login [PASSWORD [CURL-OPTION...]]: print the status. Sets the files `reply`, `headers` and `jar`.
 login() { post login -d "username=$user" --data-urlencode "password=${1:-$PASSWORD}" -c jar "${@:2}"; }
-post() { http_get "/auth/$1" -X POST -o reply -D head -w '%{http_code}' "${@:2}"; }
+post() { http_get "/auth/$1" -X POST -o reply -D headers -w '%{http_code}' "${@:2}"; }
 got() { jq -er ".$1" reply; }
-header() { tr -d '\r' <head | sed -n "s/^$1: //Ip"; }
+header() { tr -d '\r' <headers | sed -n "s/^$1: //Ip"; }
 me() { http_code /auth/me -H "Authorization: Bearer $1"; }
 grants() { http_get /auth/me -H "X-API-Key: $1" | jq -r '.grants | join(" ")'; }
 count() { cell auth "$1" "$user" --json | jq ".$1 | length"; }
@@ -47,7 +47,7 @@ holds() { refuses 'no successor yet' renew "$1"; }
 }
 
 @test "/auth/me without a good credential is 401 with a challenge" {
-	[ "$(http_code /auth/me -D head)" = 401 ]
+	[ "$(http_code /auth/me -D headers)" = 401 ]
 	[[ $(header www-authenticate) == Bearer* ]]
 	[ "$(me nonsense)" = 401 ]
 	[ "$(http_code /auth/me -u "$user:$PASSWORD")" = 401 ]
@@ -263,4 +263,19 @@ for prompt in b"New password", b"again: ", b"has a new password":
 assert os.waitpid(pid, 0)[1] == 0 and b"unseen" not in seen, seen
 PY
 	[ "$(login 'typed unseen')" = 200 ]
+}
+
+@test "the examples of the manual run as typed" {
+	sed -n 's/\\(aq/'\''/g; s/\\e$/\\/; s/^\$ //p; /^    -d /p' "$CELL_TOP"/man/cell-{users.7,auth.1} >lines
+	no_proxy='*' bash -e lines >out
+	grep -qF "$(grep '^{"user"' "$CELL_TOP/man/cell-users.7")" out
+	grep -q ' grace  *ci .*articles:read$' out
+	[ "$(http_code /auth/me -b jar)" = 401 ]
+}
+
+@test "a page of another site cannot log anybody in or out" {
+	[ "$(login "$PASSWORD" -H 'Origin: https://other.example')" = 403 ]
+	login
+	[ "$(post logout -b jar -H 'Origin: https://other.example')" = 403 ]
+	[ "$(http_code /auth/me -b jar)" = 200 ]
 }

@@ -2,13 +2,14 @@
 #include "inside.h"
 
 #include <cell/internal/clock.h>
+#include <stdio.h>
 
 static int retry_after(struct cell_call *call, int err, unsigned wait_s)
 {
-	/* google.rpc.RetryInfo { retry_delay { seconds } }. No wait needs a second byte. */
-	const uint8_t info[] = { 0x0a, 2, 0x08, wait_s < 127 ? (uint8_t)wait_s : 127 };
+	char text[16];
 
-	(void)cell_error_add_detail_bytes(call, "google.rpc.RetryInfo", info, sizeof info);
+	(void)snprintf(text, sizeof text, "%u", wait_s);
+	(void)cell_set_header(call, "retry-after", text);
 	return err;
 }
 

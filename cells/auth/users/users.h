@@ -34,7 +34,7 @@ int users_cookie_open(struct auth *auth, struct cell_call *call, const char *use
 
 /*
  * password_verify() behind the brake on guesses for NAME. ADDRESS is NULL if it is unknown.
- * CELL_RESOURCE_EXHAUSTED has a RetryInfo.
+ * CELL_RESOURCE_EXHAUSTED comes with the header retry-after.
  */
 int guess_judge(struct auth *auth, struct cell_call *call, const char *name,
 		const char *address, const char *password, const char *hash);
