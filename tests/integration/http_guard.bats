@@ -129,6 +129,27 @@ streams_open() {
 	[ "$(trades)" = $((before + 1)) ]
 }
 
+@test "more refusals than the door keeps cost no ticket" {
+	http_get /who "${as[@]}"
+	for i in {1..1100}; do
+		printf 'next\nurl=%s/who\nnoproxy=*\nheader=X-API-Key:old%s\n' "$url" "$i"
+	done | tail -n +2 | curl -sS -K - >replies
+	[ "$(grep -o 'is wrong' replies | wc -l)" = 1100 ]
+	before=$(trades)
+	[ "$(http_get /who "${as[@]}")" = "$user" ]
+	[ "$(trades)" = "$before" ]
+}
+
+@test "a door that stops ends its guarded streams, and does not crash" {
+	hold "${as[1]}" >socket 3>&- &
+	until_so 30 grep -q "desk:$name" socket
+	cell -q restart http
+	wait $!
+	grep -q '^close 1001' socket
+	[ "$(http_get /who "${as[@]}")" = "$user" ]
+	run -1 grep -r 'http.*signal' "$CELL_RUNDIR/log"
+}
+
 @test "a revocation ends each kind of stream" {
 	[ "$(hold)" = 401 ]
 	streams_open
