@@ -1,6 +1,7 @@
 #include "credential.h"
 
 #include "jose/jose.h"
+#include "oidc/oidc.h"
 #include "token.h"
 #include "users/users.h"
 
@@ -13,10 +14,15 @@ static int jwt_check(struct auth *auth, struct cell_call *call, const char *text
 	cell_cleanup(jose_token_deinit) struct jose_token token = { 0 };
 	int err = jose_token_parse(&token, text, cell_error_slot(call));
 
-	if (err)
-		return err;
-	err = token_check(auth, call, &token, ret_who);
-	return err || !*ret_who->session ? err : users_session_check(call, ret_who);
+	if (!err && strcmp(token.issuer, auth->conf.issuer) != 0)
+		err = oidc_token_check(auth, call, &token, ret_who);
+	else if (!err)
+		err = token_check(auth, call, &token, ret_who);
+	if (!err && *ret_who->session)
+		err = users_session_check(call, ret_who);
+	if (err == CELL_UNAUTHENTICATED)
+		oidc_refusal_log(auth, call, "token_refused");
+	return err;
 }
 
 int credential_check(struct auth *auth, struct cell_call *call, const char *bearer,

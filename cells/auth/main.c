@@ -1,6 +1,7 @@
 /* auth: knows users, and signs the tickets that say for whom a call is made. */
 #include "auth.h"
 #include "issue.h"
+#include "oidc/oidc.h"
 #include "revoke.h"
 #include "signer.h"
 #include "spread.h"
@@ -41,7 +42,7 @@ static void on_health(struct cell_call *call, void *userdata)
 {
 	struct auth *auth = userdata;
 
-	cell_set_health(call, store_trouble(auth) ?: spread_trouble(auth));
+	cell_set_health(call, store_trouble(auth) ?: spread_trouble(auth) ?: oidc_trouble(auth));
 }
 
 static int auth_open(struct auth *auth, struct cell_call *call)
@@ -64,6 +65,7 @@ static int auth_open(struct auth *auth, struct cell_call *call)
 	err = err ?: revoke_serve(auth, call);
 	err = err ?: users_open(auth, call);
 	err = err ?: issue_serve(auth, call);
+	err = err ?: oidc_open(auth, call);
 	if (!err)
 		health_on_ask(call, on_health, auth);
 	return err;
@@ -76,6 +78,7 @@ int main(void)
 	int err = auth_open(&auth, call);
 	int exit_code = cell_exit(call, err ?: cell_loop_run(call));
 
+	oidc_close(&auth);
 	users_close(&auth);
 	tokens_close(&auth);
 	spread_close(&auth);

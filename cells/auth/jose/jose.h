@@ -44,7 +44,7 @@ struct jose_demands {
 	const char *issuer;
 	const char *audience; /* `aud` is this text, or a list with it */
 	int64_t now_s;        /* Unix time */
-	int64_t leeway_s;     /* how far the issuer's clock may be off */
+	int64_t leeway_s;     /* how far nbf may lie ahead */
 };
 
 /* ---- keys ---- */

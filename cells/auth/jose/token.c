@@ -151,7 +151,7 @@ int jose_token_verify(const struct jose_token *token, const struct jose_key *key
 	if (!token->expires_s || !*token->subject)
 		return refuse(err, "the token lacks \"%s\"",
 			      token->expires_s ? "sub" : "exp");
-	if (demands->now_s >= token->expires_s + demands->leeway_s)
+	if (demands->now_s >= token->expires_s)
 		return refuse(err, "the token expired %" PRId64 " s ago",
 			      demands->now_s - token->expires_s);
 	if (start && (!json_is_number(start) ||

@@ -1,0 +1,1 @@
+auth_IMPURE += oidc/oidc oidc/issuer oidc/login
