@@ -73,19 +73,26 @@ static int take(struct cell_call *call, void *self, const struct signer_revocati
 	struct auth *auth = self;
 	int err = caller_must_be_peer(call);
 
-	/* Tickets end first, because the tables may be slow. */
-	for (size_t i = 0; !err && i < in->n_revocations; i++)
-		signer_revoke(auth, in->revocations[i].user, in->revocations[i].session,
-			      in->revocations[i].age_ms);
-	for (size_t i = 0; !err && i < in->n_revocations; i++) {
-		struct change change = { .user = in->revocations[i].user,
-					 .at = in->revocations[i].tokens_at };
+	if (err)
+		return err;
+	/*
+	 * Tickets end first, because the tables may be slow. But a local table needs its row
+	 * first: else the door would trade the same token again.
+	 */
+	for (size_t i = 0; i < in->n_revocations; i++) {
+		const struct signer_revocation *it = &in->revocations[i];
 
-		/* Shared tables have the row already. Else the door may have traded
-		 * meanwhile. */
-		err = change.at ? cell_atomically(call, row_advance, &change) : 0;
-		if (change.written)
-			signer_revoke(auth, change.user, "", 0);
+		if (!it->tokens_at || store_is_shared())
+			signer_revoke(auth, it->user, it->session, it->age_ms);
+	}
+	for (size_t i = 0; i < in->n_revocations; i++) {
+		const struct signer_revocation *it = &in->revocations[i];
+		struct change change = { .user = it->user, .at = it->tokens_at };
+
+		if (!change.at)
+			continue;
+		err = err ?: cell_atomically(call, row_advance, &change);
+		signer_revoke(auth, it->user, "", change.written ? 0 : it->age_ms);
 	}
 	return err;
 }
