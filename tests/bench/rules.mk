@@ -1,7 +1,7 @@
 # The benchmarks: `make bench`, `make bench BENCH=--full`, `make bench-cellc`,
 # `make bench-consensus`, `make bench-clients`, `make bench-registry`, `make bench-dht`,
-# `make bench-replicas`, `make bench-http`, `make bench-scale`, `make bench-check`.
-# Nothing else builds them.
+# `make bench-replicas`, `make bench-http`, `make bench-conduit`, `make bench-scale`,
+# `make bench-check`. Nothing else builds them.
 #
 # A peer whose library is missing is not built; the driver then names the package.
 
@@ -199,6 +199,14 @@ BENCH_REPLICAS_RUN := O=$(O) tests/bench/replicas.sh $(if $(filter --full,$(BENC
 BENCH_HTTP := all bench-clients-go
 BENCH_HTTP_RUN := O=$(O) tests/bench/http.sh $(if $(filter --full,$(BENCH)),-n 15 -t 3)
 
+# Go links the system's SQLite, which celldb uses too.
+$(BENCH_OUT)/conduit-go: $(wildcard tests/bench/conduit/*.go tests/bench/conduit/go.*)
+	@mkdir -p $(@D)
+	$(call say,GO,$@) cd tests/bench/conduit && CGO_ENABLED=1 GOWORK=off \
+		go build -buildvcs=false -tags libsqlite3 -o $(abspath $@)
+BENCH_CONDUIT := all $(BENCH_OUT)/conduit-go
+BENCH_CONDUIT_RUN := O=$(O) tests/bench/conduit.sh $(if $(filter --full,$(BENCH)),-n 9 -t 3 -p 1000)
+
 BENCH_REGISTRY := $(O)/bin/cell $(O)/bin/cell-registry $(O)/tests/bin/index_maker
 BENCH_REGISTRY_RUN := O=$(O) /usr/bin/python3 tests/bench/registry.py $(filter --full --check,$(BENCH))
 
@@ -242,7 +250,7 @@ bench-rust-peers: $(BENCH_RUST:%=$(BENCH_OUT)/peer_%)
 bench bench-check: bench-rust-peers
 
 bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BENCH_REGISTRY) \
-		$(BENCH_DHT) $(BENCH_HTTP)
+		$(BENCH_DHT) $(BENCH_HTTP) $(BENCH_CONDUIT)
 	$(BENCH_OUT)/bench $(BENCH)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CONSENSUS_RUN))
@@ -253,6 +261,10 @@ bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BE
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_DHT_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_HTTP_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/logins.sh)
+	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CONDUIT_RUN))
+
+bench-conduit: $(BENCH_CONDUIT)
+	$(BENCH_CONDUIT_RUN)
 
 bench-http: $(BENCH_HTTP)
 	$(BENCH_HTTP_RUN) $(PARTS)
@@ -282,7 +294,7 @@ bench-cellc: $(BENCH_CELLC)
 	O=$(O) tests/bench/cellc.sh -n $(BENCH_CELLC_ROUNDS)
 
 bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BENCH_REGISTRY) \
-		$(BENCH_DHT) $(BENCH_SCALE) $(BENCH_HTTP)
+		$(BENCH_DHT) $(BENCH_SCALE) $(BENCH_HTTP) $(BENCH_CONDUIT)
 	$(BENCH_OUT)/bench --check
 	$(BENCH_OUT)/scale --check
 	O=$(O) tests/bench/cellc.sh -n 1 core/machine/guess.c
@@ -294,9 +306,10 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 	$(BENCH_DHT_RUN) --check
 	O=$(O) tests/bench/http.sh -n 1 -i 100
 	O=$(O) tests/bench/logins.sh -n 1
+	O=$(O) tests/bench/conduit.sh -n 1 -t 1 -p 60
 
 .PHONY: bench-scale bench-dht bench-registry bench-cellc bench-consensus bench-check bench-programs bench-kv-load \
-	bench-replicas bench-queries bench-http bench-logins
+	bench-replicas bench-queries bench-http bench-logins bench-conduit
 bench-kv-load: $(BENCH_OUT)/kv_load
 bench-programs: $(BENCH_PROGRAMS) $(BENCH_OUT)/kv_load $(BENCH_OUT)/scale
 
