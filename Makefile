@@ -351,6 +351,7 @@ help:
 #: make check-h2spec  let h2spec judge the HTTP/2 of the cell http
 #: make check-patroni  run a bank on PostgreSQL under Patroni, and kill the primary
 #: make check-grpc    let outside programs judge gRPC, gRPC-Web and Connect
+#: make check-conduit COLLECTION=FILE  run RealWorld's API tests against the example conduit
 #: make check-nginx   run http behind nginx, and kill a handler under load
 #: make check-web     try the OpenAPI document with schemathesis, and a page with Chromium
 #: make check-deb     build and try the packages in a clean Debian 12; T=trixie for 13

@@ -14,6 +14,7 @@ Installs the missing Debian packages, and says which:
   replicas    run, and what `make bench-replicas` compares with
   deb     to build the packages, with `make deb`
   check-deb   to make the clean roots of `make check-deb`
+  check-conduit   test, and what `make check-conduit` uses
   check-nginx     test, and what `make check-nginx` uses
   check-patroni   test, and what `make check-patroni` uses
   check-web   test, and what `make check-web` uses
@@ -93,6 +94,7 @@ replicas) wanted="$run postgresql go-dqlite jq" ;;
 deb) wanted="build-essential git debhelper $llhttp $(build_depends)" ;;
 check-deb) wanted="debootstrap debian-archive-keyring git" ;;
 check-web) wanted="$run $test chromium python3-venv$(toolchain node nodejs)$(toolchain npm npm)" ;;
+check-conduit) wanted="$run $test$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-nginx) wanted="$run $test nginx wrk" ;;
 check-patroni) wanted="$run $test patroni python3-etcd etcd-server etcd-client" ;;
 *) usage >&2; exit 2 ;;

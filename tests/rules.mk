@@ -207,6 +207,14 @@ check-web: all $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@O=$(O) TEST_TIMEOUT=2400 BATS_TEST_TIMEOUT=1800 sh tests/run.sh tests/real/web.bats
 
+# RealWorld's collection is not in the tree, so check-real runs this only with COLLECTION=FILE.
+.PHONY: check-conduit
+REAL_CHECKS += $(if $(COLLECTION),check-conduit)
+check-conduit: all $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) COLLECTION='$(abspath $(COLLECTION))' TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=600 \
+		sh tests/run.sh tests/real/conduit.bats
+
 check-patroni: all $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@O=$(O) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/patroni.bats

@@ -1,0 +1,110 @@
+#!/usr/bin/env bats
+# RealWorld's own API collection judges the example conduit. `make check-conduit` runs this.
+
+load "$CELL_TOP/tests/lib/replicas"
+load "$CELL_TOP/tests/lib/postgres"
+load "$CELL_TOP/tests/lib/follow"
+
+setup_file() {
+	[ -f "${COLLECTION:-}" ] || {
+		echo "COLLECTION must name Conduit.postman_collection.json; see cells/examples/conduit/README.md"
+		return 1
+	}
+	npm install --silent --ignore-scripts --prefix "$CELL_BUILD/real/conduit" newman@6.2.2
+	PATH=$PATH:$CELL_BUILD/real/conduit/node_modules/.bin
+	export no_proxy=127.0.0.1
+}
+
+setup() {
+	compile_by_make
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+teardown() {
+	local folder
+	[ -z "${judging:-}" ] || kill "$judging" 2>/dev/null || true
+	postgres_stop
+	if [ ${#cores[@]} -gt 0 ]; then
+		replicas_stop
+	elif [ -n "${core:-}" ]; then
+		node_stop
+	elif [ -n "${dir:-}" ]; then
+		for folder in "$dir/run" "$dir"/home/node*; do
+			cell --rundir "$folder" -q down 2>/dev/null || true
+		done
+		rm -rf "$dir"
+	fi
+}
+
+# example: a copy in the last node's folder, which becomes the current one
+example() {
+	cp -R "$CELL_TOP/cells/examples/conduit" "$dir"
+	cd "$dir/conduit" || return
+}
+
+# judge URL USER [OPTION...]: all assertions hold. Their number is that of a site without articles.
+judge() {
+	newman run "$COLLECTION" --global-var "APIURL=$1/api" --global-var "USERNAME=$2" \
+		--global-var "EMAIL=$2@example.org" --global-var PASSWORD=password --timeout-request 60000 \
+		--reporters cli,json --reporter-json-export "$2.json" "${@:3}" >"$2.log" 3>&- ||
+		{ sed -n '/^┌/,$p' "$2.log"; return 1; }
+	[ "$(jq -c '.run.stats.assertions | [.total, .failed]' "$2.json")" = '[311,0]' ]
+}
+
+@test "the collection passes on celldb" {
+	node_start
+	example
+	cell -q build -- -s
+	cell -q run .
+	judge "$(cell http address)" ada
+}
+
+@test "the collection passes on raft tables over three nodes, while their leader is killed" {
+	local leader first second
+	replicas_start 3 3 "deployers = node3-$$"
+	example
+	sed -i 's/db::table\>/&(replicate = "raft")/' conduit.c
+	mesh_on 3 cell -q build -- -s
+	mesh_on 3 cell -q deploy . --instances 3
+	leader=$(replicas_leader)
+	first=$((leader % 3 + 1)) second=$((first % 3 + 1))
+
+	judge "$(mesh_on $first cell http address)" ada --delay-request 200 &
+	judging=$!
+	until_so 120 grep -qs 'Update Article' ada.log
+	mesh_kill "$leader"
+	run -1 grep -q 'Delete Article' ada.log
+	wait "$judging"
+	judging=
+
+	url=$(mesh_on $second cell http address)
+	judge "$url" bob
+	# The token is of the other node.
+	token=$(jq -r 'first(.. | strings | select(startswith("Token ey")))' ada.json)
+	[ "$(curl -sS -H "Authorization: $token" "$url/api/user" | jq -r .user.username)" = ada ]
+}
+
+@test "the collection and the example's own tests pass on PostgreSQL" {
+	node_start
+	postgres_start
+	cell -q run postgres
+	example
+	# As its README says.
+	sed -i 's/\<db::/postgres::/g; s/, full_scan = true//' conduit.c
+	sed -i 's/celldb/postgres/' conduit.cell .cell/project
+	cell -q build -- -s
+	cell -q run .
+	judge "$(cell http address)" carl
+	sh tests/api.sh
+	[ "$(sql 'SELECT count(*) FROM person')" -eq 4 ]
+}
+
+@test "every command of the tutorial prints what it says" {
+	node_folder conduit
+	export HOME=$dir/home
+	mkdir "$HOME"
+	ln -s "$CELL_TOP" "$HOME/cell"
+	cd "$HOME"
+	follow cell-conduit.7
+	[ "$(ls "$dir"/steps/*.printed | wc -l)" -ge 25 ]
+}
