@@ -353,6 +353,7 @@ help:
 #: make check-grpc    let outside programs judge gRPC, gRPC-Web and Connect
 #: make check-conduit COLLECTION=FILE  run RealWorld's API tests against the example conduit
 #: make check-nginx   run http behind nginx, and kill a handler under load
+#: make check-oidc    log in at Keycloak with Chromium, and trade tokens with the npm package jose
 #: make check-web     try the OpenAPI document with schemathesis, and a page with Chromium
 #: make check-deb     build and try the packages in a clean Debian 12; T=trixie for 13
 #: make check-reproducible  build every cell twice in the sandbox and compare; T='a b'

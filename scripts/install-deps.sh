@@ -17,6 +17,7 @@ Installs the missing Debian packages, and says which:
   check-conduit   test, and what `make check-conduit` uses
   check-nginx     test, and what `make check-nginx` uses
   check-patroni   test, and what `make check-patroni` uses
+  check-oidc  test, and what `make check-oidc` uses
   check-web   test, and what `make check-web` uses
 test-all and bench add the toolchains of Go, Node, Java and Rust where their commands are missing.
 Does nothing, quickly, when all are there. Uses sudo when not root.
@@ -95,6 +96,7 @@ deb) wanted="build-essential git debhelper $llhttp $(build_depends)" ;;
 check-deb) wanted="debootstrap debian-archive-keyring git" ;;
 check-web) wanted="$run $test chromium python3-venv$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-conduit) wanted="$run $test$(toolchain node nodejs)$(toolchain npm npm)" ;;
+check-oidc) wanted="$run $test chromium$(toolchain mvn maven)$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-nginx) wanted="$run $test nginx wrk" ;;
 check-patroni) wanted="$run $test patroni python3-etcd etcd-server etcd-client" ;;
 *) usage >&2; exit 2 ;;
