@@ -2,6 +2,7 @@
 
 #include <cell/internal/foreign.h>
 #include <cell/internal/http_marks.h>
+#include <cell/internal/text.h>
 #include <cell/internal/ticket.h>
 #include <cell/message.h>
 #include <inttypes.h>
@@ -175,7 +176,7 @@ static struct cell_channels wildcard_of(const struct kernel *kernel,
 	return cell_channels_intersect(set, manifest->uses_any);
 }
 
-int rights_connect(struct kernel *kernel, struct kernel_request *request)
+static int may_connect(struct kernel *kernel, struct kernel_request *request)
 {
 	const struct kernel_instance *asker = request->asker->instance;
 	const struct cell_manifest *manifest;
@@ -207,4 +208,22 @@ int rights_connect(struct kernel *kernel, struct kernel_request *request)
 				 "%s.cell has no [uses] %s; add \"%s = app\" under [uses]",
 				 asker->cell->name, request->cell_name, request->cell_name);
 	return 0;
+}
+
+/* These cells store data or send it away, so they never get a user's ticket. */
+static bool takes_no_ticket(const char *cell)
+{
+	static const char *const cells[] = { "celldb",   "consensus", "dht", "egress",
+					     "postgres", "secret",    "txn" };
+
+	return strings_have(cells, sizeof cells / sizeof *cells, cell);
+}
+
+int rights_connect(struct kernel *kernel, struct kernel_request *request)
+{
+	const int r = may_connect(kernel, request);
+
+	if (takes_no_ticket(request->cell_name))
+		request->channels.bits[0] &= ~(UINT64_C(1) << CELL_CHANNEL_TICKET);
+	return r;
 }

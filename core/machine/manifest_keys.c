@@ -6,7 +6,6 @@
 #include <cell/internal/guess.h>
 #include <cell/internal/host_rule.h>
 #include <cell/internal/text.h>
-#include <cell/internal/ticket.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdarg.h>
@@ -736,10 +735,6 @@ static int channels_add(struct parser *parser, struct cell_channels *set, const 
 		*set = CELL_CHANNELS_ALL;
 		return 0;
 	}
-	if (strcmp(word, "ticket") == 0 && !ticket_may_reach(parser->uses))
-		return inifile_fail(&parser->file, column,
-				    "%s never gets a user's ticket; remove this word",
-				    parser->uses);
 	for (size_t i = 0; i < sizeof named_channels; i++) {
 		if (strcmp(word, cell_channel_name(named_channels[i], name)) == 0) {
 			cell_channels_set(set, named_channels[i]);

@@ -1,6 +1,7 @@
 /*
  * guard_loop CALLS WINDOW plain|guarded: as call_loop, for what a guard costs. A guarded call
- * carries a ticket to a method that requires a role. It prints both pids, and the ns of a call.
+ * carries a ticket to a method that requires a role. It prints both pids, and the ns of a
+ * call.
  */
 #include "guarded.h"
 #include "must.h"
@@ -49,8 +50,11 @@ int main(int argc, char **argv)
 	}
 	call = root = guarded_start(&pid);
 	if (strcmp(argv[3], "guarded") == 0) {
-		const struct ticket_claims claims = { .serial = 1, .expires_ms = 290000,
-						      .user = "ada", .n_grants = 1, .grants = grants };
+		const struct ticket_claims claims = { .serial = 1,
+						      .expires_ms = 290000,
+						      .user = "ada",
+						      .n_grants = 1,
+						      .grants = grants };
 
 		call = guarded_with(root, guarded_sign(root, claims));
 		method = &guarded_staff_methods[0];

@@ -90,7 +90,8 @@ static int who(struct cell_call *call, void *, const struct guarded_ask *in,
 }
 
 /* As cheap as a handler can be, and the same with and without a guard. */
-static int nobody(struct cell_call *, void *, const struct guarded_ask *, struct guarded_who *)
+static int nobody(struct cell_call *, void *, const struct guarded_ask *,
+		  struct guarded_who *)
 {
 	return 0;
 }
@@ -111,13 +112,15 @@ static int follow(struct cell_call *call, void *, struct guarded_ask_source *in,
 static int relay(struct cell_call *call, void *, const struct guarded_ask *in,
 		 struct guarded_who *out)
 {
-	return guarded_maybe(cell_to(*in->may ? cell_without_user(call) : call, in->name, 0), in,
-			     out);
+	return guarded_maybe(cell_to(*in->may ? cell_without_user(call) : call, in->name, 0),
+			     in, out);
 }
 
 static void adopt(struct cell_call *call, struct carrier *carrier, const char *target)
 {
-	const struct cell_peer peer = { .cell = target ?: "client", .node = "", .principal = "" };
+	const struct cell_peer peer = { .cell = target ?: "client",
+					.node = "",
+					.principal = "" };
 	struct connection *conn;
 	struct cell_error err;
 
@@ -138,20 +141,26 @@ static void reach_itself(struct cell_call *call, const char *as)
 
 	must(sock_pair(fds, SOCK_STREAM, &err) == 0, err.text);
 	for (int i = 0; i < 2; i++) {
-		must(carrier_open_socket(&carrier, CARRIER_STREAM, fds[i], &err) == 0, err.text);
+		must(carrier_open_socket(&carrier, CARRIER_STREAM, fds[i], &err) == 0,
+		     err.text);
 		adopt(call, &carrier, i ? as : NULL);
 	}
 }
 
 static void serve(struct cell_call *call)
 {
-	static const struct guarded_handlers guarded = { .plain = nobody, .any = who,
-							 .maybe = who,    .write = who,
-							 .own = who,      .off = who,
-							 .follow = follow, .relay = relay,
+	static const struct guarded_handlers guarded = { .plain = nobody,
+							 .any = who,
+							 .maybe = who,
+							 .write = who,
+							 .own = who,
+							 .off = who,
+							 .follow = follow,
+							 .relay = relay,
 							 .tell = tell };
 	static const struct guarded_staff_handlers staff = { .enter = nobody, .fire = who };
-	static const struct ticket_tickets_handlers tickets = { .watch = watch, .renew = renew };
+	static const struct ticket_tickets_handlers tickets = { .watch = watch,
+								.renew = renew };
 	struct runtime *rt = call->root->rt;
 
 	strcpy(rt->node, "here");

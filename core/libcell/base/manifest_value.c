@@ -2,7 +2,6 @@
 #include "manifest_value.h"
 
 #include <cell/internal/text.h>
-#include <cell/internal/ticket.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
@@ -176,15 +175,6 @@ const char *cell_mount_refusal(const char *path)
 	if (strncmp(path, "/home/", 6) == 0 && !strchr(path + 6, '/'))
 		return "is a whole home directory; name the folders below it that are needed";
 	return NULL;
-}
-
-bool ticket_may_reach(const char *cell)
-{
-	static const char *const never[] = { "celldb",   "consensus", "coord",    "dht",
-					     "egress",   "log",       "postgres", "secret",
-					     "registry", "telemetry", "txn" };
-
-	return !strings_have(never, sizeof never / sizeof *never, cell);
 }
 
 const char *cell_channel_name(uint8_t channel, char out[CELL_CHANNEL_NAME_MAX])

@@ -11,7 +11,6 @@
 #include "../transport/sock.h"
 
 #include <cell/cell.h>
-#include <cell/internal/ticket.h>
 #include <cell/defaults.h>
 #include <cell/internal/proxy.h>
 #include <cell/internal/manifest.h>
@@ -415,8 +414,6 @@ int runtime_adopt(struct runtime *rt, const int *fds, size_t n_fds, bool is_stre
 	conn->id = id;
 	for (size_t i = 0; i < n_channels && i < 4; i++)
 		conn->channels[i] = channels[i];
-	if (role == CONNECTION_CLIENT && !ticket_may_reach(conn->peer_cell))
-		conn->channels[0] &= ~(UINT64_C(1) << CELL_CHANNEL_TICKET);
 	*ret_conn = conn;
 	return 0;
 }

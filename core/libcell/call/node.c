@@ -7,7 +7,6 @@
 #include "server.h"
 
 #include <cell/cell.h>
-#include <cell/internal/ticket.h>
 #include <cell/defaults.h>
 #include <core.cell.h>
 #include <poll.h>
@@ -158,9 +157,8 @@ int node_ask_stream(struct cell_call *call, const struct cell_method *method,
 	*ret_fd = fds[0];
 	*ret_connection = answer.connection;
 	if (ret_passes_ticket)
-		*ret_passes_ticket = answer.n_channels && answer.peer &&
-				     answer.channels[0] >> CELL_CHANNEL_TICKET & 1 &&
-				     ticket_may_reach(answer.peer->cell);
+		*ret_passes_ticket =
+			answer.n_channels && answer.channels[0] >> CELL_CHANNEL_TICKET & 1;
 	return 0;
 }
 

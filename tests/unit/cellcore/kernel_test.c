@@ -593,11 +593,11 @@ TEST(the_owner_of_an_observer_sees_what_cells_do_and_calls_only_those_that_serve
 	running("shop");
 	expect_channels(look_from(gateway, "node2", "", true, "log"), 5, true);
 	expect_channels(look_from(gateway, "node2", "", true, "bank"), 4, true);
-	expect_channels(look_from(gateway, "node2", "", true, "shop"), 0x1f, true);
+	expect_channels(look_from(gateway, "node2", "", true, "shop"), 0x3f, true);
 	/* Neither other users there, nor cells, nor other nodes. */
-	expect_channels(look_from(gateway, "node2", "", false, "shop"), 0x1f, false);
-	expect_channels(look_from(gateway, "node2", "teller", true, "shop"), 0x1f, false);
-	expect_channels(look_from(gateway, "node3", "", true, "shop"), 0x1f, false);
+	expect_channels(look_from(gateway, "node2", "", false, "shop"), 0x3f, false);
+	expect_channels(look_from(gateway, "node2", "teller", true, "shop"), 0x3f, false);
+	expect_channels(look_from(gateway, "node3", "", true, "shop"), 0x3f, false);
 	expect_refused(look_from(gateway, "node2", "", false, "log"), CELL_PERMISSION_DENIED,
 		       "log.cell does not serve programs");
 	expect_refused(look_from(gateway, "node2", "teller", true, "log"),
@@ -614,7 +614,8 @@ TEST(http_has_its_own_channel_of_every_cell_and_no_other)
 	cell("bank", "");
 	http = running("http")->asker;
 	bank = running("bank")->asker;
-	expect_channels(connect_to(http, "bank"), 1 << CELL_CHANNEL_HTTP, false);
+	expect_channels(connect_to(http, "bank"),
+			1 << CELL_CHANNEL_HTTP | 1 << CELL_CHANNEL_TICKET, false);
 	expect_channels(connect_to(bank, "http"), 1 << CELL_CHANNEL_HTTP, false);
 	expect_refused(connect_to(bank, "bank"), CELL_PERMISSION_DENIED,
 		       "has no [uses] bank");

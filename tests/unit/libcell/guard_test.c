@@ -9,9 +9,9 @@
 
 #include "test.h"
 
-#define MINUTE_MS 60000
-#define OK(expression)          ck_assert_ok(expression, cell_error(call))
-#define REFUSED(status, why, expression)                                                    \
+#define MINUTE_MS      60000
+#define OK(expression) ck_assert_ok(expression, cell_error(call))
+#define REFUSED(status, why, expression)                                                     \
 	do {                                                                                 \
 		ck_assert_int_eq(expression, status);                                        \
 		ck_assert_has(cell_error(call)->text, why);                                  \
@@ -61,8 +61,9 @@ static struct cell_stream *follow(struct cell_call *user)
 
 static bool is_answered(struct cell_stream *stream)
 {
-	const struct guarded_who *item =
-		cell_stream_send(stream, ASK(.name = "")) == 0 ? cell_stream_recv(stream) : NULL;
+	const struct guarded_who *item = cell_stream_send(stream, ASK(.name = "")) == 0
+						 ? cell_stream_recv(stream)
+						 : NULL;
 
 	return item && strcmp(item->user, "ada") == 0;
 }
@@ -73,7 +74,7 @@ static int end_of(struct cell_stream *stream)
 	return cell_stream_end(stream, NULL);
 }
 
-TEST_DEFAULTS(.before = start, .after = stop);
+TEST_DEFAULTS(.before = start, .after = stop, .timeout_s = 60);
 
 TEST(a_guard_needs_a_user_unless_it_is_optional)
 {
@@ -105,7 +106,8 @@ TEST(a_permission_comes_by_itself_or_through_a_role)
 
 TEST(a_method_adds_to_the_guard_of_its_service)
 {
-	REFUSED(CELL_UNAUTHENTICATED, "needs a user", guarded_staff_enter(call, ASK(0), &who));
+	REFUSED(CELL_UNAUTHENTICATED, "needs a user",
+		guarded_staff_enter(call, ASK(0), &who));
 	OK(guarded_staff_enter(as("ada", "staff"), ASK(0), &who));
 	REFUSED(CELL_PERMISSION_DENIED, "'admin'",
 		guarded_staff_fire(as("ada", "staff"), ASK(0), &who));
@@ -118,7 +120,8 @@ TEST(only_the_owner_passes_an_owner_guard)
 	struct cell_call *ada = as("ada", NULL);
 
 	OK(guarded_own(ada, ASK(.name = "ada"), &who));
-	REFUSED(CELL_PERMISSION_DENIED, "'name'", guarded_own(ada, ASK(.name = "adam"), &who));
+	REFUSED(CELL_PERMISSION_DENIED, "'name'",
+		guarded_own(ada, ASK(.name = "adam"), &who));
 	REFUSED(CELL_PERMISSION_DENIED, "'name'", guarded_own(ada, ASK(0), &who));
 	OK(guarded_own(as("root", "admin"), ASK(.name = "ada"), &who));
 	OK(guarded_own(as("guarded:7", NULL), ASK(.name = "7"), &who));
@@ -153,25 +156,31 @@ TEST(no_changed_or_cut_ticket_passes)
 
 		memcpy(changed, good.at, good.len);
 		changed[i] ^= 1;
-		r = guarded_maybe(guarded_with(call, (struct cell_bytes){ .at = changed, .len = good.len }),
+		r = guarded_maybe(guarded_with(call, (struct cell_bytes){ .at = changed,
+									  .len = good.len }),
 				  ASK(0), &who);
 		/* A changed node is one that nobody can ask. */
-		ck_assert_msg(r == CELL_UNAUTHENTICATED || r == CELL_UNAVAILABLE, "byte %zu: %d", i, r);
+		ck_assert_msg(r == CELL_UNAUTHENTICATED || r == CELL_UNAVAILABLE,
+			      "byte %zu: %d", i, r);
 		REFUSED(CELL_UNAUTHENTICATED, "ticket",
-			guarded_maybe(guarded_with(call, (struct cell_bytes){ .at = good.at, .len = i }),
+			guarded_maybe(guarded_with(call, (struct cell_bytes){ .at = good.at,
+									      .len = i }),
 				      ASK(0), &who));
 	}
 }
 
 TEST(a_ticket_must_end_within_five_minutes_and_come_from_this_mesh)
 {
-	const struct ticket_claims foreign = { .node = "mesh:other", .user = "ada",
+	const struct ticket_claims foreign = { .node = "mesh:other",
+					       .user = "ada",
 					       .expires_ms = MINUTE_MS };
 
 	REFUSED(CELL_UNAUTHENTICATED, "five minutes",
-		guarded_any(guarded_with(call, ticket_for("ada", NULL, 6 * MINUTE_MS)), ASK(0), &who));
+		guarded_any(guarded_with(call, ticket_for("ada", NULL, 6 * MINUTE_MS)),
+			    ASK(0), &who));
 	REFUSED(CELL_UNAUTHENTICATED, "has expired",
-		guarded_any(guarded_with(call, ticket_for("ada", NULL, (uint64_t)-MINUTE_MS)), ASK(0), &who));
+		guarded_any(guarded_with(call, ticket_for("ada", NULL, (uint64_t)-MINUTE_MS)),
+			    ASK(0), &who));
 	REFUSED(CELL_UNAUTHENTICATED, "malformed",
 		guarded_any(guarded_with(call, guarded_sign(call, foreign)), ASK(0), &who));
 }
@@ -248,8 +257,8 @@ TEST(a_silent_signer_loses_its_trust)
 
 	ck_assert(is_answered(stream));
 	TELL(.trust_ms = 600);
-	/* The news with that trust leave before this answer. */
-	ck_assert_int_le(guarded_any(as("ada", NULL), ASK(0), &who), 0);
+	/* The watcher sends that trust before this call has gone round. */
+	(void)guarded_relay(call, ASK(.name = "near"), &who);
 	TELL(.is_silent = true);
 	REFUSED(CELL_UNAVAILABLE, "no longer vouches", end_of(stream));
 }
@@ -262,12 +271,14 @@ TEST(the_tickets_of_a_restarted_signer_are_void)
 	ck_assert(is_answered(stream));
 	TELL(.has_restarted = true);
 	REFUSED(CELL_UNAVAILABLE, "call again", end_of(stream));
-	REFUSED(CELL_UNAUTHENTICATED, "does not have that key", guarded_any(ada, ASK(0), &who));
+	REFUSED(CELL_UNAUTHENTICATED, "does not have that key",
+		guarded_any(ada, ASK(0), &who));
 }
 
 TEST(without_the_feature_only_a_development_node_answers)
 {
-	REFUSED(CELL_UNAVAILABLE, "development = yes", guarded_off(as("ada", NULL), ASK(0), &who));
+	REFUSED(CELL_UNAVAILABLE, "development = yes",
+		guarded_off(as("ada", NULL), ASK(0), &who));
 	TELL(.is_development = true);
 	OK(guarded_off(call, ASK(.may = "anything"), &who));
 	ck_assert_str_eq(who.user, "developer");

@@ -403,10 +403,12 @@ static const struct {
 	{ "[uses]\ncelldb = app\n   apps\n",
 	  "3:4: 'apps' is not a channel; did you mean 'app'?" },
 	{ "[uses]\ncelldb = everything\n",
-	  "2:10: 'everything' is not a channel: app, consensus, ops, macro, 0x80 to 0xff or all" },
+	  "2:10: 'everything' is not a channel: app, consensus, ops, macro, ticket, "
+	  "issue, 0x80 to 0xff or all" },
 	{ "[uses]\ncelldb = 0x10\n", "2:10: channel 0x10 is reserved" },
 	{ "[uses]\ncelldb = 0x100\n",
-	  "2:10: '0x100' is not a channel: app, consensus, ops, macro, 0x80 to 0xff or all" },
+	  "2:10: '0x100' is not a channel: app, consensus, ops, macro, ticket, "
+	  "issue, 0x80 to 0xff or all" },
 	{ "[uses]\na = app\nb = app\na = ops\n", "4:1: [uses] 'a' is on line 2 already" },
 	{ "[uses]\n* = app\n* = ops\n", "3:1: [uses] '*' is listed twice" },
 	{ "[uses]\ncelldb =\n", "2:9: 'celldb' has no value" },

@@ -62,6 +62,3 @@ struct cell_ticket *call_ticket(const struct cell_call *call);
 
 /* The roles and permissions of auth_may(), in CALL's arena. They end with a NULL. */
 const char *const *call_grants(struct cell_call *call);
-
-/* False for the cells that never get a ticket: egress, and those that store data. Pure. */
-bool ticket_may_reach(const char *cell);
