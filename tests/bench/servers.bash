@@ -1,7 +1,7 @@
 # Starts and measures the servers of http.sh and conduit.sh.
 # shellcheck disable=SC2034 # they use the variables
 
-declare -A pids=() urls=()
+declare -gA pids=() urls=()
 
 # peer_start NAME FUNCTION: run it with a free address, until it listens there
 peer_start() {
