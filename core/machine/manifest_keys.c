@@ -6,6 +6,7 @@
 #include <cell/internal/guess.h>
 #include <cell/internal/host_rule.h>
 #include <cell/internal/text.h>
+#include <cell/message.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdarg.h>
