@@ -162,6 +162,19 @@ static int fetch(struct cell_call *call, void *self, const struct egress_request
 	return serve(call, self, &(struct job){ 0 }, in, out);
 }
 
+static int fetch_hidden(struct cell_call *call, void *self,
+			const struct egress_hidden_request *in,
+			struct egress_hidden_reply *out)
+{
+	struct egress_reply *reply = cell_arena_calloc(cell_arena(call), 1, sizeof *reply);
+
+	if (!in->request)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "the request is missing");
+	out->reply = reply;
+	return reply ? fetch(call, self, in->request, reply)
+		     : no_memory(cell_error_slot(call), "a reply");
+}
+
 static int download(struct cell_call *call, void *self, const struct egress_request *in,
 		    struct egress_reply_sink *out)
 {
@@ -197,4 +210,5 @@ static int list_callers(struct cell_call *call, void *self, struct egress_caller
 	return 0;
 }
 
-const struct egress_handlers egress_handlers = { fetch, download, upload, list_callers };
+const struct egress_handlers egress_handlers = { fetch, download, upload, list_callers,
+						 fetch_hidden };
