@@ -186,12 +186,12 @@ static int order_get_signer(struct order_call *call)
 	return 0;
 }
 
-static int order_get_hosts(struct order_call *call)
+/* The manifest that a HostsRequest means, or NULL after a failure. */
+static const struct cell_manifest *manifest_asked(struct order_call *call)
 {
 	const struct core_hosts_request *request = call->in;
 	const struct cell_manifest *manifest = NULL;
 	const struct kernel_instance *instance;
-	struct core_hosts *out = call->out;
 	const struct kernel_cell *cell;
 
 	catalog_lookup(call->daemon, request->cell);
@@ -201,9 +201,31 @@ static int order_get_hosts(struct order_call *call)
 	else if (cell && (instance = kernel_instance_find(cell, request->instance)))
 		manifest = kernel_instance_manifest(instance);
 	if (!manifest)
-		return cell_fail(call->err, CELL_NOT_FOUND, "no cell '%.63s'", request->cell);
+		(void)cell_fail(call->err, CELL_NOT_FOUND, "no cell '%.63s'", request->cell);
+	return manifest;
+}
+
+static int order_get_hosts(struct order_call *call)
+{
+	const struct cell_manifest *manifest = manifest_asked(call);
+	struct core_hosts *out = call->out;
+
+	if (!manifest)
+		return CELL_NOT_FOUND;
 	out->hosts = manifest->hosts;
 	out->n_hosts = manifest->n_hosts;
+	return 0;
+}
+
+static int order_get_secrets(struct order_call *call)
+{
+	const struct cell_manifest *manifest = manifest_asked(call);
+	struct core_secret_names *out = call->out;
+
+	if (!manifest)
+		return CELL_NOT_FOUND;
+	out->names = manifest->secrets;
+	out->n_names = manifest->n_secrets;
 	return 0;
 }
 
@@ -472,6 +494,7 @@ const struct order launch_orders[] = {
 	{ "ListMistakes", order_list_mistakes, ORDER_OWNER },
 	{ "GetSigner", order_get_signer, ORDER_WELCOME },
 	{ "GetHosts", order_get_hosts, ORDER_WELCOME },
+	{ "GetSecrets", order_get_secrets, ORDER_WELCOME },
 	{ "GetExport", order_get_export, ORDER_WELCOME },
 	{ "Spawn", order_spawn, ORDER_WELCOME },
 	{ "Load", order_load, ORDER_OWNER },

@@ -316,6 +316,7 @@ static int finish(struct parser *parser)
 	manifest->own_files = manifest->n_own_files ? parser->own_files : NULL;
 	manifest->env = manifest->n_env ? parser->env : NULL;
 	manifest->hosts = manifest->n_hosts ? parser->hosts : NULL;
+	manifest->secrets = manifest->n_secrets ? parser->secrets : NULL;
 	manifest->namespaces = manifest->n_namespaces ? parser->namespaces : NULL;
 	manifest->labels = manifest->n_labels ? parser->labels : NULL;
 	manifest->capabilities = manifest->n_capabilities ? parser->capabilities : NULL;

@@ -400,6 +400,30 @@ static int set_hosts(struct parser *parser, const struct key *, char *value)
 	return words_each(parser, value, true, add_host);
 }
 
+/* The message does not show the word: somebody may have put a value there. */
+static int add_secret(struct parser *parser, char *word, size_t column)
+{
+	const char **slot;
+
+	if (!cell_name_is_valid(word))
+		return inifile_fail(&parser->file, column,
+				    "secrets: list only names, such as stripe-key; "
+				    "`cell secret set NAME` stores a value");
+	if (parser->manifest->n_secrets == CELL_SECRETS_MAX)
+		return inifile_fail(&parser->file, column, "secrets: more than %d",
+				    CELL_SECRETS_MAX);
+	slot = manifest_list_push(parser, &parser->secrets, &parser->manifest->n_secrets,
+				  sizeof *slot);
+	if (slot)
+		*slot = manifest_keep(parser, word);
+	return parser->file.failed;
+}
+
+static int set_secrets(struct parser *parser, const struct key *, char *value)
+{
+	return words_each(parser, value, true, add_secret);
+}
+
 static int add_namespace(struct parser *parser, char *word, size_t column)
 {
 	static const char *const compilers[] = { "gnu", "clang", "gcc", "msvc", "omp" };
@@ -591,6 +615,7 @@ static const struct key keys[] = {
 	  .is_text = true },
 	{ "sandbox", "env", set_env, AT(n_env), .is_list = true },
 	{ "sandbox", "hosts", set_hosts, AT(n_hosts), .is_list = true },
+	{ "sandbox", "secrets", set_secrets, AT(n_secrets), .is_list = true },
 
 	{ "macros", "namespace", set_namespace, AT(n_namespaces), .is_list = true },
 

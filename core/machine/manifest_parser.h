@@ -58,6 +58,7 @@ struct parser {
 	const char **own_files;
 	const char **env;
 	const char **hosts;
+	const char **secrets;
 	const char **namespaces;
 	const char **labels;
 	const char **capabilities;

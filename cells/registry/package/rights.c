@@ -43,8 +43,8 @@ static json_t *callers_of(const struct cell_manifest *manifest)
 
 json_t *rights_of(const struct cell_manifest *manifest)
 {
-	return json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:s*, s:s*, s:s*, s:o*}", "network",
-			 manifest->network == CELL_NETWORK_HOST ? "host" : "none",
+	return json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:s*, s:s*, s:s*, s:o*, s:o*}",
+			 "network", manifest->network == CELL_NETWORK_HOST ? "host" : "none",
 			 "read-only", words_of(manifest->read_only, manifest->n_read_only),
 			 "uses", uses_of(manifest), "serves", callers_of(manifest), "env",
 			 words_of(manifest->env, manifest->n_env), "macros",
@@ -53,7 +53,11 @@ json_t *rights_of(const struct cell_manifest *manifest)
 			 manifest->speaks_for_remote ? "remote" : NULL, "start",
 			 manifest->start == CELL_START_BOOT ? "boot" : NULL, "hosts",
 			 manifest->n_hosts ? words_of(manifest->hosts, manifest->n_hosts)
-					   : NULL);
+					   : NULL,
+			 "secrets",
+			 manifest->n_secrets
+				 ? words_of(manifest->secrets, manifest->n_secrets)
+				 : NULL);
 }
 
 struct strings rights_words(const json_t *value)

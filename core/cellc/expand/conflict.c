@@ -3,6 +3,7 @@
 #include "grant.h"
 
 #include <cell/cell.h>
+#include <cell/internal/text.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -261,6 +262,42 @@ static int check_use(const struct conflict_context *context, const struct prepar
 	return -EINVAL;
 }
 
+/* The channel "secret:NAME" of a use stands for a word of `[sandbox] secrets`. */
+static int check_secret(const struct conflict_context *context,
+			const struct prepared *prepared, const struct macro_planned_use *use,
+			struct cell_arena *arena, struct diag *diag)
+{
+	const struct attribute *a = conflict_attribute(prepared, use->attribute);
+	const char *secret = text_after(use->channel, "secret:"), *added = "";
+	const struct cell_manifest *manifest = context->manifest;
+	struct cell_error err = { .code = 0 };
+	char name[132];
+
+	if (!manifest || !cell_name_is_valid(secret) ||
+	    strings_have(manifest->secrets, manifest->n_secrets, secret))
+		return 0;
+	if (!context->project->fix) {
+		diag_say(diag, SEVERITY_ERROR,
+			 conflict_place(prepared, use->attribute, 0, ""), ns_of(a),
+			 "%s reads secret '%s', which %s does not list", who(a, name), secret,
+			 manifest_name(context));
+		diag_say(diag, SEVERITY_NOTE, NULL, ns_of(a),
+			 "add \"secrets = %s\" under [sandbox], or run `cell build --fix`",
+			 secret);
+		return -EINVAL;
+	}
+	if (grant_add(context->project->folder, context->project->manifest, secret, NULL,
+		      arena, &added, &err) < 0) {
+		diag_say(diag, SEVERITY_ERROR, NULL, ns_of(a), "%s", err.text);
+		return -EINVAL;
+	}
+	if (*added)
+		diag_say(diag, SEVERITY_NOTE, NULL, ns_of(a),
+			 "%s: added \"secrets = %s\" under [sandbox]", manifest_name(context),
+			 added);
+	return 0;
+}
+
 static int check_uses(const struct conflict_context *context, const struct prepared *prepared,
 		      const struct macro_plan *plan, struct diag *diag)
 {
@@ -270,6 +307,9 @@ static int check_uses(const struct conflict_context *context, const struct prepa
 	cell_arena_init(&arena, 0);
 	for (size_t i = 0; i < plan->n_uses; i++)
 		if (check_use(context, prepared, plan, i, &arena, diag) < 0)
+			err = -EINVAL;
+	for (size_t i = 0; i < plan->n_uses; i++)
+		if (check_secret(context, prepared, &plan->uses[i], &arena, diag) < 0)
 			err = -EINVAL;
 	cell_arena_deinit(&arena);
 	return err;

@@ -4,6 +4,7 @@
 #include "../util/writer.h"
 
 #include <cell/cell.h>
+#include <cell/internal/text.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -31,11 +32,11 @@ static bool is_section(const char *line)
 	return *skip_blanks(line) == '[';
 }
 
-/* The line behind "[uses]", or NULL. */
-static const char *section_find(const char *text)
+/* The line behind HEADER, such as "[uses]", or NULL. */
+static const char *section_find(const char *text, const char *header)
 {
 	for (const char *line = text; *line; line = line_next(line))
-		if (strncmp(skip_blanks(line), "[uses]", 6) == 0)
+		if (starts_with(skip_blanks(line), header))
 			return line_next(line);
 	return NULL;
 }
@@ -73,27 +74,40 @@ static bool is_entry(const char *line)
 	return at < line + line_len(line) && *at != ';' && *at != '#';
 }
 
-const char *grant_text(const char *text, const char *cell, const char *channels,
-		       struct cell_arena *arena)
+/* TEXT with WORDS added to KEY of the section HEADER. */
+static const char *words_add(const char *text, const char *header, const char *key,
+			     const char *words, struct cell_arena *arena)
 {
-	const char *section = section_find(text), *end = section;
+	const char *section = section_find(text, header), *end = section;
 	size_t len = strlen(text);
 	bool is_ended = len == 0 || text[len - 1] == '\n';
 
 	if (!section)
-		return must_printf(arena, "%s%s%s[uses]\n%s = %s\n", text,
-				   is_ended ? "" : "\n", len ? "\n" : "", cell, channels);
+		return must_printf(arena, "%s%s%s%s\n%s = %s\n", text, is_ended ? "" : "\n",
+				   len ? "\n" : "", header, key, words);
 	for (const char *line = section; *line && !is_section(line); line = line_next(line)) {
-		if (is_key(line, cell)) {
+		if (is_key(line, key)) {
 			end = value_end(line);
-			return must_printf(arena, "%.*s %s%s", (int)(end - text), text,
-					   channels, end);
+			/* A full line stays. Lists under [sandbox] may repeat. */
+			if (strcmp(header, "[uses]") != 0 &&
+			    line_len(line) + strlen(words) >= INIFILE_LINE_MAX) {
+				end = line_next(line);
+				continue;
+			}
+			return must_printf(arena, "%.*s %s%s", (int)(end - text), text, words,
+					   end);
 		}
 		if (is_entry(line))
 			end = line_next(line);
 	}
 	return must_printf(arena, "%.*s%s%s = %s\n%s", (int)(end - text), text,
-			   end > text && end[-1] != '\n' ? "\n" : "", cell, channels, end);
+			   end > text && end[-1] != '\n' ? "\n" : "", key, words, end);
+}
+
+const char *grant_text(const char *text, const char *cell, const char *channels,
+		       struct cell_arena *arena)
+{
+	return words_add(text, "[uses]", cell, channels, arena);
 }
 
 /* The channels of SET that MANIFEST does not let it use of CELL, as words. */
@@ -113,7 +127,8 @@ const char *grant_missing(const struct cell_manifest *manifest, const char *cell
 	return out.text;
 }
 
-static int add(const char *path, const char *cell, const struct cell_channels *set,
+/* Without a SET, NAME is a secret's. */
+static int add(const char *path, const char *name, const struct cell_channels *set,
 	       struct cell_arena *arena, const char **ret_added, struct cell_error *err)
 {
 	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
@@ -124,13 +139,19 @@ static int add(const char *path, const char *cell, const struct cell_channels *s
 
 	if (r < 0)
 		return r;
-	*ret_added = grant_missing(manifest, cell, set, arena);
+	if (set)
+		*ret_added = grant_missing(manifest, name, set, arena);
+	else
+		*ret_added = strings_have(manifest->secrets, manifest->n_secrets, name)
+				     ? ""
+				     : name;
 	if (!**ret_added)
 		return 0;
 	r = fs_read_text(path, MANIFEST_MAX, arena, &old, &len, err);
 	if (r < 0)
 		return r;
-	text = grant_text(old, cell, *ret_added, arena);
+	text = set ? grant_text(old, name, *ret_added, arena)
+		   : words_add(old, "[sandbox]", "secrets", name, arena);
 	return fs_write(path, text, strlen(text), err);
 }
 

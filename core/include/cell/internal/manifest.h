@@ -31,6 +31,8 @@ extern "C" {
 /* Labels or capabilities of a cell, and bytes of one: what is told of an instance fits a packet. */
 #define CELL_TAGS_MAX 16
 #define CELL_TAG_SIZE 64
+/* Secrets of a cell: their names fit a packet. */
+#define CELL_SECRETS_MAX 48
 
 /* Whether NAME (NULL is not) matches [a-z][a-z0-9-]{0,62}. Checked at every border. */
 bool cell_name_is_valid(const char *name);
@@ -185,6 +187,8 @@ struct cell_manifest {
 	size_t n_env;
 	const char *const *hosts; /* what it may reach through egress: see host_rule.h */
 	size_t n_hosts;
+	const char *const *secrets; /* what it reads from the cell `secret` */
+	size_t n_secrets;
 
 	/* [macros] */
 	bool provides_macros;          /* there is such a section */
