@@ -295,7 +295,7 @@ INSTALLED := \
 	$(foreach f,$(filter-out %.cell,$(filter $(O)/cells/%,$(PROGRAMS))),program:$(f):lib/cell/$(f:$(O)/%=%)) \
 	$(foreach f,$(INCLUDES),data:$(f):$(f:core/%=%)) \
 	$(foreach f,$(CLIENT_HEADERS),data:$(f):include/cell/$(notdir $(f))) \
-	$(foreach p,$(LIBCELL_PROTOS) $(WELL_KNOWN) egress,data:$(O)/gen/$(p).cell.h:include/cell/proto/$(p).cell.h) \
+	$(foreach p,$(LIBCELL_PROTOS) $(WELL_KNOWN) egress secret,data:$(O)/gen/$(p).cell.h:include/cell/proto/$(p).cell.h) \
 	$(foreach f,$(wildcard proto/*.proto proto/google/*/*.proto) $(CLIENT_FILES),data:$(f):share/cell/$(f)) \
 	$(foreach s,1 2 3 4 5 6 7 8 9,$(foreach f,$(filter %.$(s),$(MAN_PAGES) $(MAN_LINKS)),data:$(f):share/man/man$(s)/$(notdir $(f)))) \
 	data:$(O)/share/cell/summaries:share/cell/summaries \
@@ -352,6 +352,7 @@ help:
 #: make check-patroni  run a bank on PostgreSQL under Patroni, and kill the primary
 #: make check-grpc    let outside programs judge gRPC, gRPC-Web and Connect
 #: make check-conduit COLLECTION=FILE  run RealWorld's API tests against the example conduit
+#: make check-vault   rotate a secret in a real Vault, seal it, and let its token expire
 #: make check-nginx   run http behind nginx, and kill a handler under load
 #: make check-oidc    log in at Keycloak with Chromium, and trade tokens with the npm package jose
 #: make check-web     try the OpenAPI document with schemathesis, and a page with Chromium

@@ -185,7 +185,7 @@ test test-all: all $(TEST_TOOLS)
 		$(if $(filter build-for-$@,$^),,-b '$($@_BUILD)') $(call early,$($@_RUN)) -- $(call late,$($@_RUN))
 
 # Heavy outside servers and outside conformance programs. Each check has a target of its own.
-REAL_CHECKS := check-etcd check-patroni check-h2spec check-grpc check-nginx check-oidc check-web
+REAL_CHECKS := check-etcd check-patroni check-h2spec check-grpc check-nginx check-oidc check-vault check-web
 .PHONY: check-real $(REAL_CHECKS)
 check-real:
 	@for check in $(REAL_CHECKS); do $(MAKE) --no-print-directory T= $$check || exit; done
@@ -202,6 +202,13 @@ check-grpc: all $(TEST_TOOLS)
 check-nginx: all $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@O=$(O) sh tests/run.sh tests/real/nginx.bats
+
+# Debian has no Vault. Without one in PATH, micromamba takes it from conda-forge.
+check-vault: all $(TEST_TOOLS)
+	@command -v vault >/dev/null || [ -x $(O)/vault/bin/vault ] || \
+		micromamba create -qy -p $(abspath $(O))/vault -c conda-forge vault || \
+		{ echo 'check-vault needs vault or micromamba in PATH' >&2; exit 1; }
+	@O=$(O) PATH="$$PATH:$(abspath $(O))/vault/bin" sh tests/run.sh tests/real/vault.bats
 
 check-web: all $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)

@@ -32,6 +32,7 @@
 #include "landlock.h"
 #include "limits.h"
 #include "seccomp.h"
+#include "secrets.h"
 #include "user.h"
 
 /* The cgroup's folder for those who start cells by hand. */
@@ -770,6 +771,8 @@ static int run(struct sandbox *sandbox, struct cell_error *err)
 		r = build_supervise(&options->build, sandbox->manifest, options->cgroup_root,
 				    options->cgroup, err);
 	}
+	if (r == 0 && !options->build.folder && options->describe_fd < 0)
+		r = secrets_prepare(sandbox->manifest, &sandbox->fds, &sandbox->arena, err);
 	if (r == 0)
 		r = give_up_rights(sandbox, err);
 	if (r < 0)

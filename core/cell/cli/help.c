@@ -17,7 +17,7 @@ static const struct {
 	  { "init", "up", "down", "upgrade", "run", "retire", "disable", "enable",
 	    "forget" } },
 	{ "Look", { "ps", "top", "health", "logs", "describe", "spy", "trace", "doctor" } },
-	{ "Use", { "call", "generate", "registry", "http", "auth", "egress" } },
+	{ "Use", { "call", "generate", "registry", "http", "auth", "egress", "secret" } },
 	{ "Several machines",
 	  { "join", "gateway", "topology", "discover", "mesh", "nucleus", "vivaldi",
 	    "dht" } },

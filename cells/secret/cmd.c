@@ -1,0 +1,308 @@
+/* cell secret: set secrets, and grant them. See cell-secret(1). */
+#include "cmd.h"
+
+#include "core.cell.h"
+#include "gateway.cell.h"
+
+#include <cell/cell.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define AT(member) offsetof(struct options, member)
+#define NAME                                                                                 \
+	{                                                                                    \
+		"NAME", .help = "of the secret, such as stripe-key"                          \
+	}
+#define CELLS                                                                                \
+	{                                                                                    \
+		"CELL", .help = "a cell's name", .is_optional = true, .repeats = true        \
+	}
+#define NODE(text)                                                                           \
+	{                                                                                    \
+		'n', "node", OPTS_LIST, AT(nodes), .value = "NODE", .help = text             \
+	}
+#define FORCE                                                                                \
+	{                                                                                    \
+		'f', "force", OPTS_FLAG, AT(forces),                                         \
+			.help = "give up on nodes that are gone for good"                    \
+	}
+
+static const struct opts_command list_table = {
+	.name = "list",
+	.summary = "show each secret's source and grants, but no value",
+};
+static const struct opts_command set_table = {
+	.name = "set",
+	.summary = "store standard input as a secret's new value",
+	.options =
+		(const struct opts_option[]){
+			{ 'c', "cell", OPTS_LIST, AT(cells), .value = "CELL",
+			  .help = "also grant it to this cell" },
+			NODE("also copy it to this node"),
+			{ 0, "raw", OPTS_FLAG, AT(is_raw),
+			  .help = "keep the line end of a single line" },
+			{ 0, "vault", OPTS_TEXT, AT(vault), .value = "PLACE",
+			  .help = "follow MOUNT/PATH#FIELD in Vault instead" },
+			{ 0, "systemd", OPTS_TEXT, AT(systemd), .value = "ID",
+			  .help = "use this credential of the node's service instead" },
+			{ 0 } },
+	.arguments = (const struct opts_argument[]){ NAME, { 0 } },
+};
+static const struct opts_command grant_table = {
+	.name = "grant",
+	.summary = "let cells read a secret, here and on its other nodes",
+	.options = (const struct opts_option[]){ NODE("copy it to this node"), { 0 } },
+	.arguments = (const struct opts_argument[]){ NAME, CELLS, { 0 } },
+};
+static const struct opts_command revoke_table = {
+	.name = "revoke",
+	.summary = "take a secret away from cells or nodes",
+	.options =
+		(const struct opts_option[]){ NODE("delete this node's copy"), FORCE, { 0 } },
+	.arguments = (const struct opts_argument[]){ NAME, CELLS, { 0 } },
+};
+static const struct opts_command remove_table = {
+	.name = "remove",
+	.summary = "delete a secret and its copies",
+	.options = (const struct opts_option[]){ FORCE, { 0 } },
+	.arguments = (const struct opts_argument[]){ NAME, { 0 } },
+};
+static const struct opts_command accept_table = {
+	.name = "accept",
+	.summary = "let another node copy secrets to this one",
+	.options = (const struct opts_option[]){ { 0, "off", OPTS_FLAG, AT(is_off),
+						   .help = "take no more from it" },
+						 { 0 } },
+	.arguments =
+		(const struct opts_argument[]){ { "NODE", .help = "a member of the mesh" },
+						{ 0 } },
+};
+static const struct opts_command vault_table = {
+	.name = "vault",
+	.summary = "use a Vault, with the token on standard input",
+	.options =
+		(const struct opts_option[]){
+			{ 0, "every", OPTS_DURATION, AT(every_ns), .value = "DURATION",
+			  .help = "look for new values so often (10s)" },
+			{ 0, "namespace", OPTS_TEXT, AT(space), .value = "NAME",
+			  .help = "Vault's namespace" },
+			{ 0, "off", OPTS_FLAG, AT(is_off),
+			  .help = "forget the Vault and its token" },
+			{ 0 } },
+	.arguments =
+		(const struct opts_argument[]){
+			{ "URL", .help = "such as https://vault.example.org:8200",
+			  .is_optional = true },
+			{ 0 } },
+};
+
+static const struct opts_command table = {
+	.name = "cell secret",
+	.summary = "set passwords and keys, and grant them to cells",
+	.examples =
+		(const struct opts_example[]){
+			{ "cell secret set stripe-key --cell shop",
+			  "ask for a value, and grant it" },
+			{ "cell secret set tls-key <key.pem", "take it from a file" },
+			{ "cell secret grant stripe-key --node node2",
+			  "copy it to another node" },
+			{ 0 } },
+	.commands =
+		(const struct opts_command *const[]){ &list_table, &set_table, &grant_table,
+						      &revoke_table, &remove_table,
+						      &accept_table, &vault_table, NULL },
+	.stands_alone = true,
+	.has_json = true,
+};
+
+static const struct show listing = {
+	.rows = "secrets",
+	.columns = { { .key = "name" },
+		     { .key = "source" },
+		     { "place", "FROM" },
+		     { "changed_ms", .as = SHOW_AGE, .none = "-" },
+		     { .key = "cells" },
+		     { .key = "nodes" } },
+	.none = "there is no secret; `cell secret set NAME` stores one",
+};
+
+static int list(struct command *command)
+{
+	struct secret_listing all;
+	int err = secret_list(command_call(command), &all);
+
+	err = err ?: show_reply(command, &secret_listing_type, &all, &listing);
+	if (err || command->is_json)
+		return err;
+	if (*all.vault)
+		command_note(command, "this node uses the Vault at %s", all.vault);
+	for (size_t i = 0; i < all.n_senders; i++)
+		command_note(command, "this node accepts copies from %s", all.senders[i]);
+	for (size_t i = 0; i < all.n_troubles; i++)
+		command_note(command, "%s", all.troubles[i]);
+	return 0;
+}
+
+/* Whoever joins later under a mistyped name must get nothing. */
+static int member_check(struct command *command, const char *node)
+{
+	struct cell_call *call = command_call(command);
+	struct gateway_member_list mesh;
+	struct core_node_status own;
+	int err = core_status(call, &own);
+
+	if (err)
+		return err;
+	if (strcmp(node, own.node) == 0)
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "%s is this node; name another", node);
+	if (!*own.gateway)
+		return command_fail(command, CELL_FAILED_PRECONDITION,
+				    "this node is in no mesh; see cell-join(1)");
+	err = gateway_list_members(call, &mesh);
+	for (size_t i = 0; !err && i < mesh.n_members; i++)
+		if (!mesh.members[i].removed && strcmp(mesh.members[i].node, node) == 0)
+			return 0;
+	return err
+		       ?: command_fail(
+				  command, CELL_NOT_FOUND,
+				  "the mesh has no node '%s'; `cell topology` lists them",
+				  node);
+}
+
+static int value_choose(struct command *command, const struct options *options,
+			struct secret_edit *edit)
+{
+	struct cell_bytes value = { 0 };
+	int err = 0;
+
+	if (!!options->vault + !!options->systemd + options->is_raw > 1)
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "choose one of --vault, --systemd and --raw");
+	edit->place = options->vault ?: options->systemd;
+	edit->source = options->vault     ? SECRET_SOURCE_VAULT
+		       : options->systemd ? SECRET_SOURCE_SYSTEMD
+					  : SECRET_SOURCE_FILE;
+	if (!edit->place)
+		err = input_read(command, edit->name, options->is_raw, &value);
+	edit->value = value.at;
+	edit->n_value = value.len;
+	return err;
+}
+
+static int change_report(struct command *command, const struct secret_edit *edit,
+			 const struct secret_info *info)
+{
+	int err = 0;
+
+	if (command->is_json)
+		err = command_json(command, show_value(&secret_info_type, info, NULL));
+	if (!err && *info->trouble)
+		return command_fail(command, CELL_UNAVAILABLE,
+				    "saved here, and the node keeps trying: %s",
+				    info->trouble);
+	if (err || command->is_json)
+		return err;
+	if (edit->removes)
+		command_note(command, "%s is removed", info->name);
+	else if (!info->n_cells)
+		command_note(
+			command,
+			"%s is saved; no cell may read it until: cell secret grant %s CELL",
+			info->name, info->name);
+	else
+		command_note(command, "%s is saved for %zu cell%s on %zu node%s", info->name,
+			     info->n_cells, info->n_cells == 1 ? "" : "s", info->n_nodes + 1,
+			     info->n_nodes ? "s" : "");
+	return 0;
+}
+
+static int change(struct command *command, const struct options *options)
+{
+	const struct opts *opts = &command->opts;
+	bool sets = opts->command == &set_table;
+	struct secret_edit edit = {
+		.name = opts->args[0],
+		.sets = sets,
+		.n_cells = sets ? options->cells.n : opts->n_args - 1,
+		.cells = sets ? options->cells.items : (const char *const *)opts->args + 1,
+		.n_nodes = options->nodes.n,
+		.nodes = options->nodes.items,
+		.revokes = opts->command == &revoke_table,
+		.removes = opts->command == &remove_table,
+		.forces = options->forces,
+	};
+	struct secret_info info;
+	int err = record_check_name(edit.name, &command->error);
+
+	if (!err && !sets && !edit.removes && !edit.n_cells && !edit.n_nodes)
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "name a cell, or a node with --node");
+	for (size_t i = 0; !err && !edit.revokes && i < edit.n_nodes; i++)
+		err = member_check(command, edit.nodes[i]);
+	if (!err && sets)
+		err = value_choose(command, options, &edit);
+	err = err ?: secret_change(command_call(command), &edit, &info);
+	return err ?: change_report(command, &edit, &info);
+}
+
+static int sender_accept(struct command *command, const struct options *options)
+{
+	const struct secret_sender sender = { command_arg(command, 0), options->is_off };
+	int err = sender.stops ? 0 : member_check(command, sender.node);
+
+	err = err ?: secret_accept(command_call(command), &sender);
+	if (!err && command->is_json)
+		return command_json(command, json_pack("{s:s, s:b}", "node", sender.node,
+						       "accepted", !sender.stops));
+	if (!err)
+		command_note(command, "this node accepts %scopies from %s",
+			     sender.stops ? "no more " : "", sender.node);
+	return err;
+}
+
+/* A usage error quotes the wrong word. For these two verbs, that is often the value. */
+static bool would_show_value(int argc, char **argv)
+{
+	char **words = calloc((size_t)argc + 1, sizeof *words);
+	const struct opts_command *verb;
+	struct cell_error err;
+	struct opts opts;
+	int r;
+
+	if (!words)
+		return false;
+	memcpy(words, argv, (size_t)argc * sizeof *words);
+	r = opts_parse(&opts, &table, argc, words, &(struct options){ 0 }, &err);
+	free(words);
+	verb = opts.command;
+	if (r == 0 || (verb != &set_table && verb != &vault_table))
+		return false;
+	(void)fprintf(
+		stderr,
+		"cell secret: wrong arguments; the %s goes on standard input, because others "
+		"can see a command line\n",
+		verb == &set_table ? "value" : "token");
+	opts_synopsis(stderr, &table, verb);
+	return true;
+}
+
+int main(int argc, char **argv)
+{
+	struct options options = { 0 };
+	const struct opts_command *verb;
+	struct command command;
+
+	if (would_show_value(argc, argv))
+		return cell_status_exit_code(CELL_INVALID_ARGUMENT);
+	if (!command_begin(&command, &table, argc, argv, &options))
+		return command.exit_code;
+	verb = command.opts.command;
+	if (verb == &table || verb == &list_table)
+		return command_end(&command, list(&command));
+	if (verb == &vault_table)
+		return command_end(&command, vault_choose(&command, &options));
+	if (verb == &accept_table)
+		return command_end(&command, sender_accept(&command, &options));
+	return command_end(&command, change(&command, &options));
+}

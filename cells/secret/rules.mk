@@ -1,0 +1,3 @@
+# These read a clock, draw nonces, or wait for others.
+secret_IMPURE := access copies credentials health vault
+secret_CMD_SOURCES := cells/secret/record.c

@@ -1,0 +1,140 @@
+/* The state of the cell, and what its files offer each other. */
+#pragma once
+
+#include "record.h"
+#include "seal.h"
+
+#include <cell/internal/watchers.h>
+#include <cell/macro.h>
+
+#define SECRETS_MAX 1024
+/* Refused reads that `cell health` remembers, and for how long after the last try. */
+#define REFUSALS_MAX    16
+#define REFUSAL_KEPT_MS (10 * 60 * 1000)
+
+/* Why there is no value. All zero: there is no trouble. */
+struct trouble {
+	enum secret_reason reason;
+	struct cell_error error;
+};
+
+/* A secret. Any wait may change or free it, so look it up again afterwards. */
+struct entry {
+	struct list node;
+	struct cell_arena arena;     /* of RECORD */
+	struct secret_record record; /* without its value */
+	uint8_t *value;              /* NULL: not known */
+	size_t len;
+	uint64_t generation; /* rises with each new value */
+	struct trouble trouble;
+	/* The instances that have read it. They keep the last value while Vault fails. */
+	uint64_t *readers;
+	size_t n_readers;
+};
+
+struct refusal {
+	char cell[CELL_NAME_MAX + 1], name[CELL_NAME_MAX + 1];
+	bool is_unnamed; /* by the manifest */
+	uint64_t at_ms;  /* 0: the slot is free */
+};
+
+struct secrets {
+	struct cell_call *root;
+	const char *folder;
+	const char *credentials; /* lines "NAME HEX" */
+	struct keys keys;
+	struct list entries; /* by name */
+	size_t n_entries;
+	uint64_t generation;
+	struct watchers watchers; /* of any change */
+
+	struct cell_arena settings_arena;
+	struct secret_settings settings;
+	struct refusal refusals[REFUSALS_MAX];
+	struct list couriers;
+	struct vault_state {
+		struct cell_event news;
+		bool has_task;
+		uint64_t token_due_ms;
+		uint64_t token_ends_ms; /* 0: it lasts, or can be renewed */
+		struct trouble trouble; /* with the token */
+	} vault;
+};
+
+extern const struct secret_handlers secret_handlers;
+extern const struct cell_macro_provider secret_provider;
+
+/* --- store.c: changes are on the disk when they return, and wake the watchers --- */
+
+int store_open(struct secrets *secrets, struct cell_call *call);
+void store_close(struct secrets *secrets);
+struct entry *store_find(const struct secrets *secrets, const char *name);
+/* The same, but NULL for one that is removed. */
+struct entry *store_find_live(const struct secrets *secrets, const char *name);
+/* Create, replace or delete RECORD's entry. Without a value, the same source keeps its last.
+ */
+int store_put(struct secrets *secrets, struct cell_call *call,
+	      const struct secret_record *record);
+/* Give ENTRY a value in memory only. Returns whether that is a new one. */
+bool store_hold(struct secrets *secrets, struct entry *entry, struct cell_bytes value);
+int store_put_settings(struct secrets *secrets, struct cell_call *call,
+		       const struct secret_settings *settings);
+
+/* --- credentials.c --- */
+
+/* Take what cell-sandbox has passed on. The text lives in CALL, and is "" without systemd. */
+int credentials_open(struct cell_call *call, const char **ret_text);
+/* The value of the credential NAME in ARENA; `at` is NULL if there is none. */
+struct cell_bytes credentials_find(const char *text, const char *name,
+				   struct cell_arena *arena);
+
+/* --- access.c --- */
+
+/* Keep TROUBLE as CALL's error, with its Failure. Returns its code. */
+int trouble_return(struct cell_call *call, const struct trouble *trouble);
+int trouble_set(struct trouble *trouble, enum secret_reason reason, int code,
+		const char *format, ...) __attribute__((format(printf, 4, 5)));
+/* 0 if the owner lets CELL read NAME; else why not. CELL NULL is the owner. */
+int access_judge(const struct secrets *secrets, const char *cell, const char *name,
+		 struct trouble *ret_trouble);
+/* What to say if the manifest of CELL does not name NAME. */
+int access_unnamed(const char *cell, const char *name, struct trouble *ret_trouble);
+int access_get(struct cell_call *call, void *self, const struct secret_name *in,
+	       struct secret_value *out);
+int access_watch(struct cell_call *call, void *self, const struct secret_name *in,
+		 struct secret_value_sink *out);
+int access_check(struct cell_call *call, void *self);
+
+/* --- copies.c --- */
+
+/* Bring the nodes of RECORD up to date, in the background. */
+void copies_send(struct secrets *secrets, const struct secret_record *record);
+/* Whether a node has not been tried since NAME changed. */
+bool copies_are_under_way(const struct secrets *secrets, const char *name);
+/* Why a node is behind with NAME, in ARENA; or NULL. */
+const char *copies_trouble(const struct secrets *secrets, const char *name,
+			   struct cell_arena *arena);
+int copies_get_key(struct cell_call *call, void *self, struct secret_key *out);
+int copies_put(struct cell_call *call, void *self, const struct secret_sealed *in);
+
+/* --- vault.c: all but the first wait --- */
+
+/* Check the token and all values now, and from then on, if there is a Vault. */
+void vault_start(struct secrets *secrets);
+/* 0 if VAULT takes its token. */
+int vault_try(struct cell_call *call, const struct secret_vault *vault);
+/* The value at PLACE, in CALL. */
+int vault_read(struct cell_call *call, const struct secrets *secrets, const char *place,
+	       struct cell_bytes *ret_value, struct trouble *ret_trouble);
+/* Bring the value or the trouble of NAME up to date. */
+void vault_refresh(struct cell_call *call, struct secrets *secrets, const char *name);
+
+/* --- health.c --- */
+
+/* What is wrong with ENTRY, in ARENA; "" if nothing. */
+const char *health_of(const struct secrets *secrets, const struct entry *entry,
+		      struct cell_arena *arena);
+/* Set the troubles of OUT, in CALL. */
+int health_list(struct cell_call *call, const struct secrets *secrets,
+		struct secret_listing *out);
+void health_update(struct cell_call *call, void *self);

@@ -1,0 +1,69 @@
+#include "secret/record.h"
+#include "secret/seal.h"
+
+#include "test.h"
+
+static size_t trimmed(const char *text)
+{
+	return value_trimmed_len((const uint8_t *)text, strlen(text));
+}
+
+TEST(trims_only_one_line_of_text)
+{
+	ck_assert_uint_eq(trimmed("abc\n"), 3);
+	ck_assert_uint_eq(trimmed("abc \r\n"), 4);
+	ck_assert_uint_eq(trimmed("abc"), 3);
+	ck_assert_uint_eq(trimmed("\n"), 0);
+	ck_assert_uint_eq(trimmed("a\nb\n"), 4);
+	ck_assert_uint_eq(trimmed("\xff\xfe\n"), 3);
+}
+
+static int place_check(const char *place)
+{
+	return record_check(&(struct secret_record){ .name = "a",
+						     .source = SECRET_SOURCE_VAULT,
+						     .place = place },
+			    NULL);
+}
+
+TEST(refuses_a_place_that_would_change_the_url)
+{
+	static const char *const wrong[] = { "",           "a#b",     "a/b",
+					     "a/b#",       "/a#b",    "a/#b",
+					     "a/../sys#b", "a/b?c#d", "a/%2e#b" };
+
+	ck_assert_int_eq(place_check("secret/team/shop#stripe_key"), 0);
+	for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
+		ck_assert_msg(place_check(wrong[i]) == CELL_INVALID_ARGUMENT, "%s", wrong[i]);
+}
+
+TEST(opens_a_file_only_unchanged_and_under_its_name)
+{
+	const struct cell_bytes plain = { .at = (const uint8_t *)"value", .len = 5 };
+	const uint8_t master[SEAL_KEY_BYTES] = { 1 }, nonce[SEAL_NONCE_BYTES] = { 2 };
+	struct cell_bytes sealed;
+	struct cell_arena arena;
+	struct keys keys;
+
+	cell_arena_init(&arena, 0);
+	keys_derive(&keys, master);
+	sealed = seal_encrypt(&keys, "a", nonce, plain, &arena);
+	ck_assert_mem_eq(seal_decrypt(&keys, "a", sealed, &arena).at, "value", 5);
+	ck_assert_ptr_null(seal_decrypt(&keys, "b", sealed, &arena).at);
+	for (size_t i = 0; i < sealed.len; i++) {
+		uint8_t changed[64];
+
+		memcpy(changed, sealed.at, sealed.len);
+		ck_assert_ptr_null(
+			seal_decrypt(&keys, "a",
+				     (struct cell_bytes){ .at = changed, .len = i }, &arena)
+				.at);
+		changed[i] ^= 1;
+		ck_assert_ptr_null(
+			seal_decrypt(&keys, "a",
+				     (struct cell_bytes){ .at = changed, .len = sealed.len },
+				     &arena)
+				.at);
+	}
+	cell_arena_deinit(&arena);
+}
