@@ -132,6 +132,7 @@ enum key {
 	KEY_FILE,
 	USER,
 	PASSWORD,
+	PASSWORD_SECRET,
 	PREFIX,
 	TIMEOUT,
 	N_KEYS
@@ -154,6 +155,7 @@ static const struct {
 	[KEY_FILE] = { "key-file", text_parse, AT(etcd.key_file) },
 	[USER] = { "user", text_parse, AT(etcd.user) },
 	[PASSWORD] = { "password", text_parse, AT(etcd.password) },
+	[PASSWORD_SECRET] = { "password-secret", text_parse, AT(etcd.password_secret) },
 	[PREFIX] = { "prefix", text_parse, AT(etcd.prefix) },
 	[TIMEOUT] = { "timeout", time_parse, AT(etcd.timeout_ms) },
 };
@@ -218,8 +220,12 @@ static int keys_check(struct parser *parser, struct cell_error *err)
 		r = needs(parser, key, conf->etcd.has_tls, "https endpoints", err);
 	r = r ? r : needs(parser, CERT_FILE, has[KEY_FILE], "key-file", err);
 	r = r ? r : needs(parser, KEY_FILE, has[CERT_FILE], "cert-file", err);
-	r = r ? r : needs(parser, USER, has[PASSWORD], "password", err);
+	r = r ? r
+	      : needs(parser, USER, has[PASSWORD] || has[PASSWORD_SECRET], "password", err);
 	r = r ? r : needs(parser, PASSWORD, has[USER], "user", err);
+	r = r ? r
+	      : needs(parser, PASSWORD_SECRET, has[USER] && !has[PASSWORD],
+		      "user, and no password", err);
 	if (r || conf->election_ms >= HEARTBEATS_MIN * conf->heartbeat_ms)
 		return r;
 	parser->line = has[ELECTION_TIMEOUT] ? has[ELECTION_TIMEOUT] : has[HEARTBEAT];

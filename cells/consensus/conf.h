@@ -30,6 +30,7 @@ struct conf_etcd {
 	bool has_tls;
 	char ca_file[CONF_TEXT_MAX], cert_file[CONF_TEXT_MAX], key_file[CONF_TEXT_MAX];
 	char user[CONF_TEXT_MAX], password[CONF_TEXT_MAX];
+	char password_secret[CONF_TEXT_MAX]; /* the secret that has the password */
 	char prefix[CONF_TEXT_MAX];
 	uint64_t timeout_ms; /* a member that is silent for so long is given up */
 };

@@ -253,6 +253,12 @@ await_answers() { until_so 30 has_answers $(($(answers) + $1)); }
 	run ! etcd_ctl --user root:root get a --rev 2
 	[[ $output == *compacted* ]]
 
+	reconf 'user = cell' 'password-secret = etcd'
+	run -5 kv put a 3
+	[[ $output == *"run: cell secret set etcd --cell consensus"* ]]
+	cell secret set etcd --cell consensus <<<s3cret
+	until_so 30 kv put a 3
+
 	reconf 'user = cell' 'password = s3cret' 'prefix = /other/'
 	run -5 kv put a 3
 	[[ $output == */other/* ]]

@@ -494,6 +494,14 @@ version() { printf '#include <cell/cell.h>\n\nstruct [[postgres::table]] pay {\n
 	cellc $flags -c pay.c
 	[ "$(sql "SELECT ssl FROM pg_stat_ssl JOIN pg_stat_activity USING (pid) WHERE usename = 'shop' LIMIT 1")" = t ]
 	! grep -rq "it's secret" "$dir/log" "$CELL_STATEDIR/log" || false
+
+	conf 'password-secret = db'
+	cell -q retire postgres
+	version 'int32_t n; int32_t m;'
+	run ! cellc $flags -c pay.c
+	[[ $output == *"run: cell secret set db --cell postgres"* ]]
+	cell secret set db --cell postgres <<<"it's secret"
+	until_so 30 cellc $flags -c pay.c
 }
 
 @test "SELECT * fills the table's own struct, whatever its columns are" {

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "secret.cell.h"
 #include "verify.h"
 
 /* Between probes: usually, and at least while callers wait. */
@@ -59,6 +60,19 @@ int endpoint_status(struct cell_call *call, struct endpoint *endpoint,
 	return endpoint_ask(call, endpoint, &request);
 }
 
+/* Each login asks, so a new password needs no restart. */
+static int password_ask(struct cell_call *call, const char *name, struct etcd_login *login)
+{
+	struct secret_value secret;
+	int r = secret_get(call, &(struct secret_name){ name }, &secret);
+
+	if (r < 0)
+		return cell_wrap(cell_error_slot(call), CELL_UNAUTHENTICATED, "no password");
+	login->password = secret.value;
+	login->n_password = secret.n_value;
+	return 0;
+}
+
 static int login(struct cell_call *call, struct endpoint *endpoint)
 {
 	const struct conf_etcd *conf = endpoint->conf;
@@ -70,8 +84,10 @@ static int login(struct cell_call *call, struct endpoint *endpoint)
 	struct etcd_request request = {
 		ETCD_METHOD("Auth/Authenticate", login, &in, login_reply, &out),
 	};
-	int r;
+	int r = *conf->password_secret ? password_ask(call, conf->password_secret, &in) : 0;
 
+	if (r < 0)
+		return r;
 	endpoint->is_suspect = true;
 	free(cell_steal(&endpoint->token));
 	r = endpoint_ask(call, endpoint, &request);

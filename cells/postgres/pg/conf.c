@@ -25,6 +25,16 @@ static int number(struct inifile *file, unsigned *ret, const char *key, const ch
 	return 0;
 }
 
+static int secret_name(struct inifile *file, struct conf *conf, const char *value)
+{
+	if (!cell_name_is_valid(value))
+		return inifile_fail(
+			file, file->value_column,
+			"password-secret is the name of a secret, such as db-password");
+	(void)snprintf(conf->password_secret, sizeof conf->password_secret, "%s", value);
+	return 0;
+}
+
 static const char *keep(struct parser *parser, const char *word)
 {
 	const char *copy = parser->unused;
@@ -45,6 +55,8 @@ static int on_value(void *userdata, const char *key, size_t column, char *value)
 		return number(file, &conf->wait_ms, key, value, CONF_WAIT_MAX);
 	if (strcmp(key, "pause") == 0)
 		return number(file, &conf->pause_s, key, value, CONF_PAUSE_MAX);
+	if (strcmp(key, "password-secret") == 0)
+		return secret_name(file, conf, value);
 	for (size_t i = 0; i < conf->n_words; i++)
 		if (strcmp(conf->words[i].key, key) == 0)
 			return inifile_fail(file, column, "%.40s is on line %u already", key,
@@ -65,15 +77,10 @@ static int on_value(void *userdata, const char *key, size_t column, char *value)
 /* Most of libpq's values may have any character. These cannot. */
 static bool is_text(void *, const char *key)
 {
-	static const char *const plain[] = { "pool",
-					     "wait",
-					     "pause",
-					     "host",
-					     "hostaddr",
-					     "port",
-					     "sslmode",
-					     "connect_timeout",
-					     "target_session_attrs" };
+	static const char *const plain[] = {
+		"pool",     "wait", "pause",   "password-secret", "host",
+		"hostaddr", "port", "sslmode", "connect_timeout", "target_session_attrs"
+	};
 
 	if (strings_have(plain, sizeof plain / sizeof *plain, key))
 		return false;
@@ -104,6 +111,10 @@ int conf_parse(struct conf *ret, const char *path, const char *text, size_t len,
 		return cell_fail(err, CELL_INVALID_ARGUMENT, "%s is longer than %zu bytes",
 				 path, sizeof ret->text - 1);
 	r = inifile_parse(&parser.file, text, len);
+	for (size_t i = 0; !r && *ret->password_secret && i < ret->n_words; i++)
+		if (strcmp(ret->words[i].key, "password") == 0)
+			r = inifile_fail_at(&parser.file, ret->words[i].line, 1,
+					    "set password or password-secret, not both");
 	ret->warning = parser.file.warning;
 	return r;
 }

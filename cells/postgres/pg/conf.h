@@ -9,6 +9,7 @@
 
 #include <cell/error.h>
 #include <cell/internal/inifile.h>
+#include <cell/internal/manifest.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -37,6 +38,7 @@ struct conf {
 	size_t n_words;
 	struct conf_word words[CONF_WORDS_MAX]; /* libpq's, in order */
 	bool has_password;
+	char password_secret[CELL_NAME_MAX + 1]; /* the secret that has it, or "" */
 	struct inifile_warning warning;
 	char text[CONF_TEXT_MAX]; /* what the words point into */
 };

@@ -1,6 +1,8 @@
 /* Connecting: step by step as libpq wants to read or write, by the settings of the file. */
 #include "inside.h"
 
+#include "secret.cell.h"
+
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/file.h>
@@ -269,6 +271,26 @@ void pg_apply(struct pg *pg, const struct conf *conf)
 	pg->pause_s = conf->pause_s;
 }
 
+/* Each connection asks, so a new password needs no restart. It lives in CALL. */
+static int password_add(struct cell_call *call, struct conf *conf)
+{
+	struct secret_value secret;
+	char *password;
+	int r = secret_get(call, &(struct secret_name){ conf->password_secret }, &secret);
+
+	if (r)
+		return cell_wrap(cell_error_slot(call),
+				 r == CELL_UNAVAILABLE ? r : CELL_UNAUTHENTICATED,
+				 "no password");
+	if (conf->n_words == CONF_WORDS_MAX)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "more than %d settings",
+				   CONF_WORDS_MAX);
+	password = cell_arena_strndup(cell_arena(call), (const char *)secret.value,
+				      secret.n_value);
+	conf->words[conf->n_words++] = (struct conf_word){ "password", password, 0 };
+	return password ? 0 : cell_refuse(call, -ENOMEM, "connecting to PostgreSQL");
+}
+
 int pg_connect(struct cell_call *call, struct pg *pg, PGconn **ret)
 {
 	struct conf *conf = malloc(sizeof *conf);
@@ -279,8 +301,10 @@ int pg_connect(struct cell_call *call, struct pg *pg, PGconn **ret)
 	r = pg_settings(pg->path, conf, cell_error_slot(call));
 	if (!r) {
 		pg_apply(pg, conf);
-		r = connect_by(call, pg, conf, ret);
+		r = *conf->password_secret ? password_add(call, conf) : 0;
 	}
+	if (!r)
+		r = connect_by(call, pg, conf, ret);
 	conf_wipe(conf);
 	free(conf);
 	return r;
