@@ -46,7 +46,8 @@ key_requests() { grep -cx /keys "$BATS_FILE_TMPDIR/requests"; }
 me() { http_get /auth/me "$@" | jq -r '.detail // ([.user] + .grants | join(" "))'; }
 bearer() { me -H "Authorization: Bearer $1"; }
 is_refused() {
-	[ "$(http_code /auth/me -H "Authorization: Bearer $2")" = 401 ] && refuses "$1" trade "$2"
+	[ "$(http_code /auth/me -H "Authorization: Bearer $2")" = 401 ]
+	refuses "$1" trade "$2"
 }
 health_says() { [[ $(cell health auth 2>&1) == *"$1"* ]]; }
 is_logged() { cell logs auth | grep -qF "$1"; }

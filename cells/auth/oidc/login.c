@@ -70,7 +70,7 @@ static int visit_begin(struct visit *visit, struct auth *auth, struct cell_call 
 static int start(struct cell_call *call, void *self, const struct oidc_departure *in,
 		 struct oidc_redirect *out)
 {
-	struct visit visit = { .browser = { in->cookies, in->n_cookies } };
+	struct visit visit = { .browser = { in->cookies, in->n_cookies, false } };
 	struct strbuf url = strbuf_new(cell_arena(call));
 	uint8_t random[FLOW_RANDOM_BYTES];
 	const char *endpoint;
@@ -259,7 +259,7 @@ static int session_make(struct auth *auth, struct cell_call *call, const struct 
 static int finish(struct cell_call *call, void *self, const struct oidc_arrival *in,
 		  struct oidc_redirect *out)
 {
-	struct visit visit = { .browser = { in->cookies, in->n_cookies } };
+	struct visit visit = { .browser = { in->cookies, in->n_cookies, false } };
 	const char *cookie = NULL;
 	int err = visit_begin(&visit, self, call, in->issuer, in->scheme, in->host);
 
