@@ -11,7 +11,7 @@ load "$CELL_TOP/tests/lib/counted"
 # count CALLS KIND: prints the instructions of client and server
 count() {
 	local out=$BATS_TEST_TMPDIR client server
-	CELL_WAKE=sleep valgrind --tool=callgrind --callgrind-out-file="$out/%p" \
+	CELL_WAKE='sleep' valgrind --tool=callgrind --callgrind-out-file="$out/%p" \
 		guard_loop "$1" 128 "$2" >"$out/pids" 2>"$out/log"
 	read -r client server _ <"$out/pids"
 	sed -n 's/^totals: //p' "$out/$client" "$out/$server" | xargs
