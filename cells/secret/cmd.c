@@ -119,7 +119,7 @@ static const struct show listing = {
 	.rows = "secrets",
 	.columns = { { .key = "name" },
 		     { .key = "source" },
-		     { "place", "FROM" },
+		     { .key = "place", .title = "FROM" },
 		     { "changed_ms", .as = SHOW_AGE, .none = "-" },
 		     { .key = "cells" },
 		     { .key = "nodes" } },
