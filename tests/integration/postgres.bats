@@ -497,6 +497,7 @@ version() { printf '#include <cell/cell.h>\n\nstruct [[postgres::table]] pay {\n
 
 	conf 'password-secret = db'
 	cell -q retire postgres
+	cell -q run postgres
 	version 'int32_t n; int32_t m;'
 	run ! cellc $flags -c pay.c
 	[[ $output == *"run: cell secret set db --cell postgres"* ]]
