@@ -163,13 +163,13 @@ for file in core/libcell/*/*.c; do
 done
 
 # A provider with an ordinary word for a name is found only where that word is a name.
-ordinary_words='validate'
+ordinary_words='secret validate'
 for manifest in cells/*/*.cell; do
 	name=$(basename "$manifest" .cell)
 	grep -qx '\[macros\]' "$manifest" || continue
 	pattern="(^|[^a-z])$name([^a-z]|\$)"
 	case " $ordinary_words " in
-	*" $name "*) pattern="$name::|cell[-_/]$name|$name\\.cell" ;;
+	*" $name "*) pattern="$name::|cell[-_/]$name([^a-z]|\$)|$name\\.cell" ;;
 	esac
 	# libcell serves the channels of these two.
 	case $name in macro | http) continue ;; esac

@@ -107,20 +107,6 @@ static bool on_batch(void *)
 	return false;
 }
 
-/* A program does not start without the secrets that its manifest names. */
-static int secrets_check(struct cell_call *call)
-{
-	static struct cell_ref secret = CELL_REF("secret");
-	const uint8_t *reply;
-	size_t len;
-
-	if (!getenv("CELL_HAS_SECRETS"))
-		return 0;
-	return cell_invoke_bytes(call, &secret, CELL_CHANNEL_APP,
-				 "cell.node.secret.v1.Secret/Check", (const uint8_t *)"", 0,
-				 &reply, &len);
-}
-
 int host_start(struct host *host, struct cell_call *call, char *const *argv)
 {
 	struct cell_error *err = cell_error_slot(call);
@@ -138,8 +124,6 @@ int host_start(struct host *host, struct cell_call *call, char *const *argv)
 	/* This also hides the control socket from the program. */
 	if (r == 0 && !describe_is_wanted())
 		r = runtime_control(host->rt, call, UINT64_MAX, &control);
-	if (r == 0)
-		r = secrets_check(call);
 	if (r == 0)
 		r = open_sockets(host, err);
 	if (r == 0)

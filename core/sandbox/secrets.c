@@ -80,7 +80,9 @@ int secrets_prepare(struct cell_manifest *manifest, struct fds *fds, struct cell
 	if (sees_secrets(manifest))
 		dumps_empty();
 	if (manifest->n_secrets)
-		return variable_add(manifest, "CELL_HAS_SECRETS=1", arena, err);
+		return variable_add(
+			manifest, "CELL_START_CHECK=secret cell.node.secret.v1.Secret/Check",
+			arena, err);
 	if (!folder || strcmp(manifest->name, "secret") != 0)
 		return 0;
 	r = credentials_read(folder, &text, err);

@@ -8,7 +8,7 @@
 /*
  * Keep the memory of such a cell out of core dumps. Add variables to MANIFEST:
  *
- *	CELL_HAS_SECRETS     if it names secrets; cell-host then checks them
+ *	CELL_START_CHECK     if it names secrets; cell_loop_run() then checks them
  *	CELL_CREDENTIALS_FD  for the cell `secret`: systemd's credentials, as lines "NAME HEX"
  *
  * Only the node's user can read credentials, so call it before giving up rights. 0 or -errno.

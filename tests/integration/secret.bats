@@ -73,14 +73,14 @@ shop_start() {
 	shop_start MARKER-0
 	cell spy secret >"$dir/spied" 2>&1 3>&- &
 	spy=$!
-	until_so 10 eval "cell secret >/dev/null && grep -q List '$dir/spied'"
+	until_so 10 eval "cell secret >/dev/null && grep -q list '$dir/spied'"
 	load_begin
 	for i in 1 2 3; do
 		cell -q secret set stripe-key <<<"MARKER-$i"
 		load_sees "MARKER-$i"
 	done
 	shop_asks stripe-key
-	until_so 10 grep -q 'Get.*(secret)' "$dir/spied"
+	until_so 10 grep -q ' get .*(secret)' "$dir/spied"
 	kill "$spy"
 	spy=
 	node_kill secret
@@ -143,6 +143,15 @@ shop_start() {
 	[ "$(shop_key)" = MARKER ]
 	[ ! -e "$CELL_STATEDIR/secret/master.key" ]
 	is_nowhere MARKER "$dir"
+}
+
+@test "a program with a main of its own does not start without its secret either" {
+	mkdir "$CELL_RUNDIR/greeter.cell.d"
+	printf '[uses]\nsecret = app\n[sandbox]\nsecrets = key\n' >"$CELL_RUNDIR/greeter.cell.d/key.conf"
+	run ! cell run greeter
+	[[ $output == *"run: cell secret set key --cell greeter"* ]]
+	cell secret set key --cell greeter <<<one
+	cell run greeter
 }
 
 @test "a cell in Python does not start without its secret, and reads it" {

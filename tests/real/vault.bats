@@ -53,7 +53,7 @@ shop_start() {
 	shop_start
 	cell spy egress >"$dir/spied" 2>&1 3>&- &
 	spy=$!
-	until_so 10 grep -q FetchHidden "$dir/spied"
+	until_so 10 grep -q fetch_hidden "$dir/spied"
 	load_begin
 	for i in 1 2 3 4 5; do
 		put "MARKER-$i"

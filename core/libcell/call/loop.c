@@ -145,6 +145,23 @@ int runtime_run(struct runtime *rt, struct call_root *root)
 	return r;
 }
 
+/* cell-sandbox may name a call that must succeed before we are ready: "CELL METHOD". */
+static int start_check(struct cell_call *call)
+{
+	static struct cell_ref none = { .cell = "" };
+	const char *check = getenv("CELL_START_CHECK") ?: "", *space = strchr(check, ' ');
+	const uint8_t *reply;
+	const char *cell;
+	size_t len;
+
+	if (!space)
+		return 0;
+	cell = cell_arena_strndup(cell_arena(call), check, (size_t)(space - check));
+	return cell ? cell_invoke_bytes(cell_to(call, cell, 0), &none, CELL_CHANNEL_APP,
+					space + 1, (const uint8_t *)"", 0, &reply, &len)
+		    : cell_refuse(call, -ENOMEM, "no memory to start");
+}
+
 int cell_loop_run(struct cell_call *call)
 {
 	struct call_root *root = call->root;
@@ -155,6 +172,9 @@ int cell_loop_run(struct cell_call *call)
 		return root->error.code;
 	if (describe_is_wanted())
 		return describe_write(call);
+	r = start_check(call);
+	if (r < 0)
+		return r;
 	cell_sigsys_install(rt->program);
 	task_overflow_handler_install();
 	pid_1_duties(rt);
