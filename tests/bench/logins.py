@@ -12,14 +12,14 @@ PATHS = "/echo/7?text=hello", "/auth/me"
 prober = http.client.HTTPConnection(address)
 
 
-def reply_read(connection):
+def reply_read(connection: http.client.HTTPConnection) -> None:
     reply = connection.getresponse()
     body = reply.read()
     if reply.status != 200:
         sys.exit(f"logins.py: status {reply.status}: {body}")
 
 
-def probe(times):
+def probe(times: dict[str, list[float]]) -> None:
     for path in PATHS:
         start = time.perf_counter()
         prober.request("GET", path, headers={"X-API-Key": key})
@@ -28,7 +28,7 @@ def probe(times):
         time.sleep(0.001)
 
 
-def burst(times):
+def burst(times: dict[str, list[float]]) -> float:
     """Log all users in at once, and probe until the last has its answer."""
     waiting = {}
     start = time.perf_counter()
