@@ -24,7 +24,7 @@ struct auth {
 	struct oidc *oidc;
 };
 
-/* Whom a good credential names. Its texts live in the call. */
+/* The user that a good credential names. Its texts live in the call. */
 struct identity {
 	const char *user;
 	const char *session; /* revoke_session() with this text ends its tickets; or "" */

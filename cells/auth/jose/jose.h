@@ -39,7 +39,7 @@ struct jose_token {
 	uint8_t signature[JOSE_RSA_MAX];
 };
 
-/* What the claims must say. */
+/* The values that the claims must have. */
 struct jose_demands {
 	const char *issuer;
 	const char *audience; /* `aud` is this text, or a list with it */

@@ -1,4 +1,4 @@
-/* What an issuer's verified token means here: a user, and roles. Pure. */
+/* An issuer's verified token gives a user and roles. Pure. */
 #pragma once
 
 #include "../jose/jose.h"

@@ -13,7 +13,7 @@
 #define FLOWS_MAX         8 /* in one browser; so its cookies stay below the 8 KiB of proxies */
 #define FLOW_LIFE_S       1800
 
-/* What a request tells of the browser. */
+/* The browser, as a request describes it. */
 struct browser {
 	const char *const *cookies; /* the headers Cookie */
 	size_t n_cookies;

@@ -1,4 +1,4 @@
-/* What oidc.c and login.c share. */
+/* oidc.c and login.c share these. */
 #pragma once
 
 #include "issuer.h"

@@ -11,7 +11,7 @@ int oidc_open(struct auth *auth, struct cell_call *call);
 void oidc_close(struct auth *auth);
 
 /*
- * Whom the bearer TOKEN of an issuer names. Waits. CELL_UNAUTHENTICATED, or CELL_UNAVAILABLE
+ * The user of an issuer's bearer TOKEN. Waits. CELL_UNAUTHENTICATED, or CELL_UNAVAILABLE
  * if its issuer cannot be asked.
  */
 int oidc_token_check(struct auth *auth, struct cell_call *call,
