@@ -12,8 +12,8 @@
 #   NAME_ARCHIVES  further archives of this tree that its daemon links
 #   NAME_GENERATED  objects of generated code that only its daemon needs
 #   NAME_VERBS   further names of its command: `logs` makes cell-logs the same program
-#   NAME_CMD_PKGS, NAME_CMD_LIBS, NAME_CMD_SOURCES    of its command: packages, libraries
-#                without one, and files of the cell's own that it shares
+#   NAME_CMD_PKGS, NAME_CMD_LIBS, NAME_CMD_ARCHIVES, NAME_CMD_SOURCES    of its command:
+#                packages, libraries without one, archives, and files of the cell's own that it shares
 
 CELLS := $(sort $(patsubst cells/%/main.c,%,$(wildcard cells/*/main.c)))
 -include $(wildcard cells/*/rules.mk cells/*/*/rules.mk)
@@ -68,7 +68,7 @@ $(foreach c,$(LOGIC_ONLY),$(eval $(call logic,$(c))))
 
 # The command of a folder. Where there is no daemon, all that the folder has is the command's.
 define cell_command
-$(eval $(call program,$(O)/bin/cell-$(1),$(call objects,$(wildcard cells/$(1)/cmd.c cells/$(1)/cmd_*.c) $($(1)_CMD_SOURCES)),$(if $(filter $(1),$(LOGIC_ONLY))$($(1)_SHARED),$($(1)_LIB)) $(CELL_CMD_ARCHIVES),$$(call pkg_libs,$($(1)_CMD_PKGS)) $($(1)_CMD_LIBS) $(COMMAND_LIBS)))
+$(eval $(call program,$(O)/bin/cell-$(1),$(call objects,$(wildcard cells/$(1)/cmd.c cells/$(1)/cmd_*.c) $($(1)_CMD_SOURCES)),$(if $(filter $(1),$(LOGIC_ONLY))$($(1)_SHARED),$($(1)_LIB)) $($(1)_CMD_ARCHIVES) $(CELL_CMD_ARCHIVES),$$(call pkg_libs,$($(1)_CMD_PKGS)) $($(1)_CMD_LIBS) $(COMMAND_LIBS)))
 COMMANDS += $(O)/bin/cell-$(1)
 PROGRAMS += $(O)/bin/cell-$(1)
 $(foreach v,$($(1)_VERBS),$(O)/bin/cell-$(v)): $(O)/bin/cell-$(1)

@@ -52,6 +52,8 @@ $(eval $(call archive,$(O)/lib/libtable-server.a,$(TABLE_OBJECTS)))
 NET_LIB := $(O)/lib/libcellnet.a
 $(eval $(call archive,$(NET_LIB),$(call objects,$(wildcard core/libcellnet/*.c))))
 
+include core/libcellhttp/rules.mk
+
 # folder,name: an archive of all but main.c for the tests, and the program
 # $(1) folder under core, $(2) program, $(3) archives, $(4) libraries
 define core_program

@@ -42,6 +42,8 @@ core_pure='core/libcellgen/check.c core/libcellgen/decode.c core/libcellgen/enco
 	core/provider/macro_check.c core/provider/macro_text.c
 	core/libcell/wire/frame.c core/libcell/wire/http_marks.c core/libcell/base/wheel.c core/libcell/wire/codec.c
 	core/cell-host/services.c core/libcellnet/endpoint.c
+	core/libcellhttp/body.c core/libcellhttp/buffer.c core/libcellhttp/conf.c
+	core/libcellhttp/http1.c core/libcellhttp/http2.c core/libcellhttp/origin.c
 	core/cellc/source/lex.c core/cellc/source/lines.c core/cellc/source/arguments.c core/cellc/source/scan.c
 	core/cellc/source/scan_directive.c core/cellc/source/scan_list.c core/cellc/plain/glance.c
 	core/cellc/source/outline.c core/cellc/source/declare_doc.c core/cellc/source/declare.c core/cellc/output/splice.c

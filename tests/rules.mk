@@ -55,7 +55,7 @@ $(eval $(call archive,$(O)/lib/libtestlib.a,$(TESTLIB_OBJECTS)))
 DISK_USERS := $(shell grep -lxE '\#include "disk.h"' $(TEST_SOURCES) /dev/null)
 disk_object = $(if $(filter $(1),$(DISK_USERS)),$(O)/obj/tests/lib/disk.o)
 
-TEST_ARCHIVES := $(TESTLIB) $(launch_LIB) $(cellcore_LIB) $(sandbox_LIB) $(cellc_LIB) $(HOST_LIB) $(COMMAND_LIB) $(CELL_ARCHIVES)
+TEST_ARCHIVES := $(TESTLIB) $(launch_LIB) $(cellcore_LIB) $(sandbox_LIB) $(cellc_LIB) $(HOST_LIB) $(COMMAND_LIB) $(HTTP_LIB) $(CELL_ARCHIVES)
 TEST_LIBS = $(TEST_LDFLAGS) $(CHECK_LIBS) $(COMMAND_LIBS) $(SANDBOX_LIBS) $(CELL_LIBS)
 
 # "FILE:CELL" for every include of a cell's header, and every file in a folder of that name.
@@ -66,6 +66,8 @@ TEST_INCLUDES := $(shell grep -HoE '^\#include "(cells/)?[a-z][a-z0-9-]*/[^"]*"'
 TEST_INCLUDES += $(patsubst %,%:gateway,$(shell grep -lxE '\#include "gateways.h"' $(TEST_SOURCES) \
 	tests/lib/*.c))
 TEST_INCLUDES += tests/lib/consensus_files.c:consensus
+# The HTTP server needs the libraries that the front door names.
+TEST_INCLUDES += $(patsubst %,%:http,tests/lib/http_echo.c $(wildcard tests/fuzz/http_*.c))
 test_cells = $(sort $(foreach c,$(CELLS) $(LOGIC_ONLY),$(if $(filter $(1):$(c),$(TEST_INCLUDES))$(findstring /$(c)/,$(1)),$(c))))
 test_archives = $(foreach c,$(call test_cells,$(1)),$($(c)_LIB))
 test_libs = $(foreach c,$(call test_cells,$(1)),$($(c)_ALL_LIBS))

@@ -2,7 +2,7 @@
 #include "door.h"
 #include "macros.h"
 #include "route/dispatch.h"
-#include "server/server.h"
+#include <cell/internal/http/server.h>
 
 #include <cell/cell.h>
 #include <cell/internal/health.h>

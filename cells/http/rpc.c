@@ -1,7 +1,7 @@
 /* The methods of proto/http.proto. */
 #include "door.h"
 #include "openapi/openapi.h"
-#include "server/server.h"
+#include <cell/internal/http/server.h>
 
 #include <cell/cell.h>
 #include <cell/internal/manifest.h>

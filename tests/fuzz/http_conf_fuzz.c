@@ -1,5 +1,5 @@
 /* http.conf. */
-#include "http/server/conf.h"
+#include "libcellhttp/conf.h"
 
 #include <cell/cell.h>
 

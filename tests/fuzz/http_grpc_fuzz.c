@@ -9,7 +9,7 @@
 #include "http/grpc/dialect.h"
 #include "http/grpc/envelope.h"
 #include "http/grpc/metadata.h"
-#include "http/server/exchange.h"
+#include <cell/internal/http/exchange.h>
 
 #define MESSAGE_MAX 300
 

@@ -1,5 +1,5 @@
 /* What a listed proxy sends, in either protocol. The first byte is the size of the pieces. */
-#include "http/server/inside.h"
+#include "libcellhttp/inside.h"
 
 #include <cell/cell.h>
 #include <fcntl.h>

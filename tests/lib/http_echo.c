@@ -1,5 +1,5 @@
 /* http_echo FOLDER: the HTTP server alone, with simple handlers. It prints its URLs. */
-#include "http/server/server.h"
+#include <cell/internal/http/server.h>
 #include "libcell/call/loop.h"
 
 #include <cell/cell.h>

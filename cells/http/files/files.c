@@ -1,6 +1,6 @@
 #include "files.h"
 
-#include "../server/exchange.h"
+#include <cell/internal/http/exchange.h>
 #include "answer.h"
 
 #include <cell/cell.h>

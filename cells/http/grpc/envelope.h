@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "../server/buffer.h"
+#include <cell/internal/http/buffer.h>
 
 #include <cell/arena.h>
 #include <cell/codec.h>

@@ -1,7 +1,7 @@
 #include "flow.h"
 
 #include "../../../core/libcell-json/json.h"
-#include "../server/exchange.h"
+#include <cell/internal/http/exchange.h>
 #include "metadata.h"
 
 #include <cell/internal/memory.h>

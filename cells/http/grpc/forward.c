@@ -1,7 +1,7 @@
 /* A call from outside becomes a call of its route's method. */
 #include "../guard/visitor.h"
 #include "../route/route.h"
-#include "../server/exchange.h"
+#include <cell/internal/http/exchange.h>
 #include "flow.h"
 #include "grpc.h"
 #include "metadata.h"

@@ -1,7 +1,7 @@
 /* What a request shows to prove who sends it, and its headers without that. Pure. */
 #pragma once
 
-#include "../server/exchange.h"
+#include <cell/internal/http/exchange.h>
 
 #define SESSION_COOKIE "cell_session"
 /* A page cannot set a WebSocket's headers, so it offers this subprotocol, and then the token.

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "../server/exchange.h"
+#include <cell/internal/http/exchange.h>
 #include "plan.h"
 
 struct reply_head {

@@ -6,7 +6,7 @@
  */
 #pragma once
 
-#include "../server/exchange.h"
+#include <cell/internal/http/exchange.h>
 #include "multipart.h"
 #include "plan.h"
 

@@ -5,7 +5,7 @@
 #include "../grpc/grpc.h"
 #include "../guard/visitor.h"
 #include "../rest/rest.h"
-#include "../server/exchange.h"
+#include <cell/internal/http/exchange.h>
 
 #include <cell/cell.h>
 #include <cell/internal/proxy.h>

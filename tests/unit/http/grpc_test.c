@@ -7,7 +7,7 @@
 #include "http/grpc/envelope.h"
 #include "http/grpc/metadata.h"
 #include "http/grpc/reflection.h"
-#include "http/server/exchange.h"
+#include <cell/internal/http/exchange.h>
 #include "ops.cell.h"
 
 #include <cell/internal/encode.h>

@@ -146,8 +146,8 @@ static void drain(struct cell_call *call, void *userdata)
 
 /* ---- life ---- */
 
-static int server_start(struct http_server *server, const char *folder,
-			struct cell_error *err)
+static int configure_from(struct http_server *server, const char *folder,
+			  struct cell_error *err)
 {
 	const char *path = cell_arena_printf(&server->arena, "%s/http.conf", folder);
 	const char *certificates = cell_arena_printf(&server->arena, "%s/tls", folder);
@@ -172,8 +172,18 @@ static int server_start(struct http_server *server, const char *folder,
 	return r;
 }
 
-int http_server_open(struct http_server **ret_server, struct cell_call *call,
-		     const char *folder, exchange_handler *handler, void *userdata)
+static int configure_at(struct http_server *server, const struct endpoint *at,
+			struct cell_error *err)
+{
+	int r = http_conf_parse(&server->conf, "", "", 0, &server->arena, err);
+
+	return r < 0 ? r : listeners_open_at(server, at, err);
+}
+
+/* It takes its settings from FOLDER, or else listens on AT. */
+static int server_open(struct http_server **ret_server, struct cell_call *call,
+		       const char *folder, const struct endpoint *at,
+		       exchange_handler *handler, void *userdata)
 {
 	struct ev_loop *loop = cell_loop_ev(call);
 	struct http_server *server = loop ? malloc(sizeof *server) : NULL;
@@ -191,7 +201,8 @@ int http_server_open(struct http_server **ret_server, struct cell_call *call,
 	list_init(&server->conns);
 	list_init(&server->dirty);
 	ev_timer_init(&server->tick, on_tick, 1., 1.);
-	r = server_start(server, folder, cell_error_slot(call));
+	r = folder ? configure_from(server, folder, cell_error_slot(call))
+		   : configure_at(server, at, cell_error_slot(call));
 	if (r < 0) {
 		http_server_close(server);
 		return r;
@@ -205,6 +216,18 @@ int http_server_open(struct http_server **ret_server, struct cell_call *call,
 	cell_before_drain(call, drain, server);
 	*ret_server = server;
 	return 0;
+}
+
+int http_server_open(struct http_server **ret_server, struct cell_call *call,
+		     const char *folder, exchange_handler *handler, void *userdata)
+{
+	return server_open(ret_server, call, folder, NULL, handler, userdata);
+}
+
+int http_server_open_at(struct http_server **ret_server, struct cell_call *call,
+			const struct endpoint *at, exchange_handler *handler, void *userdata)
+{
+	return server_open(ret_server, call, NULL, at, handler, userdata);
 }
 
 void http_server_close(struct http_server *server)

@@ -171,6 +171,20 @@ int listeners_open(struct http_server *server, const char *folder, struct cell_e
 	return r;
 }
 
+int listeners_open_at(struct http_server *server, const struct endpoint *at,
+		      struct cell_error *err)
+{
+	char text[ADDRESS_TEXT_SIZE];
+	int r = socket_bind(at, false);
+
+	if (r >= 0)
+		r = listener_add(server, r, false);
+	if (r == 0)
+		return 0;
+	return cell_fail(err, r, "cannot listen on %s: %s", endpoint_print(text, at),
+			 strerror(-r));
+}
+
 /*
  * Closing a socket resets the connections in its queue. This filter drops each SYN, so that
  * none arrives after the last accept. The client repeats it, and reaches another instance.

@@ -7,9 +7,9 @@
  */
 #pragma once
 
-#include "buffer.h"
+#include <cell/internal/http/buffer.h>
 #include "conf.h"
-#include "server.h"
+#include <cell/internal/http/server.h>
 
 #include <cell/internal/list.h>
 #include <cell/server.h>
@@ -18,10 +18,10 @@
 /* cell-http(8) states these limits. */
 #define HEAD_MAX     (32u << 10) /* a request's first line and headers */
 #define HEADERS_MAX  128
-#define STREAMS_MAX  128          /* of one connection */
-#define REQUESTS_MAX 4000         /* a process may have 4096 tasks that wait */
-#define QUEUE_MAX    (64u << 10)  /* a queue that is so long stops whoever fills it */
-#define RATE_MIN     256          /* bytes of a body in a second */
+#define STREAMS_MAX  128         /* of one connection */
+#define REQUESTS_MAX 4000        /* a process may have 4096 tasks that wait */
+#define QUEUE_MAX    (64u << 10) /* a queue that is so long stops whoever fills it */
+#define RATE_MIN     256         /* bytes of a body in a second */
 
 #define HTTP_IP_SIZE 46
 
@@ -148,6 +148,8 @@ static inline void conn_touch(struct conn *conn)
 
 /* listen.c: fills the listeners, without starting them, and the URLs. */
 int listeners_open(struct http_server *server, const char *folder, struct cell_error *err);
+int listeners_open_at(struct http_server *server, const struct endpoint *at,
+		      struct cell_error *err);
 /* Let no new connection begin on LISTENER, which must not be inherited. */
 void listener_seal(const struct listener *listener);
 

@@ -1,8 +1,9 @@
 /* The HTTP server: it listens, speaks the protocols, and gives each request to a handler. */
 #pragma once
 
-#include "exchange.h"
+#include <cell/internal/http/exchange.h>
 
+struct endpoint;
 struct http_server;
 
 /*
@@ -12,6 +13,13 @@ struct http_server;
  */
 int http_server_open(struct http_server **ret_server, struct cell_call *call,
 		     const char *folder, exchange_handler *handler, void *userdata);
+
+/*
+ * The same, but plain HTTP on AT alone, with the default limits and no files. Port 0 takes
+ * any free one. No other socket shares the port: -EADDRINUSE, and then CALL may try again.
+ */
+int http_server_open_at(struct http_server **ret_server, struct cell_call *call,
+			const struct endpoint *at, exchange_handler *handler, void *userdata);
 
 /* After cell_loop_run(), and before cell_close(). Waits for the handlers. Accepts NULL. */
 void http_server_close(struct http_server *server);

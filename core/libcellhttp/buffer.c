@@ -1,4 +1,4 @@
-#include "buffer.h"
+#include <cell/internal/http/buffer.h>
 
 #include <stdlib.h>
 
