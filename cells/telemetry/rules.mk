@@ -2,4 +2,4 @@
 telemetry_PKGS := libmicrohttpd
 telemetry_VERBS := trace
 # exposition.c writes into memory, through stdio.
-telemetry_IMPURE := http exposition
+telemetry_IMPURE := http exposition rpc_trace

@@ -1,0 +1,14 @@
+/* The methods of telemetry that take and show spans. */
+#pragma once
+
+#include "telemetry.cell.h"
+#include "telemetry.h"
+
+/* Keep the spans of IN, which PEER sent. Counts those that it refuses. */
+void rpc_spans_take(struct telemetry *telemetry, const struct telemetry_batch *in,
+		    const struct cell_peer *peer);
+
+int rpc_traces(struct cell_call *call, void *self, const struct telemetry_traces_query *in,
+	       struct telemetry_traces_report *out);
+int rpc_trace(struct cell_call *call, void *self, const struct telemetry_trace_query *in,
+	      struct telemetry_trace_report *out);
