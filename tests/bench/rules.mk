@@ -204,7 +204,7 @@ $(BENCH_OUT)/conduit-go: $(wildcard tests/bench/conduit/*.go tests/bench/conduit
 	@mkdir -p $(@D)
 	$(call say,GO,$@) cd tests/bench/conduit && CGO_ENABLED=1 GOWORK=off \
 		go build -buildvcs=false -tags libsqlite3 -o $(abspath $@)
-BENCH_CONDUIT := all $(BENCH_OUT)/conduit-go
+BENCH_CONDUIT := all $(BENCH_OUT)/conduit-go $(O)/tests/bin/guard_loop
 BENCH_CONDUIT_RUN := O=$(O) tests/bench/conduit.sh $(if $(filter --full,$(BENCH)),-n 9 -t 3 -p 1000)
 
 BENCH_REGISTRY := $(O)/bin/cell $(O)/bin/cell-registry $(O)/tests/bin/index_maker
@@ -261,6 +261,7 @@ bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BE
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_DHT_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_HTTP_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/logins.sh)
+	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/guards.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CONDUIT_RUN))
 
 bench-conduit: $(BENCH_CONDUIT)
@@ -268,6 +269,9 @@ bench-conduit: $(BENCH_CONDUIT)
 
 bench-http: $(BENCH_HTTP)
 	$(BENCH_HTTP_RUN) $(PARTS)
+
+bench-guards: $(BENCH_CONDUIT)
+	O=$(O) tests/bench/guards.sh
 
 bench-logins: all
 	O=$(O) tests/bench/logins.sh
@@ -306,10 +310,11 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 	$(BENCH_DHT_RUN) --check
 	O=$(O) tests/bench/http.sh -n 1 -i 100
 	O=$(O) tests/bench/logins.sh -n 1
+	O=$(O) tests/bench/guards.sh -n 1
 	O=$(O) tests/bench/conduit.sh -n 1 -t 1 -p 60
 
 .PHONY: bench-scale bench-dht bench-registry bench-cellc bench-consensus bench-check bench-programs bench-kv-load \
-	bench-replicas bench-queries bench-http bench-logins bench-conduit
+	bench-replicas bench-queries bench-http bench-logins bench-guards bench-conduit
 bench-kv-load: $(BENCH_OUT)/kv_load
 bench-programs: $(BENCH_PROGRAMS) $(BENCH_OUT)/kv_load $(BENCH_OUT)/scale
 

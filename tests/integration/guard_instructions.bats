@@ -27,6 +27,6 @@ count() {
 		more=$(((guarded[side] - guarded_few[side] - plain[side] + plain_few[side]) / CALLS))
 		echo "side $side: $more more"
 		[ "$more" -gt 50 ]
-		[ "$more" -le 480 ]
+		[ "$more" -le 340 ]
 	done
 }

@@ -270,6 +270,13 @@ static __attribute__((noinline)) int start_with_context(struct pending *pending,
 	struct frame_metadata metadata;
 	int r;
 
+	/* A short path for the usual case: a ticket alone, to a peer that has said hello. */
+	if (call_passes_ticket(call, conn) && conn->takes_ticket && !conn->is_foreign &&
+	    conn->role == CONNECTION_CLIENT && !call->context && !call->root->has_trace) {
+		metadata = (struct frame_metadata){ .ticket = call->ticket->at,
+						    .ticket_len = call->ticket->len };
+		return pending_start_with(pending, call, conn, in, deadline, &metadata);
+	}
 	connection_ref(conn);
 	r = context_prepare(&metadata, call, conn, pending->payload != NULL, deadline.at_ns);
 	if (r == 0)

@@ -206,8 +206,9 @@ static int metadata_take(struct frame_metadata *metadata, uint8_t tag, const uin
 			 (unsigned)tag, len);
 }
 
-int frame_metadata_decode(struct frame_metadata *ret_metadata, size_t *ret_used,
-			  const uint8_t *bytes, size_t len, struct cell_error *err)
+static __attribute__((noinline)) int metadata_decode(struct frame_metadata *ret_metadata,
+						     size_t *ret_used, const uint8_t *bytes,
+						     size_t len, struct cell_error *err)
 {
 	struct cell_reader reader = cell_reader(bytes, len);
 	struct frame_metadata metadata = { 0 };
@@ -244,6 +245,24 @@ int frame_metadata_decode(struct frame_metadata *ret_metadata, size_t *ret_used,
 	return 0;
 }
 
+/* Most blocks hold a user's ticket and nothing else. */
+int frame_metadata_decode(struct frame_metadata *ret_metadata, size_t *ret_used,
+			  const uint8_t *bytes, size_t len, struct cell_error *err)
+{
+	struct cell_reader reader = cell_reader(bytes, len);
+	const size_t size = cell_read_u16(&reader);
+	const uint8_t tag = cell_read_u8(&reader);
+	const size_t ticket_len = cell_read_u16(&reader);
+	const uint8_t *ticket = cell_read_bytes(&reader, ticket_len);
+
+	if (!ticket || tag != FRAME_TAG_TICKET || size != record_size(ticket_len) ||
+	    ticket_len > TICKET_MAX_BYTES)
+		return metadata_decode(ret_metadata, ret_used, bytes, len, err);
+	*ret_metadata = (struct frame_metadata){ .ticket = ticket, .ticket_len = ticket_len };
+	*ret_used = sizeof(uint16_t) + size;
+	return 0;
+}
+
 size_t frame_metadata_size(const struct frame_metadata *metadata)
 {
 	size_t size = 0;
@@ -265,40 +284,36 @@ size_t frame_metadata_size(const struct frame_metadata *metadata)
 	return size ? sizeof(uint16_t) + size : 0;
 }
 
-static void record_write(struct cell_writer *writer, uint8_t tag, const void *value,
-			 size_t len)
+static inline uint8_t *record_write(uint8_t *out, uint8_t tag, const void *value, size_t len)
 {
-	uint8_t *room;
+	struct cell_writer header = cell_writer(out, RECORD_HEADER_SIZE);
 
 	if (!value)
-		return;
-	cell_write_u8(writer, tag);
-	cell_write_u16(writer, (uint16_t)len);
-	room = cell_write_room(writer, len);
-	if (room)
-		memcpy(room, value, len);
+		return out;
+	cell_write_u8(&header, tag);
+	cell_write_u16(&header, (uint16_t)len);
+	return (uint8_t *)memcpy(header.at, value, len) + len;
 }
 
 uint8_t *frame_metadata_encode(const struct frame_metadata *metadata, uint8_t *out)
 {
-	size_t size = frame_metadata_size(metadata);
-	struct cell_writer writer = cell_writer(out, size);
+	struct cell_writer size = cell_writer(out, sizeof(uint16_t));
+	uint8_t *const block = out + sizeof(uint16_t);
+	uint8_t *at = block;
 
-	if (!size)
+	at = record_write(at, FRAME_TAG_TRACE, metadata->trace, FRAME_TRACE_SIZE);
+	at = record_write(at, FRAME_TAG_PRINCIPAL, metadata->principal,
+			  metadata->principal_len);
+	at = record_write(at, FRAME_TAG_IDEMPOTENCY_KEY, metadata->idempotency_key,
+			  metadata->idempotency_key_len);
+	at = record_write(at, FRAME_TAG_CALLER, metadata->caller, metadata->caller_len);
+	at = record_write(at, FRAME_TAG_VALUES, metadata->values, metadata->values_len);
+	at = record_write(at, FRAME_TAG_TICKET, metadata->ticket, metadata->ticket_len);
+	at = record_write(at, FRAME_TAG_PAYLOAD, metadata->payload_follows ? "" : NULL, 0);
+	if (at == block)
 		return out;
-	assert(size <= sizeof(uint16_t) + FRAME_METADATA_MAX + record_size(FRAME_LIST_MAX) +
-			       record_size(TICKET_MAX_BYTES));
-
-	cell_write_u16(&writer, (uint16_t)(size - sizeof(uint16_t)));
-	record_write(&writer, FRAME_TAG_TRACE, metadata->trace, FRAME_TRACE_SIZE);
-	record_write(&writer, FRAME_TAG_PRINCIPAL, metadata->principal,
-		     metadata->principal_len);
-	record_write(&writer, FRAME_TAG_IDEMPOTENCY_KEY, metadata->idempotency_key,
-		     metadata->idempotency_key_len);
-	record_write(&writer, FRAME_TAG_CALLER, metadata->caller, metadata->caller_len);
-	record_write(&writer, FRAME_TAG_VALUES, metadata->values, metadata->values_len);
-	record_write(&writer, FRAME_TAG_TICKET, metadata->ticket, metadata->ticket_len);
-	record_write(&writer, FRAME_TAG_PAYLOAD, metadata->payload_follows ? "" : NULL, 0);
-	assert(!writer.failed && writer.at == writer.end);
-	return writer.at;
+	assert((size_t)(at - block) <= FRAME_METADATA_MAX + record_size(FRAME_LIST_MAX) +
+					       record_size(TICKET_MAX_BYTES));
+	cell_write_u16(&size, (uint16_t)(at - block));
+	return at;
 }

@@ -1,6 +1,7 @@
 // The measured routes of the example conduit in Go, and those that fill its tables.
 //
 //	conduit-go ADDRESS DATABASE
+//	conduit-go tokens
 package main
 
 import (
@@ -116,9 +117,29 @@ func (s *server) postFavorite(r *http.Request, user int64) (object, error) {
 	return s.getArticle(r, user)
 }
 
+// timeTokens prints the ns that golang-jwt takes to check one token of HS256.
+func timeTokens() {
+	const checks = 100000
+	key := make([]byte, 32)
+	parser := jwt.NewParser(jwt.WithValidMethods([]string{"HS256"}))
+	token, err := jwt.NewWithClaims(jwt.SigningMethodHS256, jwt.RegisteredClaims{
+		Subject: "1", ExpiresAt: jwt.NewNumericDate(time.Now().Add(time.Hour))}).SignedString(key)
+	must(token, err)
+	began := time.Now()
+	for i := 0; i < checks; i++ {
+		must(parser.ParseWithClaims(token, &jwt.RegisteredClaims{},
+			func(*jwt.Token) (any, error) { return key, nil }))
+	}
+	fmt.Println(time.Since(began).Nanoseconds() / checks)
+}
+
 func main() {
+	if len(os.Args) == 2 && os.Args[1] == "tokens" {
+		timeTokens()
+		return
+	}
 	if len(os.Args) != 3 {
-		log.Fatal("usage: conduit-go ADDRESS DATABASE")
+		log.Fatal("usage: conduit-go ADDRESS DATABASE | conduit-go tokens")
 	}
 	s := &server{openStore(os.Args[2]), make([]byte, 32),
 		jwt.NewParser(jwt.WithValidMethods([]string{"HS256"}))}
