@@ -11,17 +11,26 @@
 #define TIMESTAMP_MAX INT64_C(253402300799)
 #define DURATION_MAX  INT64_C(315576000000)
 
-/* ".010", as few groups of three digits as hold NANOS; nothing for 0. */
-static void fraction_write(char *out, size_t size, int32_t nanos)
+/* VALUE with N digits, and then AFTER. Returns the end. printf() takes ten times as long. */
+static char *digits_write(char *out, int n, int value, char after)
 {
-	if (nanos == 0)
-		out[0] = '\0';
-	else if (nanos % 1000000 == 0)
-		(void)snprintf(out, size, ".%03d", nanos / 1000000);
-	else if (nanos % 1000 == 0)
-		(void)snprintf(out, size, ".%06d", nanos / 1000);
-	else
-		(void)snprintf(out, size, ".%09d", nanos);
+	for (int i = n - 1; i >= 0; i--, value /= 10)
+		out[i] = (char)('0' + value % 10);
+	out[n] = after;
+	return out + n + 1;
+}
+
+/* ".010", as few groups of three digits as hold NANOS; nothing for 0. Returns the NUL. */
+static char *fraction_write(char *out, int32_t nanos)
+{
+	int n = 9;
+
+	*out = nanos ? '.' : '\0';
+	if (!nanos)
+		return out;
+	for (; nanos % 1000 == 0; nanos /= 1000)
+		n -= 3;
+	return digits_write(out + 1, n, nanos, '\0') - 1;
 }
 
 /* One to nine digits after a dot at *AT, which moves past them; no dot is 0. */
@@ -72,16 +81,18 @@ static bool char_read(const char **at, char c)
 bool text_timestamp_write(char out[TEXT_TIME_SIZE], int64_t seconds, int32_t nanos)
 {
 	time_t at = (time_t)seconds;
-	char fraction[16], day[24];
 	struct tm tm;
 
 	if (seconds < TIMESTAMP_MIN || seconds > TIMESTAMP_MAX || nanos < 0 ||
 	    nanos >= SECOND_NS || !gmtime_r(&at, &tm))
 		return false;
-	fraction_write(fraction, sizeof fraction, nanos);
-	/* strftime() writes the year 1 without zeros before it. */
-	(void)strftime(day, sizeof day, "-%m-%dT%H:%M:%S", &tm);
-	(void)snprintf(out, TEXT_TIME_SIZE, "%04d%s%sZ", tm.tm_year + 1900, day, fraction);
+	out = digits_write(out, 4, tm.tm_year + 1900, '-');
+	out = digits_write(out, 2, tm.tm_mon + 1, '-');
+	out = digits_write(out, 2, tm.tm_mday, 'T');
+	out = digits_write(out, 2, tm.tm_hour, ':');
+	out = digits_write(out, 2, tm.tm_min, ':');
+	out = digits_write(out, 2, tm.tm_sec, '\0');
+	memcpy(fraction_write(out - 1, nanos), "Z", sizeof "Z");
 	return true;
 }
 
@@ -169,7 +180,7 @@ bool text_duration_write(char out[TEXT_TIME_SIZE], int64_t seconds, int32_t nano
 	if (seconds < -DURATION_MAX || seconds > DURATION_MAX || nanos <= -SECOND_NS ||
 	    nanos >= SECOND_NS || (seconds > 0 && nanos < 0) || (seconds < 0 && nanos > 0))
 		return false;
-	fraction_write(fraction, sizeof fraction, nanos < 0 ? -nanos : nanos);
+	(void)fraction_write(fraction, nanos < 0 ? -nanos : nanos);
 	(void)snprintf(out, TEXT_TIME_SIZE, "%s%lld%ss", is_negative ? "-" : "",
 		       (long long)(seconds < 0 ? -seconds : seconds), fraction);
 	return true;
