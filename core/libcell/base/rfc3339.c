@@ -11,7 +11,7 @@
 #define TIMESTAMP_MAX INT64_C(253402300799)
 #define DURATION_MAX  INT64_C(315576000000)
 
-/* VALUE with N digits, and then AFTER. Returns the end. printf() takes ten times as long. */
+/* VALUE with N digits, and then AFTER. Returns the end. printf() is too slow for this. */
 static char *digits_write(char *out, int n, int value, char after)
 {
 	for (int i = n - 1; i >= 0; i--, value /= 10)
