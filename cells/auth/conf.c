@@ -34,6 +34,8 @@ static const struct key {
 	  400 * DAY, 30 * DAY },
 	{ "reset-life", TIME, AT(reset_life_ms), "a time from 1s to 30d", SECOND, 30 * DAY,
 	  3600 * SECOND },
+	{ "refresh-grace", TIME, AT(refresh_grace_ms), "a time from 0s to 60s", 0,
+	  60 * SECOND, 10 * SECOND },
 	{ "hashers", NUMBER, AT(hashers), "a number from 1 to 64", 1, 64, 2 },
 	{ "hash-queue", NUMBER, AT(hash_queue), "a number from 0 to 10000", 0, 10000, 200 },
 };

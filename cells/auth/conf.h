@@ -27,7 +27,7 @@ struct conf {
 	enum conf_tables tables;
 	const char *issuer, *audience; /* of our tokens */
 	uint64_t token_life_ms, ticket_life_ms, trust_ms;
-	uint64_t session_life_ms, reset_life_ms;
+	uint64_t session_life_ms, reset_life_ms, refresh_grace_ms;
 	uint64_t hashers, hash_queue;
 	size_t n_entries;
 	struct conf_entry *entries; /* in the order of the file */

@@ -28,7 +28,7 @@ struct role_row {
 	const char *const *may;
 };
 
-/* A login, an API key or a reset token. */
+/* A login, an API key, a reset token, or a refresh token that has just been used. */
 struct session_row {
 	const char *id;
 	const char *user;

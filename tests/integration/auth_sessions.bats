@@ -21,14 +21,27 @@ door() { cell -q http add auth >/dev/null && cell http address; }
 login() { http_get "/auth/login${1:-}" -f -d username=ada -d 'password=correct horse' "${@:2}"; }
 me() { http_code /auth/me -H "Authorization: Bearer $(jq -r .access_token "$1")"; }
 
-# rotation_holds URL URL: of eight refreshes at both doors at once, one wins and is then ended
+# rotation_holds URL URL: of eight refreshes at both doors at once, one wins, and the session goes on
 rotation_holds() {
 	url=$1 login >tokens
 	[ "$(url=$2 me tokens)" = 200 ]
 	url=$1 http_get '/auth/refresh#[1-4]' "$2/auth/refresh#[1-4]" -Z --parallel-immediate \
 		--no-progress-meter --json @tokens -o /dev/null -o /dev/null -w '%{http_code}\n' >codes
 	[ "$(sort codes | uniq -c | xargs)" = '1 200 7 401' ]
+	[ "$(url=$1 me tokens)" = 200 ]
+	url=$2 http_get /auth/logout -f --json @tokens
 	[ "$(url=$1 me tokens)" = 401 ]
+}
+
+@test "without a grace, the second use of a refresh token ends its session" {
+	node_start
+	auth_conf '[auth]\nrefresh-grace = 0s'
+	ada_add
+	url=$(door)
+	login >tokens
+	[ "$(http_code /auth/refresh --json @tokens)" = 200 ]
+	[ "$(http_code /auth/refresh --json @tokens)" = 401 ]
+	[ "$(me tokens)" = 401 ]
 }
 
 @test "a session, its cookie and its tokens end after session-life" {
@@ -95,7 +108,7 @@ rotation_holds() {
 	key=$(cell -q auth key ada admin)
 	[ "$(claim "$(trade "$key")" grants)" = admin ]
 	[ "$(cell auth remove ada --json | jq .ended)" = 1 ]
-	[ "$(sql 'SELECT count(*) FROM sessions')" = 0 ]
+	[ "$(sql 'SELECT count(*) FROM sessions WHERE kind <> 8')" = 0 ]
 }
 
 @test "in a cluster a session holds at every door, and only its own owner manages a node" {

@@ -63,26 +63,36 @@ holds() { refuses 'no successor yet' renew "$1"; }
 	[ "$(post login --json '{}')" = 400 ]
 }
 
-@test "a refresh token used twice is refused, and ends its session" {
+@test "a refresh token used twice is refused, and after the grace it ends its session" {
 	local first access ticket
+	auth_conf '[auth]\nrefresh-grace = 200ms'
+	cell -q retire auth
 	login
+	rm "$CELL_STATEDIR/auth/auth.conf"
 	first=$(got refresh_token)
 	[ "$(post refresh -d "refresh_token=$first")" = 200 ]
 	cp reply second
 	access=$(got access_token)
 	ticket=$(trade "$access")
-	[ "$(post refresh -d "refresh_token=$first")" = 401 ]
+	ends() { [ "$(post refresh -d "refresh_token=$first")" = 401 ] && got detail | grep 'has ended'; }
+	until_so 10 ends
 	[ "$(post refresh --json @second)" = 401 ]
 	[ "$(me "$access")" = 401 ]
 	[ "$(http_code /auth/me -b jar)" = 401 ]
 	refuses ended renew "$ticket"
+	cell -q retire auth
 }
 
-@test "of refreshes at the same moment, one wins" {
+@test "of refreshes at the same moment, one wins, and the session goes on" {
 	login
-	http_get '/auth/refresh#[1-8]' -Z --parallel-immediate --no-progress-meter --json @reply \
-		-o /dev/null -w '%{http_code}\n' >codes
+	cp reply first
+	http_get '/auth/refresh#[1-8]' -Z --parallel-immediate --no-progress-meter --json @first \
+		-o 'tab#1' -w '%{http_code}\n' >codes
 	[ "$(sort codes | uniq -c | xargs)" = '1 200 7 401' ]
+	[ "$(post refresh --json "@$(grep -l access_token tab?)")" = 200 ]
+	[ "$(post refresh --json @first)" = 401 ]
+	[ "$(http_code /auth/me -b jar)" = 200 ]
+	[ "$(count sessions)" = 1 ]
 }
 
 @test "a logout ends one session, by cookie, access token or refresh token" {

@@ -16,7 +16,13 @@
 #define SESSIONS_MAX 256
 
 /* Stored. Each is a bit, so that several make a set. */
-enum session_kind { SESSION_LOGIN = 1, SESSION_KEY = 2, SESSION_RESET = 4, SESSION_ALL = 7 };
+enum session_kind {
+	SESSION_LOGIN = 1,
+	SESSION_KEY = 2,
+	SESSION_RESET = 4,
+	SESSION_ALL = 7,   /* that a user has */
+	SESSION_SPENT = 8, /* notes that a refresh token has just been used; it has no user */
+};
 
 struct users {
 	struct brake brake;

@@ -4,6 +4,7 @@
 #include "../credential.h"
 #include "../token.h"
 
+#include <sodium.h>
 #include <string.h>
 
 #define NO_STORE "no-store"
@@ -71,20 +72,39 @@ static int password_grant(struct auth *auth, struct cell_call *call,
 
 struct rotation {
 	struct secret old, new;
+	uint64_t grace_ms;
 	bool is_reuse;
 };
 
+/*
+ * Two tabs may send one token together. The loser is refused, but that is no sign of a thief.
+ * So a used token gets a row for the time of grace, which every node sees.
+ */
 static int rotate(struct cell_call *call, void *userdata)
 {
 	struct rotation *rotation = userdata;
+	struct session_row spent =
+		session_row_of(&rotation->old, SESSION_SPENT, "", rotation->grace_ms);
+	char spent_id[2 * sizeof rotation->old.hash + 1];
 	struct session_row session;
 	int err = session_get(call, rotation->old.id, SESSION_LOGIN, &session);
 
-	rotation->is_reuse = !err && !secret_matches(&rotation->old, session.hash);
-	if (err || rotation->is_reuse)
+	if (err)
 		return err;
+	spent.id = sodium_bin2hex(spent_id, sizeof spent_id, spent.hash, sizeof spent.hash);
+	rotation->is_reuse = !secret_matches(&rotation->old, session.hash);
+	if (rotation->is_reuse) {
+		err = cell_table_get(call, &session_table, 0, &spent, &spent);
+		if (!err)
+			return cell_refuse(
+				call, CELL_UNAUTHENTICATED,
+				"the refresh token has just been used; take its successor");
+		return err == CELL_NOT_FOUND ? 0 : err;
+	}
 	memcpy(session.hash, rotation->new.hash, sizeof session.hash);
-	return cell_table_put(call, &session_table, &session);
+	err = cell_table_put(call, &session_table, &session);
+	return err || !rotation->grace_ms ? err
+					  : cell_table_put(call, &session_table, &spent);
 }
 
 /* We cannot tell the thief from the user, so both must log in again. */
@@ -105,7 +125,7 @@ static int reuse_refuse(struct auth *auth, struct cell_call *call,
 static int refresh_grant(struct auth *auth, struct cell_call *call,
 			 const struct auth_login_request *in, struct auth_tokens *out)
 {
-	struct rotation rotation;
+	struct rotation rotation = { .grace_ms = auth->conf.refresh_grace_ms };
 	struct session_row session;
 	struct identity who;
 	int err;
