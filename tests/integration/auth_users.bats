@@ -50,6 +50,10 @@ holds() { refuses 'no successor yet' renew "$1"; }
 	[ "$(http_code /auth/me -D headers)" = 401 ]
 	[[ $(header www-authenticate) == Bearer* ]]
 	[ "$(me nonsense)" = 401 ]
+	[ "$(post logout -H 'Authorization: Bearer not.a.token')" = 401 ]
+	[ "$(got detail)" = 'the credential is wrong, expired or revoked' ]
+	[ "$(post logout -H "X-API-Key: $(cell -q auth key "$user")")" = 401 ]
+	[[ $(got detail) == *'of a login' ]]
 	[ "$(http_code /auth/me -u "$user:$PASSWORD")" = 401 ]
 }
 
@@ -155,6 +159,7 @@ holds() { refuses 'no successor yet' renew "$1"; }
 	login
 	[ "$(post password -b jar -d password=wrong -d new_password=battery-staple)" = 403 ]
 	[ "$(post password -b jar -d "password=$PASSWORD" -d new_password=short)" = 400 ]
+	[[ $(got detail) == *'at least 8 characters' ]]
 	[ "$(post password -d "password=$PASSWORD" -d new_password=battery-staple)" = 401 ]
 	[ "$(me "$other")" = 200 ]
 	[ "$(post password -b jar -d "password=$PASSWORD" -d new_password=battery-staple)" = 204 ]
@@ -174,6 +179,7 @@ holds() { refuses 'no successor yet' renew "$1"; }
 	[ "$(me "$token")" = 401 ]
 	[ "$(post reset -d "token=$old" -d new_password=battery-staple)" = 401 ]
 	[ "$(post reset -d "token=$token" -d new_password=short)" = 400 ]
+	[[ $(got detail) == *'at least 8 characters' ]]
 	[ "$(post reset -d "token=$token" -d new_password=battery-staple)" = 204 ]
 	[ "$(post reset -d "token=$token" -d new_password=another-one)" = 401 ]
 	[ "$(http_code /auth/me -b jar)" = 401 ]

@@ -3,10 +3,18 @@
 
 #include <string.h>
 
+int new_password_judge(struct cell_call *call, const char *password)
+{
+	struct cell_error why;
+	int err = new_password_check(password, &why);
+
+	return err ? cell_refuse(call, err, "%s", why.text) : 0;
+}
+
 int new_password_hash(struct auth *auth, struct cell_call *call, const char *password,
 		      const char **ret_hash)
 {
-	return new_password_check(password, cell_error_slot(call))
+	return new_password_judge(call, password)
 		       ?: password_hash(&auth->hashers, call, password, ret_hash);
 }
 

@@ -109,6 +109,9 @@ struct account_change {
 	struct auth_outcome outcome;
 };
 
+/* As new_password_check(), but the front door shows the text. */
+int new_password_judge(struct cell_call *call, const char *password);
+
 /* Check a new PASSWORD, and hash it. */
 int new_password_hash(struct auth *auth, struct cell_call *call, const char *password,
 		      const char **ret_hash);

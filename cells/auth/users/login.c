@@ -172,17 +172,25 @@ static int refresh(struct cell_call *call, void *self, const struct auth_login_r
 	return tokens_grant(self, call, "refresh_token", in, out);
 }
 
-/* Whom the request's headers name. The first one that is there counts, as at the front door.
+/*
+ * Whom the request's headers name. The first one that is there counts, as at the front door.
+ * API_KEY is NULL if the route does not read that header.
  */
 static int caller_find(struct auth *auth, struct cell_call *call, const char *authorization,
 		       const char *api_key, const char *cookie, struct identity *ret_who)
 {
-	const char *bearer = bearer_of(authorization) ?: api_key;
+	const char *bearer = bearer_of(authorization) ?: api_key ?: "";
+	int err;
 
 	if (!*bearer && !*cookie)
-		return cell_refuse(call, CELL_UNAUTHENTICATED,
-				   "the request has no credential");
-	return credential_check(auth, call, bearer, cookie, ret_who);
+		return cell_refuse(call, CELL_UNAUTHENTICATED, "this needs %s",
+				   api_key ? "a token, an API key or a login"
+					   : "the cookie or the access token of a login");
+	err = credential_check(auth, call, bearer, cookie, ret_who);
+	/* The front door's words. A token's exact fault is in the log. */
+	if (err == CELL_UNAUTHENTICATED)
+		return cell_refuse(call, err, "the credential is wrong, expired or revoked");
+	return err;
 }
 
 static int login_end(struct auth *auth, struct cell_call *call, const char *id)
@@ -197,7 +205,7 @@ static int bearer_logout(struct auth *auth, struct cell_call *call, const char *
 {
 	struct session_row session;
 	struct identity who;
-	int err = caller_find(auth, call, authorization, "", "", &who);
+	int err = caller_find(auth, call, authorization, NULL, "", &who);
 
 	if (err)
 		return err;
@@ -256,13 +264,14 @@ static int change_password(struct cell_call *call, void *self,
 	struct account_change change;
 	struct user_row user;
 	struct identity who;
-	int err = caller_must_be_door(self, call)
-			  ?: caller_find(self, call, in->authorization, "", in->cookie, &who);
+	int err =
+		caller_must_be_door(self, call)
+			?: caller_find(self, call, in->authorization, NULL, in->cookie, &who);
 
 	if (!err && strchr(who.user, ':'))
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
 				   "this user's password is kept elsewhere");
-	err = err ?: new_password_check(in->new_password, cell_error_slot(call));
+	err = err ?: new_password_judge(call, in->new_password);
 	err = err ?: user_get(call, who.user, &user);
 	if (err)
 		return err;
