@@ -137,6 +137,13 @@ holds() { refuses 'no successor yet' renew "$1"; }
 	done
 }
 
+@test "a new password ends a lockout" {
+	http_get '/auth/login#[1-5]' -d "username=$user" -d password=wrong
+	[ "$(login)" = 429 ]
+	[ "$(post reset -d "token=$(cell -q auth reset "$user")" -d new_password=battery-staple)" = 204 ]
+	[ "$(login battery-staple)" = 200 ]
+}
+
 @test "guesses at the same moment get five verdicts, and right passwords all pass" {
 	together() {
 		http_get '/auth/login#[1-12]' -Z --parallel-immediate --no-progress-meter -o /dev/null \

@@ -28,13 +28,21 @@ static int brake_check(struct cell_call *call, const struct attempt *attempt)
 /*
  * The brake is asked again after the hash. So guesses that are sent together get no more
  * verdicts than guesses in a row, and right passwords that are sent together all pass.
+ *
+ * A name's failures count against its present HASH. So a new password ends a lockout, on
+ * every node.
  */
 int guess_judge(struct auth *auth, struct cell_call *call, const char *name,
 		const char *address, const char *password, const char *hash)
 {
-	const struct attempt attempt = brake_find(&auth->users->brake, name, address);
-	int err = brake_check(call, &attempt), verdict;
+	const char *target = cell_arena_printf(cell_arena(call), "%s %s", name, hash);
+	struct attempt attempt;
+	int err, verdict;
 
+	if (!target)
+		return out_of_memory(call);
+	attempt = brake_find(&auth->users->brake, target, address);
+	err = brake_check(call, &attempt);
 	if (err)
 		return err;
 	verdict = password_verify(&auth->hashers, call, password, hash);
