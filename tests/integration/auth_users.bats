@@ -6,7 +6,7 @@ load auth/club
 PASSWORD='correct horse'
 
 setup_file() {
-	node_start
+	node_start 'log = log'
 	export dir core
 	cell -q http add auth
 	url=$(cell http address)
@@ -256,6 +256,22 @@ holds() { refuses 'no successor yet' renew "$1"; }
 	cell -q auth add "$user" --no-password
 	[ "$(me "$key")" = 401 ]
 	[ "$(login)" = 401 ]
+}
+
+@test "the log has each change and each lockout, but no unknown name" {
+	events() { cell logs auth | sed -n "s/.*event=\([a-z_]*\) name=\"r\?$user\"/\1/p" | xargs; }
+	http_get '/auth/login#[1-5]' -d "username=typo$user" -d password=wrong
+	http_get '/auth/login#[1-6]' -d "username=$user" -d password=wrong
+	cell -q auth grant "$user" editor
+	cell -q auth grant "$user" b a
+	cell -q auth role "r$user" c
+	cell -q auth key "$user" a
+	cell -q auth passwd "$user" <<<"$PASSWORD"
+	cell -q auth disable "$user"
+	cell -q auth remove "$user"
+	until_so 10 prints "user_added grants=editor guesses_slowed from=127.0.0.1 user_granted grants=a,b \
+role_set grants=c key_added grants=a password_set user_disabled user_removed" events
+	[[ $(cell logs auth) != *typo* ]]
 }
 
 @test "the command refuses bad names, grants and passwords" {

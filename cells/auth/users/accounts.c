@@ -78,11 +78,30 @@ static int change_apply(struct cell_call *call, void *userdata)
 	return err;
 }
 
+static void account_log(const char *name, const struct account_change *change)
+{
+	const struct grants none = { 0 };
+
+	if (change->hash)
+		change_log("password_set", name, none);
+	if (change->is_disabled)
+		change_log(*change->is_disabled ? "user_disabled" : "user_enabled", name,
+			   none);
+	if (change->granted.n)
+		change_log("user_granted", name, change->granted);
+	if (change->withdrawn.n)
+		change_log("user_withdrawn", name, change->withdrawn);
+	if (change->is_removal || change->ended_kinds)
+		change_log(change->is_removal ? "user_removed" : "revoked", name, none);
+}
+
 int account_change(struct auth *auth, struct cell_call *call, struct account_change *change)
 {
 	const char *name = name_normalize(call, change->name);
 	int err = name ? cell_atomically(call, change_apply, change) : out_of_memory(call);
 
+	if (!err && change->outcome.changed)
+		account_log(name, change);
 	/* `cell call --as` has tickets without a session. */
 	if (change->outcome.changed || (!err && change->ended_kinds))
 		return tickets_end(auth, call, err, name, "");

@@ -67,6 +67,9 @@ static int add_user(struct cell_call *call, void *self, const struct auth_new_us
 	err = err ?: cell_table_insert(call, &user_table, &user);
 	if (err == CELL_ALREADY_EXISTS)
 		return cell_refuse(call, err, "there is a user '%s' already", user.name);
+	if (!err)
+		change_log("user_added", user.name,
+			   (struct grants){ user.n_roles, user.roles });
 	return err;
 }
 
@@ -168,6 +171,9 @@ static int role_change(struct auth *auth, struct cell_call *call, struct role_ch
 {
 	int err = cell_atomically(call, role_apply, &change);
 
+	if (!err && change.outcome->changed)
+		change_log(change.is_removal ? "role_removed" : "role_set", change.role.name,
+			   (struct grants){ change.role.n_may, change.role.may });
 	return change.outcome->changed ? tickets_end(auth, call, err, "", "") : err;
 }
 
@@ -264,12 +270,19 @@ static int secret_insert(struct cell_call *call, void *userdata)
 static int secret_add(struct cell_call *call, const struct secret *secret,
 		      struct session_row *session, struct auth_secret *out)
 {
+	int err;
+
 	*out = (struct auth_secret){ .id = cell_arena_strdup(cell_arena(call), secret->id),
 				     .token = cell_arena_strdup(cell_arena(call),
 								secret->text),
 				     .expires_ms = (uint64_t)session->expires / 1000 };
-	return out->id && out->token ? cell_atomically(call, secret_insert, session)
-				     : out_of_memory(call);
+	err = out->id && out->token ? cell_atomically(call, secret_insert, session)
+				    : out_of_memory(call);
+	if (!err)
+		change_log(session->kind == SESSION_KEY ? "key_added" : "reset_added",
+			   session->user,
+			   (struct grants){ session->n_grants, session->grants });
+	return err;
 }
 
 static int add_key(struct cell_call *call, void *self, const struct auth_new_key *in,
@@ -353,7 +366,10 @@ static int revoke_any(struct cell_call *call, void *self, const struct auth_name
 	if (!err && strchr(in->name, ':')) {
 		err = cell_atomically(call, stranger_revoke, &change);
 		*out = change.outcome;
-		return err ?: revoke_tokens(self, call, in->name);
+		err = err ?: revoke_tokens(self, call, in->name);
+		if (!err)
+			change_log("revoked", in->name, (struct grants){ 0 });
+		return err;
 	}
 	err = err ?: account_answer(self, call, change, out);
 	if (err != CELL_NOT_FOUND)
@@ -363,7 +379,10 @@ static int revoke_any(struct cell_call *call, void *self, const struct auth_name
 		return cell_refuse(call, CELL_NOT_FOUND,
 				   "there is no user, session or key '%s'", in->name);
 	*out = (struct auth_outcome){ .changed = true, .ended = 1 };
-	return err ?: session_end(self, call, &session);
+	err = err ?: session_end(self, call, &session);
+	if (!err)
+		change_log("revoked", in->name, (struct grants){ 0 });
+	return err;
 }
 
 const struct auth_handlers admin_handlers = {

@@ -25,6 +25,20 @@ static int brake_check(struct cell_call *call, const struct attempt *attempt)
 			   wait_s);
 }
 
+/* A NAME without a HASH is not logged: it may be a password in the wrong field. */
+static void failure_count(const struct attempt *attempt, const char *name,
+			  const char *address, const char *hash)
+{
+	const uint64_t now_ns = clock_ns(CLOCK_MONOTONIC);
+	char shown[256], from[64];
+
+	attempt_fail(attempt, now_ns);
+	if (attempt_wait_s(attempt, now_ns))
+		cell_log(CELL_LOG_WARN, "users", "guesses_slowed", "name=\"%s\" from=\"%s\"",
+			 cell_log_quote(shown, sizeof shown, *hash ? name : ""),
+			 cell_log_quote(from, sizeof from, address ?: ""));
+}
+
 /*
  * The brake is asked again after the hash. So guesses that are sent together get no more
  * verdicts than guesses in a row, and right passwords that are sent together all pass.
@@ -52,7 +66,7 @@ int guess_judge(struct auth *auth, struct cell_call *call, const char *name,
 		return verdict;
 	err = brake_check(call, &attempt);
 	if (!err && verdict)
-		attempt_fail(&attempt, clock_ns(CLOCK_MONOTONIC));
+		failure_count(&attempt, name, address, hash);
 	else if (!err)
 		attempt_succeed(&attempt);
 	return err ?: verdict;

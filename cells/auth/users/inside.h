@@ -42,6 +42,9 @@ static inline int out_of_memory(struct cell_call *call)
  */
 const char *name_normalize(struct cell_call *call, const char *name);
 
+/* Log a change of the user or role NAME. So the node's owner can see who got which rights. */
+void change_log(const char *event, const char *name, struct grants grants);
+
 /* CELL_NOT_FOUND, also for a NAME that breaks the rules. */
 int user_get(struct cell_call *call, const char *name, struct user_row *ret_user);
 

@@ -2,6 +2,7 @@
 #include "inside.h"
 
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,6 +26,19 @@ const char *name_normalize(struct cell_call *call, const char *name)
 	return strlen(name) > 4 * USER_NAME_MAX_BYTES
 		       ? name
 		       : text_normalize(cell_arena(call), name);
+}
+
+void change_log(const char *event, const char *name, struct grants grants)
+{
+	char shown[4 * USER_NAME_MAX_BYTES], list[512] = "";
+	size_t len = 0;
+
+	for (size_t i = 0; i < grants.n && len < sizeof list; i++)
+		len += (size_t)snprintf(list + len, sizeof list - len, "%s%s",
+					i ? "," : " grants=", grants.items[i]);
+	cell_log(CELL_LOG_INFO, "users", event, "name=\"%s\"%s%s",
+		 cell_log_quote(shown, sizeof shown, name), list,
+		 len < sizeof list ? "" : "...");
 }
 
 int user_get(struct cell_call *call, const char *name, struct user_row *ret_user)
