@@ -5,11 +5,13 @@
 #include <cell/internal/show.h>
 #include <string.h>
 
+#define NO_END UINT64_MAX
+
 static struct options {
 	bool no_password;
 	const char *label;
 	uint64_t life_ns;
-} options;
+} options = { .life_ns = NO_END };
 
 /* The arguments after the first. */
 #define REST(n, items)                                                                       \
@@ -20,9 +22,9 @@ static const char *subject(const struct command *command)
 	return command_arg(command, 0) ?: "";
 }
 
-/* DONE says what has happened to the first argument. */
+/* DONE says what has happened to the first argument, and ENDED what that can end. */
 static int outcome_show(struct command *command, const struct auth_outcome *outcome,
-			const char *done)
+			const char *done, const char *ended)
 {
 	if (command->is_json)
 		return command_json(command, show_value(&auth_outcome_type, outcome, NULL));
@@ -31,8 +33,8 @@ static int outcome_show(struct command *command, const struct auth_outcome *outc
 	else if (!outcome->ended)
 		command_note(command, "%s: %s", subject(command), done);
 	else
-		command_note(command, "%s: %s; sessions and keys ended: %u", subject(command),
-			     done, outcome->ended);
+		command_note(command, "%s: %s; %s ended: %u", subject(command), done, ended,
+			     outcome->ended);
 	return 0;
 }
 
@@ -142,7 +144,7 @@ static int change(struct command *command, struct auth_user_change in, const cha
 	in.name = subject(command);
 	err = in.has_password ? password_read(command, in.name, &in.password) : 0;
 	err = err ? err : auth_change_user(command_call(command), &in, &outcome);
-	return err ? err : outcome_show(command, &outcome, done);
+	return err ? err : outcome_show(command, &outcome, done, "sessions");
 }
 
 static int passwd(struct command *command)
@@ -183,7 +185,7 @@ static int by_name(struct command *command,
 	int err = stub(command_call(command), &(struct auth_name){ subject(command) },
 		       &outcome);
 
-	return err ? err : outcome_show(command, &outcome, done);
+	return err ? err : outcome_show(command, &outcome, done, "sessions and keys");
 }
 
 static int user_remove(struct command *command)
@@ -207,19 +209,25 @@ static int role(struct command *command)
 	struct auth_outcome outcome;
 	int err = auth_set_role(command_call(command), &in, &outcome);
 
-	return err ? err : outcome_show(command, &outcome, "set");
+	return err ? err : outcome_show(command, &outcome, "set", "sessions");
 }
 
 static int key(struct command *command)
 {
+	const uint64_t life_ns = options.life_ns == NO_END ? 0 : options.life_ns;
 	const struct auth_new_key in = { .user = subject(command),
 					 .label = options.label,
-					 .life_ms = options.life_ns / 1000000 +
-						    (options.life_ns % 1000000 != 0),
+					 .life_ms =
+						 life_ns / 1000000 + (life_ns % 1000000 != 0),
 					 REST(n_grants, grants) };
 	struct auth_secret secret;
-	int err = auth_add_key(command_call(command), &in, &secret);
+	int err;
 
+	if (!options.life_ns)
+		return command_fail(
+			command, CELL_INVALID_ARGUMENT,
+			"--expires is 0; leave it out for a key that never expires");
+	err = auth_add_key(command_call(command), &in, &secret);
 	return err ? err : secret_show(command, &secret);
 }
 

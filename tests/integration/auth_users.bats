@@ -174,7 +174,7 @@ holds() { refuses 'no successor yet' renew "$1"; }
 	[ "$(me "$other")" = 401 ]
 	[ "$(login)" = 401 ]
 	[ "$(login battery-staple)" = 200 ]
-	cell -q auth passwd "$user" <<<"$PASSWORD"
+	[[ $(cell auth passwd "$user" <<<"$PASSWORD" 2>&1) == *'; sessions ended: 2' ]]
 	[ "$(http_code /auth/me -b jar)" = 401 ]
 }
 
@@ -210,8 +210,20 @@ holds() { refuses 'no successor yet' renew "$1"; }
 	[ "$(me "$all")" = 200 ]
 }
 
+@test "the advice for a key with a program's permission gives no lasting right" {
+	local key
+	cell -q auth grant "$user" "r$user"
+	refuses 'cell auth role ROLE notes:read' cell auth key "$user" notes:read
+	cell -q auth role "r$user" notes:read
+	key=$(cell -q auth key "$user" notes:read)
+	[ "$(grants "$key")" = notes:read ]
+	cell -q auth withdraw "$user" "r$user"
+	[ "$(http_get /auth/me -H "X-API-Key: $key" | jq -c .grants)" = '[]' ]
+}
+
 @test "a key that expires is refused, and leaves the list" {
 	local key
+	run -2 cell auth key "$user" --expires 0
 	key=$(cell -q auth key "$user" --expires 1h)
 	[ "$(me "$key")" = 200 ]
 	key=$(cell -q auth key "$user" --expires 1ms)

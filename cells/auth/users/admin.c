@@ -141,9 +141,11 @@ static int role_get(struct cell_call *call, const char *name, struct role_row *r
 					    &(struct role_row){ .name = name }, ret_role);
 
 	if (err == CELL_NOT_FOUND)
-		return cell_refuse(call, err,
-				   "there is no role '%s'; `cell auth roles` lists them",
-				   name);
+		return cell_refuse(
+			call, err,
+			"`cell auth role` has set no role '%s'; `cell describe CELL` "
+			"shows those that a program declares",
+			name);
 	return err;
 }
 
@@ -237,8 +239,9 @@ static int key_check(struct cell_call *call, const struct session_row *key,
 		if (!strings_have(has.items, has.n, key->grants[i]))
 			return cell_refuse(
 				call, CELL_FAILED_PRECONDITION,
-				"the user lacks '%s'; run `cell auth grant %s %s` first",
-				key->grants[i], user->name, key->grants[i]);
+				"the user lacks '%s'; if a program's auth::role gives it, name that "
+				"role, or first run `cell auth role ROLE %s`",
+				key->grants[i], key->grants[i]);
 	err = err ?: sessions_list(call, user->name, SESSION_KEY, &keys, &n);
 	if (n >= SESSIONS_MAX)
 		return cell_refuse(
