@@ -529,6 +529,9 @@ static int call(struct command *command, const struct options *o)
 		print_list(&job, "header", job.metadata.headers);
 		print_list(&job, "trailer", job.metadata.trailers);
 		print_details(&job, schema);
+		if (err == CELL_UNAUTHENTICATED && !o->user &&
+		    strstr(cell_error(root)->text, " needs a user"))
+			command_note(command, "to call for a user, add --as USER");
 	}
 	command->keeps_call = job.is_sending;
 	if (!job.is_sending)

@@ -210,15 +210,6 @@ static int may_connect(struct kernel *kernel, struct kernel_request *request)
 	return 0;
 }
 
-/* These cells store data or send it away, so they never get a user's ticket. */
-static bool takes_no_ticket(const char *cell)
-{
-	static const char *const cells[] = { "celldb",   "consensus", "dht", "egress",
-					     "postgres", "secret",    "txn" };
-
-	return strings_have(cells, sizeof cells / sizeof *cells, cell);
-}
-
 int rights_connect(struct kernel *kernel, struct kernel_request *request)
 {
 	const int r = may_connect(kernel, request);

@@ -6,6 +6,7 @@
 #include <cell/internal/guess.h>
 #include <cell/internal/host_rule.h>
 #include <cell/internal/text.h>
+#include <cell/internal/ticket.h>
 #include <cell/message.h>
 #include <ctype.h>
 #include <errno.h>
@@ -761,6 +762,9 @@ static int channels_add(struct parser *parser, struct cell_channels *set, const 
 		*set = CELL_CHANNELS_ALL;
 		return 0;
 	}
+	if (strcmp(word, "ticket") == 0 && takes_no_ticket(parser->uses))
+		inifile_warn(&parser->file, column,
+			     "%s never gets a user's ticket; remove 'ticket'", parser->uses);
 	for (size_t i = 0; i < sizeof named_channels; i++) {
 		if (strcmp(word, cell_channel_name(named_channels[i], name)) == 0) {
 			cell_channels_set(set, named_channels[i]);

@@ -41,6 +41,7 @@ desk_run() {
 
 @test "each guard lets in its users, and no others" {
 	refuses UNAUTHENTICATED cell call notes view
+	refuses 'add --as USER' cell call notes view
 	[ "$(who --as bob notes view)" = 'bob 0' ]
 	[ "$(who notes peek)" = 'nobody 0' ]
 	[ "$(who --as bob notes peek)" = 'bob 0' ]
@@ -51,6 +52,16 @@ desk_run() {
 	refuses PERMISSION_DENIED cell call --as ada notes erase '{"author": "bob"}'
 	refuses 'NOT_FOUND: --as eve' cell call --as eve notes peek
 	cell describe notes | grep -q 'cell.auth.guard.*require: .*"notes:write"'
+}
+
+@test "a ticket for a cell that takes none gets a warning" {
+	mkdir "$dir/wary"
+	cp "$dir/notes/notes" "$dir/wary"
+	printf '%s\n' '[cell]' 'exec = notes' '[uses]' 'notes = app ticket' 'secret = all' \
+		'celldb = app ticket' >"$dir/wary/wary.cell"
+	chmod -R a+rX "$dir/wary"
+	run -0 cell run "$dir/wary"
+	[[ ${lines[0]} == *"wary.cell:6:14: celldb never gets a user's ticket; remove 'ticket'" ]]
 }
 
 @test "with the feature off, only a development node lets calls in" {
