@@ -45,6 +45,7 @@ static const struct kind {
 			      { "K", 1 << 10 },
 			      { "", 1 } } },
 	[CELL_KIT_PATTERN] = { MACRO_VALUE_KIND_STRING, .size = sizeof(struct cell_pattern) },
+	[CELL_KIT_SHARE] = { MACRO_VALUE_KIND_FLOAT, .size = sizeof(int64_t) },
 };
 
 /* ARGUMENT's fallback, as if the user had written it. */
@@ -56,6 +57,15 @@ static struct macro_value fallback_of(const struct cell_kit_argument *argument)
 				     .integer = strcmp(text, "true") == 0
 							? 1
 							: strtoll(text, NULL, 0) };
+}
+
+/* In billionths; -1 if it is not from 0 to 1. */
+static int64_t share_of(const struct macro_value *value)
+{
+	double share = value->kind == MACRO_VALUE_KIND_INTEGER ? (double)value->integer
+							       : strtod(value->text, NULL);
+
+	return share >= 0 && share <= 1 ? (int64_t)(share * 1e9 + .5) : -1;
 }
 
 /* Whether VALUE is of ARGUMENT's kind and within its range. A text's number is its length. */
@@ -78,6 +88,7 @@ static bool measure(const struct cell_kit_argument *argument, const struct macro
 			return false;
 		*number = (int64_t)n;
 		break;
+	case CELL_KIT_SHARE: return (*number = share_of(value)) >= 0;
 	default: *number = (int64_t)strlen(value->text); break;
 	}
 	return *number >= argument->min && (!argument->max || *number <= argument->max);
@@ -152,6 +163,10 @@ static int refuse(const struct kit_use *use, const struct cell_kit_argument *arg
 		argument->kind == CELL_KIT_SECONDS || argument->kind == CELL_KIT_MILLISECONDS;
 	const char *mistake = is_duration ? units_mistake(value->text) : NULL;
 
+	if (argument->kind == CELL_KIT_SHARE)
+		return cell_macro_refuse(work, use->mine, value,
+					 "%s must be from 0 to 1, such as 0.1",
+					 argument->name);
 	if (!kind->what)
 		return cell_macro_refuse(work, use->mine, value,
 					 "%s must have %s%s%s bytes, not %" PRId64,

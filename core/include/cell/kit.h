@@ -67,7 +67,8 @@ enum cell_kit_kind {
 	CELL_KIT_SECONDS,      /* "5m": int64_t */
 	CELL_KIT_MILLISECONDS, /* "1.5s": int64_t */
 	CELL_KIT_SIZE,         /* "64K": int64_t, in bytes */
-	CELL_KIT_PATTERN       /* "job-{id}": struct cell_pattern */
+	CELL_KIT_PATTERN,      /* "job-{id}": struct cell_pattern */
+	CELL_KIT_SHARE         /* 0.1, from 0 to 1: int64_t, in billionths */
 };
 
 struct cell_kit_argument {
