@@ -4,9 +4,12 @@
 #include <cell/internal/http_marks.h>
 #include <cell/internal/text.h>
 #include <cell/internal/ticket.h>
+#include <cell/internal/trace.h>
 #include <cell/message.h>
 #include <inttypes.h>
 #include <string.h>
+
+#define TELEMETRY_CELL "telemetry"
 
 bool rights_spawn(const struct kernel *kernel, const struct kernel_asker *asker)
 {
@@ -60,9 +63,14 @@ bool rights_admit(const struct kernel_instance *instance,
 	((struct cell_channels){ { 1u << CELL_CHANNEL_APP | 1u << CELL_CHANNEL_OPS, 0,       \
 				   UINT64_MAX, UINT64_MAX } })
 
+static bool is_for_observers(const struct kernel *kernel, const char *cell)
+{
+	return strcmp(cell, kernel->conf->log) == 0 || strcmp(cell, TELEMETRY_CELL) == 0;
+}
+
 /*
  * Whether the asker is the owner of a node in `observers`. Observers get the ops channel of
- * every cell, and the log. Manifests decide what else they may call.
+ * every cell, the log and telemetry. Manifests decide what else they may call.
  */
 static bool may_observe(const struct kernel *kernel, struct kernel_request *request)
 {
@@ -71,7 +79,7 @@ static bool may_observe(const struct kernel *kernel, struct kernel_request *requ
 	if (!request->is_observer)
 		return false;
 	cell_channels_set(&request->channels, CELL_CHANNEL_OPS);
-	if (strcmp(request->cell_name, kernel->conf->log) == 0)
+	if (is_for_observers(kernel, request->cell_name))
 		cell_channels_set(&request->channels, CELL_CHANNEL_APP);
 	return true;
 }
@@ -80,10 +88,13 @@ static int refuse_as(const struct kernel *kernel, struct kernel_request *request
 {
 	const char *as = request->as_cell;
 
-	if (request->as_owner && !*as && strcmp(request->cell_name, kernel->conf->log) == 0)
-		return cell_fail(&request->err, CELL_PERMISSION_DENIED,
-				 "%s does not show %s what its cells log; add \"observers = %s\" to its node.conf",
-				 kernel->conf->node, request->as_node, request->as_node);
+	if (request->as_owner && !*as && is_for_observers(kernel, request->cell_name))
+		return cell_fail(
+			&request->err, CELL_PERMISSION_DENIED,
+			"%s does not show %s what its cells %s; add \"observers = %s\" to its node.conf",
+			kernel->conf->node, request->as_node,
+			strcmp(request->cell_name, TELEMETRY_CELL) == 0 ? "do" : "log",
+			request->as_node);
 	return cell_fail(
 		&request->err, CELL_PERMISSION_DENIED,
 		"%s.cell does not serve %s of node %s; add \"remote = %s/%s\" under [serves]"
@@ -203,6 +214,9 @@ static int may_connect(struct kernel *kernel, struct kernel_request *request)
 	if (strcmp(asker->cell->name, HTTP_CELL) == 0 ||
 	    strcmp(request->cell_name, AUTH_CELL) == 0)
 		cell_channels_set(&request->channels, CELL_CHANNEL_TICKET);
+	/* Every cell may report its own spans. */
+	if (strcmp(request->cell_name, TELEMETRY_CELL) == 0)
+		cell_channels_set(&request->channels, INTAKE_CHANNEL);
 	if (!manifest || cell_channels_is_empty(&request->channels))
 		return cell_fail(&request->err, CELL_PERMISSION_DENIED,
 				 "%s.cell has no [uses] %s; add \"%s = app\" under [uses]",

@@ -6,6 +6,7 @@
 #include "pulse.h"
 #include "spawn.h"
 #include "step.h"
+#include "tracing.h"
 #include "watch.h"
 
 #include <cell/internal/clock.h>
@@ -162,6 +163,8 @@ static int order_ready(struct order_call *call)
 		 call->process->name, (long)instance->pid,
 		 (unsigned long long)((clock_ns(CLOCK_MONOTONIC) - instance->started_ns) /
 				      MS));
+	if (call->daemon->conf.trace_sample > 0)
+		tracing_tell(call->daemon, instance);
 	step_ready(&call->daemon->kernel, instance, clock_ns(CLOCK_MONOTONIC));
 	return 0;
 }

@@ -39,6 +39,7 @@ struct settings {
 	char labels[SETTINGS_LIST_MAX];    /* KEY=VALUE words, for placing cells */
 	char cells[8 * SETTINGS_LIST_MAX]; /* folders of manifests, colon-separated */
 	char overrides[SETTINGS_LIST_MAX]; /* the folder of node.conf, with NAME.cell.d */
+	double trace_sample;               /* the share of requests that are traced: 0 to 1 */
 	bool is_sandboxed;
 	bool is_development;              /* guards that are off let every call in */
 	struct quota_limits limits;       /* of cells and foreign users */

@@ -436,7 +436,8 @@ void spawn_on_exceeded(struct meter *meter)
 	daemon_settle(daemon);
 }
 
-static void spawn_tell(const struct kernel_instance *instance, enum frame_kind kind, const char *method, const void *message)
+void spawn_tell(const struct kernel_instance *instance, enum frame_kind kind,
+		const char *method, const void *message)
 {
 	struct cell_error err = { 0 };
 

@@ -10,6 +10,8 @@
 
 #include "daemon.h"
 
+#include <cell/internal/frame.h>
+
 struct spawn {
 	struct list in_daemon;
 	struct daemon *daemon;
@@ -64,3 +66,7 @@ void spawn_watch(struct spawn *spawn);
 /* Whether every process has ended and is cleaned up. */
 bool spawn_is_clean(const struct daemon *daemon);
 void spawn_free(struct spawn *spawn);
+
+/* Send MESSAGE to METHOD of the service Instance, if INSTANCE has joined. */
+void spawn_tell(const struct kernel_instance *instance, enum frame_kind kind,
+		const char *method, const void *message);

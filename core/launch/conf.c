@@ -150,6 +150,18 @@ static int set_rate(struct parse *parse, void *member, const char *value)
 	return 0;
 }
 
+static int set_share(struct parse *parse, void *member, const char *value)
+{
+	char *end;
+	double share = strtod(value, &end);
+
+	if (!isdigit((unsigned char)value[0]) || *end || share > 1)
+		return cell_fail(parse->err, CELL_INVALID_ARGUMENT,
+				 "'%s' is not a number from 0 to 1, such as 0.01", value);
+	*(double *)member = share;
+	return 0;
+}
+
 static int set_size(struct parse *parse, void *member, const char *value)
 {
 	if (cell_size_parse(value, member) < 0)
@@ -178,6 +190,7 @@ static const struct key node_keys[] = {
 	{ "deployers", offsetof(struct settings, deployers), set_nodes },
 	{ "replicas", offsetof(struct settings, replicas), set_nodes_or_all },
 	{ "labels", offsetof(struct settings, labels), set_labels },
+	{ "trace-sample", offsetof(struct settings, trace_sample), set_share },
 	{ "sandbox", offsetof(struct settings, is_sandboxed), set_sandbox },
 	{ "development", offsetof(struct settings, is_development), set_flag },
 };

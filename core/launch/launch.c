@@ -2,6 +2,7 @@
 
 #include "../cellcore/boot.h"
 #include "../cellcore/spawn.h"
+#include "../cellcore/tracing.h"
 #include "../cellcore/watch.h"
 #include "activate.h"
 #include "catalog.h"
@@ -109,8 +110,11 @@ static void on_reload(struct ev_loop *, ev_signal *signal, int)
 {
 	struct launch *launch = signal->data;
 	struct cell_error err = { 0 };
+	const double old_sample = launch->daemon.conf.trace_sample;
 	int r = configure(launch, &err);
 
+	if (launch->daemon.conf.trace_sample != old_sample)
+		tracing_tell_all(&launch->daemon);
 	/* Manifests are reloaded even if node.conf is wrong. */
 	catalog_reload(launch);
 	watch_reloaded(&launch->daemon);
@@ -414,6 +418,8 @@ int launch_run(struct launch *launch, const char *rundir, const char *statedir, 
 			 launch->rundir.path, daemon->conf.is_sandboxed ? "bwrap" : "none",
 			 daemon->kernel.n_cells);
 		watchdog_start(launch);
+		if (daemon->conf.trace_sample > 0)
+			tracing_tell_all(daemon); /* those that were taken over */
 		daemon_settle(daemon);
 		notify_send("READY=1");
 		ev_run(daemon->loop, 0);

@@ -2,6 +2,7 @@
 
 #include <cell/internal/fnv.h>
 #include <cell/message.h>
+#include <cell/internal/trace.h>
 #include <string.h>
 
 #include "check.h"
@@ -167,6 +168,7 @@ static const char *const channel_names[] = {
 	[CELL_CHANNEL_MACRO] = "CELL_CHANNEL_MACRO",
 	[CELL_CHANNEL_TICKET] = "CELL_CHANNEL_TICKET",
 	[CELL_CHANNEL_ISSUE] = "CELL_CHANNEL_ISSUE",
+	[INTAKE_CHANNEL] = "0xfe",
 };
 
 uint8_t gen_package_channel(const char *package)
@@ -179,6 +181,8 @@ uint8_t gen_package_channel(const char *package)
 		return CELL_CHANNEL_TICKET;
 	if (!strcmp(package, "cell.issue.v1"))
 		return CELL_CHANNEL_ISSUE;
+	if (!strcmp(package, "cell.intake.v1"))
+		return INTAKE_CHANNEL;
 	if (!strcmp(package, "cell.consensus.v1") ||
 	    !strncmp(package, "cell.replica.", strlen("cell.replica.")))
 		return CELL_CHANNEL_CONSENSUS;

@@ -11,7 +11,9 @@
 #include <cell/internal/proxy.h>
 #include <cell/internal/raw.h>
 #include <cell/internal/text.h>
+#include <cell/internal/trace.h>
 #include <sodium.h>
+#include <stdio.h>
 
 #define TRACE_BYTES     25
 #define TRACEPARENT_LEN 55
@@ -69,6 +71,8 @@ static void trace_take(struct cell_call *call, const char *text)
 			return;
 		bytes[i] = (uint8_t)(hex_digit(text[0]) << 4 | hex_digit(text[1]));
 	}
+	/* A client may ask for sampling. The other flags are ours. */
+	trace[TRACE_BYTES - 1] &= TRACE_SAMPLED;
 	/* A later version may have more parts. */
 	if (bytes[0] != 0xff && (!*text || (bytes[0] && *text == '-')) &&
 	    memcmp(trace, zeros, 16) != 0 && memcmp(trace + 16, zeros, 8) != 0)
@@ -78,14 +82,11 @@ static void trace_take(struct cell_call *call, const char *text)
 /* CALL with the request's context. A key that is too long gives way to its hash. */
 static struct cell_call *context_take(struct cell_call *call, struct exchange *exchange)
 {
-	const char *trace = exchange_header(exchange, "traceparent");
 	const char *key = exchange_header(exchange, "idempotency-key");
 	size_t len = key ? strlen(key) : 0;
 	uint8_t hash[crypto_hash_sha256_BYTES];
 	char hex[2 * sizeof hash + 1];
 
-	if (trace)
-		trace_take(call, trace);
 	if (!key)
 		return call;
 	/* The IETF draft has it in quotes; most clients send it bare. */
@@ -100,12 +101,33 @@ static struct cell_call *context_take(struct cell_call *call, struct exchange *e
 			     2 * sizeof hash);
 }
 
+/* As in OpenTelemetry, only the server's own failures are errors of its span. */
+static void span_end(struct cell_call *call, const struct trace_span *span,
+		     const struct exchange *exchange, const struct route *route)
+{
+	unsigned http_status = exchange_status(exchange) ?: exchange->read_status;
+	int status = http_status == 0     ? CELL_CANCELLED
+		     : http_status == 503 ? CELL_UNAVAILABLE
+		     : http_status == 504 ? CELL_DEADLINE_EXCEEDED
+		     : http_status >= 500 ? CELL_INTERNAL
+					  : 0;
+	char name[256];
+
+	(void)snprintf(name, sizeof name, "%s %s", route->verb, route->path);
+	trace_end(call, span, name, status, http_status);
+}
+
 static void serve(struct cell_call *call, struct exchange *exchange, struct door *door,
 		  const struct match *match)
 {
 	struct route_table *table = door->table;
 	struct visitor visitor = { &door->passes, exchange, .route = match->route };
+	const char *parent = exchange_header(exchange, "traceparent");
+	const struct trace_span *span;
 
+	if (parent)
+		trace_take(call, parent);
+	span = trace_begin(call);
 	call = context_take(call, exchange);
 	table->n_refs++;
 	switch (match->route->kind) {
@@ -113,6 +135,8 @@ static void serve(struct cell_call *call, struct exchange *exchange, struct door
 	case ROUTE_RPC: grpc_serve(call, &visitor); break;
 	case ROUTE_FILES: files_serve(call, exchange, match, &door->copies); break;
 	}
+	if (span)
+		span_end(call, span, exchange, match->route);
 	visitor_deinit(&visitor);
 	route_table_unref(table);
 }

@@ -47,6 +47,8 @@ static const char conf_text[] =
 	"; replicas = node1 node2 node3\n"
 	"; what to say of this node to those who place cells\n"
 	"; labels = zone=a disk=fast\n"
+	"; the share of requests that start a trace, from 0 to 1: see cell-tracing(7)\n"
+	"; trace-sample = 0.01\n"
 	"; yes: programs built without the feature auth let every call past their guards\n"
 	"; development = no\n"
 	"; bwrap, or none: cells then run without protection from them\n"

@@ -1,6 +1,7 @@
 #include <cell/log.h>
 
 #include "logpipe.h"
+#include "task.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -112,12 +113,26 @@ int cell_log_wants(enum cell_log_level level, const char *subsystem)
 	return level <= levels->all;
 }
 
+#define TRACE_KEY " trace="
+#define TRACE_LEN (sizeof TRACE_KEY - 1 + 2 * TASK_TRACE_SIZE)
+
+/* Writes TRACE_LEN bytes. */
+static void trace_put(char *out, const uint8_t *id)
+{
+	out = mempcpy(out, TRACE_KEY, sizeof TRACE_KEY - 1);
+	for (size_t i = 0; i < TASK_TRACE_SIZE; i++) {
+		*out++ = "0123456789abcdef"[id[i] >> 4];
+		*out++ = "0123456789abcdef"[id[i] & 15];
+	}
+}
+
 void cell_log_write(enum cell_log_level level, const char *subsystem, const char *event,
 		    const char *format, ...)
 {
 	char line[LINE_MAX_BYTES];
 	int saved_errno = errno;
-	size_t at, room = sizeof line - 1;
+	const uint8_t *trace = task_trace();
+	size_t at, room = sizeof line - 1 - (trace ? TRACE_LEN : 0);
 	va_list args;
 	int n;
 
@@ -133,6 +148,10 @@ void cell_log_write(enum cell_log_level level, const char *subsystem, const char
 	}
 	if (at > room - 1)
 		at = room - 1; /* cut */
+	if (trace) {
+		trace_put(line + at, trace);
+		at += TRACE_LEN;
+	}
 	line[at++] = '\n';
 	logpipe_write(line, at);
 	errno = saved_errno;

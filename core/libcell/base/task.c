@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -28,6 +29,8 @@ struct task {
 	struct task *parked_next;
 	struct task *next; /* among all tasks of the process */
 	struct task **link;
+	bool has_trace;
+	uint8_t trace[TASK_TRACE_SIZE];
 };
 
 struct task_pool {
@@ -47,6 +50,9 @@ struct task_pool {
 	unsigned n_waiting, waits_max;
 	unsigned forbidden;
 };
+
+/* The pool that this thread gave a trace last. A switch of stacks then costs nothing more. */
+static _Thread_local const struct task_pool *traced_pool;
 
 /* ---- All tasks of the process: for the overflow handler and scripts/gdb-tasks.py ------ */
 
@@ -153,6 +159,8 @@ void task_pool_free(struct task_pool *pool)
 	if (!pool)
 		return;
 	cell_assert(task_is_on_first_stack(pool));
+	if (traced_pool == pool)
+		traced_pool = NULL;
 	all_lock();
 	for (struct task *task = task_all, *next; task; task = next) {
 		next = task->next;
@@ -315,6 +323,22 @@ void task_allow(struct task_pool *pool)
 {
 	cell_assert(pool->forbidden > 0);
 	pool->forbidden--;
+}
+
+void task_set_trace(struct task_pool *pool, const uint8_t *id)
+{
+	traced_pool = pool;
+	pool->current->has_trace = id != NULL;
+	if (id)
+		memcpy(pool->current->trace, id, TASK_TRACE_SIZE);
+}
+
+const uint8_t *task_trace(void)
+{
+	const struct task_pool *pool = traced_pool;
+
+	return pool && !pool->forbidden && pool->current->has_trace ? pool->current->trace
+								    : NULL;
 }
 
 bool task_is_on_first_stack(const struct task_pool *pool)

@@ -16,6 +16,7 @@
 #include <cell/error.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 struct task;
 
@@ -66,6 +67,14 @@ bool task_has_ready(const struct task_pool *pool);
 void task_forbid(struct task_pool *pool);
 void task_allow(struct task_pool *pool);
 bool task_is_forbidden(const struct task_pool *pool);
+
+#define TASK_TRACE_SIZE 16
+
+/* The running stack works for the trace ID from now on, or (NULL) for none. */
+void task_set_trace(struct task_pool *pool, const uint8_t *id);
+
+/* That id for the stack that runs in this thread. NULL if it has none, and in callbacks. */
+const uint8_t *task_trace(void);
 
 /* Whether this is the stack that made the pool: never that of a handler. */
 bool task_is_on_first_stack(const struct task_pool *pool);

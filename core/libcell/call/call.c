@@ -394,6 +394,9 @@ void cell_call_set_trace(struct cell_call *call, const uint8_t *trace)
 	call->root->has_trace = trace != NULL;
 	if (trace)
 		memcpy(call->root->trace, trace, sizeof call->root->trace);
+	call->root->is_traced = true;
+	if (call->root->rt)
+		task_set_trace(call->root->rt->tasks, trace);
 }
 
 const uint8_t *cell_call_idempotency_key(const struct cell_call *call, size_t *ret_len)

@@ -52,6 +52,7 @@ struct call_root {
 	struct cell_ticket *ticket;    /* the same once it is verified; referenced */
 	const char *user;              /* whom the guard let in */
 	bool has_extras;         /* tables, slots or an outcome: one test for all */
+	bool is_traced;          /* log lines of its stack have had its trace */
 	bool is_served;  /* it is the root of a struct served */
 };
 

@@ -8,6 +8,7 @@
 #include "loop.h"
 #include "../base/rundir.h"
 #include "server.h"
+#include "tracer.h"
 #include "../transport/sock.h"
 
 #include <cell/cell.h>
@@ -766,4 +767,5 @@ const struct core_instance_handlers control_handlers = {
 	.log_source = log_source,
 	.resolve = node_resolve,
 	.deployed = deployed_note,
+	.tracing = tracer_note,
 };

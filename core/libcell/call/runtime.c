@@ -202,6 +202,8 @@ static __attribute__((noinline)) void spawned_run(struct runtime *rt)
 	list_unlink(&spawned->node);
 	list_append(&rt->tasks_running, &spawned->node);
 	spawned->fn(&spawned->root.call, spawned->userdata);
+	if (spawned->root.is_traced)
+		task_set_trace(rt->tasks, NULL);
 	spawned_free(spawned);
 	rt->n_serving--;
 	runtime_check_drained(rt);

@@ -148,6 +148,8 @@ struct runtime {
 			  struct cell_bytes); /* or NULL */
 	void *tap_guard_userdata;
 	struct guards *guards;           /* guard.h; NULL: no method has one */
+	struct tracer *tracer;           /* NULL: it has no rate, and has made no span */
+	bool starts_traces;              /* for calls that bring none */
 	struct deployed *deployed;       /* NULL: the cell is not deployed */
 	struct cell_method stats_method; /* Ops.Stats with the reply of load.h */
 	cell_log_source_fn *on_log_source;

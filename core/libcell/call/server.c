@@ -8,6 +8,7 @@
 #include "outcome.h"
 #include "payload.h"
 #include "stream.h"
+#include "tracer.h"
 
 #include <cell/cell.h>
 #include <stdio.h>
@@ -144,6 +145,7 @@ void server_free(struct runtime *rt)
 		free(served);
 	}
 	server_methods_free(rt);
+	tracer_free(rt);
 	free(rt->deployed);
 }
 
@@ -298,6 +300,8 @@ static void run_handler(struct served *served)
 	served->started_ns = batch_fast_ns(rt);
 	entry->stats.calls++;
 	rt->n_serving++;
+	if (tracer_is_needed(served))
+		tracer_enter(served);
 	status = handle(served, &out);
 	rt->batch_ns = clock_fast_ns();
 	latency_add(&entry->stats.latency, rt->batch_ns - served->started_ns);
@@ -319,6 +323,8 @@ static void run_handler(struct served *served)
 	} else if (rt->closer) {
 		runtime_wake(rt, rt->closer);
 	}
+	if (CELL_UNLIKELY(served->root.is_traced))
+		tracer_leave(served, status);
 	/* The reply may point into the ticket. */
 	if (CELL_UNLIKELY(served->root.ticket || served->root.user))
 		guard_leave(served);
@@ -342,8 +348,11 @@ static int read_metadata(struct served *served, struct cell_error *err)
 	assembly->bytes += used;
 	assembly->have -= used;
 	assembly->total -= used;
-	if (metadata.trace)
-		cell_call_set_trace(&root->call, metadata.trace);
+	if (metadata.trace) {
+		/* The handler may run on another stack, so this one's log lines get no id. */
+		memcpy(root->trace, metadata.trace, sizeof root->trace);
+		root->has_trace = true;
+	}
 	if (served->conn->is_foreign)
 		metadata.idempotency_key = metadata.values = NULL;
 	if (metadata.ticket && connection_allows(served->conn, CELL_CHANNEL_TICKET)) {

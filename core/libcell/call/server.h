@@ -50,6 +50,7 @@ struct served {
 	struct cell_payload *reply_payload;
 	struct cell_stream *stream;
 	struct hold *hold; /* guard.h: of a stream with a ticket; else NULL */
+	struct trace_span *span; /* tracer.h: while its handler is recorded; else NULL */
 	struct cell_undecoded undecoded;
 	uint64_t started_ns;
 	bool is_running;
