@@ -4,20 +4,44 @@
 
 #include <string.h>
 
-static int span_check(struct cell_macro_work *work, const struct macro_attribute *mine,
-		      void *arguments, struct cell_wrapper *)
+struct span_arguments {
+	const char *name;
+	int64_t sample;
+};
+
+/*
+ * The first attribute writes the wrapper for all, so each must look for `sample`. Without one
+ * the wrapper stays as it was released. CELL_TELEMETRY_SAMPLE_WORD says what is stored.
+ */
+static void sample_apply(struct cell_macro_work *work, struct cell_wrapper *wrapper)
 {
-	struct telemetry_span *span = arguments;
+	const struct macro_plan_request *request = cell_macro_request(work);
+	const struct macro_attribute *span =
+		cell_macro_find(request->attributes, request->n_attributes, "telemetry",
+				"span");
+
+	if (span && cell_macro_argument(work, span, "sample"))
+		wrapper->before =
+			"((*$STATE$)[9] = 1 + (const uint64_t[]){ $span.sample$ }[0],\n"
+			"\t\tcell_telemetry_begin($CALL$, *$STATE$), 0)";
+}
+
+static int span_check(struct cell_macro_work *work, const struct macro_attribute *mine,
+		      void *arguments, struct cell_wrapper *wrapper)
+{
+	struct span_arguments *span = arguments;
 
 	span->name = cell_macro_text(work, mine, "name", cell_macro_declaration(work)->name);
+	sample_apply(work, wrapper);
 	return 0;
 }
 
 static int metric_check(struct cell_macro_work *work, const struct macro_attribute *mine,
-			void *arguments, struct cell_wrapper *)
+			void *arguments, struct cell_wrapper *wrapper)
 {
 	struct telemetry_metric *metric = arguments;
 
+	sample_apply(work, wrapper);
 	metric->kind = strcmp(mine->name, "counter") == 0 ? TELEMETRY_KIND_COUNTER
 							  : TELEMETRY_KIND_HISTOGRAM;
 	if (metric_name_is_valid(metric->name))
@@ -53,9 +77,11 @@ static int provision(struct cell_macro_work *work, const struct macro_declared *
 }
 
 static const struct cell_kit_argument span[] = {
-	{ "name", CELL_KIT_TEXT, CELL_KIT_INTO(struct telemetry_span, name),
+	{ "name", CELL_KIT_TEXT, CELL_KIT_INTO(struct span_arguments, name),
 	  .is_positional = true,
 	  .doc = "what the span is called; the function's name if left out" },
+	{ "sample", CELL_KIT_SHARE, CELL_KIT_INTO(struct span_arguments, sample),
+	  .doc = "the share of calls without a trace that start one: 0.1; all if left out" },
 	{ 0 },
 };
 

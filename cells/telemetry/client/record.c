@@ -17,6 +17,9 @@
 #define SECOND_NS          UINT64_C(1000000000)
 #define PAUSE_NS           SECOND_NS /* after a failure */
 
+/* The flags of a trace: see cell-tracing(7). */
+enum { SAMPLED = 0x01, AUTOMATIC = 0x80 };
+
 /* As cell_call_trace() has it. */
 struct trace {
 	uint8_t id[16], span[8], flags;
@@ -27,7 +30,7 @@ struct __attribute__((may_alias)) scope {
 	struct trace own, outer;
 	bool has_outer;
 };
-static_assert(sizeof(struct scope) <= CELL_TELEMETRY_SCOPE_WORDS * sizeof(uint64_t), "");
+static_assert(sizeof(struct scope) <= CELL_TELEMETRY_SAMPLE_WORD * sizeof(uint64_t), "");
 
 /* All threads share these. */
 static _Atomic uint64_t n_dropped, paused_until_ns;
@@ -40,17 +43,28 @@ static uint64_t read_ns(clockid_t clock)
 	return (uint64_t)now.tv_sec * SECOND_NS + (uint64_t)now.tv_nsec;
 }
 
+/* The id is random, so it can decide. */
+static bool is_sampled(const struct trace *trace, uint64_t sample_word)
+{
+	uint64_t random;
+
+	memcpy(&random, trace->id + 8, sizeof random);
+	return !sample_word || random % 1000000000 < sample_word - 1;
+}
+
 void cell_telemetry_begin(struct cell_call *call, uint64_t *words)
 {
 	struct scope *scope = (struct scope *)words;
 	const uint8_t *outer = cell_call_trace(call);
 
 	(void)!getrandom(&scope->own, sizeof scope->own, 0);
-	scope->own.flags = 1;
+	scope->own.flags =
+		is_sampled(&scope->own, words[CELL_TELEMETRY_SAMPLE_WORD]) ? SAMPLED : 0;
 	scope->has_outer = outer != NULL;
 	if (outer) {
 		memcpy(&scope->outer, outer, sizeof scope->outer);
 		memcpy(scope->own.id, scope->outer.id, sizeof scope->own.id);
+		scope->own.flags = scope->outer.flags;
 	}
 	cell_call_set_trace(call, (const uint8_t *)&scope->own);
 	scope->wall_ns = read_ns(CLOCK_REALTIME);
@@ -101,6 +115,20 @@ static int post(struct cell_call *call, const struct telemetry_span *span,
 	return r;
 }
 
+/*
+ * NULL: no span is recorded. A function with only metrics is the parent of its calls as well.
+ * Where these have spans, it needs one too.
+ */
+static const char *span_name(const struct scope *scope, const char *name,
+			     const char *const *counters, const char *const *histograms)
+{
+	if (!(scope->own.flags & SAMPLED))
+		return NULL;
+	if (name || !(scope->own.flags & AUTOMATIC))
+		return name;
+	return *counters ? *counters : *histograms;
+}
+
 int cell_telemetry_end(struct cell_call *call, const uint64_t *words, int err,
 		       const char *name, const char *const *counters,
 		       const char *const *histograms)
@@ -114,7 +142,7 @@ int cell_telemetry_end(struct cell_call *call, const uint64_t *words, int err,
 		.span_id = scope->own.span,
 		.n_parent_id = scope->has_outer ? sizeof scope->outer.span : 0,
 		.parent_id = scope->outer.span,
-		.name = name,
+		.name = span_name(scope, name, counters, histograms),
 		.start_ns = scope->wall_ns,
 		.duration_ns = now_ns - scope->began_ns,
 		.status = cell_status_to_wire(err),
@@ -123,6 +151,8 @@ int cell_telemetry_end(struct cell_call *call, const uint64_t *words, int err,
 	struct cell_error error = *cell_error(call);
 
 	cell_call_set_trace(call, scope->has_outer ? (const uint8_t *)&scope->outer : NULL);
+	if (!span.name && !*counters && !*histograms)
+		return err;
 	if (now_ns < paused_until_ns) {
 		n_dropped++;
 	} else if (post(call, &span, counters, histograms) < 0) {

@@ -14,6 +14,11 @@ extern "C" {
 
 #define CELL_TELEMETRY_SCOPE_WORDS 10
 
+/*
+ * Before a span begins, this word of its scope is 0, or 1 more than `sample` in billionths.
+ */
+#define CELL_TELEMETRY_SAMPLE_WORD 9
+
 /* Start a span, and make it CALL's trace. SCOPE has CELL_TELEMETRY_SCOPE_WORDS words. */
 void cell_telemetry_begin(struct cell_call *call, uint64_t *scope);
 
