@@ -1,7 +1,7 @@
 /* cell trace: where calls went. */
 #include "cmd_trace.h"
 
-#include "telemetry.cell.h"
+#include "cmd_join.h"
 
 #include <cell/cell.h>
 #include <cell/internal/show.h>
@@ -9,7 +9,6 @@
 #include <string.h>
 #include <time.h>
 
-#define ID_SIZE 16
 /* Columns of the bar that shows when a span ran. */
 #define BAR_WIDTH 24
 
@@ -17,6 +16,7 @@ struct options {
 	uint64_t limit;
 	const char *cell;
 	bool failed;
+	const char *node;
 };
 
 static const struct opts_option trace_options[] = {
@@ -26,6 +26,8 @@ static const struct opts_option trace_options[] = {
 	  .help = "only traces that passed this cell", .words = OPTS_CELL },
 	{ 'f', "failed", OPTS_FLAG, offsetof(struct options, failed),
 	  .help = "only traces in which something failed" },
+	{ 0, "node", OPTS_TEXT, offsetof(struct options, node), .value = "NODE",
+	  .help = "ask only this node, not the whole mesh" },
 	{ 0 },
 };
 
@@ -45,7 +47,7 @@ static const struct opts_example trace_examples[] = {
 static const struct opts_command trace_table = {
 	.name = "cell trace",
 	.summary = "show where calls went, and how long each step took",
-	.text = "Functions with telemetry::span; see cell-telemetry(8).",
+	.text = "Set `trace-sample` in node.conf, or use telemetry::span; see cell-tracing(7).",
 	.examples = trace_examples,
 	.options = trace_options,
 	.arguments = trace_arguments,
@@ -69,11 +71,45 @@ static void trace_put(struct out_table *rows, const json_t *row)
 	out_cell(rows, OUT_BOLD, "%.8s", show_text(row, "trace"));
 }
 
-static int show_traces(struct command *command, const struct options *o)
+/* Name each node that did not answer. */
+static void missing_note(struct command *command, const struct join *join)
+{
+	for (size_t i = 0; i < join->n_nodes; i++)
+		if (join->nodes[i].error.code)
+			command_note(command, "the spans of %s are missing: %s",
+				     join->nodes[i].name, join->nodes[i].error.text);
+}
+
+static json_t *missing_json(const struct join *join)
+{
+	json_t *all = json_array();
+
+	for (size_t i = 0; i < join->n_nodes; i++)
+		if (join->nodes[i].error.code)
+			(void)json_array_append_new(all,
+						    json_pack("{s:s, s:s}", "node",
+							      join->nodes[i].name, "reason",
+							      join->nodes[i].error.text));
+	return all;
+}
+
+static json_t *summary_json(const struct join *join, const struct joined *trace)
+{
+	char id[2 * TRACE_ID_SIZE + 1];
+
+	return json_pack("{s:s, s:s, s:s, s:s, s:I, s:I, s:I, s:I}", "trace",
+			 sodium_bin2hex(id, sizeof id, trace->id, sizeof trace->id), "name",
+			 trace->name, "cell", trace->cell, "node",
+			 join->nodes[trace->node].name, "start_ns",
+			 (json_int_t)trace->start_ns, "duration_ns",
+			 (json_int_t)(trace->end_ns - trace->start_ns), "spans",
+			 (json_int_t)trace->n_spans, "failed", (json_int_t)trace->n_failed);
+}
+
+static int show_traces(struct command *command, struct join *join, const struct options *o)
 {
 	static const struct show listing = {
 		.rows = "traces",
-		.keys = "traces(trace=trace_id name cell start_ns duration_ns spans failed)",
 		.columns = { { "trace", .put = trace_put },
 			     { "began", .put = began_put },
 			     { "name", "FIRST", .none = "", .may_shrink = true },
@@ -81,37 +117,48 @@ static int show_traces(struct command *command, const struct options *o)
 			     { .key = "spans" },
 			     { "failed", .style_if_set = OUT_BAD },
 			     { "duration_ns", .title = "TOOK" } },
-		.none = "no stored trace matches",
+		.none = "no stored trace matches; cell-tracing(7) says how to turn traces on",
 		.is_bare = true,
 	};
 	const struct telemetry_traces_query in = { .limit = (uint32_t)o->limit,
 						   .cell = o->cell,
 						   .failed = o->failed };
+	int err = join_list(join, &in);
+	json_t *rows;
 
-	return show_method(command, &telemetry_ref, &telemetry_service, "Traces", &in,
-			   &listing);
+	if (err)
+		return err;
+	rows = json_array();
+	for (size_t i = 0; i < join->n_list; i++)
+		(void)json_array_append_new(rows, summary_json(join, &join->list[i]));
+	missing_note(command, join);
+	return show_json(command, json_pack("{s:o}", "traces", rows), &listing);
 }
 
-static json_t *span_json(const struct telemetry_placed_span *placed)
+static const char *status_name(const struct span *span)
 {
-	const struct telemetry_span *s = placed->span;
-	char id[17] = "", parent[17] = "";
+	return cell_status_name(cell_status_from_wire(span->status));
+}
 
-	if (s->n_span_id == 8)
-		(void)sodium_bin2hex(id, sizeof id, s->span_id, 8);
-	if (s->n_parent_id == 8)
-		(void)sodium_bin2hex(parent, sizeof parent, s->parent_id, 8);
-	return json_pack("{s:s, s:s, s:I, s:s, s:s, s:I, s:I, s:I, s:s}", "span", id,
-			 "parent", parent, "depth", (json_int_t)placed->depth, "name",
-			 s->name, "cell", s->cell, "instance", (json_int_t)s->instance,
-			 "start_ns", (json_int_t)s->start_ns, "duration_ns",
-			 (json_int_t)s->duration_ns, "status",
-			 cell_status_name(cell_status_from_wire(s->status)));
+static json_t *span_json(const struct join *join, const struct placed_span *placed)
+{
+	const struct span *s = placed->span;
+	char id[2 * SPAN_ID_SIZE + 1], parent[2 * SPAN_ID_SIZE + 1] = "";
+
+	(void)sodium_bin2hex(id, sizeof id, s->span_id, SPAN_ID_SIZE);
+	if (s->has_parent)
+		(void)sodium_bin2hex(parent, sizeof parent, s->parent_id, SPAN_ID_SIZE);
+	return json_pack("{s:s, s:s, s:I, s:s, s:s, s:s, s:I, s:I, s:I, s:s, s:i}", "span",
+			 id, "parent", parent, "depth", (json_int_t)placed->depth, "name",
+			 s->name, "cell", s->cell, "node", join->nodes[s->node].name,
+			 "instance", (json_int_t)s->instance, "start_ns",
+			 (json_int_t)s->start_ns, "duration_ns", (json_int_t)s->duration_ns,
+			 "status", status_name(s), "http_status", (int)s->http_status);
 }
 
 /* Where in the trace the span ran: a bar of BAR_WIDTH columns. */
-static const char *bar(char out[BAR_WIDTH + 1], const struct telemetry_span *s,
-		       uint64_t start_ns, uint64_t whole_ns)
+static const char *bar(char out[BAR_WIDTH + 1], const struct span *s, uint64_t start_ns,
+		       uint64_t whole_ns)
 {
 	uint64_t from = s->start_ns > start_ns ? s->start_ns - start_ns : 0;
 	double scale = whole_ns ? (double)BAR_WIDTH / (double)whole_ns : 0;
@@ -126,7 +173,7 @@ static const char *bar(char out[BAR_WIDTH + 1], const struct telemetry_span *s,
 	return out;
 }
 
-static void tree_print(struct command *command, const struct telemetry_trace_report *report)
+static void tree_print(struct command *command, const struct join *join)
 {
 	static const struct out_column columns[] = {
 		{ "SPAN", .may_shrink = true },
@@ -137,72 +184,72 @@ static void tree_print(struct command *command, const struct telemetry_trace_rep
 		{ .title = "" },
 		{ 0 },
 	};
+	const struct trace_summary whole = traces_summarize(join->spans, join->id);
 	struct out_table *table = out_table_new(columns);
-	uint64_t start_ns = UINT64_MAX, end_ns = 0;
 
-	for (size_t i = 0; i < report->n_spans; i++) {
-		const struct telemetry_span *s = report->spans[i].span;
+	for (size_t i = 0; i < join->n_tree; i++) {
+		const struct span *s = join->tree[i].span;
+		const enum out_style style = s->status ? OUT_BAD : OUT_GOOD;
+		char number[OUT_NUMBER_SIZE], columns_of_bar[BAR_WIDTH + 1];
 
-		start_ns = s->start_ns < start_ns ? s->start_ns : start_ns;
-		end_ns = s->start_ns + s->duration_ns > end_ns ? s->start_ns + s->duration_ns
-							       : end_ns;
-	}
-	for (size_t i = 0; i < report->n_spans; i++) {
-		const struct telemetry_span *s = report->spans[i].span;
-		char at[OUT_NUMBER_SIZE], took[OUT_NUMBER_SIZE],
-			columns_of_bar[BAR_WIDTH + 1];
-
-		out_cell(table, OUT_PLAIN, "%*s%s", 2 * (int)(report->spans[i].depth % 64),
-			 "", s->name);
-		out_cell(table, OUT_PLAIN, "%s", *s->cell ? s->cell : "-");
-		out_cell(table, s->status ? OUT_BAD : OUT_GOOD, "%s",
-			 cell_status_name(cell_status_from_wire(s->status)));
-		out_cell(table, OUT_PLAIN, "%s", out_duration(at, s->start_ns - start_ns));
-		out_cell(table, OUT_PLAIN, "%s", out_duration(took, s->duration_ns));
+		out_cell(table, OUT_PLAIN, "%*s%s", 2 * (int)(join->tree[i].depth % 64), "",
+			 s->name);
+		out_cell(table, OUT_PLAIN, "%s%s%s", *s->cell ? s->cell : "-",
+			 join->n_nodes > 1 ? "@" : "",
+			 join->n_nodes > 1 ? join->nodes[s->node].name : "");
+		if (s->http_status)
+			out_cell(table, style, "%u", s->http_status);
+		else
+			out_cell(table, style, "%s", status_name(s));
+		out_cell(table, OUT_PLAIN, "%s",
+			 out_duration(number, s->start_ns - whole.start_ns));
+		out_cell(table, OUT_PLAIN, "%s", out_duration(number, s->duration_ns));
 		out_cell(table, s->status ? OUT_BAD : OUT_DIM, "%s",
-			 bar(columns_of_bar, s, start_ns, end_ns - start_ns));
+			 bar(columns_of_bar, s, whole.start_ns, whole.duration_ns));
 	}
 	out_table_print(table, &command->out);
 	out_table_free(table);
 }
 
-static int show_trace(struct command *command, const char *id)
+static int show_trace(struct command *command, struct join *join, const char *wanted)
 {
-	const struct telemetry_trace_query in = { .id = strcmp(id, "last") == 0 ? "" : id };
-	struct telemetry_trace_report report;
-	char digits[2 * ID_SIZE + 1] = "";
-	int err = telemetry_trace(command_call(command), &in, &report);
+	char id[2 * TRACE_ID_SIZE + 1];
+	int err = join_tree(join, strcmp(wanted, "last") == 0 ? "" : wanted);
+	json_t *spans;
 
+	if (err == CELL_NOT_FOUND)
+		missing_note(command, join);
 	if (err)
 		return err;
-	for (size_t i = 0; i < report.n_spans; i++)
-		if (!report.spans[i].span)
-			return command_fail(command, CELL_DATA_LOSS,
-					    "the report lacks span %zu", i);
-	if (report.n_trace_id == ID_SIZE)
-		(void)sodium_bin2hex(digits, sizeof digits, report.trace_id, ID_SIZE);
-	if (command->is_json) {
-		json_t *spans = json_array();
-
-		for (size_t i = 0; i < report.n_spans; i++)
-			(void)json_array_append_new(spans, span_json(&report.spans[i]));
-		return command_json(command,
-				    json_pack("{s:s, s:o}", "trace", digits, "spans", spans));
+	(void)sodium_bin2hex(id, sizeof id, join->id, sizeof join->id);
+	if (!command->is_json) {
+		command_note(command, "trace %s", id);
+		tree_print(command, join);
+		missing_note(command, join);
+		return 0;
 	}
-	command_note(command, "trace %s", digits);
-	tree_print(command, &report);
-	return 0;
+	spans = json_array();
+	for (size_t i = 0; i < join->n_tree; i++)
+		(void)json_array_append_new(spans, span_json(join, &join->tree[i]));
+	return command_json(command, json_pack("{s:s, s:o, s:o}", "trace", id, "spans", spans,
+					       "missing", missing_json(join)));
 }
 
 int cmd_trace(int argc, char **argv)
 {
 	struct options o = { .limit = 20 };
 	struct command command;
+	struct join join;
 	const char *id;
+	int err;
 
 	if (!command_begin(&command, &trace_table, argc, argv, &o))
 		return command.exit_code;
 	id = command_arg(&command, 0);
-	return command_end(&command,
-			   id ? show_trace(&command, id) : show_traces(&command, &o));
+	err = join_init(&join, command_call(&command), o.node);
+	if (!err)
+		err = id ? show_trace(&command, &join, id) : show_traces(&command, &join, &o);
+	err = command_end(&command, err);
+	join_deinit(&join);
+	return err;
 }

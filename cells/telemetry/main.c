@@ -1,5 +1,6 @@
 /* telemetry: sums up what programs measure, and keeps the last spans of their calls. */
 #include "http.h"
+#include "intake.cell.h"
 #include "telemetry.cell.h"
 #include "telemetry.h"
 
@@ -17,6 +18,8 @@ int main(void)
 		err = no_memory(cell_error_slot(call), "metrics and spans");
 	if (!err)
 		err = cell_serve(call, &telemetry_service, &telemetry_handlers, &telemetry);
+	if (!err)
+		err = cell_serve(call, &intake_service, &intake_handlers, &telemetry);
 	if (!err)
 		err = cell_provide_kit(call, &telemetry_kit, &telemetry);
 	if (!err) {

@@ -143,3 +143,5 @@ const struct telemetry_handlers telemetry_handlers = {
 	.exposition = exposition,
 	.counts = counts,
 };
+
+const struct intake_handlers intake_handlers = { .keep = rpc_intake_keep };

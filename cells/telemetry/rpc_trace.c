@@ -1,57 +1,80 @@
 #include "rpc_trace.h"
 
+#include "span.h"
+
 #include <cell/cell.h>
-#include <stdio.h>
-#include <string.h>
 
 #define TRACES_DEFAULT 20
 #define TRACES_LIMIT   1000
-#define DIGITS_MIN     4
 
-static bool span_from(struct span *span, const struct telemetry_span *in,
-		      const struct cell_peer *peer)
+/* The connection says who sent IN. */
+static void trace_keep(struct telemetry *telemetry, struct telemetry_span in,
+		       const struct cell_peer *peer)
 {
-	if (in->n_trace_id != TRACE_ID_SIZE || in->n_span_id != SPAN_ID_SIZE ||
-	    (in->n_parent_id && in->n_parent_id != SPAN_ID_SIZE) || !*in->name ||
-	    strlen(in->name) > SPAN_NAME_MAX || strlen(peer->cell) > SPAN_CELL_MAX)
-		return false;
-	/* No sum of the two may overflow, whatever a program says its clock shows. */
-	if (in->start_ns > INT64_MAX || in->duration_ns > INT64_MAX)
-		return false;
-	memcpy(span->trace_id, in->trace_id, TRACE_ID_SIZE);
-	memcpy(span->span_id, in->span_id, SPAN_ID_SIZE);
-	span->has_parent = in->n_parent_id != 0;
-	if (span->has_parent)
-		memcpy(span->parent_id, in->parent_id, SPAN_ID_SIZE);
-	span->status = in->status;
-	span->instance = peer->instance;
-	span->start_ns = in->start_ns;
-	span->duration_ns = in->duration_ns;
-	(void)snprintf(span->name, sizeof span->name, "%s", in->name);
-	(void)snprintf(span->cell, sizeof span->cell, "%s", peer->cell);
-	return true;
+	struct span span;
+
+	in.cell = peer->cell;
+	in.instance = peer->instance;
+	if (!span_read(&span, &in)) {
+		telemetry->refused++;
+		return;
+	}
+	telemetry->spans++;
+	traces_take(telemetry->traces, &span);
 }
 
 void rpc_spans_take(struct telemetry *telemetry, const struct telemetry_batch *in,
 		    const struct cell_peer *peer)
 {
-	for (size_t i = 0; i < in->n_spans; i++) {
-		struct span span = { .status = 0 };
+	for (size_t i = 0; i < in->n_spans; i++)
+		trace_keep(telemetry, in->spans[i], peer);
+}
 
-		if (!span_from(&span, &in->spans[i], peer)) {
-			telemetry->refused++;
-			continue;
-		}
-		telemetry->spans++;
-		traces_take(telemetry->traces, &span);
+int rpc_intake_keep(struct cell_call *call, void *self, const struct intake_spans *in)
+{
+	struct telemetry *telemetry = self;
+
+	telemetry->dropped_by_programs += in->dropped;
+	for (size_t i = 0; i < in->n_spans; i++) {
+		const struct intake_span *s = &in->spans[i];
+		const struct telemetry_span span = {
+			.n_trace_id = s->n_trace_id,
+			.trace_id = s->trace_id,
+			.n_span_id = s->n_span_id,
+			.span_id = s->span_id,
+			.n_parent_id = s->n_parent_id,
+			.parent_id = s->parent_id,
+			.name = s->name,
+			.start_ns = s->start_ns,
+			.duration_ns = s->duration_ns,
+			.status = s->status,
+			.served = true,
+			.http_status = s->http_status,
+		};
+
+		trace_keep(telemetry, span, cell_call_peer(call));
 	}
+	return 0;
+}
+
+/* Those of the N traces in IDS that are kept. Returns how many. */
+static size_t traces_pick(const struct traces *traces, const uint8_t *ids, size_t n,
+			  struct trace_summary *ret)
+{
+	size_t n_found = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		ret[n_found] = traces_summarize(traces, ids + i * TRACE_ID_SIZE);
+		n_found += ret[n_found].n_spans > 0;
+	}
+	return n_found;
 }
 
 int rpc_traces(struct cell_call *call, void *self, const struct telemetry_traces_query *in,
 	       struct telemetry_traces_report *out)
 {
 	struct telemetry *telemetry = self;
-	size_t max = in->limit ? in->limit : TRACES_DEFAULT;
+	size_t n_ids = in->n_ids / TRACE_ID_SIZE, max = n_ids ?: in->limit ?: TRACES_DEFAULT;
 	struct trace_summary *found;
 	struct telemetry_trace_summary *items;
 
@@ -62,7 +85,9 @@ int rpc_traces(struct cell_call *call, void *self, const struct telemetry_traces
 	items = cell_arena_calloc(cell_arena(call), max, sizeof *items);
 	if (!found || !items)
 		return cell_refuse(call, -ENOMEM, "%zu traces", max);
-	out->n_traces = traces_list(telemetry->traces, in->cell, in->failed, found, max);
+	out->n_traces =
+		n_ids ? traces_pick(telemetry->traces, in->ids, n_ids, found)
+		      : traces_list(telemetry->traces, in->cell, in->failed, found, max);
 	out->traces = items;
 	for (size_t i = 0; i < out->n_traces; i++)
 		items[i] = (struct telemetry_trace_summary){
@@ -74,6 +99,7 @@ int rpc_traces(struct cell_call *call, void *self, const struct telemetry_traces
 			.duration_ns = found[i].duration_ns,
 			.spans = found[i].n_spans,
 			.failed = found[i].n_failed,
+			.has_root = !found[i].first->has_parent,
 		};
 	return 0;
 }
@@ -83,7 +109,7 @@ int rpc_trace(struct cell_call *call, void *self, const struct telemetry_trace_q
 {
 	struct telemetry *telemetry = self;
 	struct cell_arena *arena = cell_arena(call);
-	size_t n, digits = strlen(in->id);
+	size_t n;
 	uint8_t *id = cell_arena_alloc(arena, TRACE_ID_SIZE);
 	struct placed_span *placed =
 		cell_arena_alloc(arena, TRACE_SPANS_MAX * sizeof *placed);
@@ -93,19 +119,8 @@ int rpc_trace(struct cell_call *call, void *self, const struct telemetry_trace_q
 
 	if (!id || !placed)
 		return cell_refuse(call, -ENOMEM, "a trace");
-	if (digits && digits < DIGITS_MIN)
-		return cell_refuse(call, CELL_INVALID_ARGUMENT,
-				   "'%s' is too short for an id: give at least %d digits",
-				   in->id, DIGITS_MIN);
-	switch (traces_find(telemetry->traces, in->id, id)) {
-	case TRACE_FOUND: break;
-	case TRACE_ABSENT:
-		return cell_refuse(call, CELL_NOT_FOUND, "no trace %s%s is kept",
-				   digits ? "that begins with " : "at all", in->id);
-	case TRACE_AMBIGUOUS:
-		return cell_refuse(call, CELL_INVALID_ARGUMENT,
-				   "several traces begin with %s: give more digits", in->id);
-	}
+	if (traces_resolve(telemetry->traces, in->id, id, cell_error_slot(call)) < 0)
+		return cell_error(call)->code;
 	n = traces_tree(telemetry->traces, id, placed);
 	items = cell_arena_calloc(arena, n, sizeof *items);
 	spans = cell_arena_calloc(arena, n, sizeof *spans);
@@ -130,6 +145,8 @@ int rpc_trace(struct cell_call *call, void *self, const struct telemetry_trace_q
 			.status = span->status,
 			.cell = span->cell,
 			.instance = span->instance,
+			.served = span->is_served,
+			.http_status = span->http_status,
 		};
 		items[i] = (struct telemetry_placed_span){ .span = &spans[i],
 							   .depth = placed[i].depth };

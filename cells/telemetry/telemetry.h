@@ -6,6 +6,7 @@
 
 #include <cell/kit.h>
 
+struct intake_handlers;
 struct telemetry_handlers;
 
 struct telemetry {
@@ -15,5 +16,6 @@ struct telemetry {
 	char http[160]; /* where metrics are served, or why not */
 };
 
+extern const struct intake_handlers intake_handlers;
 extern const struct telemetry_handlers telemetry_handlers;
 extern const struct cell_kit telemetry_kit;

@@ -80,9 +80,19 @@ static struct trace_summary summarize(const struct traces *traces,
 		if (span->start_ns + span->duration_ns > end_ns)
 			end_ns = span->start_ns + span->duration_ns;
 	}
+	if (!summary.first)
+		return summary;
 	summary.start_ns = summary.first->start_ns;
 	summary.duration_ns = end_ns > summary.start_ns ? end_ns - summary.start_ns : 0;
 	return summary;
+}
+
+struct trace_summary traces_summarize(const struct traces *traces,
+				      const uint8_t id[TRACE_ID_SIZE])
+{
+	bool has_cell;
+
+	return summarize(traces, id, "", &has_cell);
 }
 
 /* A small set of the ids seen: open addressing, by the bytes of the id, which are random. */
@@ -114,10 +124,13 @@ size_t traces_list(const struct traces *traces, const char *cell, bool only_fail
 		const struct span *span = span_at(traces, i);
 		bool has_cell;
 
+		/* Each summary reads all spans, so only a span that matches may cause one. */
+		if (only_failed ? !span->status : *cell && strcmp(span->cell, cell) != 0)
+			continue;
 		if (!seen_add(&seen, span->trace_id))
 			continue;
 		ret[n] = summarize(traces, span->trace_id, cell, &has_cell);
-		if (has_cell && (!only_failed || ret[n].n_failed))
+		if (has_cell)
 			n++;
 	}
 	free(seen.slots);

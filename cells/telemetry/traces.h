@@ -22,7 +22,10 @@ struct span {
 	uint8_t span_id[SPAN_ID_SIZE];
 	uint8_t parent_id[SPAN_ID_SIZE];
 	bool has_parent;
-	uint32_t status; /* gRPC's */
+	bool is_served;       /* a whole call or HTTP request, not a function within one */
+	uint16_t http_status; /* 0 = it was no HTTP request */
+	uint32_t status;      /* gRPC's */
+	uint32_t node;        /* for those who join the spans of several nodes */
 	uint64_t instance;
 	uint64_t start_ns, duration_ns;
 	char name[SPAN_NAME_MAX + 1];
@@ -46,6 +49,10 @@ struct trace_summary {
 	uint64_t start_ns, duration_ns;
 	uint32_t n_spans, n_failed;
 };
+
+/* The trace ID. Its n_spans is 0 if none is kept. */
+struct trace_summary traces_summarize(const struct traces *traces,
+				      const uint8_t id[TRACE_ID_SIZE]);
 
 /* The last traces, newest end first, at most MAX; CELL "" = any. Returns how many. */
 size_t traces_list(const struct traces *traces, const char *cell, bool only_failed,
