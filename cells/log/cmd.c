@@ -5,8 +5,14 @@
 #include "ops.cell.h"
 
 #include <cell/internal/clock.h>
+#include <stdio.h>
+#include <string.h>
 
 #define LINES_DEFAULT 50
+#define LINES_UNSET   UINT64_MAX
+
+#define TRACE_DIGITS_MIN 4
+#define TRACE_DIGITS_MAX 32
 
 struct options {
 	bool follow;
@@ -15,6 +21,7 @@ struct options {
 	const char *level;
 	uint64_t instance;
 	const char *contains;
+	const char *trace;
 	const char *set;
 	bool stats;
 	bool mesh;
@@ -34,6 +41,8 @@ static const struct opts_option options[] = {
 	  .help = "only this instance", .min = 1 },
 	{ 'g', "grep", OPTS_TEXT, offsetof(struct options, contains), .value = "TEXT",
 	  .help = "only lines with this text" },
+	{ 't', "trace", OPTS_TEXT, offsetof(struct options, trace), .value = "ID",
+	  .help = "only lines of this trace, from all nodes: four digits or more" },
 	{ 'm', "mesh", OPTS_FLAG, offsetof(struct options, mesh),
 	  .help = "the lines of all nodes" },
 	{ 0, "set", OPTS_TEXT, offsetof(struct options, set), .value = "LEVELS",
@@ -56,6 +65,7 @@ static const struct opts_example examples[] = {
 	{ "cell logs greeter --set debug", "make greeter log more" },
 	{ "cell logs -f greeter@node2", "on another node, if it allows that" },
 	{ "cell logs -f --mesh greeter", "wherever it runs" },
+	{ "cell logs --trace 3f2a91c0", "what one request logged, on any node" },
 	{ 0 },
 };
 
@@ -145,9 +155,24 @@ static int show_stats(struct command *command, const struct place *place)
 	return 0;
 }
 
+static bool is_trace_id(const char *text)
+{
+	size_t len = strspn(text, "0123456789abcdef");
+
+	return !text[len] && len >= TRACE_DIGITS_MIN && len <= TRACE_DIGITS_MAX;
+}
+
+static bool has_resolver(struct cell_call *call)
+{
+	struct core_node_status status;
+
+	return core_status(call, &status) == 0 && *status.resolver;
+}
+
 int main(int argc, char **argv)
 {
-	struct options o = { .lines = LINES_DEFAULT };
+	struct options o = { .lines = LINES_UNSET };
+	char word[sizeof "trace=" + TRACE_DIGITS_MAX];
 	struct command command;
 	struct place place;
 	int err;
@@ -158,6 +183,22 @@ int main(int argc, char **argv)
 	if (o.mesh && (place.node || o.set || o.stats))
 		return command_usage(
 			&command, "--mesh cannot be combined with @NODE, --set or --stats");
+	if (o.trace && (o.contains || o.set || o.stats))
+		return command_usage(
+			&command, "--trace cannot be combined with --grep, --set or --stats");
+	if (o.trace && !is_trace_id(o.trace))
+		return command_usage(
+			&command,
+			"--trace takes %d to %d hexadecimal digits, as `cell trace` shows them",
+			TRACE_DIGITS_MIN, TRACE_DIGITS_MAX);
+	if (o.lines == LINES_UNSET)
+		o.lines = o.trace ? 0 : LINES_DEFAULT;
+	if (o.trace) {
+		(void)snprintf(word, sizeof word, "trace=%s", o.trace);
+		/* A whole id is also found in other forms, such as JSON. */
+		o.contains = strlen(o.trace) == TRACE_DIGITS_MAX ? o.trace : word;
+		o.mesh = !place.node && has_resolver(command_call(&command));
+	}
 	if (o.set)
 		err = set_levels(&command, &o, &place);
 	else if (o.stats)

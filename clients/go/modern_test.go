@@ -3,7 +3,10 @@
 package cell
 
 import (
+	"context"
+	"log"
 	"log/slog"
+	"strings"
 	"testing"
 )
 
@@ -30,4 +33,14 @@ func TestLogLevelReachesSlog(t *testing.T) {
 	p, _ := mockHost(t)
 	p.ops(1, "SetLogLevel", encoded("debug"))
 	wantEqual(t, slog.SetLogLoggerLevel(slog.LevelInfo), slog.LevelDebug)
+}
+
+func TestLogAddsTheTraceID(t *testing.T) {
+	var out strings.Builder
+	defer log.SetOutput(log.Writer())
+	log.SetOutput(&out)
+	Log(context.Background()).Error("plain")
+	wantEqual(t, strings.Contains(out.String(), "trace="), false)
+	Log(WithTrace(context.Background(), Trace{TraceID: [16]byte{0xab}})).Error("traced")
+	wantEqual(t, strings.HasSuffix(out.String(), "traced trace=ab"+strings.Repeat("0", 30)+"\n"), true)
 }

@@ -2,7 +2,20 @@
 
 package cell
 
-import "log/slog"
+import (
+	"context"
+	"encoding/hex"
+	"log/slog"
+)
+
+// Log returns the default logger of log/slog. If ctx has a trace, each line carries
+// its id, and "cell logs --trace" finds the line.
+func Log(ctx context.Context) *slog.Logger {
+	if trace, ok := TraceFrom(ctx); ok {
+		return slog.With("trace", hex.EncodeToString(trace.TraceID[:]))
+	}
+	return slog.Default()
+}
 
 var slogLevels = map[string]slog.Level{
 	"err":   slog.LevelError,

@@ -106,6 +106,8 @@ export interface Context {
   readonly user: string | undefined;
   /** Whether that user has this role or permission. */
   may(grant: string): boolean;
+  /** As console.error(), and adds the trace id, by which `cell logs --trace` finds the line. */
+  log(...parts: unknown[]): void;
   /** Adds a header to the reply. Throws after the first item of a stream. */
   addHeader(name: string, value: Value): void;
   /** Adds a trailer to the reply. Trailers are sent at the end, also with an error. */

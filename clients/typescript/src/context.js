@@ -68,6 +68,12 @@ class CallContext {
     );
   }
 
+  /** @param {unknown[]} parts */
+  log(...parts) {
+    const trace = this.trace;
+    console.error(...parts, ...(trace ? [`trace=${trace.traceId}`] : []));
+  }
+
   /**
    * @param {string} name
    * @param {Value} value

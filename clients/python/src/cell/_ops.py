@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from google.protobuf.wrappers_pb2 import BytesValue
 
 from ._method import Service
+from ._scope import current_scope
 from ._wire import encode_error_text, method_hash
 
 _LEVELS = {
@@ -57,7 +58,10 @@ class _Formatter(logging.Formatter):
     def format(self, record: logging.LogRecord) -> str:
         level = next((name for name, least in _LEVELS.items() if record.levelno >= least), "debug")
         lines = super().format(record).splitlines()
-        return "\n".join(f"level={level} sub={record.name} {line}" for line in lines)
+        scope = current_scope.get()
+        trace = scope._trace() if scope else None
+        end = f" trace={trace.trace_id.hex()}" if trace else ""
+        return "\n".join(f"level={level} sub={record.name} {line}{end}" for line in lines)
 
 
 def _health_report(reason: bytes) -> bytes:

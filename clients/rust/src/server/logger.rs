@@ -4,7 +4,7 @@ use std::io::{Write, stderr};
 
 use log::{Level, LevelFilter, Log, Metadata, Record};
 
-use crate::{Error, Result, Status};
+use crate::{Context, Error, Result, Status};
 
 struct Logger;
 
@@ -21,7 +21,11 @@ impl Log for Logger {
             Level::Debug | Level::Trace => "debug",
         };
         let (target, text) = (record.target(), record.args().to_string());
-        let line = format!("level={level} event=log target={target:?} text={text:?}\n");
+        let trace = Context::current()
+            .and_then(|context| context.trace())
+            .map(|trace| format!(" trace={:032x}", u128::from_be_bytes(trace.trace_id)))
+            .unwrap_or_default();
+        let line = format!("level={level} event=log target={target:?} text={text:?}{trace}\n");
         // There is no other place to report a log that cannot be written.
         let _ = stderr().write_all(line.as_bytes());
     }

@@ -61,6 +61,7 @@ public final class Server {
               + " manifest and start it with `cell run`.");
     }
     ops.setLogLevel(System.getenv().getOrDefault("CELL_LOG", ""));
+    TraceFormatter.install();
     serve(Path.of(socket), Threads.HANDLERS_MAX);
   }
 
