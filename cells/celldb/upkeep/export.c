@@ -223,12 +223,13 @@ static int archive_send(struct export *export)
 
 /* ---- only local tables: the backup is their store ---- */
 
+/* The first bytes come from the snapshot, so the database may prepare again. */
 static int store_take(struct sink *sink, const void *item)
 {
+	struct export *export = cell_container_of(sink, struct part, sink)->export;
 	const struct cell_bytes *bytes = item;
 
-	return bytes_send(cell_container_of(sink, struct part, sink)->export, false,
-			  bytes->at, bytes->len);
+	return release(export, 0) ?: bytes_send(export, false, bytes->at, bytes->len);
 }
 
 static int head_take(struct sink *sink, const void *item)
@@ -240,8 +241,12 @@ static int store_send(struct export *export)
 {
 	struct part store = { .sink = { store_take }, .export = export },
 		    head = { .sink = { head_take }, .export = export };
-	int r = backup_stream(export->sites->db, export->call, &store.sink);
+	int r;
 
+	randombytes_buf(&export->id, sizeof export->id);
+	r = release(export,
+		    hold(export)
+			    ?: backup_stream(export->sites->db, export->call, &store.sink));
 	export->request.only_head = true;
 	return r ?: file_begin(export, true)
 		   ?: site_ask(export->sites, export->call, OP_DUMP, &export->request, &head.sink);
