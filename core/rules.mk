@@ -97,7 +97,11 @@ $(eval $(call archive,$(O)/lib/libcellcmd.a,$(COMMAND_OBJECTS)))
 
 VERBS := $(patsubst core/cell/%.c,%,$(filter-out core/cell/main.c,$(filter core/cell/%,$(MAIN_FILES))))
 COMMANDS := $(if $(filter core/cell/main.c,$(MAIN_FILES)),$(O)/bin/cell) $(VERBS:%=$(O)/bin/cell-%)
-$(foreach v,$(VERBS),$(eval $(call program,$(O)/bin/cell-$(v),$(O)/obj/core/cell/$(v).o,$(COMMAND_ARCHIVES),$(COMMAND_LIBS))))
+backup_VERB_LIBS := $(call pkg_libs,libarchive)
+$(foreach v,$(VERBS),$(eval $(call program,$(O)/bin/cell-$(v),$(O)/obj/core/cell/$(v).o,$(COMMAND_ARCHIVES),$($(v)_VERB_LIBS) $(COMMAND_LIBS))))
+$(O)/bin/cell-restore: $(O)/bin/cell-backup
+	@ln -sf cell-backup $@
+COMMANDS += $(O)/bin/cell-restore
 # `cell` starts before each verb, so it loads no library but libc.
 $(if $(filter core/cell/main.c,$(MAIN_FILES)),$(eval $(call program,$(O)/bin/cell,$(O)/obj/core/cell/main.o,$(COMMAND_LIB) $(LIBCELL))))
 PROGRAMS += $(COMMANDS)

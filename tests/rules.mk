@@ -102,6 +102,7 @@ $(O)/tests/faulty/%.cell: cells/%.cell
 	@cp $< $@
 
 TEST_PROGRAMS := $(TEST_SOURCES:%.c=$(O)/%)
+$(O)/tests/unit/cell/backup_tar_test $(O)/tests/fuzz/backup_fuzz: private TEST_LIBS += $(backup_VERB_LIBS)
 $(O)/tests/unit/celldb/catalog_test: private TEST_LIBS += -Wl,--wrap=cell_store_renew
 $(foreach s,$(TEST_SOURCES),$(eval $(call program,$(O)/$(s:.c=),$(call objects,$(s)) $(call disk_object,$(s)),$(call test_archives,$(s)) $(TEST_ARCHIVES),$$(TEST_LIBS) $(call test_libs,$(s)))))
 

@@ -1,7 +1,9 @@
 #include "files.h"
 
+#include <cell/cell.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/manifest.h>
+#include <cell/internal/pause.h>
 #include <cell/internal/program.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -10,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -39,6 +42,19 @@ static int program_open(struct files *files, const char *program, struct cell_er
 	return 0;
 }
 
+/* Wait while a backup copies the folder STATE. */
+static int pause_wait(const char *state, struct cell_error *err)
+{
+	cell_cleanup(fd_close) int fd = -1;
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof path, "%s" PAUSE_SUFFIX, state);
+	fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	if (fd >= 0 && TEMP_FAILURE_RETRY(flock(fd, LOCK_SH)) < 0)
+		return cell_fail(err, -errno, "waiting for '%s': %s", path, strerror(errno));
+	return 0;
+}
+
 static int state_open(struct files *files, const char *state, struct cell_arena *arena,
 		      struct cell_error *err)
 {
@@ -56,7 +72,7 @@ static int state_open(struct files *files, const char *state, struct cell_arena 
 				 strerror(errno));
 	if (realpath(state, resolved))
 		files->state_path = cell_arena_strdup(arena, resolved);
-	return 0;
+	return pause_wait(state, err);
 }
 
 static int host_open(struct files *files, struct cell_arena *arena, struct cell_error *err)

@@ -25,7 +25,8 @@ static const struct {
 	  { "deploy", "scale", "swap", "restart", "rollout", "drain", "autoscaler" } },
 	{ "Write", { "new", "build", "test", "check", "fetch", "expand", "ide", "cflags" } },
 	{ "Keep and measure",
-	  { "db", "txn", "consensus", "coord", "postgres", "telemetry" } },
+	  { "backup", "restore", "db", "txn", "consensus", "coord", "postgres",
+	    "telemetry" } },
 };
 #define N_GROUPS (sizeof groups / sizeof groups[0])
 

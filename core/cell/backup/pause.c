@@ -1,0 +1,111 @@
+#include "backup.h"
+
+#include "../node/deployed.h"
+#include "../node/known.h"
+#include "../node/node.h"
+
+#include <cell/cell.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/manifest.h>
+#include <cell/internal/path.h>
+#include <cell/internal/pause.h>
+#include <fcntl.h>
+#include <sys/file.h>
+
+/* Another backup removes the file before it lets go. */
+static int lock_take(struct pause *pause, struct cell_error *err)
+{
+	struct stat status = { 0 };
+
+	while (status.st_nlink == 0) {
+		fd_close(&pause->fd);
+		pause->fd =
+			open(pause->path, O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
+		if (pause->fd < 0 || TEMP_FAILURE_RETRY(flock(pause->fd, LOCK_EX)) < 0 ||
+		    fstat(pause->fd, &status) < 0)
+			return path_fail(err, -errno, "lock", pause->path);
+		/* Root may back up a user's node, whose sandbox must open the file. */
+		(void)fchmod(pause->fd, 0644);
+	}
+	return 0;
+}
+
+/* The resolver starts deployed cells. And a Spawn would deploy a cell that only a call
+ * started. */
+static bool is_ours_to_start(struct cell_call *call, const char *cell)
+{
+	cell_cleanup(cell_manifest_freep) struct cell_manifest *manifest = NULL;
+	struct core_cell_page page;
+	struct cell_error ignored;
+
+	if (deployed_has(call, cell) ||
+	    core_list_cells(call, &(struct core_list_request){ .cell = cell }, &page) < 0 ||
+	    !page.n_cells)
+		return false;
+	return page.cells->boot ||
+	       cell_manifest_read(&manifest, page.cells->manifest, &ignored) < 0 ||
+	       manifest->start != CELL_START_DEPLOYED;
+}
+
+int pause_begin(struct pause *pause, struct command *command, const char *cell,
+		const char *folder)
+{
+	struct cell_call *call = command_call(command);
+	const struct core_instance_info *instances;
+	sigset_t ending;
+	size_t n = 0;
+	int r;
+
+	*pause = (struct pause){ .cell = cell,
+				 .path = backup_text(command, "%s" PAUSE_SUFFIX, folder),
+				 .fd = -1 };
+	r = lock_take(pause, &command->error);
+	/* These must wait until the cell runs again. */
+	(void)sigemptyset(&ending);
+	(void)sigaddset(&ending, SIGINT);
+	(void)sigaddset(&ending, SIGTERM);
+	(void)sigaddset(&ending, SIGHUP);
+	(void)sigprocmask(SIG_BLOCK, &ending, &pause->signals);
+	r = r ?: node_instances(call, cell, &instances, &n);
+	if (r == 0 && n && is_ours_to_start(call, cell))
+		for (size_t i = 0; i < n; i++)
+			pause->n_stopped +=
+				instances[i].state == CORE_INSTANCE_STATE_READY ||
+				instances[i].state == CORE_INSTANCE_STATE_STARTING ||
+				instances[i].state == CORE_INSTANCE_STATE_BACKOFF;
+	/* A failed instance has no process, and to retire it would forgive it. */
+	for (size_t i = 0; r == 0 && i < n; i++)
+		if (instances[i].state != CORE_INSTANCE_STATE_FAILED)
+			return known_stop(command, cell);
+	return r;
+}
+
+static int restart(const struct pause *pause, struct cell_call *call)
+{
+	struct core_spawn_request spawn = { .cell = pause->cell, .only_if_none = true };
+	const struct core_instance_info *instances;
+	struct core_instance_info started;
+	size_t n = 0;
+	int r = core_spawn(call, &spawn, &started)
+			?: node_instances(call, pause->cell, &instances, &n);
+
+	for (spawn.only_if_none = false; r == 0 && n < pause->n_stopped; n++)
+		r = core_spawn(call, &spawn, &started);
+	return r;
+}
+
+void pause_end(struct pause *pause, struct command *command)
+{
+	struct cell_call *call = command_call(command);
+	const struct cell_error before = *cell_error(call);
+
+	if (pause->fd >= 0)
+		(void)unlink(pause->path);
+	fd_close(&pause->fd);
+	if (pause->n_stopped && restart(pause, cell_within_ms(call, KNOWN_STOP_MS)) < 0)
+		out_print(&command->err, OUT_WARN,
+			  "%s: warning: %s did not start again: %s\n", command->name,
+			  pause->cell, cell_error(call)->text);
+	*cell_error_slot(call) = before;
+	(void)sigprocmask(SIG_SETMASK, &pause->signals, NULL);
+}

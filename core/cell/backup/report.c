@@ -1,0 +1,142 @@
+#include "backup.h"
+
+#include "../cli/verbs.h"
+
+#include <cell/cell.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/subprocess.h>
+#include <string.h>
+
+#define BAR_WIDTH 24
+#define DRAW_MS   100
+
+static void bar_draw(struct bar *bar)
+{
+	static const char full[BAR_WIDTH + 1] = "########################";
+	uint64_t bytes =
+		bar->done_bytes < bar->total_bytes ? bar->done_bytes : bar->total_bytes;
+	char done[OUT_NUMBER_SIZE], total[OUT_NUMBER_SIZE];
+
+	bar->drawn_ms = clock_ms(CLOCK_MONOTONIC);
+	if (bar->is_shown && bar->total_bytes)
+		out_progress(&bar->line, "[%-*.*s] %s of %s, %s %s", BAR_WIDTH,
+			     (int)(bytes * BAR_WIDTH / bar->total_bytes), full,
+			     out_bytes(done, bytes), out_bytes(total, bar->total_bytes),
+			     bar->verb, bar->what);
+	else if (bar->is_shown)
+		out_progress(&bar->line, "%s %s %s", bar->verb, bar->what,
+			     bar->done_bytes ? out_bytes(done, bar->done_bytes) : "");
+}
+
+static int on_bytes(struct tar_watcher *watcher, size_t n_bytes, struct cell_error *err)
+{
+	struct bar *bar = cell_container_of(watcher, struct bar, watcher);
+	sigset_t pending;
+
+	bar->done_bytes += n_bytes;
+	if (clock_ms(CLOCK_MONOTONIC) < bar->drawn_ms + DRAW_MS)
+		return 0;
+	bar_draw(bar);
+	if (sigpending(&pending) == 0 &&
+	    (sigismember(&pending, SIGINT) || sigismember(&pending, SIGTERM)))
+		return cell_fail(err, CELL_CANCELLED, "interrupted");
+	return 0;
+}
+
+void bar_init(struct bar *bar, struct command *command)
+{
+	*bar = (struct bar){ .watcher = { on_bytes },
+			     .line = { .out = &command->err },
+			     .verb = "starting",
+			     .what = "",
+			     .is_shown = !command->opts.common.quiet };
+}
+
+void bar_step(struct bar *bar, const char *verb, const char *what, uint64_t total_bytes)
+{
+	bar->verb = verb;
+	bar->what = what;
+	bar->done_bytes = 0;
+	bar->total_bytes = total_bytes;
+	bar_draw(bar);
+}
+
+const char *contents_text(const json_t *object, const char *key)
+{
+	return json_string_value(json_object_get(object, key)) ?: "";
+}
+
+int contents_print(struct command *command, json_t *contents)
+{
+	static const struct out_column saved[] = { { .title = "CELL" },
+						   { .title = "SIZE", .is_right = true },
+						   { .title = "SAVED" },
+						   { 0 } };
+	static const struct out_column missing[] = { { .title = "LEFT OUT" },
+						     { .title = "WHAT IT IS" },
+						     { 0 } };
+	char size[OUT_NUMBER_SIZE];
+	struct out_table *table;
+	json_t *row;
+	size_t i;
+
+	if (command->is_json)
+		return command_json(command, json_incref(contents));
+	if (command->opts.common.quiet)
+		return 0;
+	table = out_table_new(saved);
+	json_array_foreach(json_object_get(contents, "cells"), i, row)
+	{
+		out_cell(table, OUT_BOLD, "%s", contents_text(row, "cell"));
+		out_cell(table, OUT_PLAIN, "%s",
+			 out_bytes(size, (uint64_t)json_integer_value(
+						 json_object_get(row, "bytes"))));
+		out_cell(table, OUT_PLAIN, "%s", contents_text(row, "how"));
+	}
+	out_table_print(table, &command->out);
+	out_table_free(table);
+	table = out_table_new(missing);
+	json_array_foreach(json_object_get(contents, "left_out"), i, row)
+	{
+		out_cell(table, OUT_WARN, "%s", contents_text(row, "name"));
+		out_cell(table, OUT_PLAIN, "%s", contents_text(row, "what"));
+	}
+	if (out_table_rows(table))
+		out_print(&command->out, OUT_PLAIN, "\n");
+	out_table_print(table, &command->out);
+	out_table_free(table);
+	(void)fflush(command->out.file);
+	return 0;
+}
+
+const char *backup_text(struct command *command, const char *format, ...)
+{
+	const char *text;
+	va_list args;
+
+	va_start(args, format);
+	text = cell_arena_vprintf(cell_arena(command_call(command)), format, args);
+	va_end(args);
+	if (!text)
+		abort();
+	return text;
+}
+
+int backup_run(struct command *command, const char *const *argv, int out)
+{
+	char *path = program_path("cell");
+	struct subprocess program = SUBPROCESS(path, argv);
+	int status = 0, r;
+
+	program.out = out;
+	r = path ? subprocess_run(&program, &status) : -ENOENT;
+	free(path);
+	if (r < 0)
+		return command_fail(command, r, "cannot run `cell %s`: %s", argv[1],
+				    strerror(-r));
+	if (status == 0)
+		return 0;
+	command->exit_on_error = subprocess_code(status);
+	return command_fail(command, CELL_FAILED_PRECONDITION, "`cell %s %s` failed", argv[1],
+			    argv[2]);
+}

@@ -1,0 +1,325 @@
+/*
+ * A restore builds everything in the folder STAGE of an empty state directory, and then moves
+ * the cells' folders up. What is left in it, the owner may still need: it becomes KEPT.
+ */
+#include "backup.h"
+#include "treatment.h"
+
+#include "../node/setup.h"
+
+#include <cell/cell.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/manifest.h>
+#include <cell/internal/path.h>
+#include <cell/internal/text.h>
+#include <fcntl.h>
+#include <sys/file.h>
+
+#define STAGE ".restoring"
+#define KEPT  ".restored"
+
+struct restoring {
+	struct command *command;
+	const struct backup_options *options;
+	const char *path, *db_keys;
+	struct setup setup;
+	struct bar bar;
+	json_t *contents;
+	int fd;
+};
+
+static int file_read(struct restoring *restoring, const char *verb,
+		     bool (*wants)(const char *name))
+{
+	struct cell_error *err = &restoring->command->error;
+	int r;
+
+	json_decref(restoring->contents);
+	restoring->contents = NULL;
+	bar_step(&restoring->bar, verb, restoring->path,
+		 (uint64_t)lseek(restoring->fd, 0, SEEK_END));
+	r = tar_read(restoring->fd, wants, &restoring->bar.watcher, &restoring->contents,
+		     err);
+	out_progress_end(&restoring->bar.line);
+	return r < 0 ? cell_wrap(err, r, "'%s'", restoring->path) : 0;
+}
+
+static int file_check(struct restoring *restoring)
+{
+	bar_init(&restoring->bar, restoring->command);
+	restoring->fd = path_open(restoring->path, SIZE_MAX, &(size_t){ 0 },
+				  &restoring->command->error);
+	return restoring->fd < 0 ? restoring->fd : file_read(restoring, "checking", NULL);
+}
+
+static int file_close(struct restoring *restoring, int r)
+{
+	fd_close(&restoring->fd);
+	json_decref(restoring->contents);
+	return r;
+}
+
+int backup_verify(struct command *command, const char *path)
+{
+	struct restoring restoring = { .command = command, .path = path };
+	int r = file_check(&restoring) ?: contents_print(command, restoring.contents);
+
+	if (r == 0)
+		command_note(command, "'%s' is whole: %s at %s", path,
+			     contents_text(restoring.contents, "node"),
+			     contents_text(restoring.contents, "time"));
+	return file_close(&restoring, r);
+}
+
+static int names_list(struct restoring *restoring, const char *folder,
+		      const char ***ret_names, size_t *ret_n)
+{
+	return folder_list(folder, "*", cell_arena(command_call(restoring->command)),
+			   ret_names, ret_n, &restoring->command->error);
+}
+
+/* Returns the state directory, open and locked. A running cellcore has that lock. */
+static int statedir_take(struct restoring *restoring)
+{
+	struct command *command = restoring->command;
+	const char *path = restoring->setup.statedir, **names;
+	cell_cleanup(fd_close) int fd = -1;
+	char above[PATH_MAX];
+	size_t n = 0;
+	int r;
+
+	if (restoring->setup.has_node &&
+	    core_status(command_call(command), &(struct core_node_status){ 0 }) == 0)
+		return command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"a node runs in '%s': stop it with `cell down`, or choose another with --rundir",
+			restoring->setup.rundir);
+	(void)snprintf(above, sizeof above, "%s", path);
+	if (folder_create_above(above, 0755) < 0 ||
+	    (mkdir(path, 0700) < 0 && errno != EEXIST) ||
+	    (fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0)
+		return path_fail(&command->error, -errno, "make", path);
+	if (flock(fd, LOCK_EX | LOCK_NB) < 0 && errno == EWOULDBLOCK)
+		return command_fail(command, CELL_FAILED_PRECONDITION,
+				    "a node or another restore uses '%s'", path);
+	r = names_list(restoring, path, &names, &n);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		if (strcmp(names[i], STAGE) != 0 && strcmp(names[i], "lost+found") != 0)
+			return command_fail(
+				command, CELL_ALREADY_EXISTS,
+				"'%s' has state already, such as '%s': move it away, or give --statedir",
+				path, names[i]);
+	r = r ?: path_remove(backup_text(command, "%s/" STAGE, path), &command->error);
+	if (r < 0)
+		return r;
+	r = fd;
+	fd = -1;
+	return r;
+}
+
+/* ---- in the stage, which is the current folder ---- */
+
+static unsigned flags_of(const char *member)
+{
+	return starts_with(member, "state/")
+		       ? treatment_of_file(member + strlen("state/"))->flags
+		       : 0;
+}
+
+static bool same_node_wants(const char *member)
+{
+	return !(flags_of(member) & TREAT_NEVER);
+}
+
+static bool new_node_wants(const char *member)
+{
+	return !(flags_of(member) & (TREAT_NEVER | TREAT_SAME_NODE));
+}
+
+static int tables_restore(struct restoring *restoring)
+{
+	struct command *command = restoring->command;
+	const char *keys = path_exists(ONLINE_KEYS) ? ONLINE_KEYS : restoring->db_keys;
+	const char *const argv[] = { "cell",        "db",
+				     "restore",     "-q",
+				     "--into",      "state/celldb",
+				     ONLINE_TABLES, keys ? "--keys" : "--force",
+				     keys,          NULL };
+
+	if (!path_exists(ONLINE_TABLES))
+		return 0;
+	return backup_run(command, argv, -1) ?: path_remove(ONLINE_TABLES, &command->error) ?: path_remove(ONLINE_KEYS, &command->error);
+}
+
+/* A file that the node has already stays. */
+static int conf_place(void *userdata, const char *path, const struct stat *status)
+{
+	struct restoring *restoring = userdata;
+	struct command *command = restoring->command;
+	struct cell_arena *arena = cell_arena(command_call(command));
+	const char *conf = restoring->setup.conf, *to = conf;
+	char *saved, *present, above[PATH_MAX];
+	size_t len, present_len;
+	int r;
+
+	if (!status || S_ISDIR(status->st_mode))
+		return 0;
+	if (strcmp(path, "conf/node.conf") != 0)
+		to = backup_text(command, "%.*s%s", (int)(base_name(conf) - conf), conf,
+				 path + strlen("conf/"));
+	r = path_read(path, CELL_MANIFEST_MAX, arena, &saved, &len, &command->error);
+	if (r < 0)
+		return r;
+	/* setup_make() has just written a node.conf, unless there was one. */
+	if (path_exists(to) && (to != conf || restoring->setup.is_made)) {
+		if (path_read(to, len, arena, &present, &present_len, NULL) < 0 ||
+		    strcmp(saved, present) != 0)
+			out_print(
+				&command->err, OUT_WARN,
+				"%s: warning: '%s' stays as it is; the saved one is '%s/" KEPT
+				"/%s'\n",
+				command->name, to, restoring->setup.statedir, path);
+		return 0;
+	}
+	(void)snprintf(above, sizeof above, "%s", to);
+	r = folder_create_above(above, 0755)
+		    ?: path_put(to, saved, len, status->st_mode & 0644,
+				PUT_SYNC | PUT_SYNC_NAME);
+	return r < 0 ? path_fail(&command->error, r, "write", to) : 0;
+}
+
+/* Cells that were run by path are known again, if their manifests are still there. */
+static int programs_link(struct restoring *restoring)
+{
+	struct command *command = restoring->command;
+	const char *folder = backup_text(command, "%s/manifests", restoring->setup.rundir);
+	json_t *program;
+	size_t i;
+
+	json_array_foreach(json_object_get(restoring->contents, "programs"), i, program)
+	{
+		const char *cell = contents_text(program, "cell"),
+			   *path = contents_text(program, "manifest");
+		const char *link = backup_text(command, "%s/%s.cell", folder, cell);
+
+		if (!cell_name_is_valid(cell) || path[0] != '/')
+			continue;
+		if (access(path, R_OK) < 0)
+			command_note(
+				command,
+				"%s ran from '%s', which is not here: build or install it again",
+				cell, path);
+		else if (json_is_true(json_object_get(program, "by_path")) &&
+			 ((mkdir(folder, 0700) < 0 && errno != EEXIST) ||
+			  (symlink(path, link) < 0 && errno != EEXIST)))
+			return path_fail(&command->error, -errno, "make", link);
+	}
+	return 0;
+}
+
+static int stage_fill(struct restoring *restoring)
+{
+	struct cell_error *err = &restoring->command->error;
+	int r = folder_create("state", err);
+
+	r = r
+		    ?: file_read(restoring, "unpacking",
+				 restoring->options->same_node ? same_node_wants
+							       : new_node_wants);
+	r = r ?: tables_restore(restoring) ?: setup_make(&restoring->setup, NULL, err);
+	return r ?: path_walk("conf", conf_place, restoring) ?: programs_link(restoring);
+}
+
+static int stage_move(struct restoring *restoring, int statedir)
+{
+	struct cell_error *err = &restoring->command->error;
+	const char **names;
+	size_t n = 0;
+	int r = names_list(restoring, "state", &names, &n);
+
+	if (r == 0 && syncfs(statedir) < 0)
+		return path_fail(err, -errno, "sync", restoring->setup.statedir);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		if (renameat(AT_FDCWD, backup_text(restoring->command, "state/%s", names[i]),
+			     statedir, names[i]) < 0)
+			return path_fail(err, -errno, "move the state of", names[i]);
+	if (r == 0 && (rmdir("state") < 0 || renameat(statedir, STAGE, statedir, KEPT) < 0 ||
+		       fsync(statedir) < 0))
+		return path_fail(err, -errno, "finish", restoring->setup.statedir);
+	return r;
+}
+
+static int report(struct restoring *restoring)
+{
+	struct command *command = restoring->command;
+	const char *statedir = restoring->setup.statedir;
+	struct cell_arena *arena = cell_arena(command_call(command));
+	const char *keys =
+		path_exists(ONLINE_CONSENSUS)
+			? backup_text(command, "%s/" KEPT "/" ONLINE_CONSENSUS, statedir)
+			: NULL;
+	int r;
+
+	(void)json_object_set_new(restoring->contents, "statedir", json_string(statedir));
+	(void)json_object_set_new(restoring->contents, "consensus",
+				  keys ? json_string(keys) : json_null());
+	r = contents_print(command, restoring->contents);
+	command_note(command, "restored %s as of %s, %s",
+		     contents_text(restoring->contents, "node"),
+		     contents_text(restoring->contents, "time"),
+		     restoring->options->same_node ? "with its own key"
+						   : "as a new node, in no mesh");
+	command_note(command, "start it: cell up%s",
+		     restoring->options->statedir ? backup_text(command, " --statedir %s",
+								shell_word(arena, statedir))
+						  : "");
+	if (keys) {
+		command_note(
+			command,
+			"if its consensus cluster lives, run `cell consensus add` with this node's name on a member");
+		command_note(
+			command,
+			"if not, make a new one: cell run consensus && cell consensus restore --replace %s",
+			shell_word(arena, keys));
+	}
+	return r;
+}
+
+static int restore(struct restoring *restoring)
+{
+	struct command *command = restoring->command;
+	cell_cleanup(fd_close) int statedir = statedir_take(restoring);
+	const char *stage = backup_text(command, "%s/" STAGE, restoring->setup.statedir);
+	int r;
+
+	if (statedir < 0)
+		return statedir;
+	if (mkdir(stage, 0700) < 0 || chdir(stage) < 0)
+		return path_fail(&command->error, -errno, "make", stage);
+	r = stage_fill(restoring) ?: stage_move(restoring, statedir);
+	if (r < 0)
+		(void)path_remove(stage, NULL);
+	return r ?: report(restoring);
+}
+
+int backup_restore(struct command *command, const struct backup_options *options,
+		   const char *path)
+{
+	struct restoring restoring = {
+		.command = command, .options = options, .path = path, .fd = -1
+	};
+	char db_keys[PATH_MAX];
+	int r;
+
+	if (options->db_keys && !(restoring.db_keys = realpath(options->db_keys, db_keys)))
+		return path_fail(&command->error, -errno, "read", options->db_keys);
+	r = setup_find(&restoring.setup, options->statedir, &command->error)
+		    ?: file_check(&restoring);
+	if (r == 0 && options->same_node &&
+	    !json_is_true(json_object_get(restoring.contents, "keys")))
+		r = command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"'%s' was made with --no-keys, so --same-node finds no key in it",
+			path);
+	return file_close(&restoring, r ?: restore(&restoring));
+}

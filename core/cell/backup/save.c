@@ -1,0 +1,360 @@
+#include "backup.h"
+#include "treatment.h"
+
+#include "../node/node.h"
+
+#include "celldb.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/fd.h>
+#include <cell/internal/manifest.h>
+#include <cell/internal/path.h>
+#include <cell/internal/program.h>
+#include <cell/internal/rfc3339.h>
+#include <cell/internal/text.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <time.h>
+
+/* For celldb to send all of its tables. */
+#define TABLES_MS (24 * UINT64_C(3600000))
+
+void save_leave_out(struct saving *saving, const char *what, const char *why)
+{
+	char name[PATH_MAX], text[PATH_MAX];
+
+	(void)json_array_append_new(saving->left_out,
+				    json_pack("{s:s, s:s}", "name",
+					      out_plain(name, sizeof name, what), "what",
+					      out_plain(text, sizeof text, why)));
+}
+
+static int names_list(struct saving *saving, const char *folder, const char *pattern,
+		      const char ***ret_names, size_t *ret_n)
+{
+	return folder_list(folder, pattern, cell_arena(command_call(saving->command)),
+			   ret_names, ret_n, &saving->command->error);
+}
+
+static bool state_has(struct saving *saving, const char *path)
+{
+	return path_exists(
+		backup_text(saving->command, "%s/%s", saving->node.statedir, path));
+}
+
+/* ---- files without a name, which vanish if we are killed ---- */
+
+/* Where the file system has none, *RET_NAME is a name that the caller must remove. */
+static int unnamed_open(struct saving *saving, const char **ret_name)
+{
+	int fd = open(saving->folder, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+	char name[PATH_MAX];
+
+	if (fd < 0 && (errno == EOPNOTSUPP || errno == EISDIR)) {
+		(void)snprintf(name, sizeof name, "%s/.cell-backup-XXXXXX", saving->folder);
+		fd = mkostemp(name, O_CLOEXEC);
+		if (fd >= 0)
+			*ret_name = backup_text(saving->command, "%s", name);
+	}
+	return fd < 0 ? path_fail(&saving->command->error, -errno, "write in", saving->folder)
+		      : fd;
+}
+
+/* A tar header has the size, so a stream waits in such a file until it has ended. */
+static int spool_open(struct saving *saving)
+{
+	cell_cleanup(path_removep) const char *name = NULL;
+
+	return unnamed_open(saving, &name);
+}
+
+static int publish(struct saving *saving, int fd, const char **temporary, const char *path)
+{
+	const char *own = backup_text(saving->command, "/proc/self/fd/%d", fd);
+	/* A link cannot replace a file. */
+	const char *first = saving->options->force ? backup_text(saving->command, "%s.%d",
+								 path, (int)getpid())
+						   : path;
+	int r = fsync(fd);
+
+	if (r == 0 && !*temporary) {
+		r = linkat(AT_FDCWD, own, AT_FDCWD, first, AT_SYMLINK_FOLLOW);
+		*temporary = r == 0 && first != path ? first : NULL;
+	}
+	if (r < 0 || (*temporary && rename(*temporary, path) < 0))
+		return path_fail(&saving->command->error, -errno, "write", path);
+	*temporary = NULL;
+	return folder_sync(saving->folder, &saving->command->error);
+}
+
+/* ---- settings and manifests ---- */
+
+static int fd_save(struct saving *saving, const char *name, int fd, uint64_t *bytes)
+{
+	struct stat status;
+
+	if (fstat(fd, &status) < 0)
+		return path_fail(&saving->command->error, -errno, "read", name);
+	bar_step(&saving->bar, "saving", name, (uint64_t)status.st_size);
+	*bytes += (uint64_t)status.st_size;
+	return tar_add(&saving->tar, name, &status, fd, NULL, &saving->command->error);
+}
+
+static int file_save(struct saving *saving, const char *name, const char *path)
+{
+	cell_cleanup(fd_close) int fd =
+		path_open(path, SIZE_MAX, &(size_t){ 0 }, &saving->command->error);
+
+	return fd < 0 ? fd : fd_save(saving, name, fd, &(uint64_t){ 0 });
+}
+
+/* The files in FOLDER/BELOW that match PATTERN. BELOW is empty, or ends with a slash. */
+static int conf_files_save(struct saving *saving, const char *folder, const char *below,
+			   const char *pattern)
+{
+	struct command *command = saving->command;
+	const char **names;
+	size_t n = 0;
+	int r = names_list(saving, backup_text(command, "%s/%s", folder, below), pattern,
+			   &names, &n);
+
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = file_save(saving, backup_text(command, "conf/%s%s", below, names[i]),
+			      backup_text(command, "%s/%s%s", folder, below, names[i]));
+	return r;
+}
+
+/* node.conf, and the overrides of manifests beside it. */
+static int conf_save(struct saving *saving)
+{
+	char path[PATH_MAX];
+	const char **names;
+	struct core_deployers settings; /* it has the path, also after cellcore --config */
+	size_t n = 0;
+	int r = core_get_deployers(command_call(saving->command), &settings);
+
+	if (r < 0 || !path_exists(settings.conf))
+		return r;
+	if (!realpath(settings.conf, path))
+		return path_fail(&saving->command->error, -errno, "read", settings.conf);
+	r = file_save(saving, "conf/node.conf", path);
+	*strrchr(path, '/') = '\0';
+	r = r ?: names_list(saving, path, "*.cell.d", &names, &n);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = conf_files_save(saving, path,
+				    backup_text(saving->command, "%s/", names[i]), "*.conf");
+	return r;
+}
+
+/* Of the cells that neither came with Cell nor run from a bundle. */
+static int manifests_save(struct saving *saving)
+{
+	struct command *command = saving->command;
+	const struct core_cell_info *cells;
+	size_t n = 0;
+	int r = node_cells(command_call(command), &cells, &n);
+
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		const char *name = cells[i].name, *path = cells[i].manifest;
+		const char *member = backup_text(command, "manifests/%s.cell", name);
+
+		if (!path[0] || cell_path_is_below(path, saving->node.statedir) ||
+		    (program_cells()[0] && cell_path_is_below(path, program_cells())))
+			continue;
+		r = file_save(saving, member, path);
+		(void)json_array_append_new(
+			saving->programs,
+			json_pack("{s:s, s:s, s:b}", "cell", name, "manifest", path,
+				  "by_path",
+				  path_exists(backup_text(command, "%s/%s",
+							  saving->node.rundir, member))));
+		save_leave_out(saving, name, backup_text(command, "the program of %s", path));
+	}
+	return r;
+}
+
+/* ---- online backups ---- */
+
+static int tables_receive(struct saving *saving, int tables, int keys)
+{
+	struct cell_call *call =
+		cell_within_ms(cell_to(command_call(saving->command), "celldb", 0),
+			       TABLES_MS);
+	struct cell_stream *stream = keys >= 0 ? celldb_admin_backup_with_keys(call).stream
+					       : celldb_admin_backup(call).stream;
+	struct cell_error *err = &saving->command->error;
+	const struct celldb_chunk *chunk;
+	int r = 0, end;
+
+	while (r == 0 && (chunk = cell_stream_recv(stream))) {
+		r = fd_write_all(tables, chunk->data, chunk->n_data);
+		if (r == 0 && keys >= 0)
+			r = fd_write_all(keys, chunk->keys, chunk->n_keys);
+		r = r < 0 ? path_fail(err, r, "write in", saving->folder)
+			  : saving->bar.watcher.on_bytes(&saving->bar.watcher, chunk->n_data,
+							 err);
+	}
+	end = cell_stream_end(stream, NULL);
+	return r ?: end;
+}
+
+static int tables_save(struct saving *saving, uint64_t *bytes)
+{
+	cell_cleanup(fd_close) int tables = spool_open(saving), keys = -1;
+	int r = tables < 0 ? tables : 0;
+
+	if (saving->options->no_keys)
+		save_leave_out(saving, ONLINE_KEYS, "the keys of encrypted columns");
+	else if (r == 0 && (keys = spool_open(saving)) < 0)
+		r = keys;
+	bar_step(&saving->bar, "reading", "celldb", 0);
+	r = r ?: tables_receive(saving, tables, keys) ?: fd_save(saving, ONLINE_TABLES, tables, bytes);
+	return r == 0 && keys >= 0 ? fd_save(saving, ONLINE_KEYS, keys, bytes) : r;
+}
+
+/* Its command waits for a leader, and checks what it gets. */
+static int consensus_save(struct saving *saving, uint64_t *bytes)
+{
+	static const char *const argv[] = { "cell", "consensus", "backup", "-q", "-", NULL };
+	cell_cleanup(fd_close) int fd = spool_open(saving);
+
+	out_progress_end(&saving->bar.line);
+	return fd < 0 ? fd : backup_run(saving->command, argv, fd) ?: fd_save(saving, ONLINE_CONSENSUS, fd, bytes);
+}
+
+/* ---- the node ---- */
+
+static int cell_save(struct saving *saving, const char *name)
+{
+	struct command *command = saving->command;
+	const char *how = NULL;
+	uint64_t bytes = 0;
+	int r = 0;
+
+	if (strings_have(saving->options->without.items, saving->options->without.n, name)) {
+		save_leave_out(saving, backup_text(command, "state/%s", name),
+			       "all of it, as --without said");
+		return 0;
+	}
+	if (strcmp(name, "celldb") == 0 && state_has(saving, "celldb/data.mdb"))
+		r = tables_save(saving, &bytes);
+	else if (strcmp(name, "consensus") == 0 && state_has(saving, "consensus/deployed"))
+		r = consensus_save(saving, &bytes);
+	else if (strcmp(name, "postgres") == 0)
+		save_leave_out(saving, "PostgreSQL",
+			       "all rows on the server; pg_dump saves them");
+	how = bytes ? "online" : NULL;
+	r = r ?: save_folder(saving, name, &how, &bytes);
+	if (r < 0) {
+		const struct cell_error why = command->error.code
+						      ? command->error
+						      : *cell_error(command_call(command));
+
+		return command_fail(command, r, "%s: %s (`--without %s` saves the rest)",
+				    name, why.text, name);
+	}
+	if (how && cell_name_is_valid(name))
+		(void)json_array_append_new(saving->cells,
+					    json_pack("{s:s, s:s, s:I}", "cell", name, "how",
+						      how, "bytes", (json_int_t)bytes));
+	return 0;
+}
+
+/*
+ * txn comes last: a cell that was saved with a prepared transaction finds the decision there.
+ * registry comes before it, so it has each bundle that consensus and nucleus name.
+ */
+static int rank_of(const char *name)
+{
+	return strcmp(name, "txn") == 0 ? 2 : strcmp(name, "registry") == 0;
+}
+
+static int cells_save(struct saving *saving)
+{
+	const struct opts_list *without = &saving->options->without;
+	const char **names;
+	size_t n = 0;
+	int r = names_list(saving, saving->node.statedir, "*", &names, &n);
+
+	for (size_t i = 0; r == 0 && i < without->n; i++)
+		if (!strings_have(names, n, without->items[i]))
+			return command_fail(saving->command, CELL_NOT_FOUND,
+					    "--without: no cell '%s' has state here",
+					    without->items[i]);
+	for (int rank = 0; rank <= 2; rank++)
+		for (size_t i = 0; r == 0 && i < n; i++) {
+			const char *path = backup_text(saving->command, "%s/%s",
+						       saving->node.statedir, names[i]);
+			struct stat status;
+
+			if (rank_of(names[i]) == rank &&
+			    (cell_name_is_valid(names[i]) ||
+			     strcmp(names[i], ".disabled") == 0) &&
+			    stat(path, &status) == 0 && S_ISDIR(status.st_mode))
+				r = cell_save(saving, names[i]);
+		}
+	if (state_has(saving, "secret/_settings.sealed") &&
+	    !state_has(saving, "secret/master.key"))
+		save_leave_out(saving, "cell-secret-key",
+			       "the master key, which systemd keeps");
+	return r;
+}
+
+static int node_save(struct saving *saving, const char *path, const json_t *contents)
+{
+	struct command *command = saving->command;
+	cell_cleanup(path_removep) const char *temporary = NULL;
+	cell_cleanup(fd_close) int fd = unnamed_open(saving, &temporary);
+	int r = fd < 0 ? fd
+		       : tar_writer_init(&saving->tar, fd, &saving->bar.watcher,
+					 cell_arena(command_call(command)), &command->error);
+
+	r = r ?: conf_save(saving) ?: manifests_save(saving) ?: cells_save(saving);
+	if (r == 0)
+		bar_step(&saving->bar, "syncing", path, 0);
+	r = r ?: tar_finish(&saving->tar, contents, &command->error) ?: publish(saving, fd, &temporary, path);
+	tar_writer_deinit(&saving->tar);
+	out_progress_end(&saving->bar.line);
+	return r;
+}
+
+int backup_save(struct command *command, const struct backup_options *options,
+		const char *path)
+{
+	struct saving saving = { .command = command, .options = options };
+	char now[TEXT_TIME_SIZE], size[OUT_NUMBER_SIZE];
+	struct stat old;
+	json_t *contents;
+	int r;
+
+	if (strcmp(path, "-") == 0 || (lstat(path, &old) == 0 && !S_ISREG(old.st_mode)))
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "'%s' is not a regular file: name one", path);
+	if (!options->force && path_exists(path))
+		return command_fail(command, CELL_ALREADY_EXISTS,
+				    "'%s' exists already: give another name, or --force",
+				    path);
+	r = core_status(command_call(command), &saving.node);
+	if (r < 0)
+		return r;
+	saving.folder = strchr(path, '/') ? backup_text(command, "%.*s",
+							(int)(base_name(path) - path), path)
+					  : ".";
+	bar_init(&saving.bar, command);
+	(void)text_timestamp_write(now, time(NULL), 0);
+	contents = json_pack("{s:s, s:s, s:s, s:b, s:o, s:o, s:o}", "node", saving.node.node,
+			     "version", saving.node.version, "time", now, "keys",
+			     !options->no_keys, "cells", saving.cells = json_array(),
+			     "programs", saving.programs = json_array(), "left_out",
+			     saving.left_out = json_array());
+	if (!contents)
+		return command_fail(command, -ENOMEM, "no memory for the list of contents");
+	r = node_save(&saving, path, contents) ?: contents_print(command, contents);
+	if (r == 0)
+		command_note(command, "saved %s in '%s', %s, %s", saving.node.node, path,
+			     out_bytes(size, saving.tar.bytes),
+			     options->no_keys ? "without its keys"
+					      : "with its keys: keep the file secret");
+	json_decref(contents);
+	return r;
+}
