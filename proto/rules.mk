@@ -48,6 +48,7 @@ ticket_MORE := ,cell=auth
 $(foreach p,$(LIBCELL_PROTOS),$(eval $(call generate,$(p),proto,symbols=libcell_$($(p)_MORE))))
 $(foreach p,$(WELL_KNOWN),$(eval $(call generate,$(p),$(GOOGLE_INCLUDE),symbols=libcell_)))
 deploy_OPTIONS := cell=nucleus
+figures_OPTIONS := cell=telemetry
 issue_OPTIONS := cell=auth,symbols=libcell_
 kv_OPTIONS := cell=consensus
 logs_OPTIONS := cell=consensus

@@ -44,7 +44,7 @@ llhttp=libllhttp-dev
 # Cell does not link inih. The Makefiles of released projects and packages name it.
 run='build-essential pkg-config libev-dev libprotobuf-c-dev protobuf-c-compiler
 	protobuf-compiler libprotoc-dev libsodium-dev libinih-dev libjansson-dev libxxhash-dev
-	libseccomp-dev liblmdb-dev libncurses-dev libmicrohttpd-dev libpq-dev libclang-dev libclang1
+	libseccomp-dev liblmdb-dev libncurses-dev libpq-dev libclang-dev libclang1
 	libgnutls28-dev libngtcp2-dev libngtcp2-crypto-gnutls-dev bubblewrap mandoc man-db procps
 	libnghttp2-dev git openssh-client nettle-dev chrpath libsqlite3-dev libarchive-dev'
 run="$run $llhttp libwslay-dev zlib1g-dev libcurl4-gnutls-dev ca-certificates"

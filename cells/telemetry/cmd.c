@@ -1,4 +1,5 @@
 /* cell telemetry: metrics. cell trace: where calls went. One program under two names. */
+#include "cmd_metrics.h"
 #include "cmd_trace.h"
 #include "telemetry.cell.h"
 
@@ -23,7 +24,8 @@ static const struct opts_argument metrics_arguments[] = {
 };
 
 static const struct opts_example metrics_examples[] = {
-	{ "cell telemetry", "every metric" },
+	{ "cell telemetry", "the metrics of attributes, and how to connect Prometheus" },
+	{ "cell telemetry metrics", "all metrics of all cells, as Prometheus reads them" },
 	{ "cell telemetry deposits", "metrics with that prefix" },
 	{ "cell telemetry --counts", "is something lost?" },
 	{ 0 },
@@ -177,12 +179,18 @@ int main(int argc, char **argv)
 {
 	struct options o = { .counts = false };
 	struct command command;
+	const char *prefix;
+	int err;
 
 	if (strcmp(base_name(argv[0]), "cell-trace") == 0)
 		return cmd_trace(argc, argv);
+	if (argc > 1 && strcmp(argv[1], "metrics") == 0)
+		return cmd_metrics(argc - 1, argv + 1);
 	if (!command_begin(&command, &metrics_table, argc, argv, &o))
 		return command.exit_code;
-	return command_end(&command,
-			   o.counts ? show_counts(&command)
-				    : show_metrics(&command, command_arg(&command, 0)));
+	prefix = command_arg(&command, 0);
+	err = o.counts ? show_counts(&command) : show_metrics(&command, prefix);
+	if (!err && !o.counts && !prefix && !command.is_json)
+		err = cmd_metrics_connect(&command);
+	return command_end(&command, err);
 }

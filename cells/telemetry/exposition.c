@@ -1,88 +1,153 @@
 #include "exposition.h"
 
-#include <stdlib.h>
+#include <cell/internal/array.h>
+#include <cell/internal/strbuf.h>
+#include <inttypes.h>
 
-/* In HELP backslash and newline are escaped; in label values the quote, too. */
-static void put_escaped(FILE *out, const char *text, bool is_label)
+/* ---- the metrics of attributes ---- */
+
+static bool point_of_series(struct telemetry_point *point, const struct series *series,
+			    struct cell_arena *arena)
 {
-	for (; *text; text++) {
-		if (*text == '\\' || (is_label && *text == '"'))
-			fprintf(out, "\\%c", *text);
-		else if (*text == '\n')
-			fputs("\\n", out);
-		else
-			fputc(*text, out);
+	const struct telemetry_label labels[] = {
+		{ "cell", cell_arena_strdup(arena, series->cell) },
+		{ "outcome", series->failed ? "error" : "ok" },
+	};
+
+	point->n_labels = sizeof labels / sizeof *labels;
+	point->labels = arena_copy(arena, labels, sizeof labels);
+	point->value = series->sum;
+	if (series->metric->kind == METRIC_HISTOGRAM) {
+		point->count = series->count;
+		point->n_buckets = METRIC_BOUNDS + 1;
+		point->buckets = arena_copy(arena, series->buckets, sizeof series->buckets);
 	}
+	return labels[0].value && point->labels && (point->buckets || !point->n_buckets);
 }
 
-static void put_labels(FILE *out, const struct series *series, const char *bound)
+static bool is_among(const struct telemetry_family *families, size_t n, const char *name)
 {
-	fputs("{cell=\"", out);
-	put_escaped(out, series->cell, true);
-	fprintf(out, "\",outcome=\"%s\"", series->failed ? "error" : "ok");
-	if (bound)
-		fprintf(out, ",le=\"%s\"", bound);
-	fputc('}', out);
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(families[i].name, name) == 0)
+			return true;
+	return false;
 }
 
-static void put_histogram(FILE *out, const struct series *series)
-{
-	const char *name = series->metric->name;
-	uint64_t below = 0;
-	char bound[32];
-
-	for (size_t i = 0; i <= METRIC_BOUNDS; i++) {
-		below += series->buckets[i];
-		if (i < METRIC_BOUNDS)
-			(void)snprintf(bound, sizeof bound, "%g", metric_bounds[i]);
-		fprintf(out, "%s_bucket", name);
-		put_labels(out, series, i < METRIC_BOUNDS ? bound : "+Inf");
-		fprintf(out, " %llu\n", (unsigned long long)below);
-	}
-	fprintf(out, "%s_sum", name);
-	put_labels(out, series, NULL);
-	fprintf(out, " %.17g\n%s_count", series->sum, name);
-	put_labels(out, series, NULL);
-	fprintf(out, " %llu\n", (unsigned long long)series->count);
-}
-
-void exposition_write(FILE *out, struct metrics *metrics)
+bool exposition_add_metrics(struct telemetry_snapshot_report *report, struct metrics *metrics,
+			    struct cell_arena *arena)
 {
 	const struct series *const *all;
-	size_t n = metrics_series(metrics, &all);
+	const size_t n = metrics_series(metrics, &all), n_built_in = report->n_metrics;
+	struct telemetry_point *points = cell_arena_calloc(arena, n + 1, sizeof *points);
+	struct telemetry_family *family = NULL;
 
-	for (size_t i = 0; i < n; i++) {
+	for (size_t i = 0; points && i < n; i++) {
 		const struct metric *metric = all[i]->metric;
+		const bool is_histogram = metric->kind == METRIC_HISTOGRAM;
 
-		if (!i || all[i - 1]->metric != metric) {
-			if (*metric->help) {
-				fprintf(out, "# HELP %s ", metric->name);
-				put_escaped(out, metric->help, false);
-				fputc('\n', out);
-			}
-			fprintf(out, "# TYPE %s %s\n", metric->name,
-				metric->kind == METRIC_COUNTER ? "counter" : "histogram");
-		}
-		if (metric->kind == METRIC_HISTOGRAM) {
-			put_histogram(out, all[i]);
+		if (is_among(report->metrics, n_built_in, metric->name))
 			continue;
+		if (!family || family->name != metric->name) {
+			family =
+				(void *)array_push(arena, report->metrics, report->n_metrics);
+			if (!family)
+				return false;
+			*family = (struct telemetry_family){
+				.name = metric->name,
+				.help = metric->help,
+				.kind = is_histogram ? TELEMETRY_KIND_HISTOGRAM
+						     : TELEMETRY_KIND_COUNTER,
+				.n_bounds = is_histogram ? METRIC_BOUNDS : 0,
+				.bounds = metric_bounds,
+				.points = &points[i],
+			};
 		}
-		fputs(metric->name, out);
-		put_labels(out, all[i], NULL);
-		fprintf(out, " %.17g\n", all[i]->sum);
+		family->n_points++;
+		if (!point_of_series(&points[i], all[i], arena))
+			return false;
+	}
+	return points;
+}
+
+/* ---- text ---- */
+
+const char *exposition_kind(enum telemetry_kind kind)
+{
+	return kind == TELEMETRY_KIND_HISTOGRAM ? "histogram"
+	       : kind == TELEMETRY_KIND_GAUGE   ? "gauge"
+						: "counter";
+}
+
+/* Escape the characters of SPECIAL: backslash and newline in HELP, the quote too in labels.
+ */
+static void put_escaped(struct strbuf *out, const char *text, const char *special)
+{
+	for (;; text++) {
+		size_t len = strcspn(text, special);
+
+		strbuf_add(out, text, len);
+		text += len;
+		if (!*text)
+			return;
+		strbuf_put(out, "\\%c", *text == '\n' ? 'n' : *text);
 	}
 }
 
-char *exposition_text(struct metrics *metrics, size_t *ret_len)
+/* The name, and the labels without the closing brace. Every series has a label. */
+static void put_series(struct strbuf *out, const char *name, const char *suffix,
+		       const struct telemetry_point *point)
 {
-	char *text = NULL;
-	FILE *out = open_memstream(&text, ret_len);
+	strbuf_put(out, "%s%s{", name, suffix);
+	for (size_t i = 0; i < point->n_labels; i++) {
+		strbuf_put(out, "%s%s=\"", i ? "," : "", point->labels[i].name);
+		put_escaped(out, point->labels[i].value, "\\\n\"");
+		strbuf_add(out, "\"", 1);
+	}
+}
 
-	if (!out)
-		return NULL;
-	exposition_write(out, metrics);
-	if (fclose(out) == 0)
-		return text;
-	free(text);
-	return NULL;
+static void put_histogram(struct strbuf *out, const struct telemetry_family *family,
+			  const struct telemetry_point *point)
+{
+	uint64_t below = 0;
+
+	for (size_t i = 0; i < point->n_buckets; i++) {
+		below += point->buckets[i];
+		put_series(out, family->name, "_bucket", point);
+		if (i < family->n_bounds)
+			strbuf_put(out, ",le=\"%.10g\"} %" PRIu64 "\n", family->bounds[i],
+				   below);
+		else
+			strbuf_put(out, ",le=\"+Inf\"} %" PRIu64 "\n", below);
+	}
+	put_series(out, family->name, "_sum", point);
+	strbuf_put(out, "} %.16g\n", point->value);
+	put_series(out, family->name, "_count", point);
+	strbuf_put(out, "} %" PRIu64 "\n", point->count);
+}
+
+const char *exposition_text(const struct telemetry_snapshot_report *report,
+			    struct cell_arena *arena)
+{
+	struct strbuf out = strbuf_new(arena);
+
+	for (size_t i = 0; i < report->n_metrics; i++) {
+		const struct telemetry_family *family = &report->metrics[i];
+
+		if (*family->help) {
+			strbuf_put(&out, "# HELP %s ", family->name);
+			put_escaped(&out, family->help, "\\\n");
+			strbuf_add(&out, "\n", 1);
+		}
+		strbuf_put(&out, "# TYPE %s %s\n", family->name,
+			   exposition_kind(family->kind));
+		for (size_t k = 0; k < family->n_points; k++) {
+			if (family->kind == TELEMETRY_KIND_HISTOGRAM) {
+				put_histogram(&out, family, &family->points[k]);
+				continue;
+			}
+			put_series(&out, family->name, "", &family->points[k]);
+			strbuf_put(&out, "} %.16g\n", family->points[k].value);
+		}
+	}
+	return strbuf_text(&out);
 }

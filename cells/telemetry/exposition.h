@@ -1,18 +1,21 @@
-/*
- * Metrics in the Prometheus text format, version 0.0.4 (prometheus.io, "Exposition
- * formats"). Pure.
+/* Metrics as others read them: in a snapshot, and in the Prometheus text format 0.0.4. Pure.
  */
 #pragma once
 
 #include "metrics.h"
-
-#include <stdio.h>
-
-/* Write every series to OUT: HELP and TYPE once a metric, buckets cumulative. */
-void exposition_write(FILE *out, struct metrics *metrics);
+#include "telemetry.cell.h"
 
 /*
- * The same as text: the caller's to free, *ret_len bytes without its NUL. NULL when out of
- * memory.
+ * Append a copy of the metrics of attributes to REPORT, but none whose name it has already.
+ * False without memory.
  */
-char *exposition_text(struct metrics *metrics, size_t *ret_len);
+bool exposition_add_metrics(struct telemetry_snapshot_report *report, struct metrics *metrics,
+			    struct cell_arena *arena);
+
+/* REPORT as text in ARENA: HELP and TYPE once a metric, buckets cumulative. NULL without
+ * memory. */
+const char *exposition_text(const struct telemetry_snapshot_report *report,
+			    struct cell_arena *arena);
+
+/* "counter", "gauge" or "histogram". */
+const char *exposition_kind(enum telemetry_kind kind);

@@ -1,6 +1,6 @@
 /* The methods of telemetry: proto/telemetry.proto says what each promises. */
-#include "exposition.h"
 #include "rpc_trace.h"
+#include "scrape.h"
 #include "telemetry.cell.h"
 #include "telemetry.h"
 
@@ -103,15 +103,15 @@ static int metrics(struct cell_call *call, void *self, const struct telemetry_me
 	return add_waiting(call, telemetry->metrics, in->prefix, out);
 }
 
-static int exposition(struct cell_call *call, void *self, struct telemetry_exposition_text *out)
+static int snapshot(struct cell_call *call, void *self, struct telemetry_snapshot_report *out)
 {
-	struct telemetry *telemetry = self;
-	size_t len;
-	char *text = exposition_text(telemetry->metrics, &len);
+	return scrape_take(call, self, out);
+}
 
-	out->text = text ? cell_arena_strndup(cell_arena(call), text, len) : NULL;
-	free(text);
-	return out->text ? 0 : cell_refuse(call, -ENOMEM, "the text of all metrics");
+static int exposition(struct cell_call *call, void *self,
+		      struct telemetry_exposition_text *out)
+{
+	return scrape_text(call, self, &out->text);
 }
 
 static int counts(struct cell_call *, void *self, struct telemetry_counts_report *out)
@@ -140,6 +140,7 @@ const struct telemetry_handlers telemetry_handlers = {
 	.metrics = metrics,
 	.traces = rpc_traces,
 	.trace = rpc_trace,
+	.snapshot = snapshot,
 	.exposition = exposition,
 	.counts = counts,
 };

@@ -1,6 +1,6 @@
-# `cell trace` is the command's other name; the one place that sees libmicrohttpd is http.c.
-telemetry_PKGS := libmicrohttpd
+# `cell trace` is the command's other name.
 telemetry_VERBS := trace
-telemetry_CMD_SOURCES := cells/telemetry/span.c cells/telemetry/traces.c
-# exposition.c writes into memory, through stdio.
-telemetry_IMPURE := http exposition rpc_trace
+telemetry_ARCHIVES := $(HTTP_LIB)
+telemetry_LIBS := $(HTTP_LIBS)
+telemetry_CMD_SOURCES := $(addprefix cells/telemetry/,exposition.c span.c traces.c metrics.c)
+telemetry_IMPURE := http rpc_trace scrape sources targets

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "metrics.h"
+#include "targets.h"
 #include "traces.h"
 
 #include <cell/kit.h>
@@ -12,6 +13,8 @@ struct telemetry_handlers;
 struct telemetry {
 	struct metrics *metrics;
 	struct traces *traces;
+	struct scraper *scraper;
+	struct targets targets;
 	uint64_t spans, refused, dropped_by_programs;
 	char http[160]; /* where metrics are served, or why not */
 };

@@ -2,6 +2,8 @@
 
 #include "instance.h"
 
+#include <string.h>
+
 /* Start the part NAME. True once it is ready, or never will be. */
 static bool boot_part(struct kernel *kernel, const char *name, uint64_t now_ns)
 {
@@ -31,8 +33,11 @@ static unsigned starting_count(const struct kernel *kernel)
 
 void boot_step(struct kernel *kernel, uint64_t now_ns)
 {
+	const char *const metrics = kernel->conf->metrics;
 	const char *const parts[] = { kernel->conf->log, kernel->conf->resolver,
-				      kernel->conf->gateway };
+				      kernel->conf->gateway,
+				      *metrics && strcmp(metrics, "off") != 0 ? TELEMETRY_CELL
+									      : "" };
 
 	if (!kernel->is_booting)
 		return;

@@ -1,5 +1,6 @@
 #include "kernel.h"
 
+#include <cell/defaults.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -205,14 +206,23 @@ const char *kernel_cell_part(const struct kernel *kernel, const struct kernel_ce
 
 struct quota *kernel_quota_cell(struct kernel *kernel, const struct kernel_cell *cell)
 {
+	/* It keeps a connection to every instance. */
+	static const struct quota_limits of_telemetry = {
+		.max = { [QUOTA_CONNECTIONS] = CELL_CONNECTIONS_MAX,
+			 [QUOTA_RING_BYTES] = CELL_CONNECTIONS_MAX * CELL_RING_CHARGE_BYTES,
+			 [QUOTA_PENDING] = CELL_QUOTA_PENDING },
+		.activations_per_s = CELL_QUOTA_ACTIVATIONS_PER_S,
+	};
 	bool is_boot = (kernel_cell_starts_with_node(cell) &&
 			cell->manifest->start == CELL_START_BOOT) ||
 		       kernel_cell_part(kernel, cell);
+	const struct quota_limits *usual =
+		is_boot ? &kernel->conf->limits_boot : &kernel->conf->limits;
 
+	if (strcmp(cell->name, TELEMETRY_CELL) == 0)
+		usual = &of_telemetry;
 	return quota_ref(&kernel->quotas, cell->name,
-			 settings_limits(kernel->conf, cell->name,
-					 is_boot ? &kernel->conf->limits_boot
-						 : &kernel->conf->limits));
+			 settings_limits(kernel->conf, cell->name, usual));
 }
 
 struct quota *kernel_quota_uid(struct kernel *kernel, uint32_t uid, bool is_owner)

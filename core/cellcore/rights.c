@@ -9,8 +9,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define TELEMETRY_CELL "telemetry"
-
 bool rights_spawn(const struct kernel *kernel, const struct kernel_asker *asker)
 {
 	return asker->is_owner ||
@@ -169,7 +167,7 @@ static int may_connect_outside(struct kernel *kernel, struct kernel_request *req
 /*
  * The channels that `* = …` in MANIFEST grants. A trusted cell gets all that it lists. The
  * macro cell must reach any provider and ask any cell for its schema. The resolver checks on
- * cells whose callers got no answer. Other cells get nothing.
+ * cells whose callers got no answer, and telemetry reads their figures. Others get nothing.
  */
 static struct cell_channels wildcard_of(const struct kernel *kernel,
 					const struct cell_manifest *manifest, const char *name)
@@ -182,7 +180,7 @@ static struct cell_channels wildcard_of(const struct kernel *kernel,
 		cell_channels_set(&set, CELL_CHANNEL_MACRO);
 		cell_channels_set(&set, CELL_CHANNEL_OPS);
 	}
-	if (strcmp(name, kernel->conf->resolver) == 0)
+	if (strcmp(name, kernel->conf->resolver) == 0 || strcmp(name, TELEMETRY_CELL) == 0)
 		cell_channels_set(&set, CELL_CHANNEL_OPS);
 	return cell_channels_intersect(set, manifest->uses_any);
 }

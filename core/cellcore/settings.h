@@ -18,6 +18,11 @@
 #define SETTINGS_BLANKS " \t,"
 /* A node's name: letters, digits, '.', '_' and '-'. It is part of a cgroup's path. */
 #define SETTINGS_NODE_MAX 63
+/* Bytes of an IP address with a port. */
+#define SETTINGS_ADDRESS_MAX 64
+
+/* The cell that reads the figures of all others. */
+#define TELEMETRY_CELL "telemetry"
 
 struct settings_quota {
 	char owner[QUOTA_OWNER_MAX];
@@ -40,6 +45,8 @@ struct settings {
 	char cells[8 * SETTINGS_LIST_MAX]; /* folders of manifests, colon-separated */
 	char overrides[SETTINGS_LIST_MAX]; /* the folder of node.conf, with NAME.cell.d */
 	double trace_sample;               /* the share of requests that are traced: 0 to 1 */
+	char metrics[SETTINGS_ADDRESS_MAX]; /* "", "auto", "off", or where telemetry listens
+					     */
 	bool is_sandboxed;
 	bool is_development;              /* guards that are off let every call in */
 	struct quota_limits limits;       /* of cells and foreign users */

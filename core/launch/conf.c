@@ -1,5 +1,6 @@
 #include "conf.h"
 
+#include <arpa/inet.h>
 #include <cell/internal/file.h>
 #include <cell/internal/foreign.h>
 #include <cell/internal/guess.h>
@@ -115,6 +116,28 @@ static int set_sandbox(struct parse *parse, void *member, const char *value)
 	return 0;
 }
 
+/* "10.0.0.5:9464" or "[::1]:9464". */
+static bool is_address(const char *text)
+{
+	char ip[INET6_ADDRSTRLEN], port[6], more;
+	struct in6_addr parsed;
+
+	return sscanf(text, *text == '[' ? "[%45[^]]]:%5[0-9]%c" : "%45[^:]:%5[0-9]%c", ip,
+		      port, &more) == 2 &&
+	       inet_pton(*text == '[' ? AF_INET6 : AF_INET, ip, &parsed) == 1 &&
+	       strtoul(port, NULL, 10) <= UINT16_MAX;
+}
+
+static int set_metrics(struct parse *parse, void *member, const char *value)
+{
+	if (strcmp(value, "auto") != 0 && strcmp(value, "off") != 0 && !is_address(value))
+		return cell_fail(
+			parse->err, CELL_INVALID_ARGUMENT,
+			"'%s' is not auto, off, or an address such as 127.0.0.1:9464", value);
+	(void)snprintf(member, SETTINGS_ADDRESS_MAX, "%s", value);
+	return 0;
+}
+
 static int set_flag(struct parse *parse, void *member, const char *value)
 {
 	if (strcmp(value, "yes") != 0 && strcmp(value, "no") != 0)
@@ -191,6 +214,7 @@ static const struct key node_keys[] = {
 	{ "replicas", offsetof(struct settings, replicas), set_nodes_or_all },
 	{ "labels", offsetof(struct settings, labels), set_labels },
 	{ "trace-sample", offsetof(struct settings, trace_sample), set_share },
+	{ "metrics", offsetof(struct settings, metrics), set_metrics },
 	{ "sandbox", offsetof(struct settings, is_sandboxed), set_sandbox },
 	{ "development", offsetof(struct settings, is_development), set_flag },
 };

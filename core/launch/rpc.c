@@ -15,6 +15,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define CELLS_PER_PAGE 8
@@ -438,6 +439,19 @@ static int order_get_replicas(struct order_call *call)
 	return r;
 }
 
+static int order_get_metrics(struct order_call *call)
+{
+	struct core_node_metrics *out = call->out;
+	struct statvfs disk;
+
+	out->address = call->daemon->conf.metrics;
+	if (statvfs(call->daemon->statedir, &disk) == 0) {
+		out->disk_bytes = (uint64_t)disk.f_blocks * disk.f_frsize;
+		out->disk_free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
+	}
+	return 0;
+}
+
 static void status_fill(struct daemon *daemon, struct core_node_status *status)
 {
 	const struct launch *launch = launch_of(daemon);
@@ -504,6 +518,7 @@ const struct order launch_orders[] = {
 	{ "GetDeployment", order_get_deployment, ORDER_WELCOME },
 	{ "GetDeployers", order_get_deployers, ORDER_WELCOME },
 	{ "GetReplicas", order_get_replicas, ORDER_WELCOME },
+	{ "GetMetrics", order_get_metrics, ORDER_WELCOME },
 	{ "Status", order_status, ORDER_WELCOME },
 	{ "Upgrade", order_upgrade, ORDER_OWNER },
 	{ .name = NULL },

@@ -25,6 +25,15 @@ static int only_owner(struct cell_call *call)
 			   "single table");
 }
 
+/* The node's telemetry may read figures, which show no rows. */
+static int only_watcher(struct cell_call *call)
+{
+	const struct cell_peer *peer = cell_call_peer(call);
+
+	return !peer->is_outside && strcmp(peer->cell, "telemetry") == 0 ? 0
+									 : only_owner(call);
+}
+
 /* ---- tables ----------------------------------------------------------------------------- */
 
 static int by_store_and_name(const void *a, const void *b)
@@ -160,7 +169,7 @@ static int stats(struct cell_call *call, void *self, struct celldb_database_stat
 {
 	struct celldb *celldb = self;
 	struct celldb_stats s;
-	int r = only_owner(call);
+	int r = only_watcher(call);
 
 	if (r == 0)
 		r = celldb_stats(celldb->local, call, &s);
@@ -198,7 +207,7 @@ static int stats(struct cell_call *call, void *self, struct celldb_database_stat
 
 static int replicas(struct cell_call *call, void *self, struct celldb_copy_list *out)
 {
-	return only_owner(call) ?: survey_all(self, call, out);
+	return only_watcher(call) ?: survey_all(self, call, out);
 }
 
 static int verify(struct cell_call *call, void *self, struct celldb_verified *out)

@@ -79,6 +79,18 @@ static void trace_take(struct cell_call *call, const char *text)
 		cell_call_set_trace(call, trace);
 }
 
+/* A request whose client has gone without an answer counts as the client's failure. */
+static void count(struct cell_call *call, const struct exchange *exchange,
+		  const struct route *route, uint64_t began_ns)
+{
+	struct route_tally *tally = (struct route_tally *)&route->tally;
+
+	if (!tally->path)
+		*tally = (struct route_tally){ route->cell->ref.cell, route->verb,
+					       route->path, NULL };
+	figures_count_route(call, tally, began_ns, exchange_status(exchange) ?: 400);
+}
+
 /* CALL with the request's context. A key that is too long gives way to its hash. */
 static struct cell_call *context_take(struct cell_call *call, struct exchange *exchange)
 {
@@ -118,7 +130,7 @@ static void span_end(struct cell_call *call, const struct trace_span *span,
 }
 
 static void serve(struct cell_call *call, struct exchange *exchange, struct door *door,
-		  const struct match *match)
+		  const struct match *match, uint64_t began_ns)
 {
 	struct route_table *table = door->table;
 	struct visitor visitor = { &door->passes, exchange, .route = match->route };
@@ -138,6 +150,7 @@ static void serve(struct cell_call *call, struct exchange *exchange, struct door
 	if (span)
 		span_end(call, span, exchange, match->route);
 	visitor_deinit(&visitor);
+	count(call, exchange, match->route, began_ns);
 	route_table_unref(table);
 }
 
@@ -169,7 +182,7 @@ void dispatch(struct cell_call *call, struct exchange *exchange, void *userdata)
 	    door->n_tables != n_tables)
 		r = find(door, call, exchange, &match);
 	if (r == 0)
-		serve(call, exchange, door, &match);
+		serve(call, exchange, door, &match, began_ns);
 	else if (r > 0 && grpc_serve_other(call, exchange, &door->table))
 		; /* it has answered */
 	else if (r == ROUTE_BAD_PATH)

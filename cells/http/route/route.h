@@ -11,6 +11,7 @@
 
 #include <cell/call.h>
 #include <cell/internal/http_marks.h>
+#include <cell/internal/proxy.h>
 
 struct rest_plan;
 
@@ -51,6 +52,7 @@ struct route {
 	bool has_siblings;                  /* its method has other routes of this kind */
 	struct cell_method raw; /* the method by bytes, on the channel http */
 	struct route_guard guard;
+	struct route_tally tally; /* the one part that changes: dispatch.c fills it */
 	bool is_of_auth; /* its cell is `auth` */
 
 	/* Only for ROUTE_REST. google.api.http has become such a mark, too. */

@@ -45,6 +45,8 @@ static const char conf_text[] =
 	"; deployers = node1\n"
 	"; nodes that share replicated tables with this one: their owners can read and write them\n"
 	"; replicas = node1 node2 node3\n"
+	"; start the cell telemetry with the node, to serve Prometheus at an address, or auto\n"
+	"; metrics = 127.0.0.1:9464\n"
 	"; what to say of this node to those who place cells\n"
 	"; labels = zone=a disk=fast\n"
 	"; the share of requests that start a trace, from 0 to 1: see cell-tracing(7)\n"

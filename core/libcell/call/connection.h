@@ -128,6 +128,9 @@ struct connection {
 	unsigned n_served;
 	uint64_t last_request_id;
 	struct method_entry *last_method; /* that a request was for; NULL = look it up */
+	struct tally *tally;              /* where its calls of TALLIED are counted */
+	const struct method_entry *tallied;
+	struct caller *caller; /* tally.h; NULL until a call has ended */
 	uint64_t goaway_end; /* in the ring; UINT64_MAX = not known, 0 = none was sent */
 	bool refuses_calls;  /* the last goaway was sent */
 	bool is_movable;     /* deployed.c may shed it, some time after FRESH_NS */

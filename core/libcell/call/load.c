@@ -2,6 +2,7 @@
 
 #include "../base/clock.h"
 #include "deployed.h"
+#include "tally.h"
 
 #include <cell/internal/proxy.h>
 #include <cell/internal/memory.h>
@@ -35,8 +36,10 @@ void load_count_trouble(const struct served *served, int status)
 		status = CELL_DEADLINE_EXCEEDED;
 	else if (status == 0 && served->root.is_cancelled && !served->is_one_way)
 		status = served->root.cancel_status;
-	if (status < 0)
-		stats->failed[cell_status_to_wire(status)]++;
+	if (status >= 0)
+		return;
+	stats->failed[cell_status_to_wire(status)]++;
+	served->conn->tally->failed[cell_status_to_wire(status)]++;
 }
 
 struct method_stats *figures_of(struct cell_call *call, const struct cell_method *method)
@@ -129,7 +132,8 @@ static size_t full_stats_bound(const void *message)
 	const struct full_stats *stats = message;
 
 	return ops_stats_report_type.bound(&stats->report) +
-	       ops_stats_by_status_type.bound(&stats->by_status);
+	       ops_stats_by_status_type.bound(&stats->by_status) +
+	       ops_stats_by_caller_type.bound(&stats->by_caller);
 }
 
 static uint8_t *full_stats_encode(const void *message, uint8_t *out)
@@ -137,7 +141,8 @@ static uint8_t *full_stats_encode(const void *message, uint8_t *out)
 	const struct full_stats *stats = message;
 
 	out = ops_stats_report_type.encode(&stats->report, out);
-	return ops_stats_by_status_type.encode(&stats->by_status, out);
+	out = ops_stats_by_status_type.encode(&stats->by_status, out);
+	return ops_stats_by_caller_type.encode(&stats->by_caller, out);
 }
 
 const struct cell_message_type full_stats_type = {

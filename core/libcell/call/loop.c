@@ -5,6 +5,7 @@
 #include "hooks.h"
 #include "inherited.h"
 #include "server.h"
+#include "tally.h"
 #include "../base/sigsys.h"
 
 #include <cell/cell.h>
@@ -188,6 +189,8 @@ int cell_loop_run(struct cell_call *call)
 	cell_log(CELL_LOG_INFO, "server", "ready", "services=%u instance=%" PRIu64,
 		 rt->n_services, rt->instance);
 	r = runtime_run(rt, root);
+	if (r == 0)
+		tally_hand_over(call, rt);
 	stopped = rt->linked ? linked_hook.stop(rt, call) : 0;
 	return r < 0 ? r : stopped;
 }

@@ -5,6 +5,7 @@
 #include "hooks.h"
 #include "load.h"
 #include "server.h"
+#include "tally.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
@@ -139,6 +140,8 @@ static int stats(struct cell_call *call, void *self, struct ops_stats_report *ou
 
 	if (r == 0)
 		r = load_by_status(call, rt, &full->by_status);
+	if (r == 0)
+		r = tally_report(call, rt, &full->by_caller);
 	if (r < 0)
 		return r;
 	methods = cell_arena_calloc(cell_arena(call), rt->n_methods, sizeof *methods);

@@ -151,6 +151,8 @@ struct runtime {
 	struct tracer *tracer;           /* NULL: it has no rate, and has made no span */
 	bool starts_traces;              /* for calls that bring none */
 	struct deployed *deployed;       /* NULL: the cell is not deployed */
+	struct caller *callers;          /* tally.h */
+	struct route_figures *routes;    /* the same */
 	struct cell_method stats_method; /* Ops.Stats with the reply of load.h */
 	cell_log_source_fn *on_log_source;
 	void *log_source_userdata;

@@ -9,6 +9,7 @@
 #include "payload.h"
 #include "stream.h"
 #include "tracer.h"
+#include "tally.h"
 
 #include <cell/cell.h>
 #include <stdio.h>
@@ -144,6 +145,7 @@ void server_free(struct runtime *rt)
 		call_root_deinit(&served->root);
 		free(served);
 	}
+	tally_free(rt);
 	server_methods_free(rt);
 	tracer_free(rt);
 	free(rt->deployed);
@@ -305,6 +307,7 @@ static void run_handler(struct served *served)
 	status = handle(served, &out);
 	rt->batch_ns = clock_fast_ns();
 	latency_add(&entry->stats.latency, rt->batch_ns - served->started_ns);
+	tally_add(conn, entry, rt->batch_ns - served->started_ns);
 	if (CELL_UNLIKELY(status < 0 || served->root.is_cancelled ||
 			  rt->batch_ns + rt->late_ahead_ns > served->root.call.deadline_ns)) {
 		if (served->hold)

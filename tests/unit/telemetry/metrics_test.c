@@ -138,18 +138,20 @@ TEST(the_exposition_is_what_prometheus_reads)
 		"a_total{cell=\"\",outcome=\"ok\"} 2\n"
 		"a_total{cell=\"bank\",outcome=\"error\"} 1.5\n"
 		"# TYPE t_seconds histogram\n";
-	size_t len;
-	char *text;
+	struct telemetry_snapshot_report report = { 0 };
+	struct cell_arena arena;
+	const char *text;
 
+	cell_arena_init(&arena, 0);
 	ck_assert_int_eq(
 		metrics_declare(metrics, "a_total", METRIC_COUNTER, "how \\ many\nlines", NULL), 0);
 	metrics_take(metrics, "", "a_total", METRIC_COUNTER, 2, false);
 	metrics_take(metrics, "bank", "a_total", METRIC_COUNTER, 1.5, true);
 	metrics_take(metrics, "bank", "t_seconds", METRIC_HISTOGRAM, 0.003, false);
 	metrics_take(metrics, "bank", "t_seconds", METRIC_HISTOGRAM, 100, false);
-	text = exposition_text(metrics, &len);
+	ck_assert(exposition_add_metrics(&report, metrics, &arena));
+	text = exposition_text(&report, &arena);
 	ck_assert_ptr_nonnull(text);
-	ck_assert_uint_eq(len, strlen(text));
 	ck_assert_msg(strncmp(text, wanted, sizeof wanted - 1) == 0, "%s", text);
 	/* Cumulative, and the last bucket is the count. */
 	ck_assert_has(text,
@@ -159,5 +161,5 @@ TEST(the_exposition_is_what_prometheus_reads)
 	ck_assert_has(text, "t_seconds_bucket{cell=\"bank\",outcome=\"ok\",le=\"10\"} 1\n");
 	ck_assert_has(text, "t_seconds_bucket{cell=\"bank\",outcome=\"ok\",le=\"+Inf\"} 2\n");
 	ck_assert_ptr_nonnull(strstr(text, "t_seconds_count{cell=\"bank\",outcome=\"ok\"} 2\n"));
-	free(text);
+	cell_arena_deinit(&arena);
 }

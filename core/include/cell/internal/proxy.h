@@ -15,3 +15,13 @@ struct method_stats *figures_of(struct cell_call *call, const struct cell_method
 uint64_t figures_begin(struct method_stats *stats);
 /* STATUS is 0 or negative. */
 void figures_end(struct method_stats *stats, uint64_t began_ns, int status);
+
+/* A route of the front door, and where its requests are counted. */
+struct route_tally {
+	const char *cell, *verb, *path;
+	struct route_figures *figures; /* NULL at first; then the runtime's */
+};
+
+/* Count a request that began at BEGAN_NS of figures_begin(), and got HTTP_STATUS. */
+void figures_count_route(struct cell_call *call, struct route_tally *route, uint64_t began_ns,
+			 unsigned http_status);

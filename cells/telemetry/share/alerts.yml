@@ -1,0 +1,61 @@
+# Alert rules for Prometheus. cell-telemetry(8) describes the metrics.
+groups:
+  - name: cell
+    rules:
+      - alert: CellNodeDown
+        expr: up{job="cell"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} serves no metrics. Look with: cell topology"
+      - alert: CellNodeUnreachable
+        expr: min by (peer) (cell_peer_up) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Other nodes do not reach {{ $labels.peer }}. Look with: cell topology"
+      - alert: CellCrashLoop
+        expr: >-
+          sum by (node, cell) (increase(cell_restarts_total[5m])) >= 3
+          or sum by (node, cell) (cell_instances{state="failed"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.cell }} crashes on {{ $labels.node }}. Look with: cell logs {{ $labels.cell }}"
+      - alert: CellMajorityLost
+        expr: cell_consensus_has_leader == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.node }} knows no leader of consensus. Look with: cell consensus"
+      - alert: CellDiskFull
+        expr: cell_node_disk_free_bytes / cell_node_disk_bytes < 0.05
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The state folder of {{ $labels.node }} has less than 5 % free."
+      - alert: CellDatabaseFull
+        expr: cell_db_used_bytes / cell_db_max_bytes > 0.9
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "celldb on {{ $labels.node }} uses over 90 % of its limit. See cell-celldb(8)."
+      - alert: CellReplicaDown
+        expr: min by (database, peer) (cell_db_replica_up) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The copy of {{ $labels.database }} on {{ $labels.peer }} does not serve."
+      - alert: CellHangs
+        expr: cell_instances_silent > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cell }} on {{ $labels.node }} does not answer. Look with: cell health"
+      - alert: CellFails
+        expr: >-
+          sum by (node, cell) (rate(cell_calls_total{status=~"UNKNOWN|DEADLINE_EXCEEDED|INTERNAL|UNAVAILABLE|DATA_LOSS"}[5m]))
+          / sum by (node, cell) (rate(cell_calls_total[5m])) > 0.05
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Over 5 % of the calls to {{ $labels.cell }} on {{ $labels.node }} fail."

@@ -1,0 +1,167 @@
+#include "sources.h"
+
+#include "celldb.cell.h"
+#include "gateway.cell.h"
+#include "kv.cell.h"
+#include "nucleus.cell.h"
+
+#include <cell/cell.h>
+#include <core.cell.h>
+#include <string.h>
+
+/* Add VALUE to the metric cell_NAME. What follows LABELS are the labels' names. */
+#define PUT(kind, name, help, value, labels, ...)                                            \
+	do {                                                                                 \
+		static const struct family it = {                                            \
+			"cell_" name, TELEMETRY_KIND_##kind, help, { __VA_ARGS__ }           \
+		};                                                                           \
+		sheet_add(sheet, &it, labels, (double)(value));                              \
+	} while (0)
+#define PUT_ONE(kind, name, help, value) PUT(kind, name, help, value, NULL, NULL)
+
+int sources_ask_node(struct cell_call *call, struct sheet *sheet, const char **ret_node)
+{
+	struct core_node_status status;
+	struct core_node_metrics disk;
+	int r = core_status(call, &status);
+
+	if (r < 0)
+		return r;
+	*ret_node = status.node;
+	PUT(GAUGE, "node_info", "Always 1; the label is Cell's version.", 1,
+	    LABELS(status.version), "version");
+	PUT_ONE(GAUGE, "node_uptime_seconds", "Since cellcore started.",
+		(double)status.uptime_ms / 1e3);
+	PUT_ONE(COUNTER, "node_connections_total", "Connections that cellcore granted.",
+		status.connections);
+	PUT_ONE(COUNTER, "node_refused_connections_total",
+		"Connections that cellcore refused.", status.refused);
+	/* An older cellcore does not know the method. */
+	if (core_get_metrics(call, &disk) < 0 || !disk.disk_bytes)
+		return 0;
+	PUT_ONE(GAUGE, "node_disk_bytes", "The file system of the state folder.",
+		disk.disk_bytes);
+	PUT_ONE(GAUGE, "node_disk_free_bytes", "What is free of that.", disk.disk_free_bytes);
+	return 0;
+}
+
+static void ask_gateway(struct cell_call *call, struct sheet *sheet)
+{
+	struct gateway_gateway_status status;
+
+	if (gateway_status(call, &status) < 0)
+		return;
+	PUT_ONE(GAUGE, "links", "Links to other nodes.", status.n_links);
+	for (size_t i = 0; i < status.n_links; i++) {
+		const struct gateway_link_status *link = &status.links[i];
+		const char *const *peer = LABELS(link->node);
+		static const struct family rtt = { "cell_link_rtt_seconds",
+						   TELEMETRY_KIND_GAUGE,
+						   "The smoothed round trip.",
+						   { "peer" } };
+
+		/* Several links may lead to one mesh. */
+		sheet_raise(sheet, &rtt, peer, link->rtt_us / 1e6);
+		PUT(GAUGE, "link_connections",
+		    "Connections between cells that the link carries.", link->sessions, peer,
+		    "peer");
+		PUT(COUNTER, "link_received_bytes_total", "Since the link came up.",
+		    link->bytes_in, peer, "peer");
+		PUT(COUNTER, "link_sent_bytes_total", "Since the link came up.",
+		    link->bytes_out, peer, "peer");
+	}
+}
+
+static void ask_nucleus(struct cell_call *call, struct sheet *sheet)
+{
+	struct nucleus_node_list list;
+
+	if (nucleus_nodes(call, &list) < 0)
+		return;
+	for (size_t i = 0; i < list.n_nodes; i++)
+		if (list.nodes[i].state != NUCLEUS_NODE_STATE_LEFT)
+			PUT(GAUGE, "peer_up", "1 if this node sees the peer alive.",
+			    list.nodes[i].state == NUCLEUS_NODE_STATE_ALIVE,
+			    LABELS(list.nodes[i].name), "peer");
+}
+
+static void ask_consensus(struct cell_call *call, struct sheet *sheet)
+{
+	struct kv_cluster_status s;
+	unsigned voters = 0;
+
+	if (kv_cluster_status(call, &(struct kv_status_request){ 0 }, &s) < 0 || !s.n_cluster)
+		return;
+	for (size_t i = 0; i < s.n_members; i++)
+		voters += s.members[i].votes;
+	PUT_ONE(GAUGE, "consensus_has_leader", "1 if this node knows a leader.",
+		*s.leader != 0);
+	PUT_ONE(GAUGE, "consensus_healthy", "0 if consensus reports trouble.",
+		*s.trouble == 0);
+	PUT_ONE(GAUGE, "consensus_voters", "Members that vote.", voters);
+	PUT_ONE(GAUGE, "consensus_term", "The Raft term. Each election raises it.", s.term);
+	PUT_ONE(GAUGE, "consensus_committed_index", "The last committed entry.", s.committed);
+	PUT_ONE(GAUGE, "consensus_applied_index", "The last applied entry.", s.applied);
+	PUT_ONE(GAUGE, "consensus_keys", "Keys in the store.", s.keys);
+	PUT_ONE(GAUGE, "consensus_store_bytes", "The size of the store.", s.store_bytes);
+}
+
+static void ask_replicas(struct cell_call *call, struct sheet *sheet)
+{
+	struct celldb_copy_list list;
+
+	if (celldb_admin_replicas(call, &list) < 0)
+		return;
+	for (size_t i = 0; i < list.n_copies; i++) {
+		const struct celldb_copy *copy = &list.copies[i];
+		const char *const *labels = LABELS(copy->database, copy->node);
+
+		PUT(GAUGE, "db_replica_up", "1 if the peer's copy serves.",
+		    copy->state != CELLDB_COPY_STATE_DOWN &&
+			    copy->state != CELLDB_COPY_STATE_COPYING &&
+			    copy->state != CELLDB_COPY_STATE_DIFFERS,
+		    labels, "database", "peer");
+		PUT(GAUGE, "db_replica_lag_entries",
+		    "What another copy has, and the peer's lacks.", copy->lag, labels,
+		    "database", "peer");
+	}
+}
+
+static void ask_celldb(struct cell_call *call, struct sheet *sheet)
+{
+	struct celldb_database_stats s;
+
+	if (celldb_admin_stats(call, &s) < 0)
+		return;
+	PUT_ONE(GAUGE, "db_healthy", "0 if celldb reports trouble.", *s.trouble == 0);
+	PUT_ONE(GAUGE, "db_rows", "Rows of all local tables.", s.rows);
+	PUT_ONE(GAUGE, "db_used_bytes", "The used part of the file.",
+		s.file_bytes - s.free_bytes);
+	PUT_ONE(GAUGE, "db_max_bytes", "The file may grow so far.", s.max_bytes);
+	PUT_ONE(GAUGE, "db_queued_commits", "Commits that wait.", s.queued);
+	PUT_ONE(COUNTER, "db_commits_total", "Commits to local tables.", s.commits);
+	PUT_ONE(COUNTER, "db_refused_commits_total", "Commits that were not carried out.",
+		s.refused);
+	PUT_ONE(COUNTER, "db_reads_total", "Gets and scans.", s.gets + s.scans);
+	PUT_ONE(COUNTER, "db_sync_seconds_total", "Time spent waiting for the disk.",
+		(double)s.sync_ns / 1e9);
+	if (s.n_copies)
+		ask_replicas(call, sheet);
+}
+
+void sources_ask(struct cell_call *call, const char *cell, struct sheet *sheet)
+{
+	static const struct {
+		const char *cell;
+		void (*ask)(struct cell_call *, struct sheet *);
+	} sources[] = {
+		{ "celldb", ask_celldb },
+		{ "consensus", ask_consensus },
+		{ "gateway", ask_gateway },
+		{ "nucleus", ask_nucleus },
+	};
+
+	for (size_t i = 0; i < sizeof sources / sizeof *sources; i++)
+		if (strcmp(sources[i].cell, cell) == 0)
+			sources[i].ask(call, sheet);
+}
