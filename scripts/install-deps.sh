@@ -18,6 +18,7 @@ Installs the missing Debian packages, and says which:
   check-nginx     test, and what `make check-nginx` uses
   check-patroni   test, and what `make check-patroni` uses
   check-oidc  test, and what `make check-oidc` uses
+  check-prometheus  test, and what `make check-prometheus` uses
   check-web   test, and what `make check-web` uses
 test-all and bench add the toolchains of Go, Node, Java and Rust where their commands are missing.
 Does nothing, quickly, when all are there. Uses sudo when not root.
@@ -97,6 +98,7 @@ check-deb) wanted="debootstrap debian-archive-keyring git" ;;
 check-web) wanted="$run $test chromium python3-venv$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-conduit) wanted="$run $test$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-oidc) wanted="$run $test chromium$(toolchain mvn maven)$(toolchain node nodejs)$(toolchain npm npm)" ;;
+check-prometheus) wanted="$run $test prometheus" ;;
 check-nginx) wanted="$run $test nginx wrk" ;;
 check-patroni) wanted="$run $test patroni python3-etcd etcd-server etcd-client" ;;
 *) usage >&2; exit 2 ;;
@@ -153,7 +155,7 @@ run apt-get install -q -y --no-install-recommends $missing
 # Debian starts these services, etcd without a password. The tests start their own, so stop new ones.
 for package in $missing; do
 	case $package in
-	etcd-server | pgbouncer | patroni | nginx) service=${package%-server} ;;
+	etcd-server | pgbouncer | patroni | nginx | prometheus) service=${package%-server} ;;
 	*) continue ;;
 	esac
 	if [ -d /run/systemd/system ]; then

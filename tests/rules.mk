@@ -188,7 +188,7 @@ test test-all: all $(TEST_TOOLS)
 		$(if $(filter build-for-$@,$^),,-b '$($@_BUILD)') $(call early,$($@_RUN)) -- $(call late,$($@_RUN))
 
 # Heavy outside servers and outside conformance programs. Each check has a target of its own.
-REAL_CHECKS := check-etcd check-patroni check-h2spec check-grpc check-nginx check-oidc check-vault check-web
+REAL_CHECKS := check-etcd check-patroni check-h2spec check-grpc check-nginx check-oidc check-prometheus check-vault check-web
 .PHONY: check-real $(REAL_CHECKS)
 check-real:
 	@for check in $(REAL_CHECKS); do $(MAKE) --no-print-directory T= $$check || exit; done
@@ -207,6 +207,10 @@ check-nginx: all $(TEST_TOOLS)
 	@O=$(O) sh tests/run.sh tests/real/nginx.bats
 
 # Debian has no Vault. Without one in PATH, micromamba takes it from conda-forge.
+check-prometheus: all $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=400 sh tests/run.sh tests/real/prometheus.bats
+
 check-vault: all $(TEST_TOOLS)
 	@command -v vault >/dev/null || [ -x $(O)/vault/bin/vault ] || \
 		micromamba create -qy -p $(abspath $(O))/vault -c conda-forge vault || \

@@ -98,7 +98,7 @@ spans() {
 		for line in text.splitlines():
 		    if line.startswith("# TYPE "):
 		        _, _, name, kind = line.split(" ")
-		        assert name not in kinds and kind in ("counter", "histogram"), line
+		        assert name not in kinds and kind in ("counter", "gauge", "histogram"), line
 		        kinds[name] = kind
 		    elif line.startswith("# HELP "):
 		        helps[line.split(" ", 3)[2]] = line.split(" ", 3)[3]
@@ -108,7 +108,7 @@ spans() {
 		        labels = tuple(sorted(re.findall(label, sample[2] or "")))
 		        assert (sample[1], labels) not in samples, line
 		        base = re.sub(r"_(bucket|sum|count)$", "", sample[1])
-		        assert kinds.get(sample[1]) == "counter" or kinds.get(base) == "histogram", line
+		        assert kinds.get(sample[1]) in ("counter", "gauge") or kinds.get(base) == "histogram", line
 		        samples[sample[1], labels] = float(sample[sample.re.groups])
 		def of(name, **labels):
 		    return samples[name, tuple(sorted(labels.items()))]
