@@ -25,10 +25,13 @@ int join_init(struct join *join, struct cell_call *call, const char *only_node)
 	int err = core_status(call, &status);
 
 	*join = (struct join){ .call = call };
-	if (!err && !only_node && *status.resolver && *status.gateway)
-		err = nucleus_nodes(call, &mesh);
 	if (err)
 		return err;
+	if (!only_node && *status.resolver && *status.gateway &&
+	    nucleus_nodes(cell_within_ms(call, ANSWER_MS), &mesh) < 0) {
+		join->mesh_error = *cell_error(call);
+		mesh.n_nodes = 0;
+	}
 	join->nodes =
 		cell_arena_calloc(cell_arena(call), mesh.n_nodes + 1, sizeof *join->nodes);
 	if (!join->nodes)

@@ -33,6 +33,7 @@ struct join {
 	struct cell_call *call;
 	struct join_node *nodes;
 	size_t n_nodes;
+	struct cell_error mesh_error; /* if set: why only this node is known */
 
 	struct {
 		join_ask_fn *ask;

@@ -247,6 +247,8 @@ int cmd_trace(int argc, char **argv)
 		return command.exit_code;
 	id = command_arg(&command, 0);
 	err = join_init(&join, command_call(&command), o.node);
+	if (join.mesh_error.code)
+		command_note(&command, "only this node is asked: %s", join.mesh_error.text);
 	if (!err)
 		err = id ? show_trace(&command, &join, id) : show_traces(&command, &join, &o);
 	err = command_end(&command, err);

@@ -140,6 +140,11 @@ static void send_batch(struct cell_call *call, struct tracer *tracer)
 				 cell_log_quote(reason, sizeof reason,
 						cell_error(call)->text));
 		tracer->n_dropped += batch->n;
+		/* A drain would wait once more for what came meanwhile. */
+		if (tracer->filling) {
+			tracer->n_dropped += tracer->filling->n;
+			tracer->filling->n = 0;
+		}
 		tracer->paused_until_ns = clock_coarse_ns() + PAUSE_NS;
 	}
 	batch->n = 0;
