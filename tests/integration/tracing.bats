@@ -38,6 +38,11 @@ sample() {
 
 shows() { cell trace --json "${@:2}" | json_says "$1"; }
 taken() { cell telemetry --counts --json | jq .spans; }
+# An instance reports its drops with its next span.
+has_dropped() {
+	cell -q call greeter greet '{"name": "x"}' >/dev/null
+	cell telemetry --counts --json | jq '.dropped_by_programs > 0'
+}
 logged() { cell logs --json --trace "$1" | jq -r .cell | sort -u | xargs; }
 tries() { cell telemetry --json tries_total | jq '[.[].sum] | add'; }
 
@@ -108,6 +113,18 @@ tries() { cell telemetry --json tries_total | jq '[.[].sum] | add'; }
 	cell -q pinger -m greet -r 4000 -d 50ms greeter
 	cell -q retire greeter
 	[ "$(taken)" -eq "$before" ]
+}
+
+@test "calls go on while telemetry hangs, and the lost spans are counted" {
+	node_start 'trace-sample = 1'
+	cell -q run telemetry
+	local pid
+	pid=$(node_pids telemetry)
+	kill -STOP "$pid"
+	cell pinger --json -m greet -r 10000 -d 300ms -t 2s greeter >"$dir/load" || true
+	kill -CONT "$pid"
+	json_says '.ok > 1024 and .ok == .sent' <"$dir/load"
+	until_so 20 prints true has_dropped
 }
 
 @test "sample on a span chooses whole traces, and no counts" {

@@ -12,6 +12,7 @@
 
 #include <cell/defaults.h>
 #include <cell/message.h>
+#include <cell/internal/trace.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -604,6 +605,19 @@ TEST(the_owner_of_an_observer_sees_what_cells_do_and_calls_only_those_that_serve
 		       CELL_PERMISSION_DENIED, "log.cell does not serve teller");
 	expect_refused(look_from(gateway, "node3", "", true, "log"), CELL_PERMISSION_DENIED,
 		       "add \"observers = node3\" to its node.conf");
+}
+
+TEST(a_cell_may_report_spans_and_not_read_them)
+{
+	struct kernel_request *request;
+
+	cell("telemetry", "");
+	cell("bank", "");
+	running("telemetry");
+	request = connect_to(running("bank")->asker, "telemetry");
+	ck_assert(cell_channels_has(&request->channels, INTAKE_CHANNEL));
+	ck_assert(!cell_channels_has(&request->channels, CELL_CHANNEL_APP));
+	expect_channels(request, 0, false);
 }
 
 TEST(http_has_its_own_channel_of_every_cell_and_no_other)

@@ -134,3 +134,14 @@ TEST(a_missing_file_is_told_apart)
 	ck_assert_int_eq(conf_read(&conf, "/nonexistent/node.conf", NULL, &err), -ENOENT);
 	ck_assert_int_eq(conf_read(&conf, "/tmp", NULL, &err), CELL_INVALID_ARGUMENT);
 }
+
+TEST(the_trace_rate_is_a_share)
+{
+	ck_assert(conf.trace_sample == 0);
+	ck_assert_ok(parse("[node]\ntrace-sample = 0.25\n"), &err);
+	ck_assert(conf.trace_sample == 0.25);
+	ck_assert_int_eq(parse("[node]\ntrace-sample = 10\n"), CELL_INVALID_ARGUMENT);
+	ck_assert_int_eq(parse("[node]\ntrace-sample = 1%\n"), CELL_INVALID_ARGUMENT);
+	ck_assert_int_eq(parse("[node]\ntrace-sample = nan\n"), CELL_INVALID_ARGUMENT);
+	ck_assert_int_eq(parse("[node]\ntrace-sample =\n"), CELL_INVALID_ARGUMENT);
+}

@@ -37,6 +37,11 @@ static const struct cell_kit_argument name[] = {
 	{ 0 },
 };
 
+static const struct cell_kit_argument share[] = {
+	{ "of", CELL_KIT_SHARE, .fallback = "0.5" },
+	{ 0 },
+};
+
 static const struct cell_kit_macro macros[] = {
 	{ "all", "x", all, .check = double_it,
 	  .wrapper = { CELL_ORDER_TRACE,
@@ -44,6 +49,7 @@ static const struct cell_kit_macro macros[] = {
 	{ "audit", "x", name, .wrapper = { CELL_ORDER_AUDIT, .before = "b($name$)" } },
 	{ "guard", "x", name, .is_repeatable = true,
 	  .wrapper = { CELL_ORDER_AUTHORIZE, .before = "b($name$)" } },
+	{ "share", "x", share, .wrapper = { CELL_ORDER_TRACE, .before = "b($of$)" } },
 	{ "cache", "x",
 	  .wrapper = { CELL_ORDER_CACHE, .state = "struct s",
 		       .before = "b($CALL$, $STATE$, $REPLY$, $DONE$)",
@@ -83,6 +89,14 @@ TEST_EXPANSIONS(
 	{ ON("k::all(room = \"big\")", ""), .refuses = "a size, 1K or more, not \"big\"" },
 	{ ON("k::all(room = \"9000000000G\")", ""), .refuses = "room must be a size" },
 	{ ON("k::all(text = \"abcde\")", ""), .refuses = "must have 0 to 4 bytes, not 5" });
+
+TEST_EXPANSIONS(takes_a_share_from_0_to_1, KIT, "",
+		{ ON("k::share", ""), .gives = "b(500000000)" },
+		{ ON("k::share(of = 0.07)", ""), .gives = "b(70000000)" },
+		{ ON("k::share(of = 1)", ""), .gives = "b(1000000000)" },
+		{ ON("k::share(of = 0)", ""), .gives = "b(0)" },
+		{ ON("k::share(of = 10)", ""), .refuses = "of must be from 0 to 1" },
+		{ ON("k::share(of = -0.1)", ""), .refuses = "of must be from 0 to 1" });
 
 TEST_EXPANSIONS(
 	prints_each_kind_of_placeholder, KIT, TYPES,
