@@ -1,31 +1,15 @@
 /* cell secret vault: let the cell reach a Vault, and give it the token. */
 #include "cmd.h"
 
-#include "core.cell.h"
-
 #include <cell/cell.h>
 #include <cell/internal/host_rule.h>
+#include <cell/internal/override.h>
 #include <cell/internal/path.h>
 #include <cell/internal/text.h>
 #include <ctype.h>
-#include <libgen.h>
-#include <limits.h>
-#include <unistd.h>
 
-/* Ranges let the one listed name have a private address. They open no other server. */
 #define OVERRIDE                                                                             \
-	"; Written by `cell secret vault`.\n[sandbox]\nhosts = %s\n"                         \
-	"hosts = 10.0.0.0/8 100.64.0.0/10 127.0.0.0/8 172.16.0.0/12 192.168.0.0/16\n"        \
-	"hosts = ::1/128 fc00::/7\n"
-
-static bool is_local(const char *server)
-{
-	const char *rest = text_after(server, "localhost") ?: text_after(server, "[::1]");
-
-	if (!rest && starts_with(server, "127."))
-		rest = server + strspn(server, "0123456789.");
-	return rest && (!*rest || *rest == ':');
-}
+	"; Written by `cell secret vault`.\n[sandbox]\nhosts = %s\n" OVERRIDE_PRIVATE_HOSTS
 
 /* The messages do not show the URL: it may be a misplaced token. */
 static int address_check(struct command *command, const char *address)
@@ -37,28 +21,11 @@ static int address_check(struct command *command, const char *address)
 	    host_rule_parse(&(struct host_rule){ 0 }, address))
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "write Vault's address as https://HOST:PORT");
-	if (plain && !is_local(plain))
+	if (plain && !server_is_local(plain))
 		return command_fail(
 			command, CELL_INVALID_ARGUMENT,
 			"use https://, or the token would cross the network in the clear");
 	return 0;
-}
-
-/* Overrides lie beside the real node.conf. */
-static int override_find(struct cell_call *call, const char **ret_path)
-{
-	struct core_deployers node;
-	char real[PATH_MAX] = "";
-	int err = core_get_deployers(call, &node);
-
-	if (err)
-		return err;
-	if (!realpath(node.conf, real) &&
-	    (readlink(node.conf, real, sizeof real - 1) < 0 || *real != '/'))
-		(void)snprintf(real, sizeof real, "%s", node.conf);
-	*ret_path = cell_arena_printf(cell_arena(call), "%s/secret.cell.d/vault.conf",
-				      dirname(real));
-	return *ret_path ? 0 : cell_refuse(call, -ENOMEM, "no memory for a path");
 }
 
 /* ADDRESS "" removes the override. */
@@ -107,7 +74,7 @@ int vault_choose(struct command *command, const struct options *options)
 	if (*url)
 		err = address_check(command, vault.address)
 			      ?: token_read(command, &vault.token);
-	err = err ?: secret_list(call, &before) ?: override_find(call, &path);
+	err = err ?: secret_list(call, &before) ?: override_find(call, "secret.cell.d/vault.conf", &path);
 	err = err ?: override_put(call, path, vault.address, cell_error_slot(call));
 	if (err)
 		return err;

@@ -1,0 +1,15 @@
+/* For commands that let a cell reach a server, by an override of its manifest. */
+#pragma once
+
+#include <cell/call.h>
+
+/* Ranges let the one listed name have a private address. They open no other server. */
+#define OVERRIDE_PRIVATE_HOSTS                                                               \
+	"hosts = 10.0.0.0/8 100.64.0.0/10 127.0.0.0/8 172.16.0.0/12 192.168.0.0/16\n"        \
+	"hosts = ::1/128 fc00::/7\n"
+
+/* The path of NAME, such as "secret.cell.d/vault.conf". It lives in CALL. Asks cellcore. */
+int override_find(struct cell_call *call, const char *name, const char **ret_path);
+
+/* Whether SERVER, which is HOST or HOST:PORT, is on this machine. */
+bool server_is_local(const char *server);
