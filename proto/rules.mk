@@ -54,6 +54,7 @@ kv_OPTIONS := cell=consensus
 logs_OPTIONS := cell=consensus
 mesh_OPTIONS := cell=gateway
 move_OPTIONS := cell=celldb
+otlp_OPTIONS := cell=telemetry
 replica_OPTIONS := cell=celldb
 signer_OPTIONS := cell=auth
 spread_OPTIONS := cell=celldb

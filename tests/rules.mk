@@ -188,7 +188,7 @@ test test-all: all $(TEST_TOOLS)
 		$(if $(filter build-for-$@,$^),,-b '$($@_BUILD)') $(call early,$($@_RUN)) -- $(call late,$($@_RUN))
 
 # Heavy outside servers and outside conformance programs. Each check has a target of its own.
-REAL_CHECKS := check-etcd check-patroni check-h2spec check-grpc check-nginx check-oidc check-prometheus check-vault check-web
+REAL_CHECKS := check-etcd check-patroni check-h2spec check-grpc check-nginx check-oidc check-otlp check-prometheus check-vault check-web
 .PHONY: check-real $(REAL_CHECKS)
 check-real:
 	@for check in $(REAL_CHECKS); do $(MAKE) --no-print-directory T= $$check || exit; done
@@ -201,6 +201,9 @@ check-h2spec: $(O)/tests/bin/http_echo
 
 check-grpc: all $(TEST_TOOLS)
 	@O=$(O) sh scripts/check-grpc.sh
+
+check-otlp: all $(TEST_TOOLS)
+	@O=$(O) sh scripts/check-otlp.sh
 
 check-nginx: all $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)

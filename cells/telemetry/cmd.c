@@ -1,5 +1,6 @@
 /* cell telemetry: metrics. cell trace: where calls went. One program under two names. */
 #include "cmd_metrics.h"
+#include "cmd_otlp.h"
 #include "cmd_trace.h"
 #include "telemetry.cell.h"
 
@@ -28,6 +29,7 @@ static const struct opts_example metrics_examples[] = {
 	{ "cell telemetry metrics", "all metrics of all cells, as Prometheus reads them" },
 	{ "cell telemetry deposits", "metrics with that prefix" },
 	{ "cell telemetry --counts", "is something lost?" },
+	{ "cell telemetry otlp URL", "export to an OpenTelemetry receiver" },
 	{ 0 },
 };
 
@@ -175,6 +177,18 @@ static int show_counts(struct command *command)
 	return 0;
 }
 
+/* If the first word after the flags is VERB, remove it from ARGV and return true. */
+static bool verb_take(char **argv, const char *verb)
+{
+	while (*++argv && **argv == '-')
+		;
+	if (!*argv || strcmp(*argv, verb) != 0)
+		return false;
+	while ((argv[0] = argv[1]))
+		argv++;
+	return true;
+}
+
 int main(int argc, char **argv)
 {
 	struct options o = { .counts = false };
@@ -184,8 +198,10 @@ int main(int argc, char **argv)
 
 	if (strcmp(base_name(argv[0]), "cell-trace") == 0)
 		return cmd_trace(argc, argv);
-	if (argc > 1 && strcmp(argv[1], "metrics") == 0)
-		return cmd_metrics(argc - 1, argv + 1);
+	if (verb_take(argv, "metrics"))
+		return cmd_metrics(argc - 1, argv);
+	if (verb_take(argv, "otlp"))
+		return cmd_otlp(argc - 1, argv);
 	if (!command_begin(&command, &metrics_table, argc, argv, &o))
 		return command.exit_code;
 	prefix = command_arg(&command, 0);

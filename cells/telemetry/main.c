@@ -3,6 +3,7 @@
 #include "http.h"
 #include "intake.cell.h"
 #include "scrape.h"
+#include "otlp/export.h"
 #include "telemetry.cell.h"
 #include "telemetry.h"
 
@@ -53,6 +54,8 @@ int main(void)
 		err = serve_figures(call, &telemetry);
 	if (!err)
 		err = cell_provide_kit(call, &telemetry_kit, &telemetry);
+	if (!err)
+		err = otlp_open(&telemetry, call);
 	if (!err) {
 		http = http_start(call, &telemetry);
 		err = cell_loop_run(call);
@@ -63,5 +66,6 @@ int main(void)
 	free(telemetry.targets.all);
 	metrics_free(telemetry.metrics);
 	traces_free(telemetry.traces);
+	otlp_close(telemetry.otlp);
 	return err;
 }

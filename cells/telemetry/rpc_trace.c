@@ -1,5 +1,6 @@
 #include "rpc_trace.h"
 
+#include "otlp/export.h"
 #include "span.h"
 
 #include <cell/cell.h>
@@ -21,6 +22,7 @@ static void trace_keep(struct telemetry *telemetry, struct telemetry_span in,
 	}
 	telemetry->spans++;
 	traces_take(telemetry->traces, &span);
+	otlp_take_span(telemetry->otlp, &span);
 }
 
 void rpc_spans_take(struct telemetry *telemetry, const struct telemetry_batch *in,

@@ -10,6 +10,7 @@
 
 #include "calls.h"
 #include "exposition.h"
+#include "otlp/export.h"
 #include "sources.h"
 #include "telemetry.h"
 
@@ -372,6 +373,7 @@ static void own_figures(struct telemetry *telemetry, struct sheet *sheet)
 					       { "reason" } };
 	const struct metrics_counts *counts = metrics_counts(telemetry->metrics);
 
+	otlp_figures(telemetry->otlp, sheet);
 	sheet_add(sheet, &dropped, LABELS("unsent"), (double)telemetry->dropped_by_programs);
 	sheet_add(sheet, &dropped, LABELS("refused"),
 		  (double)(telemetry->refused + counts->refused));

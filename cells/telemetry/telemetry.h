@@ -15,6 +15,7 @@ struct telemetry {
 	struct traces *traces;
 	struct scraper *scraper;
 	struct targets targets;
+	struct otlp *otlp; /* NULL: nothing is exported */
 	uint64_t spans, refused, dropped_by_programs;
 	char http[160]; /* where metrics are served, or why not */
 };

@@ -1,0 +1,1 @@
+telemetry_IMPURE += otlp/export otlp/sender
