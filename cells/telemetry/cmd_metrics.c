@@ -94,6 +94,7 @@ int cmd_metrics(int argc, char **argv)
 	return command_end(&command, print(&command, o.node));
 }
 
+/* On stderr, as they are no result; without the command's name, to be pasted. */
 int cmd_metrics_connect(struct command *command)
 {
 	struct telemetry_counts_report counts;
@@ -101,25 +102,25 @@ int cmd_metrics_connect(struct command *command)
 	char *folder;
 	int err = telemetry_counts(command_call(command), &counts);
 
-	if (err)
+	if (err || command->opts.common.quiet)
 		return err;
-	command_note(command, "\nThe metrics of every cell: cell telemetry metrics");
+	(void)fflush(stdout);
+	fprintf(stderr, "\nThe metrics of every cell: cell telemetry metrics\n"
+			"Export to OpenTelemetry: cell telemetry otlp URL\n");
 	if (address_parse(&at, counts.http, NULL) < 0) {
-		command_note(command, "HTTP: %s; set `metrics` in node.conf for Prometheus",
-			     counts.http);
+		fprintf(stderr, "HTTP: %s; for Prometheus, set `metrics` in node.conf\n",
+			counts.http);
 		return 0;
 	}
 	folder = program_beside("../share/cell/telemetry");
-	command_note(command,
-		     "Prometheus finds all nodes with these lines in prometheus.yml:");
-	command_note(command, "  rule_files: [%s/alerts.yml]", folder ?: ".");
-	command_note(
-		command,
-		"  scrape_configs: [{job_name: cell, http_sd_configs: [{url: 'http://%s/targets'}]}]",
-		counts.http);
-	command_note(command, "Grafana imports this dashboard: %s/grafana.json",
-		     folder ?: ".");
-	command_note(command, "OpenTelemetry: cell telemetry otlp URL");
+	fprintf(stderr,
+		"Grafana imports this dashboard: %s/grafana.json\n"
+		"Prometheus finds all nodes with these lines in prometheus.yml:\n\n"
+		"rule_files: [%s/alerts.yml]\n"
+		"scrape_configs:\n"
+		"  - job_name: cell\n"
+		"    http_sd_configs: [{url: 'http://%s/targets'}]\n",
+		folder ?: ".", folder ?: ".", counts.http);
 	free(folder);
 	return 0;
 }

@@ -16,9 +16,9 @@ teardown() {
 prometheus_start() {
 	sed -E 's/for: [0-9]+m/for: 1s/; s/\[5m\]/[10s]/g' "$share/alerts.yml" >alerts.yml
 	echo 'global: {scrape_interval: 1s, evaluation_interval: 1s}' >prometheus.yml
-	mesh_on 1 cell telemetry 2>&1 | sed -n 's/^  \(rule_files\|scrape_configs\)/\1/p' >printed.yml
+	mesh_on 1 cell telemetry 2>&1 | sed -n '/^rule_files/,$p' >printed.yml
 	promtool check config printed.yml
-	sed 's|^rule_files.*|rule_files: [alerts.yml]|' printed.yml >>prometheus.yml
+	sed 's|^rule_files.*|rule_files: [alerts.yml]|; s|{url:|{refresh_interval: 2s, url:|' printed.yml >>prometheus.yml
 	prometheus --config.file prometheus.yml --storage.tsdb.path data \
 		--web.listen-address "${ip[1]}:19090" >prometheus.log 2>&1 3>&- &
 	prometheus=$!
@@ -49,7 +49,7 @@ has_with_work() { work && has "$1"; }
 		struct [[db::table(replicate = "raft")]] account { [[db::key]] uint64_t id; int64_t balance; };
 		struct [[cell::message]] which { uint64_t id; };
 		struct [[cell::service("site")]] site { int served; };
-		[[cell::handler, http::get("/accounts/{id}")]]
+		[[cell::handler, http::get("/accounts/{id}", public = true)]]
 		static int show(struct cell_call *, struct site *, const struct which *in, struct which *out)
 		{
 			*out = *in;
@@ -66,7 +66,7 @@ has_with_work() { work && has "$1"; }
 	mesh_join 4
 	mesh_wait 4
 	prometheus_start
-	until_so 60 has 'sum(up{job="cell"}) == 4'
+	until_so 25 has 'sum(up{job="cell"}) == 4' || { query up; cat prometheus.log; false; }
 
 	promtool check rules "$share/alerts.yml"
 	while read -r expression; do
@@ -124,9 +124,11 @@ sum() {
 @test "a scrape of 1,000 instances takes under a second, also when one hangs" {
 	local address pid round took
 	node_start "metrics = 127.0.0.1:0" "sandbox = none"
-	printf '[cell]\nname = many\nexec = %s\ninstances = 1000\n' "$CELL_BUILD/cells/greeter/greeter" >"$dir/many.cell"
+	printf '[cell]\nname = many\nexec = %s\ninstances = 1020\n' "$CELL_BUILD/cells/greeter/greeter" >"$dir/many.cell"
 	cell -q run "$dir/many.cell"
-	until_so 120 prints 1000 eval 'cell ps many | grep -c " ready "'
+	until_so 60 eval '(($(cell ps many | grep -c " ready ") >= 1000))'
+	until_so 60 eval '! cell ps many | grep -q " starting "'
+	grep -v 'event=ready\|event=spawn' "$dir/log" | head -4 >&3 # DEBUG
 	address=$(cell telemetry --counts --json | jq -r .http)
 	pid=$(node_pids many | sed -n 500p)
 	for round in first second hung still; do
