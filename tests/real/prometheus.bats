@@ -74,11 +74,12 @@ has_with_work() { work && has "$1"; }
 	done < <(jq -r '.panels[].targets[].expr' "$share/grafana.json" |
 		sed 's/[$]__rate_interval/10s/g; s/[$]node\|[$]cell/.*/g')
 	for i in 1 2 3; do
-		mesh_on "$i" cell telemetry metrics | promtool check metrics
+		mesh_on "$i" cell telemetry metrics >metrics
+		promtool check metrics <metrics
 	done
 	until_so 20 is_calm
 
-	fallocate -l 62M "$disk/filler"
+	fallocate -l "$(($(df --output=avail "$disk" | tail -n 1) - 1024))K" "$disk/filler"
 	mesh_on 1 cell -q run greeter
 	until_so 20 has "cell_restarts_total{cell=\"greeter\", node=\"${name[1]}\"}"
 	for i in 1 2 3; do
@@ -128,7 +129,6 @@ sum() {
 	cell -q run "$dir/many.cell"
 	until_so 60 eval '(($(cell ps many | grep -c " ready ") >= 1000))'
 	until_so 60 eval '! cell ps many | grep -q " starting "'
-	grep -v 'event=ready\|event=spawn' "$dir/log" | head -4 >&3 # DEBUG
 	address=$(cell telemetry --counts --json | jq -r .http)
 	pid=$(node_pids many | sed -n 500p)
 	for round in first second hung still; do

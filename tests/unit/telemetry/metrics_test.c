@@ -2,6 +2,7 @@
 #include "telemetry/metrics.h"
 
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
