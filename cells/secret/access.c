@@ -132,10 +132,11 @@ static int names_ask(struct cell_call *call, struct core_secret_names *ret_names
 		   : 0;
 }
 
-/* The owner names the secrets of these two cells in their own settings. */
+/* The owner names the secrets of these cells in their own settings. */
 static bool needs_no_line(const char *cell)
 {
-	return strcmp(cell, "postgres") == 0 || strcmp(cell, "consensus") == 0;
+	return strcmp(cell, "postgres") == 0 || strcmp(cell, "consensus") == 0 ||
+	       strcmp(cell, "auth") == 0;
 }
 
 static int admit(struct cell_call *call, struct secrets *secrets, const char *name)

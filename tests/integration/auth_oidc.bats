@@ -141,6 +141,22 @@ callback() { hop "$(hop "$url/auth/oidc/company/login?${1:-}")"; }
 	health_says "check 'client-id' and 'client-secret'"
 }
 
+@test "the client secret may come from the cell secret, and a spy of egress sees no login" {
+	settings 's/^client-secret.*/client-secret-name = oidc-shop/'
+	[[ $(hop "$(callback)") == 503* ]]
+	health_says 'run: cell secret set oidc-shop --cell auth'
+	cell spy egress --json >spied 2>&1 3>&- &
+	spy=$!
+	cell -q secret set oidc-shop --cell auth <<<'s3 #cr:t'
+	# shellcheck disable=SC2016 # for eval
+	until_so 30 eval 'hop "$(callback)" >/dev/null; grep -qi fetch spied'
+	kill "$spy"
+	[ "$(me -b jar)" = 'oidc.company:ada admin editor member' ]
+	grep -qi 'fetch_\?hidden' spied
+	run ! grep -F "$issuer" spied
+	cell health auth
+}
+
 @test "two logins of one browser outlast auth, and end in a session with roles" {
 	settings
 	first=$(callback 'next=/a%3Fb=c')

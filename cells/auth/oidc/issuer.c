@@ -44,13 +44,17 @@ static int egress_fail(struct cell_call *call)
 
 int issuer_ask(struct cell_call *call, struct egress_request request, json_t **ret_body)
 {
-	struct egress_reply reply;
+	struct egress_hidden_reply out;
 
 	request.limit_bytes = REPLY_MAX_BYTES;
-	if (egress_fetch(cell_within_ms(call, REQUEST_MS), &request, &reply) < 0)
+	/* `cell spy` must show neither the client secret nor the issuer's tokens. */
+	if (egress_fetch_hidden(cell_within_ms(call, REQUEST_MS),
+				&(struct egress_hidden_request){ &request }, &out) < 0)
 		return egress_fail(call);
-	*ret_body = jose_object_parse(reply.body, reply.n_body);
-	return (int)reply.status;
+	if (!out.reply)
+		return cell_refuse(call, CELL_UNAVAILABLE, "egress has sent no reply");
+	*ret_body = jose_object_parse(out.reply->body, out.reply->n_body);
+	return (int)out.reply->status;
 }
 
 static int document_get(struct cell_call *call, const char *url, json_t **ret_document)

@@ -7,6 +7,7 @@
 
 #include "egress.cell.h"
 #include "oidc.cell.h"
+#include "secret.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
@@ -102,14 +103,14 @@ static int start(struct cell_call *call, void *self, const struct oidc_departure
 }
 
 /* The value of Authorization, by RFC 6749, section 2.3.1. NULL without memory. */
-static const char *basic_print(struct cell_arena *arena, const struct oidc_settings *settings)
+static const char *basic_print(struct cell_arena *arena, const char *id, const char *secret)
 {
 	struct strbuf pair = strbuf_new(arena);
 	size_t size;
 	char *text;
 
-	form_add(&pair, "", settings->client_id);
-	form_add(&pair, ":", settings->client_secret);
+	form_add(&pair, "", id);
+	form_add(&pair, ":", secret);
 	size = sodium_base64_encoded_len(pair.len, sodium_base64_VARIANT_ORIGINAL);
 	text = strbuf_text(&pair) ? cell_arena_alloc(arena, size) : NULL;
 	if (!text)
@@ -120,19 +121,19 @@ static const char *basic_print(struct cell_arena *arena, const struct oidc_setti
 }
 
 /* Trade CODE for tokens. Returns as issuer_ask(). */
-static int code_trade(struct cell_call *call, const struct visit *visit, const char *code,
-		      json_t **ret_reply)
+static int code_send(struct cell_call *call, const struct visit *visit, const char *code,
+		     const char *secret, json_t **ret_reply)
 {
 	const json_t *discovery = visit->issuer->discovery;
 	const json_t *ways =
 		json_object_get(discovery, "token_endpoint_auth_methods_supported");
-	const char *secret = visit->settings->client_secret;
 	bool is_basic = secret && (!ways || jose_has(ways, "client_secret_basic"));
 	struct cell_arena *arena = cell_arena(call);
 	const struct egress_header headers[] = {
 		{ "Accept", "application/json" },
 		{ "Content-Type", "application/x-www-form-urlencoded" },
-		{ "Authorization", is_basic ? basic_print(arena, visit->settings) : "" },
+		{ "Authorization",
+		  is_basic ? basic_print(arena, visit->settings->client_id, secret) : "" },
 	};
 	const char *url = cell_arena_strdup(arena, jose_text(discovery, "token_endpoint"));
 	struct strbuf form = strbuf_new(arena);
@@ -153,6 +154,23 @@ static int code_trade(struct cell_call *call, const struct visit *visit, const c
 						   .body = (const uint8_t *)form.text,
 						   .n_body = form.len },
 			  ret_reply);
+}
+
+/* The same. It asks the cell secret each time, so a new client secret needs no restart. */
+static int code_trade(struct cell_call *call, const struct visit *visit, const char *code,
+		      json_t **ret_reply)
+{
+	const char *name = visit->settings->client_secret_name, *text;
+	struct secret_value secret;
+
+	if (!name)
+		return code_send(call, visit, code, visit->settings->client_secret,
+				 ret_reply);
+	if (secret_get(call, &(struct secret_name){ name }, &secret) < 0)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "no client secret");
+	text = cell_arena_strndup(cell_arena(call), (const char *)secret.value,
+				  secret.n_value);
+	return text ? code_send(call, visit, code, text, ret_reply) : out_of_memory(call);
 }
 
 /* Judge the token endpoint's answer. What only the node's owner can mend goes to the health.

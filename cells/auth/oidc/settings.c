@@ -2,6 +2,7 @@
 
 #include "../users/rules.h"
 
+#include <cell/internal/manifest.h>
 #include <cell/internal/array.h>
 #include <cell/internal/guess.h>
 #include <cell/internal/text.h>
@@ -92,12 +93,12 @@ static int life_set(struct parser *parser, struct oidc_settings *to, const char 
 static int on_value(void *userdata, const char *key, size_t column, char *value)
 {
 	static const char *const keys[] = { "issuer",        "audience", "client-id",
-					    "client-secret", "scopes",   "session-life",
-					    "claims",        NULL };
+					    "client-secret", "scopes",   "client-secret-name",
+					    "session-life",  "claims",   NULL };
 	struct parser *parser = userdata;
 	struct oidc_settings *to = &parser->conf.issuers[parser->conf.n_issuers - 1];
-	const char **texts[] = { &to->url, &to->audience, &to->client_id, &to->client_secret,
-				 &to->scopes };
+	const char **texts[] = { &to->url,           &to->audience, &to->client_id,
+				 &to->client_secret, &to->scopes,   &to->client_secret_name };
 	const char *name = key ?: parser->file.key;
 	struct guess guess = { .word = name };
 
@@ -140,8 +141,13 @@ static const char *section_fault(const struct oidc_conf *conf, size_t index)
 		return "needs 'issuer'";
 	if (!at->audience && !at->client_id)
 		return "needs 'audience' for tokens, or 'client-id' for browsers";
-	if (!at->client_id && (at->client_secret || at->scopes || at->session_ns))
+	if (!at->client_id &&
+	    (at->client_secret || at->client_secret_name || at->scopes || at->session_ns))
 		return "has settings for browsers, but no 'client-id'";
+	if (at->client_secret && at->client_secret_name)
+		return "has both 'client-secret' and 'client-secret-name'";
+	if (at->client_secret_name && !cell_name_is_valid(at->client_secret_name))
+		return "needs a name from `cell secret` as 'client-secret-name'";
 	for (size_t i = 0; i < at->n_mappings; i++)
 		if (!at->n_claims && strcmp(at->mappings[i].value, "*") != 0)
 			return "maps roles, but 'claims' does not say where they are";

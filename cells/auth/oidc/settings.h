@@ -17,6 +17,7 @@ struct oidc_settings {
 	const char *name, *url;
 	const char *audience;                  /* of bearer tokens; NULL: none is accepted */
 	const char *client_id, *client_secret; /* without an id, browsers cannot log in */
+	const char *client_secret_name;        /* in the cell secret */
 	const char *scopes;
 	uint64_t session_ns;
 	const char **claims; /* those with roles */
