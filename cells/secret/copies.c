@@ -347,3 +347,80 @@ int copies_put(struct cell_call *call, void *self, const struct secret_sealed *i
 	seal_wipe((struct cell_bytes){ .at = copy.value, .len = copy.n_value });
 	return err;
 }
+
+/* ---- after a start ---- */
+
+int copies_resend(struct cell_call *call, void *self)
+{
+	const char *node = cell_call_peer(call)->node;
+	struct secrets *secrets = self;
+	const struct entry *entry;
+	int err = fellow_check(call);
+
+	if (err)
+		return err;
+	list_walk(entry, &secrets->entries, struct entry, node)
+		if (is_concerned(entry, node))
+			parcel_add(secrets, node, entry->record.name);
+	return 0;
+}
+
+/* The first sender after AFTER that we have yet to ask, in CALL; or NULL. */
+static const char *sender_after(struct cell_call *call, const struct secrets *secrets,
+				const char *after)
+{
+	const struct entry *entry;
+	const char *first = NULL;
+
+	list_walk(entry, &secrets->entries, struct entry, node)
+		if (entry->is_in_doubt && strcmp(entry->record.place, after) > 0 &&
+		    (!first || strcmp(entry->record.place, first) < 0))
+			first = entry->record.place;
+	return first ? cell_arena_strdup(cell_arena(call), first) : NULL;
+}
+
+static void sender_ask(struct cell_call *call, struct secrets *secrets, const char *node)
+{
+	const char *place = cell_arena_printf(cell_arena(call), "secret@%s", node);
+	int err = sender_check(call, secrets, node)
+			  ?: secret_resend(cell_within_ms(cell_to(call, place ?: "@", 0),
+							  DELIVERY_MS));
+	struct entry *entry;
+
+	if (err && err != CELL_PERMISSION_DENIED && err != CELL_UNIMPLEMENTED)
+		return;
+	list_walk(entry, &secrets->entries, struct entry, node)
+		if (strcmp(entry->record.place, node) == 0)
+			entry->is_in_doubt = false;
+}
+
+static void senders_ask(struct cell_call *call, void *userdata)
+{
+	struct cell_arena_mark mark = cell_mark(call);
+	struct secrets *secrets = userdata;
+	uint64_t pause_ms = 0;
+
+	cell_idle_begin(call);
+	for (const char *node;
+	     !cell_call_is_cancelled(call) && (node = sender_after(call, secrets, ""));) {
+		for (; node; node = sender_after(call, secrets, node))
+			sender_ask(call, secrets, node);
+		cell_rewind(call, mark);
+		pause_ms = backoff_next(pause_ms, PAUSE_FIRST_MS, PAUSE_MAX_MS);
+		(void)cell_sleep_ms(call, pause_ms);
+	}
+	cell_idle_end(call);
+}
+
+void copies_ask(struct secrets *secrets)
+{
+	bool has_copies = false;
+	struct entry *entry;
+
+	list_walk(entry, &secrets->entries, struct entry, node) {
+		entry->is_in_doubt = entry->record.source == SECRET_SOURCE_NODE;
+		has_copies |= entry->is_in_doubt;
+	}
+	if (has_copies && cell_spawn_task(secrets->root, senders_ask, secrets) < 0)
+		cell_log(CELL_LOG_ERR, "secret", "copies_unchecked", "reason=\"no task\"");
+}

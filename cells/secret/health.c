@@ -64,7 +64,8 @@ int health_list(struct cell_call *call, const struct secrets *secrets,
 		struct secret_listing *out)
 {
 	struct cell_arena *arena = cell_arena(call);
-	int err = add(call, out, token_text(secrets, arena));
+	int err = add(call, out, store_key_trouble(secrets, arena))
+			  ?: add(call, out, token_text(secrets, arena));
 	const struct entry *entry;
 
 	list_walk(entry, &secrets->entries, struct entry, node)

@@ -16,6 +16,7 @@ static int serve(struct secrets *secrets, struct cell_call *call)
 	/* We do not remember which nodes are up to date. */
 	list_walk(entry, &secrets->entries, struct entry, node)
 		copies_send(secrets, &entry->record);
+	copies_ask(secrets);
 	vault_start(secrets);
 	return cell_loop_run(call);
 }

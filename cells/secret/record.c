@@ -188,3 +188,17 @@ size_t value_trimmed_len(const uint8_t *value, size_t len)
 	}
 	return end;
 }
+
+struct cell_bytes value_trim(struct cell_bytes value)
+{
+	bool has_mark = value.len >= 3 && memcmp(value.at, "\xef\xbb\xbf", 3) == 0;
+
+	for (size_t i = 3, n; has_mark && i < value.len; i += n) {
+		n = utf8_read((const char *)value.at + i, value.len - i, NULL);
+		has_mark = n && value.at[i];
+	}
+	if (has_mark)
+		value = (struct cell_bytes){ .at = value.at + 3, .len = value.len - 3 };
+	value.len = value_trimmed_len(value.at, value.len);
+	return value;
+}

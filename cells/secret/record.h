@@ -33,3 +33,5 @@ bool names_change(const char *const **list, size_t *n, const char *name, bool ad
 
 /* VALUE without the line end that echo or an editor adds. Only one line of text loses it. */
 size_t value_trimmed_len(const uint8_t *value, size_t len);
+/* The same, and text also loses its byte-order mark. The result is a part of VALUE. */
+struct cell_bytes value_trim(struct cell_bytes value);

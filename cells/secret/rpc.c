@@ -226,4 +226,5 @@ const struct secret_handlers secret_handlers = {
 	.accept = sender_accept,
 	.get_key = copies_get_key,
 	.put = copies_put,
+	.resend = copies_resend,
 };

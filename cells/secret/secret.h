@@ -27,6 +27,7 @@ struct entry {
 	size_t len;
 	uint64_t generation; /* rises with each new value */
 	struct trouble trouble;
+	bool is_in_doubt; /* a copy from the disk whose sender we have yet to ask */
 	/* The instances that have read it. They keep the last value while Vault fails. */
 	uint64_t *readers;
 	size_t n_readers;
@@ -43,6 +44,7 @@ struct secrets {
 	const char *folder;
 	const char *credentials; /* lines "NAME HEX" */
 	struct keys keys;
+	bool has_key_file;   /* else systemd has the master key */
 	struct list entries; /* by name */
 	size_t n_entries;
 	uint64_t generation;
@@ -68,6 +70,8 @@ extern const struct cell_macro_provider secret_provider;
 
 int store_open(struct secrets *secrets, struct cell_call *call);
 void store_close(struct secrets *secrets);
+/* What is wrong with the file of the master key, in ARENA; or NULL. */
+const char *store_key_trouble(const struct secrets *secrets, struct cell_arena *arena);
 struct entry *store_find(const struct secrets *secrets, const char *name);
 /* The same, but NULL for one that is removed. */
 struct entry *store_find_live(const struct secrets *secrets, const char *name);
@@ -114,6 +118,9 @@ bool copies_are_under_way(const struct secrets *secrets, const char *name);
 /* Why a node is behind with NAME, in ARENA; or NULL. */
 const char *copies_trouble(const struct secrets *secrets, const char *name,
 			   struct cell_arena *arena);
+/* Ask the senders of our copies for them again, in the background: ours may be a backup. */
+void copies_ask(struct secrets *secrets);
+int copies_resend(struct cell_call *call, void *self);
 int copies_get_key(struct cell_call *call, void *self, struct secret_key *out);
 int copies_put(struct cell_call *call, void *self, const struct secret_sealed *in);
 

@@ -13,6 +13,7 @@
 
 #define KEY_FILE       "master.key"
 #define KEY_CREDENTIAL "cell-secret-key"
+#define NOT_OPENED     "the master key does not open"
 #define SUFFIX         ".sealed"
 /* No secret has such a name. */
 #define SETTINGS       "_settings"
@@ -65,8 +66,7 @@ static int sealed_read(const struct secrets *secrets, struct cell_call *call,
 			     (struct cell_bytes){ .at = (const uint8_t *)bytes, .len = len },
 			     cell_arena(call));
 	if (!plain.at)
-		return cell_fail(err, CELL_DATA_LOSS,
-				 "the master key does not open %s" SUFFIX, name);
+		return cell_fail(err, CELL_DATA_LOSS, NOT_OPENED " %s" SUFFIX, name);
 	r = message_decode(cell_arena(call), type, plain, ret_message, err);
 	seal_wipe(plain);
 	return r;
@@ -141,8 +141,7 @@ static void credential_take(struct secrets *secrets, struct cell_call *call,
 	const char *name = entry->record.place;
 	struct cell_bytes value =
 		credentials_find(secrets->credentials, name, cell_arena(call));
-	struct cell_bytes trimmed = { .at = value.at,
-				      .len = value_trimmed_len(value.at, value.len) };
+	struct cell_bytes trimmed = value_trim(value);
 
 	if (trimmed.len && trimmed.len <= VALUE_MAX_BYTES)
 		(void)store_hold(secrets, entry, trimmed);
@@ -325,6 +324,7 @@ static int keys_load(struct secrets *secrets, struct cell_call *call, bool has_f
 				  : path_of(secrets, call, KEY_FILE, "");
 	int r = 0;
 
+	secrets->has_key_file = !key.at;
 	if (!key.at && path_exists(path))
 		r = key_read(call, path, &key);
 	else if (!key.at && has_files)
@@ -342,6 +342,49 @@ static int keys_load(struct secrets *secrets, struct cell_call *call, bool has_f
 	keys_derive(&secrets->keys, key.at);
 	seal_wipe(key);
 	return 0;
+}
+
+const char *store_key_trouble(const struct secrets *secrets, struct cell_arena *arena)
+{
+	const char *path = cell_arena_printf(arena, "%s/" KEY_FILE, secrets->folder);
+	struct keys keys = { 0 };
+	struct cell_error why;
+	char *bytes = NULL;
+	size_t len = 0;
+	bool is_same;
+
+	if (!secrets->has_key_file || !path)
+		return NULL;
+	if (path_read(path, FILE_MAX_BYTES, arena, &bytes, &len, &why) == 0 &&
+	    len == SEAL_KEY_BYTES)
+		keys_derive(&keys, (const uint8_t *)bytes);
+	is_same =
+		sodium_memcmp(keys.box_public, secrets->keys.box_public, SEAL_KEY_BYTES) == 0;
+	seal_wipe((struct cell_bytes){ .at = (const uint8_t *)bytes, .len = len });
+	sodium_memzero(&keys, sizeof keys);
+	return is_same ? NULL
+		       : cell_arena_printf(
+				 arena,
+				 "%s is lost or changed; restore it before this cell stops",
+				 path);
+}
+
+/* With a wrong key, each change would leave files that the right one does not open. */
+static int key_judge(const struct secrets *secrets, struct cell_call *call, size_t n_files)
+{
+	const struct entry *entry;
+	size_t n_shut = 0;
+
+	list_walk(entry, &secrets->entries, struct entry, node)
+		n_shut += strstr(entry->trouble.error.text, NOT_OPENED) != NULL;
+	/* A single file may just be damaged. */
+	if (n_files < 2 || n_shut < n_files)
+		return 0;
+	return cell_refuse(
+		call, CELL_FAILED_PRECONDITION,
+		"the master key opens no file in %s; restore the right key, or delete the *" SUFFIX
+		" files and set each secret again",
+		secrets->folder);
 }
 
 /* One damaged file must not take the other secrets with it. */
@@ -407,7 +450,7 @@ int store_open(struct secrets *secrets, struct cell_call *call)
 		r = file_load(secrets, call, files[i]);
 		cell_rewind(call, mark);
 	}
-	return r;
+	return r ?: key_judge(secrets, call, n);
 }
 
 void store_close(struct secrets *secrets)

@@ -5,6 +5,7 @@
 #include "egress.cell.h"
 
 #include <cell/cell.h>
+#include <cell/internal/text.h>
 #include <cell/extend.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/encode.h>
@@ -107,15 +108,22 @@ static int ask(struct cell_call *call, const struct secret_vault *vault, const c
 int vault_read(struct cell_call *call, const struct secrets *secrets, const char *place,
 	       struct cell_bytes *ret_value, struct trouble *ret_trouble)
 {
-	int mount_len = (int)strcspn(place, "/"), len = (int)strcspn(place, "#");
+	int len = (int)strcspn(place, "#");
+	/* Two slashes end a mount that has a slash in it. */
+	const char *gap = memmem(place, (size_t)len, "//", 2);
+	int mount_len = gap ? (int)(gap - place) : (int)strcspn(place, "/");
+	int rest = mount_len + !!gap;
 	const char *path = cell_arena_printf(cell_arena(call), "/v1/%.*s/data%.*s", mount_len,
-					     place, len - mount_len, place + mount_len);
+					     place, len - rest, place + rest);
 	json_auto_t *json = NULL;
 	const json_t *field;
 	size_t n;
 	uint8_t *copy;
 	int err = ask(call, secrets->settings.vault, "GET", path, &json, ret_trouble);
 
+	if (err == CELL_FAILED_PRECONDITION && starts_with(place + rest, "/data/"))
+		return cell_wrap(&ret_trouble->error, err, "%s (try it without /data)",
+				 place);
 	if (err == CELL_FAILED_PRECONDITION)
 		return cell_wrap(&ret_trouble->error, err, "%s", place);
 	if (err)

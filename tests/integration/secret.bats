@@ -128,6 +128,35 @@ shop_start() {
 	[ "$(shop_key)" = old ]
 }
 
+@test "a master key that is lost shows at once, and a wrong one changes no file" {
+	local key=$CELL_STATEDIR/secret/master.key
+	cell -q secret set one <<<1
+	cell -q secret set two <<<2
+	mv "$key" "$dir/key"
+	run -8 cell health secret
+	[[ $output == *"master.key is lost or changed"* ]]
+	(umask 077 && printf '%032d' 1 >"$key")
+	run -8 cell health secret
+	cell -q retire secret
+	run ! cell secret set one <<<3
+	[[ $output == *"the master key opens no file"* ]]
+	mv "$dir/key" "$key"
+	cell run secret
+	cell health secret
+}
+
+@test "text loses its byte-order mark, UTF-16 is refused, and blanks are reported" {
+	shop_start $'\xef\xbb\xbfone\r'
+	[ "$(shop_key)" = one ]
+	run -2 cell secret set key < <(printf '\xff\xfea\0\n\0')
+	[[ $output == *UTF-16* ]]
+	cell secret set key --raw < <(printf '\xff\xfea\0\n\0')
+	run -0 cell secret set key <<<$'one\n'
+	[[ $output == *"ends with a blank or a line end"* ]]
+	run -0 cell secret set key <<<$'one\ntwo'
+	[[ $output != *blank* ]]
+}
+
 @test "systemd's credentials give a value and the master key" {
 	local folder=$BATS_TEST_TMPDIR/credentials
 	node_stop

@@ -67,3 +67,15 @@ teardown() { mesh_stop; }
 	mesh_on 1 cell health secret
 	[ ! -e "${home[1]}/state/secret/stripe-key.sealed" ]
 }
+
+@test "a copy that is restored from a backup gets the current value" {
+	local file=${home[2]}/state/secret/stripe-key.sealed
+	mesh_on 2 cell secret accept "${name[1]}"
+	mesh_on 1 cell secret grant stripe-key --node "${name[2]}"
+	cp "$file" "$BATS_TEST_TMPDIR/old"
+	mesh_on 1 cell secret set stripe-key <<<MARKER-2
+	cp "$BATS_TEST_TMPDIR/old" "$file"
+	mesh_on 2 cell -q retire secret
+	mesh_on 2 cell -q run "$shop"
+	until_so 30 prints MARKER-2 mesh_on 2 shop_key
+}

@@ -123,3 +123,14 @@ shop_start() {
 	cell secret vault --off
 	[ ! -e "$CELL_RUNDIR/secret.cell.d/vault.conf" ]
 }
+
+@test "two slashes end a mount that has a slash, and /data in a path gets a hint" {
+	vault secrets enable -path=team/kv kv-v2
+	until_so 30 vault kv put team/kv/shop stripe=nested
+	cell secret vault "$VAULT_ADDR" <<<"$VAULT_TOKEN"
+	run ! cell secret set stripe-key --vault secret/data/shop#stripe
+	[[ $output == *"without /data"* ]]
+	cell secret set stripe-key --vault team/kv//shop#stripe --cell shop
+	cell -q run "$shop"
+	[ "$(shop_key)" = nested ]
+}
