@@ -359,6 +359,7 @@ help:
 #: make check-patroni  run a bank on PostgreSQL under Patroni, and kill the primary
 #: make check-grpc    let outside programs judge gRPC, gRPC-Web and Connect
 #: make check-conduit COLLECTION=FILE  run RealWorld's API tests against the example conduit
+#: make check-otlp    export to OpenTelemetry's own receiver, and stop that for a minute
 #: make check-vault   rotate a secret in a real Vault, seal it, and let its token expire
 #: make check-nginx   run http behind nginx, and kill a handler under load
 #: make check-oidc    log in at Keycloak with Chromium, and trade tokens with the npm package jose

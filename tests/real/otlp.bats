@@ -78,12 +78,15 @@ n_spans() { spans | wc -l; }
 	load_run 60s >during
 	peak_kb=$(awk '/^VmHWM/ { print $2 }' "/proc/$(node_pids telemetry)/status")
 	{ cat before during; echo "peak: $peak_kb kB"; cell telemetry otlp; } | sed 's/^/# /' >&3
+	[ "$(jq -c '[.ok > 0, .failed]' during)" = '[true,0]' ]
 	[ "$peak_kb" -lt 49152 ]
 	[ "$(flow traces .dropped)" -gt 0 ]
 	run -8 cell health telemetry
 
 	receiver_start
 	until_so 60 prints 0 flow traces .queued
-	all=$(jq -s '[.[].resourceSpans[]?.scopeSpans[].spans | length] | add' got)
-	[ "$(flow traces .sent)" = "$all" ]
+	# Each scrape adds a few spans, so we stop the receiver before we count.
+	receiver_stop
+	all=$(jq '[.resourceSpans[]?.scopeSpans[].spans | length] | add // 0' got | jq -s add)
+	until_so 10 prints "$all" flow traces .sent
 }
