@@ -270,8 +270,9 @@ struct trace_span *trace_begin(struct cell_call *call)
 void tracer_enter(struct served *served)
 {
 	struct call_root *root = &served->root;
-	const bool is_work = served->channel == CELL_CHANNEL_APP ||
-			     served->channel == CELL_CHANNEL_HTTP || served->channel >= 0x80;
+	/* The method's own channel: the front door asks for schemas on the channel http. */
+	const uint8_t channel = served->entry->method->channel;
+	const bool is_work = channel == CELL_CHANNEL_APP || channel >= 0x80;
 
 	if (served->entry->is_control || !(is_work || root->has_trace))
 		return;
