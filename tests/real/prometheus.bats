@@ -14,7 +14,7 @@ teardown() {
 
 # The shipped rules, but with seconds in place of minutes.
 prometheus_start() {
-	sed -E 's/for: [0-9]+m/for: 1s/; s/\[5m\]/[10s]/g' "$share/alerts.yml" >alerts.yml
+	sed -E 's/for: [0-9]+m/for: 1s/; s/\[5m\]/[40s]/g' "$share/alerts.yml" >alerts.yml
 	echo 'global: {scrape_interval: 1s, evaluation_interval: 1s}' >prometheus.yml
 	mesh_on 1 cell telemetry 2>&1 | sed -n '/^rule_files/,$p' >printed.yml
 	promtool check config printed.yml
