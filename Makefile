@@ -364,6 +364,7 @@ help:
 #: make check-nginx   run http behind nginx, and kill a handler under load
 #: make check-oidc    log in at Keycloak with Chromium, and trade tokens with the npm package jose
 #: make check-web     try the OpenAPI document with schemathesis, and a page with Chromium
+#: make check-dashboard  drive the page of cell dashboard in Chromium, and take screenshots
 #: make check-deb     build and try the packages in a clean Debian 12; T=trixie for 13
 #: make check-reproducible  build every cell twice in the sandbox and compare; T='a b'
 #: make fuzz          drive every harness with libFuzzer for a while; T=word

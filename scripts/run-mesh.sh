@@ -169,4 +169,5 @@ You are on node1; the greeter is on node$NODES. Try, after: export PATH=$bin:\$P
   cell ps --mesh                    what runs on all nodes
   cell logs -f greeter@node$NODES        what it says there; cell spy, cell top take the same
   cell help                         what else there is; and at last: make stop-mesh
+Or watch it all in your browser: cell dashboard
 TXT

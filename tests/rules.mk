@@ -188,7 +188,7 @@ test test-all: all $(TEST_TOOLS)
 		$(if $(filter build-for-$@,$^),,-b '$($@_BUILD)') $(call early,$($@_RUN)) -- $(call late,$($@_RUN))
 
 # Heavy outside servers and outside conformance programs. Each check has a target of its own.
-REAL_CHECKS := check-etcd check-patroni check-h2spec check-grpc check-nginx check-oidc check-otlp check-prometheus check-vault check-web
+REAL_CHECKS := check-etcd check-patroni check-h2spec check-grpc check-nginx check-oidc check-otlp check-prometheus check-vault check-web check-dashboard
 .PHONY: check-real $(REAL_CHECKS)
 check-real:
 	@for check in $(REAL_CHECKS); do $(MAKE) --no-print-directory T= $$check || exit; done
@@ -219,6 +219,10 @@ check-vault: all $(TEST_TOOLS)
 		micromamba create -qy -p $(abspath $(O))/vault -c conda-forge vault || \
 		{ echo 'check-vault needs vault or micromamba in PATH' >&2; exit 1; }
 	@O=$(O) PATH="$$PATH:$(abspath $(O))/vault/bin" sh tests/run.sh tests/real/vault.bats
+
+check-dashboard: all $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh check-web)
+	@O=$(O) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=600 sh tests/run.sh tests/real/dashboard.bats
 
 check-web: all $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)

@@ -1,0 +1,410 @@
+// The pages. Each is a function of the address and of the last answers, and is drawn anew often.
+import { badge, card, h, patch, percent, rate, size, table, text, time, to } from "./dom.js";
+import { ask, poll, run } from "./feed.js";
+import { age, graph, plots } from "./graph.js";
+import { UNKNOWN, nodes, update } from "./mesh.js";
+
+/** @import { Kid } from "./dom.js" */
+/** @import { Answer, Values } from "./feed.js" */
+/** @typedef {Record<string, unknown>} Row */
+/** @typedef {{ page?: string, title: string, rows: string, columns: string, needs?: string, every?: number }} View */
+/** @typedef {{ name: string, comment: string, request: string }} Method */
+/** @typedef {{ name: string, type: string, label: string, comment: string }} Field */
+/** @typedef {{ services: { name: string, methods: Method[] }[], messages: { name: string, fields: Field[] }[] }} Schema */
+/** @typedef {{ name: string, cell: string, node: string, depth: number, start_ns: string, duration_ns: number, status: string }} Span */
+
+const ROWS_MAX = 100;
+/** @type {Values} What the user has typed or chosen on this page. */
+let typed = {};
+/** @type {Map<string, Answer>} Answers to this page's forms. */
+const replies = new Map();
+
+const link = (/** @type {string} */ label, /** @type {string[]} */ ...parts) =>
+  h("a", { href: to(...parts) }, label);
+const trouble = (/** @type {string} */ error) =>
+  error && h("pre.trouble", { role: "alert" }, error);
+const clock = (/** @type {unknown} */ ns) => new Date(Number(ns) / 1e6).toLocaleTimeString("en-GB");
+// A command would start the cell that it asks, so the page asks only cells that run.
+const runs = (/** @type {string} */ cell) => [...nodes.values()].some((node) => node.cells[cell]);
+
+/** @param {string} name @param {Values} values @param {string} id */
+async function submit(name, values, id) {
+  replies.set(id, await run(name, values));
+  draw();
+}
+
+/** @param {string} id @param {string} label @param {string} hint */
+function input(id, label, hint = "") {
+  const oninput = (/** @type {{ target: HTMLInputElement }} */ event) => {
+    typed[id] = event.target.value;
+    draw();
+  };
+  return h(
+    "label",
+    {},
+    h("span.dim", {}, label),
+    h("input", { id, oninput, placeholder: hint, autocomplete: "off" }),
+  );
+}
+
+/** @param {string} verb @param {boolean} disabled @param {() => unknown} act @param {Kid[]} kids */
+function form(verb, disabled, act, ...kids) {
+  const onsubmit = (/** @type {Event} */ event) => {
+    event.preventDefault();
+    act();
+  };
+  return h("form", { onsubmit }, kids, h("button", { disabled }, verb));
+}
+
+/** A member's name decides how it looks. "a.b" is within a member. @param {Row} row @param {string} key */
+function member(row, key) {
+  const value = key
+    .split(".")
+    .reduce((/** @type {unknown} */ at, part) => /** @type {Row | null} */ (at)?.[part], row);
+  if (value === undefined || value === null || value === "") return "";
+  if (key === "cell") return link(text(value), "cell", text(value));
+  if (key === "trace") return link(text(value).slice(0, 12), "traces", text(value));
+  if (/^(state|verdict|outcome|level)$/.test(key)) return badge(text(value));
+  if (/^(at|start)_ns$/.test(key)) return clock(value);
+  if (key.endsWith("bytes")) return size(Number(value));
+  const unit = { _ns: 1e9, _us: 1e6, _ms: 1e3 }[key.slice(-3)];
+  return unit
+    ? time(Number(value) / unit)
+    : typeof value === "boolean"
+      ? value
+        ? "yes"
+        : "no"
+      : text(value);
+}
+
+/** @param {unknown} rows @param {string} columns */
+function list(rows, columns) {
+  const keys = columns.split(" ");
+  const titles = keys.map((key) => key.replace(/.*\.|_(.s|bytes)$/g, ""));
+  return table(
+    titles,
+    /** @type {Row[]} */ (rows ?? []).map((row) => keys.map((key) => member(row, key))),
+  );
+}
+
+/** The lists that cells declare for PAGE. @param {string} page @param {string} [cell] */
+function declared(page, cell) {
+  return Object.entries(views)
+    .filter(([, view]) => view.page === page)
+    .map(([name, view]) => {
+      if (view.needs && !runs(view.needs))
+        return !cell && card(view.title, h("p.dim", {}, `The cell ${view.needs} does not run.`));
+      const { docs, error } = ask(name, { cell }, view.every ?? 0.7);
+      const rows = /** @type {Record<string, Row[]> | undefined} */ (docs[0])?.[view.rows];
+      const isOld = error && rows;
+      return (
+        (!cell || !!rows?.length) &&
+        card(`${view.title}${isOld ? " (old)" : ""}`, trouble(error), list(rows, view.columns))
+      );
+    });
+}
+
+/** @param {(cell: string, node: string) => boolean} isWanted */
+function cellTable(isWanted) {
+  const all = [...nodes.values()].flatMap((node) =>
+    Object.keys(node.cells)
+      .filter((cell) => isWanted(cell, node.node))
+      .map((cell) => ({ cell, node })),
+  );
+  const rows = all.slice(0, ROWS_MAX).map(({ cell, node }) => {
+    const load = node.loads.get(cell);
+    const { calls, errors, p99, cpu, memory } = load ?? UNKNOWN;
+    return [
+      link(cell, "cell", cell),
+      node.node,
+      badge(node.old ? age(node) : node.state),
+      load?.version.slice(0, 19),
+      rate(calls),
+      rate(errors),
+      time(p99),
+      percent(cpu),
+      size(memory),
+    ];
+  });
+  return [
+    table("cell node figures version calls errors p99 CPU memory".split(" "), rows),
+    all.length > ROWS_MAX &&
+      h("p.dim", {}, `${ROWS_MAX} of ${all.length} rows. The filter finds the others.`),
+  ];
+}
+
+function meshPage() {
+  const all = [...nodes.values()];
+  const isLarge = all.length > 8 || all.flatMap((node) => Object.keys(node.cells)).length > 100;
+  const shape = typed["shape"] ?? (isLarge || innerWidth < 700 ? "table" : "graph");
+  const other = shape === "graph" ? "table" : "graph";
+  const flip = () => {
+    typed["shape"] = other;
+    draw();
+  };
+  return [
+    plots(""),
+    card(
+      "Nodes and cells",
+      h("button.corner", { onclick: flip }, `Show as ${other}`),
+      shape === "graph"
+        ? graph()
+        : [
+            input("filter", "Filter", "cell or node"),
+            cellTable((cell, node) => `${cell}@${node}`.includes(typed["filter"] ?? "")),
+          ],
+      trouble([...new Set(all.map((node) => node.old))].filter(Boolean).slice(0, 5).join("\n")),
+    ),
+  ];
+}
+
+/** @param {Values} values */
+function logs(values) {
+  const { docs, error } = ask("logs", { ...values, text: typed["grep"] }, 2);
+  const rows = /** @type {Row[]} */ (docs)
+    .slice(-ROWS_MAX)
+    .reverse()
+    .map((line) => {
+      const [, words = "", trace] =
+        /^(?:level=\S+ cell=\S+ )?(.*?)(?: trace=([0-9a-f]{32}))?$/s.exec(text(line["text"])) ?? [];
+      return [
+        clock(line["at_ns"]),
+        member(line, "level"),
+        member(line, "cell"),
+        text(line["node"]),
+        [h("code", {}, words, " "), member({ trace }, "trace")],
+      ];
+    });
+  return card(
+    "Log lines",
+    input("grep", "Search"),
+    trouble(error),
+    table(["time", "level", "cell", "node", "text"], rows),
+  );
+}
+
+/** @param {string} cell @param {Schema} schema @param {string} service @param {Method} method */
+function methodForm(cell, schema, service, method) {
+  const id = `${service}/${method.name}`;
+  const fields = schema.messages.find((message) => message.name === method.request)?.fields ?? [];
+  // cell call checks the request, and says which field is wrong.
+  const request = () =>
+    fields.flatMap(({ name, type, label }) => {
+      const value = typed[`${id}.${name}`];
+      const isText =
+        !/repeated|map/.test(label) &&
+        (/^(string|bytes)$/.test(type) || /^[A-Z_]+$/.test(value ?? ""));
+      return value ? [`"${name}":${isText ? JSON.stringify(value) : value}`] : [];
+    });
+  const reply = replies.get(id);
+  return h(
+    "details",
+    {},
+    h("summary", {}, h("strong", {}, method.name), " ", h("span.dim", {}, method.comment)),
+    form(
+      write ? "Call" : "Calls need --write",
+      !write,
+      () => submit("call", { cell, method: id, stdin: `{${request().join()}}` }, id),
+      fields.map((field) =>
+        input(
+          `${id}.${field.name}`,
+          field.name,
+          `${field.label.replace("singular", "")} ${field.type}`.trim(),
+        ),
+      ),
+    ),
+    h(
+      "div",
+      { role: "status" },
+      reply && [
+        trouble(reply.error),
+        reply.docs.slice(0, ROWS_MAX).map((doc) => h("pre", {}, JSON.stringify(doc, null, 2))),
+      ],
+    ),
+  );
+}
+
+/** @param {string} cell */
+function cellPage(cell) {
+  const schema = /** @type {Schema | undefined} */ (
+    runs(cell) ? ask("describe", { cell }, 30).docs[0] : undefined
+  );
+  const methods = schema?.services.map(({ name, methods }) =>
+    methods.map((method) => methodForm(cell, schema, name, method)),
+  );
+  return [
+    plots(cell),
+    card(
+      "Load",
+      cellTable((name) => name === cell),
+    ),
+    h("div", {}, declared("cell", cell)),
+    card("Methods", methods),
+    logs({ cell }),
+  ];
+}
+
+/** @param {string} [trace] */
+function tracePage(trace) {
+  const { docs, error } = trace ? ask("trace", { trace }, 5) : ask("traces", {}, 3);
+  if (!trace)
+    return card(
+      "Recent traces",
+      h("p.dim", {}, "trace-sample in node.conf starts traces."),
+      trouble(error),
+      list(docs[0], "trace start_ns name cell node spans failed duration_ns"),
+    );
+  const { spans, missing } = /** @type {{ spans: Span[], missing: Row[] }} */ (
+    docs[0] ?? { spans: [], missing: [] }
+  );
+  const start = Math.min(...spans.map((span) => Number(span.start_ns)));
+  const whole = Math.max(
+    1,
+    ...spans.map((span) => Number(span.start_ns) - start + span.duration_ns),
+  );
+  const rows = spans.map((span) => [
+    "\u2003".repeat(span.depth) + span.name,
+    link(span.cell, "cell", span.cell),
+    span.node,
+    badge(span.status),
+    time(span.duration_ns / 1e9),
+    h(
+      "svg.bar",
+      { role: "img", "aria-label": `starts after ${time((Number(span.start_ns) - start) / 1e9)}` },
+      h(span.status === "OK" ? "rect" : "rect.bad", {
+        x: `${((Number(span.start_ns) - start) / whole) * 100}%`,
+        width: `${Math.max(0.5, (span.duration_ns / whole) * 100)}%`,
+        height: 12,
+        rx: 3,
+      }),
+    ),
+  ]);
+  return [
+    card(
+      "Spans",
+      trouble(error),
+      table(["span", "cell", "node", "status", "took", "timeline"], rows),
+    ),
+    missing.length > 0 && card("Nodes that are missing", list(missing, "node reason")),
+    logs({ trace }),
+  ];
+}
+
+/** @param {string} [store] @param {string} [name] */
+function tablePage(store, name) {
+  if (![...nodes.values()].some((node) => node.here && node.cells["celldb"]))
+    return h("p.dim", {}, "The cell celldb does not run on this node.");
+  if (!store || !name) {
+    const { docs, error } = ask("tables", {}, 3);
+    const rows = /** @type {Row[]} */ (docs[0] ?? []).map((row) => [
+      link(text(row["name"]), "tables", text(row["store"]), text(row["name"])),
+      text(row["store"]),
+      text(row["mode"]),
+      text(row["rows"]),
+    ]);
+    return card(
+      "Tables of this node",
+      trouble(error),
+      table(["table", "store", "mode", "rows"], rows),
+    );
+  }
+  const { docs, error } = replies.get("sql") ?? ask("rows", { table: `${store}/${name}` }, 3);
+  const rows = /** @type {Row[]} */ (docs.slice(0, ROWS_MAX));
+  return card(
+    `The first ${ROWS_MAX} rows`,
+    form(
+      "Run",
+      false,
+      () => submit("sql", { store, stdin: typed["sql"] }, "sql"),
+      input("sql", "Query", `SELECT count(*) FROM ${name}`),
+    ),
+    trouble(error),
+    table(
+      Object.keys(rows[0] ?? {}),
+      rows.map((row) => Object.values(row).map(text)),
+    ),
+  );
+}
+
+function draw() {
+  const [page = "", ...args] = location.hash.slice(2).split("/").map(decodeURIComponent);
+  const error = setup.error || update();
+  const extra = new Set(
+    Object.values(views).flatMap((view) => (view.page && view.page !== "cell" ? [view.page] : [])),
+  );
+  const own = new Map(
+    Object.entries({
+      "": meshPage,
+      cell: () => cellPage(args[0] ?? ""),
+      traces: () => tracePage(args[0]),
+      logs: () => logs({}),
+      tables: () => tablePage(args[0], args[1]),
+    }),
+  );
+  const pages = [
+    ["", "Mesh"],
+    ["traces", "Traces"],
+    ["logs", "Logs"],
+    ["tables", "Tables"],
+    ...[...extra].sort().map((name) => [name, name]),
+  ];
+  const title = args.join(" / ") || (pages.find(([name]) => name === page)?.[1] ?? "No such page");
+  document.title = `${title} · Cell`;
+  patch(document.body, [
+    h(
+      "header",
+      {},
+      h("strong.logo", {}, "Cell"),
+      h(
+        "nav",
+        {},
+        pages.map(([name = "", label]) =>
+          h("a", { href: to(name), "aria-current": name === page && "page" }, label),
+        ),
+      ),
+      h("span.dim", {}, write ? "may write" : "read-only"),
+    ),
+    h(
+      "main",
+      { id: location.hash, tabindex: -1 },
+      h("h1", {}, title),
+      h("div", {}, trouble(error)),
+      !setup.error && (own.get(page)?.() ?? declared(page)),
+    ),
+  ]);
+  poll(drawSoon);
+}
+
+let timer = 0;
+function drawSoon() {
+  timer ||= setTimeout(() => {
+    timer = 0;
+    draw();
+  }, 40);
+}
+
+/** The key comes in the fragment, which no request carries. It leaves the address at once. */
+function keyTake() {
+  if (!location.hash.startsWith("#key=")) return false;
+  sessionStorage.setItem("key", location.hash.slice("#key=".length));
+  history.replaceState(null, "", "#/");
+  return true;
+}
+
+keyTake();
+const setup = await run("", {});
+const { write, views } = /** @type {{ write: boolean, views: Record<string, View> }} */ (
+  setup.error ? { write: false, views: {} } : setup.docs[0]
+);
+addEventListener("hashchange", () => {
+  if (keyTake()) location.reload();
+  typed = {};
+  replies.clear();
+  draw();
+  document.querySelector("main")?.focus({ preventScroll: true });
+  scrollTo(0, 0);
+});
+setInterval(() => {
+  if (!document.hidden) drawSoon();
+}, 250);
+draw();

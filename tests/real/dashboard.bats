@@ -1,0 +1,21 @@
+#!/usr/bin/env bats
+# Chromium and axe-core judge the page of cell dashboard. `make check-dashboard` runs this.
+
+load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/mesh"
+
+teardown() { mesh_stop; }
+
+@test "each page works in Chromium" {
+	local judges=$CELL_BUILD/real/dashboard
+	mkdir -p "$judges"
+	npm install --silent --ignore-scripts --prefix "$judges" axe-core@4.14.1 playwright-core@1.66.1
+	cp "$BATS_TEST_DIRNAME/dashboard/browser.mjs" "$judges"
+	mesh_start 3 "observers = node1-$$" "trace-sample = 0.02"
+	mesh_on 3 cell -q run greeter
+	until_so 30 mesh_finds 1 greeter 3
+	mesh_begin 1 cell pinger --rate 200 --method greet --duration 0 "greeter@${name[3]}" >/dev/null 2>&1
+	mesh_begin 1 cell -q dashboard --write --link >"$BATS_TEST_TMPDIR/link"
+	until_so 30 test -s "$BATS_TEST_TMPDIR/link"
+	mesh_on 1 node "$judges/browser.mjs" "$(command -v chromium)" "$(<"$BATS_TEST_TMPDIR/link")" "$judges" >&3
+}

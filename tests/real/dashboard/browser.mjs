@@ -1,0 +1,77 @@
+// browser.mjs CHROMIUM LINK FOLDER: use each page, and leave screenshots in FOLDER.
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import axe from "axe-core";
+import { chromium } from "playwright-core";
+
+const [executablePath, link, folder] = process.argv.slice(2);
+const args = ["--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
+const browser = await chromium.launch({ executablePath, args });
+const page = await browser.newPage({ viewport: { width: 1280, height: 720 }, colorScheme: "dark" });
+const html = "<img src=x><b>bold</b>";
+const go = (/** @type {string} */ name) => page.click(`nav >> text=${name}`);
+
+/** @param {string} name @param {string} sign is on the page once it has its data */
+async function judge(name, sign) {
+  await page.waitForSelector(sign, { state: "attached" });
+  await page.screenshot({ path: `${folder}/${name}.png` });
+  await page.evaluate(axe.source);
+  const { violations } = await page.evaluate("axe.run()");
+  const serious = violations.filter(({ impact }) => /serious|critical/.test(impact));
+  assert.deepEqual(serious.map(({ id, nodes }) => `${name}: ${id} ${nodes[0].html}`), []);
+}
+
+page.setDefaultTimeout(60_000);
+page.on("pageerror", (error) => assert.fail(error));
+await page.goto(link);
+await judge("mesh", ".arrow");
+assert.doesNotMatch(page.url(), /key/);
+
+await page.click(".graph a:has-text('greeter')");
+await page.click("summary:has(strong:text-is('Greet'))");
+await page.fill("details[open] input", html);
+await page.keyboard.press("Enter");
+await judge("cell", `pre:has-text("Hello, ${html}!")`);
+assert.equal(await page.locator("main img, main b").count(), 0);
+
+const pid = () => JSON.parse(execFileSync("cell", ["ps", "--mesh", "--json", "greeter"])).instances[0].pid;
+const killed = pid();
+process.kill(killed, "SIGKILL");
+const began = Date.now();
+await page.waitForSelector(`tr:has(.badge:text-is('ready')):not(:has(td:text-is('${killed}')))`);
+console.log(`a killed cell is back after ${Date.now() - began} ms`);
+
+await go("Traces");
+await page.click("td a");
+await judge("trace", ".bar");
+for (const name of ["Logs", "Doctor"]) {
+  await go(name);
+  await judge(name, `main:has(h1:text-is('${name}')) td`);
+}
+await go("Mesh");
+await page.waitForSelector(".arrow");
+await page.screenshot({ path: `${folder}/mesh.png`, fullPage: true });
+await page.emulateMedia({ colorScheme: "light" });
+await page.setViewportSize({ width: 390, height: 800 });
+await judge("phone", "#filter");
+assert.equal(await page.evaluate("document.documentElement.scrollWidth"), 390);
+
+// A simulated feed: 1,000 cells on 50 nodes.
+const count = (/** @type {number} */ n) => [...Array(n).keys()];
+const cellsOf = (/** @type {string} */ node) => count(20).map((i) => `${node}-cell${i}`);
+const answer = (/** @type {unknown} */ doc) => ({ body: `{"exit":0}\n${JSON.stringify(doc)}\n` });
+const nodes = count(50).map((i) => ({ node: `n${i}`, state: "alive", cells: Object.fromEntries(cellsOf(`n${i}`).map((cell) => [cell, 1])) }));
+await page.route("**/topology", (route) => route.fulfill(answer({ nodes })));
+await page.route("**/metrics", (route) => {
+  const points = cellsOf(route.request().postDataJSON().node).map((cell) => ({ labels: { cell, caller: "outside", status: "OK" }, value: Date.now() / 10 }));
+  return route.fulfill(answer({ time_ns: `${Date.now()}000000`, metrics: [{ name: "cell_calls_total", points }] }));
+});
+await page.waitForSelector("text=100 of 1000 rows");
+await page.waitForSelector("td:text-is('100/s')");
+const took = await page.evaluate(`new Promise((done) => {
+  const began = performance.now();
+  addEventListener("hashchange", () => requestAnimationFrame(() => done(performance.now() - began)));
+  document.querySelector("td a").click();
+})`);
+console.log(`with 1,000 cells, a click takes ${Math.round(took)} ms`);
+await browser.close();
