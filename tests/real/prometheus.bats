@@ -83,10 +83,10 @@ has_with_work() { work && has "$1"; }
 	mesh_on 1 cell -q run greeter
 	until_so 20 has "cell_restarts_total{cell=\"greeter\", node=\"${name[1]}\"}"
 	for i in 1 2 3; do
-		until_so 20 replicas_runs 1 greeter
+		until_so 20 eval 'mesh_on 1 cell ps greeter | grep -q " ready "'
 		replicas_kill 1 greeter
 	done
-	until_so 30 fires CellCrashLoop
+	until_so 30 fires CellCrashLoop || { query 'cell_restarts_total > 0'; false; }
 	until_so 30 fires CellDiskFull
 	mesh_kill 2
 	mesh_kill 3
