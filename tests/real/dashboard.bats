@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Chromium and axe-core judge the page of cell dashboard. `make check-dashboard` runs this.
 
-load "$CELL_TOP/tests/lib/node"
+load "$CELL_TOP/tests/lib/http"
 load "$CELL_TOP/tests/lib/mesh"
 
 teardown() { mesh_stop; }
@@ -13,9 +13,13 @@ teardown() { mesh_stop; }
 	cp "$BATS_TEST_DIRNAME/dashboard/browser.mjs" "$judges"
 	mesh_start 3 "observers = node1-$$" "trace-sample = 0.02"
 	mesh_on 3 cell -q run greeter
+	mesh_on 1 cell -q run celldb
+	MANIFEST='[uses]\ncelldb = app macro' dir=${home[1]} mesh_on 1 http_app bank "$BATS_TEST_DIRNAME/dashboard/bank.c"
+	mesh_on 1 cell -q db put account id=1 'owner=<img src=x><b>bold</b>'
+	mesh_begin 1 curl -s --noproxy '*' --rate 40/s "$url/accounts/{1,1,1,1,1,1,1,1,1,2}#[1-9999]" >/dev/null
 	until_so 30 mesh_finds 1 greeter 3
 	mesh_begin 1 cell pinger --rate 200 --method greet --duration 0 "greeter@${name[3]}" >/dev/null 2>&1
 	mesh_begin 1 cell -q dashboard --write --link >"$BATS_TEST_TMPDIR/link"
 	until_so 30 test -s "$BATS_TEST_TMPDIR/link"
-	mesh_on 1 node "$judges/browser.mjs" "$(command -v chromium)" "$(<"$BATS_TEST_TMPDIR/link")" "$judges" >&3
+	LAST_NODE=${home[2]}/run mesh_on 1 node "$judges/browser.mjs" "$(command -v chromium)" "$(<"$BATS_TEST_TMPDIR/link")" "$judges" >&3
 }

@@ -226,11 +226,14 @@ function methodForm(cell, schema, service, method) {
 
 /** @param {string} cell */
 function cellPage(cell) {
+  // Name a node where it runs. A bare name could start one more instance here.
+  const node = [...nodes.values()].find((it) => it.cells[cell] && it.state === "alive");
+  const place = node?.here ? cell : `${cell}@${node?.node ?? ""}`;
   const schema = /** @type {Schema | undefined} */ (
-    runs(cell) ? ask("describe", { cell }, 30).docs[0] : undefined
+    node && ask("describe", { cell: place }, 30).docs[0]
   );
   const methods = schema?.services.map(({ name, methods }) =>
-    methods.map((method) => methodForm(cell, schema, name, method)),
+    methods.map((method) => methodForm(place, schema, name, method)),
   );
   return [
     plots(cell),

@@ -34,16 +34,24 @@ await page.keyboard.press("Enter");
 await judge("cell", `pre:has-text("Hello, ${html}!")`);
 assert.equal(await page.locator("main img, main b").count(), 0);
 
-const pid = () => JSON.parse(execFileSync("cell", ["ps", "--mesh", "--json", "greeter"])).instances[0].pid;
-const killed = pid();
-process.kill(killed, "SIGKILL");
+const cell = (/** @type {string[]} */ ...words) => JSON.parse(execFileSync("cell", [...words, "--json"]));
+const [killed, ...others] = cell("ps", "--mesh", "greeter").instances;
+assert.equal(others.length, 0);
+const row = `td:text-is('${killed.pid}')`;
+await page.waitForSelector(row);
+process.kill(killed.pid, "SIGKILL");
 const began = Date.now();
-await page.waitForSelector(`tr:has(.badge:text-is('ready')):not(:has(td:text-is('${killed}')))`);
+await page.waitForSelector(`tr:has(.badge:text-is('ready')):not(:has(${row}))`);
 console.log(`a killed cell is back after ${Date.now() - began} ms`);
 
 await go("Traces");
 await page.click("td a");
 await judge("trace", ".bar");
+await go("Tables");
+await page.click("td a:text-is('account')");
+await page.fill("#sql", "SELECT owner AS who FROM account");
+await page.keyboard.press("Enter");
+await judge("table", `table:has(th:text-is('who')) td:text-is("${html}")`);
 for (const name of ["Logs", "Doctor"]) {
   await go(name);
   await judge(name, `main:has(h1:text-is('${name}')) td`);
@@ -55,6 +63,10 @@ await page.emulateMedia({ colorScheme: "light" });
 await page.setViewportSize({ width: 390, height: 800 });
 await judge("phone", "#filter");
 assert.equal(await page.evaluate("document.documentElement.scrollWidth"), 390);
+
+// A node that ends keeps its last figures.
+execFileSync("cell", ["--rundir", process.env.LAST_NODE, "-q", "down"]);
+await page.waitForSelector("tr:has-text('gateway'):has(.badge:has-text('old:')):has-text('MiB')");
 
 // A simulated feed: 1,000 cells on 50 nodes.
 const count = (/** @type {number} */ n) => [...Array(n).keys()];
