@@ -21,6 +21,10 @@
 	{                                                                                    \
 		'n', "node", OPTS_LIST, AT(nodes), .value = "NODE", .help = text             \
 	}
+#define CELL_OPTION(text)                                                                    \
+	{                                                                                    \
+		'c', "cell", OPTS_LIST, AT(cells), .value = "CELL", .help = text             \
+	}
 #define FORCE                                                                                \
 	{                                                                                    \
 		'f', "force", OPTS_FLAG, AT(forces),                                         \
@@ -36,8 +40,7 @@ static const struct opts_command set_table = {
 	.summary = "store standard input as a secret's new value",
 	.options =
 		(const struct opts_option[]){
-			{ 'c', "cell", OPTS_LIST, AT(cells), .value = "CELL",
-			  .help = "also grant it to this cell" },
+			CELL_OPTION("also grant it to this cell"),
 			NODE("also copy it to this node"),
 			{ 0, "raw", OPTS_FLAG, AT(is_raw),
 			  .help = "keep the line end of a single line" },
@@ -51,14 +54,18 @@ static const struct opts_command set_table = {
 static const struct opts_command grant_table = {
 	.name = "grant",
 	.summary = "let cells read a secret, here and on its other nodes",
-	.options = (const struct opts_option[]){ NODE("copy it to this node"), { 0 } },
+	.options = (const struct opts_option[]){ CELL_OPTION("the same as the argument"),
+						 NODE("copy it to this node"),
+						 { 0 } },
 	.arguments = (const struct opts_argument[]){ NAME, CELLS, { 0 } },
 };
 static const struct opts_command revoke_table = {
 	.name = "revoke",
 	.summary = "take a secret away from cells or nodes",
-	.options =
-		(const struct opts_option[]){ NODE("delete this node's copy"), FORCE, { 0 } },
+	.options = (const struct opts_option[]){ CELL_OPTION("the same as the argument"),
+						 NODE("delete this node's copy"),
+						 FORCE,
+						 { 0 } },
 	.arguments = (const struct opts_argument[]){ NAME, CELLS, { 0 } },
 };
 static const struct opts_command remove_table = {
@@ -190,6 +197,20 @@ static int value_choose(struct command *command, const struct options *options,
 	return err;
 }
 
+/* A cell may come later, or run only on other nodes. So this is no error. */
+static void unknown_cells_note(struct command *command, const struct secret_edit *edit)
+{
+	for (size_t i = 0; !edit->revokes && i < edit->n_cells; i++) {
+		const struct core_list_request in = { .cell = edit->cells[i] };
+		struct core_cell_page page;
+
+		if (core_list_cells(command_call(command), &in, &page) == 0 && !page.n_cells)
+			command_note(command,
+				     "this node knows no cell %s yet; check its name",
+				     in.cell);
+	}
+}
+
 static int change_report(struct command *command, const struct secret_edit *edit,
 			 const struct secret_info *info)
 {
@@ -203,6 +224,7 @@ static int change_report(struct command *command, const struct secret_edit *edit
 				    info->trouble);
 	if (err || command->is_json)
 		return err;
+	unknown_cells_note(command, edit);
 	if (edit->removes)
 		command_note(command, "%s is removed", info->name);
 	else if (!info->n_cells)
@@ -224,8 +246,6 @@ static int change(struct command *command, const struct options *options)
 	struct secret_edit edit = {
 		.name = opts->args[0],
 		.sets = sets,
-		.n_cells = sets ? options->cells.n : opts->n_args - 1,
-		.cells = sets ? options->cells.items : (const char *const *)opts->args + 1,
 		.n_nodes = options->nodes.n,
 		.nodes = options->nodes.items,
 		.revokes = opts->command == &revoke_table,
@@ -235,6 +255,12 @@ static int change(struct command *command, const struct options *options)
 	struct secret_info info;
 	int err = record_check_name(edit.name, &command->error);
 
+	for (size_t i = 0; !err && i < options->cells.n; i++)
+		err = cell_append(command_call(command), edit.n_cells, edit.cells,
+				  options->cells.items[i]);
+	for (size_t i = 1; !err && i < opts->n_args; i++)
+		err = cell_append(command_call(command), edit.n_cells, edit.cells,
+				  opts->args[i]);
 	if (!err && !sets && !edit.removes && !edit.n_cells && !edit.n_nodes)
 		return command_fail(command, CELL_INVALID_ARGUMENT,
 				    "name a cell, or a node with --node");
@@ -295,6 +321,12 @@ int main(int argc, char **argv)
 
 	if (would_show_value(argc, argv))
 		return cell_status_exit_code(CELL_INVALID_ARGUMENT);
+	if (argc > 1 && strcmp(argv[1], "get") == 0) {
+		(void)fputs(
+			"cell secret: no command prints a value; `cell secret list` shows the rest\n",
+			stderr);
+		return cell_status_exit_code(CELL_INVALID_ARGUMENT);
+	}
 	if (!command_begin(&command, &table, argc, argv, &options))
 		return command.exit_code;
 	verb = command.opts.command;

@@ -67,8 +67,8 @@ int input_read(struct command *command, const char *what, bool is_raw,
 	}
 	if (len == 0 || len > VALUE_MAX_BYTES)
 		return command_fail(command, CELL_INVALID_ARGUMENT,
-				    "%s: standard input must have 1 byte to %d KiB", what,
-				    VALUE_MAX_BYTES >> 10);
+				    "%s: standard input is %s; it must have 1 byte to %d KiB",
+				    what, len ? "too long" : "empty", VALUE_MAX_BYTES >> 10);
 	if (!is_raw && is_padded(value, (size_t)len))
 		command_note(command,
 			     "%s: the value begins or ends with a blank or a line end", what);

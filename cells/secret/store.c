@@ -145,6 +145,11 @@ static void credential_take(struct secrets *secrets, struct cell_call *call,
 
 	if (trimmed.len && trimmed.len <= VALUE_MAX_BYTES)
 		(void)store_hold(secrets, entry, trimmed);
+	else if (value.at)
+		(void)trouble_set(
+			&entry->trouble, SECRET_REASON_ABSENT, CELL_FAILED_PRECONDITION,
+			"%s: the credential %s is %s; mend its file, and restart cellcore.service",
+			entry->record.name, name, trimmed.len ? "over 64 KiB" : "empty");
 	else
 		(void)trouble_set(
 			&entry->trouble, SECRET_REASON_ABSENT, CELL_FAILED_PRECONDITION,

@@ -42,6 +42,17 @@ shop_start() {
 	[ "$(cell secret --json | jq '.secrets | length')" = 0 ]
 }
 
+@test "grant and revoke take --cell, an unknown cell gets a note, and get is explained" {
+	run -0 cell secret set key --cell greter <<<value
+	[[ $output == *"knows no cell greter"* ]]
+	run -0 cell secret grant key --cell greeter pinger
+	[[ $output != *"knows no cell"* ]]
+	cell secret revoke key --cell greter
+	[ "$(cell secret --json | jq -c '.secrets[0].cells | sort')" = '["greeter","pinger"]' ]
+	run -2 cell secret get key
+	[[ $output == *"no command prints a value"* ]]
+}
+
 @test "a missing or refused secret stops the start, and the advice of cell health mends it" {
 	run ! cell run "$shop"
 	[[ $output == *"no secret stripe-key"* ]]
@@ -163,7 +174,10 @@ shop_start() {
 	mkdir -m 700 "$folder"
 	echo MARKER >"$folder/stripe.key"
 	head -c 32 /dev/urandom >"$folder/cell-secret-key"
+	echo >"$folder/blank"
 	CREDENTIALS_DIRECTORY=$folder node_start
+	run ! cell secret set stripe-key --systemd blank
+	[[ $output == *"credential blank is empty"* ]]
 	run ! cell secret set stripe-key --systemd stripe
 	[[ $output == *LoadCredential=stripe:FILE* ]]
 	cell secret set stripe-key --systemd stripe.key --cell shop
