@@ -16,7 +16,7 @@ teardown() { mesh_stop; }
 	mesh_on 1 cell -q run celldb
 	MANIFEST='[uses]\ncelldb = app macro' dir=${home[1]} mesh_on 1 http_app bank "$BATS_TEST_DIRNAME/dashboard/bank.c"
 	mesh_on 1 cell -q db put account id=1 'owner=<img src=x><b>bold</b>'
-	mesh_begin 1 curl -s --noproxy '*' --rate 40/s "$url/accounts/{1,1,1,1,1,1,1,1,1,2}#[1-9999]" >/dev/null
+	mesh_begin 1 curl -s --noproxy '*' --rate 40/s "$url/accounts/1#[1-99999]" >/dev/null
 	until_so 30 mesh_finds 1 greeter 3
 	mesh_begin 1 cell pinger --rate 200 --method greet --duration 0 "greeter@${name[3]}" >/dev/null 2>&1
 	mesh_begin 1 cell -q dashboard --write --link >"$BATS_TEST_TMPDIR/link"

@@ -29,7 +29,9 @@ function boxesFind() {
   for (const node of nodes.values())
     for (const [cell, load] of node.loads)
       for (const [caller, flow] of load.callers) {
-        const [from = "", at = node.node] = caller.split("@");
+        // The front door cannot name its clients.
+        const isWeb = cell === "http" && caller === "unknown";
+        const [from = "", at = node.node] = isWeb ? ["the web"] : caller.split("@");
         if (PLUMBING.has(cell) || PLUMBING.has(from) || from === cell) continue;
         boxOf(cell, node).ins.push([boxOf(from, nodes.get(at) ?? node), flow]);
       }
@@ -37,7 +39,10 @@ function boxesFind() {
   for (let round = 0; round < 5; round++)
     for (const box of boxes.values())
       box.rank = Math.min(5, Math.max(0, ...box.ins.map(([from]) => from.rank + 1)));
-  return [...boxes.values()].sort((a, b) => a.cell.localeCompare(b.cell));
+  return [...boxes.values()].sort(
+    (a, b) =>
+      Number(b.cell === "the web") - Number(a.cell === "the web") || a.cell.localeCompare(b.cell),
+  );
 }
 
 const left = (/** @type {Box} */ box) => LEFT + box.rank * PITCH;
@@ -50,7 +55,10 @@ function arrows(box) {
     const [x, y] = [left(box), box.y + height(box) / 2 + (i - (box.ins.length - 1) / 2) * PORT];
     const errors = flow.errors ? ` · ${percent(flow.errors / flow.calls)} err` : "";
     const bend = from.rank < box.rank ? x - 128 : x0 + 30;
-    const d = `M${x0} ${y0}H${bend - 14}C${bend} ${y0} ${x - 140} ${y} ${x - 120} ${y}H${x - 6}`;
+    // An arrow that skips a column passes above the boxes, or it would seem to start there.
+    const over = box.rank - from.rank > 1 ? from.y - 6 : y0;
+    const start = over === y0 ? "" : `c14 0 6 ${over - y0} 24 ${over - y0}`;
+    const d = `M${x0} ${y0}${start}H${bend - 14}C${bend} ${over} ${x - 140} ${y} ${x - 120} ${y}H${x - 6}`;
     return h(
       `g.arrow.${box.node.old ? "old" : errors ? "bad" : "live"}`,
       {},
@@ -137,7 +145,7 @@ export function graph() {
 /** Five plots of CELL, or of the mesh for "". A line has gaps where nothing is known. @param {string} cell */
 export function plots(cell) {
   const [samples, now] = [history.get(cell) ?? [], Date.now()];
-  const span = Math.min(HISTORY_MS, Math.max(20_000, now - (samples[0]?.at ?? now)));
+  const span = Math.min(HISTORY_MS, Math.max(5000, now - (samples[0]?.at ?? now)));
   const last = samples.at(-1);
   const kinds = /** @type {const} */ ([
     ["calls", "Calls", rate],

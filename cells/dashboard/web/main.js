@@ -7,7 +7,7 @@ import { UNKNOWN, nodes, update } from "./mesh.js";
 /** @import { Kid } from "./dom.js" */
 /** @import { Answer, Values } from "./feed.js" */
 /** @typedef {Record<string, unknown>} Row */
-/** @typedef {{ page?: string, title: string, rows: string, columns: string, needs?: string, every?: number }} View */
+/** @typedef {{ page?: string, title: string, rows: string, columns: string, needs?: string, anywhere?: boolean, every?: number }} View */
 /** @typedef {{ name: string, comment: string, request: string }} Method */
 /** @typedef {{ name: string, type: string, label: string, comment: string }} Field */
 /** @typedef {{ services: { name: string, methods: Method[] }[], messages: { name: string, fields: Field[] }[] }} Schema */
@@ -25,7 +25,8 @@ const trouble = (/** @type {string} */ error) =>
   error && h("pre.trouble", { role: "alert" }, error);
 const clock = (/** @type {unknown} */ ns) => new Date(Number(ns) / 1e6).toLocaleTimeString("en-GB");
 // A command would start the cell that it asks, so the page asks only cells that run.
-const runs = (/** @type {string} */ cell) => [...nodes.values()].some((node) => node.cells[cell]);
+const runs = (/** @type {string} */ cell, anywhere = false) =>
+  [...nodes.values()].some((node) => (anywhere || node.here) && node.cells[cell]);
 
 /** @param {string} name @param {Values} values @param {string} id */
 async function submit(name, values, id) {
@@ -92,8 +93,9 @@ function declared(page, cell) {
   return Object.entries(views)
     .filter(([, view]) => view.page === page)
     .map(([name, view]) => {
-      if (view.needs && !runs(view.needs))
-        return !cell && card(view.title, h("p.dim", {}, `The cell ${view.needs} does not run.`));
+      const absent = view.needs?.split(" ").find((it) => !runs(it, view.anywhere));
+      if (absent)
+        return !cell && card(view.title, h("p.dim", {}, `The cell ${absent} does not run here.`));
       const { docs, error } = ask(name, { cell }, view.every ?? 0.7);
       const rows = /** @type {Record<string, Row[]> | undefined} */ (docs[0])?.[view.rows];
       const isOld = error && rows;
@@ -295,8 +297,7 @@ function tracePage(trace) {
 
 /** @param {string} [store] @param {string} [name] */
 function tablePage(store, name) {
-  if (![...nodes.values()].some((node) => node.here && node.cells["celldb"]))
-    return h("p.dim", {}, "The cell celldb does not run on this node.");
+  if (!runs("celldb")) return h("p.dim", {}, "The cell celldb does not run on this node.");
   if (!store || !name) {
     const { docs, error } = ask("tables", {}, 3);
     const rows = /** @type {Row[]} */ (docs[0] ?? []).map((row) => [

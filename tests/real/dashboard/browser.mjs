@@ -18,7 +18,10 @@ async function judge(name, sign) {
   await page.evaluate(axe.source);
   const { violations } = await page.evaluate("axe.run()");
   const serious = violations.filter(({ impact }) => /serious|critical/.test(impact));
-  assert.deepEqual(serious.map(({ id, nodes }) => `${name}: ${id} ${nodes[0].html}`), []);
+  assert.deepEqual(
+    serious.map(({ id, nodes }) => `${name}: ${id} ${nodes[0].html}`),
+    [],
+  );
 }
 
 page.setDefaultTimeout(60_000);
@@ -34,7 +37,8 @@ await page.keyboard.press("Enter");
 await judge("cell", `pre:has-text("Hello, ${html}!")`);
 assert.equal(await page.locator("main img, main b").count(), 0);
 
-const cell = (/** @type {string[]} */ ...words) => JSON.parse(execFileSync("cell", [...words, "--json"]));
+const cell = (/** @type {string[]} */ ...words) =>
+  JSON.parse(execFileSync("cell", [...words, "--json"]));
 const [killed, ...others] = cell("ps", "--mesh", "greeter").instances;
 assert.equal(others.length, 0);
 const row = `td:text-is('${killed.pid}')`;
@@ -56,9 +60,18 @@ for (const name of ["Logs", "Doctor"]) {
   await go(name);
   await judge(name, `main:has(h1:text-is('${name}')) td`);
 }
+await go("Deployments");
+await judge("Deployments", "text=autoscaler does not run");
+await go("Replicas");
+await judge("Replicas", "text=Copies of tables");
 await go("Mesh");
-await page.waitForSelector(".arrow");
+// The arrows of the page's own calls fade, and those of the load stay.
+await page.waitForSelector(".graph g > .arrow:nth-child(5):last-child");
 await page.screenshot({ path: `${folder}/mesh.png`, fullPage: true });
+assert.ok(
+  !cell("ps", "--mesh").instances.some((it) => it.cell === "consensus"),
+  "a page started it",
+);
 await page.emulateMedia({ colorScheme: "light" });
 await page.setViewportSize({ width: 390, height: 800 });
 await judge("phone", "#filter");
@@ -72,11 +85,20 @@ await page.waitForSelector("tr:has-text('gateway'):has(.badge:has-text('old:')):
 const count = (/** @type {number} */ n) => [...Array(n).keys()];
 const cellsOf = (/** @type {string} */ node) => count(20).map((i) => `${node}-cell${i}`);
 const answer = (/** @type {unknown} */ doc) => ({ body: `{"exit":0}\n${JSON.stringify(doc)}\n` });
-const nodes = count(50).map((i) => ({ node: `n${i}`, state: "alive", cells: Object.fromEntries(cellsOf(`n${i}`).map((cell) => [cell, 1])) }));
+const nodes = count(50).map((i) => ({
+  node: `n${i}`,
+  state: "alive",
+  cells: Object.fromEntries(cellsOf(`n${i}`).map((cell) => [cell, 1])),
+}));
 await page.route("**/topology", (route) => route.fulfill(answer({ nodes })));
 await page.route("**/metrics", (route) => {
-  const points = cellsOf(route.request().postDataJSON().node).map((cell) => ({ labels: { cell, caller: "outside", status: "OK" }, value: Date.now() / 10 }));
-  return route.fulfill(answer({ time_ns: `${Date.now()}000000`, metrics: [{ name: "cell_calls_total", points }] }));
+  const points = cellsOf(route.request().postDataJSON().node).map((cell) => ({
+    labels: { cell, caller: "outside", status: "OK" },
+    value: Date.now() / 10,
+  }));
+  return route.fulfill(
+    answer({ time_ns: `${Date.now()}000000`, metrics: [{ name: "cell_calls_total", points }] }),
+  );
 });
 await page.waitForSelector("text=100 of 1000 rows");
 await page.waitForSelector("td:text-is('100/s')");
