@@ -114,8 +114,10 @@ $(eval $(call core_program,cellc,cellc,$(PROTO_LIB) $(LIBCELL),$(CELLC_LIBS)))
 
 # verbs/NAME.c with a main() becomes cell-NAME. The verbs share the other files there.
 CELLC_VERB_OBJECTS := $(call objects,$(filter-out $(MAIN_FILES),$(wildcard core/cellc/verbs/*.c)))
+CELLC_VERB_LIB := $(O)/lib/libcellc-verbs.a
+$(eval $(call archive,$(CELLC_VERB_LIB),$(CELLC_VERB_OBJECTS)))
 CELLC_VERBS := $(patsubst core/cellc/verbs/%.c,%,$(filter core/cellc/verbs/%,$(MAIN_FILES)))
-$(foreach v,$(CELLC_VERBS),$(eval $(call program,$(O)/bin/cell-$(v),$(O)/obj/core/cellc/verbs/$(v).o $(CELLC_VERB_OBJECTS),$(cellc_LIB) $(COMMAND_ARCHIVES),$(COMMAND_LIBS) -ldl)))
+$(foreach v,$(CELLC_VERBS),$(eval $(call program,$(O)/bin/cell-$(v),$(O)/obj/core/cellc/verbs/$(v).o,$(CELLC_VERB_LIB) $(cellc_LIB) $(COMMAND_ARCHIVES),$(COMMAND_LIBS) -ldl)))
 COMMANDS += $(CELLC_VERBS:%=$(O)/bin/cell-%)
 PROGRAMS += $(CELLC_VERBS:%=$(O)/bin/cell-%)
 
