@@ -1,6 +1,5 @@
 #include "conf.h"
 
-#include <arpa/inet.h>
 #include <cell/internal/file.h>
 #include <cell/internal/foreign.h>
 #include <cell/internal/guess.h>
@@ -116,15 +115,14 @@ static int set_sandbox(struct parse *parse, void *member, const char *value)
 	return 0;
 }
 
-/* "10.0.0.5:9464" or "[::1]:9464". */
+/* The shape of "10.0.0.5:9464" or "[::1]:9464". The cell that listens checks the rest. */
 static bool is_address(const char *text)
 {
-	char ip[INET6_ADDRSTRLEN], port[6], more;
-	struct in6_addr parsed;
+	char ip[46], port[6], more;
 
-	return sscanf(text, *text == '[' ? "[%45[^]]]:%5[0-9]%c" : "%45[^:]:%5[0-9]%c", ip,
-		      port, &more) == 2 &&
-	       inet_pton(*text == '[' ? AF_INET6 : AF_INET, ip, &parsed) == 1 &&
+	return sscanf(text,
+		      *text == '[' ? "[%45[0-9a-fA-F:.]]:%5[0-9]%c" : "%45[0-9.]:%5[0-9]%c",
+		      ip, port, &more) == 2 &&
 	       strtoul(port, NULL, 10) <= UINT16_MAX;
 }
 

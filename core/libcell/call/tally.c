@@ -8,6 +8,7 @@
 #include <cell/internal/proxy.h>
 #include <cell/internal/trace.h>
 #include <core.cell.h>
+#include <intake.cell.h>
 #include <stdio.h>
 
 /* Each one becomes series in Prometheus. Further callers share a tally. */
@@ -188,7 +189,7 @@ int tally_report(struct cell_call *call, const struct runtime *rt,
 	return is_whole ? 0 : no_memory(cell_error_slot(call), "statistics");
 }
 
-/* It names the instance, so that an ending cell never starts telemetry. */
+/* It names the instance, so that an ending cell never starts one. */
 static int hand_over(struct cell_call *call, struct runtime *rt)
 {
 	static const char name[] = "cell.figures.v1.Final/HandOver";
@@ -204,13 +205,14 @@ static int hand_over(struct cell_call *call, struct runtime *rt)
 	struct full_stats stats = { 0 };
 	struct core_instance_page page;
 	struct common_empty nothing;
-	int r = core_list_instances(call, &(struct core_list_request){ .cell = "telemetry" },
+	int r = core_list_instances(call,
+				    &(struct core_list_request){ .cell = intake_ref.cell },
 				    &page);
 
 	for (size_t i = 0; r == 0 && i < page.n_instances; i++)
 		if (page.instances[i].state == CORE_INSTANCE_STATE_READY)
 			r = ops_handlers.stats(call, rt, &stats.report)
-				    ?: cell_invoke(cell_to(call, "telemetry",
+				    ?: cell_invoke(cell_to(call, intake_ref.cell,
 							   page.instances[i].instance),
 						   &none, &method, &stats, &nothing);
 	return r;
@@ -222,7 +224,7 @@ void tally_hand_over(struct cell_call *call, struct runtime *rt)
 	const struct cell_error error = *cell_error(call);
 	int r;
 
-	if ((!rt->callers && !rt->routes) || strcmp(rt->cell, "telemetry") == 0)
+	if ((!rt->callers && !rt->routes) || strcmp(rt->cell, intake_ref.cell) == 0)
 		return;
 	r = hand_over(cell_within_ms(call, HAND_OVER_MS), rt);
 	if (r < 0)

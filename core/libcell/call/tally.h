@@ -34,8 +34,8 @@ int tally_report(struct cell_call *call, const struct runtime *rt,
 		 struct ops_stats_by_caller *out);
 
 /*
- * The instance has drained: give its counts to the cell `telemetry`, if that runs on this
- * node. Waits for a second at most, and keeps CALL's error.
+ * The instance has drained: give its counts to the cell that serves Intake, if that runs on
+ * this node. Waits for a second at most, and keeps CALL's error.
  */
 void tally_hand_over(struct cell_call *call, struct runtime *rt);
 
