@@ -46,6 +46,7 @@ static const struct kind {
 			      { "", 1 } } },
 	[CELL_KIT_PATTERN] = { MACRO_VALUE_KIND_STRING, .size = sizeof(struct cell_pattern) },
 	[CELL_KIT_SHARE] = { MACRO_VALUE_KIND_FLOAT, .size = sizeof(int64_t) },
+	[CELL_KIT_TEXTS] = { MACRO_VALUE_KIND_LIST, .size = sizeof(char **) },
 };
 
 /* ARGUMENT's fallback, as if the user had written it. */
@@ -106,6 +107,8 @@ int kit_argument_describe(struct cell_call *call, const struct cell_kit_macro *m
 		wrong = "has an unknown kind";
 	else if (from->size && from->size != kinds[from->kind].size)
 		wrong = "has a member of another type than its kind needs";
+	else if (fallback && from->kind == CELL_KIT_TEXTS)
+		wrong = "is a list, and so can have no fallback";
 	else if (fallback && !measure(from, &value, &number))
 		wrong = "would refuse its own fallback";
 	if (wrong)
@@ -117,6 +120,8 @@ int kit_argument_describe(struct cell_call *call, const struct cell_kit_macro *m
 	*ret = (struct cell_macro_argument){
 		.name = from->name,
 		.kind = kinds[from->kind].written,
+		.of = from->kind == CELL_KIT_TEXTS ? MACRO_VALUE_KIND_STRING
+						   : MACRO_VALUE_KIND_ANY,
 		.is_positional = from->is_positional,
 		.is_required = from->is_required,
 		.fallback = fallback,
@@ -187,6 +192,32 @@ static int refuse(const struct kit_use *use, const struct cell_kit_argument *arg
 	return CELL_INVALID_ARGUMENT;
 }
 
+static int texts_read(const struct kit_use *use, const struct cell_kit_argument *argument,
+		      const struct macro_value *list, const char *const **ret_texts)
+{
+	const struct macro_attribute *mine = use->mine;
+	const char **texts = cell_arena_calloc(cell_arena(use->work->call),
+					       mine->n_values + 1, sizeof *texts);
+	int64_t n = 0;
+
+	if (!texts) {
+		use->work->is_out_of_memory = true;
+		return -ENOMEM;
+	}
+	for (size_t i = 0; i < mine->n_values; i++)
+		if (mine->values[i].parent == (size_t)(list - mine->values) + 1)
+			texts[n++] = mine->values[i].text;
+	if (n < argument->min || (argument->max && n > argument->max))
+		return cell_macro_refuse(use->work, mine, list,
+					 "%s has %" PRId64
+					 " items, and may have at %s %" PRId64,
+					 argument->name, n,
+					 n < argument->min ? "least" : "most",
+					 n < argument->min ? argument->min : argument->max);
+	*ret_texts = texts;
+	return 0;
+}
+
 static int argument_read(const struct kit_use *use, const struct cell_kit_argument *argument,
 			 void *to)
 {
@@ -201,6 +232,8 @@ static int argument_read(const struct kit_use *use, const struct cell_kit_argume
 		fallback = fallback_of(argument);
 		value = &fallback;
 	}
+	if (argument->kind == CELL_KIT_TEXTS)
+		return texts_read(use, argument, value, to);
 	if (!measure(argument, value, &number))
 		return refuse(use, argument, value, number);
 	switch (argument->kind) {
@@ -249,6 +282,16 @@ static void put_text(struct cell_piece *piece, const char *text, bool is_name)
 		cell_piece_put(piece, "%s", text ? text : "NULL");
 }
 
+static void put_texts(struct cell_piece *piece, const char *const *texts)
+{
+	cell_piece_put(piece, "(const char *const[]){ ");
+	for (; texts && *texts; texts++) {
+		cell_piece_literal(piece, *texts);
+		cell_piece_put(piece, ", ");
+	}
+	cell_piece_put(piece, "NULL }");
+}
+
 void kit_argument_put(struct cell_piece *piece, enum cell_kit_kind kind, const void *value)
 {
 	const struct cell_pattern *pattern = value;
@@ -258,6 +301,8 @@ void kit_argument_put(struct cell_piece *piece, enum cell_kit_kind kind, const v
 		cell_piece_put(piece, "%s", pattern->arguments ? pattern->arguments : "");
 	} else if (kind == CELL_KIT_TEXT || kind == CELL_KIT_NAME) {
 		put_text(piece, *(const char *const *)value, kind == CELL_KIT_NAME);
+	} else if (kind == CELL_KIT_TEXTS) {
+		put_texts(piece, *(const char *const *const *)value);
 	} else if (kind == CELL_KIT_FLAG) {
 		cell_piece_put(piece, "%s", *(const bool *)value ? "true" : "false");
 	} else {

@@ -68,7 +68,8 @@ enum cell_kit_kind {
 	CELL_KIT_MILLISECONDS, /* "1.5s": int64_t */
 	CELL_KIT_SIZE,         /* "64K": int64_t, in bytes */
 	CELL_KIT_PATTERN,      /* "job-{id}": struct cell_pattern */
-	CELL_KIT_SHARE         /* 0.1, from 0 to 1: int64_t, in billionths */
+	CELL_KIT_SHARE,        /* 0.1, from 0 to 1: int64_t, in billionths */
+	CELL_KIT_TEXTS         /* ["a", "b"]: const char *const *, ended by NULL; or NULL */
 };
 
 struct cell_kit_argument {
