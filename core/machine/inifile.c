@@ -248,10 +248,21 @@ static int continuation_read(struct inifile *file, const char *line, char *value
 	return file->on_value(file->userdata, NULL, file->value_column, value);
 }
 
+/* A colon serves as '=', too. But the key of "telemetry::span = off" has two of its own. */
+static char *equals_find(char *key)
+{
+	char *first = strpbrk(key, "=:"), *next;
+
+	if (!first || strncmp(first, "::", 2) != 0)
+		return first;
+	next = skip_blanks(first + 2 + strspn(first + 2, KEY_CHARACTERS));
+	return *next == '=' ? next : first;
+}
+
 static int setting_read(struct inifile *file, const char *line, char *key)
 {
 	size_t column = (size_t)(key - line) + 1;
-	char *equals = strpbrk(key, file->on_section ? "=:" : "="), *value;
+	char *equals = file->on_section ? equals_find(key) : strchr(key, '='), *value;
 	const char *comment = comment_find(line, key, "#;");
 
 	if (file->on_section && !file->has_section)

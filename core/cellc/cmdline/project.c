@@ -131,6 +131,27 @@ static int set_word(struct parser *parser, const struct key *key, char *value)
 	return list_add(parser, list, value);
 }
 
+/* A namespace, or one attribute of it: "telemetry::span". */
+static bool is_feature(const char *word)
+{
+	const char *colons = strstr(word, "::");
+	char ns[64];
+
+	if (!colons || colons - word >= (ptrdiff_t)sizeof ns)
+		return is_name(word);
+	(void)snprintf(ns, sizeof ns, "%.*s", (int)(colons - word), word);
+	/* Without one of these a program would lose a handler or a guard, and still build. */
+	return is_name(ns) && is_name(colons + 2) && strcmp(ns, "cell") != 0 &&
+	       strcmp(ns, "auth") != 0;
+}
+
+static const char *feature_hint(const char *word)
+{
+	return strstr(word, "::")
+		       ? "; one attribute is NAMESPACE::NAME, but none of cell or auth"
+		       : "";
+}
+
 /* The last word on a feature counts. */
 static int feature_set(struct parser *parser, const char *name, bool is_off)
 {
@@ -152,8 +173,9 @@ static int set_feature(struct parser *parser, const struct key *, char *value)
 	if (!is_off && strcmp(value, "on") != 0)
 		return fail_at(parser, parser->file.value_column,
 			       "'%s' must be on or off, not '%s'", parser->name, value);
-	if (!is_name(parser->name))
-		return fail_at(parser, 1, "'%s' is not a valid namespace", parser->name);
+	if (!is_feature(parser->name))
+		return fail_at(parser, 1, "'%s' is not a valid namespace%s", parser->name,
+			       feature_hint(parser->name));
 	return feature_set(parser, parser->name, is_off);
 }
 
@@ -257,11 +279,11 @@ static int features_parse(struct parser *parser, const char *features)
 			continue;
 		if (value)
 			*value++ = '\0';
-		if (!value || !is_name(name) ||
+		if (!value || !is_feature(name) ||
 		    (strcmp(value, "on") != 0 && strcmp(value, "off") != 0))
 			return cell_fail(parser->file.err, CELL_INVALID_ARGUMENT,
-					 "--features: '%.80s' is not NAME=on or NAME=off",
-					 name);
+					 "--features: '%.80s' is not NAME=on or NAME=off%s",
+					 name, feature_hint(name));
 		r = feature_set(parser, name, strcmp(value, "off") == 0);
 	}
 	return r;

@@ -38,7 +38,8 @@ static bool is_anything_asked(const struct work *w)
 		const struct attribute *a = &w->unit->scan.attributes[i];
 
 		if (request_is_guard(a->ns) ||
-		    (!request_is_off(w->project, a->ns) && !request_is_emit(a->ns, a->name)))
+		    (!request_is_attribute_off(w->project, a->ns, a->name) &&
+		     !request_is_emit(a->ns, a->name)))
 			return true;
 	}
 	return false;

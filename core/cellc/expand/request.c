@@ -57,6 +57,18 @@ bool request_is_off(const struct project *project, const char *ns)
 	return strings_have(project->features_off, strings_count(project->features_off), ns);
 }
 
+bool request_is_attribute_off(const struct project *project, const char *ns, const char *name)
+{
+	for (const char *const *off = project->features_off; off && *off; off++) {
+		const char *rest = text_after(*off, ns);
+
+		if (rest &&
+		    (!*rest || (starts_with(rest, "::") && strcmp(rest + 2, name) == 0)))
+			return true;
+	}
+	return false;
+}
+
 bool request_is_guard(const char *ns)
 {
 	return strcmp(ns, MACRO_GUARDS) == 0;
@@ -99,7 +111,7 @@ static bool always_stays(const struct preparing *p, const char *ns)
 
 static bool is_left_out(const struct preparing *p, const struct macro_attribute *attribute)
 {
-	return (request_is_off(p->project, attribute->ns) &&
+	return (request_is_attribute_off(p->project, attribute->ns, attribute->name) &&
 		!always_stays(p, attribute->ns)) ||
 	       request_is_emit(attribute->ns, attribute->name) ||
 	       !source_of(p, attribute->id);

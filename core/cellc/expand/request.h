@@ -27,6 +27,9 @@ const char *request_path(const char *place_file, const char *cwd, const char *ro
 
 /* Whether the project switched NS off. */
 bool request_is_off(const struct project *project, const char *ns);
+/* The same, or the attribute NS::NAME alone is off. */
+bool request_is_attribute_off(const struct project *project, const char *ns,
+			      const char *name);
 
 /* Whether NS is that of the guards, which are expanded even if it is off. */
 bool request_is_guard(const char *ns);

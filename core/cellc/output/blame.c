@@ -150,12 +150,15 @@ static bool say_off(const struct declaration *declaration, const struct project 
 {
 	for (size_t i = 0; i < declaration->n_attributes; i++) {
 		const struct attribute *a = declaration->attributes[i];
+		const bool is_whole = request_is_off(project, a->ns);
 
-		if (!request_is_off(project, a->ns) || request_is_guard(a->ns))
+		if (!request_is_attribute_off(project, a->ns, a->name) ||
+		    request_is_guard(a->ns))
 			continue;
 		diag_say(diag, SEVERITY_NOTE, &a->at, NULL,
-			 "'%s' may be declared by %s::%s, but the feature '%s' is off", name,
-			 a->ns, a->name, a->ns);
+			 "'%s' may be declared by %s::%s, but the feature '%s%s%s' is off",
+			 name, a->ns, a->name, a->ns,
+			 is_whole ? "" : "::", is_whole ? "" : a->name);
 		return true;
 	}
 	return false;

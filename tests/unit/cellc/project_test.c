@@ -87,6 +87,13 @@ TEST(lets_the_command_line_have_the_last_word)
 {
 	ck_assert_int_eq(parse_with("[features]\na = off\nb = off\n", "a=on,c=off"), 0);
 	ck_assert_str_eq(joined(project.features_off), "b c");
+	ck_assert_int_eq(parse_with("[features]\na::x = off\na::y = off\n",
+				    "a::y=on,b::z=off"),
+			 0);
+	ck_assert_str_eq(joined(project.features_off), "a::x b::z");
+	ck_assert_int_lt(parse_with("[features]\nauth::require = off\n", NULL), 0);
+	ck_assert_int_lt(parse_with("", "cell::handler=off"), 0);
+	ck_assert_int_lt(parse_with("", "a::=off"), 0);
 	ck_assert_int_eq(parse_with("", "telemetry"), CELL_INVALID_ARGUMENT);
 	ck_assert_str_eq(err.text, "--features: 'telemetry' is not NAME=on or NAME=off");
 	ck_assert_int_eq(parse_with("", "telemetry=maybe"), CELL_INVALID_ARGUMENT);
