@@ -64,6 +64,33 @@ static const char *seconds(char out[OUT_NUMBER_SIZE], double s)
 	return out_duration(out, s < 0 || s > 1e9 ? 0 : (uint64_t)(s * 1e9));
 }
 
+static json_t *labels_json(const char *labels)
+{
+	json_t *object = json_object();
+
+	for (size_t len; *labels; labels += len) {
+		const size_t name_len = strcspn(++labels, ":\n");
+
+		len = strcspn(labels, "\n");
+		if (name_len < len)
+			(void)json_object_setn_new(object, labels, name_len,
+						   json_stringn(labels + name_len + 1,
+								len - name_len - 1));
+	}
+	return object;
+}
+
+/* "checkouts_total tier:premium" */
+static const char *series_title(struct command *command, const struct telemetry_series *s)
+{
+	char *title = cell_arena_printf(cell_arena(command_call(command)), "%s%s", s->name,
+					s->labels);
+
+	for (char *at = title; at && (at = strchr(at, '\n'));)
+		*at = ' ';
+	return title ?: s->name;
+}
+
 static json_t *series_json(const struct telemetry_series *s)
 {
 	json_t *object = json_pack("{s:s, s:s, s:s, s:s, s:b, s:f}", "name", s->name, "kind",
@@ -72,6 +99,8 @@ static json_t *series_json(const struct telemetry_series *s)
 				   s->sum);
 	json_t *buckets;
 
+	if (*s->labels)
+		(void)json_object_set_new(object, "labels", labels_json(s->labels));
 	if (s->kind != TELEMETRY_KIND_HISTOGRAM)
 		return object;
 	buckets = json_array();
@@ -127,7 +156,7 @@ static int show_metrics(struct command *command, const char *prefix)
 	for (size_t i = 0; i < report.n_series; i++) {
 		const struct telemetry_series *s = &report.series[i];
 
-		out_cell(table, OUT_PLAIN, "%s", s->name);
+		out_cell(table, OUT_PLAIN, "%s", series_title(command, s));
 		out_cell(table, OUT_PLAIN, "%s", *s->cell ? s->cell : "-");
 		out_cell(table, s->failed ? OUT_BAD : OUT_PLAIN, "%s", s->failed ? "error" : "ok");
 		if (s->kind != TELEMETRY_KIND_HISTOGRAM) {

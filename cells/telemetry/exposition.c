@@ -9,13 +9,19 @@
 static bool point_of_series(struct telemetry_point *point, const struct series *series,
 			    struct cell_arena *arena)
 {
-	const struct telemetry_label labels[] = {
+	char *rest = cell_arena_strdup(arena, series->labels + (*series->labels != '\0'));
+	struct telemetry_label labels[2 + METRIC_LABELS_MAX] = {
 		{ "cell", cell_arena_strdup(arena, series->cell) },
 		{ "outcome", series->failed ? "error" : "ok" },
 	};
 
-	point->n_labels = sizeof labels / sizeof *labels;
-	point->labels = arena_copy(arena, labels, sizeof labels);
+	if (!rest)
+		return false;
+	for (point->n_labels = 2; rest && *rest; point->n_labels++) {
+		labels[point->n_labels].name = strsep(&rest, ":");
+		labels[point->n_labels].value = strsep(&rest, "\n");
+	}
+	point->labels = arena_copy(arena, labels, point->n_labels * sizeof *labels);
 	point->value = series->sum;
 	if (series->metric->kind == METRIC_HISTOGRAM) {
 		point->count = series->count;

@@ -2,7 +2,13 @@
 #include "telemetry.cell.h"
 #include "telemetry.h"
 
+#include <cell/internal/strbuf.h>
+#include <errno.h>
 #include <string.h>
+
+#define LIST(items)  ",\n\t\t(const char *const[]){ " items " NULL }"
+#define NAMES(macro) LIST("$" macro ".name$")
+#define END          "cell_telemetry_end($CALL$, *$STATE$, $RESULT$" NAMES("span") "[0]"
 
 struct span_arguments {
 	const char *name;
@@ -26,6 +32,80 @@ static void sample_apply(struct cell_macro_work *work, struct cell_wrapper *wrap
 			"\t\tcell_telemetry_begin($CALL$, *$STATE$), 0)";
 }
 
+/* The labels of the attribute METRIC, as metrics.h has them. */
+static const char *labels_of(struct cell_macro_work *work,
+			     const struct macro_attribute *metric)
+{
+	struct strbuf labels = strbuf_new(cell_arena(cell_macro_call(work)));
+
+	/* No other argument is a list. */
+	for (size_t i = 0; i < metric->n_values; i++)
+		if (metric->values[i].parent)
+			strbuf_put(&labels, "\n%s", metric->values[i].text);
+	return labels.failed ? NULL : labels.text ?: "";
+}
+
+/* The names and labels of all attributes MACRO, as the items of a list in a template. */
+static const char *names_of(struct cell_macro_work *work, const char *macro, bool *has_labels)
+{
+	const struct macro_plan_request *request = cell_macro_request(work);
+	struct strbuf out = strbuf_new(cell_arena(cell_macro_call(work)));
+
+	for (size_t i = 0; i < request->n_attributes; i++) {
+		const struct macro_attribute *metric = &request->attributes[i];
+		const char *labels, *text;
+
+		if (strcmp(metric->ns, "telemetry") != 0 || strcmp(metric->name, macro) != 0)
+			continue;
+		labels = labels_of(work, metric);
+		text = labels ? cell_macro_printf(work, "%s%s",
+						  cell_macro_text(work, metric, "name", ""),
+						  labels)
+			      : NULL;
+		if (!text)
+			return NULL;
+		*has_labels |= *labels != '\0';
+		strbuf_put(&out, "\"");
+		for (; *text; text++)
+			strbuf_put(&out,
+				   *text < ' ' || *text > '~' || strchr("\"\\$?", *text)
+					   ? "\\%03o"
+					   : "%c",
+				   (unsigned char)*text);
+		strbuf_put(&out, "\",");
+	}
+	return out.failed ? NULL : out.text ?: "";
+}
+
+/* As with `sample`: without labels the wrapper stays as it was released. */
+static int labels_apply(struct cell_macro_work *work, struct cell_wrapper *wrapper)
+{
+	bool has_labels = false;
+	const char *counters = names_of(work, "counter", &has_labels);
+	const char *histograms = names_of(work, "histogram", &has_labels);
+
+	if (!counters || !histograms)
+		return -ENOMEM;
+	if (has_labels)
+		wrapper->after = cell_macro_printf(work, END LIST("%s") LIST("%s") ")",
+						   counters, histograms);
+	return wrapper->after ? 0 : -ENOMEM;
+}
+
+static int labels_check(struct cell_macro_work *work, const struct macro_attribute *mine)
+{
+	const char *labels = labels_of(work, mine);
+	const char *mistake = labels ? metric_labels_mistake(labels) : NULL;
+
+	for (size_t i = 0; i < mine->n_values; i++)
+		if (mine->values[i].parent && strchr(mine->values[i].text, '\n'))
+			mistake = "a label has only one line";
+	return mistake ? cell_macro_refuse(work, mine,
+					   cell_macro_argument(work, mine, "labels"), "%s",
+					   mistake)
+		       : 0;
+}
+
 static int span_check(struct cell_macro_work *work, const struct macro_attribute *mine,
 		      void *arguments, struct cell_wrapper *wrapper)
 {
@@ -33,7 +113,7 @@ static int span_check(struct cell_macro_work *work, const struct macro_attribute
 
 	span->name = cell_macro_text(work, mine, "name", cell_macro_declaration(work)->name);
 	sample_apply(work, wrapper);
-	return 0;
+	return labels_apply(work, wrapper);
 }
 
 static int metric_check(struct cell_macro_work *work, const struct macro_attribute *mine,
@@ -45,7 +125,7 @@ static int metric_check(struct cell_macro_work *work, const struct macro_attribu
 	metric->kind = strcmp(mine->name, "counter") == 0 ? TELEMETRY_KIND_COUNTER
 							  : TELEMETRY_KIND_HISTOGRAM;
 	if (metric_name_is_valid(metric->name))
-		return 0;
+		return labels_check(work, mine) ?: labels_apply(work, wrapper);
 	return cell_macro_refuse(work, mine, cell_macro_argument(work, mine, "name"),
 				 "'%s' is not a valid metric name: a letter, then letters, "
 				 "digits, _ and :, at most %d",
@@ -91,11 +171,11 @@ static const struct cell_kit_argument metric[] = {
 	  .doc = "of the metric: \"deposits_total\"" },
 	{ "help", CELL_KIT_TEXT, CELL_KIT_INTO(struct telemetry_metric, help),
 	  .max = METRIC_HELP_MAX, .doc = "what it counts, for people: at most 160 bytes" },
+	{ "labels", CELL_KIT_TEXTS, .max = METRIC_LABELS_MAX,
+	  .doc = "of its series, at most 8: [\"tier:premium\"]" },
 	{ 0 },
 };
 
-#define NAMES(macro) ",\n\t\t(const char *const[]){ $" macro ".name$ NULL }"
-#define END          "cell_telemetry_end($CALL$, *$STATE$, $RESULT$" NAMES("span") "[0]"
 #define WRAPPER                                                                              \
 	.wrapper = { CELL_ORDER_TRACE, .is_shared = true,                                    \
 		     .state = "__typeof__(uint64_t[10])",                                    \

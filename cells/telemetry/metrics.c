@@ -1,5 +1,6 @@
 #include "metrics.h"
 
+#include <cell/internal/text.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +14,7 @@ const double metric_bounds[METRIC_BOUNDS] = {
 struct metrics {
 	struct metric *metrics; /* METRICS_MAX; sorted would move what series point to */
 	size_t n_metrics;
-	const struct series **sorted; /* by name, cell, failed */
+	const struct series **sorted; /* by name, cell, labels, failed */
 	size_t n_series;
 	struct metrics_counts counts;
 };
@@ -50,6 +51,40 @@ bool metric_name_is_valid(const char *name)
 	size_t len = strlen(name);
 
 	return len && len <= METRIC_NAME_MAX && strchr(letters, *name) && strspn(name, all) == len;
+}
+
+/* LABEL has LEN bytes, and further labels may follow it. */
+static const char *label_mistake(const char *label, size_t len)
+{
+	static const char *const taken[] = { "cell:", "node:",     "outcome:", "le:",
+					     "job:",  "instance:", "__" };
+	const size_t name_len =
+		strspn(label,
+		       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_0123456789");
+
+	if (!name_len || (*label >= '0' && *label <= '9') || label[name_len] != ':' ||
+	    name_len + 1 == len || len > METRIC_LABEL_MAX)
+		return "a label is \"name:value\", of at most 128 bytes; its name is a letter, then letters, digits and _";
+	for (size_t i = 0; i < sizeof taken / sizeof *taken; i++)
+		if (starts_with(label, taken[i]))
+			return "the labels cell, node, outcome, le, job and instance are taken, and so is a name that begins with __";
+	for (const char *other = label + len; other && *other;
+	     other = strchr(other + 1, '\n'))
+		if (strncmp(other + 1, label, name_len + 1) == 0)
+			return "two labels have the same name";
+	return NULL;
+}
+
+const char *metric_labels_mistake(const char *labels)
+{
+	const char *mistake = NULL;
+
+	for (size_t n = 0, len; !mistake && *labels; n++, labels += len) {
+		len = strcspn(++labels, "\n");
+		mistake = n == METRIC_LABELS_MAX ? "a metric has at most 8 labels"
+						 : label_mistake(labels, len);
+	}
+	return mistake;
 }
 
 static struct metric *metric_find(const struct metrics *metrics, const char *name)
@@ -106,24 +141,31 @@ int metrics_declare(struct metrics *metrics, const char *name, enum metric_kind 
 
 /* ---- series ---------------------------------------------------------------------------- */
 
-static int series_compare(const struct series *a, const char *name, const char *cell, bool failed)
-{
-	int r = strcmp(a->metric->name, name);
+struct series_key {
+	const struct metric *metric;
+	const char *cell, *labels;
+	bool failed;
+};
 
-	r = r ? r : strcmp(a->cell, cell);
-	return r ? r : (int)a->failed - (int)failed;
+static int series_compare(const struct series *a, const struct series_key *key)
+{
+	int r = strcmp(a->metric->name, key->metric->name);
+
+	r = r ? r : strcmp(a->cell, key->cell);
+	r = r ? r : strcmp(a->labels, key->labels);
+	return r ? r : (int)a->failed - (int)key->failed;
 }
 
 /* The place of the series among the sorted ones, or where it would go. */
-static size_t series_place(const struct metrics *metrics, const char *name, const char *cell,
-			   bool failed, bool *ret_is_there)
+static size_t series_place(const struct metrics *metrics, const struct series_key *key,
+			   bool *ret_is_there)
 {
 	size_t low = 0, high = metrics->n_series;
 
 	*ret_is_there = false;
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
-		int r = series_compare(metrics->sorted[middle], name, cell, failed);
+		int r = series_compare(metrics->sorted[middle], key);
 
 		if (r == 0) {
 			*ret_is_there = true;
@@ -137,21 +179,23 @@ static size_t series_place(const struct metrics *metrics, const char *name, cons
 	return low;
 }
 
-static struct series *series_get(struct metrics *metrics, const struct metric *metric,
-				 const char *cell, bool failed)
+static struct series *series_get(struct metrics *metrics, const struct series_key *key)
 {
+	const size_t labels_size = strlen(key->labels) + 1;
 	bool is_there;
-	size_t place = series_place(metrics, metric->name, cell, failed, &is_there);
+	size_t place = series_place(metrics, key, &is_there);
 	struct series *series;
 
 	if (is_there)
 		return (struct series *)metrics->sorted[place];
-	series = metrics->n_series < SERIES_MAX ? calloc(1, sizeof *series) : NULL;
+	series = metrics->n_series < SERIES_MAX ? calloc(1, sizeof *series + labels_size)
+						: NULL;
 	if (!series)
 		return NULL;
-	series->metric = metric;
-	series->failed = failed;
-	(void)snprintf(series->cell, sizeof series->cell, "%s", cell);
+	series->metric = key->metric;
+	series->failed = key->failed;
+	memcpy(series->labels, key->labels, labels_size);
+	(void)snprintf(series->cell, sizeof series->cell, "%s", key->cell);
 	memmove(&metrics->sorted[place + 1], &metrics->sorted[place],
 		(metrics->n_series - place) * sizeof(*metrics->sorted));
 	metrics->sorted[place] = series;
@@ -171,8 +215,16 @@ static size_t bucket_of(double value)
 void metrics_take(struct metrics *metrics, const char *cell, const char *name,
 		  enum metric_kind kind, double value, bool failed)
 {
+	const size_t len = strcspn(name, "\n");
+	struct series_key key = { .cell = cell, .labels = name + len, .failed = failed };
+	char bare[METRIC_NAME_MAX + 1] = "";
 	struct series *series;
-	int r = metrics_declare(metrics, name, kind, "", NULL);
+	int r;
+
+	/* An empty name is refused. */
+	if (len < sizeof bare && !metric_labels_mistake(key.labels))
+		memcpy(bare, name, len);
+	r = metrics_declare(metrics, bare, kind, "", NULL);
 
 	/* A counter never falls: what would make it fall is somebody's mistake. */
 	if ((r && r != CELL_RESOURCE_EXHAUSTED) || !isfinite(value) || value < 0 ||
@@ -180,7 +232,8 @@ void metrics_take(struct metrics *metrics, const char *cell, const char *name,
 		metrics->counts.refused++;
 		return;
 	}
-	series = r ? NULL : series_get(metrics, metric_find(metrics, name), cell, failed);
+	key.metric = metric_find(metrics, bare);
+	series = r ? NULL : series_get(metrics, &key);
 	if (!series) {
 		metrics->counts.no_room++;
 		return;

@@ -82,9 +82,13 @@ static int metrics(struct cell_call *call, void *self, const struct telemetry_me
 		if (strncmp(series->metric->name, in->prefix, strlen(in->prefix)) != 0)
 			continue;
 		*item = (struct telemetry_series){
-			.name = series->metric->name, .help = series->metric->help,
-			.cell = series->cell,	      .failed = series->failed,
-			.sum = series->sum,	      .count = series->count,
+			.name = series->metric->name,
+			.help = series->metric->help,
+			.cell = series->cell,
+			.failed = series->failed,
+			.sum = series->sum,
+			.count = series->count,
+			.labels = series->labels,
 		};
 		out->n_series++;
 		if (series->metric->kind == METRIC_COUNTER)

@@ -131,3 +131,19 @@ spans() {
 		        raise AssertionError(path)
 	E
 }
+
+@test "labels make series of their own, and a feature turns off only the spans" {
+	sed -i 's/telemetry::histogram("order_seconds")/telemetry::counter("orders_total", labels = ["tier:\\"gold\\"", "zone:eu:1"])/' teller.c
+	printf '[features]\ntelemetry::span = off\n' >>.cell/project
+	cell -q retire teller
+	cellc $flags -o teller teller.c "-L$CELL_BUILD/lib" -lcell-main -lcell
+	run ! grep -qa 'at the counter' teller
+	cell call teller pay '{"account": 1, "amount": 5}'
+	until cell telemetry metrics >text && [ "$(grep -c '^orders_total{' text)" = 2 ]; do
+		kill -0 "$core"
+		sleep 0.02
+	done
+	grep -F 'outcome="ok",tier="\"gold\"",zone="eu:1"} 1' text
+	[ "$(cell telemetry --json orders | jq -r '.[1].labels.zone')" = eu:1 ]
+	cell telemetry orders | grep -F 'zone:eu:1'
+}

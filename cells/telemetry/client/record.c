@@ -135,7 +135,7 @@ int cell_telemetry_end(struct cell_call *call, const uint64_t *words, int err,
 {
 	const struct scope *scope = (const struct scope *)words;
 	uint64_t now_ns = read_ns(CLOCK_MONOTONIC);
-	const struct telemetry_span span = {
+	struct telemetry_span span = {
 		.n_trace_id = sizeof scope->own.id,
 		.trace_id = scope->own.id,
 		.n_span_id = sizeof scope->own.span,
@@ -153,6 +153,10 @@ int cell_telemetry_end(struct cell_call *call, const uint64_t *words, int err,
 	cell_call_set_trace(call, scope->has_outer ? (const uint8_t *)&scope->outer : NULL);
 	if (!span.name && !*counters && !*histograms)
 		return err;
+	/* A span that is named after a metric does not take its labels. */
+	if (span.name && span.name != name)
+		span.name = cell_arena_strndup(cell_arena(call), span.name,
+					       strcspn(span.name, "\n"));
 	if (now_ns < paused_until_ns) {
 		n_dropped++;
 	} else if (post(call, &span, counters, histograms) < 0) {

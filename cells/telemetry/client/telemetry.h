@@ -25,7 +25,7 @@ void cell_telemetry_begin(struct cell_call *call, uint64_t *scope);
 /*
  * End it, and post it as SPAN, unless that is NULL, with a sample for each name in the two
  * NULL-terminated lists. Waits only to connect, for 20 ms at most. Keeps CALL's error.
- * Returns ERR.
+ * Labels follow a name, each as a newline and "name:value". Returns ERR.
  */
 int cell_telemetry_end(struct cell_call *call, const uint64_t *scope, int err,
 		       const char *span, const char *const *counters,
