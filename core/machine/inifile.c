@@ -248,7 +248,7 @@ static int continuation_read(struct inifile *file, const char *line, char *value
 	return file->on_value(file->userdata, NULL, file->value_column, value);
 }
 
-/* A colon serves as '=', too. But the key of "telemetry::span = off" has two of its own. */
+/* A colon serves as '=', too. But the key of "space::name = off" has two of its own. */
 static char *equals_find(char *key)
 {
 	char *first = strpbrk(key, "=:"), *next;
