@@ -58,6 +58,22 @@ backup_under_load() {
 	backup_under_load
 }
 
+@test "a deployed cell is ready again when the backup ends" {
+	shop_version v1
+	cell -q deploy "$shop"
+	shop_label
+	for _ in 1 2; do
+		cell -q backup --force node.tar
+		shop_count_is ready 1
+	done
+	[ "$(how_of node.tar shop)" = drained ]
+	cell -q backup --without registry --without gateway less.tar
+	run -1 copy cell restore --same-node less.tar
+	[[ $output == *"--without gateway, so --same-node finds no key"* ]]
+	run -0 copy cell restore less.tar
+	[[ $output == *"no bundles: deploy each cell again"* ]]
+}
+
 @test "a cell does not start while its folder is copied" {
 	shop_version v1
 	exec {lock}>"$CELL_STATEDIR/shop.paused"
@@ -97,12 +113,17 @@ backup_under_load() {
 	head -c 700000 /dev/urandom >"$state/closed/$(printf 'long%.0s' {1..50})"
 	echo odd >"$state/"$'a\\b\nc\xff'
 	ln -s "$CELL_RUNDIR/key" "$state/link"
+	ln -s /state/empty "$state/inside"
+	ln -s "$state/empty" "$state/inside-too"
 	chmod 751 "$state/closed"
 	cell -q disable pinger
 	cp -a "$state" wanted
 	mkfifo "$state/pipe"
 	run -0 cell backup node.tar
 	[[ $output == *"state/notes/pipe "*"a socket, pipe or device"* ]]
+	[[ $output == *"the link state/notes/link"* && $output != *notes/inside* ]]
+	run -2 cell backup "$state/node.tar"
+	[[ $output == *"is in the node's state directory"* ]]
 	tar -xf node.tar
 	b2sum --quiet -c B2SUMS
 
@@ -131,6 +152,12 @@ backup_under_load() {
 	run -1 cell backup --verify changed.tar
 	run -1 copy cell restore "$CELL_RUNDIR/node.conf"
 	[[ $output == *'not a file of `cell backup`' ]]
+	gzip -k node.tar
+	run -1 copy cell restore node.tar.gz
+	[[ $output == *"decompress it first" ]]
+	tar -cf other.tar cut.tar
+	run -1 copy cell restore other.tar
+	[[ $output == *"packed again" ]]
 	[ ! -e "$dir/new" ]
 
 	run -1 cell restore node.tar
@@ -165,8 +192,20 @@ backup_under_load() {
 	[[ $output == *state/secret/master.key* ]]
 	run -1 grep key < <(tar -tf bare.tar)
 	run -1 copy cell restore --same-node bare.tar
-	copy cell -q restore bare.tar
+	run -0 copy cell -q restore bare.tar
+	[[ $output == *"put '$new/secret/master.key' back"*--db-keys* && $output != *gateway* ]]
 	[ -e "$new/secret/word.sealed" ]
+
+	rm "$CELL_STATEDIR/secret/master.key"
+	run -0 cell backup lost.tar
+	[[ $output == *"the master key: systemd keeps it, or it is lost"* ]]
+}
+
+@test "a full disk is not blamed on a cell" {
+	mkdir "$CELL_STATEDIR/notes" small
+	head -c 2000000 /dev/urandom >"$CELL_STATEDIR/notes/text"
+	run -1 bwrap --dev-bind / / --size 1048576 --tmpfs "$PWD/small" cell backup small/node.tar
+	[[ $output == *"No space left on device" ]]
 }
 
 @test "a prepared transaction is decided before celldb is saved" {

@@ -51,6 +51,7 @@ int backup_run(struct command *command, const char *const *argv, int out);
 struct pause {
 	const char *cell, *path;
 	size_t n_stopped; /* instances that we must start again */
+	bool is_awaited;  /* it was ready, and the resolver starts it again */
 	sigset_t signals; /* those blocked before */
 	int fd;
 };
@@ -60,6 +61,8 @@ int pause_begin(struct pause *pause, struct command *command, const char *cell,
 		const char *folder);
 /* Let it start again. An instance that does not is a warning. */
 void pause_end(struct pause *pause, struct command *command);
+/* Wait until each of CELLS, an array of names, has a ready instance. Warns if one has not. */
+void pause_await(struct command *command, const json_t *cells);
 
 /* ---- save.c, save_folder.c ---- */
 
@@ -71,6 +74,7 @@ struct saving {
 	struct core_node_status node;
 	const char *folder; /* of the backup */
 	json_t *cells, *programs, *left_out;
+	json_t *awaited; /* for pause_await() */
 };
 
 /* Write a backup of the running node to PATH. */

@@ -5,12 +5,17 @@
 #include "../node/node.h"
 
 #include <cell/cell.h>
+#include <cell/internal/clock.h>
 #include <cell/internal/fd.h>
 #include <cell/internal/manifest.h>
 #include <cell/internal/path.h>
 #include <cell/internal/pause.h>
 #include <fcntl.h>
 #include <sys/file.h>
+
+/* The resolver holds back a cell that ends again and again, for up to 30 s. */
+#define AWAIT_MS 40000
+#define LOOK_MS  20
 
 /* Another backup removes the file before it lets go. */
 static int lock_take(struct pause *pause, struct cell_error *err)
@@ -73,6 +78,7 @@ int pause_begin(struct pause *pause, struct command *command, const char *cell,
 				instances[i].state == CORE_INSTANCE_STATE_READY ||
 				instances[i].state == CORE_INSTANCE_STATE_STARTING ||
 				instances[i].state == CORE_INSTANCE_STATE_BACKOFF;
+	pause->is_awaited = r == 0 && n && node_runs(call, cell) && deployed_has(call, cell);
 	/* A failed instance has no process, and to retire it would forgive it. */
 	for (size_t i = 0; r == 0 && i < n; i++)
 		if (instances[i].state != CORE_INSTANCE_STATE_FAILED)
@@ -108,4 +114,29 @@ void pause_end(struct pause *pause, struct command *command)
 			  pause->cell, cell_error(call)->text);
 	*cell_error_slot(call) = before;
 	(void)sigprocmask(SIG_SETMASK, &pause->signals, NULL);
+}
+
+void pause_await(struct command *command, const json_t *cells)
+{
+	const uint64_t end_ms = clock_ms(CLOCK_MONOTONIC) + AWAIT_MS;
+	struct cell_call *call = command_call(command);
+	const struct cell_error before = *cell_error(call);
+
+	for (size_t i = 0; i < json_array_size(cells); i++) {
+		const char *cell = json_string_value(json_array_get(cells, i));
+		const struct cell_arena_mark mark = cell_mark(call);
+
+		while (!node_runs(call, cell) && deployed_has(call, cell)) {
+			if (clock_ms(CLOCK_MONOTONIC) >= end_ms ||
+			    cell_sleep_ms(call, LOOK_MS) < 0) {
+				out_print(
+					&command->err, OUT_WARN,
+					"%s: warning: %s did not start again: see `cell rollout status %s`\n",
+					command->name, cell, cell);
+				break;
+			}
+			cell_rewind(call, mark);
+		}
+	}
+	*cell_error_slot(call) = before;
 }

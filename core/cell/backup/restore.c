@@ -249,6 +249,45 @@ static int stage_move(struct restoring *restoring, int statedir)
 	return r;
 }
 
+static bool has_left_out(const json_t *contents, const char *name)
+{
+	const json_t *rows = json_object_get(contents, "left_out");
+
+	for (size_t i = 0; i < json_array_size(rows); i++)
+		if (strcmp(contents_text(json_array_get(rows, i), "name"), name) == 0)
+			return true;
+	return false;
+}
+
+/* Say what the node lacks, while the owner can still mend it before the first start. */
+static void gaps_warn(struct restoring *restoring)
+{
+	const json_t *contents = restoring->contents,
+		     *rows = json_object_get(contents, "left_out");
+	const bool has_keys = json_is_true(json_object_get(contents, "keys"));
+	struct command *command = restoring->command;
+	char path[PATH_MAX];
+
+	for (size_t i = 0; !has_keys && i < json_array_size(rows); i++) {
+		const char *name = contents_text(json_array_get(rows, i), "name");
+
+		if (flags_of(name) == TREAT_KEY)
+			out_print(&command->err, OUT_WARN,
+				  "%s: warning: put '%s/%s' back before you start the node\n",
+				  command->name, restoring->setup.statedir,
+				  out_plain(path, sizeof path, name + strlen("state/")));
+	}
+	if (has_left_out(contents, ONLINE_KEYS) && !restoring->db_keys)
+		out_print(
+			&command->err, OUT_WARN,
+			"%s: warning: no encrypted column can be read; if there is one, restore again with --db-keys\n",
+			command->name);
+	if (has_left_out(contents, "state/registry"))
+		out_print(&command->err, OUT_WARN,
+			  "%s: warning: the backup has no bundles: deploy each cell again\n",
+			  command->name);
+}
+
 static int report(struct restoring *restoring)
 {
 	struct command *command = restoring->command;
@@ -269,6 +308,7 @@ static int report(struct restoring *restoring)
 		     contents_text(restoring->contents, "time"),
 		     restoring->options->same_node ? "with its own key"
 						   : "as a new node, in no mesh");
+	gaps_warn(restoring);
 	command_note(command, "start it: cell up%s",
 		     restoring->options->statedir ? backup_text(command, " --statedir %s",
 								shell_word(arena, statedir))
@@ -320,6 +360,11 @@ int backup_restore(struct command *command, const struct backup_options *options
 		r = command_fail(
 			command, CELL_FAILED_PRECONDITION,
 			"'%s' was made with --no-keys, so --same-node finds no key in it",
+			path);
+	if (r == 0 && options->same_node && has_left_out(restoring.contents, "state/gateway"))
+		r = command_fail(
+			command, CELL_FAILED_PRECONDITION,
+			"'%s' was made with --without gateway, so --same-node finds no key in it",
 			path);
 	return file_close(&restoring, r ?: restore(&restoring));
 }

@@ -250,6 +250,9 @@ static int cell_save(struct saving *saving, const char *name)
 						      ? command->error
 						      : *cell_error(command_call(command));
 
+		/* The cell is not to blame for these. */
+		if (r == -ENOSPC || r == -EDQUOT || r == CELL_CANCELLED)
+			return command_fail(command, r, "%s", why.text);
 		return command_fail(command, r, "%s: %s (`--without %s` saves the rest)",
 				    name, why.text, name);
 	}
@@ -267,6 +270,24 @@ static int cell_save(struct saving *saving, const char *name)
 static int rank_of(const char *name)
 {
 	return strcmp(name, "txn") == 0 ? 2 : strcmp(name, "registry") == 0;
+}
+
+/* Secrets do not open without it, so the list must say if the node has none to save. */
+static int master_key_note(struct saving *saving)
+{
+	const char **names;
+	size_t n = 0;
+	int r;
+
+	if (!state_has(saving, "secret") || state_has(saving, "secret/master.key"))
+		return 0;
+	r = names_list(saving,
+		       backup_text(saving->command, "%s/secret", saving->node.statedir),
+		       "*.sealed", &names, &n);
+	if (r == 0 && n)
+		save_leave_out(saving, "cell-secret-key",
+			       "the master key: systemd keeps it, or it is lost");
+	return r;
 }
 
 static int cells_save(struct saving *saving)
@@ -293,11 +314,7 @@ static int cells_save(struct saving *saving)
 			    stat(path, &status) == 0 && S_ISDIR(status.st_mode))
 				r = cell_save(saving, names[i]);
 		}
-	if (state_has(saving, "secret/_settings.sealed") &&
-	    !state_has(saving, "secret/master.key"))
-		save_leave_out(saving, "cell-secret-key",
-			       "the master key, which systemd keeps");
-	return r;
+	return r ?: master_key_note(saving);
 }
 
 static int node_save(struct saving *saving, const char *path, const json_t *contents)
@@ -309,13 +326,28 @@ static int node_save(struct saving *saving, const char *path, const json_t *cont
 		       : tar_writer_init(&saving->tar, fd, &saving->bar.watcher,
 					 cell_arena(command_call(command)), &command->error);
 
+	saving->awaited = json_array();
 	r = r ?: conf_save(saving) ?: manifests_save(saving) ?: cells_save(saving);
 	if (r == 0)
 		bar_step(&saving->bar, "syncing", path, 0);
 	r = r ?: tar_finish(&saving->tar, contents, &command->error) ?: publish(saving, fd, &temporary, path);
 	tar_writer_deinit(&saving->tar);
+	/* Only now, so that the cells are saved close together in time. */
+	if (json_array_size(saving->awaited))
+		bar_step(&saving->bar, "waiting for", "deployed cells", 0);
+	pause_await(command, saving->awaited);
+	json_decref(saving->awaited);
 	out_progress_end(&saving->bar.line);
 	return r;
+}
+
+/* There a cell could read the node's keys, and each backup would hold the one before. */
+static bool folder_is_in_state(const struct saving *saving)
+{
+	char folder[PATH_MAX], state[PATH_MAX];
+
+	return realpath(saving->folder, folder) && realpath(saving->node.statedir, state) &&
+	       cell_path_is_below(folder, state);
 }
 
 int backup_save(struct command *command, const struct backup_options *options,
@@ -340,6 +372,10 @@ int backup_save(struct command *command, const struct backup_options *options,
 	saving.folder = strchr(path, '/') ? backup_text(command, "%.*s",
 							(int)(base_name(path) - path), path)
 					  : ".";
+	if (folder_is_in_state(&saving))
+		return command_fail(
+			command, CELL_INVALID_ARGUMENT,
+			"'%s' is in the node's state directory: choose another folder", path);
 	bar_init(&saving.bar, command);
 	(void)text_timestamp_write(now, time(NULL), 0);
 	contents = json_pack("{s:s, s:s, s:s, s:b, s:o, s:o, s:o}", "node", saving.node.node,

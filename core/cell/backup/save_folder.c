@@ -7,6 +7,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/fd.h>
+#include <cell/internal/manifest.h>
 #include <cell/internal/path.h>
 #include <dirent.h>
 #include <fcntl.h>
@@ -97,6 +98,14 @@ static int folder_walk(struct walk *walk, int fd)
 	return r;
 }
 
+/* Whether the absolute TARGET is outside the state. A sandbox has its folder at /state. */
+static bool target_is_outside(const struct walk *walk, const char *target)
+{
+	return strstr(target, "/..") ||
+	       (!cell_path_is_below(target, "/state") &&
+		!cell_path_is_below(target, walk->saving->node.statedir));
+}
+
 static int link_copy(struct walk *walk, int parent, const char *name,
 		     const struct stat *status)
 {
@@ -104,7 +113,7 @@ static int link_copy(struct walk *walk, int parent, const char *name,
 
 	if (readlinkat(parent, name, target, sizeof target - 1) < 0)
 		return walk_fail(walk);
-	if (target[0] == '/')
+	if (target[0] == '/' && target_is_outside(walk, target))
 		save_leave_out(walk->saving, target,
 			       backup_text(walk->saving->command, "the target of the link %s",
 					   walk->name));
@@ -204,6 +213,8 @@ int save_folder(struct saving *saving, const char *name, const char **how, uint6
 	out_progress_end(&saving->bar.line);
 	if (drains)
 		pause_end(&pause, saving->command);
+	if (drains && pause.is_awaited)
+		(void)json_array_append_new(saving->awaited, json_string(name));
 	if (r < 0)
 		return r;
 	saving->command->error = (struct cell_error){ 0 };

@@ -32,13 +32,32 @@ struct reader {
 	bool has_format, has_sums;
 };
 
+/* What to add about a file that is no backup, judged by its first bytes. */
+static const char *stranger_hint(int fd)
+{
+	static const char *const packers[] = { "\x1f\x8b", "BZh", "\xfd\x37zXZ",
+					       "\x28\xb5\x2f\xfd" };
+	enum { TAR_MAGIC_AT = 257 };
+	char head[512] = "";
+
+	if (pread(fd, head, sizeof head - 1, 0) < 0)
+		return "";
+	for (size_t i = 0; i < sizeof packers / sizeof *packers; i++)
+		if (starts_with(head, packers[i]))
+			return ": it is compressed, so decompress it first";
+	return starts_with(head + TAR_MAGIC_AT, "ustar")
+		       ? ": it is another tar file, or one that was packed again"
+		       : "";
+}
+
 static int damaged(struct reader *reader, const char *why)
 {
 	if (reader->failure)
 		return reader->failure;
 	if (!reader->has_format)
 		return cell_fail(reader->err, CELL_DATA_LOSS,
-				 "it is not a file of `cell backup`");
+				 "it is not a file of `cell backup`%s",
+				 stranger_hint(reader->fd));
 	return cell_fail(reader->err, CELL_DATA_LOSS, "it is cut short or changed: %s",
 			 why ?: "it is no tar file");
 }
