@@ -11,7 +11,7 @@ import { UNKNOWN, nodes, update } from "./mesh.js";
 /** @typedef {{ name: string, comment: string, request: string }} Method */
 /** @typedef {{ name: string, type: string, label: string, comment: string }} Field */
 /** @typedef {{ services: { name: string, methods: Method[] }[], messages: { name: string, fields: Field[] }[] }} Schema */
-/** @typedef {{ name: string, cell: string, node: string, depth: number, start_ns: string, duration_ns: number, status: string }} Span */
+/** @typedef {{ name: string, cell: string, node: string, depth: number, start_ns: string, duration_ns: number, status: string, http_status: number }} Span */
 
 const ROWS_MAX = 100;
 /** @type {Values} What the user has typed or chosen on this page. */
@@ -64,7 +64,13 @@ function member(row, key) {
     .reduce((/** @type {unknown} */ at, part) => /** @type {Row | null} */ (at)?.[part], row);
   if (value === undefined || value === null || value === "") return "";
   if (key === "cell") return link(text(value), "cell", text(value));
-  if (key === "trace") return link(text(value).slice(0, 12), "traces", text(value));
+  // A client with ids of 64 bits puts zeros before them.
+  if (key === "trace")
+    return link(
+      text(value).slice(0, text(value).startsWith("00000000") ? 32 : 12),
+      "traces",
+      text(value),
+    );
   if (/^(state|verdict|outcome|level)$/.test(key)) return badge(text(value));
   if (/^(at|start)_ns$/.test(key)) return clock(value);
   if (key.endsWith("bytes")) return size(Number(value));
@@ -268,10 +274,10 @@ function tracePage(trace) {
     ...spans.map((span) => Number(span.start_ns) - start + span.duration_ns),
   );
   const rows = spans.map((span) => [
-    "\u2003".repeat(span.depth) + span.name,
+    h("span.step", { title: span.name }, "\u2003".repeat(span.depth) + span.name),
     link(span.cell, "cell", span.cell),
     span.node,
-    badge(span.status),
+    badge(span.http_status ? text(span.http_status) : span.status),
     time(span.duration_ns / 1e9),
     h(
       "svg.bar",
@@ -330,8 +336,17 @@ function tablePage(store, name) {
   );
 }
 
+/** @param {string} part of the address, which may be mistyped */
+function decoded(part) {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part;
+  }
+}
+
 function draw() {
-  const [page = "", ...args] = location.hash.slice(2).split("/").map(decodeURIComponent);
+  const [page = "", ...args] = location.hash.slice(2).split("/").map(decoded);
   const error = setup.error || update();
   const extra = new Set(
     Object.values(views).flatMap((view) => (view.page && view.page !== "cell" ? [view.page] : [])),

@@ -51,6 +51,26 @@ console.log(`a killed cell is back after ${Date.now() - began} ms`);
 await go("Traces");
 await page.click("td a");
 await judge("trace", ".bar");
+
+// A request with a 64-bit trace id, for an account that is not there.
+const id = "a3ce929d0e0e4736".padStart(32, "0");
+const door = execFileSync("cell", ["http", "address"], { encoding: "utf8" }).trim();
+await fetch(`${door}/accounts/2`, { headers: { traceparent: `00-${id}-00f067aa0ba902b7-01` } });
+await go("Traces");
+await page.click(`td a:text-is('${id}')`);
+await page.waitForSelector(".badge.warn:text-is('404')");
+await page.setViewportSize({ width: 390, height: 800 });
+const fits =
+  "[...document.querySelectorAll('.scroll')].every((e) => e.scrollWidth <= e.clientWidth)";
+await judge("phone-trace", ".bar");
+assert.ok(await page.evaluate(fits));
+await go("Logs");
+await judge("phone-logs", "main:has(h1:text-is('Logs')) code");
+assert.ok(await page.evaluate(fits));
+await page.setViewportSize({ width: 1280, height: 720 });
+await page.evaluate("location.hash = '#/%ff'");
+await page.waitForSelector("h1:text-is('No such page')");
+
 await go("Tables");
 await page.click("td a:text-is('account')");
 await page.fill("#sql", "SELECT owner AS who FROM account");
