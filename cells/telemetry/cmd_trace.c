@@ -68,7 +68,10 @@ static void began_put(struct out_table *rows, const json_t *row)
 
 static void trace_put(struct out_table *rows, const json_t *row)
 {
-	out_cell(rows, OUT_BOLD, "%.8s", show_text(row, "trace"));
+	const char *id = show_text(row, "trace");
+
+	/* A client with ids of 64 bits puts zeros before them. */
+	out_cell(rows, OUT_BOLD, "%.*s", strspn(id, "0") < 8 ? 8 : 2 * TRACE_ID_SIZE, id);
 }
 
 /* Name each node that did not answer. */

@@ -84,6 +84,11 @@ tries() { cell telemetry --json tries_total | jq '[.[].sum] | add'; }
 	cell logs --mesh -n 0 --grep name=n | sed -n 's/.* name=\(n[0-9]\)/\1/p' | sort | uniq -c >"$dir/pairs"
 	[ "$(grep -c '^ *2 n[0-9]* trace=' "$dir/pairs")" -eq 20 ]
 
+	# The list has enough digits of an id that begins with zeros.
+	given=0000000000000000a3ce929d0e0e4736
+	[ "$(http_code /hello/nobody -H "traceparent: 00-$given-0102030405060708-01")" = 503 ]
+	until_so 10 eval "cell trace --failed | grep -q '^$given '"
+
 	# Node 1 has no observers, and node 3 is gone.
 	mesh_down 3
 	run -0 mesh_on 2 cell trace "$id"
