@@ -1,5 +1,6 @@
 #include "exposition.h"
 
+#include <cell/cell.h>
 #include <cell/internal/array.h>
 #include <cell/internal/strbuf.h>
 #include <inttypes.h>
@@ -31,11 +32,31 @@ static bool point_of_series(struct telemetry_point *point, const struct series *
 	return labels[0].value && point->labels && (point->buckets || !point->n_buckets);
 }
 
-static bool is_among(const struct telemetry_family *families, size_t n, const char *name)
+static bool family_uses(const struct telemetry_family *family, const char *name)
 {
-	for (size_t i = 0; i < n; i++)
-		if (strcmp(families[i].name, name) == 0)
-			return true;
+	const size_t len = strlen(family->name);
+
+	if (strncmp(name, family->name, len) != 0)
+		return false;
+	name += len;
+	return !*name || (family->kind == TELEMETRY_KIND_HISTOGRAM &&
+			  (strcmp(name, "_count") == 0 || strcmp(name, "_sum") == 0 ||
+			   strcmp(name, "_bucket") == 0));
+}
+
+/* Whether REPORT uses the name already. Series are sorted, so "a" is there before "a_sum". */
+static bool clashes(const struct telemetry_snapshot_report *report, struct metric *metric)
+{
+	for (size_t i = 0; i < report->n_metrics; i++) {
+		if (!family_uses(&report->metrics[i], metric->name))
+			continue;
+		if (!metric->is_clash_logged)
+			cell_log(CELL_LOG_WARN, "metrics", "metric_left_out",
+				 "name=%s reason=\"the metric %s uses that name\"",
+				 metric->name, report->metrics[i].name);
+		metric->is_clash_logged = true;
+		return true;
+	}
 	return false;
 }
 
@@ -43,7 +64,7 @@ bool exposition_add_metrics(struct telemetry_snapshot_report *report, struct met
 			    struct cell_arena *arena)
 {
 	const struct series *const *all;
-	const size_t n = metrics_series(metrics, &all), n_built_in = report->n_metrics;
+	const size_t n = metrics_series(metrics, &all);
 	struct telemetry_point *points = cell_arena_calloc(arena, n + 1, sizeof *points);
 	struct telemetry_family *family = NULL;
 
@@ -51,9 +72,9 @@ bool exposition_add_metrics(struct telemetry_snapshot_report *report, struct met
 		const struct metric *metric = all[i]->metric;
 		const bool is_histogram = metric->kind == METRIC_HISTOGRAM;
 
-		if (is_among(report->metrics, n_built_in, metric->name))
-			continue;
 		if (!family || family->name != metric->name) {
+			if (clashes(report, (struct metric *)metric))
+				continue;
 			family =
 				(void *)array_push(arena, report->metrics, report->n_metrics);
 			if (!family)

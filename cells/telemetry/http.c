@@ -35,16 +35,22 @@ static void on_request(struct cell_call *call, struct exchange *exchange, void *
 	}
 }
 
+static bool is_auto(const char *address)
+{
+	return !*address || strcmp(address, "auto") == 0;
+}
+
 static int listen_at(struct http_server **ret_server, struct cell_call *call,
 		     struct telemetry *telemetry, const char *address)
 {
-	const bool is_auto = !*address || strcmp(address, "auto") == 0;
 	struct endpoint at;
-	int r = endpoint_parse(&at, is_auto ? FIRST_ADDRESS : address, cell_error_slot(call));
+	int r = endpoint_parse(&at, is_auto(address) ? FIRST_ADDRESS : address,
+			       cell_error_slot(call));
 
 	if (r < 0)
 		return r;
-	for (unsigned left = is_auto ? PORTS_TRIED : 1; left > 0; left--, at.port++) {
+	for (unsigned left = is_auto(address) ? PORTS_TRIED : 1; left > 0;
+	     left--, at.port++) {
 		r = http_server_open_at(ret_server, call, &at, on_request, telemetry);
 		if (r != -EADDRINUSE)
 			break;
@@ -70,6 +76,14 @@ struct http_server *http_start(struct cell_call *call, struct telemetry *telemet
 		said = cell_error(call)->text;
 		cell_log(CELL_LOG_WARN, "http", "http_off", "reason=\"%s\"",
 			 cell_log_quote(reason, sizeof reason, said));
+		/* Nobody may be waiting for an address that we chose ourselves. */
+		if (!is_auto(address)) {
+			(void)snprintf(
+				telemetry->http_trouble, sizeof telemetry->http_trouble,
+				"metrics: %.150s; mend that, then: cell retire telemetry && cell run telemetry",
+				said);
+			cell_set_health(call, telemetry->http_trouble);
+		}
 	}
 	(void)snprintf(telemetry->http, sizeof telemetry->http, "%.150s", said);
 	return server;

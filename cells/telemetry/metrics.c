@@ -212,17 +212,33 @@ static size_t bucket_of(double value)
 	return i;
 }
 
+/* Prometheus takes the same labels in any order for one series. LABELS are valid. */
+static void labels_sort(char *out, const char *labels)
+{
+	*out = '\0';
+	for (size_t len; *labels; labels += len) {
+		char *at = out;
+
+		len = 1 + strcspn(labels + 1, "\n");
+		while (*at && strncmp(at, labels, len) < 0)
+			at += 1 + strcspn(at + 1, "\n");
+		memmove(at + len, at, strlen(at) + 1);
+		memcpy(at, labels, len);
+	}
+}
+
 void metrics_take(struct metrics *metrics, const char *cell, const char *name,
 		  enum metric_kind kind, double value, bool failed)
 {
 	const size_t len = strcspn(name, "\n");
-	struct series_key key = { .cell = cell, .labels = name + len, .failed = failed };
+	char labels[METRIC_LABELS_MAX * (1 + METRIC_LABEL_MAX) + 1];
+	struct series_key key = { .cell = cell, .labels = labels, .failed = failed };
 	char bare[METRIC_NAME_MAX + 1] = "";
 	struct series *series;
 	int r;
 
 	/* An empty name is refused. */
-	if (len < sizeof bare && !metric_labels_mistake(key.labels))
+	if (len < sizeof bare && !metric_labels_mistake(name + len))
 		memcpy(bare, name, len);
 	r = metrics_declare(metrics, bare, kind, "", NULL);
 
@@ -232,6 +248,7 @@ void metrics_take(struct metrics *metrics, const char *cell, const char *name,
 		metrics->counts.refused++;
 		return;
 	}
+	labels_sort(labels, name + len);
 	key.metric = metric_find(metrics, bare);
 	series = r ? NULL : series_get(metrics, &key);
 	if (!series) {

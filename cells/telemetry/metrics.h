@@ -30,6 +30,7 @@ struct metric {
 	char name[METRIC_NAME_MAX + 1];
 	char help[METRIC_HELP_MAX + 1];
 	enum metric_kind kind;
+	bool is_clash_logged;
 };
 
 struct series {
@@ -39,7 +40,7 @@ struct series {
 	double sum;
 	uint64_t count;
 	uint64_t buckets[METRIC_BOUNDS + 1];
-	char labels[]; /* "\nname:value" for each */
+	char labels[]; /* "\nname:value" for each, sorted */
 };
 
 struct metrics;

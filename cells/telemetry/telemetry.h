@@ -18,6 +18,7 @@ struct telemetry {
 	struct otlp *otlp; /* NULL: nothing is exported */
 	uint64_t spans, refused, dropped_by_programs;
 	char http[160]; /* where metrics are served, or why not */
+	char http_trouble[256]; /* the health, unless the export has a trouble */
 };
 
 extern const struct intake_handlers intake_handlers;

@@ -93,3 +93,16 @@ greet() { cell pinger --from-here --json -m greet -s 1 -r "$(($1 * 5))" -d 200ms
 	run ! cell doctor
 	[[ $output == *"'localhost' is not auto, off, or an address"* ]]
 }
+
+@test "telemetry is unhealthy if the address in node.conf is taken" {
+	local taken
+	mesh_start 1 "metrics = 127.0.0.1:0"
+	taken=$(mesh_on 1 address)
+	mesh_up 2 "metrics = $taken"
+	until_so 10 eval "mesh_on 2 cell health telemetry | grep -q 'unhealthy.*cannot listen on $taken'"
+	mesh_down 1
+	mesh_on 2 cell retire telemetry
+	mesh_on 2 cell run telemetry
+	mesh_on 2 cell health telemetry
+	get "$taken/metrics" >/dev/null
+}

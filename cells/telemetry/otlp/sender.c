@@ -1,4 +1,5 @@
 /* One signal's requests: one at a time, with retries. */
+#include "../telemetry.h"
 #include "exchange.h"
 #include "export.h"
 #include "secret.cell.h"
@@ -41,7 +42,7 @@ void sender_report(struct cell_call *call, struct sender *sender, char *slot,
 		if (*s->trouble || *s->source_trouble)
 			(void)snprintf(health, sizeof health, "OTLP %s: %s", s->signal,
 				       *s->trouble ? s->trouble : s->source_trouble);
-	cell_set_health(call, health);
+	cell_set_health(call, *health ? health : sender->otlp->telemetry->http_trouble);
 }
 
 /* We read the secret for each request, so a new value applies at once. */

@@ -164,3 +164,31 @@ TEST(the_exposition_is_what_prometheus_reads)
 	ck_assert_ptr_nonnull(strstr(text, "t_seconds_count{cell=\"bank\",outcome=\"ok\"} 2\n"));
 	cell_arena_deinit(&arena);
 }
+
+TEST(the_order_of_labels_makes_no_new_series)
+{
+	metrics_take(metrics, "bank", "a\nx:1\ny:2\nxy:3", METRIC_COUNTER, 1, false);
+	metrics_take(metrics, "bank", "a\ny:2\nxy:3\nx:1", METRIC_COUNTER, 2, false);
+	ck_assert_uint_eq(n_series(), 1);
+	ck_assert_str_eq(series_at(0)->labels, "\nx:1\nxy:3\ny:2");
+	ck_assert_double_eq(series_at(0)->sum, 3);
+}
+
+TEST(a_name_that_a_histogram_uses_is_left_out)
+{
+	static const char *const names[] = { "a_bucket", "a_count", "a_sum",
+					     "a_total",  "b",       "b_count" };
+	struct telemetry_snapshot_report report = { 0 };
+	struct cell_arena arena;
+
+	cell_arena_init(&arena, 0);
+	for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+		metrics_take(metrics, "bank", names[i], METRIC_COUNTER, 1, false);
+	metrics_take(metrics, "bank", "a", METRIC_HISTOGRAM, 1, false);
+	ck_assert(exposition_add_metrics(&report, metrics, &arena));
+	ck_assert_uint_eq(report.n_metrics, 4);
+	ck_assert_str_eq(report.metrics[0].name, "a");
+	ck_assert_str_eq(report.metrics[1].name, "a_total");
+	ck_assert_str_eq(report.metrics[3].name, "b_count");
+	cell_arena_deinit(&arena);
+}
