@@ -20,9 +20,10 @@ as_ada 'cell down'
 systemctl is-enabled cellcore.service
 [ "$(stat -c %U "/proc/$(pid_of greeter)")" = _cell ]
 
-# The calls that the README shows for a mesh, on this one node. Spying has no end.
+# The calls that the README shows for a mesh, on this one node. Two of them have no end.
 sed -n '/^    export PATH=/,/^$/p' /check/README.md |
-	sed '/export PATH\|make stop-mesh/d; s/node3/node1/; s/cell spy [a-z]*/timeout 1 & || [ $? = 124 ]/' >/tmp/readme
+	sed '/export PATH\|make stop-mesh/d; s/node3/node1/
+		s/cell \(spy [a-z]*\|dashboard\)/timeout 1 & || [ $? = 124 ]/' >/tmp/readme
 says 'Hello, Ada!' sh -ex /tmp/readme
 says fast cell consensus get mode
 says my-value cell dht get my-key
