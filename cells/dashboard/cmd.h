@@ -1,4 +1,4 @@
-/* What the files of `cell dashboard` share. */
+/* The files of `cell dashboard` share these declarations. */
 #pragma once
 
 #include <cell/internal/http/server.h>

@@ -70,7 +70,7 @@ extern const struct cell_macro_provider secret_provider;
 
 int store_open(struct secrets *secrets, struct cell_call *call);
 void store_close(struct secrets *secrets);
-/* What is wrong with the file of the master key, in ARENA; or NULL. */
+/* Returns the fault of the master key's file, in ARENA; or NULL. */
 const char *store_key_trouble(const struct secrets *secrets, struct cell_arena *arena);
 struct entry *store_find(const struct secrets *secrets, const char *name);
 /* The same, but NULL for one that is removed. */

@@ -173,7 +173,7 @@ static int refresh(struct cell_call *call, void *self, const struct auth_login_r
 }
 
 /*
- * Whom the request's headers name. The first one that is there counts, as at the front door.
+ * Find the user in the request's headers. The first one counts, as at the front door.
  * API_KEY is NULL if the route does not read that header.
  */
 static int caller_find(struct auth *auth, struct cell_call *call, const char *authorization,

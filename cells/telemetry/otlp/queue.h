@@ -10,7 +10,7 @@
 /* With its resources, a request stays below the 4 MiB that most receivers take. */
 #define BATCH_BYTES (1 << 20)
 
-/* Whom an item is about. The node's metrics have the cell "". */
+/* The source of an item. The node's metrics have the cell "". */
 struct origin {
 	const char *cell;
 	uint64_t instance;
