@@ -1,6 +1,7 @@
 #include "builtin_part.h"
 
 #include <cell/cell.h>
+#include <cell/internal/deliver.h>
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/text.h>
 #include <dlfcn.h>
@@ -240,13 +241,39 @@ static bool is_in_libc(const char *name)
 	return found;
 }
 
+/* Only `stream` or `jobs` calls a subscriber or a job: once for each message, for no user. */
+static int delivered_check(struct cell_macro_work *work, const struct signature *s)
+{
+	const struct macro_plan_request *request = cell_macro_request(work);
+	const struct macro_attribute *end = request->attributes + request->n_attributes;
+	const struct macro_attribute *by = request->attributes;
+
+	while (by < end && !macro_is_delivered(by->ns, by->name))
+		by++;
+	if (by == end)
+		return 0;
+	if (s->in_streams || s->out_streams)
+		return cell_macro_refuse(work, NULL, NULL, "a function with %s::%s cannot stream",
+					 by->ns, by->name);
+	for (const struct macro_attribute *it = request->attributes; it < end; it++) {
+		if (!macro_is_guard(it->ns, it->name) && strcmp(it->ns, "http") != 0)
+			continue;
+		(void)cell_macro_refuse(work, NULL, NULL,
+					"no user calls a function with %s::%s; remove %s::%s",
+					by->ns, by->name, it->ns, it->name);
+		cell_macro_note(work, "put it on the handler that starts the work");
+		return CELL_INVALID_ARGUMENT;
+	}
+	return 0;
+}
+
 static int handler_read(struct cell_macro_work *work, const struct macro_attribute *mine,
 			struct signature *s)
 {
 	const struct macro_declaration *declaration = cell_macro_declaration(work);
 	const struct macro_value *said = cell_macro_argument(work, mine, "name");
 	const char *name = said ? said->text : declaration->name;
-	int r = parameters_read(work, s);
+	int r = parameters_read(work, s) ?: delivered_check(work, s);
 
 	if (r == 0)
 		r = service_find(work, mine, s);

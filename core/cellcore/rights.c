@@ -1,6 +1,7 @@
 #include "rights.h"
 
 #include <cell/internal/foreign.h>
+#include <cell/internal/deliver.h>
 #include <cell/internal/http_marks.h>
 #include <cell/internal/text.h>
 #include <cell/internal/ticket.h>
@@ -144,10 +145,11 @@ static int may_connect_as(struct kernel *kernel, struct kernel_request *request)
 	if (foreign_has_prefix(request->as_node))
 		return may_connect_as_mesh(kernel, request);
 	may_look = may_observe(kernel, request);
-	if (!target || serves(target, request))
-		request->channels = CHANNELS_FOREIGN;
-	else if (!may_look)
-		return refuse_as(kernel, request);
+	if (target && !serves(target, request))
+		return may_look ? 0 : refuse_as(kernel, request);
+	request->channels = CHANNELS_FOREIGN;
+	if (is_deliverer(request->as_cell))
+		cell_channels_set(&request->channels, CELL_CHANNEL_DELIVER);
 	return 0;
 }
 
@@ -208,6 +210,9 @@ static int may_connect(struct kernel *kernel, struct kernel_request *request)
 	if (strcmp(asker->cell->name, HTTP_CELL) == 0 ||
 	    strcmp(request->cell_name, HTTP_CELL) == 0)
 		cell_channels_set(&request->channels, CELL_CHANNEL_HTTP);
+	/* The same holds for `stream` and `jobs`, and the methods that they deliver to. */
+	if (is_deliverer(asker->cell->name) || is_deliverer(request->cell_name))
+		cell_channels_set(&request->channels, CELL_CHANNEL_DELIVER);
 	/* `http` passes each user on, and every cell may ask `auth` about a ticket. */
 	if (strcmp(asker->cell->name, HTTP_CELL) == 0 ||
 	    strcmp(request->cell_name, AUTH_CELL) == 0)

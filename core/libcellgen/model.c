@@ -168,6 +168,7 @@ static const char *const channel_names[] = {
 	[CELL_CHANNEL_MACRO] = "CELL_CHANNEL_MACRO",
 	[CELL_CHANNEL_TICKET] = "CELL_CHANNEL_TICKET",
 	[CELL_CHANNEL_ISSUE] = "CELL_CHANNEL_ISSUE",
+	[CELL_CHANNEL_DELIVER] = "CELL_CHANNEL_DELIVER",
 	[INTAKE_CHANNEL] = "0xfe",
 };
 
@@ -181,6 +182,8 @@ uint8_t gen_package_channel(const char *package)
 		return CELL_CHANNEL_TICKET;
 	if (!strcmp(package, "cell.issue.v1"))
 		return CELL_CHANNEL_ISSUE;
+	if (!strcmp(package, "cell.deliver.v1"))
+		return CELL_CHANNEL_DELIVER;
 	if (!strcmp(package, "cell.intake.v1"))
 		return INTAKE_CHANNEL;
 	if (!strcmp(package, "cell.consensus.v1") ||

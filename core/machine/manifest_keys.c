@@ -727,7 +727,7 @@ int manifest_key_line(struct parser *parser, const char *name, size_t column, ch
 
 /* ---- [uses] ---- */
 
-/* The channels that have a name here. Only cellcore gives out the channel http. */
+/* The channels that have a name here. Only cellcore gives out http and deliver. */
 static const uint8_t named_channels[] = { CELL_CHANNEL_APP,    CELL_CHANNEL_CONSENSUS,
 					  CELL_CHANNEL_OPS,    CELL_CHANNEL_MACRO,
 					  CELL_CHANNEL_TICKET, CELL_CHANNEL_ISSUE };

@@ -96,7 +96,7 @@ wire() {
 		wire = Wire()
 		wire.send(REQUEST, 1, ADA, method("cell.greeter.v1.Greeter/Insult"))
 		expect(wire.recv(), ERROR, 1, 12)
-		wire.send(REQUEST, 2, ADA, GREET, channel=7)
+		wire.send(REQUEST, 2, ADA, GREET, channel=8)
 		expect(wire.recv(), ERROR, 2, 12, b"reserved")
 		wire.send(REQUEST, 3, ADA, GREET, channel=0x90)
 		expect(wire.recv(), ERROR, 3, 12)

@@ -8,6 +8,7 @@
 #include "session.h"
 
 #include <cell/cell.h>
+#include <cell/internal/deliver.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -221,7 +222,9 @@ void provider_use_macro(struct provider *provider, const struct macro_attribute 
 static bool is_in(const struct scan *scan, const char *ns)
 {
 	for (size_t i = 0; i < scan->n_attributes; i++)
-		if (strcmp(scan->attributes[i].ns, ns) == 0)
+		if (strcmp(scan->attributes[i].ns, ns) == 0 ||
+		    (strcmp(ns, "cell") == 0 &&
+		     macro_is_delivered(scan->attributes[i].ns, scan->attributes[i].name)))
 			return true;
 	return false;
 }

@@ -111,10 +111,13 @@ static bool always_stays(const struct preparing *p, const char *ns)
 
 static bool is_left_out(const struct preparing *p, const struct macro_attribute *attribute)
 {
-	return (request_is_attribute_off(p->project, attribute->ns, attribute->name) &&
-		!always_stays(p, attribute->ns)) ||
-	       request_is_emit(attribute->ns, attribute->name) ||
-	       !source_of(p, attribute->id);
+	const struct attribute *a = source_of(p, attribute->id);
+
+	if (a && a->implied_by)
+		a = a->implied_by;
+	return !a || request_is_emit(a->ns, a->name) ||
+	       (request_is_attribute_off(p->project, a->ns, a->name) &&
+		!always_stays(p, a->ns));
 }
 
 bool request_is_silent(const struct provider *provider)

@@ -2,6 +2,7 @@
 
 #include "../util/vector.h"
 
+#include <cell/internal/deliver.h>
 #include <cell/internal/macrocheck.h>
 
 static const char *const prefixes[] = {
@@ -461,6 +462,36 @@ static void attributes_collect(struct builder *builder,
 	}
 }
 
+/* A subscriber or a job is a handler, also if it does not say so. */
+static void handler_imply(struct builder *builder, struct attribute_list *on)
+{
+	struct cell_arena *arena = builder->context->arena;
+	const struct attribute *cause = NULL;
+	struct attribute *handler;
+
+	for (size_t i = 0; i < builder->attributes.n; i++) {
+		const struct attribute *it = builder->attributes.items[i];
+
+		if (strcmp(it->ns, "cell") == 0 && strcmp(it->name, "handler") == 0)
+			return;
+		if (macro_is_delivered(it->ns, it->name))
+			cause = it;
+	}
+	if (!cause)
+		return;
+	handler = memory_new(arena, 1, sizeof *handler);
+	*handler = *cause;
+	handler->ns = "cell";
+	handler->name = "handler";
+	handler->n_values = 0;
+	handler->implied_by = cause;
+	*VECTOR_ADD(arena, &builder->attributes) = handler;
+	*VECTOR_ADD(arena, &builder->marks) = NULL;
+	*VECTOR_ADD(arena, &on->all) = (struct macro_attribute){
+		.id = (uint32_t)builder->attributes.n, .ns = "cell", .name = "handler"
+	};
+}
+
 /*
  * A declaration of a header sees what its own file says: else it would be another question in
  * each file that includes it. OTHER and OWN are attributes.
@@ -595,6 +626,8 @@ void declare_make(const struct declare_context *context,
 	};
 	/* First, so that their ids are the lowest. */
 	attributes_collect(&builder, source, start, &on);
+	if (declaration->place == MACRO_PLACE_FUNCTION)
+		handler_imply(&builder, &on);
 	context_collect(&builder, &on, SIZE_MAX, &around);
 	declaration->type = type_add(&builder, source->type);
 	if (source->place == MACRO_PLACE_PROTOTYPE)

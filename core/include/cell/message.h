@@ -119,7 +119,8 @@ enum cell_channel {
 	CELL_CHANNEL_MACRO = 0x03,     /* macro coordination, at compile time */
 	CELL_CHANNEL_HTTP = 0x04,      /* from the cell http: only methods with its marks */
 	CELL_CHANNEL_TICKET = 0x05,    /* calls carry the user; `auth` serves tickets on it */
-	CELL_CHANNEL_ISSUE = 0x06      /* `auth` issues tokens for a cell's own users */
+	CELL_CHANNEL_ISSUE = 0x06,     /* `auth` issues tokens for a cell's own users */
+	CELL_CHANNEL_DELIVER = 0x07    /* from `stream` and `jobs`: only methods marked so */
 };
 
 struct cell_method {

@@ -180,7 +180,7 @@ const char *cell_mount_refusal(const char *path)
 const char *cell_channel_name(uint8_t channel, char out[CELL_CHANNEL_NAME_MAX])
 {
 	static const char *const names[] = { "app",  "consensus", "ops",  "macro",
-					     "http", "ticket",    "issue" };
+					     "http", "ticket",    "issue", "deliver" };
 
 	if (channel < sizeof names / sizeof names[0])
 		(void)snprintf(out, CELL_CHANNEL_NAME_MAX, "%s", names[channel]);

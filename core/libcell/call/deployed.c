@@ -36,7 +36,8 @@ static void shed(struct deployed *deployed, const struct served *served)
 	if (served->is_one_way)
 		conn->fresh_ns = now_ns;
 	if (!conn->is_movable || conn->goaway_end ||
-	    (served->channel != CELL_CHANNEL_APP && served->channel != CELL_CHANNEL_HTTP) ||
+	    (served->channel != CELL_CHANNEL_APP && served->channel != CELL_CHANNEL_HTTP &&
+	     served->channel != CELL_CHANNEL_DELIVER) ||
 	    !deployed->shed_ns || now_ns < deployed->next_shed_ns ||
 	    now_ns <= conn->fresh_ns + deployed->shed_ns / 2 ||
 	    now_ns < conn->fresh_ns + lifetime_ns(conn, deployed->shed_ns))

@@ -1,6 +1,7 @@
 #include "guard.h"
 
 #include <cell/internal/array.h>
+#include <cell/internal/deliver.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/part.h>
 #include <cell/internal/text.h>
@@ -248,6 +249,21 @@ static int read_guard(struct reader *reader, struct method_entry *entry, struct 
 	return r;
 }
 
+/* A delivery has no user. The channel keeps all other callers out. */
+static int read_delivered(struct reader *reader, struct method_entry *entry, struct part own)
+{
+	if (part_find(&own, MARK_GUARD).field)
+		return cell_fail(reader->err, CELL_INVALID_ARGUMENT,
+				 "%s: the cell %s calls it without a user; remove its guard",
+				 reader->method, entry->deliverer);
+	if (entry->method->flags & (CELL_METHOD_CLIENT_STREAM | CELL_METHOD_SERVER_STREAM))
+		return cell_fail(reader->err, CELL_INVALID_ARGUMENT,
+				 "%s: the cell %s calls it, so it cannot stream",
+				 reader->method, entry->deliverer);
+	entry->channel = CELL_CHANNEL_DELIVER;
+	return 0;
+}
+
 int guards_read(struct runtime *rt, const struct cell_service *service,
 		struct method_entry *entries, struct cell_error *err)
 {
@@ -267,7 +283,10 @@ int guards_read(struct runtime *rt, const struct cell_service *service,
 		if (!find_named(described, SERVICE_METHOD, service->methods[i].name, &method))
 			method = (struct part){ 0 };
 		own = part_find(&method, METHOD_OPTIONS);
-		if (covers_all || part_find(&own, MARK_GUARD).field)
+		entries[i].deliverer = deliverer_of(own);
+		if (entries[i].deliverer)
+			r = read_delivered(&reader, &entries[i], own);
+		else if (covers_all || part_find(&own, MARK_GUARD).field)
 			r = read_guard(&reader, &entries[i], options, method);
 	}
 	return r;

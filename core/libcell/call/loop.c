@@ -122,7 +122,7 @@ static int say_ready(struct runtime *rt, struct cell_call *call)
 				   rt->program);
 	for (unsigned i = 0; i < rt->n_services; i++)
 		names[note.n_services++] = rt->services[i]->name;
-	r = server_expose(rt, call);
+	r = server_expose(rt, call) ?: server_register_deliveries(rt, call);
 	if (r == 0)
 		r = core_ready(call, &note);
 	if (r == 0 && rt->control)

@@ -414,7 +414,13 @@ static int why_refused(const struct connection *conn, const struct frame *frame,
 		return refuse_channel(conn, frame->channel, why);
 	if (!entry) {
 		rt->stats.unknown++;
-		if (frame->channel > CELL_CHANNEL_ISSUE && frame->channel < 0x80)
+		entry = server_find(rt, CELL_CHANNEL_DELIVER, frame->code);
+		if (entry && entry->deliverer)
+			return cell_fail(why, CELL_PERMISSION_DENIED,
+					 "only the cell %s calls %s; see cell-%s(1)",
+					 entry->deliverer, entry->method->name,
+					 entry->deliverer);
+		if (frame->channel > CELL_CHANNEL_DELIVER && frame->channel < 0x80)
 			return cell_fail(why, CELL_UNIMPLEMENTED, "channel %u is reserved",
 					 frame->channel);
 		return cell_fail(why, CELL_UNIMPLEMENTED,

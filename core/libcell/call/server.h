@@ -23,6 +23,8 @@ struct method_entry {
 	const void *handlers;
 	void *self;
 	const struct guard *guard; /* guard.h; NULL = none */
+	const char *deliverer;     /* the one cell that calls it: see deliver.c; or NULL */
+	uint8_t channel; /* the method's own, unless it has a deliverer */
 	bool is_control; /* only on the control connection */
 	bool is_first;   /* of its service: the array is freed through it */
 	bool is_exposed; /* also served on the channel http: see expose.c */
@@ -83,6 +85,9 @@ void server_methods_free(struct runtime *rt);
  * It fails only if that cell refuses a route.
  */
 int server_expose(struct runtime *rt, struct cell_call *call);
+
+/* Tell `stream` and `jobs` of the methods that have their marks, if there are any. Waits. */
+int server_register_deliveries(struct runtime *rt, struct cell_call *call);
 
 /* Serve the folders that REPORT marks. If there are any, the memory of CALL must stay. */
 struct ops_schema_report;

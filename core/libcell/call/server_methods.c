@@ -22,7 +22,7 @@ struct method_entry *server_find(struct runtime *rt, uint8_t channel, uint32_t h
 		return NULL;
 	for (i = slot_of(rt, hash); rt->methods[i]; i = (i + 1) & (rt->methods_size - 1))
 		if (rt->methods[i]->method->hash == hash &&
-		    (rt->methods[i]->method->channel == channel ||
+		    (rt->methods[i]->channel == channel ||
 		     (channel == CELL_CHANNEL_HTTP && rt->methods[i]->is_exposed)))
 			return rt->methods[i];
 	return NULL;
@@ -88,6 +88,7 @@ int server_register(struct runtime *rt, const struct cell_service *service, cons
 			.invoke = service->invoke[i],
 			.handlers = handlers,
 			.self = self,
+			.channel = service->methods[i].channel,
 			.is_control = is_control,
 			.is_first = i == 0,
 		};

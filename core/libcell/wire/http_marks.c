@@ -1,5 +1,6 @@
 #include <cell/internal/http_marks.h>
 
+#include <cell/internal/deliver.h>
 #include <cell/internal/part.h>
 #include <cell/internal/text.h>
 #include <ops.cell.h>
@@ -67,6 +68,8 @@ static void scan_service(struct scan *scan, struct part package, struct part ser
 		if (method.field != SERVICE_METHOD)
 			continue;
 		options = part_find(&method, METHOD_OPTIONS);
+		if (deliverer_of(options))
+			continue;
 		if (!is_whole && !has(options, MARK_ROUTE) && !has(options, MARK_RPC) &&
 		    !(has(options, MARK_GOOGLE) && has(own, MARK_SERVICE_ROUTES))) {
 			scan->n_private += has(options, MARK_GOOGLE);

@@ -680,7 +680,7 @@ LINK_TEST(an_item_stays_while_the_next_one_arrives)
 LINK_TEST(unknown_methods_and_channels_get_typed_errors)
 {
 	static struct cell_ref ref = CELL_REF("trial");
-	static const uint8_t reserved[] = { 0x07, 0x7f };
+	static const uint8_t reserved[] = { 0x08, 0x7f };
 	const uint8_t *bytes;
 	size_t len;
 	int r;

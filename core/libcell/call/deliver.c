@@ -1,0 +1,48 @@
+/* The channel deliver: tells `stream` and `jobs` of the methods that they are to call. */
+#include "server.h"
+
+#include <cell/cell.h>
+#include <cell/internal/deliver.h>
+#include <ops.cell.h>
+
+static bool is_called_by(const struct runtime *rt, const char *cell)
+{
+	for (unsigned i = 0; i < rt->methods_size; i++)
+		if (rt->methods[i] && rt->methods[i]->deliverer &&
+		    strcmp(rt->methods[i]->deliverer, cell) == 0)
+			return true;
+	return false;
+}
+
+static int register_at(struct runtime *rt, struct cell_call *call, struct cell_ref *ref)
+{
+	static const char name[] = "cell.deliver.v1.Deliverer/Register";
+	const struct cell_arena_mark mark = cell_mark(call);
+	const struct cell_method method = { .name = "Register",
+					    .full_name = name,
+					    .hash = cell_method_hash(name),
+					    .flags = CELL_METHOD_IDEMPOTENT,
+					    .channel = CELL_CHANNEL_DELIVER,
+					    .in = &ops_schema_report_type,
+					    .out = &common_empty_type };
+	struct ops_schema_report report;
+	int r;
+
+	if (!is_called_by(rt, ref->cell))
+		return 0;
+	r = ops_handlers.schema(call, rt, &report);
+	if (r == 0)
+		r = cell_invoke(call, ref, &method, &report, &(struct common_empty){ 0 });
+	if (r < 0)
+		return cell_wrap(cell_error_slot(call), r, "registering at cell '%s'",
+				 ref->cell);
+	cell_rewind(call, mark);
+	return 0;
+}
+
+int server_register_deliveries(struct runtime *rt, struct cell_call *call)
+{
+	static struct cell_ref stream = { .cell = STREAM_CELL }, jobs = { .cell = JOBS_CELL };
+
+	return register_at(rt, call, &stream) ?: register_at(rt, call, &jobs);
+}
