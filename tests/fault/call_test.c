@@ -87,6 +87,23 @@ TEST(a_deadline_travels_on_and_ends_all_of_it)
 	ck_assert(out.cancelled);
 }
 
+TEST(a_stream_ends_at_its_own_deadline_although_the_server_hangs)
+{
+	struct trial_many_cursor cursor;
+	struct trial_blob out;
+	pid_t pid;
+
+	must(trial_once(scene.call, &(struct trial_blob){ 0 }, &out));
+	pid = (pid_t)scene_instance(&scene, "trial").pid;
+	ck_assert_int_eq(kill(pid, SIGSTOP), 0);
+	cursor = trial_many(cell_within_ms(scene.call, 50),
+			    &(struct trial_many_request){ .count = 1u << 30, .size = 64 });
+	while (trial_many_next(&cursor))
+		continue;
+	ck_assert_int_eq(kill(pid, SIGCONT), 0);
+	ck_assert_int_eq(trial_many_end(&cursor), CELL_DEADLINE_EXCEEDED);
+}
+
 TEST(late_reply_is_dropped_and_counted)
 {
 	enum { N = 5 };

@@ -23,6 +23,7 @@
 /* An item of this size is enough work for the peer to be worth a wake-up. */
 #define ITEM_EAGER_BYTES 1024
 #define FIFO_FIRST_SIZE 4096u
+#define GRACE_NS        UINT64_C(1000000000)
 
 struct cell_stream {
 	struct call_root *root;
@@ -58,6 +59,18 @@ struct cell_stream {
 	struct waiter *recv_waiter;
 	struct cell_arena item_arena;
 };
+
+/*
+ * A client's stream may have a nearer deadline than its call. The server ends the stream then,
+ * and says what it was doing. The client waits a little longer for that, but a server may hang.
+ */
+static uint64_t wait_deadline(const struct cell_stream *stream)
+{
+	const uint64_t own_ns = stream->pending ? stream->pending->deadline_ns : UINT64_MAX;
+
+	return deadline_min(stream->root->call.deadline_ns,
+			    own_ns > UINT64_MAX - GRACE_NS ? UINT64_MAX : own_ns + GRACE_NS);
+}
 
 /* A request that waits for room may get another id than it began with. */
 static uint64_t id_of(const struct cell_stream *stream)
@@ -479,7 +492,7 @@ static int send_typed(struct cell_stream *stream, const struct cell_message_type
 			r = cell_sleep_ms(&stream->root->call, 1);
 		} else {
 			r = runtime_wait(rt, stream->root, &stream->send_waiter,
-					 stream->root->call.deadline_ns);
+					 wait_deadline(stream));
 		}
 		if (r < 0) {
 			stream->status = r;
@@ -571,8 +584,7 @@ static uint8_t *recv_raw(struct cell_stream *stream, size_t *ret_len)
 	while (fifo_is_empty(stream)) {
 		if (stream->recv_ended)
 			return NULL;
-		r = runtime_wait(rt, stream->root, &stream->recv_waiter,
-				 stream->root->call.deadline_ns);
+		r = runtime_wait(rt, stream->root, &stream->recv_waiter, wait_deadline(stream));
 		if (r < 0 && fifo_is_empty(stream)) {
 			stream->status = r;
 			(void)cell_fail(stream_error(stream), r, "%s: waiting for an item: %s",
