@@ -62,8 +62,9 @@ backup_under_load() {
 	shop_version v1
 	cell -q deploy "$shop"
 	shop_label
-	for _ in 1 2; do
-		cell -q backup --force node.tar
+	# As failures, these drains would hold the next start back for a minute in all.
+	for _ in {1..9}; do
+		timeout 20 cell -q backup --force node.tar
 		shop_count_is ready 1
 	done
 	[ "$(how_of node.tar shop)" = drained ]

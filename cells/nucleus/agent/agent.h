@@ -26,7 +26,7 @@ struct slot {
 	unsigned n_spawning;
 	uint64_t stuck_ms; /* as last measured */
 	uint32_t failures;
-	uint64_t last_seen, last_failed; /* instances */
+	uint64_t last_seen, last_failed, last_drained; /* instances */
 	uint64_t
 		suspect_above; /* instances above it replace one that ended by itself; or 0 */
 	uint64_t pause_ms, retry_ms;       /* after a failure: how long, and until when */

@@ -284,8 +284,8 @@ void match_wake(struct holding *holding)
 }
 
 /*
- * A crash is the version's failure. Another end that we did not order may be the owner's
- * doing, or the node stops. It counts only if it happens to the successor, too.
+ * A crash is the version's failure. An end after a drain was ordered, by a backup for example.
+ * Any other end counts only if it happens to the successor, too.
  */
 static void note_end(const struct holding *holding, struct slot *slot,
 		     const struct core_instance_info *info)
@@ -295,14 +295,18 @@ static void note_end(const struct holding *holding, struct slot *slot,
 
 	if (info->instance > slot->last_seen)
 		slot->last_seen = info->instance;
+	if (info->state == CORE_INSTANCE_STATE_DRAINING && info->instance > slot->last_drained)
+		slot->last_drained = info->instance;
 	if ((!has_crashed && info->state != CORE_INSTANCE_STATE_GONE) ||
 	    info->instance <= slot->last_failed || was_retired(holding, info->instance))
+		return;
+	slot->must_check = true;
+	if (!has_crashed && info->instance <= slot->last_drained)
 		return;
 	if (has_crashed || (slot->suspect_above && info->instance > slot->suspect_above))
 		slot->failures++;
 	if (has_crashed)
 		slot->last_failed = info->instance;
-	slot->must_check = true;
 	slot->suspect_above = slot->last_seen;
 	hold_back(slot, info->reason);
 }
