@@ -34,6 +34,9 @@ static bool any_touches(const struct kv_operation *operations, size_t n)
 int reserved_check(const struct cell_peer *peer, const struct kv_transaction *in,
 		   struct cell_error *err)
 {
+	if (strcmp(peer->cell, "telemetry") == 0)
+		return cell_fail(err, CELL_PERMISSION_DENIED,
+				 "telemetry may only read the figures of consensus");
 	/* A consensus cell forwards what it has checked. */
 	if ((!any_touches(in->then, in->n_then) &&
 	     !any_touches(in->otherwise, in->n_otherwise)) ||

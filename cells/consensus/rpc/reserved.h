@@ -1,4 +1,4 @@
-/* The keys that only the autoscaler, and the node's owner, may write. Pure. */
+/* The keys that only the autoscaler, and the node's owner, may write. telemetry writes none. Pure. */
 #pragma once
 
 #include "kv.cell.h"

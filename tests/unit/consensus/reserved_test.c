@@ -44,6 +44,9 @@ TEST(only_the_autoscaler_and_the_owner_change_its_keys, .times = sizeof cases / 
 	ck_assert_int_eq(reserved_check(&(struct cell_peer){ .cell = "", .is_owner = true },
 					&then, &err),
 			 0);
+	ck_assert_int_eq(reserved_check(&(struct cell_peer){ .cell = "telemetry" }, &then,
+					&err),
+			 CELL_PERMISSION_DENIED);
 	it.action = KV_ACTION_GET;
 	ck_assert_int_eq(reserved_check(&shop, &then, &err), 0);
 }
