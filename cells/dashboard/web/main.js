@@ -349,7 +349,9 @@ function draw() {
   const [page = "", ...args] = location.hash.slice(2).split("/").map(decoded);
   const error = setup.error || update();
   const extra = new Set(
-    Object.values(views).flatMap((view) => (view.page && view.page !== "cell" ? [view.page] : [])),
+    Object.values(views).flatMap(({ page: its }) =>
+      its && its !== "cell" && its !== "tables" ? [its] : [],
+    ),
   );
   const own = new Map(
     Object.entries({
@@ -357,7 +359,7 @@ function draw() {
       cell: () => cellPage(args[0] ?? ""),
       traces: () => tracePage(args[0]),
       logs: () => logs({}),
-      tables: () => tablePage(args[0], args[1]),
+      tables: () => [tablePage(args[0], args[1]), !args[1] && declared("tables")].flat(),
     }),
   );
   const pages = [
