@@ -5,6 +5,7 @@
 
 #include <cell/cell.h>
 #include <cell/internal/table/former.h>
+#include <cell/internal/table/grant.h>
 #include <cell/internal/array.h>
 #include <cell/internal/text.h>
 #include <string.h>
@@ -408,8 +409,13 @@ static int check_mover(struct cell_call *call, const struct macro_declared *decl
 
 	if (cell_call_peer(call)->is_owner ||
 	    table_table_type.decode(&told, declared->body, declared->n_body, 0,
-				    cell_arena(call), NULL) < 0 ||
-	    (!*former_path(&told) && !*former_heir(&told)))
+				    cell_arena(call), NULL) < 0)
+		return 0;
+	if (grants_exceed(&told, NULL) && strcmp(cell_call_peer(call)->cell, told.store) != 0)
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "only the node's owner may compile a grant of table %s",
+				   told.name);
+	if (!*former_path(&told) && !*former_heir(&told))
 		return 0;
 	return cell_refuse(call, CELL_PERMISSION_DENIED,
 			   "only the node's owner may compile a move of table %s", told.name);

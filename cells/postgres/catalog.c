@@ -3,6 +3,7 @@
 #include "postgres.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/grant.h>
 #include <cell/internal/table/tapped.h>
 #include <stdlib.h>
 #include <string.h>
@@ -488,16 +489,24 @@ static int version_load(struct cell_call *call, struct postgres *postgres, struc
 
 /* ---- who may use what ------------------------------------------------------------------------------- */
 
-static int check_caller(struct cell_call *call, const struct table_table_ref *ref, bool is_shared)
+static enum grant caller_may(struct cell_call *call, const struct postgres *postgres,
+			     const struct catalog_entry *entry)
 {
 	const struct cell_peer *peer = cell_call_peer(call);
 
-	if (is_shared || peer->is_outside || strcmp(peer->cell, ref->store) == 0 ||
-	    (!*peer->cell))
-		return 0;
-	return cell_refuse(call, CELL_PERMISSION_DENIED,
-			   "store '%s' is private to its program; cell '%s' may not use it",
-			   ref->store, peer->cell);
+	/* The cell's own tasks may use all. */
+	if (entry->is_shared || peer == cell_call_peer(postgres->call) || peer->is_outside ||
+	    strcmp(peer->cell, entry->store) == 0 || !*peer->cell)
+		return GRANT_WRITE;
+	return grant_of(entry->views[0]->schema->told, peer->cell);
+}
+
+int catalog_check_write(struct cell_call *call, const struct catalog_table *table)
+{
+	return table->may_write
+		       ? 0
+		       : cell_refuse(call, CELL_PERMISSION_DENIED, GRANT_ONLY_READ_TEXT,
+				     cell_call_peer(call)->cell, table->name, table->store);
 }
 
 /* The entry of REF. If its table was renamed, REF gets the name that it has now. */
@@ -528,6 +537,7 @@ int catalog_enter(struct cell_call *call, struct postgres *postgres,
 	struct table_table_ref copy, *ref = &copy;
 	struct catalog_entry *entry;
 	struct view *view, *now;
+	enum grant grant;
 	int r;
 
 	if (!named)
@@ -540,13 +550,16 @@ int catalog_enter(struct cell_call *call, struct postgres *postgres,
 	/* One that was never heard of may be known to the caller, who can provision it. */
 	if (r == CELL_NOT_FOUND && ref->version)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION,
-				   "no table '%s' in store '%s': provision it again", ref->name,
-				   ref->store);
-	/* The cell's own tasks may use all. */
-	if (!r && cell_call_peer(call) != cell_call_peer(postgres->call))
-		r = check_caller(call, ref, entry->is_shared);
+				   "no table '%s' in store '%s': provision it again",
+				   ref->name, ref->store);
 	if (r)
 		return r;
+	grant = caller_may(call, postgres, entry);
+	if (grant == GRANT_NONE)
+		return cell_refuse(
+			call, CELL_PERMISSION_DENIED,
+			"store '%s' is private to its program; cell '%s' may not use it",
+			ref->store, cell_call_peer(call)->cell);
 	now = view_ref(entry->views[0]);
 	view = view_find(entry, ref->version);
 	if (view)
@@ -560,6 +573,7 @@ int catalog_enter(struct cell_call *call, struct postgres *postgres,
 	*ret = (struct catalog_table){
 		.view = view,
 		.now = now,
+		.may_write = grant == GRANT_WRITE,
 		.store = cell_arena_strdup(cell_arena(call), ref->store),
 		.name = cell_arena_strdup(cell_arena(call), ref->name),
 	};

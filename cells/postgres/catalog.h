@@ -47,10 +47,11 @@ int catalog_confirm(struct cell_call *call, struct pg_session *session);
 struct catalog_table {
 	struct view *view, *now;
 	const char *store, *name; /* of the entry; in the call's arena */
+	bool may_write;
 };
 
 /*
- * The table that is NAMED, if the caller may use it. Returns 0, CELL_NOT_FOUND,
+ * The table that is NAMED, if the caller may read it. Returns 0, CELL_NOT_FOUND,
  * CELL_PERMISSION_DENIED, CELL_FAILED_PRECONDITION "… provision it again" for a version that
  * is not known, or why it cannot be said.
  */
@@ -58,6 +59,8 @@ int catalog_enter(struct cell_call *call, struct postgres *postgres,
 		  struct pg_session *session, const struct table_table_ref *named,
 		  struct catalog_table *ret);
 void catalog_leave(struct catalog_table *table);
+/* 0 if the caller may write TABLE too. Else CELL_PERMISSION_DENIED. */
+int catalog_check_write(struct cell_call *call, const struct catalog_table *table);
 
 /* The remembered table number I of those whose rows expire, until the next wait; or NULL. */
 const struct table_table *catalog_expiring(const struct catalog *catalog, size_t i);

@@ -3,7 +3,7 @@
 
 #include "../libcell/call/describe.h"
 #include "../libcell/call/server.h"
-#include "../table-client/tables.h"
+#include "../table-client/own.h"
 #include "linked_kept.h"
 
 #include <cell/cell.h>
@@ -34,7 +34,9 @@ int cell_serve_records(struct cell_call *call, const struct cell_linked *const *
 	if (n_methods == 0)
 		return call_refuse(call, CELL_FAILED_PRECONDITION,
 				   "no handlers linked in; an archive needs --whole-archive");
-	r = describe_is_wanted() ? 0 : provision_all(call, rt->linked->begin, rt->linked->n);
+	if (!describe_is_wanted())
+		r = provision_all(call, rt->linked->begin, rt->linked->n)
+			    ?: own_provision_linked(call, begin, end);
 	return r < 0 ? r : linked_start(rt, call);
 }
 

@@ -1,5 +1,5 @@
 /* Sends a program's declarations, such as its tables, to the cells that provide them. */
-#include "tables.h"
+#include "own.h"
 
 #include <cell/cell.h>
 #include <string.h>
@@ -80,11 +80,16 @@ int provision_all(struct cell_call *call, const struct cell_linked *const *recor
 	return 0;
 }
 
+static const char *cell_of(const struct cell_call *call, const struct cell_ref *ref)
+{
+	return call->to_cell ? call->to_cell : ref->cell;
+}
+
 /* The first record that REF's program has for the cell that CALL goes to, or NULL. */
 static const struct cell_linked *const *record_first(const struct cell_call *call,
 						     const struct cell_ref *ref)
 {
-	const char *cell = call->to_cell ? call->to_cell : ref->cell;
+	const char *cell = cell_of(call, ref);
 
 	for (const struct cell_linked *const *at = ref->linked; at != ref->linked_end; at++)
 		if (provision_of(*at) && strcmp(provision_of(*at)->cell, cell) == 0)
@@ -94,13 +99,15 @@ static const struct cell_linked *const *record_first(const struct cell_call *cal
 
 bool provision_is_possible(const struct cell_call *call, const struct cell_ref *ref)
 {
-	return record_first(call, ref) != NULL;
+	return record_first(call, ref) || own_is_declared(call, cell_of(call, ref));
 }
 
 int provision_again(struct cell_call *call, const struct cell_ref *ref)
 {
 	const struct cell_linked *const *first = record_first(call, ref);
+	int r = first ? provision_one(call, first, (size_t)(ref->linked_end - first), 0) : 0;
 
-	return first ? provision_one(call, first, (size_t)(ref->linked_end - first), 0)
-		     : CELL_FAILED_PRECONDITION;
+	if (!provision_is_possible(call, ref))
+		return CELL_FAILED_PRECONDITION;
+	return r < 0 ? r : own_provision_again(call, cell_of(call, ref));
 }

@@ -55,6 +55,14 @@ static const struct cell_macro_argument movable_arguments[] = {
 	  .doc = "The program that may take it." },
 	{ 0 }
 };
+static const struct cell_macro_argument reader_arguments[] = {
+	{ .name = "cell",
+	  .kind = MACRO_VALUE_KIND_STRING,
+	  .is_required = true,
+	  .is_positional = true,
+	  .doc = "The cell that may read it." },
+	{ 0 }
+};
 static const struct cell_macro_argument persist_arguments[] = {
 	{ .name = "name",
 	  .kind = MACRO_VALUE_KIND_STRING,
@@ -175,6 +183,12 @@ static const struct cell_macro macros[] = {
 	  .arguments = movable_arguments,
 	  .plan = macro_part_plan,
 	  .doc = "Lets another program take the table with its rows." },
+	{ .name = "reader",
+	  .places = ON_STRUCT,
+	  .is_repeatable = true,
+	  .arguments = reader_arguments,
+	  .plan = macro_part_plan,
+	  .doc = "Lets another cell read this table, and no other of the store." },
 	{ .name = "dropped",
 	  .places = ON_STRUCT,
 	  .is_repeatable = true,

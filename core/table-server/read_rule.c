@@ -3,10 +3,12 @@
 #include "read.h"
 
 #include <cell/cell.h>
+#include <cell/internal/manifest.h>
 #include <cell/internal/macrocheck.h>
 #include <cell/internal/table/rename.h>
 #include <cell/internal/table/expression.h>
 #include <cell/internal/table/former.h>
+#include <cell/internal/table/grant.h>
 #include <string.h>
 #include <strings.h>
 
@@ -424,16 +426,42 @@ static void add_heir(struct read *read)
 			cell_macro_printf(read->work, FORMER_HEIR "%s", to) ?: "";
 }
 
+/* The cell that AT lets read the table, or NULL. */
+static const char *reader_of(const struct read *read, const struct macro_attribute *at)
+{
+	if (strcmp(at->ns, "search") == 0 && strcmp(at->name, "index") == 0)
+		return "search";
+	return strcmp(at->ns, read->provider->ns) == 0 && strcmp(at->name, "reader") == 0
+		       ? cell_macro_text(read->work, at, "cell", "")
+		       : NULL;
+}
+
+static void add_readers(struct read *read)
+{
+	for (size_t i = 0; read->dropped && i < read->type->n_attributes; i++) {
+		const struct macro_attribute *at = &read->type->attributes[i];
+		const char *cell = reader_of(read, at);
+
+		if (cell && !cell_name_is_valid(cell))
+			(void)READ_REFUSE(read, at, NULL, "'%s' is not the name of a cell",
+					  cell);
+		else if (cell)
+			read->dropped[read->n_dropped++] =
+				cell_macro_printf(read->work, GRANT_READER "%s", cell) ?: "";
+	}
+}
+
 static void read_dropped(struct read *read)
 {
 	size_t n = 0;
 
 	for (size_t i = 0; i < read->type->n_attributes; i++)
-		n += read->type->attributes[i].n_values;
+		n += read->type->attributes[i].n_values + 1;
 	for (size_t i = 0; i < read->n_columns; i++)
 		n += enum_of(read, i) ? enum_of(read, i)->n_enumerators : 0;
 	read->dropped = read_take(read, n + 1, sizeof *read->dropped); /* and a guard */
 	add_heir(read);
+	add_readers(read);
 	for (size_t i = 0; read->dropped && i < read->n_columns; i++)
 		add_renamed_values(read, enum_of(read, i));
 	for (size_t i = 0; read->dropped && i < read->type->n_attributes; i++) {

@@ -1,6 +1,7 @@
 #include <cell/internal/array.h>
 #include <cell/internal/encode.h>
 #include <cell/internal/table/former.h>
+#include <cell/internal/table/grant.h>
 #include <cell/internal/table/rename.h>
 
 #include <cell/internal/memory.h>
@@ -254,6 +255,8 @@ int migration_go_back(const struct migration *migration, bool is_renamed,
 	}
 	*ret_is_change |= is_asked || strcmp(former_heir(migration->before->told),
 					     former_heir(migration->after->told)) != 0;
+	*ret_is_change |= grants_exceed(migration->before->told, migration->after->told) ||
+			  grants_exceed(migration->after->told, migration->before->told);
 	/* The later columns of a shared state may be another program's. */
 	is_asked |= *ret_is_change && migration_is_of_shared_state(migration);
 	return is_asked ? later_keep(ret, migration, arena) : 0;

@@ -289,6 +289,11 @@ static int begin(struct commit *commit, const struct table_commit_request *in,
 	for (size_t i = 0; r == 0 && i < in->n_tables; i++)
 		r = catalog_find(draft->view->catalog, draft->view->txn, &in->tables[i], peer,
 				 &commit->tables[i], err);
+	for (size_t i = 0; r == 0 && i < in->n_writes; i++)
+		if (in->writes[i].table < in->n_tables)
+			r = catalog_check_write(peer,
+						commit->tables[in->writes[i].table]->table,
+						err);
 	for (size_t i = 0; r == 0 && i < in->n_tables && (in->n_writes || draft->takes_locks);
 	     i++)
 		r = hold_check(draft, commit->tables[i]->table, err);

@@ -133,7 +133,7 @@ int serve_describe(struct database *db, struct cell_call *call, const struct req
 	if (r < 0)
 		return r;
 	while ((table = catalog_next_named(view->catalog, store, name, table))) {
-		if (!catalog_may_use(&peer, table->store, table->is_shared))
+		if (!catalog_may_read(&peer, table))
 			is_forbidden = true;
 		else if (found)
 			return ambiguous(call, found, table);

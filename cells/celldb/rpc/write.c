@@ -221,6 +221,8 @@ int serve_next(struct database *db, struct cell_call *call, const struct request
 	if (r == 0)
 		r = catalog_find(view->catalog, view->txn, in->table, &request->peer,
 				 &version, err);
+	if (r == 0)
+		r = catalog_check_write(&request->peer, version->table, err);
 	if (r < 0)
 		return r;
 	table = version->table->id;

@@ -118,6 +118,11 @@ int catalog_find(struct catalog *catalog, struct cell_store_txn *txn,
 
 /* Whether PEER may use a table of STORE. */
 bool catalog_may_use(const struct catalog_peer *peer, const char *store, bool is_shared);
+/* The same, or TABLE has a grant for it. catalog_find() asks no more than this. */
+bool catalog_may_read(const struct catalog_peer *peer, const struct catalog_table *table);
+/* 0 if PEER, which may read TABLE, may write it too. Else CELL_PERMISSION_DENIED. */
+int catalog_check_write(const struct catalog_peer *peer, const struct catalog_table *table,
+			struct cell_error *err);
 
 struct catalog_table *catalog_by_id(const struct catalog *catalog, uint32_t id);
 /* The table that has had REF's version; for version 0, the one of its name. NULL = none. */

@@ -6,6 +6,7 @@
 #include <cell/cell.h>
 #include <cell/internal/memory.h>
 #include <cell/internal/table/former.h>
+#include <cell/internal/table/grant.h>
 #include <cell/internal/table/migrate.h>
 #include <stdlib.h>
 #include <string.h>
@@ -83,6 +84,22 @@ bool catalog_may_use(const struct catalog_peer *peer, const char *store, bool is
 	return is_shared || peer->is_owner || strcmp(peer->cell, store) == 0;
 }
 
+bool catalog_may_read(const struct catalog_peer *peer, const struct catalog_table *table)
+{
+	return catalog_may_use(peer, table->store, table->is_shared) ||
+	       grant_of(table->schema->told, peer->cell) != GRANT_NONE;
+}
+
+int catalog_check_write(const struct catalog_peer *peer, const struct catalog_table *table,
+			struct cell_error *err)
+{
+	if (catalog_may_use(peer, table->store, table->is_shared) ||
+	    grant_of(table->schema->told, peer->cell) == GRANT_WRITE)
+		return 0;
+	return cell_fail(err, CELL_PERMISSION_DENIED, GRANT_ONLY_READ_TEXT, peer->cell,
+			 table->name, table->store);
+}
+
 static struct catalog_version *version_of(const struct hash_link *link)
 {
 	return link ? &cell_container_of(link, struct catalog_declared, by_version)->version : NULL;
@@ -109,7 +126,7 @@ static int now_find(struct catalog *catalog, const struct table_table_ref *ref,
 {
 	struct catalog_table *table = catalog_by_name(catalog, false, ref->store, ref->name);
 
-	if (!table || !catalog_may_use(peer, table->store, false)) {
+	if (!table || !catalog_may_read(peer, table)) {
 		struct catalog_table *shared = catalog_by_name(catalog, true, ref->store, ref->name);
 
 		table = shared ? shared : table;
@@ -144,7 +161,7 @@ int catalog_find(struct catalog *catalog, struct cell_store_txn *txn,
 				 "table '%s' of store '%s' differs from the program's "
 				 "declaration: provision it again",
 				 ref->name, ref->store);
-	if (!catalog_may_use(peer, version->table->store, version->table->is_shared))
+	if (!catalog_may_read(peer, version->table))
 		return cell_fail(err, CELL_PERMISSION_DENIED,
 				 "table '%s' belongs to store '%s', and '%s' may not use it",
 				 ref->name, ref->store, peer->cell);

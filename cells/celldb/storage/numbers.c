@@ -30,6 +30,8 @@ int numbers_find(const struct view *view, const struct catalog_peer *peer,
 	const struct catalog_version *version;
 	int i, r = catalog_find(view->catalog, view->txn, in->table, peer, &version, err);
 
+	if (r == 0)
+		r = catalog_check_write(peer, version->table, err);
 	if (r < 0)
 		return r;
 	i = schema_column_by_number(version->table->schema, in->column);

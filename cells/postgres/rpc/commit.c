@@ -134,6 +134,8 @@ static int tables_enter(struct committing *c)
 		if (!r)
 			c->n_tables++;
 	}
+	for (size_t i = 0; !r && i < c->in->n_writes; i++)
+		r = catalog_check_write(c->call, &c->tables[c->in->writes[i].table]);
 	return r;
 }
 

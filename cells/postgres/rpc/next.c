@@ -72,7 +72,8 @@ int tables_next(struct cell_call *call, void *self, const struct table_next_requ
 		return r;
 	r = catalog_enter(call, postgres, session, in->table, &table);
 	if (!r) {
-		r = next_from(call, session, table.view, in, out);
+		r = catalog_check_write(call, &table)
+			    ?: next_from(call, session, table.view, in, out);
 		catalog_leave(&table);
 	}
 	pg_give(session);
@@ -112,7 +113,8 @@ int serial_raise(struct cell_call *call, void *self, const struct postgres_seria
 		return r;
 	r = catalog_enter(call, postgres, session, in->table, &table);
 	if (!r) {
-		r = raise_in(call, session, table.view, in);
+		r = catalog_check_write(call, &table)
+			    ?: raise_in(call, session, table.view, in);
 		catalog_leave(&table);
 	}
 	pg_give(session);

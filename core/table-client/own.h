@@ -1,0 +1,33 @@
+/* The tables of cell/own.h, inside libcell. */
+#pragma once
+
+#include "tables.h"
+
+#include <cell/own.h>
+
+/* Where a program has its own tables. */
+struct home {
+	const char *store;
+	enum cell_own_place place;  /* in celldb, if IS_TORN */
+	bool is_torn;               /* the program has tables in both databases */
+	const char *const *formers; /* stores that it may have had before */
+	size_t n_formers;
+};
+
+/* own_home.c. *ret lives in CALL. Never waits. */
+int home_find(struct cell_call *call, const struct cell_linked *const *begin,
+	      const struct cell_linked *const *end, struct home *ret);
+/*
+ * The place of the table NAME. Waits. CELL_FAILED_PRECONDITION: it would be new, and a former
+ * store has one.
+ */
+int home_place(struct cell_call *call, const struct home *home, const char *name,
+	       enum cell_own_place *ret_place);
+
+/* own.c. Create the tables that CELL_LINK_OWN() has put among the records. */
+int own_provision_linked(struct cell_call *call, const struct cell_linked *const *begin,
+			 const struct cell_linked *const *end);
+/* Whether this process has declared an own table at CELL. */
+bool own_is_declared(const struct cell_call *call, const char *cell);
+/* Send those declarations again. */
+int own_provision_again(struct cell_call *call, const char *cell);
