@@ -12,6 +12,7 @@ struct directory;
 struct fences;
 struct gossip;
 struct mover;
+struct reader_readers_handlers;
 struct replica;
 struct replicas;
 struct shards;
@@ -72,6 +73,8 @@ int celldb_has(struct celldb *celldb, enum table_mode mode, struct cell_call *ca
 extern const struct table_tables_handlers celldb_tables_handlers;
 extern const struct table_replicated_handlers celldb_replicated_handlers;
 extern const struct celldb_admin_handlers celldb_admin_handlers;
+/* Readers of reader.proto. */
+extern const struct reader_readers_handlers celldb_readers_handlers;
 
 /* For cell_macro_provider: SELF is a struct celldb. */
 int celldb_provision(struct cell_macro_work *work, const struct macro_declared *declared,

@@ -24,6 +24,7 @@ int macros_provide(struct celldb *db, struct cell_call *call)
 	static struct cell_macro_provider provider = {
 		.namespaces = namespaces,
 		.states = celldb_states,
+		.query = table_answer,
 		.provision = celldb_provision,
 	};
 

@@ -13,6 +13,7 @@
 #include "move/mover.h"
 #include "query/query.h"
 #include "raft/replica.h"
+#include "reader.cell.h"
 #include "replica.cell.h"
 #include "split.cell.h"
 #include "split/split.h"
@@ -43,6 +44,8 @@ int main(void)
 	if (!err)
 		err = cell_serve(call, &table_replicated_service, &celldb_replicated_handlers,
 				 db);
+	if (!err)
+		err = cell_serve(call, &reader_readers_service, &celldb_readers_handlers, db);
 	if (!err)
 		err = cell_serve(call, &query_queries_service, &query_handlers, db);
 	if (!err)

@@ -82,6 +82,9 @@ static const struct cell_macro own[] = {
 	  .places = ON_MEMBER,
 	  .arguments = enum_arguments,
 	  .doc = "A PostgreSQL enum type, which is created if it is missing." },
+	{ .name = "outside_writes",
+	  .places = CELL_MACRO_BIT(MACRO_PLACE_STRUCT),
+	  .doc = "Watches and readers of the table also see the writes of SQL and of other programs." },
 	{ .name = "query",
 	  .places = CELL_MACRO_BIT(MACRO_PLACE_PROTOTYPE),
 	  .may = CELL_MACRO_BIT(MACRO_ADDITION_BODY),
@@ -99,6 +102,7 @@ int macros_provide(struct cell_call *call, struct postgres *postgres)
 	static struct cell_macro_provider provider = {
 		.namespaces = namespaces,
 		.states = postgres_states,
+		.query = table_answer,
 		.provision = postgres_provision,
 		.comes_before = table_comes_before,
 	};

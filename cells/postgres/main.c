@@ -8,6 +8,7 @@
 #include "upkeep.h"
 
 #include "postgres.cell.h"
+#include "reader.cell.h"
 
 #include <cell/cell.h>
 #include <cell/internal/node.h>
@@ -41,6 +42,9 @@ static int serve(struct postgres *postgres, struct upkeep *upkeep)
 	r = r ? r : cell_serve(postgres->call, &postgres_service, &postgres_handlers, postgres);
 	r = r ? r
 	      : cell_serve(postgres->call, &query_queries_service, &postgres_queries,
+			   postgres);
+	r = r ? r
+	      : cell_serve(postgres->call, &reader_readers_service, &postgres_readers,
 			   postgres);
 	r = r ? r : macros_provide(postgres->call, postgres);
 	r = r ? r : upkeep_start(upkeep, postgres);

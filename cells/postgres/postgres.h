@@ -15,6 +15,7 @@
 struct planned;
 struct postgres_serial_floor;
 struct postgres_serial_raised;
+struct reader_readers_handlers;
 
 /* Rows that are incremented are told apart by this many locks. */
 #define POSTGRES_TURNS 61
@@ -152,6 +153,9 @@ int tables_decide(struct cell_call *call, void *self, const struct table_decisio
 
 int tables_watch(struct cell_call *call, void *self, const struct table_watch_request *in,
 		 struct table_changes_sink *out);
+
+/* Readers of reader.proto. */
+extern const struct reader_readers_handlers postgres_readers;
 
 /* --- rpc/query.c ------------------------------------------------------------ */
 

@@ -1,6 +1,7 @@
 /* table, and the macros that only say something to it. */
 #include "macros.h"
 
+#include "answer.h"
 #include "declare.h"
 #include "number.h"
 
@@ -91,6 +92,8 @@ int macro_describe(struct read *read, struct text *once)
 	if (r == 0 && read->provider->declared)
 		read->provider->declared(read->work, read->store, read->name, declared.body,
 					 declared.len);
+	if (r == 0 && read->kind == READ_TABLE)
+		r = answer_give(read, &declared);
 	if (r == 0)
 		emit_descriptor(once, read, declared.version);
 	return r == 0 ? mark_encrypted(read) : r;
@@ -201,6 +204,8 @@ int macro_table_plan(struct cell_macro_work *work, const struct macro_attribute 
 		r = cell_plan_text(work, mine, MACRO_PIECE_KIND_DECL, declarations.buf.text);
 	if (r == 0)
 		r = cell_plan_text(work, mine, MACRO_PIECE_KIND_INLINE, functions.buf.text);
+	if (r == 0)
+		r = cell_plan_provides(work, ANSWER_FACT) ?: answer_remember(&read);
 	return r == 0 ? macro_plan_uses(&read) : r;
 }
 

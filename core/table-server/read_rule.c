@@ -451,6 +451,13 @@ static void add_readers(struct read *read)
 	}
 }
 
+static void add_outside(struct read *read)
+{
+	if (read->dropped && read_find(read, read->type->attributes, read->type->n_attributes,
+				       "outside_writes"))
+		read->dropped[read->n_dropped++] = FORMER_OUTSIDE;
+}
+
 static void read_dropped(struct read *read)
 {
 	size_t n = 0;
@@ -462,6 +469,7 @@ static void read_dropped(struct read *read)
 	read->dropped = read_take(read, n + 1, sizeof *read->dropped); /* and a guard */
 	add_heir(read);
 	add_readers(read);
+	add_outside(read);
 	for (size_t i = 0; read->dropped && i < read->n_columns; i++)
 		add_renamed_values(read, enum_of(read, i));
 	for (size_t i = 0; read->dropped && i < read->type->n_attributes; i++) {

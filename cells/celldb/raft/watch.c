@@ -52,6 +52,13 @@ int watch_resumed(struct replica *replica, struct cell_call *call,
 				 .is_shard = replica_log_name(replica).copies != 0 };
 	int r;
 
+	/* A look is short, and its caller tries again: see rpc/watch.c. */
+	if (!resume.in.has_after && resume.in.after) {
+		r = serve(replica, call, request);
+		return r == REPLICA_CUT ? cell_refuse(call, CELL_UNAVAILABLE,
+						      "this copy of the table was lost")
+					: r;
+	}
 	do {
 		const struct table_watch_request in = resume.in;
 		struct cell_arena_mark mark = cell_mark(call);

@@ -1,8 +1,14 @@
-/* Tables.Watch: the log of changes from a point on, then what comes. */
+/*
+ * Tables.Watch: the log of changes from a point on, then what comes.
+ *
+ * look.c gives `after` without `has_after`. It gets what the log still has behind that point,
+ * and then an item without changes.
+ */
 #include "../storage/record.h"
 #include "serve.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/grant.h>
 #include <cell/internal/table/mode.h>
 #include <string.h>
 
@@ -17,6 +23,8 @@ struct watch {
 	struct snapshot snapshot;
 	struct sink *out;
 	uint64_t after;       /* what was sent */
+	bool is_look;
+	uint64_t declared; /* for a named reader: the table's version at the start */
 	struct watcher watcher;
 	/* the item that is being filled */
 	struct cell_arena arena;
@@ -83,6 +91,8 @@ static int is_kept(struct watch *watch, const struct record_meta *head)
 	uint64_t from = head->log_from > watch->table->log_from ? head->log_from
 								: watch->table->log_from;
 
+	if (watch->is_look && watch->after < from)
+		watch->after = from;
 	if (watch->after >= from)
 		return 0;
 	return cell_refuse(watch->call, CELL_OUT_OF_RANGE,
@@ -125,7 +135,7 @@ static int walk(struct watch *watch)
  */
 static int tell_progress(struct watch *watch)
 {
-	if (table_mode_of(watch->table->schema->told) != TABLE_SHARDED &&
+	if (!watch->is_look && table_mode_of(watch->table->schema->told) != TABLE_SHARDED &&
 	    (!watch->db->engine->options.log || watch->after <= watch->at))
 		return 0;
 	watch->at = watch->after;
@@ -143,6 +153,8 @@ static int round_of(struct watch *watch)
 	watch->table = catalog_by_id(watch->snapshot.view.catalog, watch->table_id);
 	if (!watch->table)
 		return cell_refuse(watch->call, CELL_NOT_FOUND, "the table is gone");
+	if (watch->declared && watch->declared != watch->table->schema->version)
+		return cell_refuse(watch->call, CELL_ABORTED, "the table has changed");
 	r = is_kept(watch, &head);
 	if (r == 0 && head.version > watch->after)
 		r = walk(watch);
@@ -166,8 +178,13 @@ static int begin(struct watch *watch, const struct table_watch_request *in,
 	if (r < 0)
 		return r;
 	watch->table_id = version->table->id;
-	watch->after = in->has_after ? in->after : head.version;
+	watch->is_look = !in->has_after && in->after;
+	if (grant_of(version->table->schema->told, peer->cell))
+		watch->declared = version->table->schema->version;
+	watch->after = in->has_after || watch->is_look ? in->after : head.version;
 	watch->at = watch->after;
+	if (watch->is_look)
+		return 0;
 	if (watch->after > head.version)
 		return cell_refuse(watch->call, CELL_OUT_OF_RANGE,
 				   "cannot watch after version %" PRIu64

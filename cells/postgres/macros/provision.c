@@ -56,6 +56,12 @@ static int check_declaration(struct provisioning *p)
 			return cell_refuse(p->call, CELL_INVALID_ARGUMENT,
 					   "'%s' is not a type of PostgreSQL",
 					   told->columns[i].native);
+	for (size_t i = 0; i < told->n_columns && table_has_outside_writes(told); i++)
+		if (told->columns[i].encrypted)
+			return cell_refuse(p->call, CELL_INVALID_ARGUMENT,
+					   "other programs cannot write the encrypted column "
+					   "'%s': remove postgres::outside_writes",
+					   told->columns[i].name);
 	if (*told->schema && !schema_name_is_valid(told->schema))
 		return cell_refuse(p->call, CELL_INVALID_ARGUMENT,
 				   "'%s' is not a valid schema name", told->schema);
@@ -335,7 +341,7 @@ static int provision_one(struct provisioning *p)
 	if (r || !is_change)
 		return r;
 	r = p->before ? provision_change(p) : provision_begin(p);
-	r = r || p->refused ? r : remember(p);
+	r = r || p->refused ? r : provision_triggers(p) ?: remember(p);
 	return !r && p->refused ? CELL_FAILED_PRECONDITION : r;
 }
 

@@ -46,6 +46,9 @@ int provision_partition(struct provisioning *p);
 	"table %s.%s was made by hand, and lacks these partitions: give the struct a new "   \
 	"table name, without postgres::renamed, and copy the rows with a postgres::query"
 
+/* Make or drop the triggers of postgres::outside_writes, as AFTER says. */
+int provision_triggers(struct provisioning *p);
+
 /* Set BEFORE to the table of another store that AFTER takes, if any. Errors are in the call.
  */
 int provision_source(struct provisioning *p, bool is_compiling);

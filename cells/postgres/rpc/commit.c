@@ -11,6 +11,7 @@
 #include "../postgres.h"
 #include "../sql/sql.h"
 #include "violation.h"
+#include "watch.h"
 
 #include <cell/cell.h>
 #include <cell/internal/clock.h>
@@ -411,7 +412,9 @@ static int take_write(struct committing *c, size_t index, const struct pg_result
 		r = rows_values(c->call, c->postgres, table->now, result, 0, n + 2, &after);
 	if (!r && c->in->want_rows && has)
 		r = rows_encode(c->call, table->now, after, &c->rows[index].at, &c->rows[index].len);
-	return r ? r : add_change(c, table, had, before, has, after);
+	if (r || table_has_outside_writes(table->now->schema->told))
+		return r; /* its trigger has added the change */
+	return add_change(c, table, had, before, has, after);
 }
 
 /* ---- why it failed ----------------------------------------------------------------------------------- */
@@ -978,11 +981,14 @@ int commit_as(struct cell_call *call, struct postgres *postgres,
 	bool expires = false;
 	int r = commit_once(call, postgres, in, end, out, &expires);
 
-	if (r != CELL_ALREADY_EXISTS || !expires)
-		return r;
 	/* The row that is in the way may have expired. */
-	expiry_sweep(call, postgres, NULL);
-	return commit_once(call, postgres, in, end, out, &expires);
+	if (r == CELL_ALREADY_EXISTS && expires) {
+		expiry_sweep(call, postgres, NULL);
+		r = commit_once(call, postgres, in, end, out, &expires);
+	}
+	if (!r && !end && in->n_writes)
+		watch_changed(postgres);
+	return r;
 }
 
 int tables_commit(struct cell_call *call, void *self, const struct table_commit_request *in,

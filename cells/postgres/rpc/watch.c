@@ -16,11 +16,18 @@
 #include "../postgres.h"
 
 #include <cell/cell.h>
+#include <cell/internal/array.h>
+#include <cell/internal/encode.h>
 #include <cell/internal/node.h>
+#include <cell/internal/strbuf.h>
+#include <cell/internal/table/grant.h>
 #include <inttypes.h>
+#include <reader.cell.h>
 #include <string.h>
 
 #define BATCH_CHANGES 256
+#define ITEM_CHANGES  256
+#define ITEM_BYTES    (1u << 20)
 /* So long a watcher waits at most before it looks: for transactions that others end. */
 #define LOOK_MS	      1000
 #define LISTEN_MS     500
@@ -105,10 +112,11 @@ struct watching {
 	struct table_changes_sink *out;
 	uint64_t after;
 	uint64_t looks; /* of the catalog, when that was found good */
+	bool is_reader; /* a named one: it must hear when the table changes */
 };
 
 /* The newest transaction below which all are decided. */
-static int horizon(struct watching *w, struct pg_session *session)
+static int horizon(struct watching *w, struct pg_session *session, uint64_t *ret)
 {
 	const struct pg_result *result;
 	int r = pg_do(w->call, session,
@@ -116,8 +124,8 @@ static int horizon(struct watching *w, struct pg_session *session)
 		      NULL, 0, &result);
 
 	if (!r)
-		w->after = w->postgres->catalog.restored.base +
-			   (uint64_t)pg_integer(result, 0, 0);
+		*ret = w->postgres->catalog.restored.base +
+		       (uint64_t)pg_integer(result, 0, 0);
 	return r;
 }
 
@@ -149,48 +157,119 @@ static int check_place(struct watching *w, struct pg_session *session)
 	return check_kept(w, session);
 }
 
-static int change_from(struct watching *w, const struct pg_result *result, size_t row,
-		       struct table_change *ret)
+/* Another node may have changed or renamed the table, so ask the server. */
+static int check_declared(struct watching *w, struct pg_session *session)
 {
-	size_t n_before = 0, n_row = 0;
-	const uint8_t *before = pg_cell(result, row, 1, &n_before);
-	const uint8_t *after = pg_cell(result, row, 2, &n_row);
-	const char *name = pg_text(result, row, 3);
-	int r;
+	struct catalog_now now;
+	int r = catalog_now(w->call, session, w->table->store, w->table->name, &now);
 
-	*ret = (struct table_change){ .n_row = 0 };
-	r = before ? rows_from_log(w->call, w->postgres, w->table->now, name, before,
-				   n_before, &ret->before, &ret->n_before)
-		   : 0;
-	return r || !after ? r
-			   : rows_from_log(w->call, w->postgres, w->table->now, name, after,
-					   n_row, &ret->row, &ret->n_row);
+	if (r || memcmp(now.digest, w->table->now->schema->digest, 32) == 0)
+		return r;
+	catalog_forget(w->postgres, w->table->store, w->table->name);
+	return cell_refuse(w->call, CELL_ABORTED, "the table has changed");
 }
 
-/* RESULT as items, one for each commit; the last one may go on in the next result. */
-static int send_changes(struct watching *w, const struct pg_result *result, bool is_last)
+/* Replace the JSON of a trigger's line by the row. The server reads it into the columns. */
+static int row_from_json(struct watching *w, struct pg_session *session,
+			 const uint8_t **bytes, size_t *len)
 {
-	size_t n = pg_rows(result);
-	struct table_change *changes = cell_arena_calloc(cell_arena(w->call), n + 1, sizeof *changes);
-	int r = changes ? 0 : cell_refuse(w->call, -ENOMEM, "%zu changes", n);
-	size_t first = 0;
+	const struct pg_value json = { .bytes = *bytes, .len = *len, .oid = TEXT_OID };
+	struct strbuf sql = strbuf_new(cell_arena(w->call));
+	const struct view *view = w->table->now;
+	const struct pg_result *result;
+	struct value *values;
 
-	for (size_t i = 0; !r && i < n; i++)
-		r = change_from(w, result, i, &changes[i]);
-	while (!r && first < n) {
-		int64_t at = pg_integer(result, first, 0);
-		size_t end = first;
+	if (!*len)
+		return 0;
+	for (size_t i = 0; i < view->schema->n_columns; i++)
+		strbuf_put(&sql, "%s %s", i ? "," : "SELECT", view->columns[i].quoted);
+	strbuf_put(&sql, " FROM json_populate_record(NULL::%s, $1::json)", view->relation);
+	if (!strbuf_text(&sql))
+		return no_memory(cell_error_slot(w->call), "a change");
+	return pg_do(w->call, session, sql.text, &json, 1, &result)
+		       ?: rows_check(w->call, view, result, 0)
+		       ?: rows_values(w->call, w->postgres, view, result, 0, 0, &values)
+		       ?: rows_encode(w->call, view, values, bytes, len);
+}
 
-		while (end < n && pg_integer(result, end, 0) == at)
-			end++;
+/* A line of cell.changes, copied into the call. */
+struct line {
+	uint64_t at;
+	bool is_json;
+	const char *name;
+	struct table_change change;
+};
+
+static bool line_copy(struct cell_arena *arena, const struct pg_result *result, size_t row,
+		      struct line *ret)
+{
+	struct table_change *change = &ret->change;
+	const uint8_t *before = pg_cell(result, row, 1, &change->n_before);
+	const uint8_t *after = pg_cell(result, row, 2, &change->n_row);
+
+	ret->at = (uint64_t)pg_integer(result, row, 0);
+	ret->name = cell_arena_strdup(arena, pg_text(result, row, 3));
+	ret->is_json = pg_integer(result, row, 4);
+	change->n_before = before ? change->n_before : 0;
+	change->n_row = after ? change->n_row : 0;
+	change->before = arena_copy(arena, before, change->n_before);
+	change->row = arena_copy(arena, after, change->n_row);
+	return ret->name && change->before && change->row;
+}
+
+static int side_read(struct watching *w, struct pg_session *session, const struct line *line,
+		     const uint8_t **bytes, size_t *len)
+{
+	return line->is_json ? row_from_json(w, session, bytes, len)
+			     : rows_from_log(w->call, w->postgres, w->table->now, line->name,
+					     *bytes, *len, bytes, len);
+}
+
+/* The N LINES of one commit. A large one takes several items. */
+static int send_commit(struct watching *w, struct pg_session *session,
+		       const struct line *lines, size_t n)
+{
+	struct table_change changes[ITEM_CHANGES];
+	struct table_changes item = { .at = lines->at, .changes = changes };
+	struct cell_arena_mark mark = cell_mark(w->call);
+	size_t bytes = 0;
+	int r = 0;
+
+	for (size_t i = 0; !r && i < n; i++) {
+		struct table_change *to = &changes[item.n_changes++];
+
+		*to = lines[i].change;
+		r = side_read(w, session, &lines[i], &to->before, &to->n_before)
+			    ?: side_read(w, session, &lines[i], &to->row, &to->n_row);
+		bytes += to->n_before + to->n_row;
+		if (r || (i + 1 < n && item.n_changes < ITEM_CHANGES && bytes < ITEM_BYTES))
+			continue;
+		r = table_changes_send(w->out, &item);
+		item.n_changes = bytes = 0;
+		cell_rewind(w->call, mark);
+	}
+	return r;
+}
+
+/* The commits of RESULT; the last one may go on in the next result. */
+static int send_changes(struct watching *w, struct pg_session *session,
+			const struct pg_result *result, bool is_last)
+{
+	size_t n = pg_rows(result), end;
+	struct line *lines = cell_arena_calloc(cell_arena(w->call), n + 1, sizeof *lines);
+	int r = 0;
+
+	for (size_t i = 0; i < n; i++)
+		if (!lines || !line_copy(cell_arena(w->call), result, i, &lines[i]))
+			return no_memory(cell_error_slot(w->call), "%zu changes", n);
+	for (size_t first = 0; !r && first < n; first = end) {
+		for (end = first; end < n && lines[end].at == lines[first].at; end++)
+			;
 		if (end == n && !is_last)
 			break; /* it comes again, whole */
-		r = table_changes_send(w->out, &(struct table_changes){ .at = (uint64_t)at,
-									.n_changes = end - first,
-									.changes = changes + first });
+		r = send_commit(w, session, lines + first, end - first);
 		if (!r)
-			w->after = (uint64_t)at;
-		first = end;
+			w->after = lines[first].at;
 	}
 	return r;
 }
@@ -201,11 +280,14 @@ static int catch_up(struct watching *w)
 	struct cell_arena_mark mark = cell_mark(w->call);
 	struct pg_session *session;
 	size_t limit = BATCH_CHANGES, used, n;
+	uint64_t decided = 0;
 	int r = pg_take(w->call, w->postgres->pg, true, &session);
 
 	if (r)
 		return r;
 	r = check_place(w, session);
+	if (!r && w->is_reader)
+		r = check_declared(w, session) ?: horizon(w, session, &decided);
 	while (!r) {
 		const struct pg_result *result;
 		const uint64_t after = __builtin_bswap64(w->after), big = __builtin_bswap64(limit);
@@ -228,21 +310,24 @@ static int catch_up(struct watching *w)
 		/* The table may be renamed while it is watched. */
 		r = pg_do(
 			w->call, session,
-			"SELECT at, before, after, name FROM cell.changes WHERE store = $1 "
+			"SELECT at, before, after, name, n < 0 FROM cell.changes WHERE store = $1 "
 			"AND name = (" CATALOG_NAME_NOW ") "
 			"AND at > $4 AND at < pg_snapshot_xmin(pg_current_snapshot())::text::bigint + $6 "
 			"ORDER BY at, n LIMIT $5",
 			values, 6, &result);
 		used = limit;
 		n = r ? 0 : pg_rows(result);
-		r = r ? r : send_changes(w, result, n < used);
+		r = r ? r : send_changes(w, session, result, n < used);
 		cell_rewind(w->call, mark);
-		/* One commit of more rows than that: all of it is one item. */
+		/* One commit has more rows than that. */
 		if (w->after == before)
 			limit *= 2;
 		if (n < used)
 			break;
 	}
+	/* Else the reader of a quiet table would be a day behind after a day. */
+	if (!r && decided > w->after)
+		w->after = decided;
 	pg_give(session);
 	return r;
 }
@@ -255,7 +340,7 @@ static int watch_from(struct watching *w, const struct table_watch_request *in,
 		w->after = in->after;
 		return check_kept(w, session);
 	}
-	return horizon(w, session);
+	return horizon(w, session, &w->after);
 }
 
 static int watch_on(struct watching *w, bool tells_point)
@@ -292,6 +377,7 @@ int tables_watch(struct cell_call *call, void *self, const struct table_watch_re
 		return r;
 	r = catalog_enter(call, postgres, session, in->table, &table);
 	if (!r) {
+		w.is_reader = grant_of(table.now->schema->told, cell_call_peer(call)->cell);
 		r = watch_from(&w, in, session);
 		pg_give(session);
 		session = NULL;
@@ -301,3 +387,67 @@ int tables_watch(struct cell_call *call, void *self, const struct table_watch_re
 	pg_give(session);
 	return r;
 }
+
+/* ---- Readers.Look ---- */
+
+/* A table that was dropped and made again has another oid. A migration may rewrite rows. */
+static int look_at(struct watching *w, struct pg_session *session, uint64_t after,
+		   struct reader_looked *out)
+{
+	const struct view *now = w->table->now;
+	const uint64_t big = __builtin_bswap64(after ?: INT64_MAX);
+	const struct pg_value values[] = { pg_text_value(w->table->store),
+					   pg_text_value(w->table->name),
+					   { .bytes = &big, .len = 8, .oid = INT8_OID },
+					   pg_text_value(now->relation) };
+	const struct pg_result *result;
+	int r = check_declared(w, session)
+			?: horizon(w, session, &w->after)
+			?: pg_do(w->call, session,
+				 "SELECT coalesce(to_regclass($4)::oid::bigint, 0), max(at), "
+				 "count(*) FROM cell.changes WHERE store = $1 AND name = $2 AND "
+				 "at = (SELECT max(at) FROM cell.changes WHERE store = $1 AND "
+				 "name = $2 AND at > $3)",
+				 values, 4, &result);
+
+	if (r)
+		return r;
+	*out = (struct reader_looked){
+		.table = message_clone(cell_arena(w->call), &table_table_type,
+				       now->schema->told),
+		.history = (uint64_t)pg_integer(result, 0, 0) ^ now->schema->version,
+		.now = w->after,
+		.last = (uint64_t)pg_integer(result, 0, 1),
+		.changes = (uint64_t)pg_integer(result, 0, 2),
+		.is_unordered = true,
+	};
+	/* Somebody waits for these changes, and a trigger wakes no watcher. */
+	if (out->last)
+		watchers_wake(&w->postgres->watchers);
+	return out->table ? 0 : no_memory(cell_error_slot(w->call), "a table");
+}
+
+static int look_once(struct cell_call *call, struct postgres *postgres,
+		     const struct reader_look_request *in, struct reader_looked *out)
+{
+	struct catalog_table table = { 0 };
+	struct watching w = { .call = call, .postgres = postgres, .table = &table };
+	struct pg_session *session = NULL;
+	int r = pg_take(call, postgres->pg, false, &session)
+			?: catalog_enter(call, postgres, session, in->table, &table)
+			?: look_at(&w, session, in->after, out);
+
+	catalog_leave(&table);
+	pg_give(session);
+	return r;
+}
+
+static int look(struct cell_call *call, void *self, const struct reader_look_request *in,
+		struct reader_looked *out)
+{
+	int r = look_once(call, self, in, out);
+
+	return r == CELL_ABORTED ? look_once(call, self, in, out) : r;
+}
+
+const struct reader_readers_handlers postgres_readers = { .look = look };

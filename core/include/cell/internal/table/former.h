@@ -36,6 +36,14 @@ static inline const char *former_heir(const struct table_table *table)
 	return "";
 }
 
+/* The entry of postgres::outside_writes. */
+#define FORMER_OUTSIDE "outside writes"
+
+static inline bool table_has_outside_writes(const struct table_table *table)
+{
+	return strings_have(table->dropped, table->n_dropped, FORMER_OUTSIDE);
+}
+
 /* The number of the column whose month picks a row's partition; 0 if TABLE has none. */
 static inline uint32_t table_month_column(const struct table_table *table)
 {

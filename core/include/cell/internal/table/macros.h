@@ -103,6 +103,10 @@ const struct cell_macro *table_macros(const struct cell_macro *own);
 bool table_comes_before(struct cell_macro_work *work, const struct macro_declared *first,
 			const struct macro_declared *second);
 
+/* For cell_macro_provider.query: "table PROGRAM/NAME" gives a reader.Facts. */
+int table_answer(struct cell_call *call, void *self, const struct macro_query *query,
+		 struct macro_query_result *ret_result);
+
 /* State ids and digests of what the provider has: "table STORE/NAME". For its `states`. */
 #define TABLE_DIGEST_SIZE 32
 const char *table_state_id(struct cell_arena *arena, const char *store, const char *name);
