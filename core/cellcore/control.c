@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <test_node.cell.h>
 
 static bool is_resolver(const struct process *process)
 {
@@ -26,7 +27,7 @@ static const struct cell_method *method_find(uint32_t hash)
 	for (size_t i = 0; i < core_service.n_methods; i++)
 		if (core_service.methods[i].hash == hash)
 			return &core_service.methods[i];
-	return NULL;
+	return test_node_methods->hash == hash ? test_node_methods : NULL;
 }
 
 static const struct order *order_find(const struct daemon *daemon, const char *name)

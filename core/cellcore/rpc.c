@@ -47,7 +47,8 @@ static void welcome_fill(const struct process *process, struct core_welcome *wel
 {
 	welcome->version = CONTROL_VERSION;
 	welcome->node = process->daemon->conf.node;
-	welcome->development = process->daemon->conf.is_development;
+	welcome->development =
+		process->daemon->conf.is_development || process->daemon->conf.is_test;
 	welcome->resolver = process->daemon->conf.resolver;
 	if (process->asker.instance)
 		welcome_cell(process, welcome);

@@ -48,6 +48,7 @@ struct settings {
 	char metrics[SETTINGS_ADDRESS_MAX]; /* "", "auto", "off", or where telemetry listens
 					     */
 	bool is_sandboxed;
+	bool is_test;                     /* tests may set the user and the time */
 	bool is_development;              /* guards that are off let every call in */
 	struct quota_limits limits;       /* of cells and foreign users */
 	struct quota_limits limits_owner; /* of the node's own user and root */

@@ -215,6 +215,7 @@ static const struct key node_keys[] = {
 	{ "metrics", offsetof(struct settings, metrics), set_metrics },
 	{ "sandbox", offsetof(struct settings, is_sandboxed), set_sandbox },
 	{ "development", offsetof(struct settings, is_development), set_flag },
+	{ "test", offsetof(struct settings, is_test), set_flag },
 };
 
 static const struct key quota_keys[] = {

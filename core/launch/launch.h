@@ -29,6 +29,7 @@ struct launch {
 	ev_timer watchdog;
 	uint64_t started_ns;
 	uint64_t scanned_ns, scan_took_ns; /* the last scan for manifests */
+	uint64_t ahead_us;                 /* the clock of a test's node */
 	uint32_t generation;               /* upgrades so far */
 	struct upgrade *upgrade;           /* the one that is under way, or NULL */
 	bool is_resuming;                  /* a table is being read: open no sockets */

@@ -16,11 +16,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
+#include <test_node.cell.h>
 #include <unistd.h>
 
 #define CELLS_PER_PAGE 8
 /* So many fit in a packet. */
 #define MISTAKES_MAX 8
+#define AHEAD_MAX_US (UINT64_C(200) * 365 * 86400 * 1000000)
 
 /* The instance whose state describes CELL best, or NULL. */
 static const struct kernel_instance *cell_best(const struct kernel_cell *cell)
@@ -470,7 +472,7 @@ static void status_fill(struct daemon *daemon, struct core_node_status *status)
 		.gateway = daemon->conf.gateway,
 		.log = daemon->conf.log,
 		.labels = daemon->conf.labels,
-		.development = daemon->conf.is_development,
+		.development = daemon->conf.is_development || daemon->conf.is_test,
 		.sandbox = daemon->conf.is_sandboxed ? "bwrap" : "none",
 		.rundir = daemon->rundir,
 		.statedir = daemon->statedir,
@@ -485,6 +487,24 @@ static void status_fill(struct daemon *daemon, struct core_node_status *status)
 static int order_status(struct order_call *call)
 {
 	status_fill(call->daemon, call->out);
+	return 0;
+}
+
+static int order_move_clock(struct order_call *call)
+{
+	const struct test_node_clock *by = call->in;
+	struct launch *launch = launch_of(call->daemon);
+	struct test_node_clock *sum = call->out;
+
+	if (!call->daemon->conf.is_test)
+		return cell_fail(call->err, CELL_FAILED_PRECONDITION, "this is no test's node");
+	if (by->ahead_us && !call->process->asker.is_owner)
+		return cell_fail(call->err, CELL_PERMISSION_DENIED,
+				 "only the node's owner moves the clock");
+	if (by->ahead_us > AHEAD_MAX_US - launch->ahead_us)
+		return cell_fail(call->err, CELL_OUT_OF_RANGE,
+				 "the clock moves by at most 200 years");
+	sum->ahead_us = launch->ahead_us += by->ahead_us;
 	return 0;
 }
 
@@ -520,6 +540,7 @@ const struct order launch_orders[] = {
 	{ "GetReplicas", order_get_replicas, ORDER_WELCOME },
 	{ "GetMetrics", order_get_metrics, ORDER_WELCOME },
 	{ "Status", order_status, ORDER_WELCOME },
+	{ "MoveClock", order_move_clock, ORDER_WELCOME },
 	{ "Upgrade", order_upgrade, ORDER_OWNER },
 	{ .name = NULL },
 };

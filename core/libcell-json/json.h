@@ -24,8 +24,7 @@
 /* What one message may hold, in values: small bytes become large trees. */
 #define JSON_VALUES_MAX 16000000u
 
-/* Beside enum cell_json_flag: json_from_bytes() writes "(secret)" for each secret field. */
-#define JSON_HIDE_SECRETS 0x10000u
+#define JSON_HIDE_SECRETS ((unsigned)CELL_JSON_HIDE_SECRETS)
 
 /*
  * Parse LEN bytes of JSON text. NAME begins the message of an error: "NAME:2:7: …".

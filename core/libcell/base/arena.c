@@ -1,5 +1,7 @@
 #include <cell/arena.h>
 
+#include "arena_move.h"
+
 #include <cell/internal/array.h>
 #include <cell/internal/strbuf.h>
 #include <stdarg.h>
@@ -137,6 +139,21 @@ void cell_arena_rewind(struct cell_arena *arena, struct cell_arena_mark mark)
 	}
 	arena_drop(arena, mark.chunk);
 	arena_use(arena, mark.chunk, mark.at);
+}
+
+void arena_move(struct cell_arena *to, struct cell_arena *from)
+{
+	struct cell_arena_chunk *oldest = from->chunk;
+
+	if (!oldest)
+		return;
+	while (oldest->older)
+		oldest = oldest->older;
+	oldest->older = to->chunk;
+	to->held_bytes += from->held_bytes;
+	arena_use(to, from->chunk, from->at);
+	from->held_bytes = 0;
+	arena_use(from, NULL, NULL);
 }
 
 bool cell_arena_is_behind(const struct cell_arena *arena, struct cell_arena_mark mark,

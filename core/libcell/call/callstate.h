@@ -54,6 +54,7 @@ struct call_root {
 	bool has_extras;         /* tables, slots or an outcome: one test for all */
 	bool is_traced;          /* log lines of its stack have had its trace */
 	bool is_served;  /* it is the root of a struct served */
+	bool is_branch;  /* or of a struct cell_branch */
 };
 
 /* Start ROOT for a new call of RT. */
@@ -90,9 +91,15 @@ void call_root_deinit(struct call_root *root);
 /* Wake its stack, if it waits, with STATUS. */
 void call_root_cancel(struct call_root *root, int status);
 
-/* The connection that REF means in CALL: made if need be. */
+/* No status: the call must go through outgoing_hook. It never leaves libcell. */
+#define CALL_IS_HOOKED (-2000)
+
+/* The connection that REF means in CALL: made if need be. Or CALL_IS_HOOKED. */
 int call_connect(struct cell_call *call, struct cell_ref *ref, uint64_t deadline_ns,
 		 struct connection **ret_conn);
+/* The same once the hooks have had their turn. */
+int call_connect_unhooked(struct cell_call *call, struct cell_ref *ref, uint64_t deadline_ns,
+			  struct connection **ret_conn);
 /* A connection to one instance (0: any) of CELL. */
 int runtime_connect(struct runtime *rt, struct cell_call *call, const char *cell,
 		    uint64_t instance, uint64_t deadline_ns, struct connection **ret_conn);

@@ -136,6 +136,11 @@ static inline __attribute__((always_inline)) void pending_finish(struct pending 
 		pending->on_ready(pending->userdata);
 }
 
+void pending_end(struct pending *pending, int status, const char *text)
+{
+	pending_finish(pending, status, text);
+}
+
 void pending_drop(struct pending *pending, bool say)
 {
 	struct connection *conn = pending->conn;
@@ -146,6 +151,8 @@ void pending_drop(struct pending *pending, bool say)
 	pending->n_fds = 0;
 	if (!pending->stream) /* a stream reads them later */
 		pending_free_parts(pending);
+	if (!pending->in && !pending->done)
+		outgoing_hook.drop(pending);
 	if (!conn)
 		return;
 	if (connection_unsend(conn, pending->id) && say) {

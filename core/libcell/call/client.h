@@ -36,6 +36,7 @@ struct pending {
 	const char *error_text;  /* once done, if status is not 0; in the call's arena */
 	int fds[SOCK_FDS_MAX];   /* control replies */
 	size_t n_fds;
+	struct detour *detour; /* outgoing.c makes the call; only valid if IN is NULL */
 };
 
 /* All but what pending_start() sets, and the body and text that its end brings. */
@@ -71,6 +72,8 @@ int pending_start_with(struct pending *pending, struct cell_call *call, struct c
 		       const struct frame_metadata *metadata);
 /* Wait for its end. 0 when done (see its status), or why waiting stopped: then it is cancelled. */
 int pending_wait(struct pending *pending);
+/* End PENDING, which has no connection. TEXT is copied. */
+void pending_end(struct pending *pending, int status, const char *text);
 /* Stop caring: the late reply will be dropped. SAY: tell the server. */
 void pending_drop(struct pending *pending, bool say);
 

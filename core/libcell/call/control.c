@@ -8,6 +8,7 @@
 #include "loop.h"
 #include "../base/rundir.h"
 #include "server.h"
+#include "test_node.h"
 #include "tracer.h"
 #include "../transport/sock.h"
 
@@ -239,6 +240,8 @@ int runtime_control(struct runtime *rt, struct cell_call *call, uint64_t deadlin
 		inherited_watch(conn);
 	rt->control_connecting = true;
 	r = shake_hands(rt, call, conn, deadline_ns);
+	if (r == 0 && rt->is_development)
+		r = test_node_join(rt, call, conn, deadline_ns);
 	rt->control_connecting = false;
 	if (r == 0 && conn->is_broken)
 		r = cell_fail(err, CELL_UNAVAILABLE, "cellcore closed the connection");
@@ -303,7 +306,7 @@ void targets_free(struct runtime *rt)
 	}
 	free(rt->by_slot);
 	rt->by_slot = NULL;
-	rt->n_slots = 0;
+	rt->n_slots = rt->n_quick_slots = 0;
 	if (rt->control)
 		connection_unref(rt->control);
 	rt->control = NULL;
@@ -607,6 +610,7 @@ static struct target *target_of_ref(struct runtime *rt, struct cell_ref *ref)
 		memset(grown + rt->n_slots, 0, (slot + 8 - rt->n_slots) * sizeof *grown);
 		rt->by_slot = grown;
 		rt->n_slots = slot + 8;
+		rt->n_quick_slots = rt->is_hooked ? 0 : rt->n_slots;
 	}
 	if (!rt->by_slot[slot] && strcmp(ref->cell, "core") != 0 && cell_name_is_valid(ref->cell))
 		rt->by_slot[slot] = target_get(rt, ref->cell, 0, 0);
@@ -621,17 +625,12 @@ void ref_set_lane(struct cell_call *call, struct cell_ref *ref, unsigned lane)
 		rt->by_slot[ref->slot] = target_get(rt, ref->cell, 0, lane);
 }
 
-static __attribute__((noinline)) int find_connection(struct cell_call *call,
-						     struct cell_ref *ref, uint64_t deadline_ns,
-						     struct connection **ret_conn)
+int call_connect_unhooked(struct cell_call *call, struct cell_ref *ref, uint64_t deadline_ns,
+			  struct connection **ret_conn)
 {
 	struct runtime *rt = call->root->rt;
 	struct target *target;
 
-	if (!rt->records) {
-		rt->records = ref->linked;
-		rt->records_end = ref->linked_end;
-	}
 	if (call->pool)
 		return pool_hook.connect(call->pool, call, deadline_ns, ret_conn);
 	if (call->to_cell)
@@ -647,13 +646,29 @@ static __attribute__((noinline)) int find_connection(struct cell_call *call,
 	return target_connect(rt, call, target, deadline_ns, ret_conn);
 }
 
+static __attribute__((noinline)) int find_connection(struct cell_call *call,
+						     struct cell_ref *ref, uint64_t deadline_ns,
+						     struct connection **ret_conn)
+{
+	struct runtime *rt = call->root->rt;
+
+	if (!rt->records) {
+		if (&outgoing_hook && outgoing_hook.add_linked(call, ref) < 0)
+			return -ENOMEM;
+		rt->records = ref->linked;
+		rt->records_end = ref->linked_end;
+	}
+	return rt->is_hooked ? CALL_IS_HOOKED
+			     : call_connect_unhooked(call, ref, deadline_ns, ret_conn);
+}
+
 /* Nearly every call goes where the last one with its reference went. */
 int call_connect(struct cell_call *call, struct cell_ref *ref, uint64_t deadline_ns,
 		 struct connection **ret_conn)
 {
 	const struct runtime *rt = call->root->rt;
 	unsigned slot = __atomic_load_n(&ref->slot, __ATOMIC_RELAXED);
-	const struct target *target = slot < rt->n_slots ? rt->by_slot[slot] : NULL;
+	const struct target *target = slot < rt->n_quick_slots ? rt->by_slot[slot] : NULL;
 
 	if (!target || !target->conn || call->pool || call->to_cell)
 		return find_connection(call, ref, deadline_ns, ret_conn);

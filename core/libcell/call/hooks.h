@@ -1,5 +1,6 @@
 /*
- * Where a call meets the optional parts of libcell: tables, linked services and pools.
+ * Where a call meets the optional parts of libcell: tables, linked services, pools and
+ * hooks.
  *
  * The linker does not take a part from libcell.a for a weak hook alone. A program gets such
  * a part, and with it the hook, only if it uses one of the part's functions.
@@ -7,6 +8,8 @@
 #pragma once
 
 #include "callstate.h"
+
+#include <cell/hook.h>
 
 /* Present in every program that has set call_root.tables or runtime.tables. */
 struct tables_hook {
@@ -64,3 +67,23 @@ struct pool_hook {
 	void (*forget)(struct runtime *rt, const char *cell);
 };
 extern const struct pool_hook pool_hook __attribute__((weak));
+
+struct pending;
+
+/* Present in every program that has a struct cell_hook. */
+struct outgoing_hook {
+	/* Add the hooks among REF's records. Returns 0 or -ENOMEM. */
+	int (*add_linked)(struct cell_call *call, const struct cell_ref *ref);
+	/* After CALL_IS_HOOKED: make the call through the hooks. */
+	int (*run)(struct cell_call *call, struct cell_ref *ref,
+		   const struct cell_method *method, enum cell_outgoing_kind kind,
+		   const void *in, void *out);
+	/* The same for a future. CALL_IS_HOOKED again if no hook wants it. */
+	int (*start)(struct pending *pending, struct cell_call *call, struct cell_ref *ref,
+		     struct cell_bytes request);
+	/* Such a future is dropped before its end. */
+	void (*drop)(struct pending *pending);
+	/* What the hooks add to the reply of Ops.Stats. */
+	struct cell_bytes (*report)(struct cell_call *call);
+};
+extern const struct outgoing_hook outgoing_hook __attribute__((weak));

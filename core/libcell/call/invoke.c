@@ -113,8 +113,9 @@ bool pending_pause(struct cell_call *call, const struct pending *pending, unsign
 }
 
 /* One attempt, on CONN: 0 when there is a reply to decode. */
-static inline int attempt_call(struct pending *pending, struct cell_call *call,
-			       struct connection *conn, const void *in, struct deadline deadline)
+static inline __attribute__((always_inline)) int
+attempt_call(struct pending *pending, struct cell_call *call, struct connection *conn,
+	     const void *in, struct deadline deadline)
 {
 	int r;
 
@@ -154,27 +155,27 @@ int connection_invoke(struct connection *conn, struct cell_call *call,
 	return r;
 }
 
-/* Try until there is a reply, or no sense in it. */
-static int invoke(struct cell_call *call, struct cell_ref *ref, const struct cell_method *method,
-		  const void *in, struct cell_payload *payload, struct pending *pending)
+/* Try until there is a reply, or no sense in it. OUTGOING is NULL before the hooks. */
+static inline __attribute__((always_inline)) int
+invoke(struct cell_call *call, struct cell_ref *ref, const struct cell_method *method,
+       const void *in, struct cell_payload *payload, struct pending *pending,
+       struct cell_outgoing *outgoing)
 {
-	struct deadline deadline;
-	int r;
+	struct deadline deadline = call_deadline(call);
 
-	if (!call->root->rt)
-		return call_without_runtime(call);
-	r = payload ? payload_check_type(call, method->in, method->full_name) : 0;
-	if (r < 0)
-		return r;
-	deadline = call_deadline(call);
 	for (struct repeats repeats = { 0 };;) {
 		struct connection *conn;
+		int r = outgoing ? call_connect_unhooked(call, ref, deadline.at_ns, &conn)
+				 : call_connect(call, ref, deadline.at_ns, &conn);
 
-		r = call_connect(call, ref, deadline.at_ns, &conn);
 		if (r < 0)
 			return r;
 		pending_init(pending, method, payload, true);
 		r = attempt_call(pending, call, conn, in, deadline);
+		if (outgoing) {
+			outgoing->may_have_arrived |= pending->done && !pending->must_retry;
+			outgoing->n_repeats = repeats.all;
+		}
 		if (r == 0 || !pending_may_retry(pending, r, repeats) ||
 		    !pending_pause(call, pending, repeats.all, deadline.at_ns))
 			return r;
@@ -190,40 +191,77 @@ int cell_invoke(struct cell_call *call, struct cell_ref *ref, const struct cell_
 	int r;
 
 	call_tables_note(call->root, method);
-	r = invoke(call, ref, method, in, NULL, &pending);
-	return r < 0 ? r : pending_decode(call, &pending, out);
+	if (!call->root->rt)
+		return call_without_runtime(call);
+	r = invoke(call, ref, method, in, NULL, &pending, NULL);
+	if (r == 0)
+		return pending_decode(call, &pending, out);
+	return r == CALL_IS_HOOKED
+		       ? outgoing_hook.run(call, ref, method, CELL_OUTGOING_CALL, in, out)
+		       : r;
+}
+
+int invoke_unhooked(struct cell_call *call, struct cell_outgoing *outgoing,
+		    struct cell_payload *payload)
+{
+	struct pending pending;
+	int r = invoke(call, outgoing->ref, outgoing->method, outgoing->in, payload, &pending,
+		       outgoing);
+
+	if (r < 0)
+		return r;
+	pending.payload = pending.payload == payload ? NULL : pending.payload;
+	return pending_decode(call, &pending, outgoing->out);
 }
 
 int cell_invoke_payload(struct cell_call *call, struct cell_ref *ref,
 			const struct cell_method *method, struct cell_payload *payload, void *out)
 {
-	struct pending pending;
+	struct cell_outgoing outgoing = { .ref = ref, .method = method, .out = out };
+	struct connection *conn;
 	int r;
 
 	call_tables_note(call->root, method);
-	r = invoke(call, ref, method, NULL, payload, &pending);
+	if (!call->root->rt)
+		return call_without_runtime(call);
+	r = payload ? payload_check_type(call, method->in, method->full_name) : 0;
+	if (r == 0)
+		r = call_connect(call, ref, call_deadline(call).at_ns, &conn);
+	if (r == CALL_IS_HOOKED)
+		r = outgoing_hook.run(call, ref, method, CELL_OUTGOING_STREAM, NULL, NULL);
+	return r < 0 ? r : invoke_unhooked(call, &outgoing, payload);
+}
+
+static inline int post(struct cell_call *call, struct cell_ref *ref,
+		       const struct cell_method *method, const void *in,
+		       typeof(call_connect) *connect)
+{
+	struct deadline deadline =
+		deadline_after(call->deadline_ns, CELL_CONNECT_TIMEOUT_MS * 1000000ull);
+	struct connection *conn;
+	int r = connect(call, ref, deadline.at_ns, &conn);
+
 	if (r < 0)
-		return r;
-	pending.payload = pending.payload == payload ? NULL : pending.payload;
-	return pending_decode(call, &pending, out);
+		return r == CALL_IS_HOOKED ? outgoing_hook.run(call, ref, method,
+							       CELL_OUTGOING_POST, in, NULL)
+					   : r;
+	return client_post(conn, call, method, in,
+			   call->deadline_ns == UINT64_MAX ? 0 : deadline.left_ns);
+}
+
+int post_unhooked(struct cell_call *call, struct cell_ref *ref,
+		  const struct cell_method *method, const void *in)
+{
+	return post(call, ref, method, in, call_connect_unhooked);
 }
 
 int cell_post(struct cell_call *call, struct cell_ref *ref, const struct cell_method *method,
 	      const void *in)
 {
-	struct deadline deadline;
-	struct connection *conn;
-	int r;
-
 	if (!call->root->rt)
 		return call_without_runtime(call);
 	call_tables_note(call->root, method);
-	deadline = deadline_after(call->deadline_ns, CELL_CONNECT_TIMEOUT_MS * 1000000ull);
-	r = call_connect(call, ref, deadline.at_ns, &conn);
-	if (r < 0)
-		return r;
-	return client_post(conn, call, method, in,
-			   call->deadline_ns == UINT64_MAX ? 0 : deadline.left_ns);
+	return post(call, ref, method, in, call_connect);
 }
 
 int cell_invoke_bytes(struct cell_call *call, struct cell_ref *ref, uint8_t channel,

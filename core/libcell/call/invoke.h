@@ -21,6 +21,13 @@ int pending_explain(struct cell_call *call, struct pending *pending, int status)
 /* The reply of PENDING becomes *OUT, which lives in CALL. */
 int pending_decode(struct cell_call *call, struct pending *pending, void *out);
 
+/* For outgoing.c: the call itself, with what OUTGOING says of how it went. */
+struct cell_outgoing;
+int invoke_unhooked(struct cell_call *call, struct cell_outgoing *outgoing,
+		    struct cell_payload *payload);
+int post_unhooked(struct cell_call *call, struct cell_ref *ref,
+		  const struct cell_method *method, const void *in);
+
 /* The request could not be sent, for the reason R. */
 static inline void pending_never_left(struct pending *pending, int r)
 {

@@ -133,7 +133,7 @@ static size_t full_stats_bound(const void *message)
 
 	return ops_stats_report_type.bound(&stats->report) +
 	       ops_stats_by_status_type.bound(&stats->by_status) +
-	       ops_stats_by_caller_type.bound(&stats->by_caller);
+	       ops_stats_by_caller_type.bound(&stats->by_caller) + stats->more.len;
 }
 
 static uint8_t *full_stats_encode(const void *message, uint8_t *out)
@@ -142,7 +142,8 @@ static uint8_t *full_stats_encode(const void *message, uint8_t *out)
 
 	out = ops_stats_report_type.encode(&stats->report, out);
 	out = ops_stats_by_status_type.encode(&stats->by_status, out);
-	return ops_stats_by_caller_type.encode(&stats->by_caller, out);
+	out = ops_stats_by_caller_type.encode(&stats->by_caller, out);
+	return stats->more.len ? mempcpy(out, stats->more.at, stats->more.len) : out;
 }
 
 const struct cell_message_type full_stats_type = {

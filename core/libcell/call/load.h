@@ -5,11 +5,12 @@
 
 #include <ops.cell.h>
 
-/* The reply of Ops.Stats as we send it: three messages, one after the other. */
+/* The reply of Ops.Stats as we send it: some messages, one after the other. */
 struct full_stats {
 	struct ops_stats_report report;
 	struct ops_stats_by_status by_status;
 	struct ops_stats_by_caller by_caller;
+	struct cell_bytes more; /* encoded, from the hooks */
 };
 extern const struct cell_message_type full_stats_type;
 

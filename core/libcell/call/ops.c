@@ -144,6 +144,8 @@ static int stats(struct cell_call *call, void *self, struct ops_stats_report *ou
 		r = tally_report(call, rt, &full->by_caller);
 	if (r < 0)
 		return r;
+	if (&outgoing_hook)
+		full->more = outgoing_hook.report(call);
 	methods = cell_arena_calloc(cell_arena(call), rt->n_methods, sizeof *methods);
 	histograms = cell_arena_calloc(cell_arena(call), rt->n_methods, sizeof *histograms);
 	if (!methods || !histograms)

@@ -257,7 +257,8 @@ int outcome_fail(struct call_root *root, const struct pending *pending)
 
 void outcome_claim(struct call_root *root)
 {
-	if (root->is_served && served_of(root)->channel == CELL_CHANNEL_HTTP &&
+	if ((root->is_branch ||
+	     (root->is_served && served_of(root)->channel == CELL_CHANNEL_HTTP)) &&
 	    outcome_of_error(root))
 		root->outcome->is_own = true;
 }
@@ -347,12 +348,12 @@ static int set_list(struct cell_call *call, enum frame_part part, const char *na
 	struct cell_bytes *kept, list = { 0 };
 	int r;
 
-	if (!root->is_served)
+	if (!root->is_served && !root->is_branch)
 		return call_refuse(call, CELL_FAILED_PRECONDITION, "only a handler sets %s",
 				   what);
 	if (!outcome_of(root))
 		return no_memory(&root->error, "the reply's %s", what);
-	if (part == FRAME_PART_HEADERS &&
+	if (part == FRAME_PART_HEADERS && root->is_served &&
 	    (root->outcome->has_sent_headers || stream_has_sent(served_of(root)->stream)))
 		return call_refuse(
 			call, CELL_FAILED_PRECONDITION,
@@ -416,7 +417,7 @@ int cell_send_headers(struct cell_call *call)
 	/* This adds nothing, but an empty list is sent too. */
 	int r = set_list(call, FRAME_PART_HEADERS, "", (struct cell_entries){ 0 });
 
-	if (r == 0)
+	if (r == 0 && call->root->is_served)
 		outcome_send_headers(call->root);
 	return r;
 }
@@ -447,4 +448,60 @@ void outcome_send(struct served *served, int status)
 	send_part(served, FRAME_PART_DETAILS, error_part(root, FRAME_PART_DETAILS));
 	if (error_part(root, FRAME_PART_TEXT).at)
 		send_part(served, FRAME_PART_TEXT, text_cut(cell_error_text(&root->call)));
+}
+
+/* --- hooks and branches -------------------------------------------------------------- */
+
+struct parts *parts_of_call(struct cell_call *call, int status,
+			    const struct cell_metadata *metadata)
+{
+	struct cell_bytes of[FRAME_PART_OWN + 1] = { 0 };
+	struct parts *parts = calloc(1, sizeof *parts);
+	struct call_root *root = call->root;
+
+	if (status < 0 && root->error.code == status) {
+		of[FRAME_PART_DETAILS] = error_part(root, FRAME_PART_DETAILS);
+		if (error_part(root, FRAME_PART_TEXT).at)
+			of[FRAME_PART_TEXT] = text_cut(cell_error_text(call));
+	}
+	for (unsigned i = FRAME_PART_HEADERS; i <= FRAME_PART_TRAILERS; i++)
+		(void)entries_encode(&of[i], of[i], NULL,
+				     i == FRAME_PART_HEADERS ? metadata->headers
+							     : metadata->trailers,
+				     ENTRIES_VALUES, &root->arena, NULL);
+	for (unsigned i = FRAME_PART_HEADERS; parts && i <= FRAME_PART_OWN; i++)
+		if (of[i].len)
+			(void)part_set(&parts->of[i], of[i]);
+	return parts;
+}
+
+int outcome_take_metadata(struct call_root *root, struct cell_metadata *ret_metadata)
+{
+	struct parts *parts = root->outcome ? &root->outcome->parts : NULL;
+	int r = parts_deliver(parts, root, ret_metadata);
+
+	for (unsigned i = FRAME_PART_HEADERS; parts && i <= FRAME_PART_TRAILERS; i++)
+		part_clear(&parts->of[i]);
+	return r;
+}
+
+int outcome_move(struct cell_call *to, struct call_root *from, int status)
+{
+	struct cell_metadata metadata = { 0 };
+	struct pending failed = { .status = status };
+	int r = outcome_take_metadata(from, &metadata);
+
+	if (r == 0 && metadata.headers.n)
+		r = set_list(to, FRAME_PART_HEADERS, "", metadata.headers);
+	if (r == 0 && metadata.trailers.n)
+		r = set_list(to, FRAME_PART_TRAILERS, "", metadata.trailers);
+	if (status >= 0)
+		return r ?: status;
+	failed.error_text = from->error.code == status ? from->error.text : NULL;
+	failed.parts = parts_of_call(&from->call, status, &metadata);
+	(void)outcome_fail(to->root, &failed);
+	pending_free_parts(&failed);
+	if (failed.error_text && find_cause(from) && from->outcome->is_own)
+		outcome_claim(to->root);
+	return status;
 }

@@ -34,6 +34,17 @@ int parts_deliver(const struct parts *parts, struct call_root *root,
 /* Make the failure of PENDING, with all its parts, the error of ROOT. Returns its status. */
 int outcome_fail(struct call_root *root, const struct pending *pending);
 
+/* What a peer would send of CALL's error, if STATUS is that, and of METADATA. Or NULL. */
+struct parts *parts_of_call(struct cell_call *call, int status,
+			    const struct cell_metadata *metadata);
+
+/* --- branches ------------------------------------------------------------------------ */
+
+/* Take the headers and trailers that ROOT has set, into its arena. 0 or -ENOMEM. */
+int outcome_take_metadata(struct call_root *root, struct cell_metadata *ret_metadata);
+/* The branch FROM has ended with STATUS: TO gets these, and its error. Returns TO's status. */
+int outcome_move(struct cell_call *to, struct call_root *from, int status);
+
 /* --- the handler --------------------------------------------------------------------- */
 
 /* As call_refuse(). */

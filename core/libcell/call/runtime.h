@@ -110,6 +110,8 @@ struct runtime {
 	struct list targets;
 	struct target **by_slot; /* by cell_ref.slot */
 	unsigned n_slots;
+	unsigned n_quick_slots; /* those that call_connect() looks at: 0 if IS_HOOKED */
+	bool is_hooked;         /* see outgoing.c */
 	struct list pools;
 	/* what the program's generated code says, from the first reference that is used */
 	const struct cell_linked *const *records, *const *records_end;
@@ -160,6 +162,9 @@ struct runtime {
 		struct runtime_hook resolve, instance, carry;
 	} part; /* that it plays for the node: node.c */
 	struct runtime_hook before_drain, before_health;
+	struct runtime_hook on_advance; /* these three: test_node.c */
+	struct cell_method settle_method;
+	struct cell_service settle_service;
 
 	/* who we are, from Welcome */
 	char node[64], cell[64];
@@ -167,6 +172,7 @@ struct runtime {
 	uint64_t instance;
 	bool is_spawned;
 	bool is_development; /* node.conf says so */
+	bool is_test;        /* the same */
 	bool reaps_children; /* the program does, also as process 1 */
 	bool is_serving;    /* said ready */
 	bool is_draining;

@@ -218,17 +218,20 @@ void streams_free(struct call_root *root)
  * the last call, is read first.
  */
 static int stream_connect(struct cell_call *call, struct cell_ref *ref,
-			  struct connection **ret_conn)
+			  const struct cell_method *method, struct connection **ret_conn)
 {
 	uint64_t deadline_ns =
 		deadline_min(call->deadline_ns,
 			     clock_coarse_ns() + call->root->rt->call_timeout_ns);
 	int r = call_connect(call, ref, deadline_ns, ret_conn);
 
+	if (r == CALL_IS_HOOKED)
+		r = outgoing_hook.run(call, ref, method, CELL_OUTGOING_STREAM, NULL, NULL)
+			    ?: call_connect_unhooked(call, ref, deadline_ns, ret_conn);
 	if (r < 0 || !carrier_is_ready(&(*ret_conn)->carrier))
 		return r;
 	(void)cell_sleep_ms(call, 0);
-	return call_connect(call, ref, deadline_ns, ret_conn);
+	return call_connect_unhooked(call, ref, deadline_ns, ret_conn);
 }
 
 /* A client's stream, which is closed until stream_start() succeeds. */
@@ -295,7 +298,7 @@ struct cell_stream *cell_stream_open(struct cell_call *call, struct cell_ref *re
 
 	if (!stream)
 		return &no_memory;
-	stream->status = stream_connect(call, ref, &conn);
+	stream->status = stream_connect(call, ref, method, &conn);
 	if (stream->status == 0)
 		stream_start(stream, call, conn, in, NULL);
 	return stream;

@@ -23,6 +23,7 @@ struct signer {
 	uint8_t public_key[TICKET_KEY_BYTES];
 	unsigned n_users; /* tickets, and calls that verify one */
 	bool has_task;
+	bool is_test;             /* it has no node and no key, and vouches for every ticket */
 	struct cell_call *task;   /* NULL: it has not begun */
 	struct cell_error end;    /* code 0: it has not ended */
 	struct condition changed; /* the first news came, or it ended */

@@ -225,20 +225,25 @@ static int signer_find(struct cell_call *call, const char *node, uint32_t key,
 		return call_refuse(call, CELL_UNAVAILABLE, "tickets name more than %d keys",
 				   SIGNERS_MAX);
 	signer = calloc(1, sizeof *signer);
-	if (!signer || cell_spawn_task(call, watch, signer) < 0) {
+	if (!signer || (*node && cell_spawn_task(call, watch, signer) < 0)) {
 		free(signer);
 		return call_refuse(call, CELL_UNAVAILABLE,
 				   "no task can ask for a ticket's key");
 	}
 	signer->rt = rt;
 	signer->key = key;
-	signer->has_task = true;
+	signer->is_test = !*node;
+	signer->has_task = !signer->is_test;
 	signer->silence.on_due = on_silence;
 	(void)snprintf(signer->node, sizeof signer->node, "%s", node);
 	list_init(&signer->revocations);
 	list_append(&rt->tickets->signers, &signer->in_runtime);
 	rt->tickets->n_signers++;
-	wheel_arm(&rt->wheel, &signer->silence, clock_coarse_ns() + FIRST_NEWS_MS * MS);
+	if (signer->is_test)
+		signer->trusted_ns = UINT64_MAX;
+	else
+		wheel_arm(&rt->wheel, &signer->silence,
+			  clock_coarse_ns() + FIRST_NEWS_MS * MS);
 	*ret_signer = signer;
 	return 0;
 }
@@ -249,8 +254,12 @@ int signer_get(struct cell_call *call, const char *node, uint32_t key,
 	struct signer *signer = NULL;
 	int r;
 
-	/* This also keeps out "mesh:NAME": no other mesh signs for ours. */
-	if (!*node || strlen(node) >= sizeof signer->node || strpbrk(node, ":@/*"))
+	/*
+	 * Only a test's node takes a ticket that names no node. This also keeps out "mesh:NAME":
+	 * no other mesh signs for ours.
+	 */
+	if ((!*node && !call->root->rt->is_test) || strlen(node) >= sizeof signer->node ||
+	    strpbrk(node, ":@/*"))
 		return call_refuse(call, CELL_UNAUTHENTICATED,
 				   "the user's ticket is malformed");
 	r = signer_find(call, node, key, &signer);

@@ -1,10 +1,14 @@
 /* A cell_time, and its form on the wire. */
 #include <cell/time.h>
 
+#include "ahead.h"
+
 #include <cell/codec.h>
 #include <cell/error.h>
 #include <cell/internal/clock.h>
 #include <cell/internal/encode.h>
+#include <cell/test_node.h>
+#include <stdatomic.h>
 
 /* The tags of a Timestamp's fields, and the most bytes that both take. */
 enum { SECONDS = 1 << 3, NANOS = 2 << 3, BYTES_MAX = 11 + 6 };
@@ -12,9 +16,23 @@ enum { SECONDS = 1 << 3, NANOS = 2 << 3, BYTES_MAX = 11 + 6 };
 static const char names[] = "google.protobuf.Timestamp\0"
 			    "1:seconds 2:nanos ";
 
+static _Atomic uint64_t ahead;
+
+void time_set_ahead(uint64_t ahead_us)
+{
+	for (uint64_t old = ahead; old < ahead_us;)
+		if (atomic_compare_exchange_weak(&ahead, &old, ahead_us))
+			break;
+}
+
+cell_time cell_time_ahead(void)
+{
+	return (cell_time)atomic_load_explicit(&ahead, memory_order_relaxed);
+}
+
 cell_time cell_time_now(void)
 {
-	return (cell_time)clock_us(CLOCK_REALTIME);
+	return (cell_time)clock_us(CLOCK_REALTIME) + cell_time_ahead();
 }
 
 int cell_time_from(int64_t seconds, int32_t nanos, cell_time *ret_time)
