@@ -1,4 +1,5 @@
 /* cell top: what instances do, live. */
+#include "node/breakers.h"
 #include "node/node.h"
 #include "node/sample.h"
 
@@ -72,6 +73,7 @@ struct top {
 	size_t n_refused;
 	struct sampler sampler;
 	struct sample sample;
+	struct breakers breakers;
 	struct core_node_status status;
 	char node[64];
 	enum sample_order order;
@@ -80,6 +82,7 @@ struct top {
 	size_t scroll;
 	bool is_paused;
 	bool shows_methods;
+	bool shows_breakers;
 	bool shows_help;
 	bool has_colors;
 	char trouble[CELL_ERROR_TEXT_MAX];
@@ -98,28 +101,29 @@ static bool is_asked(const struct top *top, const struct core_instance_info *ins
 
 /* What they are doing; NULL for those that do not say it in time. */
 static void stats_some(struct top *top, const struct core_instance_info *instances, size_t n,
-		       struct ops_stats_report *reports,
-		       const struct ops_stats_report **ret_stats)
+		       struct stats_reply *replies, const struct ops_stats_report **ret_stats)
 {
 	struct cell_call *call = command_call(top->command);
-	struct ops_stats_future futures[NODE_ASKED_AT_ONCE];
+	struct cell_future futures[NODE_ASKED_AT_ONCE];
 
 	for (size_t i = 0; i < n; i++)
 		if (is_asked(top, &instances[i]))
-			futures[i] = ops_stats_start(cell_within_ms(
+			futures[i] = stats_reply_start(cell_within_ms(
 				cell_to(call,
 					place_name(call, &top->place, instances[i].cell),
 					instances[i].instance),
 				STATS_TIMEOUT_MS));
 	for (size_t i = 0; i < n; i++) {
 		int err = is_asked(top, &instances[i])
-				  ? ops_stats_wait(&futures[i], &reports[i])
+				  ? cell_invoke_wait(&futures[i], &replies[i])
 				  : CELL_UNAVAILABLE;
 
-		if (!err)
-			ret_stats[i] = &reports[i];
-		else if (err == CELL_PERMISSION_DENIED && top->n_refused < REFUSED_MAX)
+		if (!err) {
+			ret_stats[i] = &replies[i].report;
+			breakers_add(&top->breakers, &instances[i], &replies[i]);
+		} else if (err == CELL_PERMISSION_DENIED && top->n_refused < REFUSED_MAX) {
 			top->refused[top->n_refused++] = instances[i].instance;
+		}
 	}
 }
 
@@ -128,15 +132,16 @@ static int stats_all(struct top *top, const struct core_instance_info *instances
 {
 	struct cell_call *call = command_call(top->command);
 	struct cell_arena *arena = cell_arena(call);
-	struct ops_stats_report *reports = cell_arena_calloc(arena, n, sizeof *reports);
+	struct stats_reply *replies = cell_arena_calloc(arena, n, sizeof *replies);
 	const struct ops_stats_report **stats = cell_arena_calloc(arena, n, sizeof(void *));
 
-	if (!reports || !stats)
+	if (!replies || !stats)
 		return no_memory(cell_error_slot(call), "%zu instances", n);
+	breakers_clear(&top->breakers);
 	for (size_t i = 0; i < n; i += NODE_ASKED_AT_ONCE)
 		stats_some(top, &instances[i],
 			   n - i < NODE_ASKED_AT_ONCE ? n - i : NODE_ASKED_AT_ONCE,
-			   &reports[i], &stats[i]);
+			   &replies[i], &stats[i]);
 	*ret_stats = stats;
 	return 0;
 }
@@ -258,6 +263,16 @@ static void transports_print(const struct top *top)
 	out_table_free(rows);
 }
 
+static void breakers_print(const struct breakers *breakers)
+{
+	char line[256];
+
+	for (size_t i = 0; breakers->n && i <= breakers->n; i++) {
+		breakers_line(breakers, i ? i - 1 : breakers->n, line, sizeof line);
+		(void)printf("%s%s\n", i ? "" : "\n", line);
+	}
+}
+
 static json_t *method_json(const struct sample_method *m, const char *key)
 {
 	return json_pack("{s:s, s:f, s:f, s:I, s:I, s:I}", key, m->name, "calls_per_s",
@@ -266,7 +281,7 @@ static json_t *method_json(const struct sample_method *m, const char *key)
 			 (json_int_t)m->p99_ns);
 }
 
-static json_t *row_json(const struct sample_row *r)
+static json_t *row_json(const struct top *top, const struct sample_row *r)
 {
 	json_t *methods = json_array(), *transports = json_array(), *one;
 
@@ -281,7 +296,8 @@ static json_t *row_json(const struct sample_row *r)
 		(void)json_object_set_new(one, "node", json_string(r->transports[i].node));
 		(void)json_array_append_new(transports, one);
 	}
-	return json_pack("{s:I, s:s, s:s, s:f, s:f, s:I, s:I, s:I, s:I, s:f, s:I, s:o, s:o}",
+	return json_pack("{s:I, s:s, s:s, s:f, s:f, s:I, s:I, s:I, s:I, s:f, s:I, s:o, s:o, "
+			 "s:o}",
 			 "instance", (json_int_t)r->instance, "cell", r->cell, "state",
 			 node_state_name(r->state), "calls_per_s", r->calls_per_s,
 			 "errors_per_s", r->errors_per_s, "p50_ns", (json_int_t)r->p50_ns,
@@ -289,7 +305,7 @@ static json_t *row_json(const struct sample_row *r)
 			 (json_int_t)r->in_flight, "connections", (json_int_t)r->connections,
 			 "cpu_percent", r->cpu_percent, "memory_bytes",
 			 (json_int_t)r->memory_bytes, "methods", methods, "transports",
-			 transports);
+			 transports, "breakers", breakers_json(&top->breakers, r->instance));
 }
 
 static int once(struct top *top)
@@ -309,11 +325,12 @@ static int once(struct top *top)
 		table_print(top);
 		if (top->only)
 			transports_print(top);
+		breakers_print(&top->breakers);
 		return 0;
 	}
 	rows = json_array();
 	for (size_t i = 0; i < top->sample.n; i++)
-		(void)json_array_append_new(rows, row_json(&top->sample.rows[i]));
+		(void)json_array_append_new(rows, row_json(top, &top->sample.rows[i]));
 	return command_json(top->command,
 			    json_pack("{s:s, s:f, s:f, s:f, s:I, s:o}", "node", top->node,
 				      "calls_per_s", top->sample.calls_per_s, "errors_per_s",
@@ -367,6 +384,10 @@ static void head_draw(const struct top *top)
 		       out_count(calls, top->sample.calls_per_s),
 		       out_count(errors, top->sample.errors_per_s), top->sample.cpu_percent,
 		       out_bytes(memory, top->sample.memory_bytes));
+	if (top->breakers.n)
+		(void)snprintf(line + strlen(line), sizeof line - strlen(line),
+			       ", %zu of %zu breakers open (b)", top->breakers.n_open,
+			       top->breakers.n);
 	line_put(1, 0, line);
 }
 
@@ -468,11 +489,22 @@ static void methods_draw(const struct top *top)
 		line_put(HEAD_LINES, 0, "it reports no statistics");
 }
 
+static void breakers_draw(const struct breakers *breakers)
+{
+	char line[256];
+
+	for (size_t i = 0; i <= breakers->n && i <= list_lines(); i++) {
+		breakers_line(breakers, i ? i - 1 : breakers->n, line, sizeof line);
+		line_put(HEAD_LINES - 1 + (int)i, i ? 0 : A_REVERSE, line);
+	}
+}
+
 static void help_draw(void)
 {
 	static const char *const lines[] = {
 		"up, down, k, j   choose an instance",
 		"enter, m         its methods, the calls it makes, and back",
+		"b                the breakers of all instances, and back",
 		"s                sort by: calls, p99, cpu, memory, name",
 		"c p u y n        sort by calls, p99, cpu, memory, name",
 		"+ -              refresh more often, less often",
@@ -497,6 +529,8 @@ static void draw(struct top *top)
 	head_draw(top);
 	if (top->shows_help)
 		help_draw();
+	else if (top->shows_breakers)
+		breakers_draw(&top->breakers);
 	else if (top->shows_methods)
 		methods_draw(top);
 	else
@@ -544,6 +578,7 @@ static bool on_key(struct top *top, int key)
 	case '\n':
 	case KEY_ENTER:
 	case 'm': top->shows_methods = !top->shows_methods; break;
+	case 'b': top->shows_breakers = !top->shows_breakers; break;
 	case 'h':
 	case '?': top->shows_help = !top->shows_help; break;
 	case 's': order_set(top, (top->order + 1) % SAMPLE_ORDERS); break;
@@ -559,7 +594,7 @@ static bool on_key(struct top *top, int key)
 		top->interval_ms = top->interval_ms < 30000 ? top->interval_ms * 2 : 60000;
 		break;
 	case ' ': top->is_paused = !top->is_paused; break;
-	case 27: top->shows_help = top->shows_methods = false; break;
+	case 27: top->shows_help = top->shows_methods = top->shows_breakers = false; break;
 	default: break;
 	}
 	return true;
@@ -728,6 +763,7 @@ int main(int argc, char **argv)
 	err = is_live ? live(&top, &number) : once(&top);
 	sample_deinit(&top.sample);
 	sampler_deinit(&top.sampler);
+	breakers_clear(&top.breakers);
 	exit_code = command_end(&command, err);
 	return number ? 128 + number : exit_code;
 }
