@@ -48,7 +48,7 @@ run='build-essential pkg-config libev-dev libprotobuf-c-dev protobuf-c-compiler
 	libseccomp-dev liblmdb-dev libncurses-dev libpq-dev libclang-dev libclang1
 	libgnutls28-dev libngtcp2-dev libngtcp2-crypto-gnutls-dev bubblewrap mandoc man-db procps
 	libnghttp2-dev git openssh-client nettle-dev chrpath libsqlite3-dev libarchive-dev'
-run="$run $llhttp libwslay-dev zlib1g-dev libcurl4-gnutls-dev ca-certificates"
+run="$run $llhttp libwslay-dev zlib1g-dev libcurl4-gnutls-dev ca-certificates tzdata"
 test='check bats clang libclang-rt-dev clang-19 libclang1-19 python3 python3-protobuf jq gojq
 	protoc-gen-go iproute2 strace tmux gdb postgresql openssl faketime curl'
 test_all='shellcheck clang-tidy clang-format valgrind clangd-19 ccache etcd-server etcd-client

@@ -2,6 +2,7 @@
 
 #include "celldb.cell.h"
 #include "gateway.cell.h"
+#include "jobs.cell.h"
 #include "kv.cell.h"
 #include "nucleus.cell.h"
 
@@ -149,15 +150,40 @@ static void ask_celldb(struct cell_call *call, struct sheet *sheet)
 		ask_replicas(call, sheet);
 }
 
+/* Prometheus keeps the label "job" for itself. */
+static void ask_jobs(struct cell_call *call, struct sheet *sheet)
+{
+	static const char *const states[] = { "waiting", "running", "paused",
+					      "done",    "failed",  "cancelled" };
+	struct jobs_job_list list;
+
+	if (jobs_list(call, &(struct jobs_query){ 0 }, &list) < 0)
+		return;
+	for (size_t i = 0; i < list.n_jobs; i++) {
+		const struct jobs_job_info *job = &list.jobs[i];
+		const uint64_t counts[] = { job->waiting, job->running, job->paused,
+					    job->done,    job->failed,  job->cancelled };
+
+		for (size_t k = 0; k < sizeof states / sizeof *states; k++)
+			PUT(GAUGE, "jobs_runs", "Runs that have not expired.", counts[k],
+			    LABELS(job->job, states[k]), "name", "state");
+		PUT(GAUGE, "jobs_late_seconds", "How long the oldest due run has waited.",
+		    (double)job->late_us / 1e6, LABELS(job->job), "name");
+		PUT(COUNTER, "jobs_attempts_total", "Calls of the job.", job->attempts,
+		    LABELS(job->job), "name");
+		PUT(COUNTER, "jobs_failures_total", "Attempts that have failed.",
+		    job->failures, LABELS(job->job), "name");
+	}
+}
+
 void sources_ask(struct cell_call *call, const char *cell, struct sheet *sheet)
 {
 	static const struct {
 		const char *cell;
 		void (*ask)(struct cell_call *, struct sheet *);
 	} sources[] = {
-		{ "celldb", ask_celldb },
-		{ "consensus", ask_consensus },
-		{ "gateway", ask_gateway },
+		{ "celldb", ask_celldb },   { "consensus", ask_consensus },
+		{ "gateway", ask_gateway }, { "jobs", ask_jobs },
 		{ "nucleus", ask_nucleus },
 	};
 

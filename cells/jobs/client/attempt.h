@@ -1,0 +1,75 @@
+/*
+ * One call of a workflow. It replays the stored steps, and stores new ones. Each write reads
+ * the run's row in the same transaction, so an attempt that was replaced stores nothing.
+ *
+ * C cannot leave a function in the middle. So an attempt *halts*: from then on each step
+ * returns an error at once, and what the workflow returns does not count.
+ */
+#pragma once
+
+#include "history.h"
+#include "jobs.h"
+
+#include <cell/bytes.h>
+#include <cell/codec.h>
+
+enum halt {
+	HALT_NONE,
+	HALT_WAIT,  /* for `wait` */
+	HALT_RETRY, /* the cell `jobs` calls again, after a pause */
+	HALT_PAUSE  /* a person has to look */
+};
+
+/* A call of a step. Those with an undo stay in a list, the newest first. */
+struct passed {
+	struct passed *next;
+	struct step row;
+	const struct cell_message_type *in_type, *out_type;
+	struct cell_bytes input;
+	void *out; /* the caller's, while the step runs */
+	int (*undo)(struct cell_call *, const void *in, const void *out);
+};
+
+struct attempt {
+	struct cell_arena arena; /* the workflow may rewind its call */
+	struct tables tables;
+	struct run run; /* as it was at the start, but for `is_cancelled` */
+	struct history history;
+	uint32_t retries, n_stored; /* steps that this attempt has stored */
+	enum halt halt;
+	struct cell_error why; /* of the halt */
+	struct step wait;
+	bool is_wait_new;
+	const struct step *failure; /* stored: the run only has to be undone */
+	int given;                  /* the last error that a step has given for good */
+	bool was_refused;           /* a step did not run, because the run is cancelled */
+	struct passed *current, *to_undo;
+	const struct step *keyed; /* the step or undo that runs now */
+	unsigned depth;           /* of steps inside steps */
+	bool is_committed;        /* the current step's transaction has its row */
+};
+
+/* CALL's attempt, or NULL if it serves no workflow. */
+struct attempt *cell_jobs_attempt(const struct cell_call *call);
+
+/* Halt, unless it has halted before. Returns the error that steps give from now on. */
+int cell_jobs_halt(struct cell_call *call, struct attempt *attempt, enum halt halt,
+		   const char *format, ...) __attribute__((format(printf, 4, 5)));
+
+/* Whether the error ERR of the running code is worth another attempt. */
+bool cell_jobs_may_retry(struct cell_call *call, const struct attempt *attempt, int err);
+
+/* Store STEP in the call's transaction, or in a new one. Only an await may be there already.
+ */
+int cell_jobs_store(struct cell_call *call, struct step *step);
+
+/* MESSAGE as bytes in ARENA; none if TYPE is NULL. CELL_OUT_OF_RANGE if it is too large. */
+int cell_jobs_encode(struct cell_call *call, struct cell_arena *arena,
+		     const struct cell_message_type *type, const void *message,
+		     struct cell_bytes *ret_bytes);
+
+/* Now plus DURATION. CELL_INVALID_ARGUMENT if that is no duration. */
+int cell_jobs_after(struct cell_call *call, const char *duration, int64_t *ret_time);
+
+/* The error of CALL if it has the code ERR, else a text for ERR. */
+struct cell_error cell_jobs_error(const struct cell_call *call, int err);

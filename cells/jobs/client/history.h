@@ -1,0 +1,37 @@
+/* What a workflow has done before, and how far its replay has come. Pure. */
+#pragma once
+
+#include "rows.h"
+
+struct history {
+	struct cell_arena *arena;
+	const struct step *steps; /* by kind, name and count */
+	size_t n_steps;
+	bool *is_visited;
+	struct counter *counters;
+};
+
+/* STEPS and ARENA must outlive HISTORY. False without memory. */
+bool cell_jobs_history_init(struct history *history, struct cell_arena *arena,
+			    const struct step *steps, size_t n);
+
+/* The stored step, or NULL. */
+const struct step *cell_jobs_history_find(const struct history *history, enum step_kind kind,
+					  const char *name, uint32_t count);
+
+/*
+ * The workflow comes to a step of this KIND and NAME. *RET_NEXT gets them and the count, with
+ * the name copied. *RET_STORED gets what is stored for it, or NULL. False without memory.
+ */
+bool cell_jobs_history_visit(struct history *history, enum step_kind kind, const char *name,
+			     struct step *ret_next, const struct step **ret_stored);
+
+/* The oldest signal NAME that was not taken, if it came by UNTIL. This takes it. */
+const struct step *cell_jobs_history_take(struct history *history, const char *name,
+					  int64_t until);
+
+/* A call that still needs its undo, but that the replay has not come to; or NULL. */
+const struct step *cell_jobs_history_unvisited(const struct history *history);
+
+/* Whether the same call may succeed later. A step stores every other error as its result. */
+bool cell_jobs_is_transient(int code);

@@ -1,0 +1,68 @@
+/*
+ * What the code of a job may call. See jobs-macros(7). A duration is a text such as "90s",
+ * "2h" or "30d".
+ */
+#pragma once
+
+#include <cell/call.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/*
+ * In a workflow: go on after DURATION. Until then it returns an error, which the workflow
+ * must return. The workflow is called again when the time is over, and then this returns 0.
+ * CELL_CANCELLED if the run was cancelled.
+ */
+int jobs_sleep(struct cell_call *call, const char *name, const char *duration);
+
+/*
+ * In a workflow: take the next signal NAME, and wait for it as jobs_sleep() does. Its text
+ * lives until the workflow returns; RET_TEXT may be NULL. CELL_DEADLINE_EXCEEDED after
+ * TIMEOUT, unless that is NULL.
+ */
+int jobs_await(struct cell_call *call, const char *name, const char *timeout,
+	       const char **ret_text);
+
+/* The id of the run that CALL serves; "" outside of a job. */
+const char *jobs_id(struct cell_call *call);
+
+/*
+ * A text of at most 64 bytes that is the same in each attempt of this task, step or undo, and
+ * in no other. Give it to a server that must not act twice. "" outside of a job.
+ */
+const char *jobs_key(struct cell_call *call);
+
+/* --- what generated code calls; a type is NULL where the function has no such message --- */
+
+/* Create the tables, and tell the cell `jobs` where they are. For a program's start. */
+int cell_jobs_attach(struct cell_call *call, void *self);
+
+/* KEY_FORMAT makes the run's id; NULL gives it a new one. RET_ID may be NULL. */
+int cell_jobs_add(struct cell_call *call, const char *job, bool is_workflow,
+		  const struct cell_message_type *type, const void *in, const char *delay,
+		  const char **ret_id, const char *key_format, ...)
+	__attribute__((format(printf, 8, 9)));
+int cell_jobs_wait(struct cell_call *call, const char *job, const char *id,
+		   const struct cell_message_type *type, void *out);
+int cell_jobs_cancel(struct cell_call *call, const char *job, const char *id);
+int cell_jobs_signal(struct cell_call *call, const char *job, const char *id,
+		     const char *name, const char *text);
+
+/* Around a workflow. */
+int cell_jobs_workflow_begin(struct cell_call *call, const char *job, uint32_t retries);
+int cell_jobs_workflow_end(struct cell_call *call, void *out, int err);
+
+/* Around a step. With *RET_IS_DONE there is nothing to run or end, and OUT has the result. */
+int cell_jobs_step_begin(struct cell_call *call, bool *ret_is_done, const char *name,
+			 const char *shape, const struct cell_message_type *in_type,
+			 const void *in, const struct cell_message_type *out_type, void *out,
+			 int (*undo)(struct cell_call *, const void *in, const void *out));
+int cell_jobs_step_end(struct cell_call *call, int err);
+/* The last thing inside the transaction of a step. */
+int cell_jobs_step_commit(struct cell_call *call, int err);
+
+#ifdef __cplusplus
+}
+#endif

@@ -1,0 +1,172 @@
+/* What a program does with runs from outside: start, signal, cancel and wait. */
+#include "attempt.h"
+
+#include <cell/cell.h>
+#include <cell/duration.h>
+#include <cell/extend.h>
+#include <stdio.h>
+
+#define PAUSE_MS 200 /* before a wait is repeated */
+
+CELL_LINK_OWN(cell_jobs_runs);
+CELL_LINK_OWN(cell_jobs_steps);
+
+int cell_jobs_attach(struct cell_call *call, void *)
+{
+	static const struct cell_slot slot = { sizeof(bool), .is_shared = true };
+	bool *is_attached = cell_slot_get(call, &slot);
+	struct tables tables;
+	int err;
+
+	if (!is_attached || *is_attached)
+		return is_attached ? 0 : -ENOMEM;
+	err = cell_jobs_tables(call, &tables)
+		      ?: jobs_place(cell_to_default(call),
+				    &(struct jobs_placing){ tables.runs->ref->cell,
+							    tables.runs->store });
+	*is_attached = !err;
+	return err;
+}
+
+int cell_jobs_after(struct cell_call *call, const char *duration, int64_t *ret_time)
+{
+	uint64_t ns = 0;
+
+	if (!duration || cell_duration_parse(duration, &ns) < 0 ||
+	    ns / 1000 > RUN_DELAY_MAX_US)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "\"%.40s\" is no duration of up to 100 years, such as "
+				   "\"90s\", \"2h\" or \"30d\"",
+				   duration ?: "");
+	*ret_time = cell_time_now() + (int64_t)(ns / 1000);
+	return 0;
+}
+
+int cell_jobs_encode(struct cell_call *call, struct cell_arena *arena,
+		     const struct cell_message_type *type, const void *message,
+		     struct cell_bytes *ret_bytes)
+{
+	size_t bound = type && message ? type->bound(message) : 0;
+	uint8_t *bytes;
+
+	if (bound == SIZE_MAX || (type && !message))
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "a %s %s", type->name,
+				   message ? "cannot be encoded" : "is NULL");
+	bytes = cell_arena_alloc(arena, bound + 1);
+	if (!bytes)
+		return cell_refuse(call, -ENOMEM, "no memory for %zu bytes of a job", bound);
+	*ret_bytes = (struct cell_bytes){
+		.at = bytes, .len = type ? (size_t)(type->encode(message, bytes) - bytes) : 0
+	};
+	if (type && ret_bytes->len > RUN_BODY_MAX)
+		return cell_refuse(call, CELL_OUT_OF_RANGE, "a %s of %zu bytes, limit %d",
+				   type->name, ret_bytes->len, RUN_BODY_MAX);
+	return 0;
+}
+
+static int id_make(struct cell_call *call, struct run *run, const char *format, va_list args)
+{
+	char id[RUN_ID_MAX + 1];
+	int len = vsnprintf(id, sizeof id, format, args);
+
+	if (len > RUN_ID_MAX)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "the unique key of %s has %d bytes, limit %d", run->job,
+				   len, RUN_ID_MAX);
+	run->id = cell_arena_strdup(cell_arena(call), id);
+	return run->id ? 0 : cell_refuse(call, -ENOMEM, "no memory for a run");
+}
+
+int cell_jobs_add(struct cell_call *call, const char *job, bool is_workflow,
+		  const struct cell_message_type *type, const void *in, const char *delay,
+		  const char **ret_id, const char *key_format, ...)
+{
+	struct run run = { .job = job };
+	struct cell_bytes input = { 0 };
+	struct tables tables;
+	va_list args;
+	int err = cell_jobs_after(call, delay ?: "0", &run.due)
+			  ?: cell_jobs_encode(call, cell_arena(call), type, in, &input);
+
+	va_start(args, key_format);
+	if (!err && key_format)
+		err = id_make(call, &run, key_format, args);
+	va_end(args);
+	run.input = input.at;
+	run.n_input = input.len;
+	call = cell_to_default(call);
+	err = err ?: cell_jobs_tables(call, &tables)
+		  ?: cell_jobs_run_add(call, &tables, &run, !is_workflow);
+	if (err && err != CELL_ALREADY_EXISTS)
+		return err;
+	if (ret_id)
+		*ret_id = run.id;
+	return 0;
+}
+
+int cell_jobs_cancel(struct cell_call *call, const char *job, const char *id)
+{
+	struct tables tables;
+
+	call = cell_to_default(call);
+	return cell_jobs_tables(call, &tables)
+		       ?: cell_jobs_run_cancel(call, &tables, job, id, true);
+}
+
+int cell_jobs_signal(struct cell_call *call, const char *job, const char *id,
+		     const char *name, const char *text)
+{
+	struct tables tables;
+
+	call = cell_to_default(call);
+	return cell_jobs_tables(call, &tables)
+		       ?: cell_jobs_run_signal(call, &tables, job, id, name, text);
+}
+
+/* A wait outlasts the default deadline of a call, and a restart of a cell. */
+static int wait_ended(struct cell_call *call, const struct jobs_query *query,
+		      struct jobs_details *ret)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	int err;
+
+	while ((err = jobs_wait(call, query, ret)) == CELL_DEADLINE_EXCEEDED ||
+	       err == CELL_UNAVAILABLE) {
+		cell_rewind(call, mark);
+		if (cell_call_left_ns(call) < PAUSE_MS * UINT64_C(1000000) ||
+		    cell_sleep_ms(call, PAUSE_MS) < 0)
+			break;
+	}
+	return err;
+}
+
+int cell_jobs_wait(struct cell_call *call, const char *job, const char *id,
+		   const struct cell_message_type *type, void *out)
+{
+	struct jobs_query query = { .id = id };
+	struct jobs_details details;
+	struct tables tables;
+	int err;
+
+	if (cell_txn_depth(call))
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "%s cannot be waited for inside a transaction", job);
+	call = cell_to_default(call);
+	err = cell_jobs_tables(call, &tables);
+	if (err)
+		return err;
+	query.job = cell_arena_printf(cell_arena(call), "%s/%s", tables.runs->store, job);
+	err = query.job ? wait_ended(call, &query, &details)
+			: cell_refuse(call, -ENOMEM, "no memory to wait");
+	if (err)
+		return err;
+	if (details.run->state == JOBS_STATE_CANCELLED)
+		return cell_refuse(call, CELL_CANCELLED, "run '%s' of %s was cancelled", id,
+				   job);
+	if (details.run->state == JOBS_STATE_FAILED)
+		return cell_refuse(call, cell_status_from_wire(details.status), "%s",
+				   details.run->error);
+	return type && out ? type->decode(out, details.output, details.n_output, 0,
+					  cell_arena(call), cell_error_slot(call))
+			   : 0;
+}

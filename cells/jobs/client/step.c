@@ -1,0 +1,314 @@
+/* What a workflow passes: steps, sleeps and waits for a signal. */
+#include "attempt.h"
+
+#include <cell/cell.h>
+#include <cell/extend.h>
+#include <string.h>
+
+/* FNV-1a. Its values are stored. */
+static uint64_t hash_of(const void *bytes, size_t len)
+{
+	uint64_t hash = UINT64_C(0xcbf29ce484222325);
+
+	for (size_t i = 0; i < len; i++)
+		hash = (hash ^ ((const uint8_t *)bytes)[i]) * UINT64_C(0x100000001b3);
+	return hash;
+}
+
+const char *jobs_id(struct cell_call *call)
+{
+	return cell_call_value(call, RUN_VALUE_ID) ?: "";
+}
+
+const char *jobs_key(struct cell_call *call)
+{
+	const struct attempt *attempt = cell_jobs_attempt(call);
+	const struct step *step = attempt ? attempt->keyed : NULL;
+	size_t len = 0;
+	const uint8_t *key = *jobs_id(call) ? cell_call_idempotency_key(call, &len) : NULL;
+
+	if (!key)
+		return "";
+	return (step ? cell_arena_printf(cell_arena(call), "%s-%016" PRIx64 "-%s%" PRIu32,
+					 attempt->run.key,
+					 hash_of(step->name, strlen(step->name)),
+					 step->kind == STEP_UNDO ? "undo" : "", step->count)
+		     : cell_arena_strndup(cell_arena(call), (const char *)key, len))
+		       ?: "";
+}
+
+/* Find the place of the next step of this KIND and NAME. */
+static int visit(struct cell_call *call, struct attempt *attempt, enum step_kind kind,
+		 const char *name, struct step *ret_next, const struct step **ret_stored)
+{
+	if (attempt->halt)
+		return cell_refuse(call, attempt->why.code, "%s", attempt->why.text);
+	if (cell_txn_depth(call))
+		return cell_jobs_halt(
+			call, attempt, HALT_PAUSE,
+			"'%s' is called inside a transaction; put db::atomic on a "
+			"step instead",
+			name);
+	if (!cell_jobs_history_visit(&attempt->history, kind, name, ret_next, ret_stored))
+		return cell_jobs_halt(call, attempt, HALT_RETRY, "no memory for a step");
+	return 0;
+}
+
+/* Whether the run may do something that it has not done before. */
+static int go_on(struct cell_call *call, struct attempt *attempt)
+{
+	if (attempt->failure)
+		return cell_refuse(call, cell_status_from_wire(attempt->failure->status),
+				   "%s", attempt->failure->text);
+	attempt->was_refused = attempt->run.is_cancelled;
+	if (attempt->was_refused)
+		return cell_refuse(call, CELL_CANCELLED, "the run was cancelled");
+	if (attempt->history.n_steps - attempt->run.n_signals + attempt->n_stored >=
+	    RUN_STEPS_MAX)
+		return cell_jobs_halt(
+			call, attempt, HALT_PAUSE,
+			"it has passed %d steps, which is the limit; let a long "
+			"workflow start its successor",
+			RUN_STEPS_MAX);
+	return 0;
+}
+
+/* Store the outcome of ROW, which is the error ERR unless that is 0. */
+static int outcome_store(struct cell_call *call, struct attempt *attempt, struct step *row,
+			 int err)
+{
+	if (err) {
+		row->text =
+			cell_arena_strdup(&attempt->arena, cell_jobs_error(call, err).text);
+		row->status = cell_status_to_wire(err);
+		row->n_output = 0;
+	}
+	if (cell_jobs_store(call, row) < 0)
+		return cell_jobs_halt(call, attempt, HALT_RETRY, "storing '%s': %s",
+				      row->name, cell_error(call)->text);
+	attempt->n_stored++;
+	return 0;
+}
+
+static int error_give(struct cell_call *call, struct attempt *attempt, const struct step *row)
+{
+	attempt->given = cell_status_from_wire(row->status);
+	return cell_refuse(call, attempt->given, "%s", row->text);
+}
+
+/* ---- steps ---- */
+
+/* The first call and each replay give the same result: both come from the stored bytes. */
+static int result_give(struct cell_call *call, struct attempt *attempt, struct passed *passed)
+{
+	const struct step *row = &passed->row;
+
+	if (row->status)
+		return error_give(call, attempt, row);
+	if (passed->out_type &&
+	    passed->out_type->decode(passed->out, row->output, row->n_output, 0,
+				     cell_arena(call), cell_error_slot(call)) < 0)
+		return cell_jobs_halt(call, attempt, HALT_PAUSE,
+				      "the result of step '%s': %s", row->name,
+				      cell_error(call)->text);
+	if (passed->undo) {
+		passed->next = attempt->to_undo;
+		attempt->to_undo = passed;
+	}
+	return 0;
+}
+
+static int replay(struct cell_call *call, struct attempt *attempt, struct passed *passed,
+		  const struct step *stored)
+{
+	const struct step *row = &passed->row;
+
+	if (strcmp(stored->shape, row->shape) != 0)
+		return cell_jobs_halt(
+			call, attempt, HALT_PAUSE,
+			"step '%s' was (%s) when the run passed it, and is now (%s)",
+			row->name, stored->shape, row->shape);
+	if (stored->input_hash != row->input_hash)
+		return cell_jobs_halt(call, attempt, HALT_PAUSE,
+				      "call %" PRIu32 " of step '%s' has another input than "
+				      "before; compute what may change inside a step",
+				      row->count, row->name);
+	if (stored->has_undo && !passed->undo)
+		return cell_jobs_halt(call, attempt, HALT_PAUSE,
+				      "step '%s' had an undo when the run passed it",
+				      row->name);
+	passed->row = *stored;
+	return result_give(call, attempt, passed);
+}
+
+int cell_jobs_step_begin(struct cell_call *call, bool *ret_is_done, const char *name,
+			 const char *shape, const struct cell_message_type *in_type,
+			 const void *in, const struct cell_message_type *out_type, void *out,
+			 int (*undo)(struct cell_call *, const void *in, const void *out))
+{
+	struct attempt *attempt = cell_jobs_attempt(call);
+	const struct step *stored = NULL;
+	struct passed *passed;
+	int err;
+
+	/* Outside a workflow, and inside another step, it is a plain function. */
+	if (!attempt || (attempt->depth && attempt->depth++))
+		return 0;
+	passed = cell_arena_alloc(&attempt->arena, sizeof *passed);
+	if (!passed)
+		return cell_jobs_halt(call, attempt, HALT_RETRY, "no memory for a step");
+	*passed = (struct passed){
+		.in_type = in_type, .out_type = out_type, .out = out, .undo = undo
+	};
+	err = visit(call, attempt, STEP_CALL, name, &passed->row, &stored);
+	if (err)
+		return err;
+	if (out_type && !out)
+		return cell_jobs_halt(call, attempt, HALT_PAUSE,
+				      "step '%s' got NULL for its result", name);
+	if (cell_jobs_encode(call, &attempt->arena, in_type, in, &passed->input) < 0)
+		return cell_jobs_halt(call, attempt, HALT_PAUSE, "the input of step '%s': %s",
+				      name, cell_error(call)->text);
+	passed->row.shape = shape;
+	passed->row.input_hash = hash_of(passed->input.at, passed->input.len);
+	passed->row.has_undo = undo;
+	*ret_is_done = stored;
+	err = stored ? replay(call, attempt, passed, stored) : go_on(call, attempt);
+	if (err || stored)
+		return err;
+	if (out_type && out != in)
+		memset(out, 0, out_type->size);
+	attempt->current = passed;
+	attempt->keyed = &passed->row;
+	attempt->is_committed = false;
+	attempt->depth = 1;
+	return 0;
+}
+
+static int result_encode(struct cell_call *call, struct attempt *attempt)
+{
+	struct passed *passed = attempt->current;
+	struct cell_bytes output = { 0 };
+
+	if (cell_jobs_encode(call, &attempt->arena, passed->out_type, passed->out, &output) <
+	    0)
+		return cell_jobs_halt(call, attempt, HALT_PAUSE,
+				      "the result of step '%s': %s", passed->row.name,
+				      cell_error(call)->text);
+	passed->row.output = output.at;
+	passed->row.n_output = output.len;
+	return 0;
+}
+
+int cell_jobs_step_commit(struct cell_call *call, int err)
+{
+	struct attempt *attempt = cell_jobs_attempt(call);
+
+	if (err || !attempt || attempt->depth != 1)
+		return err;
+	err = result_encode(call, attempt) ?: cell_jobs_store(call, &attempt->current->row);
+	attempt->is_committed = !err;
+	return err;
+}
+
+int cell_jobs_step_end(struct cell_call *call, int err)
+{
+	struct attempt *attempt = cell_jobs_attempt(call);
+	struct step *row;
+
+	if (!attempt || --attempt->depth)
+		return err;
+	row = &attempt->current->row;
+	attempt->keyed = NULL;
+	if (attempt->halt || (err && cell_jobs_may_retry(call, attempt, err)))
+		return cell_jobs_halt(call, attempt, HALT_RETRY, "step '%s': %s", row->name,
+				      cell_jobs_error(call, err).text);
+	if (!err && attempt->is_committed)
+		attempt->n_stored++;
+	else if (err)
+		err = outcome_store(call, attempt, row, err);
+	else
+		err = result_encode(call, attempt) ?: outcome_store(call, attempt, row, 0);
+	return err ?: result_give(call, attempt, attempt->current);
+}
+
+/* ---- waits ---- */
+
+/* *ROW gets the stored wait, or a new one that lasts DURATION. */
+static int wait_find(struct cell_call *call, enum step_kind kind, const char *name,
+		     const char *duration, struct step *row)
+{
+	struct attempt *attempt = cell_jobs_attempt(call);
+	const struct step *stored = NULL;
+	int err;
+
+	if (!attempt || attempt->depth)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "only a workflow can %s, and only outside of its steps",
+				   kind == STEP_SLEEP ? "sleep" : "wait for a signal");
+	err = cell_jobs_name_check(call, "the name of a wait", name, RUN_NAME_MAX)
+		      ?: visit(call, attempt, kind, name, row, &stored);
+	if (err)
+		return err;
+	attempt->is_wait_new = !stored;
+	row->until = RUN_NEVER;
+	if (stored)
+		*row = *stored;
+	else if (duration || kind == STEP_SLEEP)
+		err = cell_jobs_after(call, duration, &row->until);
+	return err;
+}
+
+static int wait_halt(struct cell_call *call, struct attempt *attempt, const struct step *row)
+{
+	attempt->wait = *row;
+	return cell_jobs_halt(call, attempt, HALT_WAIT, "the workflow waits at '%s'",
+			      row->name);
+}
+
+int jobs_sleep(struct cell_call *call, const char *name, const char *duration)
+{
+	struct attempt *attempt = cell_jobs_attempt(call);
+	struct step row = { 0 };
+	int err = wait_find(call, STEP_SLEEP, name, duration, &row);
+
+	if (err || (!attempt->is_wait_new && row.until <= cell_time_now()))
+		return err;
+	return go_on(call, attempt) ?: wait_halt(call, attempt, &row);
+}
+
+/* Give an open await its result, or halt. */
+static int await_close(struct cell_call *call, struct attempt *attempt, struct step *row,
+		       const struct step *signal)
+{
+	if (!signal && row->until > cell_time_now())
+		return wait_halt(call, attempt, row);
+	row->until = 0;
+	return outcome_store(call, attempt, row,
+			     signal ? 0
+				    : cell_refuse(call, CELL_DEADLINE_EXCEEDED,
+						  "no signal '%s' has come in time",
+						  row->name));
+}
+
+int jobs_await(struct cell_call *call, const char *name, const char *timeout,
+	       const char **ret_text)
+{
+	struct attempt *attempt = cell_jobs_attempt(call);
+	const struct step *signal = NULL;
+	struct step row = { 0 };
+	int err = wait_find(call, STEP_AWAIT, name, timeout, &row);
+
+	if (!err && row.until)
+		err = go_on(call, attempt);
+	if (!err && !row.status)
+		signal = cell_jobs_history_take(&attempt->history, name,
+						row.until ?: RUN_NEVER);
+	if (!err && row.until)
+		err = await_close(call, attempt, &row, signal);
+	if (err || row.status)
+		return err ?: error_give(call, attempt, &row);
+	if (ret_text)
+		*ret_text = signal ? signal->text : "";
+	return 0;
+}

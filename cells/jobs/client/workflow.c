@@ -1,0 +1,326 @@
+/* The start and the end of an attempt, and the undoing of a run that has failed. */
+#include "attempt.h"
+
+#include <cell/cell.h>
+#include <cell/extend.h>
+#include <stdlib.h>
+#include <string.h>
+
+static void on_end(void *state)
+{
+	cell_arena_deinit(&((struct attempt *)state)->arena);
+}
+
+static int on_txn_end(struct cell_call *, void *state, int err)
+{
+	((struct attempt *)state)->is_committed &= !err;
+	return err;
+}
+
+static const struct cell_slot slot = { sizeof(struct attempt), .on_end = on_end,
+				       .on_txn_end = on_txn_end };
+
+struct attempt *cell_jobs_attempt(const struct cell_call *call)
+{
+	return cell_slot_find(call, &slot);
+}
+
+struct cell_error cell_jobs_error(const struct cell_call *call, int err)
+{
+	struct cell_error error = *cell_error(call);
+
+	if (error.code != err)
+		(void)cell_fail(&error, CELL_UNKNOWN, "%s", cell_status_name(err));
+	error.code = cell_status_from_wire(cell_status_to_wire(err));
+	(void)cell_jobs_error_text(&error);
+	return error;
+}
+
+int cell_jobs_halt(struct cell_call *call, struct attempt *attempt, enum halt halt,
+		   const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	if (!attempt->halt) {
+		attempt->halt = halt;
+		(void)cell_failv(&attempt->why,
+				 halt == HALT_PAUSE ? CELL_FAILED_PRECONDITION
+						    : CELL_UNAVAILABLE,
+				 format, args);
+	}
+	va_end(args);
+	return cell_refuse(call, attempt->why.code, "%s", attempt->why.text);
+}
+
+/* The cell `jobs` counts in the same way: a stored step begins the count anew. */
+bool cell_jobs_may_retry(struct cell_call *call, const struct attempt *attempt, int err)
+{
+	return cell_call_is_cancelled(call) ||
+	       (cell_jobs_is_transient(err) &&
+		(attempt->n_stored ? 1 : attempt->run.attempts) <= attempt->retries);
+}
+
+/* ---- writing ---- */
+
+/* The run as it is now, if it is still this attempt's. */
+static int run_fetch(struct cell_call *call, struct attempt *attempt, struct run *run)
+{
+	int err = cell_jobs_run_get(call, &attempt->tables, attempt->run.job, attempt->run.id,
+				    run);
+
+	if (!err && (run->state != JOBS_STATE_RUNNING || run->token != attempt->run.token))
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "run '%s' of %s is no longer this attempt's", run->id,
+				   run->job);
+	attempt->run.is_cancelled |= !err && run->is_cancelled;
+	return err;
+}
+
+static int step_put(struct cell_call *call, const struct attempt *attempt, struct step *step)
+{
+	step->run = attempt->run.key;
+	step->at = cell_time_now();
+	step->shape = step->shape ?: "";
+	step->text = step->text ?: "";
+	/* An earlier commit that seemed to fail may have stored it. */
+	return step->kind == STEP_AWAIT
+		       ? cell_table_put(call, attempt->tables.steps, step)
+		       : cell_table_insert(call, attempt->tables.steps,
+					   memcpy(&(struct step){ 0 }, step, sizeof *step));
+}
+
+static int store(struct cell_call *call, void *step)
+{
+	struct attempt *attempt = cell_jobs_attempt(call);
+	struct run run;
+
+	return run_fetch(call, attempt, &run) ?: step_put(call, attempt, step);
+}
+
+int cell_jobs_store(struct cell_call *call, struct step *step)
+{
+	return cell_atomically(cell_to_default(call), store, step);
+}
+
+/* ---- the start ---- */
+
+int cell_jobs_workflow_begin(struct cell_call *call, const char *job, uint32_t retries)
+{
+	struct attempt *attempt = cell_slot_get(call, &slot);
+	struct step *steps = NULL;
+	struct run run;
+	size_t n = 0;
+	int err;
+
+	if (!attempt)
+		return -ENOMEM;
+	if (cell_txn_depth(call))
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"the workflow %s cannot run inside a transaction; take it out "
+			"of the service with db::persist",
+			job);
+	on_end(attempt);
+	*attempt = (struct attempt){
+		.run = { .job = job,
+			 .id = jobs_id(call),
+			 .token = strtoull(cell_call_value(call, RUN_VALUE_TOKEN) ?: "", NULL,
+					   10) },
+		.retries = retries,
+	};
+	/* The run comes first. A signal between the two then wakes it once too often. */
+	err = cell_jobs_tables(call, &attempt->tables)
+		      ?: run_fetch(call, attempt, &run)
+		      ?: cell_jobs_steps_load(call, &attempt->tables, run.key, &steps, &n);
+	if (err)
+		return err;
+	if (!cell_jobs_history_init(&attempt->history, &attempt->arena, steps, n))
+		return cell_refuse(call, -ENOMEM, "no memory for %zu steps", n);
+	attempt->run = run;
+	attempt->failure = cell_jobs_history_find(&attempt->history, STEP_FAILURE, "", 1);
+	return 0;
+}
+
+/* ---- undoing ---- */
+
+static int decode(struct cell_call *call, const struct cell_message_type *type,
+		  const uint8_t *bytes, size_t len, void **ret_message)
+{
+	*ret_message = type ? cell_arena_alloc(cell_arena(call), type->size) : NULL;
+	if (type && !*ret_message)
+		return cell_refuse(call, -ENOMEM, "no memory for a %s", type->name);
+	return type ? type->decode(*ret_message, bytes, len, 0, cell_arena(call),
+				   cell_error_slot(call))
+		    : 0;
+}
+
+static int undo_one(struct cell_call *call, void *userdata)
+{
+	struct attempt *attempt = cell_jobs_attempt(call);
+	const struct passed *passed = userdata;
+	struct step row = { .kind = STEP_UNDO,
+			    .name = passed->row.name,
+			    .count = passed->row.count };
+	void *in, *out;
+	int err = decode(call, passed->in_type, passed->input.at, passed->input.len, &in)
+			  ?: decode(call, passed->out_type, passed->row.output,
+				    passed->row.n_output, &out);
+
+	if (err)
+		return err;
+	attempt->keyed = &row;
+	err = passed->undo(call, in, out);
+	attempt->keyed = NULL;
+	return err ?: store(call, &row);
+}
+
+/* From the first undo on, the run must not go forward again. So its failure is stored. */
+static void failure_store(struct cell_call *call, struct attempt *attempt,
+			  const struct cell_error *error)
+{
+	struct step row = { .kind = STEP_FAILURE,
+			    .name = "",
+			    .count = 1,
+			    .status = cell_status_to_wire(error->code),
+			    .text = error->text };
+
+	if (cell_jobs_store(call, &row) < 0)
+		(void)cell_jobs_halt(call, attempt, HALT_RETRY, "storing its failure: %s",
+				     cell_error(call)->text);
+	attempt->n_stored++;
+}
+
+static void undo_all(struct cell_call *call, struct attempt *attempt,
+		     const struct cell_error *error)
+{
+	const struct step *missed = cell_jobs_history_unvisited(&attempt->history);
+
+	if (missed)
+		(void)cell_jobs_halt(
+			call, attempt, HALT_PAUSE,
+			"step '%s' needs its undo, but the workflow has failed before "
+			"it came to that step: %s",
+			missed->name, error->text);
+	else if (attempt->to_undo && !attempt->failure)
+		failure_store(call, attempt, error);
+	/* Steps inside an undo are plain calls. */
+	attempt->depth = 2;
+	for (struct passed *it = attempt->to_undo; it && !attempt->halt; it = it->next) {
+		int err;
+
+		if (cell_jobs_history_find(&attempt->history, STEP_UNDO, it->row.name,
+					   it->row.count))
+			continue;
+		err = cell_atomically(call, undo_one, it);
+		if (err)
+			(void)cell_jobs_halt(call, attempt,
+					     cell_jobs_may_retry(call, attempt, err)
+						     ? HALT_RETRY
+						     : HALT_PAUSE,
+					     "the undo of step '%s' fails: %s", it->row.name,
+					     cell_jobs_error(call, err).text);
+		attempt->n_stored++;
+	}
+}
+
+/* ---- the end ---- */
+
+struct ending {
+	struct cell_error error;
+	struct cell_bytes output;
+};
+
+static int wait_begin(struct cell_call *call, struct attempt *attempt, struct run *run)
+{
+	const bool is_await = attempt->wait.kind == STEP_AWAIT;
+	const bool has_news =
+		run->is_cancelled || (is_await && run->n_signals != attempt->run.n_signals);
+
+	run_move(run, JOBS_STATE_WAITING, has_news ? cell_time_now() : attempt->wait.until);
+	run_blame(run, 0, NULL);
+	run->attempts = 0;
+	run->waits_for =
+		cell_arena_printf(cell_arena(call), "%s%s",
+				  is_await ? RUN_AWAITS : RUN_SLEEPS, attempt->wait.name);
+	if (!run->waits_for)
+		return cell_refuse(call, -ENOMEM, "no memory to wait");
+	return attempt->is_wait_new ? step_put(call, attempt, &attempt->wait) : 0;
+}
+
+static int ending_store(struct cell_call *call, void *userdata)
+{
+	struct attempt *attempt = cell_jobs_attempt(call);
+	const struct ending *ending = userdata;
+	const int code = ending->error.code;
+	struct run run;
+	int err = run_fetch(call, attempt, &run);
+
+	if (err)
+		return err;
+	if (attempt->halt == HALT_WAIT) {
+		err = wait_begin(call, attempt, &run);
+	} else if (attempt->halt == HALT_PAUSE) {
+		run_move(&run, JOBS_STATE_PAUSED, cell_time_now());
+		run_blame(&run, attempt->why.code, cell_jobs_error_text(&attempt->why));
+	} else {
+		run_move(&run,
+			 !code                                        ? JOBS_STATE_DONE
+			 : code == CELL_CANCELLED && run.is_cancelled ? JOBS_STATE_CANCELLED
+								      : JOBS_STATE_FAILED,
+			 cell_time_now());
+		run_blame(&run, code, ending->error.text);
+		run.output = ending->output.at;
+		run.n_output = ending->output.len;
+	}
+	return err ?: cell_table_put(call, attempt->tables.runs, &run);
+}
+
+/* What it means that the workflow has returned ERR. This may halt the attempt. */
+static void ending_find(struct cell_call *call, struct attempt *attempt, const void *out,
+			int err, struct ending *ending)
+{
+	if (attempt->failure) {
+		(void)cell_fail(&ending->error,
+				cell_status_from_wire(attempt->failure->status), "%s",
+				attempt->failure->text);
+	} else if (attempt->was_refused) {
+		(void)cell_fail(&ending->error, CELL_CANCELLED, "the run was cancelled");
+	} else if (err) {
+		ending->error = cell_jobs_error(call, err);
+		if (ending->error.code != attempt->given &&
+		    cell_jobs_may_retry(call, attempt, err))
+			(void)cell_jobs_halt(call, attempt, HALT_RETRY, "%s",
+					     ending->error.text);
+	} else if (cell_jobs_encode(call, &attempt->arena,
+				    out ? cell_call_method(call)->out : NULL, out,
+				    &ending->output) < 0) {
+		(void)cell_jobs_halt(call, attempt, HALT_PAUSE, "its result: %s",
+				     cell_error(call)->text);
+	}
+}
+
+int cell_jobs_workflow_end(struct cell_call *call, void *out, int err)
+{
+	struct attempt *attempt = cell_jobs_attempt(call);
+	struct ending ending = { 0 };
+
+	if (!attempt->halt)
+		ending_find(call, attempt, out, err, &ending);
+	if (!attempt->halt && ending.error.code)
+		undo_all(call, attempt, &ending.error);
+	err = attempt->halt == HALT_RETRY ? 0 : cell_atomically(call, ending_store, &ending);
+	if (err)
+		return err;
+	/* To the wrappers further out, a wait is a success. */
+	if (attempt->halt == HALT_WAIT) {
+		if (out)
+			memset(out, 0, cell_call_method(call)->out->size);
+		return 0;
+	}
+	if (attempt->halt)
+		ending.error = attempt->why;
+	return ending.error.code
+		       ? cell_refuse(call, ending.error.code, "%s", ending.error.text)
+		       : 0;
+}

@@ -1,0 +1,385 @@
+/* cell jobs: tasks, schedules and workflows. See cell-jobs(1). */
+#include "jobs.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/rfc3339.h>
+#include <cell/internal/show.h>
+#include <cell/json.h>
+
+#define ALL_TIMEOUT_MS 600000 /* for --all */
+#define STATES         "waiting|running|paused|done|failed|cancelled"
+
+struct options {
+	const char *state, *id;
+	uint64_t limit, delay_ns;
+	bool all, force, wait;
+};
+
+#define AT(member) offsetof(struct options, member)
+#define JOB        "JOB", .help = "PROGRAM/NAME, as `cell jobs list` shows it"
+#define ID         "ID", .help = "of a run"
+#define STATE                                                                                \
+	's', "state", OPTS_TEXT, AT(state), .value = "STATE", .choices = STATES,             \
+					    .help = "only runs in this state"
+
+static const struct opts_argument job_and_id[] = { { JOB }, { ID }, { 0 } };
+static const struct opts_argument job_or_all[] = { { JOB },
+						   { ID, .is_optional = true },
+						   { 0 } };
+
+static const struct opts_command list_table = {
+	.name = "list",
+	.summary = "show all jobs, or the runs of one",
+	.options = (const struct opts_option[]){ { STATE },
+						 { 'n', "limit", OPTS_NUMBER, AT(limit),
+						   .value = "N", .min = 1, .max = 10000,
+						   .help = "at most so many runs (100)" },
+						 { 0 } },
+	.arguments =
+		(const struct opts_argument[]){
+			{ "JOB", .help = "PROGRAM/NAME for its runs, or PROGRAM for its jobs",
+			  .is_optional = true },
+			{ 0 } },
+};
+static const struct opts_command show_verb = { .name = "show",
+					       .summary = "show a run and its steps",
+					       .arguments = job_and_id };
+static const struct opts_command run_table = {
+	.name = "run",
+	.summary = "start a run, and print its id",
+	.options = (const struct opts_option[]){ { 0, "id", OPTS_TEXT, AT(id), .value = "ID",
+						   .help = "its id (a new one)" },
+						 { 0, "delay", OPTS_DURATION, AT(delay_ns),
+						   .value = "TIME",
+						   .help = "start it so much later" },
+						 { 'w', "wait", OPTS_FLAG, AT(wait),
+						   .help = "wait for its end, and show it" },
+						 { 0 } },
+	.arguments = (const struct opts_argument[]){ { JOB },
+						     { "REQUEST", .help = "as JSON ({})",
+						       .is_optional = true },
+						     { 0 } },
+};
+static const struct opts_command retry_table = {
+	.name = "retry",
+	.summary = "try a failed, paused or cancelled run again",
+	.options =
+		(const struct opts_option[]){
+			{ 'a', "all", OPTS_FLAG, AT(all),
+			  .help = "all failed tasks or paused workflows" },
+			{ STATE },
+			{ 0 } },
+	.arguments = job_or_all,
+};
+static const struct opts_command cancel_table = {
+	.name = "cancel",
+	.summary = "end a run; a workflow undoes its steps",
+	.options =
+		(const struct opts_option[]){
+			{ 'a', "all", OPTS_FLAG, AT(all), .help = "all unfinished runs" },
+			{ STATE },
+			{ 'f', "force", OPTS_FLAG, AT(force), .help = "undo nothing" },
+			{ 0 } },
+	.arguments = job_or_all,
+};
+static const struct opts_command signal_table = {
+	.name = "signal",
+	.summary = "send a signal to a run of a workflow",
+	.arguments =
+		(const struct opts_argument[]){
+			{ JOB },
+			{ ID },
+			{ "NAME", .help = "of the signal" },
+			{ "TEXT", .help = "that the workflow gets", .is_optional = true },
+			{ 0 } },
+};
+static const struct opts_command forget_table = {
+	.name = "forget",
+	.summary = "stop calling a program that is gone",
+	.arguments = (const struct opts_argument[]){ { "PROGRAM", .help = "a cell's name" },
+						     { 0 } },
+};
+
+static const struct opts_command table = {
+	.name = "cell jobs",
+	.summary = "show and steer tasks, schedules and workflows",
+	.text = "The attributes of jobs-macros(7) make them.",
+	.examples =
+		(const struct opts_example[]){
+			{ "cell jobs", "list the jobs, and count their runs" },
+			{ "cell jobs list --state failed shop/send",
+			  "see what has gone wrong" },
+			{ "cell jobs run shop/report", "start a schedule now" },
+			{ 0 } },
+	.commands =
+		(const struct opts_command *const[]){ &list_table, &show_verb, &run_table,
+						      &retry_table, &cancel_table,
+						      &signal_table, &forget_table, NULL },
+	.stands_alone = true,
+	.has_json = true,
+};
+
+/* ---- showing ---- */
+
+#define DAY(key, title)                                                                      \
+	{                                                                                    \
+		key, title, SHOW_DAY, .none = "-"                                            \
+	}
+
+static const struct show job_rows = {
+	.rows = "jobs",
+	.columns = { { .key = "job" },
+		     { .key = "kind" },
+		     { "schedule", .leaves = 2 },
+		     DAY("next_us", "NEXT"),
+		     { .key = "waiting" },
+		     { .key = "running" },
+		     { "paused", .style_if_set = OUT_BAD },
+		     { .key = "done" },
+		     { "failed", .style_if_set = OUT_BAD },
+		     { "cancelled", .leaves = 1 } },
+	.none = "no program with jobs has started; see jobs-macros(7)",
+};
+static const struct show run_rows = {
+	.rows = "runs",
+	.columns = { { "id", .as = SHOW_TEXT },
+		     { .key = "state" },
+		     { "created_us", "AGE", .as = SHOW_AGE },
+		     DAY("due_us", "DUE"),
+		     { .key = "attempts" },
+		     { "waits_for", "WAITS", .leaves = 1 },
+		     { "error", .may_shrink = true } },
+	.none = "there is no such run",
+};
+static const struct show_column step_columns[] = {
+	{ .key = "kind" },
+	{ .key = "name" },
+	{ .key = "count" },
+	DAY("at_us", "AT"),
+	{ .key = "status" },
+	{ "text", .may_shrink = true },
+	{ 0 },
+};
+
+/* Its place among STATES, from 1; 0 for NULL. */
+static enum jobs_state state_of(const char *name)
+{
+	enum jobs_state state = name ? JOBS_STATE_WAITING : JOBS_STATE_ANY;
+	static const char states[] = STATES;
+
+	for (const char *at = states; name && at < strstr(states, name); at++)
+		state += *at == '|';
+	return state;
+}
+
+static int list(struct command *command, const struct jobs_query *query)
+{
+	struct jobs_run_list runs;
+	struct jobs_job_list jobs;
+	int err;
+
+	if (query->job && strchr(query->job, '/')) {
+		err = jobs_list_runs(command_call(command), query, &runs)
+			      ?: show_reply(command, &jobs_run_list_type, &runs, &run_rows);
+		if (!err && runs.more)
+			command_note(command, "there are more; use --state or --limit");
+		return err;
+	}
+	if (query->state)
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "--state needs a job, as PROGRAM/NAME");
+	err = jobs_list(command_call(command), query, &jobs);
+	if (!err && query->job && !jobs.n_jobs)
+		return command_fail(command, CELL_NOT_FOUND,
+				    "'%s' has no jobs; `cell jobs list` shows all",
+				    query->job);
+	err = err ?: show_reply(command, &jobs_job_list_type, &jobs, &job_rows);
+	for (size_t i = 0; !err && i < jobs.n_jobs; i++)
+		if (*jobs.jobs[i].trouble)
+			command_note(command, "warning: %s", jobs.jobs[i].trouble);
+	return err;
+}
+
+static void schema_freep(struct cell_json_schema **schema)
+{
+	cell_json_schema_free(*schema);
+}
+
+/* JSON's null if the job is gone, or its message has changed too much. */
+static json_t *message_json(struct cell_call *call, const struct jobs_details *details,
+			    const char *type, const uint8_t *bytes, size_t len)
+{
+	cell_cleanup(schema_freep) struct cell_json_schema *schema = NULL;
+	struct cell_error err;
+	const char *text;
+
+	if (cell_json_schema_new(&schema, details->schema, details->n_schema, &err) < 0 ||
+	    cell_json_from_bytes(schema, type, bytes, len, CELL_JSON_PROTO_NAMES,
+				 cell_arena(call), &text, &err) < 0)
+		return json_null();
+	return json_loads(text, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL) ?: json_null();
+}
+
+static void run_print(const struct command *command, const json_t *run)
+{
+	static const char *const keys[] = { "id",       "state",    "created_us", "due_us",
+					    "ended_us", "attempts", "waits_for",  "node",
+					    "status",   "error",    "input",      "output" };
+
+	for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+		const json_t *value = json_object_get(run, keys[i]);
+		const char *unit = strstr(keys[i], "_us");
+		char time[TEXT_TIME_SIZE], *json = out_json_text(value, false);
+		const char *text = json_is_string(value) ? json_string_value(value) : json;
+
+		if (unit)
+			text = json_integer_value(value)
+				       ? time_print(time, json_integer_value(value) /
+								  1000000 * 1000000)
+				       : "";
+		if (text && *text && !json_is_null(value))
+			out_print(&command->out, OUT_PLAIN, "%-10.*s%s\n",
+				  unit ? (int)(unit - keys[i]) : 10, keys[i], text);
+		free(json);
+	}
+	if (!json_array_size(json_object_get(run, "steps")))
+		return;
+	out_print(&command->out, OUT_PLAIN, "\n");
+	show_table(&command->out, json_object_get(run, "steps"), step_columns);
+}
+
+static int show(struct command *command, const struct jobs_query *query)
+{
+	struct cell_call *call = command_call(command);
+	struct jobs_details it;
+	json_t *run, *steps;
+	int err = *query->id
+			  ? jobs_show(call, query, &it)
+			  : command_fail(command, CELL_INVALID_ARGUMENT, "the ID is empty");
+
+	if (err)
+		return err;
+	run = show_value(&jobs_run_type, it.run, NULL);
+	steps = show_value(&jobs_details_type, &it, "steps");
+	(void)json_object_set_new(run, "input",
+				  message_json(call, &it, it.input_type, it.input,
+					       it.n_input));
+	(void)json_object_set_new(run, "output",
+				  it.run->state == JOBS_STATE_DONE
+					  ? message_json(call, &it, it.output_type, it.output,
+							 it.n_output)
+					  : json_null());
+	(void)json_object_update_new(run, steps);
+	if (command->is_json)
+		return command_json(command, run);
+	run_print(command, run);
+	json_decref(run);
+	return 0;
+}
+
+/* ---- steering ---- */
+
+static int request_read(struct cell_call *call, const char *text, struct jobs_order *order)
+{
+	cell_cleanup(schema_freep) struct cell_json_schema *schema = NULL;
+	struct jobs_details types;
+	int err = jobs_show(call, &(struct jobs_query){ .job = order->job }, &types);
+
+	/* Start says that the job is gone. */
+	if (err || !types.n_schema)
+		return err;
+	return cell_json_schema_new(&schema, types.schema, types.n_schema,
+				    cell_error_slot(call))
+		       ?: cell_json_to_bytes(schema, types.input_type, text, strlen(text), 0,
+					     cell_arena(call), &order->input, &order->n_input,
+					     cell_error_slot(call));
+}
+
+static int wait_and_show(struct command *command, const struct jobs_query *query)
+{
+	struct jobs_details ended;
+	int err;
+
+	do
+		err = jobs_wait(command_call(command), query, &ended);
+	while (err == CELL_DEADLINE_EXCEEDED);
+	err = err ?: show(command, query);
+	if (!err && ended.run->state != JOBS_STATE_DONE)
+		return command_fail(command, CELL_UNKNOWN, "the run has not succeeded");
+	return err;
+}
+
+static int run(struct command *command, const struct options *options)
+{
+	struct jobs_order order = { command_arg(command, 0), options->id,
+				    .delay_us = options->delay_ns / 1000 };
+	struct cell_call *call = command_call(command);
+	struct jobs_run started;
+	int err = request_read(call, command_arg(command, 1) ?: "{}", &order)
+			  ?: jobs_start(call, &order, &started);
+
+	if (err)
+		return err;
+	if (options->wait)
+		return wait_and_show(command,
+				     &(struct jobs_query){ order.job, .id = started.id });
+	if (command->is_json)
+		return command_json(command, show_value(&jobs_run_type, &started, NULL));
+	out_print(&command->out, OUT_PLAIN, "%s\n", started.id);
+	return 0;
+}
+
+static int change(struct command *command, const struct options *options,
+		  const struct jobs_query *query)
+{
+	const bool is_retry = command->opts.command == &retry_table;
+	struct cell_call *call;
+	struct jobs_changed changed;
+	int err;
+
+	if (options->all ? query->id != NULL : !query->id || !*query->id || query->state)
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "give either an ID, or --all and perhaps --state");
+	call = command_call(command);
+	err = (is_retry ? jobs_retry : jobs_cancel)(
+		options->all ? cell_within_ms(call, ALL_TIMEOUT_MS) : call, query, &changed);
+	if (!err && command->is_json)
+		return command_json(command, show_value(&jobs_changed_type, &changed, NULL));
+	if (!err)
+		command_note(command, "%s %" PRIu64 " %s", is_retry ? "retried" : "cancelled",
+			     changed.runs, changed.runs == 1 ? "run" : "runs");
+	return err;
+}
+
+static int act(struct command *command, const struct options *options)
+{
+	const struct opts_command *verb = command->opts.command;
+	const struct jobs_query query = { command_arg(command, 0), command_arg(command, 1),
+					  state_of(options->state), (uint32_t)options->limit,
+					  options->force };
+	const struct jobs_sending sending = { query.job, query.id, command_arg(command, 2),
+					      command_arg(command, 3) };
+	int err;
+
+	if (verb == &table || verb == &list_table)
+		return list(command, &query);
+	if (verb == &show_verb)
+		return show(command, &query);
+	if (verb == &run_table)
+		return run(command, options);
+	if (verb == &retry_table || verb == &cancel_table)
+		return change(command, options, &query);
+	err = verb == &signal_table ? jobs_signal(command_call(command), &sending)
+				    : jobs_forget(command_call(command), &query);
+	return !err && command->is_json ? command_json(command, json_object()) : err;
+}
+
+int main(int argc, char **argv)
+{
+	struct options options = { 0 };
+	struct command command;
+
+	if (!command_begin(&command, &table, argc, argv, &options))
+		return command.exit_code;
+	return command_end(&command, act(&command, &options));
+}

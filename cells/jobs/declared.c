@@ -1,0 +1,188 @@
+#include "declared.h"
+
+#include <cell/cell.h>
+#include <cell/internal/array.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/text.h>
+
+/* Field numbers of descriptor.proto. */
+enum {
+	NAME = 1,
+	FILE_PACKAGE = 2,
+	FILE_SERVICE = 6,
+	SERVICE_METHOD = 2,
+	SERVICE_OPTIONS = 3,
+	METHOD_INPUT = 2,
+	METHOD_OUTPUT = 3,
+	METHOD_OPTIONS = 4
+};
+
+struct reader {
+	struct declared *to;
+	struct cell_arena *arena;
+	struct cell_error *err;
+	bool is_short; /* of memory */
+};
+
+bool declared_is_name(const char *text)
+{
+	size_t len = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+				  "0123456789_-");
+
+	return len && len <= RUN_NAME_MAX && !text[len];
+}
+
+static const char *checked(struct reader *reader, const char *text)
+{
+	reader->is_short |= !text;
+	return text ?: "";
+}
+
+static const char *text_of(struct reader *reader, const struct part *outer, uint32_t number)
+{
+	const struct part part = part_find(outer, number);
+	const char *text =
+		checked(reader, cell_arena_strndup(reader->arena, (const char *)part.at,
+						   part_len(&part)));
+
+	return text + (*text == '.');
+}
+
+static int mark_read(struct reader *reader, const struct part *part,
+		     const struct cell_message_type *type, void *mark)
+{
+	return message_decode(reader->arena, type,
+			      (struct cell_bytes){ part_len(part), part->at }, mark,
+			      reader->err);
+}
+
+static int job_check(const struct reader *reader, const struct declared_job *job)
+{
+	const struct declared *all = reader->to;
+
+	if (!declared_is_name(job->name))
+		return cell_fail(reader->err, CELL_INVALID_ARGUMENT,
+				 "a job's name has 1 to %d letters, digits, '_' and '-'",
+				 RUN_NAME_MAX);
+	if (strlen(job->method) > METHOD_NAME_MAX || all->n_jobs == JOBS_MAX)
+		return cell_fail(reader->err, CELL_INVALID_ARGUMENT,
+				 "a program may have %d jobs, with method names of %d bytes",
+				 JOBS_MAX, METHOD_NAME_MAX);
+	for (size_t i = 0; i < all->n_jobs; i++)
+		if (strcmp(all->jobs[i].name, job->name) == 0)
+			return cell_fail(reader->err, CELL_INVALID_ARGUMENT,
+					 "%s is the job '%s' already; give one a `name`",
+					 all->jobs[i].method, job->name);
+	return 0;
+}
+
+static int method_read(struct reader *reader, const char *service, const struct part *method)
+{
+	const struct part options = part_find(method, METHOD_OPTIONS);
+	const struct part part = part_find(&options, MARK_JOB);
+	struct declared_job job, *added;
+	struct jobs_job mark;
+	int r;
+
+	if (!part.field)
+		return 0;
+	job = (struct declared_job){ .name = text_of(reader, method, NAME),
+				     .input_type = text_of(reader, method, METHOD_INPUT),
+				     .output_type = text_of(reader, method, METHOD_OUTPUT) };
+	job.method =
+		checked(reader, cell_arena_printf(reader->arena, "%s/%s", service, job.name));
+	r = mark_read(reader, &part, &jobs_job_type, &mark)
+		    ?: policy_read(&job.policy, &mark, reader->err);
+	if (r == 0) {
+		job.name = *mark.name ? mark.name : job.name;
+		job.has_own_tables = mark.own_tables;
+		r = job_check(reader, &job);
+	}
+	if (r < 0)
+		return cell_wrap(reader->err, r, "%.100s", job.method);
+	added = array_push(reader->arena, reader->to->jobs, reader->to->n_jobs);
+	if (added)
+		*added = job;
+	reader->is_short |= !added;
+	return 0;
+}
+
+static int steps_read(struct reader *reader, const struct part *part)
+{
+	struct jobs_passable mark;
+	int r = mark_read(reader, part, &jobs_passable_type, &mark);
+
+	for (size_t i = 0; r == 0 && i < mark.n_steps; i++) {
+		const char *known = declared_shape(reader->to, mark.steps[i].name);
+		struct jobs_step_shape *added;
+
+		if (known && strcmp(known, mark.steps[i].shape) != 0)
+			return cell_fail(reader->err, CELL_INVALID_ARGUMENT,
+					 "two steps are called '%s'; give one a `name`",
+					 mark.steps[i].name);
+		added = array_push(reader->arena, reader->to->steps, reader->to->n_steps);
+		if (added)
+			*added = mark.steps[i];
+		reader->is_short |= !added;
+	}
+	return r;
+}
+
+static int service_read(struct reader *reader, const struct ops_schema_report *report,
+			const struct part *file, const struct part *service)
+{
+	const char *package = text_of(reader, file, FILE_PACKAGE);
+	const char *name = checked(reader, cell_arena_printf(reader->arena, "%s%s%s", package,
+							     *package ? "." : "",
+							     text_of(reader, service, NAME)));
+	struct part options = part_find(service, SERVICE_OPTIONS), part;
+	int r = 0;
+
+	if (!strings_have(report->services, report->n_services, name))
+		return 0;
+	while (r == 0 && part_next(&options.at, options.end, &part))
+		if (part.field == MARK_STEPS)
+			r = steps_read(reader, &part);
+	for (const uint8_t *at = service->at; r == 0 && part_next(&at, service->end, &part);)
+		if (part.field == SERVICE_METHOD)
+			r = method_read(reader, name, &part);
+	return r;
+}
+
+int declared_read(struct declared *ret, const struct ops_schema_report *report,
+		  struct cell_arena *arena, struct cell_error *err)
+{
+	const uint8_t *at = report->file_descriptor_set;
+	const uint8_t *end = at ? at + report->n_file_descriptor_set : at;
+	struct declared declared = { 0 };
+	struct reader reader = { &declared, arena, .err = err };
+	struct part file, part;
+	int r = 0;
+
+	while (r == 0 && part_next(&at, end, &file))
+		for (const uint8_t *in = file.at; r == 0 && part_next(&in, file.end, &part);)
+			if (part.field == FILE_SERVICE)
+				r = service_read(&reader, report, &file, &part);
+	if (reader.is_short)
+		return no_memory(err, "the jobs of a program");
+	if (r == 0)
+		*ret = declared;
+	return r;
+}
+
+const char *declared_shape(const struct declared *declared, const char *name)
+{
+	for (size_t i = 0; i < declared->n_steps; i++)
+		if (strcmp(declared->steps[i].name, name) == 0)
+			return declared->steps[i].shape;
+	return NULL;
+}
+
+bool declared_keeps_steps(const struct declared *old, const struct declared *now)
+{
+	for (size_t i = 0; i < old->n_steps; i++)
+		if (strcmp(declared_shape(now, old->steps[i].name) ?: "",
+			   old->steps[i].shape) != 0)
+			return false;
+	return true;
+}

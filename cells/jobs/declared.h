@@ -1,0 +1,41 @@
+/* The jobs and steps that a program's schema has marks for. Pure. */
+#pragma once
+
+#include "policy.h"
+
+#include <cell/internal/deliver.h>
+#include <ops.cell.h>
+
+#define MARK_JOB   MARK_JOBS_FIRST
+#define MARK_STEPS (MARK_JOBS_FIRST + 1)
+
+#define JOBS_MAX        1024 /* of one program */
+#define METHOD_NAME_MAX 255
+
+struct declared_job {
+	const char *name;
+	const char *method, *input_type, *output_type; /* full names */
+	bool has_own_tables;
+	struct job_policy policy;
+};
+
+struct declared {
+	struct declared_job *jobs;
+	size_t n_jobs;
+	struct jobs_step_shape *steps;
+	size_t n_steps;
+};
+
+/* Whether TEXT can name a job or a step. */
+bool declared_is_name(const char *text);
+
+/* All of *RET lives in ARENA. Returns 0, -ENOMEM, or CELL_INVALID_ARGUMENT naming the method.
+ */
+int declared_read(struct declared *ret, const struct ops_schema_report *report,
+		  struct cell_arena *arena, struct cell_error *err);
+
+/* The shape of the step NAME, or NULL. */
+const char *declared_shape(const struct declared *declared, const char *name);
+
+/* Whether NOW has every step of OLD, with the same shape. */
+bool declared_keeps_steps(const struct declared *old, const struct declared *now);

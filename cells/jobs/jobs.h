@@ -1,0 +1,163 @@
+/*
+ * The cell's state. A *book* is the two tables of one store, and two tasks: one watches the
+ * runs, and one looks at each job when its time has come. A *flight* is one attempt under
+ * way.
+ *
+ * Books and jobs are freed only at the end, so a task may keep them across its waits.
+ */
+#pragma once
+
+#include "declared.h"
+
+#include "deliver.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/condition.h>
+#include <cell/kit.h>
+#include <ev.h>
+
+#define CELL_NAME_SIZE 64
+#define JOB_NAME_SIZE  (CELL_NAME_SIZE + RUN_NAME_MAX + 1)
+
+struct job {
+	struct list node;
+	struct book *book;
+	char name[JOB_NAME_SIZE]; /* "shop/send" */
+	const char *stored;       /* in its rows: that, or only its end in a program's book */
+	char program[CELL_NAME_SIZE];
+	char method[METHOD_NAME_MAX + 1];
+	struct job_policy policy;
+
+	int64_t look_at, sweep_at; /* or RUN_NEVER */
+	int64_t hold_until;        /* its program was out of reach; nothing starts before */
+	uint64_t hold_ms, retry_ms;
+	struct list flights, waiters;
+	uint32_t n_flights;
+
+	bool needs_count;
+	uint64_t n_stuck; /* runs that need a person: see job_trouble() */
+	uint64_t n_attempts, n_failures;
+	struct cell_error trouble; /* of the last look */
+	struct cell_error failure; /* why its program is out of reach */
+	struct cell_error last;    /* of a schedule: why its last run has failed */
+};
+
+struct book {
+	struct list node;
+	struct jobs *all;
+	char program[CELL_NAME_SIZE]; /* "" for the cell's own */
+	char database[CELL_NAME_SIZE];
+	struct tables tables;
+	struct list jobs;
+	size_t n_jobs;
+	struct cell_call *watcher; /* its task, while the book is open */
+	struct cell_event wake;
+	ev_io timer; /* a timerfd of the wall clock */
+	bool is_open, is_watched, needs_survey, is_looking;
+	struct cell_error trouble;
+};
+
+/* A program that has registered. */
+struct program {
+	struct list node;
+	char name[CELL_NAME_SIZE];
+	char placed[CELL_NAME_SIZE]; /* by Jobs.Place, for the next Register */
+	struct cell_arena arena;     /* of the next two */
+	struct jobs_stored stored;
+	struct declared declared;
+	struct cell_error trouble; /* its file is damaged */
+};
+
+struct jobs {
+	struct cell_call *root;
+	const char *state, *node;
+	bool has_gateway, has_cluster, is_draining;
+	struct list programs, books;
+	struct task_lock registering;
+	struct condition rested; /* a look or a flight has ended */
+	uint64_t n_started;
+	struct cell_error mesh_trouble;
+};
+
+/* Somebody waits for the end of one run. */
+struct waiter {
+	struct list node;
+	const char *id;
+	struct cell_event event;
+};
+
+extern const struct jobs_handlers jobs_rpc;
+extern const struct deliver_deliverer_handlers jobs_deliverer;
+extern const struct cell_kit jobs_kit;
+
+/* ---- store.c: the programs ---- */
+
+int store_open(struct jobs *all, struct cell_call *call);
+void store_close(struct jobs *all);
+struct program *store_find(const struct jobs *all, const char *name);
+int store_place(struct jobs *all, struct cell_call *call, const char *name,
+		const char *database);
+int store_register(struct jobs *all, struct cell_call *call, const char *name,
+		   const struct ops_schema_report *report);
+int store_forget(struct jobs *all, struct cell_call *call, const char *name);
+
+/* ---- book.c ---- */
+
+/* The open book of PROGRAM in DATABASE; both are "" for the cell's own. NULL: see CALL. */
+struct book *book_open(struct jobs *all, struct cell_call *call, const char *program,
+		       const char *database);
+/* Stop its tasks. book_open() starts them again. */
+void book_shut(struct book *book);
+void book_free(struct book *book);
+/* The job with this stored name. A new one is of KIND_GONE. NULL without room. */
+struct job *book_job(struct book *book, const char *stored);
+/* BOOK's tables. The cell's own are created at their first use. */
+int book_tables(struct book *book, struct cell_call *call);
+/* Have JOB looked at by AT. */
+void job_wake(struct job *job, int64_t at);
+/* What a person has to do about JOB, in OUT; or NULL. */
+const char *job_trouble(const struct job *job, struct cell_error *out);
+/* Wait until nothing is due or under way, and lower *NEXT to the next due time. */
+int jobs_settle(struct cell_call *call, void *self, cell_time *next);
+
+/* ---- runs.c: the rows of a job ---- */
+
+enum reading { READ_HEADS = 0, READ_BODIES = 1, READ_BACKWARDS = 2 };
+
+/* False without memory. */
+bool run_copy(struct cell_arena *arena, const struct run *from, struct run *to);
+/* At most LIMIT of them in STATE, or all with 0, by their due time. They live in CALL. */
+int runs_read(struct cell_call *call, const struct job *job, uint32_t state, uint64_t limit,
+	      enum reading how, struct run **ret_runs, size_t *ret_n);
+int runs_count(struct cell_call *call, const struct job *job, uint32_t state,
+	       uint64_t *ret_n);
+/* Record how the attempt TOKEN has ended, unless the run has gone on without it. */
+int runs_settle(struct cell_call *call, struct job *job, const char *id, uint64_t token,
+		const struct outcome *outcome);
+int runs_retry(struct cell_call *call, struct job *job, const char *id);
+/* Delete some runs that have expired. *RET_NEXT is when to do that again. */
+int runs_sweep(struct cell_call *call, const struct job *job, int64_t *ret_next);
+
+/* ---- look.c, flight.c, passed.c, mesh.c ---- */
+
+/* Do all that is due for JOB. For cell_call_apart(). */
+int look(struct cell_call *call, void *job);
+
+/* Call the program for RUN, which was DUE and is now claimed. RUN is copied. */
+void flight_start(struct cell_call *call, struct job *job, const struct run *run,
+		  int64_t due);
+bool flight_exists(const struct job *job, uint64_t token);
+/* Cancel the call of the attempt TOKEN, if it is ours. */
+void flight_drop(struct job *job, uint64_t token);
+
+/* CELL_FAILED_PRECONDITION if unfinished runs have passed a step that NOW lacks. */
+int passed_check(struct cell_call *call, struct book *book, const struct declared *now);
+
+/* Set `has_cluster`, and `mesh_trouble` if there are other nodes but no cluster. */
+int mesh_look(struct jobs *all, struct cell_call *call);
+/*
+ * Let only one node start JOB for the time DUE. If another has, FIRING then starts nothing,
+ * and names the first time that is still open.
+ */
+int mesh_claim(struct cell_call *call, const struct job *job, int64_t due,
+	       struct firing *firing);

@@ -1,0 +1,80 @@
+/* jobs: calls the tasks, schedules and workflows of programs when they are due. */
+#include "jobs.h"
+
+#include "core.cell.h"
+
+#include <cell/internal/health.h>
+#include <cell/internal/node.h>
+#include <cell/internal/state.h>
+#include <cell/test_node.h>
+
+static const char *trouble_find(const struct jobs *all, struct cell_error *out)
+{
+	const struct program *program;
+	const struct book *book;
+	const struct job *job;
+
+	list_walk(program, &all->programs, struct program, node)
+		if (program->trouble.code)
+			return program->trouble.text;
+	list_walk(book, &all->books, struct book, node) {
+		if (book->is_open && book->trouble.code)
+			return book->trouble.text;
+		list_walk(job, &book->jobs, struct job, node)
+			if (book->is_open && job_trouble(job, out))
+				return out->text;
+	}
+	return NULL;
+}
+
+static void health_check(struct cell_call *call, void *all)
+{
+	struct cell_error trouble;
+
+	cell_set_health(call, trouble_find(all, &trouble));
+}
+
+static void before_drain(struct cell_call *, void *all)
+{
+	((struct jobs *)all)->is_draining = true;
+}
+
+static int start(struct jobs *all, struct cell_call *call)
+{
+	struct core_node_status status;
+	int err =
+		all->state
+			? core_status(call, &status)
+			: cell_refuse(call, CELL_FAILED_PRECONDITION,
+				      "it has no state folder; start it with: cell run jobs");
+
+	if (err)
+		return err;
+	all->node = status.node;
+	all->has_gateway = *status.gateway;
+	health_on_ask(call, health_check, all);
+	cell_before_drain(call, before_drain, all);
+	cell_on_advance(call, jobs_settle, all);
+	return cell_serve(call, &jobs_service, &jobs_rpc, all)
+		       ?: cell_serve(call, &deliver_deliverer_service, &jobs_deliverer, all)
+		       ?: cell_provide_kit(call, &jobs_kit, NULL) ?: store_open(all, call);
+}
+
+int main(void)
+{
+	struct cell_call *call = cell_open(JOBS_CELL);
+	struct jobs all = { .root = call, .state = cell_state_folder() };
+	struct book *book;
+	int err, exit_code;
+
+	list_init(&all.programs);
+	list_init(&all.books);
+	err = start(&all, call) ?: cell_loop_run(call);
+	health_on_ask(call, NULL, NULL);
+	all.is_draining = true;
+	list_walk(book, &all.books, struct book, node)
+		book_shut(book);
+	exit_code = cell_exit(call, err);
+	store_close(&all);
+	return exit_code;
+}

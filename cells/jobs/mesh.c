@@ -1,0 +1,107 @@
+/*
+ * Each node keeps the times of its schedules. In a mesh, one key of consensus for each
+ * schedule says up to when its times are taken. Its value is "COVERED DUE NODE", of the last
+ * claim.
+ */
+#include "jobs.h"
+#include "zone.h"
+
+#include "gateway.cell.h"
+#include "kv.cell.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define ASK_MS 5000
+
+static int others_count(const struct jobs *all, struct cell_call *call, size_t *ret_n)
+{
+	struct gateway_member_list list = { 0 };
+	int err = all->has_gateway ? gateway_list_members(call, &list) : 0;
+
+	*ret_n = 0;
+	for (size_t i = 0; i < list.n_members; i++)
+		*ret_n += !list.members[i].removed &&
+			  strcmp(list.members[i].node, all->node) != 0;
+	return err;
+}
+
+static int key_read(struct cell_call *call, const char *key, struct kv_range_reply *ret)
+{
+	const struct kv_range_request request = { .n_key = strlen(key),
+						  .key = (const uint8_t *)key };
+
+	return kv_key_value_range(cell_within_ms(call, ASK_MS), &request, ret);
+}
+
+int mesh_look(struct jobs *all, struct cell_call *call)
+{
+	struct kv_range_reply reply;
+	size_t n = 0;
+	int err = others_count(all, cell_within_ms(call, ASK_MS), &n);
+
+	if (!err && n && !all->has_cluster)
+		err = key_read(call, "jobs/", &reply);
+	if (err && err != CELL_FAILED_PRECONDITION)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "asking the mesh");
+	all->has_cluster = n && !err;
+	all->mesh_trouble.code = 0;
+	if (err)
+		(void)cell_fail(
+			&all->mesh_trouble, err,
+			"without a consensus cluster, each node of the mesh starts its own "
+			"runs of a schedule; run: cell deploy consensus --instances %d",
+			n < 2 ? 1 : 3);
+	return 0;
+}
+
+static int key_swap(struct cell_call *call, const char *key, uint64_t modified,
+		    const char *value)
+{
+	const struct kv_comparison same = { strlen(key), (const uint8_t *)key,
+					    KV_FIELD_MODIFIED, .number = modified };
+	const struct kv_operation put = { KV_ACTION_PUT, strlen(key), (const uint8_t *)key,
+					  .n_value = strlen(value),
+					  .value = (const uint8_t *)value };
+	const struct kv_transaction swap = {
+		.n_comparisons = 1, .comparisons = &same, .n_then = 1, .then = &put
+	};
+	struct kv_outcome outcome;
+	int err = kv_key_value_commit(cell_within_ms(call, ASK_MS), &swap, &outcome);
+
+	if (err)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
+				 "claiming its time");
+	return outcome.held ? 0 : cell_refuse(call, CELL_ABORTED, "another node was first");
+}
+
+int mesh_claim(struct cell_call *call, const struct job *job, int64_t due,
+	       struct firing *firing)
+{
+	char key[sizeof "jobs/" + JOB_NAME_SIZE], mine[128], stored[128] = "", *rest;
+	struct jobs *all = job->book->all;
+	struct kv_range_reply reply;
+	int64_t covered;
+	int err = mesh_look(all, call);
+
+	if (err || !all->has_cluster)
+		return err;
+	(void)snprintf(key, sizeof key, "jobs/%s", job->name);
+	(void)snprintf(mine, sizeof mine, "%" PRId64 " %" PRId64 " %s", firing->covered, due,
+		       all->node);
+	err = key_read(call, key, &reply);
+	all->has_cluster = err != CELL_FAILED_PRECONDITION;
+	if (err)
+		return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
+				 "claiming its time");
+	if (reply.n_pairs)
+		(void)snprintf(stored, sizeof stored, "%.*s", (int)reply.pairs->n_value,
+			       (const char *)reply.pairs->value);
+	covered = strtoll(stored, &rest, 10);
+	/* We may have claimed it before a crash. */
+	if (covered < due || !cell_time_is_valid(covered) ||
+	    strcmp(rest, strchr(mine, ' ')) == 0)
+		return key_swap(call, key, reply.n_pairs ? reply.pairs->modified : 0, mine);
+	*firing = (struct firing){ .next = policy_next(&job->policy, covered, zone_offset) };
+	return 0;
+}

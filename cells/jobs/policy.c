@@ -1,0 +1,199 @@
+#include "policy.h"
+
+#include <cell/cell.h>
+#include <cell/internal/backoff.h>
+#include <stdio.h>
+
+#define SECOND_MS      1000
+#define HOUR_MS        (3600 * SECOND_MS)
+#define WEEK_MS        (INT64_C(168) * HOUR_MS)
+#define BACKOFF_MAX_US (INT64_C(1000) * HOUR_MS)
+
+const struct job_policy policy_gone = { .retries = RETRIES_MAX, .keep_us = WEEK_MS * 1000 };
+
+static int range_check(const struct jobs_job *mark, struct cell_error *err)
+{
+	const struct {
+		const char *name;
+		int64_t value, min, max;
+	} all[] = {
+		{ "every_ms", mark->every_ms, EVERY_MIN_MS, SPAN_MAX_MS },
+		{ "retries", mark->retries, 0, RETRIES_MAX },
+		{ "parallel", mark->parallel, 1, PARALLEL_MAX },
+		{ "backoff_ms", mark->backoff_ms, 1, HOUR_MS },
+		{ "timeout_ms", mark->timeout_ms, 1, SPAN_MAX_MS },
+		{ "keep_ms", mark->keep_ms, 1, SPAN_MAX_MS },
+	};
+
+	for (size_t i = 0; i < sizeof all / sizeof *all; i++)
+		if (all[i].value && (all[i].value < all[i].min || all[i].value > all[i].max))
+			return cell_fail(err, CELL_INVALID_ARGUMENT,
+					 "%s must be from %" PRId64 " to %" PRId64,
+					 all[i].name, all[i].min, all[i].max);
+	if ((*mark->cron != '\0') + (mark->every_ms != 0) + mark->workflow > 1)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "it can have only one of cron, every_ms and workflow");
+	if (mark->workflow && !mark->own_tables)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "only C programs have workflows");
+	if (*mark->zone && !*mark->cron)
+		return cell_fail(err, CELL_INVALID_ARGUMENT, "only cron has a zone");
+	return 0;
+}
+
+static void every_print(struct job_policy *policy, int64_t ms)
+{
+	static const struct {
+		const char *name;
+		int64_t ms;
+	} units[] = { { "d", 24 * HOUR_MS },
+		      { "h", HOUR_MS },
+		      { "m", 60 * SECOND_MS },
+		      { "s", SECOND_MS },
+		      { "ms", 1 } },
+	  *unit = units;
+
+	while (ms % unit->ms)
+		unit++;
+	(void)snprintf(policy->schedule, sizeof policy->schedule, "%" PRId64 "%s",
+		       ms / unit->ms, unit->name);
+}
+
+static int schedule_read(struct job_policy *policy, const struct jobs_job *mark,
+			 struct cell_error *err)
+{
+	size_t offset;
+
+	if (strcmp(mark->missed, "all") == 0)
+		policy->missed = MISSED_ALL;
+	else if (strcmp(mark->missed, "none") == 0)
+		policy->missed = MISSED_NONE;
+	else if (*mark->missed && strcmp(mark->missed, "one") != 0)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "missed must be \"one\", \"all\" or \"none\"");
+	if (mark->every_ms) {
+		every_print(policy, mark->every_ms);
+		return 0;
+	}
+	if (snprintf(policy->zone, sizeof policy->zone, "%s", mark->zone) >=
+		    (int)sizeof policy->zone ||
+	    snprintf(policy->schedule, sizeof policy->schedule, "%s%s%s", mark->cron,
+		     *mark->zone ? " " : "", mark->zone) >= (int)sizeof policy->schedule)
+		return cell_fail(err, CELL_INVALID_ARGUMENT,
+				 "its cron and zone may have %zu bytes together",
+				 sizeof policy->schedule - 2);
+	return cron_parse(&policy->cron, mark->cron, &offset, err);
+}
+
+int policy_read(struct job_policy *ret, const struct jobs_job *mark, struct cell_error *err)
+{
+	const bool is_schedule = *mark->cron || mark->every_ms;
+	struct job_policy policy;
+	int r = range_check(mark, err);
+
+	if (r < 0)
+		return r;
+	policy = (struct job_policy){
+		.kind = *mark->cron      ? KIND_CRON
+			: mark->every_ms ? KIND_EVERY
+			: mark->workflow ? KIND_WORKFLOW
+					 : KIND_TASK,
+		.retries = mark->has_retries ? (uint32_t)mark->retries
+			   : is_schedule     ? 0
+					     : 10,
+		.parallel = (uint32_t)mark->parallel
+				    ?: is_schedule ? 1
+						   : 16,
+		.backoff_us = (mark->backoff_ms ?: SECOND_MS) * 1000,
+		.timeout_us = (mark->timeout_ms ?: HOUR_MS) * 1000,
+		.keep_us = (mark->keep_ms ?: WEEK_MS) * 1000,
+		.every_us = mark->every_ms * 1000,
+	};
+	r = is_schedule ? schedule_read(&policy, mark, err) : 0;
+	if (r == 0)
+		*ret = policy;
+	return r;
+}
+
+/* Periods count from 1970, so all nodes agree on the due times. */
+int64_t policy_next(const struct job_policy *policy, int64_t after, cron_offset_fn *offset)
+{
+	int64_t at_s;
+
+	if (policy->kind == KIND_EVERY)
+		return (after / policy->every_us + 1) * policy->every_us;
+	at_s = cron_next(&policy->cron, after / CELL_TIME_SECOND, offset, policy->zone);
+	return at_s == CRON_NEVER ? RUN_NEVER : at_s * CELL_TIME_SECOND;
+}
+
+struct firing policy_fire(const struct job_policy *policy, int64_t due, int64_t now,
+			  cron_offset_fn *offset)
+{
+	struct firing firing = { .starts = policy->missed != MISSED_NONE ||
+					   due > now - GRACE_US };
+
+	firing.covered = !firing.starts                 ? now - GRACE_US
+			 : policy->missed == MISSED_ALL ? due
+							: now;
+	firing.next = policy_next(policy, firing.covered, offset);
+	return firing;
+}
+
+uint32_t policy_free_slot(const struct run *runs, size_t n)
+{
+	bool is_taken[PARALLEL_MAX + 1] = { 0 };
+	uint32_t slot = 0;
+
+	for (size_t i = 0; i < n; i++)
+		if (runs[i].has_slot && runs[i].slot < PARALLEL_MAX)
+			is_taken[runs[i].slot] = true;
+	while (is_taken[slot])
+		slot++;
+	return slot;
+}
+
+/* The attempt counts from here, so one that kills its program counts too. */
+void policy_claim(struct run *run, uint32_t slot, const char *node, uint64_t token,
+		  int64_t now)
+{
+	run->state = JOBS_STATE_RUNNING;
+	run->due = now + LEASE_US;
+	run->has_slot = true;
+	run->slot = slot;
+	run->node = node;
+	run->token = token;
+	run->waits_for = "";
+	run->attempts++;
+}
+
+void policy_settle(const struct job_policy *policy, struct run *run,
+		   const struct outcome *outcome, int64_t now)
+{
+	uint64_t pause_us;
+
+	if (!outcome->was_sent) {
+		run->attempts -= run->attempts > 0;
+		run_move(run, JOBS_STATE_WAITING, outcome->due);
+		return;
+	}
+	run_blame(run, outcome->code, outcome->text);
+	if (!outcome->code) {
+		run_move(run, JOBS_STATE_DONE, now);
+		run->output = outcome->output;
+		run->n_output = outcome->n_output <= RUN_BODY_MAX ? outcome->n_output : 0;
+		return;
+	}
+	if (outcome->n_steps > run->n_steps || !run->attempts)
+		run->attempts = 1;
+	run->n_steps = outcome->n_steps;
+	pause_us =
+		backoff_nth(run->attempts - 1, (uint64_t)policy->backoff_us, BACKOFF_MAX_US);
+	if (run->attempts <= policy->retries)
+		run_move(run, JOBS_STATE_WAITING,
+			 now + (int64_t)backoff_jitter(pause_us, run->token));
+	else /* only the workflow itself can undo its steps */
+		run_move(run,
+			 policy->kind == KIND_WORKFLOW ? JOBS_STATE_PAUSED
+						       : JOBS_STATE_FAILED,
+			 now);
+}

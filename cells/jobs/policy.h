@@ -1,0 +1,77 @@
+/* What a job's mark means, and the scheduler's decisions. Pure. Times are microseconds. */
+#pragma once
+
+#include "client/rows.h"
+#include "cron.h"
+
+#include "jobs_marks.cell.h"
+
+#define PARALLEL_MAX 256 /* a connection carries 1,024 calls */
+#define RETRIES_MAX  1000
+#define EVERY_MIN_MS 1000
+#define SPAN_MAX_MS  (RUN_DELAY_MAX_US / 1000)
+/* A run of another node is taken over when its lease has ended. */
+#define LEASE_US (30 * CELL_TIME_SECOND)
+#define RENEW_MS 10000
+/* With `missed = "none"`, a run may still start this late. */
+#define GRACE_US (60 * CELL_TIME_SECOND)
+
+enum kind { KIND_GONE, KIND_TASK, KIND_WORKFLOW, KIND_EVERY, KIND_CRON };
+enum missed { MISSED_ONE, MISSED_ALL, MISSED_NONE };
+
+struct job_policy {
+	enum kind kind;
+	uint32_t retries, parallel;
+	int64_t backoff_us, timeout_us, keep_us;
+	/* Of a schedule: */
+	enum missed missed;
+	int64_t every_us;
+	struct cron cron;
+	char zone[65];
+	char schedule[RUN_ID_MAX]; /* for people, and to notice a change */
+};
+
+/* For runs whose job is gone. */
+extern const struct job_policy policy_gone;
+
+static inline bool policy_is_schedule(const struct job_policy *policy)
+{
+	return policy->kind == KIND_EVERY || policy->kind == KIND_CRON;
+}
+
+/* Returns 0 or CELL_INVALID_ARGUMENT. It does not check that the zone exists. */
+int policy_read(struct job_policy *ret, const struct jobs_job *mark, struct cell_error *err);
+
+/* The first due time of a schedule after AFTER. */
+int64_t policy_next(const struct job_policy *policy, int64_t after, cron_offset_fn *offset);
+
+/* What to do about a schedule whose time DUE has come. */
+struct firing {
+	bool starts;     /* a run for DUE */
+	int64_t covered; /* it stands for all due times up to this one */
+	int64_t next;
+};
+struct firing policy_fire(const struct job_policy *policy, int64_t due, int64_t now,
+			  cron_offset_fn *offset);
+
+/* The lowest slot that none of the N RUNS has. */
+uint32_t policy_free_slot(const struct run *runs, size_t n);
+
+/* An attempt of RUN begins. TOKEN is random. */
+void policy_claim(struct run *run, uint32_t slot, const char *node, uint64_t token,
+		  int64_t now);
+
+/* How an attempt has ended, if it has left its run RUNNING. */
+struct outcome {
+	bool was_sent; /* else no handler has seen it, and it does not count */
+	int64_t due;   /* that the run then gets back */
+	int code;
+	const char *text;
+	uint32_t n_steps; /* that a workflow has now */
+	size_t n_output;
+	const uint8_t *output;
+};
+
+/* End RUN, or let it wait for its next attempt. RUN then points into OUTCOME. */
+void policy_settle(const struct job_policy *policy, struct run *run,
+		   const struct outcome *outcome, int64_t now);

@@ -1,0 +1,2 @@
+jobs_IMPURE := book flight look mesh passed runs zone
+jobs_ARCHIVES := $(O)/lib/libcell-jobs.a

@@ -1,0 +1,325 @@
+/* The programs that have registered. Each has a file, so its jobs run before it starts again.
+ */
+#include "jobs.h"
+#include "zone.h"
+
+#include <cell/internal/encode.h>
+#include <cell/internal/manifest.h>
+#include <cell/internal/node.h>
+#include <cell/internal/path.h>
+#include <cell/internal/text.h>
+#include <limits.h>
+#include <stdio.h>
+#include <unistd.h>
+
+/* The file NAME.jobs is this line, and then a message Stored. */
+#define HEAD     "cell jobs program 1\n"
+#define HEAD_LEN (sizeof HEAD - 1)
+#define SUFFIX   ".jobs"
+#define FILE_MAX ((size_t)32 << 20)
+
+static const char *path_of(const struct jobs *all, const char *name, const char *suffix,
+			   char out[PATH_MAX])
+{
+	(void)snprintf(out, PATH_MAX, "%s/%s%s", all->state, name, suffix);
+	return out;
+}
+
+struct program *store_find(const struct jobs *all, const char *name)
+{
+	struct program *program;
+
+	list_walk(program, &all->programs, struct program, node)
+		if (strcmp(program->name, name) == 0)
+			return program;
+	return NULL;
+}
+
+static struct program *program_get(struct jobs *all, struct cell_call *call, const char *name)
+{
+	struct program *program = store_find(all, name);
+
+	if (program)
+		return program;
+	program = calloc(1, sizeof *program);
+	if (!program) {
+		(void)no_memory(cell_error_slot(call), "a program");
+		return NULL;
+	}
+	(void)snprintf(program->name, sizeof program->name, "%s", name);
+	list_append(&all->programs, &program->node);
+	return program;
+}
+
+/* ---- from a program to its jobs ---- */
+
+static void job_set(struct job *job, const struct declared_job *from)
+{
+	job->policy = from ? from->policy : policy_gone;
+	(void)snprintf(job->method, sizeof job->method, "%s", from ? from->method : "");
+	job->failure.code = job->last.code = 0;
+	job->n_stuck = job->hold_ms = 0;
+	job->needs_count = true;
+	job->sweep_at = job->hold_until = 0;
+	job_wake(job, 0);
+}
+
+static void jobs_unset(struct jobs *all, const char *program)
+{
+	struct book *book;
+	struct job *job;
+
+	list_walk(book, &all->books, struct book, node)
+		list_walk(job, &book->jobs, struct job, node)
+			if (strcmp(job->program, program) == 0)
+				job_set(job, NULL);
+}
+
+/* It does not wait, so no look sees half of it. */
+static int program_apply(struct jobs *all, struct cell_call *call,
+			 const struct program *program)
+{
+	struct book *own = NULL, *book;
+	char name[JOB_NAME_SIZE];
+
+	jobs_unset(all, program->name);
+	/* Earlier databases stay open: health has to say if runs are left there. */
+	for (size_t i = 0; i < program->stored.n_databases; i++)
+		if (!(own = book_open(all, call, program->name,
+				      program->stored.databases[i])))
+			return cell_error(call)->code;
+	for (size_t i = 0; i < program->declared.n_jobs; i++) {
+		const struct declared_job *from = &program->declared.jobs[i];
+		struct job *job;
+
+		book = from->has_own_tables && own ? own : book_open(all, call, "", "");
+		if (!book)
+			return cell_error(call)->code;
+		(void)snprintf(name, sizeof name, "%s/%s", program->name, from->name);
+		job = book_job(book, book == own ? from->name : name);
+		if (!job)
+			return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no room for %s",
+					   name);
+		job_set(job, from);
+	}
+	return 0;
+}
+
+/* Fill the arena, `stored` and `declared` of a zeroed PROGRAM from the BODY of its file. */
+static int program_decode(struct program *program, struct cell_bytes body,
+			  struct cell_error *err)
+{
+	int r = message_decode(&program->arena, &jobs_stored_type, body, &program->stored,
+			       err);
+
+	if (r == 0 && !program->stored.schema)
+		r = cell_fail(err, CELL_DATA_LOSS, "it has no schema");
+	r = r
+		    ?: declared_read(&program->declared, program->stored.schema,
+				     &program->arena, err);
+	for (size_t i = 0; r == 0 && i < program->declared.n_jobs; i++)
+		r = zone_check(program->declared.jobs[i].policy.zone, err);
+	return r;
+}
+
+/* ---- the start ---- */
+
+static int program_load(struct jobs *all, struct cell_call *call, const char *name)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	struct program *program = program_get(all, call, name);
+	char path[PATH_MAX], *bytes;
+	struct cell_error why;
+	size_t len;
+	int r;
+
+	if (!program)
+		return -ENOMEM;
+	r = path_read(path_of(all, name, SUFFIX, path), FILE_MAX, &arena, &bytes, &len, &why);
+	if (r == 0 && !starts_with(bytes, HEAD))
+		r = cell_fail(&why, CELL_DATA_LOSS, "it is damaged, or of a later release");
+	r = r
+		    ?: program_decode(program,
+				      (struct cell_bytes){ len - HEAD_LEN,
+							   (uint8_t *)bytes + HEAD_LEN },
+				      &why);
+	if (r == 0)
+		return program_apply(all, call, program);
+	program->stored = (struct jobs_stored){ 0 };
+	program->declared = (struct declared){ 0 };
+	(void)cell_fail(
+		&program->trouble, r,
+		"the jobs of %s do not run; restart it, or run `cell jobs forget %s`: "
+		"%s" SUFFIX ": %s",
+		name, name, name, why.text);
+	return 0;
+}
+
+int store_open(struct jobs *all, struct cell_call *call)
+{
+	const char **names = NULL;
+	size_t n = 0;
+	int err = folder_list(all->state, "*" SUFFIX, cell_arena(call), &names, &n,
+			      cell_error_slot(call));
+
+	for (size_t i = 0; !err && i < n; i++) {
+		char name[CELL_NAME_SIZE];
+
+		(void)snprintf(name, sizeof name, "%.*s", (int)len_before(names[i], SUFFIX),
+			       names[i]);
+		err = cell_name_is_valid(name) ? program_load(all, call, name) : 0;
+	}
+	return err;
+}
+
+void store_close(struct jobs *all)
+{
+	struct program *program;
+	struct book *book;
+
+	list_walk(book, &all->books, struct book, node)
+		book_free(book);
+	list_walk(program, &all->programs, struct program, node) {
+		cell_arena_deinit(&program->arena);
+		free(program);
+	}
+}
+
+/* ---- registering ---- */
+
+int store_place(struct jobs *all, struct cell_call *call, const char *name,
+		const char *database)
+{
+	struct program *program = program_get(all, call, name);
+
+	if (program)
+		(void)snprintf(program->placed, sizeof program->placed, "%s", database);
+	return program ? 0 : -ENOMEM;
+}
+
+static int file_write(const struct jobs *all, struct cell_call *call, const char *name,
+		      struct cell_bytes body)
+{
+	uint8_t *file = cell_arena_alloc(cell_arena(call), HEAD_LEN + body.len);
+	char path[PATH_MAX];
+	int r;
+
+	if (!file)
+		return no_memory(cell_error_slot(call), "the jobs of %s", name);
+	memcpy(mempcpy(file, HEAD, HEAD_LEN), body.at, body.len);
+	/* First, so that no crash leaves jobs that nobody starts the cell for. */
+	r = path_put(path_of(all, CELL_DEPLOYED_FILE, "", path), "", 0, 0600, PUT_NEW);
+	if (r == 0 || r == -EEXIST)
+		r = path_put(path_of(all, name, SUFFIX, path), file, HEAD_LEN + body.len,
+			     0600, PUT_SYNC | PUT_SYNC_NAME | PUT_ONLY_WRITER);
+	return r < 0 ? path_fail(cell_error_slot(call), r, "write", path) : 0;
+}
+
+/* What PROGRAM's file has once it registers with REPORT. */
+static struct cell_bytes body_make(struct cell_call *call, const struct program *program,
+				   const struct ops_schema_report *report)
+{
+	const char *databases[2];
+	struct jobs_stored stored = { report, .databases = databases };
+
+	for (size_t i = 0; i < program->stored.n_databases; i++)
+		if (strcmp(program->stored.databases[i], program->placed) != 0 &&
+		    stored.n_databases < 2u - (*program->placed != '\0'))
+			databases[stored.n_databases++] = program->stored.databases[i];
+	if (*program->placed)
+		databases[stored.n_databases++] = program->placed;
+	return message_encode(cell_arena(call), &jobs_stored_type, &stored);
+}
+
+static int next_check(struct jobs *all, struct cell_call *call, const struct program *old,
+		      const struct program *next)
+{
+	const size_t n = next->stored.n_databases;
+	struct book *book;
+
+	for (size_t i = 0; !n && i < next->declared.n_jobs; i++)
+		if (next->declared.jobs[i].has_own_tables)
+			return cell_refuse(
+				call, CELL_UNAVAILABLE,
+				"it has not said where its tables are; start it again");
+	if (!n ||
+	    (old->stored.schema && declared_keeps_steps(&old->declared, &next->declared)))
+		return 0;
+	book = book_open(all, call, old->name, next->stored.databases[n - 1]);
+	return book ? passed_check(call, book, &next->declared) : cell_error(call)->code;
+}
+
+static int program_renew(struct jobs *all, struct cell_call *call, struct program *program,
+			 const struct ops_schema_report *report)
+{
+	const struct cell_bytes body = body_make(call, program, report);
+	const struct cell_bytes old =
+		message_encode(cell_arena(call), &jobs_stored_type, &program->stored);
+	struct program next = { 0 };
+	int err = body.at && old.at ? program_decode(&next, body, cell_error_slot(call))
+				    : no_memory(cell_error_slot(call), "a schema");
+
+	err = err ?: next_check(all, call, program, &next);
+	if (!err && (body.len != old.len || memcmp(body.at, old.at, old.len) != 0))
+		err = file_write(all, call, program->name, body);
+	cell_arena_deinit(err ? &next.arena : &program->arena);
+	if (err)
+		return err;
+	program->arena = next.arena;
+	program->stored = next.stored;
+	program->declared = next.declared;
+	program->trouble.code = 0;
+	return program_apply(all, call, program);
+}
+
+int store_register(struct jobs *all, struct cell_call *call, const char *name,
+		   const struct ops_schema_report *report)
+{
+	struct program *program = program_get(all, call, name);
+	int err = program ? task_lock_take(&all->registering, call) : -ENOMEM;
+
+	if (err)
+		return err;
+	err = program_renew(all, call, program, report);
+	task_lock_release(&all->registering);
+	return err;
+}
+
+static int forget(struct jobs *all, struct cell_call *call, struct program *program)
+{
+	char path[PATH_MAX];
+	struct book *book;
+	bool is_needed = false;
+
+	if (unlink(path_of(all, program->name, SUFFIX, path)) < 0 && errno != ENOENT)
+		return path_fail(cell_error_slot(call), -errno, "remove", path);
+	cell_arena_deinit(&program->arena);
+	program->stored = (struct jobs_stored){ 0 };
+	program->declared = (struct declared){ 0 };
+	program->trouble.code = 0;
+	jobs_unset(all, program->name);
+	list_walk(book, &all->books, struct book, node)
+		if (strcmp(book->program, program->name) == 0)
+			book_shut(book);
+	list_walk(program, &all->programs, struct program, node)
+		is_needed |= program->stored.schema || program->trouble.code;
+	if (!is_needed)
+		(void)unlink(path_of(all, CELL_DEPLOYED_FILE, "", path));
+	return 0;
+}
+
+int store_forget(struct jobs *all, struct cell_call *call, const char *name)
+{
+	struct program *program = store_find(all, name);
+	int err = program ? task_lock_take(&all->registering, call)
+			  : cell_refuse(
+				    call, CELL_NOT_FOUND,
+				    "no program '%.63s' has jobs here; see `cell jobs list`",
+				    name);
+
+	if (err)
+		return err;
+	err = forget(all, call, program);
+	task_lock_release(&all->registering);
+	return err;
+}
