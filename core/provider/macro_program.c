@@ -1,9 +1,11 @@
 /* Which program this is: the build id that the linker put into it. */
 #include "macro_work.h"
 
+#include <cell/memo.h>
 #include <elf.h>
 #include <errno.h>
 #include <link.h>
+#include <sodium.h>
 #include <string.h>
 
 struct build_id {
@@ -72,6 +74,26 @@ static int on_object(struct dl_phdr_info *info, size_t, void *userdata)
 	else if (strstr(info->dlpi_name, "/libcell.so."))
 		search->libcell = build_id_of(info);
 	return 0;
+}
+
+/* The kernel's own library has no path, and differs from machine to machine. */
+static int on_each(struct dl_phdr_info *info, size_t, void *userdata)
+{
+	struct build_id id = build_id_of(info);
+	uint8_t *all = userdata, before[CELL_DIGEST_BYTES];
+
+	memcpy(before, all, sizeof before);
+	if (!*info->dlpi_name && !id.len)
+		randombytes_buf(all, CELL_DIGEST_BYTES);
+	else if (id.len && (!*info->dlpi_name || strchr(info->dlpi_name, '/')))
+		cell_digest(before, id.bytes, id.len, all);
+	return 0;
+}
+
+void cell_program_id(uint8_t ret_id[CELL_DIGEST_BYTES])
+{
+	memset(ret_id, 0, CELL_DIGEST_BYTES);
+	(void)dl_iterate_phdr(on_each, ret_id);
 }
 
 int macro_program(struct cell_arena *arena, const uint8_t **ret_id, size_t *ret_len)

@@ -300,6 +300,8 @@ int cell_query_run(struct cell_call *call, const struct cell_query *told,
 	if (query)
 		changed = query->item.changed;
 	r = cell_cursor_end(&cursor);
+	if (r < 0 || changed)
+		table_notice(call, told->ref, NULL, r, 0);
 	if (r == 0 && ret_n)
 		*ret_n = changed;
 	return r;

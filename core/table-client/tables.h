@@ -12,6 +12,7 @@
 #include "../libcell/call/slot.h"
 #include "table_row.h"
 
+#include <cell/memo.h>
 #include <cell/table.h>
 #include <table.cell.h>
 
@@ -191,6 +192,7 @@ struct tables {
 	struct list turns[TABLE_TURNS];
 	uint8_t ids[16][TABLE_ID_BYTES]; /* random, drawn with one system call */
 	unsigned n_ids;
+	cell_commit_fn *on_commit; /* or NULL */
 };
 
 /* The process's; NULL, and the error is kept, if there is no memory. */
@@ -442,6 +444,10 @@ void table_ticket_take(struct cell_call *call, struct ticket *ticket);
 /* Make ID that of a commit whose turn it is. */
 void table_ticket_stamp(const struct ticket *ticket, uint8_t id[static TABLE_ID_BYTES]);
 void table_ticket_leave(struct cell_call *call);
+
+/* table_notice.c: a write has ended with STATUS. Tell the function of cell_on_commit(). */
+void table_notice(struct cell_call *call, const struct cell_ref *ref,
+		  const struct table_commit_request *request, int status, uint64_t at);
 
 /* table_insert.c */
 /* Give ROW the default of each column that it lacks. 0 or -errno. */

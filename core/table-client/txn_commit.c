@@ -94,9 +94,11 @@ int table_txn_send(struct cell_call *call, struct cell_ref *ref,
 		table_ticket_stamp(call->root->tables->ticket, id);
 	request->n_id = sizeof id;
 	request->id = id;
-	if (call_is_fenced(call))
-		return fence_commit(call, ref, request, ret);
-	return table_txn_invoke(call, ref, request, ret);
+	r = call_is_fenced(call) ? fence_commit(call, ref, request, ret)
+				 : table_txn_invoke(call, ref, request, ret);
+	if (CELL_UNLIKELY(call->root->rt->tables->on_commit))
+		table_notice(call, ref, request, r, r == 0 ? ret->version : 0);
+	return r;
 }
 
 struct cell_call table_txn_call_to(const struct cell_call *call,
@@ -317,6 +319,18 @@ static void abort_at_coordinator(struct cell_call *call, const uint8_t *txn)
 	call->root->error = error;
 }
 
+static void notice_all(struct cell_call *call, int status)
+{
+	struct table_commit_request request;
+
+	for (const struct txn_party *party = call_txn(call)->parties; party;
+	     party = party->next) {
+		int r = table_txn_request(call, party, &call->root->tables->arena, &request);
+
+		table_notice(call, party->ref, r == 0 ? &request : NULL, status, 0);
+	}
+}
+
 int table_txn_commit_over_cells(struct cell_call *call)
 {
 	struct cell_call own = *call;
@@ -336,6 +350,9 @@ int table_txn_commit_over_cells(struct cell_call *call)
 		return r;
 	}
 	request = (struct txn_commit_request){ .n_txn = sizeof txn, .txn = txn };
-	return cell_invoke(&own, &coordinator_ref, &txn_methods[TXN_COMMIT], &request,
-			   &committed);
+	r = cell_invoke(&own, &coordinator_ref, &txn_methods[TXN_COMMIT], &request,
+			&committed);
+	if (call->root->rt->tables->on_commit)
+		notice_all(call, r);
+	return r;
 }

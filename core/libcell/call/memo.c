@@ -1,0 +1,109 @@
+#include <cell/memo.h>
+
+#include "../base/clock.h"
+#include "ticket.h"
+
+#include <cell/cell.h>
+#include <sodium.h>
+#include <stdlib.h>
+
+/* What one cell_poll() takes at most. */
+#define POLL_CONNECTIONS_MAX 64
+#define POLL_FRAMES_MAX      4096
+
+void cell_digest(const uint8_t key[CELL_DIGEST_BYTES], const void *bytes, size_t len,
+		 uint8_t ret_digest[CELL_DIGEST_BYTES])
+{
+	(void)crypto_shorthash_siphashx24(ret_digest, bytes, len, key);
+}
+
+uint64_t cell_coarse_ns(void)
+{
+	return clock_coarse_ns();
+}
+
+int cell_call_user(struct cell_call *call, const char **ret_user,
+		   const char *const **ret_grants)
+{
+	struct call_root *root = call->root;
+
+	if (CELL_UNLIKELY(call->ticket && call->ticket != &root->sent_ticket))
+		return CELL_FAILED_PRECONDITION;
+	if (CELL_UNLIKELY(call->ticket && !root->ticket)) {
+		const struct cell_error before = root->error;
+		int r = ticket_verify(call, root->sent_ticket, &root->ticket);
+
+		root->error = before;
+		if (r < 0)
+			return r;
+	}
+	*ret_user = root->ticket ? root->ticket->user : root->user;
+	*ret_grants = root->ticket ? root->ticket->grants : NULL;
+	return 0;
+}
+
+struct errand {
+	void (*fn)(struct cell_call *, void *);
+	void *userdata;
+	struct cell_ticket *ticket; /* referenced, or NULL */
+	const char *user;           /* in the ticket, or static */
+	bool passes_ticket;
+};
+
+static void errand_run(struct cell_call *call, void *userdata)
+{
+	struct call_root *root = call->root;
+	const struct errand errand = *(struct errand *)userdata;
+
+	free(userdata);
+	root->ticket = errand.ticket;
+	root->user = errand.user;
+	if (errand.passes_ticket) {
+		root->sent_ticket = errand.ticket->bytes;
+		call->ticket = &root->sent_ticket;
+	}
+	errand.fn(call, errand.userdata);
+	root->user = NULL;
+	call->ticket = NULL;
+	ticket_unref(cell_steal(&root->ticket));
+}
+
+int cell_spawn_for_user(struct cell_call *call, void (*fn)(struct cell_call *, void *),
+			void *userdata)
+{
+	struct call_root *root = call->root;
+	struct errand *errand = malloc(sizeof *errand);
+	int r = errand ? cell_spawn_task(call, errand_run, errand) : CELL_RESOURCE_EXHAUSTED;
+
+	if (r < 0) {
+		free(errand);
+		return r;
+	}
+	*errand =
+		(struct errand){ fn, userdata, root->ticket ? ticket_ref(root->ticket) : NULL,
+				 root->user, root->ticket && call->ticket };
+	return 0;
+}
+
+/* It leaves the connections of callers alone: their frames would start handlers here. */
+bool cell_poll(struct cell_call *call)
+{
+	struct runtime *rt = call->root->rt;
+	struct connection *taken[POLL_CONNECTIONS_MAX], *conn;
+	size_t n = 0;
+
+	if (!rt || task_is_forbidden(rt->tasks))
+		return false;
+	runtime_take_events(rt, false);
+	list_walk(conn, &rt->hot, struct connection, hot)
+		if (conn->role == CONNECTION_CLIENT && n < POLL_CONNECTIONS_MAX) {
+			connection_ref(conn);
+			taken[n++] = conn;
+		}
+	for (size_t i = 0; i < n; i++) {
+		if (!taken[i]->is_broken)
+			(void)connection_drain(taken[i], POLL_FRAMES_MAX);
+		connection_unref(taken[i]);
+	}
+	return task_has_ready(rt->tasks);
+}
