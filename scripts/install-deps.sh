@@ -49,12 +49,13 @@ run='build-essential pkg-config libev-dev libprotobuf-c-dev protobuf-c-compiler
 	libgnutls28-dev libngtcp2-dev libngtcp2-crypto-gnutls-dev bubblewrap mandoc man-db procps
 	libnghttp2-dev git openssh-client nettle-dev chrpath libsqlite3-dev libarchive-dev'
 run="$run $llhttp libwslay-dev zlib1g-dev libcurl4-gnutls-dev ca-certificates tzdata"
+run="$run libhiredis-dev"
 test='check bats clang libclang-rt-dev clang-19 libclang1-19 python3 python3-protobuf jq gojq
 	protoc-gen-go iproute2 strace tmux gdb postgresql openssl faketime curl'
 test_all='shellcheck clang-tidy clang-format valgrind clangd-19 ccache etcd-server etcd-client
-	git-lfs pgbouncer nftables btrfs-progs nghttp2-client'
+	git-lfs redis-server pgbouncer nftables btrfs-progs nghttp2-client'
 bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libnats-dev libgrpc++-dev
-	protobuf-compiler-grpc nats-server dbus-broker redis-server libhiredis-dev
+	protobuf-compiler-grpc nats-server dbus-broker redis-server
 	postgresql libpq-dev etcd-server etcd-client jq libopendht-dev go-dqlite
 	nginx wrk nghttp2-client curl openssl'
 

@@ -19,7 +19,7 @@ static const struct {
 	{ "Look",
 	  { "ps", "top", "dashboard", "health", "logs", "describe", "spy", "trace",
 	    "doctor" } },
-	{ "Use", { "call", "generate", "registry", "http", "auth", "egress", "secret" } },
+	{ "Use", { "call", "generate", "registry", "http", "auth", "egress", "secret", "cache" } },
 	{ "Several machines",
 	  { "join", "gateway", "topology", "discover", "mesh", "nucleus", "vivaldi",
 	    "dht" } },

@@ -1,0 +1,51 @@
+/*
+ * What the code of cache:: attributes calls. That code declares all of this again, so that a
+ * source needs no header. Locks keep it, so nothing here may change.
+ */
+#pragma once
+
+#include <cell/call.h>
+
+/* How a parameter stands in the list ARGUMENTS. */
+enum cell_cache_kind {
+	CELL_CACHE_STATE,   /* the pointer itself; no part of the key */
+	CELL_CACHE_NUMBER,  /* a pointer to `size` bytes */
+	CELL_CACHE_TEXT,    /* the text, or NULL */
+	CELL_CACHE_MESSAGE, /* a pointer to a `type` */
+};
+
+struct cell_cache_parameter {
+	unsigned kind;
+	size_t size;
+	const struct cell_message_type *type;
+};
+
+/* A function with cache::memoize. It is static: its address is part of each key. */
+struct cell_cache_function {
+	const char *name;
+	int (*run)(struct cell_call *call, const void *const *arguments);
+	size_t n_inputs;
+	uint64_t ttl_ms, stale_ms;
+	bool is_shared;                           /* by all users */
+	struct cell_cache_parameter parameters[]; /* the inputs, and then the result */
+};
+
+/* Whether this process has a fresh result. It is then in the last of ARGUMENTS. */
+bool cell_cache_hit(struct cell_call *call, const void *function,
+		    const void *const *arguments);
+
+/*
+ * Get the result from elsewhere, or run FUNCTION. FORMAT makes the names of `until`, with
+ * commas between them; NULL if there are none. IS_EARLY: a stale result does not do. Returns
+ * 0, what FUNCTION returns, or why CALL's wait has ended.
+ */
+int cell_cache_miss(struct cell_call *call, const void *function,
+		    const void *const *arguments, bool is_early, const char *format, ...)
+	__attribute__((format(printf, 5, 6)));
+
+/*
+ * Drop the results that depend on the tag that FORMAT makes; in a transaction, when that has
+ * ended. May wait. Returns ERR, and keeps CALL's error.
+ */
+int cell_cache_invalidate(struct cell_call *call, int err, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));

@@ -1,0 +1,135 @@
+/* Keys and values as bytes. */
+#include "process.h"
+
+#include <cell/cell.h>
+
+/* The inputs of a key. Each part follows its length, so no two lists give the same bytes. */
+struct material {
+	uint8_t *start, *at, *end;
+	struct cell_arena *arena; /* for more than fits the stack */
+};
+
+static __attribute__((noinline)) bool grow(struct material *m, size_t len)
+{
+	const size_t used = (size_t)(m->at - m->start), size = 2 * used + len + 4;
+	uint8_t *larger =
+		len <= CELL_MESSAGE_SIZE_MAX ? cell_arena_alloc(m->arena, size) : NULL;
+
+	if (!larger)
+		return false;
+	m->start = memcpy(larger, m->start, used);
+	m->at = larger + used;
+	m->end = larger + size;
+	return true;
+}
+
+static inline bool has_room(struct material *m, size_t len)
+{
+	return (len < CELL_MESSAGE_SIZE_MAX && len + 4 <= (size_t)(m->end - m->at)) ||
+	       grow(m, len);
+}
+
+/* LEN bytes stand behind the room for their length. */
+static inline bool part_end(struct material *m, size_t len)
+{
+	cell_store_u32(m->at, (uint32_t)len);
+	m->at += 4 + len;
+	return true;
+}
+
+static bool put_bytes(struct material *m, const void *bytes, size_t len)
+{
+	if (!has_room(m, len))
+		return false;
+	if (len)
+		memcpy(m->at + 4, bytes, len);
+	return part_end(m, len);
+}
+
+/* With its NUL, so that NULL is not "". */
+static bool put_text(struct material *m, const char *text)
+{
+	return put_bytes(m, text, text ? strlen(text) + 1 : 0);
+}
+
+static inline bool put_input(struct material *m, const struct cell_cache_parameter *parameter,
+			     const void *value)
+{
+	switch ((enum cell_cache_kind)parameter->kind) {
+	case CELL_CACHE_MESSAGE:
+		return value && has_room(m, parameter->type->bound(value)) &&
+		       part_end(m,
+				(size_t)(parameter->type->encode(value, m->at + 4) - m->at) -
+					4);
+	case CELL_CACHE_NUMBER: return put_bytes(m, value, parameter->size);
+	case CELL_CACHE_TEXT: return put_text(m, value);
+	case CELL_CACHE_STATE: return true;
+	}
+	return false;
+}
+
+/* A result may depend on the user's rights: one user can have keys with fewer of them. */
+static bool put_user(struct material *m, const char *user, const char *const *grants)
+{
+	bool fits = put_text(m, user);
+
+	for (; fits && grants && *grants; grants++)
+		fits = put_text(m, *grants);
+	return fits;
+}
+
+/*
+ * Two files may each have a static function of one name. So the function counts by its place
+ * in the program. The session's key stands for the cell and its version.
+ */
+bool memo_key_make(const struct memo *memo, struct cell_call *call,
+		   const struct cell_cache_function *function, const void *const *arguments,
+		   struct memo_key *ret_key)
+{
+	uint8_t bytes[256];
+	struct material m = { bytes, bytes + 8, bytes + sizeof bytes, cell_arena(call) };
+	const struct cell_arena_mark mark = { m.arena->chunk, m.arena->at };
+	const char *user = NULL, *const *grants = NULL;
+	bool fits = function->is_shared || cell_call_user(call, &user, &grants) == 0;
+
+	cell_store_u64(bytes, (uintptr_t)function - (uintptr_t)&memo_slot);
+	for (size_t i = 0; fits && i < function->n_inputs; i++)
+		fits = put_input(&m, &function->parameters[i], arguments[i]);
+	if (fits && user)
+		fits = put_user(&m, user, grants);
+	if (fits)
+		cell_digest(memo->key, m.start, (size_t)(m.at - m.start), (uint8_t *)ret_key);
+	if (m.start != bytes)
+		cell_arena_rewind(m.arena, mark);
+	return fits;
+}
+
+struct cell_bytes memo_encode(const struct cell_cache_parameter *parameter, const void *value,
+			      struct cell_arena *arena)
+{
+	size_t bound;
+	uint8_t *bytes;
+
+	if (parameter->kind == CELL_CACHE_NUMBER)
+		return (struct cell_bytes){ parameter->size, value };
+	bound = parameter->type->bound(value);
+	bytes = bound == SIZE_MAX ? NULL : cell_arena_alloc(arena, bound + 1);
+	return (struct cell_bytes){
+		bytes ? (size_t)(parameter->type->encode(value, bytes) - bytes) : 0, bytes
+	};
+}
+
+bool memo_decode(const struct cell_cache_parameter *parameter, struct cell_bytes bytes,
+		 void *value, struct cell_arena *arena)
+{
+	if (parameter->kind == CELL_CACHE_NUMBER) {
+		if (bytes.len == parameter->size)
+			memcpy(value, bytes.at, bytes.len);
+		return bytes.len == parameter->size;
+	}
+	if (parameter->type->decode(value, bytes.at, bytes.len, 0, arena, NULL) == 0)
+		return true;
+	/* The function runs instead, and a handler expects an empty reply. */
+	memset(value, 0, parameter->type->size);
+	return false;
+}

@@ -1,0 +1,486 @@
+/*
+ * One call of a function with cache::memoize. It looks in the process, then waits for a
+ * computation there, then asks the cell, and then computes.
+ */
+#include "process.h"
+
+#include <cell/cell.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* How long a caller waits for another's computation: half of its time, but within these. */
+#define PATIENCE_MIN_MS 5000
+#define PATIENCE_MAX_MS 30000
+/* A caller that others wait for may be part of a cycle. */
+#define PATIENCE_NESTED_MS 1000
+/* One question waits no longer, so that a cell that hangs is told from a slow function. */
+#define QUESTION_MS 500
+/* So often a caller waits in the process, if the results are invalidated or not kept. */
+#define ROUNDS     3
+#define COMPUTE_MS 60000 /* without a deadline */
+#define REFRESH_MS 30000
+/* This value of a call has the keys of the last computations that it is part of. */
+#define LEADS       "cell-computes"
+#define LEAD_DIGITS 16
+#define LEADS_MAX   8
+
+/* Not errors: what comes next. */
+enum { RUN_ALONE = MEMO_LATE + 1, IS_STALE, MUST_COMPUTE };
+
+struct lookup {
+	struct memo *memo;
+	const struct cell_cache_function *function;
+	const void *const *arguments;
+	struct memo_key key;
+	struct memo_names names;
+	uint64_t session, ticket;
+	uint64_t losses; /* of the process, when its tables were watched */
+	uint64_t patient_until_ms;
+	bool takes_stale;
+};
+
+struct refresh {
+	struct lookup lookup;
+	struct cell_arena arena; /* the copies of its arguments */
+};
+
+static inline bool result_set(struct cell_call *call,
+			      const struct cell_cache_function *function,
+			      const void *const *arguments, const void *bytes, size_t len)
+{
+	return memo_decode(&function->parameters[function->n_inputs],
+			   (struct cell_bytes){ len, bytes },
+			   (void *)(uintptr_t)arguments[function->n_inputs],
+			   cell_arena(call));
+}
+
+bool cell_cache_hit(struct cell_call *call, const void *described,
+		    const void *const *arguments)
+{
+	const struct cell_cache_function *function = described;
+	struct memo *memo = cell_slot_find(call, &memo_slot);
+	struct memo_entry *entry;
+	struct memo_key key;
+	uint64_t now_ms;
+
+	if (!memo || !memo->entries.n || !arguments[function->n_inputs] ||
+	    !cell_call_is_plain(call) ||
+	    !memo_key_make(memo, call, function, arguments, &key))
+		return false;
+	now_ms = memo_now_ms();
+	entry = memo_find(&memo->entries, &key);
+	if (!entry || now_ms >= entry->stale_at_ms || now_ms >= memo->settled_until_ms ||
+	    !result_set(call, function, arguments, memo_value(entry), entry->len))
+		return false;
+	memo_touch(entry);
+	memo->hits++;
+	return true;
+}
+
+/* --- the names of `until` -------------------------------------------------------------- */
+
+/* Only the format's own commas separate names: an argument may have some, too. */
+__attribute__((format(printf, 3, 0))) static bool names_make(struct lookup *lookup,
+							     struct cell_call *call,
+							     const char *format, va_list args)
+{
+	char *part = cell_arena_strdup(cell_arena(call), format), *text = NULL;
+	struct memo_names *names = &lookup->names;
+	size_t from = 0, at = 0;
+	bool is_good = part != NULL;
+
+	for (; is_good && at <= strlen(format); at++) {
+		const size_t len = strcspn(format + at, ",");
+		va_list copy;
+		int n;
+
+		is_good = names->n + 2 <= MEMO_NAMES_MAX &&
+			  memo_watch(lookup->memo, call, format + at, names);
+		if (!is_good)
+			break;
+		at += len;
+		part[at] = '\0';
+		va_copy(copy, args);
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wformat-nonliteral"
+		n = vasprintf(&text, part, copy);
+#pragma GCC diagnostic pop
+		va_end(copy);
+		part[at] = format[at];
+		if (n < 0)
+			return false;
+		names->items[names->n++] =
+			memo_name_add(MEMO_NAME_EMPTY, text + from, (size_t)n - from);
+		from = (size_t)n + 1;
+		free(text);
+	}
+	return is_good;
+}
+
+/* --- who waits for whom ---------------------------------------------------------------- */
+
+static void lead_print(const struct lookup *lookup, char text[static LEAD_DIGITS + 1])
+{
+	(void)snprintf(text, LEAD_DIGITS + 1, "%016" PRIx64, lookup->key.words[0]);
+}
+
+/* 0 if CALL is part of the computation that it would wait for, also through other cells. */
+static uint64_t patience_ms(const struct lookup *lookup, const struct cell_call *call)
+{
+	const char *leads = cell_call_value(call, LEADS);
+	const uint64_t half_ms = cell_call_left_ns(call) / 2000000;
+	char mine[LEAD_DIGITS + 1];
+
+	if (!leads)
+		return half_ms < PATIENCE_MIN_MS   ? PATIENCE_MIN_MS
+		       : half_ms > PATIENCE_MAX_MS ? PATIENCE_MAX_MS
+						   : half_ms;
+	lead_print(lookup, mine);
+	return strstr(leads, mine) ? 0 : PATIENCE_NESTED_MS;
+}
+
+static struct cell_call *as_leader(const struct lookup *lookup, struct cell_call *call)
+{
+	char leads[LEADS_MAX * LEAD_DIGITS + 1];
+
+	lead_print(lookup, leads);
+	(void)snprintf(leads + LEAD_DIGITS, sizeof leads - LEAD_DIGITS, "%.*s",
+		       (LEADS_MAX - 1) * LEAD_DIGITS, cell_call_value(call, LEADS) ?: "");
+	return cell_with_value(call, LEADS, leads);
+}
+
+static uint64_t patience_left_ms(const struct lookup *lookup)
+{
+	const uint64_t now_ms = memo_now_ms();
+
+	return lookup->patient_until_ms > now_ms ? lookup->patient_until_ms - now_ms : 0;
+}
+
+static uint32_t compute_ms(const struct cell_call *call)
+{
+	const uint64_t left_ms = cell_call_left_ns(call) / 1000000;
+
+	return left_ms < UINT32_MAX ? (uint32_t)left_ms + 1 : COMPUTE_MS;
+}
+
+/* --- in the process -------------------------------------------------------------------- */
+
+static void flight_begin(struct lookup *lookup, uint64_t ms)
+{
+	(void)memo_flight_begin(&lookup->memo->flights, &lookup->key, &lookup->names,
+				lookup->session, lookup->ticket, ms);
+}
+
+static struct memo_entry *flight_of(const struct lookup *lookup)
+{
+	return memo_flight_mine(&lookup->memo->flights, &lookup->key, lookup->session,
+				lookup->ticket);
+}
+
+static void flight_end(struct lookup *lookup, bool has_failed)
+{
+	struct memo_entry *entry = flight_of(lookup);
+
+	if (!entry)
+		return;
+	((struct memo_flight *)memo_value(entry))->has_failed = has_failed;
+	memo_drop(&lookup->memo->flights, entry);
+}
+
+/* An invalidation since the flight began has ended it. Then nothing is kept. */
+static void keep(struct lookup *lookup, struct cell_bytes value, uint64_t fresh_ms,
+		 uint64_t life_ms)
+{
+	struct memo_entry *entry = flight_of(lookup)
+					   ? memo_add(&lookup->memo->entries, &lookup->key,
+						      &lookup->names, value.at, value.len)
+					   : NULL;
+
+	if (entry) {
+		entry->stale_at_ms = memo_now_ms() + fresh_ms;
+		entry->gone_at_ms = entry->stale_at_ms + life_ms - fresh_ms;
+	}
+}
+
+/* 0, IS_STALE, RUN_ALONE, MUST_COMPUTE if the process has no result, or an error. */
+static int look_here(struct lookup *lookup, struct cell_call *call)
+{
+	struct memo *memo = lookup->memo;
+
+	for (unsigned round = 0;; round++) {
+		struct memo_entry *entry = memo_find(&memo->entries, &lookup->key);
+		const uint64_t now_ms = memo_now_ms();
+		struct memo_flight *flight;
+		int r;
+
+		if (memo->losses != lookup->losses)
+			return RUN_ALONE;
+		if (entry &&
+		    now_ms < (lookup->takes_stale ? entry->gone_at_ms : entry->stale_at_ms)) {
+			if (!result_set(call, lookup->function, lookup->arguments,
+					memo_value(entry), entry->len))
+				return RUN_ALONE;
+			memo_touch(entry);
+			memo->hits++;
+			return now_ms < entry->stale_at_ms ? 0 : IS_STALE;
+		}
+		flight = memo_flight_find(&memo->flights, &lookup->key);
+		if (!flight)
+			flight_begin(lookup, compute_ms(call));
+		if (!flight || round == ROUNDS)
+			return MUST_COMPUTE;
+		r = patience_left_ms(lookup)
+			    ? memo_wait(&flight->waiters, call, patience_left_ms(lookup))
+			    : MEMO_LATE;
+		if (r == CELL_CANCELLED || r == CELL_DEADLINE_EXCEEDED)
+			return cell_refuse(call, r, "waiting for another call of %s()",
+					   lookup->function->name);
+		if (r != 0 || !memo_settle(memo, call))
+			return RUN_ALONE;
+	}
+}
+
+/* --- in the cell ----------------------------------------------------------------------- */
+
+static int result_post(struct cell_call *call, void *result)
+{
+	return cache_put_post(cell_within_ms(call, MEMO_ANSWER_MS), result);
+}
+
+/* Others wait for this, so it leaves even if the caller has given up. */
+static void result_send(struct lookup *lookup, struct cell_call *call,
+			enum cache_outcome outcome, struct cell_bytes value)
+{
+	const struct cell_cache_function *function = lookup->function;
+	const struct cell_error before = *cell_error(call);
+	struct cache_result result = { .session = lookup->session,
+				       .n_key = sizeof lookup->key,
+				       .key = (const uint8_t *)&lookup->key,
+				       .ticket = lookup->ticket,
+				       .outcome = outcome,
+				       .n_value = value.len,
+				       .value = value.at,
+				       .fresh_ms = function->ttl_ms,
+				       .life_ms = function->ttl_ms + function->stale_ms };
+
+	if (lookup->memo->session == lookup->session &&
+	    cell_call_apart(call, result_post, &result) < 0)
+		memo_close(lookup->memo, call);
+	*cell_error_slot(call) = before;
+}
+
+static int ask(struct lookup *lookup, struct cell_call *call, struct cache_answer *ret_answer)
+{
+	const uint64_t wait_ms = patience_left_ms(lookup);
+	const struct cache_question question = {
+		.session = lookup->session,
+		.n_key = sizeof lookup->key,
+		.key = (const uint8_t *)&lookup->key,
+		.n_names = lookup->names.n,
+		.names = lookup->names.items,
+		.ticket = lookup->ticket,
+		.takes_stale = lookup->takes_stale,
+		.wait_ms = wait_ms < QUESTION_MS ? (uint32_t)wait_ms : QUESTION_MS,
+		.compute_ms = compute_ms(call),
+		.hits = lookup->memo->hits,
+	};
+	int r;
+
+	lookup->memo->hits = 0;
+	r = cache_get(cell_within_ms(call, MEMO_ANSWER_MS), &question, ret_answer);
+	if (r == 0 || lookup->memo->session != lookup->session)
+		return r;
+	/* The cell may have granted the computation. Too many questions are not its fault. */
+	if (cell_call_is_cancelled(call))
+		result_send(lookup, call, CACHE_OUTCOME_GIVEN_UP, (struct cell_bytes){ 0 });
+	else if (r != CELL_RESOURCE_EXHAUSTED)
+		memo_close(lookup->memo, call);
+	return r;
+}
+
+/* As look_here(). */
+static int look_there(struct lookup *lookup, struct cell_call *call)
+{
+	struct cache_answer answer;
+	int r;
+
+	do
+		r = ask(lookup, call, &answer);
+	while (r == 0 && answer.verdict == CACHE_VERDICT_BUSY && patience_left_ms(lookup));
+	if (r < 0 && cell_call_is_cancelled(call))
+		return r;
+	if (r < 0)
+		(void)cell_refuse(call, 0, "%s", "");
+	if (r == 0 && answer.verdict == CACHE_VERDICT_HIT &&
+	    result_set(call, lookup->function, lookup->arguments, answer.value,
+		       answer.n_value)) {
+		keep(lookup, (struct cell_bytes){ answer.n_value, answer.value },
+		     answer.fresh_ms, answer.life_ms);
+		return answer.fresh_ms ? 0 : IS_STALE;
+	}
+	if (r < 0 || answer.verdict != CACHE_VERDICT_COMPUTE)
+		return RUN_ALONE;
+	/* The function may use other entries, which must not be older than the cell knows. */
+	if (memo_reach(lookup->memo, call, answer.position))
+		return MUST_COMPUTE;
+	result_send(lookup, call, CACHE_OUTCOME_GIVEN_UP, (struct cell_bytes){ 0 });
+	return RUN_ALONE;
+}
+
+static enum cache_outcome outcome_of(struct lookup *lookup, struct cell_call *call, int err,
+				     struct cell_bytes *ret_value)
+{
+	const struct cell_cache_function *function = lookup->function;
+	struct cell_bytes value;
+
+	/* Its result may be incomplete. */
+	if (cell_call_is_cancelled(call))
+		return CACHE_OUTCOME_GIVEN_UP;
+	if (err)
+		return CACHE_OUTCOME_FAILED;
+	value = memo_encode(&function->parameters[function->n_inputs],
+			    lookup->arguments[function->n_inputs], cell_arena(call));
+	if (value.len <= MEMO_VALUE_MAX) {
+		*ret_value = value;
+		return value.at ? CACHE_OUTCOME_DONE : CACHE_OUTCOME_FAILED;
+	}
+	if (!lookup->memo->has_warned)
+		cell_log(CELL_LOG_WARN, "cache", "too_large",
+			 "function=%s bytes=%zu limit=%d", function->name, value.len,
+			 MEMO_VALUE_MAX);
+	lookup->memo->has_warned = true;
+	return CACHE_OUTCOME_TOO_LARGE;
+}
+
+static int compute(struct lookup *lookup, struct cell_call *call)
+{
+	const struct cell_cache_function *function = lookup->function;
+	const int err = function->run(as_leader(lookup, call), lookup->arguments);
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct cell_bytes value = { 0 };
+	enum cache_outcome outcome = outcome_of(lookup, call, err, &value);
+
+	/* A function that never waits has kept this process from hearing of changes. */
+	if (outcome == CACHE_OUTCOME_DONE && !memo_settle(lookup->memo, call))
+		outcome = CACHE_OUTCOME_GIVEN_UP;
+	if (outcome == CACHE_OUTCOME_DONE)
+		keep(lookup, value, function->ttl_ms, function->ttl_ms + function->stale_ms);
+	result_send(lookup, call, outcome, value);
+	flight_end(lookup,
+		   outcome == CACHE_OUTCOME_FAILED || outcome == CACHE_OUTCOME_TOO_LARGE);
+	cell_rewind(call, mark);
+	return err;
+}
+
+/* The process has no result. Returns as look_here(), but never MUST_COMPUTE. */
+static int fetch(struct lookup *lookup, struct cell_call *call)
+{
+	int r = look_there(lookup, call);
+
+	if (r == MUST_COMPUTE)
+		return compute(lookup, call);
+	flight_end(lookup, r == RUN_ALONE);
+	return r;
+}
+
+/* --- refreshing behind ----------------------------------------------------------------- */
+
+static void refresh_free(struct refresh *refresh)
+{
+	flight_end(&refresh->lookup, false);
+	cell_arena_deinit(&refresh->arena);
+	free(refresh);
+}
+
+static void refresh_run(struct cell_call *task, void *userdata)
+{
+	struct refresh *refresh = userdata;
+	char reason[CELL_ERROR_TEXT_MAX];
+
+	if (fetch(&refresh->lookup, cell_within_ms(task, REFRESH_MS)) < 0)
+		cell_log(CELL_LOG_INFO, "cache", "refresh_failed",
+			 "function=%s reason=\"%s\"", refresh->lookup.function->name,
+			 cell_log_quote(reason, sizeof reason, cell_error(task)->text));
+	refresh_free(refresh);
+}
+
+/* The result is only zeroed. */
+static bool argument_copy(const struct cell_cache_parameter *parameter, bool is_result,
+			  const void **value, struct cell_arena *arena)
+{
+	const void *from = *value;
+	struct cell_bytes bytes;
+	void *to;
+
+	if (parameter->kind == CELL_CACHE_STATE || !from)
+		return true;
+	if (parameter->kind == CELL_CACHE_TEXT)
+		return (*value = cell_arena_strdup(arena, from)) != NULL;
+	*value = to = cell_arena_calloc(arena, 1, parameter->size);
+	if (!to || is_result)
+		return to != NULL;
+	bytes = memo_encode(parameter, from, arena);
+	return bytes.at && memo_decode(parameter, bytes, to, arena);
+}
+
+static void refresh_start(const struct lookup *lookup, struct cell_call *call)
+{
+	const size_t n = lookup->function->n_inputs + 1;
+	struct refresh *refresh;
+	const void **arguments;
+	bool is_good;
+
+	if (lookup->memo->losses != lookup->losses ||
+	    memo_flight_find(&lookup->memo->flights, &lookup->key) ||
+	    !(refresh = malloc(sizeof *refresh)))
+		return;
+	cell_arena_init(&refresh->arena, 0);
+	arguments = cell_arena_calloc(&refresh->arena, n, sizeof *arguments);
+	is_good = arguments != NULL;
+	for (size_t i = 0; is_good && i < n; i++) {
+		arguments[i] = lookup->arguments[i];
+		is_good = argument_copy(&lookup->function->parameters[i], i == n - 1,
+					&arguments[i], &refresh->arena);
+	}
+	refresh->lookup = *lookup;
+	refresh->lookup.arguments = arguments;
+	refresh->lookup.takes_stale = false;
+	refresh->lookup.patient_until_ms = memo_now_ms() + REFRESH_MS;
+	flight_begin(&refresh->lookup, REFRESH_MS);
+	if (!is_good || cell_spawn_for_user(call, refresh_run, refresh) < 0)
+		refresh_free(refresh);
+}
+
+/* --- a miss ---------------------------------------------------------------------------- */
+
+int cell_cache_miss(struct cell_call *call, const void *described,
+		    const void *const *arguments, bool is_early, const char *format, ...)
+{
+	const struct cell_cache_function *function = described;
+	struct lookup lookup = { memo_get(call), function, arguments,
+				 .takes_stale = !is_early };
+	bool is_good = lookup.memo && arguments[function->n_inputs] &&
+		       cell_call_is_plain(call) && memo_open(lookup.memo, call);
+	va_list args;
+	int r;
+
+	lookup.session = is_good ? lookup.memo->session : 0;
+	lookup.losses = is_good ? lookup.memo->losses : 0;
+	va_start(args, format);
+	is_good = is_good &&
+		  memo_key_make(lookup.memo, call, function, arguments, &lookup.key) &&
+		  memo_settle(lookup.memo, call) &&
+		  (!format || names_make(&lookup, call, format, args));
+	va_end(args);
+	if (!is_good)
+		return function->run(call, arguments);
+	lookup.ticket = ++lookup.memo->tickets;
+	lookup.patient_until_ms = memo_now_ms() + patience_ms(&lookup, call);
+	r = look_here(&lookup, call);
+	if (r == MUST_COMPUTE)
+		r = fetch(&lookup, call);
+	if (r == IS_STALE)
+		refresh_start(&lookup, call);
+	return r == RUN_ALONE ? function->run(call, arguments) : r == IS_STALE ? 0 : r;
+}

@@ -1,0 +1,94 @@
+/*
+ * What one loop of a program keeps: its entries, its computations, and the streams that tell
+ * it of changes. It has entries only while those streams are open.
+ */
+#pragma once
+
+#include "function.h"
+#include "flight.h"
+
+#include "cache.cell.h"
+
+#include <cell/extend.h>
+#include <cell/memo.h>
+
+/* A cell that needs longer for an answer counts as down. */
+#define MEMO_ANSWER_MS 3000
+/* A process looks for invalidations before a hit, unless it did so this recently. */
+#define MEMO_SETTLE_MS 20
+
+/* A stream that a task keeps open. A caller starts it, so an idle process does not wake. */
+struct memo_feed {
+	bool is_open, has_task;
+	struct cell_call *task;         /* NULL: it has not begun */
+	uint64_t wait_until_ms;         /* for it to open */
+	uint64_t pause_ms, retry_at_ms; /* after failures */
+};
+
+struct memo {
+	struct memo_store entries, flights;
+	uint8_t key[CELL_DIGEST_BYTES];
+	uint64_t session; /* 0 = none */
+	uint64_t losses;  /* of the session or of a watch */
+	uint64_t settled_until_ms;
+	uint64_t hits;     /* that the cell has not heard of */
+	uint64_t position; /* in the session's news */
+	uint64_t heard_bytes;
+	uint64_t tickets;
+	struct memo_feed news;
+	struct memo_waiters changed; /* a feed has opened, moved or ended */
+	struct memo_waiters settling;
+	struct memo_watch *watches;
+	bool has_warned; /* of a large result */
+};
+
+extern const struct cell_slot memo_slot;
+
+/* --- session.c --- */
+
+/* CALL's, or NULL without memory. */
+struct memo *memo_get(struct cell_call *call);
+/* Whether it has a session. Opens one if need be, and may wait for that. */
+bool memo_open(struct memo *memo, struct cell_call *call);
+/* The cell has failed with CALL's error: do without it for a while. */
+void memo_close(struct memo *memo, struct cell_call *call);
+/* Hear the invalidations that have arrived. May wait. False: entries may be old. */
+bool memo_settle(struct memo *memo, struct cell_call *call);
+/* Wait until the session's news have reached POSITION. */
+bool memo_reach(struct memo *memo, struct cell_call *call, uint64_t position);
+/* Drop the entries and computations of this process that depend on NAME. */
+void memo_forget(struct memo *memo, uint64_t name);
+
+/* Whether FEED is open. Starts RUN as its task if need be, and may wait. */
+bool memo_feed_need(struct memo *memo, struct memo_feed *feed, struct cell_call *call,
+		    void (*run)(struct cell_call *, void *), void *userdata);
+/* These are for the task. The log calls the feed WHAT. */
+void memo_feed_begin(struct memo_feed *feed, struct cell_call *task);
+void memo_feed_opened(struct memo *memo, struct memo_feed *feed);
+void memo_feed_end(struct memo *memo, struct memo_feed *feed, const char *what);
+
+/* --- watch.c --- */
+
+/*
+ * If the first name in FORMAT is a table or a row, watch that table, and add the name on
+ * which all its entries depend to NAMES. May wait. False if the table cannot be watched now.
+ */
+bool memo_watch(struct memo *memo, struct cell_call *call, const char *format,
+		struct memo_names *names);
+void memo_watches_stop(struct memo *memo);
+void memo_watches_free(struct memo *memo);
+/* Whether the program has a table whose rows may differ from node to node. */
+bool memo_has_local_table(struct cell_call *call);
+
+/* --- key.c --- */
+
+/* False if there is no key: the user is not known, or an input cannot be encoded. */
+bool memo_key_make(const struct memo *memo, struct cell_call *call,
+		   const struct cell_cache_function *function, const void *const *arguments,
+		   struct memo_key *ret_key);
+/* VALUE as bytes in ARENA; `at` is NULL if it cannot be encoded. */
+struct cell_bytes memo_encode(const struct cell_cache_parameter *parameter, const void *value,
+			      struct cell_arena *arena);
+/* The way back, for a number or a message. What VALUE points to lives in ARENA. */
+bool memo_decode(const struct cell_cache_parameter *parameter, struct cell_bytes bytes,
+		 void *value, struct cell_arena *arena);

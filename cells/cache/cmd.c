@@ -1,0 +1,308 @@
+/* cell cache: what is kept, dropping it, and the cell's settings. See cell-cache(1). */
+#include "client/store.h"
+#include "settings.h"
+
+#include "cache.cell.h"
+#include "core.cell.h"
+#include "secret.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/override.h>
+#include <cell/internal/path.h>
+#include <cell/internal/show.h>
+#include <cell/internal/strbuf.h>
+#include <cell/internal/units.h>
+
+/* The cell's memory beside its entries. */
+#define SPARE_BYTES (UINT64_C(192) << 20)
+
+struct options {
+	const char *user, *password_secret, *key_secret;
+	bool is_off;
+};
+
+#define AT(member) offsetof(struct options, member)
+
+static const struct opts_command status_table = {
+	.name = "status",
+	.summary = "show each cell's entries, hits and misses",
+};
+static const struct opts_command flush_table = {
+	.name = "flush",
+	.summary = "drop the entries of a cell, or of all, on every node",
+	.arguments =
+		(const struct opts_argument[]){
+			{ "CELL", .help = "as `cell cache` lists it", .is_optional = true },
+			{ 0 } },
+};
+static const struct opts_command invalidate_table = {
+	.name = "invalidate",
+	.summary = "drop the entries that depend on a tag or a row, on every node",
+	.arguments =
+		(const struct opts_argument[]){
+			{ "CELL", .help = "as `cell cache` lists it" },
+			{ "TAG", .help = "prices, or product:7" },
+			{ 0 } },
+};
+static const struct opts_command limit_table = {
+	.name = "limit",
+	.summary = "set the memory for entries, and restart the cell",
+	.arguments =
+		(const struct opts_argument[]){ { "SIZE", .help = "such as 512M" }, { 0 } },
+};
+static const struct opts_command redis_table = {
+	.name = "redis",
+	.summary = "also keep entries in Redis or Valkey, and restart the cell",
+	.options =
+		(const struct opts_option[]){
+			{ 0, "key-secret", OPTS_TEXT, AT(key_secret), .value = "NAME",
+			  .help = "share entries with the nodes that have this secret" },
+			{ 0, "password-secret", OPTS_TEXT, AT(password_secret),
+			  .value = "NAME",
+			  .help = "the secret that has the server's password" },
+			{ 0, "user", OPTS_TEXT, AT(user), .value = "NAME",
+			  .help = "the server's user for that password" },
+			{ 0, "off", OPTS_FLAG, AT(is_off), .help = "use no server" },
+			{ 0 } },
+	.arguments =
+		(const struct opts_argument[]){
+			{ "ADDRESS", .help = "HOST:PORT", .is_optional = true }, { 0 } },
+};
+
+static const struct opts_command table = {
+	.name = "cell cache",
+	.summary = "show and drop the results that cache::memoize keeps",
+	.examples =
+		(const struct opts_example[]){
+			{ "cell cache", "show entries, hits and misses" },
+			{ "cell cache invalidate shop prices", "drop what depends on a tag" },
+			{ "cell cache redis 127.0.0.1:6379", "also keep entries in Redis" },
+			{ 0 } },
+	.commands = (const struct opts_command *const[]){ &status_table, &flush_table,
+							  &invalidate_table, &limit_table,
+							  &redis_table, NULL },
+	.stands_alone = true,
+	.has_json = true,
+};
+
+static const struct show usage = {
+	.rows = "cells",
+	.columns = { { "cell", .may_shrink = true },
+		     { .key = "processes" },
+		     { .key = "entries" },
+		     { "bytes", .title = "MEMORY" },
+		     { "process_hits", .title = "PROCESS HITS" },
+		     { "hits", .title = "CELL HITS" },
+		     { .key = "misses" },
+		     { .key = "invalidations" } },
+	.none = "no cell has used the cache yet",
+};
+
+static int describe(struct command *command, struct cache_status *ret_status)
+{
+	return cache_describe(command_call(command), ret_status);
+}
+
+static int status(struct command *command)
+{
+	struct cache_status now;
+	int err = describe(command, &now)
+			  ?: show_reply(command, &cache_status_type, &now, &usage);
+
+	if (err || command->is_json)
+		return err;
+	command_note(command,
+		     "entries use %" PRIu64 " of %" PRIu64 " KiB; %" PRIu64 " were evicted",
+		     now.bytes >> 10, now.limit_bytes >> 10, now.evictions);
+	if (*now.redis_error)
+		command_note(command, "Redis at %s is not used: %s", now.redis,
+			     now.redis_error);
+	else if (*now.redis)
+		command_note(command, "Redis at %s gave %" PRIu64 " hits; %s", now.redis,
+			     now.redis_hits,
+			     now.is_shared
+				     ? "nodes with the same key share its entries"
+				     : "sharing them with other nodes needs --key-secret");
+	for (size_t i = 0; i < now.n_cells; i++)
+		if (now.cells[i].too_large)
+			command_note(command,
+				     "%" PRIu64
+				     " results of %s were over 1 MiB, and not kept",
+				     now.cells[i].too_large, now.cells[i].cell);
+	return 0;
+}
+
+/* CELL NULL: of all. TAG NULL: everything. Another node may know a cell that this one does
+ * not. */
+static int drop(struct command *command, const char *cell, const char *tag)
+{
+	const uint64_t name =
+		tag ? memo_name_add(MEMO_NAME_EMPTY, tag, strlen(tag)) : MEMO_NAME_ALL;
+	const struct cache_tags tags = {
+		.cell = cell, .is_for_all = !cell, .n_names = 1, .names = &name
+	};
+	struct cache_status now;
+	bool is_known = !cell;
+	int err = cell && !*cell ? command_fail(command, CELL_INVALID_ARGUMENT, "name a cell")
+				 : describe(command, &now);
+
+	err = err ?: cache_invalidate(command_call(command), &tags);
+	if (err)
+		return err;
+	for (size_t i = 0; !is_known && i < now.n_cells; i++)
+		is_known = strcmp(now.cells[i].cell, cell) == 0;
+	if (command->is_json)
+		return command_json(command, json_pack("{s:s?, s:s?, s:b}", "cell", cell,
+						       "tag", tag, "is_known", is_known));
+	if (is_known)
+		command_note(command, "dropped");
+	else
+		command_note(command,
+			     "'%s' has no entries on this node; `cell cache` lists "
+			     "those that have",
+			     cell);
+	return 0;
+}
+
+/* --- settings -------------------------------------------------------------------------- */
+
+/* TEXT NULL removes the override. */
+static int restart_with(struct command *command, const char *path, const char *text)
+{
+	struct cell_call *call = command_call(command);
+	struct core_instance_info instance;
+	int err = text ? path_write(path, text, strlen(text), cell_error_slot(call))
+		       : path_remove(path, cell_error_slot(call));
+
+	if (err)
+		return err;
+	err = core_retire(call, &(struct core_retire_request){ .cell = "cache" }, &instance);
+	if (err && err != CELL_NOT_FOUND)
+		return err;
+	return core_spawn(call, &(struct core_spawn_request){ "cache", true }, &instance);
+}
+
+/* A setting that does not work is taken back. */
+static int choose(struct command *command, const char *name, const char *text,
+		  bool needs_redis)
+{
+	struct cell_call *call = command_call(command);
+	const char *path = NULL;
+	char *before = NULL;
+	struct cache_status now;
+	struct cell_error error;
+	size_t len;
+	int err = override_find(call, name, &path);
+
+	if (err)
+		return err;
+	(void)path_read(path, 65536, cell_arena(call), &before, &len, NULL);
+	err = restart_with(command, path, text) ?: describe(command, &now);
+	if (!err && needs_redis && *now.redis_error)
+		err = command_fail(command, CELL_UNAVAILABLE, "Redis at %s: %s", now.redis,
+				   now.redis_error);
+	if (!err)
+		return status(command);
+	error = *cell_error(call);
+	(void)restart_with(command, path, before);
+	*cell_error_slot(call) = error;
+	return err;
+}
+
+static int limit(struct command *command)
+{
+	const char *text;
+	uint64_t bytes;
+
+	if (cell_size_parse(command_arg(command, 0), &bytes) < 0 || bytes < LIMIT_MIN_BYTES ||
+	    bytes > UINT64_C(1) << 40)
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "the limit must be a size from 1M to 1T, such as 512M");
+	/* Freed memory has holes. */
+	text = cell_arena_printf(
+		cell_arena(command_call(command)),
+		"; Written by `cell cache limit`.\n[limits]\nmemory = %" PRIu64
+		"\n[sandbox]\nenv = " SETTING_LIMIT "=%" PRIu64 "\n",
+		bytes + bytes / 2 + SPARE_BYTES, bytes);
+	return text ? choose(command, "cache.cell.d/limit.conf", text, false)
+		    : no_memory(cell_error_slot(command_call(command)), "the settings");
+}
+
+static bool is_word(const char *text)
+{
+	return !text || (*text && strlen(text) < 64 && !text[strspn(text, HOST_CHARACTERS)]);
+}
+
+static int grant(struct command *command, const char *secret)
+{
+	const struct secret_edit edit = { .name = secret,
+					  .n_cells = 1,
+					  .cells = (const char *[]){ "cache" } };
+
+	return secret ? secret_change(command_call(command), &edit,
+				      &(struct secret_info){ 0 })
+		      : 0;
+}
+
+static int redis(struct command *command, const struct options *o)
+{
+	const char *address = command_arg(command, 0);
+	struct strbuf text = strbuf_new(cell_arena(command_call(command)));
+	char host[256];
+	int port;
+
+	if (o->is_off == (address != NULL))
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "give the server's HOST:PORT, or --off");
+	if (o->is_off)
+		return choose(command, "cache.cell.d/redis.conf", NULL, false);
+	/* The message does not show the address: it may be a URL with a password. */
+	if (!redis_address_parse(address, host, &port))
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "write the server's address as HOST:PORT");
+	if (!is_word(o->user) || !is_word(o->password_secret) || !is_word(o->key_secret))
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "a name has 1 to 63 letters, digits, '.', '_' and '-'");
+	if (o->user && !o->password_secret)
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "--user needs --password-secret");
+	if (grant(command, o->password_secret) || grant(command, o->key_secret))
+		return cell_error(command_call(command))->code;
+	strbuf_put(&text,
+		   "; Written by `cell cache redis`.\n%s[sandbox]\nnetwork = host\n"
+		   "env = " SETTING_REDIS "=%s\n",
+		   o->password_secret || o->key_secret ? "[uses]\nsecret = app macro\n" : "",
+		   address);
+	if (o->user)
+		strbuf_put(&text, "env = " SETTING_USER "=%s\n", o->user);
+	if (o->password_secret)
+		strbuf_put(&text, "secrets = %s\nenv = " SETTING_PASSWORD_SECRET "=%s\n",
+			   o->password_secret, o->password_secret);
+	if (o->key_secret)
+		strbuf_put(&text, "secrets = %s\nenv = " SETTING_KEY_SECRET "=%s\n",
+			   o->key_secret, o->key_secret);
+	return strbuf_text(&text)
+		       ? choose(command, "cache.cell.d/redis.conf", strbuf_text(&text), true)
+		       : no_memory(cell_error_slot(command_call(command)), "the settings");
+}
+
+int main(int argc, char **argv)
+{
+	struct options options = { 0 };
+	const struct opts_command *verb;
+	struct command command;
+
+	if (!command_begin(&command, &table, argc, argv, &options))
+		return command.exit_code;
+	verb = command.opts.command;
+	if (verb == &flush_table)
+		return command_end(&command, drop(&command, command_arg(&command, 0), NULL));
+	if (verb == &invalidate_table)
+		return command_end(&command, drop(&command, command_arg(&command, 0),
+						  command_arg(&command, 1)));
+	if (verb == &limit_table)
+		return command_end(&command, limit(&command));
+	return command_end(&command, verb == &redis_table ? redis(&command, &options)
+							  : status(&command));
+}

@@ -1,0 +1,156 @@
+/* The processes that use the cache, and what they report of tables. */
+#include "state.h"
+
+#include <cell/cell.h>
+#include <cell/internal/memory.h>
+#include <sodium.h>
+#include <stdlib.h>
+
+/* The first half goes to the process, and the second stays here. */
+static void keys_derive(const struct cache *cache, const struct scope *scope,
+			const struct cache_hello *hello,
+			uint8_t keys[static 2 * CELL_DIGEST_BYTES])
+{
+	crypto_generichash_state state;
+
+	(void)crypto_generichash_init(&state,
+				      hello->is_local ? cache->own_key : cache->shared_key,
+				      sizeof cache->own_key, 2 * (size_t)CELL_DIGEST_BYTES);
+	(void)crypto_generichash_update(&state, (const uint8_t *)scope->name,
+					strlen(scope->name) + 1);
+	(void)crypto_generichash_update(&state, hello->version, hello->n_version);
+	(void)crypto_generichash_final(&state, keys, 2 * (size_t)CELL_DIGEST_BYTES);
+}
+
+/* When nobody watches, changes go unheard. */
+static void table_leave(struct session *session, size_t i)
+{
+	struct watched *table = session->tables[i];
+
+	session->tables[i] = session->tables[--session->n_tables];
+	if (--table->n_sessions == 0)
+		table->era = 0;
+}
+
+/* The end of its computations wakes those who wait for them, and one takes over. */
+static void session_end(struct cache *cache, struct session *session)
+{
+	for (struct memo_entry *entry = memo_each(&cache->flights, NULL), *next; entry;
+	     entry = next) {
+		next = memo_each(&cache->flights, entry);
+		if (((struct memo_flight *)memo_value(entry))->session == session->link.hash)
+			memo_drop(&cache->flights, entry);
+	}
+	while (session->n_tables)
+		table_leave(session, 0);
+	hash_remove(&cache->sessions, &session->link);
+	session->scope->usage.processes--;
+}
+
+int session_follow(struct cell_call *call, struct cache *cache, struct scope *scope,
+		   const struct cache_hello *in, struct cache_news_sink *out)
+{
+	uint8_t keys[2 * CELL_DIGEST_BYTES];
+	struct session session = { .scope = scope };
+	struct cache_news first = { .n_key = CELL_DIGEST_BYTES,
+				    .key = keys,
+				    .position = scope->journal.position };
+	int r;
+
+	keys_derive(cache, scope, in, keys);
+	memcpy(session.key, keys + CELL_DIGEST_BYTES, sizeof session.key);
+	while (!first.session)
+		randombytes_buf(&first.session, sizeof first.session);
+	if (hash_add(&cache->sessions, &session.link, first.session) < 0)
+		return no_memory(cell_error_slot(call), "a session");
+	scope->usage.processes++;
+	r = cache_news_send(out, &first)
+		    ?: journal_send(&scope->journal, call, first.position, false, out);
+	session_end(cache, &session);
+	return r;
+}
+
+/* Where SESSION has the table NAME; n_tables if it has not. */
+static size_t table_index(const struct session *session, uint64_t name)
+{
+	size_t i = 0;
+
+	while (i < session->n_tables && session->tables[i]->name != name)
+		i++;
+	return i;
+}
+
+static struct watched *table_get(struct scope *scope, uint64_t name)
+{
+	struct watched **at = &scope->tables;
+	struct watched *unused = NULL;
+
+	for (; *at && (*at)->name != name; at = &(*at)->next)
+		unused = (*at)->n_sessions ? unused : *at;
+	if (!*at && unused)
+		at = &unused;
+	if (!*at)
+		*at = calloc(1, sizeof **at);
+	if (*at)
+		(*at)->name = name;
+	return *at;
+}
+
+int session_join(struct cell_call *call, struct cache *cache, struct session *session,
+		 const struct cache_watcher *in, struct cache_point *out)
+{
+	const size_t max = sizeof session->tables / sizeof *session->tables;
+	const size_t i = table_index(session, in->table);
+	struct watched *table = table_get(session->scope, in->table);
+
+	if (!table)
+		return no_memory(cell_error_slot(call), "a table");
+	if (i == max)
+		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED,
+				   "a process may watch %zu tables for the cache", max);
+	if (i == session->n_tables) {
+		session->tables[session->n_tables++] = table;
+		table->n_sessions++;
+	}
+	if (!table->era) {
+		table->era = ++cache->eras;
+		table->after = in->now;
+		scope_invalidate(cache, session->scope->id, table->name);
+	}
+	out->after = table->after < in->now ? table->after : in->now;
+	return 0;
+}
+
+/* A late report of a commit must not drop what was computed after the first one. */
+static bool is_news(struct cache *cache, const struct watched *table, uint64_t at,
+		    uint64_t name)
+{
+	const uint64_t parts[] = { table ? table->era : 0, at, name };
+	struct memo_key hash;
+
+	if (!parts[0] || !at)
+		return true;
+	cell_digest(cache->own_key, parts, sizeof parts, (uint8_t *)&hash);
+	if (cache->seen[hash.words[0] % SEEN_NAMES] == hash.words[1])
+		return false;
+	cache->seen[hash.words[0] % SEEN_NAMES] = hash.words[1];
+	return true;
+}
+
+void session_report(struct cache *cache, struct session *session,
+		    const struct cache_changes *in)
+{
+	const size_t i = table_index(session, in->table);
+	struct watched *table = i < session->n_tables ? session->tables[i] : NULL;
+
+	for (size_t k = 0; k < in->n_names; k++)
+		if (is_news(cache, table, in->at, in->names[k]))
+			scope_invalidate(cache, session->scope->id, in->names[k]);
+	/* A large commit comes in several reports, so only those before it are whole. */
+	if (table && in->is_watched && in->at && in->at - 1 > table->after)
+		table->after = in->at - 1;
+	if (table && in->is_lost) {
+		table->era = 0;
+		table_leave(session, i);
+	}
+}
