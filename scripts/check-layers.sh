@@ -73,7 +73,7 @@ fault() {
 # below FOLDER: the other folders whose headers it may include
 below() {
 	case $1 in
-	cells/http) echo core/libcell-json ;;
+	cells/http | cells/stream) echo core/libcell-json ;;
 	core/libcell | core/libcellstore | cells/*) ;;
 	core/machine | core/provider | core/table-client) echo core/libcell ;;
 	core/linked) echo core/libcell core/table-client ;;

@@ -1,9 +1,24 @@
 /* The channel deliver: tells `stream` and `jobs` of the methods that they are to call. */
+#include "client.h"
 #include "server.h"
 
 #include <cell/cell.h>
 #include <cell/internal/deliver.h>
 #include <ops.cell.h>
+
+bool cell_caller_has_channel(const struct cell_call *call, uint8_t channel)
+{
+	return call->root->is_served &&
+	       connection_allows(cell_container_of(call->root, struct served, root)->conn,
+				 channel);
+}
+
+bool cell_future_was_lost(const struct cell_future *future)
+{
+	const struct pending *pending = future->pending;
+
+	return pending && pending->done && pending->was_lost;
+}
 
 static bool is_called_by(const struct runtime *rt, const char *cell)
 {

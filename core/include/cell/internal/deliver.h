@@ -31,6 +31,15 @@ static inline const char *deliverer_of(struct part options)
 	return NULL;
 }
 
+struct cell_call;
+struct cell_future;
+
+/* Whether cellcore gave the caller of the handler CALL this CHANNEL of our cell. */
+bool cell_caller_has_channel(const struct cell_call *call, uint8_t channel);
+
+/* Whether FUTURE has ended because its connection did, and not by an answer. */
+bool cell_future_was_lost(const struct cell_future *future);
+
 /* Whether the attribute NS::NAME puts such a mark. It implies cell::handler. */
 static inline bool macro_is_delivered(const char *ns, const char *name)
 {

@@ -1,0 +1,175 @@
+/* What the code of stream::topic and stream::publish calls. See stream-macros(7). */
+#include "topic.h"
+
+#include "stream.cell.h"
+
+#include <cell/auth.h>
+#include <cell/cell.h>
+#include <cell/context.h>
+#include <cell/extend.h>
+#include <google/protobuf/timestamp.cell.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/random.h>
+
+/* As the cell has them. A transaction must hear of them before its commit. */
+#define VALUE_MAX ((size_t)1 << 20)
+#define KEY_MAX   1024
+#define USER_MAX  256
+
+static int encode(struct cell_call *call, const struct cell_message_type *type,
+		  const void *message, size_t *ret_len, const uint8_t **ret_bytes)
+{
+	const size_t bound = type->bound(message);
+	uint8_t *bytes =
+		bound == SIZE_MAX ? NULL : cell_arena_alloc(cell_arena(call), bound + 1);
+
+	if (bound == SIZE_MAX)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "this %s cannot be encoded",
+				   type->name);
+	if (!bytes)
+		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no memory for a %s",
+				   type->name);
+	*ret_len = (size_t)(type->encode(message, bytes) - bytes);
+	*ret_bytes = bytes;
+	return 0;
+}
+
+/* ---- declaring ---- */
+
+static int part_add(struct cell_call *call, size_t *n, const struct cell_bytes **parts,
+		    const uint8_t *at, size_t len)
+{
+	for (size_t i = 0; i < *n; i++)
+		if ((*parts)[i].at == at)
+			return 1;
+	return cell_append(call, *n, *parts, (struct cell_bytes){ len, at });
+}
+
+/* A message of attributes describes only itself. A cell_time needs the set of Timestamp. */
+static int parts_collect(struct cell_call *call, struct stream_schema_file *file,
+			 const struct cell_message_schema *own, struct cell_bytes *set)
+{
+	int r;
+
+	if (!own) {
+		own = protobuf_timestamp_type.schema;
+		*set = (struct cell_bytes){ own->descriptor_len, own->descriptor };
+		return 0;
+	}
+	r = part_add(call, &file->n_messages, &file->messages, own->descriptor,
+		     own->descriptor_len);
+	for (size_t i = 0; r == 0 && i < own->n_messages; i++)
+		r = parts_collect(call, file, own->messages[i]->schema, set);
+	for (size_t i = 0; r >= 0 && i < own->n_enums; i++)
+		r = part_add(call, &file->n_enums, &file->enums, own->enums[i]->descriptor,
+			     own->enums[i]->descriptor_len);
+	return r < 0 ? r : 0;
+}
+
+/* Two encoded sets, one behind the other, are one set. */
+static int schema_add(struct cell_call *call, struct stream_topic *topic,
+		      const struct cell_message_type *type)
+{
+	struct stream_schema_file file = { .name = "attributes.proto", .syntax = "proto3" };
+	const struct stream_schema schema = { 1, &file };
+	struct cell_bytes set = { 0, (const uint8_t *)"" };
+	int r = parts_collect(call, &file, type->schema, &set);
+	uint8_t *bytes =
+		r < 0 ? NULL
+		      : cell_arena_alloc(cell_arena(call),
+					 set.len + stream_schema_type.bound(&schema));
+
+	if (!bytes)
+		return cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "no memory for a schema");
+	memcpy(bytes, set.at, set.len);
+	topic->type = type->name;
+	topic->schema = bytes;
+	topic->n_schema =
+		(size_t)(stream_schema_type.encode(&schema, bytes + set.len) - bytes);
+	return 0;
+}
+
+/* Only the program knows the numbers of its fields. */
+static int declare(struct cell_call *call, const char *declared, size_t len,
+		   const struct cell_message_type *type)
+{
+	struct stream_topic topic;
+	int r = stream_topic_type.decode(&topic, (const uint8_t *)declared, len, 0,
+					 cell_arena(call), cell_error_slot(call));
+
+	return r ?: schema_add(call, &topic, type) ?: stream_declare(cell_to_default(call), &topic);
+}
+
+/* ---- publishing ---- */
+
+/* A subscriber passes on the user of its message. Other callers could claim any. */
+static const char *user_of(struct cell_call *call)
+{
+	const char *user = auth_user(call);
+
+	if (!user && strcmp(cell_call_peer(call)->cell, "stream") == 0)
+		user = cell_call_value(call, "cell-user");
+	return user && strlen(user) <= USER_MAX ? user : "";
+}
+
+/* The time comes first, so that the ids of a log lie close together. */
+static int id_make(struct cell_call *call, char out[static 32])
+{
+	uint64_t random;
+
+	if (getrandom(&random, sizeof random, 0) != sizeof random)
+		return cell_refuse(call, CELL_INTERNAL, "no random numbers");
+	(void)snprintf(out, 32, "%014" PRIx64 "%016" PRIx64,
+		       (uint64_t)cell_time_now() & 0xffffffffffffff, random);
+	return 0;
+}
+
+int cell_topic_send(struct cell_call *call, const char *topic, const char *key,
+		    const struct cell_message_type *type, const void *message)
+{
+	const uint8_t *trace = cell_call_trace(call);
+	struct stream_message one = { .topic = topic,
+				      .n_key = key ? strlen(key) : 0,
+				      .key = (const uint8_t *)key,
+				      .type = type->name,
+				      .user = user_of(call),
+				      .n_trace = trace ? 25 : 0,
+				      .trace = trace };
+	const struct stream_batch batch = { 1, &one };
+	char id[32];
+	int r = encode(call, type, message, &one.n_value, &one.value);
+
+	if (r == 0 && (one.n_value > VALUE_MAX || one.n_key > KEY_MAX))
+		r = cell_refuse(call, CELL_INVALID_ARGUMENT,
+				"topic %s: a message has at most 1 MiB, and its key %d bytes",
+				topic, KEY_MAX);
+	if (r < 0)
+		return r;
+	call = cell_to_default(call);
+	if (!cell_txn_depth(call))
+		return stream_publish(call, &batch, &(struct stream_receipt){ 0 });
+	one.id = id;
+	return id_make(call, id)
+		       ?: cell_refuse(call, CELL_UNIMPLEMENTED,
+				      "a transaction cannot publish yet");
+}
+
+int cell_topic_publish(struct cell_call *call, const char *name, const char *declared,
+		       size_t len, bool *is_declared, const struct cell_message_type *type,
+		       const void *message, const char *key_format, ...)
+{
+	char key[KEY_MAX + 2];
+	va_list arguments;
+	int r = 0;
+
+	if (!__atomic_load_n(is_declared, __ATOMIC_RELAXED))
+		r = declare(call, declared, len, type);
+	if (r < 0)
+		return r;
+	__atomic_store_n(is_declared, true, __ATOMIC_RELAXED);
+	va_start(arguments, key_format);
+	(void)vsnprintf(key, sizeof key, key_format, arguments);
+	va_end(arguments);
+	return cell_topic_send(call, name, key, type, message);
+}

@@ -1,0 +1,540 @@
+/* cell stream: topics, their groups, and dead letters. See cell-stream(1). */
+#include "record.h"
+
+#include <cell/cell.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/rfc3339.h>
+#include <cell/internal/show.h>
+#include <cell/internal/text.h>
+#include <cell/internal/units.h>
+#include <cell/json.h>
+#include <sodium.h>
+#include <unistd.h>
+
+/* Seek, redrive and drop wait for handlers, which may take an hour. */
+#define PATIENCE_MS    (2 * UINT64_C(3600000))
+#define BATCH_MESSAGES 256
+#define NO_PARTITION   UINT64_MAX
+
+struct options {
+	uint64_t last, partition;
+	bool follows, discards;
+	const char *key;
+};
+
+#define AT(member) offsetof(struct options, member)
+#define TOPIC      "TOPIC", .help = "the topic"
+#define GROUP      "GROUP", .help = "a group of that topic"
+
+static const struct opts_argument any_topic[] = { { TOPIC, .is_optional = true }, { 0 } };
+static const struct opts_argument one_topic[] = { { TOPIC }, { 0 } };
+static const struct opts_argument one_group[] = { { TOPIC }, { GROUP }, { 0 } };
+
+enum verb { TOPICS, LAG, TAIL, PUBLISH, SEEK, DEAD, REDRIVE, DROP };
+
+static const struct opts_command verbs[] = {
+	[TOPICS] = { .name = "topics", .summary = "list the topics", .arguments = any_topic },
+	[LAG] = { .name = "lag",
+		  .summary = "show how far each group is behind",
+		  .arguments = any_topic },
+	[TAIL] = { .name = "tail",
+		   .summary = "print the last messages of a topic",
+		   .options =
+			   (const struct opts_option[]){
+				   { 'n', "lines", OPTS_NUMBER, AT(last), .value = "N",
+				     .help = "so many of each partition (10)" },
+				   { 'f', "follow", OPTS_FLAG, AT(follows),
+				     .help = "go on, and print new ones" },
+				   { 0 } },
+		   .arguments = one_topic },
+	[PUBLISH] = { .name = "publish",
+		      .summary = "publish a message, or one for each line of the input",
+		      .options =
+			      (const struct opts_option[]){
+				      { 'k', "key", OPTS_TEXT, AT(key), .value = "KEY",
+					.help = "the key (from the topic's key field)" },
+				      { 0 } },
+		      .arguments =
+			      (const struct opts_argument[]){
+				      { TOPIC },
+				      { "JSON", .help = "the message", .is_optional = true },
+				      { 0 } } },
+	[SEEK] = { .name = "seek",
+		   .summary = "move a group to another message",
+		   .options =
+			   (const struct opts_option[]){
+				   { 'p', "partition", OPTS_NUMBER, AT(partition),
+				     .value = "N", .help = "move only in this partition",
+				     .max = UINT32_MAX },
+				   { 0 } },
+		   .arguments =
+			   (const struct opts_argument[]){
+				   { TOPIC },
+				   { GROUP },
+				   { "WHERE",
+				     .help = "start, end, here, an offset, an age such as 2h, or a time" },
+				   { 0 } } },
+	[DEAD] = { .name = "dead",
+		   .summary = "print the dead letters of a group",
+		   .arguments = one_group },
+	[REDRIVE] = { .name = "redrive",
+		      .summary = "deliver the dead letters of a group again",
+		      .options =
+			      (const struct opts_option[]){
+				      { 0, "discard", OPTS_FLAG, AT(discards),
+					.help = "remove them, and deliver none" },
+				      { 0 } },
+		      .arguments = one_group },
+	[DROP] = { .name = "drop",
+		   .summary = "stop delivering to a group",
+		   .arguments = one_group },
+};
+
+static const struct opts_command table = {
+	.name = "cell stream",
+	.summary = "show and steer topics, their groups and dead letters",
+	.text = "The attributes of stream-macros(7) make topics and groups.",
+	.examples =
+		(const struct opts_example[]){
+			{ "cell stream lag", "is any group behind, or in trouble?" },
+			{ "cell stream tail -f orders", "watch messages as they come" },
+			{ "cell stream redrive orders billing",
+			  "try the dead letters again" },
+			{ 0 } },
+	.commands =
+		(const struct opts_command *const[]){
+			&verbs[TOPICS], &verbs[LAG], &verbs[TAIL], &verbs[PUBLISH],
+			&verbs[SEEK], &verbs[DEAD], &verbs[REDRIVE], &verbs[DROP], NULL },
+	.stands_alone = true,
+	.has_json = true,
+};
+
+/* ---- lists ---- */
+
+static const struct show topics = {
+	.rows = "topics",
+	.keys = "topics(name log partitions messages end retention_ms groups trouble)",
+	.columns = { { "name", "TOPIC", .may_shrink = true },
+		     { .key = "log" },
+		     { .key = "messages" },
+		     { "retention_ms", .none = "forever" },
+		     { .key = "groups" },
+		     { "trouble", .may_shrink = true, .style_if_set = OUT_BAD } },
+	.none = "there is no topic; see stream-macros(7)",
+};
+
+static const struct show groups = {
+	.rows = "groups",
+	.columns = { { .key = "topic" },
+		     { .key = "group" },
+		     { .key = "cell" },
+		     { .key = "state" },
+		     { .key = "lag" },
+		     { "oldest_ms", .none = "-" },
+		     { .key = "held" },
+		     { "dead", .style_if_set = OUT_BAD },
+		     { "trouble", .may_shrink = true, .style_if_set = OUT_BAD } },
+	.none = "there is no group; see stream-macros(7)",
+};
+
+/* ---- messages as JSON ---- */
+
+struct typed {
+	const struct stream_topic *topic;
+	struct cell_json_schema *schema; /* NULL until a program has published */
+};
+
+static void typed_deinit(struct typed *typed)
+{
+	cell_json_schema_free(typed->schema);
+}
+
+static int typed_init(struct typed *typed, struct cell_call *call, const char *topic)
+{
+	struct stream_topic_list list;
+	int r = topic_name_check(topic, cell_error_slot(call))
+			?: stream_topics(call, &(struct stream_name){ .topic = topic },
+					 &list);
+
+	if (r < 0 || !list.n_topics || !list.topics->declared ||
+	    !list.topics->declared->settings)
+		return r
+			       ?: cell_refuse(call, CELL_INTERNAL,
+					      "stream did not describe %s", topic);
+	typed->topic = list.topics->declared;
+	return typed->topic->n_schema
+		       ? cell_json_schema_new(&typed->schema, typed->topic->schema,
+					      typed->topic->n_schema, cell_error_slot(call))
+		       : 0;
+}
+
+static json_t *base64_of(struct cell_call *call, struct cell_bytes bytes)
+{
+	const size_t size =
+		sodium_base64_ENCODED_LEN(bytes.len, sodium_base64_VARIANT_ORIGINAL);
+	char *text = cell_arena_alloc(cell_arena(call), size);
+
+	return text ? json_pack("{s:s}", "base64",
+				sodium_bin2base64(text, size, bytes.at, bytes.len,
+						  sodium_base64_VARIANT_ORIGINAL))
+		    : NULL;
+}
+
+static json_t *text_of(struct cell_call *call, struct cell_bytes bytes)
+{
+	return json_stringn(bytes.len ? (const char *)bytes.at : "", bytes.len)
+		       ?: base64_of(call, bytes);
+}
+
+static json_t *value_of(const struct typed *typed, struct cell_call *call,
+			const struct stream_record *record)
+{
+	const char *text = NULL;
+	json_t *value = NULL;
+
+	if (record_is_json(record))
+		value = json_loadb((const char *)record->value, record->n_value,
+				   JSON_DECODE_ANY, NULL);
+	else if (typed->schema &&
+		 cell_json_from_bytes(typed->schema, typed->topic->type, record->value,
+				      record->n_value, CELL_JSON_PROTO_NAMES,
+				      cell_arena(call), &text, NULL) == 0)
+		value = json_loads(text, JSON_ALLOW_NUL, NULL);
+	return value
+		       ?: base64_of(call,
+				    (struct cell_bytes){ record->n_value, record->value });
+}
+
+static json_t *record_json(const struct typed *typed, struct cell_call *call,
+			   const struct stream_record *record)
+{
+	char time[TEXT_TIME_SIZE] = "", text[RECORD_TEXT_MAX + 1], *end;
+	const bool is_dead = *record_text(record, HEADER_ORIGIN, text);
+	const json_int_t partition = is_dead ? strtoll(text, &end, 10) : record->partition;
+	const json_int_t offset = is_dead ? strtoll(*end ? end + 1 : end, NULL, 10)
+					  : (json_int_t)record->offset;
+	json_t *row;
+
+	(void)text_ticks_write(time, record->time_ms, 3);
+	row = json_pack("{s:I, s:I, s:s, s:o, s:o, s:o, s:o}", "partition", partition,
+			"offset", offset, "time", time, "key",
+			text_of(call, (struct cell_bytes){ record->n_key, record->key }),
+			"from", text_of(call, record_header(record, HEADER_FROM)), "user",
+			text_of(call, record_header(record, HEADER_USER)), "value",
+			value_of(typed, call, record));
+	if (is_dead) {
+		(void)json_object_set_new(
+			row, "attempts",
+			json_integer(strtoll(record_text(record, HEADER_ATTEMPTS, text), NULL,
+					     10)));
+		(void)json_object_set_new(row, "error",
+					  text_of(call, record_header(record, HEADER_ERROR)));
+	}
+	return row;
+}
+
+/* Takes ROW. Each message is one line, also with --json. */
+static int row_print(struct command *command, json_t *row)
+{
+	char *key = out_json_text(json_object_get(row, "key"), false);
+	char *value = out_json_text(json_object_get(row, "value"), false);
+	int r = key && value ? 0 : command_fail(command, -ENOMEM, "no memory for a message");
+
+	if (r == 0 && command->is_json)
+		r = out_json(command->out.file, row, false);
+	else if (r == 0)
+		out_print(&command->out, OUT_PLAIN, "%" PRIu64 ":%" PRIu64 " %s %s %s\n",
+			  show_number(row, "partition"), show_number(row, "offset"),
+			  show_text(row, "time"), key, value);
+	if (r == 0 && !command->is_json && json_object_get(row, "error"))
+		out_print(&command->out, OUT_BAD, "    attempt %" PRIu64 ": %s\n",
+			  show_number(row, "attempts"), show_text(row, "error"));
+	free(key);
+	free(value);
+	json_decref(row);
+	return r == 0 && fflush(command->out.file) != 0
+		       ? command_fail(command, -errno, "cannot write: %s", strerror(errno))
+		       : r;
+}
+
+static int tail(struct command *command, const struct stream_tailing *request)
+{
+	cell_cleanup(typed_deinit) struct typed typed = { 0 };
+	struct cell_call *call = command_call(command);
+	const struct stream_record *record;
+	struct stream_tail_cursor cursor;
+	int end, r = typed_init(&typed, call, request->topic);
+	size_t n = 0;
+
+	if (r < 0)
+		return r;
+	cursor = stream_tail(call, request);
+	for (; r == 0 && (record = stream_tail_next(&cursor)); n++) {
+		const struct cell_arena_mark mark = cell_mark(call);
+		json_t *row = record_json(&typed, call, record);
+
+		r = row ? row_print(command, row)
+			: command_fail(command, -ENOMEM, "no memory for a message");
+		cell_rewind(call, mark);
+	}
+	end = stream_tail_end(&cursor);
+	if (r == 0 && end == 0 && !n)
+		command_note(command, request->group ? "there is no dead letter"
+						     : "there is no message");
+	return r ?: end;
+}
+
+/* ---- publishing ---- */
+
+/* The key as a program would print it. VALUE has the names of the struct. */
+static const char *key_of(const struct typed *typed, struct cell_call *call,
+			  const json_t *value)
+{
+	const char *name = typed->topic->settings->key;
+	const json_t *member = json_object_get(value, name);
+
+	if (json_is_string(member))
+		return cell_arena_strdup(cell_arena(call), json_string_value(member));
+	for (size_t i = 0; i < typed->topic->n_fields; i++)
+		if (strcmp(typed->topic->fields[i].path, name) == 0 &&
+		    strcmp(typed->topic->fields[i].kind, "string") != 0)
+			return cell_arena_printf(cell_arena(call), "%" JSON_INTEGER_FORMAT,
+						 json_integer_value(member));
+	return "";
+}
+
+/* Without a schema, only the names can be checked. */
+static int names_check(const struct typed *typed, struct cell_call *call, json_t *value)
+{
+	const char *name;
+	json_t *member;
+
+	json_object_foreach(value, name, member)
+	{
+		size_t i = 0;
+
+		while (i < typed->topic->n_fields &&
+		       strcmp(typed->topic->fields[i].path, name) != 0)
+			i++;
+		if (i && i == typed->topic->n_fields)
+			return cell_refuse(call, CELL_INVALID_ARGUMENT,
+					   "topic %s has no field '%.60s'",
+					   typed->topic->name, name);
+	}
+	return 0;
+}
+
+static int message_make(const struct typed *typed, struct cell_call *call, const char *text,
+			const char *key, struct stream_message *message)
+{
+	struct cell_arena *arena = cell_arena(call);
+	json_error_t error;
+	json_t *value;
+	int r = 0;
+
+	*message = (struct stream_message){ .topic = typed->topic->name,
+					    .type = typed->topic->type,
+					    .is_json = !typed->schema };
+	if (typed->schema) {
+		r = cell_json_to_bytes(typed->schema, message->type, text, strlen(text), 0,
+				       arena, &message->value, &message->n_value,
+				       cell_error_slot(call))
+			    ?: cell_json_from_bytes(typed->schema, message->type,
+						    message->value, message->n_value,
+						    CELL_JSON_PROTO_NAMES, arena, &text,
+						    cell_error_slot(call));
+	} else {
+		message->n_value = strlen(text) - (*text && text[strlen(text) - 1] == '\n');
+		message->value = (const uint8_t *)cell_arena_strdup(arena, text);
+	}
+	if (r < 0)
+		return r;
+	value = json_loads(text, JSON_ALLOW_NUL, &error);
+	r = !value ? cell_refuse(call, CELL_INVALID_ARGUMENT, "the message is not JSON: %s",
+				 error.text)
+	    : !json_is_object(value) ? cell_refuse(call, CELL_INVALID_ARGUMENT,
+						   "the message must be a JSON object")
+				     : names_check(typed, call, value);
+	key = key ?: key_of(typed, call, value);
+	json_decref(value);
+	if (r == 0 && (!key || (message->n_value && !message->value)))
+		r = cell_refuse(call, -ENOMEM, "no memory for a message");
+	message->n_key = key ? strlen(key) : 0;
+	message->key = (const uint8_t *)key;
+	return r;
+}
+
+/* The lines before a bad one are published. */
+static int lines_publish(const struct typed *typed, struct cell_call *call, const char *key,
+			 uint64_t *n_all, struct stream_receipt *receipt)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct stream_message messages[BATCH_MESSAGES];
+	struct stream_batch batch = { 0, messages };
+	FILE *input = command_input(false);
+	const size_t max = isatty(STDIN_FILENO) ? 1 : BATCH_MESSAGES;
+	size_t size = 0, bytes = 0, number = 0;
+	struct cell_error bad = { 0 };
+	char *line = NULL;
+	int r = input ? 0 : cell_refuse(call, -ENOMEM, "no memory for the input");
+
+	for (bool goes_on = true; r == 0 && goes_on;) {
+		goes_on = getline(&line, &size, input) >= 0;
+		number++;
+		if (goes_on && !line[strspn(line, " \t\n")])
+			continue;
+		if (goes_on &&
+		    message_make(typed, call, line, key, &messages[batch.n_messages]) < 0)
+			goes_on = !cell_fail(&bad, cell_error(call)->code, "line %zu: %s",
+					     number, cell_error(call)->text);
+		bytes += goes_on ? messages[batch.n_messages++].n_value : 0;
+		if (!batch.n_messages ||
+		    (goes_on && batch.n_messages < max && bytes < RECORD_VALUE_MAX))
+			continue;
+		r = stream_publish(call, &batch, receipt);
+		*n_all += r == 0 ? batch.n_messages : 0;
+		batch.n_messages = bytes = 0;
+		cell_rewind(call, mark);
+	}
+	free(line);
+	r = r ?: bad.code ? cell_refuse(call, bad.code, "%s", bad.text) : 0;
+	return r < 0 ? cell_wrap(cell_error_slot(call), r, "after %" PRIu64 " messages",
+				 *n_all)
+		     : 0;
+}
+
+static int publish(struct command *command, const struct options *options)
+{
+	cell_cleanup(typed_deinit) struct typed typed = { 0 };
+	struct cell_call *call = command_call(command);
+	const char *text = command_arg(command, 1);
+	struct stream_receipt receipt = { 0 };
+	struct stream_message message;
+	uint64_t n = text != NULL;
+	int r = typed_init(&typed, call, command_arg(command, 0));
+
+	if (r == 0 && text)
+		r = message_make(&typed, call, text, options->key, &message)
+			    ?: stream_publish(call, &(struct stream_batch){ 1, &message },
+					      &receipt);
+	else if (r == 0)
+		r = lines_publish(&typed, call, options->key, &n, &receipt);
+	if (r == 0 && command->is_json)
+		return command_json(command,
+				    json_pack("{s:I, s:I, s:I}", "published", (json_int_t)n,
+					      "partition", (json_int_t)receipt.partition,
+					      "offset", (json_int_t)receipt.offset));
+	if (r == 0)
+		command_note(command, "published %" PRIu64 " message%s", n,
+			     n == 1 ? "" : "s");
+	return r;
+}
+
+/* ---- steering ---- */
+
+static int where_read(struct command *command, const char *text, struct stream_seeking *to)
+{
+	static const char *const words[] = { [STREAM_SEEKING_TO_HERE] = "here",
+					     [STREAM_SEEKING_TO_START] = "start",
+					     [STREAM_SEEKING_TO_END] = "end" };
+	uint64_t age_ns;
+
+	for (to->to = 0; to->to <= STREAM_SEEKING_TO_END; to->to++)
+		if (strcmp(text, words[to->to]) == 0)
+			return 0;
+	if (*text && !text[strspn(text, "0123456789")]) {
+		to->to = STREAM_SEEKING_TO_OFFSET;
+		to->offset = strtoull(text, NULL, 10);
+		return 0;
+	}
+	to->to = STREAM_SEEKING_TO_TIME;
+	if (cell_duration_parse(text, &age_ns) == 0)
+		to->time_ms = (int64_t)clock_ms(CLOCK_REALTIME) - (int64_t)(age_ns / 1000000);
+	else if (!text_ticks_read(&to->time_ms, text, 3))
+		return command_fail(
+			command, CELL_INVALID_ARGUMENT,
+			"'%.60s' is not start, end, here, an offset, an age such as 2h, or " TIME_EXAMPLE,
+			text);
+	return 0;
+}
+
+static int redrive(struct command *command, struct cell_call *call,
+		   struct stream_redriving request)
+{
+	struct stream_redriven page;
+	uint64_t done = 0, failed = 0;
+	int r;
+
+	do {
+		r = stream_redrive(call, &request, &page);
+		if (r < 0)
+			return r;
+		done += page.done;
+		failed += page.failed;
+		request.until = page.until;
+	} while (page.until);
+	if (command->is_json)
+		r = command_json(command,
+				 json_pack("{s:I, s:I}",
+					   request.discards ? "discarded" : "delivered",
+					   (json_int_t)done, "failed", (json_int_t)failed));
+	else
+		command_note(command, "%s %" PRIu64 " dead letter%s",
+			     request.discards ? "discarded" : "delivered", done,
+			     done == 1 ? "" : "s");
+	command->exit_on_error = 1;
+	return r < 0 || !failed
+		       ? r
+		       : command_fail(command, CELL_ABORTED,
+				      "%" PRIu64 " failed again; see: cell stream dead %s %s",
+				      failed, request.topic, request.group);
+}
+
+static int run(struct command *command, enum verb verb, const struct options *options)
+{
+	const struct stream_name name = { command_arg(command, 0), command_arg(command, 1) };
+	struct cell_call *call = cell_within_ms(command_call(command), PATIENCE_MS);
+	struct stream_seeking to = { name.topic, name.group,
+				     .has_partition = options->partition != NO_PARTITION,
+				     .partition = (uint32_t)options->partition };
+	int r = 0;
+
+	if (name.group && !*name.group && verb != PUBLISH)
+		return group_name_check(name.group, &command->error);
+	switch (verb) {
+	case TOPICS:
+		return show_method(command, &stream_ref, &stream_service, "Topics", &name,
+				   &topics);
+	case TAIL:
+	case DEAD:
+		return tail(command,
+			    &(struct stream_tailing){ name.topic, name.group, options->last,
+						      options->follows });
+	case PUBLISH: return publish(command, options);
+	case REDRIVE:
+		return redrive(command, call,
+			       (struct stream_redriving){ name.topic, name.group,
+							  .discards = options->discards });
+	case SEEK:
+		r = where_read(command, command_arg(command, 2), &to)
+			    ?: stream_seek(call, &to);
+		break;
+	case DROP: r = stream_drop(call, &name); break;
+	case LAG: break;
+	}
+	return r ?: show_method(command, &stream_ref, &stream_service, "Lag", &name, &groups);
+}
+
+int main(int argc, char **argv)
+{
+	struct options options = { .last = 10, .partition = NO_PARTITION };
+	struct command command;
+
+	if (!command_begin(&command, &table, argc, argv, &options))
+		return command.exit_code;
+	return command_end(&command, run(&command,
+					 command.opts.command == &table
+						 ? TOPICS
+						 : (enum verb)(command.opts.command - verbs),
+					 &options));
+}

@@ -1,0 +1,291 @@
+/*
+ * A group's dead letters are the topic TOPIC.GROUP.dead, in the same log. The group's
+ * position in that topic is below the letters that wait, and above those that were redriven.
+ */
+#include "stream.h"
+
+#include <cell/extend.h>
+#include <cell/internal/array.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/text.h>
+
+#define PAGE_RECORDS 256
+#define PAGE_BYTES   ((size_t)1 << 20)
+#define WRITE_MS     30000
+#define REDRIVE_MS   500 /* then the group's other messages get a turn */
+
+static struct log *log_of(struct group *group)
+{
+	return topic_log(group->self, group->topic);
+}
+
+int dead_bounds(struct group *group, struct cell_call *call, struct log_bounds *ret_bounds)
+{
+	const struct log_topic wish = { .name = group->dead_topic, .partitions = 1 };
+	struct log *log = log_of(group);
+	struct log_bounds bounds;
+	uint32_t partitions = 1;
+	uint64_t position;
+	int r = group->has_dead_topic ? 0 : log->ops->ensure(log, call, &wish, &partitions);
+
+	if (r == 0 && partitions != 1)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "the topic %s must have one partition, not %u", wish.name,
+				   partitions);
+	group->has_dead_topic = r == 0;
+	r = r ?: log->ops->position(log, call, wish.name, group->name, 0, &position)
+		?: log->ops->bounds(log, call, wish.name, 0, &bounds);
+	if (r < 0)
+		return r;
+	if (position > bounds.first && position <= bounds.end)
+		bounds.first = position;
+	group->n_dead = bounds.end - bounds.first;
+	*ret_bounds = bounds;
+	return 0;
+}
+
+/* Moves BOUNDS->first on. */
+static int page_read(struct group *group, struct cell_call *call, struct log_bounds *bounds,
+		     struct log_batch *ret_batch)
+{
+	const struct log_range range = { group->dead_topic, 0,          bounds->first,
+					 PAGE_RECORDS,      PAGE_BYTES, .waits = true };
+	int r = log_of(group)->ops->read(log_of(group), call, &range, ret_batch);
+
+	if (r == 0)
+		bounds->first = ret_batch->next;
+	return r;
+}
+
+/* The record that became LETTER. */
+static int letter_open(struct cell_call *call, const struct stream_record *letter,
+		       struct stream_record *ret_record)
+{
+	struct stream_record record = *letter;
+	char text[RECORD_TEXT_MAX + 1], *end;
+	int r = 0;
+
+	record.partition =
+		(uint32_t)strtoul(record_text(letter, HEADER_ORIGIN, text), &end, 10);
+	record.offset = *end ? strtoull(end + 1, NULL, 10) : SCHEDULE_NEVER;
+	record.n_headers = 0;
+	record.headers = NULL;
+	for (size_t i = 0; r == 0 && i < letter->n_headers; i++) {
+		struct stream_header header = letter->headers[i];
+
+		if (strcmp(header.name, HEADER_FIRST_ID) == 0)
+			header.name = HEADER_ID;
+		else if (starts_with(header.name, HEADER_DEAD) ||
+			 strcmp(header.name, HEADER_ID) == 0)
+			continue;
+		r = cell_append(call, record.n_headers, record.headers, header);
+	}
+	*ret_record = record;
+	return r;
+}
+
+/* The letter gets an id of its own, as a log may leave out one that it has seen. */
+static int letter_write(struct group *group, struct cell_call *call,
+			const struct stream_record *record, const struct cell_error *why,
+			uint64_t attempts)
+{
+	struct stream_record letter = { .n_key = record->n_key,
+					.key = record->key,
+					.n_value = record->n_value,
+					.value = record->value,
+					.time_ms = (int64_t)clock_ms(CLOCK_REALTIME) };
+	struct cell_arena *arena = cell_arena(call);
+	char id[RECORD_TEXT_MAX + 1];
+	int r = record_add(call, &letter, HEADER_ID, rpc_new_id(group->self, call));
+
+	for (size_t i = 0; r == 0 && i < record->n_headers; i++)
+		if (strcmp(record->headers[i].name, HEADER_ID) != 0 &&
+		    !starts_with(record->headers[i].name, HEADER_DEAD))
+			r = cell_append(call, letter.n_headers, letter.headers,
+					record->headers[i]);
+	r = r ?: record_add(call, &letter, HEADER_FIRST_ID, deliver_id(record, id));
+	r = r
+		    ?: record_add(call, &letter, HEADER_ORIGIN,
+				  cell_arena_printf(arena, "%u:%" PRIu64, record->partition,
+						    record->offset));
+	r = r
+		    ?: record_add(call, &letter, HEADER_ATTEMPTS,
+				  cell_arena_printf(arena, "%" PRIu64, attempts));
+	r = r
+		    ?: record_add(call, &letter, HEADER_ERROR,
+				  cell_arena_printf(arena, "%s: %s",
+						    cell_status_name(why->code), why->text));
+	r = r
+		    ?: log_of(group)->ops->append(log_of(group), call, group->dead_topic,
+						  &letter, 1);
+	group->n_dead += r == 0;
+	return r;
+}
+
+static int by_offset(const void *a, const void *b)
+{
+	const uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+
+	return (x > y) - (x < y);
+}
+
+/* After a seek or a crash, a lane meets messages again that are dead letters already. */
+static int buried_load(struct lane *lane, struct cell_call *call)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	const uint64_t position = schedule_position(&lane->schedule);
+	struct stream_record record;
+	struct log_bounds left = { 0 };
+	int r = dead_bounds(lane->group, call, &left);
+
+	for (lane->n_buried = 0; r == 0 && left.first < left.end; cell_rewind(call, mark)) {
+		struct log_batch batch = { 0 };
+
+		r = page_read(lane->group, call, &left, &batch);
+		for (size_t i = 0; r == 0 && i < batch.n; i++) {
+			r = letter_open(call, &batch.records[i], &record);
+			if (r < 0 || record.partition != lane->partition ||
+			    record.offset < position)
+				continue;
+			if (!array_reserve(lane->buried, lane->buried_room,
+					   lane->n_buried + 1))
+				return no_memory(cell_error_slot(call),
+						 "the list of dead letters");
+			lane->buried[lane->n_buried++] = record.offset;
+		}
+	}
+	if (lane->n_buried)
+		qsort(lane->buried, lane->n_buried, sizeof *lane->buried, by_offset);
+	lane->knows_buried = r == 0;
+	return r;
+}
+
+int dead_add(struct lane *lane, struct cell_call *call, const struct stream_record *record,
+	     uint32_t attempts)
+{
+	const struct cell_error why = *cell_error(call);
+	struct group *group = lane->group;
+	int r = task_lock_take(&lane->burying, call = cell_within_ms(call, WRITE_MS));
+
+	if (r == 0) {
+		r = lane->knows_buried ? 0 : buried_load(lane, call);
+		task_lock_release(&lane->burying);
+	}
+	if (r == 0 && lane->n_buried &&
+	    bsearch(&record->offset, lane->buried, lane->n_buried, sizeof *lane->buried,
+		    by_offset))
+		return 0;
+	r = r ?: letter_write(group, call, record, &why, attempts);
+	lane->knows_buried &= r == 0; /* a write that failed may have taken effect */
+	if (r < 0)
+		return cell_wrap(cell_error_slot(call), r,
+				 "a key waits, as no dead letter can be written");
+	cell_log(CELL_LOG_WARN, "deliver", "dead_letter",
+		 "topic=%s group=%s offset=%" PRIu64 " attempts=%u status=%s",
+		 group->topic->name, group->name, record->offset, attempts,
+		 cell_status_name(why.code));
+	return 0;
+}
+
+/* ---- redriving ---- */
+
+/* A letter that fails again goes to the end of the topic. */
+static int letter_redrive(struct group *group, struct cell_call *call,
+			  const struct stream_record *letter, struct stream_redriven *out)
+{
+	char text[RECORD_TEXT_MAX + 1];
+	const uint32_t attempts =
+		(uint32_t)strtoul(record_text(letter, HEADER_ATTEMPTS, text), NULL, 10) + 1;
+	struct stream_record record;
+	struct cell_error why;
+	enum outcome outcome;
+
+	if (letter_open(call, letter, &record) < 0)
+		return cell_error(call)->code;
+	cell_call_set_trace(call, NULL);
+	outcome = deliver_once(group, call, &record, attempts);
+	why = *cell_error(call);
+	if (outcome == OUTCOME_UNREACHED)
+		return why.code ?: CELL_UNAVAILABLE;
+	*(outcome == OUTCOME_DONE ? &out->done : &out->failed) += 1;
+	return outcome == OUTCOME_DONE ? 0
+				       : letter_write(group, call, &record, &why, attempts);
+}
+
+struct redriving {
+	struct group *group;
+	const struct stream_redriving *in;
+	struct stream_redriven *out;
+};
+
+static int redriven_store(struct group *group, struct cell_call *call, uint64_t position)
+{
+	struct log *log = log_of(group);
+	struct lane *lane;
+	int r = log->ops->commit(log, call, group->dead_topic, group->name, 0, position);
+
+	lanes_walk(lane, group) lane->knows_buried = false;
+	if (r == 0 && log->ops->trim)
+		r = log->ops->trim(log, call, group->dead_topic, INT64_MAX, position);
+	return r ?: dead_bounds(group, call, &(struct log_bounds){ 0 });
+}
+
+/* It runs apart from its caller: a letter that was delivered must also be noted. */
+static int page_redrive(struct cell_call *call, void *userdata)
+{
+	const struct redriving *it = userdata;
+	struct group *group = it->group;
+	struct log_batch batch = { 0 };
+	struct log_bounds left;
+	uint64_t until, position, end_ms;
+	size_t i = 0;
+	int r = dead_bounds(group, cell_within_ms(call, WRITE_MS), &left);
+
+	if (r < 0)
+		return r;
+	until = it->in->until && it->in->until < left.end ? it->in->until : left.end;
+	position = left.first;
+	if (position >= until)
+		return 0;
+	if (it->in->discards) {
+		it->out->done = until - position;
+		return redriven_store(group, call, until);
+	}
+	r = page_read(group, cell_within_ms(call, WRITE_MS), &left, &batch);
+	while (r == 0 && group->n_running)
+		r = condition_wait(&group->settled, call);
+	end_ms = clock_ms(CLOCK_MONOTONIC) + REDRIVE_MS;
+	for (; r == 0 && i < batch.n && batch.records[i].offset < until; i++) {
+		if (i && clock_ms(CLOCK_MONOTONIC) >= end_ms)
+			break;
+		r = letter_redrive(group, call, &batch.records[i], it->out);
+		position = batch.records[i].offset + (r == 0);
+	}
+	if (r == 0)
+		position = i < batch.n ? batch.records[i].offset : batch.next;
+	it->out->until = position < until ? until : 0;
+	if (r < 0) {
+		const struct cell_error why = *cell_error(call);
+
+		(void)redriven_store(group, call, position);
+		return cell_refuse(call, r, "%s", why.text);
+	}
+	return redriven_store(group, call, position);
+}
+
+int dead_redrive(struct group *group, struct cell_call *call,
+		 const struct stream_redriving *in, struct stream_redriven *out)
+{
+	int r = task_lock_take(&group->control, call);
+
+	if (r < 0)
+		return r;
+	/* So no key is in two handlers. */
+	group->is_redriving = true;
+	r = cell_call_apart(call, page_redrive, &(struct redriving){ group, in, out });
+	group->is_redriving = false;
+	deliver_due(group);
+	task_lock_release(&group->control);
+	return r;
+}

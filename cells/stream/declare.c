@@ -1,0 +1,340 @@
+/* A build, the start of a program, and its first publish declare topics and groups. */
+#include "raft.h"
+#include "stream.h"
+
+#include <cell/internal/encode.h>
+#include <cell/internal/text.h>
+
+#define SAY(call, ...) cell_arena_printf(cell_arena(call), __VA_ARGS__)
+
+static int check_listed(const struct topic *topic, struct cell_call *call, const char *cell,
+			const char *const *cells, size_t n, const char *list)
+{
+	if (!n || strings_have(cells, n, cell))
+		return 0;
+	return cell_refuse(call, CELL_PERMISSION_DENIED,
+			   "%s is not among the %s of topic %s; add it to `%s` of its "
+			   "stream::topic, and build that program",
+			   *cell ? cell : "this program", list, topic->name, list);
+}
+
+int topic_check_writer(const struct topic *topic, struct cell_call *call, const char *cell)
+{
+	const struct stream_settings *of = topic->declared.settings;
+
+	return check_listed(topic, call, cell, of->writers, of->n_writers, "writers");
+}
+
+int topic_check_reader(const struct topic *topic, struct cell_call *call, const char *cell)
+{
+	const struct stream_settings *of = topic->declared.settings;
+
+	return check_listed(topic, call, cell, of->readers, of->n_readers, "readers");
+}
+
+/* ---- topics ---- */
+
+static bool settings_differ(struct cell_call *call, const struct stream_settings *a,
+			    const struct stream_settings *b)
+{
+	struct cell_bytes x = message_encode(cell_arena(call), &stream_settings_type, a);
+	struct cell_bytes y = message_encode(cell_arena(call), &stream_settings_type, b);
+
+	return !x.at || !y.at || x.len != y.len || memcmp(x.at, y.at, x.len) != 0;
+}
+
+/* Messages stay in the log that took them. */
+static int move_check(struct stream *self, struct cell_call *call, const struct topic *topic)
+{
+	const bool is_replicated = topic->declared.settings->is_replicated;
+	struct store *store = is_replicated ? &self->raft->copy.store : &self->local.store;
+	struct log_bounds bounds = { 0 };
+	int r = store->map ? store_bounds(store, call, topic->name, &bounds) : 0;
+
+	if (r < 0 || !bounds.end)
+		return r;
+	return cell_refuse(call, CELL_FAILED_PRECONDITION,
+			   "topic %s has had messages %s replicate = \"raft\", and cannot "
+			   "change that; use another topic name",
+			   topic->name, is_replicated ? "with" : "without");
+}
+
+/* Programs that share a header declare the same topic. An old one must not undo a change. */
+static int settings_merge(struct stream *self, struct cell_call *call,
+			  const struct topic *old, const struct stream_topic *in,
+			  struct declaring *how, struct stream_topic *next)
+{
+	if (!in->settings ||
+	    (*next->program && !settings_differ(call, in->settings, next->settings)))
+		return 0;
+	if (!how->is_build && *next->program && strcmp(next->program, how->by) != 0) {
+		how->warning = SAY(call, "topic %s keeps the settings that %s gave it",
+				   in->name, next->program);
+		return 0;
+	}
+	if (old && in->settings->is_replicated != next->settings->is_replicated &&
+	    move_check(self, call, old) < 0)
+		return cell_error(call)->code;
+	if (old && settings_differ(call, in->settings, next->settings))
+		how->change = SAY(call, "changed the settings of topic %s", in->name);
+	next->settings = in->settings;
+	next->program = *how->by ? how->by : "a program";
+	return 0;
+}
+
+/* Records do not say who wrote them, so all publishers must number the fields alike. */
+static int numbers_check(struct cell_call *call, const struct topic *old,
+			 const struct schema_message *type, bool may_rename)
+{
+	uint32_t number;
+	const struct schema_field *moved = fit_find_moved(old->type, type, &number);
+
+	if (moved)
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"topic %s has '%s' as field %u, and this program as field %u; "
+			"put [[cell::field(%u)]] before it",
+			old->name, moved->name, number, moved->number, number);
+	for (size_t i = 0; !may_rename && i < type->n_fields; i++) {
+		const struct schema_field *own = &type->fields[i];
+		const struct schema_field *theirs = schema_field(old->type, own->number);
+
+		if (theirs && strcmp(theirs->name, own->name) != 0)
+			return cell_refuse(call, CELL_FAILED_PRECONDITION,
+					   "topic %s has '%s' as field %u; give '%s' another "
+					   "number with cell::field",
+					   old->name, theirs->name, own->number, own->name);
+	}
+	return 0;
+}
+
+/* Keep the publisher's schema, unless the topic has seen all its fields. Adds to *FIELDS. */
+static int schema_merge(struct cell_call *call, const struct topic *old,
+			const struct stream_topic *in, const struct declaring *how,
+			struct stream_topic *next, struct fields *fields)
+{
+	const struct schema_message *type;
+	struct fields known = { 0 };
+	struct schema *schema;
+	int r = schema_parse(&schema, in->schema, in->n_schema, NULL, 0,
+			     cell_error_slot(call));
+
+	if (r < 0)
+		return r;
+	type = schema_message(schema, in->type);
+	r = type ? fields_add_message(call, fields, "", type, 0)
+		 : cell_refuse(call, CELL_INVALID_ARGUMENT,
+			       "the schema has no message '%.80s'", in->type);
+	if (r == 0 && old && old->type)
+		r = numbers_check(call, old, type,
+				  strcmp(how->by, old->declared.program) == 0)
+			    ?: fields_add_message(call, &known, "", old->type, 0);
+	schema_release(schema);
+	if (r == 0 && (!known.n || fit_check(known, *fields, false, NULL) < 0)) {
+		next->type = in->type;
+		next->n_schema = in->n_schema;
+		next->schema = in->schema;
+	}
+	return r;
+}
+
+static int fields_update(struct cell_call *call, const struct topic *old,
+			 const struct stream_topic *in, struct declaring *how,
+			 struct stream_topic *next)
+{
+	/* Until a program has published, a build may change everything. */
+	const bool begins_anew = how->is_build && in->settings && !next->n_schema;
+	struct fields all = begins_anew ? (struct fields){ 0 } : FIELDS_OF(next);
+	struct fields own = in->n_schema ? (struct fields){ 0 } : FIELDS_OF(in);
+	struct cell_error why;
+	int r = in->n_schema ? schema_merge(call, old, in, how, next, &own) : 0;
+
+	if (r == 0 && fit_check(all, own, true, &why) < 0)
+		return cell_refuse(
+			call, why.code,
+			"topic %s has messages of another type: %s; give the member "
+			"or the topic another name",
+			in->name, why.text);
+	r = r ?: fields_merge(call, &all, own);
+	next->n_fields = all.n;
+	next->fields = all.items;
+	return r;
+}
+
+static void groups_warn(struct stream *self, struct cell_call *call,
+			const struct stream_topic *next, struct declaring *how)
+{
+	struct cell_error why;
+	struct group *group;
+
+	groups_walk(group, self) if (strcmp(group->topic->name, next->name) == 0 &&
+				     !group->declared.is_dropped && next->n_fields &&
+				     strcmp(group->declared.cell, how->by) != 0 &&
+				     fit_check(FIELDS_OF(next), FIELDS_OF(&group->declared),
+					       false, &why) < 0) how->warning =
+		SAY(call, "group %s of %s does not fit topic %s: %s", group->name,
+		    group->declared.cell, next->name, why.text);
+}
+
+static int topic_merge(struct stream *self, struct cell_call *call,
+		       const struct stream_topic *in, struct declaring *how)
+{
+	static const struct stream_settings usual = { .retention_ms = RETENTION_MS };
+	const struct topic *old = topic_find(self, in->name);
+	struct stream_topic next = { .name = in->name, .settings = &usual, .program = "" };
+	int r;
+
+	if (old)
+		next = old->declared;
+	else
+		how->change = SAY(call, "created topic %s", in->name);
+	/* A subscriber that includes the topic's header has nothing to say. */
+	if (old && !how->is_trusted && topic_check_writer(old, call, how->by) < 0 &&
+	    (in->n_schema || strcmp(next.program, how->by) != 0))
+		return in->n_schema ? CELL_PERMISSION_DENIED : 0;
+	r = settings_merge(self, call, old, in, how, &next)
+		    ?: fields_update(call, old, in, how, &next);
+	if (r == 0)
+		groups_warn(self, call, &next, how);
+	return r < 0 || how->only_checks ? r : topic_store(self, call, &next);
+}
+
+/* Its log must hear of new settings, and its groups may have to read from another log. */
+static void topic_renew(struct stream *self, struct cell_call *call, struct topic *topic)
+{
+	struct group *group;
+
+	topic->partitions = 0;
+	topic->trouble.code = 0;
+	cell_event_set(&self->expiry);
+	groups_walk(group, self)
+	{
+		if (group->topic != topic || !group->is_supervised ||
+		    group->log == topic_log(self, topic) ||
+		    task_lock_take(&group->control, call) < 0)
+			continue;
+		group_stop(group, call);
+		group_start(group);
+		task_lock_release(&group->control);
+	}
+}
+
+int topic_declare(struct stream *self, struct cell_call *call, const struct stream_topic *in,
+		  struct declaring *how)
+{
+	int r = topic_name_check(in->name, cell_error_slot(call))
+			?: task_lock_take(&self->catalog, call);
+	struct topic *topic;
+
+	if (r < 0)
+		return r;
+	r = topic_merge(self, call, in, how);
+	task_lock_release(&self->catalog);
+	topic = r == 0 && !how->only_checks ? topic_find(self, in->name) : NULL;
+	if (topic && how->change)
+		topic_renew(self, call, topic);
+	if (topic && topic->declared.settings->is_replicated && !how->is_learned)
+		raft_sync(self->raft);
+	return r;
+}
+
+/* ---- groups ---- */
+
+static int subscription_complete(struct cell_call *call, struct stream_subscription *it)
+{
+	it->parallel = it->parallel ?: 1;
+	it->retries = it->has_retries ? it->retries : 5;
+	it->has_retries = true;
+	it->timeout_ms = it->timeout_ms ?: 30000;
+	it->backoff_ms = it->backoff_ms ?: 1000;
+	if (it->parallel > PARALLEL_MAX || it->retries > RETRIES_MAX ||
+	    it->timeout_ms > TIMEOUT_MAX_MS || it->backoff_ms > BACKOFF_MAX_MS)
+		return cell_refuse(
+			call, CELL_INVALID_ARGUMENT,
+			"the limits are parallel %d, retries %d, timeout_ms %d and "
+			"backoff_ms %d",
+			PARALLEL_MAX, RETRIES_MAX, TIMEOUT_MAX_MS, BACKOFF_MAX_MS);
+	return topic_name_check(it->topic, cell_error_slot(call))
+		       ?: group_name_check(it->group, cell_error_slot(call));
+}
+
+static int group_check(const struct topic *topic, struct cell_call *call,
+		       const struct topics_group *in)
+{
+	struct cell_error why;
+
+	if (topic->declared.n_fields &&
+	    fit_check(FIELDS_OF(&topic->declared), FIELDS_OF(in), false, &why) < 0)
+		return cell_refuse(call, why.code, "the message does not fit topic %s: %s",
+				   topic->name, why.text);
+	return topic_check_reader(topic, call, in->cell);
+}
+
+static int group_merge(struct stream *self, struct cell_call *call, struct topics_group *next,
+		       struct declaring *how)
+{
+	const struct stream_subscription *of = next->settings;
+	const struct topic *topic = topic_find(self, of->topic);
+	const struct group *old = group_find(self, of->topic, of->group);
+	const bool has_run = old && *old->declared.method;
+	int r = topic ? group_check(topic, call, next) : 0;
+
+	if (r < 0)
+		return r;
+	if (old && old->declared.is_dropped) {
+		next->is_dropped = true;
+		next->is_unheard = !how->is_build;
+		how->warning =
+			SAY(call,
+			    "group %s was dropped, and gets no messages; to bring it back, "
+			    "run: cell stream seek %s %s start",
+			    of->group, of->topic, of->group);
+	} else if (has_run && strcmp(old->declared.cell, next->cell) != 0) {
+		r = cell_refuse(call, CELL_ALREADY_EXISTS,
+				"group %s of topic %s belongs to the cell %s; choose another "
+				"group, or run: cell stream drop %s %s",
+				of->group, of->topic, old->declared.cell, of->topic,
+				of->group);
+		/* A build only guesses the name of its cell. */
+		how->warning = SAY(call, "%s", cell_error(call)->text);
+		return how->is_build ? 0 : r;
+	}
+	if (!old)
+		how->change = SAY(call, "created group %s of topic %s", of->group, of->topic);
+	/* The program that runs has the say, and not the one that is being built. */
+	if (how->only_checks || (how->is_build && (has_run || next->is_dropped)))
+		return 0;
+	if (!topic)
+		r = topic_merge(self, call, &(struct stream_topic){ .name = of->topic },
+				&(struct declaring){ .by = how->by });
+	return r ?: group_store(self, call, next);
+}
+
+int group_declare(struct stream *self, struct cell_call *call, const struct topics_group *in,
+		  struct declaring *how)
+{
+	struct stream_subscription settings = *in->settings;
+	struct topics_group next = { .settings = &settings,
+				     .cell = in->cell,
+				     .n_fields = in->n_fields,
+				     .fields = in->fields,
+				     .method = how->is_build ? "" : in->method,
+				     .n_schema = how->is_build ? 0 : in->n_schema,
+				     .schema = in->schema };
+	int r = subscription_complete(call, &settings)
+			?: task_lock_take(&self->catalog, call);
+	struct group *group;
+
+	if (r < 0)
+		return r;
+	r = group_merge(self, call, &next, how);
+	task_lock_release(&self->catalog);
+	group = r == 0 ? group_find(self, settings.topic, settings.group) : NULL;
+	if (group && !how->only_checks) {
+		group->pause_ms = group->paused_until_ms = 0;
+		if (!group->control.is_held)
+			group_start(group);
+		deliver_due(group);
+	}
+	return r;
+}

@@ -1,0 +1,350 @@
+/* Each delivery is a task that makes one attempt, and then tells the schedule. */
+#include "../../core/libcell-json/json.h"
+#include "stream.h"
+
+#include <cell/context.h>
+#include <cell/internal/backoff.h>
+#include <cell/internal/clock.h>
+#include <cell/internal/deliver.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/node.h>
+#include <cell/internal/raw.h>
+#include <cell/pool.h>
+#include <sodium.h>
+#include <stdio.h>
+
+/* The pauses of a group whose cell cannot be reached. Health omits the short ones. */
+#define PAUSE_MIN_MS  10
+#define PAUSE_TOLD_MS 160
+#define PAUSE_MAX_MS  10000
+/* How long an inbox remembers a message of a topic that keeps it for ever: ten years. */
+#define KEEP_MAX_S 315360000
+/* Retention is up to an hour late, and a message in memory may wait longer still. */
+#define KEEP_MORE_S 86400
+
+/* ---- one attempt ---- */
+
+char *deliver_id(const struct stream_record *record, char out[static RECORD_TEXT_MAX + 1])
+{
+	if (!*record_text(record, HEADER_ID, out))
+		(void)snprintf(out, RECORD_TEXT_MAX + 1, "%u:%" PRIu64 ":%" PRId64,
+			       record->partition, record->offset, record->time_ms);
+	return out;
+}
+
+/* A process can watch only 64 cells. Without a pool, one instance gets all calls. */
+static int pool_open(struct group *group, struct cell_call *call, const char *cell)
+{
+	struct group *other;
+	int r = task_lock_take(&group->pooling, call);
+
+	if (r < 0)
+		return r;
+	groups_walk(other,
+		    group->self) if (!group->pool && strcmp(other->declared.cell, cell) == 0)
+		group->pool = other->pool;
+	if (!group->pool) {
+		struct cell_pool *pool =
+			cell_pool_open(call, cell, CELL_POOL_LEAST_IN_FLIGHT);
+
+		r = pool || cell_error(call)->code == CELL_RESOURCE_EXHAUSTED
+			    ? 0
+			    : cell_error(call)->code;
+		group->pool = strcmp(group->declared.cell, cell) == 0 ? pool : NULL;
+	}
+	task_lock_release(&group->pooling);
+	return r;
+}
+
+/* CALL, directed to an instance. That starts one if needed, which registers. NULL: see CALL.
+ */
+static struct cell_call *reach(struct group *group, struct cell_call *call)
+{
+	const char *cell = cell_arena_strdup(cell_arena(call), group->declared.cell);
+	int r = !cell         ? no_memory(cell_error_slot(call), "a name")
+		: group->pool ? 0
+			      : pool_open(group, call, cell);
+
+	if (r < 0)
+		return NULL;
+	return group->pool ? cell_pool_next(group->pool, call) : cell_to(call, cell, 0);
+}
+
+/* The topic or the group may have changed since the group's cell started. */
+static int fit_learn(struct group *group, struct cell_call *call)
+{
+	const struct topic *topic = group->topic;
+	uint32_t number;
+
+	if (!group->type)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "%s does not subscribe to it", group->declared.cell);
+	if (topic->declared.n_fields &&
+	    fit_check(FIELDS_OF(&topic->declared), FIELDS_OF(&group->declared), false,
+		      cell_error_slot(call)) < 0)
+		return cell_wrap(cell_error_slot(call), CELL_FAILED_PRECONDITION,
+				 "%s does not fit the topic", group->declared.cell);
+	if (topic_check_reader(topic, call, group->declared.cell) < 0)
+		return CELL_PERMISSION_DENIED;
+	group->fit = topic->type && fit_find_moved(topic->type, group->type, &number)
+			     ? FIT_RENUMBERED
+			     : FIT_SAME;
+	return 0;
+}
+
+static int request_make(const struct group *group, struct cell_call *call,
+			const struct stream_record *record, struct cell_bytes *ret_request)
+{
+	const struct cell_bytes value = { record->n_value, record->value };
+	const char *name = group->type->short_name;
+	struct cell_error *err = cell_error_slot(call);
+	json_t *json = NULL;
+	int r;
+
+	if (record_is_json(record)) {
+		r = json_parse(&json, value.len ? (const char *)value.at : "", value.len,
+			       name, err)
+			    ?: json_to_bytes(group->type, json, CELL_JSON_SKIP_UNKNOWN, name,
+					     cell_arena(call), &ret_request->at,
+					     &ret_request->len, err);
+		json_decref(json);
+		return r;
+	}
+	if (group->fit == FIT_RENUMBERED)
+		return fit_renumber(group->topic->type, group->type, value, cell_arena(call),
+				    ret_request, err);
+	*ret_request = value;
+	return 0;
+}
+
+static void value_add(struct cell_entry *values, size_t *n, const char *name, const void *at,
+		      size_t len)
+{
+	if (len)
+		values[(*n)++] =
+			(struct cell_entry){ name, at,
+					     len < RECORD_KEY_MAX ? len : RECORD_KEY_MAX };
+}
+
+/* TO, with the key, the values and the trace of RECORD. The user is only a value. */
+static struct cell_call *with_context(const struct group *group, struct cell_call *to,
+				      const struct stream_record *record, uint32_t attempt)
+{
+	static const char *const passed[] = { HEADER_FROM, HEADER_USER, HEADER_TYPE };
+	const uint64_t keep_s = (group->topic->declared.settings->retention_ms + 999) / 1000;
+	char id[RECORD_TEXT_MAX + 1], text[2 * RECORD_TEXT_MAX], numbers[3][24];
+	uint8_t key[16], trace[TRACE_BYTES];
+	struct cell_entry values[8];
+	size_t n = 0;
+	int len = snprintf(text, sizeof text, "%s %s %s", group->topic->name, group->name,
+			   deliver_id(record, id));
+
+	(void)crypto_generichash(key, sizeof key, (const uint8_t *)text, (size_t)len, NULL,
+				 0);
+	value_add(values, &n, "cell-topic", group->topic->name, strlen(group->topic->name));
+	value_add(values, &n, "cell-key", record->key, record->n_key);
+	value_add(values, &n, "cell-offset", numbers[0],
+		  (size_t)sprintf(numbers[0], "%" PRIu64, record->offset));
+	value_add(values, &n, "cell-attempt", numbers[1],
+		  (size_t)sprintf(numbers[1], "%u", attempt));
+	value_add(values, &n, "cell-keep", numbers[2],
+		  (size_t)sprintf(numbers[2], "%" PRIu64,
+				  keep_s && keep_s < KEEP_MAX_S ? keep_s + KEEP_MORE_S
+								: KEEP_MAX_S));
+	for (size_t i = 0; i < sizeof passed / sizeof *passed; i++) {
+		struct cell_bytes value = record_header(record, passed[i]);
+
+		value_add(values, &n, passed[i], value.at, value.len);
+	}
+	if (record_trace_read(record, trace))
+		cell_call_set_trace(to, trace);
+	return cell_with_values(cell_with_key(to, key, sizeof key),
+				(struct cell_entries){ values, n });
+}
+
+static void on_reply(void *event)
+{
+	cell_event_set(event);
+}
+
+/* libcell must not repeat the call: we count the attempts. */
+static enum outcome send_once(const struct group *group, struct cell_call *to,
+			      struct cell_bytes request)
+{
+	static struct cell_ref ref = { .cell = "" };
+	const uint32_t timeout_ms = group->declared.settings->timeout_ms;
+	const char *name = cell_arena_strdup(cell_arena(to), group->declared.method) ?: "";
+	const struct cell_method method = { .name = name,
+					    .full_name = name,
+					    .hash = cell_method_hash(name),
+					    .channel = CELL_CHANNEL_DELIVER,
+					    .in = &cell_raw_type,
+					    .out = &cell_raw_type };
+	struct cell_raw in = { request.at, request.len }, out;
+	struct cell_event replied = { 0 };
+	struct cell_future future;
+	bool was_lost, was_sent;
+	int waited, r;
+
+	to = cell_within_ms(to, timeout_ms);
+	future = cell_invoke_start(to, &ref, &method, &in);
+	cell_future_notify(&future, on_reply, &replied);
+	waited = cell_event_wait(to, &replied);
+	was_lost = cell_future_was_lost(&future);
+	r = cell_future_take(&future, &out, &was_sent);
+	if (r == 0)
+		return OUTCOME_DONE;
+	/* An old or a new version of the cell may lack the method. */
+	if (!was_sent || r == CELL_UNIMPLEMENTED || waited == CELL_CANCELLED)
+		return OUTCOME_UNREACHED;
+	if (waited < 0)
+		(void)cell_refuse(to, waited, "no answer within %u ms", timeout_ms);
+	else if (was_lost)
+		(void)cell_wrap(cell_error_slot(to), r,
+				"the subscriber ended during the call");
+	return was_lost ? OUTCOME_CRASHED : OUTCOME_FAILED;
+}
+
+enum outcome deliver_once(struct group *group, struct cell_call *call,
+			  const struct stream_record *record, uint32_t attempt)
+{
+	struct cell_call *to = reach(group, call);
+	struct cell_bytes request;
+	enum outcome outcome;
+	int r;
+
+	if (!to || (group->fit == FIT_UNKNOWN && fit_learn(group, call) < 0))
+		return OUTCOME_UNREACHED;
+	r = request_make(group, call, record, &request);
+	if (r == -ENOMEM)
+		return OUTCOME_UNREACHED;
+	outcome = r < 0 ? OUTCOME_BROKEN
+			: send_once(group, with_context(group, to, record, attempt), request);
+	group->n_delivered += outcome == OUTCOME_DONE;
+	group->n_failed += outcome != OUTCOME_DONE && outcome != OUTCOME_UNREACHED;
+	return outcome;
+}
+
+/* ---- what follows from it ---- */
+
+struct delivery {
+	struct lane *lane;
+	struct slot *slot;
+	uint64_t serial; /* 0 if others were running when it began */
+};
+
+static void group_pause(struct group *group, struct cell_call *call)
+{
+	const uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+
+	if (now_ms >= group->paused_until_ms) {
+		group->pause_ms = backoff_next(group->pause_ms, PAUSE_MIN_MS, PAUSE_MAX_MS);
+		group->paused_until_ms = now_ms + group->pause_ms;
+	}
+	if (group->pause_ms >= PAUSE_TOLD_MS)
+		(void)group_note(group, TROUBLE_REACH, call,
+				 cell_error(call)->code ?: CELL_UNAVAILABLE);
+}
+
+/*
+ * A crash ends all calls of an instance, and only one of them may be to blame. So each of
+ * them runs alone next time, and none becomes a dead letter for a crash that it shared.
+ */
+static void failure_settle(const struct delivery *it, struct cell_call *call,
+			   const struct stream_record *record, enum outcome outcome)
+{
+	struct group *group = it->lane->group;
+	const struct stream_subscription of = *group->declared.settings;
+	const bool is_shared = outcome == OUTCOME_CRASHED && it->serial != group->n_started;
+	struct slot *slot = it->slot;
+	uint64_t pause_ms = backoff_nth(slot->attempts++, of.backoff_ms, BACKOFF_MAX_MS);
+
+	slot->is_suspect = outcome == OUTCOME_CRASHED;
+	if (outcome == OUTCOME_BROKEN || (slot->attempts > of.retries && !is_shared)) {
+		if (group_note(group, TROUBLE_DEAD, call,
+			       dead_add(it->lane, call, record, slot->attempts)) == 0) {
+			schedule_finish(&it->lane->schedule, slot);
+			return;
+		}
+		pause_ms = pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS;
+	}
+	schedule_retry(&it->lane->schedule, slot,
+		       clock_ms(CLOCK_MONOTONIC) +
+			       backoff_jitter(pause_ms, randombytes_random()));
+}
+
+static void delivery_task(struct cell_call *call, void *userdata)
+{
+	const struct delivery it = *(struct delivery *)userdata;
+	struct group *group = it.lane->group;
+	enum outcome outcome = OUTCOME_UNREACHED;
+	struct stream_record record;
+
+	free(userdata);
+	if (stream_record_type.decode(&record, it.slot->record, it.slot->len,
+				      CELL_DECODE_BYTES_STAY, cell_arena(call),
+				      cell_error_slot(call)) == 0)
+		outcome = deliver_once(group, call, &record, it.slot->attempts + 1);
+	if (outcome == OUTCOME_UNREACHED) {
+		it.slot->is_running = false;
+		group_pause(group, call);
+	} else {
+		group->pause_ms = 0;
+		group->troubles[TROUBLE_REACH].code = 0;
+	}
+	if (outcome == OUTCOME_DONE) {
+		if (it.slot->attempts > group->declared.settings->retries)
+			group->troubles[TROUBLE_DEAD].code = 0;
+		schedule_finish(&it.lane->schedule, it.slot);
+	} else if (outcome != OUTCOME_UNREACHED) {
+		failure_settle(&it, call, &record, outcome);
+	}
+	group->is_exclusive = false;
+	group->n_running--;
+	condition_wake(&group->settled);
+	lane_proceed(it.lane);
+	deliver_due(group);
+}
+
+/* Lanes take turns. Lowers *DUE_MS if a message must wait. */
+static bool delivery_start(struct group *group, uint64_t now_ms, uint64_t *due_ms)
+{
+	struct delivery *it;
+	struct slot *slot = NULL;
+	struct lane *lane;
+
+	lanes_walk(lane,
+		   group) if (lane->is_open &&
+			      (slot = schedule_peek(&lane->schedule, now_ms, due_ms))) break;
+	if (!slot || (slot->is_suspect && group->n_running))
+		return false;
+	it = malloc(sizeof *it);
+	if (!it || cell_spawn_task(group->self->root, delivery_task, it) < 0) {
+		free(it);
+		*due_ms = now_ms + PAUSE_TOLD_MS;
+		return false;
+	}
+	group->n_started++;
+	*it = (struct delivery){ lane, slot, group->n_running++ ? 0 : group->n_started };
+	group->is_exclusive = slot->is_suspect;
+	slot->is_running = true;
+	list_move(&group->lanes, &lane->node);
+	return true;
+}
+
+void deliver_due(void *userdata)
+{
+	const uint64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+	struct group *group = userdata;
+	uint64_t due_ms =
+		now_ms < group->paused_until_ms ? group->paused_until_ms : SCHEDULE_NEVER;
+
+	while (now_ms >= group->paused_until_ms && !group->is_stopping &&
+	       !group->is_exclusive && !group->is_redriving &&
+	       group->n_running < group->declared.settings->parallel &&
+	       delivery_start(group, now_ms, &due_ms))
+		continue;
+	if (group->timer)
+		cell_timer_set(group->timer,
+			       due_ms == SCHEDULE_NEVER ? UINT64_MAX : due_ms * 1000000);
+}

@@ -1,0 +1,27 @@
+/* The log in a store of our own. Each topic has one partition. raft.c builds on it. */
+#pragma once
+
+#include "log.h"
+#include "queue.h"
+#include "store.h"
+
+#include <cell/internal/condition.h>
+
+struct embedded {
+	struct log log;
+	struct store store;
+	/* A full disk refuses only the first of these. */
+	struct queue appends, upkeep;
+	struct condition changed;
+	/* Wait until the store has all that was written anywhere. NULL: it always has. */
+	int (*catch_up)(struct embedded *, struct cell_call *);
+};
+
+extern const struct log_ops embedded_ops;
+
+int embedded_open(struct embedded *embedded, const char *folder, uint64_t max_bytes,
+		  struct cell_error *err);
+
+/* Store a note durably. An empty VALUE removes it. */
+int embedded_note(struct embedded *embedded, struct cell_call *call, const char *name,
+		  struct cell_bytes value);

@@ -1,0 +1,50 @@
+/*
+ * Whether a subscriber's message fits that of its topic. Pure.
+ *
+ * Fields are matched by name. Two programs may give one field different numbers, as each has
+ * a lock of its own. Delivery then translates the numbers.
+ */
+#pragma once
+
+#include "../../core/libcell-json/schema.h"
+#include "stream.cell.h"
+
+#include <cell/codec.h>
+
+/* Deeper fields, and those of messages that contain themselves, are not compared. */
+#define FIT_DEPTH_MAX  6
+#define FIT_FIELDS_MAX 2048
+
+struct fields {
+	size_t n;
+	const struct stream_field *items;
+};
+
+#define FIELDS_OF(message) ((struct fields){ (message)->n_fields, (message)->fields })
+
+/* Add the field NAME, which is inside PREFIX ("" or "items."). Returns 0 or -ENOMEM. */
+int fields_add(struct cell_call *call, struct fields *fields, const char *prefix,
+	       const char *name, bool is_repeated, const char *kind);
+/* Add all fields of TYPE. */
+int fields_add_message(struct cell_call *call, struct fields *fields, const char *prefix,
+		       const struct schema_message *type, unsigned depth);
+/* Add those of OTHERS that FIELDS lacks. */
+int fields_merge(struct cell_call *call, struct fields *fields, struct fields others);
+
+/*
+ * 0 if TOPIC has each of READ with the same kind; else CELL_FAILED_PRECONDITION. With
+ * MAY_BE_NEW, TOPIC may lack some.
+ */
+int fit_check(struct fields topic, struct fields read, bool may_be_new,
+	      struct cell_error *err);
+
+/* A field of B that has another number in A; NULL if there is none. Then A's is *RET_NUMBER.
+ */
+const struct schema_field *fit_find_moved(const struct schema_message *a,
+					  const struct schema_message *b,
+					  uint32_t *ret_number);
+
+/* BYTES of a FROM as those of a TO, in ARENA. 0, CELL_INVALID_ARGUMENT or -ENOMEM. */
+int fit_renumber(const struct schema_message *from, const struct schema_message *to,
+		 struct cell_bytes bytes, struct cell_arena *arena,
+		 struct cell_bytes *ret_bytes, struct cell_error *err);

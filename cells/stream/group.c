@@ -1,0 +1,235 @@
+/* Each group has a supervisor. It gets the partitions from the log, and keeps a lane on each.
+ */
+#include "stream.h"
+
+#include <cell/extend.h>
+#include <cell/internal/backoff.h>
+
+#define RETRY_MIN_MS 100
+#define RETRY_MAX_MS 5000
+
+int group_note(struct group *group, enum group_trouble trouble, struct cell_call *call, int r)
+{
+	struct cell_error *kept = &group->troubles[trouble];
+
+	if (r < 0 && cell_call_is_cancelled(call))
+		return r;
+	if (r < 0 && !kept->code)
+		cell_log(CELL_LOG_WARN, "deliver", "group_trouble",
+			 "topic=%s group=%s reason=\"%s\"", group->topic->name, group->name,
+			 cell_error(call)->text);
+	if (r < 0)
+		return cell_fail(kept, r, "%s", cell_error(call)->text);
+	kept->code = 0;
+	return r;
+}
+
+static int claim_all(struct cell_call *call, struct log_share *share)
+{
+	if (share->epoch)
+		return cell_event_wait(call, &(struct cell_event){ 0 });
+	share->epoch = 1;
+	memset(share->has, true, sizeof share->has);
+	return 0;
+}
+
+static int share_take(struct group *group, struct cell_call *call,
+		      const struct log_share *share)
+{
+	int r = task_lock_take(&group->steering, call);
+
+	if (r < 0)
+		return r;
+	lanes_stop(group, call);
+	group->share = *share;
+	r = lanes_start(group, call);
+	condition_wake(&group->steered);
+	task_lock_release(&group->steering);
+	return r;
+}
+
+static int share_follow(struct group *group, struct cell_call *call, struct log_share *share)
+{
+	struct log *log = group->log;
+	int r = topic_ensure(group->self, call, group->topic);
+
+	if (r == 0)
+		r = log->ops->claim ? log->ops->claim(log, call, group->topic->name,
+						      group->name, share)
+				    : claim_all(call, share);
+	return r ?: share_take(group, call, share);
+}
+
+static void supervise(struct cell_call *call, void *userdata)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct log_share share = { 0 };
+	struct group *group = userdata;
+	uint64_t pause_ms = 0;
+
+	group->supervisor = call;
+	cell_idle_begin(call);
+	while (!group->is_leaving && !cell_call_is_cancelled(call)) {
+		cell_rewind(call, mark);
+		if (group_note(group, TROUBLE_CLAIM, call,
+			       share_follow(group, call, &share)) == 0) {
+			pause_ms = 0;
+			(void)dead_bounds(group, call, &(struct log_bounds){ 0 });
+		} else if (!cell_call_is_cancelled(call)) {
+			share = (struct log_share){ 0 };
+			(void)share_take(group, call, &share);
+			pause_ms = backoff_next(pause_ms, RETRY_MIN_MS, RETRY_MAX_MS);
+			(void)cell_sleep_ms(call, pause_ms);
+		}
+	}
+	cell_idle_end(call);
+	group->supervisor = NULL;
+	group->is_supervised = false;
+	condition_wake(&group->settled);
+}
+
+void group_start(struct group *group)
+{
+	struct stream *self = group->self;
+
+	if (group->is_supervised || group->declared.is_dropped || self->is_ending)
+		return;
+	group->log = topic_log(self, group->topic);
+	group->has_dead_topic = group->is_leaving = false;
+	group->is_supervised = cell_spawn_task(self->root, supervise, group) == 0;
+	if (!group->is_supervised)
+		(void)cell_fail(&group->troubles[TROUBLE_CLAIM], -ENOMEM,
+				"no memory to start it; run: cell retire stream");
+}
+
+static int stop_run(struct cell_call *call, void *userdata)
+{
+	struct group *group = userdata;
+	int r = 0;
+
+	group->is_leaving = true;
+	if (group->supervisor)
+		cell_task_cancel(group->supervisor);
+	while (r == 0 && group->is_supervised)
+		r = condition_wait(&group->settled, call);
+	r = r ?: share_take(group, call, &(struct log_share){ 0 });
+	if (group->log && group->log->ops->leave)
+		group->log->ops->leave(group->log, group->topic->name, group->name);
+	memset(group->troubles, 0, sizeof group->troubles);
+	return r;
+}
+
+void group_stop(struct group *group, struct cell_call *call)
+{
+	(void)cell_call_apart(call, stop_run, group);
+}
+
+static int dropped_store(struct group *group, struct cell_call *call, bool is_dropped)
+{
+	int r = task_lock_take(&group->self->catalog, call);
+	struct topics_group next = group->declared;
+
+	if (r < 0)
+		return r;
+	next.is_dropped = is_dropped;
+	next.is_unheard = false;
+	group->lost = 0;
+	r = group_store(group->self, call, &next);
+	task_lock_release(&group->self->catalog);
+	return r;
+}
+
+int group_drop(struct group *group, struct cell_call *call)
+{
+	struct log *log = topic_log(group->self, group->topic);
+	int r = task_lock_take(&group->control, call);
+
+	if (r < 0)
+		return r;
+	group_stop(group, call);
+	r = dropped_store(group, call, true) ?: topic_ensure(group->self, call, group->topic);
+	/* Other nodes may still deliver to it. */
+	if (r == 0 && !log->ops->claim)
+		r = log->ops->forget(log, call, group->topic->name, group->name);
+	group_start(group);
+	task_lock_release(&group->control);
+	return r;
+}
+
+static int partition_seek(struct group *group, struct cell_call *call,
+			  const struct stream_seeking *in, uint32_t partition)
+{
+	struct log *log = topic_log(group->self, group->topic);
+	const char *topic = group->topic->name;
+	uint64_t offset = in->offset;
+	struct log_bounds bounds;
+	int r = log->ops->bounds(log, call, topic, partition, &bounds);
+
+	if (r == 0 && in->to == STREAM_SEEKING_TO_TIME)
+		r = log->ops->find(log, call, topic, partition, in->time_ms, &offset);
+	else if (r == 0 && in->to != STREAM_SEEKING_TO_OFFSET)
+		offset = in->to == STREAM_SEEKING_TO_START ? bounds.first : bounds.end;
+	else if (r == 0 && (offset < bounds.first || offset > bounds.end))
+		r = cell_refuse(call, CELL_OUT_OF_RANGE,
+				"topic %s has the offsets from %" PRIu64 " to %" PRIu64,
+				topic, bounds.first, bounds.end);
+	return r ?: log->ops->commit(log, call, topic, group->name, partition, offset);
+}
+
+static int seek_check(const struct group *group, struct cell_call *call,
+		      const struct stream_seeking *in)
+{
+	const uint32_t n = group->topic->partitions;
+
+	if (in->has_partition && in->partition >= n)
+		return cell_refuse(call, CELL_OUT_OF_RANGE, "topic %s has %u partitions",
+				   in->topic, n);
+	if (in->to == STREAM_SEEKING_TO_OFFSET && !in->has_partition && n > 1)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "topic %s has %u partitions; name one with --partition",
+				   in->topic, n);
+	if (in->to == STREAM_SEEKING_TO_HERE && group->declared.is_dropped)
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"group %s was dropped; seek to start, end, an offset or a time",
+			group->name);
+	if (in->to != STREAM_SEEKING_TO_HERE && group->is_supervised &&
+	    group->log->ops->claim && !group->share.has[in->partition])
+		return cell_refuse(
+			call, CELL_FAILED_PRECONDITION,
+			"this node does not deliver to group %s now; seek on the node "
+			"where `cell stream lag` shows it as active",
+			group->name);
+	return 0;
+}
+
+static int seek_steered(struct group *group, struct cell_call *call,
+			const struct stream_seeking *in)
+{
+	int r = topic_ensure(group->self, call, group->topic) ?: seek_check(group, call, in);
+
+	if (r < 0 || in->to == STREAM_SEEKING_TO_HERE)
+		return r ?: dropped_store(group, call, false);
+	lanes_stop(group, call);
+	for (uint32_t i = 0; r == 0 && i < group->topic->partitions; i++)
+		if (!in->has_partition || i == in->partition)
+			r = partition_seek(group, call, in, i);
+	r = r ?: dropped_store(group, call, false);
+	return lanes_start(group, call) ?: r;
+}
+
+int group_seek(struct group *group, struct cell_call *call, const struct stream_seeking *in)
+{
+	int r = task_lock_take(&group->control, call);
+
+	if (r < 0)
+		return r;
+	r = task_lock_take(&group->steering, call);
+	if (r == 0) {
+		r = seek_steered(group, call, in);
+		task_lock_release(&group->steering);
+	}
+	group_start(group);
+	task_lock_release(&group->control);
+	return r;
+}

@@ -1,0 +1,271 @@
+/* A lane has up to three chores: it reads forward, it reads back, and it stores its position.
+ */
+#include "stream.h"
+
+#include <cell/extend.h>
+#include <cell/internal/backoff.h>
+#include <cell/internal/memory.h>
+#include <stdlib.h>
+
+/* The lanes of a group share its window. */
+#define WINDOW_SLOTS   1024
+#define WINDOW_BYTES   ((size_t)2 << 20)
+#define SHARES_MAX     8
+#define COMMIT_MS      100
+#define RETRY_MIN_MS   100
+#define RETRY_MAX_MS   5000
+#define LAST_COMMIT_MS 5000
+
+/* One round of a chore: 0 to go on, CHORE_DONE, or an error after which it is tried again. */
+typedef int chore_fn(struct lane *lane, struct cell_call *call);
+#define CHORE_DONE 1
+
+struct chore {
+	struct list node;
+	struct lane *lane;
+	chore_fn *fn;
+	enum group_trouble trouble;
+	struct cell_call *call; /* NULL until it runs */
+};
+
+static void chore_task(struct cell_call *call, void *userdata)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct chore *chore = userdata;
+	struct group *group = chore->lane->group;
+	uint64_t pause_ms = 0;
+	int r = 0;
+
+	chore->call = call;
+	cell_idle_begin(call);
+	while (r != CHORE_DONE && !group->is_stopping && !cell_call_is_cancelled(call)) {
+		r = group_note(group, chore->trouble, call, chore->fn(chore->lane, call));
+		pause_ms = r < 0 ? backoff_next(pause_ms, RETRY_MIN_MS, RETRY_MAX_MS) : 0;
+		if (pause_ms)
+			(void)cell_sleep_ms(call, pause_ms);
+		cell_rewind(call, mark);
+	}
+	cell_idle_end(call);
+	list_unlink(&chore->node);
+	free(chore);
+	condition_wake(&group->settled);
+}
+
+static bool chore_start(struct lane *lane, chore_fn *fn, enum group_trouble trouble)
+{
+	struct chore *chore = malloc(sizeof *chore);
+
+	if (!chore || cell_spawn_task(lane->group->self->root, chore_task, chore) < 0) {
+		free(chore);
+		return false;
+	}
+	*chore = (struct chore){ .lane = lane, .fn = fn, .trouble = trouble };
+	list_append(&lane->group->chores, &chore->node);
+	return true;
+}
+
+/* ---- positions ---- */
+
+static int position_store(struct lane *lane, struct cell_call *call)
+{
+	const uint64_t position = schedule_position(&lane->schedule);
+	struct group *group = lane->group;
+	int r;
+
+	if (position == lane->committed)
+		return 0;
+	r = group->log->ops->commit(group->log, call, group->topic->name, group->name,
+				    lane->partition, position);
+	if (r < 0)
+		return cell_wrap(cell_error_slot(call), r, "cannot store its position");
+	lane->committed = position;
+	return 0;
+}
+
+static int commit_chore(struct lane *lane, struct cell_call *call)
+{
+	int r = cell_sleep_ms(call, COMMIT_MS) ?: position_store(lane, call);
+
+	if (r < 0 || schedule_position(&lane->schedule) != lane->committed)
+		return r;
+	lane->commits = false;
+	return CHORE_DONE;
+}
+
+/* Retention has dropped the messages from FROM to the first that is kept, if there are any.
+ */
+static int loss_note(struct lane *lane, struct cell_call *call, uint64_t from)
+{
+	struct group *group = lane->group;
+	struct log_bounds bounds;
+	int r = group->log->ops->bounds(group->log, call, group->topic->name, lane->partition,
+					&bounds);
+
+	if (r < 0 || bounds.first <= from)
+		return r;
+	cell_log(CELL_LOG_ERR, "deliver", "messages_lost", "topic=%s group=%s count=%" PRIu64,
+		 group->topic->name, group->name, bounds.first - from);
+	group->lost += bounds.first - from;
+	(void)group_save(group,
+			 call); /* health has it from memory, and the next save stores it */
+	return 0;
+}
+
+static int lane_open(struct lane *lane, struct cell_call *call)
+{
+	struct group *group = lane->group;
+	const uint32_t n = group->topic->partitions ?: 1,
+		       shares = n < SHARES_MAX ? n : SHARES_MAX;
+	const char *topic = group->topic->name;
+	struct log *log = group->log;
+	struct log_bounds bounds;
+	uint64_t position;
+	struct lane *other;
+	int r = log->ops->position(log, call, topic, group->name, lane->partition, &position)
+			?: log->ops->bounds(log, call, topic, lane->partition, &bounds);
+
+	if (r < 0)
+		return r;
+	lane->committed = position;
+	/* A new group has missed nothing. A position past the end is of a log that began
+	 * anew. */
+	if ((!position && !group->has_begun) || position > bounds.end)
+		position = bounds.first;
+	schedule_init(&lane->schedule, position, WINDOW_SLOTS / shares,
+		      WINDOW_BYTES / shares);
+	r = position_store(lane, call);
+	if (r < 0)
+		return r;
+	lane->is_open = true;
+	lanes_walk(other, group) if (!other->is_open || group->has_begun) return 0;
+	group->has_begun = true;
+	return group_save(group, call);
+}
+
+/* ---- reading ---- */
+
+static int batch_read(struct lane *lane, struct cell_call *call, enum schedule_reader reader,
+		      uint64_t from)
+{
+	struct group *group = lane->group;
+	const struct log_range range = { .topic = group->topic->name,
+					 .partition = lane->partition,
+					 .from = from,
+					 .max = lane->schedule.max_slots / 4,
+					 .max_bytes = lane->schedule.max_bytes / 2,
+					 .waits = !group->troubles[TROUBLE_READ].code };
+	struct log_batch batch;
+	int r = group->log->ops->read(group->log, call, &range, &batch);
+
+	if (r == 0 && (batch.n ? batch.records->offset : batch.next) > from)
+		r = loss_note(lane, call, from);
+	if (r < 0)
+		return r;
+	if (schedule_add(&lane->schedule, reader, from, batch.records, batch.n, batch.next) <
+	    0)
+		r = no_memory(cell_error_slot(call), "%zu messages", batch.n);
+	deliver_due(group);
+	lane_proceed(lane);
+	return r;
+}
+
+static int forward_chore(struct lane *lane, struct cell_call *call)
+{
+	uint64_t from;
+
+	if (!lane->is_open)
+		return lane_open(lane, call);
+	from = schedule_wanted(&lane->schedule, SCHEDULE_FORWARD);
+	if (from != SCHEDULE_NEVER)
+		return batch_read(lane, call, SCHEDULE_FORWARD, from);
+	lane->awaits_room = true;
+	return cell_event_wait(call, &lane->room);
+}
+
+static int back_chore(struct lane *lane, struct cell_call *call)
+{
+	const uint64_t from = schedule_wanted(&lane->schedule, SCHEDULE_BACK);
+
+	lane->reads_back = from != SCHEDULE_NEVER;
+	if (!lane->reads_back)
+		return CHORE_DONE;
+	/* It may pass over many records of other keys, and a local read never waits. */
+	return batch_read(lane, call, SCHEDULE_BACK, from) ?: cell_sleep_ms(call, 1);
+}
+
+void lane_proceed(struct lane *lane)
+{
+	struct schedule *schedule = &lane->schedule;
+
+	if (lane->group->is_stopping)
+		return;
+	if (lane->awaits_room &&
+	    schedule_wanted(schedule, SCHEDULE_FORWARD) != SCHEDULE_NEVER) {
+		lane->awaits_room = false;
+		cell_event_set(&lane->room);
+	}
+	if (!lane->reads_back && schedule_wanted(schedule, SCHEDULE_BACK) != SCHEDULE_NEVER)
+		lane->reads_back = chore_start(lane, back_chore, TROUBLE_READ);
+	if (!lane->commits)
+		lane->commits = chore_start(lane, commit_chore, TROUBLE_COMMIT);
+}
+
+/* ---- all lanes of a group ---- */
+
+int lanes_start(struct group *group, struct cell_call *call)
+{
+	int r = group->share.epoch ? topic_ensure(group->self, call, group->topic) : 0;
+
+	for (uint32_t i = 0; r == 0 && i < group->topic->partitions && i < LOG_PARTITIONS_MAX;
+	     i++) {
+		struct lane *lane;
+
+		if (!group->share.has[i])
+			continue;
+		lane = calloc(1, sizeof *lane);
+		if (lane) {
+			*lane = (struct lane){ .group = group, .partition = i };
+			list_append(&group->lanes, &lane->node);
+		}
+		if (!lane || !chore_start(lane, forward_chore, TROUBLE_READ))
+			r = no_memory(cell_error_slot(call), "partition %u", i);
+	}
+	return r;
+}
+
+static int stop_run(struct cell_call *call, void *userdata)
+{
+	struct group *group = userdata;
+	struct chore *chore;
+	struct lane *lane;
+
+	group->is_stopping = true;
+	list_walk(chore, &group->chores, struct chore, node)
+		if (chore->call)
+			cell_task_cancel(chore->call);
+	while (group->n_running || !list_is_empty(&group->chores))
+		if (condition_wait(&group->settled, call) < 0)
+			return 0; /* the process ends */
+	call = cell_within_ms(call, LAST_COMMIT_MS);
+	lanes_walk(lane, group)
+	{
+		if (lane->is_open) {
+			(void)position_store(lane, call); /* else some messages come again */
+			schedule_deinit(&lane->schedule);
+		}
+		list_unlink(&lane->node);
+		free(lane->buried);
+		free(lane);
+	}
+	for (unsigned i = 0; i < TROUBLES; i++)
+		if (i != TROUBLE_CLAIM)
+			group->troubles[i].code = 0;
+	group->pause_ms = group->paused_until_ms = 0;
+	group->is_stopping = false;
+	return 0;
+}
+
+void lanes_stop(struct group *group, struct cell_call *call)
+{
+	(void)cell_call_apart(call, stop_run, group);
+}

@@ -1,0 +1,534 @@
+/* stream::topic, ::subscribe and ::publish. The generated code calls client/topic.c. */
+#include "stream.h"
+
+#include <cell/internal/encode.h>
+#include <cell/internal/text.h>
+#include <cell/internal/units.h>
+#include <stdio.h>
+
+#define RETENTION_MIN_NS UINT64_C(1000000000)
+
+/* A source needs no further header. */
+static const char prototypes[] =
+	"int cell_topic_publish(struct cell_call *, const char *, const char *, size_t, bool *,\n"
+	"\tconst struct cell_message_type *, const void *, const char *, ...);\n";
+
+struct topic_arguments {
+	const char *name, *key, *retention, *replicate;
+	const char *const *writers, *const *readers;
+	/* What check() makes of them. */
+	const struct macro_type *type;
+	const char *key_arguments; /* of a printf */
+	struct cell_bytes declared;
+	bool is_forwarded; /* to the function that stream::topic made */
+};
+
+struct group_arguments {
+	const char *topic, *group;
+	int64_t parallel, retries, timeout_ms, backoff_ms;
+	struct stream_subscription mark;
+	struct fields fields;
+};
+
+/* ---- reading structs ---- */
+
+static const struct macro_attribute *attribute_of(const struct macro_type *type,
+						  const char *ns, const char *name)
+{
+	return type ? cell_macro_find(type->attributes, type->n_attributes, ns, name) : NULL;
+}
+
+/* The message that a parameter points to: the request, or with IS_OUTPUT the reply. */
+static const struct macro_type *message_find(struct cell_macro_work *work, bool is_output)
+{
+	for (size_t i = 1; i < cell_macro_declaration(work)->n_parameters; i++)
+		if (cell_macro_is_output(work, i) == is_output &&
+		    attribute_of(cell_macro_pointee(work, i), "cell", "message"))
+			return cell_macro_pointee(work, i);
+	return NULL;
+}
+
+/* In the words of fit.c. */
+static const char *kind_of(struct cell_macro_work *work,
+			   const struct cell_macro_member *member)
+{
+	static const char *const kinds[] = {
+		[CELL_MEMBER_BOOL] = "bool",      [CELL_MEMBER_INT32] = "int32",
+		[CELL_MEMBER_UINT32] = "uint32",  [CELL_MEMBER_INT64] = "int64",
+		[CELL_MEMBER_UINT64] = "uint64",  [CELL_MEMBER_FLOAT] = "float",
+		[CELL_MEMBER_DOUBLE] = "double",  [CELL_MEMBER_ENUM] = "enum",
+		[CELL_MEMBER_TEXT] = "string",    [CELL_MEMBER_CHARS] = "string",
+		[CELL_MEMBER_BYTES] = "bytes",    [CELL_MEMBER_BLOCK] = "bytes",
+		[CELL_MEMBER_STRUCT] = "message", [CELL_MEMBER_POINTER] = "message",
+	};
+
+	return cell_macro_is_time(work, member->value) ? "time" : kinds[member->kind];
+}
+
+static int fields_read(struct cell_macro_work *work, const struct macro_type *type,
+		       const char *prefix, unsigned depth, struct fields *fields)
+{
+	int r = prefix ? 0 : -ENOMEM;
+
+	for (size_t i = 0;
+	     r == 0 && type && i < type->n_members && fields->n < FIT_FIELDS_MAX;) {
+		struct cell_macro_member member;
+
+		r = cell_macro_member(work, type, &i, &member)
+			    ?: fields_add(cell_macro_call(work), fields, prefix,
+					  member.at->name, member.is_repeated,
+					  kind_of(work, &member));
+		if (r == 0 && depth < FIT_DEPTH_MAX &&
+		    strcmp(kind_of(work, &member), "message") == 0)
+			r = fields_read(work, cell_macro_plain_type(work, member.value),
+					cell_macro_printf(work, "%s%s.", prefix,
+							  member.at->name),
+					depth + 1, fields);
+	}
+	return r;
+}
+
+static int refuse_argument(struct cell_macro_work *work, const struct macro_attribute *mine,
+			   const char *argument, const char *text)
+{
+	return cell_macro_refuse(work, mine, cell_macro_argument(work, mine, argument), "%s",
+				 text);
+}
+
+/* A key is text, so that other programs can read it. */
+static const char *key_print(struct cell_macro_work *work,
+			     const struct cell_macro_member *member)
+{
+	const char *name = member->at->name;
+
+	switch (member->is_repeated || member->has ? 0 : member->kind) {
+	case CELL_MEMBER_INT32:
+	case CELL_MEMBER_INT64:
+		return cell_macro_printf(work, "\"%%lld\", (long long)message->%s", name);
+	case CELL_MEMBER_UINT32:
+	case CELL_MEMBER_UINT64:
+		return cell_macro_printf(work, "\"%%llu\", (unsigned long long)message->%s",
+					 name);
+	case CELL_MEMBER_TEXT:
+		return cell_macro_printf(work, "\"%%s\", message->%s ? message->%s : \"\"",
+					 name, name);
+	case CELL_MEMBER_CHARS:
+		return cell_macro_printf(work, "\"%%.%" PRIu64 "s\", message->%s",
+					 member->length, name);
+	default: return NULL;
+	}
+}
+
+static int key_read(struct cell_macro_work *work, const struct macro_attribute *mine,
+		    struct topic_arguments *it)
+{
+	struct cell_macro_member member;
+
+	it->key_arguments = "\"%s\", \"\"";
+	for (size_t i = 0; it->key && i < it->type->n_members;) {
+		if (cell_macro_member(work, it->type, &i, &member) < 0)
+			return CELL_INVALID_ARGUMENT;
+		if (strcmp(member.at->name, it->key) != 0)
+			continue;
+		if (cell_macro_find(member.at->attributes, member.at->n_attributes, "cell",
+				    "secret"))
+			return refuse_argument(work, mine, "key",
+					       "a key is shown, so it cannot be secret");
+		it->key_arguments = cell_macro_is_time(work, member.value)
+					    ? NULL
+					    : key_print(work, &member);
+		return it->key_arguments
+			       ? 0
+			       : refuse_argument(
+					 work, mine, "key",
+					 "a key is an integer or a text that is always there");
+	}
+	return it->key ? cell_macro_refuse(work, mine, cell_macro_argument(work, mine, "key"),
+					   "struct %s has no member '%s'", it->type->tag,
+					   it->key)
+		       : 0;
+}
+
+/* Fills `key_arguments` and `declared`. SETTINGS may be NULL. */
+static int topic_read(struct cell_macro_work *work, const struct macro_attribute *mine,
+		      struct topic_arguments *it, const struct stream_settings *settings)
+{
+	struct stream_topic topic = { .name = it->name,
+				      .settings = settings,
+				      .program = cell_macro_request(work)->program };
+	struct fields fields = { 0 };
+	struct cell_error why;
+	int r;
+
+	if (topic_name_check(it->name, &why) < 0)
+		return refuse_argument(work, mine, "name", why.text);
+	r = fields_read(work, it->type, "", 0, &fields) ?: key_read(work, mine, it);
+	topic.n_fields = fields.n;
+	topic.fields = fields.items;
+	it->declared =
+		message_encode(cell_arena(cell_macro_call(work)), &stream_topic_type, &topic);
+	return r < 0 || it->declared.at ? r : -ENOMEM;
+}
+
+/* ---- writing C ---- */
+
+static const char *literal_of(struct cell_macro_work *work, struct cell_bytes bytes)
+{
+	char *text = cell_arena_alloc(cell_arena(cell_macro_call(work)), 4 * bytes.len + 32),
+	     *at = text;
+
+	if (!text)
+		return NULL;
+	*at++ = '"';
+	for (size_t i = 0; i < bytes.len; i++) {
+		const uint8_t c = bytes.at[i];
+
+		at += sprintf(at,
+			      (c >= 'a' && c <= 'z') || c == '_' || c == ' ' ? "%c"
+									     : "\\%03o",
+			      c);
+	}
+	(void)sprintf(at, "\", %zu", bytes.len);
+	return text;
+}
+
+static const char publisher[] =
+	"__attribute__((unused)) static inline int $function$(struct cell_call *call,\n"
+	"\tconst struct $tag$ *message)\n"
+	"{\n\tstatic bool is_declared;\n\n"
+	"\treturn cell_topic_publish(call, \"$name$\",\n\t\t$declared$,\n"
+	"\t\t&is_declared, &cell_$tag$_type, message, $key$);\n}\n\n";
+
+static int topic_put(struct cell_macro_work *work, const struct macro_attribute *mine,
+		     const struct topic_arguments *it, struct cell_piece *piece,
+		     const char *function)
+{
+	const char *declared = literal_of(work, it->declared);
+	const char *title = cell_macro_printf(work, "topic %s", it->name);
+	const char *const words[] = { "function", function, "tag", it->type->tag,
+				      "declared", declared, "key", it->key_arguments,
+				      "name",     it->name, NULL };
+
+	if (!function || !declared || !title)
+		return -ENOMEM;
+	cell_piece_template(piece, publisher, words);
+	return cell_macro_declare(work, mine, title, it->declared.at, it->declared.len);
+}
+
+/* A program provisions what it declares when it starts. */
+static int use_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
+		    const void *)
+{
+	return cell_plan_use(work, mine, "stream", "macro");
+}
+
+/* ---- stream::topic ---- */
+
+static int topic_check(struct cell_macro_work *work, const struct macro_attribute *mine,
+		       void *arguments, struct cell_wrapper *)
+{
+	struct topic_arguments *it = arguments;
+	uint64_t ns = 0;
+
+	it->type = cell_macro_plain_type(work, cell_macro_declaration(work)->type);
+	if (!cell_macro_has(work, "cell", "message"))
+		return cell_macro_refuse(work, mine, NULL,
+					 "'%s' needs the attribute cell::message",
+					 it->type->tag);
+	if (strcmp(it->retention, "forever") != 0 &&
+	    (cell_duration_parse(it->retention, &ns) < 0 || ns < RETENTION_MIN_NS))
+		return refuse_argument(
+			work, mine, "retention",
+			"write a time of at least a second, such as \"12h\" or "
+			"\"7d\", or \"forever\"");
+	return topic_read(work, mine, it,
+			  &(struct stream_settings){ .key = it->key,
+						     .retention_ms = ns / 1000000,
+						     .is_replicated = it->replicate,
+						     .n_writers = strings_count(it->writers),
+						     .writers = it->writers,
+						     .n_readers = strings_count(it->readers),
+						     .readers = it->readers });
+}
+
+static int topic_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
+		      const void *)
+{
+	return use_plan(work, mine, NULL)
+		       ?: cell_plan_symbol(work, mine, MACRO_PIECE_KIND_INLINE, "%s_publish",
+					   cell_macro_declaration(work)->name);
+}
+
+static int topic_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
+			const void *arguments)
+{
+	/* The codec of cell::message follows at the end of the file. */
+	struct cell_piece *piece =
+		cell_piece(work, mine, MACRO_ANCHOR_AFTER, MACRO_PIECE_KIND_INLINE);
+	const char *tag = cell_macro_declaration(work)->name;
+
+	cell_piece_put(piece, "static const struct cell_message_type cell_%s_type;\n", tag);
+	return topic_put(work, mine, arguments, piece,
+			 cell_macro_printf(work, "%s_publish", tag));
+}
+
+/* ---- stream::publish ---- */
+
+static const char *topic_named_by(const struct macro_attribute *attribute)
+{
+	for (size_t i = 0; attribute && i < attribute->n_values; i++)
+		if (!*attribute->values[i].name ||
+		    strcmp(attribute->values[i].name, "name") == 0)
+			return attribute->values[i].text;
+	return "";
+}
+
+static int publish_check(struct cell_macro_work *work, const struct macro_attribute *mine,
+			 void *arguments, struct cell_wrapper *)
+{
+	struct topic_arguments *it = arguments;
+
+	it->type = cell_macro_has(work, "cell", "handler") ? message_find(work, true) : NULL;
+	if (!it->type)
+		return cell_macro_refuse(work, mine, NULL,
+					 "'%s' must be a handler whose reply is one message",
+					 cell_macro_declaration(work)->name);
+	it->is_forwarded = strcmp(topic_named_by(attribute_of(it->type, "stream", "topic")),
+				  it->name) == 0;
+	if (it->is_forwarded && it->key)
+		return refuse_argument(work, mine, "key",
+				       "the stream::topic of the reply names the key");
+	return topic_read(work, mine, it, NULL);
+}
+
+static int publish_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
+			  const void *arguments)
+{
+	struct cell_piece *piece =
+		cell_piece(work, mine, MACRO_ANCHOR_BEFORE, MACRO_PIECE_KIND_INLINE);
+	const struct topic_arguments *it = arguments;
+	const char *name = cell_macro_declaration(work)->name;
+	const char *function = it->is_forwarded
+				       ? cell_macro_printf(work, "%s_publish", it->type->tag)
+				       : cell_macro_printf(work, "cell_topic_reply_%s", name);
+	int r = it->is_forwarded ? 0 : topic_put(work, mine, it, piece, function);
+
+	cell_piece_put(piece,
+		       "static int cell_topic_after_%s(struct cell_call *call, int err,\n"
+		       "\tconst struct %s *reply)\n"
+		       "{\n\treturn err ? err : %s(call, reply);\n}\n",
+		       name, it->type->tag, function ?: "");
+	return r;
+}
+
+/* ---- stream::subscribe ---- */
+
+static int subscribe_check(struct cell_macro_work *work, const struct macro_attribute *mine,
+			   void *arguments, struct cell_wrapper *)
+{
+	const char *service = cell_macro_service(work);
+	struct group_arguments *it = arguments;
+	struct cell_error why;
+
+	it->mark = (struct stream_subscription){
+		.topic = it->topic,
+		.group = it->group
+				 ?: cell_macro_printf(work, "%s-%s", service ?: "cell",
+						      cell_macro_declaration(work)->name),
+		.parallel = (uint32_t)it->parallel,
+		.has_retries = true,
+		.retries = (uint32_t)it->retries,
+		.timeout_ms = (uint32_t)it->timeout_ms,
+		.backoff_ms = (uint32_t)it->backoff_ms,
+	};
+	if (!it->mark.group)
+		return -ENOMEM;
+	if (topic_name_check(it->topic, &why) < 0)
+		return refuse_argument(work, mine, "topic", why.text);
+	if (group_name_check(it->mark.group, &why) < 0)
+		return refuse_argument(work, mine, "group", why.text);
+	return fields_read(work, message_find(work, false), "", 0, &it->fields);
+}
+
+static int subscribe_expand(struct cell_macro_work *work, const struct macro_attribute *mine,
+			    const void *arguments)
+{
+	const struct group_arguments *it = arguments;
+	const char *program = cell_macro_request(work)->program;
+	const struct topics_group group = { .settings = &it->mark,
+					    .cell = *program ? program
+							     : cell_macro_service(work),
+					    .n_fields = it->fields.n,
+					    .fields = it->fields.items };
+	const struct cell_bytes body =
+		message_encode(cell_arena(cell_macro_call(work)), &topics_group_type, &group);
+	const char *title =
+		cell_macro_printf(work, "group %s of %s", it->mark.group, it->topic);
+
+	if (!body.at || !title)
+		return -ENOMEM;
+	return cell_macro_declare(work, mine, title, body.at, body.len)
+		       ?: cell_macro_mark(work, mine,
+					  &(struct cell_mark){ MARK_SUBSCRIBE,
+							       &stream_subscription_type,
+							       &it->mark, NULL });
+}
+
+/* ---- provisioning ---- */
+
+static bool is_topic(const struct macro_declared *declared)
+{
+	return starts_with(declared->name, "topic ");
+}
+
+static bool comes_before(struct cell_macro_work *, const struct macro_declared *first,
+			 const struct macro_declared *second)
+{
+	return is_topic(first) && !is_topic(second);
+}
+
+static int declared_apply(struct stream *self, struct cell_call *call,
+			  const struct macro_declared *declared, struct declaring *how)
+{
+	const struct cell_bytes body = { declared->n_body, declared->body };
+	struct stream_topic topic;
+	struct topics_group group;
+	int r = is_topic(declared) ? message_decode(cell_arena(call), &stream_topic_type,
+						    body, &topic, cell_error_slot(call))
+				   : message_decode(cell_arena(call), &topics_group_type,
+						    body, &group, cell_error_slot(call));
+
+	if (r < 0)
+		return r;
+	if (how->is_trusted)
+		how->by = is_topic(declared) ? topic.program : group.cell;
+	if (is_topic(declared))
+		return topic_declare(self, call, &topic, how);
+	return group.settings
+		       ? group_declare(self, call, &group, how)
+		       : cell_refuse(call, CELL_INVALID_ARGUMENT, "a group has no topic");
+}
+
+/* Whether the topic of the group DECLARED is among what is provisioned. */
+static bool comes_with_topic(struct cell_macro_work *work,
+			     const struct macro_declared *declared)
+{
+	const char *topic = strrchr(declared->name, ' ');
+	size_t n;
+	const struct macro_declared *const *all = cell_provision_together(work, &n);
+
+	for (size_t i = 0; topic && i < n; i++)
+		if (is_topic(all[i]) && strcmp(strchr(all[i]->name, ' '), topic) == 0)
+			return true;
+	return false;
+}
+
+/* A build comes by the cell macro. A program that starts registers its groups afterwards. */
+static int provision(struct cell_macro_work *work, const struct macro_declared *declared,
+		     bool only_check)
+{
+	struct cell_call *call = cell_macro_call(work);
+	const struct cell_peer *peer = cell_call_peer(call);
+	struct declaring how = { .is_build = strcmp(peer->cell, "macro") == 0,
+				 .only_checks = only_check };
+	int r;
+
+	how.is_trusted = how.is_build || peer->is_owner;
+	/* A topic that was only checked lacks its new fields, so its groups cannot be
+	 * compared. */
+	if (!is_topic(declared) &&
+	    (only_check ? comes_with_topic(work, declared) : !how.is_build))
+		return 0;
+	r = rpc_caller(cell_macro_self(work), call, &how.by)
+		    ?: declared_apply(cell_macro_self(work), call, declared, &how);
+	if (r < 0)
+		return cell_provision_refuse(work, declared, r, "%s", cell_error(call)->text);
+	if (how.warning)
+		cell_macro_warn(work,
+				&(struct macro_attribute){ .id = declared->attribute,
+							   .ns = declared->ns },
+				"%s", how.warning);
+	return how.change ? cell_provision_changed(work, "%s", how.change) : 0;
+}
+
+/* ---- the tables ---- */
+
+#define TOPIC(member) CELL_KIT_INTO(struct topic_arguments, member)
+#define GROUP(member) CELL_KIT_INTO(struct group_arguments, member)
+#define NAME                                                                                 \
+	"name", CELL_KIT_TEXT, TOPIC(name), .is_positional = true, .is_required = true,      \
+					    .doc = "the topic"
+#define KEY                                                                                  \
+	"key", CELL_KIT_NAME, TOPIC(key),                                                    \
+		.doc = "the member whose messages stay in order; default: no order"
+
+static const struct cell_kit_argument topic_arguments[] = {
+	{ NAME },
+	{ KEY },
+	{ "retention", CELL_KIT_TEXT, TOPIC(retention), .fallback = "7d",
+	  .doc = "how long messages are kept, or \"forever\"" },
+	{ "replicate", CELL_KIT_TEXT, TOPIC(replicate),
+	  .choices = (const char *const[]){ "raft", NULL },
+	  .doc = "all members of the consensus cluster keep it" },
+	{ "writers", CELL_KIT_TEXTS, TOPIC(writers),
+	  .doc = "the cells that may publish; default: each that uses stream" },
+	{ "readers", CELL_KIT_TEXTS, TOPIC(readers),
+	  .doc = "the cells that may subscribe; default: each that uses stream" },
+	{ 0 },
+};
+
+static const struct cell_kit_argument publish_arguments[] = { { NAME }, { KEY }, { 0 } };
+
+static const struct cell_kit_argument subscribe_arguments[] = {
+	{ "topic", CELL_KIT_TEXT, GROUP(topic), .is_positional = true, .is_required = true,
+	  .doc = "its name" },
+	{ "group", CELL_KIT_TEXT, GROUP(group),
+	  .doc = "each group gets every message; default: SERVICE-FUNCTION" },
+	{ "parallel", CELL_KIT_INTEGER, GROUP(parallel), .fallback = "1", .min = 1,
+	  .max = PARALLEL_MAX,
+	  .doc = "messages in handlers at once, of all instances together" },
+	{ "retries", CELL_KIT_INTEGER, GROUP(retries), .fallback = "5", .max = RETRIES_MAX,
+	  .doc = "further attempts, before a message becomes a dead letter" },
+	{ "backoff", CELL_KIT_MILLISECONDS, GROUP(backoff_ms), .fallback = "1s", .min = 1,
+	  .max = BACKOFF_MAX_MS, .doc = "the pause before the first retry; it then doubles" },
+	{ "timeout", CELL_KIT_MILLISECONDS, GROUP(timeout_ms), .fallback = "30s", .min = 1,
+	  .max = TIMEOUT_MAX_MS, .doc = "of one attempt" },
+	{ 0 },
+};
+
+static const struct cell_kit_macro macros[] = {
+	{ .name = "topic",
+	  .doc = "Makes a topic of these messages, and the function NAME_publish().\n"
+		 "Inside db::atomic, a message commits with the rows.",
+	  .arguments = topic_arguments,
+	  .places = CELL_MACRO_BIT(MACRO_PLACE_STRUCT),
+	  .check = topic_check,
+	  .plan = topic_plan,
+	  .expand = topic_expand },
+	{ .name = "subscribe",
+	  .doc = "Calls the function for each message of a topic.\n"
+		 "Delivery is at least once, and in order for each key.",
+	  .arguments = subscribe_arguments,
+	  .check = subscribe_check,
+	  .plan = use_plan,
+	  .expand = subscribe_expand },
+	{ .name = "publish",
+	  .doc = "Publishes the reply of a handler that succeeds.\n"
+		 "With db::atomic, the message commits with the rows.",
+	  .arguments = publish_arguments,
+	  .wrapper = { CELL_ORDER_TRANSACTION + 900,
+		       .after = "cell_topic_after_$NOUN$($CALL$, $RESULT$, $REPLY$)" },
+	  .check = publish_check,
+	  .plan = use_plan,
+	  .expand = publish_expand },
+	{ 0 },
+};
+
+const struct cell_kit stream_kit = {
+	.ns = "stream",
+	.macros = macros,
+	.prototypes = prototypes,
+	.link = "-lcell-stream",
+	.calls = "stream",
+	.provider = { .provision = provision, .comes_before = comes_before },
+};

@@ -1,0 +1,106 @@
+/* stream: keeps topics, and delivers their messages to the methods that subscribe to them. */
+#include "core.cell.h"
+#include "raft.h"
+#include "stream.h"
+
+#include <cell/internal/deliver.h>
+#include <cell/internal/health.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/node.h>
+#include <cell/internal/state.h>
+#include <cell/internal/units.h>
+#include <cell/pool.h>
+#include <sodium.h>
+
+/* For the requests of all publishers together. */
+#define REQUESTS_BYTES ((size_t)64 << 20)
+
+static int start(struct stream *self, struct cell_call *call)
+{
+	const char *max = getenv("CELL_STREAM_MAX"), *folder;
+	struct core_node_status status;
+	struct topic *topic;
+	struct group *group;
+	int r;
+
+	if (!self->folder)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "it has no state folder; start it with: cell run stream");
+	if (max && *max && cell_size_parse(max, &self->max_bytes) < 0)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT,
+				   "CELL_STREAM_MAX: '%.40s' is not a size such as 10G", max);
+	if (sodium_init() < 0)
+		return cell_refuse(call, CELL_INTERNAL, "no random numbers");
+	randombytes_buf(&self->id_base, sizeof self->id_base);
+	folder = cell_arena_printf(cell_arena(call), "%s/local", self->folder);
+	r = folder ? core_status(call, &status) : no_memory(cell_error_slot(call), "a path");
+	if (r < 0)
+		return r;
+	self->node = status.node;
+	self->log = &self->local.log;
+	r = embedded_open(&self->local, folder, self->max_bytes, cell_error_slot(call))
+		    ?: raft_new(self, call) ?: catalog_load(self, call);
+	if (r < 0)
+		return r;
+	topics_walk(topic, self) if (topic->declared.settings->is_replicated)
+		raft_sync(self->raft);
+	groups_walk(group, self) group_start(group);
+	return cell_spawn_task(call, retention_task, self);
+}
+
+/* Handlers that run may still publish. When they have ended, the positions are exact. */
+static void on_drain(struct cell_call *call, void *userdata)
+{
+	struct stream *self = userdata;
+	struct group *group;
+
+	self->is_ending = true;
+	groups_walk(group, self)
+	{
+		if (task_lock_take(&group->control, call) < 0)
+			return;
+		group_stop(group, call);
+		task_lock_release(&group->control);
+	}
+}
+
+/* Timers and pools must go before their loop does. */
+static void groups_release(struct stream *self)
+{
+	struct group *group, *other;
+
+	self->is_ending = true;
+	groups_walk(group, self)
+	{
+		struct cell_pool *pool = group->pool;
+
+		cell_timer_free(cell_steal(&group->timer));
+		groups_walk(other, self) other->pool =
+			other->pool == pool ? NULL : other->pool;
+		cell_pool_close(pool);
+	}
+}
+
+int main(void)
+{
+	struct cell_call *call = cell_open(STREAM_CELL);
+	struct stream self = { .root = call, .folder = cell_state_folder() };
+	int exit_code, err;
+
+	list_init(&self.topics);
+	list_init(&self.groups);
+	err = start(&self, call) ?: rpc_serve(&self, call) ?: cell_provide_kit(call, &stream_kit, &self);
+	if (!err) {
+		cell_limit_large(call, REQUESTS_BYTES);
+		cell_before_drain(call, on_drain, &self);
+		health_on_ask(call, report_health, &self);
+		err = cell_loop_run(call);
+		health_on_ask(call, NULL, NULL);
+	}
+	groups_release(&self);
+	exit_code = cell_exit(call, err);
+	raft_free(self.raft);
+	store_close(&self.local.store);
+	catalog_deinit(&self);
+	return exit_code;
+}

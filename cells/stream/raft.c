@@ -1,0 +1,409 @@
+#include "raft.h"
+
+#include "stream.h"
+
+#include <cell/extend.h>
+#include <cell/internal/backoff.h>
+#include <cell/internal/deliver.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/path.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define raft_of(it) cell_container_of(it, struct raft, copy.log)
+
+#define WRITE_MS     10000
+#define AGAIN_MS     50
+#define RETRY_MAX_MS 5000
+/* A committed entry must find room in the copy, so the leader refuses messages a little
+ * early. */
+#define ROOM_BYTES ((uint64_t)16 << 20)
+
+struct cell_call *raft_fellow(struct cell_call *call, const char *node)
+{
+	return cell_to(call,
+		       cell_arena_printf(cell_arena(call), STREAM_CELL "@%s", node) ?: "", 0);
+}
+
+/* An outbox tries again after this status. */
+static int as_transient(struct cell_call *call, int r)
+{
+	if (r == CELL_FAILED_PRECONDITION)
+		return cell_refuse(
+			call, CELL_UNAVAILABLE,
+			"replicate = \"raft\" needs this node in a consensus cluster; "
+			"run: cell deploy consensus");
+	return r == 0 || r == CELL_RESOURCE_EXHAUSTED || r == CELL_CANCELLED
+		       ? r
+		       : cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE,
+				   "the replicated log");
+}
+
+/* ---- writing ---- */
+
+/* CELL_ABORTED: it was not appended. *RET_LEADER is set if another node leads. */
+static int append_locked(struct raft *raft, struct cell_call *call, struct cell_bytes entry,
+			 const char **ret_leader)
+{
+	struct logs_leadership lead = { raft->term, raft->last, "" };
+	struct logs_position at;
+	int r = lead.term ? 0 : logs_lead(call, &raft->opened, &lead);
+
+	if (r < 0 || !lead.term) {
+		*ret_leader = r == 0 && *lead.node ? lead.node : NULL;
+		return r ?: cell_refuse(call, CELL_ABORTED, "this node does not lead");
+	}
+	raft->awaited.index = lead.last + 1;
+	r = logs_append(call,
+			&(struct logs_proposal){ raft->opened.log, lead.term, lead.last,
+						 entry.len, entry.at },
+			&at);
+	raft->term = r == 0 ? lead.term : 0;
+	raft->last = lead.last + 1;
+	if (r < 0 || !raft->awaited.results)
+		return r;
+	r = copy_await(raft, call, at.index);
+	return r == 0 && raft->awaited.index
+		       ? cell_refuse(call, CELL_UNAVAILABLE, "the copy was replaced")
+		       : r;
+}
+
+static int append_here(struct raft *raft, struct cell_call *call, struct cell_bytes entry,
+		       bool grows, size_t n, uint64_t *results, const char **ret_leader)
+{
+	int r = task_lock_take(&raft->appending, call);
+
+	if (r < 0)
+		return r;
+	raft->awaited.results = results;
+	raft->awaited.n = n;
+	if (grows && raft->copy.store.map &&
+	    cell_store_room(raft->copy.store.map) < ROOM_BYTES)
+		r = cell_refuse(call, CELL_RESOURCE_EXHAUSTED, "the store of %s is full",
+				raft->self->node);
+	r = r ?: append_locked(raft, call, entry, ret_leader);
+	raft->awaited.results = NULL;
+	task_lock_release(&raft->appending);
+	return r;
+}
+
+static int propose_once(struct raft *raft, struct cell_call *call, struct cell_bytes entry,
+			bool grows, size_t n, uint64_t *results)
+{
+	const struct topics_encoded encoded = { entry.len, entry.at, grows, n };
+	struct logs_location where = { 0 };
+	struct topics_results out;
+	int r = results ? copy_await(raft, call, 0) : 0;
+
+	/* A node that is no member may still publish. */
+	if (r == CELL_FAILED_PRECONDITION)
+		r = logs_locate(call, &(struct logs_name){ .name = RAFT_LOG }, &where);
+	else if (r == 0)
+		r = append_here(raft, call, entry, grows, n, results, &where.leader);
+	if (!where.leader)
+		return r;
+	r = topics_fellow_propose(raft_fellow(call, where.leader), &encoded, &out);
+	if (r == 0 && out.n_results != n)
+		return cell_refuse(call, CELL_INTERNAL, "%s gave the wrong count of results",
+				   where.leader);
+	if (r == 0 && n)
+		memcpy(results, out.results, n * sizeof *results);
+	return r;
+}
+
+int raft_propose(struct raft *raft, struct cell_call *call, struct cell_bytes entry,
+		 bool grows, size_t n, uint64_t *results)
+{
+	struct cell_call *brief = cell_within_ms(call, WRITE_MS);
+	const struct cell_arena_mark mark = cell_mark(call);
+	int r;
+
+	while ((r = propose_once(raft, brief, entry, grows, n, results)) == CELL_ABORTED &&
+	       cell_call_left_ns(brief) > 2 * AGAIN_MS * UINT64_C(1000000) &&
+	       cell_sleep_ms(call, AGAIN_MS) == 0)
+		cell_rewind(call, mark);
+	return as_transient(call, r);
+}
+
+static int appends_write(void *raft, struct cell_call *call, struct cell_bytes entry,
+			 size_t n, uint64_t *results)
+{
+	return raft_propose(raft, call, entry, true, n, results);
+}
+
+static int upkeep_write(void *raft, struct cell_call *call, struct cell_bytes entry, size_t n,
+			uint64_t *results)
+{
+	return raft_propose(raft, call, entry, false, n, results);
+}
+
+/* A node that is cut off fails here, so it delivers no more than it has in memory. */
+static int catch_up(struct embedded *copy, struct cell_call *call)
+{
+	struct raft *raft = raft_of(&copy->log);
+	struct logs_position barrier;
+
+	call = cell_within_ms(call, WRITE_MS);
+	return as_transient(call, copy_await(raft, call, 0)
+					  ?: logs_barrier(call, &raft->opened, &barrier)
+					  ?: copy_await(raft, call, barrier.index));
+}
+
+/* ---- who delivers: the note "claim TOPIC GROUP" names a node ---- */
+
+static int holder_read(struct raft *raft, struct cell_call *call, const char *topic,
+		       const char *group, char holder[static RAFT_NODE_SIZE])
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	const char *name = cell_arena_printf(cell_arena(call), "claim %s %s", topic, group);
+	struct cell_bytes value;
+	int r = store_note(&raft->copy.store, call, name ?: "", &value);
+
+	if (r == 0)
+		(void)snprintf(holder, RAFT_NODE_SIZE, "%.*s", (int)value.len,
+			       (const char *)value.at);
+	cell_rewind(call, mark);
+	return r;
+}
+
+/* Wait until HOLDER has stopped, or cannot be reached. Then try to take its place. */
+static int holder_succeed(struct raft *raft, struct cell_call *call, const char *topic,
+			  const char *group, const char *holder)
+{
+	const struct topics_change swap = {
+		.kind = TOPICS_CHANGE_KIND_SWAP,
+		.name = cell_arena_printf(cell_arena(call), "claim %s %s", topic, group)
+				?: "",
+		.n_value = strlen(raft->self->node),
+		.value = (const uint8_t *)raft->self->node,
+		.n_expected = strlen(holder),
+		.expected = (const uint8_t *)holder,
+	};
+	int r = 0;
+
+	if (*holder) {
+		struct topics_fellow_attend_cursor cursor =
+			topics_fellow_attend(raft_fellow(call, holder),
+					     &(struct stream_name){ topic, group });
+
+		while (topics_fellow_attend_next(&cursor))
+			continue;
+		r = topics_fellow_attend_end(&cursor);
+		r = r == CELL_PERMISSION_DENIED ? r : cell_sleep_ms(call, AGAIN_MS);
+	}
+	return r ?: queue_submit(&raft->copy.upkeep, call, &swap, 1, NULL);
+}
+
+static int claim(struct log *log, struct cell_call *call, const char *topic,
+		 const char *group, struct log_share *share)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct raft *raft = raft_of(log);
+	char holder[RAFT_NODE_SIZE];
+	int r = 0;
+
+	while (r == 0) {
+		cell_rewind(call, mark);
+		r = share->has[0] ? 0 : catch_up(&raft->copy, call);
+		r = r ?: holder_read(raft, call, topic, group, holder);
+		if (r == 0 &&
+		    (!share->epoch || share->has[0] != !strcmp(holder, raft->self->node))) {
+			share->has[0] = !strcmp(holder, raft->self->node);
+			share->epoch++;
+			return 0;
+		}
+		if (r == 0)
+			r = share->has[0] ? condition_wait(&raft->copy.changed, call)
+					  : holder_succeed(raft, call, topic, group, holder);
+	}
+	return r;
+}
+
+/* ---- the catalog: the note "topic NAME" has what some node has declared ---- */
+
+static int topic_announce(struct raft *raft, struct cell_call *call, struct topic *topic)
+{
+	const char *name = cell_arena_printf(cell_arena(call), "topic %s", topic->name) ?: "";
+	struct cell_bytes value = { 0 };
+	int r = raft->is_ready ? store_note(&raft->copy.store, call, name, &value) : 0;
+
+	if (r < 0 || (value.len && !topic->is_news))
+		return r;
+	topic->is_news = false;
+	value = message_encode(cell_arena(call), &stream_topic_type, &topic->declared);
+	r = value.at ? embedded_note(&raft->copy, call, name, value)
+		     : no_memory(cell_error_slot(call), "a topic");
+	topic->is_news |= r < 0;
+	return r < 0 ? cell_wrap(cell_error_slot(call), r, "topic %s", topic->name) : 0;
+}
+
+static int topic_learn(struct raft *raft, struct cell_call *call, struct cell_bytes note)
+{
+	struct stream_topic in;
+	struct topic *topic;
+	int r = message_decode(cell_arena(call), &stream_topic_type, note, &in,
+			       cell_error_slot(call));
+
+	topic = r == 0 ? topic_find(raft->self, in.name) : NULL;
+	if (r < 0 || (topic && topic->is_news && topic->declared.settings->is_replicated))
+		return r;
+	r = topic_declare(raft->self, call, &in,
+			  &(struct declaring){ in.program, .is_trusted = true,
+					       .is_build = true, .is_learned = true });
+	topic = topic_find(raft->self, in.name);
+	if (topic)
+		topic->is_news = false;
+	return r < 0 ? cell_wrap(cell_error_slot(call), r,
+				 "another node has declared a topic")
+		     : 0;
+}
+
+static int sync_once(struct raft *raft, struct cell_call *call)
+{
+	struct topics_entry notes = { 0 };
+	struct topic *topic;
+	int r = 0;
+
+	(void)catch_up(&raft->copy, call); /* a node that is no member only announces */
+	topics_walk(topic, raft->self) if (r == 0 && topic->declared.settings->is_replicated)
+		r = topic_announce(raft, call, topic);
+	if (r == 0 && raft->is_ready)
+		r = catch_up(&raft->copy, call)
+			    ?: store_notes(&raft->copy.store, call, "topic ", &notes);
+	for (size_t i = 0; i < notes.n_changes; i++)
+		r = topic_learn(raft, call, NOTE_VALUE(&notes.changes[i])) ?: r;
+	return r;
+}
+
+static void sync_task(struct cell_call *call, void *userdata)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct raft *raft = userdata;
+	uint64_t pause_ms = 0;
+
+	cell_idle_begin(call);
+	while (raft->must_sync && cell_sleep_ms(call, pause_ms) == 0 &&
+	       !cell_call_is_cancelled(call)) {
+		raft->must_sync = false;
+		raft->trouble = sync_once(raft, call) < 0 ? *cell_error(call)
+							  : (struct cell_error){ 0 };
+		raft->must_sync |= raft->trouble.code != 0;
+		pause_ms = raft->trouble.code ? backoff_next(pause_ms, AGAIN_MS, RETRY_MAX_MS)
+					      : 0;
+		cell_rewind(call, mark);
+	}
+	cell_idle_end(call);
+	raft->is_syncing = false;
+}
+
+void raft_sync(struct raft *raft)
+{
+	raft->must_sync =
+		raft->self->log == &raft->self->local.log; /* else a broker has all topics */
+	if (raft->must_sync && !raft->is_syncing)
+		raft->is_syncing = cell_spawn_task(raft->self->root, sync_task, raft) == 0;
+}
+
+const struct cell_error *raft_trouble(const struct raft *raft)
+{
+	return raft->is_followed && raft->failure.code ? &raft->failure : &raft->trouble;
+}
+
+/* ---- the service Fellow ---- */
+
+static int fellow_check(struct cell_call *call)
+{
+	return strcmp(cell_call_peer(call)->cell, STREAM_CELL) == 0 &&
+			       !cell_call_peer(call)->is_outside
+		       ? 0
+		       : cell_refuse(call, CELL_PERMISSION_DENIED,
+				     "only the cell stream calls this method");
+}
+
+static int on_wake(struct cell_call *call, void *raft)
+{
+	return fellow_check(call) ?: copy_await(raft, call, 0);
+}
+
+static int on_propose(struct cell_call *call, void *raft, const struct topics_encoded *in,
+		      struct topics_results *out)
+{
+	uint64_t *results = in->changes <= in->n_entry
+				    ? cell_arena_calloc(cell_arena(call), in->changes + 1,
+							sizeof *results)
+				    : NULL;
+
+	if (!results)
+		return no_memory(cell_error_slot(call), "%" PRIu64 " results", in->changes);
+	*out = (struct topics_results){ in->changes, results };
+	return fellow_check(call) ?: copy_await(raft, call, 0)
+		?: append_here(raft, call, (struct cell_bytes){ in->n_entry, in->entry }, in->grows, in->changes, results, &(const char *){ 0 });
+}
+
+static int on_copy(struct cell_call *call, void *userdata, struct topics_entry_sink *out)
+{
+	struct raft *raft = userdata;
+	int r = fellow_check(call);
+
+	if (r == 0 && !raft->is_ready) {
+		copy_follow(raft);
+		r = cell_refuse(call, CELL_UNAVAILABLE, "the copy of %s is not ready",
+				raft->self->node);
+	}
+	if (r < 0)
+		return r;
+	raft->n_senders++;
+	r = store_send(&raft->copy.store, call, out);
+	raft->n_senders--;
+	condition_wake(&raft->copy.changed);
+	return r;
+}
+
+static int on_attend(struct cell_call *call, void *userdata, const struct stream_name *in,
+		     struct common_empty_sink *)
+{
+	struct raft *raft = userdata;
+	struct group *group = group_find(raft->self, in->topic, in->group);
+	char holder[RAFT_NODE_SIZE];
+	int r = fellow_check(call);
+
+	cell_idle_begin(call);
+	r = r < 0 || !group ? r : catch_up(&raft->copy, call);
+	while (r == 0 && group &&
+	       (!list_is_empty(&group->lanes) ||
+		(group->is_supervised &&
+		 holder_read(raft, call, in->topic, in->group, holder) == 0 &&
+		 strcmp(holder, raft->self->node) == 0)))
+		r = condition_wait(&group->steered, call);
+	cell_idle_end(call);
+	return r;
+}
+
+int raft_new(struct stream *self, struct cell_call *call)
+{
+	static const struct topics_fellow_handlers handlers = {
+		.wake = on_wake, .propose = on_propose, .copy = on_copy, .attend = on_attend
+	};
+	struct raft *raft = self->raft = calloc(1, sizeof *raft);
+	struct cell_arena *arena = cell_arena(call);
+
+	if (!raft || !(raft->folder = cell_arena_printf(arena, "%s/raft", self->folder)) ||
+	    !(raft->new_folder = cell_arena_printf(arena, "%s.new", raft->folder)) ||
+	    !(raft->old_folder = cell_arena_printf(arena, "%s.old", raft->folder)))
+		return no_memory(cell_error_slot(call), "the replicated log");
+	raft->self = self;
+	raft->ops = embedded_ops;
+	raft->ops.claim = claim;
+	raft->copy.log = (struct log){ &raft->ops, "raft" };
+	raft->copy.catch_up = catch_up;
+	queue_init(&raft->copy.appends, appends_write, raft);
+	queue_init(&raft->copy.upkeep, upkeep_write, raft);
+	return cell_serve(call, &topics_fellow_service, &handlers, raft);
+}
+
+void raft_free(struct raft *raft)
+{
+	if (raft)
+		store_close(&raft->copy.store);
+	free(raft);
+}

@@ -1,0 +1,67 @@
+/*
+ * Replicated topics. All of them share one named log of consensus, whose entries are changes
+ * of a store. Each member of the cluster applies them to its own copy, and reads from there.
+ */
+#pragma once
+
+#include "embedded.h"
+#include "logs.cell.h"
+
+#define RAFT_LOG       "topics"
+#define RAFT_NODE_SIZE 64
+
+struct stream;
+
+struct raft {
+	struct embedded copy; /* its `changed` also tells of all members below */
+	struct log_ops ops;
+	struct stream *self;
+	char *folder, *new_folder, *old_folder;
+
+	/* raft_copy.c */
+	struct logs_log opened;
+	bool is_followed, is_ready;
+	bool is_foreign;  /* the copy is of another log, as after a restore */
+	uint64_t stored;  /* the last entry that the copy has */
+	uint64_t applied; /* the same, or a later index that is no entry */
+	uint64_t release; /* the index that the log may forget next */
+	size_t unreleased_bytes;
+	unsigned n_failures, n_senders;
+	struct cell_error failure; /* why it is not ready */
+
+	/* raft.c */
+	struct task_lock appending;
+	uint64_t term, last; /* term 0: ask who leads */
+	struct {
+		uint64_t index, *results;
+		size_t n;
+	} awaited;
+	bool is_syncing, must_sync;
+	struct cell_error trouble; /* of the catalog */
+};
+
+/* ---- raft.c ---- */
+
+/* Make `self->raft`, and serve Fellow. It calls consensus only when a topic needs that. */
+int raft_new(struct stream *self, struct cell_call *call);
+/* RAFT may be NULL. */
+void raft_free(struct raft *raft);
+/* Tell the other members of our replicated topics, and learn theirs. Never waits. */
+void raft_sync(struct raft *raft);
+/* Append an encoded ENTRY on the leader. RESULTS NULL: do not wait until it is applied. */
+int raft_propose(struct raft *raft, struct cell_call *call, struct cell_bytes entry,
+		 bool grows, size_t n, uint64_t *results);
+/* CALL, directed to the `stream` of NODE. */
+struct cell_call *raft_fellow(struct cell_call *call, const char *node);
+/* For the health; its code is 0 if all is well. */
+const struct cell_error *raft_trouble(const struct raft *raft);
+
+/* ---- raft_copy.c ---- */
+
+/* Follow the log, unless it does already. Never waits. */
+void copy_follow(struct raft *raft);
+/*
+ * Wait until the copy has the log up to INDEX. CELL_FAILED_PRECONDITION: this node is no
+ * member. All other failures are CELL_UNAVAILABLE.
+ */
+int copy_await(struct raft *raft, struct cell_call *call, uint64_t index);

@@ -1,0 +1,52 @@
+/* The headers of a record, and the names of topics and groups. Pure. */
+#pragma once
+
+#include "stream.cell.h"
+
+#include <cell/codec.h>
+
+#define HEADER_ID     "cell-id" /* it has a '/' if the record may be sent again */
+#define HEADER_FORMAT "content-type"
+#define HEADER_TYPE   "cell-type"
+#define HEADER_FROM   "cell-from"
+#define HEADER_USER   "cell-user"
+#define HEADER_TRACE  "traceparent"
+/* A dead letter has these, too. */
+#define HEADER_DEAD     "cell-dead-"
+#define HEADER_ERROR    "cell-dead-error"
+#define HEADER_ATTEMPTS "cell-dead-attempts"
+#define HEADER_ORIGIN   "cell-dead-origin" /* "PARTITION:OFFSET" */
+#define HEADER_FIRST_ID "cell-dead-id"
+
+#define FORMAT_JSON     "application/json"
+#define FORMAT_PROTOBUF "application/x-protobuf"
+
+/* A topic's dead letters add a group's name, and a log takes 200 bytes. */
+#define TOPIC_NAME_MAX   128
+#define GROUP_NAME_MAX   64
+#define RECORD_KEY_MAX   1024
+#define RECORD_ID_MAX    100 /* as its sender gives it */
+#define RECORD_TEXT_MAX  256 /* a whole id, a type or a user */
+#define RECORD_VALUE_MAX ((size_t)1 << 20)
+#define TRACE_BYTES      25
+
+/* `at` is NULL if RECORD has no such header. */
+struct cell_bytes record_header(const struct stream_record *record, const char *name);
+/* The same as text, cut to RECORD_TEXT_MAX bytes; "" if there is none. Returns OUT. */
+char *record_text(const struct stream_record *record, const char *name,
+		  char out[static RECORD_TEXT_MAX + 1]);
+/* Add a header, unless TEXT is empty. TEXT is not copied, and NULL means no memory. */
+int record_add(struct cell_call *call, struct stream_record *record, const char *name,
+	       const char *text);
+
+/* By its header; without one, by its first byte, which no protobuf of ours has. */
+bool record_is_json(const struct stream_record *record);
+
+/* Write the W3C form of TRACE. Returns OUT. */
+char *record_trace_write(const uint8_t trace[static TRACE_BYTES], char out[static 56]);
+/* False if RECORD has no valid trace. */
+bool record_trace_read(const struct stream_record *record, uint8_t out[static TRACE_BYTES]);
+
+/* Both return 0 or CELL_INVALID_ARGUMENT. */
+int topic_name_check(const char *name, struct cell_error *err);
+int group_name_check(const char *name, struct cell_error *err);

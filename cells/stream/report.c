@@ -1,0 +1,209 @@
+/* The lists of topics and groups, and the health. */
+#include "raft.h"
+#include "stream.h"
+
+#include <cell/internal/clock.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/out.h>
+#include <stdio.h>
+
+/* A log that does not answer gets so long in one list. */
+#define ASK_MS 5000
+
+/* The age of the oldest message that GROUP has not finished; 0 if there is none. */
+static uint64_t oldest_age_ms(const struct group *group)
+{
+	const int64_t now_ms = (int64_t)clock_ms(CLOCK_REALTIME);
+	int64_t oldest_ms = now_ms;
+	struct lane *lane;
+
+	lanes_walk(lane, group)
+	{
+		int64_t time_ms =
+			lane->is_open ? schedule_oldest_ms(&lane->schedule) : now_ms;
+
+		oldest_ms = time_ms > 0 && time_ms < oldest_ms ? time_ms : oldest_ms;
+	}
+	return (uint64_t)(now_ms - oldest_ms);
+}
+
+/* The worst first. Returns OUT->code. */
+static int group_trouble(const struct group *group, struct cell_error *out)
+{
+	const uint64_t retention_ms = group->topic->declared.settings->retention_ms;
+	const uint64_t age_ms = oldest_age_ms(group);
+	const char *topic = group->topic->name, *name = group->name;
+	const struct cell_error *troubles = group->troubles;
+	char age[OUT_NUMBER_SIZE], limit[OUT_NUMBER_SIZE];
+
+	*out = (struct cell_error){ 0 };
+	if (group->declared.is_dropped && group->declared.is_unheard)
+		return cell_fail(
+			out, CELL_FAILED_PRECONDITION,
+			"it was dropped, but %s still subscribes; to bring it back, run: "
+			"cell stream seek %s %s start",
+			group->declared.cell, topic, name);
+	if (group->declared.is_dropped)
+		return 0;
+	if (group->lost)
+		return cell_fail(out, CELL_DATA_LOSS,
+				 "retention has dropped %" PRIu64
+				 " unread messages; to accept that, "
+				 "run: cell stream seek %s %s here",
+				 group->lost, topic, name);
+	if (retention_ms && age_ms > retention_ms - retention_ms / 4)
+		return cell_fail(
+			out, CELL_DATA_LOSS,
+			"retention will drop unread messages: the oldest is %s old, and the "
+			"topic keeps %s; raise `retention` or `parallel`%s%s",
+			out_duration(age, age_ms * 1000000),
+			out_duration(limit, retention_ms * 1000000),
+			troubles[TROUBLE_REACH].code ? "; " : "",
+			troubles[TROUBLE_REACH].code ? troubles[TROUBLE_REACH].text : "");
+	if (troubles[TROUBLE_REACH].code)
+		return cell_fail(out, CELL_UNAVAILABLE,
+				 "%.110s; mend %s, or run: cell stream drop %s %s",
+				 troubles[TROUBLE_REACH].text, group->declared.cell, topic,
+				 name);
+	for (unsigned i = 0; i < TROUBLES; i++)
+		if (troubles[i].code)
+			return (*out = troubles[i]).code;
+	if (group->n_dead)
+		return cell_fail(out, CELL_ABORTED,
+				 "%" PRIu64 " dead letter%s; see: cell stream dead %s %s",
+				 group->n_dead, group->n_dead == 1 ? "" : "s", topic, name);
+	return 0;
+}
+
+void report_health(struct cell_call *call, void *userdata)
+{
+	const struct stream *self = userdata;
+	struct cell_error first = *raft_trouble(self->raft), one;
+	unsigned n = first.code != 0;
+	struct topic *topic;
+	struct group *group;
+
+	topics_walk(topic, self) if (topic->trouble.code && !n++)(void)
+		cell_fail(&first, topic->trouble.code, "topic %s takes no messages: %s",
+			  topic->name, topic->trouble.text);
+	groups_walk(group, self) if (group_trouble(group, &one) < 0 && !n++)(void)
+		cell_fail(&first, one.code, "group %s of %s: %s", group->name,
+			  group->topic->name, one.text);
+	if (n > 1)
+		(void)cell_wrap(&first, first.code, "%u troubles; the first", n);
+	cell_set_health(call, n ? first.text : NULL);
+}
+
+static const char *text_copy(struct cell_call *call, const struct cell_error *error)
+{
+	return error->code ? cell_arena_strdup(cell_arena(call), error->text) : "";
+}
+
+static struct stream_topic_info topic_describe(struct stream *self, struct cell_call *call,
+					       struct topic *topic)
+{
+	struct log *log = topic_log(self, topic);
+	struct stream_topic_info info = { .name = topic->name, .log = log->kind };
+	int r = topic_ensure(self, call, topic);
+	struct group *group;
+
+	info.partitions = topic->partitions;
+	for (uint32_t i = 0; r == 0 && i < info.partitions; i++) {
+		struct log_bounds bounds = { 0 };
+
+		r = log->ops->bounds(log, call, topic->name, i, &bounds);
+		info.messages += bounds.end - bounds.first;
+		info.end += bounds.end;
+	}
+	info.retention_ms = topic->declared.settings->retention_ms;
+	info.trouble = text_copy(call, r < 0 ? cell_error(call) : &topic->trouble);
+	groups_walk(group, self) info.groups +=
+		group->topic == topic && !group->declared.is_dropped;
+	return info;
+}
+
+int report_topics(struct cell_call *call, void *self, const struct stream_name *in,
+		  struct stream_topic_list *out)
+{
+	struct topic *topic, *named = NULL;
+	int r = *in->topic ? rpc_topic(self, call, in->topic, &named) : 0;
+
+	call = cell_within_ms(call, ASK_MS);
+	topics_walk(topic, (struct stream *)self)
+	{
+		struct stream_topic_info info;
+
+		if (r < 0 || (named && topic != named))
+			continue;
+		info = topic_describe(self, call, topic);
+		if (named)
+			info.declared = message_clone(cell_arena(call), &stream_topic_type,
+						      &topic->declared);
+		r = cell_append(call, out->n_topics, out->topics, info);
+	}
+	return r;
+}
+
+/* A lane knows better than the log, which hears of it a little later. */
+static int lag_add(struct group *group, struct cell_call *call, uint32_t partition,
+		   uint64_t *lag)
+{
+	struct log *log = topic_log(group->self, group->topic);
+	const char *topic = group->topic->name;
+	struct log_bounds bounds;
+	uint64_t position;
+	struct lane *lane;
+	int r = log->ops->position(log, call, topic, group->name, partition, &position)
+			?: log->ops->bounds(log, call, topic, partition, &bounds);
+
+	if (r < 0)
+		return r;
+	lanes_walk(lane, group) if (lane->partition == partition && lane->is_open) position =
+		schedule_position(&lane->schedule);
+	position = position > bounds.first ? position : bounds.first;
+	*lag += position < bounds.end ? bounds.end - position : 0;
+	return 0;
+}
+
+static struct stream_group_info group_describe(struct group *group, struct cell_call *call)
+{
+	struct stream_group_info info = { .topic = group->topic->name, .group = group->name };
+	int r = topic_ensure(group->self, call, group->topic);
+	struct cell_error trouble;
+	struct lane *lane;
+
+	for (uint32_t i = 0;
+	     r == 0 && !group->declared.is_dropped && i < group->topic->partitions; i++)
+		r = lag_add(group, call, i, &info.lag);
+	r = r ?: dead_bounds(group, call, &(struct log_bounds){ 0 });
+	lanes_walk(lane, group) info.held += (uint32_t)lane->schedule.n_held;
+	info.cell = cell_arena_strdup(cell_arena(call), group->declared.cell);
+	info.state = group->declared.is_dropped     ? "dropped"
+		     : list_is_empty(&group->lanes) ? "standby"
+						    : "active";
+	info.oldest_ms = oldest_age_ms(group);
+	info.running = group->n_running;
+	info.dead = group->n_dead;
+	info.lost = group->lost;
+	info.delivered = group->n_delivered;
+	info.failed = group->n_failed;
+	(void)group_trouble(group, &trouble);
+	info.trouble = text_copy(call, r < 0 ? cell_error(call) : &trouble);
+	return info;
+}
+
+int report_lag(struct cell_call *call, void *self, const struct stream_name *in,
+	       struct stream_group_list *out)
+{
+	struct topic *named = NULL;
+	struct group *group;
+	int r = *in->topic ? rpc_topic(self, call, in->topic, &named) : 0;
+
+	call = cell_within_ms(call, ASK_MS);
+	groups_walk(group,
+		    (struct stream *)self) if (r == 0 && (!named || group->topic == named) &&
+					       (!*in->group ||
+						strcmp(group->name, in->group) == 0)) r =
+		cell_append(call, out->n_groups, out->groups, group_describe(group, call));
+	return r;
+}

@@ -1,0 +1,393 @@
+/* The methods of proto/stream.proto and proto/deliver.proto. */
+#include "deliver.cell.h"
+#include "stream.h"
+
+#include <cell/internal/clock.h>
+#include <cell/internal/deliver.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/node.h>
+
+#define TAIL_RECORDS 256
+#define TAIL_BYTES   ((size_t)1 << 20)
+#define TAIL_POLL_MS 200 /* only for a topic with several partitions */
+
+/* ---- who calls ---- */
+
+int rpc_caller(struct stream *self, struct cell_call *call, const char **ret_name)
+{
+	const struct cell_peer *peer = cell_call_peer(call);
+
+	if (strcmp(peer->cell, STREAM_CELL) == 0)
+		return cell_refuse(call, CELL_PERMISSION_DENIED,
+				   "this method is not for fellows");
+	*ret_name = strcmp(peer->node, self->node) == 0
+			    ? peer->cell
+			    : cell_arena_printf(cell_arena(call), "%.63s@%.63s", peer->cell,
+						peer->node);
+	return *ret_name ? 0 : no_memory(cell_error_slot(call), "a name");
+}
+
+int rpc_topic(struct stream *self, struct cell_call *call, const char *name,
+	      struct topic **ret_topic)
+{
+	*ret_topic = topic_find(self, name);
+	return *ret_topic ? 0
+			  : cell_refuse(call, CELL_NOT_FOUND,
+					"there is no topic '%.128s'; see: cell stream topics",
+					name);
+}
+
+static int owner_check(struct cell_call *call)
+{
+	return cell_call_peer(call)->is_owner
+		       ? 0
+		       : cell_refuse(call, CELL_PERMISSION_DENIED,
+				     "only the node's owner may do that");
+}
+
+static int owned_group(struct stream *self, struct cell_call *call, const char *topic,
+		       const char *name, struct group **ret_group)
+{
+	int r = owner_check(call) ?: rpc_topic(self, call, topic, &(struct topic *){ 0 });
+
+	*ret_group = group_find(self, topic, name);
+	return r < 0 || *ret_group
+		       ? r
+		       : cell_refuse(call, CELL_NOT_FOUND,
+				     "topic %s has no group '%.64s'; see: cell stream lag",
+				     topic, name);
+}
+
+/* ---- publishing ---- */
+
+const char *rpc_new_id(struct stream *self, struct cell_call *call)
+{
+	return cell_arena_printf(cell_arena(call), "%016" PRIx64 "-%" PRIx64, self->id_base,
+				 ++self->n_ids);
+}
+
+static int message_check(struct cell_call *call, const struct stream_message *it)
+{
+	if (it->n_value > RECORD_VALUE_MAX || it->n_key > RECORD_KEY_MAX)
+		return cell_refuse(
+			call, CELL_INVALID_ARGUMENT,
+			"a message has at most 1 MiB, and its key %d bytes; this one has "
+			"%zu and %zu",
+			RECORD_KEY_MAX, it->n_value, it->n_key);
+	if (strlen(it->id) > RECORD_ID_MAX || strlen(it->user) > RECORD_TEXT_MAX ||
+	    strlen(it->type) > RECORD_TEXT_MAX || (it->n_trace && it->n_trace != TRACE_BYTES))
+		return cell_refuse(
+			call, CELL_INVALID_ARGUMENT,
+			"an id has at most %d bytes, a user or a type %d, and a trace %d",
+			RECORD_ID_MAX, RECORD_TEXT_MAX, TRACE_BYTES);
+	return 0;
+}
+
+/* An id begins with its sender's name. So nobody can suppress the message of another. */
+static int record_make(struct stream *self, struct cell_call *call, const char *from,
+		       const struct stream_message *in, struct stream_record *record)
+{
+	const uint8_t *trace = in->n_trace ? in->trace : cell_call_trace(call);
+	struct cell_arena *arena = cell_arena(call);
+	char text[56];
+
+	*record = (struct stream_record){ .n_key = in->n_key,
+					  .key = in->key,
+					  .n_value = in->n_value,
+					  .value = in->value,
+					  .time_ms = (int64_t)clock_ms(CLOCK_REALTIME) };
+	return record_add(call, record, HEADER_ID,
+			  *in->id ? cell_arena_printf(arena, "%s/%s", from, in->id)
+				  : rpc_new_id(self, call))
+		?: record_add(call, record, HEADER_FORMAT, in->is_json ? FORMAT_JSON : FORMAT_PROTOBUF)
+		?: record_add(call, record, HEADER_TYPE, in->type)
+		?: record_add(call, record, HEADER_FROM, from)
+		?: record_add(call, record, HEADER_USER, in->user)
+		?: record_add(call, record, HEADER_TRACE,
+			      trace ? cell_arena_strdup(arena, record_trace_write(trace, text)) : "");
+}
+
+static int target_find(struct stream *self, struct cell_call *call, const char *from,
+		       const struct stream_message *in, struct topic **ret_topic)
+{
+	int r = message_check(call, in);
+
+	if (r == 0 && !(*ret_topic = topic_find(self, in->topic)))
+		r = topic_declare(self, call, &(struct stream_topic){ .name = in->topic },
+				  &(struct declaring){ .by = from })
+			    ?: rpc_topic(self, call, in->topic, ret_topic);
+	return r < 0 || cell_call_peer(call)->is_owner
+		       ? r
+		       : topic_check_writer(*ret_topic, call, from);
+}
+
+static int records_append(struct stream *self, struct cell_call *call, struct topic *topic,
+			  struct stream_record *records, size_t n)
+{
+	int r = topic_ensure(self, call, topic);
+	struct log *log = topic_log(self, topic);
+
+	r = r ?: log->ops->append(log, call, topic->name, records, n);
+	if (r == 0)
+		topic->trouble.code = 0;
+	else if (r != CELL_INVALID_ARGUMENT && r != CELL_CANCELLED)
+		(void)cell_fail(&topic->trouble, r, "%s", cell_error(call)->text);
+	if (!topic->has_expiry)
+		cell_event_set(&self->expiry);
+	return r;
+}
+
+/* It checks all messages first. Those of one topic then go to the log together. */
+static int publish(struct cell_call *call, void *self, const struct stream_batch *in,
+		   struct stream_receipt *out)
+{
+	const size_t n_all = in->n_messages;
+	struct stream_record *records =
+		cell_arena_calloc(cell_arena(call), n_all, sizeof *records);
+	struct topic **topics =
+		cell_arena_calloc(cell_arena(call), n_all, sizeof(struct topic *));
+	const char *from = "";
+	int r = records && topics ? rpc_caller(self, call, &from)
+				  : no_memory(cell_error_slot(call), "%zu messages", n_all);
+
+	for (size_t i = 0; r == 0 && i < n_all; i++)
+		r = target_find(self, call, from, &in->messages[i], &topics[i]);
+	for (size_t first = 0; r == 0 && first < n_all; first++) {
+		struct topic *topic = topics[first];
+		const bool has_last = topics[n_all - 1] == topic;
+		size_t n = 0;
+
+		for (size_t i = first; r == 0 && topic && i < n_all; i++) {
+			if (topics[i] != topic)
+				continue;
+			topics[i] = NULL;
+			r = record_make(self, call, from, &in->messages[i], &records[n++]);
+		}
+		if (r == 0 && n)
+			r = records_append(self, call, topic, records, n);
+		if (r == 0 && n && has_last)
+			*out = (struct stream_receipt){ records[n - 1].partition,
+							records[n - 1].offset };
+	}
+	return r;
+}
+
+/* ---- declaring ---- */
+
+static int declared_log(const struct declaring *how, int r)
+{
+	if (r == 0 && how->change)
+		cell_log(CELL_LOG_INFO, "catalog", "declared", "change=\"%s\"", how->change);
+	if (r == 0 && how->warning)
+		cell_log(CELL_LOG_WARN, "catalog", "declared", "warning=\"%s\"",
+			 how->warning);
+	return r;
+}
+
+static int declare(struct cell_call *call, void *self, const struct stream_topic *in)
+{
+	struct declaring how = { .is_trusted = cell_call_peer(call)->is_owner };
+	int r = rpc_caller(self, call, &how.by);
+
+	if (how.is_trusted)
+		how.by = in->program;
+	return r ?: declared_log(&how, topic_declare(self, call, in, &how));
+}
+
+static int method_register(struct stream *self, struct cell_call *call,
+			   const struct ops_schema_report *report,
+			   const struct schema_method *method, struct fields *taken)
+{
+	struct declaring how = { .by = cell_call_peer(call)->cell };
+	struct stream_subscription mark;
+	struct fields fields = { 0 };
+	char name[GROUP_NAME_MAX + 1];
+	int r = schema_mark(&method->options, MARK_SUBSCRIBE, &stream_subscription_type,
+			    &mark, cell_arena(call), cell_error_slot(call));
+
+	if (r <= 0)
+		return r;
+	if (!*mark.group)
+		mark.group = cell_arena_printf(cell_arena(call), "%s-%s", how.by,
+					       schema_snake(name, sizeof name, method->name))
+				     ?: "";
+	for (size_t i = 0; i < taken->n; i++)
+		if (strcmp(taken->items[i].path, mark.topic) == 0 &&
+		    strcmp(taken->items[i].kind, mark.group) == 0)
+			return cell_refuse(
+				call, CELL_ALREADY_EXISTS,
+				"%s: another method has the group %s; give each its own",
+				method->name, mark.group);
+	r = fields_add(call, taken, "", mark.topic, false, mark.group)
+		    ?: fields_add_message(call, &fields, "", method->in, 0);
+	r = r
+		    ?: group_declare(self, call,
+				     &(struct topics_group){
+					     .settings = &mark,
+					     .cell = how.by,
+					     .n_fields = fields.n,
+					     .fields = fields.items,
+					     .method = method->full_name,
+					     .n_schema = report->n_file_descriptor_set,
+					     .schema = report->file_descriptor_set },
+				     &how);
+	return r < 0 ? cell_wrap(cell_error_slot(call), r, "%s", method->name)
+		     : declared_log(&how, 0);
+}
+
+/* Every cell has the channel deliver. Only its manifest can give it the right to read topics.
+ */
+static int subscriber_check(struct stream *self, struct cell_call *call)
+{
+	const struct cell_peer *peer = cell_call_peer(call);
+
+	if (peer->is_outside || strcmp(peer->node, self->node) != 0)
+		return cell_refuse(
+			call, CELL_PERMISSION_DENIED,
+			"only a cell of this node subscribes; start it with `cell run`");
+	if (!cell_caller_has_channel(call, CELL_CHANNEL_APP))
+		return cell_refuse(
+			call, CELL_PERMISSION_DENIED,
+			"%s may not subscribe; add \"stream = app\" under [uses] of %s.cell",
+			peer->cell, peer->cell);
+	return 0;
+}
+
+static int subscribe(struct cell_call *call, void *self, const struct ops_schema_report *in)
+{
+	struct schema *schema = NULL;
+	struct fields taken = { 0 };
+	int r = subscriber_check(self, call)
+			?: schema_parse(&schema, in->file_descriptor_set,
+					in->n_file_descriptor_set, in->services,
+					in->n_services, cell_error_slot(call));
+
+	for (size_t i = 0; r == 0 && i < schema->n_files; i++)
+		for (size_t k = 0; k < schema->files[i].n_services; k++) {
+			const struct schema_service *service = &schema->files[i].services[k];
+
+			for (size_t m = 0;
+			     r == 0 && service->is_served && m < service->n_methods; m++)
+				r = method_register(self, call, in, &service->methods[m],
+						    &taken);
+		}
+	schema_release(schema);
+	return r;
+}
+
+/* ---- for the owner ---- */
+
+/* Send the records from LEFT->first to LEFT->end, or with FOLLOWS all that there are. */
+static int tail_send(struct log *log, struct cell_call *call, struct log_range range,
+		     struct log_bounds *left, bool follows, struct stream_record_sink *out)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct log_batch batch = { .n = 1 };
+	int r = 0;
+
+	while (r == 0 && (follows ? batch.n : left->first < left->end)) {
+		range.from = left->first;
+		r = log->ops->read(log, call, &range, &batch);
+		for (size_t i = 0; r == 0 && i < batch.n; i++)
+			if (follows || batch.records[i].offset < left->end)
+				r = stream_record_send(out, &batch.records[i]);
+		left->first = batch.next;
+		cell_rewind(call, mark);
+	}
+	return r;
+}
+
+static int tail_run(struct stream *self, struct cell_call *call,
+		    const struct stream_tailing *in, struct topic *topic,
+		    struct stream_record_sink *out)
+{
+	struct log_range range = { topic->name, .max = TAIL_RECORDS, .max_bytes = TAIL_BYTES,
+				   .waits = true };
+	struct log *log = topic_log(self, topic);
+	const uint32_t n = *in->group ? 1 : topic->partitions;
+	struct log_bounds *left = cell_arena_calloc(cell_arena(call), n, sizeof *left);
+	struct group *group;
+	int r = left ? 0 : no_memory(cell_error_slot(call), "%u partitions", n);
+
+	if (r == 0 && *in->group) {
+		r = owned_group(self, call, in->topic, in->group, &group)
+			    ?: dead_bounds(group, call, left);
+		range.topic = r == 0 ? group->dead_topic : NULL;
+		return r ?: tail_send(log, call, range, left, false, out);
+	}
+	for (; r == 0 && range.partition < n; range.partition++) {
+		struct log_bounds *it = &left[range.partition];
+
+		r = log->ops->bounds(log, call, topic->name, range.partition, it);
+		if (it->end - it->first > in->last)
+			it->first = it->end - in->last;
+		r = r ?: tail_send(log, call, range, it, false, out);
+	}
+	range.waits = n == 1;
+	while (r == 0 && in->follows) {
+		for (range.partition = 0; r == 0 && range.partition < n; range.partition++)
+			r = tail_send(log, call, range, &left[range.partition], true, out);
+		r = r ?: cell_sleep_ms(call, TAIL_POLL_MS);
+	}
+	return r;
+}
+
+static int tail(struct cell_call *call, void *self, const struct stream_tailing *in,
+		struct stream_record_sink *out)
+{
+	struct topic *topic = NULL;
+	int r = owner_check(call) ?: rpc_topic(self, call, in->topic, &topic) ?: topic_ensure(self, call, topic);
+
+	if (r < 0)
+		return r;
+	cell_idle_begin(call);
+	r = tail_run(self, call, in, topic, out);
+	cell_idle_end(call);
+	return r;
+}
+
+static int seek(struct cell_call *call, void *self, const struct stream_seeking *in)
+{
+	struct group *group;
+
+	if (in->to < STREAM_SEEKING_TO_HERE || in->to > STREAM_SEEKING_TO_TIME)
+		return cell_refuse(call, CELL_INVALID_ARGUMENT, "to: %d is not known",
+				   (int)in->to);
+	return owned_group(self, call, in->topic, in->group, &group)
+		       ?: group_seek(group, call, in);
+}
+
+static int redrive(struct cell_call *call, void *self, const struct stream_redriving *in,
+		   struct stream_redriven *out)
+{
+	struct group *group;
+
+	return owned_group(self, call, in->topic, in->group, &group)
+		       ?: dead_redrive(group, call, in, out);
+}
+
+static int drop(struct cell_call *call, void *self, const struct stream_name *in)
+{
+	struct group *group;
+
+	return owned_group(self, call, in->topic, in->group, &group)
+		       ?: group_drop(group, call);
+}
+
+int rpc_serve(struct stream *self, struct cell_call *call)
+{
+	static const struct stream_handlers handlers = {
+		.publish = publish,
+		.declare = declare,
+		.topics = report_topics,
+		.lag = report_lag,
+		.tail = tail,
+		.seek = seek,
+		.redrive = redrive,
+		.drop = drop,
+	};
+	static const struct deliver_deliverer_handlers deliverer = { .register_ = subscribe };
+
+	return cell_serve(call, &stream_service, &handlers, self)
+		       ?: cell_serve(call, &deliver_deliverer_service, &deliverer, self);
+}

@@ -1,0 +1,255 @@
+#include "schedule.h"
+
+#include <cell/cell.h>
+#include <errno.h>
+#include <stdlib.h>
+
+/* Keys with one hash count as one key. That costs only parallelism. */
+struct schedule_key {
+	struct hash_link link;
+	struct slot *first, *last;
+	uint64_t resume; /* its messages from here on were skipped; or SCHEDULE_NEVER */
+};
+
+#define key_of(it) cell_container_of(it, struct schedule_key, link)
+#define keys_walk(it, schedule)                                                              \
+	for (struct hash_link *it = hash_each(&(schedule)->keys, NULL), *after;              \
+	     it && (after = hash_each(&(schedule)->keys, it), true); it = after)
+
+void schedule_init(struct schedule *schedule, uint64_t position, size_t max_slots,
+		   size_t max_bytes)
+{
+	*schedule = (struct schedule){ .next = position,
+				       .max_slots = max_slots,
+				       .max_bytes = max_bytes };
+	list_init(&schedule->slots);
+}
+
+static void slot_free(struct schedule *schedule, struct slot *slot)
+{
+	schedule->used[slot->reader].slots--;
+	schedule->used[slot->reader].bytes -= slot->len;
+	list_unlink(&slot->node);
+	free(slot);
+}
+
+void schedule_deinit(struct schedule *schedule)
+{
+	struct slot *slot;
+
+	list_walk(slot, &schedule->slots, struct slot, node)
+		slot_free(schedule, slot);
+	keys_walk(it, schedule) free(key_of(it));
+	hash_deinit(&schedule->keys);
+}
+
+static bool key_is_held(const struct schedule_key *key)
+{
+	return key->first && key->first->due_ms;
+}
+
+static bool key_is_behind(const struct schedule_key *key)
+{
+	return key->resume != SCHEDULE_NEVER && !key_is_held(key);
+}
+
+static void key_free_if_idle(struct schedule *schedule, struct schedule_key *key)
+{
+	if (key->first || key->resume != SCHEDULE_NEVER)
+		return;
+	hash_remove(&schedule->keys, &key->link);
+	free(key);
+}
+
+static void key_spill(struct schedule *schedule, struct schedule_key *key)
+{
+	struct slot *slot = key->first->follower;
+
+	if (!slot)
+		return;
+	schedule->n_skipped += key->resume == SCHEDULE_NEVER;
+	key->resume = slot->offset;
+	key->last = key->first;
+	key->last->follower = NULL;
+	for (struct slot *follower; slot; slot = follower) {
+		follower = slot->follower;
+		slot_free(schedule, slot);
+	}
+}
+
+static bool is_full(const struct schedule *schedule, enum schedule_reader reader)
+{
+	return schedule->used[reader].slots >= schedule->max_slots ||
+	       schedule->used[reader].bytes >= schedule->max_bytes ||
+	       (reader == SCHEDULE_FORWARD && schedule->n_skipped >= schedule->max_slots);
+}
+
+uint64_t schedule_wanted(struct schedule *schedule, enum schedule_reader reader)
+{
+	uint64_t from = SCHEDULE_NEVER;
+
+	if (schedule->n_held && is_full(schedule, reader))
+		keys_walk(it, schedule) if (key_is_held(key_of(it)))
+			key_spill(schedule, key_of(it));
+	if (is_full(schedule, reader))
+		return SCHEDULE_NEVER;
+	if (reader == SCHEDULE_FORWARD)
+		return schedule->next;
+	if (schedule->n_skipped)
+		keys_walk(it, schedule) if (key_is_behind(key_of(it)) &&
+					    key_of(it)->resume < from) from =
+			key_of(it)->resume;
+	return from;
+}
+
+/* A record without a key waits for no other. */
+static uint64_t hash_of(const struct stream_record *record)
+{
+	return record->n_key ? hash_bytes(0, record->key, record->n_key)
+			     : hash_bytes(1, &record->offset, sizeof record->offset);
+}
+
+static int slot_add(struct schedule *schedule, enum schedule_reader reader,
+		    struct schedule_key *key, const struct stream_record *record)
+{
+	struct slot *slot = malloc(sizeof *slot + stream_record_type.bound(record));
+
+	if (!slot)
+		return -ENOMEM;
+	*slot = (struct slot){ .key = key,
+			       .offset = record->offset,
+			       .time_ms = record->time_ms,
+			       .reader = reader };
+	slot->len = (size_t)(stream_record_type.encode(record, slot->record) - slot->record);
+	list_append(&schedule->slots, &slot->node);
+	*(key->first ? &key->last->follower : &key->first) = slot;
+	key->last = slot;
+	schedule->used[reader].slots++;
+	schedule->used[reader].bytes += slot->len;
+	return 0;
+}
+
+static int forward_add(struct schedule *schedule, const struct stream_record *record)
+{
+	const uint64_t hash = hash_of(record);
+	struct hash_link *link = hash_first(&schedule->keys, hash);
+	struct schedule_key *key = link ? key_of(link) : calloc(1, sizeof *key);
+
+	if (!link) {
+		if (!key || hash_add(&schedule->keys, &key->link, hash) < 0) {
+			free(key);
+			return -ENOMEM;
+		}
+		key->resume = SCHEDULE_NEVER;
+	}
+	if (key->resume == SCHEDULE_NEVER &&
+	    slot_add(schedule, SCHEDULE_FORWARD, key, record) < 0) {
+		key_free_if_idle(schedule, key);
+		return -ENOMEM;
+	}
+	schedule->next = record->offset + 1;
+	return 0;
+}
+
+/* A key takes records only from a read that began at or before its place. */
+static int back_add(struct schedule *schedule, uint64_t from,
+		    const struct stream_record *record)
+{
+	struct hash_link *link = hash_first(&schedule->keys, hash_of(record));
+	struct schedule_key *key = link ? key_of(link) : NULL;
+
+	if (!key || !key_is_behind(key) || key->resume < from ||
+	    key->resume > record->offset || record->offset >= schedule->next)
+		return 0;
+	if (slot_add(schedule, SCHEDULE_BACK, key, record) < 0)
+		return -ENOMEM;
+	key->resume = record->offset + 1;
+	return 0;
+}
+
+static void back_advance(struct schedule *schedule, uint64_t from, uint64_t next)
+{
+	keys_walk(it, schedule)
+	{
+		struct schedule_key *key = key_of(it);
+
+		if (!key_is_behind(key) || key->resume < from || key->resume > next)
+			continue;
+		key->resume = next < schedule->next ? next : SCHEDULE_NEVER;
+		schedule->n_skipped -= key->resume == SCHEDULE_NEVER;
+		key_free_if_idle(schedule, key);
+	}
+}
+
+int schedule_add(struct schedule *schedule, enum schedule_reader reader, uint64_t from,
+		 const struct stream_record *records, size_t n, uint64_t next)
+{
+	for (size_t i = 0; i < n; i++)
+		if ((reader == SCHEDULE_BACK ? back_add(schedule, from, &records[i])
+					     : forward_add(schedule, &records[i])) < 0)
+			return -ENOMEM;
+	if (reader == SCHEDULE_BACK)
+		back_advance(schedule, from, next);
+	else if (next > schedule->next)
+		schedule->next = next;
+	return 0;
+}
+
+struct slot *schedule_peek(const struct schedule *schedule, uint64_t now_ms, uint64_t *due_ms)
+{
+	size_t n_keys = schedule->keys.n;
+	struct slot *slot;
+
+	list_walk(slot, &schedule->slots, struct slot, node) {
+		if (slot->key->first != slot)
+			continue;
+		if (!slot->is_running && slot->due_ms <= now_ms)
+			return slot;
+		if (!slot->is_running && slot->due_ms < *due_ms)
+			*due_ms = slot->due_ms;
+		if (--n_keys == 0)
+			break;
+	}
+	return NULL;
+}
+
+void schedule_retry(struct schedule *schedule, struct slot *slot, uint64_t due_ms)
+{
+	schedule->n_held += !slot->due_ms;
+	slot->due_ms = due_ms;
+	slot->is_running = false;
+}
+
+void schedule_finish(struct schedule *schedule, struct slot *slot)
+{
+	struct schedule_key *key = slot->key;
+
+	schedule->n_held -= slot->due_ms != 0;
+	key->first = slot->follower;
+	slot_free(schedule, slot);
+	key_free_if_idle(schedule, key);
+}
+
+uint64_t schedule_position(const struct schedule *schedule)
+{
+	uint64_t position = schedule->next;
+
+	keys_walk(it, schedule)
+	{
+		const struct schedule_key *key = key_of(it);
+		uint64_t oldest = key->first ? key->first->offset : key->resume;
+
+		position = oldest < position ? oldest : position;
+	}
+	return position;
+}
+
+int64_t schedule_oldest_ms(const struct schedule *schedule)
+{
+	int64_t oldest_ms = INT64_MAX;
+	const struct slot *slot;
+
+	list_walk(slot, &schedule->slots, struct slot, node)
+		oldest_ms = slot->time_ms < oldest_ms ? slot->time_ms : oldest_ms;
+	return oldest_ms;
+}

@@ -1,0 +1,72 @@
+/*
+ * Which message of one partition a group may handle next. Pure.
+ *
+ * A window of messages is in memory. Of each key only the oldest may run. If that one fails,
+ * the key is held, and its later messages pile up. When they fill the window, they are
+ * dropped from it, and the key notes where it must resume. Reading forward then skips the
+ * key. Once the failed message is finished, a second reader goes back for the key until it
+ * has caught up.
+ */
+#pragma once
+
+#include "stream.cell.h"
+
+#include <cell/internal/hash.h>
+#include <cell/internal/list.h>
+
+#define SCHEDULE_NEVER UINT64_MAX
+
+enum schedule_reader { SCHEDULE_FORWARD, SCHEDULE_BACK };
+
+struct slot {
+	struct list node;
+	struct slot *follower; /* the next one of its key */
+	struct schedule_key *key;
+	uint64_t offset;
+	int64_t time_ms;
+	uint64_t due_ms;   /* of its next attempt; 0 = it has not failed */
+	uint32_t attempts; /* the caller's, as is the next */
+	bool is_suspect;
+	bool is_running;
+	enum schedule_reader reader;
+	size_t len;
+	uint8_t record[]; /* encoded */
+};
+
+struct schedule {
+	struct list slots; /* in the order of arrival */
+	struct hash keys;
+	uint64_t next;            /* the forward reader's offset */
+	size_t n_held, n_skipped; /* keys */
+	/* A reader stops at these limits, so one batch may exceed them. */
+	size_t max_slots, max_bytes;
+	struct {
+		size_t slots, bytes;
+	} used[2];
+};
+
+void schedule_init(struct schedule *schedule, uint64_t position, size_t max_slots,
+		   size_t max_bytes);
+void schedule_deinit(struct schedule *schedule);
+
+/* The offset from which READER should read now; SCHEDULE_NEVER if it should wait. */
+uint64_t schedule_wanted(struct schedule *schedule, enum schedule_reader reader);
+/* READER has read the N RECORDS from FROM up to NEXT. 0, or -ENOMEM: read them again. */
+int schedule_add(struct schedule *schedule, enum schedule_reader reader, uint64_t from,
+		 const struct stream_record *records, size_t n, uint64_t next);
+
+/*
+ * A message that may run now, or NULL. The caller sets `is_running` if it takes it. Lowers
+ * *DUE_MS to the time of the retries that it has passed over.
+ */
+struct slot *schedule_peek(const struct schedule *schedule, uint64_t now_ms,
+			   uint64_t *due_ms);
+/* SLOT has failed, and holds its key until its next attempt at DUE_MS, which is not 0. */
+void schedule_retry(struct schedule *schedule, struct slot *slot, uint64_t due_ms);
+/* SLOT is handled or a dead letter. It is freed. */
+void schedule_finish(struct schedule *schedule, struct slot *slot);
+
+/* All messages below this offset are finished. */
+uint64_t schedule_position(const struct schedule *schedule);
+/* The time of the oldest message in the window; INT64_MAX if it is empty. */
+int64_t schedule_oldest_ms(const struct schedule *schedule);

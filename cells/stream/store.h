@@ -1,0 +1,53 @@
+/*
+ * Records and notes in one store of libcellstore. Its keys, with numbers in big-endian:
+ *
+ *	'r' TOPIC 0 OFFSET    a Record of proto/stream.proto, without its offset
+ *	'e' TOPIC 0           the next offset
+ *	'i' TOPIC 0 ID        the offset of a record that may be sent again
+ *	'n' NAME              a note: the catalog, positions, and what raft.c keeps
+ *
+ * Only store_apply() waits for the disk, and only it may run on another thread.
+ */
+#pragma once
+
+#include "log.h"
+#include "topics.cell.h"
+
+#include <cell/store.h>
+
+/* One change of the kind TRIM removes at most so many records. */
+#define STORE_TRIM_MAX 1024
+
+#define NOTE_VALUE(change) ((struct cell_bytes){ (change)->n_value, (change)->value })
+
+struct store {
+	struct cell_store *map; /* NULL: it is closed, and reads fail with CELL_UNAVAILABLE */
+	size_t touched_bytes;   /* since its pages last left our memory */
+};
+
+/* Creates FOLDER. MAX_BYTES 0: no limit. */
+int store_open(struct store *store, const char *folder, uint64_t max_bytes,
+	       struct cell_error *err);
+void store_close(struct store *store);
+
+/* Make all N CHANGES or none, durably, and write a number of RESULTS for each. */
+int store_apply(struct store *store, const struct topics_change *changes, size_t n,
+		uint64_t *results, struct cell_error *err);
+/* The same on a thread, while CALL waits. */
+int store_apply_aside(struct store *store, struct cell_call *call,
+		      const struct topics_change *changes, size_t n, uint64_t *results);
+
+/* As the functions of a log, but they never wait. */
+int store_read(struct store *store, struct cell_call *call, const struct log_range *range,
+	       struct log_batch *ret_batch);
+int store_bounds(struct store *store, struct cell_call *call, const char *topic,
+		 struct log_bounds *ret_bounds);
+
+/* The note NAME, in CALL. It is empty if there is none. */
+int store_note(struct store *store, struct cell_call *call, const char *name,
+	       struct cell_bytes *ret_value);
+/* All notes whose names begin with PREFIX, as changes in CALL. */
+int store_notes(struct store *store, struct cell_call *call, const char *prefix,
+		struct topics_entry *ret_notes);
+/* Send all keys and values to SINK, as of one moment. Waits for SINK. */
+int store_send(struct store *store, struct cell_call *call, struct topics_entry_sink *sink);

@@ -1,0 +1,236 @@
+/* The state of the cell `stream`, and what its files share. Functions with a call may wait.
+ */
+#pragma once
+
+#include "embedded.h"
+#include "fit.h"
+#include "record.h"
+#include "schedule.h"
+
+#include <cell/cell.h>
+#include <cell/kit.h>
+
+#define TOPICS_MAX     4096
+#define GROUPS_MAX     512
+#define PARALLEL_MAX   256
+#define RETRIES_MAX    1000000
+#define TIMEOUT_MAX_MS 3600000
+#define BACKOFF_MAX_MS 300000
+#define RETENTION_MS   (7 * UINT64_C(86400000))
+#define MARK_SUBSCRIBE 211050
+
+struct stream {
+	struct cell_call *root;
+	const char *folder, *node;
+	uint64_t max_bytes;    /* of each store; 0 = no limit */
+	struct embedded local; /* it also has the catalog */
+	struct log *log;       /* for topics: `local`, or a broker */
+	struct raft *raft;
+	struct list topics, groups; /* nothing leaves them before the end */
+	size_t n_topics, n_groups;
+	struct task_lock catalog; /* held while one of them changes */
+	struct cell_event expiry; /* wakes retention.c */
+	uint64_t id_base, n_ids;
+	bool is_ending;
+};
+
+/* A `declared` and its `type` are replaced by a change, so nobody keeps them across a wait.
+ */
+struct topic {
+	struct list node;
+	char name[TOPIC_NAME_MAX + 1];
+	struct cell_arena arena;
+	struct stream_topic declared; /* it always has settings */
+	struct schema *schema;
+	const struct schema_message *type; /* NULL until a publisher has told it */
+	uint32_t partitions;               /* 0 until its log has it */
+	bool is_news;                      /* other nodes have not heard of its last change */
+	bool has_expiry;                   /* retention.c will look at it again */
+	struct cell_error trouble;         /* of the last publish */
+};
+
+enum group_trouble {
+	TROUBLE_CLAIM,
+	TROUBLE_READ,
+	TROUBLE_REACH,
+	TROUBLE_DEAD,
+	TROUBLE_COMMIT,
+	TROUBLES
+};
+
+struct group {
+	struct list node;
+	struct stream *self;
+	struct topic *topic;
+	char name[GROUP_NAME_MAX + 1];
+	char dead_topic[TOPIC_NAME_MAX + GROUP_NAME_MAX + 8];
+	struct cell_arena arena;
+	struct topics_group declared;
+	struct schema *schema;
+	const struct schema_message *type; /* NULL until its cell has run */
+	bool has_begun;                    /* these two are newer than those in `declared` */
+	uint64_t lost;
+
+	/* group.c and lane.c */
+	struct task_lock control;  /* held to start, stop, seek and redrive */
+	struct task_lock steering; /* held while lanes start or stop */
+	struct cell_call *supervisor;
+	bool is_supervised, is_leaving;
+	struct log *log;
+	struct log_share share;
+	struct list lanes;
+	struct list chores;
+	bool is_stopping;         /* its lanes are */
+	struct condition steered; /* its lanes have changed */
+	struct condition settled; /* a chore, a delivery or the supervisor has ended */
+
+	/* deliver.c */
+	struct cell_pool *pool;
+	struct task_lock pooling;
+	struct cell_timer *timer;
+	enum { FIT_UNKNOWN, FIT_SAME, FIT_RENUMBERED } fit;
+	unsigned n_running;
+	uint64_t n_started;
+	bool is_exclusive; /* no further delivery may start */
+	bool is_redriving; /* the same */
+	uint64_t pause_ms, paused_until_ms;
+
+	bool has_dead_topic;
+	uint64_t n_dead, n_delivered, n_failed;
+	struct cell_error troubles[TROUBLES];
+};
+
+/* A group's work on one partition. */
+struct lane {
+	struct list node;
+	struct group *group;
+	uint32_t partition;
+	bool is_open; /* it has its position, and so a schedule */
+	struct schedule schedule;
+	struct cell_event room; /* wakes the forward reader */
+	bool awaits_room, reads_back, commits;
+	uint64_t committed;
+	/* Sorted offsets that are dead letters already: see dead.c. */
+	uint64_t *buried;
+	size_t n_buried, buried_room;
+	bool knows_buried;
+	struct task_lock burying;
+};
+
+#define topics_walk(it, self) list_walk(it, &(self)->topics, struct topic, node)
+#define groups_walk(it, self) list_walk(it, &(self)->groups, struct group, node)
+#define lanes_walk(it, group) list_walk(it, &(group)->lanes, struct lane, node)
+
+/* ---- catalog.c: topics and groups, in memory and on the disk ---- */
+
+int catalog_load(struct stream *self, struct cell_call *call);
+void catalog_deinit(struct stream *self);
+/* From now on, the cell starts with its node. */
+int catalog_deploy(struct stream *self, struct cell_call *call);
+/* NULL if there is none. */
+struct topic *topic_find(const struct stream *self, const char *name);
+struct group *group_find(const struct stream *self, const char *topic, const char *name);
+/* With the lock `catalog`: store DECLARED, and then use it. The topic or group may be new. */
+int topic_store(struct stream *self, struct cell_call *call,
+		const struct stream_topic *declared);
+int group_store(struct stream *self, struct cell_call *call,
+		const struct topics_group *declared);
+/* Store `lost` and `has_begun`. It takes the lock. */
+int group_save(struct group *group, struct cell_call *call);
+struct log *topic_log(struct stream *self, const struct topic *topic);
+/* Make sure that its log has it, and set `partitions`. */
+int topic_ensure(struct stream *self, struct cell_call *call, struct topic *topic);
+
+/* ---- declare.c: who may declare what, and which changes are safe ---- */
+
+struct declaring {
+	const char *by;  /* a cell, or a program */
+	bool is_trusted; /* the node's owner, or a build */
+	bool is_build;
+	bool is_learned; /* from another node */
+	bool only_checks;
+	const char *change, *warning; /* results, for people; or NULL */
+};
+
+int topic_declare(struct stream *self, struct cell_call *call, const struct stream_topic *in,
+		  struct declaring *how);
+int group_declare(struct stream *self, struct cell_call *call, const struct topics_group *in,
+		  struct declaring *how);
+/* 0, or CELL_PERMISSION_DENIED. */
+int topic_check_writer(const struct topic *topic, struct cell_call *call, const char *cell);
+int topic_check_reader(const struct topic *topic, struct cell_call *call, const char *cell);
+
+/* ---- group.c: a group's life ---- */
+
+/* Deliver, unless it does already or is dropped. Never waits. */
+void group_start(struct group *group);
+/* With the lock `control`: let its handlers end, and store its positions. */
+void group_stop(struct group *group, struct cell_call *call);
+int group_seek(struct group *group, struct cell_call *call, const struct stream_seeking *in);
+int group_drop(struct group *group, struct cell_call *call);
+/* Keep CALL's error as a trouble if R is negative; else clear the trouble. Returns R. */
+int group_note(struct group *group, enum group_trouble trouble, struct cell_call *call,
+	       int r);
+
+/* ---- lane.c: reading, and storing positions ---- */
+
+/* Both need the lock `steering`. */
+int lanes_start(struct group *group, struct cell_call *call);
+void lanes_stop(struct group *group, struct cell_call *call);
+/* Its schedule has changed: read and commit as needed. Never waits. */
+void lane_proceed(struct lane *lane);
+
+/* ---- deliver.c ---- */
+
+enum outcome {
+	OUTCOME_DONE,
+	OUTCOME_FAILED,
+	OUTCOME_CRASHED,  /* the instance ended under the call */
+	OUTCOME_BROKEN,   /* no attempt can succeed */
+	OUTCOME_UNREACHED /* the message is not to blame */
+};
+
+/* Start all deliveries that may run now. Never waits. USERDATA is the group. */
+void deliver_due(void *userdata);
+/* One attempt, counted from 1. Unless it is done, CALL has the error. */
+enum outcome deliver_once(struct group *group, struct cell_call *call,
+			  const struct stream_record *record, uint32_t attempt);
+/* What makes RECORD unique in its topic. Returns OUT. */
+char *deliver_id(const struct stream_record *record, char out[static RECORD_TEXT_MAX + 1]);
+
+/* ---- dead.c: dead letters ---- */
+
+/* Make RECORD a dead letter, with CALL's error as the reason. */
+int dead_add(struct lane *lane, struct cell_call *call, const struct stream_record *record,
+	     uint32_t attempts);
+/* The offsets in `dead_topic` of the letters that wait. Also sets `n_dead`. */
+int dead_bounds(struct group *group, struct cell_call *call, struct log_bounds *ret_bounds);
+int dead_redrive(struct group *group, struct cell_call *call,
+		 const struct stream_redriving *in, struct stream_redriven *out);
+
+/* ---- the others ---- */
+
+/* retention.c: a task that drops old messages. USERDATA is the struct stream. */
+void retention_task(struct cell_call *call, void *userdata);
+/* The topic NAME has a new message. */
+void retention_note(struct stream *self, const char *name);
+
+/* report.c */
+int report_topics(struct cell_call *call, void *self, const struct stream_name *in,
+		  struct stream_topic_list *out);
+int report_lag(struct cell_call *call, void *self, const struct stream_name *in,
+	       struct stream_group_list *out);
+void report_health(struct cell_call *call, void *self);
+
+/* rpc.c */
+int rpc_serve(struct stream *self, struct cell_call *call);
+/* The calling cell: "CELL", or "CELL@NODE" of another node. "" for a program outside. */
+int rpc_caller(struct stream *self, struct cell_call *call, const char **ret_name);
+/* The topic that a person has named, or CELL_NOT_FOUND with advice. */
+int rpc_topic(struct stream *self, struct cell_call *call, const char *name,
+	      struct topic **ret_topic);
+/* An id that no other record has, in CALL. */
+const char *rpc_new_id(struct stream *self, struct cell_call *call);
+
+/* macros.c */
+extern const struct cell_kit stream_kit;
