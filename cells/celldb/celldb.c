@@ -139,6 +139,7 @@ static void on_doubt_timer(struct ev_loop *, ev_timer *timer, int)
 	expiry_sweep(celldb->local);
 	replicas_each_led(celldb->replicas, expiry_sweep);
 	survey_look(celldb);
+	outboxes_look(celldb);
 }
 
 static void before_drain(struct cell_call *call, void *userdata)

@@ -41,6 +41,10 @@ struct celldb {
 	struct directory *directory;
 	struct fences *fences;
 	struct survey survey;
+	struct {
+		struct trouble trouble;
+		bool is_looking;
+	} outboxes; /* for upkeep/outboxes.c */
 	struct mover *mover;
 	ev_timer doubt_timer;
 	uint64_t started_us; /* by the monotonic clock */

@@ -4,6 +4,7 @@
 #include "split/split.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/outbox.h>
 
 /* OUT is the handler's: a reply, or the sink of a stream. */
 static int serve_aged(struct celldb *celldb, struct cell_call *call, enum op op,
@@ -34,7 +35,13 @@ static int get(struct cell_call *call, void *self, const struct table_get_reques
 static int scan(struct cell_call *call, void *self, const struct table_scan_request *in,
 		struct table_rows_sink *out)
 {
-	return serve(self, call, OP_SCAN, in->table, in, out);
+	return outbox_check_scan(call, in) ?: serve(self, call, OP_SCAN, in->table, in, out);
+}
+
+static int commit(struct cell_call *call, void *self, const struct table_commit_request *in,
+		  struct table_committed *out)
+{
+	return outbox_check_commit(call, in) ?: split_commit(call, self, in, out);
 }
 
 static int count(struct cell_call *call, void *self, const struct table_scan_request *in,
@@ -73,7 +80,7 @@ const struct table_tables_handlers celldb_tables_handlers = {
 	.get = get,
 	.scan = scan,
 	.count = count,
-	.commit = split_commit,
+	.commit = commit,
 	.prepare = split_prepare,
 	.decide = decide,
 	.next = next,

@@ -186,6 +186,19 @@ int catalog_make(struct cell_call *call, struct postgres *postgres,
 	return r;
 }
 
+bool catalog_exists(struct cell_call *call, struct postgres *postgres,
+		    struct pg_session *session)
+{
+	const struct pg_result *result;
+
+	return postgres->catalog.is_made ||
+	       (pg_do(call, session,
+		      "SELECT 1 FROM information_schema.tables "
+		      "WHERE table_schema = 'cell' AND table_name IN ('tables', 'versions')",
+		      NULL, 0, &result) == 0 &&
+		pg_rows(result) == 2);
+}
+
 /* Only a transaction that writes waits. Its row is pruned like every other answer. */
 int catalog_confirm(struct cell_call *call, struct pg_session *session)
 {

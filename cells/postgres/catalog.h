@@ -36,6 +36,10 @@ void catalog_deinit(struct catalog *catalog);
  */
 int catalog_make(struct cell_call *call, struct postgres *postgres, struct pg_session *session);
 
+/* A database that only gets queries has no catalog, and need not be allowed to make one. */
+bool catalog_exists(struct cell_call *call, struct postgres *postgres,
+		    struct pg_session *session);
+
 /*
  * Wait until the synchronous standby, if there is one, has all that is committed. The server
  * shows a commit as soon as its session ends, even if the standby lacks it. So call this

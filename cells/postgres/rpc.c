@@ -4,12 +4,25 @@
 #include "rpc/twophase.h"
 
 #include <cell/cell.h>
+#include <cell/internal/table/outbox.h>
+
+static int scan(struct cell_call *call, void *self, const struct table_scan_request *in,
+		struct table_rows_sink *out)
+{
+	return outbox_check_scan(call, in) ?: tables_scan(call, self, in, out);
+}
+
+static int commit(struct cell_call *call, void *self, const struct table_commit_request *in,
+		  struct table_committed *out)
+{
+	return outbox_check_commit(call, in) ?: tables_commit(call, self, in, out);
+}
 
 const struct table_tables_handlers postgres_tables = {
 	.get = tables_get,
-	.scan = tables_scan,
+	.scan = scan,
 	.count = tables_count,
-	.commit = tables_commit,
+	.commit = commit,
 	.prepare = tables_prepare,
 	.decide = tables_decide,
 	.next = tables_next,

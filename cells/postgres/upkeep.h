@@ -15,7 +15,7 @@ struct upkeep_job {
 };
 
 struct upkeep {
-	struct upkeep_job recover, prune, expire;
+	struct upkeep_job recover, prune, expire, outboxes;
 };
 
 /* 0, or why no task could start. UPKEEP must live until cell_exit() has returned. */

@@ -3,6 +3,7 @@
 #include <cell/internal/foreign.h>
 #include <cell/internal/deliver.h>
 #include <cell/internal/http_marks.h>
+#include <cell/internal/table/keeper.h>
 #include <cell/internal/text.h>
 #include <cell/internal/ticket.h>
 #include <cell/internal/trace.h>
@@ -169,7 +170,8 @@ static int may_connect_outside(struct kernel *kernel, struct kernel_request *req
 /*
  * The channels that `* = …` in MANIFEST grants. A trusted cell gets all that it lists. The
  * macro cell must reach any provider and ask any cell for its schema. The resolver checks on
- * cells whose callers got no answer, and telemetry reads their figures. Others get nothing.
+ * cells whose callers got no answer, telemetry reads their figures, and the databases wake
+ * outboxes. Others get nothing.
  */
 static struct cell_channels wildcard_of(const struct kernel *kernel,
 					const struct cell_manifest *manifest, const char *name)
@@ -182,7 +184,8 @@ static struct cell_channels wildcard_of(const struct kernel *kernel,
 		cell_channels_set(&set, CELL_CHANNEL_MACRO);
 		cell_channels_set(&set, CELL_CHANNEL_OPS);
 	}
-	if (strcmp(name, kernel->conf->resolver) == 0 || strcmp(name, TELEMETRY_CELL) == 0)
+	if (strcmp(name, kernel->conf->resolver) == 0 || strcmp(name, TELEMETRY_CELL) == 0 ||
+	    is_table_keeper(name))
 		cell_channels_set(&set, CELL_CHANNEL_OPS);
 	return cell_channels_intersect(set, manifest->uses_any);
 }

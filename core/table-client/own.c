@@ -7,6 +7,7 @@
 #include <cell/internal/encode.h>
 #include <cell/internal/table/former.h>
 #include <cell/internal/table/grant.h>
+#include <cell/internal/table/outbox.h>
 #include <cell/internal/table/own.h>
 #include <sodium.h>
 
@@ -27,6 +28,7 @@ struct owns {
 	bool has_arena;
 	struct opened *opened;
 	struct task_lock opening;
+	const struct cell_linked *const *begin, *const *end; /* that it serves; or NULL */
 };
 
 static void owns_end(void *state)
@@ -217,6 +219,16 @@ struct opening {
 	const struct cell_linked *const *begin, *const *end;
 };
 
+/* A former outbox does not stop the program: health shows the entries that are left in it. */
+static int home_of_outbox(struct cell_call *call, struct home *home)
+{
+	home->n_formers = 0;
+	if (!call->root->rt->is_spawned)
+		home->store =
+			cell_arena_printf(cell_arena(call), "%s" OUTBOX_OUTSIDE, home->store);
+	return home->store ? 0 : no_memory(cell_error_slot(call), "the outbox");
+}
+
 static int open_apart(struct cell_call *call, void *userdata)
 {
 	const struct opening *opening = userdata;
@@ -225,9 +237,11 @@ static int open_apart(struct cell_call *call, void *userdata)
 	enum cell_own_place place = CELL_OWN_ANYWHERE;
 	struct opened *opened;
 	struct home home;
-	int r = home_find(call, opening->begin, opening->end, &home)
-			?: home_place(call, &home, opening->own->name, &place);
+	int r = home_find(call, opening->begin, opening->end, &home);
 
+	if (r == 0 && strcmp(opening->own->name, OUTBOX_TABLE) == 0)
+		r = home_of_outbox(call, &home);
+	r = r ?: home_place(call, &home, opening->own->name, &place);
 	if (r < 0)
 		return r;
 	opened = opened_make(call, &owns->arena, opening->own, place, home.store);
@@ -303,18 +317,36 @@ int cell_own_table_of(struct cell_call *call, const struct cell_own_table *own,
 	return 0;
 }
 
-/* --- for provision.c and the start of a cell ------------------------------------------- */
+/* --- for the rest of libcell ------------------------------------------------------------ */
 
 int own_provision_linked(struct cell_call *call, const struct cell_linked *const *begin,
 			 const struct cell_linked *const *end)
 {
+	struct owns *owns = owns_get(call);
 	const struct cell_table *table;
 	int r = 0;
 
+	if (!owns)
+		return -ENOMEM;
+	owns->begin = begin;
+	owns->end = end;
 	for (const struct cell_linked *const *at = begin; r == 0 && at != end; at++)
 		if ((*at)->kind == CELL_LINKED_OWN)
 			r = cell_own_table_in(call, begin, end, (const void *)*at, &table);
 	return r;
+}
+
+int own_table_open(struct cell_call *call, const struct cell_own_table *own,
+		   const struct cell_ref *ref, const struct cell_table **ret)
+{
+	const struct owns *owns = cell_slot_find(call, &owns_slot);
+	const struct runtime *rt = call->root->rt;
+
+	if (owns && owns->begin)
+		return cell_own_table_in(call, owns->begin, owns->end, own, ret);
+	if (rt->records || !ref)
+		return cell_own_table_in(call, rt->records, rt->records_end, own, ret);
+	return cell_own_table_in(call, ref->linked, ref->linked_end, own, ret);
 }
 
 static const struct opened *declared_next(const struct opened *at, const char *cell)

@@ -27,6 +27,9 @@ int home_place(struct cell_call *call, const struct home *home, const char *name
 /* own.c. Create the tables that CELL_LINK_OWN() has put among the records. */
 int own_provision_linked(struct cell_call *call, const struct cell_linked *const *begin,
 			 const struct cell_linked *const *end);
+/* As cell_own_table(), for libcell. REF, which may be NULL, is one of the program's. */
+int own_table_open(struct cell_call *call, const struct cell_own_table *own,
+		   const struct cell_ref *ref, const struct cell_table **ret);
 /* Whether this process has declared an own table at CELL. */
 bool own_is_declared(const struct cell_call *call, const char *cell);
 /* Send those declarations again. */

@@ -219,6 +219,13 @@ static const struct cell_macro macros[] = {
 		 "It is committed if the function returns 0, and run again if it loses a race.",
 	  .plan = macro_atomic_plan,
 	  .expand = macro_atomic_expand },
+	{ .name = "idempotent",
+	  .places = BIT(MACRO_PLACE_FUNCTION),
+	  .may = BIT(MACRO_ADDITION_WRAP) | BIT(MACRO_ADDITION_DECLARATIONS),
+	  .doc = "Commits the handler once for each idempotency key.\n"
+		 "It is one transaction, and a repeat gets the stored reply; see cell-outbox(7).",
+	  .plan = macro_idempotent_plan,
+	  .expand = macro_idempotent_expand },
 };
 
 /* One of OURS by the name of OWN: that takes its arguments and its text, and does what ours

@@ -14,6 +14,8 @@ int macro_crud_plan(struct cell_macro_work *work, const struct macro_attribute *
 int macro_crud_expand(struct cell_macro_work *work, const struct macro_attribute *mine);
 int macro_atomic_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
 int macro_atomic_expand(struct cell_macro_work *work, const struct macro_attribute *mine);
+int macro_idempotent_plan(struct cell_macro_work *work, const struct macro_attribute *mine);
+int macro_idempotent_expand(struct cell_macro_work *work, const struct macro_attribute *mine);
 
 /* For what needs a table around it: refuses if the struct has neither table nor persist. */
 int macro_part_plan(struct cell_macro_work *work, const struct macro_attribute *mine);

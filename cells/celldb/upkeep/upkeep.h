@@ -41,3 +41,7 @@ void survey_look(struct celldb *celldb);
 
 /* cell.replica.upkeep.v1.Upkeep; SELF is a struct celldb. */
 extern const struct upkeep_handlers celldb_upkeep_handlers;
+
+/* outboxes.c: start the programs whose entries wait; to be called from the loop each second.
+ */
+void outboxes_look(struct celldb *celldb);

@@ -85,20 +85,6 @@ void expiry_sweep(struct cell_call *call, struct postgres *postgres, const char 
 			table_sweep(call, postgres, told);
 }
 
-/* A database that only gets queries has no catalog, and need not be allowed to make one. */
-static bool has_catalog(struct cell_call *call, struct postgres *postgres,
-			struct pg_session *session)
-{
-	const struct pg_result *result;
-
-	return postgres->catalog.is_made ||
-	       (pg_do(call, session,
-		      "SELECT 1 FROM information_schema.tables "
-		      "WHERE table_schema = 'cell' AND table_name IN ('tables', 'versions')",
-		      NULL, 0, &result) == 0 &&
-		pg_rows(result) == 2);
-}
-
 void expiry_sweep_all(struct cell_call *call, struct postgres *postgres)
 {
 	const struct table_table *tables = NULL;
@@ -107,7 +93,7 @@ void expiry_sweep_all(struct cell_call *call, struct postgres *postgres)
 	size_t n = 0;
 
 	if (pg_take(call, postgres->pg, false, &session) == 0 &&
-	    has_catalog(call, postgres, session))
+	    catalog_exists(call, postgres, session))
 		(void)catalog_mentions(call, session, SCHEMA_EXPIRES, &tables, &n);
 	pg_give(session);
 	for (size_t i = 0; i < n; i++)

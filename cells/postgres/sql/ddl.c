@@ -157,7 +157,10 @@ void ddl_put_default(struct strbuf *sql, const struct schema_column *column)
 	else if (column->fallback == SCHEMA_FALLBACK_NOW)
 		strbuf_put(
 			sql,
-			starts_with(told->native, "timestamptz") ? "clock_timestamp()"
+			starts_with(told->native, "timestamptz") ||
+					(told->type == TABLE_COLUMN_TYPE_TIME &&
+					 !*told->native)
+				? "clock_timestamp()"
 			: starts_with(told->native, "timestamp")
 				? "(clock_timestamp() AT TIME ZONE 'UTC')"
 				: "(extract(epoch FROM clock_timestamp()) * 1000000)::bigint");

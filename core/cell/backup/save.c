@@ -11,9 +11,11 @@
 #include <cell/internal/path.h>
 #include <cell/internal/program.h>
 #include <cell/internal/rfc3339.h>
+#include <cell/internal/table/outbox.h>
 #include <cell/internal/text.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <sys/file.h>
 #include <time.h>
 
 /* For celldb to send all of its tables. */
@@ -266,9 +268,12 @@ static int cell_save(struct saving *saving, const char *name)
 /*
  * txn comes last: a cell that was saved with a prepared transaction finds the decision there.
  * registry comes before it, so it has each bundle that consensus and nucleus name.
+ * stream comes first: a group's position must not be ahead of its subscriber's inbox.
  */
 static int rank_of(const char *name)
 {
+	if (strcmp(name, "stream") == 0)
+		return -1;
 	return strcmp(name, "txn") == 0 ? 2 : strcmp(name, "registry") == 0;
 }
 
@@ -302,7 +307,7 @@ static int cells_save(struct saving *saving)
 			return command_fail(saving->command, CELL_NOT_FOUND,
 					    "--without: no cell '%s' has state here",
 					    without->items[i]);
-	for (int rank = 0; rank <= 2; rank++)
+	for (int rank = -1; rank <= 2; rank++)
 		for (size_t i = 0; r == 0 && i < n; i++) {
 			const char *path = backup_text(saving->command, "%s/%s",
 						       saving->node.statedir, names[i]);
@@ -317,6 +322,33 @@ static int cells_save(struct saving *saving)
 	return r ?: master_key_note(saving);
 }
 
+/*
+ * Until *FD is closed, the database DATABASE lets no outbox send or delete an entry. So a
+ * receiver that is saved at another moment neither misses an entry nor has one too many.
+ */
+static int outboxes_pause(struct saving *saving, const char *database, int *fd)
+{
+	const char *path = backup_text(saving->command, "%s/%s/" OUTBOX_PAUSE_FILE,
+				       saving->node.statedir, database);
+
+	if (!state_has(saving, database))
+		return 0;
+	*fd = open(path, O_RDONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0644);
+	if (*fd < 0 || TEMP_FAILURE_RETRY(flock(*fd, LOCK_EX)) < 0)
+		return path_fail(&saving->command->error, -errno, "lock", path);
+	/* Root may back up a user's node, whose database must open the file. */
+	(void)fchmod(*fd, 0644);
+	return 0;
+}
+
+static int state_save(struct saving *saving)
+{
+	cell_cleanup(fd_close) int celldb = -1, postgres = -1;
+
+	return outboxes_pause(saving, "celldb", &celldb)
+		       ?: outboxes_pause(saving, "postgres", &postgres) ?: cells_save(saving);
+}
+
 static int node_save(struct saving *saving, const char *path, const json_t *contents)
 {
 	struct command *command = saving->command;
@@ -327,7 +359,7 @@ static int node_save(struct saving *saving, const char *path, const json_t *cont
 					 cell_arena(command_call(command)), &command->error);
 
 	saving->awaited = json_array();
-	r = r ?: conf_save(saving) ?: manifests_save(saving) ?: cells_save(saving);
+	r = r ?: conf_save(saving) ?: manifests_save(saving) ?: state_save(saving);
 	if (r == 0)
 		bar_step(&saving->bar, "syncing", path, 0);
 	r = r ?: tar_finish(&saving->tar, contents, &command->error) ?: publish(saving, fd, &temporary, path);

@@ -41,6 +41,7 @@ static const struct treatment files[] = {
 	{ "http/tls", TREAT_KEY, "certificates and their keys" },
 	{ "log", TREAT_NEVER, "the logs of cells" },
 	{ "postgres/keys*", TREAT_KEY, "the keys of encrypted columns" },
+	{ "postgres/outbox.pause", TREAT_NEVER, NULL },
 	{ "registry/incoming", TREAT_NEVER, NULL },
 	{ "registry/trash", TREAT_NEVER, NULL },
 	{ "secret/*.sealed", 0, NULL },

@@ -101,6 +101,8 @@ void cell_close(struct cell_call *call)
 		runtime_cancel_tasks(rt);
 		return;
 	}
+	if (&outbox_hook)
+		outbox_hook.close(&root->call);
 	if (rt->linked)
 		linked_hook.close(rt, call);
 	call_root_end_children(root);

@@ -117,6 +117,22 @@ struct cell_call *cell_with_metadata(struct cell_call *call, struct cell_metadat
 	return &copy->call;
 }
 
+const struct cell_error call_is_deferred = {
+	CELL_INVALID_ARGUMENT,
+	"after the commit there is no future and no stream: use the plain stub"
+};
+
+struct cell_call *context_defer(struct cell_call *call, defer_fn *defer)
+{
+	struct derived *copy = derive(call);
+
+	if (!copy)
+		return call;
+	copy->context.defer = defer;
+	copy->context.fault = copy->context.fault ?: &call_is_deferred;
+	return &copy->call;
+}
+
 struct cell_entries cell_call_values(const struct cell_call *call)
 {
 	return call->context ? call->context->values : (struct cell_entries){ 0 };

@@ -7,6 +7,9 @@
 
 #include <cell/context.h>
 
+typedef int defer_fn(struct cell_call *call, struct cell_ref *ref,
+		     const struct cell_method *method, const void *in, void *out);
+
 /* In the call's arena. It never changes, so derived calls and repeated futures share it. */
 struct call_context {
 	struct cell_entries values;
@@ -14,7 +17,18 @@ struct call_context {
 	struct cell_bytes key;
 	struct cell_metadata *metadata; /* cell_with_metadata(); NULL = nobody asked */
 	const struct cell_error *fault; /* a bad argument, for the stubs to report */
+	defer_fn *defer;                /* takes the place of a call; or NULL */
 };
+
+/* The fault of a call with `defer`, for futures, streams and payloads. */
+extern const struct cell_error call_is_deferred;
+/* The same call, whose plain and one-way stubs call DEFER. */
+struct cell_call *context_defer(struct cell_call *call, defer_fn *defer);
+
+static inline bool call_defers(const struct cell_call *call)
+{
+	return CELL_UNLIKELY(call->context != NULL) && call->context->defer;
+}
 
 static inline bool call_passes_ticket(const struct cell_call *call,
 				      const struct connection *conn)

@@ -29,6 +29,15 @@ static inline void call_tables_note(struct call_root *root, const struct cell_me
 		tables_hook.spoil(root);
 }
 
+/* Present in every program that has an outbox. Its address is NULL in the others. */
+struct outbox_hook {
+	/* CALL is a database's ping: entries wait there. */
+	int (*wake)(struct cell_call *call);
+	/* The runtime is about to end: send what has been committed. */
+	void (*close)(struct cell_call *call);
+};
+extern const struct outbox_hook outbox_hook __attribute__((weak));
+
 enum { LINKED_NONE = 1 };
 
 /* Present in every program: the records of an older CELL_LINK() ask the linker for nothing.

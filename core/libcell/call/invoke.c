@@ -190,6 +190,8 @@ int cell_invoke(struct cell_call *call, struct cell_ref *ref, const struct cell_
 	struct pending pending;
 	int r;
 
+	if (call_defers(call))
+		return call->context->defer(call, ref, method, in, out);
 	call_tables_note(call->root, method);
 	if (!call->root->rt)
 		return call_without_runtime(call);
@@ -258,6 +260,8 @@ int post_unhooked(struct cell_call *call, struct cell_ref *ref,
 int cell_post(struct cell_call *call, struct cell_ref *ref, const struct cell_method *method,
 	      const void *in)
 {
+	if (call_defers(call))
+		return call->context->defer(call, ref, method, in, NULL);
 	if (!call->root->rt)
 		return call_without_runtime(call);
 	call_tables_note(call->root, method);

@@ -12,6 +12,7 @@
 #include <cell/internal/foreign.h>
 #include <cell/internal/health.h>
 #include <cell/internal/node.h>
+#include <cell/internal/table/keeper.h>
 #include <cell/stream.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,6 +38,10 @@ static int ping(struct cell_call *call, void *self, const struct ops_ping_messag
 		return call_refuse(call, CELL_INVALID_ARGUMENT,
 				   "data: %zu bytes, at most 1 MiB", in->n_data);
 	*out = *in;
+	if (&outbox_hook && in->n_data == strlen(OUTBOX_WAKE) &&
+	    is_table_keeper(cell_call_peer(call)->cell) &&
+	    memcmp(in->data, OUTBOX_WAKE, in->n_data) == 0)
+		return outbox_hook.wake(call);
 	return 0;
 }
 

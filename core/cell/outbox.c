@@ -1,0 +1,330 @@
+/* cell outbox: the calls that wait in a program's outbox, and those that have failed. */
+#include "celldb.cell.h"
+#include "macro.cell.h"
+#include "postgres.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/encode.h>
+#include <cell/internal/show.h>
+#include <cell/internal/table/former.h>
+#include <cell/internal/table/outbox.h>
+#include <cell/internal/table/own.h>
+#include <sodium.h>
+
+/* Entries that one transaction changes. */
+#define CHANGES_MAX 256
+
+struct options {
+	uint64_t limit;
+	bool is_first, is_all, is_empty;
+};
+
+#define AT(member) offsetof(struct options, member)
+
+static const struct opts_argument program_argument[] = {
+	{ "PROGRAM", .help = "the program, by the name of its store" },
+	{ 0 },
+};
+
+enum verb { VERB_LIST, VERB_RETRY, VERB_DROP, VERB_MOVE };
+
+static const struct opts_command verbs[] = {
+	[VERB_LIST] = { .name = "list",
+			.summary = "show the entries that have failed, and those that wait",
+			.options =
+				(const struct opts_option[]){
+					{ 'n', "limit", OPTS_NUMBER, AT(limit), .value = "N",
+					  .help = "at most so many of each (20)", .min = 1 },
+					{ 0 } },
+			.arguments = program_argument,
+			.has_json = true },
+	[VERB_RETRY] = { .name = "retry",
+			 .summary = "send the failed entries again",
+			 .arguments = program_argument,
+			 .has_json = true },
+	[VERB_DROP] = { .name = "drop",
+			.summary = "delete the failed entries",
+			.options =
+				(const struct opts_option[]){
+					{ 0, "first", OPTS_FLAG, AT(is_first),
+					  .help = "instead, the oldest entry that waits" },
+					{ 0, "all", OPTS_FLAG, AT(is_all),
+					  .help = "also all entries that wait" },
+					{ 0 } },
+			.arguments = program_argument,
+			.has_json = true },
+	[VERB_MOVE] = { .name = "move",
+			.summary = "give a renamed program its inbox, or another own table",
+			.options =
+				(const struct opts_option[]){
+					{ 0, "empty", OPTS_FLAG, AT(is_empty),
+					  .help = "give it an empty table, and leave the rows" },
+					{ 0 } },
+			.arguments =
+				(const struct opts_argument[]){
+					{ "STORE/TABLE",
+					  .help = "the table of the former program" },
+					{ "PROGRAM", .help = "the program's new name" },
+					{ 0 } } },
+};
+
+static const struct opts_command table = {
+	.name = "cell outbox",
+	.summary = "show, retry or drop the calls in a program's outbox",
+	.examples =
+		(const struct opts_example[]){
+			{ "cell outbox list bank", "what bank has not sent, and why" },
+			{ "cell outbox retry bank", "send its failed entries again" },
+			{ 0 } },
+	.commands =
+		(const struct opts_command *const[]){ &verbs[VERB_LIST], &verbs[VERB_RETRY],
+						      &verbs[VERB_DROP], &verbs[VERB_MOVE],
+						      NULL },
+};
+
+/* A table, and the cell that has it. */
+struct found {
+	const char *database;
+	struct table_table told;
+};
+
+static int table_find(struct command *command, const char *store, const char *name,
+		      struct found *ret)
+{
+	struct cell_call *call = command_call(command);
+	struct celldb_table_description described;
+	int r = celldb_admin_describe_table(call,
+					    &(struct celldb_table_name){ .store = store,
+									 .name = name },
+					    &described);
+
+	if (r == 0)
+		*ret = (struct found){ "celldb", *described.table };
+	if (r != CELL_NOT_FOUND)
+		return r;
+	ret->database = "postgres";
+	if (postgres_describe(call, &(struct table_table_ref){ store, name, 0 },
+			      &ret->told) == 0)
+		return 0;
+	if (cell_error(call)->code == CELL_NOT_FOUND)
+		return command_fail(command, r, "no database has the table %s/%s", store,
+				    name);
+	return command_fail(command, r, "celldb has no table %s/%s, and postgres says: %s",
+			    store, name, cell_error(call)->text);
+}
+
+static struct cell_cursor entries_scan(struct cell_call *call,
+				       const struct cell_table *outbox,
+				       enum outbox_state state, uint64_t limit)
+{
+	const struct outbox_row key = { .state = state };
+
+	return cell_table_scan(
+		call, outbox,
+		&(struct cell_scan){
+			.from = &key, .n_from = 1, .to = &key, .n_to = 1, .limit = limit });
+}
+
+/* ---- list ---- */
+
+/* The first entry that waits shows what holds the sender up. */
+static int entries_list(struct cell_call *call, const struct cell_table *outbox,
+			enum outbox_state state, uint64_t limit, const char *trouble,
+			json_t *all)
+{
+	struct cell_cursor cursor = entries_scan(call, outbox, state, limit);
+
+	for (const struct outbox_row *row; (row = cell_cursor_next(&cursor)); trouble = "")
+		(void)json_array_append_new(
+			all,
+			json_pack("{s:s, s:I, s:s, s:s, s:I, s:s}", "state",
+				  state == OUTBOX_FAILED ? "failed" : "waiting", "at_us",
+				  (json_int_t)row->at, "cell", row->cell, "method",
+				  row->method, "request_bytes", (json_int_t)row->n_request,
+				  "error", state == OUTBOX_FAILED ? row->error : trouble));
+	return cell_cursor_end(&cursor);
+}
+
+static int list(struct command *command, const struct cell_table *outbox, uint64_t limit)
+{
+	static const struct show listing = {
+		.rows = "entries",
+		.columns = { { .key = "state" },
+			     { "at_us", "AGE", .as = SHOW_AGE },
+			     { .key = "cell" },
+			     { .key = "method" },
+			     { .key = "error" } },
+		.none = "the outbox is empty",
+	};
+	struct cell_call *call = command_call(command);
+	struct outbox_row lease = { .state = OUTBOX_LEASE, .has_at = true, .error = "" };
+	json_t *all = json_array();
+	int r;
+
+	(void)cell_table_get(call, outbox, 0, &lease, &lease);
+	r = entries_list(call, outbox, OUTBOX_FAILED, limit, "", all)
+		    ?: entries_list(call, outbox, OUTBOX_WAITING, limit, lease.error, all);
+	if (r < 0) {
+		json_decref(all);
+		return r;
+	}
+	return show_json(command, json_pack("{s:o}", "entries", all), &listing);
+}
+
+/* ---- retry and drop ---- */
+
+struct change {
+	const struct cell_table *outbox;
+	enum outbox_state state;
+	bool retries;
+	uint64_t limit, n;
+};
+
+static int change_some(struct cell_call *call, void *userdata)
+{
+	struct change *change = userdata;
+	struct cell_cursor cursor =
+		entries_scan(call, change->outbox, change->state, change->limit);
+	struct outbox_row *row;
+	int r = 0, ended;
+
+	for (change->n = 0; r == 0 && (row = cell_cursor_next(&cursor)); change->n++) {
+		r = cell_table_delete(call, change->outbox, row);
+		row->state = OUTBOX_WAITING;
+		row->error = "";
+		if (r == 0 && change->retries)
+			r = cell_table_put(call, change->outbox, row);
+	}
+	ended = cell_cursor_end(&cursor);
+	return r ?: ended;
+}
+
+/* It stops at the number that there was at first: a retried entry may fail again at once. */
+static int change_all(struct cell_call *call, struct change *change, uint64_t most,
+		      uint64_t *n)
+{
+	const struct cell_arena_mark mark = cell_mark(call);
+	struct cell_cursor cursor = entries_scan(call, change->outbox, change->state, 0);
+	uint64_t left = 0;
+	int r = cell_cursor_count(&cursor, &left);
+
+	for (left = left < most ? left : most; r == 0 && left; left -= change->n) {
+		change->limit = left < CHANGES_MAX ? left : CHANGES_MAX;
+		r = cell_atomically(call, change_some, change);
+		if (r < 0 || change->n == 0)
+			break;
+		*n += change->n;
+		cell_rewind(call, mark);
+	}
+	return r;
+}
+
+static int change(struct command *command, const struct cell_table *outbox, bool retries,
+		  const struct options *options)
+{
+	struct cell_call *call = command_call(command);
+	struct change failed = { outbox, OUTBOX_FAILED, .retries = retries };
+	struct change waiting = { outbox, .state = OUTBOX_WAITING };
+	uint64_t n = 0;
+	int r = options->is_first ? 0 : change_all(call, &failed, UINT64_MAX, &n);
+
+	if (r == 0 && (options->is_first || options->is_all))
+		r = change_all(call, &waiting, options->is_first ? 1 : UINT64_MAX, &n);
+	if (r < 0)
+		return r;
+	if (command->is_json)
+		return command_json(command, json_pack("{s:I}", "entries", (json_int_t)n));
+	command_note(command, "%s %" PRIu64 " %s", retries ? "retrying" : "dropped", n,
+		     n == 1 ? "entry" : "entries");
+	return 0;
+}
+
+/* ---- move ---- */
+
+static int provision(struct command *command, const struct found *found)
+{
+	struct cell_call *call = command_call(command);
+	struct cell_bytes body =
+		message_encode(cell_arena(call), &table_table_type, &found->told);
+	uint8_t digest[32];
+	const struct macro_declared declared = {
+		.ns = strcmp(found->database, "celldb") == 0 ? "db" : found->database,
+		.name = found->told.name,
+		.n_digest = sizeof digest,
+		.digest = digest,
+		.n_body = body.len,
+		.body = body.at,
+	};
+	struct macro_provisioned done;
+	int r;
+
+	if (!body.at)
+		return no_memory(&command->error, "a table");
+	(void)crypto_generichash(digest, sizeof digest, body.at, body.len, NULL, 0);
+	/* Through the macro cell, a database takes it for the word of the node's owner. */
+	r = macro_provision(call,
+			    &(struct macro_provision_request){ .n_declared = 1,
+							       .declared = &declared },
+			    &done);
+	if (r == 0 && done.status)
+		return command_fail(command, cell_status_from_wire(done.status), "%s",
+				    done.n_diagnostics ? done.diagnostics[0].text
+						       : "refused");
+	for (size_t i = 0; r == 0 && i < done.n_changes; i++)
+		command_note(command, "%s", done.changes[i]);
+	return r;
+}
+
+static int move(struct command *command, const char *path, const char *program, bool is_empty)
+{
+	struct cell_arena *arena = cell_arena(command_call(command));
+	const char *slash = strchr(path, '/');
+	struct found found;
+	int r;
+
+	if (!slash || !starts_with(slash + 1, "cell_"))
+		return command_fail(command, CELL_INVALID_ARGUMENT,
+				    "'%s' is not an own table, such as bank/cell_inbox",
+				    path);
+	r = table_find(command, cell_arena_strndup(arena, path, (size_t)(slash - path)) ?: "",
+		       slash + 1, &found);
+	if (r < 0)
+		return r;
+	found.told.store = program;
+	if (strcmp(found.database, "postgres") == 0)
+		found.told.schema = own_schema(arena, program);
+	if (!found.told.schema || (!is_empty && !former_name_set(&found.told, path, arena)))
+		return no_memory(&command->error, "a table");
+	return provision(command, &found);
+}
+
+static int run(struct command *command, enum verb verb, const struct options *options)
+{
+	const char *store = command_arg(command, 0);
+	const struct cell_table *outbox;
+	struct found found;
+	int r;
+
+	if (verb == VERB_MOVE)
+		return move(command, store, command_arg(command, 1), options->is_empty);
+	r = table_find(command, store, OUTBOX_TABLE, &found)
+		    ?: cell_own_table_of(command_call(command), &outbox_table, found.database,
+					 store, &outbox);
+	if (r < 0)
+		return r;
+	return verb == VERB_LIST ? list(command, outbox, options->limit)
+				 : change(command, outbox, verb == VERB_RETRY, options);
+}
+
+int main(int argc, char **argv)
+{
+	struct options options = { .limit = 20 };
+	struct command command;
+
+	if (!command_begin(&command, &table, argc, argv, &options))
+		return command.exit_code;
+	if (options.is_first && options.is_all)
+		return command_usage(&command, "give --first or --all, not both");
+	return command_end(&command, run(&command, (enum verb)(command.opts.command - verbs),
+					 &options));
+}

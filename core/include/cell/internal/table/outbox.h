@@ -1,0 +1,82 @@
+/*
+ * The table of a program's outbox. libcell fills it and sends it, the databases look after
+ * it, and `cell outbox` shows it.
+ */
+#pragma once
+
+#include <cell/own.h>
+#include <cell/time.h>
+#include <table.cell.h>
+
+#define OUTBOX_TABLE "cell_outbox"
+/*
+ * A program that is no cell has its owner's rights, so it must not send what a cell has
+ * stored. Its store has this ending, which no cell's name has.
+ */
+#define OUTBOX_OUTSIDE ".outside"
+/* `cell backup` holds a lock on this file in a database's state folder. */
+#define OUTBOX_PAUSE_FILE "outbox.pause"
+
+enum outbox_state {
+	OUTBOX_LEASE = 1, /* one row, while an instance sends */
+	OUTBOX_WAITING,
+	OUTBOX_FAILED
+};
+
+/* The first four columns are the key. */
+struct outbox_row {
+	uint32_t state;
+	bool has_at;
+	cell_time at;       /* of the commit, by the database's clock: this is the order */
+	int64_t origin;     /* random, for each process */
+	int64_t number;     /* rises in that process */
+	cell_time until;    /* of the lease */
+	const char *error;  /* why it has failed; in the lease, why the sender is held up */
+	const char *cell;   /* to call; in the lease, the origin of its holder */
+	const char *method; /* its full name */
+	uint32_t channel;
+	bool joins; /* see cell_after_commit_joined() */
+	size_t n_request;
+	const uint8_t *request;
+	size_t n_key; /* 0: origin and number make the idempotency key */
+	const uint8_t *key;
+	size_t n_context; /* the call's values, encoded */
+	const uint8_t *context;
+	size_t n_trace;
+	const uint8_t *trace;
+};
+
+enum { OUTBOX_COLUMN_UNTIL = 5, OUTBOX_COLUMN_ERROR };
+
+extern const struct cell_own_table outbox_table;
+
+/* No sender takes a longer lease. One that ends later is from before the clock was set back.
+ */
+#define OUTBOX_LEASE_MAX (10 * CELL_TIME_SECOND)
+
+static inline bool outbox_lease_holds(cell_time until, cell_time now)
+{
+	return until > now && until - now <= OUTBOX_LEASE_MAX;
+}
+
+/* ---- for the databases: core/table-server/outbox.c ---- */
+
+/* How a database reads its own tables. */
+struct outbox_reader {
+	int (*get)(struct cell_call *, void *self, const struct table_get_request *,
+		   struct table_get_reply *);
+	int (*count)(struct cell_call *, void *self, const struct table_scan_request *,
+		     struct table_counted *);
+	void *self;
+};
+
+/*
+ * Look at the outbox of STORE, and start its program if entries wait for a sender. Waits.
+ * Returns what health is to say, in CALL; or NULL.
+ */
+const char *outbox_look(struct cell_call *call, const struct outbox_reader *reader,
+			const char *store);
+
+/* CELL_UNAVAILABLE if the request reads or deletes entries during a backup. Else 0. */
+int outbox_check_scan(struct cell_call *call, const struct table_scan_request *in);
+int outbox_check_commit(struct cell_call *call, const struct table_commit_request *in);
