@@ -54,6 +54,10 @@ $(eval $(call archive,$(NET_LIB),$(call objects,$(wildcard core/libcellnet/*.c))
 
 include core/libcellhttp/rules.mk
 
+# ---- libcellbroker: what the cells kafka and nats share; not installed ----
+BROKER_LIB := $(O)/lib/libcellbroker.a
+$(eval $(call archive,$(BROKER_LIB),$(call objects,$(wildcard core/libcellbroker/*.c))))
+
 # folder,name: an archive of all but main.c for the tests, and the program
 # $(1) folder under core, $(2) program, $(3) archives, $(4) libraries
 define core_program

@@ -19,6 +19,7 @@ Installs the missing Debian packages, and says which:
   check-patroni   test, and what `make check-patroni` uses
   check-oidc  test, and what `make check-oidc` uses
   check-prometheus  test, and what `make check-prometheus` uses
+  check-stream    test, and what `make check-stream` uses
   check-web   test, and what `make check-web` uses
 test-all and bench add the toolchains of Go, Node, Java and Rust where their commands are missing.
 Does nothing, quickly, when all are there. Uses sudo when not root.
@@ -42,19 +43,23 @@ shift $((OPTIND - 1))
 llhttp=libllhttp-dev
 ! grep -qs '^12\.' /etc/debian_version || llhttp=node-llhttp
 
+# In Debian 13, librdkafka-dev needs the headers of curl for OpenSSL, which exclude those for GnuTLS.
+curl='libcurl4-openssl-dev libcurl3t64-gnutls'
+! grep -qs '^12\.' /etc/debian_version || curl=libcurl4-gnutls-dev
+
 # Cell does not link inih. The Makefiles of released projects and packages name it.
 run='build-essential pkg-config libev-dev libprotobuf-c-dev protobuf-c-compiler
 	protobuf-compiler libprotoc-dev libsodium-dev libinih-dev libjansson-dev libxxhash-dev
 	libseccomp-dev liblmdb-dev libncurses-dev libpq-dev libclang-dev libclang1
 	libgnutls28-dev libngtcp2-dev libngtcp2-crypto-gnutls-dev bubblewrap mandoc man-db procps
 	libnghttp2-dev git openssh-client nettle-dev chrpath libsqlite3-dev libarchive-dev'
-run="$run $llhttp libwslay-dev zlib1g-dev libcurl4-gnutls-dev ca-certificates tzdata"
-run="$run libhiredis-dev"
+run="$run $llhttp libwslay-dev zlib1g-dev $curl ca-certificates tzdata"
+run="$run libhiredis-dev librdkafka-dev libnats-dev"
 test='check bats clang libclang-rt-dev clang-19 libclang1-19 python3 python3-protobuf jq gojq
 	protoc-gen-go iproute2 strace tmux gdb postgresql openssl faketime curl'
 test_all='shellcheck clang-tidy clang-format valgrind clangd-19 ccache etcd-server etcd-client
-	git-lfs redis-server pgbouncer nftables btrfs-progs nghttp2-client'
-bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libnats-dev libgrpc++-dev
+	git-lfs redis-server pgbouncer nftables btrfs-progs nghttp2-client nats-server'
+bench='libnng-dev libzmq3-dev libcapnp-dev capnproto libsystemd-dev libgrpc++-dev
 	protobuf-compiler-grpc nats-server dbus-broker redis-server
 	postgresql libpq-dev etcd-server etcd-client jq libopendht-dev go-dqlite
 	nginx wrk nghttp2-client curl openssl'
@@ -94,11 +99,12 @@ test) wanted="$run $test" ;;
 test-all) wanted="$run $test $test_all $(languages)" ;;
 bench) wanted="$run $bench $(languages)" ;;
 replicas) wanted="$run postgresql go-dqlite jq" ;;
-deb) wanted="build-essential git debhelper $llhttp $(build_depends)" ;;
+deb) wanted="build-essential git debhelper $llhttp $curl $(build_depends)" ;;
 check-deb) wanted="debootstrap debian-archive-keyring git" ;;
 check-web) wanted="$run $test chromium python3-venv$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-conduit) wanted="$run $test$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-oidc) wanted="$run $test chromium$(toolchain mvn maven)$(toolchain node nodejs)$(toolchain npm npm)" ;;
+check-stream) wanted="$run $test nats-server kcat$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
 check-prometheus) wanted="$run $test prometheus" ;;
 check-nginx) wanted="$run $test nginx wrk" ;;
 check-patroni) wanted="$run $test patroni python3-etcd etcd-server etcd-client" ;;

@@ -136,7 +136,8 @@ static int names_ask(struct cell_call *call, struct core_secret_names *ret_names
 static bool needs_no_line(const char *cell)
 {
 	return strcmp(cell, "postgres") == 0 || strcmp(cell, "consensus") == 0 ||
-	       strcmp(cell, "auth") == 0;
+	       strcmp(cell, "auth") == 0 || strcmp(cell, "kafka") == 0 ||
+	       strcmp(cell, "nats") == 0;
 }
 
 static int admit(struct cell_call *call, struct secrets *secrets, const char *name)

@@ -148,8 +148,8 @@ int group_drop(struct group *group, struct cell_call *call)
 		return r;
 	group_stop(group, call);
 	r = dropped_store(group, call, true) ?: topic_ensure(group->self, call, group->topic);
-	/* Other nodes may still deliver to it. */
-	if (r == 0 && !log->ops->claim)
+	/* Other members of the cluster may still deliver to it. */
+	if (r == 0 && log == group->self->log)
 		r = log->ops->forget(log, call, group->topic->name, group->name);
 	group_start(group);
 	task_lock_release(&group->control);

@@ -245,6 +245,8 @@ static int cell_save(struct saving *saving, const char *name)
 	else if (strcmp(name, "postgres") == 0)
 		save_leave_out(saving, "PostgreSQL",
 			       "all rows on the server; pg_dump saves them");
+	else if (strcmp(name, "kafka") == 0 || strcmp(name, "nats") == 0)
+		save_leave_out(saving, name, "all messages on the server");
 	how = bytes ? "online" : NULL;
 	r = r ?: save_folder(saving, name, &how, &bytes);
 	if (r < 0) {
@@ -272,7 +274,7 @@ static int cell_save(struct saving *saving, const char *name)
  */
 static int rank_of(const char *name)
 {
-	if (strcmp(name, "stream") == 0)
+	if (strcmp(name, "stream") == 0 || strcmp(name, "kafka") == 0 || strcmp(name, "nats") == 0)
 		return -1;
 	return strcmp(name, "txn") == 0 ? 2 : strcmp(name, "registry") == 0;
 }

@@ -4,9 +4,9 @@
 #include <fnmatch.h>
 
 /* Draining these would close the front door, cut the mesh's links, or stop the node. */
-static const char *const running[] = { ".disabled", "auth",   "egress",  "gateway",
-				       "http",      "log",    "nucleus", "postgres",
-				       "secret",    "vivaldi" };
+static const char *const running[] = { ".disabled", "auth",     "egress", "gateway",
+				       "http",      "kafka",    "log",    "nats",
+				       "nucleus",   "postgres", "secret", "vivaldi" };
 
 enum treatment_cell treatment_of_cell(const char *cell)
 {
@@ -39,6 +39,8 @@ static const struct treatment files[] = {
 	{ "gateway/gateway.conf", TREAT_SAME_NODE, NULL },
 	{ "gateway/members*", TREAT_SAME_NODE, "the members of the mesh" },
 	{ "http/tls", TREAT_KEY, "certificates and their keys" },
+	{ "kafka/reader*", TREAT_SAME_NODE, "the node's claim to its groups on Kafka" },
+	{ "nats/reader*", TREAT_SAME_NODE, "the node's claim to its groups on NATS" },
 	{ "log", TREAT_NEVER, "the logs of cells" },
 	{ "postgres/keys*", TREAT_KEY, "the keys of encrypted columns" },
 	{ "postgres/outbox.pause", TREAT_NEVER, NULL },

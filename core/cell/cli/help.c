@@ -28,7 +28,7 @@ static const struct {
 	{ "Write", { "new", "build", "test", "check", "fetch", "expand", "ide", "cflags" } },
 	{ "Keep and measure",
 	  { "backup", "restore", "db", "txn", "consensus", "coord", "postgres",
-	    "telemetry" } },
+	    "kafka", "nats", "telemetry" } },
 };
 #define N_GROUPS (sizeof groups / sizeof groups[0])
 

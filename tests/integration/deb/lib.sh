@@ -5,7 +5,7 @@ set -eu
 cd /
 
 # shellcheck disable=SC2034 # the scripts use it
-packages='cell cell-egress cell-gateway cell-postgres cellc libcell-dev libcell0 libcellstore0'
+packages='cell cell-egress cell-gateway cell-kafka cell-nats cell-postgres cellc libcell-dev libcell0 libcellstore0'
 
 # seen TEXT: a line for the report
 seen() { echo "seen: $*"; }

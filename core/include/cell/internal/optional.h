@@ -22,6 +22,8 @@ static inline const struct optional_package *optional_package(size_t i)
 		  { "build", "test", "check", "fetch", "expand", "ide", "cflags" } },
 		{ "cell-egress", "egress", { "egress" } },
 		{ "cell-gateway", "gateway", { "join", "gateway", "mesh" } },
+		{ "cell-kafka", "kafka", { "kafka" } },
+		{ "cell-nats", "nats", { "nats" } },
 		{ "cell-postgres", "postgres", { "postgres" } },
 	};
 

@@ -1,0 +1,23 @@
+/* kafka: the topics of stream on a Kafka server. See cell-kafka(8). */
+#include "driver.h"
+
+static const struct broker_driver driver = {
+	.cell = "kafka",
+	.connect = kafka_connect,
+	.poll = kafka_poll,
+	.close = kafka_close,
+	.ensure = kafka_ensure,
+	.append = kafka_append,
+	.bounds = kafka_bounds,
+	.find = kafka_find,
+	.position = kafka_position,
+	.commit = kafka_commit,
+	.open = kafka_open,
+	.take = kafka_take,
+	.drop = kafka_drop,
+};
+
+int main(void)
+{
+	return broker_main(&driver);
+}

@@ -1,0 +1,377 @@
+#include "broker.h"
+
+#include "broker.cell.h"
+
+#include <cell/cell.h>
+#include <cell/internal/array.h>
+#include <cell/internal/condition.h>
+#include <cell/internal/inifile.h>
+#include <cell/internal/memory.h>
+#include <cell/internal/path.h>
+
+#define BATCH_MAX       4096
+#define BATCH_MAX_BYTES (4 << 20)
+/* A call needs a deadline, also one that waits for news. */
+#define PATIENT_MS (24 * 3600 * 1000)
+
+/* The records of all publishers that came while the topic's last batch was on its way. */
+struct batch {
+	struct list node;
+	struct cell_arena arena;
+	struct broker_batch request;
+	struct stream_record *records;
+	const struct broker_receipt *receipts;
+	struct cell_error error;
+	struct condition sent;
+	size_t n_holders;
+	bool is_closed, is_sent;
+};
+
+struct remote_topic {
+	struct remote_topic *next;
+	struct remote *remote;
+	struct list batches; /* the first one is on its way */
+	uint32_t partitions;
+	char name[];
+};
+
+struct remote {
+	struct log log;
+	struct remote_topic *topics;
+};
+
+static struct cell_call *to(struct log *log, struct cell_call *call)
+{
+	return cell_to(call, log->kind, 0);
+}
+
+/* A missing package or right must not make an outbox give its messages up. */
+static int judged(struct log *log, struct cell_call *call, int err)
+{
+	if (err != CELL_NOT_FOUND && err != CELL_PERMISSION_DENIED)
+		return err;
+	return cell_wrap(cell_error_slot(call), CELL_UNAVAILABLE, "the package cell-%s",
+			 log->kind);
+}
+
+/* NULL without memory. */
+static struct remote_topic *topic_of(struct log *log, const char *name)
+{
+	struct remote *remote = cell_container_of(log, struct remote, log);
+	struct remote_topic **at = &remote->topics;
+
+	while (*at && strcmp((*at)->name, name) != 0)
+		at = &(*at)->next;
+	if (!*at && (*at = calloc(1, sizeof **at + strlen(name) + 1))) {
+		(*at)->remote = remote;
+		list_init(&(*at)->batches);
+		memcpy((*at)->name, name, strlen(name));
+	}
+	return *at;
+}
+
+static int ensure(struct log *log, struct cell_call *call, const struct log_topic *wish,
+		  uint32_t *ret_partitions)
+{
+	struct remote_topic *topic = topic_of(log, wish->name);
+	struct broker_topic made = { wish->name, wish->retention_ms, wish->partitions };
+	int err = topic ? judged(log, call, broker_ensure(to(log, call), &made, &made))
+			: no_memory(cell_error_slot(call), "a topic");
+
+	if (!err && made.partitions > LOG_PARTITIONS_MAX)
+		return cell_refuse(call, CELL_FAILED_PRECONDITION,
+				   "the topic '%s' has %u partitions, and the limit is %d",
+				   wish->name, made.partitions, LOG_PARTITIONS_MAX);
+	if (!err)
+		*ret_partitions = topic->partitions = made.partitions;
+	return err;
+}
+
+/* ---- writing ---- */
+
+static void batch_release(struct batch *batch)
+{
+	if (--batch->n_holders == 0) {
+		cell_arena_deinit(&batch->arena);
+		free(batch);
+	}
+}
+
+static void batch_send(struct cell_call *call, struct log *log, struct batch *batch)
+{
+	struct broker_receipts reply;
+	struct broker_receipt *copies;
+
+	batch->request.records = batch->records;
+	if (judged(log, call, broker_append(to(log, call), &batch->request, &reply))) {
+		batch->error = *cell_error(call);
+		return;
+	}
+	batch->receipts = copies = array_copy(&batch->arena, reply.receipts, reply.n_receipts,
+					      1, sizeof *copies);
+	cell_assert(reply.n_receipts == batch->request.n_records);
+	for (size_t i = 0; copies && i < reply.n_receipts; i++)
+		if (!(copies[i].refusal =
+			      cell_arena_strdup(&batch->arena, copies[i].refusal)))
+			copies = NULL;
+	if (!copies)
+		(void)no_memory(&batch->error, "receipts");
+}
+
+/* After a failure the later batches fail, too. Else they would overtake the failed one. */
+static void batches_send(struct cell_call *call, void *userdata)
+{
+	struct remote_topic *topic = userdata;
+	struct cell_arena_mark mark = cell_mark(call);
+	struct cell_error error = { 0 };
+	struct batch *batch;
+
+	while ((batch = list_first(&topic->batches, struct batch, node))) {
+		batch->is_closed = true;
+		if (error.code)
+			batch->error = error;
+		else
+			batch_send(call, &topic->remote->log, batch);
+		error = batch->error;
+		batch->is_sent = true;
+		list_unlink(&batch->node);
+		condition_wake(&batch->sent);
+		batch_release(batch);
+		cell_rewind(call, mark);
+	}
+}
+
+/* The batch that takes more records; NULL if that fails. */
+static struct batch *batch_open(struct cell_call *call, struct remote_topic *topic)
+{
+	bool is_first = list_is_empty(&topic->batches);
+	struct batch *batch =
+		is_first ? NULL : list_entry(topic->batches.prev, struct batch, node);
+
+	if (batch && !batch->is_closed && batch->request.n_records < BATCH_MAX &&
+	    batch->arena.held_bytes < BATCH_MAX_BYTES)
+		return batch;
+	batch = calloc(1, sizeof *batch);
+	if (!batch || (is_first && cell_spawn_task(call, batches_send, topic))) {
+		free(batch);
+		return NULL;
+	}
+	batch->request.topic = topic->name;
+	batch->n_holders = 1;
+	list_append(&topic->batches, &batch->node);
+	return batch;
+}
+
+/* A copy, because a publisher may give up while its batch is on the way. */
+static bool record_add(struct batch *batch, struct stream_record record)
+{
+	struct cell_arena *arena = &batch->arena;
+	struct stream_header *headers =
+		arena_copy(arena, record.headers, record.n_headers * sizeof *headers);
+	struct stream_record *slot;
+
+	for (size_t i = 0; headers && i < record.n_headers; i++)
+		if (!(headers[i].name = cell_arena_strdup(arena, headers[i].name)) ||
+		    !(headers[i].value =
+			      arena_copy(arena, headers[i].value, headers[i].n_value)))
+			return false;
+	record.headers = headers;
+	record.key = arena_copy(arena, record.key, record.n_key);
+	record.value = arena_copy(arena, record.value, record.n_value);
+	slot = headers && record.key && record.value
+		       ? array_push(arena, batch->records, batch->request.n_records)
+		       : NULL;
+	if (slot)
+		*slot = record;
+	return slot != NULL;
+}
+
+static int append(struct log *log, struct cell_call *call, const char *name,
+		  struct stream_record *records, size_t n)
+{
+	struct remote_topic *topic = topic_of(log, name);
+	struct batch *batch = topic ? batch_open(call, topic) : NULL;
+	size_t first = batch ? batch->request.n_records : 0;
+	int err = 0;
+
+	if (!batch)
+		return cell_refuse(call, CELL_UNAVAILABLE, "no room for a batch");
+	batch->n_holders++;
+	for (size_t i = 0; !err && i < n; i++)
+		if (!record_add(batch, records[i]))
+			err = no_memory(cell_error_slot(call), "records");
+	while (!err && !batch->is_sent)
+		err = condition_wait(&batch->sent, call);
+	if (!err && batch->error.code)
+		err = cell_refuse(call, batch->error.code, "%s", batch->error.text);
+	for (size_t i = 0; !err && i < n; i++) {
+		const struct broker_receipt *receipt = &batch->receipts[first + i];
+
+		records[i].partition = receipt->partition;
+		records[i].offset = receipt->offset;
+		if (*receipt->refusal)
+			err = cell_refuse(call, CELL_INVALID_ARGUMENT,
+					  "%s refuses a message of '%s': %s", log->kind, name,
+					  receipt->refusal);
+	}
+	batch_release(batch);
+	return err;
+}
+
+/* ---- reading ---- */
+
+static bool is_patient(struct cell_call *call, int err)
+{
+	return err == CELL_DEADLINE_EXCEEDED && !cell_call_is_cancelled(call);
+}
+
+static int read_range(struct log *log, struct cell_call *call, const struct log_range *range,
+		      struct log_batch *ret_batch)
+{
+	const struct remote_topic *topic = topic_of(log, range->topic);
+	const struct broker_range request = {
+		.topic = range->topic,
+		.partition = range->partition,
+		.from = range->from,
+		.max = range->max < BATCH_MAX ? (uint32_t)range->max : BATCH_MAX,
+		.max_bytes = range->max_bytes,
+		.waits = range->waits,
+		.partitions = topic ? topic->partitions : 0,
+	};
+	struct broker_batch batch;
+	int err;
+
+	do
+		err = broker_read(to(log,
+				     range->waits ? cell_within_ms(call, PATIENT_MS) : call),
+				  &request, &batch);
+	while (range->waits && is_patient(call, err));
+	if (!err)
+		*ret_batch = (struct log_batch){ (struct stream_record *)batch.records,
+						 batch.n_records, batch.next };
+	return err;
+}
+
+static int bounds(struct log *log, struct cell_call *call, const char *topic,
+		  uint32_t partition, struct log_bounds *ret_bounds)
+{
+	struct broker_bounds reply;
+	int err = broker_get_bounds(to(log, call),
+				    &(struct broker_place){ topic, "", partition, 0, 0 },
+				    &reply);
+
+	if (!err)
+		*ret_bounds = (struct log_bounds){ reply.first, reply.end };
+	return err;
+}
+
+static int find(struct log *log, struct cell_call *call, const char *topic,
+		uint32_t partition, int64_t time_ms, uint64_t *ret_offset)
+{
+	struct broker_offset reply;
+	int err = broker_find(to(log, call),
+			      &(struct broker_place){ topic, "", partition, 0, time_ms },
+			      &reply);
+
+	if (!err)
+		*ret_offset = reply.offset;
+	return err;
+}
+
+/* ---- groups ---- */
+
+static int position(struct log *log, struct cell_call *call, const char *topic,
+		    const char *group, uint32_t partition, uint64_t *ret_offset)
+{
+	struct broker_offset reply;
+	int err = broker_get_position(to(log, call),
+				      &(struct broker_place){ topic, group, partition, 0, 0 },
+				      &reply);
+
+	if (!err)
+		*ret_offset = reply.offset;
+	return err;
+}
+
+static int commit(struct log *log, struct cell_call *call, const char *topic,
+		  const char *group, uint32_t partition, uint64_t offset)
+{
+	return broker_commit(to(log, call),
+			     &(struct broker_place){ topic, group, partition, offset, 0 });
+}
+
+static int forget(struct log *log, struct cell_call *call, const char *topic,
+		  const char *group)
+{
+	return broker_forget(to(log, call), &(struct broker_place){ topic, group, 0, 0, 0 });
+}
+
+/* A node has all partitions of a group, or none. */
+static int claim(struct log *log, struct cell_call *call, const char *topic,
+		 const char *group, struct log_share *share)
+{
+	const struct broker_place place = { topic, group, 0, 0, 0 };
+	bool had = share->has[0];
+	int err;
+
+	do
+		err = had ? broker_await_loss(to(log, cell_within_ms(call, PATIENT_MS)),
+					      &place)
+			  : broker_claim(to(log, call), &place);
+	while (had && is_patient(call, err));
+	if (!err) {
+		memset(share->has, !had, sizeof share->has);
+		share->epoch++;
+	}
+	return err;
+}
+
+/* ---- the setting ---- */
+
+static const struct log_ops ops = {
+	.ensure = ensure,
+	.append = append,
+	.read = read_range,
+	.bounds = bounds,
+	.find = find,
+	.position = position,
+	.commit = commit,
+	.forget = forget,
+	.claim = claim,
+};
+
+static struct remote remote = { .log.ops = &ops };
+
+static int on_value(void *userdata, const char *key, size_t column, char *value)
+{
+	struct inifile *file = userdata;
+
+	if (strcmp(key, "server") != 0)
+		return inifile_fail_key(file, column, key, NULL, "cell-broker(7)");
+	remote.log.kind = strcmp(value, "kafka") == 0  ? "kafka"
+			  : strcmp(value, "nats") == 0 ? "nats"
+						       : NULL;
+	if (!remote.log.kind && strcmp(value, "embedded") != 0)
+		return inifile_fail(file, file->value_column,
+				    "server is embedded, kafka or nats");
+	return 0;
+}
+
+int broker_log_choose(struct cell_call *call, const char *folder, struct log **ret_log)
+{
+	const char *path = cell_arena_printf(cell_arena(call), "%s/stream.conf", folder);
+	struct inifile file = { .path = path,
+				.err = cell_error_slot(call),
+				.userdata = &file,
+				.on_value = on_value };
+	char *text = (char[]){ "" };
+	size_t len = 0;
+	int r = path ? path_read(path, 16384, cell_arena(call), &text, &len, file.err)
+		     : -ENOMEM;
+
+	r = r && r != -ENOENT ? r : inifile_parse(&file, text, len);
+	inifile_log(&file.warning);
+	if (!r && remote.log.kind)
+		*ret_log = &remote.log;
+	return r;
+}
