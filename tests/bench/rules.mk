@@ -1,7 +1,7 @@
 # The benchmarks: `make bench`, `make bench BENCH=--full`, `make bench-cellc`,
 # `make bench-consensus`, `make bench-clients`, `make bench-registry`, `make bench-dht`,
 # `make bench-replicas`, `make bench-http`, `make bench-conduit`, `make bench-scale`,
-# `make bench-check`. Nothing else builds them.
+# `make bench-streams`, `make bench-check`. Nothing else builds them.
 #
 # A peer whose library is missing is not built; the driver then names the package.
 
@@ -185,6 +185,18 @@ $(BENCH_OUT)/kv_load: $(BENCH_KV) $(BENCH_HARNESS) $(PROTO_LIB) $(TABLE_LIB) $(L
 	$(call say,LD,$@) $(CC) $(CELL_CFLAGS) $(CFLAGS) $(CELL_LDFLAGS) $(LDFLAGS) -o $@ $^ \
 		$(call pkg_libs,libnghttp2 libpq) $(BASE_LIBS) $(LDLIBS)
 
+$(BENCH_OBJ)/streams_load.o: | $(GENERATED_HEADERS)
+$(BENCH_OUT)/streams_load: $(BENCH_OBJ)/streams_load.o $(PROTO_LIB) $(LIBCELL)
+	@mkdir -p $(@D)
+	$(call say,LD,$@) $(CC) $(CELL_CFLAGS) $(CFLAGS) $(CELL_LDFLAGS) $(LDFLAGS) -o $@ $^ \
+		-lrdkafka -lnats $(BASE_LIBS) $(LDLIBS)
+# PARTS chooses among what streams.sh -h lists.
+BENCH_STREAMS_RUN := O=$(O) tests/bench/streams.sh $(if $(filter --full,$(BENCH)),-n 9 -t 1000)
+bench bench-check bench-programs bench-streams: $(BENCH_OUT)/streams_load
+.PHONY: bench-streams
+bench-streams: all
+	$(BENCH_STREAMS_RUN) $(PARTS)
+
 # cellc is measured with the cells of the same build.
 BENCH_CELLC := $(BENCH_NODE) $(patsubst %,$(O)/bin/%,cellc cell) \
 	$(foreach c,macro validate,$(O)/cells/$(c)/$(c) $(O)/cells/$(c)/$(c).cell)
@@ -256,6 +268,7 @@ bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BE
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CONSENSUS_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_REPLICAS_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/queries.sh)
+	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_STREAMS_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CLIENTS_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_REGISTRY_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_DHT_RUN))
@@ -305,6 +318,7 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 	O=$(O) tests/bench/consensus.sh -q
 	O=$(O) tests/bench/replicas.sh -n 1 -t 100ms
 	O=$(O) tests/bench/queries.sh -q
+	O=$(O) tests/bench/streams.sh -n 1 -t 50 embedded nats
 	$(BENCH_CLIENTS_RUN) --check
 	$(BENCH_REGISTRY_RUN) --check
 	$(BENCH_DHT_RUN) --check
