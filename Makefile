@@ -357,6 +357,7 @@ help:
 #: make check-etcd    build the newest etcd and run its stories against it; T=v3.6.5
 #: make check-h2spec  let h2spec judge the HTTP/2 of the cell http
 #: make check-patroni  run a bank on PostgreSQL under Patroni, and kill the primary
+#: make check-stream  move money through each kind of log, and kill everything; T=kafka for one
 #: make check-grpc    let outside programs judge gRPC, gRPC-Web and Connect
 #: make check-conduit COLLECTION=FILE  run RealWorld's API tests against the example conduit
 #: make check-otlp    export to OpenTelemetry's own receiver, and stop that for a minute

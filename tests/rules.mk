@@ -188,7 +188,7 @@ test test-all: all $(TEST_TOOLS)
 		$(if $(filter build-for-$@,$^),,-b '$($@_BUILD)') $(call early,$($@_RUN)) -- $(call late,$($@_RUN))
 
 # Heavy outside servers and outside conformance programs. Each check has a target of its own.
-REAL_CHECKS := check-etcd check-patroni check-h2spec check-grpc check-nginx check-oidc check-otlp check-prometheus check-vault check-web check-dashboard
+REAL_CHECKS := check-etcd check-patroni check-h2spec check-grpc check-nginx check-oidc check-otlp check-prometheus check-stream check-vault check-web check-dashboard
 .PHONY: check-real $(REAL_CHECKS)
 check-real:
 	@for check in $(REAL_CHECKS); do $(MAKE) --no-print-directory T= $$check || exit; done
@@ -213,6 +213,16 @@ check-nginx: all $(TEST_TOOLS)
 check-prometheus: all $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@O=$(O) TEST_TIMEOUT=900 BATS_TEST_TIMEOUT=400 sh tests/run.sh tests/real/prometheus.bats
+
+# TRANSFERS, KILLS and KAFKA_KILLS change the size. T=kafka-cell: only the stories of that cell.
+check-stream: all $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@export O=$(O) TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=1800; \
+	for log in $(or $(T),embedded raft nats kafka kafka-cell); do \
+		echo "check-stream: $$log"; \
+		if [ $$log = kafka-cell ]; then SERVER=kafka sh tests/run.sh tests/integration/brokers.bats; \
+		else LOG=$$log sh tests/run.sh tests/real/transfers.bats; fi || exit; \
+	done
 
 check-vault: all $(TEST_TOOLS)
 	@command -v vault >/dev/null || [ -x $(O)/vault/bin/vault ] || \
