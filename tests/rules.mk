@@ -205,6 +205,11 @@ check-grpc: all $(TEST_TOOLS)
 check-otlp: all $(TEST_TOOLS)
 	@O=$(O) sh scripts/check-otlp.sh
 
+REAL_CHECKS += check-resilience
+.PHONY: check-resilience
+check-resilience: all $(TEST_TOOLS)
+	@O=$(O) TEST_TIMEOUT=600 BATS_TEST_TIMEOUT=300 sh tests/run.sh tests/real/resilience.bats
+
 check-nginx: all $(TEST_TOOLS)
 	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
 	@O=$(O) sh tests/run.sh tests/real/nginx.bats

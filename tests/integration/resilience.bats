@@ -63,6 +63,15 @@ setup() {
 	[ "$(cell top --json -n 50ms lower | jq -r '.instances[].breakers[] | select(.name == "trip").state')" = open ]
 }
 
+@test "a hedge goes to another instance" {
+	cellc $flags -DCLIENT -o hedged hedged.c $libs
+	cell -q run --new flaky
+	# One of the two never answers. So few calls stay within the budget.
+	./hedged 8 3600000
+	cell -q retire flaky
+	cell -q run flaky
+}
+
 @test "mistakes are compile errors, and a feature that is off leaves no symbol" {
 	# refused WORDS SOURCE
 	refused() {

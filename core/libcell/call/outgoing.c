@@ -142,14 +142,19 @@ static struct cell_call *elsewhere(struct cell_call *call,
 {
 	struct cell_pool *pool = call->pool;
 	struct cell_call *next = NULL;
+	unsigned n_turns = 0;
 
 	if (!pool && !call->to_instance && !strchr(outgoing->cell, '@'))
 		pool = pool_of(call, outgoing);
 	for (size_t n = pool && pool->n_near > 1 ? pool->n_near : 0; n > 0; n--) {
 		next = cell_pool_next(pool, call);
+		n_turns++;
 		if (!next || next->preferred != *outgoing->instance)
 			break;
 	}
+	/* Else the first attempts would come back to a slow instance too soon. */
+	if (next && *outgoing->instance && pool->policy == CELL_POOL_ROUND_ROBIN)
+		pool->turns -= n_turns;
 	if (next)
 		*outgoing->instance = next->preferred;
 	return next ?: call;
