@@ -173,6 +173,7 @@ for manifest in cells/*/*.cell; do
 	case " $ordinary_words " in
 	*" $name "*) pattern="$name::|cell[-_/]$name([^a-z]|\$)|$name\\.cell" ;;
 	esac
+	[ "$name" != test ] || pattern='test::|cell[-/]test([^a-z_]|$)'
 	# libcell serves the channels of these two.
 	case $name in macro | http) continue ;; esac
 	# A fence needs the namespace of the default database.

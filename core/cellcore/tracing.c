@@ -14,10 +14,10 @@
 static bool starts_no_traces(const char *cell)
 {
 	static const char *const cells[] = {
-		"auth",  "autoscaler", "celldb",   "codegen",  "consensus",
-		"coord", "dht",        "egress",   "gateway",  "log",
-		"macro", "nucleus",    "postgres", "registry", "secret",
-		"txn",   "telemetry",  "validate", "vivaldi",
+		"auth",     "autoscaler", "celldb",  "codegen", "consensus", "coord",
+		"dht",      "egress",     "gateway", "log",     "macro",     "nucleus",
+		"postgres", "registry",   "secret",  "txn",     "telemetry", "validate",
+		"vivaldi",  "resilience", "test",
 	};
 
 	return strings_have(cells, sizeof cells / sizeof *cells, cell);

@@ -3,7 +3,6 @@
 #include "tables.h"
 
 #include <cell/cell.h>
-#include <cell/internal/clock.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -55,7 +54,7 @@ static int column_complete(const struct cell_column *column, void *row,
 	} else if (column->fallback) {
 		memcpy(to, column->fallback, column->size);
 	} else if (column->flags & CELL_COLUMN_NOW) {
-		*(int64_t *)to = (int64_t)clock_us(CLOCK_REALTIME);
+		*(int64_t *)to = cell_time_now();
 	} else if (column->flags & CELL_COLUMN_UUID && column->size == 16) {
 		r = uuid_make(to, err);
 	} else {

@@ -132,7 +132,7 @@ static int try_batch(struct group *group, struct job *jobs, bool may_grow,
 	struct engine *engine = group->engine;
 	unsigned n = 0;
 	uint64_t began;
-	int r = engine_begin(engine, (int64_t)clock_us(CLOCK_REALTIME), err);
+	int r = engine_begin(engine, cell_time_now(), err);
 
 	if (r < 0)
 		return r;

@@ -8,7 +8,6 @@
 
 #include <cell/cell.h>
 #include <cell/internal/array.h>
-#include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 #include <query.cell.h>
 
@@ -306,7 +305,7 @@ int joined_run(struct context *context, struct cell_call *call, const struct req
 		outer[i] = &overlays[i].source;
 	}
 	cell_arena_init(&joined.arena, 0);
-	joined.now_us = (int64_t)clock_us(CLOCK_REALTIME);
+	joined.now_us = cell_time_now();
 	inner.sink = &joined.sink;
 	r = query_run(context, call, &inner, outer);
 	/* An error such as "several rows" tells the transaction something, too. */

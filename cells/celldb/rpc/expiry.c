@@ -40,7 +40,7 @@ static int batch_fill(struct cell_call *call, const struct view *view,
 						 table->schema->version };
 	if (!values || !batch->table.store || !batch->table.name)
 		return no_memory(err, "expired rows");
-	r = range_of_expired(&range, table, (int64_t)clock_us(CLOCK_REALTIME), arena, err)
+	r = range_of_expired(&range, table, cell_time_now(), arena, err)
 		    ?: walk_open(&walk, view->txn, &range, false, err);
 	if (r < 0)
 		return r;

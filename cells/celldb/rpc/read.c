@@ -6,7 +6,6 @@
 #include "../storage/walk.h"
 
 #include <cell/cell.h>
-#include <cell/internal/clock.h>
 #include <cell/internal/memory.h>
 
 /* The row that a unique index (or the key, 0) has for VALUES. */
@@ -70,7 +69,7 @@ static int get_row(struct cell_call *call, const struct view *view,
 	if (r)
 		return r < 0 ? r : 0;
 	if (table->schema->expires && !mark_is_mover(&request->peer) &&
-	    rows_is_expired(table, row.bytes, (int64_t)clock_us(CLOCK_REALTIME)))
+	    rows_is_expired(table, row.bytes, cell_time_now()))
 		return 0;
 	r = rows_wire(view, table, own, row.bytes, arena, &wire, err);
 	if (r < 0)

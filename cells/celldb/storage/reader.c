@@ -3,7 +3,6 @@
 #include "record.h"
 
 #include <cell/cell.h>
-#include <cell/internal/clock.h>
 #include <stdlib.h>
 
 /* For the places of 65,536 rows. */
@@ -173,7 +172,7 @@ int snapshot_open(struct reader *reader, struct snapshot *ret, struct cell_error
 		return r;
 	ret->view = *view;
 	ret->view.txn = &ret->txn;
-	ret->view.now_us = (int64_t)clock_us(CLOCK_REALTIME);
+	ret->view.now_us = cell_time_now();
 	catalog_pin(view->catalog, &ret->pin);
 	r = snapshot_match(ret, err);
 	if (r < 0)

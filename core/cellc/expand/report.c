@@ -6,6 +6,7 @@
 #include <cell/internal/numbers.h>
 #include <cell/internal/text.h>
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 static const char *ns_of(const struct attribute *a)
@@ -192,7 +193,9 @@ void report_stopped_cells(struct work *w)
 	if ((!missing && !assumed) || w->project->offline || !session_warn_once(w->session))
 		return;
 	if (!missing) {
-		warn_assumed(w, assumed);
+		/* `cell test --replay` leaves those cells out on purpose. */
+		if (!getenv("CELL_TEST_REPLAY"))
+			warn_assumed(w, assumed);
 		return;
 	}
 	trouble = *missing->trouble ? missing->trouble : session_trouble(w->session);

@@ -2,26 +2,33 @@
  * cell test: run a project's tests with real cells, on a temporary node.
  */
 #include "../cmdline/project.h"
-#include "../expand/request.h"
+#include "../util/writer.h"
+#include "recordings.h"
 #include "steps.h"
 
 #include <cell/cell.h>
 #include <cell/internal/command.h>
 #include <cell/internal/fd.h>
-#include <cell/internal/macrocheck.h>
+#include <cell/test_node.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 struct options {
-	bool keep;
-	const char *folder;
+	bool keep, record, replay;
+	const char *folder, *advance;
 };
 
 static const struct opts_option options[] = {
 	{ 'k', "keep", OPTS_FLAG, offsetof(struct options, keep),
 	  .help = "leave the node running, and print its run directory" },
+	{ 0, "record", OPTS_FLAG, offsetof(struct options, record),
+	  .help = "save the tests' calls to other cells in " RECORDINGS },
+	{ 0, "replay", OPTS_FLAG, offsetof(struct options, replay),
+	  .help = "answer those calls from there, and do not start those cells" },
+	{ 0, "advance", OPTS_TEXT, offsetof(struct options, advance), .value = "DURATION",
+	  .help = "in a test's script: only move the time of its node" },
 	{ 'C', "directory", OPTS_TEXT, offsetof(struct options, folder), .value = "DIR",
 	  .help = "the project's folder, or one in it (.)", .words = OPTS_FOLDER },
 	{ 0 },
@@ -36,6 +43,7 @@ static const struct opts_argument arguments[] = {
 static const struct opts_example examples[] = {
 	{ "cell test", "make test, on a fresh node" },
 	{ "cell test --keep", "keep the node for inspection" },
+	{ "cell test --replay", "without the cells that cell test --record has heard" },
 	{ "cell test -- -s V=1", "arguments for make" },
 	{ 0 },
 };
@@ -53,7 +61,7 @@ static const struct opts_command table = {
 /* Socket paths must be short, so /tmp replaces a long TMPDIR. */
 #define FOLDER_MAX 64
 
-static int folder_make(char folder[static FOLDER_MAX], struct cell_error *err)
+static int rundir_make(char folder[static FOLDER_MAX], struct cell_error *err)
 {
 	const char *tmp = getenv("TMPDIR");
 
@@ -68,7 +76,7 @@ static int folder_make(char folder[static FOLDER_MAX], struct cell_error *err)
 	return 0;
 }
 
-/* Guards that are off let calls in only on a development node. */
+/* Only a test's node lets a test set the user and the time, or lets guards be off. */
 static int node_mark(const char *folder, int *ret_status, struct cell_error *err)
 {
 	const char *const init[] = { "cell", "-q", "init", NULL };
@@ -79,7 +87,7 @@ static int node_mark(const char *folder, int *ret_status, struct cell_error *err
 		return r;
 	(void)snprintf(path, sizeof path, "%s/node.conf", folder);
 	fd = open(path, O_WRONLY | O_APPEND | O_NOFOLLOW | O_CLOEXEC);
-	if (fd < 0 || dprintf(fd, "development = yes\n") < 0)
+	if (fd < 0 || dprintf(fd, "test = yes\n") < 0)
 		r = cell_fail(err, -errno, "%s: %s", path, strerror(errno));
 	fd_close(&fd);
 	return r;
@@ -126,13 +134,28 @@ static bool has_target(char *const *words, size_t n)
 	return false;
 }
 
-static int make_test(struct command *command, int *ret_status)
+/* Mocks compile only with CELL_TEST. The last CC on make's command line counts. */
+static int make_test(struct command *command, struct recordings *recordings,
+		     const char *folder, int *ret_status)
 {
-	size_t n = command->opts.n_args;
-	char *const *args = command->opts.args;
+	const size_t n = command->opts.n_args;
+	char **args = must_new(recordings->arena, char *, n + 1);
+	int r = recordings_begin(recordings, folder, &command->error);
+	bool is_all;
 
-	return step_make(has_target(args, n) ? NULL : "test", args, n, ret_status,
-			 &command->error);
+	args[0] = (char[]){ "CC=cellc -DCELL_TEST" };
+	for (size_t i = 0; i < n; i++)
+		args[i + 1] = command->opts.args[i];
+	is_all = !has_target(args, n + 1);
+	if (r == 0)
+		r = step_make(is_all ? "test" : NULL, args, n + 1, ret_status,
+			      &command->error);
+	return r < 0 || *ret_status ? r : recordings_end(recordings, is_all, command);
+}
+
+static int advance(struct command *command, const char *duration)
+{
+	return command_end(command, cell_node_advance(command_call(command), duration));
 }
 
 /* A failure to clean up must not hide an earlier error. */
@@ -155,32 +178,41 @@ int main(int argc, char **argv)
 	struct command command;
 	struct cell_arena arena;
 	struct project project;
+	struct recordings recordings = { .arena = &arena };
 	char folder[FOLDER_MAX] = "";
 	int status = 0, exit_code, r;
 
 	if (!command_begin(&command, &table, argc, argv, &o))
 		return command.exit_code;
+	if (o.record + o.replay + !!o.advance > 1)
+		return command_usage(&command,
+				     "use only one of --record, --replay and --advance");
+	if (o.advance)
+		return advance(&command, o.advance);
+	recordings.records = o.record;
+	recordings.replays = o.replay;
 	cell_arena_init(&arena, 0);
 	r = project_open(&project, o.folder, &arena, &command.error);
 	if (r == 0)
 		command_warn(&command, &project.warning);
+	if (r == 0 && o.replay)
+		r = recordings_spare(&recordings, &project, &command.error);
 	if (r == 0)
 		r = steps_begin(&command.error);
 	if (r == 0)
 		r = steps_packages(project.locked, project.offline, &status, &command.error);
 	if (r == 0 && status == 0)
-		r = folder_make(folder, &command.error);
+		r = rundir_make(folder, &command.error);
 	if (r == 0 && status == 0) {
 		steps_flag("--start");
-		if (request_is_off(&project, MACRO_GUARDS))
-			r = node_mark(folder, &status, &command.error);
+		r = node_mark(folder, &status, &command.error);
 		if (r == 0 && status == 0)
 			r = steps_cells(&project, &status, &command.error);
 		if (r == 0 && status == 0)
-			r = make_test(&command, &status);
+			r = make_test(&command, &recordings, folder, &status);
 		if (o.keep)
-			command_note(&command, "the node is in %s: export CELL_RUNDIR=%s", folder,
-				     folder);
+			command_note(&command, "the node is in %s: export CELL_RUNDIR=%s",
+				     folder, folder);
 		else
 			node_end(&command, folder);
 	}

@@ -185,6 +185,16 @@ TEST(a_ticket_must_end_within_five_minutes_and_come_from_this_mesh)
 		guarded_any(guarded_with(call, guarded_sign(call, foreign)), ASK(0), &who));
 }
 
+TEST(a_development_node_takes_no_ticket_of_a_test)
+{
+	const struct ticket_claims unsigned_one = { .node = "", .user = "ada", .expires_ms = MINUTE_MS };
+
+	TELL(.is_development = true);
+	REFUSED(CELL_UNAUTHENTICATED, "malformed",
+		guarded_any(guarded_with(call, guarded_sign(call, unsigned_one)), ASK(0),
+			    &who));
+}
+
 TEST(a_ticket_goes_on_only_where_uses_says_so)
 {
 	OK(guarded_relay(as("ada", NULL), ASK(.name = "near"), &who));
