@@ -2,9 +2,8 @@
 # Mocks, users, faults, the time and recordings: test-macros(7).
 # second tier: takes long
 
-load "$CELL_TOP/tests/lib/compile"
+load resilience/cells
 load "$CELL_TOP/tests/lib/follow"
-load "$CELL_TOP/tests/lib/node"
 
 setup_file() {
 	local flags
@@ -51,6 +50,12 @@ teardown() { [ -z "${server:-}" ] || kill "$server" 2>/dev/null || true; }
 	[ "$ahead" -le $((26 * 3600)) ]
 	run -1 ./mocked nonsense
 	[[ $output == *"'soon' is not a duration"* ]]
+}
+
+@test "the time stops wherever a workflow or a schedule is due" {
+	month_build -DWEEKLY
+	run -0 ./month
+	[ "${output% *}" = 4 ]
 }
 
 @test "a normal node and a development node refuse all of it" {

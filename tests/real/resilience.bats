@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
-# `make check-resilience`: gobreaker judges the breaker, and the clock judges the hedge.
+# `make check-resilience`: gobreaker judges the breaker, and the clock judges a hedge and a
+# test's time.
 # N_HISTORIES and N_CALLS set the sizes. It needs Go 1.25, and fetches gobreaker.
 
 load ../integration/resilience/cells
@@ -35,4 +36,12 @@ teardown() { node_stop; }
 	echo "# p99 in us: $plain plain, $function by a function's hedge, $client by a client's" >&3
 	[ $((5 * function)) -le "$plain" ]
 	[ $((5 * client)) -le "$plain" ]
+}
+
+@test "a test of a workflow that sleeps 30 days ends within a second" {
+	node_start 'test = yes'
+	month_build
+	run -0 ./month
+	echo "# ${output#* } ms" >&3
+	[ "${output#* }" -lt 1000 ]
 }

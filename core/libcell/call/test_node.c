@@ -24,7 +24,10 @@ static int on_settle(const void *, struct cell_call *call, void *, const void *i
 		return call_refuse(call, CELL_PERMISSION_DENIED,
 				   "only the node's owner moves the clock");
 	time_set_ahead(clock->ahead_us);
-	return hook.fn ? ((settle_fn *)hook.fn)(call, hook.userdata, &settled->next_us) : 0;
+	settled->next_us = CELL_TIME_MAX;
+	if (!hook.fn || clock->leaves_work)
+		return 0;
+	return ((settle_fn *)hook.fn)(call, hook.userdata, &settled->next_us);
 }
 
 struct cell_method test_node_settle_method(void)

@@ -36,7 +36,7 @@ int cell_node_need_test(struct cell_call *call)
 static int clock_move(struct cell_call *call, uint64_t us)
 {
 	static struct cell_ref core = { .cell = "core" };
-	struct test_node_clock clock = { us };
+	struct test_node_clock clock = { .ahead_us = us };
 	int r = cell_invoke(call, &core, &test_node_methods[TEST_NODE_MOVE_CLOCK], &clock,
 			    &clock);
 
@@ -46,16 +46,16 @@ static int clock_move(struct cell_call *call, uint64_t us)
 }
 
 static int settle_one(struct cell_call *call, const struct core_instance_info *info,
-		      cell_time *next)
+		      bool leaves_work, cell_time *next)
 {
 	static struct cell_ref any = { .cell = "core" };
-	const struct test_node_clock clock = { (uint64_t)cell_time_ahead() };
+	const struct test_node_clock clock = { (uint64_t)cell_time_ahead(), leaves_work };
 	const struct cell_method method = test_node_settle_method();
 	struct test_node_settled settled;
 	int r = cell_invoke(cell_to(call, info->cell, info->instance), &any, &method, &clock,
 			    &settled);
 
-	if (r == 0 && settled.next_us && settled.next_us < *next)
+	if (r == 0 && settled.next_us < *next)
 		*next = settled.next_us;
 	/* The next instance gets the time from cellcore. */
 	if (r == 0 || r == CELL_NOT_FOUND || r == CELL_UNAVAILABLE)
@@ -63,7 +63,7 @@ static int settle_one(struct cell_call *call, const struct core_instance_info *i
 	return cell_wrap(cell_error_slot(call), r, "moving the clock of %s", info->cell);
 }
 
-static int settle_all(struct cell_call *call, cell_time *ret_next)
+static int settle_all(struct cell_call *call, bool leaves_work, cell_time *ret_next)
 {
 	struct core_list_request request = { .cell = "", .after_name = "" };
 	struct core_instance_page page = { .more = true };
@@ -77,10 +77,17 @@ static int settle_all(struct cell_call *call, cell_time *ret_next)
 
 			request.after = info->instance;
 			if (info->state == CORE_INSTANCE_STATE_READY)
-				r = settle_one(call, info, ret_next);
+				r = settle_one(call, info, leaves_work, ret_next);
 		}
 	}
 	return r;
+}
+
+/* One cell's work calls another, so all get the new time first. */
+static int step(struct cell_call *call, uint64_t us, cell_time *ret_next)
+{
+	return clock_move(call, us) ?: settle_all(call, true, ret_next)
+				    ?: settle_all(call, false, ret_next);
 }
 
 int cell_node_advance(struct cell_call *call, const char *duration)
@@ -96,7 +103,7 @@ int cell_node_advance(struct cell_call *call, const char *duration)
 		return call_refuse(call, CELL_INVALID_ARGUMENT,
 				   "'%.40s' is not a duration such as \"2h\" or \"30d\"",
 				   duration ?: "");
-	r = clock_move(call, 0) ?: settle_all(call, &next);
+	r = step(call, 0, &next);
 	for (left_us = left_ns / 1000; r == 0 && left_us > 0;) {
 		cell_time until = next - cell_time_now();
 		uint64_t step_us = until < 1000 ? 1000 : (uint64_t)until;
@@ -104,7 +111,7 @@ int cell_node_advance(struct cell_call *call, const char *duration)
 		step_us = step_us < left_us ? step_us : left_us;
 		left_us -= step_us;
 		cell_rewind(call, mark);
-		r = clock_move(call, step_us) ?: settle_all(call, &next);
+		r = step(call, step_us, &next);
 	}
 	return r;
 }

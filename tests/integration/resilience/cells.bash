@@ -24,3 +24,12 @@ cell_from() {
 	printf '%s\n' '[cell]' "exec = $1" '[uses]' "${@:3}" >"$dir/$1/$1.cell"
 	cell -q run "$dir/$1"
 }
+
+# month_build [OPTION]: on a test's node, run the cell sleeper, and build its test ./month
+month_build() {
+	project_enter "$dir/month" sleeper
+	cp "$CELL_TOP/tests/integration/"{mocks/{sleeper,month}.c,resilience/expect.h} .
+	cellc --start $flags "$@" -o sleeper sleeper.c $main $libs
+	cell_from sleeper sleeper 'celldb = app macro' 'jobs = app'
+	cellc --start $flags -o month month.c $libs
+}
