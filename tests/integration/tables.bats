@@ -96,7 +96,9 @@ passes_its_tests() {
 
 @test "the shop is the same on PostgreSQL, by its attributes alone" {
 	postgres_start
-	cell -q run postgres
+	for cell in postgres egress resilience; do
+		cell -q run $cell
+	done
 	example shop
 	export CFLAGS=-O2 LDFLAGS=-Wl,--strip-debug
 	# As its README says.

@@ -18,14 +18,23 @@ COMPILE = $(CC) -std=gnu2x $(WARNINGS) $(CFLAGS) $(CELL_CFLAGS)
 all: $(O)/shop
 
 $(O)/%.o: %.c
-	@mkdir -p $(O)
+	@mkdir -p $(@D)
 	$(COMPILE) -MMD -MP -c -o $@ $<
--include $(wildcard $(O)/*.d)
+-include $(wildcard $(O)/*.d $(O)/tests/*.d)
 
-$(O)/shop: $(O)/shop.o
+$(O)/shop: $(O)/shop.o $(O)/rates.o
 	$(CC) $(LDFLAGS) -o $@ $^ $(CELL)/lib/libcell-main.a $(CELL_LIBS)
 
-test: all
+# cell::remote asks the running shop for its methods.
+.PHONY: running
+running: all
+	cell -q run .
+$(O)/tests/rates.o: | running
+$(O)/tests/rates: $(O)/tests/rates.o $(O)/rates.o
+	$(CC) $(LDFLAGS) -o $@ $^ $(CELL_LIBS)
+
+test: all $(O)/tests/rates
+	$(O)/tests/rates
 	sh tests/checkout.sh
 clean:
 	rm -rf $(O)
