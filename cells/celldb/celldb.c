@@ -130,7 +130,34 @@ int celldb_open(struct celldb **ret, struct cell_call *call, const char *dir)
 	return parts_open(celldb, call);
 }
 
-static void on_doubt_timer(struct ev_loop *, ev_timer *timer, int)
+/* Whether time alone brings work within SPAN_S, which may be 0 for ever. */
+static bool has_work_within(struct celldb *celldb, int64_t span_s)
+{
+	const int64_t at_us =
+		span_s ? (int64_t)clock_us(CLOCK_REALTIME) + span_s * CELL_TIME_SECOND
+		       : CELL_TIME_MAX;
+	struct group_doubt doubt;
+	struct database *db;
+
+	list_walk(db, &celldb->context.databases, struct database, link)
+		if (!db->is_retired && (group_doubts(db->group, CELL_TIME_MAX, &doubt, 1) ||
+					expiry_comes_by(db, at_us)))
+			return true;
+	return replicas_have_logs(celldb->replicas);
+}
+
+/* An idle database does not wake. The next commit ends its rest. */
+static void rest(struct ev_loop *loop, struct celldb *celldb)
+{
+	static const int64_t spans_s[] = { 60, 3600, 0 };
+
+	for (size_t i = 0; i < 3 && !has_work_within(celldb, spans_s[i]); i++) {
+		celldb->doubt_timer.repeat = (double)spans_s[i];
+		ev_timer_again(loop, &celldb->doubt_timer);
+	}
+}
+
+static void on_doubt_timer(struct ev_loop *loop, ev_timer *timer, int)
 {
 	struct celldb *celldb = cell_container_of(timer, struct celldb, doubt_timer);
 
@@ -139,7 +166,10 @@ static void on_doubt_timer(struct ev_loop *, ev_timer *timer, int)
 	expiry_sweep(celldb->local);
 	replicas_each_led(celldb->replicas, expiry_sweep);
 	survey_look(celldb);
-	outboxes_look(celldb);
+	timer->repeat = DOUBT_INTERVAL_S;
+	ev_timer_again(loop, timer);
+	if (!outboxes_look(celldb))
+		rest(loop, celldb);
 }
 
 static void before_drain(struct cell_call *call, void *userdata)
@@ -153,6 +183,10 @@ static void on_news(struct context *context, struct database *db)
 {
 	struct celldb *celldb = cell_container_of(context, struct celldb, context);
 
+	if (celldb->is_started && celldb->doubt_timer.repeat != DOUBT_INTERVAL_S) {
+		celldb->doubt_timer.repeat = DOUBT_INTERVAL_S;
+		ev_timer_again(cell_loop_ev(context->call), &celldb->doubt_timer);
+	}
 	if (db != celldb->local)
 		shards_notice(celldb->shards, db);
 }
@@ -164,6 +198,7 @@ void celldb_start(struct celldb *celldb)
 	ev_timer_init(&celldb->doubt_timer, on_doubt_timer, 0., DOUBT_INTERVAL_S);
 	ev_timer_start(cell_loop_ev(call), &celldb->doubt_timer);
 	cell_before_drain(call, before_drain, celldb);
+	celldb->is_started = true;
 	celldb->context.on_news = on_news;
 	replicas_start(celldb->replicas);
 	mover_start(celldb->mover);
@@ -174,6 +209,7 @@ void celldb_stop(struct celldb *celldb)
 {
 	if (!celldb)
 		return;
+	celldb->is_started = false;
 	if (ev_is_active(&celldb->doubt_timer))
 		ev_timer_stop(cell_loop_ev(celldb->context.call), &celldb->doubt_timer);
 	shards_stop(celldb->shards);

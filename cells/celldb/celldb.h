@@ -46,7 +46,8 @@ struct celldb {
 		bool is_looking;
 	} outboxes; /* for upkeep/outboxes.c */
 	struct mover *mover;
-	ev_timer doubt_timer;
+	ev_timer doubt_timer; /* it rests while there is nothing to do */
+	bool is_started;
 	uint64_t started_us; /* by the monotonic clock */
 };
 

@@ -118,3 +118,24 @@ void expiry_sweep(struct database *db)
 		return;
 	database_ref(db)->sweep_at_ms = UINT64_MAX;
 }
+
+bool expiry_comes_by(struct database *db, int64_t at_us)
+{
+	cell_cleanup(cell_arena_deinit) struct cell_arena arena = { 0 };
+	const struct catalog_table *table;
+	int r = CELL_STORE_ABSENT;
+	const struct view *view;
+	struct cell_error err;
+	struct range range;
+	struct walk walk;
+
+	for (size_t at = 0; r == CELL_STORE_ABSENT && (table = table_next(db, &at, &view));
+	     at++) {
+		if (range_of_expired(&range, table, at_us, &arena, &err) < 0 ||
+		    walk_open(&walk, view->txn, &range, false, &err) < 0)
+			return true;
+		r = walk_next(&walk, view, 1, NULL, &(size_t){ 0 }, &err);
+		walk_close(&walk);
+	}
+	return r != CELL_STORE_ABSENT;
+}

@@ -70,3 +70,5 @@ void doubt_ask(struct database *db);
 
 /* expiry.c: begin to delete the rows that have expired, unless that is under way. */
 void expiry_sweep(struct database *db);
+/* Whether a row expires by AT_US, of the wall clock. True in doubt. */
+bool expiry_comes_by(struct database *db, int64_t at_us);

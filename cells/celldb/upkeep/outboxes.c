@@ -75,7 +75,7 @@ static void look_task(struct cell_call *call, void *userdata)
 	celldb->outboxes.is_looking = false;
 }
 
-void outboxes_look(struct celldb *celldb)
+bool outboxes_look(struct celldb *celldb)
 {
 	bool has_any = *celldb->outboxes.trouble.text;
 	struct database *db;
@@ -85,4 +85,5 @@ void outboxes_look(struct celldb *celldb)
 	if (has_any && !celldb->outboxes.is_looking)
 		celldb->outboxes.is_looking =
 			cell_spawn_task(celldb->context.call, look_task, celldb) == 0;
+	return has_any;
 }

@@ -43,5 +43,6 @@ void survey_look(struct celldb *celldb);
 extern const struct upkeep_handlers celldb_upkeep_handlers;
 
 /* outboxes.c: start the programs whose entries wait; to be called from the loop each second.
+ * False if there is no outbox.
  */
-void outboxes_look(struct celldb *celldb);
+bool outboxes_look(struct celldb *celldb);
