@@ -101,6 +101,7 @@ bench) wanted="$run $bench $(languages)" ;;
 replicas) wanted="$run postgresql go-dqlite jq" ;;
 deb) wanted="build-essential git debhelper $llhttp $curl $(build_depends)" ;;
 check-deb) wanted="debootstrap debian-archive-keyring git" ;;
+check-cron) wanted="$run python3-venv" ;;
 check-web) wanted="$run $test chromium python3-venv$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-conduit) wanted="$run $test$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-oidc) wanted="$run $test chromium$(toolchain mvn maven)$(toolchain node nodejs)$(toolchain npm npm)" ;;

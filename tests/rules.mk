@@ -189,12 +189,25 @@ test test-all: all $(TEST_TOOLS)
 
 # Heavy outside servers and outside conformance programs. Each check has a target of its own.
 REAL_CHECKS := check-etcd check-patroni check-h2spec check-grpc check-nginx check-oidc check-otlp check-prometheus check-stream check-vault check-web check-dashboard
+REAL_CHECKS += check-cron check-workflows
 .PHONY: check-real $(REAL_CHECKS)
 check-real:
 	@for check in $(REAL_CHECKS); do $(MAKE) --no-print-directory T= $$check || exit; done
 
 check-etcd:
 	@O=$(O) MAKE='$(MAKE)' sh scripts/check-etcd.sh $(T)
+
+SCHEDULES ?= 10000
+check-cron: $(O)/tests/bin/cron_next
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@[ -e $(O)/croniter/ready ] || { python3 -m venv $(O)/croniter && \
+		$(O)/croniter/bin/pip -q install croniter && : >$(O)/croniter/ready; }
+	@$(O)/croniter/bin/python tests/real/cron.py $< $(SCHEDULES) $(SEED)
+
+check-workflows: all $(TEST_TOOLS)
+	@O=$(O) WORKFLOWS=$(or $(WORKFLOWS),1000) KILLS=$(or $(KILLS),300) \
+		SLEEPERS=$(or $(SLEEPERS),100000) QUIET=$(or $(QUIET),20) \
+		TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 sh tests/run.sh tests/integration/jobs_load.bats
 
 check-h2spec: $(O)/tests/bin/http_echo
 	@O=$(O) sh tests/run.sh tests/real/h2spec.bats

@@ -289,6 +289,10 @@ bench-guards: $(BENCH_CONDUIT)
 bench-logins: all
 	O=$(O) tests/bench/logins.sh
 
+.PHONY: bench-workflows
+bench-workflows: all
+	O=$(O) tests/bench/workflows.sh $(if $(WORKFLOWS),-n $(WORKFLOWS))
+
 bench-scale: $(BENCH_SCALE)
 	$(BENCH_OUT)/scale $(BENCH) $(PARTS)
 

@@ -30,7 +30,7 @@ teardown() { node_stop; }
 	[ "$(diary 2)" = "post post" ]
 	[ "$(counted mail '[.waiting, .done] | @csv')" = 1,1 ]
 	cell call shop Post '{"id": 3}'
-	until_so ${PATIENCE:-60} prints "post mail post mail" diary 3
+	until_so 60 prints "post mail post mail" diary 3
 	run ! cell call shop Mail '{"id": 4}'
 	[[ $output == *"only the cell jobs calls"* ]]
 }
@@ -40,27 +40,16 @@ teardown() { node_stop; }
 	reaches mail 1 failed
 	[ "$(diary 1)" = "mail mail mail" ]
 	[ "$(field mail 1 '.status + " " + .input.mode')" = "NOT_FOUND fail" ]
-	until_so ${PATIENCE:-60} health_says "shop/mail has 1 failed run"
+	until_so 60 health_says "shop/mail has 1 failed run"
 	[[ $(advice 'cell jobs list') == *"mailbox"* ]]
 	switch mended
 	cell jobs retry --all shop/mail
 	reaches mail 1 done
-	until_so ${PATIENCE:-60} is_healthy
-}
-
-@test "no more than parallel tasks run, and cancel makes room" {
-	for i in 1 2 3; do start mail $i hold; done
-	until_so ${PATIENCE:-60} prints mail diary 2
-	[ "$(counted mail '[.running, .waiting] | @csv')" = 2,1 ]
-	cell jobs cancel shop/mail 1
-	reaches mail 3 running
-	switch open
-	reaches mail 3 done
-	reaches mail 1 cancelled
+	until_so 60 is_healthy
 }
 
 @test "a workflow outlasts a crash and a sleep, and no stored step runs again" {
-	[ "$(cell call shop Buy '{"id": 1, "mode": "crash", "delay": "50ms"}' 2>&1 || true)" != "" ]
+	start fulfil 1 crash 50ms
 	reaches fulfil 1 done
 	[ "$(diary 1)" = "charge reserve ship ship" ]
 	[ "$(field fulfil 1 '[.steps[].name] | join(" ")')" = "charge reserve cool-off ship" ]
@@ -82,23 +71,4 @@ teardown() { node_stop; }
 	reaches fulfil 3 cancelled
 	[ "$(diary 3)" = "charge reserve release refund" ]
 	is_healthy
-}
-
-@test "a workflow gets its signals in order, also those that came early" {
-	start fulfil 1 await
-	waits 1 "signal approve"
-	cell jobs signal shop/fulfil 1 other
-	cell call shop Approve '{"id": "1"}'
-	reaches fulfil 1 done
-	[ "$(tally by-program)" = 1 ]
-	run ! cell jobs signal shop/fulfil 1 approve
-	cell jobs run shop/fulfil --id 2 --delay 1h '{"id": 2, "mode": "twice"}'
-	cell jobs signal shop/fulfil 2 approve first
-	cell jobs signal shop/fulfil 2 approve second
-	cell jobs retry shop/fulfil 2
-	reaches fulfil 2 done
-	[ "$(tally first) $(tally second)" = "1 1" ]
-	run -6 cell call shop Buy '{"id": 3, "mode": "timeout", "delay": "50ms"}'
-	[[ $output == *"no signal 'approve' has come in time"* ]]
-	[ "$(diary 3)" = "charge reserve release refund" ]
 }

@@ -17,6 +17,18 @@ shop_build() {
 	printf '[cell]\nexec = shop\n[uses]\ncelldb = app macro\npostgres = app macro\njobs = app\n' >shop.cell
 }
 
+# load_run [FLAG...]: build load.c, and start it
+load_run() {
+	local flags main libs
+	compile_setup
+	project_enter "$dir/load" load
+	cp "$CELL_TOP/tests/integration/jobs/load.c" .
+	# shellcheck disable=SC2086 # lists of words
+	cellc --start $flags -L"$CELL_BUILD/lib" "$@" -o load load.c $main $libs
+	printf '[cell]\nexec = load\n[uses]\ncelldb = app macro\njobs = app\n' >load.cell
+	cell -q run .
+}
+
 # shop_run NAME: start that version, in place of the one that runs
 shop_run() {
 	cell -q retire shop 2>/dev/null || true
@@ -33,11 +45,11 @@ start() {
 # field JOB ID FILTER
 field() { cell jobs show --json "shop/$1" "$2" | jq -r "$3"; }
 # reaches JOB ID STATE
-reaches() { until_so ${PATIENCE:-60} prints "$3" field "$1" "$2" .state || { cell jobs show "shop/$1" "$2"; false; }; }
+reaches() { until_so 60 prints "$3" field "$1" "$2" .state || { cell jobs show "shop/$1" "$2"; false; }; }
 # waits ID WHAT
-waits() { until_so ${PATIENCE:-60} prints "$2" field fulfil "$1" .waits_for; }
+waits() { until_so 60 prints "$2" field fulfil "$1" .waits_for; }
 # counted JOB FILTER
-counted() { cell jobs list --json | jq -r ".jobs[] | select(.job == \"shop/$1\") | $2"; }
+counted() { cell jobs list --json | jq -r ".jobs[] | select(.job | endswith(\"/$1\")) | $2"; }
 
 diary() { cell db get --json shop/diary "$1" | jq -r .text; }
 tally() { cell db get --json shop/tally "$1" | jq -r .n; }
