@@ -207,7 +207,8 @@ check-cron: $(O)/tests/bin/cron_next
 check-workflows: all $(TEST_TOOLS)
 	@O=$(O) WORKFLOWS=$(or $(WORKFLOWS),1000) KILLS=$(or $(KILLS),300) \
 		SLEEPERS=$(or $(SLEEPERS),100000) QUIET=$(or $(QUIET),20) \
-		TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 sh tests/run.sh tests/integration/jobs_load.bats
+		TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 \
+		sh tests/run.sh tests/integration/jobs_load.bats tests/real/workflows.bats
 
 check-h2spec: $(O)/tests/bin/http_echo
 	@O=$(O) sh tests/run.sh tests/real/h2spec.bats

@@ -25,7 +25,7 @@ teardown() { node_stop; }
 	cell call shop Post '{"id": 2, "delay": "1h"}'
 	cell call shop Post '{"id": 2}'
 	cell call shop Post '{"id": 3, "delay": "50ms"}'
-	reaches mail mail-3 done
+	reaches mail mail-3 'done'
 	[ "$(diary 3)" = "post mail" ]
 	[ "$(diary 2)" = "post post" ]
 	[ "$(counted mail '[.waiting, .done] | @csv')" = 1,1 ]
@@ -44,13 +44,13 @@ teardown() { node_stop; }
 	[[ $(advice 'cell jobs list') == *"mailbox"* ]]
 	switch mended
 	cell jobs retry --all shop/mail
-	reaches mail 1 done
+	reaches mail 1 'done'
 	until_so 60 is_healthy
 }
 
 @test "a workflow outlasts a crash and a sleep, and no stored step runs again" {
 	start fulfil 1 crash 50ms
-	reaches fulfil 1 done
+	reaches fulfil 1 'done'
 	[ "$(diary 1)" = "charge reserve ship ship" ]
 	[ "$(field fulfil 1 '[.steps[].name] | join(" ")')" = "charge reserve cool-off ship" ]
 	# The same id starts nothing, and gets the stored result.

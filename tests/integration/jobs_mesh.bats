@@ -51,7 +51,7 @@ has_started() { [ "$(started | wc -l)" -ge "$1" ]; }
 	until_so 60 prints 2,2 mesh_on 2 counted mail '[.running, .waiting] | @csv'
 	for i in 11 12 13 14; do mesh_on $((i % 2 + 1)) start fulfil $i sleep 50ms; done
 	for i in 11 12 13 14; do
-		mesh_on 1 reaches fulfil $i done
+		mesh_on 1 reaches fulfil $i 'done'
 		[ "$(mesh_on 2 diary $i)" = "charge reserve ship" ]
 	done
 	[ "$(mesh_on 1 counted mail .running)" = 2 ]

@@ -34,7 +34,7 @@ teardown() {
 	cell jobs cancel shop/mail 1
 	reaches mail 3 running
 	switch open
-	reaches mail 3 done
+	reaches mail 3 'done'
 	reaches mail 1 cancelled
 }
 
@@ -44,14 +44,14 @@ teardown() {
 	waits 1 "signal approve"
 	cell jobs signal shop/fulfil 1 other
 	cell call shop Approve '{"id": "1"}'
-	reaches fulfil 1 done
+	reaches fulfil 1 'done'
 	[ "$(tally by-program)" = 1 ]
 	run ! cell jobs signal shop/fulfil 1 approve
 	cell jobs run shop/fulfil --id 2 --delay 1h '{"id": 2, "mode": "twice"}'
 	cell jobs signal shop/fulfil 2 approve first
 	cell jobs signal shop/fulfil 2 approve second
 	cell jobs retry shop/fulfil 2
-	reaches fulfil 2 done
+	reaches fulfil 2 'done'
 	[ "$(tally first) $(tally second)" = "1 1" ]
 	run -6 cell call shop Buy '{"id": 3, "mode": "timeout", "delay": "50ms"}'
 	[[ $output == *"no signal 'approve' has come in time"* ]]
@@ -88,8 +88,8 @@ teardown() {
 	cell jobs retry --all shop/fulfil
 	reaches fulfil 1 failed
 	[ "$(diary 1)" = "charge reserve ship release refund" ]
-	reaches fulfil 2 done
-	reaches fulfil 3 done
+	reaches fulfil 2 'done'
+	reaches fulfil 3 'done'
 	[ "$(diary 3)" = "charge reserve ship ship ship ship" ]
 	until_so 60 is_healthy
 	cell jobs retry shop/fulfil 1
@@ -106,7 +106,7 @@ teardown() {
 	[[ $output == *"2 unfinished runs of shop/fulfil have passed step 'reserve', which is gone"* ]]
 	shop_run more
 	for i in 1 2; do cell jobs signal shop/fulfil $i approve; done
-	for i in 1 2; do reaches fulfil $i done; done
+	for i in 1 2; do reaches fulfil $i 'done'; done
 	[ "$(diary 1), $(diary 3)" = "charge reserve wrap ship, charge reserve" ]
 	shop_run fewer
 }
@@ -127,7 +127,7 @@ teardown() {
 	is_healthy
 	cell -q enable shop
 	shop_run plain
-	reaches mail 2 done
+	reaches mail 2 'done'
 	[ "$(field mail 2 .attempts)" = 1 ]
 }
 
@@ -202,6 +202,26 @@ is_past() { [ "$EPOCHSECONDS" -gt "$1" ]; }
 	until_so 60 prints true counted Tick '.done > 0'
 }
 
+@test "a backup leaves a running task alone, and a restored node goes on with its runs" {
+	shop_run plain
+	start fulfil 1 await
+	start mail 2 hold
+	waits 1 "signal approve"
+	until_so 60 prints mail diary 2
+	cell -q backup "$BATS_TEST_TMPDIR/node.tar"
+	[ "$(field mail 2 '"\(.state) \(.attempts)"')" = "running 1" ]
+	cell -q down
+	wait "$core"
+	rm -rf "$CELL_STATEDIR"
+	cell -q restore "$BATS_TEST_TMPDIR/node.tar"
+	switch open
+	cell jobs signal shop/fulfil 1 approve
+	reaches fulfil 1 'done'
+	reaches mail 2 'done'
+	[ "$(diary 1)" = "charge reserve ship" ]
+	cell -q down
+}
+
 @test "the formats of version 1 still work" {
 	cell -q run jobs
 	install -m 644 "$BATS_TEST_DIRNAME/jobs-1/shop.jobs" "$CELL_STATEDIR/jobs"
@@ -211,7 +231,7 @@ is_past() { [ "$EPOCHSECONDS" -gt "$1" ]; }
 	cell db put shop/cell_job_steps <"$BATS_TEST_DIRNAME/jobs-1/steps.json"
 	cell db put shop/cell_jobs <"$BATS_TEST_DIRNAME/jobs-1/runs.json"
 	cell jobs signal shop/fulfil 1 approve
-	reaches fulfil 1 done
+	reaches fulfil 1 'done'
 	[ "$(diary 1) $(field fulfil 1 .output.number)" = "ship 101" ]
 }
 

@@ -3,10 +3,10 @@
 #include <cell/internal/text.h>
 #include <fnmatch.h>
 
-/* Draining these would close the front door, cut the mesh's links, or stop the node. */
-static const char *const running[] = { ".disabled", "auth",     "egress", "gateway",
-				       "http",      "kafka",    "log",    "nats",
-				       "nucleus",   "postgres", "secret", "vivaldi" };
+/* Draining these would close the front door, cut links or long jobs, or stop the node. */
+static const char *const running[] = { ".disabled", "auth",   "egress", "gateway", "http",
+				       "jobs",      "kafka",  "log",    "nats",    "nucleus",
+				       "postgres",  "secret", "vivaldi" };
 
 enum treatment_cell treatment_of_cell(const char *cell)
 {
