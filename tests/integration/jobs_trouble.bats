@@ -214,12 +214,12 @@ is_past() { [ "$EPOCHSECONDS" -gt "$1" ]; }
 	wait "$core"
 	rm -rf "$CELL_STATEDIR"
 	cell -q restore "$BATS_TEST_TMPDIR/node.tar"
+	node_run
 	switch open
 	cell jobs signal shop/fulfil 1 approve
 	reaches fulfil 1 'done'
 	reaches mail 2 'done'
 	[ "$(diary 1)" = "charge reserve ship" ]
-	cell -q down
 }
 
 @test "the formats of version 1 still work" {
