@@ -210,6 +210,12 @@ check-workflows: all $(TEST_TOOLS)
 		TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 \
 		sh tests/run.sh tests/integration/jobs_load.bats tests/real/workflows.bats
 
+# MESSAGES and BYTES make it smaller. In full it needs 20 GB of disk.
+REAL_CHECKS += check-stream-backlog
+.PHONY: check-stream-backlog
+check-stream-backlog: all $(TEST_TOOLS)
+	@O=$(O) TEST_TIMEOUT=3600 BATS_TEST_TIMEOUT=3600 sh tests/run.sh tests/real/stream_backlog.bats
+
 check-h2spec: $(O)/tests/bin/http_echo
 	@O=$(O) sh tests/run.sh tests/real/h2spec.bats
 

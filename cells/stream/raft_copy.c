@@ -243,7 +243,9 @@ static int entries_apply(const struct following *it, struct cell_call *call,
 static void wake_task(struct cell_call *call, void *node)
 {
 	cell_idle_begin(call);
-	(void)topics_fellow_wake(cell_within_ms(raft_fellow(call, node), WAKE_MS));
+	if (topics_fellow_wake(cell_within_ms(raft_fellow(call, node), WAKE_MS)) < 0)
+		cell_log(CELL_LOG_WARN, "raft", "member_not_woken", "node=%s reason=\"%s\"",
+			 (char *)node, cell_error(call)->text);
 	cell_idle_end(call);
 	free(node);
 }

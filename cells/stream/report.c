@@ -9,6 +9,8 @@
 
 /* A log that does not answer gets so long in one list. */
 #define ASK_MS 5000
+/* Health shows a failed publish for so long. */
+#define TROUBLE_MS 30000
 
 /* The age of the oldest message that GROUP has not finished; 0 if there is none. */
 static uint64_t oldest_age_ms(const struct group *group)
@@ -75,6 +77,15 @@ static int group_trouble(const struct group *group, struct cell_error *out)
 	return 0;
 }
 
+/* A disk stays full. Other causes may pass without a publish that would show it. */
+static const struct cell_error *topic_trouble(struct topic *topic)
+{
+	if (topic->trouble.code != CELL_RESOURCE_EXHAUSTED &&
+	    clock_ms(CLOCK_MONOTONIC) > topic->troubled_ms + TROUBLE_MS)
+		topic->trouble.code = 0;
+	return &topic->trouble;
+}
+
 void report_health(struct cell_call *call, void *userdata)
 {
 	const struct stream *self = userdata;
@@ -83,7 +94,7 @@ void report_health(struct cell_call *call, void *userdata)
 	struct topic *topic;
 	struct group *group;
 
-	topics_walk(topic, self) if (topic->trouble.code && !n++)(void)
+	topics_walk(topic, self) if (topic_trouble(topic)->code && !n++)(void)
 		cell_fail(&first, topic->trouble.code, "topic %s takes no messages: %s",
 			  topic->name, topic->trouble.text);
 	groups_walk(group, self) if (group_trouble(group, &one) < 0 && !n++)(void)
@@ -116,7 +127,7 @@ static struct stream_topic_info topic_describe(struct stream *self, struct cell_
 		info.end += bounds.end;
 	}
 	info.retention_ms = topic->declared.settings->retention_ms;
-	info.trouble = text_copy(call, r < 0 ? cell_error(call) : &topic->trouble);
+	info.trouble = text_copy(call, r < 0 ? cell_error(call) : topic_trouble(topic));
 	groups_walk(group, self) info.groups +=
 		group->topic == topic && !group->declared.is_dropped;
 	return info;

@@ -132,6 +132,8 @@ static int records_append(struct stream *self, struct cell_call *call, struct to
 		topic->trouble.code = 0;
 	else if (r != CELL_INVALID_ARGUMENT && r != CELL_CANCELLED)
 		(void)cell_fail(&topic->trouble, r, "%s", cell_error(call)->text);
+	if (r < 0)
+		topic->troubled_ms = clock_ms(CLOCK_MONOTONIC);
 	if (!topic->has_expiry)
 		cell_event_set(&self->expiry);
 	return r;

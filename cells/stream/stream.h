@@ -47,6 +47,7 @@ struct topic {
 	bool is_news;                      /* other nodes have not heard of its last change */
 	bool has_expiry;                   /* retention.c will look at it again */
 	struct cell_error trouble;         /* of the last publish */
+	uint64_t troubled_ms;
 };
 
 enum group_trouble {

@@ -5,6 +5,7 @@
 #include "jobs.cell.h"
 #include "kv.cell.h"
 #include "nucleus.cell.h"
+#include "stream.cell.h"
 
 #include <cell/cell.h>
 #include <core.cell.h>
@@ -176,6 +177,38 @@ static void ask_jobs(struct cell_call *call, struct sheet *sheet)
 	}
 }
 
+static void ask_stream(struct cell_call *call, struct sheet *sheet)
+{
+	struct stream_topic_list topics = { 0 };
+	struct stream_group_list groups = { 0 };
+
+	(void)stream_topics(call, &(struct stream_name){ 0 }, &topics);
+	(void)stream_lag(call, &(struct stream_name){ 0 }, &groups);
+	for (size_t i = 0; i < topics.n_topics; i++) {
+		const struct stream_topic_info *topic = &topics.topics[i];
+
+		PUT(GAUGE, "stream_messages", "Messages that the topic keeps.",
+		    topic->messages, LABELS(topic->name), "topic");
+		PUT(GAUGE, "stream_end_offset", "Messages that the topic has ever taken.",
+		    topic->end, LABELS(topic->name), "topic");
+	}
+	for (size_t i = 0; i < groups.n_groups; i++) {
+		const struct stream_group_info *group = &groups.groups[i];
+		const char *const *labels = LABELS(group->topic, group->group);
+
+		PUT(GAUGE, "stream_lag", "From the oldest unfinished message to the end.",
+		    group->lag, labels, "topic", "group");
+		PUT(GAUGE, "stream_lag_seconds", "The age of the oldest unfinished message.",
+		    (double)group->oldest_ms / 1e3, labels, "topic", "group");
+		PUT(GAUGE, "stream_dead_letters", "Dead letters that wait.", group->dead,
+		    labels, "topic", "group");
+		PUT(COUNTER, "stream_delivered_total", "Messages that were handled.",
+		    group->delivered, labels, "topic", "group");
+		PUT(COUNTER, "stream_failures_total", "Attempts that have failed.",
+		    group->failed, labels, "topic", "group");
+	}
+}
+
 void sources_ask(struct cell_call *call, const char *cell, struct sheet *sheet)
 {
 	static const struct {
@@ -184,7 +217,7 @@ void sources_ask(struct cell_call *call, const char *cell, struct sheet *sheet)
 	} sources[] = {
 		{ "celldb", ask_celldb },   { "consensus", ask_consensus },
 		{ "gateway", ask_gateway }, { "jobs", ask_jobs },
-		{ "nucleus", ask_nucleus },
+		{ "nucleus", ask_nucleus }, { "stream", ask_stream },
 	};
 
 	for (size_t i = 0; i < sizeof sources / sizeof *sources; i++)

@@ -7,6 +7,7 @@
 #include <cell/cell.h>
 #include <cell/context.h>
 #include <cell/extend.h>
+#include <cell/outbox.h>
 #include <google/protobuf/timestamp.cell.h>
 #include <stdio.h>
 #include <string.h>
@@ -151,8 +152,8 @@ int cell_topic_send(struct cell_call *call, const char *topic, const char *key,
 		return stream_publish(call, &batch, &(struct stream_receipt){ 0 });
 	one.id = id;
 	return id_make(call, id)
-		       ?: cell_refuse(call, CELL_UNIMPLEMENTED,
-				      "a transaction cannot publish yet");
+		       ?: cell_after_commit_joined(call, &stream_ref, &stream_methods[0],
+						   &batch);
 }
 
 int cell_topic_publish(struct cell_call *call, const char *name, const char *declared,

@@ -1,6 +1,7 @@
 /*
  * The subscriber of the stories. It has a struct of its own, with other field numbers. It
  * notes each attempt in the file `seen`. A message obeys its mood until the file `mended` exists.
+ * One that hangs waits for the file `released`.
  */
 #include <cell/cell.h>
 #include <cell/context.h>
@@ -48,7 +49,7 @@ static int bill(struct cell_call *call, const struct order *in)
 		return cell_refuse(call, CELL_FAILED_PRECONDITION, "no card for %" PRIu64, in->id);
 	if (mood == CRASHES)
 		abort();
-	while (mood == HANGS && access("mended", F_OK) != 0 && cell_sleep_ms(call, 20) == 0)
+	while (mood == HANGS && access("released", F_OK) != 0 && cell_sleep_ms(call, 20) == 0)
 		continue;
 	if (mood == SLOW)
 		(void)cell_sleep_ms(call, 2);

@@ -2,6 +2,7 @@
 # Topics on the embedded log: from the build to the dead letters.
 
 load stream
+load "$CELL_TOP/tests/lib/follow"
 
 setup() {
 	compile_setup
@@ -26,6 +27,11 @@ teardown() { node_stop; }
 	[ "$(seen | awk '$1 == "end" && $3 == 9 { print $2, $4, $5, $6 }')" = "2 2 1 shop" ]
 	[ "$(cell stream tail -n 1 orders --json | jq -c '[.offset, .key, .value.id, .value.items[0].name]')" = '[299,"6","300","tea"]' ]
 	is_healthy
+
+	# Idle, it does not wake.
+	wakeups() { cat "/proc/$(node_pids stream)"/task/*/status | grep ctxt_switches; }
+	sleeps() { local before; before=$(wakeups) && sleep 0.3 && [ "$(wakeups)" = "$before" ]; }
+	until_so 30 sleeps
 
 	# A reply is published only if its handler succeeds.
 	cell call shop echo '{"text": "hi"}'
@@ -117,4 +123,24 @@ teardown() { node_stop; }
 	refused 'uint64_t id' 'stream::subscribe("orders"), auth::require' "remove auth::require"
 	refused 'uint64_t id' 'stream::subscribe("a b")' "is no topic name"
 	[ "$(cell stream lag --json | jq '.groups | length')" = 0 ]
+}
+
+@test "the example of stream-macros(7) runs as typed" {
+	compile_by_make
+	cd "$dir"
+	follow stream-macros.7 EXAMPLES
+}
+
+@test "a message commits with its transaction, and changes a table once" {
+	cell -q run celldb
+	launch ledger
+	sum() { cell call ledger sum | jq -r .cents; }
+	run ! cell call ledger pay '{"cents": -100}'
+	cell call ledger pay '{"cents": 1}'
+	cell call ledger twice '{"cents": 5}'
+	until_so 60 prints 11 sum
+	[ "$(cell stream tail paid --json | jq -r '.from + ":" + .value.cents' | xargs)" = "ledger:1 ledger:10" ]
+	cell stream seek paid ledger-add start
+	until_so 60 prints 4 lag .delivered
+	[ "$(sum)" = 11 ]
 }

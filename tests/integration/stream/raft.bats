@@ -1,0 +1,84 @@
+#!/usr/bin/env bats
+# Topics with replicate = "raft".
+# second tier: runs several nodes
+
+load stream
+load "$CELL_TOP/tests/lib/mesh"
+load "$CELL_TOP/tests/lib/consensus"
+
+setup() { compile_setup; }
+teardown() {
+	[ -z "${new:-}" ] || on_copy cell -q down || true
+	if [ ${#cores[@]} -gt 0 ]; then mesh_stop; else node_stop; fi
+}
+
+on_copy() { CELL_RUNDIR=$dir/new CELL_STATEDIR=$new "$@"; }
+topic_is() { [ "$(cell stream topics orders --json 2>/dev/null | jq -r '.topics[0] | "\(.log) \(.end)"')" = "$1" ]; }
+
+@test "one node delivers to a group, and another goes on when it dies" {
+	mesh_start 3
+	consensus_start 3
+	cell -q run stream
+	build shop 'replicate = "raft"'
+	shop=$dir/shop/shop.cell billing=$dir/billing/billing.cell
+	for n in 1 2; do
+		# These nodes have built nothing. They learn of the topic from the log.
+		until_so 60 mesh_on $n topic_is "raft 0"
+	done
+	build billing
+	cell -q stream drop orders billing
+	cell -q run "$shop"
+	mesh_on 1 cell -q run "$billing"
+	until_so 60 prints active mesh_on 1 lag .state
+	mesh_on 2 cell -q run "$billing"
+	place 1 20 3
+	until_so 60 prints 20 mesh_on 1 count_handled
+	until_so 60 prints "standby 0" mesh_on 2 lag '"\(.state) \(.lag)"'
+	[ "$(mesh_on 2 count_handled)" = 0 ]
+	run ! mesh_on 2 cell stream seek orders billing start
+	[[ $output == *"this node does not deliver"* ]]
+
+	mesh_down 1
+	until_so 60 eval 'cell -q stream publish orders "{\"id\": 21}"'
+	until_so 60 eval '[[ $(mesh_on 2 handled) == 21* ]]'
+	mesh_again 1
+	until_so 60 prints standby mesh_on 1 lag .state
+	[ "$(mesh_on 1 count_handled)" = 20 ]
+	mesh_on 1 in_order
+}
+
+@test "a member that has lost its copy fetches one" {
+	mesh_start 3
+	consensus_start 3
+	cell call stream declare '{"name": "orders", "settings": {"isReplicated": true}}'
+	until_so 60 mesh_on 1 topic_is "raft 0"
+	# The log forgets entries after twice 32 MiB.
+	yes "{\"a\": \"$(printf %900000s)\"}" | head -n 80 | cell stream publish orders
+	until_so 60 mesh_on 1 topic_is "raft 80"
+	mesh_on 1 cell -q disable stream
+	until_so 60 prints "" mesh_on 1 node_pids stream
+	rm -r "${home[1]}/state/stream/raft"
+	mesh_on 1 cell -q enable stream
+	until_so 60 mesh_on 1 topic_is "raft 80"
+	mesh_on 1 cell logs stream | grep copy_fetched
+	mesh_on 1 cell stream publish orders '{}'
+	topic_is "raft 81"
+}
+
+@test "without a cluster health says so, and a restored copy becomes the new log" {
+	node_start "resolver = nucleus" "gateway = gateway" "spawn = nucleus"
+	cell call stream declare '{"name": "orders", "settings": {"isReplicated": true}}'
+	run -4 cell stream publish orders '{"id": 1}'
+	until_so 60 health_has "run: cell deploy consensus"
+	cell -q deploy consensus
+	until_so 60 cell stream publish orders '{"id": 1}'
+	until_so 60 is_healthy
+	cell -q backup "$dir/node.tar"
+	new=$dir/new/state
+	on_copy cell -q restore "$dir/node.tar"
+	on_copy cell -q init --name "copy$$"
+	on_copy cell -q up
+	until_so 60 on_copy topic_is "raft 1"
+	on_copy cell stream publish orders '{"id": 2}'
+	[ "$(on_copy cell stream tail orders --json | jq .value.id | xargs)" = "1 2" ]
+}
