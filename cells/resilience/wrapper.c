@@ -5,6 +5,7 @@
 #include "resilience.h"
 
 #include <cell/cell.h>
+#include <cell/internal/deliver.h>
 #include <cell/internal/text.h>
 #include <string.h>
 
@@ -87,6 +88,28 @@ static int parameter_check(struct cell_macro_work *work, const struct macro_attr
 	return 0;
 }
 
+/* These keep what a run has done in its call, and a hedge's attempts have calls of their own.
+ */
+static int hedge_check(struct cell_macro_work *work, const struct macro_attribute *mine)
+{
+	const struct macro_plan_request *request = cell_macro_request(work);
+
+	for (size_t i = 0; i < request->n_attributes; i++) {
+		const struct macro_attribute *it = &request->attributes[i];
+
+		if (!macro_is_delivered(it->ns, it->name) && strcmp(it->ns, "jobs") != 0 &&
+		    (strcmp(it->ns, "coord") != 0 || strcmp(it->name, "rate_limit") == 0))
+			continue;
+		(void)cell_macro_refuse(work, mine, NULL,
+					"a function with %s::%s cannot run twice at a time",
+					it->ns, it->name);
+		cell_macro_note(work, "put it on a function that '%s' calls",
+				cell_macro_declaration(work)->name);
+		return CELL_INVALID_ARGUMENT;
+	}
+	return 0;
+}
+
 int wrapper_plan(struct cell_macro_work *work, const struct macro_attribute *mine,
 		 const struct layer *layer)
 {
@@ -96,6 +119,8 @@ int wrapper_plan(struct cell_macro_work *work, const struct macro_attribute *min
 	if (r == 0 && n > PARAMETERS_MAX)
 		return cell_macro_refuse(work, mine, NULL, "%zu parameters, limit %d", n,
 					 PARAMETERS_MAX);
+	if (r == 0 && strcmp(layer->name, "hedge") == 0)
+		r = hedge_check(work, mine);
 	for (size_t i = 1; r == 0 && i < n; i++)
 		r = parameter_check(work, mine, layer, i);
 	return r ?: cell_plan_order(work, mine, layer->order)

@@ -34,6 +34,14 @@ static const struct family request_duration = {
 	"The time from a request's head to its reply's end.",
 	{ "cell", "route" }
 };
+static const struct family breakers_open = { "cell_breakers_open",
+					     TELEMETRY_KIND_GAUGE,
+					     "Instances whose breaker is not closed.",
+					     { "cell", "version", "breaker" } };
+static const struct family breaker_refused = { "cell_breaker_refused_total",
+					       TELEMETRY_KIND_COUNTER,
+					       "Calls that a breaker has refused.",
+					       { "cell", "version", "breaker" } };
 
 /* What one reply is added with. */
 struct taking {
@@ -130,6 +138,19 @@ static void take_route(const struct taking *taking, const struct ops_route_stats
 		rise(taking, &request_duration, LABELS(route->cell, route->route), &took);
 }
 
+static void take_breaker(const struct taking *taking, struct sheet *now,
+			 const struct resilience_breaker *breaker)
+{
+	char name[128];
+	const char *const *labels =
+		LABELS(taking->instance->cell, taking->instance->version, name);
+
+	(void)snprintf(name, sizeof name, breaker->is_client ? "to %s" : "%s", breaker->name);
+	sheet_add(now, &breakers_open, labels, strcmp(breaker->state, "closed") != 0);
+	rise(taking, &breaker_refused, labels,
+	     &(struct reading){ .value = (double)breaker->refused });
+}
+
 void calls_take(struct sheet *total, struct sheet *now, struct counted *instance,
 		const struct figures_stats *stats)
 {
@@ -147,6 +168,8 @@ void calls_take(struct sheet *total, struct sheet *now, struct counted *instance
 		sheet_add(now, &in_flight, labels, (double)method->in_flight);
 		take_method(&taking, method);
 	}
+	for (size_t i = 0; i < stats->n_breakers; i++)
+		take_breaker(&taking, now, &stats->breakers[i]);
 	/* These series name other cells, so only the front door is believed. */
 	for (size_t i = 0; i < stats->n_routes && strcmp(instance->cell, "http") == 0; i++)
 		take_route(&taking, &stats->routes[i]);

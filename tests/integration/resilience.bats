@@ -61,6 +61,10 @@ setup() {
 	grep -qE '^ +[0-9]+ lower +trip\(\) +open +0 +1 +1$' <<<"$output"
 	grep -qE '^ +[0-9]+ lower +to flaky +closed +[1-9][0-9]+ +0 +0$' <<<"$output"
 	[ "$(cell top --json -n 50ms lower | jq -r '.instances[].breakers[] | select(.name == "trip").state')" = open ]
+	run -0 cell telemetry metrics
+	grep -qE '^cell_breakers_open.*breaker="trip".* 1$' <<<"$output"
+	grep -qE '^cell_breakers_open.*breaker="to flaky".* 0$' <<<"$output"
+	grep -qE '^cell_breaker_refused_total.*breaker="trip".* 1$' <<<"$output"
 }
 
 @test "a hedge goes to another instance" {
@@ -85,6 +89,8 @@ setup() {
 		'[[resilience::hedge("1s")]] int f(struct cell_call *c, char *text) { return !c + *text; }'
 	refused "cannot cover the stream 'out'" 'struct x_sink;
 		[[resilience::retry(1)]] int f(struct cell_call *c, struct x_sink *out) { return !c + !out; }'
+	CELLC_FLAGS=--start refused 'with coord::once cannot run twice' \
+		'[[resilience::hedge("1s"), coord::once]] int f(struct cell_call *c) { return !c; }'
 	refused 'it needs a client' '[[resilience::retry(1)]];'
 	cellc $flags -Wno-unused-function --features resilience=off -o plain layer.c $libs
 	nm layer | grep -q outgoing_hook

@@ -64,10 +64,10 @@ bool cell_resilience_is_safe(const struct cell_outgoing *outgoing)
 {
 	/* Each attempt may take its own locks and numbers, and has its own spans. */
 	static const char *const harmless[] = { "cache", "coord", "secret", "telemetry",
-						TABLES "Tables/Next" };
+						"cell.table.v1.Tables/Next" };
 	/* These are idempotent by an id that the next attempt would make anew. */
 	static const char *const writes[] = { "jobs", "outbox", "stream",
-					      TABLES "Tables/Commit",
+					      "cell.table.v1.Tables/Commit",
 					      "cell.txn.v1.Txn/Commit" };
 	const struct cell_method *method = outgoing->method;
 

@@ -197,10 +197,12 @@ static void secrets_drop(json_t *value, unsigned depth)
 	if (depth > DEPTH_MAX)
 		return;
 	json_array_foreach(value, i, inner) secrets_drop(inner, depth + 1);
-	json_object_foreach_safe(value, next, name,
-				 inner) if (strcmp(json_string_value(inner) ?: "", SECRET) ==
-					    0)(void) json_object_del(value, name);
-	else secrets_drop(inner, depth + 1);
+	json_object_foreach_safe(value, next, name, inner) {
+		if (strcmp(json_string_value(inner) ?: "", SECRET) == 0)
+			(void)json_object_del(value, name);
+		else
+			secrets_drop(inner, depth + 1);
+	}
 }
 
 static int reply_play(const json_t *recorded, struct cell_call *call,
