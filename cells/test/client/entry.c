@@ -196,7 +196,8 @@ static void secrets_drop(json_t *value, unsigned depth)
 
 	if (depth > DEPTH_MAX)
 		return;
-	json_array_foreach(value, i, inner) secrets_drop(inner, depth + 1);
+	json_array_foreach(value, i, inner)
+		secrets_drop(inner, depth + 1);
 	json_object_foreach_safe(value, next, name, inner) {
 		if (strcmp(json_string_value(inner) ?: "", SECRET) == 0)
 			(void)json_object_del(value, name);
@@ -241,8 +242,7 @@ static void headers_play(json_t *headers, struct cell_call *call, struct cell_en
 	const char *name;
 	json_t *value;
 
-	json_object_foreach(headers, name, value)
-	{
+	json_object_foreach(headers, name, value) {
 		const char *text = json_string_value(value) ?: "";
 
 		(void)cell_append(call, list->n, items,
@@ -256,8 +256,7 @@ static void details_play(json_t *details, struct cell_call *call)
 	const char *name;
 	json_t *value;
 
-	json_object_foreach(details, name, value)
-	{
+	json_object_foreach(details, name, value) {
 		const char *hex = json_string_value(value) ?: "";
 		const size_t len = strlen(hex) / 2;
 		uint8_t *bytes = cell_arena_alloc(cell_arena(call), len);

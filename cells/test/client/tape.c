@@ -59,8 +59,7 @@ static bool differs(const char *path, json_t *old, json_t *new, struct cell_erro
 	if (!json_is_object(old) || !json_is_object(new))
 		return !json_equal(old, new) && say_values(path, old, new, why);
 	for (int side = 0; side < 2; side++)
-		json_object_foreach(side ? new : old, name, value)
-		{
+		json_object_foreach(side ? new : old, name, value) {
 			if (side && json_object_get(old, name))
 				continue;
 			(void)snprintf(inner, sizeof inner, "%s.%s", path, name);

@@ -16,8 +16,7 @@ static void cells_drop(const char **cells, const char *path)
 	json_t *file = json_load_file(path, JSON_ALLOW_NUL, NULL), *call;
 	size_t i;
 
-	json_array_foreach(json_object_get(file, "calls"), i, call)
-	{
+	json_array_foreach(json_object_get(file, "calls"), i, call) {
 		const char *name = json_string_value(json_object_get(call, "cell")) ?: "";
 		const char **to = cells;
 
