@@ -363,6 +363,7 @@ help:
 #: make check-otlp    export to OpenTelemetry's own receiver, and stop that for a minute
 #: make check-vault   rotate a secret in a real Vault, seal it, and let its token expire
 #: make check-resilience  compare the breaker with gobreaker, and measure a hedge
+#: make check-cache   race a million writes against the cache, also with Redis
 #: make check-nginx   run http behind nginx, and kill a handler under load
 #: make check-oidc    log in at Keycloak with Chromium, and trade tokens with the npm package jose
 #: make check-web     try the OpenAPI document with schemathesis, and a page with Chromium

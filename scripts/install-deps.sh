@@ -15,6 +15,7 @@ Installs the missing Debian packages, and says which:
   deb     to build the packages, with `make deb`
   check-deb   to make the clean roots of `make check-deb`
   check-conduit   test, and what `make check-conduit` uses
+  check-cache     test, and what `make check-cache` uses
   check-nginx     test, and what `make check-nginx` uses
   check-patroni   test, and what `make check-patroni` uses
   check-oidc  test, and what `make check-oidc` uses
@@ -107,6 +108,7 @@ check-conduit) wanted="$run $test$(toolchain node nodejs)$(toolchain npm npm)" ;
 check-oidc) wanted="$run $test chromium$(toolchain mvn maven)$(toolchain node nodejs)$(toolchain npm npm)" ;;
 check-stream) wanted="$run $test nats-server kcat$(toolchain java default-jre-headless)$(toolchain mvn maven)" ;;
 check-prometheus) wanted="$run $test prometheus" ;;
+check-cache) wanted="$run $test redis-server" ;;
 check-nginx) wanted="$run $test nginx wrk" ;;
 check-patroni) wanted="$run $test patroni python3-etcd etcd-server etcd-client" ;;
 *) usage >&2; exit 2 ;;

@@ -190,9 +190,18 @@ test test-all: all $(TEST_TOOLS)
 # Heavy outside servers and outside conformance programs. Each check has a target of its own.
 REAL_CHECKS := check-etcd check-patroni check-h2spec check-grpc check-nginx check-oidc check-otlp check-prometheus check-stream check-vault check-web check-dashboard
 REAL_CHECKS += check-cron check-workflows
+REAL_CHECKS += check-cache
 .PHONY: check-real $(REAL_CHECKS)
 check-real:
 	@for check in $(REAL_CHECKS); do $(MAKE) --no-print-directory T= $$check || exit; done
+
+# The stories of the second tier, at their full size and with the promised time.
+WRITES ?= 1000000
+check-cache: all $(TEST_TOOLS)
+	@$(if $(filter no,$(INSTALL_DEPS)),:,sh scripts/install-deps.sh $@)
+	@O=$(O) WRITES=$(WRITES) LIMIT_MS=100 ORDERS=120 JOBS=1 TEST_TIMEOUT=1800 BATS_TEST_TIMEOUT=900 \
+		RESULTS=$(abspath $(O))/check-cache.txt sh -c ': >"$$RESULTS"; sh tests/run.sh "$$@"; \
+		status=$$?; cat "$$RESULTS"; exit $$status' sh tests/integration/cache_*.bats
 
 check-etcd:
 	@O=$(O) MAKE='$(MAKE)' sh scripts/check-etcd.sh $(T)

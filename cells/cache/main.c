@@ -100,6 +100,7 @@ int main(void)
 	int r;
 
 	cache.root = cell_open("cache");
+	cache.entries.on_drop = scope_on_drop;
 	cache.flights = memo_flights();
 	list_init(&cache.peers);
 	r = serve(&cache);

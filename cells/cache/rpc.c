@@ -92,7 +92,9 @@ static void keep(struct cache *cache, struct memo_entry *flight,
 	entry = memo_add(&cache->entries, &flight->key, &names, what->value.at,
 			 what->value.len);
 	if (entry) {
-		entry->owner = flight->owner;
+		entry->mark = flight->mark;
+		cache->scopes[entry->mark]->usage.entries++;
+		cache->scopes[entry->mark]->usage.bytes += memo_entry_bytes(entry);
 		entry->stale_at_ms = memo_now_ms() + what->fresh_ms;
 		entry->gone_at_ms = entry->stale_at_ms + what->life_ms - what->fresh_ms;
 	}
@@ -148,7 +150,7 @@ static int lead(const struct asking *a, struct cell_call *call)
 	entry = memo_flight_begin(&cache->flights, &a->key, &names, in->session, in->ticket,
 				  in->compute_ms);
 	if (entry)
-		entry->owner = a->scope->number;
+		entry->mark = a->scope->number;
 	if (entry && cache->redis) {
 		redis_fetch(cache->redis, call, &a->key, tokens, names.n + 1, &found);
 		entry = memo_flight_mine(&cache->flights, &a->key, in->session, in->ticket);
@@ -289,18 +291,15 @@ static int describe(struct cell_call *call, void *self, struct cache_status *out
 	struct cache *cache = self;
 	struct cache_usage *cells;
 
-	if (need_owner(call) < 0)
+	if (strcmp(cell_call_peer(call)->cell, "telemetry") != 0 && need_owner(call) < 0)
 		return CELL_PERMISSION_DENIED;
-	redis_describe(cache->redis, call, out);
+	if (cell_call_peer(call)->is_owner)
+		redis_describe(cache->redis, call, out);
 	cells = cell_arena_calloc(cell_arena(call), cache->n_scopes + 1, sizeof *cells);
 	if (!cells)
 		return no_memory(cell_error_slot(call), "a listing");
 	for (size_t i = 0; i < cache->n_scopes; i++)
 		cells[i] = cache->scopes[i]->usage;
-	for (struct memo_entry *it = NULL; (it = memo_each(&cache->entries, it));) {
-		cells[it->owner].entries++;
-		cells[it->owner].bytes += memo_entry_bytes(it);
-	}
 	out->n_cells = cache->n_scopes;
 	out->cells = cells;
 	out->bytes = memo_bytes(&cache->entries);

@@ -51,6 +51,15 @@ struct scope *scope_get(struct cache *cache, struct cell_call *call, const char 
 	return scope;
 }
 
+void scope_on_drop(struct memo_store *entries, struct memo_entry *entry)
+{
+	struct cache *cache = cell_container_of(entries, struct cache, entries);
+	struct cache_usage *usage = &cache->scopes[entry->mark]->usage;
+
+	usage->entries--;
+	usage->bytes -= memo_entry_bytes(entry);
+}
+
 void scopes_free(struct cache *cache)
 {
 	for (size_t i = 0; i < cache->n_scopes; i++) {
@@ -73,7 +82,7 @@ static void drop_owned(struct memo_store *store, uint16_t owner)
 {
 	for (struct memo_entry *entry = memo_each(store, NULL), *next; entry; entry = next) {
 		next = memo_each(store, entry);
-		if (entry->owner == owner)
+		if (entry->mark == owner)
 			memo_drop(store, entry);
 	}
 }

@@ -55,7 +55,7 @@ struct session {
 
 struct cache {
 	struct cell_call *root;
-	struct memo_store entries, flights;
+	struct memo_store entries, flights; /* their marks are the numbers of scopes */
 	/* Nodes may share the first key. The second is for what must stay on this node. */
 	uint8_t shared_key[32], own_key[32];
 	bool is_shared;
@@ -83,6 +83,8 @@ struct scope *scope_get(struct cache *cache, struct cell_call *call, const char 
 struct memo_key scope_token(const struct cache *cache, uint64_t cell, uint64_t name);
 /* Drop what depends on NAME here, in Redis and in the processes. CELL 0 stands for all. */
 void scope_invalidate(struct cache *cache, uint64_t cell, uint64_t name);
+/* The `on_drop` of the cell's entries: it keeps their scope's figures. */
+void scope_on_drop(struct memo_store *entries, struct memo_entry *entry);
 void scopes_free(struct cache *cache);
 
 void journal_add(struct journal *journal, uint64_t cell, uint64_t name);

@@ -1,5 +1,6 @@
 #include "sources.h"
 
+#include "cache.cell.h"
 #include "celldb.cell.h"
 #include "gateway.cell.h"
 #include "jobs.cell.h"
@@ -45,6 +46,25 @@ int sources_ask_node(struct cell_call *call, struct sheet *sheet, const char **r
 		disk.disk_bytes);
 	PUT_ONE(GAUGE, "node_disk_free_bytes", "What is free of that.", disk.disk_free_bytes);
 	return 0;
+}
+
+static void ask_cache(struct cell_call *call, struct sheet *sheet)
+{
+	struct cache_status status;
+
+	if (cache_describe(call, &status) < 0)
+		return;
+	PUT_ONE(GAUGE, "cache_limit_bytes", "The memory for entries.", status.limit_bytes);
+	PUT_ONE(COUNTER, "cache_evictions_total", "Entries that made room.", status.evictions);
+	for (const struct cache_usage *row = status.cells; row < status.cells + status.n_cells;
+	     row++) {
+		PUT(GAUGE, "cache_bytes", "The memory of a cell's entries.", row->bytes,
+		    LABELS(row->cell), "cell");
+		PUT(COUNTER, "cache_hits_total", "Results that were found.",
+		    row->hits + row->process_hits, LABELS(row->cell), "cell");
+		PUT(COUNTER, "cache_misses_total", "Results that were computed.", row->misses,
+		    LABELS(row->cell), "cell");
+	}
 }
 
 static void ask_gateway(struct cell_call *call, struct sheet *sheet)
@@ -215,6 +235,7 @@ void sources_ask(struct cell_call *call, const char *cell, struct sheet *sheet)
 		const char *cell;
 		void (*ask)(struct cell_call *, struct sheet *);
 	} sources[] = {
+		{ "cache", ask_cache },
 		{ "celldb", ask_celldb },   { "consensus", ask_consensus },
 		{ "gateway", ask_gateway }, { "jobs", ask_jobs },
 		{ "nucleus", ask_nucleus }, { "stream", ask_stream },

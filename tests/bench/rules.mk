@@ -275,6 +275,8 @@ bench: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS) $(BE
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_HTTP_RUN))
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/logins.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/guards.sh)
+	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/cache.sh)
+	$(if $(filter --json --only=%,$(BENCH)),,O=$(O) tests/bench/attributes.sh)
 	$(if $(filter --json --only=%,$(BENCH)),,$(BENCH_CONDUIT_RUN))
 
 bench-conduit: $(BENCH_CONDUIT)
@@ -285,6 +287,10 @@ bench-http: $(BENCH_HTTP)
 
 bench-guards: $(BENCH_CONDUIT)
 	O=$(O) tests/bench/guards.sh
+
+.PHONY: bench-cache bench-attributes
+bench-cache bench-attributes: bench-%: all
+	O=$(O) tests/bench/$*.sh
 
 bench-logins: all
 	O=$(O) tests/bench/logins.sh
@@ -329,6 +335,8 @@ bench-check: $(BENCH_PROGRAMS) $(BENCH_CELLC) $(BENCH_CONSENSUS) $(BENCH_CLIENTS
 	O=$(O) tests/bench/http.sh -n 1 -i 100
 	O=$(O) tests/bench/logins.sh -n 1
 	O=$(O) tests/bench/guards.sh -n 1
+	O=$(O) tests/bench/cache.sh -q
+	O=$(O) tests/bench/attributes.sh -q
 	O=$(O) tests/bench/conduit.sh -n 1 -t 1 -p 60
 
 .PHONY: bench-scale bench-dht bench-registry bench-cellc bench-consensus bench-check bench-programs bench-kv-load \

@@ -30,6 +30,7 @@ setup() { skip_if_sanitized; }
 	differs "$first" plain '{"id": 1, "name": "x"}'
 	differs "$first" brief '{"id": 1}'
 	until_so 10 differs "$(run_of brief '{}')" brief '{}'
+	cell telemetry metrics --json | grep -q cell_cache_hits_total
 	[ "$(cents_of rabbits '{"id": 90}')" = 2880067194370816120 ]
 }
 
@@ -140,6 +141,34 @@ setup() { skip_if_sanitized; }
 @test "a caller that gives up hands its computation over" {
 	run ! cell call "$a" --timeout 200ms stall plain '{"id": 8, "ms": 400}'
 	[ "$(run_of "$b" plain '{"id": 8, "ms": 400}')" = "$(run_of "$a" plain '{"id": 8, "ms": 400}')" ]
+}
+
+# refused WORDS ATTRIBUTES PARAMETERS: such a function does not compile
+refused() {
+	printf '%s\n' '#include "stall.h"' 'struct told_sink;' 'struct bare { int n; };' \
+		'struct [[cell::message]] login { [[cell::secret]] const char *password; };' \
+		'struct [[db::table]] part { [[db::key]] uint64_t id; };' \
+		"[[$2]] int f(struct cell_call *call, ${3:-const struct ask *in, struct told *out}) { return 0; }" >f.c
+	# shellcheck disable=SC2086 # a list of words
+	run -1 cellc ${flags/-Werror/} -fsyntax-only f.c
+	[[ $output == *"$1"* ]] || { echo "$output"; false; }
+}
+
+@test "what cannot be cached is a compile error" {
+	compile_setup
+	project_enter "$dir/wrong" wrong
+	cp "$BATS_TEST_DIRNAME/cache/stall.h" .
+	refused "no table 'prat'" 'cache::memoize(until = "prat:{id}")'
+	refused "does not fit the type of 'part.id'" 'cache::memoize(until = "part:{name}")'
+	refused "has 1 column" 'cache::memoize(until = "part:{id}:{ms}")'
+	refused 'an empty name' 'cache::memoize(until = "a,,b")'
+	refused 'no comma' 'cache::invalidate("a, b")'
+	refused 'skip db::atomic' 'db::atomic, cache::memoize'
+	refused 'a stream cannot be cached' cache::memoize 'struct told_sink *out'
+	refused 'is not a message' cache::memoize 'struct bare *out'
+	refused 'no result' cache::memoize 'const struct ask *in'
+	refused 'cannot be part of a key' cache::memoize 'const void *in, int *out'
+	refused 'is secret' 'cache::memoize(until = "a/{password}")' 'const struct login *in, int *out'
 }
 
 @test "the example of cache-macros(7) runs as typed" {

@@ -4,6 +4,7 @@
 # shellcheck disable=SC2154 # the helpers set them
 
 load cache/stall
+load "$CELL_TOP/tests/lib/postgres"
 
 setup_file() {
 	! has_sanitizer || return 0
@@ -22,6 +23,7 @@ setup() {
 teardown() {
 	[ -z "${begun:-}" ] || kill "$begun" 2>/dev/null || true
 	redis_stop
+	postgres_stop
 	node_stop
 }
 
@@ -30,7 +32,7 @@ race() {
 	local line status=0
 	line=$("$built/racer/racer" race "${WRITES:-1600}" "${LIMIT_MS:-5000}") || status=$?
 	echo "$line"
-	[ -z "${WRITES:-}" ] || echo "# $line" >&3
+	echo "${BATS_TEST_DESCRIPTION%%,*}: $line" >>"${RESULTS:-/dev/null}"
 	return $status
 }
 
@@ -59,11 +61,29 @@ race() {
 	race >"$dir/race" 2>&1 &
 	begun=$!
 	until_so 30 eval '[ "$(redis_do dbsize)" -gt 10 ]'
-	redis_do flushall
-	redis_do save
-	redis_stop
-	redis_start
+	while kill -0 "$begun" 2>/dev/null; do
+		redis_do flushall
+		sleep 0.2
+		redis_do save
+		redis_stop
+		redis_start
+		# Long enough for the cell to connect again, now and then.
+		until_so 6 eval '! kill -0 "$begun" 2>/dev/null' || true
+	done
 	wait "$begun" || { cat "$dir/race"; false; }
+}
+
+@test "writers and readers race on PostgreSQL" {
+	postgres_start
+	cell -q run cache
+	cell -q run postgres
+	compile_setup
+	project_enter "$dir/racer" racer
+	cp "$BATS_TEST_DIRNAME/cache/stall.h" .
+	sed 's/db::/postgres::/' "$BATS_TEST_DIRNAME/cache/racer.c" >racer.c
+	# shellcheck disable=SC2086 # lists of words
+	cellc $flags -o racer racer.c "$CELL_BUILD/lib/libcell-cache.a" $libs
+	./racer race 160 10000
 }
 
 # from_redis METHOD JSON: the answer, once the cell and the process have evicted it

@@ -45,7 +45,7 @@ void memo_wake(struct memo_waiters *waiters, int result)
 	}
 }
 
-static void on_drop(struct memo_entry *entry)
+static void on_drop(struct memo_store *, struct memo_entry *entry)
 {
 	struct memo_flight *flight = memo_value(entry);
 

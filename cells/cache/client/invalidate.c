@@ -1,10 +1,9 @@
 /* cache::invalidate. In a transaction nothing is written yet, so tags wait for its end. */
+#include "name.h"
 #include "process.h"
 
 #include <cell/cell.h>
 #include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
 
 /* A transaction with more tags invalidates everything. */
 #define DEFERRED_MAX 1024
@@ -65,18 +64,12 @@ static const struct cell_slot slot = { sizeof(struct deferred), .on_txn_end = on
 int cell_cache_invalidate(struct cell_call *call, int err, const char *format, ...)
 {
 	struct deferred *deferred = cell_txn_depth(call) ? cell_slot_get(call, &slot) : NULL;
-	uint64_t name = MEMO_NAME_ALL;
+	uint64_t name;
 	va_list args;
-	char *text;
-	int len;
 
 	va_start(args, format);
-	len = vasprintf(&text, format, args);
+	name = memo_name_print(&format, &args);
 	va_end(args);
-	if (len >= 0) {
-		name = memo_name_add(MEMO_NAME_EMPTY, text, (size_t)len);
-		free(text);
-	}
 	if (!deferred)
 		invalidate(call, &name, 1);
 	else if (deferred->n == DEFERRED_MAX)

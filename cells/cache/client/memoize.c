@@ -2,6 +2,8 @@
  * One call of a function with cache::memoize. It looks in the process, then waits for a
  * computation there, then asks the cell, and then computes.
  */
+#include "image.h"
+#include "name.h"
 #include "process.h"
 
 #include <cell/cell.h>
@@ -45,77 +47,20 @@ struct refresh {
 	struct cell_arena arena; /* the copies of its arguments */
 };
 
-static inline bool result_set(struct cell_call *call,
-			      const struct cell_cache_function *function,
-			      const void *const *arguments, const void *bytes, size_t len)
-{
-	return memo_decode(&function->parameters[function->n_inputs],
-			   (struct cell_bytes){ len, bytes },
-			   (void *)(uintptr_t)arguments[function->n_inputs],
-			   cell_arena(call));
-}
-
-bool cell_cache_hit(struct cell_call *call, const void *described,
-		    const void *const *arguments)
-{
-	const struct cell_cache_function *function = described;
-	struct memo *memo = cell_slot_find(call, &memo_slot);
-	struct memo_entry *entry;
-	struct memo_key key;
-	uint64_t now_ms;
-
-	if (!memo || !memo->entries.n || !arguments[function->n_inputs] ||
-	    !cell_call_is_plain(call) ||
-	    !memo_key_make(memo, call, function, arguments, &key))
-		return false;
-	now_ms = memo_now_ms();
-	entry = memo_find(&memo->entries, &key);
-	if (!entry || now_ms >= entry->stale_at_ms || now_ms >= memo->settled_until_ms ||
-	    !result_set(call, function, arguments, memo_value(entry), entry->len))
-		return false;
-	memo_touch(entry);
-	memo->hits++;
-	return true;
-}
-
 /* --- the names of `until` -------------------------------------------------------------- */
 
-/* Only the format's own commas separate names: an argument may have some, too. */
-__attribute__((format(printf, 3, 0))) static bool names_make(struct lookup *lookup,
-							     struct cell_call *call,
-							     const char *format, va_list args)
+static bool names_make(struct lookup *lookup, struct cell_call *call, const char *format,
+		       va_list *args)
 {
-	char *part = cell_arena_strdup(cell_arena(call), format), *text = NULL;
 	struct memo_names *names = &lookup->names;
-	size_t from = 0, at = 0;
-	bool is_good = part != NULL;
 
-	for (; is_good && at <= strlen(format); at++) {
-		const size_t len = strcspn(format + at, ",");
-		va_list copy;
-		int n;
-
-		is_good = names->n + 2 <= MEMO_NAMES_MAX &&
-			  memo_watch(lookup->memo, call, format + at, names);
-		if (!is_good)
-			break;
-		at += len;
-		part[at] = '\0';
-		va_copy(copy, args);
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wformat-nonliteral"
-		n = vasprintf(&text, part, copy);
-#pragma GCC diagnostic pop
-		va_end(copy);
-		part[at] = format[at];
-		if (n < 0)
+	do {
+		if (names->n + 2 > MEMO_NAMES_MAX ||
+		    !memo_watch(lookup->memo, call, format, names))
 			return false;
-		names->items[names->n++] =
-			memo_name_add(MEMO_NAME_EMPTY, text + from, (size_t)n - from);
-		from = (size_t)n + 1;
-		free(text);
-	}
-	return is_good;
+		names->items[names->n++] = memo_name_print(&format, args);
+	} while (*format++);
+	return true;
 }
 
 /* --- who waits for whom ---------------------------------------------------------------- */
@@ -192,12 +137,20 @@ static void flight_end(struct lookup *lookup, bool has_failed)
 static void keep(struct lookup *lookup, struct cell_bytes value, uint64_t fresh_ms,
 		 uint64_t life_ms)
 {
-	struct memo_entry *entry = flight_of(lookup)
-					   ? memo_add(&lookup->memo->entries, &lookup->key,
-						      &lookup->names, value.at, value.len)
-					   : NULL;
+	const struct cell_message_type *type =
+		lookup->function->parameters[lookup->function->n_inputs].type;
+	struct memo_store *entries = &lookup->memo->entries;
+	struct memo_entry *entry;
+	struct memo_image image;
+	size_t len;
 
+	if (!entries->limit_bytes || !flight_of(lookup))
+		return;
+	len = type ? memo_image_make(type, value, &image) : 0;
+	entry = memo_add(entries, &lookup->key, &lookup->names,
+			 len ? (const void *)&image : value.at, len ?: value.len);
 	if (entry) {
+		entry->mark = len ? MEMO_IS_IMAGE : 0;
 		entry->stale_at_ms = memo_now_ms() + fresh_ms;
 		entry->gone_at_ms = entry->stale_at_ms + life_ms - fresh_ms;
 	}
@@ -218,8 +171,8 @@ static int look_here(struct lookup *lookup, struct cell_call *call)
 			return RUN_ALONE;
 		if (entry &&
 		    now_ms < (lookup->takes_stale ? entry->gone_at_ms : entry->stale_at_ms)) {
-			if (!result_set(call, lookup->function, lookup->arguments,
-					memo_value(entry), entry->len))
+			if (!memo_result_copy(call, lookup->function, lookup->arguments,
+					      entry))
 				return RUN_ALONE;
 			memo_touch(entry);
 			memo->hits++;
@@ -302,6 +255,7 @@ static int ask(struct lookup *lookup, struct cell_call *call, struct cache_answe
 /* As look_here(). */
 static int look_there(struct lookup *lookup, struct cell_call *call)
 {
+	const struct cell_cache_function *function = lookup->function;
 	struct cache_answer answer;
 	int r;
 
@@ -313,8 +267,10 @@ static int look_there(struct lookup *lookup, struct cell_call *call)
 	if (r < 0)
 		(void)cell_refuse(call, 0, "%s", "");
 	if (r == 0 && answer.verdict == CACHE_VERDICT_HIT &&
-	    result_set(call, lookup->function, lookup->arguments, answer.value,
-		       answer.n_value)) {
+	    memo_decode(&function->parameters[function->n_inputs],
+			(struct cell_bytes){ answer.n_value, answer.value },
+			(void *)(uintptr_t)lookup->arguments[function->n_inputs],
+			cell_arena(call))) {
 		keep(lookup, (struct cell_bytes){ answer.n_value, answer.value },
 		     answer.fresh_ms, answer.life_ms);
 		return answer.fresh_ms ? 0 : IS_STALE;
@@ -471,7 +427,7 @@ int cell_cache_miss(struct cell_call *call, const void *described,
 	is_good = is_good &&
 		  memo_key_make(lookup.memo, call, function, arguments, &lookup.key) &&
 		  memo_settle(lookup.memo, call) &&
-		  (!format || names_make(&lookup, call, format, args));
+		  (!format || names_make(&lookup, call, format, &args));
 	va_end(args);
 	if (!is_good)
 		return function->run(call, arguments);

@@ -15,7 +15,10 @@
 /* A cell that needs longer for an answer counts as down. */
 #define MEMO_ANSWER_MS 3000
 /* A process looks for invalidations before a hit, unless it did so this recently. */
-#define MEMO_SETTLE_MS 20
+#define MEMO_SETTLE_MS   20
+#define MEMO_SHORT_WORDS 8
+/* The mark of an entry whose value is as in image.h. */
+#define MEMO_IS_IMAGE 1
 
 /* A stream that a task keeps open. A caller starts it, so an idle process does not wake. */
 struct memo_feed {
@@ -28,8 +31,9 @@ struct memo_feed {
 struct memo {
 	struct memo_store entries, flights;
 	uint8_t key[CELL_DIGEST_BYTES];
-	uint64_t session; /* 0 = none */
-	uint64_t losses;  /* of the session or of a watch */
+	uint64_t short_key[MEMO_SHORT_WORDS]; /* made of that one: see hit.c */
+	uint64_t session;                     /* 0 = none */
+	uint64_t losses;                      /* of the session or of a watch */
 	uint64_t settled_until_ms;
 	uint64_t hits;     /* that the cell has not heard of */
 	uint64_t position; /* in the session's news */
@@ -80,12 +84,17 @@ void memo_watches_free(struct memo *memo);
 /* Whether the program has a table whose rows may differ from node to node. */
 bool memo_has_local_table(struct cell_call *call);
 
-/* --- key.c --- */
+/* --- hit.c --- */
 
+/* From now on, keys are made with the session's KEY. */
+void memo_key_set(struct memo *memo, const uint8_t key[static CELL_DIGEST_BYTES]);
 /* False if there is no key: the user is not known, or an input cannot be encoded. */
 bool memo_key_make(const struct memo *memo, struct cell_call *call,
 		   const struct cell_cache_function *function, const void *const *arguments,
 		   struct memo_key *ret_key);
+/* Set the last of ARGUMENTS to the result in ENTRY. */
+bool memo_result_copy(struct cell_call *call, const struct cell_cache_function *function,
+		      const void *const *arguments, struct memo_entry *entry);
 /* VALUE as bytes in ARENA; `at` is NULL if it cannot be encoded. */
 struct cell_bytes memo_encode(const struct cell_cache_parameter *parameter, const void *value,
 			      struct cell_arena *arena);

@@ -141,7 +141,7 @@ static void session_drop(struct memo *memo)
 static void news_take(struct memo *memo, const struct cache_news *news)
 {
 	if (news->n_key == sizeof memo->key) {
-		memcpy(memo->key, news->key, sizeof memo->key);
+		memo_key_set(memo, news->key);
 		memo->session = news->session;
 		memo_feed_opened(memo, &memo->news);
 	}

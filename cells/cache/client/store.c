@@ -132,7 +132,7 @@ static void index_grow(struct memo_store *store)
 void memo_drop(struct memo_store *store, struct memo_entry *entry)
 {
 	if (store->on_drop)
-		store->on_drop(entry);
+		store->on_drop(store, entry);
 	if (entry->uses)
 		*ghost_of(store, &entry->key) = fingerprint(&entry->key);
 	index_remove(store, entry);

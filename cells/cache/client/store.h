@@ -38,7 +38,7 @@ struct memo_entry {
 	struct memo_key key;
 	uint64_t stale_at_ms, gone_at_ms;
 	uint32_t len;
-	uint16_t owner; /* the user's */
+	uint16_t mark; /* the user's */
 	uint8_t n_links;
 	uint8_t uses : 7, is_main : 1;
 	struct memo_entry *older, *newer;
@@ -52,8 +52,9 @@ struct memo_queue {
 
 /* A zeroed one is empty. Set the first two members. */
 struct memo_store {
-	size_t limit_bytes;                   /* the index counts, too */
-	void (*on_drop)(struct memo_entry *); /* may be NULL; must not change the store */
+	size_t limit_bytes; /* the index counts, too */
+	void (*on_drop)(struct memo_store *,
+			struct memo_entry *); /* may be NULL; must not change the store */
 	struct memo_queue small, main;
 	struct memo_entry **buckets;
 	struct memo_link **chains; /* by name */

@@ -4,7 +4,7 @@
  * hangs keeps no other from hearing. A process also tells its own writes, before they return.
  */
 #include "process.h"
-#include "row.h"
+#include "name.h"
 
 #include <cell/cell.h>
 #include <stdlib.h>

@@ -22,6 +22,16 @@ uint64_t cell_coarse_ns(void)
 	return clock_coarse_ns();
 }
 
+static __attribute__((noinline)) bool verify(struct cell_call *call)
+{
+	struct call_root *root = call->root;
+	const struct cell_error before = root->error;
+	int r = ticket_verify(call, root->sent_ticket, &root->ticket);
+
+	root->error = before;
+	return r == 0;
+}
+
 int cell_call_user(struct cell_call *call, const char **ret_user,
 		   const char *const **ret_grants)
 {
@@ -29,14 +39,8 @@ int cell_call_user(struct cell_call *call, const char **ret_user,
 
 	if (CELL_UNLIKELY(call->ticket && call->ticket != &root->sent_ticket))
 		return CELL_FAILED_PRECONDITION;
-	if (CELL_UNLIKELY(call->ticket && !root->ticket)) {
-		const struct cell_error before = root->error;
-		int r = ticket_verify(call, root->sent_ticket, &root->ticket);
-
-		root->error = before;
-		if (r < 0)
-			return r;
-	}
+	if (CELL_UNLIKELY(call->ticket && !root->ticket) && !verify(call))
+		return CELL_UNAUTHENTICATED;
 	*ret_user = root->ticket ? root->ticket->user : root->user;
 	*ret_grants = root->ticket ? root->ticket->grants : NULL;
 	return 0;

@@ -1,4 +1,5 @@
-/* Keys and values as bytes. */
+/* Keys, values, and the hit in the process. They are in one file for its speed. */
+#include "image.h"
 #include "process.h"
 
 #include <cell/cell.h>
@@ -32,8 +33,7 @@ static inline bool has_room(struct material *m, size_t len)
 /* LEN bytes stand behind the room for their length. */
 static inline bool part_end(struct material *m, size_t len)
 {
-	cell_store_u32(m->at, (uint32_t)len);
-	m->at += 4 + len;
+	m->at = cell_encode_fixed32(m->at, (uint32_t)len) + len;
 	return true;
 }
 
@@ -78,6 +78,38 @@ static bool put_user(struct material *m, const char *user, const char *const *gr
 	return fits;
 }
 
+void memo_key_set(struct memo *memo, const uint8_t key[static CELL_DIGEST_BYTES])
+{
+	memcpy(memo->key, key, sizeof memo->key);
+	for (uint8_t i = 0; i < MEMO_SHORT_WORDS; i += 2)
+		cell_digest(key, &i, 1, (uint8_t *)&memo->short_key[i]);
+}
+
+/*
+ * SipHash would take a third of a hit. So short inputs get NH, the hash of UMAC (RFC 4418),
+ * on 64-bit words: whoever lacks the key makes two inputs collide with a chance of 2^-64 at
+ * most. The steps after the sum can be undone; they only spread its bits.
+ */
+static inline void hash_short(const struct memo *memo, const uint8_t *padded,
+			      struct memo_key *ret_key)
+{
+#ifdef __SIZEOF_INT128__
+	__extension__ unsigned __int128 sum = 0;
+	uint64_t words[MEMO_SHORT_WORDS], low, high;
+
+	memcpy(words, padded, sizeof words);
+#pragma GCC unroll 4
+	for (size_t i = 0; i < MEMO_SHORT_WORDS; i += 2)
+		sum += (typeof(sum))(words[i] + memo->short_key[i]) *
+		       (words[i + 1] + memo->short_key[i + 1]);
+	high = (uint64_t)(sum >> 64);
+	low = ((uint64_t)sum ^ high) * UINT64_C(0x9e3779b97f4a7c15);
+	*ret_key = (struct memo_key){ { low ^ low >> 32, high } };
+#else
+	cell_digest(memo->key, padded, sizeof memo->short_key, (uint8_t *)ret_key);
+#endif
+}
+
 /*
  * Two files may each have a static function of one name. So the function counts by its place
  * in the program. The session's key stands for the cell and its version.
@@ -92,13 +124,17 @@ bool memo_key_make(const struct memo *memo, struct cell_call *call,
 	const char *user = NULL, *const *grants = NULL;
 	bool fits = function->is_shared || cell_call_user(call, &user, &grants) == 0;
 
-	cell_store_u64(bytes, (uintptr_t)function - (uintptr_t)&memo_slot);
+	(void)cell_encode_fixed64(bytes, (uintptr_t)function - (uintptr_t)&memo_slot);
 	for (size_t i = 0; fits && i < function->n_inputs; i++)
 		fits = put_input(&m, &function->parameters[i], arguments[i]);
 	if (fits && user)
 		fits = put_user(&m, user, grants);
-	if (fits)
+	if (fits && m.start == bytes && m.at <= bytes + sizeof memo->short_key) {
+		memset(m.at, 0, sizeof memo->short_key);
+		hash_short(memo, bytes, ret_key);
+	} else if (fits) {
 		cell_digest(memo->key, m.start, (size_t)(m.at - m.start), (uint8_t *)ret_key);
+	}
 	if (m.start != bytes)
 		cell_arena_rewind(m.arena, mark);
 	return fits;
@@ -132,4 +168,41 @@ bool memo_decode(const struct cell_cache_parameter *parameter, struct cell_bytes
 	/* The function runs instead, and a handler expects an empty reply. */
 	memset(value, 0, parameter->type->size);
 	return false;
+}
+
+bool memo_result_copy(struct cell_call *call, const struct cell_cache_function *function,
+		      const void *const *arguments, struct memo_entry *entry)
+{
+	const struct cell_cache_parameter *parameter =
+		&function->parameters[function->n_inputs];
+	void *result = (void *)(uintptr_t)arguments[function->n_inputs];
+
+	if (entry->mark == MEMO_IS_IMAGE)
+		return memo_image_copy(memo_value(entry), entry->len, result, parameter->size,
+				       cell_arena(call));
+	return memo_decode(parameter, (struct cell_bytes){ entry->len, memo_value(entry) },
+			   result, cell_arena(call));
+}
+
+__attribute__((flatten)) bool cell_cache_hit(struct cell_call *call, const void *described,
+					     const void *const *arguments)
+{
+	const struct cell_cache_function *function = described;
+	struct memo *memo = cell_slot_find(call, &memo_slot);
+	struct memo_entry *entry;
+	struct memo_key key;
+	uint64_t now_ms;
+
+	if (!memo || !memo->entries.n || !arguments[function->n_inputs] ||
+	    !cell_call_is_plain(call) ||
+	    !memo_key_make(memo, call, function, arguments, &key))
+		return false;
+	now_ms = memo_now_ms();
+	entry = memo_find(&memo->entries, &key);
+	if (!entry || now_ms >= entry->stale_at_ms || now_ms >= memo->settled_until_ms ||
+	    !memo_result_copy(call, function, arguments, entry))
+		return false;
+	memo_touch(entry);
+	memo->hits++;
+	return true;
 }

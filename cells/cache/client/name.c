@@ -1,0 +1,131 @@
+#include "name.h"
+
+#include <cell/codec.h>
+#include <stdlib.h>
+
+/* With at least DIGITS digits, as printf has it: a 0 with none is empty. */
+static inline uint64_t number_add(uint64_t name, uint64_t number, bool is_hex, size_t digits)
+{
+	char text[24], *const end = text + sizeof text, *at = end;
+
+	for (; at > text && (number || (size_t)(end - at) < digits);
+	     number = is_hex ? number >> 4 : number / 10)
+		*--at = "0123456789abcdef"[is_hex ? number & 15 : number % 10];
+	return memo_name_add(name, at, (size_t)(end - at));
+}
+
+static uint64_t signed_add(uint64_t name, int64_t number, size_t digits)
+{
+	return number_add(number < 0 ? memo_name_add(name, "-", 1) : name,
+			  number < 0 ? -(uint64_t)number : (uint64_t)number, false, digits);
+}
+
+/* *AT is behind the '%', and moves to the conversion's last letter. */
+static uint64_t conversion_add(uint64_t name, const char **at, va_list *args)
+{
+	size_t digits = 1, len_max = SIZE_MAX;
+	const char *text;
+	char *end;
+
+	if ((*at)[0] == '.' && (*at)[1] == '*') {
+		digits = va_arg(*args, unsigned);
+		*at += 2;
+	} else if (**at == '.' || **at == '0') {
+		digits = len_max = strtoul(*at + 1, &end, 10);
+		*at = end;
+	}
+	while (**at == 'l')
+		++*at;
+	switch (**at) {
+	case 'u': return number_add(name, va_arg(*args, unsigned long long), false, digits);
+	case 'd': return signed_add(name, va_arg(*args, long long), digits);
+	case 'x': return number_add(name, va_arg(*args, unsigned), true, digits);
+	case 's':
+		text = va_arg(*args, const char *);
+		return memo_name_add(name, text,
+				     len_max == SIZE_MAX ? strlen(text)
+							 : strnlen(text, len_max));
+	default: return memo_name_add(name, *at, 1);
+	}
+}
+
+uint64_t memo_name_print(const char **format, va_list *args)
+{
+	uint64_t name = MEMO_NAME_EMPTY;
+	const char *at = *format;
+
+	for (; *at && *at != ','; at++)
+		if (*at == '%') {
+			at++;
+			name = conversion_add(name, &at, args);
+		} else {
+			name = memo_name_add(name, at, 1);
+		}
+	*format = at;
+	return name;
+}
+
+/* --- rows ------------------------------------------------------------------------------ */
+
+struct field {
+	uint64_t value; /* a number, or the length of `bytes` */
+	const uint8_t *bytes;
+};
+
+static bool field_find(const uint8_t *at, const uint8_t *end, uint32_t number,
+		       struct field *ret_field)
+{
+	while (at < end) {
+		const struct cell_varint tag = cell_decode_varint(at, end);
+		const unsigned wire = tag.value & 7;
+		struct cell_varint value = { tag.at, wire == 1 ? 8 : 4 };
+
+		if (tag.at && (wire == 0 || wire == 2))
+			value = cell_decode_varint(tag.at, end);
+		if (!value.at || (wire && value.value > (size_t)(end - value.at)))
+			return false;
+		*ret_field = (struct field){ value.value, wire ? value.at : NULL };
+		if (tag.value >> 3 == number)
+			return true;
+		at = value.at + (wire ? value.value : 0);
+	}
+	return false;
+}
+
+/* As a placeholder prints it. */
+static uint64_t value_add(uint64_t name, enum table_column_type type, struct field field)
+{
+	if (field.bytes && type == TABLE_COLUMN_TYPE_TEXT)
+		return memo_name_add(name, field.bytes, field.value);
+	if (field.bytes) {
+		for (size_t i = 0; i < field.value; i++)
+			name = number_add(name, field.bytes[i], true, 2);
+		return name;
+	}
+	return type == TABLE_COLUMN_TYPE_UINT32 || type == TABLE_COLUMN_TYPE_UINT64
+		       ? number_add(name, field.value, false, 1)
+		       : signed_add(name, (int64_t)field.value, 1);
+}
+
+bool memo_row_names(const struct table_table *table, const uint8_t *row, size_t len,
+		    struct memo_names *ret_names)
+{
+	uint64_t name = memo_name_add(MEMO_NAME_EMPTY, table->name, strlen(table->name));
+
+	*ret_names = (struct memo_names){ 1, { name } };
+	for (size_t i = 0; table->key && i < table->key->n_columns && i + 1 < MEMO_NAMES_MAX;
+	     i++) {
+		const struct table_column *column = table->columns;
+		struct field field;
+
+		while (column < table->columns + table->n_columns &&
+		       column->number != table->key->columns[i])
+			column++;
+		if (column == table->columns + table->n_columns ||
+		    !field_find(row, row + len, column->number, &field))
+			return false;
+		name = value_add(memo_name_add(name, ":", 1), column->type, field);
+		ret_names->items[ret_names->n++] = name;
+	}
+	return true;
+}

@@ -1,0 +1,225 @@
+/*
+ * cache_hits process|cell SOCKET CALLS, and cache_hits zipf SOCKET REQUESTS: see cache.sh.
+ * SOCKET is that of an empty Redis.
+ */
+#include "store.h"
+
+#include <cell/cell.h>
+#include <cell/extend.h>
+#include <cell/memo.h>
+#include <hiredis/hiredis.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define ROUNDS      199
+#define BATCH       100
+#define VALUE_BYTES 200
+#define ZIPF_SKEW   0.9
+
+struct [[cell::message]] product_id { uint64_t id; };
+struct [[cell::message]] product { uint64_t id; const char *name; int64_t cents; };
+
+static struct cell_call *root;
+static redisContext *redis;
+static unsigned computations;
+
+[[cache::memoize(ttl = "1h", until = "product/{id}")]]
+static int show(struct cell_call *, const struct product_id *in, struct product *out)
+{
+	computations++;
+	*out = (struct product){ in->id, "green tea", 450 };
+	return 0;
+}
+
+static void must(bool holds, const char *what)
+{
+	if (holds)
+		return;
+	fprintf(stderr, "cache_hits: %s\n", what);
+	exit(1);
+}
+
+static int reply_type(void *reply)
+{
+	const int type = reply ? ((redisReply *)reply)->type : REDIS_REPLY_ERROR;
+
+	must(type != REDIS_REPLY_ERROR, "Redis refuses");
+	freeReplyObject(reply);
+	return type;
+}
+
+/* --- the time of a hit --- */
+
+static void call_cache(unsigned i)
+{
+	static struct cell_arena_mark mark;
+	struct product product;
+
+	if (i == 0)
+		mark = cell_mark(root);
+	else if (i % 16 == 0)
+		cell_rewind(root, mark);
+	must(show(root, &(struct product_id){ i % 128 }, &product) == 0, "a call has failed");
+}
+
+static void call_redis(unsigned)
+{
+	must(reply_type(redisCommand(redis, "GET product")) == REDIS_REPLY_STRING, "a miss");
+}
+
+static int compare(const void *a, const void *b)
+{
+	return (*(const double *)a > *(const double *)b) - (*(const double *)a < *(const double *)b);
+}
+
+static double median_ns(void (*call)(unsigned), unsigned n)
+{
+	double times[ROUNDS];
+
+	for (unsigned round = 0; round < ROUNDS; round++) {
+		const uint64_t start_ns = cell_now_ns();
+
+		for (unsigned i = 0; i < n; i++)
+			call(i);
+		times[round] = (double)(cell_now_ns() - start_ns) / n;
+	}
+	qsort(times, ROUNDS, sizeof *times, compare);
+	return times[ROUNDS / 2];
+}
+
+static void hits(bool is_in_process, unsigned n)
+{
+	const double ns = median_ns(call_cache, n);
+	double redis_ns;
+
+	must(computations == 128, "results were not kept");
+	if (is_in_process) {
+		printf("a hit in the process            %8.0f ns (target: under 100)\n", ns);
+		return;
+	}
+	reply_type(redisCommand(redis, "SET product %s", "1 green tea 450"));
+	redis_ns = median_ns(call_redis, n / 10);
+	printf("a hit in the cell               %8.0f ns\n", ns);
+	printf("a Redis GET on a Unix socket    %8.0f ns, %.1f times as long (target: 10)\n",
+	       redis_ns, redis_ns / ns);
+}
+
+/* --- hit rates --- */
+
+/* A tenth as many keys as requests. One request in five is part of a scan over new keys. */
+static struct memo_key *trace_make(unsigned n)
+{
+	const unsigned n_keys = n / 10;
+	struct memo_key *trace = calloc(n, sizeof *trace);
+	double *sums = calloc(n_keys, sizeof *sums), sum = 0;
+
+	must(trace && sums, "no memory");
+	for (unsigned i = 0; i < n_keys; i++)
+		sums[i] = sum += pow(i + 1, -ZIPF_SKEW);
+	for (unsigned i = 0; i < n; i++) {
+		const double drawn = drand48() * sum;
+		uint64_t low = 0, high = n_keys - 1;
+
+		while (low < high)
+			if (sums[(low + high) / 2] < drawn)
+				low = (low + high) / 2 + 1;
+			else
+				high = (low + high) / 2;
+		if (i / (n / 50) % 5 == 4)
+			low = n_keys + i;
+		cell_digest((uint8_t[CELL_DIGEST_BYTES]){ 0 }, &low, sizeof low, (uint8_t *)&trace[i]);
+	}
+	free(sums);
+	return trace;
+}
+
+static const char value[VALUE_BYTES];
+
+/* The cell's store. As for Redis, the misses of a batch are stored after its lookups. */
+static double cell_rate(const struct memo_key *trace, unsigned n, size_t bytes)
+{
+	struct memo_store store = { .limit_bytes = bytes };
+	unsigned n_hits = 0;
+
+	for (const struct memo_key *at = trace; at < trace + n; at += BATCH) {
+		bool is_hit[BATCH];
+
+		for (unsigned i = 0; i < BATCH; i++) {
+			struct memo_entry *entry = memo_find(&store, &at[i]);
+
+			n_hits += is_hit[i] = entry != NULL;
+			if (entry)
+				memo_touch(entry);
+		}
+		for (unsigned i = 0; i < BATCH; i++)
+			if (!is_hit[i])
+				memo_add(&store, &at[i], &(struct memo_names){ 0 }, value, sizeof value);
+	}
+	memo_clear(&store);
+	return 100.0 * n_hits / n;
+}
+
+static int reply_next(void)
+{
+	void *reply = NULL;
+
+	redisGetReply(redis, &reply);
+	return reply_type(reply);
+}
+
+/* BYTES come on top of what the empty server uses. */
+static double redis_rate(const struct memo_key *trace, unsigned n, size_t bytes)
+{
+	unsigned n_hits = 0;
+	redisReply *info;
+
+	reply_type(redisCommand(redis, "FLUSHALL"));
+	info = redisCommand(redis, "INFO memory");
+	must(info && info->str && strstr(info->str, "used_memory:"), "Redis hides its memory");
+	bytes += strtoull(strstr(info->str, "used_memory:") + strlen("used_memory:"), NULL, 10);
+	freeReplyObject(info);
+	reply_type(redisCommand(redis, "CONFIG SET maxmemory %llu", (unsigned long long)bytes));
+	for (const struct memo_key *at = trace; at < trace + n; at += BATCH) {
+		unsigned n_misses = 0;
+
+		for (unsigned i = 0; i < BATCH; i++)
+			redisAppendCommand(redis, "GET %b", &at[i], sizeof *at);
+		for (unsigned i = 0; i < BATCH; i++)
+			if (reply_next() == REDIS_REPLY_NIL) {
+				redisAppendCommand(redis, "SET %b %b EX 3600", &at[i], sizeof *at, value,
+						   sizeof value);
+				n_misses++;
+			}
+		n_hits += BATCH - n_misses;
+		while (n_misses--)
+			reply_next();
+	}
+	return 100.0 * n_hits / n;
+}
+
+static void zipf(unsigned n)
+{
+	struct memo_key *trace = trace_make(n);
+
+	printf("Zipf %.1f over %u keys, with scans; values of %d bytes (target: Redis's rate)\n",
+	       ZIPF_SKEW, n / 10, VALUE_BYTES);
+	for (size_t bytes = n; bytes <= (size_t)n * 16; bytes *= 4)
+		printf("  in %6zu KiB: %5.1f %% hits; Redis with allkeys-lfu %5.1f %%\n", bytes >> 10,
+		       cell_rate(trace, n, bytes), redis_rate(trace, n, bytes));
+	free(trace);
+}
+
+int main(int argc, char **argv)
+{
+	must(argc == 4, "run tests/bench/cache.sh");
+	root = cell_open("hits");
+	redis = redisConnectUnix(argv[2]);
+	must(redis && !redis->err, "no Redis");
+	if (strcmp(argv[1], "zipf") == 0)
+		zipf((unsigned)atoi(argv[3]));
+	else
+		hits(strcmp(argv[1], "process") == 0, (unsigned)atoi(argv[3]));
+	redisFree(redis);
+	return cell_exit(root, 0);
+}
