@@ -111,6 +111,17 @@ teardown() {
 	shop_run fewer
 }
 
+@test "a deploy without such a step is rolled back, and says why" {
+	cd / || return
+	node_stop
+	node_start "resolver = nucleus" "gateway = gateway" "spawn = nucleus"
+	cell -q deploy "$BATS_FILE_TMPDIR/plain"
+	start fulfil 1 await
+	waits 1 "signal approve"
+	run -8 cell deploy "$BATS_FILE_TMPDIR/fewer"
+	[[ $output == *"1 unfinished run of shop/fulfil has passed step 'reserve'"* ]]
+}
+
 @test "health names the runs of a renamed task and of a removed program, and its advice works" {
 	shop_run plain
 	cell call shop Post '{"id": 1, "delay": "1h"}'
@@ -142,7 +153,7 @@ is_past() { [ "$EPOCHSECONDS" -gt "$1" ]; }
 	switch hold
 	until_so 60 has_ticks 1
 	until_so 60 is_past $((EPOCHSECONDS + 2))
-	[ "$(counted tick '[.running, .waiting] | @csv')" = 1,0 ]
+	until_so 60 prints 1,0 counted tick '[.running, .waiting] | @csv'
 	switch open
 	switch broken
 	run -1 cell jobs run --wait shop/report
