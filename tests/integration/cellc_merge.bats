@@ -7,6 +7,7 @@ load "$CELL_TOP/tests/lib/node"
 setup_file() {
 	node_start "sandbox = none"
 	export dir core
+	cell -q run cache
 	cell -q run validate
 	cell -q run celldb
 }
@@ -74,7 +75,7 @@ merge_other() {
 	expand shop.c
 	commit shop
 	[ "$(git ls-files .cell | xargs -n 1 basename | xargs)" = \
-		".gitattributes .gitignore cell.schema.lock db.schema.lock generated project" ]
+		".gitattributes .gitignore cache.schema.lock cell.schema.lock db.schema.lock generated project" ]
 	[[ $(git check-attr linguist-generated .cell/generated) == *": set" ]]
 	git clone -q -c core.autocrlf=true . clone
 	cd clone

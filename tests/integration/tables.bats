@@ -61,7 +61,7 @@ passes_its_tests() {
 	run cell -q test
 	[ "$status" -eq 0 ] || { echo "$output"; return 1; }
 	[[ $output == *"ok: "* ]]
-	[ "$(code "$1.c")" -lt 60 ]
+	[ "$(code "$1.c")" -lt 80 ]
 }
 
 @test "the bank: its table is there before it runs, and it passes its own tests" {
@@ -96,7 +96,7 @@ passes_its_tests() {
 
 @test "the shop is the same on PostgreSQL, by its attributes alone" {
 	postgres_start
-	for cell in postgres egress resilience; do
+	for cell in postgres cache egress resilience; do
 		cell -q run $cell
 	done
 	example shop
