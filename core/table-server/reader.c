@@ -26,14 +26,15 @@ static struct table_table_ref ref_of(const struct table_reader *reader)
 	return (struct table_table_ref){ .store = reader->store, .name = reader->name };
 }
 
-static int look(const struct table_reader *reader, struct cell_call *call, uint64_t after,
+static int look(const struct table_reader *reader, struct cell_call *call, bool has_after,
 		struct reader_looked *ret)
 {
 	const struct table_table_ref ref = ref_of(reader);
 
 	return reader_readers_look(cell_to(call, reader->cell, 0),
 				   &(struct reader_look_request){ .table = &ref,
-								  .after = after },
+								  .has_after = has_after,
+								  .after = reader->looked },
 				   ret);
 }
 
@@ -214,7 +215,7 @@ static int run_once(struct table_reader *reader, struct cell_call *call)
 {
 	struct reader_looked looked;
 	struct cell_bytes body;
-	int r = look(reader, call, 0, &looked);
+	int r = look(reader, call, false, &looked);
 
 	if (r == CELL_NOT_FOUND || r == CELL_PERMISSION_DENIED)
 		return TABLE_READER_GONE;
@@ -230,7 +231,7 @@ static int run_once(struct table_reader *reader, struct cell_call *call)
 	r = body.at ? schema_new(&reader->schema, body.at, body.len, cell_error_slot(call))
 		    : no_memory(cell_error_slot(call), "table '%s'", reader->name);
 	reader->is_unordered = looked.is_unordered;
-	if (r == 0 && (!reader->position.after || reader->position.history != looked.history))
+	if (r == 0 && reader->position.history != looked.history)
 		r = snapshot(reader, call, &looked);
 	r = r ?: follow(reader, call);
 	schema_free(cell_steal(&reader->schema));
@@ -270,7 +271,7 @@ int table_reader_sync(struct table_reader *reader, struct cell_call *call)
 		while (r == 0 && !reader->is_following)
 			r = condition_wait(&reader->progress, call);
 		run = reader->n_runs;
-		r = r ?: look(reader, call, reader->looked, &looked);
+		r = r ?: look(reader, call, true, &looked);
 		if (r == 0 && reader->is_following &&
 		    looked.history != reader->position.history)
 			return cell_refuse(call, CELL_ABORTED,

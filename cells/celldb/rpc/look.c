@@ -56,13 +56,15 @@ static uint64_t history_of(struct cell_call *call, const char *dir, enum table_m
 			hash = fnv64(hash, marks, sizeof marks);
 		}
 	}
-	return hash;
+	return hash ?: 1;
 }
 
 static int look(struct cell_call *call, void *self, const struct reader_look_request *in,
 		struct reader_looked *out)
 {
-	const struct table_watch_request watch = { .table = in->table, .after = in->after };
+	const struct table_watch_request watch = { .table = in->table,
+						   .after = in->has_after ? in->after + 1
+									  : 0 };
 	const struct table_scan_request one = { .table = in->table, .where = "", .limit = 1 };
 	struct looking looking = { { on_item }, .out = out };
 	struct replica_found found = { 0 };
@@ -72,7 +74,7 @@ static int look(struct cell_call *call, void *self, const struct reader_look_req
 
 	if (r < 0)
 		return r;
-	if (in->after && mode == TABLE_SHARDED)
+	if (in->has_after && mode == TABLE_SHARDED)
 		return cell_refuse(call, CELL_UNIMPLEMENTED,
 				   "table '%s' is sharded, so nobody can wait for its reader",
 				   in->table->name);

@@ -1,13 +1,14 @@
 /*
  * Tables.Watch: the log of changes from a point on, then what comes.
  *
- * look.c gives `after` without `has_after`. It gets what the log still has behind that point,
- * and then an item without changes.
+ * look.c gives a point plus one as `after`, without `has_after`. It gets what the log still
+ * has behind that point, and then an item without changes.
  */
 #include "../storage/record.h"
 #include "serve.h"
 
 #include <cell/cell.h>
+#include <cell/extend.h>
 #include <cell/internal/table/grant.h>
 #include <cell/internal/table/mode.h>
 #include <string.h>
@@ -181,7 +182,9 @@ static int begin(struct watch *watch, const struct table_watch_request *in,
 	watch->is_look = !in->has_after && in->after;
 	if (grant_of(version->table->schema->told, peer->cell))
 		watch->declared = version->table->schema->version;
-	watch->after = in->has_after || watch->is_look ? in->after : head.version;
+	watch->after = in->has_after    ? in->after
+		       : watch->is_look ? in->after - 1
+					: head.version;
 	watch->at = watch->after;
 	if (watch->is_look)
 		return 0;
@@ -193,6 +196,19 @@ static int begin(struct watch *watch, const struct table_watch_request *in,
 	if (in->has_after)
 		return 0;
 	return watch->out->send(watch->out, &(struct table_changes){ .at = head.version });
+}
+
+/* A named reader never leaves, and goes on at the next instance. So no drain waits for it. */
+static int news_wait(struct watch *watch)
+{
+	int r;
+
+	if (watch->declared)
+		cell_idle_begin(watch->call);
+	r = cell_event_wait(watch->call, &watch->watcher.event);
+	if (watch->declared)
+		cell_idle_end(watch->call);
+	return r;
 }
 
 int serve_watch(struct database *db, struct cell_call *call, const struct request *request)
@@ -227,7 +243,7 @@ int serve_watch(struct database *db, struct cell_call *call, const struct reques
 			r = cell_refuse(call, CELL_UNAVAILABLE,
 					"this copy of the table was replaced");
 		if (r == 0)
-			r = cell_event_wait(call, &watch.watcher.event);
+			r = news_wait(&watch);
 	}
 	db->context->n_watches--;
 	watchers_remove(&db->watchers, &watch.watcher);

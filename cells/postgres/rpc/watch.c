@@ -355,7 +355,12 @@ static int watch_on(struct watching *w, bool tells_point)
 		if (r)
 			break;
 		mark = cell_mark(w->call);
+		/* A named reader never leaves, so no drain waits for it. */
+		if (w->is_reader)
+			cell_idle_begin(w->call);
 		r = cell_event_wait(cell_within_ms(w->call, LOOK_MS), &watcher.event);
+		if (w->is_reader)
+			cell_idle_end(w->call);
 		if (r == CELL_DEADLINE_EXCEEDED && cell_call_left_ns(w->call) > 0)
 			r = 0;
 		cell_rewind(w->call, mark);
@@ -395,7 +400,7 @@ static int look_at(struct watching *w, struct pg_session *session, uint64_t afte
 		   struct reader_looked *out)
 {
 	const struct view *now = w->table->now;
-	const uint64_t big = __builtin_bswap64(after ?: INT64_MAX);
+	const uint64_t big = __builtin_bswap64(after);
 	const struct pg_value values[] = { pg_text_value(w->table->store),
 					   pg_text_value(w->table->name),
 					   { .bytes = &big, .len = 8, .oid = INT8_OID },
@@ -415,7 +420,7 @@ static int look_at(struct watching *w, struct pg_session *session, uint64_t afte
 	*out = (struct reader_looked){
 		.table = message_clone(cell_arena(w->call), &table_table_type,
 				       now->schema->told),
-		.history = (uint64_t)pg_integer(result, 0, 0) ^ now->schema->version,
+		.history = ((uint64_t)pg_integer(result, 0, 0) ^ now->schema->version) ?: 1,
 		.now = w->after,
 		.last = (uint64_t)pg_integer(result, 0, 1),
 		.changes = (uint64_t)pg_integer(result, 0, 2),
@@ -435,7 +440,7 @@ static int look_once(struct cell_call *call, struct postgres *postgres,
 	struct pg_session *session = NULL;
 	int r = pg_take(call, postgres->pg, false, &session)
 			?: catalog_enter(call, postgres, session, in->table, &table)
-			?: look_at(&w, session, in->after, out);
+			?: look_at(&w, session, in->has_after ? in->after : INT64_MAX, out);
 
 	catalog_leave(&table);
 	pg_give(session);

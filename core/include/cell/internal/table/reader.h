@@ -32,8 +32,8 @@ struct table_reader_ops {
 	int (*on_reset)(struct table_reader *reader, struct cell_call *call);
 	/*
 	 * Rows as they are now, or were a moment ago; N may be 0. They may come again, and a
-	 * later one replaces an earlier one. Store them together with reader->position. That
-	 * is zero until the snapshot is whole.
+	 * later one replaces an earlier one. Store them together with reader->position. Its
+	 * `history` is 0 until the snapshot is whole.
 	 */
 	int (*on_rows)(struct table_reader *reader, struct cell_call *call,
 		       const struct table_reader_row *rows, size_t n);
